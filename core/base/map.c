@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/base/check.h"
+#include "core/base/hash.h"
 #include "core/base/mem.h"
 
 struct map_slot {
@@ -25,16 +26,10 @@ map_fini(struct map *m)
 	map_init(m, m->seed);
 }
 
-/* FNV-1a over the seed and the key, with a final mix. */
 static uint64_t
 hash_of(const struct map *m, const char *key)
 {
-	uint64_t h = m->seed ^ UINT64_C(0xcbf29ce484222325);
-
-	for (; *key != '\0'; key++)
-		h = (h ^ (unsigned char)*key) * UINT64_C(0x100000001b3);
-	h = (h ^ (h >> 32)) * UINT64_C(0x9e3779b97f4a7c15);
-	return h ^ (h >> 29);
+	return hash_mix(hash_add(m->seed ^ HASH_BEGIN, key, strlen(key)));
 }
 
 /* Returns the slot of key, or the free slot where it belongs. */

@@ -8,22 +8,18 @@
 #include <string.h>
 
 #include "core/base/check.h"
+#include "core/base/hash.h"
 #include "core/base/rand.h"
 #include "core/base/sorted.h"
 #include "core/gossip/gossip_impl.h"
 
 #define LOOK_MAX 16 /* members that member_pick() examines */
 
-/* FNV-1a with a final mix. No seed: all nodes must get the same value. */
+/* No seed: all nodes must get the same value. */
 static uint64_t
 hash(const char *s)
 {
-	uint64_t h = UINT64_C(0xcbf29ce484222325);
-
-	for (; *s != '\0'; s++)
-		h = (h ^ (unsigned char)*s) * UINT64_C(0x100000001b3);
-	h = (h ^ (h >> 32)) * UINT64_C(0x9e3779b97f4a7c15);
-	return h ^ (h >> 29);
+	return hash_mix(hash_add(HASH_BEGIN, s, strlen(s)));
 }
 
 uint64_t

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/base/check.h"
+#include "core/base/hash.h"
 #include "core/base/str.h"
 
 #define PRUNE_MS 10000
@@ -11,24 +12,11 @@
 
 /* ---- comparing requests -------------------------------------------------- */
 
-#define HASH_BEGIN UINT64_C(0xcbf29ce484222325)
-
-/* FNV-1a: detects mistakes, not attacks. */
-static uint64_t
-hash(uint64_t h, const void *p, size_t len)
-{
-	const uint8_t *b = p;
-
-	for (size_t i = 0; i < len; i++)
-		h = (h ^ b[i]) * UINT64_C(0x100000001b3);
-	return h;
-}
-
 static uint64_t
 hash_text(uint64_t h, const char *s)
 {
 	s = str_or(s, "");
-	return hash(h, s, strlen(s) + 1);
+	return hash_add(h, s, strlen(s) + 1);
 }
 
 /* Independent of the order: a request that another manager forwarded has its
@@ -48,10 +36,10 @@ static uint64_t
 hash_request(const struct request *r)
 {
 	uint64_t parts[] = { (uint64_t)r->op, hash_query(&r->query) };
-	uint64_t h = hash(HASH_BEGIN, parts, sizeof(parts));
+	uint64_t h = hash_add(HASH_BEGIN, parts, sizeof(parts));
 
 	h = hash_text(h, r->target);
-	return r->body != NULL ? hash(h, r->body, r->body_len) : h;
+	return r->body != NULL ? hash_add(h, r->body, r->body_len) : h;
 }
 
 const struct receipt *

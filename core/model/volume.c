@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/hash.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/model/fields.h"
@@ -50,10 +51,8 @@ void
 volume_anonymous_name(const char *container_id, const char *target,
 		      char ret[VOLUME_ID_LEN + 1])
 {
-	uint64_t h = UINT64_C(0xcbf29ce484222325); /* FNV-1a */
+	uint64_t h = hash_add(HASH_BEGIN, target, strlen(target));
 
-	for (const char *s = target; *s != '\0'; s++)
-		h = (h ^ (uint8_t)*s) * UINT64_C(0x100000001b3);
 	snprintf(ret, VOLUME_ID_LEN + 1, "%.48s%016llx", container_id,
 		 (unsigned long long)h);
 }

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "core/base/check.h"
+#include "core/base/hash.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "net/egress/egress_impl.h"
@@ -35,7 +36,7 @@
 void
 egress_name(const char *run, char ret[EGRESS_NAME_MAX])
 {
-	uint64_t hash = UINT64_C(0xcbf29ce484222325); /* FNV-1a */
+	uint64_t hash;
 	size_t len = strlen(run);
 	char digits[NAME_DIGITS + 1];
 
@@ -45,8 +46,7 @@ egress_name(const char *run, char ret[EGRESS_NAME_MAX])
 		snprintf(ret, EGRESS_NAME_MAX, "%s", DEFAULT_NAME);
 		return;
 	}
-	for (size_t i = 0; i < len; i++)
-		hash = (hash ^ (unsigned char)run[i]) * UINT64_C(0x100000001b3);
+	hash = hash_add(HASH_BEGIN, run, len);
 	for (size_t i = 0; i < NAME_DIGITS; i++) {
 		digits[i] =
 			"0123456789abcdefghijklmnopqrstuvwxyz"[hash % BASE36];
