@@ -14,6 +14,7 @@
 #include "core/base/time_text.h"
 #include "net/client/container.h"
 #include "net/client/format.h"
+#include "net/client/log_mark.h"
 #include "net/client/task.h"
 #include "net/client/tree.h"
 #include "net/client/when.h"
@@ -30,12 +31,12 @@ enum frame_stream { FRAME_STDOUT = 1, FRAME_STDERR = 2, FRAME_ERROR = 3 };
 #define AGAIN "try again"
 #define AGAIN_MAX 60 /* attempts without a line */
 #define AGAIN_NS (500 * NS_PER_MS)
-#define OVERLAP_NS (5 * NS_PER_S)
+#define OVERLAP_S 5 /* for hosts whose clocks are behind */
 
 /* A task whose lines have appeared. */
 struct speaker {
 	const char *task_id, *node_id, *prefix;
-	char seen[TIME_TEXT_MAX]; /* time of its last line */
+	struct log_mark mark;
 };
 
 struct logs {
@@ -47,9 +48,11 @@ struct logs {
 	FILE *last;    /* the stream written to last */
 	struct speaker *speakers;
 	size_t speaker_count, speaker_cap;
-	bool follows;	/* lines have their times, for that */
-	bool cut;	/* the leader changed */
-	int64_t newest; /* time of the newest line */
+	/* Parameters of the request; the first two may be NULL. */
+	const char *since, *until, *tail;
+	bool resumes;  /* under a new leader; lines then need their times */
+	bool cut;      /* the leader changed, and no line has arrived since */
+	bool answered; /* the current stream has had a line */
 	struct err *e;
 	int rc;
 };
@@ -122,20 +125,13 @@ speaker_of(struct logs *l, const char *service_id, const char *task_id,
 	return s;
 }
 
-/* Returns whether the line was printed before. Times have a fixed length. */
 static bool
-is_repeated(struct logs *l, struct speaker *s, const char *time)
+is_repeated(struct speaker *s, const char *time, const char *line, size_t len)
 {
 	int64_t ns;
 
-	if (!l->follows || s == NULL || strlen(time) >= sizeof(s->seen) ||
-	    !time_parse(time, &ns))
-		return false;
-	if (l->cut && strcmp(time, s->seen) <= 0)
-		return true;
-	memcpy(s->seen, time, strlen(time) + 1);
-	l->newest = ns > l->newest ? ns : l->newest;
-	return false;
+	return s != NULL && time_parse(time, &ns) &&
+	       !log_mark_advance(&s->mark, ns, line, len);
 }
 
 /* ---- details: "k=v,k=v", URL-encoded --------------------------------- */
@@ -232,7 +228,7 @@ put_line(struct logs *l, FILE *to, const char *payload, size_t len)
 	struct details d;
 
 	memcpy(text, payload, len);
-	if (l->timestamps || l->follows)
+	if (l->timestamps || l->resumes)
 		time = take_word(&message);
 	details = time != NULL ? take_word(&message) : NULL;
 	if (details == NULL) {
@@ -241,7 +237,10 @@ put_line(struct logs *l, FILE *to, const char *payload, size_t len)
 	}
 	parse_details(details, &d);
 	speaker = speaker_of(l, d.service_id, d.task_id, d.node_id);
-	if (is_repeated(l, speaker, time)) {
+	len -= (size_t)(message - text);
+	l->cut = false;
+	l->answered = true;
+	if (l->resumes && is_repeated(speaker, time, message, len)) {
 		buf_fini(&d.others);
 		mem_free(text);
 		return 0;
@@ -256,7 +255,7 @@ put_line(struct logs *l, FILE *to, const char *payload, size_t len)
 		fputc(' ', to);
 	}
 	/* The message may contain NULs, so write it by length. */
-	fwrite(message, 1, len - (size_t)(message - text), to);
+	fwrite(message, 1, len, to);
 	buf_fini(&d.others);
 	mem_free(text);
 	return 0;
@@ -273,9 +272,9 @@ put_frame(struct logs *l, unsigned stream, const char *payload, size_t len)
 		(void)fflush(l->last);
 	l->last = to;
 	if (stream == FRAME_ERROR) {
-		l->cut |= l->follows && len >= strlen(AGAIN) &&
-			  memcmp(payload + len - strlen(AGAIN), AGAIN,
-				 strlen(AGAIN)) == 0;
+		l->cut = l->resumes && len >= strlen(AGAIN) &&
+			 memcmp(payload + len - strlen(AGAIN), AGAIN,
+				strlen(AGAIN)) == 0;
 		return err_set(l->e, -EPROTO, "Error grabbing logs: %.*s",
 			       (int)min_u64(len, 300), payload);
 	}
@@ -385,62 +384,82 @@ find_target(struct logs *l, const char *ref, const char **ret_path)
 }
 
 static int
-stream(struct logs *l, const struct parsed *p, const char *path,
-       const char *until_text)
+stream(struct logs *l, const struct parsed *p, const char *path)
 {
 	struct buf body = { 0 };
-	const char *since = NULL, *until = NULL;
 	struct http_exchange x = { .method = "GET",
 				   .piece = on_piece,
 				   .ctx = l,
 				   .reader = fileno(l->cli->out) };
 	bool details = l->details || !l->raw;
-	int rc =
-		when_param(l->cli, "since", flag_str(p, "since"), &since, l->e);
+	int rc;
 
-	if (rc == 0)
-		rc = when_param(l->cli, "until", until_text, &until, l->e);
-	if (rc != 0)
-		return rc;
-	if (l->cut) {
-		int64_t from = l->newest - OVERLAP_NS;
-
-		since = arena_printf(&l->cli->arena, "%lld.%09lld",
-				     (long long)(from / NS_PER_S),
-				     (long long)(from % NS_PER_S));
-	}
 	x.path = cli_path(l->cli, path, "stdout", "1", "stderr", "1", "since",
-			  since, "until", until, "timestamps",
-			  l->timestamps || l->follows ? "1" : NULL, "follow",
-			  flag_bool(p, "follow") ? "1" : NULL, "tail",
-			  l->cut ? "all" : flag_str(p, "tail"), "details",
-			  details ? "1" : NULL, NULL);
+			  l->since, "until", l->until, "timestamps",
+			  l->timestamps || l->resumes ? "1" : NULL, "follow",
+			  flag_bool(p, "follow") ? "1" : NULL, "tail", l->tail,
+			  "details", details ? "1" : NULL, NULL);
 	rc = cli_exchange(l->cli, &x, &body, l->e);
 	buf_fini(&body);
 	return l->rc != 0 ? l->rc : rc;
 }
 
+/* Lets the next stream begin at this second, unless it begins later anyway. */
+static void
+begin_at(struct logs *l, int64_t second)
+{
+	if (second > strtoll(str_or(l->since, "0"), NULL, 10))
+		l->since =
+			arena_printf(&l->cli->arena, "%lld", (long long)second);
+	l->tail = "all";
+}
+
+/* Lets the next stream begin before the mark that is furthest behind: tasks are
+ * sent side by side, each at its own pace. */
+static void
+rewind_all(struct logs *l, int64_t began_ns)
+{
+	int64_t oldest = INT64_MAX;
+
+	if (str_eq(l->tail, "0"))
+		begin_at(l, began_ns / NS_PER_S);
+	for (size_t i = 0; i < l->speaker_count; i++) {
+		struct log_mark *m = &l->speakers[i].mark;
+
+		log_mark_rewind(m);
+		oldest = m->time_ns < oldest ? m->time_ns : oldest;
+	}
+	if (l->speaker_count > 0)
+		begin_at(l, oldest / NS_PER_S - OVERLAP_S);
+	l->rc = 0;
+	l->answered = false;
+	buf_clear(&l->in);
+}
+
 static int
 stream_on(struct logs *l, const struct parsed *p, const char *path,
-	  const char *until_text)
+	  const char *until)
 {
 	const struct timespec pause = { 0, AGAIN_NS };
-	int rc, left = AGAIN_MAX;
+	const int64_t began_ns = l->cli->clock_ns(l->cli);
+	int left = AGAIN_MAX;
+	int rc = when_param(l->cli, "since", flag_str(p, "since"), &l->since,
+			    l->e);
 
-	l->follows = flag_bool(p, "follow") && !l->raw && !l->tty;
-	l->newest = l->cli->clock_ns(l->cli);
+	if (rc == 0)
+		rc = when_param(l->cli, "until", until, &l->until, l->e);
+	if (rc != 0)
+		return rc;
+	l->tail = flag_str(p, "tail");
+	l->resumes = flag_bool(p, "follow") && !l->raw && !l->tty;
 	for (;;) {
-		int64_t before = l->newest;
-
-		rc = stream(l, p, path, until_text);
-		if (rc == 0 || !l->cut || l->cli->out_errno != 0)
-			return rc;
-		left = l->newest > before ? AGAIN_MAX : left - 1;
-		if (left == 0)
+		rc = stream(l, p, path);
+		left = l->answered ? AGAIN_MAX : left - 1;
+		if (rc == 0 || rc == -ENOENT || !l->cut || left == 0 ||
+		    l->cli->out_errno != 0)
 			return rc;
 		(void)nanosleep(&pause, NULL);
-		l->rc = 0;
-		buf_clear(&l->in);
+		rewind_all(l, began_ns);
 	}
 }
 

@@ -293,18 +293,20 @@ def test_history_has_its_logs():
 
 
 def test_following_goes_on_when_the_leader_dies():
-    """Each line comes once, from tasks on other hosts than the leader."""
+    """Each line comes once, from tasks on other hosts than the leader. Lines
+    that are written together have the same time."""
     with Cluster(managers=3) as c:
         leader, (a, b) = c.leader(), c.followers()
         for h in c.hosts:
             box(h)
-        script(a, "ticks", "i=0; while :; do i=$((i+1)); echo line $i; "
+        script(a, "ticks", "i=0; while :; do busybox seq $((i+1)) $((i+3)) | "
+               "busybox sed 's/^/line /'; i=$((i+3)); "
                "busybox sleep 0.1 || sleep 1; done", "--constraint",
                f"node.hostname=={b.name}")
         with Follow(a, "ticks", "--no-task-ids") as f:
             wait_for("it is followed", lambda: "line 20\n" in f.text())
             leader.power_off()
-            wait_for("it goes on", lambda: "line 150\n" in f.text())
+            wait_for("it goes on", lambda: "line 450\n" in f.text())
             got = [int(line.rsplit(" ", 1)[1]) for line in
                    f.text().splitlines() if "line " in line]
-        check(got[:150] == list(range(1, 151)), got)
+        check(got[:450] == list(range(1, 451)), got)
