@@ -27,6 +27,7 @@ attach_client(struct daemon *d, const struct request *r, const struct task *t)
 			.attach_stdin = request_query_bool(r, "stdin"),
 			.attach_stdout = request_query_bool(r, "stdout"),
 			.attach_stderr = request_query_bool(r, "stderr"),
+			.marks_end = request_query_bool(r, "marksEnd"),
 			.detach_keys = request_query(r, "detachKeys"),
 		},
 	};
@@ -40,8 +41,10 @@ attach_client(struct daemon *d, const struct request *r, const struct task *t)
 			     "read the logs instead");
 		return;
 	}
-	client = http_take_with_head(
-		d->http, r->id, c->tty ? EXEC_RAW : EXEC_FRAMES, &head, &typed);
+	client = http_take_with_head(d->http, r->id,
+				     exec_has_frames(&o.config) ? EXEC_FRAMES
+								: EXEC_RAW,
+				     &head, &typed);
 	o.head = buf_cstr(&head);
 	o.typed = (struct bytes){ (const uint8_t *)typed.p, typed.len };
 	order = spawn_order(&exec_order_type, &o);

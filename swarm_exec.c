@@ -335,7 +335,8 @@ start(struct exec *x, const struct request *r)
 		x->request_id = r->id;
 	else
 		client = http_hijack(x->d->http, r->id,
-				     x->config.tty ? EXEC_RAW : EXEC_FRAMES,
+				     exec_has_frames(&x->config) ? EXEC_FRAMES
+								 : EXEC_RAW,
 				     &typed);
 	if (run(x, client, &typed, &e) == 0)
 		return;

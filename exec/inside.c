@@ -116,19 +116,6 @@ read_control(struct inside *s)
 	return heard;
 }
 
-/* A client that sees the end of the data asks for the exit code at once. */
-static void
-end(struct inside *s)
-{
-	struct pollfd p = { .fd = s->control, .events = POLLIN };
-
-	tell_number(s, INSIDE_EXIT, s->code);
-	while (s->control >= 0 && poll(&p, 1, HEARD_MS) == 1 &&
-	       !read_control(s))
-		;
-	fs_closep(&s->client);
-}
-
 /* ---- from the client to the command ---------------------------------- */
 
 static void
@@ -157,16 +144,17 @@ lose_client(struct inside *s)
 	}
 }
 
-static void
+/* Returns true if the user has typed the detach keys. */
+static bool
 read_client(struct inside *s)
 {
 	ssize_t n = recv(s->client, s->up.p, PIECE_MAX, MSG_DONTWAIT);
 
 	if (n < 0 && (errno == EAGAIN || errno == EINTR))
-		return;
+		return false;
 	if (n < 0) {
 		lose_client(s);
-		return;
+		return false;
 	}
 	s->typed_all = n == 0;
 	s->up.at = 0;
@@ -175,9 +163,9 @@ read_client(struct inside *s)
 		close_input(s);
 	else if (s->command.in < 0)
 		s->up.len = 0; /* nothing reads it */
-	else if (s->order.config.tty &&
-		 detach_keys_take(&s->keys, s->up.p, &s->up.len))
-		lose_client(s);
+	else if (s->order.config.tty)
+		return detach_keys_take(&s->keys, s->up.p, &s->up.len);
+	return false;
 }
 
 static void
@@ -240,7 +228,7 @@ read_command(struct inside *s, int stream)
 	if (s->client < 0 || !wants(s, stream))
 		return;
 	put_frame_head(s->down.p, stream, (size_t)n);
-	s->down.at = s->order.config.tty ? FRAME_HEAD : 0;
+	s->down.at = exec_has_frames(&s->order.config) ? 0 : FRAME_HEAD;
 	s->down.len = FRAME_HEAD + (size_t)n;
 }
 
@@ -257,6 +245,42 @@ write_client(struct inside *s)
 		lose_client(s);
 	if (d->at == d->len)
 		d->at = d->len = 0;
+}
+
+static void
+flush_client(struct inside *s)
+{
+	while (s->client >= 0 && s->down.len > 0) {
+		(void)poll(&(struct pollfd){ s->client, POLLOUT, 0 }, 1, -1);
+		write_client(s);
+	}
+}
+
+/* Closes the connection of a client that has got all that is meant for it. */
+static void
+dismiss_client(struct inside *s)
+{
+	if (s->order.config.marks_end) {
+		flush_client(s);
+		put_frame_head(s->down.p, 0, 0);
+		s->down.at = 0;
+		s->down.len = FRAME_HEAD;
+		flush_client(s);
+	}
+	fs_closep(&s->client);
+}
+
+/* A client that sees the end of the data asks for the exit code at once. */
+static void
+end(struct inside *s)
+{
+	struct pollfd p = { .fd = s->control, .events = POLLIN };
+
+	tell_number(s, INSIDE_EXIT, s->code);
+	while (s->control >= 0 && poll(&p, 1, HEARD_MS) == 1 &&
+	       !read_control(s))
+		;
+	dismiss_client(s);
 }
 
 /* ---- the loop -------------------------------------------------------- */
@@ -302,8 +326,11 @@ handle(struct inside *s, const struct pollfd v[FDS])
 	/* One piece at a time. */
 	if (v[ERRORS].revents != 0 && s->down.len == 0)
 		read_command(s, 1);
-	if (s->client >= 0 && (v[CLIENT].revents & POLLIN) != 0)
-		read_client(s);
+	if (s->client >= 0 && (v[CLIENT].revents & POLLIN) != 0 &&
+	    read_client(s)) {
+		dismiss_client(s);
+		lose_client(s);
+	}
 	if (s->client >= 0 && (v[CLIENT].revents & POLLOUT) != 0)
 		write_client(s);
 	if (s->client >= 0 && (v[CLIENT].revents & (POLLHUP | POLLERR)) != 0 &&
@@ -405,20 +432,21 @@ refuse(struct inside *s, const struct err *e)
 		   "Content-Length: %zu\r\n\r\n%s",
 		   body.len, buf_cstr(&body));
 	(void)send(s->client, answer.p, answer.len, MSG_NOSIGNAL);
+	fs_closep(&s->client);
 }
 
 static void
 explain(struct inside *s, const struct err *e)
 {
 	const bool tty = s->order.config.tty;
-	const size_t head = tty ? 0 : FRAME_HEAD;
+	const size_t head = exec_has_frames(&s->order.config) ? FRAME_HEAD : 0;
 	char text[FRAME_HEAD + ERR_MSG_MAX + 2];
 	int len = snprintf(text + head, sizeof(text) - head, "%s%s\n", e->msg,
 			   tty ? "\r" : "");
 
 	tell(s, INSIDE_WHY, e->msg);
-	if (!tty)
-		put_frame_head(text, 1, (size_t)len);
+	if (head > 0)
+		put_frame_head(text, tty ? 0 : 1, (size_t)len);
 	if (s->client >= 0)
 		(void)send(s->client, text, head + (size_t)len,
 			   MSG_NOSIGNAL | MSG_DONTWAIT);

@@ -16,7 +16,8 @@ TYPE(exec_config, "ExecConfig",
 	STRING(working_dir, "WorkingDir", 8, OMIT),
 	STRINGS(env, "Env", 9, OMIT),
 	STRINGS(cmd, "Cmd", 10, OMIT),
-	BOOL(hang_up, "HangUp", 11, OMIT));
+	BOOL(hang_up, "HangUp", 11, OMIT),
+	BOOL(marks_end, "MarksEnd", 12, OMIT));
 #undef THIS
 
 #define THIS struct exec_start
@@ -51,3 +52,9 @@ TYPE(forward_order, "ForwardOrder",
 	BYTES(typed, "Typed", 2, OMIT));
 #undef THIS
 /* clang-format on */
+
+bool
+exec_has_frames(const struct exec_config *c)
+{
+	return !c->tty || c->marks_end;
+}

@@ -1,7 +1,7 @@
 /*
  * exec.h - commands that clients run in containers, as with "docker exec": the
  * bodies of Docker's requests, and the order for the process that runs one
- * (exec/inside.h). Only field tables.
+ * (exec/inside.h).
  */
 #ifndef CORE_MODEL_EXEC_H
 #define CORE_MODEL_EXEC_H
@@ -16,12 +16,18 @@ struct exec_config {
 	/* Its terminal hangs up when the client is gone, as one of ssh does.
 	 * Not Docker's, whose commands go on. */
 	bool hang_up;
+	/* All output has frames, also that of a terminal, and an empty frame is
+	 * its end. Not Docker's, whose clients cannot tell the end from a
+	 * connection that broke. */
+	bool marks_end;
 	const char *detach_keys; /* "ctrl-p,ctrl-q"; NULL: that */
 	const char *user;	 /* NULL: the container's */
 	const char *working_dir; /* NULL: the container's */
 	struct strings env;
 	struct strings cmd;
 };
+
+bool exec_has_frames(const struct exec_config *c);
 
 /* POST /exec/{id}/start */
 struct exec_start {

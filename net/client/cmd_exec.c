@@ -23,6 +23,7 @@ read_config(struct cli *cli, const struct parsed *p, struct exec_config *ret,
 		.attach_stderr = !detach,
 		.tty = flag_bool(p, "tty"),
 		.privileged = flag_bool(p, "privileged"),
+		.marks_end = true,
 		.detach_keys = flag_str(p, "detach-keys"),
 		.user = flag_str(p, "user"),
 		.working_dir = flag_str(p, "workdir"),
@@ -113,6 +114,23 @@ container_exec_start(struct cli *cli, const char *path,
 	return rc;
 }
 
+/* Adds what is known of a command whose connection broke to the message. */
+static int
+explain_break(struct cli *cli, const char *path, struct err *e)
+{
+	struct err broke = *e;
+	json_t *it = NULL;
+	int rc = cli_get(cli, arena_printf(&cli->arena, "%s/json", path), &it,
+			 e);
+	bool runs = tree_bool(it, "Running");
+
+	json_decref(it);
+	if (rc < 0 && rc != -ENOENT)
+		return err_wrap(e, rc, "%s", broke.msg);
+	return err_set(e, -ECONNRESET, "%s%s", broke.msg,
+		       runs ? "; the command goes on" : "");
+}
+
 static int
 start(struct cli *cli, const char *path, const struct exec_config *c,
       struct err *e)
@@ -123,6 +141,8 @@ start(struct cli *cli, const char *path, const struct exec_config *c,
 	if (rc == 0) {
 		rc = container_stream_run(cli, &s, e);
 		(void)close(s.fd);
+		if (rc == -ECONNRESET)
+			rc = explain_break(cli, path, e);
 	}
 	buf_fini(&s.first);
 	return rc;

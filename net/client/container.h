@@ -25,7 +25,7 @@ int task_named(struct cli *cli, const char *ref, const char **ret_id,
 struct container_stream {
 	int fd;
 	struct buf first; /* what came with the answer */
-	bool tty;	  /* a terminal, whose data have no frames */
+	bool tty;	  /* the container has a terminal */
 	bool input;	  /* pass stdin on */
 	/* Requests the terminal's size, as "POST PATH?h=..&w=..". */
 	const char *resize;
@@ -35,7 +35,9 @@ struct container_stream {
 	const char *kill;
 };
 
-/* Passes data on until the container's side closes the connection. */
+/* Passes data on until the container's side ends the stream, which must have
+ * been requested with exec_config.marks_end. Fails with -ECONNRESET if the
+ * connection ends before that. */
 int container_stream_run(struct cli *cli, struct container_stream *s,
 			 struct err *e);
 

@@ -25,6 +25,7 @@ struct talk {
 	/* of the frame that is being read */
 	unsigned char head[FRAME_HEAD];
 	size_t head_len, left;
+	bool ended; /* the empty frame has arrived */
 	/* typed, and not sent yet, from offset at */
 	char typed[PIECE_MAX];
 	size_t at, typed_len;
@@ -132,15 +133,15 @@ give_terminal_back(struct talk *t)
 
 /* ---- data ------------------------------------------------------------ */
 
-/* A stream without frames goes to stdout. */
 static int
 show(struct talk *t, const char *p, size_t len, struct err *e)
 {
-	while (len > 0) {
-		FILE *to = t->cli->out;
-		size_t n = len;
+	while (len > 0 && !t->ended) {
+		FILE *to =
+			t->head[0] == FRAME_STDERR ? t->cli->err : t->cli->out;
+		size_t n = min_u64(len, t->left);
 
-		if (!t->s->tty && t->left == 0) {
+		if (t->left == 0) {
 			const unsigned char *h = t->head;
 
 			t->head[t->head_len++] = (unsigned char)*p++;
@@ -150,14 +151,10 @@ show(struct talk *t, const char *p, size_t len, struct err *e)
 			t->head_len = 0;
 			t->left = (size_t)h[4] << 24 | (size_t)h[5] << 16 |
 				  (size_t)h[6] << 8 | h[7];
+			t->ended = t->left == 0;
 			continue;
 		}
-		if (!t->s->tty) {
-			n = min_u64(n, t->left);
-			t->left -= n;
-			if (t->head[0] == FRAME_STDERR)
-				to = t->cli->err;
-		}
+		t->left -= n;
 		(void)fwrite(p, 1, n, to);
 		if (to == t->cli->err)
 			(void)fflush(to);
@@ -169,20 +166,18 @@ show(struct talk *t, const char *p, size_t len, struct err *e)
 	return 0;
 }
 
-/* Returns 1, 0 at the end, or -errno. */
 static int
 read_stream(struct talk *t, struct err *e)
 {
 	ssize_t n = recv(t->s->fd, t->piece, sizeof(t->piece), MSG_DONTWAIT);
 
 	if (n < 0 && (errno == EAGAIN || errno == EINTR))
-		return 1;
-	if (n < 0)
-		return err_set(e, -errno, "the connection broke: %s",
-			       strerror(errno));
-	if (show(t, t->piece, (size_t)n, e) < 0)
-		return -EIO;
-	return n > 0;
+		return 0;
+	if (n <= 0)
+		return err_set(e, -ECONNRESET,
+			       "the connection to the container broke, so its "
+			       "output may be incomplete");
+	return show(t, t->piece, (size_t)n, e);
 }
 
 static void
@@ -236,7 +231,7 @@ turn(struct talk *t, struct err *e)
 			       t->s->name);
 	if (poll(v, ARRAY_LEN(v), -1) < 0)
 		return errno == EINTR
-			       ? 1
+			       ? 0
 			       : err_set(e, -errno, "cannot wait for data: %s",
 					 strerror(errno));
 	if ((v[2].revents & POLLERR) != 0) {
@@ -247,23 +242,22 @@ turn(struct talk *t, struct err *e)
 		read_typed(t);
 	if ((v[0].revents & POLLOUT) != 0)
 		send_typed(t);
-	return (v[0].revents & ~POLLOUT) != 0 ? read_stream(t, e) : 1;
+	return (v[0].revents & ~POLLOUT) != 0 ? read_stream(t, e) : 0;
 }
 
 int
 container_stream_run(struct cli *cli, struct container_stream *s, struct err *e)
 {
 	struct talk *t = mem_new(sizeof(*t));
-	int r = 1;
+	int r;
 
 	t->cli = cli;
 	t->s = s;
 	t->typed_all = !s->input;
 	take_terminal(t);
 	take_signals(t, true);
-	if (show(t, s->first.p, s->first.len, e) < 0)
-		r = -EIO;
-	while (r > 0)
+	r = show(t, s->first.p, s->first.len, e);
+	while (r == 0 && !t->ended)
 		r = turn(t, e);
 	take_signals(t, false);
 	give_terminal_back(t);

@@ -1,4 +1,5 @@
 """Commands that a user runs in a container, by our client and by Docker's."""
+import contextlib
 import os
 import pty
 import re
@@ -9,7 +10,7 @@ import time
 
 import images
 from cluster import Cluster
-from node import SWARM, Node, check, check_in, curl, wait_for
+from node import SWARM, Node, check, check_in, curl, processes, wait_for
 
 CLIENTS = (SWARM, "docker")
 
@@ -199,8 +200,43 @@ def test_a_container_of_another_host():
         time.sleep(1)
         worker.power_off()
         said = client.communicate(timeout=40)[1].decode()
+        check_in("the connection to the container broke", said)
         check_in(f"cannot reach node {worker.name}", said)
         check(client.returncode == 1, client.returncode)
+
+
+def breaks(m, *words):
+    """Runs a command of the client, and kills the process that carries its
+    stream to the other host. Returns the exit code and stderr."""
+    client = subprocess.Popen(
+        [SWARM, "-H", m.host, *words, "sh", "-c", "echo one; sleep 5; echo two"],
+        stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+    try:
+        check_in(b"one", client.stdout.readline())
+        for pid in processes("\0reach\0"):
+            with contextlib.suppress(OSError):  # it has ended
+                if m.owns(pid, os.stat(f"/proc/{m.inner}/ns/pid").st_ino):
+                    os.kill(pid, signal.SIGKILL)
+        out, said = client.communicate(timeout=60)
+    finally:
+        client.kill()
+    check(out == b"", out)
+    return client.returncode, said.decode()
+
+
+def test_a_connection_that_breaks_is_no_success():
+    """Both hosts and the command go on, as after a firewall has dropped the
+    connection. A script must not take a part of the output for all of it."""
+    with Cluster(managers=1, workers=1) as c:
+        m, worker = c.hosts
+        worker.swarm("image", "load", "-i", images.busybox(c.dir))
+        m.create("--name", "box", "--constraint", "node.role==worker",
+                 "--no-resolve-image", "busybox", "sleep", "1000")
+        for words, want in ((("exec", "box"), 1), (("exec", "-t", "box"), 1),
+                            (("run", "--on", worker.name, "busybox"), 255)):
+            code, said = breaks(m, *words)
+            check(code == want, (words, code, said))
+            check_in("the connection to the container broke", said)
 
 
 def test_dockers_client_watches_and_stops_a_container():
