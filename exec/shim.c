@@ -366,6 +366,7 @@ on_init_exited(struct shim *s, int code)
 	s->state.oom_killed = cgroup_oom_killed(s->dir);
 	s->kill_ms = 0;
 	fs_closep(&s->init_pidfd);
+	shim_attach_make_room(s);
 	s->drain_ms = shim_now_ms() + DRAIN_MS;
 }
 

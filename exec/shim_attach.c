@@ -16,6 +16,9 @@
 #include "exec/pass_fd.h"
 #include "exec/shim_impl.h"
 
+/* Twice what a container can leave in a pipe: /proc/sys/fs/pipe-max-size. */
+#define REST_BYTES (2 << 20)
+
 static void
 drop(struct shim_client *c)
 {
@@ -126,6 +129,18 @@ shim_attach_again(struct shim *s, int stream, const char *p, size_t len)
 		late |= c->late[stream];
 	}
 	return !late;
+}
+
+void
+shim_attach_make_room(struct shim *s)
+{
+	for (int i = 0; i < SHIM_CLIENTS_MAX; i++)
+		for (int k = 0; k < 2 && s->clients[i].out[k] >= 0; k++)
+			/* If it fails, the shim waits a while for the client.
+			 */
+			(void)setsockopt(s->clients[i].out[k], SOL_SOCKET,
+					 SO_SNDBUFFORCE, &(int){ REST_BYTES },
+					 sizeof(int));
 }
 
 static bool

@@ -105,6 +105,9 @@ void shim_attach_created(struct shim *s); /* answers those that wait */
  * call shim_attach_again() with the same piece later. */
 bool shim_attach_put(struct shim *s, int stream, const char *p, size_t len);
 bool shim_attach_again(struct shim *s, int stream, const char *p, size_t len);
+/* The container has ended: lets the rest of its output wait in the clients'
+ * sockets, so that they can read it when the shim is gone. */
+void shim_attach_make_room(struct shim *s);
 bool shim_attach_is_late(const struct shim *s);
 void shim_attach_drop(struct shim *s, bool only_late);
 void shim_attach_size(struct shim *s, const char *size);

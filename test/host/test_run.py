@@ -277,6 +277,25 @@ def test_a_restart_brings_a_task_back():
                  n.docker("run", "--name", "once.1", "busybox", ok=False))
 
 
+def test_a_slow_reader_gets_the_last_output():
+    """The container ends while all buffers on the way are full."""
+    with Node() as n:
+        n.init()
+        n.swarm("image", "load", "-i", images.busybox(n.dir))
+        p = subprocess.Popen(
+            [SWARM, "-H", n.host, "run", "--name", "dump", "busybox", "sh",
+             "-c", "i=0; while printf '%03999d\\n' 0; do i=$((i+1)); "
+             "echo $i >>/lines; done & sleep 3; busybox tail -n 1 /lines >&2"],
+            stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+        try:
+            wait_for("it has ended", lambda: states(n) == {"dump": "exited"})
+            out, written = p.communicate(timeout=60)
+        finally:
+            p.kill()
+        check(p.returncode == 0, written)
+        check(out.count(b"\n") >= int(written) > 0, (len(out), written))
+
+
 def test_its_client_leaves():
     """With the detach keys, after three signals, or without a reader."""
     with Node() as n:
