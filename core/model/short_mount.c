@@ -41,6 +41,11 @@ short_mount_read(const char *s, struct arena *a, struct mount *m, struct err *e)
 	const char *at = s + source + (s[source] == ':');
 	int r = 0;
 
+	if (s[0] == '/' && s[source] == '\0') {
+		*m = (struct mount){ .type = MOUNT_VOLUME,
+				     .target = arena_strdup(a, s) };
+		return 0;
+	}
 	target = strcspn(at, ":");
 	if (source == 0 || target == 0 || *at != '/')
 		return err_set(e, -EINVAL, "invalid volume specification: '%s'",

@@ -159,8 +159,8 @@ def test_volumes_without_a_name_outlive_the_container():
         check(name in volumes(), "it has a name now")
         n.swarm("volume", "prune", "-f")
         check(volumes() == [], "nothing names them")
-        n.docker("run", "-d", "--name", "db", "db:1")
-        check(len(volumes()) == 1, volumes())
+        n.swarm("run", "-d", "--name", "db", "-v", "/more", "db:1")
+        check(len(volumes()) == 2, volumes())
         n.swarm("rm", "-f", "-v", "db")
         wait_for("rm -v removes it", lambda: volumes() == [])
         check(run(n, "docker", "--rm", "--mount", "type=volume,source=named,"
