@@ -195,6 +195,10 @@ def test_tasks_leave_a_lost_host():
             check_in("?", text(b, ".away:not(.queue) .task"))
             click(b, "it", ".queue .task", "box.1")
             b.see("why", "$('view').innerText.includes('no suitable node')")
+            click(b, "another check", "#again:enabled")
+            b.see("the lost host before all notes", f"""$('findings')
+                .firstChild?.innerText.includes('{lost.name}') &&
+                $('findings').firstChild.innerText.startsWith('problem')""")
             if "SHOTS" in os.environ:
                 b.shot(os.path.join(os.environ["SHOTS"], "lost.png"))
             check(b.complaints() == [], b.complaints())

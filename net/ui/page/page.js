@@ -683,6 +683,18 @@ function openShell(t) {
 
 // ---- the doctor's checks ------------------------------------------------
 
+// The worst come first.
+function addFinding(line) {
+	const list = $('findings');
+	const className = { problem: 'bad', warning: 'warn' }[line.Level] || '';
+	const rank = (name) => ['bad', 'warn', ''].indexOf(name);
+	const milder = [...list.children].find((li) => rank(li.firstChild.className) > rank(className));
+	list.insertBefore(make('li', {},
+		make('b', { className, textContent: `${line.Level}: ${line.Check}` }),
+		make('span', { textContent: line.Text }),
+		make('span', { className: 'quiet', textContent: line.Advice || '' })), milder ?? null);
+}
+
 function takeFinding(line) {
 	if (line.Progress)
 		say($('progress'), `Checking: ${line.Progress.Done} of ${count(line.Progress.Of, 'host')}`);
@@ -690,10 +702,7 @@ function takeFinding(line) {
 		say($('progress'), line.Summary.Problems ? count(line.Summary.Problems, 'problem') :
 			`${count(line.Summary.Examined, 'host')} checked, all is well`);
 	else if (line.Level !== 'ok')
-		$('findings').append(make('li', {},
-			make('b', { className: { problem: 'bad', warning: 'warn' }[line.Level] || '', textContent: `${line.Level}: ${line.Check}` }),
-			make('span', { textContent: line.Text }),
-			make('span', { className: 'quiet', textContent: line.Advice || '' })));
+		addFinding(line);
 }
 
 async function examine() {
