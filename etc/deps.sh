@@ -38,7 +38,7 @@ tests='clang:clang clang-format:clang-format binutils:readelf
 	umoci:umoci strace:strace man-db:man mandoc:mandoc python3:python3
 	docker.io:dockerd docker-registry:docker-registry openssl:openssl
 	prometheus:promtool python3-docker ansible:ansible-playbook
-	docker-compose:docker-compose
+	python3-jsondiff docker-compose:docker-compose
 	nginx-light:nginx redis-server:redis-server postgresql:pg_ctlcluster
 	skopeo:skopeo wrk:wrk openssh-server:sshd chromium?
 	xz-utils:xz zstd:zstd e2fsprogs:mkfs.ext4 clang-tidy:clang-tidy cppcheck:cppcheck

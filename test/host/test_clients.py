@@ -115,6 +115,14 @@ PLAY = """
         {name: box, state: absent, force_kill: true}
     - community.docker.docker_network: {name: own, state: absent}
     - community.docker.docker_swarm_service: {name: web, state: absent}
+    - community.docker.docker_stack: &stack
+        name: blog
+        resolve_image: never
+        compose: [{version: "3.8", services: {web: {image: swarm/whoami}}}]
+    - community.docker.docker_stack: *stack
+      register: deployed
+    - assert: {that: not deployed.changed}
+    - community.docker.docker_stack: {name: blog, state: absent}
     - community.docker.docker_swarm_info: {nodes: true}
       register: swarm
     - assert: {that: swarm.nodes | length == 1}
