@@ -18,6 +18,7 @@
 #include "core/base/str.h"
 #include "exec/api_socket.h"
 #include "exec/fs.h"
+#include "exec/linger.h"
 #include "exec/say.h"
 #include "exec/slim.h"
 #include "net/registry/door.h"
@@ -26,6 +27,7 @@
 
 #define BACKLOG 128
 #define PROCESSES_MAX 256 /* at once; more clients are refused */
+#define REFUSED_S 5	  /* for a client to read why it is refused */
 #define ORDER_MAX 65536
 #define API_FD 3
 
@@ -52,7 +54,7 @@ on_plain_client(void *ctx, int fd)
 {
 	const struct door *door = ctx;
 
-	socket_options(fd);
+	socket_options_patient(fd);
 	http_server_take(door->d->http, fd);
 }
 
@@ -192,7 +194,10 @@ door_main(int argc, char **argv)
 				    &a, &f, &e);
 	if (r == 0)
 		r = door_answer(&f, STDOUT_FILENO, API_FD, &e);
-	if (r < 0)
+	if (r < 0) {
 		say_refused(&e);
+		(void)alarm(REFUSED_S);
+	}
+	linger(STDOUT_FILENO);
 	exit(0); /* see slim.h */
 }

@@ -16,6 +16,7 @@
 #include "core/base/str.h"
 #include "core/model/reach.h"
 #include "exec/fs.h"
+#include "exec/linger.h"
 #include "exec/slim.h"
 #include "net/registry/reach.h"
 
@@ -163,5 +164,6 @@ reach_main(int argc, char **argv)
 		r = reach(&o, STDOUT_FILENO, &e);
 	if (r < 0)
 		explain(str_or(o.hostname, ""), &e);
+	linger(STDOUT_FILENO);
 	exit(0); /* see slim.h */
 }

@@ -22,6 +22,7 @@
 #include "core/model/sharing.h"
 #include "exec/image/confine.h"
 #include "exec/image/shelf.h"
+#include "exec/linger.h"
 #include "exec/say.h"
 #include "net/registry/serve.h"
 
@@ -126,6 +127,8 @@ run_child(struct serve_config *c, int dir)
 	r = answer(c, dir, &e);
 	if (r < 0)
 		say(SAY_DEBUG, "images for another node: %s", e.msg);
+	if (c->api_fd >= 0 && c->api_end_fd < 0) /* a manager has the API */
+		linger(c->fd);
 	_exit(r < 0 ? 1 : 0);
 }
 

@@ -23,6 +23,7 @@
 #include "exec/detach_keys.h"
 #include "exec/fs.h"
 #include "exec/inside_impl.h"
+#include "exec/linger.h"
 #include "exec/runtime.h"
 #include "exec/slim.h"
 
@@ -267,6 +268,8 @@ dismiss_client(struct inside *s)
 		s->down.len = FRAME_HEAD;
 		flush_client(s);
 	}
+	if (s->client >= 0)
+		linger(s->client);
 	fs_closep(&s->client);
 }
 

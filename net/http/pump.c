@@ -24,36 +24,31 @@ would_block(void)
 	return errno == EAGAIN || errno == EINTR;
 }
 
+/* If the receiver has gone away, only this direction ends: what it has sent
+ * before may still be on its way. */
 static void
-end(struct way *w)
-{
-	w->ended = true;
-	w->len = 0;
-	(void)shutdown(w->to, SHUT_WR);
-}
-
-/* Returns false if one side has gone away. */
-static bool
 move(struct way *w)
 {
 	ssize_t n;
 
 	if (w->len == 0) {
 		n = recv(w->from, w->piece, sizeof(w->piece), MSG_DONTWAIT);
-		if (n < 0)
-			return would_block();
+		if (n < 0 && would_block())
+			return;
 		w->at = 0;
-		w->len = (size_t)n;
-		if (n == 0)
-			end(w);
-		return true;
+		w->len = n > 0 ? (size_t)n : 0;
+		w->ended = n <= 0;
+		if (w->ended)
+			(void)shutdown(w->to, SHUT_WR);
+		return;
 	}
 	n = send(w->to, w->piece + w->at, w->len, MSG_DONTWAIT | MSG_NOSIGNAL);
-	if (n < 0)
-		return would_block();
+	if (n < 0) {
+		w->ended = !would_block();
+		return;
+	}
 	w->at += (size_t)n;
 	w->len -= (size_t)n;
-	return true;
 }
 
 static void
@@ -89,11 +84,18 @@ pump(int a, int b, const void *first, size_t len)
 
 		watch(&w[0], &v[0], &v[1]);
 		watch(&w[1], &v[1], &v[0]);
+		/* Without events it would only repeat its hang-up. */
+		for (int i = 0; i < 2; i++)
+			if (v[i].events == 0 && w[1 - i].ended)
+				v[i].fd = -1;
 		if (poll(v, 2, -1) < 0 && errno != EINTR)
 			break;
-		for (int i = 0; alive && i < 2; i++)
+		for (int i = 0; i < 2; i++) {
+			w[i].ended |=
+				(v[1 - i].revents & (POLLHUP | POLLERR)) != 0;
 			if (!w[i].ended)
-				alive = move(&w[i]);
+				move(&w[i]);
+		}
 	}
 	mem_free(w);
 }

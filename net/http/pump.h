@@ -4,8 +4,9 @@
 
 #include <stddef.h>
 
-/* Sends the first len bytes to b before those of a. Returns when both have
- * ended, or one of them has gone away. Closes neither. */
+/* Sends the first len bytes to b before those of a. Returns when both
+ * directions have ended, also because one side has gone away. Closes neither.
+ */
 void pump(int a, int b, const void *first, size_t len);
 
 #endif

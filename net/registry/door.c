@@ -5,7 +5,6 @@
 #include <signal.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/time.h>
 #include <unistd.h>
 
 #include "core/base/arena.h"
@@ -20,8 +19,6 @@
 #include "net/tls/suites.h"
 
 #define SHAKE_S 15 /* for the whole handshake */
-#define LINGER_S 2 /* for the client to read the last data */
-#define LINGERS 16 /* pieces that are ignored then */
 #define PORT_TLS 2376
 #define PORT_PLAIN 2375
 
@@ -163,21 +160,6 @@ shake(struct door *d, struct err *e)
 	return 0;
 }
 
-/* If input were left when the socket is closed, the client would lose the last
- * data. */
-static void
-linger(int fd)
-{
-	const struct timeval limit = { .tv_sec = LINGER_S };
-	char ignored[65536];
-
-	(void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit));
-	(void)shutdown(fd, SHUT_WR);
-	for (int i = 0; i < LINGERS; i++)
-		if (recv(fd, ignored, sizeof(ignored), 0) <= 0)
-			break;
-}
-
 int
 door_answer(const struct door_files *f, int client, int api, struct err *e)
 {
@@ -187,14 +169,13 @@ door_answer(const struct door_files *f, int client, int api, struct err *e)
 			    &d->identity, e);
 
 	d->client = client;
-	socket_options(client);
+	socket_options_patient(client);
 	(void)alarm(SHAKE_S);
 	if (r == 0)
 		r = shake(d, e);
 	(void)alarm(0);
 	if (r == 0) /* it says only how the client left */
 		(void)duplex_plain(&d->tls.eng, client, api, &end);
-	linger(client);
 	ip_cert_fini(&d->for_clients);
 	authorities_close(&d->authorities);
 	identity_close(&d->identity);

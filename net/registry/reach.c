@@ -75,7 +75,7 @@ connect_to(struct reached *s, const char *addr, struct err *e)
 			       errno == EINPROGRESS ? "it does not answer"
 						    : strerror(errno),
 			       to.port);
-	socket_options(s->fd);
+	socket_options_patient(s->fd);
 	return 0;
 }
 

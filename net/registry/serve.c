@@ -337,7 +337,7 @@ serve(struct serve_config *config, struct err *e)
 	s->parser = http_parser_new(HTTP_READS_REQUESTS);
 	limit_silence(config->fd, SHAKE_S);
 	/* Without TCP_NODELAY, a handshake waits twice for 40 ms. */
-	socket_options(config->fd);
+	socket_options_patient(config->fd);
 	r = shake(s, e);
 	limit_silence(config->fd, SILENCE_S);
 	if (r == 0)

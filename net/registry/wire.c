@@ -458,7 +458,7 @@ wire_pass(struct wire *w, int fd)
 {
 	struct err ignored; /* it says only how the other side left */
 
-	socket_options(w->fd);
+	socket_options_patient(w->fd);
 	if (w->tls)
 		(void)duplex_plain(&w->client.eng, w->fd, fd, &ignored);
 	else

@@ -81,12 +81,18 @@ option(int fd, int level, int name, int value)
 }
 
 void
-socket_options(int fd)
+socket_options_patient(int fd)
 {
 	option(fd, IPPROTO_TCP, TCP_NODELAY, 1);
-	option(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, USER_TIMEOUT_MS);
 	option(fd, IPPROTO_TCP, TCP_KEEPIDLE, KEEP_IDLE_S);
 	option(fd, IPPROTO_TCP, TCP_KEEPINTVL, KEEP_INTERVAL_S);
 	option(fd, IPPROTO_TCP, TCP_KEEPCNT, KEEP_PROBES);
 	option(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
+}
+
+void
+socket_options(int fd)
+{
+	socket_options_patient(fd);
+	option(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, USER_TIMEOUT_MS);
 }

@@ -15,5 +15,9 @@ int listen_at(const struct ip *ip, uint16_t port, int backlog);
 /* For a connection to another node: small pieces are sent at once, and a peer
  * that is silently lost is noticed within seconds. */
 void socket_options(int fd);
+/* The same for a peer that may stop reading for any time, as "less" does, which
+ * the above would take for a loss. The kernel then notices a lost peer quickly
+ * only while there is nothing to send: the caller needs a limit of its own. */
+void socket_options_patient(int fd);
 
 #endif

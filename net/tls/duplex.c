@@ -2,8 +2,12 @@
 #include "net/tls/duplex.h"
 
 #include <errno.h>
+#include <linux/sockios.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #include "core/base/buf.h"
@@ -18,6 +22,10 @@
 #define FRAME_MAX (RECORD_MAX - FRAME_HEAD)
 #define PIECE_MAX (4 * FRAME_MAX)
 #define RAW_MAX 65536
+/* A peer is lost if it has answered nothing for this long and this often. */
+#define LOST_MS 7000
+#define LOST_TRIES 3
+#define LOOK_MS 1000
 
 struct duplex {
 	br_ssl_engine_context *tls;
@@ -193,6 +201,17 @@ say_broken(struct err *e)
 	return err_set(e, -errno, "the connection broke: %s", strerror(errno));
 }
 
+/* If the peer has closed the connection, the bytes count as sent: its last data
+ * may still wait here, and receiving finds the end after them. */
+static ssize_t
+transmit(const struct duplex *d, const void *p, size_t len)
+{
+	ssize_t n = send(d->tls_fd, p, len, MSG_DONTWAIT | MSG_NOSIGNAL);
+
+	return n < 0 && (errno == EPIPE || errno == ECONNRESET) ? (ssize_t)len
+								: n;
+}
+
 /* Once all data are sent. */
 static int
 send_end(struct duplex *d, struct err *e)
@@ -203,7 +222,7 @@ send_end(struct duplex *d, struct err *e)
 		d->end = half_close(d->tls, d->end_room, &d->end_len);
 	if (d->end_len == 0)
 		return 0;
-	n = send(d->tls_fd, d->end, d->end_len, MSG_DONTWAIT | MSG_NOSIGNAL);
+	n = transmit(d, d->end, d->end_len);
 	if (n < 0)
 		return would_block() ? 0 : say_broken(e);
 	d->end += n;
@@ -224,7 +243,7 @@ send_record(struct duplex *d, struct err *e)
 		return d->plain && d->told_end && d->out.len == 0
 			       ? send_end(d, e)
 			       : 0;
-	n = send(d->tls_fd, p, len, MSG_DONTWAIT | MSG_NOSIGNAL);
+	n = transmit(d, p, len);
 	if (n < 0)
 		return would_block() ? 0 : say_broken(e);
 	br_ssl_engine_sendrec_ack(d->tls, (size_t)n);
@@ -279,6 +298,28 @@ feed_tls(struct duplex *d)
 
 /* ---- the loop -------------------------------------------------------- */
 
+/* A peer that only does not read still answers the kernel's probes. */
+static bool
+is_lost(int fd)
+{
+	struct tcp_info t;
+	socklen_t len = sizeof(t);
+
+	return getsockopt(fd, IPPROTO_TCP, TCP_INFO, &t, &len) == 0 &&
+	       t.tcpi_last_ack_recv > LOST_MS &&
+	       (t.tcpi_retransmits >= LOST_TRIES ||
+		t.tcpi_probes >= LOST_TRIES);
+}
+
+/* Keepalive finds a lost peer only while there is nothing to send. */
+static bool
+is_sending(int fd)
+{
+	int bytes = 0;
+
+	return ioctl(fd, SIOCOUTQ, &bytes) == 0 && bytes > 0;
+}
+
 static void
 wait_for_more(struct duplex *d)
 {
@@ -294,10 +335,14 @@ wait_for_more(struct duplex *d)
 		v[1].events |= POLLIN;
 	if (d->down_len > 0)
 		v[1].events |= POLLOUT;
-	/* Without events it tells only that it is hung up, again and again. */
+	/* Without events they tell only of a hang-up, again and again. */
 	if (v[1].events == 0 && !may_leave)
 		v[1].fd = -1;
-	(void)poll(v, ARRAY_LEN(v), -1);
+	if (v[0].events == 0)
+		v[0].fd = -1;
+	if (is_lost(d->tls_fd)) /* the next turn finds the end */
+		(void)shutdown(d->tls_fd, SHUT_RDWR);
+	(void)poll(v, ARRAY_LEN(v), is_sending(d->tls_fd) ? LOOK_MS : -1);
 	if (may_leave && (v[1].revents & (POLLHUP | POLLERR)) != 0)
 		d->deaf = true;
 }

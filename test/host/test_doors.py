@@ -9,8 +9,8 @@ import subprocess
 
 import images
 from node import SWARM, Node, check, check_in, wait_for
-from test_exec import (CLIENTS, Terminal, container, run, streams,
-                       terminal)
+from test_exec import (CLIENTS, Terminal, container, run, stalls, streams,
+                       terminal, unread_input)
 from test_volumes import own_run, ping
 
 DOCKER = "/var/run/docker.sock"
@@ -247,7 +247,10 @@ def test_tcp_with_certificates():
         n.door = TCP
         try:
             # Its command goes on while the daemon restarts.
-            terminal(n, "docker", through(n))
+            box = through(n)
+            unread_input(n, box)
+            stalls(n, box)
+            terminal(n, "docker", box)
         finally:
             n.door = None
             del os.environ["DOCKER_TLS_VERIFY"], os.environ["DOCKER_CERT_PATH"]

@@ -239,6 +239,63 @@ def test_a_connection_that_breaks_is_no_success():
             check_in("the connection to the container broke", said)
 
 
+def unread_input(n, container_id):
+    """A command that ends while input still arrives loses no output."""
+    for client in CLIENTS:
+        for size in (2, 3000000) * 8:
+            with subprocess.Popen(["yes"], stdout=subprocess.PIPE) as yes:
+                code, out, said = run(n, client, "-i", container_id,
+                                      "busybox", "head", "-c", str(size),
+                                      stdin=yes.stdout)
+            check((code, len(out), said) == (0, size, b""),
+                  (client, code, len(out), said))
+
+
+def stalls(n, container_id):
+    """Both ends may stop reading for longer than a lost host is waited for."""
+    size, pause = 40 << 20, 12
+    start = f"{SWARM} -H {n.host} exec -i {container_id}"
+    jobs = [subprocess.Popen(["sh", "-c", line], stdout=subprocess.PIPE,
+                             stdin=subprocess.DEVNULL) for line in (
+        f"{start} busybox head -c {size} /dev/zero | (sleep {pause}; wc -c)",
+        f"head -c {size} /dev/zero | {start} sh -c 'sleep {pause}; "
+        "busybox wc -c'",
+        # It has ended long before the last of its output is read.
+        f"yes | {start} busybox head -c 2500000 | (sleep {pause}; wc -c)")]
+    try:
+        got = [int(j.communicate(timeout=90)[0] or 0) for j in jobs]
+    finally:
+        for j in jobs:
+            j.kill()
+    check(got == [size, size, 2500000], got)
+
+
+def test_streams_between_hosts_lose_nothing():
+    with Cluster(managers=1, workers=1) as c:
+        m, worker = c.hosts
+        worker.swarm("image", "load", "-i", images.busybox(c.dir))
+        m.create("--name", "box", "--constraint", "node.role==worker",
+                 "--no-resolve-image", "busybox", "sleep", "1000")
+        box = wait_for("it runs", lambda: m.live("box"))[0][
+            "Status"]["ContainerStatus"]["ContainerID"]
+        unread_input(worker, box)
+        unread_input(m, box)
+        stalls(m, box)
+        # The host is lost while data are on their way to it.
+        with subprocess.Popen(["yes"], stdout=subprocess.PIPE) as yes:
+            client = subprocess.Popen(
+                [SWARM, "-H", m.host, "exec", "-i", box, "sh", "-c",
+                 "echo reads; cat >/dev/null"], stdin=yes.stdout,
+                stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+            try:
+                client.stdout.readline()
+                worker.drop_from(m)
+                check_in(b"the connection to the container broke",
+                         client.communicate(timeout=60)[1])
+            finally:
+                client.kill()
+
+
 def test_dockers_client_watches_and_stops_a_container():
     """The service replaces a container that was stopped."""
     with Node() as n:
