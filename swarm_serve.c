@@ -29,10 +29,6 @@
 #define IDENTITY_MAX 65536
 #define IDLE_MS 10000
 #define LOOK_MS 500 /* for processes that have ended */
-/* At once: nodes that get images, to which the leader sends few others, and
- * managers that reach containers here. More mean that something is wrong. They
- * are told by a closed connection to ask elsewhere. */
-#define CONNECTIONS_MAX 64
 #define LISTEN_FD STDOUT_FILENO
 
 /* ---- a connection ---------------------------------------------------- */
@@ -142,7 +138,7 @@ accept_one(struct serve_config *c, int dir, unsigned *running)
 
 	if (fd < 0)
 		return;
-	if (*running < CONNECTIONS_MAX) {
+	if (*running < SERVE_CONNECTIONS_MAX) {
 		c->fd = fd;
 		pid = fork();
 		if (pid == 0)

@@ -104,6 +104,11 @@ shake(struct reached *s, const struct reach_order *o, struct err *e)
 	br_sslio_init(&s->io, eng, receive, s, transmit, s);
 	(void)br_sslio_flush(&s->io); /* chain_peer() says if it failed */
 	r = chain_peer(s->chain, &peer, e);
+	if (r == -EAGAIN)
+		return err_set(e, r,
+			       "it did not accept the connection: it takes %d "
+			       "at once, for commands and forwarded ports",
+			       SERVE_CONNECTIONS_MAX);
 	if (r == 0 && !str_eq(peer.node_id, o->node_id))
 		r = err_set(e, -EACCES, "%s is another node", o->addr);
 	return r;

@@ -47,6 +47,10 @@ struct serve_config {
 
 #define SERVE_TOKEN "Bearer " /* begins the header Authorization */
 #define SERVE_API "/v2/api"
+/* At once: nodes that get images, to which the leader sends few others, and
+ * managers that reach containers here, one for each command or forwarded
+ * connection. Further ones are closed. */
+#define SERVE_CONNECTIONS_MAX 256
 
 /* Answers requests until the peer closes the connection, or something fails. */
 int serve(struct serve_config *config, struct err *e);

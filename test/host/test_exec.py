@@ -5,6 +5,7 @@ import pty
 import re
 import select
 import signal
+import socket
 import subprocess
 import time
 
@@ -270,6 +271,24 @@ def stalls(n, container_id):
     check(got == [size, size, 2500000], got)
 
 
+def too_many(m, container_id):
+    """Requests that wait for the container take all connections of its host."""
+    with contextlib.ExitStack() as held:
+        for count in range(257):
+            s = held.enter_context(socket.socket(socket.AF_UNIX))
+            s.settimeout(60)
+            s.connect(m.sock)
+            s.sendall(f"POST /containers/{container_id}/wait HTTP/1.1\r\n"
+                      "Host: swarm\r\n\r\n".encode())
+            said = s.recv(4096)
+            if not said.startswith(b"HTTP/1.1 200"):
+                break
+        check(count > 200, (count, said))
+        check_in(b"it takes 256 at once", said + s.recv(4096))
+    wait_for("there is room again",
+             lambda: run(m, SWARM, container_id, "sh", "-c", ":")[0] == 0)
+
+
 def test_streams_between_hosts_lose_nothing():
     with Cluster(managers=1, workers=1) as c:
         m, worker = c.hosts
@@ -281,6 +300,7 @@ def test_streams_between_hosts_lose_nothing():
         unread_input(worker, box)
         unread_input(m, box)
         stalls(m, box)
+        too_many(m, box)
         # The host is lost while data are on their way to it.
         with subprocess.Popen(["yes"], stdout=subprocess.PIPE) as yes:
             client = subprocess.Popen(
