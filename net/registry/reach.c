@@ -106,8 +106,9 @@ shake(struct reached *s, const struct reach_order *o, struct err *e)
 	r = chain_peer(s->chain, &peer, e);
 	if (r == -EAGAIN)
 		return err_set(e, r,
-			       "it did not accept the connection: it takes %d "
-			       "at once, for commands and forwarded ports",
+			       "it did not complete the TLS handshake: is it "
+			       "overloaded, or at its limit? Of commands and "
+			       "forwarded connections, it takes %d at once",
 			       SERVE_CONNECTIONS_MAX);
 	if (r == 0 && !str_eq(peer.node_id, o->node_id))
 		r = err_set(e, -EACCES, "%s is another node", o->addr);
