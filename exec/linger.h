@@ -1,6 +1,6 @@
 /*
- * linger.h - ends a connection without losing what was sent on it. If a socket
- * is closed while input is unread, or more arrives later, the kernel resets the
+ * linger.h - ends a connection without losing its last output. If a socket is
+ * closed while input is unread, or more arrives later, the kernel resets the
  * connection and drops the output that the peer has not taken yet.
  */
 #ifndef EXEC_LINGER_H

@@ -136,8 +136,7 @@ shim_attach_make_room(struct shim *s)
 {
 	for (int i = 0; i < SHIM_CLIENTS_MAX; i++)
 		for (int k = 0; k < 2 && s->clients[i].out[k] >= 0; k++)
-			/* If it fails, the shim waits a while for the client.
-			 */
+			/* On failure, the client has ten seconds to read. */
 			(void)setsockopt(s->clients[i].out[k], SOL_SOCKET,
 					 SO_SNDBUFFORCE, &(int){ REST_BYTES },
 					 sizeof(int));

@@ -114,7 +114,8 @@ container_exec_start(struct cli *cli, const char *path,
 	return rc;
 }
 
-/* Adds what is known of a command whose connection broke to the message. */
+/* The connection broke. Extends the message: the host cannot be reached, or the
+ * command still runs. */
 static int
 explain_break(struct cli *cli, const char *path, struct err *e)
 {

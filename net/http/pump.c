@@ -24,8 +24,8 @@ would_block(void)
 	return errno == EAGAIN || errno == EINTR;
 }
 
-/* If the receiver has gone away, only this direction ends: what it has sent
- * before may still be on its way. */
+/* If the receiver has gone away, only this direction ends: the receiver's last
+ * data may still be on their way in the other one. */
 static void
 move(struct way *w)
 {
@@ -84,7 +84,7 @@ pump(int a, int b, const void *first, size_t len)
 
 		watch(&w[0], &v[0], &v[1]);
 		watch(&w[1], &v[1], &v[0]);
-		/* Without events it would only repeat its hang-up. */
+		/* poll() would report an idle side's hang-up endlessly. */
 		for (int i = 0; i < 2; i++)
 			if (v[i].events == 0 && w[1 - i].ended)
 				v[i].fd = -1;

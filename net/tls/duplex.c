@@ -298,7 +298,7 @@ feed_tls(struct duplex *d)
 
 /* ---- the loop -------------------------------------------------------- */
 
-/* A peer that only does not read still answers the kernel's probes. */
+/* A peer that has merely stopped reading still answers the kernel's probes. */
 static bool
 is_lost(int fd)
 {
@@ -335,7 +335,7 @@ wait_for_more(struct duplex *d)
 		v[1].events |= POLLIN;
 	if (d->down_len > 0)
 		v[1].events |= POLLOUT;
-	/* Without events they tell only of a hang-up, again and again. */
+	/* poll() would report the hang-up of an idle socket endlessly. */
 	if (v[1].events == 0 && !may_leave)
 		v[1].fd = -1;
 	if (v[0].events == 0)
