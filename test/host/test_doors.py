@@ -179,7 +179,7 @@ def test_ssh():
         os.symlink(SWARM, bin_ + "/swarm")
         os.symlink(SWARM, bin_ + "/docker")
         n.swarm("init")
-        through(n)
+        unread_input(n, through(n))
         n.door = f"ssh://root@127.0.0.1:2222{n.sock}"
         data = os.urandom(3 << 20)
         check(run(n, SWARM, "-i", "box", "cat", input=data) == (0, data, b""),

@@ -310,6 +310,7 @@ def test_streams_between_hosts_lose_nothing():
             try:
                 client.stdout.readline()
                 worker.drop_from(m)
+                m.drop_from(worker)  # or its reset would tell
                 check_in(b"the connection to the container broke",
                          client.communicate(timeout=60)[1])
             finally:
