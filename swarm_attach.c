@@ -20,7 +20,10 @@ attach_client(struct daemon *d, const struct request *r, const struct task *t)
 		.run = d->options.run,
 		.task_id = t->head.id,
 		.runtime = d->options.runtime,
+		.root = d->options.root,
 		.attach = true,
+		.awaits_start = t->single != NULL &&
+				!request_query_bool(r, "thisRun"),
 		.stdin_once = t->single != NULL && t->single->stdin_once,
 		.config = {
 			.tty = c->tty,

@@ -23,6 +23,7 @@
 #include "exec/detach_keys.h"
 #include "exec/fs.h"
 #include "exec/inside_impl.h"
+#include "exec/latecomers.h"
 #include "exec/linger.h"
 #include "exec/runtime.h"
 #include "exec/slim.h"
@@ -399,25 +400,23 @@ accept_client(struct inside *s, struct err *e)
 		       : 0;
 }
 
-/*
- * The client starts the container after the answer, so this connects first, and
- * no output is missed. A container that has ended has no supervisor before it
- * is started again; then there is one long before the first output.
- */
+/* The client starts the container after the answer, so this connects first, and
+ * no output is missed. A container that has ended has nothing to connect to. */
 static int
 attach(struct inside *s, struct err *e)
 {
-	own_fd int conn = inside_connect(&s->order, false, e);
-	int r = 0;
+	const struct exec_order *o = &s->order;
+	int r = inside_attach(o, &s->command, e);
+	own_fd int hold = -1;
 
-	if (conn < 0) {
-		r = accept_client(s, e);
-		conn = r == 0 ? inside_connect(&s->order, true, e) : r;
-	}
-	if (conn < 0)
-		return conn;
-	r = inside_attach(&s->order, conn, &s->command, e);
-	return r == 0 && !s->accepted ? accept_client(s, e) : r;
+	if (r == 0)
+		return accept_client(s, e);
+	if (r != -ESRCH || !o->awaits_start)
+		return r;
+	hold = latecomer_announce(o->root, o->task_id);
+	r = accept_client(s, e);
+	return r < 0 ? r
+		     : inside_attach_next(o, s->client, &hold, &s->command, e);
 }
 
 static void

@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "core/base/base.h"
@@ -20,21 +19,22 @@
 #define TRY_MS 10
 #define ANSWER_MS 600000 /* while the container is being prepared */
 
-int
-inside_connect(const struct exec_order *o, bool waits, struct err *e)
+static int
+not_running(struct err *e)
 {
-	const struct timespec pause = { 0, TRY_MS * NS_PER_MS };
+	return err_set(e, -ESRCH, "the container is not running");
+}
+
+static int
+connect_to(const struct exec_order *o, struct err *e)
+{
 	char dir[PATH_MAX];
 	int r = fs_path(dir, sizeof(dir), e, "%s/tasks/%s", o->run, o->task_id);
 
-	for (int i = 0; r == 0 && i < (waits ? TRIES_MAX : 1); i++) {
-		int fd = fd_connect_in(dir, e);
-
-		if (fd >= 0)
-			return fd;
-		(void)nanosleep(&pause, NULL);
-	}
-	return r < 0 ? r : err_set(e, -ESRCH, "the container is not running");
+	if (r < 0)
+		return r;
+	r = fd_connect_in(dir, e);
+	return r < 0 ? not_running(e) : r;
 }
 
 static int
@@ -50,29 +50,38 @@ take_answer(const struct exec_order *o, const struct shim_event *v, int fd,
 	return v->text_len == 0 ? 0 : err_set(e, -EBUSY, "%s", v->text);
 }
 
-/* Other messages arrive as well. The first ones may have a socket, which is not
- * for this client. */
+/*
+ * Other messages arrive as well. The first ones may have a socket, which is not
+ * for this client. The supervisor of a container that has ended still listens
+ * while it cleans up, and then closes the connection.
+ */
 static int
-wait_for_answer(const struct exec_order *o, int conn,
+wait_for_answer(const struct exec_order *o, int conn, int *hold,
 		struct inside_command *ret, struct err *e)
 {
 	struct pollfd p = { .fd = conn, .events = POLLIN };
 	static struct shim_event v;
+	bool lives = false;
 
 	while (poll(&p, 1, ANSWER_MS) == 1) {
 		size_t count;
 		int fd = -1;
 		ssize_t n = fd_receive(conn, &v, sizeof(v), &fd, 1, &count);
+		bool valid = n > 0 && shim_event_valid(&v, (size_t)n);
 
 		if (n == -EAGAIN || n == -EINTR)
 			continue;
-		if (n > 0 && shim_event_valid(&v, (size_t)n) &&
-		    v.type == SHIM_ATTACHED)
+		fs_closep(hold); /* the request is the next thing it reads */
+		if (valid && v.type == SHIM_ATTACHED)
 			return take_answer(o, &v, fd, ret, e);
+		if (valid && v.type == SHIM_STATE)
+			lives = v.state.phase < SHIM_EXITED;
 		fs_closep(&fd);
 		if (n <= 0)
 			break;
 	}
+	if (!lives)
+		return not_running(e);
 	return err_set(e, -EPIPE,
 		       "the container's supervisor gave no answer: has the "
 		       "container ended, or was it started by an older "
@@ -87,42 +96,74 @@ ask(int conn, enum shim_verb verb, const int *fds, size_t count)
 	return fd_send(conn, &q, SHIM_REQUEST_HEAD, fds, count);
 }
 
-int
-inside_attach(const struct exec_order *o, int conn, struct inside_command *ret,
-	      struct err *e)
+static int
+attach_by(const struct exec_order *o, int conn, int *hold,
+	  struct inside_command *ret, struct err *e)
 {
 	int out[2] = { -1, -1 }, err[2] = { -1, -1 };
 	int r = 0;
 
 	*ret = (struct inside_command){ .in = -1, .out = { -1, -1 } };
-	if (r == 0 &&
-	    (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, out) < 0 ||
-	     socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, err) < 0))
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, out) < 0 ||
+	    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, err) < 0)
 		r = err_set(e, -errno, "cannot make a socket: %s",
 			    strerror(errno));
 	if (r == 0) {
 		const int theirs[] = { out[1], err[1] };
 
 		r = ask(conn, SHIM_ATTACH, theirs, ARRAY_LEN(theirs));
-		if (r < 0)
+		if (r == -EPIPE || r == -ECONNRESET)
+			r = not_running(e);
+		else if (r < 0)
 			err_set(e, r, "cannot ask the supervisor: %s",
 				strerror(-r));
 	}
 	fs_closep(&out[1]);
 	fs_closep(&err[1]);
-	ret->out[0] = out[0];
-	ret->out[1] = err[0];
-	return r < 0 ? r : wait_for_answer(o, conn, ret, e);
+	if (r >= 0)
+		r = wait_for_answer(o, conn, hold, ret, e);
+	if (r == 0) {
+		ret->out[0] = fs_take(&out[0]);
+		ret->out[1] = fs_take(&err[0]);
+	}
+	fs_closep(&out[0]);
+	fs_closep(&err[0]);
+	return r;
+}
+
+int
+inside_attach(const struct exec_order *o, struct inside_command *ret,
+	      struct err *e)
+{
+	own_fd int conn = connect_to(o, e);
+
+	return conn < 0 ? conn : attach_by(o, conn, &(int){ -1 }, ret, e);
+}
+
+int
+inside_attach_next(const struct exec_order *o, int client, int *hold,
+		   struct inside_command *ret, struct err *e)
+{
+	/* Without events it still tells that the client has hung up. */
+	struct pollfd gone = { .fd = client };
+
+	for (int i = 0; i < TRIES_MAX && poll(&gone, 1, TRY_MS) <= 0; i++) {
+		own_fd int conn = connect_to(o, e);
+
+		if (conn >= 0)
+			return attach_by(o, conn, hold, ret, e);
+	}
+	return not_running(e);
 }
 
 void
 inside_end_input(const struct exec_order *o)
 {
 	struct err e;
-	own_fd int conn = inside_connect(o, false, &e);
+	own_fd int conn = connect_to(o, &e);
 	struct inside_command ignored = { .in = -1 };
 
 	if (conn >= 0 && ask(conn, SHIM_CLOSE_INPUT, NULL, 0) >= 0)
-		(void)wait_for_answer(o, conn, &ignored, &e);
+		(void)wait_for_answer(o, conn, &(int){ -1 }, &ignored, &e);
 	fs_closep(&ignored.in);
 }

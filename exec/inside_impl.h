@@ -20,11 +20,13 @@ int inside_start(const struct exec_order *o, struct inside_command *ret,
 		 struct err *e);
 
 /* inside_attach.c: the same with the container's own process. Its pid is 0.
- * inside_connect() returns the connection to its supervisor that this needs. If
- * waits is set, it waits until there is one. */
-int inside_connect(const struct exec_order *o, bool waits, struct err *e);
-int inside_attach(const struct exec_order *o, int conn,
-		  struct inside_command *ret, struct err *e);
+ * Fails with -ESRCH if the container has ended. */
+int inside_attach(const struct exec_order *o, struct inside_command *ret,
+		  struct err *e);
+/* Waits for the container's next start, while the client is there. Closes *hold
+ * (see latecomers.h) when that start may go on. */
+int inside_attach_next(const struct exec_order *o, int client, int *hold,
+		       struct inside_command *ret, struct err *e);
 /* That process reads the end of its input. */
 void inside_end_input(const struct exec_order *o);
 

@@ -34,6 +34,7 @@
 #include "exec/contents.h"
 #include "exec/etc_files.h"
 #include "exec/fs.h"
+#include "exec/latecomers.h"
 #include "exec/log_sender.h"
 #include "exec/pass_fd.h"
 #include "exec/rootfs.h"
@@ -746,6 +747,7 @@ prepare_main(const struct prepare *p, int fd)
 		w.child[i] = -1;
 	prepare_all(&w);
 	if (out.outcome == PREPARE_OK) {
+		latecomers_wait(out.root, p->id);
 		while (w.fds[out.fd_count] >= 0)
 			out.fd_count++;
 		out.copies_logs = w.log_fd >= 0;

@@ -717,6 +717,8 @@ release(struct shim *s)
 static void
 tear_down(struct shim *s)
 {
+	/* First: a client that tries again must not reach this process. */
+	fs_closep(&s->listen_fd);
 	for (int i = 0; i < SHIM_CONNS_MAX; i++)
 		fs_closep(&s->conns[i]);
 	for (int i = 0; i < SHIM_PROBES_MAX; i++) {

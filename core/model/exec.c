@@ -36,7 +36,9 @@ TYPE(exec_order, "ExecOrder",
 	BYTES(typed, "Typed", 6, OMIT),
 	BOOL(attach, "Attach", 7, OMIT),
 	BOOL(stdin_once, "StdinOnce", 8, OMIT),
-	STRING(head, "Head", 9, OMIT));
+	STRING(head, "Head", 9, OMIT),
+	STRING(root, "Root", 10, OMIT),
+	BOOL(awaits_start, "AwaitsStart", 11, OMIT));
 #undef THIS
 
 #define THIS struct files_order

@@ -45,6 +45,8 @@ struct exec_order {
 	bool stdin_once;  /* attach: its input ends with that of the client */
 	const char *head; /* attach: the answer's header; sent when it is so */
 	struct bytes typed; /* input that the client has sent already */
+	const char *root;   /* attach: directory ROOT */
+	bool awaits_start;  /* attach: if it has ended, to its next run */
 };
 
 /* For the process that connects a client with a port of a container. */

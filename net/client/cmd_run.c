@@ -325,12 +325,12 @@ attach(struct run *r, struct container_stream *s, struct err *e)
 {
 	const struct http_exchange x = {
 		.method = "POST",
-		.path = cli_path(r->cli, path_of(r, "attach"), "stream", "1",
-				 "stdout", "1", "stderr", "1", "marksEnd", "1",
-				 "stdin", r->input ? "1" : "0", "detachKeys",
-				 str_empty(r->detach_keys) ? NULL
-							   : r->detach_keys,
-				 NULL),
+		.path = cli_path(
+			r->cli, path_of(r, "attach"), "stream", "1", "stdout",
+			"1", "stderr", "1", "marksEnd", "1", "thisRun", "1",
+			"stdin", r->input ? "1" : "0", "detachKeys",
+			str_empty(r->detach_keys) ? NULL : r->detach_keys,
+			NULL),
 		.upgrade = true,
 	};
 	int rc;
