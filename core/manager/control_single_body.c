@@ -81,8 +81,8 @@ LOCAL_TYPE(port_body, "PortBinding",
 #define THIS struct address_body
 LOCAL_TYPE(address_body, "EndpointIPAMConfig",
 	STRING(ipv4, "IPv4Address", 1, OMIT),
-	LATER("IPv6Address"),
-	LATER("LinkLocalIPs"));
+	LATER_FLAG("IPv6Address", "--ip6"),
+	LATER_FLAG("LinkLocalIPs", "--link-local-ip"));
 #undef THIS
 
 #define THIS struct endpoint_body
@@ -90,9 +90,9 @@ LOCAL_TYPE(endpoint_body, "EndpointSettings",
 	STRING(network, "", 1, INTERNAL),
 	PTR(address, "IPAMConfig", 2, OMIT, address_body),
 	STRINGS(aliases, "Aliases", 3, OMIT),
-	LATER("Links"),
+	LATER_FLAG("Links", "--link"),
 	LATER("DriverOpts"),
-	LATER("MacAddress"));
+	LATER_FLAG("MacAddress", "--mac-address"));
 #undef THIS
 
 #define THIS struct networking_body
@@ -114,25 +114,25 @@ LOCAL_TYPE(log_body, "LogConfig",
 
 /* Of HostConfig, in the requests that create and that update a container */
 #define RESOURCES_LATER \
-	LATER("BlkioDeviceReadBps"), \
-	LATER("BlkioDeviceReadIOps"), \
-	LATER("BlkioDeviceWriteBps"), \
-	LATER("BlkioDeviceWriteIOps"), \
-	LATER("BlkioWeight"), \
-	LATER("BlkioWeightDevice"), \
-	LATER("CgroupParent"), \
-	LATER("CpuPeriod"), \
-	LATER("CpuRealtimePeriod"), \
-	LATER("CpuRealtimeRuntime"), \
-	LATER("CpuQuota"), \
-	LATER("CpuShares"), \
-	LATER("CpusetCpus"), \
-	LATER("CpusetMems"), \
-	LATER("DeviceCgroupRules"), \
-	LATER("DeviceRequests"), \
-	LATER("Devices"), \
-	LATER("MemoryReservation"), \
-	LATER("OomKillDisable")
+	LATER_FLAG("BlkioDeviceReadBps", "--device-read-bps"), \
+	LATER_FLAG("BlkioDeviceReadIOps", "--device-read-iops"), \
+	LATER_FLAG("BlkioDeviceWriteBps", "--device-write-bps"), \
+	LATER_FLAG("BlkioDeviceWriteIOps", "--device-write-iops"), \
+	LATER_FLAG("BlkioWeight", "--blkio-weight"), \
+	LATER_FLAG("BlkioWeightDevice", "--blkio-weight-device"), \
+	LATER_FLAG("CgroupParent", "--cgroup-parent"), \
+	LATER_FLAG("CpuPeriod", "--cpu-period"), \
+	LATER_FLAG("CpuRealtimePeriod", "--cpu-rt-period"), \
+	LATER_FLAG("CpuRealtimeRuntime", "--cpu-rt-runtime"), \
+	LATER_FLAG("CpuQuota", "--cpu-quota"), \
+	LATER_FLAG("CpuShares", "--cpu-shares"), \
+	LATER_FLAG("CpusetCpus", "--cpuset-cpus"), \
+	LATER_FLAG("CpusetMems", "--cpuset-mems"), \
+	LATER_FLAG("DeviceCgroupRules", "--device-cgroup-rule"), \
+	LATER_FLAG("DeviceRequests", "--gpus"), \
+	LATER_FLAG("Devices", "--device"), \
+	LATER_FLAG("MemoryReservation", "--memory-reservation"), \
+	LATER_FLAG("OomKillDisable", "--oom-kill-disable")
 
 #define THIS struct host_body
 LOCAL_TYPE(host_body, "HostConfig",
@@ -168,24 +168,26 @@ LOCAL_TYPE(host_body, "HostConfig",
 	STRING(cgroupns, "CgroupnsMode", 31, OMIT),
 	STRINGS(links, "Links", 32, OMIT),
 	RESOURCES_LATER,
-	LATER("PidMode"),
-	LATER("Privileged"),
-	LATER("PublishAllPorts"),
-	LATER("UTSMode"),
-	LATER("UsernsMode"),
-	LATER("VolumeDriver"),
-	LATER("VolumesFrom"));
+	LATER_FLAG("Annotations", "--annotation"),
+	LATER_FLAG("PidMode", "--pid"),
+	LATER_FLAG("Privileged", "--privileged"),
+	LATER_FLAG("PublishAllPorts", "--publish-all"),
+	LATER_FLAG("StorageOpt", "--storage-opt"),
+	LATER_FLAG("UTSMode", "--uts"),
+	LATER_FLAG("UsernsMode", "--userns"),
+	LATER_FLAG("VolumeDriver", "--volume-driver"),
+	LATER_FLAG("VolumesFrom", "--volumes-from"));
 #undef THIS
 
 #define THIS struct update_body
 LOCAL_TYPE(update_body, "UpdateConfig",
 	STRUCT(restart, "RestartPolicy", 1, OMIT, restart_body),
 	RESOURCES_LATER,
-	LATER("Memory"),
-	LATER("MemorySwap"),
+	LATER_FLAG("Memory", "--memory"),
+	LATER_FLAG("MemorySwap", "--memory-swap"),
 	LATER("MemorySwappiness"),
-	LATER("NanoCpus"),
-	LATER("PidsLimit"),
+	LATER_FLAG("NanoCpus", "--cpus"),
+	LATER_FLAG("PidsLimit", "--pids-limit"),
 	LATER("Ulimits"));
 #undef THIS
 
@@ -208,8 +210,8 @@ LOCAL_TYPE(create_body, "Container",
 	OPT_I64(stop_timeout, "StopTimeout", 15, OMIT),
 	STRUCT(host, "HostConfig", 16, OMIT, host_body),
 	STRUCT(networking, "NetworkingConfig", 17, OMIT, networking_body),
-	LATER("Domainname"),
-	LATER("MacAddress"),
+	LATER_FLAG("Domainname", "--domainname"),
+	LATER_FLAG("MacAddress", "--mac-address"),
 	LATER("NetworkDisabled"));
 #undef THIS
 /* clang-format on */

@@ -19,11 +19,11 @@
 #define MUST(cond) (0 * sizeof(char[(cond) ? 1 : -1]))
 #define SAME(x, y) __builtin_types_compatible_p(x, y)
 
-#define ROW(m, name, tag, k, fl, must, ...)                                    \
-	{                                                                      \
-		name, tag, (uint32_t)(offsetof(THIS, m) + MUST(must)), k, fl,  \
-			__VA_ARGS__                                            \
-	}
+/* clang-format off */
+#define ROW(m, name, tag, k, fl, must, table, words) \
+	{ name, tag, (uint32_t)(offsetof(THIS, m) + MUST(must)), k, fl, table, \
+	  { words } }
+/* clang-format on */
 #define PLAIN(m, name, tag, k, fl, T)                                          \
 	ROW(m, name, tag, k, fl, SAME(MEMBER(m), T), NULL, NULL)
 
@@ -68,10 +68,11 @@
 	ROW(m, name, tag, FIELD_LIST, fl, SAME(MEMBER(m.v), struct what *),    \
 	    &table, NULL)
 
-#define LATER(name)                                                            \
-	{                                                                      \
-		name, 0, 0, FIELD_LATER, OMIT, NULL, NULL                      \
-	}
+#define LATER(name) LATER_FLAG(name, NULL)
+/* clang-format off */
+#define LATER_FLAG(name, what) \
+	{ name, 0, 0, FIELD_LATER, OMIT, NULL, { .flag = what } }
+/* clang-format on */
 
 /* TYPE(driver, "Driver", rows...) defines the table driver_type for THIS. */
 #define TYPE(what, title, ...)                                                 \

@@ -391,10 +391,14 @@ is_empty(const json_t *v)
 
 /* Unsupported settings are refused by name, not ignored. */
 static int
-refuse(const struct reader *r, const struct where *w, const json_t *v)
+refuse(const struct reader *r, const struct where *w, const struct field *f,
+       const json_t *v)
 {
 	if (is_empty(v))
 		return 0;
+	if (f->flag != NULL)
+		return where_fail(w, r->e, "is not supported yet: leave out %s",
+				  f->flag);
 	return where_fail(w, r->e, "is not supported yet");
 }
 
@@ -440,7 +444,7 @@ read_value(const struct reader *r, const struct where *w, const struct field *f,
 		return f->flags & FIELD_KEYED ? read_keyed(r, w, f->type, v, p)
 					      : read_list(r, w, f->type, v, p);
 	case FIELD_LATER:
-		return refuse(r, w, v);
+		return refuse(r, w, f, v);
 	}
 	unreachable();
 }

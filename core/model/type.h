@@ -105,10 +105,13 @@ struct field {
 	const char *name;
 	uint32_t tag; /* key in msgpack: unique in its type, never reused */
 	uint32_t offset;
-	uint8_t kind;			/* enum field_kind */
-	uint8_t flags;			/* enum field_flag */
-	const struct type *type;	/* STRUCT, PTR, LIST, EMBED */
-	const struct enum_names *names; /* ENUM */
+	uint8_t kind;		 /* enum field_kind */
+	uint8_t flags;		 /* enum field_flag */
+	const struct type *type; /* STRUCT, PTR, LIST, EMBED */
+	union {
+		const struct enum_names *names; /* ENUM */
+		const char *flag; /* LATER: what sets it in Docker's client */
+	};
 };
 
 struct type {

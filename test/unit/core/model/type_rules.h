@@ -59,7 +59,8 @@ fits_its_struct(const struct type *t)
 		EQ(f->type != NULL,
 		   f->kind == FIELD_STRUCT || f->kind == FIELD_EMBED ||
 			   f->kind == FIELD_PTR || f->kind == FIELD_LIST);
-		EQ(f->names != NULL, f->kind == FIELD_ENUM);
+		if (f->kind != FIELD_LATER)
+			EQ(f->names != NULL, f->kind == FIELD_ENUM);
 	}
 }
 

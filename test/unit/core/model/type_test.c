@@ -223,8 +223,10 @@ has_its_words(const struct type *t)
 	for (uint32_t i = 0; i < t->field_count; i++) {
 		const struct enum_names *n = t->fields[i].names;
 
+		if (t->fields[i].kind != FIELD_ENUM)
+			continue;
 		T_ROW(t->fields[i].name);
-		for (uint32_t k = 1; n != NULL && k < n->count; k++)
+		for (uint32_t k = 1; k < n->count; k++)
 			EQ(enum_from_name(n, enum_name(n, (int)k)), k);
 	}
 }
