@@ -4,7 +4,7 @@
  * link is pinned to the token's root certificate, so that no one else receives
  * the token. The answer is stored in one batch. From then on this node is a
  * worker, or a manager that asks to become a raft member. A join that fails
- * leaves the node as it was.
+ * leaves the node as it was, unless the managers may need its vote.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -462,6 +462,27 @@ tick_asking(struct node *n)
 	}
 }
 
+/* A node that has received the log may have been given a vote without knowing.
+ * If it left, a cluster that had one manager would lose its quorum for good. */
+static void
+stop_waiting(struct node *n)
+{
+	uint64_t id = n->entry.join->request.id;
+
+	if (n->raft == NULL || !raft_is_member(n->raft, n->raft_id)) {
+		fail(n, 500,
+		     "Timeout was reached before node joined: the managers "
+		     "enrolled it, but did not add it as a manager");
+		return;
+	}
+	join_free(n);
+	effect_error(n, id, 500,
+		     "Timeout was reached before node joined: the managers may "
+		     "already count on its vote, so it keeps trying in the "
+		     "background; check its connection to them, and see "
+		     "\"swarm node ls\"");
+}
+
 void
 join_tick(struct node *n)
 {
@@ -474,9 +495,7 @@ join_tick(struct node *n)
 	else if (j->step == JOIN_WRITES && n->disk.durable_seq >= j->seq)
 		succeed(n);
 	else if (j->step == JOIN_MEMBER && n->now.mono_ms >= j->until_ms)
-		fail(n, 500,
-		     "Timeout was reached before node joined: the managers "
-		     "enrolled it, but did not add it as a manager");
+		stop_waiting(n);
 }
 
 uint64_t

@@ -652,6 +652,16 @@ up(size_t i)
 	up_with(i, &c);
 }
 
+/* Breaks all links of a host. */
+static void
+unplug(size_t i)
+{
+	for (size_t k = 0; k < wire_count; k++)
+		if (wires[k].up &&
+		    (wires[k].a == &hosts[i] || wires[k].b == &hosts[i]))
+			wire_cut(&wires[k]);
+}
+
 static void
 down(size_t i)
 {
@@ -660,9 +670,7 @@ down(size_t i)
 	node_free(h->node);
 	h->node = NULL;
 	h->listen = h->chain = h->roots = NULL;
-	for (size_t k = 0; k < wire_count; k++)
-		if (wires[k].up && (wires[k].a == h || wires[k].b == h))
-			wire_cut(&wires[k]);
+	unplug(i);
 	list_each_safe (it, tmp, &things) {
 		struct thing *t = container_of(it, struct thing, link);
 

@@ -282,6 +282,30 @@ T(a_join_as_manager_continues_after_a_restart)
 	hosts_end();
 }
 
+T(a_join_that_times_out_does_not_take_a_needed_vote_away)
+{
+	struct answer *a;
+
+	hosts_begin(2);
+	init(0);
+	a = join(1, 0, true);
+	for (int ms = 0; ms < 3000 && raft_last_index(hosts[1].node->raft) == 0;
+	     ms++)
+		pass(1);
+	hosts[1].cut = true;
+	unplug(1);
+	pass(70000);
+	EQ(a->status, 500);
+	OK(says(a, "keeps trying in the background"));
+	OK(is(1, "pending"));
+	OK(raft_is_voter(hosts[0].node->raft, hosts[1].node->raft_id));
+	hosts[1].cut = false;
+	pass(30000);
+	OK(is(1, "active/manager"));
+	OK(node_is_leader(hosts[0].node) || node_is_leader(hosts[1].node));
+	hosts_end();
+}
+
 T(a_removed_node_is_refused_for_good)
 {
 	const char *id;

@@ -9,10 +9,7 @@ renumber(size_t i, const char *ip)
 	struct host_addrs all = { &one, 1, NULL, 0 };
 
 	snprintf(hosts[i].ip, sizeof(hosts[i].ip), "%s", ip);
-	for (size_t k = 0; k < wire_count; k++)
-		if (wires[k].up &&
-		    (wires[k].a == &hosts[i] || wires[k].b == &hosts[i]))
-			wire_cut(&wires[k]);
+	unplug(i);
 	give(&hosts[i], &(struct event){ .type = EVENT_ADDRESSES,
 					 .addrs = &all,
 					 .default_addr = ip });
