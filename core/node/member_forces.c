@@ -106,3 +106,18 @@ forces_give_in(struct node *n, const struct peer_link *teller, uint64_t forces)
 	identity_renew(n); /* with the role that the new cluster decides */
 	return true;
 }
+
+/*
+ * Returns true if this manager gave in. One that joins and has received nothing
+ * yet only stores the count. So a higher count later on means that what it has
+ * received is from the cluster before that was forced.
+ */
+bool
+forces_on_hello(struct node *n, const struct peer_link *l)
+{
+	if (!n->member.joining || raft_last_index(n->raft) > 0)
+		return forces_give_in(n, l, l->forces);
+	if (is_believed(n, l))
+		forces_heard(n, l->forces);
+	return false;
+}

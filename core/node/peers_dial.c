@@ -235,8 +235,7 @@ tell_gone(struct node *n, struct peer_link *l)
 void
 peers_hello(struct node *n, struct peer_link *l)
 {
-	if (n->phase == NODE_MANAGER && !n->member.joining &&
-	    forces_give_in(n, l, l->forces))
+	if (n->phase == NODE_MANAGER && forces_on_hello(n, l))
 		return;
 	roles_seen(n, l);
 	tell_gone(n, l);
