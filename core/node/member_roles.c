@@ -375,19 +375,16 @@ roles_seen_all(struct node *n)
 
 /* ---- this node asks ----------------------------------------------------- */
 
-/* A node whose removal is in its log, but not known to be committed, requests
- * no votes. This refusal may be all that it ever hears of its demotion. */
+/* A refusal may be all that a former member hears of its demotion: it requests
+ * no votes if its removal is in its log, or only from members that are gone. */
 static void
 on_answer(struct node *n, void *ctx, const struct message *m, const char *why)
 {
 	(void)ctx;
 	n->member.join_call = 0;
-	if (m == NULL || m->kind != MESSAGE_DONE || m->done->code != -EPERM)
-		return;
-	if (n->member.joining)
+	if (m != NULL && m->kind == MESSAGE_DONE && m->done->code == -EPERM &&
+	    (n->member.joining || consensus_is_lost(n)))
 		member_refused(n, why);
-	else if (consensus_is_lost(n) && !raft_is_voter(n->raft, n->raft_id))
-		member_gone(n);
 }
 
 /* Returns a link to the leader, or to any manager, which relays the request. */
