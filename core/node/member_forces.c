@@ -108,9 +108,8 @@ forces_give_in(struct node *n, const struct peer_link *teller, uint64_t forces)
 }
 
 /*
- * Returns true if this manager gave in. One that joins and has received nothing
- * yet only stores the count. So a higher count later on means that what it has
- * received is from the cluster before that was forced.
+ * A manager that joins and has no entries yet only stores the count. So a
+ * higher count later on means that its entries are from before that force.
  */
 bool
 forces_on_hello(struct node *n, const struct peer_link *l)

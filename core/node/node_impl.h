@@ -542,6 +542,7 @@ void forces_tell(struct node *n); /* this node's count has increased */
  * is newer, in which case this node has become a worker of that cluster. */
 bool forces_give_in(struct node *n, const struct peer_link *teller,
 		    uint64_t forces);
+/* The same for the count in a HELLO. */
 bool forces_on_hello(struct node *n, const struct peer_link *l);
 
 /* journal.c: the daemon's log */
