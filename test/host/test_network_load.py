@@ -36,8 +36,7 @@ class Wrk:
 def under_load(c, what, port=8080):
     """Makes a change while each host gets requests of both kinds. A task that
     stops waits for half a second, until no host leads to it. If the machine
-    stalled for longer, or left the clients too little time, the change is
-    repeated."""
+    stalled for longer, the change is repeated."""
     for _ in range(3):
         stalls = Stalls(0.2)
         loads = [Wrk(h.ip, port, kept) for h, kept in zip(
@@ -54,7 +53,7 @@ def under_load(c, what, port=8080):
                  if w.errors or w.requests < 100]
         if not wrong:
             return sum(w.requests for w in loads)
-        if not stalls.at and any(w.errors for w in loads):
+        if not stalls.at:
             break
         print(f"#      again: {wrong}")
     raise Failed(str(wrong))
