@@ -12,6 +12,8 @@
 #include "exec/fs.h"
 #include "exec/inside.h"
 
+/* The query "thisRun" is not Docker's: with it, a container that has ended is
+ * refused, although another client might start it again. */
 void
 attach_client(struct daemon *d, const struct request *r, const struct task *t)
 {

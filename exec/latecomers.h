@@ -2,8 +2,8 @@
  * latecomers.h - clients that attach to a container which has ended, in order
  * to start it again. There is no supervisor to connect to yet. So each holds a
  * shared lock on ROOT/containers/ID until the next supervisor has its request,
- * and the next start waits for these locks. No output is lost, however late the
- * client's process gets a processor.
+ * and the next start waits for these locks. So a busy host loses no output,
+ * unless the client's process is more than ten seconds late.
  */
 #ifndef EXEC_LATECOMERS_H
 #define EXEC_LATECOMERS_H

@@ -46,7 +46,7 @@ struct exec_order {
 	const char *head; /* attach: the answer's header; sent when it is so */
 	struct bytes typed; /* input that the client has sent already */
 	const char *root;   /* attach: directory ROOT */
-	bool awaits_start;  /* attach: if it has ended, to its next run */
+	bool awaits_start;  /* attach: may wait for the next start */
 };
 
 /* For the process that connects a client with a port of a container. */

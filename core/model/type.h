@@ -110,7 +110,7 @@ struct field {
 	const struct type *type; /* STRUCT, PTR, LIST, EMBED */
 	union {
 		const struct enum_names *names; /* ENUM */
-		const char *flag; /* LATER: what sets it in Docker's client */
+		const char *flag; /* LATER: Docker's flag for it, or NULL */
 	};
 };
 
