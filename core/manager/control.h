@@ -27,7 +27,8 @@ int control_manager_room(const struct state *s, size_t coming, struct err *e);
 /* A raft member, as the leader sees it. */
 struct control_member {
 	const char *node_id;
-	bool leader, reachable;
+	bool leader;
+	enum reachability reachability;
 	/* Whether the other members keep a quorum without it, and for the
 	 * message: how many of the voters answer, and how many are needed. */
 	bool may_go;

@@ -59,8 +59,7 @@ control_node_shown(struct control *c, const struct node_object *n,
 		return;
 	*manager = (struct manager_status){
 		.leader = m->leader,
-		.reachability =
-			m->reachable ? REACH_REACHABLE : REACH_UNREACHABLE,
+		.reachability = m->reachability,
 		.addr = control_manager_addr(n, c->a),
 	};
 	ret->manager = manager;

@@ -109,19 +109,29 @@ request_env(struct node *n)
 	return env;
 }
 
+/* People count the reachable managers before they stop one. So a learner, which
+ * has no vote yet, is not among them. */
+static enum reachability
+reachability_of(const struct node *n, uint64_t raft_id)
+{
+	struct raft_peer_status peer;
+
+	if (raft_peer_status(n->raft, raft_id, &peer) < 0 || !peer.active)
+		return REACH_UNREACHABLE;
+	return peer.learner ? REACH_UNKNOWN : REACH_REACHABLE;
+}
+
 static void
 view_member(struct node *n, const struct node_object *o,
 	    struct control_member *ret)
 {
-	struct raft_peer_status peer;
 	bool self = str_eq(o->head.id, n->node_id);
 
 	*ret = (struct control_member){
 		.node_id = o->head.id,
 		.leader = self,
-		.reachable = self || (raft_peer_status(n->raft, o->raft_id,
-						       &peer) == 0 &&
-				      peer.active),
+		.reachability =
+			self ? REACH_REACHABLE : reachability_of(n, o->raft_id),
 		.voters = consensus_voters(n),
 	};
 	ret->may_go = raft_can_remove(n->raft, self ? n->raft_id : o->raft_id,

@@ -74,6 +74,9 @@ class Host(Node):
         self.paused = False
         os.makedirs(self.root, mode=0o711)
 
+    def __repr__(self):
+        return self.name
+
     # ---- the machine ----
 
     def boot(self, clock=None, wait=True):

@@ -118,8 +118,7 @@ def test_roles_change():
         old.wait_running(task, 4)
         before = {t["ID"] for t in old.live(task)}
         old.swarm("node", "promote", worker.name)
-        wait_for("it is a manager", lambda: worker.nodes() and
-                 worker.node(worker).get("ManagerStatus"))
+        wait_for("it is a manager", lambda: worker in c.managers())
         c.wait_ready()
         old.swarm("node", "demote", old.name)
         wait_for("it is none any more",

@@ -37,8 +37,8 @@ set_role(struct world *w, const char *id, const char *role)
 T(a_manager_is_shown_as_the_leader_sees_it)
 {
 	static const struct control_member members[] = {
-		{ WORLD_NODE, true, true, true, 1, 2, 2 },
-		{ OTHER, false, false, true, 1, 2, 2 },
+		{ WORLD_NODE, true, REACH_REACHABLE, true, 1, 2, 2 },
+		{ OTHER, false, REACH_UNREACHABLE, true, 1, 2, 2 },
 	};
 	struct world w;
 
@@ -61,9 +61,9 @@ T(a_manager_is_shown_as_the_leader_sees_it)
 T(a_demotion_that_loses_the_quorum_is_refused_with_the_numbers)
 {
 	static const struct control_member members[] = {
-		{ WORLD_NODE, true, true, false, 1, 3, 2 },
-		{ OTHER, false, true, false, 1, 3, 2 },
-		{ THIRD, false, false, true, 2, 3, 2 },
+		{ WORLD_NODE, true, REACH_REACHABLE, false, 1, 3, 2 },
+		{ OTHER, false, REACH_REACHABLE, false, 1, 3, 2 },
+		{ THIRD, false, REACH_UNREACHABLE, true, 2, 3, 2 },
 	};
 	struct world w;
 

@@ -46,9 +46,9 @@ static const struct cluster_start world_start = {
 	.unlock_key = { 5 },
 };
 
-static const struct control_member world_member = { WORLD_NODE, true, true,
-						    false,	0,    1,
-						    1 };
+static const struct control_member world_member = {
+	WORLD_NODE, true, REACH_REACHABLE, false, 0, 1, 1,
+};
 
 static const struct control_secrets world_secrets = { { 9, [16] = 8 },
 						      NULL,

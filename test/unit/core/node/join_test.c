@@ -480,6 +480,31 @@ T(a_worker_is_promoted_and_demoted_and_keeps_no_secrets)
 	hosts_end();
 }
 
+/* People wait for "Reachable" before they stop another manager. */
+T(a_promoted_node_is_reachable_only_once_it_votes)
+{
+	const struct raft *raft;
+	const char *id;
+
+	hosts_begin(2);
+	init(0);
+	join(1, 0, false);
+	pass(3000);
+	raft = hosts[0].node->raft;
+	id = hosts[1].node->node_id;
+	EQ(set_role(0, 1, "manager")->status, 200);
+	for (int ms = 0; ms < 10000 && raft_members(raft)->count < 2; ms++)
+		pass(1);
+	OK(!raft_is_voter(raft, hosts[1].node->raft_id));
+	OK(says(ask(0, OP_NODE_INSPECT, id, NULL, NULL),
+		"\"Reachability\":\"unknown\""));
+	pass(1000);
+	OK(raft_is_voter(raft, hosts[1].node->raft_id));
+	OK(says(ask(0, OP_NODE_INSPECT, id, NULL, NULL),
+		"\"Reachability\":\"reachable\""));
+	hosts_end();
+}
+
 T(the_daemons_join_option_is_retried_until_it_succeeds)
 {
 	struct stored stored;
