@@ -426,7 +426,8 @@ ROWS = [
     Row("service ps pinned"),
     Row("service rm pinned"),
 
-    # Commands that wait until the service has converged.
+    # Commands that wait until the service has converged. The client times the
+    # monitor period itself, so it may end before the update is complete.
     Row("service create --no-resolve-image --name waits --replicas 2 "
         "--update-monitor 1s --update-delay 0s --rollback-monitor 1s {img1}",
         last=True),
@@ -436,9 +437,11 @@ ROWS = [
     have_spoken,
     Row("service update --no-resolve-image --env-add V=3 "
         "--update-parallelism 0 waits", last=True),
+    settle,
     Row("service inspect waits"),
     have_spoken,
     Row("service rollback waits", last=True),
+    settle,
     Row("service inspect --pretty waits"),
     have_spoken,
     Row("service logs --raw waits.1"),
