@@ -1,7 +1,7 @@
 /*
  * swarm_clean.c - "swarm host-clean" removes what the daemon leaves on this
- * host for the next daemon: networks, ended containers and the run directory.
- * Run after "swarm host-down" when the program is removed.
+ * host for the next daemon: networks, ended containers, the relay and the run
+ * directory. Run after "swarm host-down" when the program is removed.
  */
 #include "swarm.h"
 
@@ -71,6 +71,8 @@ clean(const char *run, struct err *e)
 	r = cleanup_all(run, runtime, e);
 	arena_fini(&a);
 	egress_name(run, bridge);
+	if (r == 0)
+		r = relay_end(run, e);
 	if (r == 0)
 		r = remove_overlay(run, bridge, e);
 	if (r == 0)

@@ -150,7 +150,7 @@ relay_open(const struct relay_config *config)
 
 	r->c = *config;
 	relay_version = config->version;
-	snprintf(r->dir, sizeof(r->dir), "%s/relay", config->run);
+	snprintf(r->dir, sizeof(r->dir), RELAY_DIR, config->run);
 	snprintf(r->settings.spaces, sizeof(r->settings.spaces), "%s",
 		 config->spaces);
 	ev_init(&r->again, on_again);
@@ -202,5 +202,6 @@ relay_main(int argc, char **argv, const char *version)
 	null = open("/dev/null", O_RDWR | O_CLOEXEC);
 	for (int fd = 0; null >= 0 && fd <= STDERR_FILENO; fd++)
 		(void)dup2(null, fd);
+	relay_show_self(argv[1]);
 	return relay_serve(argv[1]);
 }

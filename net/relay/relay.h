@@ -55,6 +55,10 @@ void relay_ports(struct relay *r, const struct host_port *ports, size_t count);
  * reset, as the load balancer does; those to a draining task continue. */
 void relay_tasks(struct relay *r, const struct fact *facts, size_t count);
 
+/* Kills the processes, with their connections, and waits until they have ended.
+ * No daemon may run: it would start another one. */
+int relay_end(const char *run, struct err *e);
+
 /* Implements "swarm relay DIR"; returns its exit status. */
 int relay_main(int argc, char **argv, const char *version);
 

@@ -1,6 +1,6 @@
 /* relay_impl.h - shared by the files of the relay. relay.c is the daemon's
- * side; settings.c and tasks.c, the configuration, belong to both; all other
- * files run in the process. */
+ * side; settings.c and tasks.c, the configuration, and end.c belong to both;
+ * all other files run in the process. */
 #ifndef NET_RELAY_RELAY_IMPL_H
 #define NET_RELAY_RELAY_IMPL_H
 
@@ -12,6 +12,7 @@
 #include "net/relay/relay.h"
 
 #define RELAY_STAGE 65536
+#define RELAY_DIR "%s/relay" /* of the run directory */
 #define RELAY_PATH_MAX 512
 #define RELAY_VERSION_MAX 32
 
@@ -101,6 +102,9 @@ bool relay_is_locked(const char *dir);
 /* tasks.c */
 void relay_settings_tasks(struct relay_settings *w, const struct fact *facts,
 			  size_t count);
+
+/* end.c: lets relay_end() find this process. */
+void relay_show_self(const char *dir);
 
 int relay_serve(const char *dir); /* returns when nothing is left to do */
 

@@ -2,6 +2,7 @@
 volumes, health."""
 import json
 import os
+import signal
 import socket
 import threading
 import time
@@ -348,8 +349,9 @@ def test_a_shutdown_stops_each_task_with_its_signal_and_time():
 
 
 def test_host_clean_removes_what_only_a_reboot_would():
-    """After host-down it removes the networks and the run directory. The next
-    daemon then finds the host as after a reboot, and runs the services."""
+    """After host-down it removes the networks and the run directory, and ends
+    the relay, even one that would not end by itself. The next daemon then
+    finds the host as after a reboot, and runs the services."""
     with Box() as n:
         n.swarm("network", "create", "-d", "overlay", "back")
         n.sh("db", SLEEP, "--network", "back", "--publish", "8097:80", *FAST,
@@ -358,6 +360,10 @@ def test_host_clean_removes_what_only_a_reboot_would():
         check_in("host-down", n.command(clean, ok=False))
         check(len(n.live("db")) == 1, "a task ended")
         tasks = {t["ID"] for t in n.tasks()}
+        wait_for("the relay listens", lambda: ":8097 " in n.command(
+            ["ss", "-6Hltn"]))
+        for pid in processes(f"{n.run}/relay"):
+            os.kill(pid, signal.SIGSTOP)
         n.command([SWARM, "host-down", "--run", n.run])
         check(n.process.wait(DEADLINE) == 0, "exit code")
         n.command(clean)
