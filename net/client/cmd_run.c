@@ -12,6 +12,7 @@
 #include "core/base/str.h"
 #include "core/model/objects.h"
 #include "core/model/short_mount.h"
+#include "net/client/caught.h"
 #include "net/client/container.h"
 #include "net/client/run.h"
 #include "net/client/service_edit.h"
@@ -233,14 +234,6 @@ drop(struct run *r)
 		      &ignored, &e);
 }
 
-static volatile sig_atomic_t interrupted;
-
-static void
-on_interrupt(int number)
-{
-	interrupted = number;
-}
-
 /* Says what a container waits for that is not ready soon. */
 static void
 show_wait(struct run *r, const json_t *task, unsigned looks, const char **said)
@@ -262,13 +255,13 @@ wait_until_ready(struct run *r, struct err *e)
 {
 	const struct timespec pause = { 0, LOOK_MS * NS_PER_MS };
 	const char *path = arena_printf(&r->cli->arena, "/tasks/%s", r->task);
-	const struct sigaction take = { .sa_handler = on_interrupt };
 	const char *said = "";
 	unsigned placed = 0;
 
-	(void)sigaction(SIGINT, &take, NULL);
-	(void)sigaction(SIGTERM, &take, NULL);
-	for (unsigned looks = 0; interrupted == 0; looks++) {
+	/* One that comes after this loop is passed on to the container. */
+	caught_begin(SIGINT);
+	caught_begin(SIGTERM);
+	for (unsigned looks = 0; caught_next() == 0; looks++) {
 		json_t *task = NULL;
 		int rc = cli_get(r->cli, path, &task, e);
 		int state;

@@ -10,6 +10,7 @@
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "net/client/caught.h"
 #include "net/client/container.h"
 
 #define PIECE_MAX 65536
@@ -36,60 +37,6 @@ struct talk {
 
 /* ---- the user's terminal --------------------------------------------- */
 
-static volatile sig_atomic_t has_new_size;
-
-static void
-on_size(int number)
-{
-	(void)number;
-	has_new_size = 1;
-}
-
-/* ---- signals ---------------------------------------------------------- */
-
-static volatile sig_atomic_t last_signal;
-
-static void
-on_signal(int number)
-{
-	last_signal = number;
-}
-
-static void
-take_signals(const struct talk *t, bool take)
-{
-	static const int passed_on[] = { SIGINT,  SIGTERM, SIGHUP,
-					 SIGQUIT, SIGUSR1, SIGUSR2 };
-
-	for (size_t i = 0; t->s->kill != NULL && i < ARRAY_LEN(passed_on); i++)
-		(void)sigaction(
-			passed_on[i],
-			&(struct sigaction){ .sa_handler = take ? on_signal
-								: SIG_DFL },
-			NULL);
-}
-
-/* A program may ignore the signals. Returns false if the user has had enough.
- */
-static bool
-pass_signal_on(struct talk *t)
-{
-	struct buf ignored = { 0 };
-	struct err e;
-
-	t->asked += last_signal == SIGINT || last_signal == SIGTERM;
-	if (t->asked >= SIGNALS_MAX)
-		return false;
-	/* The container may have ended just now. */
-	(void)cli_ask(t->cli, "POST",
-		      arena_printf(&t->cli->arena, "%s?signal=%d", t->s->kill,
-				   (int)last_signal),
-		      NULL, &ignored, &e);
-	last_signal = 0;
-	buf_fini(&ignored);
-	return true;
-}
-
 static void
 tell_size(struct talk *t)
 {
@@ -98,7 +45,6 @@ tell_size(struct talk *t)
 	const char *path;
 	struct err e;
 
-	has_new_size = 0;
 	if (t->s->resize == NULL || ioctl(t->cli->in_fd, TIOCGWINSZ, &size) < 0)
 		return;
 	path = arena_printf(&t->cli->arena, "%s?h=%u&w=%u", t->s->resize,
@@ -119,8 +65,7 @@ take_terminal(struct talk *t)
 	raw = t->before;
 	cfmakeraw(&raw);
 	t->raw = tcsetattr(t->cli->in_fd, TCSADRAIN, &raw) == 0;
-	(void)sigaction(SIGWINCH, &(struct sigaction){ .sa_handler = on_size },
-			NULL);
+	caught_begin(SIGWINCH);
 	tell_size(t);
 }
 
@@ -129,6 +74,55 @@ give_terminal_back(struct talk *t)
 {
 	if (t->raw)
 		(void)tcsetattr(t->cli->in_fd, TCSADRAIN, &t->before);
+}
+
+/* ---- signals ---------------------------------------------------------- */
+
+static void
+catch_signals(const struct talk *t, void (*how)(int number))
+{
+	static const int all[] = { SIGINT,  SIGTERM, SIGHUP,
+				   SIGQUIT, SIGUSR1, SIGUSR2 };
+
+	if (t->s->kill == NULL && !t->raw)
+		return;
+	for (size_t i = 0; i < ARRAY_LEN(all); i++)
+		how(all[i]);
+}
+
+/* A program may ignore the signals. Fails if the user has had enough. */
+static int
+pass_signal_on(struct talk *t, int number, struct err *e)
+{
+	struct buf ignored = { 0 };
+
+	t->asked += number == SIGINT || number == SIGTERM;
+	if (t->asked >= SIGNALS_MAX)
+		return err_set(e, -EINTR,
+			       "the container ignores the signal and goes on: "
+			       "\"swarm kill %s\" ends it",
+			       t->s->name);
+	/* The container may have ended just now. */
+	(void)cli_ask(t->cli, "POST",
+		      arena_printf(&t->cli->arena, "%s?signal=%d", t->s->kill,
+				   number),
+		      NULL, &ignored, e);
+	buf_fini(&ignored);
+	return 0;
+}
+
+static int
+take_signal(struct talk *t, int number, struct err *e)
+{
+	if (number == SIGWINCH) {
+		tell_size(t);
+		return 0;
+	}
+	if (t->s->kill != NULL)
+		return pass_signal_on(t, number, e);
+	give_terminal_back(t);
+	caught_end(number);
+	return raise(number);
 }
 
 /* ---- data ------------------------------------------------------------ */
@@ -220,20 +214,16 @@ turn(struct talk *t, struct err *e)
 		 * after "| head". Input is still sent then: the command may
 		 * write it to a file. */
 		{ t->s->input ? -1 : fileno(t->cli->out), 0, 0 },
+		{ caught_fd(), POLLIN, 0 },
 	};
 
-	if (has_new_size)
-		tell_size(t);
-	if (last_signal != 0 && !pass_signal_on(t))
-		return err_set(e, -EINTR,
-			       "the container ignores the signal and goes on: "
-			       "\"swarm kill %s\" ends it",
-			       t->s->name);
 	if (poll(v, ARRAY_LEN(v), -1) < 0)
 		return errno == EINTR
 			       ? 0
 			       : err_set(e, -errno, "cannot wait for data: %s",
 					 strerror(errno));
+	if (v[3].revents != 0)
+		return take_signal(t, caught_next(), e);
 	if ((v[2].revents & POLLERR) != 0) {
 		t->cli->out_errno = EPIPE;
 		return err_set(e, -EPIPE, "nobody reads the output");
@@ -255,11 +245,11 @@ container_stream_run(struct cli *cli, struct container_stream *s, struct err *e)
 	t->s = s;
 	t->typed_all = !s->input;
 	take_terminal(t);
-	take_signals(t, true);
+	catch_signals(t, caught_begin);
 	r = show(t, s->first.p, s->first.len, e);
 	while (r == 0 && !t->ended)
 		r = turn(t, e);
-	take_signals(t, false);
+	catch_signals(t, caught_end);
 	give_terminal_back(t);
 	mem_free(t);
 	return r;

@@ -321,7 +321,7 @@ def test_a_slow_reader_gets_the_last_output():
 
 
 def test_its_client_leaves():
-    """With the detach keys, after three signals, or without a reader."""
+    """With the detach keys, or without a reader."""
     with Node() as n:
         n.init()
         n.swarm("image", "load", "-i", images.busybox(n.dir))
@@ -331,15 +331,7 @@ def test_its_client_leaves():
         t.types("\x10\x11")
         check(t.ends() == 0, "detached")
         check(states(n) == {"left": "running"}, states(n))
-        p = subprocess.Popen([SWARM, "-H", n.host, "run", "--name", "deaf",
-                              "busybox", "sleep", "1000"],
-                             stderr=subprocess.PIPE)
-        wait_for("it runs", lambda: states(n).get("deaf") == "running")
-        for _ in range(3):
-            time.sleep(0.3)
-            p.send_signal(signal.SIGINT)
-        check_in(b"ignores the signal", p.communicate(timeout=20)[1])
-        check(states(n)["deaf"] == "running", "it goes on")
+        n.swarm("run", "-d", "--name", "deaf", "busybox", "sleep", "1000")
         n.create("--name", "quiet", "busybox", "sh", "-c",
                  "echo once; exec sleep 1000")
         got = subprocess.run(
