@@ -21,7 +21,7 @@ import tempfile
 import time
 
 from node import (CGROUP, DEADLINE, EMULATED, SANITIZED, SWARM, Failed, Gone,
-                  Node, check, wait_for)
+                  Node, check, thaw, wait_for)
 
 BRIDGE = "swarm-test"
 NET = "10.9.0."
@@ -140,6 +140,7 @@ class Host(Node):
         left = cgroups_of(tasks) if tasks else []
         while left and time.monotonic() < end:
             for where in left:
+                thaw(where)
                 try:
                     os.rmdir(where)
                 except OSError:

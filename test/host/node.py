@@ -1,6 +1,7 @@
 """node.py - runs a real daemon in a scratch directory, for the host tests. All
 waits have a deadline. Everything that is created is removed, even if a test
 fails. Processes are ended by PID."""
+import contextlib
 import http.client
 import json
 import os
@@ -121,6 +122,13 @@ def processes(word):
         if word.encode() in line and state != "Z" and int(pid) != os.getpid():
             found.append(int(pid))
     return found
+
+
+def thaw(cgroup):
+    """With cgroups v1, a paused process does not even end on SIGKILL."""
+    with contextlib.suppress(OSError), \
+            open(os.path.join(cgroup, "freezer.state"), "r+") as f:
+        f.write("THAWED")
 
 
 class Answer:
@@ -254,6 +262,7 @@ class Node:
         for where, _, _ in list(os.walk(CGROUP, topdown=False)):
             if os.path.basename(where) not in tasks:
                 continue
+            thaw(where)
             with open(os.path.join(where, "cgroup.procs")) as f:
                 for pid in f.read().split():
                     os.kill(int(pid), signal.SIGKILL)

@@ -264,6 +264,8 @@ def test_pause():
         worker.start()
         wait_for("the same state", lambda: states(worker) == {"box": "paused"})
         check(lines() == before, "it went on")
+        wait_for("the manager reaches it again", lambda: m.swarm(
+            "inspect", "-f", "{{.State.Status}}", box, ok=None) == "paused\n")
         check(m.swarm("unpause", box) == box + "\n", "its name")
         wait_for("it goes on", lambda: lines() > before)
         check_in("is not paused", worker.docker("unpause", "box", ok=False))

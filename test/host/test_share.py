@@ -165,6 +165,7 @@ def test_the_holder_of_the_port_is_named():
         load(w, image, c.dir)
         with held(w, 7946, tcp=True):
             w.join(m)
+            wait_for("the error is told", lambda: w.info()["Error"])
             check_in("TCP port 7946", w.info()["Error"])
             check_in("(pid ", w.info()["Error"])
             got = problems(doctor(w, ok=None)[0])
