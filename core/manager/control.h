@@ -90,6 +90,7 @@ void control_page_fini(struct control_page *p);
 
 struct control_reply {
 	bool propose; /* apply tx first, then send status and body */
+	bool later;   /* refused for a moment only: decide it again */
 	struct tx tx;
 	int status;
 	struct buf body;

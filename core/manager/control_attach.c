@@ -134,6 +134,19 @@ count_attachments(const struct control *c, const char *node_id)
 
 /* ---- checks ------------------------------------------------------------- */
 
+/* A network gets its subnet a moment after it was created, or a reason why
+ * not. */
+static bool
+has_subnet(struct control *c, const struct network *n)
+{
+	if (!str_empty(n->subnet))
+		return true;
+	control_error(c->ret, 503, "network %s has no subnet yet%s%s", n->name,
+		      str_empty(n->why) ? "" : ": ", str_or(n->why, ""));
+	c->ret->later = str_empty(n->why);
+	return false;
+}
+
 static bool
 has_room(struct control *c, const struct network *n)
 {
@@ -142,15 +155,9 @@ has_room(struct control *c, const struct network *n)
 	allocator_usage(c->env->state, n, &used, &available);
 	if (available > 0)
 		return true;
-	if (str_empty(n->subnet))
-		control_error(c->ret, 503, "network %s has no subnet yet%s%s",
-			      n->name, str_empty(n->why) ? "" : ": ",
-			      str_or(n->why, ""));
-	else
-		control_error(c->ret, 403,
-			      "network %s has no free address: all %llu are in "
-			      "use",
-			      n->name, (unsigned long long)used);
+	control_error(c->ret, 403,
+		      "network %s has no free address: all %llu are in use",
+		      n->name, (unsigned long long)used);
 	return false;
 }
 
@@ -160,8 +167,8 @@ static bool
 network_is_fine(struct control *c, const struct network *n, const char *address)
 {
 	if (network_is_overlay(n) && (n->attachable || n->node_id != NULL))
-		return (!str_empty(address) && !str_empty(n->subnet)) ||
-		       has_room(c, n);
+		return has_subnet(c, n) &&
+		       (!str_empty(address) || has_room(c, n));
 	control_error(c->ret, 403,
 		      "Could not attach to network %s: rpc error: code = "
 		      "PermissionDenied desc = network %s not manually "
@@ -202,6 +209,8 @@ control_address_is_fine(struct control *c, const struct network *n,
 		control_error(c->ret, 400, "invalid IPv4 address: %s", address);
 		return false;
 	}
+	if (!has_subnet(c, n))
+		return false;
 	if (allocator_has_free(c->env->state, n, &ip))
 		return true;
 	control_error(c->ret, 403,

@@ -153,7 +153,6 @@ is_attachable(struct control *c, const struct task_spec *spec)
 	return true;
 }
 
-/* A network gets its subnet a moment after it was created. */
 static bool
 addresses_are_fine(struct control *c, const struct task_spec *spec)
 {
@@ -163,7 +162,7 @@ addresses_are_fine(struct control *c, const struct task_spec *spec)
 		const struct network *n = state_get(
 			c->env->state, OBJECT_NETWORK, str_or(to->target, ""));
 
-		if (n != NULL && !str_empty(n->subnet) &&
+		if (n != NULL && network_is_overlay(n) &&
 		    !control_address_is_fine(c, n, to->address))
 			return false;
 	}

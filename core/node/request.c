@@ -313,6 +313,12 @@ request_control(struct node *n, const struct request *r,
 	control_request(&env, r, ret);
 }
 
+static void
+decide_later(struct node *n, const struct request *r)
+{
+	request_again(n, r->id, is_own(r) ? waiter_new(n, r) : NULL, false);
+}
+
 void
 request_decide(struct node *n, const struct request *r,
 	       const struct control_secrets *secrets)
@@ -323,13 +329,14 @@ request_decide(struct node *n, const struct request *r,
 	if (was_done(n, r) || overview_waits(n, r))
 		return;
 	if (crosses_another(n, r->op)) {
-		request_again(n, r->id, is_own(r) ? waiter_new(n, r) : NULL,
-			      false);
+		decide_later(n, r);
 		return;
 	}
 	request_control(n, r, secrets, &page, &reply);
 	if (control_page_is_open(&page))
 		lists_add(n, r, &page, &reply.body);
+	else if (reply.later)
+		decide_later(n, r);
 	else if (reply.propose)
 		propose_for(n, r, &reply);
 	else if (op_is_for_leader(r->op) && n->phase == NODE_MANAGER)

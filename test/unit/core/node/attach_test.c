@@ -46,6 +46,43 @@ T(a_client_is_answered_once_its_change_is_made)
 	hosts_end();
 }
 
+/* Sends a request as soon as a network was created, while the change that gives
+ * it a subnet still waits for the disk. */
+static struct answer *
+ask_at_once(enum op op, const char *target, const char *body)
+{
+	struct answer *a;
+
+	hosts_begin(1);
+	init(0);
+	pass(1000);
+	a = begin_ask(0, OP_NETWORK_CREATE, NULL,
+		      "{\"Name\":\"new\",\"Driver\":\"overlay\","
+		      "\"Attachable\":true}",
+		      NULL);
+	while (a->status == 0)
+		one_thing();
+	a = begin_ask(0, op, target, body, NULL);
+	pass(1000);
+	return a;
+}
+
+T(a_network_that_was_just_created_can_be_used)
+{
+	EQ(ask_at_once(OP_NETWORK_CONNECT, "new", PROCESS)->status, 200);
+	hosts_end();
+}
+
+T(an_address_on_a_network_that_was_just_created_is_checked)
+{
+	OK(says(ask_at_once(OP_CONTAINER_CREATE, NULL,
+			    "{\"Image\":\"box\",\"NetworkingConfig\":{"
+			    "\"EndpointsConfig\":{\"new\":{\"IPAMConfig\":{"
+			    "\"IPv4Address\":\"10.98.0.9\"}}}}}"),
+		"address 10.98.0.9 is not available on network new"));
+	hosts_end();
+}
+
 /* The leader answers before the restarted node knows its running processes. */
 T(the_same_holds_right_after_a_restart)
 {
