@@ -100,11 +100,10 @@ def terminal(n, client, c):
     subprocess.run(["stty", "rows", "33", "cols", "99"], stdin=t.fd,
                    check=True)
     t.process.send_signal(signal.SIGWINCH)
-    time.sleep(0.5)
-    t.types("busybox stty size\n")
+    t.types("until busybox stty size | grep '^33 9[9]$'; do sleep 0.1; done\n")
     t.shows("33 99")
-    t.types("sleep 100\n")
-    time.sleep(0.5)
+    t.types("sh -c 'echo $((7*7)) runs; exec sleep 100'\n")
+    t.shows("49 runs")
     t.types("\x03")  # stops it, not the shell
     t.types("echo $((6*7)) $TERM\n")
     t.shows("42 xterm")
@@ -196,9 +195,10 @@ def test_a_container_of_another_host():
         forwards(m)
         # The power of the host goes while a command runs there.
         client = subprocess.Popen(
-            [SWARM, "-H", m.host, "exec", "box", "sleep", "100"],
+            [SWARM, "-H", m.host, "exec", "box", "sh", "-c",
+             "echo up; sleep 100"], stdout=subprocess.PIPE,
             stderr=subprocess.PIPE)
-        time.sleep(1)
+        check(client.stdout.readline() == b"up\n", "it runs")
         worker.power_off()
         said = client.communicate(timeout=40)[1].decode()
         check_in("the connection to the container broke", said)

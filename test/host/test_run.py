@@ -502,7 +502,7 @@ def test_on_any_host():
         p = subprocess.Popen([SWARM, "-H", "unix://" + m.sock, "run",
                               "--constraint", "node.labels.a==b", "busybox",
                               "true"], stderr=subprocess.PIPE)
-        time.sleep(1)
+        check_in(b"no suitable node", p.stderr.readline())
         p.terminate()
         check_in(b"interrupted", p.communicate(timeout=20)[1])
         check(m.swarm("restart", "-t", "0", "srv") == "srv\n", "restart")

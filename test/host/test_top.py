@@ -1,4 +1,5 @@
 """swarm top: the cluster in a terminal."""
+import contextlib
 import fcntl
 import os
 import pty
@@ -8,7 +9,6 @@ import signal
 import struct
 import subprocess
 import termios
-import time
 
 from cluster import Cluster
 from node import SWARM, Node, check, check_in, wait_for
@@ -43,6 +43,18 @@ class Top:
                     struct.pack("HHHH", rows, columns, 0, 0))
         if tell:
             self.process.send_signal(signal.SIGWINCH)
+
+    @contextlib.contextmanager
+    def without_answers(self):
+        """Pauses the process that asks the daemon: no answer causes a frame."""
+        pid = self.process.pid
+        with open(f"/proc/{pid}/task/{pid}/children") as f:
+            child = int(f.read())
+        os.kill(child, signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            os.kill(child, signal.SIGCONT)
 
     def read(self, seconds=0.1):
         while select.select([self.fd], [], [], seconds)[0]:
@@ -102,10 +114,11 @@ def test_the_cluster_live():
             check(not any(l.startswith("api ") for l in lines), lines)
             top.types("\x1b")
             top.shows("^api ")
-            for size in ((12, 60), (5, 30), (2, 5), (1, 1), (50, 200)):
-                top.resize(*size)
-                time.sleep(0.2)
-                fits(top, top.screen())
+            with top.without_answers():
+                for size in ((12, 60), (5, 30), (2, 5), (1, 1), (50, 200)):
+                    top.resize(*size)
+                    fits(top, wait_for("it is drawn again", lambda: len(
+                        lines := top.screen()) == top.rows and lines, 20))
             n.swarm("service", "scale", "--detach", "web=3")
             top.shows(r"^web +3/3")
             top.types("q")
