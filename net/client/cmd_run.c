@@ -258,7 +258,7 @@ wait_until_ready(struct run *r, struct err *e)
 	const char *said = "";
 	unsigned placed = 0;
 
-	/* One that comes after this loop is passed on to the container. */
+	/* The stream handles a signal that comes after this loop. */
 	caught_begin(SIGINT);
 	caught_begin(SIGTERM);
 	for (unsigned looks = 0; caught_next() == 0; looks++) {

@@ -46,7 +46,7 @@ class Top:
 
     @contextlib.contextmanager
     def without_answers(self):
-        """Pauses the process that asks the daemon: no answer causes a frame."""
+        """Pauses the process that asks the daemon, so only a resize draws."""
         pid = self.process.pid
         with open(f"/proc/{pid}/task/{pid}/children") as f:
             child = int(f.read())
