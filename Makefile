@@ -24,42 +24,38 @@ VARIANT = $(patsubst $(TOOLS)%,%,$(notdir $(CC)))$(CROSS:%=-%)$(if \
 	$(SAN),-san)$(if $(FUZZ),-fuzz)
 B = build/$(VARIANT)
 
-# Each folder is an archive; USES says what it may call, nearest first.
-FOLDERS = core/base core/template core/model core/compose core/raft core/gossip core/state \
-	core/manager core/overlay core/agent core/node net net/tls net/http net/netlink \
-	net/resolve net/registry net/peers net/relay net/doctor net/egress net/overlay \
-	net/dns net/ui net/client store exec exec/image
-USES_core/base =
-USES_core/template = core/base
-USES_core/model = core/template core/base
-MODEL = core/model $(USES_core/model)
-USES_core/compose = $(MODEL)
-USES_core/raft = core/base
-USES_core/gossip = core/base
-USES_core/state = $(MODEL)
-USES_core/manager = core/state $(MODEL)
-USES_core/overlay = $(MODEL)
-USES_core/agent = core/overlay $(MODEL)
-USES_core/node = core/manager core/agent core/overlay core/gossip core/state \
-	core/raft $(MODEL)
-CORE = core/node $(USES_core/node)
-USES_net/netlink = core/base
-USES_net/tls = $(MODEL)
-USES_net/overlay = net/netlink core/overlay $(MODEL)
-USES_net/dns = net/netlink core/overlay $(MODEL)
-USES_net = net/netlink net/tls $(CORE)
-USES_net/resolve = core/overlay $(MODEL)
-USES_net/registry = net/http net/resolve net/tls $(USES_net/resolve)
-USES_net/peers = net/resolve net $(USES_net)
-USES_net/relay = net/netlink $(CORE)
-USES_net/doctor = net $(USES_net)
-USES_net/egress = net $(USES_net)
-USES_net/http = $(MODEL)
-USES_net/ui = net/http net/tls $(MODEL)
-USES_net/client = net/ui exec/image net/http net/resolve net/tls core/compose $(MODEL)
-USES_store = $(CORE)
-USES_exec/image = $(MODEL)
-USES_exec = exec/image $(CORE)
+# Each folder, with the folders in it, is an archive. Its line names the folders
+# that it may call, which must stand above it; it may also call what they may.
+folder = $(eval FOLDERS += $(1))$(eval USES_$(1) := $(sort $(1) $(foreach f, \
+	$(2),$(or $(USES_$(f)),$(error $(1) uses $(f), which is not above it)))))
+$(call folder,core/base)
+$(call folder,core/gossip,core/base)
+$(call folder,core/raft,core/base)
+$(call folder,core/template,core/base)
+$(call folder,core/model,core/template)
+$(call folder,core/compose,core/model)
+$(call folder,core/overlay,core/model)
+$(call folder,core/state,core/model)
+$(call folder,core/agent,core/overlay)
+$(call folder,core/manager,core/state)
+$(call folder,core/node,core/agent core/gossip core/manager core/raft)
+$(call folder,exec/image,core/model)
+$(call folder,exec,core/node exec/image)
+$(call folder,store,core/node)
+$(call folder,net/netlink,core/base)
+$(call folder,net/http,core/model)
+$(call folder,net/tls,core/model)
+$(call folder,net/resolve,core/overlay)
+$(call folder,net/dns,core/overlay net/netlink)
+$(call folder,net/overlay,core/overlay net/netlink)
+$(call folder,net/ui,net/http net/tls)
+$(call folder,net/relay,core/agent net/netlink)
+$(call folder,net/registry,net/http net/resolve net/tls)
+$(call folder,net/client,core/compose exec/image net/resolve net/ui)
+$(call folder,net,core/node net/netlink net/tls)
+$(call folder,net/doctor,net)
+$(call folder,net/egress,net)
+$(call folder,net/peers,net net/resolve)
 
 DEPS = build/deps$(CROSS:%=-%)
 CPPFLAGS += -I. -isystem $(DEPS)/include -D_GNU_SOURCE
@@ -105,9 +101,11 @@ SMALL = net/client/% net/ui/% exec/% core/compose/% core/template/% core/manager
 	core/manager/validate% core/manager/content% net/registry/% \
 	net/doctor/% net/resolve/% swarm% core/compose/% core/model/text
 
-objs = $(patsubst %.c,$(B)/%.o,$(wildcard $(1)/*.c))
+sources = $(filter-out $(addsuffix /%,$(filter $(1)/%,$(FOLDERS))), \
+	$(wildcard $(1)/*.c $(1)/*/*.c))
+objs = $(patsubst %.c,$(B)/%.o,$(call sources,$(1)))
 lib = $(B)/lib$(subst /,_,$(1)).a
-libs = $(foreach f,$(1),$(if $(wildcard $(f)/*.c),$(call lib,$(f))))
+libs = $(foreach f,$(sort $(1)),$(call lib,$(f)))
 
 # Without its debug information, which $(B)/swarm has. It is a copy, because the
 # kernel maps what strip wrote in larger pieces: a megabyte more for a daemon.
@@ -150,7 +148,7 @@ $(B)/net/ui/files.o: $(PAGE)
 define folder_rules
 $(call lib,$(1)): $(call objs,$(1))
 	@rm -f $$@
-	$$(Q)ar rcs $$@ $$^
+	$$(Q)ar qcs $$@ $$^
 endef
 $(foreach f,$(FOLDERS),$(eval $(call folder_rules,$(f))))
 
@@ -158,9 +156,12 @@ $(foreach f,$(FOLDERS),$(eval $(call folder_rules,$(f))))
 UNIT_SRC = $(sort $(wildcard test/unit/*/*_test.c test/unit/*/*/*_test.c))
 UNIT = $(patsubst %.c,$(B)/%,$(UNIT_SRC))
 unit_folder = $(patsubst test/unit/%/,%,$(dir $(1)))
+# The tests of the controllers change the tables by requests.
+unit_uses = $(USES_$(1)) $(if $(filter core/manager core/dispatcher,$(1)), \
+	$(USES_core/node))
 define unit_rules
 $(patsubst %.c,$(B)/%,$(1)): $(patsubst %.c,$(B)/%.o,$(1)) $(B)/test/t.o \
-	$(call libs,$(call unit_folder,$(1)) $(USES_$(call unit_folder,$(1))))
+	$(call libs,$(call unit_uses,$(call unit_folder,$(1))))
 	$$(call say,ld $$@)
 	$$(Q)$$(CC) $$(CFLAGS) $(if $(SAN)$(CROSS),$$(LDMODE)) -o $$@ \
 		$$(filter %.o,$$^) -Wl,--start-group \
@@ -191,7 +192,7 @@ SIM_WRAP = raft_new raft_propose raft_msg_next raft_send_held raft_on_vote \
 	dispatcher_drain_forget dispatcher_liveness numbers_next view_put \
 	plug_is_done plug_drains agent_has_ended
 SIM_OBJS = $(patsubst %.c,$(B)/%.o,$(wildcard test/sim/*.c))
-$(B)/test/sim/sim: $(SIM_OBJS) $(call libs,$(CORE))
+$(B)/test/sim/sim: $(SIM_OBJS) $(call libs,$(USES_core/node))
 	$(call say,ld $@)
 	$(Q)$(CC) $(CFLAGS) $(if $(SAN),$(LDMODE)) -o $@ $(SIM_OBJS) \
 		$(SIM_WRAP:%=-Wl,--wrap=%) -Wl,--start-group \
