@@ -724,8 +724,8 @@ resolve_address(const char *host, struct arena *a, const char **ret,
 static int
 shim(int argc, char **argv)
 {
-	static const struct shim_net net = { egress_attach, egress_loopback,
-					     resolve_address };
+	static const struct net_hooks net = { egress_attach, egress_loopback,
+					      resolve_address };
 
 	return shim_main(argc, argv, &net);
 }

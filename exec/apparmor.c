@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "exec/fs.h"
-#include "exec/runtime.h"
+#include "exec/spawn.h"
 
 #define KERNEL "/sys/kernel/security/apparmor"
 #define ABI "/etc/apparmor.d/abi/3.0"

@@ -28,7 +28,7 @@ struct sender {
 	enum log_kind kind;
 	struct log_target target;
 	struct log_about about;
-	const struct shim_net *net;
+	const struct net_hooks *net;
 	struct arena arena;
 	int from, to; /* to: -1 while there is no connection */
 	bool said;    /* the reason of a failure was reported */
@@ -310,7 +310,7 @@ be_sender(struct sender *s, int from)
 
 int
 log_sender_start(const struct order *o, const struct driver *d,
-		 const struct shim_net *net, struct err *e)
+		 const struct net_hooks *net, struct err *e)
 {
 	const int room = ROOM_BYTES;
 	struct sender s = { .kind = log_driver_kind(d), .net = net };

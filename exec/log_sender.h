@@ -10,13 +10,13 @@
 
 #include "exec/log_format.h"
 #include "exec/order.h"
-#include "exec/runner.h"
+#include "exec/net_hooks.h"
 
 /* Starts the process if the order's log driver needs one, and returns the
  * socket to write to; -1: it needs none. The process ends after the socket was
  * closed. */
 int log_sender_start(const struct order *o, const struct driver *d,
-		     const struct shim_net *net, struct err *e);
+		     const struct net_hooks *net, struct err *e);
 
 /* In the supervisor. */
 struct log_copy {

@@ -353,7 +353,7 @@ static int
 make_network(struct work *w, struct err *e)
 {
 	const struct order *o = &w->order;
-	const struct shim_net *net = w->p->net;
+	const struct net_hooks *net = w->p->net;
 	int r;
 
 	w->host_network = str_eq(o->network, "host");

@@ -40,7 +40,7 @@ struct prepare {
 	const char *run; /* RUN */
 	/* held by all processes that must end before the cleanup */
 	int lock_fd;
-	const struct shim_net *net;
+	const struct net_hooks *net;
 };
 
 /* Prepares the container and sends the result with its descriptors to fd, a

@@ -14,6 +14,7 @@
 
 #include "core/agent/runner.h"
 #include "core/base/err.h"
+#include "exec/net_hooks.h"
 
 struct ev_loop;
 struct images;
@@ -45,23 +46,7 @@ void runner_resize(struct runner *r, const char *task_id, const char *size);
 /* Frees r. Containers and shims continue. */
 void runner_close(struct runner *r);
 
-/*
- * The supervisor, "swarm shim DIR"; argv[0] is "shim". The caller passes the
- * network functions, because exec/ must not depend on net/. They run in the
- * process that prepares the container, with the path of an existing network
- * namespace.
- */
-struct shim_net {
-	/* Adds a veth named device, with this address, to the namespace. */
-	int (*attach)(const char *bridge, const char *task_id,
-		      const char *netns_path, const char *device,
-		      const char *address, const char *gateway, struct err *e);
-	/* Enables loopback. Called for every new namespace. */
-	int (*loopback)(const char *netns_path, struct err *e);
-	/* Finds an address of a host. *ret is allocated in a. */
-	int (*resolve)(const char *host, struct arena *a, const char **ret,
-		       struct err *e);
-};
-int shim_main(int argc, char **argv, const struct shim_net *net);
+/* The supervisor, "swarm shim DIR"; argv[0] is "shim". */
+int shim_main(int argc, char **argv, const struct net_hooks *net);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * runtime.h - runs runc or crun as a child process, and child processes in
- * general. Never wait for the end of a pipe that the runtime has as stdio: the
+ * runtime.h - runs runc or crun as a child process.
+ * Never wait for the end of a pipe that the runtime has as stdio: the
  * container inherits it. Errors are read from the runtime's log file.
  */
 #ifndef EXEC_RUNTIME_H
@@ -9,6 +9,7 @@
 #include <sys/types.h>
 
 #include "core/base/err.h"
+#include "exec/spawn.h"
 
 struct runtime {
 	const char *program;
@@ -19,19 +20,6 @@ struct runtime {
 };
 
 #define RUNTIME_ARGS_MAX 10
-
-struct child_io {
-	int fds[3];	 /* stdin, stdout, stderr; -1: /dev/null */
-	bool dies_along; /* kill it when its parent ends */
-};
-
-/* Starts a process with default signal handling, a clean environment, and no
- * descriptors except those in io. */
-pid_t child_start(const char *const argv[], const struct child_io *io,
-		  struct err *e);
-/* Waits for the process. Returns its exit code, or 128 + signal number. */
-int child_wait(pid_t pid);
-int child_code(int wait_status);
 
 /* args ends with NULL and has at most RUNTIME_ARGS_MAX entries: "start", ID
  * ... */

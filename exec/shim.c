@@ -152,7 +152,7 @@ end_unstarted(struct shim *s)
 /* ---- preparing ----------------------------------------------------------- */
 
 static void
-prepare_child(struct shim *s, int fd, pid_t shim, const struct shim_net *net)
+prepare_child(struct shim *s, int fd, pid_t shim, const struct net_hooks *net)
 {
 	const struct prepare p = {
 		.dir = s->dir,
@@ -172,7 +172,7 @@ prepare_child(struct shim *s, int fd, pid_t shim, const struct shim_net *net)
 }
 
 static int
-prepare_start(struct shim *s, const struct shim_net *net)
+prepare_start(struct shim *s, const struct net_hooks *net)
 {
 	pid_t shim = getpid();
 	int pair[2];
@@ -736,7 +736,7 @@ tear_down(struct shim *s)
 }
 
 static int
-supervise(const char *dir, const struct shim_net *net)
+supervise(const char *dir, const struct net_hooks *net)
 {
 	struct shim s = { .dir = dir, .listen_fd = SHIM_LISTEN_FD };
 	int r;
@@ -767,7 +767,7 @@ supervise(const char *dir, const struct shim_net *net)
 }
 
 int
-shim_main(int argc, char **argv, const struct shim_net *net)
+shim_main(int argc, char **argv, const struct net_hooks *net)
 {
 	if (argc >= 2 && strcmp(argv[1], "--cleanup") == 0) {
 		(void)syscall(SYS_close_range, STDERR_FILENO + 1, ~0U, 0);

@@ -12,7 +12,7 @@
 #define EXEC_VOLUMES_H
 
 #include "core/model/objects.h"
-#include "exec/runner.h"
+#include "exec/net_hooks.h"
 
 struct volume_request {
 	const char *root; /* directory ROOT */
@@ -23,7 +23,7 @@ struct volume_request {
 	/* the image's files, copied into an empty volume */
 	int rootfs_fd;
 	const struct mount *spec; /* its type is volume */
-	const struct shim_net *net;
+	const struct net_hooks *net;
 };
 
 /* Creates the volume unless it exists, and mounts its file system. Call this
