@@ -29,22 +29,27 @@ B = build/$(VARIANT)
 folder = $(eval FOLDERS += $(1))$(eval USES_$(1) := $(sort $(1) $(foreach f, \
 	$(2),$(or $(USES_$(f)),$(error $(1) uses $(f), which is not above it)))))
 $(call folder,core/base)
+$(call folder,core/codec,core/base)
 $(call folder,core/gossip,core/base)
 $(call folder,core/raft,core/base)
 $(call folder,core/template,core/base)
-$(call folder,core/model,core/template)
-$(call folder,core/compose,core/model)
+$(call folder,core/model,core/codec core/template)
 $(call folder,core/overlay,core/model)
+$(call folder,core/protocol,core/model)
 $(call folder,core/state,core/model)
-$(call folder,core/agent,core/overlay)
-$(call folder,core/manager,core/state)
-$(call folder,core/node,core/agent core/gossip core/manager core/raft)
-$(call folder,exec/image,core/model)
+$(call folder,core/compose,core/protocol)
+$(call folder,core/agent,core/overlay core/protocol)
+$(call folder,core/manager,core/protocol core/state)
+$(call folder,core/api,core/manager)
+$(call folder,core/dispatcher,core/manager)
+$(call folder,core/node,core/agent core/api core/dispatcher core/gossip \
+	core/raft)
+$(call folder,exec/image,core/protocol)
 $(call folder,exec,core/node exec/image)
 $(call folder,store,core/node)
 $(call folder,net/netlink,core/base)
-$(call folder,net/http,core/model)
 $(call folder,net/tls,core/model)
+$(call folder,net/http,core/protocol)
 $(call folder,net/resolve,core/overlay)
 $(call folder,net/dns,core/overlay net/netlink)
 $(call folder,net/overlay,core/overlay net/netlink)
@@ -97,7 +102,7 @@ LAYOUT = -Wl,-T,etc/layout.ld -Wl,-Map=$(B)/swarm.map
 endif
 
 # What people wait for, not machines: small rather than fast.
-SMALL = net/client/% net/ui/% exec/% core/compose/% core/template/% core/manager/control% \
+SMALL = net/client/% net/ui/% exec/% core/compose/% core/template/% core/api/% \
 	core/manager/validate% core/manager/content% net/registry/% \
 	net/doctor/% net/resolve/% swarm% core/compose/% core/model/text
 
@@ -156,8 +161,8 @@ $(foreach f,$(FOLDERS),$(eval $(call folder_rules,$(f))))
 UNIT_SRC = $(sort $(wildcard test/unit/*/*_test.c test/unit/*/*/*_test.c))
 UNIT = $(patsubst %.c,$(B)/%,$(UNIT_SRC))
 unit_folder = $(patsubst test/unit/%/,%,$(dir $(1)))
-# The tests of the controllers change the tables by requests.
-unit_uses = $(USES_$(1)) $(if $(filter core/manager core/dispatcher,$(1)), \
+# Tests of core/ may use all of it.
+unit_uses = $(USES_$(1)) $(if $(filter core/%,$(1)), \
 	$(USES_core/node))
 define unit_rules
 $(patsubst %.c,$(B)/%,$(1)): $(patsubst %.c,$(B)/%.o,$(1)) $(B)/test/t.o \

@@ -9,7 +9,7 @@
 #include <stdatomic.h>
 
 #include "core/node/inbox.h"
-#include "core/model/sharing.h"
+#include "core/protocol/sharing.h"
 #include "core/node/node.h"
 #include "exec/image/image.h"
 #include "exec/image/upload.h"

@@ -8,7 +8,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/model/naming.h"
-#include "core/model/registry.h"
+#include "core/protocol/registry.h"
 #include "exec/image/upload.h"
 
 #define QUESTIONS_MAX 16 /* at once */

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
-#include "core/model/exec.h"
+#include "core/protocol/exec.h"
 #include "exec/fs.h"
 #include "exec/inside.h"
 

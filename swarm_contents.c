@@ -13,7 +13,7 @@
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/model/contents.h"
+#include "core/model/secret_data.h"
 #include "exec/contents.h"
 #include "exec/fs.h"
 #include "exec/say.h"

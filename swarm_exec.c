@@ -16,7 +16,7 @@
 #include "core/base/json.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/model/exec.h"
+#include "core/protocol/exec.h"
 #include "exec/fs.h"
 #include "exec/inside.h"
 

@@ -21,7 +21,7 @@
 #include "core/base/json.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/model/exec.h"
+#include "core/protocol/exec.h"
 #include "exec/container_changes.h"
 #include "exec/container_file.h"
 #include "exec/container_root.h"

@@ -17,7 +17,7 @@
 
 #include "core/base/json.h"
 #include "core/base/str.h"
-#include "core/model/exec.h"
+#include "core/protocol/exec.h"
 #include "exec/fs.h"
 #include "exec/slim.h"
 #include "net/http/pump.h"

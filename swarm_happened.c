@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
-#include "core/model/notice.h"
+#include "core/protocol/api_event.h"
 #include "exec/image/name.h"
 
 void

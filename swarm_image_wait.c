@@ -12,7 +12,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/model/naming.h"
-#include "core/model/registry.h"
+#include "core/protocol/registry.h"
 #include "exec/image/load_lines.h"
 #include "exec/image/upload.h"
 #include "exec/say.h"

@@ -7,7 +7,7 @@
 #include <time.h>
 
 #include "core/base/str.h"
-#include "core/model/image_change.h"
+#include "core/protocol/image_change.h"
 #include "core/model/naming.h"
 
 static int

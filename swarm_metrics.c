@@ -11,7 +11,7 @@
 
 #include "core/agent/agent.h"
 #include "core/base/str.h"
-#include "core/node/metrics.h"
+#include "core/node/request/metrics.h"
 #include "exec/cgroup_read.h"
 #include "exec/fs.h"
 #include "exec/say.h"

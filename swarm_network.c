@@ -11,7 +11,7 @@
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/model/strings.h"
+#include "core/codec/strings.h"
 #include "exec/say.h"
 #include "net/netlink/ethtool.h"
 

@@ -6,8 +6,8 @@
 
 #include "core/base/str.h"
 #include "core/model/naming.h"
-#include "core/model/oci.h"
-#include "core/model/registry.h"
+#include "core/protocol/oci.h"
+#include "core/protocol/registry.h"
 #include "exec/image/source.h"
 #include "net/registry/registry.h"
 

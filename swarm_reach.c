@@ -14,7 +14,7 @@
 
 #include "core/base/json.h"
 #include "core/base/str.h"
-#include "core/model/reach.h"
+#include "core/protocol/api_proxy.h"
 #include "exec/fs.h"
 #include "exec/linger.h"
 #include "exec/slim.h"

@@ -11,7 +11,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/model/naming.h"
-#include "core/model/registry.h"
+#include "core/protocol/registry.h"
 #include "exec/image/sender.h"
 
 #define QUEUE_MAX 262144 /* bytes for a client that reads slowly */

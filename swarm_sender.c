@@ -13,7 +13,7 @@
 
 #include "core/base/json.h"
 #include "core/base/mem.h"
-#include "core/model/registry.h"
+#include "core/protocol/registry.h"
 #include "exec/image/confine.h"
 #include "exec/image/forms.h"
 #include "exec/image/pack.h"

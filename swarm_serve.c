@@ -19,7 +19,7 @@
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/model/sharing.h"
+#include "core/protocol/sharing.h"
 #include "exec/image/confine.h"
 #include "exec/image/shelf.h"
 #include "exec/linger.h"

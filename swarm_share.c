@@ -14,7 +14,7 @@
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/model/sharing.h"
+#include "core/protocol/sharing.h"
 #include "exec/image/digest.h"
 #include "exec/say.h"
 #include "net/holder.h"

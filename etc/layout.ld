@@ -88,6 +88,7 @@ SECTIONS
 		slim_begin = .;
 		*libnet_client.a:*(.data.rel.ro .data.rel.ro.*)
 		*libcore_agent.a:*(.data.rel.ro .data.rel.ro.*)
+		*libcore_api.a:*(.data.rel.ro .data.rel.ro.*)
 		*libcore_manager.a:*(.data.rel.ro .data.rel.ro.*)
 		*libcore_node.a:*(.data.rel.ro .data.rel.ro.*)
 		. = ALIGN(4096);

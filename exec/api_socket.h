@@ -17,8 +17,8 @@
 #include "core/model/objects.h"
 
 #define API_SOCKET_NAME "docker.sock"
-/* The same for mounts of OVERVIEW_SOURCE (core/model/overview.h), on which the
- * daemon answers one request only. */
+/* The same for mounts of OVERVIEW_SOURCE (core/protocol/overview.h), on which
+ * the daemon answers one request only. */
 #define API_OVERVIEW_NAME "overview.sock"
 
 /* Returns true for a bind mount of Docker's socket on a host without it, or

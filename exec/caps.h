@@ -3,7 +3,7 @@
 #define EXEC_CAPS_H
 
 #include "core/base/err.h"
-#include "core/model/type.h"
+#include "core/codec/type.h"
 
 #define CAP_COUNT 41
 

@@ -16,7 +16,7 @@
 #include "core/base/id.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/model/strings.h"
+#include "core/codec/strings.h"
 #include "exec/fs.h"
 
 /* A packed content is a little longer than its data. */

@@ -10,7 +10,7 @@
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/model/contents.h"
+#include "core/model/secret_data.h"
 #include "core/model/expand.h"
 #include "core/template/template.h"
 #include "exec/contents.h"

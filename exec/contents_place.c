@@ -9,7 +9,7 @@
 
 #include "core/base/str.h"
 #include "core/model/text.h"
-#include "core/model/contents.h"
+#include "core/model/secret_data.h"
 #include "exec/contents.h"
 #include "exec/fs.h"
 

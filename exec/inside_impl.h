@@ -5,7 +5,7 @@
 #include <sys/types.h>
 
 #include "core/base/arena.h"
-#include "core/model/exec.h"
+#include "core/protocol/exec.h"
 
 /* A command that has started. */
 struct inside_command {

@@ -5,7 +5,7 @@
 
 #include "core/base/base.h"
 #include "core/base/buf.h"
-#include "core/model/type.h"
+#include "core/codec/type.h"
 
 /* A container's longer lines are split into parts of this size. */
 #define LOG_PART_MAX 16384

@@ -7,7 +7,7 @@
 
 #include "core/base/check.h"
 #include "core/base/str.h"
-#include "core/model/strings.h"
+#include "core/codec/strings.h"
 #include "core/model/text.h"
 #include "exec/fs.h"
 

@@ -11,7 +11,7 @@
 
 #include "core/base/arena.h"
 #include "core/base/err.h"
-#include "core/model/type.h"
+#include "core/codec/type.h"
 
 #define PASSWD_ID_MAX 2147483647U
 #define PASSWD_GROUPS_MAX 1024 /* supplementary groups of a container */

@@ -22,8 +22,8 @@
 #include <unistd.h>
 
 #include "core/base/str.h"
-#include "core/model/volume.h"
-#include "core/model/overview.h"
+#include "core/protocol/volume.h"
+#include "core/protocol/overview.h"
 #include "core/model/seccomp.h"
 #include "core/model/text.h"
 #include "exec/api_socket.h"

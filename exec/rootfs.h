@@ -8,7 +8,7 @@
 #define EXEC_ROOTFS_H
 
 #include "core/base/buf.h"
-#include "core/model/type.h"
+#include "core/codec/type.h"
 
 /*
  * Creates a mount namespace in which mounts below dir are private. They

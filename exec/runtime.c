@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "core/base/str.h"
-#include "core/model/type.h"
+#include "core/codec/type.h"
 #include "exec/fs.h"
 
 #define LOG_BYTES_MAX (256U << 10)

@@ -2,8 +2,8 @@
  * volumes.h - the volumes of tasks: ROOT/volumes/NAME/_data, or a directory of
  * the container for a volume without a name. They are created on first use.
  *
- * If a volume has options (core/model/volume.h), its file system is mounted on
- * _data as long as a task uses it. RUN/tasks/ID/mounted has a link to each
+ * If a volume has options (core/protocol/volume.h), its file system is mounted
+ * on _data as long as a task uses it. RUN/tasks/ID/mounted has a link to each
  * volume of that kind. With the last link, the file system is unmounted, even
  * if the daemon and the supervisor were killed, because the cleanup of a task
  * follows the same links.

@@ -12,7 +12,7 @@
 #include "core/base/json.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/model/volume.h"
+#include "core/protocol/volume.h"
 #include "exec/fs.h"
 #include "exec/image/image_reply.h"
 #include "exec/volumes_dir.h"

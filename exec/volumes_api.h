@@ -3,7 +3,7 @@
 #define EXEC_VOLUMES_API_H
 
 #include "core/base/buf.h"
-#include "core/model/request.h"
+#include "core/protocol/request.h"
 
 /*
  * Answers a request whose operation has OP_AT_VOLUMES. used lists the volumes

@@ -3,7 +3,7 @@
 #ifndef EXEC_VOLUMES_DIR_H
 #define EXEC_VOLUMES_DIR_H
 
-#include "core/model/volume.h"
+#include "core/protocol/volume.h"
 
 /*
  * Creates the directory unless it exists, and locks it. Returns a descriptor

@@ -4,7 +4,7 @@
 
 #include "core/base/arena.h"
 #include "core/base/err.h"
-#include "core/model/type.h"
+#include "core/codec/type.h"
 
 /* Takes the volume out of the list at once. Returns where its files are until
  * volumes_sweep(), allocated in a. */

@@ -1,14 +1,14 @@
 /*
  * trust.h - creates and uses keys and certificates, as
- * core/node/identity_trust.h describes. Takes orders, computes on a thread, and
- * reports the results.
+ * core/node/member/identity_trust.h describes. Takes orders, computes on a
+ * thread, and reports the results.
  */
 #ifndef NET_TRUST_H
 #define NET_TRUST_H
 
 #include <ev.h>
 
-#include "core/node/identity_trust.h"
+#include "core/node/member/identity_trust.h"
 
 struct trust;
 

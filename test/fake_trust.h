@@ -10,7 +10,7 @@
 
 #include "core/base/arena.h"
 #include "core/base/str.h"
-#include "core/node/identity_trust.h"
+#include "core/node/member/identity_trust.h"
 
 #define FAKE_HOUR_NS (3600 * NS_PER_S)
 #define FAKE_DIGEST_LEN 50

@@ -42,7 +42,7 @@ check() {
 
 plant clean '' x ''
 plant upward_include 'may not call' core/base/mem.c \
-	'#include "core/model/type.h"\n'
+	'#include "core/codec/type.h"\n'
 plant sideways_include 'may not call' store/store.h \
 	'#include "net/egress/egress.h"\n'
 plant library 'not a library' core/base/mem.c '#include <msgpack.h>\n'

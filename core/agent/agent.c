@@ -10,9 +10,9 @@
 #include "core/base/ip.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/model/contents.h"
+#include "core/model/secret_data.h"
 #include "core/model/naming.h"
-#include "core/model/strings.h"
+#include "core/codec/strings.h"
 
 static void
 set_subnet(struct agent *a, const char *cidr)

@@ -12,8 +12,8 @@
 
 #include "core/agent/runner.h"
 #include "core/base/base.h"
-#include "core/model/notice.h"
-#include "core/model/request.h"
+#include "core/protocol/api_event.h"
+#include "core/protocol/request.h"
 #include "core/overlay/view.h"
 
 /* longest wait for peers to stop connecting before a task is stopped */

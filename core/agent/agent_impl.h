@@ -31,7 +31,7 @@
 #include "core/agent/health.h"
 #include "core/agent/health_log.h"
 #include "core/base/arena.h"
-#include "core/model/type.h"
+#include "core/codec/type.h"
 
 #define LOCAL_TASKS_MAX 65536
 #define REMOVE_RETRY_MS UINT64_C(5000)
@@ -162,7 +162,8 @@ void out_flush(struct agent *a, struct local_task *lt);
 void out_forgotten(struct agent *a, const char *task_id);
 void out_happened(struct agent *a, const struct notice *n); /* copies n */
 
-/* ---- happened.c: what GET /events tells about containers ---------------- */
+/* ---- event_emit.c: what GET /events tells about containers ----------------
+ */
 
 void happened(struct agent *a, const struct local_task *lt, const char *action);
 void happened_health(struct agent *a, const struct local_task *lt);
@@ -205,7 +206,8 @@ bool local_task_is_live(const struct local_task *lt);
 /* Shrinks its arena to what the row needs. */
 void local_task_tidy(struct local_task *lt);
 
-/* ---- place.c: addresses, host ports and labels -------------------------- */
+/* ---- addresses.c: addresses, host ports and labels --------------------------
+ */
 
 enum net_kind { NET_EGRESS, NET_HOST, NET_NONE };
 enum net_kind place_net_kind(const struct task *t);
@@ -272,11 +274,13 @@ bool plug_is_done(const struct agent *a, struct local_task *lt,
  * stopped. */
 bool plug_drains(const struct agent *a, const struct local_task *lt);
 
-/* ---- alone.c: restarts without a manager -------------------------------- */
+/* ---- local_restart.c: restarts without a manager
+ * -------------------------------- */
 
 bool alone_restarts(struct agent *a, struct local_task *lt);
 
-/* ---- single.c: containers without a service ------------------------------ */
+/* ---- standalone.c: containers without a service
+ * ------------------------------ */
 
 bool single_is(const struct local_task *lt);
 /* Whether its client wants it to run. True for all other tasks. */

@@ -7,7 +7,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/model/naming.h"
-#include "core/model/pattern.h"
+#include "core/protocol/pattern.h"
 
 /* A parsed request. All but the patterns is borrowed or in the arena. */
 struct query {

@@ -9,7 +9,7 @@
 #include "core/base/mem.h"
 #include "core/base/sorted.h"
 #include "core/base/str.h"
-#include "core/model/fields.h"
+#include "core/codec/fields.h"
 
 /* clang-format off */
 #define THIS struct container_status

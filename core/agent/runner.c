@@ -1,7 +1,7 @@
 /* runner.c - the field tables of runner.h. */
 #include "core/agent/runner.h"
 
-#include "core/model/fields.h"
+#include "core/codec/fields.h"
 
 /* clang-format off */
 NAMES(runner_verb, "prepare", "start", "probe", "stop", "remove", "freeze",

@@ -6,7 +6,7 @@
 #include "core/agent/agent_impl.h"
 #include "core/base/str.h"
 #include "core/model/text.h"
-#include "core/model/volume.h"
+#include "core/protocol/volume.h"
 
 void
 volumes_name(const struct local_task *lt, struct container_spec *c,

@@ -8,9 +8,9 @@
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/compose/mistakes.h"
-#include "core/compose/place.h"
+#include "core/compose/cursor.h"
 #include "core/compose/value.h"
-#include "core/model/strings.h"
+#include "core/codec/strings.h"
 
 struct checker {
 	struct arena *a;	/* for the notices */

@@ -3,7 +3,7 @@
 #define CORE_COMPOSE_CHECK_H
 
 #include "core/compose/doc.h"
-#include "core/model/type.h"
+#include "core/codec/type.h"
 
 /*
  * Checks the keys and the types of all values of one file, after its variables

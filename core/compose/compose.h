@@ -1,13 +1,13 @@
 /*
  * compose.h - compose files, as people have them for docker stack and docker
- * compose, made into a stack (core/model/stack.h). Pure: the caller reads the
- * files that this asks for.
+ * compose, made into a stack (core/protocol/stack.h). Pure: the caller reads
+ * the files that this asks for.
  */
 #ifndef CORE_COMPOSE_COMPOSE_H
 #define CORE_COMPOSE_COMPOSE_H
 
 #include "core/compose/doc.h"
-#include "core/model/stack.h"
+#include "core/protocol/stack.h"
 
 struct compose_input {
 	/* The files, in order: a later one overrides an earlier one. "-" was

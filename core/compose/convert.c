@@ -8,7 +8,7 @@
 #include "core/base/str.h"
 #include "core/compose/convert_impl.h"
 #include "core/compose/value.h"
-#include "core/model/strings.h"
+#include "core/codec/strings.h"
 
 const char *
 convert_name(const struct convert *c, const char *key)

@@ -6,7 +6,7 @@
 
 #include "core/base/str.h"
 #include "core/compose/convert_impl.h"
-#include "core/model/strings.h"
+#include "core/codec/strings.h"
 #include "core/model/text.h"
 
 static int

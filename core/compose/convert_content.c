@@ -5,7 +5,7 @@
 
 #include "core/base/str.h"
 #include "core/compose/convert_impl.h"
-#include "core/compose/load_impl.h"
+#include "core/compose/load/load_impl.h"
 #include "core/compose/path.h"
 #include "core/compose/value.h"
 

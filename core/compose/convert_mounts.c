@@ -6,7 +6,7 @@
 #include "core/compose/convert_impl.h"
 #include "core/compose/path.h"
 #include "core/compose/value.h"
-#include "core/model/strings.h"
+#include "core/codec/strings.h"
 
 static const char *const propagations[] = { "private", "rprivate", "shared",
 					    "rshared", "slave",	   "rslave" };

@@ -6,7 +6,7 @@
 #include "core/base/str.h"
 #include "core/compose/convert_impl.h"
 #include "core/compose/value.h"
-#include "core/model/strings.h"
+#include "core/codec/strings.h"
 
 /* Used by services that name no network; it need not be in the file. */
 #define DEFAULT_NETWORK "default"

@@ -3,9 +3,9 @@
 #ifndef CORE_COMPOSE_FILL_H
 #define CORE_COMPOSE_FILL_H
 
-#include "core/compose/place.h"
+#include "core/compose/cursor.h"
 #include "core/compose/value.h"
-#include "core/model/type.h"
+#include "core/codec/type.h"
 
 /* Sets the fields of obj, which is of type t, from the map p->d and the records
  * in it. Keys that have no field are left to the caller. */

@@ -8,7 +8,7 @@
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/compose/normal_impl.h"
-#include "core/compose/place.h"
+#include "core/compose/cursor.h"
 #include "core/compose/value.h"
 
 /* ---- order ---- */

@@ -2,7 +2,7 @@
 #ifndef CORE_COMPOSE_NORMAL_IMPL_H
 #define CORE_COMPOSE_NORMAL_IMPL_H
 
-#include "core/compose/place.h"
+#include "core/compose/cursor.h"
 
 struct doc normal_text(const char *key, const char *text);
 struct doc normal_number(const char *key, int64_t number, struct arena *a);

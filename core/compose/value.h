@@ -4,7 +4,7 @@
 
 #include "core/compose/doc.h"
 #include "core/compose/keys.h"
-#include "core/model/type.h"
+#include "core/codec/type.h"
 
 struct value { /* the member that the type of the key needs; texts are in a */
 	const char *text;

@@ -1,8 +1,8 @@
 /*
  * ca.h - decisions about the cluster's certificates: which node gets one and
  * for which role, which roots are trusted, the join tokens, and the controller
- * that rotates the root. Pure; core/node/identity_trust.h has the cryptography
- * done.
+ * that rotates the root. Pure; core/node/member/identity_trust.h has the
+ * cryptography done.
  *
  * During a rotation the next root signs. Its certificates carry the next root
  * cross-signed by the old one, so nodes that trust only the old root accept

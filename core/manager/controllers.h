@@ -53,7 +53,7 @@ void controllers_usage(struct controllers *m, const char *node_id,
 		       const struct node_usage *usage);
 bool controllers_usage_of(const struct controllers *m, const char *node_id,
 			  struct node_usage *ret);
-/* Says where a node gets an image from; see sharing.h. */
+/* Says where a node gets an image from; see scheduler/sharing.h. */
 struct share_ask;
 struct share_answer;
 void controllers_share(struct controllers *m, const char *node_id,

@@ -13,9 +13,9 @@
 #include "core/base/list.h"
 #include "core/base/map.h"
 #include "core/manager/controllers.h"
-#include "core/manager/ledger.h"
-#include "core/manager/scheduler_node.h"
-#include "core/manager/sharing.h"
+#include "core/manager/allocator/ledger.h"
+#include "core/manager/scheduler/node.h"
+#include "core/manager/scheduler/sharing.h"
 #include "core/model/objects.h"
 
 /* Limits of one step, so that it takes a few ms; the next step does the rest.
@@ -264,7 +264,7 @@ void restart_task_changed(struct controllers *m, struct watched *w,
 
 /* Returns until when, in mono ms, the service's tasks wait for a silent node to
  * come back; 0 if the node is not silent, or has been for too long. See
- * absence.h. */
+ * node_grace.h. */
 uint64_t absence_wait_ms(const struct controllers *m, const char *service_id,
 			 const char *node_id);
 
@@ -294,8 +294,8 @@ void reaper_attachments(struct work *k, struct task_span tasks);
 /* Deletes removed networks that are no longer used. */
 void reaper_networks(const struct controllers *m, struct tx *tx);
 
-/* content.c: the contents of secrets and configs. The deletions are appended to
- * tx. */
+/* reaper_secret_data.c: the contents of secrets and configs. The deletions are
+ * appended to tx. */
 void content_changed(struct controllers *m, const struct change *c);
 void content_sweep(struct controllers *m, struct tx *tx);
 
@@ -312,7 +312,7 @@ void enforcer_remark(struct controllers *m, bool again);
 void allocator_begin(struct controllers *m, bool again);
 void allocator_networks(struct controllers *m, struct plan *p);
 #define INGRESS_BITS 16 /* default prefix length of the ingress subnet */
-/* allocator_grow.c: returns whether the ingress network is nearly full and its
+/* grow.c: returns whether the ingress network is nearly full and its
  * subnet may be enlarged. */
 bool allocator_may_grow(const struct controllers *m);
 void allocator_grow(struct controllers *m, struct plan *p);
@@ -330,7 +330,7 @@ bool allocator_can_connect(const struct controllers *m,
 void allocator_connect(struct controllers *m,
 		       const struct network_attachment_config *c,
 		       struct arena *a, struct network_attachment *ret);
-/* allocator_single.c: connects containers without a service to the networks
+/* allocator/standalone.c: connects containers without a service to the networks
  * that were added to their spec, and disconnects them from others. */
 void allocator_singles(struct work *k, struct task_span tasks);
 /* Attaches the node to the networks of t. There must be a free

@@ -10,7 +10,7 @@
 #include "core/base/str.h"
 #include "core/manager/controllers.h"
 #include "core/manager/job.h"
-#include "core/manager/validate.h"
+#include "core/manager/validate/validate.h"
 #include "core/model/naming.h"
 
 enum condition { STARTED = 1, HEALTHY, COMPLETED };

@@ -1,6 +1,6 @@
 /*
  * depends.h - the order in which the services of a stack start: depends_on of
- * its compose file, from the label STACK_DEPENDS_LABEL (core/model/stack.h).
+ * its compose file, from the label STACK_DEPENDS_LABEL (core/protocol/stack.h).
  *
  * A condition holds back only tasks that have not been placed yet. If a
  * dependency fails later, running tasks continue.
@@ -9,7 +9,7 @@
 #define CORE_MANAGER_DEPENDS_H
 
 #include "core/base/err.h"
-#include "core/model/stack.h"
+#include "core/protocol/stack.h"
 #include "core/state/state.h"
 
 #define DEPENDS_MAX 100 /* dependencies of one service */

@@ -1,7 +1,7 @@
 /* spec_change.c - see spec_change.h. */
 #include "core/manager/spec_change.h"
 
-#include "core/manager/validate.h"
+#include "core/manager/validate/validate.h"
 #include "core/model/naming.h"
 #include "core/model/net_item.h"
 

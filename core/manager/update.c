@@ -11,11 +11,11 @@
 #include "core/base/mem.h"
 #include "core/base/sorted.h"
 #include "core/base/str.h"
-#include "core/manager/constraint.h"
+#include "core/manager/scheduler/constraint.h"
 #include "core/manager/controllers_impl.h"
-#include "core/manager/rebalance.h"
+#include "core/manager/scheduler/rebalance.h"
 #include "core/model/naming.h"
-#include "core/model/strings.h"
+#include "core/codec/strings.h"
 
 #define IN_PROGRESS "update in progress"
 #define PROOF_MS 1000 /* how long the first new task has to run */

@@ -7,7 +7,7 @@
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/model/fields.h"
+#include "core/codec/fields.h"
 #include "core/template/template.h"
 
 /* clang-format off */

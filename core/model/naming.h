@@ -23,7 +23,7 @@ const char *network_name_on(const char *node_id, const char *name,
 #define RUNTIME_ATTACHMENT "attachment"
 
 /* Labels of the cluster and of a service that the managers read: see
- * core/manager/absence.h. */
+ * core/manager/node_grace.h. */
 #define LABEL_NODE_GRACE "swarm.node-grace"
 #define LABEL_IMAGE_GC "swarm.image-gc"
 #define IMAGE_GC_DEFAULT "high=85%,low=75%"

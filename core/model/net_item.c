@@ -8,7 +8,7 @@
 #include "core/base/id.h"
 #include "core/base/rand.h"
 #include "core/base/str.h"
-#include "core/model/fields.h"
+#include "core/codec/fields.h"
 #include "core/model/naming.h"
 
 #define OPTION_MTU "com.docker.network.driver.mtu"

@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "core/base/check.h"
-#include "core/model/fields.h"
+#include "core/codec/fields.h"
 #include "core/model/naming.h"
 #include "core/model/net_item.h"
 #include "core/model/objects.h"

@@ -7,7 +7,7 @@
  */
 #include "core/model/objects.h"
 
-#include "core/model/fields.h"
+#include "core/codec/fields.h"
 
 /* clang-format off */
 

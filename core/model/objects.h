@@ -11,7 +11,7 @@
 #define CORE_MODEL_OBJECTS_H
 
 #include "core/model/object.h"
-#include "core/model/type.h"
+#include "core/codec/type.h"
 
 struct driver {
 	const char *name;
@@ -611,7 +611,8 @@ struct join_tokens {
 	const char *worker;
 	const char *manager;
 };
-struct root_ca { /* keys are DER, certificates PEM (core/node/identity_trust.h)
+struct root_ca { /* keys are DER, certificates PEM
+		  * (core/node/member/identity_trust.h)
 		  */
 	const char *cert;
 	struct bytes key;
@@ -657,7 +658,7 @@ struct cluster {
 	 * the second one encrypts, and the third is still accepted. */
 	LIST_OF(struct esp_key) esp_keys;
 	uint64_t forces; /* increases when a manager continues without a quorum
-			    by force: core/node/member_forces.c */
+			    by force: core/node/member/force_new_cluster.c */
 };
 
 /* The reply to an API request that changed something, kept for a while. A

@@ -1,5 +1,5 @@
 /* objects_cluster.c - the field tables of the cluster itself; see objects.c. */
-#include "core/model/fields.h"
+#include "core/codec/fields.h"
 #include "core/model/objects.h"
 
 /* clang-format off */

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
-#include "core/model/fields.h"
+#include "core/codec/fields.h"
 
 /* clang-format off */
 #define THIS struct seccomp_arg

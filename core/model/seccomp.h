@@ -3,7 +3,7 @@
 #ifndef CORE_MODEL_SECCOMP_H
 #define CORE_MODEL_SECCOMP_H
 
-#include "core/model/type.h"
+#include "core/codec/type.h"
 
 #define SECCOMP_PROFILE_MAX 262144 /* bytes of JSON; Docker's has 18,000 */
 

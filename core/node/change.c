@@ -6,7 +6,7 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/manager/ca.h"
-#include "core/manager/receipt.h"
+#include "core/api/receipt.h"
 #include "core/node/node_impl.h"
 
 #define RETRY_FREE 3 /* consecutive failures before a delay */

@@ -1,13 +1,13 @@
 /*
  * consensus.h - raft among the managers, as core/node runs it: messages
  * (consensus.c), snapshots (consensus_snapshot.c) and membership
- * (member_roles.c). Only core/node uses it.
+ * (roles.c). Only core/node uses it.
  */
 #ifndef CORE_NODE_CONSENSUS_H
 #define CORE_NODE_CONSENSUS_H
 
-#include "core/model/request.h"
-#include "core/node/peers_rpc.h"
+#include "core/protocol/request.h"
+#include "core/node/link/peers_rpc.h"
 
 /* ---- consensus.c -------------------------------------------------------- */
 
@@ -57,7 +57,7 @@ void snapshot_take(struct node *n);
 void snapshot_tick(struct node *n);
 void snapshot_fini(struct node *n);
 
-/* ---- member_roles.c ----------------------------------------------------- */
+/* ---- roles.c ----------------------------------------------------- */
 
 /* On the leader: changes the raft members one at a time until they match the
  * roles in the node objects. */

@@ -3,8 +3,8 @@
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
-#include "core/model/notice.h"
-#include "core/node/peers_message.h"
+#include "core/protocol/api_event.h"
+#include "core/node/link/peers_message.h"
 
 struct waiting {
 	struct event ev;

@@ -10,9 +10,9 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/manager/pull_auth.h"
+#include "core/dispatcher/pull_auth.h"
 #include "core/model/naming.h"
-#include "core/model/strings.h"
+#include "core/codec/strings.h"
 #include "core/node/node_impl.h"
 
 #define TOGETHER_MAX 64 /* events that share one run of parts_step() */

@@ -13,10 +13,10 @@
 #include "core/base/base.h"
 #include "core/model/objects.h"
 #include "core/model/naming.h"
-#include "core/model/request.h"
+#include "core/protocol/request.h"
 #include "core/node/disk_batch.h"
-#include "core/node/identity_trust.h"
-#include "core/node/peers_link.h"
+#include "core/node/member/identity_trust.h"
+#include "core/node/link/peers_link.h"
 #include "core/overlay/view.h"
 
 struct doctor_check_body;
@@ -334,9 +334,9 @@ struct container_found {
 };
 bool node_container(const struct node *n, const char *ref,
 		    struct container_found *ret);
-/* place.c: the node that has the container of a request (op_about). Returns
- * false if this node answers itself. The strings are valid until the next
- * step. */
+/* request/locate.c: the node that has the container of a request (op_about).
+ * Returns false if this node answers itself. The strings are valid until the
+ * next step. */
 struct node_place {
 	const char *node_id, *hostname;
 	char addr[NODE_ADDR_MAX];

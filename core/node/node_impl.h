@@ -6,18 +6,18 @@
 #include "core/base/buf.h"
 #include "core/base/id.h"
 #include "core/base/list.h"
-#include "core/manager/control.h"
+#include "core/api/control.h"
 #include "core/manager/controllers.h"
 #include "core/node/consensus.h"
-#include "core/node/doctor.h"
-#include "core/node/identity.h"
-#include "core/node/logs.h"
+#include "core/node/request/doctor.h"
+#include "core/node/member/identity.h"
+#include "core/node/request/logs.h"
 #include "core/node/node.h"
 #include "core/node/parts.h"
-#include "core/node/peers.h"
-#include "core/node/peers_rpc.h"
-#include "core/node/request_forward.h"
-#include "core/node/session.h"
+#include "core/node/link/peers.h"
+#include "core/node/link/peers_rpc.h"
+#include "core/node/request/forward.h"
+#include "core/node/link/session.h"
 #include "core/overlay/view.h"
 
 #define WATCHERS_MAX 512   /* event streams and followed logs */
@@ -30,11 +30,12 @@
 #define ROW_CLUSTER "cluster"
 #define ROW_RAFT "raft"		/* the raft ID, decimal */
 #define ROW_MEMBERS "members"	/* raft_members_pack(), at the applied index */
-#define ROW_MANAGERS "managers" /* struct known_managers (identity.h) */
+#define ROW_MANAGERS "managers" /* struct known_managers (member/identity.h)   \
+				 */
 #define ROW_CERTIFICATE "certificate" /* struct certificate, packed */
 #define ROW_ADDRESSES "addresses"     /* struct addresses */
-#define ROW_NETWORKS "networks"	      /* network_recall.c */
-#define ROW_FORCES "forces"	      /* decimal; member_forces.c */
+#define ROW_NETWORKS "networks"	      /* network_cache.c */
+#define ROW_FORCES "forces"	      /* decimal; force_new_cluster.c */
 #define ROW_GOSSIP "gossip"	      /* session_alive.c */
 #define ROW_PATH_MTU "path-mtu"	      /* decimal; network.c */
 #define ROW_LOCK "lock" /* the unlock key that encrypts the store */
@@ -157,7 +158,7 @@ struct node {
 	struct node_snapshots snapshots;
 	struct node_swarm_updates swarm_updates;
 	struct node_forward forward;
-	struct list lists; /* request_lists.c */
+	struct list lists; /* lists.c */
 	struct node_overviews overviews;
 	struct node_logs logs;
 	struct node_attach attach;
@@ -253,7 +254,7 @@ void change_waits(struct node *n);
 struct proposal *proposal_new(enum proposal_kind kind);
 void proposal_free(struct node *n, struct proposal *p);
 
-/* request.c */
+/* request/request.c */
 /* Handles a request of a local client: answers or forwards it. */
 void request_take(struct node *n, const struct request *r);
 /* Answers a request on this node. It may do so in a later step. */
@@ -264,7 +265,7 @@ bool request_receipt(struct node *n, uint64_t request_id, const char *key);
 void request_refuse(struct node *n, uint64_t request_id);
 /* The client of a request disconnected: tells all parts. */
 void request_gone(struct node *n, uint64_t request_id);
-/* Returns this node's data for core/manager/control.h, valid for this step. */
+/* Returns this node's data for core/api/control.h, valid for this step. */
 struct control_env request_env(struct node *n);
 /* Calls control_request() with everything that this node knows. */
 void request_control(struct node *n, const struct request *r,
@@ -288,7 +289,7 @@ void trust_take(struct node *n, const struct trust_report *r);
 void trust_init(struct node *n);
 void trust_fini(struct node *n);
 
-/* member.c */
+/* member/member.c */
 /* Restores the membership from the store, or exits if that is damaged. force:
  * continue as the only manager. */
 void member_load(struct node *n, const struct stored *stored, bool force);
@@ -314,13 +315,13 @@ void member_force_step(struct node *n);
 /* The disk is full: answers the client. */
 void member_force_waits(struct node *n);
 
-/* member_begin.c: swarm init */
+/* member/init.c: swarm init */
 void begin_init(struct node *n, const struct request *r);
 void begin_listens(struct node *n, const struct link_report *r);
 void begin_gone(struct node *n, uint64_t request_id);
 void begin_fini(struct node *n);
 
-/* member_join.c: swarm join, on the joining node */
+/* join.c: swarm join, on the joining node */
 void join_start(struct node *n, const struct request *r);
 void join_link_up(struct node *n, struct peer_link *l);
 void join_link_down(struct node *n, struct peer_link *l,
@@ -334,7 +335,7 @@ void join_tick(struct node *n);
 uint64_t join_deadline(const struct node *n);
 void join_fini(struct node *n);
 
-/* member_rejoin.c. rejoin_start() returns false if r has no --rejoin. */
+/* rejoin.c. rejoin_start() returns false if r has no --rejoin. */
 bool rejoin_start(struct node *n, const struct request *r);
 void rejoin_link_up(struct node *n, struct peer_link *l);
 void rejoin_link_down(struct node *n, const struct peer_link *l,
@@ -344,14 +345,14 @@ void rejoin_tick(struct node *n);
 uint64_t rejoin_deadline(const struct node *n);
 void rejoin_fini(struct node *n);
 
-/* member_first.c */
+/* first.c */
 void first_init(struct node *n, const struct request *r);
 void first_answered(struct node *n, int status);
 void first_tick(struct node *n);
 uint64_t first_deadline(const struct node *n);
 void first_fini(struct node *n);
 
-/* member_enrol.c: the leader's side of joining, renewing and leaving */
+/* enrol.c: the leader's side of joining, renewing and leaving */
 void enrol_on_enroll(struct node *n, const struct sender *from,
 		     const struct message *m);
 void enrol_on_renew(struct node *n, const struct sender *from,
@@ -363,7 +364,7 @@ void enrol_on_leave(struct node *n, const struct sender *from,
 void enrol_init(struct node *n);
 void enrol_fini(struct node *n);
 
-/* member_replace.c */
+/* replace.c */
 /* Adds the next change that removes the old entry of a reinstalled host. */
 void replace_tx(struct node *n, struct tx *tx);
 /* Returns the node that the host of o, which is down, has joined as since; or
@@ -374,7 +375,7 @@ const struct node_object *replace_successor(const struct node *n,
 bool replace_is_manager(const struct node *n, const char *hostname,
 			const char *ip);
 
-/* member_wrong_tokens.c: an address may try WRONG_TOKENS_MAX wrong join tokens
+/* wrong_tokens.c: an address may try WRONG_TOKENS_MAX wrong join tokens
  * in WRONG_TOKENS_S seconds. */
 #define WRONG_TOKENS_MAX 5
 #define WRONG_TOKENS_S 10
@@ -382,17 +383,17 @@ bool wrong_tokens_too_many(const struct node *n, const char *ip);
 void wrong_tokens_note(struct node *n, const char *ip);
 void wrong_tokens_fini(struct node *n);
 
-/* request_share.c */
+/* share.c */
 void share_take(struct node *n, const struct request *r);
 void share_on_ask(struct node *n, const struct sender *from,
 		  const struct message *m);
 
-/* request_content.c */
+/* request/secret_data.c */
 void content_take(struct node *n, const struct request *r);
 void content_on_ask(struct node *n, const struct sender *from,
 		    const struct message *m);
 
-/* request_container.c: the handlers, and what they wait for. */
+/* request/container.c: the handlers, and what they wait for. */
 void container_change(struct node *n, const struct request *r);
 void container_kill(struct node *n, const struct request *r);
 void container_pause(struct node *n, const struct request *r);
@@ -406,7 +407,7 @@ void container_gone(struct node *n, uint64_t request_id);
 void container_init(struct node *n);
 void container_fini(struct node *n);
 
-/* request_attach.c */
+/* request/attach.c */
 void attach_take(struct node *n, const struct request *r);
 /* Has the leader create or end a task for r, and answers when the agent is done
  * with it. Requests for the same subject are executed in order; NULL: there is
@@ -419,7 +420,7 @@ void attach_gone(struct node *n, uint64_t request_id);
 void attach_init(struct node *n);
 void attach_fini(struct node *n);
 
-/* request_lists.c: long lists, written in several steps */
+/* lists.c: long lists, written in several steps */
 
 #define LISTS_PIECE 256 /* objects per step: one or two milliseconds */
 
@@ -433,7 +434,7 @@ void lists_gone(struct node *n, uint64_t request_id);
 void lists_init(struct node *n);
 void lists_fini(struct node *n);
 
-/* request_overview.c */
+/* request/overview.c */
 
 void overview_changes(struct node *n, const struct changes *changes);
 /* Takes a request that is to be answered after the next change. Returns false
@@ -445,7 +446,7 @@ void overview_gone(struct node *n, uint64_t request_id);
 void overview_init(struct node *n);
 void overview_fini(struct node *n);
 
-/* member_leave.c */
+/* leave.c */
 void member_leave(struct node *n, const struct request *r);
 void member_leave_step(struct node *n);
 /* Returns false if the node is not leaving. */
@@ -459,13 +460,13 @@ void member_removed(struct node *n);
 void leave_at_once(struct node *n);
 uint64_t leave_deadline(const struct node *n);
 
-/* request_swarm_update.c */
+/* swarm_update.c */
 void swarm_update(struct node *n, const struct request *r);
 void swarm_update_gone(struct node *n, uint64_t request_id);
 void swarm_update_init(struct node *n);
 void swarm_update_fini(struct node *n);
 
-/* member_locked.c: a node whose store is encrypted. Returns false if the
+/* locked.c: a node whose store is encrypted. Returns false if the
  * request is to be handled as usual. */
 bool locked_takes(struct node *n, const struct request *r);
 
@@ -474,7 +475,8 @@ void dial_tick(struct node *n);
 uint64_t dial_deadline(const struct node *n);
 void dial_init(struct node *n);
 void dial_fini(struct node *n);
-/* Called by peers.c and peers_rpc.c to notify the parts that use a link. */
+/* Called by link/peers.c and peers_rpc.c to notify the parts that use a link.
+ */
 void peers_link_up(struct node *n, struct peer_link *l);
 void peers_link_down(struct node *n, struct peer_link *l,
 		     const struct link_report *r);
@@ -491,13 +493,13 @@ void rpc_init(struct node *n);
 
 /* Called with raft's view of this node: it may vote now; it is refused as a
  * member; or it was demoted or removed. In the last case it requests a worker's
- * certificate and then deletes tables and log. In member_join.c and
- * member.c. */
+ * certificate and then deletes tables and log. In join.c and
+ * member/member.c. */
 void member_joined(struct node *n);
 void member_refused(struct node *n, const char *why);
 void member_gone(struct node *n);
 
-/* member_roles.c */
+/* roles.c */
 /* Returns whether the leader's tables list the node as a manager. A certificate
  * does not prove that: it stays valid after a demotion. Always true on other
  * nodes, which cannot tell. */
@@ -529,7 +531,7 @@ void network_load_mtu(struct node *n, const char *text);
 void network_report(struct node *n, const struct network_progress *progress);
 void network_end(struct node *n); /* before EFFECT_WIPE */
 
-/* member_forces.c */
+/* force_new_cluster.c */
 /* Returns the highest count of forced clusters that this node knows. */
 uint64_t forces_known(const struct node *n);
 void forces_load(struct node *n, const char *text);
@@ -550,7 +552,7 @@ void journal_changes(struct node *n, const struct changes *changes);
 void journal_step(struct node *n);
 uint64_t journal_deadline(const struct node *n);
 
-/* network_recall.c */
+/* network_cache.c */
 void recall_init(struct node *n);
 void recall_load(struct node *n, const void *row, size_t len);
 void recall_later(struct node *n); /* the view changed */
@@ -592,7 +594,7 @@ void work_auth_put(struct node *n, const char *task_id, const char *auth);
 const char *work_auth_of(const struct node *n, const char *task_id);
 void work_auth_fini(struct node *n);
 
-/* request_watch.c */
+/* watch.c */
 void watch_events(struct node *n, const struct request *r);
 void watch_logs(struct node *n, const struct request *r);
 void watch_container_logs(struct node *n, const struct request *r);

@@ -12,7 +12,7 @@
 #include "core/base/ip.h"
 #include "core/base/list.h"
 #include "core/node/node.h"
-#include "core/node/peers_link.h"
+#include "core/node/link/peers_link.h"
 #include "core/state/state.h"
 
 #define BATCHES_MAX 2  /* that the store writes concurrently */
@@ -42,7 +42,7 @@ struct node_host {
 	struct arena addrs_arena;
 };
 
-/* How other nodes reach this one: identity.c, session.c. */
+/* How other nodes reach this one: member/identity.c, link/session.c. */
 struct node_reach {
 	char manager_addr[LINK_ADDR_MAX]; /* advertised; see hello_body */
 	uint64_t gossip_port;
@@ -61,14 +61,14 @@ struct node_trust {
 
 /* Ways to enter a cluster. Each pointer is NULL unless that is in progress. */
 struct node_entry {
-	struct begin *begin;	    /* swarm init: member_begin.c */
-	struct join *join;	    /* swarm join: member_join.c */
+	struct begin *begin;	    /* swarm init: member/init.c */
+	struct join *join;	    /* swarm join: join.c */
 	struct join_papers *papers; /* key and request of the last join */
-	struct rejoin *rejoin;	    /* join --rejoin: member_rejoin.c */
-	struct first *first; /* the daemon's --init or --join: member_first.c */
+	struct rejoin *rejoin;	    /* join --rejoin: rejoin.c */
+	struct first *first;	    /* the daemon's --init or --join: first.c */
 };
 
-/* The leader's side of joining: member_enrol.c, member_wrong_tokens.c. */
+/* The leader's side of joining: enrol.c, wrong_tokens.c. */
 struct node_enrol {
 	struct list list;
 	size_t count;
@@ -76,13 +76,13 @@ struct node_enrol {
 };
 
 /* Updates of the cluster object that the leader prepares:
- * request_swarm_update.c. */
+ * swarm_update.c. */
 struct node_swarm_updates {
 	struct list list;
 	size_t count;
 };
 
-/* `swarm leave`: member_leave.c. */
+/* `swarm leave`: leave.c. */
 struct node_leave {
 	uint64_t request_id; /* of `swarm leave`; 0: none */
 	bool removing;	     /* waits for its removal from the raft members */
@@ -91,18 +91,18 @@ struct node_leave {
 	size_t dialled;	 /* number of known managers tried */
 };
 
-/* `init --force-new-cluster`: member.c, member_forces.c. */
+/* `init --force-new-cluster`: member/member.c, force_new_cluster.c. */
 struct node_force {
 	bool asked;	     /* starts once all pending writes are on disk */
 	uint64_t request_id; /* of the client; 0: none */
 	uint64_t seq;	/* the batch that stores the new cluster; 0: not yet */
 	uint64_t count; /* the highest count of forced clusters seen */
 	/* The tables still list the other managers of the lost cluster;
-	 * member_roles.c demotes them. */
+	 * roles.c demotes them. */
 	bool demote_others;
 };
 
-/* This node as a raft member: member.c, member_roles.c. */
+/* This node as a raft member: member/member.c, roles.c. */
 struct node_member {
 	uint64_t election_ms, heartbeat_ms; /* 0: raft's defaults */
 	bool joining; /* asks the leader to add it as a member */
@@ -126,7 +126,7 @@ struct node_network {
 };
 
 /* The stored copy of the network view, used if no manager is reachable after a
- * start: network_recall.c. */
+ * start: network_cache.c. */
 struct node_recall {
 	struct buf row; /* as read at start */
 	uint64_t at_ms, hash;
@@ -195,8 +195,8 @@ struct node_receipts {
 	uint64_t mark, mark_ms, old;
 };
 
-/* Requests that managers forward to the leader: request_forward.c,
- * request_foreign.c. */
+/* Requests that managers forward to the leader: request/forward.c,
+ * foreign.c. */
 struct node_forward {
 	struct list waiters, foreign;
 	uint32_t waiter_count, foreign_count;
@@ -204,8 +204,8 @@ struct node_forward {
 	uint64_t foreign_next;
 };
 
-/* Logs that this node reads from others (logs.c) and sends to the leader
- * (logs_feed.c). */
+/* Logs that this node reads from others (request/logs.c) and sends to the
+ * leader (logs_feed.c). */
 struct node_logs {
 	struct list reads, feeds;
 	size_t read_count, feed_count;
@@ -213,7 +213,7 @@ struct node_logs {
 };
 
 struct node_doctor {
-	struct list runs;	    /* examinations for clients: doctor.c */
+	struct list runs; /* examinations for clients: request/doctor.c */
 	struct doctor_check *check; /* check of this host; NULL: none */
 };
 
@@ -222,7 +222,7 @@ struct node_attach {
 	size_t count;
 };
 
-/* Questions of pages that wait for a change: request_overview.c. */
+/* Questions of pages that wait for a change: request/overview.c. */
 struct node_overviews {
 	struct list list;
 	size_t count;
@@ -231,7 +231,7 @@ struct node_overviews {
 	uint64_t changed;
 };
 
-/* Requests that wait for containers: request_container.c. */
+/* Requests that wait for containers: request/container.c. */
 struct node_containers {
 	struct list list;
 	size_t count;
@@ -242,7 +242,7 @@ struct recent {
 	struct notice notice;
 };
 
-/* Event streams and followed logs: request_watch.c. */
+/* Event streams and followed logs: watch.c. */
 struct node_watch {
 	struct list list;
 	uint32_t count;
@@ -250,7 +250,7 @@ struct node_watch {
 	uint64_t recent_count; /* total since start */
 };
 
-/* Links to other nodes: peers.c, peers_dial.c. */
+/* Links to other nodes: link/peers.c, peers_dial.c. */
 struct node_peers {
 	struct peer_link **links; /* sorted by ID */
 	size_t count, cap;
@@ -274,7 +274,7 @@ struct node_snapshots {
 	struct snapshot_sink *sink;
 };
 
-/* Set when a node object changes: member_roles.c, member_replace.c. */
+/* Set when a node object changes: roles.c, replace.c. */
 struct node_roles {
 	bool dirty, replace_dirty;
 	uint64_t at_ms;

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "core/base/mem.h"
-#include "core/model/fields.h"
+#include "core/codec/fields.h"
 #include "core/overlay/view_impl.h"
 
 struct kept_view {

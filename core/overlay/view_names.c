@@ -4,7 +4,7 @@
  */
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/model/strings.h"
+#include "core/codec/strings.h"
 #include "core/overlay/names.h"
 #include "core/overlay/view_impl.h"
 

@@ -2,7 +2,7 @@
 #ifndef EXEC_IMAGE_ANSWER_H
 #define EXEC_IMAGE_ANSWER_H
 
-#include "core/model/request.h"
+#include "core/protocol/request.h"
 #include "exec/image/image.h"
 
 /*

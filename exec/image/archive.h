@@ -8,7 +8,7 @@
 
 #include "core/base/arena.h"
 #include "core/base/err.h"
-#include "core/model/oci.h"
+#include "core/protocol/oci.h"
 #include "exec/image/digest.h"
 
 #define ARCHIVE_IMAGES_MAX 1024

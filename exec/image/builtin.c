@@ -14,7 +14,7 @@
 
 #include "core/base/json.h"
 #include "core/base/str.h"
-#include "core/model/overview.h"
+#include "core/protocol/overview.h"
 #include "exec/image/archive.h"
 #include "exec/image/digest.h"
 #include "exec/image/file.h"

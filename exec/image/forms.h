@@ -9,8 +9,8 @@
 #define EXEC_IMAGE_FORMS_H
 
 #include "core/base/err.h"
-#include "core/model/push.h"
-#include "core/model/registry.h"
+#include "core/protocol/push.h"
+#include "core/protocol/registry.h"
 
 struct forms;
 

@@ -15,7 +15,7 @@
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/model/naming.h"
-#include "core/model/request.h"
+#include "core/protocol/request.h"
 #include "exec/image/digest.h"
 #include "exec/image/image_reply.h"
 #include "exec/image/images.h"

@@ -4,7 +4,7 @@
 
 #include "core/base/buf.h"
 #include "core/base/str.h"
-#include "core/model/request.h"
+#include "core/protocol/request.h"
 
 /* Writes {"message":...} to body and returns the HTTP status for code. */
 int image_reply_error(struct buf *body, int code, const char *message);

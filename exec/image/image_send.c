@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
-#include "core/model/registry.h"
+#include "core/protocol/registry.h"
 #include "exec/image/images.h"
 #include "exec/image/name.h"
 

@@ -7,7 +7,7 @@
 
 #include <pthread.h>
 
-#include "core/model/oci.h"
+#include "core/protocol/oci.h"
 #include "exec/image/image.h"
 #include "exec/image/index.h"
 

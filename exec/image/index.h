@@ -8,8 +8,8 @@
 
 #include "core/base/arena.h"
 #include "core/base/err.h"
-#include "core/model/strings.h"
-#include "core/model/type.h"
+#include "core/codec/strings.h"
+#include "core/codec/type.h"
 
 #define INDEX_SIZE_MAX (UINT32_C(64) << 20)
 

@@ -6,8 +6,8 @@
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/model/registry.h"
-#include "core/model/sharing.h"
+#include "core/protocol/registry.h"
+#include "core/protocol/sharing.h"
 
 #define LINE_BYTES_MAX 65536
 #define LAYERS_MAX 1024

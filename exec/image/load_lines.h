@@ -6,7 +6,7 @@
 
 #include "core/base/buf.h"
 #include "core/base/err.h"
-#include "core/model/strings.h"
+#include "core/codec/strings.h"
 
 struct layer_line;
 

@@ -13,7 +13,7 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/model/strings.h"
+#include "core/codec/strings.h"
 #include "exec/image/file.h"
 #include "exec/image/loader_impl.h"
 #include "exec/image/name.h"

@@ -7,7 +7,7 @@
 #define EXEC_IMAGE_SAVER_H
 
 #include "core/base/err.h"
-#include "core/model/registry.h"
+#include "core/protocol/registry.h"
 
 /*
  * dir is ROOT/images. The archive depends only on the images and their names.

@@ -8,7 +8,7 @@
 #include "core/base/buf.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/model/strings.h"
+#include "core/codec/strings.h"
 #include "exec/image/digest.h"
 #include "exec/image/file.h"
 #include "exec/image/index.h"

@@ -9,7 +9,7 @@
 
 #include "core/base/buf.h"
 #include "core/base/err.h"
-#include "core/model/type.h"
+#include "core/codec/type.h"
 
 #define SOURCE_LANES 3 /* pipes that an image comes through */
 

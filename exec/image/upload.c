@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "core/base/mem.h"
-#include "core/model/sharing.h"
+#include "core/protocol/sharing.h"
 
 #define LINES_MAX 16384
 

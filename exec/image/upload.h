@@ -11,7 +11,7 @@ struct ev_loop;
 struct upload;
 
 /* Answers the questions of a process that pulls: lines that begin with
- * SHARE_ASK_BEGIN (core/model/sharing.h). */
+ * SHARE_ASK_BEGIN (core/protocol/sharing.h). */
 struct upload_helper {
 	/* The process waits for upload_answer(). line has no end of line. */
 	void (*ask)(void *ctx, struct upload *u, const char *line, size_t len);

@@ -19,7 +19,7 @@
 #include "core/base/json.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/model/request.h"
+#include "core/protocol/request.h"
 #include "net/client/tls_flags.h"
 
 #define API_PREFIX "/v1.50"

@@ -1,7 +1,7 @@
 /*
  * cmd_doctor.c - "doctor": prints problems of the swarm's hosts and of the
  * network between them. Docker has no such command. The daemon streams its
- * findings (core/node/doctor.h), and they are printed as they arrive.
+ * findings (core/node/request/doctor.h), and they are printed as they arrive.
  */
 #include <errno.h>
 #include <stdlib.h>

@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "core/base/str.h"
-#include "core/model/exec.h"
+#include "core/protocol/exec.h"
 #include "net/client/container.h"
 #include "net/client/service_edit.h"
 #include "net/client/tree.h"

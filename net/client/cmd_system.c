@@ -5,7 +5,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
-#include "core/model/request.h"
+#include "core/protocol/request.h"
 #include "net/client/command.h"
 #include "net/client/format.h"
 #include "net/client/tree.h"

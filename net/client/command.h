@@ -15,8 +15,8 @@
 #include "core/base/base.h"
 #include "core/base/buf.h"
 #include "core/base/err.h"
-#include "core/model/door.h"
-#include "core/model/type.h"
+#include "core/protocol/tcp_api.h"
+#include "core/codec/type.h"
 #include "net/http/client.h"
 
 /* ---- exit codes ------------------------------------------------------ */

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
-#include "core/model/strings.h"
+#include "core/codec/strings.h"
 #include "net/client/content.h"
 
 /* ---- one value ------------------------------------------------------- */

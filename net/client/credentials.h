@@ -7,7 +7,7 @@
 
 #include "core/base/arena.h"
 #include "core/base/err.h"
-#include "core/model/registry.h"
+#include "core/protocol/registry.h"
 
 /* registry is as registry_host() returns it: "docker.io", "host:5000". */
 

@@ -4,10 +4,10 @@
 
 #include "core/base/arena.h"
 #include "core/base/err.h"
-#include "core/model/door.h"
+#include "core/protocol/tcp_api.h"
 #include "core/model/objects.h"
-#include "core/model/registry.h"
-#include "core/model/request.h"
+#include "core/protocol/registry.h"
+#include "core/protocol/request.h"
 
 struct daemon_options {
 	const char *root;

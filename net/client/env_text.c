@@ -4,8 +4,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "core/compose/dotenv.h"
-#include "core/model/strings.h"
+#include "core/compose/load/dotenv.h"
+#include "core/codec/strings.h"
 #include "net/client/service_edit.h"
 #include "net/client/text_file.h"
 

@@ -2,7 +2,7 @@
 #ifndef NET_CLIENT_LOGIN_H
 #define NET_CLIENT_LOGIN_H
 
-#include "core/model/registry.h"
+#include "core/protocol/registry.h"
 #include "net/client/command.h"
 
 /* Takes the name and the password from the flags, from stdin, or from the user

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
-#include "core/model/strings.h"
+#include "core/codec/strings.h"
 #include "net/client/command.h"
 #include "net/client/service_text.h"
 

@@ -7,7 +7,7 @@
 #define NET_CLIENT_SERVICE_EDIT_H
 
 #include "core/model/objects.h"
-#include "core/model/strings.h"
+#include "core/codec/strings.h"
 #include "net/client/command.h"
 
 /* Applies the flags that both commands have. Flags that are not given change

@@ -3,7 +3,7 @@
 #ifndef NET_CLIENT_TLS_FLAGS_H
 #define NET_CLIENT_TLS_FLAGS_H
 
-#include "core/model/door.h"
+#include "core/protocol/tcp_api.h"
 #include "net/client/command.h"
 
 /* Returns the files that the flags name, or Docker's: in $DOCKER_CERT_PATH or

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "core/base/str.h"
-#include "core/model/exec.h"
+#include "core/protocol/exec.h"
 #include "net/client/container.h"
 #include "net/client/ui.h"
 #include "net/ui/frame.h"

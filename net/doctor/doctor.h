@@ -1,6 +1,6 @@
 /*
  * doctor.h - checks this host and its paths to other nodes, for swarm doctor.
- * core/node/doctor.h describes the findings.
+ * core/node/request/doctor.h describes the findings.
  *
  * The checks run on a thread and take about 8 s at most. First, all checked
  * nodes exchange VXLAN packets at the same time, with a VNI that no network
@@ -12,7 +12,7 @@
 #define NET_DOCTOR_DOCTOR_H
 
 #include "core/base/err.h"
-#include "core/node/peers_message.h"
+#include "core/node/link/peers_message.h"
 
 #define DOCTOR_VNI 0 /* reserved: networks cannot get or request it */
 

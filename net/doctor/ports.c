@@ -12,7 +12,7 @@
 
 #include "core/base/ip.h"
 #include "core/base/str.h"
-#include "core/node/identity_addr.h"
+#include "core/node/member/identity_addr.h"
 #include "net/doctor/doctor_impl.h"
 
 #define PORT_WAIT_MS 3000

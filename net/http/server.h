@@ -10,7 +10,7 @@
 
 #include "core/base/buf.h"
 #include "core/base/err.h"
-#include "core/model/request.h"
+#include "core/protocol/request.h"
 
 struct ev_loop;
 struct http_server;

@@ -1,7 +1,7 @@
 /*
  * peers.h - links to other nodes: TCP with mutually authenticated TLS 1.2,
  * carrying messages with a length prefix. Carries out the orders of
- * core/node/peers_link.h and decides nothing.
+ * core/node/link/peers_link.h and decides nothing.
  *
  * Handshakes run on a small pool of threads, so that a thousand nodes that
  * reconnect at once do not delay heartbeats.
@@ -12,8 +12,8 @@
 #include <ev.h>
 
 #include "core/base/err.h"
-#include "core/node/identity_trust.h"
-#include "core/node/peers_link.h"
+#include "core/node/member/identity_trust.h"
+#include "core/node/link/peers_link.h"
 
 struct peers;
 

@@ -7,7 +7,7 @@
 #include "core/base/buf.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
-#include "core/model/registry.h"
+#include "core/protocol/registry.h"
 
 #define MESSAGE_MAX 160
 #define PLATFORMS_MAX 12 /* named in a message */

@@ -6,7 +6,7 @@
 #define NET_REGISTRY_ANSWERS_H
 
 #include "core/base/arena.h"
-#include "core/model/oci.h"
+#include "core/protocol/oci.h"
 
 enum challenge_scheme {
 	CHALLENGE_NONE = 0, /* or none that we know */

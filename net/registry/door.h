@@ -7,7 +7,7 @@
 #define NET_REGISTRY_DOOR_H
 
 #include "core/base/err.h"
-#include "core/model/door.h"
+#include "core/protocol/tcp_api.h"
 
 #define DOOR_SCHEME "tcp://"
 

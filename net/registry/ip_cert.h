@@ -7,7 +7,7 @@
 
 #include "core/base/buf.h"
 #include "core/base/ip.h"
-#include "core/model/type.h"
+#include "core/codec/type.h"
 
 /* Returns whether a certificate, as DER, has the address among its alternative
  * names (RFC 5280, 4.2.1.6). Does not verify it. */

@@ -8,7 +8,7 @@
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/model/strings.h"
+#include "core/codec/strings.h"
 #include "net/registry/serve.h"
 #include "net/tls/pem.h"
 

@@ -1,12 +1,12 @@
 /*
  * near.h - other nodes of the cluster, from which a pull gets what they have.
  * They answer like a registry (serve.h). The leader says which ones to ask
- * (core/manager/sharing.h).
+ * (core/manager/scheduler/sharing.h).
  */
 #ifndef NET_REGISTRY_NEAR_H
 #define NET_REGISTRY_NEAR_H
 
-#include "core/model/sharing.h"
+#include "core/protocol/sharing.h"
 #include "net/registry/registry_impl.h"
 
 struct near;

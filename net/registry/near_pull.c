@@ -7,7 +7,7 @@
 
 #include "core/base/check.h"
 #include "core/base/str.h"
-#include "core/model/strings.h"
+#include "core/codec/strings.h"
 #include "net/registry/near.h"
 #include "net/registry/pull_impl.h"
 

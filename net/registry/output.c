@@ -10,7 +10,7 @@
 #include "core/base/json.h"
 #include "core/base/str.h"
 #include "core/base/ustar.h"
-#include "core/model/registry.h"
+#include "core/protocol/registry.h"
 
 #define SAY_EVERY_MS 100
 #define ID_SHOWN 12

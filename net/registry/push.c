@@ -9,7 +9,7 @@
 
 #include "core/base/json.h"
 #include "core/base/str.h"
-#include "core/model/strings.h"
+#include "core/codec/strings.h"
 #include "net/registry/output.h"
 #include "net/registry/push_impl.h"
 

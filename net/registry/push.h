@@ -2,7 +2,7 @@
 #ifndef NET_REGISTRY_PUSH_H
 #define NET_REGISTRY_PUSH_H
 
-#include "core/model/push.h"
+#include "core/protocol/push.h"
 #include "net/registry/registry.h"
 
 /*

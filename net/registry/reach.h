@@ -6,7 +6,7 @@
 #define NET_REGISTRY_REACH_H
 
 #include "core/base/err.h"
-#include "core/model/reach.h"
+#include "core/protocol/api_proxy.h"
 
 /* Sends the order's request, and passes data on until both sides have ended.
  * Returns -errno if the node cannot be reached; later failures only end the

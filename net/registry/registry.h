@@ -9,8 +9,8 @@
 
 #include "core/base/buf.h"
 #include "core/base/err.h"
-#include "core/model/registry.h"
-#include "core/model/strings.h"
+#include "core/protocol/registry.h"
+#include "core/codec/strings.h"
 
 struct registry;
 

@@ -4,8 +4,8 @@
 #define NET_REGISTRY_REGISTRY_IMPL_H
 
 #include "core/model/naming.h"
-#include "core/model/oci.h"
-#include "core/model/registry.h"
+#include "core/protocol/oci.h"
+#include "core/protocol/registry.h"
 #include "net/registry/fetch.h"
 #include "net/registry/registry.h"
 

@@ -15,7 +15,7 @@
 
 #include "core/base/arena.h"
 #include "core/base/err.h"
-#include "core/model/type.h"
+#include "core/codec/type.h"
 #include "net/tls/chain.h"
 
 /* Where the images come from. All functions return 0 or -errno; -ENOENT if

@@ -6,7 +6,7 @@
 #include <sys/types.h>
 
 #include "core/base/err.h"
-#include "core/model/strings.h"
+#include "core/codec/strings.h"
 #include "net/registry/authorities.h"
 #include "net/registry/identity.h"
 #include "net/registry/proxy.h"

@@ -9,7 +9,7 @@
 #include "core/base/buf.h"
 #include "core/base/err.h"
 #include "core/model/token.h"
-#include "core/model/type.h"
+#include "core/codec/type.h"
 
 #define CERT_BYTES_MAX 16384 /* of one certificate, as DER */
 #define CERT_KEY_LEN 32	     /* the private scalar of P-256 */

@@ -8,7 +8,7 @@
 #define NET_TLS_DER_H
 
 #include "core/base/buf.h"
-#include "core/model/type.h"
+#include "core/codec/type.h"
 
 #define DER_LEN_MAX 65535
 

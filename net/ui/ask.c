@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
-#include "core/model/request.h"
+#include "core/protocol/request.h"
 #include "net/ui/ui.h"
 
 #define API "api/"

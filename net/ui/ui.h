@@ -4,7 +4,7 @@
  *
  * The owner's page is below a secret path, /TOKEN/. That is in every request of
  * the page, and no other page can know it. Everybody's page has no token, and
- * may only read what control_overview.c shows.
+ * may only read what core/api/overview.c shows.
  */
 #ifndef NET_UI_UI_H
 #define NET_UI_UI_H

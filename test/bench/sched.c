@@ -23,7 +23,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/manager/controllers.h"
-#include "core/manager/scheduler_group.h"
+#include "core/manager/scheduler/group.h"
 
 #define WALL INT64_C(1700000000000000000)
 

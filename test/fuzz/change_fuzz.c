@@ -4,7 +4,7 @@
 
 #include "core/base/check.h"
 #include "core/base/str.h"
-#include "core/model/image_change.h"
+#include "core/protocol/image_change.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

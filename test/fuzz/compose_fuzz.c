@@ -7,7 +7,7 @@
 #include "core/base/str.h"
 #include "core/compose/check.h"
 #include "core/compose/compose.h"
-#include "core/compose/merge.h"
+#include "core/compose/load/merge.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

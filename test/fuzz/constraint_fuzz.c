@@ -5,7 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
-#include "core/manager/constraint.h"
+#include "core/manager/scheduler/constraint.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

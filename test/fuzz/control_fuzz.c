@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "core/base/check.h"
-#include "core/manager/control.h"
+#include "core/api/control.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "core/base/check.h"
-#include "core/model/oci.h"
+#include "core/protocol/oci.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "core/base/check.h"
-#include "core/model/registry.h"
-#include "core/model/sharing.h"
+#include "core/protocol/registry.h"
+#include "core/protocol/sharing.h"
 #include "net/registry/answers.h"
 #include "net/registry/authorities.h"
 #include "net/registry/identity.h"

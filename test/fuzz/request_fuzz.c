@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "core/base/check.h"
-#include "core/model/pattern.h"
-#include "core/model/request.h"
+#include "core/protocol/pattern.h"
+#include "core/protocol/request.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

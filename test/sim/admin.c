@@ -11,7 +11,7 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/manager/control.h"
+#include "core/api/control.h"
 #include "core/model/token.h"
 #include "core/node/node_impl.h"
 #include "core/raft/raft_impl.h"

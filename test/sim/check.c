@@ -8,7 +8,7 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/manager/absence.h"
+#include "core/manager/node_grace.h"
 #include "core/model/naming.h"
 #include "core/node/node_impl.h"
 #include "test/sim/sim.h"

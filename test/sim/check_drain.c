@@ -9,9 +9,9 @@
 #include "core/agent/agent_impl.h"
 #include "core/base/ip.h"
 #include "core/base/str.h"
-#include "core/manager/dispatcher_impl.h"
+#include "core/dispatcher/dispatcher_impl.h"
 #include "core/node/node_impl.h"
-#include "core/node/session_impl.h"
+#include "core/node/link/session_impl.h"
 #include "test/sim/sim.h"
 
 /* Less than AGENT_DRAIN_MS even by the fastest clock. */

@@ -7,7 +7,7 @@
 
 #include "core/base/str.h"
 #include "core/node/node_impl.h"
-#include "core/node/session_impl.h"
+#include "core/node/link/session_impl.h"
 #include "core/overlay/view_impl.h"
 #include "test/sim/sim.h"
 

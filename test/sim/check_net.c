@@ -4,8 +4,8 @@
  * nodes that are on its networks.
  */
 #include "core/base/str.h"
-#include "core/manager/ledger.h"
-#include "core/manager/scheduler_node.h"
+#include "core/manager/allocator/ledger.h"
+#include "core/manager/scheduler/node.h"
 #include "core/node/node_impl.h"
 #include "test/sim/sim.h"
 

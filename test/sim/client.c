@@ -11,7 +11,7 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/model/request.h"
+#include "core/protocol/request.h"
 #include "test/sim/sim.h"
 
 #define PATIENCE_MS 15000

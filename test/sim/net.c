@@ -10,7 +10,7 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/node/peers_message.h"
+#include "core/node/link/peers_message.h"
 #include "test/sim/net_impl.h"
 
 #define CONNECT_MS 3000

@@ -9,8 +9,8 @@
 
 #include "core/agent/agent_impl.h"
 #include "core/base/check.h"
-#include "core/manager/dispatcher_impl.h"
-#include "core/manager/numbers.h"
+#include "core/dispatcher/dispatcher_impl.h"
+#include "core/manager/allocator/numbers.h"
 #include "core/node/node_impl.h"
 #include "core/raft/raft_impl.h"
 #include "test/sim/sim.h"

@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "core/base/str.h"
-#include "core/model/contents.h"
+#include "core/model/secret_data.h"
 #include "core/model/naming.h"
 #include "core/node/node_impl.h"
 #include "test/sim/sim.h"

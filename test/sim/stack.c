@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
-#include "core/model/stack.h"
+#include "core/protocol/stack.h"
 #include "core/node/node_impl.h"
 #include "test/sim/sim.h"
 

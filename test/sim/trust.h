@@ -8,7 +8,7 @@
 
 #include "core/base/base.h"
 #include "core/base/id.h"
-#include "core/node/peers_link.h"
+#include "core/node/link/peers_link.h"
 
 #define CERTS_MAX 12
 

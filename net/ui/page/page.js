@@ -1,5 +1,5 @@
 // page.js - shows the cluster. It asks for what has changed since its last
-// question (core/manager/control_overview.c), and touches only those elements.
+// question (core/api/overview.c), and touches only those elements.
 // Names, errors and logs come from users: they are only ever put into
 // textContent.
 'use strict';

@@ -12,7 +12,7 @@
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/model/volume.h"
+#include "core/protocol/volume.h"
 #include "exec/cgroups.h"
 #include "exec/copy.h"
 #include "exec/fs.h"

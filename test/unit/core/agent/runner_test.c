@@ -5,7 +5,7 @@
 #include "core/agent/runner.h"
 
 #include "test/t.h"
-#include "test/unit/core/model/fill.h"
+#include "test/unit/core/codec/fill.h"
 
 T(all_fields_of_an_order_but_the_task_are_in_its_field_table)
 {

@@ -1,6 +1,6 @@
 /* dotenv_test.c - files with variables, by the rules of docker compose and by
  * those of docker stack deploy. */
-#include "core/compose/dotenv.h"
+#include "core/compose/load/dotenv.h"
 
 #include <errno.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* merge_test.c - what a file and its override say together. */
-#include "core/compose/merge.h"
+#include "core/compose/load/merge.h"
 
 #include <string.h>
 

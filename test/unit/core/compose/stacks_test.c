@@ -9,7 +9,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/compose/compose.h"
-#include "core/model/fields.h"
+#include "core/codec/fields.h"
 #include "test/t.h"
 
 #define FOLDER "test/stacks"

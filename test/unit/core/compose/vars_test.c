@@ -1,5 +1,5 @@
 /* vars_test.c - texts with variables, and what they become. */
-#include "core/compose/vars.h"
+#include "core/compose/load/vars.h"
 
 #include <errno.h>
 #include <string.h>

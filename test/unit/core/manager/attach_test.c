@@ -1,7 +1,7 @@
 /*
  * attach_test.c - processes without a service that are connected to networks.
  */
-#include "core/manager/control.h"
+#include "core/api/control.h"
 #include "test/unit/core/manager/networks.h"
 
 struct attach_test {

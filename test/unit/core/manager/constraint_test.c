@@ -1,5 +1,5 @@
 /* constraint_test.c - placement constraints as in Docker. */
-#include "core/manager/constraint.h"
+#include "core/manager/scheduler/constraint.h"
 #include "test/t.h"
 
 T(constraints_are_read_as_docker_reads_them)

@@ -2,7 +2,7 @@
  * images_test.c - tasks are placed on nodes that are known to have their image.
  */
 #include "core/base/mem.h"
-#include "core/manager/rebalance.h"
+#include "core/manager/scheduler/rebalance.h"
 #include "test/unit/core/manager/cluster.h"
 
 #define BOX "docker.io/library/box:latest"

@@ -5,7 +5,7 @@
 #ifndef TEST_UNIT_CORE_MANAGER_NETWORKS_H
 #define TEST_UNIT_CORE_MANAGER_NETWORKS_H
 
-#include "core/manager/allocator.h"
+#include "core/manager/allocator/allocator.h"
 #include "core/manager/controllers_impl.h"
 #include "core/model/net_item.h"
 #include "test/unit/core/manager/cluster.h"

@@ -1,7 +1,7 @@
 /* rebalance_test.c - which tasks move to new nodes, and how. */
 #include "core/base/arena.h"
-#include "core/manager/control.h"
-#include "core/manager/rebalance.h"
+#include "core/api/control.h"
+#include "core/manager/scheduler/rebalance.h"
 #include "test/unit/core/manager/cluster.h"
 
 static size_t

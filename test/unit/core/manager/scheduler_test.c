@@ -1,5 +1,5 @@
 /* scheduler_test.c - where tasks are placed, and why some cannot be. */
-#include "core/manager/scheduler_group.h"
+#include "core/manager/scheduler/group.h"
 #include "test/unit/core/manager/cluster.h"
 
 static size_t

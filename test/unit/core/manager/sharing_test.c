@@ -1,6 +1,6 @@
 /* sharing_test.c - the leader sends nodes to each other for images, and one at
  * a time to the registry. */
-#include "core/manager/sharing.h"
+#include "core/manager/scheduler/sharing.h"
 #include "test/unit/core/manager/cluster.h"
 
 #define BOX "docker.io/library/box:latest"

@@ -3,7 +3,7 @@
 
 #include "core/base/str.h"
 #include "test/t.h"
-#include "test/unit/core/model/fill.h"
+#include "test/unit/core/codec/fill.h"
 
 T(a_new_object_is_zero_with_one_reference)
 {

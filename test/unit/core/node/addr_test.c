@@ -1,6 +1,6 @@
 /* addr_test.c - addresses as users write them, and the one that a node
  * advertises by default. */
-#include "core/node/identity_addr.h"
+#include "core/node/member/identity_addr.h"
 
 #include <errno.h>
 

@@ -1,6 +1,6 @@
 /* doctor_test.c - swarm doctor: which nodes are asked, what happens if one does
  * not answer, and the text of the result. The test acts as the drivers. */
-#include "core/node/doctor.h"
+#include "core/node/request/doctor.h"
 
 #include <errno.h>
 

@@ -4,8 +4,8 @@
 
 #include "test/unit/core/node/asks.h"
 
-#include "core/node/request_forward.h"
-#include "core/node/session_impl.h"
+#include "core/node/request/forward.h"
+#include "core/node/link/session_impl.h"
 
 /* Opens a link from host i to host at with its own certificate. Returns the
  * link's ID on host at. */

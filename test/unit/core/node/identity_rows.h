@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "core/node/disk_batch.h"
-#include "core/node/identity.h"
+#include "core/node/member/identity.h"
 
 #define ROWS_CLUSTER "ccccccccccccccccccccccccc"
 #define ROWS_IDENTITY 4 /* made by identity_rows(); without the node's ID */

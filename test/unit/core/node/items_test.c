@@ -5,7 +5,7 @@
  */
 #include "test/unit/core/node/asks.h"
 
-#include "core/node/session_impl.h"
+#include "core/node/link/session_impl.h"
 #include "core/overlay/view_impl.h"
 
 #define WEB(replicas)                                                          \

@@ -1,7 +1,7 @@
 /* message_test.c - the tables of the messages between nodes. */
-#include "core/node/peers_message.h"
+#include "core/node/link/peers_message.h"
 
-#include "test/unit/core/model/type_rules.h"
+#include "test/unit/core/codec/type_rules.h"
 
 T(field_tables_follow_the_rules)
 {

@@ -1,5 +1,5 @@
 /* metrics_test.c - the text format, and who reports what. */
-#include "core/node/metrics.h"
+#include "core/node/request/metrics.h"
 
 #include "test/t.h"
 #include "test/unit/core/node/alone.h"

@@ -3,7 +3,7 @@
 #include "core/node/node.h"
 
 #include "core/base/buf.h"
-#include "core/model/strings.h"
+#include "core/codec/strings.h"
 #include "core/state/state.h"
 #include "test/t.h"
 #include "test/unit/core/node/alone.h"

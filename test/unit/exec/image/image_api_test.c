@@ -2,7 +2,7 @@
 #include <time.h>
 
 #include "core/model/naming.h"
-#include "core/model/type.h"
+#include "core/codec/type.h"
 #include "exec/image/answer.h"
 #include "exec/image/images.h"
 #include "test/unit/exec/image/archive_make.h"

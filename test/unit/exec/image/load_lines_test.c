@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/model/sharing.h"
+#include "core/protocol/sharing.h"
 #include "test/t.h"
 
 #define LAYER(id, size)                                                        \

@@ -1,0 +1,107 @@
+/* event_emit.c - tells what happened to a container, with Docker's actions and
+ * attributes. */
+#include "core/agent/container_impl.h"
+#include "core/base/signal_name.h"
+#include "core/base/str.h"
+
+/* Adds what Docker says with each event of a container. */
+static void
+describe(const struct agent *a, const struct local_task *lt,
+	 struct arena *arena, struct notice *n)
+{
+	const char *image = container_spec_of(lt)->image;
+	const struct kvs own = n->actor.attributes;
+
+	n->actor.id = lt->r.container_id;
+	n->actor.attributes = place_labels(a, lt, arena);
+	notice_put(n, arena, "image", image);
+	notice_put(n, arena, "name", lt->r.name);
+	for (uint32_t i = 0; i < own.count; i++)
+		notice_put(n, arena, own.v[i].key, own.v[i].value);
+	notice_about(n, arena, "image", image);
+	notice_about(n, arena, "service", lt->task->service_id);
+	notice_about(n, arena, "service", lt->task->service_name);
+	notice_about(n, arena, "node", a->node_id);
+}
+
+bool
+agent_describe(const struct agent *a, const char *container_id,
+	       struct arena *arena, struct notice *n)
+{
+	const struct local_task *lt = container_find(a, container_id);
+
+	if (lt == NULL)
+		return false;
+	describe(a, lt, arena, n);
+	return true;
+}
+
+static void
+tell(struct agent *a, const struct local_task *lt, struct notice *n)
+{
+	if (!container_is_shown(lt) || lt->task->spec.attachment != NULL)
+		return;
+	n->type = "container";
+	describe(a, lt, &a->out_arena, n);
+	out_happened(a, n);
+}
+
+void
+happened(struct agent *a, const struct local_task *lt, const char *action)
+{
+	tell(a, lt, &(struct notice){ .action = action });
+}
+
+void
+happened_health(struct agent *a, const struct local_task *lt)
+{
+	if (lt->health.state == HEALTH_HEALTHY ||
+	    lt->health.state == HEALTH_UNHEALTHY)
+		happened(a, lt,
+			 arena_printf(&a->out_arena, "health_status: %s",
+				      health_name(lt->health.state)));
+}
+
+void
+happened_stop_signal(struct agent *a, const struct local_task *lt,
+		     const char *signal)
+{
+	const char *own = str_or(container_spec_of(lt)->stop_signal,
+				 container_image_of(lt)->stop_signal);
+	const char *name = str_or(signal, str_or(own, "SIGTERM"));
+	struct notice n = { .action = "kill" };
+
+	notice_put(&n, &a->out_arena, "signal",
+		   arena_printf(&a->out_arena, "%d", signal_number(name)));
+	tell(a, lt, &n);
+}
+
+void
+happened_rename(struct agent *a, const struct local_task *lt, const char *old)
+{
+	struct notice n = { .action = "rename" };
+
+	notice_put(&n, &a->out_arena, "oldName", old);
+	tell(a, lt, &n);
+}
+
+void
+happened_end(struct agent *a, const struct local_task *lt, bool stopped)
+{
+	struct arena *arena = &a->out_arena;
+	struct notice n = { .action = "die" };
+	int64_t ran_ns = lt->r.finished_at - lt->r.started_at;
+
+	if (lt->r.oom_killed)
+		happened(a, lt, "oom");
+	notice_put(&n, arena, "exitCode",
+		   arena_printf(arena, "%lld",
+				(long long)lt->r.container.exit_code));
+	notice_put(
+		&n, arena, "execDuration",
+		arena_printf(arena, "%lld",
+			     ran_ns > 0 ? (long long)(ran_ns / NS_PER_S) : 0));
+	tell(a, lt, &n);
+	if (stopped)
+		happened(a, lt, "stop");
+}

@@ -1,0 +1,219 @@
+/*
+ * standalone.c - containers without a service, as of "docker run". The managers
+ * know them as tasks that run until they are removed. Meanwhile this node
+ * starts and stops them, as their clients and restart policies want.
+ */
+#include "core/agent/agent_impl.h"
+#include "core/base/signal_name.h"
+#include "core/base/str.h"
+
+/* Docker's delays before a restart: each is twice the last one, until the
+ * container has run for a while. */
+#define DELAY_MIN_MS UINT64_C(100)
+#define DELAY_MAX_MS UINT64_C(60000)
+#define RAN_LONG_NS (10 * NS_PER_S)
+#define EXIT_NOT_STARTED 127 /* as a shell says it */
+#define NEVER_NS (INT64_C(86400) * 365 * 100 * NS_PER_S)
+
+bool
+single_is(const struct local_task *lt)
+{
+	return lt->task != NULL && lt->task->single != NULL;
+}
+
+bool
+single_wanted(const struct local_task *lt)
+{
+	return !single_is(lt) || lt->r.wanted;
+}
+
+/* ---- after its end ------------------------------------------------------ */
+
+static bool
+policy_restarts(const struct local_task *lt)
+{
+	const struct single *s = lt->task->single;
+
+	if (!lt->r.wanted)
+		return false;
+	switch ((enum rerun)s->rerun) {
+	case RERUN_NO:
+		return false;
+	case RERUN_ON_FAILURE:
+		return lt->r.container.exit_code != 0 &&
+		       (s->reruns_max == 0 || lt->r.restarts < s->reruns_max);
+	case RERUN_ALWAYS:
+	case RERUN_UNLESS_STOPPED:
+		return true;
+	}
+	return false;
+}
+
+static uint64_t
+delay_ms(const struct local_task *lt)
+{
+	uint64_t ms = DELAY_MIN_MS;
+
+	if (lt->r.finished_at - lt->r.started_at >= RAN_LONG_NS)
+		return ms;
+	for (uint64_t i = 1; i < lt->r.restarts && ms < DELAY_MAX_MS; i++)
+		ms *= 2;
+	return min_u64(ms, DELAY_MAX_MS);
+}
+
+static void
+rest(struct agent *a, struct local_task *lt)
+{
+	lt->r.again = false;
+	lt->r.phase = PHASE_WAITING;
+	lt->r.status.timestamp = a->now.wall_ns;
+	lt->r.status.message =
+		arena_printf(&lt->arena, "exited (%lld)",
+			     (long long)lt->r.container.exit_code);
+	lt->row_dirty = lt->status_dirty = true;
+}
+
+bool
+single_rests(struct agent *a, struct local_task *lt)
+{
+	if (a->leaving || !lt->assigned || str_empty(lt->r.container_id) ||
+	    lt->task->desired_state != TASK_RUNNING)
+		return false;
+	if (!str_empty(lt->r.status.err))
+		lt->r.container.exit_code = EXIT_NOT_STARTED;
+	lt->restart_ms = UINT64_MAX;
+	if (lt->r.again) {
+		lt->r.wanted = true;
+		lt->restart_ms = a->now.mono_ms;
+	} else if (policy_restarts(lt)) {
+		lt->r.restarts++;
+		lt->restart_ms = a->now.mono_ms + delay_ms(lt);
+	} else {
+		lt->r.wanted = false;
+		if (lt->task->single->auto_remove)
+			return false; /* the managers remove ended tasks */
+	}
+	rest(a, lt);
+	return true;
+}
+
+/* A container that was never complete is a failed task, which the managers
+ * remove. */
+bool
+single_fails(struct agent *a, struct local_task *lt, const char *why)
+{
+	if (!single_is(lt) || lt->r.status.state < TASK_READY ||
+	    lt->task->single->auto_remove)
+		return false;
+	lt->r.status.err = arena_strdup(&lt->arena, why);
+	lt->r.wanted = lt->r.again = false;
+	lt->r.container.exit_code = EXIT_NOT_STARTED;
+	if (local_task_is_live(lt)) {
+		/* It rests when the runner reports its end. */
+		out_stop(a, lt, NULL, -1);
+		return true;
+	}
+	lt->restart_ms = UINT64_MAX;
+	rest(a, lt);
+	return true;
+}
+
+void
+single_adopt(struct agent *a, struct local_task *lt)
+{
+	if (!single_is(lt) || lt->r.phase != PHASE_WAITING ||
+	    (!lt->r.wanted && lt->task->single->rerun != RERUN_ALWAYS))
+		return;
+	lt->r.wanted = true;
+	lt->restart_ms = a->now.mono_ms;
+}
+
+/* ---- wishes ------------------------------------------------------------- */
+
+static bool
+runs_or_begins(const struct local_task *lt)
+{
+	return lt->r.phase == PHASE_STARTING || lt->r.phase == PHASE_RUNNING;
+}
+
+static void
+start(struct agent *a, struct local_task *lt)
+{
+	lt->r.wanted = true;
+	lt->r.restarts = 0;
+	lt->r.status.err = "";
+	lt->restart_ms = a->now.mono_ms;
+	lt->row_dirty = true;
+	if (local_task_is_live(lt) && lt->r.ports.count > 0)
+		out_ports(a); /* it has them from now on */
+	life_step(a, lt);
+}
+
+bool
+agent_look(const struct agent *a, const char *task_id,
+	   struct container_look *ret)
+{
+	const struct local_task *lt = local_task_find(a, task_id);
+
+	if (lt == NULL || lt->task == NULL)
+		return false;
+	*ret = (struct container_look){
+		.single = single_is(lt),
+		.runs = runs_or_begins(lt) || lt->r.phase == PHASE_STOPPING ||
+			(single_is(lt) && lt->restart_ms != UINT64_MAX),
+		.started_at = lt->r.started_at,
+		.finished_at = lt->r.finished_at,
+		.exit_code = lt->r.container.exit_code,
+		.err = str_or(lt->r.status.err, ""),
+		.is_up = lt->r.phase == PHASE_RUNNING,
+		.frozen = lt->r.phase == PHASE_RUNNING && lt->r.frozen,
+		.freezes = lt->freezes,
+		.freeze_err = lt->freeze_err,
+	};
+	return true;
+}
+
+/* The runner sends SIGKILL after the grace time, which must not happen here. */
+void
+agent_signal(struct agent *a, const char *task_id, const char *signal,
+	     struct now now)
+{
+	struct local_task *lt = local_task_find(a, task_id);
+	int number = signal_number(signal);
+
+	out_begin(a, now);
+	if (lt == NULL || !runs_or_begins(lt))
+		return;
+	if (number == signal_number("KILL") || number == signal_number("TERM"))
+		lt->r.wanted = lt->r.again = false;
+	lt->row_dirty = true;
+	out_stop(a, lt, signal, NEVER_NS);
+}
+
+void
+agent_wish(struct agent *a, const char *task_id, enum agent_wish wish,
+	   const char *signal, int64_t grace_ns, struct now now)
+{
+	struct local_task *lt = local_task_find(a, task_id);
+	bool runs;
+
+	out_begin(a, now);
+	if (lt == NULL || lt->task == NULL)
+		return;
+	runs = runs_or_begins(lt);
+	if (single_is(lt) && !runs && wish != AGENT_STOP) {
+		start(a, lt);
+		return;
+	}
+	if (wish == AGENT_START)
+		return;
+	lt->r.again = single_is(lt) && wish == AGENT_RESTART;
+	lt->r.wanted &= lt->r.again;
+	lt->restart_ms = UINT64_MAX;
+	lt->row_dirty = true;
+	lt->stop_asked = runs;
+	lt->restart_asked = runs && !single_is(lt) && wish == AGENT_RESTART;
+	if (runs)
+		out_stop(a, lt, signal, grace_ns);
+	out_flush(a, lt);
+}

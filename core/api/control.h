@@ -1,0 +1,215 @@
+/*
+ * control.h - decides API requests: returns either an answer, or a transaction
+ * to propose and the answer to give once it is applied. Reads the tables and
+ * changes nothing.
+ */
+#ifndef CORE_API_CONTROL_H
+#define CORE_API_CONTROL_H
+
+#include "core/base/base.h"
+#include "core/base/buf.h"
+#include "core/protocol/api_event.h"
+#include "core/protocol/request.h"
+#include "core/state/state.h"
+
+/* Additional input of an OP_SWARM_UPDATE that creates keys. */
+struct control_secrets {
+	uint8_t random[64];	    /* from a secure generator */
+	const struct root_ca *root; /* NULL: the current root stays */
+	const char *cross_signed;   /* root, signed by the current root */
+};
+
+#define CONTROL_MANAGERS_MAX 7
+/* Fails with -EPERM and a reason if the cluster cannot take another manager in
+ * addition to the coming ones, which are still joining. */
+int control_manager_room(const struct state *s, size_t coming, struct err *e);
+
+/* A raft member, as the leader sees it. */
+struct control_member {
+	const char *node_id;
+	bool leader;
+	enum reachability reachability;
+	/* Whether the other members keep a quorum without it, and for the
+	 * message: how many of the voters answer, and how many are needed. */
+	bool may_go;
+	uint32_t answer, voters, needed;
+};
+
+/* The node's knowledge in addition to the tables. */
+struct control_env {
+	const struct state *state;	       /* NULL: not in a cluster */
+	const struct controllers *controllers; /* NULL: not the leader */
+	struct now now;
+	uint64_t *rand_state; /* for ids */
+	const char *node_id;  /* NULL: not in a cluster */
+	const char *version;
+	const char *root_dir;
+	const char *runtime;
+	const struct node_description *description;
+	/* Of this host; each may be NULL. */
+	const char *kernel_version;
+	const char *load_balancer; /* "ipvs", "nftables" */
+	const struct registry_ways *registries;
+	const char *operating_system; /* PRETTY_NAME of os-release */
+	const char *default_addr;     /* for swarm init without an address */
+	/* Index of the last change of a node, service or task. */
+	uint64_t changed;
+	const char *egress_subnet; /* subnet of the network "bridge", CIDR; NULL
+				      if the request came from another node */
+	const struct control_member *members; /* for OP_NODE_* */
+	size_t member_count;
+	/* on this host; running: without the frozen ones */
+	size_t containers, containers_running, containers_frozen;
+	size_t images; /* 0: unknown */
+	/* For a node that is not a manager, or is still joining (state is
+	 * NULL). */
+	const char *local_state; /* "pending", "locked", ...; NULL: inactive */
+	const char *node_addr;
+	const char *trouble; /* one sentence, or NULL */
+	const struct control_manager *managers;
+	size_t manager_count;
+	const struct control_secrets *secrets;
+	struct control_page *page; /* NULL: lists are written in one piece */
+};
+struct control_manager {
+	const char *node_id, *addr;
+};
+
+/* Splits a long list, so that the node can answer other requests in between.
+ * control_request() writes one piece. While the page is open, call it again
+ * with the same request and page, and append the bodies. All pieces show the
+ * objects as they were at the first call. */
+struct control_page {
+	size_t piece;	  /* maximum number of objects per call */
+	const void **all; /* the whole list; holds a reference to each */
+	size_t count, next;
+	bool comma;
+};
+bool control_page_is_open(const struct control_page *p);
+void control_page_fini(struct control_page *p);
+
+struct control_reply {
+	bool propose; /* apply tx first, then send status and body */
+	bool later;   /* refused for a moment only: decide it again */
+	struct tx tx;
+	int status;
+	struct buf body;
+};
+void control_reply_fini(struct control_reply *r);
+
+/* Replies {"message":"..."} with this status, as every refused request does. */
+void control_error(struct control_reply *r, int status, const char *fmt, ...)
+	printf_like(3, 4);
+
+/* Decides r, whose operation is at OP_AT_CONTROL or changes the swarm
+ * (core/protocol/op.h). */
+void control_request(const struct control_env *env, const struct request *r,
+		     struct control_reply *ret);
+
+/* Makes the reply for a proposal that could not be applied. code is the error
+ * of state_apply(): 409 for a name in use; 500 and, as Docker, "rpc error: code
+ * = Unknown desc = update out of sequence" for a stale version. */
+void control_refused(int code, const char *why, struct control_reply *ret);
+
+/* OP_SWARM_INIT has two steps. control_init_read() checks the body (400) and
+ * returns what the node has to do. control_init() then creates the first
+ * objects of the cluster in one transaction: the cluster, this node as manager
+ * and leader, and the networks host, none, bridge and ingress. The reply is the
+ * node ID as a JSON string. */
+struct init_params {
+	/* as in the request */
+	const char *listen_addr, *advertise_addr, *data_path_addr;
+	bool force_new_cluster;
+	int64_t cert_expiry_ns;
+};
+bool control_init_read(const struct control_env *env, const struct request *r,
+		       struct arena *a, struct init_params *ret,
+		       struct control_reply *reply);
+
+#define CLUSTER_KEY_BYTES 32
+struct cluster_start {
+	const char *node_id, *cluster_id;
+	const char *addr, *manager_addr; /* "10.0.0.1", "10.0.0.1:2377" */
+	uint64_t raft_id, gossip_port;
+	int64_t now_ns, cert_expiry;
+	struct strings used_subnets; /* see struct node_object */
+	struct root_ca root;
+	/* random bytes from a secure generator */
+	uint8_t secrets[2 * 16]; /* for the join tokens */
+	uint8_t gossip_key[CLUSTER_KEY_BYTES], unlock_key[CLUSTER_KEY_BYTES];
+};
+void control_init(const struct control_env *env, const struct request *r,
+		  const struct cluster_start *start, struct control_reply *ret);
+
+/* OP_SWARM_JOIN: reads and checks the body (400). The strings are allocated in
+ * a. */
+struct join_params {
+	const char *listen_addr, *advertise_addr, *data_path_addr;
+	struct strings remote_addrs;
+	const char *join_token;
+	int availability;
+	bool rejoin; /* no token: the node is a member already, and its
+			managers' addresses changed */
+};
+bool control_join_read(const struct control_env *env, const struct request *r,
+		       struct arena *a, struct join_params *ret,
+		       struct control_reply *reply);
+
+/* OP_SWARM_UNLOCK: reads the key. Replies 400, or 401 if it is not an unlock
+ * key. */
+bool control_unlock_read(const struct control_env *env, const struct request *r,
+			 uint8_t ret[CLUSTER_KEY_BYTES],
+			 struct control_reply *reply);
+
+/* Which root an OP_SWARM_UPDATE needs, in addition to random bytes, before it
+ * can be decided. On failure the reply is set. */
+enum control_root { ROOT_AS_IS = 1, ROOT_NEW, ROOT_GIVEN };
+struct update_params {
+	enum control_root root;
+	const char *cert, *key; /* ROOT_GIVEN: PEM or NULL, allocated in a */
+};
+bool control_update_read(const struct control_env *env, const struct request *r,
+			 struct arena *a, struct update_params *ret,
+			 struct control_reply *reply);
+
+/* OP_NETWORK_CONNECT and OP_NETWORK_DISCONNECT: reads and checks the body
+ * (400). A manager replies with the ID of the task only. The node that
+ * forwarded the request then waits for the task and replies to the client.
+ * After CONTROL_ATTACH_LATER it has to retry: the process is still being
+ * disconnected from this network. */
+#define CONTROL_ATTACH_LATER 409
+/* Query parameter that the node adds if its client names a container: the
+ * container's task. */
+#define ATTACH_TASK "task"
+struct attach_params {
+	const char *container; /* for the managers: a process ID */
+	struct strings aliases;
+	const char *address; /* empty: any */
+};
+bool control_attach_read(const struct control_env *env, const struct request *r,
+			 struct arena *a, struct attach_params *ret,
+			 struct control_reply *reply);
+
+/* How many tasks a service has and should have, as "service ls" shows. */
+void control_count_tasks(const struct state *state, const struct service *s,
+			 struct service_status *ret);
+
+/* Describes a change for GET /events, with data in a. Returns false if it is no
+ * event. s has the change; without it (NULL), no task is known to replace
+ * another. */
+bool control_event(const struct state *s, const struct change *c,
+		   struct now now, struct arena *a, struct notice *ret);
+
+/* OP_SERVICE_LOGS and OP_TASK_LOGS: selects the tasks, ordered by slot and
+ * borrowed from the state. Fails by setting ret->status. */
+struct log_selection {
+	const struct task **tasks; /* allocated in a */
+	size_t count;
+	const char *service_id; /* NULL for the logs of one task */
+	bool tty; /* the tasks write to a terminal: the log has no frames */
+};
+int control_logs(const struct control_env *env, const struct request *r,
+		 struct arena *a, struct log_selection *ret_sel,
+		 struct control_reply *ret);
+
+#endif

@@ -1,0 +1,198 @@
+/*
+ * secret.c - secrets and configs: list, inspect, create, update,
+ * remove. Both have the same handlers. No answer has the data of a secret.
+ */
+#include "core/api/secret.h"
+
+#include "core/base/json.h"
+#include "core/base/str.h"
+#include "core/api/control_impl.h"
+
+static enum object_type
+type_of(const struct control *c)
+{
+	enum op op = c->r->op;
+	bool config = op == OP_CONFIG_LIST ||
+		      (op >= OP_CONFIG_INSPECT && op <= OP_CONFIG_REMOVE);
+
+	return config ? OBJECT_CONFIG : OBJECT_SECRET;
+}
+
+/* ---- reading ------------------------------------------------------------- */
+
+/* Returns o as the API shows it. */
+static struct content_owner
+shown(const struct control *c, const struct content_owner *o)
+{
+	struct content_owner to = *o;
+
+	if (o->head.type == OBJECT_CONFIG)
+		to.spec.data = control_secret_content(c->env->state, o)->data;
+	return to;
+}
+
+/* As in Docker, it is enough if one of these three filters matches. */
+static bool
+is_named(const struct filters *f, const struct content_owner *o)
+{
+	const struct strings *names = filters_get(f, "names");
+	const struct strings *starts = filters_get(f, "name");
+	const struct strings *ids = filters_get(f, "id");
+
+	if (names == NULL && starts == NULL && ids == NULL)
+		return true;
+	return (names != NULL && filters_match(f, "names", o->spec.name)) ||
+	       (starts != NULL &&
+		control_filter_prefix(f, "name", o->spec.name)) ||
+	       (ids != NULL && control_filter_prefix(f, "id", o->head.id));
+}
+
+void
+control_secret_list(struct control *c)
+{
+	static const char *const allowed[] = { "names", "id", "label", "name",
+					       NULL };
+	enum object_type type = type_of(c);
+	bool secrets = type == OBJECT_SECRET;
+	const struct content_owner *o;
+	struct control_list l;
+	struct filters f;
+
+	if (!control_filters(c, secrets ? allowed : allowed + 1, &f))
+		return;
+	control_list_begin(c, state_all(c->env->state, type), &l);
+	while ((o = control_list_each(&l)) != NULL) {
+		struct content_owner to = shown(c, o);
+
+		if (is_named(&f, o) &&
+		    filters_match_labels(&f, "label", &o->spec.labels))
+			control_list_put(&l, object_table(type), &to);
+	}
+	control_list_end(&l);
+}
+
+void
+control_secret_inspect(struct control *c)
+{
+	const struct content_owner *o =
+		control_find(c, type_of(c), c->r->target);
+	struct content_owner to;
+
+	if (o == NULL)
+		return;
+	to = shown(c, o);
+	control_reply_object(c, object_table(o->head.type), &to);
+}
+
+/* ---- writing ------------------------------------------------------------- */
+
+static bool
+read_spec(struct control *c, struct content_spec *ret)
+{
+	return control_body(c,
+			    type_of(c) == OBJECT_SECRET ? &secret_spec_type
+							: &config_spec_type,
+			    ret);
+}
+
+static bool
+is_fine(struct control *c, const struct content_spec *spec)
+{
+	struct err e;
+	int r = control_secret_check(c->env->state, type_of(c), spec, &e);
+
+	if (r < 0)
+		control_spec_error(c->ret, r, e.msg);
+	return r == 0;
+}
+
+void
+control_secret_new(struct control *c)
+{
+	enum object_type type = type_of(c);
+	const struct content_owner *o;
+	struct content_spec spec;
+
+	if (!read_spec(c, &spec) || !is_fine(c, &spec))
+		return;
+	if (state_named(c->env->state, type, spec.name) != NULL) {
+		control_rpc_error(c->ret, RPC_ALREADY_EXISTS,
+				  "%s %s already exists",
+				  object_type_name(type), spec.name);
+		return;
+	}
+	o = control_secret_create(type, &spec, c->env->rand_state, &c->ret->tx);
+	control_propose(c, 201,
+			arena_printf(c->a, "{\"ID\":\"%s\"}\n", o->head.id));
+}
+
+/* Returns the names of the services that the transaction changes. Docker's
+ * clients ignore the body. */
+static const char *
+followers(struct control *c)
+{
+	owned(buf_fini) struct buf body = { 0 };
+	struct json w = { .out = &body };
+
+	json_open(&w, '{');
+	json_key(&w, "Services");
+	json_open(&w, '[');
+	for (size_t i = 0; i < c->ret->tx.count; i++) {
+		const struct tx_op *op = &c->ret->tx.ops[i];
+
+		if (op->type == OBJECT_SERVICE)
+			json_str(&w, object_name(op->object, c->a));
+	}
+	json_close(&w, ']');
+	json_close(&w, '}');
+	buf_putc(&body, '\n');
+	return arena_strdup(c->a, buf_cstr(&body));
+}
+
+/* In contrast to Docker, the data may change, too. */
+void
+control_secret_update(struct control *c)
+{
+	const struct content_owner *o =
+		control_find(c, type_of(c), c->r->target);
+	struct content_spec spec;
+
+	if (o == NULL || !control_version(c, &o->head) || !read_spec(c, &spec))
+		return;
+	if (!str_eq(spec.name, o->spec.name)) {
+		control_rpc_error(
+			c->ret, RPC_INVALID_ARGUMENT,
+			"only updates to Labels and Data are allowed");
+		return;
+	}
+	if (spec.data.len > 0 && !is_fine(c, &spec))
+		return;
+	if (control_secret_change(c->env->state, o, &spec, c->env->rand_state,
+				  &c->ret->tx))
+		control_propose(c, 200, followers(c));
+	else
+		control_reply_text(c, followers(c));
+}
+
+void
+control_secret_remove(struct control *c)
+{
+	const struct content_owner *o =
+		control_find(c, type_of(c), c->r->target);
+	const char *users;
+	size_t count;
+
+	if (o == NULL)
+		return;
+	users = control_secret_users(c->env->state, o, c->a, &count);
+	if (count > 0) {
+		control_rpc_error(c->ret, RPC_INVALID_ARGUMENT,
+				  "%s '%s' is in use by the following "
+				  "service%s: %s",
+				  object_type_name(o->head.type), o->spec.name,
+				  count == 1 ? "" : "s", users);
+		return;
+	}
+	tx_delete(&c->ret->tx, o->head.type, o->head.id, o->head.version.index);
+	control_propose(c, 204, "");
+}

@@ -1,0 +1,59 @@
+/*
+ * secret.h - secrets and configs in requests: checks them, adds their
+ * changes to a transaction, and completes a service's references to them. Pure:
+ * reads the tables that it is given. type is OBJECT_SECRET or OBJECT_CONFIG.
+ *
+ * The data is in an object of its own (struct content), which never changes. A
+ * service's spec names the content that it was made with, so a rollback of the
+ * service brings the old data back.
+ */
+#ifndef CORE_API_SECRET_H
+#define CORE_API_SECRET_H
+
+#include "core/state/state.h"
+
+#define SECRET_NAME_MAX 64
+#define SERVICE_SECRETS_MAX 1000 /* and as many configs */
+
+/* Checks a complete spec, with the data. Fails with -EINVAL, with -EOPNOTSUPP
+ * for the driver of an external store, or with -EAGAIN if a manager has to be
+ * upgraded first. */
+int control_secret_check(const struct state *s, enum object_type type,
+			 const struct content_spec *spec, struct err *e);
+
+/* Adds a new secret or config to tx, and returns it; tx owns it. spec was
+ * checked, and its name is free. */
+const struct content_owner *
+control_secret_create(enum object_type type, const struct content_spec *spec,
+		      uint64_t *rand_state, struct tx *tx);
+
+/* Adds to tx what makes from the same as spec: labels, and data unless that is
+ * empty. With new data, every service that uses from gets a spec with it, which
+ * its updater then carries out. Returns whether anything differs. */
+bool control_secret_change(const struct state *s,
+			   const struct content_owner *from,
+			   const struct content_spec *spec,
+			   uint64_t *rand_state, struct tx *tx);
+
+/* Returns the current content of a secret or config. */
+const struct content *control_secret_content(const struct state *s,
+					     const struct content_owner *o);
+
+/*
+ * Completes and checks the secrets and configs of a service's spec. A reference
+ * has an ID, a name, or both. It gets the content that current has for the same
+ * secret, otherwise the newest. current is the service's present spec, or NULL:
+ * always the newest. Strings of spec then point into the tables. Fails with
+ * -EINVAL and Docker's messages.
+ */
+int control_secret_refs(const struct state *s,
+			const struct service_spec *current,
+			struct service_spec *spec, struct err *e);
+
+/* Returns the names of the services that use o ("api, web") in a, and how many
+ * they are. */
+const char *control_secret_users(const struct state *s,
+				 const struct content_owner *o, struct arena *a,
+				 size_t *ret_count);
+
+#endif

@@ -1,0 +1,372 @@
+/* service.c - services: list, inspect, create, update, remove. */
+#include <errno.h>
+#include <string.h>
+
+#include "core/base/check.h"
+#include "core/base/id.h"
+#include "core/base/json.h"
+#include "core/base/str.h"
+#include "core/api/control_impl.h"
+#include "core/manager/job.h"
+#include "core/manager/spec_change.h"
+#include "core/api/upgrade.h"
+#include "core/manager/validate/validate.h"
+#include "core/model/naming.h"
+#include "core/protocol/registry.h"
+
+#define UPDATED "{\"Warnings\":null}\n"
+
+/* ---- reading ------------------------------------------------------------- */
+
+void
+control_count_tasks(const struct state *state, const struct service *s,
+		    struct service_status *ret)
+{
+	struct task_span span = state_tasks_of_service(state, s->head.id);
+	bool per_node = mode_is_per_node(mode_of(&s->spec));
+
+	if (s->job != NULL) {
+		job_count(s, span, ret);
+		return;
+	}
+	*ret = (struct service_status){ 0 };
+	if (!per_node)
+		ret->desired_tasks = service_replicas(&s->spec);
+	for (size_t i = 0; i < span.count; i++) {
+		const struct task *t = span.v[i];
+
+		ret->running_tasks += t->status.state == TASK_RUNNING &&
+				      t->desired_state <= TASK_RUNNING;
+		ret->desired_tasks +=
+			per_node && t->desired_state <= TASK_RUNNING;
+	}
+}
+
+static bool
+matches(const struct filters *f, const struct service *s)
+{
+	const char *mode = enum_name(&mode_names, mode_of(&s->spec));
+
+	return control_filter_prefix(f, "id", s->head.id) &&
+	       control_filter_prefix(f, "name", s->spec.name) &&
+	       filters_match_labels(f, "label", &s->spec.labels) &&
+	       filters_match(f, "mode", mode) &&
+	       filters_match(f, "runtime",
+			     str_or(s->spec.task.runtime, "container"));
+}
+
+/* Only what "service ls" shows: most of a spec is not needed there. */
+struct summary {
+	struct container_spec container;
+	struct placement placement;
+};
+
+static void
+summarize(const struct service *s, struct summary *room, struct service *ret)
+{
+	const struct task_spec *t = &s->spec.task;
+
+	*room = (struct summary){ 0 };
+	*ret = (struct service){ .head = s->head, .endpoint.ports = { 0 } };
+	ret->spec.name = s->spec.name;
+	ret->spec.labels = s->spec.labels;
+	ret->spec.mode = s->spec.mode;
+	ret->update_status = s->update_status;
+	ret->endpoint.ports.v = s->endpoint.ports.v;
+	ret->endpoint.ports.count = s->endpoint.ports.count;
+	if (t->container != NULL) {
+		room->container.image = t->container->image;
+		ret->spec.task.container = &room->container;
+	}
+	if (t->placement != NULL && t->placement->max_replicas != 0) {
+		room->placement.max_replicas = t->placement->max_replicas;
+		ret->spec.task.placement = &room->placement;
+	}
+}
+
+void
+control_service_list(struct control *c)
+{
+	static const char *const allowed[] = { "id",   "label",	  "mode",
+					       "name", "runtime", NULL };
+	bool with_status = request_query_bool(c->r, "status");
+	bool summary = request_query_bool(c->r, "summary");
+	const struct service *s;
+	struct control_list l;
+	struct filters f;
+
+	if (!control_filters(c, allowed, &f))
+		return;
+	control_list_begin(c, state_all(c->env->state, OBJECT_SERVICE), &l);
+	while ((s = control_list_each(&l)) != NULL) {
+		struct service shown = *s;
+		struct service_status status;
+		struct summary room;
+
+		if (!matches(&f, s))
+			continue;
+		if (summary)
+			summarize(s, &room, &shown);
+		if (with_status) {
+			control_count_tasks(c->env->state, s, &status);
+			shown.status = &status;
+		}
+		control_list_put(&l, &service_type, &shown);
+	}
+	control_list_end(&l);
+}
+
+void
+control_service_inspect(struct control *c)
+{
+	const struct service *s = control_find(c, OBJECT_SERVICE, c->r->target);
+	struct service shown;
+
+	if (!s)
+		return;
+	shown = *s;
+	if (request_query_bool(c->r, "insertDefaults"))
+		service_spec_with_defaults(&s->spec, c->a, &shown.spec);
+	control_reply_object(c, &service_type, &shown);
+}
+
+/* ---- writing ------------------------------------------------------------- */
+
+static bool
+spec_is_valid(struct control *c, const struct service_spec *spec)
+{
+	struct err e;
+	int r = validate_service_spec(c->env->state, spec, &e);
+
+	if (r == 0)
+		r = upgrade_check_spec(c->env->state, spec, &e);
+	if (r < 0)
+		control_spec_error(c->ret, r, e.msg);
+	return r == 0;
+}
+
+static const char *
+created_body(struct control *c, const char *id)
+{
+	return arena_printf(c->a, "{\"ID\":\"%s\"}\n", id);
+}
+
+/*
+ * Returns the credentials for the image that the request brings: NULL if it
+ * brings none, "" if it says that there are none, as "{}" does. They are kept
+ * outside of the spec, so that no answer shows them, and new ones do not
+ * replace tasks.
+ */
+static bool
+read_auth(struct control *c, const char **ret)
+{
+	const char *header = c->r->registry_auth;
+	struct registry_auth auth;
+
+	*ret = NULL;
+	if (str_empty(header))
+		return true;
+	if (strlen(header) > REGISTRY_AUTH_MAX) {
+		control_error(c->ret, 400,
+			      "X-Registry-Auth is longer than %d bytes",
+			      REGISTRY_AUTH_MAX);
+		return false;
+	}
+	*ret = registry_auth_read(header, c->a, &auth) ? header : "";
+	return true;
+}
+
+void
+control_service_add(struct control *c, struct service_spec *spec)
+{
+	const struct state *state = c->env->state;
+	const char *auth;
+	struct service *s;
+	char id[ID_LEN + 1];
+
+	if (!read_auth(c, &auth))
+		return;
+	if (str_empty(spec->name))
+		spec->name =
+			control_random_name(state, c->env->rand_state, c->a);
+	if (!spec_is_valid(c, spec))
+		return;
+	if (state_named(state, OBJECT_SERVICE, spec->name)) {
+		control_rpc_error(c->ret, RPC_ALREADY_EXISTS,
+				  "name conflicts with an existing object: "
+				  "service %s already exists",
+				  spec->name);
+		return;
+	}
+	id_make(c->env->rand_state, id);
+	s = object_new(OBJECT_SERVICE);
+	s->head.id = arena_strdup(object_arena(s), id);
+	spec_change_put(s, spec, 0);
+	s->registry_auth = arena_strdup(object_arena(s), auth);
+	tx_put(&c->ret->tx, s, TX_ABSENT);
+	control_propose(c, 201, created_body(c, id));
+}
+
+void
+control_service_create(struct control *c)
+{
+	struct service_spec spec;
+
+	if (control_service_spec(c, NULL, &spec))
+		control_service_add(c, &spec);
+}
+
+/* Replaces the spec of from, and the credentials for its image. */
+static void
+propose_spec(struct control *c, const struct service *from,
+	     const struct service_spec *spec, const char *auth, bool rollback)
+{
+	struct service *s = spec_change_next(from, spec, auth);
+
+	if (rollback && s->job == NULL) {
+		s->update_status =
+			arena_alloc(object_arena(s), sizeof(*s->update_status));
+		s->update_status->state = UPDATE_ROLLBACK_STARTED;
+		s->update_status->started_at = c->env->now.wall_ns;
+		s->update_status->message = "manually requested rollback";
+	}
+	tx_put(&c->ret->tx, s, from->head.version.index);
+	control_propose(c, 200, UPDATED);
+}
+
+/* The spec is unchanged: resumes a paused update, and takes new credentials.
+ * The spec for a rollback stays. */
+static void
+resume(struct control *c, const struct service *from, const char *auth)
+{
+	int state = from->update_status ? from->update_status->state : 0;
+	bool paused = state == UPDATE_PAUSED || state == UPDATE_ROLLBACK_PAUSED;
+	struct service *s;
+
+	if (!paused &&
+	    str_eq(str_or(auth, ""), str_or(from->registry_auth, ""))) {
+		control_reply_text(c, UPDATED);
+		return;
+	}
+	s = object_clone(from);
+	s->registry_auth = arena_strdup(object_arena(s), auth);
+	if (paused) {
+		s->spec_version = from->head.version.index;
+		s->update_status = NULL;
+	}
+	tx_put(&c->ret->tx, s, from->head.version.index);
+	control_propose(c, 200, UPDATED);
+}
+
+static bool
+may_return(struct control *c, const struct service_spec *spec)
+{
+	struct err e;
+	int r = spec_change_may_return(c->env->state, spec, &e);
+
+	if (r < 0)
+		control_spec_error(c->ret, r, e.msg);
+	return r == 0;
+}
+
+static void
+roll_back(struct control *c, const struct service *s)
+{
+	struct service_spec spec;
+
+	if (!s->previous_spec) {
+		control_rpc_error(c->ret, RPC_FAILED_PRECONDITION,
+				  "service %s does not have a previous spec",
+				  s->head.id);
+		return;
+	}
+	model_copy(&service_spec_type, s->previous_spec, c->a, &spec);
+	if (may_return(c, &spec))
+		propose_spec(c, s, &spec, s->previous_registry_auth, true);
+}
+
+static bool
+may_become(struct control *c, const struct service_spec *from,
+	   const struct service_spec *to)
+{
+	if (!str_eq(from->name, to->name)) {
+		control_rpc_error(c->ret, RPC_UNIMPLEMENTED,
+				  "renaming services is not supported");
+		return false;
+	}
+	if (mode_of(from) != mode_of(to)) {
+		control_rpc_error(c->ret, RPC_UNIMPLEMENTED,
+				  "service mode change is not allowed");
+		return false;
+	}
+	return true;
+}
+
+/* Without credentials in the request, those of an earlier spec stay. */
+static bool
+choose_auth(struct control *c, const struct service *s, const char **ret)
+{
+	const char *from = request_query(c->r, "registryAuthFrom");
+
+	if (!read_auth(c, ret))
+		return false;
+	if (*from != '\0' && !str_eq(from, "spec") &&
+	    !str_eq(from, "previous-spec")) {
+		control_error(c->ret, 400,
+			      "unsupported registryAuthFrom value: %s", from);
+		return false;
+	}
+	if (*ret == NULL)
+		*ret = str_eq(from, "previous-spec") ? s->previous_registry_auth
+						     : s->registry_auth;
+	return true;
+}
+
+void
+control_service_change(struct control *c, const struct service *s,
+		       struct service_spec *spec)
+{
+	const char *auth;
+
+	if (!choose_auth(c, s, &auth))
+		return;
+	control_keep_image(c, &s->spec, spec);
+	/* Any update runs a job again. */
+	if (s->job == NULL && model_equal(&service_spec_type, &s->spec, spec))
+		resume(c, s, auth);
+	else if (spec_is_valid(c, spec) && may_become(c, &s->spec, spec))
+		propose_spec(c, s, spec, auth, false);
+}
+
+void
+control_service_update(struct control *c)
+{
+	const char *rollback = request_query(c->r, "rollback");
+	const struct service *s = control_find(c, OBJECT_SERVICE, c->r->target);
+	struct service_spec spec;
+
+	if (!s || !control_knows_spec(c, &s->head, s->spec_version))
+		return;
+	if (!strcmp(rollback, "previous")) {
+		roll_back(c, s);
+		return;
+	}
+	if (*rollback && strcmp(rollback, "none") != 0) {
+		control_error(c->ret, 400, "unrecognized rollback option %s",
+			      rollback);
+		return;
+	}
+	if (control_service_spec(c, &s->spec, &spec))
+		control_service_change(c, s, &spec);
+}
+
+void
+control_service_remove(struct control *c)
+{
+	const struct service *s = control_find(c, OBJECT_SERVICE, c->r->target);
+
+	if (!s)
+		return;
+	tx_delete(&c->ret->tx, OBJECT_SERVICE, s->head.id, TX_PRESENT);
+	control_propose(c, 200, "");
+}

@@ -1,0 +1,106 @@
+/* secret.c - the secrets and configs of a stack. */
+#include "core/api/secret.h"
+#include "core/api/stack/stack.h"
+
+/* ---- one secret or config ------------------------------------------------ */
+
+/* Notes that a service which is not part of the stack gets new data. */
+static void
+note_user(struct stack_work *w, const struct service *to)
+{
+	const struct service *from =
+		state_get(w->branch, OBJECT_SERVICE, to->head.id);
+	struct diff d = { 0 };
+
+	diff_records(&service_spec_type, &from->spec, &to->spec, w->c->a, &d);
+	stack_note_tasks(w, stack_note(w, STACK_UPDATE, &to->head, &d), to);
+}
+
+/* Takes over the changes of a part. New data also changes the services that use
+ * it. Those of the stack get it with their new spec anyway; the others are part
+ * of the answer. */
+static void
+take(struct stack_work *w, struct tx *tx)
+{
+	for (size_t i = 0; i < tx->count; i++) {
+		struct object *o = tx->ops[i].object;
+
+		if (o->type == OBJECT_SERVICE && stack_wants(w, o))
+			continue;
+		if (o->type == OBJECT_SERVICE)
+			note_user(w, (const void *)o);
+		tx_put(&w->c->ret->tx, object_ref(o), tx->ops[i].expect);
+		stack_foresee(w, object_ref(o));
+	}
+	tx_fini(tx);
+	*tx = (struct tx){ 0 };
+}
+
+static void
+create(struct stack_work *w, enum object_type type,
+       const struct content_spec *spec)
+{
+	struct tx tx = { 0 };
+	const struct content_owner *o =
+		control_secret_create(type, spec, w->env.rand_state, &tx);
+
+	stack_note(w, STACK_CREATE, &o->head, NULL);
+	take(w, &tx);
+}
+
+static void
+change(struct stack_work *w, const struct content_owner *from,
+       const struct content_spec *to)
+{
+	struct content_spec is = from->spec;
+	struct diff d = { 0 };
+	struct tx tx = { 0 };
+
+	if (!control_secret_change(w->branch, from, to, w->env.rand_state,
+				   &tx)) {
+		stack_note(w, STACK_UNCHANGED, &from->head, NULL);
+		return;
+	}
+	if (to->data.len > 0)
+		is.data = control_secret_content(w->branch, from)->data;
+	diff_records(&secret_spec_type, &is, to, w->c->a, &d);
+	stack_note(w, STACK_UPDATE, &from->head, &d);
+	take(w, &tx);
+}
+
+static void
+deploy(struct stack_work *w, enum object_type type,
+       const struct content_spec *spec)
+{
+	struct stack_part p;
+	const void *from;
+	struct err e;
+	int r = 0;
+
+	if (!stack_find(w, type, spec->name, &from))
+		return;
+	stack_part_begin(w, &p);
+	if (from == NULL || spec->data.len > 0)
+		r = control_secret_check(w->branch, type, spec, &e);
+	if (r < 0)
+		control_spec_error(&p.reply, r, e.msg);
+	if (!stack_part_end(w, &p, type, spec->name))
+		return;
+	if (from != NULL)
+		change(w, from, spec);
+	else
+		create(w, type, spec);
+}
+
+/* ---- all of them --------------------------------------------------------- */
+
+void
+stack_secrets(struct stack_work *w)
+{
+	const struct stack *s = w->want;
+
+	for (uint32_t i = 0; i < s->secrets.count; i++)
+		deploy(w, OBJECT_SECRET, &s->secrets.v[i]);
+	for (uint32_t i = 0; i < s->configs.count; i++)
+		deploy(w, OBJECT_CONFIG, &s->configs.v[i]);
+}

@@ -1,0 +1,206 @@
+/*
+ * service.c - the services of a stack. All that exist are changed
+ * in the branch first, and then checked: so they can exchange their ports.
+ */
+#include "core/base/check.h"
+#include "core/base/str.h"
+#include "core/api/stack/stack.h"
+#include "core/manager/spec_change.h"
+#include "core/model/naming.h"
+
+/* ---- specs --------------------------------------------------------------- */
+
+/* Keeps the digest with which the image was resolved at an earlier deployment,
+ * if the file names the same image as then. */
+static void
+keep_digest(struct stack_work *w, const struct service_spec *from,
+	    struct service_spec *to)
+{
+	const char *was = str_or(from->task.container->image, "");
+	const char *is = str_or(to->task.container->image, "");
+	const char *label = kvs_get(&from->labels, STACK_IMAGE_LABEL);
+	struct image_ref p, q;
+	struct err e;
+
+	if (label == NULL ||
+	    !str_eq(label, kvs_get(&to->labels, STACK_IMAGE_LABEL)) ||
+	    image_ref_parse(was, w->c->a, &p, &e) < 0 ||
+	    image_ref_parse(is, w->c->a, &q, &e) < 0)
+		return;
+	if (str_empty(q.digest) && str_eq(p.domain, q.domain) &&
+	    str_eq(p.path, q.path) && str_eq(p.tag, q.tag))
+		to->task.container->image = was;
+}
+
+/* Another order of ports is no change. */
+static void
+keep_order(const struct endpoint_spec *from, struct endpoint_spec *to)
+{
+	if (from != NULL && to != NULL && endpoint_spec_same(from, to))
+		to->ports.v = from->ports.v;
+}
+
+/* Names the networks for the answer instead of giving their IDs. A network that
+ * is replaced has the same name as the new one. */
+static struct service_spec
+readable(struct stack_work *w, const struct service_spec *spec)
+{
+	const struct state *now = w->c->env->state;
+	struct service_spec ret;
+
+	model_copy(&service_spec_type, spec, w->c->a, &ret);
+	for (uint32_t i = 0; i < ret.task.networks.count; i++) {
+		const char **target = &ret.task.networks.v[i].target;
+		const struct network *is =
+			state_get(w->branch, OBJECT_NETWORK, *target);
+		const struct network *was =
+			state_get(now, OBJECT_NETWORK, *target);
+
+		if (is != NULL)
+			*target = is->name;
+		else if (was != NULL)
+			*target = arena_printf(w->c->a, "%s (old)", was->name);
+	}
+	return ret;
+}
+
+/* ---- services that exist ------------------------------------------------- */
+
+/* Returns whether the service keeps a port that it was allocated. */
+static bool
+keeps_port(const struct endpoint_spec *s, const struct port_config *port)
+{
+	for (uint32_t i = 0; s != NULL && i < s->ports.count; i++)
+		if (s->ports.v[i].published_port == 0 &&
+		    s->ports.v[i].target_port == port->target_port)
+			return true;
+	return false;
+}
+
+/* Puts the service into the branch as it will be once the allocator has taken
+ * back the ports that it no longer publishes. */
+static void
+foresee(struct stack_work *w, const struct service *from,
+	const struct service_spec *spec)
+{
+	struct service *s = object_clone(from);
+	struct endpoint *e = &s->endpoint;
+	uint32_t kept = 0;
+
+	spec_change_put(s, spec, from->head.version.index);
+	s->moving = (struct strings){ 0 };
+	for (uint32_t i = 0; i < e->ports.count; i++)
+		if (keeps_port(spec->endpoint, &e->ports.v[i]))
+			e->ports.v[kept++] = e->ports.v[i];
+	e->ports.count = kept;
+	stack_foresee(w, s);
+}
+
+static bool
+is_paused(const struct service *s)
+{
+	return s->update_status != NULL &&
+	       (s->update_status->state == UPDATE_PAUSED ||
+		s->update_status->state == UPDATE_ROLLBACK_PAUSED);
+}
+
+/* Deploying the same spec again resumes a paused update. */
+static void
+note_resumed(struct stack_work *w, const struct service *from, struct diff *d)
+{
+	d->v = arena_alloc(w->c->a, sizeof(*d->v));
+	d->v[d->count++] = (struct stack_field){
+		"UpdateStatus.State",
+		enum_name(&update_state_names, from->update_status->state),
+		enum_name(&update_state_names, UPDATE_UPDATING)
+	};
+}
+
+static void
+note_change(struct stack_work *w, const struct service *from,
+	    const struct service_spec *to)
+{
+	const struct service *next =
+		state_get(w->branch, OBJECT_SERVICE, from->head.id);
+	struct service_spec x = readable(w, &from->spec), y = readable(w, to);
+	struct diff d = { 0 };
+
+	if (!model_equal(&service_spec_type, &from->spec, to)) {
+		diff_records(&service_spec_type, &x, &y, w->c->a, &d);
+	} else if (is_paused(from)) {
+		note_resumed(w, from, &d);
+	} else {
+		stack_note(w, STACK_UNCHANGED, &from->head, NULL);
+		return;
+	}
+	stack_note_tasks(w, stack_note(w, STACK_UPDATE, &from->head, &d), next);
+}
+
+/* ---- all services -------------------------------------------------------- */
+
+/* Returns false if the service was refused. */
+static bool
+prepare(struct stack_work *w, struct stack_service *x,
+	const struct service **from)
+{
+	const char *name = x->spec.name;
+	struct stack_part p;
+	const void *found;
+
+	stack_part_begin(w, &p);
+	(void)control_service_complete(&p.c, NULL,
+				       &x->spec); /* the reply says so */
+	if (!stack_part_end(w, &p, OBJECT_SERVICE, name) ||
+	    !stack_find(w, OBJECT_SERVICE, name, &found))
+		return false;
+	*from = found;
+	if (*from == NULL)
+		return true;
+	control_keep_image(w->c, &(*from)->spec, &x->spec);
+	keep_digest(w, &(*from)->spec, &x->spec);
+	keep_order((*from)->spec.endpoint, x->spec.endpoint);
+	x->spec.task.force_update = (*from)->spec.task.force_update;
+	foresee(w, *from, &x->spec);
+	return true;
+}
+
+static void
+decide(struct stack_work *w, struct stack_service *x,
+       const struct service *from)
+{
+	struct service *made = NULL;
+	struct stack_part p;
+
+	stack_part_begin(w, &p);
+	p.r.registry_auth = x->registry_auth;
+	if (from != NULL)
+		control_service_change(&p.c, from, &x->spec);
+	else
+		control_service_add(&p.c, &x->spec);
+	if (from == NULL && p.reply.propose)
+		made = object_ref(p.reply.tx.ops[0].object);
+	if (!stack_part_end(w, &p, OBJECT_SERVICE, x->spec.name))
+		return;
+	if (from != NULL) {
+		note_change(w, from, &x->spec);
+		return;
+	}
+	check(made != NULL);
+	stack_note(w, STACK_CREATE, &made->head, NULL);
+	stack_foresee(w, made);
+}
+
+void
+stack_services(struct stack_work *w)
+{
+	struct stack *s = w->want;
+	const struct service **from =
+		arena_array(w->c->a, s->services.count, sizeof(*from));
+	bool *ready = arena_array(w->c->a, s->services.count, sizeof(*ready));
+
+	for (uint32_t i = 0; i < s->services.count; i++)
+		ready[i] = prepare(w, &s->services.v[i], &from[i]);
+	for (uint32_t i = 0; i < s->services.count; i++)
+		if (ready[i])
+			decide(w, &s->services.v[i], from[i]);
+}

@@ -1,0 +1,481 @@
+/*
+ * stack.c - deploys and removes whole stacks. Everything is checked
+ * first, and applied in one transaction: there is no half-made stack.
+ */
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "core/base/check.h"
+#include "core/base/mem.h"
+#include "core/base/str.h"
+#include "core/api/network/network.h"
+#include "core/api/secret.h"
+#include "core/api/stack/stack.h"
+#include "core/manager/controllers.h"
+#include "core/manager/depends.h"
+#include "core/manager/validate/validate.h"
+#include "core/codec/fields.h"
+
+#define PROBLEMS_MAX 50 /* in one message */
+#define ENTRY_ROOM 1024 /* bytes for what comes with a transaction */
+
+/* ---- problems ------------------------------------------------------------ */
+
+void
+stack_problem(struct stack_work *w, enum object_type type, const char *name,
+	      int status, const char *fmt, ...)
+{
+	va_list ap;
+
+	if (w->problem_count++ == 0)
+		w->status = status;
+	if (w->problem_count > PROBLEMS_MAX)
+		return;
+	va_start(ap, fmt);
+	buf_printf(&w->problems, "%s%s %s: %s",
+		   w->problem_count > 1 ? "\n" : "", object_type_name(type),
+		   name, arena_vprintf(w->c->a, fmt, ap));
+	va_end(ap);
+}
+
+static void
+refuse(struct stack_work *w)
+{
+	if (w->problem_count > PROBLEMS_MAX)
+		buf_printf(&w->problems, "\nand %zu more problems",
+			   w->problem_count - PROBLEMS_MAX);
+	control_error_text(w->c->ret, w->status, buf_cstr(&w->problems));
+}
+
+/* ---- parts --------------------------------------------------------------- */
+
+void
+stack_part_begin(struct stack_work *w, struct stack_part *p)
+{
+	*p = (struct stack_part){ .r.api_minor = w->c->r->api_minor };
+	p->c = (struct control){ &w->env, &p->r, &p->reply, w->c->a };
+}
+
+struct refusal {
+	const char *message;
+};
+/* clang-format off */
+#define THIS struct refusal
+LOCAL_TYPE(refusal, "Error",
+	STRING(message, "message", 1, 0));
+#undef THIS
+/* clang-format on */
+
+/* Returns the message of a refused part, without gRPC's words before it. */
+static const char *
+message_of(struct stack_part *p)
+{
+	static const char rpc[] = "rpc error: ", desc[] = " desc = ";
+	struct refusal why;
+	const char *text;
+	struct err e;
+
+	/* A message that was cut within a character may be no valid JSON. */
+	if (model_json_read(&refusal_type, p->reply.body.p, p->reply.body.len,
+			    p->c.a, &why, &e) < 0)
+		return arena_strdup(p->c.a, buf_cstr(&p->reply.body));
+	text = strstr(why.message, desc);
+	return text != NULL && str_starts(why.message, rpc)
+		       ? text + strlen(desc)
+		       : why.message;
+}
+
+bool
+stack_part_end(struct stack_work *w, struct stack_part *p,
+	       enum object_type type, const char *name)
+{
+	struct tx *tx = &p->reply.tx;
+	bool refused = p->reply.status >= 400;
+
+	if (refused)
+		stack_problem(w, type, name, p->reply.status, "%s",
+			      message_of(p));
+	for (size_t i = 0; i < tx->count; i++)
+		tx_put(&w->c->ret->tx, object_ref(tx->ops[i].object),
+		       tx->ops[i].expect);
+	control_reply_fini(&p->reply);
+	return !refused;
+}
+
+/* ---- the branch ---------------------------------------------------------- */
+
+static void
+apply_to_branch(struct stack_work *w, struct tx *tx, uint64_t index)
+{
+	struct changes changes = { 0 };
+	struct err e;
+
+	check(state_apply(w->branch, tx, index, &changes, &e) == 0);
+	changes_fini(&changes);
+	tx_fini(tx);
+}
+
+/* The object keeps its version, which a later change of it expects. */
+void
+stack_foresee(struct stack_work *w, void *object)
+{
+	uint64_t index = ((struct object *)object)->version.index;
+	struct tx tx = { 0 };
+
+	tx_put(&tx, object, TX_ANY);
+	apply_to_branch(w, &tx, index);
+}
+
+void
+stack_drop(struct stack_work *w, const struct object *o)
+{
+	struct tx tx = { 0 };
+
+	if (o->type == OBJECT_NETWORK)
+		control_network_drop(w->c, (const void *)o);
+	else
+		tx_delete(&w->c->ret->tx, o->type, o->id, TX_PRESENT);
+	tx_delete(&tx, o->type, o->id, TX_PRESENT);
+	apply_to_branch(w, &tx, 0);
+}
+
+/* ---- the answer ---------------------------------------------------------- */
+
+struct stack_change *
+stack_note(struct stack_work *w, enum stack_action action,
+	   const struct object *o, const struct diff *d)
+{
+	struct stack_change *x;
+
+	w->changes = mem_grow(w->changes, w->count, &w->cap, sizeof(*x));
+	x = &w->changes[w->count++];
+	*x = (struct stack_change){
+		.type = object_type_name(o->type),
+		.name = arena_strdup(w->c->a, object_name(o, w->c->a)),
+		.id = arena_strdup(w->c->a, o->id),
+		.action = action,
+	};
+	if (d != NULL) {
+		x->fields.v = d->v;
+		x->fields.count = d->count;
+	}
+	return x;
+}
+
+void
+stack_note_tasks(struct stack_work *w, struct stack_change *x,
+		 const struct service *next)
+{
+	x->tasks = controllers_outdated(w->branch, next, w->c->a, &x->replaced);
+}
+
+/* Returns false if the transaction is too large, and sets the reply. */
+static bool
+fits(struct stack_work *w, size_t answer_len)
+{
+	const struct tx *tx = &w->c->ret->tx;
+	owned(buf_fini) struct buf packed = { 0 };
+	size_t len;
+
+	if (tx->count >= TX_OPS_MAX) {
+		control_error(w->c->ret, 413,
+			      "stack %s needs %zu changes, and fewer than %d "
+			      "can be made at once: split the stack",
+			      w->name, tx->count, TX_OPS_MAX);
+		return false;
+	}
+	tx_pack(tx, &packed);
+	len = packed.len + answer_len + ENTRY_ROOM;
+	if (len <= TX_BYTES_MAX)
+		return true;
+	control_error(w->c->ret, 413,
+		      "stack %s needs a change of %zu bytes, and %d can be "
+		      "made at once: split the stack, or move large configs to "
+		      "a volume",
+		      w->name, len, TX_BYTES_MAX);
+	return false;
+}
+
+static void
+reply(struct stack_work *w, bool dry_run)
+{
+	struct control_reply *ret = w->c->ret;
+	struct stack_answer answer = { 0 };
+	owned(buf_fini) struct buf text = { 0 };
+
+	answer.changes.v = w->changes;
+	answer.changes.count = (uint32_t)w->count;
+	model_json_write(&stack_answer_type, &answer, &text);
+	buf_putc(&text, '\n');
+	if (!fits(w, text.len))
+		return;
+	if (dry_run) {
+		tx_fini(&ret->tx);
+		ret->tx = (struct tx){ 0 };
+	}
+	if (ret->tx.count > 0)
+		control_propose(w->c, 200, buf_cstr(&text));
+	else
+		control_reply_text(w->c, buf_cstr(&text));
+}
+
+/* ---- the stack's objects ------------------------------------------------- */
+
+static const struct kvs *
+labels_of(const struct object *o)
+{
+	if (o->type == OBJECT_SERVICE)
+		return &((const struct service *)o)->spec.labels;
+	if (o->type == OBJECT_NETWORK)
+		return &((const struct network *)o)->labels;
+	return &((const struct content_owner *)o)->spec.labels;
+}
+
+static bool
+is_ours(const struct stack_work *w, const struct kvs *labels)
+{
+	return str_eq(str_or(kvs_get(labels, STACK_LABEL), ""), w->name);
+}
+
+/* Names are unique without regard to case. */
+static const char *
+wanted_key(const struct stack_work *w, enum object_type type, const char *name)
+{
+	char *key =
+		arena_printf(w->c->a, "%s %s", object_type_name(type), name);
+
+	for (char *c = key; *c != '\0'; c++)
+		if (*c >= 'A' && *c <= 'Z')
+			*c = (char)(*c - 'A' + 'a');
+	return key;
+}
+
+/* Notes an object of the request, so that it is not pruned. */
+static void
+expect(struct stack_work *w, enum object_type type, const char *name,
+       const struct kvs *labels)
+{
+	if (str_empty(name) || !is_ours(w, labels))
+		stack_problem(w, type, str_or(name, "\"\""), 400,
+			      "it needs a name and the label %s=%s",
+			      STACK_LABEL, w->name);
+	else if (map_put(&w->wanted, wanted_key(w, type, name), w) != NULL)
+		stack_problem(w, type, name, 400, "the stack has it twice");
+}
+
+static void
+expect_all(struct stack_work *w)
+{
+	const struct stack *s = w->want;
+
+	for (uint32_t i = 0; i < s->networks.count; i++)
+		expect(w, OBJECT_NETWORK, s->networks.v[i].name,
+		       &s->networks.v[i].labels);
+	for (uint32_t i = 0; i < s->secrets.count; i++)
+		expect(w, OBJECT_SECRET, s->secrets.v[i].name,
+		       &s->secrets.v[i].labels);
+	for (uint32_t i = 0; i < s->configs.count; i++)
+		expect(w, OBJECT_CONFIG, s->configs.v[i].name,
+		       &s->configs.v[i].labels);
+	for (uint32_t i = 0; i < s->services.count; i++)
+		expect(w, OBJECT_SERVICE, s->services.v[i].spec.name,
+		       &s->services.v[i].spec.labels);
+}
+
+bool
+stack_wants(const struct stack_work *w, const struct object *o)
+{
+	const char *name = object_name(o, w->c->a);
+
+	return map_get(&w->wanted, wanted_key(w, o->type, name)) != NULL;
+}
+
+/* As in Docker, a stack takes over secrets and configs that were created
+ * without one. */
+static bool
+may_adopt(const struct object *o)
+{
+	return (o->type == OBJECT_SECRET || o->type == OBJECT_CONFIG) &&
+	       kvs_get(labels_of(o), STACK_LABEL) == NULL;
+}
+
+bool
+stack_find(struct stack_work *w, enum object_type type, const char *name,
+	   const void **ret)
+{
+	const struct object *o = state_named(w->c->env->state, type, name);
+
+	*ret = o;
+	if (o == NULL || is_ours(w, labels_of(o)) || may_adopt(o))
+		return true;
+	stack_problem(w, type, name, 409,
+		      "a %s of this name exists already, and does not belong "
+		      "to the stack",
+		      object_type_name(type));
+	return false;
+}
+
+/* Returns how many tasks stop with the service. */
+static uint64_t
+count_live(const struct state *s, const struct object *o)
+{
+	struct task_span span = state_tasks_of_service(s, o->id);
+	uint64_t count = 0;
+
+	for (size_t i = 0; i < span.count; i++)
+		count += span.v[i]->desired_state <= TASK_RUNNING;
+	return count;
+}
+
+/* Removes the stack's objects of a type that the request lacks. */
+static void
+prune(struct stack_work *w, enum object_type type)
+{
+	const struct state *s = w->c->env->state;
+
+	for (size_t i = 0; i < state_count(s, type); i++) {
+		const struct object *o = state_at(s, type, i);
+		struct stack_change *x;
+
+		if (!is_ours(w, labels_of(o)) || stack_wants(w, o))
+			continue;
+		stack_drop(w, o);
+		x = stack_note(w, STACK_REMOVE, o, NULL);
+		if (type == OBJECT_SERVICE)
+			x->tasks = count_live(s, o);
+	}
+}
+
+static void
+prune_all(struct stack_work *w)
+{
+	prune(w, OBJECT_SERVICE);
+	prune(w, OBJECT_SECRET);
+	prune(w, OBJECT_CONFIG);
+	prune(w, OBJECT_NETWORK);
+}
+
+/* Returns the reason against the removal, or NULL. */
+static const char *
+users_of(struct stack_work *w, const struct object *o)
+{
+	struct control c = *w->c;
+	const char *services;
+	size_t count;
+
+	c.env = &w->env;
+	if (o->type == OBJECT_NETWORK)
+		return control_network_keepers(&c, (const void *)o);
+	if (o->type == OBJECT_SERVICE)
+		return NULL;
+	services =
+		control_secret_users(w->branch, (const void *)o, c.a, &count);
+	return count > 0 ? arena_printf(c.a, "it is in use by service %s",
+					services)
+			 : NULL;
+}
+
+/* Returns the object that the operation removes, or NULL. */
+static const struct object *
+removed_by(const struct stack_work *w, const struct tx_op *op)
+{
+	const struct network *n = op->object;
+
+	if (n != NULL && (op->type != OBJECT_NETWORK || !n->leaving))
+		return NULL;
+	return state_get(w->c->env->state, op->type,
+			 n != NULL ? n->head.id : op->id);
+}
+
+/* Reports removed and replaced objects that others use. */
+static void
+check_removed(struct stack_work *w)
+{
+	const struct tx *tx = &w->c->ret->tx;
+
+	for (size_t i = 0; i < tx->count; i++) {
+		const struct object *o = removed_by(w, &tx->ops[i]);
+		const char *users;
+
+		if (o == NULL)
+			continue;
+		users = users_of(w, o);
+		if (users != NULL)
+			stack_problem(w, o->type, object_name(o, w->c->a), 400,
+				      "it cannot be removed: %s", users);
+	}
+}
+
+/* ---- requests ------------------------------------------------------------ */
+
+static void
+begin(struct stack_work *w, struct control *c, struct stack *want)
+{
+	*w = (struct stack_work){ .c = c, .name = c->r->target, .want = want };
+	w->branch = state_branch(c->env->state);
+	w->env = *c->env;
+	w->env.state = w->branch;
+	map_init(&w->wanted, 0);
+}
+
+static void
+end(struct stack_work *w, bool dry_run)
+{
+	if (w->problem_count > 0)
+		refuse(w);
+	else
+		reply(w, dry_run);
+	state_free(w->branch);
+	map_fini(&w->wanted);
+	mem_free(w->changes);
+	buf_fini(&w->problems);
+}
+
+static bool
+is_valid(struct control *c, const struct stack *s)
+{
+	struct err e;
+
+	if (!str_eq(s->name, c->r->target))
+		err_set(&e, -EINVAL, "the body has the stack \"%.80s\"",
+			str_or(s->name, ""));
+	else if (validate_name(s->name, &e) == 0 && depends_check(s, &e) == 0)
+		return true;
+	control_error(c->ret, 400, "stack %s: %s", c->r->target, e.msg);
+	return false;
+}
+
+void
+control_stack_deploy(struct control *c)
+{
+	struct stack want;
+	struct stack_work w;
+
+	if (!control_body(c, &stack_type, &want) || !is_valid(c, &want))
+		return;
+	begin(&w, c, &want);
+	expect_all(&w);
+	if (w.problem_count == 0) {
+		if (request_query_bool(c->r, "prune"))
+			prune_all(&w);
+		stack_networks(&w);
+		stack_secrets(&w);
+		stack_services(&w);
+		check_removed(&w);
+	}
+	end(&w, request_query_bool(c->r, "dry-run"));
+}
+
+void
+control_stack_remove(struct control *c)
+{
+	struct stack none = { 0 };
+	struct stack_work w;
+
+	begin(&w, c, &none);
+	prune_all(&w);
+	check_removed(&w);
+	end(&w, false);
+}

@@ -1,0 +1,70 @@
+/* stack.h - shared by the control_stack*.c files. */
+#ifndef CORE_API_STACK_STACK_H
+#define CORE_API_STACK_STACK_H
+
+#include "core/base/map.h"
+#include "core/api/control_impl.h"
+#include "core/protocol/diff.h"
+#include "core/protocol/stack.h"
+
+/* A stack that is being deployed or removed. Its objects are decided one by
+ * one, like single requests, but against a branch of the tables that has what
+ * was decided before. */
+struct stack_work {
+	struct control *c;
+	const char *name;
+	struct stack *want;	/* empty if the stack is removed */
+	struct map wanted;	/* "service shop_web": what want has */
+	struct state *branch;	/* the tables as they will be */
+	struct control_env env; /* the request's, with the branch */
+	struct stack_change *changes;
+	size_t count, cap;
+	struct buf problems; /* a line each */
+	size_t problem_count;
+	int status; /* of the first problem */
+};
+
+/* Reports why the stack cannot be deployed or removed. */
+void stack_problem(struct stack_work *w, enum object_type type,
+		   const char *name, int status, const char *fmt, ...)
+	printf_like(5, 6);
+
+/* One object's own request and reply. */
+struct stack_part {
+	struct control c;
+	struct request r;
+	struct control_reply reply;
+};
+void stack_part_begin(struct stack_work *w, struct stack_part *p);
+/* Takes over the part's changes. Returns false if it was refused, which is then
+ * reported as a problem. */
+bool stack_part_end(struct stack_work *w, struct stack_part *p,
+		    enum object_type type, const char *name);
+
+/* Puts an object into the branch only, and takes it over. */
+void stack_foresee(struct stack_work *w, void *object);
+/* Removes an object of the stack. */
+void stack_drop(struct stack_work *w, const struct object *o);
+
+/* Adds a change to the answer. d may be NULL. */
+struct stack_change *stack_note(struct stack_work *w, enum stack_action action,
+				const struct object *o, const struct diff *d);
+
+/* Notes which tasks the change replaces. next is the service after it. */
+void stack_note_tasks(struct stack_work *w, struct stack_change *x,
+		      const struct service *next);
+
+/* Finds the stack's object in the request's tables. Sets *ret to NULL if there
+ * is none. Returns false if another stack or nobody's object has the name,
+ * which is then reported. */
+bool stack_find(struct stack_work *w, enum object_type type, const char *name,
+		const void **ret);
+
+/* Returns whether the request has an object of this type and name. */
+bool stack_wants(const struct stack_work *w, const struct object *o);
+
+void stack_networks(struct stack_work *w);
+void stack_secrets(struct stack_work *w); /* and configs */
+void stack_services(struct stack_work *w);
+
+#endif

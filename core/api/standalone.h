@@ -1,0 +1,20 @@
+/*
+ * standalone.h - containers without a service, as of "docker run": tasks
+ * that a client creates and removes. Pure.
+ */
+#ifndef CORE_API_STANDALONE_H
+#define CORE_API_STANDALONE_H
+
+#include "core/model/objects.h"
+
+/* Reads the body of Docker's request to create a container. Fails with -EINVAL,
+ * or -EOPNOTSUPP for settings that services lack. ret is allocated in a. */
+int single_read(const char *body, size_t len, struct arena *a,
+		struct service_spec *ret, struct single *ret_single,
+		struct err *e);
+/* Changes ret as the body of Docker's request to update a container says: only
+ * its restart policy. Fails like single_read(). */
+int single_read_update(const char *body, size_t len, struct arena *a,
+		       struct single *ret, struct err *e);
+
+#endif

@@ -1,0 +1,123 @@
+/* upgrade.c - see upgrade.h. */
+#include "core/api/upgrade.h"
+
+#include <errno.h>
+
+#include "core/base/str.h"
+
+/* A node that has not reported its version yet counts as old. */
+static bool
+knows(const char *version, const char *since)
+{
+	return !str_empty(version) && str_cmp_natural(version, since) >= 0;
+}
+
+static bool
+is_manager(const struct node_object *n)
+{
+	return n->raft_id != 0 || n->role == ROLE_MANAGER ||
+	       n->spec.role == ROLE_MANAGER;
+}
+
+static bool
+is_there(const struct node_object *n)
+{
+	return is_manager(n) || n->status.state != NODE_DOWN;
+}
+
+/* Fails with the names of the nodes that count and are older than since. */
+static int
+check_nodes(const struct state *s, const char *since,
+	    bool (*counts)(const struct node_object *n), const char *which,
+	    struct err *e)
+{
+	owned(buf_fini) struct buf old = { 0 };
+
+	for (size_t i = 0; i < state_count(s, OBJECT_NODE); i++) {
+		const struct node_object *n = state_at(s, OBJECT_NODE, i);
+
+		if (counts(n) && !knows(n->description.engine.version, since))
+			buf_printf(&old, "%s%s", old.len > 0 ? ", " : "",
+				   str_or(n->description.hostname, n->head.id));
+	}
+	if (old.len == 0)
+		return 0;
+	return err_set(e, -EAGAIN,
+		       "this needs swarm %s on all %s: first upgrade %s", since,
+		       which, buf_cstr(&old));
+}
+
+int
+upgrade_check(const struct state *s, enum object_type type, struct err *e)
+{
+	const char *since = object_traits(type)->since;
+
+	if (since == NULL)
+		return 0;
+	return check_nodes(s, since, is_manager, "managers", e);
+}
+
+int
+upgrade_check_fields(const struct state *s, struct err *e)
+{
+	return check_nodes(s, FIELDS_SINCE, is_there, "nodes", e);
+}
+
+int
+upgrade_check_spec(const struct state *s, const struct service_spec *spec,
+		   struct err *e)
+{
+	if (model_new_field(&service_spec_type, spec) == NULL)
+		return 0;
+	return upgrade_check_fields(s, e);
+}
+
+bool
+upgrade_knows_leaving(const struct state *s)
+{
+	struct err e;
+
+	return check_nodes(s, FIELDS_SINCE, is_manager, "managers", &e) == 0;
+}
+
+/* Older managers would take two hosts' networks with the same name for one. */
+static bool
+has_host_networks(const struct state *s)
+{
+	for (size_t i = 0; i < state_count(s, OBJECT_NETWORK); i++)
+		if (((const struct network *)state_at(s, OBJECT_NETWORK, i))
+			    ->node_id != NULL)
+			return true;
+	return false;
+}
+
+int
+upgrade_check_version(const struct state *s, const char *version,
+		      const char *name, struct err *e)
+{
+	if (!knows(version, FIELDS_SINCE) && has_host_networks(s))
+		return err_set(e, -EPERM,
+			       "a manager of this swarm needs swarm %s or "
+			       "later: first upgrade %s",
+			       FIELDS_SINCE, name);
+	for (int t = OBJECT_CLUSTER; t < OBJECT_TYPE_COUNT; t++) {
+		const char *since = object_traits((enum object_type)t)->since;
+
+		if (since != NULL && state_count(s, (enum object_type)t) > 0 &&
+		    !knows(version, since))
+			return err_set(e, -EPERM,
+				       "a manager of this swarm needs swarm %s "
+				       "or later: first upgrade %s",
+				       since, name);
+	}
+	return 0;
+}
+
+int
+upgrade_check_manager(const struct state *s, const struct node_object *n,
+		      struct err *e)
+{
+	return upgrade_check_version(
+		s, n->description.engine.version,
+		str_or(n->description.hostname, n->head.id), e);
+}

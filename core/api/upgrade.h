@@ -1,0 +1,31 @@
+/*
+ * upgrade.h - object types that managers of older releases do not know. Such a
+ * manager stops at the first log entry with one, so none is created before all
+ * managers are upgraded.
+ */
+#ifndef CORE_API_UPGRADE_H
+#define CORE_API_UPGRADE_H
+
+#include "core/state/state.h"
+
+/* Fails with -EAGAIN, and names the managers to upgrade. */
+int upgrade_check(const struct state *s, enum object_type type, struct err *e);
+/* The same if the spec has fields that release 0.1.0 would lose (FIELD_NEW).
+ * Then workers count as well, because they run the tasks; but not those that
+ * are down. */
+#define FIELDS_SINCE "0.2.0"
+int upgrade_check_spec(const struct state *s, const struct service_spec *spec,
+		       struct err *e);
+/* The same for containers without a service. */
+int upgrade_check_fields(const struct state *s, struct err *e);
+/* Returns whether all managers know networks that are leaving. */
+bool upgrade_knows_leaving(const struct state *s);
+/* Fails with -EPERM if this node, which is to become a manager, does not know a
+ * type that exists. */
+int upgrade_check_manager(const struct state *s, const struct node_object *n,
+			  struct err *e);
+/* The same for a new node, which has not described itself yet. */
+int upgrade_check_version(const struct state *s, const char *version,
+			  const char *name, struct err *e);
+
+#endif

@@ -1,0 +1,15 @@
+/* strings.h - uses a struct strings as a set that keeps its order. */
+#ifndef CORE_CODEC_STRINGS_H
+#define CORE_CODEC_STRINGS_H
+
+#include "core/codec/type.h"
+
+bool strings_has(const struct strings *list, const char *s);
+/* Appends s unless it is in the list. The new array and the copy of s are in
+ * a. */
+void strings_add(struct strings *list, struct arena *a, const char *s);
+/* Removes s in place, so the list must own its array. Returns false if s was
+ * not there. */
+bool strings_remove(struct strings *list, const char *s);
+
+#endif

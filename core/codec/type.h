@@ -1,0 +1,170 @@
+/*
+ * type.h - field tables, and what they drive.
+ *
+ * Each record type of the program (objects, specs, messages, image manifests)
+ * is described once, by a table of fields. The table is used to read and write
+ * JSON (with the names of the Docker Engine API), to pack and unpack msgpack
+ * (log, store, network), to copy, and to compare. No codec is written by hand.
+ *
+ * Records are plain structs in an arena. Strings are checked here only to be
+ * UTF-8 without NUL; the users of a record check its values
+ * (core/manager/validate/validate.c).
+ */
+#ifndef CORE_CODEC_TYPE_H
+#define CORE_CODEC_TYPE_H
+
+#include "core/base/arena.h"
+#include "core/base/base.h"
+#include "core/base/buf.h"
+#include "core/base/err.h"
+
+/* Composite types of fields. An absent value is all zero. */
+struct bytes {
+	const uint8_t *p;
+	size_t len;
+};
+struct kv {
+	const char *key;
+	const char *value;
+};
+#define LIST_OF(T)                                                             \
+	struct {                                                               \
+		T *v;                                                          \
+		uint32_t count;                                                \
+	}
+struct strings {
+	const char **v;
+	uint32_t count;
+};
+struct kvs { /* sorted by key, without duplicates */
+	struct kv *v;
+	uint32_t count;
+};
+struct opt_i64 {
+	bool set;
+	int64_t v;
+};
+struct opt_u64 {
+	bool set;
+	uint64_t v;
+};
+
+enum field_kind {
+	FIELD_STRING,	/* const char *; NULL is the same as "" */
+	FIELD_BOOL,	/* bool */
+	FIELD_I64,	/* int64_t */
+	FIELD_U64,	/* uint64_t */
+	FIELD_OPT_I64,	/* struct opt_i64; absent differs from 0 */
+	FIELD_OPT_U64,	/* struct opt_u64 */
+	FIELD_OPT_BOOL, /* enum tristate */
+	FIELD_FLOAT,	/* double */
+	FIELD_TIME,    /* int64_t, ns since 1970; JSON: RFC 3339 with ns, UTC */
+	FIELD_ENUM,    /* int; JSON and msgpack: the name; 0: absent */
+	FIELD_BYTES,   /* struct bytes; JSON: base64 */
+	FIELD_STRINGS, /* struct strings */
+	FIELD_KVS,     /* struct kvs; JSON: object of strings */
+	FIELD_STRUCT,  /* a struct member; JSON: object */
+	FIELD_PTR,     /* pointer to a struct; NULL: absent */
+	FIELD_LIST,    /* LIST_OF(struct); JSON: array of objects */
+	FIELD_EMBED,   /* a struct member whose fields appear as the outer
+			  struct's */
+	FIELD_SET,   /* struct strings, sorted; JSON: object of empty objects */
+	FIELD_LATER, /* not stored: an unsupported API field, refused unless
+			empty */
+};
+
+enum tristate { UNSET, NO, YES };
+
+/* FIELD_FILL is for enums and FIELD_OPT_U64 (whose default is 0). Docker stores
+ * these fields whenever the block around them is given. So clients expect to
+ * read them back, and a block with an explicit default equals one without the
+ * field. A block is a record behind a pointer or in a list; a struct member
+ * always exists. */
+enum field_flag {
+	FIELD_OMIT = 1,	    /* JSON: omitted when zero (Go's omitempty) */
+	FIELD_INTERNAL = 2, /* never in the API's JSON, only in msgpack */
+	FIELD_NULL = 4, /* JSON: null if the list, map or pointer is absent */
+	FIELD_FILL = 8, /* set to its default if its block is read without it */
+	/* Release 0.1.0 ignores the field and would lose it. Requests with it
+	 * are refused until all nodes are upgraded: core/api/upgrade.h. */
+	FIELD_NEW = 16,
+	/* Of a FIELD_LIST; JSON: an object of arrays. The first field of the
+	 * elements, an internal string, is the name of their array. */
+	FIELD_KEYED = 32,
+};
+
+struct enum_names {
+	const char *const *names; /* names[0] is NULL or "": absent */
+	uint32_t count;
+	int fill; /* default of a FIELD_FILL */
+};
+
+struct type;
+
+struct field {
+	const char *name;
+	uint32_t tag; /* key in msgpack: unique in its type, never reused */
+	uint32_t offset;
+	uint8_t kind;		 /* enum field_kind */
+	uint8_t flags;		 /* enum field_flag */
+	const struct type *type; /* STRUCT, PTR, LIST, EMBED */
+	union {
+		const struct enum_names *names; /* ENUM */
+		const char *flag; /* LATER: Docker's flag for it, or NULL */
+	};
+};
+
+struct type {
+	const char *name; /* for error messages: "ServiceSpec" */
+	size_t size;
+	const struct field *fields;
+	uint32_t field_count;
+};
+
+/* Limits of untrusted input. */
+#define MODEL_DEPTH_MAX 24
+#define MODEL_COUNT_MAX 65536 /* elements of one list, map or object */
+
+/* Reads a JSON object of type t into ret, which has t->size bytes and is
+ * overwritten. Everything that ret points to is allocated in a. Names match
+ * without regard to case, as in Go; unknown names are skipped; null leaves a
+ * field absent. Returns 0, or -EINVAL with ret zeroed and a message that has
+ * the path: "TaskTemplate.Resources.Limits.NanoCPUs: want an integer, got a
+ * string". */
+int model_json_read(const struct type *t, const char *text, size_t len,
+		    struct arena *a, void *ret, struct err *e);
+
+/* Reads a JSON array of objects of type t. ret is a LIST_OF() the struct.
+ * Messages name an element as "[3].Name". */
+int model_json_read_list(const struct type *t, const char *text, size_t len,
+			 struct arena *a, void *ret, struct err *e);
+
+/* Writes obj as compact JSON in the table's order, like Go's encoder. */
+void model_json_write(const struct type *t, const void *obj, struct buf *out);
+
+/* Write and read msgpack: a map from tag to value, without zero fields. */
+void model_pack(const struct type *t, const void *obj, struct buf *out);
+int model_unpack(const struct type *t, const void *p, size_t len,
+		 struct arena *a, void *ret, struct err *e);
+
+/* Deep copy into a, and deep comparison, in which absent equals empty. */
+void model_copy(const struct type *t, const void *obj, struct arena *a,
+		void *ret);
+bool model_equal(const struct type *t, const void *x, const void *y);
+
+/* Returns the name of the first field with FIELD_NEW that is set, or NULL. */
+const char *model_new_field(const struct type *t, const void *obj);
+
+/* enum_from_name() ignores case and returns -1 for an unknown name; enum_name()
+ * returns "" for an invalid index. */
+int enum_from_name(const struct enum_names *names, const char *name);
+const char *enum_name(const struct enum_names *names, int v);
+
+/* Returns the value of a key, or NULL. */
+const char *kvs_get(const struct kvs *m, const char *key);
+/* Returns a copy of m in a with key set to value, or without key if value is
+ * NULL. */
+struct kvs kvs_with(const struct kvs *m, struct arena *a, const char *key,
+		    const char *value);
+
+#endif

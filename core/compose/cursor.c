@@ -1,0 +1,90 @@
+/* cursor.c - see cursor.h. */
+#include "core/compose/cursor.h"
+
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "core/base/check.h"
+
+bool
+place_has_members(const struct key *key)
+{
+	return key != NULL &&
+	       (key->type == KEY_NAMED || key->type == KEY_NAMES ||
+		key->type == KEY_OBJECTS || key->type == KEY_LIMITS ||
+		key->type == KEY_PARTS);
+}
+
+struct place
+place_below(const struct place *up, const struct doc *member)
+{
+	struct place p = { .up = up, .d = member };
+
+	check(member != NULL);
+	if (!up->is_member && place_has_members(up->key)) {
+		p.key = up->key;
+		p.is_member = true;
+		return p;
+	}
+	if (member->key != NULL && (up->up == NULL || up->key != NULL))
+		p.key = key_below(up->key, member->key);
+	return p;
+}
+
+static bool
+is_list(const struct doc *d)
+{
+	return d->kind == DOC_LIST || d->kind == DOC_MAP;
+}
+
+uint32_t
+place_count(const struct place *list)
+{
+	return is_list(list->d) ? list->d->count : 1;
+}
+
+struct place
+place_at(const struct place *list, uint32_t i)
+{
+	struct place one = *list;
+
+	check(i < place_count(list));
+	if (is_list(list->d))
+		return place_below(list, &list->d->v[i]);
+	one.is_member = true;
+	return one;
+}
+
+/* Writes "services.web.ports". Members of lists have no name. */
+static void
+put_names(const struct place *p, char *text, size_t size)
+{
+	const struct place *chain[DOC_DEPTH_MAX + 1];
+	size_t count = 0, len = 0;
+
+	for (; p != NULL && count < ARRAY_LEN(chain); p = p->up)
+		if (p->up != NULL && p->d->key != NULL)
+			chain[count++] = p;
+	text[0] = '\0';
+	while (count-- > 0 && len + 1 < size) {
+		snprintf(text + len, size - len, "%s%s", len > 0 ? "." : "",
+			 chain[count]->d->key);
+		len += strlen(text + len);
+	}
+}
+
+int
+place_fail(const struct place *p, struct err *e, const char *fmt, ...)
+{
+	char names[ERR_MSG_MAX / 2];
+	va_list ap;
+
+	va_start(ap, fmt);
+	(void)vsnprintf(e->msg, sizeof(e->msg), fmt, ap); /* may be cut off */
+	va_end(ap);
+	put_names(p, names, sizeof(names));
+	return err_wrap(e, -EINVAL, "%s:%u%s%s", p->d->file, p->d->line,
+			names[0] != '\0' ? ": " : "", names);
+}

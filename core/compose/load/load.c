@@ -1,0 +1,244 @@
+/* load.c - compose_load(): reads and merges compose files. */
+#include <errno.h>
+#include <string.h>
+
+#include "core/base/check.h"
+#include "core/base/str.h"
+#include "core/compose/check.h"
+#include "core/compose/load/dotenv.h"
+#include "core/compose/load/load_impl.h"
+#include "core/compose/load/merge.h"
+#include "core/codec/strings.h"
+
+const char *
+load_path(struct loader *l, const char *folder, const char *path)
+{
+	while (str_starts(path, "./"))
+		path += 2 + strspn(path + 2, "/");
+	if (*path == '/' || *folder == '\0')
+		return arena_strdup(l->a, path);
+	return arena_printf(l->a, "%s/%s", folder, path);
+}
+
+const char *
+load_folder(struct loader *l, const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	if (slash == NULL)
+		return "";
+	return slash == path
+		       ? "/"
+		       : arena_strndup(l->a, path, (size_t)(slash - path));
+}
+
+/* ---- variables ---- */
+
+static int
+read_variables(struct loader *l, const struct source *s, const char *path,
+	       bool must_exist)
+{
+	struct bytes text;
+	struct err why;
+	int rc = l->in->read(l->in->ctx, path, l->a, &text, &why);
+
+	if (rc == -ENOENT && !must_exist)
+		return 0;
+	if (rc < 0)
+		return err_set(l->e, -EINVAL, "%.150s: %s", path, why.msg);
+	return dotenv_read(path, text.p, text.len, s->vars, l->e);
+}
+
+int
+load_variables(struct loader *l, const struct source *s, const struct doc *list,
+	       const char *from)
+{
+	if (list == NULL || list->kind == DOC_NULL)
+		return read_variables(l, s, load_path(l, s->folder, ".env"),
+				      false);
+	if (list->kind != DOC_LIST)
+		return read_variables(
+			l, s, load_path(l, from, str_or(list->text, "")), true);
+	for (uint32_t i = 0; i < list->count; i++) {
+		const char *path = str_or(list->v[i].text, "");
+
+		if (read_variables(l, s, load_path(l, from, path), true) < 0)
+			return -EINVAL;
+	}
+	return 0;
+}
+
+/* ---- files ---- */
+
+static int
+fail_read(struct loader *l, const struct source *s, const struct doc *by)
+{
+	if (by == NULL)
+		return err_wrap(l->e, -EINVAL, "%.150s", s->path);
+	return err_wrap(l->e, -EINVAL, "%.150s:%u: %.150s", by->file, by->line,
+			s->path);
+}
+
+/* Fails if the file needs itself. */
+static int
+check_chain(struct loader *l, const struct source *s, const struct doc *by)
+{
+	uint32_t depth = 0;
+
+	for (const struct source *up = s->up; up != NULL; up = up->up)
+		if (strcmp(up->path, s->path) == 0 ||
+		    ++depth == LOAD_DEPTH_MAX) {
+			(void)err_set(l->e, -EINVAL,
+				      "this file needs itself, or more than "
+				      "%d files need each other",
+				      LOAD_DEPTH_MAX);
+			return fail_read(l, s, by);
+		}
+	return 0;
+}
+
+int
+load_read(struct loader *l, const struct source *s, const struct doc *by,
+	  struct doc **ret)
+{
+	struct bytes text;
+	struct doc *d;
+	int rc = check_chain(l, s, by);
+
+	if (rc < 0)
+		return rc;
+	if (++l->file_count > LOAD_FILES_MAX)
+		return err_set(l->e, -EINVAL, "%.150s: more than %d files",
+			       s->path, LOAD_FILES_MAX);
+	if (l->in->read(l->in->ctx, s->path, l->a, &text, l->e) < 0)
+		return fail_read(l, s, by);
+	rc = doc_read(strcmp(s->path, "-") == 0 ? "standard input" : s->path,
+		      text.p, text.len, l->a, &d, l->e);
+	if (rc == 0 && !l->in->keep_variables)
+		rc = vars_fill(s->vars, d, l->e);
+	if (rc == 0)
+		rc = compose_check(d, l->a, l->notices, l->e);
+	if (rc == 0)
+		*ret = d;
+	return rc;
+}
+
+int
+load_file(struct loader *l, const struct source *s, const struct doc *by,
+	  struct doc **ret)
+{
+	struct doc *d;
+	int rc = load_read(l, s, by, &d);
+
+	if (rc == 0)
+		rc = load_includes(l, s, d);
+	if (rc == 0)
+		rc = load_extends(l, s, d);
+	if (rc == 0)
+		rc = load_environments(l, s, d);
+	if (rc < 0)
+		return rc;
+	load_rebase(l, s, d);
+	*ret = d;
+	return 0;
+}
+
+/* Removes what the tags of over say. The recursion is limited by
+ * DOC_DEPTH_MAX. */
+static void
+take_tags(struct doc *base, struct doc *over)
+{
+	for (uint32_t i = 0; i < over->count;) {
+		struct doc *d = &over->v[i];
+
+		if (d->tag == DOC_MERGE && d->kind == DOC_MAP)
+			take_tags(doc_get(base, d->key), d);
+		if (d->tag != DOC_MERGE && doc_get(base, d->key) != NULL)
+			doc_drop(base, d->key);
+		if (d->tag == DOC_RESET)
+			doc_drop(over, d->key);
+		else
+			i++;
+	}
+}
+
+int
+load_merge(struct loader *l, struct doc *base, struct doc *over)
+{
+	take_tags(base, over);
+	return base != NULL ? compose_merge(base, over, l->a, l->e) : 0;
+}
+
+/* ---- all files ---- */
+
+/* Names the variables that became empty texts. */
+static void
+name_unset(struct loader *l, const struct vars *v)
+{
+	const char *names = "";
+
+	if (v->unset.count == 0)
+		return;
+	for (uint32_t i = 0; i < v->unset.count && i < 10; i++)
+		names = arena_printf(l->a, "%s%s%s", names, i > 0 ? ", " : "",
+				     v->unset.v[i]);
+	strings_add(l->notices, l->a,
+		    arena_printf(l->a,
+				 "variables that are not set, and so "
+				 "empty: %s%s",
+				 names, v->unset.count > 10 ? ", ..." : ""));
+}
+
+int
+load_env_files(struct loader *l, const struct source *s)
+{
+	const struct compose_input *in = l->in;
+
+	if (in->env_file_count == 0)
+		return load_variables(l, s, NULL, "");
+	for (uint32_t i = 0; i < in->env_file_count; i++)
+		if (read_variables(l, s, in->env_files[i], true) < 0)
+			return -EINVAL;
+	return 0;
+}
+
+static int
+load_all(struct loader *l, struct vars *v, struct doc **ret)
+{
+	struct source s = { .vars = v,
+			    .folder = load_folder(l, l->in->files[0]) };
+	struct doc *base = NULL, *over = NULL;
+	int rc = load_env_files(l, &s);
+
+	for (uint32_t i = 0; rc == 0 && i < l->in->file_count; i++) {
+		s.path = l->in->files[i];
+		rc = load_file(l, &s, NULL, &over);
+		if (rc == 0)
+			rc = load_merge(l, base, over);
+		if (base == NULL)
+			base = over;
+	}
+	if (rc == 0)
+		rc = load_profiles(l, v, base);
+	if (rc == 0)
+		*ret = base;
+	return rc;
+}
+
+int
+compose_load(const struct compose_input *in, struct arena *a, struct doc **ret,
+	     struct strings *notices, struct err *e)
+{
+	struct loader l = { .in = in, .a = a, .notices = notices, .e = e };
+	struct vars v;
+	int rc;
+
+	check(in->file_count > 0);
+	vars_init(&v, NULL, &in->env, a);
+	map_init(&l.extended, 0);
+	rc = load_all(&l, &v, ret);
+	name_unset(&l, &v); /* it may be why a value is refused */
+	map_fini(&l.extended);
+	vars_fini(&v);
+	return rc;
+}

@@ -1,0 +1,69 @@
+/* load_impl.h - the parts of compose_load(). Each returns -EINVAL if it fails,
+ * with a message that has the place. */
+#ifndef CORE_COMPOSE_LOAD_LOAD_IMPL_H
+#define CORE_COMPOSE_LOAD_LOAD_IMPL_H
+
+#include "core/base/map.h"
+#include "core/compose/compose.h"
+#include "core/compose/load/vars.h"
+
+#define LOAD_FILES_MAX 1000 /* that are read for one stack */
+#define LOAD_DEPTH_MAX 16   /* files that include or extend each other */
+
+struct loader {
+	const struct compose_input *in;
+	struct arena *a;
+	struct strings *notices;
+	struct err *e;
+	uint32_t file_count; /* that were read */
+	struct map extended; /* struct doc of files with services to extend */
+};
+
+/* A file that is being read. */
+struct source {
+	const struct source *up; /* the file that needs this one, or NULL */
+	const char *path;	 /* as messages name it */
+	const char *folder;	 /* relative paths start here; "": the current
+				  * one */
+	struct vars *vars;
+};
+
+/* ---- load.c -------------------------------------------------------------- */
+
+/* Returns the path that a file in folder names. */
+const char *load_path(struct loader *l, const char *folder, const char *path);
+const char *load_folder(struct loader *l, const char *path);
+/* Reads values for variables, either from the files that list names (a text, a
+ * list, or NULL), which are looked for in from, or from s->folder/.env, if that
+ * exists. */
+int load_variables(struct loader *l, const struct source *s,
+		   const struct doc *list, const char *from);
+/* Reads the files of --env-file, or .env beside the first file. */
+int load_env_files(struct loader *l, const struct source *s);
+/* Reads a file, fills in its variables and checks it. by names it, or is
+ * NULL. */
+int load_read(struct loader *l, const struct source *s, const struct doc *by,
+	      struct doc **ret);
+/* The same, with the files that it includes and the services that it
+ * extends. */
+int load_file(struct loader *l, const struct source *s, const struct doc *by,
+	      struct doc **ret);
+
+/* Merges over into base, also by the tags of its members. base is NULL for the
+ * first file. */
+int load_merge(struct loader *l, struct doc *base, struct doc *over);
+
+/* ---- the others ---------------------------------------------------------- */
+
+int load_includes(struct loader *l, const struct source *s, struct doc *d);
+int load_extends(struct loader *l, const struct source *s, struct doc *d);
+/* Reads the env files of the services into their environment, and gives values
+ * to variables that are only named there. */
+int load_environments(struct loader *l, const struct source *s, struct doc *d);
+/* Removes the services of profiles that are not selected. */
+int load_profiles(struct loader *l, const struct vars *v, struct doc *d);
+/* Makes the relative paths of a file absolute. Those of env files stay as they
+ * are in the first files, because they were read. */
+void load_rebase(struct loader *l, const struct source *s, struct doc *d);
+
+#endif

@@ -1,0 +1,318 @@
+/* merge.c - see merge.h. */
+#include "core/compose/load/merge.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "core/base/check.h"
+#include "core/base/str.h"
+#include "core/compose/cursor.h"
+#include "core/compose/value.h"
+
+/* ---- one form for values that have several ------------------------------- */
+
+/* Returns a list as it is, and another value as the only member of one. */
+static struct doc
+as_list(const struct doc *d, struct arena *a)
+{
+	struct doc list = *d;
+
+	if (d->kind == DOC_LIST)
+		return list;
+	list.kind = DOC_LIST;
+	list.count = 1;
+	list.v = arena_dup(a, d, sizeof(*d));
+	list.v->key = NULL;
+	return list;
+}
+
+/* Returns a map as it is, and a list of names, or of NAME=VALUE, as a map. */
+static struct doc
+as_map(const struct doc *d, struct arena *a)
+{
+	struct doc map = *d;
+
+	if (d->kind == DOC_MAP)
+		return map;
+	map.kind = DOC_MAP;
+	map.v = arena_array(a, d->count, sizeof(*map.v));
+	for (uint32_t i = 0; i < d->count; i++) {
+		const char *text = str_or(scalar_text(&d->v[i]), "");
+		size_t len = strcspn(text, "=");
+
+		map.v[i] = d->v[i];
+		map.v[i].key = arena_strndup(a, text, len);
+		map.v[i].kind = text[len] == '=' ? DOC_STRING : DOC_NULL;
+		map.v[i].text = text[len] == '=' ? text + len + 1 : "";
+	}
+	return map;
+}
+
+/* "db: 10.0.0.5" becomes "db=10.0.0.5". */
+static struct doc
+as_hosts(const struct doc *d, struct arena *a)
+{
+	struct doc list = *d;
+	struct value v;
+	struct err ignored; /* compose_check() has read the value, too */
+
+	if (d->kind != DOC_MAP || value_read(KEY_HOSTS, d, a, &v, &ignored) < 0)
+		return as_list(d, a);
+	list.kind = DOC_LIST;
+	list.count = v.texts.count;
+	list.v = arena_array(a, list.count, sizeof(*list.v));
+	for (uint32_t i = 0; i < list.count; i++)
+		list.v[i] = (struct doc){ .kind = DOC_STRING,
+					  .text = v.texts.v[i],
+					  .file = d->file,
+					  .line = d->line };
+	return list;
+}
+
+/* ---- which members are the same ------------------------------------------ */
+
+/* Returns "8080/tcp" for a port that is published there, else ":80/tcp" for
+ * its target. */
+static const char *
+port_identity(const struct doc *d, struct arena *a)
+{
+	const char *published = scalar_text(doc_get(d, "published"));
+	const char *target = scalar_text(doc_get(d, "target"));
+	const char *protocol = scalar_text(doc_get(d, "protocol"));
+	const char *s = scalar_text(d), *colon;
+
+	if (s != NULL) {
+		size_t len = strcspn(s, "/");
+
+		protocol = s[len] == '/' ? s + len + 1 : NULL;
+		target = arena_strndup(a, s, len);
+		colon = strrchr(target, ':');
+		if (colon != NULL) {
+			published = arena_strndup(a, target,
+						  (size_t)(colon - target));
+			target = colon + 1;
+			colon = strrchr(published, ':'); /* after an address */
+			published = colon != NULL ? colon + 1 : published;
+		}
+	}
+	return arena_printf(a, "%s%s/%s", str_empty(published) ? ":" : "",
+			    str_empty(published) ? str_or(target, "")
+						 : published,
+			    str_or(protocol, "tcp"));
+}
+
+static const char *
+volume_identity(const struct doc *d, struct arena *a)
+{
+	const char *s = scalar_text(d), *target;
+
+	if (s == NULL)
+		return scalar_text(doc_get(d, "target"));
+	target = strchr(s, ':');
+	if (target == NULL)
+		return s;
+	return arena_strndup(a, target + 1, strcspn(target + 1, ":"));
+}
+
+/* Returns NULL if the member is never the same as another. */
+static const char *
+part_identity(const struct key *key, const struct doc *d, struct arena *a)
+{
+	if (str_eq(key->path, "services.ports"))
+		return port_identity(d, a);
+	if (str_eq(key->path, "services.volumes"))
+		return volume_identity(d, a);
+	if (key->type == KEY_NAMES)
+		return scalar_text(d);
+	if (str_eq(key->path, "services.secrets") ||
+	    str_eq(key->path, "services.configs"))
+		return d->kind == DOC_MAP ? scalar_text(doc_get(d, "source"))
+					  : scalar_text(d);
+	return NULL;
+}
+
+/* ---- merging ------------------------------------------------------------- */
+
+/* Makes room in base for all members of over. */
+static void
+grow(struct doc *base, const struct doc *over, struct arena *a)
+{
+	struct doc *v =
+		arena_array(a, (size_t)base->count + over->count, sizeof(*v));
+
+	if (base->count > 0)
+		memcpy(v, base->v, base->count * sizeof(*v));
+	base->v = v;
+}
+
+static void
+join(struct doc *base, const struct doc *over, struct arena *a)
+{
+	grow(base, over, a);
+	for (uint32_t i = 0; i < over->count; i++)
+		base->v[base->count++] = over->v[i];
+}
+
+static void
+merge_parts(const struct key *key, struct doc *base, const struct doc *over,
+	    struct arena *a)
+{
+	uint32_t count = base->count;
+
+	grow(base, over, a);
+	for (uint32_t i = 0; i < over->count; i++) {
+		const char *id = part_identity(key, &over->v[i], a);
+		uint32_t at = 0;
+
+		while (at < count &&
+		       (id == NULL ||
+			!str_eq(id, part_identity(key, &base->v[at], a))))
+			at++;
+		if (at == count)
+			at = base->count++;
+		base->v[at] = over->v[i];
+	}
+}
+
+static void merge_value(const struct place *p, struct doc *base,
+			const struct doc *over, struct arena *a);
+
+/* Merges the maps by key. Two members with the same key are merged, too, if
+ * deeper is set; else the one of over replaces the other. */
+static void
+merge_map(const struct place *p, struct doc *base, const struct doc *over,
+	  bool deeper, struct arena *a)
+{
+	uint32_t count = base->count;
+
+	grow(base, over, a);
+	for (uint32_t i = 0; i < over->count; i++) {
+		const struct doc *m = &over->v[i];
+		uint32_t at = 0;
+
+		while (at < count && strcmp(base->v[at].key, m->key) != 0)
+			at++;
+		if (at == count) {
+			base->v[base->count++] = *m;
+		} else if (deeper) {
+			struct place below = place_below(p, m);
+
+			merge_value(&below, &base->v[at], m, a);
+		} else if (m->kind != DOC_NULL || p->key->type == KEY_PAIRS) {
+			base->v[at] = *m;
+		}
+	}
+}
+
+/* The options of one log driver mean nothing to another. */
+static bool
+has_other_driver(const struct doc *base, const struct doc *over)
+{
+	const char *b = scalar_text(doc_get(base, "driver"));
+	const char *o = scalar_text(doc_get(over, "driver"));
+
+	return !str_empty(b) && !str_empty(o) && !str_eq(b, o);
+}
+
+/* Merges the keys of a record. */
+static void
+merge_record(const struct place *p, struct doc *base, const struct doc *over,
+	     struct arena *a)
+{
+	if (base->kind != DOC_MAP || over->kind != DOC_MAP ||
+	    has_other_driver(base, over))
+		*base = *over;
+	else
+		merge_map(p, base, over,
+			  p->key == NULL || p->key->type != KEY_NAMES, a);
+}
+
+/* Two lists of names stay a list: depends_on has another meaning as a map. */
+static void
+merge_named(const struct place *p, struct doc *base, const struct doc *over,
+	    struct arena *a)
+{
+	struct doc b = as_map(base, a), o = as_map(over, a);
+	enum key_type type = p->key->type;
+
+	if (type == KEY_NAMES && base->kind == DOC_LIST &&
+	    over->kind == DOC_LIST) {
+		merge_parts(p->key, base, over, a);
+		return;
+	}
+	merge_map(p, &b, &o, type == KEY_NAMED || type == KEY_NAMES, a);
+	*base = b;
+}
+
+/* Merges the value over into base, by the rule for the place p. An absent value
+ * changes nothing. */
+static void
+merge_value(const struct place *p, struct doc *base, const struct doc *over,
+	    struct arena *a)
+{
+	struct doc o;
+
+	if (over->kind == DOC_NULL)
+		return;
+	if (base->kind == DOC_NULL || p->key == NULL) {
+		*base = *over;
+		return;
+	}
+	if (p->is_member) {
+		merge_record(p, base, over, a);
+		return;
+	}
+	switch ((enum key_type)p->key->type) {
+	case KEY_TEXT:
+	case KEY_NUMBER:
+	case KEY_INTEGER:
+	case KEY_RATIO:
+	case KEY_BOOL:
+	case KEY_DURATION:
+	case KEY_BYTES:
+	case KEY_CPUS:
+	case KEY_MODE:
+	case KEY_WORDS:
+	case KEY_ANY:
+		*base = *over;
+		return;
+	case KEY_TEXTS:
+		*base = as_list(base, a);
+		o = as_list(over, a);
+		join(base, &o, a);
+		return;
+	case KEY_HOSTS:
+		*base = as_hosts(base, a);
+		o = as_hosts(over, a);
+		join(base, &o, a);
+		return;
+	case KEY_PARTS:
+		*base = as_list(base, a);
+		o = as_list(over, a);
+		merge_parts(p->key, base, &o, a);
+		return;
+	case KEY_RECORD:
+		merge_record(p, base, over, a);
+		return;
+	case KEY_PAIRS:
+	case KEY_NAMED:
+	case KEY_NAMES:
+	case KEY_OBJECTS:
+	case KEY_LIMITS:
+		merge_named(p, base, over, a);
+		return;
+	}
+	unreachable();
+}
+
+int
+compose_merge(struct doc *base, const struct doc *over, struct arena *a,
+	      struct err *e)
+{
+	struct place top = { .d = over };
+
+	if (base->kind != DOC_MAP || over->kind != DOC_MAP)
+		return place_fail(&top, e, "is no compose file");
+	merge_record(&top, base, over, a);
+	return 0;
+}

@@ -1,0 +1,108 @@
+/* profiles.c - load_profiles(): which services of a file are wanted. */
+#include <errno.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/compose/load/load_impl.h"
+#include "core/codec/strings.h"
+
+/* Adds the words of "debug,tools". */
+static void
+add_words(struct strings *ret, struct arena *a, const char *s)
+{
+	while (*s != '\0') {
+		size_t len = strcspn(s, ", ");
+
+		if (len > 0)
+			strings_add(ret, a, arena_strndup(a, s, len));
+		s += len;
+		s += strspn(s, ", ");
+	}
+}
+
+static bool
+is_selected(const struct strings *selected, const struct doc *service)
+{
+	const struct doc *d = doc_get(service, "profiles");
+
+	if (d == NULL || d->kind == DOC_NULL ||
+	    (d->kind == DOC_LIST && d->count == 0) ||
+	    strings_has(selected, "*"))
+		return true;
+	if (d->kind != DOC_LIST)
+		return strings_has(selected, d->text);
+	for (uint32_t i = 0; i < d->count; i++)
+		if (strings_has(selected, str_or(d->v[i].text, "")))
+			return true;
+	return false;
+}
+
+static int
+check_need(struct loader *l, const struct strings *left_out,
+	   const struct doc *service, const struct doc *need)
+{
+	const char *name =
+		need->key != NULL ? need->key : str_or(need->text, "");
+	const struct doc *required = doc_get(need, "required");
+
+	if (!strings_has(left_out, name) ||
+	    (required != NULL && required->kind == DOC_BOOL &&
+	     required->number == 0))
+		return 0;
+	return err_set(l->e, -EINVAL,
+		       "%.150s:%u: services.%.100s.depends_on: %.100s is left "
+		       "out: select one of its profiles, too",
+		       need->file, need->line, service->key, name);
+}
+
+/* A service cannot need one that is left out. */
+static int
+check_needs(struct loader *l, const struct strings *left_out,
+	    const struct doc *services)
+{
+	for (uint32_t i = 0; i < services->count; i++) {
+		const struct doc *d = doc_get(&services->v[i], "depends_on");
+
+		for (uint32_t k = 0; d != NULL && k < d->count; k++)
+			if (check_need(l, left_out, &services->v[i], &d->v[k]) <
+			    0)
+				return -EINVAL;
+	}
+	return 0;
+}
+
+int
+load_profiles(struct loader *l, const struct vars *v, struct doc *d)
+{
+	struct strings selected = l->in->profiles, left_out = { 0 };
+	struct doc *services = doc_get(d, "services");
+	const char *names = "";
+	uint32_t kept = 0;
+
+	if (services == NULL)
+		return 0;
+	if (selected.count == 0)
+		add_words(&selected, l->a,
+			  str_or(vars_get(v, "COMPOSE_PROFILES"), ""));
+	for (uint32_t i = 0; i < services->count; i++) {
+		struct doc *service = &services->v[i];
+
+		if (is_selected(&selected, service)) {
+			services->v[kept++] = *service;
+			continue;
+		}
+		names = arena_printf(l->a, "%s%s%s", names,
+				     left_out.count > 0 ? ", " : "",
+				     service->key);
+		strings_add(&left_out, l->a, service->key);
+	}
+	services->count = kept;
+	if (left_out.count == 0)
+		return 0;
+	strings_add(l->notices, l->a,
+		    arena_printf(l->a,
+				 "left out, because no --profile selects "
+				 "them: %s",
+				 names));
+	return check_needs(l, &left_out, services);
+}

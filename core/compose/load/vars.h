@@ -1,0 +1,48 @@
+/*
+ * vars.h - the variables of compose files:
+ *
+ *	$NAME ${NAME}		the value; empty if it is not set
+ *	${NAME:-text}		text, if the value is not set or empty
+ *	${NAME-text}		text, if the value is not set
+ *	${NAME:?text} ${NAME?text}	the same cases fail with text
+ *	${NAME:+text} ${NAME+text}	text in the other cases, else empty
+ *	$$			a "$"
+ *
+ * Each text may have variables, too.
+ */
+#ifndef CORE_COMPOSE_LOAD_VARS_H
+#define CORE_COMPOSE_LOAD_VARS_H
+
+#include "core/base/map.h"
+#include "core/compose/doc.h"
+#include "core/codec/type.h"
+
+#define VARS_DEPTH_MAX 16	   /* texts with variables in each other */
+#define VARS_BYTES_MAX (64U << 20) /* of all texts that have variables */
+
+struct vars {
+	struct arena *a; /* for all texts */
+	/* Where a name is looked for: the file that includes this one, and the
+	 * client's environment. Each may be NULL. */
+	struct vars *up;
+	const struct kvs *client;
+	struct map files; /* then the values of env files */
+	/* Names that had neither value nor default. That of the first file has
+	 * them all. */
+	struct strings unset;
+	size_t bytes;
+};
+
+void vars_init(struct vars *v, struct vars *up, const struct kvs *client,
+	       struct arena *a);
+void vars_fini(struct vars *v);
+const char *vars_get(const struct vars *v, const char *name); /* or NULL */
+
+/* Returns text itself if it has no "$". Messages never have a value. */
+int vars_expand(struct vars *v, const char *text, const char **ret,
+		struct err *e);
+/* Expands all texts of a document in place. Fails with a line for each mistake:
+ * "FILE:LINE: services.db.image: ...". */
+int vars_fill(struct vars *v, struct doc *d, struct err *e);
+
+#endif

@@ -1,0 +1,205 @@
+/*
+ * dispatcher.h - the leader's side of the workers' sessions: which nodes are
+ * connected, what each was assigned, and what they report. Pure: takes events,
+ * and returns messages by dispatcher_next() and changes of the tables by
+ * dispatcher_tx().
+ *
+ * Sessions exist in memory only. A new leader starts with none, and each node
+ * asks it for one. Nodes that were ready stay ready meanwhile, for twice the
+ * usual grace period, so that a change of leaders moves no task.
+ *
+ * A session stores only the checksum of what was assigned. Differences are made
+ * from the changes of the tables, a full set from the tables themselves. The
+ * items of a network (core/model/net_item.h) are packed once for all nodes that
+ * are attached to it.
+ *
+ * A draining task takes no new connections and is stopped only when no node
+ * sends it any. The nodes that were told to stop sending confirm once their
+ * kernel has the change; when all have, the task's node is told.
+ */
+#ifndef CORE_DISPATCHER_DISPATCHER_H
+#define CORE_DISPATCHER_DISPATCHER_H
+
+#include "core/manager/controllers.h"
+#include "core/model/assignment.h"
+
+#define DISPATCHER_PERIOD_MS 5000 /* heartbeat period by default */
+#define DISPATCHER_GRACE 3	  /* missed periods until a node is down */
+#define DISPATCHER_RATE_MAX 3	  /* sessions of a node per RATE_MS */
+#define DISPATCHER_RATE_MS 8000
+#define DISPATCHER_AGAIN_MS 300	  /* between two sessions over the same route */
+#define DISPATCHER_ANSWER_MS 1000 /* after gossip reported a node dead */
+#define DISPATCHER_COME_MS 3000	  /* for all nodes to find a new leader */
+/* The tasks of a node are given up after it was down for so long. */
+#define DISPATCHER_ORPHAN_MS UINT64_C(86400000)
+#define DISPATCHER_REPORTS_MAX 8192 /* status messages that may be queued */
+#define DISPATCHER_REPORTS_EACH 16  /* of them from one node */
+/* Maximum packed size, in bytes, of a node's description and of a task's
+ * status: larger ones do not fit in the log. */
+#define DISPATCHER_DESCRIPTION_MAX 262144
+#define DISPATCHER_STATUS_MAX 65536
+#define DISPATCHER_PART_BYTES 1048576 /* of one message */
+/* Limits of what a node reports about its host; the rest is dropped. */
+#define DISPATCHER_SUBNETS_MAX 512
+#define DISPATCHER_SUBNET_MAX 48 /* bytes */
+#define DISPATCHER_WORD_MAX 16
+#define DISPATCHER_DRAIN_MS 500	 /* a task drains no longer */
+#define DISPATCHER_DRAINS_MAX 64 /* at the same time */
+/* In clusters with more than PEERS_FEW nodes, lists of gossip peers are sent at
+ * most once per PEERS_MS. */
+#define DISPATCHER_PEERS_MS 2000
+#define DISPATCHER_PEERS_FEW 50
+
+struct dispatcher;
+
+/* The path to a worker, as struct route in core/node/link/peers_rpc.h. */
+struct dispatcher_route {
+	uint64_t link; /* 0: the leader's own agent, without heartbeats */
+	uint64_t relay;
+	bool relayed;
+};
+
+/* state, rand_state and node_id (the leader's) are as for controllers_new(). */
+struct dispatcher *dispatcher_new(const struct state *state,
+				  uint64_t *rand_state, const char *node_id,
+				  struct now now);
+void dispatcher_free(struct dispatcher *d); /* NULL is fine */
+
+/* ---- events; all arguments are borrowed for the call ------------------- */
+
+/* The sender, authenticated by its certificate, and the call to answer. */
+struct dispatcher_from {
+	const char *node_id;
+	struct dispatcher_route route;
+	uint64_t call;
+};
+
+struct dispatcher_hello {
+	const struct node_description *description;
+	const char *addr; /* advertised or observed; "" or NULL: unknown */
+	uint64_t gossip_port;
+	struct assignment_sum has; /* count ASSIGNMENT_NONE: nothing */
+	const char *data_addr;	   /* for VXLAN; "" or NULL: same as addr */
+	uint64_t data_mtu;	   /* 0: unknown */
+	struct strings used_subnets;
+	const char *load_balancer; /* "" or NULL: none */
+	uint64_t esp_epoch;	   /* 0: none */
+	bool has_tables; /* a manager, which knows its peers from the tables */
+};
+void dispatcher_session(struct dispatcher *d, const struct dispatcher_from *f,
+			const struct dispatcher_hello *h, struct now now);
+
+void dispatcher_heartbeat(struct dispatcher *d, const struct dispatcher_from *f,
+			  uint64_t session, struct now now);
+
+struct dispatcher_status {
+	const char *task_id;
+	const struct task_status *status;
+};
+/* Answered with DISPATCH_DONE once the statuses are in the tables. */
+void dispatcher_statuses(struct dispatcher *d, const struct dispatcher_from *f,
+			 uint64_t session, const struct dispatcher_status *v,
+			 size_t count);
+
+/* The node's kernel has everything up to the ASSIGN message with this ack. */
+void dispatcher_applied(struct dispatcher *d, const struct dispatcher_from *f,
+			uint64_t session, uint64_t ack);
+
+/* A route was lost. If r is not relayed, so are all relayed routes over its
+ * link. */
+void dispatcher_route_down(struct dispatcher *d,
+			   const struct dispatcher_route *r, struct now now);
+/* A manager reports its listening address ("10.0.0.1:2377"). */
+void dispatcher_manager_at(struct dispatcher *d, const char *node_id,
+			   const char *addr);
+
+/* Names the previous leader and when it was last heard from. It does not look
+ * for the new leader, so once gossip reports it dead it gets only
+ * DISPATCHER_ANSWER_MS from heard_ms, not DISPATCHER_COME_MS. */
+void dispatcher_led(struct dispatcher *d, const char *node_id,
+		    uint64_t heard_ms);
+
+/* A node's state as gossip reports it. */
+enum liveness { LIVENESS_ALIVE = 1, LIVENESS_SUSPECT, LIVENESS_DEAD };
+void dispatcher_liveness(struct dispatcher *d, const char *node_id,
+			 enum liveness l, struct now now);
+
+void dispatcher_changed(struct dispatcher *d, const struct changes *changes,
+			struct now now);
+void dispatcher_tick(struct dispatcher *d, struct now now);
+uint64_t dispatcher_deadline(const struct dispatcher *d); /* mono_ms */
+
+/* ---- messages ------------------------------------------------------------ */
+
+enum dispatch {
+	DISPATCH_SETTINGS = 1, /* the first one answers the session's call */
+	DISPATCH_ASSIGN,
+	DISPATCH_HEARTBEAT, /* answers a heartbeat, or asks for one */
+	DISPATCH_DONE,	    /* answers a call with code and why */
+	DISPATCH_LOST,	    /* there is no such session; start a new one */
+};
+struct dispatcher_peer {
+	const char *node_id;
+	const char *addr; /* NULL: the node is gone */
+};
+struct dispatcher_settings {
+	int64_t heartbeat_ns;
+	const struct dispatcher_peer *managers, *gossip;
+	size_t manager_count, gossip_count;
+	bool gossip_full;
+	const struct cluster *cluster;	/* keys, roots, data path port */
+	const struct node_object *node; /* the recipient */
+};
+struct dispatcher_assign {
+	uint64_t number; /* 1, 2, 3, ... */
+	bool full, more; /* see struct assign_body */
+	/* To be applied in this order: */
+	const char *const *gone_networks; /* IDs: remove all their items */
+	size_t gone_count;
+	const char *const *removed_items; /* net_item_key() */
+	size_t removed_item_count;
+	const struct bytes *items; /* packed: net_item_unpack() */
+	size_t item_count;
+	const char *const *removed; /* task ids */
+	size_t removed_count;
+	const struct task *const *tasks;
+	size_t task_count;
+	const char *const *drained; /* IDs of drained tasks */
+	size_t drained_count;
+	/* If not 0, report it by dispatcher_applied() once this message and all
+	 * earlier ones are in the kernel. It never decreases. */
+	uint64_t ack;
+	struct assignment_sum after;
+};
+struct dispatcher_out {
+	enum dispatch what;
+	struct dispatcher_route route;
+	uint64_t call, session;
+	int64_t period_ns; /* HEARD: until the next heartbeat; 0: at once */
+	int code;	   /* DONE */
+	const char *why;
+	struct dispatcher_settings settings;
+	struct dispatcher_assign assign;
+};
+/* Call it until it returns false, after events and before the tables change
+ * again (which is checked). The result is valid until the next call. */
+bool dispatcher_next(struct dispatcher *d, struct now now,
+		     struct dispatcher_out *ret);
+
+/* ---- changes ------------------------------------------------------------- */
+
+/* Appends the new states of nodes and tasks, about max operations at most. As
+ * with controllers_step(), one transaction is pending at a time. After each,
+ * even an empty one, call dispatcher_tx_done() with whether it was applied. */
+bool dispatcher_has_tx(const struct dispatcher *d);
+void dispatcher_tx(struct dispatcher *d, struct controllers *m, struct now now,
+		   size_t max, struct tx *tx);
+void dispatcher_tx_done(struct dispatcher *d, bool applied);
+
+/* Returns the path to a node, or false if the node has no session. */
+bool dispatcher_route(struct dispatcher *d, const char *node_id,
+		      struct dispatcher_route *ret);
+/* For tests. */
+size_t dispatcher_sessions(const struct dispatcher *d);
+
+#endif

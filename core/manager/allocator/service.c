@@ -1,0 +1,325 @@
+/*
+ * service.c - allocates the ports that services publish in the
+ * routing mesh, and a virtual address on each of their networks.
+ *
+ * A service keeps its ports and addresses as long as its spec wants them. If
+ * one cannot be allocated, it is left out, and the service's new tasks wait and
+ * say why. So two services can exchange their ports.
+ */
+#include "core/base/mem.h"
+#include "core/base/str.h"
+#include "core/manager/allocator/allocator.h"
+#include "core/manager/controllers_impl.h"
+#include "core/model/net_item.h"
+
+/* Compares what a service should have with what it has. */
+struct fit {
+	struct controllers *m;
+	struct plan *p;
+	const struct service *s; /* including the changes of this step */
+	struct endpoint want;	 /* allocated in the plan's arena */
+	bool lacks;
+	struct err why; /* if lacks: the first reason */
+};
+
+static void
+lack(struct fit *f, const char *why)
+{
+	if (!f->lacks)
+		err_set(&f->why, -1, "%s", why);
+	f->lacks = true;
+}
+
+/* ---- ports ------------------------------------------------------------ */
+
+static bool
+is_mesh(const struct port_config *c)
+{
+	return c->publish_mode != PUBLISH_HOST;
+}
+
+static bool
+same_published(const struct port_config *a, const struct port_config *b)
+{
+	return is_mesh(a) && is_mesh(b) &&
+	       a->published_port == b->published_port &&
+	       port_protocol(a) == port_protocol(b);
+}
+
+static bool
+lists(const struct port_config *v, uint32_t count,
+      const struct port_config *port)
+{
+	for (uint32_t i = 0; i < count; i++)
+		if (same_published(&v[i], port))
+			return true;
+	return false;
+}
+
+/* Returns the name of the service that has the port, for the message, or NULL
+ * if no committed service has it. */
+static const char *
+port_owner(const struct fit *f, const struct port_config *port)
+{
+	const struct state *s = f->m->state;
+
+	for (size_t i = 0; i < state_count(s, OBJECT_SERVICE); i++) {
+		const struct service *o = state_at(s, OBJECT_SERVICE, i);
+
+		if (!str_eq(o->head.id, f->s->head.id) &&
+		    lists(o->endpoint.ports.v, o->endpoint.ports.count, port))
+			return str_or(o->spec.name, o->head.id);
+	}
+	return NULL;
+}
+
+static void
+lack_port(struct fit *f, const struct port_config *port)
+{
+	static const char *const words[] = { "", "tcp", "udp", "sctp" };
+	struct arena *a = &f->p->arena;
+
+	if (port->published_port == 0)
+		lack(f, arena_printf(a, "no %s port is free between %d and %d",
+				     words[port_protocol(port)],
+				     PORT_DYNAMIC_FIRST, PORT_DYNAMIC_LAST));
+	else
+		lack(f, arena_printf(a,
+				     "port %d/%s is already published by "
+				     "service %s",
+				     (int)port->published_port,
+				     words[port_protocol(port)],
+				     str_or(port_owner(f, port), "another")));
+}
+
+/* Allocates a port that was requested by number. */
+static bool
+give_asked(struct fit *f, struct port_config *port)
+{
+	const struct endpoint *has = &f->s->endpoint;
+	uint32_t got;
+
+	if (!is_mesh(port) || lists(has->ports.v, has->ports.count, port))
+		return true;
+	if (port->published_port <= UINT16_MAX &&
+	    ledger_give_port(&f->m->ledger, port_protocol(port),
+			     (uint32_t)port->published_port, &got))
+		return true;
+	lack_port(f, port);
+	return false;
+}
+
+/* Allocates any port: the service's previous one if possible. */
+static bool
+give_any(struct fit *f, const struct port_config *v, uint32_t count,
+	 struct port_config *port)
+{
+	const struct endpoint *has = &f->s->endpoint;
+	uint32_t got;
+
+	for (uint32_t i = 0; i < has->ports.count; i++) {
+		const struct port_config *c = &has->ports.v[i];
+
+		if (!is_mesh(c) || c->published_port == 0 ||
+		    !str_eq(c->name, port->name) ||
+		    c->target_port != port->target_port ||
+		    port_protocol(c) != port_protocol(port) ||
+		    lists(v, count, c))
+			continue;
+		port->published_port = c->published_port;
+		return true;
+	}
+	if (ledger_give_port(&f->m->ledger, port_protocol(port), 0, &got)) {
+		port->published_port = got;
+		return true;
+	}
+	lack_port(f, port);
+	return false;
+}
+
+/* Keeps the order of the spec. Ports with a number are allocated first. */
+static void
+fit_ports(struct fit *f)
+{
+	const struct endpoint_spec *spec = f->s->spec.endpoint;
+	uint32_t count = spec != NULL ? spec->ports.count : 0, kept = 0;
+	struct port_config *v = arena_array(&f->p->arena, count, sizeof(*v));
+	bool *given = arena_array(&f->p->arena, count, sizeof(bool));
+
+	for (uint32_t i = 0; i < count; i++) {
+		v[i] = spec->ports.v[i];
+		if (!is_mesh(&v[i]) || v[i].published_port != 0)
+			given[i] = give_asked(f, &v[i]);
+	}
+	for (uint32_t i = 0; i < count; i++)
+		if (is_mesh(&v[i]) && v[i].published_port == 0)
+			given[i] = give_any(f, v, count, &v[i]);
+	for (uint32_t i = 0; i < count; i++)
+		if (given[i])
+			v[kept++] = v[i];
+	f->want.ports.v = v;
+	f->want.ports.count = kept;
+}
+
+/* ---- virtual addresses ------------------------------------------------ */
+
+static const char *
+vip_of(const struct endpoint *e, const char *network_id)
+{
+	for (uint32_t i = 0; i < e->virtual_ips.count; i++)
+		if (str_eq(e->virtual_ips.v[i].network_id, network_id))
+			return e->virtual_ips.v[i].addr;
+	return NULL;
+}
+
+static void
+fit_vip(struct fit *f, const struct network *n)
+{
+	const char *addr = vip_of(&f->s->endpoint, n->head.id);
+	struct pool *pool = ledger_pool(&f->m->ledger, n->head.id);
+	uint32_t address;
+	struct err e;
+
+	if (vip_of(&f->want, n->head.id) != NULL)
+		return;
+	if (pool == NULL) {
+		lack(f, allocator_no_subnet(f->m, n->head.id, &f->p->arena));
+		return;
+	}
+	if (addr == NULL && !ledger_give(&f->m->ledger, pool, &address)) {
+		allocator_is_full(f->m, pool, &e);
+		lack(f, e.msg);
+		return;
+	}
+	if (addr == NULL)
+		addr = pool_text(pool, address, &f->p->arena);
+	f->want.virtual_ips.v[f->want.virtual_ips.count++] =
+		(struct virtual_ip){ n->head.id, addr };
+}
+
+static void
+fit_vips(struct fit *f)
+{
+	const struct service_spec *spec = &f->s->spec;
+	const struct network *n;
+
+	f->want.virtual_ips.v =
+		arena_array(&f->p->arena, spec->task.networks.count + 1,
+			    sizeof(struct virtual_ip));
+	if (spec->endpoint != NULL && spec->endpoint->mode == ENDPOINT_DNSRR)
+		return;
+	for (uint32_t i = 0; i < spec->task.networks.count; i++) {
+		const char *id = spec->task.networks.v[i].target;
+
+		n = state_get(f->m->state, OBJECT_NETWORK, id);
+		if (n == NULL)
+			lack(f, allocator_no_subnet(f->m, id, &f->p->arena));
+		else if (network_is_overlay(n))
+			fit_vip(f, n);
+	}
+	n = endpoint_uses_ingress(spec->endpoint) ? allocator_ingress(f->m)
+						  : NULL;
+	if (n != NULL)
+		fit_vip(f, n);
+}
+
+/* ---- one service ------------------------------------------------------ */
+
+static bool
+same_ports(const struct endpoint *a, const struct endpoint *b)
+{
+	if (a->ports.count != b->ports.count)
+		return false;
+	for (uint32_t i = 0; i < a->ports.count; i++)
+		if (!model_equal(&port_config_type, &a->ports.v[i],
+				 &b->ports.v[i]))
+			return false;
+	return true;
+}
+
+static bool
+same_endpoint(const struct endpoint *a, const struct endpoint *b)
+{
+	if (a->virtual_ips.count != b->virtual_ips.count)
+		return false;
+	for (uint32_t i = 0; i < a->virtual_ips.count; i++)
+		if (!str_eq(a->virtual_ips.v[i].network_id,
+			    b->virtual_ips.v[i].network_id) ||
+		    !str_eq(a->virtual_ips.v[i].addr, b->virtual_ips.v[i].addr))
+			return false;
+	return same_ports(a, b) &&
+	       model_equal(&endpoint_spec_type, &a->spec, &b->spec);
+}
+
+static void
+set_endpoint(struct service *s, const struct endpoint *want)
+{
+	struct arena *a = object_arena(s);
+	struct endpoint *to = &s->endpoint;
+	uint32_t vips = want->virtual_ips.count, ports = want->ports.count;
+
+	*to = (struct endpoint){ 0 };
+	model_copy(&endpoint_spec_type, &want->spec, a, &to->spec);
+	to->ports.v = arena_array(a, ports, sizeof(*to->ports.v));
+	to->ports.count = ports;
+	for (uint32_t i = 0; i < ports; i++)
+		model_copy(&port_config_type, &want->ports.v[i], a,
+			   &to->ports.v[i]);
+	to->virtual_ips.v = arena_array(a, vips, sizeof(*to->virtual_ips.v));
+	to->virtual_ips.count = vips;
+	for (uint32_t i = 0; i < vips; i++) {
+		const struct virtual_ip *v = &want->virtual_ips.v[i];
+
+		to->virtual_ips.v[i] =
+			(struct virtual_ip){ arena_strdup(a, v->network_id),
+					     arena_strdup(a, v->addr) };
+	}
+}
+
+void
+allocator_endpoint(struct controllers *m, struct plan *p, struct watched *w)
+{
+	const struct service *s = state_get(m->state, OBJECT_SERVICE, w->id);
+	struct fit f = { .m = m, .p = p };
+
+	mem_free(w->endpoint_why);
+	w->endpoint_why = NULL;
+	w->endpoint_due = false;
+	if (s == NULL)
+		return;
+	f.s = plan_service(p, s);
+	fit_ports(&f);
+	fit_vips(&f);
+	if (s->spec.endpoint != NULL &&
+	    (f.want.virtual_ips.count > 0 || s->spec.endpoint->ports.count > 0))
+		f.want.spec = *s->spec.endpoint;
+	if (f.lacks) {
+		w->endpoint_why = mem_strdup(f.why.msg);
+		m->lacking = true;
+	}
+	if (same_endpoint(&f.want, &f.s->endpoint))
+		return;
+	set_endpoint(plan_service_edit(p, s), &f.want);
+	w->endpoint_in_flight = true;
+}
+
+/* ---- all services ----------------------------------------------------- */
+
+void
+allocator_services(struct controllers *m, struct plan *p)
+{
+	if (!m->endpoints_due)
+		return;
+	m->endpoints_due = false;
+	list_each (it, &m->todo) {
+		struct watched *w = container_of(it, struct watched, todo);
+
+		if (!w->endpoint_due)
+			continue;
+		if (plan_is_full(p)) {
+			m->endpoints_due = true;
+			return;
+		}
+		allocator_endpoint(m, p, w);
+	}
+}

@@ -1,0 +1,176 @@
+/* node_grace.c - see node_grace.h. */
+#include "core/manager/node_grace.h"
+
+#include <errno.h>
+
+#include "core/base/str.h"
+#include "core/base/time_text.h"
+#include "core/manager/controllers_impl.h"
+#include "core/model/naming.h"
+#include "core/protocol/volume.h"
+
+bool
+absence_is_silent(const struct node_object *n)
+{
+	return n->status.state == NODE_DOWN &&
+	       str_eq(n->status.message, ABSENCE_SILENT);
+}
+
+static bool
+has_volume(const struct task_spec *s, const char *name)
+{
+	const struct container_spec *c = s->container;
+
+	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++)
+		if (mount_keeps_data(&c->mounts.v[i]) &&
+		    str_eq(c->mounts.v[i].source, name))
+			return true;
+	return false;
+}
+
+const char *
+absence_shared_volume(const struct task_spec *spec,
+		      const struct task_spec *other)
+{
+	const struct container_spec *c = spec->container;
+
+	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++)
+		if (mount_keeps_data(&c->mounts.v[i]) &&
+		    has_volume(other, c->mounts.v[i].source))
+			return c->mounts.v[i].source;
+	return NULL;
+}
+
+static bool
+read_label(const struct kvs *labels, const char *label, int64_t *ret_ns)
+{
+	const char *text = kvs_get(labels, label);
+
+	return text != NULL && duration_parse(text, ret_ns) && *ret_ns >= 0;
+}
+
+int
+absence_check(const struct kvs *labels, const char *label, struct err *e)
+{
+	const char *text = kvs_get(labels, label);
+	int64_t ns;
+
+	if (text == NULL || read_label(labels, label, &ns))
+		return 0;
+	return err_set(e, -EINVAL,
+		       "invalid value \"%.60s\" of the label %s: want a "
+		       "duration such as 30s or 5m",
+		       text, label);
+}
+
+int64_t
+absence_grace_ns(const struct state *state, const struct service *s)
+{
+	const struct cluster *c = state_cluster(state);
+	int64_t ns = ABSENCE_NOTICED_NS;
+
+	if (c != NULL)
+		(void)read_label(&c->spec.labels, LABEL_NODE_GRACE, &ns);
+	if (s != NULL && absence_shared_volume(&s->spec.task, &s->spec.task))
+		ns = ns > ABSENCE_VOLUMES_NS ? ns : ABSENCE_VOLUMES_NS;
+	if (s != NULL)
+		(void)read_label(&s->spec.labels, LABEL_RESCHEDULE_AFTER, &ns);
+	return ns > ABSENCE_NOTICED_NS ? ns - ABSENCE_NOTICED_NS : 0;
+}
+
+uint64_t
+absence_wait_ms(const struct controllers *m, const char *service_id,
+		const char *node_id)
+{
+	const struct sched_node *n = sched_nodes_get(&m->nodes, node_id);
+	int64_t end;
+
+	if (n == NULL || !n->silent)
+		return 0;
+	end = n->silent_ms +
+	      absence_grace_ns(m->state, state_get(m->state, OBJECT_SERVICE,
+						   service_id)) /
+		      NS_PER_MS;
+	return end > (int64_t)m->now_ms ? (uint64_t)end : 0;
+}
+
+int64_t
+absence_end_ns(const struct state *state, const struct task *t, struct now now)
+{
+	const struct node_object *n =
+		state_get(state, OBJECT_NODE, str_or(t->node_id, ""));
+	int64_t end;
+
+	if (n == NULL || !absence_is_silent(n) || !task_occupies_node(t) ||
+	    !task_is_wanted(t))
+		return 0;
+	end = n->down_since +
+	      absence_grace_ns(state, state_get(state, OBJECT_SERVICE,
+						str_or(t->service_id, "")));
+	return end > now.wall_ns ? end : 0;
+}
+
+static const char *
+seconds_text(int64_t ns, char ret[TIME_TEXT_MAX])
+{
+	duration_format((ns + NS_PER_S / 2) / NS_PER_S * NS_PER_S, ret);
+	return ret;
+}
+
+static const char *
+time_text(int64_t ns, char ret[TIME_TEXT_MAX])
+{
+	time_format(ns / NS_PER_S * NS_PER_S, ret);
+	return ret;
+}
+
+/* The short error fits in a column of "service ps"; the message has the
+ * rest. */
+void
+absence_show_task(const struct state *state, struct now now, struct arena *a,
+		  struct task *t)
+{
+	int64_t end = absence_end_ns(state, t, now);
+	char since[TIME_TEXT_MAX], until[TIME_TEXT_MAX];
+	const struct node_object *n;
+
+	if (end == 0)
+		return;
+	n = state_get(state, OBJECT_NODE, t->node_id);
+	t->status.err =
+		arena_printf(a, "silent %s, replaced in %s",
+			     seconds_text(now.wall_ns - n->down_since, since),
+			     seconds_text(end - now.wall_ns, until));
+	t->status.message = arena_printf(
+		a,
+		"node %s has been silent since %s: the task is replaced at %s, "
+		"unless the node is back by then",
+		str_or(n->description.hostname, n->head.id),
+		time_text(n->down_since, since), time_text(end, until));
+}
+
+void
+absence_show_node(const struct state *state, struct now now, struct arena *a,
+		  struct node_object *n)
+{
+	struct task_span tasks = state_tasks_of_node(state, n->head.id);
+	char since[TIME_TEXT_MAX], until[TIME_TEXT_MAX];
+	int64_t first = 0;
+
+	if (!absence_is_silent(n) || n->down_since == 0)
+		return;
+	for (size_t i = 0; i < tasks.count; i++) {
+		int64_t end = absence_end_ns(state, tasks.v[i], now);
+
+		if (end != 0 && (first == 0 || end < first))
+			first = end;
+	}
+	n->status.message = arena_printf(a, ABSENCE_SILENT ": silent since %s",
+					 time_text(n->down_since, since));
+	if (first == 0)
+		return;
+	n->status.replaced_at = first;
+	n->status.message = arena_printf(
+		a, "%s; its tasks are replaced from %s on, unless it is back",
+		n->status.message, time_text(first, until));
+}

@@ -1,0 +1,690 @@
+/* group.c - see group.h. */
+#include "core/manager/scheduler/group.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/base/check.h"
+#include "core/base/mem.h"
+#include "core/base/str.h"
+#include "core/base/time_text.h"
+#include "core/manager/scheduler/constraint.h"
+#include "core/manager/allocator/ledger.h"
+#include "core/model/naming.h"
+
+/* ---- requirements of a task ------------------------------------------- */
+
+/* A container whose client chose the node needs its ports when it is started,
+ * which may be after the end of another one. */
+static void
+needs_ports(struct needs *n, const struct task *t, struct arena *a)
+{
+	const struct endpoint_spec *e = t->endpoint;
+
+	if (e == NULL || (t->single != NULL && !str_empty(t->node_id)))
+		return;
+	n->ports = arena_array(a, e->ports.count, sizeof(uint32_t));
+	for (uint32_t i = 0; i < e->ports.count; i++) {
+		uint32_t port = host_port_key(&e->ports.v[i]);
+
+		if (port != 0)
+			n->ports[n->port_count++] = port;
+	}
+}
+
+static void
+needs_nets(struct group *g)
+{
+	const struct task *t = g->like;
+	struct needs *n = &g->needs;
+
+	if (t->networks.count == 0 || g->nodes->ledger == NULL)
+		return;
+	n->nets = arena_array(&g->arena, t->networks.count, sizeof(*n->nets));
+	n->net_count = t->networks.count;
+	for (size_t i = 0; i < n->net_count; i++) {
+		const char *id = t->networks.v[i].network_id;
+
+		n->nets[i] =
+			(struct need_net){ id,
+					   ledger_pool(g->nodes->ledger, id) };
+	}
+}
+
+static void
+needs_placement(struct group *g, const struct placement *where)
+{
+	struct needs *n = &g->needs;
+
+	if (where == NULL)
+		return;
+	if (where->max_replicas != 0)
+		n->max_replicas = where->max_replicas;
+	n->constraint_count = where->constraints.count;
+	n->constraints = arena_array(&g->arena, n->constraint_count,
+				     sizeof(*n->constraints));
+	for (size_t i = 0; i < n->constraint_count; i++)
+		n->constraints[i] =
+			sched_nodes_rule(g->nodes, where->constraints.v[i]);
+	n->platforms = sched_nodes_platforms(g->nodes, where);
+}
+
+/* Returns which of 64 nodes pass the filters whose result does not change while
+ * tasks are placed. */
+static uint64_t
+fit_word(const struct group *g, size_t w)
+{
+	const struct needs *n = &g->needs;
+	uint64_t bits = g->nodes->ready[w];
+
+	for (size_t i = 0; i < n->constraint_count; i++)
+		bits &= rule_bits(n->constraints[i])[w];
+	if (n->platforms != NULL)
+		bits &= rule_bits(n->platforms)[w];
+	if (n->images != NULL)
+		bits &= rule_bits(n->images)[w];
+	return bits;
+}
+
+/* Once a suitable node has the image, nodes are excluded that neither have it
+ * nor can get it from another node. While none has it, all are tried: one may
+ * get it, or reports why it cannot run the task. */
+static void
+needs_image(struct group *g)
+{
+	const struct container_spec *c = g->like->spec.container;
+	const struct rule *there =
+		c == NULL || str_empty(c->image)
+			? NULL
+			: sched_nodes_image_rule(g->nodes, c->image,
+						 IMAGE_THERE);
+
+	for (size_t w = 0; there != NULL && w < g->nodes->words; w++)
+		if ((fit_word(g, w) & rule_bits(there)[w]) != 0) {
+			g->needs.images = sched_nodes_image_rule(
+				g->nodes, c->image,
+				sched_nodes_give(g->nodes, c->image)
+					? IMAGE_FETCHED
+					: IMAGE_MAYBE);
+			return;
+		}
+}
+
+void
+group_begin(struct group *g, struct sched_nodes *nodes, const struct task *like,
+	    struct now now)
+{
+	const struct resource_requirements *r = like->spec.resources;
+
+	*g = (struct group){ .nodes = nodes, .like = like };
+	arena_init(&g->arena);
+	sched_nodes_trim(nodes);
+	g->needs.max_replicas = UINT64_MAX;
+	if (r != NULL && r->reservations != NULL) {
+		g->needs.nano_cpus = r->reservations->nano_cpus;
+		g->needs.memory_bytes = r->reservations->memory_bytes;
+	}
+	needs_ports(&g->needs, like, &g->arena);
+	needs_nets(g);
+	needs_placement(g, like->spec.placement);
+	needs_image(g);
+	sched_nodes_open(nodes, str_or(like->service_id, ""),
+			 like->spec_version, now);
+}
+
+void
+group_end(struct group *g)
+{
+	sched_nodes_close(g->nodes, str_or(g->like->service_id, ""));
+	mem_free(g->branches);
+	arena_fini(&g->arena);
+}
+
+/* ---- filters ---------------------------------------------------------- */
+
+static bool
+has_cpus(const struct needs *n, const struct sched_node *sn)
+{
+	return n->nano_cpus <= 0 ||
+	       n->nano_cpus <= sn->object->description.resources.nano_cpus -
+				       sn->nano_cpus;
+}
+
+static bool
+has_memory(const struct needs *n, const struct sched_node *sn)
+{
+	return n->memory_bytes <= 0 ||
+	       n->memory_bytes <=
+		       sn->object->description.resources.memory_bytes -
+			       sn->memory_bytes;
+}
+
+static bool
+has_resources(const struct group *g, const struct sched_node *sn)
+{
+	int64_t want;
+
+	return has_cpus(&g->needs, sn) && has_memory(&g->needs, sn) &&
+	       sched_node_lacks_generic(sn, g->like, &want) == NULL;
+}
+
+static bool
+has_ports(const struct needs *n, const struct sched_node *sn)
+{
+	for (size_t i = 0; i < n->port_count; i++)
+		for (size_t k = 0; k < sn->port_count; k++)
+			if (n->ports[i] == sn->ports[k])
+				return false;
+	return true;
+}
+
+/* Returns a network that p is not attached to and cannot get an address on, or
+ * NULL. */
+static const struct need_net *
+unreached(const struct needs *n, const struct sched_node *sn)
+{
+	for (size_t i = 0; i < n->net_count; i++) {
+		const struct need_net *need = &n->nets[i];
+		const struct sched_node_net *net = sched_node_net(sn, need->id);
+		bool on = net != NULL && (net->attached || net->promised);
+
+		if (need->pool == NULL ||
+		    (!on && numbers_free(&need->pool->numbers) == 0))
+			return need;
+	}
+	return NULL;
+}
+
+/* The filters whose result changes while tasks are placed. */
+static bool
+has_room(const struct group *g, const struct sched_node *sn)
+{
+	const struct needs *n = &g->needs;
+
+	return has_resources(g, sn) && has_ports(n, sn) &&
+	       sn->of_service < n->max_replicas && unreached(n, sn) == NULL;
+}
+
+static bool
+passes_constraints(const struct needs *n, const struct sched_node *sn)
+{
+	for (size_t i = 0; i < n->constraint_count; i++)
+		if (!bit_get(rule_bits(n->constraints[i]), sn->slot))
+			return false;
+	return true;
+}
+
+enum refusal
+group_refuses(const struct group *g, const struct sched_node *sn)
+{
+	const struct needs *n = &g->needs;
+
+	if (sn->object == NULL || !bit_get(g->nodes->ready, sn->slot))
+		return REFUSED_NOT_READY;
+	if (!has_resources(g, sn))
+		return REFUSED_RESOURCES;
+	if (!passes_constraints(n, sn))
+		return REFUSED_CONSTRAINT;
+	if (n->platforms != NULL && !bit_get(rule_bits(n->platforms), sn->slot))
+		return REFUSED_PLATFORM;
+	if (n->images != NULL && !bit_get(rule_bits(n->images), sn->slot))
+		return REFUSED_IMAGE;
+	if (!has_ports(n, sn))
+		return REFUSED_PORT;
+	if (unreached(n, sn) != NULL)
+		return REFUSED_NETWORK;
+	return sn->of_service < n->max_replicas ? FITS : REFUSED_MAX_REPLICAS;
+}
+
+/* ---- heaps ------------------------------------------------------------ */
+
+/* Orders nodes by recent failures if there are many, then by the number of the
+ * service's tasks, then (for a rebalance) by whether a task may stay, then by
+ * the number of all tasks. */
+static uint64_t
+node_key(const struct sched_node *n)
+{
+	uint64_t bad = n->failures >= SCHED_FAILURES_BAD ? n->failures : 0;
+
+	return min_u64(bad, (1 << 16) - 1) << 48 |
+	       min_u64(n->of_service, (1 << 20) - 1) << 28 |
+	       (uint64_t)(n->stay <= n->of_service) << 27 |
+	       min_u64(n->tasks, (1 << 27) - 1);
+}
+
+static inline bool
+entry_less(const struct heap_entry *a, const struct heap_entry *b)
+{
+	return a->key != b->key ? a->key < b->key : a->rank < b->rank;
+}
+
+static void
+heap_sink(struct heap *h, size_t at)
+{
+	struct heap_entry s = h->v[at];
+
+	for (;;) {
+		size_t kid = 2 * at + 1;
+
+		if (kid >= h->count)
+			break;
+		if (kid + 1 < h->count &&
+		    entry_less(&h->v[kid + 1], &h->v[kid]))
+			kid++;
+		if (!entry_less(&h->v[kid], &s))
+			break;
+		h->v[at] = h->v[kid];
+		at = kid;
+	}
+	h->v[at] = s;
+}
+
+static void
+heap_make(struct heap *h)
+{
+	for (size_t i = h->count / 2; i > 0; i--)
+		heap_sink(h, i - 1);
+}
+
+static void
+heap_pop(struct heap *h)
+{
+	check(h->count > 0);
+	h->v[0] = h->v[--h->count];
+	if (h->count > 0)
+		heap_sink(h, 0);
+}
+
+/* ---- branches --------------------------------------------------------- */
+
+/* A node with its values of the placement preferences' labels. */
+struct leaf {
+	const char *values[GROUP_SPREAD_MAX];
+	uint32_t rank;
+	uint32_t slot;
+};
+
+static uint32_t
+branch_add(struct group *g, size_t room)
+{
+	struct branch *b;
+
+	g->branches = mem_grow(g->branches, g->branch_count, &g->branch_cap,
+			       sizeof(struct branch));
+	b = &g->branches[g->branch_count];
+	*b = (struct branch){ .heap.v =
+				      arena_array(&g->arena, room,
+						  sizeof(struct heap_entry)) };
+	return (uint32_t)g->branch_count++;
+}
+
+static void
+heap_add(struct heap *h, uint64_t key, uint32_t rank, uint32_t at)
+{
+	h->v[h->count++] = (struct heap_entry){ key, rank, at };
+}
+
+/* Writes the nodes that pass all constant filters, and returns their count. */
+static size_t
+candidates(struct group *g, uint64_t *bits)
+{
+	size_t count = 0;
+
+	for (size_t w = 0; w < g->nodes->words; w++) {
+		bits[w] = fit_word(g, w);
+		count += (size_t)__builtin_popcountll(bits[w]);
+	}
+	return count;
+}
+
+static void
+rank_flat(struct group *g, const uint64_t *bits, size_t count)
+{
+	uint32_t self = branch_add(g, count); /* may move the other branches */
+	struct branch *root = &g->branches[self];
+
+	root->leaf = true;
+	for (size_t w = 0; w < g->nodes->words; w++)
+		for (uint64_t left = bits[w]; left != 0; left &= left - 1) {
+			size_t slot = w * 64 + (size_t)__builtin_ctzll(left);
+			const struct sched_node *n = g->nodes->at[slot];
+
+			if (has_room(g, n))
+				heap_add(&root->heap, node_key(n), n->rank,
+					 n->slot);
+		}
+	heap_make(&root->heap);
+}
+
+/* Writes the descriptors of the labels to spread over, and returns their
+ * count. */
+static size_t
+spread_over(const struct task *t, const char *ret[GROUP_SPREAD_MAX])
+{
+	static const struct node_object none;
+	const struct placement *where = t->spec.placement;
+	size_t count = 0;
+
+	if (where == NULL)
+		return 0;
+	for (uint32_t i = 0; i < where->preferences.count; i++) {
+		const struct spread *s = where->preferences.v[i].spread;
+
+		if (s == NULL || str_empty(s->descriptor) ||
+		    spread_value(s->descriptor, &none) == NULL)
+			continue;
+		if (count < GROUP_SPREAD_MAX)
+			ret[count++] = s->descriptor;
+	}
+	return count;
+}
+
+static int
+by_values(const void *x, const void *y)
+{
+	const struct leaf *a = x, *b = y;
+
+	for (size_t i = 0; i < GROUP_SPREAD_MAX && a->values[i] != NULL; i++) {
+		int r = strcmp(a->values[i], b->values[i]);
+
+		if (r != 0)
+			return r;
+	}
+	return a->rank < b->rank ? -1 : a->rank > b->rank;
+}
+
+/* Builds the branch self from the leaves v, starting at the label depth.
+ * Returns the number of the service's tasks below it. */
+static uint64_t
+grow_branch(struct group *g, uint32_t self, const struct leaf *v, size_t count,
+	    size_t depth)
+{
+	uint64_t tasks = 0;
+
+	check(depth <= GROUP_SPREAD_MAX);
+	if (depth == GROUP_SPREAD_MAX || v[0].values[depth] == NULL) {
+		struct branch *b = &g->branches[self];
+
+		b->leaf = true;
+		for (size_t i = 0; i < count; i++) {
+			const struct sched_node *n = g->nodes->at[v[i].slot];
+
+			tasks += n->of_service;
+			heap_add(&b->heap, node_key(n), n->rank, n->slot);
+		}
+		heap_make(&b->heap);
+		return tasks;
+	}
+	for (size_t i = 0, end; i < count; i = end) {
+		uint32_t kid;
+		uint64_t below;
+
+		end = i + 1;
+		while (end < count &&
+		       strcmp(v[i].values[depth], v[end].values[depth]) == 0)
+			end++;
+		kid = branch_add(g, end - i);
+		below = grow_branch(g, kid, v + i, end - i, depth + 1);
+		tasks += below;
+		heap_add(&g->branches[self].heap, below, kid, kid);
+	}
+	heap_make(&g->branches[self].heap);
+	return tasks;
+}
+
+static void
+rank_spread(struct group *g, const uint64_t *bits, size_t count,
+	    const char *const *over, size_t levels)
+{
+	struct leaf *v = mem_new_array(count + 1, sizeof(*v));
+	size_t n = 0;
+
+	for (size_t w = 0; w < g->nodes->words; w++)
+		for (uint64_t left = bits[w]; left != 0; left &= left - 1) {
+			size_t slot = w * 64 + (size_t)__builtin_ctzll(left);
+			const struct sched_node *sn = g->nodes->at[slot];
+
+			if (!has_room(g, sn))
+				continue;
+			for (size_t i = 0; i < levels; i++)
+				v[n].values[i] =
+					spread_value(over[i], sn->object);
+			v[n].rank = sn->rank;
+			v[n++].slot = sn->slot;
+		}
+	qsort(v, n, sizeof(*v), by_values);
+	(void)branch_add(g, n); /* the root */
+	if (n > 0)
+		(void)grow_branch(g, 0, v, n, 0);
+	mem_free(v);
+}
+
+void
+group_rank(struct group *g)
+{
+	uint64_t *bits = arena_array(&g->arena, g->nodes->words, sizeof(*bits));
+	const char *over[GROUP_SPREAD_MAX];
+	size_t count = candidates(g, bits);
+	size_t levels = spread_over(g->like, over);
+
+	check(g->branch_count == 0);
+	if (levels == 0)
+		rank_flat(g, bits, count);
+	else
+		rank_spread(g, bits, count, over, levels);
+}
+
+/* ---- placing one task ------------------------------------------------- */
+
+/* Follows the best branches down to a leaf. Returns false if it was empty; it
+ * is removed then. */
+static bool
+descend(struct group *g)
+{
+	g->depth = 0;
+	g->path[0] = 0;
+	for (;;) {
+		struct branch *b = &g->branches[g->path[g->depth]];
+
+		if (b->heap.count == 0) {
+			if (g->depth > 0)
+				heap_pop(&g->branches[g->path[g->depth - 1]]
+						  .heap);
+			return false;
+		}
+		if (b->leaf)
+			return true;
+		g->depth++;
+		check(g->depth <= GROUP_SPREAD_MAX);
+		g->path[g->depth] = b->heap.v[0].at;
+	}
+}
+
+struct sched_node *
+group_next(struct group *g)
+{
+	while (g->branches[0].heap.count > 0) {
+		struct heap *leaf;
+		struct sched_node *n;
+
+		if (!descend(g))
+			continue;
+		leaf = &g->branches[g->path[g->depth]].heap;
+		n = g->nodes->at[leaf->v[0].at];
+		if (has_room(g, n))
+			return n;
+		heap_pop(leaf);
+	}
+	return NULL;
+}
+
+void
+group_take_at(struct group *g, struct sched_node *n)
+{
+	sched_nodes_book(g->nodes, n, g->like, 1);
+	if (g->like->desired_state <= TASK_COMPLETE)
+		n->of_service++;
+}
+
+void
+group_take(struct group *g)
+{
+	struct heap *leaf = &g->branches[g->path[g->depth]].heap;
+	struct sched_node *n = g->nodes->at[leaf->v[0].at];
+
+	group_take_at(g, n);
+	leaf->v[0].key = node_key(n);
+	heap_sink(leaf, 0);
+	for (size_t i = g->depth; i > 0; i--) {
+		struct heap *above = &g->branches[g->path[i - 1]].heap;
+
+		above->v[0].key++;
+		heap_sink(above, 0);
+	}
+}
+
+/* ---- reasons ---------------------------------------------------------- */
+
+/* Returns the name of a network that has no free address for a node. */
+static const char *
+full_network(const struct group *g)
+{
+	for (size_t i = 0; i < g->needs.net_count; i++) {
+		const struct need_net *need = &g->needs.nets[i];
+		const struct network *n;
+
+		if (need->pool != NULL &&
+		    numbers_free(&need->pool->numbers) > 0)
+			continue;
+		n = state_get(g->nodes->ledger->state, OBJECT_NETWORK,
+			      need->id);
+		return n != NULL ? n->name : need->id;
+	}
+	return "";
+}
+
+static const struct sched_node *
+first_refusing(const struct group *g, enum refusal why)
+{
+	for (size_t i = 0; i < g->nodes->count; i++)
+		if (g->nodes->v[i]->object != NULL &&
+		    group_refuses(g, g->nodes->v[i]) == why)
+			return g->nodes->v[i];
+	unreachable();
+}
+
+/* "insufficient resources on 2 nodes: 64GiB of memory wanted". How much is free
+ * is left out: it changes often, and each change would be written to all
+ * managers. */
+static void
+explain_resources(const struct group *g, const struct sched_node *n,
+		  size_t nodes, struct buf *out)
+{
+	const struct needs *needs = &g->needs;
+	char size[TIME_TEXT_MAX];
+	const char *kind;
+	int64_t want;
+
+	buf_printf(out, "insufficient resources on %zu node%s: ", nodes,
+		   nodes == 1 ? "" : "s");
+	if (!has_cpus(needs, n)) {
+		buf_printf(out, "%.10g CPUs",
+			   (double)needs->nano_cpus / NS_PER_S);
+	} else if (!has_memory(needs, n)) {
+		size_human_binary((uint64_t)needs->memory_bytes, size);
+		buf_printf(out, "%s of memory", size);
+	} else {
+		kind = sched_node_lacks_generic(n, g->like, &want);
+		buf_printf(out, "%lld %.64s", (long long)want, kind);
+	}
+	buf_puts(out, " wanted");
+}
+
+/* "worker1 has no box:latest"; "worker1 and 2 others have no box:latest" */
+static void
+explain_image(const struct group *g, const struct sched_node *first,
+	      size_t nodes, struct buf *out)
+{
+	const char *image = g->like->spec.container->image;
+	struct image_ref r;
+	struct arena a;
+	struct err e;
+
+	arena_init(&a);
+	if (image_ref_parse(image, &a, &r, &e) == 0)
+		image = image_ref_familiar(&r, &a, r.tag == NULL);
+	buf_puts(out, str_or(first->object->description.hostname, first->id));
+	if (nodes == 1)
+		buf_printf(out, " has no %s", image);
+	else
+		buf_printf(out, " and %zu other%s have no %s", nodes - 1,
+			   nodes == 2 ? "" : "s", image);
+	arena_fini(&a);
+}
+
+/* Writes why n and others, nodes in total, refuse the task. */
+static void
+explain_part(const struct group *g, enum refusal why,
+	     const struct sched_node *n, size_t nodes, struct buf *out)
+{
+	static const char *const words[REFUSAL_COUNT] = {
+		[REFUSED_CONSTRAINT] = ("scheduling constraints not "
+					"satisfied on "),
+		[REFUSED_PLATFORM] = "unsupported platform on ",
+		[REFUSED_PORT] = "host-mode port already in use on ",
+	};
+	const char *noun = nodes == 1 ? "node" : "nodes";
+
+	if (why == REFUSED_MAX_REPLICAS)
+		buf_puts(out, "max replicas per node limit exceed");
+	else if (why == REFUSED_NOT_READY)
+		buf_printf(out, "%zu %s not available for new tasks", nodes,
+			   noun);
+	else if (why == REFUSED_RESOURCES)
+		explain_resources(g, n, nodes, out);
+	else if (why == REFUSED_IMAGE)
+		explain_image(g, n, nodes, out);
+	else if (why == REFUSED_NETWORK)
+		buf_printf(out, "no address free on network %s for %zu %s",
+			   full_network(g), nodes, noun);
+	else
+		buf_printf(out, "%s%zu %s", words[why], nodes, noun);
+}
+
+void
+group_explain_one(const struct group *g, enum refusal why,
+		  const struct sched_node *n, struct buf *out)
+{
+	explain_part(g, why, n, 1, out);
+}
+
+/* Lists the most frequent reason first. */
+void
+group_explain(const struct group *g, struct buf *out)
+{
+	size_t refused[REFUSAL_COUNT + 1] = { 0 };
+	bool first = true;
+
+	for (size_t i = 0; i < g->nodes->count; i++)
+		if (g->nodes->v[i]->object != NULL)
+			refused[group_refuses(g, g->nodes->v[i])]++;
+	check(refused[FITS] == 0);
+	buf_puts(out, "no suitable node");
+	for (int round = 0; round < REFUSAL_COUNT; round++) {
+		int most = 0;
+
+		for (int i = 1; i < REFUSAL_COUNT; i++)
+			if (refused[i] > refused[most])
+				most = i;
+		if (refused[most] == 0)
+			break;
+		buf_puts(out, first ? " (" : "; ");
+		first = false;
+		explain_part(g, (enum refusal)most,
+			     first_refusing(g, (enum refusal)most),
+			     refused[most], out);
+		refused[most] = 0;
+	}
+	if (!first)
+		buf_putc(out, ')');
+}

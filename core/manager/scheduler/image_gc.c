@@ -1,0 +1,143 @@
+/* image_gc.c - see image_gc.h. */
+#include "core/manager/scheduler/image_gc.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/model/naming.h"
+
+/* ---- the limits ------------------------------------------------------ */
+
+/* Returns the length of "high=85%" or "high=85" at text, or 0. */
+static size_t
+read_percent(const char *text, const char *name, unsigned *ret)
+{
+	size_t at = strlen(name), digits;
+	unsigned value = 0;
+
+	if (!str_starts(text, name))
+		return 0;
+	digits = strspn(text + at, "0123456789");
+	if (digits == 0 || digits > 2)
+		return 0;
+	while (digits-- > 0)
+		value = 10 * value + (unsigned)(text[at++] - '0');
+	at += text[at] == '%';
+	if (text[at] != ',' && text[at] != '\0')
+		return 0;
+	*ret = value;
+	return at;
+}
+
+int
+image_limits_parse(const char *text, struct image_limits *ret, struct err *e)
+{
+	struct image_limits limits = { .high = 85, .low = 75 };
+	const char *at = text;
+	size_t len;
+
+	if (str_eq(text, "off")) {
+		*ret = (struct image_limits){ 0 };
+		return 0;
+	}
+	for (;; at++) {
+		len = read_percent(at, "high=", &limits.high);
+		if (len == 0)
+			len = read_percent(at, "low=", &limits.low);
+		at += len;
+		if (len == 0 || *at != ',')
+			break;
+	}
+	if (len == 0 || *at != '\0' || limits.low == 0)
+		return err_set(e, -EINVAL,
+			       "invalid limits \"%.60s\" for images on disks: "
+			       "want for example high=85%%,low=75%%, or off",
+			       text);
+	if (limits.low >= limits.high)
+		return err_set(e, -EINVAL,
+			       "invalid limits \"%.60s\" for images on disks: "
+			       "low (%u%%) must be below high (%u%%)",
+			       text, limits.low, limits.high);
+	*ret = limits;
+	return 0;
+}
+
+int
+image_limits_check(const struct kvs *labels, struct err *e)
+{
+	const char *text = kvs_get(labels, LABEL_IMAGE_GC);
+	struct image_limits ignored;
+
+	return text == NULL ? 0 : image_limits_parse(text, &ignored, e);
+}
+
+unsigned
+image_room_goal(const struct state *state, uint64_t used)
+{
+	const struct cluster *c = state_cluster(state);
+	const char *text =
+		c != NULL ? kvs_get(&c->spec.labels, LABEL_IMAGE_GC) : NULL;
+	struct image_limits limits;
+	struct err ignored;
+
+	if (c == NULL || image_limits_parse(str_or(text, IMAGE_GC_DEFAULT),
+					    &limits, &ignored) < 0)
+		return 0;
+	return limits.high != 0 && used >= limits.high ? limits.low : 0;
+}
+
+/* ---- the images ------------------------------------------------------ */
+
+static void
+add(const struct task_spec *spec, struct buf *ret)
+{
+	uint64_t key;
+
+	if (spec->container != NULL && !str_empty(spec->container->image) &&
+	    image_ref_key(spec->container->image, &key))
+		buf_put(ret, &key, sizeof(key));
+}
+
+static int
+by_value(const void *x, const void *y)
+{
+	uint64_t a = *(const uint64_t *)x, b = *(const uint64_t *)y;
+
+	return a < b ? -1 : a > b;
+}
+
+static void
+sort_unique(struct buf *keys)
+{
+	uint64_t *v = (uint64_t *)(void *)keys->p;
+	size_t count = keys->len / sizeof(*v), kept = 0;
+
+	if (count == 0)
+		return;
+	qsort(v, count, sizeof(*v), by_value);
+	for (size_t i = 0; i < count; i++)
+		if (i == 0 || v[i] != v[i - 1])
+			v[kept++] = v[i];
+	keys->len = kept * sizeof(*v);
+}
+
+void
+image_room_needed(const struct state *state, struct buf *ret)
+{
+	for (size_t i = 0; i < state_count(state, OBJECT_SERVICE); i++) {
+		const struct service *s = state_at(state, OBJECT_SERVICE, i);
+
+		add(&s->spec.task, ret);
+		if (s->previous_spec != NULL)
+			add(&s->previous_spec->task, ret);
+	}
+	for (size_t i = 0; i < state_count(state, OBJECT_TASK); i++) {
+		const struct task *t = state_at(state, OBJECT_TASK, i);
+
+		if (task_is_wanted(t))
+			add(&t->spec, ret);
+	}
+	sort_unique(ret);
+}

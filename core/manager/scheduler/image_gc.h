@@ -1,0 +1,33 @@
+/*
+ * image_gc.h - when a node has to remove images from its disk, and which ones
+ * it must keep. The limits are a label of the cluster, for the reasons given in
+ * node_grace.h.
+ */
+#ifndef CORE_MANAGER_SCHEDULER_IMAGE_GC_H
+#define CORE_MANAGER_SCHEDULER_IMAGE_GC_H
+
+#include "core/base/buf.h"
+#include "core/base/err.h"
+#include "core/state/state.h"
+
+/* Percentages of the disk's size. */
+struct image_limits {
+	unsigned high; /* remove images from here on; 0: never */
+	unsigned low;  /* until this much is in use */
+};
+
+/* The label's value: "high=85%,low=75%", a part of that, or "off". */
+int image_limits_parse(const char *text, struct image_limits *ret,
+		       struct err *e);
+/* Fails with -EINVAL if the cluster's label is set, but not valid. */
+int image_limits_check(const struct kvs *labels, struct err *e);
+
+/* Returns down to which percentage a node whose disk is used per cent full is
+ * to remove images, or 0: none. */
+unsigned image_room_goal(const struct state *state, uint64_t used);
+
+/* Appends the image_key()s of the images that tasks, services, or their
+ * rollbacks need, as uint64_t, sorted. */
+void image_room_needed(const struct state *state, struct buf *ret);
+
+#endif

@@ -1,0 +1,411 @@
+/*
+ * scheduler.c - finds a node for each task that has none.
+ *
+ * Tasks of the same service and spec form a group, see group.h. The
+ * scheduler's nodes reflect the tables. The changes of the current step are
+ * added before anything is placed, and removed again afterwards, since the
+ * transaction may be refused.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/base/check.h"
+#include "core/base/mem.h"
+#include "core/base/str.h"
+#include "core/manager/node_grace.h"
+#include "core/manager/controllers_impl.h"
+#include "core/manager/scheduler/group.h"
+#include "core/model/naming.h"
+
+/* Nodes checked per step, for all groups together. */
+#define NODE_CHECKS_MAX 200000
+
+/* ---- groups ----------------------------------------------------------- */
+
+static bool
+is_preassigned(const struct task *t)
+{
+	return !str_empty(t->node_id);
+}
+
+static void
+assign(struct controllers *m, struct plan *p, struct draft *d,
+       struct sched_node *node, const char *message)
+{
+	struct task *t = plan_edit(p, d);
+
+	allocator_attach(m, p, node, t);
+	sched_generic_assign(m, p, node, t);
+	t->node_id = arena_strdup(object_arena(t), node->id);
+	plan_status(p, d, TASK_ASSIGNED, message, "");
+	sched_nodes_book_nets(&m->nodes, node, t, 1);
+}
+
+/* The task waits and says why. Writes nothing if the reason is unchanged. */
+static void
+leave_pending(struct plan *p, struct draft *d, const char *why)
+{
+	if (!str_eq(draft_task(d)->status.err, why))
+		plan_status(p, d, TASK_PENDING, "pending task scheduling", why);
+}
+
+/* Returns true if the task was placed with its volumes, or waits for that. */
+static bool
+place_at_home(struct controllers *m, struct plan *p, struct group *g,
+	      struct draft *d)
+{
+	struct buf why = { 0 };
+	struct home h;
+	enum refusal r;
+	uint64_t until;
+
+	if (!home_find(m, draft_task(d), &h))
+		return false;
+	r = group_refuses(g, h.node);
+	if (r == FITS) {
+		group_take_at(g, h.node);
+		assign(m, p, d, h.node,
+		       "scheduler assigned task to the node with its volumes");
+		return true;
+	}
+	until = home_wait_ms(m, draft_task(d), &h, r, p->now);
+	if (until == 0)
+		return false;
+	m->schedule_ms = min_u64(m->schedule_ms, until);
+	home_explain(g, &h, r, &why);
+	leave_pending(p, d, buf_cstr(&why));
+	buf_fini(&why);
+	return true;
+}
+
+/* Moves the other tasks to the front of v and returns their count. */
+static size_t
+place_homed(struct controllers *m, struct plan *p, struct group *g,
+	    struct draft **v, size_t count)
+{
+	const struct task_spec *spec = &g->like->spec;
+	size_t left = 0;
+
+	if (absence_shared_volume(spec, spec) == NULL)
+		return count;
+	for (size_t i = 0; i < count; i++)
+		if (!place_at_home(m, p, g, v[i]))
+			v[left++] = v[i];
+	return left;
+}
+
+static void
+place_group(struct controllers *m, struct plan *p, struct group *g,
+	    struct draft **v, size_t count)
+{
+	struct buf why = { 0 };
+
+	count = place_homed(m, p, g, v, count);
+	group_rank(g);
+	for (size_t i = 0; i < count; i++) {
+		struct sched_node *sn = group_next(g);
+
+		if (sn != NULL) {
+			group_take(g);
+			assign(m, p, v[i], sn,
+			       "scheduler assigned task to node");
+			continue;
+		}
+		if (why.len == 0)
+			group_explain(g, &why);
+		m->lacking |= g->needs.net_count > 0;
+		leave_pending(p, v[i], buf_cstr(&why));
+	}
+	buf_fini(&why);
+}
+
+/* A task of a global service has its node already; it only has to fit there. */
+static void
+confirm_place(struct controllers *m, struct plan *p, struct group *g,
+	      struct draft *d)
+{
+	struct sched_node *sn =
+		sched_nodes_get(g->nodes, draft_task(d)->node_id);
+	struct buf why = { 0 };
+	enum refusal r;
+
+	if (sn == NULL || sn->object == NULL)
+		return;
+	r = group_refuses(g, sn);
+	if (r == FITS) {
+		group_take_at(g, sn);
+		assign(m, p, d, sn,
+		       "scheduler confirmed task can run on preassigned node");
+		return;
+	}
+	group_explain_one(g, r, sn, &why);
+	m->lacking |= g->needs.net_count > 0;
+	leave_pending(p, d, buf_cstr(&why));
+	buf_fini(&why);
+}
+
+static void
+run_group(struct controllers *m, struct plan *p, struct draft **v, size_t count)
+{
+	struct group g;
+
+	group_begin(&g, &m->nodes, draft_task(v[0]), p->now);
+	if (is_preassigned(draft_task(v[0]))) {
+		g.needs.max_replicas =
+			UINT64_MAX;    /* exactly one task runs there, */
+		g.needs.images = NULL; /* and it can run nowhere else */
+		for (size_t i = 0; i < count; i++)
+			confirm_place(m, p, &g, v[i]);
+	} else {
+		place_group(m, p, &g, v, count);
+	}
+	group_end(&g);
+}
+
+/* ---- pending tasks ---------------------------------------------------- */
+
+static int
+by_group(const void *x, const void *y)
+{
+	const struct task *a = draft_task(*(struct draft *const *)x);
+	const struct task *b = draft_task(*(struct draft *const *)y);
+	int r;
+
+	if (is_preassigned(a) != is_preassigned(b))
+		return is_preassigned(a) ? -1 : 1;
+	r = strcmp(str_or(a->service_id, ""), str_or(b->service_id, ""));
+	if (r != 0)
+		return r;
+	if (a->spec_version != b->spec_version)
+		return a->spec_version < b->spec_version ? -1 : 1;
+	if (a->slot != b->slot)
+		return a->slot < b->slot ? -1 : 1;
+	return strcmp(a->head.id, b->head.id);
+}
+
+/* Tasks of the same spec may differ if the ingress network was created or
+ * removed between them. */
+static bool
+same_networks(const struct task *a, const struct task *b)
+{
+	if (a->networks.count != b->networks.count)
+		return false;
+	for (uint32_t i = 0; i < a->networks.count; i++)
+		if (!str_eq(a->networks.v[i].network_id,
+			    b->networks.v[i].network_id))
+			return false;
+	return true;
+}
+
+static bool
+same_group(const struct draft *x, const struct draft *y)
+{
+	const struct task *a = draft_task(x), *b = draft_task(y);
+
+	return a->spec_version == b->spec_version &&
+	       is_preassigned(a) == is_preassigned(b) &&
+	       str_eq(a->service_id, b->service_id) && same_networks(a, b);
+}
+
+/* Returns whether the task is to be placed. A task that was to be stopped
+ * before it was placed counts as stopped. */
+static bool
+is_pending(struct plan *p, struct draft *d)
+{
+	const struct task *t = draft_task(d);
+
+	if (d->deleted || t->status.state > TASK_PENDING)
+		return false;
+	if (t->desired_state == TASK_SHUTDOWN)
+		plan_status(p, d, TASK_SHUTDOWN, "shutdown", "");
+	return task_is_wanted(t);
+}
+
+/* Tracks the service's tasks that have no node. Returns false if the plan is
+ * full and there may be more. */
+static bool
+track_unplaced(struct controllers *m, struct plan *p, struct watched *w,
+	       size_t *tracked)
+{
+	struct task_span all = state_tasks_of_service(m->state, w->id);
+
+	if (w->place_at == 0)
+		w->unplaced = false;
+	for (size_t i = w->place_at; i < all.count; i++) {
+		if (all.v[i]->status.state > TASK_PENDING)
+			continue;
+		w->unplaced = true;
+		w->place_at = i;
+		if (p->ops + *tracked >= PLAN_OPS_MAX)
+			return false;
+		if (plan_track(p, all.v[i])->next == NULL)
+			++*tracked;
+	}
+	w->place_at = 0;
+	return true;
+}
+
+static void
+all_once_more(struct controllers *m)
+{
+	m->schedule = false;
+	for (size_t i = 0; i < m->count; i++) {
+		m->v[i]->place_at = 0;
+		if (!m->v[i]->unplaced)
+			continue;
+		m->v[i]->to_place = true;
+		watched_queue(m, m->v[i]);
+	}
+}
+
+/* After m->schedule was set, each service is tried once, a limited number per
+ * step. A service with more tasks than fit in a step is tried again after the
+ * others. */
+static void
+track_all(struct controllers *m, struct plan *p)
+{
+	size_t services = NODE_CHECKS_MAX / (m->nodes.count + 1) + 1,
+	       tracked = 0;
+
+	if (m->schedule)
+		all_once_more(m);
+	list_each_safe (it, tmp, &m->todo) {
+		struct watched *w = container_of(it, struct watched, todo);
+
+		if (!w->to_place)
+			continue;
+		if (services-- == 0 || p->ops + tracked >= PLAN_OPS_MAX) {
+			m->schedule_more = true;
+			return;
+		}
+		w->to_place = !track_unplaced(m, p, w, &tracked);
+		m->schedule_more |= w->to_place;
+		watched_requeue(m, w);
+	}
+}
+
+static struct draft **
+pending_collect(struct controllers *m, struct plan *p, size_t *ret_count)
+{
+	struct draft **v = NULL;
+	size_t count = 0, cap = 0;
+
+	m->schedule_more = false;
+	track_all(m, p);
+	for (size_t i = 0; i < p->count; i++) {
+		if (!is_pending(p, p->v[i]))
+			continue;
+		v = mem_grow(v, count, &cap, sizeof(struct draft *));
+		v[count++] = p->v[i];
+	}
+	if (count > 1)
+		qsort(v, count, sizeof(struct draft *), by_group);
+	*ret_count = count;
+	return v;
+}
+
+void
+scheduler_try(struct controllers *m, struct watched *w)
+{
+	w->unplaced = w->to_place = true;
+	w->place_at = 0;
+	m->schedule_more = true;
+	watched_queue(m, w);
+}
+
+/* The next step shows whether the transaction with these tasks was applied. */
+static void
+note_placing(struct controllers *m, struct draft *const *v, size_t count)
+{
+	struct watched *w =
+		map_get(&m->index, str_or(draft_task(v[0])->service_id, ""));
+
+	for (size_t i = 0; i < count && w != NULL && !w->placing; i++)
+		w->placing = v[i]->next != NULL;
+	if (w != NULL && w->placing)
+		watched_queue(m, w);
+}
+
+/* The service's remaining tasks wait for the next step. */
+static void
+put_off(struct controllers *m, const struct task *t)
+{
+	struct watched *w = map_get(&m->index, str_or(t->service_id, ""));
+
+	if (w == NULL)
+		return;
+	w->unplaced = w->to_place = true;
+	m->schedule_more = true;
+	watched_queue(m, w);
+}
+
+/* Returns true if the tasks wait for another service. */
+static bool
+hold_back(struct controllers *m, struct plan *p, struct draft **v, size_t count)
+{
+	const char *why = controllers_hold(
+		m, str_or(draft_task(v[0])->service_id, ""), &p->arena);
+
+	for (size_t i = 0; i < count && why != NULL; i++)
+		leave_pending(p, v[i], why);
+	return why != NULL;
+}
+
+static void
+place_all(struct controllers *m, struct plan *p, struct draft **v, size_t count)
+{
+	size_t left = NODE_CHECKS_MAX, end;
+
+	for (size_t i = 0; i < count; i = end) {
+		end = i + 1;
+		while (end < count && same_group(v[i], v[end]))
+			end++;
+		if (left == 0) {
+			put_off(m, draft_task(v[i]));
+			continue;
+		}
+		if (!hold_back(m, p, v + i, end - i))
+			run_group(m, p, v + i, end - i);
+		note_placing(m, v + i, end - i);
+		left -= min_u64(left, m->nodes.count);
+	}
+}
+
+/* Adds (forth) or removes the changes of this step: new tasks have no node
+ * yet, changed ones are counted as they will be. */
+static void
+count_drafts(struct sched_nodes *nodes, const struct plan *p, bool forth)
+{
+	for (size_t i = 0; i < p->count; i++) {
+		const struct draft *d = p->v[i];
+		const struct task *now = d->deleted ? NULL : draft_task(d);
+
+		if (!d->deleted && d->next == NULL)
+			continue;
+		if (forth)
+			sched_nodes_task(nodes, d->base, now);
+		else
+			sched_nodes_task(nodes, now, d->base);
+	}
+}
+
+void
+scheduler_run(struct controllers *m, struct plan *p)
+{
+	size_t count;
+	struct draft **v = pending_collect(m, p, &count);
+
+	if (count > 0) {
+		count = allocator_tasks(m, p, v, count);
+		count_drafts(&m->nodes, p, true);
+		place_all(m, p, v, count);
+		count_drafts(&m->nodes, p, false);
+	}
+	mem_free(v);
+}
+
+bool
+scheduler_is_due(const struct controllers *m)
+{
+	return m->schedule || m->schedule_more;
+}

@@ -1,0 +1,195 @@
+/*
+ * port.c - checks the ports that a service publishes: each one, all
+ * together, and against those of other services.
+ */
+#include <errno.h>
+
+#include "core/base/str.h"
+#include "core/manager/validate/validate.h"
+#include "core/model/net_item.h"
+
+#define PORT_MAX UINT16_MAX
+
+static int
+protocol_of(const struct port_config *p)
+{
+	return p->protocol ? p->protocol : PROTO_TCP;
+}
+
+static bool
+is_mesh(const struct port_config *p)
+{
+	return p->publish_mode != PUBLISH_HOST;
+}
+
+/* ---- ports of one service ----------------------------------------------- */
+
+static int
+check_port(const struct port_config *p, const struct endpoint_spec *s,
+	   struct err *e)
+{
+	if (p->target_port == 0 || p->target_port > PORT_MAX)
+		return err_set(e, -EINVAL,
+			       "EndpointSpec: invalid target port %llu: want 1 "
+			       "to 65535",
+			       (unsigned long long)p->target_port);
+	if (p->published_port > PORT_MAX)
+		return err_set(e, -EINVAL,
+			       "EndpointSpec: invalid published port %llu: "
+			       "want 1 to 65535",
+			       (unsigned long long)p->published_port);
+	if (is_mesh(p) && s->mode == ENDPOINT_DNSRR)
+		return err_set(e, -EINVAL,
+			       "EndpointSpec: port published with ingress mode "
+			       "can't be used with dnsrr mode");
+	return 0;
+}
+
+static bool
+is_published_before(const struct endpoint_spec *s, uint32_t i)
+{
+	const struct port_config *p = &s->ports.v[i];
+
+	for (uint32_t k = 0; k < i; k++)
+		if (p->published_port != 0 &&
+		    s->ports.v[k].published_port == p->published_port &&
+		    protocol_of(&s->ports.v[k]) == protocol_of(p))
+			return true;
+	return false;
+}
+
+static int
+check_ports(const struct endpoint_spec *s, struct err *e)
+{
+	int r = 0;
+
+	if (s->ports.count > SERVICE_PORTS_MAX)
+		return err_set(e, -EINVAL,
+			       "EndpointSpec: %u ports are too many: a service "
+			       "can have %d",
+			       s->ports.count, SERVICE_PORTS_MAX);
+	for (uint32_t i = 0; i < s->ports.count; i++)
+		if (is_published_before(s, i))
+			return err_set(e, -EINVAL,
+				       "EndpointSpec: duplicate published "
+				       "ports provided");
+	for (uint32_t i = 0; r == 0 && i < s->ports.count; i++)
+		r = check_port(&s->ports.v[i], s, e);
+	return r;
+}
+
+/* ---- conflicts with other services -------------------------------------- */
+
+/* Two services may publish the same host port, on different nodes. */
+static bool
+clash(const struct port_config *a, const struct port_config *b)
+{
+	return a->published_port != 0 &&
+	       a->published_port == b->published_port &&
+	       protocol_of(a) == protocol_of(b) && (is_mesh(a) || is_mesh(b));
+}
+
+static int
+check_against(const struct endpoint_spec *want, const struct service *s,
+	      const struct port_config *taken, uint32_t count, struct err *e)
+{
+	for (uint32_t i = 0; i < count; i++)
+		for (uint32_t k = 0; k < want->ports.count; k++)
+			if (clash(&want->ports.v[k], &taken[i]))
+				return err_set(
+					e, -EINVAL,
+					"port '%llu' is already in use by "
+					"service '%s' (%s) as %s port",
+					(unsigned long long)taken[i]
+						.published_port,
+					s->spec.name, s->head.id,
+					is_mesh(&taken[i])
+						? "an ingress"
+						: "a host-published");
+	return 0;
+}
+
+/* Compares with the ports in the other service's spec and those it was
+ * allocated. */
+static int
+check_service(const struct endpoint_spec *want, const struct service *s,
+	      struct err *e)
+{
+	const struct endpoint_spec *spec = s->spec.endpoint;
+	int r = 0;
+
+	if (spec)
+		r = check_against(want, s, spec->ports.v, spec->ports.count, e);
+	if (r == 0)
+		r = check_against(want, s, s->endpoint.ports.v,
+				  s->endpoint.ports.count, e);
+	return r;
+}
+
+static int
+check_others(const struct state *state, const char *name,
+	     const struct endpoint_spec *want, struct err *e)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < state_count(state, OBJECT_SERVICE);
+	     i++) {
+		const struct service *s = state_at(state, OBJECT_SERVICE, i);
+
+		if (!str_eq(s->spec.name, name))
+			r = check_service(want, s, e);
+	}
+	return r;
+}
+
+/* ---- the routing mesh --------------------------------------------------- */
+
+static bool
+has_ingress(const struct state *state)
+{
+	for (size_t i = 0; i < state_count(state, OBJECT_NETWORK); i++)
+		if (((const struct network *)state_at(state, OBJECT_NETWORK, i))
+			    ->ingress)
+			return true;
+	return false;
+}
+
+/* A task in the network host or none cannot be reached from the mesh. */
+static int
+check_reachable(const struct state *state, const struct task_spec *t,
+		struct err *e)
+{
+	static const char *const apart[] = { "host", "none" };
+
+	if (!has_ingress(state))
+		return err_set(e, -ENETDOWN,
+			       "service needs ingress network, but no ingress "
+			       "network is present");
+	for (uint32_t i = 0; i < t->networks.count; i++)
+		for (size_t k = 0; k < ARRAY_LEN(apart); k++)
+			if (str_eq(t->networks.v[i].target, apart[k]))
+				return err_set(e, -EINVAL,
+					       "EndpointSpec: a service in "
+					       "the network %s cannot publish "
+					       "a port through the routing "
+					       "mesh (mode=ingress)",
+					       apart[k]);
+	return 0;
+}
+
+int
+validate_ports(const struct state *state, const char *name,
+	       const struct service_spec *spec, struct err *e)
+{
+	const struct endpoint_spec *s = spec->endpoint;
+	int r;
+
+	if (!s)
+		return 0;
+	r = check_ports(s, e);
+	if (r == 0 && endpoint_uses_ingress(s))
+		r = check_reachable(state, &spec->task, e);
+	if (r == 0 && s->ports.count > 0)
+		r = check_others(state, name, s, e);
+	return r;
+}

@@ -1,0 +1,127 @@
+/*
+ * validate.c - checks the parts of a spec that belong to the service: name,
+ * mode, update.
+ */
+#include "core/manager/validate/validate.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/manager/node_grace.h"
+#include "core/model/naming.h"
+
+int
+validate_later(struct err *e, const char *what)
+{
+	return err_set(e, -EOPNOTSUPP, "%s is not supported yet", what);
+}
+
+static bool
+is_alnum(char c)
+{
+	return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') ||
+	       (c >= 'A' && c <= 'Z');
+}
+
+int
+validate_name(const char *name, struct err *e)
+{
+	size_t len = name ? strlen(name) : 0;
+	bool ok = len > 0 && is_alnum(name[0]) && is_alnum(name[len - 1]);
+
+	for (size_t i = 0; ok && i < len; i++)
+		ok = is_alnum(name[i]) || name[i] == '-' || name[i] == '_';
+	if (!ok)
+		return err_set(e, -EINVAL,
+			       "name must be valid as a DNS name component");
+	if (len > SERVICE_NAME_MAX)
+		return err_set(e, -EINVAL,
+			       "name must be %d characters or fewer",
+			       SERVICE_NAME_MAX);
+	return 0;
+}
+
+/* what is "replicas" or the like. */
+static int
+check_count(uint64_t count, const char *what, struct err *e)
+{
+	if (count <= SERVICE_REPLICAS_MAX)
+		return 0;
+	return err_set(e, -EINVAL,
+		       "Mode: %llu %s are too many: a service can have %d",
+		       (unsigned long long)count, what, SERVICE_REPLICAS_MAX);
+}
+
+static int
+check_job(const struct service_spec *spec, struct err *e)
+{
+	int r;
+
+	if (spec->update != NULL || spec->rollback != NULL)
+		return err_set(e, -EINVAL,
+			       "Jobs may not have an update config");
+	if (spec->mode.replicated_job == NULL)
+		return 0;
+	r = check_count(job_completions(spec), "completions", e);
+	return r < 0 ? r
+		     : check_count(job_concurrent(spec), "concurrent tasks", e);
+}
+
+static int
+check_mode(const struct service_spec *spec, struct err *e)
+{
+	const struct service_mode *m = &spec->mode;
+
+	if ((m->replicated != NULL) + (m->global != NULL) +
+		    (m->replicated_job != NULL) + (m->global_job != NULL) >
+	    1)
+		return err_set(e, -EINVAL,
+			       "Mode: must be one of Replicated, Global, "
+			       "ReplicatedJob and GlobalJob");
+	if (mode_is_job(mode_of(spec)))
+		return check_job(spec, e);
+	return check_count(service_replicas(spec), "replicas", e);
+}
+
+/* which is "update" or "rollback", as in the names of the flags. */
+static int
+check_update(const struct update_config *u, const char *which, struct err *e)
+{
+	if (!u)
+		return 0;
+	if (u->delay_ns < 0)
+		return err_set(e, -EINVAL,
+			       "TaskSpec: %s-delay cannot be negative", which);
+	if (u->monitor_ns < 0)
+		return err_set(e, -EINVAL,
+			       "TaskSpec: %s-monitor cannot be negative",
+			       which);
+	if (!(u->max_failure_ratio >= 0 && u->max_failure_ratio <= 1))
+		return err_set(e, -EINVAL,
+			       "TaskSpec: %s-maxfailureratio cannot be less "
+			       "than 0 or bigger than 1",
+			       which);
+	return 0;
+}
+
+int
+validate_service_spec(const struct state *state,
+		      const struct service_spec *spec, struct err *e)
+{
+	int r = validate_name(spec->name, e);
+
+	if (r == 0)
+		r = absence_check(&spec->labels, LABEL_RESCHEDULE_AFTER, e);
+	if (r == 0)
+		r = check_mode(spec, e);
+	if (r == 0)
+		r = validate_task_spec(state, &spec->task, &spec->labels, e);
+	if (r == 0)
+		r = check_update(spec->update, "update", e);
+	if (r == 0)
+		r = check_update(spec->rollback, "rollback", e);
+	if (r == 0)
+		r = validate_ports(state, spec->name, spec, e);
+	return r;
+}

@@ -1,0 +1,29 @@
+/*
+ * secret_data.h - the secrets and configs that a container uses. Its spec has
+ * only references; nodes get the contents from the leader when a task needs
+ * them.
+ */
+#ifndef CORE_MODEL_SECRET_DATA_H
+#define CORE_MODEL_SECRET_DATA_H
+
+#include "core/model/objects.h"
+
+/* Contents travel in pieces of this many bytes. */
+#define CONTENT_PIECE_MAX 65536
+
+/*
+ * Walks the references that become files, secrets first: returns the i-th, and
+ * whether it is a secret; or NULL after the last one. c may be NULL. Runtime
+ * configs are left out.
+ */
+const struct content_ref *contents_at(const struct container_spec *c,
+				      uint32_t i, bool *ret_secret);
+
+/* Returns true if c uses the content with this ID. */
+bool contents_name(const struct container_spec *c, const char *content_id);
+
+/* Adds the IDs of the contents that c uses. */
+void contents_list(const struct container_spec *c, struct arena *a,
+		   struct strings *ret);
+
+#endif

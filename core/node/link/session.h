@@ -1,0 +1,138 @@
+/*
+ * session.h - both sides of a node's session with the leader, and failure
+ * detection by gossip. Only core/node uses it.
+ *
+ * Every node in a cluster has one session with the leader: a worker over a link
+ * to any manager, a manager over its link to the leader, and the leader with
+ * itself, without serialization and timeouts.
+ */
+#ifndef CORE_NODE_LINK_SESSION_H
+#define CORE_NODE_LINK_SESSION_H
+
+#include "core/gossip/gossip.h"
+#include "core/dispatcher/dispatcher.h"
+#include "core/node/link/peers_rpc.h"
+
+struct session;
+struct alive;
+
+/* ---- session.c: the worker's side --------------------------------------- */
+
+void session_step(struct node *n);
+void session_report(struct node *n); /* sends pending task statuses */
+uint64_t session_deadline(const struct node *n);
+/* The description of this host changed. */
+void session_describe(struct node *n);
+/* the set of local images or volumes changed */
+void session_images(struct node *n);
+void session_disk_used(struct node *n); /* n->host.disk_used was measured */
+/* On a worker without a session: tries that manager now. */
+void session_try(struct node *n, const char *node_id);
+void session_fini(struct node *n);
+bool session_is_open(const struct node *n);
+uint64_t session_id(const struct node *n); /* 0: no session is open */
+/*
+ * Returns true if the view has been complete at least once since the program
+ * started: received from a manager, or recalled from disk. Before that, the
+ * kernel may have networks that the view does not know, so nothing is removed
+ * from the kernel. A node that restarts without managers thus keeps its
+ * networks. Later the view is the best available information even if no manager
+ * is reachable.
+ */
+bool session_has_set(const struct node *n);
+/* The view was restored from disk. It is used until a manager sends a new
+ * one. */
+void session_recalled(struct node *n);
+/* The kernel has everything up to that generation (of network_want). */
+void session_applied(struct node *n, uint64_t generation);
+
+/* Applies an assignment from the leader. The tasks are borrowed. */
+void session_assign(struct node *n, uint64_t session,
+		    const struct dispatcher_assign *a);
+
+void session_link_down(struct node *n, const struct peer_link *l);
+/* Gossip declared that manager dead. The link to it may hang for a long time
+ * without an error, so this sends a heartbeat. Gossip alone does not end a
+ * session, because its packets may get lost while the link works, and any node
+ * can lie. */
+void session_manager_dead(struct node *n, const char *node_id);
+void session_on_settings(struct node *n, const struct sender *from,
+			 const struct message *m);
+void session_on_assign(struct node *n, const struct sender *from,
+		       const struct message *m);
+void session_on_heard(struct node *n, const struct sender *from,
+		      const struct message *m);
+void session_on_lost(struct node *n, const struct sender *from,
+		     const struct message *m);
+
+/* ---- session_dispatch.c: the leader's side ------------------------------ */
+
+/* Creates or frees the dispatcher when n->controllers appears or goes. */
+void dispatch_update_leadership(struct node *n);
+void dispatch_step(struct node *n);
+void dispatch_changes(struct node *n, const struct changes *changes);
+bool dispatch_has_tx(const struct node *n);
+void dispatch_tx(struct node *n, struct tx *tx);
+void dispatch_tx_done(struct node *n, bool applied);
+uint64_t dispatch_deadline(const struct node *n);
+void dispatch_fini(struct node *n);
+
+void dispatch_link_down(struct node *n, const struct peer_link *l);
+void dispatch_route_down(struct node *n, const struct route *r);
+void dispatch_on_session(struct node *n, const struct sender *from,
+			 const struct message *m);
+/* Passes a node's images, in the form of node_config, to the scheduler. given
+ * may be NULL. */
+void dispatch_images(struct node *n, const char *node_id,
+		     const struct bytes *images, const struct bytes *given);
+/* Passes on the names of a node's volumes, in the form of struct event. */
+void dispatch_volumes(struct node *n, const char *node_id,
+		      const struct bytes *names);
+/* If a node whose disk is that full is to remove images, returns true and says
+ * which in *ret. The data lives for this step. */
+bool dispatch_room(struct node *n, uint64_t disk_used,
+		   struct heartbeat_body *ret);
+void dispatch_on_heartbeat(struct node *n, const struct sender *from,
+			   const struct message *m);
+void dispatch_on_statuses(struct node *n, const struct sender *from,
+			  const struct message *m);
+void dispatch_on_applied(struct node *n, const struct sender *from,
+			 const struct message *m);
+/* Finds the route to a node. Returns false if the node has no session. */
+bool dispatch_route(struct node *n, const char *node_id, struct route *ret);
+
+/* ---- session_alive.c: gossip -------------------------------------------- */
+
+void alive_step(struct node *n);
+void alive_reset(struct node *n); /* the tables were replaced */
+/* The view changed: drops doubts about nodes that it no longer contains. */
+void alive_check_doubted(struct node *n);
+void alive_changes(struct node *n, const struct changes *changes);
+void alive_settings(struct node *n, const struct settings_body *s);
+/* On a worker at start: loads the stored members and keys (ROW_GOSSIP). */
+void alive_load(struct node *n, const void *row, size_t len);
+void alive_packet(struct node *n, const struct gossip_packet *p);
+/* The program exits while its containers keep running: asks the other nodes not
+ * to declare this one dead. */
+void alive_away(struct node *n);
+/* Writes the host part of the address at which gossip last heard the node.
+ * Returns false if unknown. */
+bool alive_host(const struct node *n, const char *node_id,
+		char ret[LINK_ADDR_MAX]);
+/* Reports gossip's current verdicts to a new dispatcher. */
+void alive_tell(struct node *n);
+/* Pings the node directly. alive_ping_unanswered() returns whether the answer
+ * is still missing. It returns false if gossip is off or does not know the
+ * node. */
+void alive_ping(struct node *n, const char *node_id);
+bool alive_ping_unanswered(const struct node *n, const char *node_id);
+uint64_t alive_deadline(const struct node *n);
+void alive_fini(struct node *n);
+
+/* ---- network_esp.c: the leader's IPsec keys for encrypted networks ------ */
+
+void esp_step(struct node *n);
+uint64_t esp_deadline(const struct node *n);
+void esp_fini(struct node *n);
+
+#endif

@@ -1,0 +1,122 @@
+/*
+ * force_new_cluster.c - prevents two clusters with the same ID. After the loss
+ * of its majority, a cluster can be continued from one manager by force. If the
+ * lost managers return, they may still have a majority of their own. Therefore
+ * the cluster counts how often it was forced. Every node sends its count in
+ * HELLO, and a node that receives a higher one gives in: a manager becomes a
+ * worker, and a worker uses the managers with the higher count.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/node/node_impl.h"
+
+uint64_t
+forces_known(const struct node *n)
+{
+	const struct cluster *c =
+		n->state != NULL ? state_cluster(n->state) : NULL;
+
+	return max_u64(n->force.count, c != NULL ? c->forces : 0);
+}
+
+void
+forces_load(struct node *n, const char *text)
+{
+	/* A malformed count stays 0, and the managers send it again. */
+	(void)str_to_u64(text, &n->force.count);
+}
+
+void
+forces_heard(struct node *n, uint64_t forces)
+{
+	char text[24];
+
+	if (forces <= n->force.count)
+		return;
+	n->force.count = forces;
+	snprintf(text, sizeof(text), "%llu", (unsigned long long)forces);
+	disk_identity(n, ROW_FORCES, text, strlen(text));
+}
+
+void
+forces_say_gone(struct node *n, const struct route *to)
+{
+	struct gone_body b = { .forces = forces_known(n) };
+
+	rpc_send(n, to,
+		 &(struct message){ .kind = MESSAGE_RAFT_GONE, .gone = &b });
+}
+
+/* Sends the new count on existing links, whose HELLO had the old one. */
+void
+forces_tell(struct node *n)
+{
+	list_each (it, &n->peers.managers) {
+		const struct peer_link *l =
+			container_of(it, struct peer_link, managers);
+
+		if (l->helloed && l->raft_id != 0)
+			forces_say_gone(n, &(struct route){ .link = l->id });
+	}
+}
+
+/*
+ * Returns true if the peer's count can be trusted. The peer must be a manager,
+ * either by this node's tables, or by a certificate that is newer than the one
+ * in the tables, because then another leader has issued it. A demoted manager
+ * that kept its certificate is not trusted.
+ */
+static bool
+is_believed(const struct node *n, const struct peer_link *teller)
+{
+	const struct node_object *o =
+		state_get(n->state, OBJECT_NODE, teller->peer.node_id);
+
+	return teller->is_manager && (o == NULL || o->role == ROLE_MANAGER ||
+				      teller->peer.not_after > o->cert_expiry);
+}
+
+/* Stores the peer's address as the only manager. The known managers were lost
+ * together with this node, or have moved. */
+static void
+turn_to(struct node *n, const struct peer_link *teller)
+{
+	struct peer_addr at = { teller->peer.node_id, NULL };
+	struct arena a;
+
+	arena_init(&a);
+	at.addr = roles_addr(teller->manager_addr, teller->peer.ip, &a);
+	if (!str_empty(at.addr))
+		identity_take_managers(n, &at, 1);
+	arena_fini(&a);
+}
+
+/* Becomes a worker of the newer cluster. This node's state is void: it is
+ * deleted, and the new cluster's state is used. */
+bool
+forces_give_in(struct node *n, const struct peer_link *teller, uint64_t forces)
+{
+	if (forces <= forces_known(n) || !is_believed(n, teller))
+		return false;
+	forces_heard(n, forces);
+	turn_to(n, teller);
+	member_become_worker(n);
+	identity_renew(n); /* with the role that the new cluster decides */
+	return true;
+}
+
+/*
+ * A manager that joins and has no entries yet only stores the count. So a
+ * higher count later on means that its entries are from before that force.
+ */
+bool
+forces_on_hello(struct node *n, const struct peer_link *l)
+{
+	if (!n->member.joining || raft_last_index(n->raft) > 0)
+		return forces_give_in(n, l, l->forces);
+	if (is_believed(n, l))
+		forces_heard(n, l->forces);
+	return false;
+}

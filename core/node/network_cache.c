@@ -1,0 +1,106 @@
+/*
+ * network_cache.c - stores the last known network view. If no manager is
+ * reachable after a start, the node uses the stored view, so that tasks can
+ * still be restarted and find each other. It is replaced as soon as a manager
+ * sends the current one.
+ */
+#include "core/base/check.h"
+#include "core/base/mem.h"
+#include "core/node/node_impl.h"
+
+#define RECALL_AFTER_MS 5000 /* without a manager */
+#define RECALL_WRITE_MS 5000 /* combines several changes into one write */
+#define RECALL_MAX 4194304   /* bytes; a larger view is not stored */
+
+void
+recall_init(struct node *n)
+{
+	n->recall.at_ms = UINT64_MAX;
+}
+
+/* Called at start. row is borrowed. */
+void
+recall_load(struct node *n, const void *row, size_t len)
+{
+	buf_put(&n->recall.row, row, len);
+	n->recall.hash = net_item_hash(row, len);
+	n->recall.at_ms = n->now.mono_ms + RECALL_AFTER_MS;
+}
+
+/* Wipes the buffer, which contains keys. */
+static void
+drop(struct buf *b)
+{
+	if (b->len > 0)
+		mem_wipe(b->p, b->len);
+	buf_fini(b);
+}
+
+void
+recall_forget(struct node *n)
+{
+	drop(&n->recall.row);
+	n->recall.at_ms = UINT64_MAX;
+	n->recall.hash = 0;
+}
+
+/* Uses the stored view. A damaged one is ignored, since the managers have it
+ * all. */
+static void
+recall(struct node *n)
+{
+	struct err e;
+
+	if (n->recall.row.len > 0 &&
+	    view_unpack(n->network.view, n->recall.row.p, n->recall.row.len,
+			&e) == 0)
+		session_recalled(n);
+}
+
+static void
+keep(struct node *n)
+{
+	struct buf b = { 0 };
+	uint64_t hash;
+
+	view_pack(n->network.view, &b);
+	hash = b.len > 0 && b.len <= RECALL_MAX ? net_item_hash(b.p, b.len) : 0;
+	if (hash != n->recall.hash && hash != 0)
+		batch_row_put(disk_batch_later(n), TABLE_IDENTITY, ROW_NETWORKS,
+			      b.p, b.len);
+	else if (hash != n->recall.hash)
+		batch_row_delete(disk_batch_later(n), TABLE_IDENTITY,
+				 ROW_NETWORKS);
+	n->recall.hash = hash;
+	drop(&b);
+}
+
+void
+recall_later(struct node *n)
+{
+	if (view_is_empty(n->network.view) && n->recall.hash == 0)
+		return;
+	if (n->recall.at_ms == UINT64_MAX)
+		n->recall.at_ms = n->now.mono_ms + RECALL_WRITE_MS;
+}
+
+void
+recall_step(struct node *n)
+{
+	if (n->network.view == NULL || n->session == NULL ||
+	    n->recall.at_ms > n->now.mono_ms)
+		return;
+	n->recall.at_ms = UINT64_MAX;
+	if (network_is_known(n))
+		keep(n);
+	else
+		recall(n);
+	drop(&n->recall.row);
+}
+
+uint64_t
+recall_deadline(const struct node *n)
+{
+	return n->network.view != NULL && n->session != NULL ? n->recall.at_ms
+							     : UINT64_MAX;
+}

@@ -1,0 +1,93 @@
+/*
+ * doctor.h - swarm doctor: finds what is wrong with the hosts and the network
+ * between them, and describes each cause in one sentence. Only core/node uses
+ * it.
+ *
+ * The leader asks all nodes at once (doctor.c). Each node has its driver check
+ * the host and exchange probes with the others (doctor_check.c), and reports
+ * its findings. The leader combines them with what it knows about the cluster
+ * and describes the result (doctor_text.c). On a node that is not a manager,
+ * only that node is checked.
+ *
+ * The answer is a stream of JSON objects, one per line:
+ *   {"Progress":{"Hostname":"h1","Done":1,"Of":3}}
+ *   {"Level":"problem","Check":"vxlan","Hostname":"h1","NodeID":"..",
+ *    "Text":"..","Advice":".."}
+ *   {"Summary":{"Nodes":3,"Examined":3,"Problems":1}}     the last one
+ */
+#ifndef CORE_NODE_REQUEST_DOCTOR_H
+#define CORE_NODE_REQUEST_DOCTOR_H
+
+#include "core/base/buf.h"
+#include "core/node/link/peers_rpc.h"
+
+struct request;
+
+#define DOCTORS_MAX 4	      /* concurrent examinations */
+#define DOCTOR_PEERS_MAX 1024 /* nodes examined; the others are skipped */
+#define DOCTOR_WAIT_MS 25000  /* for a node's findings */
+#define DOCTOR_CLOCK_MS 1000  /* tolerated difference between clocks */
+
+enum doctor_level { DOCTOR_OK = 1, DOCTOR_NOTE, DOCTOR_PROBLEM };
+
+/* ---- doctor.c: collects the findings ------------------------------------ */
+
+/* Starts an examination. The request is answered as a stream. */
+void doctor_ask(struct node *n, const struct request *r);
+void doctor_on_findings(struct node *n, const struct sender *from,
+			const struct message *m);
+/* Receives the findings started by doctor_check_alone(). */
+void doctor_alone_done(struct node *n, const struct findings_body *f);
+void doctor_gone(struct node *n, uint64_t request_id);
+void doctor_lost(struct node *n); /* this node is no longer the leader */
+void doctor_tick(struct node *n);
+uint64_t doctor_deadline(const struct node *n);
+void doctor_init(struct node *n);
+void doctor_fini(struct node *n);
+
+/* ---- doctor_text.c: describes the findings; no I/O ---------------------- */
+
+/* One node with its findings. */
+struct doctor_node {
+	const char *id, *hostname;
+	const char *data_addr; /* VXLAN address */
+	uint64_t data_mtu;     /* of the device with data_addr; 0: unknown */
+	struct strings used;   /* subnets in use on the host */
+	const char *down;      /* why it was not examined; NULL: it was */
+	/* False: examined only as a peer of the node that the user asked
+	 * for. */
+	bool shown;
+	const struct findings_body *findings; /* NULL: none received in time */
+	bool has_clock;
+	int64_t clock_ms; /* offset from the leader's clock */
+	int64_t slack_ms; /* uncertainty of clock_ms */
+};
+struct doctor_network {
+	const char *name, *subnet;
+	bool encrypted;
+};
+struct doctor_view {
+	const struct doctor_node *nodes;
+	size_t count;
+	const struct doctor_network *networks;
+	size_t network_count;
+	uint64_t data_path_port;
+	bool alone;	       /* a node that does not know about others */
+	const char *why_alone; /* why, for the user; or NULL */
+	size_t left_out;       /* number of nodes beyond DOCTOR_PEERS_MAX */
+};
+/* Writes all lines except progress, with the summary last. */
+void doctor_tell(const struct doctor_view *v, struct buf *out);
+
+/* ---- doctor_check.c: checks this node ----------------------------------- */
+
+void doctor_on_check(struct node *n, const struct sender *from,
+		     const struct message *m);
+/* Checks only this node. Calls doctor_alone_done(), possibly at once. */
+void doctor_check_alone(struct node *n, const struct doctor_check_body *b);
+void doctor_check_done(struct node *n, const struct findings_body *f);
+void doctor_check_tick(struct node *n);
+uint64_t doctor_check_deadline(const struct node *n);
+void doctor_check_fini(struct node *n);
+
+#endif

@@ -1,0 +1,703 @@
+/* doctor_text.c - describes findings for users: one sentence per cause, and
+ * advice. No I/O; see doctor.h. */
+#include <errno.h>
+#include <stdarg.h>
+#include <string.h>
+
+#include "core/base/ip.h"
+#include "core/base/json.h"
+#include "core/base/str.h"
+#include "core/manager/allocator/pool.h"
+#include "core/node/request/doctor.h"
+
+#define NAMED_MAX 5 /* peers named in one sentence; the others are counted */
+
+struct tell {
+	const struct doctor_view *v;
+	struct buf *out;
+	size_t problems;
+	bool bad; /* there was a problem in the current check */
+};
+
+/* ---- output lines ------------------------------------------------------- */
+
+static void
+put_line(struct tell *t, enum doctor_level level, const char *check,
+	 const struct doctor_node *node, const char *const said[2])
+{
+	static const char *const levels[] = { [DOCTOR_OK] = "ok",
+					      [DOCTOR_NOTE] = "note",
+					      [DOCTOR_PROBLEM] = "problem" };
+	struct json w = { .out = t->out };
+
+	json_open(&w, '{');
+	json_put_str(&w, "Level", levels[level]);
+	json_put_str(&w, "Check", check);
+	json_put_str(&w, "Hostname", node != NULL ? node->hostname : "");
+	json_put_str(&w, "NodeID", node != NULL ? node->id : "");
+	json_put_str(&w, "Text", said[0]);
+	json_put_str(&w, "Advice", said[1]);
+	json_close(&w, '}');
+	buf_putc(t->out, '\n');
+	t->problems += level == DOCTOR_PROBLEM;
+	t->bad |= level == DOCTOR_PROBLEM;
+}
+
+/* Copies s and replaces {0} by the node, {1} by what and {2} by why. */
+static void
+put_filled(struct buf *out, const char *s, const char *const words[3])
+{
+	for (; *s != '\0'; s++) {
+		if (s[0] == '{' && s[1] >= '0' && s[1] <= '2' && s[2] == '}') {
+			buf_puts(out, str_or(words[s[1] - '0'], "?"));
+			s += 2;
+		} else {
+			buf_putc(out, *s);
+		}
+	}
+}
+
+static void
+say(struct tell *t, enum doctor_level level, const char *check,
+    const struct doctor_node *node, const char *text, const char *advice,
+    const char *what, const char *why)
+{
+	const char *const words[] = { node != NULL ? node->hostname : "", what,
+				      why };
+	struct buf first = { 0 }, second = { 0 };
+
+	put_filled(&first, text, words);
+	put_filled(&second, advice, words);
+	put_line(t, level, check, node,
+		 (const char *const[]){ buf_cstr(&first), buf_cstr(&second) });
+	buf_fini(&first);
+	buf_fini(&second);
+}
+
+/* ---- findings on one host ----------------------------------------------- */
+
+struct sentence {
+	enum doctor_level level;
+	const char *check, *text, *advice;
+};
+
+/* clang-format off */
+static const struct sentence sentences[FINDING_KIND_COUNT] = {
+	[FINDING_NO_FEATURE] = { DOCTOR_PROBLEM, "kernel",
+		"the kernel of {0} has no {1}",
+		"Load its module (modprobe {2}); if there is none, install "
+		"the distribution's package of extra kernel modules, or "
+		"another kernel" },
+	[FINDING_NO_IPVS] = { DOCTOR_NOTE, "kernel",
+		"the kernel of {0} has no IPVS: nftables balances the load "
+		"there",
+		"Nothing needs to be done. To use IPVS, load its module "
+		"(modprobe ip_vs) and restart the daemon" },
+	[FINDING_NO_ESP] = { DOCTOR_NOTE, "kernel",
+		"the kernel of {0} has no ESP ({2}): it cannot take part in "
+		"encrypted networks",
+		"Load the modules xfrm_user and esp4 before such a network "
+		"is created" },
+	[FINDING_NO_CHECK] = { DOCTOR_NOTE, "host",
+		"{1} of {0} could not be checked: {2}",
+		"" },
+	[FINDING_NO_CGROUP] = { DOCTOR_PROBLEM, "cgroups",
+		"the cgroups of {0} have no controller {1}: limits and "
+		"reservations of it have no effect there",
+		"Enable it at boot (kernel argument cgroup_enable={1}), "
+		"or mount it" },
+	[FINDING_NO_FORWARDING] = { DOCTOR_PROBLEM, "forwarding",
+		"{0} forwards no packets (net.ipv4.ip_forward is 0): tasks "
+		"there reach nothing outside, and published ports do not "
+		"answer",
+		"sysctl -w net.ipv4.ip_forward=1, and remove the setting in "
+		"/etc/sysctl.conf or /etc/sysctl.d that disables it" },
+	[FINDING_FORWARD_DROPS] = { DOCTOR_PROBLEM, "firewall",
+		"the firewall of {0} drops forwarded packets: {1} has the "
+		"policy drop, and no rule of that table names {2}, which the "
+		"tasks' packets go through",
+		"Add rules that accept packets from and to the interface "
+		"{2}" },
+	[FINDING_FORWARD_REJECTS] = { DOCTOR_PROBLEM, "firewall",
+		"the firewall of {0} rejects forwarded packets: {1} ends with "
+		"a rule that rejects all, and no rule of that table names {2}, "
+		"which the tasks' packets go through",
+		"With firewalld: firewall-cmd --permanent --zone=trusted "
+		"--add-interface={2} && firewall-cmd --reload; else add rules "
+		"that accept packets from and to the interface {2}" },
+	[FINDING_NO_LAYERS] = { DOCTOR_PROBLEM, "storage",
+		"{0} cannot mount the layers of images in {1}: {2}",
+		"Put --root on a file system that overlayfs supports: "
+		"ext4, btrfs, or xfs made with ftype=1; not NFS" },
+	[FINDING_BRIDGE_FILTERED] = { DOCTOR_PROBLEM, "networks",
+		"the kernel of {0} treats bridged packets of the network in {1} "
+		"as routed ones (bridge-nf-call-iptables is 1): connections to "
+		"services time out",
+		"swarm resets it within half a minute; if it comes back, "
+		"look for a program that sets it in all namespaces" },
+	[FINDING_CONNTRACK_FULL] = { DOCTOR_PROBLEM, "conntrack",
+		"{0} tracks {1} possible connections: new ones are dropped",
+		"Raise net.netfilter.nf_conntrack_max" },
+	[FINDING_BAD_OFFLOAD] = { DOCTOR_PROBLEM, "offload",
+		"{1} of {0} has the driver {2}, which is known to send "
+		"wrong checksums inside VXLAN, and its transmit checksum "
+		"offload is on",
+		"ethtool -K {1} tx off" },
+	[FINDING_NO_DATA_ADDR] = { DOCTOR_PROBLEM, "vxlan",
+		"the data path address {1} of {0} is on none of its devices",
+		"Let it leave, and join again with --data-path-addr and one "
+		"of its addresses" },
+	[FINDING_NO_PROBES] = { DOCTOR_PROBLEM, "vxlan",
+		"{0} cannot send and receive VXLAN packets: {2}",
+		"" },
+	[FINDING_BUSY] = { DOCTOR_PROBLEM, "nodes",
+		"{0} is being examined for another client",
+		"Try again in half a minute" },
+	[FINDING_NO_REPLY] = { DOCTOR_PROBLEM, "tcp",
+		"{0} cannot connect to {1}: {2}",
+		"Allow TCP to that port, and check that a manager listens "
+		"there" },
+	[FINDING_LINK_MTU] = { DOCTOR_PROBLEM, "mtu",
+		"{1} of {0}, which has its data path address, has an MTU of "
+		"{2}: too small for an overlay network",
+		"Give it an MTU of 1350 or more" },
+	[FINDING_PORT_TAKEN] = { DOCTOR_PROBLEM, "ports",
+		"{0} does not serve a published port: {2}",
+		"" },
+	[FINDING_PORT_HELD] = { DOCTOR_PROBLEM, "ports",
+		"{1} of {0}, which every node needs, is in use by {2}",
+		"Stop it, or let it use another port; swarm takes the port "
+		"as soon as it is free" },
+	[FINDING_MANAGER_PORT_HELD] = { DOCTOR_NOTE, "ports",
+		"TCP port 2377 of {0} is in use by {2}: this node cannot "
+		"become a manager with that port",
+		"Stop it, or choose another port with --listen-addr if this "
+		"node is to be a manager" },
+};
+/* clang-format on */
+
+static bool
+any_encrypted(const struct doctor_view *v)
+{
+	for (size_t i = 0; i < v->network_count; i++)
+		if (v->networks[i].encrypted)
+			return true;
+	return false;
+}
+
+static void
+say_finding(struct tell *t, const struct doctor_node *node,
+	    const struct finding *f)
+{
+	const struct sentence *s = &sentences[f->kind];
+	enum doctor_level level = s->level;
+
+	if (f->kind == FINDING_NO_ESP && any_encrypted(t->v))
+		level = DOCTOR_PROBLEM;
+	say(t, level, s->check, node, s->text, s->advice, f->what, f->why);
+}
+
+static bool
+is_known(const struct finding *f)
+{
+	return f->kind > 0 && f->kind < FINDING_KIND_COUNT &&
+	       sentences[f->kind].text != NULL;
+}
+
+static void
+tell_host(struct tell *t, const struct doctor_node *node)
+{
+	const struct findings_body *f = node->findings;
+
+	t->bad = false;
+	for (uint32_t i = 0; i < f->findings.count && i < DOCTOR_FINDINGS_MAX;
+	     i++)
+		if (is_known(&f->findings.v[i]))
+			say_finding(t, node, &f->findings.v[i]);
+	if (!t->bad)
+		say(t, DOCTOR_OK, "host", node,
+		    "{0} has what is needed: kernel features, cgroups, "
+		    "forwarding, firewall",
+		    "", NULL, NULL);
+}
+
+static void
+tell_hosts(struct tell *t)
+{
+	for (size_t i = 0; i < t->v->count; i++) {
+		const struct doctor_node *node = &t->v->nodes[i];
+
+		if (!node->shown)
+			continue;
+		if (node->down != NULL)
+			say(t, DOCTOR_PROBLEM, "nodes", node,
+			    "{0} {1}: it was not examined",
+			    "Check the log of the daemon there (journalctl -u "
+			    "swarm), and run swarm doctor on that host to see "
+			    "whether it reaches a manager",
+			    node->down, NULL);
+		else if (node->findings == NULL)
+			say(t, DOCTOR_PROBLEM, "nodes", node,
+			    "{0} has a session with the managers, but did not "
+			    "report its findings in time",
+			    "Try again; if that fails, check the load and the "
+			    "log of the daemon there",
+			    NULL, NULL);
+		else
+			tell_host(t, node);
+	}
+}
+
+/* ---- clocks ------------------------------------------------------------- */
+
+static int64_t
+magnitude(int64_t v)
+{
+	return v < 0 ? (v == INT64_MIN ? INT64_MAX : -v) : v;
+}
+
+static void
+say_clock(struct tell *t, const struct doctor_node *node)
+{
+	struct buf by = { 0 };
+	int64_t off = magnitude(node->clock_ms);
+
+	buf_printf(&by, "%lld.%01lld s", (long long)(off / 1000),
+		   (long long)(off % 1000 / 100));
+	say(t, DOCTOR_PROBLEM, "clock", node,
+	    "the clock of {0} is {1} {2} the leader's, which affects "
+	    "certificates, logs and time limits",
+	    "Run a time service (chrony, systemd-timesyncd) on both",
+	    buf_cstr(&by), node->clock_ms < 0 ? "behind" : "ahead of");
+	buf_fini(&by);
+}
+
+static void
+tell_clocks(struct tell *t)
+{
+	int64_t most = 0;
+	struct buf by = { 0 };
+
+	t->bad = false;
+	for (size_t i = 0; i < t->v->count; i++) {
+		const struct doctor_node *node = &t->v->nodes[i];
+		int64_t off = magnitude(node->clock_ms);
+
+		if (!node->shown || !node->has_clock)
+			continue;
+		if (off > node->slack_ms + DOCTOR_CLOCK_MS)
+			say_clock(t, node);
+		else if (off + node->slack_ms > most)
+			most = off + node->slack_ms;
+	}
+	if (t->bad)
+		return;
+	buf_printf(&by, "%lld ms", (long long)most);
+	say(t, DOCTOR_OK, "clock", NULL,
+	    "no clock is more than {1} from the leader's", "", buf_cstr(&by),
+	    NULL);
+	buf_fini(&by);
+}
+
+/* ---- subnets ------------------------------------------------------------ */
+
+static bool
+overlap(const char *a, const char *b)
+{
+	uint32_t base_a, base_b;
+	unsigned bits_a, bits_b;
+
+	return subnet_parse(a, &base_a, &bits_a) &&
+	       subnet_parse(b, &base_b, &bits_b) &&
+	       base_a <= subnet_end(base_b, bits_b) &&
+	       base_b <= subnet_end(base_a, bits_a);
+}
+
+static void
+tell_clash(struct tell *t, const struct doctor_node *node,
+	   const struct doctor_network *net)
+{
+	struct buf of = { 0 };
+
+	for (uint32_t i = 0; i < node->used.count; i++) {
+		if (str_empty(net->subnet) ||
+		    !overlap(net->subnet, node->used.v[i]))
+			continue;
+		buf_clear(&of);
+		buf_printf(&of, "%s of the network %s", net->subnet, net->name);
+		say(t, DOCTOR_PROBLEM, "subnet", node,
+		    "the subnet {1} overlaps {2}, which a device or a route "
+		    "of {0} uses: tasks there do not reach one of the two",
+		    "Create the network again with another --subnet, or "
+		    "remove the address or the route",
+		    buf_cstr(&of), node->used.v[i]);
+	}
+	buf_fini(&of);
+}
+
+static void
+tell_subnets(struct tell *t)
+{
+	const struct doctor_view *v = t->v;
+
+	t->bad = false;
+	for (size_t i = 0; i < v->count; i++)
+		for (size_t k = 0; v->nodes[i].shown && k < v->network_count;
+		     k++)
+			tell_clash(t, &v->nodes[i], &v->networks[k]);
+	if (!t->bad)
+		say(t, DOCTOR_OK, "subnet", NULL,
+		    "no network's subnet clashes with one of a host", "", NULL,
+		    NULL);
+}
+
+/* ---- pairs of nodes ----------------------------------------------------- */
+
+/* The peers for which one node reports the same cause. */
+struct named {
+	struct buf names;
+	size_t count;
+	uint64_t least; /* the smallest size, in bytes */
+	uint64_t full;
+};
+
+static void
+name_peer(struct named *to, const struct doctor_node *peer)
+{
+	if (to->count++ < NAMED_MAX)
+		buf_printf(&to->names, "%s%s", to->names.len > 0 ? ", " : "",
+			   peer->hostname);
+}
+
+static const char *
+names_of(struct named *to)
+{
+	if (to->count > NAMED_MAX)
+		buf_printf(&to->names, " and %zu more", to->count - NAMED_MAX);
+	return buf_cstr(&to->names);
+}
+
+static const struct doctor_node *
+node_of(const struct doctor_view *v, const char *id)
+{
+	for (size_t i = 0; i < v->count; i++)
+		if (str_eq(v->nodes[i].id, id))
+			return &v->nodes[i];
+	return NULL;
+}
+
+static bool
+has_finding(const struct doctor_node *node, enum finding_kind kind)
+{
+	for (uint32_t i = 0; i < node->findings->findings.count; i++)
+		if (node->findings->findings.v[i].kind == kind)
+			return true;
+	return false;
+}
+
+/* Returns true if the node was examined. Only then do missing packets from or
+ * to it indicate a problem of the network. */
+static bool
+took_part(const struct doctor_node *node)
+{
+	return node != NULL && node->down == NULL && node->findings != NULL &&
+	       !has_finding(node, FINDING_BUSY);
+}
+
+static bool
+probed(const struct doctor_node *node)
+{
+	return took_part(node) && !has_finding(node, FINDING_NO_PROBES) &&
+	       !has_finding(node, FINDING_NO_DATA_ADDR) &&
+	       !has_finding(node, FINDING_LINK_MTU);
+}
+
+enum cause {
+	CAUSE_REFUSED,
+	CAUSE_NO_WAY,
+	CAUSE_REJECTED,
+	CAUSE_DROPPED,
+	CAUSE_SILENT,
+	CAUSE_NO_IMAGES,
+	CAUSE_NOTHING,
+	CAUSE_CHECKSUM,
+	CAUSE_LOST_LARGE,
+	CAUSE_BROKEN_UP,
+	CAUSE_SOME_LOST,
+	CAUSE_COUNT,
+};
+
+#define FIREWALLD(port)                                                        \
+	"; with firewalld, there: firewall-cmd --permanent --add-port=" port   \
+	" && firewall-cmd --reload"
+
+/* {1} is the list of peers, {2} the port or the size. */
+/* clang-format off */
+static const struct sentence causes[CAUSE_COUNT] = {
+	[CAUSE_REFUSED] = { DOCTOR_PROBLEM, "tcp",
+		"{0} is refused at the managers' port of {1}: nothing listens "
+		"there, or a firewall rejects it",
+		"Allow TCP port 2377 (or the --listen-addr of that manager) "
+		"to it" FIREWALLD("2377/tcp") },
+	[CAUSE_NO_WAY] = { DOCTOR_PROBLEM, "tcp",
+		"{0} has no route to the managers' port of {1}",
+		"Check the routes of {0}, and the address that the manager "
+		"advertises (--advertise-addr)" },
+	[CAUSE_REJECTED] = { DOCTOR_PROBLEM, "tcp",
+		"a firewall rejects {0} at the managers' port of {1}, or the "
+		"host has no route there",
+		"Allow TCP port 2377 (or the --listen-addr of that manager) "
+		"to it" FIREWALLD("2377/tcp") },
+	[CAUSE_DROPPED] = { DOCTOR_PROBLEM, "tcp",
+		"{0} gets no answer from the managers' port of {1}: "
+		"something drops the packets",
+		"Allow TCP port 2377 (or the --listen-addr of that manager) "
+		"to it" FIREWALLD("2377/tcp") },
+	[CAUSE_SILENT] = { DOCTOR_PROBLEM, "gossip",
+		"{0} asks {1} by gossip and gets no answer, though both "
+		"are up",
+		"Allow UDP port 7946 between them in both directions"
+		FIREWALLD("7946/udp") },
+	[CAUSE_NO_IMAGES] = { DOCTOR_PROBLEM, "images",
+		"{0} cannot connect to TCP port 7946 of {1}, and so gets no "
+		"images from there",
+		"Allow TCP port 7946 to it" FIREWALLD("7946/tcp") },
+	[CAUSE_NOTHING] = { DOCTOR_PROBLEM, "vxlan",
+		"no VXLAN packet of {1} reaches {0}: overlay networks do not "
+		"work between them",
+		"Allow UDP port {2} to {0} (with firewalld, there: "
+		"firewall-cmd --permanent --add-port={2}/udp && firewall-cmd "
+		"--reload); where the network between "
+		"them uses that port itself (as some hypervisors do), choose "
+		"another: swarm update --data-path-port" },
+	[CAUSE_CHECKSUM] = { DOCTOR_PROBLEM, "offload",
+		"packets of {1} reach {0} with wrong checksums: the network "
+		"card of the sender, or its hypervisor, does not compute "
+		"them inside VXLAN",
+		"On the sender: ethtool -K DEVICE tx off" },
+	[CAUSE_LOST_LARGE] = { DOCTOR_PROBLEM, "mtu",
+		"packets of {1} to {0} get lost if they are larger than {2}: "
+		"connections hang",
+		"Give the devices of the data path the MTU of the whole path, "
+		"or repair the network between (a smaller MTU in the middle, "
+		"or dropped ICMP)" },
+	[CAUSE_BROKEN_UP] = { DOCTOR_PROBLEM, "mtu",
+		"packets of {1} to {0} are broken up on the way if they are "
+		"larger than {2}: overlay networks are slow there, and stop "
+		"where fragments are dropped",
+		"Give the devices of the data path the MTU of the whole path" },
+	[CAUSE_SOME_LOST] = { DOCTOR_PROBLEM, "vxlan",
+		"some VXLAN packets of {1} do not reach {0}",
+		"Check the load and the error counters of the devices "
+		"between them" },
+};
+/* clang-format on */
+
+static enum cause
+tcp_cause(int64_t code)
+{
+	if (code == -ECONNREFUSED)
+		return CAUSE_REFUSED;
+	/* firewalld rejects with this error. The other host is up, because it
+	 * reported its findings. */
+	if (code == -EHOSTUNREACH)
+		return CAUSE_REJECTED;
+	if (code == -ENETUNREACH)
+		return CAUSE_NO_WAY;
+	return CAUSE_DROPPED;
+}
+
+static enum cause
+path_cause(const struct peer_finding *p)
+{
+	if (!p->sums && !p->plain)
+		return CAUSE_NOTHING;
+	if (!p->sums)
+		return CAUSE_CHECKSUM;
+	if (p->broken < p->full)
+		return CAUSE_LOST_LARGE;
+	if (p->unbroken < p->full)
+		return CAUSE_BROKEN_UP;
+	return CAUSE_SOME_LOST;
+}
+
+static void
+note(struct named *to, enum cause cause, const struct doctor_node *peer,
+     const struct peer_finding *p)
+{
+	uint64_t size = cause == CAUSE_LOST_LARGE
+				? max_u64(p->broken, p->unbroken)
+				: p->unbroken;
+
+	name_peer(&to[cause], peer);
+	if (to[cause].count == 1 || size < to[cause].least)
+		to[cause].least = size;
+	to[cause].full = max_u64(to[cause].full, p->full);
+}
+
+static void
+note_peer(const struct doctor_view *v, struct named *to,
+	  const struct doctor_node *node, const struct peer_finding *p)
+{
+	const struct doctor_node *peer = node_of(v, p->node_id);
+
+	if (!took_part(peer) || peer == node)
+		return;
+	if (p->tcp != 0)
+		note(to, tcp_cause(p->tcp), peer, p);
+	if (p->silent)
+		note(to, CAUSE_SILENT, peer, p);
+	if (p->images != 0)
+		note(to, CAUSE_NO_IMAGES, peer, p);
+	if (p->no_vxlan && probed(node) && probed(peer))
+		note(to, path_cause(p), peer, p);
+}
+
+static void
+put_word(const struct doctor_view *v, enum cause cause, const struct named *of,
+	 struct buf *out)
+{
+	if (cause == CAUSE_LOST_LARGE || cause == CAUSE_BROKEN_UP)
+		buf_printf(out, "%llu bytes (their device takes %llu)",
+			   (unsigned long long)of->least,
+			   (unsigned long long)of->full);
+	else
+		buf_printf(out, "%llu", (unsigned long long)v->data_path_port);
+}
+
+/* Sets seen[] for each cause that was reported. */
+static void
+tell_peers(struct tell *t, const struct doctor_node *node,
+	   bool seen[CAUSE_COUNT])
+{
+	struct named to[CAUSE_COUNT] = { 0 };
+	const struct findings_body *f = node->findings;
+
+	for (uint32_t i = 0; i < f->peers.count && i < DOCTOR_PEERS_MAX; i++)
+		note_peer(t->v, to, node, &f->peers.v[i]);
+	for (int c = 0; c < CAUSE_COUNT; c++) {
+		struct buf word = { 0 };
+
+		put_word(t->v, (enum cause)c, &to[c], &word);
+		if (to[c].count > 0)
+			say(t, causes[c].level, causes[c].check, node,
+			    causes[c].text, causes[c].advice, names_of(&to[c]),
+			    buf_cstr(&word));
+		seen[c] |= to[c].count > 0;
+		buf_fini(&word);
+		buf_fini(&to[c].names);
+	}
+}
+
+/* Returns the node that the user asked for; NULL: all of them. */
+static const struct doctor_node *
+only_one(const struct doctor_view *v)
+{
+	const struct doctor_node *one = NULL;
+	size_t shown = 0;
+
+	for (size_t i = 0; i < v->count; i++)
+		if (v->nodes[i].shown && shown++ == 0)
+			one = &v->nodes[i];
+	return shown < v->count ? one : NULL;
+}
+
+static void
+tell_pairs(struct tell *t)
+{
+	static const struct {
+		const char *check, *all, *one;
+	} fine[] = {
+		{ "tcp", "every node reaches every manager's port",
+		  "{0} and the other nodes reach each other, where managers "
+		  "listen" },
+		{ "gossip", "every two nodes hear each other (UDP 7946)",
+		  "{0} and the other nodes hear each other (UDP 7946)" },
+		{ "images",
+		  "every two nodes can get images from each other (TCP 7946)",
+		  "{0} and the other nodes can get images from each other (TCP "
+		  "7946)" },
+		{ "vxlan",
+		  "VXLAN packets pass between every two nodes (UDP {2}), with "
+		  "correct checksums",
+		  "VXLAN packets pass between {0} and the other nodes (UDP "
+		  "{2}), with correct checksums" },
+		{ "mtu",
+		  "the path between every two nodes carries packets as large "
+		  "as their devices do",
+		  "the path between {0} and the other nodes carries packets "
+		  "as large as their devices do" },
+	};
+	const struct doctor_node *one = only_one(t->v);
+	bool seen[CAUSE_COUNT] = { false };
+	size_t examined = 0;
+	struct buf port = { 0 };
+
+	for (size_t i = 0; i < t->v->count; i++)
+		if (took_part(&t->v->nodes[i])) {
+			tell_peers(t, &t->v->nodes[i], seen);
+			examined++;
+		}
+	buf_printf(&port, "%llu", (unsigned long long)t->v->data_path_port);
+	if (one != NULL && !took_part(one))
+		examined = 0; /* nothing is known of its network */
+	for (size_t i = 0; examined > 1 && i < ARRAY_LEN(fine); i++) {
+		bool bad = false;
+
+		for (int c = 0; c < CAUSE_COUNT; c++)
+			bad |= seen[c] &&
+			       strcmp(causes[c].check, fine[i].check) == 0;
+		/* If no packet arrives, their maximum size is unknown. */
+		if (strcmp(fine[i].check, "mtu") == 0)
+			bad |= seen[CAUSE_NOTHING];
+		if (!bad)
+			say(t, DOCTOR_OK, fine[i].check, one,
+			    one != NULL ? fine[i].one : fine[i].all, "", NULL,
+			    buf_cstr(&port));
+	}
+	buf_fini(&port);
+}
+
+/* ---- the whole report --------------------------------------------------- */
+
+static void
+put_summary(const struct tell *t)
+{
+	const struct doctor_view *v = t->v;
+	struct json w = { .out = t->out };
+	size_t examined = 0;
+
+	for (size_t i = 0; i < v->count; i++)
+		examined += took_part(&v->nodes[i]);
+	json_open(&w, '{');
+	json_key(&w, "Summary");
+	json_open(&w, '{');
+	json_put_u64(&w, "Nodes", v->count + v->left_out);
+	json_put_u64(&w, "Examined", examined);
+	json_put_u64(&w, "Problems", t->problems);
+	json_close(&w, '}');
+	json_close(&w, '}');
+	buf_putc(t->out, '\n');
+}
+
+void
+doctor_tell(const struct doctor_view *v, struct buf *out)
+{
+	struct tell t = { .v = v, .out = out };
+
+	tell_hosts(&t);
+	if (!v->alone) {
+		tell_clocks(&t);
+		tell_subnets(&t);
+		tell_pairs(&t);
+	} else if (v->why_alone != NULL) {
+		say(&t, DOCTOR_NOTE, "nodes", NULL, "{1}", "", v->why_alone,
+		    NULL);
+	}
+	if (v->left_out > 0)
+		say(&t, DOCTOR_NOTE, "nodes", NULL,
+		    "only the first " TEXT_OF(DOCTOR_PEERS_MAX) " nodes were "
+								"examined",
+		    "Examine the others with --node", NULL, NULL);
+	put_summary(&t);
+}

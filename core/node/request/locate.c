@@ -1,0 +1,126 @@
+/* locate.c - finds the node that has the container of a request. */
+#include <stdio.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/model/naming.h"
+#include "core/node/node_impl.h"
+
+static const char *
+container_of_task(const struct task *t)
+{
+	const struct container_status *c = t->status.container;
+
+	return c != NULL ? str_or(c->container_id, "") : "";
+}
+
+/* A container's name ends with the ID of its task. */
+static const struct task *
+find_by_name(const struct state *s, const char *name)
+{
+	const char *dot = strrchr(name, '.');
+
+	return dot != NULL ? state_get(s, OBJECT_TASK, dot + 1) : NULL;
+}
+
+/* One without a service has a name of its own. Returns NULL if several nodes
+ * have one of that name. */
+static const struct task *
+find_single(const struct state *s, const char *name)
+{
+	struct task_span all = state_tasks_of_service(s, "");
+	const struct task *found = NULL;
+
+	for (size_t i = 0; i < all.count; i++) {
+		if (all.v[i]->single == NULL || !str_eq(all.v[i]->name, name))
+			continue;
+		if (found != NULL)
+			return NULL;
+		found = all.v[i];
+	}
+	return found;
+}
+
+/* Returns NULL if several match. */
+static const struct task *
+find_by_id(const struct state *s, const char *id)
+{
+	const struct task *found = NULL;
+
+	for (size_t i = 0; i < state_count(s, OBJECT_TASK); i++) {
+		const struct task *t = state_at(s, OBJECT_TASK, i);
+
+		if (!str_starts(container_of_task(t), id))
+			continue;
+		if (found != NULL)
+			return NULL;
+		found = t;
+	}
+	return found;
+}
+
+static const char *
+node_of_container(const struct node *n, const char *ref)
+{
+	const struct state *s = node_state(n);
+	struct container_found here;
+	const struct task *t;
+
+	if (node_container(n, ref, &here))
+		return NULL;
+	t = find_by_name(s, ref);
+	if (t == NULL)
+		t = find_single(s, ref);
+	if (t == NULL && *ref != '\0')
+		t = find_by_id(s, ref);
+	return t != NULL ? t->node_id : NULL;
+}
+
+void
+node_exec_prefix(const char *node_id, char ret[EXEC_PREFIX_LEN + 1])
+{
+	const char *id = str_or(node_id, "");
+	size_t len = strlen(id);
+
+	for (size_t i = 0; i < EXEC_PREFIX_LEN / 2; i++)
+		(void)snprintf(ret + 2 * i, 3, "%02x",
+			       i < len ? (unsigned char)id[i] : 0);
+}
+
+static const char *
+node_of_exec(const struct node *n, const char *exec_id)
+{
+	const struct state *s = node_state(n);
+	char prefix[EXEC_PREFIX_LEN + 1];
+
+	for (size_t i = 0; i < state_count(s, OBJECT_NODE); i++) {
+		const struct node_object *o = state_at(s, OBJECT_NODE, i);
+
+		node_exec_prefix(o->head.id, prefix);
+		if (str_starts(exec_id, prefix))
+			return o->head.id;
+	}
+	return NULL;
+}
+
+bool
+node_place_of(const struct node *n, const struct request *r,
+	      struct node_place *ret)
+{
+	enum op_about about = op_row(r->op)->about;
+	const struct node_object *o;
+	const char *id;
+
+	if (about == 0 || node_state(n) == NULL)
+		return false;
+	id = about == OP_ABOUT_EXEC ? node_of_exec(n, r->target)
+				    : node_of_container(n, r->target);
+	if (str_empty(id) || str_eq(id, node_id(n)))
+		return false;
+	o = state_get(node_state(n), OBJECT_NODE, id);
+	if (o == NULL || !node_gossip_addr(o, ret->addr))
+		return false;
+	ret->node_id = o->head.id;
+	ret->hostname = str_or(o->description.hostname, o->head.id);
+	return true;
+}

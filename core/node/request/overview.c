@@ -1,0 +1,126 @@
+/*
+ * overview.c - the page of "swarm ui" shows changes at once: its
+ * questions for what has changed (core/api/overview.c) wait here
+ * until something has. Which managers are reachable is not in the tables, so
+ * they do not wait long.
+ */
+#include "core/base/mem.h"
+#include "core/base/str.h"
+#include "core/node/node_impl.h"
+
+#define WAITS_MAX 1000
+#define WAIT_MS 2000
+#define WAIT "wait"
+
+struct overview_wait {
+	struct list link;
+	struct waiter *asked; /* the request */
+	uint64_t since, until_ms;
+};
+
+static void
+wait_free(struct node *n, struct overview_wait *w)
+{
+	list_remove(&w->link);
+	n->overviews.count--;
+	waiter_free(n, w->asked);
+	mem_free(w);
+}
+
+/* The tables get the change that follows the last applied one. */
+void
+overview_changes(struct node *n, const struct changes *changes)
+{
+	for (size_t i = 0; i < changes->count; i++) {
+		enum object_type type = changes->v[i].type;
+
+		if (type == OBJECT_NODE || type == OBJECT_SERVICE ||
+		    type == OBJECT_TASK)
+			n->overviews.changed = n->disk.applied + 1;
+	}
+}
+
+bool
+overview_waits(struct node *n, const struct request *r)
+{
+	struct overview_wait *w;
+	uint64_t since;
+
+	if (r->op != OP_SWARM_OVERVIEW || !request_query_bool(r, WAIT) ||
+	    !str_to_u64(request_query(r, "since"), &since) ||
+	    since < n->overviews.changed || n->overviews.count >= WAITS_MAX)
+		return false;
+	w = mem_new(sizeof(*w));
+	w->asked = waiter_new(n, r);
+	w->since = since;
+	w->until_ms = n->now.mono_ms + WAIT_MS;
+	list_append(&n->overviews.list, &w->link);
+	n->overviews.count++;
+	return true;
+}
+
+static void
+answer(struct node *n, struct overview_wait *w)
+{
+	struct request *r = &w->asked->request;
+
+	r->query = kvs_with(&r->query, &w->asked->arena, WAIT, NULL);
+	if (n->controllers != NULL)
+		request_decide(n, r, NULL);
+	else /* this manager is not the leader any more */
+		request_again(n, r->id,
+			      (r->id & REQUEST_FOREIGN) != 0 ? NULL
+							     : waiter_new(n, r),
+			      false);
+	wait_free(n, w);
+}
+
+void
+overview_step(struct node *n)
+{
+	list_each_safe (it, tmp, &n->overviews.list) {
+		struct overview_wait *w =
+			container_of(it, struct overview_wait, link);
+
+		if (w->since < n->overviews.changed ||
+		    w->until_ms <= n->now.mono_ms || n->controllers == NULL)
+			answer(n, w);
+	}
+}
+
+uint64_t
+overview_deadline(const struct node *n)
+{
+	uint64_t at = UINT64_MAX;
+
+	list_each (it, &n->overviews.list)
+		at = min_u64(
+			at,
+			container_of(it, struct overview_wait, link)->until_ms);
+	return at;
+}
+
+void
+overview_gone(struct node *n, uint64_t request_id)
+{
+	list_each_safe (it, tmp, &n->overviews.list) {
+		struct overview_wait *w =
+			container_of(it, struct overview_wait, link);
+
+		if (w->asked->request.id == request_id)
+			wait_free(n, w);
+	}
+}
+
+void
+overview_init(struct node *n)
+{
+	list_init(&n->overviews.list);
+}
+
+void
+overview_fini(struct node *n)
+{
+	list_each_safe (it, tmp, &n->overviews.list)
+		wait_free(n, container_of(it, struct overview_wait, link));
+}

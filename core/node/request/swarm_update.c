@@ -1,0 +1,217 @@
+/*
+ * swarm_update.c - `swarm update` and key rotation. Before such a
+ * request can be decided, it may need random bytes, a new root certificate, or
+ * a check and a cross-signature of a root certificate that the user provides.
+ * core/api/ca.c decides what changes.
+ */
+#include <string.h>
+
+#include "core/base/check.h"
+#include "core/base/mem.h"
+#include "core/base/str.h"
+#include "core/node/node_impl.h"
+
+#define UPDATES_MAX 16 /* updates in progress */
+/* Validity required of a provided root. */
+#define ROOT_LEAST_NS (365 * 24 * 3600 * NS_PER_S)
+
+struct swarm_update {
+	struct list link;
+	struct arena arena; /* wiped */
+	struct request request;
+	struct update_params params;
+	struct control_secrets secrets;
+	struct root_ca root;
+	uint64_t order;
+};
+
+static void
+update_free(struct node *n, struct swarm_update *u)
+{
+	list_remove(&u->link);
+	n->swarm_updates.count--;
+	trust_forget(n, u->order);
+	arena_wipe(&u->arena);
+	mem_wipe(u, sizeof(*u));
+	mem_free(u);
+}
+
+static void
+refuse(struct node *n, struct swarm_update *u, int status, const char *why)
+{
+	effect_error(n, u->request.id, status, "%s", why);
+	update_free(n, u);
+}
+
+/* Everything is available: decides the request. */
+static void
+finish(struct node *n, struct swarm_update *u)
+{
+	request_decide(n, &u->request, &u->secrets);
+	update_free(n, u);
+}
+
+/* Returns false if this node is no longer the leader. The request is retried
+ * with the next one then. */
+static bool
+is_still_leader(struct node *n, struct swarm_update *u)
+{
+	struct waiter *again = NULL;
+
+	if (n->controllers != NULL)
+		return true;
+	if (u->request.id != 0) {
+		if ((u->request.id & REQUEST_FOREIGN) == 0)
+			again = waiter_new(n, &u->request);
+		request_again(n, u->request.id, again, false);
+	}
+	update_free(n, u);
+	return false;
+}
+
+static void
+on_cross_signed(struct node *n, void *ctx, const struct trust_report *r)
+{
+	struct swarm_update *u = ctx;
+
+	u->order = 0;
+	if (!is_still_leader(n, u))
+		return;
+	if (r->err != NULL) {
+		refuse(n, u, 500, r->err);
+		return;
+	}
+	u->secrets.root = &u->root;
+	u->secrets.cross_signed = arena_strdup(&u->arena, r->cert);
+	finish(n, u);
+}
+
+static struct bytes
+keep(struct arena *a, const struct bytes *b)
+{
+	struct bytes copy = { NULL, b->len };
+
+	if (b->len > 0)
+		copy.p = arena_dup(a, b->p, b->len);
+	return copy;
+}
+
+static void
+cross_sign(struct node *n, struct swarm_update *u, const struct trust_report *r)
+{
+	const struct root_ca *now = &state_cluster(n->state)->root;
+	struct arena *a = &u->arena;
+
+	u->root.cert = arena_strdup(
+		a, u->params.root == ROOT_NEW ? r->cert : u->params.cert);
+	u->root.key = keep(a, &r->key);
+	u->root.digest = arena_strdup(a, r->digest);
+	u->root.subject = keep(a, &r->issuer_subject);
+	u->root.public_key = keep(a, &r->issuer_public_key);
+	u->order = trust_ask(n,
+			     &(struct trust_order){ .verb = TRUST_CROSS_SIGN,
+						    .key = now->key,
+						    .cert = now->cert,
+						    .root2 = u->root.cert },
+			     on_cross_signed, u);
+}
+
+static void
+on_made(struct node *n, void *ctx, const struct trust_report *r)
+{
+	struct swarm_update *u = ctx;
+
+	u->order = 0;
+	if (!is_still_leader(n, u))
+		return;
+	if (r->err != NULL) {
+		refuse(n, u, 400, r->err);
+		return;
+	}
+	_Static_assert(sizeof(u->secrets.random) == sizeof(r->random), "all");
+	memcpy(u->secrets.random, r->random, sizeof(r->random));
+	if (u->params.root == ROOT_AS_IS)
+		finish(n, u);
+	else if (u->params.root == ROOT_GIVEN &&
+		 r->not_after < n->now.wall_ns + ROOT_LEAST_NS)
+		refuse(n, u, 400,
+		       "invalid cluster specification: the CA certificate "
+		       "must be good for a year at least");
+	else
+		cross_sign(n, u, r);
+}
+
+static void
+start(struct node *n, struct swarm_update *u)
+{
+	struct trust_order o = { .verb = TRUST_INSPECT };
+
+	switch (u->params.root) {
+	case ROOT_AS_IS: /* only for the random bytes in the report */
+		o.cert = state_cluster(n->state)->root.cert;
+		break;
+	case ROOT_GIVEN:
+		o.cert = u->params.cert;
+		o.key.p = (const uint8_t *)u->params.key;
+		o.key.len = strlen(u->params.key);
+		break;
+	case ROOT_NEW:
+		o.verb = TRUST_MAKE_ROOT;
+		break;
+	}
+	u->order = trust_ask(n, &o, on_made, u);
+}
+
+void
+swarm_update(struct node *n, const struct request *r)
+{
+	struct control_env env = request_env(n);
+	struct control_reply reply = { 0 };
+	struct swarm_update *u;
+
+	if (n->swarm_updates.count >= UPDATES_MAX) {
+		effect_error(n, r->id, 503,
+			     "%d updates of the cluster are at work already: "
+			     "try again later",
+			     UPDATES_MAX);
+		return;
+	}
+	u = mem_new(sizeof(*u));
+	arena_init(&u->arena);
+	list_append(&n->swarm_updates.list, &u->link);
+	n->swarm_updates.count++;
+	request_copy(r, &u->arena, &u->request);
+	if (control_update_read(&env, &u->request, &u->arena, &u->params,
+				&reply)) {
+		start(n, u);
+	} else {
+		effect_reply(n, r->id, reply.status, &reply.body);
+		update_free(n, u);
+	}
+	control_reply_fini(&reply);
+}
+
+void
+swarm_update_gone(struct node *n, uint64_t request_id)
+{
+	list_each (it, &n->swarm_updates.list) {
+		struct swarm_update *u =
+			container_of(it, struct swarm_update, link);
+
+		if (u->request.id == request_id)
+			u->request.id = 0;
+	}
+}
+
+void
+swarm_update_init(struct node *n)
+{
+	list_init(&n->swarm_updates.list);
+}
+
+void
+swarm_update_fini(struct node *n)
+{
+	list_each_safe (it, tmp, &n->swarm_updates.list)
+		update_free(n, container_of(it, struct swarm_update, link));
+}

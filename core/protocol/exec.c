@@ -1,0 +1,62 @@
+/* exec.c - the field tables of exec.h. */
+#include "core/protocol/exec.h"
+
+#include "core/codec/fields.h"
+
+/* clang-format off */
+#define THIS struct exec_config
+TYPE(exec_config, "ExecConfig",
+	BOOL(attach_stdin, "AttachStdin", 1, OMIT),
+	BOOL(attach_stdout, "AttachStdout", 2, OMIT),
+	BOOL(attach_stderr, "AttachStderr", 3, OMIT),
+	BOOL(tty, "Tty", 4, OMIT),
+	BOOL(privileged, "Privileged", 5, OMIT),
+	STRING(detach_keys, "DetachKeys", 6, OMIT),
+	STRING(user, "User", 7, OMIT),
+	STRING(working_dir, "WorkingDir", 8, OMIT),
+	STRINGS(env, "Env", 9, OMIT),
+	STRINGS(cmd, "Cmd", 10, OMIT),
+	BOOL(hang_up, "HangUp", 11, OMIT),
+	BOOL(marks_end, "MarksEnd", 12, OMIT));
+#undef THIS
+
+#define THIS struct exec_start
+TYPE(exec_start, "ExecStartConfig",
+	BOOL(detach, "Detach", 1, OMIT),
+	BOOL(tty, "Tty", 2, OMIT));
+#undef THIS
+
+#define THIS struct exec_order
+TYPE(exec_order, "ExecOrder",
+	STRING(run, "Run", 1, 0),
+	STRING(task_id, "TaskID", 2, 0),
+	STRING(runtime, "Runtime", 3, 0),
+	STRUCT(config, "Config", 4, 0, exec_config),
+	BOOL(detach, "Detach", 5, OMIT),
+	BYTES(typed, "Typed", 6, OMIT),
+	BOOL(attach, "Attach", 7, OMIT),
+	BOOL(stdin_once, "StdinOnce", 8, OMIT),
+	STRING(head, "Head", 9, OMIT),
+	STRING(root, "Root", 10, OMIT),
+	BOOL(awaits_start, "AwaitsStart", 11, OMIT));
+#undef THIS
+
+#define THIS struct files_order
+TYPE(files_order, "FilesOrder",
+	STRING(run, "Run", 1, 0),
+	STRING(task_id, "TaskID", 2, 0),
+	BYTES(request, "Request", 3, OMIT));
+#undef THIS
+
+#define THIS struct forward_order
+TYPE(forward_order, "ForwardOrder",
+	U64(port, "Port", 1, 0),
+	BYTES(typed, "Typed", 2, OMIT));
+#undef THIS
+/* clang-format on */
+
+bool
+exec_has_frames(const struct exec_config *c)
+{
+	return !c->tty || c->marks_end;
+}

@@ -1,0 +1,69 @@
+/*
+ * exec.h - commands that clients run in containers, as with "docker exec": the
+ * bodies of Docker's requests, and the order for the process that runs one
+ * (exec/inside.h).
+ */
+#ifndef CORE_PROTOCOL_EXEC_H
+#define CORE_PROTOCOL_EXEC_H
+
+#include "core/codec/type.h"
+
+/* POST /containers/{id}/exec */
+struct exec_config {
+	bool attach_stdin, attach_stdout, attach_stderr;
+	bool tty;
+	bool privileged;
+	/* Its terminal hangs up when the client is gone, as one of ssh does.
+	 * Not Docker's, whose commands go on. */
+	bool hang_up;
+	/* All output has frames, also that of a terminal, and an empty frame is
+	 * its end. Not Docker's, whose clients cannot tell the end from a
+	 * connection that broke. */
+	bool marks_end;
+	const char *detach_keys; /* "ctrl-p,ctrl-q"; NULL: that */
+	const char *user;	 /* NULL: the container's */
+	const char *working_dir; /* NULL: the container's */
+	struct strings env;
+	struct strings cmd;
+};
+
+bool exec_has_frames(const struct exec_config *c);
+
+/* POST /exec/{id}/start */
+struct exec_start {
+	bool detach;
+	bool tty;
+};
+
+struct exec_order {
+	const char *run; /* directory RUN */
+	const char *task_id;
+	const char *runtime; /* path of the program */
+	struct exec_config config;
+	bool detach;	  /* it has no client */
+	bool attach;	  /* to the container's own process; cmd is empty */
+	bool stdin_once;  /* attach: its input ends with that of the client */
+	const char *head; /* attach: the answer's header; sent when it is so */
+	struct bytes typed; /* input that the client has sent already */
+	const char *root;   /* attach: directory ROOT */
+	bool awaits_start;  /* attach: may wait for the next start */
+};
+
+/* For the process that connects a client with a port of a container. */
+struct forward_order {
+	uint64_t port;
+	struct bytes typed; /* as above */
+};
+
+/* For the process that copies files from or to a container. */
+struct files_order {
+	const char *run; /* directory RUN */
+	const char *task_id;
+	struct bytes request; /* what has come of it */
+};
+
+extern const struct type files_order_type;
+extern const struct type exec_config_type, exec_start_type, exec_order_type,
+	forward_order_type;
+
+#endif

@@ -1,0 +1,387 @@
+/*
+ * op.c - the table of the API's operations, and finding an operation by its
+ * path.
+ */
+#include "core/protocol/op.h"
+
+#include <string.h>
+
+#include "core/base/base.h"
+#include "core/base/check.h"
+
+/* clang-format off */
+#define ROUTES(...) .routes = { __VA_ARGS__ }
+#define ROW(part, who, what, how, locked) \
+	.at = OP_AT_##part, .by = OP_BY_##who, .changes = OP_CHANGES_##what, \
+	.forward = OP_FORWARD_##how, .when_locked = locked
+#define WORKS true
+#define REFUSED false
+#define JSON .reads_json = true
+#define ENTERS_SWARM .enters_swarm = true
+#define STREAMS .streams = true
+#define RAW_BODY .raw_body = true
+#define SEES_MANAGERS .sees_managers = true
+#define SIZED .sized = true
+#define FROM_WORKERS .from_workers = true
+#define PARTS(what) .parts = OP_##what##_PARTS
+#define ABOUT(what) .about = OP_ABOUT_##what
+#define STRICT(...) .strict = { __VA_ARGS__ }
+
+/* ROW(handler, who answers, what changes, how it is forwarded, when locked) */
+static const struct op_row rows[] = {
+	[OP_PING] = {
+		/* OPTIONS applies to every path. The server tells it from a
+		 * ping by the method. */
+		ROUTES("GET /_ping", "HEAD /_ping", "OPTIONS /{name}"),
+		ROW(SERVER, ASKED, NOTHING, NEVER, WORKS) },
+	[OP_VERSION] = { ROUTES("GET /version"),
+		ROW(CONTROL, ASKED, NOTHING, NEVER, WORKS) },
+	[OP_INFO] = { ROUTES("GET /info"),
+		ROW(CONTROL, ASKED, NOTHING, NEVER, WORKS) },
+	[OP_EVENTS] = { ROUTES("GET /events"),
+		ROW(NODE, ASKED, NOTHING, NEVER, WORKS), STREAMS },
+	[OP_METRICS] = { ROUTES("GET /metrics"),
+		ROW(METRICS, ASKED, NOTHING, NEVER, WORKS) },
+	[OP_SYSTEM_DF] = { ROUTES("GET /system/df"),
+		ROW(USAGE, ASKED, NOTHING, NEVER, WORKS) },
+	[OP_AUTH] = { ROUTES("POST /auth"),
+		ROW(REGISTRY, ASKED, NOTHING, NEVER, WORKS), JSON },
+
+	[OP_SWARM_INSPECT] = { ROUTES("GET /swarm"),
+		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED) },
+	[OP_SWARM_INIT] = { ROUTES("POST /swarm/init"),
+		ROW(NODE, ASKED, HOST, NEVER, REFUSED), JSON, ENTERS_SWARM },
+	[OP_SWARM_JOIN] = { ROUTES("POST /swarm/join"),
+		ROW(NODE, ASKED, HOST, NEVER, REFUSED), JSON, ENTERS_SWARM },
+	[OP_SWARM_LEAVE] = { ROUTES("POST /swarm/leave"),
+		ROW(NODE, ASKED, HOST, NEVER, WORKS) },
+	[OP_SWARM_UPDATE] = { ROUTES("POST /swarm/update"),
+		ROW(NODE, LEADER, SWARM, REQUEST, REFUSED), JSON,
+		STRICT("rotateWorkerToken", "rotateManagerToken",
+		       "rotateManagerUnlockKey") },
+	[OP_SWARM_UNLOCK_KEY] = { ROUTES("GET /swarm/unlockkey"),
+		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED) },
+	[OP_SWARM_UNLOCK] = { ROUTES("POST /swarm/unlock"),
+		ROW(NODE, ASKED, HOST, NEVER, WORKS), JSON },
+	[OP_SWARM_DOCTOR] = { ROUTES("GET /swarm/doctor"),
+		ROW(NODE, LEADER_OR_ASKED, NOTHING, REQUEST, WORKS) },
+
+	[OP_SWARM_OVERVIEW] = { ROUTES("GET /swarm/overview"),
+		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED),
+		SEES_MANAGERS },
+
+	[OP_NODE_LIST] = { ROUTES("GET /nodes"),
+		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED),
+		SEES_MANAGERS },
+	[OP_NODE_INSPECT] = { ROUTES("GET /nodes/{id}"),
+		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED),
+		SEES_MANAGERS },
+	[OP_NODE_UPDATE] = { ROUTES("POST /nodes/{id}/update"),
+		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED), JSON,
+		SEES_MANAGERS },
+	[OP_NODE_REMOVE] = { ROUTES("DELETE /nodes/{id}"),
+		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED) },
+
+	[OP_SERVICE_LIST] = { ROUTES("GET /services"),
+		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED),
+		STRICT("status") },
+	[OP_SERVICE_CREATE] = { ROUTES("POST /services/create"),
+		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED), JSON,
+		PARTS(USES) },
+	[OP_SERVICE_INSPECT] = { ROUTES("GET /services/{id}"),
+		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED),
+		STRICT("insertDefaults") },
+	[OP_SERVICE_UPDATE] = { ROUTES("POST /services/{id}/update"),
+		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED), JSON,
+		PARTS(USES) },
+	[OP_SERVICE_REMOVE] = { ROUTES("DELETE /services/{id}"),
+		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED) },
+	[OP_SERVICE_REBALANCE] = { ROUTES("POST /services/{id}/rebalance"),
+		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED) },
+	[OP_SERVICE_LOGS] = { ROUTES("GET /services/{id}/logs"),
+		ROW(NODE, LEADER, NOTHING, REQUEST, REFUSED), STREAMS },
+
+	[OP_TASK_LIST] = { ROUTES("GET /tasks"),
+		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED) },
+	[OP_TASK_INSPECT] = { ROUTES("GET /tasks/{id}"),
+		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED) },
+	[OP_TASK_LOGS] = { ROUTES("GET /tasks/{id}/logs"),
+		ROW(NODE, LEADER, NOTHING, REQUEST, REFUSED), STREAMS },
+
+	[OP_NETWORK_LIST] = { ROUTES("GET /networks", "GET /networks/"),
+		ROW(CONTROL, LEADER_OR_ASKED, NOTHING, REQUEST, WORKS),
+		FROM_WORKERS },
+	[OP_NETWORK_INSPECT] = { ROUTES("GET /networks/{id}"),
+		ROW(CONTROL, LEADER_OR_ASKED, NOTHING, REQUEST, WORKS),
+		STRICT("verbose"),
+		FROM_WORKERS },
+	[OP_NETWORK_CREATE] = { ROUTES("POST /networks/create"),
+		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED), JSON,
+		FROM_WORKERS },
+	[OP_NETWORK_REMOVE] = { ROUTES("DELETE /networks/{id}"),
+		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED),
+		PARTS(REMOVES),
+		FROM_WORKERS },
+	[OP_NETWORK_PRUNE] = { ROUTES("POST /networks/prune"),
+		ROW(CONTROL, LEADER_OR_ASKED, SWARM, REQUEST, REFUSED),
+		PARTS(REMOVES),
+		FROM_WORKERS },
+	[OP_NETWORK_CONNECT] = { ROUTES("POST /networks/{id}/connect"),
+		ROW(NODE, ASKED, SWARM, ATTACH, REFUSED), JSON,
+		PARTS(USES) },
+	[OP_NETWORK_DISCONNECT] = { ROUTES("POST /networks/{id}/disconnect"),
+		ROW(NODE, ASKED, SWARM, ATTACH, REFUSED), JSON },
+
+	[OP_REGISTRY_LIST] = { ROUTES("GET /registries"),
+		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED) },
+	[OP_REGISTRY_ADD] = { ROUTES("POST /registries/create"),
+		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED), JSON },
+	[OP_REGISTRY_REMOVE] = { ROUTES("DELETE /registries/{id}"),
+		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED) },
+
+	[OP_SECRET_LIST] = { ROUTES("GET /secrets"),
+		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED) },
+	[OP_CONFIG_LIST] = { ROUTES("GET /configs"),
+		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED) },
+
+	[OP_SECRET_INSPECT] = { ROUTES("GET /secrets/{id}"),
+		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED) },
+	[OP_SECRET_CREATE] = { ROUTES("POST /secrets/create"),
+		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED), JSON },
+	[OP_SECRET_UPDATE] = { ROUTES("POST /secrets/{id}/update"),
+		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED), JSON,
+		PARTS(REMOVES) },
+	[OP_SECRET_REMOVE] = { ROUTES("DELETE /secrets/{id}"),
+		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED),
+		PARTS(REMOVES) },
+	[OP_CONFIG_INSPECT] = { ROUTES("GET /configs/{id}"),
+		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED) },
+	[OP_CONFIG_CREATE] = { ROUTES("POST /configs/create"),
+		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED), JSON },
+	[OP_CONFIG_UPDATE] = { ROUTES("POST /configs/{id}/update"),
+		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED), JSON,
+		PARTS(REMOVES) },
+	[OP_CONFIG_REMOVE] = { ROUTES("DELETE /configs/{id}"),
+		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED),
+		PARTS(REMOVES) },
+	[OP_CONTENT] = {
+		ROW(NODE, ASKED, NOTHING, ATTACH, REFUSED) },
+
+	[OP_STACK_DEPLOY] = { ROUTES("POST /stacks/{id}/deploy"),
+		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED), JSON,
+		STRICT("dry-run", "prune"), PARTS(USES_AND_REMOVES) },
+	[OP_STACK_REMOVE] = { ROUTES("DELETE /stacks/{id}"),
+		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED),
+		PARTS(USES_AND_REMOVES) },
+
+	[OP_CONTAINER_LIST] = { ROUTES("GET /containers/json"),
+		ROW(NODE, ASKED, NOTHING, NEVER, WORKS), SIZED },
+	[OP_CONTAINER_INSPECT] = { ROUTES("GET /containers/{id}/json"),
+		ROW(NODE, ASKED, NOTHING, NEVER, WORKS), SIZED,
+		ABOUT(CONTAINER) },
+	[OP_CONTAINER_LOGS] = { ROUTES("GET /containers/{id}/logs"),
+		ROW(NODE, ASKED, NOTHING, NEVER, WORKS), STREAMS,
+		ABOUT(CONTAINER) },
+
+	[OP_IMAGE_LIST] = { ROUTES("GET /images/json"),
+		ROW(IMAGES, ASKED, NOTHING, NEVER, WORKS) },
+	[OP_IMAGE_INSPECT] = { ROUTES("GET /images/{name}/json"),
+		ROW(IMAGES, ASKED, NOTHING, NEVER, WORKS) },
+	[OP_IMAGE_LOAD] = { ROUTES("POST /images/load"),
+		ROW(UPLOAD, ASKED, HOST, NEVER, WORKS) },
+	[OP_IMAGE_PULL] = { ROUTES("POST /images/create"),
+		ROW(PULL, ASKED, HOST, NEVER, WORKS) },
+	[OP_IMAGE_IMPORT] = {
+		ROW(UPLOAD, ASKED, HOST, NEVER, WORKS) },
+	[OP_IMAGE_HISTORY] = { ROUTES("GET /images/{name}/history"),
+		ROW(IMAGES, ASKED, NOTHING, NEVER, WORKS) },
+	[OP_IMAGE_TAG] = { ROUTES("POST /images/{name}/tag"),
+		ROW(IMAGES, ASKED, HOST, NEVER, WORKS) },
+	[OP_IMAGE_SAVE] = { ROUTES("GET /images/get", "GET /images/{name}/get"),
+		ROW(SEND, ASKED, NOTHING, NEVER, WORKS), STREAMS },
+	[OP_IMAGE_PUSH] = { ROUTES("POST /images/{name}/push"),
+		ROW(SEND, ASKED, HOST, NEVER, WORKS) },
+	[OP_IMAGE_REMOVE] = { ROUTES("DELETE /images/{name}"),
+		ROW(IMAGES, ASKED, HOST, NEVER, WORKS) },
+	[OP_IMAGE_PRUNE] = { ROUTES("POST /images/prune"),
+		ROW(IMAGES, ASKED, HOST, NEVER, WORKS) },
+	[OP_DISTRIBUTION] = { ROUTES("GET /distribution/{name}/json"),
+		ROW(REGISTRY, ASKED, NOTHING, NEVER, WORKS) },
+
+	[OP_VOLUME_LIST] = { ROUTES("GET /volumes"),
+		ROW(VOLUMES, ASKED, NOTHING, NEVER, WORKS) },
+	[OP_VOLUME_INSPECT] = { ROUTES("GET /volumes/{id}"),
+		ROW(VOLUMES, ASKED, NOTHING, NEVER, WORKS) },
+	[OP_VOLUME_REMOVE] = { ROUTES("DELETE /volumes/{id}"),
+		ROW(VOLUMES, ASKED, HOST, NEVER, WORKS) },
+
+	[OP_VOLUME_CREATE] = { ROUTES("POST /volumes/create"),
+		ROW(VOLUMES, ASKED, HOST, NEVER, WORKS), JSON },
+	[OP_VOLUME_PRUNE] = { ROUTES("POST /volumes/prune"),
+		ROW(VOLUMES, ASKED, HOST, NEVER, WORKS) },
+	[OP_SWARM_VOLUMES] = { ROUTES("GET /swarm/volumes"),
+		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED) },
+
+	[OP_CONTAINER_TOP] = { ROUTES("GET /containers/{id}/top"),
+		ROW(CONTAINER, ASKED, NOTHING, NEVER, WORKS),
+		ABOUT(CONTAINER) },
+	[OP_CONTAINER_STATS] = { ROUTES("GET /containers/{id}/stats"),
+		ROW(CONTAINER, ASKED, NOTHING, NEVER, WORKS), STREAMS,
+		ABOUT(CONTAINER) },
+	[OP_CONTAINER_KILL] = { ROUTES("POST /containers/{id}/kill"),
+		ROW(NODE, ASKED, HOST, NEVER, WORKS), ABOUT(CONTAINER) },
+	[OP_CONTAINER_PAUSE] = { ROUTES("POST /containers/{id}/pause"),
+		ROW(NODE, ASKED, HOST, NEVER, WORKS), ABOUT(CONTAINER) },
+	[OP_CONTAINER_UNPAUSE] = { ROUTES("POST /containers/{id}/unpause"),
+		ROW(NODE, ASKED, HOST, NEVER, WORKS), ABOUT(CONTAINER) },
+	[OP_CONTAINER_STOP] = { ROUTES("POST /containers/{id}/stop"),
+		ROW(NODE, ASKED, HOST, NEVER, WORKS), ABOUT(CONTAINER) },
+	[OP_CONTAINER_RESTART] = { ROUTES("POST /containers/{id}/restart"),
+		ROW(NODE, ASKED, HOST, NEVER, WORKS), ABOUT(CONTAINER) },
+	[OP_CONTAINER_START] = { ROUTES("POST /containers/{id}/start"),
+		ROW(NODE, ASKED, HOST, NEVER, WORKS), ABOUT(CONTAINER) },
+	[OP_CONTAINER_WAIT] = { ROUTES("POST /containers/{id}/wait"),
+		ROW(NODE, ASKED, HOST, NEVER, WORKS), STREAMS,
+		ABOUT(CONTAINER) },
+	[OP_CONTAINER_FORWARD] = { ROUTES("POST /containers/{id}/forward"),
+		ROW(CONTAINER, ASKED, HOST, NEVER, WORKS), ABOUT(CONTAINER) },
+	[OP_ARCHIVE_READ] = {
+		ROUTES("GET /containers/{id}/archive",
+		       "HEAD /containers/{id}/archive"),
+		ROW(FILES, ASKED, NOTHING, NEVER, WORKS), ABOUT(CONTAINER) },
+	[OP_ARCHIVE_WRITE] = { ROUTES("PUT /containers/{id}/archive"),
+		ROW(FILES, ASKED, HOST, NEVER, WORKS), RAW_BODY,
+		ABOUT(CONTAINER) },
+	[OP_CONTAINER_EXPORT] = { ROUTES("GET /containers/{id}/export"),
+		ROW(FILES, ASKED, NOTHING, NEVER, WORKS), ABOUT(CONTAINER) },
+	[OP_CONTAINER_CHANGES] = { ROUTES("GET /containers/{id}/changes"),
+		ROW(FILES, ASKED, NOTHING, NEVER, WORKS), ABOUT(CONTAINER) },
+	[OP_CONTAINER_CREATE] = { ROUTES("POST /containers/create"),
+		ROW(NODE, ASKED, SWARM, ATTACH, REFUSED), JSON, PARTS(USES) },
+	[OP_CONTAINER_REMOVE] = { ROUTES("DELETE /containers/{id}"),
+		ROW(NODE, ASKED, SWARM, ATTACH, REFUSED), ABOUT(CONTAINER) },
+	[OP_CONTAINER_RENAME] = { ROUTES("POST /containers/{id}/rename"),
+		ROW(NODE, ASKED, SWARM, ATTACH, REFUSED), ABOUT(CONTAINER) },
+	[OP_CONTAINER_UPDATE] = { ROUTES("POST /containers/{id}/update"),
+		ROW(NODE, ASKED, SWARM, ATTACH, REFUSED), JSON,
+		ABOUT(CONTAINER) },
+	[OP_CONTAINER_ATTACH] = { ROUTES("POST /containers/{id}/attach"),
+		ROW(CONTAINER, ASKED, HOST, NEVER, WORKS), ABOUT(CONTAINER) },
+	[OP_CONTAINER_RESIZE] = { ROUTES("POST /containers/{id}/resize"),
+		ROW(CONTAINER, ASKED, HOST, NEVER, WORKS), ABOUT(CONTAINER) },
+	[OP_TASK_CREATE] = { ROUTES("POST /tasks/create"),
+		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED), JSON,
+		PARTS(USES) },
+	[OP_TASK_REMOVE] = { ROUTES("DELETE /tasks/{id}"),
+		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED) },
+	[OP_CONTAINER_PRUNE] = { ROUTES("POST /containers/prune"),
+		ROW(NODE, ASKED, HOST, NEVER, WORKS) },
+	[OP_BUILD_PRUNE] = { ROUTES("POST /build/prune"),
+		ROW(CONTAINER, ASKED, HOST, NEVER, WORKS) },
+	[OP_PLUGIN_LIST] = { ROUTES("GET /plugins"),
+		ROW(CONTAINER, ASKED, NOTHING, NEVER, WORKS) },
+
+	[OP_EXEC_CREATE] = { ROUTES("POST /containers/{id}/exec"),
+		ROW(EXEC, ASKED, HOST, NEVER, WORKS), JSON, ABOUT(CONTAINER) },
+	[OP_EXEC_START] = { ROUTES("POST /exec/{id}/start"),
+		ROW(EXEC, ASKED, HOST, NEVER, WORKS), JSON, ABOUT(EXEC) },
+	[OP_EXEC_RESIZE] = { ROUTES("POST /exec/{id}/resize"),
+		ROW(EXEC, ASKED, HOST, NEVER, WORKS), ABOUT(EXEC) },
+	[OP_EXEC_INSPECT] = { ROUTES("GET /exec/{id}/json"),
+		ROW(EXEC, ASKED, NOTHING, NEVER, WORKS), ABOUT(EXEC) },
+
+	[OP_IMAGE_SOURCES] = {
+		ROW(NODE, ASKED, NOTHING, ATTACH, REFUSED) },
+
+	/* Its routes are in refusals[]. */
+	[OP_NOT_SUPPORTED] = {
+		ROW(CONTROL, ASKED, NOTHING, NEVER, WORKS) },
+};
+_Static_assert(ARRAY_LEN(rows) == OP_END, "the last operation has no row");
+/* clang-format on */
+
+/* Docker's routes that are refused with a reason instead of a 404. */
+static const struct refusal {
+	const char *route, *what;
+} refusals[] = {
+	{ "POST /commit", "making images of containers" },
+	{ "POST /build", "building images" },
+	{ "GET /images/search", "searching registries" },
+};
+
+const struct op_row *
+op_row(enum op op)
+{
+	static const struct op_row none;
+
+	return (size_t)op < ARRAY_LEN(rows) ? &rows[op] : &none;
+}
+
+/* Returns whether the path matches. ret gets the part that matches the
+ * braces. */
+static bool
+match_path(const char *pattern, const char *path, size_t len,
+	   struct op_match *ret)
+{
+	const char *open = strchr(pattern, '{');
+	const char *close, *tail;
+	size_t head_len, tail_len;
+	bool many;
+
+	if (!open)
+		return strlen(pattern) == len && !memcmp(pattern, path, len);
+	close = strchr(open, '}');
+	check(close);
+	tail = close + 1;
+	many = open[1] == 'n';
+	head_len = (size_t)(open - pattern);
+	tail_len = strlen(tail);
+	if (len <= head_len + tail_len ||
+	    memcmp(path, pattern, head_len) != 0 ||
+	    memcmp(path + len - tail_len, tail, tail_len) != 0)
+		return false;
+	ret->arg = path + head_len;
+	ret->arg_len = len - head_len - tail_len;
+	return many || !memchr(ret->arg, '/', ret->arg_len);
+}
+
+static bool
+match(const char *route, const char *method, const char *path, size_t len,
+      struct op_match *ret)
+{
+	size_t method_len = strlen(method);
+
+	*ret = (struct op_match){ 0 };
+	return !strncmp(route, method, method_len) &&
+	       route[method_len] == ' ' &&
+	       match_path(route + method_len + 1, path, len, ret);
+}
+
+static bool
+match_row(const struct op_row *row, const char *method, const char *path,
+	  size_t len, struct op_match *ret)
+{
+	for (size_t i = 0; i < OP_ROUTES_MAX && row->routes[i] != NULL; i++)
+		if (match(row->routes[i], method, path, len, ret))
+			return true;
+	return false;
+}
+
+bool
+op_find(const char *method, const char *path, size_t len, struct op_match *ret)
+{
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		if (!match_row(&rows[i], method, path, len, ret))
+			continue;
+		ret->op = (enum op)i;
+		return true;
+	}
+	for (size_t i = 0; i < ARRAY_LEN(refusals); i++) {
+		if (!match(refusals[i].route, method, path, len, ret))
+			continue;
+		ret->op = OP_NOT_SUPPORTED;
+		ret->refused = refusals[i].what;
+		return true;
+	}
+	return false;
+}

@@ -1,0 +1,16 @@
+/*
+ * overview.h - how a container can show the cluster without any other access to
+ * it. A bind mount of OVERVIEW_SOURCE gives it a socket on which the daemon
+ * answers GET /swarm/overview, and nothing else. Only managers can answer, so
+ * the managers add this mount, and a constraint, to services that run the
+ * built-in image UI_IMAGE.
+ */
+#ifndef CORE_PROTOCOL_OVERVIEW_H
+#define CORE_PROTOCOL_OVERVIEW_H
+
+#define UI_IMAGE "swarm/ui"
+#define OVERVIEW_SOURCE "/run/swarm/overview.sock"
+/* Where the program looks for its daemon. */
+#define OVERVIEW_TARGET "/run/swarm/swarm.sock"
+
+#endif

@@ -1,0 +1,345 @@
+/*
+ * request.c - parses the path and the query of a request. Knows nothing of
+ * sockets, headers or bodies.
+ */
+#include "core/protocol/request.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/base/check.h"
+#include "core/base/str.h"
+
+/* ---- escapes ------------------------------------------------------------ */
+
+static int
+hex_digit(char c)
+{
+	if (c >= '0' && c <= '9')
+		return c - '0';
+	if (c >= 'a' && c <= 'f')
+		return c - 'a' + 10;
+	if (c >= 'A' && c <= 'F')
+		return c - 'A' + 10;
+	return -1;
+}
+
+/* Decodes %XX, and in a query '+' as a space. Returns NULL for an invalid
+ * escape or a NUL byte. */
+static char *
+decode(const char *s, size_t len, bool query, struct arena *a)
+{
+	char *out = arena_alloc(a, len + 1), *to = out;
+
+	for (size_t i = 0; i < len; i++) {
+		char c = s[i];
+
+		if (c == '%') {
+			int hi = i + 2 < len ? hex_digit(s[i + 1]) : -1;
+			int lo = i + 2 < len ? hex_digit(s[i + 2]) : -1;
+
+			if (hi < 0 || lo < 0)
+				return NULL;
+			c = (char)(hi * 16 + lo);
+			i += 2;
+		} else if (c == '+' && query) {
+			c = ' ';
+		}
+		if (c == '\0')
+			return NULL;
+		*to++ = c;
+	}
+	*to = '\0';
+	return out;
+}
+
+/* ---- version ------------------------------------------------------------ */
+
+static size_t
+digits(const char *s, unsigned *ret)
+{
+	size_t n = 0;
+
+	*ret = 0;
+	while (n < 4 && s[n] >= '0' && s[n] <= '9')
+		*ret = *ret * 10 + (unsigned)(s[n++] - '0');
+	return n;
+}
+
+/* Moves *path from "/v1.24/x" to "/x". The prefix is optional. */
+static int
+take_version(const char **path, unsigned *ret_minor, struct err *e)
+{
+	const char *p = *path;
+	unsigned major, minor;
+	size_t n, m;
+
+	*ret_minor = API_MINOR_MAX;
+	if (p[1] != 'v' || p[2] < '0' || p[2] > '9')
+		return 0;
+	n = digits(p + 2, &major);
+	if (p[2 + n] != '.')
+		return err_set(e, -ENOENT, "page not found");
+	m = digits(p + 3 + n, &minor);
+	if (m == 0 || p[3 + n + m] != '/')
+		return err_set(e, -ENOENT, "page not found");
+	if (major < 1 || (major == 1 && minor < API_MINOR_MIN))
+		return err_set(e, -EINVAL,
+			       "client version %u.%u is too old. Minimum "
+			       "supported API version is 1.%d, please upgrade "
+			       "your client to a newer version",
+			       major, minor, API_MINOR_MIN);
+	if (major > 1 || minor > API_MINOR_MAX)
+		return err_set(e, -EINVAL,
+			       "client version %u.%u is too new. Maximum "
+			       "supported API version is 1.%d",
+			       major, minor, API_MINOR_MAX);
+	*path = p + 3 + n + m;
+	*ret_minor = minor;
+	return 0;
+}
+
+/* ---- query -------------------------------------------------------------- */
+
+/* Returns the separator for the values of a parameter that may be given several
+ * times, or NULL. */
+static const char *
+separator_of(const char *key)
+{
+	static const struct kv joined[] = { { "type", "," },
+					    { "names", "," },
+					    { "changes", "\n" } };
+
+	for (size_t i = 0; i < ARRAY_LEN(joined); i++)
+		if (!strcmp(key, joined[i].key))
+			return joined[i].value;
+	return NULL;
+}
+
+/* Adds a parameter unless it exists: as in Docker, the first value counts, or
+ * all are joined. */
+static void
+query_add(struct kvs *q, const char *key, const char *value, struct arena *a)
+{
+	uint32_t at = 0;
+
+	while (at < q->count && strcmp(q->v[at].key, key) < 0)
+		at++;
+	if (at < q->count && !strcmp(q->v[at].key, key)) {
+		if (separator_of(key) != NULL)
+			q->v[at].value =
+				arena_printf(a, "%s%s%s", q->v[at].value,
+					     separator_of(key), value);
+		return;
+	}
+	memmove(&q->v[at + 1], &q->v[at], (q->count - at) * sizeof(*q->v));
+	q->v[at] = (struct kv){ key, value };
+	q->count++;
+}
+
+static int
+query_read(const char *s, struct arena *a, struct kvs *ret, struct err *e)
+{
+	ret->v = arena_array(a, REQUEST_QUERY_MAX, sizeof(*ret->v));
+	ret->count = 0;
+	while (*s) {
+		size_t len = strcspn(s, "&");
+		const char *eq = memchr(s, '=', len);
+		size_t key_len = eq ? (size_t)(eq - s) : len;
+		const char *key = decode(s, key_len, true, a);
+		const char *value =
+			eq ? decode(eq + 1, len - key_len - 1, true, a) : "";
+
+		if (!key || !value)
+			return err_set(e, -EINVAL,
+				       "invalid URL escape in the query");
+		if (ret->count == REQUEST_QUERY_MAX)
+			return err_set(e, -EINVAL,
+				       "too many query parameters: at most %d",
+				       REQUEST_QUERY_MAX);
+		if (len > 0)
+			query_add(ret, key, value, a);
+		s += len;
+		if (*s == '&')
+			s++;
+	}
+	return 0;
+}
+
+/* Most boolean parameters are true unless they say no. Strict ones are read
+ * like Go's strconv.ParseBool() and refuse any other value, so that a typing
+ * error never decides whether a token is rotated. */
+static bool
+is_strict(const struct request *r, const char *key)
+{
+	const struct op_row *row = op_row(r->op);
+
+	for (size_t i = 0; i < OP_STRICT_MAX && row->strict[i] != NULL; i++)
+		if (!strcmp(row->strict[i], key))
+			return true;
+	return false;
+}
+
+static bool
+is_among(const char *s, const char *const *words)
+{
+	while (*words != NULL && strcmp(*words, s) != 0)
+		words++;
+	return *words != NULL;
+}
+
+static bool
+is_true(const char *s)
+{
+	static const char *const words[] = { "1",    "t",    "T", "true",
+					     "True", "TRUE", NULL };
+
+	return is_among(s, words);
+}
+
+static bool
+is_false(const char *s)
+{
+	static const char *const words[] = { "",      "0",     "f",	"F",
+					     "false", "False", "FALSE", NULL };
+
+	return is_among(s, words);
+}
+
+static int
+check_booleans(const struct request *r, struct err *e)
+{
+	const struct op_row *row = op_row(r->op);
+
+	for (size_t i = 0; i < OP_STRICT_MAX && row->strict[i] != NULL; i++) {
+		const char *s = request_query(r, row->strict[i]);
+
+		if (!is_true(s) && !is_false(s))
+			return err_set(e, -EINVAL,
+				       "invalid value for %s: %.60s: want true "
+				       "or false",
+				       row->strict[i], s);
+	}
+	return 0;
+}
+
+int
+request_route(const char *method, const char *path_and_query, struct arena *a,
+	      struct request *ret, struct err *e)
+{
+	const char *path = path_and_query;
+	struct request r = { 0 };
+	struct op_match match;
+	size_t len;
+	int rc;
+
+	if (strlen(path) > REQUEST_PATH_MAX)
+		return err_set(e, -EINVAL, "the path is longer than %d bytes",
+			       REQUEST_PATH_MAX);
+	if (path[0] != '/')
+		return err_set(e, -ENOENT, "page not found");
+	rc = take_version(&path, &r.api_minor, e);
+	if (rc < 0)
+		return rc;
+	len = strcspn(path, "?#");
+	if (!op_find(method, path, len, &match))
+		return err_set(e, -ENOENT, "page not found");
+	r.op = match.op;
+	r.head = !strcmp(method, "HEAD");
+	r.target = match.arg ? decode(match.arg, match.arg_len, false, a) : "";
+	if (!r.target)
+		return err_set(e, -EINVAL, "invalid URL escape in the path");
+	if (match.refused)
+		r.target = match.refused;
+	rc = query_read(path[len] == '?' ? path + len + 1 : "", a, &r.query, e);
+	/* Docker has one path for both. */
+	if (r.op == OP_IMAGE_PULL && *request_query(&r, "fromSrc") != '\0')
+		r.op = OP_IMAGE_IMPORT;
+	if (rc == 0)
+		rc = check_booleans(&r, e);
+	if (rc < 0)
+		return rc;
+	*ret = r;
+	return 0;
+}
+
+int
+request_add_form(struct request *r, const char *form, struct arena *a,
+		 struct err *e)
+{
+	struct kvs query = r->query, all;
+	int rc = query_read(form, a, &all, e);
+
+	if (rc < 0)
+		return rc;
+	if (all.count + query.count > REQUEST_QUERY_MAX)
+		return err_set(e, -EINVAL, "too many parameters: at most %d",
+			       REQUEST_QUERY_MAX);
+	for (uint32_t i = 0; i < query.count; i++)
+		query_add(&all, query.v[i].key, query.v[i].value, a);
+	r->query = all;
+	return check_booleans(r, e);
+}
+
+void
+request_copy(const struct request *r, struct arena *a, struct request *ret)
+{
+	struct kv *query = arena_array(a, r->query.count, sizeof(*query));
+
+	*ret = *r;
+	ret->target = arena_strdup(a, r->target);
+	ret->key = arena_strdup(a, r->key);
+	ret->registry_auth = arena_strdup(a, r->registry_auth);
+	ret->node_id = arena_strdup(a, r->node_id);
+	ret->body =
+		r->body != NULL ? arena_strndup(a, r->body, r->body_len) : NULL;
+	for (uint32_t i = 0; i < r->query.count; i++) {
+		query[i].key = arena_strdup(a, r->query.v[i].key);
+		query[i].value = arena_strdup(a, r->query.v[i].value);
+	}
+	ret->query.v = query;
+	ret->sizes.v =
+		arena_dup(a, r->sizes.v, r->sizes.count * sizeof(*r->sizes.v));
+	for (uint32_t i = 0; i < r->sizes.count; i++)
+		ret->sizes.v[i].task_id =
+			arena_strdup(a, r->sizes.v[i].task_id);
+}
+
+static bool
+is_key_char(char c)
+{
+	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
+	       (c >= '0' && c <= '9') || c == '_' || c == '-';
+}
+
+bool
+request_key_valid(const char *key)
+{
+	size_t len = 0;
+
+	while (key[len] != '\0' && len <= REQUEST_KEY_MAX)
+		if (!is_key_char(key[len++]))
+			return false;
+	return len > 0 && len <= REQUEST_KEY_MAX;
+}
+
+const char *
+request_query(const struct request *r, const char *key)
+{
+	return str_or(kvs_get(&r->query, key), "");
+}
+
+bool
+request_query_bool(const struct request *r, const char *key)
+{
+	static const char *const no[] = { "", "0", "no", "false", "none" };
+	const char *s = request_query(r, key);
+
+	if (is_strict(r, key))
+		return is_true(s);
+	for (size_t i = 0; i < ARRAY_LEN(no); i++)
+		if (!str_cmp_nocase(s, no[i]))
+			return false;
+	return true;
+}

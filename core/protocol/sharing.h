@@ -1,0 +1,61 @@
+/*
+ * sharing.h - how a process that pulls an image asks which other nodes have it.
+ * The question is a line among its progress lines; the leader answers it
+ * (core/manager/scheduler/sharing.h). Only field tables.
+ */
+#ifndef CORE_PROTOCOL_SHARING_H
+#define CORE_PROTOCOL_SHARING_H
+
+#include "core/codec/type.h"
+
+#define SHARE_KEYS_MAX 256     /* per question */
+#define SHARE_FAILED_MAX 64    /* per question */
+#define SHARE_SOURCES_MAX 3    /* per key */
+#define SHARE_LINE_MAX 4096    /* bytes: written to a pipe as one piece */
+#define SHARE_ANSWER_MAX 65536 /* bytes */
+
+/* A line with a question begins with this; no progress line does. */
+#define SHARE_ASK_BEGIN "{\"want\":"
+
+/* The status of a pull that waits until another node has the image. */
+#define SHARE_WAITS "Waiting for another node that pulls it"
+
+enum share_about {
+	SHARE_IMAGE = 1, /* one key: of a whole image, by digest or name */
+	SHARE_HOLDERS,	 /* which nodes have these images or layers now */
+	SHARE_GOES_ON,	 /* the pull of that image makes progress */
+	SHARE_GAVE_UP,	 /* it has failed */
+};
+
+struct share_ask {
+	struct bytes want; /* image_key()s as uint64_t */
+	int about;	   /* enum share_about */
+	/* Addresses that could not be used. */
+	struct strings failed;
+};
+
+struct share_sources {
+	struct strings addrs; /* "10.0.0.1:7946", best first */
+};
+struct share_answer {
+	/* One for each key. If none has an address, and wait_ms is 0, the
+	 * registry is to be asked. */
+	LIST_OF(struct share_sources) keys;
+	int64_t wait_ms; /* ask again after this time */
+};
+
+/* The credentials with which a process speaks to other nodes as this node. */
+struct share_identity {
+	const char *chain, *roots; /* PEM */
+	struct bytes key;	   /* DER */
+	/*
+	 * Made from the keys of the cluster's gossip, which change regularly. A
+	 * node shows the first, and accepts each. So a node that was removed
+	 * gets nothing after a while, though its certificate is still valid.
+	 */
+	struct strings tokens;
+};
+
+extern const struct type share_ask_type, share_answer_type, share_identity_type;
+
+#endif

@@ -1,0 +1,49 @@
+/* stack.c - see stack.h. */
+#include "core/protocol/stack.h"
+
+#include "core/codec/fields.h"
+
+/* clang-format off */
+NAMES(stack_action,
+	"unchanged", "create", "update", "remove");
+
+#define THIS struct stack_service
+LOCAL_TYPE(stack_service, "StackService",
+	STRUCT(spec, "Spec", 1, 0, service_spec),
+	STRING(registry_auth, "RegistryAuth", 2, OMIT));
+#undef THIS
+
+#define THIS struct stack
+TYPE(stack, "Stack",
+	STRING(name, "Name", 1, 0),
+	LIST(services, "Services", 2, 0, stack_service),
+	LIST(networks, "Networks", 3, 0, network_body),
+	LIST_AS(secrets, "Secrets", 4, 0, content_spec, secret_spec_type),
+	LIST_AS(configs, "Configs", 5, 0, content_spec, config_spec_type),
+	STRINGS(external_networks, "ExternalNetworks", 6, OMIT));
+#undef THIS
+
+#define THIS struct stack_field
+LOCAL_TYPE(stack_field, "Field",
+	STRING(path, "Path", 1, 0),
+	STRING(from, "From", 2, 0),
+	STRING(to, "To", 3, 0));
+#undef THIS
+
+#define THIS struct stack_change
+LOCAL_TYPE(stack_change, "Change",
+	STRING(type, "Type", 1, 0),
+	STRING(name, "Name", 2, 0),
+	STRING(id, "ID", 3, 0),
+	ENUM(action, "Action", 4, 0, stack_action),
+	LIST(fields, "Fields", 5, OMIT, stack_field),
+	U64(tasks, "Tasks", 6, 0),
+	STRINGS(replaced, "Replaced", 7, OMIT));
+#undef THIS
+
+#define THIS struct stack_answer
+TYPE(stack_answer, "StackAnswer",
+	LIST(changes, "Changes", 1, 0, stack_change),
+	STRINGS(warnings, "Warnings", 2, OMIT));
+#undef THIS
+/* clang-format on */

@@ -1,0 +1,70 @@
+/*
+ * stack.h - the body of OP_STACK_DEPLOY, which has a whole stack, and its
+ * answer. The client makes the body from compose files (core/compose); the
+ * managers compare it with what the stack has, and apply the differences in one
+ * transaction (core/api/stack/stack.c).
+ *
+ * All names are complete ("shop_web"), and every object has the label
+ * STACK_LABEL. Services name their networks, secrets and configs by name, which
+ * may be of this stack or exist already.
+ *
+ * Parameters of the request: dry-run=true changes nothing; prune=true removes
+ * the services, networks, secrets and configs of the stack that the body lacks.
+ *
+ * OP_STACK_REMOVE has the same answer, without changes if there is no such
+ * stack.
+ */
+#ifndef CORE_PROTOCOL_STACK_H
+#define CORE_PROTOCOL_STACK_H
+
+#include "core/protocol/network_body.h"
+
+#define STACK_LABEL "com.docker.stack.namespace"
+#define STACK_IMAGE_LABEL "com.docker.stack.image" /* the image as written */
+/* "db:service_healthy:false,cache:service_started:false": service names without
+ * the stack's, and conditions, as docker compose writes it on containers. The
+ * third word says whether a restart of the other restarts this one, too; it is
+ * not obeyed. */
+#define STACK_DEPENDS_LABEL "com.docker.compose.depends_on"
+
+struct stack_service {
+	struct service_spec spec;
+	const char *registry_auth; /* X-Registry-Auth; empty: none */
+};
+struct stack {
+	const char *name;
+	LIST_OF(struct stack_service) services;
+	LIST_OF(struct network_body) networks;
+	LIST_OF(struct content_spec) secrets, configs;
+	/* Networks that must exist already. */
+	struct strings external_networks;
+};
+
+enum stack_action {
+	STACK_UNCHANGED = 1,
+	STACK_CREATE,
+	STACK_UPDATE,
+	STACK_REMOVE,
+};
+/* A changed field: "TaskTemplate.ContainerSpec.Image". The values are short
+ * texts, empty if the field is absent; never those of a secret. */
+struct stack_field {
+	const char *path, *from, *to;
+};
+struct stack_change {
+	const char *type; /* "service", "network", "secret", "config" */
+	const char *name, *id;
+	int action;			    /* enum stack_action */
+	LIST_OF(struct stack_field) fields; /* of an update */
+	uint64_t tasks; /* that the update replaces or the removal stops */
+	struct strings replaced; /* "shop_web.1": the first of these tasks */
+};
+struct stack_answer {
+	LIST_OF(struct stack_change) changes; /* unchanged objects, too */
+	struct strings warnings;
+};
+
+extern const struct type stack_type, stack_answer_type;
+extern const struct enum_names stack_action_names;
+
+#endif

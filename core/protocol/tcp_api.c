@@ -1,0 +1,13 @@
+/* tcp_api.c - the field table of tcp_api.h. */
+#include "core/protocol/tcp_api.h"
+
+#include "core/codec/fields.h"
+
+/* clang-format off */
+#define THIS struct door_files
+TYPE(door_files, "certificates of a door",
+	STRING(ca, "ca", 1, 0),
+	STRING(cert, "cert", 2, 0),
+	STRING(key, "key", 3, 0));
+#undef THIS
+/* clang-format on */

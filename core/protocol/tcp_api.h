@@ -1,0 +1,15 @@
+/* tcp_api.h - certificates for the API over TCP (net/registry/door.h). Only a
+ * field table. */
+#ifndef CORE_PROTOCOL_TCP_API_H
+#define CORE_PROTOCOL_TCP_API_H
+
+#include "core/codec/type.h"
+
+/* PEM files: the authority of the other side, and the certificate of this one
+ * with its key. */
+struct door_files {
+	const char *ca, *cert, *key;
+};
+extern const struct type door_files_type;
+
+#endif

@@ -1,0 +1,53 @@
+/*
+ * volume.h - the volumes of a host, as in the Docker Engine API, and the rules
+ * of the driver "local": a volume is a directory, or what its options mount
+ * (type, device, o).
+ */
+#ifndef CORE_PROTOCOL_VOLUME_H
+#define CORE_PROTOCOL_VOLUME_H
+
+#include "core/model/objects.h"
+
+#define VOLUME_NAME_MAX 255
+/* Docker's label of volumes that were created without a name. */
+#define VOLUME_ANONYMOUS "com.docker.volume.anonymous"
+
+/* An answer of the API, and the content of ROOT/volumes/NAME/volume.json. */
+struct volume {
+	const char *created_at, *driver;
+	struct kvs labels;
+	const char *mountpoint, *name;
+	struct kvs options;
+	const char *scope;
+};
+/* The request that creates a volume. */
+struct volume_body {
+	const char *name, *driver;
+	struct kvs options, labels;
+};
+extern const struct type volume_type, volume_body_type;
+
+bool volume_name_valid(const char *name);
+
+/* The name of the volume that a container has at target, and that nobody named:
+ * 64 hex digits, as in Docker, which depend on nothing else. */
+#define VOLUME_ID_LEN 64
+void volume_anonymous_name(const char *container_id, const char *target,
+			   char ret[VOLUME_ID_LEN + 1]);
+/* Gives a mount without a source this name, and Docker's label. In a. */
+void volume_name_mount(const char *container_id, struct mount *m,
+		       struct arena *a);
+
+/* These fail with Docker's messages: -EINVAL, or -ENOENT for a driver. */
+int volume_check_name(const char *name, struct err *e);
+int volume_check_driver(const char *driver, struct err *e);
+int volume_check_options(const struct kvs *options, struct err *e);
+
+/* Returns whether the mount is a volume with a name whose data is only on its
+ * host: not on a file server, and not in memory. */
+bool mount_keeps_data(const struct mount *m);
+
+/* Returns whether both have the same keys and values. */
+bool volume_options_equal(const struct kvs *x, const struct kvs *y);
+
+#endif

@@ -1,0 +1,192 @@
+/* standalone_test.c - containers without a service, which their clients start
+ * and stop. */
+#include "core/agent/container_impl.h"
+#include "test/unit/core/agent/host.h"
+
+static struct host h;
+
+static void
+create(int rerun, bool auto_remove)
+{
+	struct task *t;
+
+	init(&h);
+	t = h.task = task_new("t1", 0);
+	t->service_id = t->service_name = NULL;
+	t->name = "db";
+	t->single = arena_alloc(object_arena(t), sizeof(*t->single));
+	*t->single =
+		(struct single){ .rerun = rerun, .auto_remove = auto_remove };
+	assign(&h, t);
+	report(&h, "t1", RUNNER_PREPARED);
+}
+
+static void
+wish(enum agent_wish what)
+{
+	agent_wish(h.a, "t1", what, NULL, -1, h.now);
+	drain(&h);
+}
+
+static const char *
+state(void)
+{
+	return container_state(local_task_find(h.a, "t1"));
+}
+
+/* It is prepared again from its own files, and started. */
+static void
+runs_again(void)
+{
+	OK(order(&h, RUNNER_REMOVE)->keep_files);
+	report(&h, "t1", RUNNER_REMOVED);
+	OK(order(&h, RUNNER_PREPARE) != NULL);
+	report(&h, "t1", RUNNER_PREPARED);
+	OK(order(&h, RUNNER_START) != NULL);
+	report(&h, "t1", RUNNER_STARTED);
+	EQ_STR(state(), "running");
+}
+
+T(it_waits_to_be_started)
+{
+	create(RERUN_NO, false);
+	OK(order(&h, RUNNER_START) == NULL);
+	EQ_STR(state(), "created");
+	EQ(status(&h)->state, TASK_READY);
+	wish(AGENT_START);
+	OK(order(&h, RUNNER_START) != NULL);
+	report(&h, "t1", RUNNER_STARTED);
+	EQ_STR(state(), "running");
+	fini(&h);
+}
+
+T(after_its_end_it_can_be_started_again)
+{
+	struct container_look l;
+
+	create(RERUN_NO, false);
+	wish(AGENT_START);
+	report(&h, "t1", RUNNER_STARTED);
+	exits(&h, "t1", 3);
+	EQ_STR(state(), "exited");
+	EQ(status(&h)->state, TASK_RUNNING); /* it keeps its addresses */
+	EQ_STR(status(&h)->message, "exited (3)");
+	OK(agent_look(h.a, "t1", &l) && !l.runs);
+	EQ(l.exit_code, 3);
+	wait_ms(&h, 100000);
+	EQ(h.count, 0);
+	wish(AGENT_START);
+	runs_again();
+	wish(AGENT_RESTART);
+	OK(order(&h, RUNNER_STOP) != NULL);
+	exits(&h, "t1", 143);
+	runs_again();
+	fini(&h);
+}
+
+T(its_policy_restarts_it)
+{
+	static const struct {
+		int rerun, code;
+		bool again;
+	} rows[] = {
+		{ RERUN_NO, 1, false },
+		{ RERUN_ON_FAILURE, 1, true },
+		{ RERUN_ON_FAILURE, 0, false },
+		{ RERUN_ALWAYS, 0, true },
+		{ RERUN_UNLESS_STOPPED, 0, true },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		create(rows[i].rerun, false);
+		wish(AGENT_START);
+		report(&h, "t1", RUNNER_STARTED);
+		exits(&h, "t1", rows[i].code);
+		EQ_STR(state(), rows[i].again ? "restarting" : "exited");
+		wait_ms(&h, 100);
+		EQ(order(&h, RUNNER_REMOVE) != NULL, rows[i].again);
+		if (rows[i].again)
+			runs_again();
+		fini(&h);
+	}
+}
+
+T(a_client_that_stops_it_overrides_the_policy)
+{
+	create(RERUN_ALWAYS, false);
+	wish(AGENT_START);
+	report(&h, "t1", RUNNER_STARTED);
+	wish(AGENT_STOP);
+	exits(&h, "t1", 143);
+	EQ_STR(state(), "exited");
+	wait_ms(&h, 100000);
+	EQ(h.count, 0);
+	fini(&h);
+}
+
+T(the_managers_remove_one_that_is_not_to_stay)
+{
+	create(RERUN_NO, true);
+	wish(AGENT_START);
+	report(&h, "t1", RUNNER_STARTED);
+	exits(&h, "t1", 0);
+	EQ(status(&h)->state, TASK_COMPLETE);
+	agent_unassign(h.a, "t1", h.now);
+	drain(&h);
+	OK(!order(&h, RUNNER_REMOVE)->keep_files);
+	fini(&h);
+}
+
+T(what_does_not_start_stays_and_says_why)
+{
+	struct runner_report r = { .event = RUNNER_FAILED,
+				   .task_id = "t1",
+				   .err = "no such program" };
+	struct container_look l;
+
+	create(RERUN_NO, false);
+	wish(AGENT_START);
+	report_full(&h, &r);
+	OK(agent_look(h.a, "t1", &l));
+	EQ_STR(l.err, "no such program");
+	exits(&h, "t1", 137);
+	EQ_STR(state(), "created");
+	OK(agent_look(h.a, "t1", &l));
+	EQ(l.exit_code, 127);
+	fini(&h);
+}
+
+/* Removed while its old files are kept for the next start: they go, too. */
+T(a_removal_during_a_restart_leaves_no_files)
+{
+	create(RERUN_NO, false);
+	wish(AGENT_START);
+	report(&h, "t1", RUNNER_STARTED);
+	exits(&h, "t1", 0);
+	wish(AGENT_START);
+	OK(order(&h, RUNNER_REMOVE)->keep_files);
+	desire(&h, h.task, TASK_REMOVE);
+	report(&h, "t1", RUNNER_REMOVED);
+	OK(!order(&h, RUNNER_REMOVE)->keep_files);
+	fini(&h);
+}
+
+T(the_host_was_restarted)
+{
+	static const struct {
+		int rerun;
+		bool runs;
+	} rows[] = { { RERUN_NO, false }, { RERUN_UNLESS_STOPPED, true } };
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		create(rows[i].rerun, false);
+		wish(AGENT_START);
+		report(&h, "t1", RUNNER_STARTED);
+		die(&h);
+		boot(&h);
+		scan_done(&h);
+		EQ(order(&h, RUNNER_REMOVE) != NULL, rows[i].runs);
+		EQ_STR(state(), rows[i].runs ? "restarting" : "exited");
+		fini(&h);
+	}
+}
