@@ -9,7 +9,7 @@
 #include "core/base/str.h"
 #include "core/model/naming.h"
 #include "core/protocol/registry.h"
-#include "exec/image/upload.h"
+#include "exec/image/load/loader_client.h"
 
 #define QUESTIONS_MAX 16 /* at once */
 #define ANSWER_MAX 1048576

@@ -9,8 +9,8 @@
 
 #include "core/base/str.h"
 #include "core/protocol/exec.h"
-#include "exec/fs.h"
-#include "exec/inside.h"
+#include "exec/os/fs.h"
+#include "exec/session/session.h"
 
 /* The query "thisRun" is not Docker's: with it, a container that has ended is
  * refused, although another client might start it again. */

@@ -9,10 +9,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "exec/cleanup.h"
-#include "exec/fs.h"
-#include "exec/host.h"
-#include "exec/host_down.h"
+#include "exec/runner/cleanup.h"
+#include "exec/os/fs.h"
+#include "exec/host/host.h"
+#include "exec/runner/host_down.h"
 #include "net/netlink/ethtool.h"
 
 #define NETWORKS_MS 10000

@@ -11,8 +11,8 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "exec/host.h"
-#include "exec/say.h"
+#include "exec/host/host.h"
+#include "exec/os/log.h"
 #include "net/holder.h"
 
 #define GOSSIP_AGAIN_S 1.

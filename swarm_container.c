@@ -16,9 +16,9 @@
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/model/naming.h"
-#include "exec/cgroup_read.h"
-#include "exec/fs.h"
-#include "exec/shim_proto.h"
+#include "exec/host/cgroup_read.h"
+#include "exec/os/fs.h"
+#include "exec/runner/shim_proto.h"
 
 #define SAMPLE_S 1.
 #define QUEUE_MAX 65536 /* bytes of statistics that a client has not read */

@@ -1,8 +1,8 @@
 /*
  * swarm_contents.c - gets the secrets and configs that tasks lack. The order to
  * prepare such a task waits for all of them, and then for its image. The node
- * asks the leader; the contents go to memory-backed files (exec/contents.h) and
- * are not kept here.
+ * asks the leader; the contents go to memory-backed files
+ * (exec/mount/secret_files.h) and are not kept here.
  */
 #include "swarm.h"
 
@@ -14,9 +14,9 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/model/secret_data.h"
-#include "exec/contents.h"
-#include "exec/fs.h"
-#include "exec/say.h"
+#include "exec/mount/secret_files.h"
+#include "exec/os/fs.h"
+#include "exec/os/log.h"
 
 #define RETRY_S 1.
 #define TIDY_S .5 /* after a task has ended: others may end at once */

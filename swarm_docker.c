@@ -15,8 +15,8 @@
 #include <unistd.h>
 
 #include "core/base/str.h"
-#include "exec/fs.h"
-#include "exec/say.h"
+#include "exec/os/fs.h"
+#include "exec/os/log.h"
 
 #define SOCKET "/var/run/docker.sock"
 #define COMMAND "/usr/bin/docker"

@@ -16,11 +16,11 @@
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "exec/api_socket.h"
-#include "exec/fs.h"
-#include "exec/linger.h"
-#include "exec/say.h"
-#include "exec/slim.h"
+#include "exec/runner/api_socket.h"
+#include "exec/os/fs.h"
+#include "exec/os/lingering_close.h"
+#include "exec/os/log.h"
+#include "exec/os/mem_trim.h"
 #include "net/registry/door.h"
 #include "net/resolve/address.h"
 #include "net/resolve/listen.h"
@@ -199,5 +199,5 @@ door_main(int argc, char **argv)
 		(void)alarm(REFUSED_S);
 	}
 	linger(STDOUT_FILENO);
-	exit(0); /* see slim.h */
+	exit(0); /* see mem_trim.h */
 }

@@ -1,7 +1,7 @@
 /*
  * swarm_exec.c - commands that clients run in the containers of this host:
  * POST /containers/ID/exec and what follows. Each has a process of its own,
- * which gets the client's connection (exec/inside.h).
+ * which gets the client's connection (exec/session/session.h).
  */
 #include "swarm.h"
 
@@ -17,8 +17,8 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/protocol/exec.h"
-#include "exec/fs.h"
-#include "exec/inside.h"
+#include "exec/os/fs.h"
+#include "exec/session/session.h"
 
 /* Of which the API tells. The first of those that have ended are forgotten. */
 #define EXECS_MAX 1000

@@ -18,8 +18,8 @@
 #include "core/base/json.h"
 #include "core/base/str.h"
 #include "core/protocol/exec.h"
-#include "exec/fs.h"
-#include "exec/slim.h"
+#include "exec/os/fs.h"
+#include "exec/os/mem_trim.h"
 #include "net/http/pump.h"
 
 #define ORDER_MAX 65536
@@ -129,5 +129,5 @@ forward_main(int argc, char **argv)
 	answer(fd < 0 ? e.msg : NULL);
 	if (fd >= 0)
 		pump(CLIENT, fd, o.typed.p, o.typed.len);
-	exit(0); /* see slim.h */
+	exit(0); /* see mem_trim.h */
 }

@@ -13,9 +13,9 @@
 #include "core/base/str.h"
 #include "core/model/naming.h"
 #include "core/protocol/registry.h"
-#include "exec/image/load_lines.h"
-#include "exec/image/upload.h"
-#include "exec/say.h"
+#include "exec/image/load/load_lines.h"
+#include "exec/image/load/loader_client.h"
+#include "exec/os/log.h"
 
 #define PULLS_MAX 3 /* at once; others wait */
 #define TELL_EVERY_S 2.

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
-#include "exec/fs.h"
+#include "exec/os/fs.h"
 
 #define MEASURE_S 5.
 #define FILE_MAX 1048576

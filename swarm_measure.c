@@ -7,7 +7,7 @@
 
 #include "core/agent/agent.h"
 #include "core/base/mem.h"
-#include "exec/volumes_remove.h"
+#include "exec/mount/volumes_remove.h"
 #include "swarm.h"
 
 struct measure {

@@ -12,9 +12,9 @@
 #include "core/agent/agent.h"
 #include "core/base/str.h"
 #include "core/node/request/metrics.h"
-#include "exec/cgroup_read.h"
-#include "exec/fs.h"
-#include "exec/say.h"
+#include "exec/host/cgroup_read.h"
+#include "exec/os/fs.h"
+#include "exec/os/log.h"
 #include "net/resolve/listen.h"
 
 #define BACKLOG 16

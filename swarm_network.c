@@ -12,7 +12,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
-#include "exec/say.h"
+#include "exec/os/log.h"
 #include "net/netlink/ethtool.h"
 
 #define LEAVE_MS 5000 /* for the kernel to remove all of swarm's networks */

@@ -8,7 +8,7 @@
 #include "core/model/naming.h"
 #include "core/protocol/oci.h"
 #include "core/protocol/registry.h"
-#include "exec/image/source.h"
+#include "exec/image/load/puller.h"
 #include "net/registry/registry.h"
 
 static int

@@ -15,9 +15,9 @@
 #include "core/base/json.h"
 #include "core/base/str.h"
 #include "core/protocol/api_proxy.h"
-#include "exec/fs.h"
-#include "exec/linger.h"
-#include "exec/slim.h"
+#include "exec/os/fs.h"
+#include "exec/os/lingering_close.h"
+#include "exec/os/mem_trim.h"
 #include "net/registry/reach.h"
 
 #define ORDER_MAX (16U << 20)
@@ -165,5 +165,5 @@ reach_main(int argc, char **argv)
 	if (r < 0)
 		explain(str_or(o.hostname, ""), &e);
 	linger(STDOUT_FILENO);
-	exit(0); /* see slim.h */
+	exit(0); /* see mem_trim.h */
 }

@@ -4,7 +4,7 @@
 
 #include <sys/statvfs.h>
 
-#include "exec/say.h"
+#include "exec/os/log.h"
 
 #define MEASURE_S 60
 /* An image that was loaded or used this recently may be about to be used. */

@@ -14,11 +14,11 @@
 #include "core/base/json.h"
 #include "core/base/mem.h"
 #include "core/protocol/registry.h"
-#include "exec/image/confine.h"
-#include "exec/image/forms.h"
-#include "exec/image/pack.h"
+#include "exec/os/confine.h"
+#include "exec/image/remote_blobs.h"
+#include "exec/archive/gzip.h"
 #include "exec/image/saver.h"
-#include "exec/say.h"
+#include "exec/os/log.h"
 #include "net/registry/push.h"
 
 #define ORDER_MAX 1048576

@@ -20,10 +20,10 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/protocol/sharing.h"
-#include "exec/image/confine.h"
-#include "exec/image/shelf.h"
-#include "exec/linger.h"
-#include "exec/say.h"
+#include "exec/os/confine.h"
+#include "exec/image/blob_source.h"
+#include "exec/os/lingering_close.h"
+#include "exec/os/log.h"
 #include "net/registry/serve.h"
 
 #define IDENTITY_MAX 65536

@@ -15,8 +15,8 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/protocol/sharing.h"
-#include "exec/image/digest.h"
-#include "exec/say.h"
+#include "exec/archive/digest.h"
+#include "exec/os/log.h"
 #include "net/holder.h"
 
 #define TELL_S 10. /* how often the leader hears that a pull goes on */

@@ -11,8 +11,8 @@
 #include "core/base/json.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "exec/volumes_api.h"
-#include "exec/volumes_remove.h"
+#include "exec/mount/volumes_api.h"
+#include "exec/mount/volumes_remove.h"
 
 /* The types that a client can ask for. The others are null in the answer. */
 static const char *const kinds[] = { "image", "container", "volume",

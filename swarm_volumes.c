@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "exec/volumes_api.h"
+#include "exec/mount/volumes_api.h"
 
 #define NAMES_MAX 262144 /* bytes that are reported */
 

@@ -79,7 +79,7 @@ INSERT BEFORE .text;
 /*
  * Tables of pointers are written at each start, for the address that the
  * binary got: they are each process's own. These a supervisor never reads, and
- * gives back: see exec/slim.c.
+ * gives back: see exec/os/mem_trim.c.
  */
 SECTIONS
 {

@@ -180,7 +180,7 @@ bool agent_has_ended(const struct agent *a, const char *task_id);
 void agent_images(const struct agent *a, struct arena *arena,
 		  struct strings *ret);
 
-/* Lists the contents (see contents.h) of all tasks that have not ended. */
+/* Lists the contents (see secret_files.h) of all tasks that have not ended. */
 void agent_contents(const struct agent *a, struct arena *arena,
 		    struct strings *ret);
 

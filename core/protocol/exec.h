@@ -1,7 +1,7 @@
 /*
  * exec.h - commands that clients run in containers, as with "docker exec": the
  * bodies of Docker's requests, and the order for the process that runs one
- * (exec/inside.h).
+ * (exec/session/session.h).
  */
 #ifndef CORE_PROTOCOL_EXEC_H
 #define CORE_PROTOCOL_EXEC_H

@@ -135,7 +135,7 @@ enum op_at {
 	OP_AT_CONTROL = 1, /* core/api/control.c */
 	OP_AT_NODE,	   /* core/node/request/request.c */
 	OP_AT_IMAGES,	   /* exec/image/answer.c */
-	OP_AT_VOLUMES,	   /* exec/volumes_api.c */
+	OP_AT_VOLUMES,	   /* exec/mount/volumes_api.c */
 	OP_AT_USAGE,	   /* swarm_usage.c */
 	OP_AT_UPLOAD,	   /* swarm_streams.c, while the body still arrives */
 	OP_AT_PULL,	   /* swarm_streams.c */

@@ -15,12 +15,12 @@
 #include "core/base/json.h"
 #include "core/base/str.h"
 #include "core/protocol/overview.h"
-#include "exec/image/archive.h"
-#include "exec/image/digest.h"
-#include "exec/image/file.h"
+#include "exec/image/load/archive.h"
+#include "exec/archive/digest.h"
+#include "exec/os/file.h"
 #include "exec/image/images.h"
-#include "exec/image/own.h"
-#include "exec/image/tree.h"
+#include "exec/os/own.h"
+#include "exec/archive/tree.h"
 
 #define BUILTIN_PREFIX "whoami-"
 /* The layer has no tar, so its diff ID is the digest of this name. */

@@ -14,13 +14,13 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/model/naming.h"
-#include "exec/image/child.h"
-#include "exec/image/digest.h"
-#include "exec/image/file.h"
+#include "exec/os/child.h"
+#include "exec/archive/digest.h"
+#include "exec/os/file.h"
 #include "exec/image/images.h"
 #include "exec/image/name.h"
-#include "exec/image/own.h"
-#include "exec/image/spool.h"
+#include "exec/os/own.h"
+#include "exec/image/load/spool.h"
 
 #define ID_PREFIX_MIN 1
 

@@ -5,8 +5,8 @@
  *   ROOT/images/blobs/sha256/HEX     configs and manifests (not layers)
  *   ROOT/images/layers/HEX/          a layer by its diff ID, for overlayfs
  *   ROOT/images/streams/HEX          what its tar had besides contents:
- * stream.h ROOT/images/index.json           names and digests -> config digests
- *   ROOT/images/tmp/                 loads in progress; emptied at start
+ * tar_split.h ROOT/images/index.json           names and digests -> config
+ * digests ROOT/images/tmp/                 loads in progress; emptied at start
  *
  * A child process, "swarm image-loader", loads images, confined to this
  * directory. It reads the archive from stdin, hashes and unpacks it, and writes
@@ -42,7 +42,7 @@ void images_keys(struct images *im, struct buf *ret);
 
 /* The same for images and layers that other nodes can get from this one: the
  * names and digests of images whose layers all have a record of their stream
- * (stream.h), and the diff IDs of these layers. */
+ * (tar_split.h), and the diff IDs of these layers. */
 void images_given(struct images *im, struct buf *ret);
 
 /* The properties of an image that a container needs. All data is in the

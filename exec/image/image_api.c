@@ -12,7 +12,7 @@
 #include "core/base/time_text.h"
 #include "core/model/naming.h"
 #include "core/protocol/request.h"
-#include "exec/image/digest.h"
+#include "exec/archive/digest.h"
 #include "exec/image/image_reply.h"
 #include "exec/image/images.h"
 #include "exec/image/name.h"

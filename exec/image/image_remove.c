@@ -16,12 +16,12 @@
 #include "core/base/time_text.h"
 #include "core/model/naming.h"
 #include "core/protocol/request.h"
-#include "exec/image/digest.h"
+#include "exec/archive/digest.h"
 #include "exec/image/image_reply.h"
 #include "exec/image/images.h"
 #include "exec/image/name.h"
-#include "exec/image/own.h"
-#include "exec/image/stream_files.h"
+#include "exec/os/own.h"
+#include "exec/archive/tar_split_files.h"
 
 #define TRASH_MAX 100
 

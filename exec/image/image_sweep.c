@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #include "exec/image/images.h"
-#include "exec/image/own.h"
-#include "exec/image/tree.h"
+#include "exec/os/own.h"
+#include "exec/archive/tree.h"
 
 /* A loader locks its directory for as long as it runs. */
 static bool

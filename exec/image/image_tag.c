@@ -6,7 +6,7 @@
 #include "exec/image/image_reply.h"
 #include "exec/image/images.h"
 #include "exec/image/name.h"
-#include "exec/image/own.h"
+#include "exec/os/own.h"
 
 /* Returns the full name, whose tag is latest if none is given. */
 static int

@@ -12,9 +12,9 @@
 #include "core/base/buf.h"
 #include "core/base/check.h"
 #include "core/base/str.h"
-#include "exec/image/digest.h"
-#include "exec/image/file.h"
-#include "exec/image/own.h"
+#include "exec/archive/digest.h"
+#include "exec/os/file.h"
+#include "exec/os/own.h"
 
 #define INDEX_NAME "index.json"
 #define INDEX_VERSION 1

@@ -7,9 +7,9 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/model/naming.h"
-#include "exec/image/digest.h"
+#include "exec/archive/digest.h"
 #include "exec/image/images.h"
-#include "exec/image/stream_files.h"
+#include "exec/archive/tar_split_files.h"
 
 struct keys {
 	uint64_t *v;

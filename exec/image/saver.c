@@ -13,11 +13,11 @@
 #include "core/base/ustar.h"
 #include "core/protocol/oci.h"
 #include "core/codec/strings.h"
-#include "exec/image/digest.h"
-#include "exec/image/file.h"
+#include "exec/archive/digest.h"
+#include "exec/os/file.h"
 #include "exec/image/name.h"
-#include "exec/image/spool.h"
-#include "exec/image/stream.h"
+#include "exec/image/load/spool.h"
+#include "exec/archive/tar_split.h"
 
 #define BLOBS "blobs/sha256/"
 #define PIECE_SIZE (256 * 1024)

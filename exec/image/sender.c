@@ -10,7 +10,7 @@
 
 #include "core/base/buf.h"
 #include "core/base/mem.h"
-#include "exec/image/child.h"
+#include "exec/os/child.h"
 #include "exec/image/images.h"
 
 #define PIECE_MAX 65536

@@ -9,7 +9,7 @@
 
 #include "core/base/str.h"
 #include "core/base/time_text.h"
-#include "exec/image/tarstream.h"
+#include "exec/archive/tar_writer.h"
 #include "net/client/container.h"
 #include "net/client/copy.h"
 

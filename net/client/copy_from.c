@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #include "core/base/str.h"
-#include "exec/image/layer.h"
-#include "exec/image/unzip.h"
+#include "exec/archive/layer.h"
+#include "exec/archive/decompress.h"
 #include "net/client/copy.h"
 
 #define LINKS_MAX 10

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "core/base/str.h"
-#include "exec/image/tarstream.h"
+#include "exec/archive/tar_writer.h"
 #include "net/client/copy.h"
 
 struct sending {

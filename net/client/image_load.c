@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "core/base/str.h"
-#include "exec/image/tarstream.h"
+#include "exec/archive/tar_writer.h"
 #include "net/client/bar.h"
 #include "net/client/command.h"
 #include "net/client/lines.h"

@@ -13,7 +13,7 @@
 #include "core/base/str.h"
 #include "net/http/parse.h"
 #include "net/resolve/listen.h"
-#include "net/resolve/socket_fd.h"
+#include "exec/os/socket_fd.h"
 #include "net/tls/duplex.h"
 #include "net/tls/suites.h"
 

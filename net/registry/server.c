@@ -14,7 +14,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "net/resolve/listen.h"
-#include "net/resolve/socket_fd.h"
+#include "exec/os/socket_fd.h"
 
 #define BACKLOG 64
 #define AGAIN_S 10. /* until the port is tried again */

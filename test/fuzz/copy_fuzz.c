@@ -10,9 +10,9 @@
 #include <unistd.h>
 
 #include "core/base/check.h"
-#include "exec/image/layer.h"
-#include "exec/image/tree.h"
-#include "exec/image/unzip.h"
+#include "exec/archive/layer.h"
+#include "exec/archive/tree.h"
+#include "exec/archive/decompress.h"
 
 #define BYTES_MAX (1 << 20)
 

@@ -14,8 +14,8 @@
 
 #include "core/base/check.h"
 #include "exec/image/image.h"
-#include "exec/image/loader.h"
-#include "exec/image/tree.h"
+#include "exec/image/load/loader.h"
+#include "exec/archive/tree.h"
 
 #define BYTES_MAX (1 << 20)
 

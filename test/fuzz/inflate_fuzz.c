@@ -8,7 +8,7 @@
 #include <zlib.h>
 
 #include "core/base/check.h"
-#include "exec/image/inflate.h"
+#include "exec/archive/inflate.h"
 
 #define OUT_MAX (1 << 20)
 

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "core/base/check.h"
-#include "exec/log_line.h"
+#include "exec/log/line.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

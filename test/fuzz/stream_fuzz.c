@@ -1,7 +1,8 @@
 /*
- * stream_fuzz.c - any bytes as the record of a layer (exec/image/stream.h). The
- * steps are compressed here, because few inputs would be valid otherwise. The
- * reader must not leave the layer, nor take any stream for the layer's.
+ * stream_fuzz.c - any bytes as the record of a layer
+ * (exec/archive/tar_split.h). The steps are compressed here, because few inputs
+ * would be valid otherwise. The reader must not leave the layer, nor take any
+ * stream for the layer's.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -15,9 +16,9 @@
 
 #include "core/base/buf.h"
 #include "core/base/check.h"
-#include "exec/image/stream.h"
-#include "exec/image/stream_format.h"
-#include "exec/image/tree.h"
+#include "exec/archive/tar_split.h"
+#include "exec/archive/tar_split_format.h"
+#include "exec/archive/tree.h"
 
 #define SIZE_MAX_READ (1 << 20)
 #define HEX "00000000000000000000000000000000000000000000000000000000000000aa"

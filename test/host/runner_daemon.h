@@ -30,11 +30,11 @@
 #include "core/base/id.h"
 #include "core/base/rand.h"
 #include "core/base/str.h"
-#include "exec/fs.h"
+#include "exec/os/fs.h"
 #include "exec/image/image.h"
-#include "exec/init.h"
-#include "exec/runner.h"
-#include "exec/shim_proto.h"
+#include "exec/runner/init.h"
+#include "exec/runner/runner.h"
+#include "exec/runner/shim_proto.h"
 
 #define SEEN_MAX 256
 #define IDS_MAX 256

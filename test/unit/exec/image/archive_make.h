@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 
 #include "core/base/buf.h"
-#include "exec/image/digest.h"
+#include "exec/archive/digest.h"
 #include "test/t.h"
 
 struct entry {

@@ -1,6 +1,6 @@
 /* confine_test.c - what the processes that load and pull images cannot do, and
  * that an image is loaded nevertheless. */
-#include "exec/image/confine.h"
+#include "exec/os/confine.h"
 
 #include <pthread.h>
 #include <sys/mount.h>

@@ -1,5 +1,5 @@
 /* load_lines_test.c - a loader's lines mean the same, wherever they are cut. */
-#include "exec/image/load_lines.h"
+#include "exec/image/load/load_lines.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* loader_refuses_test.c - loads archives that are malicious or damaged, and
  * checks that they change nothing. */
-#include "exec/image/loader.h"
+#include "exec/image/load/loader.h"
 
 #include "core/base/str.h"
 #include "exec/image/images.h"

@@ -1,6 +1,6 @@
 /* loader_test.c - loads archives of each kind. loader_refuses_test.c has the
  * malicious ones. */
-#include "exec/image/loader.h"
+#include "exec/image/load/loader.h"
 
 #include <sys/sysmacros.h>
 #include <sys/xattr.h>

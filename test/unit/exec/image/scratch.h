@@ -13,8 +13,8 @@
 
 #include "core/base/buf.h"
 #include "exec/image/image.h"
-#include "exec/image/loader.h"
-#include "exec/image/tree.h"
+#include "exec/image/load/loader.h"
+#include "exec/archive/tree.h"
 #include "test/t.h"
 
 struct scratch {

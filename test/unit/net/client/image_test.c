@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "net/client/credentials.h"
-#include "exec/image/tarstream.h"
+#include "exec/archive/tar_writer.h"
 #include "test/unit/net/client/fake.h"
 
 T(the_name_of_an_archive_is_sent)

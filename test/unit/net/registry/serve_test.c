@@ -16,7 +16,7 @@
 #include "net/registry/near.h"
 #include "net/registry/pull_impl.h"
 #include "net/registry/reach.h"
-#include "net/resolve/socket_fd.h"
+#include "exec/os/socket_fd.h"
 #include "test/t.h"
 
 #define MANIFEST "{\"schemaVersion\": 2}"

@@ -1,0 +1,551 @@
+/*
+ * decompress.c - decompresses streams; see decompress.h. Uses the decompressors
+ * directly instead of through libarchive, because libarchive silently accepts
+ * data after the end of a gzip stream, and because input and output must both
+ * be counted.
+ */
+#include "exec/archive/decompress.h"
+
+#include <bzlib.h>
+#include <endian.h>
+#include <errno.h>
+#include <lzma.h>
+#include <string.h>
+#include <unistd.h>
+#include <zlib.h>
+#include <zstd.h>
+
+#include "core/base/check.h"
+#include "core/base/mem.h"
+#include "exec/archive/digest.h"
+#include "exec/archive/inflate.h"
+
+#define UNZIP_IN_SIZE 65536
+/* 2^27 bytes is zstd's own default limit; image tools use 2^23. */
+#define UNZIP_ZSTD_WINDOW_LOG_MAX 27
+/* "xz -9" needs 65 MiB for decompression. */
+#define UNZIP_XZ_MEMORY_MAX (UINT64_C(128) << 20)
+#define UNZIP_MAGIC_MAX 6
+
+/* A compression format. read() decodes at most cap bytes to p. */
+struct codec {
+	unsigned char magic[UNZIP_MAGIC_MAX]; /* first bytes of a stream */
+	/* 0: matches everything, for uncompressed data. */
+	size_t magic_len;
+	int (*start)(struct unzip *u, struct err *e);
+	int (*read)(struct unzip *u, void *p, size_t cap, size_t *ret_len,
+		    struct err *e);
+	void (*end)(struct unzip *u);
+};
+
+struct unzip {
+	unzip_read_fn *read;
+	void *ctx;
+	const char *what;
+	struct unzip_limits limits;
+	struct digest *hash;	   /* may be NULL */
+	const struct codec *codec; /* NULL before the first read */
+	union {
+		struct {
+			struct inflate *inflate;
+			uint32_t crc, size; /* of the output */
+		} gzip;
+		bz_stream bzip2;
+		lzma_stream xz;
+		ZSTD_DStream *zstd;
+	} state;
+	bool in_frame; /* within a compressed stream */
+	bool in_eof;
+	size_t in_pos, in_len;
+	uint64_t in_bytes, out_bytes; /* read; returned to the caller */
+	unsigned char in[UNZIP_IN_SIZE + INFLATE_SLACK];
+};
+
+struct unzip *
+unzip_new(unzip_read_fn *read, void *ctx, const char *what,
+	  const struct unzip_limits *limits)
+{
+	struct unzip *u = mem_new(sizeof(*u));
+
+	u->read = read;
+	u->ctx = ctx;
+	u->what = what;
+	u->limits = *limits;
+	return u;
+}
+
+void
+unzip_free(struct unzip *u)
+{
+	if (u == NULL)
+		return;
+	if (u->codec != NULL && u->codec->end != NULL)
+		u->codec->end(u);
+	mem_free(u);
+}
+
+void
+unzip_hash(struct unzip *u, struct digest *d)
+{
+	u->hash = d;
+}
+
+int
+unzip_read_fd(void *fd, void *p, size_t cap, size_t *ret_len, struct err *e)
+{
+	ssize_t n;
+
+	do
+		n = read(*(int *)fd, p, cap);
+	while (n < 0 && errno == EINTR);
+	if (n < 0)
+		return err_set(e, -errno, "%s", strerror(errno));
+	*ret_len = (size_t)n;
+	return 0;
+}
+
+/* Reads once more, behind the buffered input. */
+static int
+fill_more(struct unzip *u, struct err *e)
+{
+	size_t n = 0;
+	int r;
+
+	if (u->in_pos > 0) {
+		memmove(u->in, u->in + u->in_pos, u->in_len - u->in_pos);
+		u->in_len -= u->in_pos;
+		u->in_pos = 0;
+	}
+	check(u->in_len < UNZIP_IN_SIZE);
+	r = u->read(u->ctx, u->in + u->in_len, UNZIP_IN_SIZE - u->in_len, &n,
+		    e);
+	if (r < 0)
+		return err_wrap(e, r, "cannot read %s", u->what);
+	if (n == 0)
+		u->in_eof = true;
+	u->in_len += n;
+	u->in_bytes += n;
+	return 0;
+}
+
+/* Makes sure that at least one byte is buffered, unless the input has ended. */
+static int
+fill(struct unzip *u, struct err *e)
+{
+	if (u->in_pos < u->in_len || u->in_eof)
+		return 0;
+	return fill_more(u, e);
+}
+
+static int
+damaged(struct unzip *u, const char *how, struct err *e)
+{
+	return err_set(e, -EPROTO, "%s is damaged: %s", u->what, how);
+}
+
+static int
+no_memory(struct unzip *u, struct err *e)
+{
+	return err_set(e, -ENOMEM, "no memory to decompress %s", u->what);
+}
+
+/* ---- uncompressed ---------------------------------------------------- */
+
+static int
+plain_read(struct unzip *u, void *p, size_t cap, size_t *ret_len, struct err *e)
+{
+	size_t n = min_u64(cap, u->in_len - u->in_pos);
+
+	(void)e; /* cannot fail */
+	memcpy(p, u->in + u->in_pos, n);
+	u->in_pos += n;
+	*ret_len = n;
+	return 0;
+}
+
+/* ---- gzip (RFC 1952) ------------------------------------------------- */
+
+#define GZIP_HEAD 10
+#define GZIP_TAIL 8
+#define GZIP_DEFLATE 8
+#define GZIP_HEAD_CRC 2 /* flags */
+#define GZIP_EXTRA 4
+#define GZIP_NAME 8
+#define GZIP_COMMENT 16
+#define GZIP_RESERVED 0xe0
+
+static int
+gzip_start(struct unzip *u, struct err *e)
+{
+	(void)e; /* cannot fail */
+	u->state.gzip.inflate = inflate_new();
+	return 0;
+}
+
+/* Returns the length of the header at p, or 0 if it is not complete. */
+static size_t
+gzip_head_len(const unsigned char *p, size_t len)
+{
+	size_t n = GZIP_HEAD;
+
+	if (len < n)
+		return 0;
+	if (p[3] & GZIP_EXTRA) {
+		if (len < n + 2)
+			return 0;
+		n += 2 + p[n] + 256U * p[n + 1];
+	}
+	for (int flag = GZIP_NAME; flag <= GZIP_COMMENT; flag *= 2) {
+		const unsigned char *end;
+
+		if ((p[3] & flag) == 0)
+			continue;
+		end = n < len ? memchr(p + n, '\0', len - n) : NULL;
+		if (end == NULL)
+			return 0;
+		n = (size_t)(end + 1 - p);
+	}
+	if (p[3] & GZIP_HEAD_CRC)
+		n += 2;
+	return n <= len ? n : 0;
+}
+
+/* A gzip file may have several members. */
+static int
+gzip_next(struct unzip *u, struct err *e)
+{
+	const unsigned char *p;
+	size_t len;
+
+	if (u->in[u->in_pos] != 0x1f)
+		return damaged(u, "there is data after its end", e);
+	while ((len = gzip_head_len(u->in + u->in_pos,
+				    u->in_len - u->in_pos)) == 0) {
+		int r;
+
+		if (u->in_eof)
+			return damaged(u, "it is truncated", e);
+		if (u->in_len - u->in_pos == UNZIP_IN_SIZE)
+			return damaged(u, "its header is too long", e);
+		r = fill_more(u, e);
+		if (r < 0)
+			return r;
+	}
+	p = u->in + u->in_pos;
+	if (p[1] != 0x8b || p[2] != GZIP_DEFLATE || (p[3] & GZIP_RESERVED))
+		return damaged(u, "not gzip", e);
+	if ((p[3] & GZIP_HEAD_CRC) && (crc32(0, p, (uInt)len - 2) & 0xffff) !=
+					      p[len - 2] + 256U * p[len - 1])
+		return damaged(u, "its header has a wrong checksum", e);
+	u->in_pos += len;
+	u->in_frame = true;
+	u->state.gzip.crc = u->state.gzip.size = 0;
+	inflate_reset(u->state.gzip.inflate);
+	return 0;
+}
+
+/* Makes sure that len bytes are buffered, unless the input has ended. */
+static int
+want(struct unzip *u, size_t len, struct err *e)
+{
+	int r = 0;
+
+	while (r == 0 && u->in_len - u->in_pos < len && !u->in_eof)
+		r = fill_more(u, e);
+	return r;
+}
+
+static int
+gzip_finish(struct unzip *u, struct err *e)
+{
+	uint32_t tail[2];
+	int r = want(u, GZIP_TAIL, e);
+
+	if (r < 0)
+		return r;
+	if (u->in_len - u->in_pos < GZIP_TAIL)
+		return damaged(u, "it is truncated", e);
+	memcpy(tail, u->in + u->in_pos, GZIP_TAIL);
+	u->in_pos += GZIP_TAIL;
+	u->in_frame = false;
+	if (le32toh(tail[0]) != u->state.gzip.crc)
+		return damaged(u, "its checksum is wrong", e);
+	if (le32toh(tail[1]) != u->state.gzip.size)
+		return damaged(u, "its length is wrong", e);
+	return 0;
+}
+
+static int
+gzip_read(struct unzip *u, void *p, size_t cap, size_t *ret_len, struct err *e)
+{
+	struct inflate_input in;
+	const char *why;
+	bool ended;
+	int r = u->in_frame ? 0 : gzip_next(u, e);
+
+	if (r == 0)
+		r = want(u, INFLATE_NEEDS, e);
+	if (r < 0)
+		return r;
+	in = (struct inflate_input){ .p = u->in + u->in_pos,
+				     .end = u->in + u->in_len,
+				     .last = u->in_eof };
+	why = inflate_read(u->state.gzip.inflate, &in, p, cap, ret_len, &ended);
+	if (why != NULL)
+		return damaged(u, why, e);
+	u->in_pos = (size_t)(in.p - u->in);
+	u->state.gzip.crc = (uint32_t)crc32_z(u->state.gzip.crc, p, *ret_len);
+	u->state.gzip.size += (uint32_t)*ret_len;
+	return ended ? gzip_finish(u, e) : 0;
+}
+
+static void
+gzip_end(struct unzip *u)
+{
+	inflate_free(u->state.gzip.inflate);
+}
+
+/* ---- bzip2 ----------------------------------------------------------- */
+
+static int
+bzip2_start(struct unzip *u, struct err *e)
+{
+	if (BZ2_bzDecompressInit(&u->state.bzip2, 0, 0) != BZ_OK)
+		return no_memory(u, e);
+	return 0;
+}
+
+/* Parallel compressors write several streams, one after the other. */
+static int
+bzip2_next(struct unzip *u, struct err *e)
+{
+	if (u->in[u->in_pos] != 'B')
+		return damaged(u, "there is data after its end", e);
+	/* Cannot fail on an initialised stream. */
+	(void)BZ2_bzDecompressEnd(&u->state.bzip2);
+	memset(&u->state.bzip2, 0, sizeof(u->state.bzip2));
+	u->in_frame = true;
+	return bzip2_start(u, e);
+}
+
+static int
+bzip2_read(struct unzip *u, void *p, size_t cap, size_t *ret_len, struct err *e)
+{
+	bz_stream *z = &u->state.bzip2;
+	int r = u->in_frame ? 0 : bzip2_next(u, e);
+
+	if (r < 0)
+		return r;
+	z->next_in = (char *)u->in + u->in_pos;
+	z->avail_in = (unsigned int)(u->in_len - u->in_pos);
+	z->next_out = p;
+	z->avail_out = (unsigned int)min_u64(cap, 1 << 30);
+	r = BZ2_bzDecompress(z);
+	if (r != BZ_OK && r != BZ_STREAM_END)
+		return damaged(u, "not bzip2", e);
+	if (r == BZ_STREAM_END)
+		u->in_frame = false;
+	u->in_pos = u->in_len - z->avail_in;
+	*ret_len = (size_t)(z->next_out - (char *)p);
+	return 0;
+}
+
+static void
+bzip2_end(struct unzip *u)
+{
+	/* Cannot fail on an initialised stream. */
+	(void)BZ2_bzDecompressEnd(&u->state.bzip2);
+}
+
+/* ---- xz -------------------------------------------------------------- */
+
+static int
+xz_start(struct unzip *u, struct err *e)
+{
+	u->state.xz = (lzma_stream)LZMA_STREAM_INIT;
+	if (lzma_stream_decoder(&u->state.xz, UNZIP_XZ_MEMORY_MAX,
+				LZMA_CONCATENATED) != LZMA_OK)
+		return no_memory(u, e);
+	return 0;
+}
+
+static const char *
+xz_error(lzma_ret r)
+{
+	if (r == LZMA_MEMLIMIT_ERROR)
+		return "more than 128 MiB are needed to decompress it";
+	return r == LZMA_FORMAT_ERROR ? "there is data after its end"
+				      : "not xz";
+}
+
+/* liblzma finds further streams itself. LZMA_FINISH tells it that the input has
+ * ended. */
+static int
+xz_read(struct unzip *u, void *p, size_t cap, size_t *ret_len, struct err *e)
+{
+	lzma_stream *z = &u->state.xz;
+	lzma_ret r;
+
+	u->in_frame = true;
+	z->next_in = u->in + u->in_pos;
+	z->avail_in = u->in_len - u->in_pos;
+	z->next_out = p;
+	z->avail_out = cap;
+	r = lzma_code(z, u->in_eof ? LZMA_FINISH : LZMA_RUN);
+	if (r != LZMA_OK && r != LZMA_STREAM_END && r != LZMA_BUF_ERROR)
+		return damaged(u, xz_error(r), e);
+	if (r == LZMA_STREAM_END)
+		u->in_frame = false;
+	u->in_pos = u->in_len - z->avail_in;
+	*ret_len = cap - z->avail_out;
+	return 0;
+}
+
+static void
+xz_end(struct unzip *u)
+{
+	lzma_end(&u->state.xz);
+}
+
+/* ---- zstd ------------------------------------------------------------ */
+
+static int
+zstd_start(struct unzip *u, struct err *e)
+{
+	u->state.zstd = ZSTD_createDStream();
+	if (u->state.zstd == NULL || ZSTD_isError(ZSTD_DCtx_setParameter(
+					     u->state.zstd, ZSTD_d_windowLogMax,
+					     UNZIP_ZSTD_WINDOW_LOG_MAX)))
+		return no_memory(u, e);
+	return 0;
+}
+
+static int
+zstd_read(struct unzip *u, void *p, size_t cap, size_t *ret_len, struct err *e)
+{
+	ZSTD_inBuffer in = { u->in, u->in_len, u->in_pos };
+	ZSTD_outBuffer out = { p, cap, 0 };
+	size_t r = ZSTD_decompressStream(u->state.zstd, &out, &in);
+
+	if (ZSTD_isError(r))
+		return damaged(u, ZSTD_getErrorName(r), e);
+	u->in_frame = r != 0;
+	u->in_pos = in.pos;
+	*ret_len = out.pos;
+	return 0;
+}
+
+static void
+zstd_end(struct unzip *u)
+{
+	(void)ZSTD_freeDStream(u->state.zstd); /* accepts NULL; cannot fail */
+}
+
+/* ---- the stream ------------------------------------------------------ */
+
+static const struct codec codecs[] = {
+	{ "\x1f\x8b", 2, gzip_start, gzip_read, gzip_end },
+	{ "BZh", 3, bzip2_start, bzip2_read, bzip2_end },
+	{ "\xfd"
+	  "7zXZ",
+	  6, xz_start, xz_read, xz_end },
+	{ "\x28\xb5\x2f\xfd", 4, zstd_start, zstd_read, zstd_end },
+	{ "", 0, NULL, plain_read, NULL },
+};
+
+/* The last entry matches everything. */
+static const struct codec *
+find_codec(const void *p, size_t len)
+{
+	const struct codec *c = codecs;
+
+	while (len < c->magic_len || memcmp(p, c->magic, c->magic_len) != 0)
+		c++;
+	return c;
+}
+
+bool
+unzip_is_packed(const void *p, size_t len)
+{
+	return find_codec(p, len)->magic_len > 0;
+}
+
+static int
+start(struct unzip *u, struct err *e)
+{
+
+	while (u->in_len < UNZIP_MAGIC_MAX && !u->in_eof) {
+		int r = fill_more(u, e);
+
+		if (r < 0)
+			return r;
+	}
+	u->codec = find_codec(u->in, u->in_len);
+	return u->codec->start != NULL ? u->codec->start(u, e) : 0;
+}
+
+static int
+count_out(struct unzip *u, const void *p, size_t len, struct err *e)
+{
+	u->out_bytes += len;
+	if (u->out_bytes > u->limits.bytes)
+		return err_set(e, -EFBIG,
+			       "%s unpacks to more than the %llu bytes that "
+			       "are allowed",
+			       u->what, (unsigned long long)u->limits.bytes);
+	if (u->out_bytes > u->limits.ratio_from &&
+	    u->out_bytes / u->limits.ratio > u->in_bytes)
+		return err_set(e, -EFBIG,
+			       "%s unpacks to more than %llu times its size",
+			       u->what, (unsigned long long)u->limits.ratio);
+	if (u->hash != NULL)
+		digest_put(u->hash, p, len);
+	return 0;
+}
+
+/*
+ * A decoder may still hold output when the input has ended, so call it until it
+ * returns nothing.
+ */
+int
+unzip_read(struct unzip *u, void *p, size_t cap, size_t *ret_len, struct err *e)
+{
+	size_t len = 0;
+	int r = u->codec == NULL ? start(u, e) : 0;
+
+	check(cap > 0);
+	while (r == 0 && len == 0) {
+		r = fill(u, e);
+		if (r < 0)
+			return r;
+		if (u->in_pos == u->in_len && !u->in_frame)
+			break;
+		r = u->codec->read(u, p, cap, &len, e);
+		if (r == 0 && len == 0 && u->in_frame && u->in_eof &&
+		    u->in_pos == u->in_len)
+			return damaged(u, "it is truncated", e);
+	}
+	if (r == 0)
+		r = count_out(u, p, len, e);
+	if (r == 0)
+		*ret_len = len;
+	return r;
+}
+
+uint64_t
+unzip_bytes(const struct unzip *u)
+{
+	return u->out_bytes;
+}
+
+int
+unzip_drain(struct unzip *u, struct err *e)
+{
+	char scrap[16384];
+	size_t len = 1;
+	int r = 0;
+
+	while (r == 0 && len > 0)
+		r = unzip_read(u, scrap, sizeof(scrap), &len, e);
+	return r;
+}

@@ -1,0 +1,507 @@
+/*
+ * tar_writer.c - creates a tar archive while it is read; see tar_writer.h.
+ * Traverses depth first, so only the parent directories of an entry are open.
+ */
+#include "exec/archive/tar_writer.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <sys/vfs.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include "core/base/arena.h"
+#include "core/base/buf.h"
+#include "core/base/check.h"
+#include "core/base/map.h"
+#include "core/base/mem.h"
+#include "core/base/str.h"
+#include "exec/os/own.h"
+
+#define BLOCK 512
+#define PATH_TEXT_MAX 8192
+#define CAPS "security.capability"
+#define CAPS_LEN_MAX 64
+#define PAX_RECORD "SCHILY.xattr."
+
+/* The ustar header (POSIX.1-1988). */
+struct header {
+	char name[100], mode[8], uid[8], gid[8], size[12], mtime[12];
+	char checksum[8], type, link[100], magic[6], version[2];
+	char user[32], group[32], major[8], minor[8], prefix[155], pad[12];
+};
+_Static_assert(sizeof(struct header) == BLOCK, "one block");
+
+struct level { /* a directory that is being read */
+	DIR *dir;
+	size_t path_len;
+};
+
+struct tarstream {
+	struct level levels[TARSTREAM_DEPTH_MAX];
+	unsigned depth;
+	unsigned entries;
+	bool refuses_special;
+	char path[PATH_TEXT_MAX]; /* of the entry, in the archive */
+	struct arena arena;	  /* paths of files with hard links, by inode */
+	struct map links;
+	struct buf out; /* generated, not read yet */
+	size_t out_at;
+	int fd; /* the file whose contents come next, or -1 */
+	int64_t file_left, padding;
+	bool done;
+};
+
+/* ---- headers --------------------------------------------------------- */
+
+static void
+octal(char *field, size_t size, uint64_t v)
+{
+	field[size - 1] = '\0';
+	for (size_t i = size - 1; i > 0; i--, v >>= 3)
+		field[i - 1] = (char)('0' + (v & 7));
+}
+
+/* A number too large for octal digits is stored in binary with the top bit set
+ * (GNU extension). */
+static void
+put_number(char *field, size_t size, uint64_t v)
+{
+	if (v >> (3 * (size - 1)) == 0) {
+		octal(field, size, v);
+		return;
+	}
+	for (size_t i = size - 1; i > 0; i--, v >>= 8)
+		field[i] = (char)(v & 0xff);
+	field[0] = (char)0x80;
+}
+
+static void
+put_checksum(struct header *h)
+{
+	const uint8_t *p = (const uint8_t *)h;
+	unsigned sum = 0;
+
+	memset(h->checksum, ' ', sizeof(h->checksum));
+	for (size_t i = 0; i < sizeof(*h); i++)
+		sum += p[i];
+	octal(h->checksum, 7, sum);
+	h->checksum[7] = ' ';
+}
+
+static void
+put_zeros(struct tarstream *t, size_t len)
+{
+	memset(buf_room(&t->out, len), 0, len);
+	t->out.len += len;
+}
+
+static size_t
+padding_of(uint64_t size)
+{
+	return (BLOCK - size % BLOCK) % BLOCK;
+}
+
+/* A pax record, "LEN KEY=VALUE\n", begins with its own length. */
+static void
+put_record(struct buf *out, const char *key, const void *value, size_t len)
+{
+	size_t rest = strlen(key) + len + 3, whole = 0, digits = 1;
+
+	while (whole != rest + digits) {
+		whole = rest + digits;
+		digits = (size_t)snprintf(NULL, 0, "%zu", whole);
+	}
+	buf_printf(out, "%zu %s=", whole, key);
+	buf_put(out, value, len);
+	buf_putc(out, '\n');
+}
+
+/* Writes a text to a field, and what does not fit to a record. */
+static void
+put_text(char *field, size_t size, const char *text, const char *key,
+	 struct buf *records)
+{
+	size_t len = strlen(text);
+
+	if (len > size)
+		put_record(records, key, text, len);
+	memcpy(field, text, min_u64(len, size));
+}
+
+static void
+put_records(struct tarstream *t, const struct buf *records)
+{
+	struct header h = { .name = "PaxHeaders.0/entry",
+			    .type = 'x',
+			    .magic = "ustar",
+			    .version = { '0', '0' } };
+
+	if (records->len == 0)
+		return;
+	octal(h.mode, sizeof(h.mode), 0644);
+	octal(h.uid, sizeof(h.uid), 0);
+	octal(h.gid, sizeof(h.gid), 0);
+	octal(h.mtime, sizeof(h.mtime), 0);
+	octal(h.size, sizeof(h.size), records->len);
+	put_checksum(&h);
+	buf_put(&t->out, &h, sizeof(h));
+	buf_put(&t->out, records->p, records->len);
+	put_zeros(t, padding_of(records->len));
+}
+
+struct item {
+	const struct stat *st;
+	char type;
+	const char *link;
+	const void *caps; /* the value of CAPS, or NULL */
+	size_t caps_len;
+};
+
+static void
+put_header(struct tarstream *t, const struct item *it)
+{
+	const struct stat *st = it->st;
+	struct header h = { .type = it->type,
+			    .magic = "ustar",
+			    .version = { '0', '0' } };
+	owned(buf_fini) struct buf records = { 0 };
+
+	put_text(h.name, sizeof(h.name), t->path, "path", &records);
+	put_text(h.link, sizeof(h.link), str_or(it->link, ""), "linkpath",
+		 &records);
+	if (it->caps != NULL)
+		put_record(&records, PAX_RECORD CAPS, it->caps, it->caps_len);
+	put_number(h.mode, sizeof(h.mode), st->st_mode & 07777);
+	put_number(h.uid, sizeof(h.uid), st->st_uid);
+	put_number(h.gid, sizeof(h.gid), st->st_gid);
+	put_number(h.mtime, sizeof(h.mtime),
+		   st->st_mtime > 0 ? (uint64_t)st->st_mtime : 0);
+	put_number(h.size, sizeof(h.size),
+		   it->type == '0' ? (uint64_t)st->st_size : 0);
+	if (it->type == '3' || it->type == '4') {
+		put_number(h.major, sizeof(h.major), major(st->st_rdev));
+		put_number(h.minor, sizeof(h.minor), minor(st->st_rdev));
+	}
+	put_checksum(&h);
+	put_records(t, &records);
+	buf_put(&t->out, &h, sizeof(h));
+}
+
+/* ---- entries --------------------------------------------------------- */
+
+static int
+fail_entry(const struct tarstream *t, const char *verb, struct err *e)
+{
+	return err_set(e, -errno, "%s %.300s: %s", verb, t->path,
+		       strerror(errno));
+}
+
+/* Returns the name of an earlier entry that is the same file, or NULL. */
+static const char *
+find_link(struct tarstream *t, const struct stat *st)
+{
+	const char *key, *found;
+
+	if (st->st_nlink < 2)
+		return NULL;
+	key = arena_printf(&t->arena, "%llx:%llx",
+			   (unsigned long long)st->st_dev,
+			   (unsigned long long)st->st_ino);
+	found = map_get(&t->links, key);
+	if (found == NULL && t->links.count < TARSTREAM_LINKS_MAX)
+		(void)map_put(&t->links, key, arena_strdup(&t->arena, t->path));
+	return found;
+}
+
+static int
+add_file(struct tarstream *t, int dir, const char *name, struct err *e)
+{
+	/* O_NONBLOCK: it may have become a FIFO just now. */
+	own_fd int fd = openat(dir, name,
+			       O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+	char caps[CAPS_LEN_MAX];
+	struct stat st;
+	struct item it = { .st = &st, .type = '0' };
+	ssize_t n;
+
+	if (fd < 0 || fstat(fd, &st) < 0)
+		return fail_entry(t, "open", e);
+	if (!S_ISREG(st.st_mode))
+		return 0;
+	it.link = find_link(t, &st);
+	if (it.link != NULL) {
+		it.type = '1';
+		put_header(t, &it);
+		return 0;
+	}
+	n = fgetxattr(fd, CAPS, caps, sizeof(caps));
+	if (n > 0) {
+		it.caps = caps;
+		it.caps_len = (size_t)n;
+	}
+	put_header(t, &it);
+	t->fd = take_fd(&fd);
+	t->file_left = st.st_size;
+	t->padding = (int64_t)padding_of((uint64_t)st.st_size);
+	return 0;
+}
+
+static int
+add_link(struct tarstream *t, int dir, const char *name, const struct stat *st,
+	 struct err *e)
+{
+	char target[PATH_TEXT_MAX];
+	ssize_t n = readlinkat(dir, name, target, sizeof(target) - 1);
+
+	if (n < 0)
+		return fail_entry(t, "read the link", e);
+	target[n] = '\0';
+	put_header(t, &(struct item){ .st = st, .type = '2', .link = target });
+	return 0;
+}
+
+/* Reading all of /proc or /sys never makes sense, and may not end. */
+static bool
+is_of_kernel(int fd)
+{
+	struct statfs fs;
+
+	if (fstatfs(fd, &fs) < 0)
+		return false;
+	switch ((uint32_t)fs.f_type) {
+	case PROC_SUPER_MAGIC:
+	case SYSFS_MAGIC:
+	case CGROUP_SUPER_MAGIC:
+	case CGROUP2_SUPER_MAGIC:
+	case DEVPTS_SUPER_MAGIC:
+		return true;
+	default: /* the kernel's number, not one of our enums */
+		return false;
+	}
+}
+
+static int
+enter(struct tarstream *t, int dir, const char *name, struct err *e)
+{
+	struct level *l = &t->levels[t->depth];
+	own_fd int fd = openat(dir, name,
+			       O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
+
+	if (t->depth == TARSTREAM_DEPTH_MAX)
+		return err_set(e, -ELOOP, "%.300s: deeper than %d directories",
+			       t->path, TARSTREAM_DEPTH_MAX);
+	if (fd < 0)
+		return fail_entry(t, "open", e);
+	if (is_of_kernel(fd))
+		return 0;
+	*l = (struct level){ fdopendir(fd), strlen(t->path) };
+	if (l->dir == NULL)
+		return fail_entry(t, "read", e);
+	(void)take_fd(&fd);
+	t->depth++;
+	return 0;
+}
+
+static int
+add_directory(struct tarstream *t, int dir, const char *name,
+	      const struct stat *st, struct err *e)
+{
+	memcpy(t->path + strlen(t->path), "/", 2);
+	put_header(t, &(struct item){ .st = st, .type = '5' });
+	return enter(t, dir, name, e);
+}
+
+static int
+add_special(struct tarstream *t, const struct stat *st, struct err *e)
+{
+	static const struct {
+		mode_t type;
+		char letter;
+	} types[] = { { S_IFCHR, '3' }, { S_IFBLK, '4' }, { S_IFIFO, '6' } };
+
+	if (t->refuses_special)
+		return err_set(e, -EINVAL,
+			       "%.300s is not a file, directory or symbolic "
+			       "link",
+			       t->path);
+	for (size_t i = 0; i < ARRAY_LEN(types); i++)
+		if ((st->st_mode & S_IFMT) == types[i].type)
+			put_header(t,
+				   &(struct item){ .st = st,
+						   .type = types[i].letter });
+	return 0; /* sockets are left out */
+}
+
+/* t->path is its name in the archive, with room for a slash. */
+static int
+add_entry(struct tarstream *t, int dir, const char *name, struct err *e)
+{
+	struct stat st;
+
+	if (t->entries++ == TARSTREAM_ENTRIES_MAX)
+		return err_set(e, -E2BIG, "more than %d files",
+			       TARSTREAM_ENTRIES_MAX);
+	if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
+		return fail_entry(t, "stat", e);
+	switch (st.st_mode & S_IFMT) {
+	case S_IFREG:
+		return add_file(t, dir, name, e);
+	case S_IFDIR:
+		return add_directory(t, dir, name, &st, e);
+	case S_IFLNK:
+		return add_link(t, dir, name, &st, e);
+	default: /* the kernel's number, not one of our enums */
+		return add_special(t, &st, e);
+	}
+}
+
+/* A file that was removed meanwhile is left out. */
+static int
+add_child(struct tarstream *t, const char *name, struct err *e)
+{
+	const struct level *l = &t->levels[t->depth - 1];
+	int rc;
+
+	if (l->path_len + strlen(name) + 2 > sizeof(t->path))
+		return err_set(e, -ENAMETOOLONG, "%.200s: the path is too long",
+			       name);
+	memcpy(t->path + l->path_len, name, strlen(name) + 1);
+	rc = add_entry(t, dirfd(l->dir), name, e);
+	return rc == -ENOENT ? 0 : rc;
+}
+
+/* Adds the next entry of the innermost directory, or leaves that directory. */
+static int
+advance(struct tarstream *t, struct err *e)
+{
+	struct dirent *d = NULL;
+
+	errno = 0;
+	if (t->depth > 0)
+		d = readdir(t->levels[t->depth - 1].dir);
+	if (d == NULL && errno != 0)
+		return err_set(e, -errno, "read a directory: %s",
+			       strerror(errno));
+	if (d == NULL && t->depth > 0)
+		(void)closedir(t->levels[--t->depth].dir);
+	if (d == NULL && t->depth == 0) {
+		/* An archive ends with two blocks of zeros. */
+		put_zeros(t, BLOCK * 2);
+		t->done = true;
+	}
+	if (d == NULL || strcmp(d->d_name, ".") == 0 ||
+	    strcmp(d->d_name, "..") == 0)
+		return 0;
+	return add_child(t, d->d_name, e);
+}
+
+/* ---- reading --------------------------------------------------------- */
+
+int
+tarstream_open(const struct tarstream_source *from, struct tarstream **ret,
+	       struct err *e)
+{
+	struct tarstream *t = mem_new(sizeof(*t));
+	int rc;
+
+	t->fd = -1;
+	arena_init(&t->arena);
+	map_init(&t->links, 0);
+	t->refuses_special = from->refuses_special;
+	check(strlen(str_or(from->top, "")) + 2 <= sizeof(t->path));
+	memcpy(t->path, str_or(from->top, ""), strlen(str_or(from->top, "")));
+	rc = from->top != NULL ? add_entry(t, from->dir, from->name, e)
+			       : enter(t, from->dir, from->name, e);
+	if (rc < 0) {
+		tarstream_close(t);
+		return rc;
+	}
+	*ret = t;
+	return 0;
+}
+
+void
+tarstream_close(struct tarstream *t)
+{
+	if (t == NULL)
+		return;
+	while (t->depth > 0)
+		(void)closedir(t->levels[--t->depth].dir);
+	own_fd_end(&t->fd);
+	map_fini(&t->links);
+	arena_fini(&t->arena);
+	buf_fini(&t->out);
+	mem_free(t);
+}
+
+static ssize_t
+read_file(struct tarstream *t, void *p, size_t cap, struct err *e)
+{
+	ssize_t n = read(t->fd, p, min_u64(cap, (uint64_t)t->file_left));
+
+	if (n < 0)
+		return fail_entry(t, "read", e);
+	if (n == 0)
+		return err_set(
+			e, -EIO,
+			"%.300s: the file became shorter while it was read",
+			t->path);
+	t->file_left -= n;
+	return n;
+}
+
+static void
+end_file(struct tarstream *t)
+{
+	own_fd_end(&t->fd);
+	t->fd = -1;
+	put_zeros(t, (size_t)t->padding);
+}
+
+static ssize_t
+read_some(struct tarstream *t, void *p, size_t cap, struct err *e)
+{
+	int rc = 0;
+
+	while (rc == 0) {
+		if (t->out_at < t->out.len) {
+			size_t n = min_u64(cap, t->out.len - t->out_at);
+
+			memcpy(p, t->out.p + t->out_at, n);
+			t->out_at += n;
+			return (ssize_t)n;
+		}
+		buf_clear(&t->out);
+		t->out_at = 0;
+		if (t->fd >= 0 && t->file_left > 0)
+			return read_file(t, p, cap, e);
+		if (t->fd >= 0)
+			end_file(t);
+		else if (t->done)
+			return 0;
+		else
+			rc = advance(t, e);
+	}
+	return rc;
+}
+
+ssize_t
+tarstream_read(struct tarstream *t, void *p, size_t cap, struct err *e)
+{
+	size_t len = 0;
+	ssize_t n = 1;
+
+	check(cap > 0);
+	while (n > 0 && len < cap) {
+		n = read_some(t, (char *)p + len, cap - len, e);
+		len += n > 0 ? (size_t)n : 0;
+	}
+	return n < 0 ? n : (ssize_t)len;
+}

@@ -1,0 +1,38 @@
+/*
+ * tar_writer.h - reads files as a tar archive, for `image load -i DIR` and for
+ * copies from and to containers. Keeps owners, modes, times to the second, hard
+ * links, FIFOs, device nodes and security.capability. Long names and
+ * attributes are pax records.
+ */
+#ifndef EXEC_ARCHIVE_TAR_WRITER_H
+#define EXEC_ARCHIVE_TAR_WRITER_H
+
+#include <sys/types.h>
+
+#include "core/base/err.h"
+
+#define TARSTREAM_DEPTH_MAX 256
+#define TARSTREAM_ENTRIES_MAX 10000000
+/* Further hard links are stored as files of their own. */
+#define TARSTREAM_LINKS_MAX 1000000
+
+struct tarstream;
+
+struct tarstream_source {
+	int dir;	  /* borrowed for the call */
+	const char *name; /* in dir; if it is a link, that itself */
+	/* What the entries' names begin with: "etc" for etc/ and etc/passwd.
+	 * NULL: only the contents of the directory, without itself. */
+	const char *top;
+	bool refuses_special; /* fail at a FIFO, a socket or a device */
+};
+
+/* Sockets, and the contents of /proc, /sys and the like, are left out. */
+int tarstream_open(const struct tarstream_source *from, struct tarstream **ret,
+		   struct err *e);
+void tarstream_close(struct tarstream *t); /* t may be NULL */
+/* Returns the number of bytes read, which is below cap only at the end, or
+ * -errno and the reason in e. */
+ssize_t tarstream_read(struct tarstream *t, void *p, size_t cap, struct err *e);
+
+#endif

@@ -1,0 +1,187 @@
+/* blob_source.c - see blob_source.h. */
+#include "exec/image/blob_source.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "core/base/buf.h"
+#include "core/base/mem.h"
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "exec/archive/digest.h"
+#include "exec/os/file.h"
+#include "exec/image/index.h"
+#include "exec/archive/tar_split.h"
+
+#define TEXT_MAX (UINT32_C(64) << 20)
+
+struct shelf {
+	int dir;
+	struct arena a;
+	struct image_index index;
+};
+
+/* A text, or the stream of a layer. */
+struct shelf_item {
+	struct buf text;
+	size_t at;
+	struct layer_stream *stream; /* NULL: a text */
+};
+
+int
+shelf_open(int dir, struct shelf **ret, struct err *e)
+{
+	struct shelf *s = mem_new(sizeof(*s));
+	int r;
+
+	s->dir = dir;
+	arena_init(&s->a);
+	r = index_read(dir, &s->a, &s->index, e);
+	if (r < 0)
+		shelf_close(s);
+	else
+		*ret = s;
+	return r;
+}
+
+void
+shelf_close(struct shelf *s)
+{
+	if (s == NULL)
+		return;
+	arena_fini(&s->a);
+	mem_free(s);
+}
+
+static int
+open_text(struct shelf *s, const char *digest, struct shelf_item **ret,
+	  struct err *e)
+{
+	char path[sizeof("blobs/sha256/") + DIGEST_HEX_LEN];
+	struct shelf_item *i = mem_new(sizeof(*i));
+	int r;
+
+	snprintf(path, sizeof(path), "blobs/sha256/%s",
+		 digest_hex_part(digest));
+	r = file_read(s->dir, path, TEXT_MAX, &i->text, e);
+	if (r < 0)
+		shelf_item_close(i);
+	else
+		*ret = i;
+	return r;
+}
+
+/* ---- manifests ------------------------------------------------------- */
+
+static bool
+was_pulled_by(const struct image_record *r, const char *digest)
+{
+	for (uint32_t i = 0; i < r->digests.count; i++) {
+		const char *at = strchr(r->digests.v[i], '@');
+
+		if (at != NULL && str_eq(at + 1, digest))
+			return true;
+	}
+	return false;
+}
+
+static int
+no_such(const char *what, struct err *e)
+{
+	return err_set(e, -ENOENT, "there is no %.80s", what);
+}
+
+/* Returns the digest of the manifest or index that a digest means, or NULL. */
+static const char *
+by_digest(const struct image_record *r, const char *digest)
+{
+	if (was_pulled_by(r, digest))
+		return digest;
+	return str_eq(digest, r->manifest_digest) || str_eq(digest, r->id)
+		       ? r->manifest_digest
+		       : NULL;
+}
+
+int
+shelf_manifest(struct shelf *s, const char *name, const char *reference,
+	       struct shelf_item **ret, struct err *e)
+{
+	const char *tag = arena_printf(&s->a, "%s:%s", name, reference);
+	const char *found = NULL, *meant = NULL;
+
+	for (uint32_t i = 0; found == NULL && i < s->index.images.count; i++) {
+		const struct image_record *r = &s->index.images.v[i];
+
+		if (digest_hex_part(reference) != NULL)
+			found = by_digest(r, reference);
+		else if (strings_has(&r->tags, tag))
+			found = r->manifest_digest;
+		else if (strings_has(&r->meant, tag))
+			meant = r->manifest_digest;
+	}
+	found = str_or(found, meant);
+	return found == NULL ? no_such(tag, e) : open_text(s, found, ret, e);
+}
+
+/* ---- blobs ----------------------------------------------------------- */
+
+static int
+open_layer(struct shelf *s, const char *hex, struct shelf_item **ret,
+	   struct err *e)
+{
+	struct layer_stream *stream;
+	int r = layer_stream_open(s->dir, hex, &stream, e);
+
+	if (r < 0)
+		return r;
+	*ret = mem_new(sizeof(**ret));
+	(*ret)->stream = stream;
+	return 0;
+}
+
+int
+shelf_blob(struct shelf *s, const char *digest, struct shelf_item **ret,
+	   struct err *e)
+{
+	const char *hex = digest_hex_part(digest);
+
+	if (hex == NULL)
+		return no_such(digest, e);
+	if (index_layer(&s->index, hex) != NULL)
+		return open_layer(s, hex, ret, e);
+	if (index_image(&s->index, digest) != NULL)
+		return open_text(s, digest, ret, e);
+	return no_such(digest, e);
+}
+
+/* ---- reading --------------------------------------------------------- */
+
+uint64_t
+shelf_item_size(const struct shelf_item *i)
+{
+	return i->stream != NULL ? layer_stream_size(i->stream) : i->text.len;
+}
+
+int
+shelf_item_read(struct shelf_item *i, void *p, size_t cap, size_t *ret_len,
+		struct err *e)
+{
+	size_t len = min_u64(cap, i->text.len - i->at);
+
+	if (i->stream != NULL)
+		return layer_stream_read(i->stream, p, cap, ret_len, e);
+	if (len > 0)
+		memcpy(p, i->text.p + i->at, len);
+	i->at += len;
+	*ret_len = len;
+	return 0;
+}
+
+void
+shelf_item_close(struct shelf_item *i)
+{
+	layer_stream_close(i->stream);
+	buf_fini(&i->text);
+	mem_free(i);
+}

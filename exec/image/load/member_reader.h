@@ -1,0 +1,48 @@
+/*
+ * member_reader.h - the contents of an archive's member while they arrive:
+ * hashes them, and tells by their first bytes whether they may be a layer.
+ */
+#ifndef EXEC_IMAGE_LOAD_MEMBER_READER_H
+#define EXEC_IMAGE_LOAD_MEMBER_READER_H
+
+#include "core/base/err.h"
+#include "exec/archive/digest.h"
+
+#define INFLOW_HEAD 512 /* a tar header */
+
+struct tar;
+struct tar_entry;
+
+enum inflow_kind {
+	INFLOW_OTHER,
+	INFLOW_TAR,
+	INFLOW_PACKED, /* compressed */
+};
+
+struct inflow {
+	struct tar *tar;
+	const struct tar_entry *entry;
+	uint64_t size; /* read so far */
+	struct digest hash;
+	unsigned char head[INFLOW_HEAD];
+	size_t head_at, head_len;
+	const char *piece; /* the bytes after head */
+	size_t piece_len;
+	bool ended;
+	/* Why the archive could not be read on; code 0: it could. */
+	int code;
+	struct err why;
+};
+
+/* Begins with the current entry of t. Both are borrowed. */
+int inflow_begin(struct inflow *in, struct tar *t, const struct tar_entry *en,
+		 struct err *e);
+enum inflow_kind inflow_kind(const struct inflow *in);
+/* Returns at most cap bytes; *ret_len is 0 only at the end. ctx is a struct
+ * inflow: this is an unzip_read_fn. Fails with -EPERM if the file is sparse. */
+int inflow_read(void *ctx, void *p, size_t cap, size_t *ret_len, struct err *e);
+/* Reads the rest, and returns the digest of all. */
+int inflow_end(struct inflow *in, char ret_hex[DIGEST_HEX_LEN + 1],
+	       struct err *e);
+
+#endif

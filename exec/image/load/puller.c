@@ -1,0 +1,259 @@
+/*
+ * puller.c - the process that pulls, a child of the loader; see puller.h. The
+ * loader may write files but has no network, the child has the network but no
+ * files.
+ */
+#include "exec/image/load/puller.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "core/base/buf.h"
+#include "core/base/json.h"
+#include "core/base/mem.h"
+#include "exec/os/confine.h"
+#include "exec/os/file.h"
+#include "exec/image/index.h"
+#include "exec/image/load/loader_impl.h"
+#include "exec/os/own.h"
+#include "exec/archive/tar_split_files.h"
+
+#define ORDER_MAX 131072 /* bytes; credentials may be long */
+#define PIPE_SIZE (1 << 20)
+#define NOWHERE_TRIES 10
+
+/* Reads byte by byte: nothing else follows on stdin. */
+static int
+read_order(struct buf *ret, struct err *e)
+{
+	char c = '\0';
+
+	while (ret->len < ORDER_MAX) {
+		ssize_t n = read(STDIN_FILENO, &c, 1);
+
+		if (n < 0 && errno == EINTR)
+			continue;
+		if (n <= 0 || c == '\n')
+			break;
+		buf_putc(ret, c);
+	}
+	return c == '\n' ? 0 : err_set(e, -EINVAL, "the order is incomplete");
+}
+
+static int
+read_layers(int dir, struct arena *a, struct strings *ret, struct err *e)
+{
+	struct image_index index;
+	int r = index_read(dir, a, &index, e);
+
+	if (r < 0)
+		return r;
+	ret->v = arena_array(a, index.layers.count, sizeof(*ret->v));
+	/* Without its record, a layer is needed again; see loader.c. */
+	for (uint32_t i = 0; i < index.layers.count; i++)
+		if (stream_files_exist(dir, index.layers.v[i].id))
+			ret->v[ret->count++] = index.layers.v[i].id;
+	return 0;
+}
+
+/* Opens a directory that is deleted, so nothing can ever be in it. A sweep of
+ * tmp/ may delete it first: before it was opened, it is made again. */
+static int
+open_nowhere(int dir, int *ret, struct err *e)
+{
+	char name[40];
+	int r = file_mkdir(dir, "tmp", 0700, e);
+
+	snprintf(name, sizeof(name), "tmp/pull-%d", (int)getpid());
+	*ret = -1;
+	for (int i = 0; r == 0 && *ret < 0 && i < NOWHERE_TRIES; i++) {
+		r = file_mkdir(dir, name, 0700, e);
+		if (r == 0)
+			*ret = openat(dir, name,
+				      O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+		if (r == 0 && *ret < 0 && errno != ENOENT)
+			break;
+	}
+	if (r < 0)
+		return r;
+	if (*ret < 0 ||
+	    (unlinkat(dir, name, AT_REMOVEDIR) < 0 && errno != ENOENT))
+		return err_set(e, -errno, "cannot use the directory %s: %s",
+			       name, strerror(errno));
+	return 0;
+}
+
+/* The data that is read before the process is confined. It is freed when the
+ * process ends. */
+struct prepared {
+	void *source;
+	struct arena a;
+	struct strings have; /* the layers on this host */
+};
+
+static int
+prepare(const struct image_source *s, int dir, struct prepared *ret,
+	struct err *e)
+{
+	owned(buf_fini) struct buf order = { 0 };
+	own_fd int nowhere = -1;
+	int r = read_order(&order, e);
+
+	arena_init(&ret->a);
+	if (r == 0)
+		r = s->open(buf_cstr(&order), STDIN_FILENO, &ret->source, e);
+	if (order.len > 0)
+		mem_wipe(order.p, order.len);
+	if (r == 0)
+		r = read_layers(dir, &ret->a, &ret->have, e);
+	if (r == 0)
+		r = open_nowhere(dir, &nowhere, e);
+	(void)close(dir);
+	return r < 0 ? r : confine_source(nowhere, e);
+}
+
+static int
+pull(const struct image_source *s, int dir, const int out_fds[SOURCE_LANES],
+     struct err *e)
+{
+	struct prepared p = { 0 };
+	int r = prepare(s, dir, &p, e);
+
+	return r < 0 ? r
+		     : s->write(p.source, &p.have, out_fds, STDOUT_FILENO, e);
+}
+
+/* Of Docker's daemon, for the same failures. */
+static int
+status_of(int code)
+{
+	switch (code) {
+	case -EINVAL:
+		return 400;
+	case -EACCES:
+		return 401;
+	case -ENOENT:
+		return 404;
+	default: /* errno values, not one of our enums */
+		return 500;
+	}
+}
+
+int
+source_ask(const struct image_source *s, int dir)
+{
+	owned(buf_fini) struct buf answer = { 0 };
+	struct json w = { .out = &answer };
+	struct prepared p = { 0 };
+	struct err e = { 0 };
+	int r = prepare(s, dir, &p, &e);
+
+	if (r == 0)
+		r = s->ask(p.source, &answer, &e);
+	if (r < 0) {
+		buf_clear(&answer);
+		json_open(&w, '{');
+		json_put_str(&w, "message", e.msg);
+		json_close(&w, '}');
+		buf_putc(&answer, '\n');
+	}
+	return dprintf(STDOUT_FILENO, "%d %s", r < 0 ? status_of(r) : 200,
+		       buf_cstr(&answer)) < 0;
+}
+
+static void
+run_child(const struct image_source *s, int dir,
+	  const int out_fds[SOURCE_LANES])
+{
+	struct loader_config c = { .out_fd = STDOUT_FILENO };
+	struct err e = { 0 };
+	int r;
+
+	/* The loader's end also closes the pipe, but a silent registry would
+	 * hide that for a while. */
+	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+	r = pull(s, dir, out_fds, &e);
+	if (r < 0 && r != -ECANCELED)
+		loader_say_refusal(&(struct loader){ .config = &c },
+				   r == -ENOENT || r == -EACCES ? 404 : 500,
+				   e.msg);
+	/* Closes the pipes last: the loader then finds the archives truncated.
+	 */
+	_exit(r == 0 ? 0 : r == -ECANCELED ? 2 : 1);
+}
+
+static void
+close_all(const int fds[SOURCE_LANES])
+{
+	for (int i = 0; i < SOURCE_LANES; i++)
+		if (fds[i] >= 0)
+			(void)close(fds[i]);
+}
+
+static int
+open_pipes(int ret_in[SOURCE_LANES], int ret_out[SOURCE_LANES], struct err *e)
+{
+	for (int i = 0; i < SOURCE_LANES; i++)
+		ret_in[i] = ret_out[i] = -1;
+	for (int i = 0; i < SOURCE_LANES; i++) {
+		int fds[2];
+
+		if (pipe2(fds, O_CLOEXEC) < 0)
+			return err_set(e, -errno, "cannot make a pipe: %s",
+				       strerror(errno));
+		ret_in[i] = fds[0];
+		ret_out[i] = fds[1];
+		/* Larger ones save switches between the processes, but are not
+		 * needed. */
+		(void)fcntl(fds[0], F_SETPIPE_SZ, PIPE_SIZE);
+	}
+	return 0;
+}
+
+int
+source_start(const struct image_source *s, int dir, pid_t *ret_pid,
+	     int ret_fds[SOURCE_LANES], struct err *e)
+{
+	int in[SOURCE_LANES], out[SOURCE_LANES];
+	int r = open_pipes(in, out, e);
+	pid_t pid = r < 0 ? -1 : fork();
+
+	if (pid == 0) {
+		close_all(in);
+		run_child(s, dir, out);
+	}
+	if (r == 0 && pid < 0)
+		r = err_set(e, -errno, "cannot start a process: %s",
+			    strerror(errno));
+	close_all(out);
+	if (r < 0) {
+		close_all(in);
+		return r;
+	}
+	*ret_pid = pid;
+	memcpy(ret_fds, in, sizeof(in));
+	return 0;
+}
+
+bool
+source_failed(pid_t pid, struct err *e)
+{
+	int status;
+
+	while (waitpid(pid, &status, 0) < 0)
+		if (errno != EINTR)
+			return false;
+	if (WIFSIGNALED(status))
+		(void)err_set(e, -EIO,
+			      "the process that pulls was killed by "
+			      "signal %d",
+			      WTERMSIG(status));
+	return WIFEXITED(status) && WEXITSTATUS(status) == 1;
+}

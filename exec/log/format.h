@@ -1,0 +1,25 @@
+/* format.h - lines of output as the receivers of Docker's log drivers
+ * expect them. Pure. */
+#ifndef EXEC_LOG_FORMAT_H
+#define EXEC_LOG_FORMAT_H
+
+#include "core/model/log_driver.h"
+#include "exec/log/line.h"
+
+/* What the messages say of the container. */
+struct log_about {
+	const char *id, *name, *image, *image_id, *command, *hostname;
+	const char *tag;  /* expanded */
+	struct kvs extra; /* chosen by the options labels and env */
+	int64_t created_ns;
+	/* Of the driver's options: */
+	int facility;	     /* of syslog */
+	const char *format;  /* of syslog; NULL: BSD, without a host name */
+	const char *packing; /* of GELF by UDP: "gzip", "zlib", "none" */
+};
+
+/* Appends the message of a line (without its newline). pid is the sender's. */
+void log_format(enum log_kind kind, int way, const struct log_about *about,
+		const struct log_line *line, int pid, struct buf *out);
+
+#endif

@@ -1,0 +1,18 @@
+/* copy.h - copies the files that an image has at a path into a new volume. */
+#ifndef EXEC_MOUNT_COPY_H
+#define EXEC_MOUNT_COPY_H
+
+#include "core/base/err.h"
+
+#define COPY_DEPTH_MAX 128
+
+/*
+ * Copies everything below the directory from to the directory to, with owners,
+ * modes, times and extended attributes. to also gets the attributes of from.
+ * Both descriptors stay open. The files must not change meanwhile.
+ */
+int copy_tree(int from, int to, struct err *e);
+/* Copies only the attributes of from itself. Returns 0 or -errno. */
+int copy_attributes(int from, int to);
+
+#endif

@@ -1,0 +1,135 @@
+/* secret_files_place.c - see secret_files.h: the files of one container. */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "core/base/str.h"
+#include "core/model/text.h"
+#include "core/model/secret_data.h"
+#include "exec/mount/secret_files.h"
+#include "exec/os/fs.h"
+
+#define SECRETS_DIR "/run/secrets"
+
+static int
+mount_tmpfs(const char *path, const char *label, struct arena *a, struct err *e)
+{
+	const char *options =
+		label == NULL
+			? "mode=0700"
+			: arena_printf(a, "mode=0700,context=\"%s\"", label);
+
+	if (mkdir(path, 0700) < 0 && errno != EEXIST)
+		return err_set(e, -errno, "cannot make directory %s: %s", path,
+			       strerror(errno));
+	if (mount("tmpfs", path, "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC,
+		  options) < 0)
+		return err_set(e, -errno, "cannot mount a tmpfs on %s: %s",
+			       path, strerror(errno));
+	return 0;
+}
+
+/* Returns the path in the container, or NULL if the name is invalid. */
+static const char *
+target_of(const struct content_ref *ref, bool secret, struct arena *a)
+{
+	const char *name = str_or(ref->file->name, "");
+	const char *path =
+		name[0] == '/' ? name
+			       : arena_printf(a, "%s/%s",
+					      secret ? SECRETS_DIR : "", name);
+
+	path = path_clean(path, a);
+	return str_eq(path, "/") || str_eq(path, SECRETS_DIR) ? NULL : path;
+}
+
+static bool
+owner_of(const char *text, uint32_t *ret)
+{
+	uint64_t number = 0;
+
+	if (!str_empty(text) && !str_to_u64(text, &number))
+		return false;
+	*ret = (uint32_t)number;
+	return number < UINT32_MAX;
+}
+
+static int
+write_file(const char *path, const struct content_file *f,
+	   const struct bytes *data, struct err *e)
+{
+	uint32_t uid, gid;
+	int r;
+
+	if (!owner_of(f->uid, &uid) || !owner_of(f->gid, &gid))
+		return err_set(e, -EINVAL,
+			       "its owner %s:%s is not a pair of numbers",
+			       str_or(f->uid, ""), str_or(f->gid, ""));
+	r = fs_write(path, data->p, data->len, 0600, e);
+	if (r < 0)
+		return r;
+	if (chown(path, uid, gid) < 0 ||
+	    chmod(path, (mode_t)f->mode & 0777) < 0)
+		return err_set(e, -errno, "cannot set the owner of %s: %s",
+			       path, strerror(errno));
+	return 0;
+}
+
+static int
+place(const struct order *o, const struct content_ref *ref, bool secret,
+      const char *path, struct err *e)
+{
+	struct buf text = { .secret = true };
+	struct bytes data;
+	struct content *c;
+	int r = contents_read(o->run, ref->content, &c, e);
+
+	if (r < 0)
+		return r;
+	data = c->data;
+	if (c->is_template) {
+		r = contents_expand(o, c, secret, &text, e);
+		data = (struct bytes){ (uint8_t *)text.p, text.len };
+	}
+	if (r == 0)
+		r = write_file(path, ref->file, &data, e);
+	buf_fini(&text);
+	contents_free(c);
+	return r;
+}
+
+int
+contents_place(const struct order *o, const char *dir, const char *label,
+	       struct arena *a, struct contents_files *ret, struct err *e)
+{
+	const struct container_spec *c = o->spec.container;
+	const char *base = arena_printf(a, "%s/contents", dir);
+	const struct content_ref *ref;
+	bool secret;
+	int r;
+
+	if (contents_at(c, 0, &secret) == NULL)
+		return 0;
+	r = mount_tmpfs(base, label, a, e);
+	ret->v = arena_array(a, c->secrets.count + c->configs.count,
+			     sizeof(*ret->v));
+	for (uint32_t i = 0;
+	     r == 0 && (ref = contents_at(c, i, &secret)) != NULL; i++) {
+		struct plan_volume *f = &ret->v[ret->count++];
+
+		f->source = arena_printf(a, "%s/%u", base, i);
+		f->destination = target_of(ref, secret, a);
+		r = f->destination == NULL
+			    ? err_set(e, -EINVAL, "its target is no file")
+			    : place(o, ref, secret, f->source, e);
+		if (r < 0)
+			return err_wrap(e, r, "%s %s",
+					secret ? "secret" : "config",
+					str_or(ref->name, ref->content));
+	}
+	return r;
+}

@@ -1,0 +1,348 @@
+/* volumes_api.c - see volumes_api.h. */
+#include "exec/mount/volumes_api.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+
+#include "core/base/check.h"
+#include "core/base/json.h"
+#include "core/base/mem.h"
+#include "core/base/str.h"
+#include "core/protocol/volume.h"
+#include "exec/os/fs.h"
+#include "exec/image/image_reply.h"
+#include "exec/mount/volumes_dir.h"
+#include "exec/mount/volumes_remove.h"
+
+#define VOLUMES_MAX 100000 /* maximal number in a list */
+
+static const char *
+dir_of(const char *root, const char *name, struct arena *a)
+{
+	return arena_printf(a, "%s/volumes/%s", root, name);
+}
+
+static struct volume
+read_volume(const char *root, const char *name, struct arena *a)
+{
+	return volume_dir_read(dir_of(root, name, a), name, a);
+}
+
+static void
+put_volume(const char *root, struct volume v, struct arena *a, struct json *w)
+{
+	struct buf text = { 0 };
+
+	v.mountpoint = arena_printf(a, "%s/_data", dir_of(root, v.name, a));
+	v.scope = "local";
+	model_json_write(&volume_type, &v, &text);
+	json_raw(w, buf_cstr(&text));
+	buf_fini(&text);
+}
+
+/* ---- list ---------------------------------------------------------------- */
+
+static bool
+name_matches(const struct strings *parts, const char *name)
+{
+	if (parts == NULL || parts->count == 0)
+		return true;
+	for (uint32_t i = 0; i < parts->count; i++)
+		if (strstr(name, parts->v[i]) != NULL)
+			return true;
+	return false;
+}
+
+static bool
+is_selected(const struct filters *f, const struct volume *v,
+	    const struct kvs *used)
+{
+	const struct strings *dangling = filters_get(f, "dangling");
+
+	if (!name_matches(filters_get(f, "name"), v->name) ||
+	    !filters_match(f, "driver", "local") ||
+	    !filters_match_labels(f, "label", &v->labels))
+		return false;
+	return dangling == NULL || dangling->count == 0 ||
+	       image_reply_bool(dangling->v[0]) ==
+		       (kvs_get(used, v->name) == NULL);
+}
+
+static int
+by_name(const void *x, const void *y)
+{
+	return str_cmp_natural(*(const char *const *)x,
+			       *(const char *const *)y);
+}
+
+struct strings
+volumes_names(const char *root, struct arena *a)
+{
+	DIR *dir = opendir(arena_printf(a, "%s/volumes", root));
+	const char **v = NULL;
+	struct strings names = { 0 };
+	size_t count = 0, cap = 0;
+	struct dirent *d;
+
+	while (dir != NULL && count < VOLUMES_MAX &&
+	       (d = readdir(dir)) != NULL) {
+		if (!volume_name_valid(d->d_name))
+			continue;
+		v = mem_grow(v, count, &cap, sizeof(*v));
+		v[count++] = arena_strdup(a, d->d_name);
+	}
+	if (dir != NULL)
+		closedir(dir);
+	if (count > 0) {
+		qsort(v, count, sizeof(*v), by_name);
+		names.v = arena_dup(a, v, count * sizeof(*v));
+		names.count = (uint32_t)count;
+	}
+	mem_free(v);
+	return names;
+}
+
+static int
+list(const char *root, const struct request *r, const struct kvs *used,
+     struct arena *a, struct buf *body)
+{
+	static const char *const allowed[] = { "dangling", "driver", "label",
+					       "name", NULL };
+	const char *text = request_query(r, "filters");
+	struct json w = { .out = body };
+	struct filters f = { 0 };
+	struct strings names;
+	struct err e;
+
+	if (!str_empty(text) && filters_read(text, allowed, a, &f, &e) < 0)
+		return image_reply_error(body, -EINVAL, e.msg);
+	names = volumes_names(root, a);
+	json_open(&w, '{');
+	json_key(&w, "Volumes");
+	json_open(&w, '[');
+	for (uint32_t i = 0; i < names.count; i++) {
+		struct volume v = read_volume(root, names.v[i], a);
+
+		if (is_selected(&f, &v, used))
+			put_volume(root, v, a, &w);
+	}
+	json_close(&w, ']');
+	json_key(&w, "Warnings");
+	json_nil(&w);
+	json_close(&w, '}');
+	buf_putc(body, '\n');
+	return 200;
+}
+
+/* ---- remove and prune ---------------------------------------------------- */
+
+/* Takes the volume out of the list, and unmounts what a killed task may have
+ * left mounted on it. */
+static int
+take_out(const char *root, const struct volume *v, struct arena *a,
+	 const char **ret, struct err *e)
+{
+	if (kvs_get(&v->options, "device") != NULL)
+		volume_unmount(dir_of(root, v->name, a));
+	return volume_set_aside(root, v->name, a, ret, e);
+}
+
+static int
+remove_volume(const char *root, const char *name, const struct kvs *used,
+	      struct arena *a, struct buf *body)
+{
+	struct volume v = read_volume(root, name, a);
+	const char *users = kvs_get(used, name), *gone;
+	struct err e;
+	int r;
+
+	if (users != NULL)
+		return image_reply_error(
+			body, -EBUSY,
+			arena_printf(a, "remove %s: volume is in use - [%s]",
+				     name, users));
+	r = take_out(root, &v, a, &gone, &e);
+	if (r < 0)
+		return image_reply_error(body, r, e.msg);
+	volumes_sweep(root);
+	return 204;
+}
+
+/* Returns whether the filters ask for volumes with a name, too, as clients
+ * before API version 1.42 always do. */
+static int
+wants_all(const struct request *r, const struct filters *f, bool *ret,
+	  struct err *e)
+{
+	const struct strings *all = filters_get(f, "all");
+	const char *value = all != NULL ? all->v[0] : "0";
+
+	*ret = r->api_minor < 42 || str_eq(value, "1") || str_eq(value, "true");
+	if (*ret || str_eq(value, "0") || str_eq(value, "false"))
+		return 0;
+	return err_set(e, -EINVAL, "invalid filter 'all=[%.80s]'", value);
+}
+
+int
+volumes_prune(const char *root, const struct request *r, const struct kvs *used,
+	      struct arena *a, struct volumes_pruned *ret, struct err *e)
+{
+	static const char *const allowed[] = { "all", "label", "label!", NULL };
+	struct strings names = volumes_names(root, a);
+	struct volumes_pruned p = {
+		{ arena_array(a, names.count + 1u, sizeof(char *)), 0 },
+		{ arena_array(a, names.count + 1u, sizeof(char *)), 0 },
+	};
+	struct filters f;
+	bool all = false;
+	int code = filters_read(request_query(r, "filters"), allowed, a, &f, e);
+
+	if (code == 0)
+		code = wants_all(r, &f, &all, e);
+	for (uint32_t i = 0; code == 0 && i < names.count; i++) {
+		struct volume v = read_volume(root, names.v[i], a);
+
+		if (kvs_get(used, v.name) == NULL && v.options.count == 0 &&
+		    (all || kvs_get(&v.labels, VOLUME_ANONYMOUS) != NULL) &&
+		    filters_prune_labels(&f, &v.labels) &&
+		    take_out(root, &v, a, &p.paths.v[p.paths.count], e) == 0) {
+			p.names.v[p.names.count++] = v.name;
+			p.paths.count++;
+		}
+	}
+	if (code == 0)
+		*ret = p;
+	return code;
+}
+
+/* ---- create -------------------------------------------------------------- */
+
+static const char *
+random_name(struct arena *a)
+{
+	uint8_t random[32];
+	char *name = arena_alloc(a, 2 * sizeof(random) + 1);
+
+	if (getrandom(random, sizeof(random), 0) != sizeof(random))
+		fatal("the kernel gives no random bytes");
+	for (size_t i = 0; i < sizeof(random); i++)
+		snprintf(name + 2 * i, 3, "%02x", random[i]);
+	return name;
+}
+
+/* As in Docker, an existing volume is the answer, whatever its options are. */
+static int
+create_volume(const char *root, struct volume_body *b, struct arena *a,
+	      struct err *e)
+{
+	struct volume v = { .labels = b->labels, .options = b->options };
+	own_fd int lock = -1;
+	int r = 0;
+
+	if (str_empty(b->name)) {
+		b->name = random_name(a);
+		v.labels = kvs_with(&v.labels, a, VOLUME_ANONYMOUS, "");
+	}
+	v.name = b->name;
+	r = volume_check_name(v.name, e);
+	if (r == 0)
+		r = volume_check_driver(b->driver, e);
+	if (r == 0)
+		r = volume_check_options(&v.options, e);
+	if (r < 0)
+		return err_wrap(e, r, "create %.255s", v.name);
+	lock = volume_dir_make(dir_of(root, v.name, a), &v, e);
+	return lock < 0 ? lock : 0;
+}
+
+static int
+create(const char *root, const struct request *r, const struct kvs *used,
+       struct arena *a, struct buf *body)
+{
+	struct json w = { .out = body };
+	struct volume_body b;
+	struct err e;
+	int code =
+		model_json_read(&volume_body_type, str_or(r->body, "{}"),
+				r->body != NULL ? r->body_len : 2, a, &b, &e);
+
+	(void)used;
+	if (code == 0)
+		code = create_volume(root, &b, a, &e);
+	if (code < 0)
+		return image_reply_error(body, code, e.msg);
+	put_volume(root, read_volume(root, b.name, a), a, &w);
+	buf_putc(body, '\n');
+	return 201;
+}
+
+/* ---- requests ------------------------------------------------------------ */
+
+static bool
+is_there(const char *root, const char *name, struct arena *a)
+{
+	return volume_name_valid(name) &&
+	       fs_exists(arena_printf(a, "%s/volumes/%s", root, name));
+}
+
+static int
+not_there(const char *name, struct arena *a, struct buf *body)
+{
+	return image_reply_error(
+		body, -ENOENT,
+		arena_printf(a, "get %.255s: no such volume", name));
+}
+
+static int
+inspect(const char *root, const struct request *r, const struct kvs *used,
+	struct arena *a, struct buf *body)
+{
+	struct json w = { .out = body };
+
+	(void)used;
+	if (!is_there(root, r->target, a))
+		return not_there(r->target, a, body);
+	put_volume(root, read_volume(root, r->target, a), a, &w);
+	buf_putc(body, '\n');
+	return 200;
+}
+
+static int
+remove_named(const char *root, const struct request *r, const struct kvs *used,
+	     struct arena *a, struct buf *body)
+{
+	if (is_there(root, r->target, a))
+		return remove_volume(root, r->target, used, a, body);
+	if (request_query_bool(r, "force"))
+		return 204;
+	return not_there(r->target, a, body);
+}
+
+/* The handlers of operations at OP_AT_VOLUMES; see volumes_prune() for the
+ * other one. */
+static int (*const handlers[OP_END])(const char *root, const struct request *r,
+				     const struct kvs *used, struct arena *a,
+				     struct buf *body) = {
+	[OP_VOLUME_LIST] = list,
+	[OP_VOLUME_INSPECT] = inspect,
+	[OP_VOLUME_REMOVE] = remove_named,
+	[OP_VOLUME_CREATE] = create,
+};
+
+int
+volumes_answer(const char *root, const struct request *r,
+	       const struct kvs *used, struct buf *body)
+{
+	struct arena a;
+	int status;
+
+	check(handlers[r->op] != NULL);
+	arena_init(&a);
+	status = handlers[r->op](root, r, used, &a, body);
+	arena_fini(&a);
+	return status;
+}

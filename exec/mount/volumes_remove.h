@@ -1,0 +1,22 @@
+/* volumes_remove.h - removes volumes and measures them. */
+#ifndef EXEC_MOUNT_VOLUMES_REMOVE_H
+#define EXEC_MOUNT_VOLUMES_REMOVE_H
+
+#include "core/base/arena.h"
+#include "core/base/err.h"
+#include "core/codec/type.h"
+
+/* Takes the volume out of the list at once. Returns where its files are until
+ * volumes_sweep(), allocated in a. */
+int volume_set_aside(const char *root, const char *name, struct arena *a,
+		     const char **ret, struct err *e);
+/* Starts a thread that deletes the files of removed volumes. */
+void volumes_sweep(const char *root);
+/* Does both for these names. Volumes that are missing are not an error. */
+void volumes_drop(const char *root, const struct strings *names);
+
+/* Returns the size of all files below dir in bytes, 0 if it does not exist.
+ * Slow. */
+int64_t volumes_size(const char *dir);
+
+#endif

@@ -1,0 +1,24 @@
+/* etc_files.h - generates /etc/hosts, /etc/hostname and /etc/resolv.conf of a
+ * container. Pure: the host's files are passed as text. */
+#ifndef EXEC_OCI_ETC_FILES_H
+#define EXEC_OCI_ETC_FILES_H
+
+#include "core/base/buf.h"
+#include "core/model/objects.h"
+
+struct etc_request {
+	bool host_network; /* the container uses the host's files */
+	/* content of the host's file; "" if there is none */
+	const char *host;
+	/* the container's address in CIDR notation, or NULL */
+	const char *address;
+	const char *hostname;
+	/* the only server, which forwards requests; or NULL */
+	const char *nameserver;
+	const struct container_spec *spec;
+};
+
+void etc_hosts(const struct etc_request *q, struct buf *out);
+void etc_resolv_conf(const struct etc_request *q, struct buf *out);
+
+#endif

@@ -1,0 +1,37 @@
+/*
+ * runtime.h - runs runc or crun as a child process.
+ * Never wait for the end of a pipe that the runtime has as stdio: the
+ * container inherits it. Errors are read from the runtime's log file.
+ */
+#ifndef EXEC_OCI_RUNTIME_H
+#define EXEC_OCI_RUNTIME_H
+
+#include <sys/types.h>
+
+#include "core/base/err.h"
+#include "exec/os/spawn.h"
+
+struct runtime {
+	const char *program;
+	const char *run; /* directory RUN; the runtime's state is in RUN/runc */
+	/* RUN/tasks/ID; the runtime's log is DIR/runtime.log */
+	const char *dir;
+	const char *id; /* container ID, which is the task ID */
+};
+
+#define RUNTIME_ARGS_MAX 10
+
+/* args ends with NULL and has at most RUNTIME_ARGS_MAX entries: "start", ID
+ * ... */
+pid_t runtime_start(const struct runtime *rt, const char *const args[],
+		    const struct child_io *io, struct err *e);
+/* Runs the command without stdio, waits for it, and returns its exit code. */
+int runtime_run(const struct runtime *rt, const char *const args[]);
+
+/* Sets e to the reason why the last command failed, out of the runtime's
+ * log. */
+int runtime_failed(const struct runtime *rt, const char *verb, struct err *e);
+/* Returns the part of a runtime's message that names the cause; never empty. */
+const char *runtime_cause(const char *message);
+
+#endif

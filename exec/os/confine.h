@@ -1,0 +1,30 @@
+/* confine.h - drops privileges of the image loader before it reads an
+ * archive. */
+#ifndef EXEC_OS_CONFINE_H
+#define EXEC_OS_CONFINE_H
+
+#include "core/base/err.h"
+
+/*
+ * Makes dir the root directory of this process, prevents it from gaining
+ * privileges, and keeps only the capabilities needed for unpacking. The process
+ * must be single-threaded and run as root.
+ */
+int confine_to(int dir, struct err *e);
+
+/* For the process that pulls: keeps no capability and no file but those that
+ * are open, and allows internet sockets. dir becomes its root. */
+int confine_source(int dir, struct err *e);
+
+/* For processes that save images, push them, or give them to other nodes: they
+ * may read everything below dir, but not write. dir refers to a read-only mount
+ * afterwards. Call confine_calls() or confine_calls_but_network() next. */
+int confine_server(int dir, struct err *e);
+
+/* The last step of confine_to(): forbids creating devices, mounting, starting
+ * programs, and using sockets. */
+int confine_calls(struct err *e);
+/* The same, but allows internet sockets. */
+int confine_calls_but_network(struct err *e);
+
+#endif

@@ -1,0 +1,224 @@
+/*
+ * confine_calls.c - the image loader's seccomp filter. The capabilities needed
+ * for unpacking would also allow creating a device node or mounting the host's
+ * disk. If an attacker takes over the loader through a bug in a decompressor,
+ * the filter prevents that, as well as starting programs and using sockets.
+ */
+#include <errno.h>
+#include <linux/audit.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+#include <sched.h>
+#include <stddef.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+
+#include "core/base/base.h"
+#include "exec/os/confine.h"
+
+#if defined(__x86_64__)
+#define NATIVE AUDIT_ARCH_X86_64
+#define NUMBER_END 0x40000000U /* numbers above belong to the x32 ABI */
+#elif defined(__aarch64__)
+#define NATIVE AUDIT_ARCH_AARCH64
+#define NUMBER_END UINT32_MAX
+#elif defined(__riscv)
+#define NATIVE AUDIT_ARCH_RISCV64
+#define NUMBER_END UINT32_MAX
+#endif
+
+#define REFUSED (SECCOMP_RET_ERRNO | EPERM)
+#define ABSENT (SECCOMP_RET_ERRNO | ENOSYS)
+#define DEV_ARG 3 /* index of the argument in mknodat(2) */
+/* The flags that pthread_create() passes to clone(2). */
+#define THREAD_FLAGS                                                           \
+	(CLONE_VM | CLONE_FS | CLONE_FILES | CLONE_SIGHAND | CLONE_THREAD |    \
+	 CLONE_SYSVSEM | CLONE_SETTLS | CLONE_PARENT_SETTID |                  \
+	 CLONE_CHILD_CLEARTID)
+#define OPS_MAX 192
+
+static const uint16_t refused[] = {
+#ifdef SYS_fork
+	SYS_fork,
+	SYS_vfork,
+	SYS_mknod, /* the C library uses mknodat */
+#endif
+	SYS_acct,
+	SYS_add_key,
+	SYS_bpf,
+	SYS_chroot,
+	SYS_delete_module,
+	SYS_execve,
+	SYS_execveat,
+	SYS_fanotify_init,
+	SYS_finit_module,
+	SYS_fsconfig,
+	SYS_fsmount,
+	SYS_fsopen,
+	SYS_fspick,
+	SYS_init_module,
+	SYS_io_uring_setup,
+	SYS_kexec_load,
+	SYS_keyctl,
+	SYS_kill,
+	SYS_mount,
+	SYS_move_mount,
+	SYS_name_to_handle_at,
+	SYS_open_by_handle_at,
+	SYS_open_tree,
+	SYS_perf_event_open,
+	SYS_pidfd_getfd,
+	SYS_pidfd_open,
+	SYS_pidfd_send_signal,
+	SYS_pivot_root,
+	SYS_process_vm_readv,
+	SYS_process_vm_writev,
+	SYS_ptrace,
+	SYS_quotactl,
+	SYS_reboot,
+	SYS_request_key,
+	SYS_setdomainname,
+	SYS_sethostname,
+	SYS_setns,
+	SYS_socketpair,
+	SYS_swapoff,
+	SYS_swapon,
+	SYS_syslog,
+	SYS_tkill,
+	SYS_umount2,
+	SYS_unshare,
+	SYS_userfaultfd,
+};
+
+_Static_assert(2 * ARRAY_LEN(refused) + 32 <= OPS_MAX, "room for all");
+
+struct program {
+	struct sock_filter ops[OPS_MAX];
+	unsigned short count;
+};
+
+static void
+put(struct program *p, struct sock_filter op)
+{
+	p->ops[p->count++] = op;
+}
+
+static void
+load(struct program *p, size_t offset)
+{
+	put(p, (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS,
+					    (uint32_t)offset));
+}
+
+/* Skips yes or no instructions, depending on whether the loaded value equals
+ * k. */
+static void
+if_equal(struct program *p, uint32_t k, uint8_t yes, uint8_t no)
+{
+	put(p, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, k, yes,
+					    no));
+}
+
+static void
+give(struct program *p, uint32_t verdict)
+{
+	put(p, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, verdict));
+}
+
+static void
+refuse(struct program *p, uint32_t call)
+{
+	if_equal(p, call, 0, 1);
+	give(p, REFUSED);
+}
+
+/* Allows only sockets of the internet: a unix socket may lead to a daemon that
+ * trusts root. */
+static void
+refuse_other_sockets(struct program *p)
+{
+	if_equal(p, SYS_socket, 0, 5);
+	load(p, offsetof(struct seccomp_data, args));
+	if_equal(p, AF_INET, 2, 0);
+	if_equal(p, AF_INET6, 1, 0);
+	give(p, REFUSED);
+	give(p, SECCOMP_RET_ALLOW);
+}
+
+/*
+ * Allows threads, which are as confined as this one, but no processes. The
+ * flags of clone3(2) are out of reach; without it, the C library uses clone().
+ */
+static void
+refuse_processes(struct program *p)
+{
+	if_equal(p, SYS_clone3, 0, 1);
+	give(p, ABSENT);
+	if_equal(p, SYS_clone, 0, 4);
+	load(p, offsetof(struct seccomp_data, args));
+	if_equal(p, THREAD_FLAGS, 1, 0);
+	give(p, REFUSED);
+	give(p, SECCOMP_RET_ALLOW);
+}
+
+static void
+write_program(struct program *p, bool network)
+{
+	load(p, offsetof(struct seccomp_data, arch));
+	if_equal(p, NATIVE, 1, 0);
+	give(p, SECCOMP_RET_KILL_PROCESS);
+	load(p, offsetof(struct seccomp_data, nr));
+	put(p, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K,
+					    NUMBER_END, 0, 1));
+	give(p, SECCOMP_RET_KILL_PROCESS);
+	for (size_t i = 0; i < ARRAY_LEN(refused); i++)
+		refuse(p, refused[i]);
+	refuse_processes(p);
+	if (network) {
+		refuse_other_sockets(p);
+	} else {
+		refuse(p, SYS_connect);
+		refuse(p, SYS_socket);
+	}
+	/* FIFOs and whiteouts have device number 0; its lower half is all the
+	 * kernel uses */
+	if_equal(p, SYS_mknodat, 0, 3);
+	load(p,
+	     offsetof(struct seccomp_data, args) + DEV_ARG * sizeof(uint64_t));
+	if_equal(p, 0, 1, 0);
+	give(p, REFUSED);
+	give(p, SECCOMP_RET_ALLOW);
+}
+
+static int
+filter_calls(bool network, struct err *e)
+{
+	struct program p = { .count = 0 };
+	struct sock_fprog prog = { .filter = p.ops };
+
+	write_program(&p, network);
+	prog.len = p.count;
+	if (prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &prog, 0, 0) == 0)
+		return 0;
+	/* The kernel lacks seccomp filters: rely on the other restrictions. */
+	if (errno == EINVAL || errno == ENOSYS)
+		return 0;
+	return err_set(e, -errno,
+		       "cannot filter the calls of the image "
+		       "loader: %s",
+		       strerror(errno));
+}
+
+int
+confine_calls(struct err *e)
+{
+	return filter_calls(false, e);
+}
+
+int
+confine_calls_but_network(struct err *e)
+{
+	return filter_calls(true, e);
+}

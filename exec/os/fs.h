@@ -1,0 +1,48 @@
+/*
+ * fs.h - file functions shared by the runner, the shim and the cleanup. Only
+ * for our own paths below ROOT or RUN. For paths inside a container, use
+ * rootfs.h.
+ */
+#ifndef EXEC_OS_FS_H
+#define EXEC_OS_FS_H
+
+#include <sys/types.h>
+
+#include "core/base/buf.h"
+#include "core/base/err.h"
+
+#define FS_FILE_MAX (4U << 20)
+
+/* For owned(): closes *fd unless it is negative. */
+void fs_closep(int *fd);
+#define own_fd owned(fs_closep)
+int fs_take(int *fd); /* returns *fd and sets it to -1 */
+
+/* Formats a path. Fails with -ENAMETOOLONG if it does not fit into size
+ * bytes. */
+int fs_path(char *ret, size_t size, struct err *e, const char *fmt, ...)
+	printf_like(4, 5);
+
+/* Like mkdir -p. Missing parents get mode 0755. */
+int fs_mkdirs(const char *path, mode_t mode, struct err *e);
+
+/* Appends the file's content to ret. Fails with -EFBIG if it has more than max
+ * bytes. */
+int fs_read(const char *path, size_t max, struct buf *ret, struct err *e);
+int fs_read_fd(int fd, size_t max, struct buf *ret, struct err *e);
+
+/* Replaces the file atomically: writes a temporary file next to it and renames
+ * that. */
+int fs_write(const char *path, const void *p, size_t len, mode_t mode,
+	     struct err *e);
+
+bool fs_exists(const char *path); /* true also for a dangling link */
+
+/*
+ * Removes path with everything below it. Does not follow links or cross mounts.
+ * Works for any depth, since containers can create deep trees. Succeeds if path
+ * does not exist.
+ */
+int fs_remove_tree(const char *path, struct err *e);
+
+#endif

@@ -1,0 +1,13 @@
+/*
+ * lingering_close.h - ends a connection without losing its last output. If a
+ * socket is closed while input is unread, or more arrives later, the kernel
+ * resets the connection and drops the output that the peer has not taken yet.
+ */
+#ifndef EXEC_OS_LINGERING_CLOSE_H
+#define EXEC_OS_LINGERING_CLOSE_H
+
+/* Ends the output of a socket, and drops its input until the peer ends that, or
+ * has had all output for two seconds. Blocks. The caller closes fd. */
+void linger(int fd);
+
+#endif

@@ -1,0 +1,168 @@
+/* log.c - see log.h. */
+#include "exec/os/log.h"
+
+#include <pthread.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "core/base/str.h"
+#include "core/base/time_text.h"
+
+#define LINE_MAX_BYTES 2048
+#define SAID_MAX 8    /* recent warnings that are compared with new ones */
+#define SAID_MS 60000 /* interval between two counts of a message */
+
+static const char *const names[] = { "error", "warn", "info", "debug" };
+
+/* The log level of the program. Set at the start, before there are threads. */
+static enum say_level wanted = SAY_INFO;
+
+void
+say_up_to(enum say_level level)
+{
+	wanted = level;
+}
+
+bool
+say_level_named(const char *name, enum say_level *ret)
+{
+	for (size_t i = 0; i < ARRAY_LEN(names); i++)
+		if (str_eq(name, names[i])) {
+			*ret = (enum say_level)i;
+			return true;
+		}
+	return false;
+}
+
+/* ---- repeated messages --------------------------------------------------- */
+
+/* A message that was written, and how often it was repeated since. */
+struct said {
+	char line[LINE_MAX_BYTES]; /* empty if unused */
+	enum say_level level;
+	uint64_t since_ms;
+	unsigned again;
+};
+
+static struct {
+	pthread_mutex_t mutex;
+	struct said v[SAID_MAX];
+} said = { .mutex = PTHREAD_MUTEX_INITIALIZER };
+
+static uint64_t
+now_ms(void)
+{
+	struct timespec t;
+
+	clock_gettime(CLOCK_MONOTONIC, &t);
+	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
+}
+
+static void
+write_line(enum say_level level, const char *line, const char *more)
+{
+	char when[TIME_TEXT_MAX];
+	struct timespec ts;
+
+	clock_gettime(CLOCK_REALTIME, &ts);
+	time_format_fixed(ts.tv_sec * NS_PER_S + ts.tv_nsec, when);
+	fprintf(stderr, "%s %s: %s%s\n", when, names[level], line, more);
+}
+
+static void
+write_count(struct said *s, uint64_t now)
+{
+	char more[64];
+
+	if (s->again > 0) {
+		snprintf(more, sizeof(more), " (%u more in %llu s)", s->again,
+			 (unsigned long long)((now - s->since_ms) / 1000));
+		write_line(s->level, s->line, more);
+	}
+	s->since_ms = now;
+	s->again = 0;
+}
+
+/* Call with the lock held. Forgets messages that were not repeated. */
+static void
+write_counts(uint64_t now, uint64_t after_ms)
+{
+	for (size_t i = 0; i < SAID_MAX; i++) {
+		struct said *s = &said.v[i];
+
+		if (s->line[0] == '\0' || now < s->since_ms + after_ms)
+			continue;
+		if (s->again == 0)
+			s->line[0] = '\0';
+		else
+			write_count(s, now);
+	}
+}
+
+/* Returns true if the line was written within the last minute, and counts it.
+ * Otherwise remembers it. */
+static bool
+is_again(enum say_level level, const char *line, uint64_t now)
+{
+	struct said *oldest = &said.v[0];
+
+	for (size_t i = 0; i < SAID_MAX; i++) {
+		struct said *s = &said.v[i];
+
+		if (s->level == level && strcmp(s->line, line) == 0) {
+			s->again++;
+			return true;
+		}
+		if (oldest->line[0] != '\0' &&
+		    (s->line[0] == '\0' || s->since_ms < oldest->since_ms))
+			oldest = s;
+	}
+	write_count(oldest, now);
+	oldest->level = level;
+	snprintf(oldest->line, sizeof(oldest->line), "%s", line);
+	return false;
+}
+
+void
+say_counts(bool all)
+{
+	/*
+	 * Do not wait: another thread that holds the lock writes the counts,
+	 * and in a process that was forked while it was held, it is never
+	 * released.
+	 */
+	if (pthread_mutex_trylock(&said.mutex) != 0)
+		return;
+	write_counts(now_ms(), all ? 0 : SAID_MS);
+	pthread_mutex_unlock(&said.mutex);
+}
+
+void
+say(enum say_level level, const char *fmt, ...)
+{
+	char line[LINE_MAX_BYTES];
+	bool again = false;
+	va_list ap;
+
+	if (level > wanted)
+		return;
+	va_start(ap, fmt);
+	vsnprintf(line, sizeof(line), fmt, ap);
+	va_end(ap);
+	if (level <= SAY_WARN && pthread_mutex_trylock(&said.mutex) == 0) {
+		write_counts(now_ms(), SAID_MS);
+		again = is_again(level, line, now_ms());
+		pthread_mutex_unlock(&said.mutex);
+	}
+	if (!again)
+		write_line(level, line, "");
+}
+
+void
+say_event(enum say_level level, const char *line)
+{
+	if (level <= wanted)
+		write_line(level, line, "");
+}

@@ -1,0 +1,128 @@
+/* api_socket.c - see api_socket.h. */
+#include "exec/runner/api_socket.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "core/base/str.h"
+#include "exec/os/fs.h"
+
+#define BACKLOG 128
+#define RETRY_S 1.0
+
+bool
+api_socket_wanted(const struct mount *m, const char *run)
+{
+	struct stat st, own;
+	char api[PATH_MAX];
+	struct err e;
+
+	if (m->type != MOUNT_BIND ||
+	    (!str_eq(m->source, "/var/run/docker.sock") &&
+	     !str_eq(m->source, "/run/docker.sock")))
+		return false;
+	if (stat(m->source, &st) < 0)
+		return errno == ENOENT;
+	return !S_ISSOCK(st.st_mode) ||
+	       (fs_path(api, sizeof(api), &e, "%s/swarm.sock", run) == 0 &&
+		stat(api, &own) == 0 && own.st_dev == st.st_dev &&
+		own.st_ino == st.st_ino);
+}
+
+/* Clients that are not root need the group, as with Docker. */
+static void
+share_group(const char *path, const char *run)
+{
+	char api[PATH_MAX];
+	struct stat st;
+	struct err e;
+
+	if (chmod(path, 0660) == 0 &&
+	    fs_path(api, sizeof(api), &e, "%s/swarm.sock", run) == 0 &&
+	    stat(api, &st) == 0)
+		(void)!chown(path, (uid_t)-1, st.st_gid);
+}
+
+int
+api_socket_make(const char *dir, const char *name, const char *run,
+		struct err *e)
+{
+	own_fd int at = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	own_fd int fd =
+		socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	struct sockaddr_un sa = { .sun_family = AF_UNIX };
+
+	/* DIR may be longer than sun_path. */
+	snprintf(sa.sun_path, sizeof(sa.sun_path), "/proc/self/fd/%d/%s", at,
+		 name);
+	if (at < 0 || fd < 0 ||
+	    bind(fd, (const struct sockaddr *)&sa, sizeof(sa)) < 0 ||
+	    listen(fd, BACKLOG) < 0)
+		return err_set(e, -errno, "cannot listen on %s/%s: %s", dir,
+			       name, strerror(errno));
+	share_group(sa.sun_path, run);
+	return fs_take(&fd);
+}
+
+/* The kernel gives a connection the name of the socket that accepted it. */
+bool
+api_socket_is_whole(int fd)
+{
+	struct sockaddr_un sa = { 0 };
+	socklen_t len = sizeof(sa) - 1;
+
+	return getsockname(fd, (struct sockaddr *)&sa, &len) == 0 &&
+	       str_ends(sa.sun_path, "/" API_SOCKET_NAME);
+}
+
+static void
+on_connection(struct ev_loop *loop, ev_io *io, int revents)
+{
+	struct api_socket *s = container_of(io, struct api_socket, io);
+	int fd = accept4(io->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+
+	(void)revents;
+	if (fd >= 0) {
+		s->accepted(s->ctx, fd);
+	} else if (errno != EAGAIN && errno != ECONNABORTED) {
+		ev_io_stop(loop, io);
+		ev_timer_start(loop, &s->retry);
+	}
+}
+
+static void
+on_retry(struct ev_loop *loop, ev_timer *timer, int revents)
+{
+	(void)revents;
+	ev_io_start(loop, &container_of(timer, struct api_socket, retry)->io);
+}
+
+void
+api_socket_open(struct api_socket *s, int fd)
+{
+	if (s->io.fd > 0) {
+		close(fd);
+		return;
+	}
+	ev_io_init(&s->io, on_connection, fd, EV_READ);
+	ev_timer_init(&s->retry, on_retry, RETRY_S, 0.);
+	ev_io_start(s->loop, &s->io);
+}
+
+void
+api_socket_close(struct api_socket *s)
+{
+	if (s->io.fd <= 0)
+		return;
+	ev_io_stop(s->loop, &s->io);
+	ev_timer_stop(s->loop, &s->retry);
+	close(s->io.fd);
+	s->io.fd = 0;
+}

@@ -1,0 +1,49 @@
+/*
+ * api_socket.h - gives a container the daemon's API where a service mounts
+ * Docker's socket and the host has no Docker.
+ *
+ * A connection to a socket file reaches the socket that was bound there, so the
+ * file of a daemon is useless after its end. Therefore each such container has
+ * a socket of its own. Its supervisor keeps it open, and each daemon gets a
+ * descriptor of it and accepts its connections. While no daemon runs, they
+ * wait.
+ */
+#ifndef EXEC_RUNNER_API_SOCKET_H
+#define EXEC_RUNNER_API_SOCKET_H
+
+#include <ev.h>
+
+#include "core/base/err.h"
+#include "core/model/objects.h"
+
+#define API_SOCKET_NAME "docker.sock"
+/* The same for mounts of OVERVIEW_SOURCE (core/protocol/overview.h), on which
+ * the daemon answers one request only. */
+#define API_OVERVIEW_NAME "overview.sock"
+
+/* Returns true for a bind mount of Docker's socket on a host without it, or
+ * where that leads to RUN/swarm.sock. */
+bool api_socket_wanted(const struct mount *m, const char *run);
+
+/* Listens on one of these names in dir. The file gets the group of
+ * RUN/swarm.sock. Returns the descriptor. */
+int api_socket_make(const char *dir, const char *name, const char *run,
+		    struct err *e);
+/* Returns whether a connection came through API_SOCKET_NAME. */
+bool api_socket_is_whole(int fd);
+
+struct api_socket {
+	struct ev_loop *loop;
+	ev_io io;
+	ev_timer retry; /* after accept() failed */
+	/* Gets each connection, and owns it. */
+	void (*accepted)(void *ctx, int fd);
+	void *ctx;
+};
+
+/* Owns fd. loop, accepted and ctx of s are set. Does nothing but close fd if s
+ * is open. */
+void api_socket_open(struct api_socket *s, int fd);
+void api_socket_close(struct api_socket *s);
+
+#endif

@@ -1,0 +1,18 @@
+/*
+ * attach_barrier.h - clients that attach to a container which has ended, in
+ * order to start it again. There is no supervisor to connect to yet. So each
+ * holds a shared lock on ROOT/containers/ID until the next supervisor has its
+ * request, and the next start waits for these locks. So a busy host loses no
+ * output, unless the client's process is more than ten seconds late.
+ */
+#ifndef EXEC_RUNNER_ATTACH_BARRIER_H
+#define EXEC_RUNNER_ATTACH_BARRIER_H
+
+/* Returns a descriptor that delays the start until it is closed, or -1 if the
+ * container has no files. */
+int latecomer_announce(const char *root, const char *task_id);
+
+/* Returns when no client delays the start, after ten seconds at the latest. */
+void latecomers_wait(const char *root, const char *task_id);
+
+#endif

@@ -1,0 +1,54 @@
+/* prepare.h - prepares a container for its start. Runs in a separate process,
+ * so that the shim's memory stays small. */
+#ifndef EXEC_RUNNER_PREPARE_H
+#define EXEC_RUNNER_PREPARE_H
+
+#include "exec/log/logs.h"
+#include "exec/runner/runner.h"
+
+#define PREPARE_PATH_MAX 1024 /* for the paths of ROOT, RUN and the runtime */
+
+/* The result that is sent to the shim. */
+struct prepared {
+	/* In case of a failure err has the reason. PREPARE_FAILED is reported
+	 * at once, PREPARE_CANNOT_START when the task is started. */
+	enum prepare_outcome {
+		PREPARE_OK,
+		PREPARE_FAILED,
+		PREPARE_CANNOT_START,
+	} outcome;
+	int32_t pid;
+	int32_t stop_signal;
+	/* fds are the terminal, otherwise stdout, stderr and stdin */
+	bool tty;
+	bool keep_logs; /* false for the log driver "none" */
+	struct log_limits limits;
+	/* the last of fds is the API socket, see api_socket.h */
+	bool has_api;
+	/* the one before it, or the last one, is for struct log_copy */
+	bool copies_logs;
+	uint32_t fd_count;
+	char root[PREPARE_PATH_MAX];
+	char runtime[PREPARE_PATH_MAX];
+	char err[ERR_MSG_MAX];
+};
+#define PREPARE_FDS_MAX 5
+
+struct prepare {
+	const char *dir; /* RUN/tasks/ID */
+	const char *id;	 /* the task ID */
+	const char *run; /* RUN */
+	/* held by all processes that must end before the cleanup */
+	int lock_fd;
+	const struct net_hooks *net;
+};
+
+/* Prepares the container and sends the result with its descriptors to fd, a
+ * SOCK_SEQPACKET socket. */
+void prepare_main(const struct prepare *p, int fd);
+
+/* Receives the result. Fails with -EPIPE if the process died. The caller owns
+ * the descriptors. */
+int prepare_receive(int fd, struct prepared *ret, int fds[PREPARE_FDS_MAX]);
+
+#endif

@@ -1,0 +1,122 @@
+/* shim_impl.h - shared by shim*.c only. */
+#ifndef EXEC_RUNNER_SHIM_IMPL_H
+#define EXEC_RUNNER_SHIM_IMPL_H
+
+#include <poll.h>
+#include <sys/types.h>
+
+#include "exec/log/sender.h"
+#include "exec/runner/prepare.h"
+#include "exec/oci/runtime.h"
+#include "exec/runner/shim_proto.h"
+
+#define SHIM_CONNS_MAX 4
+#define SHIM_PROBES_MAX 4
+#define SHIM_OUTPUT_MAX 4096 /* reported bytes of a probe's output */
+
+struct shim_probe {
+	bool used;
+	bool begun; /* its command is running, not only the runtime */
+	bool timed_out;
+	uint64_t id;
+	pid_t pid; /* of the runtime's exec command */
+	int fd;	   /* reads its output */
+	uint64_t asked_ms;
+	uint64_t limit_ms; /* time limit of its command */
+	uint64_t until_ms; /* when to kill it if its command is running */
+	size_t len;
+	char *output;
+};
+
+#define SHIM_CLIENTS_MAX 4
+struct shim_client {
+	int out[2];   /* for its output and errors; -1: no client */
+	int asked;    /* the connection that waits for an answer; -1: none */
+	bool late[2]; /* it has to read before there is more of the stream */
+};
+
+struct shim {
+	const char *dir;
+	const char *id;
+	char *run;
+	char *root;
+	char *program; /* path of the runtime */
+	int listen_fd;
+	int signal_fd;
+	int lock_fd;
+	int conns[SHIM_CONNS_MAX];
+	int api_fd; /* see api_socket.h; -1: none */
+	struct shim_state state;
+	/* while preparing */
+	pid_t preparer;
+	int prepare_fd;
+	char cannot_start[ERR_MSG_MAX]; /* the reason; "" if it can start */
+	int stop_signal;
+	/* while running */
+	int init_pidfd;
+	pid_t starter;	  /* the runtime's start command; 0: none */
+	int fifo;	  /* or the FIFO that the created process waits for */
+	uint64_t kill_ms; /* when to send SIGKILL; 0: never */
+	/* when to stop waiting for output after the end; 0: not ended */
+	uint64_t drain_ms;
+	bool stopping;
+	bool done;
+	/* output */
+	bool tty;
+	int streams[2]; /* stdout or the terminal, stderr; -1: ended */
+	int stdin_fd;
+	struct log_writer *log;
+	struct log_copy copy;
+	struct shim_client clients[SHIM_CLIENTS_MAX];
+	size_t held[2]; /* bytes of the stream that a client has yet to take */
+	struct shim_probe probes[SHIM_PROBES_MAX];
+};
+
+uint64_t shim_now_ms(void);
+int64_t shim_wall_ns(void);
+struct runtime shim_runtime(const struct shim *s);
+/* Writes the current state to its file and sends it to all connections. */
+void shim_send(struct shim *s, const struct shim_event *v);
+
+/*
+ * shim_start.c: lets the created process continue. "runc start" reads a byte
+ * from RUN/runc/ID/exec.fifo and removes that file. Doing it here saves a
+ * process that takes 8 ms. For other runtimes, their start command is run.
+ */
+int shim_start_begin(struct shim *s, struct err *e);
+/* Call when the FIFO is readable. Returns 0 if the container runs, or
+ * -errno. */
+int shim_start_fifo(struct shim *s, struct err *e);
+
+/* shim_output.c: the container's output. */
+void shim_output_open(struct shim *s, const struct prepared *p, int fds[3]);
+void shim_output_read(struct shim *s, int stream);
+/* Call when a client may have read. */
+void shim_output_retry(struct shim *s);
+bool shim_output_ended(const struct shim *s);
+void shim_output_close(struct shim *s);
+
+/* shim_attach.c: attached clients. */
+void shim_attach(struct shim *s, int conn, int *fds);
+/* why is the reason for a refusal, or "". */
+void shim_attach_answer(struct shim *s, int conn, const char *why);
+void shim_attach_created(struct shim *s); /* answers those that wait */
+/* Pass on a piece of output. Return false if a client has to read first: then
+ * call shim_attach_again() with the same piece later. */
+bool shim_attach_put(struct shim *s, int stream, const char *p, size_t len);
+bool shim_attach_again(struct shim *s, int stream, const char *p, size_t len);
+/* The container has ended: lets the rest of its output wait in the clients'
+ * sockets, so that they can read it when the shim is gone. */
+void shim_attach_make_room(struct shim *s);
+bool shim_attach_is_late(const struct shim *s);
+void shim_attach_drop(struct shim *s, bool only_late);
+void shim_attach_size(struct shim *s, const char *size);
+
+/* shim_probe.c: health checks. */
+void shim_probe_start(struct shim *s, const struct shim_request *q);
+void shim_probe_read(struct shim_probe *p);
+bool shim_probe_exited(struct shim *s, pid_t pid, int code);
+void shim_probe_tick(struct shim *s, uint64_t now_ms);
+uint64_t shim_probe_deadline(const struct shim *s);
+
+#endif

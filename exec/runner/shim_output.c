@@ -1,0 +1,105 @@
+/* shim_output.c - reads the container's output and writes it to the log. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "exec/os/fs.h"
+#include "exec/runner/shim_impl.h"
+
+#define READ_BYTES 16384
+#define READS_PER_TURN 8 /* so that constant output does not block the loop */
+
+static char parts[2][READ_BYTES]; /* what was read last of each stream */
+
+static void
+set_nonblocking(int fd)
+{
+	(void)fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_NONBLOCK);
+}
+
+static void
+open_log(struct shim *s, const struct prepared *p)
+{
+	char path[PREPARE_PATH_MAX + 128];
+	struct err e;
+
+	/* Without a log on this host, lines are made to be sent away. */
+	if (p->keep_logs)
+		snprintf(path, sizeof(path), "%s/containers/%s/%s-json.log",
+			 p->root, s->id, s->id);
+	else
+		snprintf(path, sizeof(path), "/dev/null");
+	/* without a log, the container still runs */
+	if (log_writer_open(path, &p->limits, &s->log, &e) < 0)
+		fprintf(stderr, "no log for task %s: %s\n", s->id, e.msg);
+	else if (p->copies_logs)
+		log_writer_copy(s->log, &s->copy);
+}
+
+void
+shim_output_open(struct shim *s, const struct prepared *p, int fds[3])
+{
+	s->tty = p->tty;
+	s->streams[0] = fds[0];
+	s->streams[1] = p->tty ? -1 : fds[1];
+	s->stdin_fd = !p->tty && p->fd_count > 2 ? fds[2] : -1;
+	for (int i = 0; i < 2; i++)
+		if (s->streams[i] >= 0)
+			set_nonblocking(s->streams[i]);
+	if (p->keep_logs || p->copies_logs)
+		open_log(s, p);
+}
+
+void
+shim_output_read(struct shim *s, int stream)
+{
+	static const char *const names[] = { "stdout", "stderr" };
+	char *part = parts[stream];
+
+	for (int i = 0; i < READS_PER_TURN && s->held[stream] == 0; i++) {
+		ssize_t n = read(s->streams[stream], part, READ_BYTES);
+
+		if (n < 0 && (errno == EAGAIN || errno == EINTR))
+			return;
+		if (n <= 0) { /* a terminal ends with EIO */
+			fs_closep(&s->streams[stream]);
+			return;
+		}
+		/* ignore errors: a full disk must not stop the container, so
+		 * lines are lost */
+		if (s->log != NULL)
+			(void)log_writer_put(s->log, names[stream], part,
+					     (size_t)n, shim_wall_ns());
+		if (!shim_attach_put(s, stream, part, (size_t)n))
+			s->held[stream] = (size_t)n;
+	}
+}
+
+void
+shim_output_retry(struct shim *s)
+{
+	for (int i = 0; i < 2; i++)
+		if (s->held[i] > 0 &&
+		    shim_attach_again(s, i, parts[i], s->held[i]))
+			s->held[i] = 0;
+}
+
+bool
+shim_output_ended(const struct shim *s)
+{
+	return s->streams[0] < 0 && s->streams[1] < 0;
+}
+
+void
+shim_output_close(struct shim *s)
+{
+	fs_closep(&s->streams[0]);
+	fs_closep(&s->streams[1]);
+	fs_closep(&s->stdin_fd);
+	shim_attach_drop(s, false);
+	log_writer_close(s->log);
+	s->log = NULL;
+	fs_closep(&s->copy.fd);
+}

@@ -1,0 +1,98 @@
+/*
+ * shim_proto.h - the protocol between the daemon and a task's shim: messages on
+ * RUN/tasks/ID/sock (SOCK_SEQPACKET) and the file RUN/tasks/ID/state.
+ *
+ * Both sides are this program, but may be of different versions: records only
+ * get new fields at the end of their fixed part. For incompatible changes,
+ * SHIM_MAGIC changes.
+ *
+ * The shim sends its state on each new connection and after each change. It
+ * exits when its container has ended and the final state is written. So after
+ * the end of a connection, read the state file.
+ */
+#ifndef EXEC_RUNNER_SHIM_PROTO_H
+#define EXEC_RUNNER_SHIM_PROTO_H
+
+#include "core/base/err.h"
+
+#define SHIM_MAGIC 0x73773031U /* "sw01" */
+#define SHIM_TEXT_MAX 4096     /* of a probe's output or arguments */
+#define SHIM_LISTEN_FD 3       /* the listening socket in a new shim */
+
+enum shim_phase {
+	SHIM_PREPARING = 1,
+	SHIM_CREATED,
+	SHIM_RUNNING,
+	SHIM_EXITED, /* also if it was stopped before it ran */
+	SHIM_FAILED, /* err has the reason */
+};
+
+struct shim_state {
+	uint32_t magic;
+	uint32_t phase; /* enum shim_phase */
+	int64_t pid;
+	/* start time in clock ticks, since PIDs are reused */
+	uint64_t pid_born;
+	int64_t started_at;
+	int64_t finished_at;
+	int64_t exit_code;
+	uint32_t oom_killed;
+	uint32_t reserved;
+	char err[ERR_MSG_MAX];
+};
+
+enum shim_verb {
+	SHIM_START = 1,
+	/* sends signal (0: the default one), and SIGKILL after time_ns */
+	SHIM_STOP,
+	SHIM_PROBE, /* text: arguments, each with its NUL; time_ns: limit */
+	SHIM_END,   /* sends SIGKILL at once, in any phase */
+	/* With two descriptors, for the container's output and errors. The
+	 * answer is SHIM_ATTACHED, with that of its input, if it has one. A
+	 * refused client sees the end of the connection. */
+	SHIM_ATTACH,
+	SHIM_SIZE, /* text: "HEIGHT WIDTH" of the terminal */
+	/* The container reads the end of its input. The answer is
+	 * SHIM_ATTACHED: a request whose sender is gone may be lost. */
+	SHIM_CLOSE_INPUT,
+};
+
+struct shim_request {
+	uint32_t magic;
+	uint32_t verb; /* enum shim_verb */
+	uint64_t probe_id;
+	int64_t time_ns;
+	int32_t signal;
+	uint32_t text_len;
+	char text[SHIM_TEXT_MAX];
+};
+
+enum shim_event_type { SHIM_STATE = 1, SHIM_PROBED, SHIM_ATTACHED };
+
+struct shim_event {
+	uint32_t magic;
+	uint32_t type; /* enum shim_event_type */
+	struct shim_state state;
+	uint64_t probe_id;
+	int64_t probe_code;
+	uint32_t probe_timed_out;
+	uint32_t text_len;
+	char text[SHIM_TEXT_MAX];
+};
+
+#define SHIM_REQUEST_HEAD offsetof(struct shim_request, text)
+#define SHIM_EVENT_HEAD offsetof(struct shim_event, text)
+
+/* Check lengths, magic and ranges. */
+bool shim_request_valid(const struct shim_request *q, size_t len);
+bool shim_event_valid(const struct shim_event *v, size_t len);
+
+/* dir is RUN/tasks/ID. Fails with -ENOENT if there is no file. */
+int shim_state_read(const char *dir, struct shim_state *ret, struct err *e);
+int shim_state_write(const char *dir, const struct shim_state *s,
+		     struct err *e);
+
+/* Returns the start time of a process in ticks, 0 if it does not exist. */
+uint64_t process_born(int64_t pid);
+
+#endif

@@ -1,0 +1,271 @@
+/* container_root.c - see container_root.h. */
+#include "exec/session/container_root.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <sched.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <jansson.h>
+
+#include "core/base/str.h"
+#include "exec/os/fs.h"
+#include "exec/os/confine.h"
+#include "exec/oci/order.h"
+#include "exec/oci/rootfs.h"
+#include "exec/runner/shim_proto.h"
+
+#define CONFIG_JSON_MAX (4U << 20)
+
+/* ---- a container that runs ------------------------------------------- */
+
+/* Its mounts can then be copied, and none of them be replaced by a file. */
+static int
+enter(const struct shim_state *s, int *ret_space, struct err *e)
+{
+	char path[64];
+	int space;
+
+	snprintf(path, sizeof(path), "/proc/%lld/ns/mnt", (long long)s->pid);
+	*ret_space = space = open(path, O_RDONLY | O_CLOEXEC);
+	/* The number may belong to another process by now. */
+	if (space < 0 || process_born(s->pid) != s->pid_born)
+		return err_set(e, -ESRCH, "the container has just ended");
+	if (setns(space, CLONE_NEWNS) < 0)
+		return err_set(e, -errno, "cannot enter the container: %s",
+			       strerror(errno));
+	return 0;
+}
+
+/* ---- a container that has ended -------------------------------------- */
+
+static bool
+has_option(const json_t *row, const char *name)
+{
+	const json_t *it;
+	size_t i;
+
+	json_array_foreach(json_object_get(row, "options"), i, it)
+	{
+		if (str_eq(json_string_value(it), name))
+			return true;
+	}
+	return false;
+}
+
+/* What is gone, like secrets and file systems of other hosts, stays out. */
+static void
+mount_again(int root, const json_t *row)
+{
+	const char *source = json_string_value(json_object_get(row, "source"));
+	const char *to = json_string_value(json_object_get(row, "destination"));
+	own_fd int at = -1;
+	char path[64];
+
+	if (!has_option(row, "rbind") && !has_option(row, "bind"))
+		return;
+	at = rootfs_open(root, str_or(to, ""), O_PATH);
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", at);
+	if (at >= 0 && mount(source, path, NULL, MS_BIND | MS_REC, NULL) == 0 &&
+	    has_option(row, "ro")) {
+		/* The path now leads to what is mounted there. */
+		fs_closep(&at);
+		at = rootfs_open(root, str_or(to, ""), O_PATH);
+		snprintf(path, sizeof(path), "/proc/self/fd/%d", at);
+		(void)mount(NULL, path, NULL, MS_BIND | MS_REMOUNT | MS_RDONLY,
+			    NULL);
+	}
+}
+
+static int
+mount_volumes(const char *dir, int root, struct err *e)
+{
+	owned(buf_fini) struct buf text = { .secret = true };
+	char path[PATH_MAX];
+	const json_t *it;
+	json_t *config;
+	size_t i;
+	int r = fs_path(path, sizeof(path), e, "%s/config.json", dir);
+
+	if (r == 0)
+		r = fs_read(path, CONFIG_JSON_MAX, &text, e);
+	if (r == -ENOENT)
+		return 0; /* it was never started */
+	if (r < 0)
+		return r;
+	config = json_loadb(text.p, text.len, 0, NULL);
+	json_array_foreach(json_object_get(config, "mounts"), i, it)
+	{
+		mount_again(root, it);
+	}
+	json_decref(config);
+	return 0;
+}
+
+static int
+mount_all(const char *dir, const struct order *o, const char *container,
+	  int *ret_space, struct err *e)
+{
+	own_fd int root = -1;
+	char path[PATH_MAX];
+	int r = rootfs_unshare(dir, e);
+
+	if (r == 0)
+		r = rootfs_mount(dir, container, &o->image.layers, NULL, e);
+	if (r == 0)
+		r = fs_path(path, sizeof(path), e, "%s/rootfs", dir);
+	if (r < 0)
+		return r;
+	*ret_space = open("/proc/self/ns/mnt", O_RDONLY | O_CLOEXEC);
+	root = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	r = mount_volumes(dir, root, e);
+	if (r == 0 && o->spec.container->read_only)
+		(void)mount(NULL, path, NULL, MS_BIND | MS_REMOUNT | MS_RDONLY,
+			    NULL);
+	if (r == 0 && (chdir(path) < 0 || chroot(".") < 0))
+		r = err_set(e, -errno, "cannot enter %s: %s", path,
+			    strerror(errno));
+	return r;
+}
+
+/* ---- its layer -------------------------------------------------------- */
+
+/* Mounts the image by itself. Only the descriptors refer to both then. */
+static int
+open_layer(const char *dir, const struct order *o, const char *container,
+	   struct container_root *ret, struct err *e)
+{
+	char at[PATH_MAX], path[PATH_MAX];
+	struct err ignored;
+	int r = fs_path(at, sizeof(at), e, "%s/files-XXXXXX", dir);
+
+	if (r == 0 && mkdtemp(at) == NULL)
+		return err_set(e, -errno, "cannot make %s: %s", at,
+			       strerror(errno));
+	if (r == 0)
+		r = rootfs_unshare(dir, e);
+	if (r == 0)
+		r = rootfs_mount(at, at, &o->image.layers, NULL, e);
+	if (r == 0)
+		r = fs_path(path, sizeof(path), e, "%s/rootfs", at);
+	if (r == 0) {
+		ret->image = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+		(void)umount2(path, MNT_DETACH);
+	}
+	if (chdir("/") < 0 && r == 0)
+		r = err_set(e, -errno, "cannot leave %s: %s", at,
+			    strerror(errno));
+	(void)fs_remove_tree(at, &ignored);
+	if (r == 0)
+		r = fs_path(path, sizeof(path), e, "%s/upper", container);
+	if (r < 0)
+		return r;
+	ret->fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	return ret->fd >= 0 && ret->image >= 0
+		       ? 0
+		       : err_set(e, -errno, "cannot open %s: %s", path,
+				 strerror(errno));
+}
+
+/* ---- all -------------------------------------------------------------- */
+
+/* A directory that is deleted, so nothing can ever be in it. */
+static int
+open_nowhere(const char *dir, int *ret, struct err *e)
+{
+	char path[PATH_MAX];
+	int r = fs_path(path, sizeof(path), e, "%s/files-XXXXXX", dir);
+
+	if (r < 0)
+		return r;
+	if (mkdtemp(path) == NULL)
+		return err_set(e, -errno, "cannot make %s: %s", path,
+			       strerror(errno));
+	*ret = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	(void)rmdir(path);
+	return *ret >= 0 ? 0
+			 : err_set(e, -errno, "cannot open %s: %s", path,
+				   strerror(errno));
+}
+
+/* This process has the container's root by now. */
+static int
+open_root(enum container_view view, int *ret, struct err *e)
+{
+	own_fd int copy = -1;
+	int fd;
+
+	if (view == CONTAINER_ALONE) {
+		copy = (int)syscall(SYS_open_tree, AT_FDCWD, "/",
+				    OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
+		if (copy < 0)
+			return err_set(e, -errno,
+				       "cannot copy the container's mount: %s",
+				       strerror(errno));
+	}
+	fd = copy >= 0 ? openat(copy, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+		       : open("/", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (fd < 0)
+		return err_set(e, -errno,
+			       "cannot open the container's root: "
+			       "%s",
+			       strerror(errno));
+	*ret = fd;
+	return 0;
+}
+
+static int
+find(const char *dir, struct arena *a, struct order *o, struct shim_state *s,
+     struct err *e)
+{
+	char path[PATH_MAX];
+	int r = fs_path(path, sizeof(path), e, "%s/order", dir);
+
+	if (r == 0)
+		r = order_read(path, a, o, e);
+	return r < 0 ? r : shim_state_read(dir, s, e);
+}
+
+int
+container_root_open(const char *run, const char *task_id,
+		    enum container_view view, struct arena *a,
+		    struct container_root *ret, struct err *e)
+{
+	const char *dir = arena_printf(a, "%s/tasks/%s", run, task_id);
+	const char *container;
+	own_fd int nowhere = -1;
+	struct shim_state state;
+	struct order o = { 0 };
+	bool lives;
+	int r = find(dir, a, &o, &state, e);
+
+	if (r < 0)
+		return err_wrap(e, r, "the container's files are gone");
+	container = arena_printf(a, "%s/containers/%s", o.root, task_id);
+	/* One that was only created has its files, too, in its first process.
+	 */
+	lives = state.phase == SHIM_RUNNING ||
+		(state.phase == SHIM_CREATED && state.pid > 0);
+	if (state.phase < SHIM_RUNNING && !lives)
+		return err_set(e, -EAGAIN,
+			       "the container is being started: try again in a "
+			       "moment");
+	r = open_nowhere(dir, &nowhere, e);
+	if (r == 0 && view == CONTAINER_LAYER)
+		r = open_layer(dir, &o, container, ret, e);
+	else if (r == 0)
+		r = lives ? enter(&state, &ret->space, e)
+			  : mount_all(dir, &o, container, &ret->space, e);
+	if (r == 0 && view != CONTAINER_LAYER)
+		r = open_root(view, &ret->fd, e);
+	if (r == 0)
+		r = confine_to(nowhere, e);
+	ret->user = str_or(o.spec.container->user, str_or(o.image.user, ""));
+	return r;
+}

@@ -1,0 +1,36 @@
+/*
+ * container_root.h - the root directory of a container, for a process that
+ * copies files from or to it. It has all mounts, as the container sees them.
+ * That of a container that has ended is mounted again, as long as this host has
+ * its files.
+ */
+#ifndef EXEC_SESSION_CONTAINER_ROOT_H
+#define EXEC_SESSION_CONTAINER_ROOT_H
+
+#include "core/base/arena.h"
+#include "core/base/err.h"
+
+struct container_root {
+	int fd;
+	/* Keeps the mounts, even if the container ends meanwhile. */
+	int space;
+	int image;	  /* CONTAINER_LAYER: the files below those of fd */
+	const char *user; /* of its processes; "" is root */
+};
+
+enum container_view {
+	CONTAINER_WHOLE = 1,
+	CONTAINER_ALONE, /* its own file system, without mounts */
+	CONTAINER_LAYER, /* only what it has changed, as overlayfs stores it */
+};
+
+/*
+ * run is the directory RUN. Afterwards, this process sees no other files than
+ * those of the container, can start no program and open no socket: what it
+ * reads comes from strangers. ret is in a. Needs root and a single thread.
+ */
+int container_root_open(const char *run, const char *task_id,
+			enum container_view view, struct arena *a,
+			struct container_root *ret, struct err *e);
+
+#endif

@@ -1,0 +1,509 @@
+/* session.c - passes data between a client and a command in a container. */
+#include "exec/session/session.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <termios.h>
+#include <unistd.h>
+
+#include "core/base/buf.h"
+#include "core/base/json.h"
+#include "core/base/mem.h"
+#include "core/base/str.h"
+#include "exec/session/detach_keys.h"
+#include "exec/os/fs.h"
+#include "exec/session/session_impl.h"
+#include "exec/runner/attach_barrier.h"
+#include "exec/os/lingering_close.h"
+#include "exec/oci/runtime.h"
+#include "exec/os/mem_trim.h"
+
+#define ORDER_MAX (8U << 20)
+#define PIECE_MAX 65536 /* at least what the daemon passes on as typed */
+#define CLIENT_BUFFER (1 << 20) /* so that it is woken up less often */
+#define FRAME_HEAD 8
+#define MARGIN 16 /* for a frame's head, or keys that were held back */
+_Static_assert(MARGIN >= FRAME_HEAD && MARGIN >= DETACH_KEYS_MAX, "margin");
+/* After its end, for output of processes that it left behind. */
+#define DRAIN_MS 2000
+#define HEARD_MS 5000 /* for the daemon to take the exit code */
+
+struct piece { /* data on their way, from offset at */
+	size_t at, len;
+	char p[PIECE_MAX + MARGIN];
+};
+
+struct inside {
+	struct arena arena;
+	struct exec_order order;
+	struct inside_command command;
+	int client;  /* -1: gone, or none */
+	int control; /* -1: the daemon is gone */
+	int pid_fd;  /* -1: the command has ended */
+	int code;
+	bool typed_all; /* the client sends nothing more */
+	bool accepted;	/* attach: it has its answer */
+	struct detach_keys keys;
+	struct piece up, down; /* to the command, to the client */
+	char line[INSIDE_LINE_MAX];
+	size_t line_len;
+};
+
+/* ---- the daemon ------------------------------------------------------ */
+
+static void
+tell(struct inside *s, const char *word, const char *text)
+{
+	char line[INSIDE_LINE_MAX];
+	int len = snprintf(line, sizeof(line), "%s%.900s\n", word, text);
+
+	if (s->control >= 0)
+		(void)send(s->control, line, (size_t)len, MSG_NOSIGNAL);
+}
+
+static void
+tell_number(struct inside *s, const char *word, int number)
+{
+	char text[16];
+
+	snprintf(text, sizeof(text), "%d", number);
+	tell(s, word, text);
+}
+
+static void
+resize(struct inside *s, const char *size)
+{
+	struct winsize w = { 0 };
+
+	if (sscanf(size, "%hu %hu", &w.ws_row, &w.ws_col) == 2 &&
+	    s->order.config.tty)
+		(void)ioctl(s->command.in, TIOCSWINSZ, &w);
+}
+
+/* Returns true if the line says that the exit code has arrived. */
+static bool
+take_line(struct inside *s)
+{
+	s->line[s->line_len] = '\0';
+	s->line_len = 0;
+	if (str_starts(s->line, INSIDE_SIZE))
+		resize(s, s->line + strlen(INSIDE_SIZE));
+	return str_eq(s->line, INSIDE_HEARD);
+}
+
+static bool
+read_control(struct inside *s)
+{
+	char part[256];
+	ssize_t n = recv(s->control, part, sizeof(part), MSG_DONTWAIT);
+	bool heard = false;
+
+	if (n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR))
+		fs_closep(&s->control);
+	for (ssize_t i = 0; i < n; i++)
+		if (part[i] == '\n')
+			heard |= take_line(s);
+		else if (s->line_len + 1 < sizeof(s->line))
+			s->line[s->line_len++] = part[i];
+	return heard;
+}
+
+/* ---- from the client to the command ---------------------------------- */
+
+static void
+close_input(struct inside *s)
+{
+	/* A terminal is also where the output comes from. */
+	if (s->order.config.tty || s->command.in < 0)
+		return;
+	fs_closep(&s->command.in);
+	if (s->order.stdin_once)
+		inside_end_input(&s->order);
+}
+
+/* The command goes on, as with Docker, whose client leaves it so if the detach
+ * keys are typed. Its output is read and dropped. If the terminal is to hang
+ * up, the kernel tells the command, which usually ends then. */
+static void
+lose_client(struct inside *s)
+{
+	fs_closep(&s->client);
+	s->up.len = s->down.len = 0;
+	close_input(s);
+	if (s->order.config.tty && s->order.config.hang_up) {
+		s->command.in = -1; /* the same */
+		fs_closep(&s->command.out[0]);
+	}
+}
+
+/* Returns true if the user has typed the detach keys. */
+static bool
+read_client(struct inside *s)
+{
+	ssize_t n = recv(s->client, s->up.p, PIECE_MAX, MSG_DONTWAIT);
+
+	if (n < 0 && (errno == EAGAIN || errno == EINTR))
+		return false;
+	if (n < 0) {
+		lose_client(s);
+		return false;
+	}
+	s->typed_all = n == 0;
+	s->up.at = 0;
+	s->up.len = (size_t)n;
+	if (n == 0)
+		close_input(s);
+	else if (s->command.in < 0)
+		s->up.len = 0; /* nothing reads it */
+	else if (s->order.config.tty)
+		return detach_keys_take(&s->keys, s->up.p, &s->up.len);
+	return false;
+}
+
+static void
+write_command(struct inside *s)
+{
+	struct piece *u = &s->up;
+	ssize_t n = write(s->command.in, u->p + u->at, u->len - u->at);
+
+	if (n > 0)
+		u->at += (size_t)n;
+	else if (n < 0 && errno != EAGAIN && errno != EINTR) {
+		/* It reads nothing more. Later input is dropped. */
+		u->at = u->len;
+		close_input(s);
+	}
+	if (u->at == u->len)
+		u->at = u->len = 0;
+}
+
+/* ---- from the command to the client ---------------------------------- */
+
+static void
+put_frame_head(char *p, int stream, size_t len)
+{
+	const char head[FRAME_HEAD] = { (char)(stream + 1),
+					0,
+					0,
+					0,
+					(char)(len >> 24),
+					(char)(len >> 16),
+					(char)(len >> 8),
+					(char)len };
+
+	memcpy(p, head, sizeof(head));
+}
+
+static bool
+wants(const struct inside *s, int stream)
+{
+	const struct exec_config *c = &s->order.config;
+
+	return !s->order.attach ||
+	       (stream == 0 ? c->attach_stdout : c->attach_stderr);
+}
+
+static void
+read_command(struct inside *s, int stream)
+{
+	int *fd = &s->command.out[stream];
+	ssize_t n = read(*fd, s->down.p + FRAME_HEAD, PIECE_MAX);
+
+	if (n < 0 && (errno == EAGAIN || errno == EINTR))
+		return;
+	if (n <= 0) { /* a terminal ends with EIO */
+		if (*fd == s->command.in)
+			s->command.in = -1;
+		fs_closep(fd);
+		return;
+	}
+	if (s->client < 0 || !wants(s, stream))
+		return;
+	put_frame_head(s->down.p, stream, (size_t)n);
+	s->down.at = exec_has_frames(&s->order.config) ? 0 : FRAME_HEAD;
+	s->down.len = FRAME_HEAD + (size_t)n;
+}
+
+static void
+write_client(struct inside *s)
+{
+	struct piece *d = &s->down;
+	ssize_t n = send(s->client, d->p + d->at, d->len - d->at,
+			 MSG_NOSIGNAL | MSG_DONTWAIT);
+
+	if (n > 0)
+		d->at += (size_t)n;
+	else if (n < 0 && errno != EAGAIN && errno != EINTR)
+		lose_client(s);
+	if (d->at == d->len)
+		d->at = d->len = 0;
+}
+
+static void
+flush_client(struct inside *s)
+{
+	while (s->client >= 0 && s->down.len > 0) {
+		(void)poll(&(struct pollfd){ s->client, POLLOUT, 0 }, 1, -1);
+		write_client(s);
+	}
+}
+
+/* Closes the connection of a client that has got all that is meant for it. */
+static void
+dismiss_client(struct inside *s)
+{
+	if (s->order.config.marks_end) {
+		flush_client(s);
+		put_frame_head(s->down.p, 0, 0);
+		s->down.at = 0;
+		s->down.len = FRAME_HEAD;
+		flush_client(s);
+	}
+	if (s->client >= 0)
+		linger(s->client);
+	fs_closep(&s->client);
+}
+
+/* A client that sees the end of the data asks for the exit code at once. */
+static void
+end(struct inside *s)
+{
+	struct pollfd p = { .fd = s->control, .events = POLLIN };
+
+	tell_number(s, INSIDE_EXIT, s->code);
+	while (s->control >= 0 && poll(&p, 1, HEARD_MS) == 1 &&
+	       !read_control(s))
+		;
+	dismiss_client(s);
+}
+
+/* ---- the loop -------------------------------------------------------- */
+
+enum { CLIENT, INPUT, OUTPUT, ERRORS, PID, CONTROL, FDS };
+
+static void
+watch(const struct inside *s, struct pollfd v[FDS])
+{
+	bool room = s->down.len == 0;
+
+	for (int i = 0; i < FDS; i++)
+		v[i] = (struct pollfd){ .fd = -1 };
+	/* Without events it still tells that the client has hung up. */
+	v[CLIENT].fd = s->client;
+	if (s->up.len == 0 && !s->typed_all)
+		v[CLIENT].events |= POLLIN;
+	if (!room)
+		v[CLIENT].events |= POLLOUT;
+	if (s->up.len > 0)
+		v[INPUT] = (struct pollfd){ s->command.in, POLLOUT, 0 };
+	if (room)
+		v[OUTPUT] = (struct pollfd){ s->command.out[0], POLLIN, 0 };
+	if (room)
+		v[ERRORS] = (struct pollfd){ s->command.out[1], POLLIN, 0 };
+	v[PID] = (struct pollfd){ s->pid_fd, POLLIN, 0 };
+	v[CONTROL] = (struct pollfd){ s->control, POLLIN, 0 };
+}
+
+static void
+handle(struct inside *s, const struct pollfd v[FDS])
+{
+	if (v[CONTROL].revents != 0)
+		(void)read_control(s);
+	if (v[PID].revents != 0) {
+		s->code = child_wait(s->command.pid);
+		fs_closep(&s->pid_fd);
+	}
+	if (v[INPUT].revents != 0)
+		write_command(s);
+	if (v[OUTPUT].revents != 0)
+		read_command(s, 0);
+	/* One piece at a time. */
+	if (v[ERRORS].revents != 0 && s->down.len == 0)
+		read_command(s, 1);
+	if (s->client >= 0 && (v[CLIENT].revents & POLLIN) != 0 &&
+	    read_client(s)) {
+		dismiss_client(s);
+		lose_client(s);
+	}
+	if (s->client >= 0 && (v[CLIENT].revents & POLLOUT) != 0)
+		write_client(s);
+	if (s->client >= 0 && (v[CLIENT].revents & (POLLHUP | POLLERR)) != 0 &&
+	    (v[CLIENT].revents & POLLIN) == 0)
+		lose_client(s);
+}
+
+static bool
+has_output(const struct inside *s)
+{
+	return s->client >= 0 && (s->command.out[0] >= 0 ||
+				  s->command.out[1] >= 0 || s->down.len > 0);
+}
+
+static void
+pass_data(struct inside *s)
+{
+	struct pollfd v[FDS];
+
+	while (s->pid_fd >= 0 || has_output(s)) {
+		bool waits =
+			s->pid_fd >= 0 || s->down.len > 0 || s->order.attach;
+		int n;
+
+		watch(s, v);
+		n = poll(v, FDS, waits ? -1 : DRAIN_MS);
+		if (n == 0)
+			return; /* something that it left behind is silent */
+		if (n > 0)
+			handle(s, v);
+	}
+}
+
+/* ---- start ----------------------------------------------------------- */
+
+static int
+read_order(struct inside *s, struct err *e)
+{
+	owned(buf_fini) struct buf text = { .secret = true };
+	int r = fs_read_fd(INSIDE_ORDER, ORDER_MAX, &text, e);
+
+	(void)close(INSIDE_ORDER);
+	if (r == 0)
+		r = model_json_read(&exec_order_type, buf_cstr(&text), text.len,
+				    &s->arena, &s->order, e);
+	if (r == 0)
+		r = detach_keys_read(s->order.config.detach_keys, &s->keys, e);
+	if (r < 0 || s->order.typed.len == 0)
+		return r;
+	s->up.len = min_u64(s->order.typed.len, PIECE_MAX);
+	memcpy(s->up.p, s->order.typed.p, s->up.len);
+	return 0;
+}
+
+static int
+accept_client(struct inside *s, struct err *e)
+{
+	const char *head = s->order.head;
+
+	s->accepted = true;
+	return send(s->client, head, strlen(head), MSG_NOSIGNAL) < 0
+		       ? err_set(e, -errno, "the client is gone")
+		       : 0;
+}
+
+/* The client starts the container after the answer, so this connects first, and
+ * no output is missed. A container that has ended has nothing to connect to. */
+static int
+attach(struct inside *s, struct err *e)
+{
+	const struct exec_order *o = &s->order;
+	int r = inside_attach(o, &s->command, e);
+	own_fd int hold = -1;
+
+	if (r == 0)
+		return accept_client(s, e);
+	if (r != -ESRCH || !o->awaits_start)
+		return r;
+	hold = latecomer_announce(o->root, o->task_id);
+	r = accept_client(s, e);
+	return r < 0 ? r
+		     : inside_attach_next(o, s->client, &hold, &s->command, e);
+}
+
+static void
+refuse(struct inside *s, const struct err *e)
+{
+	owned(buf_fini) struct buf body = { 0 };
+	owned(buf_fini) struct buf answer = { 0 };
+
+	buf_puts(&body, "{\"message\":");
+	json_quote(&body, e->msg);
+	buf_puts(&body, "}\n");
+	buf_printf(&answer,
+		   "HTTP/1.1 409 Conflict\r\nConnection: close\r\n"
+		   "Content-Type: application/json\r\n"
+		   "Content-Length: %zu\r\n\r\n%s",
+		   body.len, buf_cstr(&body));
+	(void)send(s->client, answer.p, answer.len, MSG_NOSIGNAL);
+	fs_closep(&s->client);
+}
+
+static void
+explain(struct inside *s, const struct err *e)
+{
+	const bool tty = s->order.config.tty;
+	const size_t head = exec_has_frames(&s->order.config) ? FRAME_HEAD : 0;
+	char text[FRAME_HEAD + ERR_MSG_MAX + 2];
+	int len = snprintf(text + head, sizeof(text) - head, "%s%s\n", e->msg,
+			   tty ? "\r" : "");
+
+	tell(s, INSIDE_WHY, e->msg);
+	if (head > 0)
+		put_frame_head(text, tty ? 0 : 1, (size_t)len);
+	if (s->client >= 0)
+		(void)send(s->client, text, head + (size_t)len,
+			   MSG_NOSIGNAL | MSG_DONTWAIT);
+}
+
+static int
+start(struct inside *s, struct err *e)
+{
+	int r = read_order(s, e);
+
+	if (s->order.detach)
+		fs_closep(&s->client);
+	if (s->order.attach)
+		s->control = -1; /* the daemon does not wait for it */
+	if (r == 0 && s->order.attach)
+		return attach(s, e);
+	if (r == 0)
+		r = inside_start(&s->order, &s->command, e);
+	if (r < 0)
+		return r;
+	s->pid_fd = (int)syscall(SYS_pidfd_open, s->command.pid, 0);
+	if (s->pid_fd < 0)
+		return err_set(e, -errno, "cannot watch process %d: %s",
+			       (int)s->command.pid, strerror(errno));
+	tell_number(s, INSIDE_PID, (int)s->command.pid);
+	return 0;
+}
+
+int
+inside_main(int argc, char **argv)
+{
+	struct inside *s = mem_new(sizeof(*s));
+	struct err e;
+
+	(void)argc, (void)argv;
+	slim_down();
+	s->client = INSIDE_CLIENT;
+	(void)setsockopt(s->client, SOL_SOCKET, SO_SNDBUFFORCE,
+			 &(int){ CLIENT_BUFFER }, sizeof(int));
+	s->control = INSIDE_CONTROL;
+	s->pid_fd = -1;
+	arena_init(&s->arena);
+	/* The runtime ends, and its child becomes that of this process. */
+	(void)prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
+	if (start(s, &e) == 0) {
+		pass_data(s);
+	} else if (s->order.attach) {
+		if (!s->accepted)
+			refuse(s, &e);
+	} else {
+		s->code = inside_code_of(&e);
+		explain(s, &e);
+	}
+	end(s);
+	arena_fini(&s->arena);
+	mem_free(s);
+	exit(0); /* see mem_trim.h */
+}
