@@ -58,17 +58,18 @@ $(call folder,net/netlink,core/base)
 $(call folder,net/whoami,exec/os)
 $(call folder,net/tls,core/model)
 $(call folder,net/http,core/protocol)
-$(call folder,net/resolve,core/overlay)
 $(call folder,net/dns,core/overlay net/netlink)
 $(call folder,net/overlay,core/overlay net/netlink)
 $(call folder,net/ui,net/http net/tls)
 $(call folder,net/relay,core/agent net/netlink)
-$(call folder,net/registry,exec/os net/http net/resolve net/tls)
-$(call folder,net/client,core/compose exec/archive net/resolve net/ui)
-$(call folder,net,core/node net/netlink net/tls)
-$(call folder,net/doctor,net)
-$(call folder,net/egress,net)
-$(call folder,net/peers,net net/resolve)
+$(call folder,net/socket,core/node net/netlink)
+$(call folder,net/doctor,net/socket)
+$(call folder,net/egress,net/socket)
+$(call folder,net/peers,net/socket net/tls)
+$(call folder,net/fetch,net/http net/socket net/tls)
+$(call folder,net/remote,exec/os net/fetch)
+$(call folder,net/registry,net/remote)
+$(call folder,net/cli,core/compose exec/archive net/socket net/ui)
 
 DEPS = build/deps$(CROSS:%=-%)
 CPPFLAGS += -I. -isystem $(DEPS)/include -D_GNU_SOURCE
@@ -110,9 +111,9 @@ LAYOUT = -Wl,-T,etc/layout.ld -Wl,-Map=$(B)/swarm.map
 endif
 
 # What people wait for, not machines: small rather than fast.
-SMALL = net/client/% net/ui/% exec/% core/compose/% core/template/% core/api/% \
+SMALL = net/cli/% net/ui/% exec/% core/compose/% core/template/% core/api/% \
 	core/manager/validate% core/manager/content% net/registry/% \
-	net/doctor/% net/resolve/% swarm% core/compose/% core/model/text
+	net/doctor/% net/socket/% swarm% core/compose/% core/model/text
 
 sources = $(filter-out $(addsuffix /%,$(filter $(1)/%,$(FOLDERS))), \
 	$(wildcard $(1)/*.c $(1)/*/*.c))

@@ -31,12 +31,12 @@
 #include "exec/os/mem_trim.h"
 #include "exec/runner/spec_check.h"
 #include "net/whoami/whoami.h"
-#include "net/client/command.h"
-#include "net/client/start.h"
-#include "net/registry/door.h"
+#include "net/cli/command.h"
+#include "net/cli/cluster/start.h"
+#include "net/remote/tcp_api.h"
 #include "net/registry/registry.h"
-#include "net/resolve/address.h"
-#include "net/resolve/resolve.h"
+#include "net/socket/address.h"
+#include "net/socket/resolve.h"
 
 /* ---- clock and fatal errors --------------------------------------------- */
 

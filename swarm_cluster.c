@@ -13,7 +13,7 @@
 #include "core/base/str.h"
 #include "exec/host/host.h"
 #include "exec/os/log.h"
-#include "net/holder.h"
+#include "net/socket/port_owner.h"
 
 #define GOSSIP_AGAIN_S 1.
 /* Attempts between two log messages about the port. */

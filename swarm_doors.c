@@ -21,9 +21,9 @@
 #include "exec/os/lingering_close.h"
 #include "exec/os/log.h"
 #include "exec/os/mem_trim.h"
-#include "net/registry/door.h"
-#include "net/resolve/address.h"
-#include "net/resolve/listen.h"
+#include "net/remote/tcp_api.h"
+#include "net/socket/address.h"
+#include "net/socket/listen.h"
 
 #define BACKLOG 128
 #define PROCESSES_MAX 256 /* at once; more clients are refused */

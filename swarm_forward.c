@@ -20,7 +20,7 @@
 #include "core/protocol/exec.h"
 #include "exec/os/fs.h"
 #include "exec/os/mem_trim.h"
-#include "net/http/pump.h"
+#include "net/socket/pump.h"
 
 #define ORDER_MAX 65536
 #define CLIENT STDOUT_FILENO

@@ -15,7 +15,7 @@
 #include "exec/host/cgroup_read.h"
 #include "exec/os/fs.h"
 #include "exec/os/log.h"
-#include "net/resolve/listen.h"
+#include "net/socket/listen.h"
 
 #define BACKLOG 16
 

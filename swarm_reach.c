@@ -18,7 +18,7 @@
 #include "exec/os/fs.h"
 #include "exec/os/lingering_close.h"
 #include "exec/os/mem_trim.h"
-#include "net/registry/reach.h"
+#include "net/remote/api_proxy.h"
 
 #define ORDER_MAX (16U << 20)
 #define CLIENT_BUFFER (1 << 20) /* so that it is woken up less often */

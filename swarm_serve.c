@@ -1,7 +1,7 @@
 /*
  * swarm_serve.c - the process "swarm image-server DIR", which gives the images
  * of DIR (ROOT/images) to other nodes. The daemon starts it when one connects
- * (net/registry/server.h). It accepts connections, and a process for each
+ * (net/remote/peer_listener.h). It accepts connections, and a process for each
  * answers. It ends when there was nothing to do for a while, or when the daemon
  * hangs up.
  */
@@ -24,7 +24,7 @@
 #include "exec/image/blob_source.h"
 #include "exec/os/lingering_close.h"
 #include "exec/os/log.h"
-#include "net/registry/serve.h"
+#include "net/remote/peer_server.h"
 
 #define IDENTITY_MAX 65536
 #define IDLE_MS 10000

@@ -1,7 +1,7 @@
 /*
  * swarm_share.c - connects what nodes need to get images from each other: the
  * process that pulls asks which nodes have an image, the node asks the leader,
- * and net/registry/server.h gives this host's images to others.
+ * and net/remote/peer_listener.h gives this host's images to others.
  */
 #include "swarm.h"
 
@@ -17,7 +17,7 @@
 #include "core/protocol/sharing.h"
 #include "exec/archive/digest.h"
 #include "exec/os/log.h"
-#include "net/holder.h"
+#include "net/socket/port_owner.h"
 
 #define TELL_S 10. /* how often the leader hears that a pull goes on */
 

@@ -34,7 +34,7 @@ SECTIONS
 		*libcore_overlay.a:reconcile.o(.text.*)
 		*libnet_netlink.a:*(.text.*)
 		*libnet_overlay.a:*(.text.*)
-		*libnet_egress.a:mend.o(.text.*)
+		*libnet_egress.a:repair.o(.text.*)
 		*libmnl.a:*(.text .text.*)
 		*libev.a:*(.text .text.*)
 		*libc.a:malloc.o(.text .text.*)
@@ -86,7 +86,7 @@ SECTIONS
 	.data.rel.ro.others : ALIGN(4096)
 	{
 		slim_begin = .;
-		*libnet_client.a:*(.data.rel.ro .data.rel.ro.*)
+		*libnet_cli.a:*(.data.rel.ro .data.rel.ro.*)
 		*libcore_agent.a:*(.data.rel.ro .data.rel.ro.*)
 		*libcore_api.a:*(.data.rel.ro .data.rel.ro.*)
 		*libcore_manager.a:*(.data.rel.ro .data.rel.ro.*)

@@ -63,13 +63,13 @@ only() { # REGEX FOLDER...
 }
 {
 	only 'msgpack' core/model exec
-	only 'jansson' core/template core/model net/client exec
+	only 'jansson' core/template core/model net/cli exec
 	only 'lmdb' store
 	only 'yaml' core/compose
 	only 'bearssl' net net/peers net/registry net/tls store
 	only 'libmnl' net/netlink
 	only 'llhttp' net/http
-	only 'archive' exec/image net/client
+	only 'archive' exec/image net/cli
 	only 'zlib' exec exec/image
 	only '(bzlib|lzma|zstd)' exec/image
 	only 'ev\.h' . net net/peers net/registry net/relay net/doctor net/egress \

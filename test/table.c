@@ -6,7 +6,7 @@
  */
 #include <stdio.h>
 
-#include "net/client/command.h"
+#include "net/cli/command.h"
 
 static void
 put_path(const char *what, const char *path)

@@ -1,4 +1,4 @@
-/* tcp_api.h - certificates for the API over TCP (net/registry/door.h). Only a
+/* tcp_api.h - certificates for the API over TCP (net/remote/tcp_api.h). Only a
  * field table. */
 #ifndef CORE_PROTOCOL_TCP_API_H
 #define CORE_PROTOCOL_TCP_API_H

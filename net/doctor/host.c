@@ -15,9 +15,9 @@
 #include "core/node/member/identity_addr.h"
 #include "core/node/node.h"
 #include "net/doctor/doctor_impl.h"
-#include "net/holder.h"
+#include "net/socket/port_owner.h"
 #include "net/netlink/ethtool.h"
-#include "net/netlink/nft_chains.h"
+#include "net/netlink/nft/chains.h"
 #include "net/netlink/route.h"
 
 #define OURS "swarm_" /* prefix of the egress networks' tables */

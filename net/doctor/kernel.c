@@ -20,7 +20,7 @@
 #include "net/doctor/doctor_impl.h"
 #include "net/netlink/genl.h"
 #include "net/netlink/link.h"
-#include "net/netlink/nft.h"
+#include "net/netlink/nft/nft.h"
 #include "net/netlink/xfrm.h"
 
 #define CGROUP "/sys/fs/cgroup"

@@ -15,7 +15,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "net/egress/egress_impl.h"
-#include "net/netlink/nft.h"
+#include "net/netlink/nft/nft.h"
 #include "net/netlink/nl.h"
 #include "net/netlink/route.h"
 

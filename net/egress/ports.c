@@ -22,7 +22,7 @@
 #include "core/base/sorted.h"
 #include "core/base/str.h"
 #include "net/egress/egress_impl.h"
-#include "net/holder.h"
+#include "net/socket/port_owner.h"
 #include "net/netlink/ct.h"
 
 #define WHY_MAX 256

@@ -11,8 +11,8 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "net/egress/egress_impl.h"
-#include "net/netlink/nft.h"
-#include "net/netlink/nft_mark.h"
+#include "net/netlink/nft/nft.h"
+#include "net/netlink/nft/mark.h"
 
 #define LOOPBACK UINT32_C(0x7f000000)
 #define LOOPBACK_BITS 8

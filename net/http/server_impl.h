@@ -1,6 +1,6 @@
 /*
  * server_impl.h - shared by the files of the server. server.c owns the
- * listening socket and the connections, conn.c handles one connection, room.c
+ * listening socket and the connections, conn.c handles one connection, limits.c
  * enforces limits across connections, reply.c writes responses.
  */
 #ifndef NET_HTTP_SERVER_IMPL_H
@@ -118,7 +118,7 @@ size_t conn_waiting_bytes(const struct conn *c);
  * operation's response. */
 void conn_refuse(struct conn *c, int status, const char *why);
 
-/* room.c */
+/* limits.c */
 /* Returns whether another connection fits; may close an idle one for it. */
 bool room_for_conn(struct http_server *s);
 /* Appends to the body. Returns false if memory is short; the request is then

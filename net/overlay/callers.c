@@ -12,8 +12,8 @@
 #include <string.h>
 
 #include "net/netlink/inet.h"
-#include "net/netlink/nft.h"
-#include "net/netlink/nft_mark.h"
+#include "net/netlink/nft/nft.h"
+#include "net/netlink/nft/mark.h"
 #include "net/overlay/overlay_impl.h"
 
 #define TABLE NFT_BRIDGE "swarm_callers"

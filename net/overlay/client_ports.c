@@ -18,8 +18,8 @@
 #include <linux/netfilter_ipv4.h>
 #include <netinet/tcp.h>
 
-#include "net/netlink/nft.h"
-#include "net/netlink/nft_mark.h"
+#include "net/netlink/nft/nft.h"
+#include "net/netlink/nft/mark.h"
 #include "net/overlay/overlay_impl.h"
 
 #define TABLE "swarm_clients"

@@ -4,7 +4,7 @@
 #define NET_OVERLAY_LB_IMPL_H
 
 #include "net/netlink/ipvs.h"
-#include "net/netlink/nft.h"
+#include "net/netlink/nft/nft.h"
 #include "net/overlay/lb.h"
 
 #define LB_TABLE "lb" /* the nftables table in the network's namespace */

@@ -22,7 +22,7 @@
 #include <unistd.h>
 
 #include "core/base/str.h"
-#include "net/netlink/nft_mark.h"
+#include "net/netlink/nft/mark.h"
 #include "net/overlay/lb_impl.h"
 
 #define CONNECTIONS "/proc/thread-self/net/ip_vs_conn"

@@ -23,8 +23,8 @@
 #include "core/overlay/names.h"
 #include "net/netlink/link.h"
 #include "net/netlink/netns.h"
-#include "net/netlink/nft.h"
-#include "net/netlink/nft_mark.h"
+#include "net/netlink/nft/nft.h"
+#include "net/netlink/nft/mark.h"
 #include "net/overlay/overlay_impl.h"
 
 #define TABLE "swarm_task"

@@ -15,8 +15,8 @@
 
 #include "core/base/mem.h"
 #include "net/netlink/inet.h"
-#include "net/netlink/nft.h"
-#include "net/netlink/nft_mark.h"
+#include "net/netlink/nft/nft.h"
+#include "net/netlink/nft/mark.h"
 #include "net/overlay/overlay_impl.h"
 
 #define NETWORKS "networks" /* the networks of this node */

@@ -15,7 +15,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "net/peers/peers_impl.h"
-#include "net/resolve/listen.h"
+#include "net/socket/listen.h"
 
 #define BACKLOG 1024
 #define ACCEPT_MAX 64 /* per readiness event */

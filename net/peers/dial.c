@@ -9,7 +9,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "net/peers/peers_impl.h"
-#include "net/resolve/listen.h"
+#include "net/socket/listen.h"
 
 /* ---- dials ---------------------------------------------------------- */
 

@@ -18,9 +18,9 @@
 
 #include "core/base/buf.h"
 #include "core/base/list.h"
-#include "net/holder.h"
-#include "net/resolve/address.h"
-#include "net/resolve/resolve.h"
+#include "net/socket/port_owner.h"
+#include "net/socket/address.h"
+#include "net/socket/resolve.h"
 #include "net/peers/frames.h"
 #include "net/peers/peers.h"
 #include "net/tls/chain.h"
@@ -259,7 +259,7 @@ void resolver_close(struct peers *p);
 /* Returns NULL if too many names are being resolved. */
 struct resolve *resolve_start(struct link *l, const char *host);
 
-/* shake.c */
+/* handshake.c */
 /* Allocates the engine's context and its buffers as one block. */
 br_ssl_engine_context *shake_engine_new(struct shake *s);
 /* Drops the engine's references to data that lives only during the

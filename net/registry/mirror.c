@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
-#include "net/registry/certs.h"
+#include "net/tls/cert_files.h"
 
 static int
 read_url(const char *text, struct arena *a, struct url *ret, struct err *e)

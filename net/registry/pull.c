@@ -14,10 +14,10 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "net/registry/answers.h"
-#include "net/registry/certs.h"
-#include "net/registry/insecure.h"
+#include "net/tls/cert_files.h"
+#include "net/fetch/insecure.h"
 #include "net/registry/mirror.h"
-#include "net/registry/near.h"
+#include "net/registry/peer_source.h"
 #include "net/registry/pull_impl.h"
 
 #define LAYERS_MAX 512

@@ -1,4 +1,4 @@
-/* pull_impl.h - shared by pull.c, pull_layers.c and near_pull.c. */
+/* pull_impl.h - shared by pull.c, pull_layers.c and peer_pull.c. */
 #ifndef NET_REGISTRY_PULL_IMPL_H
 #define NET_REGISTRY_PULL_IMPL_H
 
@@ -35,7 +35,7 @@ const char *pull_blob_name(struct pull *p, const char *digest);
  * still use p and it, and the process must end. */
 int pull_layers(struct pull *p, const struct parts *it, struct err *e);
 
-/* near_pull.c: these return 0 if other nodes gave what is wanted, and 1 if the
+/* peer_pull.c: these return 0 if other nodes gave what is wanted, and 1 if the
  * registry is to be asked. They fail if the pull was cancelled. */
 int near_parts(struct pull *p, enum share_about about, struct parts *ret,
 	       struct err *e);

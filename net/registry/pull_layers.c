@@ -9,7 +9,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "net/registry/mirror.h"
-#include "net/registry/near.h"
+#include "net/registry/peer_source.h"
 #include "net/registry/pull_impl.h"
 
 /* Connects to the registry, if other nodes did not give all so far. */

@@ -6,7 +6,7 @@
 #include "core/model/naming.h"
 #include "core/protocol/oci.h"
 #include "core/protocol/registry.h"
-#include "net/registry/fetch.h"
+#include "net/fetch/fetch.h"
 #include "net/registry/registry.h"
 
 #define MANIFEST_MAX (UINT32_C(4) << 20)

@@ -13,7 +13,7 @@
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "net/registry/answers.h"
-#include "net/registry/insecure.h"
+#include "net/fetch/insecure.h"
 #include "net/registry/registry_impl.h"
 
 #define REDIRECTS_MAX 5

@@ -1,6 +1,6 @@
 /*
  * ui.h - the page that shows the cluster: its files, which requests it may
- * send, and from where. Pure; net/client/cmd_ui.c has the sockets.
+ * send, and from where. Pure; net/cli/ui/cmd_ui.c has the sockets.
  *
  * The owner's page is below a secret path, /TOKEN/. That is in every request of
  * the page, and no other page can know it. Everybody's page has no token, and

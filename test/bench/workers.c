@@ -26,9 +26,9 @@
 #include "core/node/inbox.h"
 #include "core/node/node.h"
 #include "core/overlay/names.h"
-#include "net/gossip.h"
+#include "net/peers/gossip.h"
 #include "net/peers/peers.h"
-#include "net/trust.h"
+#include "net/peers/trust.h"
 
 #define COUNT_MAX 10000
 

@@ -8,7 +8,7 @@
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
-#include "net/client/command.h"
+#include "net/cli/command.h"
 
 #define WORDS_MAX 64
 

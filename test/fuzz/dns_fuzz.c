@@ -15,7 +15,7 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/overlay/names.h"
-#include "net/resolve/dns.h"
+#include "net/socket/dns.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -10,11 +10,11 @@
 #include "core/protocol/registry.h"
 #include "core/protocol/sharing.h"
 #include "net/registry/answers.h"
-#include "net/registry/authorities.h"
-#include "net/registry/identity.h"
-#include "net/registry/ip_cert.h"
-#include "net/registry/serve.h"
-#include "net/registry/url.h"
+#include "net/tls/authorities.h"
+#include "net/tls/client_cert.h"
+#include "net/tls/ip_cert.h"
+#include "net/remote/peer_server.h"
+#include "net/fetch/url.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -19,7 +19,7 @@
 
 #include "net/doctor/packet.h"
 #include "net/netlink/link.h"
-#include "net/netlink/nft.h"
+#include "net/netlink/nft/nft.h"
 #include "test/unit/net/netlink/namespaces.h"
 
 /* ---- packets --------------------------------------------------------- */

@@ -5,7 +5,7 @@
 #include "net/egress/egress.h"
 
 #include "core/base/str.h"
-#include "net/netlink/nft.h"
+#include "net/netlink/nft/nft.h"
 #include "test/unit/net/egress/egress_world.h"
 
 static bool

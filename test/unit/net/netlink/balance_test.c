@@ -7,7 +7,7 @@
 
 #include "core/base/buf.h"
 #include "net/netlink/ipvs.h"
-#include "net/netlink/nft.h"
+#include "net/netlink/nft/nft.h"
 #include "test/t.h"
 
 /* Formats words of four bytes, eight per line. */

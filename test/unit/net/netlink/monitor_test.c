@@ -7,7 +7,7 @@
 #include <sys/socket.h>
 
 #include "net/netlink/monitor.h"
-#include "net/netlink/nft.h"
+#include "net/netlink/nft/nft.h"
 #include "net/netlink/route.h"
 #include "net/netlink/rule.h"
 #include "test/unit/net/netlink/wire.h"

@@ -16,7 +16,7 @@
 #include "net/netlink/addr.h"
 #include "net/netlink/ct.h"
 #include "net/netlink/link.h"
-#include "net/netlink/nft.h"
+#include "net/netlink/nft/nft.h"
 #include "net/netlink/nl_impl.h"
 #include "test/t.h"
 

@@ -5,7 +5,7 @@
 #include <errno.h>
 
 #include "core/base/buf.h"
-#include "net/resolve/dns.h"
+#include "net/socket/dns.h"
 #include "net/peers/frames.h"
 #include "net/peers/peers_impl.h"
 #include "test/t.h"

@@ -3,7 +3,7 @@
 #include "net/registry/answers.h"
 
 #include "core/base/buf.h"
-#include "net/registry/url.h"
+#include "net/fetch/url.h"
 #include "test/t.h"
 
 T(the_best_challenge_is_taken)

@@ -1,5 +1,5 @@
 /* insecure_test.c - which hosts a user's list names, and what may be in it. */
-#include "net/registry/insecure.h"
+#include "net/fetch/insecure.h"
 
 #include <string.h>
 

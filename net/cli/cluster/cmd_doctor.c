@@ -1,0 +1,184 @@
+/*
+ * cmd_doctor.c - "doctor": prints problems of the swarm's hosts and of the
+ * network between them. Docker has no such command. The daemon streams its
+ * findings (core/node/request/doctor.h), and they are printed as they arrive.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "net/cli/command.h"
+#include "net/cli/lines.h"
+#include "net/cli/tree.h"
+
+#define LEVEL_WIDTH 9
+
+struct doctor {
+	struct cli *cli;
+	struct lines lines;
+	bool json, quiet;
+	bool over;     /* the summary was received */
+	bool progress; /* the terminal currently shows the progress line */
+	int64_t problems;
+	int rc;
+	struct err e;
+};
+
+static void
+clear_progress(struct doctor *d)
+{
+	if (d->progress)
+		fputs("\r\033[K", d->cli->err);
+	d->progress = false;
+}
+
+static void
+put_progress(struct doctor *d, const json_t *p)
+{
+	FILE *err = d->cli->err;
+
+	if (!d->cli->err_tty || d->quiet || d->json)
+		return;
+	clear_progress(d);
+	fprintf(err, "examining: %lld of %lld hosts",
+		(long long)tree_i64(p, "Done"), (long long)tree_i64(p, "Of"));
+	if (*tree_str(p, "Hostname") != '\0') {
+		fputs(", ", err);
+		cli_put(err, tree_str(p, "Hostname"));
+	}
+	fflush(err);
+	d->progress = true;
+}
+
+/*
+ * Prints for example:
+ *
+ *   problem  h1: no VXLAN packet of ...
+ *            Allow UDP port 4789 ...
+ */
+static void
+put_line(struct doctor *d, const json_t *line)
+{
+	const char *level = tree_str(line, "Level");
+	const char *advice = tree_str(line, "Advice");
+	FILE *out = d->cli->out;
+
+	if (d->quiet && strcmp(level, "problem") != 0)
+		return;
+	fprintf(out, "%-*.*s", LEVEL_WIDTH, LEVEL_WIDTH - 1,
+		cli_clean(&d->cli->arena, level));
+	cli_put(out, tree_str(line, "Check"));
+	fputs(": ", out);
+	cli_put(out, tree_str(line, "Text"));
+	fputc('\n', out);
+	if (*advice == '\0')
+		return;
+	fprintf(out, "%*s-> ", LEVEL_WIDTH, "");
+	cli_put(out, advice);
+	fputc('\n', out);
+}
+
+static void
+put_summary(struct doctor *d, const json_t *s)
+{
+	d->over = true;
+	d->problems = tree_i64(s, "Problems");
+	if (d->quiet || d->json)
+		return;
+	fprintf(d->cli->out, "%lld of %lld hosts examined, ",
+		(long long)tree_i64(s, "Examined"),
+		(long long)tree_i64(s, "Nodes"));
+	if (d->problems == 0)
+		fputs("all is well\n", d->cli->out);
+	else
+		fprintf(d->cli->out, "%lld problem%s\n", (long long)d->problems,
+			d->problems == 1 ? "" : "s");
+}
+
+static void
+put_json(struct doctor *d, const json_t *line)
+{
+	char *text = json_dumps(line, JSON_COMPACT);
+
+	cli_put(d->cli->out, str_or(text, ""));
+	fputc('\n', d->cli->out);
+	free(text); /* allocated by jansson */
+}
+
+static int
+on_object(void *ctx, json_t *line, struct err *e)
+{
+	struct doctor *d = ctx;
+	const json_t *progress = tree_get(line, "Progress");
+	const json_t *summary = tree_get(line, "Summary");
+
+	(void)e;
+	if (progress != NULL) {
+		put_progress(d, progress);
+		return 0;
+	}
+	clear_progress(d);
+	if (d->json)
+		put_json(d, line);
+	else if (summary == NULL)
+		put_line(d, line);
+	if (summary != NULL)
+		put_summary(d, summary);
+	fflush(d->cli->out);
+	return 0;
+}
+
+static bool
+on_piece(void *ctx, const void *p, size_t len)
+{
+	struct doctor *d = ctx;
+
+	d->rc = lines_add(&d->lines, p, len, &d->e);
+	return d->rc == 0;
+}
+
+static int
+ask(struct doctor *d, const struct parsed *p)
+{
+	struct http_exchange x = { .method = "GET",
+				   .piece = on_piece,
+				   .ctx = d };
+	const char *node = flag_str(p, "node");
+	struct buf body = { 0 };
+	int rc;
+
+	x.path = cli_path(d->cli, "/swarm/doctor", "node",
+			  *node != '\0' ? node : NULL, "addr",
+			  p->args.count > 0 ? p->args.v[0] : NULL, NULL);
+	d->lines.object = on_object;
+	d->lines.ctx = d;
+	rc = cli_exchange(d->cli, &x, &body, &d->e);
+	buf_fini(&body);
+	clear_progress(d);
+	if (rc == 0 && d->rc == 0)
+		rc = lines_end(&d->lines, &d->e);
+	if (rc == 0 && d->rc == 0 && !d->over)
+		rc = err_set(&d->e, -EPIPE,
+			     "the response ended early, perhaps because the "
+			     "leader changed; try again");
+	return d->rc != 0 ? d->rc : rc;
+}
+
+int
+cmd_doctor(struct cli *cli, const struct parsed *p)
+{
+	const char *format = flag_str(p, "format");
+	struct doctor d = { .cli = cli, .quiet = flag_bool(p, "quiet") };
+	int rc;
+
+	if (*format != '\0' && strcmp(format, "json") != 0)
+		return cli_fail(cli, "--format %s: only json is supported",
+				format);
+	d.json = *format != '\0';
+	rc = ask(&d, p);
+	lines_fini(&d.lines);
+	if (rc != 0)
+		return cli_fail_err(cli, &d.e);
+	return d.problems == 0 ? CLI_OK : CLI_FAILED;
+}

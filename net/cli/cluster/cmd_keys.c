@@ -1,0 +1,177 @@
+/* cmd_keys.c - swarm join-token, unlock, unlock-key. */
+#include <errno.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "net/cli/prompt.h"
+#include "net/cli/cluster/cluster.h"
+#include "net/cli/tree.h"
+
+/* ---- join-token ------------------------------------------------------ */
+
+static int
+rotate_token(struct cli *cli, bool manager, struct err *e)
+{
+	json_t *swarm = NULL;
+	int rc = cli_get(cli, "/swarm", &swarm, e);
+
+	if (rc == 0)
+		rc = cluster_update(cli, swarm,
+				    manager ? "rotateManagerToken=true"
+					    : "rotateWorkerToken=true",
+				    e);
+	json_decref(swarm);
+	return rc;
+}
+
+static int
+put_token(struct cli *cli, bool manager, struct err *e)
+{
+	json_t *swarm = NULL;
+	int rc = cli_get(cli, "/swarm", &swarm, e);
+
+	if (rc == 0)
+		fprintf(cli->out, "%s\n",
+			cli_clean(&cli->arena,
+				  tree_str(swarm,
+					   manager ? "JoinTokens.Manager"
+						   : "JoinTokens.Worker")));
+	json_decref(swarm);
+	return rc;
+}
+
+static int
+put_command(struct cli *cli, const char *role, struct err *e)
+{
+	json_t *info = NULL;
+	int rc = cli_get(cli, "/info", &info, e);
+
+	if (rc == 0)
+		rc = cluster_put_join(cli, tree_str(info, "Swarm.NodeID"), role,
+				      e);
+	json_decref(info);
+	return rc;
+}
+
+int
+cmd_join_token(struct cli *cli, const struct parsed *p)
+{
+	const char *role = p->args.v[0];
+	bool manager = str_eq(role, "manager"), quiet = flag_bool(p, "quiet");
+	struct err e = { 0 };
+	int rc = 0;
+
+	if (!manager && !str_eq(role, "worker"))
+		return cli_fail(cli, "unknown role %s", role);
+	if (flag_bool(p, "rotate")) {
+		rc = rotate_token(cli, manager, &e);
+		if (rc == 0 && !quiet)
+			fprintf(cli->out,
+				"Successfully rotated %s join token.\n\n",
+				role);
+	}
+	if (rc == 0)
+		rc = quiet ? put_token(cli, manager, &e)
+			   : put_command(cli, role, &e);
+	return rc == 0 ? CLI_OK : cli_fail_err(cli, &e);
+}
+
+/* ---- unlock-key ------------------------------------------------------ */
+
+static int
+rotate_key(struct cli *cli, struct err *e)
+{
+	json_t *swarm = NULL;
+	int rc = cli_get(cli, "/swarm", &swarm, e);
+
+	if (rc == 0 &&
+	    !tree_bool(swarm, "Spec.EncryptionConfig.AutoLockManagers"))
+		rc = err_set(e, -EINVAL,
+			     "cannot rotate because autolock is not turned on");
+	if (rc == 0)
+		rc = cluster_update(cli, swarm, "rotateManagerUnlockKey=true",
+				    e);
+	json_decref(swarm);
+	return rc;
+}
+
+int
+cmd_unlock_key(struct cli *cli, const struct parsed *p)
+{
+	bool quiet = flag_bool(p, "quiet"), rotate = flag_bool(p, "rotate");
+	const char *key = "";
+	struct err e = { 0 };
+	int rc = rotate ? rotate_key(cli, &e) : 0;
+
+	if (rc == 0 && rotate && !quiet)
+		fputs("Successfully rotated manager unlock key.\n", cli->out);
+	if (rc == 0)
+		rc = cluster_get_unlock_key(cli, &key, &e);
+	if (rc == 0 && *key == '\0')
+		rc = err_set(&e, -ENOENT, "no unlock key is set");
+	if (rc != 0)
+		return cli_fail_err(cli, &e);
+	if (quiet)
+		fprintf(cli->out, "%s\n", key);
+	else
+		cluster_put_unlock_key(cli, key);
+	return CLI_OK;
+}
+
+/* ---- unlock ---------------------------------------------------------- */
+
+/* Keeps only ASCII characters, which a key consists of. Anything else comes
+ * from the file's encoding: a byte-order mark or the zero bytes of UTF-16. */
+static void
+clean_key(char *text, size_t len)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < len; i++)
+		if (text[i] > 0 && text[i] < 0x7f)
+			text[kept++] = text[i];
+	text[kept] = '\0';
+}
+
+static int
+check_locked(struct cli *cli, struct err *e)
+{
+	json_t *info = NULL;
+	int rc = cli_get(cli, "/info", &info, e);
+	const char *state = tree_str(info, "Swarm.LocalNodeState");
+
+	if (rc == 0 && str_eq(state, "inactive"))
+		rc = err_set(e, -EINVAL,
+			     "Error: This node is not part of a swarm");
+	else if (rc == 0 && !str_eq(state, "locked"))
+		rc = err_set(e, -EINVAL, "Error: swarm is not locked");
+	json_decref(info);
+	return rc;
+}
+
+int
+cmd_unlock(struct cli *cli, const struct parsed *p)
+{
+	static const struct ask_line line = { .what = "unlock key",
+					      .prompt = "Enter unlock key: ",
+					      .echo = ASK_HIDDEN };
+	char key[TOKEN_TEXT_MAX] = "";
+	struct buf answer = { 0 };
+	struct err e = { 0 };
+	int rc = check_locked(cli, &e);
+
+	(void)p;
+	if (rc == 0)
+		rc = ask_line(cli, &line, key, sizeof(key), &e);
+	clean_key(key, sizeof(key));
+	if (rc == 0) {
+		json_t *t = json_object();
+
+		tree_set(t, "UnlockKey",
+			 json_string(text_trim(key, &cli->arena)));
+		rc = cli_ask(cli, "POST", "/swarm/unlock",
+			     cluster_dump(t, &cli->arena), &answer, &e);
+	}
+	buf_fini(&answer);
+	return rc == 0 ? CLI_OK : cli_fail_err(cli, &e);
+}

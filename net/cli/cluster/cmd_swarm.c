@@ -1,0 +1,310 @@
+/* cmd_swarm.c - swarm init, join, leave, update. */
+#include <errno.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "net/cli/cluster/cluster.h"
+#include "net/cli/tree.h"
+
+/* ---- init ------------------------------------------------------------ */
+
+static int
+read_options(const struct parsed *p, struct join_options *ret, struct err *e)
+{
+	*ret = (struct join_options){
+		.listen_addr = flag_str(p, "listen-addr"),
+		.advertise_addr = flag_str(p, "advertise-addr"),
+		.data_path_addr = flag_str(p, "data-path-addr"),
+	};
+	return text_to_availability(flag_str(p, "availability"),
+				    &ret->availability, e);
+}
+
+static json_t *
+read_pools(const struct parsed *p, struct arena *a)
+{
+	struct strings pools = flag_fields(p, "default-addr-pool", a);
+	json_t *list = json_array();
+
+	for (uint32_t i = 0; i < pools.count; i++)
+		json_array_append_new(list,
+				      json_string(text_trim(pools.v[i], a)));
+	return list;
+}
+
+static int
+init_body(const struct parsed *p, struct arena *a, const char **ret,
+	  struct err *e)
+{
+	struct join_options options;
+	int r = read_options(p, &options, e);
+	json_t *t;
+
+	if (r < 0)
+		return r;
+	t = cluster_init_body(&options, a);
+	cluster_edit(p, tree_get(t, "Spec"));
+	tree_set(t, "DataPathPort",
+		 json_integer((json_int_t)flag_u64(p, "data-path-port")));
+	tree_set(t, "ForceNewCluster",
+		 json_boolean(flag_bool(p, "force-new-cluster")));
+	tree_set(t, "AutoLockManagers", json_boolean(flag_bool(p, "autolock")));
+	tree_set(t, "DefaultAddrPool", read_pools(p, a));
+	tree_set(t, "SubnetSize",
+		 json_integer((json_int_t)flag_u64(
+			 p, "default-addr-pool-mask-length")));
+	*ret = cluster_dump(t, a);
+	return 0;
+}
+
+/* Starts a daemon if none is running, then repeats the request. */
+static int
+ask_started(struct cli *cli, const char *path, const char *body,
+	    struct buf *answer, struct err *e)
+{
+	int rc = cli_ask(cli, "POST", path, body, answer, e);
+
+	if (rc != -ECONNREFUSED || cli->hooks == NULL ||
+	    cli->hooks->start_daemon == NULL)
+		return rc;
+	rc = cli->hooks->start_daemon(cli->host, e);
+	if (rc != 0)
+		return rc;
+	return cli_ask(cli, "POST", path, body, answer, e);
+}
+
+/* Such a request makes the daemon a member of a swarm. */
+static const char *
+with_docker(struct cli *cli, const struct parsed *p, const char *path)
+{
+	return cli_path(cli, path, "dockerSocket",
+			flag_bool(p, "docker-socket") ? "true" : NULL, NULL);
+}
+
+/* Adds the flag that helps, which the daemon does not know. */
+static int
+fail_init(struct cli *cli, const struct err *e)
+{
+	static const char *const causes[] = {
+		"could not choose an IP address to advertise",
+		"could not find the system's IP address",
+	};
+	size_t len = strlen(e->msg);
+
+	for (size_t i = 0; i < ARRAY_LEN(causes); i++)
+		if (strstr(e->msg, causes[i]) != NULL)
+			return cli_fail(
+				cli, "%.*s - specify one with --advertise-addr",
+				(int)(len -
+				      (len > 0 && e->msg[len - 1] == '.')),
+				e->msg);
+	return cli_fail_err(cli, e);
+}
+
+/* Warns if the node has joined but its host has a problem, for example a port
+ * in use by another program. */
+static void
+warn_of_trouble(struct cli *cli, const json_t *info)
+{
+	const char *trouble = tree_str(info, "Swarm.Error");
+
+	if (!str_empty(trouble))
+		fprintf(cli->err, "warning: %s\n",
+			cli_clean(&cli->arena, trouble));
+}
+
+static int
+tell_how_to_join(struct cli *cli, const struct parsed *p, const char *id)
+{
+	const char *key = "";
+	json_t *info = NULL;
+	struct err e = { 0 };
+	int rc;
+
+	fprintf(cli->out,
+		"Swarm initialized: current node (%s) is now a manager.\n\n",
+		id);
+	rc = cluster_put_join(cli, id, "worker", &e);
+	if (rc == 0)
+		fputs("To add a manager to this swarm, run 'swarm join-token "
+		      "manager' and follow the instructions.\n",
+		      cli->out);
+	if (rc == 0 && flag_bool(p, "autolock"))
+		rc = cluster_get_unlock_key(cli, &key, &e);
+	if (rc != 0)
+		return cli_fail_err(cli, &e);
+	cluster_put_unlock_key(cli, key);
+	if (cli_get(cli, "/info", &info, &e) == 0)
+		warn_of_trouble(cli, info);
+	json_decref(info);
+	return CLI_OK;
+}
+
+int
+cmd_init(struct cli *cli, const struct parsed *p)
+{
+	struct arena *a = &cli->arena;
+	struct buf answer = { 0 };
+	struct err e = { 0 };
+	const char *body, *id = NULL;
+	json_t *tree;
+	int rc = init_body(p, a, &body, &e);
+
+	if (rc != 0)
+		return cli_fail_err(cli, &e);
+	rc = ask_started(cli, with_docker(cli, p, "/swarm/init"), body, &answer,
+			 &e);
+	if (rc == 0) {
+		tree = json_loadb(answer.len ? answer.p : "", answer.len,
+				  JSON_DECODE_ANY, NULL);
+		id = cli_clean(a, str_or(json_string_value(tree), "unknown"));
+		json_decref(tree);
+	}
+	buf_fini(&answer);
+	return rc == 0 ? tell_how_to_join(cli, p, id) : fail_init(cli, &e);
+}
+
+/* ---- join ------------------------------------------------------------ */
+
+/* Joins again after the managers' addresses changed. The node has a
+ * certificate, so it needs no token. */
+static int
+rejoin(struct cli *cli, const struct parsed *p)
+{
+	json_t *t = json_object(), *list = json_array();
+	struct buf answer = { 0 };
+	struct err e = { 0 };
+	int rc;
+
+	for (uint32_t i = 0; i < p->args.count; i++)
+		json_array_append_new(list, json_string(p->args.v[i]));
+	tree_set(t, "RemoteAddrs", list);
+	tree_set(t, "Rejoin", json_true());
+	rc = cli_ask(cli, "POST", "/swarm/join", cluster_dump(t, &cli->arena),
+		     &answer, &e);
+	buf_fini(&answer);
+	if (rc != 0)
+		return cli_fail_err(cli, &e);
+	fprintf(cli->out, "This node found its swarm at %s.\n", p->args.v[0]);
+	return CLI_OK;
+}
+
+static int
+join_body(struct cli *cli, const struct parsed *p, const char **ret,
+	  struct err *e)
+{
+	struct join_options options;
+	const char *token;
+	int rc = read_options(p, &options, e);
+
+	if (rc == 0)
+		rc = cluster_token(p, cli->in_fd, &cli->arena, &token, e);
+	if (rc == 0 && *token == '\0')
+		rc = err_set(e, -EINVAL,
+			     "no token is given: \"swarm join-token worker\" "
+			     "on a manager shows one; give it by --token, "
+			     "--token-file or $SWARM_TOKEN");
+	if (rc == 0)
+		*ret = cluster_join_body(&options, &p->args, token,
+					 &cli->arena);
+	return rc;
+}
+
+int
+cmd_join(struct cli *cli, const struct parsed *p)
+{
+	struct buf answer = { 0 };
+	struct err e = { 0 };
+	json_t *info = NULL;
+	const char *body;
+	int rc;
+
+	if (flag_bool(p, "rejoin"))
+		return rejoin(cli, p);
+	rc = join_body(cli, p, &body, &e);
+	if (rc == 0)
+		rc = ask_started(cli, with_docker(cli, p, "/swarm/join"), body,
+				 &answer, &e);
+	buf_fini(&answer);
+	if (rc == 0)
+		rc = cli_get(cli, "/info", &info, &e);
+	if (rc != 0)
+		return cli_fail_err(cli, &e);
+	fprintf(cli->out, "This node joined a swarm as a %s.\n",
+		tree_bool(info, "Swarm.ControlAvailable") ? "manager"
+							  : "worker");
+	warn_of_trouble(cli, info);
+	json_decref(info);
+	return CLI_OK;
+}
+
+/* ---- leave, update --------------------------------------------------- */
+
+int
+cmd_leave(struct cli *cli, const struct parsed *p)
+{
+	struct buf answer = { 0 };
+	struct err e = { 0 };
+	int rc = cli_ask(cli, "POST",
+			 cli_path(cli, "/swarm/leave", "force",
+				  flag_bool(p, "force") ? "true" : NULL, NULL),
+			 NULL, &answer, &e);
+
+	buf_fini(&answer);
+	if (rc != 0)
+		return cli_fail_err(cli, &e);
+	fputs("Node left the swarm.\n", cli->out);
+	return CLI_OK;
+}
+
+static bool
+any_flag(const struct parsed *p)
+{
+	for (size_t i = 0; i < *p->command->flag_count; i++)
+		if (p->flags[i].given)
+			return true;
+	return false;
+}
+
+/* The data port belongs to the cluster but not to its spec, so it is a query
+ * parameter. */
+static const char *
+data_port(struct cli *cli, const struct parsed *p)
+{
+	if (!flag_given(p, "data-path-port"))
+		return NULL;
+	return arena_printf(&cli->arena, "dataPathPort=%llu",
+			    (unsigned long long)flag_u64(p, "data-path-port"));
+}
+
+int
+cmd_update(struct cli *cli, const struct parsed *p)
+{
+	static const char autolock[] = "Spec.EncryptionConfig.AutoLockManagers";
+	json_t *swarm = NULL;
+	struct err e = { 0 };
+	const char *key = "";
+	bool newly = false;
+	int rc;
+
+	if (!any_flag(p)) {
+		help_print(cli->out, p->command, cli->width);
+		return CLI_OK;
+	}
+	rc = cli_get(cli, "/swarm", &swarm, &e);
+	if (rc == 0) {
+		newly = !tree_bool(swarm, autolock);
+		cluster_edit(p, tree_get(swarm, "Spec"));
+		newly = newly && tree_bool(swarm, autolock);
+		rc = cluster_update(cli, swarm, data_port(cli, p), &e);
+	}
+	json_decref(swarm);
+	if (rc == 0)
+		fputs("Swarm updated.\n", cli->out);
+	if (rc == 0 && newly)
+		rc = cluster_get_unlock_key(cli, &key, &e);
+	if (rc != 0)
+		return cli_fail_err(cli, &e);
+	cluster_put_unlock_key(cli, key);
+	return CLI_OK;
+}

@@ -1,0 +1,63 @@
+/*
+ * top_view.h - what "swarm top" shows of the cluster: hosts, services and
+ * events, each in a pane that can be sorted and scrolled. Pure: it draws an
+ * answer of the daemon as text.
+ */
+#ifndef NET_CLI_CLUSTER_TOP_VIEW_H
+#define NET_CLI_CLUSTER_TOP_VIEW_H
+
+#include <jansson.h>
+
+#include "core/base/arena.h"
+#include "core/base/buf.h"
+
+enum top_pane { TOP_HOSTS, TOP_SERVICES, TOP_EVENTS, TOP_PANES };
+
+#define TOP_FILTER_MAX 64
+
+struct top_view {
+	int width, height;  /* of the terminal; height 0: as long as needed */
+	enum top_pane pane; /* that the keys are for */
+	struct top_order {
+		size_t column;
+		bool reverse;
+		size_t first; /* row on top; corrected when it is drawn */
+	} order[TOP_PANES];
+	bool typing; /* the filter */
+	char filter[TOP_FILTER_MAX];
+	/* {"nodes":[..],"services":[..],"events":[..],"error":".."}; the lists
+	 * as the API gives them. Or NULL: nothing was received yet. */
+	json_t *data;
+};
+
+/* Handles what was typed: a character, or the name of a special key. Returns
+ * false to quit. */
+enum top_key {
+	TOP_KEY_UP = 256,
+	TOP_KEY_DOWN,
+	TOP_KEY_PAGE_UP,
+	TOP_KEY_PAGE_DOWN,
+	TOP_KEY_HOME,
+	TOP_KEY_END,
+	TOP_KEY_ESCAPE,
+};
+bool top_view_key(struct top_view *v, int key);
+/* Reads the next key of what a terminal sent. Returns its length. */
+size_t top_key_read(const char *p, size_t len, int *ret);
+
+/* Appends the lines, each with its newline. With a height, there are exactly as
+ * many, and some are marked. */
+#define TOP_TITLE "\x1b[1m"
+#define TOP_CHOSEN                                                             \
+	"\x1b[1;7m" /* the title of the pane that the keys are for             \
+		     */
+#define TOP_ALARM "\x1b[31m"
+#define TOP_PLAIN "\x1b[m"
+void top_view_draw(struct top_view *v, struct buf *out);
+
+/* top.c: shows the cluster until the user quits, or once if there is no
+ * terminal. Returns enum cli_exit. */
+struct cli;
+int cluster_top(struct cli *cli);
+
+#endif

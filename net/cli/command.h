@@ -1,0 +1,430 @@
+/*
+ * command.h - the command line as data: tables of commands and flags, the
+ * parsed arguments, and the context of a command.
+ *
+ * A command sends requests and prints the result. parse.c is pure: it converts
+ * argv to a struct parsed or an error message. help.c and complete.c use the
+ * same tables.
+ */
+#ifndef NET_CLI_COMMAND_H
+#define NET_CLI_COMMAND_H
+
+#include <stdio.h>
+
+#include "core/base/arena.h"
+#include "core/base/base.h"
+#include "core/base/buf.h"
+#include "core/base/err.h"
+#include "core/protocol/tcp_api.h"
+#include "core/codec/type.h"
+#include "net/http/client.h"
+
+/* ---- exit codes ------------------------------------------------------ */
+
+enum cli_exit {
+	CLI_OK = 0,
+	/* The daemon refused the request or was unreachable. */
+	CLI_FAILED = 1,
+	CLI_DIFFERS = 2,   /* stack diff: something would change */
+	CLI_TEMPLATE = 64, /* inspect: invalid --format */
+	CLI_USAGE = 125,   /* invalid flag */
+};
+
+/* ---- tables ---------------------------------------------------------- */
+
+enum flag_kind {
+	FLAG_BOOL = 1,
+	FLAG_STRING,
+	FLAG_LIST, /* may be repeated */
+	FLAG_U64,
+	FLAG_I64,
+	FLAG_FLOAT,
+	FLAG_DURATION, /* in Go's format: 1m30s; value in ns */
+	FLAG_BYTES,    /* 512m, 1.5GiB; value in bytes */
+	FLAG_DECIMAL,  /* number of CPUs: 0.5; value in units of 1e-9 */
+};
+
+enum flag_mark {
+	/* In Docker but not supported here: refused by name. */
+	FLAG_NOT_YET = 1,
+	FLAG_HIDDEN = 2, /* omitted from help and completion */
+	FLAG_SECRET = 4, /* overwrite the value in argv after reading it */
+};
+
+struct flag {
+	const char *name; /* long name without dashes */
+	char letter;	  /* short name, or 0 */
+	enum flag_kind kind;
+	/* Name of the value in the help; NULL: that of the kind. */
+	const char *type;
+	const char *fallback; /* default value, shown in the help; NULL: zero */
+	const char *help;
+	unsigned marks; /* enum flag_mark */
+	/*
+	 * Further checks each value (a port, a mount ...); may be NULL. Its
+	 * message follows 'invalid argument "V" for "-p, --publish" flag: '.
+	 */
+	int (*accept)(const char *value, struct err *e);
+};
+
+#define ARGS_MANY 1000000
+
+enum command_mark {
+	COMMAND_FLAGS_FIRST = 1, /* flags must precede the arguments */
+	COMMAND_HIDDEN = 2,
+	/* In Docker but not supported here: refused by name. */
+	COMMAND_NOT_YET = 4,
+	COMMAND_GROUP = 8, /* "service": prints the group's help */
+	/* Run by swarm.c instead of a client function (see cli_hooks). */
+	COMMAND_HOOK = 16,
+};
+
+struct cli;
+struct parsed;
+
+struct command {
+	const char *path;    /* "service create" */
+	const char *aliases; /* other full paths, separated by ", "; or NULL */
+	const char *usage;   /* "[OPTIONS] IMAGE [COMMAND] [ARG...]" */
+	const char *help;    /* one line */
+	const struct flag *flags;
+	const size_t *flag_count;
+	int args_min, args_max; /* number of arguments */
+	unsigned marks;		/* enum command_mark */
+	/* Returns enum cli_exit. */
+	int (*run)(struct cli *cli, const struct parsed *p);
+};
+
+extern const struct command commands[];
+extern const size_t command_count;
+extern const struct flag global_flags[];
+extern const size_t global_flag_count;
+
+/* ---- parsed arguments ------------------------------------------------ */
+
+#define CLI_ARGS_MAX 8192 /* maximum number of elements of argv */
+
+struct flag_value {
+	bool given;
+	/* In order; only FLAG_LIST uses more than the last one. */
+	struct strings values;
+};
+
+struct parsed {
+	const struct command *command; /* NULL: only global flags were given */
+	struct flag_value *global;     /* one for each row of global_flags */
+	struct flag_value *flags;      /* one for each row of command->flags */
+	struct strings args;	       /* the arguments that are not flags */
+	/* --help was given: print the help instead. */
+	bool help;
+};
+
+/*
+ * Parses argv, ignoring argv[0]. Pure, except that it overwrites the value of a
+ * FLAG_SECRET in argv. Returns 0, or an exit code and the complete text for
+ * stderr in *ret_message (in a).
+ */
+int command_parse(int argc, char **argv, struct arena *a, struct parsed *ret,
+		  const char **ret_message);
+
+/* Return the value of a flag, which must be in the command's table; otherwise
+ * check() fails. */
+bool flag_given(const struct parsed *p, const char *name);
+bool flag_bool(const struct parsed *p, const char *name);
+const char *flag_str(const struct parsed *p, const char *name); /* never NULL */
+uint64_t flag_u64(const struct parsed *p, const char *name);
+int64_t flag_i64(const struct parsed *p, const char *name);
+/* of a FLAG_DURATION */
+int64_t flag_ns(const struct parsed *p, const char *name);
+int64_t flag_bytes(const struct parsed *p, const char *name); /* FLAG_BYTES */
+int64_t flag_nano(const struct parsed *p, const char *name);  /* FLAG_DECIMAL */
+double flag_float(const struct parsed *p, const char *name);
+const struct strings *flag_list(const struct parsed *p, const char *name);
+
+/* Parsers of flag values (flag_text.c). They accept only complete strings;
+ * otherwise they fail with -EINVAL. */
+int text_to_duration(const char *s, int64_t *ret_ns, struct err *e);
+int text_to_bytes(const char *s, int64_t *ret, struct err *e);
+int text_to_bool(const char *s, bool *ret, struct err *e);
+int text_to_u64(const char *s, uint64_t *ret, struct err *e);
+int text_to_i64(const char *s, int64_t *ret, struct err *e);
+int text_to_float(const char *s, double *ret, struct err *e);
+
+/* Splits "a,\"b,c\"" into a and b,c (fields.c); the result is in a. Fails with
+ * -EINVAL if a quote is misplaced. */
+int text_to_fields(const char *s, struct arena *a, struct strings *ret,
+		   struct err *e);
+int fields_check(const char *s, struct err *e);
+/* Returns the fields of all values of a FLAG_LIST that fields_check() or
+ * another check of fields accepted. */
+struct strings flag_fields(const struct parsed *p, const char *name,
+			   struct arena *a);
+/* Splits "Type=bind" into type and bind. The value is NULL without "=". */
+const char *field_key(const char *field, struct arena *a,
+		      const char **ret_value);
+const char *text_lower(const char *s, struct arena *a); /* ASCII only */
+/* Removes surrounding white space. */
+const char *text_trim(const char *s, struct arena *a);
+
+/* ---- the context of a command ---------------------------------------- */
+
+struct cli_hooks; /* defined below */
+
+struct cli {
+	/* Sends a request, like http_exchange(). Tests replace it. */
+	int (*exchange)(struct cli *cli, const struct http_exchange *x,
+			struct buf *ret_body, struct err *e);
+	struct http_client *http; /* used by the real exchange() */
+	/* A request is in progress, so another needs its own connection. */
+	bool busy;
+	void *test;	  /* for a test's exchange() */
+	const char *host; /* unix:///run/swarm/swarm.sock, ssh://HOST */
+	const struct door_files *tls; /* for tcp://HOST; NULL: without TLS */
+	FILE *out, *err;
+	int in_fd;
+	bool in_tty, err_tty;
+	/* A terminal with a movable cursor. */
+	bool out_tty;
+	int width;			      /* of the terminal; default 80 */
+	int height;			      /* likewise; default 24 */
+	int64_t (*clock_ns)(struct cli *cli); /* wall clock */
+	struct arena arena;		      /* freed when the command ends */
+	const struct cli_hooks *hooks;
+	int out_errno; /* why the output could not be written; 0: it could */
+};
+
+/* Writes the buffered output to stdout. Commands that run for long call it, and
+ * end if it fails. */
+int cli_flush(struct cli *cli, struct err *e);
+
+/*
+ * Sends a request. path has no version: "/services?status=true". Returns 0 if
+ * the response was 2xx. Otherwise returns -errno and one sentence in e:
+ * - -ECONNREFUSED: no daemon is listening;
+ * - -ENOENT (404), -EEXIST (409), -EAGAIN (503), -EINVAL (400), -EPROTO
+ *   (others): "Error response from daemon: ...".
+ */
+int cli_ask(struct cli *cli, const char *method, const char *path,
+	    const char *body, struct buf *ret_body, struct err *e);
+/* Sends any kind of request, with the same results; x->path has no version. */
+int cli_exchange(struct cli *cli, const struct http_exchange *x,
+		 struct buf *ret_body, struct err *e);
+/* Gets a JSON tree, which the caller releases with json_decref(). */
+struct json_t;
+/* Gets a list and passes on its elements one at a time, so that memory use does
+ * not depend on the list's length. */
+int cli_get_each(struct cli *cli, const char *path,
+		 void (*each)(void *ctx, const struct json_t *v), void *ctx,
+		 struct err *e);
+int cli_get(struct cli *cli, const char *path, struct json_t **ret,
+	    struct err *e);
+/* Deletes path/REF for each argument and prints those that are gone, then all
+ * errors. Returns enum cli_exit. */
+int cli_remove_each(struct cli *cli, const struct strings *refs,
+		    const char *path);
+
+/* dial.c: a client for cli->host, and a connection to it without a request.
+ * Return -errno and a whole sentence. */
+int cli_client(struct cli *cli, struct http_client **ret, struct err *e);
+int cli_connect(struct cli *cli, struct err *e);
+
+/*
+ * Returns a path with query parameters (key, value, ..., NULL), escaped, in the
+ * arena. Omits pairs with a NULL value.
+ */
+const char *cli_path(struct cli *cli, const char *path, ...);
+/* Escapes s as a segment of a path. */
+const char *cli_escape(struct cli *cli, const char *s);
+/* Returns the filters parameter for the --filter values k=v, or NULL if there
+ * are none. */
+int cli_filters(struct cli *cli, const struct strings *rows, const char **ret,
+		struct err *e);
+
+/* Prints a message and a newline on stderr. Returns CLI_FAILED. */
+int cli_fail(struct cli *cli, const char *fmt, ...) printf_like(2, 3);
+int cli_fail_err(struct cli *cli, const struct err *e);
+
+/* Prints the warning and asks for confirmation. Returns true if the user enters
+ * "y". */
+bool cli_confirm(struct cli *cli, const char *warning);
+
+/* Returns s without characters that control a terminal (C0 except \t and \n,
+ * DEL, C1). */
+const char *cli_clean(struct arena *a, const char *s);
+/* Writes s to a file without these characters; for streams of unlimited
+ * length. */
+void cli_put(FILE *to, const char *s);
+
+/* ---- the program ----------------------------------------------------- */
+
+/*
+ * Functions that swarm.c provides. "daemon" and the hidden commands "shim",
+ * "image-loader", "image-sender", "image-server", "inside", "reach", "forward",
+ * "files", "container-init", "whoami" and "relay" are called with the command
+ * as argv[0].
+ */
+struct task_spec;
+struct cli_hooks {
+	const char *version; /* "0.1.0" */
+	const char *commit;
+	int (*daemon_main)(int argc, char **argv);
+	int (*shim_main)(int argc, char **argv);
+	int (*image_loader_main)(int argc, char **argv);
+	int (*image_sender_main)(int argc, char **argv);
+	int (*image_server_main)(int argc, char **argv);
+	int (*inside_main)(int argc, char **argv);
+	int (*reach_main)(int argc, char **argv);
+	int (*forward_main)(int argc, char **argv);
+	int (*files_main)(int argc, char **argv);
+	int (*door_main)(int argc, char **argv);
+	int (*init_main)(int argc, char **argv);
+	int (*whoami_main)(int argc, char **argv);
+	int (*relay_main)(int argc, char **argv);
+	int (*host_down_main)(int argc, char **argv);
+	int (*host_clean_main)(int argc, char **argv);
+	/* Connects to "tcp://HOST:PORT", with TLS unless f is NULL. Returns a
+	 * socket. */
+	int (*dial_tcp)(const char *host, const struct door_files *f,
+			struct err *e);
+	/* Starts a daemon that listens on host. Returns once it responds. */
+	int (*start_daemon)(const char *host, struct err *e);
+	/* Checks whether a host would reject the task because of its stop
+	 * signal or log driver. */
+	int (*check_task)(const struct task_spec *t, struct err *e);
+	/* SHA-256 as 64 hex digits, NUL-terminated. */
+	void (*digest_of)(const void *p, size_t len, char *ret);
+};
+
+/* Runs the command line and returns the exit code. */
+int cli_main(int argc, char **argv, const struct cli_hooks *hooks);
+/* Runs a command in an existing context, for tests. */
+int cli_run(struct cli *cli, int argc, char **argv);
+
+/* help.c: prints the help of a command, or of the program if c is NULL. */
+void help_print(FILE *out, const struct command *c, int width);
+/* complete.c */
+void complete_bash(FILE *out);
+
+/* ---- the commands, by file ------------------------------------------- */
+
+/* cmd_swarm.c, cmd_keys.c, cmd_ca.c */
+int cmd_init(struct cli *cli, const struct parsed *p);
+int cmd_join(struct cli *cli, const struct parsed *p);
+int cmd_leave(struct cli *cli, const struct parsed *p);
+int cmd_update(struct cli *cli, const struct parsed *p);
+int cmd_join_token(struct cli *cli, const struct parsed *p);
+int cmd_unlock(struct cli *cli, const struct parsed *p);
+int cmd_unlock_key(struct cli *cli, const struct parsed *p);
+int cmd_ca(struct cli *cli, const struct parsed *p);
+/* cmd_login.c */
+int cmd_login(struct cli *cli, const struct parsed *p);
+int cmd_logout(struct cli *cli, const struct parsed *p);
+/* cmd_registry.c */
+int cmd_registry_add(struct cli *cli, const struct parsed *p);
+int cmd_registry_ls(struct cli *cli, const struct parsed *p);
+int cmd_registry_rm(struct cli *cli, const struct parsed *p);
+/* cmd_secret.c: each is for "swarm secret" and "swarm config" */
+int cmd_secret_create(struct cli *cli, const struct parsed *p);
+int cmd_secret_inspect(struct cli *cli, const struct parsed *p);
+int cmd_secret_ls(struct cli *cli, const struct parsed *p);
+int cmd_secret_rm(struct cli *cli, const struct parsed *p);
+int cmd_secret_update(struct cli *cli, const struct parsed *p);
+/* cmd_doctor.c */
+int cmd_doctor(struct cli *cli, const struct parsed *p);
+/* cmd_system.c, events.c */
+int cmd_info(struct cli *cli, const struct parsed *p);
+int cmd_version(struct cli *cli, const struct parsed *p);
+int cmd_ps(struct cli *cli, const struct parsed *p);
+int cmd_events(struct cli *cli, const struct parsed *p);
+int cmd_completion(struct cli *cli, const struct parsed *p);
+/* dial_stdio.c */
+int cmd_dial_stdio(struct cli *cli, const struct parsed *p);
+/* cmd_run.c */
+int cmd_run(struct cli *cli, const struct parsed *p);
+int cmd_attach(struct cli *cli, const struct parsed *p);
+/* cmd_container.c */
+int cmd_container_start(struct cli *cli, const struct parsed *p);
+int cmd_container_stop(struct cli *cli, const struct parsed *p);
+int cmd_container_pause(struct cli *cli, const struct parsed *p);
+int cmd_container_unpause(struct cli *cli, const struct parsed *p);
+int cmd_container_restart(struct cli *cli, const struct parsed *p);
+int cmd_container_kill(struct cli *cli, const struct parsed *p);
+int cmd_container_wait(struct cli *cli, const struct parsed *p);
+int cmd_container_rename(struct cli *cli, const struct parsed *p);
+int cmd_container_inspect(struct cli *cli, const struct parsed *p);
+int cmd_container_rm(struct cli *cli, const struct parsed *p);
+/* cmd_exec.c */
+int cmd_exec(struct cli *cli, const struct parsed *p);
+/* cmd_cp.c, save.c, cmd_diff.c */
+int cmd_cp(struct cli *cli, const struct parsed *p);
+int cmd_export(struct cli *cli, const struct parsed *p);
+int cmd_diff(struct cli *cli, const struct parsed *p);
+/* cmd_forward.c */
+int cmd_port_forward(struct cli *cli, const struct parsed *p);
+/* cmd_ui.c */
+int cmd_ui(struct cli *cli, const struct parsed *p);
+/* cmd_top.c */
+int cmd_top(struct cli *cli, const struct parsed *p);
+int cmd_stats(struct cli *cli, const struct parsed *p);
+/* cmd_node.c */
+int cmd_node_ls(struct cli *cli, const struct parsed *p);
+int cmd_node_inspect(struct cli *cli, const struct parsed *p);
+int cmd_node_ps(struct cli *cli, const struct parsed *p);
+/* node_update.c */
+int cmd_node_update(struct cli *cli, const struct parsed *p);
+int cmd_node_promote(struct cli *cli, const struct parsed *p);
+int cmd_node_demote(struct cli *cli, const struct parsed *p);
+int cmd_node_rm(struct cli *cli, const struct parsed *p);
+/* cmd_service.c, service/logs.c */
+int cmd_service_ls(struct cli *cli, const struct parsed *p);
+int cmd_service_ps(struct cli *cli, const struct parsed *p);
+int cmd_service_inspect(struct cli *cli, const struct parsed *p);
+int cmd_service_scale(struct cli *cli, const struct parsed *p);
+int cmd_service_rollback(struct cli *cli, const struct parsed *p);
+int cmd_service_rm(struct cli *cli, const struct parsed *p);
+int cmd_service_logs(struct cli *cli, const struct parsed *p);
+int cmd_logs(struct cli *cli, const struct parsed *p);
+/* service/rebalance.c */
+int cmd_service_rebalance(struct cli *cli, const struct parsed *p);
+/* create.c, with its rows in service/flags.c */
+int cmd_service_create(struct cli *cli, const struct parsed *p);
+int cmd_service_update(struct cli *cli, const struct parsed *p);
+extern const struct flag service_create_flags[], service_update_flags[];
+extern const size_t service_create_flag_count, service_update_flag_count;
+/* cmd_stack.c, deploy.c */
+int cmd_stack_config(struct cli *cli, const struct parsed *p);
+int cmd_stack_deploy(struct cli *cli, const struct parsed *p);
+int cmd_stack_diff(struct cli *cli, const struct parsed *p);
+int cmd_stack_ls(struct cli *cli, const struct parsed *p);
+int cmd_stack_ps(struct cli *cli, const struct parsed *p);
+int cmd_stack_rm(struct cli *cli, const struct parsed *p);
+int cmd_stack_services(struct cli *cli, const struct parsed *p);
+/* cmd_network.c, network_create.c */
+int cmd_network_connect(struct cli *cli, const struct parsed *p);
+int cmd_network_create(struct cli *cli, const struct parsed *p);
+int cmd_network_disconnect(struct cli *cli, const struct parsed *p);
+int cmd_network_inspect(struct cli *cli, const struct parsed *p);
+int cmd_network_ls(struct cli *cli, const struct parsed *p);
+int cmd_network_prune(struct cli *cli, const struct parsed *p);
+int cmd_network_rm(struct cli *cli, const struct parsed *p);
+/* cmd_volume.c, cmd_df.c */
+int cmd_volume_create(struct cli *cli, const struct parsed *p);
+int cmd_volume_inspect(struct cli *cli, const struct parsed *p);
+int cmd_volume_ls(struct cli *cli, const struct parsed *p);
+int cmd_volume_prune(struct cli *cli, const struct parsed *p);
+int cmd_volume_rm(struct cli *cli, const struct parsed *p);
+int cmd_system_df(struct cli *cli, const struct parsed *p);
+/* cmd_image.c, image_*.c */
+int cmd_image_history(struct cli *cli, const struct parsed *p);
+int cmd_image_import(struct cli *cli, const struct parsed *p);
+int cmd_image_load(struct cli *cli, const struct parsed *p);
+int cmd_image_pull(struct cli *cli, const struct parsed *p);
+int cmd_image_ls(struct cli *cli, const struct parsed *p);
+int cmd_image_inspect(struct cli *cli, const struct parsed *p);
+int cmd_image_rm(struct cli *cli, const struct parsed *p);
+int cmd_image_prune(struct cli *cli, const struct parsed *p);
+int cmd_image_push(struct cli *cli, const struct parsed *p);
+int cmd_image_save(struct cli *cli, const struct parsed *p);
+int cmd_image_tag(struct cli *cli, const struct parsed *p);
+
+#endif

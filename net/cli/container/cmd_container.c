@@ -1,0 +1,165 @@
+/* cmd_container.c - swarm start, stop, restart, pause, unpause, kill, wait, rm,
+ * rename, inspect: a request for each named container, wherever it runs. */
+#include <stdio.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "net/cli/container/container.h"
+#include "net/cli/format.h"
+#include "net/cli/tree.h"
+
+/* The answer of "wait" is an exit code; the others print the name. */
+static void
+show(struct cli *cli, const char *name, const struct buf *answer)
+{
+	json_t *it = json_loadb(answer->p, answer->len, 0, NULL);
+
+	if (json_object_get(it, "StatusCode") != NULL)
+		fprintf(cli->out, "%lld\n",
+			(long long)tree_i64(it, "StatusCode"));
+	else
+		fprintf(cli->out, "%s\n", name);
+	json_decref(it);
+}
+
+static int
+each(struct cli *cli, const struct parsed *p, const char *method,
+     const char *verb, const char *query)
+{
+	int code = CLI_OK;
+
+	for (uint32_t i = 0; i < p->args.count; i++) {
+		owned(buf_fini) struct buf answer = { 0 };
+		const char *id;
+		struct err e;
+		int rc = container_named(cli, p->args.v[i], &id, &e);
+
+		if (rc == 0)
+			rc = cli_ask(
+				cli, method,
+				arena_printf(&cli->arena, "/containers/%s%s%s",
+					     cli_escape(cli, id), verb, query),
+				NULL, &answer, &e);
+		if (rc == 0)
+			show(cli, p->args.v[i], &answer);
+		else
+			code = cli_fail_err(cli, &e);
+	}
+	return code;
+}
+
+/* "stop" and "restart" have the same flags. */
+static const char *
+how_to_stop(struct cli *cli, const struct parsed *p)
+{
+	return cli_path(cli, "", "signal",
+			flag_given(p, "signal") ? flag_str(p, "signal") : NULL,
+			"t", flag_given(p, "time") ? flag_str(p, "time") : NULL,
+			NULL);
+}
+
+int
+cmd_container_start(struct cli *cli, const struct parsed *p)
+{
+	return each(cli, p, "POST", "/start", "");
+}
+
+int
+cmd_container_stop(struct cli *cli, const struct parsed *p)
+{
+	return each(cli, p, "POST", "/stop", how_to_stop(cli, p));
+}
+
+int
+cmd_container_restart(struct cli *cli, const struct parsed *p)
+{
+	return each(cli, p, "POST", "/restart", how_to_stop(cli, p));
+}
+
+int
+cmd_container_pause(struct cli *cli, const struct parsed *p)
+{
+	return each(cli, p, "POST", "/pause", "");
+}
+
+int
+cmd_container_unpause(struct cli *cli, const struct parsed *p)
+{
+	return each(cli, p, "POST", "/unpause", "");
+}
+
+int
+cmd_container_kill(struct cli *cli, const struct parsed *p)
+{
+	return each(cli, p, "POST", "/kill",
+		    cli_path(cli, "", "signal", flag_str(p, "signal"), NULL));
+}
+
+int
+cmd_container_wait(struct cli *cli, const struct parsed *p)
+{
+	return each(cli, p, "POST", "/wait", "");
+}
+
+int
+cmd_container_rename(struct cli *cli, const struct parsed *p)
+{
+	owned(buf_fini) struct buf ignored = { 0 };
+	const char *id;
+	struct err e;
+	int rc = container_named(cli, p->args.v[0], &id, &e);
+
+	if (rc == 0)
+		rc = cli_ask(cli, "POST",
+			     cli_path(cli,
+				      arena_printf(&cli->arena,
+						   "/containers/%s/rename",
+						   cli_escape(cli, id)),
+				      "name", p->args.v[1], NULL),
+			     NULL, &ignored, &e);
+	return rc < 0 ? cli_fail_err(cli, &e) : CLI_OK;
+}
+
+static int
+get(struct cli *cli, const char *ref, bool size, struct buf *ret, struct err *e)
+{
+	const char *id;
+	int rc = container_named(cli, ref, &id, e);
+
+	return rc < 0 ? rc
+		      : cli_ask(cli, "GET",
+				arena_printf(&cli->arena,
+					     "/containers/%s/json%s",
+					     cli_escape(cli, id),
+					     size ? "?size=1" : ""),
+				NULL, ret, e);
+}
+
+static int
+get_container(struct cli *cli, const char *ref, struct buf *ret, struct err *e)
+{
+	return get(cli, ref, false, ret, e);
+}
+
+static int
+get_with_size(struct cli *cli, const char *ref, struct buf *ret, struct err *e)
+{
+	return get(cli, ref, true, ret, e);
+}
+
+int
+cmd_container_inspect(struct cli *cli, const struct parsed *p)
+{
+	return inspect_print(cli, &p->args, flag_str(p, "format"), NULL,
+			     flag_bool(p, "size") ? get_with_size
+						  : get_container);
+}
+
+int
+cmd_container_rm(struct cli *cli, const struct parsed *p)
+{
+	return each(cli, p, "DELETE", "",
+		    cli_path(cli, "", "force",
+			     flag_bool(p, "force") ? "1" : NULL, "v",
+			     flag_bool(p, "volumes") ? "1" : NULL, NULL));
+}

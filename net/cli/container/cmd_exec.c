@@ -1,0 +1,172 @@
+/* cmd_exec.c - swarm exec: runs a command in a container. */
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "core/base/str.h"
+#include "core/protocol/exec.h"
+#include "net/cli/container/container.h"
+#include "net/cli/service/edit.h"
+#include "net/cli/tree.h"
+
+#define GONE_ON 0 /* the user left, and the command goes on */
+
+static int
+read_config(struct cli *cli, const struct parsed *p, struct exec_config *ret,
+	    struct err *e)
+{
+	bool detach = flag_bool(p, "detach");
+
+	*ret = (struct exec_config){
+		.attach_stdin = !detach && flag_bool(p, "interactive"),
+		.attach_stdout = !detach,
+		.attach_stderr = !detach,
+		.tty = flag_bool(p, "tty"),
+		.privileged = flag_bool(p, "privileged"),
+		.marks_end = true,
+		.detach_keys = flag_str(p, "detach-keys"),
+		.user = flag_str(p, "user"),
+		.working_dir = flag_str(p, "workdir"),
+		.cmd = { p->args.v + 1, p->args.count - 1 },
+	};
+	if (ret->attach_stdin && ret->tty && !cli->in_tty)
+		return err_set(e, -ENOTTY, "the input device is not a TTY");
+	return env_read(flag_list(p, "env-file"), flag_list(p, "env"),
+			&cli->arena, &ret->env, e);
+}
+
+int
+container_exec_new(struct cli *cli, const char *container,
+		   const struct exec_config *c, const char **ret_path,
+		   struct err *e)
+{
+	owned(buf_fini) struct buf body = { .secret = true };
+	owned(buf_fini) struct buf answer = { 0 };
+	json_t *tree;
+	int rc;
+
+	model_json_write(&exec_config_type, c, &body);
+	rc = cli_ask(cli, "POST",
+		     arena_printf(&cli->arena, "/containers/%s/exec",
+				  cli_escape(cli, container)),
+		     buf_cstr(&body), &answer, e);
+	if (rc < 0)
+		return rc;
+	tree = json_loadb(answer.p, answer.len, 0, NULL);
+	*ret_path = arena_printf(&cli->arena, "/exec/%s",
+				 cli_escape(cli, tree_str(tree, "Id")));
+	json_decref(tree);
+	return 0;
+}
+
+int
+container_exec_code(struct cli *cli, const char *path, int *ret, struct err *e)
+{
+	json_t *it = NULL;
+	int rc = cli_get(cli, arena_printf(&cli->arena, "%s/json", path), &it,
+			 e);
+
+	if (rc == -ENOENT)
+		return err_set(e, rc,
+			       "The daemon was restarted meanwhile: it is not "
+			       "known how the command ended.");
+	if (rc == 0)
+		*ret = tree_bool(it, "Running") ? GONE_ON
+						: (int)tree_i64(it, "ExitCode");
+	json_decref(it);
+	return rc;
+}
+
+static int
+start_detached(struct cli *cli, const char *path, struct err *e)
+{
+	owned(buf_fini) struct buf ignored = { 0 };
+
+	return cli_ask(cli, "POST", arena_printf(&cli->arena, "%s/start", path),
+		       "{\"Detach\":true}", &ignored, e);
+}
+
+int
+container_exec_start(struct cli *cli, const char *path,
+		     const struct exec_config *c, struct container_stream *ret,
+		     struct err *e)
+{
+	const char *body = c->tty ? "{\"Tty\":true}" : "{}";
+	const struct http_exchange x = {
+		.method = "POST",
+		.path = arena_printf(&cli->arena, "%s/start", path),
+		.body = body,
+		.len = strlen(body),
+		.upgrade = true,
+	};
+	int rc;
+
+	*ret = (struct container_stream){
+		.fd = -1,
+		.tty = c->tty,
+		.input = c->attach_stdin,
+		.resize = c->tty ? arena_printf(&cli->arena, "%s/resize", path)
+				 : NULL,
+	};
+	rc = cli_exchange(cli, &x, &ret->first, e);
+	if (rc == 0)
+		ret->fd = http_client_take(cli->http);
+	return rc;
+}
+
+/* The connection broke. Extends the message: the host cannot be reached, or the
+ * command still runs. */
+static int
+explain_break(struct cli *cli, const char *path, struct err *e)
+{
+	struct err broke = *e;
+	json_t *it = NULL;
+	int rc = cli_get(cli, arena_printf(&cli->arena, "%s/json", path), &it,
+			 e);
+	bool runs = tree_bool(it, "Running");
+
+	json_decref(it);
+	if (rc < 0 && rc != -ENOENT)
+		return err_wrap(e, rc, "%s", broke.msg);
+	return err_set(e, -ECONNRESET, "%s%s", broke.msg,
+		       runs ? "; the command goes on" : "");
+}
+
+static int
+start(struct cli *cli, const char *path, const struct exec_config *c,
+      struct err *e)
+{
+	struct container_stream s;
+	int rc = container_exec_start(cli, path, c, &s, e);
+
+	if (rc == 0) {
+		rc = container_stream_run(cli, &s, e);
+		(void)close(s.fd);
+		if (rc == -ECONNRESET)
+			rc = explain_break(cli, path, e);
+	}
+	buf_fini(&s.first);
+	return rc;
+}
+
+int
+cmd_exec(struct cli *cli, const struct parsed *p)
+{
+	const char *container, *path;
+	struct exec_config c;
+	int code = CLI_OK;
+	struct err e;
+	int rc = read_config(cli, p, &c, &e);
+
+	if (rc == 0)
+		rc = container_named(cli, p->args.v[0], &container, &e);
+	if (rc == 0)
+		rc = container_exec_new(cli, container, &c, &path, &e);
+	if (rc == 0 && flag_bool(p, "detach"))
+		rc = start_detached(cli, path, &e);
+	else if (rc == 0)
+		rc = start(cli, path, &c, &e);
+	if (rc == 0 && !flag_bool(p, "detach"))
+		rc = container_exec_code(cli, path, &code, &e);
+	return rc < 0 ? cli_fail_err(cli, &e) : code;
+}

@@ -1,0 +1,525 @@
+/*
+ * cmd_run.c - swarm run: runs one container, wherever it fits; its input and
+ * output, and its exit code, are here. swarm attach: connects with one.
+ */
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "core/base/str.h"
+#include "core/model/objects.h"
+#include "core/model/short_mount.h"
+#include "net/cli/container/signal_queue.h"
+#include "net/cli/container/container.h"
+#include "net/cli/container/run.h"
+#include "net/cli/service/edit.h"
+#include "net/cli/tree.h"
+
+#define LOOK_MS 20	   /* while the container is being prepared */
+#define SHOW_AFTER_MS 1000 /* what it waits for, on a terminal */
+#define LOG_AFTER_MS 5000  /* the same elsewhere */
+#define PLACE_MS 60000	   /* no host takes it for so long: give up */
+/* As ssh(1): not the exit status of the container, which may still run. */
+#define RUN_LOST 255
+#define END_MS 1000 /* from the end of its output to its own */
+
+struct run {
+	struct cli *cli;
+	const char *task, *container; /* IDs */
+	bool tty, input, output;
+	const char *detach_keys;
+	const char *ended_before; /* State.FinishedAt, at first */
+	bool started, left;	  /* left: the user went, and it goes on */
+};
+
+/* ---- the container ------------------------------------------------------ */
+
+static int
+add_mounts(const struct parsed *p, struct container_spec *c, struct arena *a,
+	   struct err *e)
+{
+	const struct strings *volumes = flag_list(p, "volume");
+	const struct strings *tmpfs = flag_list(p, "tmpfs");
+	uint32_t count = c->mounts.count;
+	struct mount *v = arena_array(a, count + volumes->count + tmpfs->count,
+				      sizeof(*v));
+	int r = 0;
+
+	if (count > 0)
+		memcpy(v, c->mounts.v, count * sizeof(*v));
+	for (uint32_t i = 0; r == 0 && i < volumes->count; i++)
+		r = short_mount_read(volumes->v[i], a, &v[count++], e);
+	for (uint32_t i = 0; r == 0 && i < tmpfs->count; i++) {
+		const char *s = tmpfs->v[i];
+		size_t len = strcspn(s, ":");
+
+		r = short_tmpfs_read(arena_strndup(a, s, len),
+				     s + len + (s[len] == ':'), a, &v[count++],
+				     e);
+	}
+	c->mounts.v = v;
+	c->mounts.count = count;
+	return r;
+}
+
+/* The container would wait for a host that does not exist. */
+static int
+find_host(struct cli *cli, const char *name, const char **ret_id, struct err *e)
+{
+	json_t *it = NULL;
+	int rc;
+
+	if (*name == '\0')
+		return 0;
+	rc = cli_get(
+		cli,
+		arena_printf(&cli->arena, "/nodes/%s", cli_escape(cli, name)),
+		&it, e);
+	if (rc == -ENOENT)
+		return err_set(e, rc,
+			       "there is no host %s: \"swarm node ls\" shows "
+			       "them",
+			       name);
+	if (rc == 0 && !str_eq(tree_str(it, "Status.State"), "ready"))
+		rc = err_set(e, -EAGAIN, "host %s is %s", name,
+			     tree_str(it, "Status.State"));
+	*ret_id = arena_strdup(&cli->arena, tree_str(it, "ID"));
+	json_decref(it);
+	return rc;
+}
+
+/* Ports belong to the container's host, as with "docker run". */
+static int
+make_spec(struct cli *cli, const struct parsed *p, struct service_spec *ret,
+	  struct err *e)
+{
+	struct arena *a = &cli->arena;
+	const char *node_id = NULL;
+	int rc = find_host(cli, flag_str(p, "on"), &node_id, e);
+	struct strings words = run_words(p, node_id, a);
+	struct parsed create;
+	const char *why = NULL;
+
+	if (rc < 0)
+		return rc;
+	if (command_parse((int)words.count, (char **)words.v, a, &create,
+			  &why) != 0)
+		return err_set(e, -EINVAL, "%.*s", (int)strcspn(why, "\n"),
+			       why);
+	if (edit_create(&create, ret, a, e) < 0 ||
+	    edit_check(cli, &create, &ret->task, e) < 0 ||
+	    add_mounts(p, ret->task.container, a, e) < 0)
+		return -EINVAL;
+	ret->task.container->open_stdin = flag_bool(p, "interactive");
+	if (flag_bool(p, "rm") && !flag_bool(p, "detach") &&
+	    !flag_given(p, "log-driver")) {
+		/* The output is here, and a log would be removed at once. */
+		ret->task.log_driver =
+			arena_alloc(a, sizeof(*ret->task.log_driver));
+		ret->task.log_driver->name = "none";
+	}
+	for (uint32_t i = 0; i < ret->endpoint->ports.count; i++)
+		ret->endpoint->ports.v[i].publish_mode = PUBLISH_HOST;
+	return 0;
+}
+
+/* Returns the names of the hosts that have a volume, and whether on is one. */
+static const char *
+hosts_of(struct arena *a, const json_t *volumes, const char *name,
+	 const char *on, size_t *ret_count, bool *ret_has)
+{
+	const char *hosts = "";
+	const json_t *v;
+	size_t i;
+
+	*ret_count = 0;
+	*ret_has = false;
+	json_array_foreach(volumes, i, v)
+	{
+		const char *host = tree_str(v, "Node");
+
+		if (!str_eq(tree_str(v, "Name"), name))
+			continue;
+		hosts = arena_printf(a, "%s%s%s", hosts,
+				     *hosts != '\0' ? ", " : "", host);
+		*ret_has |= str_eq(host, on);
+		++*ret_count;
+	}
+	return hosts;
+}
+
+/* Returns why the container may get another volume of this name than its user
+ * means, or NULL. */
+static const char *
+doubt(struct arena *a, const json_t *volumes, const char *name, const char *on)
+{
+	size_t count;
+	bool has;
+	const char *hosts = hosts_of(a, volumes, name, on, &count, &has);
+
+	if (*on == '\0' && count > 1)
+		return arena_printf(a,
+				    "volume %s is on several hosts (%s): --on "
+				    "chooses one",
+				    name, hosts);
+	if (*on != '\0' && count > 0 && !has)
+		return arena_printf(a,
+				    "volume %s is on %s: %s gets an empty one "
+				    "of the same name",
+				    name, hosts, on);
+	return NULL;
+}
+
+/* A named volume is on one host. A backup of an empty one of the same name on
+ * another host would have nothing in it. */
+static void
+warn_of_volumes(struct cli *cli, const struct container_spec *c, const char *on)
+{
+	json_t *answer = NULL;
+	struct err ignored;
+
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		const struct mount *m = &c->mounts.v[i];
+		const char *why;
+
+		if (m->type != MOUNT_VOLUME || str_empty(m->source) ||
+		    (answer == NULL &&
+		     cli_get(cli, "/swarm/volumes", &answer, &ignored) < 0))
+			continue;
+		why = doubt(&cli->arena, tree_get(answer, "Volumes"), m->source,
+			    on);
+		if (why != NULL)
+			fprintf(cli->err, "WARNING: %s\n",
+				cli_clean(&cli->arena, why));
+	}
+	json_decref(answer);
+}
+
+static int
+create(struct run *r, const struct parsed *p, const struct service_spec *spec,
+       struct err *e)
+{
+	owned(buf_fini) struct buf body = { .secret = true };
+	owned(buf_fini) struct buf answer = { 0 };
+	json_t *tree;
+	int rc;
+
+	model_json_write(&service_spec_type, spec, &body);
+	rc = cli_ask(r->cli, "POST",
+		     cli_path(r->cli, "/tasks/create", "name",
+			      *flag_str(p, "name") != '\0' ? flag_str(p, "name")
+							   : NULL,
+			      "rm", flag_bool(p, "rm") ? "1" : NULL, "detach",
+			      flag_bool(p, "detach") ? "1" : NULL, NULL),
+		     buf_cstr(&body), &answer, e);
+	if (rc < 0)
+		return rc;
+	tree = json_loadb(answer.p, answer.len, 0, NULL);
+	r->task = arena_strdup(&r->cli->arena, tree_str(tree, "ID"));
+	json_decref(tree);
+	return 0;
+}
+
+static void
+drop(struct run *r)
+{
+	owned(buf_fini) struct buf ignored = { 0 };
+	struct err e;
+
+	(void)cli_ask(r->cli, "DELETE",
+		      arena_printf(&r->cli->arena, "/tasks/%s", r->task), NULL,
+		      &ignored, &e);
+}
+
+/* Says what a container waits for that is not ready soon. */
+static void
+show_wait(struct run *r, const json_t *task, unsigned looks, const char **said)
+{
+	const char *why = tree_str(task, "Status.Err");
+
+	if (str_empty(why))
+		why = tree_str(task, "Status.Message");
+	if (looks * LOOK_MS <
+		    (r->cli->err_tty ? SHOW_AFTER_MS : LOG_AFTER_MS) ||
+	    str_eq(why, *said))
+		return;
+	*said = arena_strdup(&r->cli->arena, why);
+	fprintf(r->cli->err, "%s\n", cli_clean(&r->cli->arena, why));
+}
+
+static int
+wait_until_ready(struct run *r, struct err *e)
+{
+	const struct timespec pause = { 0, LOOK_MS * NS_PER_MS };
+	const char *path = arena_printf(&r->cli->arena, "/tasks/%s", r->task);
+	const char *said = "";
+	unsigned placed = 0;
+
+	/* The stream handles a signal that comes after this loop. */
+	caught_begin(SIGINT);
+	caught_begin(SIGTERM);
+	for (unsigned looks = 0; caught_next() == 0; looks++) {
+		json_t *task = NULL;
+		int rc = cli_get(r->cli, path, &task, e);
+		int state;
+
+		if (rc < 0)
+			return rc;
+		state = enum_from_name(&task_state_names,
+				       tree_str(task, "Status.State"));
+		r->container = arena_strdup(
+			&r->cli->arena,
+			tree_str(task, "Status.ContainerStatus.ContainerID"));
+		if (state <= 0)
+			rc = err_set(e, -EPROTO,
+				     "the daemon's answer names no state of "
+				     "the new container");
+		else if (state > TASK_RUNNING)
+			rc = err_set(e, -EPROTO, "%s",
+				     str_or(tree_str(task, "Status.Err"),
+					    "the container was removed"));
+		else if (state >= TASK_ASSIGNED)
+			placed = looks;
+		else if ((looks - placed) * LOOK_MS > PLACE_MS)
+			rc = err_set(e, -EBUSY,
+				     "no host took the container for a "
+				     "minute: %s",
+				     str_or(tree_str(task, "Status.Err"),
+					    tree_str(task, "Status.Message")));
+		show_wait(r, task, looks, &said);
+		json_decref(task);
+		if (rc < 0 || (state >= TASK_READY && !str_empty(r->container)))
+			return rc;
+		(void)nanosleep(&pause, NULL);
+	}
+	return err_set(e, -EINTR, "interrupted: the container was not started");
+}
+
+/* ---- its stream ---------------------------------------------------------- */
+
+static const char *
+path_of(const struct run *r, const char *what)
+{
+	return arena_printf(&r->cli->arena, "/containers/%s/%s", r->container,
+			    what);
+}
+
+static int
+post(struct run *r, const char *what, struct buf *ret, struct err *e)
+{
+	return cli_ask(r->cli, "POST", path_of(r, what), NULL, ret, e);
+}
+
+static int
+attach(struct run *r, struct container_stream *s, struct err *e)
+{
+	const struct http_exchange x = {
+		.method = "POST",
+		.path = cli_path(
+			r->cli, path_of(r, "attach"), "stream", "1", "stdout",
+			"1", "stderr", "1", "marksEnd", "1", "thisRun", "1",
+			"stdin", r->input ? "1" : "0", "detachKeys",
+			str_empty(r->detach_keys) ? NULL : r->detach_keys,
+			NULL),
+		.upgrade = true,
+	};
+	int rc;
+
+	*s = (struct container_stream){
+		.fd = -1,
+		.tty = r->tty,
+		.input = r->input,
+		.name = arena_strndup(&r->cli->arena, r->container, 12),
+		.resize = r->tty ? path_of(r, "resize") : NULL,
+		.kill = r->tty && r->cli->in_tty ? NULL : path_of(r, "kill"),
+	};
+	rc = cli_exchange(r->cli, &x, &s->first, e);
+	if (rc == 0)
+		s->fd = http_client_take(r->cli->http);
+	return rc;
+}
+
+/* At a terminal, the user may have left a container that runs on. Then there is
+ * no exit code. */
+static int
+was_left(struct run *r, bool *ret, struct err *e)
+{
+	const struct timespec pause = { 0, LOOK_MS * NS_PER_MS };
+
+	*ret = r->tty && r->input;
+	for (unsigned i = 0; *ret && i * LOOK_MS < END_MS; i++) {
+		json_t *it = NULL;
+		int rc = cli_get(r->cli, path_of(r, "json"), &it, e);
+
+		*ret = rc == 0 && tree_bool(it, "State.Running");
+		json_decref(it);
+		if (rc < 0)
+			return rc;
+		(void)nanosleep(&pause, NULL);
+	}
+	return 0;
+}
+
+/* The container may run again by now: the daemon compares its last end. */
+static int
+read_code(struct run *r, int *ret, struct err *e)
+{
+	owned(buf_fini) struct buf answer = { 0 };
+	json_t *it = NULL;
+	int rc = was_left(r, &r->left, e);
+
+	if (rc < 0 || r->left)
+		return rc;
+	rc = cli_ask(r->cli, "POST",
+		     cli_path(r->cli, path_of(r, "wait"), "finished",
+			      r->ended_before, NULL),
+		     NULL, &answer, e);
+	it = json_loadb(answer.p, answer.len, 0, NULL);
+	if (rc == 0)
+		*ret = (int)tree_i64(it, "StatusCode");
+	json_decref(it);
+	return rc;
+}
+
+static int
+run_attached(struct run *r, int *ret_code, struct err *e)
+{
+	owned(buf_fini) struct buf ignored = { 0 };
+	struct container_stream s;
+	int rc = attach(r, &s, e);
+
+	if (rc == 0)
+		rc = post(r, "start", &ignored, e);
+	r->started = rc == 0;
+	if (rc == 0)
+		rc = container_stream_run(r->cli, &s, e);
+	if (s.fd >= 0)
+		(void)close(s.fd);
+	buf_fini(&s.first);
+	return rc < 0 ? rc : read_code(r, ret_code, e);
+}
+
+static int
+run_detached(struct run *r, struct err *e)
+{
+	owned(buf_fini) struct buf ignored = { 0 };
+	int rc = post(r, "start", &ignored, e);
+
+	r->started = rc == 0;
+	if (rc == 0)
+		fprintf(r->cli->out, "%s\n", r->container);
+	return rc;
+}
+
+/* ---- the commands -------------------------------------------------------- */
+
+/* As "docker run", and as a shell: 127 for a program that does not exist, 126
+ * for one that cannot be executed. */
+static int
+code_of(const struct err *e)
+{
+	if (strstr(e->msg, "executable file not found") != NULL ||
+	    strstr(e->msg, "no such file or directory") != NULL)
+		return 127;
+	return strstr(e->msg, "permission denied") != NULL ? 126 : CLI_USAGE;
+}
+
+/* Without --rm, a container that has run stays until a user removes it. With
+ * --rm, it is removed here after its end, or when its output cannot be written.
+ * If its host cannot be reached, or the user detached, it goes on, and the
+ * managers remove it at its end. */
+static bool
+is_to_go(const struct run *r, const struct parsed *p, int rc)
+{
+	if (!r->started)
+		return true;
+	return flag_bool(p, "rm") && !flag_bool(p, "detach") && !r->left &&
+	       (rc == 0 || r->cli->out_errno != 0);
+}
+
+int
+cmd_run(struct cli *cli, const struct parsed *p)
+{
+	struct run r = {
+		.cli = cli,
+		.tty = flag_bool(p, "tty"),
+		.input = flag_bool(p, "interactive"),
+		.detach_keys = flag_str(p, "detach-keys"),
+		.ended_before = "0001-01-01T00:00:00Z",
+	};
+	bool detach = flag_bool(p, "detach");
+	struct service_spec spec = { 0 };
+	int code = CLI_OK;
+	struct err e;
+	int rc;
+
+	if (!detach && r.tty && r.input && !cli->in_tty)
+		return cli_fail(cli, "the input device is not a TTY");
+	rc = make_spec(cli, p, &spec, &e);
+	if (rc == 0)
+		warn_of_volumes(cli, spec.task.container, flag_str(p, "on"));
+	if (rc == 0)
+		rc = create(&r, p, &spec, &e);
+	if (rc < 0) {
+		(void)cli_fail_err(cli, &e);
+		return CLI_USAGE;
+	}
+	rc = wait_until_ready(&r, &e);
+	if (rc == 0)
+		rc = detach ? run_detached(&r, &e)
+			    : run_attached(&r, &code, &e);
+	if (is_to_go(&r, p, rc))
+		drop(&r);
+	if (rc < 0) {
+		code = r.started ? RUN_LOST : code_of(&e);
+		(void)cli_fail_err(cli, &e);
+		if (r.started && cli->out_errno == 0)
+			(void)cli_fail(cli,
+				       "The container may still run: \"swarm "
+				       "wait %.12s\" tells how it ends.",
+				       r.container);
+	}
+	return code;
+}
+
+int
+cmd_attach(struct cli *cli, const struct parsed *p)
+{
+	struct run r = {
+		.cli = cli,
+		.detach_keys = flag_str(p, "detach-keys"),
+	};
+	struct container_stream s = { .fd = -1 };
+	int code = CLI_OK;
+	json_t *it = NULL;
+	struct err e;
+	int rc = container_named(cli, p->args.v[0], &r.container, &e);
+
+	if (rc == 0)
+		rc = cli_get(cli, path_of(&r, "json"), &it, &e);
+	if (rc == 0 && !tree_bool(it, "State.Running"))
+		rc = err_set(&e, -EINVAL,
+			     "container %s is not running: start it first",
+			     p->args.v[0]);
+	r.ended_before =
+		arena_strdup(&cli->arena, tree_str(it, "State.FinishedAt"));
+	r.tty = tree_bool(it, "Config.Tty");
+	r.input =
+		tree_bool(it, "Config.OpenStdin") && !flag_bool(p, "no-stdin");
+	json_decref(it);
+	if (rc == 0)
+		rc = attach(&r, &s, &e);
+	if (!flag_bool(p, "sig-proxy"))
+		s.kill = NULL;
+	if (rc == 0)
+		rc = container_stream_run(cli, &s, &e);
+	if (s.fd >= 0)
+		(void)close(s.fd);
+	buf_fini(&s.first);
+	if (rc == 0)
+		rc = read_code(&r, &code, &e);
+	return rc < 0 ? cli_fail_err(cli, &e) : code;
+}

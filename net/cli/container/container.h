@@ -1,0 +1,57 @@
+/* container.h - commands that work on a container: finding it, and the stream
+ * between it and the user. */
+#ifndef NET_CLI_CONTAINER_CONTAINER_H
+#define NET_CLI_CONTAINER_CONTAINER_H
+
+#include "net/cli/command.h"
+
+/*
+ * Finds a running container by its ID or name on this host, or as "service ps"
+ * names its task: web.3, the name of a service that has one task, or the ID of
+ * a task. Fails with -ENOENT, or -EINVAL if several match.
+ */
+int container_named(struct cli *cli, const char *ref, const char **ret_id,
+		    struct err *e);
+/* The same, but of a service with several tasks, any will do. */
+int container_any(struct cli *cli, const char *ref, const char **ret_id,
+		  struct err *e);
+
+/* Finds the newest task of a slot, as web.3, even if it has ended. Fails with
+ * -ENOENT. */
+int task_named(struct cli *cli, const char *ref, const char **ret_id,
+	       struct err *e);
+
+/* A stream in both directions, as from http_client_take(). */
+struct container_stream {
+	int fd;
+	struct buf first; /* what came with the answer */
+	bool tty;	  /* the container has a terminal */
+	bool input;	  /* pass stdin on */
+	/* Requests the terminal's size, as "POST PATH?h=..&w=..". */
+	const char *resize;
+	const char *name; /* of the container, for the user */
+	/* Passes signals on to the container, as "POST PATH?signal=..". NULL:
+	 * they end this program. */
+	const char *kill;
+};
+
+/* Passes data on until the container's side ends the stream, which must have
+ * been requested with exec_config.marks_end. Fails with -ECONNRESET if the
+ * connection ends before that. */
+int container_stream_run(struct cli *cli, struct container_stream *s,
+			 struct err *e);
+
+/* A command in a container: creates it, and returns its path, /exec/ID; starts
+ * it, with the stream ret, whose fd and first the caller owns; tells its exit
+ * code when it has ended. */
+struct exec_config;
+int container_exec_new(struct cli *cli, const char *container,
+		       const struct exec_config *c, const char **ret_path,
+		       struct err *e);
+int container_exec_start(struct cli *cli, const char *path,
+			 const struct exec_config *c,
+			 struct container_stream *ret, struct err *e);
+int container_exec_code(struct cli *cli, const char *path, int *ret,
+			struct err *e);
+
+#endif

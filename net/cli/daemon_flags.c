@@ -1,0 +1,180 @@
+/* daemon_flags.c - parses the flags of "swarm daemon"; see daemon_flags.h. */
+#include "net/cli/daemon_flags.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "core/base/check.h"
+#include "core/base/str.h"
+#include "core/model/generic.h"
+#include "net/cli/cluster/cluster.h"
+#include "net/cli/tls_flags.h"
+
+#define HELP_WIDTH 80
+
+/* Inserts a program name before "daemon", because the parser skips argv[0]. */
+static int
+parse(int argc, char **argv, struct arena *a, struct parsed *ret)
+{
+	char **words = arena_array(a, (size_t)argc + 2, sizeof(*words));
+	const char *message;
+	int code;
+
+	words[0] = argv[0];
+	memcpy(words + 1, argv, (size_t)argc * sizeof(*words));
+	code = command_parse(argc + 1, words, a, ret, &message);
+	if (code != CLI_OK) {
+		fprintf(stderr, "%s", message);
+		return code;
+	}
+	if (!ret->help)
+		return -1;
+	help_print(stdout, ret->command, HELP_WIDTH);
+	return CLI_OK;
+}
+
+/* ---- the first request ----------------------------------------------- */
+
+static const struct request *
+request_with(const char *path, const char *body, struct arena *a)
+{
+	struct request *r = arena_alloc(a, sizeof(*r));
+	struct err e;
+	int rc = request_route("POST", path, a, r, &e);
+
+	check(rc == 0);
+	r->body = body;
+	r->body_len = strlen(body);
+	return r;
+}
+
+static int
+usage(const char *why)
+{
+	fprintf(stderr, "swarm daemon: %s\n", why);
+	return CLI_USAGE;
+}
+
+/*
+ * The daemon starts even if the token is unreadable: a node that has joined
+ * does not need it, and for a new node joining fails with a clear message.
+ */
+static const char *
+read_token(const struct parsed *p, struct arena *a)
+{
+	const char *token = "";
+	struct err e;
+
+	if (cluster_token(p, STDIN_FILENO, a, &token, &e) < 0)
+		fprintf(stderr, "swarm daemon: %s\n", e.msg);
+	return token;
+}
+
+/* Returns -1, or an exit code after printing the reason. */
+static int
+read_first(const struct parsed *p, struct arena *a, struct daemon_options *ret)
+{
+	const struct strings *join = flag_list(p, "join");
+	struct join_options options = {
+		.listen_addr = flag_str(p, "listen-addr"),
+		.advertise_addr = flag_str(p, "advertise-addr"),
+		.data_path_addr = flag_str(p, "data-path-addr"),
+	};
+	bool init = flag_bool(p, "init");
+	const char *body;
+
+	ret->force_new_cluster = flag_bool(p, "force-new-cluster");
+	if (flag_given(p, "token") && flag_given(p, "token-file"))
+		return usage("--token and --token-file cannot be used "
+			     "together");
+	if (init && join->count > 0)
+		return usage("--init and --join cannot be used together");
+	if (join->count == 0 &&
+	    (flag_given(p, "token") || flag_given(p, "token-file")))
+		return usage("a token can only be used with --join");
+	if (!init && join->count == 0 &&
+	    (flag_given(p, "advertise-addr") ||
+	     flag_given(p, "data-path-addr") || flag_given(p, "listen-addr")))
+		return usage("--advertise-addr, --data-path-addr and "
+			     "--listen-addr are for --init and --join");
+	if (init) {
+		body = cluster_dump(cluster_init_body(&options, a), a);
+		ret->first = request_with("/swarm/init", body, a);
+	} else if (join->count > 0) {
+		body = cluster_join_body(&options, join, read_token(p, a), a);
+		ret->first = request_with("/swarm/join", body, a);
+	}
+	return -1;
+}
+
+static int
+read_generic(const struct parsed *p, struct arena *a,
+	     struct daemon_options *ret)
+{
+	const struct strings *list = flag_list(p, "node-generic-resource");
+	struct err e;
+
+	ret->generic.v = arena_array(a, list->count, sizeof(*ret->generic.v));
+	for (; ret->generic.count < list->count; ret->generic.count++)
+		if (generic_read(list->v[ret->generic.count], a,
+				 &ret->generic.v[ret->generic.count], &e) < 0)
+			return usage(e.msg);
+	return -1;
+}
+
+/* A unix socket takes the place of the usual one; the others are in addition to
+ * it. */
+static int
+read_hosts(const struct parsed *p, struct arena *a, struct daemon_options *ret)
+{
+	const struct strings *list = flag_list(p, "host");
+
+	ret->socket = arena_printf(a, "%s/swarm.sock", ret->run);
+	ret->tls = tls_flags(p, a);
+	ret->tcp.v = arena_array(a, list->count, sizeof(*ret->tcp.v));
+	for (uint32_t i = 0; i < list->count; i++) {
+		const char *host = list->v[i];
+
+		if (str_starts(host, "unix://"))
+			ret->socket = host + strlen("unix://");
+		else if (str_starts(host, "tcp://"))
+			ret->tcp.v[ret->tcp.count++] = host;
+		else if (!str_empty(host))
+			return usage(arena_printf(a,
+						  "--host %s: want unix://PATH "
+						  "or tcp://ADDRESS:PORT",
+						  host));
+	}
+	if (flag_given(p, "tlsverify") && ret->tcp.count == 0)
+		return usage("--tlsverify is for --host tcp://ADDRESS:PORT");
+	return -1;
+}
+
+int
+daemon_flags_read(int argc, char **argv, struct arena *a,
+		  struct daemon_options *ret)
+{
+	struct parsed p;
+	int code = parse(argc, argv, a, &p);
+
+	if (code >= 0)
+		return code;
+	ret->root = flag_str(&p, "root");
+	ret->run = flag_str(&p, "run");
+	ret->hostname = flag_str(&p, "hostname");
+	ret->runtime = flag_str(&p, "runtime");
+	ret->log_level = flag_str(&p, "log-level");
+	ret->load_balancer = flag_str(&p, "load-balancer");
+	ret->metrics_addr = flag_str(&p, "metrics-addr");
+	ret->hosts.mirrors = *flag_list(&p, "registry-mirror");
+	ret->hosts.insecure = *flag_list(&p, "insecure-registry");
+	ret->docker_socket = flag_bool(&p, "docker-socket");
+	if (!str_eq(ret->load_balancer, "auto") &&
+	    !str_eq(ret->load_balancer, "ipvs") &&
+	    !str_eq(ret->load_balancer, "nftables"))
+		return usage("--load-balancer: want auto, ipvs or nftables");
+	code = read_hosts(&p, a, ret);
+	if (code < 0)
+		code = read_generic(&p, a, ret);
+	return code >= 0 ? code : read_first(&p, a, ret);
+}

@@ -1,0 +1,232 @@
+/* load.c - swarm image load: sends an archive and prints the progress. */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "core/base/str.h"
+#include "exec/archive/tar_writer.h"
+#include "net/cli/image/bar.h"
+#include "net/cli/command.h"
+#include "net/cli/lines.h"
+#include "net/cli/tree.h"
+
+struct load {
+	struct cli *cli;
+	int fd; /* -1: read from dir */
+	struct tarstream *dir;
+	struct lines lines;
+	struct bar bar;
+	bool bars;	 /* show progress bars */
+	bool upload_err; /* e says why reading the archive failed */
+	int rc;
+	struct err e;
+};
+
+static ssize_t
+on_upload(void *ctx, void *p, size_t cap)
+{
+	struct load *l = ctx;
+	ssize_t n;
+
+	if (l->dir != NULL) {
+		n = tarstream_read(l->dir, p, cap, &l->e);
+	} else {
+		n = read(l->fd, p, cap);
+		if (n < 0)
+			n = err_set(&l->e, -errno, "read the archive: %s",
+				    strerror(errno));
+	}
+	if (n < 0)
+		l->upload_err = true;
+	return n;
+}
+
+/* ---- progress -------------------------------------------------------- */
+
+/* Handles one JSON object of the response: text, progress or an error. */
+static int
+on_object(void *ctx, json_t *object, struct err *e)
+{
+	struct load *l = ctx;
+	const char *text = tree_str(object, "stream");
+	const char *status = tree_str(object, "status"); /* of an import */
+	const char *why = tree_str(object, "errorDetail.message");
+
+	why = str_or(why, tree_str(object, "error"));
+	if (*why != '\0') {
+		bar_close(&l->bar);
+		return err_set(e, -EPROTO, "%s", why);
+	}
+	if (*text == '\0' && str_starts(status, "sha256:"))
+		text = arena_printf(&l->cli->arena, "%s\n", status);
+	if (*text != '\0') {
+		bar_close(&l->bar);
+		cli_put(l->cli->out, text);
+	} else if (l->bars && tree_get(object, "progressDetail.total")) {
+		bar_draw(&l->bar, object);
+	}
+	fflush(l->cli->out);
+	return 0;
+}
+
+static bool
+on_piece(void *ctx, const void *p, size_t len)
+{
+	struct load *l = ctx;
+
+	l->rc = lines_add(&l->lines, p, len, &l->e);
+	return l->rc == 0;
+}
+
+/* ---- the command ----------------------------------------------------- */
+
+static int
+open_input(struct load *l, const char *path)
+{
+	struct stat st;
+
+	if (*path == '\0') {
+		if (l->cli->in_tty)
+			return err_set(&l->e, -EINVAL,
+				       "requested load from stdin, but stdin "
+				       "is empty");
+		l->fd = l->cli->in_fd;
+		return 0;
+	}
+	if (stat(path, &st) != 0)
+		return err_set(&l->e, -errno, "open %s: %s", path,
+			       strerror(errno));
+	if (S_ISDIR(st.st_mode)) {
+		path = arena_printf(&l->cli->arena, "%s/.", path);
+		return tarstream_open(&(struct tarstream_source){ AT_FDCWD,
+								  path, NULL,
+								  true },
+				      &l->dir, &l->e);
+	}
+	l->fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (l->fd < 0)
+		return err_set(&l->e, -errno, "open %s: %s", path,
+			       strerror(errno));
+	return 0;
+}
+
+/*
+ * Returns the name for an image that has only a tag in its archive: nginx for
+ * /tmp/nginx.tar.gz, box for the directory box/. NULL for standard input.
+ */
+static const char *
+archive_name(struct load *l, const char *path)
+{
+	static const char *const endings[] = { ".gz",  ".zst",	".xz", ".bz2",
+					       ".tgz", ".tzst", ".tar" };
+	char whole[PATH_MAX], *base;
+
+	if (*path == '\0' || realpath(path, whole) == NULL)
+		return NULL;
+	base = strrchr(whole, '/') + 1;
+	if (l->dir != NULL)
+		return arena_strdup(&l->cli->arena, base);
+	for (size_t i = 0; i < ARRAY_LEN(endings); i++)
+		if (str_ends(base, endings[i]))
+			base[strlen(base) - strlen(endings[i])] = '\0';
+	return arena_strdup(&l->cli->arena, base);
+}
+
+/* Sends the archive at path to api_path. */
+static int
+send(struct load *l, const char *api_path, const char *path)
+{
+	struct http_exchange x = {
+		.method = "POST",
+		.path = api_path,
+		.content_type = "application/x-tar",
+		.upload = on_upload,
+		.piece = on_piece,
+		.ctx = l,
+	};
+	struct buf body = { 0 };
+	struct err e = { 0 };
+	int rc;
+
+	rc = cli_exchange(l->cli, &x, &body, &e);
+	buf_fini(&body);
+	if (l->rc != 0) /* l->e already has the best message */
+		return l->rc;
+	if (l->upload_err)
+		return err_wrap(&l->e, -EIO, "%s", *path ? path : "stdin");
+	if (rc == 0)
+		rc = lines_end(&l->lines, &e);
+	bar_close(&l->bar);
+	if (rc != 0)
+		l->e = e;
+	return rc;
+}
+
+static int
+end(struct load *l, int rc)
+{
+	if (l->fd >= 0 && l->fd != l->cli->in_fd)
+		close(l->fd);
+	tarstream_close(l->dir);
+	lines_fini(&l->lines);
+	return rc == 0 ? CLI_OK : cli_fail_err(l->cli, &l->e);
+}
+
+int
+cmd_image_load(struct cli *cli, const struct parsed *p)
+{
+	struct load l = { .cli = cli, .fd = -1, .bar = { .out = cli->out } };
+	bool quiet = flag_bool(p, "quiet") || !cli->out_tty;
+	const char *path = flag_str(p, "input");
+	int rc = open_input(&l, path);
+
+	l.lines.object = on_object;
+	l.lines.ctx = &l;
+	l.bars = !quiet;
+	if (rc == 0)
+		rc = send(&l,
+			  cli_path(cli, "/images/load", "quiet",
+				   quiet ? "1" : "0", "name",
+				   archive_name(&l, path), NULL),
+			  path);
+	return end(&l, rc);
+}
+
+/* ---- import: the files of a root directory ------------------------------- */
+
+static const char *
+lines_of(struct arena *a, const struct strings *changes)
+{
+	const char *all = "";
+
+	for (uint32_t i = 0; i < changes->count; i++)
+		all = arena_printf(a, "%s%s\n", all, changes->v[i]);
+	return *all != '\0' ? all : NULL;
+}
+
+int
+cmd_image_import(struct cli *cli, const struct parsed *p)
+{
+	struct load l = { .cli = cli, .fd = -1, .bar = { .out = cli->out } };
+	const char *path = str_eq(p->args.v[0], "-") ? "" : p->args.v[0];
+	const char *name = p->args.count > 1 ? p->args.v[1] : NULL;
+	const char *message = flag_str(p, "message");
+	int rc = open_input(&l, path);
+
+	l.lines.object = on_object;
+	l.lines.ctx = &l;
+	if (rc == 0)
+		rc = send(
+			&l,
+			cli_path(cli, "/images/create", "fromSrc", "-", "repo",
+				 name, "message",
+				 *message != '\0' ? message : NULL, "changes",
+				 lines_of(&cli->arena, flag_list(p, "change")),
+				 NULL),
+			path);
+	return end(&l, rc);
+}

@@ -1,0 +1,29 @@
+/* tag.c - swarm image tag: gives an image another name. */
+#include "core/model/naming.h"
+#include "net/cli/command.h"
+
+int
+cmd_image_tag(struct cli *cli, const struct parsed *p)
+{
+	struct arena *a = &cli->arena;
+	struct buf body = { 0 };
+	struct image_ref ref;
+	struct err e = { 0 };
+	int rc = image_ref_parse(p->args.v[1], a, &ref, &e);
+
+	if (rc == 0 && ref.digest != NULL)
+		return cli_fail(cli, "refusing to create a tag with a digest "
+				     "reference");
+	if (rc == 0)
+		rc = cli_ask(
+			cli, "POST",
+			cli_path(cli,
+				 arena_printf(a, "/images/%s/tag",
+					      cli_escape(cli, p->args.v[0])),
+				 "repo",
+				 arena_printf(a, "%s/%s", ref.domain, ref.path),
+				 "tag", ref.tag, NULL),
+			NULL, &body, &e);
+	buf_fini(&body);
+	return rc == 0 ? CLI_OK : cli_fail_err(cli, &e);
+}

@@ -1,0 +1,73 @@
+/* prompt.c - see prompt.h. */
+#include "net/cli/prompt.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <string.h>
+#include <termios.h>
+#include <unistd.h>
+
+static void
+on_interrupt(int signo)
+{
+	/* Only interrupts read(), so that the terminal's echo is restored. */
+	(void)signo;
+}
+
+/* Reads single bytes, because anything after the line may be for another
+ * reader. */
+static int
+read_line(int fd, const char *what, char *ret, size_t cap, struct err *e)
+{
+	size_t len = 0;
+	ssize_t n;
+
+	while ((n = read(fd, ret + len, 1)) == 1 && ret[len] != '\n')
+		if (++len == cap)
+			return err_set(e, -E2BIG,
+				       "the %s is longer than %zu bytes", what,
+				       cap - 1);
+	if (n < 0)
+		return err_set(e, -errno, "read the %s: %s", what,
+			       strerror(errno));
+	ret[len] = '\0';
+	return 0;
+}
+
+static int
+read_silently(struct cli *cli, const char *what, char *ret, size_t cap,
+	      struct err *e)
+{
+	struct termios was, quiet;
+	struct sigaction old;
+	bool silent = tcgetattr(cli->in_fd, &was) == 0;
+	int rc;
+
+	(void)sigaction(SIGINT,
+			&(struct sigaction){ .sa_handler = on_interrupt },
+			&old);
+	if (silent) {
+		quiet = was;
+		quiet.c_lflag &= ~(tcflag_t)ECHO;
+		(void)tcsetattr(cli->in_fd, TCSAFLUSH, &quiet);
+	}
+	rc = read_line(cli->in_fd, what, ret, cap, e);
+	if (silent)
+		(void)tcsetattr(cli->in_fd, TCSAFLUSH, &was);
+	(void)sigaction(SIGINT, &old, NULL);
+	fputc('\n', cli->out);
+	return rc;
+}
+
+int
+ask_line(struct cli *cli, const struct ask_line *l, char *ret, size_t cap,
+	 struct err *e)
+{
+	if (cli->in_tty) {
+		fputs(l->prompt, cli->out);
+		(void)fflush(cli->out);
+	}
+	return cli->in_tty && l->echo == ASK_HIDDEN
+		       ? read_silently(cli, l->what, ret, cap, e)
+		       : read_line(cli->in_fd, l->what, ret, cap, e);
+}

@@ -1,0 +1,331 @@
+/*
+ * cmd_secret.c - swarm secret and swarm config: create, inspect, ls, rm,
+ * update. Both have the same functions, and a row of kinds.
+ */
+#include <errno.h>
+#include <string.h>
+
+#include "core/base/base64.h"
+#include "core/base/mem.h"
+#include "core/base/str.h"
+#include "net/cli/pretty.h"
+#include "net/cli/service/progress.h"
+#include "net/cli/service/edit.h"
+#include "net/cli/text_file.h"
+#include "net/cli/tree.h"
+
+struct kind {
+	const char *word, *path;
+	const struct type *type, *spec;
+	size_t bytes_max;
+};
+
+static const struct kind kinds[] = {
+	{ "secret", "/secrets", &secret_type, &secret_spec_type,
+	  SECRET_BYTES_MAX },
+	{ "config", "/configs", &config_type, &config_spec_type,
+	  CONFIG_BYTES_MAX },
+};
+
+static const struct kind *
+kind_of(const struct parsed *p)
+{
+	return &kinds[str_starts(p->command->path, "config")];
+}
+
+static const char *
+path_of(struct cli *cli, const struct kind *k, const char *ref)
+{
+	return arena_printf(&cli->arena, "%s/%s", k->path,
+			    cli_escape(cli, ref));
+}
+
+/* ---- create, update -------------------------------------------------- */
+
+/* Reads the data from the file that is the second argument. The caller passes
+ * it to text_file_forget(). */
+static int
+read_data(struct cli *cli, const struct parsed *p, struct bytes *ret,
+	  struct err *e)
+{
+	const char *file = p->args.v[1];
+	bool is_stdin = str_eq(file, "-");
+	const char *name = is_stdin ? "STDIN" : file;
+	char *bytes = NULL;
+	int r = text_file_bytes(name, is_stdin ? cli->in_fd : -1,
+				kind_of(p)->bytes_max, &bytes, &ret->len, e);
+
+	if (r < 0)
+		return r;
+	ret->p = (const uint8_t *)bytes;
+	if (ret->len > 0)
+		return 0;
+	return err_set(e, -EINVAL, "error reading from %.200s: data is empty",
+		       name);
+}
+
+/* Sends a spec, whose JSON may contain a secret. */
+static int
+send_spec(struct cli *cli, const struct kind *k, const char *path,
+	  const struct content_spec *spec, struct buf *answer, struct err *e)
+{
+	struct buf body = { 0 };
+	int r;
+
+	model_json_write(k->spec, spec, &body);
+	r = cli_ask(cli, "POST", path, buf_cstr(&body), answer, e);
+	mem_wipe(body.p, body.len);
+	buf_fini(&body);
+	return r;
+}
+
+static void
+set_template(struct cli *cli, const struct parsed *p, struct content_spec *spec)
+{
+	if (!flag_given(p, "template-driver"))
+		return;
+	spec->templating = arena_alloc(&cli->arena, sizeof(*spec->templating));
+	spec->templating->name = flag_str(p, "template-driver");
+}
+
+int
+cmd_secret_create(struct cli *cli, const struct parsed *p)
+{
+	const struct kind *k = kind_of(p);
+	struct content_spec spec = { .name = p->args.v[0] };
+	owned(buf_fini) struct buf answer = { 0 };
+	struct err e = { 0 };
+	json_t *tree;
+	int r;
+
+	if (p->args.count < 2)
+		return cli_fail(cli, "%s file is required", k->word);
+	spec.labels = edit_pairs(flag_list(p, "label"), &cli->arena);
+	set_template(cli, p, &spec);
+	r = read_data(cli, p, &spec.data, &e);
+	if (r == 0)
+		r = send_spec(cli, k, path_of(cli, k, "create"), &spec, &answer,
+			      &e);
+	text_file_forget((char *)spec.data.p, k->bytes_max);
+	if (r < 0)
+		return cli_fail_err(cli, &e);
+	tree = json_loadb(answer.p, answer.len, 0, NULL);
+	fprintf(cli->out, "%s\n", cli_clean(&cli->arena, tree_str(tree, "ID")));
+	json_decref(tree);
+	return CLI_OK;
+}
+
+/* Prints the services that get the new content, and waits for them. */
+static int
+follow(struct cli *cli, const struct parsed *p, const struct buf *answer)
+{
+	json_t *tree =
+		json_loadb(answer->len ? answer->p : "", answer->len, 0, NULL);
+	const json_t *services = tree_get(tree, "Services");
+	int rc = CLI_OK;
+
+	for (size_t i = 0; i < json_array_size(services); i++) {
+		const char *name = arena_strdup(
+			&cli->arena,
+			json_string_value(json_array_get(services, i)));
+
+		fprintf(cli->out, "Updating service %s\n",
+			cli_clean(&cli->arena, str_or(name, "")));
+	}
+	(void)fflush(cli->out);
+	for (size_t i = 0; i < json_array_size(services); i++) {
+		const char *name =
+			json_string_value(json_array_get(services, i));
+
+		if (!flag_bool(p, "detach") &&
+		    progress_wait(cli, str_or(name, ""),
+				  flag_bool(p, "quiet")
+					  ? PROGRESS_QUIET
+					  : PROGRESS_SHOW) != CLI_OK)
+			rc = CLI_FAILED;
+	}
+	json_decref(tree);
+	return rc;
+}
+
+static int
+read_owner(struct cli *cli, const struct kind *k, const char *ref,
+	   struct content_owner *ret, struct err *e)
+{
+	owned(buf_fini) struct buf body = { 0 };
+	int r = cli_ask(cli, "GET", path_of(cli, k, ref), NULL, &body, e);
+
+	if (r == 0)
+		r = model_json_read(k->type, body.p, body.len, &cli->arena, ret,
+				    e);
+	return r;
+}
+
+int
+cmd_secret_update(struct cli *cli, const struct parsed *p)
+{
+	const struct kind *k = kind_of(p);
+	struct content_owner o = { 0 };
+	owned(buf_fini) struct buf answer = { 0 };
+	struct err e = { 0 };
+	const char *path;
+	int r;
+
+	if (p->args.count < 2 && !flag_given(p, "label-add") &&
+	    !flag_given(p, "label-rm"))
+		return cli_fail(cli,
+				"nothing to change: name the file with the new "
+				"data, or \"-\" for STDIN");
+	r = read_owner(cli, k, p->args.v[0], &o, &e);
+	o.spec.data = (struct bytes){ 0 };
+	edit_pairs_of(p, "label", &o.spec.labels, &cli->arena);
+	set_template(cli, p, &o.spec);
+	if (r == 0 && p->args.count > 1)
+		r = read_data(cli, p, &o.spec.data, &e);
+	path = arena_printf(&cli->arena, "%s/update?version=%llu",
+			    path_of(cli, k, str_or(o.head.id, "")),
+			    (unsigned long long)o.head.version.index);
+	if (r == 0)
+		r = send_spec(cli, k, path, &o.spec, &answer, &e);
+	text_file_forget((char *)o.spec.data.p, k->bytes_max);
+	if (r < 0)
+		return cli_fail_err(cli, &e);
+	fprintf(cli->out, "%s\n", cli_clean(&cli->arena, p->args.v[0]));
+	return follow(cli, p, &answer);
+}
+
+/* ---- ls -------------------------------------------------------------- */
+
+static const struct column secret_columns[] = {
+	{ "ID", "ID", NULL, 0 },
+	{ "Name", "NAME", NULL, 0 },
+	{ "Driver", "DRIVER", NULL, 0 },
+	{ "CreatedAt", "CREATED", NULL, 0 },
+	{ "UpdatedAt", "UPDATED", NULL, 0 },
+	{ "Labels", "LABELS", NULL, COLUMN_EXTRA },
+};
+
+/* A config has no driver. */
+static const struct column config_columns[] = {
+	{ "ID", "ID", NULL, 0 },
+	{ "Name", "NAME", NULL, 0 },
+	{ "CreatedAt", "CREATED", NULL, 0 },
+	{ "UpdatedAt", "UPDATED", NULL, 0 },
+	{ "Labels", "LABELS", NULL, COLUMN_EXTRA },
+};
+
+static void
+add_row(struct table *t, const json_t *o)
+{
+	struct cli *cli = t->cli;
+	const char **cell = table_row(t);
+
+	*cell++ = tree_str(o, "ID");
+	*cell++ = tree_str(o, "Spec.Name");
+	if (t->columns == secret_columns)
+		*cell++ = tree_str(o, "Spec.Driver.Name");
+	*cell++ = text_ago(cli, tree_time(o, "CreatedAt"));
+	*cell++ = text_ago(cli, tree_time(o, "UpdatedAt"));
+	*cell = tree_pairs(&cli->arena, tree_get(o, "Spec.Labels"));
+}
+
+int
+cmd_secret_ls(struct cli *cli, const struct parsed *p)
+{
+	const struct kind *k = kind_of(p);
+	bool secret = k == &kinds[0];
+	const char *filters = NULL;
+	json_t *list = NULL;
+	struct err e = { 0 };
+	struct table t;
+	int rc = cli_filters(cli, flag_list(p, "filter"), &filters, &e);
+
+	if (rc == 0)
+		rc = cli_get(cli,
+			     cli_path(cli, k->path, "filters", filters, NULL),
+			     &list, &e);
+	if (rc != 0)
+		return cli_fail_err(cli, &e);
+	table_init(&t, cli, secret ? secret_columns : config_columns,
+		   secret ? ARRAY_LEN(secret_columns)
+			  : ARRAY_LEN(config_columns));
+	for (size_t i = 0; i < json_array_size(list); i++)
+		add_row(&t, json_array_get(list, i));
+	table_sort(&t, 1);
+	rc = table_print(&t, flag_str(p, "format"), flag_bool(p, "quiet"));
+	table_fini(&t);
+	json_decref(list);
+	return rc;
+}
+
+/* ---- inspect, rm ----------------------------------------------------- */
+
+static int
+get_secret(struct cli *cli, const char *ref, struct buf *ret, struct err *e)
+{
+	return cli_ask(cli, "GET", path_of(cli, &kinds[0], ref), NULL, ret, e);
+}
+
+static int
+get_config(struct cli *cli, const char *ref, struct buf *ret, struct err *e)
+{
+	return cli_ask(cli, "GET", path_of(cli, &kinds[1], ref), NULL, ret, e);
+}
+
+/* Labels and blanks are Docker's. */
+static void
+pretty_secret(struct cli *cli, const json_t *o, struct buf *out)
+{
+	const json_t *labels = tree_get(o, "Spec.Labels");
+
+	buf_printf(out, "ID:              %s\nName:              %s\n",
+		   tree_str(o, "ID"), tree_str(o, "Spec.Name"));
+	if (json_object_size(labels) > 0)
+		buf_puts(out, "Labels:\n");
+	pretty_labels(labels, " - ", "=", out);
+	buf_printf(out,
+		   "Driver:            \nCreated at:        %s\n"
+		   "Updated at:        %s\n",
+		   pretty_time(&cli->arena, tree_str(o, "CreatedAt")),
+		   pretty_time(&cli->arena, tree_str(o, "UpdatedAt")));
+}
+
+static void
+pretty_config(struct cli *cli, const json_t *o, struct buf *out)
+{
+	const json_t *labels = tree_get(o, "Spec.Labels");
+	const char *data = tree_str(o, "Spec.Data");
+
+	buf_printf(out, "ID:\t\t\t%s\nName:\t\t\t%s\n", tree_str(o, "ID"),
+		   tree_str(o, "Spec.Name"));
+	if (json_object_size(labels) > 0)
+		buf_puts(out, "Labels:\n");
+	pretty_labels(labels, " - ", "=", out);
+	buf_printf(out,
+		   "Created at:            \t%s\n"
+		   "Updated at:            \t%s\nData:\n",
+		   pretty_time(&cli->arena, tree_str(o, "CreatedAt")),
+		   pretty_time(&cli->arena, tree_str(o, "UpdatedAt")));
+	(void)base64_read(data, strlen(data), out); /* as the daemon wrote it */
+	buf_putc(out, '\n');
+}
+
+int
+cmd_secret_inspect(struct cli *cli, const struct parsed *p)
+{
+	const struct kind *k = kind_of(p);
+	bool secret = k == &kinds[0];
+	inspect_fn get = secret ? get_secret : get_config;
+
+	if (flag_bool(p, "pretty"))
+		return pretty_print(cli, &p->args, get,
+				    secret ? pretty_secret : pretty_config);
+	return inspect_print(cli, &p->args, flag_str(p, "format"), k->type,
+			     get);
+}
+
+int
+cmd_secret_rm(struct cli *cli, const struct parsed *p)
+{
+	return cli_remove_each(cli, &p->args, kind_of(p)->path);
+}

@@ -1,0 +1,243 @@
+/* create.c - "service create": converts flags to a spec, sends it, and
+ * waits for the service. */
+#include <errno.h>
+#include <jansson.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/model/naming.h"
+#include "net/cli/service/secrets.h"
+#include "net/cli/service/progress.h"
+#include "net/cli/service/edit.h"
+#include "net/cli/service/image.h"
+#include "net/cli/service/text.h"
+
+struct kvs
+edit_pairs(const struct strings *rows, struct arena *a)
+{
+	struct kvs m = { 0 };
+
+	for (uint32_t i = 0; i < rows->count; i++) {
+		size_t len = strcspn(rows->v[i], "=");
+
+		m = kvs_with(&m, a, arena_strndup(a, rows->v[i], len),
+			     rows->v[i][len] == '=' ? rows->v[i] + len + 1
+						    : "");
+	}
+	return m;
+}
+
+static int
+create_mode(const struct parsed *p, struct service_spec *s, struct arena *a,
+	    struct err *e)
+{
+	const char *word = flag_str(p, "mode");
+	int mode = MODE_REPLICATED;
+
+	while (mode <= MODE_GLOBAL_JOB &&
+	       !str_eq(word, enum_name(&mode_names, mode)))
+		mode++;
+	switch ((enum mode)mode) {
+	case MODE_REPLICATED:
+		s->mode.replicated =
+			arena_alloc(a, sizeof(*s->mode.replicated));
+		return 0;
+	case MODE_GLOBAL:
+		s->mode.global = arena_alloc(a, sizeof(*s->mode.global));
+		return 0;
+	case MODE_REPLICATED_JOB:
+		s->mode.replicated_job =
+			arena_alloc(a, sizeof(*s->mode.replicated_job));
+		return 0;
+	case MODE_GLOBAL_JOB:
+		s->mode.global_job =
+			arena_alloc(a, sizeof(*s->mode.global_job));
+		return 0;
+	}
+	return err_set(e, -EINVAL,
+		       "Unknown mode: %s, only replicated and global supported",
+		       word);
+}
+
+static int
+create_lists(const struct parsed *p, struct container_spec *c, struct arena *a,
+	     struct err *e)
+{
+	const struct strings *hosts = flag_list(p, "host");
+	const struct strings *mounts = flag_list(p, "mount");
+	const struct strings *ulimits = flag_list(p, "ulimit");
+	const char *host;
+
+	for (uint32_t i = 0; i < hosts->count; i++) {
+		if (text_to_host(hosts->v[i], a, &host, e) < 0)
+			return -EINVAL;
+		strings_add(&c->hosts, a, host);
+	}
+	c->mounts.v = arena_array(a, mounts->count, sizeof(*c->mounts.v));
+	for (; c->mounts.count < mounts->count; c->mounts.count++)
+		if (text_to_mount(mounts->v[c->mounts.count], a,
+				  &c->mounts.v[c->mounts.count], e) < 0)
+			return -EINVAL;
+	for (uint32_t i = 0; i < ulimits->count; i++)
+		if (edit_ulimit(c, ulimits->v[i], a, e) < 0)
+			return -EINVAL;
+	return 0;
+}
+
+static void
+create_dns(const struct parsed *p, struct container_spec *c, struct arena *a)
+{
+	if (!flag_given(p, "dns") && !flag_given(p, "dns-search") &&
+	    !flag_given(p, "dns-option"))
+		return;
+	c->dns = arena_alloc(a, sizeof(*c->dns));
+	c->dns->nameservers = *flag_list(p, "dns");
+	c->dns->search = *flag_list(p, "dns-search");
+	c->dns->options = *flag_list(p, "dns-option");
+}
+
+static int
+create_ports(const struct parsed *p, struct service_spec *s, struct arena *a,
+	     struct err *e)
+{
+	const struct strings *rows = flag_list(p, "publish");
+	struct endpoint_spec *ep;
+
+	ep = s->endpoint = arena_alloc(a, sizeof(*ep));
+	ep->mode = ENDPOINT_VIP;
+	for (uint32_t i = 0; i < rows->count; i++) {
+		struct port_config *v;
+		struct ports ports;
+
+		if (text_to_ports(rows->v[i], a, &ports, e) < 0)
+			return -EINVAL;
+		v = arena_array(a, ep->ports.count + ports.count, sizeof(*v));
+		if (ep->ports.count > 0)
+			memcpy(v, ep->ports.v, ep->ports.count * sizeof(*v));
+		memcpy(v + ep->ports.count, ports.v, ports.count * sizeof(*v));
+		ep->ports.v = v;
+		ep->ports.count += ports.count;
+	}
+	return 0;
+}
+
+static int
+create_networks(const struct parsed *p, struct task_spec *t, struct arena *a,
+		struct err *e)
+{
+	const struct strings *rows = flag_list(p, "network");
+
+	t->networks.v = arena_array(a, rows->count, sizeof(*t->networks.v));
+	for (; t->networks.count < rows->count; t->networks.count++)
+		if (text_to_network(rows->v[t->networks.count], a,
+				    &t->networks.v[t->networks.count], e) < 0)
+			return -EINVAL;
+	return 0;
+}
+
+static int
+create_placement(const struct parsed *p, struct task_spec *t, struct arena *a,
+		 struct err *e)
+{
+	const struct strings *constraints = flag_list(p, "constraint");
+	const struct strings *prefs = flag_list(p, "placement-pref");
+	struct placement *to;
+
+	if (constraints->count + prefs->count == 0)
+		return 0;
+	to = t->placement = arena_alloc(a, sizeof(*to));
+	to->constraints = *constraints;
+	to->preferences.v =
+		arena_array(a, prefs->count, sizeof(*to->preferences.v));
+	for (; to->preferences.count < prefs->count; to->preferences.count++)
+		if (text_to_preference(
+			    prefs->v[to->preferences.count], a,
+			    &to->preferences.v[to->preferences.count], e) < 0)
+			return -EINVAL;
+	return 0;
+}
+
+int
+edit_create(const struct parsed *p, struct service_spec *s, struct arena *a,
+	    struct err *e)
+{
+	struct container_spec *c = container_of_spec(s, a);
+
+	c->image = image_with_tag(p->args.v[0], a);
+	c->args = (struct strings){ p->args.v + 1, p->args.count - 1 };
+	c->init = flag_bool(p, "init") ? YES : NO;
+	s->name = flag_str(p, "name");
+	s->labels = edit_pairs(flag_list(p, "label"), a);
+	c->labels = edit_pairs(flag_list(p, "container-label"), a);
+	c->sysctls = edit_pairs(flag_list(p, "sysctl"), a);
+	c->groups = *flag_list(p, "group");
+	if (create_mode(p, s, a, e) < 0 || create_lists(p, c, a, e) < 0 ||
+	    create_ports(p, s, a, e) < 0 ||
+	    create_placement(p, &s->task, a, e) < 0 ||
+	    create_generic(p, &s->task, a, e) < 0 ||
+	    create_networks(p, &s->task, a, e) < 0 ||
+	    env_read(flag_list(p, "env-file"), flag_list(p, "env"), a, &c->env,
+		     e) < 0)
+		return -EINVAL;
+	create_dns(p, c, a);
+	content_create(p, c, a);
+	return edit_common(p, s, a, e);
+}
+
+void
+service_put_warnings(struct cli *cli, const json_t *answer)
+{
+	const json_t *warning;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "Warnings"), i, warning)
+	{
+		if (json_is_string(warning))
+			fprintf(cli->err, "%s\n",
+				cli_clean(&cli->arena,
+					  json_string_value(warning)));
+	}
+}
+
+/* Returns the ID from {"ID":"...","Warnings":[...]} and prints the warnings. */
+static const char *
+read_created(struct cli *cli, struct buf *body)
+{
+	json_t *root = json_loadb(body->p, body->len, 0, NULL);
+	const char *text = json_string_value(json_object_get(root, "ID"));
+
+	text = text ? arena_strdup(&cli->arena, text) : NULL;
+	service_put_warnings(cli, root);
+	json_decref(root);
+	return text;
+}
+
+int
+cmd_service_create(struct cli *cli, const struct parsed *p)
+{
+	struct service_spec spec = { 0 };
+	struct buf answer = { 0 };
+	const char *id = NULL;
+	struct err e;
+	int r;
+
+	if (edit_create(p, &spec, &cli->arena, &e) < 0 ||
+	    edit_check(cli, p, &spec.task, &e) < 0)
+		return cli_fail_err(cli, &e);
+	service_image_resolve(cli, p, true, &spec.task);
+	r = service_send(cli, p, "/services/create", &spec, &answer, &e);
+	if (r == 0)
+		id = read_created(cli, &answer);
+	buf_fini(&answer);
+	if (r < 0)
+		return cli_fail_err(cli, &e);
+	if (id == NULL)
+		return cli_fail(cli, "the daemon's answer has no service ID");
+	fprintf(cli->out, "%s\n", id);
+	if (flag_bool(p, "detach"))
+		return CLI_OK;
+	(void)fflush(cli->out);
+	return progress_wait(cli, id,
+			     flag_bool(p, "quiet") ? PROGRESS_QUIET
+						   : PROGRESS_SHOW);
+}

@@ -1,0 +1,537 @@
+/*
+ * logs.c - swarm logs, service logs: prints log frames as they arrive, each
+ * line preceded by the name of its task. Log messages are printed unchanged,
+ * including colours, as Docker does; only the names are cleaned of control
+ * characters.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "core/base/mem.h"
+#include "core/base/str.h"
+#include "core/base/time_text.h"
+#include "net/cli/container/container.h"
+#include "net/cli/format.h"
+#include "net/cli/service/log_mark.h"
+#include "net/cli/service/task.h"
+#include "net/cli/tree.h"
+#include "net/cli/time_flag.h"
+
+#define FRAME_HEAD 8
+#define FRAME_MAX 16777216 /* bytes of a frame */
+#define TASKS_MAX 65536	   /* with cached names */
+#define DETAILS_MAX 256	   /* k=v pairs of a line */
+
+enum frame_stream { FRAME_STDOUT = 1, FRAME_STDERR = 2, FRAME_ERROR = 3 };
+
+/* A stream that is followed is asked for again when the leader changes. The new
+ * one begins earlier, and the lines that were printed are left out. */
+#define AGAIN "try again"
+#define AGAIN_MAX 60 /* attempts without a line */
+#define AGAIN_NS (500 * NS_PER_MS)
+#define OVERLAP_S 5 /* for hosts whose clocks are behind */
+
+/* A task whose lines have appeared. */
+struct speaker {
+	const char *task_id, *node_id, *prefix;
+	struct log_mark mark;
+};
+
+struct logs {
+	struct cli *cli;
+	struct names names;
+	bool raw, tty, timestamps, details, no_trunc, no_task_ids;
+	unsigned slot_width;
+	struct buf in; /* an incomplete frame */
+	FILE *last;    /* the stream written to last */
+	struct speaker *speakers;
+	size_t speaker_count, speaker_cap;
+	/* Parameters of the request; the first two may be NULL. */
+	const char *since, *until, *tail;
+	bool resumes;  /* under a new leader; lines then need their times */
+	bool cut;      /* the leader changed, and no line has arrived since */
+	bool answered; /* the current stream has had a line */
+	struct err *e;
+	int rc;
+};
+
+/* ---- names of tasks -------------------------------------------------- */
+
+static const char *
+name_of(struct logs *l, const char *service_id, const char *task_id)
+{
+	struct arena *a = &l->cli->arena;
+	const char *name = names_service(&l->names, service_id);
+	json_t *task = NULL;
+	struct err e;
+	int64_t slot = 0;
+
+	/* A removed task still has log lines; show them with slot 0. */
+	if (cli_get(l->cli,
+		    arena_printf(a, "/tasks/%s", cli_escape(l->cli, task_id)),
+		    &task, &e) == 0)
+		slot = tree_i64(task, "Slot");
+	json_decref(task);
+	return arena_printf(a, "%s.%lld", name, (long long)slot);
+}
+
+static unsigned
+digits_of(const char *name)
+{
+	const char *dot = strrchr(name, '.');
+
+	return dot != NULL ? (unsigned)strlen(dot + 1) : 0;
+}
+
+static const char *
+make_prefix(struct logs *l, const char *service_id, const char *task_id,
+	    const char *node_id)
+{
+	struct arena *a = &l->cli->arena;
+	const char *name = name_of(l, service_id, task_id);
+	unsigned width = digits_of(name);
+	unsigned pad = l->slot_width > width ? l->slot_width - width : 0;
+
+	if (!l->no_task_ids)
+		name = arena_printf(a, "%s.%s", name,
+				    l->no_trunc ? task_id
+						: short_id(a, task_id));
+	return cli_clean(a, arena_printf(a, "%s@%s%*s    | ", name,
+					 names_node(&l->names, node_id),
+					 (int)pad, ""));
+}
+
+static struct speaker *
+speaker_of(struct logs *l, const char *service_id, const char *task_id,
+	   const char *node_id)
+{
+	struct arena *a = &l->cli->arena;
+	struct speaker *s;
+
+	for (size_t i = 0; i < l->speaker_count; i++)
+		if (str_eq(l->speakers[i].task_id, task_id) &&
+		    str_eq(l->speakers[i].node_id, node_id))
+			return &l->speakers[i];
+	if (l->speaker_count == TASKS_MAX)
+		return NULL;
+	l->speakers = mem_grow(l->speakers, l->speaker_count, &l->speaker_cap,
+			       sizeof(*l->speakers));
+	s = &l->speakers[l->speaker_count++];
+	*s = (struct speaker){ .task_id = arena_strdup(a, task_id) };
+	s->node_id = arena_strdup(a, node_id);
+	s->prefix = make_prefix(l, service_id, s->task_id, s->node_id);
+	return s;
+}
+
+static bool
+is_repeated(struct speaker *s, const char *time, const char *line, size_t len)
+{
+	int64_t ns;
+
+	return s != NULL && time_parse(time, &ns) &&
+	       !log_mark_advance(&s->mark, ns, line, len);
+}
+
+/* ---- details: "k=v,k=v", URL-encoded --------------------------------- */
+
+static int
+hex_digit(char c)
+{
+	if (c >= '0' && c <= '9')
+		return c - '0';
+	c |= 0x20;
+	return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
+}
+
+/* Decodes in place; '+' is a blank. */
+static void
+unescape(char *s)
+{
+	char *to = s;
+
+	for (; *s != '\0'; s++) {
+		if (s[0] == '%' && hex_digit(s[1]) >= 0 &&
+		    hex_digit(s[2]) >= 0) {
+			*to++ = (char)(hex_digit(s[1]) * 16 + hex_digit(s[2]));
+			s += 2;
+			continue;
+		}
+		*to++ = *s == '+' ? ' ' : *s;
+	}
+	*to = '\0';
+}
+
+struct details {
+	const char *node_id, *service_id, *task_id;
+	/* "k=v,k=v" in the original order, which is sorted. */
+	struct buf others;
+};
+
+/* Modifies text. */
+static void
+parse_details(char *text, struct details *ret)
+{
+	char *next;
+
+	*ret = (struct details){ .node_id = "",
+				 .service_id = "",
+				 .task_id = "" };
+	for (int i = 0; text != NULL && *text && i < DETAILS_MAX;
+	     i++, text = next) {
+		char *value;
+
+		next = strchr(text, ',');
+		if (next != NULL)
+			*next++ = '\0';
+		value = strchr(text, '=');
+		if (value == NULL)
+			continue;
+		*value++ = '\0';
+		unescape(text);
+		unescape(value);
+		if (str_eq(text, "com.docker.swarm.node.id"))
+			ret->node_id = value;
+		else if (str_eq(text, "com.docker.swarm.service.id"))
+			ret->service_id = value;
+		else if (str_eq(text, "com.docker.swarm.task.id"))
+			ret->task_id = value;
+		else
+			buf_printf(&ret->others, "%s%s=%s",
+				   ret->others.len ? "," : "", text, value);
+	}
+}
+
+/* ---- lines ----------------------------------------------------------- */
+
+/* Cuts off and returns the word before the next blank. Returns NULL if there is
+ * no blank. */
+static char *
+take_word(char **s)
+{
+	char *word = *s, *blank = strchr(word, ' ');
+
+	if (blank == NULL)
+		return NULL;
+	*blank = '\0';
+	*s = blank + 1;
+	return word;
+}
+
+static int
+put_line(struct logs *l, FILE *to, const char *payload, size_t len)
+{
+	char *text = mem_new(len + 1), *message = text, *details;
+	const char *time = "";
+	struct speaker *speaker;
+	struct details d;
+
+	memcpy(text, payload, len);
+	if (l->timestamps || l->resumes)
+		time = take_word(&message);
+	details = time != NULL ? take_word(&message) : NULL;
+	if (details == NULL) {
+		mem_free(text);
+		return err_set(l->e, -EPROTO, "invalid context in log message");
+	}
+	parse_details(details, &d);
+	speaker = speaker_of(l, d.service_id, d.task_id, d.node_id);
+	len -= (size_t)(message - text);
+	l->cut = false;
+	l->answered = true;
+	if (l->resumes && is_repeated(speaker, time, message, len)) {
+		buf_fini(&d.others);
+		mem_free(text);
+		return 0;
+	}
+	if (l->timestamps) {
+		cli_put(to, time);
+		fputc(' ', to);
+	}
+	fputs(speaker != NULL ? speaker->prefix : "", to);
+	if (l->details) {
+		cli_put(to, buf_cstr(&d.others));
+		fputc(' ', to);
+	}
+	/* The message may contain NULs, so write it by length. */
+	fwrite(message, 1, len, to);
+	buf_fini(&d.others);
+	mem_free(text);
+	return 0;
+}
+
+static int
+put_frame(struct logs *l, unsigned stream, const char *payload, size_t len)
+{
+	FILE *to = stream == FRAME_STDERR ? l->cli->err : l->cli->out;
+
+	/* Both streams may go to the same pipe, but only stdout is buffered:
+	 * flush to keep the order. */
+	if (to != l->last && l->last != NULL)
+		(void)fflush(l->last);
+	l->last = to;
+	if (stream == FRAME_ERROR) {
+		l->cut = l->resumes && len >= strlen(AGAIN) &&
+			 memcmp(payload + len - strlen(AGAIN), AGAIN,
+				strlen(AGAIN)) == 0;
+		return err_set(l->e, -EPROTO, "Error grabbing logs: %.*s",
+			       (int)min_u64(len, 300), payload);
+	}
+	if (l->raw) {
+		fwrite(payload, 1, len, to);
+		return 0;
+	}
+	return put_line(l, to, payload, len);
+}
+
+static uint32_t
+frame_len(const char *head)
+{
+	const uint8_t *p = (const uint8_t *)head + 4;
+
+	return (uint32_t)p[0] << 24 | (uint32_t)p[1] << 16 |
+	       (uint32_t)p[2] << 8 | p[3];
+}
+
+/* Handles all complete frames. */
+static int
+take_frames(struct logs *l)
+{
+	size_t at = 0;
+	int rc = 0;
+
+	while (rc == 0 && l->in.len - at >= FRAME_HEAD) {
+		const char *head = l->in.p + at;
+		uint32_t len = frame_len(head);
+
+		if ((uint8_t)head[0] > FRAME_ERROR || len > FRAME_MAX)
+			return err_set(l->e, -EPROTO,
+				       "The daemon's log stream is garbled: "
+				       "a frame of stream %u with %u bytes.",
+				       (unsigned)(uint8_t)head[0],
+				       (unsigned)len);
+		if (l->in.len - at - FRAME_HEAD < len)
+			break;
+		rc = put_frame(l, (uint8_t)head[0], head + FRAME_HEAD, len);
+		at += FRAME_HEAD + len;
+	}
+	buf_drop(&l->in, at);
+	return rc;
+}
+
+static bool
+on_piece(void *ctx, const void *p, size_t len)
+{
+	struct logs *l = ctx;
+
+	if (l->tty) { /* a TTY's output has no frames */
+		fwrite(p, 1, len, l->cli->out);
+	} else {
+		buf_put(&l->in, p, len);
+		l->rc = take_frames(l);
+	}
+	if (l->rc == 0)
+		l->rc = cli_flush(l->cli, l->e);
+	return l->rc == 0;
+}
+
+/* ---- the command ----------------------------------------------------- */
+
+static unsigned
+width_of(int64_t n)
+{
+	unsigned width = 1;
+
+	for (; n >= 10; n /= 10)
+		width++;
+	return width;
+}
+
+/* Finds the service or task that ref names, and reads its properties. */
+static int
+find_target(struct logs *l, const char *ref, const char **ret_path)
+{
+	struct cli *cli = l->cli;
+	const char *id = cli_escape(cli, ref);
+	json_t *tree = NULL;
+	const char *path = arena_printf(&cli->arena, "/services/%s", id);
+	int rc = cli_get(cli, path, &tree, l->e);
+
+	if (rc == 0) {
+		if (l->names.cli != NULL)
+			names_add_service(&l->names, tree);
+		l->tty = tree_bool(tree, "Spec.TaskTemplate.ContainerSpec.TTY");
+		l->slot_width = width_of(
+			tree_i64(tree, "Spec.Mode.Replicated.Replicas"));
+	} else if (rc == -ENOENT) {
+		if (task_named(cli, ref, &id, l->e) == 0)
+			id = cli_escape(cli, id);
+		path = arena_printf(&cli->arena, "/tasks/%s", id);
+		rc = cli_get(cli, path, &tree, l->e);
+		if (rc == -ENOENT)
+			return err_set(l->e, rc, "no such task or service: %s",
+				       ref);
+		l->tty = tree_bool(tree, "Spec.ContainerSpec.TTY");
+		l->slot_width = width_of(tree_i64(tree, "Slot"));
+	}
+	json_decref(tree);
+	if (rc == 0 && l->tty && !l->raw)
+		return err_set(l->e, -EINVAL,
+			       "tty service logs only supported with --raw");
+	*ret_path = arena_printf(&cli->arena, "%s/logs", path);
+	return rc;
+}
+
+static int
+stream(struct logs *l, const struct parsed *p, const char *path)
+{
+	struct buf body = { 0 };
+	struct http_exchange x = { .method = "GET",
+				   .piece = on_piece,
+				   .ctx = l,
+				   .reader = fileno(l->cli->out) };
+	bool details = l->details || !l->raw;
+	int rc;
+
+	x.path = cli_path(l->cli, path, "stdout", "1", "stderr", "1", "since",
+			  l->since, "until", l->until, "timestamps",
+			  l->timestamps || l->resumes ? "1" : NULL, "follow",
+			  flag_bool(p, "follow") ? "1" : NULL, "tail", l->tail,
+			  "details", details ? "1" : NULL, NULL);
+	rc = cli_exchange(l->cli, &x, &body, l->e);
+	buf_fini(&body);
+	return l->rc != 0 ? l->rc : rc;
+}
+
+/* Lets the next stream begin at this second, unless it begins later anyway. */
+static void
+begin_at(struct logs *l, int64_t second)
+{
+	if (second > strtoll(str_or(l->since, "0"), NULL, 10))
+		l->since =
+			arena_printf(&l->cli->arena, "%lld", (long long)second);
+	l->tail = "all";
+}
+
+/* Lets the next stream begin before the mark that is furthest behind: tasks are
+ * sent side by side, each at its own pace. */
+static void
+rewind_all(struct logs *l, int64_t began_ns)
+{
+	int64_t oldest = INT64_MAX;
+
+	if (str_eq(l->tail, "0"))
+		begin_at(l, began_ns / NS_PER_S);
+	for (size_t i = 0; i < l->speaker_count; i++) {
+		struct log_mark *m = &l->speakers[i].mark;
+
+		log_mark_rewind(m);
+		oldest = m->time_ns < oldest ? m->time_ns : oldest;
+	}
+	if (l->speaker_count > 0)
+		begin_at(l, oldest / NS_PER_S - OVERLAP_S);
+	l->rc = 0;
+	l->answered = false;
+	buf_clear(&l->in);
+}
+
+static int
+stream_on(struct logs *l, const struct parsed *p, const char *path,
+	  const char *until)
+{
+	const struct timespec pause = { 0, AGAIN_NS };
+	const int64_t began_ns = l->cli->clock_ns(l->cli);
+	int left = AGAIN_MAX;
+	int rc = when_param(l->cli, "since", flag_str(p, "since"), &l->since,
+			    l->e);
+
+	if (rc == 0)
+		rc = when_param(l->cli, "until", until, &l->until, l->e);
+	if (rc != 0)
+		return rc;
+	l->tail = flag_str(p, "tail");
+	l->resumes = flag_bool(p, "follow") && !l->raw && !l->tty;
+	for (;;) {
+		rc = stream(l, p, path);
+		left = l->answered ? AGAIN_MAX : left - 1;
+		if (rc == 0 || rc == -ENOENT || !l->cut || left == 0 ||
+		    l->cli->out_errno != 0)
+			return rc;
+		(void)nanosleep(&pause, NULL);
+		rewind_all(l, began_ns);
+	}
+}
+
+static int
+end(struct logs *l, int rc)
+{
+	names_fini(&l->names);
+	mem_free(l->speakers);
+	buf_fini(&l->in);
+	return rc == 0 ? CLI_OK : cli_fail_err(l->cli, l->e);
+}
+
+int
+cmd_service_logs(struct cli *cli, const struct parsed *p)
+{
+	struct err e = { 0 };
+	struct logs l = { .cli = cli,
+			  .raw = flag_bool(p, "raw"),
+			  .timestamps = flag_bool(p, "timestamps"),
+			  .details = flag_bool(p, "details"),
+			  .no_trunc = flag_bool(p, "no-trunc"),
+			  .no_task_ids = flag_bool(p, "no-task-ids"),
+			  .e = &e };
+	const char *path = NULL;
+	int rc;
+
+	if (!l.raw && !flag_bool(p, "no-resolve"))
+		l.names.cli = cli;
+	rc = find_target(&l, p->args.v[0], &path);
+	if (rc == 0)
+		rc = stream_on(&l, p, path, "");
+	return end(&l, rc);
+}
+
+/* Finds a container. Its lines are printed without a prefix. */
+static int
+find_container(struct logs *l, const char *ref, const char **ret_path)
+{
+	const char *path = arena_printf(&l->cli->arena, "/containers/%s",
+					cli_escape(l->cli, ref));
+	json_t *tree = NULL;
+	int rc = cli_get(l->cli, arena_printf(&l->cli->arena, "%s/json", path),
+			 &tree, l->e);
+
+	if (rc != 0)
+		return rc;
+	l->raw = true;
+	l->tty = tree_bool(tree, "Config.Tty");
+	json_decref(tree);
+	*ret_path = arena_printf(&l->cli->arena, "%s/logs", path);
+	return 0;
+}
+
+int
+cmd_logs(struct cli *cli, const struct parsed *p)
+{
+	const char *path = NULL, *ref = p->args.v[0];
+	struct err e = { 0 };
+	struct logs l = { .cli = cli,
+			  .names = { .cli = cli },
+			  .timestamps = flag_bool(p, "timestamps"),
+			  .details = flag_bool(p, "details"),
+			  .e = &e };
+	int rc = find_container(&l, ref, &path);
+
+	if (rc == -ENOENT) {
+		rc = find_target(&l, ref, &path);
+		if (rc == -ENOENT)
+			err_set(&e, rc,
+				"no such container, service or task: %s", ref);
+	}
+	if (rc == 0)
+		rc = stream_on(&l, p, path, flag_str(p, "until"));
+	return end(&l, rc);
+}

@@ -1,0 +1,247 @@
+/* outcome.c - predicts the outcome of starting a service; see outcome.h. */
+#include "net/cli/service/outcome.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/model/naming.h"
+
+/* Failures with a greater distance are considered unrelated. */
+#define TOGETHER_NS (10 * 60 * NS_PER_S)
+
+static int
+by_place(const struct task *a, const struct task *b)
+{
+	if (a->slot != b->slot)
+		return a->slot < b->slot ? -1 : 1;
+	if (a->slot != 0)
+		return 0;
+	return strcmp(str_or(a->node_id, ""), str_or(b->node_id, ""));
+}
+
+/* Sorts by slot or node, then newest first. */
+static int
+by_place_and_age(const void *x, const void *y)
+{
+	const struct task *a = x, *b = y;
+	int r = by_place(a, b);
+
+	if (r != 0)
+		return r;
+	if (a->head.created_at != b->head.created_at)
+		return a->head.created_at > b->head.created_at ? -1 : 1;
+	return strcmp(str_or(a->head.id, ""), str_or(b->head.id, ""));
+}
+
+/* Returns for example "web.1". */
+static const char *
+name_of(const struct service *s, const struct task *t, struct arena *a)
+{
+	if (t->slot == 0)
+		return arena_printf(a, "%s.%.12s", s->spec.name,
+				    str_or(t->node_id, ""));
+	return arena_printf(a, "%s.%llu", s->spec.name,
+			    (unsigned long long)t->slot);
+}
+
+/* Returns for example "ended with status 2". */
+static const char *
+end_of(const struct task *t, struct arena *a)
+{
+	const struct container_status *c = t->status.container;
+
+	if (t->status.state == TASK_COMPLETE)
+		return "completed";
+	if (c != NULL && c->exit_code != 0)
+		return arena_printf(a, "ended with status %lld",
+				    (long long)c->exit_code);
+	return "failed";
+}
+
+/* Returns details that the exit status does not contain. */
+static const char *
+details_of(const struct task *t, struct arena *a)
+{
+	const struct container_status *c = t->status.container;
+	const char *err = str_or(t->status.err, "");
+	const char *more = strstr(err, "): ");
+
+	if (c != NULL && c->exit_code != 0)
+		err = more != NULL ? more + strlen("): ") : "";
+	return *err == '\0' ? "" : arena_printf(a, ": %s", err);
+}
+
+static bool
+has_failed(const struct task *t)
+{
+	return t->status.state == TASK_FAILED ||
+	       t->status.state == TASK_REJECTED;
+}
+
+/* Logs exist only if the task's program ran. */
+static const char *
+where_to_look(const struct service *s, const struct task *t, struct arena *a)
+{
+	const struct container_status *c = t->status.container;
+
+	return arena_printf(a, "see: swarm service %s %s",
+			    c != NULL && c->exit_code != 0 ? "logs" : "ps",
+			    s->spec.name);
+}
+
+/* The tasks of one slot or node, newest first. */
+struct group {
+	const struct task *v;
+	uint32_t count;
+};
+
+/* Returns whether t ended like the task after it. The tasks of a job are to
+ * complete, those of other services to go on. */
+static bool
+ended_likewise(const struct task *t, const struct task *next)
+{
+	if (next->status.state == TASK_COMPLETE)
+		return t->status.state == TASK_COMPLETE &&
+		       t->job_iteration == NULL;
+	return has_failed(t);
+}
+
+/* Returns how many of the latest tasks failed in a row, or completed. */
+static uint32_t
+ends_in_a_row(const struct group *g)
+{
+	uint32_t n = 0, first = 0;
+
+	if (!task_state_ended(g->v[0].status.state))
+		first = 1; /* its replacement exists already */
+	for (uint32_t i = first; i < g->count; i++, n++)
+		if (!ended_likewise(&g->v[i], &g->v[first]) ||
+		    g->v[first].status.timestamp - g->v[i].status.timestamp >
+			    TOGETHER_NS)
+			break;
+	return n;
+}
+
+/* Returns whether t belongs to a job that gives up after a number of failures.
+ * The job may need all of its attempts. */
+static bool
+has_limit(const struct task *t)
+{
+	const struct restart_policy *r = t->spec.restart;
+
+	return t->job_iteration != NULL && r != NULL && r->max_attempts.set &&
+	       r->max_attempts.v > 0;
+}
+
+/* Returns whether t waits for something that may never come, unlike another
+ * service, which reports its own failures. */
+static bool
+is_stranded(const struct task *t)
+{
+	const char *why = str_or(t->status.err, "");
+
+	return t->status.state <= TASK_PENDING && *why != '\0' &&
+	       (!str_starts(why, "waiting for service ") ||
+		str_ends(why, "does not exist"));
+}
+
+/* Returns why the slot will not reach the desired state, or NULL. */
+static const char *
+look_at(const struct service *s, const struct group *g, struct arena *a,
+	struct outcome *ret)
+{
+	const struct task *t = &g->v[0];
+	const struct task *last = t;
+
+	if (t->status.state == TASK_COMPLETE &&
+	    t->desired_state >= TASK_COMPLETE) {
+		ret->completed++;
+	} else if (task_is_wanted(t)) {
+		if (is_stranded(t) && ret->waiting == NULL)
+			ret->waiting = arena_printf(
+				a,
+				"%s is still pending: %s; see: swarm service "
+				"ps %s",
+				name_of(s, t, a), t->status.err, s->spec.name);
+		if (t->status.state == TASK_RUNNING || has_limit(t) ||
+		    ends_in_a_row(g) < OUTCOME_ENDS_MAX)
+			return NULL;
+		last += !task_state_ended(t->status.state);
+		if (last->status.state == TASK_COMPLETE)
+			return arena_printf(
+				a,
+				"%s completed three times and was started "
+				"again, because the command of a service has "
+				"to go on; see: swarm service logs %s",
+				name_of(s, last, a), s->spec.name);
+		return arena_printf(a, "%s %s three times%s; %s",
+				    name_of(s, t, a), end_of(last, a),
+				    details_of(last, a),
+				    where_to_look(s, last, a));
+	} else if (has_failed(t)) {
+		ret->given_up++;
+		return arena_printf(a,
+				    "%s %s%s, and its restart policy does not "
+				    "replace it; %s",
+				    name_of(s, t, a), end_of(t, a),
+				    details_of(t, a), where_to_look(s, t, a));
+	}
+	return NULL;
+}
+
+/* Returns when the service was changed, if the managers have not reacted yet.
+ */
+static int64_t
+changed_at(const struct service *s)
+{
+	const struct update_status *u = s->update_status;
+
+	if (u == NULL)
+		return s->head.updated_at;
+	return u->completed_at == 0 ? u->started_at : 0;
+}
+
+static bool
+is_old(const struct service *s, const struct group *g)
+{
+	const struct task *ended = &g->v[0];
+
+	if (g->count > 1 && !task_state_ended(ended->status.state))
+		ended++;
+	return ended->head.created_at < changed_at(s);
+}
+
+/* Returns whether the job has to complete, but may not run a task. */
+static bool
+is_suspended(const struct service_spec *s)
+{
+	return mode_of(s) == MODE_REPLICATED_JOB && job_concurrent(s) == 0 &&
+	       job_completions(s) > 0;
+}
+
+void
+outcome_of(const struct service *s, struct task *tasks, uint32_t count,
+	   struct arena *a, struct outcome *ret)
+{
+	*ret = (struct outcome){ 0 };
+	if (is_suspended(&s->spec))
+		ret->failure = arena_printf(a,
+					    "%s runs no task while "
+					    "--max-concurrent is 0",
+					    s->spec.name);
+	qsort(tasks, count, sizeof(*tasks), by_place_and_age);
+	for (uint32_t i = 0; i < count;) {
+		struct group g = { &tasks[i], 1 };
+		const char *why, **ret_why;
+
+		while (i + g.count < count &&
+		       by_place(&tasks[i], &tasks[i + g.count]) == 0)
+			g.count++;
+		why = look_at(s, &g, a, ret);
+		ret_why = is_old(s, &g) ? &ret->old_failure : &ret->failure;
+		if (*ret_why == NULL)
+			*ret_why = why;
+		i += g.count;
+	}
+}

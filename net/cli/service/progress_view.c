@@ -1,0 +1,257 @@
+/* progress_view.c - judges how far a service is; see progress_view.h. */
+#include "net/cli/service/progress_view.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/model/naming.h"
+
+/* Time for a node to get room, in addition to the time old tasks have to
+ * stop. */
+#define PLACE_WAIT_NS (60 * NS_PER_S)
+
+/* Time for the managers to begin an update. */
+#define BEGIN_WAIT_NS (5 * NS_PER_S)
+
+static struct progress_bar *
+bar_of(struct progress_view *v, const struct task *t)
+{
+	for (uint32_t i = 0; i < v->bar_count; i++) {
+		struct progress_bar *b = &v->bars[i];
+
+		if (b->slot == t->slot &&
+		    (t->slot != 0 || str_eq(b->node_id, t->node_id)))
+			return b;
+	}
+	v->bars[v->bar_count] =
+		(struct progress_bar){ .slot = t->slot, .node_id = t->node_id };
+	return &v->bars[v->bar_count++];
+}
+
+static int
+by_slot(const void *x, const void *y)
+{
+	const struct progress_bar *a = x, *b = y;
+
+	if (a->slot != b->slot)
+		return a->slot < b->slot ? -1 : 1;
+	return strcmp(str_or(a->node_id, ""), str_or(b->node_id, ""));
+}
+
+/*
+ * During an update, the updater decides how to react to failures, unless its
+ * failure action is "continue".
+ */
+static bool
+updater_decides(const struct service *s)
+{
+	int state = s->update_status != NULL ? s->update_status->state : 0;
+	const struct update_config *u = state == UPDATE_ROLLBACK_STARTED
+						? s->spec.rollback
+						: s->spec.update;
+
+	return (state == UPDATE_UPDATING || state == UPDATE_ROLLBACK_STARTED) &&
+	       (u == NULL || u->failure_action != FAILURE_CONTINUE);
+}
+
+static bool
+is_updating(const struct progress_view *v)
+{
+	return v->update_state == UPDATE_UPDATING ||
+	       v->update_state == UPDATE_ROLLBACK_STARTED;
+}
+
+static void
+look_at_update(const struct service *s, struct progress_view *v)
+{
+	if (s->update_status == NULL)
+		return;
+	v->update_state = s->update_status->state;
+	v->update_message = s->update_status->message;
+	/* After a manual rollback there is a previous spec; after an automatic
+	 * one there is none. */
+	v->undone = v->update_state == UPDATE_ROLLBACK_COMPLETED &&
+		    s->previous_spec == NULL;
+}
+
+static uint64_t
+wanted_of(const struct service *s, const struct progress_view *v)
+{
+	if (v->is_per_node)
+		return v->bar_count + v->outcome.completed +
+		       v->outcome.given_up;
+	return v->is_job ? job_completions(&s->spec)
+			 : service_replicas(&s->spec);
+}
+
+/*
+ * A global service needs a task on each node that has one: the orchestrator
+ * chooses the nodes and creates all tasks at once.
+ */
+void
+progress_look(const struct service *s, struct task_list *tasks, struct arena *a,
+	      struct progress_view *v)
+{
+	const struct update_config *u = s->spec.update;
+
+	*v = (struct progress_view){ .name = s->spec.name,
+				     .is_per_node = mode_is_per_node(
+					     mode_of(&s->spec)),
+				     .is_job = mode_is_job(mode_of(&s->spec)) };
+	v->monitor_ns = v->is_job ? 0 : 5 * NS_PER_S;
+	if (u != NULL && u->monitor_ns > 0)
+		v->monitor_ns = u->monitor_ns;
+	v->place_wait_ns = PLACE_WAIT_NS + stop_grace_ns(&s->spec.task);
+	look_at_update(s, v);
+	v->bars = arena_array(a, tasks->count, sizeof(*v->bars));
+	for (uint32_t i = 0; i < tasks->count; i++) {
+		struct task *t = &tasks->v[i];
+		struct progress_bar *b;
+
+		/* For Docker's clients, the slots of jobs are counted from 0
+		 * here. */
+		t->slot += v->is_job && !v->is_per_node;
+		if (!task_is_wanted(t) ||
+		    (v->is_job && t->status.state == TASK_COMPLETE))
+			continue;
+		b = bar_of(v, t);
+		if (t->head.version.index < b->version)
+			continue;
+		b->version = t->head.version.index;
+		b->state = t->status.state;
+		b->running = t->status.state == TASK_RUNNING &&
+			     t->desired_state == TASK_RUNNING;
+		b->err = t->status.err;
+	}
+	qsort(v->bars, v->bar_count, sizeof(*v->bars), by_slot);
+	for (uint32_t i = 0; i < v->bar_count; i++)
+		v->running += v->bars[i].running;
+	outcome_of(s, tasks->v, tasks->count, a, &v->outcome);
+	if (updater_decides(s))
+		v->outcome.failure = NULL;
+	if (is_updating(v))
+		v->outcome.old_failure = NULL;
+	if (v->is_job)
+		v->running = 0;
+	v->running += v->outcome.completed;
+	v->wanted = wanted_of(s, v);
+}
+
+bool
+progress_is_partial(const struct progress_view *v)
+{
+	return v->is_per_node && v->update_state != 0 &&
+	       v->update_state != UPDATE_COMPLETED &&
+	       v->update_state != UPDATE_ROLLBACK_COMPLETED;
+}
+
+void
+progress_add_outdated(const struct task_list *tasks, struct arena *a,
+		      struct progress_view *v)
+{
+	struct progress_view all = {
+		.bars = arena_array(a, tasks->count, sizeof(*all.bars)),
+	};
+
+	for (uint32_t i = 0; i < tasks->count; i++)
+		if (task_is_wanted(&tasks->v[i]))
+			(void)bar_of(&all, &tasks->v[i]);
+	if (all.bar_count > v->wanted)
+		v->wanted = all.bar_count;
+}
+
+static bool
+converged(const struct progress_view *v)
+{
+	return v->running == v->wanted &&
+	       v->bar_count + v->outcome.completed == v->wanted &&
+	       (v->wanted > 0 || !v->is_per_node) && !is_updating(v);
+}
+
+static const char *
+failed_update(const struct progress_view *v)
+{
+	if (v->update_state == UPDATE_PAUSED)
+		return "service update paused";
+	if (v->update_state == UPDATE_ROLLBACK_PAUSED)
+		return "service rollback paused";
+	return v->undone ? "service update failed" : NULL;
+}
+
+/* Returns whether a task has waited too long for a node. Starts counting again
+ * whenever another task of the service starts to run. */
+static bool
+is_stuck(struct progress_clock *c, const struct progress_view *v, int64_t now)
+{
+	bool waits = v->outcome.waiting != NULL ||
+		     (v->is_per_node && v->wanted == 0);
+
+	if (!waits || c->stuck_since == 0 || v->running > c->running) {
+		c->stuck_since = waits ? now : 0;
+		c->running = v->running;
+	}
+	return waits && now - c->stuck_since >= v->place_wait_ns;
+}
+
+/* Returns whether the tasks that ended before the latest change stay as they
+ * are. */
+static bool
+is_given_up(struct progress_clock *c, const struct progress_view *v,
+	    int64_t now)
+{
+	if (v->outcome.old_failure == NULL)
+		c->old_since = 0;
+	else if (c->old_since == 0)
+		c->old_since = now;
+	return c->old_since != 0 && now - c->old_since >= BEGIN_WAIT_NS;
+}
+
+/* Returns why waiting is pointless, or NULL if it is not. */
+static const char *
+hopeless(struct progress_clock *c, const struct progress_view *v, int64_t now,
+	 struct arena *a)
+{
+	const char *failed = failed_update(v);
+
+	if (failed != NULL)
+		return arena_printf(a, "%s: %s", failed,
+				    str_or(v->update_message, ""));
+	if (v->outcome.failure != NULL)
+		return v->outcome.failure;
+	if (is_given_up(c, v, now))
+		return v->outcome.old_failure;
+	if (is_stuck(c, v, now))
+		return str_or(v->outcome.waiting,
+			      "no node is suitable for the service");
+	return NULL;
+}
+
+enum progress_state
+progress_judge(struct progress_clock *c, const struct progress_view *v,
+	       int64_t now, struct arena *a, const char **ret_text,
+	       const char **ret_why)
+{
+	int64_t left;
+
+	if (!converged(v))
+		c->stable_since = 0;
+	else if (c->stable_since == 0)
+		c->stable_since = now;
+	left = v->monitor_ns - (now - c->stable_since);
+	*ret_text = v->is_per_node && v->wanted == 0
+			    ? "waiting for a suitable node"
+		    : v->is_job ? "waiting for tasks to complete"
+				: "waiting for tasks to run";
+	if (c->stable_since != 0)
+		*ret_text = arena_printf(a,
+					 "waiting %lld seconds to verify that "
+					 "tasks are stable",
+					 (long long)(left + NS_PER_S - 1) /
+						 (long long)NS_PER_S);
+	*ret_why = hopeless(c, v, now, a);
+	if (*ret_why != NULL)
+		return PROGRESS_FAILED;
+	return c->stable_since != 0 && left <= 0 ? PROGRESS_DONE
+						 : PROGRESS_WAITS;
+}

@@ -1,0 +1,505 @@
+/* update.c - "service update": changes the spec of a service. */
+#include <errno.h>
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "net/cli/service/secrets.h"
+#include "net/cli/service/progress.h"
+#include "net/cli/service/edit.h"
+#include "net/cli/service/image.h"
+#include "net/cli/service/network.h"
+#include "net/cli/service/text.h"
+
+/* ---- lists of strings ------------------------------------------------ */
+
+/* Applies --NAME-rm, then --NAME-add. */
+static void
+update_list(const struct parsed *p, const char *name, struct strings *list,
+	    struct arena *a)
+{
+	const struct strings *rm = flag_list(p, arena_printf(a, "%s-rm", name));
+	const struct strings *add =
+		flag_list(p, arena_printf(a, "%s-add", name));
+
+	for (uint32_t i = 0; i < rm->count; i++)
+		strings_remove(list, rm->v[i]);
+	for (uint32_t i = 0; i < add->count; i++)
+		strings_add(list, a, add->v[i]);
+}
+
+void
+edit_pairs_of(const struct parsed *p, const char *name, struct kvs *m,
+	      struct arena *a)
+{
+	const struct strings *rm = flag_list(p, arena_printf(a, "%s-rm", name));
+	const struct strings *add =
+		flag_list(p, arena_printf(a, "%s-add", name));
+
+	for (uint32_t i = 0; i < rm->count; i++)
+		*m = kvs_with(m, a, rm->v[i], NULL);
+	for (uint32_t i = 0; i < add->count; i++) {
+		size_t len = strcspn(add->v[i], "=");
+
+		*m = kvs_with(m, a, arena_strndup(a, add->v[i], len),
+			      add->v[i][len] == '=' ? add->v[i] + len + 1 : "");
+	}
+}
+
+static int
+update_env(const struct parsed *p, struct strings *env, struct arena *a,
+	   struct err *e)
+{
+	const struct strings *rm = flag_list(p, "env-rm");
+	struct strings kept = { arena_array(a, env->count, sizeof(char *)), 0 };
+	static const struct strings none;
+
+	for (uint32_t i = 0; i < env->count; i++) {
+		size_t len = strcspn(env->v[i], "=");
+		char *key = arena_strndup(a, env->v[i], len);
+
+		if (!strings_has(rm, key))
+			kept.v[kept.count++] = env->v[i];
+	}
+	*env = kept;
+	return env_read(&none, flag_list(p, "env-add"), a, env, e);
+}
+
+/* ---- lists of records ------------------------------------------------ */
+
+/* Appends an item to a LIST_OF, which is copied to the arena. */
+#define LIST_ADD(list, a, item)                                                \
+	do {                                                                   \
+		void *grown_ =                                                 \
+			arena_array(a, (list)->count + 1, sizeof(*(list)->v)); \
+		if ((list)->count > 0)                                         \
+			memcpy(grown_, (list)->v,                              \
+			       (list)->count * sizeof(*(list)->v));            \
+		(list)->v = grown_;                                            \
+		(list)->v[(list)->count++] = (item);                           \
+	} while (0)
+#define LIST_REMOVE(list, i)                                                   \
+	do {                                                                   \
+		memmove(&(list)->v[i], &(list)->v[(i) + 1],                    \
+			((list)->count - (i)-1) * sizeof(*(list)->v));         \
+		(list)->count--;                                               \
+	} while (0)
+
+static void
+mount_remove(struct container_spec *c, const char *target)
+{
+	for (uint32_t i = 0; i < c->mounts.count; i++)
+		if (str_eq(c->mounts.v[i].target, target)) {
+			LIST_REMOVE(&c->mounts, i);
+			return;
+		}
+}
+
+static int
+update_mounts(const struct parsed *p, struct container_spec *c, struct arena *a,
+	      struct err *e)
+{
+	const struct strings *rm = flag_list(p, "mount-rm");
+	const struct strings *add = flag_list(p, "mount-add");
+	struct mount m;
+
+	for (uint32_t i = 0; i < rm->count; i++)
+		mount_remove(c, rm->v[i]);
+	for (uint32_t i = 0; i < add->count; i++) {
+		if (text_to_mount(add->v[i], a, &m, e) < 0)
+			return -EINVAL;
+		mount_remove(c, m.target);
+		LIST_ADD(&c->mounts, a, m);
+	}
+	return 0;
+}
+
+static void
+ulimit_remove(struct container_spec *c, const char *name)
+{
+	for (uint32_t i = 0; i < c->ulimits.count; i++)
+		if (str_eq(c->ulimits.v[i].name, name)) {
+			LIST_REMOVE(&c->ulimits, i);
+			return;
+		}
+}
+
+int
+edit_ulimit(struct container_spec *c, const char *text, struct arena *a,
+	    struct err *e)
+{
+	struct ulimit u;
+
+	if (text_to_ulimit(text, a, &u, e) < 0)
+		return -EINVAL;
+	ulimit_remove(c, u.name);
+	LIST_ADD(&c->ulimits, a, u);
+	return 0;
+}
+
+static int
+update_ulimits(const struct parsed *p, struct container_spec *c,
+	       struct arena *a, struct err *e)
+{
+	const struct strings *rm = flag_list(p, "ulimit-rm");
+	const struct strings *add = flag_list(p, "ulimit-add");
+
+	for (uint32_t i = 0; i < rm->count; i++)
+		ulimit_remove(c, rm->v[i]);
+	for (uint32_t i = 0; i < add->count; i++)
+		if (edit_ulimit(c, add->v[i], a, e) < 0)
+			return -EINVAL;
+	return 0;
+}
+
+static int
+mode_of(const struct port_config *p)
+{
+	return p->publish_mode ? p->publish_mode : PUBLISH_INGRESS;
+}
+
+static int
+protocol_of(const struct port_config *p)
+{
+	return p->protocol ? p->protocol : PROTO_TCP;
+}
+
+static bool
+same_target(const struct port_config *a, const struct port_config *b)
+{
+	return a->target_port == b->target_port &&
+	       protocol_of(a) == protocol_of(b);
+}
+
+/* Removes ports from ep. "80" means every published port with target 80;
+ * "8402:80" means only that one. */
+static bool
+port_remove(struct endpoint_spec *ep, const struct port_config *gone, int mode)
+{
+	uint64_t published = gone->published_port;
+	bool found = false;
+
+	for (uint32_t i = 0; i < ep->ports.count;) {
+		if (same_target(&ep->ports.v[i], gone) &&
+		    (published == 0 ||
+		     published == ep->ports.v[i].published_port) &&
+		    mode_of(&ep->ports.v[i]) == mode) {
+			LIST_REMOVE(&ep->ports, i);
+			found = true;
+		} else {
+			i++;
+		}
+	}
+	return found;
+}
+
+/* The short form cannot specify the mode, so it also removes ports published on
+ * the hosts. */
+static int
+remove_ports(struct endpoint_spec *ep, const char *text, struct arena *a,
+	     struct err *e)
+{
+	bool is_long = strchr(text, '=') != NULL;
+	struct ports ports;
+
+	if (text_to_ports(text, a, &ports, e) < 0)
+		return -EINVAL;
+	for (uint32_t i = 0; i < ports.count; i++)
+		if (!port_remove(ep, &ports.v[i], mode_of(&ports.v[i])) &&
+		    !is_long)
+			(void)port_remove(ep, &ports.v[i], PUBLISH_HOST);
+	return 0;
+}
+
+static bool
+has_port(const struct endpoint_spec *ep, const struct port_config *p)
+{
+	for (uint32_t i = 0; i < ep->ports.count; i++)
+		if (same_target(&ep->ports.v[i], p) &&
+		    mode_of(&ep->ports.v[i]) == mode_of(p) &&
+		    ep->ports.v[i].published_port == p->published_port)
+			return true;
+	return false;
+}
+
+static int
+add_ports(struct endpoint_spec *ep, const char *text, struct arena *a,
+	  struct err *e)
+{
+	struct ports ports;
+
+	if (text_to_ports(text, a, &ports, e) < 0)
+		return -EINVAL;
+	for (uint32_t i = 0; i < ports.count; i++)
+		if (!has_port(ep, &ports.v[i]))
+			LIST_ADD(&ep->ports, a, ports.v[i]);
+	return 0;
+}
+
+static int
+update_ports(const struct parsed *p, struct service_spec *s, struct arena *a,
+	     struct err *e)
+{
+	const struct strings *rm = flag_list(p, "publish-rm");
+	const struct strings *add = flag_list(p, "publish-add");
+	int r = 0;
+
+	if (rm->count + add->count == 0)
+		return 0;
+	if (s->endpoint == NULL)
+		s->endpoint = arena_alloc(a, sizeof(*s->endpoint));
+	for (uint32_t i = 0; r == 0 && i < rm->count; i++)
+		r = remove_ports(s->endpoint, rm->v[i], a, e);
+	for (uint32_t i = 0; r == 0 && i < add->count; i++)
+		r = add_ports(s->endpoint, add->v[i], a, e);
+	return r;
+}
+
+/* Removes all addresses of a name. Rows have the form "ADDRESS NAME...". */
+static void
+host_remove(struct strings *hosts, const char *name)
+{
+	size_t len = strlen(name);
+	uint32_t kept = 0;
+
+	for (uint32_t i = 0; i < hosts->count; i++) {
+		const char *at = strchr(hosts->v[i], ' ');
+		bool has = false;
+
+		while (at != NULL && !has) {
+			at += strspn(at, " ");
+			has = strcspn(at, " ") == len &&
+			      memcmp(at, name, len) == 0;
+			at = strchr(at, ' ');
+		}
+		if (!has)
+			hosts->v[kept++] = hosts->v[i];
+	}
+	hosts->count = kept;
+}
+
+static int
+update_hosts(const struct parsed *p, struct container_spec *c, struct arena *a,
+	     struct err *e)
+{
+	const struct strings *rm = flag_list(p, "host-rm");
+	const struct strings *add = flag_list(p, "host-add");
+	const char *row;
+
+	for (uint32_t i = 0; i < rm->count; i++) {
+		if (strpbrk(rm->v[i], ":=") == NULL) {
+			host_remove(&c->hosts, rm->v[i]);
+			continue;
+		}
+		if (text_to_host(rm->v[i], a, &row, e) < 0)
+			return -EINVAL;
+		strings_remove(&c->hosts, row);
+	}
+	for (uint32_t i = 0; i < add->count; i++) {
+		if (text_to_host(add->v[i], a, &row, e) < 0)
+			return -EINVAL;
+		strings_add(&c->hosts, a, row);
+	}
+	return 0;
+}
+
+static void
+update_dns(const struct parsed *p, struct container_spec *c, struct arena *a)
+{
+	struct dns_config d = { 0 };
+
+	if (c->dns != NULL)
+		d = *c->dns;
+	update_list(p, "dns", &d.nameservers, a);
+	update_list(p, "dns-option", &d.options, a);
+	update_list(p, "dns-search", &d.search, a);
+	if (c->dns != NULL ||
+	    d.nameservers.count + d.options.count + d.search.count > 0)
+		c->dns = arena_dup(a, &d, sizeof(d));
+}
+
+static void
+preference_remove(struct placement *to, const struct preference *gone)
+{
+	for (uint32_t i = 0; i < to->preferences.count;) {
+		const struct spread *s = to->preferences.v[i].spread;
+
+		if (s != NULL &&
+		    str_eq(s->descriptor, gone->spread->descriptor))
+			LIST_REMOVE(&to->preferences, i);
+		else
+			i++;
+	}
+}
+
+static int
+update_preferences(const struct parsed *p, struct placement *to,
+		   struct arena *a, struct err *e)
+{
+	const struct strings *rm = flag_list(p, "placement-pref-rm");
+	const struct strings *add = flag_list(p, "placement-pref-add");
+	struct preference pref;
+
+	for (uint32_t i = 0; i < rm->count; i++) {
+		if (text_to_preference(rm->v[i], a, &pref, e) < 0)
+			return -EINVAL;
+		preference_remove(to, &pref);
+	}
+	for (uint32_t i = 0; i < add->count; i++) {
+		if (text_to_preference(add->v[i], a, &pref, e) < 0)
+			return -EINVAL;
+		LIST_ADD(&to->preferences, a, pref);
+	}
+	return 0;
+}
+
+static int
+update_placement(const struct parsed *p, struct task_spec *t, struct arena *a,
+		 struct err *e)
+{
+	if (!flag_given(p, "constraint-add") &&
+	    !flag_given(p, "constraint-rm") &&
+	    !flag_given(p, "placement-pref-add") &&
+	    !flag_given(p, "placement-pref-rm"))
+		return 0;
+	if (t->placement == NULL)
+		t->placement = arena_alloc(a, sizeof(*t->placement));
+	update_list(p, "constraint", &t->placement->constraints, a);
+	return update_preferences(p, t->placement, a, e);
+}
+
+int
+edit_update(const struct parsed *p, struct service_spec *s, struct arena *a,
+	    struct err *e)
+{
+	struct container_spec *c = container_of_spec(s, a);
+
+	if (flag_given(p, "image"))
+		c->image = image_with_tag(flag_str(p, "image"), a);
+	if (flag_given(p, "args") &&
+	    text_to_words(flag_str(p, "args"), a, &c->args, e) < 0)
+		return -EINVAL;
+	if (flag_bool(p, "force"))
+		s->task.force_update++;
+	edit_pairs_of(p, "label", &s->labels, a);
+	edit_pairs_of(p, "container-label", &c->labels, a);
+	edit_pairs_of(p, "sysctl", &c->sysctls, a);
+	update_list(p, "group", &c->groups, a);
+	update_dns(p, c, a);
+	content_update(p, c, a);
+	if (update_env(p, &c->env, a, e) < 0 || update_mounts(p, c, a, e) < 0 ||
+	    update_ulimits(p, c, a, e) < 0 || update_hosts(p, c, a, e) < 0 ||
+	    update_ports(p, s, a, e) < 0 ||
+	    update_placement(p, &s->task, a, e) < 0 ||
+	    update_generic(p, &s->task, a, e) < 0)
+		return -EINVAL;
+	return edit_common(p, s, a, e);
+}
+
+/* ---- the command ----------------------------------------------------- */
+
+static int
+read_service(struct cli *cli, const char *ref, struct service *ret,
+	     struct err *e)
+{
+	const char *path =
+		arena_printf(&cli->arena, "/services/%s", cli_escape(cli, ref));
+	struct buf body = { 0 };
+	int r = cli_ask(cli, "GET", path, NULL, &body, e);
+
+	if (r == 0)
+		r = model_json_read(&service_type, body.p, body.len,
+				    &cli->arena, ret, e);
+	buf_fini(&body);
+	return r;
+}
+
+static int
+post_update(struct cli *cli, const struct parsed *p, const struct service *s,
+	    const char *query, struct err *e)
+{
+	const char *path = arena_printf(
+		&cli->arena, "/services/%s/update?version=%" PRIu64 "%s",
+		s->head.id, s->head.version.index, query);
+	struct buf answer = { 0 };
+	json_t *root = NULL;
+	int r = service_send(cli, p, path, &s->spec, &answer, e);
+
+	if (r == 0)
+		root = json_loadb(answer.p, answer.len, 0, NULL);
+	service_put_warnings(cli, root);
+	json_decref(root);
+	buf_fini(&answer);
+	return r;
+}
+
+/* --rollback can be combined with --detach and --quiet only. */
+static int
+check_alone(const struct parsed *p, struct err *e)
+{
+	for (size_t i = 0; i < *p->command->flag_count; i++) {
+		const char *name = p->command->flags[i].name;
+
+		if (p->flags[i].given && !str_eq(name, "rollback") &&
+		    !str_eq(name, "detach") && !str_eq(name, "quiet"))
+			return err_set(e, -EINVAL,
+				       "other flags may not be combined with "
+				       "--rollback");
+	}
+	return 0;
+}
+
+bool
+edit_lost_race(const struct err *e)
+{
+	return strstr(e->msg, "update out of sequence") != NULL;
+}
+
+static int
+update_once(struct cli *cli, const struct parsed *p, struct service *s,
+	    struct err *e)
+{
+	int r;
+
+	*s = (struct service){ 0 };
+	r = read_service(cli, p->args.v[0], s, e);
+	if (r == 0 && flag_bool(p, "rollback"))
+		return post_update(cli, p, s, "&rollback=previous", e);
+	if (r == 0)
+		r = edit_update(p, &s->spec, &cli->arena, e);
+	if (r == 0)
+		r = edit_check(cli, p, &s->spec.task, e);
+	if (r == 0)
+		r = service_network_update(cli, p, &s->spec.task, e);
+	if (r == 0)
+		service_image_resolve(cli, p, flag_given(p, "image"),
+				      &s->spec.task);
+	return r == 0 ? post_update(cli, p, s, "", e) : r;
+}
+
+int
+cmd_service_update(struct cli *cli, const struct parsed *p)
+{
+	bool rollback = flag_bool(p, "rollback");
+	struct service s = { 0 };
+	struct err e;
+	int r = rollback ? check_alone(p, &e) : 0;
+
+	if (r == 0)
+		r = update_once(cli, p, &s, &e);
+	for (int i = 1;
+	     r < 0 && !rollback && i < EDIT_TRIES_MAX && edit_lost_race(&e);
+	     i++)
+		r = update_once(cli, p, &s, &e);
+	if (r < 0)
+		return cli_fail_err(cli, &e);
+	fprintf(cli->out, "%s\n", cli_clean(&cli->arena, p->args.v[0]));
+	if (flag_bool(p, "detach"))
+		return CLI_OK;
+	(void)fflush(cli->out);
+	return progress_wait(cli, s.head.id,
+			     flag_bool(p, "quiet") ? PROGRESS_QUIET
+						   : PROGRESS_SHOW);
+}

@@ -1,0 +1,315 @@
+/* deploy.c - swarm stack deploy, diff, config. */
+#include <errno.h>
+#include <string.h>
+
+#include "core/base/mem.h"
+#include "core/base/str.h"
+#include "core/model/naming.h"
+#include "net/cli/image/credentials.h"
+#include "net/cli/format.h"
+#include "net/cli/stack/stack.h"
+
+/* ---- the request ----------------------------------------------------- */
+
+/* Adds the user's login for the registry of each image. */
+static void
+add_logins(struct stack *s, struct arena *a)
+{
+	for (uint32_t i = 0; i < s->services.count; i++) {
+		struct stack_service *it = &s->services.v[i];
+		struct image_ref ref;
+		struct err ignored;
+
+		if (image_ref_parse(str_or(it->spec.task.container->image, ""),
+				    a, &ref, &ignored) == 0)
+			it->registry_auth = credentials_for(ref.domain, a);
+	}
+}
+
+static int
+send_stack(struct cli *cli, const struct parsed *p, const struct stack *s,
+	   bool dry_run, struct buf *ret_body, struct err *e)
+{
+	const char *path = arena_printf(&cli->arena, "/stacks/%s/deploy",
+					cli_escape(cli, s->name));
+	struct buf body = { 0 };
+	int r;
+
+	path = cli_path(cli, path, "dry-run", dry_run ? "true" : NULL, "prune",
+			flag_bool(p, "prune") ? "true" : NULL, NULL);
+	model_json_write(&stack_type, s, &body);
+	r = cli_ask(cli, "POST", path, buf_cstr(&body), ret_body, e);
+	mem_wipe(body.p, body.len); /* contains the secrets */
+	buf_fini(&body);
+	return r;
+}
+
+/* Names the places in the files if the daemon refused objects of the stack. */
+static void
+locate(const struct doc *d, const char *stack, const struct buf *body,
+       struct err *e)
+{
+	json_t *tree =
+		json_loadb(body->len > 0 ? body->p : "", body->len, 0, NULL);
+	const char *why = json_string_value(json_object_get(tree, "message"));
+
+	if (why != NULL)
+		(void)compose_locate(d, stack, why, e); /* or e stays */
+	json_decref(tree);
+}
+
+/* Sends what the compose files say. *ret_name and the answer are in the cli's
+ * arena. */
+static int
+deploy(struct cli *cli, const struct parsed *p, bool dry_run,
+       const char **ret_name, struct buf *ret_body, struct err *e)
+{
+	struct stack s = { 0 };
+	struct arena a;
+	struct doc *doc;
+	int r;
+
+	arena_init(&a);
+	r = stack_read(cli, p, &a, &doc, &s, e);
+	if (r == 0)
+		r = stack_check_name(s.name, e);
+	if (r == 0)
+		r = stack_pin_images(cli, p, &s, &a, e);
+	if (r == 0 && flag_bool(p, "with-registry-auth"))
+		add_logins(&s, &a);
+	if (r == 0) {
+		r = send_stack(cli, p, &s, dry_run, ret_body, e);
+		if (r < 0)
+			locate(doc, s.name, ret_body, e);
+	}
+	*ret_name = arena_strdup(&cli->arena, str_or(s.name, ""));
+	arena_wipe(&a);
+	return r;
+}
+
+/* ---- output ---------------------------------------------------------- */
+
+static bool
+is_changed(const struct stack_answer *answer)
+{
+	for (uint32_t i = 0; i < answer->changes.count; i++)
+		if (answer->changes.v[i].action != STACK_UNCHANGED)
+			return true;
+	return false;
+}
+
+/* Returns for example ": shop_web.1, shop_web.2". */
+static const char *
+names_text(const struct stack_change *c, struct arena *a)
+{
+	const char *ret = "";
+
+	for (uint32_t i = 0; i < c->replaced.count; i++)
+		ret = arena_printf(a, "%s%s%s", ret, i == 0 ? ": " : ", ",
+				   c->replaced.v[i]);
+	return c->replaced.count > 0 && c->replaced.count < c->tasks
+		       ? arena_printf(a, "%s, ...", ret)
+		       : ret;
+}
+
+/* Returns for example "2 tasks are replaced: shop_web.1, shop_web.2". */
+static const char *
+tasks_text(const struct stack_change *c, struct arena *a)
+{
+	const char *what = c->action == STACK_REMOVE ? "stopped" : "replaced";
+
+	if (c->tasks == 0)
+		return arena_printf(a, "no task is %s", what);
+	return arena_printf(a, "%llu task%s %s%s", (unsigned long long)c->tasks,
+			    c->tasks == 1 ? " is" : "s are", what,
+			    names_text(c, a));
+}
+
+/* Both values may have the same text: they are cut if they are long, and data
+ * is only counted. */
+static const char *
+values_text(const struct stack_field *f, struct arena *a)
+{
+	const char *from = str_or(f->from, ""), *to = str_or(f->to, "");
+
+	if (*from != '\0' && str_eq(from, to))
+		return arena_printf(a, "%s (the contents differ)", to);
+	return arena_printf(a, "%s -> %s", *from != '\0' ? from : "(none)",
+			    *to != '\0' ? to : "(none)");
+}
+
+/* Prints a line for each field that differs, and one for a service's tasks. */
+static void
+put_fields(struct cli *cli, const struct stack_change *c)
+{
+	struct arena *a = &cli->arena;
+
+	for (uint32_t i = 0; i < c->fields.count; i++) {
+		const struct stack_field *f = &c->fields.v[i];
+		const char *line = arena_printf(a, "%s: %s: %s", c->name,
+						f->path, values_text(f, a));
+
+		fprintf(cli->out, "%s\n", cli_clean(a, line));
+	}
+	if (str_eq(c->type, "service"))
+		fprintf(cli->out, "%s: %s\n", cli_clean(a, c->name),
+			cli_clean(a, tasks_text(c, a)));
+}
+
+static void
+put_difference(struct cli *cli, const struct stack_change *c)
+{
+	struct arena *a = &cli->arena;
+
+	switch ((enum stack_action)c->action) {
+	case STACK_UNCHANGED:
+		return;
+	case STACK_CREATE:
+		fprintf(cli->out, "%s: the %s is created\n",
+			cli_clean(a, c->name), c->type);
+		return;
+	case STACK_REMOVE:
+		fprintf(cli->out, "%s: the %s is removed%s%s\n",
+			cli_clean(a, c->name), c->type,
+			c->tasks > 0 ? ": " : "",
+			c->tasks > 0 ? tasks_text(c, a) : "");
+		return;
+	case STACK_UPDATE:
+		put_fields(cli, c);
+		return;
+	}
+}
+
+/* Says what was done, in the words of Docker's client. */
+static void
+put_done(struct cli *cli, const struct stack_change *c)
+{
+	const char *name = cli_clean(&cli->arena, c->name);
+
+	switch ((enum stack_action)c->action) {
+	case STACK_UNCHANGED:
+		return;
+	case STACK_CREATE:
+		fprintf(cli->out, "Creating %s %s\n", c->type, name);
+		return;
+	case STACK_UPDATE:
+		fprintf(cli->out, "Updating %s %s (id: %s)\n", c->type, name,
+			c->id);
+		return;
+	case STACK_REMOVE:
+		fprintf(cli->out, "Removing %s %s\n", c->type, name);
+		return;
+	}
+}
+
+static void
+fill_list(json_t *o, const char *name)
+{
+	if (json_object_get(o, name) == NULL)
+		(void)json_object_set_new(o, name, json_array());
+}
+
+/* Returns the answer with all lists: the managers omit empty ones, and a
+ * template that names them would fail. */
+static json_t *
+complete_tree(const struct buf *body)
+{
+	json_t *tree = json_loadb(body->p, body->len, 0, NULL);
+	json_t *changes;
+
+	fill_list(tree, "Changes");
+	fill_list(tree, "Warnings");
+	changes = json_object_get(tree, "Changes");
+	for (size_t i = 0; i < json_array_size(changes); i++) {
+		fill_list(json_array_get(changes, i), "Fields");
+		fill_list(json_array_get(changes, i), "Replaced");
+	}
+	return tree;
+}
+
+/* Prints the answer as the flag format wants it, or each change with put(). */
+static int
+put_answer(struct cli *cli, const struct parsed *p, const struct buf *body,
+	   const struct stack_answer *answer,
+	   void (*put)(struct cli *cli, const struct stack_change *c))
+{
+	const char *format = flag_str(p, "format");
+	json_t *tree;
+	int rc;
+
+	for (uint32_t i = 0; i < answer->warnings.count; i++)
+		fprintf(cli->err, "%s\n",
+			cli_clean(&cli->arena, answer->warnings.v[i]));
+	if (*format != '\0') {
+		tree = complete_tree(body);
+		rc = format_value(cli, format, tree);
+		json_decref(tree);
+		return rc;
+	}
+	for (uint32_t i = 0; i < answer->changes.count; i++)
+		put(cli, &answer->changes.v[i]);
+	return CLI_OK;
+}
+
+/* ---- commands -------------------------------------------------------- */
+
+int
+cmd_stack_diff(struct cli *cli, const struct parsed *p)
+{
+	struct stack_answer answer = { 0 };
+	struct buf body = { 0 };
+	const char *name;
+	struct err e = { 0 };
+	int rc = format_check(cli, flag_str(p, "format"));
+
+	if (rc != CLI_OK)
+		return rc;
+	if (deploy(cli, p, true, &name, &body, &e) < 0 ||
+	    stack_read_answer(cli, &body, &answer, &e) < 0)
+		rc = cli_fail_err(cli, &e);
+	else
+		rc = put_answer(cli, p, &body, &answer, put_difference);
+	buf_fini(&body);
+	return rc == CLI_OK && is_changed(&answer) ? CLI_DIFFERS : rc;
+}
+
+int
+cmd_stack_deploy(struct cli *cli, const struct parsed *p)
+{
+	struct stack_answer answer = { 0 };
+	struct buf body = { 0 };
+	const char *name;
+	struct err e = { 0 };
+	int rc = format_check(cli, flag_str(p, "format"));
+
+	if (rc != CLI_OK)
+		return rc;
+	if (flag_bool(p, "dry-run"))
+		return cmd_stack_diff(cli, p);
+	if (deploy(cli, p, false, &name, &body, &e) < 0 ||
+	    stack_read_answer(cli, &body, &answer, &e) < 0)
+		rc = cli_fail_err(cli, &e);
+	else
+		rc = put_answer(cli, p, &body, &answer, put_done);
+	buf_fini(&body);
+	(void)fflush(cli->out);
+	if (rc != CLI_OK || flag_bool(p, "detach"))
+		return rc;
+	return stack_wait(cli, p, name, &answer);
+}
+
+int
+cmd_stack_config(struct cli *cli, const struct parsed *p)
+{
+	struct buf out = { 0 };
+	struct compose_input in;
+	struct doc *doc;
+	struct err e = { 0 };
+
+	if (stack_load(cli, p, &cli->arena, &in, &doc, &e) < 0)
+		return cli_fail_err(cli, &e);
+	compose_print(doc, &out);
+	cli_put(cli->out, buf_cstr(&out));
+	buf_fini(&out);
+	return CLI_OK;
+}

@@ -1,0 +1,414 @@
+/*
+ * wait.c - waits until all services of a stack have converged; see
+ * stack.h. All are watched at once, so the first failure ends the waiting.
+ */
+#include <errno.h>
+#include <signal.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/base/time_text.h"
+#include "net/cli/format.h"
+#include "net/cli/service/progress.h"
+#include "net/cli/service/progress_view.h"
+#include "net/cli/stack/stack.h"
+
+/* How long an error may last, such as a network without a subnet, before it is
+ * shown. */
+#define PASSING_NS NS_PER_S
+/* The progress of a pull is an "error" that changes all the time. */
+#define SAY_AGAIN_NS (10 * NS_PER_S)
+#define ID_SHOWN 12 /* characters, as in ps */
+
+struct service_list {
+	struct service *v;
+	uint32_t count;
+};
+
+struct member {
+	const char *id, *name;
+	bool changed; /* by this deployment */
+	bool undone;  /* an earlier update was rolled back: no failure */
+	struct progress_clock clock;
+	enum progress_state state;
+	uint64_t wanted, running;
+	const char *err;   /* of one of its tasks, or ""; in the step's arena */
+	int64_t err_since; /* 0: there is none */
+	const char *said;  /* the last line about it; in the cli's arena */
+	int64_t said_at;
+};
+
+struct stack_watch {
+	struct cli *cli;
+	const char *services_path, *tasks_path;
+	struct member *v;
+	uint32_t count;
+	int64_t timeout_ns, began; /* timeout_ns 0: none */
+	bool show;
+	int lines;	   /* number of lines on the terminal */
+	struct buf screen; /* their text */
+	int exit_code;
+};
+
+/* ---- requests -------------------------------------------------------- */
+
+static int
+ask(struct stack_watch *w, struct arena *a, struct service_list *services,
+    struct task_list *tasks, struct err *e)
+{
+	struct buf body = { 0 };
+	int r = cli_ask(w->cli, "GET", w->services_path, NULL, &body, e);
+
+	if (r == 0)
+		r = model_json_read_list(&service_type, body.p, body.len, a,
+					 services, e);
+	buf_clear(&body);
+	if (r == 0)
+		r = cli_ask(w->cli, "GET", w->tasks_path, NULL, &body, e);
+	if (r == 0)
+		r = model_json_read_list(&task_type, body.p, body.len, a, tasks,
+					 e);
+	buf_fini(&body);
+	return r;
+}
+
+/* ---- evaluation ------------------------------------------------------ */
+
+static const struct service *
+find_service(const struct service_list *services, const char *id)
+{
+	for (uint32_t i = 0; i < services->count; i++)
+		if (str_eq(services->v[i].head.id, id))
+			return &services->v[i];
+	return NULL;
+}
+
+static struct task_list
+tasks_of(const struct task_list *all, const char *id, struct arena *a)
+{
+	struct task_list ret = { .v = arena_array(a, all->count,
+						  sizeof(*ret.v)) };
+
+	for (uint32_t i = 0; i < all->count; i++)
+		if (str_eq(all->v[i].service_id, id))
+			ret.v[ret.count++] = all->v[i];
+	return ret;
+}
+
+/* Returns whether another service has not converged. */
+static bool
+others_wait(const struct stack_watch *w, const struct member *m)
+{
+	for (uint32_t i = 0; i < w->count; i++)
+		if (&w->v[i] != m && w->v[i].state != PROGRESS_DONE)
+			return true;
+	return false;
+}
+
+static const char *
+first_error(const struct progress_view *v)
+{
+	for (uint32_t i = 0; i < v->bar_count; i++)
+		if (!str_empty(v->bars[i].err))
+			return v->bars[i].err;
+	return "";
+}
+
+/* Returns "shop_web.1", or the task's ID if it is not in the list. */
+static const char *
+name_of(const struct service *s, const struct task_list *tasks, const char *id,
+	size_t len, struct arena *a)
+{
+	for (uint32_t i = 0; i < tasks->count; i++) {
+		const struct task *t = &tasks->v[i];
+
+		if (t->slot != 0 && strlen(t->head.id) == len &&
+		    memcmp(t->head.id, id, len) == 0)
+			return arena_printf(a, "%s.%llu", s->spec.name,
+					    (unsigned long long)t->slot);
+	}
+	return arena_printf(a, "task %.*s", (int)min_u64(len, ID_SHOWN), id);
+}
+
+/* Docker's words for a failed update, which the service keeps, are no sentence.
+ * Returns one, or why. */
+static const char *
+sentence(const struct service *s, const struct task_list *tasks,
+	 const char *why, struct arena *a)
+{
+	static const char before[] = "termination of task ", task[] = "task: ";
+	const char *id = strstr(why, before), *reason, *what;
+	size_t len;
+
+	if (id == NULL || s->update_status == NULL)
+		return why;
+	id += strlen(before);
+	len = strcspn(id, ":");
+	reason = id + len + strspn(id + len, ": ");
+	if (str_starts(reason, task))
+		reason += strlen(task);
+	what = s->update_status->state == UPDATE_PAUSED ? "the update is paused"
+	       : s->update_status->state == UPDATE_ROLLBACK_PAUSED
+		       ? "the rollback is paused"
+		       : "the update was rolled back";
+	return arena_printf(a,
+			    "%s, because %s failed: %s; see: swarm service "
+			    "%s %s",
+			    what, name_of(s, tasks, id, len, a), reason,
+			    str_starts(reason, "non-zero exit") ? "logs" : "ps",
+			    s->spec.name);
+}
+
+/* Returns why the service will not converge, or NULL. */
+static const char *
+judge(struct stack_watch *w, struct member *m, const struct service *s,
+      struct task_list *tasks, struct arena *a)
+{
+	int64_t now = w->cli->clock_ns(w->cli);
+	struct progress_view v;
+	const char *text, *why;
+
+	if (s == NULL)
+		return "the service was removed";
+	progress_look(s, tasks, a, &v);
+	if (m->state == 0 && !m->changed)
+		m->undone = v.undone;
+	v.undone &= !m->undone;
+	if (!m->changed)
+		v.monitor_ns = 0;
+	/* With depends_on, tasks get a node only when the others run. */
+	if (kvs_get(&s->spec.labels, STACK_DEPENDS_LABEL) != NULL &&
+	    others_wait(w, m))
+		v.outcome.waiting = NULL;
+	m->state = progress_judge(&m->clock, &v, now, a, &text, &why);
+	m->wanted = v.wanted;
+	m->running = v.running;
+	m->err = cli_clean(a, first_error(&v));
+	if (str_empty(m->err))
+		m->err_since = 0;
+	else if (m->err_since == 0)
+		m->err_since = now;
+	return why != NULL ? sentence(s, tasks, why, a) : NULL;
+}
+
+/* ---- output ---------------------------------------------------------- */
+
+static const char *
+line_of(const struct member *m, struct arena *a)
+{
+	const char *what = m->running < m->wanted
+				   ? "waiting for tasks to run"
+				   : "waiting for the update to end";
+
+	if (m->state == PROGRESS_DONE)
+		what = "converged";
+	else if (!str_empty(m->err))
+		what = m->err;
+	else if (m->clock.stable_since != 0)
+		what = "verifying that the tasks are stable";
+	return arena_printf(a, "%s: %llu/%llu %s", m->name,
+			    (unsigned long long)m->running,
+			    (unsigned long long)m->wanted, what);
+}
+
+/* Returns whether the service has converged, or its tasks have an error that
+ * does not pass by itself. */
+static bool
+is_worth_a_line(const struct member *m, int64_t now)
+{
+	if (m->state == PROGRESS_DONE)
+		return true;
+	return m->err_since != 0 && now - m->err_since >= PASSING_NS &&
+	       now - m->said_at >= SAY_AGAIN_NS;
+}
+
+/* Without a terminal: prints the lines that are new. */
+static void
+write_plain(struct stack_watch *w, struct arena *a)
+{
+	int64_t now = w->cli->clock_ns(w->cli);
+
+	for (uint32_t i = 0; i < w->count; i++) {
+		struct member *m = &w->v[i];
+		const char *line = line_of(m, a);
+
+		if (!is_worth_a_line(m, now) ||
+		    str_eq(line, str_or(m->said, "")))
+			continue;
+		m->said = arena_strdup(&w->cli->arena, line);
+		m->said_at = now;
+		fprintf(w->cli->out, "%s\n", line);
+	}
+	(void)fflush(w->cli->out);
+}
+
+/* Writes the lines that fit the terminal; first those of services that have not
+ * converged. */
+static int
+compose_screen(const struct stack_watch *w, struct buf *out, struct arena *a)
+{
+	int room = w->cli->height > 3 ? w->cli->height - 2 : 1, lines = 0;
+	size_t width = w->cli->width > 1 ? (size_t)w->cli->width - 1 : 1;
+
+	for (int done = 0; done <= 1; done++)
+		for (uint32_t i = 0; i < w->count && lines < room; i++) {
+			const struct member *m = &w->v[i];
+
+			if ((m->state == PROGRESS_DONE) != done)
+				continue;
+			buf_printf(out, "%s\033[K\n",
+				   text_ellipsis(a, line_of(m, a), width));
+			lines++;
+		}
+	return lines;
+}
+
+/* Redraws the lines if one of them changed. */
+static void
+draw(struct stack_watch *w, struct arena *a)
+{
+	struct buf now = { 0 };
+	int lines = compose_screen(w, &now, a);
+
+	if (!str_eq(buf_cstr(&now), buf_cstr(&w->screen))) {
+		if (w->lines > 0)
+			fprintf(w->cli->out, "\033[%dA", w->lines);
+		fprintf(w->cli->out, "%s\033[J", buf_cstr(&now));
+		(void)fflush(w->cli->out);
+		buf_clear(&w->screen);
+		buf_puts(&w->screen, buf_cstr(&now));
+		w->lines = lines;
+	}
+	buf_fini(&now);
+}
+
+static void
+show(struct stack_watch *w, struct arena *a)
+{
+	if (w->show && w->cli->out_tty)
+		draw(w, a);
+	else if (w->show)
+		write_plain(w, a);
+}
+
+/* ---- watching -------------------------------------------------------- */
+
+/* Returns a service that has not converged, if possible one without enough
+ * tasks; NULL: all have. */
+static const struct member *
+find_open(const struct stack_watch *w)
+{
+	const struct member *ret = NULL;
+
+	for (uint32_t i = 0; i < w->count; i++)
+		if (w->v[i].state != PROGRESS_DONE &&
+		    (ret == NULL || ret->clock.stable_since != 0))
+			ret = &w->v[i];
+	return ret;
+}
+
+/* Returns whether the waiting is over; then prints why, if that is a
+ * failure. */
+static bool
+is_over(struct stack_watch *w, const struct member *failed, const char *why,
+	struct arena *a)
+{
+	const struct member *open = find_open(w);
+	int64_t waited = w->cli->clock_ns(w->cli) - w->began;
+
+	if (failed != NULL) {
+		w->exit_code = cli_fail(
+			w->cli, "%s%s%s",
+			str_starts(why, failed->name) ? "" : failed->name,
+			str_starts(why, failed->name) ? "" : ": ", why);
+		return true;
+	}
+	if (open == NULL)
+		return true;
+	if (w->timeout_ns == 0 || waited < w->timeout_ns)
+		return false;
+	w->exit_code = cli_fail(
+		w->cli, "the stack has not converged within %lld seconds: %s",
+		(long long)(w->timeout_ns / NS_PER_S), line_of(open, a));
+	return true;
+}
+
+static bool
+step(void *ctx, struct arena *a)
+{
+	struct stack_watch *w = ctx;
+	struct service_list services = { 0 };
+	struct task_list all = { 0 };
+	const struct member *failed = NULL;
+	const char *first = NULL;
+	struct err e;
+
+	if (ask(w, a, &services, &all, &e) < 0) {
+		w->exit_code = cli_fail_err(w->cli, &e);
+		return true;
+	}
+	for (uint32_t i = 0; i < w->count; i++) {
+		struct member *m = &w->v[i];
+		struct task_list tasks = tasks_of(&all, m->id, a);
+		const char *why =
+			judge(w, m, find_service(&services, m->id), &tasks, a);
+
+		if (why != NULL && failed == NULL) {
+			failed = m;
+			first = why;
+		}
+	}
+	show(w, a);
+	return is_over(w, failed, first, a);
+}
+
+static void
+choose_members(struct stack_watch *w, const struct stack_answer *answer)
+{
+	struct arena *a = &w->cli->arena;
+
+	w->v = arena_array(a, answer->changes.count, sizeof(*w->v));
+	for (uint32_t i = 0; i < answer->changes.count; i++) {
+		const struct stack_change *c = &answer->changes.v[i];
+
+		if (str_eq(c->type, "service") && c->action != STACK_REMOVE)
+			w->v[w->count++] = (struct member){
+				.id = c->id,
+				.name = cli_clean(a, c->name),
+				.changed = c->action != STACK_UNCHANGED,
+				.err = "",
+			};
+	}
+}
+
+int
+stack_wait(struct cli *cli, const struct parsed *p, const char *name,
+	   const struct stack_answer *answer)
+{
+	const char *current = "_up-to-date=true", *filters = NULL;
+	const struct strings none = { 0 }, only = { &current, 1 };
+	struct stack_watch w = {
+		.cli = cli,
+		.timeout_ns = flag_ns(p, "timeout"),
+		.began = cli->clock_ns(cli),
+		.show = !flag_bool(p, "quiet") && !flag_given(p, "format"),
+	};
+	struct err e;
+
+	choose_members(&w, answer);
+	if (cli_filters(cli, stack_filters(cli, &none, name), &filters, &e) < 0)
+		return cli_fail_err(cli, &e);
+	w.services_path = cli_path(cli, "/services", "filters", filters, NULL);
+	if (cli_filters(cli, stack_filters(cli, &only, name), &filters, &e) < 0)
+		return cli_fail_err(cli, &e);
+	w.tasks_path = cli_path(cli, "/tasks", "filters", filters, NULL);
+	if (w.count > 0 && !progress_poll(step, &w)) {
+		fprintf(cli->out,
+			"Operation continuing in background.\n"
+			"Use `swarm stack ps %s` to check progress.\n",
+			cli_clean(&cli->arena, name));
+		w.exit_code = 128 + SIGINT;
+	}
+	buf_fini(&w.screen);
+	return w.exit_code;
+}

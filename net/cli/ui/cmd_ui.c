@@ -1,0 +1,223 @@
+/* cmd_ui.c - swarm ui: listens for the user's browser; see ui.h. */
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/random.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "core/base/check.h"
+#include "core/base/str.h"
+#include "net/cli/ui/ui.h"
+#include "net/socket/listen.h"
+
+#define TOKEN_BYTES 16
+#define VISITS_MAX 100 /* connections; a browser has up to 6 */
+#define LINGER_S 2
+#define PUBLIC_PORT 8080
+
+struct ui {
+	struct cli *cli;
+	int fd;
+	bool is_public; /* everybody may read */
+	uint16_t port;
+	char token[2 * TOKEN_BYTES + 1];
+	int visits; /* processes */
+	/* Every user of this computer can read the address in the arguments of
+	 * the browser that we started, so only our user may come. */
+	bool only_own;
+};
+
+static int
+make_token(struct ui *ui, struct err *e)
+{
+	uint8_t random[TOKEN_BYTES];
+
+	if (getrandom(random, sizeof(random), 0) != sizeof(random))
+		return err_set(e, -EIO,
+			       "Cannot get random bytes from the kernel: %s.",
+			       strerror(errno));
+	for (size_t i = 0; i < sizeof(random); i++)
+		(void)snprintf(ui->token + 2 * i, 3, "%02x", random[i]);
+	return 0;
+}
+
+static int
+listen_here(struct ui *ui, struct err *e)
+{
+	struct sockaddr_in sa = { 0 };
+	socklen_t len = sizeof(sa);
+	struct ip ip;
+
+	check(ip_parse(ui->is_public ? "::" : "127.0.0.1", &ip));
+	ui->fd = listen_at(&ip, ui->port, VISITS_MAX);
+	if (ui->fd < 0)
+		return err_set(e, ui->fd, "Cannot listen on port %u: %s.",
+			       ui->port, strerror(-ui->fd));
+	(void)fcntl(ui->fd, F_SETFL, 0); /* accept4() waits */
+	if (!ui->is_public &&
+	    getsockname(ui->fd, (struct sockaddr *)&sa, &len) == 0)
+		ui->port = ntohs(sa.sin_port);
+	return 0;
+}
+
+/* ---- the browser --------------------------------------------------------- */
+
+/* The desktop of somebody who typed sudo is not that of root. */
+static bool
+has_desktop(void)
+{
+	return (!str_empty(getenv("DISPLAY")) ||
+		!str_empty(getenv("WAYLAND_DISPLAY"))) &&
+	       getenv("SUDO_UID") == NULL;
+}
+
+static void
+open_browser(struct ui *ui, const char *address)
+{
+	pid_t pid = fork();
+
+	if (pid == 0) {
+		/* It must not write into the terminal. */
+		if (freopen("/dev/null", "r+", stdin) != NULL) {
+			(void)dup2(STDIN_FILENO, STDOUT_FILENO);
+			(void)dup2(STDIN_FILENO, STDERR_FILENO);
+		}
+		(void)execlp("xdg-open", "xdg-open", address, (char *)NULL);
+		_exit(127);
+	}
+	ui->only_own = pid > 0;
+	ui->visits += pid > 0;
+}
+
+/* Returns whether another user's program has the other end, by the kernel's
+ * table of connections. */
+static bool
+is_foreign(const struct ui *ui, const struct sockaddr_in *from)
+{
+	char line[256], ends[64];
+	unsigned uid = (unsigned)-1;
+	FILE *f = fopen("/proc/net/tcp", "re");
+
+	(void)snprintf(ends, sizeof(ends), " %08X:%04X %08X:%04X ",
+		       from->sin_addr.s_addr, ntohs(from->sin_port),
+		       htonl(INADDR_LOOPBACK), ui->port);
+	while (f != NULL && fgets(line, sizeof(line), f) != NULL) {
+		const char *at = strstr(line, ends);
+
+		if (at != NULL &&
+		    sscanf(at + strlen(ends), "%*s %*s %*s %*s %u", &uid) == 1)
+			break;
+	}
+	if (f != NULL)
+		(void)fclose(f);
+	return uid != geteuid();
+}
+
+/* ---- connections --------------------------------------------------------- */
+
+/* In the process of a connection. */
+static void
+visit(const struct ui *ui, int fd)
+{
+	const struct timeval linger = { .tv_sec = LINGER_S };
+	struct cli own = *ui->cli;
+	struct ui_visit v = { .cli = &own,
+			      .fd = fd,
+			      .token = ui->is_public ? NULL : ui->token };
+	char rest[4096];
+
+	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+	(void)close(ui->fd);
+	own.http = NULL;
+	arena_init(&own.arena);
+	ui_visit(&v);
+	/* With unread data, close() could destroy the last answer. */
+	(void)shutdown(fd, SHUT_WR);
+	(void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &linger, sizeof(linger));
+	while (recv(fd, rest, sizeof(rest), 0) > 0)
+		;
+}
+
+static void
+count_visits(struct ui *ui)
+{
+	while (ui->visits > 0 &&
+	       waitpid(-1, NULL, ui->visits < VISITS_MAX ? WNOHANG : 0) > 0)
+		ui->visits--;
+}
+
+static void
+accept_one(struct ui *ui)
+{
+	struct sockaddr_in from = { 0 };
+	socklen_t len = sizeof(from);
+	int fd = accept4(ui->fd, (struct sockaddr *)&from, &len, SOCK_CLOEXEC);
+	pid_t pid = -1;
+
+	if (fd < 0)
+		return;
+	count_visits(ui);
+	if (!ui->only_own || !is_foreign(ui, &from))
+		pid = fork();
+	if (pid == 0) {
+		visit(ui, fd);
+		_exit(0);
+	}
+	ui->visits += pid > 0;
+	(void)close(fd);
+}
+
+static void
+invite(struct ui *ui, bool opens)
+{
+	struct cli *cli = ui->cli;
+	const char *address;
+
+	if (ui->is_public) {
+		fprintf(cli->out, "Everybody can read the page on port %u.\n",
+			ui->port);
+		(void)fflush(cli->out);
+		return;
+	}
+	address = arena_printf(&cli->arena, "http://127.0.0.1:%u/%s/", ui->port,
+			       ui->token);
+	fprintf(cli->out, "%s\n", address);
+	(void)fflush(cli->out);
+	if (opens && has_desktop())
+		open_browser(ui, address);
+}
+
+/* The first process of a container ends only by signals that it handles. */
+static void
+on_stop(int number)
+{
+	(void)number;
+	_exit(0);
+}
+
+int
+cmd_ui(struct cli *cli, const struct parsed *p)
+{
+	struct ui ui = { .cli = cli, .is_public = flag_bool(p, "public") };
+	uint64_t port = flag_u64(p, "port");
+	struct err e;
+
+	if (port > UINT16_MAX)
+		return cli_fail(cli, "There is no port %llu.",
+				(unsigned long long)port);
+	ui.port = port == 0 && ui.is_public ? PUBLIC_PORT : (uint16_t)port;
+	if (make_token(&ui, &e) < 0 || listen_here(&ui, &e) < 0)
+		return cli_fail_err(cli, &e);
+	(void)sigaction(SIGTERM, &(struct sigaction){ .sa_handler = on_stop },
+			NULL);
+	invite(&ui, !flag_bool(p, "no-open"));
+	for (;;)
+		accept_one(&ui);
+}

@@ -1,0 +1,26 @@
+/* ui.h - "swarm ui": serves the page of net/ui. Each connection of a browser
+ * has a process of its own, which sends the page's requests to the daemon as
+ * other commands do. */
+#ifndef NET_CLI_UI_UI_H
+#define NET_CLI_UI_UI_H
+
+#include "net/cli/command.h"
+
+struct ui_visit {
+	struct cli *cli; /* its arena is empty between requests */
+	int fd;		 /* of the browser; blocks */
+	const char *token;
+};
+
+/* Answers the requests of a connection until it ends. */
+void ui_visit(struct ui_visit *v);
+
+/* Returns false if the browser is gone. */
+bool ui_send(const struct ui_visit *v, const struct buf *b);
+
+/* Connects the browser, which asked for a WebSocket, with a shell. typed is
+ * what it has sent since. */
+void ui_shell(struct ui_visit *v, const char *container, const char *key,
+	      const struct buf *typed);
+
+#endif

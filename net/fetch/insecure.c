@@ -1,0 +1,160 @@
+/* insecure.c - hosts without valid certificates; see insecure.h. */
+#include "net/fetch/insecure.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "core/base/str.h"
+
+/* ---- the list -------------------------------------------------------- */
+
+static bool
+has_any(const struct ip_net *net, const struct ip *ips, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		if (ip_net_contains(net, &ips[i]))
+			return true;
+	return false;
+}
+
+bool
+insecure_lists(const struct strings *list, const struct url *u,
+	       const struct ip *ips, size_t ip_count)
+{
+	owned(buf_fini) struct buf name = { 0 };
+
+	url_put_host(u, &name);
+	for (uint32_t i = 0; i < list->count; i++) {
+		struct ip_net net;
+
+		if (ip_net_parse(list->v[i], &net)
+			    ? has_any(&net, ips, ip_count)
+			    : str_cmp_nocase(list->v[i], buf_cstr(&name)) == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool
+has_block(const struct strings *list)
+{
+	struct ip_net net;
+
+	for (uint32_t i = 0; i < list->count; i++)
+		if (ip_net_parse(list->v[i], &net))
+			return true;
+	return false;
+}
+
+bool
+insecure_has(const struct surroundings *s, const struct url *u)
+{
+	struct resolved found = { .count = 1 };
+	struct err ignored;
+
+	if (s->insecure == NULL)
+		return false;
+	if (url_is_loopback(u))
+		return true;
+	if (!ip_parse(u->host, &found.ips[0])) {
+		found.count = 0;
+		if (has_block(s->insecure))
+			(void)resolve_host(&s->files, u->host, s->stop_fd,
+					   &found, &ignored);
+	}
+	return insecure_lists(s->insecure, u, found.ips, found.count);
+}
+
+int
+insecure_check(const struct strings *list, struct err *e)
+{
+	struct arena a;
+	int r = 0;
+
+	arena_init(&a);
+	for (uint32_t i = 0; r == 0 && i < list->count; i++) {
+		struct ip_net net;
+		struct url u;
+
+		if (!ip_net_parse(list->v[i], &net) &&
+		    (strpbrk(list->v[i], "/?#@") != NULL ||
+		     url_parse(arena_printf(&a, "http://%s/", list->v[i]), NULL,
+			       &a, &u, e) < 0))
+			r = err_set(e, -EINVAL,
+				    "--insecure-registry %.100s: want HOST, "
+				    "HOST:PORT or a CIDR block",
+				    list->v[i]);
+	}
+	arena_fini(&a);
+	return r;
+}
+
+/* ---- certificates ---------------------------------------------------- */
+
+static void
+on_start_chain(const br_x509_class **ctx, const char *server_name)
+{
+	(void)server_name;
+	container_of(ctx, struct any_cert, vtable)->count = 0;
+}
+
+static void
+on_start_cert(const br_x509_class **ctx, uint32_t length)
+{
+	struct any_cert *c = container_of(ctx, struct any_cert, vtable);
+
+	(void)length;
+	if (c->count == 0)
+		br_x509_decoder_init(&c->leaf, NULL, NULL);
+}
+
+static void
+on_append(const br_x509_class **ctx, const unsigned char *p, size_t len)
+{
+	struct any_cert *c = container_of(ctx, struct any_cert, vtable);
+
+	if (c->count == 0)
+		br_x509_decoder_push(&c->leaf, p, len);
+}
+
+static void
+on_end_cert(const br_x509_class **ctx)
+{
+	container_of(ctx, struct any_cert, vtable)->count++;
+}
+
+static unsigned
+on_end_chain(const br_x509_class **ctx)
+{
+	struct any_cert *c = container_of(ctx, struct any_cert, vtable);
+
+	if (c->count == 0)
+		return BR_ERR_X509_EMPTY_CHAIN;
+	return (unsigned)br_x509_decoder_last_error(&c->leaf);
+}
+
+static const br_x509_pkey *
+on_get_pkey(const br_x509_class *const *ctx, unsigned *usages)
+{
+	struct any_cert *c = container_of(ctx, struct any_cert, vtable);
+
+	if (usages != NULL)
+		*usages = BR_KEYTYPE_KEYX | BR_KEYTYPE_SIGN;
+	return br_x509_decoder_get_pkey(&c->leaf);
+}
+
+static const br_x509_class any_class = {
+	.context_size = sizeof(struct any_cert),
+	.start_chain = on_start_chain,
+	.start_cert = on_start_cert,
+	.append = on_append,
+	.end_cert = on_end_cert,
+	.end_chain = on_end_chain,
+	.get_pkey = on_get_pkey,
+};
+
+void
+any_cert_init(struct any_cert *c)
+{
+	*c = (struct any_cert){ .vtable = &any_class };
+}

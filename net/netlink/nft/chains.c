@@ -1,0 +1,194 @@
+/* chains.c - see chains.h. */
+#include "net/netlink/nft/chains.h"
+
+#include <libmnl/libmnl.h>
+#include <linux/netfilter.h>
+#include <linux/netfilter/nf_tables.h>
+#include <linux/netfilter/nfnetlink.h>
+#include <string.h>
+
+#include "core/base/str.h"
+
+#define EXTRA sizeof(struct nfgenmsg)
+
+struct walk {
+	bool (*each)(void *ctx, const struct nft_chain_found *c);
+	void *ctx;
+	/* for walks over rules */
+	uint8_t family;
+	const char *table, *device;
+	bool named;
+	const char *chain;
+	bool rejects; /* of the last rule seen in the chain */
+};
+
+static void
+begin(struct nl_request *q, void *room, uint16_t what, uint8_t family)
+{
+	const struct nfgenmsg g = { .nfgen_family = family };
+
+	nl_begin(q, room, NL_REQUEST_MAX,
+		 (uint16_t)(NFNL_SUBSYS_NFTABLES << 8 | what), NLM_F_DUMP);
+	nl_extra(q, &g, sizeof(g));
+}
+
+static bool
+is(const struct nlmsghdr *h, uint16_t what)
+{
+	return h->nlmsg_type == (NFNL_SUBSYS_NFTABLES << 8 | what) &&
+	       h->nlmsg_len >= mnl_nlmsg_size(EXTRA);
+}
+
+static uint8_t
+family_of(const struct nlmsghdr *h)
+{
+	const struct nfgenmsg *g = mnl_nlmsg_get_payload(h);
+
+	return g->nfgen_family;
+}
+
+bool
+nft_chain_from_message(const struct nlmsghdr *h, struct nft_chain_found *ret)
+{
+	struct nft_chain_found c = { 0 };
+	uint32_t policy = NF_ACCEPT;
+
+	if (!is(h, NFT_MSG_NEWCHAIN))
+		return false;
+	c.family = family_of(h);
+	c.table = nl_get_str(nl_attr(h, EXTRA, NFTA_CHAIN_TABLE));
+	c.name = nl_get_str(nl_attr(h, EXTRA, NFTA_CHAIN_NAME));
+	if (c.table == NULL || c.name == NULL)
+		return false;
+	c.base = nl_get_be32(nl_attr_in(nl_attr(h, EXTRA, NFTA_CHAIN_HOOK),
+					NFTA_HOOK_HOOKNUM),
+			     &c.hook);
+	(void)nl_get_be32(nl_attr(h, EXTRA, NFTA_CHAIN_POLICY), &policy);
+	c.drops = c.base && policy == NF_DROP;
+	*ret = c;
+	return true;
+}
+
+static bool
+got_chain(void *ctx, const struct nlmsghdr *h)
+{
+	const struct walk *w = ctx;
+	struct nft_chain_found c;
+
+	return !nft_chain_from_message(h, &c) || w->each(w->ctx, &c);
+}
+
+int
+nft_each_chain(struct nl *nl,
+	       bool (*each)(void *ctx, const struct nft_chain_found *c),
+	       void *ctx, struct err *e)
+{
+	char room[NL_REQUEST_MAX] __attribute__((aligned(8)));
+	struct walk w = { .each = each, .ctx = ctx };
+	struct nl_request q;
+	int code;
+
+	begin(&q, room, NFT_MSG_GETCHAIN, NFPROTO_UNSPEC);
+	code = nl_dump(nl, &q, got_chain, &w, e);
+	return code < 0 ? err_wrap(e, code, "Cannot read nftables' chains") : 0;
+}
+
+/* Searches the rule's expressions for the name as plain bytes. A rule stores a
+ * device's name with its NUL, or a prefix of it without. */
+static bool
+got_rule(void *ctx, const struct nlmsghdr *h)
+{
+	struct walk *w = ctx;
+	const struct nlattr *list;
+	const char *table;
+
+	if (!is(h, NFT_MSG_NEWRULE) || family_of(h) != w->family)
+		return true;
+	table = nl_get_str(nl_attr(h, EXTRA, NFTA_RULE_TABLE));
+	list = nl_attr(h, EXTRA, NFTA_RULE_EXPRESSIONS);
+	if (table == NULL || strcmp(table, w->table) != 0 || list == NULL)
+		return true;
+	w->named = memmem(mnl_attr_get_payload(list),
+			  mnl_attr_get_payload_len(list), w->device,
+			  strlen(w->device)) != NULL;
+	return !w->named;
+}
+
+int
+nft_table_names(struct nl *nl, uint8_t family, const char *table,
+		const char *device, struct err *e)
+{
+	char room[NL_REQUEST_MAX] __attribute__((aligned(8)));
+	struct walk w = { .family = family, .table = table, .device = device };
+	struct nl_request q;
+	int code;
+
+	begin(&q, room, NFT_MSG_GETRULE, family);
+	nl_put_str(&q, NFTA_RULE_TABLE, table);
+	code = nl_dump(nl, &q, got_rule, &w, e);
+	if (code < 0)
+		return err_wrap(e, code, "Cannot read the rules of table %s",
+				table);
+	return w.named;
+}
+
+/* Returns true only if all expressions match every packet. */
+bool
+nft_rule_rejects(const struct nlmsghdr *h)
+{
+	const struct nlattr *list, *a;
+	const char *end, *name;
+	bool rejects = false;
+
+	if (!is(h, NFT_MSG_NEWRULE))
+		return false;
+	list = nl_attr(h, EXTRA, NFTA_RULE_EXPRESSIONS);
+	if (list == NULL)
+		return false;
+	a = mnl_attr_get_payload(list);
+	end = (const char *)a + mnl_attr_get_payload_len(list);
+	for (; mnl_attr_ok(a, (int)(end - (const char *)a));
+	     a = mnl_attr_next(a)) {
+		name = str_or(nl_get_str(nl_attr_in(a, NFTA_EXPR_NAME)), "");
+		if (str_eq(name, "reject"))
+			rejects = true;
+		else if (!str_eq(name, "counter") && !str_eq(name, "log"))
+			return false;
+	}
+	return rejects;
+}
+
+static bool
+got_rule_of_chain(void *ctx, const struct nlmsghdr *h)
+{
+	struct walk *w = ctx;
+	const char *table, *chain;
+
+	if (!is(h, NFT_MSG_NEWRULE) || family_of(h) != w->family)
+		return true;
+	table = nl_get_str(nl_attr(h, EXTRA, NFTA_RULE_TABLE));
+	chain = nl_get_str(nl_attr(h, EXTRA, NFTA_RULE_CHAIN));
+	if (table != NULL && chain != NULL && strcmp(table, w->table) == 0 &&
+	    strcmp(chain, w->chain) == 0)
+		w->rejects = nft_rule_rejects(h);
+	return true;
+}
+
+int
+nft_chain_rejects(struct nl *nl, const struct nft_chain_found *c, struct err *e)
+{
+	char room[NL_REQUEST_MAX] __attribute__((aligned(8)));
+	struct walk w = { .family = c->family,
+			  .table = c->table,
+			  .chain = c->name };
+	struct nl_request q;
+	int code;
+
+	begin(&q, room, NFT_MSG_GETRULE, c->family);
+	nl_put_str(&q, NFTA_RULE_TABLE, c->table);
+	code = nl_dump(nl, &q, got_rule_of_chain, &w, e);
+	if (code < 0)
+		return err_wrap(e, code, "Cannot read the rules of chain %s",
+				c->name);
+	return w.rejects;
+}

@@ -1,0 +1,351 @@
+/* peer_server.c - answers the requests of other nodes for images; see
+ * peer_server.h. */
+#include "net/remote/peer_server.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/time.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "core/base/buf.h"
+#include "core/base/mem.h"
+#include "core/base/str.h"
+#include "net/http/parse.h"
+#include "net/socket/listen.h"
+#include "exec/os/socket_fd.h"
+#include "net/tls/duplex.h"
+#include "net/tls/suites.h"
+
+#define SHAKE_S 5
+#define SILENCE_S 30
+#define PIECE_LEN 65536
+#define NAME_MAX_LEN 512
+
+/* ---- requests -------------------------------------------------------- */
+
+/* "bytes=100-"; anything else is ignored, as HTTP allows. */
+static uint64_t
+read_range(const char *range)
+{
+	static const char begin[] = "bytes=";
+	char number[24] = { 0 };
+	uint64_t from;
+	size_t len;
+
+	if (!str_starts(range, begin))
+		return 0;
+	range += strlen(begin);
+	len = strspn(range, "0123456789");
+	if (len >= sizeof(number) || !str_eq(range + len, "-"))
+		return 0;
+	memcpy(number, range, len);
+	return str_to_u64(number, &from) ? from : 0;
+}
+
+bool
+serve_read(const char *method, const char *target, const char *range,
+	   struct arena *a, struct serve_request *ret)
+{
+	static const char begin[] = "/v2/", manifests[] = "/manifests/",
+			  blobs[] = "/blobs/";
+	const char *name = target + strlen(begin), *end, *last;
+	const char *kind = manifests;
+
+	if (!str_eq(method, "GET") || !str_starts(target, begin) ||
+	    strlen(target) > NAME_MAX_LEN)
+		return false;
+	last = strrchr(name, '/');
+	end = strstr(name, manifests);
+	if (end == NULL) {
+		kind = blobs;
+		end = strstr(name, blobs);
+	}
+	if (end == NULL || end == name || end + strlen(kind) - 1 != last ||
+	    last[1] == '\0')
+		return false;
+	*ret = (struct serve_request){
+		.name = arena_strndup(a, name, (size_t)(end - name)),
+		.reference = arena_strdup(a, last + 1),
+		.blob = kind == blobs,
+		.from = read_range(range),
+	};
+	return true;
+}
+
+/* ---- the connection -------------------------------------------------- */
+
+struct served {
+	struct serve_config *config;
+	br_ssl_server_context tls;
+	br_sslio_context io;
+	struct chain *chain;
+	struct http_parser *parser;
+	uint8_t room[BR_SSL_BUFSIZE_BIDI];
+	char piece[PIECE_LEN];
+};
+
+static int
+receive(void *ctx, unsigned char *p, size_t cap)
+{
+	const int *fd = ctx;
+	ssize_t n;
+
+	do
+		n = recv(*fd, p, cap, 0);
+	while (n < 0 && errno == EINTR);
+	return n <= 0 ? -1 : (int)n;
+}
+
+static int
+transmit(void *ctx, const unsigned char *p, size_t len)
+{
+	const int *fd = ctx;
+	ssize_t n;
+
+	do
+		n = send(*fd, p, len, MSG_NOSIGNAL);
+	while (n < 0 && errno == EINTR);
+	return n <= 0 ? -1 : (int)n;
+}
+
+static void
+limit_silence(int fd, int seconds)
+{
+	const struct timeval t = { .tv_sec = seconds };
+
+	/* Cannot fail for a socket and these values. */
+	(void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &t, sizeof(t));
+	(void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &t, sizeof(t));
+}
+
+static int64_t
+wall_ns(void)
+{
+	struct timespec t;
+
+	(void)clock_gettime(CLOCK_REALTIME, &t);
+	return t.tv_sec * NS_PER_S + t.tv_nsec;
+}
+
+static void
+close_end(int *fd)
+{
+	if (*fd >= 0)
+		(void)close(*fd);
+	*fd = -1;
+}
+
+static void
+forget_api(struct serve_config *c)
+{
+	close_end(&c->api_fd);
+	close_end(&c->api_end_fd);
+	close_end(&c->daemon_fd);
+}
+
+static int
+shake(struct served *s, struct err *e)
+{
+	struct tls_roots *roots = tls_identity_roots(s->config->identity);
+	br_ssl_engine_context *eng = &s->tls.eng;
+	struct tls_peer peer;
+	int r;
+
+	s->chain = chain_new(
+		&(struct chain_config){ .roots = roots, .now_ns = wall_ns() });
+	tls_roots_unref(roots);
+	br_ssl_server_zero(&s->tls);
+	suites_set(eng);
+	br_ssl_engine_set_buffer(eng, s->room, sizeof(s->room), 1);
+	suites_seed(eng);
+	tls_identity_to_server(s->config->identity, &s->tls);
+	chain_to_server(s->chain, &s->tls);
+	if (br_ssl_server_reset(&s->tls) == 0)
+		return err_set(e, -EPROTO, "cannot set up TLS");
+	br_sslio_init(&s->io, eng, receive, (void *)(uintptr_t)&s->config->fd,
+		      transmit, (void *)(uintptr_t)&s->config->fd);
+	(void)br_sslio_flush(&s->io); /* chain_peer() says if it failed */
+	r = chain_peer(s->chain, &peer, e);
+	if (r == 0 && (peer.trust != TLS_VERIFIED ||
+		       !str_eq(peer.cluster_id, s->config->cluster_id)))
+		r = err_set(e, -EACCES, "it is no node of this cluster");
+	/* Before anything else of the peer is read. */
+	if (r < 0 || !str_eq(peer.role, "swarm-manager"))
+		forget_api(s->config);
+	return r;
+}
+
+static int
+put(struct served *s, const void *p, size_t len, struct err *e)
+{
+	return br_sslio_write_all(&s->io, p, len) < 0
+		       ? err_set(e, -EPIPE, "the connection broke")
+		       : 0;
+}
+
+static int
+put_head(struct served *s, const char *status, uint64_t len, struct err *e)
+{
+	owned(buf_fini) struct buf head = { 0 };
+
+	buf_printf(&head,
+		   "HTTP/1.1 %s\r\nContent-Type: application/octet-stream\r\n"
+		   "Content-Length: %llu\r\n\r\n",
+		   status, (unsigned long long)len);
+	return put(s, head.p, head.len, e);
+}
+
+/* ---- answers --------------------------------------------------------- */
+
+static int
+put_content(struct served *s, void *it, uint64_t from, struct err *e)
+{
+	const struct serve_source *source = s->config->source;
+	uint64_t size = source->size(it);
+	size_t len = 1;
+	int r;
+
+	from = from < size ? from : 0;
+	r = put_head(s, from > 0 ? "206 Partial Content" : "200 OK",
+		     size - from, e);
+	while (r == 0 && len > 0) {
+		size_t skip;
+
+		r = source->read(it, s->piece, sizeof(s->piece), &len, e);
+		skip = (size_t)min_u64(from, len);
+		from -= skip;
+		if (r == 0 && len > skip)
+			r = put(s, s->piece + skip, len - skip, e);
+	}
+	return r;
+}
+
+/* Compares in a time that does not tell how much is right. */
+static bool
+is_same(const char *a, const char *b)
+{
+	size_t len = strlen(a);
+	unsigned differs = 0;
+
+	if (strlen(b) != len)
+		return false;
+	for (size_t i = 0; i < len; i++)
+		differs |= (unsigned)(a[i] ^ b[i]);
+	return differs == 0;
+}
+
+static bool
+has_token(const struct serve_config *c, const char *authorization)
+{
+	bool has = false;
+
+	if (!str_starts(authorization, SERVE_TOKEN))
+		return false;
+	for (uint32_t i = 0; i < c->tokens.count; i++)
+		has |= is_same(c->tokens.v[i],
+			       authorization + strlen(SERVE_TOKEN));
+	return has;
+}
+
+static int
+give_api(struct served *s, struct err *e)
+{
+	static const char head[] = "HTTP/1.1 101 Switching Protocols\r\n"
+				   "Upgrade: swarm\r\n"
+				   "Connection: Upgrade\r\n\r\n";
+	struct serve_config *c = s->config;
+	int r = c->api_fd < 0 ? -EACCES
+			      : socket_send_fd(c->daemon_fd, c->api_end_fd);
+
+	if (r < 0)
+		return put_head(s, "403 Forbidden", 0, e);
+	close_end(&c->api_end_fd);
+	limit_silence(c->fd, 0);
+	r = put(s, head, strlen(head), e);
+	if (r == 0 && br_sslio_flush(&s->io) < 0)
+		r = err_set(e, -EPIPE, "the connection broke");
+	if (r == 0)
+		r = duplex_run(&s->tls.eng, c->fd, c->api_fd, false, "", 0, e);
+	return r < 0 ? r : -ECONNRESET; /* nothing can follow */
+}
+
+static int
+answer(struct served *s, const struct http_head *h, struct err *e)
+{
+	const struct serve_source *source = s->config->source;
+	owned(arena_fini) struct arena a = { 0 };
+	struct serve_request request;
+	void *it;
+	int r = -ENOENT;
+
+	if (!has_token(s->config, h->authorization))
+		return put_head(s, "403 Forbidden", 0, e);
+	if (str_eq(h->method, "POST") && str_eq(h->target, SERVE_API))
+		return give_api(s, e);
+	if (serve_read(h->method, h->target, h->range, &a, &request))
+		r = request.blob ? source->blob(source->ctx, request.reference,
+						&it, e)
+				 : source->manifest(source->ctx, request.name,
+						    request.reference, &it, e);
+	if (r < 0)
+		return put_head(s,
+				r == -ENOENT ? "404 Not Found"
+					     : "500 Internal Server Error",
+				0, e);
+	r = put_content(s, it, request.from, e);
+	source->close(it);
+	return r;
+}
+
+static int
+answer_all(struct served *s, struct err *e)
+{
+	int r = 0;
+
+	while (r == 0) {
+		struct http_parsed got = { .event = HTTP_MORE };
+		int len = br_sslio_read(&s->io, s->piece, sizeof(s->piece));
+		size_t at = 0;
+
+		if (len <= 0)
+			return 0; /* it closed the connection, or was silent */
+		do {
+			got = http_parse(s->parser, s->piece + at,
+					 (size_t)len - at);
+			at += got.used;
+		} while (got.event == HTTP_GOT_HEAD ||
+			 got.event == HTTP_GOT_BODY);
+		if (got.event == HTTP_BAD)
+			return err_set(e, -EPROTO, "%s", got.why);
+		if (got.event == HTTP_MORE)
+			continue;
+		r = answer(s, http_parser_head(s->parser), e);
+		if (r == 0 && br_sslio_flush(&s->io) < 0)
+			r = err_set(e, -EPIPE, "the connection broke");
+	}
+	return r;
+}
+
+int
+serve(struct serve_config *config, struct err *e)
+{
+	struct served *s = mem_new(sizeof(*s));
+	int r;
+
+	s->config = config;
+	s->parser = http_parser_new(HTTP_READS_REQUESTS);
+	limit_silence(config->fd, SHAKE_S);
+	/* Without TCP_NODELAY, a handshake waits twice for 40 ms. */
+	socket_options_patient(config->fd);
+	r = shake(s, e);
+	limit_silence(config->fd, SILENCE_S);
+	if (r == 0)
+		r = answer_all(s, e);
+	http_parser_free(s->parser);
+	chain_free(s->chain);
+	mem_wipe(s, sizeof(*s));
+	mem_free(s);
+	return r;
+}

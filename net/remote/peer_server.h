@@ -1,0 +1,67 @@
+/*
+ * peer_server.h - gives images to other nodes of the cluster, as a small
+ * registry over TLS. Both sides show their node's certificate.
+ *
+ *   GET /v2/NAME/manifests/REFERENCE   NAME in full: docker.io/library/nginx;
+ *                                      REFERENCE: a tag, or the digest of an
+ *                                      index, manifest or configuration
+ *   GET /v2/NAME/blobs/DIGEST          a configuration by its digest, or a
+ *                                      layer by its diff ID, not compressed
+ *   POST /v2/api                       101, then the API of this host, in the
+ *                                      frames of duplex.h; for managers only
+ */
+#ifndef NET_REMOTE_PEER_SERVER_H
+#define NET_REMOTE_PEER_SERVER_H
+
+#include "core/base/arena.h"
+#include "core/base/err.h"
+#include "core/codec/type.h"
+#include "net/tls/chain.h"
+
+/* Where the images come from. All functions return 0 or -errno; -ENOENT if
+ * there is no such thing. */
+struct serve_source {
+	void *ctx;
+	int (*manifest)(void *ctx, const char *name, const char *reference,
+			void **ret, struct err *e);
+	int (*blob)(void *ctx, const char *digest, void **ret, struct err *e);
+	/* These take a manifest or a blob that was returned. */
+	uint64_t (*size)(const void *it);
+	/* *ret_len is 0 at the end. */
+	int (*read)(void *it, void *p, size_t cap, size_t *ret_len,
+		    struct err *e);
+	void (*close)(void *it);
+};
+
+struct serve_config {
+	int fd; /* a connection; blocking */
+	struct tls_identity *identity;
+	const char *cluster_id; /* of the nodes that are served */
+	struct strings tokens;	/* as in struct share_identity */
+	const struct serve_source *source;
+	/* For managers: a connection to the daemon, once the other end was sent
+	 * to it; or -1 and -1. Both are closed if the peer is no manager. */
+	int api_fd, api_end_fd;
+	int daemon_fd; /* takes it */
+};
+
+#define SERVE_TOKEN "Bearer " /* begins the header Authorization */
+#define SERVE_API "/v2/api"
+/* At once: nodes that get images, to which the leader sends few others, and
+ * managers that reach containers here, one for each command or forwarded
+ * connection. Further ones are closed. */
+#define SERVE_CONNECTIONS_MAX 256
+
+/* Answers requests until the peer closes the connection, or something fails. */
+int serve(struct serve_config *config, struct err *e);
+
+/* What a request asks for; pure. Returns false if it is none of the above. */
+struct serve_request {
+	const char *name, *reference; /* in a */
+	bool blob;
+	uint64_t from; /* first byte wanted */
+};
+bool serve_read(const char *method, const char *target, const char *range,
+		struct arena *a, struct serve_request *ret);
+
+#endif

@@ -1,0 +1,298 @@
+/* tcp_api.c - see tcp_api.h. */
+#include "net/remote/tcp_api.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "core/base/arena.h"
+#include "core/base/mem.h"
+#include "core/base/str.h"
+#include "net/tls/cert_files.h"
+#include "net/tls/ip_cert.h"
+#include "net/fetch/conn.h"
+#include "net/socket/listen.h"
+#include "net/tls/chain.h"
+#include "net/tls/duplex.h"
+#include "net/tls/suites.h"
+
+#define SHAKE_S 15 /* for the whole handshake */
+#define PORT_TLS 2376
+#define PORT_PLAIN 2375
+
+/* ---- the daemon's side ----------------------------------------------- */
+
+struct door {
+	int client;
+	struct authorities authorities;
+	struct identity identity;
+	br_ssl_server_context tls;
+	br_x509_minimal_context x509;
+	struct ip_cert for_clients;
+	br_sslio_context io;
+	uint8_t room[BR_SSL_BUFSIZE_BIDI];
+};
+
+int
+door_check(const struct door_files *f, struct err *e)
+{
+	struct authorities t = { 0 };
+	struct identity i = { 0 };
+	int r = certs_files(f->ca, f->cert, f->key, &t, &i, e);
+
+	authorities_close(&t);
+	identity_close(&i);
+	return r;
+}
+
+static int
+receive(void *ctx, unsigned char *p, size_t cap)
+{
+	const struct door *d = ctx;
+	ssize_t n = recv(d->client, p, cap, 0);
+
+	return n <= 0 ? -1 : (int)n;
+}
+
+static int
+transmit(void *ctx, const unsigned char *p, size_t len)
+{
+	const struct door *d = ctx;
+	ssize_t n = send(d->client, p, len, MSG_NOSIGNAL);
+
+	return n <= 0 ? -1 : (int)n;
+}
+
+/* Ciphers that all clients with TLS 1.2 have. */
+static void
+set_up(struct door *d)
+{
+	static const uint16_t suites[] = {
+		BR_TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,
+		BR_TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,
+		BR_TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256,
+		BR_TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256,
+		BR_TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384,
+		BR_TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,
+	};
+	const struct identity *i = &d->identity;
+	br_ssl_engine_context *eng = &d->tls.eng;
+
+	if (i->key_type == BR_KEYTYPE_RSA)
+		br_ssl_server_init_full_rsa(&d->tls, i->chain, i->count,
+					    &i->rsa);
+	else
+		br_ssl_server_init_full_ec(&d->tls, i->chain, i->count,
+					   BR_KEYTYPE_EC, &i->ec);
+	br_ssl_engine_set_versions(eng, BR_TLS12, BR_TLS12);
+	br_ssl_engine_set_suites(eng, suites, ARRAY_LEN(suites));
+	br_ssl_engine_add_flags(eng, BR_OPT_NO_RENEGOTIATION);
+	br_ssl_engine_set_default_rsavrfy(eng);
+	br_ssl_engine_set_default_ecdsa(eng);
+	br_ssl_engine_set_buffer(eng, d->room, sizeof(d->room), 1);
+	suites_seed(eng);
+}
+
+static void
+want_certificate(struct door *d)
+{
+	static const struct {
+		int id;
+		const br_hash_class *hash;
+	} hashes[] = {
+		{ br_sha256_ID, &br_sha256_vtable },
+		{ br_sha384_ID, &br_sha384_vtable },
+		{ br_sha512_ID, &br_sha512_vtable },
+	};
+	br_ssl_engine_context *eng = &d->tls.eng;
+	const struct authorities *t = &d->authorities;
+
+	br_x509_minimal_init(&d->x509, &br_sha256_vtable, t->v, t->count);
+	for (size_t i = 0; i < ARRAY_LEN(hashes); i++)
+		br_x509_minimal_set_hash(&d->x509, hashes[i].id,
+					 hashes[i].hash);
+	br_x509_minimal_set_rsa(&d->x509, br_ssl_engine_get_rsavrfy(eng));
+	br_x509_minimal_set_ecdsa(&d->x509, br_ssl_engine_get_ec(eng),
+				  br_ssl_engine_get_ecdsa(eng));
+	ip_cert_init(&d->for_clients, &d->x509.vtable, NULL);
+	br_ssl_engine_set_x509(eng, &d->for_clients.vtable);
+	br_ssl_server_set_trust_anchor_names_alt(&d->tls, t->v, t->count);
+}
+
+/* BearSSL only closes the connection. Clients explain this alert to users. */
+static int
+refuse(struct door *d, struct err *e)
+{
+	static const unsigned char bad_certificate[] = {
+		21, 3, 3, 0, 2, 2, 42
+	};
+	int code = br_ssl_engine_last_error(&d->tls.eng);
+	bool about_cert =
+		code == BR_ERR_NO_CLIENT_AUTH ||
+		(code >= BR_ERR_X509_OK && code <= BR_ERR_X509_NOT_TRUSTED);
+
+	if (about_cert)
+		(void)send(d->client, bad_certificate, sizeof(bad_certificate),
+			   MSG_NOSIGNAL);
+	if (code == BR_ERR_NO_CLIENT_AUTH)
+		return err_set(e, -EACCES, "it shows no certificate");
+	if (about_cert)
+		return err_set(e, -EACCES, "its certificate is refused: %s",
+			       tls_error(code));
+	return err_set(e, -EPROTO, "TLS failed: %s",
+		       code == BR_ERR_IO ? "it hung up" : tls_error(code));
+}
+
+static int
+shake(struct door *d, struct err *e)
+{
+	set_up(d);
+	want_certificate(d);
+	if (br_ssl_server_reset(&d->tls) == 0)
+		return err_set(e, -EPROTO, "cannot set up TLS");
+	br_sslio_init(&d->io, &d->tls.eng, receive, d, transmit, d);
+	/* Sends nothing, but completes the handshake. */
+	if (br_sslio_flush(&d->io) < 0 ||
+	    (br_ssl_engine_current_state(&d->tls.eng) & BR_SSL_SENDAPP) == 0)
+		return refuse(d, e);
+	return 0;
+}
+
+int
+door_answer(const struct door_files *f, int client, int api, struct err *e)
+{
+	struct door *d = mem_new(sizeof(*d));
+	struct err end;
+	int r = certs_files(f->ca, f->cert, f->key, &d->authorities,
+			    &d->identity, e);
+
+	d->client = client;
+	socket_options_patient(client);
+	(void)alarm(SHAKE_S);
+	if (r == 0)
+		r = shake(d, e);
+	(void)alarm(0);
+	if (r == 0) /* it says only how the client left */
+		(void)duplex_plain(&d->tls.eng, client, api, &end);
+	ip_cert_fini(&d->for_clients);
+	authorities_close(&d->authorities);
+	identity_close(&d->identity);
+	mem_wipe(d, sizeof(*d));
+	mem_free(d);
+	return r;
+}
+
+/* ---- the client's side ----------------------------------------------- */
+
+static int
+read_host(const char *host, bool tls, struct arena *a, struct url *ret,
+	  struct err *e)
+{
+	const char *rest = host + strlen(DOOR_SCHEME);
+	const char *after = strrchr(rest, ']');
+	bool has_port = strchr(after != NULL ? after : rest, ':') != NULL;
+	const char *text = arena_printf(
+		a, "http%s://%.*s", tls ? "s" : "",
+		(int)(strlen(rest) - (str_ends(rest, "/") ? 1 : 0)), rest);
+
+	if (url_parse(arena_printf(a, "%s/", text), NULL, a, ret, e) < 0 ||
+	    !str_eq(ret->target, "/"))
+		return err_set(e, -EINVAL,
+			       "The host \"%.200s\" is invalid: want "
+			       "tcp://HOST[:PORT].",
+			       host);
+	if (!has_port)
+		ret->port = tls ? PORT_TLS : PORT_PLAIN;
+	if (tls || url_is_loopback(ret))
+		return 0;
+	return err_set(e, -EACCES,
+		       "Without TLS, everybody on the way to %.200s could read "
+		       "and change what is sent: use --tlsverify, or "
+		       "ssh://HOST.",
+		       host);
+}
+
+/* In a process of its own. Nobody must wait for the end of its output. */
+static _Noreturn void
+pass_on(struct wire *w, int fd)
+{
+	static const struct sigaction ignore = { .sa_handler = SIG_IGN };
+
+	/* They are for the command, which ends this. */
+	(void)sigaction(SIGINT, &ignore, NULL);
+	(void)sigaction(SIGQUIT, &ignore, NULL);
+	for (int i = 0; i <= STDERR_FILENO; i++)
+		(void)close(i);
+	wire_pass(w, fd);
+	_exit(0);
+}
+
+static int
+start(struct wire *w, struct err *e)
+{
+	int ends[2];
+	pid_t pid;
+
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
+		return err_set(e, -errno, "cannot make a socket: %s",
+			       strerror(errno));
+	pid = fork();
+	if (pid == 0) {
+		(void)close(ends[0]);
+		pass_on(w, ends[1]);
+	}
+	(void)close(ends[1]);
+	if (pid > 0)
+		return ends[0];
+	(void)close(ends[0]);
+	return err_set(e, -errno, "cannot start a process: %s",
+		       strerror(errno));
+}
+
+static int
+connect_to(const struct url *u, const struct door_files *f, struct err *e)
+{
+	struct surroundings s = {
+		.stop_fd = -1,
+		.advice = "--tlscacert names the authority of the daemon's "
+			  "certificate, --tlscert and --tlskey a certificate "
+			  "for clients that the daemon's --tlscacert accepts",
+	};
+	struct identity identity = { 0 };
+	struct wire *w = NULL;
+	int r = 0;
+
+	if (f != NULL) {
+		r = certs_files(f->ca, f->cert, f->key, &s.authorities,
+				&identity, e);
+		s.identity = &identity;
+	}
+	if (r == 0) {
+		resolve_open(&s.files);
+		r = wire_open(&s, u, &w, e);
+		resolve_close(&s.files);
+	}
+	if (r == 0)
+		r = start(w, e);
+	wire_close(w);
+	authorities_close(&s.authorities);
+	identity_close(&identity);
+	return r;
+}
+
+int
+door_connect(const char *host, const struct door_files *f, struct err *e)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct url url;
+	int r = read_host(host, f != NULL, &a, &url, e);
+
+	if (r < 0)
+		return r;
+	r = connect_to(&url, f, e);
+	return r < 0 ? err_wrap(e, r, "Cannot connect to the daemon at %s",
+				host)
+		     : r;
+}

@@ -1,0 +1,226 @@
+/* addrs.c - lists and watches the host's addresses over rtnetlink; see
+ * addrs.h. */
+#include "net/socket/addrs.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <linux/rtnetlink.h>
+#include <netinet/in.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "core/base/mem.h"
+#include "net/netlink/addr.h"
+#include "net/netlink/inet.h"
+#include "net/netlink/link.h"
+#include "net/netlink/nl.h"
+#include "net/netlink/route.h"
+
+#define ADDRS_MAX 1024
+#define LINKS_MAX 4096
+#define USED_MAX 512 /* subnets that are kept; further ones are ignored */
+#define SETTLE_S 0.5 /* one renumbering causes several messages */
+
+struct addrs_watch {
+	int fd;
+	struct ev_loop *loop;
+	ev_io io;
+	ev_timer timer;
+	void (*changed)(void *ctx);
+	void *ctx;
+};
+
+/* ---- listing --------------------------------------------------------- */
+
+struct listing {
+	struct arena *arena;
+	struct host_addrs *ret;
+	struct link_brief {
+		int index;
+		bool up, loopback;
+		uint32_t mtu;
+		const char *name;
+	} * links;
+	size_t link_count;
+};
+
+static bool
+keep_link(void *ctx, const struct link *l)
+{
+	struct listing *k = ctx;
+
+	k->links[k->link_count++] =
+		(struct link_brief){ l->index, l->up, l->loopback, l->mtu,
+				     arena_strdup(k->arena, l->name) };
+	return k->link_count < LINKS_MAX;
+}
+
+static const struct link_brief *
+link_of(const struct listing *k, int index)
+{
+	for (size_t i = 0; i < k->link_count; i++)
+		if (k->links[i].index == index)
+			return &k->links[i];
+	return NULL;
+}
+
+static bool
+is_link_local(const struct ip *ip)
+{
+	return ip->b[0] == 0xfe && (ip->b[1] & 0xc0) == 0x80;
+}
+
+static void
+keep_used(struct listing *k, const struct ip_net *net)
+{
+	unsigned bits = net->bits - NL_V4_BITS;
+	uint32_t mask = bits == 0 ? 0 : ~UINT32_C(0) << (32 - bits);
+	char ip[IP_TEXT_MAX];
+	const char *text;
+
+	if (bits <= 1 || k->ret->used_count >= USED_MAX)
+		return;
+	ip_v4_format(ip_v4(&net->ip) & mask, ip);
+	text = arena_printf(k->arena, "%s/%u", ip, bits);
+	for (size_t i = 0; i < k->ret->used_count; i++)
+		if (strcmp(k->ret->used[i], text) == 0)
+			return;
+	k->ret->used[k->ret->used_count++] = text;
+}
+
+static bool
+keep_addr(void *ctx, const struct addr *a)
+{
+	struct listing *k = ctx;
+	const struct link_brief *l = link_of(k, a->link);
+	char ip[INET6_ADDRSTRLEN];
+
+	if (l == NULL || !l->up || is_link_local(&a->net.ip))
+		return true;
+	if (ip_is_v4(&a->net.ip) && !l->loopback)
+		keep_used(k, &a->net);
+	if (inet_ntop(nl_ip_family(&a->net.ip), nl_ip_bytes(&a->net.ip), ip,
+		      sizeof(ip)) == NULL)
+		return true;
+	k->ret->v[k->ret->count++] =
+		(struct host_addr){ l->name, arena_strdup(k->arena, ip),
+				    l->mtu };
+	return k->ret->count < ADDRS_MAX;
+}
+
+static bool
+keep_route(void *ctx, const struct route *r)
+{
+	struct listing *k = ctx;
+	const struct link_brief *l = link_of(k, r->link);
+
+	if (r->table == 0 && r->type == 0 && ip_is_v4(&r->to.ip) &&
+	    r->to.bits >= NL_V4_BITS && (l == NULL || !l->loopback))
+		keep_used(k, &r->to);
+	return true;
+}
+
+/* Sorted, so that an unchanged set compares as equal. */
+static int
+by_text(const void *a, const void *b)
+{
+	return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+int
+addrs_list(struct arena *a, struct host_addrs *ret, struct err *e)
+{
+	owned(nl_closep) struct nl *nl = NULL;
+	struct listing k = { .arena = a, .ret = ret };
+	int r = nl_open(NETLINK_ROUTE, &nl, e);
+
+	*ret = (struct host_addrs){ 0 };
+	ret->v = arena_array(a, ADDRS_MAX, sizeof(*ret->v));
+	ret->used = arena_array(a, USED_MAX, sizeof(*ret->used));
+	k.links = arena_array(a, LINKS_MAX, sizeof(*k.links));
+	if (r == 0)
+		r = link_each(nl, keep_link, &k, e);
+	if (r == 0)
+		r = addr_each(nl, keep_addr, &k, e);
+	if (r == 0)
+		r = route_each(nl, keep_route, &k, e);
+	if (r < 0)
+		return err_wrap(e, r, "list this host's addresses");
+	qsort(ret->used, ret->used_count, sizeof(*ret->used), by_text);
+	return 0;
+}
+
+/* ---- watching -------------------------------------------------------- */
+
+/* Discards the messages' contents, because the list is read again as a
+ * whole. */
+static void
+on_readable(struct ev_loop *loop, ev_io *io, int revents)
+{
+	struct addrs_watch *w = container_of(io, struct addrs_watch, io);
+	char buf[8192];
+
+	(void)revents;
+	while (recv(w->fd, buf, sizeof(buf), MSG_DONTWAIT) > 0)
+		;
+	if (!ev_is_active(&w->timer)) {
+		ev_timer_set(&w->timer, SETTLE_S, 0);
+		ev_timer_start(loop, &w->timer);
+	}
+}
+
+static void
+on_settled(struct ev_loop *loop, ev_timer *t, int revents)
+{
+	struct addrs_watch *w = container_of(t, struct addrs_watch, timer);
+
+	(void)loop, (void)revents;
+	w->changed(w->ctx);
+}
+
+int
+addrs_watch_open(struct ev_loop *loop, void (*changed)(void *ctx), void *ctx,
+		 struct addrs_watch **ret, struct err *e)
+{
+	struct sockaddr_nl sa = { .nl_family = AF_NETLINK,
+				  /* changes of MTUs */
+				  .nl_groups = RTMGRP_LINK |
+					       RTMGRP_IPV4_IFADDR |
+					       RTMGRP_IPV6_IFADDR |
+					       RTMGRP_IPV4_ROUTE };
+	int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK,
+			NETLINK_ROUTE);
+	struct addrs_watch *w;
+
+	if (fd < 0 || bind(fd, (struct sockaddr *)&sa, sizeof(sa)) < 0) {
+		int code = -errno;
+
+		if (fd >= 0)
+			close(fd);
+		return err_set(e, code, "watch this host's addresses: %s",
+			       strerror(-code));
+	}
+	w = mem_new(sizeof(*w));
+	w->fd = fd;
+	w->loop = loop;
+	w->changed = changed;
+	w->ctx = ctx;
+	ev_io_init(&w->io, on_readable, fd, EV_READ);
+	ev_io_start(loop, &w->io);
+	ev_timer_init(&w->timer, on_settled, 0, 0);
+	*ret = w;
+	return 0;
+}
+
+void
+addrs_watch_close(struct addrs_watch *w)
+{
+	if (w == NULL)
+		return;
+	ev_io_stop(w->loop, &w->io);
+	ev_timer_stop(w->loop, &w->timer);
+	close(w->fd);
+	mem_free(w);
+}

@@ -1,0 +1,32 @@
+/*
+ * resolve.h - resolves host names: first by /etc/hosts, then by the servers of
+ * /etc/resolv.conf over UDP. Blocks. The C library's resolver is unusable in a
+ * static binary, because it loads the host's NSS modules.
+ */
+#ifndef NET_SOCKET_RESOLVE_H
+#define NET_SOCKET_RESOLVE_H
+
+#include <stdio.h>
+
+#include "core/base/err.h"
+#include "net/socket/dns.h"
+
+/* Opened before the first name, so that a confined process can resolve, too.
+ * A missing file is NULL. */
+struct resolve_files {
+	FILE *hosts, *conf;
+};
+void resolve_open(struct resolve_files *ret);
+void resolve_close(struct resolve_files *f);
+
+struct resolved {
+	struct ip ips[DNS_ADDRESSES_MAX];
+	size_t count;
+};
+
+/* Gives up with -ECANCELED when stop_fd becomes readable or is hung up. Fails
+ * with -ENOENT if the name does not exist. */
+int resolve_host(const struct resolve_files *f, const char *host, int stop_fd,
+		 struct resolved *ret, struct err *e);
+
+#endif

@@ -1,0 +1,76 @@
+/* authorities.c - reads certificate authorities; see authorities.h. */
+#include "net/tls/authorities.h"
+
+#include <string.h>
+
+#include "core/base/buf.h"
+#include "core/base/mem.h"
+#include "core/base/str.h"
+#include "net/tls/cert.h"
+#include "net/tls/pem.h"
+
+#define ANCHORS_MAX 2048
+
+static void
+on_name(void *ctx, const void *p, size_t len)
+{
+	buf_put(ctx, p, len);
+}
+
+static unsigned char *
+keep(struct authorities *t, const void *p, size_t len)
+{
+	return arena_dup(&t->a, p, len);
+}
+
+/* Adds a certificate. One that is not a CA certifies only itself. One with an
+ * unknown kind of key is skipped. */
+static void
+add_anchor(struct authorities *t, const void *der, size_t len)
+{
+	owned(buf_fini) struct buf name = { 0 };
+	br_x509_trust_anchor ta = { 0 };
+	br_x509_decoder_context dc;
+	const br_x509_pkey *key;
+
+	br_x509_decoder_init(&dc, on_name, &name);
+	br_x509_decoder_push(&dc, der, len);
+	key = br_x509_decoder_get_pkey(&dc);
+	if (key == NULL || t->count == ANCHORS_MAX)
+		return;
+	ta.flags = br_x509_decoder_isCA(&dc) ? BR_X509_TA_CA : 0;
+	ta.dn.data = keep(t, name.p, name.len);
+	ta.dn.len = name.len;
+	ta.pkey = *key;
+	if (key->key_type == BR_KEYTYPE_RSA) {
+		ta.pkey.key.rsa.n = keep(t, key->key.rsa.n, key->key.rsa.nlen);
+		ta.pkey.key.rsa.e = keep(t, key->key.rsa.e, key->key.rsa.elen);
+	} else {
+		ta.pkey.key.ec.q = keep(t, key->key.ec.q, key->key.ec.qlen);
+	}
+	t->v = mem_grow(t->v, t->count, &t->cap, sizeof(*t->v));
+	t->v[t->count++] = ta;
+}
+
+int
+authorities_add(struct authorities *t, const char *pem, struct err *e)
+{
+	owned(buf_fini) struct buf der = { 0 };
+	char label[PEM_LABEL_MAX];
+	int r;
+
+	while ((r = pem_next(&pem, CERT_BYTES_MAX, label, &der, e)) == 1) {
+		if (str_eq(label, PEM_CERT))
+			add_anchor(t, der.p, der.len);
+		buf_clear(&der);
+	}
+	return r;
+}
+
+void
+authorities_close(struct authorities *t)
+{
+	arena_fini(&t->a);
+	mem_free(t->v);
+	*t = (struct authorities){ 0 };
+}

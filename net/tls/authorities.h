@@ -1,0 +1,22 @@
+/* authorities.h - the certificate authorities that servers may be certified
+ * by. */
+#ifndef NET_TLS_AUTHORITIES_H
+#define NET_TLS_AUTHORITIES_H
+
+#include <bearssl.h>
+
+#include "core/base/arena.h"
+#include "core/base/err.h"
+
+struct authorities {
+	br_x509_trust_anchor *v;
+	size_t count, cap;
+	struct arena a;
+};
+
+/* t is zeroed before the first use. Adds all certificates of pem, up to 2,048;
+ * those with an unknown kind of key are skipped. */
+int authorities_add(struct authorities *t, const char *pem, struct err *e);
+void authorities_close(struct authorities *t);
+
+#endif

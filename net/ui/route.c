@@ -1,0 +1,159 @@
+/* route.c - what the page may ask for; see ui.h. */
+#include <stdio.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/protocol/request.h"
+#include "net/ui/ui.h"
+
+#define API "api/"
+#define SHELL "shell?container="
+#define ID_MAX 100
+
+/* All requests that the page may send to the daemon. */
+static const struct {
+	enum op op;
+	bool everybody;
+} requests[] = {
+	{ OP_SWARM_OVERVIEW, true },
+	{ OP_SWARM_DOCTOR, false },
+	{ OP_TASK_LOGS, false },
+};
+
+static int
+refuse(int status, const char *why, const char **ret_why)
+{
+	*ret_why = why;
+	return status;
+}
+
+/* Takes as long for any text of the token's length. */
+static bool
+same_secret(const char *s, size_t len, const char *token)
+{
+	unsigned char diff = 0;
+
+	if (len != strlen(token))
+		return false;
+	for (size_t i = 0; i < len; i++)
+		diff |= (unsigned char)(s[i] ^ token[i]);
+	return diff == 0;
+}
+
+/* Other web sites can let a name of theirs lead to this computer, but then the
+ * browser sends that name. The port may be that of a tunnel. */
+static bool
+is_this_computer(const char *host)
+{
+	static const char *const names[] = { "127.0.0.1", "localhost",
+					     "[::1]" };
+
+	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+		size_t len = strlen(names[i]);
+
+		if (str_starts(host, names[i]) &&
+		    (host[len] == '\0' || host[len] == ':'))
+			return true;
+	}
+	return false;
+}
+
+/* Browsers send no origin with a page's own GET requests, but always one with a
+ * WebSocket. */
+static bool
+is_own_origin(const struct http_head *h)
+{
+	const char *at = strstr(h->origin, "://");
+
+	return str_empty(h->origin) || (at != NULL && str_eq(at + 3, h->host));
+}
+
+static int
+ask_file(const char *name, struct ui_asked *ret, const char **ret_why)
+{
+	size_t len = strcspn(name, "?");
+
+	for (size_t i = 0; i < ui_file_count; i++)
+		if (strlen(ui_files[i].name) == len &&
+		    memcmp(ui_files[i].name, name, len) == 0) {
+			*ret = (struct ui_asked){ .wants = UI_FILE,
+						  .file = &ui_files[i] };
+			return 200;
+		}
+	return refuse(404, "The page has no such file.", ret_why);
+}
+
+static int
+ask_api(const char *path, bool everybody, struct arena *a, struct ui_asked *ret,
+	const char **ret_why)
+{
+	struct request r;
+	struct err e;
+
+	if (request_route("GET", path, a, &r, &e) == 0 &&
+	    !str_starts(path, "/v"))
+		for (size_t i = 0; i < ARRAY_LEN(requests); i++)
+			if (requests[i].op == r.op &&
+			    (!everybody || requests[i].everybody)) {
+				*ret = (struct ui_asked){ .wants = UI_API,
+							  .path = path };
+				return 200;
+			}
+	return refuse(403, "This page may not send that request.", ret_why);
+}
+
+static bool
+is_id(const char *s)
+{
+	size_t len = strspn(s, "0123456789abcdefghijklmnopqrstuvwxyz");
+
+	return len > 0 && len <= ID_MAX && s[len] == '\0';
+}
+
+static int
+ask_shell(const struct http_head *h, const char *container,
+	  struct ui_asked *ret, const char **ret_why)
+{
+	if (!is_id(container))
+		return refuse(400, "That is not the ID of a container.",
+			      ret_why);
+	if (str_cmp_nocase(h->upgrade, "websocket") != 0 ||
+	    str_empty(h->websocket_key) || str_empty(h->origin))
+		return refuse(400, "A shell needs a WebSocket.", ret_why);
+	*ret = (struct ui_asked){ .wants = UI_SHELL, .container = container };
+	return 200;
+}
+
+int
+ui_ask(const char *token, const struct http_head *h, struct arena *a,
+       struct ui_asked *ret, const char **ret_why)
+{
+	const char *path = h->target;
+	size_t len;
+
+	if (token != NULL && !is_this_computer(h->host))
+		return refuse(403, "Only names of this computer lead here.",
+			      ret_why);
+	if (!is_own_origin(h))
+		return refuse(403, "Another web site sent this request.",
+			      ret_why);
+	if (!str_eq(h->method, "GET") || h->has_body)
+		return refuse(405, "This page can only be read.", ret_why);
+	if (path[0] != '/')
+		return refuse(400, "The path does not begin with a slash.",
+			      ret_why);
+	len = strcspn(path + 1, "/");
+	if (token != NULL &&
+	    (!same_secret(path + 1, len, token) || path[len + 1] != '/'))
+		return refuse(403,
+			      "Use the whole address that \"swarm ui\" "
+			      "printed: its token is missing or old.",
+			      ret_why);
+	path += token != NULL ? len + 2 : 1;
+	if (str_starts(path, API))
+		return ask_api(path + strlen(API) - 1, token == NULL, a, ret,
+			       ret_why);
+	if (str_starts(path, SHELL) && token != NULL)
+		return ask_shell(h, path + strlen(SHELL), ret, ret_why);
+	return ask_file(path, ret, ret_why);
+}

@@ -1,0 +1,209 @@
+/* logs_test.c - how the logs of services and tasks are printed. */
+#include <unistd.h>
+
+#include "test/unit/net/cli/fake.h"
+#include "test/unit/net/cli/objects.h"
+
+#define DETAILS                                                                \
+	"com.docker.swarm.node.id=" NODE_ID                                    \
+	",com.docker.swarm.service.id=" SERVICE_ID                             \
+	",com.docker.swarm.task.id=task2222222222222222222222"
+#define LOG_PATH "GET /services/web/logs?stdout=1&stderr=1&tail=all&details=1"
+
+static void
+frame(struct buf *b, char stream, const char *text)
+{
+	size_t len = strlen(text);
+	char head[8] = {
+		stream, 0, 0, 0, 0, 0, (char)(len >> 8), (char)(len & 0xff)
+	};
+
+	buf_put(b, head, sizeof(head));
+	buf_puts(b, text);
+}
+
+static int
+run_logs(struct fake *f, const char *line, const char *path, struct buf *stream)
+{
+	const struct fake_answer few[] = {
+		{ "GET /services/web", 200, SERVICE, 0 },
+		{ "GET /nodes/" NODE_ID, 200, NODE, 0 },
+		{ "GET /tasks/task2222222222222222222222", 200, "{\"Slot\":1}",
+		  0 },
+		{ path, 200, stream->p, stream->len },
+		{ NULL, 0, NULL, 0 },
+	};
+
+	return fake_run(f, few, line);
+}
+
+/* Sends all frames in one piece. */
+static int
+logs_at_once(struct cli *cli, const struct http_exchange *x,
+	     struct buf *ret_body, struct err *e)
+{
+	const struct buf *stream = cli->test;
+
+	(void)e;
+	if (x->piece == NULL)
+		buf_puts(ret_body, SERVICE);
+	else
+		OK(x->piece(x->ctx, stream->p, stream->len));
+	return 200;
+}
+
+T(logs_of_both_streams_keep_their_order_in_one_pipe)
+{
+	struct buf stream = { 0 };
+	char *argv[] = { (char *)"swarm", (char *)"service", (char *)"logs",
+			 (char *)"--raw", (char *)"web" };
+	struct cli cli = { .exchange = logs_at_once, .clock_ns = fake_clock };
+	char said[64] = "";
+	int pipes[2];
+
+	frame(&stream, 2, "1\n");
+	frame(&stream, 1, "2\n");
+	frame(&stream, 2, "3\n");
+	frame(&stream, 1, "4\n");
+	OK(pipe(pipes) == 0);
+	cli.test = &stream;
+	cli.out = fdopen(dup(pipes[1]), "w");
+	cli.err = fdopen(pipes[1], "w");
+	setvbuf(cli.err, NULL, _IONBF, 0);
+	arena_init(&cli.arena);
+	EQ(cli_run(&cli, ARRAY_LEN(argv), argv), 0);
+	arena_fini(&cli.arena);
+	fclose(cli.out);
+	fclose(cli.err);
+	OK(read(pipes[0], said, sizeof(said) - 1) > 0);
+	EQ_STR(said, "1\n2\n3\n4\n");
+	close(pipes[0]);
+	buf_fini(&stream);
+}
+
+T(log_lines_are_prefixed_with_their_task)
+{
+	struct buf stream = { 0 };
+	struct fake f;
+
+	frame(&stream, 1, DETAILS " hello  world\n");
+	frame(&stream, 2, DETAILS ",z=1%2C2 oops\n");
+	EQ(run_logs(&f, "service logs web", LOG_PATH, &stream), 0);
+	EQ_STR(f.out, "web.1.task22222222@box    | hello  world\n");
+	EQ_STR(f.err, "web.1.task22222222@box    | oops\n");
+	fake_fini(&f);
+	EQ(run_logs(&f, "service logs --details --no-task-ids web", LOG_PATH,
+		    &stream),
+	   0);
+	EQ_STR(f.out, "web.1@box    |  hello  world\n");
+	EQ_STR(f.err, "web.1@box    | z=1,2 oops\n");
+	fake_fini(&f);
+	buf_fini(&stream);
+}
+
+T(invalid_log_streams_are_refused)
+{
+	struct buf stream = { 0 };
+	struct fake f;
+
+	buf_put(&stream, "\x09\0\0\0\0\0\0\x01x", 9);
+	EQ(run_logs(&f, "service logs web", LOG_PATH, &stream), 1);
+	EQ_STR(f.err, "The daemon's log stream is garbled: a frame of stream 9 "
+		      "with 1 bytes.\n");
+	fake_fini(&f);
+	buf_clear(&stream);
+	frame(&stream, 1, "no-details-here\n");
+	EQ(run_logs(&f, "service logs web", LOG_PATH, &stream), 1);
+	EQ_STR(f.err, "invalid context in log message\n");
+	fake_fini(&f);
+	buf_clear(&stream);
+	frame(&stream, 3, "it broke");
+	EQ(run_logs(&f, "service logs web", LOG_PATH, &stream), 1);
+	EQ_STR(f.err, "Error grabbing logs: it broke\n");
+	fake_fini(&f);
+	buf_fini(&stream);
+}
+
+/* ---- a followed log whose leader changes --------------------------------- */
+
+#define FOLLOW(since, tail)                                                    \
+	"GET /services/web/logs?stdout=1&stderr=1" since                       \
+	"&timestamps=1&follow=1&tail=" tail "&details=1"
+
+/* Each word is a line: its task, its minute, and its text, as "a1x". */
+static void
+lines(struct buf *b, const char *words)
+{
+	char text[256];
+
+	for (; *words != '\0'; words += words[3] == ' ' ? 4 : 3) {
+		snprintf(text, sizeof(text),
+			 "1970-01-01T00:0%c:00.000000000Z com.docker.swarm."
+			 "node.id=n,com.docker.swarm.service.id=s,com.docker."
+			 "swarm.task.id=%c %c\n",
+			 words[1], words[0], words[2]);
+		frame(b, 1, text);
+	}
+}
+
+/* Returns the last letter of each line. */
+static const char *
+texts(const char *out, struct buf *ret)
+{
+	for (; *out != '\0'; out++)
+		if (out[1] == '\n')
+			buf_putc(ret, *out);
+	return buf_cstr(ret);
+}
+
+static const struct resumed {
+	const char *name, *command;
+	const char *first_path, *first, *second_path, *second, *printed;
+} resumed[] = {
+	{ "lines of one time", "service logs -f web", FOLLOW("", "all"),
+	  "a1p a2q a2q", FOLLOW("&since=115", "all"), "a2q a2q a2q a2r a3s a3t",
+	  "pqqqrst" },
+	{ "a task that is behind", "service logs -f web", FOLLOW("", "all"),
+	  "a1p b1q a9r", FOLLOW("&since=55", "all"), "a1p b1q b2s a9r c3t",
+	  "pqrst" },
+	{ "a tail within one time", "service logs -f -n 1 web", FOLLOW("", "1"),
+	  "a1r", FOLLOW("&since=55", "all"), "a1p a1q a1r a1s", "rs" },
+	{ "no tail, and no line yet", "service logs -f -n 0 web",
+	  FOLLOW("", "0"), "", FOLLOW("&since=1700000000", "all"), "a1p", "p" },
+	{ "not before --since", "service logs -f --since 59 web",
+	  FOLLOW("&since=59", "all"), "a1p", FOLLOW("&since=59", "all"),
+	  "a1p a2q", "pq" },
+};
+
+static void
+resume(const struct resumed *row, struct buf *first, struct buf *second)
+{
+	const struct fake_answer few[] = {
+		{ "GET /services/web", 200, SERVICE, 0 },
+		{ row->first_path, 200, first->p, first->len },
+		{ row->second_path, 200, second->p, second->len },
+		{ NULL, 0, NULL, 0 },
+	};
+	struct buf got = { 0 };
+	struct fake f;
+
+	EQ(fake_run(&f, few, row->command), 0);
+	EQ_STR(texts(f.out, &got), row->printed);
+	fake_fini(&f);
+	buf_fini(&got);
+}
+
+T(each_line_is_printed_once_if_the_leader_changes)
+{
+	for (size_t i = 0; i < ARRAY_LEN(resumed); i++) {
+		struct buf first = { 0 }, second = { 0 };
+
+		T_ROW(resumed[i].name);
+		lines(&first, resumed[i].first);
+		frame(&first, 3, "no longer the leader: try again");
+		lines(&second, resumed[i].second);
+		resume(&resumed[i], &first, &second);
+		buf_fini(&first);
+		buf_fini(&second);
+	}
+}
