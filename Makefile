@@ -70,6 +70,8 @@ $(call folder,net/fetch,net/http net/socket net/tls)
 $(call folder,net/remote,exec/os net/fetch)
 $(call folder,net/registry,net/remote)
 $(call folder,net/cli,core/compose exec/archive net/socket net/ui)
+$(call folder,net/daemon,exec/session net/cli net/dns net/doctor \
+	net/egress net/overlay net/peers net/registry net/relay store)
 
 DEPS = build/deps$(CROSS:%=-%)
 CPPFLAGS += -I. -isystem $(DEPS)/include -D_GNU_SOURCE
@@ -113,7 +115,7 @@ endif
 # What people wait for, not machines: small rather than fast.
 SMALL = net/cli/% net/ui/% exec/% core/compose/% core/template/% core/api/% \
 	core/manager/validate% core/manager/content% net/registry/% \
-	net/doctor/% net/socket/% swarm% core/compose/% core/model/text
+	net/doctor/% net/socket/% swarm net/daemon/% core/model/text
 
 sources = $(filter-out $(addsuffix /%,$(filter $(1)/%,$(FOLDERS))), \
 	$(wildcard $(1)/*.c $(1)/*/*.c))
@@ -129,12 +131,9 @@ $(PROGRAM): $(B)/swarm
 	$(TOOLS)strip -o $(B)/stripped $<
 	cp $(B)/stripped $@
 
-# The wiring: swarm.c and swarm_*.c see every folder.
-WIRING = $(patsubst %.c,$(B)/%.o,$(wildcard swarm*.c))
-
-$(B)/swarm: $(WIRING) $(call libs,$(FOLDERS)) etc/layout.ld
+$(B)/swarm: $(B)/swarm.o $(call libs,$(FOLDERS)) etc/layout.ld
 	$(call say,ld $@)
-	$(Q)$(CC) $(CFLAGS) $(LDMODE) $(LAYOUT) -o $@ $(WIRING) \
+	$(Q)$(CC) $(CFLAGS) $(LDMODE) $(LAYOUT) -o $@ $(B)/swarm.o \
 		-Wl,--dependency-file=$(B)/linked -Wl,--start-group \
 		$(filter %.a,$^) -Wl,--end-group $(LDLIBS)
 
@@ -319,7 +318,7 @@ print-uses: # for lint.sh: a folder and what it may include, a line each
 	@$(foreach f,$(FOLDERS),echo "$(f) $(USES_$(f))";)
 
 # The linters read a C file again only if it or a file that it includes changed.
-LINTED = $(patsubst %.c,$(B)/%.linted,$(shell find swarm*.c core net store exec \
+LINTED = $(patsubst %.c,$(B)/%.linted,$(shell find swarm.c core net store exec \
 	test -name '*.c' 2>/dev/null))
 $(B)/%.linted: %.c .clang-tidy test/lint-c.sh
 	@mkdir -p $(@D)

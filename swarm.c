@@ -6,7 +6,7 @@
  * is stepped until the inbox is empty, and the resulting effects are carried
  * out in order. Nothing is decided here.
  */
-#include "swarm.h"
+#include "net/daemon/daemon.h"
 
 #include <errno.h>
 #include <signal.h>

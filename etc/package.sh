@@ -12,8 +12,8 @@ cd "$(dirname "$0")/.."
 umask 022
 arch=$1 linked=$2
 export SOURCE_DATE_EPOCH="${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct \
-	2>/dev/null || stat -c %Y swarm.h)}"
-release=$(sed -n 's/^#define SWARM_VERSION "\(.*\)"/\1/p' swarm.h)
+	2>/dev/null || stat -c %Y net/daemon/daemon.h)}"
+release=$(sed -n 's/^#define SWARM_VERSION "\(.*\)"/\1/p' net/daemon/daemon.h)
 version=${VERSION:-$release+$(date -u -d "@$SOURCE_DATE_EPOCH" +%Y%m%d.%H%M)}
 name=swarm_${version}_$arch
 tmp=$(mktemp -d)

@@ -136,16 +136,16 @@ enum op_at {
 	OP_AT_NODE,	   /* core/node/request/request.c */
 	OP_AT_IMAGES,	   /* exec/image/answer.c */
 	OP_AT_VOLUMES,	   /* exec/mount/volumes_api.c */
-	OP_AT_USAGE,	   /* swarm_usage.c */
-	OP_AT_UPLOAD,	   /* swarm_streams.c, while the body still arrives */
-	OP_AT_PULL,	   /* swarm_streams.c */
-	OP_AT_REGISTRY,	   /* swarm_ask.c */
-	OP_AT_SEND,	   /* swarm_send.c */
-	OP_AT_EXEC,	   /* swarm_exec.c */
-	OP_AT_CONTAINER,   /* swarm_container.c */
-	OP_AT_METRICS,	   /* swarm_metrics.c */
-	OP_AT_FILES,	   /* swarm_files.c */
-	OP_AT_SERVER,	   /* net/http/conn.c */
+	OP_AT_USAGE,	   /* disk_usage.c */
+	OP_AT_UPLOAD, /* net/daemon/api/logs.c, while the body still arrives */
+	OP_AT_PULL,   /* net/daemon/api/logs.c */
+	OP_AT_REGISTRY,	 /* registry_query.c */
+	OP_AT_SEND,	 /* net/daemon/api/image_send.c */
+	OP_AT_EXEC,	 /* net/daemon/api/exec.c */
+	OP_AT_CONTAINER, /* net/daemon/api/container.c */
+	OP_AT_METRICS,	 /* net/daemon/api/metrics.c */
+	OP_AT_FILES,	 /* net/daemon/child/files.c */
+	OP_AT_SERVER,	 /* net/http/conn.c */
 };
 
 /* The node that answers. */

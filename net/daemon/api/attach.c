@@ -1,0 +1,82 @@
+/*
+ * attach.c - connects clients with the input and output of containers of
+ * this host, by a process like those of exec.c.
+ */
+#include "net/daemon/daemon.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/protocol/exec.h"
+#include "exec/os/fs.h"
+#include "exec/session/session.h"
+
+/* The query "thisRun" is not Docker's: with it, a container that has ended is
+ * refused, although another client might start it again. */
+void
+attach_client(struct daemon *d, const struct request *r, const struct task *t)
+{
+	const struct container_spec *c = t->spec.container;
+	struct exec_order o = {
+		.run = d->options.run,
+		.task_id = t->head.id,
+		.runtime = d->options.runtime,
+		.root = d->options.root,
+		.attach = true,
+		.awaits_start = t->single != NULL &&
+				!request_query_bool(r, "thisRun"),
+		.stdin_once = t->single != NULL && t->single->stdin_once,
+		.config = {
+			.tty = c->tty,
+			.attach_stdin = request_query_bool(r, "stdin"),
+			.attach_stdout = request_query_bool(r, "stdout"),
+			.attach_stderr = request_query_bool(r, "stderr"),
+			.marks_end = request_query_bool(r, "marksEnd"),
+			.detach_keys = request_query(r, "detachKeys"),
+		},
+	};
+	owned(buf_fini) struct buf typed = { 0 };
+	owned(buf_fini) struct buf head = { 0 };
+	own_fd int client = -1, order = -1;
+
+	if (!request_query_bool(r, "stream")) {
+		answer_error(d, r->id, 400,
+			     "attaching without stream=1 is not supported: "
+			     "read the logs instead");
+		return;
+	}
+	client = http_take_with_head(d->http, r->id,
+				     exec_has_frames(&o.config) ? EXEC_FRAMES
+								: EXEC_RAW,
+				     &head, &typed);
+	o.head = buf_cstr(&head);
+	o.typed = (struct bytes){ (const uint8_t *)typed.p, typed.len };
+	order = spawn_order(&exec_order_type, &o);
+	/* If it cannot start, the client sees that the connection is closed. */
+	if (client >= 0 && order >= 0)
+		(void)spawn_self(d, "inside",
+				 (const int[]){ [INSIDE_ORDER] = order,
+						[INSIDE_CLIENT] = client },
+				 INSIDE_CLIENT + 1);
+}
+
+void
+attach_resize(struct daemon *d, const struct request *r, const struct task *t)
+{
+	uint64_t lines, columns;
+	char size[40];
+
+	if (!str_to_u64(request_query(r, "h"), &lines) || lines > UINT16_MAX ||
+	    !str_to_u64(request_query(r, "w"), &columns) ||
+	    columns > UINT16_MAX) {
+		answer_error(d, r->id, 400,
+			     "invalid size of a terminal: want ?h=LINES&"
+			     "w=COLUMNS");
+		return;
+	}
+	(void)snprintf(size, sizeof(size), "%u %u", (unsigned)lines,
+		       (unsigned)columns);
+	runner_resize(d->runner, t->head.id, size);
+	http_reply(d->http, r->id, 200, NULL, "", 0);
+}

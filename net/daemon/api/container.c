@@ -1,0 +1,249 @@
+/* container.c - requests about a running container of this host: its
+ * processes, and what they use. */
+#include "net/daemon/daemon.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "core/agent/agent.h"
+#include "core/base/json.h"
+#include "core/base/mem.h"
+#include "core/base/str.h"
+#include "core/base/time_text.h"
+#include "core/model/naming.h"
+#include "exec/host/cgroup_read.h"
+#include "exec/os/fs.h"
+#include "exec/runner/shim_proto.h"
+
+#define SAMPLE_S 1.
+#define QUEUE_MAX 65536 /* bytes of statistics that a client has not read */
+
+/* A request that lasts. */
+struct watch {
+	struct list link;
+	struct daemon *d;
+	uint64_t request_id;
+	char dir[PATH_MAX]; /* RUN/tasks/ID */
+	char *id, *name;
+	int64_t pid;
+	struct usage_cpu last;
+	bool once, sampled;
+	ev_io ended; /* the container's pidfd */
+	ev_timer timer;
+};
+
+/* ---- requests that last ---------------------------------------------- */
+
+static void
+watch_free(struct watch *s)
+{
+	ev_timer_stop(s->d->loop, &s->timer);
+	if (ev_is_active(&s->ended)) {
+		ev_io_stop(s->d->loop, &s->ended);
+		(void)close(s->ended.fd);
+	}
+	list_remove(&s->link);
+	mem_free(s->id);
+	mem_free(s->name);
+	mem_free(s);
+}
+
+bool
+containers_gone(struct daemon *d, uint64_t request_id)
+{
+	list_each (it, &d->watches) {
+		struct watch *s = container_of(it, struct watch, link);
+
+		if (s->request_id != request_id)
+			continue;
+		watch_free(s);
+		return true;
+	}
+	return false;
+}
+
+void
+containers_fini(struct daemon *d)
+{
+	list_each_safe (it, tmp, &d->watches)
+		watch_free(container_of(it, struct watch, link));
+}
+
+/* ---- statistics ------------------------------------------------------ */
+
+static void
+put_time(struct json *w, const char *key, int64_t ns)
+{
+	char text[TIME_TEXT_MAX];
+
+	time_format(ns, text);
+	json_put_str(w, key, text);
+}
+
+static void
+sample(struct watch *s)
+{
+	owned(buf_fini) struct buf body = { 0 };
+	struct json w = { .out = &body };
+	bool first = !s->sampled;
+
+	if (http_is_behind(s->d->http, s->request_id, QUEUE_MAX))
+		return; /* the client does not read */
+	json_open(&w, '{');
+	put_time(&w, "read", (int64_t)(ev_now(s->d->loop) * 1e9));
+	usage_put(s->dir, s->pid, &s->last, &w);
+	json_put_str(&w, "name", s->name);
+	json_put_str(&w, "id", s->id);
+	json_close(&w, '}');
+	buf_putc(&body, '\n');
+	s->sampled = true;
+	if (s->once && first)
+		return; /* the use of processors needs two samples */
+	(void)http_stream(s->d->http, s->request_id, NULL, body.p, body.len);
+	if (!s->once)
+		return;
+	http_stream_end(s->d->http, s->request_id);
+	watch_free(s);
+}
+
+static void
+on_timer(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	struct watch *s = container_of(w, struct watch, timer);
+
+	(void)loop, (void)revents;
+	sample(s);
+}
+
+static void
+on_end(struct ev_loop *loop, ev_io *w, int revents)
+{
+	struct watch *s = container_of(w, struct watch, ended);
+
+	(void)loop, (void)revents;
+	http_stream_end(s->d->http, s->request_id);
+	watch_free(s);
+}
+
+/* ---- starting them --------------------------------------------------- */
+
+struct target {
+	struct arena arena;
+	struct container_found c;
+	char dir[PATH_MAX];
+	struct shim_state state;
+	int pid_fd;
+};
+
+static void
+watch_new(struct daemon *d, const struct request *r, struct target *t)
+{
+	struct watch *s = mem_new(sizeof(*s));
+
+	s->d = d;
+	s->request_id = r->id;
+	memcpy(s->dir, t->dir, sizeof(s->dir));
+	s->id = mem_strdup(t->c.id);
+	s->name = mem_strdup(arena_printf(&t->arena, "/%s",
+					  task_name(t->c.task, &t->arena)));
+	s->pid = t->state.pid;
+	list_append(&d->watches, &s->link);
+	ev_init(&s->timer, on_timer);
+	ev_io_init(&s->ended, on_end, fs_take(&t->pid_fd), EV_READ);
+	ev_io_start(d->loop, &s->ended);
+	s->once = kvs_get(&r->query, "stream") != NULL &&
+		  !request_query_bool(r, "stream");
+	s->sampled = request_query_bool(r, "one-shot");
+	s->timer.repeat = SAMPLE_S;
+	ev_timer_again(d->loop, &s->timer);
+	sample(s);
+}
+
+static void
+top(struct daemon *d, const struct request *r, const struct target *t)
+{
+	owned(buf_fini) struct buf body = { 0 };
+	const char *args = request_query(r, "ps_args");
+	struct json w = { .out = &body };
+
+	if (!str_empty(args) && !str_eq(args, "-ef")) {
+		answer_error(d, r->id, 400,
+			     "only the columns of ps -ef are supported");
+		return;
+	}
+	top_put(t->dir, &w);
+	http_reply(d->http, r->id, 200, NULL, body.p, body.len);
+}
+
+/* Returns false if the container does not run. */
+static bool
+find_running(struct daemon *d, struct target *t)
+{
+	struct err e;
+
+	if (!t->c.runs ||
+	    fs_path(t->dir, sizeof(t->dir), &e, "%s/tasks/%s", d->options.run,
+		    t->c.task->head.id) < 0 ||
+	    shim_state_read(t->dir, &t->state, &e) < 0 ||
+	    t->state.phase != SHIM_RUNNING)
+		return false;
+	t->pid_fd = (int)syscall(SYS_pidfd_open, (pid_t)t->state.pid, 0);
+	/* The number may belong to another process by now. */
+	return t->pid_fd >= 0 &&
+	       process_born(t->state.pid) == t->state.pid_born;
+}
+
+static void
+act(struct daemon *d, const struct request *r, struct target *t)
+{
+	switch (r->op) {
+	case OP_CONTAINER_TOP:
+		top(d, r, t);
+		break;
+	case OP_CONTAINER_FORWARD:
+		forward_start(d, r, t->state.pid);
+		break;
+	default:
+		watch_new(d, r, t);
+		break;
+	}
+}
+
+/* There are no plugins, and builds leave nothing behind. */
+static const char *const nothing[OP_END] = {
+	[OP_PLUGIN_LIST] = "[]\n",
+	[OP_BUILD_PRUNE] = "{\"CachesDeleted\":null,\"SpaceReclaimed\":0}\n",
+};
+
+void
+answer_container(struct daemon *d, const struct request *r)
+{
+	struct target t = { .pid_fd = -1 };
+	char why[200];
+
+	if (nothing[r->op] != NULL)
+		http_reply(d->http, r->id, 200, NULL, nothing[r->op],
+			   strlen(nothing[r->op]));
+	else if (!node_container(d->node, r->target, &t.c)) {
+		(void)snprintf(why, sizeof(why), "No such container: %.100s",
+			       r->target);
+		answer_error(d, r->id, 404, why);
+	} else if (r->op == OP_CONTAINER_ATTACH) {
+		attach_client(d, r, t.c.task);
+	} else if (r->op == OP_CONTAINER_RESIZE) {
+		attach_resize(d, r, t.c.task);
+	} else if (find_running(d, &t)) {
+		act(d, r, &t);
+	} else {
+		(void)snprintf(why, sizeof(why),
+			       "container %.64s is not running", t.c.id);
+		answer_error(d, r->id, 409, why);
+	}
+	fs_closep(&t.pid_fd);
+	arena_fini(&t.arena);
+}

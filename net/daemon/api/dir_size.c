@@ -1,0 +1,152 @@
+/*
+ * dir_size.c - adds up the sizes of files. A thread does it, because there
+ * may be millions. Requests for containers with their sizes wait for it, and
+ * then go on to the node.
+ */
+#include <signal.h>
+
+#include "core/agent/agent.h"
+#include "core/base/mem.h"
+#include "exec/mount/volumes_remove.h"
+#include "net/daemon/daemon.h"
+
+struct measure {
+	struct daemon *d;
+	struct strings dirs;
+	int64_t *sizes; /* in the order of dirs */
+	measure_done done;
+	void *ctx;
+	pthread_t thread;
+	ev_async counted;
+};
+
+/* Runs on the thread. Nothing else uses the struct in the meantime. */
+static void *
+count(void *arg)
+{
+	struct measure *m = arg;
+
+	for (uint32_t i = 0; i < m->dirs.count; i++)
+		m->sizes[i] = volumes_size(m->dirs.v[i]);
+	ev_async_send(m->d->loop, &m->counted);
+	return NULL;
+}
+
+static void
+end(struct measure *m)
+{
+	m->done(m->ctx, m->sizes);
+	mem_free(m->sizes);
+	mem_free(m);
+}
+
+static void
+on_counted(struct ev_loop *loop, ev_async *w, int revents)
+{
+	struct measure *m = container_of(w, struct measure, counted);
+
+	(void)revents;
+	(void)pthread_join(m->thread, NULL); /* the thread has finished */
+	ev_async_stop(loop, w);
+	end(m);
+}
+
+void
+measure_dirs(struct daemon *d, const struct strings *dirs, measure_done done,
+	     void *ctx)
+{
+	struct measure *m = mem_new(sizeof(*m));
+	sigset_t all, old;
+
+	*m = (struct measure){ .d = d, .dirs = *dirs, .done = done };
+	m->ctx = ctx;
+	m->sizes = mem_new_array(dirs->count + 1u, sizeof(*m->sizes));
+	ev_async_init(&m->counted, on_counted);
+	ev_async_start(d->loop, &m->counted);
+	sigfillset(&all);
+	/* Only the loop handles signals. */
+	(void)pthread_sigmask(SIG_SETMASK, &all, &old);
+	if (pthread_create(&m->thread, NULL, count, m) != 0) {
+		ev_async_stop(d->loop, &m->counted);
+		end(m); /* without the sizes */
+	}
+	(void)pthread_sigmask(SIG_SETMASK, &old, NULL);
+}
+
+const char *
+measure_container(struct daemon *d, const struct container_use *c,
+		  struct arena *a)
+{
+	return arena_printf(a, "%s/containers/%s/upper", d->options.root,
+			    c->task_id);
+}
+
+/* ---- requests for containers -------------------------------------------- */
+
+struct sized {
+	struct daemon *d;
+	struct arena arena;
+	struct request request;
+	struct container_uses containers;
+};
+
+static int64_t
+image_size(struct daemon *d, const struct container_use *c, struct arena *a)
+{
+	struct image_config image;
+	struct err e;
+
+	if (c->image_id == NULL ||
+	    images_find(d->images, c->image_id, a, &image, &e) < 0)
+		return 0; /* it was removed */
+	return image.size;
+}
+
+struct container_sizes
+measure_result(struct daemon *d, const struct container_uses *of,
+	       const int64_t *sizes, struct arena *a)
+{
+	struct container_sizes ret = {
+		.v = arena_array(a, of->count, sizeof(*ret.v)),
+	};
+
+	for (; ret.count < of->count; ret.count++) {
+		const struct container_use *c = &of->v[ret.count];
+		int64_t own = sizes[ret.count];
+
+		ret.v[ret.count] =
+			(struct container_size){ c->task_id, own,
+						 own + image_size(d, c, a) };
+	}
+	return ret;
+}
+
+static void
+on_sized(void *ctx, const int64_t *sizes)
+{
+	struct sized *s = ctx;
+
+	s->request.sizes =
+		measure_result(s->d, &s->containers, sizes, &s->arena);
+	inbox_add_request(&s->d->inbox, &s->request);
+	arena_fini(&s->arena);
+	mem_free(s);
+}
+
+void
+measure_first(struct daemon *d, const struct request *r)
+{
+	struct sized *s = mem_new(sizeof(*s));
+	struct strings dirs = { 0 };
+
+	s->d = d;
+	arena_init(&s->arena);
+	request_copy(r, &s->arena, &s->request);
+	node_container_uses(d->node, &s->arena, &s->containers);
+	dirs.v = arena_array(&s->arena, s->containers.count + 1u,
+			     sizeof(*dirs.v));
+	for (; dirs.count < s->containers.count; dirs.count++)
+		dirs.v[dirs.count] = measure_container(
+			d, &s->containers.v[dirs.count], &s->arena);
+	measure_dirs(d, &dirs, on_sized, s);
+}

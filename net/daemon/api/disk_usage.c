@@ -1,0 +1,267 @@
+/*
+ * disk_usage.c - GET /system/df: the disk space used by images, containers and
+ * volumes; and POST /volumes/prune, which says how much it freed. The sizes of
+ * images are known; those of the others are measured.
+ */
+#include "net/daemon/daemon.h"
+
+#include <errno.h>
+
+#include "core/agent/agent.h"
+#include "core/base/json.h"
+#include "core/base/mem.h"
+#include "core/base/str.h"
+#include "exec/mount/volumes_api.h"
+#include "exec/mount/volumes_remove.h"
+
+/* The types that a client can ask for. The others are null in the answer. */
+static const char *const kinds[] = { "image", "container", "volume",
+				     "build-cache" };
+enum kind { IMAGES, CONTAINERS, VOLUMES, BUILD_CACHE };
+
+struct usage {
+	struct daemon *d;
+	bool wants[ARRAY_LEN(kinds)];
+	uint64_t request_id;
+	struct arena arena;
+	struct buf body;
+	struct json json; /* writes body, starting with the images */
+	struct container_uses containers;
+	struct strings volumes;
+	struct kvs volumes_used;
+	/* For a request to prune volumes, which has no containers. */
+	struct volumes_pruned pruned;
+	bool prunes;
+	/* Of the containers, followed by the volumes. Set to answer. */
+	const int64_t *sizes;
+};
+
+/* Reads a comma-separated list of types; an empty one means all. Returns false
+ * if a type is unknown. */
+static bool
+read_kinds(const char *words, bool wants[ARRAY_LEN(kinds)])
+{
+	for (size_t k = 0; k < ARRAY_LEN(kinds); k++)
+		wants[k] = *words == '\0';
+	while (*words != '\0') {
+		size_t len = strcspn(words, ","), k = 0;
+
+		while (k < ARRAY_LEN(kinds) &&
+		       (strlen(kinds[k]) != len ||
+			memcmp(kinds[k], words, len) != 0))
+			k++;
+		if (k == ARRAY_LEN(kinds))
+			return false;
+		wants[k] = true;
+		words += len;
+		words += *words == ',';
+	}
+	return true;
+}
+
+/* Starts the list of a type. Returns false if the client did not ask for it. */
+static bool
+wants(const struct usage *u, enum kind kind, const char *key, struct json *w)
+{
+	json_key(w, key);
+	if (!u->wants[kind])
+		json_nil(w);
+	return u->wants[kind];
+}
+
+static void
+put_containers(struct usage *u, struct json *w)
+{
+	struct kv all = { "all", "1" };
+	struct request r = {
+		.op = OP_CONTAINER_LIST,
+		.query = { &all, 1 },
+		.sizes = measure_result(u->d, &u->containers, u->sizes,
+					&u->arena),
+	};
+	owned(buf_fini) struct buf rows = { 0 };
+
+	if (!wants(u, CONTAINERS, "Containers", w))
+		return;
+	node_containers(u->d->node, &r, &rows);
+	json_raw(w, buf_cstr(&rows));
+}
+
+static void
+put_volumes(struct usage *u, struct json *w)
+{
+	if (!wants(u, VOLUMES, "Volumes", w))
+		return;
+	json_open(w, '[');
+	for (uint32_t i = 0; i < u->volumes.count; i++) {
+		const char *name = u->volumes.v[i];
+
+		json_open(w, '{');
+		json_put_str(w, "Name", name);
+		json_put_str(w, "Driver", "local");
+		json_put_str(w, "Scope", "local");
+		json_key(w, "UsageData");
+		json_open(w, '{');
+		json_put_u64(w, "RefCount",
+			     kvs_get(&u->volumes_used, name) != NULL);
+		json_put_i64(w, "Size", u->sizes[u->containers.count + i]);
+		json_close(w, '}');
+		json_close(w, '}');
+	}
+	json_close(w, ']');
+}
+
+static void
+usage_free(struct usage *u)
+{
+	buf_fini(&u->body);
+	arena_fini(&u->arena);
+	mem_free(u);
+}
+
+static void
+put_pruned(struct usage *u)
+{
+	struct json w = { .out = &u->body };
+	int64_t sum = 0;
+
+	json_open(&w, '{');
+	json_key(&w, "VolumesDeleted");
+	json_open(&w, '[');
+	for (uint32_t i = 0; i < u->pruned.names.count; i++) {
+		json_str(&w, u->pruned.names.v[i]);
+		sum += u->sizes[i];
+	}
+	json_close(&w, ']');
+	json_put_i64(&w, "SpaceReclaimed", sum);
+	json_close(&w, '}');
+	volumes_sweep(u->d->options.root);
+	tell_volumes(u->d);
+}
+
+static void
+put_usage(struct usage *u)
+{
+	put_containers(u, &u->json);
+	put_volumes(u, &u->json);
+	if (wants(u, BUILD_CACHE, "BuildCache", &u->json)) {
+		json_open(&u->json, '[');
+		json_close(&u->json, ']');
+	}
+	json_close(&u->json, '}');
+}
+
+static void
+on_measured(void *ctx, const int64_t *sizes)
+{
+	struct usage *u = ctx;
+
+	u->sizes = sizes;
+	if (u->prunes)
+		put_pruned(u);
+	else
+		put_usage(u);
+	buf_putc(&u->body, '\n');
+	http_reply(u->d->http, u->request_id, 200, "application/json",
+		   u->body.p, u->body.len);
+	usage_free(u);
+}
+
+/* The directories of the containers, and of the volumes that are shown or
+ * pruned. */
+static struct strings
+dirs_of(struct usage *u)
+{
+	const struct strings *volumes = &u->volumes, *gone = &u->pruned.paths;
+	struct strings ret = { arena_array(&u->arena,
+					   u->containers.count +
+						   volumes->count +
+						   gone->count + 1u,
+					   sizeof(char *)),
+			       0 };
+
+	for (uint32_t i = 0; i < u->containers.count; i++)
+		ret.v[ret.count++] =
+			measure_container(u->d, &u->containers.v[i], &u->arena);
+	for (uint32_t i = 0; i < volumes->count; i++)
+		ret.v[ret.count++] =
+			arena_printf(&u->arena, "%s/volumes/%s/_data",
+				     u->d->options.root, volumes->v[i]);
+	for (uint32_t i = 0; i < gone->count; i++)
+		ret.v[ret.count++] =
+			arena_printf(&u->arena, "%s/_data", gone->v[i]);
+	return ret;
+}
+
+static void
+start(struct usage *u)
+{
+	struct strings dirs = dirs_of(u);
+
+	measure_dirs(u->d, &dirs, on_measured, u);
+}
+
+static struct strings
+images_of(const struct container_uses *c, struct arena *a)
+{
+	struct strings ids = { arena_array(a, c->count + 1u, sizeof(char *)),
+			       0 };
+
+	for (uint32_t i = 0; i < c->count; i++)
+		if (c->v[i].image_id != NULL)
+			ids.v[ids.count++] = c->v[i].image_id;
+	return ids;
+}
+
+void
+answer_usage(struct daemon *d, const struct request *r)
+{
+	const char *words = r->api_minor < 42 ? "" : request_query(r, "type");
+	struct usage *u = mem_new(sizeof(*u));
+	struct strings images;
+
+	if (!read_kinds(words, u->wants)) {
+		mem_free(u);
+		answer_error(d, r->id, 400,
+			     "unknown object type: want image, container, "
+			     "volume or build-cache");
+		return;
+	}
+	u->d = d;
+	u->request_id = r->id;
+	u->json.out = &u->body;
+	arena_init(&u->arena);
+	node_container_uses(d->node, &u->arena, &u->containers);
+	node_volumes_used(d->node, &u->arena, &u->volumes_used);
+	if (u->wants[VOLUMES])
+		u->volumes = volumes_names(d->options.root, &u->arena);
+	images = images_of(&u->containers, &u->arena);
+	json_open(&u->json, '{');
+	if (u->wants[IMAGES])
+		images_put_usage(d->images, &images, &u->arena, &u->json);
+	else
+		(void)wants(u, IMAGES, "Images", &u->json);
+	start(u);
+}
+
+void
+answer_prune(struct daemon *d, const struct request *r)
+{
+	struct usage *u = mem_new(sizeof(*u));
+	struct err e;
+	int code;
+
+	u->d = d;
+	u->request_id = r->id;
+	u->prunes = true;
+	arena_init(&u->arena);
+	node_volumes_used(d->node, &u->arena, &u->volumes_used);
+	code = volumes_prune(d->options.root, r, &u->volumes_used, &u->arena,
+			     &u->pruned, &e);
+	if (code < 0) {
+		usage_free(u);
+		answer_error(d, r->id, code == -EINVAL ? 400 : 500, e.msg);
+		return;
+	}
+	start(u);
+}

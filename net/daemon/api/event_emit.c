@@ -1,0 +1,108 @@
+/* event_emit.c - what clients of GET /events are told about the images of
+ * this host, and about commands and signals that clients send to containers.
+ * The actions and attributes are Docker's. */
+#include "net/daemon/daemon.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/protocol/api_event.h"
+#include "exec/image/name.h"
+
+void
+happened_container(struct daemon *d, const char *container_id,
+		   const char *action, const struct kvs *attributes)
+{
+	const struct notice n = {
+		.type = "container",
+		.action = action,
+		.actor = { container_id, *attributes },
+	};
+
+	inbox_add_happened(&d->inbox, &n);
+}
+
+/* id: what the event is about, NULL: the image; name: NULL: the same. */
+static void
+tell_image(struct daemon *d, const char *action, const char *image_id,
+	   const char *id, const char *name, const struct kvs *labels)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct notice n = { .type = "image",
+			    .action = action,
+			    .actor = { str_or(id, image_id), *labels } };
+
+	notice_put(&n, &a, "name", str_or(name, n.actor.id));
+	notice_about(&n, &a, "image", image_id);
+	inbox_add_happened(&d->inbox, &n);
+}
+
+/* ref finds the image. */
+static void
+happened_image(struct daemon *d, const char *action, const char *id,
+	       const char *name, const char *ref)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct image_config image;
+	struct err ignored;
+
+	/* It may have been removed meanwhile. */
+	if (images_find(d->images, ref, &a, &image, &ignored) == 0)
+		tell_image(d, action, image.id, id, name, &image.labels);
+}
+
+static void
+on_lost(void *ctx, const char *action, const char *id, const struct kvs *labels)
+{
+	tell_image(ctx, action, id, NULL, NULL, labels);
+}
+
+void
+happened_open(struct daemon *d)
+{
+	images_on_lost(d->images, on_lost, d);
+}
+
+void
+happened_tag(struct daemon *d, const struct request *r)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const char *tag = request_query(r, "tag");
+	const char *name = arena_printf(&a, "%s%s%s", request_query(r, "repo"),
+					*tag == '\0' ? "" : ":", tag);
+
+	happened_image(d, "tag", NULL, name_familiar(name, &a), name);
+}
+
+static const char *
+without_tag(const char *name, struct arena *a)
+{
+	const char *path = strrchr(name, '/');
+
+	path = path != NULL ? path : name;
+	return arena_strndup(a, name,
+			     (size_t)(path - name) + strcspn(path, ":@"));
+}
+
+void
+happened_pull(struct daemon *d, const char *image)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct image_ref ref;
+	struct err ignored;
+	const char *name;
+
+	if (image_ref_parse(image, &a, &ref, &ignored) < 0)
+		return;
+	name = name_familiar(image, &a);
+	happened_image(d, "pull", name, without_tag(name, &a), image);
+}
+
+void
+happened_load(struct daemon *d, const char *action,
+	      const struct strings *images)
+{
+	for (uint32_t i = 0; i < images->count; i++)
+		happened_image(d, action, NULL, NULL, images->v[i]);
+}

@@ -1,0 +1,234 @@
+/*
+ * image_server.c - the process "swarm image-server DIR", which gives the images
+ * of DIR (ROOT/images) to other nodes. The daemon starts it when one connects
+ * (net/remote/peer_listener.h). It accepts connections, and a process for each
+ * answers. It ends when there was nothing to do for a while, or when the daemon
+ * hangs up.
+ */
+#include "net/daemon/daemon.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "core/base/mem.h"
+#include "core/base/str.h"
+#include "core/protocol/sharing.h"
+#include "exec/os/confine.h"
+#include "exec/image/blob_source.h"
+#include "exec/os/lingering_close.h"
+#include "exec/os/log.h"
+#include "net/remote/peer_server.h"
+
+#define IDENTITY_MAX 65536
+#define IDLE_MS 10000
+#define LOOK_MS 500 /* for processes that have ended */
+#define LISTEN_FD STDOUT_FILENO
+
+/* ---- a connection ---------------------------------------------------- */
+
+static int
+open_manifest(void *ctx, const char *name, const char *reference, void **ret,
+	      struct err *e)
+{
+	struct shelf_item *i;
+	int r = shelf_manifest(ctx, name, reference, &i, e);
+
+	if (r == 0)
+		*ret = i;
+	return r;
+}
+
+static int
+open_blob(void *ctx, const char *digest, void **ret, struct err *e)
+{
+	struct shelf_item *i;
+	int r = shelf_blob(ctx, digest, &i, e);
+
+	if (r == 0)
+		*ret = i;
+	return r;
+}
+
+static uint64_t
+size_of(const void *it)
+{
+	return shelf_item_size(it);
+}
+
+static int
+read_some(void *it, void *p, size_t cap, size_t *ret_len, struct err *e)
+{
+	return shelf_item_read(it, p, cap, ret_len, e);
+}
+
+static void
+close_it(void *it)
+{
+	shelf_item_close(it);
+}
+
+static int
+answer(struct serve_config *c, int dir, struct err *e)
+{
+	struct shelf *shelf = NULL;
+	struct serve_source source = {
+		.manifest = open_manifest,
+		.blob = open_blob,
+		.size = size_of,
+		.read = read_some,
+		.close = close_it,
+	};
+	int r = confine_calls(e);
+
+	if (r == 0)
+		r = shelf_open(dir, &shelf, e);
+	if (r < 0)
+		return r;
+	source.ctx = shelf;
+	c->source = &source;
+	r = serve(c, e);
+	c->source = NULL;
+	shelf_close(shelf);
+	return r;
+}
+
+/* A connection to the daemon's API, for a manager. This process could not make
+ * it later. */
+static void
+make_api(struct serve_config *c)
+{
+	int ends[2] = { -1, -1 };
+
+	(void)socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends);
+	c->api_fd = ends[0];
+	c->api_end_fd = ends[1];
+	c->daemon_fd = STDIN_FILENO;
+}
+
+static void
+run_child(struct serve_config *c, int dir)
+{
+	struct err e;
+	int r;
+
+	(void)close(LISTEN_FD);
+	make_api(c);
+	r = answer(c, dir, &e);
+	if (r < 0)
+		say(SAY_DEBUG, "images for another node: %s", e.msg);
+	if (c->api_fd >= 0 && c->api_end_fd < 0) /* a manager has the API */
+		linger(c->fd);
+	_exit(r < 0 ? 1 : 0);
+}
+
+/* ---- all connections ------------------------------------------------- */
+
+static void
+accept_one(struct serve_config *c, int dir, unsigned *running)
+{
+	int fd = accept4(LISTEN_FD, NULL, NULL, SOCK_CLOEXEC);
+	pid_t pid;
+
+	if (fd < 0)
+		return;
+	if (*running < SERVE_CONNECTIONS_MAX) {
+		c->fd = fd;
+		pid = fork();
+		if (pid == 0)
+			run_child(c, dir);
+		*running += pid > 0;
+	}
+	(void)close(fd);
+}
+
+static void
+accept_all(struct serve_config *c, int dir)
+{
+	unsigned running = 0;
+	int idle_ms = 0;
+
+	while (idle_ms < IDLE_MS) {
+		struct pollfd pfd[] = {
+			{ .fd = LISTEN_FD, .events = POLLIN },
+			{ .fd = STDIN_FILENO },
+		};
+		int n = poll(pfd, ARRAY_LEN(pfd), LOOK_MS);
+
+		while (running > 0 && waitpid(-1, NULL, WNOHANG) > 0)
+			running--;
+		if (pfd[1].revents != 0)
+			return; /* the daemon has ended, or has a new identity
+				 */
+		if (n > 0)
+			accept_one(c, dir, &running);
+		idle_ms = n > 0 || running > 0 ? 0 : idle_ms + LOOK_MS;
+	}
+}
+
+/* ---- start ----------------------------------------------------------- */
+
+/* Reads one line from stdin, which stays open. */
+static int
+read_identity(struct arena *a, struct serve_config *ret,
+	      struct tls_peer *ret_self, struct err *e)
+{
+	struct share_identity id;
+	struct tls_roots *roots;
+	struct buf text = { 0 };
+	char c = '\0';
+	int r;
+
+	while (text.len < IDENTITY_MAX && read(STDIN_FILENO, &c, 1) == 1 &&
+	       c != '\n')
+		buf_putc(&text, c);
+	r = model_json_read(&share_identity_type, buf_cstr(&text), text.len, a,
+			    &id, e);
+	if (r == 0)
+		r = tls_identity_read(str_or(id.chain, ""),
+				      str_or(id.roots, ""), id.key.p,
+				      id.key.len, &ret->identity, e);
+	if (text.len > 0)
+		mem_wipe(text.p, text.len);
+	buf_fini(&text);
+	if (r < 0)
+		return r;
+	roots = tls_identity_roots(ret->identity);
+	r = chain_check(id.chain, roots, time(NULL) * NS_PER_S, ret_self, e);
+	tls_roots_unref(roots);
+	ret->cluster_id = ret_self->cluster_id;
+	ret->tokens = id.tokens;
+	return r;
+}
+
+int
+serve_images(int argc, char **argv)
+{
+	struct serve_config c = { 0 };
+	struct tls_peer self;
+	struct arena a;
+	struct err e;
+	int dir, r;
+
+	if (argc != 2)
+		return 2;
+	arena_init(&a);
+	dir = open(argv[1], O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	r = dir < 0 ? err_set(&e, -errno, "cannot open %s: %s", argv[1],
+			      strerror(errno))
+		    : read_identity(&a, &c, &self, &e);
+	if (r == 0)
+		r = confine_server(dir, &e);
+	if (r < 0) {
+		say(SAY_ERROR, "cannot give images to other nodes: %s", e.msg);
+		return 1;
+	}
+	accept_all(&c, dir);
+	_exit(0); /* the files that exit handlers need are out of reach */
+}

@@ -1,0 +1,407 @@
+/* cluster.c - passes the node's orders for links, keys and gossip to the
+ * parts that execute them, and their reports to the node. */
+#include "net/daemon/daemon.h"
+
+#include <errno.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/random.h>
+
+#include "core/base/check.h"
+#include "core/base/mem.h"
+#include "core/base/str.h"
+#include "exec/host/host.h"
+#include "exec/os/log.h"
+#include "net/socket/port_owner.h"
+
+#define GOSSIP_AGAIN_S 1.
+/* Attempts between two log messages about the port. */
+#define GOSSIP_TELL_TRIES 60
+#define GOSSIP_ANYWHERE "[::]:7946"
+
+/* ---- this host's addresses ---------------------------------------------- */
+
+void
+cluster_addrs(struct arena *a, struct host_addrs *ret)
+{
+	struct err e;
+
+	if (addrs_list(a, ret, &e) == 0)
+		return;
+	say(SAY_WARN, "%s", e.msg);
+	*ret = (struct host_addrs){ 0 };
+}
+
+static void
+on_addrs_changed(void *ctx)
+{
+	struct daemon *d = ctx;
+	struct host_addrs addrs;
+	struct host_facts facts;
+	struct arena a;
+
+	arena_init(&a);
+	cluster_addrs(&a, &addrs);
+	host_find_facts(&a, &facts);
+	inbox_add_addrs(&d->inbox, &addrs, facts.default_addr);
+	arena_fini(&a);
+}
+
+/* ---- links and keys ----------------------------------------------------- */
+
+static void
+on_link(void *ctx, const struct link_report *r)
+{
+	struct daemon *d = ctx;
+
+	if (r->event == LINK_DOWN && r->err != NULL)
+		say(SAY_DEBUG, "link %llu: %s",
+		    (unsigned long long)(r->link & ~LINK_INBOUND), r->err);
+	if (r->event == LINK_LISTEN_FAILED)
+		say(SAY_ERROR, "%s", r->err);
+	inbox_add_link(&d->inbox, r);
+}
+
+static void
+on_trust(void *ctx, const struct trust_report *r)
+{
+	struct daemon *d = ctx;
+
+	inbox_add_trust(&d->inbox, r);
+}
+
+/* The result of a TRUST_LOCK order, passed from the store's thread to the
+ * loop. */
+struct locked {
+	struct list link;
+	struct daemon *d;
+	uint64_t id;
+	char *why; /* NULL: success */
+};
+
+/* Called on the store's thread. */
+static void
+on_locked(void *ctx, const char *why)
+{
+	struct locked *l = ctx;
+	struct daemon *d = l->d;
+
+	l->why = mem_strdup(why);
+	pthread_mutex_lock(&d->locked_mutex);
+	list_append(&d->locked, &l->link);
+	pthread_mutex_unlock(&d->locked_mutex);
+	ev_async_send(d->loop, &d->persisted_async);
+}
+
+static struct locked *
+take_locked(struct daemon *d)
+{
+	struct locked *l = NULL;
+
+	pthread_mutex_lock(&d->locked_mutex);
+	if (!list_empty(&d->locked)) {
+		l = container_of(d->locked.next, struct locked, link);
+		list_remove(&l->link);
+	}
+	pthread_mutex_unlock(&d->locked_mutex);
+	return l;
+}
+
+void
+cluster_take_locked(struct daemon *d)
+{
+	struct locked *l;
+
+	while ((l = take_locked(d)) != NULL) {
+		struct trust_report r = { .id = l->id,
+					  .verb = TRUST_LOCK,
+					  .err = l->why };
+
+		if (getrandom(r.random, sizeof(r.random), 0) !=
+		    sizeof(r.random))
+			fatal("the kernel gives no random bytes");
+		inbox_add_trust(&d->inbox, &r);
+		mem_free(l->why);
+		mem_free(l);
+	}
+}
+
+static void
+relock(struct daemon *d, const struct trust_order *o)
+{
+	struct locked *l = mem_new(sizeof(*l));
+
+	l->d = d;
+	l->id = o->id;
+	store_relock(d->store,
+		     o->secret.len == STORE_LOCK_LEN ? o->secret.p : NULL,
+		     on_locked, l);
+}
+
+void
+cluster_trust(struct daemon *d, const struct trust_order *o)
+{
+	struct err e;
+
+	switch (o->verb) {
+	case TRUST_USE:
+	case TRUST_FORGET:
+		share_trust(d, o);
+		if (peers_identity(d->peers, o, &e) < 0)
+			say(SAY_ERROR, "%s", e.msg);
+		return;
+	case TRUST_LOCK:
+		relock(d, o);
+		return;
+	case TRUST_MAKE_ROOT:
+	case TRUST_MAKE_KEY:
+	case TRUST_SIGN:
+	case TRUST_CROSS_SIGN:
+	case TRUST_INSPECT:
+		trust_order(d->trust, o);
+		return;
+	}
+}
+
+void
+cluster_link(struct daemon *d, const struct link_order *o)
+{
+	peers_order(d->peers, o);
+}
+
+/* ---- gossip ------------------------------------------------------------- */
+
+static void
+on_packet(void *ctx, const char *addr, const void *p, size_t len)
+{
+	struct daemon *d = ctx;
+
+	inbox_add_gossip(&d->inbox, &(struct gossip_packet){ addr, p, len });
+}
+
+/* Falls back to IPv4, since a host may have no IPv6 at all. */
+static int
+open_gossip_at(const struct gossip_socket_config *config,
+	       struct gossip_socket **ret, struct err *e)
+{
+	struct gossip_socket_config by_ipv4 = *config;
+	char v4[GOSSIP_ADDR_MAX];
+	int r = gossip_socket_open(config, ret, e);
+
+	if ((r != -EAFNOSUPPORT && r != -EADDRNOTAVAIL) ||
+	    !str_starts(config->addr, "[::]"))
+		return r;
+	snprintf(v4, sizeof(v4), "0.0.0.0%s", config->addr + strlen("[::]"));
+	by_ipv4.addr = v4;
+	return gossip_socket_open(&by_ipv4, ret, e);
+}
+
+/* Finding the process that uses the port takes a scan of all processes, so this
+ * is not done on every attempt. */
+static void
+tell_trouble(struct daemon *d, int code, struct err *e)
+{
+	struct gossip_retry *w = &d->gossip_retry;
+	char holder[HOLDER_TEXT_MAX] = "another process";
+
+	if (w->tries++ % GOSSIP_TELL_TRIES != 0)
+		return;
+	if (code == -EADDRINUSE) {
+		(void)holder_find(true, NODE_GOSSIP_PORT, holder);
+		(void)err_set(
+			e, code,
+			"UDP port %d, by which nodes notice that another "
+			"one is down, is in use by %s; stop it, and swarm "
+			"takes the port",
+			NODE_GOSSIP_PORT, holder);
+	}
+	say(SAY_ERROR, "gossip: %s", e->msg);
+	inbox_add_port(&d->inbox, e->msg);
+}
+
+static void
+try_gossip(struct daemon *d)
+{
+	struct gossip_retry *w = &d->gossip_retry;
+	struct gossip_socket_config config = {
+		.loop = d->loop, .addr = w->addr, .packet = on_packet, .ctx = d
+	};
+	struct err e;
+	int r = open_gossip_at(&config, &d->gossip, &e);
+
+	if (r < 0) {
+		tell_trouble(d, r, &e);
+		ev_timer_again(d->loop, &w->again);
+		return;
+	}
+	gossip_socket_keys(d->gossip, w->keys, w->key_count);
+	if (w->warned)
+		return;
+	ev_timer_stop(d->loop, &w->again);
+	inbox_add_port(&d->inbox, NULL);
+	if (w->tries > 0)
+		say(SAY_INFO, "gossip: UDP port %d is free again, and used",
+		    NODE_GOSSIP_PORT);
+	w->tries = 0;
+}
+
+static void
+on_gossip_again(struct ev_loop *loop, ev_timer *t, int revents)
+{
+	struct gossip_retry *w = container_of(t, struct gossip_retry, again);
+	struct daemon *d = container_of(w, struct daemon, gossip_retry);
+
+	(void)loop, (void)revents;
+	w->warned = false;
+	if (d->gossip == NULL && w->addr != NULL) {
+		try_gossip(d);
+		return;
+	}
+	ev_timer_stop(d->loop, t);
+	inbox_add_port(&d->inbox, NULL);
+}
+
+static void
+close_gossip(struct daemon *d)
+{
+	struct gossip_retry *w = &d->gossip_retry;
+
+	gossip_socket_close(d->gossip);
+	d->gossip = NULL;
+	ev_timer_stop(d->loop, &w->again);
+	mem_free(w->addr);
+	mem_wipe(w->keys, sizeof(w->keys));
+	w->addr = NULL;
+	w->tries = 0;
+	if (w->warned) {
+		w->warned = false;
+		inbox_add_port(&d->inbox, NULL);
+	}
+}
+
+static void
+open_gossip(struct daemon *d, const struct gossip_order *o)
+{
+	struct gossip_retry *w = &d->gossip_retry;
+
+	if (w->addr != NULL && !str_eq(w->addr, o->addr))
+		close_gossip(d);
+	check(o->key_count <= GOSSIP_KEYS_MAX);
+	memcpy(w->keys, o->keys, o->key_count * GOSSIP_KEY_LEN);
+	w->key_count = o->key_count;
+	if (w->addr == NULL)
+		w->addr = mem_strdup(o->addr);
+	if (d->gossip != NULL)
+		gossip_socket_keys(d->gossip, w->keys, w->key_count);
+	else if (w->warned || !ev_is_active(&w->again))
+		try_gossip(d);
+}
+
+/*
+ * Warns, for a few seconds, that another program has the port of the overlay
+ * networks, or that on which nodes get images from each other: the client that
+ * asked for `init` or `join` shows it. Later the tasks that need the port say
+ * so, and `swarm doctor`.
+ */
+static void
+warn_of_ports(struct daemon *d)
+{
+	struct gossip_retry *w = &d->gossip_retry;
+	char holder[HOLDER_TEXT_MAX], text[ERR_MSG_MAX];
+
+	if (holder_find(true, DATA_PATH_PORT, holder))
+		snprintf(text, sizeof(text),
+			 "UDP port %d, which carries the services' networks "
+			 "unless the swarm has another --data-path-port, is in "
+			 "use by %s; stop it, and swarm takes the port",
+			 DATA_PATH_PORT, holder);
+	else if (holder_find(false, NODE_GOSSIP_PORT, holder))
+		snprintf(text, sizeof(text), SHARE_PORT_HELD, NODE_GOSSIP_PORT,
+			 holder);
+	else
+		return;
+	say(SAY_ERROR, "%s", text);
+	inbox_add_port(&d->inbox, text);
+	w->warned = true;
+	ev_timer_again(d->loop, &w->again);
+}
+
+/* Before `init` and `join`: a worker opens gossip only after the client had its
+ * answer, and the answer is to name a port that is taken. */
+void
+cluster_check_ports(struct daemon *d)
+{
+	struct gossip_socket_config config = { .loop = d->loop,
+					       .addr = GOSSIP_ANYWHERE,
+					       .packet = on_packet,
+					       .ctx = d };
+	struct gossip_socket *s;
+	struct err e;
+	int r;
+
+	if (d->gossip != NULL || d->gossip_retry.addr != NULL)
+		return;
+	r = open_gossip_at(&config, &s, &e);
+	d->gossip_retry.tries = 0;
+	if (r < 0) {
+		tell_trouble(d, r, &e);
+		return;
+	}
+	gossip_socket_close(s);
+	warn_of_ports(d);
+}
+
+void
+cluster_gossip(struct daemon *d, const struct gossip_order *o)
+{
+	switch (o->verb) {
+	case GOSSIP_OPEN:
+		open_gossip(d, o);
+		share_keys(d, o);
+		share_listen(d, o->addr);
+		return;
+	case GOSSIP_CLOSE:
+		close_gossip(d);
+		share_listen(d, NULL);
+		return;
+	case GOSSIP_PACKET:
+		if (d->gossip != NULL)
+			gossip_socket_send(d->gossip, o->addr, o->p, o->len);
+		return;
+	}
+}
+
+/* ---- start and end ------------------------------------------------------ */
+
+int
+cluster_open(struct daemon *d, struct err *e)
+{
+	struct peers_config peers = { d->loop, on_link, d };
+	struct trust_config trust = { d->loop, on_trust, d };
+	int r = peers_open(&peers, &d->peers, e);
+
+	ev_init(&d->gossip_retry.again, on_gossip_again);
+	d->gossip_retry.again.repeat = GOSSIP_AGAIN_S;
+	d->trust = trust_open(&trust);
+	if (r == 0)
+		r = addrs_watch_open(d->loop, on_addrs_changed, d,
+				     &d->addrs_watch, e);
+	return r;
+}
+
+/* The store's thread has ended, so no lock order is in progress. */
+void
+cluster_close(struct daemon *d)
+{
+	struct locked *l;
+
+	addrs_watch_close(d->addrs_watch);
+	close_gossip(d);
+	trust_close(d->trust);
+	peers_close(d->peers);
+	while ((l = take_locked(d)) != NULL) {
+		mem_free(l->why);
+		mem_free(l);
+	}
+}

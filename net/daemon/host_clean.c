@@ -1,0 +1,101 @@
+/*
+ * host_clean.c - "swarm host-clean" removes what the daemon leaves on this
+ * host for the next daemon: networks, ended containers, the relay and the run
+ * directory. Run after "swarm host-down" when the program is removed.
+ */
+#include "net/daemon/daemon.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "exec/runner/cleanup.h"
+#include "exec/os/fs.h"
+#include "exec/host/host.h"
+#include "exec/runner/host_down.h"
+#include "net/netlink/ethtool.h"
+
+#define NETWORKS_MS 10000
+
+static void
+ignore_report(void *ctx, const struct overlay_report *r)
+{
+	(void)ctx, (void)r;
+}
+
+/* No task is left, so there are no sockets to take over. */
+static void
+ignore_resolver(void *ctx, const char *task_id, int udp, int tcp)
+{
+	(void)ctx, (void)task_id, (void)udp, (void)tcp;
+}
+
+static int
+remove_overlay(const char *run, const char *bridge, struct err *e)
+{
+	/* The load balancer disappears with its namespace, whichever it is. */
+	const struct overlay_config config = {
+		.run = run,
+		.bridge = bridge,
+		.lb = LB_NFT,
+		.bad_drivers = ethtool_bad_drivers,
+		.report = ignore_report,
+		.resolver = ignore_resolver,
+	};
+	struct overlay *o;
+	int r = overlay_open(&config, &o, e);
+
+	if (r < 0)
+		return r;
+	overlay_want(o, &(struct overlay_wanted){ .generation = 1 });
+	r = overlay_wait_empty(o, NETWORKS_MS, e);
+	overlay_close(o);
+	return r;
+}
+
+static int
+clean(const char *run, struct err *e)
+{
+	char bridge[EGRESS_NAME_MAX];
+	const char *runtime = "";
+	struct arena a = { 0 };
+	struct err ignored;
+	int r;
+
+	if (host_down_daemon(run) > 0)
+		return err_set(
+			e, -EBUSY,
+			"a daemon runs: end it with \"swarm host-down\"");
+	/* Without a runtime, its records are deleted as files. */
+	(void)host_find_runtime(NULL, &a, &runtime, &ignored);
+	r = cleanup_all(run, runtime, e);
+	arena_fini(&a);
+	egress_name(run, bridge);
+	if (r == 0)
+		r = relay_end(run, e);
+	if (r == 0)
+		r = remove_overlay(run, bridge, e);
+	if (r == 0)
+		r = egress_wipe(bridge, e);
+	return r < 0 ? r : fs_remove_tree(run, e);
+}
+
+int
+host_clean_main(int argc, char **argv)
+{
+	const char *run = HOST_DOWN_RUN;
+	struct err e;
+
+	if (argc == 3 && strcmp(argv[1], "--run") == 0)
+		run = argv[2];
+	else if (argc != 1) {
+		fprintf(stderr, "usage: swarm host-clean [--run DIR]\n");
+		return 2;
+	}
+	if (argc == 1)
+		docker_remove();
+	if (clean(run, &e) == 0)
+		return 0;
+	fprintf(stderr, "swarm host-clean: %s\n", e.msg);
+	return 1;
+}

@@ -1,0 +1,116 @@
+/*
+ * idle_trim.c - returns memory to the kernel after a burst of work.
+ *
+ * When many small blocks are allocated and freed together, free memory remains
+ * between the blocks that are kept. A burst also maps code that rarely runs.
+ * Neither is returned to the kernel automatically. Work is recognized by writes
+ * to the store. Heartbeats cause none, so an idle daemon is not woken for this.
+ */
+#include <malloc.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+
+#include "core/base/list.h"
+#include "net/daemon/daemon.h"
+
+#define QUIET_S 2.
+#define LINE_MAX_LEN 256
+/* All threads share one arena, since only the loop allocates much. */
+#define ARENAS 1
+/* Blocks of this size are mapped separately, so freeing them returns them to
+ * the kernel. During many writes the limit is higher, because the blocks would
+ * be needed again at once, page by page. */
+#define LARGE_BYTES (128 << 10)
+#define LARGE_BUSY_BYTES (4 << 20)
+#define BUSY_BATCHES 250 /* in QUIET_S */
+
+/* Start and end of the code, defined by the linker. */
+extern char __executable_start[], etext[];
+
+/* Returns true under a debugger, whose breakpoints in the code would be
+ * lost. */
+static bool
+is_traced(void)
+{
+	static const char key[] = "TracerPid:";
+	FILE *f = fopen("/proc/self/status", "re");
+	char line[LINE_MAX_LEN];
+	bool traced = false;
+
+	while (f != NULL && fgets(line, sizeof(line), f) != NULL)
+		if (strncmp(line, key, sizeof(key) - 1) == 0)
+			traced = strtol(line + sizeof(key) - 1, NULL, 10) != 0;
+	if (f != NULL)
+		fclose(f);
+	return traced;
+}
+
+/* Drops the code's pages. They are unchanged copies of the file, and the kernel
+ * reads them again when they are executed. */
+static void
+drop_code(void)
+{
+	static const uintptr_t page = 4096;
+	uintptr_t first = (uintptr_t)__executable_start & ~(page - 1);
+	uintptr_t end = (uintptr_t)etext & ~(page - 1);
+
+	/* A failure only costs memory. */
+	(void)madvise((void *)first, end - first, MADV_DONTNEED);
+}
+
+static void
+keep_large(struct quiet *q, bool keep)
+{
+	if (keep == q->keeps)
+		return;
+	q->keeps = keep;
+	(void)mallopt(M_MMAP_THRESHOLD, keep ? LARGE_BUSY_BYTES : LARGE_BYTES);
+}
+
+static void
+on_timer(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	struct quiet *q = container_of(w, struct quiet, timer);
+	uint64_t batches = q->persisted - q->counted;
+
+	(void)revents;
+	q->counted = q->persisted;
+	keep_large(q, batches >= BUSY_BATCHES);
+	if (batches > 0)
+		return; /* check again after QUIET_S */
+	ev_timer_stop(loop, w);
+	(void)malloc_trim(0);
+	if (!is_traced())
+		drop_code();
+}
+
+static void
+on_turn(struct ev_loop *loop, ev_prepare *w, int revents)
+{
+	struct quiet *q = container_of(w, struct quiet, turn);
+	struct daemon *d = container_of(q, struct daemon, quiet);
+
+	(void)revents;
+	if (q->persisted == d->persisted_seen)
+		return;
+	q->persisted = d->persisted_seen;
+	if (!ev_is_active(&q->timer))
+		ev_timer_again(loop, &q->timer);
+}
+
+void
+quiet_open(struct daemon *d)
+{
+	struct quiet *q = &d->quiet;
+
+	(void)mallopt(M_ARENA_MAX, ARENAS);
+	(void)mallopt(M_MMAP_THRESHOLD, LARGE_BYTES);
+	ev_init(&q->timer, on_timer);
+	q->timer.repeat = QUIET_S;
+	/* The start is a burst of work, too. */
+	ev_timer_again(d->loop, &q->timer);
+	ev_prepare_init(&q->turn, on_turn);
+	ev_prepare_start(d->loop, &q->turn);
+}

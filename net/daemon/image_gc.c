@@ -1,0 +1,91 @@
+/* image_gc.c - measures the disk with the images, and removes images when the
+ * leader says that it is too full. */
+#include "net/daemon/daemon.h"
+
+#include <sys/statvfs.h>
+
+#include "exec/os/log.h"
+
+#define MEASURE_S 60
+/* An image that was loaded or used this recently may be about to be used. */
+#define SPARED_S 3600
+
+static bool
+measure(struct daemon *d, struct statvfs *ret)
+{
+	return statvfs(d->options.root, ret) == 0 && ret->f_blocks > 0;
+}
+
+/* Calculates as df(1) does: blocks that are reserved for root do not count. */
+static unsigned
+percent_used(const struct statvfs *v)
+{
+	uint64_t used = v->f_blocks - v->f_bfree, all = used + v->f_bavail;
+
+	return all == 0 ? 100 : (unsigned)((used * 100 + all - 1) / all);
+}
+
+void
+room_measure(struct daemon *d)
+{
+	struct statvfs v;
+
+	if (measure(d, &v))
+		inbox_add_disk_used(&d->inbox, percent_used(&v));
+}
+
+static void
+on_measure(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	(void)loop, (void)revents;
+	room_measure(container_of(w, struct daemon, room_timer));
+}
+
+void
+room_open(struct daemon *d)
+{
+	ev_timer_init(&d->room_timer, on_measure, MEASURE_S, MEASURE_S);
+	ev_timer_start(d->loop, &d->room_timer);
+}
+
+/* Returns how many bytes to remove so that the disk is goal per cent full. */
+static int64_t
+bytes_over(const struct statvfs *v, unsigned goal)
+{
+	uint64_t used = v->f_blocks - v->f_bfree;
+	uint64_t wanted = (used + v->f_bavail) / 100 * goal;
+
+	return used > wanted ? (int64_t)((used - wanted) * v->f_frsize) : 0;
+}
+
+void
+room_make(struct daemon *d, const struct effect *f)
+{
+	struct strings used = { 0 };
+	struct image_room room = { .needed = f->needed_images };
+	struct statvfs v;
+	struct arena a;
+	struct err e;
+	int64_t bytes;
+	size_t count;
+
+	if (!measure(d, &v))
+		return;
+	arena_init(&a);
+	node_images_used(d->node, &a, &used);
+	used = images_ids(d->images, &used, &a);
+	room.in_use = &used;
+	room.bytes = bytes_over(&v, f->disk_goal);
+	room.used_before_s = (int64_t)time(NULL) - SPARED_S;
+	if (images_make_room(d->images, &room, &bytes, &count, &e) < 0)
+		say(SAY_WARN, "cannot remove unused images: %s", e.msg);
+	else if (count > 0)
+		say(SAY_INFO,
+		    "the disk is %u%% full: removed %zu unused image%s of "
+		    "%lld MB",
+		    percent_used(&v), count, count == 1 ? "" : "s",
+		    (long long)(bytes / 1000000));
+	if (count > 0)
+		tell_images(d);
+	arena_fini(&a);
+}
