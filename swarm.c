@@ -141,7 +141,7 @@ wipe(struct daemon *d)
 		fatal(e.msg);
 	network_wipe(d);
 	if (egress_remove(d->egress, &e) < 0)
-		say(SAY_WARN, "leave: %s", e.msg);
+		log_print(LOG_WARN, "leave: %s", e.msg);
 	docker_forget(d);
 }
 
@@ -176,10 +176,10 @@ reply(struct daemon *d, const struct effect *f)
 		http_reply(d->http, f->request_id, f->status,
 			   "application/json", f->body, f->body_len);
 	else if (f->status == 200)
-		say(SAY_INFO, "this node is in a swarm");
+		log_print(LOG_INFO, "this node is in a swarm");
 	else
-		say(SAY_WARN, "not in a swarm yet, trying again: %.*s",
-		    (int)f->body_len, f->body);
+		log_print(LOG_WARN, "not in a swarm yet, trying again: %.*s",
+			  (int)f->body_len, f->body);
 }
 
 static void
@@ -237,11 +237,11 @@ carry_out(struct daemon *d, const struct effect *f)
 	case EFFECT_DOCTOR_CHECK:
 		doctor_check(d, f->doctor_check);
 		break;
-	case EFFECT_IMAGE_ROOM:
+	case EFFECT_IMAGE_GC:
 		room_make(d, f);
 		break;
-	case EFFECT_SAY:
-		say_event(f->warns ? SAY_WARN : SAY_INFO, f->body);
+	case EFFECT_JOURNAL:
+		log_event(f->warns ? LOG_WARN : LOG_INFO, f->body);
 		break;
 	case EFFECT_STOPPED:
 		ev_break(d->loop, EVBREAK_ALL);
@@ -346,7 +346,7 @@ on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 	 * and may be the answers that the node waits for. */
 	if (d->gossip != NULL)
 		gossip_socket_read(d->gossip);
-	say_counts(false);
+	log_counts(false);
 	inbox_add(&d->inbox, EVENT_TICK);
 }
 
@@ -373,9 +373,9 @@ on_store_full(void *ctx, const char *why)
 	struct daemon *d = ctx;
 
 	if (why != NULL)
-		say(SAY_ERROR, "%s", why);
+		log_print(LOG_ERROR, "%s", why);
 	else
-		say(SAY_INFO, "the disk has space again: all is written");
+		log_print(LOG_INFO, "the disk has space again: all is written");
 	atomic_store(&d->disk_full, why != NULL);
 	ev_async_send(d->loop, &d->persisted_async);
 }
@@ -408,10 +408,10 @@ on_signal(struct ev_loop *loop, ev_signal *w, int revents)
 
 	(void)revents;
 	if (w->signum == SIGPWR)
-		say(SAY_INFO, "stopping: the host goes down");
+		log_print(LOG_INFO, "stopping: the host goes down");
 	else
-		say(SAY_INFO, "signal %d: stopping; containers go on",
-		    w->signum);
+		log_print(LOG_INFO, "signal %d: stopping; containers go on",
+			  w->signum);
 	/* A second signal does not wait for the transfer of leadership. */
 	if (d->stopping)
 		ev_break(loop, EVBREAK_ALL);
@@ -501,7 +501,7 @@ open_shells(struct daemon *d, struct err *e)
 
 	if (r < 0)
 		return r;
-	happened_open(d);
+	event_emit_open(d);
 	egress_name(d->options.run, d->bridge);
 	r = egress_open(d->bridge, &d->egress, &d->subnet, e);
 	if (r < 0)
@@ -646,15 +646,15 @@ daemon_close(struct daemon *d)
 static int
 run_daemon(struct daemon *d)
 {
-	enum say_level level = SAY_INFO;
+	enum log_level level = LOG_INFO;
 	struct err e;
 	int r = 0;
 
-	if (!say_level_named(d->options.log_level, &level))
+	if (!log_level_named(d->options.log_level, &level))
 		r = err_set(&e, -EINVAL,
 			    "--log-level %s: want error, warn, info or debug",
 			    d->options.log_level);
-	say_up_to(level);
+	log_up_to(level);
 	if (r == 0)
 		r = registry_hosts_check(&d->options.hosts, &e);
 	if (r == 0)
@@ -664,12 +664,12 @@ run_daemon(struct daemon *d)
 		daemon_close(d);
 		return 1;
 	}
-	say(SAY_INFO, "swarm %s listens on unix://%s", SWARM_VERSION,
-	    d->options.socket);
+	log_print(LOG_INFO, "swarm %s listens on unix://%s", SWARM_VERSION,
+		  d->options.socket);
 	if (host_notify("READY=1", &e) < 0)
-		say(SAY_WARN, "%s", e.msg);
+		log_print(LOG_WARN, "%s", e.msg);
 	ev_run(d->loop, 0);
-	say_counts(true);
+	log_counts(true);
 	daemon_close(d);
 	return 0;
 }
@@ -747,7 +747,7 @@ main(int argc, char **argv)
 		.image_loader_main = load_image,
 		.image_sender_main = send_images,
 		.image_server_main = serve_images,
-		.inside_main = inside_main,
+		.exec_session_main = exec_session_main,
 		.reach_main = reach_main,
 		.forward_main = forward_main,
 		.files_main = files_main,
@@ -758,7 +758,7 @@ main(int argc, char **argv)
 		.host_down_main = host_down_main,
 		.host_clean_main = host_clean_main,
 		.start_daemon = start_daemon,
-		.dial_tcp = door_connect,
+		.dial_tcp = tcp_api_connect,
 		.check_task = spec_check,
 		.digest_of = digest_of,
 	};

@@ -17,7 +17,7 @@ SECTIONS
 		*libcore_node.a:parts.o(.text.*)
 		*(.text.*_tick .text.*_step .text.*_next .text.*_reads)
 		*(.text.*_drain)
-		*(.text.inbox_* .text.say_counts .text.effect_step_begin)
+		*(.text.inbox_* .text.log_counts .text.effect_step_begin)
 		*(.text.raft_quorum* .text.raft_role .text.state_count)
 		*(.text.view_changed .text.view_names .text.allocator_may_grow)
 		*(.text.rotate_at_ns .text.raft_is_voter .text.map_get)

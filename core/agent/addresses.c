@@ -225,7 +225,7 @@ static bool
 has_ports(const struct local_task *lt)
 {
 	return local_task_is_live(lt) && !str_empty(lt->r.address) &&
-	       !task_state_ended(lt->r.status.state) && single_wanted(lt);
+	       !task_state_ended(lt->r.status.state) && standalone_wanted(lt);
 }
 
 /* Returns what else on this host has the port, or NULL. */
@@ -381,7 +381,7 @@ place_labels(const struct agent *a, const struct local_task *lt,
 	if (t->spec.container != NULL)
 		labels = with_all(labels, &t->spec.container->labels, arena);
 	labels = with_all(labels, &t->labels, arena);
-	for (size_t i = 0; i < ARRAY_LEN(own) && t->single == NULL; i++)
+	for (size_t i = 0; i < ARRAY_LEN(own) && t->standalone == NULL; i++)
 		labels = kvs_with(&labels, arena, own[i].key,
 				  str_or(own[i].value, ""));
 	return labels;

@@ -105,7 +105,7 @@ assign_new(struct agent *a, const struct task *t)
 static bool
 was_changed(const struct local_task *lt, const struct task *t)
 {
-	return single_is(lt) && t->spec_version > lt->task->spec_version;
+	return standalone_is(lt) && t->spec_version > lt->task->spec_version;
 }
 
 static void
@@ -116,7 +116,7 @@ rename_to(struct agent *a, struct local_task *lt, const char *name)
 	if (str_empty(old) || str_eq(old, name))
 		return;
 	lt->r.name = arena_strdup(&lt->arena, name);
-	happened_rename(a, lt, old);
+	event_emit_rename(a, lt, old);
 }
 
 static void
@@ -399,7 +399,7 @@ agent_contents(const struct agent *a, struct arena *arena, struct strings *ret)
 		const struct local_task *lt = a->tasks[i];
 
 		if (lt->task != NULL && !task_state_ended(lt->r.status.state))
-			contents_list(lt->task->spec.container, arena, ret);
+			secret_data_list(lt->task->spec.container, arena, ret);
 	}
 }
 

@@ -96,8 +96,8 @@ void agent_freeze(struct agent *a, const char *task_id, bool frozen,
 		  struct now now);
 /* The state that clients wait for. The texts are valid until the next call. */
 struct container_look {
-	bool single; /* it has no service */
-	bool runs;   /* or waits for a restart */
+	bool standalone; /* it has no service */
+	bool runs;	 /* or waits for a restart */
 	bool is_up, frozen;
 	int64_t started_at, finished_at, exit_code;
 	const char *err; /* why it did not start; or "" */
@@ -130,7 +130,7 @@ enum agent_out_type {
 	AGENT_ROW,
 	AGENT_STATUS, /* report this status to the managers */
 	AGENT_PORTS, /* the wanted host ports have changed, see agent_ports() */
-	AGENT_HAPPENED, /* clients that follow events are to be told */
+	AGENT_API_EVENT, /* clients that follow events are to be told */
 };
 struct agent_out {
 	enum agent_out_type type;
@@ -139,7 +139,7 @@ struct agent_out {
 	const void *row;
 	size_t row_len;
 	const struct task_status *status;
-	const struct notice *happened;
+	const struct api_event *happened;
 };
 bool agent_next(struct agent *a, struct agent_out *ret);
 
@@ -160,7 +160,7 @@ const struct task *agent_container(const struct agent *a, const char *ref,
 /* Adds the attributes that Docker gives each event of this container to n,
  * which has an action. Returns false if there is no such container. */
 bool agent_describe(const struct agent *a, const char *container_id,
-		    struct arena *arena, struct notice *n);
+		    struct arena *arena, struct api_event *n);
 struct container_counts {
 	size_t all, running, frozen; /* running: without the frozen ones */
 };

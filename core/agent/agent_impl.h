@@ -160,20 +160,20 @@ void out_ports(struct agent *a);
 /* puts out the row, then the status */
 void out_flush(struct agent *a, struct local_task *lt);
 void out_forgotten(struct agent *a, const char *task_id);
-void out_happened(struct agent *a, const struct notice *n); /* copies n */
+void out_api_event(struct agent *a, const struct api_event *n); /* copies n */
 
 /* ---- event_emit.c: what GET /events tells about containers ----------------
  */
 
 void happened(struct agent *a, const struct local_task *lt, const char *action);
-void happened_health(struct agent *a, const struct local_task *lt);
+void event_emit_health(struct agent *a, const struct local_task *lt);
 /* signal: NULL is that of the container. */
-void happened_stop_signal(struct agent *a, const struct local_task *lt,
-			  const char *signal);
+void event_emit_stop_signal(struct agent *a, const struct local_task *lt,
+			    const char *signal);
 /* stopped: the agent stopped it. */
-void happened_end(struct agent *a, const struct local_task *lt, bool stopped);
-void happened_rename(struct agent *a, const struct local_task *lt,
-		     const char *old);
+void event_emit_end(struct agent *a, const struct local_task *lt, bool stopped);
+void event_emit_rename(struct agent *a, const struct local_task *lt,
+		       const char *old);
 
 /* ---- freeze.c ----------------------------------------------------------- */
 
@@ -277,21 +277,21 @@ bool plug_drains(const struct agent *a, const struct local_task *lt);
 /* ---- local_restart.c: restarts without a manager
  * -------------------------------- */
 
-bool alone_restarts(struct agent *a, struct local_task *lt);
+bool local_restart_is_due(struct agent *a, struct local_task *lt);
 
 /* ---- standalone.c: containers without a service
  * ------------------------------ */
 
-bool single_is(const struct local_task *lt);
+bool standalone_is(const struct local_task *lt);
 /* Whether its client wants it to run. True for all other tasks. */
-bool single_wanted(const struct local_task *lt);
+bool standalone_wanted(const struct local_task *lt);
 /* Called when lt has ended. Returns true if lt now rests: until the delay of
  * its restart policy is over, or until a client starts it. */
-bool single_rests(struct agent *a, struct local_task *lt);
+bool standalone_rests(struct agent *a, struct local_task *lt);
 /* The same when it could not be started. */
-bool single_fails(struct agent *a, struct local_task *lt, const char *why);
+bool standalone_fails(struct agent *a, struct local_task *lt, const char *why);
 /* After a restart of the daemon. */
-void single_adopt(struct agent *a, struct local_task *lt);
+void standalone_adopt(struct agent *a, struct local_task *lt);
 
 /* ---- probe.c ------------------------------------------------------------ */
 

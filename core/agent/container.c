@@ -17,7 +17,7 @@
 bool
 container_is_shown(const struct local_task *lt)
 {
-	return lt->task != NULL && (lt->r.ordered || single_is(lt)) &&
+	return lt->task != NULL && (lt->r.ordered || standalone_is(lt)) &&
 	       !str_empty(lt->r.container_id);
 }
 
@@ -81,7 +81,7 @@ container_state(const struct local_task *lt)
 {
 	if (container_is_running(lt))
 		return lt->r.frozen ? "paused" : "running";
-	if (single_is(lt) && lt->assigned && lt->r.wanted &&
+	if (standalone_is(lt) && lt->assigned && lt->r.wanted &&
 	    lt->r.started_at != 0)
 		return "restarting";
 	if (lt->r.phase == PHASE_REMOVING)
@@ -455,7 +455,7 @@ put_config(struct json *w, const struct agent *a, const struct local_task *lt)
 	json_put_bool(w, "Tty", c->tty);
 	json_put_bool(w, "OpenStdin", c->open_stdin);
 	json_put_bool(w, "StdinOnce",
-		      single_is(lt) && lt->task->single->stdin_once);
+		      standalone_is(lt) && lt->task->standalone->stdin_once);
 	put_env(w, lt);
 	container_put_strings(w, "Cmd", &words.cmd);
 	put_keys(w, "ExposedPorts", &image->exposed_ports);
@@ -531,7 +531,8 @@ inspect(const struct agent *a, const struct request *r, struct buf *body)
 			    container_spec_of(lt)->image));
 	buf_printf(&text, "/%s", lt->r.name);
 	json_put_str(&w, "Name", buf_cstr(&text));
-	json_put_u64(&w, "RestartCount", single_is(lt) ? lt->r.restarts : 0);
+	json_put_u64(&w, "RestartCount",
+		     standalone_is(lt) ? lt->r.restarts : 0);
 	json_put_str(&w, "Driver", "overlay2");
 	json_put_str(&w, "Platform", "linux");
 	put_log_path(&w, a, lt);
@@ -570,7 +571,7 @@ agent_ended(const struct agent *a, struct arena *arena)
 
 		if (container_is_shown(lt) && agent_look(a, lt->id, &l) &&
 		    !l.runs &&
-		    (single_is(lt) || task_state_ended(lt->r.status.state)))
+		    (standalone_is(lt) || task_state_ended(lt->r.status.state)))
 			ret = kvs_with(&ret, arena, lt->id,
 				       str_or(lt->r.container_id, ""));
 	}

@@ -16,7 +16,7 @@ put_pairs(struct json *w, const char *key, const struct kvs *kvs)
 }
 
 static void
-put_restart(struct json *w, const struct single *s)
+put_restart(struct json *w, const struct standalone *s)
 {
 	json_key(w, "RestartPolicy");
 	json_open(w, '{');
@@ -51,7 +51,7 @@ put_binds(struct json *w, const struct local_task *lt, struct arena *a)
 		arena_array(a, c->mounts.count, sizeof(char *)), 0
 	};
 
-	for (uint32_t i = 0; single_is(lt) && i < c->mounts.count; i++) {
+	for (uint32_t i = 0; standalone_is(lt) && i < c->mounts.count; i++) {
 		const struct mount *m = &c->mounts.v[i];
 
 		if (m->type != MOUNT_TMPFS && !str_empty(m->source))
@@ -149,7 +149,7 @@ container_put_host_config(struct json *w, const struct local_task *lt)
 	put_binds(w, lt, &a);
 	json_put_str(w, "NetworkMode", container_network_given(lt));
 	container_put_bindings(w, lt, "PortBindings");
-	put_restart(w, lt->task->single);
+	put_restart(w, lt->task->standalone);
 	container_put_strings(w, "CapAdd", &c->capability_add);
 	container_put_strings(w, "CapDrop", &c->capability_drop);
 	put_dns(w, c->dns);

@@ -280,8 +280,9 @@ passes(const struct query *q, const struct local_task *lt)
 	       filters_match(&q->f, "status", container_state(lt)) &&
 	       filters_match(&q->f, "health", health) &&
 	       (filters_match(&q->f, "is-task",
-			      single_is(lt) ? "false" : "true") ||
-		filters_match(&q->f, "is-task", single_is(lt) ? "0" : "1")) &&
+			      standalone_is(lt) ? "false" : "true") ||
+		filters_match(&q->f, "is-task",
+			      standalone_is(lt) ? "0" : "1")) &&
 	       patterns_match(q->ids, lt->r.container_id) &&
 	       name_passes(q, lt) && exit_passes(q, lt) && ports_pass(q, lt) &&
 	       network_passes(q, lt) && volume_passes(q, lt) &&

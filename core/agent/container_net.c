@@ -28,7 +28,7 @@ container_network_mode(const struct local_task *lt)
 const char *
 container_network_given(const struct local_task *lt)
 {
-	const struct single *s = lt->task->single;
+	const struct standalone *s = lt->task->standalone;
 
 	return s != NULL && !str_empty(s->network) ? s->network
 						   : container_network_mode(lt);

@@ -7,26 +7,26 @@
 /* Adds what Docker says with each event of a container. */
 static void
 describe(const struct agent *a, const struct local_task *lt,
-	 struct arena *arena, struct notice *n)
+	 struct arena *arena, struct api_event *n)
 {
 	const char *image = container_spec_of(lt)->image;
 	const struct kvs own = n->actor.attributes;
 
 	n->actor.id = lt->r.container_id;
 	n->actor.attributes = place_labels(a, lt, arena);
-	notice_put(n, arena, "image", image);
-	notice_put(n, arena, "name", lt->r.name);
+	api_event_put(n, arena, "image", image);
+	api_event_put(n, arena, "name", lt->r.name);
 	for (uint32_t i = 0; i < own.count; i++)
-		notice_put(n, arena, own.v[i].key, own.v[i].value);
-	notice_about(n, arena, "image", image);
-	notice_about(n, arena, "service", lt->task->service_id);
-	notice_about(n, arena, "service", lt->task->service_name);
-	notice_about(n, arena, "node", a->node_id);
+		api_event_put(n, arena, own.v[i].key, own.v[i].value);
+	api_event_about(n, arena, "image", image);
+	api_event_about(n, arena, "service", lt->task->service_id);
+	api_event_about(n, arena, "service", lt->task->service_name);
+	api_event_about(n, arena, "node", a->node_id);
 }
 
 bool
 agent_describe(const struct agent *a, const char *container_id,
-	       struct arena *arena, struct notice *n)
+	       struct arena *arena, struct api_event *n)
 {
 	const struct local_task *lt = container_find(a, container_id);
 
@@ -37,23 +37,23 @@ agent_describe(const struct agent *a, const char *container_id,
 }
 
 static void
-tell(struct agent *a, const struct local_task *lt, struct notice *n)
+tell(struct agent *a, const struct local_task *lt, struct api_event *n)
 {
 	if (!container_is_shown(lt) || lt->task->spec.attachment != NULL)
 		return;
 	n->type = "container";
 	describe(a, lt, &a->out_arena, n);
-	out_happened(a, n);
+	out_api_event(a, n);
 }
 
 void
 happened(struct agent *a, const struct local_task *lt, const char *action)
 {
-	tell(a, lt, &(struct notice){ .action = action });
+	tell(a, lt, &(struct api_event){ .action = action });
 }
 
 void
-happened_health(struct agent *a, const struct local_task *lt)
+event_emit_health(struct agent *a, const struct local_task *lt)
 {
 	if (lt->health.state == HEALTH_HEALTHY ||
 	    lt->health.state == HEALTH_UNHEALTHY)
@@ -63,41 +63,41 @@ happened_health(struct agent *a, const struct local_task *lt)
 }
 
 void
-happened_stop_signal(struct agent *a, const struct local_task *lt,
-		     const char *signal)
+event_emit_stop_signal(struct agent *a, const struct local_task *lt,
+		       const char *signal)
 {
 	const char *own = str_or(container_spec_of(lt)->stop_signal,
 				 container_image_of(lt)->stop_signal);
 	const char *name = str_or(signal, str_or(own, "SIGTERM"));
-	struct notice n = { .action = "kill" };
+	struct api_event n = { .action = "kill" };
 
-	notice_put(&n, &a->out_arena, "signal",
-		   arena_printf(&a->out_arena, "%d", signal_number(name)));
+	api_event_put(&n, &a->out_arena, "signal",
+		      arena_printf(&a->out_arena, "%d", signal_number(name)));
 	tell(a, lt, &n);
 }
 
 void
-happened_rename(struct agent *a, const struct local_task *lt, const char *old)
+event_emit_rename(struct agent *a, const struct local_task *lt, const char *old)
 {
-	struct notice n = { .action = "rename" };
+	struct api_event n = { .action = "rename" };
 
-	notice_put(&n, &a->out_arena, "oldName", old);
+	api_event_put(&n, &a->out_arena, "oldName", old);
 	tell(a, lt, &n);
 }
 
 void
-happened_end(struct agent *a, const struct local_task *lt, bool stopped)
+event_emit_end(struct agent *a, const struct local_task *lt, bool stopped)
 {
 	struct arena *arena = &a->out_arena;
-	struct notice n = { .action = "die" };
+	struct api_event n = { .action = "die" };
 	int64_t ran_ns = lt->r.finished_at - lt->r.started_at;
 
 	if (lt->r.oom_killed)
 		happened(a, lt, "oom");
-	notice_put(&n, arena, "exitCode",
-		   arena_printf(arena, "%lld",
-				(long long)lt->r.container.exit_code));
-	notice_put(
+	api_event_put(&n, arena, "exitCode",
+		      arena_printf(arena, "%lld",
+				   (long long)lt->r.container.exit_code));
+	api_event_put(
 		&n, arena, "execDuration",
 		arena_printf(arena, "%lld",
 			     ran_ns > 0 ? (long long)(ran_ns / NS_PER_S) : 0));

@@ -56,7 +56,7 @@ static void
 order_stop(struct agent *a, struct local_task *lt)
 {
 	if (lt->r.phase == PHASE_RUNNING)
-		happened_stop_signal(a, lt, NULL);
+		event_emit_stop_signal(a, lt, NULL);
 	enter(a, lt, PHASE_STOPPING);
 	out_stop(a, lt, NULL, -1);
 }
@@ -64,7 +64,7 @@ order_stop(struct agent *a, struct local_task *lt)
 static void
 order_remove(struct agent *a, struct local_task *lt)
 {
-	lt->comes_back = single_is(lt) && !is_unwanted(a, lt) &&
+	lt->comes_back = standalone_is(lt) && !is_unwanted(a, lt) &&
 			 !task_state_ended(lt->r.status.state);
 	enter(a, lt, PHASE_REMOVING);
 	lt->retry_ms = UINT64_MAX;
@@ -77,13 +77,13 @@ static void fail_and_stop(struct agent *a, struct local_task *lt,
 static void
 order_start(struct agent *a, struct local_task *lt)
 {
-	const char *why = single_is(lt) ? place_taken_port(a, lt) : NULL;
+	const char *why = standalone_is(lt) ? place_taken_port(a, lt) : NULL;
 
 	if (why != NULL) {
 		fail_and_stop(a, lt, why);
 		return;
 	}
-	if (single_is(lt) && lt->internal &&
+	if (standalone_is(lt) && lt->internal &&
 	    !view_is_internal(a->view, lt->task)) {
 		/* It was connected to another network since it was prepared. */
 		order_remove(a, lt);
@@ -120,7 +120,7 @@ prepare(struct agent *a, struct local_task *lt)
 		return;
 	}
 	object_unref(expanded);
-	if (single_fails(a, lt, e.msg))
+	if (standalone_fails(a, lt, e.msg))
 		return;
 	status_fail(a, lt, e.msg);
 	end(a, lt);
@@ -209,7 +209,7 @@ step_ended(struct agent *a, struct local_task *lt)
 static void
 step_waiting(struct agent *a, struct local_task *lt)
 {
-	if (!is_unwanted(a, lt) && (a->alone || single_is(lt))) {
+	if (!is_unwanted(a, lt) && (a->alone || standalone_is(lt))) {
 		if (lt->restart_ms > a->now.mono_ms)
 			return;
 		lt->r.unhealthy = false;
@@ -232,12 +232,12 @@ life_take_back(struct agent *a, struct local_task *lt)
 {
 	int state = lt->r.status.state;
 
-	if (single_is(lt) || lt->r.phase != PHASE_ENDED ||
+	if (standalone_is(lt) || lt->r.phase != PHASE_ENDED ||
 	    lt->r.started_at == 0 ||
 	    (state != TASK_COMPLETE && state != TASK_FAILED))
 		return false;
 	lt->r.status.state = TASK_RUNNING;
-	if (!alone_restarts(a, lt)) {
+	if (!local_restart_is_due(a, lt)) {
 		lt->r.status.state = state;
 		return false;
 	}
@@ -260,7 +260,7 @@ life_step(struct agent *a, struct local_task *lt)
 		if (is_unwanted(a, lt))
 			order_stop(a, lt);
 		else if (lt->task->desired_state >= TASK_RUNNING &&
-			 single_wanted(lt))
+			 standalone_wanted(lt))
 			order_start(a, lt);
 		break;
 	case PHASE_RUNNING:
@@ -310,7 +310,7 @@ static void
 ready(struct agent *a, struct local_task *lt)
 {
 	status_set(a, lt, TASK_READY, "prepared", "");
-	if (single_is(lt)) /* clients attach before it is started */
+	if (standalone_is(lt)) /* clients attach before it is started */
 		status_container(lt);
 	enter(a, lt, PHASE_READY);
 }
@@ -366,7 +366,8 @@ waits_alone(struct agent *a, struct local_task *lt)
 {
 	bool had_ports = local_task_is_live(lt) && lt->r.ports.count > 0;
 
-	if (single_is(lt) ? !single_rests(a, lt) : !alone_restarts(a, lt))
+	if (standalone_is(lt) ? !standalone_rests(a, lt)
+			      : !local_restart_is_due(a, lt))
 		return false;
 	plug_out(a, lt);
 	end_health(lt);
@@ -393,7 +394,7 @@ exited(struct agent *a, struct local_task *lt, const struct runner_report *r)
 	if (lt->r.started_at == 0)
 		lt->r.started_at = r->started_at;
 	status_container(lt);
-	happened_end(a, lt, lt->r.phase == PHASE_STOPPING || lt->stop_asked);
+	event_emit_end(a, lt, lt->r.phase == PHASE_STOPPING || lt->stop_asked);
 	restart = lt->restart_asked;
 	lt->stop_asked = lt->restart_asked = false;
 	if (lt->r.phase == PHASE_STOPPING && !lt->r.unhealthy) {
@@ -413,7 +414,7 @@ exited(struct agent *a, struct local_task *lt, const struct runner_report *r)
 static void
 fail_and_stop(struct agent *a, struct local_task *lt, const char *why)
 {
-	if (single_fails(a, lt, why))
+	if (standalone_fails(a, lt, why))
 		return;
 	status_fail(a, lt, why);
 	if (lt->r.ports.count > 0)
@@ -488,7 +489,7 @@ probed(struct agent *a, struct local_task *lt, const struct runner_report *r)
 	if (lt->health.state == HEALTH_HEALTHY &&
 	    lt->r.status.state < TASK_RUNNING)
 		status_set(a, lt, TASK_RUNNING, "started", "");
-	if (lt->health.state == HEALTH_UNHEALTHY && !single_is(lt))
+	if (lt->health.state == HEALTH_UNHEALTHY && !standalone_is(lt))
 		stop_unhealthy(a, lt);
 }
 
@@ -584,7 +585,8 @@ life_report(struct agent *a, struct local_task *lt,
 static bool
 rests_when_lost(struct agent *a, struct local_task *lt)
 {
-	return single_is(lt) && local_task_is_live(lt) && waits_alone(a, lt);
+	return standalone_is(lt) && local_task_is_live(lt) &&
+	       waits_alone(a, lt);
 }
 
 void
@@ -696,7 +698,7 @@ life_adopt(struct agent *a, struct local_task *lt)
 		lt->r.ordered = true;
 	if (what == 0) {
 		adopt_missing(a, lt);
-		single_adopt(a, lt);
+		standalone_adopt(a, lt);
 		life_step(a, lt);
 		return;
 	}
@@ -717,7 +719,7 @@ life_adopt(struct agent *a, struct local_task *lt)
 		adopt_missing(a, lt);
 		break;
 	}
-	single_adopt(a, lt);
+	standalone_adopt(a, lt);
 	life_step(a, lt);
 }
 

@@ -49,7 +49,7 @@ count_one(const struct agent *a, struct local_task *lt)
 /* Called when lt has ended by itself. Returns true if lt now waits to be
  * restarted here. */
 bool
-alone_restarts(struct agent *a, struct local_task *lt)
+local_restart_is_due(struct agent *a, struct local_task *lt)
 {
 	int64_t delay = restart_delay_ns(&lt->task->spec);
 

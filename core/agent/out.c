@@ -88,7 +88,7 @@ out_stop(struct agent *a, struct local_task *lt, const char *signal,
 	struct runner_order *o;
 
 	if (lt->r.phase == PHASE_RUNNING)
-		happened_stop_signal(a, lt, signal);
+		event_emit_stop_signal(a, lt, signal);
 	o = out_order(a, lt, RUNNER_STOP, NULL);
 
 	if (str_empty(signal) && c != NULL)
@@ -127,12 +127,12 @@ out_forgotten(struct agent *a, const char *task_id)
 }
 
 void
-out_happened(struct agent *a, const struct notice *n)
+out_api_event(struct agent *a, const struct api_event *n)
 {
-	struct notice *copy = arena_alloc(&a->out_arena, sizeof(*copy));
+	struct api_event *copy = arena_alloc(&a->out_arena, sizeof(*copy));
 
-	model_copy(&notice_type, n, &a->out_arena, copy);
-	out_add(a, AGENT_HAPPENED, NULL, NULL)->happened = copy;
+	model_copy(&api_event_type, n, &a->out_arena, copy);
+	out_add(a, AGENT_API_EVENT, NULL, NULL)->happened = copy;
 }
 
 bool

@@ -16,15 +16,15 @@
 #define NEVER_NS (INT64_C(86400) * 365 * 100 * NS_PER_S)
 
 bool
-single_is(const struct local_task *lt)
+standalone_is(const struct local_task *lt)
 {
-	return lt->task != NULL && lt->task->single != NULL;
+	return lt->task != NULL && lt->task->standalone != NULL;
 }
 
 bool
-single_wanted(const struct local_task *lt)
+standalone_wanted(const struct local_task *lt)
 {
-	return !single_is(lt) || lt->r.wanted;
+	return !standalone_is(lt) || lt->r.wanted;
 }
 
 /* ---- after its end ------------------------------------------------------ */
@@ -32,7 +32,7 @@ single_wanted(const struct local_task *lt)
 static bool
 policy_restarts(const struct local_task *lt)
 {
-	const struct single *s = lt->task->single;
+	const struct standalone *s = lt->task->standalone;
 
 	if (!lt->r.wanted)
 		return false;
@@ -74,7 +74,7 @@ rest(struct agent *a, struct local_task *lt)
 }
 
 bool
-single_rests(struct agent *a, struct local_task *lt)
+standalone_rests(struct agent *a, struct local_task *lt)
 {
 	if (a->leaving || !lt->assigned || str_empty(lt->r.container_id) ||
 	    lt->task->desired_state != TASK_RUNNING)
@@ -90,7 +90,7 @@ single_rests(struct agent *a, struct local_task *lt)
 		lt->restart_ms = a->now.mono_ms + delay_ms(lt);
 	} else {
 		lt->r.wanted = false;
-		if (lt->task->single->auto_remove)
+		if (lt->task->standalone->auto_remove)
 			return false; /* the managers remove ended tasks */
 	}
 	rest(a, lt);
@@ -100,10 +100,10 @@ single_rests(struct agent *a, struct local_task *lt)
 /* A container that was never complete is a failed task, which the managers
  * remove. */
 bool
-single_fails(struct agent *a, struct local_task *lt, const char *why)
+standalone_fails(struct agent *a, struct local_task *lt, const char *why)
 {
-	if (!single_is(lt) || lt->r.status.state < TASK_READY ||
-	    lt->task->single->auto_remove)
+	if (!standalone_is(lt) || lt->r.status.state < TASK_READY ||
+	    lt->task->standalone->auto_remove)
 		return false;
 	lt->r.status.err = arena_strdup(&lt->arena, why);
 	lt->r.wanted = lt->r.again = false;
@@ -119,10 +119,10 @@ single_fails(struct agent *a, struct local_task *lt, const char *why)
 }
 
 void
-single_adopt(struct agent *a, struct local_task *lt)
+standalone_adopt(struct agent *a, struct local_task *lt)
 {
-	if (!single_is(lt) || lt->r.phase != PHASE_WAITING ||
-	    (!lt->r.wanted && lt->task->single->rerun != RERUN_ALWAYS))
+	if (!standalone_is(lt) || lt->r.phase != PHASE_WAITING ||
+	    (!lt->r.wanted && lt->task->standalone->rerun != RERUN_ALWAYS))
 		return;
 	lt->r.wanted = true;
 	lt->restart_ms = a->now.mono_ms;
@@ -158,9 +158,9 @@ agent_look(const struct agent *a, const char *task_id,
 	if (lt == NULL || lt->task == NULL)
 		return false;
 	*ret = (struct container_look){
-		.single = single_is(lt),
+		.standalone = standalone_is(lt),
 		.runs = runs_or_begins(lt) || lt->r.phase == PHASE_STOPPING ||
-			(single_is(lt) && lt->restart_ms != UINT64_MAX),
+			(standalone_is(lt) && lt->restart_ms != UINT64_MAX),
 		.started_at = lt->r.started_at,
 		.finished_at = lt->r.finished_at,
 		.exit_code = lt->r.container.exit_code,
@@ -201,18 +201,18 @@ agent_wish(struct agent *a, const char *task_id, enum agent_wish wish,
 	if (lt == NULL || lt->task == NULL)
 		return;
 	runs = runs_or_begins(lt);
-	if (single_is(lt) && !runs && wish != AGENT_STOP) {
+	if (standalone_is(lt) && !runs && wish != AGENT_STOP) {
 		start(a, lt);
 		return;
 	}
 	if (wish == AGENT_START)
 		return;
-	lt->r.again = single_is(lt) && wish == AGENT_RESTART;
+	lt->r.again = standalone_is(lt) && wish == AGENT_RESTART;
 	lt->r.wanted &= lt->r.again;
 	lt->restart_ms = UINT64_MAX;
 	lt->row_dirty = true;
 	lt->stop_asked = runs;
-	lt->restart_asked = runs && !single_is(lt) && wish == AGENT_RESTART;
+	lt->restart_asked = runs && !standalone_is(lt) && wish == AGENT_RESTART;
 	if (runs)
 		out_stop(a, lt, signal, grace_ns);
 	out_flush(a, lt);

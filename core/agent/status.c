@@ -40,7 +40,7 @@ status_health(struct agent *a, struct local_task *lt)
 		return;
 	lt->r.status.health = name;
 	lt->row_dirty = lt->status_dirty = true;
-	happened_health(a, lt);
+	event_emit_health(a, lt);
 }
 
 void

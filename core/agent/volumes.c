@@ -12,7 +12,7 @@ void
 volumes_name(const struct local_task *lt, struct container_spec *c,
 	     struct arena *arena)
 {
-	for (uint32_t i = 0; single_is(lt) && i < c->mounts.count; i++)
+	for (uint32_t i = 0; standalone_is(lt) && i < c->mounts.count; i++)
 		if (c->mounts.v[i].type == MOUNT_VOLUME &&
 		    str_empty(c->mounts.v[i].source))
 			volume_name_mount(lt->r.container_id, &c->mounts.v[i],
@@ -131,8 +131,8 @@ volumes_forget(struct agent *a, struct local_task *lt)
 	struct mounts all;
 	struct kvs users;
 
-	if (!single_is(lt) ||
-	    (!lt->drops_volumes && !lt->task->single->auto_remove))
+	if (!standalone_is(lt) ||
+	    (!lt->drops_volumes && !lt->task->standalone->auto_remove))
 		return;
 	all = volumes_mounts(a, lt, arena);
 	agent_volumes(a, arena, &users);

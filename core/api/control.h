@@ -198,7 +198,7 @@ void control_count_tasks(const struct state *state, const struct service *s,
  * event. s has the change; without it (NULL), no task is known to replace
  * another. */
 bool control_event(const struct state *s, const struct change *c,
-		   struct now now, struct arena *a, struct notice *ret);
+		   struct now now, struct arena *a, struct api_event *ret);
 
 /* OP_SERVICE_LOGS and OP_TASK_LOGS: selects the tasks, ordered by slot and
  * borrowed from the state. Fails by setting ret->status. */

@@ -57,7 +57,7 @@ bool control_knows_spec(struct control *c, const struct object *object,
 
 /* As control_event(), for tasks. The caller finishes the notice. */
 bool control_event_task(const struct state *s, const struct change *c,
-			struct arena *a, struct notice *ret);
+			struct arena *a, struct api_event *ret);
 
 /* Reads the filters parameter. On failure sets the reply. */
 bool control_filters(struct control *c, const char *const *allowed,

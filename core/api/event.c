@@ -40,14 +40,14 @@ event_name(const struct change *c)
 
 /* Adds key.old and key.new if they differ; leaves out an empty old value. */
 static void
-put_pair(struct notice *n, struct arena *a, const char *key, const char *before,
-	 const char *after)
+put_pair(struct api_event *n, struct arena *a, const char *key,
+	 const char *before, const char *after)
 {
 	if (str_eq(before, after))
 		return;
 	if (!str_empty(before))
-		notice_put(n, a, arena_printf(a, "%s.old", key), before);
-	notice_put(n, a, arena_printf(a, "%s.new", key), after);
+		api_event_put(n, a, arena_printf(a, "%s.old", key), before);
+	api_event_put(n, a, arena_printf(a, "%s.new", key), after);
 }
 
 static const char *
@@ -68,7 +68,7 @@ replicas_text(const struct service *s, struct arena *a)
 }
 
 static void
-put_service(struct notice *n, struct arena *a, const struct service *before,
+put_service(struct api_event *n, struct arena *a, const struct service *before,
 	    const struct service *after)
 {
 	int old_state =
@@ -85,7 +85,7 @@ put_service(struct notice *n, struct arena *a, const struct service *before,
 }
 
 static void
-put_node(struct notice *n, struct arena *a, const struct node_object *before,
+put_node(struct api_event *n, struct arena *a, const struct node_object *before,
 	 const struct node_object *after)
 {
 	put_pair(n, a, "availability",
@@ -100,13 +100,13 @@ put_node(struct notice *n, struct arena *a, const struct node_object *before,
 
 bool
 control_event(const struct state *s, const struct change *c, struct now now,
-	      struct arena *a, struct notice *ret)
+	      struct arena *a, struct api_event *ret)
 {
-	*ret = (struct notice){ 0 };
+	*ret = (struct api_event){ 0 };
 	if (c->type == OBJECT_TASK) {
 		if (!control_event_task(s, c, a, ret))
 			return false;
-		notice_finish(ret, "swarm", now.wall_ns);
+		api_event_finish(ret, "swarm", now.wall_ns);
 		return true;
 	}
 	if (!object_traits(c->type)->events || is_leaving(c, c->before))
@@ -114,11 +114,11 @@ control_event(const struct state *s, const struct change *c, struct now now,
 	ret->type = object_type_name(c->type);
 	ret->action = event_action(c);
 	ret->actor.id = arena_strdup(a, event_object(c)->id);
-	notice_put(ret, a, "name", event_name(c));
+	api_event_put(ret, a, "name", event_name(c));
 	if (c->before && c->after && c->type == OBJECT_SERVICE)
 		put_service(ret, a, c->before, c->after);
 	if (c->before && c->after && c->type == OBJECT_NODE)
 		put_node(ret, a, c->before, c->after);
-	notice_finish(ret, "swarm", now.wall_ns);
+	api_event_finish(ret, "swarm", now.wall_ns);
 	return true;
 }

@@ -74,29 +74,29 @@ reason(const struct state *s, const struct task *old, const struct task *t,
 }
 
 static void
-put_failure(struct notice *n, struct arena *a, const struct task *t)
+put_failure(struct api_event *n, struct arena *a, const struct task *t)
 {
 	const struct container_status *c = t->status.container;
 
 	n->action = "fail";
 	if (c != NULL && c->exit_code != 0)
-		notice_put(n, a, "exitCode",
-			   arena_printf(a, "%lld", (long long)c->exit_code));
-	notice_put(n, a, "error", t->status.err);
+		api_event_put(n, a, "exitCode",
+			      arena_printf(a, "%lld", (long long)c->exit_code));
+	api_event_put(n, a, "error", t->status.err);
 }
 
 static void
-put_move(struct notice *n, struct arena *a, const struct state *s,
+put_move(struct api_event *n, struct arena *a, const struct state *s,
 	 const struct task *old, const struct task *t)
 {
 	n->action = str_eq(old->node_id, t->node_id) ? "replace" : "move";
-	notice_put(n, a, "replaced", old->head.id);
-	notice_put(n, a, "host.old", host_name(s, old->node_id));
-	notice_put(n, a, "host.new", host_name(s, t->node_id));
-	notice_put(n, a, "reason", reason(s, old, t, a));
-	notice_about(n, a, "node", old->node_id);
-	notice_about(n, a, "node", host_name(s, old->node_id));
-	notice_about(n, a, "node", host_name(s, t->node_id));
+	api_event_put(n, a, "replaced", old->head.id);
+	api_event_put(n, a, "host.old", host_name(s, old->node_id));
+	api_event_put(n, a, "host.new", host_name(s, t->node_id));
+	api_event_put(n, a, "reason", reason(s, old, t, a));
+	api_event_about(n, a, "node", old->node_id);
+	api_event_about(n, a, "node", host_name(s, old->node_id));
+	api_event_about(n, a, "node", host_name(s, t->node_id));
 }
 
 /* "web.1" */
@@ -112,7 +112,7 @@ place_name(const struct task *t, struct arena *a)
 
 bool
 control_event_task(const struct state *s, const struct change *c,
-		   struct arena *a, struct notice *ret)
+		   struct arena *a, struct api_event *ret)
 {
 	const struct task *before = c->before, *t = c->after, *old = NULL;
 
@@ -128,11 +128,11 @@ control_event_task(const struct state *s, const struct change *c,
 		return false;
 	ret->type = "task";
 	ret->actor.id = arena_strdup(a, t->head.id);
-	notice_put(ret, a, "name", place_name(t, a));
-	notice_put(ret, a, "service", t->service_name);
-	notice_put(ret, a, "node", t->node_id);
-	notice_about(ret, a, "service", t->service_id);
-	notice_about(ret, a, "service", t->service_name);
-	notice_about(ret, a, "node", t->node_id);
+	api_event_put(ret, a, "name", place_name(t, a));
+	api_event_put(ret, a, "service", t->service_name);
+	api_event_put(ret, a, "node", t->node_id);
+	api_event_about(ret, a, "service", t->service_id);
+	api_event_about(ret, a, "service", t->service_name);
+	api_event_about(ret, a, "node", t->node_id);
 	return true;
 }

@@ -51,7 +51,7 @@ control_node_shown(struct control *c, const struct node_object *n,
 	const struct control_member *m = member_of(c, n);
 
 	*ret = *n;
-	absence_show_node(c->env->state, c->env->now, c->a, ret);
+	node_grace_show_node(c->env->state, c->env->now, c->a, ret);
 	ret->manager = NULL;
 	if (request_query_bool(c->r, "usage"))
 		add_usage(c, ret);

@@ -186,8 +186,8 @@ state_of(const struct task *t)
 {
 	const struct container_status *c = t->status.container;
 
-	if (t->single == NULL || t->status.state != TASK_RUNNING || c == NULL ||
-	    c->pid != 0)
+	if (t->standalone == NULL || t->status.state != TASK_RUNNING ||
+	    c == NULL || c->pid != 0)
 		return t->status.state;
 	if (c->exit_code == 0)
 		return TASK_COMPLETE;
@@ -202,7 +202,7 @@ state_of(const struct task *t)
 static const char *
 name_of(const struct task *t, const struct service *s)
 {
-	if (t->single != NULL)
+	if (t->standalone != NULL)
 		return t->name;
 	return s == NULL ? t->service_name : NULL;
 }

@@ -33,7 +33,8 @@ named(const struct control *c, const char *name, const char *node_id)
 	struct task_span all = state_tasks_of_service(c->env->state, "");
 
 	for (size_t i = 0; i < all.count; i++)
-		if (all.v[i]->single != NULL && str_eq(all.v[i]->name, name) &&
+		if (all.v[i]->standalone != NULL &&
+		    str_eq(all.v[i]->name, name) &&
 		    may_share_node(all.v[i], node_id))
 			return all.v[i];
 	return NULL;
@@ -199,7 +200,7 @@ has_room(struct control *c, const char *node_id)
 	size_t count = 0;
 
 	for (size_t i = 0; i < all.count; i++)
-		count += all.v[i]->single != NULL &&
+		count += all.v[i]->standalone != NULL &&
 			 may_share_node(all.v[i], node_id);
 	if (count < SINGLES_MAX)
 		return true;
@@ -228,8 +229,8 @@ is_fine(struct control *c, const struct service_spec *spec)
 
 /* Returns the new task's ID, or NULL after a reply. */
 static const char *
-create(struct control *c, struct service_spec *spec, struct single *single,
-       const char *node_id)
+create(struct control *c, struct service_spec *spec,
+       struct standalone *standalone, const char *node_id)
 {
 	struct task from = {
 		.labels = spec->labels,
@@ -240,7 +241,7 @@ create(struct control *c, struct service_spec *spec, struct single *single,
 			    .message = "created" },
 		.endpoint = spec->endpoint,
 		.log_driver = spec->task.log_driver,
-		.single = single,
+		.standalone = standalone,
 		/* Tasks with the same version would be placed as one group. */
 		.spec_version = rand_next(c->env->rand_state) | 1,
 	};
@@ -265,11 +266,11 @@ create_on_node(struct control *c)
 {
 	const char *node_id = control_asker(c);
 	struct service_spec spec;
-	struct single single;
+	struct standalone standalone;
 	const char *id;
 	struct err e;
-	int r = single_read(str_or(c->r->body, ""), c->r->body_len, c->a, &spec,
-			    &single, &e);
+	int r = standalone_read(str_or(c->r->body, ""), c->r->body_len, c->a,
+				&spec, &standalone, &e);
 
 	if (r < 0) {
 		control_spec_error(c->ret, r, e.msg);
@@ -279,7 +280,7 @@ create_on_node(struct control *c)
 	    !control_service_complete(c, NULL, &spec) ||
 	    !is_attachable(c, &spec.task) || !addresses_are_fine(c, &spec.task))
 		return;
-	id = create(c, &spec, &single, node_id);
+	id = create(c, &spec, &standalone, node_id);
 	if (id != NULL)
 		control_propose(c, 200, id);
 }
@@ -297,7 +298,7 @@ control_container_create(struct control *c)
 void
 control_task_create(struct control *c)
 {
-	struct single single = {
+	struct standalone standalone = {
 		.auto_remove = request_query_bool(c->r, "rm"),
 		.stdin_once = true,
 		/* until its client has the exit code */
@@ -308,7 +309,7 @@ control_task_create(struct control *c)
 
 	if (!control_service_spec(c, NULL, &spec))
 		return;
-	id = create(c, &spec, &single, NULL);
+	id = create(c, &spec, &standalone, NULL);
 	if (id != NULL)
 		control_propose(c, 201,
 				arena_printf(c->a, "{\"ID\":\"%s\"}\n", id));
@@ -339,7 +340,7 @@ control_task_remove(struct control *c)
 
 	if (t == NULL)
 		return;
-	if (t->single != NULL)
+	if (t->standalone != NULL)
 		remove_it(c, t, 200);
 	else
 		control_error(c->ret, 409,
@@ -356,7 +357,7 @@ find_own(struct control *c)
 	const struct task *t =
 		state_get(c->env->state, OBJECT_TASK, c->r->target);
 
-	if (t != NULL && t->single != NULL &&
+	if (t != NULL && t->standalone != NULL &&
 	    str_eq(t->node_id, control_asker(c)))
 		return t;
 	control_error(c->ret, 404, "No such container: %s", c->r->target);
@@ -430,8 +431,8 @@ control_container_update(struct control *c)
 	if (t == NULL)
 		return;
 	to = object_clone(t);
-	if (single_read_update(str_or(c->r->body, ""), c->r->body_len, c->a,
-			       to->single, &e) < 0) {
+	if (standalone_read_update(str_or(c->r->body, ""), c->r->body_len, c->a,
+				   to->standalone, &e) < 0) {
 		object_unref(to);
 		control_error(c->ret, 400, "%s", e.msg);
 		return;

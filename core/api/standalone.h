@@ -9,12 +9,12 @@
 
 /* Reads the body of Docker's request to create a container. Fails with -EINVAL,
  * or -EOPNOTSUPP for settings that services lack. ret is allocated in a. */
-int single_read(const char *body, size_t len, struct arena *a,
-		struct service_spec *ret, struct single *ret_single,
-		struct err *e);
+int standalone_read(const char *body, size_t len, struct arena *a,
+		    struct service_spec *ret, struct standalone *ret_standalone,
+		    struct err *e);
 /* Changes ret as the body of Docker's request to update a container says: only
- * its restart policy. Fails like single_read(). */
-int single_read_update(const char *body, size_t len, struct arena *a,
-		       struct single *ret, struct err *e);
+ * its restart policy. Fails like standalone_read(). */
+int standalone_read_update(const char *body, size_t len, struct arena *a,
+			   struct standalone *ret, struct err *e);
 
 #endif

@@ -572,7 +572,7 @@ convert(const struct create_body *b, struct arena *a, struct service_spec *ret,
 }
 
 static int
-read_policy(const struct restart_body *b, struct single *ret, struct err *e)
+read_policy(const struct restart_body *b, struct standalone *ret, struct err *e)
 {
 	if (b->name == 0)
 		return 0;
@@ -587,8 +587,9 @@ read_policy(const struct restart_body *b, struct single *ret, struct err *e)
 }
 
 int
-single_read(const char *body, size_t len, struct arena *a,
-	    struct service_spec *ret, struct single *ret_single, struct err *e)
+standalone_read(const char *body, size_t len, struct arena *a,
+		struct service_spec *ret, struct standalone *ret_standalone,
+		struct err *e)
 {
 	struct create_body b;
 	int r = model_json_read(&create_body_type, body, len, a, &b, e);
@@ -596,7 +597,7 @@ single_read(const char *body, size_t len, struct arena *a,
 	*ret = (struct service_spec){ 0 };
 	if (r < 0)
 		return r;
-	*ret_single = (struct single){
+	*ret_standalone = (struct standalone){
 		.auto_remove = b.host.auto_remove,
 		.stdin_once = b.stdin_once,
 		.network = is_default(b.host.network) ? NULL : b.host.network,
@@ -605,13 +606,13 @@ single_read(const char *body, size_t len, struct arena *a,
 		return err_set(e, -EINVAL,
 			       "can't create 'AutoRemove' container with "
 			       "restart policy");
-	r = read_policy(&b.host.restart, ret_single, e);
+	r = read_policy(&b.host.restart, ret_standalone, e);
 	return r == 0 ? convert(&b, a, ret, e) : r;
 }
 
 int
-single_read_update(const char *body, size_t len, struct arena *a,
-		   struct single *ret, struct err *e)
+standalone_read_update(const char *body, size_t len, struct arena *a,
+		       struct standalone *ret, struct err *e)
 {
 	struct update_body b;
 	int r = model_json_read(&update_body_type, body, len, a, &b, e);

@@ -89,7 +89,7 @@ control_cluster_check(const struct cluster_spec *spec, struct err *e)
 			       "invalid cluster specification: if a signing CA "
 			       "key is provided, the signing CA cert must also "
 			       "be provided");
-	r = absence_check(&spec->labels, LABEL_NODE_GRACE, e);
+	r = node_grace_check(&spec->labels, LABEL_NODE_GRACE, e);
 	return r < 0 ? r : image_limits_check(&spec->labels, e);
 }
 

@@ -74,7 +74,7 @@ static bool
 runtime_matches(const struct filters *f, const struct task *t)
 {
 	if (!filters_get(f, "runtime"))
-		return !t->spec.attachment && !t->single;
+		return !t->spec.attachment && !t->standalone;
 	return filters_match(f, "runtime",
 			     str_or(t->spec.runtime, "container"));
 }

@@ -30,7 +30,7 @@ shown_path(const char *path, struct arena *a)
 
 /* Suggests an existing key for a misspelled one. */
 static const char *
-unknown_cause(const struct place *p, struct arena *a)
+unknown_cause(const struct cursor *p, struct arena *a)
 {
 	const char *parent = p->up->key != NULL ? p->up->key->path : "";
 	const char *near = key_near(parent, p->d->key);
@@ -50,13 +50,13 @@ unknown_cause(const struct place *p, struct arena *a)
 }
 
 static void
-check_unknown(struct checker *c, const struct place *p)
+check_unknown(struct checker *c, const struct cursor *p)
 {
 	struct err e;
 
 	if (str_starts(p->d->key, "x-"))
 		return;
-	(void)place_fail(p, &e, "%s", unknown_cause(p, &c->scratch));
+	(void)cursor_fail(p, &e, "%s", unknown_cause(p, &c->scratch));
 	mistakes_add(&c->mistakes, e.msg);
 }
 
@@ -64,25 +64,25 @@ check_unknown(struct checker *c, const struct place *p)
 
 /* Says how to turn the value into a map. */
 static int
-want_map(const struct place *p, struct err *e)
+want_map(const struct cursor *p, struct err *e)
 {
 	const struct doc *first = p->d->count > 0 ? &p->d->v[0] : NULL;
 	const char *text = scalar_text(first != NULL ? first : p->d);
 	size_t colon = strcspn(str_or(text, ""), ": ");
 
 	if (first != NULL && text == NULL)
-		return place_fail(p, e, "write a map: leave out the \"- \"");
+		return cursor_fail(p, e, "write a map: leave out the \"- \"");
 	if (first != NULL)
-		return place_fail(p, e,
-				  "write a map: \"%.40s:\" instead of "
-				  "\"- %.40s\"",
-				  text, text);
+		return cursor_fail(p, e,
+				   "write a map: \"%.40s:\" instead of "
+				   "\"- %.40s\"",
+				   text, text);
 	if (text != NULL && text[colon] == ':' && text[colon + 1] != '/')
-		return place_fail(p, e,
-				  "write a map: a blank is missing after "
-				  "\"%.*s:\"",
-				  (int)min_u64(colon, 40), text);
-	return place_fail(p, e, "write a map");
+		return cursor_fail(p, e,
+				   "write a map: a blank is missing after "
+				   "\"%.*s:\"",
+				   (int)min_u64(colon, 40), text);
+	return cursor_fail(p, e, "write a map");
 }
 
 static bool
@@ -115,18 +115,18 @@ is_name(const char *s)
 }
 
 static int
-check_name(const struct place *p, struct err *e)
+check_name(const struct cursor *p, struct err *e)
 {
 	if (p->key->type != KEY_NAMED && p->key->type != KEY_OBJECTS)
 		return 0;
 	if (p->d->key == NULL || is_name(p->d->key))
 		return 0;
-	return place_fail(p, e, "names have letters, digits and ._- only");
+	return cursor_fail(p, e, "names have letters, digits and ._- only");
 }
 
 /* A member of a list or map whose members have no keys of their own. */
 static int
-check_member(struct checker *c, const struct place *p, struct err *e)
+check_member(struct checker *c, const struct cursor *p, struct err *e)
 {
 	enum key_type type = p->key->type;
 	struct value v;
@@ -138,7 +138,7 @@ check_member(struct checker *c, const struct place *p, struct err *e)
 		return 0;
 	if (type == KEY_LIMITS) {
 		if (value_read(KEY_INTEGER, p->d, &c->scratch, &v, &why) < 0)
-			return place_fail(p, e, "%s", why.msg);
+			return cursor_fail(p, e, "%s", why.msg);
 		return 0;
 	}
 	/* A port, a volume, or the name of a network, a secret ... */
@@ -151,7 +151,7 @@ check_member(struct checker *c, const struct place *p, struct err *e)
 
 /* Checks the form of the value, but not its members that have keys. */
 static int
-check_form(struct checker *c, const struct place *p, struct err *e)
+check_form(struct checker *c, const struct cursor *p, struct err *e)
 {
 	bool is_map = p->d->kind == DOC_MAP;
 	struct value v;
@@ -170,11 +170,11 @@ check_form(struct checker *c, const struct place *p, struct err *e)
 	case KEY_NAMES:
 		return is_map || p->d->kind == DOC_LIST
 			       ? 0
-			       : place_fail(p, e, "write a list or a map");
+			       : cursor_fail(p, e, "write a list or a map");
 	case KEY_PARTS:
-		return is_map ? place_fail(p, e,
-					   "write a list: \"- \" is missing "
-					   "before each member")
+		return is_map ? cursor_fail(p, e,
+					    "write a list: \"- \" is missing "
+					    "before each member")
 			      : 0;
 	case KEY_TEXT:
 	case KEY_NUMBER:
@@ -192,22 +192,22 @@ check_form(struct checker *c, const struct place *p, struct err *e)
 		break;
 	}
 	if (value_read(p->key->type, p->d, &c->scratch, &v, &why) < 0)
-		return place_fail(p, e, "%s", why.msg);
+		return cursor_fail(p, e, "%s", why.msg);
 	return 0;
 }
 
 /* Returns whether the members of the value have places of their own. */
 static bool
-has_places(const struct place *p)
+has_places(const struct cursor *p)
 {
 	if (p->key == NULL || p->is_member)
 		return p->d->kind == DOC_MAP;
-	return p->key->type == KEY_RECORD || place_has_members(p->key);
+	return p->key->type == KEY_RECORD || cursor_has_members(p->key);
 }
 
 /* The recursion ends with the table: no path has more than eight keys. */
 static void
-check_place(struct checker *c, const struct place *p)
+check_place(struct checker *c, const struct cursor *p)
 {
 	struct err e;
 
@@ -222,7 +222,7 @@ check_place(struct checker *c, const struct place *p)
 		return;
 	}
 	if (p->key != NULL && p->key->fate == KEY_REFUSED) {
-		(void)place_fail(p, &e, "not supported: %s", p->key->to);
+		(void)cursor_fail(p, &e, "not supported: %s", p->key->to);
 		mistakes_add(&c->mistakes, e.msg);
 		return;
 	}
@@ -237,8 +237,8 @@ check_place(struct checker *c, const struct place *p)
 	}
 	if (!has_places(p))
 		return;
-	for (uint32_t i = 0; i < place_count(p); i++) {
-		struct place below = place_at(p, i);
+	for (uint32_t i = 0; i < cursor_count(p); i++) {
+		struct cursor below = cursor_at(p, i);
 
 		check_place(c, &below);
 	}
@@ -263,15 +263,15 @@ compose_check(const struct doc *d, struct arena *a, struct strings *notices,
 	      struct err *e)
 {
 	struct checker c = { .a = a };
-	struct place top = { .d = d };
+	struct cursor top = { .d = d };
 	int code;
 
 	if (d->kind == DOC_NULL)
-		return place_fail(&top, e, "the file is empty");
+		return cursor_fail(&top, e, "the file is empty");
 	if (d->kind != DOC_MAP)
-		return place_fail(&top, e,
-				  "this is no compose file: it has no "
-				  "keys such as \"services\"");
+		return cursor_fail(&top, e,
+				   "this is no compose file: it has no "
+				   "keys such as \"services\"");
 	arena_init(&c.scratch);
 	check_place(&c, &top);
 	arena_fini(&c.scratch);

@@ -23,7 +23,7 @@ convert_label(const struct convert *c, struct kvs *labels)
 }
 
 void
-convert_notice(const struct convert *c, const struct place *p, const char *fmt,
+convert_notice(const struct convert *c, const struct cursor *p, const char *fmt,
 	       ...)
 {
 	char text[ERR_MSG_MAX];
@@ -33,7 +33,7 @@ convert_notice(const struct convert *c, const struct place *p, const char *fmt,
 	va_start(ap, fmt);
 	(void)vsnprintf(text, sizeof(text), fmt, ap); /* may be cut off */
 	va_end(ap);
-	(void)place_fail(p, &e, "%s", text);
+	(void)cursor_fail(p, &e, "%s", text);
 	strings_add(c->notices, c->a, e.msg);
 }
 
@@ -41,7 +41,7 @@ convert_notice(const struct convert *c, const struct place *p, const char *fmt,
 
 /* "external: true", or in the old form "external: {name: x}". */
 static void
-read_external(const struct place *p, struct shared *ret)
+read_external(const struct cursor *p, struct shared *ret)
 {
 	const struct doc *external = doc_get(p->d, "external");
 	const char *text = scalar_text(external);
@@ -60,7 +60,7 @@ read_external(const struct place *p, struct shared *ret)
 }
 
 static int
-shared_at(const struct convert *c, const struct place *p, struct shared *ret)
+shared_at(const struct convert *c, const struct cursor *p, struct shared *ret)
 {
 	static const char *const own[] = { "driver", "driver_opts", "labels",
 					   "file",   "environment", "content" };
@@ -75,27 +75,27 @@ shared_at(const struct convert *c, const struct place *p, struct shared *ret)
 			ret->external ? p->d->key : convert_name(c, p->d->key);
 	for (size_t i = 0; i < ARRAY_LEN(own) && ret->external; i++)
 		if (doc_get(p->d, own[i]) != NULL)
-			return place_fail(p, c->e,
-					  "is external, so it cannot have "
-					  "\"%s\" here",
-					  own[i]);
+			return cursor_fail(p, c->e,
+					   "is external, so it cannot have "
+					   "\"%s\" here",
+					   own[i]);
 	return 0;
 }
 
 int
 convert_find(const struct convert *c, const char *kind, const char *key,
-	     const struct place *user, struct shared *ret)
+	     const struct cursor *user, struct shared *ret)
 {
 	const struct doc *d = doc_get(doc_get(c->top.d, kind), key);
-	struct place *whole, p;
+	struct cursor *whole, p;
 
 	if (d == NULL)
-		return place_fail(user, c->e,
-				  "the top-level \"%s\" has no \"%.80s\"", kind,
-				  key);
+		return cursor_fail(user, c->e,
+				   "the top-level \"%s\" has no \"%.80s\"",
+				   kind, key);
 	whole = arena_alloc(c->a, sizeof(*whole)); /* ret->place refers to it */
-	*whole = place_below(&c->top, doc_get(c->top.d, kind));
-	p = place_below(whole, d);
+	*whole = cursor_below(&c->top, doc_get(c->top.d, kind));
+	p = cursor_below(whole, d);
 	return shared_at(c, &p, ret);
 }
 
@@ -128,14 +128,14 @@ name_stack(struct convert *c)
 static int
 convert_services(struct convert *c)
 {
-	struct place all;
+	struct cursor all;
 
 	if (!place_get(&c->top, "services", &all) || all.d->count == 0)
-		return place_fail(&c->top, c->e, "there are no services");
+		return cursor_fail(&c->top, c->e, "there are no services");
 	c->stack->services.v =
 		arena_array(c->a, all.d->count, sizeof(*c->stack->services.v));
 	for (uint32_t i = 0; i < all.d->count; i++) {
-		struct place p = place_below(&all, &all.d->v[i]);
+		struct cursor p = cursor_below(&all, &all.d->v[i]);
 		struct stack_service *s =
 			&c->stack->services.v[c->stack->services.count++];
 

@@ -18,11 +18,11 @@ by_text(const void *x, const void *y)
 /* compose_load() has read the env files and the client's variables. One that
  * is still without a value is sent as a name. */
 static int
-set_environment(const struct convert *c, const struct place *p,
+set_environment(const struct convert *c, const struct cursor *p,
 		struct strings *ret)
 {
 	struct value v = { 0 };
-	struct place at;
+	struct cursor at;
 
 	if (place_value(p, "environment", c->a, &at, &v, c->e) < 0)
 		return -EINVAL;
@@ -44,7 +44,7 @@ set_environment(const struct convert *c, const struct place *p,
 /* A capability that is both added and dropped is added. ALL includes the
  * others. */
 static int
-set_capabilities(const struct convert *c, const struct place *p,
+set_capabilities(const struct convert *c, const struct cursor *p,
 		 struct container_spec *s)
 {
 	struct strings *lists[] = { &s->capability_add, &s->capability_drop };
@@ -53,7 +53,7 @@ set_capabilities(const struct convert *c, const struct place *p,
 	for (int i = 0; i < 2; i++) {
 		struct strings all = { 0 };
 		struct value v = { 0 };
-		struct place at;
+		struct cursor at;
 
 		if (place_value(p, keys[i], c->a, &at, &v, c->e) < 0)
 			return -EINVAL;
@@ -75,11 +75,11 @@ set_capabilities(const struct convert *c, const struct place *p,
 }
 
 static int
-set_security(const struct convert *c, const struct place *p,
+set_security(const struct convert *c, const struct cursor *p,
 	     struct privileges *ret)
 {
 	struct value v = { 0 };
-	struct place at;
+	struct cursor at;
 
 	if (place_value(p, "security_opt", c->a, &at, &v, c->e) < 0)
 		return -EINVAL;
@@ -107,10 +107,10 @@ set_security(const struct convert *c, const struct place *p,
 }
 
 static int
-set_hosts(const struct convert *c, const struct place *p, struct strings *ret)
+set_hosts(const struct convert *c, const struct cursor *p, struct strings *ret)
 {
 	struct value v = { 0 };
-	struct place at;
+	struct cursor at;
 
 	if (place_value(p, "extra_hosts", c->a, &at, &v, c->e) < 0)
 		return -EINVAL;
@@ -119,8 +119,8 @@ set_hosts(const struct convert *c, const struct place *p, struct strings *ret)
 		struct err why;
 
 		if (text_to_host(s, c->a, &row, &why) < 0)
-			return place_fail(&at, c->e,
-					  "\"%.80s\" is no HOST:ADDRESS", s);
+			return cursor_fail(&at, c->e,
+					   "\"%.80s\" is no HOST:ADDRESS", s);
 		strings_add(ret, c->a, row);
 	}
 	return 0;
@@ -135,16 +135,16 @@ by_name(const void *x, const void *y)
 }
 
 static int
-set_ulimits(const struct convert *c, const struct place *p,
+set_ulimits(const struct convert *c, const struct cursor *p,
 	    struct container_spec *s)
 {
-	struct place all;
+	struct cursor all;
 
 	if (!place_get(p, "ulimits", &all))
 		return 0;
 	s->ulimits.v = arena_array(c->a, all.d->count, sizeof(*s->ulimits.v));
 	for (uint32_t i = 0; i < all.d->count; i++) {
-		struct place one = place_at(&all, i);
+		struct cursor one = cursor_at(&all, i);
 		struct ulimit *u = &s->ulimits.v[i];
 		struct value v;
 		struct err why;
@@ -155,7 +155,7 @@ set_ulimits(const struct convert *c, const struct place *p,
 				      "Ulimits", c->e) < 0)
 				return -EINVAL;
 		} else if (value_read(KEY_INTEGER, one.d, c->a, &v, &why) < 0) {
-			return place_fail(&one, c->e, "%s", why.msg);
+			return cursor_fail(&one, c->e, "%s", why.msg);
 		} else {
 			u->soft = u->hard = v.number;
 		}
@@ -169,11 +169,11 @@ set_ulimits(const struct convert *c, const struct place *p,
 
 /* A test that is one text is run by a shell. */
 static int
-set_test(const struct convert *c, const struct place *health,
+set_test(const struct convert *c, const struct cursor *health,
 	 struct strings *ret)
 {
 	struct value v = { 0 };
-	struct place at;
+	struct cursor at;
 
 	if (!place_get(health, "test", &at))
 		return 0;
@@ -184,10 +184,10 @@ set_test(const struct convert *c, const struct place *health,
 		if (ret->count == 0 || str_starts(ret->v[0], "CMD") ||
 		    str_eq(ret->v[0], "NONE"))
 			return 0;
-		return place_fail(&at, c->e,
-				  "the list begins with \"%.80s\": put CMD "
-				  "before it",
-				  ret->v[0]);
+		return cursor_fail(&at, c->e,
+				   "the list begins with \"%.80s\": put CMD "
+				   "before it",
+				   ret->v[0]);
 	}
 	ret->v = arena_array(c->a, 2, sizeof(*ret->v));
 	ret->v[0] = "CMD-SHELL";
@@ -197,11 +197,11 @@ set_test(const struct convert *c, const struct place *health,
 }
 
 static int
-set_health(const struct convert *c, const struct place *p,
+set_health(const struct convert *c, const struct cursor *p,
 	   struct container_spec *s)
 {
 	struct value off = { 0 };
-	struct place health, at;
+	struct cursor health, at;
 
 	if (!place_get(p, "healthcheck", &health))
 		return 0;
@@ -211,15 +211,15 @@ set_health(const struct convert *c, const struct place *p,
 	if (off.number == 0)
 		return 0;
 	if (s->healthcheck->test.count > 0)
-		return place_fail(&at, c->e,
-				  "there is a test: remove one of them");
+		return cursor_fail(&at, c->e,
+				   "there is a test: remove one of them");
 	*s->healthcheck = (struct healthcheck){ 0 };
 	strings_add(&s->healthcheck->test, c->a, "NONE");
 	return 0;
 }
 
 int
-convert_container(const struct convert *c, const struct place *p,
+convert_container(const struct convert *c, const struct cursor *p,
 		  struct container_spec *ret)
 {
 	convert_label(c, &ret->labels);

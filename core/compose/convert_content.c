@@ -16,7 +16,7 @@ struct refs {
 
 /* list is the field of the container spec: "Secrets" or "Configs". */
 static int
-make_ref(const struct convert *c, const struct place *p, const char *kind,
+make_ref(const struct convert *c, const struct cursor *p, const char *kind,
 	 const char *list, struct content_ref *ret)
 {
 	const char *key = scalar_text(p->d);
@@ -25,7 +25,7 @@ make_ref(const struct convert *c, const struct place *p, const char *kind,
 	if (key == NULL)
 		key = scalar_text(doc_get(p->d, "source"));
 	if (key == NULL)
-		return place_fail(p, c->e, "\"source\" is missing");
+		return cursor_fail(p, c->e, "\"source\" is missing");
 	if (convert_find(c, kind, key, p, &s) < 0)
 		return -EINVAL;
 	ret->name = s.name;
@@ -44,16 +44,16 @@ by_name(const void *x, const void *y)
 }
 
 static int
-make_refs(const struct convert *c, const struct place *p, const char *kind,
+make_refs(const struct convert *c, const struct cursor *p, const char *kind,
 	  const char *list, struct refs *ret)
 {
-	struct place all;
+	struct cursor all;
 
 	if (!place_get(p, kind, &all))
 		return 0;
-	ret->v = arena_array(c->a, place_count(&all), sizeof(*ret->v));
-	for (uint32_t i = 0; i < place_count(&all); i++) {
-		struct place one = place_at(&all, i);
+	ret->v = arena_array(c->a, cursor_count(&all), sizeof(*ret->v));
+	for (uint32_t i = 0; i < cursor_count(&all); i++) {
+		struct cursor one = cursor_at(&all, i);
 
 		if (make_ref(c, &one, kind, list, &ret->v[i]) < 0)
 			return -EINVAL;
@@ -65,7 +65,7 @@ make_refs(const struct convert *c, const struct place *p, const char *kind,
 }
 
 int
-convert_files(const struct convert *c, const struct place *p,
+convert_files(const struct convert *c, const struct cursor *p,
 	      struct container_spec *ret)
 {
 	struct refs secrets = { 0 }, configs = { 0 };
@@ -83,7 +83,7 @@ convert_files(const struct convert *c, const struct place *p,
 /* ---- the stack's own ----------------------------------------------------- */
 
 static int
-read_file(const struct convert *c, const struct place *p, const char *file,
+read_file(const struct convert *c, const struct cursor *p, const char *file,
 	  struct bytes *ret)
 {
 	const char *path = compose_path(compose_folder(c->in, c->a),
@@ -92,7 +92,7 @@ read_file(const struct convert *c, const struct place *p, const char *file,
 	int code = c->in->read(c->in->ctx, path, c->a, ret, &why);
 
 	if (code < 0)
-		return place_fail(p, c->e, "%s: %s", path, why.msg);
+		return cursor_fail(p, c->e, "%s: %s", path, why.msg);
 	return 0;
 }
 
@@ -117,16 +117,16 @@ read_variable(const struct convert *c, const char *name, const char **ret)
 }
 
 static int
-read_data(const struct convert *c, const struct place *p, struct bytes *ret)
+read_data(const struct convert *c, const struct cursor *p, struct bytes *ret)
 {
 	const char *file = scalar_text(doc_get(p->d, "file"));
 	const char *name = scalar_text(doc_get(p->d, "environment"));
 	const char *text = scalar_text(doc_get(p->d, "content"));
 
 	if ((file != NULL) + (name != NULL) + (text != NULL) > 1)
-		return place_fail(p, c->e,
-				  "has more than one of: file, environment, "
-				  "content");
+		return cursor_fail(p, c->e,
+				   "has more than one of: file, environment, "
+				   "content");
 	if (file != NULL)
 		return read_file(c, p, file, ret);
 	if (name != NULL) {
@@ -135,13 +135,13 @@ read_data(const struct convert *c, const struct place *p, struct bytes *ret)
 		if (rc < 0)
 			return rc;
 		if (rc == 0)
-			return place_fail(p, c->e, "the variable %s is not set",
-					  name);
+			return cursor_fail(p, c->e,
+					   "the variable %s is not set", name);
 	}
 	if (text == NULL)
-		return place_fail(p, c->e,
-				  "has no content: write file, environment, "
-				  "content or external");
+		return cursor_fail(p, c->e,
+				   "has no content: write file, environment, "
+				   "content or external");
 	*ret = (struct bytes){ (const uint8_t *)text, strlen(text) };
 	return 0;
 }
@@ -150,13 +150,13 @@ static int
 make_contents(struct convert *c, const char *kind, const struct type *t,
 	      struct content_spec **ret, uint32_t *ret_count)
 {
-	struct place all;
+	struct cursor all;
 
 	if (!place_get(&c->top, kind, &all))
 		return 0;
 	*ret = arena_array(c->a, all.d->count, sizeof(**ret));
 	for (uint32_t i = 0; i < all.d->count; i++) {
-		struct place one = place_at(&all, i);
+		struct cursor one = cursor_at(&all, i);
 		struct content_spec *spec = &(*ret)[*ret_count];
 		struct shared s;
 

@@ -9,7 +9,7 @@
 
 struct convert {
 	const struct compose_input *in;
-	struct place top;
+	struct cursor top;
 	struct arena *a;
 	struct stack *stack;
 	struct strings *notices;
@@ -24,43 +24,43 @@ struct convert {
 const char *convert_name(const struct convert *c, const char *key);
 void convert_label(const struct convert *c, struct kvs *labels);
 /* Appends "stack.yml:14: services.web.ports: ..." to the notices. */
-void convert_notice(const struct convert *c, const struct place *p,
+void convert_notice(const struct convert *c, const struct cursor *p,
 		    const char *fmt, ...) printf_like(3, 4);
 
 /* A network, volume, secret or config below the top-level key kind. */
 struct shared {
-	struct place place; /* without a value: d->kind is DOC_NULL */
-	const char *name;   /* complete */
+	struct cursor place; /* without a value: d->kind is DOC_NULL */
+	const char *name;    /* complete */
 	bool external;
 };
 /* Finds what user refers to. Fails if the file does not define it. */
 int convert_find(const struct convert *c, const char *kind, const char *key,
-		 const struct place *user, struct shared *ret);
+		 const struct cursor *user, struct shared *ret);
 /* Fills obj from a shared object that is not external. */
 int convert_shared(const struct convert *c, const struct shared *s,
 		   const struct type *t, void *obj);
 
 /* ---- the others ---------------------------------------------------------- */
 
-int convert_service(struct convert *c, const struct place *p,
+int convert_service(struct convert *c, const struct cursor *p,
 		    struct service_spec *ret);
-int convert_container(const struct convert *c, const struct place *p,
+int convert_container(const struct convert *c, const struct cursor *p,
 		      struct container_spec *ret);
-int convert_ports(const struct convert *c, const struct place *p,
+int convert_ports(const struct convert *c, const struct cursor *p,
 		  struct endpoint_spec *ret);
-int convert_mounts(const struct convert *c, const struct place *p,
+int convert_mounts(const struct convert *c, const struct cursor *p,
 		   struct container_spec *ret);
 /* Read "8080:80" and "./data:/data:ro". */
-int convert_short_port(const struct convert *c, const struct place *p,
+int convert_short_port(const struct convert *c, const struct cursor *p,
 		       struct ports *ret);
-int convert_short_mount(const struct convert *c, const struct place *p,
+int convert_short_mount(const struct convert *c, const struct cursor *p,
 			struct mount *m);
 /* The networks of a service, and those of the stack. */
-int convert_attachments(struct convert *c, const struct place *p,
+int convert_attachments(struct convert *c, const struct cursor *p,
 			struct task_spec *ret);
 int convert_networks(struct convert *c);
 /* The secrets and configs of a service, and those of the stack. */
-int convert_files(const struct convert *c, const struct place *p,
+int convert_files(const struct convert *c, const struct cursor *p,
 		  struct container_spec *ret);
 int convert_contents(struct convert *c);
 

@@ -48,7 +48,7 @@ read_options(const struct convert *c, const char *s, struct mount *m)
 }
 
 int
-convert_short_mount(const struct convert *c, const struct place *p,
+convert_short_mount(const struct convert *c, const struct cursor *p,
 		    struct mount *m)
 {
 	const char *s = scalar_text(p->d), *target = strchr(s, ':'), *options;
@@ -65,10 +65,10 @@ convert_short_mount(const struct convert *c, const struct place *p,
 						    (size_t)(options - target));
 	if (str_empty(m->source) || str_empty(m->target) ||
 	    (options != NULL && strchr(options + 1, ':') != NULL))
-		return place_fail(p, c->e,
-				  "\"%.80s\" is no mount: write "
-				  "SOURCE:TARGET, or SOURCE:TARGET:ro",
-				  s);
+		return cursor_fail(p, c->e,
+				   "\"%.80s\" is no mount: write "
+				   "SOURCE:TARGET, or SOURCE:TARGET:ro",
+				   s);
 	if (options != NULL)
 		read_options(c, options + 1, m);
 	if (is_path(m->source))
@@ -79,7 +79,7 @@ convert_short_mount(const struct convert *c, const struct place *p,
 /* ---- long form ----------------------------------------------------------- */
 
 static int
-read_recursive(const struct convert *c, const struct place *p, struct mount *m)
+read_recursive(const struct convert *c, const struct cursor *p, struct mount *m)
 {
 	const char *s =
 		scalar_text(doc_get(doc_get(p->d, "bind"), "recursive"));
@@ -92,13 +92,13 @@ read_recursive(const struct convert *c, const struct place *p, struct mount *m)
 	if (m->bind->non_recursive || m->bind->read_only_non_recursive ||
 	    m->bind->read_only_force_recursive)
 		return 0;
-	return place_fail(p, c->e,
-			  "\"recursive\" is none of: enabled, disabled, "
-			  "writable, readonly");
+	return cursor_fail(p, c->e,
+			   "\"recursive\" is none of: enabled, disabled, "
+			   "writable, readonly");
 }
 
 static int
-long_mount(const struct convert *c, const struct place *p, struct mount *m)
+long_mount(const struct convert *c, const struct cursor *p, struct mount *m)
 {
 	if (fill_part(p, c->a, m, &container_spec_type, "Mounts", c->e) < 0 ||
 	    read_recursive(c, p, m) < 0)
@@ -109,14 +109,14 @@ long_mount(const struct convert *c, const struct place *p, struct mount *m)
 				  ? MOUNT_BIND
 				  : MOUNT_VOLUME;
 	if (str_empty(m->target))
-		return place_fail(p, c->e, "a mount has no \"target\"");
+		return cursor_fail(p, c->e, "a mount has no \"target\"");
 	return 0;
 }
 
 /* ---- both ---------------------------------------------------------------- */
 
 static int
-use_volume(const struct convert *c, const struct place *p, struct mount *m)
+use_volume(const struct convert *c, const struct cursor *p, struct mount *m)
 {
 	struct kvs own = { 0 };
 	struct shared s;
@@ -142,7 +142,7 @@ use_volume(const struct convert *c, const struct place *p, struct mount *m)
 }
 
 static int
-use_source(const struct convert *c, const struct place *p, struct mount *m)
+use_source(const struct convert *c, const struct cursor *p, struct mount *m)
 {
 	const char *kind = NULL;
 
@@ -153,14 +153,14 @@ use_source(const struct convert *c, const struct place *p, struct mount *m)
 	if (m->tmpfs != NULL && m->type != MOUNT_TMPFS)
 		kind = "tmpfs";
 	if (kind != NULL)
-		return place_fail(p, c->e,
-				  "options of a %s do not fit a mount of type "
-				  "%s",
-				  kind, enum_name(&mount_type_names, m->type));
+		return cursor_fail(p, c->e,
+				   "options of a %s do not fit a mount of type "
+				   "%s",
+				   kind, enum_name(&mount_type_names, m->type));
 	if (m->type == MOUNT_VOLUME)
 		return use_volume(c, p, m);
 	if (m->type == MOUNT_BIND && str_empty(m->source))
-		return place_fail(p, c->e, "a bind mount has no \"source\"");
+		return cursor_fail(p, c->e, "a bind mount has no \"source\"");
 	if (m->type == MOUNT_BIND)
 		m->source = compose_path(compose_folder(c->in, c->a),
 					 c->in->home, m->source, c->a);
@@ -169,15 +169,15 @@ use_source(const struct convert *c, const struct place *p, struct mount *m)
 
 /* A template may give an absolute path on the node. */
 static int
-check_target(const struct convert *c, const struct place *p,
+check_target(const struct convert *c, const struct cursor *p,
 	     const struct mount *m)
 {
 	if (m->target[0] == '/' || str_starts(m->target, "{{"))
 		return 0;
-	return place_fail(p, c->e,
-			  "\"%.80s\" is no absolute path in the container: "
-			  "write SOURCE:/TARGET",
-			  m->target);
+	return cursor_fail(p, c->e,
+			   "\"%.80s\" is no absolute path in the container: "
+			   "write SOURCE:/TARGET",
+			   m->target);
 }
 
 static struct mount *
@@ -195,7 +195,7 @@ add(const struct convert *c, struct container_spec *s)
 
 /* /run:size=64m,mode=1777 */
 static int
-tmpfs_mount(const struct convert *c, const struct place *p, const char *s,
+tmpfs_mount(const struct convert *c, const struct cursor *p, const char *s,
 	    struct container_spec *ret)
 {
 	size_t len = strcspn(s, ":");
@@ -224,20 +224,20 @@ tmpfs_mount(const struct convert *c, const struct place *p, const char *s,
 			 value_read(KEY_MODE, &d, c->a, &v, c->e) == 0)
 			m->tmpfs->mode = (uint64_t)v.number;
 		else
-			return place_fail(p, c->e,
-					  "\"%.80s\" is no option of a tmpfs: "
-					  "it has size, mode and ro",
-					  option);
+			return cursor_fail(p, c->e,
+					   "\"%.80s\" is no option of a tmpfs: "
+					   "it has size, mode and ro",
+					   option);
 	}
 	return 0;
 }
 
 static int
-memory_mounts(const struct convert *c, const struct place *p,
+memory_mounts(const struct convert *c, const struct cursor *p,
 	      struct container_spec *ret)
 {
 	struct value v;
-	struct place at;
+	struct cursor at;
 
 	if (place_get(p, "tmpfs", &at)) {
 		if (value_read(KEY_TEXTS, at.d, c->a, &v, c->e) < 0)
@@ -258,14 +258,14 @@ memory_mounts(const struct convert *c, const struct place *p,
 }
 
 int
-convert_mounts(const struct convert *c, const struct place *p,
+convert_mounts(const struct convert *c, const struct cursor *p,
 	       struct container_spec *ret)
 {
-	struct place all;
-	uint32_t count = place_get(p, "volumes", &all) ? place_count(&all) : 0;
+	struct cursor all;
+	uint32_t count = place_get(p, "volumes", &all) ? cursor_count(&all) : 0;
 
 	for (uint32_t i = 0; i < count; i++) {
-		struct place one = place_at(&all, i);
+		struct cursor one = cursor_at(&all, i);
 		struct mount *m = add(c, ret);
 
 		if ((one.d->kind == DOC_MAP

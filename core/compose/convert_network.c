@@ -20,8 +20,8 @@ is_predefined(const char *name)
 }
 
 static int
-find_network(const struct convert *c, const char *key, const struct place *user,
-	     struct shared *ret)
+find_network(const struct convert *c, const char *key,
+	     const struct cursor *user, struct shared *ret)
 {
 	static const struct doc absent = { .kind = DOC_NULL };
 
@@ -48,7 +48,7 @@ append(struct strings *list, struct arena *a, const char *s)
 
 /* user is the place that names the network. */
 static int
-attach(struct convert *c, const struct place *user, const char *key,
+attach(struct convert *c, const struct cursor *user, const char *key,
        const char *service, struct network_attachment_config *ret)
 {
 	struct shared s;
@@ -71,22 +71,22 @@ by_target(const void *x, const void *y)
 }
 
 int
-convert_attachments(struct convert *c, const struct place *p,
+convert_attachments(struct convert *c, const struct cursor *p,
 		    struct task_spec *ret)
 {
 	const char *service = p->d->key;
-	struct place all;
+	struct cursor all;
 
-	if (!place_get(p, "networks", &all) || place_count(&all) == 0) {
+	if (!place_get(p, "networks", &all) || cursor_count(&all) == 0) {
 		ret->networks.v = arena_alloc(c->a, sizeof(*ret->networks.v));
 		ret->networks.count = 1;
 		return attach(c, p, DEFAULT_NETWORK, service, ret->networks.v);
 	}
 	ret->networks.v =
-		arena_array(c->a, place_count(&all), sizeof(*ret->networks.v));
-	for (uint32_t i = 0; i < place_count(&all); i++) {
+		arena_array(c->a, cursor_count(&all), sizeof(*ret->networks.v));
+	for (uint32_t i = 0; i < cursor_count(&all); i++) {
 		struct network_attachment_config *n = &ret->networks.v[i];
-		struct place one = place_at(&all, i);
+		struct cursor one = cursor_at(&all, i);
 		const char *key =
 			one.d->key != NULL ? one.d->key : scalar_text(one.d);
 
@@ -105,17 +105,17 @@ convert_attachments(struct convert *c, const struct place *p,
 /* ---- the stack's own ----------------------------------------------------- */
 
 static int
-convert_subnets(const struct convert *c, const struct place *p,
+convert_subnets(const struct convert *c, const struct cursor *p,
 		struct ipam_body *ret)
 {
-	struct place ipam, all;
+	struct cursor ipam, all;
 
 	if (!place_get(p, "ipam", &ipam) || !place_get(&ipam, "config", &all))
 		return 0;
 	ret->configs.v =
-		arena_array(c->a, place_count(&all), sizeof(*ret->configs.v));
-	for (uint32_t i = 0; i < place_count(&all); i++) {
-		struct place one = place_at(&all, i);
+		arena_array(c->a, cursor_count(&all), sizeof(*ret->configs.v));
+	for (uint32_t i = 0; i < cursor_count(&all); i++) {
+		struct cursor one = cursor_at(&all, i);
 
 		if (fill_record(&one, c->a, &ipam_config_type,
 				&ret->configs.v[i], c->e) < 0)

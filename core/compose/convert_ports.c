@@ -22,7 +22,7 @@ address_len(const char *s)
 }
 
 int
-convert_short_port(const struct convert *c, const struct place *p,
+convert_short_port(const struct convert *c, const struct cursor *p,
 		   struct ports *ret)
 {
 	const char *s = scalar_text(p->d);
@@ -30,8 +30,8 @@ convert_short_port(const struct convert *c, const struct place *p,
 	struct err why;
 
 	if (text_to_short_ports(s + skip, c->a, ret, &why) < 0)
-		return place_fail(p, c->e, "\"%.80s\" is no port: %s", s,
-				  why.msg);
+		return cursor_fail(p, c->e, "\"%.80s\" is no port: %s", s,
+				   why.msg);
 	if (skip > 0)
 		convert_notice(c, p,
 			       "%s is open on all addresses of the nodes, not "
@@ -41,19 +41,20 @@ convert_short_port(const struct convert *c, const struct place *p,
 }
 
 static int
-long_port(const struct convert *c, const struct place *p, struct ports *ret)
+long_port(const struct convert *c, const struct cursor *p, struct ports *ret)
 {
 	struct port_config *port = arena_alloc(c->a, sizeof(*port));
 
 	if (fill_record(p, c->a, &port_config_type, port, c->e) < 0)
 		return -EINVAL;
 	if (port->target_port < 1 || port->target_port > 65535)
-		return place_fail(p, c->e,
-				  "\"target\" is missing, or no port from 1 to "
-				  "65535");
+		return cursor_fail(
+			p, c->e,
+			"\"target\" is missing, or no port from 1 to "
+			"65535");
 	if (port->published_port > 65535)
-		return place_fail(p, c->e,
-				  "\"published\" is no port up to 65535");
+		return cursor_fail(p, c->e,
+				   "\"published\" is no port up to 65535");
 	*ret = (struct ports){ port, 1 };
 	return 0;
 }
@@ -86,15 +87,15 @@ append(const struct convert *c, struct endpoint_spec *spec,
 }
 
 int
-convert_ports(const struct convert *c, const struct place *p,
+convert_ports(const struct convert *c, const struct cursor *p,
 	      struct endpoint_spec *ret)
 {
-	struct place all;
+	struct cursor all;
 
 	if (!place_get(p, "ports", &all))
 		return 0;
-	for (uint32_t i = 0; i < place_count(&all); i++) {
-		struct place one = place_at(&all, i);
+	for (uint32_t i = 0; i < cursor_count(&all); i++) {
+		struct cursor one = cursor_at(&all, i);
 		struct ports ports;
 
 		if ((one.d->kind == DOC_MAP

@@ -14,22 +14,22 @@
 /* ---- image --------------------------------------------------------------- */
 
 static int
-set_image(const struct convert *c, const struct place *p,
+set_image(const struct convert *c, const struct cursor *p,
 	  struct service_spec *s)
 {
 	const char *text = s->task.container->image;
 	struct image_ref ref;
-	struct place at;
+	struct cursor at;
 	struct err why;
 
 	if (str_empty(text))
-		return place_fail(p, c->e,
-				  "no image: swarm does not build images; "
-				  "build and push it, then name it here");
+		return cursor_fail(p, c->e,
+				   "no image: swarm does not build images; "
+				   "build and push it, then name it here");
 	s->labels = kvs_with(&s->labels, c->a, STACK_IMAGE_LABEL, text);
 	if (image_ref_parse(text, c->a, &ref, &why) < 0)
-		return place_fail(place_get(p, "image", &at) ? &at : p, c->e,
-				  "%s", why.msg);
+		return cursor_fail(place_get(p, "image", &at) ? &at : p, c->e,
+				   "%s", why.msg);
 	s->task.container->image = image_ref_familiar(&ref, c->a, true);
 	return 0;
 }
@@ -39,8 +39,8 @@ set_image(const struct convert *c, const struct place *p,
 /* Returns 1, or 0 if the file has no number. deploy may be NULL; *ret_at refers
  * to it or to p. */
 static int
-read_replicas(const struct convert *c, const struct place *p,
-	      const struct place *deploy, struct place *ret_at,
+read_replicas(const struct convert *c, const struct cursor *p,
+	      const struct cursor *deploy, struct cursor *ret_at,
 	      struct opt_u64 *ret)
 {
 	struct value v;
@@ -81,12 +81,12 @@ make_mode(enum mode mode, struct opt_u64 replicas, struct arena *a,
 }
 
 static int
-set_mode(const struct convert *c, const struct place *p,
+set_mode(const struct convert *c, const struct cursor *p,
 	 struct service_mode *ret)
 {
 	struct opt_u64 replicas = { 0 };
 	int mode = MODE_REPLICATED;
-	struct place deploy, at;
+	struct cursor deploy, at;
 	bool has_deploy = place_get(p, "deploy", &deploy);
 
 	if (has_deploy && place_get(&deploy, "mode", &at) &&
@@ -98,20 +98,22 @@ set_mode(const struct convert *c, const struct place *p,
 	if (mode == 0)
 		mode = MODE_REPLICATED; /* mode: "" */
 	if (replicas.set && mode_is_per_node(mode))
-		return place_fail(&at, c->e,
-				  "a %s service has a task on each node, not a "
-				  "number of tasks",
-				  enum_name(&mode_names, mode));
+		return cursor_fail(
+			&at, c->e,
+			"a %s service has a task on each node, not a "
+			"number of tasks",
+			enum_name(&mode_names, mode));
 	make_mode(mode, replicas, c->a, ret);
 	return 0;
 }
 
 /* restart counts only without deploy.restart_policy. */
 static int
-set_restart(const struct convert *c, const struct place *p, struct task_spec *t)
+set_restart(const struct convert *c, const struct cursor *p,
+	    struct task_spec *t)
 {
 	struct restart_policy *r;
-	struct place at;
+	struct cursor at;
 	const char *word;
 
 	if (t->restart != NULL || !place_get(p, "restart", &at))
@@ -129,10 +131,10 @@ set_restart(const struct convert *c, const struct place *p, struct task_spec *t)
 		r->condition = RESTART_ON_FAILURE;
 		r->max_attempts.set = r->max_attempts.v > 0;
 	} else {
-		return place_fail(&at, c->e,
-				  "\"%.80s\" is none of: no, always, "
-				  "unless-stopped, on-failure, on-failure:5",
-				  word);
+		return cursor_fail(&at, c->e,
+				   "\"%.80s\" is none of: no, always, "
+				   "unless-stopped, on-failure, on-failure:5",
+				   word);
 	}
 	t->restart = r;
 	return 0;
@@ -165,7 +167,7 @@ sorted(const struct doc *d, struct arena *a)
  * which nobody waits for: so Docker's client, which ignores it, and this one
  * make the same service. */
 static int
-set_depends(const struct convert *c, const struct place *p,
+set_depends(const struct convert *c, const struct cursor *p,
 	    struct service_spec *s)
 {
 	static const char *const conditions[] = {
@@ -174,7 +176,7 @@ set_depends(const struct convert *c, const struct place *p,
 		"service_completed_successfully",
 	};
 	owned(buf_fini) struct buf b = { 0 };
-	struct place all;
+	struct cursor all;
 	struct doc members;
 
 	if (!place_get(p, "depends_on", &all) || all.d->kind != DOC_MAP)
@@ -182,7 +184,7 @@ set_depends(const struct convert *c, const struct place *p,
 	members = sorted(all.d, c->a);
 	all.d = &members;
 	for (uint32_t i = 0; i < all.d->count; i++) {
-		struct place one = place_at(&all, i);
+		struct cursor one = cursor_at(&all, i);
 		const char *word = scalar_text(doc_get(one.d, "condition"));
 		const char *required = scalar_text(doc_get(one.d, "required"));
 		bool known = false;
@@ -191,15 +193,15 @@ set_depends(const struct convert *c, const struct place *p,
 		for (size_t k = 0; k < ARRAY_LEN(conditions); k++)
 			known = known || str_eq(word, conditions[k]);
 		if (!known)
-			return place_fail(&one, c->e,
-					  "\"%.80s\" is none of: %s, %s, %s",
-					  word, conditions[0], conditions[1],
-					  conditions[2]);
+			return cursor_fail(&one, c->e,
+					   "\"%.80s\" is none of: %s, %s, %s",
+					   word, conditions[0], conditions[1],
+					   conditions[2]);
 		if (doc_get(doc_get(c->top.d, "services"), one.d->key) ==
 		    NULL) {
 			if (str_eq(required, "false"))
 				continue;
-			return place_fail(&one, c->e, "no such service");
+			return cursor_fail(&one, c->e, "no such service");
 		}
 		buf_printf(&b, "%s%s:%s:false", b.len > 0 ? "," : "",
 			   one.d->key, word);
@@ -214,10 +216,10 @@ set_depends(const struct convert *c, const struct place *p,
 
 /* The managers check the rest. */
 static int
-check_constraints(const struct convert *c, const struct place *p,
+check_constraints(const struct convert *c, const struct cursor *p,
 		  const struct placement *is)
 {
-	struct place deploy, placement, at;
+	struct cursor deploy, placement, at;
 
 	if (!place_get(p, "deploy", &deploy) ||
 	    !place_get(&deploy, "placement", &placement) ||
@@ -227,47 +229,48 @@ check_constraints(const struct convert *c, const struct place *p,
 		const char *s = is->constraints.v[i];
 
 		if (strstr(s, "==") == NULL && strstr(s, "!=") == NULL)
-			return place_fail(&at, c->e,
-					  "\"%.80s\" is no constraint, such as "
-					  "node.role == manager",
-					  s);
+			return cursor_fail(
+				&at, c->e,
+				"\"%.80s\" is no constraint, such as "
+				"node.role == manager",
+				s);
 	}
 	return 0;
 }
 
 static int
-set_preferences(const struct convert *c, const struct place *p,
+set_preferences(const struct convert *c, const struct cursor *p,
 		struct placement *ret)
 {
-	struct place deploy, placement, all;
+	struct cursor deploy, placement, all;
 
 	if (!place_get(p, "deploy", &deploy) ||
 	    !place_get(&deploy, "placement", &placement) ||
 	    !place_get(&placement, "preferences", &all))
 		return 0;
-	ret->preferences.v = arena_array(c->a, place_count(&all),
+	ret->preferences.v = arena_array(c->a, cursor_count(&all),
 					 sizeof(*ret->preferences.v));
-	for (uint32_t i = 0; i < place_count(&all); i++) {
+	for (uint32_t i = 0; i < cursor_count(&all); i++) {
 		struct preference *to = &ret->preferences.v[i];
-		struct place one = place_at(&all, i);
+		struct cursor one = cursor_at(&all, i);
 
 		if (fill_part(&one, c->a, to, &task_spec_type,
 			      "Placement.Preferences", c->e) < 0)
 			return -EINVAL;
 		if (to->spread == NULL)
-			return place_fail(&one, c->e,
-					  "write \"spread: "
-					  "node.labels.zone\"");
+			return cursor_fail(&one, c->e,
+					   "write \"spread: "
+					   "node.labels.zone\"");
 		ret->preferences.count++;
 	}
 	return 0;
 }
 
 static int
-set_generic(const struct convert *c, const struct place *p,
+set_generic(const struct convert *c, const struct cursor *p,
 	    struct resource_requirements *ret)
 {
-	struct place deploy, resources, reserved, all;
+	struct cursor deploy, resources, reserved, all;
 	struct resource_reservations *r = ret->reservations;
 
 	if (!place_get(p, "deploy", &deploy) ||
@@ -276,17 +279,17 @@ set_generic(const struct convert *c, const struct place *p,
 	    !place_get(&reserved, "generic_resources", &all))
 		return 0;
 	r->generic.v =
-		arena_array(c->a, place_count(&all), sizeof(*r->generic.v));
-	for (uint32_t i = 0; i < place_count(&all); i++) {
-		struct place one = place_at(&all, i);
+		arena_array(c->a, cursor_count(&all), sizeof(*r->generic.v));
+	for (uint32_t i = 0; i < cursor_count(&all); i++) {
+		struct cursor one = cursor_at(&all, i);
 
 		if (fill_record(&one, c->a, &generic_resource_type,
 				&r->generic.v[i], c->e) < 0)
 			return -EINVAL;
 		if (r->generic.v[i].discrete == NULL)
-			return place_fail(&one, c->e,
-					  "write \"discrete_resource_spec\" "
-					  "with kind and value");
+			return cursor_fail(&one, c->e,
+					   "write \"discrete_resource_spec\" "
+					   "with kind and value");
 		r->generic.count++;
 	}
 	return 0;
@@ -294,7 +297,7 @@ set_generic(const struct convert *c, const struct place *p,
 
 /* platform: linux/arm64, also with a variant: linux/arm/v7 */
 static void
-set_platform(const struct convert *c, const struct place *p,
+set_platform(const struct convert *c, const struct cursor *p,
 	     struct placement *ret)
 {
 	const char *s = scalar_text(doc_get(p->d, "platform"));
@@ -318,7 +321,7 @@ set_platform(const struct convert *c, const struct place *p,
 /* Makes the records that Docker's client always sends. An update without a
  * number of tasks replaces one at a time. */
 static void
-make_records(const struct convert *c, const struct place *p,
+make_records(const struct convert *c, const struct cursor *p,
 	     struct service_spec *s)
 {
 	const struct doc *deploy = doc_get(p->d, "deploy");
@@ -341,7 +344,7 @@ make_records(const struct convert *c, const struct place *p,
 }
 
 int
-convert_service(struct convert *c, const struct place *p,
+convert_service(struct convert *c, const struct cursor *p,
 		struct service_spec *ret)
 {
 	struct task_spec *t = &ret->task;

@@ -9,7 +9,7 @@
 #include "core/base/check.h"
 
 bool
-place_has_members(const struct key *key)
+cursor_has_members(const struct key *key)
 {
 	return key != NULL &&
 	       (key->type == KEY_NAMED || key->type == KEY_NAMES ||
@@ -17,13 +17,13 @@ place_has_members(const struct key *key)
 		key->type == KEY_PARTS);
 }
 
-struct place
-place_below(const struct place *up, const struct doc *member)
+struct cursor
+cursor_below(const struct cursor *up, const struct doc *member)
 {
-	struct place p = { .up = up, .d = member };
+	struct cursor p = { .up = up, .d = member };
 
 	check(member != NULL);
-	if (!up->is_member && place_has_members(up->key)) {
+	if (!up->is_member && cursor_has_members(up->key)) {
 		p.key = up->key;
 		p.is_member = true;
 		return p;
@@ -40,28 +40,28 @@ is_list(const struct doc *d)
 }
 
 uint32_t
-place_count(const struct place *list)
+cursor_count(const struct cursor *list)
 {
 	return is_list(list->d) ? list->d->count : 1;
 }
 
-struct place
-place_at(const struct place *list, uint32_t i)
+struct cursor
+cursor_at(const struct cursor *list, uint32_t i)
 {
-	struct place one = *list;
+	struct cursor one = *list;
 
-	check(i < place_count(list));
+	check(i < cursor_count(list));
 	if (is_list(list->d))
-		return place_below(list, &list->d->v[i]);
+		return cursor_below(list, &list->d->v[i]);
 	one.is_member = true;
 	return one;
 }
 
 /* Writes "services.web.ports". Members of lists have no name. */
 static void
-put_names(const struct place *p, char *text, size_t size)
+put_names(const struct cursor *p, char *text, size_t size)
 {
-	const struct place *chain[DOC_DEPTH_MAX + 1];
+	const struct cursor *chain[DOC_DEPTH_MAX + 1];
 	size_t count = 0, len = 0;
 
 	for (; p != NULL && count < ARRAY_LEN(chain); p = p->up)
@@ -76,7 +76,7 @@ put_names(const struct place *p, char *text, size_t size)
 }
 
 int
-place_fail(const struct place *p, struct err *e, const char *fmt, ...)
+cursor_fail(const struct cursor *p, struct err *e, const char *fmt, ...)
 {
 	char names[ERR_MSG_MAX / 2];
 	va_list ap;

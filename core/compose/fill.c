@@ -10,26 +10,26 @@
 #include "core/compose/value.h"
 
 bool
-place_get(const struct place *p, const char *key, struct place *ret)
+place_get(const struct cursor *p, const char *key, struct cursor *ret)
 {
 	const struct doc *d = doc_get(p->d, key);
 
 	if (d == NULL || d->kind == DOC_NULL)
 		return false;
-	*ret = place_below(p, d);
+	*ret = cursor_below(p, d);
 	return true;
 }
 
 int
-place_value(const struct place *p, const char *key, struct arena *a,
-	    struct place *ret, struct value *ret_value, struct err *e)
+place_value(const struct cursor *p, const char *key, struct arena *a,
+	    struct cursor *ret, struct value *ret_value, struct err *e)
 {
 	struct err why;
 
 	if (!place_get(p, key, ret))
 		return 0;
 	if (value_read(ret->key->type, ret->d, a, ret_value, &why) < 0)
-		return place_fail(ret, e, "%s", why.msg);
+		return cursor_fail(ret, e, "%s", why.msg);
 	return 1;
 }
 
@@ -70,7 +70,7 @@ member_at(const struct type *t, void *obj, const char *path, struct arena *a,
 }
 
 int
-place_word(const struct place *p, const struct enum_names *names, int *ret,
+place_word(const struct cursor *p, const struct enum_names *names, int *ret,
 	   struct err *e)
 {
 	const char *word = str_or(scalar_text(p->d), "");
@@ -83,7 +83,8 @@ place_word(const struct place *p, const struct enum_names *names, int *ret,
 	}
 	for (uint32_t i = 1; i < names->count; i++)
 		buf_printf(&b, "%s%s", i > 1 ? ", " : "", names->names[i]);
-	return place_fail(p, e, "\"%.80s\" is none of: %s", word, buf_cstr(&b));
+	return cursor_fail(p, e, "\"%.80s\" is none of: %s", word,
+			   buf_cstr(&b));
 }
 
 static struct kvs
@@ -95,7 +96,7 @@ without_null(struct kvs m)
 }
 
 static int
-set_member(const struct place *p, const struct field *f, const struct value *v,
+set_member(const struct cursor *p, const struct field *f, const struct value *v,
 	   void *to, struct err *e)
 {
 	switch ((enum field_kind)f->kind) {
@@ -142,7 +143,7 @@ set_member(const struct place *p, const struct field *f, const struct value *v,
 }
 
 static int
-fill_key(const struct place *p, struct arena *a, const struct type *t,
+fill_key(const struct cursor *p, struct arena *a, const struct type *t,
 	 void *obj, struct err *e)
 {
 	struct value v = { 0 };
@@ -153,7 +154,7 @@ fill_key(const struct place *p, struct arena *a, const struct type *t,
 	    value_read(p->key->type, p->d, a, &v, e) < 0) {
 		struct err why = *e;
 
-		return place_fail(p, e, "%s", why.msg);
+		return cursor_fail(p, e, "%s", why.msg);
 	}
 	if (p->key->to == NULL)
 		return 0;
@@ -163,11 +164,11 @@ fill_key(const struct place *p, struct arena *a, const struct type *t,
 
 /* The recursion ends with the table of keys, as in check.c. */
 int
-fill_record(const struct place *p, struct arena *a, const struct type *t,
+fill_record(const struct cursor *p, struct arena *a, const struct type *t,
 	    void *obj, struct err *e)
 {
 	for (uint32_t i = 0; i < p->d->count; i++) {
-		struct place below = place_below(p, &p->d->v[i]);
+		struct cursor below = cursor_below(p, &p->d->v[i]);
 		const struct key *key = below.key;
 
 		if (key == NULL || key->fate != KEY_USED ||
@@ -185,7 +186,7 @@ fill_record(const struct place *p, struct arena *a, const struct type *t,
 }
 
 int
-fill_part(const struct place *p, struct arena *a, void *part,
+fill_part(const struct cursor *p, struct arena *a, void *part,
 	  const struct type *t, const char *list, struct err *e)
 {
 	const struct field *f;

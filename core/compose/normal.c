@@ -77,7 +77,7 @@ is_late(const struct doc *d)
 }
 
 static void
-sort(const struct place *p, struct doc *d)
+sort(const struct cursor *p, struct doc *d)
 {
 	const char *path = p->key != NULL ? p->key->path : "", *keys = "";
 	struct doc *v = d->v, moved;
@@ -86,7 +86,7 @@ sort(const struct place *p, struct doc *d)
 		return;
 	qsort(v, d->count, sizeof(*v), by_key);
 	if (p->up == NULL || p->is_member ||
-	    (p->key != NULL && !place_has_members(p->key)))
+	    (p->key != NULL && !cursor_has_members(p->key)))
 		for (size_t i = 0; i < ARRAY_LEN(orders); i++)
 			if (strcmp(path, orders[i].path) == 0)
 				keys = orders[i].keys;
@@ -138,7 +138,7 @@ texts(const struct doc *d, const struct strings *from, struct arena *a)
 }
 
 static struct doc
-pairs(const struct place *p, const struct kvs *from, struct arena *a)
+pairs(const struct cursor *p, const struct kvs *from, struct arena *a)
 {
 	bool keeps_null = str_eq(p->key->path, "services.environment");
 	struct doc ret = *p->d;
@@ -166,7 +166,7 @@ test(const struct doc *d, const struct value *v, struct arena *a)
 }
 
 static struct doc
-scalar(const struct place *p, const struct value *v, struct arena *a)
+scalar(const struct cursor *p, const struct value *v, struct arena *a)
 {
 	const struct doc *d = p->d;
 	char text[TIME_TEXT_MAX];
@@ -220,7 +220,7 @@ scalar(const struct place *p, const struct value *v, struct arena *a)
 
 /* Whether Docker leaves the value out: it is the same as none. */
 static bool
-is_nothing(const struct place *p, const struct doc *d)
+is_nothing(const struct cursor *p, const struct doc *d)
 {
 	if (p->is_member || p->key == NULL)
 		return false;
@@ -231,17 +231,17 @@ is_nothing(const struct place *p, const struct doc *d)
 	       ((d->kind == DOC_LIST || d->kind == DOC_MAP) && d->count == 0);
 }
 
-static struct doc normal(const struct place *p, struct arena *a);
+static struct doc normal(const struct cursor *p, struct arena *a);
 
 static struct doc
-members(const struct place *p, struct arena *a)
+members(const struct cursor *p, struct arena *a)
 {
 	struct doc ret = *p->d;
 
 	ret.v = arena_array(a, p->d->count, sizeof(*ret.v));
 	ret.count = 0;
 	for (uint32_t i = 0; i < p->d->count; i++) {
-		struct place below = place_below(p, &p->d->v[i]);
+		struct cursor below = cursor_below(p, &p->d->v[i]);
 		struct doc d = normal(&below, a);
 
 		if (!is_nothing(&below, &d))
@@ -253,7 +253,7 @@ members(const struct place *p, struct arena *a)
 
 /* A member without keys of its own: the name of a file, or a limit. */
 static struct doc
-scalar_member(const struct place *p)
+scalar_member(const struct cursor *p)
 {
 	const char *text = scalar_text(p->d);
 
@@ -264,16 +264,16 @@ scalar_member(const struct place *p)
 
 /* The recursion is limited by DOC_DEPTH_MAX. */
 static struct doc
-normal(const struct place *p, struct arena *a)
+normal(const struct cursor *p, struct arena *a)
 {
-	struct place now = *p;
+	struct cursor now = *p;
 	struct value v = { 0 };
 	struct err ignored;
 	struct doc changed;
 
 	if (p->key == NULL || p->key->type == KEY_ANY)
 		return p->d->count > 0 ? members(p, a) : *p->d;
-	if (p->is_member || place_has_members(p->key)) {
+	if (p->is_member || cursor_has_members(p->key)) {
 		changed = normal_long_form(p, a);
 		now.d = &changed;
 		return changed.kind == DOC_LIST || changed.kind == DOC_MAP
@@ -291,7 +291,7 @@ normal(const struct place *p, struct arena *a)
 void
 compose_normal(const struct doc *d, struct arena *a, struct doc *ret)
 {
-	struct place top = { .d = d };
+	struct cursor top = { .d = d };
 	struct doc version = normal_text("version", "3.13");
 
 	check(d->kind == DOC_MAP);

@@ -9,6 +9,6 @@ struct doc normal_number(const char *key, int64_t number, struct arena *a);
 
 /* Returns lists of ports, volumes, secrets and configs with maps alone, a list
  * of networks as a map, and what is external with its name. */
-struct doc normal_long_form(const struct place *p, struct arena *a);
+struct doc normal_long_form(const struct cursor *p, struct arena *a);
 
 #endif

@@ -42,7 +42,7 @@ empty_map(const char *key)
 /* ---- ports and volumes: a text may become several maps ---- */
 
 static uint32_t
-long_ports(const struct convert *c, const struct place *p, struct doc **ret)
+long_ports(const struct convert *c, const struct cursor *p, struct doc **ret)
 {
 	struct ports ports;
 
@@ -64,7 +64,7 @@ long_ports(const struct convert *c, const struct place *p, struct doc **ret)
 }
 
 static uint32_t
-long_volume(const struct convert *c, const struct place *p, struct doc **ret)
+long_volume(const struct convert *c, const struct cursor *p, struct doc **ret)
 {
 	struct doc options = empty_map(NULL), d = empty_map(NULL);
 	struct mount m = { 0 };
@@ -90,7 +90,7 @@ long_volume(const struct convert *c, const struct place *p, struct doc **ret)
 }
 
 static uint32_t
-long_file(const struct convert *c, const struct place *p, struct doc **ret)
+long_file(const struct convert *c, const struct cursor *p, struct doc **ret)
 {
 	*ret = arena_alloc(c->a, sizeof(**ret));
 	**ret = empty_map(NULL);
@@ -101,7 +101,7 @@ long_file(const struct convert *c, const struct place *p, struct doc **ret)
 static const struct part {
 	const char *path;
 	/* Returns how many maps a text stands for, or 0 if it is invalid. */
-	uint32_t (*expand)(const struct convert *c, const struct place *p,
+	uint32_t (*expand)(const struct convert *c, const struct cursor *p,
 			   struct doc **ret);
 } parts[] = {
 	{ "services.ports", long_ports },
@@ -124,7 +124,7 @@ append(struct doc *list, const struct doc *more, uint32_t count,
 }
 
 static struct doc
-long_parts(const struct place *p, struct arena *a)
+long_parts(const struct cursor *p, struct arena *a)
 {
 	struct strings dropped = { 0 };
 	struct err ignored;
@@ -138,8 +138,8 @@ long_parts(const struct place *p, struct arena *a)
 	ret.kind = DOC_LIST;
 	ret.v = NULL;
 	ret.count = 0;
-	for (uint32_t i = 0; i < place_count(p); i++) {
-		struct place one = place_at(p, i);
+	for (uint32_t i = 0; i < cursor_count(p); i++) {
+		struct cursor one = cursor_at(p, i);
 		uint32_t count = 0;
 		struct doc *v;
 
@@ -156,7 +156,7 @@ long_parts(const struct place *p, struct arena *a)
 /* ---- names ---- */
 
 static struct doc
-named_networks(const struct place *p, struct arena *a)
+named_networks(const struct cursor *p, struct arena *a)
 {
 	struct doc ret = *p->d;
 
@@ -172,7 +172,7 @@ named_networks(const struct place *p, struct arena *a)
 
 /* "external: {name: x}" is the old form of "external: true" and "name: x". */
 static struct doc
-named_object(const struct place *p, struct arena *a)
+named_object(const struct cursor *p, struct arena *a)
 {
 	struct doc ret = empty_map(p->d->key);
 	const struct doc *external = doc_get(p->d, "external");
@@ -192,7 +192,7 @@ named_object(const struct place *p, struct arena *a)
 }
 
 struct doc
-normal_long_form(const struct place *p, struct arena *a)
+normal_long_form(const struct cursor *p, struct arena *a)
 {
 	if (p->key->type == KEY_OBJECTS)
 		return p->is_member ? named_object(p, a) : *p->d;

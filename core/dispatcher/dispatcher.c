@@ -585,7 +585,7 @@ dispatcher_tick(struct dispatcher *d, struct now now)
 		struct worker *w = d->heap[0];
 
 		if (!w->down) {
-			go_down(d, w, ABSENCE_SILENT, now);
+			go_down(d, w, NODE_GRACE_SILENT, now);
 			continue;
 		}
 		dispatcher_edit_of(d, w)->orphan = true;

@@ -352,7 +352,7 @@ service_step(struct controllers *m, struct plan *p, struct watched *w)
 	w->wake_ms = MONO_NEVER;
 	if (str_eq(w->id, ATTACHMENTS)) {
 		reaper_attachments(&k, tasks);
-		allocator_singles(&k, tasks);
+		allocator_standalones(&k, tasks);
 		return;
 	}
 	if (k.s == NULL) {

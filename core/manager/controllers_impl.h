@@ -128,11 +128,11 @@ struct watched { /* a service, or the tasks left by a deleted one, or by none */
 	char *id;
 	struct list todo; /* linked while any flag here is set */
 	bool dirty;
-	bool in_flight;	 /* in the pending transaction */
-	bool unplaced;	 /* has tasks without a node */
-	bool to_place;	 /* try to place them again, .. */
-	size_t place_at; /* .. starting with this one */
-	bool placing;	 /* some are in the pending transaction */
+	bool in_flight;	  /* in the pending transaction */
+	bool unplaced;	  /* has tasks without a node */
+	bool to_place;	  /* try to place them again, .. */
+	size_t cursor_at; /* .. starting with this one */
+	bool placing;	  /* some are in the pending transaction */
 	uint64_t wake_ms;
 	struct ready_timer *timers;
 	size_t timer_count, timer_cap;
@@ -265,8 +265,8 @@ void restart_task_changed(struct controllers *m, struct watched *w,
 /* Returns until when, in mono ms, the service's tasks wait for a silent node to
  * come back; 0 if the node is not silent, or has been for too long. See
  * node_grace.h. */
-uint64_t absence_wait_ms(const struct controllers *m, const char *service_id,
-			 const char *node_id);
+uint64_t node_grace_wait_ms(const struct controllers *m, const char *service_id,
+			    const char *node_id);
 
 void update_slots(struct work *k);
 void update_forget(struct watched *w);
@@ -332,7 +332,7 @@ void allocator_connect(struct controllers *m,
 		       struct arena *a, struct network_attachment *ret);
 /* allocator/standalone.c: connects containers without a service to the networks
  * that were added to their spec, and disconnects them from others. */
-void allocator_singles(struct work *k, struct task_span tasks);
+void allocator_standalones(struct work *k, struct task_span tasks);
 /* Attaches the node to the networks of t. There must be a free
  * address. */
 void allocator_attach(struct controllers *m, struct plan *p,

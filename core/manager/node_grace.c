@@ -10,10 +10,10 @@
 #include "core/protocol/volume.h"
 
 bool
-absence_is_silent(const struct node_object *n)
+node_grace_is_silent(const struct node_object *n)
 {
 	return n->status.state == NODE_DOWN &&
-	       str_eq(n->status.message, ABSENCE_SILENT);
+	       str_eq(n->status.message, NODE_GRACE_SILENT);
 }
 
 static bool
@@ -29,8 +29,8 @@ has_volume(const struct task_spec *s, const char *name)
 }
 
 const char *
-absence_shared_volume(const struct task_spec *spec,
-		      const struct task_spec *other)
+node_grace_shared_volume(const struct task_spec *spec,
+			 const struct task_spec *other)
 {
 	const struct container_spec *c = spec->container;
 
@@ -50,7 +50,7 @@ read_label(const struct kvs *labels, const char *label, int64_t *ret_ns)
 }
 
 int
-absence_check(const struct kvs *labels, const char *label, struct err *e)
+node_grace_check(const struct kvs *labels, const char *label, struct err *e)
 {
 	const char *text = kvs_get(labels, label);
 	int64_t ns;
@@ -64,23 +64,23 @@ absence_check(const struct kvs *labels, const char *label, struct err *e)
 }
 
 int64_t
-absence_grace_ns(const struct state *state, const struct service *s)
+node_grace_ns(const struct state *state, const struct service *s)
 {
 	const struct cluster *c = state_cluster(state);
-	int64_t ns = ABSENCE_NOTICED_NS;
+	int64_t ns = NODE_GRACE_NOTICED_NS;
 
 	if (c != NULL)
 		(void)read_label(&c->spec.labels, LABEL_NODE_GRACE, &ns);
-	if (s != NULL && absence_shared_volume(&s->spec.task, &s->spec.task))
-		ns = ns > ABSENCE_VOLUMES_NS ? ns : ABSENCE_VOLUMES_NS;
+	if (s != NULL && node_grace_shared_volume(&s->spec.task, &s->spec.task))
+		ns = ns > NODE_GRACE_VOLUMES_NS ? ns : NODE_GRACE_VOLUMES_NS;
 	if (s != NULL)
 		(void)read_label(&s->spec.labels, LABEL_RESCHEDULE_AFTER, &ns);
-	return ns > ABSENCE_NOTICED_NS ? ns - ABSENCE_NOTICED_NS : 0;
+	return ns > NODE_GRACE_NOTICED_NS ? ns - NODE_GRACE_NOTICED_NS : 0;
 }
 
 uint64_t
-absence_wait_ms(const struct controllers *m, const char *service_id,
-		const char *node_id)
+node_grace_wait_ms(const struct controllers *m, const char *service_id,
+		   const char *node_id)
 {
 	const struct sched_node *n = sched_nodes_get(&m->nodes, node_id);
 	int64_t end;
@@ -88,25 +88,26 @@ absence_wait_ms(const struct controllers *m, const char *service_id,
 	if (n == NULL || !n->silent)
 		return 0;
 	end = n->silent_ms +
-	      absence_grace_ns(m->state, state_get(m->state, OBJECT_SERVICE,
-						   service_id)) /
+	      node_grace_ns(m->state,
+			    state_get(m->state, OBJECT_SERVICE, service_id)) /
 		      NS_PER_MS;
 	return end > (int64_t)m->now_ms ? (uint64_t)end : 0;
 }
 
 int64_t
-absence_end_ns(const struct state *state, const struct task *t, struct now now)
+node_grace_end_ns(const struct state *state, const struct task *t,
+		  struct now now)
 {
 	const struct node_object *n =
 		state_get(state, OBJECT_NODE, str_or(t->node_id, ""));
 	int64_t end;
 
-	if (n == NULL || !absence_is_silent(n) || !task_occupies_node(t) ||
+	if (n == NULL || !node_grace_is_silent(n) || !task_occupies_node(t) ||
 	    !task_is_wanted(t))
 		return 0;
 	end = n->down_since +
-	      absence_grace_ns(state, state_get(state, OBJECT_SERVICE,
-						str_or(t->service_id, "")));
+	      node_grace_ns(state, state_get(state, OBJECT_SERVICE,
+					     str_or(t->service_id, "")));
 	return end > now.wall_ns ? end : 0;
 }
 
@@ -127,10 +128,10 @@ time_text(int64_t ns, char ret[TIME_TEXT_MAX])
 /* The short error fits in a column of "service ps"; the message has the
  * rest. */
 void
-absence_show_task(const struct state *state, struct now now, struct arena *a,
-		  struct task *t)
+node_grace_show_task(const struct state *state, struct now now, struct arena *a,
+		     struct task *t)
 {
-	int64_t end = absence_end_ns(state, t, now);
+	int64_t end = node_grace_end_ns(state, t, now);
 	char since[TIME_TEXT_MAX], until[TIME_TEXT_MAX];
 	const struct node_object *n;
 
@@ -150,23 +151,24 @@ absence_show_task(const struct state *state, struct now now, struct arena *a,
 }
 
 void
-absence_show_node(const struct state *state, struct now now, struct arena *a,
-		  struct node_object *n)
+node_grace_show_node(const struct state *state, struct now now, struct arena *a,
+		     struct node_object *n)
 {
 	struct task_span tasks = state_tasks_of_node(state, n->head.id);
 	char since[TIME_TEXT_MAX], until[TIME_TEXT_MAX];
 	int64_t first = 0;
 
-	if (!absence_is_silent(n) || n->down_since == 0)
+	if (!node_grace_is_silent(n) || n->down_since == 0)
 		return;
 	for (size_t i = 0; i < tasks.count; i++) {
-		int64_t end = absence_end_ns(state, tasks.v[i], now);
+		int64_t end = node_grace_end_ns(state, tasks.v[i], now);
 
 		if (end != 0 && (first == 0 || end < first))
 			first = end;
 	}
-	n->status.message = arena_printf(a, ABSENCE_SILENT ": silent since %s",
-					 time_text(n->down_since, since));
+	n->status.message =
+		arena_printf(a, NODE_GRACE_SILENT ": silent since %s",
+			     time_text(n->down_since, since));
 	if (first == 0)
 		return;
 	n->status.replaced_at = first;

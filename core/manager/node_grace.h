@@ -17,36 +17,37 @@
 
 /* The status message of a node that is down because it fell silent. A node that
  * left the cluster has another message, and its tasks are replaced at once. */
-#define ABSENCE_SILENT "heartbeat failure"
+#define NODE_GRACE_SILENT "heartbeat failure"
 /* Time from a node's last packet until it is marked down. The periods in the
  * labels include it. */
-#define ABSENCE_NOTICED_NS (2 * NS_PER_S)
+#define NODE_GRACE_NOTICED_NS (2 * NS_PER_S)
 /* The default for services that keep data in named volumes. */
-#define ABSENCE_VOLUMES_NS (60 * NS_PER_S)
+#define NODE_GRACE_VOLUMES_NS (60 * NS_PER_S)
 
-bool absence_is_silent(const struct node_object *n);
+bool node_grace_is_silent(const struct node_object *n);
 
 /* Returns how long after its node was marked down a task of s is replaced. s is
  * NULL for a task without a service. */
-int64_t absence_grace_ns(const struct state *state, const struct service *s);
+int64_t node_grace_ns(const struct state *state, const struct service *s);
 
 /* Fails with -EINVAL if the label is set, but is not a duration. */
-int absence_check(const struct kvs *labels, const char *label, struct err *e);
+int node_grace_check(const struct kvs *labels, const char *label,
+		     struct err *e);
 
 /* Returns the wall time, in ns, at which t is replaced because its node is
  * silent, or 0 if t does not wait for its node. */
-int64_t absence_end_ns(const struct state *state, const struct task *t,
-		       struct now now);
+int64_t node_grace_end_ns(const struct state *state, const struct task *t,
+			  struct now now);
 
 /* For the API: write into *t or *n since when the host is silent and when its
  * tasks are replaced. The strings are allocated in a. */
-void absence_show_task(const struct state *state, struct now now,
-		       struct arena *a, struct task *t);
-void absence_show_node(const struct state *state, struct now now,
-		       struct arena *a, struct node_object *n);
+void node_grace_show_task(const struct state *state, struct now now,
+			  struct arena *a, struct task *t);
+void node_grace_show_node(const struct state *state, struct now now,
+			  struct arena *a, struct node_object *n);
 
 /* Returns the first named volume that both specs use, or NULL. */
-const char *absence_shared_volume(const struct task_spec *spec,
-				  const struct task_spec *other);
+const char *node_grace_shared_volume(const struct task_spec *spec,
+				     const struct task_spec *other);
 
 #endif

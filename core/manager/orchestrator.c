@@ -314,7 +314,7 @@ node_is_wanted(const struct work *k, const struct node_object *n)
 	struct sched_nodes *nodes = &k->m->nodes;
 
 	return (n->status.state != NODE_DOWN ||
-		absence_wait_ms(k->m, k->w->id, n->head.id) != 0) &&
+		node_grace_wait_ms(k->m, k->w->id, n->head.id) != 0) &&
 	       n->spec.availability != NODE_DRAIN &&
 	       (p == NULL ||
 		sched_nodes_allow(nodes, &p->constraints,

@@ -101,7 +101,8 @@ is_waiting(struct work *k, int64_t wait, int64_t from)
 static bool
 is_late(struct work *k, const struct task *t)
 {
-	int64_t wait = t->single != NULL ? SINGLE_WAIT_NS : ATTACHMENT_WAIT_NS;
+	int64_t wait =
+		t->standalone != NULL ? SINGLE_WAIT_NS : ATTACHMENT_WAIT_NS;
 
 	return t->status.state < TASK_ASSIGNED &&
 	       !is_waiting(k, wait, t->head.created_at);
@@ -111,7 +112,7 @@ is_late(struct work *k, const struct task *t)
 static bool
 lingers(struct work *k, const struct task *t)
 {
-	return t->single != NULL && t->single->lingers &&
+	return t->standalone != NULL && t->standalone->lingers &&
 	       t->desired_state <= TASK_RUNNING &&
 	       is_waiting(k, LINGER_NS, t->status.applied_at);
 }

@@ -54,7 +54,7 @@ keep_of(struct sweep *w, const struct container_spec *c)
 	const struct content_ref *r;
 	bool secret;
 
-	for (uint32_t i = 0; (r = contents_at(c, i, &secret)) != NULL; i++)
+	for (uint32_t i = 0; (r = secret_data_at(c, i, &secret)) != NULL; i++)
 		keep(w, r->content);
 }
 

@@ -130,7 +130,8 @@ restart_is_displaced(const struct controllers *m, const struct task *t)
 	if (n == NULL || n->spec.availability == NODE_DRAIN)
 		return true;
 	return n->status.state == NODE_DOWN &&
-	       absence_wait_ms(m, str_or(t->service_id, ""), t->node_id) == 0;
+	       node_grace_wait_ms(m, str_or(t->service_id, ""), t->node_id) ==
+		       0;
 }
 
 bool
@@ -316,7 +317,7 @@ wake_if_absent(struct work *k, const struct task *t)
 {
 	uint64_t end = str_empty(t->node_id)
 			       ? 0
-			       : absence_wait_ms(k->m, k->w->id, t->node_id);
+			       : node_grace_wait_ms(k->m, k->w->id, t->node_id);
 
 	if (end != 0)
 		watched_wake_at(k->w, end);

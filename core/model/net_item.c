@@ -315,7 +315,7 @@ names_of(const struct task *t, const struct network_attachment *at,
 					      sizeof(*s.v)) };
 
 	/* Otherwise its service has these. */
-	if (t->spec.attachment != NULL || t->single != NULL)
+	if (t->spec.attachment != NULL || t->standalone != NULL)
 		for (uint32_t i = 0; i < at->aliases.count; i++)
 			s.v[s.count++] = at->aliases.v[i];
 	if (t->status.container != NULL &&

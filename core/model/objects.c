@@ -500,8 +500,8 @@ LOCAL_TYPE(volume_attachment, "VolumeAttachment",
 	STRING(target, "Target", 3, OMIT));
 #undef THIS
 
-#define THIS struct single
-LOCAL_TYPE(single, "Single",
+#define THIS struct standalone
+LOCAL_TYPE(standalone, "Single",
 	ENUM(rerun, "RestartPolicy", 1, OMIT, rerun),
 	U64(reruns_max, "MaximumRetryCount", 2, OMIT),
 	BOOL(auto_remove, "AutoRemove", 3, OMIT),
@@ -535,7 +535,7 @@ TYPE(task, "Task",
 	BOOL(update_failed, "UpdateFailed", 21, INTERNAL),
 	PTR(job_iteration, "JobIteration", 22, OMIT, version),
 	LIST(generic, "GenericResources", 23, OMIT, generic_resource),
-	PTR(single, "Single", 24, OMIT, single));
+	PTR(standalone, "Single", 24, OMIT, standalone));
 #undef THIS
 
 /* ---- node -------------------------------------------------------------- */

@@ -436,7 +436,7 @@ enum rerun {
 
 /* What a container without a service has in addition: one of "docker run". The
  * managers place and remove it; its node starts and stops it. */
-struct single {
+struct standalone {
 	int rerun;	     /* enum rerun; absent is no */
 	uint64_t reruns_max; /* of ON_FAILURE; 0: no limit */
 	bool auto_remove;    /* after its end */
@@ -477,7 +477,7 @@ struct task {
 	struct version *job_iteration; /* NULL: the task is not part of a job */
 	/* Chosen by the scheduler from what the node has. */
 	LIST_OF(struct generic_resource) generic;
-	struct single *single; /* NULL: the task of a service */
+	struct standalone *standalone; /* NULL: the task of a service */
 };
 
 /* ---- node -------------------------------------------------------------- */

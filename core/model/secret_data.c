@@ -5,7 +5,7 @@
 #include "core/codec/strings.h"
 
 const struct content_ref *
-contents_at(const struct container_spec *c, uint32_t i, bool *ret_secret)
+secret_data_at(const struct container_spec *c, uint32_t i, bool *ret_secret)
 {
 	for (int secret = 1; c != NULL && secret >= 0; secret--) {
 		const struct content_ref *v =
@@ -24,24 +24,24 @@ contents_at(const struct container_spec *c, uint32_t i, bool *ret_secret)
 }
 
 bool
-contents_name(const struct container_spec *c, const char *content_id)
+secret_data_is_used(const struct container_spec *c, const char *content_id)
 {
 	const struct content_ref *ref;
 	bool secret;
 
-	for (uint32_t i = 0; (ref = contents_at(c, i, &secret)) != NULL; i++)
+	for (uint32_t i = 0; (ref = secret_data_at(c, i, &secret)) != NULL; i++)
 		if (str_eq(ref->content, content_id))
 			return true;
 	return false;
 }
 
 void
-contents_list(const struct container_spec *c, struct arena *a,
-	      struct strings *ret)
+secret_data_list(const struct container_spec *c, struct arena *a,
+		 struct strings *ret)
 {
 	const struct content_ref *ref;
 	bool secret;
 
-	for (uint32_t i = 0; (ref = contents_at(c, i, &secret)) != NULL; i++)
+	for (uint32_t i = 0; (ref = secret_data_at(c, i, &secret)) != NULL; i++)
 		strings_add(ret, a, ref->content);
 }

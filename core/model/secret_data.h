@@ -16,14 +16,15 @@
  * whether it is a secret; or NULL after the last one. c may be NULL. Runtime
  * configs are left out.
  */
-const struct content_ref *contents_at(const struct container_spec *c,
-				      uint32_t i, bool *ret_secret);
+const struct content_ref *secret_data_at(const struct container_spec *c,
+					 uint32_t i, bool *ret_secret);
 
 /* Returns true if c uses the content with this ID. */
-bool contents_name(const struct container_spec *c, const char *content_id);
+bool secret_data_is_used(const struct container_spec *c,
+			 const char *content_id);
 
 /* Adds the IDs of the contents that c uses. */
-void contents_list(const struct container_spec *c, struct arena *a,
-		   struct strings *ret);
+void secret_data_list(const struct container_spec *c, struct arena *a,
+		      struct strings *ret);
 
 #endif

@@ -289,7 +289,7 @@ consensus_on_raft(struct node *n, const struct sender *from,
 	if (unpack_msg(&a, m->raft, &msg) && is_theirs(n, from, msg.from)) {
 		ev.msg = &msg;
 		if (is_gone(n, from, &msg))
-			forces_say_gone(n, &from->route);
+			force_new_cluster_say_gone(n, &from->route);
 		else if (!is_outsider(n, &msg))
 			raft_step(n->raft, &ev);
 		if (msg.type == RAFT_SNAPSHOT)
@@ -307,7 +307,8 @@ consensus_on_gone(struct node *n, const struct sender *from,
 	if (n->raft == NULL || n->phase != NODE_MANAGER || l == NULL ||
 	    from->route.relayed)
 		return;
-	if (!forces_give_in(n, l, m->gone != NULL ? m->gone->forces : 0))
+	if (!force_new_cluster_give_in(n, l,
+				       m->gone != NULL ? m->gone->forces : 0))
 		member_gone(n);
 }
 

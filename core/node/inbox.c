@@ -201,12 +201,12 @@ inbox_add_volumes(struct inbox *in, const struct bytes *names)
 }
 
 void
-inbox_add_happened(struct inbox *in, const struct notice *e)
+inbox_add_api_event(struct inbox *in, const struct api_event *e)
 {
-	struct waiting *w = add(in, EVENT_HAPPENED);
-	struct notice *copy = arena_alloc(&w->arena, sizeof(*copy));
+	struct waiting *w = add(in, EVENT_API_EVENT);
+	struct api_event *copy = arena_alloc(&w->arena, sizeof(*copy));
 
-	model_copy(&notice_type, e, &w->arena, copy);
+	model_copy(&api_event_type, e, &w->arena, copy);
 	w->ev.happened = copy;
 }
 

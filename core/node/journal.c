@@ -16,7 +16,7 @@
 static void
 journal_say(struct node *n, bool warns, const char *fmt, ...)
 {
-	struct effect *e = effect_add(n, EFFECT_SAY);
+	struct effect *e = effect_add(n, EFFECT_JOURNAL);
 	va_list ap;
 
 	va_start(ap, fmt);

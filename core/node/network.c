@@ -83,7 +83,7 @@ network_step(struct node *n)
 	effect_add(n, EFFECT_NETWORK)->network = w;
 	agent_networks(n->agent, n->now);
 	work_drain(n);
-	recall_later(n);
+	network_cache_later(n);
 }
 
 uint64_t

@@ -8,23 +8,24 @@
 #include "core/base/mem.h"
 #include "core/node/node_impl.h"
 
-#define RECALL_AFTER_MS 5000 /* without a manager */
-#define RECALL_WRITE_MS 5000 /* combines several changes into one write */
-#define RECALL_MAX 4194304   /* bytes; a larger view is not stored */
+#define NETWORK_CACHE_AFTER_MS 5000 /* without a manager */
+#define NETWORK_CACHE_WRITE_MS                                                 \
+	5000			  /* combines several changes into one write */
+#define NETWORK_CACHE_MAX 4194304 /* bytes; a larger view is not stored */
 
 void
-recall_init(struct node *n)
+network_cache_init(struct node *n)
 {
 	n->recall.at_ms = UINT64_MAX;
 }
 
 /* Called at start. row is borrowed. */
 void
-recall_load(struct node *n, const void *row, size_t len)
+network_cache_load(struct node *n, const void *row, size_t len)
 {
 	buf_put(&n->recall.row, row, len);
 	n->recall.hash = net_item_hash(row, len);
-	n->recall.at_ms = n->now.mono_ms + RECALL_AFTER_MS;
+	n->recall.at_ms = n->now.mono_ms + NETWORK_CACHE_AFTER_MS;
 }
 
 /* Wipes the buffer, which contains keys. */
@@ -37,7 +38,7 @@ drop(struct buf *b)
 }
 
 void
-recall_forget(struct node *n)
+network_cache_forget(struct node *n)
 {
 	drop(&n->recall.row);
 	n->recall.at_ms = UINT64_MAX;
@@ -64,7 +65,9 @@ keep(struct node *n)
 	uint64_t hash;
 
 	view_pack(n->network.view, &b);
-	hash = b.len > 0 && b.len <= RECALL_MAX ? net_item_hash(b.p, b.len) : 0;
+	hash = b.len > 0 && b.len <= NETWORK_CACHE_MAX
+		       ? net_item_hash(b.p, b.len)
+		       : 0;
 	if (hash != n->recall.hash && hash != 0)
 		batch_row_put(disk_batch_later(n), TABLE_IDENTITY, ROW_NETWORKS,
 			      b.p, b.len);
@@ -76,16 +79,16 @@ keep(struct node *n)
 }
 
 void
-recall_later(struct node *n)
+network_cache_later(struct node *n)
 {
 	if (view_is_empty(n->network.view) && n->recall.hash == 0)
 		return;
 	if (n->recall.at_ms == UINT64_MAX)
-		n->recall.at_ms = n->now.mono_ms + RECALL_WRITE_MS;
+		n->recall.at_ms = n->now.mono_ms + NETWORK_CACHE_WRITE_MS;
 }
 
 void
-recall_step(struct node *n)
+network_cache_step(struct node *n)
 {
 	if (n->network.view == NULL || n->session == NULL ||
 	    n->recall.at_ms > n->now.mono_ms)
@@ -99,7 +102,7 @@ recall_step(struct node *n)
 }
 
 uint64_t
-recall_deadline(const struct node *n)
+network_cache_deadline(const struct node *n)
 {
 	return n->network.view != NULL && n->session != NULL ? n->recall.at_ms
 							     : UINT64_MAX;

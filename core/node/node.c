@@ -246,8 +246,8 @@ take_event(struct node *n, const struct event *ev)
 	case EVENT_VOLUMES:
 		on_volumes(n, ev->volumes);
 		return;
-	case EVENT_HAPPENED:
-		watch_happened(n, ev->happened);
+	case EVENT_API_EVENT:
+		watch_api_event(n, ev->happened);
 		return;
 	case EVENT_USAGE:
 	case EVENT_DISK_USED:

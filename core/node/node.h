@@ -21,7 +21,7 @@
 
 struct doctor_check_body;
 struct findings_body;
-struct notice;
+struct api_event;
 struct names;
 struct node;
 
@@ -62,8 +62,8 @@ enum event_type {
 	EVENT_DESCRIPTION,  /* the description of this host changed */
 	EVENT_IMAGES,	    /* the set of local images changed */
 	EVENT_VOLUMES,	    /* the set of local volumes may have changed */
-	/* something that GET /events tells: see struct notice */
-	EVENT_HAPPENED,
+	/* something that GET /events tells: see struct api_event */
+	EVENT_API_EVENT,
 	EVENT_DISK_USED,   /* the disk with the images was measured */
 	EVENT_USAGE,	   /* the host's processors and memory were measured */
 	EVENT_DISK_FULL,   /* the disk is full; unwritten batches are kept */
@@ -117,7 +117,7 @@ struct event {
 	const struct bytes *volumes;
 	/* HAPPENED: the type, the action, the ID, and the attributes that
 	 * belong to the action */
-	const struct notice *happened;
+	const struct api_event *happened;
 	const struct node_usage *usage;		/* USAGE */
 	unsigned disk_used;			/* DISK_USED: in per cent */
 	const struct link_report *link;		/* LINK */
@@ -160,10 +160,10 @@ enum effect_type {
 	/* Check this host and the paths to other nodes. One check runs at a
 	 * time; answered by EVENT_DOCTOR_CHECKED. */
 	EFFECT_DOCTOR_CHECK,
-	EFFECT_SAY, /* write body to the daemon's log */
+	EFFECT_JOURNAL, /* write body to the daemon's log */
 	/* Remove images, but none of needed_images, until the disk is filled to
 	 * disk_goal per cent. */
-	EFFECT_IMAGE_ROOM,
+	EFFECT_IMAGE_GC,
 };
 
 struct network_wanted {

@@ -28,10 +28,11 @@
 /* Rows of TABLE_IDENTITY. */
 #define ROW_NODE "node"
 #define ROW_CLUSTER "cluster"
-#define ROW_RAFT "raft"		/* the raft ID, decimal */
-#define ROW_MEMBERS "members"	/* raft_members_pack(), at the applied index */
-#define ROW_MANAGERS "managers" /* struct known_managers (member/identity.h)   \
-				 */
+#define ROW_RAFT "raft"	      /* the raft ID, decimal */
+#define ROW_MEMBERS "members" /* raft_members_pack(), at the applied index */
+#define ROW_MANAGERS                                                           \
+	"managers" /* struct known_managers (member/identity.h)                \
+		    */
 #define ROW_CERTIFICATE "certificate" /* struct certificate, packed */
 #define ROW_ADDRESSES "addresses"     /* struct addresses */
 #define ROW_NETWORKS "networks"	      /* network_cache.c */
@@ -93,7 +94,7 @@ struct watcher {
 	struct list link;
 	uint64_t request_id;
 	/* for events */
-	struct notice_filter *filter;
+	struct api_event_filter *filter;
 	uint64_t until_ms; /* UINT64_MAX: none */
 	/* for the logs of one service or one task */
 	char *service_id, *task_id;
@@ -170,7 +171,7 @@ struct node {
 	struct node_rpc rpc;
 	struct node_work work;
 	struct node_network network;
-	struct node_recall recall;
+	struct node_network_cache recall;
 };
 
 /*
@@ -533,19 +534,20 @@ void network_end(struct node *n); /* before EFFECT_WIPE */
 
 /* force_new_cluster.c */
 /* Returns the highest count of forced clusters that this node knows. */
-uint64_t forces_known(const struct node *n);
-void forces_load(struct node *n, const char *text);
+uint64_t force_new_cluster_known(const struct node *n);
+void force_new_cluster_load(struct node *n, const char *text);
 /* Stores a count received from another node if it is higher. */
-void forces_heard(struct node *n, uint64_t forces);
+void force_new_cluster_heard(struct node *n, uint64_t forces);
 /* Tells a peer that it is no longer a raft member. */
-void forces_say_gone(struct node *n, const struct route *to);
-void forces_tell(struct node *n); /* this node's count has increased */
+void force_new_cluster_say_gone(struct node *n, const struct route *to);
+void
+force_new_cluster_tell(struct node *n); /* this node's count has increased */
 /* Another manager reported its count of forced clusters. Returns true if that
  * is newer, in which case this node has become a worker of that cluster. */
-bool forces_give_in(struct node *n, const struct peer_link *teller,
-		    uint64_t forces);
+bool force_new_cluster_give_in(struct node *n, const struct peer_link *teller,
+			       uint64_t forces);
 /* The same for the count in a HELLO. */
-bool forces_on_hello(struct node *n, const struct peer_link *l);
+bool force_new_cluster_on_hello(struct node *n, const struct peer_link *l);
 
 /* journal.c: the daemon's log */
 void journal_changes(struct node *n, const struct changes *changes);
@@ -553,12 +555,12 @@ void journal_step(struct node *n);
 uint64_t journal_deadline(const struct node *n);
 
 /* network_cache.c */
-void recall_init(struct node *n);
-void recall_load(struct node *n, const void *row, size_t len);
-void recall_later(struct node *n); /* the view changed */
-void recall_step(struct node *n);
-uint64_t recall_deadline(const struct node *n);
-void recall_forget(struct node *n);
+void network_cache_init(struct node *n);
+void network_cache_load(struct node *n, const void *row, size_t len);
+void network_cache_later(struct node *n); /* the view changed */
+void network_cache_step(struct node *n);
+uint64_t network_cache_deadline(const struct node *n);
+void network_cache_forget(struct node *n);
 
 /* work.c */
 void work_init(struct node *n);
@@ -600,9 +602,9 @@ void watch_logs(struct node *n, const struct request *r);
 void watch_container_logs(struct node *n, const struct request *r);
 void watch_changes(struct node *n, const struct changes *changes);
 /* Tell clients what happened to a container or an image of this node.
- * watch_happened() adds what events of containers always say. */
-void watch_happened(struct node *n, const struct notice *e);
-void watch_described(struct node *n, const struct notice *e);
+ * watch_api_event() adds what events of containers always say. */
+void watch_api_event(struct node *n, const struct api_event *e);
+void watch_described(struct node *n, const struct api_event *e);
 void watch_leave(struct node *n); /* all services are gone */
 /* The tables were replaced: ends event streams. */
 void watch_reset(struct node *n);

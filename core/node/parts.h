@@ -127,7 +127,7 @@ struct node_network {
 
 /* The stored copy of the network view, used if no manager is reachable after a
  * start: network_cache.c. */
-struct node_recall {
+struct node_network_cache {
 	struct buf row; /* as read at start */
 	uint64_t at_ms, hash;
 };
@@ -239,7 +239,7 @@ struct node_containers {
 
 struct recent {
 	struct arena arena;
-	struct notice notice;
+	struct api_event notice;
 };
 
 /* Event streams and followed logs: watch.c. */

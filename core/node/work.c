@@ -289,7 +289,7 @@ work_drain(struct node *n)
 		case AGENT_PORTS:
 			n->work.ports_dirty = true;
 			break;
-		case AGENT_HAPPENED:
+		case AGENT_API_EVENT:
 			watch_described(n, out.happened);
 			break;
 		}
@@ -328,7 +328,7 @@ work_fini(struct node *n)
 	n->work.status_count = n->work.status_cap = 0;
 	agent_free(n->agent);
 	n->agent = NULL;
-	recall_forget(n);
+	network_cache_forget(n);
 	view_free(n->network.view);
 	n->network.view = NULL;
 }

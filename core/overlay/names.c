@@ -278,7 +278,7 @@ add_member(struct names *n, struct names_member *m, const struct names_task *t)
 {
 	m->task_id = arena_strdup(&n->arena, t->task_id);
 	m->forward = t->forward;
-	m->no_single = t->no_single;
+	m->no_standalone = t->no_standalone;
 	m->guest = t->guest;
 	m->nameservers = copy(&n->arena, &t->nameservers);
 	m->zones = arena_array(&n->arena, t->networks.count, sizeof(*m->zones));

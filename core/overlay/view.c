@@ -428,7 +428,7 @@ view_is_internal(const struct view *v, const struct task *t)
 	uint32_t internal = 0;
 
 	/* A container that was created without networks keeps its way out. */
-	if (t->single != NULL && str_empty(t->single->network) &&
+	if (t->standalone != NULL && str_empty(t->standalone->network) &&
 	    t->networks.count > 0 &&
 	    str_eq(t->networks.v[0].network_id, NETWORK_NONE))
 		return false;

@@ -66,7 +66,7 @@ task_of(const struct view *v, const struct view_local *l, struct arena *a)
 
 	if (c != NULL && c->dns != NULL) {
 		ret.nameservers = c->dns->nameservers;
-		ret.no_single = has_ndots(c->dns);
+		ret.no_standalone = has_ndots(c->dns);
 	}
 	return ret;
 }

@@ -9,20 +9,20 @@
 #include "core/codec/strings.h"
 
 /* clang-format off */
-#define THIS struct notice_actor
-LOCAL_TYPE(notice_actor, "Actor",
+#define THIS struct api_event_actor
+LOCAL_TYPE(api_event_actor, "Actor",
 	STRING(id, "ID", 1, 0),
 	KVS(attributes, "Attributes", 2, 0));
 #undef THIS
 
-#define THIS struct notice
-TYPE(notice, "Message",
+#define THIS struct api_event
+TYPE(api_event, "Message",
 	STRING(status, "status", 1, OMIT),
 	STRING(short_id, "id", 2, OMIT),
 	STRING(from, "from", 3, OMIT),
 	STRING(type, "Type", 4, 0),
 	STRING(action, "Action", 5, 0),
-	STRUCT(actor, "Actor", 6, 0, notice_actor),
+	STRUCT(actor, "Actor", 6, 0, api_event_actor),
 	STRING(scope, "scope", 7, 0),
 	I64(time_s, "time", 8, 0),
 	I64(time_ns, "timeNano", 9, 0),
@@ -31,23 +31,23 @@ TYPE(notice, "Message",
 /* clang-format on */
 
 void
-notice_put(struct notice *n, struct arena *a, const char *key,
-	   const char *value)
+api_event_put(struct api_event *n, struct arena *a, const char *key,
+	      const char *value)
 {
 	n->actor.attributes =
 		kvs_with(&n->actor.attributes, a, key, str_or(value, ""));
 }
 
 void
-notice_about(struct notice *n, struct arena *a, const char *type,
-	     const char *name)
+api_event_about(struct api_event *n, struct arena *a, const char *type,
+		const char *name)
 {
 	if (!str_empty(name))
 		strings_add(&n->about, a, arena_printf(a, "%s=%s", type, name));
 }
 
 void
-notice_finish(struct notice *n, const char *scope, int64_t wall_ns)
+api_event_finish(struct api_event *n, const char *scope, int64_t wall_ns)
 {
 	bool of_container = str_eq(n->type, "container");
 
@@ -63,15 +63,15 @@ notice_finish(struct notice *n, const char *scope, int64_t wall_ns)
 }
 
 void
-notice_write(const struct notice *n, struct buf *line)
+api_event_write(const struct api_event *n, struct buf *line)
 {
-	model_json_write(&notice_type, n, line);
+	model_json_write(&api_event_type, n, line);
 	buf_putc(line, '\n');
 }
 
 /* ---- filters ------------------------------------------------------------ */
 
-struct notice_filter {
+struct api_event_filter {
 	struct arena arena;
 	struct filters filters;
 };
@@ -83,10 +83,10 @@ static const char *const object_keys[] = { "config", "container", "daemon",
 					   "volume" };
 
 int
-notice_filter_new(const struct request *r, struct notice_filter **ret,
-		  struct err *e)
+api_event_filter_new(const struct request *r, struct api_event_filter **ret,
+		     struct err *e)
 {
-	struct notice_filter *f = mem_new(sizeof(*f));
+	struct api_event_filter *f = mem_new(sizeof(*f));
 	int rc;
 
 	arena_init(&f->arena);
@@ -94,7 +94,7 @@ notice_filter_new(const struct request *r, struct notice_filter **ret,
 	rc = filters_read(request_query(r, "filters"), NULL, &f->arena,
 			  &f->filters, e);
 	if (rc < 0) {
-		notice_filter_free(f);
+		api_event_filter_free(f);
 		return rc;
 	}
 	*ret = f;
@@ -102,7 +102,7 @@ notice_filter_new(const struct request *r, struct notice_filter **ret,
 }
 
 void
-notice_filter_free(struct notice_filter *f)
+api_event_filter_free(struct api_event_filter *f)
 {
 	if (f == NULL)
 		return;
@@ -122,7 +122,7 @@ fits(const char *type, const char *name, const char *wanted)
 }
 
 static bool
-is_about(const struct notice *n, const char *type, const char *wanted)
+is_about(const struct api_event *n, const char *type, const char *wanted)
 {
 	size_t len = strlen(type);
 
@@ -139,8 +139,8 @@ is_about(const struct notice *n, const char *type, const char *wanted)
 }
 
 static bool
-object_passes(const struct notice_filter *f, const char *key,
-	      const struct notice *n)
+object_passes(const struct api_event_filter *f, const char *key,
+	      const struct api_event *n)
 {
 	const struct strings *names = filters_get(&f->filters, key);
 
@@ -153,7 +153,7 @@ object_passes(const struct notice_filter *f, const char *key,
 /* "health_status" also selects "health_status: healthy", and "exec_start" the
  * action with its command. */
 static bool
-action_passes(const struct notice_filter *f, const char *action)
+action_passes(const struct api_event_filter *f, const char *action)
 {
 	const struct strings *wanted = filters_get(&f->filters, "event");
 
@@ -166,7 +166,7 @@ action_passes(const struct notice_filter *f, const char *action)
 }
 
 bool
-notice_passes(const struct notice_filter *f, const struct notice *n)
+api_event_passes(const struct api_event_filter *f, const struct api_event *n)
 {
 	if (!filters_match(&f->filters, "type", n->type) ||
 	    !action_passes(f, n->action) ||

@@ -8,41 +8,42 @@
 
 #include "core/protocol/request.h"
 
-struct notice_actor {
+struct api_event_actor {
 	const char *id;
 	struct kvs attributes;
 };
-struct notice {
+struct api_event {
 	/* Docker's older form, which it still has for containers and images. */
 	const char *status, *short_id, *from;
 	const char *type;   /* "container" */
 	const char *action; /* "start" */
-	struct notice_actor actor;
+	struct api_event_actor actor;
 	const char *scope; /* "local", or "swarm": all managers tell it */
 	int64_t time_s, time_ns;
 	/* "service=web": what else filters find it by. Not in its JSON. */
 	struct strings about;
 };
-extern const struct type notice_type;
+extern const struct type api_event_type;
 
 /* These copy their strings to a. A value that is NULL or "" is left out by
- * notice_about(). */
-void notice_put(struct notice *n, struct arena *a, const char *key,
-		const char *value);
-void notice_about(struct notice *n, struct arena *a, const char *type,
-		  const char *name);
+ * api_event_about(). */
+void api_event_put(struct api_event *n, struct arena *a, const char *key,
+		   const char *value);
+void api_event_about(struct api_event *n, struct arena *a, const char *type,
+		     const char *name);
 /* Sets the time and what follows from the other members. Call it last. */
-void notice_finish(struct notice *n, const char *scope, int64_t wall_ns);
+void api_event_finish(struct api_event *n, const char *scope, int64_t wall_ns);
 
 /* A line of JSON. */
-void notice_write(const struct notice *n, struct buf *line);
+void api_event_write(const struct api_event *n, struct buf *line);
 
 /* Made once per stream from the request's filters parameter; -EINVAL if that is
  * invalid. */
-struct notice_filter;
-int notice_filter_new(const struct request *r, struct notice_filter **ret,
-		      struct err *e);
-void notice_filter_free(struct notice_filter *f); /* f may be NULL */
-bool notice_passes(const struct notice_filter *f, const struct notice *n);
+struct api_event_filter;
+int api_event_filter_new(const struct request *r, struct api_event_filter **ret,
+			 struct err *e);
+void api_event_filter_free(struct api_event_filter *f); /* f may be NULL */
+bool api_event_passes(const struct api_event_filter *f,
+		      const struct api_event *n);
 
 #endif

@@ -4,8 +4,8 @@
 #include "core/codec/fields.h"
 
 /* clang-format off */
-#define THIS struct reach_order
-TYPE(reach_order, "order to reach a node",
+#define THIS struct api_proxy_order
+TYPE(api_proxy_order, "order to reach a node",
 	STRUCT(identity, "identity", 1, 0, share_identity),
 	STRING(node_id, "node", 2, 0),
 	STRING(hostname, "hostname", 3, 0),

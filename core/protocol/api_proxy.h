@@ -5,13 +5,13 @@
 
 #include "core/protocol/sharing.h"
 
-struct reach_order {
+struct api_proxy_order {
 	struct share_identity identity;
 	const char *node_id;  /* whose certificate the other side must show */
 	const char *hostname; /* for messages */
 	const char *addr;     /* "10.0.0.1:7946" */
 	struct bytes first;   /* the request */
 };
-extern const struct type reach_order_type;
+extern const struct type api_proxy_order_type;
 
 #endif

@@ -4,8 +4,8 @@
 #include "core/codec/fields.h"
 
 /* clang-format off */
-#define THIS struct door_files
-TYPE(door_files, "certificates of a door",
+#define THIS struct tls_files
+TYPE(tls_files, "TLS files",
 	STRING(ca, "ca", 1, 0),
 	STRING(cert, "cert", 2, 0),
 	STRING(key, "key", 3, 0));

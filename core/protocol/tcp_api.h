@@ -7,9 +7,9 @@
 
 /* PEM files: the authority of the other side, and the certificate of this one
  * with its key. */
-struct door_files {
+struct tls_files {
 	const char *ca, *cert, *key;
 };
-extern const struct type door_files_type;
+extern const struct type tls_files_type;
 
 #endif

@@ -32,17 +32,17 @@ struct codec {
 	unsigned char magic[UNZIP_MAGIC_MAX]; /* first bytes of a stream */
 	/* 0: matches everything, for uncompressed data. */
 	size_t magic_len;
-	int (*start)(struct unzip *u, struct err *e);
-	int (*read)(struct unzip *u, void *p, size_t cap, size_t *ret_len,
+	int (*start)(struct decompress *u, struct err *e);
+	int (*read)(struct decompress *u, void *p, size_t cap, size_t *ret_len,
 		    struct err *e);
-	void (*end)(struct unzip *u);
+	void (*end)(struct decompress *u);
 };
 
-struct unzip {
-	unzip_read_fn *read;
+struct decompress {
+	decompress_read_fn *read;
 	void *ctx;
 	const char *what;
-	struct unzip_limits limits;
+	struct decompress_limits limits;
 	struct digest *hash;	   /* may be NULL */
 	const struct codec *codec; /* NULL before the first read */
 	union {
@@ -61,11 +61,11 @@ struct unzip {
 	unsigned char in[UNZIP_IN_SIZE + INFLATE_SLACK];
 };
 
-struct unzip *
-unzip_new(unzip_read_fn *read, void *ctx, const char *what,
-	  const struct unzip_limits *limits)
+struct decompress *
+decompress_new(decompress_read_fn *read, void *ctx, const char *what,
+	       const struct decompress_limits *limits)
 {
-	struct unzip *u = mem_new(sizeof(*u));
+	struct decompress *u = mem_new(sizeof(*u));
 
 	u->read = read;
 	u->ctx = ctx;
@@ -75,7 +75,7 @@ unzip_new(unzip_read_fn *read, void *ctx, const char *what,
 }
 
 void
-unzip_free(struct unzip *u)
+decompress_free(struct decompress *u)
 {
 	if (u == NULL)
 		return;
@@ -85,13 +85,14 @@ unzip_free(struct unzip *u)
 }
 
 void
-unzip_hash(struct unzip *u, struct digest *d)
+decompress_hash(struct decompress *u, struct digest *d)
 {
 	u->hash = d;
 }
 
 int
-unzip_read_fd(void *fd, void *p, size_t cap, size_t *ret_len, struct err *e)
+decompress_read_fd(void *fd, void *p, size_t cap, size_t *ret_len,
+		   struct err *e)
 {
 	ssize_t n;
 
@@ -106,7 +107,7 @@ unzip_read_fd(void *fd, void *p, size_t cap, size_t *ret_len, struct err *e)
 
 /* Reads once more, behind the buffered input. */
 static int
-fill_more(struct unzip *u, struct err *e)
+fill_more(struct decompress *u, struct err *e)
 {
 	size_t n = 0;
 	int r;
@@ -130,7 +131,7 @@ fill_more(struct unzip *u, struct err *e)
 
 /* Makes sure that at least one byte is buffered, unless the input has ended. */
 static int
-fill(struct unzip *u, struct err *e)
+fill(struct decompress *u, struct err *e)
 {
 	if (u->in_pos < u->in_len || u->in_eof)
 		return 0;
@@ -138,13 +139,13 @@ fill(struct unzip *u, struct err *e)
 }
 
 static int
-damaged(struct unzip *u, const char *how, struct err *e)
+damaged(struct decompress *u, const char *how, struct err *e)
 {
 	return err_set(e, -EPROTO, "%s is damaged: %s", u->what, how);
 }
 
 static int
-no_memory(struct unzip *u, struct err *e)
+no_memory(struct decompress *u, struct err *e)
 {
 	return err_set(e, -ENOMEM, "no memory to decompress %s", u->what);
 }
@@ -152,7 +153,8 @@ no_memory(struct unzip *u, struct err *e)
 /* ---- uncompressed ---------------------------------------------------- */
 
 static int
-plain_read(struct unzip *u, void *p, size_t cap, size_t *ret_len, struct err *e)
+plain_read(struct decompress *u, void *p, size_t cap, size_t *ret_len,
+	   struct err *e)
 {
 	size_t n = min_u64(cap, u->in_len - u->in_pos);
 
@@ -175,7 +177,7 @@ plain_read(struct unzip *u, void *p, size_t cap, size_t *ret_len, struct err *e)
 #define GZIP_RESERVED 0xe0
 
 static int
-gzip_start(struct unzip *u, struct err *e)
+gzip_start(struct decompress *u, struct err *e)
 {
 	(void)e; /* cannot fail */
 	u->state.gzip.inflate = inflate_new();
@@ -212,7 +214,7 @@ gzip_head_len(const unsigned char *p, size_t len)
 
 /* A gzip file may have several members. */
 static int
-gzip_next(struct unzip *u, struct err *e)
+gzip_next(struct decompress *u, struct err *e)
 {
 	const unsigned char *p;
 	size_t len;
@@ -246,7 +248,7 @@ gzip_next(struct unzip *u, struct err *e)
 
 /* Makes sure that len bytes are buffered, unless the input has ended. */
 static int
-want(struct unzip *u, size_t len, struct err *e)
+want(struct decompress *u, size_t len, struct err *e)
 {
 	int r = 0;
 
@@ -256,7 +258,7 @@ want(struct unzip *u, size_t len, struct err *e)
 }
 
 static int
-gzip_finish(struct unzip *u, struct err *e)
+gzip_finish(struct decompress *u, struct err *e)
 {
 	uint32_t tail[2];
 	int r = want(u, GZIP_TAIL, e);
@@ -276,7 +278,8 @@ gzip_finish(struct unzip *u, struct err *e)
 }
 
 static int
-gzip_read(struct unzip *u, void *p, size_t cap, size_t *ret_len, struct err *e)
+gzip_read(struct decompress *u, void *p, size_t cap, size_t *ret_len,
+	  struct err *e)
 {
 	struct inflate_input in;
 	const char *why;
@@ -300,7 +303,7 @@ gzip_read(struct unzip *u, void *p, size_t cap, size_t *ret_len, struct err *e)
 }
 
 static void
-gzip_end(struct unzip *u)
+gzip_end(struct decompress *u)
 {
 	inflate_free(u->state.gzip.inflate);
 }
@@ -308,7 +311,7 @@ gzip_end(struct unzip *u)
 /* ---- bzip2 ----------------------------------------------------------- */
 
 static int
-bzip2_start(struct unzip *u, struct err *e)
+bzip2_start(struct decompress *u, struct err *e)
 {
 	if (BZ2_bzDecompressInit(&u->state.bzip2, 0, 0) != BZ_OK)
 		return no_memory(u, e);
@@ -317,7 +320,7 @@ bzip2_start(struct unzip *u, struct err *e)
 
 /* Parallel compressors write several streams, one after the other. */
 static int
-bzip2_next(struct unzip *u, struct err *e)
+bzip2_next(struct decompress *u, struct err *e)
 {
 	if (u->in[u->in_pos] != 'B')
 		return damaged(u, "there is data after its end", e);
@@ -329,7 +332,8 @@ bzip2_next(struct unzip *u, struct err *e)
 }
 
 static int
-bzip2_read(struct unzip *u, void *p, size_t cap, size_t *ret_len, struct err *e)
+bzip2_read(struct decompress *u, void *p, size_t cap, size_t *ret_len,
+	   struct err *e)
 {
 	bz_stream *z = &u->state.bzip2;
 	int r = u->in_frame ? 0 : bzip2_next(u, e);
@@ -351,7 +355,7 @@ bzip2_read(struct unzip *u, void *p, size_t cap, size_t *ret_len, struct err *e)
 }
 
 static void
-bzip2_end(struct unzip *u)
+bzip2_end(struct decompress *u)
 {
 	/* Cannot fail on an initialised stream. */
 	(void)BZ2_bzDecompressEnd(&u->state.bzip2);
@@ -360,7 +364,7 @@ bzip2_end(struct unzip *u)
 /* ---- xz -------------------------------------------------------------- */
 
 static int
-xz_start(struct unzip *u, struct err *e)
+xz_start(struct decompress *u, struct err *e)
 {
 	u->state.xz = (lzma_stream)LZMA_STREAM_INIT;
 	if (lzma_stream_decoder(&u->state.xz, UNZIP_XZ_MEMORY_MAX,
@@ -381,7 +385,8 @@ xz_error(lzma_ret r)
 /* liblzma finds further streams itself. LZMA_FINISH tells it that the input has
  * ended. */
 static int
-xz_read(struct unzip *u, void *p, size_t cap, size_t *ret_len, struct err *e)
+xz_read(struct decompress *u, void *p, size_t cap, size_t *ret_len,
+	struct err *e)
 {
 	lzma_stream *z = &u->state.xz;
 	lzma_ret r;
@@ -402,7 +407,7 @@ xz_read(struct unzip *u, void *p, size_t cap, size_t *ret_len, struct err *e)
 }
 
 static void
-xz_end(struct unzip *u)
+xz_end(struct decompress *u)
 {
 	lzma_end(&u->state.xz);
 }
@@ -410,7 +415,7 @@ xz_end(struct unzip *u)
 /* ---- zstd ------------------------------------------------------------ */
 
 static int
-zstd_start(struct unzip *u, struct err *e)
+zstd_start(struct decompress *u, struct err *e)
 {
 	u->state.zstd = ZSTD_createDStream();
 	if (u->state.zstd == NULL || ZSTD_isError(ZSTD_DCtx_setParameter(
@@ -421,7 +426,8 @@ zstd_start(struct unzip *u, struct err *e)
 }
 
 static int
-zstd_read(struct unzip *u, void *p, size_t cap, size_t *ret_len, struct err *e)
+zstd_read(struct decompress *u, void *p, size_t cap, size_t *ret_len,
+	  struct err *e)
 {
 	ZSTD_inBuffer in = { u->in, u->in_len, u->in_pos };
 	ZSTD_outBuffer out = { p, cap, 0 };
@@ -436,7 +442,7 @@ zstd_read(struct unzip *u, void *p, size_t cap, size_t *ret_len, struct err *e)
 }
 
 static void
-zstd_end(struct unzip *u)
+zstd_end(struct decompress *u)
 {
 	(void)ZSTD_freeDStream(u->state.zstd); /* accepts NULL; cannot fail */
 }
@@ -465,13 +471,13 @@ find_codec(const void *p, size_t len)
 }
 
 bool
-unzip_is_packed(const void *p, size_t len)
+decompress_is_packed(const void *p, size_t len)
 {
 	return find_codec(p, len)->magic_len > 0;
 }
 
 static int
-start(struct unzip *u, struct err *e)
+start(struct decompress *u, struct err *e)
 {
 
 	while (u->in_len < UNZIP_MAGIC_MAX && !u->in_eof) {
@@ -485,7 +491,7 @@ start(struct unzip *u, struct err *e)
 }
 
 static int
-count_out(struct unzip *u, const void *p, size_t len, struct err *e)
+count_out(struct decompress *u, const void *p, size_t len, struct err *e)
 {
 	u->out_bytes += len;
 	if (u->out_bytes > u->limits.bytes)
@@ -508,7 +514,8 @@ count_out(struct unzip *u, const void *p, size_t len, struct err *e)
  * returns nothing.
  */
 int
-unzip_read(struct unzip *u, void *p, size_t cap, size_t *ret_len, struct err *e)
+decompress_read(struct decompress *u, void *p, size_t cap, size_t *ret_len,
+		struct err *e)
 {
 	size_t len = 0;
 	int r = u->codec == NULL ? start(u, e) : 0;
@@ -533,19 +540,19 @@ unzip_read(struct unzip *u, void *p, size_t cap, size_t *ret_len, struct err *e)
 }
 
 uint64_t
-unzip_bytes(const struct unzip *u)
+decompress_bytes(const struct decompress *u)
 {
 	return u->out_bytes;
 }
 
 int
-unzip_drain(struct unzip *u, struct err *e)
+decompress_drain(struct decompress *u, struct err *e)
 {
 	char scrap[16384];
 	size_t len = 1;
 	int r = 0;
 
 	while (r == 0 && len > 0)
-		r = unzip_read(u, scrap, sizeof(scrap), &len, e);
+		r = decompress_read(u, scrap, sizeof(scrap), &len, e);
 	return r;
 }

@@ -10,42 +10,43 @@
 #include "core/base/err.h"
 
 struct digest;
-struct unzip;
+struct decompress;
 
-struct unzip_limits {
+struct decompress_limits {
 	uint64_t bytes;	     /* maximum output */
 	uint64_t ratio;	     /* maximum ratio of output to input ... */
 	uint64_t ratio_from; /* ... checked after this many bytes of output */
 };
 
 /* Reads at most cap bytes of a stream; *ret_len is 0 only at its end. */
-typedef int unzip_read_fn(void *ctx, void *p, size_t cap, size_t *ret_len,
-			  struct err *e);
+typedef int decompress_read_fn(void *ctx, void *p, size_t cap, size_t *ret_len,
+			       struct err *e);
 
 /* Borrows ctx and what, which names the stream in errors, for example "layer
  * 3". */
-struct unzip *unzip_new(unzip_read_fn *read, void *ctx, const char *what,
-			const struct unzip_limits *limits);
-/* An unzip_read_fn for descriptors. fd is an int *. */
-int unzip_read_fd(void *fd, void *p, size_t cap, size_t *ret_len,
-		  struct err *e);
-void unzip_free(struct unzip *u); /* u may be NULL */
+struct decompress *decompress_new(decompress_read_fn *read, void *ctx,
+				  const char *what,
+				  const struct decompress_limits *limits);
+/* An decompress_read_fn for descriptors. fd is an int *. */
+int decompress_read_fd(void *fd, void *p, size_t cap, size_t *ret_len,
+		       struct err *e);
+void decompress_free(struct decompress *u); /* u may be NULL */
 
 /* Hashes the output from now on into d, which is borrowed. NULL stops it. */
-void unzip_hash(struct unzip *u, struct digest *d);
+void decompress_hash(struct decompress *u, struct digest *d);
 
 /*
  * Returns at most cap bytes; *ret_len is 0 only at the end. Fails with -EPROTO
  * if the data is damaged, truncated or followed by other data, and with -EFBIG
  * if it exceeds a limit.
  */
-int unzip_read(struct unzip *u, void *p, size_t cap, size_t *ret_len,
-	       struct err *e);
-uint64_t unzip_bytes(const struct unzip *u); /* read so far */
+int decompress_read(struct decompress *u, void *p, size_t cap, size_t *ret_len,
+		    struct err *e);
+uint64_t decompress_bytes(const struct decompress *u); /* read so far */
 /* Reads and discards the rest, so that everything is hashed and checked. */
-int unzip_drain(struct unzip *u, struct err *e);
+int decompress_drain(struct decompress *u, struct err *e);
 
 /* Returns whether a stream that begins like this is compressed. */
-bool unzip_is_packed(const void *p, size_t len);
+bool decompress_is_packed(const void *p, size_t len);
 
 #endif

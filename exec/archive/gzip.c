@@ -13,8 +13,8 @@
 #define LEVEL 4
 #define GZIP_WINDOW (15 + 16) /* + 16: with gzip's header */
 
-struct pack {
-	struct layer_stream *stream;
+struct gzip {
+	struct tar_split *stream;
 	uint64_t done;
 	z_stream z;
 	bool ended;
@@ -22,11 +22,11 @@ struct pack {
 };
 
 int
-pack_open(int images_dir, const char *hex, struct pack **ret, struct err *e)
+gzip_open(int images_dir, const char *hex, struct gzip **ret, struct err *e)
 {
-	struct layer_stream *stream;
-	struct pack *p;
-	int r = layer_stream_open(images_dir, hex, &stream, e);
+	struct tar_split *stream;
+	struct gzip *p;
+	int r = tar_split_open(images_dir, hex, &stream, e);
 
 	if (r < 0)
 		return r;
@@ -40,15 +40,15 @@ pack_open(int images_dir, const char *hex, struct pack **ret, struct err *e)
 }
 
 void
-pack_close(struct pack *p)
+gzip_close(struct gzip *p)
 {
-	layer_stream_close(p->stream);
+	tar_split_close(p->stream);
 	(void)deflateEnd(&p->z); /* complains if the end was not reached */
 	mem_free(p);
 }
 
 int
-pack_read(struct pack *p, const void **ret, size_t *ret_len, struct err *e)
+gzip_read(struct gzip *p, const void **ret, size_t *ret_len, struct err *e)
 {
 	p->z.next_out = p->out;
 	p->z.avail_out = sizeof(p->out);
@@ -57,8 +57,8 @@ pack_read(struct pack *p, const void **ret, size_t *ret_len, struct err *e)
 		int r;
 
 		if (p->z.avail_in == 0) {
-			r = layer_stream_read(p->stream, p->in, sizeof(p->in),
-					      &len, e);
+			r = tar_split_read(p->stream, p->in, sizeof(p->in),
+					   &len, e);
 			if (r < 0)
 				return r;
 			p->z.next_in = p->in;
@@ -75,8 +75,8 @@ pack_read(struct pack *p, const void **ret, size_t *ret_len, struct err *e)
 }
 
 void
-pack_progress(const struct pack *p, uint64_t *ret_total, uint64_t *ret_done)
+gzip_progress(const struct gzip *p, uint64_t *ret_total, uint64_t *ret_done)
 {
-	*ret_total = layer_stream_size(p->stream);
+	*ret_total = tar_split_size(p->stream);
 	*ret_done = p->done;
 }

@@ -6,17 +6,17 @@
 
 #include "core/base/err.h"
 
-struct pack;
+struct gzip;
 
-/* Like layer_stream_open(). */
-int pack_open(int images_dir, const char *hex, struct pack **ret,
+/* Like tar_split_open(). */
+int gzip_open(int images_dir, const char *hex, struct gzip **ret,
 	      struct err *e);
-void pack_close(struct pack *p);
+void gzip_close(struct gzip *p);
 /* Returns the next piece, valid until the next call; *ret_len is 0 at the
  * end. */
-int pack_read(struct pack *p, const void **ret, size_t *ret_len, struct err *e);
+int gzip_read(struct gzip *p, const void **ret, size_t *ret_len, struct err *e);
 /* Bytes before the compression: all, and those that were read. */
-void pack_progress(const struct pack *p, uint64_t *ret_total,
+void gzip_progress(const struct gzip *p, uint64_t *ret_total,
 		   uint64_t *ret_done);
 
 #endif

@@ -53,7 +53,7 @@ struct layer {
 	int dir; /* parent of the last entry, kept open */
 	char dir_path[PATH_MAX];
 	char dir_real[PATH_MAX]; /* the same without links */
-	struct stream_writer *record;
+	struct tar_split_writer *record;
 	struct dir_time *times;
 	size_t time_count, time_cap;
 	uint64_t time_bytes;
@@ -279,7 +279,7 @@ static void
 record_content(struct layer *l, const char *path, const void *p, size_t len,
 	       uint64_t offset)
 {
-	struct stream_content c = {
+	struct tar_split_content c = {
 		.p = p,
 		.len = len,
 		.position = tar_position(l->tar),
@@ -287,7 +287,7 @@ record_content(struct layer *l, const char *path, const void *p, size_t len,
 		.offset = offset,
 	};
 
-	stream_writer_content(l->record, &c);
+	tar_split_writer_content(l->record, &c);
 }
 
 static int
@@ -517,7 +517,8 @@ make_way(struct layer *l, const char *name, const struct tar_entry *en,
 		return -EEXIST;
 	*ret_opaque = dir && is_whiteout(&st);
 	if (l->record != NULL && (S_ISDIR(st.st_mode) || S_ISREG(st.st_mode))) {
-		return stream_writer_replace(l->record, l->dir, name, path, e);
+		return tar_split_writer_replace(l->record, l->dir, name, path,
+						e);
 	}
 	if (tree_remove(l->dir, name, NULL) < 0)
 		return cannot(en, "replace", e);
@@ -653,7 +654,7 @@ unpack(struct layer *l, struct err *e)
 }
 
 static int
-run(struct layer *l, struct unzip *u, uint64_t *ret_bytes, struct err *e)
+run(struct layer *l, struct decompress *u, uint64_t *ret_bytes, struct err *e)
 {
 	int r;
 
@@ -661,7 +662,7 @@ run(struct layer *l, struct unzip *u, uint64_t *ret_bytes, struct err *e)
 	l->tar = tar_new(u, l->record);
 	r = unpack(l, e);
 	if (r == 0 && l->record != NULL)
-		r = stream_writer_finish(l->record, e);
+		r = tar_split_writer_finish(l->record, e);
 	tar_free(l->tar);
 	own_fd_end(&l->dir);
 	for (size_t i = 0; i < l->time_count; i++)
@@ -676,7 +677,7 @@ run(struct layer *l, struct unzip *u, uint64_t *ret_bytes, struct err *e)
 }
 
 int
-layer_unpack(const struct layer_target *target, struct unzip *u,
+layer_unpack(const struct layer_target *target, struct decompress *u,
 	     struct layer_budget *budget, uint64_t *ret_bytes, struct err *e)
 {
 	struct layer l = {
@@ -689,7 +690,7 @@ layer_unpack(const struct layer_target *target, struct unzip *u,
 }
 
 int
-layer_unpack_files(const struct layer_files *to, struct unzip *u,
+layer_unpack_files(const struct layer_files *to, struct decompress *u,
 		   uint64_t *ret_bytes, struct err *e)
 {
 	struct layer l = { .root = to->root, .files = to };

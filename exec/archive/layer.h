@@ -10,8 +10,8 @@
 #include "core/base/base.h"
 #include "core/base/err.h"
 
-struct stream_writer;
-struct unzip;
+struct tar_split_writer;
+struct decompress;
 
 /* The space and files that a load may still use. Each layer reduces them;
  * several may be unpacked at once. */
@@ -21,8 +21,8 @@ struct layer_budget {
 };
 
 struct layer_target {
-	int root;		      /* an empty directory */
-	struct stream_writer *record; /* gets the tar stream */
+	int root;			 /* an empty directory */
+	struct tar_split_writer *record; /* gets the tar stream */
 };
 
 /*
@@ -33,7 +33,7 @@ struct layer_target {
  * -EPERM if an entry is rejected; e names it and gives the reason. Fails with
  * -EFBIG if the budget is exceeded.
  */
-int layer_unpack(const struct layer_target *target, struct unzip *u,
+int layer_unpack(const struct layer_target *target, struct decompress *u,
 		 struct layer_budget *budget, uint64_t *ret_bytes,
 		 struct err *e);
 
@@ -58,7 +58,7 @@ struct layer_files {
 
 /* Unpacks all of u, and replaces what exists. Leaves device nodes out.
  * *ret_bytes is as above. */
-int layer_unpack_files(const struct layer_files *to, struct unzip *u,
+int layer_unpack_files(const struct layer_files *to, struct decompress *u,
 		       uint64_t *ret_bytes, struct err *e);
 
 #endif

@@ -15,8 +15,8 @@
 #define TAR_BLOCK 65536
 
 struct tar {
-	struct unzip *u;
-	struct stream_writer *record; /* may be NULL */
+	struct decompress *u;
+	struct tar_split_writer *record; /* may be NULL */
 	struct archive *a;
 	struct archive_entry *at;
 	bool opened;
@@ -38,10 +38,10 @@ read_block(struct tar *t, uint64_t parsed, size_t *ret_len, struct err *e)
 	int r;
 
 	if (t->record != NULL)
-		stream_writer_release(t->record, parsed);
-	r = unzip_read(t->u, t->block, sizeof(t->block), ret_len, e);
+		tar_split_writer_release(t->record, parsed);
+	r = decompress_read(t->u, t->block, sizeof(t->block), ret_len, e);
 	if (r == 0 && t->record != NULL)
-		stream_writer_put(t->record, t->block, *ret_len);
+		tar_split_writer_put(t->record, t->block, *ret_len);
 	return r;
 }
 
@@ -62,7 +62,7 @@ on_read(struct archive *a, void *ctx, const void **ret)
 }
 
 struct tar *
-tar_new(struct unzip *u, struct stream_writer *record)
+tar_new(struct decompress *u, struct tar_split_writer *record)
 {
 	struct tar *t = mem_new(sizeof(*t));
 

@@ -12,9 +12,9 @@
 #include "core/base/base.h"
 #include "core/base/err.h"
 
-struct stream_writer;
+struct tar_split_writer;
 struct tar;
-struct unzip;
+struct decompress;
 
 struct tar_entry {
 	const char *name; /* unchanged from the archive */
@@ -28,7 +28,7 @@ struct tar_entry {
 };
 
 /* Borrows u, and record, which gets the bytes of the stream and may be NULL. */
-struct tar *tar_new(struct unzip *u, struct stream_writer *record);
+struct tar *tar_new(struct decompress *u, struct tar_split_writer *record);
 void tar_free(struct tar *t); /* t may be NULL */
 
 /* Returns 1 and the next entry, valid until the next call, or 0 at the end. */

@@ -34,7 +34,7 @@ struct replaced {
 	uint32_t number; /* its name among the kept files; in their order */
 };
 
-struct layer_stream {
+struct tar_split {
 	char hex[DIGEST_HEX_LEN + 1];
 	int layer, kept; /* directories; kept may be -1 */
 	int fd;		 /* the record */
@@ -45,7 +45,7 @@ struct layer_stream {
 	size_t replaced_count;
 	struct buf paths; /* of replaced */
 	/* The current step. */
-	enum stream_step step;
+	enum tar_split_step step;
 	uint64_t left;	 /* bytes */
 	uint64_t offset; /* in the file */
 	int file;	 /* -1: none */
@@ -54,7 +54,7 @@ struct layer_stream {
 };
 
 static int
-damaged(const struct layer_stream *s, const char *how, struct err *e)
+damaged(const struct tar_split *s, const char *how, struct err *e)
 {
 	return err_set(e, -EIO,
 		       "the layer %.12s is damaged on this host: %s; remove "
@@ -65,7 +65,7 @@ damaged(const struct layer_stream *s, const char *how, struct err *e)
 /* ---- the record ------------------------------------------------------ */
 
 static int
-read_record(struct layer_stream *s, void *p, size_t len, struct err *e)
+read_record(struct tar_split *s, void *p, size_t len, struct err *e)
 {
 	s->z.next_out = p;
 	s->z.avail_out = (uInt)len;
@@ -89,7 +89,7 @@ read_record(struct layer_stream *s, void *p, size_t len, struct err *e)
 }
 
 static int
-read_number(struct layer_stream *s, uint64_t *ret, struct err *e)
+read_number(struct tar_split *s, uint64_t *ret, struct err *e)
 {
 	uint64_t v = 0;
 	unsigned char c = 0x80;
@@ -123,7 +123,7 @@ by_path(const void *x, const void *y)
 
 /* Returns the first replacement of path after the current position. */
 static const struct replaced *
-find_replaced(const struct layer_stream *s, const char *path)
+find_replaced(const struct tar_split *s, const char *path)
 {
 	struct replaced key = { .path = path, .at = s->done + 1 };
 	size_t from = 0, to = s->replaced_count;
@@ -148,7 +148,7 @@ find_replaced(const struct layer_stream *s, const char *path)
  * the same path.
  */
 static const struct replaced *
-where_is(const struct layer_stream *s, const char **ret_rest)
+where_is(const struct tar_split *s, const char **ret_rest)
 {
 	const struct replaced *first = NULL;
 	char prefix[PATH_MAX];
@@ -192,7 +192,7 @@ open_below(int dir, const char *path)
 }
 
 static int
-open_file(struct layer_stream *s, struct err *e)
+open_file(struct tar_split *s, struct err *e)
 {
 	const char *rest = NULL;
 	const struct replaced *it = where_is(s, &rest);
@@ -210,7 +210,7 @@ open_file(struct layer_stream *s, struct err *e)
 }
 
 static int
-read_file(struct layer_stream *s, void *p, size_t len, struct err *e)
+read_file(struct tar_split *s, void *p, size_t len, struct err *e)
 {
 	while (len > 0) {
 		ssize_t n = pread(s->file, p, len, (off_t)s->offset);
@@ -234,7 +234,7 @@ read_file(struct layer_stream *s, void *p, size_t len, struct err *e)
 /* ---- steps ----------------------------------------------------------- */
 
 static int
-read_reference(struct layer_stream *s, struct err *e)
+read_reference(struct tar_split *s, struct err *e)
 {
 	uint64_t len;
 	int r = read_number(s, &len, e);
@@ -255,25 +255,25 @@ read_reference(struct layer_stream *s, struct err *e)
 }
 
 static int
-next_step(struct layer_stream *s, struct err *e)
+next_step(struct tar_split *s, struct err *e)
 {
 	uint64_t step;
 	int r = read_number(s, &step, e);
 
-	if (r == 0 && step != STREAM_BYTES && step != STREAM_FILE)
+	if (r == 0 && step != TAR_SPLIT_BYTES && step != TAR_SPLIT_FILE)
 		return damaged(s, "its record is incomplete", e);
-	if (r == 0 && step == STREAM_FILE)
+	if (r == 0 && step == TAR_SPLIT_FILE)
 		r = read_reference(s, e);
 	if (r == 0)
 		r = read_number(s, &s->left, e);
 	if (r == 0 && (s->left == 0 || s->left > s->size - s->done))
 		return damaged(s, "its record is invalid", e);
-	s->step = (enum stream_step)step;
+	s->step = (enum tar_split_step)step;
 	return r;
 }
 
 static int
-check_digest(const struct layer_stream *s, struct err *e)
+check_digest(const struct tar_split *s, struct err *e)
 {
 	char hex[DIGEST_HEX_LEN + 1];
 
@@ -284,8 +284,8 @@ check_digest(const struct layer_stream *s, struct err *e)
 }
 
 int
-layer_stream_read(struct layer_stream *s, void *p, size_t cap, size_t *ret_len,
-		  struct err *e)
+tar_split_read(struct tar_split *s, void *p, size_t cap, size_t *ret_len,
+	       struct err *e)
 {
 	size_t len = 0;
 	int r = 0;
@@ -300,7 +300,7 @@ layer_stream_read(struct layer_stream *s, void *p, size_t cap, size_t *ret_len,
 		if (r < 0)
 			return r;
 		n = min_u64(cap - len, s->left);
-		r = s->step == STREAM_FILE
+		r = s->step == TAR_SPLIT_FILE
 			    ? read_file(s, (char *)p + len, n, e)
 			    : read_record(s, (char *)p + len, n, e);
 		len += n;
@@ -320,11 +320,11 @@ layer_stream_read(struct layer_stream *s, void *p, size_t cap, size_t *ret_len,
 /* ---- open ------------------------------------------------------------ */
 
 static int
-read_list(struct layer_stream *s, struct err *e)
+read_list(struct tar_split *s, struct err *e)
 {
 	size_t at = 0, cap = 0;
 
-	for (; at + STREAM_REPLACED_HEAD_LEN <= s->paths.len;) {
+	for (; at + TAR_SPLIT_REPLACED_HEAD_LEN <= s->paths.len;) {
 		char *p = s->paths.p + at;
 		uint64_t position;
 		uint32_t len;
@@ -332,10 +332,10 @@ read_list(struct layer_stream *s, struct err *e)
 		memcpy(&position, p, sizeof(position));
 		memcpy(&len, p + sizeof(position), sizeof(len));
 		len = le32toh(len);
-		if (len > s->paths.len - at - STREAM_REPLACED_HEAD_LEN)
+		if (len > s->paths.len - at - TAR_SPLIT_REPLACED_HEAD_LEN)
 			break;
 		/* Terminates the path by moving it over its head. */
-		memmove(p, p + STREAM_REPLACED_HEAD_LEN, len);
+		memmove(p, p + TAR_SPLIT_REPLACED_HEAD_LEN, len);
 		p[len] = '\0';
 		s->replaced = mem_grow(s->replaced, s->replaced_count, &cap,
 				       sizeof(*s->replaced));
@@ -345,7 +345,7 @@ read_list(struct layer_stream *s, struct err *e)
 			.number = (uint32_t)s->replaced_count,
 		};
 		s->replaced_count++;
-		at += STREAM_REPLACED_HEAD_LEN + len;
+		at += TAR_SPLIT_REPLACED_HEAD_LEN + len;
 	}
 	if (at != s->paths.len)
 		return damaged(s, "its record is invalid", e);
@@ -356,21 +356,21 @@ read_list(struct layer_stream *s, struct err *e)
 }
 
 static int
-read_head(struct layer_stream *s, struct err *e)
+read_head(struct tar_split *s, struct err *e)
 {
-	char head[STREAM_HEAD_LEN];
+	char head[TAR_SPLIT_HEAD_LEN];
 	uint64_t numbers[2], list_at, len;
 	struct stat st;
 
 	if (read(s->fd, head, sizeof(head)) != sizeof(head) ||
 	    fstat(s->fd, &st) < 0 ||
-	    memcmp(head, STREAM_MAGIC, strlen(STREAM_MAGIC)) != 0)
+	    memcmp(head, TAR_SPLIT_MAGIC, strlen(TAR_SPLIT_MAGIC)) != 0)
 		return damaged(s, "its record is invalid", e);
 	memcpy(numbers, head + sizeof(head) - sizeof(numbers), sizeof(numbers));
 	s->size = le64toh(numbers[0]);
 	list_at = le64toh(numbers[1]);
 	len = (uint64_t)st.st_size - list_at;
-	if (list_at > (uint64_t)st.st_size || len > STREAM_REPLACED_MAX)
+	if (list_at > (uint64_t)st.st_size || len > TAR_SPLIT_REPLACED_MAX)
 		return damaged(s, "its record is invalid", e);
 	if (len > 0 && pread(s->fd, buf_room(&s->paths, len), len,
 			     (off_t)list_at) != (ssize_t)len)
@@ -380,7 +380,7 @@ read_head(struct layer_stream *s, struct err *e)
 }
 
 static int
-open_parts(struct layer_stream *s, int images_dir, struct err *e)
+open_parts(struct tar_split *s, int images_dir, struct err *e)
 {
 	char name[sizeof("streams/.kept") + DIGEST_HEX_LEN];
 	int flags = O_RDONLY | O_NOFOLLOW | O_CLOEXEC;
@@ -410,10 +410,10 @@ open_parts(struct layer_stream *s, int images_dir, struct err *e)
 }
 
 int
-layer_stream_open(int images_dir, const char *hex, struct layer_stream **ret,
-		  struct err *e)
+tar_split_open(int images_dir, const char *hex, struct tar_split **ret,
+	       struct err *e)
 {
-	struct layer_stream *s;
+	struct tar_split *s;
 	int r;
 
 	if (!digest_is_hex(hex))
@@ -429,12 +429,12 @@ layer_stream_open(int images_dir, const char *hex, struct layer_stream **ret,
 	if (r == 0)
 		*ret = s;
 	else
-		layer_stream_close(s);
+		tar_split_close(s);
 	return r;
 }
 
 void
-layer_stream_close(struct layer_stream *s)
+tar_split_close(struct tar_split *s)
 {
 	if (s == NULL)
 		return;
@@ -449,7 +449,7 @@ layer_stream_close(struct layer_stream *s)
 }
 
 uint64_t
-layer_stream_size(const struct layer_stream *s)
+tar_split_size(const struct tar_split *s)
 {
 	return s->size;
 }

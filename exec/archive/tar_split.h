@@ -15,24 +15,24 @@
 #include "core/base/base.h"
 #include "core/base/err.h"
 
-struct layer_stream;
+struct tar_split;
 
 /*
  * images_dir is ROOT/images, and is needed only for this call. Fails with
  * -ENOENT if the layer does not exist, or was unpacked by a release that wrote
  * no records; loading or pulling the image again creates the record.
  */
-int layer_stream_open(int images_dir, const char *hex,
-		      struct layer_stream **ret, struct err *e);
-void layer_stream_close(struct layer_stream *s); /* s may be NULL */
+int tar_split_open(int images_dir, const char *hex, struct tar_split **ret,
+		   struct err *e);
+void tar_split_close(struct tar_split *s); /* s may be NULL */
 
-uint64_t layer_stream_size(const struct layer_stream *s); /* bytes */
+uint64_t tar_split_size(const struct tar_split *s); /* bytes */
 
 /*
  * Returns up to cap bytes; *ret_len is 0 only at the end. Fails with -EIO if
  * the layer was changed or is damaged. After a failure, only close s.
  */
-int layer_stream_read(struct layer_stream *s, void *p, size_t cap,
-		      size_t *ret_len, struct err *e);
+int tar_split_read(struct tar_split *s, void *p, size_t cap, size_t *ret_len,
+		   struct err *e);
 
 #endif

@@ -30,7 +30,7 @@ kept_name(const char *hex, char ret[NAME_LEN])
 }
 
 bool
-stream_files_exist(int dir, const char *hex)
+tar_split_files_exist(int dir, const char *hex)
 {
 	char name[NAME_LEN];
 
@@ -39,7 +39,7 @@ stream_files_exist(int dir, const char *hex)
 }
 
 uint64_t
-stream_files_size(int dir, const char *hex)
+tar_split_files_size(int dir, const char *hex)
 {
 	char name[NAME_LEN];
 	uint64_t size = 0;
@@ -47,7 +47,7 @@ stream_files_size(int dir, const char *hex)
 
 	record_name(hex, name);
 	fd = openat(dir, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-	if (fd < 0 || pread(fd, &size, sizeof(size), strlen(STREAM_MAGIC)) !=
+	if (fd < 0 || pread(fd, &size, sizeof(size), strlen(TAR_SPLIT_MAGIC)) !=
 			      sizeof(size))
 		return 0;
 	return le64toh(size);
@@ -55,24 +55,24 @@ stream_files_size(int dir, const char *hex)
 
 /* Replaces a record that a crash has left. */
 int
-stream_files_commit(int dir, int from, const char *hex, struct err *e)
+tar_split_files_commit(int dir, int from, const char *hex, struct err *e)
 {
 	char to[NAME_LEN];
 
-	stream_files_remove(dir, hex);
+	tar_split_files_remove(dir, hex);
 	kept_name(hex, to);
-	if (renameat(from, STREAM_KEPT, dir, to) < 0 && errno != ENOENT)
+	if (renameat(from, TAR_SPLIT_KEPT, dir, to) < 0 && errno != ENOENT)
 		return err_set(e, -errno, "cannot move %s into place: %s", to,
 			       strerror(errno));
 	record_name(hex, to);
-	if (renameat(from, STREAM_RECORD, dir, to) < 0)
+	if (renameat(from, TAR_SPLIT_RECORD, dir, to) < 0)
 		return err_set(e, -errno, "cannot move %s into place: %s", to,
 			       strerror(errno));
 	return 0;
 }
 
 void
-stream_files_remove(int dir, const char *hex)
+tar_split_files_remove(int dir, const char *hex)
 {
 	char from[NAME_LEN], to[sizeof("tmp/trash-.kept.99") + DIGEST_HEX_LEN];
 

@@ -9,13 +9,13 @@
 #include "core/base/base.h"
 #include "core/base/err.h"
 
-bool stream_files_exist(int dir, const char *hex);
+bool tar_split_files_exist(int dir, const char *hex);
 /* Returns the size of a layer's tar stream, or 0 if it has no record. */
-uint64_t stream_files_size(int dir, const char *hex);
-/* Moves the record that a stream_writer wrote from the directory from. */
-int stream_files_commit(int dir, int from, const char *hex, struct err *e);
+uint64_t tar_split_files_size(int dir, const char *hex);
+/* Moves the record that a tar_split_writer wrote from the directory from. */
+int tar_split_files_commit(int dir, int from, const char *hex, struct err *e);
 /* Removes the record of a deleted layer. Large parts are moved to tmp/, where
  * images_sweep() deletes them. */
-void stream_files_remove(int dir, const char *hex);
+void tar_split_files_remove(int dir, const char *hex);
 
 #endif

@@ -2,7 +2,7 @@
  * tar_split_format.h - the file format of records, shared by
  * tar_split_writer.c, which writes them, and tar_split.c, which reads them.
  *
- *   8 bytes    STREAM_MAGIC
+ *   8 bytes    TAR_SPLIT_MAGIC
  *   u64        size of the tar stream
  *   u64        offset of the list of replaced files in this file
  *   deflated   steps, each a tag and its operands
@@ -17,16 +17,16 @@
 #ifndef EXEC_ARCHIVE_TAR_SPLIT_FORMAT_H
 #define EXEC_ARCHIVE_TAR_SPLIT_FORMAT_H
 
-#define STREAM_MAGIC "swlayer1"
-#define STREAM_HEAD_LEN 24
-#define STREAM_REPLACED_HEAD_LEN 12
-#define STREAM_REPLACED_MAX (UINT32_C(16) << 20) /* bytes of the list */
+#define TAR_SPLIT_MAGIC "swlayer1"
+#define TAR_SPLIT_HEAD_LEN 24
+#define TAR_SPLIT_REPLACED_HEAD_LEN 12
+#define TAR_SPLIT_REPLACED_MAX (UINT32_C(16) << 20) /* bytes of the list */
 
-enum stream_step {
-	STREAM_BYTES = 1, /* length, bytes */
+enum tar_split_step {
+	TAR_SPLIT_BYTES = 1, /* length, bytes */
 	/* Length of the path (0: the file of the last step), path, offset in
 	 * the file, length. The path contains no links. */
-	STREAM_FILE,
+	TAR_SPLIT_FILE,
 };
 
 #endif

@@ -30,7 +30,7 @@ struct reference {
 	uint64_t offset, len; /* len 0: none */
 };
 
-struct stream_writer {
+struct tar_split_writer {
 	int dir;
 	int fd;
 	z_stream z;
@@ -50,14 +50,14 @@ struct stream_writer {
 };
 
 int
-stream_writer_new(int dir, struct stream_writer **ret, struct err *e)
+tar_split_writer_new(int dir, struct tar_split_writer **ret, struct err *e)
 {
-	struct stream_writer *w;
-	int fd = openat(dir, STREAM_RECORD,
+	struct tar_split_writer *w;
+	int fd = openat(dir, TAR_SPLIT_RECORD,
 			O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC,
 			0600);
 
-	if (fd < 0 || lseek(fd, STREAM_HEAD_LEN, SEEK_SET) < 0) {
+	if (fd < 0 || lseek(fd, TAR_SPLIT_HEAD_LEN, SEEK_SET) < 0) {
 		int code = -errno;
 
 		own_fd_end(&fd);
@@ -76,7 +76,7 @@ stream_writer_new(int dir, struct stream_writer **ret, struct err *e)
 }
 
 void
-stream_writer_free(struct stream_writer *w)
+tar_split_writer_free(struct tar_split_writer *w)
 {
 	if (w == NULL)
 		return;
@@ -89,9 +89,9 @@ stream_writer_free(struct stream_writer *w)
 
 /* ---- the file -------------------------------------------------------- */
 
-/* Errors are reported by stream_writer_finish(). */
+/* Errors are reported by tar_split_writer_finish(). */
 static void
-write_out(struct stream_writer *w, const void *p, size_t len)
+write_out(struct tar_split_writer *w, const void *p, size_t len)
 {
 	while (len > 0 && w->code == 0) {
 		ssize_t n = write(w->fd, p, len);
@@ -108,7 +108,7 @@ write_out(struct stream_writer *w, const void *p, size_t len)
 }
 
 static void
-compress_to(struct stream_writer *w, int flush)
+compress_to(struct tar_split_writer *w, int flush)
 {
 	int r;
 
@@ -124,7 +124,7 @@ compress_to(struct stream_writer *w, int flush)
 }
 
 static void
-put(struct stream_writer *w, const void *p, size_t len)
+put(struct tar_split_writer *w, const void *p, size_t len)
 {
 	while (len > 0) {
 		size_t n = min_u64(len, UINT_MAX);
@@ -149,7 +149,7 @@ add_number(unsigned char *p, uint64_t v)
 }
 
 static void
-put_number(struct stream_writer *w, uint64_t v)
+put_number(struct tar_split_writer *w, uint64_t v)
 {
 	unsigned char p[10];
 
@@ -159,7 +159,7 @@ put_number(struct stream_writer *w, uint64_t v)
 /* ---- steps ----------------------------------------------------------- */
 
 static void
-put_reference(struct stream_writer *w)
+put_reference(struct tar_split_writer *w)
 {
 	struct reference *r = &w->ref;
 	bool same = strcmp(r->path, w->path) == 0;
@@ -167,7 +167,7 @@ put_reference(struct stream_writer *w)
 
 	if (r->len == 0)
 		return;
-	put_number(w, STREAM_FILE);
+	put_number(w, TAR_SPLIT_FILE);
 	put_number(w, len);
 	put(w, r->path, len);
 	put_number(w, r->offset);
@@ -178,17 +178,17 @@ put_reference(struct stream_writer *w)
 }
 
 static void
-put_bytes(struct stream_writer *w, const void *p, size_t len)
+put_bytes(struct tar_split_writer *w, const void *p, size_t len)
 {
 	put_reference(w);
-	put_number(w, STREAM_BYTES);
+	put_number(w, TAR_SPLIT_BYTES);
 	put_number(w, len);
 	put(w, p, len);
 }
 
 /* Returns the longest piece from w->done on that is in one place. */
 static size_t
-next_piece(const struct stream_writer *w, const char **ret)
+next_piece(const struct tar_split_writer *w, const char **ret)
 {
 	if (w->done < w->last_at) {
 		*ret = w->early.p;
@@ -199,7 +199,7 @@ next_piece(const struct stream_writer *w, const char **ret)
 }
 
 static void
-advance(struct stream_writer *w, size_t len)
+advance(struct tar_split_writer *w, size_t len)
 {
 	if (w->done < w->last_at)
 		buf_drop(&w->early, len);
@@ -207,7 +207,7 @@ advance(struct stream_writer *w, size_t len)
 }
 
 static void
-put_until(struct stream_writer *w, uint64_t position)
+put_until(struct tar_split_writer *w, uint64_t position)
 {
 	position = min_u64(position, w->last_at + w->last_len);
 	while (w->done < position) {
@@ -221,7 +221,7 @@ put_until(struct stream_writer *w, uint64_t position)
 }
 
 void
-stream_writer_put(struct stream_writer *w, const void *p, size_t len)
+tar_split_writer_put(struct tar_split_writer *w, const void *p, size_t len)
 {
 	check(w->last_len == 0);
 	w->last = p;
@@ -229,7 +229,7 @@ stream_writer_put(struct stream_writer *w, const void *p, size_t len)
 }
 
 void
-stream_writer_release(struct stream_writer *w, uint64_t parsed)
+tar_split_writer_release(struct tar_split_writer *w, uint64_t parsed)
 {
 	uint64_t end = w->last_at + w->last_len;
 
@@ -248,7 +248,7 @@ stream_writer_release(struct stream_writer *w, uint64_t parsed)
 /* Compares the stream from w->done on. Usually the content is the stream's
  * piece itself, not a copy. */
 static bool
-is_next(const struct stream_writer *w, const struct stream_content *c)
+is_next(const struct tar_split_writer *w, const struct tar_split_content *c)
 {
 	const char *p;
 	size_t len = next_piece(w, &p), early = 0;
@@ -264,7 +264,7 @@ is_next(const struct stream_writer *w, const struct stream_content *c)
 }
 
 static bool
-continues(const struct stream_writer *w, const struct stream_content *c)
+continues(const struct tar_split_writer *w, const struct tar_split_content *c)
 {
 	const struct reference *r = &w->ref;
 
@@ -273,7 +273,8 @@ continues(const struct stream_writer *w, const struct stream_content *c)
 }
 
 void
-stream_writer_content(struct stream_writer *w, const struct stream_content *c)
+tar_split_writer_content(struct tar_split_writer *w,
+			 const struct tar_split_content *c)
 {
 	uint64_t end = w->last_at + w->last_len;
 	bool more = continues(w, c);
@@ -302,14 +303,14 @@ stream_writer_content(struct stream_writer *w, const struct stream_content *c)
 /* ---- replaced files -------------------------------------------------- */
 
 static int
-keep(struct stream_writer *w, int dir, const char *name, struct err *e)
+keep(struct tar_split_writer *w, int dir, const char *name, struct err *e)
 {
-	char kept[sizeof(STREAM_KEPT "/4294967295")];
-	int r = file_mkdir(w->dir, STREAM_KEPT, 0700, e);
+	char kept[sizeof(TAR_SPLIT_KEPT "/4294967295")];
+	int r = file_mkdir(w->dir, TAR_SPLIT_KEPT, 0700, e);
 
 	if (r < 0)
 		return r;
-	snprintf(kept, sizeof(kept), STREAM_KEPT "/%u", w->replaced_count);
+	snprintf(kept, sizeof(kept), TAR_SPLIT_KEPT "/%u", w->replaced_count);
 	if (renameat(dir, name, w->dir, kept) < 0)
 		return err_set(e, -errno, "cannot replace \"%.100s\": %s", name,
 			       strerror(errno));
@@ -318,14 +319,14 @@ keep(struct stream_writer *w, int dir, const char *name, struct err *e)
 }
 
 int
-stream_writer_replace(struct stream_writer *w, int dir, const char *name,
-		      const char *path, struct err *e)
+tar_split_writer_replace(struct tar_split_writer *w, int dir, const char *name,
+			 const char *path, struct err *e)
 {
 	uint32_t len = (uint32_t)strlen(path);
 	uint64_t at = htole64(w->done);
 
-	if (w->replaced.len + STREAM_REPLACED_HEAD_LEN + len >
-	    STREAM_REPLACED_MAX)
+	if (w->replaced.len + TAR_SPLIT_REPLACED_HEAD_LEN + len >
+	    TAR_SPLIT_REPLACED_MAX)
 		return err_set(e, -EFBIG,
 			       "the layer replaces too many of its own files");
 	/* The next file with the same path is another one. */
@@ -340,9 +341,9 @@ stream_writer_replace(struct stream_writer *w, int dir, const char *name,
 /* ---- the end --------------------------------------------------------- */
 
 static void
-put_head(struct stream_writer *w, uint64_t list_at)
+put_head(struct tar_split_writer *w, uint64_t list_at)
 {
-	char head[STREAM_HEAD_LEN] = STREAM_MAGIC;
+	char head[TAR_SPLIT_HEAD_LEN] = TAR_SPLIT_MAGIC;
 	uint64_t numbers[2] = { htole64(w->done), htole64(list_at) };
 
 	memcpy(head + sizeof(head) - sizeof(numbers), numbers, sizeof(numbers));
@@ -351,7 +352,7 @@ put_head(struct stream_writer *w, uint64_t list_at)
 }
 
 int
-stream_writer_finish(struct stream_writer *w, struct err *e)
+tar_split_writer_finish(struct tar_split_writer *w, struct err *e)
 {
 	off_t list_at;
 

@@ -43,8 +43,8 @@ struct level { /* a directory that is being read */
 	size_t path_len;
 };
 
-struct tarstream {
-	struct level levels[TARSTREAM_DEPTH_MAX];
+struct tar_writer {
+	struct level levels[TAR_WRITER_DEPTH_MAX];
 	unsigned depth;
 	unsigned entries;
 	bool refuses_special;
@@ -96,7 +96,7 @@ put_checksum(struct header *h)
 }
 
 static void
-put_zeros(struct tarstream *t, size_t len)
+put_zeros(struct tar_writer *t, size_t len)
 {
 	memset(buf_room(&t->out, len), 0, len);
 	t->out.len += len;
@@ -136,7 +136,7 @@ put_text(char *field, size_t size, const char *text, const char *key,
 }
 
 static void
-put_records(struct tarstream *t, const struct buf *records)
+put_records(struct tar_writer *t, const struct buf *records)
 {
 	struct header h = { .name = "PaxHeaders.0/entry",
 			    .type = 'x',
@@ -165,7 +165,7 @@ struct item {
 };
 
 static void
-put_header(struct tarstream *t, const struct item *it)
+put_header(struct tar_writer *t, const struct item *it)
 {
 	const struct stat *st = it->st;
 	struct header h = { .type = it->type,
@@ -197,7 +197,7 @@ put_header(struct tarstream *t, const struct item *it)
 /* ---- entries --------------------------------------------------------- */
 
 static int
-fail_entry(const struct tarstream *t, const char *verb, struct err *e)
+fail_entry(const struct tar_writer *t, const char *verb, struct err *e)
 {
 	return err_set(e, -errno, "%s %.300s: %s", verb, t->path,
 		       strerror(errno));
@@ -205,7 +205,7 @@ fail_entry(const struct tarstream *t, const char *verb, struct err *e)
 
 /* Returns the name of an earlier entry that is the same file, or NULL. */
 static const char *
-find_link(struct tarstream *t, const struct stat *st)
+find_link(struct tar_writer *t, const struct stat *st)
 {
 	const char *key, *found;
 
@@ -215,13 +215,13 @@ find_link(struct tarstream *t, const struct stat *st)
 			   (unsigned long long)st->st_dev,
 			   (unsigned long long)st->st_ino);
 	found = map_get(&t->links, key);
-	if (found == NULL && t->links.count < TARSTREAM_LINKS_MAX)
+	if (found == NULL && t->links.count < TAR_WRITER_LINKS_MAX)
 		(void)map_put(&t->links, key, arena_strdup(&t->arena, t->path));
 	return found;
 }
 
 static int
-add_file(struct tarstream *t, int dir, const char *name, struct err *e)
+add_file(struct tar_writer *t, int dir, const char *name, struct err *e)
 {
 	/* O_NONBLOCK: it may have become a FIFO just now. */
 	own_fd int fd = openat(dir, name,
@@ -254,7 +254,7 @@ add_file(struct tarstream *t, int dir, const char *name, struct err *e)
 }
 
 static int
-add_link(struct tarstream *t, int dir, const char *name, const struct stat *st,
+add_link(struct tar_writer *t, int dir, const char *name, const struct stat *st,
 	 struct err *e)
 {
 	char target[PATH_TEXT_MAX];
@@ -288,15 +288,15 @@ is_of_kernel(int fd)
 }
 
 static int
-enter(struct tarstream *t, int dir, const char *name, struct err *e)
+enter(struct tar_writer *t, int dir, const char *name, struct err *e)
 {
 	struct level *l = &t->levels[t->depth];
 	own_fd int fd = openat(dir, name,
 			       O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
 
-	if (t->depth == TARSTREAM_DEPTH_MAX)
+	if (t->depth == TAR_WRITER_DEPTH_MAX)
 		return err_set(e, -ELOOP, "%.300s: deeper than %d directories",
-			       t->path, TARSTREAM_DEPTH_MAX);
+			       t->path, TAR_WRITER_DEPTH_MAX);
 	if (fd < 0)
 		return fail_entry(t, "open", e);
 	if (is_of_kernel(fd))
@@ -310,7 +310,7 @@ enter(struct tarstream *t, int dir, const char *name, struct err *e)
 }
 
 static int
-add_directory(struct tarstream *t, int dir, const char *name,
+add_directory(struct tar_writer *t, int dir, const char *name,
 	      const struct stat *st, struct err *e)
 {
 	memcpy(t->path + strlen(t->path), "/", 2);
@@ -319,7 +319,7 @@ add_directory(struct tarstream *t, int dir, const char *name,
 }
 
 static int
-add_special(struct tarstream *t, const struct stat *st, struct err *e)
+add_special(struct tar_writer *t, const struct stat *st, struct err *e)
 {
 	static const struct {
 		mode_t type;
@@ -341,13 +341,13 @@ add_special(struct tarstream *t, const struct stat *st, struct err *e)
 
 /* t->path is its name in the archive, with room for a slash. */
 static int
-add_entry(struct tarstream *t, int dir, const char *name, struct err *e)
+add_entry(struct tar_writer *t, int dir, const char *name, struct err *e)
 {
 	struct stat st;
 
-	if (t->entries++ == TARSTREAM_ENTRIES_MAX)
+	if (t->entries++ == TAR_WRITER_ENTRIES_MAX)
 		return err_set(e, -E2BIG, "more than %d files",
-			       TARSTREAM_ENTRIES_MAX);
+			       TAR_WRITER_ENTRIES_MAX);
 	if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
 		return fail_entry(t, "stat", e);
 	switch (st.st_mode & S_IFMT) {
@@ -364,7 +364,7 @@ add_entry(struct tarstream *t, int dir, const char *name, struct err *e)
 
 /* A file that was removed meanwhile is left out. */
 static int
-add_child(struct tarstream *t, const char *name, struct err *e)
+add_child(struct tar_writer *t, const char *name, struct err *e)
 {
 	const struct level *l = &t->levels[t->depth - 1];
 	int rc;
@@ -379,7 +379,7 @@ add_child(struct tarstream *t, const char *name, struct err *e)
 
 /* Adds the next entry of the innermost directory, or leaves that directory. */
 static int
-advance(struct tarstream *t, struct err *e)
+advance(struct tar_writer *t, struct err *e)
 {
 	struct dirent *d = NULL;
 
@@ -405,10 +405,10 @@ advance(struct tarstream *t, struct err *e)
 /* ---- reading --------------------------------------------------------- */
 
 int
-tarstream_open(const struct tarstream_source *from, struct tarstream **ret,
-	       struct err *e)
+tar_writer_open(const struct tar_writer_source *from, struct tar_writer **ret,
+		struct err *e)
 {
-	struct tarstream *t = mem_new(sizeof(*t));
+	struct tar_writer *t = mem_new(sizeof(*t));
 	int rc;
 
 	t->fd = -1;
@@ -420,7 +420,7 @@ tarstream_open(const struct tarstream_source *from, struct tarstream **ret,
 	rc = from->top != NULL ? add_entry(t, from->dir, from->name, e)
 			       : enter(t, from->dir, from->name, e);
 	if (rc < 0) {
-		tarstream_close(t);
+		tar_writer_close(t);
 		return rc;
 	}
 	*ret = t;
@@ -428,7 +428,7 @@ tarstream_open(const struct tarstream_source *from, struct tarstream **ret,
 }
 
 void
-tarstream_close(struct tarstream *t)
+tar_writer_close(struct tar_writer *t)
 {
 	if (t == NULL)
 		return;
@@ -442,7 +442,7 @@ tarstream_close(struct tarstream *t)
 }
 
 static ssize_t
-read_file(struct tarstream *t, void *p, size_t cap, struct err *e)
+read_file(struct tar_writer *t, void *p, size_t cap, struct err *e)
 {
 	ssize_t n = read(t->fd, p, min_u64(cap, (uint64_t)t->file_left));
 
@@ -458,7 +458,7 @@ read_file(struct tarstream *t, void *p, size_t cap, struct err *e)
 }
 
 static void
-end_file(struct tarstream *t)
+end_file(struct tar_writer *t)
 {
 	own_fd_end(&t->fd);
 	t->fd = -1;
@@ -466,7 +466,7 @@ end_file(struct tarstream *t)
 }
 
 static ssize_t
-read_some(struct tarstream *t, void *p, size_t cap, struct err *e)
+read_some(struct tar_writer *t, void *p, size_t cap, struct err *e)
 {
 	int rc = 0;
 
@@ -493,7 +493,7 @@ read_some(struct tarstream *t, void *p, size_t cap, struct err *e)
 }
 
 ssize_t
-tarstream_read(struct tarstream *t, void *p, size_t cap, struct err *e)
+tar_writer_read(struct tar_writer *t, void *p, size_t cap, struct err *e)
 {
 	size_t len = 0;
 	ssize_t n = 1;

@@ -11,14 +11,14 @@
 
 #include "core/base/err.h"
 
-#define TARSTREAM_DEPTH_MAX 256
-#define TARSTREAM_ENTRIES_MAX 10000000
+#define TAR_WRITER_DEPTH_MAX 256
+#define TAR_WRITER_ENTRIES_MAX 10000000
 /* Further hard links are stored as files of their own. */
-#define TARSTREAM_LINKS_MAX 1000000
+#define TAR_WRITER_LINKS_MAX 1000000
 
-struct tarstream;
+struct tar_writer;
 
-struct tarstream_source {
+struct tar_writer_source {
 	int dir;	  /* borrowed for the call */
 	const char *name; /* in dir; if it is a link, that itself */
 	/* What the entries' names begin with: "etc" for etc/ and etc/passwd.
@@ -28,11 +28,12 @@ struct tarstream_source {
 };
 
 /* Sockets, and the contents of /proc, /sys and the like, are left out. */
-int tarstream_open(const struct tarstream_source *from, struct tarstream **ret,
-		   struct err *e);
-void tarstream_close(struct tarstream *t); /* t may be NULL */
+int tar_writer_open(const struct tar_writer_source *from,
+		    struct tar_writer **ret, struct err *e);
+void tar_writer_close(struct tar_writer *t); /* t may be NULL */
 /* Returns the number of bytes read, which is below cap only at the end, or
  * -errno and the reason in e. */
-ssize_t tarstream_read(struct tarstream *t, void *p, size_t cap, struct err *e);
+ssize_t tar_writer_read(struct tar_writer *t, void *p, size_t cap,
+			struct err *e);
 
 #endif

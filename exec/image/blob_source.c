@@ -16,37 +16,37 @@
 
 #define TEXT_MAX (UINT32_C(64) << 20)
 
-struct shelf {
+struct blob_source {
 	int dir;
 	struct arena a;
 	struct image_index index;
 };
 
 /* A text, or the stream of a layer. */
-struct shelf_item {
+struct blob_source_item {
 	struct buf text;
 	size_t at;
-	struct layer_stream *stream; /* NULL: a text */
+	struct tar_split *stream; /* NULL: a text */
 };
 
 int
-shelf_open(int dir, struct shelf **ret, struct err *e)
+blob_source_open(int dir, struct blob_source **ret, struct err *e)
 {
-	struct shelf *s = mem_new(sizeof(*s));
+	struct blob_source *s = mem_new(sizeof(*s));
 	int r;
 
 	s->dir = dir;
 	arena_init(&s->a);
 	r = index_read(dir, &s->a, &s->index, e);
 	if (r < 0)
-		shelf_close(s);
+		blob_source_close(s);
 	else
 		*ret = s;
 	return r;
 }
 
 void
-shelf_close(struct shelf *s)
+blob_source_close(struct blob_source *s)
 {
 	if (s == NULL)
 		return;
@@ -55,18 +55,18 @@ shelf_close(struct shelf *s)
 }
 
 static int
-open_text(struct shelf *s, const char *digest, struct shelf_item **ret,
-	  struct err *e)
+open_text(struct blob_source *s, const char *digest,
+	  struct blob_source_item **ret, struct err *e)
 {
 	char path[sizeof("blobs/sha256/") + DIGEST_HEX_LEN];
-	struct shelf_item *i = mem_new(sizeof(*i));
+	struct blob_source_item *i = mem_new(sizeof(*i));
 	int r;
 
 	snprintf(path, sizeof(path), "blobs/sha256/%s",
 		 digest_hex_part(digest));
 	r = file_read(s->dir, path, TEXT_MAX, &i->text, e);
 	if (r < 0)
-		shelf_item_close(i);
+		blob_source_item_close(i);
 	else
 		*ret = i;
 	return r;
@@ -104,8 +104,9 @@ by_digest(const struct image_record *r, const char *digest)
 }
 
 int
-shelf_manifest(struct shelf *s, const char *name, const char *reference,
-	       struct shelf_item **ret, struct err *e)
+blob_source_manifest(struct blob_source *s, const char *name,
+		     const char *reference, struct blob_source_item **ret,
+		     struct err *e)
 {
 	const char *tag = arena_printf(&s->a, "%s:%s", name, reference);
 	const char *found = NULL, *meant = NULL;
@@ -127,11 +128,11 @@ shelf_manifest(struct shelf *s, const char *name, const char *reference,
 /* ---- blobs ----------------------------------------------------------- */
 
 static int
-open_layer(struct shelf *s, const char *hex, struct shelf_item **ret,
-	   struct err *e)
+open_layer(struct blob_source *s, const char *hex,
+	   struct blob_source_item **ret, struct err *e)
 {
-	struct layer_stream *stream;
-	int r = layer_stream_open(s->dir, hex, &stream, e);
+	struct tar_split *stream;
+	int r = tar_split_open(s->dir, hex, &stream, e);
 
 	if (r < 0)
 		return r;
@@ -141,8 +142,8 @@ open_layer(struct shelf *s, const char *hex, struct shelf_item **ret,
 }
 
 int
-shelf_blob(struct shelf *s, const char *digest, struct shelf_item **ret,
-	   struct err *e)
+blob_source_blob(struct blob_source *s, const char *digest,
+		 struct blob_source_item **ret, struct err *e)
 {
 	const char *hex = digest_hex_part(digest);
 
@@ -158,19 +159,19 @@ shelf_blob(struct shelf *s, const char *digest, struct shelf_item **ret,
 /* ---- reading --------------------------------------------------------- */
 
 uint64_t
-shelf_item_size(const struct shelf_item *i)
+blob_source_item_size(const struct blob_source_item *i)
 {
-	return i->stream != NULL ? layer_stream_size(i->stream) : i->text.len;
+	return i->stream != NULL ? tar_split_size(i->stream) : i->text.len;
 }
 
 int
-shelf_item_read(struct shelf_item *i, void *p, size_t cap, size_t *ret_len,
-		struct err *e)
+blob_source_item_read(struct blob_source_item *i, void *p, size_t cap,
+		      size_t *ret_len, struct err *e)
 {
 	size_t len = min_u64(cap, i->text.len - i->at);
 
 	if (i->stream != NULL)
-		return layer_stream_read(i->stream, p, cap, ret_len, e);
+		return tar_split_read(i->stream, p, cap, ret_len, e);
 	if (len > 0)
 		memcpy(p, i->text.p + i->at, len);
 	i->at += len;
@@ -179,9 +180,9 @@ shelf_item_read(struct shelf_item *i, void *p, size_t cap, size_t *ret_len,
 }
 
 void
-shelf_item_close(struct shelf_item *i)
+blob_source_item_close(struct blob_source_item *i)
 {
-	layer_stream_close(i->stream);
+	tar_split_close(i->stream);
 	buf_fini(&i->text);
 	mem_free(i);
 }

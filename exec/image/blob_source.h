@@ -8,29 +8,30 @@
 
 #include "core/base/err.h"
 
-struct shelf;
-struct shelf_item;
+struct blob_source;
+struct blob_source_item;
 
 /* Reads the list of images. dir is ROOT/images, borrowed. */
-int shelf_open(int dir, struct shelf **ret, struct err *e);
-void shelf_close(struct shelf *s); /* s may be NULL */
+int blob_source_open(int dir, struct blob_source **ret, struct err *e);
+void blob_source_close(struct blob_source *s); /* s may be NULL */
 
 /*
  * Finds a manifest, or the index that an image was pulled by. name is full, as
  * docker.io/library/nginx; reference is a tag, or the digest of an index,
  * manifest or configuration. Fails with -ENOENT if there is none.
  */
-int shelf_manifest(struct shelf *s, const char *name, const char *reference,
-		   struct shelf_item **ret, struct err *e);
+int blob_source_manifest(struct blob_source *s, const char *name,
+			 const char *reference, struct blob_source_item **ret,
+			 struct err *e);
 /* Finds a configuration by its digest, or a layer by its diff ID. Fails with
  * -ENOENT if there is none, or the layer's stream is not known. */
-int shelf_blob(struct shelf *s, const char *digest, struct shelf_item **ret,
-	       struct err *e);
+int blob_source_blob(struct blob_source *s, const char *digest,
+		     struct blob_source_item **ret, struct err *e);
 
-uint64_t shelf_item_size(const struct shelf_item *i); /* bytes */
+uint64_t blob_source_item_size(const struct blob_source_item *i); /* bytes */
 /* *ret_len is 0 at the end. */
-int shelf_item_read(struct shelf_item *i, void *p, size_t cap, size_t *ret_len,
-		    struct err *e);
-void shelf_item_close(struct shelf_item *i);
+int blob_source_item_read(struct blob_source_item *i, void *p, size_t cap,
+			  size_t *ret_len, struct err *e);
+void blob_source_item_close(struct blob_source_item *i);
 
 #endif

@@ -109,7 +109,7 @@ enum image_origin images_origin(struct images *im, const char *ref);
 void images_touch(struct images *im, const char *id);
 
 /* Which images may go when the disk is full. */
-struct image_room {
+struct image_gc {
 	int64_t bytes;	     /* to gain */
 	struct bytes needed; /* image_key()s of those that must stay, sorted */
 	const struct strings *in_use; /* as for images_api_remove() */
@@ -117,8 +117,8 @@ struct image_room {
 };
 /* Removes images, those first that were not used for the longest time. Returns
  * the number of bytes gained, and how many images were removed. */
-int images_make_room(struct images *im, const struct image_room *room,
-		     int64_t *ret_bytes, size_t *ret_count, struct err *e);
+int images_collect(struct images *im, const struct image_gc *room,
+		   int64_t *ret_bytes, size_t *ret_count, struct err *e);
 
 /*
  * Writes the members LayersSize and Images of GET /system/df. used has the
@@ -144,7 +144,7 @@ struct load_options {
 	bool quiet;
 	/* A struct pull_order as JSON: pull an image. NULL: load an archive. */
 	const char *pull;
-	bool ask;	    /* pull is only a question, see source_ask() */
+	bool ask;	    /* pull is only a question, see puller_ask() */
 	const char *import; /* as in struct loader_config */
 };
 /*
@@ -159,7 +159,7 @@ int images_reload(struct images *im, struct err *e);
 
 /* Main function of the child "swarm image-loader", see loader_main.c. Exits, or
  * returns the exit status. source is for pulls. */
-struct image_source;
-int image_loader_main(int argc, char **argv, const struct image_source *source);
+struct puller;
+int image_loader_main(int argc, char **argv, const struct puller *source);
 
 #endif

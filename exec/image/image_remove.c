@@ -80,7 +80,7 @@ drop_files(struct removal *x)
 				 x->dead_layers.v[i], n);
 			r = renameat(x->im->dir, from, x->im->dir, to);
 		}
-		stream_files_remove(x->im->dir, x->dead_layers.v[i]);
+		tar_split_files_remove(x->im->dir, x->dead_layers.v[i]);
 	}
 	for (uint32_t i = 0; i < x->dead_blobs.count; i++) {
 		snprintf(from, sizeof(from), "blobs/sha256/%s",
@@ -391,7 +391,7 @@ last_used_s(struct images *im, const char *id)
 
 /* Returns the image that was not used for the longest time, or NULL. */
 static const struct image_record *
-oldest_spare(struct removal *x, const struct image_room *room)
+oldest_spare(struct removal *x, const struct image_gc *room)
 {
 	const struct image_record *found = NULL;
 	int64_t found_s = room->used_before_s;
@@ -410,8 +410,8 @@ oldest_spare(struct removal *x, const struct image_room *room)
 }
 
 int
-images_make_room(struct images *im, const struct image_room *room,
-		 int64_t *ret_bytes, size_t *ret_count, struct err *e)
+images_collect(struct images *im, const struct image_gc *room,
+	       int64_t *ret_bytes, size_t *ret_count, struct err *e)
 {
 	owned(buf_fini) struct buf list = { 0 };
 	const struct image_record *spare;

@@ -93,7 +93,7 @@ add_layers(struct images *im, const struct image_record *r, struct keys *k)
 	bool all = true;
 
 	for (uint32_t i = 0; i < r->layers.count; i++) {
-		if (!stream_files_exist(im->dir, r->layers.v[i])) {
+		if (!tar_split_files_exist(im->dir, r->layers.v[i])) {
 			all = false;
 			continue;
 		}

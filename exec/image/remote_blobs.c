@@ -26,7 +26,7 @@ struct pushed {
 	const char *hex;
 	struct layer_form form;
 };
-struct forms {
+struct remote_blobs {
 	int dir, pushed_fd;
 	struct arena a;
 	struct image_index index;
@@ -36,7 +36,7 @@ struct forms {
 
 /* Splits a line of the file. Returns false if it is damaged. */
 static bool
-read_line(struct forms *f, char *line, struct pushed *ret)
+read_line(struct remote_blobs *f, char *line, struct pushed *ret)
 {
 	char *word[4] = { line };
 	uint64_t size;
@@ -58,7 +58,7 @@ read_line(struct forms *f, char *line, struct pushed *ret)
 }
 
 static void
-read_pushed(struct forms *f, char *text)
+read_pushed(struct remote_blobs *f, char *text)
 {
 	for (char *next; *text != '\0'; text = next) {
 		next = text + strcspn(text, "\n");
@@ -72,7 +72,7 @@ read_pushed(struct forms *f, char *text)
 }
 
 static int
-open_pushed(struct forms *f, struct err *e)
+open_pushed(struct remote_blobs *f, struct err *e)
 {
 	owned(buf_fini) struct buf text = { 0 };
 	int flags = O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_CLOEXEC;
@@ -89,7 +89,7 @@ open_pushed(struct forms *f, struct err *e)
 }
 
 static void
-forms_free(struct forms *f)
+forms_free(struct remote_blobs *f)
 {
 	own_fd_end(&f->pushed_fd);
 	mem_free(f->pushed);
@@ -98,9 +98,9 @@ forms_free(struct forms *f)
 }
 
 int
-forms_open(int dir, struct forms **ret, struct err *e)
+remote_blobs_open(int dir, struct remote_blobs **ret, struct err *e)
 {
-	struct forms *f = mem_new(sizeof(*f));
+	struct remote_blobs *f = mem_new(sizeof(*f));
 	int r;
 
 	f->dir = dir;
@@ -117,7 +117,8 @@ forms_open(int dir, struct forms **ret, struct err *e)
 }
 
 void
-forms_add(struct forms *f, const char *hex, const struct layer_form *form)
+remote_blobs_add(struct remote_blobs *f, const char *hex,
+		 const struct layer_form *form)
 {
 	struct buf line = { 0 };
 
@@ -133,7 +134,8 @@ forms_add(struct forms *f, const char *hex, const struct layer_form *form)
 /* ---- forms of a layer ------------------------------------------------ */
 
 static void
-add_form(struct forms *f, struct push_layer *l, const struct layer_form *from)
+add_form(struct remote_blobs *f, struct push_layer *l,
+	 const struct layer_form *from)
 {
 	struct layer_form *to = NULL;
 
@@ -154,7 +156,7 @@ add_form(struct forms *f, struct push_layer *l, const struct layer_form *from)
 }
 
 static void
-add_pushed(struct forms *f, struct push_layer *l)
+add_pushed(struct remote_blobs *f, struct push_layer *l)
 {
 	for (size_t i = 0; i < f->pushed_count; i++)
 		if (str_eq(f->pushed[i].hex, l->hex))
@@ -162,7 +164,7 @@ add_pushed(struct forms *f, struct push_layer *l)
 }
 
 static int
-read_manifest(struct forms *f, const char *digest, struct push_text *ret,
+read_manifest(struct remote_blobs *f, const char *digest, struct push_text *ret,
 	      struct oci_manifest *ret_manifest, struct err *e)
 {
 	owned(buf_fini) struct buf text = { 0 };
@@ -185,7 +187,7 @@ read_manifest(struct forms *f, const char *digest, struct push_text *ret,
 
 /* Returns the repositories that an image was pulled from. */
 static struct strings
-repositories(struct forms *f, const struct image_record *r)
+repositories(struct remote_blobs *f, const struct image_record *r)
 {
 	struct strings found = { 0 };
 
@@ -200,7 +202,7 @@ repositories(struct forms *f, const struct image_record *r)
 
 /* Adds the forms that the manifest of r names for its layers. */
 static int
-add_named(struct forms *f, const struct image_record *r,
+add_named(struct remote_blobs *f, const struct image_record *r,
 	  struct push_image *image, struct err *e)
 {
 	struct oci_manifest m;
@@ -238,8 +240,8 @@ shares_layers(const struct image_record *r, const struct image_record *with)
 /* ---- images ---------------------------------------------------------- */
 
 int
-forms_image(struct forms *f, const struct send_image *it,
-	    struct push_image *ret, struct err *e)
+remote_blobs_image(struct remote_blobs *f, const struct send_image *it,
+		   struct push_image *ret, struct err *e)
 {
 	const struct image_record *r = index_image(&f->index, it->id);
 	struct err ignored;

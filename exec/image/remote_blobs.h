@@ -12,15 +12,16 @@
 #include "core/protocol/push.h"
 #include "core/protocol/registry.h"
 
-struct forms;
+struct remote_blobs;
 
 /* Reads the list of images. dir is ROOT/images, borrowed; it must be writable
  * during this call. */
-int forms_open(int dir, struct forms **ret, struct err *e);
+int remote_blobs_open(int dir, struct remote_blobs **ret, struct err *e);
 /* Finds the parts of an image; all data is in f. */
-int forms_image(struct forms *f, const struct send_image *it,
-		struct push_image *ret, struct err *e);
+int remote_blobs_image(struct remote_blobs *f, const struct send_image *it,
+		       struct push_image *ret, struct err *e);
 /* Remembers a pushed layer; errors are ignored. */
-void forms_add(struct forms *f, const char *hex, const struct layer_form *form);
+void remote_blobs_add(struct remote_blobs *f, const char *hex,
+		      const struct layer_form *form);
 
 #endif

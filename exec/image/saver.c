@@ -86,16 +86,16 @@ static int
 layer_size(struct saver *s, const char *diff_id, uint64_t *ret, struct err *e)
 {
 	const char *hex = digest_hex_part(diff_id);
-	struct layer_stream *stream;
+	struct tar_split *stream;
 	int r;
 
 	if (hex == NULL)
 		return err_set(e, -EIO, "it has the layer \"%.80s\"", diff_id);
-	r = layer_stream_open(s->dir, hex, &stream, e);
+	r = tar_split_open(s->dir, hex, &stream, e);
 	if (r < 0)
 		return r;
-	*ret = layer_stream_size(stream);
-	layer_stream_close(stream);
+	*ret = tar_split_size(stream);
+	tar_split_close(stream);
 	if (!strings_has(&s->layers, hex))
 		strings_add(&s->layers, &s->a, hex);
 	return 0;
@@ -301,21 +301,21 @@ put_blob(struct saver *s, const struct text *t, struct err *e)
 static int
 put_layer(struct saver *s, const char *hex, struct err *e)
 {
-	struct layer_stream *stream;
+	struct tar_split *stream;
 	uint64_t size;
 	size_t len = 1;
-	int r = layer_stream_open(s->dir, hex, &stream, e);
+	int r = tar_split_open(s->dir, hex, &stream, e);
 
 	if (r < 0)
 		return r;
-	size = layer_stream_size(stream);
+	size = tar_split_size(stream);
 	r = put_head(s, arena_printf(&s->a, BLOBS "%s", hex), size, e);
 	while (r == 0 && len > 0) {
-		r = layer_stream_read(stream, s->piece, PIECE_SIZE, &len, e);
+		r = tar_split_read(stream, s->piece, PIECE_SIZE, &len, e);
 		if (r == 0)
 			r = put(s, s->piece, len, e);
 	}
-	layer_stream_close(stream);
+	tar_split_close(stream);
 	return r < 0 ? r : put_padding(s, size, e);
 }
 

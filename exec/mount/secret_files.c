@@ -29,7 +29,7 @@ path_of(char ret[PATH_MAX], const char *run, const char *id, struct err *e)
 }
 
 int
-contents_open(const char *run, struct err *e)
+secret_files_open(const char *run, struct err *e)
 {
 	char path[PATH_MAX];
 	struct statfs fs;
@@ -52,7 +52,7 @@ contents_open(const char *run, struct err *e)
 }
 
 int
-contents_make_file(const char *run, struct err *e)
+secret_files_make_file(const char *run, struct err *e)
 {
 	char path[PATH_MAX];
 	int r = path_of(path, run, "", e);
@@ -66,7 +66,7 @@ contents_make_file(const char *run, struct err *e)
 }
 
 int
-contents_name_file(const char *run, const char *id, int fd, struct err *e)
+secret_files_name_file(const char *run, const char *id, int fd, struct err *e)
 {
 	char path[PATH_MAX], self[64];
 	int r = path_of(path, run, id, e);
@@ -82,7 +82,7 @@ contents_name_file(const char *run, const char *id, int fd, struct err *e)
 }
 
 bool
-contents_has(const char *run, const char *id)
+secret_files_has(const char *run, const char *id)
 {
 	char path[PATH_MAX];
 	struct err e;
@@ -91,8 +91,8 @@ contents_has(const char *run, const char *id)
 }
 
 int
-contents_read(const char *run, const char *id, struct content **ret,
-	      struct err *e)
+secret_files_read(const char *run, const char *id, struct content **ret,
+		  struct err *e)
 {
 	struct buf packed = { .secret = true };
 	char path[PATH_MAX];
@@ -114,7 +114,7 @@ contents_read(const char *run, const char *id, struct content **ret,
 }
 
 void
-contents_free(struct content *c)
+secret_files_free(struct content *c)
 {
 	mem_wipe((uint8_t *)(uintptr_t)c->data.p, c->data.len);
 	object_unref(c);
@@ -134,7 +134,7 @@ unmount(const char *run)
 }
 
 void
-contents_tidy(const char *run, const struct strings *used)
+secret_files_tidy(const char *run, const struct strings *used)
 {
 	char path[PATH_MAX];
 	size_t left = 0;
@@ -161,7 +161,7 @@ contents_tidy(const char *run, const struct strings *used)
 }
 
 void
-contents_close(const char *run)
+secret_files_close(const char *run)
 {
-	contents_tidy(run, &(struct strings){ 0 });
+	secret_files_tidy(run, &(struct strings){ 0 });
 }

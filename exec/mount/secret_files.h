@@ -11,20 +11,21 @@
 #include "exec/oci/order.h"
 
 /* Makes RUN/contents. If RUN is on a disk, mounts a tmpfs there. */
-int contents_open(const char *run, struct err *e);
+int secret_files_open(const char *run, struct err *e);
 /* Returns an empty file without a name in RUN/contents, to be filled with a
- * packed struct content; contents_name_file() then gives it its name. */
-int contents_make_file(const char *run, struct err *e);
-int contents_name_file(const char *run, const char *id, int fd, struct err *e);
-bool contents_has(const char *run, const char *id);
+ * packed struct content; secret_files_name_file() then gives it its name. */
+int secret_files_make_file(const char *run, struct err *e);
+int secret_files_name_file(const char *run, const char *id, int fd,
+			   struct err *e);
+bool secret_files_has(const char *run, const char *id);
 /* A file that is damaged is removed. */
-int contents_read(const char *run, const char *id, struct content **ret,
-		  struct err *e);
-void contents_free(struct content *c); /* wipes it */
+int secret_files_read(const char *run, const char *id, struct content **ret,
+		      struct err *e);
+void secret_files_free(struct content *c); /* wipes it */
 /* Removes all files but those of the used IDs. */
-void contents_tidy(const char *run, const struct strings *used);
+void secret_files_tidy(const char *run, const struct strings *used);
 /* Removes all files, and the tmpfs if there is one. */
-void contents_close(const char *run);
+void secret_files_close(const char *run);
 
 /*
  * secret_files_place.c: writes the secrets and configs of a container, with
@@ -32,16 +33,17 @@ void contents_close(const char *run);
  * namespace of its own, and DIR is the task's directory. label: as for
  * rootfs_mount(). ret is allocated in a.
  */
-struct contents_files {
+struct secret_files {
 	struct plan_volume *v;
 	uint32_t count;
 };
-int contents_place(const struct order *o, const char *dir, const char *label,
-		   struct arena *a, struct contents_files *ret, struct err *e);
+int secret_files_place(const struct order *o, const char *dir,
+		       const char *label, struct arena *a,
+		       struct secret_files *ret, struct err *e);
 
 /* secret_files_expand.c: expands a secret or config that is a template, for
  * this task. */
-int contents_expand(const struct order *o, const struct content *c, bool secret,
-		    struct buf *ret, struct err *e);
+int secret_files_expand(const struct order *o, const struct content *c,
+			bool secret, struct buf *ret, struct err *e);
 
 #endif

@@ -46,17 +46,17 @@ find_content(const struct order *o, bool secret, const char *target,
 	int r;
 
 	do {
-		ref = contents_at(o->spec.container, i++, &is_secret);
+		ref = secret_data_at(o->spec.container, i++, &is_secret);
 	} while (ref != NULL &&
 		 (is_secret != secret || !str_eq(ref->file->name, target)));
 	if (ref == NULL)
 		return err_set(e, -ENOENT, "%s target %s not found", what,
 			       target);
-	r = contents_read(o->run, ref->content, &c, e);
+	r = secret_files_read(o->run, ref->content, &c, e);
 	if (r < 0)
 		return r;
 	*ret = json_stringn((const char *)c->data.p, c->data.len);
-	contents_free(c);
+	secret_files_free(c);
 	return *ret != NULL ? 0
 			    : err_set(e, -EINVAL,
 				      "%s %s is not UTF-8 text, so a template "
@@ -81,8 +81,8 @@ find(const struct template_sources *s, const char *function, const char *name,
 }
 
 int
-contents_expand(const struct order *o, const struct content *c, bool secret,
-		struct buf *ret, struct err *e)
+secret_files_expand(const struct order *o, const struct content *c, bool secret,
+		    struct buf *ret, struct err *e)
 {
 	const struct task_sources s = { .head = { find }, .order = o };
 	char *text;

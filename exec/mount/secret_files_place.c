@@ -86,25 +86,25 @@ place(const struct order *o, const struct content_ref *ref, bool secret,
 	struct buf text = { .secret = true };
 	struct bytes data;
 	struct content *c;
-	int r = contents_read(o->run, ref->content, &c, e);
+	int r = secret_files_read(o->run, ref->content, &c, e);
 
 	if (r < 0)
 		return r;
 	data = c->data;
 	if (c->is_template) {
-		r = contents_expand(o, c, secret, &text, e);
+		r = secret_files_expand(o, c, secret, &text, e);
 		data = (struct bytes){ (uint8_t *)text.p, text.len };
 	}
 	if (r == 0)
 		r = write_file(path, ref->file, &data, e);
 	buf_fini(&text);
-	contents_free(c);
+	secret_files_free(c);
 	return r;
 }
 
 int
-contents_place(const struct order *o, const char *dir, const char *label,
-	       struct arena *a, struct contents_files *ret, struct err *e)
+secret_files_place(const struct order *o, const char *dir, const char *label,
+		   struct arena *a, struct secret_files *ret, struct err *e)
 {
 	const struct container_spec *c = o->spec.container;
 	const char *base = arena_printf(a, "%s/contents", dir);
@@ -112,13 +112,13 @@ contents_place(const struct order *o, const char *dir, const char *label,
 	bool secret;
 	int r;
 
-	if (contents_at(c, 0, &secret) == NULL)
+	if (secret_data_at(c, 0, &secret) == NULL)
 		return 0;
 	r = mount_tmpfs(base, label, a, e);
 	ret->v = arena_array(a, c->secrets.count + c->configs.count,
 			     sizeof(*ret->v));
 	for (uint32_t i = 0;
-	     r == 0 && (ref = contents_at(c, i, &secret)) != NULL; i++) {
+	     r == 0 && (ref = secret_data_at(c, i, &secret)) != NULL; i++) {
 		struct plan_volume *f = &ret->v[ret->count++];
 
 		f->source = arena_printf(a, "%s/%u", base, i);

@@ -35,7 +35,7 @@ drop_input(int fd)
 }
 
 void
-linger(int fd)
+lingering_close(int fd)
 {
 	int64_t since = now_ns();
 	int waiting; /* bytes of output */

@@ -8,6 +8,6 @@
 
 /* Ends the output of a socket, and drops its input until the peer ends that, or
  * has had all output for two seconds. Blocks. The caller closes fd. */
-void linger(int fd);
+void lingering_close(int fd);
 
 #endif

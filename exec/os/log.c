@@ -17,20 +17,20 @@
 static const char *const names[] = { "error", "warn", "info", "debug" };
 
 /* The log level of the program. Set at the start, before there are threads. */
-static enum say_level wanted = SAY_INFO;
+static enum log_level wanted = LOG_INFO;
 
 void
-say_up_to(enum say_level level)
+log_up_to(enum log_level level)
 {
 	wanted = level;
 }
 
 bool
-say_level_named(const char *name, enum say_level *ret)
+log_level_named(const char *name, enum log_level *ret)
 {
 	for (size_t i = 0; i < ARRAY_LEN(names); i++)
 		if (str_eq(name, names[i])) {
-			*ret = (enum say_level)i;
+			*ret = (enum log_level)i;
 			return true;
 		}
 	return false;
@@ -41,7 +41,7 @@ say_level_named(const char *name, enum say_level *ret)
 /* A message that was written, and how often it was repeated since. */
 struct said {
 	char line[LINE_MAX_BYTES]; /* empty if unused */
-	enum say_level level;
+	enum log_level level;
 	uint64_t since_ms;
 	unsigned again;
 };
@@ -61,7 +61,7 @@ now_ms(void)
 }
 
 static void
-write_line(enum say_level level, const char *line, const char *more)
+write_line(enum log_level level, const char *line, const char *more)
 {
 	char when[TIME_TEXT_MAX];
 	struct timespec ts;
@@ -104,7 +104,7 @@ write_counts(uint64_t now, uint64_t after_ms)
 /* Returns true if the line was written within the last minute, and counts it.
  * Otherwise remembers it. */
 static bool
-is_again(enum say_level level, const char *line, uint64_t now)
+is_again(enum log_level level, const char *line, uint64_t now)
 {
 	struct said *oldest = &said.v[0];
 
@@ -126,7 +126,7 @@ is_again(enum say_level level, const char *line, uint64_t now)
 }
 
 void
-say_counts(bool all)
+log_counts(bool all)
 {
 	/*
 	 * Do not wait: another thread that holds the lock writes the counts,
@@ -140,7 +140,7 @@ say_counts(bool all)
 }
 
 void
-say(enum say_level level, const char *fmt, ...)
+log_print(enum log_level level, const char *fmt, ...)
 {
 	char line[LINE_MAX_BYTES];
 	bool again = false;
@@ -151,7 +151,7 @@ say(enum say_level level, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(line, sizeof(line), fmt, ap);
 	va_end(ap);
-	if (level <= SAY_WARN && pthread_mutex_trylock(&said.mutex) == 0) {
+	if (level <= LOG_WARN && pthread_mutex_trylock(&said.mutex) == 0) {
 		write_counts(now_ms(), SAID_MS);
 		again = is_again(level, line, now_ms());
 		pthread_mutex_unlock(&said.mutex);
@@ -161,7 +161,7 @@ say(enum say_level level, const char *fmt, ...)
 }
 
 void
-say_event(enum say_level level, const char *line)
+log_event(enum log_level level, const char *line)
 {
 	if (level <= wanted)
 		write_line(level, line, "");

@@ -5,22 +5,22 @@
 
 #include "core/base/base.h"
 
-enum say_level { SAY_ERROR, SAY_WARN, SAY_INFO, SAY_DEBUG };
+enum log_level { LOG_ERROR, LOG_WARN, LOG_INFO, LOG_DEBUG };
 
-/* Sets the highest level that is written. The default is SAY_INFO. */
-void say_up_to(enum say_level level);
+/* Sets the highest level that is written. The default is LOG_INFO. */
+void log_up_to(enum log_level level);
 /* Converts a name such as "warn". Returns false if there is no such level. */
-bool say_level_named(const char *name, enum say_level *ret);
+bool log_level_named(const char *name, enum log_level *ret);
 
 /*
  * Writes a line with time and level, cut at 2 KiB. If a warning or error is
  * repeated within a minute, it is only counted, and written again with the
  * count when the minute is over.
  */
-void say(enum say_level level, const char *fmt, ...) printf_like(2, 3);
+void log_print(enum log_level level, const char *fmt, ...) printf_like(2, 3);
 /* The same for events, each of which is written even if the text is equal. */
-void say_event(enum say_level level, const char *line);
+void log_event(enum log_level level, const char *line);
 /* Writes the counts of repeated messages whose minute is over, or of all. */
-void say_counts(bool all);
+void log_counts(bool all);
 
 #endif

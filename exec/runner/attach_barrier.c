@@ -24,7 +24,7 @@ open_files(const char *root, const char *task_id)
 }
 
 int
-latecomer_announce(const char *root, const char *task_id)
+attach_barrier_enter(const char *root, const char *task_id)
 {
 	own_fd int fd = open_files(root, task_id);
 
@@ -32,7 +32,7 @@ latecomer_announce(const char *root, const char *task_id)
 }
 
 void
-latecomers_wait(const char *root, const char *task_id)
+attach_barrier_wait(const char *root, const char *task_id)
 {
 	own_fd int fd = open_files(root, task_id);
 

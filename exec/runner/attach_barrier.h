@@ -10,9 +10,9 @@
 
 /* Returns a descriptor that delays the start until it is closed, or -1 if the
  * container has no files. */
-int latecomer_announce(const char *root, const char *task_id);
+int attach_barrier_enter(const char *root, const char *task_id);
 
 /* Returns when no client delays the start, after ten seconds at the latest. */
-void latecomers_wait(const char *root, const char *task_id);
+void attach_barrier_wait(const char *root, const char *task_id);
 
 #endif

@@ -249,7 +249,7 @@ cleanup_all(const char *run, const char *runtime, struct err *e)
 			r = clean_task(run, d->d_name, runtime, e);
 	if (dir != NULL)
 		closedir(dir);
-	contents_close(run);
+	secret_files_close(run);
 	if (r == 0)
 		cgroup_remove_parent(UNIT_PARENT);
 	return r;

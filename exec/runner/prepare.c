@@ -55,7 +55,7 @@ struct work {
 	const char **sources; /* host paths of the service's mounts */
 	struct plan_volume *volumes;
 	uint32_t volume_count;
-	struct contents_files files;
+	struct secret_files files;
 	struct prepared *out;
 	int fds[PREPARE_FDS_MAX]; /* passed to the shim */
 	int api_fd;		  /* see api_socket.h; -1: none */
@@ -690,8 +690,8 @@ prepare_rest(struct work *w, struct err *e)
 	if (r == 0)
 		r = check_binds(w, e);
 	if (r == 0)
-		r = contents_place(&w->order, w->p->dir, w->selinux.file,
-				   &w->arena, &w->files, e);
+		r = secret_files_place(&w->order, w->p->dir, w->selinux.file,
+				       &w->arena, &w->files, e);
 	if (r == 0)
 		r = make_network(w, e);
 	if (r == 0)
@@ -747,7 +747,7 @@ prepare_main(const struct prepare *p, int fd)
 		w.child[i] = -1;
 	prepare_all(&w);
 	if (out.outcome == PREPARE_OK) {
-		latecomers_wait(out.root, p->id);
+		attach_barrier_wait(out.root, p->id);
 		while (w.fds[out.fd_count] >= 0)
 			out.fd_count++;
 		out.copies_logs = w.log_fd >= 0;

@@ -207,7 +207,7 @@ write_order(struct runner_task *t, const struct runner_order *o,
 		.spec = o->task->spec,
 		.log_driver = o->task->log_driver,
 		.names = o->names,
-		.keeps_volumes = o->task->single != NULL,
+		.keeps_volumes = o->task->standalone != NULL,
 	};
 	int r;
 

@@ -46,7 +46,7 @@ struct piece { /* data on their way, from offset at */
 struct inside {
 	struct arena arena;
 	struct exec_order order;
-	struct inside_command command;
+	struct exec_session_command command;
 	int client;  /* -1: gone, or none */
 	int control; /* -1: the daemon is gone */
 	int pid_fd;  /* -1: the command has ended */
@@ -55,7 +55,7 @@ struct inside {
 	bool accepted;	/* attach: it has its answer */
 	struct detach_keys keys;
 	struct piece up, down; /* to the command, to the client */
-	char line[INSIDE_LINE_MAX];
+	char line[EXEC_SESSION_LINE_MAX];
 	size_t line_len;
 };
 
@@ -64,7 +64,7 @@ struct inside {
 static void
 tell(struct inside *s, const char *word, const char *text)
 {
-	char line[INSIDE_LINE_MAX];
+	char line[EXEC_SESSION_LINE_MAX];
 	int len = snprintf(line, sizeof(line), "%s%.900s\n", word, text);
 
 	if (s->control >= 0)
@@ -96,9 +96,9 @@ take_line(struct inside *s)
 {
 	s->line[s->line_len] = '\0';
 	s->line_len = 0;
-	if (str_starts(s->line, INSIDE_SIZE))
-		resize(s, s->line + strlen(INSIDE_SIZE));
-	return str_eq(s->line, INSIDE_HEARD);
+	if (str_starts(s->line, EXEC_SESSION_SIZE))
+		resize(s, s->line + strlen(EXEC_SESSION_SIZE));
+	return str_eq(s->line, EXEC_SESSION_HEARD);
 }
 
 static bool
@@ -128,7 +128,7 @@ close_input(struct inside *s)
 		return;
 	fs_closep(&s->command.in);
 	if (s->order.stdin_once)
-		inside_end_input(&s->order);
+		exec_session_end_input(&s->order);
 }
 
 /* The command goes on, as with Docker, whose client leaves it so if the detach
@@ -270,7 +270,7 @@ dismiss_client(struct inside *s)
 		flush_client(s);
 	}
 	if (s->client >= 0)
-		linger(s->client);
+		lingering_close(s->client);
 	fs_closep(&s->client);
 }
 
@@ -280,7 +280,7 @@ end(struct inside *s)
 {
 	struct pollfd p = { .fd = s->control, .events = POLLIN };
 
-	tell_number(s, INSIDE_EXIT, s->code);
+	tell_number(s, EXEC_SESSION_EXIT, s->code);
 	while (s->control >= 0 && poll(&p, 1, HEARD_MS) == 1 &&
 	       !read_control(s))
 		;
@@ -374,9 +374,9 @@ static int
 read_order(struct inside *s, struct err *e)
 {
 	owned(buf_fini) struct buf text = { .secret = true };
-	int r = fs_read_fd(INSIDE_ORDER, ORDER_MAX, &text, e);
+	int r = fs_read_fd(EXEC_SESSION_ORDER, ORDER_MAX, &text, e);
 
-	(void)close(INSIDE_ORDER);
+	(void)close(EXEC_SESSION_ORDER);
 	if (r == 0)
 		r = model_json_read(&exec_order_type, buf_cstr(&text), text.len,
 				    &s->arena, &s->order, e);
@@ -406,17 +406,18 @@ static int
 attach(struct inside *s, struct err *e)
 {
 	const struct exec_order *o = &s->order;
-	int r = inside_attach(o, &s->command, e);
+	int r = exec_session_attach(o, &s->command, e);
 	own_fd int hold = -1;
 
 	if (r == 0)
 		return accept_client(s, e);
 	if (r != -ESRCH || !o->awaits_start)
 		return r;
-	hold = latecomer_announce(o->root, o->task_id);
+	hold = attach_barrier_enter(o->root, o->task_id);
 	r = accept_client(s, e);
 	return r < 0 ? r
-		     : inside_attach_next(o, s->client, &hold, &s->command, e);
+		     : exec_session_attach_next(o, s->client, &hold,
+						&s->command, e);
 }
 
 static void
@@ -446,7 +447,7 @@ explain(struct inside *s, const struct err *e)
 	int len = snprintf(text + head, sizeof(text) - head, "%s%s\n", e->msg,
 			   tty ? "\r" : "");
 
-	tell(s, INSIDE_WHY, e->msg);
+	tell(s, EXEC_SESSION_WHY, e->msg);
 	if (head > 0)
 		put_frame_head(text, tty ? 0 : 1, (size_t)len);
 	if (s->client >= 0)
@@ -466,29 +467,29 @@ start(struct inside *s, struct err *e)
 	if (r == 0 && s->order.attach)
 		return attach(s, e);
 	if (r == 0)
-		r = inside_start(&s->order, &s->command, e);
+		r = exec_session_start(&s->order, &s->command, e);
 	if (r < 0)
 		return r;
 	s->pid_fd = (int)syscall(SYS_pidfd_open, s->command.pid, 0);
 	if (s->pid_fd < 0)
 		return err_set(e, -errno, "cannot watch process %d: %s",
 			       (int)s->command.pid, strerror(errno));
-	tell_number(s, INSIDE_PID, (int)s->command.pid);
+	tell_number(s, EXEC_SESSION_PID, (int)s->command.pid);
 	return 0;
 }
 
 int
-inside_main(int argc, char **argv)
+exec_session_main(int argc, char **argv)
 {
 	struct inside *s = mem_new(sizeof(*s));
 	struct err e;
 
 	(void)argc, (void)argv;
 	slim_down();
-	s->client = INSIDE_CLIENT;
+	s->client = EXEC_SESSION_CLIENT;
 	(void)setsockopt(s->client, SOL_SOCKET, SO_SNDBUFFORCE,
 			 &(int){ CLIENT_BUFFER }, sizeof(int));
-	s->control = INSIDE_CONTROL;
+	s->control = EXEC_SESSION_CONTROL;
 	s->pid_fd = -1;
 	arena_init(&s->arena);
 	/* The runtime ends, and its child becomes that of this process. */
@@ -499,7 +500,7 @@ inside_main(int argc, char **argv)
 		if (!s->accepted)
 			refuse(s, &e);
 	} else {
-		s->code = inside_code_of(&e);
+		s->code = exec_session_code_of(&e);
 		explain(s, &e);
 	}
 	end(s);

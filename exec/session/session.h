@@ -10,25 +10,29 @@
 #ifndef EXEC_SESSION_SESSION_H
 #define EXEC_SESSION_SESSION_H
 
-enum inside_fd {
-	INSIDE_ORDER = 0,  /* a file with a struct exec_order as JSON */
-	INSIDE_CLIENT = 1, /* the connection; /dev/null if there is no client */
-	INSIDE_CONTROL = 3,
+enum exec_session_fd {
+	EXEC_SESSION_ORDER = 0, /* a file with a struct exec_order as JSON */
+	EXEC_SESSION_CLIENT =
+		1, /* the connection; /dev/null if there is no client */
+	EXEC_SESSION_CONTROL = 3,
 };
 
 /* From the daemon: */
-#define INSIDE_SIZE "size "  /* "size HEIGHT WIDTH": the terminal's new size */
-#define INSIDE_HEARD "heard" /* the daemon knows the exit code */
+#define EXEC_SESSION_SIZE                                                      \
+	"size " /* "size HEIGHT WIDTH": the terminal's new size */
+#define EXEC_SESSION_HEARD "heard" /* the daemon knows the exit code */
 /* To the daemon: */
-#define INSIDE_PID "pid "   /* "pid PID": the command runs */
-#define INSIDE_EXIT "exit " /* "exit CODE": it has ended, or did not start */
-#define INSIDE_WHY "why "   /* "why TEXT": it did not start; before "exit" */
-#define INSIDE_LINE_MAX 1024
+#define EXEC_SESSION_PID "pid " /* "pid PID": the command runs */
+#define EXEC_SESSION_EXIT                                                      \
+	"exit " /* "exit CODE": it has ended, or did not start */
+#define EXEC_SESSION_WHY                                                       \
+	"why " /* "why TEXT": it did not start; before "exit" */
+#define EXEC_SESSION_LINE_MAX 1024
 
 /* Exit codes of commands that cannot run, as those of a shell. */
-#define INSIDE_NOT_EXECUTABLE 126
-#define INSIDE_NOT_FOUND 127
+#define EXEC_SESSION_NOT_EXECUTABLE 126
+#define EXEC_SESSION_NOT_FOUND 127
 
-int inside_main(int argc, char **argv);
+int exec_session_main(int argc, char **argv);
 
 #endif

@@ -39,7 +39,7 @@ connect_to(const struct exec_order *o, struct err *e)
 
 static int
 take_answer(const struct exec_order *o, const struct shim_event *v, int fd,
-	    struct inside_command *ret, struct err *e)
+	    struct exec_session_command *ret, struct err *e)
 {
 	ret->in = fd;
 	if (fd >=
@@ -57,7 +57,7 @@ take_answer(const struct exec_order *o, const struct shim_event *v, int fd,
  */
 static int
 wait_for_answer(const struct exec_order *o, int conn, int *hold,
-		struct inside_command *ret, struct err *e)
+		struct exec_session_command *ret, struct err *e)
 {
 	struct pollfd p = { .fd = conn, .events = POLLIN };
 	static struct shim_event v;
@@ -98,12 +98,12 @@ ask(int conn, enum shim_verb verb, const int *fds, size_t count)
 
 static int
 attach_by(const struct exec_order *o, int conn, int *hold,
-	  struct inside_command *ret, struct err *e)
+	  struct exec_session_command *ret, struct err *e)
 {
 	int out[2] = { -1, -1 }, err[2] = { -1, -1 };
 	int r = 0;
 
-	*ret = (struct inside_command){ .in = -1, .out = { -1, -1 } };
+	*ret = (struct exec_session_command){ .in = -1, .out = { -1, -1 } };
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, out) < 0 ||
 	    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, err) < 0)
 		r = err_set(e, -errno, "cannot make a socket: %s",
@@ -132,8 +132,8 @@ attach_by(const struct exec_order *o, int conn, int *hold,
 }
 
 int
-inside_attach(const struct exec_order *o, struct inside_command *ret,
-	      struct err *e)
+exec_session_attach(const struct exec_order *o,
+		    struct exec_session_command *ret, struct err *e)
 {
 	own_fd int conn = connect_to(o, e);
 
@@ -141,8 +141,8 @@ inside_attach(const struct exec_order *o, struct inside_command *ret,
 }
 
 int
-inside_attach_next(const struct exec_order *o, int client, int *hold,
-		   struct inside_command *ret, struct err *e)
+exec_session_attach_next(const struct exec_order *o, int client, int *hold,
+			 struct exec_session_command *ret, struct err *e)
 {
 	/* Without events it still tells that the client has hung up. */
 	struct pollfd gone = { .fd = client };
@@ -157,11 +157,11 @@ inside_attach_next(const struct exec_order *o, int client, int *hold,
 }
 
 void
-inside_end_input(const struct exec_order *o)
+exec_session_end_input(const struct exec_order *o)
 {
 	struct err e;
 	own_fd int conn = connect_to(o, &e);
-	struct inside_command ignored = { .in = -1 };
+	struct exec_session_command ignored = { .in = -1 };
 
 	if (conn >= 0 && ask(conn, SHIM_CLOSE_INPUT, NULL, 0) >= 0)
 		(void)wait_for_answer(o, conn, &(int){ -1 }, &ignored, &e);

@@ -8,7 +8,7 @@
 #include "core/protocol/exec.h"
 
 /* A command that has started. */
-struct inside_command {
+struct exec_session_command {
 	pid_t pid;
 	int in;	    /* its stdin or terminal; -1: none */
 	int out[2]; /* its stdout or terminal, and its stderr; -1: none */
@@ -16,27 +16,27 @@ struct inside_command {
 
 /* Starts the command. It becomes a child of this process, which must be a
  * subreaper. */
-int inside_start(const struct exec_order *o, struct inside_command *ret,
-		 struct err *e);
+int exec_session_start(const struct exec_order *o,
+		       struct exec_session_command *ret, struct err *e);
 
 /* session_attach.c: the same with the container's own process. Its pid is 0.
  * Fails with -ESRCH if the container has ended. */
-int inside_attach(const struct exec_order *o, struct inside_command *ret,
-		  struct err *e);
+int exec_session_attach(const struct exec_order *o,
+			struct exec_session_command *ret, struct err *e);
 /* Waits for the container's next start, while the client is there. Closes *hold
  * (see attach_barrier.h) when that start may go on. */
-int inside_attach_next(const struct exec_order *o, int client, int *hold,
-		       struct inside_command *ret, struct err *e);
+int exec_session_attach_next(const struct exec_order *o, int client, int *hold,
+			     struct exec_session_command *ret, struct err *e);
 /* That process reads the end of its input. */
-void inside_end_input(const struct exec_order *o);
+void exec_session_end_input(const struct exec_order *o);
 
 /* Returns the exit code for a command that could not be started. */
-int inside_code_of(const struct err *e);
+int exec_session_code_of(const struct err *e);
 
 /* session_process.c: writes the description of the process for the runtime:
  * that of the container's health checks (probe), changed by config. The user is
  * looked up in the container's own files, below root_fd. */
-int inside_process(const char *probe, const struct exec_config *c, int root_fd,
-		   struct buf *ret, struct err *e);
+int exec_session_process(const char *probe, const struct exec_config *c,
+			 int root_fd, struct buf *ret, struct err *e);
 
 #endif

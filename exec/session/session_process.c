@@ -170,8 +170,8 @@ change(json_t *process, const struct exec_config *c, int root_fd, struct err *e)
 }
 
 int
-inside_process(const char *probe, const struct exec_config *c, int root_fd,
-	       struct buf *ret, struct err *e)
+exec_session_process(const char *probe, const struct exec_config *c,
+		     int root_fd, struct buf *ret, struct err *e)
 {
 	owned(buf_fini) struct buf text = { 0 };
 	json_t *process;

@@ -47,7 +47,7 @@ make_pipe(int *ret_ours, int *ret_theirs, bool we_write, struct err *e)
 }
 
 static int
-make_stdio(struct start *s, struct inside_command *c, struct err *e)
+make_stdio(struct start *s, struct exec_session_command *c, struct err *e)
 {
 	const struct exec_config *q = &s->order->config;
 	int r = 0;
@@ -82,8 +82,8 @@ write_process(const struct start *s, int64_t pid, const char *path,
 	if (r == 0)
 		r = fs_read(from, PROBE_JSON_MAX, &probe, e);
 	if (r == 0)
-		r = inside_process(buf_cstr(&probe), &s->order->config, root_fd,
-				   &text, e);
+		r = exec_session_process(buf_cstr(&probe), &s->order->config,
+					 root_fd, &text, e);
 	return r < 0 ? r : fs_write(path, text.p, text.len, 0600, e);
 }
 
@@ -105,7 +105,7 @@ read_pid(const char *path, pid_t *ret, struct err *e)
 /* Its working directory is that of this command, since the path of a socket
  * must be short. */
 static int
-run(struct start *s, struct inside_command *c, struct err *e)
+run(struct start *s, struct exec_session_command *c, struct err *e)
 {
 	const struct exec_order *o = s->order;
 	const struct runtime rt = { o->runtime, o->run, s->dir, o->task_id };
@@ -158,7 +158,7 @@ find_container(struct start *s, struct shim_state *ret, struct err *e)
 }
 
 static int
-start_in_dir(struct start *s, int64_t pid, struct inside_command *ret,
+start_in_dir(struct start *s, int64_t pid, struct exec_session_command *ret,
 	     struct err *e)
 {
 	int r = chdir(s->dir) < 0 ? err_set(e, -errno, "cannot enter %s: %s",
@@ -176,15 +176,15 @@ start_in_dir(struct start *s, int64_t pid, struct inside_command *ret,
 }
 
 int
-inside_start(const struct exec_order *o, struct inside_command *ret,
-	     struct err *e)
+exec_session_start(const struct exec_order *o, struct exec_session_command *ret,
+		   struct err *e)
 {
 	struct start s = { .order = o, .stdio = { -1, -1, -1 } };
 	struct shim_state state;
 	struct err ignored;
 	int r;
 
-	*ret = (struct inside_command){ .in = -1, .out = { -1, -1 } };
+	*ret = (struct exec_session_command){ .in = -1, .out = { -1, -1 } };
 	r = find_container(&s, &state, e);
 	if (r == 0)
 		r = fs_path(s.dir, sizeof(s.dir), e, "%s/inside-XXXXXX",
@@ -203,9 +203,9 @@ inside_start(const struct exec_order *o, struct inside_command *ret,
 }
 
 int
-inside_code_of(const struct err *e)
+exec_session_code_of(const struct err *e)
 {
 	return strstr(e->msg, "ermission denied") != NULL
-		       ? INSIDE_NOT_EXECUTABLE
-		       : INSIDE_NOT_FOUND;
+		       ? EXEC_SESSION_NOT_EXECUTABLE
+		       : EXEC_SESSION_NOT_FOUND;
 }

@@ -648,7 +648,7 @@ inner_main(int argc, char **argv, const struct cli_hooks *h, int *ret)
 		{ "image-loader", h->image_loader_main },
 		{ "image-sender", h->image_sender_main },
 		{ "image-server", h->image_server_main },
-		{ "inside", h->inside_main },
+		{ "inside", h->exec_session_main },
 		{ "reach", h->reach_main },
 		{ "files", h->files_main },
 		{ "forward", h->forward_main },

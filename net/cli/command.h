@@ -179,7 +179,7 @@ struct cli {
 	bool busy;
 	void *test;	  /* for a test's exchange() */
 	const char *host; /* unix:///run/swarm/swarm.sock, ssh://HOST */
-	const struct door_files *tls; /* for tcp://HOST; NULL: without TLS */
+	const struct tls_files *tls; /* for tcp://HOST; NULL: without TLS */
 	FILE *out, *err;
 	int in_fd;
 	bool in_tty, err_tty;
@@ -272,7 +272,7 @@ struct cli_hooks {
 	int (*image_loader_main)(int argc, char **argv);
 	int (*image_sender_main)(int argc, char **argv);
 	int (*image_server_main)(int argc, char **argv);
-	int (*inside_main)(int argc, char **argv);
+	int (*exec_session_main)(int argc, char **argv);
 	int (*reach_main)(int argc, char **argv);
 	int (*forward_main)(int argc, char **argv);
 	int (*files_main)(int argc, char **argv);
@@ -284,7 +284,7 @@ struct cli_hooks {
 	int (*host_clean_main)(int argc, char **argv);
 	/* Connects to "tcp://HOST:PORT", with TLS unless f is NULL. Returns a
 	 * socket. */
-	int (*dial_tcp)(const char *host, const struct door_files *f,
+	int (*dial_tcp)(const char *host, const struct tls_files *f,
 			struct err *e);
 	/* Starts a daemon that listens on host. Returns once it responds. */
 	int (*start_daemon)(const char *host, struct err *e);

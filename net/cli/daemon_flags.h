@@ -12,15 +12,15 @@
 struct daemon_options {
 	const char *root;
 	const char *run;
-	const char *socket;	      /* path */
-	bool docker_socket;	      /* let Docker's clients find it */
-	struct strings tcp;	      /* "tcp://127.0.0.1:2376" */
-	const struct door_files *tls; /* for tcp; NULL: without TLS */
-	const char *hostname;	      /* "": the host's */
-	const char *runtime;	      /* "": search for it */
-	const char *log_level;	      /* "info" */
-	const char *load_balancer;    /* "auto", "ipvs" or "nftables" */
-	const char *metrics_addr;     /* "127.0.0.1:9323"; "": none */
+	const char *socket;	     /* path */
+	bool docker_socket;	     /* let Docker's clients find it */
+	struct strings tcp;	     /* "tcp://127.0.0.1:2376" */
+	const struct tls_files *tls; /* for tcp; NULL: without TLS */
+	const char *hostname;	     /* "": the host's */
+	const char *runtime;	     /* "": search for it */
+	const char *log_level;	     /* "info" */
+	const char *load_balancer;   /* "auto", "ipvs" or "nftables" */
+	const char *metrics_addr;    /* "127.0.0.1:9323"; "": none */
 	struct registry_hosts hosts;
 	LIST_OF(struct generic_resource) generic; /* of this node */
 	/* Request for --init or --join, to be handled first; or NULL. */

@@ -60,14 +60,14 @@ read_silently(struct cli *cli, const char *what, char *ret, size_t cap,
 }
 
 int
-ask_line(struct cli *cli, const struct ask_line *l, char *ret, size_t cap,
-	 struct err *e)
+prompt(struct cli *cli, const struct prompt *l, char *ret, size_t cap,
+       struct err *e)
 {
 	if (cli->in_tty) {
 		fputs(l->prompt, cli->out);
 		(void)fflush(cli->out);
 	}
-	return cli->in_tty && l->echo == ASK_HIDDEN
+	return cli->in_tty && l->echo == PROMPT_HIDDEN
 		       ? read_silently(cli, l->what, ret, cap, e)
 		       : read_line(cli->in_fd, l->what, ret, cap, e);
 }

@@ -5,16 +5,16 @@
 
 #include "net/cli/command.h"
 
-enum ask_echo { ASK_SHOWN = 1, ASK_HIDDEN };
+enum prompt_echo { PROMPT_SHOWN = 1, PROMPT_HIDDEN };
 
-struct ask_line {
-	const char *what;   /* for messages: "unlock key" */
-	const char *prompt; /* written if stdin is a terminal */
-	enum ask_echo echo; /* of what is typed there */
+struct prompt {
+	const char *what;      /* for messages: "unlock key" */
+	const char *prompt;    /* written if stdin is a terminal */
+	enum prompt_echo echo; /* of what is typed there */
 };
 
 /* Reads a line of up to cap - 1 bytes, without its end. */
-int ask_line(struct cli *cli, const struct ask_line *l, char *ret, size_t cap,
-	     struct err *e);
+int prompt(struct cli *cli, const struct prompt *l, char *ret, size_t cap,
+	   struct err *e);
 
 #endif

@@ -34,8 +34,8 @@ is_seconds(const char *s)
 }
 
 int
-when_param(struct cli *cli, const char *flag, const char *text,
-	   const char **ret, struct err *e)
+time_flag_param(struct cli *cli, const char *flag, const char *text,
+		const char **ret, struct err *e)
 {
 	struct arena *a = &cli->arena;
 	int64_t ns;

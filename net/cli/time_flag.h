@@ -10,7 +10,7 @@
  * since 1970 with an optional fraction. *ret is SECONDS.NANOSECONDS, in the
  * arena, or NULL if text is "".
  */
-int when_param(struct cli *cli, const char *flag, const char *text,
-	       const char **ret, struct err *e);
+int time_flag_param(struct cli *cli, const char *flag, const char *text,
+		    const char **ret, struct err *e);
 
 #endif

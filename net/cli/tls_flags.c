@@ -18,18 +18,18 @@ path_of(const struct parsed *p, const char *flag, const char *name,
 	return arena_printf(a, "%s/%s", dir, name);
 }
 
-const struct door_files *
+const struct tls_files *
 tls_flags(const struct parsed *p, struct arena *a)
 {
 	bool verify = flag_given(p, "tlsverify")
 			      ? flag_bool(p, "tlsverify")
 			      : !str_empty(getenv("DOCKER_TLS_VERIFY"));
-	struct door_files *f;
+	struct tls_files *f;
 
 	if (!verify)
 		return NULL;
 	f = arena_alloc(a, sizeof(*f));
-	*f = (struct door_files){
+	*f = (struct tls_files){
 		.ca = path_of(p, "tlscacert", "ca.pem", a),
 		.cert = path_of(p, "tlscert", "cert.pem", a),
 		.key = path_of(p, "tlskey", "key.pem", a),

@@ -8,6 +8,6 @@
 
 /* Returns the files that the flags name, or Docker's: in $DOCKER_CERT_PATH or
  * ~/.docker. NULL: neither --tlsverify nor $DOCKER_TLS_VERIFY is given. */
-const struct door_files *tls_flags(const struct parsed *p, struct arena *a);
+const struct tls_files *tls_flags(const struct parsed *p, struct arena *a);
 
 #endif

@@ -29,7 +29,7 @@ cluster_addrs(struct arena *a, struct host_addrs *ret)
 
 	if (addrs_list(a, ret, &e) == 0)
 		return;
-	say(SAY_WARN, "%s", e.msg);
+	log_print(LOG_WARN, "%s", e.msg);
 	*ret = (struct host_addrs){ 0 };
 }
 
@@ -56,10 +56,11 @@ on_link(void *ctx, const struct link_report *r)
 	struct daemon *d = ctx;
 
 	if (r->event == LINK_DOWN && r->err != NULL)
-		say(SAY_DEBUG, "link %llu: %s",
-		    (unsigned long long)(r->link & ~LINK_INBOUND), r->err);
+		log_print(LOG_DEBUG, "link %llu: %s",
+			  (unsigned long long)(r->link & ~LINK_INBOUND),
+			  r->err);
 	if (r->event == LINK_LISTEN_FAILED)
-		say(SAY_ERROR, "%s", r->err);
+		log_print(LOG_ERROR, "%s", r->err);
 	inbox_add_link(&d->inbox, r);
 }
 
@@ -149,7 +150,7 @@ cluster_trust(struct daemon *d, const struct trust_order *o)
 	case TRUST_FORGET:
 		share_trust(d, o);
 		if (peers_identity(d->peers, o, &e) < 0)
-			say(SAY_ERROR, "%s", e.msg);
+			log_print(LOG_ERROR, "%s", e.msg);
 		return;
 	case TRUST_LOCK:
 		relock(d, o);
@@ -203,12 +204,12 @@ static void
 tell_trouble(struct daemon *d, int code, struct err *e)
 {
 	struct gossip_retry *w = &d->gossip_retry;
-	char holder[HOLDER_TEXT_MAX] = "another process";
+	char holder[PORT_OWNER_TEXT_MAX] = "another process";
 
 	if (w->tries++ % GOSSIP_TELL_TRIES != 0)
 		return;
 	if (code == -EADDRINUSE) {
-		(void)holder_find(true, NODE_GOSSIP_PORT, holder);
+		(void)port_owner_find(true, NODE_GOSSIP_PORT, holder);
 		(void)err_set(
 			e, code,
 			"UDP port %d, by which nodes notice that another "
@@ -216,7 +217,7 @@ tell_trouble(struct daemon *d, int code, struct err *e)
 			"takes the port",
 			NODE_GOSSIP_PORT, holder);
 	}
-	say(SAY_ERROR, "gossip: %s", e->msg);
+	log_print(LOG_ERROR, "gossip: %s", e->msg);
 	inbox_add_port(&d->inbox, e->msg);
 }
 
@@ -241,8 +242,9 @@ try_gossip(struct daemon *d)
 	ev_timer_stop(d->loop, &w->again);
 	inbox_add_port(&d->inbox, NULL);
 	if (w->tries > 0)
-		say(SAY_INFO, "gossip: UDP port %d is free again, and used",
-		    NODE_GOSSIP_PORT);
+		log_print(LOG_INFO,
+			  "gossip: UDP port %d is free again, and used",
+			  NODE_GOSSIP_PORT);
 	w->tries = 0;
 }
 
@@ -308,20 +310,20 @@ static void
 warn_of_ports(struct daemon *d)
 {
 	struct gossip_retry *w = &d->gossip_retry;
-	char holder[HOLDER_TEXT_MAX], text[ERR_MSG_MAX];
+	char holder[PORT_OWNER_TEXT_MAX], text[ERR_MSG_MAX];
 
-	if (holder_find(true, DATA_PATH_PORT, holder))
+	if (port_owner_find(true, DATA_PATH_PORT, holder))
 		snprintf(text, sizeof(text),
 			 "UDP port %d, which carries the services' networks "
 			 "unless the swarm has another --data-path-port, is in "
 			 "use by %s; stop it, and swarm takes the port",
 			 DATA_PATH_PORT, holder);
-	else if (holder_find(false, NODE_GOSSIP_PORT, holder))
+	else if (port_owner_find(false, NODE_GOSSIP_PORT, holder))
 		snprintf(text, sizeof(text), SHARE_PORT_HELD, NODE_GOSSIP_PORT,
 			 holder);
 	else
 		return;
-	say(SAY_ERROR, "%s", text);
+	log_print(LOG_ERROR, "%s", text);
 	inbox_add_port(&d->inbox, text);
 	w->warned = true;
 	ev_timer_again(d->loop, &w->again);

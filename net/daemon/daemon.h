@@ -58,7 +58,7 @@ struct load_ticks {
 
 /* image_share.c */
 struct share {
-	struct image_server *server;
+	struct peer_listener *server;
 	struct upload_helper helper;
 	struct list pulls;		/* that have asked */
 	uint64_t last;			/* number of a pull */
@@ -149,14 +149,14 @@ void streams_piece(struct daemon *d, const struct effect *f);
 void answer_images(struct daemon *d, const struct request *r);
 void tell_images(struct daemon *d); /* reports the local images to the node */
 /* api/event_emit.c: tells clients of GET /events. */
-void happened_open(struct daemon *d); /* the images are open */
+void event_emit_open(struct daemon *d); /* the images are open */
 /* attributes: those that belong to the action. */
-void happened_container(struct daemon *d, const char *container_id,
-			const char *action, const struct kvs *attributes);
-void happened_tag(struct daemon *d, const struct request *r);
-void happened_pull(struct daemon *d, const char *image);
-void happened_load(struct daemon *d, const char *action,
-		   const struct strings *images);
+void event_emit_container(struct daemon *d, const char *container_id,
+			  const char *action, const struct kvs *attributes);
+void event_emit_tag(struct daemon *d, const struct request *r);
+void event_emit_pull(struct daemon *d, const char *image);
+void event_emit_load(struct daemon *d, const char *action,
+		     const struct strings *images);
 /* api/volumes.c */
 void answer_volumes(struct daemon *d, const struct request *r);
 void tell_volumes(struct daemon *d); /* reports their names to the node */

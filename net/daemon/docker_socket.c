@@ -98,10 +98,11 @@ link_command(struct daemon *d)
 		if (fs_exists(others[i]))
 			return;
 	if (symlink(d->self, COMMAND) < 0)
-		say(SAY_WARN,
-		    "cannot make the link " COMMAND
-		    ": %s; DOCKER_HOST=ssh:// needs a command docker here",
-		    strerror(errno));
+		log_print(
+			LOG_WARN,
+			"cannot make the link " COMMAND
+			": %s; DOCKER_HOST=ssh:// needs a command docker here",
+			strerror(errno));
 }
 
 static const char *
@@ -118,7 +119,7 @@ docker_open(struct daemon *d)
 	if (!d->options.docker_socket && !fs_exists(setting(d, &d->arena)))
 		return;
 	if (link_socket(d, &e) < 0)
-		say(SAY_WARN, "--docker-socket: %s", e.msg);
+		log_print(LOG_WARN, "--docker-socket: %s", e.msg);
 	link_command(d);
 }
 

@@ -62,7 +62,7 @@ void
 room_make(struct daemon *d, const struct effect *f)
 {
 	struct strings used = { 0 };
-	struct image_room room = { .needed = f->needed_images };
+	struct image_gc room = { .needed = f->needed_images };
 	struct statvfs v;
 	struct arena a;
 	struct err e;
@@ -77,14 +77,15 @@ room_make(struct daemon *d, const struct effect *f)
 	room.in_use = &used;
 	room.bytes = bytes_over(&v, f->disk_goal);
 	room.used_before_s = (int64_t)time(NULL) - SPARED_S;
-	if (images_make_room(d->images, &room, &bytes, &count, &e) < 0)
-		say(SAY_WARN, "cannot remove unused images: %s", e.msg);
+	if (images_collect(d->images, &room, &bytes, &count, &e) < 0)
+		log_print(LOG_WARN, "cannot remove unused images: %s", e.msg);
 	else if (count > 0)
-		say(SAY_INFO,
-		    "the disk is %u%% full: removed %zu unused image%s of "
-		    "%lld MB",
-		    percent_used(&v), count, count == 1 ? "" : "s",
-		    (long long)(bytes / 1000000));
+		log_print(
+			LOG_INFO,
+			"the disk is %u%% full: removed %zu unused image%s of "
+			"%lld MB",
+			percent_used(&v), count, count == 1 ? "" : "s",
+			(long long)(bytes / 1000000));
 	if (count > 0)
 		tell_images(d);
 	arena_fini(&a);

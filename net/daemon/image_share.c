@@ -76,10 +76,11 @@ static void
 warn_of_failed(const struct strings *addrs)
 {
 	for (uint32_t i = 0; i < addrs->count; i++)
-		say(SAY_WARN,
-		    "got no image from %.80s: is TCP port %d open between the "
-		    "nodes?",
-		    addrs->v[i], NODE_GOSSIP_PORT);
+		log_print(LOG_WARN,
+			  "got no image from %.80s: is TCP port %d open "
+			  "between the "
+			  "nodes?",
+			  addrs->v[i], NODE_GOSSIP_PORT);
 }
 
 /* Keeps the image's key, to say later what becomes of the pull. */
@@ -173,11 +174,11 @@ tell_server(struct daemon *d)
 	struct buf text = { 0 };
 
 	if (id->chain == NULL || id->tokens.count == 0) {
-		image_server_identity(d->share.server, NULL);
+		peer_listener_identity(d->share.server, NULL);
 		return;
 	}
 	model_json_write(&share_identity_type, id, &text);
-	image_server_identity(d->share.server, buf_cstr(&text));
+	peer_listener_identity(d->share.server, buf_cstr(&text));
 	mem_wipe(text.p, text.len);
 	buf_fini(&text);
 }
@@ -262,7 +263,8 @@ start_server(void *ctx, int in_fd, int listen_fd)
 	posix_spawn_file_actions_destroy(&actions);
 	if (code == 0)
 		return pid;
-	say(SAY_ERROR, "cannot give images to other nodes: %s", strerror(code));
+	log_print(LOG_ERROR, "cannot give images to other nodes: %s",
+		  strerror(code));
 	return -code;
 }
 
@@ -277,16 +279,16 @@ on_manager(void *ctx, int fd)
 static void
 on_trouble(void *ctx, const char *why)
 {
-	char holder[HOLDER_TEXT_MAX], text[ERR_MSG_MAX];
+	char holder[PORT_OWNER_TEXT_MAX], text[ERR_MSG_MAX];
 	struct daemon *d = ctx;
 
 	if (why == NULL) {
-		say(SAY_INFO, "TCP port %d is free again, and used",
-		    NODE_GOSSIP_PORT);
+		log_print(LOG_INFO, "TCP port %d is free again, and used",
+			  NODE_GOSSIP_PORT);
 		inbox_add_port(&d->inbox, NULL);
 		return;
 	}
-	if (holder_find(false, NODE_GOSSIP_PORT, holder))
+	if (port_owner_find(false, NODE_GOSSIP_PORT, holder))
 		snprintf(text, sizeof(text), SHARE_PORT_HELD, NODE_GOSSIP_PORT,
 			 holder);
 	else
@@ -294,7 +296,7 @@ on_trouble(void *ctx, const char *why)
 			 "cannot listen on TCP port %d, to give images to "
 			 "other nodes: %s",
 			 NODE_GOSSIP_PORT, why);
-	say(SAY_ERROR, "%s", text);
+	log_print(LOG_ERROR, "%s", text);
 	inbox_add_port(&d->inbox, text);
 }
 
@@ -307,7 +309,7 @@ share_listen(struct daemon *d, const char *gossip_addr)
 	if (colon != NULL &&
 	    (!str_to_u64(colon + 1, &port) || port > UINT16_MAX))
 		port = 0;
-	image_server_listen(d->share.server, (uint16_t)port);
+	peer_listener_listen(d->share.server, (uint16_t)port);
 }
 
 /* ---- start and end --------------------------------------------------- */
@@ -315,16 +317,16 @@ share_listen(struct daemon *d, const char *gossip_addr)
 void
 share_open(struct daemon *d)
 {
-	const struct image_server_config config = { .loop = d->loop,
-						    .start = start_server,
-						    .client = on_manager,
-						    .trouble = on_trouble,
-						    .ctx = d };
+	const struct peer_listener_config config = { .loop = d->loop,
+						     .start = start_server,
+						     .client = on_manager,
+						     .trouble = on_trouble,
+						     .ctx = d };
 
 	list_init(&d->share.pulls);
 	arena_init(&d->share.arena);
 	arena_init(&d->share.token_arena);
-	d->share.server = image_server_open(&config);
+	d->share.server = peer_listener_open(&config);
 	d->share.helper = (struct upload_helper){
 		.ask = on_ask,
 		.goes_on = on_goes_on,
@@ -338,7 +340,7 @@ share_close(struct daemon *d)
 {
 	if (d->share.server == NULL)
 		return;
-	image_server_close(d->share.server);
+	peer_listener_close(d->share.server);
 	arena_wipe(&d->share.arena);
 	arena_wipe(&d->share.token_arena);
 	list_each_safe (it, tmp, &d->share.pulls) {

@@ -96,8 +96,8 @@ say_failed(const struct network_progress *n)
 
 		fact_text(&n->failed[i], text);
 		why = fact_why(&n->failed[i], n->codes[i]);
-		say(SAY_WARN, "cannot set up %s: %s", text,
-		    why != NULL ? why : strerror(-n->codes[i]));
+		log_print(LOG_WARN, "cannot set up %s: %s", text,
+			  why != NULL ? why : strerror(-n->codes[i]));
 	}
 }
 
@@ -135,7 +135,7 @@ on_port_refused(void *ctx, const struct host_port *p, const char *why)
 	};
 
 	if (p->task_id == NULL) { /* the routing mesh works without this port */
-		say(SAY_WARN, "%s", why);
+		log_print(LOG_WARN, "%s", why);
 		strings_add(&d->refused, &d->refused_arena, why);
 		return;
 	}
@@ -158,11 +158,12 @@ on_mended(void *ctx, const char *why)
 {
 	(void)ctx;
 	if (why != NULL)
-		say(SAY_WARN, "%s", why);
+		log_print(LOG_WARN, "%s", why);
 	else
-		say(SAY_WARN, "Somebody changed what tasks need of this host's "
-			      "network (was a firewall loaded?); it is put "
-			      "back.");
+		log_print(LOG_WARN,
+			  "Somebody changed what tasks need of this host's "
+			  "network (was a firewall loaded?); it is put "
+			  "back.");
 }
 
 void
@@ -201,8 +202,9 @@ start_relay(void *ctx, const char *dir)
 		while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
 			;
 	if (code != 0 || status != 0)
-		say(SAY_WARN, "cannot start what answers callers by IPv6: %s",
-		    code != 0 ? strerror(code) : "it failed");
+		log_print(LOG_WARN,
+			  "cannot start what answers callers by IPv6: %s",
+			  code != 0 ? strerror(code) : "it failed");
 }
 
 void
@@ -211,7 +213,7 @@ network_wipe(struct daemon *d)
 	struct err e;
 
 	if (overlay_wait_empty(d->overlay, LEAVE_MS, &e) < 0)
-		say(SAY_WARN, "leave: %s", e.msg);
+		log_print(LOG_WARN, "leave: %s", e.msg);
 }
 
 /* ---- start and end ------------------------------------------------------ */

@@ -59,7 +59,7 @@ is_needed(const struct daemon *d, const char *id)
 		const struct waiting_order *w =
 			container_of(it, struct waiting_order, link);
 
-		if (contents_name(w->order.task->spec.container, id))
+		if (secret_data_is_used(w->order.task->spec.container, id))
 			return true;
 	}
 	return false;
@@ -73,14 +73,14 @@ tell_why(struct content_fetch *f, const struct waiting_order *w)
 	bool secret;
 
 	for (uint32_t i = 0;
-	     (ref = contents_at(w->order.task->spec.container, i, &secret));
+	     (ref = secret_data_at(w->order.task->spec.container, i, &secret));
 	     i++) {
 		if (!str_eq(ref->content, f->id))
 			continue;
 		snprintf(text, sizeof(text), "waiting for %s %.200s: %.200s",
 			 secret ? "secret" : "config", str_or(ref->name, f->id),
 			 f->why);
-		say(SAY_WARN, "%s: %s", w->order.name, text);
+		log_print(LOG_WARN, "%s: %s", w->order.name, text);
 		waiting_report(f->d, RUNNER_WAITS, w->order.task_id, text);
 		return;
 	}
@@ -160,9 +160,9 @@ has_all(struct daemon *d, const struct waiting_order *w)
 	bool all = true, secret;
 
 	for (uint32_t i = 0;
-	     (ref = contents_at(w->order.task->spec.container, i, &secret));
+	     (ref = secret_data_at(w->order.task->spec.container, i, &secret));
 	     i++) {
-		if (contents_has(d->options.run, ref->content))
+		if (secret_files_has(d->options.run, ref->content))
 			continue;
 		all = false;
 		fetch(d, ref->content, w);
@@ -193,17 +193,18 @@ take_piece(struct content_fetch *f, const struct effect *answer, struct err *e)
 	int r = 0;
 
 	if (f->fd < 0)
-		r = contents_open(run, e);
+		r = secret_files_open(run, e);
 	if (r == 0 && f->fd < 0)
-		r = f->fd = contents_make_file(run, e);
+		r = f->fd = secret_files_make_file(run, e);
 	if (r < 0)
 		return r;
 	if (pwrite(f->fd, answer->body, answer->body_len, (off_t)f->offset) !=
 	    (ssize_t)answer->body_len)
 		return err_set(e, -ENOSPC, "cannot write to %s/contents", run);
 	f->offset += answer->body_len;
-	return answer->status == 200 ? contents_name_file(run, f->id, f->fd, e)
-				     : 0;
+	return answer->status == 200
+		       ? secret_files_name_file(run, f->id, f->fd, e)
+		       : 0;
 }
 
 static void
@@ -253,7 +254,7 @@ contents_order(struct daemon *d, const struct runner_order *o)
 	bool secret;
 
 	if (o->verb == RUNNER_PREPARE && o->task != NULL &&
-	    contents_at(o->task->spec.container, 0, &secret) != NULL) {
+	    secret_data_at(o->task->spec.container, 0, &secret) != NULL) {
 		list_append(&d->contents.waiting, &waiting_new(o)->link);
 		go_on(d);
 		return;
@@ -273,7 +274,7 @@ on_tidy(struct ev_loop *loop, ev_timer *w, int revents)
 	(void)loop, (void)revents;
 	arena_init(&a);
 	node_contents_used(d->node, &a, &used);
-	contents_tidy(d->options.run, &used);
+	secret_files_tidy(d->options.run, &used);
 	arena_fini(&a);
 }
 

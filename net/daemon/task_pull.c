@@ -110,10 +110,10 @@ on_ended(void *ctx, bool loaded)
 	struct err e;
 
 	if (loaded && images_reload(d->images, &e) < 0)
-		say(SAY_ERROR, "image pull: %s", e.msg);
+		log_print(LOG_ERROR, "image pull: %s", e.msg);
 	if (loaded) {
 		tell_images(d);
-		happened_pull(d, p->image);
+		event_emit_pull(d, p->image);
 	}
 	room_measure(d);
 	list_each (it, &p->orders) {

@@ -193,9 +193,9 @@ is_own(const char *holder)
 
 /* Does another program hold the port? */
 static bool
-is_held(bool udp, uint16_t port, char ret[HOLDER_TEXT_MAX])
+is_held(bool udp, uint16_t port, char ret[PORT_OWNER_TEXT_MAX])
 {
-	return holder_find(udp, port, ret) && !is_own(ret);
+	return port_owner_find(udp, port, ret) && !is_own(ret);
 }
 
 static void
@@ -209,7 +209,7 @@ check_own_ports(struct doctor_run *run)
 		{ false, NODE_GOSSIP_PORT },
 		{ true, (uint16_t)run->order.data_path_port },
 	};
-	char holder[HOLDER_TEXT_MAX], what[32];
+	char holder[PORT_OWNER_TEXT_MAX], what[32];
 
 	for (size_t i = 0; i < ARRAY_LEN(every); i++) {
 		if (every[i].port == 0 ||

@@ -57,7 +57,7 @@ void egress_ports(struct egress *g, const struct host_port *ports, size_t count,
  * ports on it (but not lost veth pairs), the table with its host ports. Returns
  * 1 if anything was missing, else 0.
  */
-int egress_mend(struct egress *g, struct err *e);
+int egress_repair(struct egress *g, struct err *e);
 /* Returns how many ports egress_ports() could not take, and whether one of them
  * is free now. */
 size_t egress_lacks(const struct egress *g, bool *ret_free);
@@ -67,15 +67,15 @@ struct egress_watch;
 struct egress_watching {
 	struct ev_loop *loop;
 	struct egress *egress;
-	/* egress_mend() restored something (why is NULL) or failed (why says
+	/* egress_repair() restored something (why is NULL) or failed (why says
 	 * how). */
 	void (*mended)(void *ctx, const char *why);
 	/* Call egress_ports() again: a port became free. */
 	void (*retry)(void *ctx);
 	void *ctx;
 };
-/* Calls egress_mend() from now on, after each change of the host's network and
- * periodically. */
+/* Calls egress_repair() from now on, after each change of the host's network
+ * and periodically. */
 int egress_watch(const struct egress_watching *c, struct egress_watch **ret,
 		 struct err *e);
 void egress_watch_close(struct egress_watch *w); /* w may be NULL */

@@ -75,14 +75,14 @@ hold(enum port_protocol protocol, uint16_t port, uint32_t at)
 static void
 explain(enum port_protocol protocol, uint16_t port, int code, char why[WHY_MAX])
 {
-	char holder[HOLDER_TEXT_MAX];
+	char holder[PORT_OWNER_TEXT_MAX];
 
 	if (code != -EADDRINUSE)
 		snprintf(why, WHY_MAX, "Host port %u/%s cannot be taken: %s.",
 			 port, egress_protocols[protocol].name,
 			 strerror(-code));
 	else if (protocol != PROTO_SCTP &&
-		 holder_find(protocol == PROTO_UDP, port, holder))
+		 port_owner_find(protocol == PROTO_UDP, port, holder))
 		snprintf(why, WHY_MAX,
 			 "Host port %u/%s is already in use by %s; stop it or "
 			 "publish another port.",

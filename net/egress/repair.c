@@ -185,7 +185,7 @@ mend_table(const struct egress *g, struct err *e)
 }
 
 int
-egress_mend(struct egress *g, struct err *e)
+egress_repair(struct egress *g, struct err *e)
 {
 	struct ports p = { .bridge = g->name };
 	int bridge, table;
@@ -217,7 +217,7 @@ look(struct egress_watch *w)
 {
 	struct err e;
 	bool is_free;
-	int code = egress_mend(w->c.egress, &e);
+	int code = egress_repair(w->c.egress, &e);
 
 	if (code != 0)
 		w->c.mended(w->c.ctx, code < 0 ? e.msg : NULL);

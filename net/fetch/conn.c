@@ -27,7 +27,7 @@
 #define ALERT_HANDSHAKE_FAILURE 40
 #define ALERT_PROTOCOL_VERSION 70
 
-struct wire {
+struct fetch_conn {
 	int fd;
 	int stop_fd;
 	int code; /* of the last failed socket call, for TLS */
@@ -66,7 +66,7 @@ wait_for(int fd, short events, int stop_fd, int ms)
 }
 
 int
-wire_pause(const struct surroundings *s, int ms, struct err *e)
+fetch_conn_pause(const struct dial_config *s, int ms, struct err *e)
 {
 	if (wait_for(-1, 0, s->stop_fd, ms) == -ECANCELED)
 		return err_set(e, -ECANCELED, "the pull was cancelled");
@@ -89,7 +89,7 @@ say_io(int code, struct err *e)
 /* ---- the socket ------------------------------------------------------ */
 
 static ssize_t
-receive(struct wire *w, void *p, size_t cap)
+receive(struct fetch_conn *w, void *p, size_t cap)
 {
 	for (;;) {
 		ssize_t n = recv(w->fd, p, cap, 0);
@@ -106,7 +106,7 @@ receive(struct wire *w, void *p, size_t cap)
 }
 
 static ssize_t
-transmit(struct wire *w, const void *p, size_t len)
+transmit(struct fetch_conn *w, const void *p, size_t len)
 {
 	for (;;) {
 		ssize_t n = send(w->fd, p, len, MSG_NOSIGNAL);
@@ -123,7 +123,7 @@ transmit(struct wire *w, const void *p, size_t len)
 }
 
 static int
-connect_one(const struct surroundings *s, const struct ip *ip, uint16_t port)
+connect_one(const struct dial_config *s, const struct ip *ip, uint16_t port)
 {
 	struct sockaddr_storage sa;
 	socklen_t len = ip_to_socket(ip, port, false, &sa);
@@ -149,7 +149,7 @@ connect_one(const struct surroundings *s, const struct ip *ip, uint16_t port)
 }
 
 static int
-connect_any(const struct surroundings *s, const struct url *u, struct err *e)
+connect_any(const struct dial_config *s, const struct url *u, struct err *e)
 {
 	struct resolved found = { .count = 1 };
 	int code = 0;
@@ -179,7 +179,7 @@ connect_any(const struct surroundings *s, const struct url *u, struct err *e)
 /* ---- a proxy (RFC 9110, 9.3.6) --------------------------------------- */
 
 static int
-send_connect(struct wire *w, const struct url *u, struct err *e)
+send_connect(struct fetch_conn *w, const struct url *u, struct err *e)
 {
 	struct url whole = *u;
 	struct buf out = { 0 }, host = { 0 };
@@ -195,7 +195,7 @@ send_connect(struct wire *w, const struct url *u, struct err *e)
 		buf_printf(&out, "Proxy-Authorization: %s\r\n",
 			   w->proxy->authorization);
 	buf_puts(&out, "\r\n");
-	r = wire_write(w, out.p, out.len, e);
+	r = fetch_conn_write(w, out.p, out.len, e);
 	mem_wipe(out.p, out.len);
 	buf_fini(&out);
 	buf_fini(&host);
@@ -204,14 +204,14 @@ send_connect(struct wire *w, const struct url *u, struct err *e)
 
 /* Byte by byte: what follows belongs to the server behind the proxy. */
 static int
-read_connected(struct wire *w, struct http_parser *parser, struct err *e)
+read_connected(struct fetch_conn *w, struct http_parser *parser, struct err *e)
 {
 	struct http_parsed got = { .event = HTTP_MORE };
 	int status;
 	char c;
 
 	while (got.event == HTTP_MORE) {
-		ssize_t n = wire_read(w, &c, 1, e);
+		ssize_t n = fetch_conn_read(w, &c, 1, e);
 
 		if (n == 0)
 			return err_set(e, -EPIPE,
@@ -236,7 +236,7 @@ read_connected(struct wire *w, struct http_parser *parser, struct err *e)
 }
 
 static int
-pass_proxy(struct wire *w, const struct url *u, struct err *e)
+pass_proxy(struct fetch_conn *w, const struct url *u, struct err *e)
 {
 	struct http_parser *parser = http_parser_new(HTTP_READS_ANSWERS);
 	int r;
@@ -256,7 +256,7 @@ pass_proxy(struct wire *w, const struct url *u, struct err *e)
 static int
 tls_receive(void *ctx, unsigned char *p, size_t cap)
 {
-	struct wire *w = ctx;
+	struct fetch_conn *w = ctx;
 	ssize_t n = receive(w, p, cap);
 
 	w->code = n < 0 ? (int)n : 0;
@@ -266,7 +266,7 @@ tls_receive(void *ctx, unsigned char *p, size_t cap)
 static int
 tls_transmit(void *ctx, const unsigned char *p, size_t len)
 {
-	struct wire *w = ctx;
+	struct fetch_conn *w = ctx;
 	ssize_t n = transmit(w, p, len);
 
 	/* The server hung up. Its last message says why: read it first. */
@@ -293,7 +293,7 @@ speaks_other_tls(int code)
 }
 
 static int
-say_tls(struct wire *w, const struct url *u, struct err *e)
+say_tls(struct fetch_conn *w, const struct url *u, struct err *e)
 {
 	int code = br_ssl_engine_last_error(&w->client.eng);
 
@@ -328,8 +328,8 @@ say_tls(struct wire *w, const struct url *u, struct err *e)
 }
 
 static int
-start_tls(struct wire *w, const struct surroundings *s, const struct url *u,
-	  struct err *e)
+start_tls(struct fetch_conn *w, const struct dial_config *s,
+	  const struct url *u, struct err *e)
 {
 	br_ssl_engine_context *eng = &w->client.eng;
 	const char *name = s->any_name ? NULL : u->host;
@@ -355,7 +355,7 @@ start_tls(struct wire *w, const struct surroundings *s, const struct url *u,
 	if (name != NULL && ip_parse(name, &ip))
 		name = NULL;
 	if (s->identity != NULL)
-		identity_to_client(s->identity, &w->client);
+		client_cert_to_client(s->identity, &w->client);
 	if (br_ssl_client_reset(&w->client, name, 0) == 0)
 		return say_tls(w, u, e);
 	br_sslio_init(&w->io, eng, tls_receive, w, tls_transmit, w);
@@ -369,13 +369,13 @@ start_tls(struct wire *w, const struct surroundings *s, const struct url *u,
 /* ---- the interface --------------------------------------------------- */
 
 int
-wire_open(const struct surroundings *s, const struct url *u, struct wire **ret,
-	  struct err *e)
+fetch_conn_open(const struct dial_config *s, const struct url *u,
+		struct fetch_conn **ret, struct err *e)
 {
 	const struct proxy *proxy =
 		s->proxies != NULL ? proxies_for(s->proxies, u) : NULL;
 	int fd = connect_any(s, proxy != NULL ? &proxy->url : u, e), r = 0;
-	struct wire *w;
+	struct fetch_conn *w;
 
 	if (fd < 0)
 		return proxy != NULL ? err_wrap(e, fd, "the proxy") : fd;
@@ -390,14 +390,14 @@ wire_open(const struct surroundings *s, const struct url *u, struct wire **ret,
 	if (r == 0 && w->tls)
 		r = start_tls(w, s, u, e);
 	if (r < 0)
-		wire_close(w);
+		fetch_conn_close(w);
 	else
 		*ret = w;
 	return r;
 }
 
 void
-wire_close(struct wire *w)
+fetch_conn_close(struct fetch_conn *w)
 {
 	if (w == NULL)
 		return;
@@ -408,13 +408,13 @@ wire_close(struct wire *w)
 }
 
 const struct proxy *
-wire_proxy(const struct wire *w)
+fetch_conn_proxy(const struct fetch_conn *w)
 {
 	return w->tls ? NULL : w->proxy;
 }
 
 int
-wire_write(struct wire *w, const void *p, size_t len, struct err *e)
+fetch_conn_write(struct fetch_conn *w, const void *p, size_t len, struct err *e)
 {
 	const char *at = p;
 
@@ -435,7 +435,7 @@ wire_write(struct wire *w, const void *p, size_t len, struct err *e)
 }
 
 ssize_t
-wire_read(struct wire *w, void *p, size_t cap, struct err *e)
+fetch_conn_read(struct fetch_conn *w, void *p, size_t cap, struct err *e)
 {
 	ssize_t n;
 
@@ -454,7 +454,7 @@ wire_read(struct wire *w, void *p, size_t cap, struct err *e)
 }
 
 void
-wire_pass(struct wire *w, int fd)
+fetch_conn_pass(struct fetch_conn *w, int fd)
 {
 	struct err ignored; /* it says only how the other side left */
 

@@ -14,10 +14,10 @@
 #include "net/socket/resolve.h"
 
 /* Shared by all connections of a pull. */
-struct surroundings {
+struct dial_config {
 	struct authorities authorities;
 	/* Shown to servers that ask for a certificate; NULL: none. */
-	const struct identity *identity;
+	const struct client_cert *identity;
 	/* Accept certificates of the authorities for any host name: those of a
 	 * cluster's nodes have none. */
 	bool any_name;
@@ -31,7 +31,7 @@ struct surroundings {
 	const char *advice;
 };
 
-struct wire;
+struct fetch_conn;
 
 /*
  * Fails with
@@ -41,23 +41,25 @@ struct wire;
  * - -EPROTO if it does not speak TLS 1.2, or a proxy refuses;
  * - another code if it cannot be reached.
  */
-int wire_open(const struct surroundings *s, const struct url *u,
-	      struct wire **ret, struct err *e);
-void wire_close(struct wire *w); /* w may be NULL */
+int fetch_conn_open(const struct dial_config *s, const struct url *u,
+		    struct fetch_conn **ret, struct err *e);
+void fetch_conn_close(struct fetch_conn *w); /* w may be NULL */
 /* Returns the proxy that reads the requests, which need the whole URL then; or
  * NULL. Behind TLS, a proxy only passes bytes on. */
-const struct proxy *wire_proxy(const struct wire *w);
+const struct proxy *fetch_conn_proxy(const struct fetch_conn *w);
 
 /* Return -errno and a message if the connection breaks or the host is silent
- * for too long. wire_read() returns 0 at the end. */
-int wire_write(struct wire *w, const void *p, size_t len, struct err *e);
-ssize_t wire_read(struct wire *w, void *p, size_t cap, struct err *e);
+ * for too long. fetch_conn_read() returns 0 at the end. */
+int fetch_conn_write(struct fetch_conn *w, const void *p, size_t len,
+		     struct err *e);
+ssize_t fetch_conn_read(struct fetch_conn *w, void *p, size_t cap,
+			struct err *e);
 
 /* Passes data between the other side and a socket until both directions have
  * ended, instead of the above. */
-void wire_pass(struct wire *w, int fd);
+void fetch_conn_pass(struct fetch_conn *w, int fd);
 
 /* Waits. Fails with -ECANCELED if the pull was cancelled. */
-int wire_pause(const struct surroundings *s, int ms, struct err *e);
+int fetch_conn_pause(const struct dial_config *s, int ms, struct err *e);
 
 #endif

@@ -11,7 +11,7 @@
 #define READ_MAX 65536
 
 struct fetch {
-	struct wire *wire;
+	struct fetch_conn *wire;
 	struct http_parser *parser;
 	size_t at, len; /* the part of in that is not parsed yet */
 	bool whole;
@@ -31,27 +31,27 @@ put_body_head(const struct fetch_body *b, struct buf *out)
 }
 
 static int
-send_chunk(struct wire *w, const void *p, size_t len, struct err *e)
+send_chunk(struct fetch_conn *w, const void *p, size_t len, struct err *e)
 {
 	char head[24];
 	int n = snprintf(head, sizeof(head), "%zx\r\n", len);
-	int r = wire_write(w, head, (size_t)n, e);
+	int r = fetch_conn_write(w, head, (size_t)n, e);
 
 	if (r == 0 && len > 0)
-		r = wire_write(w, p, len, e);
-	return r < 0 ? r : wire_write(w, "\r\n", 2, e);
+		r = fetch_conn_write(w, p, len, e);
+	return r < 0 ? r : fetch_conn_write(w, "\r\n", 2, e);
 }
 
 /* Returns 1 if the server does not read all of it: it may have answered why. */
 static int
-send_body(struct wire *w, const struct fetch_body *b, struct err *e)
+send_body(struct fetch_conn *w, const struct fetch_body *b, struct err *e)
 {
 	const void *p;
 	size_t len = 1;
 	int r;
 
 	if (b->next == NULL)
-		return wire_write(w, b->p, b->len, e) == -EPIPE;
+		return fetch_conn_write(w, b->p, b->len, e) == -EPIPE;
 	while (len > 0) {
 		r = b->next(b->ctx, &p, &len, e);
 		if (r < 0)
@@ -64,9 +64,9 @@ send_body(struct wire *w, const struct fetch_body *b, struct err *e)
 }
 
 static int
-send_ask(struct wire *w, const struct fetch_ask *ask, struct err *e)
+send_ask(struct fetch_conn *w, const struct fetch_ask *ask, struct err *e)
 {
-	const struct proxy *proxy = wire_proxy(w);
+	const struct proxy *proxy = fetch_conn_proxy(w);
 	struct buf out = { 0 };
 	int r;
 
@@ -91,7 +91,7 @@ send_ask(struct wire *w, const struct fetch_ask *ask, struct err *e)
 	if (ask->method != NULL && !str_eq(ask->method, "HEAD"))
 		put_body_head(ask->body, &out);
 	buf_puts(&out, "\r\n");
-	r = wire_write(w, out.p, out.len, e);
+	r = fetch_conn_write(w, out.p, out.len, e);
 	mem_wipe(out.p, out.len);
 	buf_fini(&out);
 	return r;
@@ -116,7 +116,7 @@ next_event(struct fetch *f, struct http_parsed *ret, struct err *e)
 			return bad(ret, e);
 		if (ret->event != HTTP_MORE)
 			return 0;
-		n = wire_read(f->wire, f->in, sizeof(f->in), e);
+		n = fetch_conn_read(f->wire, f->in, sizeof(f->in), e);
 		if (n < 0)
 			return (int)n;
 		f->at = 0;
@@ -131,12 +131,12 @@ next_event(struct fetch *f, struct http_parsed *ret, struct err *e)
 }
 
 int
-fetch_open(const struct surroundings *s, const struct fetch_ask *ask,
+fetch_open(const struct dial_config *s, const struct fetch_ask *ask,
 	   struct fetch **ret, struct err *e)
 {
 	struct fetch *f = mem_new(sizeof(*f));
 	struct http_parsed got = { 0 };
-	int r = wire_open(s, ask->url, &f->wire, e);
+	int r = fetch_conn_open(s, ask->url, &f->wire, e);
 
 	if (r == 0) {
 		f->parser = http_parser_new(HTTP_READS_ANSWERS);
@@ -162,7 +162,7 @@ fetch_close(struct fetch *f)
 {
 	if (f == NULL)
 		return;
-	wire_close(f->wire);
+	fetch_conn_close(f->wire);
 	http_parser_free(f->parser);
 	mem_free(f);
 }

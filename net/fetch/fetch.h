@@ -29,8 +29,8 @@ struct fetch_ask {
 };
 
 /* Sends the request and reads the header of the answer. Fails like
- * wire_open(), and with -EBADMSG if the answer is not HTTP. */
-int fetch_open(const struct surroundings *s, const struct fetch_ask *ask,
+ * fetch_conn_open(), and with -EBADMSG if the answer is not HTTP. */
+int fetch_open(const struct dial_config *s, const struct fetch_ask *ask,
 	       struct fetch **ret, struct err *e);
 void fetch_close(struct fetch *f); /* f may be NULL */
 const struct http_head *fetch_head(const struct fetch *f);

@@ -47,7 +47,7 @@ has_block(const struct strings *list)
 }
 
 bool
-insecure_has(const struct surroundings *s, const struct url *u)
+insecure_has(const struct dial_config *s, const struct url *u)
 {
 	struct resolved found = { .count = 1 };
 	struct err ignored;

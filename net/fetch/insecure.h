@@ -15,7 +15,7 @@ bool insecure_lists(const struct strings *list, const struct url *u,
 		    const struct ip *ips, size_t ip_count);
 /* The same for s->insecure, and true for this host; false if s->insecure is
  * NULL. Resolves the name if the list has CIDR blocks. */
-bool insecure_has(const struct surroundings *s, const struct url *u);
+bool insecure_has(const struct dial_config *s, const struct url *u);
 /* Fails with -EINVAL if an element of the list is no host or CIDR block. */
 int insecure_check(const struct strings *list, struct err *e);
 

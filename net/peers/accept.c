@@ -60,7 +60,7 @@ accept_one(struct peers *p, int fd, const struct sockaddr_storage *sa)
 	l = link_new(p, LINK_INBOUND | ++p->inbound_last, who);
 	l->ip = ip;
 	link_move(l, STATE_SHAKES);
-	shake_start(l, fd, NULL);
+	handshake_start(l, fd, NULL);
 }
 
 static void
@@ -169,7 +169,7 @@ holder_of(struct listener *ls, uint16_t port)
 		return ls->holder;
 	ls->held_port = port;
 	ls->held_tries = 0;
-	if (!holder_find(false, port, ls->holder))
+	if (!port_owner_find(false, port, ls->holder))
 		snprintf(ls->holder, sizeof(ls->holder), "another process");
 	return ls->holder;
 }

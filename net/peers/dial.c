@@ -51,7 +51,7 @@ shake(struct link *l)
 	l->ip = l->dial->ips[l->dial->at];
 	l->fd = -1;
 	link_move(l, STATE_SHAKES);
-	shake_start(l, fd, l->dial->pin);
+	handshake_start(l, fd, l->dial->pin);
 	dial_free(l->dial);
 	l->dial = NULL;
 }

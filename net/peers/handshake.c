@@ -37,7 +37,7 @@ start_server(struct shake *s, br_ssl_server_context *sc)
 }
 
 br_ssl_engine_context *
-shake_engine_new(struct shake *s)
+handshake_engine_new(struct shake *s)
 {
 	size_t len = context_size(s->client);
 	size_t out = s->client ? RECORD_OUT_LEN : RECORD_OUT_INBOUND_LEN;
@@ -62,7 +62,7 @@ shake_engine_new(struct shake *s)
 }
 
 void
-shake_engine_settle(struct shake *s)
+handshake_engine_settle(struct shake *s)
 {
 	br_ssl_engine_set_x509(s->engine, NULL);
 	if (s->client) {

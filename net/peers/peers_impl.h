@@ -132,7 +132,7 @@ struct dial {
 	bool all_refused;
 };
 
-/* A TLS handshake; belongs to a thread from shake_start() until it is
+/* A TLS handshake; belongs to a thread from handshake_start() until it is
  * finished. */
 struct shake {
 	struct work work;
@@ -186,7 +186,7 @@ struct listener {
 	/* The program that held the port at the last failed attempt. */
 	uint16_t held_port; /* 0: the port was free */
 	unsigned held_tries;
-	char holder[HOLDER_TEXT_MAX];
+	char holder[PORT_OWNER_TEXT_MAX];
 };
 
 #define BUCKETS 1024 /* must be a power of two */
@@ -251,7 +251,7 @@ void listener_close(struct peers *p);
 /* pool.c */
 void pool_init(struct peers *p);
 void pool_close(struct peers *p);
-void shake_start(struct link *l, int fd, const char *pin);
+void handshake_start(struct link *l, int fd, const char *pin);
 
 /* names.c */
 int resolver_open(struct peers *p, struct err *e);
@@ -261,10 +261,10 @@ struct resolve *resolve_start(struct link *l, const char *host);
 
 /* handshake.c */
 /* Allocates the engine's context and its buffers as one block. */
-br_ssl_engine_context *shake_engine_new(struct shake *s);
+br_ssl_engine_context *handshake_engine_new(struct shake *s);
 /* Drops the engine's references to data that lives only during the
  * handshake. */
-void shake_engine_settle(struct shake *s);
+void handshake_engine_settle(struct shake *s);
 void engine_free(br_ssl_engine_context *e); /* wipes the keys; e may be NULL */
 
 /* engine.c */

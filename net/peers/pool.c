@@ -62,7 +62,7 @@ give_back(struct shake *s, int code)
 	list_remove(&s->work.node);
 	s->code = code;
 	if (code == 0)
-		shake_engine_settle(s);
+		handshake_engine_settle(s);
 	peers_finished(&s->work);
 }
 
@@ -252,7 +252,7 @@ begin(struct shake *s)
 
 	list_append(&t->shakes, &s->work.node);
 	s->chain = chain_new(&config);
-	s->engine = shake_engine_new(s);
+	s->engine = handshake_engine_new(s);
 	ev_init(&s->io, on_io);
 	ev_timer_init(&s->timer, on_timer, SHAKE_S, 0.);
 	ev_set_priority(&s->timer, EV_MINPRI); /* as in link_new() */
@@ -333,7 +333,7 @@ start_thread(struct pool_thread *t)
 }
 
 void
-shake_start(struct link *l, int fd, const char *pin)
+handshake_start(struct link *l, int fd, const char *pin)
 {
 	struct peers *p = l->peers;
 	struct pool_thread *t = &p->pool[p->pool_next++ % POOL_THREADS];

@@ -55,7 +55,8 @@ open_one(struct registry *r, const char *text, struct err *e)
 		return code;
 	url_put_host(&m->origin, &host);
 	m->host = arena_strdup(&m->a, buf_cstr(&host));
-	code = certs_open(m->host, &m->around.authorities, &m->identity, e);
+	code = cert_files_open(m->host, &m->around.authorities, &m->identity,
+			       e);
 	if (m->identity.count > 0)
 		m->around.identity = &m->identity;
 	return code;
@@ -78,7 +79,7 @@ mirrors_close(struct registry *r)
 {
 	for (struct registry *m = r->mirror; m != NULL; m = m->mirror) {
 		authorities_close(&m->around.authorities);
-		identity_close(&m->identity);
+		client_cert_close(&m->identity);
 		arena_wipe(&m->a);
 	}
 	r->mirror = NULL;

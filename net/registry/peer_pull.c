@@ -61,11 +61,11 @@ try_nodes(struct pull *p, const struct share_sources *from, struct parts *ret,
 		const char *addr = from->addrs.v[i];
 
 		*ret = (struct parts){ 0 };
-		code = parts_read(near_node(p->r->near, addr), ret, e);
+		code = parts_read(peer_source_node(p->r->near, addr), ret, e);
 		if (is_final(code))
 			return code;
 		if (code < 0)
-			near_failed(p->r->near, addr);
+			peer_source_failed(p->r->near, addr);
 	}
 	if (code == 0)
 		give_all_layers(p, from, ret->m.layers.count);
@@ -94,8 +94,8 @@ wait_for_others(struct pull *p, struct waiting *w,
 	if (!w->said)
 		output_say(&p->out, str_or(ref->digest, ref->tag), SHARE_WAITS);
 	w->said = true;
-	return wire_pause(&p->r->around,
-			  (int)min_u64((uint64_t)ms, WAIT_MAX_MS), e);
+	return fetch_conn_pause(&p->r->around,
+				(int)min_u64((uint64_t)ms, WAIT_MAX_MS), e);
 }
 
 int
@@ -110,8 +110,8 @@ near_parts(struct pull *p, enum share_about about, struct parts *ret,
 	for (int failures = 0; r->near != NULL && failures < FAILURES_MAX;) {
 		struct share_answer answer;
 
-		code = near_ask(r->near, p->out.lines_fd, about, &text, &answer,
-				e);
+		code = peer_source_ask(r->near, p->out.lines_fd, about, &text,
+				       &answer, e);
 		if (code < 0)
 			return code;
 		if (answer.keys.count == 1 &&
@@ -176,7 +176,7 @@ take_piece(struct pull *p, struct stream *s, const char *piece, size_t len,
 static int
 read_from(struct pull *p, struct stream *s, const char *addr, struct err *e)
 {
-	struct registry *node = near_node(p->r->near, addr);
+	struct registry *node = peer_source_node(p->r->near, addr);
 	struct session_ask ask = {
 		.what = "layer",
 		.path = arena_printf(&p->r->a, "blobs/%s", s->diff_id),
@@ -232,8 +232,8 @@ find_more(struct pull *p, const char *diff_id, struct strings *ret,
 	int code;
 
 	strings_add(&text, &p->r->a, diff_id);
-	code = near_ask(p->r->near, p->out.lines_fd, SHARE_HOLDERS, &text,
-			&answer, e);
+	code = peer_source_ask(p->r->near, p->out.lines_fd, SHARE_HOLDERS,
+			       &text, &answer, e);
 	*ret = answer.keys.count == 1 ? answer.keys.v[0].addrs
 				      : (struct strings){ 0 };
 	return code;
@@ -250,7 +250,7 @@ read_stream(struct pull *p, struct stream *s, struct strings from,
 
 			if (code == 0 || is_final(code))
 				return code;
-			near_failed(p->r->near, from.v[i]);
+			peer_source_failed(p->r->near, from.v[i]);
 		}
 		if (find_more(p, s->diff_id, &from, e) < 0)
 			return -ECANCELED;
@@ -289,7 +289,7 @@ near_layer(struct pull *p, const struct parts *it, uint32_t i, struct err *e)
 		/* Of several nodes, all but the last are known as failed, and
 		 * that one may be right: it is tried alone. */
 		if (s.gave.count == 1)
-			near_failed(p->r->near, s.gave.v[0]);
+			peer_source_failed(p->r->near, s.gave.v[0]);
 		if (find_more(p, s.diff_id, &from, e) < 0)
 			return -ECANCELED;
 	}
@@ -304,6 +304,6 @@ near_find_layers(struct pull *p, const struct parts *it, struct err *e)
 {
 	if (p->r->near == NULL)
 		return 0;
-	return near_ask(p->r->near, p->out.lines_fd, SHARE_HOLDERS,
-			&it->image.rootfs.diff_ids, &p->givers, e);
+	return peer_source_ask(p->r->near, p->out.lines_fd, SHARE_HOLDERS,
+			       &it->image.rootfs.diff_ids, &p->givers, e);
 }

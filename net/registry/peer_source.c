@@ -19,10 +19,10 @@ struct near_registry {
 	struct registry r;
 };
 
-struct near {
+struct peer_source {
 	struct registry *r;
-	struct surroundings around;
-	struct identity identity;
+	struct dial_config around;
+	struct client_cert identity;
 	const char *authorization; /* in r->a */
 	struct near_registry *nodes;
 	struct strings failed; /* in r->a */
@@ -31,7 +31,7 @@ struct near {
 /* ---- questions ------------------------------------------------------- */
 
 static void
-put_question(const struct near *n, enum share_about about,
+put_question(const struct peer_source *n, enum share_about about,
 	     const struct strings *texts, struct buf *out)
 {
 	uint64_t keys[SHARE_KEYS_MAX];
@@ -74,7 +74,7 @@ read_line(int fd, struct buf *ret, struct err *e)
 /* Sends a question and reads its answer. Several threads may ask, and the
  * daemon answers in turn. */
 static int
-converse(struct near *n, int lines_fd, struct buf *line, struct err *e)
+converse(struct peer_source *n, int lines_fd, struct buf *line, struct err *e)
 {
 	static pthread_mutex_t asking = PTHREAD_MUTEX_INITIALIZER;
 	int code = 1;
@@ -89,8 +89,9 @@ converse(struct near *n, int lines_fd, struct buf *line, struct err *e)
 }
 
 int
-near_ask(struct near *n, int lines_fd, enum share_about about,
-	 const struct strings *texts, struct share_answer *ret, struct err *e)
+peer_source_ask(struct peer_source *n, int lines_fd, enum share_about about,
+		const struct strings *texts, struct share_answer *ret,
+		struct err *e)
 {
 	owned(buf_fini) struct buf line = { 0 };
 	struct err ignored;
@@ -112,7 +113,7 @@ near_ask(struct near *n, int lines_fd, enum share_about about,
 /* ---- nodes ----------------------------------------------------------- */
 
 struct registry *
-near_node(struct near *n, const char *addr)
+peer_source_node(struct peer_source *n, const char *addr)
 {
 	struct near_registry *x;
 	struct registry *r;
@@ -141,7 +142,7 @@ near_node(struct near *n, const char *addr)
 }
 
 void
-near_failed(struct near *n, const char *addr)
+peer_source_failed(struct peer_source *n, const char *addr)
 {
 	strings_add(&n->failed, &n->r->a, addr);
 }
@@ -149,10 +150,10 @@ near_failed(struct near *n, const char *addr)
 /* ---- start and end --------------------------------------------------- */
 
 int
-near_open(const struct share_identity *id, struct registry *r,
-	  struct near **ret, struct err *e)
+peer_source_open(const struct share_identity *id, struct registry *r,
+		 struct peer_source **ret, struct err *e)
 {
-	struct near *n = mem_new(sizeof(*n));
+	struct peer_source *n = mem_new(sizeof(*n));
 	struct buf key = { 0 };
 	int code;
 
@@ -161,11 +162,11 @@ near_open(const struct share_identity *id, struct registry *r,
 	n->around.any_name = true;
 	n->around.connect_ms = CONNECT_MS;
 	if (id->tokens.count > 0)
-		n->authorization =
-			arena_printf(&r->a, SERVE_TOKEN "%s", id->tokens.v[0]);
+		n->authorization = arena_printf(&r->a, PEER_SERVER_TOKEN "%s",
+						id->tokens.v[0]);
 	pem_put("EC PRIVATE KEY", id->key.p, id->key.len, &key);
-	code = identity_read(str_or(id->chain, ""), buf_cstr(&key),
-			     &n->identity, e);
+	code = client_cert_read(str_or(id->chain, ""), buf_cstr(&key),
+				&n->identity, e);
 	mem_wipe(key.p, key.len);
 	buf_fini(&key);
 	if (code == 0)
@@ -173,16 +174,16 @@ near_open(const struct share_identity *id, struct registry *r,
 				       str_or(id->roots, ""), e);
 	n->around.identity = &n->identity;
 	if (code < 0)
-		near_close(n);
+		peer_source_close(n);
 	else
 		*ret = n;
 	return code;
 }
 
-struct near *
-near_fork(const struct near *n, struct registry *r)
+struct peer_source *
+peer_source_fork(const struct peer_source *n, struct registry *r)
 {
-	struct near *own = mem_new(sizeof(*own));
+	struct peer_source *own = mem_new(sizeof(*own));
 
 	own->r = r;
 	own->around = n->around;
@@ -192,13 +193,13 @@ near_fork(const struct near *n, struct registry *r)
 }
 
 void
-near_close(struct near *n)
+peer_source_close(struct peer_source *n)
 {
 	if (n == NULL)
 		return;
 	for (struct near_registry *x = n->nodes; x != NULL; x = x->next)
 		arena_fini(&x->r.a);
 	authorities_close(&n->around.authorities);
-	identity_close(&n->identity);
+	client_cert_close(&n->identity);
 	mem_free(n);
 }

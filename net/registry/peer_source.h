@@ -9,15 +9,16 @@
 #include "core/protocol/sharing.h"
 #include "net/registry/registry_impl.h"
 
-struct near;
+struct peer_source;
 
 /* r is the registry that the image's name means, and is borrowed. */
-int near_open(const struct share_identity *id, struct registry *r,
-	      struct near **ret, struct err *e);
-void near_close(struct near *n); /* n may be NULL */
+int peer_source_open(const struct share_identity *id, struct registry *r,
+		     struct peer_source **ret, struct err *e);
+void peer_source_close(struct peer_source *n); /* n may be NULL */
 /* Returns one for another thread, whose registry is r. It lives as long as the
  * process, and so must n. */
-struct near *near_fork(const struct near *n, struct registry *r);
+struct peer_source *peer_source_fork(const struct peer_source *n,
+				     struct registry *r);
 
 /*
  * Asks the leader, by a line on lines_fd, and waits for its answer. texts are
@@ -25,13 +26,13 @@ struct near *near_fork(const struct near *n, struct registry *r);
  * first SHARE_KEYS_MAX. Nodes that failed are left out. Without an answer, no
  * node has anything. Fails only with -ECANCELED.
  */
-int near_ask(struct near *n, int lines_fd, enum share_about about,
-	     const struct strings *texts, struct share_answer *ret,
-	     struct err *e);
+int peer_source_ask(struct peer_source *n, int lines_fd, enum share_about about,
+		    const struct strings *texts, struct share_answer *ret,
+		    struct err *e);
 
 /* Returns the node as a registry, for session_get(). Lives as long as n. */
-struct registry *near_node(struct near *n, const char *addr);
+struct registry *peer_source_node(struct peer_source *n, const char *addr);
 /* The node could not be used, or sent wrong data. */
-void near_failed(struct near *n, const char *addr);
+void peer_source_failed(struct peer_source *n, const char *addr);
 
 #endif

@@ -284,13 +284,15 @@ read_order(struct registry *r, const char *text, struct pull_order *ret,
 	r->image = image_ref_familiar(&r->ref, &r->a, true);
 	r->for_task = ret->for_task;
 	read_auth(r, ret->auth);
-	return ret->node != NULL ? near_open(ret->node, r, &r->near, e) : 0;
+	return ret->node != NULL ? peer_source_open(ret->node, r, &r->near, e)
+				 : 0;
 }
 
 static int
 read_certs(struct registry *r, struct err *e)
 {
-	int code = certs_open(r->host, &r->around.authorities, &r->identity, e);
+	int code = cert_files_open(r->host, &r->around.authorities,
+				   &r->identity, e);
 
 	if (r->identity.count > 0)
 		r->around.identity = &r->identity;
@@ -300,10 +302,10 @@ read_certs(struct registry *r, struct err *e)
 static void
 registry_free(struct registry *r)
 {
-	near_close(r->near);
+	peer_source_close(r->near);
 	mirrors_close(r);
 	authorities_close(&r->around.authorities);
-	identity_close(&r->identity);
+	client_cert_close(&r->identity);
 	resolve_close(&r->around.files);
 	arena_wipe(&r->a);
 	mem_free(r);
@@ -388,7 +390,7 @@ registry_open(const char *order, int stop_fd, struct registry **ret,
 
 int
 registry_pull(struct registry *r, const struct strings *have,
-	      const int archive_fds[REGISTRY_LANES], int lines_fd,
+	      const int archive_fds[REGISTRY_PIPES], int lines_fd,
 	      struct err *e)
 {
 	struct pull p = {

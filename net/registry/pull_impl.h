@@ -9,7 +9,7 @@
 struct pull {
 	struct registry *r; /* that of the image's name */
 	const struct strings *have;
-	const int *archive_fds; /* REGISTRY_LANES */
+	const int *archive_fds; /* REGISTRY_PIPES */
 	struct output out;	/* the first of them */
 	bool started;		/* session_start() was called for r */
 	/* The nodes that can give each layer, or nothing. */

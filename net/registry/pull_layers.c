@@ -234,7 +234,7 @@ start_lane(struct queue *q, const struct pull *p, int i, struct err *e)
 	arena_init(&lane->r.a);
 	mirrors_fork(p->r, &lane->r);
 	if (p->r->near != NULL)
-		lane->r.near = near_fork(p->r->near, &lane->r);
+		lane->r.near = peer_source_fork(p->r->near, &lane->r);
 	lane->p = *p;
 	lane->p.r = &lane->r;
 	lane->p.out.archive_fd = p->archive_fds[i];
@@ -253,7 +253,7 @@ run_lanes(struct queue *q, struct pull *p, struct err *e)
 	int r = 0;
 
 	(void)pthread_mutex_lock(&q->lock);
-	for (int i = 0; r == 0 && i < REGISTRY_LANES; i++) {
+	for (int i = 0; r == 0 && i < REGISTRY_PIPES; i++) {
 		r = start_lane(q, p, i, e);
 		if (r == 0)
 			q->running++;

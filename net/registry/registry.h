@@ -29,7 +29,7 @@ struct registry_ways registry_ways_of(const struct registry_hosts *hosts,
 int registry_open(const char *order, int stop_fd, struct registry **ret,
 		  struct err *e);
 
-#define REGISTRY_LANES 3 /* layers that are pulled at once */
+#define REGISTRY_PIPES 3 /* layers that are pulled at once */
 
 /*
  * Writes the image to archive_fds: to the first a tar of an OCI layout, whose
@@ -42,7 +42,7 @@ int registry_open(const char *order, int stop_fd, struct registry **ret,
  * must end, because threads may still run.
  */
 int registry_pull(struct registry *r, const struct strings *have,
-		  const int archive_fds[REGISTRY_LANES], int lines_fd,
+		  const int archive_fds[REGISTRY_PIPES], int lines_fd,
 		  struct err *e);
 
 /* Appends the answer to GET /distribution/NAME/json: the digest that the

@@ -12,8 +12,8 @@
 #define MANIFEST_MAX (UINT32_C(4) << 20)
 
 struct registry {
-	struct surroundings around;
-	struct identity identity;
+	struct dial_config around;
+	struct client_cert identity;
 	struct proxies proxies;
 	struct strings insecure;
 	struct arena a; /* wiped: has credentials */
@@ -30,10 +30,11 @@ struct registry {
 	bool is_login; /* no image is wanted, and ref is not set */
 	/* Asked first, see mirror.h; NULL: none, or none that works. */
 	struct registry *mirror;
-	bool is_mirror;	   /* and gets no credentials */
-	struct near *near; /* other nodes; NULL: this host is in no cluster */
-	bool for_task;	   /* any node's image with this name will do */
-	bool is_node;	   /* this is no registry, but another node */
+	bool is_mirror; /* and gets no credentials */
+	struct peer_source
+		*near; /* other nodes; NULL: this host is in no cluster */
+	bool for_task; /* any node's image with this name will do */
+	bool is_node;  /* this is no registry, but another node */
 };
 
 /* session.c */

@@ -45,7 +45,7 @@ session_may_retry(int code)
 int
 session_pause(struct registry *r, int n, struct err *e)
 {
-	return wire_pause(&r->around, PAUSE_MS << n, e);
+	return fetch_conn_pause(&r->around, PAUSE_MS << n, e);
 }
 
 /* ---- limits ----------------------------------------------------------- */
@@ -89,7 +89,8 @@ wait_for_it(struct registry *r, const struct http_head *h, int *waits)
 	       !r->is_node && *waits < WAITS_MAX &&
 	       answer_wait(h->retry_after, wall_ns(), &ns) &&
 	       ns <= WAIT_MAX_MS * NS_PER_MS && ++*waits > 0 &&
-	       wire_pause(&r->around, (int)(ns / NS_PER_MS) + 1, &ignored) == 0;
+	       fetch_conn_pause(&r->around, (int)(ns / NS_PER_MS) + 1,
+				&ignored) == 0;
 }
 
 /* ---- where the API is ------------------------------------------------ */
@@ -424,7 +425,7 @@ turn(struct registry *r, const struct session_ask *ask, struct url *url,
 		.body = ask->body,
 		.from = ask->from,
 	};
-	struct surroundings around = r->around;
+	struct dial_config around = r->around;
 	const struct http_head *h;
 	struct fetch *f;
 	int code;

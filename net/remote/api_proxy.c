@@ -80,7 +80,7 @@ connect_to(struct reached *s, const char *addr, struct err *e)
 }
 
 static int
-shake(struct reached *s, const struct reach_order *o, struct err *e)
+shake(struct reached *s, const struct api_proxy_order *o, struct err *e)
 {
 	struct tls_roots *roots = tls_identity_roots(s->identity);
 	br_ssl_engine_context *eng = &s->tls.eng;
@@ -109,7 +109,7 @@ shake(struct reached *s, const struct reach_order *o, struct err *e)
 			       "it did not complete the TLS handshake: is it "
 			       "overloaded, or at its limit? Of commands and "
 			       "forwarded connections, it takes %d at once",
-			       SERVE_CONNECTIONS_MAX);
+			       PEER_SERVER_CONNECTIONS_MAX);
 	if (r == 0 && !str_eq(peer.node_id, o->node_id))
 		r = err_set(e, -EACCES, "%s is another node", o->addr);
 	return r;
@@ -139,14 +139,14 @@ read_answer(struct reached *s, struct err *e)
 }
 
 static int
-ask(struct reached *s, const struct reach_order *o, struct err *e)
+ask(struct reached *s, const struct api_proxy_order *o, struct err *e)
 {
 	char text[512];
 	int len = snprintf(
 		text, sizeof(text),
-		"POST " SERVE_API " HTTP/1.1\r\n"
+		"POST " PEER_SERVER_API " HTTP/1.1\r\n"
 		"Host: swarm\r\n"
-		"Authorization: " SERVE_TOKEN "%.200s\r\n"
+		"Authorization: " PEER_SERVER_TOKEN "%.200s\r\n"
 		"Content-Length: 0\r\n\r\n",
 		o->identity.tokens.count > 0 ? o->identity.tokens.v[0] : "");
 
@@ -157,7 +157,7 @@ ask(struct reached *s, const struct reach_order *o, struct err *e)
 }
 
 static int
-open_api(struct reached *s, const struct reach_order *o, struct err *e)
+open_api(struct reached *s, const struct api_proxy_order *o, struct err *e)
 {
 	const struct share_identity *id = &o->identity;
 	int r = tls_identity_read(str_or(id->chain, ""), str_or(id->roots, ""),
@@ -171,7 +171,7 @@ open_api(struct reached *s, const struct reach_order *o, struct err *e)
 }
 
 int
-reach(const struct reach_order *o, int client_fd, struct err *e)
+api_proxy(const struct api_proxy_order *o, int client_fd, struct err *e)
 {
 	struct reached *s = mem_new(sizeof(*s));
 	struct err ignored;

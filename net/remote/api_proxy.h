@@ -12,6 +12,6 @@
 /* Sends the order's request, and passes data on until both sides have ended.
  * Returns -errno if the node cannot be reached; later failures only end the
  * connection. */
-int reach(const struct reach_order *o, int client_fd, struct err *e);
+int api_proxy(const struct api_proxy_order *o, int client_fd, struct err *e);
 
 #endif

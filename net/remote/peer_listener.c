@@ -20,8 +20,8 @@
 #define AGAIN_S 10. /* until the port is tried again */
 #define PAUSE_S 1.  /* between two processes */
 
-struct image_server {
-	struct image_server_config c;
+struct peer_listener {
+	struct peer_listener_config c;
 	uint16_t port;	/* 0: does not listen */
 	int fd;		/* -1: not listening */
 	unsigned tries; /* failed ones, to get the port */
@@ -36,7 +36,7 @@ struct image_server {
 /* ---- the process ----------------------------------------------------- */
 
 static void
-watch(struct image_server *s)
+watch(struct peer_listener *s)
 {
 	if (s->fd >= 0 && s->pid_fd < 0 && s->identity != NULL)
 		ev_io_start(s->c.loop, &s->accept);
@@ -46,7 +46,7 @@ watch(struct image_server *s)
 
 /* It ends soon, because its stdin is hung up. */
 static void
-let_go(struct image_server *s)
+let_go(struct peer_listener *s)
 {
 	ev_io_stop(s->c.loop, &s->clients);
 	if (s->in_fd >= 0)
@@ -57,7 +57,7 @@ let_go(struct image_server *s)
 static void
 on_exit_of_child(struct ev_loop *loop, ev_io *w, int revents)
 {
-	struct image_server *s = container_of(w, struct image_server, exit);
+	struct peer_listener *s = container_of(w, struct peer_listener, exit);
 	siginfo_t info;
 
 	(void)revents;
@@ -75,7 +75,8 @@ on_exit_of_child(struct ev_loop *loop, ev_io *w, int revents)
 static void
 on_client(struct ev_loop *loop, ev_io *w, int revents)
 {
-	struct image_server *s = container_of(w, struct image_server, clients);
+	struct peer_listener *s =
+		container_of(w, struct peer_listener, clients);
 	int fd = -1, r = socket_receive_fd(w->fd, &fd);
 
 	(void)revents;
@@ -87,7 +88,7 @@ on_client(struct ev_loop *loop, ev_io *w, int revents)
 
 /* The socket has room for the identity. */
 static void
-start(struct image_server *s)
+start(struct peer_listener *s)
 {
 	int in[2], pid;
 
@@ -114,7 +115,7 @@ start(struct image_server *s)
 static void
 on_caller(struct ev_loop *loop, ev_io *w, int revents)
 {
-	struct image_server *s = container_of(w, struct image_server, accept);
+	struct peer_listener *s = container_of(w, struct peer_listener, accept);
 
 	(void)revents;
 	start(s);
@@ -128,7 +129,7 @@ on_caller(struct ev_loop *loop, ev_io *w, int revents)
 /* ---- the port -------------------------------------------------------- */
 
 static void
-forget_trouble(struct image_server *s)
+forget_trouble(struct peer_listener *s)
 {
 	if (s->tries >= 2)
 		s->c.trouble(s->c.ctx, NULL);
@@ -136,7 +137,7 @@ forget_trouble(struct image_server *s)
 }
 
 static void
-try_port(struct image_server *s)
+try_port(struct peer_listener *s)
 {
 	struct ip any;
 
@@ -158,7 +159,7 @@ try_port(struct image_server *s)
 static void
 on_again(struct ev_loop *loop, ev_timer *t, int revents)
 {
-	struct image_server *s = container_of(t, struct image_server, again);
+	struct peer_listener *s = container_of(t, struct peer_listener, again);
 
 	(void)loop, (void)revents;
 	if (s->port != 0 && s->fd < 0)
@@ -167,7 +168,7 @@ on_again(struct ev_loop *loop, ev_timer *t, int revents)
 }
 
 static void
-stop(struct image_server *s)
+stop(struct peer_listener *s)
 {
 	ev_io_stop(s->c.loop, &s->accept);
 	ev_timer_stop(s->c.loop, &s->again);
@@ -181,7 +182,7 @@ stop(struct image_server *s)
 /* ---- the interface --------------------------------------------------- */
 
 void
-image_server_listen(struct image_server *s, uint16_t port)
+peer_listener_listen(struct peer_listener *s, uint16_t port)
 {
 	if (port == s->port)
 		return;
@@ -193,7 +194,7 @@ image_server_listen(struct image_server *s, uint16_t port)
 }
 
 static void
-forget(struct image_server *s)
+forget(struct peer_listener *s)
 {
 	if (s->identity != NULL)
 		mem_wipe(s->identity, strlen(s->identity));
@@ -202,7 +203,7 @@ forget(struct image_server *s)
 }
 
 void
-image_server_identity(struct image_server *s, const char *json)
+peer_listener_identity(struct peer_listener *s, const char *json)
 {
 	if (str_eq(s->identity, json))
 		return;
@@ -212,10 +213,10 @@ image_server_identity(struct image_server *s, const char *json)
 	watch(s);
 }
 
-struct image_server *
-image_server_open(const struct image_server_config *c)
+struct peer_listener *
+peer_listener_open(const struct peer_listener_config *c)
 {
-	struct image_server *s = mem_new(sizeof(*s));
+	struct peer_listener *s = mem_new(sizeof(*s));
 
 	s->c = *c;
 	s->fd = s->in_fd = s->pid_fd = -1;
@@ -227,7 +228,7 @@ image_server_open(const struct image_server_config *c)
 }
 
 void
-image_server_close(struct image_server *s)
+peer_listener_close(struct peer_listener *s)
 {
 	if (s == NULL)
 		return;

@@ -9,9 +9,9 @@
 #include "core/base/base.h"
 
 struct ev_loop;
-struct image_server;
+struct peer_listener;
 
-struct image_server_config {
+struct peer_listener_config {
 	struct ev_loop *loop;
 	/*
 	 * Starts the process. Its stdin is a socket. It gives the node's
@@ -27,13 +27,13 @@ struct image_server_config {
 	void *ctx;
 };
 
-struct image_server *image_server_open(const struct image_server_config *c);
-void image_server_close(struct image_server *s); /* s may be NULL */
+struct peer_listener *peer_listener_open(const struct peer_listener_config *c);
+void peer_listener_close(struct peer_listener *s); /* s may be NULL */
 
 /* Listens on this port of all addresses; 0: stops. */
-void image_server_listen(struct image_server *s, uint16_t port);
+void peer_listener_listen(struct peer_listener *s, uint16_t port);
 /* A struct share_identity as JSON; copied. Before the first, nobody is
  * answered. NULL: forgets it. */
-void image_server_identity(struct image_server *s, const char *json);
+void peer_listener_identity(struct peer_listener *s, const char *json);
 
 #endif

@@ -45,8 +45,8 @@ read_range(const char *range)
 }
 
 bool
-serve_read(const char *method, const char *target, const char *range,
-	   struct arena *a, struct serve_request *ret)
+peer_server_read(const char *method, const char *target, const char *range,
+		 struct arena *a, struct peer_server_request *ret)
 {
 	static const char begin[] = "/v2/", manifests[] = "/manifests/",
 			  blobs[] = "/blobs/";
@@ -65,7 +65,7 @@ serve_read(const char *method, const char *target, const char *range,
 	if (end == NULL || end == name || end + strlen(kind) - 1 != last ||
 	    last[1] == '\0')
 		return false;
-	*ret = (struct serve_request){
+	*ret = (struct peer_server_request){
 		.name = arena_strndup(a, name, (size_t)(end - name)),
 		.reference = arena_strdup(a, last + 1),
 		.blob = kind == blobs,
@@ -77,7 +77,7 @@ serve_read(const char *method, const char *target, const char *range,
 /* ---- the connection -------------------------------------------------- */
 
 struct served {
-	struct serve_config *config;
+	struct peer_server_config *config;
 	br_ssl_server_context tls;
 	br_sslio_context io;
 	struct chain *chain;
@@ -138,7 +138,7 @@ close_end(int *fd)
 }
 
 static void
-forget_api(struct serve_config *c)
+forget_api(struct peer_server_config *c)
 {
 	close_end(&c->api_fd);
 	close_end(&c->api_end_fd);
@@ -202,7 +202,7 @@ put_head(struct served *s, const char *status, uint64_t len, struct err *e)
 static int
 put_content(struct served *s, void *it, uint64_t from, struct err *e)
 {
-	const struct serve_source *source = s->config->source;
+	const struct peer_server_source *source = s->config->source;
 	uint64_t size = source->size(it);
 	size_t len = 1;
 	int r;
@@ -237,15 +237,15 @@ is_same(const char *a, const char *b)
 }
 
 static bool
-has_token(const struct serve_config *c, const char *authorization)
+has_token(const struct peer_server_config *c, const char *authorization)
 {
 	bool has = false;
 
-	if (!str_starts(authorization, SERVE_TOKEN))
+	if (!str_starts(authorization, PEER_SERVER_TOKEN))
 		return false;
 	for (uint32_t i = 0; i < c->tokens.count; i++)
 		has |= is_same(c->tokens.v[i],
-			       authorization + strlen(SERVE_TOKEN));
+			       authorization + strlen(PEER_SERVER_TOKEN));
 	return has;
 }
 
@@ -255,7 +255,7 @@ give_api(struct served *s, struct err *e)
 	static const char head[] = "HTTP/1.1 101 Switching Protocols\r\n"
 				   "Upgrade: swarm\r\n"
 				   "Connection: Upgrade\r\n\r\n";
-	struct serve_config *c = s->config;
+	struct peer_server_config *c = s->config;
 	int r = c->api_fd < 0 ? -EACCES
 			      : socket_send_fd(c->daemon_fd, c->api_end_fd);
 
@@ -274,17 +274,17 @@ give_api(struct served *s, struct err *e)
 static int
 answer(struct served *s, const struct http_head *h, struct err *e)
 {
-	const struct serve_source *source = s->config->source;
+	const struct peer_server_source *source = s->config->source;
 	owned(arena_fini) struct arena a = { 0 };
-	struct serve_request request;
+	struct peer_server_request request;
 	void *it;
 	int r = -ENOENT;
 
 	if (!has_token(s->config, h->authorization))
 		return put_head(s, "403 Forbidden", 0, e);
-	if (str_eq(h->method, "POST") && str_eq(h->target, SERVE_API))
+	if (str_eq(h->method, "POST") && str_eq(h->target, PEER_SERVER_API))
 		return give_api(s, e);
-	if (serve_read(h->method, h->target, h->range, &a, &request))
+	if (peer_server_read(h->method, h->target, h->range, &a, &request))
 		r = request.blob ? source->blob(source->ctx, request.reference,
 						&it, e)
 				 : source->manifest(source->ctx, request.name,
@@ -329,7 +329,7 @@ answer_all(struct served *s, struct err *e)
 }
 
 int
-serve(struct serve_config *config, struct err *e)
+peer_server_run(struct peer_server_config *config, struct err *e)
 {
 	struct served *s = mem_new(sizeof(*s));
 	int r;

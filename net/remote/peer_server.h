@@ -20,7 +20,7 @@
 
 /* Where the images come from. All functions return 0 or -errno; -ENOENT if
  * there is no such thing. */
-struct serve_source {
+struct peer_server_source {
 	void *ctx;
 	int (*manifest)(void *ctx, const char *name, const char *reference,
 			void **ret, struct err *e);
@@ -33,35 +33,35 @@ struct serve_source {
 	void (*close)(void *it);
 };
 
-struct serve_config {
+struct peer_server_config {
 	int fd; /* a connection; blocking */
 	struct tls_identity *identity;
 	const char *cluster_id; /* of the nodes that are served */
 	struct strings tokens;	/* as in struct share_identity */
-	const struct serve_source *source;
+	const struct peer_server_source *source;
 	/* For managers: a connection to the daemon, once the other end was sent
 	 * to it; or -1 and -1. Both are closed if the peer is no manager. */
 	int api_fd, api_end_fd;
 	int daemon_fd; /* takes it */
 };
 
-#define SERVE_TOKEN "Bearer " /* begins the header Authorization */
-#define SERVE_API "/v2/api"
+#define PEER_SERVER_TOKEN "Bearer " /* begins the header Authorization */
+#define PEER_SERVER_API "/v2/api"
 /* At once: nodes that get images, to which the leader sends few others, and
  * managers that reach containers here, one for each command or forwarded
  * connection. Further ones are closed. */
-#define SERVE_CONNECTIONS_MAX 256
+#define PEER_SERVER_CONNECTIONS_MAX 256
 
 /* Answers requests until the peer closes the connection, or something fails. */
-int serve(struct serve_config *config, struct err *e);
+int peer_server_run(struct peer_server_config *config, struct err *e);
 
 /* What a request asks for; pure. Returns false if it is none of the above. */
-struct serve_request {
+struct peer_server_request {
 	const char *name, *reference; /* in a */
 	bool blob;
 	uint64_t from; /* first byte wanted */
 };
-bool serve_read(const char *method, const char *target, const char *range,
-		struct arena *a, struct serve_request *ret);
+bool peer_server_read(const char *method, const char *target, const char *range,
+		      struct arena *a, struct peer_server_request *ret);
 
 #endif

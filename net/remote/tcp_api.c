@@ -27,7 +27,7 @@
 struct door {
 	int client;
 	struct authorities authorities;
-	struct identity identity;
+	struct client_cert identity;
 	br_ssl_server_context tls;
 	br_x509_minimal_context x509;
 	struct ip_cert for_clients;
@@ -36,14 +36,14 @@ struct door {
 };
 
 int
-door_check(const struct door_files *f, struct err *e)
+tcp_api_check(const struct tls_files *f, struct err *e)
 {
 	struct authorities t = { 0 };
-	struct identity i = { 0 };
-	int r = certs_files(f->ca, f->cert, f->key, &t, &i, e);
+	struct client_cert i = { 0 };
+	int r = cert_files_load(f->ca, f->cert, f->key, &t, &i, e);
 
 	authorities_close(&t);
-	identity_close(&i);
+	client_cert_close(&i);
 	return r;
 }
 
@@ -77,7 +77,7 @@ set_up(struct door *d)
 		BR_TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384,
 		BR_TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,
 	};
-	const struct identity *i = &d->identity;
+	const struct client_cert *i = &d->identity;
 	br_ssl_engine_context *eng = &d->tls.eng;
 
 	if (i->key_type == BR_KEYTYPE_RSA)
@@ -161,12 +161,12 @@ shake(struct door *d, struct err *e)
 }
 
 int
-door_answer(const struct door_files *f, int client, int api, struct err *e)
+tcp_api_answer(const struct tls_files *f, int client, int api, struct err *e)
 {
 	struct door *d = mem_new(sizeof(*d));
 	struct err end;
-	int r = certs_files(f->ca, f->cert, f->key, &d->authorities,
-			    &d->identity, e);
+	int r = cert_files_load(f->ca, f->cert, f->key, &d->authorities,
+				&d->identity, e);
 
 	d->client = client;
 	socket_options_patient(client);
@@ -178,7 +178,7 @@ door_answer(const struct door_files *f, int client, int api, struct err *e)
 		(void)duplex_plain(&d->tls.eng, client, api, &end);
 	ip_cert_fini(&d->for_clients);
 	authorities_close(&d->authorities);
-	identity_close(&d->identity);
+	client_cert_close(&d->identity);
 	mem_wipe(d, sizeof(*d));
 	mem_free(d);
 	return r;
@@ -190,7 +190,7 @@ static int
 read_host(const char *host, bool tls, struct arena *a, struct url *ret,
 	  struct err *e)
 {
-	const char *rest = host + strlen(DOOR_SCHEME);
+	const char *rest = host + strlen(TCP_API_SCHEME);
 	const char *after = strrchr(rest, ']');
 	bool has_port = strchr(after != NULL ? after : rest, ':') != NULL;
 	const char *text = arena_printf(
@@ -216,7 +216,7 @@ read_host(const char *host, bool tls, struct arena *a, struct url *ret,
 
 /* In a process of its own. Nobody must wait for the end of its output. */
 static _Noreturn void
-pass_on(struct wire *w, int fd)
+pass_on(struct fetch_conn *w, int fd)
 {
 	static const struct sigaction ignore = { .sa_handler = SIG_IGN };
 
@@ -225,12 +225,12 @@ pass_on(struct wire *w, int fd)
 	(void)sigaction(SIGQUIT, &ignore, NULL);
 	for (int i = 0; i <= STDERR_FILENO; i++)
 		(void)close(i);
-	wire_pass(w, fd);
+	fetch_conn_pass(w, fd);
 	_exit(0);
 }
 
 static int
-start(struct wire *w, struct err *e)
+start(struct fetch_conn *w, struct err *e)
 {
 	int ends[2];
 	pid_t pid;
@@ -252,38 +252,38 @@ start(struct wire *w, struct err *e)
 }
 
 static int
-connect_to(const struct url *u, const struct door_files *f, struct err *e)
+connect_to(const struct url *u, const struct tls_files *f, struct err *e)
 {
-	struct surroundings s = {
+	struct dial_config s = {
 		.stop_fd = -1,
 		.advice = "--tlscacert names the authority of the daemon's "
 			  "certificate, --tlscert and --tlskey a certificate "
 			  "for clients that the daemon's --tlscacert accepts",
 	};
-	struct identity identity = { 0 };
-	struct wire *w = NULL;
+	struct client_cert identity = { 0 };
+	struct fetch_conn *w = NULL;
 	int r = 0;
 
 	if (f != NULL) {
-		r = certs_files(f->ca, f->cert, f->key, &s.authorities,
-				&identity, e);
+		r = cert_files_load(f->ca, f->cert, f->key, &s.authorities,
+				    &identity, e);
 		s.identity = &identity;
 	}
 	if (r == 0) {
 		resolve_open(&s.files);
-		r = wire_open(&s, u, &w, e);
+		r = fetch_conn_open(&s, u, &w, e);
 		resolve_close(&s.files);
 	}
 	if (r == 0)
 		r = start(w, e);
-	wire_close(w);
+	fetch_conn_close(w);
 	authorities_close(&s.authorities);
-	identity_close(&identity);
+	client_cert_close(&identity);
 	return r;
 }
 
 int
-door_connect(const char *host, const struct door_files *f, struct err *e)
+tcp_api_connect(const char *host, const struct tls_files *f, struct err *e)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	struct url url;

@@ -9,18 +9,19 @@
 #include "core/base/err.h"
 #include "core/protocol/tcp_api.h"
 
-#define DOOR_SCHEME "tcp://"
+#define TCP_API_SCHEME "tcp://"
 
 /* Reads the files, so that mistakes are found early. */
-int door_check(const struct door_files *f, struct err *e);
+int tcp_api_check(const struct tls_files *f, struct err *e);
 
 /* Lets a client with a good certificate reach the socket api. Returns when one
  * of them has gone away, or fails if the client is refused. */
-int door_answer(const struct door_files *f, int client, int api, struct err *e);
+int tcp_api_answer(const struct tls_files *f, int client, int api,
+		   struct err *e);
 
 /* Connects to "tcp://HOST[:PORT]"; f is NULL for a connection without TLS,
  * which is only allowed on this host. Returns a socket. A process of its own
  * passes the data on until that is closed. */
-int door_connect(const char *host, const struct door_files *f, struct err *e);
+int tcp_api_connect(const char *host, const struct tls_files *f, struct err *e);
 
 #endif

@@ -35,8 +35,8 @@ skip_fields(const char *s, int count)
  *     retrnsmt   uid  timeout inode ...
  */
 bool
-holder_read_line(const char *line, uint16_t port, uint64_t *ret_inode,
-		 bool *ret_listens)
+port_owner_read_line(const char *line, uint16_t port, uint64_t *ret_inode,
+		     bool *ret_listens)
 {
 	const char *local = skip_fields(line, 1);
 	const char *colon = strchr(local, ':');
@@ -72,7 +72,7 @@ find_inode(const char *path, uint16_t port, uint64_t found)
 	for (int i = 0; i < SOCKETS_MAX && !listens; i++) {
 		if (fgets(line, sizeof(line), f) == NULL)
 			break;
-		if (holder_read_line(line, port, &inode, &listens) &&
+		if (port_owner_read_line(line, port, &inode, &listens) &&
 		    (listens || found == 0))
 			found = inode;
 	}
@@ -132,7 +132,7 @@ read_name(const char *pid, char *ret, size_t cap)
 }
 
 static bool
-find_process(uint64_t inode, char ret[HOLDER_TEXT_MAX])
+find_process(uint64_t inode, char ret[PORT_OWNER_TEXT_MAX])
 {
 	char socket[64], name[32];
 	const struct dirent *d;
@@ -154,7 +154,7 @@ find_process(uint64_t inode, char ret[HOLDER_TEXT_MAX])
 		if (!found)
 			continue;
 		read_name(d->d_name, name, sizeof(name));
-		snprintf(ret, HOLDER_TEXT_MAX, "%s (pid %llu)",
+		snprintf(ret, PORT_OWNER_TEXT_MAX, "%s (pid %llu)",
 			 str_or(name, "a process"), (unsigned long long)pid);
 	}
 	closedir(dir);
@@ -162,7 +162,7 @@ find_process(uint64_t inode, char ret[HOLDER_TEXT_MAX])
 }
 
 bool
-holder_find(bool udp, uint16_t port, char ret[HOLDER_TEXT_MAX])
+port_owner_find(bool udp, uint16_t port, char ret[PORT_OWNER_TEXT_MAX])
 {
 	/* thread-self: use the calling thread's network namespace. */
 	const char *v4 =

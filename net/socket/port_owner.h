@@ -4,20 +4,20 @@
 
 #include "core/base/base.h"
 
-#define HOLDER_TEXT_MAX 64
+#define PORT_OWNER_TEXT_MAX 64
 
 /*
  * Returns true and, for example, "nginx (pid 123)" if a process holds this TCP
  * or UDP port in the caller's network namespace. If several do, returns one of
  * them.
  */
-bool holder_find(bool udp, uint16_t port, char ret[HOLDER_TEXT_MAX]);
+bool port_owner_find(bool udp, uint16_t port, char ret[PORT_OWNER_TEXT_MAX]);
 
 /*
  * Parses a line of /proc/net/{tcp,udp}{,6}. Returns false if it does not bind
  * this port. *ret_listens tells whether the socket listens. Pure.
  */
-bool holder_read_line(const char *line, uint16_t port, uint64_t *ret_inode,
-		      bool *ret_listens);
+bool port_owner_read_line(const char *line, uint16_t port, uint64_t *ret_inode,
+			  bool *ret_listens);
 
 #endif

@@ -78,7 +78,7 @@ sibling(const char *path, size_t len, const char *end, struct arena *a)
 }
 
 static int
-read_pair(const char *cert, const char *key, struct identity *ret,
+read_pair(const char *cert, const char *key, struct client_cert *ret,
 	  struct err *e)
 {
 	owned(buf_fini) struct buf chain = { 0 };
@@ -88,7 +88,8 @@ read_pair(const char *cert, const char *key, struct identity *ret,
 	if (r == 0)
 		r = read_file(key, &secret, e);
 	if (r == 0)
-		r = identity_read(buf_cstr(&chain), buf_cstr(&secret), ret, e);
+		r = client_cert_read(buf_cstr(&chain), buf_cstr(&secret), ret,
+				     e);
 	if (secret.p != NULL)
 		mem_wipe(secret.p, secret.cap);
 	buf_fini(&secret);
@@ -96,8 +97,8 @@ read_pair(const char *cert, const char *key, struct identity *ret,
 }
 
 int
-certs_files(const char *ca, const char *cert, const char *key,
-	    struct authorities *t, struct identity *ret, struct err *e)
+cert_files_load(const char *ca, const char *cert, const char *key,
+		struct authorities *t, struct client_cert *ret, struct err *e)
 {
 	int r = add_file(t, ca, e);
 
@@ -107,7 +108,7 @@ certs_files(const char *ca, const char *cert, const char *key,
 }
 
 static int
-take_file(const char *path, struct authorities *t, struct identity *ret,
+take_file(const char *path, struct authorities *t, struct client_cert *ret,
 	  struct arena *a, struct err *e)
 {
 	const char *other;
@@ -128,8 +129,8 @@ take_file(const char *path, struct authorities *t, struct identity *ret,
 }
 
 int
-certs_read(const char *dir, struct authorities *t, struct identity *ret,
-	   struct err *e)
+cert_files_read(const char *dir, struct authorities *t, struct client_cert *ret,
+		struct err *e)
 {
 	struct dirent **names;
 	int count = scandir(dir, &names, NULL, alphasort), r = 0;
@@ -154,12 +155,12 @@ certs_read(const char *dir, struct authorities *t, struct identity *ret,
 }
 
 int
-certs_open(const char *host, struct authorities *t, struct identity *ret,
-	   struct err *e)
+cert_files_open(const char *host, struct authorities *t,
+		struct client_cert *ret, struct err *e)
 {
 	char dir[PATH_MAX];
 
 	snprintf(dir, sizeof(dir), CERTS_DIR "/%s", host);
 	add_host(t);
-	return certs_read(dir, t, ret, e);
+	return cert_files_read(dir, t, ret, e);
 }

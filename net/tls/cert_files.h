@@ -15,15 +15,16 @@
  * several, the first by name is used; without any, ret->count is 0. Fails if a
  * file cannot be read, or a certificate or key is alone.
  */
-int certs_read(const char *dir, struct authorities *t, struct identity *ret,
-	       struct err *e);
+int cert_files_read(const char *dir, struct authorities *t,
+		    struct client_cert *ret, struct err *e);
 
 /* Reads three files: authorities, and a certificate with its key. */
-int certs_files(const char *ca, const char *cert, const char *key,
-		struct authorities *t, struct identity *ret, struct err *e);
+int cert_files_load(const char *ca, const char *cert, const char *key,
+		    struct authorities *t, struct client_cert *ret,
+		    struct err *e);
 
 /* Does both for the registry host. */
-int certs_open(const char *host, struct authorities *t, struct identity *ret,
-	       struct err *e);
+int cert_files_open(const char *host, struct authorities *t,
+		    struct client_cert *ret, struct err *e);
 
 #endif

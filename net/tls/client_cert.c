@@ -48,7 +48,7 @@ bits_of(const unsigned char *n, size_t len)
 
 /* RFC 8017, A.1.2 */
 static bool
-read_pkcs1(struct bytes from, struct identity *i)
+read_pkcs1(struct bytes from, struct client_cert *i)
 {
 	br_rsa_private_key *k = &i->rsa;
 	unsigned char *n, *other;
@@ -103,7 +103,7 @@ read_curve(struct bytes *from)
 
 /* RFC 5915. PKCS 8 may already have named the curve; else it is 0. */
 static bool
-read_sec1(struct bytes from, int curve, struct identity *i)
+read_sec1(struct bytes from, int curve, struct client_cert *i)
 {
 	struct bytes seq, x, in;
 	int64_t version;
@@ -125,7 +125,7 @@ read_sec1(struct bytes from, int curve, struct identity *i)
 
 /* RFC 5958 */
 static bool
-read_pkcs8(struct bytes from, struct identity *i)
+read_pkcs8(struct bytes from, struct client_cert *i)
 {
 	static const char rsa[] = "\x2a\x86\x48\x86\xf7\x0d\x01\x01\x01";
 	static const char ec[] = "\x2a\x86\x48\xce\x3d\x02\x01";
@@ -145,7 +145,7 @@ read_pkcs8(struct bytes from, struct identity *i)
 }
 
 static int
-read_key(const char *pem, struct identity *i, struct err *e)
+read_key(const char *pem, struct client_cert *i, struct err *e)
 {
 	char label[PEM_LABEL_MAX];
 	struct buf der = { 0 };
@@ -176,7 +176,7 @@ read_key(const char *pem, struct identity *i, struct err *e)
 /* ---- certificates ---------------------------------------------------- */
 
 static int
-read_chain(const char *pem, struct identity *i, struct err *e)
+read_chain(const char *pem, struct client_cert *i, struct err *e)
 {
 	owned(buf_fini) struct buf der = { 0 };
 	char label[PEM_LABEL_MAX];
@@ -200,7 +200,7 @@ read_chain(const char *pem, struct identity *i, struct err *e)
 }
 
 static bool
-signs_rsa(const struct identity *i, const br_rsa_public_key *public)
+signs_rsa(const struct client_cert *i, const br_rsa_public_key *public)
 {
 	static const uint8_t hash[br_sha256_SIZE] = { 1 };
 	uint8_t signature[SIGNATURE_MAX], got[br_sha256_SIZE];
@@ -216,7 +216,7 @@ signs_rsa(const struct identity *i, const br_rsa_public_key *public)
 }
 
 static bool
-signs_ec(const struct identity *i, const br_ec_public_key *public)
+signs_ec(const struct client_cert *i, const br_ec_public_key *public)
 {
 	unsigned char point[BR_EC_KBUF_PUB_MAX_SIZE];
 	size_t len =
@@ -228,7 +228,7 @@ signs_ec(const struct identity *i, const br_ec_public_key *public)
 
 /* Checks that the key is that of the first certificate. */
 static int
-check_pair(const struct identity *i, struct err *e)
+check_pair(const struct client_cert *i, struct err *e)
 {
 	br_x509_decoder_context dc;
 	const br_x509_pkey *key;
@@ -251,12 +251,12 @@ check_pair(const struct identity *i, struct err *e)
 /* ---- the interface --------------------------------------------------- */
 
 int
-identity_read(const char *chain_pem, const char *key_pem, struct identity *ret,
-	      struct err *e)
+client_cert_read(const char *chain_pem, const char *key_pem,
+		 struct client_cert *ret, struct err *e)
 {
 	int r;
 
-	*ret = (struct identity){ 0 };
+	*ret = (struct client_cert){ 0 };
 	arena_init(&ret->a);
 	r = read_chain(chain_pem, ret, e);
 	if (r == 0)
@@ -264,19 +264,19 @@ identity_read(const char *chain_pem, const char *key_pem, struct identity *ret,
 	if (r == 0)
 		r = check_pair(ret, e);
 	if (r < 0)
-		identity_close(ret);
+		client_cert_close(ret);
 	return r;
 }
 
 void
-identity_close(struct identity *i)
+client_cert_close(struct client_cert *i)
 {
 	arena_wipe(&i->a);
-	*i = (struct identity){ 0 };
+	*i = (struct client_cert){ 0 };
 }
 
 void
-identity_to_client(const struct identity *i, br_ssl_client_context *cc)
+client_cert_to_client(const struct client_cert *i, br_ssl_client_context *cc)
 {
 	if (i->key_type == BR_KEYTYPE_RSA)
 		br_ssl_client_set_single_rsa(cc, i->chain, i->count, &i->rsa,

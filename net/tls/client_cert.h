@@ -9,7 +9,7 @@
 #include "core/base/err.h"
 #include "net/tls/cert.h"
 
-struct identity {
+struct client_cert {
 	br_x509_certificate chain[CERT_CHAIN_MAX]; /* leaf first */
 	size_t count;
 	int key_type; /* BR_KEYTYPE_RSA or BR_KEYTYPE_EC */
@@ -23,11 +23,12 @@ struct identity {
  * RSA keys may have up to 4096 bits, EC keys are on P-256, P-384 or P-521.
  * Fails with -EINVAL, also if they do not belong together.
  */
-int identity_read(const char *chain_pem, const char *key_pem,
-		  struct identity *ret, struct err *e);
-void identity_close(struct identity *i); /* may be closed again */
+int client_cert_read(const char *chain_pem, const char *key_pem,
+		     struct client_cert *ret, struct err *e);
+void client_cert_close(struct client_cert *i); /* may be closed again */
 /* Lets the client answer a server that asks for a certificate. i must live as
  * long as cc. */
-void identity_to_client(const struct identity *i, br_ssl_client_context *cc);
+void client_cert_to_client(const struct client_cert *i,
+			   br_ssl_client_context *cc);
 
 #endif

@@ -125,8 +125,8 @@ ask_shell(const struct http_head *h, const char *container,
 }
 
 int
-ui_ask(const char *token, const struct http_head *h, struct arena *a,
-       struct ui_asked *ret, const char **ret_why)
+ui_route(const char *token, const struct http_head *h, struct arena *a,
+	 struct ui_asked *ret, const char **ret_why)
 {
 	const char *path = h->target;
 	size_t len;

@@ -35,7 +35,7 @@ struct ui_asked {
 
 /* Decides about a request. token is NULL for everybody's page. Returns 200, or
  * the status of a refusal and its reason in *ret_why. */
-int ui_ask(const char *token, const struct http_head *h, struct arena *a,
-	   struct ui_asked *ret, const char **ret_why);
+int ui_route(const char *token, const struct http_head *h, struct arena *a,
+	     struct ui_asked *ret, const char **ret_why);
 
 #endif

@@ -249,8 +249,8 @@ carry_out(struct worker *w, const struct effect *f)
 	case EFFECT_UNLOCK:
 	case EFFECT_STOPPED:
 	case EFFECT_DOCTOR_CHECK:
-	case EFFECT_IMAGE_ROOM:
-	case EFFECT_SAY:
+	case EFFECT_IMAGE_GC:
+	case EFFECT_JOURNAL:
 		fatal("a worker without a task wants what it should not");
 	case EFFECT_NAMES:
 		names_unref(f->names);

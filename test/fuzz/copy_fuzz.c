@@ -40,7 +40,7 @@ set_up(void)
 static void
 unpack(int fd, int root, bool renames)
 {
-	const struct unzip_limits limits = { BYTES_MAX, 100, BYTES_MAX };
+	const struct decompress_limits limits = { BYTES_MAX, 100, BYTES_MAX };
 	const struct layer_files to = {
 		.root = root,
 		.dir = "in",
@@ -48,14 +48,15 @@ unpack(int fd, int root, bool renames)
 		.keep_types = renames,
 		.owners = LAYER_OWNERS_NONE,
 	};
-	struct unzip *u = unzip_new(unzip_read_fd, &fd, "it", &limits);
+	struct decompress *u =
+		decompress_new(decompress_read_fd, &fd, "it", &limits);
 	uint64_t bytes;
 	struct err e;
 
 	check(lseek(fd, 0, SEEK_SET) == 0);
 	/* success and failure are both correct */
 	(void)layer_unpack_files(&to, u, &bytes, &e);
-	unzip_free(u);
+	decompress_free(u);
 }
 
 int

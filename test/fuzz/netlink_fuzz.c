@@ -105,7 +105,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	free(h);
 
 	buf_put(&line, data, size);
-	if (holder_read_line(buf_cstr(&line), 80, &inode, &listens))
+	if (port_owner_read_line(buf_cstr(&line), 80, &inode, &listens))
 		check(inode != 0);
 	buf_fini(&line);
 	return 0;

@@ -73,11 +73,11 @@ read_header(const char *text)
 static void
 read_request(const char *text, size_t len, struct arena *a)
 {
-	struct serve_request request;
+	struct peer_server_request request;
 	struct share_ask ask;
 	struct err e;
 
-	if (serve_read("GET", text, text, a, &request))
+	if (peer_server_read("GET", text, text, a, &request))
 		check(request.name[0] != '\0' && request.reference[0] != '\0' &&
 		      strchr(request.reference, '/') == NULL);
 	if (model_json_read(&share_ask_type, text, len, a, &ask, &e) == 0)
@@ -90,7 +90,7 @@ read_pem(const char *text)
 {
 	struct bytes der = { (const uint8_t *)text, strlen(text) };
 	struct authorities t = { 0 };
-	struct identity i;
+	struct client_cert i;
 	struct err e;
 	struct ip ip;
 
@@ -101,10 +101,10 @@ read_pem(const char *text)
 	if (authorities_add(&t, text, &e) == 0)
 		check(t.count <= strlen(text));
 	authorities_close(&t);
-	if (identity_read(text, text, &i, &e) < 0)
+	if (client_cert_read(text, text, &i, &e) < 0)
 		return;
 	check(i.count > 0);
-	identity_close(&i);
+	client_cert_close(&i);
 }
 
 int

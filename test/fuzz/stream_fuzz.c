@@ -80,8 +80,8 @@ write_record(const uint8_t *data, size_t size)
 	steps_len = min_u64(size - 3 - list_len, 65536);
 	check(compress2(packed, &packed_len, data + 3, steps_len, 1) == Z_OK);
 	numbers[0] = (uint64_t)(data[1] | data[2] << 8) << (data[1] & 7);
-	numbers[1] = STREAM_HEAD_LEN + packed_len;
-	buf_puts(&out, STREAM_MAGIC);
+	numbers[1] = TAR_SPLIT_HEAD_LEN + packed_len;
+	buf_puts(&out, TAR_SPLIT_MAGIC);
 	buf_put(&out, numbers, sizeof(numbers));
 	buf_put(&out, packed, packed_len);
 	buf_put(&out, data + 3 + steps_len, list_len);
@@ -92,7 +92,7 @@ write_record(const uint8_t *data, size_t size)
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct layer_stream *s;
+	struct tar_split *s;
 	char piece[4096];
 	size_t len = 1, all = 0;
 	struct err e;
@@ -103,17 +103,17 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (size < 3)
 		return 0;
 	write_record(data, size);
-	if (layer_stream_open(dir, HEX, &s, &e) < 0)
+	if (tar_split_open(dir, HEX, &s, &e) < 0)
 		return 0;
 	do {
-		r = layer_stream_read(s, piece, sizeof(piece), &len, &e);
+		r = tar_split_read(s, piece, sizeof(piece), &len, &e);
 		all += r == 0 ? len : 0;
 		if (r == 0 && len >= sizeof(SECRET))
 			check(memmem(piece, len, SECRET, strlen(SECRET)) ==
 			      NULL);
 	} while (r == 0 && len > 0 && all < SIZE_MAX_READ);
 	/* No input has this digest. */
-	check(r < 0 || layer_stream_size(s) == 0 || all >= SIZE_MAX_READ);
-	layer_stream_close(s);
+	check(r < 0 || tar_split_size(s) == 0 || all >= SIZE_MAX_READ);
+	tar_split_close(s);
 	return 0;
 }

@@ -20,7 +20,7 @@ ask(const char *token, const struct http_head *h)
 	struct arena a;
 
 	arena_init(&a);
-	if (ui_ask(token, h, &a, &asked, &why) != 200)
+	if (ui_route(token, h, &a, &asked, &why) != 200)
 		check(why != NULL && asked.wants == 0);
 	else if (token != NULL)
 		check(strncmp(h->target, "/" TOKEN "/", 7) == 0);

@@ -108,7 +108,7 @@ check_patience(struct host *h, const struct task *t)
 	     n->spec_version + IN_FLIGHT_MAX > t->head.version.index))
 		return;
 	wanted.desired_state = TASK_RUNNING;
-	if (absence_end_ns(s, &wanted, now) > now.wall_ns + NS_PER_S)
+	if (node_grace_end_ns(s, &wanted, now) > now.wall_ns + NS_PER_S)
 		world_fail(h->w, "task %s was given up before its time",
 			   t->head.id);
 }
@@ -363,7 +363,7 @@ bool
 check_is_obsolete(const struct host *h)
 {
 	return h->w->forces > 0 && h->node != NULL &&
-	       forces_known(h->node) < h->w->forces;
+	       force_new_cluster_known(h->node) < h->w->forces;
 }
 
 void

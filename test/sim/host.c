@@ -388,10 +388,10 @@ carry_out(struct host *h, const struct effect *e)
 	case EFFECT_LOGS:
 	case EFFECT_LOGS_MORE:
 	case EFFECT_LOGS_STOP:
-	case EFFECT_SAY:
+	case EFFECT_JOURNAL:
 		world_trace(h->w, "%s says: %s", h->name, e->body);
 		return;
-	case EFFECT_IMAGE_ROOM: /* never requested here */
+	case EFFECT_IMAGE_GC: /* never requested here */
 	case EFFECT_DOCTOR_CHECK:
 		return;
 	}

@@ -108,7 +108,7 @@ check_there(struct host *h, const struct container_spec *c, const char *user)
 	const struct content_ref *r;
 	bool secret;
 
-	for (uint32_t i = 0; (r = contents_at(c, i, &secret)) != NULL; i++)
+	for (uint32_t i = 0; (r = secret_data_at(c, i, &secret)) != NULL; i++)
 		if (state_get(s, OBJECT_CONTENT, str_or(r->content, "")) ==
 		    NULL)
 			world_fail(h->w, "%s: the content %s of %s is gone",
@@ -122,7 +122,7 @@ check_newest(struct host *h, const struct service *s)
 	bool secret;
 
 	for (uint32_t i = 0;
-	     (r = contents_at(s->spec.task.container, i, &secret)) != NULL;
+	     (r = secret_data_at(s->spec.task.container, i, &secret)) != NULL;
 	     i++) {
 		const struct content_owner *o =
 			state_get(node_state(h->node), OBJECT_SECRET, r->id);
@@ -184,16 +184,17 @@ is_used(const struct state *s, const char *content)
 	for (size_t i = 0; i < state_count(s, OBJECT_SERVICE); i++) {
 		const struct service *v = state_at(s, OBJECT_SERVICE, i);
 
-		if (contents_name(v->spec.task.container, content) ||
+		if (secret_data_is_used(v->spec.task.container, content) ||
 		    (v->previous_spec != NULL &&
-		     contents_name(v->previous_spec->task.container, content)))
+		     secret_data_is_used(v->previous_spec->task.container,
+					 content)))
 			return true;
 	}
 	for (size_t i = 0; i < state_count(s, OBJECT_TASK); i++) {
 		const struct task *t = state_at(s, OBJECT_TASK, i);
 
 		if (!task_state_ended(t->status.state) &&
-		    contents_name(t->spec.container, content))
+		    secret_data_is_used(t->spec.container, content))
 			return true;
 	}
 	return false;

@@ -160,7 +160,7 @@ force(struct world *w)
 	}
 	host_disk_full(left, false);
 	host_continue(left);
-	w->forces = forces_known(left->node) + 1;
+	w->forces = force_new_cluster_known(left->node) + 1;
 	host_crash(left);
 	raft_view_reset(w);
 	left->force_new = true;

@@ -418,7 +418,7 @@ change_container(struct control *c, const char *node_id,
 	const char *id = request_query(c->r, ATTACH_TASK);
 	const struct task *t = state_get(c->env->state, OBJECT_TASK, id);
 
-	if (!t || !t->single || !str_eq(t->node_id, node_id))
+	if (!t || !t->standalone || !str_eq(t->node_id, node_id))
 		control_error(c->ret, 404, "No such container: %s",
 			      w->container);
 	else if (!network_is_overlay(n))

@@ -326,7 +326,7 @@ control_task_shown(const struct control *c, const struct task *t)
 	struct task shown = *t;
 	uint32_t count = t->networks.count;
 
-	absence_show_task(c->env->state, c->env->now, c->a, &shown);
+	node_grace_show_task(c->env->state, c->env->now, c->a, &shown);
 	if (count == 0)
 		return shown;
 	shown.networks.v =

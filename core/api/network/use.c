@@ -49,7 +49,7 @@ keeps_it(const struct control *c, const struct task *t, const struct network *n)
 {
 	if (!task_is_wanted(t) || t->status.state > TASK_RUNNING)
 		return false;
-	if (t->single) /* it may have no address yet */
+	if (t->standalone) /* it may have no address yet */
 		return spec_names_it(&t->spec, n);
 	return attachment_of(t, n) &&
 	       (t->spec.attachment ||
@@ -156,7 +156,7 @@ control_network_users(const struct control *c, const struct network *n)
 
 	if (!t)
 		return keepers;
-	if (t->single)
+	if (t->standalone)
 		return arena_printf(c->a,
 				    "network %s is in use by container %s of "
 				    "node %s",

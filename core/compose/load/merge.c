@@ -174,13 +174,13 @@ merge_parts(const struct key *key, struct doc *base, const struct doc *over,
 	}
 }
 
-static void merge_value(const struct place *p, struct doc *base,
+static void merge_value(const struct cursor *p, struct doc *base,
 			const struct doc *over, struct arena *a);
 
 /* Merges the maps by key. Two members with the same key are merged, too, if
  * deeper is set; else the one of over replaces the other. */
 static void
-merge_map(const struct place *p, struct doc *base, const struct doc *over,
+merge_map(const struct cursor *p, struct doc *base, const struct doc *over,
 	  bool deeper, struct arena *a)
 {
 	uint32_t count = base->count;
@@ -195,7 +195,7 @@ merge_map(const struct place *p, struct doc *base, const struct doc *over,
 		if (at == count) {
 			base->v[base->count++] = *m;
 		} else if (deeper) {
-			struct place below = place_below(p, m);
+			struct cursor below = cursor_below(p, m);
 
 			merge_value(&below, &base->v[at], m, a);
 		} else if (m->kind != DOC_NULL || p->key->type == KEY_PAIRS) {
@@ -216,7 +216,7 @@ has_other_driver(const struct doc *base, const struct doc *over)
 
 /* Merges the keys of a record. */
 static void
-merge_record(const struct place *p, struct doc *base, const struct doc *over,
+merge_record(const struct cursor *p, struct doc *base, const struct doc *over,
 	     struct arena *a)
 {
 	if (base->kind != DOC_MAP || over->kind != DOC_MAP ||
@@ -229,7 +229,7 @@ merge_record(const struct place *p, struct doc *base, const struct doc *over,
 
 /* Two lists of names stay a list: depends_on has another meaning as a map. */
 static void
-merge_named(const struct place *p, struct doc *base, const struct doc *over,
+merge_named(const struct cursor *p, struct doc *base, const struct doc *over,
 	    struct arena *a)
 {
 	struct doc b = as_map(base, a), o = as_map(over, a);
@@ -247,7 +247,7 @@ merge_named(const struct place *p, struct doc *base, const struct doc *over,
 /* Merges the value over into base, by the rule for the place p. An absent value
  * changes nothing. */
 static void
-merge_value(const struct place *p, struct doc *base, const struct doc *over,
+merge_value(const struct cursor *p, struct doc *base, const struct doc *over,
 	    struct arena *a)
 {
 	struct doc o;
@@ -309,10 +309,10 @@ int
 compose_merge(struct doc *base, const struct doc *over, struct arena *a,
 	      struct err *e)
 {
-	struct place top = { .d = over };
+	struct cursor top = { .d = over };
 
 	if (base->kind != DOC_MAP || over->kind != DOC_MAP)
-		return place_fail(&top, e, "is no compose file");
+		return cursor_fail(&top, e, "is no compose file");
 	merge_record(&top, base, over, a);
 	return 0;
 }

@@ -120,13 +120,13 @@ connect(struct work *k, struct task *t)
 }
 
 void
-allocator_singles(struct work *k, struct task_span tasks)
+allocator_standalones(struct work *k, struct task_span tasks)
 {
 	for (size_t i = 0; i < tasks.count && !plan_is_full(k->p); i++) {
 		const struct task *t = tasks.v[i];
 		struct task *to;
 
-		if (t->single == NULL || t->status.state < TASK_ASSIGNED ||
+		if (t->standalone == NULL || t->status.state < TASK_ASSIGNED ||
 		    !task_is_wanted(t) || !is_due(k, t))
 			continue;
 		to = plan_edit(k->p, plan_track(k->p, t));

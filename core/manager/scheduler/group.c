@@ -21,7 +21,7 @@ needs_ports(struct needs *n, const struct task *t, struct arena *a)
 {
 	const struct endpoint_spec *e = t->endpoint;
 
-	if (e == NULL || (t->single != NULL && !str_empty(t->node_id)))
+	if (e == NULL || (t->standalone != NULL && !str_empty(t->node_id)))
 		return;
 	n->ports = arena_array(a, e->ports.count, sizeof(uint32_t));
 	for (uint32_t i = 0; i < e->ports.count; i++) {

@@ -21,7 +21,7 @@ home_volume(const struct task_spec *spec, const struct task *o)
 	if (str_empty(o->node_id) || o->status.state < TASK_ASSIGNED ||
 	    o->status.state == TASK_REJECTED)
 		return NULL;
-	return absence_shared_volume(spec, &o->spec);
+	return node_grace_shared_volume(spec, &o->spec);
 }
 
 /* ---- the volumes that nodes have reported -------------------------------- */
@@ -118,7 +118,7 @@ room_wait_ms(const struct controllers *m, const struct task *t, struct now now)
 {
 	const struct service *s =
 		state_get(m->state, OBJECT_SERVICE, str_or(t->service_id, ""));
-	int64_t made = t->head.created_at, left = absence_grace_ns(m->state, s);
+	int64_t made = t->head.created_at, left = node_grace_ns(m->state, s);
 
 	if (made != 0 && made < now.wall_ns)
 		left -= now.wall_ns - made;
@@ -134,8 +134,8 @@ home_wait_ms(const struct controllers *m, const struct task *t,
 	switch (why) {
 	case REFUSED_NOT_READY:
 		if (n->status.state == NODE_DOWN)
-			return absence_wait_ms(m, str_or(t->service_id, ""),
-					       n->head.id);
+			return node_grace_wait_ms(m, str_or(t->service_id, ""),
+						  n->head.id);
 		return n->spec.availability == NODE_DRAIN
 			       ? 0
 			       : room_wait_ms(m, t, now);
@@ -162,7 +162,7 @@ home_explain(const struct group *g, const struct home *h, enum refusal why,
 
 	buf_printf(out, "waiting for node %s, which has volume %s: ",
 		   str_or(n->description.hostname, n->head.id), h->volume);
-	if (absence_is_silent(n))
+	if (node_grace_is_silent(n))
 		buf_puts(out, "the node is silent");
 	else
 		group_explain_one(g, why, h->node, out);

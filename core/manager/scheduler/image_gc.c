@@ -74,7 +74,7 @@ image_limits_check(const struct kvs *labels, struct err *e)
 }
 
 unsigned
-image_room_goal(const struct state *state, uint64_t used)
+image_gc_goal(const struct state *state, uint64_t used)
 {
 	const struct cluster *c = state_cluster(state);
 	const char *text =
@@ -124,7 +124,7 @@ sort_unique(struct buf *keys)
 }
 
 void
-image_room_needed(const struct state *state, struct buf *ret)
+image_gc_needed(const struct state *state, struct buf *ret)
 {
 	for (size_t i = 0; i < state_count(state, OBJECT_SERVICE); i++) {
 		const struct service *s = state_at(state, OBJECT_SERVICE, i);

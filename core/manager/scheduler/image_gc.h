@@ -24,10 +24,10 @@ int image_limits_check(const struct kvs *labels, struct err *e);
 
 /* Returns down to which percentage a node whose disk is used per cent full is
  * to remove images, or 0: none. */
-unsigned image_room_goal(const struct state *state, uint64_t used);
+unsigned image_gc_goal(const struct state *state, uint64_t used);
 
 /* Appends the image_key()s of the images that tasks, services, or their
  * rollbacks need, as uint64_t, sorted. */
-void image_room_needed(const struct state *state, struct buf *ret);
+void image_gc_needed(const struct state *state, struct buf *ret);
 
 #endif

@@ -380,7 +380,7 @@ note_silence(struct sched_node *sn, const struct node_object *n, struct now now)
 	bool was = sn->silent;
 	int64_t passed;
 
-	sn->silent = n != NULL && absence_is_silent(n);
+	sn->silent = n != NULL && node_grace_is_silent(n);
 	if (was || !sn->silent)
 		return;
 	passed = n->down_since == 0 ? 0 : now.wall_ns - n->down_since;

@@ -40,7 +40,7 @@ may_move(const struct finder *f, const struct task *t)
 {
 	const struct sched_node *n;
 
-	if (absence_shared_volume(&t->spec, &t->spec) != NULL ||
+	if (node_grace_shared_volume(&t->spec, &t->spec) != NULL ||
 	    !task_occupies_node(t) || t->desired_state > TASK_RUNNING)
 		return false;
 	n = sched_nodes_get(&f->nodes, t->node_id);

@@ -86,7 +86,7 @@ place_homed(struct controllers *m, struct plan *p, struct group *g,
 	const struct task_spec *spec = &g->like->spec;
 	size_t left = 0;
 
-	if (absence_shared_volume(spec, spec) == NULL)
+	if (node_grace_shared_volume(spec, spec) == NULL)
 		return count;
 	for (size_t i = 0; i < count; i++)
 		if (!place_at_home(m, p, g, v[i]))
@@ -229,19 +229,19 @@ track_unplaced(struct controllers *m, struct plan *p, struct watched *w,
 {
 	struct task_span all = state_tasks_of_service(m->state, w->id);
 
-	if (w->place_at == 0)
+	if (w->cursor_at == 0)
 		w->unplaced = false;
-	for (size_t i = w->place_at; i < all.count; i++) {
+	for (size_t i = w->cursor_at; i < all.count; i++) {
 		if (all.v[i]->status.state > TASK_PENDING)
 			continue;
 		w->unplaced = true;
-		w->place_at = i;
+		w->cursor_at = i;
 		if (p->ops + *tracked >= PLAN_OPS_MAX)
 			return false;
 		if (plan_track(p, all.v[i])->next == NULL)
 			++*tracked;
 	}
-	w->place_at = 0;
+	w->cursor_at = 0;
 	return true;
 }
 
@@ -250,7 +250,7 @@ all_once_more(struct controllers *m)
 {
 	m->schedule = false;
 	for (size_t i = 0; i < m->count; i++) {
-		m->v[i]->place_at = 0;
+		m->v[i]->cursor_at = 0;
 		if (!m->v[i]->unplaced)
 			continue;
 		m->v[i]->to_place = true;
@@ -308,7 +308,7 @@ void
 scheduler_try(struct controllers *m, struct watched *w)
 {
 	w->unplaced = w->to_place = true;
-	w->place_at = 0;
+	w->cursor_at = 0;
 	m->schedule_more = true;
 	watched_queue(m, w);
 }

@@ -112,7 +112,7 @@ validate_service_spec(const struct state *state,
 	int r = validate_name(spec->name, e);
 
 	if (r == 0)
-		r = absence_check(&spec->labels, LABEL_RESCHEDULE_AFTER, e);
+		r = node_grace_check(&spec->labels, LABEL_RESCHEDULE_AFTER, e);
 	if (r == 0)
 		r = check_mode(spec, e);
 	if (r == 0)

@@ -192,7 +192,7 @@ say_hello(struct node *n, struct peer_link *l)
 		.manager_addr = n->reach.manager_addr,
 		.gossip_port = n->reach.gossip_port,
 		.seen = l->peer.ip,
-		.forces = forces_known(n),
+		.forces = force_new_cluster_known(n),
 	};
 
 	peers_send(n, l,

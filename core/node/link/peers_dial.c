@@ -229,13 +229,13 @@ tell_gone(struct node *n, struct peer_link *l)
 		return;
 	o = state_get(n->state, OBJECT_NODE, l->peer.node_id);
 	if (o != NULL && o->role == ROLE_WORKER && o->raft_id == 0)
-		forces_say_gone(n, &(struct route){ .link = l->id });
+		force_new_cluster_say_gone(n, &(struct route){ .link = l->id });
 }
 
 void
 peers_hello(struct node *n, struct peer_link *l)
 {
-	if (n->phase == NODE_MANAGER && forces_on_hello(n, l))
+	if (n->phase == NODE_MANAGER && force_new_cluster_on_hello(n, l))
 		return;
 	roles_seen(n, l);
 	tell_gone(n, l);

@@ -302,7 +302,7 @@ open_session(struct node *n, struct session *s, const struct settings_body *b)
 	s->beat_ms = UINT64_MAX;
 	if (n->phase == NODE_WORKER)
 		judge(s, s->manager, 10);
-	forces_heard(n, b->forces);
+	force_new_cluster_heard(n, b->forces);
 	take_settings(n, b);
 	agent_alone(n->agent, false, n->now);
 	work_drain(n);
@@ -320,7 +320,7 @@ asked(struct node *n, void *ctx, const struct message *m, const char *why)
 	    s->attempt != (uintptr_t)ctx)
 		return;
 	if (m == NULL || (m->kind == MESSAGE_SETTINGS &&
-			  m->settings->forces < forces_known(n)))
+			  m->settings->forces < force_new_cluster_known(n)))
 		/* No answer, or one from a cluster that was replaced by
 		 * force. */
 		leave_manager(n, s);
@@ -634,7 +634,7 @@ session_images(struct node *n)
 static void
 make_room(struct node *n, const struct heartbeat_body *b)
 {
-	struct effect *f = effect_add(n, EFFECT_IMAGE_ROOM);
+	struct effect *f = effect_add(n, EFFECT_IMAGE_GC);
 
 	f->disk_goal = (unsigned)min_u64(b->disk_goal, 100);
 	f->needed_images =

@@ -123,10 +123,10 @@ dispatch_room(struct node *n, uint64_t disk_used, struct heartbeat_body *ret)
 	struct buf keys = { 0 };
 
 	if (n->controllers != NULL)
-		goal = image_room_goal(node_state(n), disk_used);
+		goal = image_gc_goal(node_state(n), disk_used);
 	if (goal == 0)
 		return false;
-	image_room_needed(node_state(n), &keys);
+	image_gc_needed(node_state(n), &keys);
 	ret->disk_goal = goal;
 	ret->needed.p = arena_dup(&n->step.arena, buf_cstr(&keys), keys.len);
 	ret->needed.len = keys.len;
@@ -264,7 +264,7 @@ send_settings(struct node *n, const struct route *to,
 		.manager = s->node->role == ROLE_MANAGER,
 		.renew = s->node->renew,
 		.spec = s->node->spec,
-		.forces = forces_known(n),
+		.forces = force_new_cluster_known(n),
 	};
 
 	copy_peers(n, s->managers, s->manager_count, &b.managers.v,

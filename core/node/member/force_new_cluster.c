@@ -13,7 +13,7 @@
 #include "core/node/node_impl.h"
 
 uint64_t
-forces_known(const struct node *n)
+force_new_cluster_known(const struct node *n)
 {
 	const struct cluster *c =
 		n->state != NULL ? state_cluster(n->state) : NULL;
@@ -22,14 +22,14 @@ forces_known(const struct node *n)
 }
 
 void
-forces_load(struct node *n, const char *text)
+force_new_cluster_load(struct node *n, const char *text)
 {
 	/* A malformed count stays 0, and the managers send it again. */
 	(void)str_to_u64(text, &n->force.count);
 }
 
 void
-forces_heard(struct node *n, uint64_t forces)
+force_new_cluster_heard(struct node *n, uint64_t forces)
 {
 	char text[24];
 
@@ -41,9 +41,9 @@ forces_heard(struct node *n, uint64_t forces)
 }
 
 void
-forces_say_gone(struct node *n, const struct route *to)
+force_new_cluster_say_gone(struct node *n, const struct route *to)
 {
-	struct gone_body b = { .forces = forces_known(n) };
+	struct gone_body b = { .forces = force_new_cluster_known(n) };
 
 	rpc_send(n, to,
 		 &(struct message){ .kind = MESSAGE_RAFT_GONE, .gone = &b });
@@ -51,14 +51,15 @@ forces_say_gone(struct node *n, const struct route *to)
 
 /* Sends the new count on existing links, whose HELLO had the old one. */
 void
-forces_tell(struct node *n)
+force_new_cluster_tell(struct node *n)
 {
 	list_each (it, &n->peers.managers) {
 		const struct peer_link *l =
 			container_of(it, struct peer_link, managers);
 
 		if (l->helloed && l->raft_id != 0)
-			forces_say_gone(n, &(struct route){ .link = l->id });
+			force_new_cluster_say_gone(
+				n, &(struct route){ .link = l->id });
 	}
 }
 
@@ -96,11 +97,12 @@ turn_to(struct node *n, const struct peer_link *teller)
 /* Becomes a worker of the newer cluster. This node's state is void: it is
  * deleted, and the new cluster's state is used. */
 bool
-forces_give_in(struct node *n, const struct peer_link *teller, uint64_t forces)
+force_new_cluster_give_in(struct node *n, const struct peer_link *teller,
+			  uint64_t forces)
 {
-	if (forces <= forces_known(n) || !is_believed(n, teller))
+	if (forces <= force_new_cluster_known(n) || !is_believed(n, teller))
 		return false;
-	forces_heard(n, forces);
+	force_new_cluster_heard(n, forces);
 	turn_to(n, teller);
 	member_become_worker(n);
 	identity_renew(n); /* with the role that the new cluster decides */
@@ -112,11 +114,11 @@ forces_give_in(struct node *n, const struct peer_link *teller, uint64_t forces)
  * higher count later on means that its entries are from before that force.
  */
 bool
-forces_on_hello(struct node *n, const struct peer_link *l)
+force_new_cluster_on_hello(struct node *n, const struct peer_link *l)
 {
 	if (!n->member.joining || raft_last_index(n->raft) > 0)
-		return forces_give_in(n, l, l->forces);
+		return force_new_cluster_give_in(n, l, l->forces);
 	if (is_believed(n, l))
-		forces_heard(n, l->forces);
+		force_new_cluster_heard(n, l->forces);
 	return false;
 }

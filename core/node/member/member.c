@@ -98,7 +98,7 @@ load_rows(struct node *n, const struct stored *stored)
 	}
 	networks = find_row(stored, TABLE_IDENTITY, ROW_NETWORKS);
 	if (networks != NULL)
-		recall_load(n, networks->value, networks->len);
+		network_cache_load(n, networks->value, networks->len);
 }
 
 /* Continues as the only member after the majority was lost. This takes a new
@@ -224,7 +224,7 @@ member_load(struct node *n, const struct stored *stored, bool force)
 	    strlen(n->cluster_id) != ID_LEN)
 		store_is_bad(n, "the cluster's id is malformed");
 	if (row_text(stored, ROW_FORCES, number, sizeof(number)) != NULL)
-		forces_load(n, number);
+		force_new_cluster_load(n, number);
 	if (row_text(stored, ROW_PATH_MTU, number, sizeof(number)) != NULL)
 		network_load_mtu(n, number);
 	if (identity_load(n, stored, &e) < 0)

@@ -163,7 +163,7 @@ count_force(struct node *n, struct tx *tx)
 
 	/* Tables from a backup may have a lower count than workers have seen.
 	 * So the time in seconds is used if it is higher. */
-	to->forces = forces_known(n) + 1;
+	to->forces = force_new_cluster_known(n) + 1;
 	if (n->now.wall_ns > 0)
 		to->forces = max_u64(to->forces,
 				     (uint64_t)n->now.wall_ns / NS_PER_S);
@@ -204,7 +204,7 @@ roles_tx(struct node *n, struct tx *tx)
 	if (!n->force.demote_others || tx->count > 0)
 		return;
 	n->force.demote_others = false;
-	forces_tell(n);
+	force_new_cluster_tell(n);
 }
 
 static bool

@@ -423,7 +423,7 @@ find_container(struct node *n, uint64_t request_id, const char *ref,
 
 	if (!str_to_u64(ref, &pid))
 		t = agent_container(n->agent, ref, &container_id);
-	*ret_answered = t != NULL && t->single == NULL;
+	*ret_answered = t != NULL && t->standalone == NULL;
 	if (!*ret_answered)
 		return t;
 	effect_error(n, request_id, 403,

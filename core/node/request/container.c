@@ -118,7 +118,7 @@ look(struct node *n, struct container_wait *w)
 		   w->op == OP_CONTAINER_UNPAUSE) {
 		done = answer_pause(n, w, is_there);
 	} else if (w->op == OP_CONTAINER_STOP || w->op == OP_CONTAINER_KILL ||
-		   !w->first.single) {
+		   !w->first.standalone) {
 		done = !is_there || !now.runs;
 		if (done)
 			effect_reply(n, w->request_id, 204, NULL);
@@ -268,7 +268,7 @@ static void
 refuse_ended(struct node *n, const struct request *r, const struct task *t)
 {
 	effect_error(n, r->id, 409, "container %s is not running%s", r->target,
-		     t->single != NULL
+		     t->standalone != NULL
 			     ? ""
 			     : ": its service starts another one if it needs "
 			       "one");
@@ -291,7 +291,7 @@ container_change(struct node *n, const struct request *r)
 		effect_reply(n, r->id, 304, NULL);
 		return;
 	}
-	if (!l.runs && t->single == NULL) {
+	if (!l.runs && t->standalone == NULL) {
 		refuse_ended(n, r, t);
 		return;
 	}
@@ -365,7 +365,7 @@ void
 container_create(struct node *n, const struct request *r)
 {
 	struct service_spec spec;
-	struct single single;
+	struct standalone standalone;
 	const char *image;
 	struct err e;
 
@@ -373,8 +373,8 @@ container_create(struct node *n, const struct request *r)
 		request_refuse(n, r->id);
 		return;
 	}
-	if (single_read(str_or(r->body, ""), r->body_len, &n->step.arena, &spec,
-			&single, &e) < 0) {
+	if (standalone_read(str_or(r->body, ""), r->body_len, &n->step.arena,
+			    &spec, &standalone, &e) < 0) {
 		effect_error(n, r->id, 400, "%s", e.msg);
 		return;
 	}
@@ -419,7 +419,7 @@ container_remove(struct node *n, const struct request *r)
 
 	if (t == NULL)
 		return;
-	if (t->single == NULL) {
+	if (t->standalone == NULL) {
 		remove_of_service(n, r, t, &l);
 		return;
 	}
@@ -447,7 +447,7 @@ container_edit(struct node *n, const struct request *r)
 	struct container_look l;
 	const struct task *t = find(n, r, &l);
 
-	if (t != NULL && t->single == NULL) {
+	if (t != NULL && t->standalone == NULL) {
 		effect_error(n, r->id, 409,
 			     "cannot %s container \"%s\": service %s %s",
 			     r->op == OP_CONTAINER_RENAME ? "rename" : "update",
@@ -468,7 +468,7 @@ begin_removal(struct node *n, const char *task_id)
 	struct request ask = { .op = OP_CONTAINER_REMOVE, .target = task_id };
 	struct container_look l;
 
-	if (!agent_look(n->agent, task_id, &l) || l.single)
+	if (!agent_look(n->agent, task_id, &l) || l.standalone)
 		return attach_ask(n, &ask, task_id);
 	agent_discard(n->agent, task_id, n->now);
 	return true;

@@ -26,13 +26,14 @@ find_by_name(const struct state *s, const char *name)
 /* One without a service has a name of its own. Returns NULL if several nodes
  * have one of that name. */
 static const struct task *
-find_single(const struct state *s, const char *name)
+find_standalone(const struct state *s, const char *name)
 {
 	struct task_span all = state_tasks_of_service(s, "");
 	const struct task *found = NULL;
 
 	for (size_t i = 0; i < all.count; i++) {
-		if (all.v[i]->single == NULL || !str_eq(all.v[i]->name, name))
+		if (all.v[i]->standalone == NULL ||
+		    !str_eq(all.v[i]->name, name))
 			continue;
 		if (found != NULL)
 			return NULL;
@@ -70,7 +71,7 @@ node_of_container(const struct node *n, const char *ref)
 		return NULL;
 	t = find_by_name(s, ref);
 	if (t == NULL)
-		t = find_single(s, ref);
+		t = find_standalone(s, ref);
 	if (t == NULL && *ref != '\0')
 		t = find_by_id(s, ref);
 	return t != NULL ? t->node_id : NULL;

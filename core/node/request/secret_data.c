@@ -87,7 +87,7 @@ may_have(const struct node *n, const char *node_id, const char *content_id)
 
 		if (!task_state_ended(t->status.state) &&
 		    t->desired_state < TASK_SHUTDOWN &&
-		    contents_name(t->spec.container, content_id))
+		    secret_data_is_used(t->spec.container, content_id))
 			return true;
 	}
 	return false;

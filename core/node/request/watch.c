@@ -71,7 +71,7 @@ watcher_free(struct node *n, struct watcher *w)
 {
 	list_remove(&w->link);
 	n->watch.count--;
-	notice_filter_free(w->filter);
+	api_event_filter_free(w->filter);
 	mem_free(w->service_id);
 	mem_free(w->task_id);
 	mem_free(w);
@@ -80,13 +80,13 @@ watcher_free(struct node *n, struct watcher *w)
 /* ---- events ------------------------------------------------------------- */
 
 static void
-send_event(struct node *n, const struct watcher *w, const struct notice *e)
+send_event(struct node *n, const struct watcher *w, const struct api_event *e)
 {
 	struct buf line = { 0 };
 
-	if (!notice_passes(w->filter, e))
+	if (!api_event_passes(w->filter, e))
 		return;
-	notice_write(e, &line);
+	api_event_write(e, &line);
 	effect_stream(n, w->request_id, STREAM_JSON, line.p, line.len);
 	buf_fini(&line);
 }
@@ -99,7 +99,7 @@ send_past(struct node *n, const struct watcher *w, int64_t since, int64_t until)
 				 : 0;
 
 	for (uint64_t i = first; i < n->watch.recent_count; i++) {
-		const struct notice *e =
+		const struct api_event *e =
 			&n->watch.recent[i % RECENT_MAX].notice;
 
 		if (e->time_ns >= since && (until == 0 || e->time_ns <= until))
@@ -126,19 +126,19 @@ read_span(const struct request *r, int64_t *ret_since, int64_t *ret_until,
 void
 watch_events(struct node *n, const struct request *r)
 {
-	struct notice_filter *filter = NULL;
+	struct api_event_filter *filter = NULL;
 	int64_t since, until;
 	struct watcher *w;
 	struct err e;
 
 	if (read_span(r, &since, &until, &e) < 0 ||
-	    notice_filter_new(r, &filter, &e) < 0) {
+	    api_event_filter_new(r, &filter, &e) < 0) {
 		effect_error(n, r->id, 400, "%s", e.msg);
 		return;
 	}
 	w = watcher_add(n, r);
 	if (w == NULL) {
-		notice_filter_free(filter);
+		api_event_filter_free(filter);
 		return;
 	}
 	w->filter = filter;
@@ -154,17 +154,17 @@ watch_events(struct node *n, const struct request *r)
 }
 
 static void
-remember(struct node *n, const struct notice *e)
+remember(struct node *n, const struct api_event *e)
 {
 	struct recent *x = &n->watch.recent[n->watch.recent_count % RECENT_MAX];
 
 	n->watch.recent_count++;
 	arena_fini(&x->arena);
-	model_copy(&notice_type, e, &x->arena, &x->notice);
+	model_copy(&api_event_type, e, &x->arena, &x->notice);
 }
 
 static void
-tell(struct node *n, const struct notice *e)
+tell(struct node *n, const struct api_event *e)
 {
 	remember(n, e);
 	list_each (it, &n->watch.list) {
@@ -177,19 +177,19 @@ tell(struct node *n, const struct notice *e)
 }
 
 void
-watch_described(struct node *n, const struct notice *e)
+watch_described(struct node *n, const struct api_event *e)
 {
-	struct notice done = *e;
+	struct api_event done = *e;
 
-	notice_finish(&done, "local", n->now.wall_ns);
+	api_event_finish(&done, "local", n->now.wall_ns);
 	tell(n, &done);
 }
 
 void
-watch_happened(struct node *n, const struct notice *e)
+watch_api_event(struct node *n, const struct api_event *e)
 {
 	owned(arena_fini) struct arena a = { 0 };
-	struct notice full = *e;
+	struct api_event full = *e;
 
 	if (!str_eq(e->type, "container") ||
 	    (n->agent != NULL &&
@@ -202,7 +202,7 @@ tell_change(struct node *n, const struct change *c)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	const struct network *o = c->after != NULL ? c->after : c->before;
-	struct notice e;
+	struct api_event e;
 
 	/* A network of another host. */
 	if (c->type == OBJECT_NETWORK && o->node_id != NULL &&

@@ -9,18 +9,19 @@
 #include "core/base/base.h"
 #include "core/base/err.h"
 
-struct inflow;
-struct twin;
+struct member_reader;
+struct layer_dedup;
 
 /*
  * Reads in until it differs from the layer hex, which should have the same
- * size. Returns true if all of it is the same. If not, twin_read() returns
- * everything again. in is borrowed.
+ * size. Returns true if all of it is the same. If not, layer_dedup_read()
+ * returns everything again. in is borrowed.
  */
-bool twin_new(int images_dir, const char *hex, struct inflow *in,
-	      struct twin **ret);
-void twin_free(struct twin *t); /* t may be NULL */
-/* This is an unzip_read_fn. twin is a struct twin. */
-int twin_read(void *twin, void *p, size_t cap, size_t *ret_len, struct err *e);
+bool layer_dedup_new(int images_dir, const char *hex, struct member_reader *in,
+		     struct layer_dedup **ret);
+void layer_dedup_free(struct layer_dedup *t); /* t may be NULL */
+/* This is an decompress_read_fn. twin is a struct layer_dedup. */
+int layer_dedup_read(void *twin, void *p, size_t cap, size_t *ret_len,
+		     struct err *e);
 
 #endif

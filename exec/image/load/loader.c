@@ -56,15 +56,15 @@ unpack_stored(struct loader *l, const struct member *m,
 {
 	struct arrival *a = arena_alloc(&l->a, sizeof(*a));
 	own_fd int fd = -1;
-	struct unzip *u;
+	struct decompress *u;
 	int r = spool_open(&l->lanes[0].spool, m, &fd, e);
 
 	if (r < 0)
 		return r;
 	a->dir = arena_printf(&l->a, "late-%s", m->file);
-	u = unzip_new(unzip_read_fd, &fd, "it", &l->config->layer);
+	u = decompress_new(decompress_read_fd, &fd, "it", &l->config->layer);
 	r = loader_unpack(l, a->dir, u, &a->bytes, e);
-	unzip_free(u);
+	decompress_free(u);
 	*ret = a;
 	return r;
 }
@@ -200,8 +200,8 @@ read_layer_sizes(struct loader *l)
 	l->layer_sizes = arena_array(&l->a, l->index.layers.count,
 				     sizeof(*l->layer_sizes));
 	for (uint32_t i = 0; i < l->index.layers.count; i++)
-		l->layer_sizes[i] = stream_files_size(l->config->dir,
-						      l->index.layers.v[i].id);
+		l->layer_sizes[i] = tar_split_files_size(
+			l->config->dir, l->index.layers.v[i].id);
 }
 
 static int
@@ -305,7 +305,7 @@ end_source(const struct loader *l, struct err *e)
 		for (size_t i = 0; i < c->more_count; i++)
 			(void)close(c->more_fds[i]);
 	}
-	return source_failed(c->source, e);
+	return puller_failed(c->source, e);
 }
 
 int

@@ -33,8 +33,8 @@ struct loader_config {
 	 * NULL. */
 	const char *name;
 	pid_t source; /* the process that pulls the archive; 0: none */
-	struct unzip_limits archive;
-	struct unzip_limits layer;
+	struct decompress_limits archive;
+	struct decompress_limits layer;
 	uint64_t unpacked_bytes; /* over all layers */
 	uint64_t unpacked_entries;
 };

@@ -113,7 +113,8 @@ put_layer(struct loader *l, struct image_index *index,
 		if (r == 0)
 			index_add_layer(index, &l->a, n->hex, n->size);
 	}
-	return r < 0 ? r : stream_files_commit(l->config->dir, from, n->hex, e);
+	return r < 0 ? r
+		     : tar_split_files_commit(l->config->dir, from, n->hex, e);
 }
 
 static int

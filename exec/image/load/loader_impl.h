@@ -68,7 +68,7 @@ int loader_import(struct loader *l, struct err *e);
 bool loader_has_layer(const struct loader *l, const char *hex);
 /* Makes the directory name in the load's directory, with the layer in files/,
  * and its record. */
-int loader_unpack(struct loader *l, const char *name, struct unzip *u,
+int loader_unpack(struct loader *l, const char *name, struct decompress *u,
 		  uint64_t *ret_bytes, struct err *e);
 /* Moves all new files into place and replaces the index. */
 int loader_commit(struct loader *l, struct err *e);

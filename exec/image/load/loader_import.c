@@ -17,17 +17,17 @@ static int
 unpack(struct loader *l, struct arrival *a, struct member *m, struct err *e)
 {
 	int fd = l->config->in_fd;
-	struct unzip *u =
-		unzip_new(unzip_read_fd, &fd, "the archive", &l->config->layer);
+	struct decompress *u = decompress_new(decompress_read_fd, &fd,
+					      "the archive", &l->config->layer);
 	struct digest d;
 	int r;
 
 	digest_init(&d);
-	unzip_hash(u, &d);
+	decompress_hash(u, &d);
 	r = loader_unpack(l, LAYER_DIR, u, &a->bytes, e);
 	digest_hex(&d, m->hex);
-	m->size = unzip_bytes(u);
-	unzip_free(u);
+	m->size = decompress_bytes(u);
+	decompress_free(u);
 	a->dir = LAYER_DIR;
 	m->layer = a;
 	return r;

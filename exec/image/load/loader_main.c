@@ -18,18 +18,18 @@
 #include "exec/os/own.h"
 #include "exec/image/load/puller.h"
 
-_Static_assert(SOURCE_LANES == 1 + LOADER_MORE_MAX, "the loader reads all");
+_Static_assert(PULLER_PIPES == 1 + LOADER_MORE_MAX, "the loader reads all");
 
 static int
-prepare(struct loader_config *c, const struct image_source *pull, struct err *e)
+prepare(struct loader_config *c, const struct puller *pull, struct err *e)
 {
-	int fds[SOURCE_LANES], r;
+	int fds[PULLER_PIPES], r;
 
 	if (pull == NULL)
 		return confine_to(c->dir, e);
 	/* Before this process is confined, which forbids it to start another.
 	 */
-	r = source_start(pull, c->dir, &c->source, fds, e);
+	r = puller_start(pull, c->dir, &c->source, fds, e);
 	if (r < 0)
 		return r;
 	c->in_fd = fds[0];
@@ -39,8 +39,8 @@ prepare(struct loader_config *c, const struct image_source *pull, struct err *e)
 }
 
 static int
-run_child(struct loader_config *c, const char *path,
-	  const struct image_source *pull, struct err *e)
+run_child(struct loader_config *c, const char *path, const struct puller *pull,
+	  struct err *e)
 {
 	own_fd int dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	int r;
@@ -59,11 +59,11 @@ run_child(struct loader_config *c, const char *path,
 }
 
 int
-image_loader_main(int argc, char **argv, const struct image_source *source)
+image_loader_main(int argc, char **argv, const struct puller *source)
 {
 	struct sigaction ignore = { .sa_handler = SIG_IGN };
 	struct loader_config c = loader_defaults;
-	const struct image_source *pull = NULL;
+	const struct puller *pull = NULL;
 	const char *path = NULL;
 	struct err e = { 0 };
 	bool ask = false;
@@ -92,7 +92,7 @@ image_loader_main(int argc, char **argv, const struct image_source *source)
 	/* Skip exit handlers: the files they need are outside of the new
 	 * root. */
 	if (ask)
-		_exit(source_ask(source, open(path, O_RDONLY | O_DIRECTORY |
+		_exit(puller_ask(source, open(path, O_RDONLY | O_DIRECTORY |
 							    O_CLOEXEC)));
 	_exit(run_child(&c, path, pull, &e) < 0 ? 1 : 0);
 }

@@ -26,7 +26,7 @@ bool
 loader_has_layer(const struct loader *l, const char *hex)
 {
 	return index_layer(&l->index, hex) != NULL &&
-	       stream_files_exist(l->config->dir, hex);
+	       tar_split_files_exist(l->config->dir, hex);
 }
 
 static int
@@ -45,7 +45,7 @@ make_dir(int parent, const char *name, unsigned mode, int *ret, struct err *e)
 }
 
 int
-loader_unpack(struct loader *l, const char *name, struct unzip *u,
+loader_unpack(struct loader *l, const char *name, struct decompress *u,
 	      uint64_t *ret_bytes, struct err *e)
 {
 	own_fd int dir = -1, files = -1;
@@ -55,11 +55,11 @@ loader_unpack(struct loader *l, const char *name, struct unzip *u,
 	if (r == 0)
 		r = make_dir(dir, LAYER_FILES, 0755, &files, e);
 	if (r == 0)
-		r = stream_writer_new(dir, &to.record, e);
+		r = tar_split_writer_new(dir, &to.record, e);
 	to.root = files;
 	if (r == 0)
 		r = layer_unpack(&to, u, &l->budget, ret_bytes, e);
-	stream_writer_free(to.record);
+	tar_split_writer_free(to.record);
 	return r;
 }
 
@@ -92,7 +92,7 @@ is_of_this_host(int code)
 }
 
 static int
-unpack_stream(struct lane *lane, struct unzip *u, struct arrival *a,
+unpack_stream(struct lane *lane, struct decompress *u, struct arrival *a,
 	      struct err *e)
 {
 	struct digest d;
@@ -100,33 +100,37 @@ unpack_stream(struct lane *lane, struct unzip *u, struct arrival *a,
 
 	digest_init(&d);
 	if (a->packed)
-		unzip_hash(u, &d);
+		decompress_hash(u, &d);
 	r = loader_unpack(lane->l, a->dir, u, &a->bytes, e);
 	digest_hex(&d, a->hex);
-	unzip_free(u);
+	decompress_free(u);
 	return r;
 }
 
 /* A layer that is on this host is only read. */
 static int
-unpack_inflow(struct lane *lane, struct inflow *in, struct arrival *a,
+unpack_inflow(struct lane *lane, struct member_reader *in, struct arrival *a,
 	      struct err *e)
 {
 	const struct loader *l = lane->l;
 	const char *known = a->packed ? NULL : find_twin(l, in->entry->size);
-	const struct unzip_limits *limits = &l->config->layer;
-	struct twin *twin = NULL;
+	const struct decompress_limits *limits = &l->config->layer;
+	struct layer_dedup *twin = NULL;
 	int r = 0;
 
 	if (known == NULL)
 		return unpack_stream(
-			lane, unzip_new(inflow_read, in, "it", limits), a, e);
-	if (twin_new(l->config->dir, known, in, &twin))
+			lane,
+			decompress_new(member_reader_read, in, "it", limits), a,
+			e);
+	if (layer_dedup_new(l->config->dir, known, in, &twin))
 		a->dir = NULL;
 	else
 		r = unpack_stream(
-			lane, unzip_new(twin_read, twin, "it", limits), a, e);
-	twin_free(twin);
+			lane,
+			decompress_new(layer_dedup_read, twin, "it", limits), a,
+			e);
+	layer_dedup_free(twin);
 	return r;
 }
 
@@ -153,14 +157,14 @@ refuse(struct lane *lane, const struct member *m, struct arrival *a, int code,
 }
 
 static int
-unpack(void *ctx, struct inflow *in, struct member *m, struct err *e)
+unpack(void *ctx, struct member_reader *in, struct member *m, struct err *e)
 {
 	struct lane *lane = ctx;
 	struct arrival *a = arena_alloc(&lane->spool.a, sizeof(*a));
 	int r;
 
 	m->layer = a;
-	a->packed = inflow_kind(in) == INFLOW_PACKED;
+	a->packed = member_reader_kind(in) == MEMBER_READER_PACKED;
 	if (!a->packed && is_there(lane->l, m))
 		return 0; /* it is only hashed */
 	a->dir = arena_printf(&lane->spool.a, "%slayer%zu", lane->spool.label,

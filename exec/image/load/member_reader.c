@@ -13,7 +13,7 @@
 
 /* Reads the next piece. At the end, in->ended becomes true. */
 static int
-next_piece(struct inflow *in, struct err *e)
+next_piece(struct member_reader *in, struct err *e)
 {
 	uint64_t offset = in->size;
 	const void *p = NULL;
@@ -38,7 +38,7 @@ next_piece(struct inflow *in, struct err *e)
 
 /* Makes sure that there is a piece, unless the member has ended. */
 static int
-fill(struct inflow *in, struct err *e)
+fill(struct member_reader *in, struct err *e)
 {
 	while (in->code == 0 && in->piece_len == 0 && !in->ended)
 		in->code = next_piece(in, &in->why);
@@ -48,7 +48,7 @@ fill(struct inflow *in, struct err *e)
 }
 
 static size_t
-take(struct inflow *in, void *p, size_t cap)
+take(struct member_reader *in, void *p, size_t cap)
 {
 	size_t n = min_u64(cap, in->piece_len);
 
@@ -61,29 +61,29 @@ take(struct inflow *in, void *p, size_t cap)
 }
 
 int
-inflow_begin(struct inflow *in, struct tar *t, const struct tar_entry *en,
-	     struct err *e)
+member_reader_begin(struct member_reader *in, struct tar *t,
+		    const struct tar_entry *en, struct err *e)
 {
 	int r;
 
-	*in = (struct inflow){ .tar = t, .entry = en };
+	*in = (struct member_reader){ .tar = t, .entry = en };
 	digest_init(&in->hash);
 	do {
 		r = fill(in, e);
 		if (r == 0)
 			in->head_len += take(in, in->head + in->head_len,
-					     INFLOW_HEAD - in->head_len);
-	} while (r == 0 && in->head_len < INFLOW_HEAD && !in->ended);
+					     MEMBER_READER_HEAD - in->head_len);
+	} while (r == 0 && in->head_len < MEMBER_READER_HEAD && !in->ended);
 	return r;
 }
 
 static bool
-is_tar_header(const unsigned char head[INFLOW_HEAD])
+is_tar_header(const unsigned char head[MEMBER_READER_HEAD])
 {
 	unsigned sum = TAR_SUM_LEN * ' ', said = 0;
 	int i = TAR_SUM;
 
-	for (int k = 0; k < INFLOW_HEAD; k++)
+	for (int k = 0; k < MEMBER_READER_HEAD; k++)
 		if (k < TAR_SUM || k >= TAR_SUM + TAR_SUM_LEN)
 			sum += head[k];
 	while (i < TAR_SUM + TAR_SUM_LEN && head[i] == ' ')
@@ -94,20 +94,21 @@ is_tar_header(const unsigned char head[INFLOW_HEAD])
 	return said == sum;
 }
 
-enum inflow_kind
-inflow_kind(const struct inflow *in)
+enum member_reader_kind
+member_reader_kind(const struct member_reader *in)
 {
-	if (unzip_is_packed(in->head, in->head_len))
-		return INFLOW_PACKED;
-	return in->head_len == INFLOW_HEAD && is_tar_header(in->head)
-		       ? INFLOW_TAR
-		       : INFLOW_OTHER;
+	if (decompress_is_packed(in->head, in->head_len))
+		return MEMBER_READER_PACKED;
+	return in->head_len == MEMBER_READER_HEAD && is_tar_header(in->head)
+		       ? MEMBER_READER_TAR
+		       : MEMBER_READER_OTHER;
 }
 
 int
-inflow_read(void *ctx, void *p, size_t cap, size_t *ret_len, struct err *e)
+member_reader_read(void *ctx, void *p, size_t cap, size_t *ret_len,
+		   struct err *e)
 {
-	struct inflow *in = ctx;
+	struct member_reader *in = ctx;
 	size_t n = min_u64(cap, in->head_len - in->head_at);
 	int r;
 
@@ -124,7 +125,8 @@ inflow_read(void *ctx, void *p, size_t cap, size_t *ret_len, struct err *e)
 }
 
 int
-inflow_end(struct inflow *in, char ret_hex[DIGEST_HEX_LEN + 1], struct err *e)
+member_reader_end(struct member_reader *in, char ret_hex[DIGEST_HEX_LEN + 1],
+		  struct err *e)
 {
 	int r;
 

@@ -8,23 +8,23 @@
 #include "core/base/err.h"
 #include "exec/archive/digest.h"
 
-#define INFLOW_HEAD 512 /* a tar header */
+#define MEMBER_READER_HEAD 512 /* a tar header */
 
 struct tar;
 struct tar_entry;
 
-enum inflow_kind {
-	INFLOW_OTHER,
-	INFLOW_TAR,
-	INFLOW_PACKED, /* compressed */
+enum member_reader_kind {
+	MEMBER_READER_OTHER,
+	MEMBER_READER_TAR,
+	MEMBER_READER_PACKED, /* compressed */
 };
 
-struct inflow {
+struct member_reader {
 	struct tar *tar;
 	const struct tar_entry *entry;
 	uint64_t size; /* read so far */
 	struct digest hash;
-	unsigned char head[INFLOW_HEAD];
+	unsigned char head[MEMBER_READER_HEAD];
 	size_t head_at, head_len;
 	const char *piece; /* the bytes after head */
 	size_t piece_len;
@@ -35,14 +35,16 @@ struct inflow {
 };
 
 /* Begins with the current entry of t. Both are borrowed. */
-int inflow_begin(struct inflow *in, struct tar *t, const struct tar_entry *en,
-		 struct err *e);
-enum inflow_kind inflow_kind(const struct inflow *in);
+int member_reader_begin(struct member_reader *in, struct tar *t,
+			const struct tar_entry *en, struct err *e);
+enum member_reader_kind member_reader_kind(const struct member_reader *in);
 /* Returns at most cap bytes; *ret_len is 0 only at the end. ctx is a struct
- * inflow: this is an unzip_read_fn. Fails with -EPERM if the file is sparse. */
-int inflow_read(void *ctx, void *p, size_t cap, size_t *ret_len, struct err *e);
+ * inflow: this is an decompress_read_fn. Fails with -EPERM if the file is
+ * sparse. */
+int member_reader_read(void *ctx, void *p, size_t cap, size_t *ret_len,
+		       struct err *e);
 /* Reads the rest, and returns the digest of all. */
-int inflow_end(struct inflow *in, char ret_hex[DIGEST_HEX_LEN + 1],
-	       struct err *e);
+int member_reader_end(struct member_reader *in,
+		      char ret_hex[DIGEST_HEX_LEN + 1], struct err *e);
 
 #endif

@@ -58,7 +58,7 @@ read_layers(int dir, struct arena *a, struct strings *ret, struct err *e)
 	ret->v = arena_array(a, index.layers.count, sizeof(*ret->v));
 	/* Without its record, a layer is needed again; see loader.c. */
 	for (uint32_t i = 0; i < index.layers.count; i++)
-		if (stream_files_exist(dir, index.layers.v[i].id))
+		if (tar_split_files_exist(dir, index.layers.v[i].id))
 			ret->v[ret->count++] = index.layers.v[i].id;
 	return 0;
 }
@@ -99,8 +99,7 @@ struct prepared {
 };
 
 static int
-prepare(const struct image_source *s, int dir, struct prepared *ret,
-	struct err *e)
+prepare(const struct puller *s, int dir, struct prepared *ret, struct err *e)
 {
 	owned(buf_fini) struct buf order = { 0 };
 	own_fd int nowhere = -1;
@@ -120,7 +119,7 @@ prepare(const struct image_source *s, int dir, struct prepared *ret,
 }
 
 static int
-pull(const struct image_source *s, int dir, const int out_fds[SOURCE_LANES],
+pull(const struct puller *s, int dir, const int out_fds[PULLER_PIPES],
      struct err *e)
 {
 	struct prepared p = { 0 };
@@ -147,7 +146,7 @@ status_of(int code)
 }
 
 int
-source_ask(const struct image_source *s, int dir)
+puller_ask(const struct puller *s, int dir)
 {
 	owned(buf_fini) struct buf answer = { 0 };
 	struct json w = { .out = &answer };
@@ -169,8 +168,7 @@ source_ask(const struct image_source *s, int dir)
 }
 
 static void
-run_child(const struct image_source *s, int dir,
-	  const int out_fds[SOURCE_LANES])
+run_child(const struct puller *s, int dir, const int out_fds[PULLER_PIPES])
 {
 	struct loader_config c = { .out_fd = STDOUT_FILENO };
 	struct err e = { 0 };
@@ -190,19 +188,19 @@ run_child(const struct image_source *s, int dir,
 }
 
 static void
-close_all(const int fds[SOURCE_LANES])
+close_all(const int fds[PULLER_PIPES])
 {
-	for (int i = 0; i < SOURCE_LANES; i++)
+	for (int i = 0; i < PULLER_PIPES; i++)
 		if (fds[i] >= 0)
 			(void)close(fds[i]);
 }
 
 static int
-open_pipes(int ret_in[SOURCE_LANES], int ret_out[SOURCE_LANES], struct err *e)
+open_pipes(int ret_in[PULLER_PIPES], int ret_out[PULLER_PIPES], struct err *e)
 {
-	for (int i = 0; i < SOURCE_LANES; i++)
+	for (int i = 0; i < PULLER_PIPES; i++)
 		ret_in[i] = ret_out[i] = -1;
-	for (int i = 0; i < SOURCE_LANES; i++) {
+	for (int i = 0; i < PULLER_PIPES; i++) {
 		int fds[2];
 
 		if (pipe2(fds, O_CLOEXEC) < 0)
@@ -218,10 +216,10 @@ open_pipes(int ret_in[SOURCE_LANES], int ret_out[SOURCE_LANES], struct err *e)
 }
 
 int
-source_start(const struct image_source *s, int dir, pid_t *ret_pid,
-	     int ret_fds[SOURCE_LANES], struct err *e)
+puller_start(const struct puller *s, int dir, pid_t *ret_pid,
+	     int ret_fds[PULLER_PIPES], struct err *e)
 {
-	int in[SOURCE_LANES], out[SOURCE_LANES];
+	int in[PULLER_PIPES], out[PULLER_PIPES];
 	int r = open_pipes(in, out, e);
 	pid_t pid = r < 0 ? -1 : fork();
 
@@ -243,7 +241,7 @@ source_start(const struct image_source *s, int dir, pid_t *ret_pid,
 }
 
 bool
-source_failed(pid_t pid, struct err *e)
+puller_failed(pid_t pid, struct err *e)
 {
 	int status;
 

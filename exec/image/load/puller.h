@@ -11,9 +11,9 @@
 #include "core/base/err.h"
 #include "core/codec/type.h"
 
-#define SOURCE_LANES 3 /* pipes that an image comes through */
+#define PULLER_PIPES 3 /* pipes that an image comes through */
 
-struct image_source {
+struct puller {
 	/* Reads the files of this host that the pull needs. The pull is
 	 * cancelled when stop_fd is hung up. */
 	int (*open)(const char *order, int stop_fd, void **ret, struct err *e);
@@ -21,7 +21,7 @@ struct image_source {
 	 * have may be missing; and progress lines. Runs confined, without
 	 * files. After a failure, the process ends. */
 	int (*write)(void *source, const struct strings *have,
-		     const int archive_fds[SOURCE_LANES], int lines_fd,
+		     const int archive_fds[PULLER_PIPES], int lines_fd,
 		     struct err *e);
 	/* Instead of write: answers a question about an image with JSON. */
 	int (*ask)(void *source, struct buf *ret, struct err *e);
@@ -32,17 +32,17 @@ struct image_source {
  * then watches stdin for a hang-up; it writes progress lines to stdout. dir is
  * ROOT/images. Returns the pipes with the archives.
  */
-int source_start(const struct image_source *s, int dir, pid_t *ret_pid,
-		 int ret_fds[SOURCE_LANES], struct err *e);
+int puller_start(const struct puller *s, int dir, pid_t *ret_pid,
+		 int ret_fds[PULLER_PIPES], struct err *e);
 /* Waits for its end. Returns whether it failed and has reported why. If it was
  * killed, e says so. */
-bool source_failed(pid_t pid, struct err *e);
+bool puller_failed(pid_t pid, struct err *e);
 
 /*
  * Makes this process ask instead of pull: it reads the order in the same way,
  * and writes one line to stdout, the HTTP status and the JSON of the answer.
  * Returns an exit status.
  */
-int source_ask(const struct image_source *s, int dir);
+int puller_ask(const struct puller *s, int dir);
 
 #endif

@@ -59,7 +59,8 @@ write_piece(int fd, const void *p, size_t len)
 }
 
 static int
-store(struct spool *s, struct inflow *in, struct member *m, struct err *e)
+store(struct spool *s, struct member_reader *in, struct member *m,
+      struct err *e)
 {
 	own_fd int fd = -1;
 	char piece[16384];
@@ -73,7 +74,7 @@ store(struct spool *s, struct inflow *in, struct member *m, struct err *e)
 		return err_set(e, -errno, "cannot create a temporary file: %s",
 			       strerror(errno));
 	while (r == 0 && len > 0) {
-		r = inflow_read(in, piece, sizeof(piece), &len, e);
+		r = member_reader_read(in, piece, sizeof(piece), &len, e);
 		if (r < 0)
 			break;
 		r = write_piece(fd, piece, len);
@@ -90,15 +91,16 @@ static int
 keep_file(struct spool *s, struct tar *t, const struct tar_entry *en,
 	  struct member *m, struct err *e)
 {
-	struct inflow in;
-	int r = inflow_begin(&in, t, en, e);
+	struct member_reader in;
+	int r = member_reader_begin(&in, t, en, e);
 
 	if (r < 0)
 		return r;
-	r = inflow_kind(&in) == INFLOW_OTHER ? store(s, &in, m, e)
-					     : s->unpack(s->ctx, &in, m, e);
+	r = member_reader_kind(&in) == MEMBER_READER_OTHER
+		    ? store(s, &in, m, e)
+		    : s->unpack(s->ctx, &in, m, e);
 	if (r == 0)
-		r = inflow_end(&in, m->hex, e);
+		r = member_reader_end(&in, m->hex, e);
 	m->size = in.size;
 	return r;
 }
@@ -254,7 +256,7 @@ check_blobs(const struct spool *s, struct err *e)
 }
 
 static int
-read_entries(struct spool *s, struct unzip *u, struct err *e)
+read_entries(struct spool *s, struct decompress *u, struct err *e)
 {
 	struct tar *t = tar_new(u, NULL);
 	struct tar_entry en;
@@ -266,17 +268,18 @@ read_entries(struct spool *s, struct unzip *u, struct err *e)
 			break;
 	}
 	tar_free(t);
-	return r < 0 ? r : unzip_drain(u, e);
+	return r < 0 ? r : decompress_drain(u, e);
 }
 
 int
-spool_read(struct spool *s, int fd, const struct unzip_limits *limits,
+spool_read(struct spool *s, int fd, const struct decompress_limits *limits,
 	   struct err *e)
 {
-	struct unzip *u = unzip_new(unzip_read_fd, &fd, "the archive", limits);
+	struct decompress *u =
+		decompress_new(decompress_read_fd, &fd, "the archive", limits);
 	int r = read_entries(s, u, e);
 
-	unzip_free(u);
+	decompress_free(u);
 	return r;
 }
 

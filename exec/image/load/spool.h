@@ -18,7 +18,7 @@
 #define SPOOL_LINKS_MAX 8		   /* links followed in a row */
 
 struct arrival;
-struct inflow;
+struct member_reader;
 
 struct member {
 	const char *name; /* cleaned by tree_clean() */
@@ -35,7 +35,7 @@ struct spool {
 	const char *label; /* begins the names of files */
 	/* Takes a member that looks like a layer: reads as much of it as it
 	 * likes, and sets m->layer. A failure ends the load. */
-	int (*unpack)(void *ctx, struct inflow *in, struct member *m,
+	int (*unpack)(void *ctx, struct member_reader *in, struct member *m,
 		      struct err *e);
 	void *ctx;
 	struct arena a; /* for names */
@@ -51,7 +51,7 @@ void spool_fini(struct spool *s);
  * Reads a whole archive. Accepts only files, links and directories. Names must
  * be relative and without "..", and links must stay inside.
  */
-int spool_read(struct spool *s, int fd, const struct unzip_limits *limits,
+int spool_read(struct spool *s, int fd, const struct decompress_limits *limits,
 	       struct err *e);
 /* Moves the members of from, which must live as long as s. */
 void spool_merge(struct spool *s, struct spool *from);

@@ -152,9 +152,9 @@ check_locked(struct cli *cli, struct err *e)
 int
 cmd_unlock(struct cli *cli, const struct parsed *p)
 {
-	static const struct ask_line line = { .what = "unlock key",
-					      .prompt = "Enter unlock key: ",
-					      .echo = ASK_HIDDEN };
+	static const struct prompt line = { .what = "unlock key",
+					    .prompt = "Enter unlock key: ",
+					    .echo = PROMPT_HIDDEN };
 	char key[TOKEN_TEXT_MAX] = "";
 	struct buf answer = { 0 };
 	struct err e = { 0 };
@@ -162,7 +162,7 @@ cmd_unlock(struct cli *cli, const struct parsed *p)
 
 	(void)p;
 	if (rc == 0)
-		rc = ask_line(cli, &line, key, sizeof(key), &e);
+		rc = prompt(cli, &line, key, sizeof(key), &e);
 	clean_key(key, sizeof(key));
 	if (rc == 0) {
 		json_t *t = json_object();

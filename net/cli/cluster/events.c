@@ -113,12 +113,12 @@ stream(struct events *ev, const struct parsed *p)
 				   .reader = fileno(ev->cli->out) };
 	const char *since = NULL, *until = NULL, *filters = NULL;
 	struct buf body = { 0 };
-	int rc = when_param(ev->cli, "since", flag_str(p, "since"), &since,
-			    &ev->e);
+	int rc = time_flag_param(ev->cli, "since", flag_str(p, "since"), &since,
+				 &ev->e);
 
 	if (rc == 0)
-		rc = when_param(ev->cli, "until", flag_str(p, "until"), &until,
-				&ev->e);
+		rc = time_flag_param(ev->cli, "until", flag_str(p, "until"),
+				     &until, &ev->e);
 	if (rc == 0)
 		rc = cli_filters(ev->cli, flag_list(p, "filter"), &filters,
 				 &ev->e);

@@ -259,9 +259,9 @@ wait_until_ready(struct run *r, struct err *e)
 	unsigned placed = 0;
 
 	/* The stream handles a signal that comes after this loop. */
-	caught_begin(SIGINT);
-	caught_begin(SIGTERM);
-	for (unsigned looks = 0; caught_next() == 0; looks++) {
+	signal_queue_begin(SIGINT);
+	signal_queue_begin(SIGTERM);
+	for (unsigned looks = 0; signal_queue_next() == 0; looks++) {
 		json_t *task = NULL;
 		int rc = cli_get(r->cli, path, &task, e);
 		int state;

@@ -73,13 +73,15 @@ download(struct receiving *s, struct err *e)
 static void *
 unpack(void *ctx)
 {
-	const struct unzip_limits none = { UINT64_MAX, UINT64_MAX, UINT64_MAX };
+	const struct decompress_limits none = { UINT64_MAX, UINT64_MAX,
+						UINT64_MAX };
 	struct receiving *s = ctx;
-	struct unzip *u = unzip_new(unzip_read_fd, &s->from, "it", &none);
+	struct decompress *u =
+		decompress_new(decompress_read_fd, &s->from, "it", &none);
 	uint64_t bytes;
 
 	s->rc = layer_unpack_files(&s->files, u, &bytes, &s->e);
-	unzip_free(u);
+	decompress_free(u);
 	(void)close(s->from); /* ends the download after a failure */
 	return NULL;
 }

@@ -13,7 +13,7 @@
 
 struct sending {
 	struct copy *copy;
-	struct tarstream *tar; /* NULL: stdin is an archive */
+	struct tar_writer *tar; /* NULL: stdin is an archive */
 	int rc;
 	struct err e;
 };
@@ -25,7 +25,7 @@ on_upload(void *ctx, void *p, size_t cap)
 	ssize_t n;
 
 	if (s->tar != NULL) {
-		n = tarstream_read(s->tar, p, cap, &s->e);
+		n = tar_writer_read(s->tar, p, cap, &s->e);
 	} else {
 		n = read(s->copy->cli->in_fd, p, cap);
 		if (n < 0)
@@ -83,15 +83,15 @@ look_here(struct copy *c, struct err *e)
 
 /* The archive has the name of a link that was followed. */
 static int
-open_files(const struct copy *c, const char *top, struct tarstream **ret,
+open_files(const struct copy *c, const char *top, struct tar_writer **ret,
 	   struct err *e)
 {
-	struct tarstream_source from = { AT_FDCWD, c->from.path, top, false };
+	struct tar_writer_source from = { AT_FDCWD, c->from.path, top, false };
 	char real[PATH_MAX];
 
 	if (c->follow && realpath(c->from.path, real) != NULL)
 		from.name = real;
-	return tarstream_open(&from, ret, e);
+	return tar_writer_open(&from, ret, e);
 }
 
 int
@@ -123,6 +123,6 @@ copy_to(struct copy *c, struct err *e)
 		rc = open_files(c, plan.top, &s.tar, e);
 	if (rc == 0)
 		rc = upload(&s, plan.dir, e);
-	tarstream_close(s.tar);
+	tar_writer_close(s.tar);
 	return rc;
 }

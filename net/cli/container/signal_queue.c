@@ -22,7 +22,7 @@ on_signal(int number)
 }
 
 void
-caught_begin(int number)
+signal_queue_begin(int number)
 {
 	const struct sigaction take = {
 		.sa_handler = on_signal,
@@ -37,20 +37,20 @@ caught_begin(int number)
 }
 
 void
-caught_end(int number)
+signal_queue_end(int number)
 {
 	(void)sigaction(number, &(struct sigaction){ .sa_handler = SIG_DFL },
 			NULL);
 }
 
 int
-caught_fd(void)
+signal_queue_fd(void)
 {
 	return queue[0];
 }
 
 int
-caught_next(void)
+signal_queue_next(void)
 {
 	unsigned char byte;
 

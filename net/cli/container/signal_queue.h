@@ -5,13 +5,13 @@
 
 /* From now on this signal is queued. Only SIGINT and SIGTERM also interrupt a
  * write that blocks. */
-void caught_begin(int number);
+void signal_queue_begin(int number);
 /* The signal has its default effect again. */
-void caught_end(int number);
+void signal_queue_end(int number);
 
-/* Is readable while a signal is queued; -1 before caught_begin(). */
-int caught_fd(void);
+/* Is readable while a signal is queued; -1 before signal_queue_begin(). */
+int signal_queue_fd(void);
 /* Takes the oldest signal from the queue. Returns 0 if there is none. */
-int caught_next(void);
+int signal_queue_next(void);
 
 #endif

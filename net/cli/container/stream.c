@@ -65,7 +65,7 @@ take_terminal(struct talk *t)
 	raw = t->before;
 	cfmakeraw(&raw);
 	t->raw = tcsetattr(t->cli->in_fd, TCSADRAIN, &raw) == 0;
-	caught_begin(SIGWINCH);
+	signal_queue_begin(SIGWINCH);
 	tell_size(t);
 }
 
@@ -121,7 +121,7 @@ take_signal(struct talk *t, int number, struct err *e)
 	if (t->s->kill != NULL)
 		return pass_signal_on(t, number, e);
 	give_terminal_back(t);
-	caught_end(number);
+	signal_queue_end(number);
 	return raise(number);
 }
 
@@ -214,7 +214,7 @@ turn(struct talk *t, struct err *e)
 		 * after "| head". Input is still sent then: the command may
 		 * write it to a file. */
 		{ t->s->input ? -1 : fileno(t->cli->out), 0, 0 },
-		{ caught_fd(), POLLIN, 0 },
+		{ signal_queue_fd(), POLLIN, 0 },
 	};
 
 	if (poll(v, ARRAY_LEN(v), -1) < 0)
@@ -223,7 +223,7 @@ turn(struct talk *t, struct err *e)
 			       : err_set(e, -errno, "cannot wait for data: %s",
 					 strerror(errno));
 	if (v[3].revents != 0)
-		return take_signal(t, caught_next(), e);
+		return take_signal(t, signal_queue_next(), e);
 	if ((v[2].revents & POLLERR) != 0) {
 		t->cli->out_errno = EPIPE;
 		return err_set(e, -EPIPE, "nobody reads the output");
@@ -245,11 +245,11 @@ container_stream_run(struct cli *cli, struct container_stream *s, struct err *e)
 	t->s = s;
 	t->typed_all = !s->input;
 	take_terminal(t);
-	catch_signals(t, caught_begin);
+	catch_signals(t, signal_queue_begin);
 	r = show(t, s->first.p, s->first.len, e);
 	while (r == 0 && !t->ended)
 		r = turn(t, e);
-	catch_signals(t, caught_end);
+	catch_signals(t, signal_queue_end);
 	give_terminal_back(t);
 	mem_free(t);
 	return r;

@@ -28,11 +28,11 @@ check_flags(const struct parsed *p, struct err *e)
 }
 
 static int
-ask_text(struct cli *cli, const struct ask_line *l, const char **ret,
+ask_text(struct cli *cli, const struct prompt *l, const char **ret,
 	 struct err *e)
 {
 	char text[PASSWORD_CAP];
-	int r = ask_line(cli, l, text, sizeof(text), e);
+	int r = prompt(cli, l, text, sizeof(text), e);
 
 	if (r == 0) {
 		text[strcspn(text, "\r")] = '\0';
@@ -48,10 +48,10 @@ int
 login_read(struct cli *cli, const struct parsed *p, struct registry_auth *ret,
 	   struct err *e)
 {
-	static const struct ask_line name = { "user name",
-					      "Username: ", ASK_SHOWN };
-	static const struct ask_line password = { "password",
-						  "Password: ", ASK_HIDDEN };
+	static const struct prompt name = { "user name",
+					    "Username: ", PROMPT_SHOWN };
+	static const struct prompt password = { "password",
+						"Password: ", PROMPT_HIDDEN };
 	bool piped = flag_bool(p, "password-stdin");
 	int r = check_flags(p, e);
 

@@ -17,7 +17,7 @@
 struct load {
 	struct cli *cli;
 	int fd; /* -1: read from dir */
-	struct tarstream *dir;
+	struct tar_writer *dir;
 	struct lines lines;
 	struct bar bar;
 	bool bars;	 /* show progress bars */
@@ -33,7 +33,7 @@ on_upload(void *ctx, void *p, size_t cap)
 	ssize_t n;
 
 	if (l->dir != NULL) {
-		n = tarstream_read(l->dir, p, cap, &l->e);
+		n = tar_writer_read(l->dir, p, cap, &l->e);
 	} else {
 		n = read(l->fd, p, cap);
 		if (n < 0)
@@ -102,10 +102,10 @@ open_input(struct load *l, const char *path)
 			       strerror(errno));
 	if (S_ISDIR(st.st_mode)) {
 		path = arena_printf(&l->cli->arena, "%s/.", path);
-		return tarstream_open(&(struct tarstream_source){ AT_FDCWD,
-								  path, NULL,
-								  true },
-				      &l->dir, &l->e);
+		return tar_writer_open(&(struct tar_writer_source){ AT_FDCWD,
+								    path, NULL,
+								    true },
+				       &l->dir, &l->e);
 	}
 	l->fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (l->fd < 0)
@@ -171,7 +171,7 @@ end(struct load *l, int rc)
 {
 	if (l->fd >= 0 && l->fd != l->cli->in_fd)
 		close(l->fd);
-	tarstream_close(l->dir);
+	tar_writer_close(l->dir);
 	lines_fini(&l->lines);
 	return rc == 0 ? CLI_OK : cli_fail_err(l->cli, &l->e);
 }

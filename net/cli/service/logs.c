@@ -443,11 +443,11 @@ stream_on(struct logs *l, const struct parsed *p, const char *path,
 	const struct timespec pause = { 0, AGAIN_NS };
 	const int64_t began_ns = l->cli->clock_ns(l->cli);
 	int left = AGAIN_MAX;
-	int rc = when_param(l->cli, "since", flag_str(p, "since"), &l->since,
-			    l->e);
+	int rc = time_flag_param(l->cli, "since", flag_str(p, "since"),
+				 &l->since, l->e);
 
 	if (rc == 0)
-		rc = when_param(l->cli, "until", until, &l->until, l->e);
+		rc = time_flag_param(l->cli, "until", until, &l->until, l->e);
 	if (rc != 0)
 		return rc;
 	l->tail = flag_str(p, "tail");

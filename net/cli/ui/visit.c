@@ -158,7 +158,7 @@ answer(struct ui_visit *v, const struct http_head *h, const struct buf *typed)
 {
 	struct ui_asked asked = { 0 };
 	const char *why = "";
-	int status = ui_ask(v->token, h, &v->cli->arena, &asked, &why);
+	int status = ui_route(v->token, h, &v->cli->arena, &asked, &why);
 
 	if (status != 200)
 		return send_error(v, status, why) && !h->has_body &&

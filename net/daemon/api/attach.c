@@ -24,9 +24,9 @@ attach_client(struct daemon *d, const struct request *r, const struct task *t)
 		.runtime = d->options.runtime,
 		.root = d->options.root,
 		.attach = true,
-		.awaits_start = t->single != NULL &&
+		.awaits_start = t->standalone != NULL &&
 				!request_query_bool(r, "thisRun"),
-		.stdin_once = t->single != NULL && t->single->stdin_once,
+		.stdin_once = t->standalone != NULL && t->standalone->stdin_once,
 		.config = {
 			.tty = c->tty,
 			.attach_stdin = request_query_bool(r, "stdin"),
@@ -55,10 +55,11 @@ attach_client(struct daemon *d, const struct request *r, const struct task *t)
 	order = spawn_order(&exec_order_type, &o);
 	/* If it cannot start, the client sees that the connection is closed. */
 	if (client >= 0 && order >= 0)
-		(void)spawn_self(d, "inside",
-				 (const int[]){ [INSIDE_ORDER] = order,
-						[INSIDE_CLIENT] = client },
-				 INSIDE_CLIENT + 1);
+		(void)spawn_self(
+			d, "inside",
+			(const int[]){ [EXEC_SESSION_ORDER] = order,
+				       [EXEC_SESSION_CLIENT] = client },
+			EXEC_SESSION_CLIENT + 1);
 }
 
 void

@@ -11,16 +11,16 @@
 #include "exec/image/name.h"
 
 void
-happened_container(struct daemon *d, const char *container_id,
-		   const char *action, const struct kvs *attributes)
+event_emit_container(struct daemon *d, const char *container_id,
+		     const char *action, const struct kvs *attributes)
 {
-	const struct notice n = {
+	const struct api_event n = {
 		.type = "container",
 		.action = action,
 		.actor = { container_id, *attributes },
 	};
 
-	inbox_add_happened(&d->inbox, &n);
+	inbox_add_api_event(&d->inbox, &n);
 }
 
 /* id: what the event is about, NULL: the image; name: NULL: the same. */
@@ -29,19 +29,19 @@ tell_image(struct daemon *d, const char *action, const char *image_id,
 	   const char *id, const char *name, const struct kvs *labels)
 {
 	owned(arena_fini) struct arena a = { 0 };
-	struct notice n = { .type = "image",
-			    .action = action,
-			    .actor = { str_or(id, image_id), *labels } };
+	struct api_event n = { .type = "image",
+			       .action = action,
+			       .actor = { str_or(id, image_id), *labels } };
 
-	notice_put(&n, &a, "name", str_or(name, n.actor.id));
-	notice_about(&n, &a, "image", image_id);
-	inbox_add_happened(&d->inbox, &n);
+	api_event_put(&n, &a, "name", str_or(name, n.actor.id));
+	api_event_about(&n, &a, "image", image_id);
+	inbox_add_api_event(&d->inbox, &n);
 }
 
 /* ref finds the image. */
 static void
-happened_image(struct daemon *d, const char *action, const char *id,
-	       const char *name, const char *ref)
+event_emit_image(struct daemon *d, const char *action, const char *id,
+		 const char *name, const char *ref)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	struct image_config image;
@@ -59,20 +59,20 @@ on_lost(void *ctx, const char *action, const char *id, const struct kvs *labels)
 }
 
 void
-happened_open(struct daemon *d)
+event_emit_open(struct daemon *d)
 {
 	images_on_lost(d->images, on_lost, d);
 }
 
 void
-happened_tag(struct daemon *d, const struct request *r)
+event_emit_tag(struct daemon *d, const struct request *r)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	const char *tag = request_query(r, "tag");
 	const char *name = arena_printf(&a, "%s%s%s", request_query(r, "repo"),
 					*tag == '\0' ? "" : ":", tag);
 
-	happened_image(d, "tag", NULL, name_familiar(name, &a), name);
+	event_emit_image(d, "tag", NULL, name_familiar(name, &a), name);
 }
 
 static const char *
@@ -86,7 +86,7 @@ without_tag(const char *name, struct arena *a)
 }
 
 void
-happened_pull(struct daemon *d, const char *image)
+event_emit_pull(struct daemon *d, const char *image)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	struct image_ref ref;
@@ -96,13 +96,13 @@ happened_pull(struct daemon *d, const char *image)
 	if (image_ref_parse(image, &a, &ref, &ignored) < 0)
 		return;
 	name = name_familiar(image, &a);
-	happened_image(d, "pull", name, without_tag(name, &a), image);
+	event_emit_image(d, "pull", name, without_tag(name, &a), image);
 }
 
 void
-happened_load(struct daemon *d, const char *action,
-	      const struct strings *images)
+event_emit_load(struct daemon *d, const char *action,
+		const struct strings *images)
 {
 	for (uint32_t i = 0; i < images->count; i++)
-		happened_image(d, action, NULL, NULL, images->v[i]);
+		event_emit_image(d, action, NULL, NULL, images->v[i]);
 }

@@ -35,7 +35,7 @@ struct exec {
 	int64_t pid, code;
 	uint64_t request_id; /* waits for the start; 0: none */
 	ev_io control;	     /* of its process; not active: none runs */
-	char line[INSIDE_LINE_MAX];
+	char line[EXEC_SESSION_LINE_MAX];
 	size_t line_len;
 	char *why;
 };
@@ -127,8 +127,8 @@ happened(const struct exec *x, const char *action)
 	for (uint32_t i = 0; !x->ended && i < x->config.cmd.count; i++)
 		buf_printf(&text, "%s%s", i == 0 ? ": " : " ",
 			   x->config.cmd.v[i]);
-	happened_container(x->d, x->container_id, buf_cstr(&text),
-			   &(struct kvs){ v, x->ended ? 2 : 1 });
+	event_emit_container(x->d, x->container_id, buf_cstr(&text),
+			     &(struct kvs){ v, x->ended ? 2 : 1 });
 }
 
 static void
@@ -149,19 +149,19 @@ take_line(struct exec *x)
 
 	x->line[x->line_len] = '\0';
 	x->line_len = 0;
-	if (str_starts(line, INSIDE_PID) &&
-	    str_to_u64(line + strlen(INSIDE_PID), &number)) {
+	if (str_starts(line, EXEC_SESSION_PID) &&
+	    str_to_u64(line + strlen(EXEC_SESSION_PID), &number)) {
 		x->pid = (int64_t)number;
 		happened(x, "exec_start");
 		answer_start(x);
-	} else if (str_starts(line, INSIDE_WHY)) {
+	} else if (str_starts(line, EXEC_SESSION_WHY)) {
 		mem_free(x->why);
-		x->why = mem_strdup(line + strlen(INSIDE_WHY));
-	} else if (str_starts(line, INSIDE_EXIT) &&
-		   str_to_u64(line + strlen(INSIDE_EXIT), &number)) {
+		x->why = mem_strdup(line + strlen(EXEC_SESSION_WHY));
+	} else if (str_starts(line, EXEC_SESSION_EXIT) &&
+		   str_to_u64(line + strlen(EXEC_SESSION_EXIT), &number)) {
 		end(x, (int64_t)number);
 		answer_start(x);
-		tell(x, INSIDE_HEARD "\n");
+		tell(x, EXEC_SESSION_HEARD "\n");
 	}
 }
 
@@ -178,7 +178,7 @@ static void
 on_control(struct ev_loop *loop, ev_io *w, int revents)
 {
 	struct exec *x = container_of(w, struct exec, control);
-	char part[INSIDE_LINE_MAX];
+	char part[EXEC_SESSION_LINE_MAX];
 	ssize_t n = recv(w->fd, part, sizeof(part), MSG_DONTWAIT);
 
 	(void)loop, (void)revents;
@@ -213,12 +213,13 @@ run(struct exec *x, int client_fd, const struct buf *typed, struct err *e)
 			: 0;
 
 	if (r == 0)
-		r = spawn_self(x->d, "inside",
-			       (const int[]){ [INSIDE_ORDER] = order_fd,
-					      [INSIDE_CLIENT] = client_fd,
-					      [STDERR_FILENO] = -1,
-					      [INSIDE_CONTROL] = ends[1] },
-			       INSIDE_CONTROL + 1);
+		r = spawn_self(
+			x->d, "inside",
+			(const int[]){ [EXEC_SESSION_ORDER] = order_fd,
+				       [EXEC_SESSION_CLIENT] = client_fd,
+				       [STDERR_FILENO] = -1,
+				       [EXEC_SESSION_CONTROL] = ends[1] },
+			EXEC_SESSION_CONTROL + 1);
 	fs_closep(&ends[1]);
 	if (r < 0) {
 		fs_closep(&ends[0]);
@@ -341,7 +342,7 @@ start(struct exec *x, const struct request *r)
 	if (run(x, client, &typed, &e) == 0)
 		return;
 	x->ended = true;
-	x->code = INSIDE_NOT_EXECUTABLE;
+	x->code = EXEC_SESSION_NOT_EXECUTABLE;
 	x->why = mem_strdup(e.msg);
 	answer_start(x);
 }
@@ -355,7 +356,7 @@ resize(struct exec *x, const struct request *r)
 		fail(x->d, r, 409, "exec command %s is not running", x->id);
 		return;
 	}
-	(void)snprintf(line, sizeof(line), INSIDE_SIZE "%.10s %.10s\n",
+	(void)snprintf(line, sizeof(line), EXEC_SESSION_SIZE "%.10s %.10s\n",
 		       request_query(r, "h"), request_query(r, "w"));
 	tell(x, line);
 	http_reply(x->d->http, r->id, 200, NULL, "", 0);

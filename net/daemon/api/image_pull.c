@@ -24,9 +24,9 @@ open_registry(const char *order, int stop_fd, void **ret, struct err *e)
 
 static int
 write_image(void *source, const struct strings *have,
-	    const int archive_fds[SOURCE_LANES], int lines_fd, struct err *e)
+	    const int archive_fds[PULLER_PIPES], int lines_fd, struct err *e)
 {
-	_Static_assert(SOURCE_LANES == REGISTRY_LANES, "one pipe for each");
+	_Static_assert(PULLER_PIPES == REGISTRY_PIPES, "one pipe for each");
 	return registry_pull(source, have, archive_fds, lines_fd, e);
 }
 
@@ -40,7 +40,7 @@ answer_question(void *source, struct buf *ret, struct err *e)
 int
 load_image(int argc, char **argv)
 {
-	static const struct image_source registries = {
+	static const struct puller registries = {
 		.open = open_registry,
 		.write = write_image,
 		.ask = answer_question,

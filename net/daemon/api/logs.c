@@ -156,7 +156,7 @@ start_logs(struct daemon *d, const struct effect *f)
 				  raw ? RAW_TYPE : FRAMES_TYPE, "", 0);
 	if (log_stream_open(&config, &f->log_options, f->logs, f->log_count,
 			    &s->logs, &e) < 0) {
-		say(SAY_ERROR, "logs: %s", e.msg);
+		log_print(LOG_ERROR, "logs: %s", e.msg);
 		(void)on_log_piece(s, NULL, 0, true);
 		return;
 	}
@@ -230,14 +230,14 @@ on_upload_ended(void *ctx, bool loaded)
 	struct err e;
 
 	if (loaded && images_reload(d->images, &e) < 0)
-		say(SAY_ERROR, "image load: %s", e.msg);
+		log_print(LOG_ERROR, "image load: %s", e.msg);
 	if (loaded)
 		tell_images(d);
 	if (loaded && s->pulls != NULL)
-		happened_pull(d, s->pulls);
+		event_emit_pull(d, s->pulls);
 	else if (loaded)
-		happened_load(d, s->imports ? "import" : "load",
-			      &s->lines.loaded);
+		event_emit_load(d, s->imports ? "import" : "load",
+				&s->lines.loaded);
 	room_measure(d);
 	if (!s->answered)
 		http_stream_end(d->http, s->request_id);
@@ -351,7 +351,7 @@ answer_images(struct daemon *d, const struct request *r)
 	if (op_row(r->op)->changes == OP_CHANGES_HOST)
 		tell_images(d);
 	if (r->op == OP_IMAGE_TAG && status == 201)
-		happened_tag(d, r);
+		event_emit_tag(d, r);
 	/* http_reply() frees the request. */
 	http_reply(d->http, r->id, status, "application/json", body.p,
 		   body.len);

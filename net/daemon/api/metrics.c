@@ -100,7 +100,7 @@ metrics_open(struct daemon *d, struct err *e)
 			       addr, strerror(-fd));
 	ev_io_init(&d->metrics, on_client, fd, EV_READ);
 	ev_io_start(d->loop, &d->metrics);
-	say(SAY_INFO, "metrics are at http://%s/metrics", addr);
+	log_print(LOG_INFO, "metrics are at http://%s/metrics", addr);
 	return 0;
 }
 

@@ -84,7 +84,7 @@ pass_on(struct daemon *d, const struct request *r, const struct node_place *at)
 	const struct share_identity *id = share_identity(d);
 	owned(buf_fini) struct buf first = { .secret = true };
 	owned(buf_fini) struct buf typed = { 0 };
-	struct reach_order o = {
+	struct api_proxy_order o = {
 		.node_id = at->node_id,
 		.hostname = at->hostname,
 		.addr = at->addr,
@@ -101,7 +101,7 @@ pass_on(struct daemon *d, const struct request *r, const struct node_place *at)
 	buf_put(&first, typed.p, typed.len);
 	o.identity = *id;
 	o.first = (struct bytes){ (const uint8_t *)first.p, first.len };
-	order = spawn_order(&reach_order_type, &o);
+	order = spawn_order(&api_proxy_order_type, &o);
 	fds[0] = order;
 	fds[1] = client;
 	/* If it cannot start, the client sees that the connection is closed. */
@@ -149,7 +149,7 @@ reach_main(int argc, char **argv)
 {
 	owned(buf_fini) struct buf text = { .secret = true };
 	owned(arena_fini) struct arena a = { 0 };
-	struct reach_order o = { 0 };
+	struct api_proxy_order o = { 0 };
 	struct err e;
 	int r = fs_read_fd(STDIN_FILENO, ORDER_MAX, &text, &e);
 
@@ -158,12 +158,12 @@ reach_main(int argc, char **argv)
 	(void)setsockopt(STDOUT_FILENO, SOL_SOCKET, SO_SNDBUFFORCE,
 			 &(int){ CLIENT_BUFFER }, sizeof(int));
 	if (r == 0)
-		r = model_json_read(&reach_order_type, buf_cstr(&text),
+		r = model_json_read(&api_proxy_order_type, buf_cstr(&text),
 				    text.len, &a, &o, &e);
 	if (r == 0)
-		r = reach(&o, STDOUT_FILENO, &e);
+		r = api_proxy(&o, STDOUT_FILENO, &e);
 	if (r < 0)
 		explain(str_or(o.hostname, ""), &e);
-	linger(STDOUT_FILENO);
+	lingering_close(STDOUT_FILENO);
 	exit(0); /* see mem_trim.h */
 }

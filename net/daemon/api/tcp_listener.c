@@ -70,7 +70,7 @@ on_tls_client(void *ctx, int fd)
 	    socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
 		return;
 	theirs = ends[1];
-	order = spawn_order(&door_files_type, d->options.tls);
+	order = spawn_order(&tls_files_type, d->options.tls);
 	if (order < 0 || fcntl(ends[0], F_SETFL, O_NONBLOCK) < 0 ||
 	    spawn_self(d, "door", (const int[]){ order, client, -1, theirs },
 		       4) < 0)
@@ -96,7 +96,7 @@ listen_on(struct daemon *d, const char *host, struct err *e)
 	struct ip ip;
 	int fd;
 
-	if (!listen_read(host + strlen(DOOR_SCHEME), &ip, &port))
+	if (!listen_read(host + strlen(TCP_API_SCHEME), &ip, &port))
 		return err_set(e, -EINVAL,
 			       "--host %.200s: want tcp://ADDRESS:PORT", host);
 	if (d->options.tls == NULL && !is_loopback(&ip))
@@ -130,10 +130,10 @@ open_one(struct daemon *d, const char *host, struct err *e)
 	};
 	list_append(&d->doors, &door->link);
 	api_socket_open(&door->socket, fd);
-	say(SAY_INFO, "listens on %s, too%s", host,
-	    d->options.tls != NULL
-		    ? ", for clients with a certificate"
-		    : ": every program of this host can control it");
+	log_print(LOG_INFO, "listens on %s, too%s", host,
+		  d->options.tls != NULL
+			  ? ", for clients with a certificate"
+			  : ": every program of this host can control it");
 	return 0;
 }
 
@@ -142,7 +142,7 @@ doors_open(struct daemon *d, struct err *e)
 {
 	const struct strings *hosts = &d->options.tcp;
 	int r = d->options.tls != NULL && hosts->count > 0
-			? door_check(d->options.tls, e)
+			? tcp_api_check(d->options.tls, e)
 			: 0;
 
 	for (uint32_t i = 0; r == 0 && i < hosts->count; i++)
@@ -175,7 +175,7 @@ say_refused(const struct err *e)
 	if (getpeername(STDOUT_FILENO, (struct sockaddr *)&sa, &len) == 0 &&
 	    ip_from_socket(&sa, &ip))
 		ip_format(&ip, text);
-	say(SAY_WARN, "%s is refused as a client: %s", text, e->msg);
+	log_print(LOG_WARN, "%s is refused as a client: %s", text, e->msg);
 }
 
 int
@@ -183,21 +183,21 @@ door_main(int argc, char **argv)
 {
 	owned(buf_fini) struct buf text = { 0 };
 	owned(arena_fini) struct arena a = { 0 };
-	struct door_files f;
+	struct tls_files f;
 	struct err e;
 	int r = fs_read_fd(STDIN_FILENO, ORDER_MAX, &text, &e);
 
 	(void)argc, (void)argv;
 	slim_down();
 	if (r == 0)
-		r = model_json_read(&door_files_type, buf_cstr(&text), text.len,
+		r = model_json_read(&tls_files_type, buf_cstr(&text), text.len,
 				    &a, &f, &e);
 	if (r == 0)
-		r = door_answer(&f, STDOUT_FILENO, API_FD, &e);
+		r = tcp_api_answer(&f, STDOUT_FILENO, API_FD, &e);
 	if (r < 0) {
 		say_refused(&e);
 		(void)alarm(REFUSED_S);
 	}
-	linger(STDOUT_FILENO);
+	lingering_close(STDOUT_FILENO);
 	exit(0); /* see mem_trim.h */
 }

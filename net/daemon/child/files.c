@@ -116,7 +116,7 @@ read_on(struct talk *t, struct http_parsed *ret, struct err *e)
 	return r;
 }
 
-/* An unzip_read_fn. */
+/* An decompress_read_fn. */
 static int
 read_body(void *ctx, void *p, size_t cap, size_t *ret_len, struct err *e)
 {
@@ -212,7 +212,7 @@ linger(struct talk *t)
 /* After a failure, the last chunk is missing, so the client sees that the
  * archive is incomplete. */
 static void
-send_tar(struct talk *t, struct tarstream *tar)
+send_tar(struct talk *t, struct tar_writer *tar)
 {
 	struct err ignored;
 	ssize_t len = 1;
@@ -223,7 +223,7 @@ send_tar(struct talk *t, struct tarstream *tar)
 		char *p = t->piece + CHUNK_HEAD;
 		int n;
 
-		len = tarstream_read(tar, p, PIECE_MAX, &ignored);
+		len = tar_writer_read(tar, p, PIECE_MAX, &ignored);
 		if (len < 0)
 			return;
 		n = snprintf(head, sizeof(head), "%zx\r\n", (size_t)len);
@@ -234,12 +234,12 @@ send_tar(struct talk *t, struct tarstream *tar)
 }
 
 static int
-send_files(struct talk *t, const struct tarstream_source *from,
+send_files(struct talk *t, const struct tar_writer_source *from,
 	   const char *extra, struct err *e)
 {
-	struct tarstream *tar;
+	struct tar_writer *tar;
 	char head[300 + 2 * PATH_MAX];
-	int r = tarstream_open(from, &tar, e);
+	int r = tar_writer_open(from, &tar, e);
 
 	if (r < 0)
 		return r;
@@ -249,7 +249,7 @@ send_files(struct talk *t, const struct tarstream_source *from,
 		       extra);
 	if (answer("200 OK", head, NULL))
 		send_tar(t, tar);
-	tarstream_close(tar);
+	tar_writer_close(tar);
 	return 0;
 }
 
@@ -272,7 +272,7 @@ read_archive(struct talk *t, struct err *e)
 {
 	owned(buf_fini) struct buf stat = { 0 };
 	owned(buf_fini) struct buf extra = { 0 };
-	struct tarstream_source from;
+	struct tar_writer_source from;
 	struct container_file f;
 	int r = find_file(t, request_query(&t->r, "path"), &f, e);
 
@@ -282,7 +282,7 @@ read_archive(struct talk *t, struct err *e)
 	buf_puts(&extra, "X-Docker-Container-Path-Stat: ");
 	base64_put(&extra, stat.p, stat.len);
 	buf_puts(&extra, "\r\n");
-	from = (struct tarstream_source){
+	from = (struct tar_writer_source){
 		.dir = f.dir,
 		.name = f.name,
 		.top = str_eq(f.base, "/") ? "" : f.base,
@@ -298,7 +298,7 @@ read_archive(struct talk *t, struct err *e)
 static int
 export_files(struct talk *t, struct err *e)
 {
-	const struct tarstream_source all = { t->root.fd, ".", NULL, false };
+	const struct tar_writer_source all = { t->root.fd, ".", NULL, false };
 
 	return send_files(t, &all, "", e);
 }
@@ -356,12 +356,14 @@ static int
 unpack(struct talk *t, const struct layer_files *to, struct err *e)
 {
 	/* Whoever may use this API may fill the disk. */
-	const struct unzip_limits none = { UINT64_MAX, UINT64_MAX, UINT64_MAX };
-	struct unzip *u = unzip_new(read_body, t, "the archive", &none);
+	const struct decompress_limits none = { UINT64_MAX, UINT64_MAX,
+						UINT64_MAX };
+	struct decompress *u =
+		decompress_new(read_body, t, "the archive", &none);
 	uint64_t bytes;
 	int r = layer_unpack_files(to, u, &bytes, e);
 
-	unzip_free(u);
+	decompress_free(u);
 	return r;
 }
 

@@ -67,7 +67,7 @@ refuse(const char *why)
 	json_quote(&text, why);
 	buf_puts(&text, "}\n");
 	if (write(STDOUT_FILENO, text.p, text.len) < 0)
-		say(SAY_ERROR, "%s", why);
+		log_print(LOG_ERROR, "%s", why);
 	buf_fini(&text);
 }
 
@@ -90,15 +90,15 @@ save(int dir, const struct send_order *order, struct err *e)
 
 struct packs {
 	int dir;
-	struct forms *forms;
+	struct remote_blobs *forms;
 };
 
 static int
 open_layer(void *ctx, const char *hex, void **ret, struct err *e)
 {
 	struct packs *s = ctx;
-	struct pack *p;
-	int r = pack_open(s->dir, hex, &p, e);
+	struct gzip *p;
+	int r = gzip_open(s->dir, hex, &p, e);
 
 	if (r == 0)
 		*ret = p;
@@ -108,19 +108,19 @@ open_layer(void *ctx, const char *hex, void **ret, struct err *e)
 static int
 read_layer(void *layer, const void **ret, size_t *ret_len, struct err *e)
 {
-	return pack_read(layer, ret, ret_len, e);
+	return gzip_read(layer, ret, ret_len, e);
 }
 
 static void
 layer_progress(const void *layer, uint64_t *ret_total, uint64_t *ret_done)
 {
-	pack_progress(layer, ret_total, ret_done);
+	gzip_progress(layer, ret_total, ret_done);
 }
 
 static void
 close_layer(void *layer)
 {
-	pack_close(layer);
+	gzip_close(layer);
 }
 
 static void
@@ -128,7 +128,7 @@ remember(void *ctx, const char *hex, const struct layer_form *form)
 {
 	struct packs *s = ctx;
 
-	forms_add(s->forms, hex, form);
+	remote_blobs_add(s->forms, hex, form);
 }
 
 static int
@@ -144,7 +144,7 @@ push_one(struct packs *packs, struct registry *r, const struct send_image *it,
 		.pushed = remember,
 	};
 	struct push_image image;
-	int code = forms_image(packs->forms, it, &image, e);
+	int code = remote_blobs_image(packs->forms, it, &image, e);
 
 	for (uint32_t i = 0; code == 0 && i < it->names.count; i++) {
 		image.tag = strrchr(it->names.v[i], ':') + 1;
@@ -161,7 +161,7 @@ push(int dir, const struct send_order *order, struct err *e)
 	struct packs packs = { .dir = dir };
 	struct buf text = { 0 };
 	struct registry *registry;
-	int r = forms_open(dir, &packs.forms, e);
+	int r = remote_blobs_open(dir, &packs.forms, e);
 
 	model_json_write(&pull_order_type, order->push, &text);
 	if (r == 0)
@@ -214,6 +214,6 @@ send_images(int argc, char **argv)
 	else
 		refuse(e.msg);
 	if (r < 0 && r != -ECANCELED)
-		say(SAY_ERROR, "%s", e.msg);
+		log_print(LOG_ERROR, "%s", e.msg);
 	_exit(r < 0 ? 1 : 0); /* the files of exit handlers are out of reach */
 }

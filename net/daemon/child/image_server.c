@@ -37,8 +37,8 @@ static int
 open_manifest(void *ctx, const char *name, const char *reference, void **ret,
 	      struct err *e)
 {
-	struct shelf_item *i;
-	int r = shelf_manifest(ctx, name, reference, &i, e);
+	struct blob_source_item *i;
+	int r = blob_source_manifest(ctx, name, reference, &i, e);
 
 	if (r == 0)
 		*ret = i;
@@ -48,8 +48,8 @@ open_manifest(void *ctx, const char *name, const char *reference, void **ret,
 static int
 open_blob(void *ctx, const char *digest, void **ret, struct err *e)
 {
-	struct shelf_item *i;
-	int r = shelf_blob(ctx, digest, &i, e);
+	struct blob_source_item *i;
+	int r = blob_source_blob(ctx, digest, &i, e);
 
 	if (r == 0)
 		*ret = i;
@@ -59,26 +59,26 @@ open_blob(void *ctx, const char *digest, void **ret, struct err *e)
 static uint64_t
 size_of(const void *it)
 {
-	return shelf_item_size(it);
+	return blob_source_item_size(it);
 }
 
 static int
 read_some(void *it, void *p, size_t cap, size_t *ret_len, struct err *e)
 {
-	return shelf_item_read(it, p, cap, ret_len, e);
+	return blob_source_item_read(it, p, cap, ret_len, e);
 }
 
 static void
 close_it(void *it)
 {
-	shelf_item_close(it);
+	blob_source_item_close(it);
 }
 
 static int
-answer(struct serve_config *c, int dir, struct err *e)
+answer(struct peer_server_config *c, int dir, struct err *e)
 {
-	struct shelf *shelf = NULL;
-	struct serve_source source = {
+	struct blob_source *shelf = NULL;
+	struct peer_server_source source = {
 		.manifest = open_manifest,
 		.blob = open_blob,
 		.size = size_of,
@@ -88,21 +88,21 @@ answer(struct serve_config *c, int dir, struct err *e)
 	int r = confine_calls(e);
 
 	if (r == 0)
-		r = shelf_open(dir, &shelf, e);
+		r = blob_source_open(dir, &shelf, e);
 	if (r < 0)
 		return r;
 	source.ctx = shelf;
 	c->source = &source;
-	r = serve(c, e);
+	r = peer_server_run(c, e);
 	c->source = NULL;
-	shelf_close(shelf);
+	blob_source_close(shelf);
 	return r;
 }
 
 /* A connection to the daemon's API, for a manager. This process could not make
  * it later. */
 static void
-make_api(struct serve_config *c)
+make_api(struct peer_server_config *c)
 {
 	int ends[2] = { -1, -1 };
 
@@ -113,7 +113,7 @@ make_api(struct serve_config *c)
 }
 
 static void
-run_child(struct serve_config *c, int dir)
+run_child(struct peer_server_config *c, int dir)
 {
 	struct err e;
 	int r;
@@ -122,23 +122,23 @@ run_child(struct serve_config *c, int dir)
 	make_api(c);
 	r = answer(c, dir, &e);
 	if (r < 0)
-		say(SAY_DEBUG, "images for another node: %s", e.msg);
+		log_print(LOG_DEBUG, "images for another node: %s", e.msg);
 	if (c->api_fd >= 0 && c->api_end_fd < 0) /* a manager has the API */
-		linger(c->fd);
+		lingering_close(c->fd);
 	_exit(r < 0 ? 1 : 0);
 }
 
 /* ---- all connections ------------------------------------------------- */
 
 static void
-accept_one(struct serve_config *c, int dir, unsigned *running)
+accept_one(struct peer_server_config *c, int dir, unsigned *running)
 {
 	int fd = accept4(LISTEN_FD, NULL, NULL, SOCK_CLOEXEC);
 	pid_t pid;
 
 	if (fd < 0)
 		return;
-	if (*running < SERVE_CONNECTIONS_MAX) {
+	if (*running < PEER_SERVER_CONNECTIONS_MAX) {
 		c->fd = fd;
 		pid = fork();
 		if (pid == 0)
@@ -149,7 +149,7 @@ accept_one(struct serve_config *c, int dir, unsigned *running)
 }
 
 static void
-accept_all(struct serve_config *c, int dir)
+accept_all(struct peer_server_config *c, int dir)
 {
 	unsigned running = 0;
 	int idle_ms = 0;
@@ -176,7 +176,7 @@ accept_all(struct serve_config *c, int dir)
 
 /* Reads one line from stdin, which stays open. */
 static int
-read_identity(struct arena *a, struct serve_config *ret,
+read_identity(struct arena *a, struct peer_server_config *ret,
 	      struct tls_peer *ret_self, struct err *e)
 {
 	struct share_identity id;
@@ -210,7 +210,7 @@ read_identity(struct arena *a, struct serve_config *ret,
 int
 serve_images(int argc, char **argv)
 {
-	struct serve_config c = { 0 };
+	struct peer_server_config c = { 0 };
 	struct tls_peer self;
 	struct arena a;
 	struct err e;
@@ -226,7 +226,8 @@ serve_images(int argc, char **argv)
 	if (r == 0)
 		r = confine_server(dir, &e);
 	if (r < 0) {
-		say(SAY_ERROR, "cannot give images to other nodes: %s", e.msg);
+		log_print(LOG_ERROR, "cannot give images to other nodes: %s",
+			  e.msg);
 		return 1;
 	}
 	accept_all(&c, dir);

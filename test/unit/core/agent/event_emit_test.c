@@ -44,7 +44,7 @@ T(a_container_that_needs_too_much_memory_says_so)
 
 T(events_of_a_container_have_its_labels_image_and_name)
 {
-	struct notice n = { .action = "exec_die" };
+	struct api_event n = { .action = "exec_die" };
 	const char *id = NULL;
 	struct arena a = { 0 };
 	struct host h;
@@ -53,7 +53,7 @@ T(events_of_a_container_have_its_labels_image_and_name)
 	init(&h);
 	run(&h, t);
 	OK(agent_container(h.a, "t1", &id) != NULL);
-	notice_put(&n, &a, "exitCode", "3");
+	api_event_put(&n, &a, "exitCode", "3");
 	OK(!agent_describe(h.a, "nope", &a, &n));
 	OK(agent_describe(h.a, id, &a, &n));
 	EQ_STR(n.actor.id, id);

@@ -101,7 +101,7 @@ note_order(struct seen *s, const struct runner_order *o)
 }
 
 static MAY_BE_UNUSED void
-note_happened(struct host *h, const struct notice *n)
+note_happened(struct host *h, const struct api_event *n)
 {
 	static const char *const keys[] = { "signal", "exitCode" };
 
@@ -122,7 +122,7 @@ drain_more(struct host *h)
 	while (agent_next(h->a, &o)) {
 		struct seen *s;
 
-		if (o.type == AGENT_HAPPENED) {
+		if (o.type == AGENT_API_EVENT) {
 			note_happened(h, o.happened);
 			continue;
 		}

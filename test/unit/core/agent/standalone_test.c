@@ -14,9 +14,9 @@ create(int rerun, bool auto_remove)
 	t = h.task = task_new("t1", 0);
 	t->service_id = t->service_name = NULL;
 	t->name = "db";
-	t->single = arena_alloc(object_arena(t), sizeof(*t->single));
-	*t->single =
-		(struct single){ .rerun = rerun, .auto_remove = auto_remove };
+	t->standalone = arena_alloc(object_arena(t), sizeof(*t->standalone));
+	*t->standalone = (struct standalone){ .rerun = rerun,
+					      .auto_remove = auto_remove };
 	assign(&h, t);
 	report(&h, "t1", RUNNER_PREPARED);
 }

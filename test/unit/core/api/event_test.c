@@ -8,12 +8,12 @@ event(struct world *w)
 {
 	static const struct now at = { 0, INT64_C(1234567890123456789) };
 	struct buf line = { 0 };
-	struct notice n;
+	struct api_event n;
 	const char *text = "none";
 
 	OK(w->changes.count == 1);
 	if (control_event(w->state, &w->changes.v[0], at, &w->arena, &n)) {
-		notice_write(&n, &line);
+		api_event_write(&n, &line);
 		text = arena_strndup(&w->arena, line.p, line.len);
 	}
 	buf_fini(&line);
@@ -57,15 +57,15 @@ T(changes_are_reported_as_dockers_events)
 	world_close(&w);
 }
 
-static struct notice_filter *
+static struct api_event_filter *
 event_filter(const char *text)
 {
 	struct kv kv = { "filters", text };
 	struct request r = { .query = { &kv, 1 } };
-	struct notice_filter *f = NULL;
+	struct api_event_filter *f = NULL;
 	struct err e;
 
-	EQ(notice_filter_new(&r, &f, &e), 0);
+	EQ(api_event_filter_new(&r, &f, &e), 0);
 	return f;
 }
 
@@ -107,10 +107,10 @@ T(a_failed_task_is_an_event)
 	struct change c = task_change(TASK_FAILED, &before, &after);
 	struct arena a = { 0 };
 	struct buf line = { 0 };
-	struct notice n;
+	struct api_event n;
 
 	OK(control_event(NULL, &c, (struct now){ 0 }, &a, &n));
-	notice_write(&n, &line);
+	api_event_write(&n, &line);
 	EQ_STR(buf_cstr(&line),
 	       "{\"Type\":\"task\",\"Action\":\"fail\",\"Actor\":{\"ID\":"
 	       "\"t1\",\"Attributes\":{\"error\":\"task: non-zero exit (2)\","
@@ -119,11 +119,11 @@ T(a_failed_task_is_an_event)
 	       "\"timeNano\":0}\n");
 	buf_fini(&line);
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-		struct notice_filter *f = event_filter(rows[i].filters);
+		struct api_event_filter *f = event_filter(rows[i].filters);
 
 		T_ROW(rows[i].filters);
-		EQ(notice_passes(f, &n), rows[i].passes);
-		notice_filter_free(f);
+		EQ(api_event_passes(f, &n), rows[i].passes);
+		api_event_filter_free(f);
 	}
 	c = task_change(TASK_COMPLETE, &before, &after);
 	OK(!control_event(NULL, &c, (struct now){ 0 }, &a, &n));
@@ -134,12 +134,12 @@ T(a_failed_task_is_an_event)
 }
 
 /* Puts a task in the place of t1 and returns the event of its change. */
-static struct notice
+static struct api_event
 replace(struct world *w, const char *node_id)
 {
 	struct change c = { .type = OBJECT_TASK };
 	struct task *t;
-	struct notice n;
+	struct api_event n;
 
 	put_web_task(w, "t2", 1, TASK_ASSIGNED, TASK_RUNNING);
 	t = object_clone(state_get(w->state, OBJECT_TASK, "t2"));
@@ -153,7 +153,7 @@ replace(struct world *w, const char *node_id)
 
 T(a_task_that_takes_the_place_of_another_says_why)
 {
-	struct notice n;
+	struct api_event n;
 	struct world w;
 
 	world_init(&w);
@@ -177,7 +177,7 @@ T(a_task_that_takes_the_place_of_another_says_why)
 
 T(a_restarted_task_is_replaced_for_its_error)
 {
-	struct notice n;
+	struct api_event n;
 	struct world w;
 
 	world_init(&w);
@@ -192,7 +192,7 @@ T(a_restarted_task_is_replaced_for_its_error)
 T(a_task_that_a_user_restarted_says_so)
 {
 	struct tx tx = { 0 };
-	struct notice n;
+	struct api_event n;
 	struct world w;
 	struct task *t;
 
@@ -228,18 +228,18 @@ T(event_filters_select_events)
 		{ "{\"container\":[\"web\"]}", false },
 		{ "{\"label\":[\"x\"]}", false },
 	};
-	struct notice n;
+	struct api_event n;
 	struct world w;
 
 	world_init(&w);
 	EQ(ask(&w, "POST", "/services/create", CREATE_WEB), 201);
 	OK(control_event(w.state, &w.changes.v[0], w.env.now, &w.arena, &n));
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-		struct notice_filter *f = event_filter(rows[i].filters);
+		struct api_event_filter *f = event_filter(rows[i].filters);
 
 		T_ROW(rows[i].filters);
-		EQ(notice_passes(f, &n), rows[i].passes);
-		notice_filter_free(f);
+		EQ(api_event_passes(f, &n), rows[i].passes);
+		api_event_filter_free(f);
 	}
 	world_close(&w);
 }

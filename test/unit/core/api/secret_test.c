@@ -329,7 +329,7 @@ T(a_removed_secret_stays_in_the_specs_that_have_it)
 T(changes_are_events_but_not_those_of_contents)
 {
 	struct buf lines = { 0 };
-	struct notice n;
+	struct api_event n;
 	struct world w;
 
 	world_init(&w);
@@ -337,7 +337,7 @@ T(changes_are_events_but_not_those_of_contents)
 	for (size_t i = 0; i < w.changes.count; i++)
 		if (control_event(w.state, &w.changes.v[i], w.env.now, &w.arena,
 				  &n))
-			notice_write(&n, &lines);
+			api_event_write(&n, &lines);
 	EQ_STR(buf_cstr(&lines),
 	       arena_printf(&w.arena,
 			    "{\"Type\":\"secret\",\"Action\":\"create\","

@@ -368,7 +368,7 @@ static void
 is_hidden(struct world *w, const char *id)
 {
 	const struct change *c = &w->changes.v[w->changes.count - 1];
-	struct notice n;
+	struct api_event n;
 
 	OK(state_get(w->state, OBJECT_NETWORK, id) != NULL);
 	OK(control_event(w->state, c, w->env.now, &w->arena, &n));

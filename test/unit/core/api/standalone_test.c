@@ -96,8 +96,8 @@ T(dockers_request_becomes_a_task_on_the_node_that_was_asked)
 	EQ_STR(t->name, "db");
 	EQ_STR(t->node_id, WORLD_NODE);
 	OK(t->service_id == NULL);
-	EQ(t->single->rerun, RERUN_ON_FAILURE);
-	EQ(t->single->reruns_max, 3);
+	EQ(t->standalone->rerun, RERUN_ON_FAILURE);
+	EQ(t->standalone->reruns_max, 3);
 	EQ_STR(c->args.v[1], "5");
 	EQ(c->mounts.count, 3);
 	EQ(c->mounts.v[0].type, MOUNT_VOLUME);
@@ -196,8 +196,8 @@ T(only_the_restart_policy_of_a_container_can_be_changed)
 	EQ(ask(&w, "POST", path,
 	       UPDATE("\"Name\":\"on-failure\",\"MaximumRetryCount\":2")),
 	   200);
-	EQ(container(&w, id)->single->rerun, RERUN_ON_FAILURE);
-	EQ(container(&w, id)->single->reruns_max, 2);
+	EQ(container(&w, id)->standalone->rerun, RERUN_ON_FAILURE);
+	EQ(container(&w, id)->standalone->reruns_max, 2);
 	EQ(ask(&w, "POST", path, "{\"Memory\":67108864}"), 400);
 	OK(strstr(answer(&w), "Memory: is not supported yet") != NULL);
 	world_close(&w);
@@ -216,7 +216,7 @@ T(a_service_spec_becomes_a_task_for_any_node)
 	   201);
 	t = state_get(w.state, OBJECT_TASK, w.id);
 	OK(t != NULL && str_empty(t->node_id) && !str_empty(t->name));
-	OK(t->single->auto_remove);
+	OK(t->standalone->auto_remove);
 	EQ(ask(&w, "DELETE", arena_printf(&w.arena, "/tasks/%s", w.id), NULL),
 	   200);
 	t = state_get(w.state, OBJECT_TASK, w.id);

@@ -39,7 +39,7 @@ begin(struct cluster_test *c)
 	t->node_id = arena_strdup(a, "node1");
 	t->desired_state = TASK_RUNNING;
 	t->status.state = TASK_RUNNING;
-	t->single = arena_alloc(a, sizeof(*t->single));
+	t->standalone = arena_alloc(a, sizeof(*t->standalone));
 	t->spec.container = arena_alloc(a, sizeof(*t->spec.container));
 	t->spec_version = 7;
 	ct_put(c, t, TX_ABSENT);

@@ -55,13 +55,13 @@ T(a_full_disk_has_a_goal)
 	struct cluster_test c;
 
 	ct_init(&c, 1);
-	EQ(image_room_goal(c.state, 84), 0);
-	EQ(image_room_goal(c.state, 85), 75);
+	EQ(image_gc_goal(c.state, 84), 0);
+	EQ(image_gc_goal(c.state, 85), 75);
 	set_limits(&c, "high=50%,low=20%");
-	EQ(image_room_goal(c.state, 49), 0);
-	EQ(image_room_goal(c.state, 100), 20);
+	EQ(image_gc_goal(c.state, 49), 0);
+	EQ(image_gc_goal(c.state, 100), 20);
 	set_limits(&c, "off");
-	EQ(image_room_goal(c.state, 100), 0);
+	EQ(image_gc_goal(c.state, 100), 0);
 	ct_fini(&c);
 }
 
@@ -73,7 +73,7 @@ is_needed(struct cluster_test *c, const char *image)
 	bool found = false;
 
 	OK(image_ref_key(image, &want));
-	image_room_needed(c->state, &keys);
+	image_gc_needed(c->state, &keys);
 	for (size_t i = 0; i < keys.len; i += sizeof(got)) {
 		memcpy(&got, keys.p + i, sizeof(got));
 		OK(got > before); /* sorted, each once */

@@ -14,7 +14,7 @@ fall_silent(struct cluster_test *c, const char *id)
 	struct node_object *n = ct_node(c, id);
 
 	n->status.state = NODE_DOWN;
-	n->status.message = ABSENCE_SILENT;
+	n->status.message = NODE_GRACE_SILENT;
 	n->down_since = c->now.wall_ns;
 	ct_node_put(c, n);
 }
@@ -310,7 +310,7 @@ T(a_silent_node_and_its_tasks_show_when_they_are_replaced)
 	fall_silent(&c, "node1");
 	ct_wait_ms(&c, 12 * SECOND);
 	t = *ct_task(&c, "db", 1);
-	absence_show_task(c.state, c.now, &a, &t);
+	node_grace_show_task(c.state, c.now, &a, &t);
 	EQ_STR(t.status.err, "silent 12s, replaced in 46s");
 	EQ_STR(t.status.message,
 	       "node node1 has been silent since 2023-11-14T22:13:20Z: the "
@@ -318,7 +318,7 @@ T(a_silent_node_and_its_tasks_show_when_they_are_replaced)
 	       "back by then");
 	n = *(const struct node_object *)state_get(c.state, OBJECT_NODE,
 						   "node1");
-	absence_show_node(c.state, c.now, &a, &n);
+	node_grace_show_node(c.state, c.now, &a, &n);
 	EQ_STR(n.status.message,
 	       "heartbeat failure: silent since 2023-11-14T22:13:20Z; its "
 	       "tasks are replaced from 2023-11-14T22:14:18Z on, unless it is "
@@ -326,7 +326,7 @@ T(a_silent_node_and_its_tasks_show_when_they_are_replaced)
 	EQ(n.status.replaced_at, WALL_START + 58 * NS_PER_S);
 	come_back(&c, "node1");
 	t = *ct_task(&c, "db", 1);
-	absence_show_task(c.state, c.now, &a, &t);
+	node_grace_show_task(c.state, c.now, &a, &t);
 	OK(str_empty(t.status.err));
 	ct_fini(&c);
 	arena_fini(&a);

@@ -208,10 +208,10 @@ drain(void)
 		case EFFECT_LOGS_MORE:
 		case EFFECT_LOGS_STOP:
 		case EFFECT_UNLOCK:
-		case EFFECT_SAY:
+		case EFFECT_JOURNAL:
 		case EFFECT_STOPPED:
 		case EFFECT_DOCTOR_CHECK:
-		case EFFECT_IMAGE_ROOM:
+		case EFFECT_IMAGE_GC:
 			break;
 		}
 	}

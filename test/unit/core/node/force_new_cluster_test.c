@@ -85,10 +85,10 @@ T(lost_managers_give_in_even_if_they_are_a_majority)
 	down(0);
 	up(0);
 	pass(5000);
-	EQ(forces_known(hosts[0].node), forces);
+	EQ(force_new_cluster_known(hosts[0].node), forces);
 	down(3);
 	up(3);
-	EQ(forces_known(hosts[3].node), forces);
+	EQ(force_new_cluster_known(hosts[3].node), forces);
 	hosts_end();
 }
 
@@ -124,7 +124,8 @@ T(a_lost_manager_that_is_promoted_again_joins)
 	for (size_t i = 0; i < 3; i++) {
 		OK(is(i, "active/manager"));
 		EQ(raft_members(hosts[i].node->raft)->count, 3);
-		EQ(forces_known(hosts[i].node), cluster_at(0)->forces);
+		EQ(force_new_cluster_known(hosts[i].node),
+		   cluster_at(0)->forces);
 	}
 	hosts_end();
 }

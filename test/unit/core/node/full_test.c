@@ -90,7 +90,7 @@ T(joining_as_a_manager_reports_a_full_disk)
 
 /* The other of two managers is lost. */
 static void
-forces_on_a_full_disk(bool known, const char *answer)
+force_new_cluster_on_a_full_disk(bool known, const char *answer)
 {
 	struct answer *a;
 
@@ -111,10 +111,11 @@ forces_on_a_full_disk(bool known, const char *answer)
 
 T(forcing_a_new_cluster_reports_a_disk_that_gets_full)
 {
-	forces_on_a_full_disk(false, "is full: the change waits");
+	force_new_cluster_on_a_full_disk(false, "is full: the change waits");
 }
 
 T(forcing_a_new_cluster_on_a_full_disk_is_refused)
 {
-	forces_on_a_full_disk(true, "is full: nothing can be changed");
+	force_new_cluster_on_a_full_disk(true,
+					 "is full: nothing can be changed");
 }

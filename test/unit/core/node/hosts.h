@@ -515,10 +515,10 @@ take_effect(struct host *h, const struct effect *e)
 	case EFFECT_GOSSIP:
 		take_gossip(h, e->gossip_order);
 		return;
-	case EFFECT_SAY:
+	case EFFECT_JOURNAL:
 		buf_printf(&h->said, "%s\n", e->body);
 		return;
-	case EFFECT_IMAGE_ROOM:
+	case EFFECT_IMAGE_GC:
 		h->disk_goal = e->disk_goal;
 		EQ(e->needed_images.len % sizeof(uint64_t), 0);
 		return;

@@ -140,7 +140,7 @@ world(void)
 	asker("nowhere", "unknown");
 	asker("local", "n1");
 	w.tasks[w.task_count - 1].forward = true;
-	w.tasks[w.task_count - 1].no_single = true;
+	w.tasks[w.task_count - 1].no_standalone = true;
 	asker("own", "n1")->nameservers = words("9.9.9.9 8.8.8.8");
 }
 

@@ -3,19 +3,19 @@
 
 #include "test/t.h"
 
-static struct notice
+static struct api_event
 started(struct arena *a)
 {
-	struct notice n = { .type = "container",
-			    .action = "exec_start: sh",
-			    .actor.id = "c1" };
+	struct api_event n = { .type = "container",
+			       .action = "exec_start: sh",
+			       .actor.id = "c1" };
 
-	notice_put(&n, a, "name", "web.1.t1");
-	notice_put(&n, a, "image", "nginx:1.25");
-	notice_about(&n, a, "image", "nginx:1.25");
-	notice_about(&n, a, "service", "web");
-	notice_about(&n, a, "node", NULL);
-	notice_finish(&n, "local", INT64_C(1234567890123456789));
+	api_event_put(&n, a, "name", "web.1.t1");
+	api_event_put(&n, a, "image", "nginx:1.25");
+	api_event_about(&n, a, "image", "nginx:1.25");
+	api_event_about(&n, a, "service", "web");
+	api_event_about(&n, a, "node", NULL);
+	api_event_finish(&n, "local", INT64_C(1234567890123456789));
 	return n;
 }
 
@@ -23,9 +23,9 @@ T(containers_have_dockers_older_fields_too)
 {
 	struct buf line = { 0 };
 	struct arena a = { 0 };
-	struct notice n = started(&a);
+	struct api_event n = started(&a);
 
-	notice_write(&n, &line);
+	api_event_write(&n, &line);
 	EQ_STR(buf_cstr(&line),
 	       "{\"status\":\"exec_start: sh\",\"id\":\"c1\",\"from\":"
 	       "\"nginx:1.25\",\"Type\":\"container\",\"Action\":\"exec_start: "
@@ -59,18 +59,18 @@ T(filters_select_by_type_action_and_what_it_is_about)
 		{ "{\"label\":[\"image=nginx:1.25\"]}", true },
 	};
 	struct arena a = { 0 };
-	struct notice n = started(&a);
+	struct api_event n = started(&a);
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		struct kv kv = { "filters", rows[i].filters };
 		struct request r = { .query = { &kv, 1 } };
-		struct notice_filter *f = NULL;
+		struct api_event_filter *f = NULL;
 		struct err e;
 
 		T_ROW(rows[i].filters);
-		EQ(notice_filter_new(&r, &f, &e), 0);
-		EQ(notice_passes(f, &n), rows[i].passes);
-		notice_filter_free(f);
+		EQ(api_event_filter_new(&r, &f, &e), 0);
+		EQ(api_event_passes(f, &n), rows[i].passes);
+		api_event_filter_free(f);
 	}
 	arena_fini(&a);
 }

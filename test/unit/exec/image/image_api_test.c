@@ -508,7 +508,7 @@ T(room_is_made_by_the_oldest_use)
 	struct arena a = { 0 };
 	struct strings in_use;
 	uint64_t needed = image_key("docker.io/library/b:1");
-	struct image_room room = { .bytes = 1, .used_before_s = 1000 };
+	struct image_gc room = { .bytes = 1, .used_before_s = 1000 };
 	int64_t bytes;
 	size_t count;
 	struct err e;
@@ -529,17 +529,17 @@ T(room_is_made_by_the_oldest_use)
 	room.in_use = &in_use;
 	room.needed = (struct bytes){ (uint8_t *)&needed, sizeof(needed) };
 
-	EQ(images_make_room(s.images, &room, &bytes, &count, &e), 0);
+	EQ(images_collect(s.images, &room, &bytes, &count, &e), 0);
 	EQ(bytes, 5);
 	EQ(count, 1);
 	OK(!exists(&s, "c:1"));
 	OK(exists(&s, "d:1"));
 	images_touch(s.images, id_of(&s, "d:1", &a)); /* now: too recent */
 	room.bytes = 100;
-	EQ(images_make_room(s.images, &room, &bytes, &count, &e), 0);
+	EQ(images_collect(s.images, &room, &bytes, &count, &e), 0);
 	EQ(count, 0);
 	use_at(&s, "d:1", 103);
-	EQ(images_make_room(s.images, &room, &bytes, &count, &e), 0);
+	EQ(images_collect(s.images, &room, &bytes, &count, &e), 0);
 	EQ(count, 1);
 	OK(!exists(&s, "d:1"));
 	OK(exists(&s, "a:1") && exists(&s, "b:1") && exists(&s, "e:1"));

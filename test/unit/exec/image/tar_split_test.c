@@ -23,28 +23,28 @@ static const char *
 unpack(struct store *t, const struct buf *tar, struct err *e)
 {
 	struct layer_budget budget = { .bytes = 1 << 30, .entries = 1 << 20 };
-	struct unzip_limits limits = { 1 << 30, 2000, 1 << 30 };
+	struct decompress_limits limits = { 1 << 30, 2000, 1 << 30 };
 	struct layer_target to = { 0 };
 	char name[128];
-	struct unzip *u;
+	struct decompress *u;
 	uint64_t bytes;
 	int fd = memfd_create("tar", MFD_CLOEXEC), tmp;
 
 	digest_of(tar->p, tar->len, t->hex);
 	EQ(write(fd, tar->p, tar->len), tar->len);
 	lseek(fd, 0, SEEK_SET);
-	u = unzip_new(unzip_read_fd, &fd, "it", &limits);
+	u = decompress_new(decompress_read_fd, &fd, "it", &limits);
 	snprintf(name, sizeof(name), "layers/%s", t->hex);
 	EQ(tree_remove(t->dir, name, NULL), 0);
 	EQ(mkdirat(t->dir, name, 0755), 0);
 	to.root = openat(t->dir, name, O_RDONLY | O_DIRECTORY);
 	tmp = openat(t->dir, "tmp", O_RDONLY | O_DIRECTORY);
-	EQ(stream_writer_new(tmp, &to.record, e), 0);
+	EQ(tar_split_writer_new(tmp, &to.record, e), 0);
 	e->msg[0] = '\0';
 	if (layer_unpack(&to, u, &budget, &bytes, e) == 0)
-		EQ(stream_files_commit(t->dir, tmp, t->hex, e), 0);
-	stream_writer_free(to.record);
-	unzip_free(u);
+		EQ(tar_split_files_commit(t->dir, tmp, t->hex, e), 0);
+	tar_split_writer_free(to.record);
+	decompress_free(u);
 	close(tmp);
 	close(to.root);
 	close(fd);
@@ -75,18 +75,18 @@ store_close(struct store *t)
 static const char *
 read_stream(struct store *t, size_t piece, struct buf *ret, struct err *e)
 {
-	struct layer_stream *s = NULL;
+	struct tar_split *s = NULL;
 	size_t len = 1;
-	int r = layer_stream_open(t->dir, t->hex, &s, e);
+	int r = tar_split_open(t->dir, t->hex, &s, e);
 
 	e->msg[0] = r < 0 ? e->msg[0] : '\0';
 	while (r == 0 && len > 0) {
-		r = layer_stream_read(s, buf_room(ret, piece), piece, &len, e);
+		r = tar_split_read(s, buf_room(ret, piece), piece, &len, e);
 		ret->len += r == 0 ? len : 0;
 	}
 	if (r == 0)
-		EQ(ret->len, layer_stream_size(s));
-	layer_stream_close(s);
+		EQ(ret->len, tar_split_size(s));
+	tar_split_close(s);
 	return e->msg;
 }
 
@@ -187,7 +187,7 @@ T(a_layer_of_an_earlier_release_gets_its_record)
 	docker_make(&archive, PLAIN, "web:1", &tar, t.hex);
 	EQ(scratch_load(&t.s, &archive, &lines, &e), 0);
 	comes_back(&t, &tar, 65536);
-	stream_files_remove(t.dir, t.hex);
+	tar_split_files_remove(t.dir, t.hex);
 	snprintf(path, sizeof(path), "layers/%s", t.hex);
 	EQ(fstatat(t.dir, path, &was, 0), 0);
 	EQ(scratch_load(&t.s, &archive, &lines, &e), 0);
@@ -373,7 +373,7 @@ T(a_changed_layer_never_looks_complete)
 	fails_with(&t, "shorter than it was");
 	append(&t, "layers/%s/a", long_text);
 	fails_with(&t, "files were changed");
-	stream_files_remove(t.dir, t.hex);
+	tar_split_files_remove(t.dir, t.hex);
 	fails_with(&t, "an earlier release");
 	buf_fini(&tar);
 	store_close(&t);

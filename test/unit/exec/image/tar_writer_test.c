@@ -44,18 +44,18 @@ static void
 pack(const struct place *p, const char *name, const char *top, size_t piece,
      struct buf *ret)
 {
-	const struct tarstream_source from = { p->dir, name, top, false };
-	struct tarstream *t;
+	const struct tar_writer_source from = { p->dir, name, top, false };
+	struct tar_writer *t;
 	struct err e;
 	ssize_t n = (ssize_t)piece;
 
-	EQ(tarstream_open(&from, &t, &e), 0);
+	EQ(tar_writer_open(&from, &t, &e), 0);
 	while (n == (ssize_t)piece) {
-		n = tarstream_read(t, buf_room(ret, piece), piece, &e);
+		n = tar_writer_read(t, buf_room(ret, piece), piece, &e);
 		ret->len += n > 0 ? (size_t)n : 0;
 	}
 	OK(n >= 0);
-	tarstream_close(t);
+	tar_writer_close(t);
 }
 
 /* Returns the message of an error, or "". */
@@ -63,21 +63,22 @@ static const char *
 unpack(const struct place *p, const struct buf *tar, const char *top,
        struct err *e)
 {
-	const struct unzip_limits limits = { 1 << 30, 2000, 1 << 30 };
+	const struct decompress_limits limits = { 1 << 30, 2000, 1 << 30 };
 	const struct layer_files to = { .root = p->dir,
 					.dir = "in",
 					.top = top,
 					.keep_types = true,
 					.owners = LAYER_OWNERS_NONE };
 	int fd = memfd_create("tar", MFD_CLOEXEC);
-	struct unzip *u = unzip_new(unzip_read_fd, &fd, "it", &limits);
+	struct decompress *u =
+		decompress_new(decompress_read_fd, &fd, "it", &limits);
 	uint64_t bytes;
 
 	EQ(write(fd, tar->p, tar->len), tar->len);
 	lseek(fd, 0, SEEK_SET);
 	if (layer_unpack_files(&to, u, &bytes, e) == 0)
 		e->msg[0] = '\0';
-	unzip_free(u);
+	decompress_free(u);
 	close(fd);
 	return e->msg;
 }

@@ -24,7 +24,7 @@ begin(void)
 	OK(mkdtemp(run) != NULL);
 	(void)rootfs_unshare(run, &e);
 	EQ_STR(e.msg, "");
-	EQ(contents_open(run, &e), 0);
+	EQ(secret_files_open(run, &e), 0);
 }
 
 static void
@@ -41,7 +41,7 @@ end(void)
 	struct err e;
 
 	unplace();
-	contents_close(run);
+	secret_files_close(run);
 	EQ(fs_remove_tree(run, &e), 0);
 	arena_fini(&arena);
 }
@@ -59,14 +59,14 @@ keep(unsigned number, const char *text, bool is_template)
 	struct content *c = object_new(OBJECT_CONTENT);
 	struct buf packed = { 0 };
 	struct err e;
-	int fd = contents_make_file(run, &e);
+	int fd = secret_files_make_file(run, &e);
 
 	c->head.id = id_of(number);
 	c->is_template = is_template;
 	c->data = (struct bytes){ (const uint8_t *)text, strlen(text) };
 	object_pack(c, &packed);
 	EQ(write(fd, packed.p, packed.len), packed.len);
-	EQ(contents_name_file(run, id_of(number), fd, &e), 0);
+	EQ(secret_files_name_file(run, id_of(number), fd, &e), 0);
 	EQ(close(fd), 0);
 	buf_fini(&packed);
 	object_unref(c);
@@ -95,18 +95,18 @@ order_of(struct container_spec *c)
 }
 
 static int
-place(const struct order *o, struct contents_files *ret, struct err *e)
+place(const struct order *o, struct secret_files *ret, struct err *e)
 {
 	const char *dir = arena_printf(&arena, "%s/task", run);
 
 	unplace();
 	EQ(fs_mkdirs(dir, 0700, e), 0);
-	return contents_place(o, dir, NULL, &arena, ret, e);
+	return secret_files_place(o, dir, NULL, &arena, ret, e);
 }
 
 /* Returns the text of the i-th file of a container. */
 static const char *
-text_of(const struct contents_files *files, uint32_t i)
+text_of(const struct secret_files *files, uint32_t i)
 {
 	struct buf text = { 0 };
 	const char *copy;
@@ -127,7 +127,7 @@ T(names_become_paths_in_the_container)
 				    .configs = { configs, 2 } };
 	static const char *const want[] = { "/run/secrets/a", "/x/b", "/c",
 					    "/y/d" };
-	struct contents_files files = { 0 };
+	struct secret_files files = { 0 };
 	struct order o = order_of(&c);
 	struct err e = { "" };
 
@@ -160,7 +160,7 @@ T(invalid_names_and_owners_are_refused)
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		struct content_ref ref = ref_of(1, rows[i].name);
 		struct container_spec c = { .secrets = { &ref, 1 } };
-		struct contents_files files = { 0 };
+		struct secret_files files = { 0 };
 		struct order o = order_of(&c);
 		struct err e = { "" };
 
@@ -183,7 +183,7 @@ T(templates_may_use_the_task_and_its_other_contents)
 	struct container_spec c = { .env = { env, 2 },
 				    .secrets = { &secret, 1 },
 				    .configs = { configs, 2 } };
-	struct contents_files files = { 0 };
+	struct secret_files files = { 0 };
 	struct order o = order_of(&c);
 	struct err e = { "" };
 
@@ -214,7 +214,7 @@ T(no_message_quotes_a_secret)
 	for (unsigned i = 0; i < ARRAY_LEN(texts); i++) {
 		struct content_ref ref = ref_of(i, "key");
 		struct container_spec c = { .secrets = { &ref, 1 } };
-		struct contents_files files = { 0 };
+		struct secret_files files = { 0 };
 		struct order o = order_of(&c);
 		struct err e = { "" };
 
@@ -238,9 +238,9 @@ T(a_damaged_file_is_removed)
 	EQ(fs_write(arena_printf(&arena, "%s/contents/%s", run, id_of(1)),
 		    "\x91", 1, 0600, &e),
 	   0);
-	OK(contents_has(run, id_of(1)));
-	OK(contents_read(run, id_of(1), &c, &e) < 0);
-	OK(!contents_has(run, id_of(1)));
+	OK(secret_files_has(run, id_of(1)));
+	OK(secret_files_read(run, id_of(1), &c, &e) < 0);
+	OK(!secret_files_has(run, id_of(1)));
 	end();
 }
 
@@ -252,11 +252,11 @@ T(files_that_no_task_uses_are_removed)
 	begin();
 	keep(1, "one", false);
 	keep(2, "two", false);
-	contents_tidy(run, &(struct strings){ &used, 1 });
-	OK(!contents_has(run, id_of(1)));
-	OK(contents_has(run, id_of(2)));
-	contents_tidy(run, &(struct strings){ 0 });
-	OK(!contents_has(run, id_of(2)));
+	secret_files_tidy(run, &(struct strings){ &used, 1 });
+	OK(!secret_files_has(run, id_of(1)));
+	OK(secret_files_has(run, id_of(2)));
+	secret_files_tidy(run, &(struct strings){ 0 });
+	OK(!secret_files_has(run, id_of(2)));
 	EQ(stat(run, &outer), 0);
 	EQ(stat(arena_printf(&arena, "%s/contents", run), &inner), 0);
 	OK(outer.st_dev == inner.st_dev); /* the tmpfs is gone, too */

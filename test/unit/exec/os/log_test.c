@@ -46,12 +46,12 @@ T(a_repeated_warning_is_counted)
 
 	catch ();
 	for (int i = 0; i < 5; i++)
-		say(SAY_WARN, "the port %d is taken", 7);
-	say(SAY_WARN, "the port %d is taken", 8);
+		log_print(LOG_WARN, "the port %d is taken", 7);
+	log_print(LOG_WARN, "the port %d is taken", 8);
 	first = lines_with("the port 7 is taken");
-	say_counts(false);
+	log_counts(false);
 	all = lines_with("the port 7 is taken");
-	say_counts(true);
+	log_counts(true);
 	counts = lines_with("the port 7 is taken (4 more in ");
 	others = lines_with("the port 8 is taken");
 	let_go();
@@ -66,10 +66,10 @@ T(more_warnings_than_are_compared_lose_no_count)
 	size_t counts;
 
 	catch ();
-	say(SAY_ERROR, "disk");
-	say(SAY_ERROR, "disk");
+	log_print(LOG_ERROR, "disk");
+	log_print(LOG_ERROR, "disk");
 	for (int i = 0; i < 100; i++)
-		say(SAY_ERROR, "another %d", i);
+		log_print(LOG_ERROR, "another %d", i);
 	counts = lines_with("disk (1 more in ");
 	let_go();
 	EQ(counts, 1);
@@ -80,8 +80,8 @@ T(information_is_never_counted)
 	size_t lines;
 
 	catch ();
-	say(SAY_INFO, "a leader");
-	say(SAY_INFO, "a leader");
+	log_print(LOG_INFO, "a leader");
+	log_print(LOG_INFO, "a leader");
 	lines = lines_with("a leader");
 	let_go();
 	EQ(lines, 2);

@@ -80,14 +80,14 @@ T(a_command_is_the_containers_process_with_changes)
 
 		T_ROW(rows[i].name);
 		c.cmd = (struct strings){ words, ARRAY_LEN(words) };
-		EQ(inside_process(PROBE, &c, root_fd, &out, &e), 0);
+		EQ(exec_session_process(PROBE, &c, root_fd, &out, &e), 0);
 		for (int k = 0; k < 4 && rows[i].has[k] != NULL; k++)
 			OK(strstr(buf_cstr(&out), rows[i].has[k]) != NULL);
 		OK(strstr(buf_cstr(&out), rows[i].lacks) == NULL);
 		buf_fini(&out);
 	}
-	EQ(inside_process(PROBE, &(struct exec_config){ .user = "bob" },
-			  root_fd, &(struct buf){ 0 }, &e),
+	EQ(exec_session_process(PROBE, &(struct exec_config){ .user = "bob" },
+				root_fd, &(struct buf){ 0 }, &e),
 	   -EINVAL);
 	EQ(fs_remove_tree(dir, &e), 0);
 }

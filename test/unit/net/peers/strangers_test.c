@@ -128,7 +128,7 @@ shake_by_hand(const char *addr, struct tls_identity *i, struct tls_roots *r,
 	fd = socket(AF_INET, SOCK_STREAM, 0);
 	EQ(connect(fd, (struct sockaddr *)&sa, len), 0);
 	s.chain = chain_new(&config);
-	s.engine = shake_engine_new(&s);
+	s.engine = handshake_engine_new(&s);
 	for (;;) {
 		unsigned state = br_ssl_engine_current_state(s.engine);
 		size_t room;

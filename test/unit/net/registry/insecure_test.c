@@ -62,7 +62,7 @@ T(other_hosts_must_use_tls)
 	};
 	const char *listed = "listed.test";
 	const struct strings list = { &listed, 1 };
-	const struct surroundings s = { .insecure = &list, .stop_fd = -1 };
+	const struct dial_config s = { .insecure = &list, .stop_fd = -1 };
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		struct arena a = { 0 };

@@ -53,12 +53,12 @@ T(requests_name_a_manifest_or_a_blob)
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		struct arena a = { 0 };
-		struct serve_request w = { 0 };
+		struct peer_server_request w = { 0 };
 		bool ok;
 
 		T_ROW(rows[i].target);
-		ok = serve_read(rows[i].method, rows[i].target, rows[i].range,
-				&a, &w);
+		ok = peer_server_read(rows[i].method, rows[i].target,
+				      rows[i].range, &a, &w);
 		EQ(ok, rows[i].name != NULL);
 		if (ok) {
 			EQ_STR(w.name, rows[i].name);
@@ -125,7 +125,7 @@ read_some(void *it, void *p, size_t cap, size_t *ret_len, struct err *e)
 	return 0;
 }
 
-static const struct serve_source source = {
+static const struct peer_server_source source = {
 	.manifest = find_manifest,
 	.blob = find_blob,
 	.size = size_of,
@@ -205,7 +205,7 @@ papers_make(const struct ca *ca, const char *cluster_id, const char *token,
 }
 
 struct server {
-	struct serve_config c;
+	struct peer_server_config c;
 	_Atomic int daemon_fd; /* gets connections to the API */
 	int listen_fd;
 	char addr[32];
@@ -238,7 +238,7 @@ run(void *ctx)
 		s->c.api_end_fd = api[1];
 		s->c.daemon_fd = daemon[0];
 		s->daemon_fd = daemon[1];
-		(void)serve(&s->c, &e);
+		(void)peer_server_run(&s->c, &e);
 		forget_fds(s);
 		close(s->c.fd);
 	}
@@ -286,20 +286,20 @@ get(const struct server *s, const struct papers *as, const char *path,
 {
 	struct registry r = { .around.stop_fd = -1 };
 	struct session_ask ask = { .what = "x", .path = path, .from = from };
-	struct near *near = NULL;
+	struct peer_source *near = NULL;
 	struct fetch *f;
 	struct err e;
 	int code;
 
 	arena_init(&r.a);
 	EQ(image_ref_parse("box:1", &r.a, &r.ref, &e), 0);
-	EQ(near_open(&as->id, &r, &near, &e), 0);
-	code = session_get(near_node(near, s->addr), &ask, &f, &e);
+	EQ(peer_source_open(&as->id, &r, &near, &e), 0);
+	code = session_get(peer_source_node(near, s->addr), &ask, &f, &e);
 	if (code == 0) {
 		code = fetch_all(f, LAYER_LEN, ret, &e);
 		fetch_close(f);
 	}
-	near_close(near);
+	peer_source_close(near);
 	arena_fini(&r.a);
 	return code;
 }
@@ -434,7 +434,7 @@ static int
 reach_as(struct server *s, const struct papers *as, const char *node_id,
 	 struct buf *ret)
 {
-	const struct reach_order o = {
+	const struct api_proxy_order o = {
 		.identity = as->id,
 		.node_id = node_id,
 		.addr = s->addr,
@@ -451,7 +451,7 @@ reach_as(struct server *s, const struct papers *as, const char *node_id,
 	c.fd = ends[1];
 	EQ(pthread_create(&reader, NULL, read_all, &c), 0);
 	EQ(pthread_create(&writer, NULL, write_layer, &c.fd), 0);
-	r = reach(&o, ends[0], &e);
+	r = api_proxy(&o, ends[0], &e);
 	close(ends[0]);
 	pthread_join(writer, NULL);
 	pthread_join(reader, NULL);
@@ -478,7 +478,7 @@ take_client(void *ctx)
 T(a_client_that_goes_away_ends_its_connection)
 {
 	struct papers mine, manager;
-	struct reach_order o;
+	struct api_proxy_order o;
 	struct server s;
 	pthread_t thread;
 	int ends[2];
@@ -493,10 +493,10 @@ T(a_client_that_goes_away_ends_its_connection)
 	EQ(pthread_create(&thread, NULL, take_client, &s), 0);
 	EQ(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
 	close(ends[1]);
-	o = (struct reach_order){ .identity = manager.id,
-				  .node_id = NODE,
-				  .addr = s.addr };
-	EQ(reach(&o, ends[0], &e), 0);
+	o = (struct api_proxy_order){ .identity = manager.id,
+				      .node_id = NODE,
+				      .addr = s.addr };
+	EQ(api_proxy(&o, ends[0], &e), 0);
 	pthread_join(thread, &kept);
 	close(*(const int *)kept);
 	close(ends[0]);
@@ -608,13 +608,13 @@ T(the_registry_is_asked_when_the_leader_says_so_or_is_not_there)
 		r.around.stop_fd = d.in[0];
 		p.out.lines_fd = d.out[1];
 		EQ(image_ref_parse("box:1", &r.a, &r.ref, &e), 0);
-		EQ(near_open(&mine.id, &r, &r.near, &e), 0);
+		EQ(peer_source_open(&mine.id, &r, &r.near, &e), 0);
 		EQ(pthread_create(&thread, NULL, answer_all, &d), 0);
 		EQ(near_parts(&p, SHARE_IMAGE, &parts, &e), 1);
 		close(d.out[1]);
 		pthread_join(thread, NULL);
 		EQ(d.asked, rows[i].asked);
-		near_close(r.near);
+		peer_source_close(r.near);
 		arena_fini(&r.a);
 		close(d.in[0]);
 		close(d.in[1]);

@@ -38,7 +38,7 @@ static const char make[] = "{ " AUTHORITY("ca") AUTHORITY("other")
 	SIGNED("plain", "ca", RSA, "")
 		SIGNED("stranger", "other", EC, "") "true; } >/dev/null 2>&1";
 
-static struct door_files
+static struct tls_files
 files(const char *name, const char *ca)
 {
 	static char text[3][64];
@@ -48,14 +48,14 @@ files(const char *name, const char *ca)
 	for (size_t i = 0; i < ARRAY_LEN(ends); i++)
 		snprintf(text[i], sizeof(text[i]), "%s%s.pem", names[i],
 			 ends[i]);
-	return (struct door_files){ text[0], text[1], text[2] };
+	return (struct tls_files){ text[0], text[1], text[2] };
 }
 
 /* Answers one client with what it sends, after the end of its data. */
 static void
 echo(int listener)
 {
-	struct door_files f = files("server", "ca");
+	struct tls_files f = files("server", "ca");
 	char *data = mem_new(DATA_LEN);
 	size_t len = 0, sent = 0;
 	struct err e;
@@ -66,7 +66,7 @@ echo(int listener)
 		_exit(1);
 	if (fork() == 0) {
 		close(ends[1]);
-		_exit(door_answer(&f, client, ends[0], &e) < 0);
+		_exit(tcp_api_answer(&f, client, ends[0], &e) < 0);
 	}
 	close(ends[0]);
 	close(client);
@@ -157,10 +157,10 @@ T(a_door_opens_for_certificates_of_its_authority)
 	OK(mkdtemp(dir) != NULL && chdir(dir) == 0);
 	EQ(system(make), 0);
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-		struct door_files f = files(rows[i].name, rows[i].ca);
+		struct tls_files f = files(rows[i].name, rows[i].ca);
 		pid_t pid = start(host);
 		struct err e = { "" };
-		int fd = door_connect(host, &f, &e);
+		int fd = tcp_api_connect(host, &f, &e);
 
 		T_ROW(rows[i].name);
 		EQ(fd < 0, rows[i].why != NULL);
@@ -180,10 +180,10 @@ T(a_door_opens_for_certificates_of_its_authority)
 /* The port is this test's own, and nothing listens there. */
 T(mistakes_are_found_before_connecting)
 {
-	static const struct door_files missing = { "/no/ca", "/no/c", "/no/k" };
+	static const struct tls_files missing = { "/no/ca", "/no/c", "/no/k" };
 	static const struct {
 		const char *format;
-		const struct door_files *f;
+		const struct tls_files *f;
 		int code;
 	} rows[] = {
 		{ "tcp://127.0.0.1:%ux", NULL, -EINVAL },
@@ -201,7 +201,7 @@ T(mistakes_are_found_before_connecting)
 		T_ROW(rows[i].format);
 		snprintf(host, sizeof(host), rows[i].format,
 			 ntohs(sa.sin_port));
-		EQ(door_connect(host, rows[i].f, &e), rows[i].code);
+		EQ(tcp_api_connect(host, rows[i].f, &e), rows[i].code);
 	}
 	close(fd);
 }

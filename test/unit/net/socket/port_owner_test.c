@@ -49,8 +49,8 @@ T(lines_of_proc_net_are_read)
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		uint64_t inode = 0;
 		bool listens = false;
-		bool found = holder_read_line(rows[i].line, rows[i].port,
-					      &inode, &listens);
+		bool found = port_owner_read_line(rows[i].line, rows[i].port,
+						  &inode, &listens);
 
 		T_ROW(rows[i].name);
 		EQ(found, rows[i].inode != 0);
@@ -63,7 +63,7 @@ T(our_own_port_is_found)
 {
 	struct sockaddr_in sa = { .sin_family = AF_INET };
 	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	char got[HOLDER_TEXT_MAX], pid[32];
+	char got[PORT_OWNER_TEXT_MAX], pid[32];
 	socklen_t len = sizeof(sa);
 	uint16_t port;
 
@@ -72,9 +72,9 @@ T(our_own_port_is_found)
 	EQ(listen(fd, 1), 0);
 	EQ(getsockname(fd, (struct sockaddr *)&sa, &len), 0);
 	port = ntohs(sa.sin_port);
-	OK(holder_find(false, port, got));
+	OK(port_owner_find(false, port, got));
 	snprintf(pid, sizeof(pid), "(pid %d)", getpid());
 	OK(str_ends(got, pid));
 	close(fd);
-	OK(!holder_find(false, port, got));
+	OK(!port_owner_find(false, port, got));
 }

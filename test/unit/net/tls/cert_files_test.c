@@ -85,14 +85,14 @@ T(a_directory_has_authorities_and_a_client_certificate)
 	for (size_t i = 0; has_openssl() && i < ARRAY_LEN(rows); i++) {
 		char dir[] = "/tmp/certs-XXXXXX", line[64];
 		struct authorities t = { 0 };
-		struct identity own = { 0 };
+		struct client_cert own = { 0 };
 		struct err e = { "" };
 		int r;
 
 		T_ROW(rows[i].make);
 		OK(mkdtemp(dir) != NULL);
 		EQ(run(dir, rows[i].make), 0);
-		r = certs_read(dir, &t, &own, &e);
+		r = cert_files_read(dir, &t, &own, &e);
 		EQ(r < 0, rows[i].why != NULL);
 		OK(rows[i].why == NULL || strstr(e.msg, rows[i].why) != NULL);
 		if (r == 0) {
@@ -100,7 +100,7 @@ T(a_directory_has_authorities_and_a_client_certificate)
 			EQ(own.count, rows[i].chain);
 		}
 		authorities_close(&t);
-		identity_close(&own);
+		client_cert_close(&own);
 		snprintf(line, sizeof(line), "rm -rf %s", dir);
 		EQ(run("/", line), 0);
 	}
@@ -118,7 +118,7 @@ T(a_certificate_may_be_for_an_address)
 	};
 	char dir[] = "/tmp/certs-XXXXXX", line[64];
 	struct authorities t = { 0 };
-	struct identity own = { 0 };
+	struct client_cert own = { 0 };
 	struct err e = { "" };
 
 	if (!has_openssl())
@@ -128,7 +128,7 @@ T(a_certificate_may_be_for_an_address)
 						     "DNS:10.0.0.2,IP:10.0.0.1,"
 						     "IP:2001:db8::1"),
 	   0);
-	EQ(certs_read(dir, &t, &own, &e), 0);
+	EQ(cert_files_read(dir, &t, &own, &e), 0);
 	EQ(own.count, 1);
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		struct bytes der = { own.chain[0].data, own.chain[0].data_len };
@@ -139,7 +139,7 @@ T(a_certificate_may_be_for_an_address)
 		EQ(cert_names_ip(der, &ip), rows[i].named);
 	}
 	authorities_close(&t);
-	identity_close(&own);
+	client_cert_close(&own);
 	snprintf(line, sizeof(line), "rm -rf %s", dir);
 	EQ(run("/", line), 0);
 }

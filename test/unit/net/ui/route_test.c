@@ -45,7 +45,8 @@ check_rows(const struct row *rows, size_t count)
 		arena_init(&a);
 		T_ROW(arena_printf(&a, "%s %s of %s by %s", h.method, h.target,
 				   h.host, h.origin));
-		EQ(ui_ask(rows[i].token, &h, &a, &asked, &why), rows[i].status);
+		EQ(ui_route(rows[i].token, &h, &a, &asked, &why),
+		   rows[i].status);
 		EQ(rows[i].status != 200, !str_empty(why));
 		if (rows[i].path != NULL)
 			EQ_STR(asked_for(&asked), rows[i].path);
