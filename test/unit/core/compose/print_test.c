@@ -63,7 +63,8 @@ put_recording(const char *name, struct arena *a, struct buf *out)
 	struct bytes text;
 	const char *s, *at;
 
-	EQ(read_real(arena_printf(a, FOLDER "/%s.config.yml", name), a, &text),
+	EQ(read_real(arena_printf(a, FOLDER "/config/%s.config.yml", name), a,
+		     &text),
 	   0);
 	for (s = (const char *)text.p; (at = strchr(s, '@')) != NULL;) {
 		buf_put(out, s, (size_t)(at - s));

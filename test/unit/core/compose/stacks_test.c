@@ -322,7 +322,7 @@ read_sent(const char *name, struct arena *a, struct sent *ret)
 	struct err e = { 0 };
 	struct sent part;
 
-	OK(read_real(arena_printf(a, FOLDER "/%s.deploy.json", name), a,
+	OK(read_real(arena_printf(a, FOLDER "/deploy/%s.deploy.json", name), a,
 		     &text) == 0);
 	replace(&text, "@DIR@", HERE, a);
 	replace(&text, "@PARENT@", "/src/test", a);

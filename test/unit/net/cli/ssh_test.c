@@ -1,5 +1,5 @@
 /* ssh_test.c - addresses, and what users are told when a program called ssh
- * fails. test/host/test_doors.py has a real one. */
+ * fails. test_remote_api.py has a real one. */
 #include "net/cli/ssh.h"
 
 #include <errno.h>

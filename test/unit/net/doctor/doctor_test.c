@@ -1,6 +1,6 @@
 /*
  * doctor_test.c - probe packets, and the checks of a host (ports, firewall,
- * sysctls) in a private namespace. test/host/test_doctor.py tests the paths
+ * sysctls) in a private namespace. test_doctor.py tests the paths
  * between nodes.
  */
 #include "net/doctor/doctor.h"

@@ -94,8 +94,9 @@ def test_both_clients_make_the_same_stack():
     wrong = []
     with Node() as n:
         n.init()
-        for wanted in sorted(glob.glob(STACKS + "/*.deploy.json")):
-            path = wanted.replace(".deploy.json", ".yml")
+        for wanted in sorted(glob.glob(STACKS + "/deploy/*.json")):
+            path = wanted.replace(".deploy.json", ".yml").replace(
+                "/deploy/", "/")
             name, env = os.path.basename(path)[:-4], client_env(path)
             with open(wanted) as f:
                 taken = json.load(f)["exit"] == 0

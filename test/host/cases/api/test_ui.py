@@ -13,7 +13,7 @@ import images
 from browser import Browser
 from cluster import Cluster
 from node import SWARM, Node, check, check_in, wait_for
-from test_doors import sshd
+from test_remote_api import sshd
 from test_volumes import own_run
 
 EVIL = "<img src=x onerror=document.title='hacked'>"
