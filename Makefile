@@ -1,8 +1,10 @@
-# make         ./swarm: one static binary
-# make demo    a cluster of five hosts on this machine (as root)
-# make test    everything (as root); make test-vm: what it boots a kernel for
-# make lint    the rules that a machine can hold
-# make package a .deb and a .tar.gz in build/
+# make            ./swarm: one static binary
+# make demo       a cluster of five hosts on this machine (as root)
+# make check      the quick tests of what was changed
+# make test       the tests that each change must pass (as root)
+# make test-long  all other tests (as root)
+# make lint       the rules that a machine can hold
+# make package    a .deb and a .tar.gz in build/
 #
 # They install what they need and this host lacks, as etc/deps.sh says, which
 # only root can. make deps does no more than that, for make and make demo.
@@ -84,7 +86,7 @@ HARDEN_amd64 = -fcf-protection=full
 HARDEN_arm64 = -mbranch-protection=standard
 # Sanitized, compiling takes longer than running. What may be cut off is then
 # guessed wrongly, and left to the other build.
-CFLAGS ?= $(if $(SAN),-O1 -g1 -Wno-format-truncation,-O2 -g)
+CFLAGS ?= $(if $(SAN),-O0 -g1 -Wno-format-truncation,-O2 -g)
 override CFLAGS += -std=gnu17 $(WARN) -fno-common -fno-strict-aliasing \
 	-ffunction-sections -fdata-sections -pthread
 override CFLAGS += $(if $(CROSS),-DSWARM_EMULATED)
@@ -101,7 +103,7 @@ LDMODE = -fsanitize=address,undefined
 else ifdef SAN
 override CFLAGS += -fsanitize=address,undefined -fno-sanitize-recover=all \
 	-fno-omit-frame-pointer -DSWARM_SANITIZED
-LDMODE = -fsanitize=address,undefined
+LDMODE = -fsanitize=address,undefined -fuse-ld=gold
 else
 # A debugger has the unwind tables in the debug information.
 override CFLAGS += $(HARDEN) -fPIE -fno-asynchronous-unwind-tables
@@ -112,14 +114,7 @@ PACK_amd64 = -Wl,-z,pack-relative-relocs
 LAYOUT = -Wl,-T,etc/layout.ld -Wl,-Map=$(B)/swarm.map
 endif
 
-# What people wait for, not machines: small rather than fast.
-SMALL = net/cli/% net/ui/% exec/% core/compose/% core/template/% core/api/% \
-	core/manager/validate% core/manager/content% net/registry/% \
-	net/doctor/% net/socket/% swarm net/daemon/% core/model/text
-
-sources = $(filter-out $(addsuffix /%,$(filter $(1)/%,$(FOLDERS))), \
-	$(wildcard $(1)/*.c $(1)/*/*.c))
-objs = $(patsubst %.c,$(B)/%.o,$(call sources,$(1)))
+objs = $(patsubst %.c,$(B)/%.o,$(wildcard $(1)/*.c $(1)/*/*.c))
 lib = $(B)/lib$(subst /,_,$(1)).a
 libs = $(foreach f,$(sort $(1)),$(call lib,$(f)))
 
@@ -147,8 +142,7 @@ $(DEPS)/ready: etc/deps.sh
 $(B)/%.o: %.c | $(DEPS)/ready
 	@mkdir -p $(@D)
 	$(call say,cc $<)
-	$(Q)$(CC) $(CPPFLAGS) $(CFLAGS) $(if $(filter $(SMALL),$*),-Os) \
-		-MMD -MP -c -o $@ $<
+	$(Q)$(CC) $(CPPFLAGS) $(CFLAGS) -MMD -MP -c -o $@ $<
 
 # The page is a part of the program, compressed: net/ui/files.c.
 PAGE = $(patsubst %,$(B)/%.gz,$(wildcard net/ui/page/*))
@@ -182,15 +176,19 @@ $(patsubst %.c,$(B)/%,$(1)): $(patsubst %.c,$(B)/%.o,$(1)) $(B)/test/t.o \
 endef
 $(foreach t,$(UNIT_SRC),$(eval $(call unit_rules,$(t))))
 
-# ---- host tests in C: run by test/host/*.sh, as root ----
-HOST_SRC = $(wildcard test/host/*_test.c)
-define host_rules
-$(patsubst %.c,$(B)/%,$(1)): $(patsubst %.c,$(B)/%.o,$(1)) \
-	$(call libs,$(USES_exec/session))
-	$$(CC) $$(CFLAGS) $$(LDMODE) -o $$@ $$(filter %.o,$$^) \
+# link PROGRAM,FOLDER: a program for tests, with its object and these archives.
+define link
+$(B)/test/$(1): $(B)/test/$(1).o $(call libs,$(USES_$(2)))
+	$$(call say,ld $$@)
+	$$(Q)$$(CC) $$(CFLAGS) $$(LDFLAGS) -o $$@ $$(filter %.o,$$^) \
 		-Wl,--start-group $$(filter %.a,$$^) -Wl,--end-group $$(LDLIBS)
 endef
-$(foreach t,$(HOST_SRC),$(eval $(call host_rules,$(t))))
+
+# ---- host tests in C: run by test/host/*.sh, as root ----
+HOST = $(patsubst test/%.c,%,$(wildcard test/host/*_test.c))
+$(foreach t,$(HOST),$(eval $(call link,$(t),exec/session)))
+$(HOST:%=$(B)/test/%): LDFLAGS = $(LDMODE)
+build-host: $(PROGRAM) $(HOST:%=$(B)/test/%)
 
 build-unit: $(UNIT)
 unit: $(UNIT)
@@ -198,6 +196,7 @@ unit: $(UNIT)
 
 # ---- the simulator: make sim SEEDS=n ----
 SEEDS = 2000
+FIRST_SEED = 1
 SIM_WRAP = raft_new raft_propose raft_msg_next raft_send_held raft_on_vote \
 	raft_quorum_match raft_log_term raft_persisted raft_write_next \
 	raft_propose_change raft_read raft_read_next raft_on_appended \
@@ -211,40 +210,27 @@ $(B)/test/sim/sim: $(SIM_OBJS) $(call libs,$(USES_core/node))
 		$(SIM_WRAP:%=-Wl,--wrap=%) -Wl,--start-group \
 		$(filter %.a,$^) -Wl,--end-group $(LDLIBS)
 sim: $(B)/test/sim/sim
-	test/sim/run $< $(SEEDS)
+	test/sim/run $< $(SEEDS) $(FIRST_SEED)
 sim-planted: $(B)/test/sim/sim
 	$< planted
 # Each guard against a known bug of Raft is taken out: about ten minutes.
 guards:
 	test/guards
 
-# ---- what a batch of the store costs: $(B)/test/bench/store DIR ----
-$(B)/test/bench/store: $(B)/test/bench/store.o \
-		$(call libs,store $(USES_store))
-	$(call say,ld $@)
-	$(Q)$(CC) $(CFLAGS) $(LDMODE) -o $@ $(filter %.o,$^) \
-		-Wl,--start-group $(filter %.a,$^) -Wl,--end-group $(LDLIBS)
-
-# ---- make bench's load generator, and its thousand workers ----
+# ---- the programs of make bench ----
+$(eval $(call link,bench/balance,net/overlay))
+$(eval $(call link,bench/dns,net/dns))
+$(eval $(call link,bench/sched,core/manager))
+$(eval $(call link,bench/store,store))
+$(eval $(call link,bench/wire,core/base))
+$(eval $(call link,bench/workers,net/peers))
+$(eval $(call link,bench/yaml,core/compose))
+$(B)/test/bench/store: LDFLAGS = $(LDMODE)
+$(B)/test/bench/workers: LDFLAGS = -Wl,--wrap=connect
 $(B)/test/bench/load: $(patsubst %,$(B)/test/bench/%.o,load load_swarm \
 		load_etcd)
 	$(call say,ld $@)
 	$(Q)$(CC) $(CFLAGS) -o $@ $^ -lnghttp2 -lssl -lcrypto
-$(B)/test/bench/workers: $(B)/test/bench/workers.o \
-		$(call libs,net/peers $(USES_net/peers))
-	$(call say,ld $@)
-	$(Q)$(CC) $(CFLAGS) -o $@ $< -Wl,--wrap=connect -Wl,--start-group \
-		$(filter %.a,$^) -Wl,--end-group $(LDLIBS)
-
-# ---- make bench's networks: traffic, and tables of many services ----
-$(B)/test/bench/wire: $(B)/test/bench/wire.o
-	$(call say,ld $@)
-	$(Q)$(CC) $(CFLAGS) -o $@ $^
-$(B)/test/bench/balance: $(B)/test/bench/balance.o \
-		$(call libs,net/overlay $(USES_net/overlay))
-	$(call say,ld $@)
-	$(Q)$(CC) $(CFLAGS) -o $@ $< -Wl,--start-group $(filter %.a,$^) \
-		-Wl,--end-group $(LDLIBS)
 
 # ---- fuzz targets: make FUZZ=1 fuzz SECONDS=n, each for n seconds ----
 SECONDS = 5
@@ -263,6 +249,10 @@ fuzz: $(FUZZERS)
 # What deps installs is looked for by a make of its own.
 test: deps-test
 	@test/run
+test-long: deps-test
+	@test/run --long
+check:
+	@test/check
 
 # What needs a kernel of its own, in QEMU: IPVS, ESP, clocks that jump.
 test-vm: deps-test
@@ -287,39 +277,16 @@ bench: deps-test
 	@$(MAKE) --no-print-directory bench-dns bench-yaml
 bench-tools: $(patsubst %,$(B)/test/bench/%,load workers wire balance)
 
-# The scheduler alone: make bench-sched, no root needed.
-$(B)/test/bench/sched: $(B)/test/bench/sched.o \
-		$(call libs,core/manager $(USES_core/manager))
-	$(call say,ld $@)
-	$(Q)$(CC) $(CFLAGS) -o $@ $< -Wl,--start-group $(filter %.a,$^) \
-		-Wl,--end-group $(LDLIBS)
-bench-sched: $(B)/test/bench/sched
-	@$<
-
-# The DNS of the tasks alone: make bench-dns, as root.
-$(B)/test/bench/dns: $(B)/test/bench/dns.o \
-		$(call libs,net/dns $(USES_net/dns))
-	$(call say,ld $@)
-	$(Q)$(CC) $(CFLAGS) -o $@ $< -Wl,--start-group $(filter %.a,$^) \
-		-Wl,--end-group $(LDLIBS)
-bench-dns: $(B)/test/bench/dns
-	@$<
-
-# Compose files of 1 MB: make bench-yaml.
-$(B)/test/bench/yaml: $(B)/test/bench/yaml.o \
-		$(call libs,core/compose $(USES_core/compose))
-	$(call say,ld $@)
-	$(Q)$(CC) $(CFLAGS) -o $@ $< -Wl,--start-group $(filter %.a,$^) \
-		-Wl,--end-group $(LDLIBS)
-bench-yaml: $(B)/test/bench/yaml
+# The scheduler, the DNS of the tasks (as root), compose files of 1 MB.
+bench-sched bench-dns bench-yaml: bench-%: $(B)/test/bench/%
 	@$<
 
 print-uses: # for lint.sh: a folder and what it may include, a line each
 	@$(foreach f,$(FOLDERS),echo "$(f) $(USES_$(f))";)
 
 # The linters read a C file again only if it or a file that it includes changed.
-LINTED = $(patsubst %.c,$(B)/%.linted,$(shell find swarm.c core net store exec \
-	test -name '*.c' 2>/dev/null))
+LINT = $(shell find swarm.c core net store exec test -name '*.c' 2>/dev/null)
+LINTED = $(LINT:%.c=$(B)/%.linted)
 $(B)/%.linted: %.c .clang-tidy test/lint-c.sh
 	@mkdir -p $(@D)
 	$(call say,lint $<)
@@ -359,7 +326,8 @@ install: $(PROGRAM)
 package: $(PROGRAM)
 	+@etc/package.sh $(ARCH) $(B)/linked
 
-.PHONY: all deps deps-test unit build-unit lint lint-c print-uses clean sim sim-planted guards \
-	fuzz build-fuzz build-vm test test-vm demo bench bench-dns \
-	bench-sched bench-tools bench-yaml install package
+.PHONY: all deps deps-test unit build-unit build-host lint lint-c print-uses \
+	clean sim sim-planted guards fuzz build-fuzz build-vm check test \
+	test-long test-vm demo bench bench-dns bench-sched bench-tools \
+	bench-yaml install package
 -include $(shell find $(B) -name '*.d' 2>/dev/null)

@@ -21,7 +21,7 @@ SECTIONS
 		*(.text.raft_quorum* .text.raft_role .text.state_count)
 		*(.text.view_changed .text.view_names .text.allocator_may_grow)
 		*(.text.rotate_at_ns .text.raft_is_voter .text.map_get)
-		*(.text.free_orders .text.table_found .text.now_ms)
+		*(.text.free_orders .text.table_found)
 		*(.text.dispatcher_net_sen? .text.egress_lacks)
 		*(.text.raft_members_voters .text.consensus_leader)
 		*(.text.dispatch_update_leadership .text.write_counts)

@@ -13,7 +13,7 @@ small_tree() {
 	mkdir -p "$tree/core" "$tree/store" "$tree/net" "$tree/exec"
 	cp .clang-format .clang-tidy "$tree"/
 	cp -r core/base "$tree/core/"
-	cp store/store.h "$tree/store/"
+	echo '/* store.h - a header. */' >"$tree/store/store.h"
 }
 
 # plant NAME WANT FILE TEXT: lint must print WANT once TEXT is added to FILE.
@@ -60,7 +60,15 @@ plant document 'not in the repository' core/base/mem.c '/* See design.md. */\n'
 plant headless 'say what it is' core/base/zzz.c 'int zzz;\n'
 plant misnamed 'say what it is' core/base/zzz.c '/* zz.c - z */\nint zzz;\n'
 plant misnamed_script 'say what it is' test/zzz.sh '#!/bin/sh\n# zz.sh - z\n'
-plant folder 'not a folder of the design' misc/x '\n'
+plant gone 'not in the repository' core/base/mem.c '/* See zzz.h. */\n'
+plant folder 'not in the design' misc/x '\n'
+plant top_file 'not in the design' swarm_x.c '\n'
+plant unlisted 'may not call' net/zzz/x.c '#include "core/base/mem.h"\n'
+small_tree
+mkdir "$tree/etc" && (cd "$tree/etc" && touch $(seq 41))
+out=$(B=none test/lint.sh "$tree")
+rc=$?
+check crowded 'has 41 files'
 plant script 'SC2115' test/zzz.sh '#!/bin/sh\n# zzz.sh - z\nrm -rf "$1"/*\n'
 plant python 'imported but unused' test/zzz.py '"""zzz.py - z"""\nimport os\n'
 
@@ -79,7 +87,7 @@ object() { # NAME WANT CODE
 clock='long time(long *);\nlong f(void);\nlong f(void) { return time(0); }\n'
 object purity 'calls time' "$clock"
 object clean 'an object whose source is gone' "$clock"
-object purity_library 'only core/{model' \
+object purity_library 'only core/{codec' \
 	'void json_x(void);\nvoid f(void);\nvoid f(void) { json_x(); }\n'
 
 # What the linker writes of a pattern that took something, and of one that did

@@ -2,7 +2,7 @@
 # lint.sh [DIR] - the rules that a machine can hold (make lint). Silent and 0
 # when all is well. DIR: another tree, for lint-test.sh, which plants a fault
 # for each rule and wants to see it found. Objects are looked for in
-# $DIR/$B (B=build/gcc).
+# $DIR/$B (B=build/gcc). With files in $ONLY, the slow tools read only these.
 set -u
 here=$(cd "$(dirname "$0")/.." && pwd)
 cd "${1:-$here}" || exit 1
@@ -20,31 +20,37 @@ needs() {
 	false
 }
 
-sources=$(find swarm*.[ch] core net store exec -name '*.[ch]' 2>/dev/null | sort)
+sources=$(find swarm.c core net store exec -name '*.[ch]' 2>/dev/null | sort)
 tests=$(find test -name '*.[ch]' 2>/dev/null | sort)
 python=$(find test -name '*.py' 2>/dev/null | sort)
 scripts=$(find .ci etc test -path test/stacks -prune -o -type f -print \
 	2>/dev/null | sort |
 	xargs -r awk '/^#!.*[/ ](ba)?sh$/ { print FILENAME } { nextfile }')
 
-# 1. Include directions. The Makefile's USES_ lines say who may call whom.
+chosen() { # FILE...: those in $ONLY
+	printf '%s\n' "$@" | if [ -n "${ONLY:-}" ]; then grep -xF "$ONLY"; else cat; fi
+}
+# For awk: the folder of a file, such as core/node, without folders within it.
+folder_of='function folder_of(path, part, n) {
+	n = split(path, part, "/")
+	return n == 1 ? "." : n == 2 ? part[1] : part[1] "/" part[2]
+}'
+
+# 1. Include directions. The Makefile says which folder may call which.
 {
 	make -s -f "$here/Makefile" print-uses | sed 's/^/uses /'
 	grep -H '^#include "' $sources
-} | awk '
+} | awk "$folder_of"'
 	$1 == "uses" {
-		folder[$2] = 1
 		for (i = 2; i <= NF; i++)
-			may[$2, $i] = 1
+			may[$2, $i] = may[".", $i] = 1
 		next
 	}
 	{
 		split($0, part, /[:"]/)
-		of = part[1]
-		what = part[3]
-		if (!sub("/[^/]*$", "", of) || !sub("/[^/]*$", "", what))
-			next
-		if (folder[of] && !may[of, what])
+		of = folder_of(part[1])
+		what = folder_of(part[3])
+		if (!may[of, what])
 			print "lint: " part[1] " includes from " what "/, which " \
 				of "/ may not call"
 	}' | sort -u | grep . && bad=1
@@ -53,27 +59,26 @@ scripts=$(find .ci etc test -path test/stacks -prune -o -type f -print \
 only() { # REGEX FOLDER...
 	regex=$1
 	shift
-	grep -HnE "^#include <($regex)" $sources | awk -v may=" $* " '{
-		of = substr($0, 1, index($0, ":") - 1)
-		if (!sub("/[^/]*$", "", of))
-			of = "."
-		if (!index(may, " " of " "))
+	grep -HnE "^#include <($regex)" $sources | awk -v may=" $* " "$folder_of"'{
+		if (!index(may, " " folder_of(substr($0, 1, index($0, ":"))) " "))
 			print "lint: " $0 " (not a library of this folder)"
 	}'
 }
 {
-	only 'msgpack' core/model exec
-	only 'jansson' core/template core/model net/cli exec
+	only 'msgpack' core/codec exec/log
+	only 'jansson' core/codec core/model core/protocol core/template \
+		exec/log exec/mount exec/oci exec/session net/cli
 	only 'lmdb' store
 	only 'yaml' core/compose
-	only 'bearssl' net net/peers net/registry net/tls store
+	only 'bearssl' net/fetch net/peers net/tls store
 	only 'libmnl' net/netlink
 	only 'llhttp' net/http
-	only 'archive' exec/image net/cli
-	only 'zlib' exec exec/image
-	only '(bzlib|lzma|zstd)' exec/image
-	only 'ev\.h' . net net/peers net/registry net/relay net/doctor net/egress \
-		net/http net/overlay net/dns exec exec/image
+	only 'archive' exec/archive
+	only 'zlib' exec/archive exec/log
+	only '(bzlib|lzma|zstd)' exec/archive
+	only 'ev\.h' . exec/image exec/log exec/os exec/runner net/daemon net/dns \
+		net/doctor net/egress net/http net/overlay net/peers net/relay \
+		net/remote net/socket
 	grep -HnE '^#include <(sys/|linux/|arpa/|net/|netinet/|unistd|fcntl|time\.h|pthread|signal|stdio_ext|dirent|poll)' \
 		$(echo "$sources" | grep '^core/') /dev/null |
 		sed 's/^/lint: core is pure: /'
@@ -105,10 +110,10 @@ if [ -n "$core_objects" ]; then
 		*) say "core/ calls $s, which is not on the pure list" ;;
 		esac
 	done
-	model=$(echo "$core_objects" | grep -vE '/core/(model|template)/')
+	model=$(echo "$core_objects" | grep -vE '/core/(codec|model|protocol|template)/')
 	nm -u $model | awk '$2 ~ /^(json|msgpack)_/ { print $2 }' | sort -u |
 		grep -vxF "$defined" |
-		sed 's/^/lint: only core\/{model,template} may call /' |
+		sed 's/^/lint: only core\/{codec,model,protocol,template} may call /' |
 		grep . && bad=1
 fi
 
@@ -134,7 +139,8 @@ awk '
 
 # 5. Formatting is not a matter of opinion.
 if needs clang-format; then
-	clang-format --style=file --dry-run -Werror $sources $tests 2>&1 |
+	chosen $sources $tests | xargs -r -n 50 -P "$(nproc)" \
+		clang-format --style=file --dry-run -Werror 2>&1 |
 		sed -n 's/^\([^ ]*\): error: .*/lint: \1: run clang-format -i/p' |
 		sort -u | grep . && bad=1
 fi
@@ -149,11 +155,34 @@ awk '{
 grep -nwE 'TODO|FIXME|XXX|HACK|DELETEME' $sources $tests |
 	grep -v 'test/lint' | sed 's/^/lint: leftover: /' | grep . && bad=1
 
-# A comment gives the fact in place: it cites no document that is not here.
-grep -nE '(^|[^A-Za-z])facts [0-9]|[A-Za-z_-]+\.md($|[^A-Za-z0-9_])' $sources \
-	$tests $scripts $python man/* Makefile /dev/null 2>/dev/null |
-	grep -vE '^test/lint|README\.md' |
-	sed 's/^/lint: not in the repository: /' | grep . && bad=1
+# A comment gives the fact in place: it cites no document that is not here, and
+# names no source file that is gone.
+{
+	find swarm.c README.md .github core exec man net store test /usr/include \
+		-type f 2>/dev/null | sed 's/^/have /'
+	grep -HnoE '(^|[^A-Za-z])facts [0-9]|[A-Za-z_-]+\.md\b' $sources $tests \
+		$scripts $python man/*.[1-8] Makefile 2>/dev/null | grep -v ^test/lint
+	grep -HnE '^[[:space:]]*\* |/\* ' $sources | awk -F: '{
+		for (rest = substr($0, length($1) + 1);
+		     match(rest, /[ (][a-z][a-z_0-9\/]+\.[ch]([ ,;:).]|$)/);
+		     rest = substr(rest, RSTART + RLENGTH - 1)) {
+			name = substr(rest, RSTART + 1, RLENGTH - 1)
+			sub(/[ ,;:).]$/, "", name)
+			print $1 ":" $2 ":" name
+		}
+	}'
+} | awk '
+	$1 == "have" {
+		for (path = $2; ; sub("^[^/]*/", "", path)) {
+			have[path] = 1
+			if (!index(path, "/"))
+				next
+		}
+	}
+	{ split($0, part, ":") }
+	!have[part[3]] && part[3] !~ /^(kernel|drivers|net\/(ipv[46]|netfilter|core|xfrm|bridge))\// {
+		print "lint: not in the repository: " $0
+	}' | grep . && bad=1
 
 # 7. Every file opens with its name and what it is. Tests of hosts have no name:
 # their first line is the title of what they print.
@@ -172,23 +201,28 @@ awk 'FNR == 1 {
 		grep -vE '^(\.ci|etc/deb)/|/test_[a-z_]*\.py$') </dev/null |
 	sort | grep . && bad=1
 
-# 8. The folders at the top are those of the design.
-for d in */; do
-	case "$d" in
-	core/ | net/ | store/ | exec/ | etc/ | test/ | man/ | build/) ;;
-	*) say "$d is not a folder of the design" ;;
+# 8. The top level is that of the design, and no folder is crowded.
+for name in *; do
+	case "$name" in
+	Makefile | swarm.c | core | net | store | exec | etc | test | man) ;;
+	README.md | LICENSE | build | swarm | swarm-arm64) ;;
+	*) say "$name is not in the design of the top level" ;;
 	esac
 done
+find core net store exec etc test man -name __pycache__ -prune -o -type f \
+	-printf '%h\n' 2>/dev/null | sort | uniq -c |
+	awk '$1 > 40 { print "lint: " $2 " has " $1 " files (40)" }' |
+	grep . && bad=1
 
 # 9. Scripts and the tests' Python. C has linters of its own: see lint-c.sh.
 if [ -n "$scripts" ] && needs shellcheck; then
 	# SC2046: lists of words are to be split.
-	shellcheck -x --severity=warning --exclude=SC2046 --format=gcc \
-		$scripts |
-		sed 's/^/lint: /' | grep . && bad=1
+	chosen $scripts | xargs -r shellcheck -x --severity=warning \
+		--exclude=SC2046 --format=gcc | sed 's/^/lint: /' | grep . && bad=1
 fi
 if [ -n "$python" ] && needs pyflakes3; then
-	pyflakes3 $python 2>&1 | sed 's/^/lint: /' | grep . && bad=1
+	chosen $python | xargs -r pyflakes3 2>&1 |
+		sed 's/^/lint: /' | grep . && bad=1
 fi
 
 # 10. Each pattern of etc/layout.ld takes something: the linker's map names the

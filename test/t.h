@@ -31,6 +31,9 @@ void t_add(struct t *t);
 #define EQ(got, want)                                                          \
 	t_eq(__FILE__, __LINE__, #got, (long long)(got), (long long)(want))
 #define EQ_STR(got, want) t_eq_str(__FILE__, __LINE__, #got, got, want)
+/* For limits on time, which depend on the machine: only make test-long, which
+ * sets TEST_LONG, checks them. */
+#define IN_TIME(cond) OK((cond) || getenv("TEST_LONG") == NULL)
 #define T_ROW(name) t_row(name)
 
 /* How often to try what chance picks: slow under sanitizers, slower in an

@@ -140,12 +140,14 @@ xfrm_sa_request(struct nl_request *q, enum xfrm_how how,
 static void
 name_sa(struct nl_request *q, uint16_t type, const struct xfrm_sa *sa)
 {
-	const struct xfrm_usersa_id id = { .daddr = address(&sa->target),
-					   .spi = htonl(sa->spi),
-					   .family = nl_ip_family(&sa->target),
-					   .proto = IPPROTO_ESP };
 	const xfrm_address_t source = address(&sa->source);
+	struct xfrm_usersa_id id;
 
+	memset(&id, 0, sizeof(id)); /* its padding is sent, too */
+	id.daddr = address(&sa->target);
+	id.spi = htonl(sa->spi);
+	id.family = nl_ip_family(&sa->target);
+	id.proto = IPPROTO_ESP;
 	nl_type(q, type, 0);
 	nl_extra(q, &id, sizeof(id));
 	nl_put(q, XFRMA_SRCADDR, &source, sizeof(source));

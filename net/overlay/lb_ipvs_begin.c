@@ -1,10 +1,11 @@
 /*
  * lb_ipvs_begin.c - selects the backend of a service's first connection.
  *
- * The kernel's scheduler (ip_vs_rr.c) starts with the backend that was added
- * last. That would be the same one on all nodes, so a client that connects to
- * one node after the other would always reach the same backend. Therefore each
- * node removes a different backend and adds it again, as the last one.
+ * The kernel's scheduler (net/netfilter/ipvs/ip_vs_rr.c) starts with the
+ * backend that was added last. That would be the same one on all nodes, so a
+ * client that connects to one node after the other would always reach the same
+ * backend. Therefore each node removes a different backend and adds it again,
+ * as the last one.
  *
  * This is done only while the service has no connections: removing a backend
  * would reset its connections, and by then the scheduler has started anyway.

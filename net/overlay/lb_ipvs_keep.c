@@ -3,11 +3,12 @@
  * sending.
  *
  * IPVS deletes such a connection after a minute without packets, and that
- * timeout cannot be changed (CLOSE_WAIT in the kernel's ip_vs_proto_tcp.c). A
- * later answer would no longer be translated. Therefore this code regularly
- * sends a packet that looks as if it came from the client. It refreshes the
- * connection in IPVS; an nftables rule then drops it, so no task sees it. The
- * rule recognises the packet by its sequence and acknowledgement numbers.
+ * timeout cannot be changed (CLOSE_WAIT in the kernel's
+ * net/netfilter/ipvs/ip_vs_proto_tcp.c). A later answer would no longer be
+ * translated. Therefore this code regularly sends a packet that looks as if it
+ * came from the client. It refreshes the connection in IPVS; an nftables rule
+ * then drops it, so no task sees it. The rule recognises the packet by its
+ * sequence and acknowledgement numbers.
  */
 #include <arpa/inet.h>
 #include <errno.h>

@@ -7,6 +7,7 @@ them. A server in a task's namespace must be stopped before the task ends:
 otherwise it keeps the namespace alive."""
 import contextlib
 import ctypes
+import functools
 import os
 import random
 import re
@@ -635,6 +636,18 @@ def each_of(c, scenarios):
         print(f"#   {fn.__name__} {time.monotonic() - began:.1f} s",
               flush=True)
         no_services(c)
+
+
+def tests_of(scenarios, **cluster):
+    """Returns {name: test} with a test for each scenario, in its own cluster.
+    """
+    def test_of(scenario):
+        @functools.wraps(scenario)
+        def test():
+            with Cluster(**cluster) as c:
+                scenario(c)
+        return test
+    return {"test_" + s.__name__: test_of(s) for s in scenarios}
 
 
 def no_services(c):

@@ -5,6 +5,7 @@ import contextlib
 import http.client
 import json
 import os
+import random
 import shutil
 import signal
 import socket
@@ -25,6 +26,40 @@ DEADLINE = 90
 if SANITIZED:
     os.environ["SWARM_WHOAMI"] = os.path.join(REPO, "swarm")
 CGROUP = "/sys/fs/cgroup"
+LONG = "TEST_LONG" in os.environ  # make test-long
+
+
+def long(test):
+    """Marks a test that is too slow, or computes too much, for make test."""
+    test.long = True
+    return test
+
+
+def alone(test):
+    """Marks a test that counts objects of the whole machine, such as cgroups.
+    No other test runs beside it."""
+    test.alone = True
+    return test
+
+
+def timed(test):
+    """Marks a test that uses in_time(). In make test-long, it runs alone."""
+    test.timed = True
+    return test
+
+
+def in_time(took, limit):
+    """Returns whether took is below limit. Times depend on the machine, so only
+    make test-long compares them."""
+    return took < limit or not LONG
+
+
+def seed():
+    """Returns and prints $SEED, or else a new seed in make test-long and a
+    fixed one in make test."""
+    chosen = int(os.environ.get("SEED", LONG and random.randrange(1 << 30)))
+    print(f"# SEED={chosen}")
+    return chosen
 
 
 class Failed(Exception):

@@ -26,7 +26,7 @@ attach_client(struct daemon *d, const struct request *r, const struct task *t)
 		.attach = true,
 		.awaits_start = t->standalone != NULL &&
 				!request_query_bool(r, "thisRun"),
-		.stdin_once = t->standalone != NULL && t->standalone->stdin_once,
+		.stdin_once = t->standalone && t->standalone->stdin_once,
 		.config = {
 			.tty = c->tty,
 			.attach_stdin = request_query_bool(r, "stdin"),

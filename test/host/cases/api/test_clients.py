@@ -7,7 +7,7 @@ import subprocess
 import tempfile
 
 import images
-from node import Node, check, check_in
+from node import Node, check, check_in, long
 
 PYTHON = """
 import docker
@@ -176,6 +176,7 @@ def test_dockerode():
             "build/deps/npm/node_modules"), "node", "-", stdin=DOCKERODE)
 
 
+@long
 def test_ansible():
     with Node() as n:
         n.init()

@@ -13,7 +13,7 @@ import urllib.parse
 
 import compare
 import dockerd
-from node import SANITIZED, Failed, Node, Skipped, Unix, wait_for
+from node import SANITIZED, Failed, Node, Skipped, Unix, long, wait_for
 from registry import Image, Registry
 
 API = "1.41"  # the real dockerd's version, which both support
@@ -590,6 +590,7 @@ def differences(theirs, ours, real_names, our_names, free):
     return said
 
 
+@long
 def test_docker_prints_what_it_prints_against_dockerd():
     """Each row gives the same output with both daemons; with ours also in the
     newest version of the API."""

@@ -8,7 +8,7 @@ import socket
 import subprocess
 
 import images
-from node import SWARM, Node, check, check_in, wait_for
+from node import SWARM, Node, check, check_in, long, wait_for
 from test_exec import (CLIENTS, Terminal, container, run, stalls, streams,
                        terminal, unread_input)
 from test_volumes import own_run, ping
@@ -171,6 +171,7 @@ def sshd(n):
         images.sh("umount", "-l", "/etc/ssh/ssh_config")
 
 
+@long
 def test_ssh():
     """Nothing but swarm is needed there; Docker's client wants it as docker."""
     with own_run(), Node() as n, sshd(n) as bin_:

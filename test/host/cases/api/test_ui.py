@@ -12,7 +12,7 @@ import time
 import images
 from browser import Browser
 from cluster import Cluster
-from node import SWARM, Node, check, check_in, wait_for
+from node import SWARM, Node, check, check_in, long, wait_for
 from test_remote_api import sshd
 from test_volumes import own_run
 
@@ -170,6 +170,7 @@ def test_containers_that_end_or_stand_still():
             check(b.complaints() == [], b.complaints())
 
 
+@long
 def test_tasks_leave_a_lost_host():
     with Cluster(managers=1, workers=2) as c, Browser() as b:
         m, lost = c.hosts[0], c.hosts[1]

@@ -6,7 +6,7 @@ import threading
 import time
 
 from cluster import NET, SLOW, Cluster, run
-from node import Failed, check, check_in, wait_for
+from node import Failed, check, check_in, in_time, timed, wait_for
 from writer import Load, spec_of
 
 NO_LEADER = "The swarm does not have a leader. It's possible that too few " \
@@ -112,6 +112,7 @@ def test_a_link_to_one_manager_is_not_a_worker_down():
         away_for_a_moment(c, w)
 
 
+@timed
 def test_a_worker_host_dies_and_comes_back():
     """The host's tasks are replaced within 5 s. When it returns, its old
     containers are gone."""
@@ -128,10 +129,10 @@ def test_a_worker_host_dies_and_comes_back():
             c.wait_ready()
             c.wait_converged()
             check(not w.supervisors(), "nothing moves by itself")
-            if took < 5 * SLOW:
+            if in_time(took, 5 * SLOW):
                 break
             w, other = other, w
-        check(took < 5 * SLOW, f"it took {took:.1f} s")
+        check(in_time(took, 5 * SLOW), f"it took {took:.1f} s")
 
 
 def test_a_restarted_host_keeps_files_as_long_as_their_tasks():
@@ -153,6 +154,7 @@ def test_a_restarted_host_keeps_files_as_long_as_their_tasks():
         wait_for("no files are left", lambda: not os.listdir(files))
 
 
+@timed
 def test_the_leaders_host_dies():
     """The leader's tasks are replaced as fast as a worker's, plus the time for
     an election. The leader gets no time to return."""
@@ -166,12 +168,12 @@ def test_the_leaders_host_dies():
             wait_for("others run in their place", lambda m=m: sum(
                 len(h.supervisors()) for h in c.hosts if h is not m) == 3)
             took = time.monotonic() - began
-            if took < 4 * SLOW:
+            if in_time(took, 4 * SLOW):
                 break
             m.boot()
             c.wait_ready()
             c.wait_converged()
-        check(took < 4 * SLOW, f"it took {took:.1f} s")
+        check(in_time(took, 4 * SLOW), f"it took {took:.1f} s")
 
 
 def test_a_worker_daemon_dies_and_comes_back():

@@ -3,8 +3,9 @@ import os
 import random
 import time
 
+import node
 from cluster import SLOW, Cluster
-from node import check, wait_for
+from node import check, long, wait_for
 from writer import Load
 
 SECONDS = int(os.environ.get("STORM", "45"))
@@ -110,11 +111,12 @@ class Nemesis:
             wait_for(f"{h.name} answers", h.answers)
 
 
+@long
 def test_storm():
     """Under any sequence of faults, the history of each register is
     linearizable and no acknowledged write is lost. Afterwards all managers
     agree and exactly the wanted tasks run."""
-    seed = int(os.environ.get("SEED", random.randrange(1 << 30)))
+    seed = node.seed()
     rnd = random.Random(seed)
     with Cluster(managers=3, workers=2) as c:
         nemesis = Nemesis(c, rnd)

@@ -4,7 +4,7 @@ import os
 import random
 import signal
 
-from node import Node, check, check_in, processes, wait_for
+from node import Node, alone, check, check_in, processes, seed, wait_for
 
 
 def pids(n, service):
@@ -55,7 +55,7 @@ def test_what_was_acknowledged_is_there_after_kill_9():
         n.init()
         known = set()
         for i in range(8):
-            for j in range(random.randint(1, 6)):
+            for j in range(1 + i * 5 % 6):
                 name = f"s{i}x{j}"
                 n.swarm("service", "create", "--detach", "--replicas", "0",
                         "--name", name, "swarm/whoami")
@@ -135,6 +135,7 @@ def test_a_second_daemon_is_refused_with_the_pid_of_the_first():
         check_in(str(n.process.pid), out)
 
 
+@alone
 def test_leave_leaves_nothing():
     with Node() as n:
         empty = None
@@ -228,12 +229,11 @@ def one_operation(n, rnd, i):
                 pass
 
 
+@alone
 def test_nothing_is_left_after_200_random_operations():
     """No process, file or other object is left, with kill -9 of daemon, shims
     and containers among the operations."""
-    seed = int(os.environ.get("SEED", random.randrange(1 << 30)))
-    print(f"seed {seed}")
-    rnd = random.Random(seed)
+    rnd = random.Random(seed())
     with Node() as n:
         n.init()
         n.create("--name", "keep", "swarm/whoami")
@@ -257,6 +257,6 @@ def test_nothing_is_left_after_200_random_operations():
         try:
             wait_for("the counts are as before", same)
         except Exception:
-            raise AssertionError(f"seed {seed}: before {before}, after "
+            raise AssertionError(f"before {before}, after "
                                  f"{n.counts()}, history {history}, "
                                  f"{command_lines(n.dir)}") from None

@@ -7,7 +7,7 @@ import signal
 import subprocess
 import tempfile
 
-from node import (CGROUP, REPO, SANITIZED, SWARM, Failed, check, check_in,
+from node import (CGROUP, REPO, SANITIZED, SWARM, Failed, check, check_in, long,
                   wait_for)
 
 DEMO = os.path.join(REPO, "etc", "demo.sh")
@@ -116,6 +116,7 @@ def test_the_demo_ends_whole_on_a_signal_at_any_time():
             check(d.ends() == 128 + number, f"exit {d.process.returncode}")
 
 
+@long
 def test_the_demo_fails_when_the_cluster_does():
     """The demo reports a failure: two of three managers are gone where it
     expects only one to be."""

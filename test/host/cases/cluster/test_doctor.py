@@ -8,7 +8,7 @@ import sys
 
 import net
 from cluster import BRIDGE, NET, Cluster, run
-from node import DEADLINE, check, check_in, wait_for
+from node import DEADLINE, check, check_in, long, wait_for
 
 CHECKS = ("clock", "subnet", "tcp", "gossip", "images", "vxlan", "mtu")
 
@@ -70,6 +70,7 @@ def held(h, port, tcp=False):
         p.stdin.close()
 
 
+@long
 def test_each_cause_is_named_and_nothing_else():
     """No problem is found on healthy hosts. Then a firewall, a route, a small
     MTU and a conflict are each caused on one side and found."""

@@ -9,7 +9,7 @@ import tarfile
 import dockerd
 import images
 from cluster import Cluster
-from node import SWARM, Node, Skipped, check, check_in, wait_for
+from node import SWARM, Node, Skipped, check, check_in, long, wait_for
 from test_exec import container
 
 CLIENTS = (SWARM, "docker")
@@ -252,6 +252,7 @@ def import_busybox(d):
         check=True, text=True).stdout.strip()
 
 
+@long
 def test_the_rules_of_dockers_cp():
     """Our client and daemon make the same files of the same paths as Docker's.
     """

@@ -11,7 +11,8 @@ import time
 
 import images
 from cluster import Cluster
-from node import SWARM, Node, check, check_in, curl, processes, wait_for
+from node import (SWARM, Node, check, check_in, curl, in_time, long, processes,
+                  wait_for)
 
 CLIENTS = (SWARM, "docker")
 
@@ -289,6 +290,7 @@ def too_many(m, container_id):
              lambda: run(m, SWARM, container_id, "sh", "-c", ":")[0] == 0)
 
 
+@long
 def test_streams_between_hosts_lose_nothing():
     with Cluster(managers=1, workers=1) as c:
         m, worker = c.hosts
@@ -347,7 +349,7 @@ def test_dockers_client_watches_and_stops_a_container():
                     "ContainerID"]
         began = time.monotonic()
         n.docker("stop", "-t", "1", new)
-        check(time.monotonic() - began < 8, "it takes too long")
+        check(in_time(time.monotonic() - began, 8), "it takes too long")
         check_in("is not running", n.docker("start", new, ok=False))
         check_in("No such container", n.docker("top", "nosuch", ok=False))
         n.docker("container", "prune", "-f")

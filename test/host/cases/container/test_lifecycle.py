@@ -8,8 +8,8 @@ import threading
 import time
 
 import archives
-from node import (CGROUP, DEADLINE, SWARM, Node, check, check_in, processes,
-                  wait_for)
+from node import (CGROUP, DEADLINE, SWARM, Node, check, check_in, in_time,
+                  processes, wait_for)
 
 ORDER = ["new", "pending", "assigned", "accepted", "preparing", "ready",
          "starting", "running", "complete", "shutdown", "failed", "rejected",
@@ -117,7 +117,7 @@ def test_the_stop_signal_and_the_grace():
         quick = time.monotonic() - began
         wait_for("both are gone", lambda: not n.tasks())
         took = time.monotonic() - began
-        check(took >= 0.9 and took - quick < 9, f"{took} s, {quick} s")
+        check(took >= 0.9 and in_time(took - quick, 9), f"{took} s, {quick} s")
 
 
 class Sampled:

@@ -7,7 +7,7 @@ import time
 
 import images
 from cluster import Cluster, port_open
-from node import SWARM, Node, check, check_in, curl, wait_for
+from node import SWARM, Node, check, check_in, curl, long, wait_for
 from test_exec import Terminal
 
 
@@ -322,6 +322,7 @@ def test_a_slow_reader_gets_the_last_output():
         check(out.count(b"\n") >= int(written) > 0, (len(out), written))
 
 
+@long
 def test_its_client_leaves():
     """With the detach keys, or without a reader."""
     with Node() as n:

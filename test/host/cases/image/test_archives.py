@@ -8,7 +8,7 @@ import tarfile
 
 import archives
 from archives import Layout, folder, link, member, named, tar
-from node import SANITIZED, Node, check, check_in, processes, wait_for
+from node import SANITIZED, Node, check, check_in, long, processes, wait_for
 
 
 def listed(n):
@@ -285,6 +285,7 @@ def test_a_bomb_is_refused_before_the_disk_is_full():
         check(free.f_bavail * free.f_frsize > 24 << 20, "space is lost")
 
 
+@long
 def test_a_hundred_thousand_entries_are_fine():
     with Node() as n:
         n.init()

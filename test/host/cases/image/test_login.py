@@ -12,7 +12,7 @@ import mock_registry
 import registry
 import test_pull
 from mock_registry import MANIFEST, Mock, descriptor
-from node import Node, Skipped, check, check_in, processes, wait_for
+from node import Node, Skipped, check, check_in, in_time, processes, wait_for
 
 
 def image_of(n, service):
@@ -88,7 +88,7 @@ def test_a_registry_that_does_not_answer_delays_nobody():
             m.answer = lambda h: time.sleep(20) or answer(h)
             began = time.monotonic()
             n.create("--name", "slow", "--stop-grace-period", "1s", ref)
-            check(time.monotonic() - began < 10, "it took too long")
+            check(in_time(time.monotonic() - began, 10), "it took too long")
             m.answer = answer
         n.create("--name", "gone", "--stop-grace-period", "1s", ref)
         said = n.swarm("service", "create", "--detach", "--name", "no",

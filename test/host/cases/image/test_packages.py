@@ -7,7 +7,7 @@ import subprocess
 import images
 import mock_registry
 from mock_registry import PASSWORD, USER
-from node import Node, Skipped, check, check_in, wait_for
+from node import Node, Skipped, check, check_in, long, wait_for
 from test_pull import names, trust
 from token_server import Tokens
 
@@ -31,6 +31,7 @@ def push(layout, ca):
     return name
 
 
+@long
 def test_services_run_packages_from_a_registry():
     """nginx serves, redis answers, PostgreSQL computes."""
     if shutil.which("skopeo") is None:

@@ -17,7 +17,7 @@ import images
 import mock_registry
 import registry
 from mock_registry import MANIFEST, Mock, descriptor
-from node import (SWARM, Node, Skipped, Unix, check, check_in, processes,
+from node import (SWARM, Node, Skipped, Unix, check, check_in, long, processes,
                   wait_for)
 
 CONFIG = "application/vnd.oci.image.config.v1+json"
@@ -310,6 +310,7 @@ def cut_everywhere(n, lane):
     return counts
 
 
+@long
 def test_a_pull_is_whole_or_fails_wherever_it_is_cut():
     """At every tenth byte: once, and the rest comes; or for good, and a
     sentence says so."""

@@ -12,7 +12,7 @@ import net
 from cluster import NET, Cluster, run
 from net import (CLIENT, Server, ask_udp, get, overlay, ping, reaches,
                  reaches_udp, resolve)
-from node import check, processes, wait_for
+from node import check, long, processes, wait_for
 
 
 def turns(ask, count):
@@ -564,14 +564,17 @@ def nothing_left(c):
 SCENARIOS = [first_calls, mesh, mesh_by_ipv6, host_ports_by_ipv6,
              mesh_by_tasks, published_ports, one_source_port, vips, no_backend,
              names, isolation, only_published, strangers, nothing_left]
+globals().update(net.tests_of(SCENARIOS, managers=1, workers=2))
 
 
+@long
 def test_networks():
     """Runs all scenarios in one cluster."""
     with Cluster(managers=1, workers=2) as c:
         net.each_of(c, SCENARIOS)
 
 
+@long
 def test_hosts_of_ipv6_alone():
     """Hosts with only IPv6 addresses form a cluster like others, and accept
     VXLAN packets only from the network's nodes."""

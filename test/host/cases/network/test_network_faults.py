@@ -10,7 +10,7 @@ import time
 import net
 from cluster import SLOW, Cluster
 from net import CLIENT, Caller, Server, Stream, overlay, reaches, resolve
-from node import EMULATED, SWARM, Failed, check, wait_for
+from node import EMULATED, SWARM, Failed, check, in_time, long, timed, wait_for
 
 MENDED = 2 * SLOW  # seconds
 IPVS = "[ ! -e /proc/net/ip_vs ] || ipvsadm -C"
@@ -117,11 +117,11 @@ def repair(c):
                 wait_for(f"{what}, all serve", serves)
             print(f"#      {where}: {script[:40]}: {took:.2f} s, served after "
                   f"{time.monotonic() - began:.2f} s")
-            if took < MENDED:
+            if in_time(took, MENDED):
                 break
         slowest = max(slowest, took)
     wait_for("all serve again", serves)
-    check(slowest < MENDED, f"mended within {slowest:.1f} s")
+    check(in_time(slowest, MENDED), f"mended within {slowest:.1f} s")
 
 
 # ---- open connections ----
@@ -278,7 +278,7 @@ def host_death(c):
     busy machine may delay any step."""
     for _ in range(3):
         gap = host_dies(c)
-        if gap <= SLOW:
+        if in_time(gap, SLOW):
             return
         net.no_services(c)
     raise Failed(f"failures for {gap:.2f} s")
@@ -343,8 +343,11 @@ def host_dies(c):
 
 
 SCENARIOS = [repair, streams, names_meanwhile, host_death]
+globals().update(net.tests_of(SCENARIOS, managers=3))
 
 
+@long
+@timed
 def test_networks_with_faults():
     """Runs all scenarios in one cluster."""
     with Cluster(managers=3) as c:

@@ -7,7 +7,7 @@ import time
 import net
 from cluster import Cluster, run
 from net import overlay, reaches
-from node import Failed, Stalls, check, wait_for
+from node import Failed, Stalls, check, long, timed, wait_for
 
 
 class Wrk:
@@ -157,6 +157,8 @@ def drain(c):
 SCENARIOS = [stop_first, start_first, rollback, scale, drain]
 
 
+@timed
+@long
 def test_changes_under_load():
     """Runs all scenarios in one cluster."""
     with Cluster(managers=1, workers=2) as c:

@@ -11,7 +11,7 @@ import time
 import net
 from cluster import NET, Cluster, run
 from net import (CLIENT, Server, Stream, overlay, ping, reaches, resolve)
-from node import Failed, check, check_in, wait_for
+from node import Failed, check, check_in, long, wait_for
 
 
 def answered(c, port, hosts=None):
@@ -470,8 +470,10 @@ def alone(c):
 SCENARIOS = [narrow_underlay, data_path_port, renumbered, restarted_often,
              rejoined, port_taken, misuse, hosts_own_links, full, crowded,
              attached, removed, alone]
+globals().update(net.tests_of(SCENARIOS, managers=1, workers=2))
 
 
+@long
 def test_networks_in_use():
     """Runs all scenarios in one cluster."""
     with Cluster(managers=1, workers=2) as c:

@@ -7,7 +7,7 @@ import os
 
 import images
 from cluster import Cluster
-from node import SANITIZED, Skipped, check, curl, wait_for
+from node import SANITIZED, Skipped, check, curl, long, wait_for
 
 WEB = """#!/bin/sh
 echo Content-Type: text/plain
@@ -156,6 +156,7 @@ def play(c, run, *flags):
         wait_for("its volume goes", lambda: pruned(c))
 
 
+@long
 def test_the_tutorials_stacks_work_by_both_clients():
     if SANITIZED:
         raise Skipped("ten replicas of a sanitized program are too slow")

@@ -732,6 +732,6 @@ T(ten_thousand_facts_come_in_steps_of_bounded_size)
 	is_whole(g);
 	/* A hundred changes take 50 ms. A quadratic algorithm would exceed this
 	 * limit. */
-	OK(clock() - began < 20 * CLOCKS_PER_SEC);
+	IN_TIME(clock() - began < 20 * CLOCKS_PER_SEC);
 	end(g);
 }

@@ -201,6 +201,6 @@ T(updates_are_fast_with_a_thousand_services)
 	clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &to);
 	ms = (double)(to.tv_sec - from.tv_sec) * 100 +
 	     (double)(to.tv_nsec - from.tv_nsec) / 1e7;
-	OK(ms < 200); /* enough for sanitizers on a busy host */
+	IN_TIME(ms < 200); /* enough for sanitizers on a busy host */
 	view_free(v);
 }

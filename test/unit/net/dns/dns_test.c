@@ -371,9 +371,9 @@ T(without_descriptors_a_connection_waits)
 	clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &before);
 	OK(!readable(fd, SILENCE_MS));
 	clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &after);
-	OK((after.tv_sec - before.tv_sec) * NS_PER_S + after.tv_nsec -
-		   before.tv_nsec <
-	   SILENCE_MS / 3 * NS_PER_MS); /* no busy loop */
+	IN_TIME((after.tv_sec - before.tv_sec) * NS_PER_S + after.tv_nsec -
+			before.tv_nsec <
+		SILENCE_MS / 3 * NS_PER_MS); /* no busy loop */
 	OK(setrlimit(RLIMIT_NOFILE, &was) == 0);
 	get_long(fd, &m);
 	EQ(last_ip(&m), VIP);
@@ -453,7 +453,7 @@ T(a_query_waits_for_the_names_for_a_limited_time)
 	OK(now_ms() - began >= SILENCE_MS - 50);
 	dns_names(rig.dns, make_names(1, VIP, NULL));
 	while (web_of(0) != VIP)
-		OK(now_ms() - began < WAIT_MS);
+		IN_TIME(now_ms() - began < WAIT_MS);
 	close(fd);
 	end();
 }

@@ -369,7 +369,7 @@ T(the_next_server_is_asked_if_a_port_is_closed)
 	began = now_ms();
 	put_question(fd, 3, "example.com");
 	get_from(third, &m, &from);
-	OK(now_ms() - began < rig.o.forward_ms);
+	IN_TIME(now_ms() - began < rig.o.forward_ms);
 	answer_with(&m, ANSWER);
 	put_to(third, &m, &from);
 	gets_answer(fd, 3, ANSWER);
@@ -419,7 +419,7 @@ T(without_a_server_the_error_comes_at_once)
 	write_conf("search x\n");
 	put_question(fd, 4, "example.com");
 	gets_rcode(fd, 4, DNS_SERVFAIL); /* neither is one on this host */
-	OK(now_ms() - began < rig.o.forward_ms);
+	IN_TIME(now_ms() - began < rig.o.forward_ms);
 	close(fd);
 	end();
 }

@@ -381,7 +381,7 @@ BOTH(is_fast)
 			"%.1f ms; a change %.2f ms, one in and out %.2f ms\n",
 			lb_name(w.kind), add_ms, read_ms, change_ms,
 			removal_ms);
-	OK(slow || (add_ms < 1000 && read_ms < 1000 && change_ms < 10));
+	IN_TIME(slow || (add_ms < 1000 && read_ms < 1000 && change_ms < 10));
 }
 
 /* ---- tests for one load balancer ----------------------------------------- */

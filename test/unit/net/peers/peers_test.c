@@ -148,7 +148,8 @@ T(closing_does_not_wait_for_a_peer_that_does_not_read)
 	order(&p.a, &(struct link_order){ .verb = LINK_CLOSE, .link = 1 });
 	from = now_ms();
 	UNTIL(p.a.downs == 1);
-	OK(now_ms() - from >= 500 && now_ms() - from < 4900);
+	OK(now_ms() - from >= 500);
+	IN_TIME(now_ms() - from < 4900);
 	mem_free(m);
 	pair_close(&p);
 }

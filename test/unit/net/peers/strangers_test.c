@@ -273,7 +273,8 @@ T(unfinished_handshakes_time_out_and_block_nobody)
 		run_for(1000);
 	}
 	UNTIL(is_closed(fds[0]));
-	OK(now_ms() - from >= 4900 && now_ms() - last < 4900);
+	OK(now_ms() - from >= 4900);
+	IN_TIME(now_ms() - last < 4900);
 	UNTIL(p.b.peers->inbound_count == 2);
 	for (int i = 0; i < 200; i++) {
 		open -= is_closed(fds[i]);

@@ -296,7 +296,7 @@ T(running_out_of_descriptors_pauses_the_relay)
 		   sizeof(struct sockaddr_in6)) == 0);
 	before = cpu_s();
 	nap(500);
-	OK(cpu_s() - before < 0.1);
+	IN_TIME(cpu_s() - before < 0.1);
 	EQ(setrlimit(RLIMIT_NOFILE, &old), 0);
 	close(spare);
 	OK(pthread_create(&server, NULL, echo, NULL) == 0);
@@ -518,7 +518,7 @@ T(an_unreadable_configuration_is_retried_without_load)
 	snprintf(path, sizeof(path), "%s/lock-1", dir);
 	EQ(unlink(path), 0);
 	EQ(rmdir(dir), 0);
-	OK(used.tv_sec == 0 && used.tv_nsec < 100000000);
+	IN_TIME(used.tv_sec == 0 && used.tv_nsec < 100000000);
 }
 
 /* ---- restarts -------------------------------------------------------- */
@@ -570,7 +570,7 @@ T(a_failed_or_killed_process_is_restarted)
 		ev_run(config.loop, EVRUN_ONCE);
 		told = ev_time() - killed < 1.;
 	}
-	OK(told); /* inotify reported it, not the timer */
+	IN_TIME(told); /* inotify reported it, not the timer */
 	run_until_served();
 	fd = dial(SOCK_STREAM);
 	OK(fd >= 0);
