@@ -14,8 +14,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
-#include <sys/random.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "core/base/check.h"
@@ -37,6 +35,8 @@
 #include "net/registry/registry.h"
 #include "net/socket/address.h"
 #include "net/socket/resolve.h"
+#include "exec/os/clock.h"
+#include "exec/os/random.h"
 
 /* ---- clock and fatal errors --------------------------------------------- */
 
@@ -58,15 +58,8 @@ fatal(const char *why)
 static struct now
 now(void)
 {
-	struct timespec mono, wall;
-
-	clock_gettime(CLOCK_BOOTTIME, &mono);
-	clock_gettime(CLOCK_REALTIME, &wall);
-	return (struct now){
-		.mono_ms = (uint64_t)mono.tv_sec * 1000 +
-			   (uint64_t)mono.tv_nsec / 1000000,
-		.wall_ns = wall.tv_sec * NS_PER_S + wall.tv_nsec,
-	};
+	return (struct now){ .mono_ms = clock_mono_ms(),
+			     .wall_ns = clock_wall_ns() };
 }
 
 /* ---- requests ----------------------------------------------------------- */
@@ -550,9 +543,7 @@ make_node(struct daemon *d, const struct stored *stored)
 	config.kernel_version = facts.kernel_version;
 	config.operating_system = facts.operating_system;
 	config.default_addr = facts.default_addr;
-	if (getrandom(&config.seed, sizeof(config.seed), 0) !=
-	    sizeof(config.seed))
-		fatal("the kernel gives no random bytes");
+	config.seed = random_u64();
 	images_keys(d->images, &keys);
 	images = (struct bytes){ (uint8_t *)keys.p, keys.len };
 	images_given(d->images, &given_keys);

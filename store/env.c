@@ -583,7 +583,7 @@ read_tail(struct store *s, MDB_txn *txn, struct stored *ret, struct err *e)
 			       "start anew",
 			       s->dir, s->dir);
 	if (r == 0 && s->tail != NULL && tail_used(s->tail) > 0) {
-		r = store_put_fold(s, txn, &s->fold, e);
+		r = store_put_fold(s, txn, &s->fold);
 		if (r != 0)
 			r = env_error(s, r, "read", e);
 	}

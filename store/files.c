@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -134,26 +133,6 @@ store_lock(const char *dir, int *ret_fd, struct err *e)
 		return r;
 	}
 	*ret_fd = fd;
-	return 0;
-}
-
-int
-store_random(void *p, size_t len, struct err *e)
-{
-	uint8_t *at = p;
-
-	while (len > 0) {
-		ssize_t n = getrandom(at, len, 0);
-
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n <= 0)
-			return err_set(
-				e, -EIO,
-				"cannot get random bytes from the kernel");
-		at += n;
-		len -= (size_t)n;
-	}
 	return 0;
 }
 

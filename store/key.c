@@ -18,6 +18,7 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "store/store_impl.h"
+#include "exec/os/random.h"
 
 #define KEY_MAGIC "swarm-key 1\n"
 /* Line, protection, number of keys. */
@@ -94,16 +95,14 @@ key_place(const struct buf *file)
 	return (struct record_place){ 'k', file->p, KEY_HEAD };
 }
 
-static int
-pack(const struct store_keys *k, struct buf *out, struct err *e)
+static void
+pack(const struct store_keys *k, struct buf *out)
 {
 	struct buf plain = { 0 }, sealed = { 0 };
 	uint8_t nonce[RECORD_NONCE_LEN];
 	struct record_place place;
-	int r = store_random(nonce, sizeof(nonce), e);
 
-	if (r < 0)
-		return r;
+	random_fill(nonce, sizeof(nonce));
 	/* Allocate once: growing would leave copies behind. */
 	(void)buf_room(out, KEY_FILE_MAX);
 	(void)buf_room(&plain, 2 * RECORD_KEY_LEN);
@@ -122,7 +121,6 @@ pack(const struct store_keys *k, struct buf *out, struct err *e)
 	put_sum(out);
 	store_buf_wipe(&plain);
 	store_buf_wipe(&sealed);
-	return 0;
 }
 
 static int
@@ -256,10 +254,10 @@ store_key_write(const char *dir, const struct store_keys *k, struct err *e)
 	owned(mem_freep) char *aside = store_path(dir, "key.new");
 	struct buf file = { 0 };
 	int old = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
-	int r = pack(k, &file, e);
+	int r;
 
-	if (r == 0)
-		r = write_aside(aside, &file, e);
+	pack(k, &file);
+	r = write_aside(aside, &file, e);
 	if (r == 0 && rename(aside, path) < 0)
 		r = store_file_error(e, "make", path);
 	if (r < 0)
@@ -277,12 +275,11 @@ store_key_write(const char *dir, const struct store_keys *k, struct err *e)
 int
 store_key_make(const char *dir, struct store_keys *ret, struct err *e)
 {
-	int r = store_random(ret->data, sizeof(ret->data), e);
-
+	random_fill(ret->data, sizeof(ret->data));
 	ret->has_old = ret->is_locked = false;
 	explicit_bzero(ret->old, sizeof(ret->old));
 	explicit_bzero(ret->lock, sizeof(ret->lock));
-	return r < 0 ? r : store_key_write(dir, ret, e);
+	return store_key_write(dir, ret, e);
 }
 
 /* Tries the current key, then the previous one if values are still being
@@ -301,28 +298,22 @@ store_unseal(const struct store *s, const struct record_place *place,
 /* Returns 96 random bits. No counter is stored, so restoring an old disk image
  * cannot repeat a nonce. After 2^32 values under one key, the probability of a
  * repeated nonce is 2^-33. */
-static int
-next_nonce(struct store_keys *k, uint8_t ret[RECORD_NONCE_LEN], struct err *e)
+static void
+next_nonce(struct store_keys *k, uint8_t ret[RECORD_NONCE_LEN])
 {
 	if (k->nonce_count == 0) {
-		int r = store_random(k->nonces, sizeof(k->nonces), e);
-
-		if (r < 0)
-			return r;
+		random_fill(k->nonces, sizeof(k->nonces));
 		k->nonce_count = STORE_NONCES;
 	}
 	memcpy(ret, k->nonces[--k->nonce_count], RECORD_NONCE_LEN);
-	return 0;
 }
 
-int
+void
 store_seal(const struct store *s, const struct record_place *place,
-	   const struct buf *plain, struct buf *out, struct err *e)
+	   const struct buf *plain, struct buf *out)
 {
 	uint8_t nonce[RECORD_NONCE_LEN];
-	int r = next_nonce(s->keys, nonce, e);
 
-	if (r == 0)
-		record_seal(s->keys->data, nonce, place, plain, out);
-	return r;
+	next_nonce(s->keys, nonce);
+	record_seal(s->keys->data, nonce, place, plain, out);
 }

@@ -76,17 +76,6 @@ record_seal(const uint8_t secret[RECORD_KEY_LEN],
 	buf_fini(&where);
 }
 
-/* Compares in constant time. */
-static bool
-same_tag(const uint8_t *a, const uint8_t *b)
-{
-	uint8_t diff = 0;
-
-	for (int i = 0; i < RECORD_TAG_LEN; i++)
-		diff |= a[i] ^ b[i];
-	return diff == 0;
-}
-
 int
 record_open(const uint8_t secret[RECORD_KEY_LEN],
 	    const struct record_place *place, const struct buf *sealed,
@@ -106,7 +95,7 @@ record_open(const uint8_t secret[RECORD_KEY_LEN],
 	put_place(place, &where);
 	run_aead(secret, nonce, ret, &where, tag, 0);
 	buf_fini(&where);
-	if (same_tag(tag, want))
+	if (mem_same_secret(tag, want, RECORD_TAG_LEN))
 		return 0;
 	buf_clear(ret);
 	return err_set(e, -EIO, "its seal is broken");

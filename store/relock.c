@@ -12,6 +12,7 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "store/store_impl.h"
+#include "exec/os/random.h"
 
 /* Approximate size of a transaction. */
 #define REWRITE_BYTES ((size_t)1 << 20)
@@ -37,12 +38,12 @@ end_rewrite(struct store *s, struct err *e)
 	return r;
 }
 
-static int
-new_key(struct store_keys *next, struct err *e)
+static void
+new_key(struct store_keys *next)
 {
 	memcpy(next->old, next->data, sizeof(next->old));
 	next->has_old = true;
-	return store_random(next->data, sizeof(next->data), e);
+	random_fill(next->data, sizeof(next->data));
 }
 
 int
@@ -61,9 +62,8 @@ store_relock_begin(struct store *s, struct relock *ask, struct err *e)
 	next->is_locked = ask->lock;
 	memcpy(next->lock, ask->secret, sizeof(next->lock));
 	if (rewrite)
-		r = new_key(next, e);
-	if (r == 0)
-		r = write_keys(s, next, e);
+		new_key(next);
+	r = write_keys(s, next, e);
 	store_keys_free(next);
 	if (r == 0 && rewrite) {
 		s->rewrite.fn = ask->fn;
@@ -92,7 +92,7 @@ rewrite_value(struct store *s, MDB_cursor *cursor, MDB_val *k, const MDB_val *v)
 	if (record_open(s->keys->data, &place, &sealed, &plain, &e) < 0) {
 		r = record_open(s->keys->old, &place, &sealed, &plain, &e);
 		if (r == 0)
-			r = store_seal(s, &place, &plain, &again, &e);
+			store_seal(s, &place, &plain, &again);
 		r = r < 0 ? EIO : 0;
 	}
 	put = (MDB_val){ again.len, again.p };

@@ -40,7 +40,7 @@ struct store_keys {
 	bool has_old, is_locked;
 	struct relock asked[STORE_RELOCKS_MAX];
 	size_t asked_count;
-	/* Nonces for the writer; getrandom() is called for many at once. */
+	/* Nonces for the writer; many are drawn at once. */
 	uint8_t nonces[STORE_NONCES][RECORD_NONCE_LEN];
 	size_t nonce_count;
 };
@@ -92,7 +92,6 @@ struct store {
 char *store_path(const char *dir, const char *name); /* on the heap */
 int store_make_dirs(const char *root, const char *dir, struct err *e);
 int store_lock(const char *dir, int *ret_fd, struct err *e);
-int store_random(void *p, size_t len, struct err *e);
 int store_sync_dir(const char *dir, struct err *e);
 /* Checks that a new store fits on the disk. Fails with -ENOSPC. */
 int store_check_room(const char *dir, struct err *e);
@@ -112,8 +111,8 @@ int store_key_read(const char *dir, const uint8_t *lock, struct store_keys *ret,
 		   struct err *e);
 int store_key_write(const char *dir, const struct store_keys *k, struct err *e);
 int store_key_make(const char *dir, struct store_keys *ret, struct err *e);
-int store_seal(const struct store *s, const struct record_place *place,
-	       const struct buf *plain, struct buf *out, struct err *e);
+void store_seal(const struct store *s, const struct record_place *place,
+		const struct buf *plain, struct buf *out);
 int store_unseal(const struct store *s, const struct record_place *place,
 		 const struct buf *sealed, struct buf *ret, struct err *e);
 
@@ -134,8 +133,8 @@ int store_env_read(struct store *s, struct stored *ret, struct err *e);
 
 /* tables.c: writes changes to LMDB's tables */
 extern const char store_table_letters[STORE_TABLES];
-int store_put_fold(struct store *s, MDB_txn *txn, const struct fold *f,
-		   struct err *e); /* returns a code from LMDB */
+int store_put_fold(struct store *s, MDB_txn *txn,
+		   const struct fold *f); /* returns a code from LMDB */
 int store_write_error(const struct store *s, int r, struct err *e);
 
 /* write.c: writes batches to the tail, and the tail to the tables */

@@ -1,11 +1,8 @@
 /* tables.c - writes combined batches to LMDB's tables. */
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/statvfs.h>
 
-#include "core/base/check.h"
-#include "core/base/mem.h"
 #include "store/store_impl.h"
 
 #define FULL_BYTES ((uint64_t)1 << 20)
@@ -14,16 +11,15 @@ const char store_table_letters[STORE_TABLES] = { 'h', 'l', 'r' };
 
 static int
 put(struct store *s, MDB_txn *txn, enum store_table table, MDB_val *k,
-    const struct buf *plain, struct err *e)
+    const struct buf *plain)
 {
 	struct record_place place = { store_table_letters[table], k->mv_data,
 				      k->mv_size };
 	struct buf sealed = { 0 };
 	MDB_val v;
-	int r = store_seal(s, &place, plain, &sealed, e);
+	int r;
 
-	if (r < 0)
-		return EIO;
+	store_seal(s, &place, plain, &sealed);
 	v = (MDB_val){ sealed.len, sealed.p };
 	r = mdb_put(txn, s->dbi[table], k, &v, 0);
 	buf_fini(&sealed);
@@ -31,15 +27,14 @@ put(struct store *s, MDB_txn *txn, enum store_table table, MDB_val *k,
 }
 
 static int
-put_hard(struct store *s, MDB_txn *txn, const struct record_hard *hard,
-	 struct err *e)
+put_hard(struct store *s, MDB_txn *txn, const struct record_hard *hard)
 {
 	MDB_val k = { 4, (void *)(uintptr_t) "hard" };
 	struct buf plain = { 0 };
 	int r;
 
 	record_hard_pack(hard, &plain);
-	r = put(s, txn, STORE_HARD, &k, &plain, e);
+	r = put(s, txn, STORE_HARD, &k, &plain);
 	buf_fini(&plain);
 	return r;
 }
@@ -69,8 +64,7 @@ delete_entries(struct store *s, MDB_txn *txn, uint64_t from, uint64_t below)
 }
 
 static int
-put_entry(struct store *s, MDB_txn *txn, const struct raft_entry *entry,
-	  struct err *e)
+put_entry(struct store *s, MDB_txn *txn, const struct raft_entry *entry)
 {
 	uint8_t key[8];
 	MDB_val k = { sizeof(key), key };
@@ -79,14 +73,13 @@ put_entry(struct store *s, MDB_txn *txn, const struct raft_entry *entry,
 
 	record_index_key(entry->index, key);
 	record_entry_pack(entry, &plain);
-	r = put(s, txn, STORE_LOG, &k, &plain, e);
+	r = put(s, txn, STORE_LOG, &k, &plain);
 	buf_fini(&plain);
 	return r;
 }
 
 static int
-put_row(struct store *s, MDB_txn *txn, const struct fold_row *row,
-	struct err *e)
+put_row(struct store *s, MDB_txn *txn, const struct fold_row *row)
 {
 	struct buf plain = { .p = (char *)(uintptr_t)row->value,
 			     .len = row->len,
@@ -98,7 +91,7 @@ put_row(struct store *s, MDB_txn *txn, const struct fold_row *row,
 	if (row->key == NULL)
 		return 0;
 	if (row->value != NULL)
-		return put(s, txn, STORE_ROWS, &k, &plain, e);
+		return put(s, txn, STORE_ROWS, &k, &plain);
 	r = mdb_del(txn, s->dbi[STORE_ROWS], &k, NULL);
 	return r == MDB_NOTFOUND ? 0 : r;
 }
@@ -123,8 +116,7 @@ delete_objects(struct store *s, MDB_txn *txn)
 }
 
 int
-store_put_fold(struct store *s, MDB_txn *txn, const struct fold *f,
-	       struct err *e)
+store_put_fold(struct store *s, MDB_txn *txn, const struct fold *f)
 {
 	int r = 0;
 
@@ -135,10 +127,10 @@ store_put_fold(struct store *s, MDB_txn *txn, const struct fold *f,
 	if (r == 0 && f->rows_replace)
 		r = delete_objects(s, txn);
 	for (size_t i = f->entry_first; r == 0 && i < f->entry_count; i++)
-		r = put_entry(s, txn, &f->entries[i], e);
+		r = put_entry(s, txn, &f->entries[i]);
 	for (size_t i = 0; r == 0 && i < f->row_count; i++)
-		r = put_row(s, txn, &f->rows[i], e);
-	return r == 0 ? put_hard(s, txn, &f->hard, e) : r;
+		r = put_row(s, txn, &f->rows[i]);
+	return r == 0 ? put_hard(s, txn, &f->hard) : r;
 }
 
 /*

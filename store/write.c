@@ -6,13 +6,13 @@
  * checkpoint), and the tail starts again. Batches that do not fit into the tail
  * go to the tables at once.
  */
-#include <errno.h>
 #include <string.h>
-#include <time.h>
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "store/store_impl.h"
+#include "exec/os/clock.h"
+#include "exec/os/random.h"
 
 /* If the tail fills within this time, it grows. */
 #define GROW_WITHIN_MS 10000
@@ -38,11 +38,9 @@ append(struct store *s, const struct buf *packed, struct err *e)
 	int r;
 
 	place_init(&at, tail_last(s->tail) + 1);
-	r = store_seal(s, &at.place, packed, &sealed, e);
-	if (r == 0) {
-		memcpy(&salt, sealed.p, sizeof(salt)); /* part of the nonce */
-		r = tail_append(s->tail, &sealed, salt, e);
-	}
+	store_seal(s, &at.place, packed, &sealed);
+	memcpy(&salt, sealed.p, sizeof(salt)); /* part of the nonce */
+	r = tail_append(s->tail, &sealed, salt, e);
 	buf_fini(&sealed);
 	return r;
 }
@@ -80,15 +78,12 @@ fold_record(struct store *s, uint64_t seq, size_t *at, struct err *e)
  * Chooses a random limit in the second half of the tail. All managers write the
  * same data at the same time, and should not pause for a checkpoint together.
  */
-static int
-choose_limit(struct store *s, struct err *e)
+static void
+choose_limit(struct store *s)
 {
 	size_t half = tail_size(s->tail) / 2;
-	uint64_t luck;
-	int r = store_random(&luck, sizeof(luck), e);
 
-	s->tail_limit = half + luck % half;
-	return r;
+	s->tail_limit = half + random_u64() % half;
 }
 
 int
@@ -111,17 +106,15 @@ store_make(struct store *s, struct err *e)
 int
 store_open_tail(struct store *s, struct err *e)
 {
-	uint64_t seed, seq;
+	uint64_t seq;
 	size_t at = 0;
-	int r = store_random(&seed, sizeof(seed), e);
+	int r = tail_open(s->dir, s->hard.tail, &s->tail, e);
 
-	if (r == 0)
-		r = tail_open(s->dir, s->hard.tail, &s->tail, e);
 	if (r < 0)
 		return r;
-	fold_init(&s->fold, &s->hard, seed);
+	fold_init(&s->fold, &s->hard, random_u64());
 	s->folded = false;
-	r = choose_limit(s, e);
+	choose_limit(s);
 	for (seq = s->hard.tail + 1; r == 0 && seq <= tail_last(s->tail); seq++)
 		r = fold_record(s, seq, &at, e);
 	s->fold.hard.tail = tail_last(s->tail);
@@ -132,14 +125,14 @@ store_open_tail(struct store *s, struct err *e)
 
 /* Returns a code from LMDB. */
 static int
-try_commit(struct store *s, const struct fold *f, struct err *e)
+try_commit(struct store *s, const struct fold *f)
 {
 	MDB_txn *txn;
 	int r = mdb_txn_begin(s->env, NULL, 0, &txn);
 
 	if (r != 0)
 		return r;
-	r = store_put_fold(s, txn, f, e);
+	r = store_put_fold(s, txn, f);
 	if (r == 0)
 		return mdb_txn_commit(txn);
 	mdb_txn_abort(txn);
@@ -154,7 +147,7 @@ commit(struct store *s, const struct fold *f, struct err *e)
 	if (r < 0)
 		return r;
 	do
-		r = try_commit(s, f, e);
+		r = try_commit(s, f);
 	while (store_env_grow(s, r));
 	return r == 0 ? 0 : store_write_error(s, r, e);
 }
@@ -176,26 +169,18 @@ store_checkpoint(struct store *s, struct err *e)
 	return 0;
 }
 
-static uint64_t
-now_ms(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
-}
-
 static int
 grow_if_soon(struct store *s, struct err *e)
 {
-	uint64_t now = now_ms(), last = s->checkpoint_ms;
+	uint64_t now = clock_mono_ms(), last = s->checkpoint_ms;
 	int r = 0;
 
 	s->spilled = false;
 	s->checkpoint_ms = now;
 	if (last != 0 && now - last < GROW_WITHIN_MS)
 		r = tail_grow(s->tail, e);
-	return r == 0 ? choose_limit(s, e) : r;
+	choose_limit(s);
+	return r;
 }
 
 /* Called after the written batches have been reported. */

@@ -10,8 +10,8 @@
 #include <time.h>
 
 #include "core/base/check.h"
-#include "core/base/mem.h"
 #include "store/store_impl.h"
+#include "exec/os/clock.h"
 
 #define FULL_RETRY_S 1
 /* Idle time before tidying up, plus up to as much again. */
@@ -61,14 +61,10 @@ take(struct store *s, struct work *w)
 static bool
 wait_for_work(struct store *s)
 {
-	uint64_t ns = (QUIET_MS + s->tail_limit % QUIET_MS) * NS_PER_MS;
-	struct timespec until;
+	struct timespec until =
+		clock_after_ms(QUIET_MS + s->tail_limit % QUIET_MS);
 	int r = 0;
 
-	clock_gettime(CLOCK_MONOTONIC, &until);
-	ns += (uint64_t)until.tv_nsec;
-	until.tv_sec += (time_t)(ns / NS_PER_S);
-	until.tv_nsec = (long)(ns % NS_PER_S);
 	while (!has_work(s) && !s->closing) {
 		if (s->is_tidy)
 			pthread_cond_wait(&s->cond, &s->mutex);
@@ -113,12 +109,10 @@ work_done(struct store *s)
 static bool
 wait_for_space(struct store *s)
 {
-	struct timespec until;
+	struct timespec until = clock_after_ms(FULL_RETRY_S * 1000);
 	bool go_on;
 	int r = 0;
 
-	clock_gettime(CLOCK_MONOTONIC, &until);
-	until.tv_sec += FULL_RETRY_S;
 	pthread_mutex_lock(&s->mutex);
 	while (!s->closing && !s->wiping && r != ETIMEDOUT)
 		r = pthread_cond_clockwait(&s->cond, &s->mutex, CLOCK_MONOTONIC,

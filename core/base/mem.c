@@ -96,3 +96,14 @@ mem_grow(void *array, size_t count, size_t *cap, size_t size)
 	*cap = want;
 	return mem_resize(array, want * size);
 }
+
+bool
+mem_same_secret(const void *a, const void *b, size_t len)
+{
+	const unsigned char *x = a, *y = b;
+	volatile unsigned differ = 0;
+
+	for (size_t i = 0; i < len; i++)
+		differ |= x[i] ^ y[i];
+	return differ == 0;
+}

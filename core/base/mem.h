@@ -5,6 +5,7 @@
 #define CORE_BASE_MEM_H
 
 #include <stddef.h>
+#include <stdbool.h>
 
 void *mem_new(size_t size);			/* zeroed */
 void *mem_new_array(size_t count, size_t size); /* zeroed */
@@ -13,6 +14,8 @@ void *mem_dup(const void *p, size_t size);
 char *mem_strdup(const char *s);     /* s may be NULL, then returns NULL */
 void mem_free(void *p);		     /* p may be NULL */
 void mem_wipe(void *p, size_t size); /* zeroes memory; never optimised away */
+/* Compares in a time that does not depend on the bytes. */
+bool mem_same_secret(const void *a, const void *b, size_t len);
 
 /* For owned(mem_freep): frees the memory that the variable points to. */
 void mem_freep(void *pp);

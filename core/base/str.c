@@ -172,3 +172,14 @@ str_utf8_whole(const char *s, size_t len)
 		return len;
 	return str_utf8_len(s + at - 1, len - at + 1) == 0 ? at - 1 : len;
 }
+
+void
+str_hex(const void *p, size_t len, char *ret)
+{
+	const uint8_t *bytes = p;
+
+	for (size_t i = 0; i < 2 * len; i++)
+		ret[i] = "0123456789abcdef"[bytes[i / 2] >> (i % 2 ? 0 : 4) &
+					    15];
+	ret[2 * len] = '\0';
+}

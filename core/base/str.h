@@ -23,6 +23,9 @@ size_t str_utf8_len(const char *s, size_t len);
 /* Returns len without an incomplete last character. */
 size_t str_utf8_whole(const char *s, size_t len);
 
+/* Writes 2 * len hex digits, and terminates them. */
+void str_hex(const void *p, size_t len, char *ret);
+
 /* Compares digits as numbers: "web2" comes before "web10". A total order. */
 int str_cmp_natural(const char *a, const char *b);
 

@@ -435,3 +435,46 @@ size_parse(const char *s, int64_t *ret_bytes)
 	*ret_bytes = (int64_t)(v * factor);
 	return true;
 }
+
+/* Later times are cut to the last second that fits. */
+static bool
+parse_seconds(const char *s, int64_t *ret_ns)
+{
+	size_t whole = strspn(s, "0123456789");
+	int64_t ns = 0, scale = NS_PER_S;
+
+	if (whole == 0 || whole > 10)
+		return false;
+	for (size_t i = 0; i < whole; i++)
+		ns = ns * 10 + (s[i] - '0');
+	if (ns >= INT64_MAX / NS_PER_S)
+		ns = INT64_MAX / NS_PER_S - 1;
+	ns *= NS_PER_S;
+	for (s += whole + (s[whole] == '.'); *s >= '0' && *s <= '9'; s++) {
+		scale /= 10;
+		ns += (*s - '0') * scale;
+	}
+	if (*s == '\0')
+		*ret_ns = ns;
+	return *s == '\0';
+}
+
+bool
+time_parse_moment(const char *s, int64_t now_ns, int64_t *ret_ns)
+{
+	static const char *const tails[] = { "", "Z", ":00Z", ":00:00Z",
+					     "T00:00:00Z" };
+	char whole[2 * TIME_TEXT_MAX];
+	int64_t ago_ns;
+
+	if (parse_seconds(s, ret_ns))
+		return true;
+	if (duration_parse(s, &ago_ns))
+		return !__builtin_sub_overflow(now_ns, ago_ns, ret_ns);
+	for (size_t i = 0; i < ARRAY_LEN(tails); i++)
+		if (snprintf(whole, sizeof(whole), "%s%s", s, tails[i]) <
+			    (int)sizeof(whole) &&
+		    time_parse(whole, ret_ns))
+			return true;
+	return false;
+}

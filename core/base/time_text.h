@@ -20,6 +20,11 @@ void time_format(int64_t ns, char ret[TIME_TEXT_MAX]);
 void time_format_fixed(int64_t ns, char ret[TIME_TEXT_MAX]);
 bool time_parse(const char *s, int64_t *ret_ns); /* RFC 3339, any offset */
 
+/* The value of "since" or "until": seconds since 1970 ("1700000000.25"), a
+ * duration before now ("1h30m"), or RFC 3339, of which the end may be missing
+ * ("2026-01-02T13:23", in UTC). */
+bool time_parse_moment(const char *s, int64_t now_ns, int64_t *ret_ns);
+
 /* Go's duration syntax: "1h30m", "1.5s", "300ms", "-2us", "0". */
 bool duration_parse(const char *s, int64_t *ret_ns);
 void duration_format(int64_t ns, char ret[TIME_TEXT_MAX]); /* "1m30s" */

@@ -7,6 +7,7 @@
 
 #include "core/base/check.h"
 #include "core/base/str.h"
+#include "core/base/mem.h"
 
 #define TOKEN_PREFIX "SWMTKN-1-"
 #define FIPS_PREFIX "SWMTKN-2-"
@@ -115,24 +116,13 @@ token_write(const char *digest, const uint8_t secret[TOKEN_SECRET_BYTES],
 	check(strlen(ret) == TOKEN_LEN);
 }
 
+/* The length of a token is no secret. */
 bool
 token_same(const char *expected, const char *given)
 {
-	volatile unsigned differ = 0;
-	size_t expected_len, given_len;
-
-	if (expected == NULL || given == NULL)
-		return false;
-	expected_len = strlen(expected);
-	given_len = strlen(given);
-	if (expected_len == 0)
-		return false;
-	differ |= expected_len != given_len;
-	for (size_t i = 0, at = 0; i < given_len; i++) {
-		differ |= (unsigned char)(expected[at] ^ given[i]);
-		at = at + 1 < expected_len ? at + 1 : 0;
-	}
-	return differ == 0;
+	return !str_empty(expected) && given != NULL &&
+	       strlen(expected) == strlen(given) &&
+	       mem_same_secret(expected, given, strlen(given));
 }
 
 static int

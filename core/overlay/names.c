@@ -5,10 +5,8 @@
  */
 #include "core/overlay/names.h"
 
-#include <stdio.h>
 #include <string.h>
 
-#include "core/base/check.h"
 #include "core/base/ip.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
@@ -278,7 +276,7 @@ add_member(struct names *n, struct names_member *m, const struct names_task *t)
 {
 	m->task_id = arena_strdup(&n->arena, t->task_id);
 	m->forward = t->forward;
-	m->no_standalone = t->no_standalone;
+	m->no_single_label = t->no_single_label;
 	m->guest = t->guest;
 	m->nameservers = copy(&n->arena, &t->nameservers);
 	m->zones = arena_array(&n->arena, t->networks.count, sizeof(*m->zones));

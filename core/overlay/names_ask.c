@@ -125,7 +125,7 @@ unknown(const struct names_member *m, const struct dns_question *q,
 
 	if (q->type == DNS_TYPE_AXFR || q->type == DNS_TYPE_IXFR)
 		return refuse(q, query, DNS_REFUSED, reply);
-	if (m->no_standalone && address && strchr(q->name, '.') == NULL)
+	if (m->no_single_label && address && strchr(q->name, '.') == NULL)
 		return refuse(q, query, DNS_NOERROR, reply);
 	if (m->nameservers.count == 0 && !m->forward)
 		return refuse(q, query, DNS_SERVFAIL, reply);

@@ -30,7 +30,7 @@ struct names_member { /* a task of this node */
 	const char *task_id;
 	const struct names_zone **zones;
 	size_t zone_count;
-	bool forward, no_standalone, guest;
+	bool forward, no_single_label, guest;
 	struct strings nameservers;
 };
 

@@ -2,7 +2,6 @@
  * view_names.c - the DNS names that the tasks of this node can resolve, derived
  * from the contents of the view.
  */
-#include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/overlay/names.h"
@@ -66,7 +65,7 @@ task_of(const struct view *v, const struct view_local *l, struct arena *a)
 
 	if (c != NULL && c->dns != NULL) {
 		ret.nameservers = c->dns->nameservers;
-		ret.no_standalone = has_ndots(c->dns);
+		ret.no_single_label = has_ndots(c->dns);
 	}
 	return ret;
 }

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "core/base/str.h"
+
 void
 digest_init(struct digest *d)
 {
@@ -18,15 +20,10 @@ digest_put(struct digest *d, const void *p, size_t len)
 void
 digest_hex(const struct digest *d, char ret[DIGEST_HEX_LEN + 1])
 {
-	static const char hex[] = "0123456789abcdef";
 	unsigned char raw[SHA256_LEN];
 
 	sha256_get(&d->sha, raw);
-	for (size_t i = 0; i < sizeof(raw); i++) {
-		ret[2 * i] = hex[raw[i] >> 4];
-		ret[2 * i + 1] = hex[raw[i] & 15];
-	}
-	ret[DIGEST_HEX_LEN] = '\0';
+	str_hex(raw, sizeof(raw), ret);
 }
 
 void

@@ -15,14 +15,13 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
-#include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "exec/os/own.h"
 #include "exec/archive/tar_split_writer.h"
 #include "exec/archive/tar.h"
 #include "exec/archive/tree.h"
 #include "exec/archive/decompress.h"
+#include "exec/os/fs.h"
 
 #define WHITEOUT ".wh."
 #define WHITEOUT_OPAQUE ".wh..wh..opq"
@@ -115,7 +114,7 @@ open_dir(struct layer *l, const char *path, int *ret_fd, struct err *e)
 	if (r < 0)
 		return err_set(e, r, "cannot resolve \"%.100s\": %s", path,
 			       strerror(-r));
-	*ret_fd = take_fd(&fd);
+	*ret_fd = fs_take(&fd);
 	return 0;
 }
 
@@ -140,7 +139,7 @@ parent(struct layer *l, const char *path, const char **ret_name, struct err *e)
 	r = open_dir(l, dir, &fd, e);
 	if (r < 0)
 		return r;
-	own_fd_end(&l->dir);
+	fs_closep(&l->dir);
 	l->dir = fd;
 	memcpy(l->dir_path, dir, len + 1);
 	return 0;
@@ -520,7 +519,7 @@ make_way(struct layer *l, const char *name, const struct tar_entry *en,
 		return tar_split_writer_replace(l->record, l->dir, name, path,
 						e);
 	}
-	if (tree_remove(l->dir, name, NULL) < 0)
+	if (fs_remove_at(l->dir, name, NULL) < 0)
 		return cannot(en, "replace", e);
 	return 0;
 }
@@ -664,7 +663,7 @@ run(struct layer *l, struct decompress *u, uint64_t *ret_bytes, struct err *e)
 	if (r == 0 && l->record != NULL)
 		r = tar_split_writer_finish(l->record, e);
 	tar_free(l->tar);
-	own_fd_end(&l->dir);
+	fs_closep(&l->dir);
 	for (size_t i = 0; i < l->time_count; i++)
 		mem_free(l->times[i].path);
 	mem_free(l->times);

@@ -22,8 +22,8 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "exec/archive/digest.h"
-#include "exec/os/own.h"
 #include "exec/archive/tar_split_format.h"
+#include "exec/os/fs.h"
 
 #define IN_SIZE 16384
 
@@ -198,7 +198,7 @@ open_file(struct tar_split *s, struct err *e)
 	const struct replaced *it = where_is(s, &rest);
 	char kept[PATH_MAX + 16];
 
-	own_fd_end(&s->file);
+	fs_closep(&s->file);
 	s->file = -1;
 	if (it == NULL) {
 		s->file = open_below(s->layer, s->path);
@@ -439,10 +439,10 @@ tar_split_close(struct tar_split *s)
 	if (s == NULL)
 		return;
 	(void)inflateEnd(&s->z); /* cannot fail on an initialised stream */
-	own_fd_end(&s->layer);
-	own_fd_end(&s->kept);
-	own_fd_end(&s->fd);
-	own_fd_end(&s->file);
+	fs_closep(&s->layer);
+	fs_closep(&s->kept);
+	fs_closep(&s->fd);
+	fs_closep(&s->file);
 	buf_fini(&s->paths);
 	mem_free(s->replaced);
 	mem_free(s);

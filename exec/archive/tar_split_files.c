@@ -9,10 +9,9 @@
 #include <unistd.h>
 
 #include "exec/archive/digest.h"
-#include "exec/os/file.h"
-#include "exec/os/own.h"
 #include "exec/archive/tar_split_format.h"
 #include "exec/archive/tar_split_writer.h"
+#include "exec/os/fs.h"
 
 #define NAME_LEN (sizeof("streams/.kept") + DIGEST_HEX_LEN)
 #define TRASH_MAX 100

@@ -16,9 +16,8 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "exec/archive/digest.h"
-#include "exec/os/file.h"
-#include "exec/os/own.h"
 #include "exec/archive/tar_split_format.h"
+#include "exec/os/fs.h"
 
 /* Shorter contents are stored in the record: a reference is as long. */
 #define CONTENT_MIN 64
@@ -60,7 +59,7 @@ tar_split_writer_new(int dir, struct tar_split_writer **ret, struct err *e)
 	if (fd < 0 || lseek(fd, TAR_SPLIT_HEAD_LEN, SEEK_SET) < 0) {
 		int code = -errno;
 
-		own_fd_end(&fd);
+		fs_closep(&fd);
 		return err_set(e, code, "cannot create its record: %s",
 			       strerror(-code));
 	}
@@ -81,7 +80,7 @@ tar_split_writer_free(struct tar_split_writer *w)
 	if (w == NULL)
 		return;
 	(void)deflateEnd(&w->z); /* complains about data that is dropped */
-	own_fd_end(&w->fd);
+	fs_closep(&w->fd);
 	buf_fini(&w->early);
 	buf_fini(&w->replaced);
 	mem_free(w);
@@ -306,7 +305,7 @@ static int
 keep(struct tar_split_writer *w, int dir, const char *name, struct err *e)
 {
 	char kept[sizeof(TAR_SPLIT_KEPT "/4294967295")];
-	int r = file_mkdir(w->dir, TAR_SPLIT_KEPT, 0700, e);
+	int r = fs_mkdir_at(w->dir, TAR_SPLIT_KEPT, 0700, e);
 
 	if (r < 0)
 		return r;

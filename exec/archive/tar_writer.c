@@ -22,7 +22,7 @@
 #include "core/base/map.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "exec/os/own.h"
+#include "exec/os/fs.h"
 
 #define BLOCK 512
 #define PATH_TEXT_MAX 8192
@@ -247,7 +247,7 @@ add_file(struct tar_writer *t, int dir, const char *name, struct err *e)
 		it.caps_len = (size_t)n;
 	}
 	put_header(t, &it);
-	t->fd = take_fd(&fd);
+	t->fd = fs_take(&fd);
 	t->file_left = st.st_size;
 	t->padding = (int64_t)padding_of((uint64_t)st.st_size);
 	return 0;
@@ -304,7 +304,7 @@ enter(struct tar_writer *t, int dir, const char *name, struct err *e)
 	*l = (struct level){ fdopendir(fd), strlen(t->path) };
 	if (l->dir == NULL)
 		return fail_entry(t, "read", e);
-	(void)take_fd(&fd);
+	(void)fs_take(&fd);
 	t->depth++;
 	return 0;
 }
@@ -434,7 +434,7 @@ tar_writer_close(struct tar_writer *t)
 		return;
 	while (t->depth > 0)
 		(void)closedir(t->levels[--t->depth].dir);
-	own_fd_end(&t->fd);
+	fs_closep(&t->fd);
 	map_fini(&t->links);
 	arena_fini(&t->arena);
 	buf_fini(&t->out);
@@ -460,7 +460,7 @@ read_file(struct tar_writer *t, void *p, size_t cap, struct err *e)
 static void
 end_file(struct tar_writer *t)
 {
-	own_fd_end(&t->fd);
+	fs_closep(&t->fd);
 	t->fd = -1;
 	put_zeros(t, (size_t)t->padding);
 }

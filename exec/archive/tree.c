@@ -11,9 +11,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "core/base/check.h"
-#include "core/base/mem.h"
-#include "exec/os/own.h"
+#include "exec/os/fs.h"
 
 #define PATH_LINKS_MAX 40 /* as in the kernel */
 
@@ -199,11 +197,11 @@ make_dirs(int root, const char *path, int *ret_fd, char ret_path[PATH_MAX])
 			r = follow_link(up, path, from, to, ret_path) ?: 1;
 		else if (r == -ENOENT)
 			r = -errno;
-		own_fd_end(&up);
+		fs_closep(&up);
 		up = fd;
 	}
 	if (r == 0)
-		*ret_fd = take_fd(&up);
+		*ret_fd = fs_take(&up);
 	return r;
 }
 
@@ -225,101 +223,4 @@ tree_open_dir(int root, const char *path, int *ret_fd, struct err *e)
 		return err_set(e, r, "cannot make the directory \"%.80s\": %s",
 			       path, strerror(-r));
 	return 0;
-}
-
-static int
-close_dir(DIR *d, int r)
-{
-	(void)closedir(d); /* opened for reading, so it cannot fail */
-	return r;
-}
-
-/*
- * Removes the files and empty directories in fd. Returns 1 and the name of the
- * first non-empty directory, or 0 if everything is removed.
- */
-static int
-remove_files(int fd, char ret[NAME_MAX + 1], const _Atomic bool *stop)
-{
-	int copy = fcntl(fd, F_DUPFD_CLOEXEC, 0);
-	DIR *d = copy >= 0 ? fdopendir(copy) : NULL;
-	struct dirent *it;
-
-	if (d == NULL) {
-		own_fd_end(&copy);
-		return -errno;
-	}
-	rewinddir(d); /* the copy shares its position with fd */
-	while ((it = readdir(d)) != NULL) {
-		if (strcmp(it->d_name, ".") == 0 ||
-		    strcmp(it->d_name, "..") == 0)
-			continue;
-		if (stop != NULL && *stop)
-			return close_dir(d, -ECANCELED);
-		if (unlinkat(fd, it->d_name, 0) == 0 || errno == ENOENT)
-			continue;
-		if (errno != EISDIR && errno != EPERM)
-			return close_dir(d, -errno);
-		if (unlinkat(fd, it->d_name, AT_REMOVEDIR) == 0)
-			continue;
-		if (errno != ENOTEMPTY && errno != EEXIST)
-			return close_dir(d, -errno);
-		memcpy(ret, it->d_name, strlen(it->d_name) + 1);
-		return close_dir(d, 1);
-	}
-	return close_dir(d, 0);
-}
-
-/*
- * Descends into the first non-empty directory, and restarts at the top whenever
- * one has become empty. This needs one descriptor at a time and no recursion,
- * even for a malicious tree. A descent is short, because directories are
- * created at most TREE_DEPTH_MAX deep.
- */
-static int
-remove_content(int top, const _Atomic bool *stop)
-{
-	char name[NAME_MAX + 1];
-	int r = 1;
-
-	while (r == 1) {
-		own_fd int fd = fcntl(top, F_DUPFD_CLOEXEC, 0);
-		bool below = false;
-
-		r = fd < 0 ? -errno : remove_files(fd, name, stop);
-		while (r == 1) {
-			int next = openat(fd, name,
-					  O_RDONLY | O_DIRECTORY | O_NOFOLLOW |
-						  O_CLOEXEC);
-
-			if (next < 0)
-				return -errno;
-			own_fd_end(&fd);
-			fd = next;
-			below = true;
-			r = remove_files(fd, name, stop);
-		}
-		if (r == 0 && below)
-			r = 1;
-	}
-	return r;
-}
-
-int
-tree_remove(int dir, const char *name, const _Atomic bool *stop)
-{
-	own_fd int fd = -1;
-	int r;
-
-	if (unlinkat(dir, name, 0) == 0 || errno == ENOENT)
-		return 0;
-	if (errno != EISDIR && errno != EPERM)
-		return -errno;
-	fd = openat(dir, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-	if (fd < 0)
-		return -errno;
-	r = remove_content(fd, stop);
-	if (r == 0 && unlinkat(dir, name, AT_REMOVEDIR) < 0)
-		r = -errno;
-	return r;
 }

@@ -37,10 +37,4 @@ int tree_find_real_dir(int root, const char *path, int *ret_fd);
 /* Writes path without links. Parts that are missing stay as they are. */
 int tree_real_path(int root, const char *path, char ret[PATH_MAX]);
 
-/*
- * Removes name below dir with all its contents. A missing name is fine. Stops
- * with -ECANCELED when *stop becomes true; stop may be NULL.
- */
-int tree_remove(int dir, const char *name, const _Atomic bool *stop);
-
 #endif

@@ -10,6 +10,7 @@
 #include "core/base/str.h"
 #include "exec/host/cgroup_read.h"
 #include "exec/os/fs.h"
+#include "exec/os/clock.h"
 
 #define TEXT_MAX 65536
 #define PASSWD_MAX (2U << 20)
@@ -81,17 +82,15 @@ read_stat(const char *pid, long long ret[STAT_FIELDS])
 static void
 put_start(struct json *w, long long ticks)
 {
-	struct timespec up, now;
+	time_t now = clock_wall_ns() / NS_PER_S;
+	time_t at = now - (time_t)(clock_mono_ms() / 1000) +
+		    ticks / sysconf(_SC_CLK_TCK);
 	struct tm tm;
 	char text[16];
-	time_t at;
 
-	(void)clock_gettime(CLOCK_BOOTTIME, &up);
-	(void)clock_gettime(CLOCK_REALTIME, &now);
-	at = now.tv_sec - up.tv_sec + ticks / sysconf(_SC_CLK_TCK);
 	(void)localtime_r(&at, &tm);
-	(void)strftime(text, sizeof(text),
-		       now.tv_sec - at < 86400 ? "%H:%M" : "%b%d", &tm);
+	(void)strftime(text, sizeof(text), now - at < 86400 ? "%H:%M" : "%b%d",
+		       &tm);
 	json_str(w, text);
 }
 

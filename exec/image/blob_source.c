@@ -10,9 +10,9 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "exec/archive/digest.h"
-#include "exec/os/file.h"
 #include "exec/image/index.h"
 #include "exec/archive/tar_split.h"
+#include "exec/os/fs.h"
 
 #define TEXT_MAX (UINT32_C(64) << 20)
 
@@ -64,7 +64,7 @@ open_text(struct blob_source *s, const char *digest,
 
 	snprintf(path, sizeof(path), "blobs/sha256/%s",
 		 digest_hex_part(digest));
-	r = file_read(s->dir, path, TEXT_MAX, &i->text, e);
+	r = fs_read_at(s->dir, path, TEXT_MAX, &i->text, e);
 	if (r < 0)
 		blob_source_item_close(i);
 	else

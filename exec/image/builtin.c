@@ -17,10 +17,9 @@
 #include "core/protocol/overview.h"
 #include "exec/image/load/archive.h"
 #include "exec/archive/digest.h"
-#include "exec/os/file.h"
 #include "exec/image/images.h"
-#include "exec/os/own.h"
 #include "exec/archive/tree.h"
+#include "exec/os/fs.h"
 
 #define BUILTIN_PREFIX "whoami-"
 /* The layer has no tar, so its diff ID is the digest of this name. */
@@ -191,8 +190,8 @@ make_layer(struct images *im, const char *path, struct err *e)
 
 	snprintf(tmp, sizeof(tmp), "tmp/trash-whoami-%d", (int)getpid());
 	/* If this fails, mkdir reports it. */
-	(void)tree_remove(im->dir, tmp, NULL);
-	r = file_mkdir(im->dir, tmp, 0755, e);
+	(void)fs_remove_at(im->dir, tmp, NULL);
+	r = fs_mkdir_at(im->dir, tmp, 0755, e);
 	if (r < 0)
 		return r;
 	dir = openat(im->dir, tmp, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -201,14 +200,14 @@ make_layer(struct images *im, const char *path, struct err *e)
 	r = copy_self(dir, e);
 	if (r < 0) {
 		/* A partial copy would keep a full disk full. */
-		(void)tree_remove(im->dir, tmp, NULL);
+		(void)fs_remove_at(im->dir, tmp, NULL);
 		return r;
 	}
 	if (renameat(im->dir, tmp, im->dir, path) == 0)
 		return 0;
 	if (errno != EEXIST && errno != ENOTEMPTY)
 		return cannot("move", e);
-	(void)tree_remove(im->dir, tmp, NULL); /* another process created it */
+	(void)fs_remove_at(im->dir, tmp, NULL); /* another process created it */
 	return 0;
 }
 

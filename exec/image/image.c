@@ -16,11 +16,10 @@
 #include "core/model/naming.h"
 #include "exec/os/child.h"
 #include "exec/archive/digest.h"
-#include "exec/os/file.h"
 #include "exec/image/images.h"
 #include "exec/image/name.h"
-#include "exec/os/own.h"
 #include "exec/image/load/spool.h"
+#include "exec/os/fs.h"
 
 #define ID_PREFIX_MIN 1
 
@@ -32,7 +31,7 @@ make_dirs(int dir, struct err *e)
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < ARRAY_LEN(names); i++)
-		r = file_mkdir(dir, names[i], 0700, e);
+		r = fs_mkdir_at(dir, names[i], 0700, e);
 	return r;
 }
 
@@ -46,7 +45,7 @@ open_dir(const char *root, int *ret_fd, struct err *e)
 	if (top < 0)
 		return err_set(e, -errno, "cannot open %s: %s", root,
 			       strerror(errno));
-	r = file_mkdir(top, "images", 0700, e);
+	r = fs_mkdir_at(top, "images", 0700, e);
 	if (r < 0)
 		return r;
 	dir = openat(top, "images", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -55,7 +54,7 @@ open_dir(const char *root, int *ret_fd, struct err *e)
 			       strerror(errno));
 	r = make_dirs(dir, e);
 	if (r == 0)
-		*ret_fd = take_fd(&dir);
+		*ret_fd = fs_take(&dir);
 	return r;
 }
 
@@ -102,7 +101,7 @@ images_close(struct images *im)
 	if (im == NULL)
 		return;
 	images_sweep_end(im);
-	own_fd_end(&im->dir);
+	fs_closep(&im->dir);
 	arena_fini(&im->arena);
 	arena_fini(&im->builtin_arena);
 	mem_free(im);
@@ -314,7 +313,7 @@ images_config_text(struct images *im, const struct image_record *r,
 			       "\"%.80s\"",
 			       r->id);
 	snprintf(name, sizeof(name), "blobs/sha256/%s", hex);
-	code = file_read(im->dir, name, SPOOL_TEXT_MAX, ret, e);
+	code = fs_read_at(im->dir, name, SPOOL_TEXT_MAX, ret, e);
 	if (code < 0) /* -ENOENT would mean that the image does not exist */
 		return err_wrap(e, -EIO, "image %.19s", r->id);
 	digest_of(ret->p, ret->len, got);

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 
 #include "core/base/json.h"
 #include "core/base/str.h"
@@ -16,6 +15,7 @@
 #include "exec/image/image_reply.h"
 #include "exec/image/images.h"
 #include "exec/image/name.h"
+#include "exec/os/clock.h"
 
 int
 image_reply_error(struct buf *body, int code, const char *message)
@@ -66,43 +66,19 @@ put_labels(struct json *w, const struct kvs *labels)
 
 /* ---- until ----------------------------------------------------------- */
 
-static int64_t
-wall_ns(void)
-{
-	struct timespec ts;
-
-	(void)clock_gettime(CLOCK_REALTIME, &ts); /* cannot fail */
-	return (int64_t)ts.tv_sec * NS_PER_S + ts.tv_nsec;
-}
-
-static int
-read_until(const char *text, int64_t *ret_ns, struct err *e)
-{
-	int64_t v;
-
-	if (str_to_i64(text, &v) && v < INT64_MAX / NS_PER_S && v >= 0)
-		*ret_ns = v * NS_PER_S;
-	else if (duration_parse(text, &v))
-		*ret_ns = wall_ns() - v;
-	else if (time_parse(text, &v))
-		*ret_ns = v;
-	else
-		return err_set(e, -EINVAL,
-			       "invalid filter: until=%s is neither a time "
-			       "nor a duration",
-			       text);
-	return 0;
-}
-
 int
 image_read_until(const struct filters *f, int64_t *ret_ns, struct err *e)
 {
 	const struct strings *v = filters_get(f, "until");
 
 	*ret_ns = INT64_MAX;
-	if (v == NULL || v->count == 0)
+	if (v == NULL || v->count == 0 ||
+	    time_parse_moment(v->v[0], clock_wall_ns(), ret_ns))
 		return 0;
-	return read_until(v->v[0], ret_ns, e);
+	return err_set(
+		e, -EINVAL,
+		"invalid filter: until=%s is neither a time nor a duration",
+		v->v[0]);
 }
 
 /* ---- list ------------------------------------------------------------ */

@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "core/base/json.h"
@@ -20,8 +19,8 @@
 #include "exec/image/image_reply.h"
 #include "exec/image/images.h"
 #include "exec/image/name.h"
-#include "exec/os/own.h"
 #include "exec/archive/tar_split_files.h"
+#include "exec/os/fs.h"
 
 #define TRASH_MAX 100
 
@@ -62,7 +61,7 @@ begin(struct removal *x, struct images *im, struct buf *out, struct err *e)
 static void
 end(struct removal *x)
 {
-	own_fd_end(&x->lock);
+	fs_closep(&x->lock);
 	arena_fini(&x->a);
 }
 

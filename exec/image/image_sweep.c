@@ -4,7 +4,6 @@
  * a thread does this. It uses only its own descriptors.
  */
 #include <dirent.h>
-#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <string.h>
@@ -12,8 +11,8 @@
 #include <unistd.h>
 
 #include "exec/image/images.h"
-#include "exec/os/own.h"
 #include "exec/archive/tree.h"
+#include "exec/os/fs.h"
 
 /* A loader locks its directory for as long as it runs. */
 static bool
@@ -33,7 +32,7 @@ sweep(void *arg)
 	struct dirent *it;
 
 	if (d == NULL) {
-		own_fd_end(&tmp);
+		fs_closep(&tmp);
 		return NULL;
 	}
 	while (!im->sweep_stop && (it = readdir(d)) != NULL) {
@@ -45,7 +44,7 @@ sweep(void *arg)
 		/* A directory that cannot be deleted now is retried at the
 		 * next start. */
 		if (is_abandoned(tmp, it->d_name, &lock))
-			(void)tree_remove(tmp, it->d_name, &im->sweep_stop);
+			(void)fs_remove_at(tmp, it->d_name, &im->sweep_stop);
 	}
 	(void)closedir(d); /* opened for reading, so it cannot fail */
 	return NULL;
@@ -61,7 +60,7 @@ is_empty(struct images *im)
 	int entries = 0;
 
 	if (d == NULL) {
-		own_fd_end(&tmp);
+		fs_closep(&tmp);
 		return true;
 	}
 	while (entries <= 2 && readdir(d) != NULL)

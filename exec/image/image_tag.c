@@ -1,12 +1,11 @@
 /* image_tag.c - gives an image another name; see image.h. */
 #include <errno.h>
-#include <string.h>
 
 #include "core/base/str.h"
 #include "exec/image/image_reply.h"
 #include "exec/image/images.h"
 #include "exec/image/name.h"
-#include "exec/os/own.h"
+#include "exec/os/fs.h"
 
 /* Returns the full name, whose tag is latest if none is given. */
 static int

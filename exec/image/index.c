@@ -10,11 +10,9 @@
 #include <unistd.h>
 
 #include "core/base/buf.h"
-#include "core/base/check.h"
 #include "core/base/str.h"
 #include "exec/archive/digest.h"
-#include "exec/os/file.h"
-#include "exec/os/own.h"
+#include "exec/os/fs.h"
 
 #define INDEX_NAME "index.json"
 #define INDEX_VERSION 1
@@ -97,7 +95,7 @@ index_lock(int dir, int *ret_fd, struct err *e)
 	if (r < 0)
 		return err_set(e, -errno, "cannot lock the images: %s",
 			       strerror(errno));
-	*ret_fd = take_fd(&fd);
+	*ret_fd = fs_take(&fd);
 	return 0;
 }
 
@@ -125,7 +123,7 @@ index_read(int dir, struct arena *a, struct image_index *ret, struct err *e)
 {
 	owned(buf_fini) struct buf text = { 0 };
 	struct image_index index = { 0 };
-	int r = file_read(dir, INDEX_NAME, INDEX_SIZE_MAX, &text, e);
+	int r = fs_read_at(dir, INDEX_NAME, INDEX_SIZE_MAX, &text, e);
 
 	if (r == -ENOENT) {
 		*ret = (struct image_index){ .version = INDEX_VERSION };
@@ -153,7 +151,7 @@ index_write(int dir, const struct image_index *index, struct err *e)
 
 	model_json_write(&index_type, index, &text);
 	buf_putc(&text, '\n');
-	r = file_write(dir, INDEX_NAME ".new", text.p, text.len, e);
+	r = fs_write_synced_at(dir, INDEX_NAME ".new", text.p, text.len, e);
 	if (r < 0)
 		return r;
 	if (renameat(dir, INDEX_NAME ".new", dir, INDEX_NAME) < 0)

@@ -13,10 +13,9 @@
 #include "core/protocol/oci.h"
 #include "core/codec/strings.h"
 #include "exec/archive/digest.h"
-#include "exec/os/file.h"
 #include "exec/image/index.h"
-#include "exec/os/own.h"
 #include "exec/image/load/spool.h"
+#include "exec/os/fs.h"
 
 #define PUSHED "pushed"
 #define PUSHED_MAX (UINT32_C(4) << 20) /* bytes; then it begins again */
@@ -76,7 +75,7 @@ open_pushed(struct remote_blobs *f, struct err *e)
 {
 	owned(buf_fini) struct buf text = { 0 };
 	int flags = O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_CLOEXEC;
-	int r = file_read(f->dir, PUSHED, PUSHED_MAX, &text, e);
+	int r = fs_read_at(f->dir, PUSHED, PUSHED_MAX, &text, e);
 
 	if (r == 0)
 		read_pushed(f, arena_strdup(&f->a, buf_cstr(&text)));
@@ -91,7 +90,7 @@ open_pushed(struct remote_blobs *f, struct err *e)
 static void
 forms_free(struct remote_blobs *f)
 {
-	own_fd_end(&f->pushed_fd);
+	fs_closep(&f->pushed_fd);
 	mem_free(f->pushed);
 	arena_fini(&f->a);
 	mem_free(f);
@@ -173,7 +172,7 @@ read_manifest(struct remote_blobs *f, const char *digest, struct push_text *ret,
 
 	snprintf(name, sizeof(name), "blobs/sha256/%s",
 		 str_or(digest_hex_part(digest), "-"));
-	r = file_read(f->dir, name, SPOOL_TEXT_MAX, &text, e);
+	r = fs_read_at(f->dir, name, SPOOL_TEXT_MAX, &text, e);
 	if (r < 0)
 		return r;
 	ret->p = arena_strndup(&f->a, buf_cstr(&text), text.len);

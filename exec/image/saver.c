@@ -14,10 +14,10 @@
 #include "core/protocol/oci.h"
 #include "core/codec/strings.h"
 #include "exec/archive/digest.h"
-#include "exec/os/file.h"
 #include "exec/image/name.h"
 #include "exec/image/load/spool.h"
 #include "exec/archive/tar_split.h"
+#include "exec/os/fs.h"
 
 #define BLOBS "blobs/sha256/"
 #define PIECE_SIZE (256 * 1024)
@@ -71,7 +71,7 @@ read_config(struct saver *s, struct saved *it, struct err *e)
 
 	snprintf(name, sizeof(name), BLOBS "%s",
 		 str_or(digest_hex_part(it->order->id), "-"));
-	r = file_read(s->dir, name, SPOOL_TEXT_MAX, &text, e);
+	r = fs_read_at(s->dir, name, SPOOL_TEXT_MAX, &text, e);
 	if (r == 0)
 		r = model_json_read(&oci_image_type, buf_cstr(&text), text.len,
 				    &s->a, &image, e);

@@ -5,11 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/utsname.h>
-#include <time.h>
 
 #include "core/base/base.h"
 #include "core/base/str.h"
 #include "core/template/template.h"
+#include "exec/os/clock.h"
 
 #define FACILITY_DAEMON 3
 
@@ -93,19 +93,17 @@ log_about_read(const struct order *o, const struct driver *d, struct arena *a,
 	       struct log_about *ret, struct err *e)
 {
 	const char *facility = log_option(d, "syslog-facility");
-	struct timespec now;
 	struct strings argv;
 	struct utsname host;
 
-	(void)uname(&host); /* neither can fail */
-	(void)clock_gettime(CLOCK_REALTIME, &now);
+	(void)uname(&host); /* cannot fail */
 	*ret = (struct log_about){
 		.id = str_or(o->container_id, ""),
 		.name = str_or(o->name, ""),
 		.image = str_or(o->spec.container->image, ""),
 		.image_id = str_or(o->image.id, ""),
 		.hostname = arena_strdup(a, host.nodename),
-		.created_ns = now.tv_sec * NS_PER_S + now.tv_nsec,
+		.created_ns = clock_wall_ns(),
 		.facility = str_empty(facility) ? FACILITY_DAEMON
 						: log_facility(facility),
 		.format = arena_strdup(a, log_option(d, "syslog-format")),

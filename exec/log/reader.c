@@ -12,7 +12,7 @@
 #include <zlib.h>
 
 #include "core/base/mem.h"
-#include "exec/os/own.h"
+#include "exec/os/fs.h"
 
 #define READ_PIECE 16384
 #define SCAN_PIECE 65536
@@ -76,7 +76,7 @@ open_next(const char *path, uint32_t *number, struct log_file *ret)
 			continue;
 		if (fstat(ret->fd, &ret->st) == 0)
 			return true;
-		own_fd_end(&ret->fd);
+		fs_closep(&ret->fd);
 	}
 	return false;
 }
@@ -94,7 +94,7 @@ read_head(const struct log_file *f, char *ret)
 					     : fcntl(f->fd, F_DUPFD_CLOEXEC, 0);
 	z = copy >= 0 ? gzdopen(copy, "rb") : NULL;
 	if (z == NULL) {
-		own_fd_end(&copy);
+		fs_closep(&copy);
 		return -1;
 	}
 	n = gzread(z, ret, HEAD_LEN);
@@ -138,10 +138,10 @@ find_newer(const char *path, const struct log_file *was, struct log_file *ret)
 	ret->fd = -1;
 	while (open_next(path, &number, &file)) {
 		if (was != NULL && is_same(&file, was)) {
-			own_fd_end(&file.fd);
+			fs_closep(&file.fd);
 			break;
 		}
-		own_fd_end(&ret->fd);
+		fs_closep(&ret->fd);
 		*ret = file;
 	}
 	return ret->fd >= 0;
@@ -159,7 +159,7 @@ find_older(const char *path, const struct log_file *was, struct log_file *ret)
 		if (met && !same)
 			return true;
 		met = met || same;
-		own_fd_end(&ret->fd);
+		fs_closep(&ret->fd);
 	}
 	return false;
 }
@@ -176,7 +176,7 @@ gunzip(int from, int to)
 	int n = 0;
 
 	if (z == NULL) {
-		own_fd_end(&copy);
+		fs_closep(&copy);
 		return -EIO;
 	}
 	while (total < UNPACKED_MAX &&
@@ -212,8 +212,8 @@ unpack(const char *path, int packed)
 static void
 leave(struct log_reader *r)
 {
-	own_fd_end(&r->unpacked);
-	own_fd_end(&r->file.fd);
+	fs_closep(&r->unpacked);
+	fs_closep(&r->file.fd);
 	r->unpacked = -1;
 	r->file.fd = -1;
 }
@@ -235,7 +235,7 @@ enter(struct log_reader *r, struct log_file *file)
 	int unpacked = file->packed ? unpack(r->path, file->fd) : -1;
 
 	if (file->packed && unpacked < 0) {
-		own_fd_end(&file->fd);
+		fs_closep(&file->fd);
 		return false;
 	}
 	leave(r);
@@ -377,7 +377,7 @@ next_file(struct log_reader *r)
 	if (find_newer(r->path, &r->file, &newer)) {
 		if (!fill(r))
 			return enter(r, &newer);
-		own_fd_end(&newer.fd);
+		fs_closep(&newer.fd);
 		return true;
 	}
 	if (r->file.packed || (uint64_t)r->file.st.st_size >= r->pos)

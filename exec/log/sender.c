@@ -9,13 +9,12 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "core/base/ip.h"
-#include "core/base/str.h"
 #include "exec/log/about.h"
 #include "exec/log/packet.h"
+#include "exec/os/random.h"
 
 #define ROOM_BYTES (1 << 20) /* for lines that wait */
 #define CONNECT_MS 5000
@@ -191,14 +190,10 @@ static int
 send_gelf_pieces(int fd, const char *p, size_t len)
 {
 	size_t count = (len + GELF_PIECE - 1) / GELF_PIECE;
-	static uint64_t number;
-	struct timespec now;
-	uint64_t id;
+	uint64_t id = random_u64();
 
 	if (count > GELF_PIECES_MAX)
 		return 0; /* receivers refuse it */
-	(void)clock_gettime(CLOCK_REALTIME, &now);
-	id = (uint64_t)now.tv_nsec << 32 ^ (uint64_t)getpid() << 16 ^ number++;
 	for (size_t i = 0; i < count; i++) {
 		char piece[12 + GELF_PIECE] = { 0x1e, 0x0f };
 		size_t n = len - i * GELF_PIECE;

@@ -18,9 +18,9 @@
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/node/node.h"
-#include "exec/os/own.h"
 #include "exec/log/reader.h"
 #include "exec/log/logs.h"
+#include "exec/os/fs.h"
 
 #define SOURCES_MAX 1024
 #define PIECE_BYTES 32768
@@ -205,7 +205,7 @@ stream_free(struct log_stream *s)
 	ev_timer_stop(s->config.loop, &s->again);
 	list_each_safe (it, tmp, &s->sources)
 		source_free(s, container_of(it, struct source, link));
-	own_fd_end(&s->inotify);
+	fs_closep(&s->inotify);
 	buf_fini(&s->out);
 	mem_free(s->root);
 	mem_free(s);

@@ -15,10 +15,10 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
-#include "exec/os/own.h"
 #include "exec/log/line.h"
 #include "exec/log/sender.h"
 #include "exec/log/logs.h"
+#include "exec/os/fs.h"
 
 #define LOG_FILES_MAX 1000
 #define PIECE 16384
@@ -217,10 +217,10 @@ open_file(struct log_writer *w)
 	if (fd < 0)
 		return -errno;
 	if (fstat(fd, &st) < 0) {
-		own_fd_end(&fd);
+		fs_closep(&fd);
 		return -errno;
 	}
-	own_fd_end(&w->fd);
+	fs_closep(&w->fd);
 	w->fd = fd;
 	w->size = (uint64_t)st.st_size;
 	return 0;
@@ -394,7 +394,7 @@ log_writer_close(struct log_writer *w)
 	for (size_t i = 0; i < ARRAY_LEN(w->parts); i++)
 		buf_fini(&w->parts[i].text);
 	buf_fini(&w->out);
-	own_fd_end(&w->fd);
+	fs_closep(&w->fd);
 	mem_free(w->path);
 	mem_free(w);
 }

@@ -3,10 +3,8 @@
 
 #include <dirent.h>
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 
 #include "core/base/check.h"
 #include "core/base/json.h"
@@ -17,6 +15,8 @@
 #include "exec/image/image_reply.h"
 #include "exec/mount/volumes_dir.h"
 #include "exec/mount/volumes_remove.h"
+#include "core/base/id.h"
+#include "exec/os/random.h"
 
 #define VOLUMES_MAX 100000 /* maximal number in a list */
 
@@ -224,13 +224,9 @@ volumes_prune(const char *root, const struct request *r, const struct kvs *used,
 static const char *
 random_name(struct arena *a)
 {
-	uint8_t random[32];
-	char *name = arena_alloc(a, 2 * sizeof(random) + 1);
+	char *name = arena_alloc(a, CONTAINER_ID_LEN + 1);
 
-	if (getrandom(random, sizeof(random), 0) != sizeof(random))
-		fatal("the kernel gives no random bytes");
-	for (size_t i = 0; i < sizeof(random); i++)
-		snprintf(name + 2 * i, 3, "%02x", random[i]);
+	random_hex(name, CONTAINER_ID_LEN + 1);
 	return name;
 }
 

@@ -6,11 +6,11 @@
 #include <limits.h>
 #include <string.h>
 #include <sys/file.h>
-#include <time.h>
 
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "exec/os/fs.h"
+#include "exec/os/clock.h"
 
 #define FACTS_MAX 65536 /* maximal size of volume.json in bytes */
 
@@ -31,7 +31,6 @@ describe(const char *dir, const struct volume *v, struct err *e)
 	char path[PATH_MAX], when[TIME_TEXT_MAX];
 	struct volume facts = *v;
 	struct buf out = { 0 };
-	struct timespec now;
 	int r = fs_path(path, sizeof(path), e, "%s/volume.json", dir);
 
 	/* volumes without name and options need none */
@@ -39,8 +38,7 @@ describe(const char *dir, const struct volume *v, struct err *e)
 		return 0;
 	if (r < 0 || fs_exists(path))
 		return r;
-	clock_gettime(CLOCK_REALTIME, &now);
-	time_format(now.tv_sec * NS_PER_S, when);
+	time_format(clock_wall_ns() / NS_PER_S * NS_PER_S, when);
 	facts.created_at = when;
 	facts.driver = "local";
 	model_json_write(&volume_type, &facts, &out);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/overlay/resolv_conf.h"
 
 #define WORDS_MAX 64 /* further words of a line are ignored */
 
@@ -103,28 +104,25 @@ host_line(struct resolv *r, const char *line, size_t len)
 	buf_putc(r->out, '\n');
 }
 
-/* Appends the values of all lines of the host's file that start with keyword,
- * separated by sep. Returns their number. */
+/* Appends the host's values for a keyword, separated by sep. Returns their
+ * number. */
 static uint32_t
 host_values(const struct etc_request *q, const char *keyword, const char *sep,
 	    struct buf *out)
 {
+	owned(arena_fini) struct arena a = { 0 };
+	struct resolv_conf c = resolv_conf_read(q->host, &a);
+	bool servers = str_eq(keyword, "nameserver");
+	const struct strings *all = servers			? &c.nameservers
+				    : str_eq(keyword, "search") ? &c.search
+								: &c.options;
 	uint32_t found = 0;
 
-	for (const char *at = q->host; *at != '\0';) {
-		size_t len = strcspn(at, "\n");
-		struct word w[WORDS_MAX];
-		size_t count = words_of(at, len, w);
-
-		for (size_t i = 1; i < count && word_is(w[0], keyword); i++) {
-			if (str_eq(keyword, "nameserver") && !q->host_network &&
-			    is_out_of_reach(w[i]))
-				continue;
-			buf_printf(out, "%s%.*s", found++ ? sep : "",
-				   (int)w[i].len, w[i].p);
-		}
-		at += len + (at[len] == '\n');
-	}
+	for (uint32_t i = 0; i < all->count; i++)
+		if (!servers || q->host_network ||
+		    !is_out_of_reach(
+			    (struct word){ all->v[i], strlen(all->v[i]) }))
+			buf_printf(out, "%s%s", found++ ? sep : "", all->v[i]);
 	return found;
 }
 

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "core/base/check.h"
-#include "exec/os/own.h"
+#include "exec/os/fs.h"
 
 #define PIPE_BYTES (1 << 20)
 
@@ -68,11 +68,11 @@ image_child_start(const char *self, const char *const argv[],
 			err_set(e, r, "cannot start %s %s: %s", self, argv[1],
 				strerror(-r));
 	}
-	own_fd_end(&in[0]);
-	own_fd_end(&out[1]);
+	fs_closep(&in[0]);
+	fs_closep(&out[1]);
 	if (r < 0) {
-		own_fd_end(&in[1]);
-		own_fd_end(&out[0]);
+		fs_closep(&in[1]);
+		fs_closep(&out[0]);
 		return r;
 	}
 	check(fcntl(in[1], F_SETFL, O_NONBLOCK) == 0);

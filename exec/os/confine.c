@@ -13,7 +13,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "exec/os/own.h"
+#include "exec/os/fs.h"
 
 #define CAP_BIT(cap) (UINT64_C(1) << (cap))
 

@@ -14,9 +14,12 @@
 void
 fs_closep(int *fd)
 {
+	int saved = errno;
+
 	if (*fd >= 0)
-		close(*fd);
+		(void)close(*fd);
 	*fd = -1;
+	errno = saved;
 }
 
 int
@@ -105,8 +108,8 @@ fs_read(const char *path, size_t max, struct buf *ret, struct err *e)
 	return 0;
 }
 
-static int
-write_all(int fd, const char *p, size_t len)
+int
+fs_write_all(int fd, const void *p, size_t len)
 {
 	while (len > 0) {
 		ssize_t n = write(fd, p, len);
@@ -115,7 +118,7 @@ write_all(int fd, const char *p, size_t len)
 			continue;
 		if (n < 0)
 			return -errno;
-		p += n;
+		p = (const char *)p + n;
 		len -= (size_t)n;
 	}
 	return 0;
@@ -140,12 +143,56 @@ fs_write(const char *path, const void *p, size_t len, mode_t mode,
 	if (fchmod(fd, mode) < 0)
 		return err_set(e, -errno, "cannot set the mode of %s: %s", temp,
 			       strerror(errno));
-	r = write_all(fd, p, len);
+	r = fs_write_all(fd, p, len);
 	if (r < 0)
 		return err_set(e, r, "cannot write %s: %s", temp, strerror(-r));
 	if (rename(temp, path) < 0)
 		return err_set(e, -errno, "cannot rename %s: %s", temp,
 			       strerror(errno));
+	return 0;
+}
+
+static int
+cannot(const char *what, const char *name, int code, struct err *e)
+{
+	return err_set(e, code, "cannot %s %s: %s", what, name,
+		       strerror(-code));
+}
+
+int
+fs_read_at(int dir, const char *name, size_t max, struct buf *ret,
+	   struct err *e)
+{
+	own_fd int fd = openat(dir, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+	int r = fd < 0 ? -errno : fs_read_fd(fd, max, ret, e);
+
+	if (r == -EFBIG)
+		return err_set(
+			e, r,
+			"%s is longer than the %zu bytes that are allowed",
+			name, max);
+	return r < 0 ? cannot(fd < 0 ? "open" : "read", name, r, e) : 0;
+}
+
+int
+fs_write_synced_at(int dir, const char *name, const void *p, size_t len,
+		   struct err *e)
+{
+	own_fd int fd = openat(
+		dir, name,
+		O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
+	int r = fd < 0 ? -errno : fs_write_all(fd, p, len);
+
+	if (r < 0)
+		return cannot(fd < 0 ? "create" : "write", name, r, e);
+	return fsync(fd) < 0 ? cannot("sync", name, -errno, e) : 0;
+}
+
+int
+fs_mkdir_at(int dir, const char *name, mode_t mode, struct err *e)
+{
+	if (mkdirat(dir, name, mode) < 0 && errno != EEXIST)
+		return cannot("make the directory", name, -errno, e);
 	return 0;
 }
 
@@ -168,6 +215,7 @@ struct removal {
 	/* counter for the new names of moved directories, "~1", "~2" ... */
 	unsigned long moved;
 	bool again;
+	const _Atomic bool *stop;
 };
 
 static int
@@ -175,102 +223,95 @@ move_up(struct removal *rm, int dir, const char *name)
 {
 	char to[32];
 
+	rm->again = true;
 	for (;;) {
 		snprintf(to, sizeof(to), "~%lu", ++rm->moved);
-		if (renameat2(dir, name, rm->top, to, RENAME_NOREPLACE) == 0)
-			break;
-		/* the file system does not support RENAME_NOREPLACE */
-		if (errno == EINVAL &&
-		    faccessat(rm->top, to, F_OK, AT_SYMLINK_NOFOLLOW) < 0 &&
-		    renameat(dir, name, rm->top, to) == 0)
-			break;
-		if (errno != EEXIST)
+		/* Replaces an empty directory, which would go anyway. */
+		if (renameat(dir, name, rm->top, to) == 0 || errno == ENOENT)
+			return 0;
+		if (errno != EEXIST && errno != ENOTEMPTY && errno != ENOTDIR)
 			return -errno;
 	}
-	rm->again = true;
-	return 0;
 }
 
+/* Removes a file or an empty directory. Returns 1 for another directory. */
 static int
-empty_second(struct removal *rm, const char *name)
+remove_one(int dir, const char *name)
 {
-	int fd = openat(rm->top, name,
-			O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	if (unlinkat(dir, name, 0) == 0 || errno == ENOENT)
+		return 0;
+	if (errno != EISDIR)
+		return -errno;
+	if (unlinkat(dir, name, AT_REMOVEDIR) == 0 || errno == ENOENT)
+		return 0;
+	return errno == ENOTEMPTY || errno == EEXIST ? 1 : -errno;
+}
+
+/* Removes the entries of a directory, and calls full() for each directory in it
+ * that is not empty. */
+static int
+empty(struct removal *rm, int parent, const char *name,
+      int (*full)(struct removal *rm, int dir, const char *name))
+{
+	own_fd int fd = openat(parent, name,
+			       O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	DIR *dir = fd < 0 ? NULL : fdopendir(fd);
 	struct dirent *d;
 	int r = 0;
-	DIR *dir;
 
-	if (fd < 0)
-		return -errno;
-	dir = fdopendir(fd);
-	if (dir == NULL) {
-		close(fd);
-		return -ENOMEM;
-	}
+	if (dir == NULL)
+		return errno == ENOENT ? 0 : -errno;
+	(void)fs_take(&fd);
 	while (r == 0 && (d = readdir(dir)) != NULL) {
 		if (strcmp(d->d_name, ".") == 0 || strcmp(d->d_name, "..") == 0)
 			continue;
-		if (unlinkat(fd, d->d_name, 0) == 0)
-			continue;
-		if (unlinkat(fd, d->d_name, AT_REMOVEDIR) == 0)
-			continue;
-		if (errno == ENOTEMPTY || errno == EEXIST)
-			r = move_up(rm, fd, d->d_name);
-		else
-			r = -errno;
+		r = rm->stop != NULL && *rm->stop
+			    ? -ECANCELED
+			    : remove_one(dirfd(dir), d->d_name);
+		if (r == 1)
+			r = full(rm, dirfd(dir), d->d_name);
 	}
-	closedir(dir);
+	(void)closedir(dir);
 	return r;
 }
 
 static int
-empty_top(struct removal *rm, DIR *dir)
+empty_second(struct removal *rm, int dir, const char *name)
 {
-	struct dirent *d;
-	int r;
+	int r = empty(rm, dir, name, move_up);
 
-	rm->again = false;
-	rewinddir(dir);
-	while ((d = readdir(dir)) != NULL) {
-		if (strcmp(d->d_name, ".") == 0 || strcmp(d->d_name, "..") == 0)
-			continue;
-		if (unlinkat(rm->top, d->d_name, 0) == 0)
-			continue;
-		r = empty_second(rm, d->d_name);
-		if (r < 0)
-			return r;
-		if (unlinkat(rm->top, d->d_name, AT_REMOVEDIR) < 0) {
-			if (errno != ENOTEMPTY && errno != EEXIST)
-				return -errno;
-			rm->again = true;
-		}
+	if (r == 0)
+		r = remove_one(dir, name);
+	rm->again |= r == 1;
+	return r < 0 ? r : 0;
+}
+
+int
+fs_remove_at(int dir, const char *name, const _Atomic bool *stop)
+{
+	struct removal rm = { .again = true, .stop = stop };
+	own_fd int top = -1;
+	int r = remove_one(dir, name);
+
+	if (r != 1)
+		return r;
+	rm.top = top = openat(dir, name,
+			      O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	if (top < 0)
+		return errno == ENOENT ? 0 : -errno;
+	for (r = 0; r == 0 && rm.again;) {
+		rm.again = false;
+		r = empty(&rm, top, ".", empty_second);
 	}
-	return 0;
+	if (r == 0)
+		r = remove_one(dir, name);
+	return r == 1 ? -ENOTEMPTY : r;
 }
 
 int
 fs_remove_tree(const char *path, struct err *e)
 {
-	struct removal rm = { .again = true };
-	DIR *dir;
-	int r = 0;
+	int r = fs_remove_at(AT_FDCWD, path, NULL);
 
-	if (unlink(path) == 0 || errno == ENOENT)
-		return 0;
-	dir = opendir(path);
-	if (dir == NULL && errno == ENOENT)
-		return 0;
-	if (dir == NULL)
-		return err_set(e, -errno, "cannot remove %s: %s", path,
-			       strerror(errno));
-	rm.top = dirfd(dir);
-	while (rm.again && r == 0)
-		r = empty_top(&rm, dir);
-	closedir(dir);
-	if (r == 0 && rmdir(path) < 0 && errno != ENOENT)
-		r = -errno;
-	if (r < 0)
-		return err_set(e, r, "cannot remove %s: %s", path,
-			       strerror(-r));
-	return 0;
+	return r < 0 ? cannot("remove", path, r, e) : 0;
 }

@@ -1,7 +1,6 @@
 /*
- * fs.h - file functions shared by the runner, the shim and the cleanup. Only
- * for our own paths below ROOT or RUN. For paths inside a container, use
- * rootfs.h.
+ * fs.h - files and descriptors. Only for our own paths below ROOT or RUN. For
+ * paths inside a container, use rootfs.h.
  */
 #ifndef EXEC_OS_FS_H
 #define EXEC_OS_FS_H
@@ -13,7 +12,7 @@
 
 #define FS_FILE_MAX (4U << 20)
 
-/* For owned(): closes *fd unless it is negative. */
+/* For owned(): closes *fd unless it is negative. Keeps errno. */
 void fs_closep(int *fd);
 #define own_fd owned(fs_closep)
 int fs_take(int *fd); /* returns *fd and sets it to -1 */
@@ -36,6 +35,16 @@ int fs_read_fd(int fd, size_t max, struct buf *ret, struct err *e);
 int fs_write(const char *path, const void *p, size_t len, mode_t mode,
 	     struct err *e);
 
+int fs_write_all(int fd, const void *p, size_t len); /* 0 or -errno */
+
+/* The same below a directory, without following a link. Writing creates the
+ * file or overwrites it in place. An existing directory is fine. */
+int fs_read_at(int dir, const char *name, size_t max, struct buf *ret,
+	       struct err *e);
+int fs_write_synced_at(int dir, const char *name, const void *p, size_t len,
+		       struct err *e);
+int fs_mkdir_at(int dir, const char *name, mode_t mode, struct err *e);
+
 bool fs_exists(const char *path); /* true also for a dangling link */
 
 /*
@@ -44,5 +53,8 @@ bool fs_exists(const char *path); /* true also for a dangling link */
  * does not exist.
  */
 int fs_remove_tree(const char *path, struct err *e);
+/* The same below a directory. Stops with -ECANCELED when *stop becomes true;
+ * stop may be NULL. */
+int fs_remove_at(int dir, const char *name, const _Atomic bool *stop);
 
 #endif

@@ -6,21 +6,12 @@
 #include <poll.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
-#include <time.h>
 
 #include "core/base/base.h"
+#include "exec/os/clock.h"
 
-#define LINGER_NS (2 * NS_PER_S)
+#define LINGER_MS 2000
 #define LOOK_MS 200
-
-static int64_t
-now_ns(void)
-{
-	struct timespec t;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &t);
-	return t.tv_sec * NS_PER_S + t.tv_nsec;
-}
 
 /* Returns false if no more input can arrive. */
 static bool
@@ -37,15 +28,15 @@ drop_input(int fd)
 void
 lingering_close(int fd)
 {
-	int64_t since = now_ns();
+	uint64_t since = clock_mono_ms();
 	int waiting; /* bytes of output */
 
 	if (shutdown(fd, SHUT_WR) < 0)
 		return;
 	while (drop_input(fd) && ioctl(fd, SIOCOUTQ, &waiting) == 0) {
 		if (waiting > 0)
-			since = now_ns();
-		else if (now_ns() - since > LINGER_NS)
+			since = clock_mono_ms();
+		else if (clock_mono_ms() - since > LINGER_MS)
 			return;
 	}
 }

@@ -5,10 +5,10 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "core/base/str.h"
 #include "core/base/time_text.h"
+#include "exec/os/clock.h"
 
 #define LINE_MAX_BYTES 2048
 #define SAID_MAX 8    /* recent warnings that are compared with new ones */
@@ -51,23 +51,12 @@ static struct {
 	struct said v[SAID_MAX];
 } said = { .mutex = PTHREAD_MUTEX_INITIALIZER };
 
-static uint64_t
-now_ms(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
-}
-
 static void
 write_line(enum log_level level, const char *line, const char *more)
 {
 	char when[TIME_TEXT_MAX];
-	struct timespec ts;
 
-	clock_gettime(CLOCK_REALTIME, &ts);
-	time_format_fixed(ts.tv_sec * NS_PER_S + ts.tv_nsec, when);
+	time_format_fixed(clock_wall_ns(), when);
 	fprintf(stderr, "%s %s: %s%s\n", when, names[level], line, more);
 }
 
@@ -135,7 +124,7 @@ log_counts(bool all)
 	 */
 	if (pthread_mutex_trylock(&said.mutex) != 0)
 		return;
-	write_counts(now_ms(), all ? 0 : SAID_MS);
+	write_counts(clock_mono_ms(), all ? 0 : SAID_MS);
 	pthread_mutex_unlock(&said.mutex);
 }
 
@@ -152,8 +141,8 @@ log_print(enum log_level level, const char *fmt, ...)
 	vsnprintf(line, sizeof(line), fmt, ap);
 	va_end(ap);
 	if (level <= LOG_WARN && pthread_mutex_trylock(&said.mutex) == 0) {
-		write_counts(now_ms(), SAID_MS);
-		again = is_again(level, line, now_ms());
+		write_counts(clock_mono_ms(), SAID_MS);
+		again = is_again(level, line, clock_mono_ms());
 		pthread_mutex_unlock(&said.mutex);
 	}
 	if (!again)

@@ -20,6 +20,7 @@
 #include "exec/os/fs.h"
 #include "exec/runner/shim_proto.h"
 #include "exec/mount/volumes.h"
+#include "exec/os/clock.h"
 
 #define STEP_MS 5
 #define TRIES_MAX 2000 /* 10 s in total */
@@ -146,17 +147,15 @@ static int
 mark_as_ended(const char *dir)
 {
 	struct shim_state s = { 0 };
-	struct timespec now;
 	struct err e;
 
 	if (shim_state_read(dir, &s, &e) < 0)
 		s.magic = SHIM_MAGIC;
 	if (s.phase == SHIM_EXITED || s.phase == SHIM_FAILED)
 		return 0;
-	clock_gettime(CLOCK_REALTIME, &now);
 	s.phase = SHIM_EXITED;
 	s.exit_code = 128 + SIGKILL;
-	s.finished_at = now.tv_sec * NS_PER_S + now.tv_nsec;
+	s.finished_at = clock_wall_ns();
 	snprintf(s.err, sizeof(s.err), "supervisor was killed");
 	return shim_state_write(dir, &s, &e);
 }

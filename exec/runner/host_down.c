@@ -15,7 +15,6 @@
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/un.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "core/base/id.h"
@@ -28,6 +27,7 @@
 #include "exec/os/pass_fd.h"
 #include "exec/oci/runtime.h"
 #include "exec/runner/shim_proto.h"
+#include "exec/os/clock.h"
 
 #define DAEMON_WAIT_MS 5000
 #define EXTRA_MS 5000 /* for the supervisors' cleanup */
@@ -174,15 +174,6 @@ stop_all(struct stops *s, const char *run)
 		closedir(dir);
 }
 
-static int64_t
-now_ms(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return t.tv_sec * 1000 + t.tv_nsec / NS_PER_MS;
-}
-
 /* Returns true if the container has ended: its supervisor closes the
  * connection. */
 static bool
@@ -202,11 +193,11 @@ read_one(struct pollfd *p)
 static size_t
 wait_for_all(struct stops *s)
 {
-	int64_t until = now_ms() + s->longest_ns / NS_PER_MS + EXTRA_MS;
+	int64_t until = clock_mono_ms() + s->longest_ns / NS_PER_MS + EXTRA_MS;
 	size_t left = s->count;
 	int64_t ms;
 
-	while (left > 0 && (ms = until - now_ms()) > 0) {
+	while (left > 0 && (ms = until - clock_mono_ms()) > 0) {
 		if (poll(s->v, s->count, (int)min_u64((uint64_t)ms, INT_MAX)) <=
 		    0)
 			continue;

@@ -11,14 +11,13 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
-#include <time.h>
 #include <unistd.h>
 
-#include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "exec/os/fs.h"
 #include "exec/runner/runner_impl.h"
+#include "exec/os/clock.h"
 
 #define GUEST_FILE "guest"
 #define GUEST_FILE_MAX 80
@@ -66,15 +65,6 @@ guest_free(struct guest *g)
 	mem_free(g);
 }
 
-static int64_t
-wall_ns(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_REALTIME, &t);
-	return t.tv_sec * NS_PER_S + t.tv_nsec;
-}
-
 /* ---- reports ------------------------------------------------------------- */
 
 static struct runner_report
@@ -86,7 +76,7 @@ report_of(const struct guest *g, enum runner_event event)
 		.pid = g->pid,
 		.pid_born = g->born,
 		.started_at = g->started_at,
-		.finished_at = g->io.fd < 0 ? wall_ns() : 0,
+		.finished_at = g->io.fd < 0 ? clock_wall_ns() : 0,
 	};
 }
 
@@ -260,7 +250,7 @@ start(struct guest *g)
 
 	if (g->io.fd < 0)
 		return; /* its end was reported */
-	g->started_at = wall_ns();
+	g->started_at = clock_wall_ns();
 	if (remember(g, &e) < 0)
 		fprintf(stderr, "task %s: %s\n", g->id, e.msg);
 	report_guest(g, RUNNER_STARTED);

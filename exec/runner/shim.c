@@ -21,41 +21,22 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
-#include "core/base/str.h"
 #include "exec/host/cgroups.h"
 #include "exec/runner/cleanup.h"
 #include "exec/os/fs.h"
 #include "exec/os/pass_fd.h"
 #include "exec/runner/shim_impl.h"
 #include "exec/os/mem_trim.h"
+#include "exec/os/clock.h"
 
 #define DRAIN_MS 1000
 #define CLIENT_MS 10000 /* after the end, for a client that does not read */
 /* like Docker's shims: among the last ones to be killed */
 #define OOM_SCORE "-998"
-
-uint64_t
-shim_now_ms(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_BOOTTIME, &t);
-	return (uint64_t)t.tv_sec * 1000 + (uint64_t)(t.tv_nsec / NS_PER_MS);
-}
-
-int64_t
-shim_wall_ns(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_REALTIME, &t);
-	return t.tv_sec * NS_PER_S + t.tv_nsec;
-}
 
 struct runtime
 shim_runtime(const struct shim *s)
@@ -123,7 +104,7 @@ fail(struct shim *s, const char *why)
 {
 	s->state.phase = SHIM_FAILED;
 	snprintf(s->state.err, sizeof(s->state.err), "%s", why);
-	s->state.finished_at = shim_wall_ns();
+	s->state.finished_at = clock_wall_ns();
 }
 
 /* A paused container could not handle the signal. */
@@ -144,7 +125,7 @@ end_unstarted(struct shim *s)
 	s->state.err[0] = '\0';
 	s->state.phase = SHIM_EXITED;
 	s->state.exit_code = 128 + SIGKILL;
-	s->state.finished_at = shim_wall_ns();
+	s->state.finished_at = clock_wall_ns();
 	shim_report_state(s);
 	s->done = true;
 }
@@ -300,7 +281,7 @@ static void
 now_it_runs(struct shim *s)
 {
 	s->state.phase = SHIM_RUNNING;
-	s->state.started_at = shim_wall_ns();
+	s->state.started_at = clock_wall_ns();
 	shim_report_state(s);
 }
 
@@ -336,7 +317,7 @@ on_fifo(struct shim *s)
 static void
 stop_container(struct shim *s, int number, int64_t grace_ns)
 {
-	uint64_t now = shim_now_ms();
+	uint64_t now = clock_mono_ms();
 
 	s->stopping = true;
 	if (s->state.phase == SHIM_PREPARING) {
@@ -361,13 +342,13 @@ stop_container(struct shim *s, int number, int64_t grace_ns)
 static void
 on_init_exited(struct shim *s, int code)
 {
-	s->state.finished_at = shim_wall_ns();
+	s->state.finished_at = clock_wall_ns();
 	s->state.exit_code = code;
 	s->state.oom_killed = cgroup_oom_killed(s->dir);
 	s->kill_ms = 0;
 	fs_closep(&s->init_pidfd);
 	shim_attach_make_room(s);
-	s->drain_ms = shim_now_ms() + DRAIN_MS;
+	s->drain_ms = clock_mono_ms() + DRAIN_MS;
 }
 
 /* The container's output has ended, or DRAIN_MS are over. */
@@ -538,7 +519,7 @@ drained_at(const struct shim *s)
 static int
 timeout_ms(const struct shim *s)
 {
-	uint64_t now = shim_now_ms();
+	uint64_t now = clock_mono_ms();
 	uint64_t first = shim_probe_deadline(s);
 
 	if (s->kill_ms != 0)
@@ -584,7 +565,7 @@ retry_clients(struct shim *s, const struct pollfd *p)
 		return;
 	shim_output_retry(s);
 	if (s->drain_ms != 0)
-		s->drain_ms = shim_now_ms() + DRAIN_MS;
+		s->drain_ms = clock_mono_ms() + DRAIN_MS;
 }
 
 static void
@@ -613,7 +594,7 @@ dispatch(struct shim *s, const struct pollfd *p)
 static void
 tick(struct shim *s)
 {
-	uint64_t now = shim_now_ms();
+	uint64_t now = clock_mono_ms();
 
 	shim_probe_tick(s, now);
 	if (s->kill_ms != 0 && now >= s->kill_ms) {

@@ -72,8 +72,6 @@ struct shim {
 	struct shim_probe probes[SHIM_PROBES_MAX];
 };
 
-uint64_t shim_now_ms(void);
-int64_t shim_wall_ns(void);
 struct runtime shim_runtime(const struct shim *s);
 /* Writes the current state to its file and sends it to all connections. */
 void shim_send(struct shim *s, const struct shim_event *v);

@@ -2,11 +2,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "exec/os/fs.h"
 #include "exec/runner/shim_impl.h"
+#include "exec/os/clock.h"
 
 #define READ_BYTES 16384
 #define READS_PER_TURN 8 /* so that constant output does not block the loop */
@@ -71,7 +71,7 @@ shim_output_read(struct shim *s, int stream)
 		 * lines are lost */
 		if (s->log != NULL)
 			(void)log_writer_put(s->log, names[stream], part,
-					     (size_t)n, shim_wall_ns());
+					     (size_t)n, clock_wall_ns());
 		if (!shim_attach_put(s, stream, part, (size_t)n))
 			s->held[stream] = (size_t)n;
 	}

@@ -14,6 +14,7 @@
 #include "core/base/str.h"
 #include "exec/os/fs.h"
 #include "exec/runner/shim_impl.h"
+#include "exec/os/clock.h"
 
 #define PROBE_JSON_MAX (1U << 20)
 #define BEGIN_MAX_MS 30000 /* as in Docker */
@@ -130,7 +131,7 @@ shim_probe_start(struct shim *s, const struct shim_request *q)
 	*p = (struct shim_probe){
 		.id = q->probe_id,
 		.fd = -1,
-		.asked_ms = shim_now_ms(),
+		.asked_ms = clock_mono_ms(),
 		.limit_ms = (uint64_t)(q->time_ns / NS_PER_MS),
 	};
 	if (start(s, p, q, &e) < 0) {
@@ -230,7 +231,7 @@ has_time_left(const struct shim *s, struct shim_probe *p, uint64_t now_ms)
 		return now_ms - p->asked_ms < BEGIN_MAX_MS;
 	}
 	p->begun = true;
-	ran_ns = shim_wall_ns() - st.st_mtim.tv_sec * NS_PER_S -
+	ran_ns = clock_wall_ns() - st.st_mtim.tv_sec * NS_PER_S -
 		 st.st_mtim.tv_nsec;
 	if (ran_ns < 0)
 		ran_ns = 0; /* the clock was set back */

@@ -11,16 +11,16 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <sys/random.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "core/base/check.h"
 #include "core/base/json.h"
-#include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/protocol/request.h"
 #include "net/cli/tls_flags.h"
+#include "exec/os/clock.h"
+#include "exec/os/random.h"
 
 #define API_PREFIX "/v1.50"
 #define DEFAULT_HOST "unix:///run/swarm/swarm.sock"
@@ -419,20 +419,6 @@ may_ask_twice(const struct http_exchange *x)
 	return known && op_has_receipt(r.op);
 }
 
-static int
-make_key(char ret[KEY_BYTES * 2 + 1], struct err *e)
-{
-	uint8_t random[KEY_BYTES];
-
-	if (getrandom(random, sizeof(random), 0) != sizeof(random))
-		return err_set(e, -EIO,
-			       "Cannot get random bytes from the kernel: %s.",
-			       strerror(errno));
-	for (size_t i = 0; i < sizeof(random); i++)
-		snprintf(ret + 2 * i, 3, "%02x", random[i]);
-	return 0;
-}
-
 /* Retries while the daemon restarts. */
 static int
 ask_again(struct cli *cli, const struct http_exchange *x, struct buf *ret_body,
@@ -484,8 +470,7 @@ real_exchange(struct cli *cli, const struct http_exchange *x,
 		return nested_exchange(cli, x, ret_body, e);
 	if (cli->http == NULL)
 		rc = cli_client(cli, &cli->http, e);
-	if (rc == 0 && is_write(x) && x->upload == NULL)
-		rc = make_key(key, e);
+	random_hex(key, sizeof(key));
 	if (rc != 0)
 		return rc;
 	if (is_write(x) && x->upload == NULL)
@@ -501,11 +486,8 @@ real_exchange(struct cli *cli, const struct http_exchange *x,
 static int64_t
 real_clock(struct cli *cli)
 {
-	struct timespec now;
-
 	(void)cli;
-	clock_gettime(CLOCK_REALTIME, &now);
-	return now.tv_sec * NS_PER_S + now.tv_nsec;
+	return clock_wall_ns();
 }
 
 /* Docker takes the width from the terminal on stdin, else 80. */

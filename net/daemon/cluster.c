@@ -6,7 +6,6 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
@@ -14,6 +13,7 @@
 #include "exec/host/host.h"
 #include "exec/os/log.h"
 #include "net/socket/port_owner.h"
+#include "exec/os/random.h"
 
 #define GOSSIP_AGAIN_S 1.
 /* Attempts between two log messages about the port. */
@@ -119,9 +119,7 @@ cluster_take_locked(struct daemon *d)
 					  .verb = TRUST_LOCK,
 					  .err = l->why };
 
-		if (getrandom(r.random, sizeof(r.random), 0) !=
-		    sizeof(r.random))
-			fatal("the kernel gives no random bytes");
+		random_fill(r.random, sizeof(r.random));
 		inbox_add_trust(&d->inbox, &r);
 		mem_free(l->why);
 		mem_free(l);

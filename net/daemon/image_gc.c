@@ -5,6 +5,7 @@
 #include <sys/statvfs.h>
 
 #include "exec/os/log.h"
+#include "exec/os/clock.h"
 
 #define MEASURE_S 60
 /* An image that was loaded or used this recently may be about to be used. */
@@ -76,7 +77,7 @@ room_make(struct daemon *d, const struct effect *f)
 	used = images_ids(d->images, &used, &a);
 	room.in_use = &used;
 	room.bytes = bytes_over(&v, f->disk_goal);
-	room.used_before_s = (int64_t)time(NULL) - SPARED_S;
+	room.used_before_s = clock_wall_ns() / NS_PER_S - SPARED_S;
 	if (images_collect(d->images, &room, &bytes, &count, &e) < 0)
 		log_print(LOG_WARN, "cannot remove unused images: %s", e.msg);
 	else if (count > 0)

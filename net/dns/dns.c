@@ -5,13 +5,13 @@
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
-#include <sys/random.h>
 #include <unistd.h>
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "net/dns/dns_impl.h"
+#include "exec/os/random.h"
 
 #define STACK_BYTES 524288
 
@@ -319,17 +319,15 @@ dns_open(const struct dns_options *o, struct dns **ret, struct err *e)
 	struct dns *d = mem_new(sizeof(*d));
 
 	d->loop = ev_loop_new(EVFLAG_NOENV | EVBACKEND_EPOLL);
-	if (d->loop == NULL || getrandom(&d->rand_state, sizeof(d->rand_state),
-					 0) != sizeof(d->rand_state)) {
+	if (d->loop == NULL) {
 		int code = -errno;
 
-		if (d->loop != NULL)
-			ev_loop_destroy(d->loop);
 		mem_free(d);
 		return err_set(e, code,
 			       "cannot create an event loop for DNS: %s",
 			       strerror(-code));
 	}
+	d->rand_state = random_u64();
 	d->resolv_conf = mem_strdup(o->resolv_conf);
 	d->next_s = seconds(o->next_ms, DNS_NEXT_MS);
 	d->silent_s = seconds(o->silent_ms, DNS_SILENT_MS);

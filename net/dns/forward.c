@@ -12,9 +12,7 @@
 #include <errno.h>
 #include <linux/sockios.h>
 #include <netinet/in.h>
-#include <string.h>
 #include <sys/ioctl.h>
-#include <sys/random.h>
 #include <unistd.h>
 
 #include "core/base/buf.h"
@@ -22,6 +20,7 @@
 #include "core/base/mem.h"
 #include "net/dns/dns_impl.h"
 #include "net/netlink/netns.h"
+#include "exec/os/random.h"
 
 #define READ_BYTES 4096
 
@@ -384,8 +383,8 @@ ask(struct attempt *t, const struct sockaddr_storage *server)
 {
 	bool tcp = t->f->from.conn != NULL;
 
-	if (getrandom(&t->id, sizeof(t->id), 0) != sizeof(t->id) ||
-	    !connect_to(t, server) || !send_query(t))
+	random_fill(&t->id, sizeof(t->id));
+	if (!connect_to(t, server) || !send_query(t))
 		return false;
 	ev_io_init(&t->io, tcp ? on_tcp : on_udp, t->fd,
 		   tcp ? EV_WRITE : EV_READ);

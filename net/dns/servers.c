@@ -13,11 +13,11 @@
 
 #include "core/base/str.h"
 #include "net/dns/dns_impl.h"
+#include "core/overlay/resolv_conf.h"
 
 #define DNS_PORT 53
 #define FILE_MAX 16384
 #define WORD_MAX 63
-#define BLANKS " \t\r"
 #define RESOLVER_IP UINT32_C(0x7f00000b) /* 127.0.0.11 */
 
 /* A link-local address names its interface, by name or number: fe80::1%eth0. */
@@ -90,35 +90,21 @@ dns_servers_read(const struct strings *given, struct dns_servers *ret)
 			add(ret, given->v[i]);
 }
 
-static void
-read_line(struct dns_servers *s, char *line)
-{
-	char *save;
-	const char *word = strtok_r(line, BLANKS, &save);
-
-	if (str_eq(word, "options")) {
-		while ((word = strtok_r(NULL, BLANKS, &save)) != NULL)
-			s->rotate |= str_eq(word, "rotate");
-	} else if (str_eq(word, "nameserver")) {
-		word = strtok_r(NULL, BLANKS, &save);
-		if (word != NULL)
-			add(s, word);
-	}
-}
-
 /* Without a server in the file, the default is one on this host. */
 static void
 read_file(int fd, struct dns_servers *s)
 {
 	char text[FILE_MAX];
 	ssize_t n = read(fd, text, sizeof(text) - 1);
-	char *save, *line;
+	owned(arena_fini) struct arena a = { 0 };
+	struct resolv_conf c;
 
-	*s = (struct dns_servers){ 0 };
 	text[n < 0 ? 0 : n] = '\0';
-	for (line = strtok_r(text, "\n", &save); line != NULL;
-	     line = strtok_r(NULL, "\n", &save))
-		read_line(s, line);
+	c = resolv_conf_read(text, &a);
+	*s = (struct dns_servers){ .rotate =
+					   strings_has(&c.options, "rotate") };
+	for (uint32_t i = 0; i < c.nameservers.count; i++)
+		add(s, c.nameservers.v[i]);
 	if (s->count == 0)
 		add(s, "127.0.0.1");
 }

@@ -3,12 +3,12 @@
  * is about one server as seen from one namespace.
  */
 #include <string.h>
-#include <sys/random.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
 #include "core/base/mem.h"
 #include "net/dns/dns_impl.h"
+#include "exec/os/random.h"
 
 /* Further suspects are not tested and keep their position. */
 #define DOUBTS_MAX 64
@@ -90,8 +90,8 @@ send_question(const struct doubt *x, const struct dns_query *q)
 			     { (char *)q->p + sizeof(id),
 			       q->len - sizeof(id) } };
 
-	return getrandom(id, sizeof(id), 0) == sizeof(id) &&
-	       connect(x->fd, (const struct sockaddr *)&x->server,
+	random_fill(id, sizeof(id));
+	return connect(x->fd, (const struct sockaddr *)&x->server,
 		       dns_address_len(&x->server)) == 0 &&
 	       writev(x->fd, v, 2) >= 0;
 }

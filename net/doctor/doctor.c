@@ -4,7 +4,6 @@
 #include <linux/netlink.h>
 #include <pthread.h>
 #include <signal.h>
-#include <time.h>
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
@@ -33,15 +32,6 @@ doctor_found(struct doctor_run *run, enum finding_kind kind, const char *what,
 		.why = arena_printf(&run->arena, "%.*s", DOCTOR_TEXT_MAX,
 				    why != NULL ? why : ""),
 	};
-}
-
-uint64_t
-doctor_now_ms(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
 }
 
 /* Keeps only the peers with problems. */

@@ -21,7 +21,6 @@ struct doctor_run {
 /* Adds a finding. Copies the texts and truncates long ones. */
 void doctor_found(struct doctor_run *run, enum finding_kind kind,
 		  const char *what, const char *why);
-uint64_t doctor_now_ms(void); /* monotonic clock */
 
 /* paths.c: exchanges VXLAN packets with all peers at once. */
 void doctor_check_paths(struct doctor_run *run);

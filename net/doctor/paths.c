@@ -25,7 +25,6 @@
 
 #include "core/base/check.h"
 #include "core/base/ip.h"
-#include "core/base/mem.h"
 #include "core/base/str.h"
 #include "net/doctor/doctor_impl.h"
 #include "net/doctor/packet.h"
@@ -33,6 +32,7 @@
 #include "net/netlink/batch.h"
 #include "net/netlink/neigh.h"
 #include "net/netlink/netns.h"
+#include "exec/os/clock.h"
 
 #define ROUNDS 14 /* other nodes may start later */
 #define ROUND_MS 300
@@ -313,7 +313,7 @@ take(struct paths *p)
 static void
 exchange(struct paths *p)
 {
-	uint64_t began = doctor_now_ms(), now = began;
+	uint64_t began = clock_mono_ms(), now = began;
 	int round = 0;
 
 	while (now < began + ROUNDS * ROUND_MS && !atomic_load(p->run->stop)) {
@@ -323,7 +323,7 @@ exchange(struct paths *p)
 			send_round(p, round++);
 		take(p);
 		(void)poll(&in, 1, 50);
-		now = doctor_now_ms();
+		now = clock_mono_ms();
 	}
 	take(p); /* packets that arrived while this thread was delayed */
 }

@@ -14,6 +14,7 @@
 #include "core/base/str.h"
 #include "core/node/member/identity_addr.h"
 #include "net/doctor/doctor_impl.h"
+#include "exec/os/clock.h"
 
 #define PORT_WAIT_MS 3000
 #define PORTS_MAX 64 /* of each kind; managers are few */
@@ -101,14 +102,14 @@ result_of(int fd)
 static void
 wait_for(struct doctor_run *run, struct try *v, size_t count)
 {
-	uint64_t until = doctor_now_ms() + PORT_WAIT_MS;
+	uint64_t until = clock_mono_ms() + PORT_WAIT_MS;
 	struct pollfd p[2 * PORTS_MAX];
 	size_t left = count;
 
 	for (size_t i = 0; i < count; i++)
 		p[i] = (struct pollfd){ .fd = v[i].fd, .events = POLLOUT };
 	for (bool late = false; left > 0 && !late && !atomic_load(run->stop);) {
-		late = doctor_now_ms() >=
+		late = clock_mono_ms() >=
 		       until; /* poll once more if this thread was delayed */
 		if (poll(p, count, late ? 0 : 100) <= 0)
 			continue;

@@ -19,6 +19,7 @@
 #include "net/tls/cert.h"
 #include "net/tls/chain.h"
 #include "net/tls/duplex.h"
+#include "exec/os/random.h"
 
 #define CONNECT_MS 10000
 #define SILENCE_MS 30000
@@ -341,7 +342,7 @@ start_tls(struct fetch_conn *w, const struct dial_config *s,
 	br_ssl_engine_set_versions(eng, BR_TLS12, BR_TLS12);
 	br_ssl_engine_add_flags(eng, BR_OPT_NO_RENEGOTIATION);
 	br_ssl_engine_set_buffer(eng, w->room, sizeof(w->room), 1);
-	cert_random(entropy, sizeof(entropy));
+	random_fill(entropy, sizeof(entropy));
 	br_ssl_engine_inject_entropy(eng, entropy, sizeof(entropy));
 	mem_wipe(entropy, sizeof(entropy));
 	if (insecure_has(s, u)) {

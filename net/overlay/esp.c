@@ -12,15 +12,14 @@
 #include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
 #include <unistd.h>
 
-#include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "net/netlink/inet.h"
 #include "net/netlink/xfrm.h"
 #include "net/overlay/overlay_impl.h"
+#include "exec/os/random.h"
 
 /* Marks our associations: any association with it that is not wanted is
  * removed. So it must differ from the one that dockerd uses, 0xd0c4e3. */
@@ -73,10 +72,7 @@ begin_epoch(struct esp *p, struct err *e)
 	int r;
 
 	while (epoch == 0 || epoch == p->epoch)
-		if (getrandom(&epoch, sizeof(epoch), 0) != sizeof(epoch))
-			return err_set(e, -errno,
-				       "cannot get a random number: %s",
-				       strerror(errno));
+		epoch = (uint32_t)random_u64();
 	r = keep_epoch(p->path, epoch, e);
 	if (r == 0)
 		p->epoch = epoch;

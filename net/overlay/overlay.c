@@ -21,6 +21,7 @@
 #include "core/base/mem.h"
 #include "net/netlink/nl.h"
 #include "net/overlay/overlay_impl.h"
+#include "exec/os/clock.h"
 
 #define STACK_BYTES 262144
 /* Delay between a notification and the next reading, to combine changes. */
@@ -59,15 +60,6 @@ struct overlay {
 	struct pollfd *polls;
 	size_t poll_count, poll_cap;
 };
-
-static uint64_t
-mono_ms(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_BOOTTIME, &t);
-	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
-}
 
 /* ---- reading ------------------------------------------------------------- */
 
@@ -133,7 +125,7 @@ read_kernel(struct overlay *o)
 	struct read_all all = { .o = o, .e = &e };
 	int r = spaces_each(&o->spaces, read_one, &all, &e);
 
-	underlay_measure(&o->underlay, o->spaces.host, mono_ms());
+	underlay_measure(&o->underlay, o->spaces.host, clock_mono_ms());
 	if (r == 0)
 		r = senders_read(&o->spaces.senders, &all.found, &e);
 	if (r == 0)
@@ -141,9 +133,10 @@ read_kernel(struct overlay *o)
 	if (r == 0) {
 		resolvers_read(&o->resolvers, &all.found);
 		all.found.count = facts_sort(all.found.v, all.found.count);
-		reconciler_found(o->r, all.found.v, all.found.count, mono_ms());
+		reconciler_found(o->r, all.found.v, all.found.count,
+				 clock_mono_ms());
 	} else {
-		reconciler_not_found(o->r, mono_ms());
+		reconciler_not_found(o->r, clock_mono_ms());
 	}
 	mem_free(all.found.v);
 }
@@ -311,7 +304,7 @@ carry_out(struct overlay *o, const struct reconcile_step *step)
 		at += n;
 	}
 	mem_free(run);
-	reconciler_done(o->r, mono_ms());
+	reconciler_done(o->r, clock_mono_ms());
 }
 
 /* ---- reporting ----------------------------------------------------------- */
@@ -414,7 +407,8 @@ work(struct overlay *o)
 {
 	struct reconcile_step step;
 
-	while (take_wanted(o) && reconciler_next(o->r, mono_ms(), &step)) {
+	while (take_wanted(o) &&
+	       reconciler_next(o->r, clock_mono_ms(), &step)) {
 		if (step.what == RECONCILE_READ)
 			read_kernel(o);
 		else
@@ -464,7 +458,7 @@ static void
 doubt_soon(struct overlay *o)
 {
 	if (o->doubt_ms == 0)
-		o->doubt_ms = mono_ms() + SETTLE_MS;
+		o->doubt_ms = clock_mono_ms() + SETTLE_MS;
 }
 
 static void
@@ -477,7 +471,7 @@ drain(struct overlay *o, struct monitor *m)
 static void
 check_balancers(struct overlay *o)
 {
-	bool keep = mono_ms() >= o->keep_ms;
+	bool keep = clock_mono_ms() >= o->keep_ms;
 
 	for (size_t i = 0; i < o->spaces.count; i++) {
 		if (lb_has_changed(o->spaces.v[i]->lb))
@@ -486,13 +480,13 @@ check_balancers(struct overlay *o)
 			lb_keep(o->spaces.v[i]->lb);
 	}
 	if (keep)
-		o->keep_ms = mono_ms() + LB_KEEP_MS;
+		o->keep_ms = clock_mono_ms() + LB_KEEP_MS;
 }
 
 static int
 wait_ms(const struct overlay *o)
 {
-	uint64_t at = reconciler_deadline(o->r), now = mono_ms();
+	uint64_t at = reconciler_deadline(o->r), now = clock_mono_ms();
 
 	if (o->doubt_ms != 0 && o->doubt_ms < at)
 		at = o->doubt_ms;
@@ -515,7 +509,7 @@ sleep_on(struct overlay *o)
 	(void)!read(o->wake, &n, sizeof(n));
 	each_monitor(o, drain);
 	check_balancers(o);
-	if (o->doubt_ms != 0 && o->doubt_ms <= mono_ms()) {
+	if (o->doubt_ms != 0 && o->doubt_ms <= clock_mono_ms()) {
 		o->doubt_ms = 0;
 		reconciler_doubt(o->r);
 	}
@@ -691,14 +685,12 @@ overlay_want(struct overlay *o, const struct overlay_wanted *wanted)
 int
 overlay_wait_empty(struct overlay *o, int ms, struct err *e)
 {
-	struct timespec until;
+	struct timespec until = clock_after_ms((uint64_t)ms + 1000);
 	bool empty;
 	int r = 0;
 
 	if (!o->started)
 		return 0;
-	clock_gettime(CLOCK_MONOTONIC, &until);
-	until.tv_sec += ms / 1000 + 1;
 	pthread_mutex_lock(&o->mutex);
 	while (!o->empty && r == 0)
 		r = pthread_cond_clockwait(&o->idle, &o->mutex, CLOCK_MONOTONIC,

@@ -20,6 +20,7 @@
 #include "core/base/str.h"
 #include "net/tls/cert.h"
 #include "net/tls/seal.h"
+#include "exec/os/random.h"
 
 #define SEALED_MAX (GOSSIP_PACKET_MAX + SEAL_OVERHEAD)
 #define BUFFER_BYTES (1 << 20) /* about a thousand queued packets */
@@ -250,7 +251,7 @@ gossip_socket_send(struct gossip_socket *s, const char *addr, const void *p,
 	check(len <= GOSSIP_PACKET_MAX);
 	if (s->key_count == 0 || to_len == 0 || len == 0)
 		return;
-	cert_random(nonce, sizeof(nonce));
+	random_fill(nonce, sizeof(nonce));
 	len = seal_close(&s->keys[0], nonce, p, len, sealed);
 	/* sendto() may fail with the error of an earlier packet. That clears
 	 * the error, and the error queue still has it. */

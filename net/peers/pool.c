@@ -10,12 +10,12 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "net/peers/peers_impl.h"
+#include "exec/os/clock.h"
 
 #define LINGER_S 1.
 #define POOL_NICE 5
@@ -233,22 +233,13 @@ on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 				  (int)SHAKE_S));
 }
 
-static int64_t
-wall_ns(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_REALTIME, &t);
-	return (int64_t)t.tv_sec * NS_PER_S + t.tv_nsec;
-}
-
 static void
 begin(struct shake *s)
 {
 	struct pool_thread *t = s->thread;
 	struct chain_config config = { .roots = s->roots,
 				       .pin = s->pin,
-				       .now_ns = wall_ns() };
+				       .now_ns = clock_wall_ns() };
 
 	list_append(&t->shakes, &s->work.node);
 	s->chain = chain_new(&config);

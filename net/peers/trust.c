@@ -9,12 +9,13 @@
 #include <pthread.h>
 #include <signal.h>
 #include <string.h>
-#include <time.h>
 
 #include "core/base/check.h"
 #include "core/base/list.h"
 #include "core/base/mem.h"
 #include "net/tls/cert.h"
+#include "exec/os/clock.h"
+#include "exec/os/random.h"
 
 /* A thousand nodes joining at once cause a thousand orders. More than this
  * indicates a bug, and further orders fail. */
@@ -83,15 +84,6 @@ queued_free(struct queued *q)
 }
 
 /* ---- on the thread --------------------------------------------------- */
-
-static int64_t
-wall_ns(void)
-{
-	struct timespec t;
-
-	(void)clock_gettime(CLOCK_REALTIME, &t);
-	return t.tv_sec * NS_PER_S + t.tv_nsec;
-}
 
 static void
 report_key(struct queued *q, const struct cert_key *k)
@@ -164,7 +156,7 @@ make_root(struct queued *q)
 	struct cert_key k;
 
 	cert_key_make(&k);
-	cert_make_root(&k, wall_ns(), &pem);
+	cert_make_root(&k, clock_wall_ns(), &pem);
 	report_key(q, &k);
 	cert_key_wipe(&k);
 	report_cert(q, &pem);
@@ -197,7 +189,7 @@ sign(struct queued *q)
 
 	if (r < 0)
 		return r;
-	r = cert_sign(&k, o->cert, o->csr.p, o->csr.len, &s, wall_ns(),
+	r = cert_sign(&k, o->cert, o->csr.p, o->csr.len, &s, clock_wall_ns(),
 		      o->expiry_ns, &pem, &q->err);
 	cert_key_wipe(&k);
 	if (r < 0)
@@ -279,7 +271,7 @@ queued_run(struct queued *q)
 			.verb = q->order.verb,
 			.err = q->err.msg,
 		};
-	cert_random(q->report.random, sizeof(q->report.random));
+	random_fill(q->report.random, sizeof(q->report.random));
 }
 
 static struct queued *
@@ -359,7 +351,7 @@ refuse(struct trust *t, struct queued *q)
 		"more than %d orders for keys and certificates are waiting",
 		QUEUE_MAX);
 	q->report.err = q->err.msg;
-	cert_random(q->report.random, sizeof(q->report.random));
+	random_fill(q->report.random, sizeof(q->report.random));
 	list_append(&t->done, &q->link);
 	ev_async_send(t->config.loop, &t->done_async);
 }

@@ -4,13 +4,13 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "core/base/json.h"
 #include "core/base/str.h"
 #include "core/base/ustar.h"
 #include "core/protocol/registry.h"
+#include "exec/os/clock.h"
 
 #define SAY_EVERY_MS 100
 #define ID_SHOWN 12
@@ -120,22 +120,13 @@ output_layer(struct output *o, const char *id, uint64_t size)
 	say(o, id, "Pulling fs layer", size);
 }
 
-static uint64_t
-mono_ms(void)
-{
-	struct timespec ts;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &ts); /* cannot fail */
-	return (uint64_t)ts.tv_sec * 1000 + (uint64_t)ts.tv_nsec / 1000000;
-}
-
 static void
 say_progress(struct output *o, const char *id, const char *status,
 	     const struct pull_detail *d)
 {
 	struct buf line = { 0 };
 	struct json w = { .out = &line };
-	uint64_t now_ms = mono_ms();
+	uint64_t now_ms = clock_mono_ms();
 
 	if (now_ms - o->said_ms < SAY_EVERY_MS)
 		return;

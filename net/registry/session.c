@@ -6,7 +6,6 @@
  */
 #include <errno.h>
 #include <string.h>
-#include <time.h>
 
 #include "core/base/base64.h"
 #include "core/base/mem.h"
@@ -15,6 +14,7 @@
 #include "net/registry/answers.h"
 #include "net/fetch/insecure.h"
 #include "net/registry/registry_impl.h"
+#include "exec/os/clock.h"
 
 #define REDIRECTS_MAX 5
 #define LOGINS_MAX 2 /* a token may expire while the image is pulled */
@@ -50,15 +50,6 @@ session_pause(struct registry *r, int n, struct err *e)
 
 /* ---- limits ----------------------------------------------------------- */
 
-static int64_t
-wall_ns(void)
-{
-	struct timespec ts;
-
-	(void)clock_gettime(CLOCK_REALTIME, &ts); /* cannot fail */
-	return ts.tv_sec * NS_PER_S + ts.tv_nsec;
-}
-
 /* The limit of some registries counts hours: trying again at once makes it
  * worse. */
 static int
@@ -67,7 +58,7 @@ say_limit(const struct http_head *h, struct err *e)
 	char text[TIME_TEXT_MAX];
 	int64_t ns;
 
-	if (!answer_wait(h->retry_after, wall_ns(), &ns))
+	if (!answer_wait(h->retry_after, clock_wall_ns(), &ns))
 		return err_set(e, -EDQUOT,
 			       "its rate limit is reached: try again later, or "
 			       "log in");
@@ -87,7 +78,7 @@ wait_for_it(struct registry *r, const struct http_head *h, int *waits)
 
 	return (h->status == 429 || h->status == 503) && !r->is_mirror &&
 	       !r->is_node && *waits < WAITS_MAX &&
-	       answer_wait(h->retry_after, wall_ns(), &ns) &&
+	       answer_wait(h->retry_after, clock_wall_ns(), &ns) &&
 	       ns <= WAIT_MAX_MS * NS_PER_MS && ++*waits > 0 &&
 	       fetch_conn_pause(&r->around, (int)(ns / NS_PER_MS) + 1,
 				&ignored) == 0;

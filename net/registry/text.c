@@ -5,7 +5,6 @@
 #include "net/registry/text.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "core/base/str.h"
@@ -41,8 +40,7 @@ sha256_text(const struct sha256 *sha, struct arena *a)
 
 	sha256_get(sha, sum);
 	memcpy(digest, SHA, strlen(SHA));
-	for (size_t i = 0; i < sizeof(sum); i++)
-		snprintf(digest + strlen(SHA) + 2 * i, 3, "%02x", sum[i]);
+	str_hex(sum, sizeof(sum), digest + strlen(SHA));
 	return digest;
 }
 

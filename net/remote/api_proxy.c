@@ -6,7 +6,6 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/time.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "core/base/mem.h"
@@ -17,6 +16,7 @@
 #include "net/tls/chain.h"
 #include "net/tls/duplex.h"
 #include "net/tls/suites.h"
+#include "exec/os/clock.h"
 
 #define CONNECT_S 5
 #define ANSWER_MAX 4096
@@ -89,7 +89,7 @@ shake(struct reached *s, const struct api_proxy_order *o, struct err *e)
 
 	s->chain = chain_new(&(struct chain_config){
 		.roots = roots,
-		.now_ns = time(NULL) * NS_PER_S,
+		.now_ns = clock_wall_ns(),
 		.any_role = true,
 	});
 	tls_roots_unref(roots);

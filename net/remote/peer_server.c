@@ -6,7 +6,6 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/time.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "core/base/buf.h"
@@ -17,6 +16,8 @@
 #include "exec/os/socket_fd.h"
 #include "net/tls/duplex.h"
 #include "net/tls/suites.h"
+#include "core/model/token.h"
+#include "exec/os/clock.h"
 
 #define SHAKE_S 5
 #define SILENCE_S 30
@@ -120,15 +121,6 @@ limit_silence(int fd, int seconds)
 	(void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &t, sizeof(t));
 }
 
-static int64_t
-wall_ns(void)
-{
-	struct timespec t;
-
-	(void)clock_gettime(CLOCK_REALTIME, &t);
-	return t.tv_sec * NS_PER_S + t.tv_nsec;
-}
-
 static void
 close_end(int *fd)
 {
@@ -153,8 +145,8 @@ shake(struct served *s, struct err *e)
 	struct tls_peer peer;
 	int r;
 
-	s->chain = chain_new(
-		&(struct chain_config){ .roots = roots, .now_ns = wall_ns() });
+	s->chain = chain_new(&(struct chain_config){
+		.roots = roots, .now_ns = clock_wall_ns() });
 	tls_roots_unref(roots);
 	br_ssl_server_zero(&s->tls);
 	suites_set(eng);
@@ -222,20 +214,6 @@ put_content(struct served *s, void *it, uint64_t from, struct err *e)
 	return r;
 }
 
-/* Compares in a time that does not tell how much is right. */
-static bool
-is_same(const char *a, const char *b)
-{
-	size_t len = strlen(a);
-	unsigned differs = 0;
-
-	if (strlen(b) != len)
-		return false;
-	for (size_t i = 0; i < len; i++)
-		differs |= (unsigned)(a[i] ^ b[i]);
-	return differs == 0;
-}
-
 static bool
 has_token(const struct peer_server_config *c, const char *authorization)
 {
@@ -244,8 +222,8 @@ has_token(const struct peer_server_config *c, const char *authorization)
 	if (!str_starts(authorization, PEER_SERVER_TOKEN))
 		return false;
 	for (uint32_t i = 0; i < c->tokens.count; i++)
-		has |= is_same(c->tokens.v[i],
-			       authorization + strlen(PEER_SERVER_TOKEN));
+		has |= token_same(c->tokens.v[i],
+				  authorization + strlen(PEER_SERVER_TOKEN));
 	return has;
 }
 

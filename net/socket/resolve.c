@@ -5,17 +5,18 @@
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "core/base/check.h"
 #include "core/base/str.h"
 #include "net/socket/address.h"
+#include "core/overlay/resolv_conf.h"
+#include "exec/os/random.h"
 
 #define SERVERS_MAX 3
 #define SEARCH_MAX 6
 #define LINE_MAX_LEN 1024
+#define CONF_MAX 16384
 #define LINES_MAX 100000
 #define DNS_PORT 53
 #define TRIES 2
@@ -31,7 +32,7 @@ struct resolve {
 	size_t count;
 };
 
-struct resolv_conf {
+struct servers {
 	struct ip servers[SERVERS_MAX];
 	size_t server_count;
 	char search[SEARCH_MAX][DNS_NAME_MAX + 1];
@@ -41,7 +42,7 @@ struct resolv_conf {
 /* ---- configuration files -------------------------------------------- */
 
 static void
-add_server(struct resolv_conf *rc, const char *word)
+add_server(struct servers *rc, const char *word)
 {
 	if (rc->server_count < SERVERS_MAX &&
 	    ip_parse(word, &rc->servers[rc->server_count]))
@@ -49,29 +50,11 @@ add_server(struct resolv_conf *rc, const char *word)
 }
 
 static void
-add_search(struct resolv_conf *rc, const char *word)
+add_search(struct servers *rc, const char *word)
 {
 	if (rc->search_count < SEARCH_MAX && strlen(word) <= DNS_NAME_MAX)
 		snprintf(rc->search[rc->search_count++], DNS_NAME_MAX + 1, "%s",
 			 word);
-}
-
-static void
-conf_line(struct resolv_conf *rc, char *line)
-{
-	static const char space[] = " \t\r\n";
-	char *save, *key = strtok_r(line, space, &save), *word;
-
-	if (key == NULL)
-		return;
-	if (str_eq(key, "search") || str_eq(key, "domain"))
-		rc->search_count = 0; /* the last line wins */
-	while ((word = strtok_r(NULL, space, &save)) != NULL) {
-		if (str_eq(key, "nameserver"))
-			add_server(rc, word);
-		if (str_eq(key, "search") || str_eq(key, "domain"))
-			add_search(rc, word);
-	}
 }
 
 /* Returns the next line, or NULL at the end or if f is NULL. */
@@ -101,16 +84,21 @@ end(FILE *f)
 }
 
 static void
-read_conf(FILE *f, struct resolv_conf *rc)
+read_conf(FILE *f, struct servers *rc)
 {
-	char line[LINE_MAX_LEN];
-	int count = 0;
+	owned(arena_fini) struct arena a = { 0 };
+	char text[CONF_MAX];
+	struct resolv_conf c;
 
-	memset(rc, 0, sizeof(*rc));
 	begin(f);
-	while (next_line(f, line, &count) != NULL)
-		conf_line(rc, line);
+	text[f != NULL ? fread(text, 1, sizeof(text) - 1, f) : 0] = '\0';
 	end(f);
+	c = resolv_conf_read(text, &a);
+	memset(rc, 0, sizeof(*rc));
+	for (uint32_t i = 0; i < c.nameservers.count; i++)
+		add_server(rc, c.nameservers.v[i]);
+	for (uint32_t i = 0; i < c.search.count; i++)
+		add_search(rc, c.search.v[i]);
 	if (rc->server_count == 0)
 		add_server(rc, "127.0.0.1");
 }
@@ -133,16 +121,6 @@ look_in_hosts(struct resolve *r)
 }
 
 /* ---- servers -------------------------------------------------------- */
-
-static uint16_t
-random_id(void)
-{
-	uint16_t id;
-
-	if (getrandom(&id, sizeof(id), 0) != sizeof(id))
-		fatal("cannot get random bytes from the kernel");
-	return id;
-}
 
 /* Connected, so that only answers from this server arrive. The kernel chooses
  * the port. */
@@ -201,7 +179,7 @@ ask(struct resolve *r, const struct ip *server, const char *name,
     enum dns_type type)
 {
 	uint8_t query[DNS_QUERY_MAX];
-	size_t len = dns_query_write(query, random_id(), name, type);
+	size_t len = dns_query_write(query, (uint16_t)random_u64(), name, type);
 	int fd, code;
 
 	if (len == 0)
@@ -220,7 +198,7 @@ ask(struct resolve *r, const struct ip *server, const char *name,
 /* Returns the first useful answer of any server, or -ENOENT if the name does
  * not exist. */
 static int
-ask_servers(struct resolve *r, const struct resolv_conf *rc, const char *name,
+ask_servers(struct resolve *r, const struct servers *rc, const char *name,
 	    enum dns_type type)
 {
 	int code = -ETIMEDOUT;
@@ -236,7 +214,7 @@ ask_servers(struct resolve *r, const struct resolv_conf *rc, const char *name,
 }
 
 static int
-ask_name(struct resolve *r, const struct resolv_conf *rc, const char *name)
+ask_name(struct resolve *r, const struct servers *rc, const char *name)
 {
 	int code = ask_servers(r, rc, name, DNS_TYPE_A);
 
@@ -253,7 +231,7 @@ ask_name(struct resolve *r, const struct resolv_conf *rc, const char *name)
 /* Tries a name with a dot as it is first, one without a dot with the search
  * domains first. */
 static int
-ask_all(struct resolve *r, const struct resolv_conf *rc)
+ask_all(struct resolve *r, const struct servers *rc)
 {
 	bool dotted = strchr(r->host, '.') != NULL;
 	char name[2 * DNS_NAME_MAX + 2];
@@ -294,7 +272,7 @@ resolve_host(const struct resolve_files *f, const char *host, int stop_fd,
 	     struct resolved *ret, struct err *e)
 {
 	struct resolve r = { .files = f, .host = host, .stop_fd = stop_fd };
-	struct resolv_conf rc;
+	struct servers rc;
 	int code = 0;
 
 	look_in_hosts(&r);

@@ -5,10 +5,10 @@
 #include <errno.h>
 #include <string.h>
 
-#include "core/base/check.h"
 #include "core/base/id.h"
 #include "net/tls/cert_impl.h"
 #include "net/tls/pem.h"
+#include "exec/os/random.h"
 
 #define BACKDATE_NS (3600 * NS_PER_S)
 /* 20 of these are 630720000 s, the lifetime of Swarm's roots. */
@@ -157,7 +157,7 @@ put_signed_part(struct buf *out, const struct draft *d)
 	uint8_t serial[SERIAL_LEN];
 	size_t seq = der_open(out, DER_SEQ), at;
 
-	cert_random(serial, sizeof(serial));
+	random_fill(serial, sizeof(serial));
 	/* Positive, and always of the same length. */
 	serial[0] = (serial[0] & 0x3f) | 0x40;
 	at = der_open(out, DER_CONTEXT_IN);

@@ -35,8 +35,6 @@ struct cert_facts {
 	bool ca;
 };
 
-void cert_random(void *p, size_t len); /* from the kernel; never fails */
-
 void cert_key_make(struct cert_key *ret);
 void cert_key_wipe(struct cert_key *k);
 void cert_key_write(const struct cert_key *k, struct buf *out); /* as SEC 1 */

@@ -2,32 +2,15 @@
  * use BearSSL's key reader, which a long key overflows. */
 #include <errno.h>
 #include <string.h>
-#include <sys/random.h>
 
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "net/tls/cert_impl.h"
 #include "net/tls/pem.h"
+#include "exec/os/random.h"
 
 #define KEY_BYTES_MAX 512 /* DER; the longest PKCS 8 form has 150 */
 #define KEY_TEXT_MAX 4096 /* PEM, with preceding parameters */
-
-void
-cert_random(void *p, size_t len)
-{
-	uint8_t *b = p;
-
-	while (len > 0) {
-		ssize_t n = getrandom(b, len, 0);
-
-		if (n < 0 && errno != EINTR)
-			fatal("cannot get random bytes from the kernel");
-		if (n > 0) {
-			b += n;
-			len -= (size_t)n;
-		}
-	}
-}
 
 /* Checks 0 < x < order of the group. */
 static bool
@@ -46,7 +29,7 @@ void
 cert_key_make(struct cert_key *ret)
 {
 	do
-		cert_random(ret->x, sizeof(ret->x));
+		random_fill(ret->x, sizeof(ret->x));
 	while (!in_range(ret));
 }
 

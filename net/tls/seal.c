@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/base/check.h"
+#include "core/base/mem.h"
 
 #define VERSION 1
 #define CLEAR_LEN (1 + SEAL_NAME_LEN + SEAL_NONCE_LEN)
@@ -60,17 +61,6 @@ seal_close(const struct seal_key *k, const uint8_t nonce[SEAL_NONCE_LEN],
 	return len + SEAL_OVERHEAD;
 }
 
-/* Compares in constant time. */
-static bool
-same_tag(const uint8_t *a, const uint8_t *b)
-{
-	uint8_t diff = 0;
-
-	for (int i = 0; i < SEAL_TAG_LEN; i++)
-		diff |= a[i] ^ b[i];
-	return diff == 0;
-}
-
 /* Two of the keys share a name with a probability of 1 in 2^32; then only the
  * first is tried. */
 static const struct seal_key *
@@ -97,7 +87,7 @@ seal_open(const struct seal_key *keys, size_t count, uint8_t *sealed,
 		return false;
 	text_len = len - SEAL_OVERHEAD;
 	run_aead(k, sealed, text_len, tag, 0);
-	if (!same_tag(tag, sealed + CLEAR_LEN + text_len))
+	if (!mem_same_secret(tag, sealed + CLEAR_LEN + text_len, SEAL_TAG_LEN))
 		return false;
 	*ret = sealed + CLEAR_LEN;
 	*ret_len = text_len;

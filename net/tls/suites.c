@@ -2,10 +2,9 @@
 #include "net/tls/suites.h"
 
 #include <string.h>
-#include <sys/random.h>
 
 #include "core/base/base.h"
-#include "core/base/check.h"
+#include "exec/os/random.h"
 
 #define ENTROPY_LEN 32
 
@@ -47,8 +46,7 @@ suites_seed(br_ssl_engine_context *e)
 {
 	uint8_t entropy[ENTROPY_LEN];
 
-	if (getrandom(entropy, sizeof(entropy), 0) != sizeof(entropy))
-		fatal("cannot get random bytes from the kernel");
+	random_fill(entropy, sizeof(entropy));
 	br_ssl_engine_inject_entropy(e, entropy, sizeof(entropy));
 	explicit_bzero(entropy, sizeof(entropy));
 }

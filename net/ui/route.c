@@ -5,6 +5,7 @@
 #include "core/base/str.h"
 #include "core/protocol/request.h"
 #include "net/ui/ui.h"
+#include "core/base/mem.h"
 
 #define API "api/"
 #define SHELL "shell?container="
@@ -27,17 +28,10 @@ refuse(int status, const char *why, const char **ret_why)
 	return status;
 }
 
-/* Takes as long for any text of the token's length. */
 static bool
 same_secret(const char *s, size_t len, const char *token)
 {
-	unsigned char diff = 0;
-
-	if (len != strlen(token))
-		return false;
-	for (size_t i = 0; i < len; i++)
-		diff |= (unsigned char)(s[i] ^ token[i]);
-	return diff == 0;
+	return len == strlen(token) && mem_same_secret(s, token, len);
 }
 
 /* Other web sites can let a name of theirs lead to this computer, but then the

@@ -16,14 +16,14 @@
 #include <string.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "core/base/arena.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "exec/os/own.h"
 #include "net/whoami/whoami_http.h"
+#include "exec/os/fs.h"
+#include "exec/os/clock.h"
 
 #define CONNECTIONS_MAX 512
 #define ADDRESSES_MAX 64
@@ -53,15 +53,6 @@ struct server {
 	const char *addresses[ADDRESSES_MAX + 1];
 	char hostname[256];
 };
-
-static uint64_t
-mono_ms(void)
-{
-	struct timespec ts;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &ts); /* cannot fail */
-	return (uint64_t)ts.tv_sec * 1000 + (uint64_t)ts.tv_nsec / 1000000;
-}
 
 /* Prints IPv4 addresses as such, also from an IPv6 socket. */
 static void
@@ -114,7 +105,7 @@ connection_close(struct server *s, size_t i)
 {
 	struct connection *c = s->connections[i];
 
-	own_fd_end(&c->fd);
+	fs_closep(&c->fd);
 	buf_fini(&c->in);
 	buf_fini(&c->out);
 	mem_free(c);
@@ -129,7 +120,7 @@ connection_new(struct server *s, int fd, const struct sockaddr *from)
 	uint16_t port;
 
 	c->fd = fd;
-	c->active_ms = mono_ms();
+	c->active_ms = clock_mono_ms();
 	print_address(from, text, &port);
 	snprintf(c->remote, sizeof(c->remote),
 		 strchr(text, ':') != NULL ? "[%s]:%u" : "%s:%u", text, port);
@@ -187,7 +178,7 @@ on_readable(struct server *s, struct connection *c)
 		return c->out.len > 0;
 	}
 	c->in.len += (size_t)n;
-	c->active_ms = mono_ms();
+	c->active_ms = clock_mono_ms();
 	answer(s, c);
 	return true;
 }
@@ -200,7 +191,7 @@ on_writable(struct connection *c)
 	if (n < 0)
 		return errno == EAGAIN || errno == EINTR;
 	buf_drop(&c->out, (size_t)n);
-	c->active_ms = mono_ms();
+	c->active_ms = clock_mono_ms();
 	return true;
 }
 
@@ -251,9 +242,9 @@ begin_stop(struct server *s)
 	if (s->stop_ms != 0)
 		return;
 	accept_all(s);
-	own_fd_end(&s->listener);
+	fs_closep(&s->listener);
 	s->listener = -1;
-	s->stop_ms = mono_ms() + DRAIN_MS;
+	s->stop_ms = clock_mono_ms() + DRAIN_MS;
 }
 
 /* After SIGTERM, an idle connection may have a request on its way: it gets a
@@ -299,7 +290,7 @@ turn(struct server *s)
 	};
 	if (poll(fds, count + 2, wait_ms(s)) < 0)
 		return;
-	now = mono_ms();
+	now = clock_mono_ms();
 	/* backwards, since closing moves the last one */
 	for (size_t i = count; i > 0; i--)
 		if ((fds[i - 1].revents != 0 &&
@@ -328,7 +319,7 @@ open_listener(uint16_t port)
 	    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) == 0)
 		r = bind(fd, (const struct sockaddr *)&v6, sizeof(v6));
 	if (r < 0 && errno != EADDRINUSE && errno != EACCES) {
-		own_fd_end(&fd); /* the kernel has no IPv6 */
+		fs_closep(&fd); /* the kernel has no IPv6 */
 		fd = socket(AF_INET, flags, 0);
 		if (fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on,
 					  sizeof(on)) == 0)
@@ -336,7 +327,7 @@ open_listener(uint16_t port)
 	}
 	if (r < 0 || listen(fd, SOMAXCONN) < 0)
 		return -1;
-	return take_fd(&fd);
+	return fs_take(&fd);
 }
 
 /*
@@ -378,7 +369,7 @@ run_server(uint16_t port)
 	while (s.stop_ms == 0 || s.count > 0)
 		turn(&s);
 	arena_fini(&s.arena);
-	own_fd_end(&s.signals);
+	fs_closep(&s.signals);
 	return 0;
 }
 

@@ -13,6 +13,7 @@
 #include "exec/archive/layer.h"
 #include "exec/archive/tree.h"
 #include "exec/archive/decompress.h"
+#include "exec/os/fs.h"
 
 #define BYTES_MAX (1 << 20)
 
@@ -24,7 +25,7 @@ static int dir = -1;
 static void
 clean_up(void)
 {
-	(void)tree_remove(AT_FDCWD, top, NULL);
+	(void)fs_remove_at(AT_FDCWD, top, NULL);
 }
 
 /* The root directory of the archive is top/root. */
@@ -75,7 +76,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	unpack(fd, root, true);
 	close(root);
 	close(fd);
-	check(tree_remove(dir, "root", NULL) == 0);
+	check(fs_remove_at(dir, "root", NULL) == 0);
 	/* Nothing else is in it: it has its entry, and its own ".". */
 	check(fstat(dir, &st) == 0);
 	check(st.st_nlink == 2);

@@ -3,7 +3,6 @@
  * limits. Its directory is created once. Nothing may be left in tmp/, and
  * nothing outside the directory may change.
  */
-#include <errno.h>
 #include <fcntl.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -16,6 +15,7 @@
 #include "exec/image/image.h"
 #include "exec/image/load/loader.h"
 #include "exec/archive/tree.h"
+#include "exec/os/fs.h"
 
 #define BYTES_MAX (1 << 20)
 
@@ -27,7 +27,7 @@ static int dir = -1;
 static void
 clean_up(void)
 {
-	(void)tree_remove(AT_FDCWD, top, NULL);
+	(void)fs_remove_at(AT_FDCWD, top, NULL);
 }
 
 static void

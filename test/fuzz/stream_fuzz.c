@@ -4,7 +4,6 @@
  * would be valid otherwise. The reader must not leave the layer, nor take any
  * stream for the layer's.
  */
-#include <errno.h>
 #include <fcntl.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -19,6 +18,7 @@
 #include "exec/archive/tar_split.h"
 #include "exec/archive/tar_split_format.h"
 #include "exec/archive/tree.h"
+#include "exec/os/fs.h"
 
 #define SIZE_MAX_READ (1 << 20)
 #define HEX "00000000000000000000000000000000000000000000000000000000000000aa"
@@ -32,7 +32,7 @@ static int dir = -1;
 static void
 clean_up(void)
 {
-	(void)tree_remove(AT_FDCWD, top, NULL);
+	(void)fs_remove_at(AT_FDCWD, top, NULL);
 }
 
 static void

@@ -4,7 +4,6 @@
  * moment later.
  */
 #include <errno.h>
-#include <string.h>
 
 #include "core/base/id.h"
 #include "core/base/str.h"
@@ -234,25 +233,17 @@ control_network_remove(struct control *c)
 	control_propose(c, 204, "");
 }
 
-/* As in Docker: seconds since 1970, a duration before now, or a time. */
 static bool
 read_until(struct control *c, const struct filters *f, int64_t *ret_ns)
 {
 	const struct strings *v = filters_get(f, "until");
-	int64_t t;
 
 	*ret_ns = INT64_MAX;
 	if (!v || v->count == 0)
 		return true;
 	if (v->count > 1)
 		return refuse(c, 400, "more than one until filter specified");
-	if (str_to_i64(v->v[0], &t) && t >= 0 && t < INT64_MAX / NS_PER_S)
-		*ret_ns = t * NS_PER_S;
-	else if (duration_parse(v->v[0], &t) && t >= 0)
-		*ret_ns = c->env->now.wall_ns - t;
-	else if (time_parse(v->v[0], &t))
-		*ret_ns = t;
-	else
+	if (!time_parse_moment(v->v[0], c->env->now.wall_ns, ret_ns))
 		return refuse(c, 400,
 			      "invalid filter: until is neither a time nor a "
 			      "duration");

@@ -1,9 +1,7 @@
 /* watch.c - requests with an open end: event streams, and logs, which
  * the driver sends and to which a followed service may add tasks. */
 #include <errno.h>
-#include <string.h>
 
-#include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
@@ -11,39 +9,18 @@
 #include "core/model/naming.h"
 #include "core/node/node_impl.h"
 
-/* Reads a time: "1700000000", "1700000000.123456789" or RFC 3339. An empty
- * string gives 0. */
+/* An empty string gives 0. */
 static int
-read_time(const struct request *r, const char *key, int64_t *ret, struct err *e)
+read_time(const struct node *n, const struct request *r, const char *key,
+	  int64_t *ret, struct err *e)
 {
 	const char *s = request_query(r, key);
-	size_t whole = strspn(s, "0123456789");
-	int64_t ns = 0, scale = NS_PER_S;
 
 	*ret = 0;
-	if (*s == '\0')
+	if (*s == '\0' || time_parse_moment(s, n->now.wall_ns, ret))
 		return 0;
-	if (whole > 0 && whole <= 10 && (s[whole] == '\0' || s[whole] == '.')) {
-		for (size_t i = 0; i < whole; i++)
-			ns = ns * 10 + (s[i] - '0');
-		/* Later times are cut to the last second that fits. */
-		if (ns >= INT64_MAX / NS_PER_S)
-			ns = INT64_MAX / NS_PER_S - 1;
-		ns *= NS_PER_S;
-		for (s += whole + (s[whole] == '.'); *s >= '0' && *s <= '9';
-		     s++) {
-			scale /= 10;
-			ns += (*s - '0') * scale;
-		}
-		if (*s == '\0') {
-			*ret = ns;
-			return 0;
-		}
-	} else if (time_parse(s, ret)) {
-		return 0;
-	}
 	return err_set(e, -EINVAL, "invalid value for %s: '%s' is not a time",
-		       key, request_query(r, key));
+		       key, s);
 }
 
 static struct watcher *
@@ -108,11 +85,11 @@ send_past(struct node *n, const struct watcher *w, int64_t since, int64_t until)
 }
 
 static int
-read_span(const struct request *r, int64_t *ret_since, int64_t *ret_until,
-	  struct err *e)
+read_span(const struct node *n, const struct request *r, int64_t *ret_since,
+	  int64_t *ret_until, struct err *e)
 {
-	if (read_time(r, "since", ret_since, e) < 0 ||
-	    read_time(r, "until", ret_until, e) < 0)
+	if (read_time(n, r, "since", ret_since, e) < 0 ||
+	    read_time(n, r, "until", ret_until, e) < 0)
 		return -EINVAL;
 	if (*ret_until != 0 && *ret_since > *ret_until)
 		return err_set(e, -EINVAL,
@@ -131,7 +108,7 @@ watch_events(struct node *n, const struct request *r)
 	struct watcher *w;
 	struct err e;
 
-	if (read_span(r, &since, &until, &e) < 0 ||
+	if (read_span(n, r, &since, &until, &e) < 0 ||
 	    api_event_filter_new(r, &filter, &e) < 0) {
 		effect_error(n, r->id, 400, "%s", e.msg);
 		return;
@@ -215,8 +192,8 @@ tell_change(struct node *n, const struct change *c)
 /* ---- logs --------------------------------------------------------------- */
 
 static int
-read_log_options(const struct request *r, struct log_options *ret,
-		 struct err *e)
+read_log_options(const struct node *n, const struct request *r,
+		 struct log_options *ret, struct err *e)
 {
 	const char *tail = request_query(r, "tail");
 	struct log_options o = { .tail = -1 };
@@ -233,8 +210,8 @@ read_log_options(const struct request *r, struct log_options *ret,
 	/* Like Docker, take anything that is not a number as "all". */
 	if (!str_to_i64(tail, &o.tail) || o.tail < 0)
 		o.tail = -1;
-	if (read_time(r, "since", &o.since_ns, e) < 0 ||
-	    read_time(r, "until", &o.until_ns, e) < 0)
+	if (read_time(n, r, "since", &o.since_ns, e) < 0 ||
+	    read_time(n, r, "until", &o.until_ns, e) < 0)
 		return -EINVAL;
 	*ret = o;
 	return 0;
@@ -404,7 +381,7 @@ watch_logs(struct node *n, const struct request *r)
 	if (control_logs(&env, r, &n->step.arena, &sel, &reply) < 0 ||
 	    reply.status != 0)
 		effect_reply(n, r->id, reply.status, &reply.body);
-	else if (read_log_options(r, &options, &e) < 0)
+	else if (read_log_options(n, r, &options, &e) < 0)
 		effect_error(n, r->id, 400, "%s", e.msg);
 	else
 		begin_logs(n, r, &sel, &options);
@@ -441,7 +418,7 @@ watch_container_logs(struct node *n, const struct request *r)
 			     "reading");
 		return;
 	}
-	if (read_log_options(r, &options, &e) < 0) {
+	if (read_log_options(n, r, &options, &e) < 0) {
 		effect_error(n, r->id, 400, "%s", e.msg);
 		return;
 	}

@@ -6,21 +6,19 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
-#include "core/base/str.h"
 #include "core/codec/strings.h"
-#include "exec/os/file.h"
 #include "exec/image/load/loader_impl.h"
 #include "exec/image/name.h"
-#include "exec/os/own.h"
 #include "exec/image/load/puller.h"
 #include "exec/archive/tar_split_files.h"
 #include "exec/archive/tree.h"
+#include "exec/os/fs.h"
+#include "exec/os/random.h"
 
 #define GIB (UINT64_C(1) << 30)
 #define TMP_TRIES 10
@@ -248,17 +246,13 @@ load(struct loader *l, struct err *e)
 static int
 try_tmp(struct loader *l, struct err *e)
 {
-	uint64_t random;
 	own_fd int tmp = -1;
 	struct stat st;
 	int r;
 
-	if (getrandom(&random, sizeof(random), 0) != sizeof(random))
-		return err_set(e, -EIO,
-			       "cannot get random bytes from the kernel");
 	snprintf(l->tmp_name, sizeof(l->tmp_name), "tmp/load-%016llx",
-		 (unsigned long long)random);
-	r = file_mkdir(l->config->dir, l->tmp_name, 0700, e);
+		 (unsigned long long)random_u64());
+	r = fs_mkdir_at(l->config->dir, l->tmp_name, 0700, e);
 	if (r < 0)
 		return r;
 	tmp = openat(l->config->dir, l->tmp_name,
@@ -270,14 +264,14 @@ try_tmp(struct loader *l, struct err *e)
 	if (st.st_nlink == 0)
 		return err_set(e, -EAGAIN, "the directory %s was removed",
 			       l->tmp_name);
-	l->tmp = take_fd(&tmp);
+	l->tmp = fs_take(&tmp);
 	return 0;
 }
 
 static int
 make_tmp(struct loader *l, struct err *e)
 {
-	int r = file_mkdir(l->config->dir, "tmp", 0700, e);
+	int r = fs_mkdir_at(l->config->dir, "tmp", 0700, e);
 
 	if (r < 0)
 		return r;
@@ -326,8 +320,8 @@ loader_run(const struct loader_config *config, struct err *e)
 	if (!end_source(&l, e) && r < 0)
 		loader_say_error(&l, e->msg);
 	if (l.tmp >= 0) /* the next start removes leftovers */
-		(void)tree_remove(config->dir, l.tmp_name, NULL);
-	own_fd_end(&l.tmp);
+		(void)fs_remove_at(config->dir, l.tmp_name, NULL);
+	fs_closep(&l.tmp);
 	for (size_t i = 0; i < l.lane_count; i++)
 		spool_fini(&l.lanes[i].spool);
 	mem_free(l.layers);

@@ -12,11 +12,10 @@
 #include <unistd.h>
 
 #include "core/base/str.h"
-#include "exec/os/file.h"
 #include "exec/image/load/loader_impl.h"
 #include "exec/image/name.h"
-#include "exec/os/own.h"
 #include "exec/archive/tar_split_files.h"
+#include "exec/os/fs.h"
 
 #define BLOB_DIR "blobs/sha256"
 
@@ -45,7 +44,7 @@ put_blob(struct loader *l, const char *digest, const char *text, size_t len,
 {
 	const char *hex = digest_hex_part(digest);
 	char path[sizeof(BLOB_DIR) + 1 + DIGEST_HEX_LEN];
-	int r = file_write(l->tmp, "blob", text, len, e);
+	int r = fs_write_synced_at(l->tmp, "blob", text, len, e);
 
 	if (r < 0)
 		return r;
@@ -59,10 +58,10 @@ static int
 put_blobs(struct loader *l, struct err *e)
 {
 	int dir = l->config->dir;
-	int r = file_mkdir(dir, "blobs", 0700, e);
+	int r = fs_mkdir_at(dir, "blobs", 0700, e);
 
 	if (r == 0)
-		r = file_mkdir(dir, BLOB_DIR, 0700, e);
+		r = fs_mkdir_at(dir, BLOB_DIR, 0700, e);
 	for (size_t i = 0; r == 0 && i < l->plan.count; i++) {
 		const struct image_plan *it = &l->plan.images[i];
 
@@ -120,10 +119,10 @@ put_layer(struct loader *l, struct image_index *index,
 static int
 put_layers(struct loader *l, struct image_index *index, struct err *e)
 {
-	int r = file_mkdir(l->config->dir, "layers", 0700, e);
+	int r = fs_mkdir_at(l->config->dir, "layers", 0700, e);
 
 	if (r == 0)
-		r = file_mkdir(l->config->dir, "streams", 0700, e);
+		r = fs_mkdir_at(l->config->dir, "streams", 0700, e);
 	for (size_t i = 0; r == 0 && i < l->layer_count; i++)
 		r = put_layer(l, index, &l->layers[i], e);
 	if (r == 0)

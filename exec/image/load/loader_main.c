@@ -15,8 +15,8 @@
 #include "exec/os/confine.h"
 #include "exec/image/image.h"
 #include "exec/image/load/loader_impl.h"
-#include "exec/os/own.h"
 #include "exec/image/load/puller.h"
+#include "exec/os/fs.h"
 
 _Static_assert(PULLER_PIPES == 1 + LOADER_MORE_MAX, "the loader reads all");
 

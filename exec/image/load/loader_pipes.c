@@ -11,16 +11,14 @@
 #include <unistd.h>
 
 #include "core/base/check.h"
-#include "core/base/mem.h"
-#include "exec/os/file.h"
 #include "exec/image/load/member_reader.h"
 #include "exec/image/load/loader_impl.h"
-#include "exec/os/own.h"
 #include "exec/archive/tar_split_files.h"
 #include "exec/archive/tar_split_writer.h"
 #include "exec/archive/tar.h"
 #include "exec/archive/tree.h"
 #include "exec/image/load/layer_dedup.h"
+#include "exec/os/fs.h"
 
 bool
 loader_has_layer(const struct loader *l, const char *hex)
@@ -32,7 +30,7 @@ loader_has_layer(const struct loader *l, const char *hex)
 static int
 make_dir(int parent, const char *name, unsigned mode, int *ret, struct err *e)
 {
-	int r = file_mkdir(parent, name, mode, e);
+	int r = fs_mkdir_at(parent, name, mode, e);
 
 	if (r < 0)
 		return r;
@@ -150,7 +148,7 @@ refuse(struct lane *lane, const struct member *m, struct arrival *a, int code,
 		return err_wrap(e, code, "\"%.100s\" of the archive", m->name);
 	a->code = code;
 	a->why = arena_strdup(&lane->spool.a, e->msg);
-	return tree_remove(lane->l->tmp, a->dir, NULL) < 0
+	return fs_remove_at(lane->l->tmp, a->dir, NULL) < 0
 		       ? err_set(e, -errno, "cannot remove a refused layer: %s",
 				 strerror(errno))
 		       : 0;

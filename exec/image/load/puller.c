@@ -19,11 +19,10 @@
 #include "core/base/json.h"
 #include "core/base/mem.h"
 #include "exec/os/confine.h"
-#include "exec/os/file.h"
 #include "exec/image/index.h"
 #include "exec/image/load/loader_impl.h"
-#include "exec/os/own.h"
 #include "exec/archive/tar_split_files.h"
+#include "exec/os/fs.h"
 
 #define ORDER_MAX 131072 /* bytes; credentials may be long */
 #define PIPE_SIZE (1 << 20)
@@ -69,12 +68,12 @@ static int
 open_nowhere(int dir, int *ret, struct err *e)
 {
 	char name[40];
-	int r = file_mkdir(dir, "tmp", 0700, e);
+	int r = fs_mkdir_at(dir, "tmp", 0700, e);
 
 	snprintf(name, sizeof(name), "tmp/pull-%d", (int)getpid());
 	*ret = -1;
 	for (int i = 0; r == 0 && *ret < 0 && i < NOWHERE_TRIES; i++) {
-		r = file_mkdir(dir, name, 0700, e);
+		r = fs_mkdir_at(dir, name, 0700, e);
 		if (r == 0)
 			*ret = openat(dir, name,
 				      O_RDONLY | O_DIRECTORY | O_CLOEXEC);

@@ -12,11 +12,10 @@
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "exec/os/file.h"
 #include "exec/image/load/member_reader.h"
-#include "exec/os/own.h"
 #include "exec/archive/tar.h"
 #include "exec/archive/tree.h"
+#include "exec/os/fs.h"
 
 #define BLOBS "blobs/sha256/"
 
@@ -354,7 +353,7 @@ spool_text(const struct spool *s, const struct member *m, struct buf *ret,
 {
 	int r = m->layer != NULL
 			? err_set(e, -EPROTO, "it is not a text")
-			: file_read(s->dir, m->file, SPOOL_TEXT_MAX, ret, e);
+			: fs_read_at(s->dir, m->file, SPOOL_TEXT_MAX, ret, e);
 
 	return r < 0 ? err_wrap(e, r, "\"%.100s\" of the archive", m->name) : 0;
 }

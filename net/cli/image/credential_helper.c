@@ -9,10 +9,10 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "core/base/str.h"
+#include "exec/os/clock.h"
 
 #define OUTPUT_MAX 65536
 #define TIME_MS 120000
@@ -74,25 +74,16 @@ send_input(struct child *c, const char *input)
 	(void)sigaction(SIGPIPE, &old, NULL);
 }
 
-static int64_t
-mono_ms(void)
-{
-	struct timespec ts;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &ts); /* cannot fail */
-	return (int64_t)ts.tv_sec * 1000 + ts.tv_nsec / 1000000;
-}
-
 /* Returns false if the helper writes too much or takes too long. */
 static bool
 read_output(struct child *c, struct buf *ret)
 {
-	int64_t end = mono_ms() + TIME_MS;
+	int64_t end = clock_mono_ms() + TIME_MS;
 	char piece[4096];
 
 	for (;;) {
 		struct pollfd p = { .fd = c->out, .events = POLLIN };
-		int64_t left = end - mono_ms();
+		int64_t left = end - clock_mono_ms();
 		ssize_t n;
 
 		if (left <= 0 || ret->len > OUTPUT_MAX)

@@ -1,13 +1,11 @@
 /* cmd_ui.c - swarm ui: listens for the user's browser; see ui.h. */
 #include <arpa/inet.h>
-#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
-#include <sys/random.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -16,6 +14,7 @@
 #include "core/base/str.h"
 #include "net/cli/ui/ui.h"
 #include "net/socket/listen.h"
+#include "exec/os/random.h"
 
 #define TOKEN_BYTES 16
 #define VISITS_MAX 100 /* connections; a browser has up to 6 */
@@ -33,20 +32,6 @@ struct ui {
 	 * the browser that we started, so only our user may come. */
 	bool only_own;
 };
-
-static int
-make_token(struct ui *ui, struct err *e)
-{
-	uint8_t random[TOKEN_BYTES];
-
-	if (getrandom(random, sizeof(random), 0) != sizeof(random))
-		return err_set(e, -EIO,
-			       "Cannot get random bytes from the kernel: %s.",
-			       strerror(errno));
-	for (size_t i = 0; i < sizeof(random); i++)
-		(void)snprintf(ui->token + 2 * i, 3, "%02x", random[i]);
-	return 0;
-}
 
 static int
 listen_here(struct ui *ui, struct err *e)
@@ -213,7 +198,8 @@ cmd_ui(struct cli *cli, const struct parsed *p)
 		return cli_fail(cli, "There is no port %llu.",
 				(unsigned long long)port);
 	ui.port = port == 0 && ui.is_public ? PUBLIC_PORT : (uint16_t)port;
-	if (make_token(&ui, &e) < 0 || listen_here(&ui, &e) < 0)
+	random_hex(ui.token, sizeof(ui.token));
+	if (listen_here(&ui, &e) < 0)
 		return cli_fail_err(cli, &e);
 	(void)sigaction(SIGTERM, &(struct sigaction){ .sa_handler = on_stop },
 			NULL);

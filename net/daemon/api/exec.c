@@ -8,17 +8,16 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "core/base/check.h"
 #include "core/base/json.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/protocol/exec.h"
 #include "exec/os/fs.h"
 #include "exec/session/session.h"
+#include "exec/os/random.h"
 
 /* Of which the API tells. The first of those that have ended are forgotten. */
 #define EXECS_MAX 1000
@@ -236,13 +235,9 @@ run(struct exec *x, int client_fd, const struct buf *typed, struct err *e)
 static void
 make_id(const struct daemon *d, char ret[2 * RANDOM_LEN + 1])
 {
-	unsigned char random[RANDOM_LEN] = { 0 };
 	char prefix[EXEC_PREFIX_LEN + 1];
 
-	if (getrandom(random, sizeof(random), 0) != sizeof(random))
-		fatal("the kernel gives no random bytes");
-	for (size_t i = 0; i < sizeof(random); i++)
-		(void)snprintf(ret + 2 * i, 3, "%02x", random[i]);
+	random_hex(ret, 2 * RANDOM_LEN + 1);
 	node_exec_prefix(node_id(d->node), prefix);
 	memcpy(ret, prefix, EXEC_PREFIX_LEN);
 }

@@ -4,11 +4,11 @@
 
 #include <errno.h>
 #include <string.h>
-#include <time.h>
 
 #include "core/base/str.h"
 #include "core/protocol/image_change.h"
 #include "core/model/naming.h"
+#include "exec/os/clock.h"
 
 static int
 apply_changes(const char *lines, struct arena *a, struct oci_config *c,
@@ -53,7 +53,7 @@ import_order(const struct request *r, struct arena *a, struct load_options *ret,
 	const char *tag = request_query(r, "tag");
 	struct oci_image image = { .architecture = oci_architecture(),
 				   .os = "linux",
-				   .created = time(NULL) * NS_PER_S };
+				   .created = clock_wall_ns() };
 	owned(buf_fini) struct buf text = { 0 };
 	struct image_ref ref;
 	int code = check_source(r, e);

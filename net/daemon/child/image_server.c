@@ -10,11 +10,9 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <signal.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "core/base/mem.h"
@@ -25,6 +23,7 @@
 #include "exec/os/lingering_close.h"
 #include "exec/os/log.h"
 #include "net/remote/peer_server.h"
+#include "exec/os/clock.h"
 
 #define IDENTITY_MAX 65536
 #define IDLE_MS 10000
@@ -200,7 +199,7 @@ read_identity(struct arena *a, struct peer_server_config *ret,
 	if (r < 0)
 		return r;
 	roots = tls_identity_roots(ret->identity);
-	r = chain_check(id.chain, roots, time(NULL) * NS_PER_S, ret_self, e);
+	r = chain_check(id.chain, roots, clock_wall_ns(), ret_self, e);
 	tls_roots_unref(roots);
 	ret->cluster_id = ret_self->cluster_id;
 	ret->tokens = id.tokens;

@@ -5,7 +5,6 @@
  */
 #include "store/store.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -620,13 +619,12 @@ T(nonces_are_used_once)
 	const struct record_place place = { 't', "k", 1 };
 	struct store s = { .keys = store_keys_new() };
 	struct buf plain = { 0 };
-	struct err e;
 
 	buf_puts(&plain, "value");
 	for (size_t i = 0; i < ARRAY_LEN(seen); i++) {
 		struct buf sealed = { 0 };
 
-		EQ(store_seal(&s, &place, &plain, &sealed, &e), 0);
+		store_seal(&s, &place, &plain, &sealed);
 		memcpy(seen[i], sealed.p, sizeof(seen[i]));
 		buf_fini(&sealed);
 		for (size_t j = 0; j < i; j++)

@@ -8,7 +8,6 @@
 #include "core/base/arena.h"
 #include "core/base/buf.h"
 #include "core/base/ip.h"
-#include "core/base/mem.h"
 #include "core/base/rand.h"
 #include "core/base/str.h"
 #include "core/overlay/dns.h"
@@ -140,7 +139,7 @@ world(void)
 	asker("nowhere", "unknown");
 	asker("local", "n1");
 	w.tasks[w.task_count - 1].forward = true;
-	w.tasks[w.task_count - 1].no_standalone = true;
+	w.tasks[w.task_count - 1].no_single_label = true;
 	asker("own", "n1")->nameservers = words("9.9.9.9 8.8.8.8");
 }
 

@@ -16,6 +16,7 @@
 #include "exec/image/load/loader.h"
 #include "exec/archive/tree.h"
 #include "test/t.h"
+#include "exec/os/fs.h"
 
 struct scratch {
 	char top[64]; /* contains root and victim */
@@ -47,7 +48,7 @@ static inline void
 scratch_close(struct scratch *s)
 {
 	images_close(s->images);
-	EQ(tree_remove(AT_FDCWD, s->top, NULL), 0);
+	EQ(fs_remove_at(AT_FDCWD, s->top, NULL), 0);
 }
 
 static inline void

@@ -2,13 +2,15 @@
 #include "exec/archive/tar_split.h"
 
 #include <sys/xattr.h>
+#include <errno.h>
+#include <unistd.h>
 
 #include "exec/archive/layer.h"
-#include "exec/os/own.h"
 #include "exec/archive/tar_split_files.h"
 #include "exec/archive/tar_split_writer.h"
 #include "test/unit/exec/image/archive_make.h"
 #include "test/unit/exec/image/scratch.h"
+#include "exec/os/fs.h"
 
 /* ROOT/images with one layer. */
 struct store {
@@ -35,7 +37,7 @@ unpack(struct store *t, const struct buf *tar, struct err *e)
 	lseek(fd, 0, SEEK_SET);
 	u = decompress_new(decompress_read_fd, &fd, "it", &limits);
 	snprintf(name, sizeof(name), "layers/%s", t->hex);
-	EQ(tree_remove(t->dir, name, NULL), 0);
+	EQ(fs_remove_at(t->dir, name, NULL), 0);
 	EQ(mkdirat(t->dir, name, 0755), 0);
 	to.root = openat(t->dir, name, O_RDONLY | O_DIRECTORY);
 	tmp = openat(t->dir, "tmp", O_RDONLY | O_DIRECTORY);

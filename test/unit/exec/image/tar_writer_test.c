@@ -1,13 +1,15 @@
 /* tar_writer_test.c - packs files and unpacks them elsewhere, as swarm cp does.
  */
+#include <unistd.h>
+
 #include "exec/archive/tar_writer.h"
 
 #include "exec/archive/layer.h"
-#include "exec/os/own.h"
 #include "exec/archive/tree.h"
 #include "exec/archive/decompress.h"
 #include "test/unit/exec/image/archive_make.h"
 #include "test/unit/exec/image/scratch.h"
+#include "exec/os/fs.h"
 
 #define BLOCK 512
 
@@ -28,7 +30,7 @@ static void
 place_close(struct place *p)
 {
 	close(p->dir);
-	EQ(tree_remove(AT_FDCWD, p->path, NULL), 0);
+	EQ(fs_remove_at(AT_FDCWD, p->path, NULL), 0);
 }
 
 static void

@@ -12,6 +12,7 @@
 #include "exec/session/container_file.h"
 #include "exec/archive/tree.h"
 #include "test/t.h"
+#include "exec/os/fs.h"
 
 static int
 make_root(char path[64])
@@ -76,7 +77,7 @@ T(links_lead_nowhere_else)
 		buf_fini(&got);
 	}
 	close(root);
-	EQ(tree_remove(AT_FDCWD, path, NULL), 0);
+	EQ(fs_remove_at(AT_FDCWD, path, NULL), 0);
 }
 
 T(changes_name_their_directories)
@@ -104,6 +105,6 @@ T(changes_name_their_directories)
 	buf_fini(&got);
 	close(layer);
 	close(image);
-	EQ(tree_remove(AT_FDCWD, image_path, NULL), 0);
-	EQ(tree_remove(AT_FDCWD, layer_path, NULL), 0);
+	EQ(fs_remove_at(AT_FDCWD, image_path, NULL), 0);
+	EQ(fs_remove_at(AT_FDCWD, layer_path, NULL), 0);
 }

@@ -6,6 +6,7 @@
 
 #include "net/tls/chain_impl.h"
 #include "test/unit/net/tls/odd.h"
+#include "exec/os/random.h"
 
 /* One side: its certificate and its trusted roots. */
 struct shake_side {
@@ -70,7 +71,7 @@ shake_engine(struct shake_side *s, br_ssl_engine_context *engine)
 	br_ssl_engine_set_prf_sha256(engine, &br_tls12_sha256_prf);
 	br_ssl_engine_set_default_chapol(engine);
 	br_ssl_engine_set_buffer(engine, s->io, sizeof(s->io), 1);
-	cert_random(seed, sizeof(seed));
+	random_fill(seed, sizeof(seed));
 	br_ssl_engine_inject_entropy(engine, seed, sizeof(seed));
 	if (s->roots != NULL)
 		EQ(tls_roots_new(s->roots, &s->trusted, &e), 0);
