@@ -2,15 +2,14 @@
  * container.c - answers GET /containers/json and /containers/{id}/json, which
  * docker ps, inspect and logs read.
  */
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/agent/container_impl.h"
-#include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/model/naming.h"
+#include "core/protocol/http_text.h"
 
 /* ---- finding a container ------------------------------------------------ */
 
@@ -500,11 +499,7 @@ put_path(struct json *w, const struct local_task *lt)
 int
 container_refuse(struct buf *body, int status, const char *message)
 {
-	struct json w = { .out = body };
-
-	json_open(&w, '{');
-	json_put_str(&w, "message", message);
-	json_close(&w, '}');
+	http_put_message(body, message);
 	return status;
 }
 

@@ -10,11 +10,11 @@
 #include <string.h>
 
 #include "core/base/check.h"
-#include "core/base/json.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/api/control_impl.h"
 #include "core/model/naming.h"
+#include "core/protocol/http_text.h"
 
 #define NOT_A_MANAGER                                                          \
 	"This node is not a swarm manager. Use \"swarm init\" or \"swarm "     \
@@ -25,6 +25,7 @@
 void
 control_reply_fini(struct control_reply *r)
 {
+	mem_free(r->why);
 	tx_fini(&r->tx);
 	buf_fini(&r->body);
 	*r = (struct control_reply){ 0 };
@@ -33,18 +34,15 @@ control_reply_fini(struct control_reply *r)
 void
 control_error_text(struct control_reply *r, int status, const char *msg)
 {
-	struct json w = { .out = &r->body };
-
 	check(status >= 400 && status < 600);
 	tx_fini(&r->tx);
 	r->tx = (struct tx){ 0 };
 	r->propose = false;
 	r->status = status;
 	buf_clear(&r->body);
-	json_open(&w, '{');
-	json_put_str(&w, "message", msg);
-	json_close(&w, '}');
-	buf_putc(&r->body, '\n');
+	http_put_message(&r->body, msg);
+	mem_free(r->why);
+	r->why = mem_strdup(msg);
 }
 
 void
@@ -83,6 +81,8 @@ control_rpc_error(struct control_reply *ret, enum rpc_code code,
 	va_end(ap);
 	control_error(ret, codes[code].status, "rpc error: code = %s desc = %s",
 		      codes[code].name, msg);
+	mem_free(ret->why);
+	ret->why = mem_strdup(msg);
 }
 
 void

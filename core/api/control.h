@@ -94,6 +94,7 @@ struct control_reply {
 	struct tx tx;
 	int status;
 	struct buf body;
+	char *why; /* of a refusal: its message, without the words of gRPC */
 };
 void control_reply_fini(struct control_reply *r);
 

@@ -44,8 +44,8 @@ int compose_convert(const struct compose_input *in, const struct doc *d,
 /* Puts the places of the stack's objects into the lines of a manager's refusal:
  * from "service shop_web: ..." becomes "shop.yml:2: services.web: ...". Returns
  * false, and leaves e as it is, if they name no object of the document. */
-bool compose_locate(const struct doc *d, const char *stack, const char *lines,
-		    struct err *e);
+bool compose_locate(const struct doc *d, const char *stack,
+		    const struct stack_refusal *r, struct err *e);
 
 /* Writes the document as YAML, as docker stack config does. */
 void compose_print(const struct doc *d, struct buf *out);

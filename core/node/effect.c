@@ -7,6 +7,7 @@
 #include "core/base/mem.h"
 #include "core/node/node_impl.h"
 #include "core/overlay/names.h"
+#include "core/protocol/http_text.h"
 
 /* bytes; longer answers are moved instead of copied. */
 #define BODY_COPY_MAX 65536
@@ -120,19 +121,12 @@ effect_stream(struct node *n, uint64_t request_id, enum stream_kind kind,
 void
 effect_stream_error(struct node *n, uint64_t request_id, const char *why)
 {
-	uint32_t len = (uint32_t)strlen(why);
-	char head[8] = { 3,
-			 0,
-			 0,
-			 0,
-			 (char)(len >> 24),
-			 (char)(len >> 16),
-			 (char)(len >> 8),
-			 (char)len };
+	char head[OUTPUT_HEAD];
 	struct buf frame = { 0 };
 
+	output_head_write(head, OUTPUT_ERROR, strlen(why));
 	buf_put(&frame, head, sizeof(head));
-	buf_put(&frame, why, len);
+	buf_puts(&frame, why);
 	effect_stream(n, request_id, STREAM_FRAMES, frame.p, frame.len);
 	buf_fini(&frame);
 }

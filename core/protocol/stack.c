@@ -46,4 +46,18 @@ TYPE(stack_answer, "StackAnswer",
 	LIST(changes, "Changes", 1, 0, stack_change),
 	STRINGS(warnings, "Warnings", 2, OMIT));
 #undef THIS
+
+#define THIS struct stack_problem
+LOCAL_TYPE(stack_problem, "Problem",
+	STRING(type, "Type", 1, 0),
+	STRING(name, "Name", 2, 0),
+	STRING(why, "Reason", 3, 0));
+#undef THIS
+
+#define THIS struct stack_refusal
+TYPE(stack_refusal, "StackRefusal",
+	STRING(message, "message", 1, 0),
+	LIST(problems, "Problems", 2, OMIT, stack_problem),
+	U64(more, "More", 3, OMIT));
+#undef THIS
 /* clang-format on */

@@ -64,7 +64,18 @@ struct stack_answer {
 	struct strings warnings;
 };
 
-extern const struct type stack_type, stack_answer_type;
+/* The body of a refusal. */
+struct stack_problem {
+	const char *type, *name; /* as in struct stack_change */
+	const char *why;
+};
+struct stack_refusal {
+	const char *message; /* a line for each problem */
+	LIST_OF(struct stack_problem) problems;
+	uint64_t more; /* problems that are not listed */
+};
+
+extern const struct type stack_type, stack_answer_type, stack_refusal_type;
 extern const struct enum_names stack_action_names;
 
 #endif

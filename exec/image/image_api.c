@@ -16,17 +16,13 @@
 #include "exec/image/images.h"
 #include "exec/image/name.h"
 #include "exec/os/clock.h"
+#include "core/protocol/http_text.h"
 
 int
 image_reply_error(struct buf *body, int code, const char *message)
 {
-	struct json w = { .out = body };
-
 	buf_clear(body);
-	json_open(&w, '{');
-	json_put_str(&w, "message", message);
-	json_close(&w, '}');
-	buf_putc(body, '\n');
+	http_put_message(body, message);
 	switch (code) {
 	case -ENOENT:
 		return 404;

@@ -21,6 +21,7 @@
 #include "exec/log/reader.h"
 #include "exec/log/logs.h"
 #include "exec/os/fs.h"
+#include "core/protocol/http_text.h"
 
 #define SOURCES_MAX 1024
 #define PIECE_BYTES 32768
@@ -28,7 +29,6 @@
 /* limit for the lines read in a turn, in bytes */
 #define READ_PER_TURN_MAX (1U << 20)
 #define LINE_COST 128 /* fixed cost of each line, also in bytes */
-#define FRAME_HEAD 8
 
 struct source {
 	struct list link;
@@ -140,8 +140,8 @@ fetch(struct log_stream *s, struct source *it)
 static void
 put_frame(struct log_stream *s, const struct source *it)
 {
-	size_t start = s->out.len, len;
-	unsigned char head[FRAME_HEAD] = { it->line.err ? 2 : 1 };
+	size_t start = s->out.len;
+	static const char head[OUTPUT_HEAD];
 	char time[TIME_TEXT_MAX];
 
 	if (!s->config.raw)
@@ -153,11 +153,10 @@ put_frame(struct log_stream *s, const struct source *it)
 	}
 	buf_put(&s->out, it->details.p, it->details.len);
 	buf_put(&s->out, it->line.log, it->line.len);
-	if (s->config.raw)
-		return;
-	len = s->out.len - start - FRAME_HEAD;
-	for (int i = 0; i < 4; i++)
-		s->out.p[start + 4 + (size_t)i] = (char)(len >> (24 - 8 * i));
+	if (!s->config.raw)
+		output_head_write(s->out.p + start,
+				  it->line.err ? OUTPUT_STDERR : OUTPUT_STDOUT,
+				  s->out.len - start - OUTPUT_HEAD);
 }
 
 /*

@@ -2,7 +2,6 @@
 #include "exec/session/session.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
 #include <stdio.h>
@@ -12,12 +11,10 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
 #include <termios.h>
 #include <unistd.h>
 
 #include "core/base/buf.h"
-#include "core/base/json.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "exec/session/detach_keys.h"
@@ -27,13 +24,13 @@
 #include "exec/os/lingering_close.h"
 #include "exec/oci/runtime.h"
 #include "exec/os/mem_trim.h"
+#include "core/protocol/http_text.h"
 
 #define ORDER_MAX (8U << 20)
 #define PIECE_MAX 65536 /* at least what the daemon passes on as typed */
 #define CLIENT_BUFFER (1 << 20) /* so that it is woken up less often */
-#define FRAME_HEAD 8
 #define MARGIN 16 /* for a frame's head, or keys that were held back */
-_Static_assert(MARGIN >= FRAME_HEAD && MARGIN >= DETACH_KEYS_MAX, "margin");
+_Static_assert(MARGIN >= OUTPUT_HEAD && MARGIN >= DETACH_KEYS_MAX, "margin");
 /* After its end, for output of processes that it left behind. */
 #define DRAIN_MS 2000
 #define HEARD_MS 5000 /* for the daemon to take the exit code */
@@ -189,21 +186,6 @@ write_command(struct inside *s)
 
 /* ---- from the command to the client ---------------------------------- */
 
-static void
-put_frame_head(char *p, int stream, size_t len)
-{
-	const char head[FRAME_HEAD] = { (char)(stream + 1),
-					0,
-					0,
-					0,
-					(char)(len >> 24),
-					(char)(len >> 16),
-					(char)(len >> 8),
-					(char)len };
-
-	memcpy(p, head, sizeof(head));
-}
-
 static bool
 wants(const struct inside *s, int stream)
 {
@@ -217,7 +199,7 @@ static void
 read_command(struct inside *s, int stream)
 {
 	int *fd = &s->command.out[stream];
-	ssize_t n = read(*fd, s->down.p + FRAME_HEAD, PIECE_MAX);
+	ssize_t n = read(*fd, s->down.p + OUTPUT_HEAD, PIECE_MAX);
 
 	if (n < 0 && (errno == EAGAIN || errno == EINTR))
 		return;
@@ -229,9 +211,9 @@ read_command(struct inside *s, int stream)
 	}
 	if (s->client < 0 || !wants(s, stream))
 		return;
-	put_frame_head(s->down.p, stream, (size_t)n);
-	s->down.at = exec_has_frames(&s->order.config) ? 0 : FRAME_HEAD;
-	s->down.len = FRAME_HEAD + (size_t)n;
+	output_head_write(s->down.p, OUTPUT_STDOUT + stream, (size_t)n);
+	s->down.at = exec_has_frames(&s->order.config) ? 0 : OUTPUT_HEAD;
+	s->down.len = OUTPUT_HEAD + (size_t)n;
 }
 
 static void
@@ -264,9 +246,9 @@ dismiss_client(struct inside *s)
 {
 	if (s->order.config.marks_end) {
 		flush_client(s);
-		put_frame_head(s->down.p, 0, 0);
+		output_head_write(s->down.p, OUTPUT_STDOUT, 0);
 		s->down.at = 0;
-		s->down.len = FRAME_HEAD;
+		s->down.len = OUTPUT_HEAD;
 		flush_client(s);
 	}
 	if (s->client >= 0)
@@ -423,17 +405,9 @@ attach(struct inside *s, struct err *e)
 static void
 refuse(struct inside *s, const struct err *e)
 {
-	owned(buf_fini) struct buf body = { 0 };
 	owned(buf_fini) struct buf answer = { 0 };
 
-	buf_puts(&body, "{\"message\":");
-	json_quote(&body, e->msg);
-	buf_puts(&body, "}\n");
-	buf_printf(&answer,
-		   "HTTP/1.1 409 Conflict\r\nConnection: close\r\n"
-		   "Content-Type: application/json\r\n"
-		   "Content-Length: %zu\r\n\r\n%s",
-		   body.len, buf_cstr(&body));
+	http_put_refusal(&answer, 409, HTTP_CLOSE, e->msg);
 	(void)send(s->client, answer.p, answer.len, MSG_NOSIGNAL);
 	fs_closep(&s->client);
 }
@@ -442,14 +416,15 @@ static void
 explain(struct inside *s, const struct err *e)
 {
 	const bool tty = s->order.config.tty;
-	const size_t head = exec_has_frames(&s->order.config) ? FRAME_HEAD : 0;
-	char text[FRAME_HEAD + ERR_MSG_MAX + 2];
+	const size_t head = exec_has_frames(&s->order.config) ? OUTPUT_HEAD : 0;
+	char text[OUTPUT_HEAD + ERR_MSG_MAX + 2];
 	int len = snprintf(text + head, sizeof(text) - head, "%s%s\n", e->msg,
 			   tty ? "\r" : "");
 
 	tell(s, EXEC_SESSION_WHY, e->msg);
 	if (head > 0)
-		put_frame_head(text, tty ? 0 : 1, (size_t)len);
+		output_head_write(text, tty ? OUTPUT_STDOUT : OUTPUT_STDERR,
+				  (size_t)len);
 	if (s->client >= 0)
 		(void)send(s->client, text, head + (size_t)len,
 			   MSG_NOSIGNAL | MSG_DONTWAIT);

@@ -1,4 +1,4 @@
-/* conn.h - a connection to a registry, with or without TLS. Blocks, with
+/* conn.h - a connection to a web server, with or without TLS. Blocks, with
  * time-outs, and gives up when the pull is cancelled. */
 #ifndef NET_FETCH_CONN_H
 #define NET_FETCH_CONN_H
@@ -12,6 +12,7 @@
 #include "net/fetch/proxy.h"
 #include "net/fetch/url.h"
 #include "net/socket/resolve.h"
+#include "net/http/blocking.h"
 
 /* Shared by all connections of a pull. */
 struct dial_config {
@@ -48,12 +49,7 @@ void fetch_conn_close(struct fetch_conn *w); /* w may be NULL */
  * NULL. Behind TLS, a proxy only passes bytes on. */
 const struct proxy *fetch_conn_proxy(const struct fetch_conn *w);
 
-/* Return -errno and a message if the connection breaks or the host is silent
- * for too long. fetch_conn_read() returns 0 at the end. */
-int fetch_conn_write(struct fetch_conn *w, const void *p, size_t len,
-		     struct err *e);
-ssize_t fetch_conn_read(struct fetch_conn *w, void *p, size_t cap,
-			struct err *e);
+struct http_io *fetch_conn_io(struct fetch_conn *w);
 
 /* Passes data between the other side and a socket until both directions have
  * ended, instead of the above. */

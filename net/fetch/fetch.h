@@ -3,29 +3,17 @@
 #define NET_FETCH_FETCH_H
 
 #include "core/base/buf.h"
-#include "net/http/parse.h"
 #include "net/fetch/conn.h"
 
 struct fetch;
 
-/* What a request sends: len bytes at p, or if next is set, all pieces that it
- * returns. *ret_len is 0 at the end. */
-struct fetch_body {
-	const char *type;
-	const void *p;
-	size_t len;
-	int (*next)(void *ctx, const void **ret, size_t *ret_len,
-		    struct err *e);
-	void *ctx;
-};
-
 struct fetch_ask {
 	const struct url *url;
-	const char *method;	       /* NULL: GET */
-	const struct fetch_body *body; /* NULL: none */
-	const char *accept;	       /* NULL: anything */
-	const char *authorization;     /* NULL: none */
-	uint64_t from;		       /* byte to begin with */
+	const char *method;	      /* NULL: GET */
+	const struct http_body *body; /* NULL: none */
+	const char *accept;	      /* NULL: anything */
+	const char *authorization;    /* NULL: none */
+	uint64_t from;		      /* byte to begin with */
 };
 
 /* Sends the request and reads the header of the answer. Fails like

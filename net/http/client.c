@@ -9,39 +9,30 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "net/http/parse.h"
+#include "net/http/blocking.h"
 
 #define SCHEME "unix://"
-#define READ_MAX 65536
 #define UPLOAD_MAX 65536	       /* bytes per chunk */
-#define CHUNK_HEAD_MAX 16	       /* chunk length in hex, and line ends */
 #define ANSWER_MAX (UINT64_C(1) << 28) /* bytes of a body kept in memory */
 
 struct http_client {
 	char *host; /* as given, for error messages */
 	struct http_dial dial;
-	int fd; /* -1: not connected */
-	struct http_parser *parser;
+	struct http_io io; /* its fd is -1 while it is not connected */
 };
 
 /* A request and its response in progress. */
 struct talk {
 	struct http_client *client;
 	const struct http_exchange *x;
-	struct buf out; /* to be sent, from offset sent */
-	size_t sent;
-	struct buf in; /* received, not yet parsed */
-	bool uploading;
-	bool unheard; /* the daemon stopped reading the request */
-	bool heard;   /* a response has begun */
+	int status; /* 0: no response has begun */
 	bool done;
-	bool hung_up; /* piece() asked to stop */
-	int status;
+	bool hung_up;	  /* piece() asked to stop */
+	int upload_error; /* of upload() */
 	struct buf *body;
-	struct err *e;
+	struct buf piece; /* of the upload */
 };
 
 static int
@@ -77,7 +68,7 @@ http_client_new(const char *host, const struct http_dial *dial,
 	c->host = mem_strdup(host);
 	if (!local)
 		c->dial = *dial;
-	c->fd = -1;
+	c->io.stream.fd = -1;
 	*ret = c;
 	return 0;
 }
@@ -85,11 +76,10 @@ http_client_new(const char *host, const struct http_dial *dial,
 static void
 hang_up(struct http_client *c)
 {
-	if (c->fd >= 0)
-		close(c->fd);
-	c->fd = -1;
-	http_parser_free(c->parser);
-	c->parser = NULL;
+	if (c->io.stream.fd >= 0)
+		close(c->io.stream.fd);
+	c->io.stream.fd = -1;
+	http_io_fini(&c->io);
 }
 
 void
@@ -109,8 +99,8 @@ cannot_connect(const struct http_client *c, int code, struct err *e)
 		return err_set(
 			e, code,
 			"Cannot connect to the swarm daemon at %s. Is it "
-			"running? \"swarm init\" starts it on a new node, "
-			"\"swarm daemon\" again.",
+			"running? Start it with \"systemctl start swarm\" or "
+			"\"swarm daemon\"; on a new host, run \"swarm init\".",
 			c->host);
 	if (code == -EACCES || code == -EPERM)
 		return err_set(
@@ -128,9 +118,9 @@ cannot_connect(const struct http_client *c, int code, struct err *e)
 static bool
 still_connected(const struct http_client *c)
 {
-	struct pollfd pfd = { .fd = c->fd, .events = POLLIN };
+	struct pollfd pfd = { .fd = c->io.stream.fd, .events = POLLIN };
 
-	return c->fd >= 0 && poll(&pfd, 1, 0) == 0;
+	return c->io.stream.fd >= 0 && poll(&pfd, 1, 0) == 0;
 }
 
 /* Returns the socket, or -errno. */
@@ -163,8 +153,8 @@ http_client_connect(struct http_client *c, struct err *e)
 				     : connect_here(c, e);
 	if (fd < 0)
 		return fd;
-	c->fd = fd;
-	c->parser = http_parser_new(HTTP_READS_ANSWERS);
+	http_io_init(&c->io, (struct stream){ fd, -1, -1, NULL },
+		     HTTP_READS_ANSWERS);
 	return 0;
 }
 
@@ -179,108 +169,54 @@ is_word(const char *s)
 	return true;
 }
 
+static int
+next_piece(void *ctx, const void **ret, size_t *ret_len, struct err *e)
+{
+	struct talk *t = ctx;
+	char *p = buf_room(&t->piece, UPLOAD_MAX);
+	ssize_t n = t->x->upload(t->x->ctx, p, UPLOAD_MAX);
+
+	if (n < 0)
+		return t->upload_error =
+			       err_set(e, (int)n,
+				       "Reading the data to send failed: %s.",
+				       strerror((int)-n));
+	*ret = p;
+	*ret_len = (size_t)n;
+	return 0;
+}
+
 static void
 put_request(struct talk *t)
 {
 	const struct http_exchange *x = t->x;
-	const char *type = str_or(x->content_type, "application/json");
+	owned(buf_fini) struct buf head = { .secret = true };
+	struct http_body body = { str_or(x->content_type, HTTP_JSON), x->body,
+				  x->len, NULL, t };
 
-	buf_printf(&t->out,
-		   "%s %s HTTP/1.1\r\n"
-		   "Host: swarm\r\n"
-		   "User-Agent: Swarm-Client\r\n",
-		   x->method, x->path);
+	buf_puts(&head, "Host: swarm\r\nUser-Agent: Swarm-Client\r\n");
 	if (x->key)
-		buf_printf(&t->out, "Idempotency-Key: %s\r\n", x->key);
+		buf_printf(&head, "Idempotency-Key: %s\r\n", x->key);
 	if (x->registry_auth)
-		buf_printf(&t->out, "X-Registry-Auth: %s\r\n",
-			   x->registry_auth);
+		buf_printf(&head, "X-Registry-Auth: %s\r\n", x->registry_auth);
 	if (x->upgrade)
-		buf_puts(&t->out, "Connection: Upgrade\r\nUpgrade: tcp\r\n");
+		buf_puts(&head, "Connection: Upgrade\r\nUpgrade: tcp\r\n");
 	if (x->upload)
-		buf_printf(&t->out,
-			   "Content-Type: %s\r\n"
-			   "Transfer-Encoding: chunked\r\n",
-			   type);
-	else if (x->body)
-		buf_printf(&t->out,
-			   "Content-Type: %s\r\nContent-Length: %zu\r\n", type,
-			   x->len);
-	else if (!str_eq(x->method, "GET") && !str_eq(x->method, "HEAD"))
-		buf_puts(&t->out, "Content-Length: 0\r\n");
-	buf_puts(&t->out, "\r\n");
-	if (x->body && !x->upload)
-		buf_put(&t->out, x->body, x->len);
-}
-
-/* Gets the next piece of the request body and queues it as a chunk. */
-static int
-upload_more(struct talk *t)
-{
-	char *room = buf_room(&t->out, CHUNK_HEAD_MAX + UPLOAD_MAX + 2);
-	char head[CHUNK_HEAD_MAX];
-	ssize_t n = t->x->upload(t->x->ctx, room + CHUNK_HEAD_MAX, UPLOAD_MAX);
-	int head_len;
-
-	if (n < 0)
-		return err_set(t->e, (int)n,
-			       "Reading the data to send failed: %s.",
-			       strerror((int)-n));
-	check((size_t)n <= UPLOAD_MAX);
-	if (n == 0) {
-		t->uploading = false;
-		buf_puts(&t->out, "0\r\n\r\n");
-		return 0;
-	}
-	head_len = snprintf(head, sizeof(head), "%zx\r\n", (size_t)n);
-	memcpy(room, head, (size_t)head_len);
-	memmove(room + head_len, room + CHUNK_HEAD_MAX, (size_t)n);
-	memcpy(room + head_len + n, "\r\n", 2);
-	t->out.len += (size_t)(head_len + n + 2);
-	return 0;
+		body = (struct http_body){ body.type, .next = next_piece,
+					   .ctx = t };
+	http_io_request(&t->client->io, x->method, x->path, buf_cstr(&head),
+			x->upload || x->body ? &body : NULL);
 }
 
 static int
-send_some(struct talk *t)
+got_body(struct talk *t, const char *p, size_t len, struct err *e)
 {
-	ssize_t n;
-
-	if (t->sent == t->out.len && t->uploading) {
-		int code;
-
-		buf_clear(&t->out);
-		t->sent = 0;
-		code = upload_more(t);
-		if (code < 0)
-			return code;
-	}
-	n = send(t->client->fd, t->out.p + t->sent, t->out.len - t->sent,
-		 MSG_NOSIGNAL | MSG_DONTWAIT);
-	if (n < 0 && (errno == EAGAIN || errno == EINTR))
-		return 0;
-	if (n < 0) {
-		/* The daemon closed the connection. It may have sent a response
-		 * that says why. */
-		t->unheard = true;
-		t->uploading = false;
-		return 0;
-	}
-	t->sent += (size_t)n;
-	return 0;
-}
-
-static int
-got_body(struct talk *t, const char *p, size_t len)
-{
-	bool wanted = t->status >= 200 && t->status <= 299 && t->x->piece;
-
-	if (wanted) {
-		if (!t->x->piece(t->x->ctx, p, len))
-			t->hung_up = t->done = true;
+	if (t->status >= 200 && t->status <= 299 && t->x->piece) {
+		t->hung_up = t->done = !t->x->piece(t->x->ctx, p, len);
 		return 0;
 	}
 	if (t->body->len + len > ANSWER_MAX)
-		return err_set(t->e, -EMSGSIZE,
+		return err_set(e, -EMSGSIZE,
 			       "The daemon's answer to %s %s is longer than "
 			       "%llu bytes.",
 			       t->x->method, t->x->path,
@@ -295,144 +231,68 @@ is_upgraded(const struct talk *t)
 	return t->status == 101 && t->x->upgrade;
 }
 
-/* A final status ends the exchange. Other 1xx responses are ignored. */
-static void
-got_end(struct talk *t)
-{
-	if (t->status >= 200 || is_upgraded(t)) {
-		t->done = true;
-		return;
-	}
-	if (str_eq(t->x->method, "HEAD"))
-		http_parser_no_body(t->client->parser);
-}
-
 static int
-bad_answer(struct talk *t, const char *why)
+explain(const struct talk *t, int code, struct err *e)
 {
-	return err_set(
-		t->e, -EPROTO,
-		"The response of the daemon at %s to %s %s is invalid: %s.",
-		t->client->host, t->x->method, t->x->path, why);
-}
+	const char *host = t->client->host;
+	const struct http_exchange *x = t->x;
+	const struct err why = *e;
 
-static int
-got(struct talk *t, const struct http_parsed *ev)
-{
-	switch (ev->event) {
-	case HTTP_MORE:
-		return 0;
-	case HTTP_GOT_HEAD:
-		t->status = http_parser_head(t->client->parser)->status;
-		t->heard = true;
-		if (t->x->path_stat != NULL)
-			buf_puts(
-				t->x->path_stat,
-				http_parser_head(t->client->parser)->path_stat);
-		return 0;
-	case HTTP_GOT_BODY:
-		return got_body(t, ev->body, ev->body_len);
-	case HTTP_GOT_END:
-		got_end(t);
-		return 0;
-	case HTTP_BAD:
-		return bad_answer(t, ev->why);
-	}
-	unreachable();
-}
-
-static int
-parse(struct talk *t)
-{
-	size_t used = 0;
-	int code = 0;
-
-	while (code == 0 && !t->done) {
-		struct http_parsed ev = http_parse(
-			t->client->parser, t->in.p + used, t->in.len - used);
-
-		used += ev.used;
-		code = got(t, &ev);
-		if (ev.event == HTTP_MORE)
-			break;
-	}
-	buf_drop(&t->in, used);
-	return code;
-}
-
-static int
-at_eof(struct talk *t)
-{
-	struct http_parsed ev;
-
-	if (!t->heard)
-		return err_set(t->e, -ECONNRESET,
+	if (t->upload_error < 0)
+		return code;
+	if (code == -ECANCELED)
+		return err_set(e, -EPIPE, "nobody reads the output");
+	if (code == -EBADMSG)
+		return err_set(e, -EPROTO,
+			       "The response of the daemon at %s to %s %s is "
+			       "invalid: %s.",
+			       host, x->method, x->path, why.msg);
+	if (code != -EPIPE && code != -ECONNRESET)
+		return err_set(e, code,
+			       "Reading from the daemon at %s failed: %s.",
+			       host, strerror(-code));
+	if (t->status == 0)
+		return err_set(e, -ECONNRESET,
 			       "The daemon at %s hung up before it answered %s "
 			       "%s.",
-			       t->client->host, t->x->method, t->x->path);
-	ev = http_parse_eof(t->client->parser);
-	t->hung_up = true;
-	if (ev.event == HTTP_BAD)
-		return err_set(t->e, -EPROTO,
-			       "The daemon at %s, or that of the host it "
-			       "asked, stopped in the middle of the answer to "
-			       "%s %s: try again.",
-			       t->client->host, t->x->method, t->x->path);
-	return got(t, &ev);
+			       host, x->method, x->path);
+	return err_set(
+		e, -EPROTO,
+		"The daemon at %s, or that of the host it asked, stopped "
+		"in the middle of the answer to %s %s: try again.",
+		host, x->method, x->path);
 }
 
+/* A final status ends the exchange. Other 1xx responses are ignored. */
 static int
-receive_some(struct talk *t)
+take_event(struct talk *t, struct err *e)
 {
-	ssize_t n = recv(t->client->fd, buf_room(&t->in, READ_MAX), READ_MAX,
-			 MSG_DONTWAIT);
+	struct http_io *io = &t->client->io;
+	struct http_parsed got;
+	int r = http_io_next(io, &got, e);
 
-	if (n < 0 && (errno == EAGAIN || errno == EINTR))
+	if (r < 0)
+		return explain(t, r, e);
+	if (got.event == HTTP_GOT_BODY)
+		return got_body(t, got.body, got.body_len, e);
+	t->status = http_parser_head(io->parser)->status;
+	if (got.event == HTTP_GOT_HEAD && t->x->path_stat != NULL)
+		buf_puts(t->x->path_stat,
+			 http_parser_head(io->parser)->path_stat);
+	if (got.event == HTTP_GOT_HEAD)
 		return 0;
-	if (n == 0 || (n < 0 && errno == ECONNRESET))
-		return at_eof(t);
-	if (n < 0)
-		return err_set(t->e, -errno,
-			       "Reading from the daemon at %s failed: %s.",
-			       t->client->host, strerror(errno));
-	t->in.len += (size_t)n;
-	return parse(t);
-}
-
-static int
-turn(struct talk *t)
-{
-	struct pollfd v[] = {
-		{ .fd = t->client->fd, .events = POLLIN },
-		{ .fd = t->x->reader > 0 ? t->x->reader : -1 },
-	};
-
-	if (!t->unheard && (t->uploading || t->sent < t->out.len))
-		v[0].events |= POLLOUT;
-	if (poll(v, ARRAY_LEN(v), -1) < 0)
-		return errno == EINTR ? 0
-				      : err_set(t->e, -errno,
-						"Waiting for the daemon "
-						"failed: %s.",
-						strerror(errno));
-	/* Read first: an early response usually means that the upload was
-	 * refused. */
-	if (v[0].revents & (POLLIN | POLLHUP | POLLERR))
-		return receive_some(t);
-	if (v[1].revents & POLLERR)
-		return err_set(t->e, -EPIPE, "nobody reads the output");
-	return send_some(t);
+	t->done = t->status >= 200 || is_upgraded(t);
+	if (!t->done && str_eq(t->x->method, "HEAD"))
+		http_parser_no_body(io->parser);
+	return 0;
 }
 
 int
 http_exchange(struct http_client *c, const struct http_exchange *x,
 	      struct buf *ret_body, struct err *e)
 {
-	struct talk t = { .client = c,
-			  .x = x,
-			  .body = ret_body,
-			  .uploading = x->upload != NULL,
-			  .e = e };
+	struct talk t = { .client = c, .x = x, .body = ret_body };
+	struct http_io *io = &c->io;
 	int code;
 
 	if (!is_word(x->path) || !is_word(x->method))
@@ -443,29 +303,27 @@ http_exchange(struct http_client *c, const struct http_exchange *x,
 	code = http_client_connect(c, e);
 	if (code < 0)
 		return code;
-	if (str_eq(x->method, "HEAD"))
-		http_parser_no_body(c->parser);
+	io->stream.stop_fd = x->reader > 0 ? x->reader : -1;
 	put_request(&t);
 	while (code == 0 && !t.done)
-		code = turn(&t);
+		code = take_event(&t, e);
 	if (code == 0 && is_upgraded(&t))
-		buf_put(ret_body, t.in.p, t.in.len);
+		http_io_rest(io, ret_body);
 	/* Reuse the connection only if both sides have sent everything. */
-	else if (code < 0 || t.hung_up || t.unheard || t.uploading ||
-		 t.sent < t.out.len || t.in.len > 0 ||
-		 !http_parser_head(c->parser)->keep_alive)
+	else if (code < 0 || t.hung_up || http_io_stop_sending(io) ||
+		 io->in_used < io->in.len ||
+		 !http_parser_head(io->parser)->keep_alive)
 		hang_up(c);
-	buf_fini(&t.out);
-	buf_fini(&t.in);
+	buf_fini(&t.piece);
 	return code < 0 ? code : t.status;
 }
 
 int
 http_client_take(struct http_client *c)
 {
-	int fd = c->fd;
+	int fd = c->io.stream.fd;
 
-	c->fd = -1;
+	c->io.stream.fd = -1;
 	hang_up(c);
 	return fd;
 }

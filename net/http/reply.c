@@ -6,48 +6,9 @@
 #include <time.h>
 
 #include "core/base/check.h"
-#include "core/base/json.h"
 #include "core/base/str.h"
 #include "net/http/server_impl.h"
-
-#define TYPE_JSON "application/json"
-
-static const struct {
-	int status;
-	const char *reason;
-} reasons[] = {
-	{ 200, "OK" },
-	{ 201, "Created" },
-	{ 202, "Accepted" },
-	{ 204, "No Content" },
-	{ 304, "Not Modified" },
-	{ 400, "Bad Request" },
-	{ 401, "Unauthorized" },
-	{ 403, "Forbidden" },
-	{ 404, "Not Found" },
-	{ 405, "Method Not Allowed" },
-	{ 408, "Request Timeout" },
-	{ 409, "Conflict" },
-	{ 411, "Length Required" },
-	{ 413, "Request Entity Too Large" },
-	{ 415, "Unsupported Media Type" },
-	{ 431, "Request Header Fields Too Large" },
-	{ 500, "Internal Server Error" },
-	{ 501, "Not Implemented" },
-	{ 502, "Bad Gateway" },
-	{ 503, "Service Unavailable" },
-	{ 504, "Gateway Timeout" },
-	{ 505, "HTTP Version Not Supported" },
-};
-
-static const char *
-reason_of(int status)
-{
-	for (size_t i = 0; i < ARRAY_LEN(reasons); i++)
-		if (reasons[i].status == status)
-			return reasons[i].reason;
-	return "Unknown";
-}
+#include "core/protocol/http_text.h"
 
 static bool
 status_has_body(int status)
@@ -84,7 +45,7 @@ static void
 put_head(struct conn *c, int status, const char *type)
 {
 	check(type == NULL || type_is_plain(type));
-	buf_printf(&c->out, "HTTP/1.1 %d %s\r\n", status, reason_of(status));
+	http_put_status(&c->out, status);
 	buf_printf(&c->out,
 		   "Api-Version: 1.%d\r\n"
 		   "Docker-Experimental: false\r\n"
@@ -95,7 +56,7 @@ put_head(struct conn *c, int status, const char *type)
 	if (status_has_body(status) && type != NULL)
 		buf_printf(&c->out, "Content-Type: %s\r\n", type);
 	if (!c->keep_alive)
-		buf_puts(&c->out, "Connection: close\r\n");
+		buf_puts(&c->out, HTTP_CLOSE);
 }
 
 static void
@@ -115,7 +76,6 @@ void
 reply_error(struct conn *c, int status, const char *message)
 {
 	struct buf body = { 0 };
-	struct json w = { .out = &body };
 
 	/* The rest of an incomplete request cannot be skipped. */
 	if (c->phase != CONN_WAIT)
@@ -127,11 +87,8 @@ reply_error(struct conn *c, int status, const char *message)
 		conn_answered(c);
 		return;
 	}
-	json_open(&w, '{');
-	json_put_str(&w, "message", message);
-	json_close(&w, '}');
-	buf_putc(&body, '\n');
-	put_head(c, status, TYPE_JSON);
+	http_put_message(&body, message);
+	put_head(c, status, HTTP_JSON);
 	put_whole(c, status, "", body.p, body.len);
 	buf_fini(&body);
 }
@@ -189,7 +146,7 @@ http_reply(struct http_server *s, uint64_t request_id, int status,
 		conn_answered(c);
 		return;
 	}
-	put_head(c, status, len > 0 ? str_or(content_type, TYPE_JSON) : NULL);
+	put_head(c, status, len > 0 ? str_or(content_type, HTTP_JSON) : NULL);
 	put_whole(c, status, "", body, len);
 }
 
@@ -198,10 +155,9 @@ http_reply(struct http_server *s, uint64_t request_id, int status,
 static const char *
 stream_type(const struct conn *c, const char *type)
 {
-	if (c->request.api_minor < 42 &&
-	    str_eq(type, "application/vnd.docker.multiplexed-stream"))
-		return "application/vnd.docker.raw-stream";
-	return str_or(type, TYPE_JSON);
+	if (c->request.api_minor < 42 && str_eq(type, HTTP_FRAME_STREAM))
+		return HTTP_RAW_STREAM;
+	return str_or(type, HTTP_JSON);
 }
 
 static void
@@ -221,13 +177,10 @@ put_piece(struct conn *c, const void *piece, size_t len)
 {
 	if (len == 0 || c->request.head)
 		return;
-	if (c->minor == 0) {
+	if (c->minor == 0)
 		buf_put(&c->out, piece, len);
-		return;
-	}
-	buf_printf(&c->out, "%zx\r\n", len);
-	buf_put(&c->out, piece, len);
-	buf_puts(&c->out, "\r\n");
+	else
+		http_put_chunk(&c->out, piece, len);
 }
 
 bool
@@ -266,7 +219,7 @@ http_stream_end(struct http_server *s, uint64_t request_id)
 	if (!c->streaming)
 		begin_stream(c, NULL);
 	if (c->minor == 1 && !c->request.head)
-		buf_puts(&c->out, "0\r\n\r\n");
+		http_put_chunk(&c->out, "", 0);
 	conn_answered(c);
 }
 

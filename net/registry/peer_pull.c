@@ -5,7 +5,6 @@
  */
 #include <errno.h>
 
-#include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "net/registry/peer_source.h"
@@ -132,7 +131,7 @@ near_parts(struct pull *p, enum share_about about, struct parts *ret,
 /* ---- layers ---------------------------------------------------------- */
 
 /* A layer on its way, perhaps from several nodes. */
-struct stream {
+struct transfer {
 	const char *diff_id, *shown; /* shown: its ID in progress lines */
 	unsigned attempt;
 	bool begun; /* size is known, and written */
@@ -142,7 +141,7 @@ struct stream {
 };
 
 static int
-begin(struct pull *p, struct stream *s, const struct http_head *h,
+begin(struct pull *p, struct transfer *s, const struct http_head *h,
       struct err *e)
 {
 	uint64_t rest = s->size - s->done;
@@ -162,7 +161,7 @@ begin(struct pull *p, struct stream *s, const struct http_head *h,
 }
 
 static int
-take_piece(struct pull *p, struct stream *s, const char *piece, size_t len,
+take_piece(struct pull *p, struct transfer *s, const char *piece, size_t len,
 	   struct err *e)
 {
 	if (len > s->size - s->done)
@@ -174,7 +173,7 @@ take_piece(struct pull *p, struct stream *s, const char *piece, size_t len,
 }
 
 static int
-read_from(struct pull *p, struct stream *s, const char *addr, struct err *e)
+read_from(struct pull *p, struct transfer *s, const char *addr, struct err *e)
 {
 	struct registry *node = peer_source_node(p->r->near, addr);
 	struct session_ask ask = {
@@ -201,7 +200,7 @@ read_from(struct pull *p, struct stream *s, const char *addr, struct err *e)
 
 /* Fills up a file that nobody can complete. */
 static int
-fill(struct pull *p, const struct stream *s, struct err *e)
+fill(struct pull *p, const struct transfer *s, struct err *e)
 {
 	static const char zeros[4096];
 	int code = 0;
@@ -241,7 +240,7 @@ find_more(struct pull *p, const char *diff_id, struct strings *ret,
 
 /* Reads the layer, as far as any node has it. Returns 1 if none is left. */
 static int
-read_stream(struct pull *p, struct stream *s, struct strings from,
+read_stream(struct pull *p, struct transfer *s, struct strings from,
 	    struct err *e)
 {
 	while (from.count > 0) {
@@ -270,9 +269,9 @@ near_layer(struct pull *p, const struct parts *it, uint32_t i, struct err *e)
 		return 1;
 
 	while (code == 1 && from.count > 0) {
-		struct stream s = { .diff_id = ids->v[i],
-				    .shown = it->m.layers.v[i].digest,
-				    .attempt = attempts++ };
+		struct transfer s = { .diff_id = ids->v[i],
+				      .shown = it->m.layers.v[i].digest,
+				      .attempt = attempts++ };
 
 		sha256_init(&s.sha);
 		code = read_stream(p, &s, from, e);

@@ -115,7 +115,7 @@ begin_upload(struct push *p, struct url *ret, struct err *e)
 /* The upload's address may have a query. */
 static int
 end_upload(struct push *p, struct url *url, const char *digest,
-	   const struct fetch_body *body, struct err *e)
+	   const struct http_body *body, struct err *e)
 {
 	struct session_ask what = {
 		.what = "upload", .method = "PUT", .url = url, .body = body
@@ -135,9 +135,9 @@ end_upload(struct push *p, struct url *url, const char *digest,
 static int
 send_text(struct push *p, const struct push_text *t, struct err *e)
 {
-	const struct fetch_body body = { .type = OCTETS,
-					 .p = t->p,
-					 .len = t->len };
+	const struct http_body body = { .type = OCTETS,
+					.p = t->p,
+					.len = t->len };
 	struct url url;
 	int code = begin_upload(p, &url, e);
 
@@ -177,9 +177,9 @@ send_layer(struct push *p, const char *hex, struct layer_form *ret,
 	   struct err *e)
 {
 	struct sending s = { .p = p, .hex = hex };
-	const struct fetch_body body = { .type = OCTETS,
-					 .next = next_piece,
-					 .ctx = &s };
+	const struct http_body body = { .type = OCTETS,
+					.next = next_piece,
+					.ctx = &s };
 	struct url url;
 	struct session_ask what = {
 		.what = "upload", .method = "PATCH", .url = &url, .body = &body
@@ -241,9 +241,9 @@ int
 manifest_send(struct push *p, const char *tag, const struct push_text *t,
 	      struct err *e)
 {
-	const struct fetch_body body = { .type = t->media_type,
-					 .p = t->p,
-					 .len = t->len };
+	const struct http_body body = { .type = t->media_type,
+					.p = t->p,
+					.len = t->len };
 	struct session_ask what = {
 		.what = "repository",
 		.method = "PUT",

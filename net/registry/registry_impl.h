@@ -48,9 +48,9 @@ struct session_ask {
 	const char *what; /* for messages: "image" */
 	const char *path, *accept;
 	uint64_t from;
-	const char *method;	       /* NULL: GET */
-	const struct fetch_body *body; /* NULL: none */
-	const struct url *url;	       /* instead of path; NULL: none */
+	const char *method;	      /* NULL: GET */
+	const struct http_body *body; /* NULL: none */
+	const struct url *url;	      /* instead of path; NULL: none */
 };
 int session_get(struct registry *r, const struct session_ask *ask,
 		struct fetch **ret, struct err *e);

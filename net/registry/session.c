@@ -281,7 +281,7 @@ static int
 refresh_token(struct registry *r, const struct challenge *c, struct err *e)
 {
 	owned(buf_fini) struct buf form = { 0 };
-	struct fetch_body body = {
+	struct http_body body = {
 		.type = "application/x-www-form-urlencoded",
 	};
 	struct url url;

@@ -2,7 +2,6 @@
 #include "net/remote/api_proxy.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/time.h>
@@ -17,38 +16,18 @@
 #include "net/tls/duplex.h"
 #include "net/tls/suites.h"
 #include "exec/os/clock.h"
+#include "net/http/blocking.h"
 
 #define CONNECT_S 5
-#define ANSWER_MAX 4096
 
 struct reached {
-	int fd;
+	struct http_io io;
 	br_ssl_client_context tls;
-	br_sslio_context io;
 	struct tls_identity *identity;
 	struct chain *chain;
-	uint8_t room[BR_SSL_BUFSIZE_BIDI];
 };
 
 /* ---- the connection -------------------------------------------------- */
-
-static int
-receive(void *ctx, unsigned char *p, size_t cap)
-{
-	const struct reached *s = ctx;
-	ssize_t n = recv(s->fd, p, cap, 0);
-
-	return n <= 0 ? -1 : (int)n;
-}
-
-static int
-transmit(void *ctx, const unsigned char *p, size_t len)
-{
-	const struct reached *s = ctx;
-	ssize_t n = send(s->fd, p, len, MSG_NOSIGNAL);
-
-	return n <= 0 ? -1 : (int)n;
-}
 
 /* The limit on sending also applies to connect(). */
 static int
@@ -63,11 +42,11 @@ connect_to(struct reached *s, const char *addr, struct err *e)
 	if (!addr_split(addr, &to) || !ip_parse(to.host, &ip))
 		return err_set(e, -EINVAL, "%s is no address", addr);
 	len = ip_to_socket(&ip, to.port, false, &sa);
-	s->fd = socket(sa.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	if (s->fd < 0 ||
-	    setsockopt(s->fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit)) ||
-	    setsockopt(s->fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit)) ||
-	    connect(s->fd, (struct sockaddr *)&sa, len) < 0)
+	s->io.stream.fd = socket(sa.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	if (s->io.stream.fd < 0 ||
+	    setsockopt(s->io.stream.fd, SOL_SOCKET, SO_SNDTIMEO, &limit,
+		       sizeof(limit)) ||
+	    connect(s->io.stream.fd, (struct sockaddr *)&sa, len) < 0)
 		return err_set(e, -errno,
 			       "cannot connect to %s: %s: is TCP port %u open "
 			       "between the nodes?",
@@ -75,12 +54,12 @@ connect_to(struct reached *s, const char *addr, struct err *e)
 			       errno == EINPROGRESS ? "it does not answer"
 						    : strerror(errno),
 			       to.port);
-	socket_options_patient(s->fd);
+	socket_options_patient(s->io.stream.fd);
 	return 0;
 }
 
 static int
-shake(struct reached *s, const struct api_proxy_order *o, struct err *e)
+handshake(struct reached *s, const struct api_proxy_order *o, struct err *e)
 {
 	struct tls_roots *roots = tls_identity_roots(s->identity);
 	br_ssl_engine_context *eng = &s->tls.eng;
@@ -95,14 +74,13 @@ shake(struct reached *s, const struct api_proxy_order *o, struct err *e)
 	tls_roots_unref(roots);
 	br_ssl_client_zero(&s->tls);
 	suites_set(eng);
-	br_ssl_engine_set_buffer(eng, s->room, sizeof(s->room), 1);
-	suites_seed(eng);
+	stream_use_tls(&s->io.stream, eng);
 	tls_identity_to_client(s->identity, &s->tls);
 	chain_to_client(s->chain, &s->tls);
 	if (br_ssl_client_reset(&s->tls, NULL, 0) == 0)
 		return err_set(e, -EPROTO, "cannot set up TLS");
-	br_sslio_init(&s->io, eng, receive, s, transmit, s);
-	(void)br_sslio_flush(&s->io); /* chain_peer() says if it failed */
+	(void)stream_handshake(
+		&s->io.stream); /* chain_peer() says if it failed */
 	r = chain_peer(s->chain, &peer, e);
 	if (r == -EAGAIN)
 		return err_set(e, r,
@@ -111,49 +89,36 @@ shake(struct reached *s, const struct api_proxy_order *o, struct err *e)
 			       "forwarded connections, it takes %d at once",
 			       PEER_SERVER_CONNECTIONS_MAX);
 	if (r == 0 && !str_eq(peer.node_id, o->node_id))
-		r = err_set(e, -EACCES, "%s is another node", o->addr);
+		r = err_set(
+			e, -EACCES,
+			"the certificate at %s belongs to node %s, expected %s",
+			o->addr, peer.node_id, o->node_id);
 	return r;
 }
 
 /* ---- the request ----------------------------------------------------- */
 
-/* Byte by byte: what follows belongs to the API. */
-static int
-read_answer(struct reached *s, struct err *e)
-{
-	char text[ANSWER_MAX];
-	size_t len = 0;
-
-	do
-		if (len + 1 == sizeof(text) ||
-		    br_sslio_read(&s->io, text + len, 1) != 1)
-			return err_set(e, -EPIPE,
-				       "it closed the connection: is its swarm "
-				       "as new as this one?");
-	while (++len < 4 || memcmp(text + len - 4, "\r\n\r\n", 4) != 0);
-	text[len] = '\0';
-	if (str_starts(text, "HTTP/1.1 101 "))
-		return 0;
-	return err_set(e, -EACCES, "it refuses with \"%.*s\"",
-		       (int)strcspn(text, "\r"), text);
-}
-
+/* Nothing follows the answer, since the API's client speaks first. */
 static int
 ask(struct reached *s, const struct api_proxy_order *o, struct err *e)
 {
-	char text[512];
-	int len = snprintf(
-		text, sizeof(text),
-		"POST " PEER_SERVER_API " HTTP/1.1\r\n"
-		"Host: swarm\r\n"
-		"Authorization: " PEER_SERVER_TOKEN "%.200s\r\n"
-		"Content-Length: 0\r\n\r\n",
-		o->identity.tokens.count > 0 ? o->identity.tokens.v[0] : "");
+	const struct strings *tokens = &o->identity.tokens;
+	owned(buf_fini) struct buf head = { .secret = true };
+	struct http_parsed got;
+	int status;
 
-	if (br_sslio_write_all(&s->io, text, (size_t)len) < 0 ||
-	    br_sslio_flush(&s->io) < 0)
-		return err_set(e, -EPIPE, "the connection broke");
-	return read_answer(s, e);
+	buf_printf(&head,
+		   "Host: swarm\r\nAuthorization: " PEER_SERVER_TOKEN "%s\r\n",
+		   tokens->count > 0 ? tokens->v[0] : "");
+	http_io_request(&s->io, "POST", PEER_SERVER_API, buf_cstr(&head), NULL);
+	if (http_io_next(&s->io, &got, e) < 0)
+		return err_set(e, -EPIPE,
+			       "it closed the connection: is its swarm as new "
+			       "as this one?");
+	status = http_parser_head(s->io.parser)->status;
+	return status == 101 ? 0
+			     : err_set(e, -EACCES, "it refuses with status %d",
+				       status);
 }
 
 static int
@@ -166,7 +131,7 @@ open_api(struct reached *s, const struct api_proxy_order *o, struct err *e)
 	if (r == 0)
 		r = connect_to(s, o->addr, e);
 	if (r == 0)
-		r = shake(s, o, e);
+		r = handshake(s, o, e);
 	return r < 0 ? r : ask(s, o, e);
 }
 
@@ -177,14 +142,16 @@ api_proxy(const struct api_proxy_order *o, int client_fd, struct err *e)
 	struct err ignored;
 	int r;
 
-	s->fd = -1;
+	http_io_init(&s->io, (struct stream){ -1, -1, CONNECT_S * 1000, NULL },
+		     HTTP_READS_ANSWERS);
 	r = open_api(s, o, e);
 	if (r == 0) {
-		(void)duplex_run(&s->tls.eng, s->fd, client_fd, true,
+		(void)duplex_run(&s->tls.eng, s->io.stream.fd, client_fd, true,
 				 o->first.p, o->first.len, &ignored);
 	}
-	if (s->fd >= 0)
-		(void)close(s->fd);
+	if (s->io.stream.fd >= 0)
+		(void)close(s->io.stream.fd);
+	http_io_fini(&s->io);
 	chain_free(s->chain);
 	tls_identity_unref(s->identity);
 	mem_wipe(s, sizeof(*s));

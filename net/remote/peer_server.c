@@ -5,21 +5,21 @@
 #include <errno.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/time.h>
 #include <unistd.h>
 
 #include "core/base/buf.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "net/http/parse.h"
+#include "net/http/blocking.h"
 #include "net/socket/listen.h"
 #include "exec/os/socket_fd.h"
 #include "net/tls/duplex.h"
 #include "net/tls/suites.h"
 #include "core/model/token.h"
 #include "exec/os/clock.h"
+#include "exec/os/fs.h"
 
-#define SHAKE_S 5
+#define HANDSHAKE_S 5
 #define SILENCE_S 30
 #define PIECE_LEN 65536
 #define NAME_MAX_LEN 512
@@ -80,65 +80,21 @@ peer_server_read(const char *method, const char *target, const char *range,
 struct served {
 	struct peer_server_config *config;
 	br_ssl_server_context tls;
-	br_sslio_context io;
+	struct http_io io;
 	struct chain *chain;
-	struct http_parser *parser;
-	uint8_t room[BR_SSL_BUFSIZE_BIDI];
 	char piece[PIECE_LEN];
 };
-
-static int
-receive(void *ctx, unsigned char *p, size_t cap)
-{
-	const int *fd = ctx;
-	ssize_t n;
-
-	do
-		n = recv(*fd, p, cap, 0);
-	while (n < 0 && errno == EINTR);
-	return n <= 0 ? -1 : (int)n;
-}
-
-static int
-transmit(void *ctx, const unsigned char *p, size_t len)
-{
-	const int *fd = ctx;
-	ssize_t n;
-
-	do
-		n = send(*fd, p, len, MSG_NOSIGNAL);
-	while (n < 0 && errno == EINTR);
-	return n <= 0 ? -1 : (int)n;
-}
-
-static void
-limit_silence(int fd, int seconds)
-{
-	const struct timeval t = { .tv_sec = seconds };
-
-	/* Cannot fail for a socket and these values. */
-	(void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &t, sizeof(t));
-	(void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &t, sizeof(t));
-}
-
-static void
-close_end(int *fd)
-{
-	if (*fd >= 0)
-		(void)close(*fd);
-	*fd = -1;
-}
 
 static void
 forget_api(struct peer_server_config *c)
 {
-	close_end(&c->api_fd);
-	close_end(&c->api_end_fd);
-	close_end(&c->daemon_fd);
+	fs_closep(&c->api_fd);
+	fs_closep(&c->api_end_fd);
+	fs_closep(&c->daemon_fd);
 }
 
 static int
-shake(struct served *s, struct err *e)
+handshake(struct served *s, struct err *e)
 {
 	struct tls_roots *roots = tls_identity_roots(s->config->identity);
 	br_ssl_engine_context *eng = &s->tls.eng;
@@ -150,15 +106,13 @@ shake(struct served *s, struct err *e)
 	tls_roots_unref(roots);
 	br_ssl_server_zero(&s->tls);
 	suites_set(eng);
-	br_ssl_engine_set_buffer(eng, s->room, sizeof(s->room), 1);
-	suites_seed(eng);
+	stream_use_tls(&s->io.stream, eng);
 	tls_identity_to_server(s->config->identity, &s->tls);
 	chain_to_server(s->chain, &s->tls);
 	if (br_ssl_server_reset(&s->tls) == 0)
 		return err_set(e, -EPROTO, "cannot set up TLS");
-	br_sslio_init(&s->io, eng, receive, (void *)(uintptr_t)&s->config->fd,
-		      transmit, (void *)(uintptr_t)&s->config->fd);
-	(void)br_sslio_flush(&s->io); /* chain_peer() says if it failed */
+	(void)stream_handshake(
+		&s->io.stream); /* chain_peer() says if it failed */
 	r = chain_peer(s->chain, &peer, e);
 	if (r == 0 && (peer.trust != TLS_VERIFIED ||
 		       !str_eq(peer.cluster_id, s->config->cluster_id)))
@@ -172,21 +126,20 @@ shake(struct served *s, struct err *e)
 static int
 put(struct served *s, const void *p, size_t len, struct err *e)
 {
-	return br_sslio_write_all(&s->io, p, len) < 0
-		       ? err_set(e, -EPIPE, "the connection broke")
-		       : 0;
+	int r = stream_write(&s->io.stream, p, len);
+
+	return r < 0 ? stream_explain(&s->io.stream, r, e) : 0;
 }
 
 static int
-put_head(struct served *s, const char *status, uint64_t len, struct err *e)
+put_head(struct served *s, int status, uint64_t len, struct err *e)
 {
-	owned(buf_fini) struct buf head = { 0 };
+	int r = http_io_answer(
+		&s->io, &(struct http_answer){
+				status, .type = "application/octet-stream",
+				.len = len });
 
-	buf_printf(&head,
-		   "HTTP/1.1 %s\r\nContent-Type: application/octet-stream\r\n"
-		   "Content-Length: %llu\r\n\r\n",
-		   status, (unsigned long long)len);
-	return put(s, head.p, head.len, e);
+	return r < 0 ? stream_explain(&s->io.stream, r, e) : 0;
 }
 
 /* ---- answers --------------------------------------------------------- */
@@ -200,8 +153,7 @@ put_content(struct served *s, void *it, uint64_t from, struct err *e)
 	int r;
 
 	from = from < size ? from : 0;
-	r = put_head(s, from > 0 ? "206 Partial Content" : "200 OK",
-		     size - from, e);
+	r = put_head(s, from > 0 ? 206 : 200, size - from, e);
 	while (r == 0 && len > 0) {
 		size_t skip;
 
@@ -238,12 +190,9 @@ give_api(struct served *s, struct err *e)
 			      : socket_send_fd(c->daemon_fd, c->api_end_fd);
 
 	if (r < 0)
-		return put_head(s, "403 Forbidden", 0, e);
-	close_end(&c->api_end_fd);
-	limit_silence(c->fd, 0);
+		return put_head(s, 403, 0, e);
+	fs_closep(&c->api_end_fd);
 	r = put(s, head, strlen(head), e);
-	if (r == 0 && br_sslio_flush(&s->io) < 0)
-		r = err_set(e, -EPIPE, "the connection broke");
 	if (r == 0)
 		r = duplex_run(&s->tls.eng, c->fd, c->api_fd, false, "", 0, e);
 	return r < 0 ? r : -ECONNRESET; /* nothing can follow */
@@ -259,7 +208,7 @@ answer(struct served *s, const struct http_head *h, struct err *e)
 	int r = -ENOENT;
 
 	if (!has_token(s->config, h->authorization))
-		return put_head(s, "403 Forbidden", 0, e);
+		return put_head(s, 403, 0, e);
 	if (str_eq(h->method, "POST") && str_eq(h->target, PEER_SERVER_API))
 		return give_api(s, e);
 	if (peer_server_read(h->method, h->target, h->range, &a, &request))
@@ -268,10 +217,7 @@ answer(struct served *s, const struct http_head *h, struct err *e)
 				 : source->manifest(source->ctx, request.name,
 						    request.reference, &it, e);
 	if (r < 0)
-		return put_head(s,
-				r == -ENOENT ? "404 Not Found"
-					     : "500 Internal Server Error",
-				0, e);
+		return put_head(s, r == -ENOENT ? 404 : 500, 0, e);
 	r = put_content(s, it, request.from, e);
 	source->close(it);
 	return r;
@@ -280,28 +226,15 @@ answer(struct served *s, const struct http_head *h, struct err *e)
 static int
 answer_all(struct served *s, struct err *e)
 {
+	struct http_parsed got;
 	int r = 0;
 
 	while (r == 0) {
-		struct http_parsed got = { .event = HTTP_MORE };
-		int len = br_sslio_read(&s->io, s->piece, sizeof(s->piece));
-		size_t at = 0;
-
-		if (len <= 0)
-			return 0; /* it closed the connection, or was silent */
-		do {
-			got = http_parse(s->parser, s->piece + at,
-					 (size_t)len - at);
-			at += got.used;
-		} while (got.event == HTTP_GOT_HEAD ||
-			 got.event == HTTP_GOT_BODY);
-		if (got.event == HTTP_BAD)
-			return err_set(e, -EPROTO, "%s", got.why);
-		if (got.event == HTTP_MORE)
-			continue;
-		r = answer(s, http_parser_head(s->parser), e);
-		if (r == 0 && br_sslio_flush(&s->io) < 0)
-			r = err_set(e, -EPIPE, "the connection broke");
+		r = http_io_next(&s->io, &got, e);
+		if (r < 0) /* or it closed the connection, or was silent */
+			return r == -EBADMSG ? r : 0;
+		if (got.event == HTTP_GOT_END)
+			r = answer(s, http_parser_head(s->io.parser), e);
 	}
 	return r;
 }
@@ -313,15 +246,17 @@ peer_server_run(struct peer_server_config *config, struct err *e)
 	int r;
 
 	s->config = config;
-	s->parser = http_parser_new(HTTP_READS_REQUESTS);
-	limit_silence(config->fd, SHAKE_S);
+	http_io_init(
+		&s->io,
+		(struct stream){ config->fd, -1, HANDSHAKE_S * 1000, NULL },
+		HTTP_READS_REQUESTS);
 	/* Without TCP_NODELAY, a handshake waits twice for 40 ms. */
 	socket_options_patient(config->fd);
-	r = shake(s, e);
-	limit_silence(config->fd, SILENCE_S);
+	r = handshake(s, e);
+	s->io.stream.silence_ms = SILENCE_S * 1000;
 	if (r == 0)
 		r = answer_all(s, e);
-	http_parser_free(s->parser);
+	http_io_fini(&s->io);
 	chain_free(s->chain);
 	mem_wipe(s, sizeof(*s));
 	mem_free(s);

@@ -16,23 +16,20 @@
 #include "net/socket/listen.h"
 #include "net/tls/chain.h"
 #include "net/tls/duplex.h"
-#include "net/tls/suites.h"
 
-#define SHAKE_S 15 /* for the whole handshake */
+#define HANDSHAKE_S 15 /* for the whole handshake */
 #define PORT_TLS 2376
 #define PORT_PLAIN 2375
 
 /* ---- the daemon's side ----------------------------------------------- */
 
-struct door {
-	int client;
+struct tls_client {
+	struct stream client;
 	struct authorities authorities;
 	struct client_cert identity;
 	br_ssl_server_context tls;
 	br_x509_minimal_context x509;
 	struct ip_cert for_clients;
-	br_sslio_context io;
-	uint8_t room[BR_SSL_BUFSIZE_BIDI];
 };
 
 int
@@ -47,27 +44,9 @@ tcp_api_check(const struct tls_files *f, struct err *e)
 	return r;
 }
 
-static int
-receive(void *ctx, unsigned char *p, size_t cap)
-{
-	const struct door *d = ctx;
-	ssize_t n = recv(d->client, p, cap, 0);
-
-	return n <= 0 ? -1 : (int)n;
-}
-
-static int
-transmit(void *ctx, const unsigned char *p, size_t len)
-{
-	const struct door *d = ctx;
-	ssize_t n = send(d->client, p, len, MSG_NOSIGNAL);
-
-	return n <= 0 ? -1 : (int)n;
-}
-
 /* Ciphers that all clients with TLS 1.2 have. */
 static void
-set_up(struct door *d)
+set_up(struct tls_client *d)
 {
 	static const uint16_t suites[] = {
 		BR_TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,
@@ -91,12 +70,11 @@ set_up(struct door *d)
 	br_ssl_engine_add_flags(eng, BR_OPT_NO_RENEGOTIATION);
 	br_ssl_engine_set_default_rsavrfy(eng);
 	br_ssl_engine_set_default_ecdsa(eng);
-	br_ssl_engine_set_buffer(eng, d->room, sizeof(d->room), 1);
-	suites_seed(eng);
+	stream_use_tls(&d->client, eng);
 }
 
 static void
-want_certificate(struct door *d)
+want_certificate(struct tls_client *d)
 {
 	static const struct {
 		int id;
@@ -123,7 +101,7 @@ want_certificate(struct door *d)
 
 /* BearSSL only closes the connection. Clients explain this alert to users. */
 static int
-refuse(struct door *d, struct err *e)
+refuse(struct tls_client *d, struct err *e)
 {
 	static const unsigned char bad_certificate[] = {
 		21, 3, 3, 0, 2, 2, 42
@@ -134,8 +112,8 @@ refuse(struct door *d, struct err *e)
 		(code >= BR_ERR_X509_OK && code <= BR_ERR_X509_NOT_TRUSTED);
 
 	if (about_cert)
-		(void)send(d->client, bad_certificate, sizeof(bad_certificate),
-			   MSG_NOSIGNAL);
+		(void)send(d->client.fd, bad_certificate,
+			   sizeof(bad_certificate), MSG_NOSIGNAL);
 	if (code == BR_ERR_NO_CLIENT_AUTH)
 		return err_set(e, -EACCES, "it shows no certificate");
 	if (about_cert)
@@ -146,36 +124,32 @@ refuse(struct door *d, struct err *e)
 }
 
 static int
-shake(struct door *d, struct err *e)
+handshake(struct tls_client *d, struct err *e)
 {
 	set_up(d);
 	want_certificate(d);
 	if (br_ssl_server_reset(&d->tls) == 0)
 		return err_set(e, -EPROTO, "cannot set up TLS");
-	br_sslio_init(&d->io, &d->tls.eng, receive, d, transmit, d);
-	/* Sends nothing, but completes the handshake. */
-	if (br_sslio_flush(&d->io) < 0 ||
-	    (br_ssl_engine_current_state(&d->tls.eng) & BR_SSL_SENDAPP) == 0)
-		return refuse(d, e);
-	return 0;
+	return stream_handshake(&d->client) < 0 ? refuse(d, e) : 0;
 }
 
 int
 tcp_api_answer(const struct tls_files *f, int client, int api, struct err *e)
 {
-	struct door *d = mem_new(sizeof(*d));
+	struct tls_client *d = mem_new(sizeof(*d));
 	struct err end;
 	int r = cert_files_load(f->ca, f->cert, f->key, &d->authorities,
 				&d->identity, e);
 
-	d->client = client;
+	d->client = (struct stream){ client, -1, -1, NULL };
 	socket_options_patient(client);
-	(void)alarm(SHAKE_S);
+	(void)alarm(HANDSHAKE_S);
 	if (r == 0)
-		r = shake(d, e);
+		r = handshake(d, e);
 	(void)alarm(0);
 	if (r == 0) /* it says only how the client left */
 		(void)duplex_plain(&d->tls.eng, client, api, &end);
+	stream_fini(&d->client);
 	ip_cert_fini(&d->for_clients);
 	authorities_close(&d->authorities);
 	client_cert_close(&d->identity);
@@ -220,7 +194,7 @@ pass_on(struct fetch_conn *w, int fd)
 {
 	static const struct sigaction ignore = { .sa_handler = SIG_IGN };
 
-	/* They are for the command, which ends this. */
+	/* The command handles these signals. */
 	(void)sigaction(SIGINT, &ignore, NULL);
 	(void)sigaction(SIGQUIT, &ignore, NULL);
 	for (int i = 0; i <= STDERR_FILENO; i++)

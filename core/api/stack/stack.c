@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
@@ -16,7 +15,6 @@
 #include "core/manager/controllers.h"
 #include "core/manager/depends.h"
 #include "core/manager/validate/validate.h"
-#include "core/codec/fields.h"
 
 #define PROBLEMS_MAX 50 /* in one message */
 #define ENTRY_ROOM 1024 /* bytes for what comes with a transaction */
@@ -29,24 +27,41 @@ stack_problem(struct stack_work *w, enum object_type type, const char *name,
 {
 	va_list ap;
 
-	if (w->problem_count++ == 0)
-		w->status = status;
-	if (w->problem_count > PROBLEMS_MAX)
+	if (w->refusal.problems.count == PROBLEMS_MAX) {
+		w->refusal.more++;
 		return;
+	}
+	if (w->refusal.problems.count == 0) {
+		w->status = status;
+		w->refusal.problems.v = arena_array(
+			w->c->a, PROBLEMS_MAX, sizeof(struct stack_problem));
+	}
 	va_start(ap, fmt);
-	buf_printf(&w->problems, "%s%s %s: %s",
-		   w->problem_count > 1 ? "\n" : "", object_type_name(type),
-		   name, arena_vprintf(w->c->a, fmt, ap));
+	w->refusal.problems.v[w->refusal.problems.count++] =
+		(struct stack_problem){ object_type_name(type),
+					arena_strdup(w->c->a, name),
+					arena_vprintf(w->c->a, fmt, ap) };
 	va_end(ap);
 }
 
 static void
 refuse(struct stack_work *w)
 {
-	if (w->problem_count > PROBLEMS_MAX)
-		buf_printf(&w->problems, "\nand %zu more problems",
-			   w->problem_count - PROBLEMS_MAX);
-	control_error_text(w->c->ret, w->status, buf_cstr(&w->problems));
+	owned(buf_fini) struct buf text = { 0 };
+	struct stack_refusal *r = &w->refusal;
+
+	for (uint32_t i = 0; i < r->problems.count; i++)
+		buf_printf(&text, "%s%s %s: %s", i > 0 ? "\n" : "",
+			   r->problems.v[i].type, r->problems.v[i].name,
+			   r->problems.v[i].why);
+	if (r->more > 0)
+		buf_printf(&text, "\nand %llu more problems",
+			   (unsigned long long)r->more);
+	r->message = buf_cstr(&text);
+	control_error_text(w->c->ret, w->status, r->message);
+	buf_clear(&w->c->ret->body);
+	model_json_write(&stack_refusal_type, r, &w->c->ret->body);
+	buf_putc(&w->c->ret->body, '\n');
 }
 
 /* ---- parts --------------------------------------------------------------- */
@@ -58,35 +73,6 @@ stack_part_begin(struct stack_work *w, struct stack_part *p)
 	p->c = (struct control){ &w->env, &p->r, &p->reply, w->c->a };
 }
 
-struct refusal {
-	const char *message;
-};
-/* clang-format off */
-#define THIS struct refusal
-LOCAL_TYPE(refusal, "Error",
-	STRING(message, "message", 1, 0));
-#undef THIS
-/* clang-format on */
-
-/* Returns the message of a refused part, without gRPC's words before it. */
-static const char *
-message_of(struct stack_part *p)
-{
-	static const char rpc[] = "rpc error: ", desc[] = " desc = ";
-	struct refusal why;
-	const char *text;
-	struct err e;
-
-	/* A message that was cut within a character may be no valid JSON. */
-	if (model_json_read(&refusal_type, p->reply.body.p, p->reply.body.len,
-			    p->c.a, &why, &e) < 0)
-		return arena_strdup(p->c.a, buf_cstr(&p->reply.body));
-	text = strstr(why.message, desc);
-	return text != NULL && str_starts(why.message, rpc)
-		       ? text + strlen(desc)
-		       : why.message;
-}
-
 bool
 stack_part_end(struct stack_work *w, struct stack_part *p,
 	       enum object_type type, const char *name)
@@ -96,7 +82,7 @@ stack_part_end(struct stack_work *w, struct stack_part *p,
 
 	if (refused)
 		stack_problem(w, type, name, p->reply.status, "%s",
-			      message_of(p));
+			      p->reply.why);
 	for (size_t i = 0; i < tx->count; i++)
 		tx_put(&w->c->ret->tx, object_ref(tx->ops[i].object),
 		       tx->ops[i].expect);
@@ -423,14 +409,13 @@ begin(struct stack_work *w, struct control *c, struct stack *want)
 static void
 end(struct stack_work *w, bool dry_run)
 {
-	if (w->problem_count > 0)
+	if (w->refusal.problems.count > 0)
 		refuse(w);
 	else
 		reply(w, dry_run);
 	state_free(w->branch);
 	map_fini(&w->wanted);
 	mem_free(w->changes);
-	buf_fini(&w->problems);
 }
 
 static bool
@@ -457,7 +442,7 @@ control_stack_deploy(struct control *c)
 		return;
 	begin(&w, c, &want);
 	expect_all(&w);
-	if (w.problem_count == 0) {
+	if (w.refusal.problems.count == 0) {
 		if (request_query_bool(c->r, "prune"))
 			prune_all(&w);
 		stack_networks(&w);

@@ -19,8 +19,7 @@ struct stack_work {
 	struct control_env env; /* the request's, with the branch */
 	struct stack_change *changes;
 	size_t count, cap;
-	struct buf problems; /* a line each */
-	size_t problem_count;
+	struct stack_refusal refusal;
 	int status; /* of the first problem */
 };
 

@@ -9,13 +9,11 @@
 #include <unistd.h>
 
 #include "core/base/mem.h"
-#include "core/base/str.h"
 #include "net/cli/container/signal_queue.h"
 #include "net/cli/container/container.h"
+#include "core/protocol/http_text.h"
 
 #define PIECE_MAX 65536
-#define FRAME_HEAD 8
-#define FRAME_STDERR 2
 #define SIGNALS_MAX 3 /* then it is left alone, as by Docker */
 
 struct talk {
@@ -24,7 +22,7 @@ struct talk {
 	struct termios before;
 	bool raw; /* the user's terminal passes all keys on */
 	/* of the frame that is being read */
-	unsigned char head[FRAME_HEAD];
+	unsigned char head[OUTPUT_HEAD];
 	size_t head_len, left;
 	bool ended; /* the empty frame has arrived */
 	/* typed, and not sent yet, from offset at */
@@ -132,19 +130,16 @@ show(struct talk *t, const char *p, size_t len, struct err *e)
 {
 	while (len > 0 && !t->ended) {
 		FILE *to =
-			t->head[0] == FRAME_STDERR ? t->cli->err : t->cli->out;
+			t->head[0] == OUTPUT_STDERR ? t->cli->err : t->cli->out;
 		size_t n = min_u64(len, t->left);
 
 		if (t->left == 0) {
-			const unsigned char *h = t->head;
-
 			t->head[t->head_len++] = (unsigned char)*p++;
 			len--;
-			if (t->head_len < FRAME_HEAD)
+			if (t->head_len < OUTPUT_HEAD)
 				continue;
 			t->head_len = 0;
-			t->left = (size_t)h[4] << 24 | (size_t)h[5] << 16 |
-				  (size_t)h[6] << 8 | h[7];
+			t->left = output_head_len(t->head);
 			t->ended = t->left == 0;
 			continue;
 		}

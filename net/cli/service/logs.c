@@ -18,13 +18,11 @@
 #include "net/cli/service/task.h"
 #include "net/cli/tree.h"
 #include "net/cli/time_flag.h"
+#include "core/protocol/http_text.h"
 
-#define FRAME_HEAD 8
 #define FRAME_MAX 16777216 /* bytes of a frame */
 #define TASKS_MAX 65536	   /* with cached names */
 #define DETAILS_MAX 256	   /* k=v pairs of a line */
-
-enum frame_stream { FRAME_STDOUT = 1, FRAME_STDERR = 2, FRAME_ERROR = 3 };
 
 /* A stream that is followed is asked for again when the leader changes. The new
  * one begins earlier, and the lines that were printed are left out. */
@@ -264,14 +262,14 @@ put_line(struct logs *l, FILE *to, const char *payload, size_t len)
 static int
 put_frame(struct logs *l, unsigned stream, const char *payload, size_t len)
 {
-	FILE *to = stream == FRAME_STDERR ? l->cli->err : l->cli->out;
+	FILE *to = stream == OUTPUT_STDERR ? l->cli->err : l->cli->out;
 
 	/* Both streams may go to the same pipe, but only stdout is buffered:
 	 * flush to keep the order. */
 	if (to != l->last && l->last != NULL)
 		(void)fflush(l->last);
 	l->last = to;
-	if (stream == FRAME_ERROR) {
+	if (stream == OUTPUT_ERROR) {
 		l->cut = l->resumes && len >= strlen(AGAIN) &&
 			 memcmp(payload + len - strlen(AGAIN), AGAIN,
 				strlen(AGAIN)) == 0;
@@ -285,15 +283,6 @@ put_frame(struct logs *l, unsigned stream, const char *payload, size_t len)
 	return put_line(l, to, payload, len);
 }
 
-static uint32_t
-frame_len(const char *head)
-{
-	const uint8_t *p = (const uint8_t *)head + 4;
-
-	return (uint32_t)p[0] << 24 | (uint32_t)p[1] << 16 |
-	       (uint32_t)p[2] << 8 | p[3];
-}
-
 /* Handles all complete frames. */
 static int
 take_frames(struct logs *l)
@@ -301,20 +290,20 @@ take_frames(struct logs *l)
 	size_t at = 0;
 	int rc = 0;
 
-	while (rc == 0 && l->in.len - at >= FRAME_HEAD) {
+	while (rc == 0 && l->in.len - at >= OUTPUT_HEAD) {
 		const char *head = l->in.p + at;
-		uint32_t len = frame_len(head);
+		uint32_t len = output_head_len(head);
 
-		if ((uint8_t)head[0] > FRAME_ERROR || len > FRAME_MAX)
+		if ((uint8_t)head[0] > OUTPUT_ERROR || len > FRAME_MAX)
 			return err_set(l->e, -EPROTO,
 				       "The daemon's log stream is garbled: "
 				       "a frame of stream %u with %u bytes.",
 				       (unsigned)(uint8_t)head[0],
 				       (unsigned)len);
-		if (l->in.len - at - FRAME_HEAD < len)
+		if (l->in.len - at - OUTPUT_HEAD < len)
 			break;
-		rc = put_frame(l, (uint8_t)head[0], head + FRAME_HEAD, len);
-		at += FRAME_HEAD + len;
+		rc = put_frame(l, (uint8_t)head[0], head + OUTPUT_HEAD, len);
+		at += OUTPUT_HEAD + len;
 	}
 	buf_drop(&l->in, at);
 	return rc;

@@ -1,6 +1,4 @@
 /* deploy.c - swarm stack deploy, diff, config. */
-#include <errno.h>
-#include <string.h>
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
@@ -49,13 +47,13 @@ static void
 locate(const struct doc *d, const char *stack, const struct buf *body,
        struct err *e)
 {
-	json_t *tree =
-		json_loadb(body->len > 0 ? body->p : "", body->len, 0, NULL);
-	const char *why = json_string_value(json_object_get(tree, "message"));
+	owned(arena_fini) struct arena a = { 0 };
+	struct stack_refusal r;
+	struct err ignored;
 
-	if (why != NULL)
-		(void)compose_locate(d, stack, why, e); /* or e stays */
-	json_decref(tree);
+	if (model_json_read(&stack_refusal_type, body->len > 0 ? body->p : "",
+			    body->len, &a, &r, &ignored) == 0)
+		(void)compose_locate(d, stack, &r, e); /* or e stays */
 }
 
 /* Sends what the compose files say. *ret_name and the answer are in the cli's

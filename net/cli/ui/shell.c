@@ -8,7 +8,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "core/base/str.h"
 #include "core/protocol/exec.h"
 #include "net/cli/container/container.h"
 #include "net/cli/ui/ui.h"
@@ -169,8 +168,7 @@ tell_end(const struct shell *sh, const char *path)
 }
 
 void
-ui_shell(struct ui_visit *v, const char *container, const char *key,
-	 const struct buf *typed)
+ui_shell(struct ui_visit *v, const char *container, const char *key)
 {
 	owned(buf_fini) struct buf out = { 0 };
 	struct shell sh = { .v = v };
@@ -178,7 +176,7 @@ ui_shell(struct ui_visit *v, const char *container, const char *key,
 	struct err e;
 
 	frame_accept(&out, key);
-	buf_put(&sh.in, typed->p, typed->len);
+	http_io_rest(&v->io, &sh.in);
 	if (!ui_send(v, &out))
 		return;
 	if (container_exec_new(v->cli, container, &config, &path, &e) < 0 ||

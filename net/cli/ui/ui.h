@@ -5,22 +5,22 @@
 #define NET_CLI_UI_UI_H
 
 #include "net/cli/command.h"
+#include "net/http/blocking.h"
 
 struct ui_visit {
 	struct cli *cli; /* its arena is empty between requests */
-	int fd;		 /* of the browser; blocks */
+	int fd;		 /* of the browser */
 	const char *token;
+	struct http_io io; /* of fd */
 };
 
 /* Answers the requests of a connection until it ends. */
 void ui_visit(struct ui_visit *v);
 
 /* Returns false if the browser is gone. */
-bool ui_send(const struct ui_visit *v, const struct buf *b);
+bool ui_send(struct ui_visit *v, const struct buf *b);
 
-/* Connects the browser, which asked for a WebSocket, with a shell. typed is
- * what it has sent since. */
-void ui_shell(struct ui_visit *v, const char *container, const char *key,
-	      const struct buf *typed);
+/* Connects the browser, which asked for a WebSocket, with a shell. */
+void ui_shell(struct ui_visit *v, const char *container, const char *key);
 
 #endif

@@ -179,6 +179,6 @@ T(a_container_is_found_by_name_and_id)
 	EQ(ask(&h, OP_CONTAINER_INSPECT, "t1", NULL, body, sizeof(body)), 404);
 	EQ(ask(&h, OP_CONTAINER_INSPECT, "nobody", NULL, body, sizeof(body)),
 	   404);
-	EQ_STR(body, "{\"message\":\"No such container: nobody\"}");
+	EQ_STR(body, "{\"message\":\"No such container: nobody\"}\n");
 	fini(&h);
 }

@@ -2,6 +2,7 @@
 #include "test/unit/core/api/world.h"
 
 #include "core/protocol/stack.h"
+#include "core/base/str.h"
 
 #define LABELS "\"Labels\":{\"com.docker.stack.namespace\":\"shop\"}"
 #define NETWORK(name, more)                                                    \
@@ -162,17 +163,18 @@ T(all_problems_are_reported_and_nothing_is_made)
 								ON("nosuch"),
 							""))),
 	   400);
-	EQ_STR(answer(&w),
-	       arena_printf(
-		       &w.arena,
-		       "{\"message\":\"network shop_net: invalid subnet "
-		       "10.0.0.1/24: it should be 10.0.0.0/24\\n"
-		       "service shop_taken: a service of this name exists "
-		       "already, and does not belong to the stack\\n"
-		       "service shop_web: port '80' is already in use by "
-		       "service 'shop_taken' (%s) as an ingress port\\n"
-		       "service shop_db: network shop_nosuch not found\"}\n",
-		       taken));
+	OK(str_starts(
+		answer(&w),
+		arena_printf(
+			&w.arena,
+			"{\"message\":\"network shop_net: invalid subnet "
+			"10.0.0.1/24: it should be 10.0.0.0/24\\n"
+			"service shop_taken: a service of this name exists "
+			"already, and does not belong to the stack\\n"
+			"service shop_web: port '80' is already in use by "
+			"service 'shop_taken' (%s) as an ingress port\\n"
+			"service shop_db: network shop_nosuch not found\",",
+			taken)));
 	EQ(w.index, index);
 	world_close(&w);
 }
@@ -531,6 +533,8 @@ T(a_secret_changes_for_other_services_too_and_stays_while_they_use_it)
 	EQ(deploy(&w, "prune=true", WITH_SECRET("", "")), 400);
 	EQ_STR(answer(&w),
 	       "{\"message\":\"secret shop_pw: it cannot be removed: it is in "
-	       "use by service other\"}\n");
+	       "use by service other\",\"Problems\":[{\"Type\":\"secret\","
+	       "\"Name\":\"shop_pw\",\"Reason\":\"it cannot be removed: it "
+	       "is in use by service other\"}]}\n");
 	world_close(&w);
 }

@@ -74,7 +74,10 @@ static const struct fake_answer answers[] = {
 	  0 },
 	{ SERVICES_OF("full"), 200, "[]", 0 },
 	{ "POST /stacks/full/deploy", 409,
-	  "{\"message\":\"service full_admin: port 80 is taken\"}", 0 },
+	  "{\"message\":\"service full_admin: port 80 is taken\","
+	  "\"Problems\":[{\"Type\":\"service\",\"Name\":\"full_admin\","
+	  "\"Reason\":\"port 80 is taken\"}]}",
+	  0 },
 	{ "POST /stacks/new/deploy", 500, "{\"message\":\"no leader\"}", 0 },
 	{ NULL, 0, NULL, 0 },
 };

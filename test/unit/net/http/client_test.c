@@ -107,8 +107,9 @@ T(connection_errors_name_the_socket)
 	EQ(http_client_new("unix:///nowhere/s.sock", NULL, &c, &e), 0);
 	EQ(http_ask(c, "GET", "/info", NULL, 0, &body, &e), -ENOENT);
 	EQ_STR(e.msg, "Cannot connect to the swarm daemon at "
-		      "unix:///nowhere/s.sock. Is it running? \"swarm init\" "
-		      "starts it on a new node, \"swarm daemon\" again.");
+		      "unix:///nowhere/s.sock. Is it running? Start it with "
+		      "\"systemctl start swarm\" or \"swarm daemon\"; on a new "
+		      "host, run \"swarm init\".");
 	http_client_free(c);
 	buf_fini(&body);
 }
