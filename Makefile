@@ -49,8 +49,8 @@ $(call folder,core/node,core/agent core/api core/dispatcher core/gossip \
 $(call folder,exec/os,core/base)
 $(call folder,exec/archive,exec/os)
 $(call folder,exec/host,core/model exec/os)
-$(call folder,exec/image,core/protocol exec/archive)
 $(call folder,exec/oci,core/overlay exec/host)
+$(call folder,exec/image,core/agent exec/archive)
 $(call folder,exec/mount,exec/image exec/oci)
 $(call folder,exec/log,core/node exec/oci)
 $(call folder,exec/runner,exec/log exec/mount)
@@ -202,7 +202,8 @@ SIM_WRAP = raft_new raft_propose raft_msg_next raft_send_held raft_on_vote \
 	raft_propose_change raft_read raft_read_next raft_on_appended \
 	batch_row_put effect_order \
 	dispatcher_drain_forget dispatcher_liveness numbers_next view_put \
-	plug_is_done plug_drains agent_has_ended
+	plug_is_done plug_drains agent_has_ended agent_supplied \
+	agent_contents node_images_used
 SIM_OBJS = $(patsubst %.c,$(B)/%.o,$(wildcard test/sim/*.c))
 $(B)/test/sim/sim: $(SIM_OBJS) $(call libs,$(USES_core/node))
 	$(call say,ld $@)

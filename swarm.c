@@ -163,8 +163,6 @@ reply(struct daemon *d, const struct effect *f)
 {
 	if ((f->request_id & REQUEST_SHARE) != 0)
 		share_answer(d, f);
-	else if ((f->request_id & REQUEST_CONTENT) != 0)
-		contents_answer(d, f);
 	else if (f->request_id != REQUEST_FIRST)
 		http_reply(d->http, f->request_id, f->status,
 			   "application/json", f->body, f->body_len);
@@ -195,7 +193,7 @@ carry_out(struct daemon *d, const struct effect *f)
 		streams_logs(d, f);
 		break;
 	case EFFECT_RUNNER:
-		contents_order(d, f->order);
+		runner_order(d->runner, f->order);
 		break;
 	case EFFECT_PORTS:
 		network_ports(d, f);
@@ -230,8 +228,8 @@ carry_out(struct daemon *d, const struct effect *f)
 	case EFFECT_DOCTOR_CHECK:
 		doctor_check(d, f->doctor_check);
 		break;
-	case EFFECT_IMAGE_GC:
-		room_make(d, f);
+	case EFFECT_SUPPLY:
+		supply_carry_out(d, f->supply);
 		break;
 	case EFFECT_JOURNAL:
 		log_event(f->warns ? LOG_WARN : LOG_INFO, f->body);
@@ -292,8 +290,6 @@ take_inbox(struct daemon *d)
 	while ((ev = inbox_take(&d->inbox)) != NULL) {
 		ev->more = d->inbox.count > 0;
 		step(d, ev);
-		if (ev->type == EVENT_RUNNER)
-			contents_reported(d, ev->report);
 		if (ev->type == EVENT_RUNNER &&
 		    ev->report->event == RUNNER_EXITED)
 			streams_task_ended(d, ev->report->task_id);
@@ -610,8 +606,7 @@ static void
 daemon_close(struct daemon *d)
 {
 	streams_fini(d);
-	contents_fini(d);
-	image_wait_fini(d);
+	supply_close(d);
 	ask_fini(d);
 	execs_fini(d);
 	containers_fini(d);
@@ -677,7 +672,6 @@ daemon_main(int argc, char **argv)
 	arena_init(&d->arena);
 	inbox_init(&d->inbox);
 	streams_init(d);
-	contents_init(d);
 	list_init(&d->locked);
 	pthread_mutex_init(&d->locked_mutex, NULL);
 	list_init(&d->told);

@@ -310,14 +310,6 @@ agent_report_all(struct agent *a, struct now now)
 	}
 }
 
-/* Nothing to do: a task whose image is missing is rejected at once, and the
- * managers retry it. */
-void
-agent_images_changed(struct agent *a, struct now now)
-{
-	out_begin(a, now);
-}
-
 /* ---- networks ----------------------------------------------------------- */
 
 void

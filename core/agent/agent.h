@@ -66,7 +66,12 @@ bool agent_restart_unreported(struct agent *a, const char *task_id,
 			      struct now now);
 /* Reports the status of every task again, for a new leader. */
 void agent_report_all(struct agent *a, struct now now);
-void agent_images_changed(struct agent *a, struct now now);
+/* Returns the task if it waits since RUNNER_LACKS, or NULL. */
+const struct task *agent_lacking(const struct agent *a, const char *task_id);
+/* Prepares such a task again. pull_error is NULL if no pull was tried, and ""
+ * if it succeeded. A task that lacks its image after a pull is rejected. */
+void agent_supplied(struct agent *a, const char *task_id,
+		    const char *pull_error, struct now now);
 /*
  * Call when the view's facts were passed to the kernel's thread for the first
  * time, and after each change: tasks that wait for a network may continue, and
@@ -180,7 +185,8 @@ bool agent_has_ended(const struct agent *a, const char *task_id);
 void agent_images(const struct agent *a, struct arena *arena,
 		  struct strings *ret);
 
-/* Lists the contents (see secret_files.h) of all tasks that have not ended. */
+/* Lists the contents (core/model/secret_data.h) of all tasks that have not
+ * ended. */
 void agent_contents(const struct agent *a, struct arena *arena,
 		    struct strings *ret);
 

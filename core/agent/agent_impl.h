@@ -101,6 +101,9 @@ struct local_task {
 	/* The runner's answers to FREEZE: their number, and the last error. */
 	uint64_t freezes;
 	const char *freeze_err;
+	bool lacks; /* PREPARING: see agent_lacking() */
+	/* See agent_supplied(); until the runner has answered again. */
+	char *pull_error;
 	/* PREPARING to READY: it gets no way out of the cluster */
 	bool internal;
 	/* REMOVING: repeat the order then; UINT64_MAX: never */

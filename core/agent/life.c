@@ -3,11 +3,13 @@
  * want with what the runner reports, and gives the next order.
  */
 #include <stdio.h>
+#include <errno.h>
 
 #include "core/agent/agent_impl.h"
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/model/naming.h"
+#include "core/base/mem.h"
 
 #define EXIT_LOST 255 /* as in Docker, after the host was restarted */
 
@@ -19,6 +21,11 @@ enter(struct agent *a, struct local_task *lt, enum local_phase phase)
 	lt->r.phase = phase;
 	lt->row_dirty = true;
 	lt->drain_ms = UINT64_MAX;
+	lt->lacks = false;
+	if (phase > PHASE_PREPARING) {
+		mem_free(lt->pull_error);
+		lt->pull_error = NULL;
+	}
 	if (!local_task_is_live(lt))
 		plug_out(a, lt);
 	if (had_ports && !local_task_is_live(lt))
@@ -466,6 +473,47 @@ failed(struct agent *a, struct local_task *lt, const char *why)
 }
 
 static void
+lacks(struct agent *a, struct local_task *lt, const struct runner_report *r)
+{
+	const char *host = a->description->hostname;
+	struct err e;
+
+	if (lt->r.phase != PHASE_PREPARING)
+		return;
+	lt->lacks = r->contents.count > 0 || lt->pull_error == NULL;
+	if (lt->lacks)
+		return;
+	(void)err_set(&e, -ENOENT, "No such image: %s%s%s%s%s",
+		      str_or(lt->task->spec.container->image, ""),
+		      str_empty(host) ? "" : " on ", str_or(host, ""),
+		      *lt->pull_error != '\0' ? ": " : "", lt->pull_error);
+	fail_and_stop(a, lt, e.msg);
+}
+
+const struct task *
+agent_lacking(const struct agent *a, const char *task_id)
+{
+	const struct local_task *lt = local_task_find(a, task_id);
+
+	return lt != NULL && lt->lacks ? lt->task : NULL;
+}
+
+void
+agent_supplied(struct agent *a, const char *task_id, const char *pull_error,
+	       struct now now)
+{
+	struct local_task *lt = local_task_find(a, task_id);
+
+	out_begin(a, now);
+	if (lt == NULL || !lt->lacks)
+		return;
+	mem_free(lt->pull_error);
+	lt->pull_error = mem_strdup(pull_error);
+	enter(a, lt, PHASE_NEW);
+	life_step(a, lt);
+}
+
+static void
 stop_unhealthy(struct agent *a, struct local_task *lt)
 {
 	char complaint[HEALTH_COMPLAINT_MAX];
@@ -559,6 +607,9 @@ life_report(struct agent *a, struct local_task *lt,
 	case RUNNER_WAITS:
 		if (lt->r.phase == PHASE_PREPARING)
 			status_set(a, lt, TASK_PREPARING, "waiting", r->err);
+		break;
+	case RUNNER_LACKS:
+		lacks(a, lt, r);
 		break;
 	case RUNNER_PROBED:
 		probed(a, lt, r);

@@ -91,6 +91,7 @@ local_task_add(struct agent *a, const char *task_id)
 void
 local_task_free(struct local_task *lt)
 {
+	mem_free(lt->pull_error);
 	object_unref(lt->task);
 	health_log_clear(&lt->health_log);
 	arena_fini(&lt->arena);

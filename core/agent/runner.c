@@ -2,6 +2,7 @@
 #include "core/agent/runner.h"
 
 #include "core/codec/fields.h"
+#include "core/codec/strings.h"
 
 /* clang-format off */
 NAMES(runner_verb, "prepare", "start", "probe", "stop", "remove", "freeze",
@@ -24,7 +25,6 @@ TYPE(runner_order, "RunnerOrder",
 	STRING(node_id, "NodeID", 13, 0),
 	STRING(node_hostname, "NodeHostname", 14, 0),
 	KVS(labels, "Labels", 15, 0),
-	STRING(registry_auth, "RegistryAuth", 21, 0),
 	STRUCT(names, "Names", 22, 0, expand_names),
 	STRINGS(argv, "Argv", 16, 0),
 	I64(timeout_ns, "Timeout", 17, 0),
@@ -51,3 +51,27 @@ TYPE(runner_image, "RunnerImage",
 	PTR(healthcheck, "Healthcheck", 11, OMIT, healthcheck));
 #undef THIS
 /* clang-format on */
+
+void
+runner_report_copy(const struct runner_report *r, struct arena *a,
+		   struct runner_report *ret)
+{
+	*ret = *r;
+	ret->task_id = arena_strdup(a, r->task_id);
+	ret->err = arena_strdup(a, r->err);
+	ret->contents = (struct strings){ 0 };
+	for (uint32_t i = 0; i < r->contents.count; i++)
+		strings_add(&ret->contents, a, r->contents.v[i]);
+	if (r->image_healthcheck != NULL) {
+		struct healthcheck *h = arena_alloc(a, sizeof(*h));
+
+		model_copy(&healthcheck_type, r->image_healthcheck, a, h);
+		ret->image_healthcheck = h;
+	}
+	if (r->image != NULL) {
+		struct runner_image *i = arena_alloc(a, sizeof(*i));
+
+		model_copy(&runner_image_type, r->image, a, i);
+		ret->image = i;
+	}
+}

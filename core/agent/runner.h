@@ -3,7 +3,7 @@
  * runner's reports. The runner (exec/) carries out the orders of a task in
  * their sequence, and decides nothing.
  *
- *   PREPARE -> PREPARED | FAILED
+ *   PREPARE -> PREPARED | FAILED | LACKS
  *   START   -> STARTED | FAILED           then, at any time, EXITED
  *   PROBE   -> PROBED                     (health check, while it runs)
  *   FREEZE  -> FROZEN                     (halts its processes while it runs,
@@ -21,6 +21,9 @@
  * PORT_LOST may arrive at any time, from the owner of the host ports: a port
  * that the task wants (task_id NULL: the routing mesh) is not available. The
  * container is not touched.
+ *
+ * After LACKS, the runner has forgotten the task: the host does not have its
+ * secrets, configs or image. The node gets them (core/node/supply/supply.h).
  *
  * WAITS arrives between PREPARE and PREPARED if the host lacks a resource for
  * now.
@@ -73,9 +76,7 @@ struct runner_order {
 	const char *nameserver; /* "127.0.0.11"; NULL: the host's */
 	const char *network;	/* "host", "none"; NULL: by address */
 	const char *node_id, *node_hostname;
-	struct kvs labels; /* of the container, Docker's own included */
-	/* X-Registry-Auth to pull the image with, or NULL. The node adds it. */
-	const char *registry_auth;
+	struct kvs labels;	   /* of the container, Docker's own included */
 	struct expand_names names; /* for templates of secrets and configs */
 	/* PROBE */
 	struct strings argv;
@@ -120,6 +121,7 @@ enum runner_event {
 	RUNNER_PORT_LOST,
 	RUNNER_WAITS,
 	RUNNER_FROZEN,
+	RUNNER_LACKS,
 };
 
 enum runner_phase {
@@ -156,9 +158,13 @@ struct runner_report {
 	/* PROBED */
 	uint64_t probe_id;
 	bool timed_out; /* if false, exit_code is the probe's */
+	/* LACKS: the IDs of contents. If there are none, it lacks the image. */
+	struct strings contents;
 	/* FOUND */
 	enum runner_phase phase;
 };
+void runner_report_copy(const struct runner_report *r, struct arena *a,
+			struct runner_report *ret);
 
 /* A host port and its destination: a task's own (mode=host) or the routing
  * mesh. */

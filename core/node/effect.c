@@ -151,7 +151,7 @@ free_orders(struct list *orders)
 
 		list_remove(it);
 		object_unref(h->order.task);
-		arena_wipe(&h->arena); /* may have credentials */
+		arena_fini(&h->arena);
 		mem_free(h);
 	}
 }

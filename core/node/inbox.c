@@ -68,24 +68,20 @@ void
 inbox_add_report(struct inbox *in, const struct runner_report *r)
 {
 	struct waiting *w = add(in, EVENT_RUNNER);
-	struct runner_report *copy = arena_dup(&w->arena, r, sizeof(*r));
+	struct runner_report *copy = arena_alloc(&w->arena, sizeof(*copy));
 
-	copy->task_id = arena_strdup(&w->arena, r->task_id);
-	copy->err = arena_strdup(&w->arena, r->err);
-	if (r->image_healthcheck != NULL) {
-		struct healthcheck *h = arena_alloc(&w->arena, sizeof(*h));
-
-		model_copy(&healthcheck_type, r->image_healthcheck, &w->arena,
-			   h);
-		copy->image_healthcheck = h;
-	}
-	if (r->image != NULL) {
-		struct runner_image *i = arena_alloc(&w->arena, sizeof(*i));
-
-		model_copy(&runner_image_type, r->image, &w->arena, i);
-		copy->image = i;
-	}
+	runner_report_copy(r, &w->arena, copy);
 	w->ev.report = copy;
+}
+
+void
+inbox_add_supply(struct inbox *in, const struct supply_report *r)
+{
+	struct waiting *w = add(in, EVENT_SUPPLY);
+	struct supply_report *copy = arena_dup(&w->arena, r, sizeof(*r));
+
+	copy->text = arena_strdup(&w->arena, r->text);
+	w->ev.supply = copy;
 }
 
 void

@@ -26,6 +26,7 @@ void inbox_add(struct inbox *in, enum event_type type);
 void inbox_add_id(struct inbox *in, enum event_type type, uint64_t request_id);
 void inbox_add_request(struct inbox *in, const struct request *r);
 void inbox_add_report(struct inbox *in, const struct runner_report *r);
+void inbox_add_supply(struct inbox *in, const struct supply_report *r);
 void inbox_add_link(struct inbox *in, const struct link_report *r);
 void inbox_add_trust(struct inbox *in, const struct trust_report *r);
 void inbox_add_gossip(struct inbox *in, const struct gossip_packet *p);

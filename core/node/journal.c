@@ -13,7 +13,7 @@
 /* Time without a leader before it is logged. Elections are shorter. */
 #define LOST_MS 4000
 
-static void
+void
 journal_say(struct node *n, bool warns, const char *fmt, ...)
 {
 	struct effect *e = effect_add(n, EFFECT_JOURNAL);

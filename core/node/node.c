@@ -5,8 +5,6 @@
  */
 #include "core/node/node.h"
 
-#include <string.h>
-
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
@@ -143,8 +141,6 @@ on_images(struct node *n, const struct event *ev)
 {
 	take_images(n, ev->images, ev->given, ev->image_count);
 	session_images(n);
-	if (n->agent != NULL)
-		agent_images_changed(n->agent, n->now);
 	if (n->controllers != NULL)
 		controllers_retry(n->controllers);
 	n->changes.dirty = true;
@@ -236,6 +232,9 @@ take_event(struct node *n, const struct event *ev)
 		return;
 	case EVENT_RUNNER:
 		work_report(n, ev->report);
+		return;
+	case EVENT_SUPPLY:
+		supply_report(n, ev->supply);
 		return;
 	case EVENT_DESCRIPTION:
 		on_description(n, ev->description);
@@ -380,14 +379,6 @@ node_images_used(const struct node *n, struct arena *a, struct strings *ret)
 		    !task_state_ended(t->status.state))
 			strings_add(ret, a, t->spec.container->image);
 	}
-}
-
-void
-node_contents_used(const struct node *n, struct arena *a, struct strings *ret)
-{
-	*ret = (struct strings){ 0 };
-	if (n->agent != NULL)
-		agent_contents(n->agent, a, ret);
 }
 
 void

@@ -18,6 +18,7 @@
 #include "core/node/member/identity_trust.h"
 #include "core/node/link/peers_link.h"
 #include "core/overlay/view.h"
+#include "core/node/supply/order.h"
 
 struct doctor_check_body;
 struct findings_body;
@@ -48,10 +49,6 @@ struct host_addrs {
 
 /* Set in the IDs of OP_IMAGE_SOURCES, which the driver asks itself. */
 #define REQUEST_SHARE (UINT64_C(1) << 60)
-/* The same for OP_CONTENT. The parameter "offset" is the first byte wanted of
- * the packed struct content. Status 206: the next piece follows at the end of
- * this one; 503: the body is the reason, as text. */
-#define REQUEST_CONTENT (UINT64_C(1) << 59)
 
 enum event_type {
 	EVENT_TICK = 1,	    /* time has passed */
@@ -59,6 +56,7 @@ enum event_type {
 	EVENT_REQUEST,	    /* an API request; ends with REPLY or STREAM_END */
 	EVENT_REQUEST_GONE, /* the client of a request disconnected */
 	EVENT_RUNNER,	    /* report from the container runner */
+	EVENT_SUPPLY,	    /* report on an EFFECT_SUPPLY */
 	EVENT_DESCRIPTION,  /* the description of this host changed */
 	EVENT_IMAGES,	    /* the set of local images changed */
 	EVENT_VOLUMES,	    /* the set of local volumes may have changed */
@@ -109,13 +107,14 @@ struct event {
 	const struct request *request; /* REQUEST */
 	uint64_t request_id; /* REQUEST_GONE, STREAM_FULL, STREAM_DRAINED */
 	const struct runner_report *report;	    /* RUNNER */
+	const struct supply_report *supply;	    /* SUPPLY */
 	const struct node_description *description; /* DESCRIPTION */
 	const struct bytes *images; /* IMAGES; as in node_config */
 	const struct bytes *given;  /* IMAGES; as in node_config */
 	uint64_t image_count;	    /* IMAGES; as in node_config */
 	/* VOLUMES: all names, each ends with NUL. */
 	const struct bytes *volumes;
-	/* HAPPENED: the type, the action, the ID, and the attributes that
+	/* API_EVENT: the type, the action, the ID, and the attributes that
 	 * belong to the action */
 	const struct api_event *happened;
 	const struct node_usage *usage;		/* USAGE */
@@ -161,9 +160,7 @@ enum effect_type {
 	 * time; answered by EVENT_DOCTOR_CHECKED. */
 	EFFECT_DOCTOR_CHECK,
 	EFFECT_JOURNAL, /* write body to the daemon's log */
-	/* Remove images, but none of needed_images, until the disk is filled to
-	 * disk_goal per cent. */
-	EFFECT_IMAGE_GC,
+	EFFECT_SUPPLY,	/* order for secrets, configs and images */
 };
 
 struct network_wanted {
@@ -224,8 +221,8 @@ struct effect {
 	uint64_t request_id;
 	int status;		 /* REPLY: HTTP status */
 	enum stream_kind stream; /* STREAM */
-	const char *body;	 /* REPLY, STREAM, SAY */
-	bool warns;		 /* SAY: log it as a warning */
+	const char *body;	 /* REPLY, STREAM, JOURNAL */
+	bool warns;		 /* JOURNAL: log it as a warning */
 	size_t body_len;
 	const struct log_source *logs; /* LOGS */
 	size_t log_count;
@@ -242,8 +239,7 @@ struct effect {
 	const struct network_wanted *network;	      /* NETWORK */
 	struct names *names;			      /* NAMES */
 	const struct doctor_check_body *doctor_check; /* DOCTOR_CHECK */
-	unsigned disk_goal;			      /* IMAGE_ROOM */
-	struct bytes needed_images; /* IMAGE_ROOM; as node_config's images */
+	const struct supply_order *supply;	      /* SUPPLY */
 };
 
 /* Configuration and stored state at start; see store/store.h. */
@@ -319,10 +315,6 @@ const char *node_registry_auth(const struct node *n, const char *image);
 /* The images that tasks on this host use, by name and by ID; allocated in a. */
 void node_images_used(const struct node *n, struct arena *a,
 		      struct strings *ret);
-/* The IDs of the contents (secrets and configs) that tasks on this host need;
- * allocated in a. */
-void node_contents_used(const struct node *n, struct arena *a,
-			struct strings *ret);
 /* The volumes of the containers on this host, each with its containers;
  * allocated in a. */
 void node_volumes_used(const struct node *n, struct arena *a, struct kvs *ret);

@@ -19,6 +19,7 @@
 #include "core/node/request/forward.h"
 #include "core/node/link/session.h"
 #include "core/overlay/view.h"
+#include "core/node/supply/supply.h"
 
 #define WATCHERS_MAX 512   /* event streams and followed logs */
 #define PROPOSALS_MAX 4096 /* changes of API requests not committed yet */
@@ -170,6 +171,7 @@ struct node {
 	struct node_peers peers;
 	struct node_rpc rpc;
 	struct node_work work;
+	struct node_supply supply;
 	struct node_network network;
 	struct node_network_cache recall;
 };
@@ -389,11 +391,6 @@ void share_take(struct node *n, const struct request *r);
 void share_on_ask(struct node *n, const struct sender *from,
 		  const struct message *m);
 
-/* request/secret_data.c */
-void content_take(struct node *n, const struct request *r);
-void content_on_ask(struct node *n, const struct sender *from,
-		    const struct message *m);
-
 /* request/container.c: the handlers, and what they wait for. */
 void container_change(struct node *n, const struct request *r);
 void container_kill(struct node *n, const struct request *r);
@@ -550,6 +547,8 @@ bool force_new_cluster_give_in(struct node *n, const struct peer_link *teller,
 bool force_new_cluster_on_hello(struct node *n, const struct peer_link *l);
 
 /* journal.c: the daemon's log */
+void journal_say(struct node *n, bool warns, const char *fmt, ...)
+	printf_like(3, 4);
 void journal_changes(struct node *n, const struct changes *changes);
 void journal_step(struct node *n);
 uint64_t journal_deadline(const struct node *n);

@@ -6,7 +6,6 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/sorted.h"
-#include "core/base/str.h"
 #include "core/node/node_impl.h"
 
 void
@@ -84,6 +83,7 @@ work_report(struct node *n, const struct runner_report *r)
 		stray(n, r);
 	else
 		keep_stray(n, r);
+	supply_runner(n, r);
 	if (r->event != RUNNER_SCANNED)
 		return;
 	n->work.scanned = true;
@@ -258,16 +258,6 @@ take_row(struct node *n, const struct agent_out *out)
 	n->work.row_seq = b->seq;
 }
 
-static void
-order(struct node *n, const struct runner_order *o)
-{
-	struct runner_order with = *o;
-
-	if (o->verb == RUNNER_PREPARE)
-		with.registry_auth = work_auth_of(n, o->task_id);
-	effect_order(n, &with);
-}
-
 void
 work_drain(struct node *n)
 {
@@ -276,7 +266,7 @@ work_drain(struct node *n)
 	while (n->agent != NULL && agent_next(n->agent, &out)) {
 		switch (out.type) {
 		case AGENT_ORDER:
-			order(n, out.order);
+			effect_order(n, out.order);
 			break;
 		case AGENT_ROW:
 			take_row(n, &out);

@@ -108,17 +108,12 @@ enum image_origin images_origin(struct images *im, const char *ref);
 /* Remembers that a task was started from the image. */
 void images_touch(struct images *im, const char *id);
 
-/* Which images may go when the disk is full. */
-struct image_gc {
-	int64_t bytes;	     /* to gain */
-	struct bytes needed; /* image_key()s of those that must stay, sorted */
-	const struct strings *in_use; /* as for images_api_remove() */
-	int64_t used_before_s; /* wall time: whatever was used later stays */
-};
-/* Removes images, those first that were not used for the longest time. Returns
- * the number of bytes gained, and how many images were removed. */
-int images_collect(struct images *im, const struct image_gc *room,
-		   int64_t *ret_bytes, size_t *ret_count, struct err *e);
+/* Removes spare images until that has freed so many bytes. Returns the number
+ * of bytes freed, and of images removed. */
+struct spare_rule;
+int images_collect(struct images *im, const struct spare_rule *rule,
+		   int64_t bytes, int64_t *ret_bytes, size_t *ret_count,
+		   struct err *e);
 
 /*
  * Writes the members LayersSize and Images of GET /system/df. used has the

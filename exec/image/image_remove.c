@@ -21,6 +21,7 @@
 #include "exec/image/name.h"
 #include "exec/archive/tar_split_files.h"
 #include "exec/os/fs.h"
+#include "core/agent/spare_images.h"
 
 #define TRASH_MAX 100
 
@@ -388,43 +389,28 @@ last_used_s(struct images *im, const char *id)
 	return fstatat(im->dir, path, &st, 0) == 0 ? st.st_mtim.tv_sec : 0;
 }
 
-/* Returns the image that was not used for the longest time, or NULL. */
-static const struct image_record *
-oldest_spare(struct removal *x, const struct image_gc *room)
-{
-	const struct image_record *found = NULL;
-	int64_t found_s = room->used_before_s;
-
-	for (uint32_t i = 0; i < x->index.images.count; i++) {
-		const struct image_record *r = &x->index.images.v[i];
-		int64_t used_s = last_used_s(x->im, r->id);
-
-		if (used_s >= found_s || strings_has(room->in_use, r->id) ||
-		    image_is_needed(r, &room->needed))
-			continue;
-		found = r;
-		found_s = used_s;
-	}
-	return found;
-}
-
 int
-images_collect(struct images *im, const struct image_gc *room,
+images_collect(struct images *im, const struct spare_rule *rule, int64_t bytes,
 	       int64_t *ret_bytes, size_t *ret_count, struct err *e)
 {
 	owned(buf_fini) struct buf list = { 0 };
-	const struct image_record *spare;
 	struct removal x;
 	int r = begin(&x, im, &list, e);
+	size_t count = r == 0 ? x.index.images.count : 0;
+	struct local_image *v = arena_array(&x.a, count, sizeof(*v));
 
-	*ret_count = 0;
-	json_open(&x.w, '[');
-	while (r == 0 && x.reclaimed < room->bytes &&
-	       (spare = oldest_spare(&x, room)) != NULL) {
-		drop_image(&x, spare->id);
-		++*ret_count;
+	for (size_t i = 0; i < count; i++) {
+		v[i].id = x.index.images.v[i].id;
+		v[i].keys =
+			image_keys(&x.index.images.v[i], &x.a, &v[i].key_count);
+		v[i].used_s = last_used_s(im, v[i].id);
 	}
-	if (r == 0 && *ret_count > 0)
+	count = spare_images_choose(rule, v, count);
+	json_open(&x.w, '[');
+	for (*ret_count = 0; *ret_count < count && x.reclaimed < bytes;
+	     ++*ret_count)
+		drop_image(&x, v[*ret_count].id);
+	if (*ret_count > 0)
 		r = commit(&x, e);
 	*ret_bytes = x.reclaimed;
 	end(&x);

@@ -47,8 +47,9 @@ int images_config(struct images *im, const struct image_record *r,
 size_t images_total(const struct images *im);
 const struct image_record *images_at(const struct images *im, size_t i);
 
-/* keys.c: whether an image has one of these image_key()s, which are sorted. */
-bool image_is_needed(const struct image_record *r, const struct bytes *needed);
+/* keys.c: returns the image_key()s of an image's names, in a. */
+const uint64_t *image_keys(const struct image_record *r, struct arena *a,
+			   size_t *ret_count);
 
 /* builtin.c */
 void builtin_init(struct images *im);

@@ -49,19 +49,17 @@ by_value(const void *x, const void *y)
 	return a < b ? -1 : a > b;
 }
 
-bool
-image_is_needed(const struct image_record *r, const struct bytes *needed)
+const uint64_t *
+image_keys(const struct image_record *r, struct arena *a, size_t *ret_count)
 {
-	size_t count = needed->len / sizeof(uint64_t);
 	struct keys k = { 0 };
-	bool found = false;
+	const uint64_t *v;
 
 	add_image(&k, r);
-	for (size_t i = 0; i < k.count && !found && count > 0; i++)
-		found = bsearch(&k.v[i], needed->p, count, sizeof(uint64_t),
-				by_value) != NULL;
+	v = arena_dup(a, k.v, k.count * sizeof(*v));
+	*ret_count = k.count;
 	mem_free(k.v);
-	return found;
+	return v;
 }
 
 static void

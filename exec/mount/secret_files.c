@@ -15,7 +15,6 @@
 
 #include "core/base/id.h"
 #include "core/base/mem.h"
-#include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "exec/os/fs.h"
 
@@ -28,8 +27,8 @@ path_of(char ret[PATH_MAX], const char *run, const char *id, struct err *e)
 	return fs_path(ret, PATH_MAX, e, "%s/contents/%s", run, id);
 }
 
-int
-secret_files_open(const char *run, struct err *e)
+static int
+make_dir(const char *run, struct err *e)
 {
 	char path[PATH_MAX];
 	struct statfs fs;
@@ -52,31 +51,26 @@ secret_files_open(const char *run, struct err *e)
 }
 
 int
-secret_files_make_file(const char *run, struct err *e)
+secret_files_keep(const char *run, const char *id, struct bytes packed,
+		  struct err *e)
 {
-	char path[PATH_MAX];
-	int r = path_of(path, run, "", e);
+	char dir[PATH_MAX], path[PATH_MAX], self[64];
+	own_fd int fd = -1;
+	int r = make_dir(run, e);
 
+	if (r == 0)
+		r = path_of(dir, run, "", e);
+	if (r == 0)
+		r = path_of(path, run, id, e);
 	if (r < 0)
 		return r;
-	r = open(path, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
-	return r >= 0 ? r
-		      : err_set(e, -errno, "cannot make a file in %s: %s", path,
-				strerror(errno));
-}
-
-int
-secret_files_name_file(const char *run, const char *id, int fd, struct err *e)
-{
-	char path[PATH_MAX], self[64];
-	int r = path_of(path, run, id, e);
-
-	if (r < 0)
-		return r;
+	errno = ENOSPC; /* of a short write */
+	fd = open(dir, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
 	snprintf(self, sizeof(self), "/proc/self/fd/%d", fd);
-	if (linkat(AT_FDCWD, self, AT_FDCWD, path, AT_SYMLINK_FOLLOW) < 0 &&
-	    errno != EEXIST)
-		return err_set(e, -errno, "cannot make %s: %s", path,
+	if (fd < 0 || write(fd, packed.p, packed.len) != (ssize_t)packed.len ||
+	    (linkat(AT_FDCWD, self, AT_FDCWD, path, AT_SYMLINK_FOLLOW) < 0 &&
+	     errno != EEXIST))
+		return err_set(e, -errno, "cannot write to %s: %s", dir,
 			       strerror(errno));
 	return 0;
 }

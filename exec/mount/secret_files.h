@@ -10,13 +10,10 @@
 #include "exec/oci/mount_plan.h"
 #include "exec/oci/order.h"
 
-/* Makes RUN/contents. If RUN is on a disk, mounts a tmpfs there. */
-int secret_files_open(const char *run, struct err *e);
-/* Returns an empty file without a name in RUN/contents, to be filled with a
- * packed struct content; secret_files_name_file() then gives it its name. */
-int secret_files_make_file(const char *run, struct err *e);
-int secret_files_name_file(const char *run, const char *id, int fd,
-			   struct err *e);
+/* Stores a packed struct content, whole or not at all. If RUN is on a disk,
+ * first mounts a tmpfs on RUN/contents. */
+int secret_files_keep(const char *run, const char *id, struct bytes packed,
+		      struct err *e);
 bool secret_files_has(const char *run, const char *id);
 /* A file that is damaged is removed. */
 int secret_files_read(const char *run, const char *id, struct content **ret,

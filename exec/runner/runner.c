@@ -21,6 +21,9 @@
 #include "exec/runner/runner_impl.h"
 #include "exec/mount/volumes_remove.h"
 #include "exec/os/signals.h"
+#include "core/model/secret_data.h"
+#include "exec/mount/secret_files.h"
+#include "core/codec/strings.h"
 
 #define PREPARING_PER_CPU 4
 #define FIND_WAIT_S 10.0 /* for shims that are busy or still preparing */
@@ -215,14 +218,37 @@ write_order(struct runner_task *t, const struct runner_order *o,
 		return err_set(e, -EINVAL, "the task has no container");
 	r = images_find(c->images, str_or(o->task->spec.container->image, ""),
 			a, &image, e);
-	if (r == -ENOENT && !str_empty(o->node_hostname))
-		return err_set(e, r, "%s on %s", arena_strdup(a, e->msg),
-			       o->node_hostname);
 	if (r < 0)
 		return r;
 	images_touch(c->images, image.id);
 	image_to_order(&image, &out.image);
 	return order_write(arena_printf(a, "%s/order", t->dir), &out, e);
+}
+
+/* Returns false if the host has all that the container needs. */
+static bool
+report_lacks(struct runner *r, const struct runner_order *o)
+{
+	struct runner_report report = { .event = RUNNER_LACKS,
+					.task_id = o->task_id };
+	const struct container_spec *c = o->task->spec.container;
+	owned(arena_fini) struct arena a = { 0 };
+	struct strings used = { 0 };
+	struct image_config image;
+	struct err e;
+
+	if (c == NULL)
+		return false;
+	secret_data_list(c, &a, &used);
+	for (uint32_t i = 0; i < used.count; i++)
+		if (!secret_files_has(r->c.run, used.v[i]))
+			strings_add(&report.contents, &a, used.v[i]);
+	if (report.contents.count == 0 &&
+	    images_find(r->c.images, str_or(c->image, ""), &a, &image, &e) !=
+		    -ENOENT)
+		return false;
+	report_later(r, &report);
+	return true;
 }
 
 static void
@@ -241,6 +267,8 @@ prepare(struct runner *r, const struct runner_order *o)
 		report_failed(r, o->task_id, "the task was prepared before");
 		return;
 	}
+	if (report_lacks(r, o))
+		return;
 	t = runner_task_new(r, o->task_id);
 	arena_init(&a);
 	err = fs_mkdirs(t->dir, 0700, &e);

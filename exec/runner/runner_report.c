@@ -1,6 +1,5 @@
 /* runner_report.c - sends the runner's reports. */
 #include <stdio.h>
-#include <string.h>
 
 #include "core/base/mem.h"
 #include "exec/os/fs.h"
@@ -10,9 +9,15 @@
 struct kept_report {
 	struct list node;
 	struct runner_report report;
-	char id[ID_LEN + 1];
-	char err[ERR_MSG_MAX];
+	struct arena arena;
 };
+
+static void
+kept_free(struct kept_report *k)
+{
+	arena_fini(&k->arena);
+	mem_free(k);
+}
 
 /* Adds the image's configuration out of the task's order, if there is one. */
 static void
@@ -99,12 +104,7 @@ report_later(struct runner *r, const struct runner_report *report)
 {
 	struct kept_report *k = mem_new(sizeof(*k));
 
-	k->report = *report;
-	snprintf(k->id, sizeof(k->id), "%s",
-		 report->task_id ? report->task_id : "");
-	snprintf(k->err, sizeof(k->err), "%s", report->err ? report->err : "");
-	k->report.task_id = k->id;
-	k->report.err = report->err ? k->err : NULL;
+	runner_report_copy(report, &k->arena, &k->report);
 	list_append(&r->reports, &k->node);
 	ev_timer_start(r->c.loop, &r->later);
 }
@@ -139,7 +139,7 @@ reports_flush(struct runner *r)
 
 		list_remove(it);
 		r->c.report(r->c.ctx, &k->report);
-		mem_free(k);
+		kept_free(k);
 	}
 }
 
@@ -148,6 +148,6 @@ reports_drop(struct runner *r)
 {
 	list_each_safe (it, tmp, &r->reports) {
 		list_remove(it);
-		mem_free(container_of(it, struct kept_report, node));
+		kept_free(container_of(it, struct kept_report, node));
 	}
 }

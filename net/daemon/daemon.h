@@ -67,14 +67,6 @@ struct share {
 	struct arena arena, token_arena; /* wiped */
 };
 
-/* secret_fetch.c */
-struct contents {
-	struct list waiting; /* struct waiting_order */
-	struct list fetches;
-	uint64_t last; /* number of a question */
-	ev_timer tidy;
-};
-
 struct daemon {
 	struct daemon_options options;
 	struct registry_ways registries;
@@ -113,8 +105,7 @@ struct daemon {
 	struct inbox inbox;
 	struct list streams;
 	struct list sends; /* see api/image_send.c */
-	struct list pulls; /* for tasks; see task_pull.c */
-	struct contents contents;
+	struct list pulls; /* for tasks; see supply.c */
 	struct share share;
 	struct list questions;	      /* to registries; see registry_query.c */
 	struct list execs;	      /* see api/exec.c */
@@ -200,34 +191,13 @@ void share_answer(struct daemon *d, const struct effect *f);
 /* For an order to pull; NULL if this node is in no cluster. */
 struct share_identity *share_identity(struct daemon *d);
 const struct upload_helper *share_helper(struct daemon *d);
-/* waiting.c */
-struct waiting_order {
-	struct list link;
-	struct arena arena;
-	struct runner_order order;
-};
-struct waiting_order *waiting_new(const struct runner_order *o); /* copies o */
-void waiting_free(struct waiting_order *w);
-/* Frees the orders of a task. Returns false if there is none. */
-bool waiting_drop(struct list *orders, const char *task_id);
-void waiting_report(struct daemon *d, enum runner_event event,
-		    const char *task_id, const char *why);
-/* secret_fetch.c: passes an order on to image_wait_order(), once the secrets
- * and configs of its task are on this host. */
-void contents_order(struct daemon *d, const struct runner_order *o);
-void contents_answer(struct daemon *d, const struct effect *answer);
-/* A task may have ended: files that none needs are removed soon. */
-void contents_reported(struct daemon *d, const struct runner_report *r);
-void contents_init(struct daemon *d);
-void contents_fini(struct daemon *d);
-/* task_pull.c: gives an order to the container runner, once the image of
- * its task is on this host. */
-void image_wait_order(struct daemon *d, const struct runner_order *o);
-void image_wait_fini(struct daemon *d);
+/* supply.c */
+void supply_carry_out(struct daemon *d, const struct supply_order *o);
+void supply_close(struct daemon *d);
 /* image_gc.c */
 void room_open(struct daemon *d); /* measures the disk regularly from now on */
 void room_measure(struct daemon *d);
-void room_make(struct daemon *d, const struct effect *f);
+void room_make(struct daemon *d, const struct supply_order *o);
 /* host_usage.c */
 void load_open(struct daemon *d); /* measures the host regularly from now on */
 /* registry_query.c: answers a request with what a registry says. */

@@ -6,10 +6,9 @@
 
 #include "exec/os/log.h"
 #include "exec/os/clock.h"
+#include "core/agent/spare_images.h"
 
 #define MEASURE_S 60
-/* An image that was loaded or used this recently may be about to be used. */
-#define SPARED_S 3600
 
 static bool
 measure(struct daemon *d, struct statvfs *ret)
@@ -49,21 +48,12 @@ room_open(struct daemon *d)
 	ev_timer_start(d->loop, &d->room_timer);
 }
 
-/* Returns how many bytes to remove so that the disk is goal per cent full. */
-static int64_t
-bytes_over(const struct statvfs *v, unsigned goal)
-{
-	uint64_t used = v->f_blocks - v->f_bfree;
-	uint64_t wanted = (used + v->f_bavail) / 100 * goal;
-
-	return used > wanted ? (int64_t)((used - wanted) * v->f_frsize) : 0;
-}
-
 void
-room_make(struct daemon *d, const struct effect *f)
+room_make(struct daemon *d, const struct supply_order *o)
 {
-	struct strings used = { 0 };
-	struct image_gc room = { .needed = f->needed_images };
+	struct spare_rule rule = { .needed = o->data,
+				   .now_s = clock_wall_ns() / NS_PER_S };
+	uint64_t used;
 	struct statvfs v;
 	struct arena a;
 	struct err e;
@@ -73,12 +63,11 @@ room_make(struct daemon *d, const struct effect *f)
 	if (!measure(d, &v))
 		return;
 	arena_init(&a);
-	node_images_used(d->node, &a, &used);
-	used = images_ids(d->images, &used, &a);
-	room.in_use = &used;
-	room.bytes = bytes_over(&v, f->disk_goal);
-	room.used_before_s = clock_wall_ns() / NS_PER_S - SPARED_S;
-	if (images_collect(d->images, &room, &bytes, &count, &e) < 0)
+	rule.in_use = images_ids(d->images, &o->used, &a);
+	used = (v.f_blocks - v.f_bfree) * v.f_frsize;
+	bytes = (int64_t)spare_images_excess(
+		used, used + v.f_bavail * v.f_frsize, o->disk_goal);
+	if (images_collect(d->images, &rule, bytes, &bytes, &count, &e) < 0)
 		log_print(LOG_WARN, "cannot remove unused images: %s", e.msg);
 	else if (count > 0)
 		log_print(

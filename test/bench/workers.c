@@ -9,7 +9,6 @@
  * must have. Prints a line when each has joined; runs until it is killed.
  */
 #include <arpa/inet.h>
-#include <errno.h>
 #include <ev.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -249,7 +248,7 @@ carry_out(struct worker *w, const struct effect *f)
 	case EFFECT_UNLOCK:
 	case EFFECT_STOPPED:
 	case EFFECT_DOCTOR_CHECK:
-	case EFFECT_IMAGE_GC:
+	case EFFECT_SUPPLY:
 	case EFFECT_JOURNAL:
 		fatal("a worker without a task wants what it should not");
 	case EFFECT_NAMES:

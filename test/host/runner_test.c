@@ -31,15 +31,14 @@ prints_and_exits(void)
 }
 
 static void
-unknown_images_fail(void)
+unknown_images_are_asked_for(void)
 {
 	struct container c;
 
 	container_setup(&c, sleep_argv);
 	c.spec.image = "nowhere";
 	runner_order(d.runner, &c.order);
-	OK(strcmp(wait_for(RUNNER_FAILED, c.id)->err,
-		  "No such image: nowhere") == 0);
+	OK(wait_for(RUNNER_LACKS, c.id)->r.contents.count == 0);
 	remove_container(&c);
 }
 
@@ -608,7 +607,7 @@ static const struct {
 #f, f                                                          \
 	}
 	TEST(prints_and_exits),
-	TEST(unknown_images_fail),
+	TEST(unknown_images_are_asked_for),
 	TEST(bad_starts_fail_when_started),
 	TEST(stops_by_signal_then_by_force),
 	TEST(stops_what_never_started),

@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/model/naming.h"
 #include "core/node/node_impl.h"
@@ -301,6 +300,9 @@ check_rest(struct world *w)
 	for (int i = 0; i < w->host_count && bad == NULL; i++)
 		if (w->hosts[i].node != NULL)
 			bad = check_items(&w->hosts[i], st, why, sizeof(why));
+	for (int i = 0; i < w->host_count && bad == NULL; i++)
+		if (w->hosts[i].node != NULL)
+			bad = supply_rest(&w->hosts[i], why, sizeof(why));
 	if (bad == NULL)
 		bad = raft_view_rest(w, why, sizeof(why));
 	return bad;

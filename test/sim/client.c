@@ -352,7 +352,7 @@ spec_text(struct world *w, struct client *c, uint64_t rev)
 		 "\"Order\":\"%s\",\"Monitor\":%d000000000,"
 		 "\"MaxFailureRatio\":%s,\"FailureAction\":\"%s\"}%s}",
 		 c->service, (unsigned long long)rev, patience_text(rev),
-		 (int)dice(w, 2), (int)dice(w, 2), health[dice(w, 2)],
+		 (int)dice(w, IMAGES), (int)dice(w, 2), health[dice(w, 2)],
 		 mounts_text(rev), condition[dice(w, ARRAY_LEN(condition))],
 		 (int)dice(w, 3) * 1000000000, placement_text(w), mode,
 		 (int)dice(w, 3), (int)dice(w, 2) * 500000000,

@@ -73,7 +73,7 @@ on_poke(struct world *w, void *ctx, uint64_t type)
 {
 	uint64_t keys[IMAGES];
 	struct bytes images;
-	struct event ev = { .type = (enum event_type)type };
+	struct event ev = { .type = (enum event_type)type, .disk_used = 95 };
 
 	(void)w;
 	if (type == EVENT_IMAGES)
@@ -391,8 +391,10 @@ carry_out(struct host *h, const struct effect *e)
 	case EFFECT_JOURNAL:
 		world_trace(h->w, "%s says: %s", h->name, e->body);
 		return;
-	case EFFECT_IMAGE_GC: /* never requested here */
-	case EFFECT_DOCTOR_CHECK:
+	case EFFECT_SUPPLY:
+		supply_take(h, e->supply);
+		return;
+	case EFFECT_DOCTOR_CHECK: /* never requested here */
 		return;
 	}
 }
@@ -583,6 +585,7 @@ host_crash(struct host *h)
 	net_daemon_died(h);
 	ask_daemon_died(h);
 	runner_daemon_died(h);
+	memset(h->supply, 0, sizeof(h->supply));
 	kernel_daemon_died(h);
 	if (h->stopped_until_us != 0)
 		undefer(h);
@@ -595,6 +598,7 @@ host_die(struct host *h)
 	host_crash(h);
 	h->off = true;
 	runner_host_died(h);
+	memset(h->contents, 0, sizeof(h->contents));
 	kernel_host_died(h);
 }
 
@@ -699,8 +703,8 @@ host_init(struct host *h, struct world *w, int index)
 	h->mono_at_us = w->us;
 	h->rate_ppm = p->drift ? 900000 + dice(w, 200001) : 1000000;
 	h->timer_us = h->sync_us = h->runner_us = UINT64_MAX;
-	h->has_image[0] = true;
-	h->has_image[1] = dice(w, 2) == 0;
+	for (int i = 0; i < IMAGES; i++)
+		h->has_image[i] = dice(w, 3) == 0;
 }
 
 void

@@ -62,7 +62,7 @@ static const struct {
 	[FAULT_TOKEN] = { 6000, 2, true },
 	[FAULT_ROOT] = { 8000, 1, false },
 	[FAULT_LOCK] = { 8000, 1, false },
-	[FAULT_IMAGE] = { 3000, 4, false },
+	[FAULT_IMAGE] = { 1000, 4, false },
 	[FAULT_ATTACH] = { 1500, 3, false },
 	[FAULT_STACK] = { 1500, 0, false },
 	[FAULT_SECRET] = { 400, 0, false },
@@ -237,10 +237,7 @@ jump(struct world *w)
 static void
 change_image(struct world *w)
 {
-	struct host *h = some_host(w);
-
-	h->has_image[1] = !h->has_image[1];
-	host_poke(h, EVENT_IMAGES);
+	supply_disturb(some_host(w));
 }
 
 /*
@@ -417,8 +414,6 @@ faults_stop(struct world *w)
 		host_power_on(h);
 		if (h->node == NULL)
 			host_start_later(h, dice(w, 100));
-		h->has_image[1] = true;
-		host_poke(h, EVENT_IMAGES);
 		for (size_t k = 0; k < h->container_count; k++)
 			h->containers[k].exit_us = UINT64_MAX;
 	}

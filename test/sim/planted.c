@@ -5,15 +5,14 @@
  * disk. On request: deliberate bugs, to prove that the checks find them.
  */
 #include <errno.h>
-#include <string.h>
 
 #include "core/agent/agent_impl.h"
-#include "core/base/check.h"
 #include "core/dispatcher/dispatcher_impl.h"
 #include "core/manager/allocator/numbers.h"
 #include "core/node/node_impl.h"
 #include "core/raft/raft_impl.h"
 #include "test/sim/sim.h"
+#include "core/base/str.h"
 
 /* Small enough that changes of the controllers need several entries, but above
  * the change of any request. */
@@ -39,6 +38,9 @@ static const char *const names[BUGS] = {
 	[BUG_PLUG] = "a container is started before its networks are there",
 	[BUG_DRAIN] = "a task is stopped while nodes connect to it",
 	[BUG_DETACH] = "a process is said to be off its network too early",
+	[BUG_PULL] = "a pull fails, and no task hears of it",
+	[BUG_TIDY] = "the secret of a running task is removed",
+	[BUG_SPARE] = "the image of a running task is removed",
 };
 
 const char *
@@ -353,4 +355,42 @@ bool
 __wrap_agent_has_ended(const struct agent *a, const char *task_id)
 {
 	return __real_agent_has_ended(a, task_id) || is_planted(BUG_DETACH);
+}
+
+/* ---- bugs: secrets and images ------------------------------------------- */
+
+void __real_agent_supplied(struct agent *a, const char *task_id,
+			   const char *pull_error, struct now now);
+void __wrap_agent_supplied(struct agent *a, const char *task_id,
+			   const char *pull_error, struct now now);
+void
+__wrap_agent_supplied(struct agent *a, const char *task_id,
+		      const char *pull_error, struct now now)
+{
+	if (!is_planted(BUG_PULL) || str_empty(pull_error))
+		__real_agent_supplied(a, task_id, pull_error, now);
+}
+
+void __real_agent_contents(const struct agent *a, struct arena *arena,
+			   struct strings *ret);
+void __wrap_agent_contents(const struct agent *a, struct arena *arena,
+			   struct strings *ret);
+void
+__wrap_agent_contents(const struct agent *a, struct arena *arena,
+		      struct strings *ret)
+{
+	__real_agent_contents(a, arena, ret);
+	ret->count -= is_planted(BUG_TIDY) && ret->count > 0;
+}
+
+void __real_node_images_used(const struct node *n, struct arena *a,
+			     struct strings *ret);
+void __wrap_node_images_used(const struct node *n, struct arena *a,
+			     struct strings *ret);
+void
+__wrap_node_images_used(const struct node *n, struct arena *a,
+			struct strings *ret)
+{
+	if (!is_planted(BUG_SPARE))
+		__real_node_images_used(n, a, ret);
 }

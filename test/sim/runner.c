@@ -9,6 +9,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "test/sim/sim.h"
+#include "core/model/secret_data.h"
 
 static void arm(struct host *h);
 
@@ -30,6 +31,12 @@ forget(struct host *h, struct container *c)
 	memmove(c, c + 1, (h->container_count - at) * sizeof(*c));
 }
 
+static bool
+lacks_content(const struct host *h, const struct container *c)
+{
+	return c->content[0] != '\0' && !supply_has_content(h, c->content);
+}
+
 static void
 report(struct host *h, const struct container *c, enum runner_event event,
        const char *err)
@@ -44,12 +51,15 @@ report(struct host *h, const struct container *c, enum runner_event event,
 				   .phase = c->phase,
 				   .err = err };
 	struct event ev = { .type = EVENT_RUNNER, .report = &r };
-	char id[sizeof(c->task_id)];
+	char id[sizeof(c->task_id)], content[sizeof(c->content)];
 
 	/* The array of containers may change while the node handles the
 	 * report. */
 	memcpy(id, c->task_id, sizeof(id));
 	r.task_id = id;
+	memcpy(content, c->content, sizeof(content));
+	r.contents = (struct strings){ &(const char *){ content },
+				       lacks_content(h, c) };
 	if (event == RUNNER_PROBED) {
 		r.probe_id = c->probe_id[0];
 		r.exit_code = !h->w->calm && dice(h->w, 3) == 0;
@@ -145,13 +155,19 @@ note_guest(struct container *c, const struct task *t)
 static void
 note_task(struct container *c, const struct runner_order *o)
 {
+	const struct content_ref *ref;
+	bool secret;
+
 	if (o->verb != RUNNER_PREPARE)
 		return;
 	if (o->task->spec.attachment != NULL) {
 		note_guest(c, o->task);
 		return;
 	}
-	c->image = str_eq(o->task->spec.container->image, "img:1");
+	ref = secret_data_at(o->task->spec.container, 0, &secret);
+	snprintf(c->content, sizeof(c->content), "%s",
+		 ref != NULL ? ref->content : "");
+	c->image = o->task->spec.container->image[strlen("img:")] - '0';
 	snprintf(c->slot_of, sizeof(c->slot_of), "%s.%llu %llu",
 		 o->task->service_id, (unsigned long long)o->task->slot,
 		 (unsigned long long)o->task->spec_version);
@@ -262,10 +278,11 @@ do_start(struct host *h, struct container *c)
 static void
 do_prepare(struct host *h, struct container *c)
 {
-	if (!h->has_image[c->image]) {
-		report(h, c, RUNNER_FAILED, "No such image");
+	if (c->guest == 0 && (lacks_content(h, c) || !h->has_image[c->image])) {
+		report(h, c, RUNNER_LACKS, NULL);
 		return;
 	}
+	h->image_used_s[c->image] = host_now(h).wall_ns / NS_PER_S;
 	if (fails(h)) {
 		report(h, c, RUNNER_FAILED, "cannot prepare");
 		return;

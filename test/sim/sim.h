@@ -19,7 +19,8 @@
 #define SERVICES 6	 /* named s_0 to s_5 */
 #define GLOBAL_SERVICE 5 /* the global one */
 #define CONTAINERS_MAX 512
-#define IMAGES 2 /* img:0 and img:1; img:1 may be missing */
+#define IMAGES 6	/* img:0 to img:5 */
+#define CONTENTS_MAX 64 /* on a host */
 #define HISTORY_MAX 5
 #define US_PER_MS UINT64_C(1000)
 #define US_PER_S UINT64_C(1000000)
@@ -88,12 +89,20 @@ struct container {
 	uint64_t exit_us; /* when the container ends by itself */
 	uint64_t up_us;	  /* when it was started */
 	int image;
+	char content[32]; /* of its secret; "": none */
 	char address[24];
 	char overlay[24]; /* on its first overlay network; "": none */
 	bool stopping;	  /* it was told to stop */
 	int64_t guest;	  /* PID of an attached process; 0: a container */
 	bool networks;	  /* it is on overlay networks, and has .. */
 	bool plugs;	  /* .. to be connected to them before it starts */
+};
+
+/* A pull, or a content on its way to the host's memory. */
+struct supply_work {
+	uint64_t id; /* 0: unused */
+	int image;   /* -1: no pull */
+	bool cancelled, failed;
 };
 
 /* The networks in the kernel: the wanted and the actual facts. */
@@ -160,6 +169,9 @@ struct host {
 	uint64_t scan_us;   /* when the runner reports what it found; 0: done */
 	uint64_t runner_us; /* when the runner's next order is due */
 	bool has_image[IMAGES];
+	int64_t image_used_s[IMAGES];
+	char contents[CONTENTS_MAX][32]; /* "": unused */
+	struct supply_work supply[CONTENTS_MAX];
 	char refused[32]; /* a task whose host port another program has */
 
 	/* the network */
@@ -316,6 +328,14 @@ void runner_host_died(struct host *h);
 /* refuses a host port, some time from now */
 void runner_refuse(struct host *h);
 size_t runner_running(const struct host *h, const char *task_id);
+
+/* ---- supply.c ----------------------------------------------------------- */
+
+void supply_take(struct host *h, const struct supply_order *o);
+bool supply_has_content(const struct host *h, const char *id);
+/* Removes an image behind the node's back, or fills the disk. */
+void supply_disturb(struct host *h);
+const char *supply_rest(const struct host *h, char *why, size_t size);
 
 /* ---- kernel.c ----------------------------------------------------------- */
 
@@ -511,6 +531,9 @@ enum bug {
 	BUG_PLUG,
 	BUG_DRAIN,
 	BUG_DETACH,
+	BUG_PULL,
+	BUG_TIDY,
+	BUG_SPARE,
 	BUGS,
 };
 extern enum bug planted_bug;

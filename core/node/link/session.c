@@ -9,7 +9,6 @@
  *    +---------+-----------------+------------------------+ or no heartbeat
  *                                                           is answered
  */
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -632,15 +631,9 @@ session_images(struct node *n)
 }
 
 static void
-make_room(struct node *n, const struct heartbeat_body *b)
+collect_images(struct node *n, const struct heartbeat_body *b)
 {
-	struct effect *f = effect_add(n, EFFECT_IMAGE_GC);
-
-	f->disk_goal = (unsigned)min_u64(b->disk_goal, 100);
-	f->needed_images =
-		(struct bytes){ arena_dup(&n->step.arena, b->needed.p,
-					  b->needed.len),
-				b->needed.len };
+	supply_collect(n, (unsigned)min_u64(b->disk_goal, 100), b->needed);
 }
 
 /* The next heartbeat reports it. The leader asks itself. */
@@ -651,8 +644,8 @@ session_disk_used(struct node *n)
 
 	if (!session_is_open(n) || !is_local(n->session))
 		return;
-	if (dispatch_room(n, n->host.disk_used, &room))
-		make_room(n, &room);
+	if (dispatch_image_gc(n, n->host.disk_used, &room))
+		collect_images(n, &room);
 	n->host.disk_used = 0;
 }
 
@@ -746,7 +739,7 @@ session_on_heard(struct node *n, const struct sender *from,
 	else if (m->heartbeat->session != n->session->id)
 		return;
 	else if (m->heartbeat->disk_goal > 0)
-		make_room(n, m->heartbeat);
+		collect_images(n, m->heartbeat);
 	else
 		/* The leader requests a heartbeat. */
 		n->session->beat_ms = n->now.mono_ms;

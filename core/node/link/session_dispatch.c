@@ -4,7 +4,6 @@
  * Output for this node's own agent is passed on without packing.
  */
 #include <errno.h>
-#include <string.h>
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
@@ -117,7 +116,8 @@ dispatch_on_session(struct node *n, const struct sender *from,
 }
 
 bool
-dispatch_room(struct node *n, uint64_t disk_used, struct heartbeat_body *ret)
+dispatch_image_gc(struct node *n, uint64_t disk_used,
+		  struct heartbeat_body *ret)
 {
 	unsigned goal = 0;
 	struct buf keys = { 0 };
@@ -140,7 +140,7 @@ send_room(struct node *n, const struct route *to,
 {
 	struct heartbeat_body room = { .session = b->session };
 
-	if (dispatch_room(n, b->disk_used, &room))
+	if (dispatch_image_gc(n, b->disk_used, &room))
 		rpc_send(n, to,
 			 &(struct message){ .kind = MESSAGE_HEARD,
 					    .heartbeat = &room });

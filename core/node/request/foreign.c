@@ -1,9 +1,7 @@
 /* foreign.c - the leader's side of forwarded requests; see
  * forward.h. It handles them like those of its own clients. */
 #include <errno.h>
-#include <string.h>
 
-#include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/node/node_impl.h"
@@ -173,7 +171,7 @@ forward_on_attach(struct node *n, const struct sender *from,
 		return;
 	}
 	if (m->request->op == OP_CONTENT) {
-		content_on_ask(n, from, m);
+		supply_fetch_serve(n, from, m);
 		return;
 	}
 	f = foreign_new(n, from, m->call);

@@ -1,7 +1,6 @@
 /* request.c - passes API requests to the part that answers them. Every request
  * is answered exactly once, unless its client disconnects. */
 #include <errno.h>
-#include <string.h>
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
@@ -420,7 +419,6 @@ static void (*const handlers[OP_END])(struct node *n,
 	[OP_NETWORK_CONNECT] = attach_take,
 	[OP_NETWORK_DISCONNECT] = attach_take,
 	[OP_IMAGE_SOURCES] = share_take,
-	[OP_CONTENT] = content_take,
 };
 
 void

@@ -211,7 +211,7 @@ drain(void)
 		case EFFECT_JOURNAL:
 		case EFFECT_STOPPED:
 		case EFFECT_DOCTOR_CHECK:
-		case EFFECT_IMAGE_GC:
+		case EFFECT_SUPPLY:
 			break;
 		}
 	}

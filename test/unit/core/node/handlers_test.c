@@ -10,7 +10,9 @@ T(each_operation_that_reaches_a_node_has_a_handler)
 		const struct op_row *row = op_row(op);
 
 		T_ROW(str_or(row->routes[0], "not supported"));
-		if (row->at != OP_AT_NODE && row->at != OP_AT_CONTROL)
+		/* Only other nodes ask for contents, see supply_test.c. */
+		if ((row->at != OP_AT_NODE && row->at != OP_AT_CONTROL) ||
+		    op == OP_CONTENT)
 			continue;
 		/* Without a handler, this aborts. */
 		OK(ask(op, "x", NULL, NULL, NULL)->status != 0);

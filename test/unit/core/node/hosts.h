@@ -57,7 +57,15 @@ struct host {
 	uint64_t doctor_number, doctor_index;
 	size_t doctor_check_peers;
 	unsigned disk_goal; /* of the latest order to remove images */
-	struct buf said;    /* the daemon's log */
+	/* Its runner lacks this content until one is kept, and images while
+	 * lacks_images is set. The test reports the ends of pulls. */
+	const char *lacks_content;
+	bool lacks_images;
+	uint64_t pulls[16]; /* their IDs */
+	size_t pull_count, cancels;
+	struct buf kept;
+	const char *keep_error;
+	struct buf said; /* the daemon's log */
 };
 
 struct wire {
@@ -76,6 +84,7 @@ struct thing { /* an event to be delivered to a host */
 	struct link_peer peer, peer_unused;
 	struct trust_report trust;
 	struct runner_report runner;
+	struct supply_report supply;
 	struct network_progress network;
 	struct gossip_packet gossip;
 	const struct batch *batch;
@@ -377,6 +386,36 @@ take_order(struct host *h, const struct runner_order *o)
 		.started_at = 5,
 	};
 	t->ev.report = &t->runner;
+	if (o->verb != RUNNER_PREPARE)
+		return;
+	if (h->lacks_content != NULL && h->kept.len == 0)
+		t->runner.contents = (struct strings){ &h->lacks_content, 1 };
+	if (t->runner.contents.count > 0 || h->lacks_images)
+		t->runner.event = RUNNER_LACKS;
+}
+
+static void
+take_supply(struct host *h, const struct supply_order *o)
+{
+	struct thing *t;
+
+	h->cancels += o->verb == SUPPLY_CANCEL;
+	if (o->verb == SUPPLY_COLLECT)
+		h->disk_goal = o->disk_goal;
+	if (o->verb == SUPPLY_PULL && h->pull_count < ARRAY_LEN(h->pulls))
+		h->pulls[h->pull_count++] = o->id;
+	if (o->verb == SUPPLY_TIDY && o->used.count == 0)
+		buf_fini(&h->kept);
+	if (o->verb != SUPPLY_KEEP)
+		return;
+	if (h->keep_error == NULL)
+		buf_put(&h->kept, o->data.p, o->data.len);
+	t = thing_new(h, EVENT_SUPPLY);
+	t->supply =
+		(struct supply_report){ h->keep_error == NULL ? SUPPLY_DONE
+							      : SUPPLY_FAILED,
+					o->id, h->keep_error };
+	t->ev.supply = &t->supply;
 }
 
 static void
@@ -518,9 +557,8 @@ take_effect(struct host *h, const struct effect *e)
 	case EFFECT_JOURNAL:
 		buf_printf(&h->said, "%s\n", e->body);
 		return;
-	case EFFECT_IMAGE_GC:
-		h->disk_goal = e->disk_goal;
-		EQ(e->needed_images.len % sizeof(uint64_t), 0);
+	case EFFECT_SUPPLY:
+		take_supply(h, e->supply);
 		return;
 	case EFFECT_STOPPED:
 		return;
@@ -702,6 +740,7 @@ hosts_end(void)
 		mem_free(hosts[i].disk.rows);
 		mem_free(hosts[i].facts);
 		buf_fini(&hosts[i].said);
+		buf_fini(&hosts[i].kept);
 		arena_fini(&hosts[i].arena);
 	}
 	list_each_safe (it, tmp, &things)

@@ -7,6 +7,7 @@
 #include "exec/image/images.h"
 #include "test/unit/exec/image/archive_make.h"
 #include "test/unit/exec/image/scratch.h"
+#include "core/agent/spare_images.h"
 
 #define DIGITS                                                                 \
 	"0123456789012345678901234567890123456789012345678901234567890123"
@@ -506,9 +507,8 @@ T(room_is_made_by_the_oldest_use)
 					     "e:1" };
 	struct scratch s;
 	struct arena a = { 0 };
-	struct strings in_use;
 	uint64_t needed = image_key("docker.io/library/b:1");
-	struct image_gc room = { .bytes = 1, .used_before_s = 1000 };
+	struct spare_rule rule = { .now_s = 1000 + SPARE_IMAGES_AGE_S };
 	int64_t bytes;
 	size_t count;
 	struct err e;
@@ -524,22 +524,20 @@ T(room_is_made_by_the_oldest_use)
 		use_at(&s, names[i], 100 + (time_t)i);
 	}
 	use_at(&s, "e:1", 1000);
-	in_use =
+	rule.in_use =
 		(struct strings){ (const char *[]){ id_of(&s, "a:1", &a) }, 1 };
-	room.in_use = &in_use;
-	room.needed = (struct bytes){ (uint8_t *)&needed, sizeof(needed) };
+	rule.needed = (struct bytes){ (uint8_t *)&needed, sizeof(needed) };
 
-	EQ(images_collect(s.images, &room, &bytes, &count, &e), 0);
+	EQ(images_collect(s.images, &rule, 1, &bytes, &count, &e), 0);
 	EQ(bytes, 5);
 	EQ(count, 1);
 	OK(!exists(&s, "c:1"));
 	OK(exists(&s, "d:1"));
 	images_touch(s.images, id_of(&s, "d:1", &a)); /* now: too recent */
-	room.bytes = 100;
-	EQ(images_collect(s.images, &room, &bytes, &count, &e), 0);
+	EQ(images_collect(s.images, &rule, 100, &bytes, &count, &e), 0);
 	EQ(count, 0);
 	use_at(&s, "d:1", 103);
-	EQ(images_collect(s.images, &room, &bytes, &count, &e), 0);
+	EQ(images_collect(s.images, &rule, 100, &bytes, &count, &e), 0);
 	EQ(count, 1);
 	OK(!exists(&s, "d:1"));
 	OK(exists(&s, "a:1") && exists(&s, "b:1") && exists(&s, "e:1"));

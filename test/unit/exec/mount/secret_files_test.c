@@ -24,7 +24,6 @@ begin(void)
 	OK(mkdtemp(run) != NULL);
 	(void)rootfs_unshare(run, &e);
 	EQ_STR(e.msg, "");
-	EQ(secret_files_open(run, &e), 0);
 }
 
 static void
@@ -59,15 +58,15 @@ keep(unsigned number, const char *text, bool is_template)
 	struct content *c = object_new(OBJECT_CONTENT);
 	struct buf packed = { 0 };
 	struct err e;
-	int fd = secret_files_make_file(run, &e);
 
 	c->head.id = id_of(number);
 	c->is_template = is_template;
 	c->data = (struct bytes){ (const uint8_t *)text, strlen(text) };
 	object_pack(c, &packed);
-	EQ(write(fd, packed.p, packed.len), packed.len);
-	EQ(secret_files_name_file(run, id_of(number), fd, &e), 0);
-	EQ(close(fd), 0);
+	EQ(secret_files_keep(run, id_of(number),
+			     (struct bytes){ (uint8_t *)packed.p, packed.len },
+			     &e),
+	   0);
 	buf_fini(&packed);
 	object_unref(c);
 }
@@ -235,8 +234,8 @@ T(a_damaged_file_is_removed)
 	struct err e;
 
 	begin();
-	EQ(fs_write(arena_printf(&arena, "%s/contents/%s", run, id_of(1)),
-		    "\x91", 1, 0600, &e),
+	EQ(secret_files_keep(run, id_of(1),
+			     (struct bytes){ (const uint8_t *)"\x91", 1 }, &e),
 	   0);
 	OK(secret_files_has(run, id_of(1)));
 	OK(secret_files_read(run, id_of(1), &c, &e) < 0);

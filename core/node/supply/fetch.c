@@ -1,6 +1,6 @@
 /*
- * secret_data.c - gets the content of a secret or config for a task of this
- * node from the leader, and answers such questions as the leader. They travel
+ * fetch.c - gets the content of a secret or config for a task of this
+ * node from the leader, and answers such requests as the leader. They travel
  * as MESSAGE_ATTACH, which managers of earlier releases relay.
  *
  * A long content is asked for in pieces, each with the offset of its first
@@ -8,70 +8,101 @@
  * continue. Contents never change.
  */
 #include <errno.h>
-#include <string.h>
 
 #include "core/base/str.h"
 #include "core/model/secret_data.h"
-#include "core/model/naming.h"
 #include "core/node/node_impl.h"
 
 #define ANSWER_MS 5000
+#define RETRY_MS 1000
+#define FETCHES_MAX 8 /* at once: each is in memory until it is complete */
+#define PACKED_MAX (CONFIG_BYTES_MAX + CONTENT_PIECE_MAX)
 #define OFFSET "offset"
 
 /* ---- the node that asks -------------------------------------------------- */
 
+/* Managers keep each status in their log, so only a new reason is shown. */
 static void
-answer(struct node *n, uint64_t request_id, int status, const void *p,
-       size_t len)
+retry_later(struct node *n, struct supply_job *j, const char *why)
 {
-	struct buf body = { .secret = true };
-
-	n->step.secret = true;
-	buf_put(&body, p, len);
-	effect_reply(n, request_id, status, &body);
-	buf_fini(&body);
+	j->due_ms = n->now.mono_ms + RETRY_MS;
+	if (supply_note(j, why))
+		supply_show(n, j);
 }
 
-static void
-refuse(struct node *n, uint64_t request_id, const char *why)
+void
+supply_fetch_report(struct node *n, struct supply_job *j,
+		    const struct supply_report *r)
 {
-	answer(n, request_id, 503, why, strlen(why));
+	j->ordered = false;
+	buf_clear(&j->data);
+	if (r->event == SUPPLY_DONE)
+		supply_end(n, j, NULL);
+	else
+		retry_later(n, j, r->text);
 }
 
 static void
 on_answer(struct node *n, void *ctx, const struct message *m, const char *why)
 {
-	uint64_t request_id = (uintptr_t)ctx;
-	const struct bytes *piece;
+	struct supply_job *j = ctx;
 
+	j->call = 0;
 	if (m == NULL) {
-		refuse(n, request_id, "no manager answers");
-	} else if (m->kind != MESSAGE_REPLY ||
-		   m->reply->body.len > CONTENT_PIECE_MAX) {
-		refuse(n, request_id,
-		       str_or(why, "the leader's answer is invalid"));
-	} else {
-		piece = &m->reply->body;
-		answer(n, request_id, m->reply->more ? 206 : 200, piece->p,
-		       piece->len);
+		retry_later(n, j, "no manager answers");
+		return;
 	}
+	if (m->kind != MESSAGE_REPLY ||
+	    j->data.len + m->reply->body.len > PACKED_MAX) {
+		retry_later(n, j,
+			    str_or(why, "the leader's answer is invalid"));
+		return;
+	}
+	buf_put(&j->data, m->reply->body.p, m->reply->body.len);
+	if (m->reply->more) {
+		j->due_ms = n->now.mono_ms;
+		return;
+	}
+	j->ordered = true;
+	(void)supply_order(n, SUPPLY_KEEP, j);
 }
 
-void
-content_take(struct node *n, const struct request *r)
+static void
+ask_leader(struct node *n, struct supply_job *j)
 {
-	struct request_body body = {
-		.op = OP_CONTENT,
-		.target = r->target,
-		.query = r->query,
-	};
+	struct kv offset = { OFFSET,
+			     arena_printf(&n->step.arena, "%zu", j->data.len) };
+	struct request_body body = { .op = OP_CONTENT,
+				     .target = j->name,
+				     .query = { &offset, 1 } };
 	struct message m = { .kind = MESSAGE_ATTACH, .request = &body };
 
-	if (n->phase != NODE_MANAGER && n->phase != NODE_WORKER)
-		refuse(n, r->id, "this node is in no swarm");
-	else
-		(void)rpc_call(n, NULL, &m, ANSWER_MS, on_answer,
-			       (void *)(uintptr_t)r->id);
+	n->step.secret = true;
+	j->due_ms = UINT64_MAX;
+	j->call = rpc_call(n, NULL, &m, ANSWER_MS, on_answer, j);
+}
+
+/* Fetches that fail do not count, so that they hold up no others. */
+void
+supply_fetch_step(struct node *n)
+{
+	unsigned running = 0;
+
+	list_each_safe (it, tmp, &n->supply.fetches) {
+		struct supply_job *j =
+			container_of(it, struct supply_job, link);
+		bool queued =
+			j->call == 0 && !j->ordered && j->due_ms == UINT64_MAX;
+
+		if (j->waiting == 0) {
+			supply_end(n, j, NULL);
+			continue;
+		}
+		if (queued ? running < FETCHES_MAX
+			   : j->due_ms <= n->now.mono_ms)
+			ask_leader(n, j);
+		running += j->text == NULL;
+	}
 }
 
 /* ---- the leader ---------------------------------------------------------- */
@@ -114,8 +145,8 @@ give_piece(struct node *n, const struct sender *from, uint64_t call,
 }
 
 void
-content_on_ask(struct node *n, const struct sender *from,
-	       const struct message *m)
+supply_fetch_serve(struct node *n, const struct sender *from,
+		   const struct message *m)
 {
 	const char *id = str_or(m->request->target, "");
 	const char *from_byte = kvs_get(&m->request->query, OFFSET);

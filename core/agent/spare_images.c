@@ -1,0 +1,71 @@
+/* spare_images.c - see spare_images.h. */
+#include "core/agent/spare_images.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/base/sorted.h"
+#include "core/codec/strings.h"
+
+static uint64_t
+key_at(const struct bytes *keys, size_t i)
+{
+	uint64_t key;
+
+	memcpy(&key, keys->p + i * sizeof(key), sizeof(key));
+	return key;
+}
+
+static bool
+is_spare(const struct spare_rule *rule, const struct local_image *image)
+{
+	size_t count = rule->needed.len / sizeof(uint64_t);
+
+	for (size_t k = 0; k < image->key_count; k++) {
+		uint64_t key = image->keys[k];
+		size_t at =
+			sorted_place(count, i, key_at(&rule->needed, i) < key);
+
+		if (at < count && key_at(&rule->needed, at) == key)
+			return false;
+	}
+	return image->used_s < rule->now_s - SPARE_IMAGES_AGE_S &&
+	       !strings_has(&rule->in_use, image->id);
+}
+
+static int
+by_last_use(const void *x, const void *y)
+{
+	const struct local_image *a = x, *b = y;
+
+	if (a->used_s != b->used_s)
+		return a->used_s < b->used_s ? -1 : 1;
+	return strcmp(a->id, b->id);
+}
+
+size_t
+spare_images_choose(const struct spare_rule *rule, struct local_image *v,
+		    size_t count)
+{
+	size_t spare = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		struct local_image image = v[i];
+
+		if (!is_spare(rule, &image))
+			continue;
+		v[i] = v[spare];
+		v[spare++] = image;
+	}
+	if (spare > 0)
+		qsort(v, spare, sizeof(*v), by_last_use);
+	return spare;
+}
+
+uint64_t
+spare_images_excess(uint64_t used, uint64_t size, unsigned goal)
+{
+	uint64_t wanted = size / 100 * goal;
+
+	return used > wanted ? used - wanted : 0;
+}

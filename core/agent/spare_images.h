@@ -1,0 +1,34 @@
+/*
+ * spare_images.h - which images a host removes when its disk is too full. The
+ * leader says when, and which images the cluster needs
+ * (core/manager/scheduler/image_gc.h).
+ */
+#ifndef CORE_AGENT_SPARE_IMAGES_H
+#define CORE_AGENT_SPARE_IMAGES_H
+
+#include "core/codec/type.h"
+
+/* An image that was loaded or used this recently may be about to be used. */
+#define SPARE_IMAGES_AGE_S 3600
+
+struct local_image {
+	const char *id;
+	const uint64_t *keys; /* image_key() of each of its names */
+	size_t key_count;
+	int64_t used_s; /* wall clock: when it was last loaded or started */
+};
+
+struct spare_rule {
+	struct bytes needed;   /* image_key()s, as sorted uint64_t */
+	struct strings in_use; /* IDs, of the tasks of this host */
+	int64_t now_s;
+};
+
+/* Moves the images that may be removed to the front of v, the longest unused
+ * first. Returns their number. */
+size_t spare_images_choose(const struct spare_rule *rule, struct local_image *v,
+			   size_t count);
+/* Returns how many bytes must go until the disk is goal per cent full. */
+uint64_t spare_images_excess(uint64_t used, uint64_t size, unsigned goal);
+
+#endif
