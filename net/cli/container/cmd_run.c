@@ -11,10 +11,9 @@
 
 #include "core/base/str.h"
 #include "core/model/objects.h"
-#include "core/model/short_mount.h"
 #include "net/cli/container/signal_queue.h"
 #include "net/cli/container/container.h"
-#include "net/cli/container/run.h"
+#include "net/cli/container/run_spec.h"
 #include "net/cli/service/edit.h"
 #include "net/cli/tree.h"
 
@@ -36,34 +35,6 @@ struct run {
 };
 
 /* ---- the container ------------------------------------------------------ */
-
-static int
-add_mounts(const struct parsed *p, struct container_spec *c, struct arena *a,
-	   struct err *e)
-{
-	const struct strings *volumes = flag_list(p, "volume");
-	const struct strings *tmpfs = flag_list(p, "tmpfs");
-	uint32_t count = c->mounts.count;
-	struct mount *v = arena_array(a, count + volumes->count + tmpfs->count,
-				      sizeof(*v));
-	int r = 0;
-
-	if (count > 0)
-		memcpy(v, c->mounts.v, count * sizeof(*v));
-	for (uint32_t i = 0; r == 0 && i < volumes->count; i++)
-		r = short_mount_read(volumes->v[i], a, &v[count++], e);
-	for (uint32_t i = 0; r == 0 && i < tmpfs->count; i++) {
-		const char *s = tmpfs->v[i];
-		size_t len = strcspn(s, ":");
-
-		r = short_tmpfs_read(arena_strndup(a, s, len),
-				     s + len + (s[len] == ':'), a, &v[count++],
-				     e);
-	}
-	c->mounts.v = v;
-	c->mounts.count = count;
-	return r;
-}
 
 /* The container would wait for a host that does not exist. */
 static int
@@ -91,7 +62,6 @@ find_host(struct cli *cli, const char *name, const char **ret_id, struct err *e)
 	return rc;
 }
 
-/* Ports belong to the container's host, as with "docker run". */
 static int
 make_spec(struct cli *cli, const struct parsed *p, struct service_spec *ret,
 	  struct err *e)
@@ -99,21 +69,12 @@ make_spec(struct cli *cli, const struct parsed *p, struct service_spec *ret,
 	struct arena *a = &cli->arena;
 	const char *node_id = NULL;
 	int rc = find_host(cli, flag_str(p, "on"), &node_id, e);
-	struct strings words = run_words(p, node_id, a);
-	struct parsed create;
-	const char *why = NULL;
 
 	if (rc < 0)
 		return rc;
-	if (command_parse((int)words.count, (char **)words.v, a, &create,
-			  &why) != 0)
-		return err_set(e, -EINVAL, "%.*s", (int)strcspn(why, "\n"),
-			       why);
-	if (edit_create(&create, ret, a, e) < 0 ||
-	    edit_check(cli, &create, &ret->task, e) < 0 ||
-	    add_mounts(p, ret->task.container, a, e) < 0)
+	if (run_spec(p, node_id, a, ret, e) < 0 ||
+	    edit_check(cli, p, &ret->task, e) < 0)
 		return -EINVAL;
-	ret->task.container->open_stdin = flag_bool(p, "interactive");
 	if (flag_bool(p, "rm") && !flag_bool(p, "detach") &&
 	    !flag_given(p, "log-driver")) {
 		/* The output is here, and a log would be removed at once. */
@@ -121,8 +82,6 @@ make_spec(struct cli *cli, const struct parsed *p, struct service_spec *ret,
 			arena_alloc(a, sizeof(*ret->task.log_driver));
 		ret->task.log_driver->name = "none";
 	}
-	for (uint32_t i = 0; i < ret->endpoint->ports.count; i++)
-		ret->endpoint->ports.v[i].publish_mode = PUBLISH_HOST;
 	return 0;
 }
 

@@ -1,13 +1,4 @@
-/*
- * run_flags.c - the flags of "swarm run": those of "docker run", where the
- * meaning is the same, and those that choose a node. run_words() has the
- * flags of "service create" that they become.
- */
-#include "net/cli/container/run.h"
-
-#include <string.h>
-
-#include "core/base/str.h"
+/* run_flags.c - the flags of "swarm run". */
 #include "net/cli/service/secrets.h"
 #include "net/cli/flags.h"
 #include "net/cli/service/text.h"
@@ -33,8 +24,8 @@ const struct flag run_flags[] = {
 	TYPED("dns", 0, FLAG_LIST, NULL, "Set custom DNS servers", ip_check),
 	FLAG("dns-option", 0, FLAG_LIST, "Set DNS options"),
 	FLAG("dns-search", 0, FLAG_LIST, "Set custom DNS search domains"),
-	FLAG("entrypoint", 0, FLAG_STRING,
-	     "Overwrite the default ENTRYPOINT of the image"),
+	TYPED("entrypoint", 0, FLAG_STRING, NULL,
+	      "Overwrite the default ENTRYPOINT of the image", words_check),
 	TYPED("env", 'e', FLAG_LIST, NULL, "Set environment variables",
 	      env_check),
 	FLAG("env-file", 0, FLAG_LIST,
@@ -103,67 +94,3 @@ const struct flag run_flags[] = {
 };
 
 const size_t run_flags_count = ARRAY_LEN(run_flags);
-
-/* Where the two commands have other names for the same. "": cmd_run.c does it.
- */
-static const struct {
-	const char *run, *create;
-} names[] = {
-	{ "add-host", "host" },
-	{ "cpus", "limit-cpu" },
-	{ "detach", "" },
-	{ "detach-keys", "" },
-	{ "group-add", "group" },
-	{ "interactive", "" },
-	{ "label", "container-label" },
-	{ "memory", "limit-memory" },
-	{ "on", "" },
-	{ "pids-limit", "limit-pids" },
-	{ "rm", "" },
-	{ "tmpfs", "" },
-	{ "volume", "" },
-};
-
-static const char *
-name_in_create(const char *run)
-{
-	for (size_t i = 0; i < ARRAY_LEN(names); i++)
-		if (str_eq(names[i].run, run))
-			return names[i].create;
-	return run;
-}
-
-static const char *const create[] = { "swarm", "service", "create" };
-
-/* Not a set: a command may have the same word twice. */
-static void
-add(struct strings *words, const char *s)
-{
-	words->v[words->count++] = s;
-}
-
-struct strings
-run_words(const struct parsed *p, const char *node_id, struct arena *a)
-{
-	size_t most = ARRAY_LEN(create) + 1 + p->args.count;
-	struct strings ret = { 0 };
-
-	for (size_t i = 0; i < run_flags_count; i++)
-		most += p->flags[i].values.count;
-	ret.v = arena_array(a, most, sizeof(*ret.v));
-	for (size_t i = 0; i < ARRAY_LEN(create); i++)
-		add(&ret, create[i]);
-	for (size_t i = 0; i < run_flags_count; i++) {
-		const char *name = name_in_create(run_flags[i].name);
-		const struct strings *values = &p->flags[i].values;
-
-		for (uint32_t k = 0; *name != '\0' && k < values->count; k++)
-			add(&ret,
-			    arena_printf(a, "--%s=%s", name, values->v[k]));
-	}
-	if (node_id != NULL)
-		add(&ret, arena_printf(a, "--constraint=node.id==%s", node_id));
-	for (uint32_t i = 0; i < p->args.count; i++)
-		add(&ret, p->args.v[i]);
-	return ret;
-}

@@ -59,20 +59,27 @@ create_mode(const struct parsed *p, struct service_spec *s, struct arena *a,
 		       word);
 }
 
+int
+edit_hosts(struct container_spec *c, const struct strings *rows,
+	   struct arena *a, struct err *e)
+{
+	for (uint32_t i = 0; i < rows->count; i++) {
+		const char *host;
+
+		if (text_to_host(rows->v[i], a, &host, e) < 0)
+			return -EINVAL;
+		strings_add(&c->hosts, a, host);
+	}
+	return 0;
+}
+
 static int
 create_lists(const struct parsed *p, struct container_spec *c, struct arena *a,
 	     struct err *e)
 {
-	const struct strings *hosts = flag_list(p, "host");
 	const struct strings *mounts = flag_list(p, "mount");
 	const struct strings *ulimits = flag_list(p, "ulimit");
-	const char *host;
 
-	for (uint32_t i = 0; i < hosts->count; i++) {
-		if (text_to_host(hosts->v[i], a, &host, e) < 0)
-			return -EINVAL;
-		strings_add(&c->hosts, a, host);
-	}
 	c->mounts.v = arena_array(a, mounts->count, sizeof(*c->mounts.v));
 	for (; c->mounts.count < mounts->count; c->mounts.count++)
 		if (text_to_mount(mounts->v[c->mounts.count], a,
@@ -136,17 +143,15 @@ create_networks(const struct parsed *p, struct task_spec *t, struct arena *a,
 }
 
 static int
-create_placement(const struct parsed *p, struct task_spec *t, struct arena *a,
-		 struct err *e)
+create_preferences(const struct parsed *p, struct task_spec *t, struct arena *a,
+		   struct err *e)
 {
-	const struct strings *constraints = flag_list(p, "constraint");
 	const struct strings *prefs = flag_list(p, "placement-pref");
 	struct placement *to;
 
-	if (constraints->count + prefs->count == 0)
+	if (prefs->count == 0)
 		return 0;
-	to = t->placement = arena_alloc(a, sizeof(*to));
-	to->constraints = *constraints;
+	to = task_placement(t, a);
 	to->preferences.v =
 		arena_array(a, prefs->count, sizeof(*to->preferences.v));
 	for (; to->preferences.count < prefs->count; to->preferences.count++)
@@ -158,8 +163,8 @@ create_placement(const struct parsed *p, struct task_spec *t, struct arena *a,
 }
 
 int
-edit_create(const struct parsed *p, struct service_spec *s, struct arena *a,
-	    struct err *e)
+edit_new(const struct parsed *p, struct service_spec *s, struct arena *a,
+	 struct err *e)
 {
 	struct container_spec *c = container_of_spec(s, a);
 
@@ -167,20 +172,34 @@ edit_create(const struct parsed *p, struct service_spec *s, struct arena *a,
 	c->args = (struct strings){ p->args.v + 1, p->args.count - 1 };
 	c->init = flag_bool(p, "init") ? YES : NO;
 	s->name = flag_str(p, "name");
-	s->labels = edit_pairs(flag_list(p, "label"), a);
-	c->labels = edit_pairs(flag_list(p, "container-label"), a);
 	c->sysctls = edit_pairs(flag_list(p, "sysctl"), a);
-	c->groups = *flag_list(p, "group");
-	if (create_mode(p, s, a, e) < 0 || create_lists(p, c, a, e) < 0 ||
-	    create_ports(p, s, a, e) < 0 ||
-	    create_placement(p, &s->task, a, e) < 0 ||
-	    create_generic(p, &s->task, a, e) < 0 ||
+	if (flag_given(p, "constraint"))
+		task_placement(&s->task, a)->constraints =
+			*flag_list(p, "constraint");
+	create_dns(p, c, a);
+	content_create(p, c, a);
+	if (create_lists(p, c, a, e) < 0 || create_ports(p, s, a, e) < 0 ||
 	    create_networks(p, &s->task, a, e) < 0 ||
 	    env_read(flag_list(p, "env-file"), flag_list(p, "env"), a, &c->env,
 		     e) < 0)
 		return -EINVAL;
-	create_dns(p, c, a);
-	content_create(p, c, a);
+	return 0;
+}
+
+int
+edit_create(const struct parsed *p, struct service_spec *s, struct arena *a,
+	    struct err *e)
+{
+	struct container_spec *c = container_of_spec(s, a);
+
+	s->labels = edit_pairs(flag_list(p, "label"), a);
+	c->labels = edit_pairs(flag_list(p, "container-label"), a);
+	c->groups = *flag_list(p, "group");
+	if (create_mode(p, s, a, e) < 0 || edit_new(p, s, a, e) < 0 ||
+	    edit_hosts(c, flag_list(p, "host"), a, e) < 0 ||
+	    create_preferences(p, &s->task, a, e) < 0 ||
+	    create_generic(p, &s->task, a, e) < 0)
+		return -EINVAL;
 	return edit_common(p, s, a, e);
 }
 

@@ -37,6 +37,18 @@ container_of_spec(struct service_spec *s, struct arena *a)
 	return s->task.container;
 }
 
+struct resource_limits *
+task_limits(struct task_spec *t, struct arena *a)
+{
+	return limits(resources(t, a), a);
+}
+
+struct placement *
+task_placement(struct task_spec *t, struct arena *a)
+{
+	return placement(t, a);
+}
+
 struct resource_reservations *
 task_reservations(struct task_spec *t, struct arena *a)
 {
@@ -90,10 +102,32 @@ edit_capabilities(const struct parsed *p, struct container_spec *c,
 	}
 }
 
-static int
-edit_container(const struct parsed *p, struct container_spec *c,
-	       struct arena *a, struct err *e)
+static void
+edit_logs(const struct parsed *p, struct task_spec *t, struct arena *a)
 {
+	const struct strings *opts = flag_list(p, "log-opt");
+
+	if (flag_given(p, "log-driver")) {
+		t->log_driver = arena_alloc(a, sizeof(*t->log_driver));
+		t->log_driver->name = flag_str(p, "log-driver");
+	}
+	for (uint32_t i = 0; i < opts->count; i++) {
+		struct driver *d = log_driver(t, a);
+		size_t len = strcspn(opts->v[i], "=");
+
+		d->name = str_or(d->name, "json-file");
+		d->options = kvs_with(
+			&d->options, a, arena_strndup(a, opts->v[i], len),
+			opts->v[i][len] == '=' ? opts->v[i] + len + 1 : "");
+	}
+}
+
+int
+edit_container(const struct parsed *p, struct service_spec *s, struct arena *a,
+	       struct err *e)
+{
+	struct container_spec *c = container_of_spec(s, a);
+
 	if (flag_given(p, "entrypoint") &&
 	    text_to_words(flag_str(p, "entrypoint"), a, &c->command, e) < 0)
 		return -EINVAL;
@@ -101,16 +135,14 @@ edit_container(const struct parsed *p, struct container_spec *c,
 		c->hostname = flag_str(p, "hostname");
 	if (flag_given(p, "init"))
 		c->init = flag_bool(p, "init") ? YES : NO;
-	if (flag_given(p, "oom-score-adj"))
-		c->oom_score_adj = flag_i64(p, "oom-score-adj");
+	if (flag_bool(p, "no-healthcheck")) {
+		c->healthcheck = arena_alloc(a, sizeof(*c->healthcheck));
+		strings_add(&c->healthcheck->test, a, "NONE");
+	}
 	if (flag_given(p, "read-only"))
 		c->read_only = flag_bool(p, "read-only");
 	if (flag_given(p, "stop-signal"))
 		c->stop_signal = flag_str(p, "stop-signal");
-	if (flag_given(p, "stop-grace-period"))
-		c->stop_grace_period_ns =
-			(struct opt_i64){ true,
-					  flag_ns(p, "stop-grace-period") };
 	if (flag_given(p, "tty"))
 		c->tty = flag_bool(p, "tty");
 	if (flag_given(p, "user"))
@@ -118,6 +150,7 @@ edit_container(const struct parsed *p, struct container_spec *c,
 	if (flag_given(p, "workdir"))
 		c->dir = flag_str(p, "workdir");
 	edit_capabilities(p, c, a);
+	edit_logs(p, &s->task, a);
 	return 0;
 }
 
@@ -135,17 +168,12 @@ edit_health(const struct parsed *p, struct container_spec *c, struct arena *a,
 
 	for (size_t i = 0; i < ARRAY_LEN(flags); i++)
 		given = given || flag_given(p, flags[i]);
-	if (flag_bool(p, "no-healthcheck")) {
-		if (given)
-			return err_set(e, -EINVAL,
-				       "--no-healthcheck conflicts with "
-				       "--health-* options");
-		c->healthcheck = arena_alloc(a, sizeof(*c->healthcheck));
-		strings_add(&c->healthcheck->test, a, "NONE");
-		return 0;
-	}
 	if (!given)
 		return 0;
+	if (flag_bool(p, "no-healthcheck"))
+		return err_set(e, -EINVAL,
+			       "--no-healthcheck conflicts with --health-* "
+			       "options");
 	h = health(c, a);
 	if (flag_given(p, "health-cmd")) {
 		h->test = (struct strings){ 0 };
@@ -210,18 +238,16 @@ static void
 edit_resources(const struct parsed *p, struct task_spec *t, struct arena *a)
 {
 	if (flag_given(p, "limit-cpu"))
-		limits(resources(t, a), a)->nano_cpus =
-			flag_nano(p, "limit-cpu");
+		task_limits(t, a)->nano_cpus = flag_nano(p, "limit-cpu");
 	if (flag_given(p, "limit-memory"))
-		limits(resources(t, a), a)->memory_bytes =
-			flag_bytes(p, "limit-memory");
+		task_limits(t, a)->memory_bytes = flag_bytes(p, "limit-memory");
 	if (flag_given(p, "limit-pids"))
-		limits(resources(t, a), a)->pids = flag_i64(p, "limit-pids");
+		task_limits(t, a)->pids = flag_i64(p, "limit-pids");
 	if (flag_given(p, "reserve-cpu"))
-		reservations(resources(t, a), a)->nano_cpus =
+		task_reservations(t, a)->nano_cpus =
 			flag_nano(p, "reserve-cpu");
 	if (flag_given(p, "reserve-memory"))
-		reservations(resources(t, a), a)->memory_bytes =
+		task_reservations(t, a)->memory_bytes =
 			flag_bytes(p, "reserve-memory");
 	edit_swap(p, t, a);
 	if (flag_given(p, "replicas-max-per-node"))
@@ -361,26 +387,6 @@ edit_update_config(const struct parsed *p, const char *which,
 	return 0;
 }
 
-static void
-edit_logs(const struct parsed *p, struct task_spec *t, struct arena *a)
-{
-	const struct strings *opts = flag_list(p, "log-opt");
-
-	if (flag_given(p, "log-driver")) {
-		t->log_driver = arena_alloc(a, sizeof(*t->log_driver));
-		t->log_driver->name = flag_str(p, "log-driver");
-	}
-	for (uint32_t i = 0; i < opts->count; i++) {
-		struct driver *d = log_driver(t, a);
-		size_t len = strcspn(opts->v[i], "=");
-
-		d->name = str_or(d->name, "json-file");
-		d->options = kvs_with(
-			&d->options, a, arena_strndup(a, opts->v[i], len),
-			opts->v[i][len] == '=' ? opts->v[i] + len + 1 : "");
-	}
-}
-
 /* Sets the number of tasks. Those of a job run all at once, unless a smaller
  * number was chosen. */
 static void
@@ -465,7 +471,7 @@ edit_common(const struct parsed *p, struct service_spec *s, struct arena *a,
 	    struct err *e)
 {
 	struct container_spec *c = container_of_spec(s, a);
-	int r = edit_container(p, c, a, e);
+	int r = edit_container(p, s, a, e);
 
 	if (r == 0)
 		r = edit_health(p, c, a, e);
@@ -481,8 +487,13 @@ edit_common(const struct parsed *p, struct service_spec *s, struct arena *a,
 		r = edit_endpoint_mode(p, s, a, e);
 	if (r < 0)
 		return r;
+	if (flag_given(p, "oom-score-adj"))
+		c->oom_score_adj = flag_i64(p, "oom-score-adj");
+	if (flag_given(p, "stop-grace-period"))
+		c->stop_grace_period_ns =
+			(struct opt_i64){ true,
+					  flag_ns(p, "stop-grace-period") };
 	edit_resources(p, &s->task, a);
-	edit_logs(p, &s->task, a);
 	edit_absence(p, s, a);
 	return 0;
 }

@@ -19,6 +19,20 @@ int edit_create(const struct parsed *p, struct service_spec *s, struct arena *a,
 int edit_update(const struct parsed *p, struct service_spec *s, struct arena *a,
 		struct err *e);
 
+/*
+ * The parts that "swarm run" uses, too. edit_new() fills an empty spec with the
+ * image, its arguments, and the flags that only a new spec has, such as
+ * --mount. edit_container() applies the flags that "service update" has as
+ * well, such as
+ * --user. edit_hosts() adds values of the form NAME:ADDRESS.
+ */
+int edit_new(const struct parsed *p, struct service_spec *s, struct arena *a,
+	     struct err *e);
+int edit_container(const struct parsed *p, struct service_spec *s,
+		   struct arena *a, struct err *e);
+int edit_hosts(struct container_spec *c, const struct strings *rows,
+	       struct arena *a, struct err *e);
+
 /* Returns the map of "k=v" rows; the value of a bare "k" is "". */
 struct kvs edit_pairs(const struct strings *rows, struct arena *a);
 /* Applies --NAME-rm, then --NAME-add. */
@@ -60,6 +74,8 @@ int update_generic(const struct parsed *p, struct task_spec *t, struct arena *a,
 		   struct err *e);
 
 /* Return a part of a spec, creating it if necessary. */
+struct resource_limits *task_limits(struct task_spec *t, struct arena *a);
+struct placement *task_placement(struct task_spec *t, struct arena *a);
 struct resource_reservations *task_reservations(struct task_spec *t,
 						struct arena *a);
 struct container_spec *container_of_spec(struct service_spec *s,

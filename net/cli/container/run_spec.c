@@ -1,0 +1,74 @@
+/*
+ * run_spec.c - converts the flags of "swarm run" to the spec of its task. Flags
+ * that "service create" has under the same name are applied by its code.
+ */
+#include "net/cli/container/run_spec.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "core/model/short_mount.h"
+#include "net/cli/service/edit.h"
+
+static int
+add_mounts(const struct parsed *p, struct container_spec *c, struct arena *a,
+	   struct err *e)
+{
+	const struct strings *volumes = flag_list(p, "volume");
+	const struct strings *tmpfs = flag_list(p, "tmpfs");
+	uint32_t count = c->mounts.count;
+	struct mount *v = arena_array(a, count + volumes->count + tmpfs->count,
+				      sizeof(*v));
+	int r = 0;
+
+	if (count > 0)
+		memcpy(v, c->mounts.v, count * sizeof(*v));
+	for (uint32_t i = 0; r == 0 && i < volumes->count; i++)
+		r = short_mount_read(volumes->v[i], a, &v[count++], e);
+	for (uint32_t i = 0; r == 0 && i < tmpfs->count; i++) {
+		const char *s = tmpfs->v[i];
+		size_t len = strcspn(s, ":");
+
+		r = short_tmpfs_read(arena_strndup(a, s, len),
+				     s + len + (s[len] == ':'), a, &v[count++],
+				     e);
+	}
+	c->mounts.v = v;
+	c->mounts.count = count;
+	return r;
+}
+
+static void
+set_limits(const struct parsed *p, struct task_spec *t, struct arena *a)
+{
+	if (flag_given(p, "cpus"))
+		task_limits(t, a)->nano_cpus = flag_nano(p, "cpus");
+	if (flag_given(p, "memory"))
+		task_limits(t, a)->memory_bytes = flag_bytes(p, "memory");
+	if (flag_given(p, "pids-limit"))
+		task_limits(t, a)->pids = flag_i64(p, "pids-limit");
+}
+
+int
+run_spec(const struct parsed *p, const char *node_id, struct arena *a,
+	 struct service_spec *ret, struct err *e)
+{
+	struct container_spec *c = container_of_spec(ret, a);
+
+	if (edit_new(p, ret, a, e) < 0 || edit_container(p, ret, a, e) < 0 ||
+	    edit_hosts(c, flag_list(p, "add-host"), a, e) < 0 ||
+	    add_mounts(p, c, a, e) < 0)
+		return -EINVAL;
+	c->labels = edit_pairs(flag_list(p, "label"), a);
+	c->groups = *flag_list(p, "group-add");
+	c->open_stdin = flag_bool(p, "interactive");
+	set_limits(p, &ret->task, a);
+	ret->mode.replicated = arena_alloc(a, sizeof(*ret->mode.replicated));
+	if (node_id != NULL)
+		strings_add(&task_placement(&ret->task, a)->constraints, a,
+			    arena_printf(a, "node.id==%s", node_id));
+	/* Ports belong to the container's host, as with "docker run". */
+	for (uint32_t i = 0; i < ret->endpoint->ports.count; i++)
+		ret->endpoint->ports.v[i].publish_mode = PUBLISH_HOST;
+	return 0;
+}

@@ -1,0 +1,13 @@
+/* run_spec.h - converts the flags of "swarm run" to the spec of its task. */
+#ifndef NET_CLI_CONTAINER_RUN_SPEC_H
+#define NET_CLI_CONTAINER_RUN_SPEC_H
+
+#include "core/model/objects.h"
+#include "net/cli/command.h"
+
+/* Fills ret, which must be empty, with parts that are allocated in a. node_id
+ * is the node to run on, or NULL for any. Fails with -EINVAL. */
+int run_spec(const struct parsed *p, const char *node_id, struct arena *a,
+	     struct service_spec *ret, struct err *e);
+
+#endif
