@@ -29,7 +29,7 @@ is_read() { # PAGE
 # The table as lines, from the sources: a stale binary cannot mislead.
 table() {
 	includes="-I. -isystem build/deps/include -D_GNU_SOURCE -std=gnu17"
-	for f in net/cli/table.c net/cli/*_flags.c net/cli/*/*flags.c test/table.c; do
+	for f in net/cli/table/*.c test/table.c; do
 		cc $includes -c -o "$tmp/$(echo "$f" | tr / -).o" "$f" ||
 			return 1
 	done
@@ -182,9 +182,7 @@ refused() { # PAGE PREFIX
 helps() {
 	program=${SWARM:-./swarm}
 	[ -x "$program" ] || return
-	[ -z "$(find net/cli/table.c net/cli/service/flags.c \
-		net/cli/image/flags.c net/cli/stack/flags.c \
-		net/cli/help.c -newer "$program")" ] || return
+	[ -z "$(find net/cli/table net/cli/help.c -newer "$program")" ] || return
 	for path in $(awk '$1 == "command" && $3 == "here" { print $2 }' \
 		"$rows"); do
 		"$program" $(echo "$path" | tr _ ' ') --help |

@@ -386,7 +386,7 @@ int cmd_service_logs(struct cli *cli, const struct parsed *p);
 int cmd_logs(struct cli *cli, const struct parsed *p);
 /* service/rebalance.c */
 int cmd_service_rebalance(struct cli *cli, const struct parsed *p);
-/* create.c, with its rows in service/flags.c */
+/* create.c, with its rows in service_flags.c */
 int cmd_service_create(struct cli *cli, const struct parsed *p);
 int cmd_service_update(struct cli *cli, const struct parsed *p);
 extern const struct flag service_create_flags[], service_update_flags[];

@@ -1,5 +1,5 @@
 /*
- * flags.c - the flags of "service create" and "service update", in the
+ * service_flags.c - the flags of "service create" and "service update", in the
  * order of the help. Rows that both commands share are macros.
  */
 #include "net/cli/service/secrets.h"

@@ -1,6 +1,6 @@
-/* run_flags.c - the flags of "swarm run". */
+/* run.c - the flags of "swarm run". */
 #include "net/cli/service/secrets.h"
-#include "net/cli/flags.h"
+#include "net/cli/table/rows.h"
 #include "net/cli/service/text.h"
 
 #define TYPED(name, letter, kind, type, help, check)                           \

@@ -1,8 +1,8 @@
-/* flags.c - the flags of "swarm image ...". */
+/* image.c - the flags of "swarm image ...". */
 #include <errno.h>
 #include <string.h>
 
-#include "net/cli/flags.h"
+#include "net/cli/table/rows.h"
 
 int
 filter_check(const char *value, struct err *e)

@@ -1,7 +1,6 @@
-/* flags.h - what the tables of flags share: table.c, image/flags.c,
- * secret_flags.c, stack/flags.c, volume_flags.c, container/flags.c. */
-#ifndef NET_CLI_FLAGS_H
-#define NET_CLI_FLAGS_H
+/* rows.h - what the tables of commands and flags share. */
+#ifndef NET_CLI_TABLE_ROWS_H
+#define NET_CLI_TABLE_ROWS_H
 
 #include "net/cli/command.h"
 

@@ -1,5 +1,5 @@
-/* secret_flags.c - the flags of "swarm secret ..." and "swarm config ...". */
-#include "net/cli/flags.h"
+/* secret.c - the flags of "swarm secret ..." and "swarm config ...". */
+#include "net/cli/table/rows.h"
 #include "net/cli/service/text.h"
 
 #define LABEL(help)                                                            \

@@ -8,7 +8,7 @@
 
 #include "core/model/naming.h"
 #include "net/cli/cluster/cluster.h"
-#include "net/cli/flags.h"
+#include "net/cli/table/rows.h"
 #include "net/cli/service/text.h"
 
 #define DETACH                                                                 \

@@ -1,5 +1,5 @@
-/* flags.c - the flags of the commands for one container. */
-#include "net/cli/flags.h"
+/* container.c - the flags of the commands for one container. */
+#include "net/cli/table/rows.h"
 
 const struct flag cp_flags[] = {
 	FLAG("archive", 'a', FLAG_BOOL,

@@ -1,5 +1,5 @@
-/* volume_flags.c - the flags of "swarm volume ...". */
-#include "net/cli/flags.h"
+/* volume.c - the flags of "swarm volume ...". */
+#include "net/cli/table/rows.h"
 #include "net/cli/service/text.h"
 
 const struct flag volume_create_flags[] = {

@@ -1,5 +1,5 @@
-/* network_flags.c - the flags of the commands for networks. */
-#include "net/cli/flags.h"
+/* network.c - the flags of the commands for networks. */
+#include "net/cli/table/rows.h"
 #include "net/cli/service/text.h"
 
 /* Each value may contain several, separated by commas. */

@@ -1,5 +1,5 @@
-/* flags.c - the flags of "swarm stack ...". */
-#include "net/cli/flags.h"
+/* stack.c - the flags of "swarm stack ...". */
+#include "net/cli/table/rows.h"
 #include "net/cli/service/image.h"
 
 #define FILES                                                                  \
