@@ -80,7 +80,7 @@ helps() {
 			sed -n '/^Commands:/,/^$/s/^  \([a-z]*\) .*/\1/p'); do
 			has "$command" $group ''
 			for flag in $("$program" $group "$command" --help |
-				sed -n 's/^ *\(-.,\)\{0,1\} *\(--[a-z-]*\).*/\2/p'); do
+				sed -n 's/^  \(-.,\|   \) \(--[a-z-]*\).*/\2/p'); do
 				has "$flag" $group "$command" "$flag"
 			done
 		done
@@ -140,6 +140,7 @@ is 'demote inspect ls promote ps rm update' node ''
 is 'connect create disconnect inspect ls prune rm' network ''
 is 'back' network rm ba
 is '' network create ba
+is 'bridge overlay' network create --driver ''
 is '--subnet' network create --sub
 is '' network create --ipv
 is '--network-add --network-rm' service update --network-

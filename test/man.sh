@@ -186,7 +186,7 @@ helps() {
 	for path in $(awk '$1 == "command" && $3 == "here" { print $2 }' \
 		"$rows"); do
 		"$program" $(echo "$path" | tr _ ' ') --help |
-			sed -n 's/^ *\(-[a-zA-Z], \)\{0,1\}--\([a-z-]*\).*/\2/p' |
+			sed -n 's/^  \(-[a-zA-Z],\|   \) --\([a-z-]*\).*/\2/p' |
 			sort -u >"$tmp/said"
 		awk -v path="$path" '$1 == "flag" && $2 == path &&
 			$5 == "here" { print $3 }' "$rows" | sort -u |

@@ -48,14 +48,13 @@ command_kind(const struct command *c)
 int
 main(void)
 {
-	put_flags("-", global_flags, global_flag_count);
-	for (size_t i = 0; i < command_count; i++) {
-		const struct command *c = &commands[i];
+	const struct command *c;
 
+	put_flags("-", global_flags, global_flag_count);
+	for (size_t i = 0; (c = command_at(i)) != NULL; i++) {
 		put_path("command", c->path);
 		printf(" %s\n", command_kind(c));
-		put_flags(c->path, c->flags,
-			  c->flag_count ? *c->flag_count : 0);
+		put_flags(c->path, c->flags, c->flag_count);
 	}
 	return 0;
 }

@@ -87,16 +87,38 @@ struct command {
 	const char *aliases; /* other full paths, separated by ", "; or NULL */
 	const char *usage;   /* "[OPTIONS] IMAGE [COMMAND] [ARG...]" */
 	const char *help;    /* one line */
+	/* A line for the shell, with which the help ends. */
+	const char *example;
 	const struct flag *flags;
-	const size_t *flag_count;
+	size_t flag_count;
 	int args_min, args_max; /* number of arguments */
 	unsigned marks;		/* enum command_mark */
 	/* Returns enum cli_exit. */
 	int (*run)(struct cli *cli, const struct parsed *p);
 };
 
-extern const struct command commands[];
-extern const size_t command_count;
+struct command_table {
+	const struct command *rows;
+	size_t count;
+};
+
+#define TOPIC_TABLES_MAX 8
+
+/* A section of "swarm --help": the commands for one kind of work. */
+struct command_topic {
+	const char *title; /* NULL: the help does not list these commands */
+	const struct command_table *tables[TOPIC_TABLES_MAX];
+};
+
+/* Return a command by its position among all commands, or among those of a
+ * topic. Return NULL after the last one. */
+const struct command *command_at(size_t index);
+const struct command *command_of_topic(const struct command_topic *t,
+				       size_t index);
+
+/* The tables are in the folder table. */
+extern const struct command_topic command_topics[];
+extern const size_t command_topic_count;
 extern const struct flag global_flags[];
 extern const size_t global_flag_count;
 
@@ -386,11 +408,9 @@ int cmd_service_logs(struct cli *cli, const struct parsed *p);
 int cmd_logs(struct cli *cli, const struct parsed *p);
 /* service/rebalance.c */
 int cmd_service_rebalance(struct cli *cli, const struct parsed *p);
-/* create.c, with its rows in service_flags.c */
+/* create.c, update.c */
 int cmd_service_create(struct cli *cli, const struct parsed *p);
 int cmd_service_update(struct cli *cli, const struct parsed *p);
-extern const struct flag service_create_flags[], service_update_flags[];
-extern const size_t service_create_flag_count, service_update_flag_count;
 /* cmd_stack.c, deploy.c */
 int cmd_stack_config(struct cli *cli, const struct parsed *p);
 int cmd_stack_deploy(struct cli *cli, const struct parsed *p);

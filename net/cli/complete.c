@@ -19,11 +19,12 @@ static void
 put_commands(FILE *out, const char *group)
 {
 	size_t len = strlen(group);
+	const struct command *c;
 
-	for (size_t i = 0; i < command_count; i++) {
-		const char *path = commands[i].path;
+	for (size_t i = 0; (c = command_at(i)) != NULL; i++) {
+		const char *path = c->path;
 
-		if (!listed(&commands[i]))
+		if (!listed(c))
 			continue;
 		if (len > 0 &&
 		    (strncmp(path, group, len) != 0 || path[len] != ' '))
@@ -182,7 +183,7 @@ put_value(FILE *out, const struct flag *f, struct buf *words)
 static void
 put_values(FILE *out, const struct command *c)
 {
-	size_t count = c->flag_count ? *c->flag_count : 0;
+	size_t count = c->flag_count;
 	const char *joint = "\t\t";
 	struct buf words = { 0 };
 
@@ -210,7 +211,7 @@ put_case(FILE *out, const struct command *c, const char *path, size_t len)
 	fprintf(out, "\t'%.*s')\n\t\tcase $prev in\n", (int)len, path);
 	put_values(out, c);
 	fputs("\t\t*)\n\t\t\tflags='", out);
-	put_flags(out, c->flags, c->flag_count ? *c->flag_count : 0);
+	put_flags(out, c->flags, c->flag_count);
 	fputs("'\n", out);
 	if (query != NULL)
 		fprintf(out,
@@ -251,10 +252,11 @@ static void
 put_group_pattern(FILE *out)
 {
 	const char *joint = "";
+	const struct command *c;
 
-	for (size_t i = 0; i < command_count; i++)
-		if (commands[i].marks & COMMAND_GROUP) {
-			fprintf(out, "%s%s", joint, commands[i].path);
+	for (size_t i = 0; (c = command_at(i)) != NULL; i++)
+		if (c->marks & COMMAND_GROUP) {
+			fprintf(out, "%s%s", joint, c->path);
 			joint = "|";
 		}
 }
@@ -262,6 +264,8 @@ put_group_pattern(FILE *out)
 void
 complete_bash(FILE *out)
 {
+	const struct command *c;
+
 	fputs("# bash completion for swarm; made by 'swarm completion bash'\n"
 	      "_swarm() {\n"
 	      "\tlocal cur=${COMP_WORDS[COMP_CWORD]} path= words= flags= i w\n"
@@ -291,9 +295,9 @@ complete_bash(FILE *out)
 	fputs("'\n\t\tflags='", out);
 	put_flags(out, global_flags, global_flag_count);
 	fputs("'\n\t\t;;\n", out);
-	for (size_t i = 0; i < command_count; i++)
-		if (listed(&commands[i]))
-			put_cases(out, &commands[i]);
+	for (size_t i = 0; (c = command_at(i)) != NULL; i++)
+		if (listed(c))
+			put_cases(out, c);
 	/*
 	 * Object names come from other hosts. compgen -W would expand them, and
 	 * the completed line is executed when the user presses Enter. So

@@ -1,4 +1,4 @@
-/* help.c - prints the help of commands, in Docker's layout. */
+/* help.c - prints the help of the program and of its commands. */
 #include "net/cli/command.h"
 
 #include <stdlib.h>
@@ -9,7 +9,7 @@
 #include "core/base/str.h"
 
 #define FLAGS_MAX 256  /* per command */
-#define NAME_COLUMN 11 /* width of the names in a list of commands */
+#define NAME_COLUMN 12 /* width of the names in a list of commands */
 /* Columns by which a short last word may exceed the line. */
 #define WRAP_SLOP 5
 /* If less is left, the text starts on its own line ... */
@@ -127,13 +127,19 @@ by_name(const void *x, const void *y)
 	return strcmp((*a)->name, (*b)->name);
 }
 
+static bool
+is_shown(const struct flag *f)
+{
+	return !(f->marks & (FLAG_HIDDEN | FLAG_NOT_YET));
+}
+
 static size_t
 shown(const struct flag *flags, size_t count, const struct flag **ret)
 {
 	size_t n = 0;
 
 	for (size_t i = 0; i < count && n < FLAGS_MAX; i++)
-		if (!(flags[i].marks & (FLAG_HIDDEN | FLAG_NOT_YET)))
+		if (is_shown(&flags[i]))
 			ret[n++] = &flags[i];
 	qsort(ret, n, sizeof(*ret), by_name);
 	return n;
@@ -183,9 +189,42 @@ put_flags(FILE *out, const char *title, const struct flag *flags, size_t count,
 		if (flag_width(rows[i]) > column)
 			column = flag_width(rows[i]);
 	fprintf(out, "\n%s:\n", title);
-	/* Docker leaves the last column of the terminal empty. */
+	/* The last column of the terminal stays empty. */
 	for (size_t i = 0; i < n; i++)
 		put_flag(out, rows[i], column + 3, width - 1);
+}
+
+static bool
+has_value(const struct command *c, const char *word)
+{
+	for (size_t i = 0; i < c->flag_count; i++)
+		if (is_shown(&c->flags[i]) &&
+		    str_eq(kind_word(&c->flags[i]), word))
+			return true;
+	return false;
+}
+
+/* Explains the kinds of values that the command's flags have. */
+static void
+put_values(FILE *out, const struct command *c)
+{
+	static const struct {
+		const char *word, *text;
+	} rows[] = {
+		{ "bytes", "A number with an optional k, m or g (powers of "
+			   "1024): 512m" },
+		{ "duration", "Numbers with the units ms, s, m or h: 1m30s" },
+		{ "list", "The flag may be given several times" },
+	};
+	const char *title = "\nValues:\n";
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		if (!has_value(c, rows[i].word))
+			continue;
+		fprintf(out, "%s  %-10s %s\n", title, rows[i].word,
+			rows[i].text);
+		title = "";
+	}
 }
 
 /* ---- pages ----------------------------------------------------------- */
@@ -229,43 +268,47 @@ static void
 group_page(FILE *out, const struct command *group)
 {
 	size_t len = strlen(group->path);
+	const struct command *c;
 
 	fprintf(out, "Usage:  swarm %s COMMAND\n\n%s\n\nCommands:\n",
 		group->path, group->help);
-	for (size_t i = 0; i < command_count; i++)
-		if (!listed(&commands[i]))
+	for (size_t i = 0; (c = command_at(i)) != NULL; i++)
+		if (!listed(c))
 			continue;
-		else if (strncmp(commands[i].path, group->path, len) == 0 &&
-			 commands[i].path[len] == ' ')
-			put_command(out, &commands[i]);
+		else if (str_starts(c->path, group->path) &&
+			 c->path[len] == ' ')
+			put_command(out, c);
 		else
-			put_alias(out, &commands[i], group->path);
-	fprintf(out,
-		"\nRun 'swarm %s COMMAND --help' for more information on a "
-		"command.\n",
+			put_alias(out, c, group->path);
+	fprintf(out, "\n'swarm %s COMMAND --help' shows a command's options.\n",
 		group->path);
+}
+
+static void
+put_topic(FILE *out, const struct command_topic *t)
+{
+	const struct command *c;
+
+	fprintf(out, "\n%s:\n", t->title);
+	for (size_t i = 0; (c = command_of_topic(t, i)) != NULL; i++)
+		if (listed(c) && strchr(c->path, ' ') == NULL)
+			put_command(out, c);
 }
 
 static void
 program_page(FILE *out, int width)
 {
 	fputs("Usage:  swarm [OPTIONS] COMMAND\n\n"
-	      "Run services in containers on one host or many\n\n"
-	      "Management Commands:\n",
+	      "Run services in containers on one host or many\n",
 	      out);
-	for (size_t i = 0; i < command_count; i++)
-		if (listed(&commands[i]) && commands[i].marks & COMMAND_GROUP)
-			put_command(out, &commands[i]);
-	fputs("\nCommands:\n", out);
-	for (size_t i = 0; i < command_count; i++)
-		if (listed(&commands[i]) &&
-		    !(commands[i].marks & COMMAND_GROUP) &&
-		    strchr(commands[i].path, ' ') == NULL)
-			put_command(out, &commands[i]);
+	for (size_t i = 0; i < command_topic_count; i++)
+		if (command_topics[i].title != NULL)
+			put_topic(out, &command_topics[i]);
 	put_flags(out, "Global Options", global_flags, global_flag_count,
 		  width);
-	fputs("\nRun 'swarm COMMAND --help' for more information on a "
-	      "command.\n",
+	fputs("\n'swarm COMMAND --help' shows a command's options and an "
+	      "example.\n"
+	      "'man swarm' is the manual.\n",
 	      out);
 }
 
@@ -286,6 +329,17 @@ put_aliases(FILE *out, const struct command *c)
 	fputc('\n', out);
 }
 
+static void
+command_page(FILE *out, const struct command *c, int width)
+{
+	fprintf(out, "Usage:  swarm %s%s%s\n\n%s\n", c->path,
+		*c->usage ? " " : "", c->usage, c->help);
+	if (c->aliases != NULL)
+		put_aliases(out, c);
+	put_flags(out, "Options", c->flags, c->flag_count, width);
+	put_values(out, c);
+}
+
 void
 help_print(FILE *out, const struct command *c, int width)
 {
@@ -293,14 +347,9 @@ help_print(FILE *out, const struct command *c, int width)
 		program_page(out, width);
 		return;
 	}
-	if (c->marks & COMMAND_GROUP) {
+	if (c->marks & COMMAND_GROUP)
 		group_page(out, c);
-		return;
-	}
-	fprintf(out, "Usage:  swarm %s%s%s\n\n%s\n", c->path,
-		*c->usage ? " " : "", c->usage, c->help);
-	if (c->aliases != NULL)
-		put_aliases(out, c);
-	put_flags(out, "Options", c->flags, c->flag_count ? *c->flag_count : 0,
-		  width);
+	else
+		command_page(out, c, width);
+	fprintf(out, "\nExample:\n  %s\n", c->example);
 }

@@ -1,5 +1,5 @@
 /*
- * parse.c - parses argv according to table.c and the rules of pflag, which
+ * parse.c - parses argv according to the tables and the rules of pflag, which
  * Docker uses: combined letters (-abc), --flag value, --flag=value, and "--" to
  * end the flags. Prints nothing and never exits.
  */
@@ -303,10 +303,11 @@ in_aliases(const char *aliases, const char *path)
 static const struct command *
 command_find(const char *path)
 {
-	for (size_t i = 0; i < command_count; i++)
-		if (str_eq(commands[i].path, path) ||
-		    in_aliases(commands[i].aliases, path))
-			return &commands[i];
+	const struct command *c;
+
+	for (size_t i = 0; (c = command_at(i)) != NULL; i++)
+		if (str_eq(c->path, path) || in_aliases(c->aliases, path))
+			return c;
 	return NULL;
 }
 
@@ -537,8 +538,7 @@ read_all(struct reader *r)
 	if (r->command->marks & COMMAND_NOT_YET)
 		return not_yet(r);
 	r->flags = r->command->flags;
-	r->flag_count =
-		r->command->flag_count == NULL ? 0 : *r->command->flag_count;
+	r->flag_count = r->command->flag_count;
 	r->values =
 		arena_array(r->arena, r->flag_count + 1, sizeof(*r->values));
 	r->parsed->flags = r->values;
@@ -580,7 +580,7 @@ static const struct flag *
 row_of(const struct parsed *p, const char *name, const struct flag_value **ret)
 {
 	const struct command *c = p->command;
-	size_t count = c && c->flag_count ? *c->flag_count : 0;
+	size_t count = c != NULL ? c->flag_count : 0;
 
 	for (size_t i = 0; i < count; i++)
 		if (str_eq(c->flags[i].name, name)) {

@@ -260,7 +260,7 @@ cmd_leave(struct cli *cli, const struct parsed *p)
 static bool
 any_flag(const struct parsed *p)
 {
-	for (size_t i = 0; i < *p->command->flag_count; i++)
+	for (size_t i = 0; i < p->command->flag_count; i++)
 		if (p->flags[i].given)
 			return true;
 	return false;

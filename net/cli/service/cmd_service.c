@@ -369,11 +369,8 @@ static int
 bad_specifier(struct cli *cli, const char *arg)
 {
 	return cli_fail(cli,
-			"invalid scale specifier '%s'.\n"
-			"See 'swarm service scale --help'.\n\n"
-			"Usage:  swarm service scale SERVICE=REPLICAS "
-			"[SERVICE=REPLICAS...]\n\n"
-			"Scale one or multiple replicated services",
+			"invalid scale specifier '%s': expected "
+			"SERVICE=REPLICAS, such as web=3",
 			arg);
 }
 

@@ -439,7 +439,7 @@ post_update(struct cli *cli, const struct parsed *p, const struct service *s,
 static int
 check_alone(const struct parsed *p, struct err *e)
 {
-	for (size_t i = 0; i < *p->command->flag_count; i++) {
+	for (size_t i = 0; i < p->command->flag_count; i++) {
 		const char *name = p->command->flags[i].name;
 
 		if (p->flags[i].given && !str_eq(name, "rollback") &&

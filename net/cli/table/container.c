@@ -1,79 +1,72 @@
-/* container.c - the flags of the commands for one container. */
+/* container.c - the commands that reach into a container, on any node. */
 #include "net/cli/table/rows.h"
 
-const struct flag cp_flags[] = {
+static const struct flag exec_flags[] = {
+	DETACH("the command ends"),
+	DETACH_KEYS,
+	FLAG("env", 'e', FLAG_LIST, HELP_ENV),
+	FLAG("env-file", 0, FLAG_LIST, HELP_ENV_FILE),
+	INTERACTIVE,
+	FLAG("privileged", 0, FLAG_BOOL, "Grant the process all capabilities"),
+	PROCESS_FLAGS("container"),
+};
+
+static const struct flag attach_flags[] = {
+	DETACH_KEYS,
+	FLAG("no-stdin", 0, FLAG_BOOL,
+	     "Only show the output, and pass no input"),
+	PRESET("sig-proxy", 0, FLAG_BOOL, "true",
+	       "Pass signals such as Ctrl-C to the container; with =false they "
+	       "end this command"),
+};
+
+static const struct flag cp_flags[] = {
 	FLAG("archive", 'a', FLAG_BOOL,
-	     "Archive mode (copy all uid/gid information)"),
+	     "Into a container: give the files to its user; out of one, as "
+	     "root: keep their owners"),
 	FLAG("follow-link", 'L', FLAG_BOOL,
-	     "Always follow symbol link in SRC_PATH"),
-	FLAG("quiet", 'q', FLAG_BOOL, "Suppress progress output during copy"),
+	     "If the source is a symbolic link, copy its target"),
+	FLAG("quiet", 'q', FLAG_BOOL, "Show no progress on the terminal"),
 };
-const size_t cp_flags_count = ARRAY_LEN(cp_flags);
 
-const struct flag export_flags[] = {
-	FLAG("output", 'o', FLAG_STRING, "Write to a file, instead of STDOUT"),
+static const struct flag inspect_flags[] = {
+	INSPECT_FORMAT,
+	FLAG("size", 's', FLAG_BOOL,
+	     "Add the bytes that the container has written (SizeRw), and these "
+	     "plus its image (SizeRootFs)"),
 };
-const size_t export_flags_count = ARRAY_LEN(export_flags);
 
-const struct flag exec_flags[] = {
-	FLAG("detach", 'd', FLAG_BOOL,
-	     "Detached mode: run command in the background"),
-	FLAG("detach-keys", 0, FLAG_STRING,
-	     "Override the key sequence for detaching a container"),
-	FLAG("env", 'e', FLAG_LIST, "Set environment variables"),
-	FLAG("env-file", 0, FLAG_LIST,
-	     "Read in a file of environment variables"),
-	FLAG("interactive", 'i', FLAG_BOOL,
-	     "Keep STDIN open even if not attached"),
-	FLAG("privileged", 0, FLAG_BOOL,
-	     "Give extended privileges to the command"),
-	FLAG("tty", 't', FLAG_BOOL, "Allocate a pseudo-TTY"),
-	FLAG("user", 'u', FLAG_STRING,
-	     "Username or UID (format: \"<name|uid>[:<group|gid>]\")"),
-	FLAG("workdir", 'w', FLAG_STRING,
-	     "Working directory inside the container"),
-};
-const size_t exec_flags_count = ARRAY_LEN(exec_flags);
+static const struct flag export_flags[] = { OUTPUT };
 
-const struct flag stats_flags[] = {
-	LATER("all", 'a', FLAG_BOOL),
-	FLAG("format", 0, FLAG_STRING, LIST_FORMAT),
-	FLAG("no-stream", 0, FLAG_BOOL,
-	     "Disable streaming stats and only pull the first result"),
-	LATER("no-trunc", 0, FLAG_BOOL),
+static const struct command rows[] = {
+	{ "exec", "container exec", "[OPTIONS] CONTAINER COMMAND [ARG...]",
+	  "Start another process in a container, on whichever node it is",
+	  "swarm exec -it web.1 sh", FLAGS(exec_flags), 2, ARGS_MANY,
+	  COMMAND_FLAGS_FIRST, cmd_exec },
+	{ "attach", "container attach", "[OPTIONS] CONTAINER",
+	  "Connect your terminal to a container's main process",
+	  "swarm attach --no-stdin --sig-proxy=false web.1",
+	  FLAGS(attach_flags), 1, 1, 0, cmd_attach },
+	{ "cp", "container cp",
+	  "[OPTIONS] CONTAINER:SRC_PATH|SRC_PATH|- "
+	  "DEST_PATH|-|CONTAINER:DEST_PATH",
+	  "Copy files into or out of a container; - is a tar stream",
+	  "swarm cp web.1:/etc/hosts .", FLAGS(cp_flags), 2, 2, 0, cmd_cp },
+	{ "port-forward", NULL, "CONTAINER PORT[:PORT] [PORT[:PORT]...]",
+	  "Forward ports of this computer to a container",
+	  "swarm port-forward web 8080:80", NO_FLAGS, 2, ARGS_MANY, 0,
+	  cmd_port_forward },
+	{ "inspect", "container inspect", "[OPTIONS] CONTAINER [CONTAINER...]",
+	  "Print the settings and state of containers",
+	  "swarm inspect --format '{{.State.Status}}' web.1",
+	  FLAGS(inspect_flags), 1, ARGS_MANY, 0, cmd_container_inspect },
+	{ "diff", "container diff", "CONTAINER",
+	  "List the files that a container added, changed or deleted",
+	  "swarm diff web.1", NO_FLAGS, 1, 1, 0, cmd_diff },
+	{ "export", "container export", "[OPTIONS] CONTAINER",
+	  "Pack a container's files, without its volumes, with tar",
+	  "swarm export -o web.tar web.1", FLAGS(export_flags), 1, 1, 0,
+	  cmd_export },
 };
-const size_t stats_flags_count = ARRAY_LEN(stats_flags);
 
-const struct flag attach_flags[] = {
-	FLAG("detach-keys", 0, FLAG_STRING,
-	     "Override the key sequence for detaching a container"),
-	FLAG("no-stdin", 0, FLAG_BOOL, "Do not attach STDIN"),
-	{ "sig-proxy", 0, FLAG_BOOL, NULL, "true",
-	  "Proxy all received signals to the process", 0, NULL },
-};
-const size_t attach_flags_count = ARRAY_LEN(attach_flags);
-
-#define SIGNAL(fallback, help)                                                 \
-	{                                                                      \
-		"signal", 's', FLAG_STRING, NULL, fallback, help, 0, NULL      \
-	}
-const struct flag stop_flags[] = {
-	SIGNAL(NULL, "Signal to send to the container"),
-	FLAG("time", 't', FLAG_U64,
-	     "Seconds to wait before killing the container"),
-};
-const size_t stop_flags_count = ARRAY_LEN(stop_flags);
-
-const struct flag kill_flags[] = {
-	SIGNAL("KILL", "Signal to send to the container"),
-};
-const size_t kill_flags_count = ARRAY_LEN(kill_flags);
-
-const struct flag container_rm_flags[] = {
-	FLAG("force", 'f', FLAG_BOOL,
-	     "Force the removal of a running container (uses SIGKILL)"),
-	LATER("link", 'l', FLAG_BOOL),
-	FLAG("volumes", 'v', FLAG_BOOL,
-	     "Remove anonymous volumes associated with the container"),
-};
-const size_t container_rm_flags_count = ARRAY_LEN(container_rm_flags);
+const struct command_table container_table = TABLE(rows);

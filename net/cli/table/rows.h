@@ -1,93 +1,223 @@
-/* rows.h - what the tables of commands and flags share. */
+/*
+ * rows.h - macros for the rows of the tables in this folder.
+ *
+ * A description says what the command or flag does in this program, in our own
+ * words, with the default. The help adds a flag's fallback by itself. If a
+ * description has several lowercase words in double quotes, the completion
+ * offers them as the values of the flag.
+ */
 #ifndef NET_CLI_TABLE_ROWS_H
 #define NET_CLI_TABLE_ROWS_H
 
 #include "net/cli/command.h"
 
-/* Accepts name=value. */
-int filter_check(const char *value, struct err *e);
+extern const struct command_table cluster_table, container_table, image_table,
+	keys_table, network_table, node_table, run_table, secret_table,
+	service_table, stack_table, volume_table, watch_table;
 
-#define FORMAT_REFERENCE                                                       \
-	"Refer to https://docs.docker.com/go/formatting/ for more "            \
-	"information about formatting output with templates"
-#define INSPECT_FORMAT                                                         \
-	"Format output using a custom template:\n"                             \
-	"'json':             Print in JSON format\n"                           \
-	"'TEMPLATE':         Print output using the given Go "                 \
-	"template.\n" FORMAT_REFERENCE
-#define LIST_FORMAT                                                            \
-	"Format output using a custom template:\n"                             \
-	"'table':            Print output in table format with column "        \
-	"headers (default)\n"                                                  \
-	"'table TEMPLATE':   Print output in table format using the given "    \
-	"Go template\n"                                                        \
-	"'json':             Print in JSON format\n"                           \
-	"'TEMPLATE':         Print output using the given Go "                 \
-	"template.\n" FORMAT_REFERENCE
+/* ---- commands -------------------------------------------------------- */
 
-#define FILTER                                                                 \
+#define TABLE(rows)                                                            \
 	{                                                                      \
-		"filter", 'f', FLAG_LIST, "filter", NULL,                      \
-			"Filter output based on conditions provided", 0,       \
-			filter_check                                           \
+		rows, ARRAY_LEN(rows)                                          \
 	}
+#define FLAGS(rows) rows, ARRAY_LEN(rows)
+#define NO_FLAGS NULL, 0
+#define GROUP(path, help, example)                                             \
+	{                                                                      \
+		path, NULL, "", help, example, NO_FLAGS, 0, 0, COMMAND_GROUP,  \
+			NULL                                                   \
+	}
+
+/* ---- flags ----------------------------------------------------------- */
+
 #define FLAG(name, letter, kind, help)                                         \
 	{                                                                      \
 		name, letter, kind, NULL, NULL, help, 0, NULL                  \
 	}
+/* With a name for the value, or NULL, and a function that checks the value. */
+#define TYPED(name, letter, kind, type, help, check)                           \
+	{                                                                      \
+		name, letter, kind, type, NULL, help, 0, check                 \
+	}
+/* With a default value. */
+#define PRESET(name, letter, kind, fallback, help)                             \
+	{                                                                      \
+		name, letter, kind, NULL, fallback, help, 0, NULL              \
+	}
+#define SECRET(name, letter, help)                                             \
+	{                                                                      \
+		name, letter, FLAG_STRING, NULL, NULL, help, FLAG_SECRET, NULL \
+	}
+/* A flag of Docker that is refused by name. */
 #define LATER(name, letter, kind)                                              \
 	{                                                                      \
 		name, letter, kind, NULL, NULL, "", FLAG_NOT_YET, NULL         \
 	}
-/* Repeated KEY=VALUE. */
-#define MAP(name, letter, help)                                                \
-	{                                                                      \
-		name, letter, FLAG_LIST, "map", NULL, help, 0, pair_check      \
-	}
-#define NO_TRUNC FLAG("no-trunc", 0, FLAG_BOOL, "Do not truncate output")
-#define DONT_TRUNC FLAG("no-trunc", 0, FLAG_BOOL, "Don't truncate output")
 
-#define FLAGS_OF(command)                                                      \
-	extern const struct flag command##_flags[];                            \
-	extern const size_t command##_flags_count
-FLAGS_OF(cp);
-FLAGS_OF(exec);
-FLAGS_OF(export);
-FLAGS_OF(stats);
-FLAGS_OF(image_history);
-FLAGS_OF(image_import);
-FLAGS_OF(image_load);
-FLAGS_OF(image_pull);
-FLAGS_OF(image_push);
-FLAGS_OF(image_save);
-FLAGS_OF(image_list);
-FLAGS_OF(image_inspect);
-FLAGS_OF(image_rm);
-FLAGS_OF(image_prune);
-FLAGS_OF(stack_config);
-FLAGS_OF(stack_deploy);
-FLAGS_OF(stack_diff);
-FLAGS_OF(stack_list);
-FLAGS_OF(stack_rm);
-FLAGS_OF(secret_create);
-FLAGS_OF(config_create);
-FLAGS_OF(content_update);
-FLAGS_OF(volume_create);
-FLAGS_OF(volume_list);
-FLAGS_OF(volume_prune);
-FLAGS_OF(volume_rm);
-FLAGS_OF(run);
-FLAGS_OF(network_create);
-FLAGS_OF(network_connect);
-FLAGS_OF(network_disconnect);
-FLAGS_OF(network_list);
-FLAGS_OF(network_inspect);
-FLAGS_OF(network_rm);
-FLAGS_OF(network_prune);
-FLAGS_OF(attach);
-FLAGS_OF(stop);
-FLAGS_OF(kill);
-FLAGS_OF(container_rm);
-#undef FLAGS_OF
+/* ---- flags that several tables have ---------------------------------- */
+
+/* Accepts name=value. */
+int filter_check(const char *value, struct err *e);
+
+#define FILTER(letter, keys)                                                   \
+	TYPED("filter", letter, FLAG_LIST, "filter",                           \
+	      "Select by KEY=VALUE, with the keys " keys, filter_check)
+#define SERVICE_KEYS "id, name, label and mode"
+#define LIST_FORMAT                                                            \
+	FLAG("format", 0, FLAG_STRING,                                         \
+	     "Print each row as json or by a Go template; 'table TEMPLATE' "   \
+	     "adds headings (default table)")
+#define INSPECT_FORMAT                                                         \
+	FLAG("format", 'f', FLAG_STRING,                                       \
+	     "Print by a Go template, or with json one line per object "       \
+	     "(default indented JSON)")
+#define PRETTY FLAG("pretty", 0, FLAG_BOOL, "Print a summary instead of JSON")
+#define IDS_ONLY FLAG("quiet", 'q', FLAG_BOOL, "Print only IDs")
+#define NO_TRUNC(what) FLAG("no-trunc", 0, FLAG_BOOL, "Print " what " in full")
+#define NO_RESOLVE                                                             \
+	FLAG("no-resolve", 0, FLAG_BOOL,                                       \
+	     "Print the IDs of services and nodes, not their names")
+/* clang-format off */
+#define TASK_LIST_FLAGS(keys) \
+	FILTER('f', keys), LIST_FORMAT, \
+	NO_RESOLVE,	   NO_TRUNC("IDs, images and errors"), \
+	IDS_ONLY
+/* clang-format on */
+#define DETACH(what)                                                           \
+	FLAG("detach", 'd', FLAG_BOOL,                                         \
+	     "Return at once; do not wait until " what)
+#define NO_PROGRESS                                                            \
+	FLAG("quiet", 'q', FLAG_BOOL, "Wait without showing progress")
+#define DO_NOT_ASK FLAG("force", 'f', FLAG_BOOL, "Remove without asking first")
+#define OUTPUT                                                                 \
+	FLAG("output", 'o', FLAG_STRING,                                       \
+	     "File for the archive (default standard output)")
+
+#define TIME_FORMS                                                             \
+	": a date (RFC 3339), seconds since 1970, or a duration before now, "  \
+	"such as 10m"
+/* clang-format off */
+#define LOG_FLAGS \
+	FLAG("follow", 'f', FLAG_BOOL, \
+	     "Keep printing new lines until interrupted"), \
+	FLAG("since", 0, FLAG_STRING, "Begin at this time" TIME_FORMS), \
+	PRESET("tail", 'n', FLAG_STRING, "all", \
+	       "Begin with the last N lines of each container"), \
+	FLAG("timestamps", 't', FLAG_BOOL, "Prefix each line with its time")
+/* clang-format on */
+
+/* clang-format off */
+#define TLS_FLAGS(peer) \
+	FLAG("tlsverify", 0, FLAG_BOOL, \
+	     "Encrypt TCP connections and check the " peer \
+	     "'s certificate (default true if $DOCKER_TLS_VERIFY is set)"), \
+	FLAG("tlscacert", 0, FLAG_STRING, \
+	     "CA that signed the " peer "'s certificate (default ca.pem in " \
+					"$DOCKER_CERT_PATH or ~/.docker)"), \
+	FLAG("tlscert", 0, FLAG_STRING, \
+	     "Certificate to show to the " peer \
+	     " (default cert.pem in the same directory)"), \
+	FLAG("tlskey", 0, FLAG_STRING, \
+	     "Private key of --tlscert (default key.pem in the same " \
+	     "directory)")
+/* clang-format on */
+#define CERT_EXPIRY                                                            \
+	PRESET("cert-expiry", 0, FLAG_DURATION, "2160h0m0s",                   \
+	       "Lifetime of the nodes' certificates, at least 1h; nodes "      \
+	       "renew them automatically")
+
+/* ---- texts for services, single containers and exec ------------------ */
+
+#define HELP_CONFIG                                                            \
+	"Provide the config NAME as the file /NAME; or "                       \
+	"source=NAME,target=PATH, with optional uid=, gid= and mode= "         \
+	"(default 0444)"
+#define HELP_CONSTRAINT                                                        \
+	"Run only on nodes that match KEY==VALUE or KEY!=VALUE, such as "      \
+	"node.labels.disk==ssd"
+#define HELP_DNS "Address of a name server (default those of the host)"
+#define HELP_DNS_OPTION "Option for resolv.conf, such as ndots:1"
+#define HELP_DNS_SEARCH "Domain to try for short host names"
+#define HELP_ENTRYPOINT                                                        \
+	"Command to run instead of the image's ENTRYPOINT and CMD; it is "     \
+	"split into words"
+#define HELP_ENV                                                               \
+	"Set the variable NAME=VALUE; NAME alone takes the value from your "   \
+	"environment"
+#define HELP_ENV_FILE                                                          \
+	"Set the variables in this file, one NAME=VALUE per line; --env "      \
+	"overrides them"
+#define HELP_GROUP "Supplementary group of the process, by name or number"
+#define HELP_HOST                                                              \
+	"Add NAME:ADDRESS to /etc/hosts; the address host-gateway means the "  \
+	"node"
+#define HELP_LIMIT_CPU                                                         \
+	"Maximum CPU time per container, in processors, such as 0.5 (default " \
+	"unlimited)"
+#define HELP_LIMIT_MEMORY                                                      \
+	"Kill a container that needs more memory; at least 4m (default "       \
+	"unlimited)"
+#define HELP_LIMIT_PIDS                                                        \
+	"Maximum of processes and threads per container (default unlimited)"
+#define HELP_MOUNT                                                             \
+	"Mount a volume: source=NAME,target=PATH; add type=bind for a path "   \
+	"of the node, type=tmpfs for memory, or readonly"
+#define HELP_NETWORK                                                           \
+	"Connect to a network: NAME, or name=NAME,alias=ALIAS (default the "   \
+	"node's bridge)"
+#define HELP_SECRET                                                            \
+	"Provide the secret NAME as the file /run/secrets/NAME; or "           \
+	"source=NAME,target=FILE, with optional uid=, gid= and mode= "         \
+	"(default 0444)"
+#define HELP_SYSCTL                                                            \
+	"Set a kernel parameter in the container, such as "                    \
+	"net.core.somaxconn=1024"
+#define HELP_ULIMIT                                                            \
+	"Set a resource limit, NAME=SOFT[:HARD], such as nofile=65536"
+
+#define DETACH_KEYS                                                            \
+	FLAG("detach-keys", 0, FLAG_STRING,                                    \
+	     "Keys that leave the terminal while the process continues "       \
+	     "(default ctrl-p,ctrl-q)")
+#define INTERACTIVE                                                            \
+	FLAG("interactive", 'i', FLAG_BOOL,                                    \
+	     "Pass standard input to the process")
+/* clang-format off */
+#define PROCESS_FLAGS(origin) \
+	FLAG("tty", 't', FLAG_BOOL, "Give the process a terminal"), \
+	FLAG("user", 'u', FLAG_STRING, \
+	     "Run as USER[:GROUP], by name or number (default the " origin \
+	     "'s)"), \
+	FLAG("workdir", 'w', FLAG_STRING, \
+	     "Start in this directory (default the " origin "'s)")
+
+/* Of "service create", "service update" and "run". */
+#define CONTAINER_FLAGS \
+	FLAG("cap-add", 0, FLAG_LIST, \
+	     "Grant a capability, such as NET_ADMIN, or ALL"), \
+	FLAG("cap-drop", 0, FLAG_LIST, \
+	     "Withhold one of the 14 default capabilities, or ALL"), \
+	FLAG("init", 0, FLAG_BOOL, \
+	     "Make PID 1 a small program that passes signals on and collects " \
+	     "orphans"), \
+	FLAG("log-driver", 0, FLAG_STRING, \
+	     "Where the output goes: json-file, syslog, journald, gelf, " \
+	     "fluentd or none (default json-file)"), \
+	FLAG("log-opt", 0, FLAG_LIST, \
+	     "KEY=VALUE for the log driver, such as max-size=10m"), \
+	FLAG("no-healthcheck", 0, FLAG_BOOL, \
+	     "Run no health check, even if the image has one"), \
+	FLAG("read-only", 0, FLAG_BOOL, \
+	     "Forbid writing to the image's files; mounts stay writable"), \
+	FLAG("stop-signal", 0, FLAG_STRING, \
+	     "Signal that asks the process to exit (default the image's, " \
+	     "else TERM)"), \
+	PROCESS_FLAGS("image")
+/* clang-format on */
+#define HOSTNAME(letter)                                                       \
+	FLAG("hostname", letter, FLAG_STRING,                                  \
+	     "Host name that the process sees (default the short container "   \
+	     "ID)")
 
 #endif

@@ -1,74 +1,50 @@
-/* run.c - the flags of "swarm run". */
+/* run.c - the commands that create, start, stop and remove containers. */
 #include "net/cli/service/secrets.h"
-#include "net/cli/table/rows.h"
 #include "net/cli/service/text.h"
+#include "net/cli/table/rows.h"
 
-#define TYPED(name, letter, kind, type, help, check)                           \
-	{                                                                      \
-		name, letter, kind, type, NULL, help, 0, check                 \
-	}
-
-const struct flag run_flags[] = {
-	TYPED("add-host", 0, FLAG_LIST, NULL,
-	      "Add a custom host-to-IP mapping (host:ip)", host_check),
-	FLAG("cap-add", 0, FLAG_LIST, "Add Linux capabilities"),
-	FLAG("cap-drop", 0, FLAG_LIST, "Drop Linux capabilities"),
-	TYPED("config", 0, FLAG_LIST, "config",
-	      "Configurations to expose to the container", config_ref_check),
-	FLAG("constraint", 0, FLAG_LIST, "Placement constraints"),
-	FLAG("cpus", 0, FLAG_DECIMAL, "Number of CPUs"),
+static const struct flag run_flags[] = {
 	FLAG("detach", 'd', FLAG_BOOL,
-	     "Run container in background and print container ID"),
-	FLAG("detach-keys", 0, FLAG_STRING,
-	     "Override the key sequence for detaching a container"),
-	TYPED("dns", 0, FLAG_LIST, NULL, "Set custom DNS servers", ip_check),
-	FLAG("dns-option", 0, FLAG_LIST, "Set DNS options"),
-	FLAG("dns-search", 0, FLAG_LIST, "Set custom DNS search domains"),
-	TYPED("entrypoint", 0, FLAG_STRING, NULL,
-	      "Overwrite the default ENTRYPOINT of the image", words_check),
-	TYPED("env", 'e', FLAG_LIST, NULL, "Set environment variables",
-	      env_check),
-	FLAG("env-file", 0, FLAG_LIST,
-	     "Read in a file of environment variables"),
-	FLAG("group-add", 0, FLAG_LIST, "Add additional groups to join"),
-	FLAG("hostname", 'h', FLAG_STRING, "Container host name"),
-	FLAG("init", 0, FLAG_BOOL,
-	     "Run an init inside the container that forwards signals and "
-	     "reaps processes"),
-	FLAG("interactive", 'i', FLAG_BOOL,
-	     "Keep STDIN open even if not attached"),
-	TYPED("label", 'l', FLAG_LIST, NULL, "Set meta data on a container",
+	     "Print the container's ID and return, instead of showing its "
+	     "output"),
+	DETACH_KEYS,
+	CONTAINER_FLAGS,
+	TYPED("add-host", 0, FLAG_LIST, NULL, HELP_HOST, host_check),
+	TYPED("config", 0, FLAG_LIST, "config", HELP_CONFIG, config_ref_check),
+	FLAG("constraint", 0, FLAG_LIST, HELP_CONSTRAINT),
+	FLAG("cpus", 0, FLAG_DECIMAL, HELP_LIMIT_CPU),
+	TYPED("dns", 0, FLAG_LIST, NULL, HELP_DNS, ip_check),
+	FLAG("dns-option", 0, FLAG_LIST, HELP_DNS_OPTION),
+	FLAG("dns-search", 0, FLAG_LIST, HELP_DNS_SEARCH),
+	TYPED("entrypoint", 0, FLAG_STRING, NULL, HELP_ENTRYPOINT, words_check),
+	TYPED("env", 'e', FLAG_LIST, NULL, HELP_ENV, env_check),
+	FLAG("env-file", 0, FLAG_LIST, HELP_ENV_FILE),
+	FLAG("group-add", 0, FLAG_LIST, HELP_GROUP),
+	HOSTNAME('h'),
+	INTERACTIVE,
+	TYPED("label", 'l', FLAG_LIST, NULL, "Set the label KEY=VALUE",
 	      label_check),
-	FLAG("log-driver", 0, FLAG_STRING, "Logging driver for the container"),
-	FLAG("log-opt", 0, FLAG_LIST, "Log driver options"),
-	FLAG("memory", 'm', FLAG_BYTES, "Memory limit"),
-	TYPED("mount", 0, FLAG_LIST, "mount",
-	      "Attach a filesystem mount to the container", mount_check),
-	FLAG("name", 0, FLAG_STRING, "Assign a name to the container"),
-	TYPED("network", 0, FLAG_LIST, "network",
-	      "Connect a container to a network", network_check),
-	FLAG("no-healthcheck", 0, FLAG_BOOL,
-	     "Disable any container-specified HEALTHCHECK"),
-	FLAG("on", 0, FLAG_STRING, "Host to run on (default: any)"),
-	FLAG("pids-limit", 0, FLAG_I64,
-	     "Tune container pids limit (set -1 for unlimited)"),
+	FLAG("memory", 'm', FLAG_BYTES, HELP_LIMIT_MEMORY),
+	TYPED("mount", 0, FLAG_LIST, "mount", HELP_MOUNT, mount_check),
+	FLAG("name", 0, FLAG_STRING,
+	     "Name of the container, also in DNS (default a generated one)"),
+	TYPED("network", 0, FLAG_LIST, "network", HELP_NETWORK, network_check),
+	FLAG("on", 0, FLAG_STRING,
+	     "Name or ID of the node to run on (default any that fits)"),
+	FLAG("pids-limit", 0, FLAG_I64, HELP_LIMIT_PIDS),
 	TYPED("publish", 'p', FLAG_LIST, "port",
-	      "Publish a container's port on its host", port_check),
-	FLAG("read-only", 0, FLAG_BOOL,
-	     "Mount the container's root filesystem as read only"),
-	FLAG("rm", 0, FLAG_BOOL, "Remove the container when it exits"),
-	TYPED("secret", 0, FLAG_LIST, "secret",
-	      "Secrets to expose to the container", secret_ref_check),
-	FLAG("stop-signal", 0, FLAG_STRING, "Signal to stop the container"),
-	TYPED("sysctl", 0, FLAG_LIST, NULL, "Sysctl options", sysctl_check),
-	FLAG("tmpfs", 0, FLAG_LIST, "Mount a tmpfs directory"),
-	FLAG("tty", 't', FLAG_BOOL, "Allocate a pseudo-TTY"),
-	TYPED("ulimit", 0, FLAG_LIST, "ulimit", "Ulimit options", ulimit_check),
-	FLAG("user", 'u', FLAG_STRING,
-	     "Username or UID (format: <name|uid>[:<group|gid>])"),
-	FLAG("volume", 'v', FLAG_LIST, "Bind mount a volume"),
-	FLAG("workdir", 'w', FLAG_STRING,
-	     "Working directory inside the container"),
+	      "Open a port on the container's node: PUBLISHED:TARGET[/udp]",
+	      port_check),
+	FLAG("rm", 0, FLAG_BOOL,
+	     "Delete the container and its unnamed volumes once it has ended"),
+	TYPED("secret", 0, FLAG_LIST, "secret", HELP_SECRET, secret_ref_check),
+	TYPED("sysctl", 0, FLAG_LIST, NULL, HELP_SYSCTL, sysctl_check),
+	FLAG("tmpfs", 0, FLAG_LIST,
+	     "Mount a directory that is kept in memory: PATH[:size=64m]"),
+	TYPED("ulimit", 0, FLAG_LIST, "ulimit", HELP_ULIMIT, ulimit_check),
+	FLAG("volume", 'v', FLAG_LIST,
+	     "Mount a volume or a path of the node: SOURCE:PATH[:ro]; PATH "
+	     "alone gets an unnamed volume"),
 	LATER("attach", 'a', FLAG_LIST),
 	LATER("cidfile", 0, FLAG_STRING),
 	LATER("device", 0, FLAG_LIST),
@@ -93,4 +69,63 @@ const struct flag run_flags[] = {
 	LATER("volumes-from", 0, FLAG_LIST),
 };
 
-const size_t run_flags_count = ARRAY_LEN(run_flags);
+static const struct flag stop_flags[] = {
+	FLAG("signal", 's', FLAG_STRING,
+	     "Signal that asks the process to exit (default the container's "
+	     "stop signal)"),
+	FLAG("time", 't', FLAG_U64,
+	     "Seconds between that signal and SIGKILL (default the "
+	     "container's, else 10)"),
+};
+
+static const struct flag kill_flags[] = {
+	PRESET("signal", 's', FLAG_STRING, "KILL",
+	       "Name or number of the signal"),
+};
+
+static const struct flag rm_flags[] = {
+	FLAG("force", 'f', FLAG_BOOL, "Kill containers that still run"),
+	LATER("link", 'l', FLAG_BOOL),
+	FLAG("volumes", 'v', FLAG_BOOL, "Also delete their unnamed volumes"),
+};
+
+static const struct command rows[] = {
+	{ "run", "container run", "[OPTIONS] IMAGE [COMMAND] [ARG...]",
+	  "Run one container on any node, without a service",
+	  "swarm run --rm -it --network backend alpine sh", FLAGS(run_flags), 1,
+	  ARGS_MANY, COMMAND_FLAGS_FIRST, cmd_run },
+	{ "start", "container start", "CONTAINER [CONTAINER...]",
+	  "Start containers that were created or have ended",
+	  "swarm start cache", NO_FLAGS, 1, ARGS_MANY, 0, cmd_container_start },
+	{ "stop", "container stop", "[OPTIONS] CONTAINER [CONTAINER...]",
+	  "Ask containers to exit, and kill those that take too long",
+	  "swarm stop --time 30 cache", FLAGS(stop_flags), 1, ARGS_MANY, 0,
+	  cmd_container_stop },
+	{ "restart", "container restart", "[OPTIONS] CONTAINER [CONTAINER...]",
+	  "Stop containers and start them again", "swarm restart cache",
+	  FLAGS(stop_flags), 1, ARGS_MANY, 0, cmd_container_restart },
+	{ "kill", "container kill", "[OPTIONS] CONTAINER [CONTAINER...]",
+	  "Send a signal to the main process of containers",
+	  "swarm kill --signal HUP cache", FLAGS(kill_flags), 1, ARGS_MANY, 0,
+	  cmd_container_kill },
+	{ "pause", "container pause", "CONTAINER [CONTAINER...]",
+	  "Freeze containers; they keep their memory and connections",
+	  "swarm pause cache", NO_FLAGS, 1, ARGS_MANY, 0, cmd_container_pause },
+	{ "unpause", "container unpause", "CONTAINER [CONTAINER...]",
+	  "Let frozen containers continue", "swarm unpause cache", NO_FLAGS, 1,
+	  ARGS_MANY, 0, cmd_container_unpause },
+	{ "wait", "container wait", "CONTAINER [CONTAINER...]",
+	  "Print the exit status of containers once they have ended",
+	  "swarm wait backup", NO_FLAGS, 1, ARGS_MANY, 0, cmd_container_wait },
+	{ "rename", "container rename", "CONTAINER NEW_NAME",
+	  "Give a container without a service another name",
+	  "swarm rename cache old-cache", NO_FLAGS, 2, 2, 0,
+	  cmd_container_rename },
+	{ "rm", "container rm, container remove",
+	  "[OPTIONS] CONTAINER [CONTAINER...]",
+	  "Delete containers without a service, and their files",
+	  "swarm rm --force old-cache", FLAGS(rm_flags), 1, ARGS_MANY, 0,
+	  cmd_container_rm },
+};
+
+const struct command_table run_table = TABLE(rows);

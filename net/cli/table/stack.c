@@ -1,68 +1,104 @@
-/* stack.c - the flags of "swarm stack ...". */
-#include "net/cli/table/rows.h"
+/* stack.c - the commands and flags of "swarm stack". */
 #include "net/cli/service/image.h"
+#include "net/cli/table/rows.h"
 
-#define FILES                                                                  \
-	{ "compose-file",                                                      \
-	  'c',                                                                 \
-	  FLAG_LIST,                                                           \
-	  "strings",                                                           \
-	  NULL,                                                                \
-	  "Path to a Compose file, or \"-\" to read from stdin",               \
-	  0,                                                                   \
-	  fields_check },                                                      \
-		FLAG("env-file", 0, FLAG_LIST,                                 \
-		     "File with variables, instead of .env"),                  \
-		FLAG("profile", 0, FLAG_LIST,                                  \
-		     "Include the services of this profile")
-#define DEPLOYED                                                               \
-	FILES,                                                                 \
-		FLAG("prune", 0, FLAG_BOOL,                                    \
-		     "Prune services that are no longer referenced"),          \
-		{ "resolve-image",                                             \
-		  0,                                                           \
-		  FLAG_STRING,                                                 \
-		  NULL,                                                        \
-		  "always",                                                    \
-		  "Query the registry to resolve image digest and supported "  \
-		  "platforms (\"always\", \"changed\", \"never\")",            \
-		  0,                                                           \
-		  resolve_check },                                             \
-		FLAG("with-registry-auth", 0, FLAG_BOOL,                       \
-		     "Send registry authentication details to Swarm agents"),  \
-		FLAG("format", 0, FLAG_STRING, INSPECT_FORMAT)
+/* clang-format off */
+#define FILE_FLAGS \
+	TYPED("compose-file", 'c', FLAG_LIST, "strings", \
+	      "Compose file, or - for standard input; a later one overrides " \
+	      "an earlier one (default compose.yaml, compose.yml, " \
+	      "docker-compose.yml or stack.yml)", \
+	      fields_check), \
+	FLAG("env-file", 0, FLAG_LIST, \
+	     "File with values for the variables (default .env beside the " \
+	     "first compose file)"), \
+	FLAG("profile", 0, FLAG_LIST, \
+	     "Include the services of this profile (default " \
+	     "$COMPOSE_PROFILES)")
 
-const struct flag stack_config_flags[] = {
-	FILES,
+#define CHANGE_FLAGS \
+	FILE_FLAGS, \
+	FLAG("format", 0, FLAG_STRING, \
+	     "Print the changes as json or by a Go template (default lines " \
+	     "of text)"), \
+	FLAG("prune", 0, FLAG_BOOL, \
+	     "Remove the services, networks, secrets and configs that the " \
+	     "files no longer have"), \
+	{ "resolve-image", 0, FLAG_STRING, NULL, "always", \
+	  "When to pin images to the digest that their tag has now: " \
+	  "\"always\", if the name \"changed\", or \"never\"", \
+	  0, resolve_check }, \
+	FLAG("with-registry-auth", 0, FLAG_BOOL, \
+	     "Store your registry logins with the services, for the nodes " \
+	     "that pull their images")
+/* clang-format on */
+
+static const struct flag config_flags[] = {
+	FILE_FLAGS,
 	FLAG("skip-interpolation", 0, FLAG_BOOL,
-	     "Skip interpolation and output only merged config"),
+	     "Leave variables such as ${NAME} as they are"),
 };
-const size_t stack_config_flags_count = ARRAY_LEN(stack_config_flags);
 
-const struct flag stack_deploy_flags[] = {
-	DEPLOYED,
-	FLAG("detach", 'd', FLAG_BOOL,
-	     "Exit immediately instead of waiting for the stack services to "
-	     "converge"),
+static const struct flag deploy_flags[] = {
+	CHANGE_FLAGS,
+	DETACH("the services run"),
 	FLAG("dry-run", 0, FLAG_BOOL,
 	     "Only show what would change; exit with 2 if anything would"),
-	FLAG("quiet", 'q', FLAG_BOOL, "Suppress progress output"),
-	{ "timeout", 0, FLAG_DURATION, NULL, NULL,
-	  "Fail if the services have not converged by then (default none)", 0,
-	  NULL },
+	NO_PROGRESS,
+	FLAG("timeout", 0, FLAG_DURATION,
+	     "Fail if the services do not run after this time (default no "
+	     "limit)"),
 };
-const size_t stack_deploy_flags_count = ARRAY_LEN(stack_deploy_flags);
 
-const struct flag stack_diff_flags[] = { DEPLOYED };
-const size_t stack_diff_flags_count = ARRAY_LEN(stack_diff_flags);
+static const struct flag diff_flags[] = { CHANGE_FLAGS };
 
-const struct flag stack_list_flags[] = {
-	FLAG("format", 0, FLAG_STRING, LIST_FORMAT),
+static const struct flag ls_flags[] = { LIST_FORMAT };
+
+static const struct flag ps_flags[] = {
+	TASK_LIST_FLAGS("id, name, label, node and desired-state"),
 };
-const size_t stack_list_flags_count = ARRAY_LEN(stack_list_flags);
 
-const struct flag stack_rm_flags[] = {
-	{ "detach", 'd', FLAG_BOOL, NULL, "true",
-	  "Do not wait for stack removal", 0, NULL },
+static const struct flag rm_flags[] = {
+	PRESET("detach", 'd', FLAG_BOOL, "true",
+	       "Return at once; =false waits until the tasks have ended"),
 };
-const size_t stack_rm_flags_count = ARRAY_LEN(stack_rm_flags);
+
+static const struct flag services_flags[] = {
+	FILTER('f', SERVICE_KEYS),
+	LIST_FORMAT,
+	IDS_ONLY,
+};
+
+static const struct command rows[] = {
+	GROUP("stack", "Deploy the services of a compose file together",
+	      "swarm stack deploy -c compose.yml shop"),
+	{ "stack config", NULL, "[OPTIONS]",
+	  "Print compose files as one, with their variables filled in",
+	  "swarm stack config -c compose.yml -c production.yml",
+	  FLAGS(config_flags), 0, 0, 0, cmd_stack_config },
+	{ "stack deploy", "stack up", "[OPTIONS] [STACK]",
+	  "Make a stack match its compose files, and wait until it runs",
+	  "swarm stack deploy -c compose.yml --prune shop", FLAGS(deploy_flags),
+	  0, 1, 0, cmd_stack_deploy },
+	{ "stack diff", NULL, "[OPTIONS] [STACK]",
+	  "Show what a deployment would change; exit with 2 if anything",
+	  "swarm stack diff -c compose.yml shop", FLAGS(diff_flags), 0, 1, 0,
+	  cmd_stack_diff },
+	{ "stack ls", "stack list", "[OPTIONS]",
+	  "List the stacks with their number of services", "swarm stack ls",
+	  FLAGS(ls_flags), 0, 0, 0, cmd_stack_ls },
+	{ "stack ps", NULL, "[OPTIONS] STACK",
+	  "Show where a stack's tasks run, and why earlier ones ended",
+	  "swarm stack ps --filter desired-state=running shop", FLAGS(ps_flags),
+	  1, 1, 0, cmd_stack_ps },
+	{ "stack rm", "stack remove, stack down", "[OPTIONS] STACK [STACK...]",
+	  "Remove everything that stacks consist of, except volumes",
+	  "swarm stack rm --detach=false shop", FLAGS(rm_flags), 1, ARGS_MANY,
+	  0, cmd_stack_rm },
+	{ "stack services", NULL, "[OPTIONS] STACK",
+	  "List a stack's services with their replicas and ports",
+	  "swarm stack services shop", FLAGS(services_flags), 1, 1, 0,
+	  cmd_stack_services },
+};
+
+const struct command_table stack_table = TABLE(rows);

@@ -65,17 +65,11 @@ T(a_wrong_number_of_arguments_gives_dockers_messages)
 		  "Usage:  swarm image ls [OPTIONS] "
 		  "[REPOSITORY[:TAG]]\n\n" RUN_HELP("swarm image ls") },
 		{ "service scale foo", 1, "",
-		  "invalid scale specifier 'foo'.\n"
-		  "See 'swarm service scale --help'.\n\n"
-		  "Usage:  swarm service scale SERVICE=REPLICAS "
-		  "[SERVICE=REPLICAS...]\n\nScale one or multiple replicated "
-		  "services\n" },
+		  "invalid scale specifier 'foo': expected SERVICE=REPLICAS, "
+		  "such as web=3\n" },
 		{ "service scale =1", 1, "",
-		  "invalid scale specifier '=1'.\n"
-		  "See 'swarm service scale --help'.\n\n"
-		  "Usage:  swarm service scale SERVICE=REPLICAS "
-		  "[SERVICE=REPLICAS...]\n\nScale one or multiple replicated "
-		  "services\n" },
+		  "invalid scale specifier '=1': expected SERVICE=REPLICAS, "
+		  "such as web=3\n" },
 		{ "service scale foo=bar", 1, "",
 		  "foo: invalid replicas value bar: strconv.ParseUint: parsing "
 		  "\"bar\": invalid syntax\n" },
@@ -90,13 +84,6 @@ T(commands_of_docker_swarm_are_accepted)
 		{ "swarm leave --frob", 125, "",
 		  "unknown flag: --frob\n\nUsage:  swarm leave "
 		  "[OPTIONS]\n\n" RUN_HELP("swarm leave") },
-		{ "swarm leave --help", 0,
-		  "Usage:  swarm leave [OPTIONS]\n\nLeave the swarm\n\n"
-		  "Options:\n"
-		  "  -f, --force   Force this node to leave the swarm, "
-		  "ignoring "
-		  "warnings\n",
-		  "" },
 		{ "swarm frob", 1, "",
 		  "swarm: unknown command: swarm frob\n\n"
 		  "Run 'swarm --help' for more information\n" },
@@ -113,46 +100,11 @@ T(unsupported_features_are_refused_by_name)
 		{ "ca --rotate --external-ca", 1, "",
 		  "--external-ca is not supported yet\n" },
 		{ "--tls ps", 1, "", "--tls is not supported yet\n" },
-	};
-
-	fake_rows(none, rows, ARRAY_LEN(rows));
-}
-
-T(help_has_dockers_layout)
-{
-	static const struct fake_row rows[] = {
-		{ "leave --help", 0,
-		  "Usage:  swarm leave [OPTIONS]\n\nLeave the swarm\n\n"
-		  "Options:\n"
-		  "  -f, --force   Force this node to leave the swarm, "
-		  "ignoring "
-		  "warnings\n",
-		  "" },
-		{ "help service rm", 0,
-		  "Usage:  swarm service rm SERVICE [SERVICE...]\n\n"
-		  "Remove one or more services\n\nAliases:\n"
-		  "  swarm service rm, swarm service remove\n",
-		  "" },
-		{ "service logs x -h", 0,
-		  "Usage:  swarm service logs [OPTIONS] SERVICE|TASK\n\n"
-		  "Fetch the logs of a service or task\n\n"
-		  "Options:\n"
-		  "      --details        Show extra details provided to logs\n"
-		  "  -f, --follow         Follow log output\n"
-		  "      --no-resolve     Do not map IDs to Names in output\n"
-		  "      --no-task-ids    Do not include task IDs in output\n"
-		  "      --no-trunc       Do not truncate output\n"
-		  "      --raw            Do not neatly format logs\n"
-		  "      --since string   Show logs since timestamp (e.g.\n"
-		  "                       \"2013-01-02T13:23:37Z\") or "
-		  "relative "
-		  "(e.g. \"42m\"\n"
-		  "                       for 42 minutes)\n"
-		  "  -n, --tail string    Number of lines to show from the end "
-		  "of the logs\n"
-		  "                       (default \"all\")\n"
-		  "  -t, --timestamps     Show timestamps\n",
-		  "" },
+		{ "system prune -af", 1, "",
+		  "swarm system prune is not supported yet\n" },
+		{ "port web", 1, "", "swarm port is not supported yet\n" },
+		{ "container port web", 1, "",
+		  "swarm port is not supported yet\n" },
 	};
 
 	fake_rows(none, rows, ARRAY_LEN(rows));
@@ -287,14 +239,15 @@ T(values_are_parsed_like_in_go)
 
 T(every_command_has_help_and_a_function)
 {
-	for (size_t i = 0; i < command_count; i++) {
-		const struct command *c = &commands[i];
+	const struct command *c;
+
+	for (size_t i = 0; (c = command_at(i)) != NULL; i++) {
 		unsigned inert = COMMAND_GROUP | COMMAND_HOOK | COMMAND_NOT_YET;
 
 		t_row(c->path);
 		OK((c->run != NULL) == !(c->marks & inert));
 		OK(c->args_min <= c->args_max);
-		for (size_t j = 0; c->flags && j < *c->flag_count; j++) {
+		for (size_t j = 0; j < c->flag_count; j++) {
 			OK(c->flags[j].name != NULL &&
 			   c->flags[j].help != NULL);
 			OK(c->flags[j].kind != 0);

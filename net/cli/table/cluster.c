@@ -1,0 +1,179 @@
+/* cluster.c - the commands that create, join, change and leave a cluster. */
+#include "net/cli/cluster/cluster.h"
+#include "core/model/naming.h"
+#include "net/cli/service/text.h"
+#include "net/cli/table/rows.h"
+
+/* clang-format off */
+#define TOKEN_FLAGS \
+	SECRET("token", 0, \
+	       "Join token, as 'swarm join-token' prints it; it decides the " \
+	       "node's role"), \
+	FLAG("token-file", 0, FLAG_STRING, \
+	     "File with the join token, or - for standard input (without " \
+	     "either flag: $SWARM_TOKEN)")
+
+#define ADDRESS_FLAGS \
+	FLAG("advertise-addr", 0, FLAG_STRING, \
+	     "Where other nodes reach this one: an address, DNS name or " \
+	     "interface, with an optional :PORT (default the interface with " \
+	     "the default route)"), \
+	FLAG("data-path-addr", 0, FLAG_STRING, \
+	     "Address or interface for traffic between containers (default " \
+	     "--advertise-addr)"), \
+	{ "listen-addr", 0, FLAG_STRING, "node-addr", CLUSTER_LISTEN_ADDR, \
+	  "Address or interface, with an optional :PORT, on which a manager " \
+	  "accepts nodes", \
+	  0, node_addr_check }
+
+#define SETTING_FLAGS \
+	FLAG("autolock", 0, FLAG_BOOL, \
+	     "Make a restarted manager wait for the unlock key before it " \
+	     "reads its state; =false turns this off"), \
+	CERT_EXPIRY, \
+	TYPED("data-path-port", 0, FLAG_U64, "uint32", \
+	      "UDP port for VXLAN traffic between nodes, from 1024 to 49151 " \
+	      "(default 4789)", \
+	      u32_check), \
+	PRESET("dispatcher-heartbeat", 0, FLAG_DURATION, "5s", \
+	       "How often each node reports to the leader"), \
+	LATER("external-ca", 0, FLAG_LIST), \
+	PRESET("image-gc", 0, FLAG_STRING, IMAGE_GC_DEFAULT, \
+	       "Disk usage at which a node starts and stops removing unused " \
+	       "images, or off"), \
+	FLAG("max-snapshots", 0, FLAG_U64, \
+	     "No effect; stored for compatibility"), \
+	PRESET("node-grace", 0, FLAG_DURATION, "2s", \
+	       "How long a node may be silent before its tasks are replaced; " \
+	       "at least 2s"), \
+	PRESET("snapshot-interval", 0, FLAG_U64, "10000", \
+	       "No effect; stored for compatibility"), \
+	PRESET("task-history-limit", 0, FLAG_I64, "5", \
+	       "Tasks to keep per replica, including the current one; -1 " \
+	       "keeps all")
+/* clang-format on */
+#define AVAILABILITY                                                           \
+	PRESET("availability", 0, FLAG_STRING, "active",                       \
+	       "Whether this node gets tasks: \"active\" does, \"pause\" and " \
+	       "\"drain\" do not")
+#define DOCKER_SOCKET                                                          \
+	FLAG("docker-socket", 0, FLAG_BOOL,                                    \
+	     "Also answer at /var/run/docker.sock, unless Docker does")
+
+static const struct flag init_flags[] = {
+	ADDRESS_FLAGS,
+	AVAILABILITY,
+	DOCKER_SOCKET,
+	SETTING_FLAGS,
+	TYPED("default-addr-pool", 0, FLAG_LIST, "ipNetSlice",
+	      "Address range from which networks get their subnets (default "
+	      "10.0.0.0/8)",
+	      pools_check),
+	{ "default-addr-pool-mask-length", 0, FLAG_U64, "uint32", "24",
+	  "Prefix length of these subnets, in bits", 0, u32_check },
+	FLAG("force-new-cluster", 0, FLAG_BOOL,
+	     "After the majority of managers is lost: continue as the only "
+	     "manager, with the state stored here"),
+};
+
+static const struct flag join_flags[] = {
+	ADDRESS_FLAGS,
+	AVAILABILITY,
+	DOCKER_SOCKET,
+	FLAG("rejoin", 0, FLAG_BOOL,
+	     "Reconnect to this node's cluster at a manager's new address; "
+	     "needs no token"),
+	TOKEN_FLAGS,
+};
+
+static const struct flag join_token_flags[] = {
+	FLAG("quiet", 'q', FLAG_BOOL, "Print only the token"),
+	FLAG("rotate", 0, FLAG_BOOL,
+	     "Replace the token first; nodes that have joined stay"),
+};
+
+static const struct flag leave_flags[] = {
+	FLAG("force", 'f', FLAG_BOOL,
+	     "Leave even if this node is a manager or has containers without a "
+	     "service"),
+};
+
+static const struct flag update_flags[] = { SETTING_FLAGS };
+
+static const struct flag daemon_flags[] = {
+	PRESET("root", 0, FLAG_STRING, "/var/lib/swarm",
+	       "Directory for state, images, volumes and logs"),
+	PRESET("run", 0, FLAG_STRING, "/run/swarm",
+	       "Directory for sockets, bundles and namespaces"),
+	FLAG("host", 'H', FLAG_LIST,
+	     "Listen at unix://PATH instead of swarm.sock in --run, or also at "
+	     "tcp://ADDRESS:PORT"),
+	TLS_FLAGS("client"),
+	DOCKER_SOCKET,
+	FLAG("hostname", 0, FLAG_STRING,
+	     "Name of this node (default the host's name)"),
+	FLAG("runtime", 0, FLAG_STRING,
+	     "OCI runtime that starts containers (default runc from $PATH, "
+	     "else crun)"),
+	PRESET("log-level", 0, FLAG_STRING, "info",
+	       "Lowest level of messages to log: \"debug\", \"info\", \"warn\" "
+	       "or \"error\""),
+	PRESET("load-balancer", 0, FLAG_STRING, "auto",
+	       "What spreads connections over tasks: \"ipvs\", \"nftables\", "
+	       "or \"auto\" for IPVS if the kernel has it"),
+	FLAG("metrics-addr", 0, FLAG_STRING,
+	     "Serve /metrics at this address and port, such as 127.0.0.1:9323 "
+	     "(default only on the socket)"),
+	TYPED("registry-mirror", 0, FLAG_LIST, "url",
+	      "Mirror to ask before Docker Hub", NULL),
+	TYPED("insecure-registry", 0, FLAG_LIST, "host",
+	      "Accept any certificate, or plain HTTP, from this HOST[:PORT] or "
+	      "subnet",
+	      NULL),
+	TYPED("node-generic-resource", 0, FLAG_LIST, "resource",
+	      "Offer a resource that services can reserve: KIND=NUMBER or "
+	      "KIND=NAME, such as gpu=2",
+	      generic_check),
+	FLAG("init", 0, FLAG_BOOL,
+	     "Create a cluster, unless this node is in one"),
+	TYPED("join", 0, FLAG_LIST, "node-addr",
+	      "Join the cluster of the manager at HOST[:PORT], unless this "
+	      "node is in one",
+	      NULL),
+	TOKEN_FLAGS,
+	ADDRESS_FLAGS,
+	FLAG("force-new-cluster", 0, FLAG_BOOL,
+	     "Start as the only manager, with the state stored here"),
+};
+
+static const struct command rows[] = {
+	{ "init", NULL, "[OPTIONS]",
+	  "Create a cluster with this host as its first manager",
+	  "swarm init --advertise-addr eth0", FLAGS(init_flags), 0, 0, 0,
+	  cmd_init },
+	{ "join", NULL, "[OPTIONS] HOST:PORT",
+	  "Add this host to the cluster of a manager",
+	  "swarm join --token-file token.txt 10.0.0.1:2377", FLAGS(join_flags),
+	  1, 1, 0, cmd_join },
+	{ "join-token", NULL, "[OPTIONS] (worker|manager)",
+	  "Print the command that adds a worker or a manager",
+	  "swarm join-token worker", FLAGS(join_token_flags), 1, 1, 0,
+	  cmd_join_token },
+	{ "leave", NULL, "[OPTIONS]",
+	  "Take this host out of its cluster and stop its tasks", "swarm leave",
+	  FLAGS(leave_flags), 0, 0, 0, cmd_leave },
+	{ "update", NULL, "[OPTIONS]",
+	  "Change the given settings of the cluster",
+	  "swarm update --node-grace 30s", FLAGS(update_flags), 0, 0, 0,
+	  cmd_update },
+	{ "daemon", NULL, "[OPTIONS]",
+	  "Run the daemon of this node in the foreground",
+	  "swarm daemon --join 10.0.0.1 --token-file /etc/swarm/token",
+	  FLAGS(daemon_flags), 0, 0, COMMAND_HOOK, NULL },
+	{ "completion", NULL, "bash",
+	  "Print a script that lets bash complete these commands",
+	  "swarm completion bash >/usr/share/bash-completion/completions/swarm",
+	  NO_FLAGS, 1, 1, 0, cmd_completion },
+};
+
+const struct command_table cluster_table = TABLE(rows);

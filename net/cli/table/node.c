@@ -1,0 +1,66 @@
+/* node.c - the commands and flags of "swarm node". */
+#include "net/cli/service/text.h"
+#include "net/cli/table/rows.h"
+
+static const struct flag inspect_flags[] = { INSPECT_FORMAT, PRETTY };
+
+static const struct flag ls_flags[] = {
+	FILTER('f', "id, name, role, membership, node.label and label (of the "
+		    "daemon)"),
+	LIST_FORMAT,
+	IDS_ONLY,
+};
+
+static const struct flag ps_flags[] = {
+	TASK_LIST_FLAGS("id, name, label, service and desired-state"),
+};
+
+static const struct flag rm_flags[] = {
+	FLAG("force", 'f', FLAG_BOOL, "Remove the node even if it is up"),
+};
+
+static const struct flag update_flags[] = {
+	FLAG("availability", 0, FLAG_STRING,
+	     "\"active\" gets tasks, \"pause\" gets no new ones, \"drain\" "
+	     "also moves its tasks away"),
+	TYPED("label-add", 0, FLAG_LIST, NULL,
+	      "Set the label KEY=VALUE, which constraints match as "
+	      "node.labels.KEY",
+	      label_check),
+	FLAG("label-rm", 0, FLAG_LIST, "Delete the label with this key"),
+	FLAG("role", 0, FLAG_STRING,
+	     "Make the node a \"manager\" or a \"worker\""),
+};
+
+static const struct command rows[] = {
+	GROUP("node",
+	      "List, drain, promote and remove the hosts of the cluster",
+	      "swarm node ls"),
+	{ "node demote", NULL, "NODE [NODE...]", "Turn managers into workers",
+	  "swarm node demote host3", NO_FLAGS, 1, ARGS_MANY, 0,
+	  cmd_node_demote },
+	{ "node inspect", NULL, "[OPTIONS] self|NODE [NODE...]",
+	  "Print the settings, resources and state of nodes",
+	  "swarm node inspect --pretty self", FLAGS(inspect_flags), 1,
+	  ARGS_MANY, 0, cmd_node_inspect },
+	{ "node ls", "node list", "[OPTIONS]",
+	  "List the nodes with their state and role",
+	  "swarm node ls --filter role=manager", FLAGS(ls_flags), 0, 0, 0,
+	  cmd_node_ls },
+	{ "node promote", NULL, "NODE [NODE...]", "Turn workers into managers",
+	  "swarm node promote host2 host3", NO_FLAGS, 1, ARGS_MANY, 0,
+	  cmd_node_promote },
+	{ "node ps", NULL, "[OPTIONS] [NODE...]",
+	  "List the tasks of the given nodes, or of this one",
+	  "swarm node ps --filter desired-state=running host2", FLAGS(ps_flags),
+	  0, ARGS_MANY, 0, cmd_node_ps },
+	{ "node rm", "node remove", "[OPTIONS] NODE [NODE...]",
+	  "Remove workers that have left or are lost", "swarm node rm host3",
+	  FLAGS(rm_flags), 1, ARGS_MANY, 0, cmd_node_rm },
+	{ "node update", NULL, "[OPTIONS] NODE",
+	  "Change the availability, labels or role of a node",
+	  "swarm node update --availability drain host2", FLAGS(update_flags),
+	  1, 1, 0, cmd_node_update },
+};
+
+const struct command_table node_table = TABLE(rows);
