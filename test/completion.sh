@@ -152,6 +152,8 @@ is 'drain' node update --availability d
 is 'drain' node update --availability = d
 is 'manager worker' node update --role ''
 is 'start-first stop-first' service update --update-order = ''
+is 'always no on-failure unless-stopped' run --restart ''
+is 'nginx:1' create ngi
 is 'dnsrr vip' service create --endpoint-mode ''
 is 'gelf' service update --log-driver ge
 is 'back' service update --network-add ba

@@ -73,9 +73,9 @@ place() { # PATH -> PAGE SECTION
 	daemon) echo swarm-daemon DESCRIPTION ;;
 	-) echo swarm Options ;;
 	login | logout) echo "swarm-registry $1" ;;
-	attach | cp | exec | export | inspect | kill | pause | port-forward | \
-		rename | restart | rm | run | start | stats | stop | top | \
-		unpause | wait)
+	attach | commit | container_* | cp | create | exec | export | inspect | \
+		kill | pause | port | port-forward | rename | restart | rm | run | \
+		start | stats | stop | top | unpause | wait)
 		echo "swarm-container $1"
 		;;
 	config_*) echo "swarm-secret ${1#*_}" ;;
@@ -114,14 +114,20 @@ compare() { # PATH
 	done
 }
 
-# A command has its section, or its line in swarm(8); a group has its page.
+# A command has its section, or its line in swarm(8); a group has its page. A
+# refused command is under NOT YET.
 told() { # PATH KIND
 	words=$(echo "$1" | tr _ ' ')
 	set -- "$1" "$2" $(place "$1")
 	case $1-$2 in
 	*-hidden) return ;;
-	image_*-later | network_*-later | volume_*-later) pattern="^\\.[A-Z].*\"$words\"" ;;
-	*-later) return ;;
+	*-later)
+		is_read "$3" || return
+		sed -n '/^\.Sh NOT YET/,/^\.Sh [^N]/p' "$man/$3.8" |
+			grep -Eq "^\.(It )?Ic (.* )?\"?$words\"?( [,.]|\$)" && ok ||
+			not_ok "$3(8), NOT YET: the command $words is missing"
+		return
+		;;
 	service_* | node_* | image_* | network_* | registry_* | secret_* | config_* | \
 		stack_* | volume_* | login-* | logout-*)
 		pattern="^\\.Ss .*\\<$4\\>"
@@ -138,6 +144,15 @@ told() { # PATH KIND
 	else
 		not_ok "$3(8): the command $words is missing"
 	fi
+}
+
+# Each command of a group is in the synopsis of its page.
+synopsis() { # GROUP
+	is_read "swarm-$1" || return
+	for name in $(sed -n "s/^command $1_\(.*\) here\$/\1/p" "$rows"); do
+		grep -q "^\.Nm swarm $1 \(.* \)\?$name\$" "$man/swarm-$1.8" &&
+			ok || not_ok "swarm-$1(8), SYNOPSIS: $name is missing"
+	done
 }
 
 # No section but of a command that is there, and no word that is no flag.
@@ -246,12 +261,17 @@ all() {
 	for group in service node image network registry secret stack volume; do
 		strays swarm-$group ${group}_ >>"$tmp/strays"
 		refused swarm-$group ${group}_
+		synopsis $group
 	done
+	refused swarm-container '(run|create|rm|stats)$'
 	while read -r line; do
 		not_ok "$line"
 	done <"$tmp/strays"
 	for f in "$man"/${only:-*}.[1-8]; do
 		out=$(mandoc -Tlint -Wwarning "$f") && ok || not_ok "$out"
+		# Op puts the whole rest of its line in brackets; Oo and Oc do not.
+		out=$(grep -H '^\.It .* Op .* ; Fl' "$f") &&
+			not_ok "a flag is in the brackets of another: $out" || ok
 	done
 }
 
@@ -290,6 +310,9 @@ plants() {
 		'nothing has a flag plattform'
 	plant swarm.8 's/^\.It Ic swarm events/.It Ic swarm event/' \
 		'command events is missing'
+	plant swarm.8 's/"system prune"/prune/' 'command system prune is missing'
+	plant swarm-image.8 '/^\.Nm swarm image import/d' 'import is missing'
+	plant swarm-service.8 's/ Oo \(.*\) Oc ;/ Op \1 ;/' 'in the brackets'
 	plant swarm-daemon.8 '/^\.It Fl -runtime/d' 'flag runtime is missing'
 	plant swarm-internals.7 's/^\.Fn node_step/.Fn node_steps/' \
 		'there is no node_steps'

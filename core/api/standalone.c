@@ -301,12 +301,22 @@ control_task_create(struct control *c)
 	struct standalone standalone = {
 		.auto_remove = request_query_bool(c->r, "rm"),
 		.stdin_once = true,
-		/* until its client has the exit code */
-		.lingers = !request_query_bool(c->r, "detach"),
+		/* Its client wants the exit code, or the reason why it was
+		   rejected. Only a detached one with "rm" must go at its end.
+		 */
+		.lingers = !request_query_bool(c->r, "detach") ||
+			   !request_query_bool(c->r, "rm"),
 	};
 	struct service_spec spec;
 	const char *id;
+	struct err e;
 
+	if (standalone_read_policy(request_query(c->r, "restart"),
+				   request_query(c->r, "retries"), &standalone,
+				   &e) < 0) {
+		control_error(c->ret, 400, "%s", e.msg);
+		return;
+	}
 	if (!control_service_spec(c, NULL, &spec))
 		return;
 	id = create(c, &spec, &standalone, NULL);

@@ -16,5 +16,9 @@ int standalone_read(const char *body, size_t len, struct arena *a,
  * its restart policy. Fails like standalone_read(). */
 int standalone_read_update(const char *body, size_t len, struct arena *a,
 			   struct standalone *ret, struct err *e);
+/* Sets the restart policy of ret from a name such as "on-failure" and a number
+ * of retries. Either may be empty. Fails with -EINVAL. */
+int standalone_read_policy(const char *name, const char *retries,
+			   struct standalone *ret, struct err *e);
 
 #endif

@@ -576,6 +576,10 @@ read_policy(const struct restart_body *b, struct standalone *ret, struct err *e)
 {
 	if (b->name == 0)
 		return 0;
+	if (ret->auto_remove && b->name != RERUN_NO)
+		return err_set(e, -EINVAL,
+			       "can't create 'AutoRemove' container with "
+			       "restart policy");
 	if (b->max > 0 && b->name != RERUN_ON_FAILURE)
 		return err_set(e, -EINVAL,
 			       "maximum retry count cannot be used with "
@@ -602,10 +606,6 @@ standalone_read(const char *body, size_t len, struct arena *a,
 		.stdin_once = b.stdin_once,
 		.network = is_default(b.host.network) ? NULL : b.host.network,
 	};
-	if (b.host.auto_remove && b.host.restart.name > RERUN_NO)
-		return err_set(e, -EINVAL,
-			       "can't create 'AutoRemove' container with "
-			       "restart policy");
 	r = read_policy(&b.host.restart, ret_standalone, e);
 	return r == 0 ? convert(&b, a, ret, e) : r;
 }
@@ -624,4 +624,21 @@ standalone_read_update(const char *body, size_t len, struct arena *a,
 			       "Restart policy cannot be updated because "
 			       "AutoRemove is enabled for the container");
 	return read_policy(&b.restart, ret, e);
+}
+
+int
+standalone_read_policy(const char *name, const char *retries,
+		       struct standalone *ret, struct err *e)
+{
+	struct restart_body b = {
+		enum_from_name(&rerun_names, str_or(name, "no")), 0
+	};
+
+	if (b.name <= 0)
+		return err_set(e, -EINVAL, "invalid restart policy '%.60s'",
+			       name);
+	if (*retries != '\0' && !str_to_u64(retries, &b.max))
+		return err_set(e, -EINVAL, "invalid number of retries '%.60s'",
+			       retries);
+	return *name == '\0' && b.max == 0 ? 0 : read_policy(&b, ret, e);
 }

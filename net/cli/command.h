@@ -363,6 +363,7 @@ int cmd_completion(struct cli *cli, const struct parsed *p);
 int cmd_dial_stdio(struct cli *cli, const struct parsed *p);
 /* cmd_run.c */
 int cmd_run(struct cli *cli, const struct parsed *p);
+int cmd_create(struct cli *cli, const struct parsed *p);
 int cmd_attach(struct cli *cli, const struct parsed *p);
 /* cmd_container.c */
 int cmd_container_start(struct cli *cli, const struct parsed *p);

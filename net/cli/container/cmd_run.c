@@ -1,6 +1,7 @@
 /*
  * cmd_run.c - swarm run: runs one container, wherever it fits; its input and
- * output, and its exit code, are here. swarm attach: connects with one.
+ * output, and its exit code, are here. swarm create: only prepares one. swarm
+ * attach: connects with one.
  */
 #include <errno.h>
 #include <signal.h>
@@ -28,7 +29,9 @@
 struct run {
 	struct cli *cli;
 	const char *task, *container; /* IDs */
-	bool tty, input, output;
+	bool tty, input;
+	bool detach; /* this command does not wait for the container's end */
+	struct run_restart restart;
 	const char *detach_keys;
 	const char *ended_before; /* State.FinishedAt, at first */
 	bool started, left;	  /* left: the user went, and it goes on */
@@ -63,9 +66,10 @@ find_host(struct cli *cli, const char *name, const char **ret_id, struct err *e)
 }
 
 static int
-make_spec(struct cli *cli, const struct parsed *p, struct service_spec *ret,
+make_spec(const struct run *r, const struct parsed *p, struct service_spec *ret,
 	  struct err *e)
 {
+	struct cli *cli = r->cli;
 	struct arena *a = &cli->arena;
 	const char *node_id = NULL;
 	int rc = find_host(cli, flag_str(p, "on"), &node_id, e);
@@ -75,8 +79,7 @@ make_spec(struct cli *cli, const struct parsed *p, struct service_spec *ret,
 	if (run_spec(p, node_id, a, ret, e) < 0 ||
 	    edit_check(cli, p, &ret->task, e) < 0)
 		return -EINVAL;
-	if (flag_bool(p, "rm") && !flag_bool(p, "detach") &&
-	    !flag_given(p, "log-driver")) {
+	if (flag_bool(p, "rm") && !r->detach && !flag_given(p, "log-driver")) {
 		/* The output is here, and a log would be removed at once. */
 		ret->task.log_driver =
 			arena_alloc(a, sizeof(*ret->task.log_driver));
@@ -172,7 +175,9 @@ create(struct run *r, const struct parsed *p, const struct service_spec *spec,
 			      *flag_str(p, "name") != '\0' ? flag_str(p, "name")
 							   : NULL,
 			      "rm", flag_bool(p, "rm") ? "1" : NULL, "detach",
-			      flag_bool(p, "detach") ? "1" : NULL, NULL),
+			      r->detach ? "1" : NULL, "restart",
+			      r->restart.policy, "retries", r->restart.retries,
+			      NULL),
 		     buf_cstr(&body), &answer, e);
 	if (rc < 0)
 		return rc;
@@ -180,6 +185,32 @@ create(struct run *r, const struct parsed *p, const struct service_spec *spec,
 	r->task = arena_strdup(&r->cli->arena, tree_str(tree, "ID"));
 	json_decref(tree);
 	return 0;
+}
+
+/* Returns false after a message if --restart conflicts with --rm. */
+static bool
+read_restart(struct run *r, const struct parsed *p)
+{
+	r->restart = run_restart_of(flag_str(p, "restart"), &r->cli->arena);
+	if (r->restart.policy == NULL || !flag_bool(p, "rm"))
+		return true;
+	(void)cli_fail(
+		r->cli,
+		"conflicting options: cannot specify both --restart and --rm");
+	return false;
+}
+
+/* Asks the managers for the container. No node has it yet. */
+static int
+request(struct run *r, const struct parsed *p, struct err *e)
+{
+	struct service_spec spec = { 0 };
+	int rc = make_spec(r, p, &spec, e);
+
+	if (rc < 0)
+		return rc;
+	warn_of_volumes(r->cli, spec.task.container, flag_str(p, "on"));
+	return create(r, p, &spec, e);
 }
 
 static void
@@ -209,6 +240,15 @@ show_wait(struct run *r, const json_t *task, unsigned looks, const char **said)
 	fprintf(r->cli->err, "%s\n", cli_clean(&r->cli->arena, why));
 }
 
+/* A leader of release 0.2.0 ignores the parameter "restart". */
+static bool
+lacks_policy(const struct run *r, const json_t *task)
+{
+	return r->restart.policy != NULL &&
+	       !str_eq(tree_str(task, "Single.RestartPolicy"),
+		       r->restart.policy);
+}
+
 static int
 wait_until_ready(struct run *r, struct err *e)
 {
@@ -225,6 +265,11 @@ wait_until_ready(struct run *r, struct err *e)
 		int rc = cli_get(r->cli, path, &task, e);
 		int state;
 
+		if (rc == -ENOENT)
+			return err_set(
+				e, rc,
+				"the container was removed before it was "
+				"ready; without --rm, the reason is shown");
 		if (rc < 0)
 			return rc;
 		state = enum_from_name(&task_state_names,
@@ -236,6 +281,10 @@ wait_until_ready(struct run *r, struct err *e)
 			rc = err_set(e, -EPROTO,
 				     "the daemon's answer names no state of "
 				     "the new container");
+		else if (lacks_policy(r, task))
+			rc = err_set(e, -EOPNOTSUPP,
+				     "the leader does not support --restart: "
+				     "upgrade the managers");
 		else if (state > TASK_RUNNING)
 			rc = err_set(e, -EPROTO, "%s",
 				     str_or(tree_str(task, "Status.Err"),
@@ -302,7 +351,7 @@ attach(struct run *r, struct container_stream *s, struct err *e)
 }
 
 /* At a terminal, the user may have left a container that runs on. Then there is
- * no exit code. */
+ * no exit code. A container that was restarted has one. */
 static int
 was_left(struct run *r, bool *ret, struct err *e)
 {
@@ -313,7 +362,9 @@ was_left(struct run *r, bool *ret, struct err *e)
 		json_t *it = NULL;
 		int rc = cli_get(r->cli, path_of(r, "json"), &it, e);
 
-		*ret = rc == 0 && tree_bool(it, "State.Running");
+		*ret = rc == 0 && tree_bool(it, "State.Running") &&
+		       str_eq(tree_str(it, "State.FinishedAt"),
+			      r->ended_before);
 		json_decref(it);
 		if (rc < 0)
 			return rc;
@@ -395,7 +446,7 @@ is_to_go(const struct run *r, const struct parsed *p, int rc)
 {
 	if (!r->started)
 		return true;
-	return flag_bool(p, "rm") && !flag_bool(p, "detach") && !r->left &&
+	return flag_bool(p, "rm") && !r->detach && !r->left &&
 	       (rc == 0 || r->cli->out_errno != 0);
 }
 
@@ -406,30 +457,26 @@ cmd_run(struct cli *cli, const struct parsed *p)
 		.cli = cli,
 		.tty = flag_bool(p, "tty"),
 		.input = flag_bool(p, "interactive"),
+		.detach = flag_bool(p, "detach"),
 		.detach_keys = flag_str(p, "detach-keys"),
 		.ended_before = "0001-01-01T00:00:00Z",
 	};
-	bool detach = flag_bool(p, "detach");
-	struct service_spec spec = { 0 };
 	int code = CLI_OK;
 	struct err e;
 	int rc;
 
-	if (!detach && r.tty && r.input && !cli->in_tty)
+	if (!r.detach && r.tty && r.input && !cli->in_tty)
 		return cli_fail(cli, "the input device is not a TTY");
-	rc = make_spec(cli, p, &spec, &e);
-	if (rc == 0)
-		warn_of_volumes(cli, spec.task.container, flag_str(p, "on"));
-	if (rc == 0)
-		rc = create(&r, p, &spec, &e);
-	if (rc < 0) {
+	if (!read_restart(&r, p))
+		return CLI_USAGE;
+	if (request(&r, p, &e) < 0) {
 		(void)cli_fail_err(cli, &e);
 		return CLI_USAGE;
 	}
 	rc = wait_until_ready(&r, &e);
 	if (rc == 0)
-		rc = detach ? run_detached(&r, &e)
-			    : run_attached(&r, &code, &e);
+		rc = r.detach ? run_detached(&r, &e)
+			      : run_attached(&r, &code, &e);
 	if (is_to_go(&r, p, rc))
 		drop(&r);
 	if (rc < 0) {
@@ -442,6 +489,24 @@ cmd_run(struct cli *cli, const struct parsed *p)
 				       r.container);
 	}
 	return code;
+}
+
+int
+cmd_create(struct cli *cli, const struct parsed *p)
+{
+	struct run r = { .cli = cli, .detach = true };
+	struct err e;
+
+	if (!read_restart(&r, p))
+		return CLI_USAGE;
+	if (request(&r, p, &e) < 0)
+		return cli_fail_err(cli, &e);
+	if (wait_until_ready(&r, &e) < 0) {
+		drop(&r);
+		return cli_fail_err(cli, &e);
+	}
+	fprintf(cli->out, "%s\n", r.container);
+	return CLI_OK;
 }
 
 int

@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "core/base/str.h"
 #include "core/model/short_mount.h"
 #include "net/cli/service/edit.h"
 
@@ -71,4 +72,47 @@ run_spec(const struct parsed *p, const char *node_id, struct arena *a,
 	for (uint32_t i = 0; i < ret->endpoint->ports.count; i++)
 		ret->endpoint->ports.v[i].publish_mode = PUBLISH_HOST;
 	return 0;
+}
+
+struct run_restart
+run_restart_of(const char *value, struct arena *a)
+{
+	size_t len = strcspn(value, ":");
+	const char *policy = arena_strndup(a, value, len);
+
+	return (struct run_restart){
+		.policy = len == 0 || str_eq(policy, "no") ? NULL : policy,
+		.retries = value[len] == ':' ? str_or(value + len + 1, NULL)
+					     : NULL,
+	};
+}
+
+static int
+check_restart(struct run_restart r, struct err *e)
+{
+	uint64_t count = 0;
+
+	if (r.policy != NULL && enum_from_name(&rerun_names, r.policy) <= 0)
+		return err_set(e, -EINVAL,
+			       "expected no, on-failure[:N], always or "
+			       "unless-stopped");
+	if (r.retries != NULL && !str_to_u64(r.retries, &count))
+		return err_set(e, -EINVAL,
+			       "expected a number of retries after the colon");
+	if (count > 0 && !str_eq(r.policy, "on-failure"))
+		return err_set(e, -EINVAL,
+			       "only on-failure takes a number of retries");
+	return 0;
+}
+
+int
+run_restart_check(const char *value, struct err *e)
+{
+	struct arena a;
+	int rc;
+
+	arena_init(&a);
+	rc = check_restart(run_restart_of(value, &a), e);
+	arena_fini(&a);
+	return rc;
 }

@@ -1,7 +1,11 @@
 /* run.c - the commands that create, start, stop and remove containers. */
+#include "net/cli/container/run_spec.h"
 #include "net/cli/service/secrets.h"
 #include "net/cli/service/text.h"
 #include "net/cli/table/rows.h"
+
+/* "create" has the flags of "run", except this many at the beginning. */
+#define RUN_ONLY 2
 
 static const struct flag run_flags[] = {
 	FLAG("detach", 'd', FLAG_BOOL,
@@ -35,6 +39,10 @@ static const struct flag run_flags[] = {
 	TYPED("publish", 'p', FLAG_LIST, "port",
 	      "Open a port on the container's node: PUBLISHED:TARGET[/udp]",
 	      port_check),
+	{ "restart", 0, FLAG_STRING, NULL, "no",
+	  "When its node starts the container again: \"no\", \"on-failure\" "
+	  "(with :N at most N times), \"always\" or \"unless-stopped\"",
+	  0, run_restart_check },
 	FLAG("rm", 0, FLAG_BOOL,
 	     "Delete the container and its unnamed volumes once it has ended"),
 	TYPED("secret", 0, FLAG_LIST, "secret", HELP_SECRET, secret_ref_check),
@@ -60,7 +68,6 @@ static const struct flag run_flags[] = {
 	LATER("privileged", 0, FLAG_BOOL),
 	LATER("publish-all", 'P', FLAG_BOOL),
 	LATER("pull", 0, FLAG_STRING),
-	LATER("restart", 0, FLAG_STRING),
 	LATER("runtime", 0, FLAG_STRING),
 	LATER("security-opt", 0, FLAG_LIST),
 	LATER("shm-size", 0, FLAG_BYTES),
@@ -94,6 +101,11 @@ static const struct command rows[] = {
 	  "Run one container on any node, without a service",
 	  "swarm run --rm -it --network backend alpine sh", FLAGS(run_flags), 1,
 	  ARGS_MANY, COMMAND_FLAGS_FIRST, cmd_run },
+	{ "create", "container create", "[OPTIONS] IMAGE [COMMAND] [ARG...]",
+	  "Prepare a container as run does, but do not start it",
+	  "swarm create --name cache --restart unless-stopped redis:7",
+	  run_flags + RUN_ONLY, ARRAY_LEN(run_flags) - RUN_ONLY, 1, ARGS_MANY,
+	  COMMAND_FLAGS_FIRST, cmd_create },
 	{ "start", "container start", "CONTAINER [CONTAINER...]",
 	  "Start containers that were created or have ended",
 	  "swarm start cache", NO_FLAGS, 1, ARGS_MANY, 0, cmd_container_start },

@@ -65,7 +65,6 @@ static const struct command unlisted[] = {
 	NOT_YET("container prune", NULL),
 	NOT_YET("container update", NULL),
 	NOT_YET("context", NULL),
-	NOT_YET("create", "container create"),
 	NOT_YET("image build", NULL),
 	NOT_YET("plugin", NULL),
 	NOT_YET("port", "container port"),

@@ -451,6 +451,73 @@ def test_it_outlives_the_daemon_and_restarts():
             "inspect", "-f", "{{.State.Pid}}", "keeps") not in (pid, "0\n"))
 
 
+def test_swarm_run_takes_a_restart_policy():
+    with Cluster(managers=1, workers=1) as c:
+        m, worker = c.hosts
+        m.swarm("image", "load", "-i", images.busybox(m.dir))
+        m.swarm("run", "-d", "--on", worker.name, "--name", "fails",
+                "--restart", "on-failure:2", "busybox", "sh", "-c",
+                "echo x; exit 3")
+        wait_for("it gives up", lambda: m.swarm(
+            "inspect", "-f", "{{.State.Status}} {{.RestartCount}}", "fails") ==
+            "exited 2\n")
+        check(worker.swarm("logs", "fails") == "x\n" * 3, "two restarts")
+        # The client ends with the first run, and the container goes on.
+        first_fails = ("busybox", "sh", "-c", "test -e /f && exec sleep 1000; "
+                       "touch /f; echo once; read line; exit 4")
+        got = run(m, SWARM, "--on", m.name, "--name", "again", "--restart",
+                  "always", *first_fails)
+        check(got == (4, b"once\n", b""), got)
+        t = Terminal(m, SWARM, "--restart", "always", *first_fails, verb="run")
+        t.shows("once")
+        t.types("\n")
+        check(t.ends() == 4, "the exit code at a terminal")
+        wait_for("it runs again", lambda: states(m)["again"] == "running")
+        m.swarm("stop", "-t", "0", "again")
+        check(states(m)["again"] == "exited", "stop overrides the policy")
+
+
+def test_only_always_starts_a_stopped_container_with_the_daemon():
+    with Node() as n:
+        n.init()
+        n.swarm("create", "--name", "new", "--restart", "always",
+                "swarm/whoami")
+        for policy in ("unless-stopped", "always"):
+            n.swarm("run", "-d", "--name", policy, "--restart", policy,
+                    "swarm/whoami")
+            n.swarm("stop", "-t", "0", policy)
+        n.kill()
+        n.start()
+        wait_for("one starts", lambda: states(n).get("always") == "running")
+        check(states(n) == {"new": "created", "unless-stopped": "exited",
+                            "always": "running"}, states(n))
+
+
+def test_swarm_create_leaves_the_start_to_the_user():
+    with Cluster(managers=1, workers=1) as c:
+        m, worker = c.hosts
+        m.swarm("image", "load", "-i", images.busybox(m.dir))
+        made = m.swarm("create", "--on", worker.name, "--name", "box",
+                       "busybox", "cat", "/f")
+        check(m.swarm("inspect", "-f", "{{.Id}}", "box") == made, made)
+        check(states(worker) == {"box": "created"}, states(worker))
+        with open(os.path.join(m.dir, "f"), "w") as f:
+            f.write("copied\n")
+        m.swarm("cp", f.name, "box:/f")
+        m.swarm("start", "box")
+        check(m.swarm("wait", "box") == "0\n", "its exit code")
+        check(worker.swarm("logs", "box") == "copied\n", "its log")
+        m.swarm("rm", "box")
+        m.swarm("container", "create", "--rm", "--on", worker.name, "--name",
+                "once", "busybox", "sh", "-c", ":")
+        m.swarm("start", "once")
+        for words in (["create"], ["run", "-d"]):
+            check_in("localhost/absent",
+                     m.swarm(*words, "localhost/absent", ok=False))
+        wait_for("nothing is left", lambda: m.docker("ps", "-aq") +
+                 worker.docker("ps", "-aq") == "")
+
+
 def test_ports_and_attached_clients():
     with Node() as n:
         n.init()

@@ -224,6 +224,32 @@ T(a_service_spec_becomes_a_task_for_any_node)
 	world_close(&w);
 }
 
+T(a_task_for_any_node_takes_a_restart_policy)
+{
+	static const char *const invalid[] = {
+		"/tasks/create?restart=sometimes",
+		"/tasks/create?restart=on-failure&retries=-1",
+		"/tasks/create?restart=always&retries=2",
+		"/tasks/create?retries=2",
+		"/tasks/create?restart=always&rm=1",
+	};
+	struct world w;
+	const struct task *t;
+
+	world_init(&w);
+	EQ(ask(&w, "POST", "/tasks/create?restart=on-failure&retries=2",
+	       WEB_SPEC("")),
+	   201);
+	t = state_get(w.state, OBJECT_TASK, w.id);
+	EQ(t->standalone->rerun, RERUN_ON_FAILURE);
+	EQ(t->standalone->reruns_max, 2);
+	for (size_t i = 0; i < ARRAY_LEN(invalid); i++) {
+		t_row(invalid[i]);
+		EQ(ask(&w, "POST", invalid[i], WEB_SPEC("")), 400);
+	}
+	world_close(&w);
+}
+
 T(only_its_own_node_removes_a_container)
 {
 	struct world w;
