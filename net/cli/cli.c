@@ -130,8 +130,7 @@ cli_confirm(struct cli *cli, const char *warning)
 	char answer[2] = "";
 	ssize_t n;
 
-	fprintf(cli->out, "%s\nAre you sure you want to continue? [y/N] ",
-		warning);
+	fprintf(cli->out, "%s\nContinue? [y/N] ", warning);
 	fflush(cli->out);
 	n = read(cli->in_fd, answer, sizeof(answer));
 	return n >= 1 && (answer[0] == 'y' || answer[0] == 'Y') &&

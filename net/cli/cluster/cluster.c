@@ -306,10 +306,9 @@ cluster_put_unlock_key(struct cli *cli, const char *key)
 	if (str_empty(key))
 		return;
 	fprintf(cli->out,
-		"To unlock a swarm manager after it restarts, run the `swarm "
-		"unlock`\ncommand and provide the following key:\n\n"
-		"    %s\n\n"
-		"Remember to store this key in a password manager, since "
-		"without it you\nwill not be able to restart the manager.\n",
+		"A manager that restarts is locked until `swarm unlock` is run "
+		"on it\nwith this key:\n\n    %s\n\nKeep a copy outside the "
+		"cluster: without the key, the state of a\nlocked manager "
+		"cannot be recovered.\n",
 		key);
 }

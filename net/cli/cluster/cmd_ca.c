@@ -302,8 +302,8 @@ rotate(struct cli *cli, const struct parsed *p, const char *cert,
 		return rc;
 	if (over)
 		return put_root(cli, e);
-	fputs("Operation continuing in background.\n"
-	      "Use `swarm info` to check progress.\n",
+	fputs("Stopped waiting; the managers continue.\n`swarm info` shows how "
+	      "far they are.\n",
 	      cli->out);
 	return 0;
 }

@@ -132,7 +132,7 @@ cmd_network_inspect(struct cli *cli, const struct parsed *p)
 /* ---- rm -------------------------------------------------------------- */
 
 #define INGRESS_WARNING                                                        \
-	"WARNING! Without the routing-mesh network, no service can publish "   \
+	"Without the routing-mesh network, no service can publish "            \
 	"a port\non all nodes until another one is created with --ingress."
 
 /* Asks for confirmation if the network is the routing mesh's. If it cannot be
@@ -216,8 +216,8 @@ cmd_network_prune(struct cli *cli, const struct parsed *p)
 	int rc = cli_filters(cli, flag_list(p, "filter"), &filters, &e);
 
 	if (rc == 0 && !flag_bool(p, "force") &&
-	    !cli_confirm(cli, "WARNING! This will remove all networks that no "
-			      "service uses."))
+	    !cli_confirm(cli, "All networks that no service or container uses "
+			      "will be removed."))
 		return CLI_OK; /* declining is no error, as in Docker */
 	if (rc == 0)
 		rc = cli_ask(cli, "POST",

@@ -248,10 +248,10 @@ cmd_volume_prune(struct cli *cli, const struct parsed *p)
 	rc = cli_filters(cli, &with, &filters, &e);
 	if (rc == 0 && !flag_bool(p, "force") &&
 	    !cli_confirm(cli,
-			 all ? "WARNING! This will remove all local volumes "
-			       "not used by at least one container."
-			     : "WARNING! This will remove anonymous local "
-			       "volumes not used by at least one container."))
+			 all ? "All volumes of this node that no container "
+			       "uses will be deleted, with their data."
+			     : "This node's unnamed volumes that no container "
+			       "uses will be deleted, with their data."))
 		return CLI_OK; /* declining is no error, as in Docker */
 	if (rc == 0)
 		rc = cli_ask(cli, "POST",

@@ -188,9 +188,9 @@ write_archive(struct receiving *s, struct err *e)
 	int rc;
 
 	if (s->copy->cli->out_tty)
-		return err_set(e, -EINVAL,
-			       "cowardly refusing to save to a terminal. "
-			       "Redirect the output");
+		return err_set(
+			e, -EINVAL,
+			"standard output is a terminal: redirect the archive");
 	(void)fflush(s->copy->cli->out);
 	s->to = fileno(s->copy->cli->out);
 	rc = download(s, e);

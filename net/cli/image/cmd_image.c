@@ -287,11 +287,10 @@ cmd_image_rm(struct cli *cli, const struct parsed *p)
 static bool
 confirmed(struct cli *cli, bool all)
 {
-	return cli_confirm(
-		cli,
-		all ? "WARNING! This will remove all images without at least "
-		      "one container associated to them."
-		    : "WARNING! This will remove all dangling images.");
+	return cli_confirm(cli, all ? "All images of this node that no "
+				      "container uses will be deleted."
+				    : "This node's unnamed images that no "
+				      "container uses will be deleted.");
 }
 
 static void

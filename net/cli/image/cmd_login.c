@@ -60,8 +60,8 @@ login_read(struct cli *cli, const struct parsed *p, struct registry_auth *ret,
 	ret->username = flag_str(p, "username");
 	ret->password = flag_str(p, "password");
 	if (!str_empty(ret->password))
-		fputs("WARNING! Using --password via the CLI is insecure. Use "
-		      "--password-stdin.\n",
+		fputs("WARNING: other users and your shell history may see "
+		      "--password; prefer --password-stdin\n",
 		      cli->err);
 	if (!piped && !cli->in_tty &&
 	    (str_empty(ret->username) || str_empty(ret->password)))
@@ -112,9 +112,8 @@ keep_login(struct cli *cli, const char *registry,
 
 	if (r == 0 && file != NULL)
 		fprintf(cli->err,
-			"WARNING! Your credentials are stored unencrypted in "
-			"'%s'. Configure a credential helper (credsStore) to "
-			"remove this warning.\n",
+			"WARNING: the login is stored unencrypted in %s; set "
+			"credsStore there to use a credential helper\n",
 			file);
 	return r < 0 ? err_wrap(e, r, "cannot keep the login") : r;
 }

@@ -50,8 +50,8 @@ open_output(struct save *s)
 	if (*s->path == '\0') {
 		if (s->cli->out_tty)
 			return err_set(&s->e, -EINVAL,
-				       "cowardly refusing to save to a "
-				       "terminal. Use the -o flag or redirect");
+				       "standard output is a terminal: "
+				       "redirect the archive, or use -o FILE");
 		fflush(s->cli->out);
 		s->fd = fileno(s->cli->out);
 		return 0;

@@ -300,8 +300,8 @@ progress_wait(struct cli *cli, const char *service_id, enum progress_mode mode)
 
 	if (!progress_poll(watch_step, &w))
 		fprintf(cli->out,
-			"Operation continuing in background.\n"
-			"Use `swarm service ps %s` to check progress.\n",
+			"Stopped waiting; the managers continue.\n`swarm "
+			"service ps %s` shows how far they are.\n",
 			service_id);
 	buf_fini(&w.written);
 	return w.exit_code;

@@ -271,7 +271,7 @@ def test_logins_are_kept_as_docker_does():
         n.swarm("pull", ref, env=env)
         said = n.swarm("login", "-u", mock_registry.USER, "-p",
                        mock_registry.PASSWORD, m.host, env=env, stderr=True)
-        check_in("Using --password via the CLI is insecure", said)
+        check_in("prefer --password-stdin", said)
         check_in("stored unencrypted", said)
         check_in("non TTY", n.swarm("login", "-u", "x", m.host, env=env,
                                     ok=False))

@@ -154,7 +154,7 @@ def test_what_cannot_be_saved():
                               stdout=there, stderr=subprocess.PIPE, check=False)
         os.close(here)
         os.close(there)
-        check_in(b"refusing to save to a terminal", done.stderr)
+        check_in(b"standard output is a terminal", done.stderr)
         path = os.path.join(n.dir, "x.tar")
         n.swarm("image", "save", "-o", path, "x:1", ok=False)
         check(not os.path.exists(path), "an incomplete archive looks complete")

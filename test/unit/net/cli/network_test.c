@@ -192,7 +192,7 @@ T(inspect_and_rm_continue_after_a_missing_network)
 	fake_rows(answers, rows, ARRAY_LEN(rows));
 }
 
-#define ASKED "Are you sure you want to continue? [y/N] "
+#define ASKED "Continue? [y/N] "
 
 /* Checks the output of line if the user types answer. */
 static void
@@ -213,18 +213,18 @@ typed(const char *line, const char *answer, const char *want)
 T(removals_that_affect_many_need_confirmation)
 {
 	typed("network rm ingress", "n\n",
-	      "WARNING! Without the routing-mesh network, no service can "
+	      "Without the routing-mesh network, no service can "
 	      "publish a port\non all nodes until another one is created with "
 	      "--ingress.\n" ASKED);
 	typed("network rm ingress", "y\n",
-	      "WARNING! Without the routing-mesh network, no service can "
+	      "Without the routing-mesh network, no service can "
 	      "publish a port\non all nodes until another one is created with "
 	      "--ingress.\n" ASKED "ingress\n");
 	typed("network prune", "n\n",
-	      "WARNING! This will remove all networks that no service uses."
+	      "All networks that no service or container uses will be removed."
 	      "\n" ASKED);
 	typed("network prune", "y\n",
-	      "WARNING! This will remove all networks that no service uses."
+	      "All networks that no service or container uses will be removed."
 	      "\n" ASKED "Deleted Networks:\nx\ny\n\n");
 	typed("network prune -f", "", "Deleted Networks:\nx\ny\n\n");
 	typed("network prune -f --filter label!=x", "", "");

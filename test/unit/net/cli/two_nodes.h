@@ -33,11 +33,10 @@
 	     "2377\"}")
 #define TWO NODE(ID2, "two", "worker", "")
 #define KEY_BLOCK                                                              \
-	"To unlock a swarm manager after it restarts, run the `swarm "         \
-	"unlock`\ncommand and provide the following key:\n\n"                  \
-	"    SWMKEY-1-k\n\n"                                                   \
-	"Remember to store this key in a password manager, since without it "  \
-	"you\nwill not be able to restart the manager.\n"
+	"A manager that restarts is locked until `swarm unlock` is run on "    \
+	"it\nwith this key:\n\n    SWMKEY-1-k\n\nKeep a copy outside the "     \
+	"cluster: without the key, the state of a\nlocked manager cannot be "  \
+	"recovered.\n"
 #define JOIN(role, token)                                                      \
 	"To add a " role " to this swarm, run the following command:\n\n"      \
 	"    swarm join --token " token " 10.0.0.1:2377\n\n"
