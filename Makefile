@@ -46,7 +46,7 @@ $(call folder,core/api,core/manager)
 $(call folder,core/dispatcher,core/manager)
 $(call folder,core/node,core/agent core/api core/dispatcher core/gossip \
 	core/raft)
-$(call folder,exec/os,core/base)
+$(call folder,exec/os,core/codec)
 $(call folder,exec/archive,exec/os)
 $(call folder,exec/host,core/model exec/os)
 $(call folder,exec/oci,core/overlay exec/host)

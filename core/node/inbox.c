@@ -270,6 +270,16 @@ inbox_take(struct inbox *in)
 }
 
 void
+inbox_move(struct inbox *from, struct inbox *to)
+{
+	struct event *ev;
+
+	for (; (ev = inbox_take(from)) != NULL; to->count++)
+		list_append(&to->events,
+			    &container_of(ev, struct waiting, ev)->link);
+}
+
+void
 inbox_free(const struct event *ev)
 {
 	struct waiting *w = container_of(ev, struct waiting, ev);

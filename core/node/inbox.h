@@ -44,6 +44,9 @@ void inbox_add_network(struct inbox *in,
 void inbox_add_port(struct inbox *in, const char *trouble);
 void inbox_add_findings(struct inbox *in, const struct findings_body *f);
 
+/* Appends all events of from to another inbox. */
+void inbox_move(struct inbox *from, struct inbox *to);
+
 /* Returns the oldest event, or NULL. The caller frees it with inbox_free(). */
 struct event *inbox_take(struct inbox *in);
 void inbox_free(const struct event *ev);

@@ -45,7 +45,25 @@ TYPE(exec_order, "ExecOrder",
 TYPE(files_order, "FilesOrder",
 	STRING(run, "Run", 1, 0),
 	STRING(task_id, "TaskID", 2, 0),
-	BYTES(request, "Request", 3, OMIT));
+	U64(op, "Op", 3, 0),
+	STRING(container, "Container", 4, 0),
+	BYTES(path, "Path", 5, OMIT),
+	BOOL(head, "Head", 6, OMIT),
+	BOOL(sets_owner, "SetsOwner", 7, OMIT),
+	BOOL(keeps_types, "KeepsTypes", 8, OMIT),
+	U64(body_len, "BodyLength", 9, OMIT),
+	BYTES(typed, "Typed", 10, OMIT));
+#undef THIS
+
+#define THIS struct exec_message
+TYPE(exec_message, "ExecMessage",
+	U64(pid, "PID", 1, OMIT),
+	BOOL(ended, "Ended", 2, OMIT),
+	U64(code, "Code", 3, OMIT),
+	STRING(why, "Why", 4, OMIT),
+	BOOL(resizes, "Resizes", 5, OMIT),
+	U64(lines, "Lines", 6, OMIT),
+	U64(columns, "Columns", 7, OMIT));
 #undef THIS
 
 #define THIS struct forward_order

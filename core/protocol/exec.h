@@ -49,6 +49,18 @@ struct exec_order {
 	bool awaits_start;  /* attach: may wait for the next start */
 };
 
+/* Between the daemon and the process of a command. */
+struct exec_message {
+	uint64_t pid; /* the command has started */
+	/* It has ended, or did not start. The daemon sends this back: a client
+	 * that sees the end of the data asks for the code at once. */
+	bool ended;
+	uint64_t code;
+	const char *why; /* it did not start; or NULL */
+	bool resizes;	 /* from the daemon: the terminal's new size */
+	uint64_t lines, columns;
+};
+
 /* For the process that connects a client with a port of a container. */
 struct forward_order {
 	uint64_t port;
@@ -59,10 +71,16 @@ struct forward_order {
 struct files_order {
 	const char *run; /* directory RUN */
 	const char *task_id;
-	struct bytes request; /* what has come of it */
+	uint64_t op;	       /* enum op */
+	const char *container; /* as the client named it */
+	struct bytes path;     /* need not be UTF-8 */
+	bool head;	       /* the method is HEAD */
+	bool sets_owner, keeps_types;
+	uint64_t body_len;  /* or HTTP_CHUNKED */
+	struct bytes typed; /* the first bytes of the body */
 };
 
-extern const struct type files_order_type;
+extern const struct type files_order_type, exec_message_type;
 extern const struct type exec_config_type, exec_start_type, exec_order_type,
 	forward_order_type;
 

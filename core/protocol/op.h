@@ -136,16 +136,17 @@ enum op_at {
 	OP_AT_NODE,	   /* core/node/request/request.c */
 	OP_AT_IMAGES,	   /* exec/image/answer.c */
 	OP_AT_VOLUMES,	   /* exec/mount/volumes_api.c */
-	OP_AT_USAGE,	   /* disk_usage.c */
-	OP_AT_UPLOAD, /* net/daemon/api/logs.c, while the body still arrives */
-	OP_AT_PULL,   /* net/daemon/api/logs.c */
-	OP_AT_REGISTRY,	 /* registry_query.c */
-	OP_AT_SEND,	 /* net/daemon/api/image_send.c */
-	OP_AT_EXEC,	 /* net/daemon/api/exec.c */
-	OP_AT_CONTAINER, /* net/daemon/api/container.c */
-	OP_AT_METRICS,	 /* net/daemon/api/metrics.c */
-	OP_AT_FILES,	 /* net/daemon/child/files.c */
-	OP_AT_SERVER,	 /* net/http/conn.c */
+	/* In net/daemon/api: */
+	OP_AT_USAGE,
+	OP_AT_UPLOAD, /* while the body still arrives */
+	OP_AT_PULL,
+	OP_AT_REGISTRY,
+	OP_AT_SEND,
+	OP_AT_EXEC,
+	OP_AT_CONTAINER,
+	OP_AT_METRICS,
+	OP_AT_FILES,
+	OP_AT_SERVER, /* net/http/conn.c */
 };
 
 /* The node that answers. */

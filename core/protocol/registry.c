@@ -1,5 +1,4 @@
-/* registry.c - the field tables of registry.h. These records are never
- * packed. */
+/* registry.c - the field tables of registry.h. */
 #include "core/protocol/registry.h"
 
 #include <string.h>
@@ -38,20 +37,13 @@ TYPE(send_order, "order to send",
 	PTR(push, "push", 2, OMIT, pull_order));
 #undef THIS
 
-#define THIS struct pull_detail
-LOCAL_TYPE(pull_detail, "progress of a layer",
-	U64(current, "current", 1, OMIT),
-	U64(total, "total", 2, OMIT));
-#undef THIS
-
-#define THIS struct pull_line
-TYPE(pull_line, "progress",
-	STRING(error, "error", 1, OMIT),
-	STRING(status, "status", 2, OMIT),
-	STRING(id, "id", 3, OMIT),
-	STRUCT(detail, "progressDetail", 4, OMIT, pull_detail),
-	U64(size, "size", 5, OMIT),
-	STRING(stream, "stream", 6, OMIT));
+#define THIS struct load_order
+TYPE(load_order, "order to load",
+	STRING(name, "name", 1, OMIT),
+	STRING(import, "import", 2, OMIT),
+	BOOL(quiet, "quiet", 3, OMIT),
+	BOOL(pulls, "pulls", 4, OMIT),
+	BOOL(queries, "queries", 5, OMIT));
 #undef THIS
 
 #define THIS struct registry_auth

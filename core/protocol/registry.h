@@ -45,17 +45,17 @@ struct send_order {
 	struct pull_order *push;
 };
 
-/* A line of the loader's progress, as Docker writes them. */
-struct pull_detail {
-	uint64_t current, total; /* bytes */
-};
-struct pull_line {
-	const char *error; /* "" if it is not one */
-	const char *status;
-	const char *id; /* of a layer, shortened; or a tag */
-	struct pull_detail detail;
-	uint64_t size;	    /* of a layer that is going to be pulled */
-	const char *stream; /* a sentence, with its end of line */
+/* The daemon's order to the loader. For a pull or a query, a struct pull_order
+ * follows, which only the process with the network reads. */
+struct load_order {
+	/* For images that have only a tag, and for the imported one; or NULL.
+	 */
+	const char *name;
+	/* The archive has the files of an image, which gets this configuration:
+	 * a struct oci_image as JSON. NULL: it has images. */
+	const char *import;
+	bool quiet; /* no progress */
+	bool pulls, queries;
 };
 
 /* The content of X-Registry-Auth, which is base64url. */
@@ -93,7 +93,7 @@ bool registry_auth_read(const char *header, struct arena *a,
 const char *registry_auth_write(const struct registry_auth *auth,
 				struct arena *a);
 
-extern const struct type pull_order_type, send_order_type, pull_line_type,
+extern const struct type pull_order_type, send_order_type, load_order_type,
 	registry_auth_type, registry_token_type, registry_errors_type;
 
 #endif

@@ -8,7 +8,7 @@ NAMES(share_about, "image", "holders", "goes-on", "gave-up");
 
 #define THIS struct share_ask
 TYPE(share_ask, "question for an image",
-	BYTES(want, "want", 1, 0), /* first: see SHARE_ASK_BEGIN */
+	BYTES(want, "want", 1, 0),
 	ENUM(about, "about", 2, 0, share_about),
 	STRINGS(failed, "failed", 3, OMIT));
 #undef THIS

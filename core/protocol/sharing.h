@@ -1,6 +1,6 @@
 /*
  * sharing.h - how a process that pulls an image asks which other nodes have it.
- * The question is a line among its progress lines; the leader answers it
+ * The question is one of its reports (image_report.h); the leader answers it
  * (core/manager/scheduler/sharing.h). Only field tables.
  */
 #ifndef CORE_PROTOCOL_SHARING_H
@@ -8,17 +8,10 @@
 
 #include "core/codec/type.h"
 
-#define SHARE_KEYS_MAX 256     /* per question */
-#define SHARE_FAILED_MAX 64    /* per question */
-#define SHARE_SOURCES_MAX 3    /* per key */
-#define SHARE_LINE_MAX 4096    /* bytes: written to a pipe as one piece */
-#define SHARE_ANSWER_MAX 65536 /* bytes */
-
-/* A line with a question begins with this; no progress line does. */
-#define SHARE_ASK_BEGIN "{\"want\":"
-
-/* The status of a pull that waits until another node has the image. */
-#define SHARE_WAITS "Waiting for another node that pulls it"
+#define SHARE_KEYS_MAX 256  /* per question */
+#define SHARE_FAILED_MAX 64 /* per question */
+#define SHARE_SOURCES_MAX 3 /* per key */
+#define SHARE_ASK_MAX 4096  /* bytes of JSON */
 
 enum share_about {
 	SHARE_IMAGE = 1, /* one key: of a whole image, by digest or name */

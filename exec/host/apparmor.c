@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/file.h>
 #include <unistd.h>
+#include <signal.h>
 
 #include "exec/os/fs.h"
 #include "exec/os/spawn.h"
@@ -100,7 +101,8 @@ run_parser(const char *path, struct err *e)
 {
 	const char *argv[] = { "/usr/sbin/apparmor_parser", "--replace",
 			       "--skip-cache", path, NULL };
-	const struct child_io io = { { -1, -1, STDERR_FILENO }, true };
+	const struct spawn io = { .fds = { -1, -1, STDERR_FILENO },
+				  .death_signal = SIGKILL };
 	pid_t pid;
 	int code;
 
@@ -110,10 +112,10 @@ run_parser(const char *path, struct err *e)
 		return err_set(e, -ENOENT,
 			       "there is no apparmor_parser: install the "
 			       "package apparmor");
-	pid = child_start(argv, &io, e);
+	pid = spawn(argv, &io, e);
 	if (pid < 0)
 		return pid;
-	code = child_wait(pid);
+	code = spawn_wait(pid);
 	return code == 0 ? 0
 			 : err_set(e, -EINVAL, "%s %s ended with code %d",
 				   argv[0], path, code);

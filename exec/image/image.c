@@ -14,7 +14,6 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/model/naming.h"
-#include "exec/os/child.h"
 #include "exec/archive/digest.h"
 #include "exec/image/images.h"
 #include "exec/image/name.h"
@@ -422,31 +421,8 @@ images_find(struct images *im, const char *ref, struct arena *a,
 
 /* ---- loading --------------------------------------------------------- */
 
-int
-images_load_start(struct images *im, const struct load_options *o, int *ret_pid,
-		  int *ret_in_fd, int *ret_out_fd, struct err *e)
+const char *
+images_path(const struct images *im)
 {
-	owned(buf_fini) struct buf name = { 0 }, import = { 0 };
-	const char *argv[8] = { "swarm", "image-loader", im->path };
-	struct image_child child;
-	size_t argc = 3;
-	int r;
-
-	if (o->quiet)
-		argv[argc++] = "--quiet";
-	buf_printf(&name, "--name=%s", str_or(o->name, ""));
-	if (!str_empty(o->name))
-		argv[argc++] = buf_cstr(&name);
-	buf_printf(&import, "--import=%s", str_or(o->import, ""));
-	if (o->import != NULL)
-		argv[argc++] = buf_cstr(&import);
-	if (o->pull != NULL)
-		argv[argc++] = o->ask ? "--ask" : "--pull";
-	r = image_child_start(o->self, argv, &child, e);
-	if (r < 0)
-		return r;
-	*ret_pid = child.pid;
-	*ret_in_fd = child.in_fd;
-	*ret_out_fd = child.out_fd;
-	return 0;
+	return im->path;
 }

@@ -132,24 +132,9 @@ struct send_order;
 int images_to_send(struct images *im, const char *ref, struct arena *a,
 		   struct send_order *order, struct err *e);
 
-struct load_options {
-	const char *self; /* path of this program */
-	/* Name for images that have only a tag; may be NULL. */
-	const char *name;
-	bool quiet;
-	/* A struct pull_order as JSON: pull an image. NULL: load an archive. */
-	const char *pull;
-	bool ask;	    /* pull is only a question, see puller_ask() */
-	const char *import; /* as in struct loader_config */
-};
-/*
- * Starts a loader. Returns its PID, a pipe to write the archive to, and one to
- * read progress lines from. Both are O_NONBLOCK and O_CLOEXEC; the caller
- * closes them. After the loader exits with 0, call images_reload().
- */
-int images_load_start(struct images *im, const struct load_options *o,
-		      int *ret_pid, int *ret_in_fd, int *ret_out_fd,
-		      struct err *e);
+/* Returns ROOT/images, for the processes that work on it. */
+const char *images_path(const struct images *im);
+/* Call it after a loader has exited with 0. */
 int images_reload(struct images *im, struct err *e);
 
 /* Main function of the child "swarm image-loader", see loader_main.c. Exits, or

@@ -10,6 +10,7 @@
 #include "core/base/str.h"
 #include "core/codec/type.h"
 #include "exec/os/fs.h"
+#include "exec/os/spawn.h"
 
 #define LOG_BYTES_MAX (256U << 10)
 #define LOG_BYTES_KEPT (64U << 10)
@@ -27,7 +28,7 @@ keep_short(const char *log)
 
 pid_t
 runtime_start(const struct runtime *rt, const char *const args[],
-	      const struct child_io *io, struct err *e)
+	      const struct spawn *io, struct err *e)
 {
 	const char *argv[8 + RUNTIME_ARGS_MAX];
 	char state[PATH_MAX], log[PATH_MAX];
@@ -49,17 +50,17 @@ runtime_start(const struct runtime *rt, const char *const args[],
 	for (size_t i = 0; args[i] != NULL && i < RUNTIME_ARGS_MAX; i++)
 		argv[n++] = args[i];
 	argv[n] = NULL;
-	return child_start(argv, io, e);
+	return spawn(argv, io, e);
 }
 
 int
 runtime_run(const struct runtime *rt, const char *const args[])
 {
-	const struct child_io io = { { -1, -1, -1 }, false };
+	const struct spawn io = { .fds = { -1, -1, -1 } };
 	struct err e;
 	pid_t pid = runtime_start(rt, args, &io, &e);
 
-	return pid < 0 ? 255 : child_wait(pid);
+	return pid < 0 ? 255 : spawn_wait(pid);
 }
 
 struct log_line {

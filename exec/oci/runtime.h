@@ -24,7 +24,7 @@ struct runtime {
 /* args ends with NULL and has at most RUNTIME_ARGS_MAX entries: "start", ID
  * ... */
 pid_t runtime_start(const struct runtime *rt, const char *const args[],
-		    const struct child_io *io, struct err *e);
+		    const struct spawn *io, struct err *e);
 /* Runs the command without stdio, waits for it, and returns its exit code. */
 int runtime_run(const struct runtime *rt, const char *const args[]);
 

@@ -29,3 +29,10 @@ clock_after_ms(uint64_t ms)
 
 	return (struct timespec){ ns / NS_PER_S, ns % NS_PER_S };
 }
+
+struct now
+clock_now(void)
+{
+	return (struct now){ .mono_ms = clock_mono_ms(),
+			     .wall_ns = clock_wall_ns() };
+}

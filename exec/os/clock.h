@@ -11,5 +11,6 @@ int64_t clock_wall_ns(void); /* since 1970; may jump */
 uint64_t clock_mono_ms(void);
 /* A deadline for pthread_cond_clockwait() with CLOCK_MONOTONIC. */
 struct timespec clock_after_ms(uint64_t ms);
+struct now clock_now(void); /* both, for core/ */
 
 #endif

@@ -3,72 +3,121 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include <sys/auxv.h>
 
 #include "exec/os/signals.h"
+#include "core/base/str.h"
+
+#define FDS 4
 
 static const char *const clean_env[] = {
 	"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
 	NULL,
 };
 
-/* Duplicates fds to higher numbers first, since they may be 0 to 2
+/* Duplicates them to higher numbers first, since they may be 0 to 3
  * themselves. */
 static int
-place_fds(const int fds[3])
+place_fds(const struct spawn *how)
 {
-	int high[3];
+	int count = how->fourth_fd > 0 ? FDS : FDS - 1, high[FDS];
 
-	for (int i = 0; i < 3; i++) {
-		int fd = fds[i];
+	for (int i = 0; i < count; i++) {
+		int fd = i < FDS - 1 ? how->fds[i] : how->fourth_fd;
 
 		if (fd < 0)
 			fd = open("/dev/null", O_RDWR | O_CLOEXEC);
-		high[i] = fd < 0 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, 10);
+		high[i] = fd < 0 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, FDS);
 		if (high[i] < 0)
 			return -1;
 	}
-	for (int i = 0; i < 3; i++)
+	for (int i = 0; i < count; i++)
 		if (dup2(high[i], i) < 0)
 			return -1;
+	if (how->detached) /* kernels before 5.9 keep them */
+		(void)syscall(SYS_close_range, count, ~0U, 0);
 	return 0;
 }
 
+/* Runs in the parent's memory: it only makes system calls. */
 static _Noreturn void
-child_main(const char *const argv[], const struct child_io *io, pid_t parent)
+become(const char *const argv[], const struct spawn *how, pid_t parent,
+       volatile int *ret_errno)
 {
+	static const struct sigaction ignore = { .sa_handler = SIG_IGN };
+
 	signals_reset();
-	if (io->dies_along) {
-		(void)prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
-		if (getppid() != parent)
-			_exit(127);
+	if (how->ignores_keys) {
+		(void)sigaction(SIGINT, &ignore, NULL);
+		(void)sigaction(SIGQUIT, &ignore, NULL);
 	}
-	if (place_fds(io->fds) < 0)
-		_exit(126);
-	(void)execve(argv[0], (char *const *)argv, (char *const *)clean_env);
+	if (how->death_signal != 0 &&
+	    (prctl(PR_SET_PDEATHSIG, how->death_signal) < 0 ||
+	     getppid() != parent))
+		_exit(127);
+	if ((!how->detached || setsid() > 0) && place_fds(how) == 0 &&
+	    (how->dir == NULL || chdir(how->dir) == 0) &&
+	    (how->files == NULL || setrlimit(RLIMIT_NOFILE, how->files) == 0))
+		(void)execvpe(how->program != NULL ? how->program : argv[0],
+			      (char *const *)argv,
+			      how->keeps_env ? environ
+					     : (char *const *)clean_env);
+	*ret_errno = errno;
 	_exit(127);
 }
 
-pid_t
-child_start(const char *const argv[], const struct child_io *io, struct err *e)
+/* fork(2) would copy the daemon's page tables for each container, and
+ * posix_spawn(3) has no signal for the parent's death. */
+static __attribute__((noinline)) pid_t
+start(const char *const argv[], const struct spawn *how,
+      volatile int *ret_errno)
 {
 	pid_t parent = getpid();
-	pid_t pid = fork();
+	pid_t pid = vfork(); // NOLINT(*vfork)
 
 	if (pid == 0)
-		child_main(argv, io, parent);
+		become(argv, how, parent, ret_errno); // NOLINT(*Vfork)
 	if (pid < 0)
-		return err_set(e, -errno, "cannot start %s: %s", argv[0],
-			       strerror(errno));
+		*ret_errno = errno;
 	return pid;
 }
 
+pid_t
+spawn(const char *const argv[], const struct spawn *how, struct err *e)
+{
+	volatile int code = 0;
+	sigset_t all, old;
+	pid_t pid;
+
+	/* No handler of this process may run in the child. */
+	sigfillset(&all);
+	(void)pthread_sigmask(SIG_SETMASK, &all, &old);
+	pid = start(argv, how, &code);
+	(void)pthread_sigmask(SIG_SETMASK, &old, NULL);
+	if (code == 0)
+		return pid;
+	if (pid > 0)
+		(void)spawn_wait(pid);
+	return err_set(e, -code, "cannot start %s: %s", argv[0],
+		       strerror(code));
+}
+
+void
+spawn_name_self(void)
+{
+	if (str_eq((const char *)getauxval(AT_EXECFN), SPAWN_SELF))
+		(void)prctl(PR_SET_NAME, "swarm");
+}
+
 int
-child_code(int wait_status)
+spawn_code(int wait_status)
 {
 	if (WIFSIGNALED(wait_status))
 		return 128 + WTERMSIG(wait_status);
@@ -76,12 +125,18 @@ child_code(int wait_status)
 }
 
 int
-child_wait(pid_t pid)
+spawn_wait(pid_t pid)
 {
 	int status = 0;
 
 	while (waitpid(pid, &status, 0) < 0)
 		if (errno != EINTR)
 			return 255;
-	return child_code(status);
+	return spawn_code(status);
+}
+
+int
+spawn_pidfd(pid_t pid)
+{
+	return (int)syscall(SYS_pidfd_open, pid, 0);
 }

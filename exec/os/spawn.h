@@ -1,22 +1,40 @@
-/* spawn.h - starts child processes and waits for them. */
+/* spawn.h - starts programs and waits for them. */
 #ifndef EXEC_OS_SPAWN_H
 #define EXEC_OS_SPAWN_H
 
+#include <sys/resource.h>
 #include <sys/types.h>
 
 #include "core/base/err.h"
 
-struct child_io {
-	int fds[3];	 /* stdin, stdout, stderr; -1: /dev/null */
-	bool dies_along; /* kill it when its parent ends */
+#define SPAWN_SELF                                                             \
+	"/proc/self/exe" /* also after an upgrade has replaced it              \
+			  */
+
+struct spawn {
+	int fds[3];	     /* stdin, stdout, stderr; -1: /dev/null */
+	int death_signal;    /* sent to it when this thread ends; 0: none */
+	int fourth_fd;	     /* becomes descriptor 3; 0: none */
+	const char *program; /* NULL: argv[0]; without a slash, in PATH */
+	bool keeps_env;	     /* otherwise it gets only a PATH */
+	/* In a session of its own, without descriptors that this process has
+	 * inherited. */
+	bool detached;
+	bool ignores_keys;	    /* SIGINT and SIGQUIT */
+	const char *dir;	    /* NULL: the current one */
+	const struct rlimit *files; /* NULL: the limit of this process */
 };
 
-/* Starts a process with default signal handling, a clean environment, and no
- * descriptors except those in io. */
-pid_t child_start(const char *const argv[], const struct child_io *io,
-		  struct err *e);
+/* Starts a program with default signal handling. Returns its PID, or the
+ * -errno of exec. */
+pid_t spawn(const char *const argv[], const struct spawn *how, struct err *e);
+/* Call it in main(): a process from SPAWN_SELF would be shown as "exe". */
+void spawn_name_self(void);
 /* Waits for the process. Returns its exit code, or 128 + signal number. */
-int child_wait(pid_t pid);
-int child_code(int wait_status);
+int spawn_wait(pid_t pid);
+int spawn_code(int wait_status);
+/* Returns a descriptor that is readable once the process has ended, or -1 and
+ * errno. */
+int spawn_pidfd(pid_t pid);
 
 #endif

@@ -21,6 +21,7 @@
 #include "exec/runner/shim_proto.h"
 #include "exec/mount/volumes.h"
 #include "exec/os/clock.h"
+#include "exec/os/spawn.h"
 
 #define STEP_MS 5
 #define TRIES_MAX 2000 /* 10 s in total */
@@ -73,7 +74,7 @@ cleanup_release(const struct runtime *rt)
 static void
 kill_born(int64_t pid, uint64_t born)
 {
-	own_fd int pidfd = (int)syscall(SYS_pidfd_open, (pid_t)pid, 0);
+	own_fd int pidfd = spawn_pidfd((pid_t)pid);
 
 	if (pidfd >= 0 && process_born(pid) == born)
 		(void)syscall(SYS_pidfd_send_signal, pidfd, SIGKILL, NULL, 0);

@@ -28,6 +28,7 @@
 #include "exec/oci/runtime.h"
 #include "exec/runner/shim_proto.h"
 #include "exec/os/clock.h"
+#include "exec/os/spawn.h"
 
 #define DAEMON_WAIT_MS 5000
 #define EXTRA_MS 5000 /* for the supervisors' cleanup */
@@ -54,12 +55,14 @@ host_is_stopping(void)
 		argv[0] = "/usr/bin/systemctl";
 	if (pipe2(p, O_CLOEXEC) < 0)
 		return false;
-	pid = child_start(argv, &(struct child_io){ { -1, p[1], -1 }, true },
-			  &e);
+	pid = spawn(argv,
+		    &(struct spawn){ .fds = { -1, p[1], -1 },
+				     .death_signal = SIGKILL },
+		    &e);
 	close(p[1]);
 	if (pid > 0) {
 		(void)!read(p[0], word, sizeof(word) - 1);
-		(void)child_wait(pid);
+		(void)spawn_wait(pid);
 	}
 	close(p[0]);
 	return str_starts(word, "stopping");
@@ -97,7 +100,7 @@ end_daemon(const char *run)
 		pid = (uint64_t)host_down_daemon(run);
 	if (pid <= 1 || pid > INT_MAX)
 		return;
-	fd = (int)syscall(SYS_pidfd_open, (pid_t)pid, 0);
+	fd = spawn_pidfd((pid_t)pid);
 	if (fd < 0)
 		return;
 	ended.fd = fd;

@@ -20,6 +20,7 @@
 #include <sys/syscall.h>
 #include <sys/utsname.h>
 #include <unistd.h>
+#include <signal.h>
 
 #include "core/base/str.h"
 #include "core/protocol/volume.h"
@@ -40,6 +41,7 @@
 #include "exec/oci/rootfs.h"
 #include "exec/oci/runtime.h"
 #include "exec/mount/volumes.h"
+#include "exec/os/spawn.h"
 
 #define ETC_BYTES_MAX (256U << 10)
 
@@ -616,15 +618,15 @@ run_runtime(const struct work *w, const char *const args[], struct err *e)
 		.dir = w->p->dir,
 		.id = w->p->id,
 	};
-	const struct child_io io = {
+	const struct spawn io = {
 		.fds = { w->child[0], w->child[1], w->child[2] },
-		.dies_along = true,
+		.death_signal = SIGKILL,
 	};
 	pid_t pid = runtime_start(&rt, args, &io, e);
 
 	if (pid < 0)
 		return pid;
-	return child_wait(pid) == 0 ? 0 : runtime_failed(&rt, "create", e);
+	return spawn_wait(pid) == 0 ? 0 : runtime_failed(&rt, "create", e);
 }
 
 /* Returns true if the last task of another daemon ended meanwhile and removed

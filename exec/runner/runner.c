@@ -88,6 +88,8 @@ runner_task_free(struct runner_task *t)
 {
 	struct runner *r = t->r;
 
+	if (t->cleaner != NULL)
+		child_forget(t->cleaner);
 	runner_turn_done(t);
 	runner_disconnect(t);
 	ev_timer_stop(r->c.loop, &t->hung);
@@ -387,7 +389,7 @@ stop(struct runner_task *t, const struct runner_order *o)
 	if (t->fd < 0 || t->reported >= SHIM_EXITED) {
 		/* it may still be waiting for its preparation */
 		list_remove(&t->queue);
-		if (!t->cleaning || t->reported >= SHIM_EXITED) {
+		if (t->cleaner == NULL || t->reported >= SHIM_EXITED) {
 			t->reported = SHIM_EXITED;
 			stop_nothing(t->r, t->id, t);
 		}
@@ -763,7 +765,7 @@ runner_open(const struct runner_config *config, struct runner **ret,
 	allow_files(r);
 	r->null_fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
 	list_init(&r->tasks);
-	list_init(&r->children);
+	children_init(&r->children, r->c.loop);
 	list_init(&r->reports);
 	list_init(&r->waiting);
 	list_init(&r->left);
@@ -786,7 +788,7 @@ runner_close(struct runner *r)
 	list_each_safe (it, tmp, &r->tasks)
 		runner_task_free(container_of(it, struct runner_task, node));
 	guests_drop(r);
-	runner_children_drop(r);
+	children_fini(&r->children);
 	reports_drop(r);
 	ev_timer_stop(r->c.loop, &r->later);
 	ev_timer_stop(r->c.loop, &r->patience);

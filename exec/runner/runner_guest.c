@@ -10,7 +10,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "core/base/mem.h"
@@ -18,6 +17,7 @@
 #include "exec/os/fs.h"
 #include "exec/runner/runner_impl.h"
 #include "exec/os/clock.h"
+#include "exec/os/spawn.h"
 
 #define GUEST_FILE "guest"
 #define GUEST_FILE_MAX 80
@@ -167,7 +167,7 @@ check_network(const struct guest *g, struct err *e)
 static int
 watch(struct guest *g, struct err *e)
 {
-	int fd = (int)syscall(SYS_pidfd_open, (pid_t)g->pid, 0);
+	int fd = spawn_pidfd((pid_t)g->pid);
 	uint64_t born = process_born(g->pid);
 	ino_t netns = netns_of(g->pid);
 

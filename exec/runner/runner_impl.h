@@ -12,13 +12,16 @@
 #include "exec/runner/api_socket.h"
 #include "exec/runner/runner.h"
 #include "exec/runner/shim_proto.h"
+#include "exec/os/child.h"
+
+enum cleaner_mode { CLEANER_KEEP, CLEANER_REMOVE };
 
 struct runner {
 	struct runner_config c; /* owns its strings */
 	char *cgroup_parent;	/* for new tasks, see cgroups.h */
 	struct list tasks;
 	struct map by_id;
-	struct list children;
+	struct children children;
 	/* created during an order, reported from the loop */
 	struct list reports;
 	struct list waiting; /* tasks that wait to be prepared */
@@ -56,8 +59,9 @@ struct runner_task {
 	struct api_socket api; /* while connected to its shim */
 	uint32_t reported;     /* enum shim_phase */
 	bool finding;
-	bool holds_turn; /* is counted in preparing */
-	bool cleaning;	 /* a cleaner is running */
+	bool holds_turn;       /* is counted in preparing */
+	struct child *cleaner; /* NULL: none runs */
+	enum cleaner_mode cleaner_mode;
 	bool remove_wanted;
 	bool keep_files; /* of the removal */
 	bool reported_wait;
@@ -103,14 +107,11 @@ void runner_settle(struct runner_task *t);
 void runner_find_silent(struct runner_task *t); /* it did not send its state */
 
 /* runner_child.c: the runner's child processes. */
-enum cleaner_mode { CLEANER_KEEP, CLEANER_REMOVE };
 int runner_spawn_shim(struct runner_task *t, struct err *e);
 void runner_spawn_cleaner(struct runner_task *t, enum cleaner_mode mode);
 /* code is the cleaner's exit status, or CHILD_KILLED. */
-#define CHILD_KILLED 255
 void runner_cleaned(struct runner_task *t, enum cleaner_mode mode, int code);
 /* Checks the task again after a moment, and cleans up if it has ended. */
 void runner_settle_later(struct runner_task *t);
-void runner_children_drop(struct runner *r);
 
 #endif

@@ -12,7 +12,6 @@
 #include <unistd.h>
 
 #include "core/base/check.h"
-#include "core/base/mem.h"
 #include "exec/os/fs.h"
 #include "exec/os/pass_fd.h"
 #include "exec/runner/runner_impl.h"
@@ -310,7 +309,6 @@ removal_ended(struct runner_task *t, int code)
 void
 runner_cleaned(struct runner_task *t, enum cleaner_mode mode, int code)
 {
-	t->cleaning = false;
 	if (code == CHILD_KILLED) { /* how far it got is unknown */
 		runner_settle_later(t);
 		return;

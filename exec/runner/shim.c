@@ -32,6 +32,7 @@
 #include "exec/runner/shim_impl.h"
 #include "exec/os/mem_trim.h"
 #include "exec/os/clock.h"
+#include "exec/os/spawn.h"
 
 #define DRAIN_MS 1000
 #define CLIENT_MS 10000 /* after the end, for a client that does not read */
@@ -189,7 +190,7 @@ take_container(struct shim *s, const struct prepared *p, int fds[3])
 	s->state.phase = SHIM_CREATED;
 	shim_output_open(s, p, fds);
 	shim_attach_created(s);
-	s->init_pidfd = (int)syscall(SYS_pidfd_open, p->pid, 0);
+	s->init_pidfd = spawn_pidfd(p->pid);
 	if (s->init_pidfd >= 0 && !is_our_child(s->init_pidfd))
 		fs_closep(&s->init_pidfd);
 	/* it ended and was reaped before we received its PID */
@@ -373,7 +374,7 @@ finish(struct shim *s)
 static void
 on_child(struct shim *s, pid_t pid, int status)
 {
-	int code = child_code(status);
+	int code = spawn_code(status);
 
 	if (pid == s->preparer) {
 		s->preparer = 0;
@@ -411,7 +412,7 @@ reap(struct shim *s)
 	if (s->fifo >= 0)
 		on_fifo(s);
 	if (s->starter > 0 && waitpid(s->starter, &status, 0) == s->starter)
-		on_started(s, child_code(status));
+		on_started(s, spawn_code(status));
 	on_child(s, init, init_status);
 }
 

@@ -15,6 +15,7 @@
 #include "exec/os/fs.h"
 #include "exec/runner/shim_impl.h"
 #include "exec/os/clock.h"
+#include "exec/os/spawn.h"
 
 #define PROBE_JSON_MAX (1U << 20)
 #define BEGIN_MAX_MS 30000 /* as in Docker */
@@ -99,9 +100,10 @@ start(struct shim *s, struct shim_probe *p, const struct shim_request *q,
 			       strerror(errno));
 	/* only our end is non-blocking: the program may not expect it */
 	(void)fcntl(out[1], F_SETFL, 0);
-	p->pid = runtime_start(
-		&rt, args, &(struct child_io){ { -1, out[1], out[1] }, true },
-		e);
+	p->pid = runtime_start(&rt, args,
+			       &(struct spawn){ .fds = { -1, out[1], out[1] },
+						.death_signal = SIGKILL },
+			       e);
 	close(out[1]);
 	p->fd = out[0];
 	if (p->pid < 0) {

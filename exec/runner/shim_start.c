@@ -2,12 +2,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <signal.h>
 
 #include "exec/os/fs.h"
 #include "exec/runner/shim_impl.h"
+#include "exec/os/spawn.h"
 
 static int
 fifo_path(const struct shim *s, char path[PATH_MAX], struct err *e)
@@ -40,7 +41,8 @@ shim_start_begin(struct shim *s, struct err *e)
 {
 	struct runtime rt = shim_runtime(s);
 	const char *args[] = { "start", s->id, NULL };
-	const struct child_io io = { { -1, -1, -1 }, true };
+	const struct spawn io = { .fds = { -1, -1, -1 },
+				  .death_signal = SIGKILL };
 	pid_t pid;
 
 	s->fifo = open_fifo(s);

@@ -10,23 +10,22 @@
 #include <sys/ioctl.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
-#include <sys/syscall.h>
 #include <termios.h>
 #include <unistd.h>
 
 #include "core/base/buf.h"
 #include "core/base/mem.h"
-#include "core/base/str.h"
 #include "exec/session/detach_keys.h"
 #include "exec/os/fs.h"
 #include "exec/session/session_impl.h"
 #include "exec/runner/attach_barrier.h"
 #include "exec/os/lingering_close.h"
 #include "exec/oci/runtime.h"
-#include "exec/os/mem_trim.h"
 #include "core/protocol/http_text.h"
+#include "exec/os/spawn.h"
+#include "exec/os/child.h"
+#include "exec/os/message.h"
 
-#define ORDER_MAX (8U << 20)
 #define PIECE_MAX 65536 /* at least what the daemon passes on as typed */
 #define CLIENT_BUFFER (1 << 20) /* so that it is woken up less often */
 #define MARGIN 16 /* for a frame's head, or keys that were held back */
@@ -40,7 +39,7 @@ struct piece { /* data on their way, from offset at */
 	char p[PIECE_MAX + MARGIN];
 };
 
-struct inside {
+struct session {
 	struct arena arena;
 	struct exec_order order;
 	struct exec_session_command command;
@@ -52,73 +51,40 @@ struct inside {
 	bool accepted;	/* attach: it has its answer */
 	struct detach_keys keys;
 	struct piece up, down; /* to the command, to the client */
-	char line[EXEC_SESSION_LINE_MAX];
-	size_t line_len;
 };
 
 /* ---- the daemon ------------------------------------------------------ */
 
 static void
-tell(struct inside *s, const char *word, const char *text)
+tell(struct session *s, const struct exec_message *m)
 {
-	char line[EXEC_SESSION_LINE_MAX];
-	int len = snprintf(line, sizeof(line), "%s%.900s\n", word, text);
-
 	if (s->control >= 0)
-		(void)send(s->control, line, (size_t)len, MSG_NOSIGNAL);
+		(void)message_send(s->control, &exec_message_type, m);
 }
 
-static void
-tell_number(struct inside *s, const char *word, int number)
-{
-	char text[16];
-
-	snprintf(text, sizeof(text), "%d", number);
-	tell(s, word, text);
-}
-
-static void
-resize(struct inside *s, const char *size)
-{
-	struct winsize w = { 0 };
-
-	if (sscanf(size, "%hu %hu", &w.ws_row, &w.ws_col) == 2 &&
-	    s->order.config.tty)
-		(void)ioctl(s->command.in, TIOCSWINSZ, &w);
-}
-
-/* Returns true if the line says that the exit code has arrived. */
+/* Returns true if the daemon says that it has the exit code. */
 static bool
-take_line(struct inside *s)
+read_control(struct session *s)
 {
-	s->line[s->line_len] = '\0';
-	s->line_len = 0;
-	if (str_starts(s->line, EXEC_SESSION_SIZE))
-		resize(s, s->line + strlen(EXEC_SESSION_SIZE));
-	return str_eq(s->line, EXEC_SESSION_HEARD);
-}
+	owned(arena_fini) struct arena a = { 0 };
+	struct exec_message m;
+	struct err e;
 
-static bool
-read_control(struct inside *s)
-{
-	char part[256];
-	ssize_t n = recv(s->control, part, sizeof(part), MSG_DONTWAIT);
-	bool heard = false;
-
-	if (n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR))
-		fs_closep(&s->control);
-	for (ssize_t i = 0; i < n; i++)
-		if (part[i] == '\n')
-			heard |= take_line(s);
-		else if (s->line_len + 1 < sizeof(s->line))
-			s->line[s->line_len++] = part[i];
-	return heard;
+	if (message_receive(s->control, &exec_message_type, &a, &m, &e) < 0) {
+		s->control = -1;
+		return false;
+	}
+	if (m.resizes && s->order.config.tty)
+		(void)ioctl(s->command.in, TIOCSWINSZ,
+			    &(struct winsize){ .ws_row = (uint16_t)m.lines,
+					       .ws_col = (uint16_t)m.columns });
+	return m.ended;
 }
 
 /* ---- from the client to the command ---------------------------------- */
 
 static void
-close_input(struct inside *s)
+close_input(struct session *s)
 {
 	/* A terminal is also where the output comes from. */
 	if (s->order.config.tty || s->command.in < 0)
@@ -132,7 +98,7 @@ close_input(struct inside *s)
  * keys are typed. Its output is read and dropped. If the terminal is to hang
  * up, the kernel tells the command, which usually ends then. */
 static void
-lose_client(struct inside *s)
+lose_client(struct session *s)
 {
 	fs_closep(&s->client);
 	s->up.len = s->down.len = 0;
@@ -145,7 +111,7 @@ lose_client(struct inside *s)
 
 /* Returns true if the user has typed the detach keys. */
 static bool
-read_client(struct inside *s)
+read_client(struct session *s)
 {
 	ssize_t n = recv(s->client, s->up.p, PIECE_MAX, MSG_DONTWAIT);
 
@@ -168,7 +134,7 @@ read_client(struct inside *s)
 }
 
 static void
-write_command(struct inside *s)
+write_command(struct session *s)
 {
 	struct piece *u = &s->up;
 	ssize_t n = write(s->command.in, u->p + u->at, u->len - u->at);
@@ -187,7 +153,7 @@ write_command(struct inside *s)
 /* ---- from the command to the client ---------------------------------- */
 
 static bool
-wants(const struct inside *s, int stream)
+wants(const struct session *s, int stream)
 {
 	const struct exec_config *c = &s->order.config;
 
@@ -196,7 +162,7 @@ wants(const struct inside *s, int stream)
 }
 
 static void
-read_command(struct inside *s, int stream)
+read_command(struct session *s, int stream)
 {
 	int *fd = &s->command.out[stream];
 	ssize_t n = read(*fd, s->down.p + OUTPUT_HEAD, PIECE_MAX);
@@ -217,7 +183,7 @@ read_command(struct inside *s, int stream)
 }
 
 static void
-write_client(struct inside *s)
+write_client(struct session *s)
 {
 	struct piece *d = &s->down;
 	ssize_t n = send(s->client, d->p + d->at, d->len - d->at,
@@ -232,7 +198,7 @@ write_client(struct inside *s)
 }
 
 static void
-flush_client(struct inside *s)
+flush_client(struct session *s)
 {
 	while (s->client >= 0 && s->down.len > 0) {
 		(void)poll(&(struct pollfd){ s->client, POLLOUT, 0 }, 1, -1);
@@ -242,7 +208,7 @@ flush_client(struct inside *s)
 
 /* Closes the connection of a client that has got all that is meant for it. */
 static void
-dismiss_client(struct inside *s)
+dismiss_client(struct session *s)
 {
 	if (s->order.config.marks_end) {
 		flush_client(s);
@@ -256,13 +222,13 @@ dismiss_client(struct inside *s)
 	fs_closep(&s->client);
 }
 
-/* A client that sees the end of the data asks for the exit code at once. */
 static void
-end(struct inside *s)
+end(struct session *s, const char *why)
 {
 	struct pollfd p = { .fd = s->control, .events = POLLIN };
 
-	tell_number(s, EXEC_SESSION_EXIT, s->code);
+	tell(s, &(struct exec_message){
+			.ended = true, .code = (uint64_t)s->code, .why = why });
 	while (s->control >= 0 && poll(&p, 1, HEARD_MS) == 1 &&
 	       !read_control(s))
 		;
@@ -274,7 +240,7 @@ end(struct inside *s)
 enum { CLIENT, INPUT, OUTPUT, ERRORS, PID, CONTROL, FDS };
 
 static void
-watch(const struct inside *s, struct pollfd v[FDS])
+watch(const struct session *s, struct pollfd v[FDS])
 {
 	bool room = s->down.len == 0;
 
@@ -297,12 +263,12 @@ watch(const struct inside *s, struct pollfd v[FDS])
 }
 
 static void
-handle(struct inside *s, const struct pollfd v[FDS])
+handle(struct session *s, const struct pollfd v[FDS])
 {
 	if (v[CONTROL].revents != 0)
 		(void)read_control(s);
 	if (v[PID].revents != 0) {
-		s->code = child_wait(s->command.pid);
+		s->code = spawn_wait(s->command.pid);
 		fs_closep(&s->pid_fd);
 	}
 	if (v[INPUT].revents != 0)
@@ -325,14 +291,14 @@ handle(struct inside *s, const struct pollfd v[FDS])
 }
 
 static bool
-has_output(const struct inside *s)
+has_output(const struct session *s)
 {
 	return s->client >= 0 && (s->command.out[0] >= 0 ||
 				  s->command.out[1] >= 0 || s->down.len > 0);
 }
 
 static void
-pass_data(struct inside *s)
+pass_data(struct session *s)
 {
 	struct pollfd v[FDS];
 
@@ -353,15 +319,11 @@ pass_data(struct inside *s)
 /* ---- start ----------------------------------------------------------- */
 
 static int
-read_order(struct inside *s, struct err *e)
+read_order(struct session *s, struct err *e)
 {
-	owned(buf_fini) struct buf text = { .secret = true };
-	int r = fs_read_fd(EXEC_SESSION_ORDER, ORDER_MAX, &text, e);
+	int r = message_receive(s->control, &exec_order_type, &s->arena,
+				&s->order, e);
 
-	(void)close(EXEC_SESSION_ORDER);
-	if (r == 0)
-		r = model_json_read(&exec_order_type, buf_cstr(&text), text.len,
-				    &s->arena, &s->order, e);
 	if (r == 0)
 		r = detach_keys_read(s->order.config.detach_keys, &s->keys, e);
 	if (r < 0 || s->order.typed.len == 0)
@@ -372,7 +334,7 @@ read_order(struct inside *s, struct err *e)
 }
 
 static int
-accept_client(struct inside *s, struct err *e)
+accept_client(struct session *s, struct err *e)
 {
 	const char *head = s->order.head;
 
@@ -385,7 +347,7 @@ accept_client(struct inside *s, struct err *e)
 /* The client starts the container after the answer, so this connects first, and
  * no output is missed. A container that has ended has nothing to connect to. */
 static int
-attach(struct inside *s, struct err *e)
+attach(struct session *s, struct err *e)
 {
 	const struct exec_order *o = &s->order;
 	int r = exec_session_attach(o, &s->command, e);
@@ -403,7 +365,7 @@ attach(struct inside *s, struct err *e)
 }
 
 static void
-refuse(struct inside *s, const struct err *e)
+refuse(struct session *s, const struct err *e)
 {
 	owned(buf_fini) struct buf answer = { 0 };
 
@@ -413,7 +375,7 @@ refuse(struct inside *s, const struct err *e)
 }
 
 static void
-explain(struct inside *s, const struct err *e)
+explain(struct session *s, const struct err *e)
 {
 	const bool tty = s->order.config.tty;
 	const size_t head = exec_has_frames(&s->order.config) ? OUTPUT_HEAD : 0;
@@ -421,7 +383,6 @@ explain(struct inside *s, const struct err *e)
 	int len = snprintf(text + head, sizeof(text) - head, "%s%s\n", e->msg,
 			   tty ? "\r" : "");
 
-	tell(s, EXEC_SESSION_WHY, e->msg);
 	if (head > 0)
 		output_head_write(text, tty ? OUTPUT_STDOUT : OUTPUT_STDERR,
 				  (size_t)len);
@@ -431,7 +392,7 @@ explain(struct inside *s, const struct err *e)
 }
 
 static int
-start(struct inside *s, struct err *e)
+start(struct session *s, struct err *e)
 {
 	int r = read_order(s, e);
 
@@ -445,26 +406,26 @@ start(struct inside *s, struct err *e)
 		r = exec_session_start(&s->order, &s->command, e);
 	if (r < 0)
 		return r;
-	s->pid_fd = (int)syscall(SYS_pidfd_open, s->command.pid, 0);
+	s->pid_fd = spawn_pidfd(s->command.pid);
 	if (s->pid_fd < 0)
 		return err_set(e, -errno, "cannot watch process %d: %s",
 			       (int)s->command.pid, strerror(errno));
-	tell_number(s, EXEC_SESSION_PID, (int)s->command.pid);
+	tell(s, &(struct exec_message){ .pid = (uint64_t)s->command.pid });
 	return 0;
 }
 
 int
 exec_session_main(int argc, char **argv)
 {
-	struct inside *s = mem_new(sizeof(*s));
+	struct session *s = mem_new(sizeof(*s));
+	const char *why = NULL;
 	struct err e;
 
 	(void)argc, (void)argv;
-	slim_down();
-	s->client = EXEC_SESSION_CLIENT;
+	s->client = CHILD_OUT;
 	(void)setsockopt(s->client, SOL_SOCKET, SO_SNDBUFFORCE,
 			 &(int){ CLIENT_BUFFER }, sizeof(int));
-	s->control = EXEC_SESSION_CONTROL;
+	s->control = MESSAGE_FD;
 	s->pid_fd = -1;
 	arena_init(&s->arena);
 	/* The runtime ends, and its child becomes that of this process. */
@@ -476,10 +437,11 @@ exec_session_main(int argc, char **argv)
 			refuse(s, &e);
 	} else {
 		s->code = exec_session_code_of(&e);
+		why = e.msg;
 		explain(s, &e);
 	}
-	end(s);
+	end(s, why);
 	arena_fini(&s->arena);
 	mem_free(s);
-	exit(0); /* see mem_trim.h */
+	return 0;
 }

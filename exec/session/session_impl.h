@@ -1,4 +1,4 @@
-/* session_impl.h - shared by inside*.c only. */
+/* session_impl.h - shared by the files of an exec session. */
 #ifndef EXEC_SESSION_SESSION_IMPL_H
 #define EXEC_SESSION_SESSION_IMPL_H
 

@@ -16,6 +16,7 @@
 #include "exec/os/pass_fd.h"
 #include "exec/oci/runtime.h"
 #include "exec/runner/shim_proto.h"
+#include "exec/os/spawn.h"
 
 #define PROBE_JSON_MAX (1U << 20)
 /* The more fits in, the less often both sides wait for each other. */
@@ -113,8 +114,8 @@ run(struct start *s, struct exec_session_command *c, struct err *e)
 			       "--pid-file", "pid",	  "--detach",
 			       o->task_id,   NULL,	  NULL,
 			       NULL };
-	const struct child_io io = { { s->stdio[0], s->stdio[1], s->stdio[2] },
-				     false };
+	const struct spawn io = { .fds = { s->stdio[0], s->stdio[1],
+					   s->stdio[2] } };
 	own_fd int console = -1;
 	pid_t runtime;
 
@@ -129,7 +130,7 @@ run(struct start *s, struct exec_session_command *c, struct err *e)
 	runtime = runtime_start(&rt, args, &io, e);
 	if (runtime < 0)
 		return runtime;
-	if (child_wait(runtime) != 0)
+	if (spawn_wait(runtime) != 0)
 		return runtime_failed(&rt, "run a command in", e);
 	if (o->config.tty) {
 		c->in = fd_accept_and_receive(console, e);

@@ -508,18 +508,6 @@ is_terminal(int fd)
 	return isatty(fd) == 1 && !str_eq(getenv("TERM"), "dumb");
 }
 
-/*
- * If stdin, stdout or stderr is closed, the next opened file would get its
- * number, and messages for stderr could end up in a database.
- */
-static void
-fill_standard_fds(void)
-{
-	for (int fd = 0; fd <= STDERR_FILENO; fd++)
-		if (fcntl(fd, F_GETFD) < 0) /* children inherit them */
-			(void)open("/dev/null", O_RDWR); // NOLINT(*-cloexec-*)
-}
-
 static int
 print_version(struct cli *cli)
 {
@@ -617,39 +605,6 @@ usual_host(const char *name)
 		      str_or(getenv("SWARM_HOST"), DEFAULT_HOST));
 }
 
-/* Runs a program's internal command, if argv names one, before any parsing. */
-static bool
-inner_main(int argc, char **argv, const struct cli_hooks *h, int *ret)
-{
-	const struct {
-		const char *word;
-		int (*main)(int, char **);
-	} rows[] = {
-		{ "shim", h->shim_main },
-		{ "image-loader", h->image_loader_main },
-		{ "image-sender", h->image_sender_main },
-		{ "image-server", h->image_server_main },
-		{ "inside", h->exec_session_main },
-		{ "reach", h->reach_main },
-		{ "files", h->files_main },
-		{ "forward", h->forward_main },
-		{ "door", h->door_main },
-		{ "container-init", h->init_main },
-		{ "whoami", h->whoami_main },
-		{ "relay", h->relay_main },
-		{ "host-down", h->host_down_main },
-		{ "host-clean", h->host_clean_main },
-	};
-
-	for (size_t i = 0; argc > 1 && i < ARRAY_LEN(rows); i++)
-		if (rows[i].main != NULL &&
-		    strcmp(argv[1], rows[i].word) == 0) {
-			*ret = rows[i].main(argc - 1, argv + 1);
-			return true;
-		}
-	return false;
-}
-
 int
 cli_main(int argc, char **argv, const struct cli_hooks *hooks)
 {
@@ -667,9 +622,6 @@ cli_main(int argc, char **argv, const struct cli_hooks *hooks)
 	};
 	int rc;
 
-	fill_standard_fds();
-	if (inner_main(argc, argv, hooks, &rc))
-		return rc;
 	find_size(&cli);
 	arena_init(&cli.arena);
 	rc = cli_run(&cli, argc, argv);

@@ -279,31 +279,12 @@ void cli_put(FILE *to, const char *s);
 
 /* ---- the program ----------------------------------------------------- */
 
-/*
- * Functions that swarm.c provides. "daemon" and the hidden commands "shim",
- * "image-loader", "image-sender", "image-server", "inside", "reach", "forward",
- * "files", "container-init", "whoami" and "relay" are called with the command
- * as argv[0].
- */
+/* Functions that swarm.c provides. */
 struct task_spec;
 struct cli_hooks {
 	const char *version; /* "0.1.0" */
 	const char *commit;
 	int (*daemon_main)(int argc, char **argv);
-	int (*shim_main)(int argc, char **argv);
-	int (*image_loader_main)(int argc, char **argv);
-	int (*image_sender_main)(int argc, char **argv);
-	int (*image_server_main)(int argc, char **argv);
-	int (*exec_session_main)(int argc, char **argv);
-	int (*reach_main)(int argc, char **argv);
-	int (*forward_main)(int argc, char **argv);
-	int (*files_main)(int argc, char **argv);
-	int (*door_main)(int argc, char **argv);
-	int (*init_main)(int argc, char **argv);
-	int (*whoami_main)(int argc, char **argv);
-	int (*relay_main)(int argc, char **argv);
-	int (*host_down_main)(int argc, char **argv);
-	int (*host_clean_main)(int argc, char **argv);
 	/* Connects to "tcp://HOST:PORT", with TLS unless f is NULL. Returns a
 	 * socket. */
 	int (*dial_tcp)(const char *host, const struct tls_files *f,

@@ -7,13 +7,13 @@
 #include <signal.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "core/base/buf.h"
 #include "core/base/str.h"
+#include "exec/os/spawn.h"
 
 #define SAID_MAX 16384	 /* bytes that are kept of what ssh says */
 #define ANSWER_MAX 65536 /* header of the daemon's first answer */
@@ -136,21 +136,6 @@ put_args(const struct ssh *s, struct arena *a, const char **v)
 
 /* It keeps the terminal, to ask for a password. A key such as Ctrl-C is for the
  * command that runs here, and ssh ends with it. */
-static _Noreturn void
-become_ssh(const char *const *args, int fd, int said)
-{
-	static const char missing[] = "the program ssh is not installed here";
-	static const struct sigaction ignore = { .sa_handler = SIG_IGN };
-
-	(void)prctl(PR_SET_PDEATHSIG, SIGTERM);
-	(void)sigaction(SIGINT, &ignore, NULL);
-	(void)sigaction(SIGQUIT, &ignore, NULL);
-	if (dup2(fd, 0) == 0 && dup2(fd, 1) == 1 && dup2(said, 2) == 2)
-		(void)execvp(args[0], (char *const *)(uintptr_t)args);
-	(void)!write(said, missing, sizeof(missing) - 1);
-	_exit(SSH_FAILED);
-}
-
 static int
 start(struct ssh *s, struct arena *a, struct err *e)
 {
@@ -165,13 +150,18 @@ start(struct ssh *s, struct arena *a, struct err *e)
 		return err_set(e, -errno, "Cannot start ssh: %s.",
 			       strerror(errno));
 	s->fd = ends[0];
-	s->pid = fork();
-	if (s->pid == 0)
-		become_ssh(args, ends[1], s->said);
+	s->pid = spawn(args,
+		       &(struct spawn){ .fds = { ends[1], ends[1], s->said },
+					.death_signal = SIGTERM,
+					.keeps_env = true,
+					.ignores_keys = true },
+		       e);
 	(void)close(ends[1]);
-	return s->pid < 0 ? err_set(e, -errno, "Cannot start ssh: %s.",
-				    strerror(errno))
-			  : 0;
+	return s->pid > 0 ? 0
+			  : err_set(e, -ENOEXEC, "Cannot start ssh: %s.",
+				    s->pid == -ENOENT ? "the program ssh is "
+							"not installed here"
+						      : strerror(-s->pid));
 }
 
 /* ---- the first answer ------------------------------------------------ */

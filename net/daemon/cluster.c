@@ -1,9 +1,7 @@
-/* cluster.c - passes the node's orders for links, keys and gossip to the
- * parts that execute them, and their reports to the node. */
-#include "net/daemon/daemon.h"
+/* cluster.c - see cluster.h. */
+#include "net/daemon/cluster.h"
 
 #include <errno.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -14,11 +12,32 @@
 #include "exec/os/log.h"
 #include "net/socket/port_owner.h"
 #include "exec/os/random.h"
+#include "net/daemon/daemon.h"
+#include "net/peers/gossip.h"
+#include "net/peers/peers.h"
+#include "net/peers/trust.h"
+#include "net/socket/addrs.h"
+#include "store/store.h"
+#include "net/daemon/image_share.h"
 
 #define GOSSIP_AGAIN_S 1.
 /* Attempts between two log messages about the port. */
 #define GOSSIP_TELL_TRIES 60
 #define GOSSIP_ANYWHERE "[::]:7946"
+
+struct cluster_io {
+	struct peers *peers;
+	struct trust *trust;
+	struct addrs_watch *addrs_watch;
+	struct gossip_socket *gossip; /* NULL: closed */
+	/* The node's last gossip order, to retry it if the port is in use. */
+	char *addr; /* NULL: closed */
+	uint8_t keys[GOSSIP_KEYS_MAX * GOSSIP_KEY_LEN];
+	size_t key_count;
+	ev_timer again;
+	unsigned tries; /* consecutive failures */
+	bool warned;	/* of another port, until the next try */
+};
 
 /* ---- this host's addresses ---------------------------------------------- */
 
@@ -72,64 +91,28 @@ on_trust(void *ctx, const struct trust_report *r)
 	inbox_add_trust(&d->inbox, r);
 }
 
-/* The result of a TRUST_LOCK order, passed from the store's thread to the
- * loop. */
-struct locked {
-	struct list link;
+struct lock_order {
 	struct daemon *d;
 	uint64_t id;
-	char *why; /* NULL: success */
 };
 
 /* Called on the store's thread. */
 static void
 on_locked(void *ctx, const char *why)
 {
-	struct locked *l = ctx;
-	struct daemon *d = l->d;
+	struct lock_order *l = ctx;
+	struct trust_report r = { .id = l->id, .verb = TRUST_LOCK, .err = why };
 
-	l->why = mem_strdup(why);
-	pthread_mutex_lock(&d->locked_mutex);
-	list_append(&d->locked, &l->link);
-	pthread_mutex_unlock(&d->locked_mutex);
-	ev_async_send(d->loop, &d->persisted_async);
-}
-
-static struct locked *
-take_locked(struct daemon *d)
-{
-	struct locked *l = NULL;
-
-	pthread_mutex_lock(&d->locked_mutex);
-	if (!list_empty(&d->locked)) {
-		l = container_of(d->locked.next, struct locked, link);
-		list_remove(&l->link);
-	}
-	pthread_mutex_unlock(&d->locked_mutex);
-	return l;
-}
-
-void
-cluster_take_locked(struct daemon *d)
-{
-	struct locked *l;
-
-	while ((l = take_locked(d)) != NULL) {
-		struct trust_report r = { .id = l->id,
-					  .verb = TRUST_LOCK,
-					  .err = l->why };
-
-		random_fill(r.random, sizeof(r.random));
-		inbox_add_trust(&d->inbox, &r);
-		mem_free(l->why);
-		mem_free(l);
-	}
+	random_fill(r.random, sizeof(r.random));
+	inbox_add_trust(mailbox_lock(&l->d->mailbox), &r);
+	mailbox_unlock(&l->d->mailbox);
+	mem_free(l);
 }
 
 static void
 relock(struct daemon *d, const struct trust_order *o)
 {
-	struct locked *l = mem_new(sizeof(*l));
+	struct lock_order *l = mem_new(sizeof(*l));
 
 	l->d = d;
 	l->id = o->id;
@@ -146,8 +129,8 @@ cluster_trust(struct daemon *d, const struct trust_order *o)
 	switch (o->verb) {
 	case TRUST_USE:
 	case TRUST_FORGET:
-		share_trust(d, o);
-		if (peers_identity(d->peers, o, &e) < 0)
+		image_share_trust(d, o);
+		if (peers_identity(d->cluster->peers, o, &e) < 0)
 			log_print(LOG_ERROR, "%s", e.msg);
 		return;
 	case TRUST_LOCK:
@@ -158,7 +141,7 @@ cluster_trust(struct daemon *d, const struct trust_order *o)
 	case TRUST_SIGN:
 	case TRUST_CROSS_SIGN:
 	case TRUST_INSPECT:
-		trust_order(d->trust, o);
+		trust_order(d->cluster->trust, o);
 		return;
 	}
 }
@@ -166,7 +149,7 @@ cluster_trust(struct daemon *d, const struct trust_order *o)
 void
 cluster_link(struct daemon *d, const struct link_order *o)
 {
-	peers_order(d->peers, o);
+	peers_order(d->cluster->peers, o);
 }
 
 /* ---- gossip ------------------------------------------------------------- */
@@ -201,10 +184,10 @@ open_gossip_at(const struct gossip_socket_config *config,
 static void
 tell_trouble(struct daemon *d, int code, struct err *e)
 {
-	struct gossip_retry *w = &d->gossip_retry;
+	struct cluster_io *c = d->cluster;
 	char holder[PORT_OWNER_TEXT_MAX] = "another process";
 
-	if (w->tries++ % GOSSIP_TELL_TRIES != 0)
+	if (c->tries++ % GOSSIP_TELL_TRIES != 0)
 		return;
 	if (code == -EADDRINUSE) {
 		(void)port_owner_find(true, NODE_GOSSIP_PORT, holder);
@@ -222,39 +205,39 @@ tell_trouble(struct daemon *d, int code, struct err *e)
 static void
 try_gossip(struct daemon *d)
 {
-	struct gossip_retry *w = &d->gossip_retry;
+	struct cluster_io *c = d->cluster;
 	struct gossip_socket_config config = {
-		.loop = d->loop, .addr = w->addr, .packet = on_packet, .ctx = d
+		.loop = d->loop, .addr = c->addr, .packet = on_packet, .ctx = d
 	};
 	struct err e;
-	int r = open_gossip_at(&config, &d->gossip, &e);
+	int r = open_gossip_at(&config, &d->cluster->gossip, &e);
 
 	if (r < 0) {
 		tell_trouble(d, r, &e);
-		ev_timer_again(d->loop, &w->again);
+		ev_timer_again(d->loop, &c->again);
 		return;
 	}
-	gossip_socket_keys(d->gossip, w->keys, w->key_count);
-	if (w->warned)
+	gossip_socket_keys(d->cluster->gossip, c->keys, c->key_count);
+	if (c->warned)
 		return;
-	ev_timer_stop(d->loop, &w->again);
+	ev_timer_stop(d->loop, &c->again);
 	inbox_add_port(&d->inbox, NULL);
-	if (w->tries > 0)
+	if (c->tries > 0)
 		log_print(LOG_INFO,
 			  "gossip: UDP port %d is free again, and used",
 			  NODE_GOSSIP_PORT);
-	w->tries = 0;
+	c->tries = 0;
 }
 
 static void
 on_gossip_again(struct ev_loop *loop, ev_timer *t, int revents)
 {
-	struct gossip_retry *w = container_of(t, struct gossip_retry, again);
-	struct daemon *d = container_of(w, struct daemon, gossip_retry);
+	struct daemon *d = t->data;
+	struct cluster_io *c = d->cluster;
 
 	(void)loop, (void)revents;
-	w->warned = false;
-	if (d->gossip == NULL && w->addr != NULL) {
+	c->warned = false;
+	if (d->cluster->gossip == NULL && c->addr != NULL) {
 		try_gossip(d);
 		return;
 	}
@@ -265,17 +248,17 @@ on_gossip_again(struct ev_loop *loop, ev_timer *t, int revents)
 static void
 close_gossip(struct daemon *d)
 {
-	struct gossip_retry *w = &d->gossip_retry;
+	struct cluster_io *c = d->cluster;
 
-	gossip_socket_close(d->gossip);
-	d->gossip = NULL;
-	ev_timer_stop(d->loop, &w->again);
-	mem_free(w->addr);
-	mem_wipe(w->keys, sizeof(w->keys));
-	w->addr = NULL;
-	w->tries = 0;
-	if (w->warned) {
-		w->warned = false;
+	gossip_socket_close(d->cluster->gossip);
+	d->cluster->gossip = NULL;
+	ev_timer_stop(d->loop, &c->again);
+	mem_free(c->addr);
+	mem_wipe(c->keys, sizeof(c->keys));
+	c->addr = NULL;
+	c->tries = 0;
+	if (c->warned) {
+		c->warned = false;
 		inbox_add_port(&d->inbox, NULL);
 	}
 }
@@ -283,18 +266,18 @@ close_gossip(struct daemon *d)
 static void
 open_gossip(struct daemon *d, const struct gossip_order *o)
 {
-	struct gossip_retry *w = &d->gossip_retry;
+	struct cluster_io *c = d->cluster;
 
-	if (w->addr != NULL && !str_eq(w->addr, o->addr))
+	if (c->addr != NULL && !str_eq(c->addr, o->addr))
 		close_gossip(d);
 	check(o->key_count <= GOSSIP_KEYS_MAX);
-	memcpy(w->keys, o->keys, o->key_count * GOSSIP_KEY_LEN);
-	w->key_count = o->key_count;
-	if (w->addr == NULL)
-		w->addr = mem_strdup(o->addr);
-	if (d->gossip != NULL)
-		gossip_socket_keys(d->gossip, w->keys, w->key_count);
-	else if (w->warned || !ev_is_active(&w->again))
+	memcpy(c->keys, o->keys, o->key_count * GOSSIP_KEY_LEN);
+	c->key_count = o->key_count;
+	if (c->addr == NULL)
+		c->addr = mem_strdup(o->addr);
+	if (d->cluster->gossip != NULL)
+		gossip_socket_keys(d->cluster->gossip, c->keys, c->key_count);
+	else if (c->warned || !ev_is_active(&c->again))
 		try_gossip(d);
 }
 
@@ -307,7 +290,7 @@ open_gossip(struct daemon *d, const struct gossip_order *o)
 static void
 warn_of_ports(struct daemon *d)
 {
-	struct gossip_retry *w = &d->gossip_retry;
+	struct cluster_io *c = d->cluster;
 	char holder[PORT_OWNER_TEXT_MAX], text[ERR_MSG_MAX];
 
 	if (port_owner_find(true, DATA_PATH_PORT, holder))
@@ -317,14 +300,14 @@ warn_of_ports(struct daemon *d)
 			 "use by %s; stop it, and swarm takes the port",
 			 DATA_PATH_PORT, holder);
 	else if (port_owner_find(false, NODE_GOSSIP_PORT, holder))
-		snprintf(text, sizeof(text), SHARE_PORT_HELD, NODE_GOSSIP_PORT,
-			 holder);
+		snprintf(text, sizeof(text), IMAGE_SHARE_PORT_HELD,
+			 NODE_GOSSIP_PORT, holder);
 	else
 		return;
 	log_print(LOG_ERROR, "%s", text);
 	inbox_add_port(&d->inbox, text);
-	w->warned = true;
-	ev_timer_again(d->loop, &w->again);
+	c->warned = true;
+	ev_timer_again(d->loop, &c->again);
 }
 
 /* Before `init` and `join`: a worker opens gossip only after the client had its
@@ -340,10 +323,10 @@ cluster_check_ports(struct daemon *d)
 	struct err e;
 	int r;
 
-	if (d->gossip != NULL || d->gossip_retry.addr != NULL)
+	if (d->cluster->gossip != NULL || d->cluster->addr != NULL)
 		return;
 	r = open_gossip_at(&config, &s, &e);
-	d->gossip_retry.tries = 0;
+	d->cluster->tries = 0;
 	if (r < 0) {
 		tell_trouble(d, r, &e);
 		return;
@@ -358,18 +341,26 @@ cluster_gossip(struct daemon *d, const struct gossip_order *o)
 	switch (o->verb) {
 	case GOSSIP_OPEN:
 		open_gossip(d, o);
-		share_keys(d, o);
-		share_listen(d, o->addr);
+		image_share_keys(d, o);
+		image_share_listen(d, o->addr);
 		return;
 	case GOSSIP_CLOSE:
 		close_gossip(d);
-		share_listen(d, NULL);
+		image_share_listen(d, NULL);
 		return;
 	case GOSSIP_PACKET:
-		if (d->gossip != NULL)
-			gossip_socket_send(d->gossip, o->addr, o->p, o->len);
+		if (d->cluster->gossip != NULL)
+			gossip_socket_send(d->cluster->gossip, o->addr, o->p,
+					   o->len);
 		return;
 	}
+}
+
+void
+cluster_read_gossip(struct daemon *d)
+{
+	if (d->cluster->gossip != NULL)
+		gossip_socket_read(d->cluster->gossip);
 }
 
 /* ---- start and end ------------------------------------------------------ */
@@ -379,29 +370,27 @@ cluster_open(struct daemon *d, struct err *e)
 {
 	struct peers_config peers = { d->loop, on_link, d };
 	struct trust_config trust = { d->loop, on_trust, d };
-	int r = peers_open(&peers, &d->peers, e);
+	int r;
 
-	ev_init(&d->gossip_retry.again, on_gossip_again);
-	d->gossip_retry.again.repeat = GOSSIP_AGAIN_S;
-	d->trust = trust_open(&trust);
+	d->cluster = arena_alloc(&d->arena, sizeof(*d->cluster));
+	r = peers_open(&peers, &d->cluster->peers, e);
+	d->cluster->again.data = d;
+	ev_init(&d->cluster->again, on_gossip_again);
+	d->cluster->again.repeat = GOSSIP_AGAIN_S;
+	d->cluster->trust = trust_open(&trust);
 	if (r == 0)
 		r = addrs_watch_open(d->loop, on_addrs_changed, d,
-				     &d->addrs_watch, e);
+				     &d->cluster->addrs_watch, e);
 	return r;
 }
 
-/* The store's thread has ended, so no lock order is in progress. */
 void
 cluster_close(struct daemon *d)
 {
-	struct locked *l;
-
-	addrs_watch_close(d->addrs_watch);
+	if (d->cluster == NULL)
+		return;
+	addrs_watch_close(d->cluster->addrs_watch);
 	close_gossip(d);
-	trust_close(d->trust);
-	peers_close(d->peers);
-	while ((l = take_locked(d)) != NULL) {
-		mem_free(l->why);
-		mem_free(l);
-	}
+	trust_close(d->cluster->trust);
+	peers_close(d->cluster->peers);
 }

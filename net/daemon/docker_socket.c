@@ -1,10 +1,5 @@
-/*
- * docker_socket.c - lets programs that look for Docker find this daemon
- * (--docker-socket). Two links do that: one at Docker's socket, and one to this
- * program that is called docker, because "DOCKER_HOST=ssh://" runs "docker
- * system dial-stdio" on this host. What belongs to another program stays.
- */
-#include "net/daemon/daemon.h"
+/* docker_socket.c - see docker_socket.h. */
+#include "net/daemon/docker_socket.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -17,6 +12,8 @@
 #include "core/base/str.h"
 #include "exec/os/fs.h"
 #include "exec/os/log.h"
+#include "net/daemon/daemon.h"
+#include "net/daemon/api/api.h"
 
 #define SOCKET "/var/run/docker.sock"
 #define COMMAND "/usr/bin/docker"
@@ -112,7 +109,7 @@ setting(struct daemon *d, struct arena *a)
 }
 
 void
-docker_open(struct daemon *d)
+docker_socket_open(struct daemon *d)
 {
 	struct err e;
 
@@ -124,7 +121,7 @@ docker_open(struct daemon *d)
 }
 
 int
-docker_keep(struct daemon *d, struct err *e)
+docker_socket_keep(struct daemon *d, struct err *e)
 {
 	int r = link_socket(d, e);
 
@@ -135,14 +132,14 @@ docker_keep(struct daemon *d, struct err *e)
 }
 
 void
-docker_close(struct daemon *d)
+docker_socket_close(struct daemon *d)
 {
 	if (leads_to(SOCKET, str_or(d->options.socket, "")))
 		(void)unlink(SOCKET);
 }
 
 void
-docker_remove(void)
+docker_socket_remove_command(void)
 {
 	char self[PATH_MAX];
 	ssize_t len = readlink("/proc/self/exe", self, sizeof(self) - 1);
@@ -153,10 +150,10 @@ docker_remove(void)
 }
 
 void
-docker_forget(struct daemon *d)
+docker_socket_forget(struct daemon *d)
 {
 	if (unlink(setting(d, &d->arena)) < 0 || d->options.docker_socket)
 		return;
-	docker_close(d);
-	docker_remove();
+	docker_socket_close(d);
+	docker_socket_remove_command();
 }

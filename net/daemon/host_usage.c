@@ -1,21 +1,31 @@
-/* host_usage.c - measures how busy this host is, for "swarm top". The node
- * reports it to the leader with its next heartbeat. */
-#include "net/daemon/daemon.h"
+/* host_usage.c - see host_usage.h. */
+#include "net/daemon/host_usage.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/base/str.h"
 #include "exec/os/fs.h"
+#include "net/daemon/daemon.h"
 
 #define MEASURE_S 5.
 #define FILE_MAX 1048576
 #define BYTES_PER_KB 1024
 
+/* Time of all processors since the host's start. */
+struct ticks {
+	uint64_t all, idle;
+};
+
+struct host_usage {
+	struct daemon *d;
+	ev_timer timer;
+	struct ticks last;
+};
+
 /* The first line of /proc/stat: "cpu user nice system idle iowait irq softirq
  * steal". The other two numbers are parts of user and nice. */
 static bool
-read_ticks(struct load_ticks *ret)
+read_ticks(struct ticks *ret)
 {
 	owned(buf_fini) struct buf text = { 0 };
 	struct err e;
@@ -24,7 +34,7 @@ read_ticks(struct load_ticks *ret)
 	if (fs_read("/proc/stat", FILE_MAX, &text, &e) < 0)
 		return false;
 	at = (char *)(uintptr_t)buf_cstr(&text) + strcspn(buf_cstr(&text), " ");
-	*ret = (struct load_ticks){ 0 };
+	*ret = (struct ticks){ 0 };
 	for (int i = 0; i < 8; i++) {
 		uint64_t v = strtoull(at, &at, 10);
 
@@ -60,14 +70,14 @@ memory_used(void)
 static void
 on_measure(struct ev_loop *loop, ev_timer *w, int revents)
 {
-	struct daemon *d = container_of(w, struct daemon, load_timer);
-	struct load_ticks now, last = d->load_ticks;
+	struct host_usage *u = container_of(w, struct host_usage, timer);
+	struct ticks now, last = u->last;
 	struct node_usage usage = { .memory_bytes = memory_used() };
 
 	(void)loop, (void)revents;
 	if (!read_ticks(&now))
 		return;
-	d->load_ticks = now;
+	u->last = now;
 	if (last.all == 0 || now.all <= last.all)
 		return; /* the first time, or the counters were reset */
 	usage.cpu_permille =
@@ -75,12 +85,15 @@ on_measure(struct ev_loop *loop, ev_timer *w, int revents)
 		min_u64(1000,
 			(now.idle > last.idle ? now.idle - last.idle : 0) *
 				1000 / (now.all - last.all));
-	inbox_add_usage(&d->inbox, &usage);
+	inbox_add_usage(&u->d->inbox, &usage);
 }
 
 void
-load_open(struct daemon *d)
+host_usage_open(struct daemon *d)
 {
-	ev_timer_init(&d->load_timer, on_measure, 0, MEASURE_S);
-	ev_timer_start(d->loop, &d->load_timer);
+	struct host_usage *u = arena_alloc(&d->arena, sizeof(*u));
+
+	u->d = d;
+	ev_timer_init(&u->timer, on_measure, 0, MEASURE_S);
+	ev_timer_start(d->loop, &u->timer);
 }

@@ -1,11 +1,5 @@
-/*
- * idle_trim.c - returns memory to the kernel after a burst of work.
- *
- * When many small blocks are allocated and freed together, free memory remains
- * between the blocks that are kept. A burst also maps code that rarely runs.
- * Neither is returned to the kernel automatically. Work is recognized by writes
- * to the store. Heartbeats cause none, so an idle daemon is not woken for this.
- */
+/* idle_trim.c - see idle_trim.h. */
+#include "net/daemon/idle_trim.h"
 #include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,6 +19,15 @@
 #define LARGE_BYTES (128 << 10)
 #define LARGE_BUSY_BYTES (4 << 20)
 #define BUSY_BATCHES 250 /* in QUIET_S */
+
+struct idle_trim {
+	struct daemon *d;
+	ev_prepare turn;
+	ev_timer timer;	    /* runs while there was work recently */
+	uint64_t persisted; /* number of batches at the last check */
+	uint64_t counted;   /* persisted when the timer last expired */
+	bool keeps;	    /* malloc keeps large freed blocks for reuse */
+};
 
 /* Start and end of the code, defined by the linker. */
 extern char __executable_start[], etext[];
@@ -61,7 +64,7 @@ drop_code(void)
 }
 
 static void
-keep_large(struct quiet *q, bool keep)
+keep_large(struct idle_trim *q, bool keep)
 {
 	if (keep == q->keeps)
 		return;
@@ -72,7 +75,7 @@ keep_large(struct quiet *q, bool keep)
 static void
 on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 {
-	struct quiet *q = container_of(w, struct quiet, timer);
+	struct idle_trim *q = container_of(w, struct idle_trim, timer);
 	uint64_t batches = q->persisted - q->counted;
 
 	(void)revents;
@@ -89,22 +92,23 @@ on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 static void
 on_turn(struct ev_loop *loop, ev_prepare *w, int revents)
 {
-	struct quiet *q = container_of(w, struct quiet, turn);
-	struct daemon *d = container_of(q, struct daemon, quiet);
+	struct idle_trim *q = container_of(w, struct idle_trim, turn);
+	uint64_t persisted = atomic_load(&q->d->mailbox.persisted);
 
 	(void)revents;
-	if (q->persisted == d->persisted_seen)
+	if (q->persisted == persisted)
 		return;
-	q->persisted = d->persisted_seen;
+	q->persisted = persisted;
 	if (!ev_is_active(&q->timer))
 		ev_timer_again(loop, &q->timer);
 }
 
 void
-quiet_open(struct daemon *d)
+idle_trim_open(struct daemon *d)
 {
-	struct quiet *q = &d->quiet;
+	struct idle_trim *q = arena_alloc(&d->arena, sizeof(*q));
 
+	q->d = d;
 	(void)mallopt(M_ARENA_MAX, ARENAS);
 	(void)mallopt(M_MMAP_THRESHOLD, LARGE_BYTES);
 	ev_init(&q->timer, on_timer);

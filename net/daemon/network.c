@@ -1,116 +1,76 @@
-/* network.c - passes the node's wanted networks to the overlay, DNS and
- * relay, and their progress to the node. */
-#include "net/daemon/daemon.h"
+/* network.c - see network.h. */
+#include "net/daemon/network.h"
 
-#include <errno.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
+#include <limits.h>
 
-#include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "exec/os/log.h"
 #include "net/netlink/ethtool.h"
+#include "net/daemon/daemon.h"
+#include "exec/os/spawn.h"
+#include "net/dns/dns.h"
+#include "net/overlay/overlay.h"
+#include "net/relay/relay.h"
 
 #define LEAVE_MS 5000 /* for the kernel to remove all of swarm's networks */
 
-/* ---- from the overlay's thread ------------------------------------------ */
-
-/* A report on its way to the loop. */
-struct told {
-	struct list link;
-	struct network_progress progress;
+struct network_io {
+	struct overlay *overlay;
+	struct dns *dns;
+	struct relay *relay;
+	struct egress_watch *egress_watch;
+	struct arena ports_arena;
+	struct host_port *ports; /* the wanted ports, for a retry */
+	size_t port_count;
+	/* Why ports of the routing mesh are missing; changed with the mailbox
+	 * locked. */
+	struct strings refused;
+	struct arena refused_arena;
 };
 
+/* ---- from other threads ------------------------------------------------- */
+
 static void
-free_told(struct told *t)
+on_overlay_report(void *ctx, const struct overlay_report *r)
 {
-	mem_free((void *)t->progress.failed);
-	mem_free((void *)t->progress.codes);
-	mem_free(t);
-}
-
-static void *
-copy(const void *p, size_t count, size_t size)
-{
-	void *v = mem_new_array(count + 1, size);
-
-	if (count > 0)
-		memcpy(v, p, count * size);
-	return v;
-}
-
-/* Called on the overlay's thread. */
-static void
-on_overlay_report(void *ctx, const struct overlay_report *n)
-{
-	struct daemon *d = ctx;
-	struct told *t = mem_new(sizeof(*t));
-
-	t->progress = (struct network_progress){
-		.generation = n->generation,
-		.failed = copy(n->failed, n->failed_count, sizeof(*n->failed)),
-		.codes = copy(n->codes, n->failed_count, sizeof(*n->codes)),
-		.failed_count = n->failed_count,
-		.esp_epoch = n->esp_epoch,
-		.path_mtu = n->path_mtu,
+	const struct network_progress progress = {
+		.generation = r->generation,
+		.failed = r->failed,
+		.codes = r->codes,
+		.failed_count = r->failed_count,
+		.esp_epoch = r->esp_epoch,
+		.path_mtu = r->path_mtu,
 	};
-	pthread_mutex_lock(&d->told_mutex);
-	list_append(&d->told, &t->link);
-	pthread_mutex_unlock(&d->told_mutex);
-	ev_async_send(d->loop, &d->persisted_async);
+	struct daemon *d = ctx;
+
+	for (size_t i = 0; i < r->failed_count; i++) {
+		char text[FACT_TEXT_MAX];
+
+		fact_text(&r->failed[i], text);
+		log_print(LOG_WARN, "cannot set up %s: %s", text,
+			  str_or(fact_why(&r->failed[i], r->codes[i]),
+				 strerror(-r->codes[i])));
+	}
+	inbox_add_network(mailbox_lock(&d->mailbox), &progress);
+	mailbox_unlock(&d->mailbox);
 }
 
-/* Called on the overlay's thread. */
 static void
 on_resolver(void *ctx, const char *task_id, int udp, int tcp)
 {
 	struct daemon *d = ctx;
 
-	dns_task(d->dns, task_id, udp, tcp);
+	dns_task(d->network->dns, task_id, udp, tcp);
 }
 
-static struct told *
-take_told(struct daemon *d)
+const struct strings *
+network_refused_ports(const struct daemon *d)
 {
-	struct told *t = NULL;
-
-	pthread_mutex_lock(&d->told_mutex);
-	if (!list_empty(&d->told)) {
-		t = container_of(d->told.next, struct told, link);
-		list_remove(&t->link);
-	}
-	pthread_mutex_unlock(&d->told_mutex);
-	return t;
-}
-
-static void
-say_failed(const struct network_progress *n)
-{
-	for (size_t i = 0; i < n->failed_count; i++) {
-		char text[FACT_TEXT_MAX];
-		const char *why;
-
-		fact_text(&n->failed[i], text);
-		why = fact_why(&n->failed[i], n->codes[i]);
-		log_print(LOG_WARN, "cannot set up %s: %s", text,
-			  why != NULL ? why : strerror(-n->codes[i]));
-	}
-}
-
-void
-network_take_told(struct daemon *d)
-{
-	struct told *t;
-
-	while ((t = take_told(d)) != NULL) {
-		say_failed(&t->progress);
-		inbox_add_network(&d->inbox, &t->progress);
-		free_told(t);
-	}
+	return &d->network->refused;
 }
 
 /* ---- from the node ------------------------------------------------------ */
@@ -118,8 +78,8 @@ network_take_told(struct daemon *d)
 void
 network_want(struct daemon *d, const struct network_wanted *w)
 {
-	relay_tasks(d->relay, w->facts, w->fact_count);
-	overlay_want(d->overlay,
+	relay_tasks(d->network->relay, w->facts, w->fact_count);
+	overlay_want(d->network->overlay,
 		     &(struct overlay_wanted){ w->facts, w->fact_count,
 					       w->changes, w->generation });
 }
@@ -136,7 +96,10 @@ on_port_refused(void *ctx, const struct host_port *p, const char *why)
 
 	if (p->task_id == NULL) { /* the routing mesh works without this port */
 		log_print(LOG_WARN, "%s", why);
-		strings_add(&d->refused, &d->refused_arena, why);
+		(void)mailbox_lock(&d->mailbox);
+		strings_add(&d->network->refused, &d->network->refused_arena,
+			    why);
+		mailbox_unlock(&d->mailbox);
 		return;
 	}
 	inbox_add_report(&d->inbox, &report);
@@ -147,10 +110,14 @@ take_ports(void *ctx)
 {
 	struct daemon *d = ctx;
 
-	arena_fini(&d->refused_arena);
-	d->refused = (struct strings){ 0 };
-	egress_ports(d->egress, d->ports, d->port_count, on_port_refused, d);
-	relay_ports(d->relay, d->ports, d->port_count);
+	(void)mailbox_lock(&d->mailbox);
+	arena_fini(&d->network->refused_arena);
+	d->network->refused = (struct strings){ 0 };
+	mailbox_unlock(&d->mailbox);
+	egress_ports(d->egress, d->network->ports, d->network->port_count,
+		     on_port_refused, d);
+	relay_ports(d->network->relay, d->network->ports,
+		    d->network->port_count);
 }
 
 static void
@@ -169,13 +136,14 @@ on_mended(void *ctx, const char *why)
 void
 network_ports(struct daemon *d, const struct effect *f)
 {
-	struct arena *a = &d->ports_arena;
+	struct arena *a = &d->network->ports_arena;
 
 	arena_fini(a);
-	d->ports = arena_array(a, f->port_count + 1, sizeof(*d->ports));
-	d->port_count = f->port_count;
+	d->network->ports =
+		arena_array(a, f->port_count + 1, sizeof(*d->network->ports));
+	d->network->port_count = f->port_count;
 	for (size_t i = 0; i < f->port_count; i++) {
-		struct host_port *p = &d->ports[i];
+		struct host_port *p = &d->network->ports[i];
 
 		*p = f->ports[i];
 		if (p->task_id != NULL)
@@ -192,19 +160,19 @@ start_relay(void *ctx, const char *dir)
 {
 	const struct daemon *d = ctx;
 	const char *const argv[] = { d->self, "relay", dir, NULL };
-	char *const none[] = { NULL };
-	int status = 0, code;
-	pid_t pid;
+	struct err e = { "it failed" };
+	pid_t pid = spawn(argv, &(struct spawn){ .fds = { 0, 1, 2 } }, &e);
 
-	code = posix_spawn(&pid, d->self, NULL, NULL, (char *const *)argv,
-			   none);
-	if (code == 0)
-		while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
-			;
-	if (code != 0 || status != 0)
+	if (pid < 0 || spawn_wait(pid) != 0)
 		log_print(LOG_WARN,
-			  "cannot start what answers callers by IPv6: %s",
-			  code != 0 ? strerror(code) : "it failed");
+			  "cannot start the relay for clients by IPv6: %s",
+			  e.msg);
+}
+
+void
+network_names(struct daemon *d, struct names *names)
+{
+	dns_names(d->network->dns, names);
 }
 
 void
@@ -212,7 +180,7 @@ network_wipe(struct daemon *d)
 {
 	struct err e;
 
-	if (overlay_wait_empty(d->overlay, LEAVE_MS, &e) < 0)
+	if (overlay_wait_empty(d->network->overlay, LEAVE_MS, &e) < 0)
 		log_print(LOG_WARN, "leave: %s", e.msg);
 }
 
@@ -244,44 +212,45 @@ network_open(struct daemon *d, struct err *e)
 						  .mended = on_mended,
 						  .retry = take_ports,
 						  .ctx = d };
-	char spaces[SELF_MAX];
+	char spaces[PATH_MAX];
 	const struct relay_config relay = { .loop = d->loop,
 					    .run = d->options.run,
 					    .spaces = spaces,
 					    .version = SWARM_VERSION,
 					    .start = start_relay,
 					    .ctx = d };
-	int r = dns_open(&dns, &d->dns, e);
+	int r;
 
+	d->network = arena_alloc(&d->arena, sizeof(*d->network));
+	r = dns_open(&dns, &d->network->dns, e);
 	snprintf(spaces, sizeof(spaces),
 		 "%s/" OVERLAY_NETNS_DIR "/" OVERLAY_NETNS_PREFIX,
 		 d->options.run);
 	if (r == 0)
-		r = egress_watch(&watching, &d->egress_watch, e);
-	d->relay = relay_open(&relay);
+		r = egress_watch(&watching, &d->network->egress_watch, e);
+	d->network->relay = relay_open(&relay);
 	if (r == 0)
 		r = lb_choose(balancer_named(d->options.load_balancer),
 			      &overlay.lb, e);
-	return r < 0 ? r : overlay_open(&overlay, &d->overlay, e);
+	return r < 0 ? r : overlay_open(&overlay, &d->network->overlay, e);
 }
 
-const char *
-network_balancer(const struct daemon *d)
+void
+network_describe(const struct daemon *d, struct node_config *config)
 {
-	return lb_name(overlay_lb(d->overlay));
+	config->load_balancer = lb_name(overlay_lb(d->network->overlay));
+	config->esp_epoch = overlay_esp_epoch(d->network->overlay);
 }
 
 void
 network_close(struct daemon *d)
 {
-	struct told *t;
-
-	egress_watch_close(d->egress_watch);
-	arena_fini(&d->ports_arena);
-	arena_fini(&d->refused_arena);
-	overlay_close(d->overlay);
-	relay_close(d->relay);
-	dns_close(d->dns);
-	while ((t = take_told(d)) != NULL)
-		free_told(t);
+	if (d->network == NULL)
+		return;
+	egress_watch_close(d->network->egress_watch);
+	arena_fini(&d->network->ports_arena);
+	arena_fini(&d->network->refused_arena);
+	overlay_close(d->network->overlay);
+	relay_close(d->network->relay);
+	dns_close(d->network->dns);
 }

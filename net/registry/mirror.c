@@ -2,7 +2,6 @@
 #include "net/registry/mirror.h"
 
 #include <errno.h>
-#include <string.h>
 
 #include "core/base/str.h"
 #include "net/tls/cert_files.h"
@@ -42,9 +41,9 @@ open_one(struct registry *r, const char *text, struct err *e)
 	int code;
 
 	arena_init(&m->a);
-	m->around = r->around;
-	m->around.authorities = (struct authorities){ 0 };
-	m->around.identity = NULL;
+	m->dial = r->dial;
+	m->dial.authorities = (struct authorities){ 0 };
+	m->dial.identity = NULL;
 	m->ref = r->ref;
 	m->image = r->image;
 	m->is_mirror = true;
@@ -55,10 +54,9 @@ open_one(struct registry *r, const char *text, struct err *e)
 		return code;
 	url_put_host(&m->origin, &host);
 	m->host = arena_strdup(&m->a, buf_cstr(&host));
-	code = cert_files_open(m->host, &m->around.authorities, &m->identity,
-			       e);
+	code = cert_files_open(m->host, &m->dial.authorities, &m->identity, e);
 	if (m->identity.count > 0)
-		m->around.identity = &m->identity;
+		m->dial.identity = &m->identity;
 	return code;
 }
 
@@ -78,7 +76,7 @@ void
 mirrors_close(struct registry *r)
 {
 	for (struct registry *m = r->mirror; m != NULL; m = m->mirror) {
-		authorities_close(&m->around.authorities);
+		authorities_close(&m->dial.authorities);
 		client_cert_close(&m->identity);
 		arena_wipe(&m->a);
 	}

@@ -1,19 +1,15 @@
-/* output.c - writes archives and progress lines; see output.h. */
+/* output.c - see output.h. */
 #include "net/registry/output.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "core/base/json.h"
-#include "core/base/str.h"
 #include "core/base/ustar.h"
-#include "core/protocol/registry.h"
 #include "exec/os/clock.h"
+#include "exec/os/message.h"
 
-#define SAY_EVERY_MS 100
-#define ID_SHOWN 12
+#define PROGRESS_MS 100
 
 /* ---- the archive ------------------------------------------------------ */
 
@@ -65,119 +61,34 @@ output_end(struct output *o, struct err *e)
 	return output_piece(o, zeros, sizeof(zeros), e);
 }
 
-/* ---- progress lines -------------------------------------------------- */
+/* ---- reports ------------------------------------------------------------- */
 
-static void
-put_id(struct json *w, const char *id)
+/* Errors are ignored: if the daemon has hung up, the work is cancelled. */
+void
+output_report(struct output *o, const struct image_report *r)
 {
-	char shown[ID_SHOWN + 1];
-
-	if (str_starts(id, "sha256:"))
-		id += strlen("sha256:");
-	snprintf(shown, sizeof(shown), "%s", id);
-	json_put_str(w, "id", shown);
-}
-
-/* Write errors are ignored: if the client has gone, the pull is cancelled. */
-static void
-write_line(struct output *o, struct buf *line)
-{
-	buf_puts(line, "\r\n");
-	if (write(o->lines_fd, line->p, line->len) < 0)
-		o->said_ms = 0;
-	buf_fini(line);
-}
-
-static void
-say(struct output *o, const char *id, const char *status, uint64_t size)
-{
-	struct buf line = { 0 };
-	struct json w = { .out = &line };
-
-	json_open(&w, '{');
-	json_put_str(&w, "status", status);
-	if (id != NULL) {
-		json_key(&w, "progressDetail");
-		json_raw(&w, "{}");
-		put_id(&w, id);
-	}
-	/* Docker's client ignores this field. */
-	if (size > 0)
-		json_put_u64(&w, "size", size);
-	json_close(&w, '}');
-	write_line(o, &line);
+	(void)message_send(o->report_fd, &image_report_type, r);
 }
 
 void
-output_say(struct output *o, const char *id, const char *status)
+output_status(struct output *o, const char *id, const char *status)
 {
-	say(o, id, status, 0);
+	output_report(o, &(struct image_report){ .news = NEWS_STATUS,
+						 .id = id,
+						 .text = status });
 }
 
 void
-output_layer(struct output *o, const char *id, uint64_t size)
+output_progress(struct output *o, enum image_news news, const char *id,
+		uint64_t done, uint64_t size)
 {
-	say(o, id, "Pulling fs layer", size);
-}
-
-static void
-say_progress(struct output *o, const char *id, const char *status,
-	     const struct pull_detail *d)
-{
-	struct buf line = { 0 };
-	struct json w = { .out = &line };
 	uint64_t now_ms = clock_mono_ms();
 
-	if (now_ms - o->said_ms < SAY_EVERY_MS)
+	if (now_ms - o->progress_ms < PROGRESS_MS)
 		return;
-	o->said_ms = now_ms;
-	json_open(&w, '{');
-	json_put_str(&w, "status", status);
-	json_key(&w, "progressDetail");
-	json_open(&w, '{');
-	json_put_u64(&w, "current", d->current);
-	json_put_u64(&w, "total", d->total);
-	json_close(&w, '}');
-	put_id(&w, id);
-	json_close(&w, '}');
-	write_line(o, &line);
-}
-
-void
-output_progress(struct output *o, const char *id, uint64_t current,
-		uint64_t total)
-{
-	say_progress(o, id, "Downloading",
-		     &(struct pull_detail){ current, total });
-}
-
-void
-output_pushing(struct output *o, const char *id, uint64_t current,
-	       uint64_t total)
-{
-	say_progress(o, id, "Pushing", &(struct pull_detail){ current, total });
-}
-
-void
-output_pushed(struct output *o, const char *tag, const char *digest,
-	      uint64_t size)
-{
-	struct buf text = { 0 }, line = { 0 };
-	struct json w = { .out = &line };
-
-	buf_printf(&text, "%s: digest: %s size: %llu", tag, digest,
-		   (unsigned long long)size);
-	output_say(o, NULL, buf_cstr(&text));
-	buf_fini(&text);
-	json_open(&w, '{');
-	json_key(&w, "progressDetail");
-	json_raw(&w, "{}");
-	json_key(&w, "aux");
-	json_open(&w, '{');
-	json_put_str(&w, "Tag", tag);
-	json_put_str(&w, "Digest", digest);
-	json_put_u64(&w, "Size", size);
-	json_close(&w, '}');
-	json_close(&w, '}');
-	write_line(o, &line);
+	o->progress_ms = now_ms;
+	output_report(o, &(struct image_report){ .news = (int)news,
+						 .id = id,
+						 .done = done,
+						 .size = size });
 }

@@ -60,11 +60,11 @@ try_nodes(struct pull *p, const struct share_sources *from, struct parts *ret,
 		const char *addr = from->addrs.v[i];
 
 		*ret = (struct parts){ 0 };
-		code = parts_read(peer_source_node(p->r->near, addr), ret, e);
+		code = parts_read(peer_source_node(p->r->peers, addr), ret, e);
 		if (is_final(code))
 			return code;
 		if (code < 0)
-			peer_source_failed(p->r->near, addr);
+			peer_source_failed(p->r->peers, addr);
 	}
 	if (code == 0)
 		give_all_layers(p, from, ret->m.layers.count);
@@ -91,25 +91,28 @@ wait_for_others(struct pull *p, struct waiting *w,
 	if (ms <= 0)
 		return 1;
 	if (!w->said)
-		output_say(&p->out, str_or(ref->digest, ref->tag), SHARE_WAITS);
+		output_report(&p->out,
+			      &(struct image_report){
+				      .news = NEWS_WAITS,
+				      .id = str_or(ref->digest, ref->tag) });
 	w->said = true;
-	return fetch_conn_pause(&p->r->around,
+	return fetch_conn_pause(&p->r->dial,
 				(int)min_u64((uint64_t)ms, WAIT_MAX_MS), e);
 }
 
 int
-near_parts(struct pull *p, enum share_about about, struct parts *ret,
-	   struct err *e)
+peer_pull_parts(struct pull *p, enum share_about about, struct parts *ret,
+		struct err *e)
 {
 	struct registry *r = p->r;
 	struct strings text = image_text(r);
 	struct waiting w = { 0 };
 	int code = 0;
 
-	for (int failures = 0; r->near != NULL && failures < FAILURES_MAX;) {
+	for (int failures = 0; r->peers != NULL && failures < FAILURES_MAX;) {
 		struct share_answer answer;
 
-		code = peer_source_ask(r->near, p->out.lines_fd, about, &text,
+		code = peer_source_ask(r->peers, p->out.report_fd, about, &text,
 				       &answer, e);
 		if (code < 0)
 			return code;
@@ -148,7 +151,8 @@ begin(struct pull *p, struct transfer *s, const struct http_head *h,
 
 	if (!h->has_length || (s->begun && h->content_length != rest) ||
 	    (s->done > 0 && h->status != 206))
-		return err_set(e, -EBADMSG, "it sends another length");
+		return err_set(e, -EBADMSG,
+			       "the peer announced another length");
 	if (s->begun)
 		return 0;
 	s->begun = true;
@@ -165,17 +169,18 @@ take_piece(struct pull *p, struct transfer *s, const char *piece, size_t len,
 	   struct err *e)
 {
 	if (len > s->size - s->done)
-		return err_set(e, -EBADMSG, "it sends too much");
+		return err_set(e, -EBADMSG,
+			       "the peer sent more bytes than expected");
 	sha256_put(&s->sha, piece, len);
 	s->done += len;
-	output_progress(&p->out, s->shown, s->done, s->size);
+	output_progress(&p->out, NEWS_DOWNLOADING, s->shown, s->done, s->size);
 	return output_piece(&p->out, piece, len, e);
 }
 
 static int
 read_from(struct pull *p, struct transfer *s, const char *addr, struct err *e)
 {
-	struct registry *node = peer_source_node(p->r->near, addr);
+	struct registry *node = peer_source_node(p->r->peers, addr);
 	struct session_ask ask = {
 		.what = "layer",
 		.path = arena_printf(&p->r->a, "blobs/%s", s->diff_id),
@@ -194,7 +199,8 @@ read_from(struct pull *p, struct transfer *s, const char *addr, struct err *e)
 		code = take_piece(p, s, piece, len, e);
 	fetch_close(f);
 	return code == 0 && s->done < s->size
-		       ? err_set(e, -EPIPE, "it ended too early")
+		       ? err_set(e, -EPIPE,
+				 "the peer ended the layer too early")
 		       : code;
 }
 
@@ -231,7 +237,7 @@ find_more(struct pull *p, const char *diff_id, struct strings *ret,
 	int code;
 
 	strings_add(&text, &p->r->a, diff_id);
-	code = peer_source_ask(p->r->near, p->out.lines_fd, SHARE_HOLDERS,
+	code = peer_source_ask(p->r->peers, p->out.report_fd, SHARE_HOLDERS,
 			       &text, &answer, e);
 	*ret = answer.keys.count == 1 ? answer.keys.v[0].addrs
 				      : (struct strings){ 0 };
@@ -249,7 +255,7 @@ read_stream(struct pull *p, struct transfer *s, struct strings from,
 
 			if (code == 0 || is_final(code))
 				return code;
-			peer_source_failed(p->r->near, from.v[i]);
+			peer_source_failed(p->r->peers, from.v[i]);
 		}
 		if (find_more(p, s->diff_id, &from, e) < 0)
 			return -ECANCELED;
@@ -258,7 +264,8 @@ read_stream(struct pull *p, struct transfer *s, struct strings from,
 }
 
 int
-near_layer(struct pull *p, const struct parts *it, uint32_t i, struct err *e)
+peer_pull_layer(struct pull *p, const struct parts *it, uint32_t i,
+		struct err *e)
 {
 	const struct strings *ids = &it->image.rootfs.diff_ids;
 	struct strings from = givers_of(p, i);
@@ -288,21 +295,21 @@ near_layer(struct pull *p, const struct parts *it, uint32_t i, struct err *e)
 		/* Of several nodes, all but the last are known as failed, and
 		 * that one may be right: it is tried alone. */
 		if (s.gave.count == 1)
-			peer_source_failed(p->r->near, s.gave.v[0]);
+			peer_source_failed(p->r->peers, s.gave.v[0]);
 		if (find_more(p, s.diff_id, &from, e) < 0)
 			return -ECANCELED;
 	}
 	if (code == 0)
-		output_say(&p->out, it->m.layers.v[i].digest,
-			   "Download complete");
+		output_status(&p->out, it->m.layers.v[i].digest,
+			      "Download complete");
 	return code;
 }
 
 int
-near_find_layers(struct pull *p, const struct parts *it, struct err *e)
+peer_pull_find_layers(struct pull *p, const struct parts *it, struct err *e)
 {
-	if (p->r->near == NULL)
+	if (p->r->peers == NULL)
 		return 0;
-	return peer_source_ask(p->r->near, p->out.lines_fd, SHARE_HOLDERS,
+	return peer_source_ask(p->r->peers, p->out.report_fd, SHARE_HOLDERS,
 			       &it->image.rootfs.diff_ids, &p->givers, e);
 }

@@ -21,14 +21,14 @@ struct peer_source *peer_source_fork(const struct peer_source *n,
 				     struct registry *r);
 
 /*
- * Asks the leader, by a line on lines_fd, and waits for its answer. texts are
- * those that image_key() takes; there is one element in ret for each of the
+ * Asks the leader, by a report on report_fd, and waits for its answer. texts
+ * are those that image_key() takes; there is one element in ret for each of the
  * first SHARE_KEYS_MAX. Nodes that failed are left out. Without an answer, no
  * node has anything. Fails only with -ECANCELED.
  */
-int peer_source_ask(struct peer_source *n, int lines_fd, enum share_about about,
-		    const struct strings *texts, struct share_answer *ret,
-		    struct err *e);
+int peer_source_ask(struct peer_source *n, int report_fd,
+		    enum share_about about, const struct strings *texts,
+		    struct share_answer *ret, struct err *e);
 
 /* Returns the node as a registry, for session_get(). Lives as long as n. */
 struct registry *peer_source_node(struct peer_source *n, const char *addr);

@@ -5,7 +5,6 @@
 #include "net/registry/registry.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -198,7 +197,7 @@ static int
 find_parts(struct pull *p, struct parts *ret, struct err *e)
 {
 	struct err ignored;
-	int r = p->r->for_task ? near_parts(p, SHARE_IMAGE, ret, e) : 1;
+	int r = p->r->for_task ? peer_pull_parts(p, SHARE_IMAGE, ret, e) : 1;
 
 	if (r != 1)
 		return r;
@@ -206,9 +205,10 @@ find_parts(struct pull *p, struct parts *ret, struct err *e)
 	if (r == 0)
 		r = parts_read(p->r, ret, e);
 	if (r == 0)
-		return near_find_layers(p, ret, e);
+		return peer_pull_find_layers(p, ret, e);
 	return r != -ECANCELED && !p->r->for_task &&
-			       near_parts(p, SHARE_HOLDERS, ret, &ignored) == 0
+			       peer_pull_parts(p, SHARE_HOLDERS, ret,
+					       &ignored) == 0
 		       ? 0
 		       : r;
 }
@@ -222,11 +222,11 @@ pull(struct pull *p, struct err *e)
 
 	if (code < 0)
 		return code;
-	output_say(&p->out, str_or(r->ref.digest, r->ref.tag),
-		   arena_printf(&r->a, "Pulling from %s",
-				str_starts(r->ref.path, "library/")
-					? r->ref.path + strlen("library/")
-					: r->ref.path));
+	output_status(&p->out, str_or(r->ref.digest, r->ref.tag),
+		      arena_printf(&r->a, "Pulling from %s",
+				   str_starts(r->ref.path, "library/")
+					   ? r->ref.path + strlen("library/")
+					   : r->ref.path));
 	code = put_parts(p, &it, e);
 	return code < 0 ? code : pull_layers(p, &it, e);
 }
@@ -259,21 +259,17 @@ read_auth(struct registry *r, const char *header)
 }
 
 static int
-read_order(struct registry *r, const char *text, struct pull_order *ret,
-	   struct err *e)
+read_order(struct registry *r, const struct pull_order *o, struct err *e)
 {
-	int code = model_json_read(&pull_order_type, text, strlen(text), &r->a,
-				   ret, e);
+	int code;
 
-	if (code == 0 && !str_empty(ret->server)) {
+	if (!str_empty(o->server)) {
 		r->is_login = true;
-		r->host = r->image = registry_host(ret->server, &r->a);
-		read_auth(r, ret->auth);
+		r->host = r->image = registry_host(o->server, &r->a);
+		read_auth(r, o->auth);
 		return 0;
 	}
-	if (code == 0)
-		code = image_ref_parse(str_or(ret->image, ""), &r->a, &r->ref,
-				       e);
+	code = image_ref_parse(str_or(o->image, ""), &r->a, &r->ref, e);
 	if (code == 0 && r->ref.digest != NULL && !sha256_hex(r->ref.digest))
 		code = err_set(e, -EINVAL,
 			       "the digest \"%.80s\" is not a SHA-256 digest",
@@ -282,31 +278,30 @@ read_order(struct registry *r, const char *text, struct pull_order *ret,
 		return code;
 	r->host = r->ref.domain;
 	r->image = image_ref_familiar(&r->ref, &r->a, true);
-	r->for_task = ret->for_task;
-	read_auth(r, ret->auth);
-	return ret->node != NULL ? peer_source_open(ret->node, r, &r->near, e)
-				 : 0;
+	r->for_task = o->for_task;
+	read_auth(r, o->auth);
+	return o->node != NULL ? peer_source_open(o->node, r, &r->peers, e) : 0;
 }
 
 static int
 read_certs(struct registry *r, struct err *e)
 {
-	int code = cert_files_open(r->host, &r->around.authorities,
-				   &r->identity, e);
+	int code =
+		cert_files_open(r->host, &r->dial.authorities, &r->identity, e);
 
 	if (r->identity.count > 0)
-		r->around.identity = &r->identity;
+		r->dial.identity = &r->identity;
 	return code;
 }
 
 static void
 registry_free(struct registry *r)
 {
-	peer_source_close(r->near);
+	peer_source_close(r->peers);
 	mirrors_close(r);
-	authorities_close(&r->around.authorities);
+	authorities_close(&r->dial.authorities);
 	client_cert_close(&r->identity);
-	resolve_close(&r->around.files);
+	resolve_close(&r->dial.files);
 	arena_wipe(&r->a);
 	mem_free(r);
 }
@@ -340,7 +335,7 @@ read_proxies(struct registry *r, struct err *e)
 {
 	const struct proxy_variables v = environment();
 
-	r->around.proxies = &r->proxies;
+	r->dial.proxies = &r->proxies;
 	return proxies_read(&v, &r->a, &r->proxies, e);
 }
 
@@ -359,24 +354,25 @@ registry_is_login(const struct registry *r)
 }
 
 int
-registry_open(const char *order, int stop_fd, struct registry **ret,
-	      struct err *e)
+registry_open(const struct pull_order *order, int stop_fd,
+	      struct registry **ret, struct err *e)
 {
 	struct registry *r = mem_new(sizeof(*r));
 	struct pull_order o;
 	int code;
 
 	arena_init(&r->a);
-	r->around.stop_fd = stop_fd;
-	resolve_open(&r->around.files);
-	code = read_order(r, order, &o, e);
+	r->dial.stop_fd = stop_fd;
+	resolve_open(&r->dial.files);
+	model_copy(&pull_order_type, order, &r->a, &o);
+	code = read_order(r, &o, e);
 	if (code == 0)
 		code = read_certs(r, e);
 	if (code == 0)
 		code = read_proxies(r, e);
 	if (code == 0) {
 		r->insecure = o.hosts.insecure;
-		r->around.insecure = &r->insecure;
+		r->dial.insecure = &r->insecure;
 		if (str_eq(r->host, "docker.io") && !r->is_login)
 			code = mirrors_open(r, &o.hosts.mirrors, e);
 	}
@@ -390,14 +386,14 @@ registry_open(const char *order, int stop_fd, struct registry **ret,
 
 int
 registry_pull(struct registry *r, const struct strings *have,
-	      const int archive_fds[REGISTRY_PIPES], int lines_fd,
+	      const int archive_fds[REGISTRY_PIPES], int report_fd,
 	      struct err *e)
 {
 	struct pull p = {
 		.r = r,
 		.have = have,
 		.archive_fds = archive_fds,
-		.out = { .archive_fd = archive_fds[0], .lines_fd = lines_fd },
+		.out = { .archive_fd = archive_fds[0], .report_fd = report_fd },
 	};
 	int code = pull(&p, e);
 

@@ -37,12 +37,13 @@ int pull_layers(struct pull *p, const struct parts *it, struct err *e);
 
 /* peer_pull.c: these return 0 if other nodes gave what is wanted, and 1 if the
  * registry is to be asked. They fail if the pull was cancelled. */
-int near_parts(struct pull *p, enum share_about about, struct parts *ret,
-	       struct err *e);
-int near_layer(struct pull *p, const struct parts *it, uint32_t i,
-	       struct err *e);
+int peer_pull_parts(struct pull *p, enum share_about about, struct parts *ret,
+		    struct err *e);
+int peer_pull_layer(struct pull *p, const struct parts *it, uint32_t i,
+		    struct err *e);
 /* Finds out which nodes can give layers of an image that came from the
  * registry. */
-int near_find_layers(struct pull *p, const struct parts *it, struct err *e);
+int peer_pull_find_layers(struct pull *p, const struct parts *it,
+			  struct err *e);
 
 #endif

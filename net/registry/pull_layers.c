@@ -47,7 +47,8 @@ take_piece(struct pull *p, struct blob *b, const char *piece, size_t len,
 			       (unsigned long long)b->size);
 	sha256_put(&b->sha, piece, len);
 	b->done += len;
-	output_progress(&p->out, b->d->digest, b->done, b->size);
+	output_progress(&p->out, NEWS_DOWNLOADING, b->d->digest, b->done,
+			b->size);
 	return output_piece(&p->out, piece, len, e);
 }
 
@@ -131,7 +132,7 @@ put_layer(struct pull *p, const struct oci_descriptor *d, struct err *e)
 		r = output_file_end(&p->out, b.size, e);
 	if (r < 0)
 		return err_wrap(e, r, "the layer %.12s", sha256_hex(d->digest));
-	output_say(&p->out, d->digest, "Download complete");
+	output_status(&p->out, d->digest, "Download complete");
 	return 0;
 }
 
@@ -210,7 +211,7 @@ run_lane(void *ctx)
 	int r = 0;
 
 	while (r == 0 && take_next(q, &i)) {
-		r = near_layer(&lane->p, q->it, i, &e);
+		r = peer_pull_layer(&lane->p, q->it, i, &e);
 		if (r == 1)
 			r = put_layer(&lane->p, &q->it->m.layers.v[i], &e);
 	}
@@ -233,8 +234,8 @@ start_lane(struct queue *q, const struct pull *p, int i, struct err *e)
 	lane->r = *p->r;
 	arena_init(&lane->r.a);
 	mirrors_fork(p->r, &lane->r);
-	if (p->r->near != NULL)
-		lane->r.near = peer_source_fork(p->r->near, &lane->r);
+	if (p->r->peers != NULL)
+		lane->r.peers = peer_source_fork(p->r->peers, &lane->r);
 	lane->p = *p;
 	lane->p.r = &lane->r;
 	lane->p.out.archive_fd = p->archive_fds[i];
@@ -280,9 +281,13 @@ pull_layers(struct pull *p, const struct parts *it, struct err *e)
 
 		q->there[i] = is_there(p, it, i);
 		if (q->there[i])
-			output_say(&p->out, d->digest, "Already exists");
+			output_status(&p->out, d->digest, "Already exists");
 		else
-			output_layer(&p->out, d->digest, (uint64_t)d->size);
+			output_report(&p->out,
+				      &(struct image_report){
+					      .news = NEWS_PLANNED,
+					      .id = d->digest,
+					      .size = (uint64_t)d->size });
 	}
 	(void)pthread_mutex_init(&q->lock, NULL); /* these cannot fail */
 	(void)pthread_cond_init(&q->changed, NULL);

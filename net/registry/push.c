@@ -4,7 +4,6 @@
  */
 #include "net/registry/push.h"
 
-#include <errno.h>
 #include <string.h>
 
 #include "core/base/json.h"
@@ -26,7 +25,7 @@ find_form(struct push *p, const struct push_layer *l,
 	int code = blob_exists(p, form->digest, e);
 
 	if (code == 1)
-		output_say(&p->out, l->hex, "Layer already exists");
+		output_status(&p->out, l->hex, "Layer already exists");
 	for (uint32_t i = 0; code == 0 && i < form->repositories.count; i++) {
 		const char *from = push_same_host(p, form->repositories.v[i]);
 
@@ -34,9 +33,9 @@ find_form(struct push *p, const struct push_layer *l,
 			continue;
 		code = blob_mount(p, form->digest, from, e);
 		if (code == 1)
-			output_say(&p->out, l->hex,
-				   arena_printf(&p->r->a, "Mounted from %s",
-						from));
+			output_status(&p->out, l->hex,
+				      arena_printf(&p->r->a, "Mounted from %s",
+						   from));
 	}
 	return code;
 }
@@ -56,7 +55,7 @@ push_layer(struct push *p, const struct push_layer *l, struct layer_form *ret,
 	code = blob_send_layer(p, l->hex, ret, e);
 	if (code < 0)
 		return code;
-	output_say(&p->out, l->hex, "Pushed");
+	output_status(&p->out, l->hex, "Pushed");
 	strings_add(&ret->repositories, &p->r->a,
 		    arena_printf(&p->r->a, "%s/%s", p->r->ref.domain,
 				 p->r->ref.path));
@@ -142,7 +141,7 @@ push(struct push *p, const struct push_image *image, struct err *e)
 	int code = session_start(p->r, e);
 
 	for (uint32_t i = 0; i < image->layer_count; i++)
-		output_say(&p->out, image->layers[i].hex, "Preparing");
+		output_status(&p->out, image->layers[i].hex, "Preparing");
 	for (uint32_t i = 0; code == 0 && i < image->layer_count; i++)
 		code = push_layer(p, &image->layers[i], &layers[i], e);
 	if (code == 0)
@@ -154,20 +153,26 @@ push(struct push *p, const struct push_image *image, struct err *e)
 	if (!is_unchanged(image, layers))
 		make_manifest(p, image, layers, &manifest);
 	code = manifest_send(p, image->tag, &manifest, e);
-	if (code == 0)
-		output_pushed(&p->out, image->tag, manifest.digest,
-			      manifest.len);
-	return code;
+	if (code < 0)
+		return code;
+	output_status(&p->out, NULL,
+		      arena_printf(&p->r->a, "%s: digest: %s size: %zu",
+				   image->tag, manifest.digest, manifest.len));
+	output_report(&p->out, &(struct image_report){ .news = NEWS_PUSHED,
+						       .id = image->tag,
+						       .text = manifest.digest,
+						       .size = manifest.len });
+	return 0;
 }
 
 int
 registry_push(struct registry *r, const struct push_image *image,
-	      const struct push_source *source, int lines_fd, struct err *e)
+	      const struct push_source *source, int report_fd, struct err *e)
 {
 	struct push p = {
 		.r = r,
 		.source = source,
-		.out = { .archive_fd = -1, .lines_fd = lines_fd },
+		.out = { .archive_fd = -1, .report_fd = report_fd },
 	};
 	int code = push(&p, image, e);
 

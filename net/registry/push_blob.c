@@ -167,7 +167,7 @@ next_piece(void *ctx, const void **ret, size_t *ret_len, struct err *e)
 	sha256_put(&s->sha, *ret, *ret_len);
 	s->size += *ret_len;
 	from->progress(s->layer, &total, &done);
-	output_pushing(&s->p->out, s->hex, done, total);
+	output_progress(&s->p->out, NEWS_PUSHING, s->hex, done, total);
 	return 0;
 }
 
@@ -214,7 +214,7 @@ blob_send_layer(struct push *p, const char *hex, struct layer_form *ret,
 	for (int i = 1; session_may_retry(code) && i < SESSION_TRIES; i++) {
 		struct err stop;
 
-		output_say(&p->out, hex, "Retrying");
+		output_status(&p->out, hex, "Retrying");
 		if (session_pause(p->r, i, &stop) < 0)
 			return -ECANCELED;
 		code = send_layer(p, hex, ret, e);

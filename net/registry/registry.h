@@ -22,12 +22,12 @@ struct registry_ways registry_ways_of(const struct registry_hosts *hosts,
 				      struct arena *a);
 
 /*
- * order is a struct pull_order as JSON. The pull is cancelled when stop_fd is
+ * The pull is cancelled when stop_fd is
  * hung up. Fails with -EINVAL if the order is not valid. The result lives as
  * long as the process.
  */
-int registry_open(const char *order, int stop_fd, struct registry **ret,
-		  struct err *e);
+int registry_open(const struct pull_order *order, int stop_fd,
+		  struct registry **ret, struct err *e);
 
 #define REGISTRY_PIPES 3 /* layers that are pulled at once */
 
@@ -35,14 +35,14 @@ int registry_open(const char *order, int stop_fd, struct registry **ret,
  * Writes the image to archive_fds: to the first a tar of an OCI layout, whose
  * index.json refers to what the registry has under the image's name, and to all
  * of them, at the same time, tars of its layers. Layers whose diff ID is in
- * have (the hex part) are left out. Writes Docker's progress lines to lines_fd.
+ * have (the hex part) are left out. Sends struct image_report to report_fd.
  *
  * Every blob is verified. Fails with one sentence that says why, and with
  * -ECANCELED or -EPIPE if nobody wants the image any more. Then the process
  * must end, because threads may still run.
  */
 int registry_pull(struct registry *r, const struct strings *have,
-		  const int archive_fds[REGISTRY_PIPES], int lines_fd,
+		  const int archive_fds[REGISTRY_PIPES], int report_fd,
 		  struct err *e);
 
 /* Appends the answer to GET /distribution/NAME/json: the digest that the

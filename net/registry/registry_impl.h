@@ -12,7 +12,7 @@
 #define MANIFEST_MAX (UINT32_C(4) << 20)
 
 struct registry {
-	struct dial_config around;
+	struct dial_config dial;
 	struct client_cert identity;
 	struct proxies proxies;
 	struct strings insecure;
@@ -32,9 +32,9 @@ struct registry {
 	struct registry *mirror;
 	bool is_mirror; /* and gets no credentials */
 	struct peer_source
-		*near; /* other nodes; NULL: this host is in no cluster */
-	bool for_task; /* any node's image with this name will do */
-	bool is_node;  /* this is no registry, but another node */
+		*peers; /* other nodes; NULL: this host is in no cluster */
+	bool for_task;	/* any node's image with this name will do */
+	bool is_node;	/* this is no registry, but another node */
 };
 
 /* session.c */

@@ -45,7 +45,7 @@ session_may_retry(int code)
 int
 session_pause(struct registry *r, int n, struct err *e)
 {
-	return fetch_conn_pause(&r->around, PAUSE_MS << n, e);
+	return fetch_conn_pause(&r->dial, PAUSE_MS << n, e);
 }
 
 /* ---- limits ----------------------------------------------------------- */
@@ -80,7 +80,7 @@ wait_for_it(struct registry *r, const struct http_head *h, int *waits)
 	       !r->is_node && *waits < WAITS_MAX &&
 	       answer_wait(h->retry_after, clock_wall_ns(), &ns) &&
 	       ns <= WAIT_MAX_MS * NS_PER_MS && ++*waits > 0 &&
-	       fetch_conn_pause(&r->around, (int)(ns / NS_PER_MS) + 1,
+	       fetch_conn_pause(&r->dial, (int)(ns / NS_PER_MS) + 1,
 				&ignored) == 0;
 }
 
@@ -98,7 +98,7 @@ find_registry(struct registry *r, const struct url *origin)
 	int status, code;
 
 	url.target = "/v2/";
-	code = fetch_open(&r->around, &ask, &f, &ignored);
+	code = fetch_open(&r->dial, &ask, &f, &ignored);
 	if (code < 0)
 		return code;
 	status = fetch_head(f)->status;
@@ -136,7 +136,7 @@ session_start(struct registry *r, struct err *e)
 
 	code = url_parse(arena_printf(&r->a, "https://%s/", host), NULL, &r->a,
 			 &r->origin, e);
-	if (code < 0 || !insecure_has(&r->around, &r->origin) ||
+	if (code < 0 || !insecure_has(&r->dial, &r->origin) ||
 	    find_registry(r, &r->origin) == 1)
 		return code;
 	code = url_parse(arena_printf(&r->a, "http://%s/", host), NULL, &r->a,
@@ -150,7 +150,7 @@ session_start(struct registry *r, struct err *e)
 static bool
 may_be_plain(struct registry *r, const struct url *u)
 {
-	return insecure_has(&r->around, u) ||
+	return insecure_has(&r->dial, u) ||
 	       (!r->origin.tls && str_cmp_nocase(u->host, r->origin.host) == 0);
 }
 
@@ -250,7 +250,7 @@ static int
 ask_for_token(struct registry *r, const struct fetch_ask *ask, struct err *e)
 {
 	struct fetch *f;
-	int code = fetch_open(&r->around, ask, &f, e);
+	int code = fetch_open(&r->dial, ask, &f, e);
 
 	if (code == 0) {
 		code = read_token(r, f, e);
@@ -416,14 +416,14 @@ turn(struct registry *r, const struct session_ask *ask, struct url *url,
 		.body = ask->body,
 		.from = ask->from,
 	};
-	struct dial_config around = r->around;
+	struct dial_config dial = r->dial;
 	const struct http_head *h;
 	struct fetch *f;
 	int code;
 
 	if (!own)
-		around.identity = NULL;
-	code = fetch_open(&around, &send, &f, e);
+		dial.identity = NULL;
+	code = fetch_open(&dial, &send, &f, e);
 	if (code < 0)
 		return code;
 	h = fetch_head(f);

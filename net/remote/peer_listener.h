@@ -6,20 +6,14 @@
 #ifndef NET_REMOTE_PEER_LISTENER_H
 #define NET_REMOTE_PEER_LISTENER_H
 
-#include "core/base/base.h"
+#include "core/protocol/sharing.h"
 
-struct ev_loop;
+struct children;
 struct peer_listener;
 
 struct peer_listener_config {
-	struct ev_loop *loop;
-	/*
-	 * Starts the process. Its stdin is a socket. It gives the node's
-	 * identity, one line, takes connections to the API, and is hung up when
-	 * the process is to end. Its stdout is the
-	 * listening socket. Returns its PID, or -errno.
-	 */
-	int (*start)(void *ctx, int in_fd, int listen_fd);
+	struct children *children;
+	const char *images; /* the directory; borrowed */
 	/* A manager that reaches this host's API; owns fd. */
 	void (*client)(void *ctx, int fd);
 	/* The port is in use (why), or usable again (NULL). */
@@ -32,8 +26,8 @@ void peer_listener_close(struct peer_listener *s); /* s may be NULL */
 
 /* Listens on this port of all addresses; 0: stops. */
 void peer_listener_listen(struct peer_listener *s, uint16_t port);
-/* A struct share_identity as JSON; copied. Before the first, nobody is
- * answered. NULL: forgets it. */
-void peer_listener_identity(struct peer_listener *s, const char *json);
+/* id is borrowed until the next call. Without one, nobody is answered. */
+void peer_listener_identity(struct peer_listener *s,
+			    const struct share_identity *id);
 
 #endif

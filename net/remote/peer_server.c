@@ -12,7 +12,7 @@
 #include "core/base/str.h"
 #include "net/http/blocking.h"
 #include "net/socket/listen.h"
-#include "exec/os/socket_fd.h"
+#include "exec/os/pass_fd.h"
 #include "net/tls/duplex.h"
 #include "net/tls/suites.h"
 #include "core/model/token.h"
@@ -187,7 +187,7 @@ give_api(struct served *s, struct err *e)
 				   "Connection: Upgrade\r\n\r\n";
 	struct peer_server_config *c = s->config;
 	int r = c->api_fd < 0 ? -EACCES
-			      : socket_send_fd(c->daemon_fd, c->api_end_fd);
+			      : fd_send(c->daemon_fd, "", 1, &c->api_end_fd, 1);
 
 	if (r < 0)
 		return put_head(s, 403, 0, e);

@@ -60,7 +60,7 @@ share_on_ask(struct node *n, const struct sender *from, const struct message *m)
 	if (n->controllers == NULL) {
 		rpc_done(n, from, m->call, -EAGAIN,
 			 "the cluster has no leader at the moment");
-	} else if (text->len > SHARE_LINE_MAX ||
+	} else if (text->len > SHARE_ASK_MAX ||
 		   model_json_read(&share_ask_type, (const char *)text->p,
 				   text->len, &a, &ask, &e) < 0) {
 		rpc_done(n, from, m->call, -EINVAL,

@@ -19,6 +19,7 @@
 #include "exec/archive/tree.h"
 #include "exec/os/fs.h"
 #include "exec/os/random.h"
+#include "exec/os/message.h"
 
 #define GIB (UINT64_C(1) << 30)
 #define TMP_TRIES 10
@@ -30,7 +31,7 @@
 const struct loader_config loader_defaults = {
 	.dir = -1,
 	.in_fd = -1,
-	.out_fd = -1,
+	.report_fd = -1,
 	.archive = { .bytes = 20 * GIB, .ratio = 200, .ratio_from = GIB },
 	.layer = { .bytes = 20 * GIB, .ratio = 200, .ratio_from = GIB },
 	.unpacked_bytes = 20 * GIB,
@@ -122,17 +123,35 @@ take_layer(struct loader *l, const struct member *m, const char *hex,
 	return 1;
 }
 
+/* If the daemon has gone, the image is still loaded. */
+void
+loader_report(const struct loader *l, const struct image_report *r)
+{
+	(void)message_send(l->config->report_fd, &image_report_type, r);
+}
+
+static void
+report_text(struct loader *l, enum image_news news, const char *id,
+	    const char *text)
+{
+	loader_report(l, &(struct image_report){
+				 .news = (int)news, .id = id, .text = text });
+}
+
 /* Docker shows the digest of the blob for a pulled layer, else the diff ID. */
 static void
 say_layer(struct loader *l, const struct image_plan *it, uint32_t i)
 {
+	const struct load_order *o = &l->config->order;
+
 	if (l->config->source != 0)
-		loader_say_status(l, digest_hex_part(it->blobs[i].digest),
-				  "Pull complete");
-	else if (l->config->import == NULL)
-		loader_say_layer(
-			l, digest_hex_part(it->image.rootfs.diff_ids.v[i]),
-			it->layers[i]->size);
+		report_text(l, NEWS_PULLED, it->blobs[i].digest, NULL);
+	else if (o->import == NULL && !o->quiet)
+		loader_report(l, &(struct image_report){
+					 .news = NEWS_LOADING,
+					 .id = it->image.rootfs.diff_ids.v[i],
+					 .done = it->layers[i]->size,
+					 .size = it->layers[i]->size });
 }
 
 static int
@@ -162,10 +181,10 @@ say_loaded(struct loader *l)
 		const struct image_plan *it = &l->plan.images[i];
 
 		for (uint32_t k = 0; k < it->names.count; k++)
-			loader_say_stream(l, "Loaded image: %s\n",
-					  name_familiar(it->names.v[k], &l->a));
+			report_text(l, NEWS_LOADED, NULL,
+				    name_familiar(it->names.v[k], &l->a));
 		if (it->names.count == 0)
-			loader_say_stream(l, "Loaded image ID: %s\n", it->id);
+			report_text(l, NEWS_LOADED, it->id, NULL);
 	}
 }
 
@@ -180,15 +199,14 @@ say_pulled(struct loader *l)
 		bool same = was != NULL && (it->names.count == 0 ||
 					    strings_has(&was->tags, name));
 
-		loader_say_status(
-			l, NULL,
-			arena_printf(&l->a, "Digest: %s",
-				     strchr(it->repo_digest, '@') + 1));
-		loader_say_status(l, NULL,
-				  arena_printf(&l->a, "Status: %s for %s",
-					       same ? "Image is up to date"
-						    : "Downloaded newer image",
-					       name_familiar(name, &l->a)));
+		report_text(l, NEWS_STATUS, NULL,
+			    arena_printf(&l->a, "Digest: %s",
+					 strchr(it->repo_digest, '@') + 1));
+		report_text(l, NEWS_STATUS, NULL,
+			    arena_printf(&l->a, "Status: %s for %s",
+					 same ? "Image is up to date"
+					      : "Downloaded newer image",
+					 name_familiar(name, &l->a)));
 	}
 }
 
@@ -213,15 +231,15 @@ read_images(struct loader *l, struct err *e)
 	r = loader_read(l, e);
 	if (r < 0)
 		return r;
-	return l->config->source != 0
-		       ? archive_plan_pull(s, &l->a, &l->plan, e)
-		       : archive_plan(s, l->config->name, &l->a, &l->plan, e);
+	return l->config->source != 0 ? archive_plan_pull(s, &l->a, &l->plan, e)
+				      : archive_plan(s, l->config->order.name,
+						     &l->a, &l->plan, e);
 }
 
 static int
 load(struct loader *l, struct err *e)
 {
-	bool imports = l->config->import != NULL;
+	bool imports = l->config->order.import != NULL;
 	int r = index_read(l->config->dir, &l->a, &l->index, e);
 
 	if (r == 0)
@@ -233,7 +251,7 @@ load(struct loader *l, struct err *e)
 	if (r < 0)
 		return r;
 	if (imports)
-		loader_say_status(l, NULL, l->plan.images[0].id);
+		report_text(l, NEWS_IMPORTED, l->plan.images[0].id, NULL);
 	else if (l->config->source != 0)
 		say_pulled(l);
 	else
@@ -318,7 +336,7 @@ loader_run(const struct loader_config *config, struct err *e)
 	if (r == 0)
 		r = load(&l, e);
 	if (!end_source(&l, e) && r < 0)
-		loader_say_error(&l, e->msg);
+		report_text(&l, NEWS_FAILED, NULL, e->msg);
 	if (l.tmp >= 0) /* the next start removes leftovers */
 		(void)fs_remove_at(config->dir, l.tmp_name, NULL);
 	fs_closep(&l.tmp);

@@ -13,6 +13,7 @@
 #include "core/base/buf.h"
 #include "core/base/err.h"
 #include "exec/archive/decompress.h"
+#include "core/protocol/registry.h"
 
 #define LOADER_MORE_MAX 2
 
@@ -24,14 +25,8 @@ struct loader_config {
 	 * of them. */
 	int more_fds[LOADER_MORE_MAX];
 	size_t more_count;
-	int out_fd; /* for progress lines; -1: none */
-	bool quiet; /* write the result only */
-	/* The archive has the files of an image, which gets this configuration
-	 * (a struct oci_image as JSON). NULL: it has images. */
-	const char *import;
-	/* For images that have only a tag, and for the imported one; may be
-	 * NULL. */
-	const char *name;
+	int report_fd; /* for struct image_report; -1: none */
+	struct load_order order;
 	pid_t source; /* the process that pulls the archive; 0: none */
 	struct decompress_limits archive;
 	struct decompress_limits layer;
@@ -42,7 +37,7 @@ struct loader_config {
 /* The limits for production. The caller sets the descriptors. */
 extern const struct loader_config loader_defaults;
 
-/* Also reports failures on out_fd. Leaves nothing in tmp/. */
+/* Also reports failures. Leaves nothing in tmp/. */
 int loader_run(const struct loader_config *config, struct err *e);
 
 #endif

@@ -165,11 +165,16 @@ put_name(struct loader *l, struct image_index *index, const char *id,
 	struct image_record *was = index_untag(index, name), *now;
 
 	if (was != NULL && !str_eq(was->id, id) && l->config->source == 0 &&
-	    l->config->import == NULL)
-		loader_say_stream(l,
-				  "The image %s already exists, renaming the "
-				  "old one with ID %s to empty string\n",
-				  name_familiar(name, &l->a), was->id);
+	    l->config->order.import == NULL)
+		loader_report(l, &(struct image_report){
+					 .news = NEWS_REMARK,
+					 .text = arena_printf(
+						 &l->a,
+						 "The image %s already exists, "
+						 "renaming the old one with ID "
+						 "%s to empty string\n",
+						 name_familiar(name, &l->a),
+						 was->id) });
 	now = index_image(index, id);
 	strings_add(&now->tags, &l->a, name);
 }

@@ -10,6 +10,7 @@
 #include "exec/archive/layer.h"
 #include "exec/image/load/loader.h"
 #include "exec/image/load/spool.h"
+#include "core/protocol/image_report.h"
 
 /* A layer that the image needs, and that was unpacked by this load. */
 struct new_layer {
@@ -73,14 +74,7 @@ int loader_unpack(struct loader *l, const char *name, struct decompress *u,
 /* Moves all new files into place and replaces the index. */
 int loader_commit(struct loader *l, struct err *e);
 
-/* The lines may come from several threads. */
-void loader_say_layer(struct loader *l, const char *hex, uint64_t bytes);
-void loader_say_stream(struct loader *l, const char *fmt, ...)
-	printf_like(2, 3);
-/* For pulls: a line without progress. id may be NULL. */
-void loader_say_status(struct loader *l, const char *id, const char *status);
-void loader_say_error(struct loader *l, const char *why);
-/* For pulls: with a status for a client that has no answer yet. */
-void loader_say_refusal(struct loader *l, int status, const char *why);
+/* May be called from several threads. */
+void loader_report(const struct loader *l, const struct image_report *r);
 
 #endif

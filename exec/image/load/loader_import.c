@@ -77,16 +77,16 @@ loader_import(struct loader *l, struct err *e)
 	struct member *layer = arena_alloc(&l->a, sizeof(*layer));
 	struct arrival *a = arena_alloc(&l->a, sizeof(*a));
 	struct image_ref ref;
-	int r = model_json_read(&oci_image_type, c->import, strlen(c->import),
-				&l->a, &it->image, e);
+	int r = model_json_read(&oci_image_type, c->order.import,
+				strlen(c->order.import), &l->a, &it->image, e);
 
 	if (r == 0)
 		r = unpack(l, a, layer, e);
-	if (r == 0 && !str_empty(c->name))
-		r = image_ref_parse(c->name, &l->a, &ref, e);
+	if (r == 0 && !str_empty(c->order.name))
+		r = image_ref_parse(c->order.name, &l->a, &ref, e);
 	if (r < 0)
 		return r;
-	if (!str_empty(c->name))
+	if (!str_empty(c->order.name))
 		strings_add(&it->names, &l->a, name_tagged(&ref, &l->a));
 	plan(l, layer, it);
 	l->plan = (struct archive_plan){ it, 1 };

@@ -16,35 +16,15 @@
 #include <unistd.h>
 
 #include "core/base/buf.h"
-#include "core/base/json.h"
-#include "core/base/mem.h"
 #include "exec/os/confine.h"
 #include "exec/image/index.h"
 #include "exec/image/load/loader_impl.h"
 #include "exec/archive/tar_split_files.h"
 #include "exec/os/fs.h"
+#include "exec/os/message.h"
 
-#define ORDER_MAX 131072 /* bytes; credentials may be long */
 #define PIPE_SIZE (1 << 20)
 #define NOWHERE_TRIES 10
-
-/* Reads byte by byte: nothing else follows on stdin. */
-static int
-read_order(struct buf *ret, struct err *e)
-{
-	char c = '\0';
-
-	while (ret->len < ORDER_MAX) {
-		ssize_t n = read(STDIN_FILENO, &c, 1);
-
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n <= 0 || c == '\n')
-			break;
-		buf_putc(ret, c);
-	}
-	return c == '\n' ? 0 : err_set(e, -EINVAL, "the order is incomplete");
-}
 
 static int
 read_layers(int dir, struct arena *a, struct strings *ret, struct err *e)
@@ -100,15 +80,13 @@ struct prepared {
 static int
 prepare(const struct puller *s, int dir, struct prepared *ret, struct err *e)
 {
-	owned(buf_fini) struct buf order = { 0 };
 	own_fd int nowhere = -1;
-	int r = read_order(&order, e);
+	struct pull_order order;
+	int r = message_receive(MESSAGE_FD, &pull_order_type, &ret->a, &order,
+				e);
 
-	arena_init(&ret->a);
 	if (r == 0)
-		r = s->open(buf_cstr(&order), STDIN_FILENO, &ret->source, e);
-	if (order.len > 0)
-		mem_wipe(order.p, order.len);
+		r = s->open(&order, MESSAGE_FD, &ret->source, e);
 	if (r == 0)
 		r = read_layers(dir, &ret->a, &ret->have, e);
 	if (r == 0)
@@ -124,12 +102,11 @@ pull(const struct puller *s, int dir, const int out_fds[PULLER_PIPES],
 	struct prepared p = { 0 };
 	int r = prepare(s, dir, &p, e);
 
-	return r < 0 ? r
-		     : s->write(p.source, &p.have, out_fds, STDOUT_FILENO, e);
+	return r < 0 ? r : s->write(p.source, &p.have, out_fds, MESSAGE_FD, e);
 }
 
-/* Of Docker's daemon, for the same failures. */
-static int
+/* Returns dockerd's HTTP status for this error. */
+static unsigned
 status_of(int code)
 {
 	switch (code) {
@@ -144,32 +121,38 @@ status_of(int code)
 	}
 }
 
+void
+puller_report_failure(unsigned status, const struct err *e)
+{
+	const struct image_report r = { .news = NEWS_FAILED,
+					.text = e->msg,
+					.status = status };
+
+	(void)message_send(MESSAGE_FD, &image_report_type, &r);
+}
+
 int
-puller_ask(const struct puller *s, int dir)
+puller_query(const struct puller *s, int dir)
 {
 	owned(buf_fini) struct buf answer = { 0 };
-	struct json w = { .out = &answer };
 	struct prepared p = { 0 };
 	struct err e = { 0 };
 	int r = prepare(s, dir, &p, &e);
 
 	if (r == 0)
 		r = s->ask(p.source, &answer, &e);
-	if (r < 0) {
-		buf_clear(&answer);
-		json_open(&w, '{');
-		json_put_str(&w, "message", e.msg);
-		json_close(&w, '}');
-		buf_putc(&answer, '\n');
-	}
-	return dprintf(STDOUT_FILENO, "%d %s", r < 0 ? status_of(r) : 200,
-		       buf_cstr(&answer)) < 0;
+	if (r == 0)
+		return message_send(
+			MESSAGE_FD, &image_report_type,
+			&(struct image_report){ .news = NEWS_ANSWER,
+						.text = buf_cstr(&answer) });
+	puller_report_failure(status_of(r), &e);
+	return r;
 }
 
 static void
 run_child(const struct puller *s, int dir, const int out_fds[PULLER_PIPES])
 {
-	struct loader_config c = { .out_fd = STDOUT_FILENO };
 	struct err e = { 0 };
 	int r;
 
@@ -178,9 +161,8 @@ run_child(const struct puller *s, int dir, const int out_fds[PULLER_PIPES])
 	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
 	r = pull(s, dir, out_fds, &e);
 	if (r < 0 && r != -ECANCELED)
-		loader_say_refusal(&(struct loader){ .config = &c },
-				   r == -ENOENT || r == -EACCES ? 404 : 500,
-				   e.msg);
+		puller_report_failure(r == -ENOENT || r == -EACCES ? 404 : 500,
+				      &e);
 	/* Closes the pipes last: the loader then finds the archives truncated.
 	 */
 	_exit(r == 0 ? 0 : r == -ECANCELED ? 2 : 1);

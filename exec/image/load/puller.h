@@ -9,28 +9,29 @@
 
 #include "core/base/buf.h"
 #include "core/base/err.h"
-#include "core/codec/type.h"
+#include "core/protocol/registry.h"
 
 #define PULLER_PIPES 3 /* pipes that an image comes through */
 
 struct puller {
 	/* Reads the files of this host that the pull needs. The pull is
 	 * cancelled when stop_fd is hung up. */
-	int (*open)(const char *order, int stop_fd, void **ret, struct err *e);
+	int (*open)(const struct pull_order *order, int stop_fd, void **ret,
+		    struct err *e);
 	/* Writes an image, as one archive on each pipe, in which the layers of
-	 * have may be missing; and progress lines. Runs confined, without
+	 * have may be missing; and its reports. Runs confined, without
 	 * files. After a failure, the process ends. */
 	int (*write)(void *source, const struct strings *have,
-		     const int archive_fds[PULLER_PIPES], int lines_fd,
+		     const int archive_fds[PULLER_PIPES], int report_fd,
 		     struct err *e);
 	/* Instead of write: answers a question about an image with JSON. */
 	int (*ask)(void *source, struct buf *ret, struct err *e);
 };
 
 /*
- * Starts the process that pulls for a loader: it reads the order, one line, and
- * then watches stdin for a hang-up; it writes progress lines to stdout. dir is
- * ROOT/images. Returns the pipes with the archives.
+ * Starts the process that pulls for a loader: it reads a struct pull_order from
+ * MESSAGE_FD, and reports there. dir is ROOT/images. Returns the pipes with the
+ * archives.
  */
 int puller_start(const struct puller *s, int dir, pid_t *ret_pid,
 		 int ret_fds[PULLER_PIPES], struct err *e);
@@ -38,11 +39,9 @@ int puller_start(const struct puller *s, int dir, pid_t *ret_pid,
  * killed, e says so. */
 bool puller_failed(pid_t pid, struct err *e);
 
-/*
- * Makes this process ask instead of pull: it reads the order in the same way,
- * and writes one line to stdout, the HTTP status and the JSON of the answer.
- * Returns an exit status.
- */
-int puller_ask(const struct puller *s, int dir);
+/* Makes this process ask the registry instead, and report its answer. */
+int puller_query(const struct puller *s, int dir);
+/* status: see struct image_report. */
+void puller_report_failure(unsigned status, const struct err *e);
 
 #endif

@@ -6,7 +6,6 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/un.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -14,6 +13,8 @@
 
 #include "core/base/base.h"
 #include "core/base/str.h"
+#include "exec/os/fs.h"
+#include "exec/os/spawn.h"
 
 #define START_WAIT_MS 10000
 #define DEFAULT_RUN "/run/swarm"
@@ -60,14 +61,6 @@ last_line(char *ret, size_t cap)
 	line = strrchr(ret, '\n');
 	if (line != NULL)
 		memmove(ret, line + 1, strlen(line + 1) + 1);
-}
-
-static bool
-ran(pid_t pid)
-{
-	int status;
-
-	return waitpid(pid, &status, 0) == pid && status == 0;
 }
 
 /* An init system that starts the daemon if our unit is installed. */
@@ -118,30 +111,31 @@ find_init_system(void)
 static int
 start_by(const struct init_system *s, struct err *e)
 {
-	pid_t pid = fork();
+	pid_t pid = spawn(
+		s->argv,
+		&(struct spawn){ .fds = { 0, 1, 2 }, .keeps_env = true }, e);
 
-	if (pid == 0) {
-		execvp(s->argv[0], (char *const *)(uintptr_t)s->argv);
-		_exit(127);
-	}
-	if (pid > 0 && ran(pid))
+	if (pid > 0 && spawn_wait(pid) == 0)
 		return 0;
 	return err_set(e, -ECHILD, "%s", s->failed);
 }
 
-static void
-become_daemon(void)
+static pid_t
+start_alone(struct err *e)
 {
-	int null = open("/dev/null", O_RDWR | O_CLOEXEC);
-	int log = open(DAEMON_LOG, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC,
-		       0600);
+	static const char *const argv[] = { "swarm", "daemon", NULL };
+	own_fd int log = open(DAEMON_LOG,
+			      O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	const struct spawn how = { .fds = { -1, log, log },
+				   .program = SPAWN_SELF,
+				   .keeps_env = true,
+				   .detached = true,
+				   .dir = "/" };
 
-	if (setsid() < 0 || chdir("/") < 0 || null < 0 || log < 0 ||
-	    dup2(null, 0) < 0 || dup2(log, 1) < 0 || dup2(log, 2) < 0)
-		_exit(127);
-	(void)syscall(SYS_close_range, 3, ~0U, 0);
-	execl("/proc/self/exe", "swarm", "daemon", NULL);
-	_exit(127);
+	if (log < 0)
+		return err_set(e, -errno, "cannot write " DAEMON_LOG ": %s",
+			       strerror(errno));
+	return spawn(argv, &how, e);
 }
 
 static int
@@ -190,10 +184,6 @@ start_daemon(const char *host, struct err *e)
 	if (mkdir(DEFAULT_RUN, 0711) < 0 && errno != EEXIST)
 		return err_set(e, -errno, "make %s: %s", DEFAULT_RUN,
 			       strerror(errno));
-	pid = fork();
-	if (pid < 0)
-		return err_set(e, -errno, "fork: %s", strerror(errno));
-	if (pid == 0)
-		become_daemon();
-	return wait_for_daemon(pid, path, e);
+	pid = start_alone(e);
+	return pid < 0 ? pid : wait_for_daemon(pid, path, e);
 }

@@ -5,14 +5,13 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "core/base/str.h"
 #include "exec/os/clock.h"
+#include "exec/os/spawn.h"
 
 #define OUTPUT_MAX 65536
 #define TIME_MS 120000
@@ -27,8 +26,7 @@ struct child {
 static int
 start(const char *program, const char *verb, struct child *ret, struct err *e)
 {
-	char *argv[] = { (char *)program, (char *)verb, NULL };
-	posix_spawn_file_actions_t actions;
+	const char *argv[] = { program, verb, NULL };
 	int in[2], out[2], r;
 
 	if (pipe2(in, O_CLOEXEC) < 0)
@@ -39,11 +37,12 @@ start(const char *program, const char *verb, struct child *ret, struct err *e)
 		(void)close(in[1]);
 		return r;
 	}
-	posix_spawn_file_actions_init(&actions);
-	posix_spawn_file_actions_adddup2(&actions, in[0], STDIN_FILENO);
-	posix_spawn_file_actions_adddup2(&actions, out[1], STDOUT_FILENO);
-	r = posix_spawnp(&ret->pid, program, &actions, NULL, argv, environ);
-	posix_spawn_file_actions_destroy(&actions);
+	ret->pid =
+		spawn(argv,
+		      &(struct spawn){ .fds = { in[0], out[1], STDERR_FILENO },
+				       .keeps_env = true },
+		      e);
+	r = ret->pid < 0 ? -ret->pid : 0;
 	(void)close(in[0]);
 	(void)close(out[1]);
 	ret->in = in[1];
@@ -102,11 +101,9 @@ finish(struct child *c, const char *program, const struct buf *out,
        struct err *e)
 {
 	const char *text = out->len > 0 ? out->p : "";
-	int status = -1, len = (int)strcspn(text, "\r\n");
+	int len = (int)strcspn(text, "\r\n");
 
-	while (waitpid(c->pid, &status, 0) < 0 && errno == EINTR)
-		continue;
-	if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
+	if (spawn_wait(c->pid) == 0)
 		return 0;
 	return err_set(e, str_starts(text, NOT_FOUND) ? -ENOENT : -EIO,
 		       "%s failed: %.*s", program, len > 200 ? 200 : len, text);

@@ -41,8 +41,8 @@ read_platforms(const json_t *list, struct task_spec *t, struct arena *a)
 
 /* Asks the daemon, with the user's login, what the registry says. */
 static int
-ask_registry(struct cli *cli, const struct image_ref *ref, json_t **ret,
-	     struct err *e)
+api_registry_query(struct cli *cli, const struct image_ref *ref, json_t **ret,
+		   struct err *e)
 {
 	struct http_exchange x = {
 		.method = "GET",
@@ -70,7 +70,7 @@ image_pin(struct cli *cli, struct task_spec *t, struct err *e)
 				&ref, e);
 
 	if (r == 0)
-		r = ask_registry(cli, &ref, &root, e);
+		r = api_registry_query(cli, &ref, &root, e);
 	if (r < 0)
 		return r;
 	digest = json_string_value(

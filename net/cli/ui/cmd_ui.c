@@ -15,6 +15,7 @@
 #include "net/cli/ui/ui.h"
 #include "net/socket/listen.h"
 #include "exec/os/random.h"
+#include "exec/os/spawn.h"
 
 #define TOKEN_BYTES 16
 #define VISITS_MAX 100 /* connections; a browser has up to 6 */
@@ -66,18 +67,13 @@ has_desktop(void)
 static void
 open_browser(struct ui *ui, const char *address)
 {
-	pid_t pid = fork();
+	const char *argv[] = { "xdg-open", address, NULL };
+	/* It must not write into the terminal. */
+	const struct spawn how = { .fds = { -1, -1, -1 }, .keeps_env = true };
+	struct err ignored;
+	pid_t pid = spawn(argv, &how, &ignored);
 
-	if (pid == 0) {
-		/* It must not write into the terminal. */
-		if (freopen("/dev/null", "r+", stdin) != NULL) {
-			(void)dup2(STDIN_FILENO, STDOUT_FILENO);
-			(void)dup2(STDIN_FILENO, STDERR_FILENO);
-		}
-		(void)execlp("xdg-open", "xdg-open", address, (char *)NULL);
-		_exit(127);
-	}
-	ui->only_own = pid > 0;
+	ui->only_own = true;
 	ui->visits += pid > 0;
 }
 

@@ -2,20 +2,17 @@
  * attach.c - connects clients with the input and output of containers of
  * this host, by a process like those of exec.c.
  */
-#include "net/daemon/daemon.h"
-
 #include <stdio.h>
-#include <string.h>
 
 #include "core/base/str.h"
 #include "core/protocol/exec.h"
-#include "exec/os/fs.h"
-#include "exec/session/session.h"
+#include "exec/runner/runner.h"
+#include "net/daemon/api/api.h"
 
 /* The query "thisRun" is not Docker's: with it, a container that has ended is
  * refused, although another client might start it again. */
 void
-attach_client(struct daemon *d, const struct request *r, const struct task *t)
+api_attach(struct daemon *d, const struct request *r, const struct task *t)
 {
 	const struct container_spec *c = t->spec.container;
 	struct exec_order o = {
@@ -38,32 +35,30 @@ attach_client(struct daemon *d, const struct request *r, const struct task *t)
 	};
 	owned(buf_fini) struct buf typed = { 0 };
 	owned(buf_fini) struct buf head = { 0 };
-	own_fd int client = -1, order = -1;
+	int client;
 
 	if (!request_query_bool(r, "stream")) {
-		answer_error(d, r->id, 400,
-			     "attaching without stream=1 is not supported: "
-			     "read the logs instead");
+		api_refuse(d, r->id, 400,
+			   "attaching without stream=1 is not supported: "
+			   "read the logs instead");
 		return;
 	}
 	client = http_take_with_head(d->http, r->id,
-				     exec_has_frames(&o.config) ? EXEC_FRAMES
-								: EXEC_RAW,
+				     exec_has_frames(&o.config)
+					     ? HTTP_FRAME_STREAM
+					     : HTTP_RAW_STREAM,
 				     &head, &typed);
 	o.head = buf_cstr(&head);
 	o.typed = (struct bytes){ (const uint8_t *)typed.p, typed.len };
-	order = spawn_order(&exec_order_type, &o);
-	/* If it cannot start, the client sees that the connection is closed. */
-	if (client >= 0 && order >= 0)
-		(void)spawn_self(
-			d, "inside",
-			(const int[]){ [EXEC_SESSION_ORDER] = order,
-				       [EXEC_SESSION_CLIENT] = client },
-			EXEC_SESSION_CLIENT + 1);
+	api_hand_over(d,
+		      (struct child_config){ .command = "exec-session",
+					     .order_type = &exec_order_type,
+					     .order = &o },
+		      client);
 }
 
 void
-attach_resize(struct daemon *d, const struct request *r, const struct task *t)
+api_resize(struct daemon *d, const struct request *r, const struct task *t)
 {
 	uint64_t lines, columns;
 	char size[40];
@@ -71,9 +66,9 @@ attach_resize(struct daemon *d, const struct request *r, const struct task *t)
 	if (!str_to_u64(request_query(r, "h"), &lines) || lines > UINT16_MAX ||
 	    !str_to_u64(request_query(r, "w"), &columns) ||
 	    columns > UINT16_MAX) {
-		answer_error(d, r->id, 400,
-			     "invalid size of a terminal: want ?h=LINES&"
-			     "w=COLUMNS");
+		api_refuse(d, r->id, 400,
+			   "invalid size of a terminal: want ?h=LINES&"
+			   "w=COLUMNS");
 		return;
 	}
 	(void)snprintf(size, sizeof(size), "%u %u", (unsigned)lines,

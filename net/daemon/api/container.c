@@ -1,13 +1,7 @@
 /* container.c - requests about a running container of this host: its
  * processes, and what they use. */
-#include "net/daemon/daemon.h"
-
-#include <errno.h>
 #include <limits.h>
-#include <signal.h>
-#include <stdio.h>
 #include <string.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "core/agent/agent.h"
@@ -19,15 +13,16 @@
 #include "exec/host/cgroup_read.h"
 #include "exec/os/fs.h"
 #include "exec/runner/shim_proto.h"
+#include "exec/os/spawn.h"
+#include "net/daemon/api/api.h"
+#include "net/daemon/api/pending.h"
 
 #define SAMPLE_S 1.
 #define QUEUE_MAX 65536 /* bytes of statistics that a client has not read */
 
 /* A request that lasts. */
 struct watch {
-	struct list link;
-	struct daemon *d;
-	uint64_t request_id;
+	struct pending request;
 	char dir[PATH_MAX]; /* RUN/tasks/ID */
 	char *id, *name;
 	int64_t pid;
@@ -40,38 +35,18 @@ struct watch {
 /* ---- requests that last ---------------------------------------------- */
 
 static void
-watch_free(struct watch *s)
+on_gone(struct pending *p)
 {
-	ev_timer_stop(s->d->loop, &s->timer);
+	struct watch *s = container_of(p, struct watch, request);
+
+	ev_timer_stop(s->request.d->loop, &s->timer);
 	if (ev_is_active(&s->ended)) {
-		ev_io_stop(s->d->loop, &s->ended);
+		ev_io_stop(s->request.d->loop, &s->ended);
 		(void)close(s->ended.fd);
 	}
-	list_remove(&s->link);
 	mem_free(s->id);
 	mem_free(s->name);
 	mem_free(s);
-}
-
-bool
-containers_gone(struct daemon *d, uint64_t request_id)
-{
-	list_each (it, &d->watches) {
-		struct watch *s = container_of(it, struct watch, link);
-
-		if (s->request_id != request_id)
-			continue;
-		watch_free(s);
-		return true;
-	}
-	return false;
-}
-
-void
-containers_fini(struct daemon *d)
-{
-	list_each_safe (it, tmp, &d->watches)
-		watch_free(container_of(it, struct watch, link));
 }
 
 /* ---- statistics ------------------------------------------------------ */
@@ -92,10 +67,10 @@ sample(struct watch *s)
 	struct json w = { .out = &body };
 	bool first = !s->sampled;
 
-	if (http_is_behind(s->d->http, s->request_id, QUEUE_MAX))
+	if (http_is_behind(s->request.d->http, s->request.id, QUEUE_MAX))
 		return; /* the client does not read */
 	json_open(&w, '{');
-	put_time(&w, "read", (int64_t)(ev_now(s->d->loop) * 1e9));
+	put_time(&w, "read", (int64_t)(ev_now(s->request.d->loop) * 1e9));
 	usage_put(s->dir, s->pid, &s->last, &w);
 	json_put_str(&w, "name", s->name);
 	json_put_str(&w, "id", s->id);
@@ -104,11 +79,12 @@ sample(struct watch *s)
 	s->sampled = true;
 	if (s->once && first)
 		return; /* the use of processors needs two samples */
-	(void)http_stream(s->d->http, s->request_id, NULL, body.p, body.len);
+	(void)http_stream(s->request.d->http, s->request.id, NULL, body.p,
+			  body.len);
 	if (!s->once)
 		return;
-	http_stream_end(s->d->http, s->request_id);
-	watch_free(s);
+	http_stream_end(s->request.d->http, s->request.id);
+	pending_gone(&s->request);
 }
 
 static void
@@ -126,8 +102,8 @@ on_end(struct ev_loop *loop, ev_io *w, int revents)
 	struct watch *s = container_of(w, struct watch, ended);
 
 	(void)loop, (void)revents;
-	http_stream_end(s->d->http, s->request_id);
-	watch_free(s);
+	http_stream_end(s->request.d->http, s->request.id);
+	pending_gone(&s->request);
 }
 
 /* ---- starting them --------------------------------------------------- */
@@ -143,16 +119,15 @@ struct target {
 static void
 watch_new(struct daemon *d, const struct request *r, struct target *t)
 {
+	static const struct pending_ops ops = { .gone = on_gone };
 	struct watch *s = mem_new(sizeof(*s));
 
-	s->d = d;
-	s->request_id = r->id;
 	memcpy(s->dir, t->dir, sizeof(s->dir));
 	s->id = mem_strdup(t->c.id);
 	s->name = mem_strdup(arena_printf(&t->arena, "/%s",
 					  task_name(t->c.task, &t->arena)));
 	s->pid = t->state.pid;
-	list_append(&d->watches, &s->link);
+	pending_add(d, &s->request, r->id, &ops);
 	ev_init(&s->timer, on_timer);
 	ev_io_init(&s->ended, on_end, fs_take(&t->pid_fd), EV_READ);
 	ev_io_start(d->loop, &s->ended);
@@ -172,8 +147,8 @@ top(struct daemon *d, const struct request *r, const struct target *t)
 	struct json w = { .out = &body };
 
 	if (!str_empty(args) && !str_eq(args, "-ef")) {
-		answer_error(d, r->id, 400,
-			     "only the columns of ps -ef are supported");
+		api_refuse(d, r->id, 400,
+			   "only the columns of ps -ef are supported");
 		return;
 	}
 	top_put(t->dir, &w);
@@ -192,7 +167,7 @@ find_running(struct daemon *d, struct target *t)
 	    shim_state_read(t->dir, &t->state, &e) < 0 ||
 	    t->state.phase != SHIM_RUNNING)
 		return false;
-	t->pid_fd = (int)syscall(SYS_pidfd_open, (pid_t)t->state.pid, 0);
+	t->pid_fd = spawn_pidfd((pid_t)t->state.pid);
 	/* The number may belong to another process by now. */
 	return t->pid_fd >= 0 &&
 	       process_born(t->state.pid) == t->state.pid_born;
@@ -206,7 +181,7 @@ act(struct daemon *d, const struct request *r, struct target *t)
 		top(d, r, t);
 		break;
 	case OP_CONTAINER_FORWARD:
-		forward_start(d, r, t->state.pid);
+		api_port_forward(d, r, t->state.pid);
 		break;
 	default:
 		watch_new(d, r, t);
@@ -221,29 +196,24 @@ static const char *const nothing[OP_END] = {
 };
 
 void
-answer_container(struct daemon *d, const struct request *r)
+api_container(struct daemon *d, const struct request *r)
 {
 	struct target t = { .pid_fd = -1 };
-	char why[200];
 
 	if (nothing[r->op] != NULL)
 		http_reply(d->http, r->id, 200, NULL, nothing[r->op],
 			   strlen(nothing[r->op]));
-	else if (!node_container(d->node, r->target, &t.c)) {
-		(void)snprintf(why, sizeof(why), "No such container: %.100s",
-			       r->target);
-		answer_error(d, r->id, 404, why);
-	} else if (r->op == OP_CONTAINER_ATTACH) {
-		attach_client(d, r, t.c.task);
-	} else if (r->op == OP_CONTAINER_RESIZE) {
-		attach_resize(d, r, t.c.task);
-	} else if (find_running(d, &t)) {
+	else if (!api_find_container(d, r, &t.c))
+		return;
+	else if (r->op == OP_CONTAINER_ATTACH)
+		api_attach(d, r, t.c.task);
+	else if (r->op == OP_CONTAINER_RESIZE)
+		api_resize(d, r, t.c.task);
+	else if (find_running(d, &t))
 		act(d, r, &t);
-	} else {
-		(void)snprintf(why, sizeof(why),
-			       "container %.64s is not running", t.c.id);
-		answer_error(d, r->id, 409, why);
-	}
+	else
+		api_refuse(d, r->id, 409, "container %.64s is not running",
+			   t.c.id);
 	fs_closep(&t.pid_fd);
 	arena_fini(&t.arena);
 }

@@ -1,20 +1,18 @@
-/*
- * dir_size.c - adds up the sizes of files. A thread does it, because there
- * may be millions. Requests for containers with their sizes wait for it, and
- * then go on to the node.
- */
+/* dir_size.c - see dir_size.h. */
+#include "net/daemon/api/dir_size.h"
 #include <signal.h>
 
 #include "core/agent/agent.h"
 #include "core/base/mem.h"
 #include "exec/mount/volumes_remove.h"
 #include "net/daemon/daemon.h"
+#include "exec/image/image.h"
 
 struct measure {
 	struct daemon *d;
 	struct strings dirs;
 	int64_t *sizes; /* in the order of dirs */
-	measure_done done;
+	dir_size_done done;
 	void *ctx;
 	pthread_t thread;
 	ev_async counted;
@@ -52,8 +50,8 @@ on_counted(struct ev_loop *loop, ev_async *w, int revents)
 }
 
 void
-measure_dirs(struct daemon *d, const struct strings *dirs, measure_done done,
-	     void *ctx)
+dir_size_measure(struct daemon *d, const struct strings *dirs,
+		 dir_size_done done, void *ctx)
 {
 	struct measure *m = mem_new(sizeof(*m));
 	sigset_t all, old;
@@ -74,8 +72,8 @@ measure_dirs(struct daemon *d, const struct strings *dirs, measure_done done,
 }
 
 const char *
-measure_container(struct daemon *d, const struct container_use *c,
-		  struct arena *a)
+dir_size_container(struct daemon *d, const struct container_use *c,
+		   struct arena *a)
 {
 	return arena_printf(a, "%s/containers/%s/upper", d->options.root,
 			    c->task_id);
@@ -103,8 +101,8 @@ image_size(struct daemon *d, const struct container_use *c, struct arena *a)
 }
 
 struct container_sizes
-measure_result(struct daemon *d, const struct container_uses *of,
-	       const int64_t *sizes, struct arena *a)
+dir_size_result(struct daemon *d, const struct container_uses *of,
+		const int64_t *sizes, struct arena *a)
 {
 	struct container_sizes ret = {
 		.v = arena_array(a, of->count, sizeof(*ret.v)),
@@ -127,14 +125,14 @@ on_sized(void *ctx, const int64_t *sizes)
 	struct sized *s = ctx;
 
 	s->request.sizes =
-		measure_result(s->d, &s->containers, sizes, &s->arena);
+		dir_size_result(s->d, &s->containers, sizes, &s->arena);
 	inbox_add_request(&s->d->inbox, &s->request);
 	arena_fini(&s->arena);
 	mem_free(s);
 }
 
 void
-measure_first(struct daemon *d, const struct request *r)
+dir_size_first(struct daemon *d, const struct request *r)
 {
 	struct sized *s = mem_new(sizeof(*s));
 	struct strings dirs = { 0 };
@@ -146,7 +144,7 @@ measure_first(struct daemon *d, const struct request *r)
 	dirs.v = arena_array(&s->arena, s->containers.count + 1u,
 			     sizeof(*dirs.v));
 	for (; dirs.count < s->containers.count; dirs.count++)
-		dirs.v[dirs.count] = measure_container(
+		dirs.v[dirs.count] = dir_size_container(
 			d, &s->containers.v[dirs.count], &s->arena);
-	measure_dirs(d, &dirs, on_sized, s);
+	dir_size_measure(d, &dirs, on_sized, s);
 }

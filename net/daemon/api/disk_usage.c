@@ -3,16 +3,16 @@
  * volumes; and POST /volumes/prune, which says how much it freed. The sizes of
  * images are known; those of the others are measured.
  */
-#include "net/daemon/daemon.h"
-
 #include <errno.h>
 
 #include "core/agent/agent.h"
 #include "core/base/json.h"
 #include "core/base/mem.h"
-#include "core/base/str.h"
 #include "exec/mount/volumes_api.h"
 #include "exec/mount/volumes_remove.h"
+#include "exec/image/image.h"
+#include "net/daemon/api/api.h"
+#include "net/daemon/api/dir_size.h"
 
 /* The types that a client can ask for. The others are null in the answer. */
 static const char *const kinds[] = { "image", "container", "volume",
@@ -76,8 +76,8 @@ put_containers(struct usage *u, struct json *w)
 	struct request r = {
 		.op = OP_CONTAINER_LIST,
 		.query = { &all, 1 },
-		.sizes = measure_result(u->d, &u->containers, u->sizes,
-					&u->arena),
+		.sizes = dir_size_result(u->d, &u->containers, u->sizes,
+					 &u->arena),
 	};
 	owned(buf_fini) struct buf rows = { 0 };
 
@@ -136,7 +136,7 @@ put_pruned(struct usage *u)
 	json_put_i64(&w, "SpaceReclaimed", sum);
 	json_close(&w, '}');
 	volumes_sweep(u->d->options.root);
-	tell_volumes(u->d);
+	api_report_volumes(u->d);
 }
 
 static void
@@ -162,8 +162,8 @@ on_measured(void *ctx, const int64_t *sizes)
 	else
 		put_usage(u);
 	buf_putc(&u->body, '\n');
-	http_reply(u->d->http, u->request_id, 200, "application/json",
-		   u->body.p, u->body.len);
+	http_reply(u->d->http, u->request_id, 200, HTTP_JSON, u->body.p,
+		   u->body.len);
 	usage_free(u);
 }
 
@@ -181,8 +181,8 @@ dirs_of(struct usage *u)
 			       0 };
 
 	for (uint32_t i = 0; i < u->containers.count; i++)
-		ret.v[ret.count++] =
-			measure_container(u->d, &u->containers.v[i], &u->arena);
+		ret.v[ret.count++] = dir_size_container(
+			u->d, &u->containers.v[i], &u->arena);
 	for (uint32_t i = 0; i < volumes->count; i++)
 		ret.v[ret.count++] =
 			arena_printf(&u->arena, "%s/volumes/%s/_data",
@@ -198,7 +198,7 @@ start(struct usage *u)
 {
 	struct strings dirs = dirs_of(u);
 
-	measure_dirs(u->d, &dirs, on_measured, u);
+	dir_size_measure(u->d, &dirs, on_measured, u);
 }
 
 static struct strings
@@ -214,7 +214,7 @@ images_of(const struct container_uses *c, struct arena *a)
 }
 
 void
-answer_usage(struct daemon *d, const struct request *r)
+api_disk_usage(struct daemon *d, const struct request *r)
 {
 	const char *words = r->api_minor < 42 ? "" : request_query(r, "type");
 	struct usage *u = mem_new(sizeof(*u));
@@ -222,9 +222,9 @@ answer_usage(struct daemon *d, const struct request *r)
 
 	if (!read_kinds(words, u->wants)) {
 		mem_free(u);
-		answer_error(d, r->id, 400,
-			     "unknown object type: want image, container, "
-			     "volume or build-cache");
+		api_refuse(d, r->id, 400,
+			   "unknown object type: want image, container, "
+			   "volume or build-cache");
 		return;
 	}
 	u->d = d;
@@ -245,7 +245,7 @@ answer_usage(struct daemon *d, const struct request *r)
 }
 
 void
-answer_prune(struct daemon *d, const struct request *r)
+api_prune_volumes(struct daemon *d, const struct request *r)
 {
 	struct usage *u = mem_new(sizeof(*u));
 	struct err e;
@@ -260,7 +260,7 @@ answer_prune(struct daemon *d, const struct request *r)
 			     &u->pruned, &e);
 	if (code < 0) {
 		usage_free(u);
-		answer_error(d, r->id, code == -EINVAL ? 400 : 500, e.msg);
+		api_refuse(d, r->id, code == -EINVAL ? 400 : 500, "%s", e.msg);
 		return;
 	}
 	start(u);

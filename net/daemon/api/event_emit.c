@@ -1,14 +1,13 @@
-/* event_emit.c - what clients of GET /events are told about the images of
- * this host, and about commands and signals that clients send to containers.
- * The actions and attributes are Docker's. */
-#include "net/daemon/daemon.h"
+/* event_emit.c - see event_emit.h. */
+#include "net/daemon/api/event_emit.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "core/base/str.h"
 #include "core/protocol/api_event.h"
 #include "exec/image/name.h"
+#include "exec/image/image.h"
+#include "net/daemon/daemon.h"
 
 void
 event_emit_container(struct daemon *d, const char *container_id,

@@ -3,9 +3,6 @@
  * POST /containers/ID/exec and what follows. Each has a process of its own,
  * which gets the client's connection (exec/session/session.h).
  */
-#include "net/daemon/daemon.h"
-
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -18,8 +15,10 @@
 #include "exec/os/fs.h"
 #include "exec/session/session.h"
 #include "exec/os/random.h"
+#include "net/daemon/api/api.h"
+#include "net/daemon/api/event_emit.h"
 
-/* Of which the API tells. The first of those that have ended are forgotten. */
+/* Exec records kept. When full, the oldest finished one is dropped. */
 #define EXECS_MAX 1000
 #define RANDOM_LEN 32
 
@@ -33,10 +32,7 @@ struct exec {
 	bool started, ended;
 	int64_t pid, code;
 	uint64_t request_id; /* waits for the start; 0: none */
-	ev_io control;	     /* of its process; not active: none runs */
-	char line[EXEC_SESSION_LINE_MAX];
-	size_t line_len;
-	char *why;
+	struct child *child; /* NULL: none runs */
 };
 
 /* ---- all commands ---------------------------------------------------- */
@@ -44,7 +40,7 @@ struct exec {
 static struct exec *
 find(struct daemon *d, const char *id)
 {
-	list_each (it, &d->execs) {
+	list_each (it, &d->exec) {
 		struct exec *x = container_of(it, struct exec, link);
 
 		if (str_eq(x->id, id))
@@ -56,13 +52,8 @@ find(struct daemon *d, const char *id)
 static void
 exec_free(struct exec *x)
 {
-	if (ev_is_active(&x->control)) {
-		ev_io_stop(x->d->loop, &x->control);
-		(void)close(x->control.fd);
-	}
 	list_remove(&x->link);
 	arena_fini(&x->arena);
-	mem_free(x->why);
 	mem_free(x);
 }
 
@@ -73,11 +64,11 @@ make_room(struct daemon *d)
 	struct exec *oldest = NULL;
 	size_t count = 0;
 
-	list_each (it, &d->execs) {
+	list_each (it, &d->exec) {
 		struct exec *x = container_of(it, struct exec, link);
 
 		count++;
-		if (oldest == NULL && !ev_is_active(&x->control))
+		if (oldest == NULL && x->child == NULL)
 			oldest = x;
 	}
 	if (count < EXECS_MAX)
@@ -88,34 +79,28 @@ make_room(struct daemon *d)
 }
 
 void
-execs_fini(struct daemon *d)
+api_exec_close(struct daemon *d)
 {
-	list_each_safe (it, tmp, &d->execs)
+	list_each_safe (it, tmp, &d->exec)
 		exec_free(container_of(it, struct exec, link));
 }
 
 /* ---- the process ----------------------------------------------------- */
 
+/* why: NULL if the command has started. */
 static void
-answer_start(struct exec *x)
+answer_start(struct exec *x, const char *why)
 {
-	if (x->request_id != 0 && x->why != NULL)
-		answer_error(x->d, x->request_id, 400, x->why);
+	if (x->request_id != 0 && why != NULL)
+		api_refuse(x->d, x->request_id, 400, "%s", why);
 	else if (x->request_id != 0)
 		http_reply(x->d->http, x->request_id, 200, NULL, "", 0);
 	x->request_id = 0;
 }
 
-static void
-tell(struct exec *x, const char *line)
-{
-	(void)send(x->control.fd, line, strlen(line),
-		   MSG_NOSIGNAL | MSG_DONTWAIT);
-}
-
 /* Tells clients that follow events. */
 static void
-happened(const struct exec *x, const char *action)
+emit_event(const struct exec *x, const char *action)
 {
 	owned(buf_fini) struct buf text = { 0 };
 	char code[24];
@@ -137,59 +122,34 @@ end(struct exec *x, int64_t code)
 		return;
 	x->code = code;
 	x->ended = true;
-	happened(x, "exec_die");
+	emit_event(x, "exec_die");
 }
 
 static void
-take_line(struct exec *x)
+on_message(void *ctx, const void *message)
 {
-	const char *line = x->line;
-	uint64_t number = 0;
+	const struct exec_message *m = message;
+	struct exec *x = ctx;
 
-	x->line[x->line_len] = '\0';
-	x->line_len = 0;
-	if (str_starts(line, EXEC_SESSION_PID) &&
-	    str_to_u64(line + strlen(EXEC_SESSION_PID), &number)) {
-		x->pid = (int64_t)number;
-		happened(x, "exec_start");
-		answer_start(x);
-	} else if (str_starts(line, EXEC_SESSION_WHY)) {
-		mem_free(x->why);
-		x->why = mem_strdup(line + strlen(EXEC_SESSION_WHY));
-	} else if (str_starts(line, EXEC_SESSION_EXIT) &&
-		   str_to_u64(line + strlen(EXEC_SESSION_EXIT), &number)) {
-		end(x, (int64_t)number);
-		answer_start(x);
-		tell(x, EXEC_SESSION_HEARD "\n");
+	if (m->ended) {
+		end(x, (int64_t)m->code);
+		child_send(x->child, &exec_message_type, m);
+	} else {
+		x->pid = (int64_t)m->pid;
+		emit_event(x, "exec_start");
 	}
+	answer_start(x, m->why);
 }
 
 static void
-process_ended(struct exec *x)
+on_ended(void *ctx, int code)
 {
-	ev_io_stop(x->d->loop, &x->control);
-	(void)close(x->control.fd);
-	end(x, 137); /* it was killed */
-	answer_start(x);
-}
+	struct exec *x = ctx;
 
-static void
-on_control(struct ev_loop *loop, ev_io *w, int revents)
-{
-	struct exec *x = container_of(w, struct exec, control);
-	char part[EXEC_SESSION_LINE_MAX];
-	ssize_t n = recv(w->fd, part, sizeof(part), MSG_DONTWAIT);
-
-	(void)loop, (void)revents;
-	if (n < 0 && (errno == EAGAIN || errno == EINTR))
-		return;
-	for (ssize_t i = 0; i < n; i++)
-		if (part[i] == '\n')
-			take_line(x);
-		else if (x->line_len + 1 < sizeof(x->line))
-			x->line[x->line_len++] = part[i];
-	if (n <= 0)
-		process_ended(x);
+	(void)code;
+	x->child = NULL;
+	end(x, 137); /* without an exit code, it was killed */
+	answer_start(x, NULL);
 }
 
 /* client_fd is -1 if the command has no client. */
@@ -204,30 +164,19 @@ run(struct exec *x, int client_fd, const struct buf *typed, struct err *e)
 		.detach = client_fd < 0,
 		.typed = { (const uint8_t *)typed->p, typed->len },
 	};
-	own_fd int order_fd = spawn_order(&exec_order_type, &order);
-	int ends[2] = { -1, -1 };
-	int r = order_fd < 0 || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC,
-					   0, ends) < 0
-			? -errno
-			: 0;
+	const struct child_config config = {
+		.command = "exec-session",
+		.order_type = &exec_order_type,
+		.order = &order,
+		.out_fd = client_fd,
+		.detached = true,
+		.report_type = &exec_message_type,
+		.report = on_message,
+		.ended = on_ended,
+		.ctx = x,
+	};
 
-	if (r == 0)
-		r = spawn_self(
-			x->d, "inside",
-			(const int[]){ [EXEC_SESSION_ORDER] = order_fd,
-				       [EXEC_SESSION_CLIENT] = client_fd,
-				       [STDERR_FILENO] = -1,
-				       [EXEC_SESSION_CONTROL] = ends[1] },
-			EXEC_SESSION_CONTROL + 1);
-	fs_closep(&ends[1]);
-	if (r < 0) {
-		fs_closep(&ends[0]);
-		return err_set(e, r, "cannot start a process for it: %s",
-			       strerror(-r));
-	}
-	ev_io_init(&x->control, on_control, ends[0], EV_READ);
-	ev_io_start(x->d->loop, &x->control);
-	return 0;
+	return child_start(&x->d->children, &config, &x->child, e);
 }
 
 /* ---- requests -------------------------------------------------------- */
@@ -240,16 +189,6 @@ make_id(const struct daemon *d, char ret[2 * RANDOM_LEN + 1])
 	random_hex(ret, 2 * RANDOM_LEN + 1);
 	node_exec_prefix(node_id(d->node), prefix);
 	memcpy(ret, prefix, EXEC_PREFIX_LEN);
-}
-
-static void
-fail(struct daemon *d, const struct request *r, int status, const char *fmt,
-     const char *what)
-{
-	char why[ERR_MSG_MAX];
-
-	(void)snprintf(why, sizeof(why), fmt, what);
-	answer_error(d, r->id, status, why);
 }
 
 static void
@@ -268,40 +207,41 @@ create(struct daemon *d, const struct request *r)
 	struct exec *x;
 	struct err e;
 
-	if (!node_container(d->node, r->target, &c)) {
-		fail(d, r, 404, "No such container: %s", r->target);
+	if (!api_find_container(d, r, &c))
 		return;
-	}
 	if (!c.runs) {
-		fail(d, r, 409, "container %s is not running", r->target);
+		api_refuse(d, r->id, 409, "container %s is not running",
+			   r->target);
 		return;
 	}
 	if (c.frozen) {
-		fail(d, r, 409,
-		     "container %s is paused, unpause the container before "
-		     "exec",
-		     r->target);
+		api_refuse(
+			d, r->id, 409,
+			"container %s is paused, unpause the container before "
+			"exec",
+			r->target);
 		return;
 	}
 	if (!make_room(d)) {
-		fail(d, r, 503, "%s commands run in containers already",
-		     TEXT_OF(EXECS_MAX));
+		api_refuse(d, r->id, 503,
+			   "%s commands run in containers already",
+			   TEXT_OF(EXECS_MAX));
 		return;
 	}
 	x = mem_new(sizeof(*x));
 	x->d = d;
 	arena_init(&x->arena);
-	list_append(&d->execs, &x->link);
+	list_append(&d->exec, &x->link);
 	make_id(d, x->id);
 	x->task_id = arena_strdup(&x->arena, c.task->head.id);
 	x->container_id = arena_strdup(&x->arena, c.id);
 	if (model_json_read(&exec_config_type, str_or(r->body, ""), r->body_len,
 			    &x->arena, &x->config, &e) < 0)
-		answer_error(d, r->id, 400, e.msg);
+		api_refuse(d, r->id, 400, "%s", e.msg);
 	else if (x->config.cmd.count == 0)
-		answer_error(d, r->id, 400, "No exec command specified");
+		api_refuse(d, r->id, 400, "No exec command specified");
 	else {
-		happened(x, "exec_create");
+		emit_event(x, "exec_create");
 		answer_id(x, r);
 		return;
 	}
@@ -319,11 +259,12 @@ start(struct exec *x, const struct request *r)
 	if (r->body_len > 0 &&
 	    model_json_read(&exec_start_type, r->body, r->body_len, &x->arena,
 			    &how, &e) < 0) {
-		answer_error(x->d, r->id, 400, e.msg);
+		api_refuse(x->d, r->id, 400, "%s", e.msg);
 		return;
 	}
 	if (x->started) {
-		fail(x->d, r, 409, "exec command %s has already run", x->id);
+		api_refuse(x->d, r->id, 409, "exec command %s has already run",
+			   x->id);
 		return;
 	}
 	x->started = true;
@@ -331,29 +272,30 @@ start(struct exec *x, const struct request *r)
 		x->request_id = r->id;
 	else
 		client = http_hijack(x->d->http, r->id,
-				     exec_has_frames(&x->config) ? EXEC_FRAMES
-								 : EXEC_RAW,
+				     exec_has_frames(&x->config)
+					     ? HTTP_FRAME_STREAM
+					     : HTTP_RAW_STREAM,
 				     &typed);
 	if (run(x, client, &typed, &e) == 0)
 		return;
 	x->ended = true;
 	x->code = EXEC_SESSION_NOT_EXECUTABLE;
-	x->why = mem_strdup(e.msg);
-	answer_start(x);
+	answer_start(x, e.msg);
 }
 
 static void
 resize(struct exec *x, const struct request *r)
 {
-	char line[64];
+	struct exec_message m = { .resizes = true };
 
-	if (!ev_is_active(&x->control)) {
-		fail(x->d, r, 409, "exec command %s is not running", x->id);
+	if (x->child == NULL) {
+		api_refuse(x->d, r->id, 409, "exec command %s is not running",
+			   x->id);
 		return;
 	}
-	(void)snprintf(line, sizeof(line), EXEC_SESSION_SIZE "%.10s %.10s\n",
-		       request_query(r, "h"), request_query(r, "w"));
-	tell(x, line);
+	if (str_to_u64(request_query(r, "h"), &m.lines) &&
+	    str_to_u64(request_query(r, "w"), &m.columns))
+		child_send(x->child, &exec_message_type, &m);
 	http_reply(x->d->http, r->id, 200, NULL, "", 0);
 }
 
@@ -402,14 +344,15 @@ inspect(struct exec *x, const struct request *r)
 }
 
 void
-answer_exec(struct daemon *d, const struct request *r)
+api_exec(struct daemon *d, const struct request *r)
 {
 	struct exec *x = r->op == OP_EXEC_CREATE ? NULL : find(d, r->target);
 
 	if (r->op == OP_EXEC_CREATE)
 		create(d, r);
 	else if (x == NULL)
-		fail(d, r, 404, "No such exec instance: %s", r->target);
+		api_refuse(d, r->id, 404, "No such exec instance: %s",
+			   r->target);
 	else if (r->op == OP_EXEC_START)
 		start(x, r);
 	else if (r->op == OP_EXEC_RESIZE)

@@ -2,127 +2,118 @@
  * image_send.c - answers requests to save and to push images, with what the
  * process of image_sender.c writes.
  */
-#include "net/daemon/daemon.h"
-
 #include <errno.h>
 #include <string.h>
 
-#include "core/base/json.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/model/naming.h"
 #include "core/protocol/registry.h"
-#include "exec/image/sender.h"
+#include "exec/image/image.h"
+#include "net/daemon/api/api.h"
+#include "net/daemon/api/pending.h"
 
 #define QUEUE_MAX 262144 /* bytes for a client that reads slowly */
 
 struct sending {
-	struct list link;
-	struct daemon *d;
-	uint64_t request_id;
-	struct sender *sender;
+	struct pending request;
+	struct child *child;
 	bool pushes;
-	bool begun;
-	struct buf refusal; /* why nothing can be sent, as JSON */
+	struct err why; /* a save has failed before its first byte */
 };
 
-static struct sending *
-find(struct daemon *d, uint64_t request_id)
-{
-	list_each (it, &d->sends) {
-		struct sending *s = container_of(it, struct sending, link);
-
-		if (s->request_id == request_id)
-			return s;
-	}
-	return NULL;
-}
-
-static void
-sending_free(struct sending *s)
-{
-	list_remove(&s->link);
-	buf_fini(&s->refusal);
-	mem_free(s);
-}
-
-/* The process writes an archive, or an error. */
 static bool
 on_piece(void *ctx, const void *p, size_t len)
 {
-	struct sending *s = ctx;
-	struct http_server *http = s->d->http;
+	const struct pending *r = &((struct sending *)ctx)->request;
 
-	if (!s->pushes && !s->begun && *(const char *)p == '{') {
-		buf_put(&s->refusal, p, len);
-		return true;
-	}
-	s->begun = true;
-	(void)http_stream(http, s->request_id,
-			  s->pushes ? "application/json" : "application/x-tar",
-			  p, len);
-	return !http_is_behind(http, s->request_id, QUEUE_MAX);
+	(void)http_stream(r->d->http, r->id, "application/x-tar", p, len);
+	return !http_is_behind(r->d->http, r->id, QUEUE_MAX);
 }
 
 static void
-say_error(struct daemon *d, uint64_t request_id, const char *why)
+on_report(void *ctx, const void *report)
 {
-	struct buf line = { 0 };
+	const struct image_report *r = report;
+	struct sending *s = ctx;
 
-	send_put_error(&line, why);
-	(void)http_stream(d->http, request_id, "application/json", line.p,
-			  line.len);
-	buf_fini(&line);
+	if (s->pushes)
+		api_progress(s->request.d, s->request.id, r);
+	else
+		(void)err_set(&s->why, -EIO, "%s", str_or(r->text, ""));
+}
+
+static void
+fail_push(struct daemon *d, uint64_t request_id, const char *why)
+{
+	api_progress(
+		d, request_id,
+		&(struct image_report){ .news = NEWS_FAILED, .text = why });
+	http_stream_end(d->http, request_id);
 }
 
 /* An error after the first byte cuts off the response, so the client sees that
  * the archive is incomplete. */
 static void
-on_ended(void *ctx, bool done)
+on_ended(void *ctx, int code)
 {
 	struct sending *s = ctx;
+	struct daemon *d = s->request.d;
 
-	if (!done && s->pushes)
-		say_error(s->d, s->request_id,
+	if (code == 0)
+		http_stream_end(d->http, s->request.id);
+	else if (s->pushes)
+		fail_push(d, s->request.id,
 			  "the process that pushes images was killed");
-	if (done || s->pushes)
-		http_stream_end(s->d->http, s->request_id);
-	else if (s->refusal.len > 0)
-		http_reply(s->d->http, s->request_id, 500, "application/json",
-			   s->refusal.p, s->refusal.len);
 	else
-		answer_error(s->d, s->request_id, 500,
-			     "the process that saves images was killed");
-	sending_free(s);
+		api_refuse(d, s->request.id, 500, "%s",
+			   str_or(s->why.msg,
+				  "the process that saves images was killed"));
+	pending_remove(&s->request);
+	mem_free(s);
+}
+
+static void
+on_drained(struct pending *p)
+{
+	child_resume(container_of(p, struct sending, request)->child);
+}
+
+static void
+on_gone(struct pending *p)
+{
+	struct sending *s = container_of(p, struct sending, request);
+
+	child_kill(s->child);
+	mem_free(s);
 }
 
 static void
 start(struct daemon *d, uint64_t request_id, const struct send_order *order)
 {
+	static const struct pending_ops ops = { .drained = on_drained,
+						.gone = on_gone };
 	struct sending *s = mem_new(sizeof(*s));
-	struct buf text = { 0 };
-	struct sender_config config = {
-		.loop = d->loop,
-		.images = d->images,
-		.self = d->self,
-		.piece = on_piece,
+	const struct child_config config = {
+		.command = "image-sender",
+		.argument = images_path(d->images),
+		.order_type = &send_order_type,
+		.order = order,
+		.report_type = &image_report_type,
+		.report = on_report,
+		.output = order->push == NULL ? on_piece : NULL,
 		.ended = on_ended,
 		.ctx = s,
 	};
 	struct err e;
 
-	s->d = d;
-	s->request_id = request_id;
 	s->pushes = order->push != NULL;
-	list_append(&d->sends, &s->link);
-	model_json_write(&send_order_type, order, &text);
-	config.order = buf_cstr(&text);
-	if (sender_start(&config, &s->sender, &e) < 0) {
-		answer_error(d, request_id, 500, e.msg);
-		sending_free(s);
+	if (child_start(&d->children, &config, &s->child, &e) == 0) {
+		pending_add(d, &s->request, request_id, &ops);
+		return;
 	}
-	mem_wipe(text.p, text.len);
-	buf_fini(&text);
+	api_refuse(d, request_id, 500, "%s", e.msg);
+	mem_free(s);
 }
 
 /* GET /images/NAME/get, or /images/get?names=NAME&names=NAME */
@@ -145,20 +136,6 @@ names_to_save(struct daemon *d, const struct request *r, struct arena *a,
 	return code;
 }
 
-static void
-say_repository(struct daemon *d, uint64_t request_id,
-	       const struct image_ref *ref)
-{
-	struct buf line = { 0 };
-
-	buf_printf(&line,
-		   "{\"status\":\"The push refers to repository [%s/%s]\"}\r\n",
-		   ref->domain, ref->path);
-	(void)http_stream(d->http, request_id, "application/json", line.p,
-			  line.len);
-	buf_fini(&line);
-}
-
 /* POST /images/NAME/push?tag=TAG; without a tag, all of the repository. */
 static void
 start_push(struct daemon *d, const struct request *r)
@@ -176,28 +153,32 @@ start_push(struct daemon *d, const struct request *r)
 	struct err e;
 
 	if (image_ref_parse(name, &a, &ref, &e) < 0 || ref.digest != NULL) {
-		answer_error(d, r->id, 400,
-			     ref.digest != NULL
-				     ? "cannot push a digest reference"
-				     : e.msg);
+		api_refuse(d, r->id, 400, "%s",
+			   ref.digest != NULL ? "cannot push a digest reference"
+					      : e.msg);
 		return;
 	}
-	say_repository(d, r->id, &ref);
+	api_progress(
+		d, r->id,
+		&(struct image_report){
+			.news = NEWS_STATUS,
+			.text = arena_printf(
+				&a, "The push refers to repository [%s/%s]",
+				ref.domain, ref.path) });
 	if (images_to_send(d->images, name, &a, &order, &e) == 0 &&
 	    order.images.v[0].names.count > 0) {
 		start(d, r->id, &order);
 		return;
 	}
-	say_error(d, r->id,
+	fail_push(d, r->id,
 		  arena_printf(&a,
 			       "An image does not exist locally with the tag: "
 			       "%s",
 			       r->target));
-	http_stream_end(d->http, r->id);
 }
 
 void
-send_start(struct daemon *d, const struct request *r)
+api_image_send(struct daemon *d, const struct request *r)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	struct send_order order = { 0 };
@@ -210,29 +191,7 @@ send_start(struct daemon *d, const struct request *r)
 	}
 	code = names_to_save(d, r, &a, &order, &e);
 	if (code < 0)
-		answer_error(d, r->id, code == -ENOENT ? 404 : 400, e.msg);
+		api_refuse(d, r->id, code == -ENOENT ? 404 : 400, "%s", e.msg);
 	else
 		start(d, r->id, &order);
-}
-
-bool
-send_gone(struct daemon *d, uint64_t request_id)
-{
-	struct sending *s = find(d, request_id);
-
-	if (s == NULL)
-		return false;
-	sender_stop(s->sender);
-	sending_free(s);
-	return true;
-}
-
-bool
-send_drained(struct daemon *d, uint64_t request_id)
-{
-	struct sending *s = find(d, request_id);
-
-	if (s != NULL)
-		sender_resume(s->sender);
-	return s != NULL;
 }

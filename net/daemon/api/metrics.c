@@ -1,7 +1,5 @@
 /* metrics.c - GET /metrics, on the API's socket and at --metrics-addr:
  * measures this host, and lets the node write its metrics. */
-#include "net/daemon/daemon.h"
-
 #include <errno.h>
 #include <limits.h>
 #include <string.h>
@@ -16,6 +14,7 @@
 #include "exec/os/fs.h"
 #include "exec/os/log.h"
 #include "net/socket/listen.h"
+#include "net/daemon/api/api.h"
 
 #define BACKLOG 16
 
@@ -42,7 +41,7 @@ measure(const struct daemon *d, const struct container_use *c,
 }
 
 void
-answer_metrics(struct daemon *d, const struct request *r)
+api_metrics(struct daemon *d, const struct request *r)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	owned(buf_fini) struct buf body = { 0 };
@@ -70,7 +69,7 @@ answer_metrics(struct daemon *d, const struct request *r)
 static void
 on_client(struct ev_loop *loop, ev_io *w, int revents)
 {
-	struct daemon *d = container_of(w, struct daemon, metrics);
+	struct daemon *d = w->data;
 	int fd = accept4(w->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 
 	(void)loop, (void)revents;
@@ -79,9 +78,10 @@ on_client(struct ev_loop *loop, ev_io *w, int revents)
 }
 
 int
-metrics_open(struct daemon *d, struct err *e)
+api_metrics_open(struct daemon *d, struct err *e)
 {
 	const char *addr = d->options.metrics_addr;
+	ev_io *listener;
 	uint16_t port;
 	struct ip ip;
 	int fd;
@@ -98,17 +98,10 @@ metrics_open(struct daemon *d, struct err *e)
 		return err_set(e, fd,
 			       "cannot listen on %s for --metrics-addr: %s",
 			       addr, strerror(-fd));
-	ev_io_init(&d->metrics, on_client, fd, EV_READ);
-	ev_io_start(d->loop, &d->metrics);
+	listener = arena_alloc(&d->arena, sizeof(*listener));
+	listener->data = d;
+	ev_io_init(listener, on_client, fd, EV_READ);
+	ev_io_start(d->loop, listener);
 	log_print(LOG_INFO, "metrics are at http://%s/metrics", addr);
 	return 0;
-}
-
-void
-metrics_close(struct daemon *d)
-{
-	if (!ev_is_active(&d->metrics))
-		return;
-	ev_io_stop(d->loop, &d->metrics);
-	(void)close(d->metrics.fd);
 }

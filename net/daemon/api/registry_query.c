@@ -3,50 +3,28 @@
  * asks it, as for a pull, and its answer is passed on. An image that is on this
  * host is answered from here if the registry fails to answer soon.
  */
-#include "net/daemon/daemon.h"
+#include <string.h>
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/model/naming.h"
 #include "core/protocol/registry.h"
-#include "exec/image/load/loader_client.h"
+#include "exec/image/image.h"
+#include "net/daemon/api/api.h"
+#include "net/daemon/api/pending.h"
 
 #define QUESTIONS_MAX 16 /* at once */
-#define ANSWER_MAX 1048576
 /* Clients ask before they create a service, and should not wait long for a
  * registry that they may not need. */
 #define HERE_S 3.0
 #define ELSEWHERE_S 8.0
 
-struct question {
-	struct list link;
-	struct daemon *d;
-	uint64_t request_id;
-	char *image;
-	struct upload *upload;
-	struct buf answer; /* "STATUS JSON", so far */
+struct query {
+	struct pending request;
+	struct child *child;
+	char *image; /* NULL: this host does not have it */
 	ev_timer timer;
-	bool here; /* this host has the image */
-	bool answered;
 };
-
-static void
-question_free(struct question *q)
-{
-	ev_timer_stop(q->d->loop, &q->timer);
-	list_remove(&q->link);
-	buf_fini(&q->answer);
-	mem_free(q->image);
-	mem_free(q);
-}
-
-static void
-reply_json(struct daemon *d, uint64_t request_id, int status,
-	   const struct buf *body)
-{
-	http_reply(d->http, request_id, status, "application/json", body->p,
-		   body->len);
-}
 
 static void
 answer_from_here(struct daemon *d, uint64_t request_id, const char *image)
@@ -54,143 +32,115 @@ answer_from_here(struct daemon *d, uint64_t request_id, const char *image)
 	owned(buf_fini) struct buf body = { 0 };
 	int status = images_api_distribution(d->images, image, &body);
 
-	reply_json(d, request_id, status, &body);
-}
-
-/* Returns the status of a complete answer and removes it from the text, or
- * returns 0. */
-static int
-take_status(struct buf *answer)
-{
-	const char *text = buf_cstr(answer);
-	uint64_t status;
-
-	if (answer->full || answer->len < 5 || text[3] != ' ' ||
-	    text[answer->len - 1] != '\n')
-		return 0;
-	answer->p[3] = '\0';
-	if (!str_to_u64(text, &status) || status < 200 || status > 599)
-		return 0;
-	buf_drop(answer, 4);
-	return (int)status;
+	http_reply(d->http, request_id, status, HTTP_JSON, body.p, body.len);
 }
 
 static void
-answer(struct question *q, const char *silent)
+on_gone(struct pending *p)
 {
-	int status = take_status(&q->answer);
+	struct query *q = container_of(p, struct query, request);
 
-	if (q->answered)
-		return;
-	q->answered = true;
-	if (status != 200 && q->here)
-		answer_from_here(q->d, q->request_id, q->image);
-	else if (status != 0)
-		reply_json(q->d, q->request_id, status, &q->answer);
+	ev_timer_stop(p->d->loop, &q->timer);
+	if (q->child != NULL)
+		child_forget(q->child);
+	mem_free(q->image);
+	mem_free(q);
+}
+
+static const struct pending_ops ops = { .gone = on_gone };
+
+/* Frees q. */
+static void
+fail(struct query *q, uint64_t status, const char *why)
+{
+	struct pending *p = &q->request;
+
+	if (q->image != NULL)
+		answer_from_here(p->d, p->id, q->image);
 	else
-		answer_error(q->d, q->request_id, 500, silent);
+		api_refuse(p->d, p->id,
+			   status >= 400 && status <= 599 ? (int)status : 500,
+			   "%s", why);
+	pending_gone(p);
 }
 
 /* ---- the process that asks ------------------------------------------- */
 
 static void
-on_lines(void *ctx, const void *p, size_t len)
+on_report(void *ctx, const void *report)
 {
-	struct question *q = ctx;
+	const struct image_report *r = report;
+	const char *text = str_or(r->text, "");
+	struct query *q = ctx;
 
-	q->answer.max = ANSWER_MAX;
-	buf_put(&q->answer, p, len);
+	if (r->news != NEWS_ANSWER) {
+		fail(q, r->status, text);
+		return;
+	}
+	http_reply(q->request.d->http, q->request.id, 200, HTTP_JSON, text,
+		   strlen(text));
+	pending_gone(&q->request);
 }
 
 static void
-on_resume(void *ctx)
+on_ended(void *ctx, int code)
 {
-	(void)ctx; /* an order fits into the pipe, or follows by itself */
-}
-
-static void
-on_ended(void *ctx, bool fine)
-{
-	struct question *q = ctx;
-
-	(void)fine; /* the answer says it */
-	answer(q, "the process that asks the registry ended early");
-	question_free(q);
+	(void)code;
+	fail(ctx, 500, "the process that asks the registry ended early");
 }
 
 static void
 on_timeout(struct ev_loop *loop, ev_timer *w, int revents)
 {
-	struct question *q = container_of(w, struct question, timer);
-
 	(void)loop, (void)revents;
-	buf_clear(&q->answer);
-	answer(q, "the registry did not answer in time");
-	upload_abandon(q->upload); /* on_ended() follows */
-}
-
-static int
-start(struct question *q, const struct pull_order *order, struct err *e)
-{
-	struct upload_config config = {
-		.loop = q->d->loop,
-		.images = q->d->images,
-		.load = { .self = q->d->self, .ask = true },
-		.lines = on_lines,
-		.resume = on_resume,
-		.ended = on_ended,
-		.ctx = q,
-	};
-	struct buf text = { 0 };
-	int r;
-
-	model_json_write(&pull_order_type, order, &text);
-	config.load.pull = buf_cstr(&text);
-	r = upload_start(&config, &q->upload, e);
-	mem_wipe(text.p, text.len);
-	buf_fini(&text);
-	return r;
+	fail(container_of(w, struct query, timer), 500,
+	     "the registry did not answer in time");
 }
 
 /* ---- requests -------------------------------------------------------- */
 
-static size_t
-count_questions(const struct daemon *d)
+static bool
+is_busy(const struct daemon *d)
 {
 	size_t count = 0;
 
-	list_each (it, &d->questions)
-		count++;
-	return count;
+	list_each (it, &d->pending)
+		count += container_of(it, struct pending, link)->ops == &ops;
+	return count >= QUESTIONS_MAX;
 }
 
 /* here: this host has the image, if the order is about one. */
 static void
 ask(struct daemon *d, uint64_t request_id, struct pull_order *order, bool here)
 {
-	struct question *q;
+	struct child_config config = {
+		.command = "image-loader",
+		.argument = images_path(d->images),
+		.order_type = &load_order_type,
+		.order = &(struct load_order){ .queries = true },
+		.report_type = &image_report_type,
+		.report = on_report,
+		.ended = on_ended,
+	};
+	struct query *q;
 	struct err e;
 
-	if (count_questions(d) >= QUESTIONS_MAX) {
-		answer_error(d, request_id, 503,
-			     "too many questions to registries at once: try "
-			     "again");
+	if (is_busy(d)) {
+		api_refuse(
+			d, request_id, 503,
+			"too many questions to registries at once: try again");
 		return;
 	}
-	order->hosts = d->options.hosts;
-	q = mem_new(sizeof(*q));
-	q->d = d;
-	q->request_id = request_id;
-	q->image = mem_strdup(str_or(order->image, ""));
-	q->here = here;
-	list_append(&d->questions, &q->link);
+	config.ctx = q = mem_new(sizeof(*q));
+	q->image = here ? mem_strdup(order->image) : NULL;
+	pending_add(d, &q->request, request_id, &ops);
 	ev_timer_init(&q->timer, on_timeout, here ? HERE_S : ELSEWHERE_S, 0);
-	if (start(q, order, &e) < 0) {
-		answer(q, e.msg);
-		question_free(q);
-		return;
-	}
 	ev_timer_start(d->loop, &q->timer);
+	order->hosts = d->options.hosts;
+	if (child_start(&d->children, &config, &q->child, &e) == 0)
+		child_send(q->child, &pull_order_type, order);
+	else
+		fail(q, 500, e.msg);
 }
 
 static bool
@@ -217,7 +167,7 @@ find_digest(struct daemon *d, const struct request *r)
 	if (origin == IMAGE_MADE || (origin == IMAGE_PULLED && !named))
 		answer_from_here(d, r->id, r->target);
 	else if (!named)
-		answer_error(d, r->id, 400, e.msg);
+		api_refuse(d, r->id, 400, "%s", e.msg);
 	else
 		ask(d, r->id, &order, origin == IMAGE_PULLED);
 }
@@ -233,7 +183,7 @@ log_in(struct daemon *d, const struct request *r)
 	arena_init(&a);
 	if (model_json_read(&registry_auth_type, str_or(r->body, ""),
 			    r->body_len, &a, &auth, &e) < 0) {
-		answer_error(d, r->id, 400, e.msg);
+		api_refuse(d, r->id, 400, "%s", e.msg);
 	} else {
 		order.server = registry_host(auth.server, &a);
 		order.auth = registry_auth_write(&auth, &a);
@@ -243,17 +193,10 @@ log_in(struct daemon *d, const struct request *r)
 }
 
 void
-ask_registry(struct daemon *d, const struct request *r)
+api_registry_query(struct daemon *d, const struct request *r)
 {
 	if (r->op == OP_AUTH)
 		log_in(d, r);
 	else
 		find_digest(d, r);
-}
-
-void
-ask_fini(struct daemon *d)
-{
-	list_each_safe (it, tmp, &d->questions)
-		question_free(container_of(it, struct question, link));
 }

@@ -1,15 +1,14 @@
 /* volumes.c - the volumes of this host: requests, and what the managers
  * know of them. */
-#include "net/daemon/daemon.h"
-
 #include <string.h>
 
 #include "exec/mount/volumes_api.h"
+#include "net/daemon/api/api.h"
 
 #define NAMES_MAX 262144 /* bytes that are reported */
 
 void
-tell_volumes(struct daemon *d)
+api_report_volumes(struct daemon *d)
 {
 	struct strings names;
 	struct buf out = { 0 };
@@ -26,7 +25,7 @@ tell_volumes(struct daemon *d)
 }
 
 void
-answer_volumes(struct daemon *d, const struct request *r)
+api_volumes(struct daemon *d, const struct request *r)
 {
 	struct kvs used = { 0 };
 	struct buf body = { 0 };
@@ -36,16 +35,16 @@ answer_volumes(struct daemon *d, const struct request *r)
 	int status;
 
 	if (r->op == OP_VOLUME_PRUNE) {
-		answer_prune(d, r);
+		api_prune_volumes(d, r);
 		return;
 	}
 	arena_init(&a);
 	node_volumes_used(d->node, &a, &used);
 	status = volumes_answer(d->options.root, r, &used, &body);
-	http_reply(d->http, r->id, status,
-		   body.len > 0 ? "application/json" : NULL, body.p, body.len);
+	http_reply(d->http, r->id, status, body.len > 0 ? HTTP_JSON : NULL,
+		   body.p, body.len);
 	if (changes)
-		tell_volumes(d);
+		api_report_volumes(d);
 	buf_fini(&body);
 	arena_fini(&a);
 }

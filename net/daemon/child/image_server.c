@@ -5,8 +5,6 @@
  * answers. It ends when there was nothing to do for a while, or when the daemon
  * hangs up.
  */
-#include "net/daemon/daemon.h"
-
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -15,7 +13,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/protocol/sharing.h"
 #include "exec/os/confine.h"
@@ -24,11 +21,13 @@
 #include "exec/os/log.h"
 #include "net/remote/peer_server.h"
 #include "exec/os/clock.h"
+#include "exec/os/child.h"
+#include "exec/os/message.h"
+#include "net/daemon/child/child.h"
 
-#define IDENTITY_MAX 65536
 #define IDLE_MS 10000
 #define LOOK_MS 500 /* for processes that have ended */
-#define LISTEN_FD STDOUT_FILENO
+#define LISTEN_FD CHILD_OUT
 
 /* ---- a connection ---------------------------------------------------- */
 
@@ -76,7 +75,7 @@ close_it(void *it)
 static int
 answer(struct peer_server_config *c, int dir, struct err *e)
 {
-	struct blob_source *shelf = NULL;
+	struct blob_source *blobs = NULL;
 	struct peer_server_source source = {
 		.manifest = open_manifest,
 		.blob = open_blob,
@@ -87,14 +86,14 @@ answer(struct peer_server_config *c, int dir, struct err *e)
 	int r = confine_calls(e);
 
 	if (r == 0)
-		r = blob_source_open(dir, &shelf, e);
+		r = blob_source_open(dir, &blobs, e);
 	if (r < 0)
 		return r;
-	source.ctx = shelf;
+	source.ctx = blobs;
 	c->source = &source;
 	r = peer_server_run(c, e);
 	c->source = NULL;
-	blob_source_close(shelf);
+	blob_source_close(blobs);
 	return r;
 }
 
@@ -108,7 +107,7 @@ make_api(struct peer_server_config *c)
 	(void)socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends);
 	c->api_fd = ends[0];
 	c->api_end_fd = ends[1];
-	c->daemon_fd = STDIN_FILENO;
+	c->daemon_fd = MESSAGE_FD;
 }
 
 static void
@@ -156,15 +155,15 @@ accept_all(struct peer_server_config *c, int dir)
 	while (idle_ms < IDLE_MS) {
 		struct pollfd pfd[] = {
 			{ .fd = LISTEN_FD, .events = POLLIN },
-			{ .fd = STDIN_FILENO },
+			{ .fd = MESSAGE_FD },
 		};
 		int n = poll(pfd, ARRAY_LEN(pfd), LOOK_MS);
 
 		while (running > 0 && waitpid(-1, NULL, WNOHANG) > 0)
 			running--;
+		/* The daemon has ended, or has a new identity. */
 		if (pfd[1].revents != 0)
-			return; /* the daemon has ended, or has a new identity
-				 */
+			return;
 		if (n > 0)
 			accept_one(c, dir, &running);
 		idle_ms = n > 0 || running > 0 ? 0 : idle_ms + LOOK_MS;
@@ -173,29 +172,18 @@ accept_all(struct peer_server_config *c, int dir)
 
 /* ---- start ----------------------------------------------------------- */
 
-/* Reads one line from stdin, which stays open. */
 static int
 read_identity(struct arena *a, struct peer_server_config *ret,
 	      struct tls_peer *ret_self, struct err *e)
 {
 	struct share_identity id;
 	struct tls_roots *roots;
-	struct buf text = { 0 };
-	char c = '\0';
-	int r;
+	int r = message_receive(MESSAGE_FD, &share_identity_type, a, &id, e);
 
-	while (text.len < IDENTITY_MAX && read(STDIN_FILENO, &c, 1) == 1 &&
-	       c != '\n')
-		buf_putc(&text, c);
-	r = model_json_read(&share_identity_type, buf_cstr(&text), text.len, a,
-			    &id, e);
 	if (r == 0)
 		r = tls_identity_read(str_or(id.chain, ""),
 				      str_or(id.roots, ""), id.key.p,
 				      id.key.len, &ret->identity, e);
-	if (text.len > 0)
-		mem_wipe(text.p, text.len);
-	buf_fini(&text);
 	if (r < 0)
 		return r;
 	roots = tls_identity_roots(ret->identity);
@@ -207,7 +195,7 @@ read_identity(struct arena *a, struct peer_server_config *ret,
 }
 
 int
-serve_images(int argc, char **argv)
+child_image_server(int argc, char **argv)
 {
 	struct peer_server_config c = { 0 };
 	struct tls_peer self;

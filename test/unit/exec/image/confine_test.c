@@ -12,13 +12,14 @@
 #include "exec/image/images.h"
 #include "test/unit/exec/image/good_layer.h"
 #include "test/unit/exec/image/scratch.h"
+#include "exec/os/spawn.h"
 
 /* Started as "image-loader", this program is the loader process. */
 __attribute__((constructor)) static void
 be_the_loader(int argc, char **argv)
 {
 	if (argc > 1 && str_eq(argv[1], "image-loader"))
-		exit(image_loader_main(argc, argv, NULL));
+		exit(image_loader_main(argc - 1, argv + 1, NULL));
 }
 
 static void *
@@ -168,31 +169,31 @@ T(processes_that_send_images_cannot_change_them)
 T(the_confined_loader_loads_an_image)
 {
 	struct buf layer = { 0 }, archive = { 0 }, lines = { 0 };
-	int pid, in, out, status;
+	int pid, in[2], ends[2];
 	struct scratch s;
 	struct err e;
-	char diff[65], piece[4096];
-	ssize_t n;
+	char diff[65];
 
 	scratch_open(&s);
 	diff_id(good, diff);
 	layer_make(&layer, PLAIN, good);
 	docker_make(&archive, GZIP, "web:1", &layer, diff);
-	EQ(images_load_start(s.images,
-			     &(struct load_options){ .self = "/proc/self/exe",
-						     .name = "x",
-						     .quiet = true },
-			     &pid, &in, &out, &e),
+	EQ(pipe2(in, O_CLOEXEC), 0);
+	EQ(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends), 0);
+	EQ(message_send(ends[0], &load_order_type,
+			&(struct load_order){ .name = "x", .quiet = true }),
 	   0);
-	EQ(write(in, archive.p, archive.len), archive.len);
-	close(in);
-	EQ(fcntl(out, F_SETFL, 0), 0);
-	while ((n = read(out, piece, sizeof(piece))) > 0)
-		buf_put(&lines, piece, (size_t)n);
-	close(out);
-	EQ(waitpid(pid, &status, 0), pid);
+	pid = spawn(
+		(const char *[]){ SPAWN_SELF, "image-loader",
+				  images_path(s.images), NULL },
+		&(struct spawn){ .fds = { ends[1], 1, 2 }, .fourth_fd = in[0] },
+		&e);
+	close(ends[1]);
+	EQ(write(in[1], archive.p, archive.len), archive.len);
+	close(in[1]);
+	scratch_lines(ends[0], &lines);
 	EQ_STR(buf_cstr(&lines), "{\"stream\":\"Loaded image: web:1\\n\"}\r\n");
-	EQ(status, 0);
+	EQ(spawn_wait(pid), 0);
 	EQ(images_reload(s.images, &e), 0);
 	EQ(images_count(s.images), BUILTINS + 1);
 	buf_fini(&layer);

@@ -313,7 +313,7 @@ T(an_oci_layout_is_loaded_and_named_by_its_annotations)
 
 		T_ROW(rows[i].name);
 		scratch_open(&s);
-		s.limits.name = rows[i].archive;
+		s.limits.order.name = rows[i].archive;
 		diff_id(good, diff);
 		layer_make(&layer, GZIP, good);
 		layout_make(&archive, rows[i].prefix, rows[i].annotations,

@@ -10,6 +10,7 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <sys/socket.h>
 
 #include "core/base/buf.h"
 #include "exec/image/image.h"
@@ -17,6 +18,8 @@
 #include "exec/archive/tree.h"
 #include "test/t.h"
 #include "exec/os/fs.h"
+#include "core/protocol/image_report.h"
+#include "exec/os/message.h"
 
 struct scratch {
 	char top[64]; /* contains root and victim */
@@ -63,27 +66,42 @@ read_whole(int dir, const char *name, struct buf *out)
 	close(fd);
 }
 
+/* Appends the lines of the reports that wait on a socket. */
+static inline void
+scratch_lines(int socket, struct buf *lines)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct image_report report;
+	struct err e;
+
+	while (message_receive(socket, &image_report_type, &a, &report, &e) ==
+	       0)
+		image_report_put(&report, lines);
+	(void)buf_cstr(lines);
+}
+
 /* Loads an archive; lines receives the progress. */
 static inline int
 scratch_load(struct scratch *s, const struct buf *archive, struct buf *lines,
 	     struct err *e)
 {
 	char path[128];
-	int r;
+	int r, ends[2];
 
 	snprintf(path, sizeof(path), "%s/images", s->root);
 	s->limits.dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	s->limits.in_fd = memfd_create("in", MFD_CLOEXEC);
-	s->limits.out_fd = memfd_create("out", MFD_CLOEXEC);
+	EQ(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK, 0, ends), 0);
+	s->limits.report_fd = ends[1];
 	EQ(write(s->limits.in_fd, archive->p, archive->len), archive->len);
 	lseek(s->limits.in_fd, 0, SEEK_SET);
 	r = loader_run(&s->limits, e);
-	snprintf(path, sizeof(path), "/proc/self/fd/%d", s->limits.out_fd);
-	read_whole(AT_FDCWD, path, lines);
-	(void)buf_cstr(lines);
+	buf_clear(lines);
+	scratch_lines(ends[0], lines);
 	close(s->limits.dir);
 	close(s->limits.in_fd);
-	close(s->limits.out_fd);
+	close(ends[0]);
+	close(ends[1]);
 	if (r == 0)
 		EQ(images_reload(s->images, e), 0);
 	return r;

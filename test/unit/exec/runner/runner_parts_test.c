@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "core/base/mem.h"
-#include "core/base/str.h"
 #include "core/protocol/volume.h"
 #include "exec/host/cgroups.h"
 #include "exec/mount/copy.h"
@@ -23,6 +22,7 @@
 #include "exec/os/signals.h"
 #include "exec/mount/volumes.h"
 #include "test/t.h"
+#include "exec/os/spawn.h"
 
 T(signals_are_found_by_any_name)
 {
@@ -214,14 +214,14 @@ T(the_runtimes_log_does_not_grow_for_ever)
 static void
 run_child(const char *const argv[], bool with_init, int out)
 {
-	const struct child_io io = { { -1, out, -1 }, false };
+	const struct spawn io = { .fds = { -1, out, -1 } };
 	const char *by_init[] = { "container-init", "--",    argv[0],
 				  argv[1],	    argv[2], NULL };
 	struct err e;
 	pid_t pid;
 
 	if (!with_init) {
-		EQ(child_wait(child_start(argv, &io, &e)), 0);
+		EQ(spawn_wait(spawn(argv, &io, &e)), 0);
 		return;
 	}
 	pid = fork();
@@ -229,7 +229,7 @@ run_child(const char *const argv[], bool with_init, int out)
 		(void)dup2(out, 1);
 		_exit(container_init_main(5, (char **)by_init));
 	}
-	EQ(child_wait(pid), 0);
+	EQ(spawn_wait(pid), 0);
 }
 
 T(programs_start_with_no_signal_blocked_or_ignored)

@@ -75,7 +75,7 @@ T(users_are_told_why_there_is_no_connection)
 		  "box writes \"Welcome\" before swarm answers: the start "
 		  "files "
 		  "of a shell must be silent if ssh runs a command." },
-		{ NULL, "Cannot connect to ssh://box, says ssh: the program "
+		{ NULL, "Cannot start ssh: the program "
 			"ssh is not installed here." },
 	};
 	char dir[] = "/tmp/ssh-XXXXXX", path[64], *before = getenv("PATH");

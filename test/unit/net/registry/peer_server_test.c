@@ -16,8 +16,9 @@
 #include "net/registry/peer_source.h"
 #include "net/registry/pull_impl.h"
 #include "net/remote/api_proxy.h"
-#include "exec/os/socket_fd.h"
+#include "exec/os/pass_fd.h"
 #include "test/t.h"
+#include "exec/os/message.h"
 
 #define MANIFEST "{\"schemaVersion\": 2}"
 #define HEX "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
@@ -284,22 +285,22 @@ static int
 get(const struct server *s, const struct papers *as, const char *path,
     uint64_t from, struct buf *ret)
 {
-	struct registry r = { .around.stop_fd = -1 };
+	struct registry r = { .dial.stop_fd = -1 };
 	struct session_ask ask = { .what = "x", .path = path, .from = from };
-	struct peer_source *near = NULL;
+	struct peer_source *peers = NULL;
 	struct fetch *f;
 	struct err e;
 	int code;
 
 	arena_init(&r.a);
 	EQ(image_ref_parse("box:1", &r.a, &r.ref, &e), 0);
-	EQ(peer_source_open(&as->id, &r, &near, &e), 0);
-	code = session_get(peer_source_node(near, s->addr), &ask, &f, &e);
+	EQ(peer_source_open(&as->id, &r, &peers, &e), 0);
+	code = session_get(peer_source_node(peers, s->addr), &ask, &f, &e);
 	if (code == 0) {
 		code = fetch_all(f, LAYER_LEN, ret, &e);
 		fetch_close(f);
 	}
-	peer_source_close(near);
+	peer_source_close(peers);
 	arena_fini(&r.a);
 	return code;
 }
@@ -378,6 +379,18 @@ T(others_get_nothing)
 
 /* ---- the API --------------------------------------------------------- */
 
+static int
+receive_client(const struct server *s)
+{
+	size_t count;
+	int fd = -1;
+
+	while (s->daemon_fd < 0 || fd_receive(s->daemon_fd, &(char){ 0 }, 1,
+					      &fd, 1, &count) == -EAGAIN)
+		(void)usleep(1000);
+	return fd;
+}
+
 /* Stands for the daemon: sends back what it gets, until the client's end. */
 static void *
 echo(void *ctx)
@@ -387,9 +400,7 @@ echo(void *ctx)
 	ssize_t n = 1;
 	int fd = -1;
 
-	while (s->daemon_fd < 0 ||
-	       socket_receive_fd(s->daemon_fd, &fd) == -EAGAIN)
-		(void)usleep(1000);
+	fd = receive_client(s);
 	(void)fcntl(fd, F_SETFL, 0);
 	while (n > 0) {
 		n = recv(fd, piece, sizeof(piece), 0);
@@ -467,9 +478,7 @@ take_client(void *ctx)
 	const struct server *s = ctx;
 	static int fd;
 
-	while (s->daemon_fd < 0 ||
-	       socket_receive_fd(s->daemon_fd, &fd) == -EAGAIN)
-		(void)usleep(1000);
+	fd = receive_client(s);
 	return &fd;
 }
 
@@ -544,9 +553,9 @@ T(a_manager_reaches_the_api_of_a_node)
 
 /* ---- questions ------------------------------------------------------- */
 
-/* The daemon: answers each question with the next line. */
+/* The daemon: answers each question with the next answer. */
 struct daemon {
-	int in[2], out[2]; /* of the process that pulls */
+	int ends[2]; /* its own, and that of the process that pulls */
 	const char *const *answers;
 	size_t asked;
 };
@@ -555,19 +564,23 @@ static void *
 answer_all(void *ctx)
 {
 	struct daemon *d = ctx;
-	FILE *lines = fdopen(d->out[0], "r");
-	char line[SHARE_LINE_MAX + 1];
+	owned(arena_fini) struct arena a = { 0 };
+	struct share_answer answer;
+	struct image_report r;
+	struct err e;
 
-	while (fgets(line, sizeof(line), lines) != NULL) {
-		const char *answer = d->answers[d->asked];
+	while (message_receive(d->ends[0], &image_report_type, &a, &r, &e) ==
+	       0) {
+		const char *text = d->answers[d->asked];
 
-		if (!str_starts(line, SHARE_ASK_BEGIN))
-			continue; /* a progress line */
+		if (r.news != NEWS_ASKS)
+			continue;
 		d->asked++;
-		EQ(write(d->in[1], answer, strlen(answer)),
-		   (ssize_t)strlen(answer));
+		EQ(model_json_read(&share_answer_type, text, strlen(text), &a,
+				   &answer, &e),
+		   0);
+		EQ(message_send(d->ends[0], &share_answer_type, &answer), 0);
 	}
-	(void)fclose(lines);
 	return NULL;
 }
 
@@ -585,7 +598,6 @@ T(the_registry_is_asked_when_the_leader_says_so_or_is_not_there)
 	} rows[] = {
 		{ { REGISTRY }, 1 },
 		{ { NOBODY }, 1 },
-		{ { "no JSON\n" }, 1 },
 		{ { WAIT, WAIT, REGISTRY }, 3 },
 		{ { WAIT, NOBODY, REGISTRY }, 3 },
 	};
@@ -596,28 +608,25 @@ T(the_registry_is_asked_when_the_leader_says_so_or_is_not_there)
 	papers_make(&ca, CLUSTER, "new", &mine);
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		struct daemon d = { .answers = rows[i].answers };
-		struct registry r = { .around.stop_fd = -1 };
+		struct registry r = { .dial.stop_fd = -1 };
 		struct pull p = { .r = &r };
 		struct parts parts;
 		pthread_t thread;
 		struct err e;
 
 		arena_init(&r.a);
-		EQ(pipe(d.in), 0);
-		EQ(pipe(d.out), 0);
-		r.around.stop_fd = d.in[0];
-		p.out.lines_fd = d.out[1];
+		EQ(socketpair(AF_UNIX, SOCK_SEQPACKET, 0, d.ends), 0);
+		r.dial.stop_fd = p.out.report_fd = d.ends[1];
 		EQ(image_ref_parse("box:1", &r.a, &r.ref, &e), 0);
-		EQ(peer_source_open(&mine.id, &r, &r.near, &e), 0);
+		EQ(peer_source_open(&mine.id, &r, &r.peers, &e), 0);
 		EQ(pthread_create(&thread, NULL, answer_all, &d), 0);
-		EQ(near_parts(&p, SHARE_IMAGE, &parts, &e), 1);
-		close(d.out[1]);
+		EQ(peer_pull_parts(&p, SHARE_IMAGE, &parts, &e), 1);
+		close(d.ends[1]);
 		pthread_join(thread, NULL);
 		EQ(d.asked, rows[i].asked);
-		peer_source_close(r.near);
+		peer_source_close(r.peers);
 		arena_fini(&r.a);
-		close(d.in[0]);
-		close(d.in[1]);
+		close(d.ends[0]);
 	}
 	papers_free(&mine);
 	cert_key_wipe(&ca.key);

@@ -3,8 +3,6 @@
  * host for the next daemon: networks, ended containers, the relay and the run
  * directory. Run after "swarm host-down" when the program is removed.
  */
-#include "net/daemon/daemon.h"
-
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -14,6 +12,11 @@
 #include "exec/host/host.h"
 #include "exec/runner/host_down.h"
 #include "net/netlink/ethtool.h"
+#include "net/egress/egress.h"
+#include "net/overlay/overlay.h"
+#include "net/relay/relay.h"
+#include "net/daemon/child/child.h"
+#include "net/daemon/docker_socket.h"
 
 #define NETWORKS_MS 10000
 
@@ -81,7 +84,7 @@ clean(const char *run, struct err *e)
 }
 
 int
-host_clean_main(int argc, char **argv)
+child_host_clean(int argc, char **argv)
 {
 	const char *run = HOST_DOWN_RUN;
 	struct err e;
@@ -93,7 +96,7 @@ host_clean_main(int argc, char **argv)
 		return 2;
 	}
 	if (argc == 1)
-		docker_remove();
+		docker_socket_remove_command();
 	if (clean(run, &e) == 0)
 		return 0;
 	fprintf(stderr, "swarm host-clean: %s\n", e.msg);

@@ -1,14 +1,30 @@
-/* image_gc.c - measures the disk with the images, and removes images when the
- * leader says that it is too full. */
-#include "net/daemon/daemon.h"
+/* local_images.c - see local_images.h. */
+#include "net/daemon/local_images.h"
 
 #include <sys/statvfs.h>
 
 #include "exec/os/log.h"
 #include "exec/os/clock.h"
 #include "core/agent/spare_images.h"
+#include "net/daemon/daemon.h"
+#include "exec/image/image.h"
 
 #define MEASURE_S 60
+
+void
+local_images_report(struct daemon *d)
+{
+	struct buf keys = { 0 }, given = { 0 };
+
+	images_keys(d->images, &keys);
+	images_given(d->images, &given);
+	inbox_add_images(&d->inbox,
+			 &(struct bytes){ (uint8_t *)keys.p, keys.len },
+			 &(struct bytes){ (uint8_t *)given.p, given.len },
+			 images_count(d->images));
+	buf_fini(&keys);
+	buf_fini(&given);
+}
 
 static bool
 measure(struct daemon *d, struct statvfs *ret)
@@ -26,7 +42,7 @@ percent_used(const struct statvfs *v)
 }
 
 void
-room_measure(struct daemon *d)
+local_images_measure(struct daemon *d)
 {
 	struct statvfs v;
 
@@ -38,18 +54,21 @@ static void
 on_measure(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	(void)loop, (void)revents;
-	room_measure(container_of(w, struct daemon, room_timer));
+	local_images_measure(w->data);
 }
 
 void
-room_open(struct daemon *d)
+local_images_open(struct daemon *d)
 {
-	ev_timer_init(&d->room_timer, on_measure, MEASURE_S, MEASURE_S);
-	ev_timer_start(d->loop, &d->room_timer);
+	ev_timer *timer = arena_alloc(&d->arena, sizeof(*timer));
+
+	timer->data = d;
+	ev_timer_init(timer, on_measure, MEASURE_S, MEASURE_S);
+	ev_timer_start(d->loop, timer);
 }
 
 void
-room_make(struct daemon *d, const struct supply_order *o)
+local_images_collect(struct daemon *d, const struct supply_order *o)
 {
 	struct spare_rule rule = { .needed = o->data,
 				   .now_s = clock_wall_ns() / NS_PER_S };
@@ -77,6 +96,6 @@ room_make(struct daemon *d, const struct supply_order *o)
 			percent_used(&v), count, count == 1 ? "" : "s",
 			(long long)(bytes / 1000000));
 	if (count > 0)
-		tell_images(d);
+		local_images_report(d);
 	arena_fini(&a);
 }

@@ -1,0 +1,62 @@
+/*
+ * api.h - the daemon's side of the API: takes each request to the part that
+ * answers it (op_row.at), and the node's answers to their clients.
+ */
+#ifndef NET_DAEMON_API_API_H
+#define NET_DAEMON_API_API_H
+
+#include "core/protocol/http_text.h"
+#include "core/protocol/image_report.h"
+#include "net/daemon/daemon.h"
+#include "net/http/server.h"
+
+int api_open(struct daemon *d, struct err *e);
+/* Ends the requests that are pending. Call it before children_fini(). */
+void api_stop(struct daemon *d);
+void api_close(struct daemon *d);
+/* Carry out EFFECT_REPLY and EFFECT_STREAM. */
+void api_reply(struct daemon *d, const struct effect *f);
+void api_stream(struct daemon *d, const struct effect *f);
+
+/* ---- for the files of this folder ---------------------------------------- */
+
+void api_refuse(struct daemon *d, uint64_t request_id, int status,
+		const char *fmt, ...) printf_like(4, 5);
+/* Sends the progress line for r, unless a slow client can do without it. */
+void api_progress(struct daemon *d, uint64_t request_id,
+		  const struct image_report *r);
+/* Answers 404 and returns false if the request's container is not here. */
+bool api_find_container(struct daemon *d, const struct request *r,
+			struct container_found *ret);
+/* Gives the client's connection to "swarm COMMAND", which goes on while the
+ * daemon restarts. If that fails, the client sees the connection closed. */
+void api_hand_over(struct daemon *d, struct child_config config, int client);
+
+/* Each answers the operations of one enum op_at. */
+void api_container(struct daemon *d, const struct request *r);
+void api_disk_usage(struct daemon *d, const struct request *r);
+void api_exec(struct daemon *d, const struct request *r);
+void api_files(struct daemon *d, const struct request *r);
+void api_images(struct daemon *d, const struct request *r);
+void api_image_pull(struct daemon *d, const struct request *r);
+void api_image_send(struct daemon *d, const struct request *r);
+void api_image_upload(struct daemon *d, const struct request *r);
+void api_metrics(struct daemon *d, const struct request *r);
+void api_registry_query(struct daemon *d, const struct request *r);
+void api_volumes(struct daemon *d, const struct request *r);
+
+void api_attach(struct daemon *d, const struct request *r,
+		const struct task *t);
+void api_resize(struct daemon *d, const struct request *r,
+		const struct task *t);
+void api_port_forward(struct daemon *d, const struct request *r, int64_t pid);
+void api_prune_volumes(struct daemon *d, const struct request *r);
+/* Passes a request on to the node that has its container. Returns false if
+ * that is this node, or if there is none. */
+bool api_proxy_request(struct daemon *d, const struct request *r);
+void api_report_volumes(struct daemon *d); /* their names, to the node */
+/* Listens at --metrics-addr, if there is one. */
+int api_metrics_open(struct daemon *d, struct err *e);
+void api_exec_close(struct daemon *d);
+
+#endif

@@ -1,0 +1,226 @@
+/* image_upload.c - requests to load, import and pull images. */
+#include <errno.h>
+#include <string.h>
+
+#include "core/base/mem.h"
+#include "core/base/str.h"
+#include "core/model/naming.h"
+#include "core/protocol/image_change.h"
+#include "exec/os/clock.h"
+#include "net/daemon/api/api.h"
+#include "net/daemon/api/pending.h"
+#include "net/daemon/image_load.h"
+
+struct upload {
+	struct pending request;
+	struct image_load *load;
+	bool begun;    /* the client has a line, so it gets no other status */
+	bool answered; /* with a status */
+};
+
+/* ---- the answer ---------------------------------------------------------- */
+
+static void
+on_report(void *ctx, const struct image_report *r)
+{
+	struct upload *u = ctx;
+
+	if (u->answered)
+		return;
+	u->answered = !u->begun && r->news == NEWS_FAILED && r->status != 0;
+	u->begun = true;
+	if (u->answered)
+		api_refuse(u->request.d, u->request.id,
+			   r->status == 404 ? 404 : 500, "%s",
+			   str_or(r->text, ""));
+	else
+		api_progress(u->request.d, u->request.id, r);
+}
+
+static void
+on_room(void *ctx)
+{
+	struct upload *u = ctx;
+
+	http_body_resume(u->request.d->http, u->request.id);
+}
+
+static void
+on_ended(void *ctx, bool loaded)
+{
+	struct upload *u = ctx;
+
+	(void)loaded; /* a report has said it */
+	if (!u->answered)
+		http_stream_end(u->request.d->http, u->request.id);
+	pending_remove(&u->request);
+	mem_free(u);
+}
+
+static bool
+on_body(struct pending *p, const void *piece, size_t len)
+{
+	return image_load_put(container_of(p, struct upload, request)->load,
+			      piece, len);
+}
+
+static void
+on_gone(struct pending *p)
+{
+	struct upload *u = container_of(p, struct upload, request);
+
+	u->answered = true;
+	image_load_cancel(u->load);
+}
+
+static void
+start(struct daemon *d, uint64_t request_id, struct image_load_config *config)
+{
+	static const struct pending_ops ops = { .body = on_body,
+						.gone = on_gone };
+	struct upload *u = mem_new(sizeof(*u));
+	struct err e;
+
+	config->report = on_report;
+	config->has_room = on_room;
+	config->ended = on_ended;
+	config->ctx = u;
+	if (image_load_start(d, config, &u->load, &e) == 0) {
+		pending_add(d, &u->request, request_id, &ops);
+		return;
+	}
+	api_refuse(d, request_id, 500, "%s", e.msg);
+	mem_free(u);
+}
+
+/* ---- archives ------------------------------------------------------------ */
+
+/* Docker's client names the platform as os/architecture. */
+static bool
+platform_is_here(const char *platform)
+{
+	const char *slash = strrchr(platform, '/');
+
+	return *platform == '\0' || str_eq(platform, "linux") ||
+	       str_eq(slash != NULL ? slash + 1 : platform, oci_architecture());
+}
+
+static int
+apply_changes(const char *lines, struct arena *a, struct oci_config *c,
+	      struct err *e)
+{
+	int r = 0;
+
+	while (r == 0 && *lines != '\0') {
+		size_t len = strcspn(lines, "\n");
+
+		if (len > 0)
+			r = image_change(arena_strndup(a, lines, len), a, c, e);
+		lines += len + (lines[len] == '\n');
+	}
+	return r;
+}
+
+static int
+check_source(const struct request *r, struct err *e)
+{
+	const char *from = request_query(r, "fromSrc");
+	const char *platform = request_query(r, "platform");
+
+	if (!str_eq(from, "-"))
+		return err_set(e, -EINVAL,
+			       "importing from %.200s is not supported: "
+			       "download it, and import the file",
+			       from);
+	if (!platform_is_here(platform))
+		return err_set(e, -EINVAL,
+			       "images for %.40s cannot be imported: this host "
+			       "is linux/%s",
+			       platform, oci_architecture());
+	return 0;
+}
+
+static int
+import_order(const struct request *r, struct arena *a, struct load_order *ret,
+	     struct err *e)
+{
+	const char *repo = request_query(r, "repo");
+	const char *tag = request_query(r, "tag");
+	struct oci_image image = { .architecture = oci_architecture(),
+				   .os = "linux",
+				   .created = clock_wall_ns() };
+	owned(buf_fini) struct buf text = { 0 };
+	struct image_ref ref;
+	int code = check_source(r, e);
+
+	ret->name = *tag == '\0' ? repo : arena_printf(a, "%s:%s", repo, tag);
+	if (code == 0 && *repo != '\0')
+		code = image_ref_parse(ret->name, a, &ref, e);
+	if (code == 0)
+		code = apply_changes(request_query(r, "changes"), a,
+				     &image.config, e);
+	if (code < 0)
+		return code;
+	model_json_write(&oci_image_type, &image, &text);
+	ret->import = arena_strndup(a, text.p, text.len);
+	return 0;
+}
+
+void
+api_image_upload(struct daemon *d, const struct request *r)
+{
+	struct image_load_config c = {
+		.order = { .name = request_query(r, "name"),
+			   .quiet = request_query_bool(r, "quiet") },
+	};
+	owned(arena_fini) struct arena a = { 0 };
+	struct err e;
+
+	if (r->op == OP_IMAGE_IMPORT && import_order(r, &a, &c.order, &e) < 0)
+		api_refuse(d, r->id, 400, "%s", e.msg);
+	else
+		start(d, r->id, &c);
+}
+
+/* ---- pulls --------------------------------------------------------------- */
+
+static const char *
+pull_name(const struct request *r, struct arena *a)
+{
+	const char *image = request_query(r, "fromImage");
+	const char *tag = request_query(r, "tag");
+
+	return *tag == '\0'
+		       ? image
+		       : arena_printf(a, "%s%c%s", image,
+				      str_starts(tag, "sha256:") ? '@' : ':',
+				      tag);
+}
+
+void
+api_image_pull(struct daemon *d, const struct request *r)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const char *platform = request_query(r, "platform");
+	struct image_load_config c = {
+		.order = { .pulls = true },
+		.pull = { .image = pull_name(r, &a), .auth = r->registry_auth },
+	};
+	struct image_ref ref;
+	struct err e;
+
+	if (c.pull.auth == NULL)
+		c.pull.auth = node_registry_auth(d->node, c.pull.image);
+	if (*request_query(r, "fromImage") == '\0')
+		api_refuse(d, r->id, 400,
+			   "no image was given: want fromImage, or fromSrc");
+	else if (!platform_is_here(platform))
+		api_refuse(d, r->id, 400,
+			   "images for %.40s cannot be pulled: this host is "
+			   "linux/%s",
+			   platform, oci_architecture());
+	else if (image_ref_parse(c.pull.image, &a, &ref, &e) < 0)
+		api_refuse(d, r->id, 400, "%s", e.msg);
+	else
+		start(d, r->id, &c);
+}

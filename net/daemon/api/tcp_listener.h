@@ -1,0 +1,18 @@
+/*
+ * tcp_listener.h - the API over TCP (swarm daemon -H tcp://ADDRESS). The daemon
+ * only accepts. A process for each client, "swarm tcp-api", does TLS and passes
+ * the data on: so requests can be given to other processes, which live longer
+ * than the daemon. Without TLS, which is for clients of this host, there is no
+ * such process.
+ */
+#ifndef NET_DAEMON_API_TCP_LISTENER_H
+#define NET_DAEMON_API_TCP_LISTENER_H
+
+#include "core/base/err.h"
+
+struct daemon;
+
+int tcp_listener_open(struct daemon *d, struct err *e);
+void tcp_listener_close(struct daemon *d);
+
+#endif

@@ -1,0 +1,18 @@
+/*
+ * child.h - the main functions of the processes that the daemon starts
+ * (exec/os/child.h), and of its helpers.
+ */
+#ifndef NET_DAEMON_CHILD_CHILD_H
+#define NET_DAEMON_CHILD_CHILD_H
+
+int child_api_proxy(int argc, char **argv);
+int child_files(int argc, char **argv);
+int child_host_clean(int argc, char **argv);
+int child_image_loader(int argc, char **argv);
+int child_image_sender(int argc, char **argv);
+int child_image_server(int argc, char **argv);
+int child_port(int argc, char **argv);
+int child_shim(int argc, char **argv);
+int child_tcp_api(int argc, char **argv);
+
+#endif

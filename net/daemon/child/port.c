@@ -1,0 +1,73 @@
+/*
+ * port.c - "swarm container-port" connects a client with a port of a container.
+ * CHILD_EXTRA is the container's network namespace.
+ */
+#include <arpa/inet.h>
+#include <errno.h>
+#include <sched.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#include "core/protocol/exec.h"
+#include "core/protocol/http_text.h"
+#include "exec/os/fs.h"
+#include "net/socket/pump.h"
+#include "net/daemon/child/child.h"
+#include "exec/os/child.h"
+#include "exec/os/message.h"
+
+static int
+connect_to(uint16_t port, struct err *e)
+{
+	const struct sockaddr_in v4 = {
+		.sin_family = AF_INET,
+		.sin_port = htons(port),
+		.sin_addr = { htonl(INADDR_LOOPBACK) },
+	};
+	const struct sockaddr_in6 v6 = {
+		.sin6_family = AF_INET6,
+		.sin6_port = htons(port),
+		.sin6_addr = IN6ADDR_LOOPBACK_INIT,
+	};
+	own_fd int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	own_fd int fd6 = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	int why;
+
+	if (connect(fd, (const struct sockaddr *)&v4, sizeof(v4)) == 0)
+		return fs_take(&fd);
+	why = errno; /* that of IPv6 is often that there is none */
+	if (connect(fd6, (const struct sockaddr *)&v6, sizeof(v6)) == 0)
+		return fs_take(&fd6);
+	return err_set(e, -why,
+		       "nothing listens on port %u of the container: %s", port,
+		       strerror(why));
+}
+
+int
+child_port(int argc, char **argv)
+{
+	owned(buf_fini) struct buf answer = { 0 };
+	owned(arena_fini) struct arena a = { 0 };
+	struct forward_order o = { 0 };
+	struct err e;
+	int fd = message_receive(MESSAGE_FD, &forward_order_type, &a, &o, &e);
+
+	(void)argc, (void)argv;
+	if (fd == 0 && setns(CHILD_EXTRA, CLONE_NEWNET) < 0)
+		fd = err_set(&e, -errno,
+			     "cannot enter the container's network: %s",
+			     strerror(errno));
+	if (fd == 0)
+		fd = connect_to((uint16_t)o.port, &e);
+	if (fd < 0)
+		http_put_refusal(&answer, 502, HTTP_CLOSE, e.msg);
+	else
+		buf_puts(&answer,
+			 "HTTP/1.1 101 "
+			 "UPGRADED\r\nContent-Type: " HTTP_RAW_STREAM
+			 "\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n");
+	(void)send(CHILD_OUT, answer.p, answer.len, MSG_NOSIGNAL);
+	if (fd >= 0)
+		pump(CHILD_OUT, fd, o.typed.p, o.typed.len);
+	return 0;
+}

@@ -1,0 +1,21 @@
+/*
+ * cluster.h - passes the node's orders for links, keys and gossip to the parts
+ * that execute them, and their reports to the node.
+ */
+#ifndef NET_DAEMON_CLUSTER_H
+#define NET_DAEMON_CLUSTER_H
+
+#include "core/node/node.h"
+
+struct daemon;
+
+int cluster_open(struct daemon *d, struct err *e);
+void cluster_close(struct daemon *d);
+void cluster_addrs(struct arena *a, struct host_addrs *ret);
+void cluster_link(struct daemon *d, const struct link_order *o);
+void cluster_trust(struct daemon *d, const struct trust_order *o);
+void cluster_gossip(struct daemon *d, const struct gossip_order *o);
+void cluster_read_gossip(struct daemon *d); /* the packets that wait */
+void cluster_check_ports(struct daemon *d); /* before init and join */
+
+#endif

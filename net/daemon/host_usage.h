@@ -1,0 +1,12 @@
+/*
+ * host_usage.h - measures how busy this host is, for "swarm top". The node
+ * reports it to the leader with its next heartbeat.
+ */
+#ifndef NET_DAEMON_HOST_USAGE_H
+#define NET_DAEMON_HOST_USAGE_H
+
+struct daemon;
+
+void host_usage_open(struct daemon *d);
+
+#endif

@@ -1,0 +1,35 @@
+/*
+ * image_load.h - runs the process that loads, imports or pulls an image, and
+ * takes its questions for other nodes to the leader. The node and the clients
+ * of GET /events hear of the result.
+ */
+#ifndef NET_DAEMON_IMAGE_LOAD_H
+#define NET_DAEMON_IMAGE_LOAD_H
+
+#include "core/node/node.h"
+#include "core/protocol/image_report.h"
+#include "core/protocol/registry.h"
+
+struct daemon;
+struct image_load;
+
+struct image_load_config {
+	struct load_order order;
+	struct pull_order pull; /* if order.pulls: image, auth and for_task */
+	void (*report)(void *ctx, const struct image_report *r);
+	void (*has_room)(void *ctx); /* see image_load_put() */
+	/* Then the load is freed. */
+	void (*ended)(void *ctx, bool loaded);
+	void *ctx;
+};
+
+int image_load_start(struct daemon *d, const struct image_load_config *config,
+		     struct image_load **ret, struct err *e);
+/* Sends a piece of the archive, like child_put(). */
+bool image_load_put(struct image_load *l, const void *p, size_t len);
+/* Only ended() is called from now on. */
+void image_load_cancel(struct image_load *l);
+/* Takes the answer to a request with REQUEST_SHARE. */
+void image_load_answer(struct daemon *d, const struct effect *f);
+
+#endif
