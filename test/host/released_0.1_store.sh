@@ -1,5 +1,5 @@
 #!/bin/bash
-# released_store.sh [SWARM] - opens state directories that release 0.1.0 wrote
+# released_0.1_store.sh [SWARM] - opens state directories that release 0.1.0 wrote
 # (store format 2) and compares their contents with what that release reported.
 #
 # released/0.1.0.tar.xz was created with that release. manager/ is the state

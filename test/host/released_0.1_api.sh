@@ -1,5 +1,5 @@
 #!/bin/bash
-# released_api.sh [SWARM] - tests what programs written for release 0.1.0 rely
+# released_0.1_api.sh [SWARM] - tests what programs written for release 0.1.0 rely
 # on: commands with their flags, output and exit codes, and API requests with
 # their responses. Prints a line for each failure.
 #
