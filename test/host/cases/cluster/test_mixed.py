@@ -1,12 +1,12 @@
-"""A cluster during an upgrade: some hosts still run the released program,
-whose path is in SWARM_RELEASED. Skipped without it."""
+"""A cluster during an upgrade: some hosts still run a released program."""
 import os
 
 import net
 import registry
+import releases
 from cluster import Cluster
 from net import overlay, reaches, resolve
-from node import Skipped, wait_for
+from node import SWARM, check, long, wait_for
 
 
 def all_meet(c, count):
@@ -46,8 +46,8 @@ def goes_on(c):
 
 
 def images(c, old):
-    """An image that was loaded on a host of this version runs on all of them,
-    if such a host leads."""
+    """An image that was loaded on a host of this version runs on all hosts but
+    those in old, which cannot get images from others."""
     image, m, last = registry.Image(), c.hosts[0], c.hosts[-1]
     path = os.path.join(c.dir, "image.tar")
     image.save(path)
@@ -60,30 +60,80 @@ def images(c, old):
     wait_for("no task is left", lambda: not m.tasks())
 
 
-def try_with(old):
+def try_with(version, old):
     """old has the numbers of the hosts with the released program."""
-    program = os.environ.get("SWARM_RELEASED")
-    if not program:
-        raise Skipped("SWARM_RELEASED names no program")
+    program = releases.program(version)
     with Cluster() as c:
         for i in range(3):
             h = c.host(boot=False)
             if i in old:
-                h.program = os.path.abspath(program)
+                h.program = program
             h.boot()
         c.hosts[0].init()
         for h in c.hosts[1:]:
             h.join(c.hosts[0])
         c.wait_ready()
-        images(c, old)
+        images(c, old if version == "0.1.0" else ())
         goes_on(c)
 
 
-def test_released_workers():
-    """A manager of this version with one worker of the released version."""
-    try_with({1})
+def upgrade_from(version):
+    """Three managers and a worker are upgraded in turn. The cluster accepts
+    changes at each step, and no container is restarted."""
+    program = releases.program(version)
+    with Cluster() as c:
+        for _ in range(4):
+            h = c.host(boot=False)
+            h.program = program
+            h.boot()
+        m = c.hosts[0].init()
+        for h in c.hosts[1:]:
+            h.join(m, "worker" if h is c.hosts[3] else "manager")
+        c.wait_ready()
+        m.create("--name", "stays", "--mode", "global", "-p", "8081:80",
+                 "swarm/whoami", wait=False)
+        m.wait_running("stays", 4)
+        before = [h.supervisors() for h in c.hosts]
+        for h in c.hosts:
+            h.stop()
+            h.program = SWARM
+            h.start()
+            c.wait_ready()
+            c.write(m, "after-" + h.name)
+            wait_for(f"{h.name} leads to a task",
+                     lambda h=h: reaches(None, h.ip, 8081))
+        check([h.supervisors() for h in c.hosts] == before, "tasks were replaced")
+        m.swarm("service", "rm", "stays")
+        goes_on(c)
 
 
-def test_a_released_manager():
-    """A released manager with workers of both versions."""
-    try_with({0, 1})
+@long
+def test_a_worker_of_0_1():
+    try_with("0.1.0", {1})
+
+
+@long
+def test_a_worker_of_0_2():
+    try_with("0.2.0", {1})
+
+
+@long
+def test_a_manager_of_0_1():
+    """With workers of both versions."""
+    try_with("0.1.0", {0, 1})
+
+
+@long
+def test_a_manager_of_0_2():
+    """With workers of both versions."""
+    try_with("0.2.0", {0, 1})
+
+
+@long
+def test_an_upgrade_from_0_1():
+    upgrade_from("0.1.0")
+
+
+@long
+def test_an_upgrade_from_0_2():
+    upgrade_from("0.2.0")

@@ -10,9 +10,10 @@ import cluster
 import images
 import mock_registry
 import registry
+import releases
 import test_pull
 from mock_registry import MANIFEST, Mock, descriptor
-from node import Node, Skipped, check, check_in, in_time, processes, wait_for
+from node import Node, check, check_in, in_time, long, processes, wait_for
 
 
 def image_of(n, service):
@@ -337,14 +338,13 @@ def test_a_login_of_the_whole_swarm():
                                                ok=False))
 
 
-def test_managers_of_the_released_version_come_first():
+@long
+def test_managers_of_0_1_are_upgraded_first():
     """They would stop at a log entry that has the login."""
-    program = os.environ.get("SWARM_RELEASED")
-    if not program:
-        raise Skipped("SWARM_RELEASED names no program")
+    program = releases.program("0.1.0")
     with Private() as r, cluster.Cluster(managers=1) as c:
         old = c.host(boot=False)
-        old.program = os.path.abspath(program)
+        old.program = program
         old.boot()
         leader = c.hosts[0]
         old.join(leader, "manager")
