@@ -429,7 +429,7 @@ def test_two_starts_at_once_one_wins():
 
 
 def test_a_backup_is_restored_on_a_new_host():
-    """The commands of BACKUP in swarm(8); the new host's daemon ran already."""
+    """As in the guide failures.md; the new host's daemon ran already."""
     with Node() as lost, Node() as n:
         archive = os.path.join(n.dir, "backup.tar.gz")
         lost.init()

@@ -1,0 +1,107 @@
+"""The README and the guides say what is true. Each page becomes a test that runs
+its commands (see guide.py), so a new guide needs no change here."""
+import glob
+import os
+import re
+import shlex
+import subprocess
+import tempfile
+
+import guide
+from node import REPO, SWARM, Failed, check, check_in, long
+
+SKIPPED_MAX = 5  # blocks of one page
+
+
+def read(name):
+    with open(os.path.join(REPO, name)) as f:
+        return f.read()
+
+
+def files(*patterns):
+    return [name for p in patterns for name in sorted(glob.glob(p, root_dir=REPO))]
+
+
+def prose(name):
+    return guide.PARTS.sub("", read(name))
+
+
+GUIDES = files("man/guide/*.md")
+PAGES = ["README.md", *GUIDES, *files(".github/*.md")]
+
+
+def page_test(name):
+    def test():
+        guide.follow(name, read(name))
+    return long(test) if "<!-- test: long -->" in read(name) else test
+
+
+for page in PAGES:
+    words = re.findall(r"\w+", page.removeprefix("man/guide/")[:-3].lower())
+    globals()["_".join(["test", *words])] = page_test(page)
+
+
+def anchors(name):
+    """Returns the names that GitHub gives to the headings."""
+    return [re.sub(r"[^\w -]", "", h.lower()).replace(" ", "-")
+            for h in re.findall(r"^#+ (.*)", prose(name), re.M)]
+
+
+def test_links_lead_somewhere():
+    """The README links to every guide."""
+    for name in PAGES + files("man/md/*.md"):
+        for path, anchor in re.findall(r"\]\((?!https?:)([^)#]*)#?([^)]*)\)",
+                                       prose(name)):
+            to = os.path.join(os.path.dirname(name), path) if path else name
+            check(os.path.exists(os.path.join(REPO, to)), f"{name}: no {path}")
+            check(not anchor or anchor in anchors(to),
+                  f"{name}: no heading {path}#{anchor}")
+    for name in GUIDES:
+        check_in(f"]({name})", read("README.md"))
+
+
+def test_what_is_not_run_exists():
+    """Commands in sentences have only flags that exist. Targets of make and
+    files of the source tree exist, also in blocks that are skipped."""
+    targets = read("Makefile").split(".PHONY:")[1].split()
+    with tempfile.TemporaryDirectory() as empty:
+        for name in PAGES:
+            text = read(name)
+            check(text.count("<!-- test: skip") <= SKIPPED_MAX,
+                  f"{name} skips too many blocks")
+            check(not re.search(r"\n\n {4}| ```", prose(name)),
+                  f"{name} has an indented block, which no test would run")
+            for span in set(re.findall(r"`swarm ([^`]*)`", prose(name))):
+                done = subprocess.run(
+                    [SWARM, "-H", f"unix://{empty}/none", *shlex.split(span),
+                     "--help"], stdin=subprocess.DEVNULL, capture_output=True,
+                    check=False)
+                check(done.returncode == 0, f"{name}: swarm {span}: {done.stderr}")
+            for target in re.findall(
+                    r"(?:`|^|sudo |&& )make (?:\w+=\w+ )?([a-z-]+)(?=`| &&|$|  )",
+                    text, re.M):
+                check(target in targets, f"{name}: no make {target}")
+            for path in re.findall(
+                    r"(?<![\w/.-])(?:core|etc|exec|net|test)/[\w/.-]*\w", text):
+                check(os.path.exists(os.path.join(REPO, path)), f"{name}: no {path}")
+
+
+def test_the_api_guide_has_the_programs_routes_and_metrics():
+    text = read("man/guide/api.md")
+    table = read("core/protocol/op.c")
+    for route in re.findall(r"^\| `((?:GET|POST|PUT|DELETE) /[^`]*)`", text, re.M):
+        check(f'"{route}"' in table, f"there is no route {route}")
+    listed = set(re.findall(r"^\| `(swarm_\w+)` \| (\w+)", text, re.M))
+    served = set(re.findall(r'\{ "(swarm_\w+)", "(\w+)"',
+                            read("core/node/request/metrics.c")))
+    check(served and listed == served, f"only in one of them: {listed ^ served}")
+
+
+def test_a_wrong_command_in_a_page_is_found():
+    text = "<!-- test: hosts one -->\n```sh\ntrue\nsudo swarm node ls | cat\n```\n"
+    try:
+        guide.follow("page", text)
+    except Failed as e:
+        check_in("page:2: one: sudo swarm node ls | cat: exit 1", str(e))
+    else:
+        raise Failed("the page passed")
