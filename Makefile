@@ -4,6 +4,7 @@
 # make test       the tests that each change must pass (as root)
 # make test-long  all other tests (as root)
 # make lint       the rules that a machine can hold
+# make docs       man/md/: the manual as Markdown
 # make package    a .deb and a .tar.gz in build/
 #
 # They install what they need and this host lacks, as etc/deps.sh says, which
@@ -322,6 +323,11 @@ install: $(PROGRAM)
 		>$(DESTDIR)$(PREFIX)/share/bash-completion/completions/swarm
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/swarm \
 		etc/alerts.yml etc/grafana.json
+	for d in guide md; do install -D -m 644 \
+		-t $(DESTDIR)$(PREFIX)/share/doc/swarm/$$d man/$$d/* || exit; done
+
+docs:
+	@etc/docs.sh man/md
 
 # build/swarm_VERSION_ARCH.deb and .tar.gz
 package: $(PROGRAM)
@@ -330,5 +336,5 @@ package: $(PROGRAM)
 .PHONY: all deps deps-test unit build-unit build-host lint lint-c print-uses \
 	clean sim sim-planted guards fuzz build-fuzz build-vm check test \
 	test-long test-vm demo bench bench-dns bench-sched bench-tools \
-	bench-yaml install package
+	bench-yaml install package docs
 -include $(shell find $(B) -name '*.d' 2>/dev/null)

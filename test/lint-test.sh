@@ -63,6 +63,7 @@ plant misnamed_script 'say what it is' test/zzz.sh '#!/bin/sh\n# zz.sh - z\n'
 plant gone 'not in the repository' core/base/mem.c '/* See zzz.h. */\n'
 plant folder 'not in the design' misc/x '\n'
 plant top_file 'not in the design' swarm_x.c '\n'
+plant stale_markdown 'run make docs' man/md/zzz.8.md '\n'
 plant unlisted 'may not call' net/zzz/x.c '#include "core/base/mem.h"\n'
 small_tree
 mkdir "$tree/etc" && (cd "$tree/etc" && touch $(seq 41))

@@ -263,4 +263,12 @@ if [ -e "$B/swarm.map" ] && [ "$(uname -m)" = x86_64 ]; then
 				delete idle[i]
 	}' "$B/swarm.map" | grep . && bad=1
 fi
+
+# 11. man/md is what make docs writes.
+if [ -d man/md ] && needs mandoc; then
+	fresh=$(mktemp -d)
+	"$here/etc/docs.sh" "$fresh" && diff -r "$fresh" man/md >/dev/null ||
+		say "man/md is out of date: run make docs"
+	rm -rf "$fresh"
+fi
 exit $bad

@@ -36,7 +36,9 @@ contents() { # DIRECTORY PREFIX
 	ok "$2: the unit starts it" has "=$2/bin/swarm daemon" \
 		"$1/lib/systemd/system/swarm.service"
 	ok "$2: all man pages" [ "$(ls "$1"/share/man/man*/*.gz | wc -l)" = \
-		"$(ls man | wc -l)" ]
+		"$(ls man/*.[1-8] | wc -l)" ]
+	ok "$2: the guides" diff -r man/guide "$1/share/doc/swarm/guide"
+	ok "$2: the pages that they link to" diff -r man/md "$1/share/doc/swarm/md"
 	ok "$2: completion" bash -n \
 		"$1/share/bash-completion/completions/swarm"
 }

@@ -1,0 +1,19 @@
+#!/bin/sh
+# docs.sh DIR - writes the pages in ./man to DIR as Markdown (make docs), for
+# readers on the web. References to pages and guides become links.
+set -eu
+mkdir -p "$1"
+rm -f "$1"/*.md
+for page in man/*.[1-8]; do
+	[ -e "$page" ] || continue
+	name=${page##*/}
+	{
+		echo "<!-- Written by make docs. Edit $page instead. -->"
+		echo
+		mandoc -T markdown -I os=Linux "$page"
+	} >"$1/$name.md"
+	# mandoc puts each reference at the start of a line.
+	sed -Ei 's/^([>\t (]*)((swarm[a-z-]*)\(([1-8])\))/\1[\2](\3.\4.md)/
+		s/^([>\t (]*)\*([a-z-]+\.md)\*/\1[\2](..\/guide\/\2)/' \
+		"$1/$name.md"
+done
