@@ -6,14 +6,14 @@ mkdir -p "$1"
 rm -f "$1"/*.md
 for page in man/*.[1-8]; do
 	[ -e "$page" ] || continue
-	name=${page##*/}
+	out=$1/${page##*/}.md
 	{
 		echo "<!-- Written by make docs. Edit $page instead. -->"
 		echo
-		mandoc -T markdown -I os=Linux "$page"
-	} >"$1/$name.md"
+		# After a Ql in a list, mandoc 1.14.6 joins all paragraphs.
+		sed '/^\./s/\<Ql\>/Li/g' "$page" | mandoc -T markdown -I os=Linux
+	} >"$out"
 	# mandoc puts each reference at the start of a line.
 	sed -Ei 's/^([>\t (]*)((swarm[a-z-]*)\(([1-8])\))/\1[\2](\3.\4.md)/
-		s/^([>\t (]*)\*([a-z-]+\.md)\*/\1[\2](..\/guide\/\2)/' \
-		"$1/$name.md"
+		s/^([>\t (]*)\*([a-z-]+\.md)\*/\1[\2](..\/guide\/\2)/' "$out"
 done
