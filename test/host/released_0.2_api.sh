@@ -339,7 +339,8 @@ input='services: {a: {image: "localhost/bb:1", depoly: {}}}' says 1 ':1: service
 input='services: {a: {image: "${UNSET:?say which}"}}' says 1 'say which' swarm stack deploy -c - wrong
 input='services: {a: {image: "localhost/bb:1"}, b: {image: "localhost/bb:1", ports: ["8082:80"]}}' says 1 '' swarm stack deploy -c - wrong
 api 404 '' GET /services/wrong_a
-input='services: {a: {image: "localhost/bb:1", command: "sh -c \"exit 1\"", restart: "no"}}' says 1 '' swarm stack deploy -q -c - ends
+input='services: {a: {image: "localhost/bb:1", command: "sh -c \"exit 1\"", restart: "no",
+	deploy: {restart_policy: {delay: 100ms}}}}' says 1 '' swarm stack deploy -q -c - ends
 api 200 '.Changes | any(.Type == "service" and .Name == "api_a" and .Action == "create")' POST /stacks/api/deploy \
 	'{"Name":"api","Services":[{"Spec":{"Name":"api_a","Labels":{"com.docker.stack.namespace":"api"},
 	"TaskTemplate":{"ContainerSpec":{"Image":"localhost/bb:1"}},"Mode":{"Replicated":{"Replicas":0}}}}]}'

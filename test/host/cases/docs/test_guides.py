@@ -1,5 +1,6 @@
 """The README and the guides say what is true. Each page becomes a test that runs
 its commands (see guide.py), so a new guide needs no change here."""
+import contextlib
 import glob
 import os
 import re
@@ -100,7 +101,8 @@ def test_the_api_guide_has_the_programs_routes_and_metrics():
 def test_a_wrong_command_in_a_page_is_found():
     text = "<!-- test: hosts one -->\n```sh\ntrue\nsudo swarm node ls | cat\n```\n"
     try:
-        guide.follow("page", text)
+        with contextlib.redirect_stdout(None):  # the report of the hosts
+            guide.follow("page", text)
     except Failed as e:
         check_in("page:2: one: sudo swarm node ls | cat: exit 1", str(e))
     else:
