@@ -13,6 +13,8 @@ prefix=/v1.50
 
 columns() { says 0 "^${1//,/  +}( |\$)" "${@:2}"; } # A,B COMMAND... - the first ones
 fields() { json 0 "all(keys(\"$1\"))" "${@:2}" --format json; }
+# The daemon remembers a limited number of events, so they are read several times.
+keep_events() { swarm events --since 30m --until "$(date +%s.%N)" --format json >>events; }
 
 # ---- a cluster, and a registry that wants a password and keeps what it is sent
 python3 "$released/registry.py" registry 5000 ann:right 2>/dev/null &
@@ -142,6 +144,11 @@ input=two says 0 '' swarm secret update -q secret -
 says 0 '^two$' swarm exec web cat /run/secrets/key
 says 0 '' swarm service rollback -q web
 says 0 '^one$' swarm exec web cat /run/secrets/key
+until_says '"exitCode":"3"' swarm events --since 30m --until 0s --filter type=task --format json
+json 0 'all(.Type == "task" and .Action == "fail") and any(.Actor.Attributes.exitCode == "3")' \
+	swarm events --since 30m --until 0s --filter type=task --filter event=fail --format json
+says 0 '^[0-9-]{10}T[0-9:.]+(Z|[+-][0-9:]+) secret create [0-9a-z]{25} \(.*name=secret' swarm events --since 30m --until 0s
+keep_events
 
 # ---- jobs
 says 0 '' swarm service create -q --name job --mode replicated-job --replicas 3 --max-concurrent 2 -e 'N={{.Task.Slot}}' localhost/bb:1 sh -c 'echo slot $N'
@@ -213,6 +220,7 @@ api 409 .message POST /containers/two/kill
 api 204 '' DELETE /containers/two
 api 404 .message GET /containers/two/json
 api 200 'keys("ContainersDeleted SpaceReclaimed")' POST /containers/prune
+keep_events
 
 # ---- a stack
 printf 'TAG=1\nCOLOR=red\n' >.env
@@ -340,7 +348,7 @@ input='services: {a: {image: "${UNSET:?say which}"}}' says 1 'say which' swarm s
 input='services: {a: {image: "localhost/bb:1"}, b: {image: "localhost/bb:1", ports: ["8082:80"]}}' says 1 '' swarm stack deploy -c - wrong
 api 404 '' GET /services/wrong_a
 input='services: {a: {image: "localhost/bb:1", command: "sh -c \"exit 1\"", restart: "no",
-	deploy: {restart_policy: {delay: 100ms}}}}' says 1 '' swarm stack deploy -q -c - ends
+	deploy: {restart_policy: {condition: none}}}}' says 1 '' swarm stack deploy -q -c - ends
 api 200 '.Changes | any(.Type == "service" and .Name == "api_a" and .Action == "create")' POST /stacks/api/deploy \
 	'{"Name":"api","Services":[{"Spec":{"Name":"api_a","Labels":{"com.docker.stack.namespace":"api"},
 	"TaskTemplate":{"ContainerSpec":{"Image":"localhost/bb:1"}},"Mode":{"Replicated":{"Replicas":0}}}}]}'
@@ -371,7 +379,7 @@ says 0 '' swarm stack rm absent
 api 404 '' GET /secrets/shop_password
 until_says '^0$' sh -c 'swarm ps -aq --filter volume=shop_data | wc -l'
 says 0 '^shop_data$' swarm volume rm shop_data
-swarm events --since 30m --until "$(date +%s.%N)" --format json >events
+keep_events
 event() { # TYPE ACTION SCOPE ATTRIBUTES
 	json 0 "any(.Type == \"$1\" and .Action == \"$2\" and .scope == \"$3\" and .time > 0 and .timeNano > 0 and
 		(.Actor | .ID != null and (.Attributes | keys(\"$4\"))))" cat events
@@ -388,7 +396,4 @@ event container kill local 'name signal'
 event container start local 'com.docker.swarm.service.name com.docker.swarm.task.id com.docker.stack.namespace'
 event container 'health_status: healthy' local name
 for action in import tag untag load pull; do event image $action local name; done
-json 0 'all(.Type == "task" and .Action == "fail") and any(.Actor.Attributes.exitCode == "3")' \
-	swarm events --since 30m --until 0s --filter type=task --filter event=fail --format json
-says 0 '^[0-9-]{10}T[0-9:.]+(Z|[+-][0-9:]+) secret create [0-9a-z]{25} \(.*name=secret' swarm events --since 30m --until 0s
 finish
