@@ -56,7 +56,8 @@ def helpers(n):
                 return int(f.read().rsplit(")", 1)[1].split()[1])
         except OSError:
             return 0
-    return [p for p in processes("swarm\0inside") if parent(p) == n.process.pid]
+    return [p for p in processes("swarm\0exec-session")
+            if parent(p) == n.process.pid]
 
 
 @contextlib.contextmanager

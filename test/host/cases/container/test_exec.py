@@ -215,7 +215,7 @@ def breaks(m, *words):
         stdout=subprocess.PIPE, stderr=subprocess.PIPE)
     try:
         check_in(b"one", client.stdout.readline())
-        for pid in processes("\0reach\0"):
+        for pid in processes("\0api-proxy\0"):
             with contextlib.suppress(OSError):  # it has ended
                 if m.owns(pid, os.stat(f"/proc/{m.inner}/ns/pid").st_ino):
                     os.kill(pid, signal.SIGKILL)
