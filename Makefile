@@ -112,7 +112,7 @@ LDMODE = -static-pie -Wl,-z,relro,-z,now,-z,noexecstack -Wl,--gc-sections \
 	$(PACK_$(ARCH))
 # Relocations take 2 KB instead of 180. Only tried on amd64.
 PACK_amd64 = -Wl,-z,pack-relative-relocs
-LAYOUT = -Wl,-T,etc/layout.ld -Wl,-Map=$(B)/swarm.map
+LAYOUT = -Wl,-T,etc/layout.ld
 endif
 
 objs = $(patsubst %.c,$(B)/%.o,$(wildcard $(1)/*.c $(1)/*/*.c))

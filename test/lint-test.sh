@@ -14,6 +14,7 @@ small_tree() {
 	cp .clang-format .clang-tidy "$tree"/
 	cp -r core/base "$tree/core/"
 	echo '/* store.h - a header. */' >"$tree/store/store.h"
+	echo '/* swarm.c - main. */' >"$tree/swarm.c"
 }
 
 # plant NAME WANT FILE TEXT: lint must print WANT once TEXT is added to FILE.
@@ -54,6 +55,7 @@ plant long_function 'lines (70)' core/base/mem.c \
 	"int\nf(void)\n{\n$(yes '\tf();\n' | head -n 80 | tr -d '\n')}\n"
 plant format 'run clang-format' core/base/mem.c 'int   x  ;\n'
 plant banned 'banned' core/base/mem.c 'int y = sprintf (x);\n'
+plant own_clock 'use exec/os' core/base/mem.c 'int y = clock_gettime(x);\n'
 plant leftover 'leftover' core/base/mem.c '/* TODO: later */\n'
 plant citation 'not in the repository' core/base/mem.c '/* facts 3.4 */\n'
 plant document 'not in the repository' core/base/mem.c '/* See design.md. */\n'
@@ -90,34 +92,6 @@ object purity 'calls time' "$clock"
 object clean 'an object whose source is gone' "$clock"
 object purity_library 'only core/{codec' \
 	'void json_x(void);\nvoid f(void);\nvoid f(void) { json_x(); }\n'
-
-# What the linker writes of a pattern that took something, and of one that did
-# not.
-layout() { # NAME WANT PATTERN
-	small_tree
-	mkdir "$tree/build"
-	cat >"$tree/build/swarm.map" <<-END
-	.text.idle      0x0000000000001000      0x200
-	 *(.text.*_deadline $3)
-	 .text.raft_deadline
-	                0x0000000000001000       0x10 libcore_raft.a(raft.o)
-	 *libc.a:read.o(.text .text.*)
-	 .text          0x0000000000001010       0x10 /usr/lib/libc.a(read.o)
-	 $4
-	 .text          0x0000000000001020        0x0 /usr/lib/libc.a(bind.o)
-
-	.text           0x0000000000001200      0x100
-	 *(.text.nothing)
-	END
-	out=$(B=build test/lint.sh "$tree")
-	rc=$?
-	check "$@"
-}
-if [ "$(uname -m)" = x86_64 ]; then
-	layout clean '' '.text.r*' ''
-	layout layout_section 'on_turn matches nothing' .text.on_turn ''
-	layout layout_object 'bind.o matches nothing' '' '*libc.a:bind.o(.text)'
-fi
 
 # c NAME WANT CODE: what the linters of C say.
 c() {

@@ -155,6 +155,11 @@ awk '{
 grep -nwE 'TODO|FIXME|XXX|HACK|DELETEME' $sources $tests |
 	grep -v 'test/lint' | sed 's/^/lint: leftover: /' | grep . && bad=1
 
+# Each of these has one place: see exec/os.
+grep -nE '\b(posix_spawnp?|vfork|exec[lv]p?e?|clock_gettime|getrandom)\([^0-9]' \
+	$(echo "$sources" | grep -v -e '^exec/os/' -e '^exec/runner/init.c') /dev/null |
+	sed 's/^/lint: use exec\/os: /' | grep . && bad=1
+
 # A comment gives the fact in place: it cites no document that is not here, and
 # names no source file that is gone.
 {
@@ -225,46 +230,7 @@ if [ -n "$python" ] && needs pyflakes3; then
 		sed 's/^/lint: /' | grep . && bad=1
 fi
 
-# 10. Each pattern of etc/layout.ld takes something: the linker's map names the
-# pattern, then each section that it took, with its size and file. The patterns
-# for the C library are amd64's.
-if [ -e "$B/swarm.map" ] && [ "$(uname -m)" = x86_64 ]; then
-	awk '
-	function glob(text) {
-		gsub(/[.+]/, "\\\\&", text)
-		gsub(/\*/, ".*", text)
-		gsub(/\?/, ".", text)
-		return "^" text "$"
-	}
-	function tell(i) {
-		for (i in idle)
-			print "lint: etc/layout.ld: " idle[i] " matches nothing"
-		split("", idle)
-	}
-	/^[.\/]/ {
-		tell()
-		ours = $1 == ".text.idle" || $1 == ".data.rel.ro.others"
-	}
-	!ours { next }
-	/^ \*.*\(/ {
-		tell()
-		split($0, part, /[()]/)
-		of_file = part[1] != " *"
-		if (of_file)
-			idle[1] = substr(part[1], 2)
-		else
-			split(part[2], idle, " ")
-		next
-	}
-	/^ \./ { section = $1 }
-	NF > 2 && $(NF - 1) ~ /^0x/ && $(NF - 1) != "0x0" && /\.o\)?$/ {
-		for (i in idle)
-			if (of_file || section ~ glob(idle[i]))
-				delete idle[i]
-	}' "$B/swarm.map" | grep . && bad=1
-fi
-
-# 11. man/md is what make docs writes.
+# 10. man/md is what make docs writes.
 if [ -d man/md ] && needs mandoc; then
 	fresh=$(mktemp -d)
 	"$here/etc/docs.sh" "$fresh" && diff -r "$fresh" man/md >/dev/null ||

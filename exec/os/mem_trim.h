@@ -1,14 +1,20 @@
-/* mem_trim.h - reduces the memory of supervisors. A host has one for each
- * container, so savings count fifty times. */
+/*
+ * mem_trim.h - gives memory back to the kernel. Each of these saves more than a
+ * megabyte on a host with 50 tasks, which the host test
+ * limits.one_node_stays_small holds.
+ */
 #ifndef EXEC_OS_MEM_TRIM_H
 #define EXEC_OS_MEM_TRIM_H
 
+/* For the daemon: the pages of the program's file. */
+void mem_trim_code(void);
+
 /*
- * Returns memory that was needed for the start only: free heap, and the tables
- * of the command line and the cluster. Nothing may read those tables
- * afterwards. So the caller must end the process with exit(3) and not return to
- * main().
+ * For supervisors, of which a host has one for each container: the free heap,
+ * and the tables of the command line and the cluster (etc/layout.ld). Nothing
+ * may read those tables afterwards, so the caller must end the process with
+ * exit(3).
  */
-void slim_down(void);
+void mem_trim_shim(void);
 
 #endif

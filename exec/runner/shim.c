@@ -741,7 +741,7 @@ supervise(const char *dir, const struct net_hooks *net)
 		return 1;
 	}
 	shim_report_state(&s);
-	slim_down();
+	mem_trim_shim();
 	loop(&s);
 	release(&s);
 	tear_down(&s);

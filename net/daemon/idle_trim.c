@@ -1,16 +1,12 @@
 /* idle_trim.c - see idle_trim.h. */
 #include "net/daemon/idle_trim.h"
-#include <malloc.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/mman.h>
 
-#include "core/base/list.h"
+#include <malloc.h>
+
+#include "exec/os/mem_trim.h"
 #include "net/daemon/daemon.h"
 
 #define QUIET_S 2.
-#define LINE_MAX_LEN 256
 /* All threads share one arena, since only the loop allocates much. */
 #define ARENAS 1
 /* Blocks of this size are mapped separately, so freeing them returns them to
@@ -22,99 +18,39 @@
 
 struct idle_trim {
 	struct daemon *d;
-	ev_prepare turn;
-	ev_timer timer;	    /* runs while there was work recently */
-	uint64_t persisted; /* number of batches at the last check */
-	uint64_t counted;   /* persisted when the timer last expired */
-	bool keeps;	    /* malloc keeps large freed blocks for reuse */
+	ev_timer timer;
+	uint64_t persisted; /* the store's last batch at the last look */
+	bool worked;	    /* since the heap was trimmed */
 };
-
-/* Start and end of the code, defined by the linker. */
-extern char __executable_start[], etext[];
-
-/* Returns true under a debugger, whose breakpoints in the code would be
- * lost. */
-static bool
-is_traced(void)
-{
-	static const char key[] = "TracerPid:";
-	FILE *f = fopen("/proc/self/status", "re");
-	char line[LINE_MAX_LEN];
-	bool traced = false;
-
-	while (f != NULL && fgets(line, sizeof(line), f) != NULL)
-		if (strncmp(line, key, sizeof(key) - 1) == 0)
-			traced = strtol(line + sizeof(key) - 1, NULL, 10) != 0;
-	if (f != NULL)
-		fclose(f);
-	return traced;
-}
-
-/* Drops the code's pages. They are unchanged copies of the file, and the kernel
- * reads them again when they are executed. */
-static void
-drop_code(void)
-{
-	static const uintptr_t page = 4096;
-	uintptr_t first = (uintptr_t)__executable_start & ~(page - 1);
-	uintptr_t end = (uintptr_t)etext & ~(page - 1);
-
-	/* A failure only costs memory. */
-	(void)madvise((void *)first, end - first, MADV_DONTNEED);
-}
-
-static void
-keep_large(struct idle_trim *q, bool keep)
-{
-	if (keep == q->keeps)
-		return;
-	q->keeps = keep;
-	(void)mallopt(M_MMAP_THRESHOLD, keep ? LARGE_BUSY_BYTES : LARGE_BYTES);
-}
 
 static void
 on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 {
-	struct idle_trim *q = container_of(w, struct idle_trim, timer);
-	uint64_t batches = q->persisted - q->counted;
+	struct idle_trim *t = container_of(w, struct idle_trim, timer);
+	uint64_t batches = atomic_load(&t->d->mailbox.persisted) - t->persisted;
 
-	(void)revents;
-	q->counted = q->persisted;
-	keep_large(q, batches >= BUSY_BATCHES);
-	if (batches > 0)
-		return; /* check again after QUIET_S */
-	ev_timer_stop(loop, w);
-	(void)malloc_trim(0);
-	if (!is_traced())
-		drop_code();
-}
-
-static void
-on_turn(struct ev_loop *loop, ev_prepare *w, int revents)
-{
-	struct idle_trim *q = container_of(w, struct idle_trim, turn);
-	uint64_t persisted = atomic_load(&q->d->mailbox.persisted);
-
-	(void)revents;
-	if (q->persisted == persisted)
-		return;
-	q->persisted = persisted;
-	if (!ev_is_active(&q->timer))
-		ev_timer_again(loop, &q->timer);
+	(void)loop, (void)revents;
+	t->persisted += batches;
+	if (t->worked)
+		(void)mallopt(M_MMAP_THRESHOLD, batches >= BUSY_BATCHES
+							? LARGE_BUSY_BYTES
+							: LARGE_BYTES);
+	if (t->worked && batches == 0)
+		(void)malloc_trim(0);
+	if (batches == 0)
+		mem_trim_code();
+	t->worked = batches > 0;
 }
 
 void
 idle_trim_open(struct daemon *d)
 {
-	struct idle_trim *q = arena_alloc(&d->arena, sizeof(*q));
+	struct idle_trim *t = arena_alloc(&d->arena, sizeof(*t));
 
-	q->d = d;
+	t->d = d;
+	t->worked = true; /* the start is a burst of work, too */
 	(void)mallopt(M_ARENA_MAX, ARENAS);
 	(void)mallopt(M_MMAP_THRESHOLD, LARGE_BYTES);
-	ev_init(&q->timer, on_timer);
-	q->timer.repeat = QUIET_S;
-	/* The start is a burst of work, too. */
-	ev_timer_again(d->loop, &q->timer);
-	ev_prepare_init(&q->turn, on_turn);
-	ev_prepare_start(d->loop, &q->turn);
+	ev_timer_init(&t->timer, on_timer, QUIET_S, QUIET_S);
+	ev_timer_start(d->loop, &t->timer);
 }

@@ -2,9 +2,9 @@
  * idle_trim.h - returns memory to the kernel after a burst of work.
  *
  * When many small blocks are allocated and freed together, free memory remains
- * between the blocks that are kept. A burst also maps code that rarely runs.
- * Neither is returned to the kernel automatically. Work is recognized by writes
- * to the store. Heartbeats cause none, so an idle daemon is not woken for this.
+ * between the blocks that are kept. Bursts and timers also map code that rarely
+ * runs. Neither is returned to the kernel automatically. Work is recognized by
+ * writes to the store.
  */
 #ifndef NET_DAEMON_IDLE_TRIM_H
 #define NET_DAEMON_IDLE_TRIM_H

@@ -3,7 +3,7 @@ import os
 import shutil
 import signal
 
-from node import DEADLINE, SANITIZED, Node, Skipped, check, wait_for
+from node import DEADLINE, SANITIZED, Node, Skipped, check, processes, wait_for
 
 
 def of_process(pid, name, word):
@@ -98,19 +98,21 @@ def test_the_daemon_ends_at_once():
 def test_one_node_stays_small():
     """Without other nodes, the daemon has at most five threads (the loop, the
     store, the one that signed certificates, and with tasks the networks and
-    their DNS) and none for links. Once 20 tasks run, it returns the memory
-    that their start needed."""
+    their DNS) and none for links. With 50 tasks it has less than 4 MB, and the
+    supervisors have given back what they need only to start."""
     if SANITIZED:
         raise Skipped("sanitizers take more")
     with Node() as n:
         n.init()
-        n.create("--replicas", "20", "swarm/whoami")
+        n.create("--replicas", "50", "swarm/whoami")
         pid = n.process.pid
 
-        def has():
-            return {word: int(of_process(pid, "smaps_rollup", word)[1])
-                    for word in ("Rss:", "Anonymous:")}
-        wait_for("what a burst took is given back", lambda: has()["Rss:"] <
-                 2900 and has()["Anonymous:"] < 1450, 20)
+        def kb(of, word):
+            return int(of_process(of, "smaps_rollup", word)[1])
+        wait_for("what a burst took is given back", lambda: kb(pid, "Rss:") <
+                 3500 and kb(pid, "Anonymous:") < 2000, 30)
+        shims = [kb(shim, "Anonymous:")
+                 for shim in processes(f"\0shim\0{n.dir}/")]
+        check(len(shims) == 50 and sum(shims) < 50 * 210, shims)
         threads = os.listdir(f"/proc/{pid}/task")
         check(len(threads) <= 5, threads)
