@@ -14,7 +14,7 @@
 #include "core/model/naming.h"
 
 enum net_kind
-place_net_kind(const struct task *t)
+addresses_net_kind(const struct task *t)
 {
 	for (uint32_t i = 0; i < t->spec.networks.count; i++) {
 		const char *target = t->spec.networks.v[i].target;
@@ -92,7 +92,7 @@ taken_hosts(const struct agent *a, const struct local_task *self,
 }
 
 int
-place_address(struct agent *a, struct local_task *lt, struct err *e)
+addresses_choose(struct agent *a, struct local_task *lt, struct err *e)
 {
 	/* The live tasks cannot fill all numbers up to this limit. */
 	uint32_t last = last_host(a), limit = (uint32_t)a->count + 3;
@@ -100,7 +100,7 @@ place_address(struct agent *a, struct local_task *lt, struct err *e)
 	bool *taken;
 	uint32_t host = 2; /* 0 is the network itself, 1 the gateway */
 
-	if (place_net_kind(lt->task) != NET_EGRESS) {
+	if (addresses_net_kind(lt->task) != NET_EGRESS) {
 		lt->r.address = NULL;
 		return 0;
 	}
@@ -121,7 +121,7 @@ place_address(struct agent *a, struct local_task *lt, struct err *e)
 }
 
 const char *
-place_gateway(const struct agent *a, struct arena *arena)
+addresses_gateway(const struct agent *a, struct arena *arena)
 {
 	char ip[IP_TEXT_MAX];
 
@@ -175,7 +175,7 @@ choose_port(struct agent *a, const struct local_task *lt, int protocol)
 }
 
 int
-place_ports(struct agent *a, struct local_task *lt, struct err *e)
+addresses_choose_ports(struct agent *a, struct local_task *lt, struct err *e)
 {
 	const struct endpoint_spec *ep = lt->task->endpoint;
 	struct port_config *v;
@@ -249,7 +249,7 @@ port_owner(struct agent *a, struct local_task *lt, const struct port_config *p)
 }
 
 const char *
-place_taken_port(struct agent *a, struct local_task *lt)
+addresses_taken_port(struct agent *a, struct local_task *lt)
 {
 	for (uint32_t i = 0; i < lt->r.ports.count; i++) {
 		const struct port_config *p = &lt->r.ports.v[i];
@@ -362,8 +362,8 @@ with_all(struct kvs to, const struct kvs *from, struct arena *arena)
 /* The labels of the image, the container, and the task. Docker's own labels
  * override them. */
 struct kvs
-place_labels(const struct agent *a, const struct local_task *lt,
-	     struct arena *arena)
+addresses_labels(const struct agent *a, const struct local_task *lt,
+		 struct arena *arena)
 {
 	const struct task *t = lt->task;
 	const struct kv own[] = {

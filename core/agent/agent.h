@@ -144,7 +144,7 @@ struct agent_out {
 	const void *row;
 	size_t row_len;
 	const struct task_status *status;
-	const struct api_event *happened;
+	const struct api_event *api_event;
 };
 bool agent_next(struct agent *a, struct agent_out *ret);
 

@@ -165,10 +165,10 @@ void out_flush(struct agent *a, struct local_task *lt);
 void out_forgotten(struct agent *a, const char *task_id);
 void out_api_event(struct agent *a, const struct api_event *n); /* copies n */
 
-/* ---- event_emit.c: what GET /events tells about containers ----------------
- */
+/* ---- event_emit.c: what GET /events tells about containers --------------- */
 
-void happened(struct agent *a, const struct local_task *lt, const char *action);
+void event_emit(struct agent *a, const struct local_task *lt,
+		const char *action);
 void event_emit_health(struct agent *a, const struct local_task *lt);
 /* signal: NULL is that of the container. */
 void event_emit_stop_signal(struct agent *a, const struct local_task *lt,
@@ -209,19 +209,19 @@ bool local_task_is_live(const struct local_task *lt);
 /* Shrinks its arena to what the row needs. */
 void local_task_tidy(struct local_task *lt);
 
-/* ---- addresses.c: addresses, host ports and labels --------------------------
- */
+/* ---- addresses.c: addresses, host ports and labels ----------------------- */
 
 enum net_kind { NET_EGRESS, NET_HOST, NET_NONE };
-enum net_kind place_net_kind(const struct task *t);
-int place_address(struct agent *a, struct local_task *lt, struct err *e);
-int place_ports(struct agent *a, struct local_task *lt, struct err *e);
+enum net_kind addresses_net_kind(const struct task *t);
+int addresses_choose(struct agent *a, struct local_task *lt, struct err *e);
+int addresses_choose_ports(struct agent *a, struct local_task *lt,
+			   struct err *e);
 /* Returns why a container that is about to start cannot have its host ports, or
  * NULL. The managers see to that for services. */
-const char *place_taken_port(struct agent *a, struct local_task *lt);
-const char *place_gateway(const struct agent *a, struct arena *arena);
-struct kvs place_labels(const struct agent *a, const struct local_task *lt,
-			struct arena *arena);
+const char *addresses_taken_port(struct agent *a, struct local_task *lt);
+const char *addresses_gateway(const struct agent *a, struct arena *arena);
+struct kvs addresses_labels(const struct agent *a, const struct local_task *lt,
+			    struct arena *arena);
 
 /* ---- prepare.c ---------------------------------------------------------- */
 
@@ -277,13 +277,11 @@ bool plug_is_done(const struct agent *a, struct local_task *lt,
  * stopped. */
 bool plug_drains(const struct agent *a, const struct local_task *lt);
 
-/* ---- local_restart.c: restarts without a manager
- * -------------------------------- */
+/* ---- local_restart.c: restarts without a manager ------------------------- */
 
 bool local_restart_is_due(struct agent *a, struct local_task *lt);
 
-/* ---- standalone.c: containers without a service
- * ------------------------------ */
+/* ---- standalone.c: containers without a service -------------------------- */
 
 bool standalone_is(const struct local_task *lt);
 /* Whether its client wants it to run. True for all other tasks. */

@@ -157,7 +157,7 @@ put_labels(struct json *w, const struct agent *a, const struct local_task *lt)
 	struct kvs labels;
 
 	arena_init(&arena);
-	labels = place_labels(a, lt, &arena);
+	labels = addresses_labels(a, lt, &arena);
 	json_key(w, "Labels");
 	json_open(w, '{');
 	for (uint32_t i = 0; i < labels.count; i++)

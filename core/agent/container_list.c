@@ -260,7 +260,7 @@ labels_pass(const struct query *q, const struct local_task *lt)
 	bool ok;
 
 	arena_init(&arena);
-	labels = place_labels(q->agent, lt, &arena);
+	labels = addresses_labels(q->agent, lt, &arena);
 	ok = filters_match_labels(&q->f, "label", &labels);
 	arena_fini(&arena);
 	return ok;

@@ -14,7 +14,7 @@
 const char *
 container_network_mode(const struct local_task *lt)
 {
-	switch (place_net_kind(lt->task)) {
+	switch (addresses_net_kind(lt->task)) {
 	case NET_EGRESS:
 		return "bridge";
 	case NET_HOST:
@@ -88,7 +88,7 @@ container_put_address(struct json *w, const struct agent *a,
 	struct arena arena;
 
 	arena_init(&arena);
-	put_address(w, shown ? place_gateway(a, &arena) : "",
+	put_address(w, shown ? addresses_gateway(a, &arena) : "",
 		    shown ? lt->r.address : NULL);
 	arena_fini(&arena);
 }
@@ -114,8 +114,9 @@ container_put_networks(struct json *w, const struct agent *a,
 	}
 	if (!has_overlay(lt))
 		put_network(w, mode, mode,
-			    str_empty(lt->r.address) ? ""
-						     : place_gateway(a, &arena),
+			    str_empty(lt->r.address)
+				    ? ""
+				    : addresses_gateway(a, &arena),
 			    lt->r.address);
 	json_close(w, '}');
 	arena_fini(&arena);
@@ -212,7 +213,8 @@ container_put_ports(struct json *w, const struct local_task *lt)
 			     enum_name(&port_protocol_names, c->protocol));
 		json_close(w, '}');
 	}
-	if (container_is_running(lt) && place_net_kind(lt->task) == NET_EGRESS)
+	if (container_is_running(lt) &&
+	    addresses_net_kind(lt->task) == NET_EGRESS)
 		put_exposed(w, lt);
 	json_close(w, ']');
 }

@@ -13,7 +13,7 @@ describe(const struct agent *a, const struct local_task *lt,
 	const struct kvs own = n->actor.attributes;
 
 	n->actor.id = lt->r.container_id;
-	n->actor.attributes = place_labels(a, lt, arena);
+	n->actor.attributes = addresses_labels(a, lt, arena);
 	api_event_put(n, arena, "image", image);
 	api_event_put(n, arena, "name", lt->r.name);
 	for (uint32_t i = 0; i < own.count; i++)
@@ -47,7 +47,7 @@ tell(struct agent *a, const struct local_task *lt, struct api_event *n)
 }
 
 void
-happened(struct agent *a, const struct local_task *lt, const char *action)
+event_emit(struct agent *a, const struct local_task *lt, const char *action)
 {
 	tell(a, lt, &(struct api_event){ .action = action });
 }
@@ -57,9 +57,9 @@ event_emit_health(struct agent *a, const struct local_task *lt)
 {
 	if (lt->health.state == HEALTH_HEALTHY ||
 	    lt->health.state == HEALTH_UNHEALTHY)
-		happened(a, lt,
-			 arena_printf(&a->out_arena, "health_status: %s",
-				      health_name(lt->health.state)));
+		event_emit(a, lt,
+			   arena_printf(&a->out_arena, "health_status: %s",
+					health_name(lt->health.state)));
 }
 
 void
@@ -93,7 +93,7 @@ event_emit_end(struct agent *a, const struct local_task *lt, bool stopped)
 	int64_t ran_ns = lt->r.finished_at - lt->r.started_at;
 
 	if (lt->r.oom_killed)
-		happened(a, lt, "oom");
+		event_emit(a, lt, "oom");
 	api_event_put(&n, arena, "exitCode",
 		      arena_printf(arena, "%lld",
 				   (long long)lt->r.container.exit_code));
@@ -103,5 +103,5 @@ event_emit_end(struct agent *a, const struct local_task *lt, bool stopped)
 			     ran_ns > 0 ? (long long)(ran_ns / NS_PER_S) : 0));
 	tell(a, lt, &n);
 	if (stopped)
-		happened(a, lt, "stop");
+		event_emit(a, lt, "stop");
 }

@@ -1,7 +1,6 @@
 /* freeze.c - "docker pause": a container keeps its memory and its networks, and
  * its processes do not run. To the managers its task still runs. */
 #include "core/agent/agent_impl.h"
-#include "core/base/str.h"
 
 void
 agent_freeze(struct agent *a, const char *task_id, bool frozen, struct now now)
@@ -23,7 +22,7 @@ set(struct agent *a, struct local_task *lt, bool frozen)
 		lt->r.status.message = frozen ? "paused" : "started";
 		lt->status_dirty = true;
 	}
-	happened(a, lt, frozen ? "pause" : "unpause");
+	event_emit(a, lt, frozen ? "pause" : "unpause");
 	if (frozen)
 		health_hold(&lt->health);
 	else

@@ -84,7 +84,8 @@ static void fail_and_stop(struct agent *a, struct local_task *lt,
 static void
 order_start(struct agent *a, struct local_task *lt)
 {
-	const char *why = standalone_is(lt) ? place_taken_port(a, lt) : NULL;
+	const char *why =
+		standalone_is(lt) ? addresses_taken_port(a, lt) : NULL;
 
 	if (why != NULL) {
 		fail_and_stop(a, lt, why);
@@ -332,7 +333,7 @@ prepared(struct agent *a, struct local_task *lt, const struct runner_report *r)
 		return;
 	keep_image(lt, r);
 	if (r->pid != 0 && !lt->comes_back)
-		happened(a, lt, "create");
+		event_emit(a, lt, "create");
 	lt->comes_back = false;
 	plug(a, lt, r->pid, r->pid_born);
 }
@@ -552,7 +553,7 @@ removed(struct agent *a, struct local_task *lt)
 		return false;
 	}
 	if (lt->task != NULL && !lt->comes_back) {
-		happened(a, lt, "destroy");
+		event_emit(a, lt, "destroy");
 		volumes_forget(a, lt);
 	}
 	lt->r.ordered = lt->comes_back;
@@ -591,7 +592,7 @@ life_report(struct agent *a, struct local_task *lt,
 	case RUNNER_STARTED:
 		if (!local_task_is_live(lt))
 			break;
-		happened(a, lt, "start");
+		event_emit(a, lt, "start");
 		runs(a, lt, r->pid, r->started_at);
 		break;
 	case RUNNER_EXITED:

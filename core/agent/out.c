@@ -1,9 +1,7 @@
 /* out.c - the queue of what the agent wants done, read by agent_next(). */
-#include <string.h>
 
 #include "core/agent/agent_impl.h"
 #include "core/base/buf.h"
-#include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/model/naming.h"
@@ -132,7 +130,7 @@ out_api_event(struct agent *a, const struct api_event *n)
 	struct api_event *copy = arena_alloc(&a->out_arena, sizeof(*copy));
 
 	model_copy(&api_event_type, n, &a->out_arena, copy);
-	out_add(a, AGENT_API_EVENT, NULL, NULL)->happened = copy;
+	out_add(a, AGENT_API_EVENT, NULL, NULL)->api_event = copy;
 }
 
 bool

@@ -3,7 +3,6 @@
  * informs the runner and the view, and checks that the kernel has all that the
  * task needs.
  */
-#include <errno.h>
 #include <string.h>
 
 #include "core/agent/agent_impl.h"
@@ -66,7 +65,7 @@ first_address(const struct local_task *lt)
 bool
 plug_has_resolver(const struct local_task *lt)
 {
-	return place_net_kind(lt->task) == NET_EGRESS;
+	return addresses_net_kind(lt->task) == NET_EGRESS;
 }
 
 void

@@ -50,10 +50,10 @@ furnish(struct agent *a, struct local_task *lt, struct err *e)
 		lt->r.container_id = arena_strdup(&lt->arena, id);
 		lt->r.name = task_name(lt->task, &lt->arena);
 	}
-	r = place_address(a, lt, e);
+	r = addresses_choose(a, lt, e);
 	if (r < 0)
 		return r;
-	r = place_ports(a, lt, e);
+	r = addresses_choose_ports(a, lt, e);
 	if (r < 0)
 		return r;
 	if (lt->r.address != NULL) {
@@ -72,7 +72,7 @@ hostname_of(const struct agent *a, const struct local_task *lt, struct task *t)
 {
 	if (!str_empty(t->spec.container->hostname))
 		return t->spec.container->hostname;
-	if (place_net_kind(t) == NET_HOST)
+	if (addresses_net_kind(t) == NET_HOST)
 		return a->description->hostname;
 	return arena_strndup(object_arena(t), lt->r.container_id, 12);
 }
@@ -86,7 +86,7 @@ expand_hosts(const struct agent *a, struct arena *arena, struct strings *hosts)
 
 		if (str_starts(row, HOST_GATEWAY " "))
 			hosts->v[i] = arena_printf(arena, "%s%s",
-						   place_gateway(a, arena),
+						   addresses_gateway(a, arena),
 						   row + strlen(HOST_GATEWAY));
 	}
 }
@@ -134,15 +134,15 @@ prepare_fill(struct agent *a, const struct local_task *lt,
 	o->hostname = arena_strdup(arena, hostname_of(a, lt, expanded));
 	o->address = arena_strdup(arena, lt->r.address);
 	if (o->address != NULL)
-		o->gateway = place_gateway(a, arena);
-	if (place_net_kind(lt->task) == NET_HOST)
+		o->gateway = addresses_gateway(a, arena);
+	if (addresses_net_kind(lt->task) == NET_HOST)
 		o->network = "host";
-	if (place_net_kind(lt->task) == NET_NONE)
+	if (addresses_net_kind(lt->task) == NET_NONE)
 		o->network = "none";
 	plug_order(a, lt, o);
 	o->node_id = arena_strdup(arena, a->node_id);
 	o->node_hostname = arena_strdup(arena, a->description->hostname);
-	o->labels = place_labels(a, lt, arena);
+	o->labels = addresses_labels(a, lt, arena);
 	names = prepare_names(a, lt, arena);
 	model_copy(&expand_names_type, &names, arena, &o->names);
 }

@@ -110,7 +110,9 @@ control_service_rebalance(struct control *c)
 	};
 	count = rebalance_find(&q, c->a, &moves);
 	write_moves(moves, count, &body);
-	if (count == 0 || request_query_bool(c->r, "dryRun")) {
+	/* Stacks spell it in the second way. */
+	if (count == 0 || request_query_bool(c->r, "dryRun") ||
+	    request_query_bool(c->r, "dry-run")) {
 		c->ret->status = 200;
 		buf_puts(&c->ret->body, buf_cstr(&body));
 	} else {

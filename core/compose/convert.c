@@ -2,7 +2,6 @@
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "core/base/check.h"
 #include "core/base/str.h"
@@ -130,7 +129,7 @@ convert_services(struct convert *c)
 {
 	struct cursor all;
 
-	if (!place_get(&c->top, "services", &all) || all.d->count == 0)
+	if (!fill_get(&c->top, "services", &all) || all.d->count == 0)
 		return cursor_fail(&c->top, c->e, "there are no services");
 	c->stack->services.v =
 		arena_array(c->a, all.d->count, sizeof(*c->stack->services.v));

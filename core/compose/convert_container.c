@@ -24,7 +24,7 @@ set_environment(const struct convert *c, const struct cursor *p,
 	struct value v = { 0 };
 	struct cursor at;
 
-	if (place_value(p, "environment", c->a, &at, &v, c->e) < 0)
+	if (fill_value(p, "environment", c->a, &at, &v, c->e) < 0)
 		return -EINVAL;
 	ret->v = arena_array(c->a, v.pairs.count, sizeof(*ret->v));
 	for (uint32_t i = 0; i < v.pairs.count; i++) {
@@ -55,7 +55,7 @@ set_capabilities(const struct convert *c, const struct cursor *p,
 		struct value v = { 0 };
 		struct cursor at;
 
-		if (place_value(p, keys[i], c->a, &at, &v, c->e) < 0)
+		if (fill_value(p, keys[i], c->a, &at, &v, c->e) < 0)
 			return -EINVAL;
 		for (uint32_t k = 0; k < v.texts.count; k++) {
 			const char *name = capability_name(v.texts.v[k], c->a);
@@ -81,7 +81,7 @@ set_security(const struct convert *c, const struct cursor *p,
 	struct value v = { 0 };
 	struct cursor at;
 
-	if (place_value(p, "security_opt", c->a, &at, &v, c->e) < 0)
+	if (fill_value(p, "security_opt", c->a, &at, &v, c->e) < 0)
 		return -EINVAL;
 	for (uint32_t i = 0; i < v.texts.count; i++) {
 		const char *s = v.texts.v[i];
@@ -112,7 +112,7 @@ set_hosts(const struct convert *c, const struct cursor *p, struct strings *ret)
 	struct value v = { 0 };
 	struct cursor at;
 
-	if (place_value(p, "extra_hosts", c->a, &at, &v, c->e) < 0)
+	if (fill_value(p, "extra_hosts", c->a, &at, &v, c->e) < 0)
 		return -EINVAL;
 	for (uint32_t i = 0; i < v.texts.count; i++) {
 		const char *s = v.texts.v[i], *row;
@@ -140,7 +140,7 @@ set_ulimits(const struct convert *c, const struct cursor *p,
 {
 	struct cursor all;
 
-	if (!place_get(p, "ulimits", &all))
+	if (!fill_get(p, "ulimits", &all))
 		return 0;
 	s->ulimits.v = arena_array(c->a, all.d->count, sizeof(*s->ulimits.v));
 	for (uint32_t i = 0; i < all.d->count; i++) {
@@ -175,10 +175,10 @@ set_test(const struct convert *c, const struct cursor *health,
 	struct value v = { 0 };
 	struct cursor at;
 
-	if (!place_get(health, "test", &at))
+	if (!fill_get(health, "test", &at))
 		return 0;
 	if (scalar_text(at.d) == NULL) {
-		if (place_value(health, "test", c->a, &at, &v, c->e) < 0)
+		if (fill_value(health, "test", c->a, &at, &v, c->e) < 0)
 			return -EINVAL;
 		*ret = v.texts;
 		if (ret->count == 0 || str_starts(ret->v[0], "CMD") ||
@@ -203,10 +203,10 @@ set_health(const struct convert *c, const struct cursor *p,
 	struct value off = { 0 };
 	struct cursor health, at;
 
-	if (!place_get(p, "healthcheck", &health))
+	if (!fill_get(p, "healthcheck", &health))
 		return 0;
 	if (set_test(c, &health, &s->healthcheck->test) < 0 ||
-	    place_value(&health, "disable", c->a, &at, &off, c->e) < 0)
+	    fill_value(&health, "disable", c->a, &at, &off, c->e) < 0)
 		return -EINVAL;
 	if (off.number == 0)
 		return 0;

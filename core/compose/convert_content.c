@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/base/str.h"
 #include "core/compose/convert_impl.h"
 #include "core/compose/load/load_impl.h"
 #include "core/compose/path.h"
@@ -49,7 +48,7 @@ make_refs(const struct convert *c, const struct cursor *p, const char *kind,
 {
 	struct cursor all;
 
-	if (!place_get(p, kind, &all))
+	if (!fill_get(p, kind, &all))
 		return 0;
 	ret->v = arena_array(c->a, cursor_count(&all), sizeof(*ret->v));
 	for (uint32_t i = 0; i < cursor_count(&all); i++) {
@@ -152,7 +151,7 @@ make_contents(struct convert *c, const char *kind, const struct type *t,
 {
 	struct cursor all;
 
-	if (!place_get(&c->top, kind, &all))
+	if (!fill_get(&c->top, kind, &all))
 		return 0;
 	*ret = arena_array(c->a, all.d->count, sizeof(**ret));
 	for (uint32_t i = 0; i < all.d->count; i++) {

@@ -239,14 +239,14 @@ memory_mounts(const struct convert *c, const struct cursor *p,
 	struct value v;
 	struct cursor at;
 
-	if (place_get(p, "tmpfs", &at)) {
+	if (fill_get(p, "tmpfs", &at)) {
 		if (value_read(KEY_TEXTS, at.d, c->a, &v, c->e) < 0)
 			return -EINVAL;
 		for (uint32_t i = 0; i < v.texts.count; i++)
 			if (tmpfs_mount(c, &at, v.texts.v[i], ret) < 0)
 				return -EINVAL;
 	}
-	if (place_get(p, "shm_size", &at)) {
+	if (fill_get(p, "shm_size", &at)) {
 		if (value_read(KEY_BYTES, at.d, c->a, &v, c->e) < 0)
 			return -EINVAL;
 		return tmpfs_mount(c, &at,
@@ -262,7 +262,7 @@ convert_mounts(const struct convert *c, const struct cursor *p,
 	       struct container_spec *ret)
 {
 	struct cursor all;
-	uint32_t count = place_get(p, "volumes", &all) ? cursor_count(&all) : 0;
+	uint32_t count = fill_get(p, "volumes", &all) ? cursor_count(&all) : 0;
 
 	for (uint32_t i = 0; i < count; i++) {
 		struct cursor one = cursor_at(&all, i);

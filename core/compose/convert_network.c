@@ -77,7 +77,7 @@ convert_attachments(struct convert *c, const struct cursor *p,
 	const char *service = p->d->key;
 	struct cursor all;
 
-	if (!place_get(p, "networks", &all) || cursor_count(&all) == 0) {
+	if (!fill_get(p, "networks", &all) || cursor_count(&all) == 0) {
 		ret->networks.v = arena_alloc(c->a, sizeof(*ret->networks.v));
 		ret->networks.count = 1;
 		return attach(c, p, DEFAULT_NETWORK, service, ret->networks.v);
@@ -110,7 +110,7 @@ convert_subnets(const struct convert *c, const struct cursor *p,
 {
 	struct cursor ipam, all;
 
-	if (!place_get(p, "ipam", &ipam) || !place_get(&ipam, "config", &all))
+	if (!fill_get(p, "ipam", &ipam) || !fill_get(&ipam, "config", &all))
 		return 0;
 	ret->configs.v =
 		arena_array(c->a, cursor_count(&all), sizeof(*ret->configs.v));

@@ -2,7 +2,6 @@
 #include <errno.h>
 #include <string.h>
 
-#include "core/base/str.h"
 #include "core/compose/convert_impl.h"
 #include "core/compose/value.h"
 #include "core/model/text.h"
@@ -92,7 +91,7 @@ convert_ports(const struct convert *c, const struct cursor *p,
 {
 	struct cursor all;
 
-	if (!place_get(p, "ports", &all))
+	if (!fill_get(p, "ports", &all))
 		return 0;
 	for (uint32_t i = 0; i < cursor_count(&all); i++) {
 		struct cursor one = cursor_at(&all, i);

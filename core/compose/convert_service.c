@@ -28,7 +28,7 @@ set_image(const struct convert *c, const struct cursor *p,
 				   "build and push it, then name it here");
 	s->labels = kvs_with(&s->labels, c->a, STACK_IMAGE_LABEL, text);
 	if (image_ref_parse(text, c->a, &ref, &why) < 0)
-		return cursor_fail(place_get(p, "image", &at) ? &at : p, c->e,
+		return cursor_fail(fill_get(p, "image", &at) ? &at : p, c->e,
 				   "%s", why.msg);
 	s->task.container->image = image_ref_familiar(&ref, c->a, true);
 	return 0;
@@ -47,9 +47,9 @@ read_replicas(const struct convert *c, const struct cursor *p,
 	int r = 0;
 
 	if (deploy != NULL)
-		r = place_value(deploy, "replicas", c->a, ret_at, &v, c->e);
+		r = fill_value(deploy, "replicas", c->a, ret_at, &v, c->e);
 	if (r == 0)
-		r = place_value(p, "scale", c->a, ret_at, &v, c->e);
+		r = fill_value(p, "scale", c->a, ret_at, &v, c->e);
 	if (r > 0)
 		*ret = (struct opt_u64){ true, (uint64_t)v.number };
 	return r;
@@ -87,9 +87,9 @@ set_mode(const struct convert *c, const struct cursor *p,
 	struct opt_u64 replicas = { 0 };
 	int mode = MODE_REPLICATED;
 	struct cursor deploy, at;
-	bool has_deploy = place_get(p, "deploy", &deploy);
+	bool has_deploy = fill_get(p, "deploy", &deploy);
 
-	if (has_deploy && place_get(&deploy, "mode", &at) &&
+	if (has_deploy && fill_get(&deploy, "mode", &at) &&
 	    place_word(&at, &mode_names, &mode, c->e) < 0)
 		return -EINVAL;
 	if (read_replicas(c, p, has_deploy ? &deploy : NULL, &at, &replicas) <
@@ -116,7 +116,7 @@ set_restart(const struct convert *c, const struct cursor *p,
 	struct cursor at;
 	const char *word;
 
-	if (t->restart != NULL || !place_get(p, "restart", &at))
+	if (t->restart != NULL || !fill_get(p, "restart", &at))
 		return 0;
 	word = scalar_text(at.d);
 	if (str_empty(word) || str_eq(word, "no") || str_eq(word, "false"))
@@ -179,7 +179,7 @@ set_depends(const struct convert *c, const struct cursor *p,
 	struct cursor all;
 	struct doc members;
 
-	if (!place_get(p, "depends_on", &all) || all.d->kind != DOC_MAP)
+	if (!fill_get(p, "depends_on", &all) || all.d->kind != DOC_MAP)
 		return 0;
 	members = sorted(all.d, c->a);
 	all.d = &members;
@@ -221,9 +221,9 @@ check_constraints(const struct convert *c, const struct cursor *p,
 {
 	struct cursor deploy, placement, at;
 
-	if (!place_get(p, "deploy", &deploy) ||
-	    !place_get(&deploy, "placement", &placement) ||
-	    !place_get(&placement, "constraints", &at))
+	if (!fill_get(p, "deploy", &deploy) ||
+	    !fill_get(&deploy, "placement", &placement) ||
+	    !fill_get(&placement, "constraints", &at))
 		return 0;
 	for (uint32_t i = 0; i < is->constraints.count; i++) {
 		const char *s = is->constraints.v[i];
@@ -244,9 +244,9 @@ set_preferences(const struct convert *c, const struct cursor *p,
 {
 	struct cursor deploy, placement, all;
 
-	if (!place_get(p, "deploy", &deploy) ||
-	    !place_get(&deploy, "placement", &placement) ||
-	    !place_get(&placement, "preferences", &all))
+	if (!fill_get(p, "deploy", &deploy) ||
+	    !fill_get(&deploy, "placement", &placement) ||
+	    !fill_get(&placement, "preferences", &all))
 		return 0;
 	ret->preferences.v = arena_array(c->a, cursor_count(&all),
 					 sizeof(*ret->preferences.v));
@@ -273,10 +273,10 @@ set_generic(const struct convert *c, const struct cursor *p,
 	struct cursor deploy, resources, reserved, all;
 	struct resource_reservations *r = ret->reservations;
 
-	if (!place_get(p, "deploy", &deploy) ||
-	    !place_get(&deploy, "resources", &resources) ||
-	    !place_get(&resources, "reservations", &reserved) ||
-	    !place_get(&reserved, "generic_resources", &all))
+	if (!fill_get(p, "deploy", &deploy) ||
+	    !fill_get(&deploy, "resources", &resources) ||
+	    !fill_get(&resources, "reservations", &reserved) ||
+	    !fill_get(&reserved, "generic_resources", &all))
 		return 0;
 	r->generic.v =
 		arena_array(c->a, cursor_count(&all), sizeof(*r->generic.v));

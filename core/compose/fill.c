@@ -10,7 +10,7 @@
 #include "core/compose/value.h"
 
 bool
-place_get(const struct cursor *p, const char *key, struct cursor *ret)
+fill_get(const struct cursor *p, const char *key, struct cursor *ret)
 {
 	const struct doc *d = doc_get(p->d, key);
 
@@ -21,12 +21,12 @@ place_get(const struct cursor *p, const char *key, struct cursor *ret)
 }
 
 int
-place_value(const struct cursor *p, const char *key, struct arena *a,
-	    struct cursor *ret, struct value *ret_value, struct err *e)
+fill_value(const struct cursor *p, const char *key, struct arena *a,
+	   struct cursor *ret, struct value *ret_value, struct err *e)
 {
 	struct err why;
 
-	if (!place_get(p, key, ret))
+	if (!fill_get(p, key, ret))
 		return 0;
 	if (value_read(ret->key->type, ret->d, a, ret_value, &why) < 0)
 		return cursor_fail(ret, e, "%s", why.msg);

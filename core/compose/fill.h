@@ -18,10 +18,10 @@ int fill_part(const struct cursor *p, struct arena *a, void *part,
 
 /* Finds the member key of the map p->d. Returns false if it is absent or
  * null. */
-bool place_get(const struct cursor *p, const char *key, struct cursor *ret);
+bool fill_get(const struct cursor *p, const char *key, struct cursor *ret);
 /* The same, with the value. Returns 1, 0 or -EINVAL. */
-int place_value(const struct cursor *p, const char *key, struct arena *a,
-		struct cursor *ret, struct value *ret_value, struct err *e);
+int fill_value(const struct cursor *p, const char *key, struct arena *a,
+	       struct cursor *ret, struct value *ret_value, struct err *e);
 /* Reads one of several words. */
 int place_word(const struct cursor *p, const struct enum_names *names, int *ret,
 	       struct err *e);

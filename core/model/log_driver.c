@@ -109,8 +109,7 @@ log_facility(const char *name)
 		       : -1;
 }
 
-/* ---- the address -----------------------------------------------------------
- */
+/* ---- the address --------------------------------------------------------- */
 
 static int
 read_host(const char *text, uint16_t fallback, struct arena *a,
@@ -202,8 +201,7 @@ log_driver_target(const struct driver *d, struct arena *a,
 	return 0;
 }
 
-/* ---- checks
- * ------------------------------------------------------------------ */
+/* ---- checks -------------------------------------------------------------- */
 
 static int
 check_option(enum log_kind kind, const struct kv *o, struct err *e)

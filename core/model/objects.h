@@ -714,8 +714,7 @@ struct registry_login {
 	const char *registry_auth; /* internal: X-Registry-Auth */
 };
 
-/* ---- secrets and configs --------------------------------------------------
- */
+/* ---- secrets and configs ------------------------------------------------- */
 
 struct content_spec {
 	const char *name;

@@ -203,7 +203,7 @@ inbox_add_api_event(struct inbox *in, const struct api_event *e)
 	struct api_event *copy = arena_alloc(&w->arena, sizeof(*copy));
 
 	model_copy(&api_event_type, e, &w->arena, copy);
-	w->ev.happened = copy;
+	w->ev.api_event = copy;
 }
 
 void

@@ -4,7 +4,6 @@
  * still be restarted and find each other. It is replaced as soon as a manager
  * sends the current one.
  */
-#include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/node/node_impl.h"
 
@@ -16,16 +15,16 @@
 void
 network_cache_init(struct node *n)
 {
-	n->recall.at_ms = UINT64_MAX;
+	n->network_cache.at_ms = UINT64_MAX;
 }
 
 /* Called at start. row is borrowed. */
 void
 network_cache_load(struct node *n, const void *row, size_t len)
 {
-	buf_put(&n->recall.row, row, len);
-	n->recall.hash = net_item_hash(row, len);
-	n->recall.at_ms = n->now.mono_ms + NETWORK_CACHE_AFTER_MS;
+	buf_put(&n->network_cache.row, row, len);
+	n->network_cache.hash = net_item_hash(row, len);
+	n->network_cache.at_ms = n->now.mono_ms + NETWORK_CACHE_AFTER_MS;
 }
 
 /* Wipes the buffer, which contains keys. */
@@ -40,9 +39,9 @@ drop(struct buf *b)
 void
 network_cache_forget(struct node *n)
 {
-	drop(&n->recall.row);
-	n->recall.at_ms = UINT64_MAX;
-	n->recall.hash = 0;
+	drop(&n->network_cache.row);
+	n->network_cache.at_ms = UINT64_MAX;
+	n->network_cache.hash = 0;
 }
 
 /* Uses the stored view. A damaged one is ignored, since the managers have it
@@ -52,9 +51,9 @@ recall(struct node *n)
 {
 	struct err e;
 
-	if (n->recall.row.len > 0 &&
-	    view_unpack(n->network.view, n->recall.row.p, n->recall.row.len,
-			&e) == 0)
+	if (n->network_cache.row.len > 0 &&
+	    view_unpack(n->network.view, n->network_cache.row.p,
+			n->network_cache.row.len, &e) == 0)
 		session_recalled(n);
 }
 
@@ -68,42 +67,44 @@ keep(struct node *n)
 	hash = b.len > 0 && b.len <= NETWORK_CACHE_MAX
 		       ? net_item_hash(b.p, b.len)
 		       : 0;
-	if (hash != n->recall.hash && hash != 0)
+	if (hash != n->network_cache.hash && hash != 0)
 		batch_row_put(disk_batch_later(n), TABLE_IDENTITY, ROW_NETWORKS,
 			      b.p, b.len);
-	else if (hash != n->recall.hash)
+	else if (hash != n->network_cache.hash)
 		batch_row_delete(disk_batch_later(n), TABLE_IDENTITY,
 				 ROW_NETWORKS);
-	n->recall.hash = hash;
+	n->network_cache.hash = hash;
 	drop(&b);
 }
 
 void
 network_cache_later(struct node *n)
 {
-	if (view_is_empty(n->network.view) && n->recall.hash == 0)
+	if (view_is_empty(n->network.view) && n->network_cache.hash == 0)
 		return;
-	if (n->recall.at_ms == UINT64_MAX)
-		n->recall.at_ms = n->now.mono_ms + NETWORK_CACHE_WRITE_MS;
+	if (n->network_cache.at_ms == UINT64_MAX)
+		n->network_cache.at_ms =
+			n->now.mono_ms + NETWORK_CACHE_WRITE_MS;
 }
 
 void
 network_cache_step(struct node *n)
 {
 	if (n->network.view == NULL || n->session == NULL ||
-	    n->recall.at_ms > n->now.mono_ms)
+	    n->network_cache.at_ms > n->now.mono_ms)
 		return;
-	n->recall.at_ms = UINT64_MAX;
+	n->network_cache.at_ms = UINT64_MAX;
 	if (network_is_known(n))
 		keep(n);
 	else
 		recall(n);
-	drop(&n->recall.row);
+	drop(&n->network_cache.row);
 }
 
 uint64_t
 network_cache_deadline(const struct node *n)
 {
-	return n->network.view != NULL && n->session != NULL ? n->recall.at_ms
-							     : UINT64_MAX;
+	return n->network.view != NULL && n->session != NULL
+		       ? n->network_cache.at_ms
+		       : UINT64_MAX;
 }

@@ -246,7 +246,7 @@ take_event(struct node *n, const struct event *ev)
 		on_volumes(n, ev->volumes);
 		return;
 	case EVENT_API_EVENT:
-		watch_api_event(n, ev->happened);
+		watch_api_event(n, ev->api_event);
 		return;
 	case EVENT_USAGE:
 	case EVENT_DISK_USED:

@@ -116,7 +116,7 @@ struct event {
 	const struct bytes *volumes;
 	/* API_EVENT: the type, the action, the ID, and the attributes that
 	 * belong to the action */
-	const struct api_event *happened;
+	const struct api_event *api_event;
 	const struct node_usage *usage;		/* USAGE */
 	unsigned disk_used;			/* DISK_USED: in per cent */
 	const struct link_report *link;		/* LINK */

@@ -29,11 +29,9 @@
 /* Rows of TABLE_IDENTITY. */
 #define ROW_NODE "node"
 #define ROW_CLUSTER "cluster"
-#define ROW_RAFT "raft"	      /* the raft ID, decimal */
-#define ROW_MEMBERS "members" /* raft_members_pack(), at the applied index */
-#define ROW_MANAGERS                                                           \
-	"managers" /* struct known_managers (member/identity.h)                \
-		    */
+#define ROW_RAFT "raft"		/* the raft ID, decimal */
+#define ROW_MEMBERS "members"	/* raft_members_pack(), at the applied index */
+#define ROW_MANAGERS "managers" /* struct known_managers */
 #define ROW_CERTIFICATE "certificate" /* struct certificate, packed */
 #define ROW_ADDRESSES "addresses"     /* struct addresses */
 #define ROW_NETWORKS "networks"	      /* network_cache.c */
@@ -173,7 +171,7 @@ struct node {
 	struct node_work work;
 	struct node_supply supply;
 	struct node_network network;
-	struct node_network_cache recall;
+	struct node_network_cache network_cache;
 };
 
 /*
@@ -319,10 +317,10 @@ void member_force_step(struct node *n);
 void member_force_waits(struct node *n);
 
 /* member/init.c: swarm init */
-void begin_init(struct node *n, const struct request *r);
-void begin_listens(struct node *n, const struct link_report *r);
-void begin_gone(struct node *n, uint64_t request_id);
-void begin_fini(struct node *n);
+void init_start(struct node *n, const struct request *r);
+void init_listens(struct node *n, const struct link_report *r);
+void init_gone(struct node *n, uint64_t request_id);
+void init_fini(struct node *n);
 
 /* join.c: swarm join, on the joining node */
 void join_start(struct node *n, const struct request *r);

@@ -22,7 +22,7 @@ static const struct part {
 	{ NULL, supply_init, NULL, NULL, supply_fini },
 	{ "rpc", rpc_init, rpc_tick, rpc_deadline, rpc_fini },
 	{ "first", NULL, first_tick, first_deadline, first_fini },
-	{ NULL, NULL, NULL, NULL, begin_fini },
+	{ NULL, NULL, NULL, NULL, init_fini },
 	{ "join", NULL, join_tick, join_deadline, join_fini },
 	{ "rejoin", NULL, rejoin_tick, rejoin_deadline, rejoin_fini },
 	{ "identity", NULL, identity_tick, identity_deadline, NULL },

@@ -280,7 +280,7 @@ work_drain(struct node *n)
 			n->work.ports_dirty = true;
 			break;
 		case AGENT_API_EVENT:
-			watch_described(n, out.happened);
+			watch_described(n, out.api_event);
 			break;
 		}
 	}

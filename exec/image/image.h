@@ -4,14 +4,14 @@
  *
  *   ROOT/images/blobs/sha256/HEX     configs and manifests (not layers)
  *   ROOT/images/layers/HEX/          a layer by its diff ID, for overlayfs
- *   ROOT/images/streams/HEX          what its tar had besides contents:
- * tar_split.h ROOT/images/index.json           names and digests -> config
- * digests ROOT/images/tmp/                 loads in progress; emptied at start
+ *   ROOT/images/streams/HEX          the rest of its tar; see tar_split.h
+ *   ROOT/images/index.json           names and digests -> config digests
+ *   ROOT/images/tmp/                 loads in progress; emptied at start
  *
  * A child process, "swarm image-loader", loads images, confined to this
- * directory. It reads the archive from stdin, hashes and unpacks it, and writes
- * Docker's JSON progress lines to stdout. A completed load is moved into place
- * with rename(), then the index is replaced with rename().
+ * directory. It hashes and unpacks the archive, and reports its progress. A
+ * completed load is moved into place with rename(), then the index is replaced
+ * with rename().
  */
 #ifndef EXEC_IMAGE_IMAGE_H
 #define EXEC_IMAGE_IMAGE_H

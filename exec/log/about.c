@@ -21,8 +21,7 @@ short_id(const char *id, struct arena *a)
 	return arena_strndup(a, colon != NULL ? colon + 1 : id, 12);
 }
 
-/* ---- the tag ---------------------------------------------------------------
- */
+/* ---- the tag ------------------------------------------------------------- */
 
 static int
 expand_tag(const char *tag, struct log_about *about, struct arena *a,
@@ -47,8 +46,7 @@ expand_tag(const char *tag, struct log_about *about, struct arena *a,
 	return r < 0 ? err_wrap(e, r, "--log-opt tag") : 0;
 }
 
-/* ---- labels and variables
- * ---------------------------------------------------- */
+/* ---- labels and variables ------------------------------------------------ */
 
 static const char *
 variable(const struct order *o, const char *name)

@@ -24,8 +24,7 @@ severity(const struct log_line *l)
 	return l->err ? SEVERITY_ERROR : SEVERITY_INFO;
 }
 
-/* ---- syslog
- * ------------------------------------------------------------------ */
+/* ---- syslog -------------------------------------------------------------- */
 
 /* "Jan  2 15:04:05", in UTC. */
 static void
@@ -78,8 +77,7 @@ put_syslog(int way, const struct log_about *a, const struct log_line *l,
 		buf_putc(out, '\n');
 }
 
-/* ---- journald
- * ------------------------------------------------------------------ */
+/* ---- journald ------------------------------------------------------------ */
 
 /* A value with a newline is preceded by its length. */
 static void
@@ -143,8 +141,7 @@ put_journal(const struct log_about *a, const struct log_line *l,
 		put_extra_field(out, &a->extra.v[i]);
 }
 
-/* ---- GELF
- * ------------------------------------------------------------------------ */
+/* ---- GELF ---------------------------------------------------------------- */
 
 static void
 put_gelf_json(const struct log_about *a, const struct log_line *l,
@@ -220,8 +217,7 @@ put_gelf(int way, const struct log_about *a, const struct log_line *l,
 							      : GZIP_BITS);
 }
 
-/* ---- fluentd
- * ---------------------------------------------------------------------- */
+/* ---- fluentd ------------------------------------------------------------- */
 
 static int
 put_bytes(void *data, const char *p, size_t len)

@@ -166,8 +166,7 @@ reach(struct sender *s)
 	return s->to >= 0;
 }
 
-/* ---- sending ---------------------------------------------------------------
- */
+/* ---- sending ------------------------------------------------------------- */
 
 static int
 send_all(int fd, const char *p, size_t len)
@@ -282,8 +281,7 @@ run(struct sender *s)
 	} while (send_packet(s, &p.head, p.text, (size_t)n - sizeof(p.head)));
 }
 
-/* ---- the process -----------------------------------------------------------
- */
+/* ---- the process --------------------------------------------------------- */
 
 /* Keeps its own end of the socket and the standard descriptors. */
 static void

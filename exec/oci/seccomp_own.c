@@ -1,5 +1,4 @@
 /* seccomp_own.c - a service's own seccomp profile, as config.json wants it. */
-#include <string.h>
 
 #include "core/base/str.h"
 #include "core/model/seccomp.h"
@@ -62,8 +61,7 @@ applies(const struct seccomp_rule *r, uint64_t caps, const char *kernel)
 		has_kernel(kernel, in->min_kernel));
 }
 
-/* ---- JSON -----------------------------------------------------------------
- */
+/* ---- JSON ---------------------------------------------------------------- */
 
 static void
 put_list(struct json *w, const struct strings *names)

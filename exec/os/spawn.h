@@ -7,9 +7,8 @@
 
 #include "core/base/err.h"
 
-#define SPAWN_SELF                                                             \
-	"/proc/self/exe" /* also after an upgrade has replaced it              \
-			  */
+/* This program, also after an upgrade has replaced its file. */
+#define SPAWN_SELF "/proc/self/exe"
 
 struct spawn {
 	int fds[3];	     /* stdin, stdout, stderr; -1: /dev/null */

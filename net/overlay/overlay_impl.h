@@ -28,8 +28,7 @@
 #define SENDERS_TABLE_MAX 32
 #define UNDERLAY_ANY_MTU 65535 /* of a route without a configured MTU */
 
-/* ---- net_namespace.c: the namespace of a network
- * --------------------------------- */
+/* ---- net_namespace.c: the namespace of a network ------------------------- */
 
 struct space_bridge {
 	int link; /* device index; 0: does not exist */

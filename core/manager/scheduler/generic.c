@@ -26,8 +26,7 @@ had_by(const struct sched_node *n)
 	return (struct generic_list){ r->generic.v, r->generic.count };
 }
 
-/* ---- counting -------------------------------------------------------------
- */
+/* ---- counting ------------------------------------------------------------ */
 
 static struct sched_use *
 use_of(struct sched_node *n, const char *kind)
@@ -80,8 +79,7 @@ sched_node_lacks_generic(const struct sched_node *n, const struct task *like,
 	return NULL;
 }
 
-/* ---- choosing --------------------------------------------------------------
- */
+/* ---- choosing ------------------------------------------------------------ */
 
 static bool
 names(const struct task *t, const struct named_resource *r)

@@ -245,7 +245,7 @@ void
 peers_listens(struct node *n, const struct link_report *r)
 {
 	if (n->entry.begin != NULL)
-		begin_listens(n, r);
+		init_listens(n, r);
 	else
 		identity_listens(n, r);
 }

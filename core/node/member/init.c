@@ -4,7 +4,6 @@
  * first entries and the initial objects. So a crash leaves either a complete
  * cluster or none, and an earlier failure leaves nothing.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "core/base/check.h"
@@ -128,7 +127,7 @@ finish(struct node *n)
 }
 
 void
-begin_listens(struct node *n, const struct link_report *r)
+init_listens(struct node *n, const struct link_report *r)
 {
 	if (!n->entry.begin->listens)
 		return;
@@ -260,7 +259,7 @@ choose_addr(const struct node *n, struct begin *b, struct err *e)
 }
 
 void
-begin_init(struct node *n, const struct request *r)
+init_start(struct node *n, const struct request *r)
 {
 	struct control_env env = request_env(n);
 	struct control_reply reply = { 0 };
@@ -289,14 +288,14 @@ begin_init(struct node *n, const struct request *r)
 }
 
 void
-begin_gone(struct node *n, uint64_t request_id)
+init_gone(struct node *n, uint64_t request_id)
 {
 	if (n->entry.begin != NULL && n->entry.begin->request.id == request_id)
 		n->entry.begin->request.id = 0;
 }
 
 void
-begin_fini(struct node *n)
+init_fini(struct node *n)
 {
 	if (n->entry.begin != NULL)
 		begin_free(n);

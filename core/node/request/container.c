@@ -129,7 +129,7 @@ look(struct node *n, struct container_wait *w)
 		wait_free(n, w);
 }
 
-/* Something may have happened to the containers. */
+/* Answers the requests that wait for a container's state. */
 void
 container_step(struct node *n)
 {

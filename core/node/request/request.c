@@ -378,7 +378,7 @@ enter(struct node *n, const struct request *r)
 	else if (n->phase != NODE_OUTSIDE)
 		effect_error(n, r->id, 503, ALREADY_MEMBER);
 	else if (r->op == OP_SWARM_INIT)
-		begin_init(n, r);
+		init_start(n, r);
 	else
 		join_start(n, r);
 }
@@ -518,7 +518,7 @@ request_gone(struct node *n, uint64_t request_id)
 	change_forget(n, request_id);
 	consensus_forget_read(n, request_id);
 	watch_gone(n, request_id);
-	begin_gone(n, request_id);
+	init_gone(n, request_id);
 	join_gone(n, request_id);
 	rejoin_gone(n, request_id);
 	swarm_update_gone(n, request_id);

@@ -48,9 +48,7 @@ size_t top_key_read(const char *p, size_t len, int *ret);
 /* Appends the lines, each with its newline. With a height, there are exactly as
  * many, and some are marked. */
 #define TOP_TITLE "\x1b[1m"
-#define TOP_CHOSEN                                                             \
-	"\x1b[1;7m" /* the title of the pane that the keys are for             \
-		     */
+#define TOP_CHOSEN "\x1b[1;7m" /* the title of the active pane */
 #define TOP_ALARM "\x1b[31m"
 #define TOP_PLAIN "\x1b[m"
 void top_view_draw(struct top_view *v, struct buf *out);

@@ -2,7 +2,6 @@
  * wait.c - waits until all services of a stack have converged; see
  * stack.h. All are watched at once, so the first failure ends the waiting.
  */
-#include <errno.h>
 #include <signal.h>
 #include <string.h>
 
@@ -404,8 +403,8 @@ stack_wait(struct cli *cli, const struct parsed *p, const char *name,
 	w.tasks_path = cli_path(cli, "/tasks", "filters", filters, NULL);
 	if (w.count > 0 && !progress_poll(step, &w)) {
 		fprintf(cli->out,
-			"Operation continuing in background.\n"
-			"Use `swarm stack ps %s` to check progress.\n",
+			"Stopped waiting; the managers continue.\n"
+			"`swarm stack ps %s` shows how far they are.\n",
 			cli_clean(&cli->arena, name));
 		w.exit_code = 128 + SIGINT;
 	}

@@ -123,7 +123,7 @@ drain_more(struct host *h)
 		struct seen *s;
 
 		if (o.type == AGENT_API_EVENT) {
-			note_happened(h, o.happened);
+			note_happened(h, o.api_event);
 			continue;
 		}
 		s = &h->seen[h->count++];
