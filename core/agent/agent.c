@@ -97,7 +97,7 @@ assign_new(struct agent *a, const struct task *t)
 	lt->assigned = true;
 	lt->r.status.state = t->status.state;
 	if (t->status.state >= TASK_STARTING)
-		life_lost(a, lt);
+		adopt_lost(a, lt);
 	life_step(a, lt);
 }
 
@@ -235,7 +235,7 @@ scanned(struct agent *a)
 	if (ports)
 		out_ports(a);
 	for (size_t i = a->count; i > 0; i--)
-		life_adopt(a, a->tasks[i - 1]);
+		adopt_task(a, a->tasks[i - 1]);
 }
 
 void
@@ -259,7 +259,7 @@ agent_report(struct agent *a, const struct runner_report *r, struct now now)
 	if (lt == NULL) {
 		if (r->event != RUNNER_FOUND || a->count >= LOCAL_TASKS_MAX)
 			return;
-		/* A container without a task: life_adopt() removes it. */
+		/* A container without a task: adopt_task() removes it. */
 		lt = local_task_add(a, r->task_id);
 	}
 	attachment = lt->task != NULL && lt->task->spec.attachment != NULL;

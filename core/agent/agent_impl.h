@@ -306,14 +306,30 @@ void probe_keep(const struct agent *a, struct local_task *lt,
 void life_step(struct agent *a, struct local_task *lt);
 void life_report(struct agent *a, struct local_task *lt,
 		 const struct runner_report *r);
-/* after RUNNER_SCANNED */
-void life_adopt(struct agent *a, struct local_task *lt);
-/* its container and row are gone */
-void life_lost(struct agent *a, struct local_task *lt);
 bool life_take_back(struct agent *a, struct local_task *lt);
 void life_plugged(struct agent *a, struct local_task *lt,
 		  const struct network_progress *progress);
 void life_tick(struct agent *a, struct local_task *lt);
 uint64_t life_deadline(const struct local_task *lt);
+/* For adopt.c. */
+void life_enter(struct agent *a, struct local_task *lt, enum local_phase phase);
+void life_end(struct agent *a, struct local_task *lt);
+void life_order_stop(struct agent *a, struct local_task *lt);
+void life_order_remove(struct agent *a, struct local_task *lt);
+void life_plug(struct agent *a, struct local_task *lt, int64_t pid,
+	       uint64_t born);
+void life_runs(struct agent *a, struct local_task *lt, int64_t pid,
+	       int64_t started_at);
+void life_exited(struct agent *a, struct local_task *lt,
+		 const struct runner_report *r);
+bool life_waits_alone(struct agent *a, struct local_task *lt);
+bool life_is_unwanted(const struct agent *a, const struct local_task *lt);
+
+/* ---- adopt.c ------------------------------------------------------------ */
+
+/* after RUNNER_SCANNED */
+void adopt_task(struct agent *a, struct local_task *lt);
+/* its container and row are gone */
+void adopt_lost(struct agent *a, struct local_task *lt);
 
 #endif

@@ -11,10 +11,8 @@
 #include "core/model/naming.h"
 #include "core/base/mem.h"
 
-#define EXIT_LOST 255 /* as in Docker, after the host was restarted */
-
-static void
-enter(struct agent *a, struct local_task *lt, enum local_phase phase)
+void
+life_enter(struct agent *a, struct local_task *lt, enum local_phase phase)
 {
 	bool had_ports = local_task_is_live(lt) && lt->r.ports.count > 0;
 
@@ -42,38 +40,38 @@ end_health(struct local_task *lt)
 	};
 }
 
-static void
-end(struct agent *a, struct local_task *lt)
+void
+life_end(struct agent *a, struct local_task *lt)
 {
 	check(task_state_ended(lt->r.status.state));
 	end_health(lt);
-	enter(a, lt, PHASE_ENDED);
+	life_enter(a, lt, PHASE_ENDED);
 }
 
 /* ---- orders ------------------------------------------------------------- */
 
-static bool
-is_unwanted(const struct agent *a, const struct local_task *lt)
+bool
+life_is_unwanted(const struct agent *a, const struct local_task *lt)
 {
 	return a->leaving || !lt->assigned ||
 	       lt->task->desired_state >= TASK_SHUTDOWN;
 }
 
-static void
-order_stop(struct agent *a, struct local_task *lt)
+void
+life_order_stop(struct agent *a, struct local_task *lt)
 {
 	if (lt->r.phase == PHASE_RUNNING)
 		event_emit_stop_signal(a, lt, NULL);
-	enter(a, lt, PHASE_STOPPING);
+	life_enter(a, lt, PHASE_STOPPING);
 	out_stop(a, lt, NULL, -1);
 }
 
-static void
-order_remove(struct agent *a, struct local_task *lt)
+void
+life_order_remove(struct agent *a, struct local_task *lt)
 {
-	lt->comes_back = standalone_is(lt) && !is_unwanted(a, lt) &&
+	lt->comes_back = standalone_is(lt) && !life_is_unwanted(a, lt) &&
 			 !task_state_ended(lt->r.status.state);
-	enter(a, lt, PHASE_REMOVING);
+	life_enter(a, lt, PHASE_REMOVING);
 	lt->retry_ms = UINT64_MAX;
 	out_order(a, lt, RUNNER_REMOVE, NULL)->keep_files = lt->comes_back;
 }
@@ -94,12 +92,12 @@ order_start(struct agent *a, struct local_task *lt)
 	if (standalone_is(lt) && lt->internal &&
 	    !view_is_internal(a->view, lt->task)) {
 		/* It was connected to another network since it was prepared. */
-		order_remove(a, lt);
+		life_order_remove(a, lt);
 		return;
 	}
 	lt->r.frozen = false;
 	status_set(a, lt, TASK_STARTING, "starting", "");
-	enter(a, lt, PHASE_STARTING);
+	life_enter(a, lt, PHASE_STARTING);
 	out_order(a, lt, RUNNER_START, NULL);
 }
 
@@ -107,7 +105,7 @@ static void
 order_prepare(struct agent *a, struct local_task *lt, struct task *expanded)
 {
 	status_set(a, lt, TASK_PREPARING, "preparing", "");
-	enter(a, lt, PHASE_PREPARING);
+	life_enter(a, lt, PHASE_PREPARING);
 	lt->r.ordered = true;
 	lt->internal = view_is_internal(a->view, lt->task);
 	if (lt->r.ports.count > 0)
@@ -131,7 +129,7 @@ prepare(struct agent *a, struct local_task *lt)
 	if (standalone_fails(a, lt, e.msg))
 		return;
 	status_fail(a, lt, e.msg);
-	end(a, lt);
+	life_end(a, lt);
 }
 
 /* ---- towards the desired state ------------------------------------------ */
@@ -162,9 +160,9 @@ step_new(struct agent *a, struct local_task *lt)
 {
 	const char *missing = plug_missing(a, lt);
 
-	if (is_unwanted(a, lt)) {
+	if (life_is_unwanted(a, lt)) {
 		status_set(a, lt, TASK_SHUTDOWN, "shutdown", "");
-		end(a, lt);
+		life_end(a, lt);
 	} else if (missing != NULL) {
 		wait_for(a, lt, missing);
 	} else {
@@ -177,10 +175,10 @@ step_new(struct agent *a, struct local_task *lt)
 static void
 step_running(struct agent *a, struct local_task *lt)
 {
-	if (!is_unwanted(a, lt))
+	if (!life_is_unwanted(a, lt))
 		return;
 	if (!plug_drains(a, lt) || lt->drain_ms <= a->now.mono_ms)
-		order_stop(a, lt);
+		life_order_stop(a, lt);
 	else if (lt->drain_ms == UINT64_MAX)
 		lt->drain_ms = a->now.mono_ms + AGENT_DRAIN_MS;
 }
@@ -204,7 +202,7 @@ step_ended(struct agent *a, struct local_task *lt)
 	if (lt->assigned && !a->leaving && !lt->discarded)
 		return false;
 	if (lt->r.ordered) {
-		order_remove(a, lt);
+		life_order_remove(a, lt);
 		return false;
 	}
 	if (lt->assigned && !a->leaving)
@@ -217,20 +215,20 @@ step_ended(struct agent *a, struct local_task *lt)
 static void
 step_waiting(struct agent *a, struct local_task *lt)
 {
-	if (!is_unwanted(a, lt) && (a->alone || standalone_is(lt))) {
+	if (!life_is_unwanted(a, lt) && (a->alone || standalone_is(lt))) {
 		if (lt->restart_ms > a->now.mono_ms)
 			return;
 		lt->r.unhealthy = false;
-		order_remove(a, lt);
+		life_order_remove(a, lt);
 		return;
 	}
-	if (is_unwanted(a, lt))
+	if (life_is_unwanted(a, lt))
 		status_set(a, lt, TASK_SHUTDOWN, "shutdown", "");
 	else if (!str_empty(lt->r.status.err))
 		status_fail(a, lt, lt->r.status.err);
 	else
 		status_end(a, lt);
-	end(a, lt);
+	life_end(a, lt);
 }
 
 /* If lt's end may be undone (see agent_restart_unreported()), makes lt wait for
@@ -265,8 +263,8 @@ life_step(struct agent *a, struct local_task *lt)
 		step_waiting(a, lt);
 	switch ((enum local_phase)lt->r.phase) {
 	case PHASE_READY:
-		if (is_unwanted(a, lt))
-			order_stop(a, lt);
+		if (life_is_unwanted(a, lt))
+			life_order_stop(a, lt);
 		else if (lt->task->desired_state >= TASK_RUNNING &&
 			 standalone_wanted(lt))
 			order_start(a, lt);
@@ -277,8 +275,8 @@ life_step(struct agent *a, struct local_task *lt)
 	case PHASE_PREPARING:
 	case PHASE_PLUGGING:
 	case PHASE_STARTING:
-		if (is_unwanted(a, lt))
-			order_stop(a, lt);
+		if (life_is_unwanted(a, lt))
+			life_order_stop(a, lt);
 		break;
 	case PHASE_ENDED:
 		if (step_ended(a, lt))
@@ -320,11 +318,8 @@ ready(struct agent *a, struct local_task *lt)
 	status_set(a, lt, TASK_READY, "prepared", "");
 	if (standalone_is(lt)) /* clients attach before it is started */
 		status_container(lt);
-	enter(a, lt, PHASE_READY);
+	life_enter(a, lt, PHASE_READY);
 }
-
-static void plug(struct agent *a, struct local_task *lt, int64_t pid,
-		 uint64_t born);
 
 static void
 prepared(struct agent *a, struct local_task *lt, const struct runner_report *r)
@@ -335,11 +330,12 @@ prepared(struct agent *a, struct local_task *lt, const struct runner_report *r)
 	if (r->pid != 0 && !lt->comes_back)
 		event_emit(a, lt, "create");
 	lt->comes_back = false;
-	plug(a, lt, r->pid, r->pid_born);
+	life_plug(a, lt, r->pid, r->pid_born);
 }
 
-static void
-runs(struct agent *a, struct local_task *lt, int64_t pid, int64_t started_at)
+void
+life_runs(struct agent *a, struct local_task *lt, int64_t pid,
+	  int64_t started_at)
 {
 	const struct container_spec *c = lt->task->spec.container;
 	struct healthcheck merged = health_merge(
@@ -352,7 +348,7 @@ runs(struct agent *a, struct local_task *lt, int64_t pid, int64_t started_at)
 	lt->status_dirty = true;
 	if (lt->r.phase == PHASE_STOPPING)
 		return;
-	enter(a, lt, PHASE_RUNNING);
+	life_enter(a, lt, PHASE_RUNNING);
 	health_log_clear(&lt->health_log);
 	health_begin(&lt->health, &merged, a->now.mono_ms,
 		     age > 0 ? (uint64_t)(age / NS_PER_MS) : 0);
@@ -367,10 +363,10 @@ runs(struct agent *a, struct local_task *lt, int64_t pid, int64_t started_at)
 	lt->r.status.timestamp = started_at;
 }
 
-/* If lt is to be restarted here, releases its ports and networks as enter()
- * does, and returns true. */
-static bool
-waits_alone(struct agent *a, struct local_task *lt)
+/* If lt is to be restarted here, releases its ports and networks as
+ * life_enter() does, and returns true. */
+bool
+life_waits_alone(struct agent *a, struct local_task *lt)
 {
 	bool had_ports = local_task_is_live(lt) && lt->r.ports.count > 0;
 
@@ -384,15 +380,16 @@ waits_alone(struct agent *a, struct local_task *lt)
 	return true;
 }
 
-static void
-exited(struct agent *a, struct local_task *lt, const struct runner_report *r)
+void
+life_exited(struct agent *a, struct local_task *lt,
+	    const struct runner_report *r)
 {
 	bool restart;
 
 	if (!local_task_is_live(lt))
 		return;
 	if (task_state_ended(lt->r.status.state) && r->started_at == 0) {
-		end(a, lt); /* it had failed before it ever ran */
+		life_end(a, lt); /* it had failed before it ever ran */
 		return;
 	}
 	lt->r.container.pid = 0;
@@ -407,14 +404,14 @@ exited(struct agent *a, struct local_task *lt, const struct runner_report *r)
 	lt->stop_asked = lt->restart_asked = false;
 	if (lt->r.phase == PHASE_STOPPING && !lt->r.unhealthy) {
 		status_set(a, lt, TASK_SHUTDOWN, "shutdown", "");
-	} else if (waits_alone(a, lt)) {
+	} else if (life_waits_alone(a, lt)) {
 		return;
 	} else if (restart) {
 		status_set(a, lt, TASK_SHUTDOWN, TASK_RESTARTED, "");
 	} else {
 		status_end(a, lt);
 	}
-	end(a, lt);
+	life_end(a, lt);
 }
 
 /* The task has failed, but its container may exist or still appear. Stops it;
@@ -427,7 +424,7 @@ fail_and_stop(struct agent *a, struct local_task *lt, const char *why)
 	status_fail(a, lt, why);
 	if (lt->r.ports.count > 0)
 		out_ports(a);
-	order_stop(a, lt);
+	life_order_stop(a, lt);
 }
 
 /*
@@ -437,8 +434,8 @@ fail_and_stop(struct agent *a, struct local_task *lt, const char *why)
  * created: the START order will fail with the reason, which the supervisor
  * knows.
  */
-static void
-plug(struct agent *a, struct local_task *lt, int64_t pid, uint64_t born)
+void
+life_plug(struct agent *a, struct local_task *lt, int64_t pid, uint64_t born)
 {
 	if (pid == 0)
 		ready(a, lt);
@@ -450,7 +447,7 @@ plug(struct agent *a, struct local_task *lt, int64_t pid, uint64_t born)
 		 (!a->networked && lt->task->networks.count == 0))
 		ready(a, lt);
 	else
-		enter(a, lt, PHASE_PLUGGING);
+		life_enter(a, lt, PHASE_PLUGGING);
 }
 
 static void
@@ -470,7 +467,7 @@ failed(struct agent *a, struct local_task *lt, const char *why)
 		status_fail(a, lt, why);
 	else
 		status_set(a, lt, TASK_SHUTDOWN, "shutdown", why);
-	end(a, lt);
+	life_end(a, lt);
 }
 
 static void
@@ -510,7 +507,7 @@ agent_supplied(struct agent *a, const char *task_id, const char *pull_error,
 		return;
 	mem_free(lt->pull_error);
 	lt->pull_error = mem_strdup(pull_error);
-	enter(a, lt, PHASE_NEW);
+	life_enter(a, lt, PHASE_NEW);
 	life_step(a, lt);
 }
 
@@ -522,13 +519,13 @@ stop_unhealthy(struct agent *a, struct local_task *lt)
 	health_log_complaint(&lt->health_log, complaint);
 	lt->r.complaint = arena_strdup(&lt->arena, complaint);
 	lt->r.unhealthy = true;
-	order_stop(a, lt);
+	life_order_stop(a, lt);
 }
 
 static void
 probed(struct agent *a, struct local_task *lt, const struct runner_report *r)
 {
-	if (lt->r.phase != PHASE_RUNNING || is_unwanted(a, lt) ||
+	if (lt->r.phase != PHASE_RUNNING || life_is_unwanted(a, lt) ||
 	    lt->health.probe_id == 0 || r->probe_id != lt->health.probe_id)
 		return;
 	probe_keep(a, lt, r);
@@ -548,8 +545,8 @@ removed(struct agent *a, struct local_task *lt)
 {
 	if (lt->r.phase != PHASE_REMOVING)
 		return false;
-	if (lt->comes_back && is_unwanted(a, lt)) {
-		order_remove(a, lt); /* its files, too */
+	if (lt->comes_back && life_is_unwanted(a, lt)) {
+		life_order_remove(a, lt); /* its files, too */
 		return false;
 	}
 	if (lt->task != NULL && !lt->comes_back) {
@@ -563,8 +560,9 @@ removed(struct agent *a, struct local_task *lt)
 		return true;
 	}
 	local_task_tidy(lt);
-	enter(a, lt,
-	      task_state_ended(lt->r.status.state) ? PHASE_ENDED : PHASE_NEW);
+	life_enter(a, lt,
+		   task_state_ended(lt->r.status.state) ? PHASE_ENDED
+							: PHASE_NEW);
 	return false;
 }
 
@@ -593,10 +591,10 @@ life_report(struct agent *a, struct local_task *lt,
 		if (!local_task_is_live(lt))
 			break;
 		event_emit(a, lt, "start");
-		runs(a, lt, r->pid, r->started_at);
+		life_runs(a, lt, r->pid, r->started_at);
 		break;
 	case RUNNER_EXITED:
-		exited(a, lt, r);
+		life_exited(a, lt, r);
 		break;
 	case RUNNER_FAILED:
 		failed(a, lt, r->err);
@@ -624,154 +622,10 @@ life_report(struct agent *a, struct local_task *lt,
 		break;
 	case RUNNER_FOUND:
 		found(lt, r);
-		return; /* life_adopt() handles it, after SCANNED */
+		return; /* adopt_task() handles it, after SCANNED */
 	case RUNNER_SCANNED:
 		unreachable();
 	}
-	life_step(a, lt);
-}
-
-/* ---- after a restart of the daemon -------------------------------------- */
-
-/* A container without a service stays, as after any other end. */
-static bool
-rests_when_lost(struct agent *a, struct local_task *lt)
-{
-	return standalone_is(lt) && local_task_is_live(lt) &&
-	       waits_alone(a, lt);
-}
-
-void
-life_lost(struct agent *a, struct local_task *lt)
-{
-	if (local_task_is_live(lt)) {
-		lt->r.container.exit_code = EXIT_LOST;
-		lt->r.finished_at = a->now.wall_ns;
-	}
-	if (rests_when_lost(a, lt))
-		return;
-	if (is_unwanted(a, lt))
-		status_set(a, lt, TASK_SHUTDOWN, "shutdown", "");
-	else if (!task_state_ended(lt->r.status.state))
-		status_set(a, lt, TASK_FAILED, NULL,
-			   "container lost: was the host restarted?");
-	end(a, lt);
-}
-
-static void
-adopt_missing(struct agent *a, struct local_task *lt)
-{
-	if (lt->r.phase >= PHASE_PREPARING && lt->r.phase <= PHASE_READY)
-		enter(a, lt, PHASE_NEW);
-	else if (local_task_is_live(lt))
-		life_lost(a, lt);
-	else if (lt->r.phase == PHASE_REMOVING)
-		order_remove(a, lt);
-}
-
-static void
-adopt_created(struct agent *a, struct local_task *lt)
-{
-	if (lt->r.phase <= PHASE_RUNNING)
-		plug(a, lt, lt->found_pid, lt->found_born);
-	else if (lt->r.phase == PHASE_STOPPING)
-		order_stop(a, lt);
-	else if (lt->r.phase == PHASE_REMOVING)
-		order_remove(a, lt); /* the order may have been lost */
-}
-
-static void
-adopt_running(struct agent *a, struct local_task *lt)
-{
-	bool unhealthy = lt->r.unhealthy;
-
-	if (!local_task_is_live(lt)) {
-		order_remove(a, lt);
-		return;
-	}
-	(void)plug_in(a, lt, lt->found_pid,
-		      /* Ignore a failure: the container runs already. */
-		      lt->found_born);
-	if (lt->r.phase == PHASE_STOPPING) {
-		order_stop(a, lt); /* the order may have been lost */
-		return;
-	}
-	status_set(a, lt, TASK_STARTING, "starting", "");
-	runs(a, lt, lt->found_pid, lt->found_started_at);
-	if (unhealthy)
-		order_stop(a, lt);
-}
-
-static void
-adopt_exited(struct agent *a, struct local_task *lt)
-{
-	struct runner_report r = {
-		.event = RUNNER_EXITED,
-		.exit_code = lt->found_code,
-		.started_at = lt->found_started_at,
-		.finished_at = lt->found_finished_at,
-		.oom_killed = lt->found_oom,
-	};
-
-	if (lt->r.phase == PHASE_REMOVING)
-		order_remove(a, lt);
-	else
-		exited(a, lt, &r);
-}
-
-/* The supervisor died, and the container's state with it: remove what is
- * left. */
-static void
-adopt_gone(struct agent *a, struct local_task *lt)
-{
-	if (lt->r.phase >= PHASE_STARTING && local_task_is_live(lt) &&
-	    !rests_when_lost(a, lt)) {
-		if (lt->r.phase == PHASE_STOPPING && !lt->r.unhealthy)
-			status_set(a, lt, TASK_SHUTDOWN, "shutdown", "");
-		else
-			status_set(a, lt, TASK_FAILED, NULL, "supervisor lost");
-		end(a, lt);
-	}
-	order_remove(a, lt);
-}
-
-void
-life_adopt(struct agent *a, struct local_task *lt)
-{
-	enum runner_phase what = lt->found;
-
-	lt->found = 0;
-	if (lt->task == NULL) {
-		order_remove(a, lt);
-		return;
-	}
-	lt->status_dirty = true; /* the managers may not know the last one */
-	if (what != 0)
-		lt->r.ordered = true;
-	if (what == 0) {
-		adopt_missing(a, lt);
-		standalone_adopt(a, lt);
-		life_step(a, lt);
-		return;
-	}
-	switch (what) {
-	case RUNNER_PHASE_CREATED:
-		adopt_created(a, lt);
-		break;
-	case RUNNER_PHASE_RUNNING:
-		adopt_running(a, lt);
-		break;
-	case RUNNER_PHASE_EXITED:
-		adopt_exited(a, lt);
-		break;
-	case RUNNER_PHASE_GONE:
-		adopt_gone(a, lt);
-		break;
-	case RUNNER_PHASE_FILES:
-		adopt_missing(a, lt);
-		break;
-	}
-	standalone_adopt(a, lt);
 	life_step(a, lt);
 }
 
@@ -805,7 +659,7 @@ remove_again(struct agent *a, struct local_task *lt)
 	if (a->leaving)
 		forget(a, lt);
 	else
-		order_remove(a, lt);
+		life_order_remove(a, lt);
 }
 
 void

@@ -215,6 +215,24 @@ on_stop(struct node *n, bool host_down)
 	consensus_stop(n);
 }
 
+/* Something about this host has changed, or was measured. */
+static void
+on_host(struct node *n, const struct event *ev)
+{
+	if (ev->type == EVENT_DESCRIPTION)
+		on_description(n, ev->description);
+	else if (ev->type == EVENT_IMAGES)
+		on_images(n, ev);
+	else if (ev->type == EVENT_VOLUMES)
+		on_volumes(n, ev->volumes);
+	else if (ev->type == EVENT_ADDRESSES)
+		on_addresses(n, ev);
+	else if (ev->type == EVENT_PORT)
+		identity_port(n, ev->trouble);
+	else
+		on_measured(n, ev);
+}
+
 static void
 take_event(struct node *n, const struct event *ev)
 {
@@ -236,21 +254,17 @@ take_event(struct node *n, const struct event *ev)
 	case EVENT_SUPPLY:
 		supply_report(n, ev->supply);
 		return;
-	case EVENT_DESCRIPTION:
-		on_description(n, ev->description);
-		return;
-	case EVENT_IMAGES:
-		on_images(n, ev);
-		return;
-	case EVENT_VOLUMES:
-		on_volumes(n, ev->volumes);
-		return;
 	case EVENT_API_EVENT:
 		watch_api_event(n, ev->api_event);
 		return;
 	case EVENT_USAGE:
 	case EVENT_DISK_USED:
-		on_measured(n, ev);
+	case EVENT_DESCRIPTION:
+	case EVENT_IMAGES:
+	case EVENT_VOLUMES:
+	case EVENT_ADDRESSES:
+	case EVENT_PORT:
+		on_host(n, ev);
 		return;
 	case EVENT_DISK_FULL:
 	case EVENT_DISK_SPACE:
@@ -261,9 +275,6 @@ take_event(struct node *n, const struct event *ev)
 		return;
 	case EVENT_TRUST:
 		trust_take(n, ev->trust);
-		return;
-	case EVENT_ADDRESSES:
-		on_addresses(n, ev);
 		return;
 	case EVENT_LOG_PIECE:
 		feed_piece(n, ev->log_piece);
@@ -280,9 +291,6 @@ take_event(struct node *n, const struct event *ev)
 		return;
 	case EVENT_DOCTOR_CHECKED:
 		doctor_check_done(n, ev->findings);
-		return;
-	case EVENT_PORT:
-		identity_port(n, ev->trouble);
 		return;
 	case EVENT_HOST_DOWN:
 	case EVENT_STOP:

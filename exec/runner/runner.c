@@ -15,15 +15,11 @@
 #include "exec/host/apparmor.h"
 #include "exec/host/cgroups.h"
 #include "exec/os/fs.h"
-#include "exec/image/image.h"
 #include "exec/oci/order.h"
 #include "exec/runner/prepare.h"
 #include "exec/runner/runner_impl.h"
 #include "exec/mount/volumes_remove.h"
 #include "exec/os/signals.h"
-#include "core/model/secret_data.h"
-#include "exec/mount/secret_files.h"
-#include "core/codec/strings.h"
 
 #define PREPARING_PER_CPU 4
 #define FIND_WAIT_S 10.0 /* for shims that are busy or still preparing */
@@ -48,7 +44,7 @@ on_hung(struct ev_loop *loop, ev_timer *timer, int revents)
 	runner_settle(t); /* the cleaner kills a shim that keeps its lock */
 }
 
-static struct runner_task *
+struct runner_task *
 runner_task_new(struct runner *r, const char *id)
 {
 	struct runner_task *t = mem_new(sizeof(*t));
@@ -104,186 +100,6 @@ runner_task_free(struct runner_task *t)
 	if (list_empty(&r->tasks))
 		cgroup_remove_parent(r->cgroup_parent);
 	sweep_next(r);
-}
-
-/* ---- preparing tasks ----------------------------------------------------- */
-
-static void
-begin(struct runner_task *t)
-{
-	struct err e;
-
-	t->holds_turn = true;
-	t->r->preparing++;
-	if (runner_spawn_shim(t, &e) == 0)
-		return;
-	runner_turn_done(t);
-	t->reported = SHIM_FAILED;
-	report_failed(t->r, t->id, e.msg);
-}
-
-/* starts to prepare waiting tasks */
-static void
-runner_begin_next(struct runner *r)
-{
-	while (r->preparing < r->preparing_max && !list_empty(&r->waiting) &&
-	       runner_has_files(r)) {
-		struct runner_task *t = container_of(r->waiting.next,
-						     struct runner_task, queue);
-
-		list_remove(&t->queue);
-		begin(t);
-	}
-}
-
-void
-runner_turn_done(struct runner_task *t)
-{
-	if (!t->holds_turn)
-		return;
-	t->holds_turn = false;
-	check(t->r->preparing > 0);
-	t->r->preparing--;
-	if (!t->r->closed)
-		runner_begin_next(t->r);
-}
-
-static void
-image_to_order(const struct image_config *im, struct order_image *o)
-{
-	*o = (struct order_image){
-		.id = im->id,
-		.reference = im->reference,
-		.layers = im->layers,
-		.entrypoint = im->entrypoint,
-		.cmd = im->cmd,
-		.env = im->env,
-		.user = im->user,
-		.working_dir = im->working_dir,
-		.stop_signal = im->stop_signal,
-		.volumes = im->volumes,
-		.healthcheck = im->healthcheck,
-		.labels = im->labels,
-		.exposed_ports = im->exposed_ports,
-	};
-}
-
-/* Returns "host", "none", or "" for the egress bridge. In case of doubt,
- * "none". */
-static const char *
-network_of(const struct runner_order *o)
-{
-	const struct task_spec *s = &o->task->spec;
-
-	if (!str_empty(o->network))
-		return o->network;
-	if (!str_empty(o->address))
-		return "";
-	if (s->networks.count > 0 && str_eq(s->networks.v[0].target, "host"))
-		return "host";
-	return "none";
-}
-
-static int
-write_order(struct runner_task *t, const struct runner_order *o,
-	    struct arena *a, struct err *e)
-{
-	const struct runner_config *c = &t->r->c;
-	struct image_config image = { 0 };
-	struct order out = {
-		.task_id = t->id,
-		.container_id = o->container_id,
-		.name = o->name,
-		.hostname = o->hostname,
-		.network = network_of(o),
-		.bridge = c->bridge,
-		.address = o->address,
-		.gateway = o->gateway,
-		.device = o->egress_device,
-		.internal = o->internal,
-		.overlay_address = o->overlay_address,
-		.nameserver = o->nameserver,
-		.root = c->root,
-		.run = c->run,
-		.runtime = c->runtime,
-		.self = c->self,
-		.cgroup_parent = t->r->cgroup_parent,
-		.labels = o->labels,
-		.spec = o->task->spec,
-		.log_driver = o->task->log_driver,
-		.names = o->names,
-		.keeps_volumes = o->task->standalone != NULL,
-	};
-	int r;
-
-	if (o->task->spec.container == NULL)
-		return err_set(e, -EINVAL, "the task has no container");
-	r = images_find(c->images, str_or(o->task->spec.container->image, ""),
-			a, &image, e);
-	if (r < 0)
-		return r;
-	images_touch(c->images, image.id);
-	image_to_order(&image, &out.image);
-	return order_write(arena_printf(a, "%s/order", t->dir), &out, e);
-}
-
-/* Returns false if the host has all that the container needs. */
-static bool
-report_lacks(struct runner *r, const struct runner_order *o)
-{
-	struct runner_report report = { .event = RUNNER_LACKS,
-					.task_id = o->task_id };
-	const struct container_spec *c = o->task->spec.container;
-	owned(arena_fini) struct arena a = { 0 };
-	struct strings used = { 0 };
-	struct image_config image;
-	struct err e;
-
-	if (c == NULL)
-		return false;
-	secret_data_list(c, &a, &used);
-	for (uint32_t i = 0; i < used.count; i++)
-		if (!secret_files_has(r->c.run, used.v[i]))
-			strings_add(&report.contents, &a, used.v[i]);
-	if (report.contents.count == 0 &&
-	    images_find(r->c.images, str_or(c->image, ""), &a, &image, &e) !=
-		    -ENOENT)
-		return false;
-	report_later(r, &report);
-	return true;
-}
-
-static void
-prepare(struct runner *r, const struct runner_order *o)
-{
-	struct runner_task *t;
-	struct arena a;
-	struct err e;
-	int err;
-
-	if (!id_valid(o->task_id) || o->task == NULL) {
-		report_failed(r, o->task_id, "the order has no valid task");
-		return;
-	}
-	if (runner_task_find(r, o->task_id) != NULL) {
-		report_failed(r, o->task_id, "the task was prepared before");
-		return;
-	}
-	if (report_lacks(r, o))
-		return;
-	t = runner_task_new(r, o->task_id);
-	arena_init(&a);
-	err = fs_mkdirs(t->dir, 0700, &e);
-	if (err == 0)
-		err = write_order(t, o, &a, &e);
-	arena_fini(&a);
-	if (err < 0) {
-		t->reported = SHIM_FAILED;
-		report_failed(r, t->id, e.msg);
-		return;
-	}
-	list_append(&r->waiting, &t->queue);
-	runner_begin_next(r);
 }
 
 /* ---- starting, probing, stopping and removing tasks ---------------------- */
@@ -521,7 +337,7 @@ runner_order(struct runner *r, const struct runner_order *o)
 	if (guest_order(r, o))
 		return;
 	if (o->verb == RUNNER_PREPARE) {
-		prepare(r, o);
+		runner_prepare(r, o);
 		return;
 	}
 	if (t == NULL) {

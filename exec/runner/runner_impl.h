@@ -71,10 +71,15 @@ struct runner_task {
 
 /* runner.c */
 struct runner_task *runner_task_find(struct runner *r, const char *id);
+struct runner_task *runner_task_new(struct runner *r, const char *id);
 void runner_task_free(struct runner_task *t);
-void runner_turn_done(struct runner_task *t); /* lets the next task prepare */
 void runner_found(struct runner_task *t, const struct shim_state *s,
 		  enum runner_phase phase);
+
+/* runner_prepare.c */
+void runner_prepare(struct runner *r, const struct runner_order *o);
+void runner_begin_next(struct runner *r);     /* starts shims that wait */
+void runner_turn_done(struct runner_task *t); /* lets the next task prepare */
 
 /*
  * runner_files.c: returns true if enough descriptors are left for another task.
