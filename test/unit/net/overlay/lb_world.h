@@ -460,7 +460,7 @@ is_there(struct fact f, bool broken)
 /* ---- the client ---------------------------------------------------------- */
 
 /* Opens a connected socket in the client's namespace. Returns -errno if that
- * fails. from is the source port, 0 for any. */
+ * fails. from is the source port. */
 static inline int
 dial_from(int protocol, const char *ip, uint16_t port, uint16_t from)
 {
@@ -480,9 +480,7 @@ dial_from(int protocol, const char *ip, uint16_t port, uint16_t from)
 	enter(NULL);
 	OK(p.fd >= 0);
 	(void)setsockopt(p.fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
-	if (from)
-		OK(bind(p.fd, (const struct sockaddr *)&self, sizeof(self)) ==
-		   0);
+	OK(bind(p.fd, (const struct sockaddr *)&self, sizeof(self)) == 0);
 	if (connect(p.fd, (const struct sockaddr *)&sa, sizeof(sa)) == 0)
 		return p.fd;
 	if (errno == EINPROGRESS) {
@@ -499,10 +497,14 @@ dial_from(int protocol, const char *ip, uint16_t port, uint16_t from)
 	return -code;
 }
 
+/* Each call has a port of its own. The kernel draws them at random, and a
+ * datagram from a port that it drew before follows the earlier one. */
 static inline int
 dial(int protocol, const char *ip, uint16_t port)
 {
-	return dial_from(protocol, ip, port, 0);
+	static uint16_t from = 10000;
+
+	return dial_from(protocol, ip, port, from++);
 }
 
 /* Sends a message and returns the answer. */
