@@ -2,13 +2,12 @@
 #include <errno.h>
 #include <string.h>
 
-#include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/manager/node_grace.h"
 #include "core/manager/ca.h"
 #include "core/api/control_impl.h"
 #include "core/manager/controllers.h"
-#include "core/api/upgrade.h"
+#include "core/manager/upgrade.h"
 
 #define MANAGER_PORT 2377
 

@@ -4,11 +4,10 @@
  */
 #include <string.h>
 
-#include "core/base/check.h"
 #include "core/base/id.h"
 #include "core/base/str.h"
 #include "core/api/control_impl.h"
-#include "core/api/upgrade.h"
+#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/protocol/registry.h"
 

@@ -11,7 +11,7 @@
 #include "core/api/secret.h"
 #include "core/api/secret_impl.h"
 #include "core/manager/spec_change.h"
-#include "core/api/upgrade.h"
+#include "core/manager/upgrade.h"
 #include "core/model/expand.h"
 
 #define LABELS_MAX 1000

@@ -1,15 +1,12 @@
 /* service.c - services: list, inspect, create, update, remove. */
-#include <errno.h>
 #include <string.h>
 
-#include "core/base/check.h"
 #include "core/base/id.h"
-#include "core/base/json.h"
 #include "core/base/str.h"
 #include "core/api/control_impl.h"
 #include "core/manager/job.h"
 #include "core/manager/spec_change.h"
-#include "core/api/upgrade.h"
+#include "core/manager/upgrade.h"
 #include "core/manager/validate/validate.h"
 #include "core/model/naming.h"
 #include "core/protocol/registry.h"

@@ -11,7 +11,7 @@
 #include "core/manager/allocator/allocator.h"
 #include "core/api/control_impl.h"
 #include "core/api/standalone.h"
-#include "core/api/upgrade.h"
+#include "core/manager/upgrade.h"
 #include "core/manager/validate/validate.h"
 #include "core/model/naming.h"
 

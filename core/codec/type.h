@@ -86,7 +86,7 @@ enum field_flag {
 	FIELD_NULL = 4, /* JSON: null if the list, map or pointer is absent */
 	FIELD_FILL = 8, /* set to its default if its block is read without it */
 	/* Release 0.1.0 ignores the field and would lose it. Requests with it
-	 * are refused until all nodes are upgraded: core/api/upgrade.h. */
+	 * are refused until all nodes are upgraded: core/manager/upgrade.h. */
 	FIELD_NEW = 16,
 	/* Of a FIELD_LIST; JSON: an object of arrays. The first field of the
 	 * elements, an internal string, is the name of their array. */

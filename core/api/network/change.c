@@ -10,7 +10,7 @@
 #include "core/base/time_text.h"
 #include "core/manager/allocator/allocator.h"
 #include "core/api/network/network.h"
-#include "core/api/upgrade.h"
+#include "core/manager/upgrade.h"
 #include "core/manager/validate/validate.h"
 #include "core/model/naming.h"
 #include "core/protocol/network_body.h"

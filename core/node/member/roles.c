@@ -8,9 +8,8 @@
 #include <errno.h>
 #include <string.h>
 
-#include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/api/upgrade.h"
+#include "core/manager/upgrade.h"
 #include "core/node/consensus.h"
 #include "core/node/node_impl.h"
 

@@ -1,6 +1,6 @@
 /* upgrade_test.c - objects of new types wait for the upgrade of all managers.
  */
-#include "core/api/upgrade.h"
+#include "core/manager/upgrade.h"
 
 #include <string.h>
 #include "test/t.h"

@@ -3,8 +3,8 @@
  * manager stops at the first log entry with one, so none is created before all
  * managers are upgraded.
  */
-#ifndef CORE_API_UPGRADE_H
-#define CORE_API_UPGRADE_H
+#ifndef CORE_MANAGER_UPGRADE_H
+#define CORE_MANAGER_UPGRADE_H
 
 #include "core/state/state.h"
 

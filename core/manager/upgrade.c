@@ -1,5 +1,5 @@
 /* upgrade.c - see upgrade.h. */
-#include "core/api/upgrade.h"
+#include "core/manager/upgrade.h"
 
 #include <errno.h>
 
