@@ -3,6 +3,12 @@
 groups:
 - name: swarm
   rules:
+  - alert: SwarmProblem
+    expr: swarm_problem == 1
+    for: 2m
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.name }} has the problem {{ $labels.kind }}: swarm problems shows its cause and remedy."
   - alert: SwarmHasNoLeader
     expr: swarm_raft_has_leader == 0
     for: 1m

@@ -480,6 +480,7 @@ static void (*const handlers[OP_END])(struct control *c) = {
 	[OP_SWARM_UPDATE] = control_swarm_update,
 	[OP_SWARM_UNLOCK_KEY] = control_unlock_key,
 	[OP_SWARM_OVERVIEW] = control_overview,
+	[OP_SWARM_PROBLEMS] = control_problem_list,
 	[OP_NODE_LIST] = control_node_list,
 	[OP_NODE_INSPECT] = control_node_inspect,
 	[OP_NODE_UPDATE] = control_node_update,

@@ -58,6 +58,10 @@ struct control_env {
 				      if the request came from another node */
 	const struct control_member *members; /* for OP_NODE_* */
 	size_t member_count;
+	/* This manager finds no leader, since then (wall ns; 0: unknown). Its
+	 * members are reachable if it has a link to them. */
+	bool leaderless;
+	int64_t leaderless_since;
 	/* on this host; running: without the frozen ones */
 	size_t containers, containers_running, containers_frozen;
 	size_t images; /* 0: unknown */

@@ -14,6 +14,7 @@
 #include "core/base/signal_name.h"
 #include "core/base/str.h"
 #include "core/api/control_impl.h"
+#include "core/api/problems/problems.h"
 #include "core/model/naming.h"
 #include "core/protocol/stack.h"
 
@@ -281,6 +282,30 @@ put_changed(struct overview *o, const char *key, enum object_type type,
 	json_close(&o->w, ']');
 }
 
+/* ---- problems ----------------------------------------------------------- */
+
+/* Without cause and remedy, and with no name that this answer lacks anyway. */
+static void
+put_problems(struct overview *o)
+{
+	struct problems all = problems_find(o->c->env, o->c->a);
+
+	json_key(&o->w, "Problems");
+	json_open(&o->w, '[');
+	for (size_t i = 0; i < all.count; i++) {
+		const struct problem *p = &all.v[i];
+
+		json_open(&o->w, '{');
+		json_put_str(&o->w, "Kind", p->kind);
+		if (str_eq(p->type, object_type_name(OBJECT_NODE)) ||
+		    str_eq(p->type, object_type_name(OBJECT_SERVICE)))
+			json_put_str(&o->w, "Name", p->name);
+		put_number(&o->w, "SinceMs", (uint64_t)(p->since / NS_PER_MS));
+		json_close(&o->w, '}');
+	}
+	json_close(&o->w, ']');
+}
+
 /* ---- the answer --------------------------------------------------------- */
 
 static void
@@ -318,6 +343,7 @@ control_overview(struct control *c)
 		return;
 	json_open(&o.w, '{');
 	put_nodes(&o);
+	put_problems(&o);
 	put_changed(&o, "Services", OBJECT_SERVICE, put_service);
 	put_changed(&o, "Tasks", OBJECT_TASK, put_task);
 	if (known + o.fresh != o.count) {

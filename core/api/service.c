@@ -9,6 +9,7 @@
 #include "core/manager/upgrade.h"
 #include "core/manager/validate/validate.h"
 #include "core/model/naming.h"
+#include "core/model/status.h"
 #include "core/protocol/registry.h"
 
 #define UPDATED "{\"Warnings\":null}\n"
@@ -23,7 +24,7 @@ control_count_tasks(const struct state *state, const struct service *s,
 	bool per_node = mode_is_per_node(mode_of(&s->spec));
 
 	if (s->job != NULL) {
-		job_count(s, span, ret);
+		job_count(state, s, ret);
 		return;
 	}
 	*ret = (struct service_status){ 0 };
@@ -32,7 +33,7 @@ control_count_tasks(const struct state *state, const struct service *s,
 	for (size_t i = 0; i < span.count; i++) {
 		const struct task *t = span.v[i];
 
-		ret->running_tasks += t->status.state == TASK_RUNNING &&
+		ret->running_tasks += state_task_runs(state, t) &&
 				      t->desired_state <= TASK_RUNNING;
 		ret->desired_tasks +=
 			per_node && t->desired_state <= TASK_RUNNING;
@@ -231,26 +232,26 @@ propose_spec(struct control *c, const struct service *from,
 	control_propose(c, 200, UPDATED);
 }
 
-/* The spec is unchanged: resumes a paused update, and takes new credentials.
- * The spec for a rollback stays. */
+/* The spec is unchanged: resumes a paused update, accepts that one was rolled
+ * back, and takes new credentials. The spec for a rollback stays. */
 static void
 resume(struct control *c, const struct service *from, const char *auth)
 {
-	int state = from->update_status ? from->update_status->state : 0;
-	bool paused = state == UPDATE_PAUSED || state == UPDATE_ROLLBACK_PAUSED;
+	bool paused = update_is_paused(from);
+	bool settles = paused || update_was_undone(from);
 	struct service *s;
 
-	if (!paused &&
+	if (!settles &&
 	    str_eq(str_or(auth, ""), str_or(from->registry_auth, ""))) {
 		control_reply_text(c, UPDATED);
 		return;
 	}
 	s = object_clone(from);
 	s->registry_auth = arena_strdup(object_arena(s), auth);
-	if (paused) {
+	if (paused)
 		s->spec_version = from->head.version.index;
+	if (settles)
 		s->update_status = NULL;
-	}
 	tx_put(&c->ret->tx, s, from->head.version.index);
 	control_propose(c, 200, UPDATED);
 }

@@ -17,6 +17,7 @@
 #include "core/manager/scheduler/node.h"
 #include "core/manager/scheduler/sharing.h"
 #include "core/model/objects.h"
+#include "core/model/status.h"
 
 /* Limits of one step, so that it takes a few ms; the next step does the rest.
  * They count operations, and tasks read (a step always reads at least one
@@ -275,7 +276,6 @@ void update_forget(struct watched *w);
 const struct update_config *update_config_of(const struct service *s);
 int64_t update_monitor_ns(const struct service *s);
 bool update_is_active(const struct service *s);
-bool update_is_paused(const struct service *s);
 /* Returns whether t differs from the service's current spec. */
 bool update_is_dirty(const struct work *k, const struct task *t);
 /* Counts the update's tasks that ended by themselves. If they are too many,

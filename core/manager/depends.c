@@ -95,11 +95,11 @@ holds_for(const struct task *t, enum condition c)
 }
 
 static bool
-has_completed(const struct service *s, struct task_span tasks)
+has_completed(const struct state *state, const struct service *s)
 {
 	struct service_status n;
 
-	job_count(s, tasks, &n);
+	job_count(state, s, &n);
 	switch (mode_of(&s->spec)) {
 	case MODE_REPLICATED:
 		return n.completed_tasks >= service_replicas(&s->spec);
@@ -118,10 +118,11 @@ holds(const struct state *state, const struct service *s, enum condition c)
 	struct task_span tasks = state_tasks_of_service(state, s->head.id);
 
 	for (size_t i = 0; i < tasks.count && c != COMPLETED; i++)
-		if (holds_for(tasks.v[i], c))
+		if (holds_for(tasks.v[i], c) &&
+		    !state_task_is_lost(state, tasks.v[i]))
 			return true;
 	/* A job may complete before anything looks at it. */
-	return (c == COMPLETED || s->job != NULL) && has_completed(s, tasks);
+	return (c == COMPLETED || s->job != NULL) && has_completed(state, s);
 }
 
 static bool

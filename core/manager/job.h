@@ -7,7 +7,7 @@
 /* Counts the tasks of the job's current run, or of the service's current spec.
  * A slot or node counts once, even if its task completed twice because its node
  * was down for a while. */
-void job_count(const struct service *s, struct task_span tasks,
+void job_count(const struct state *state, const struct service *s,
 	       struct service_status *ret);
 
 #endif

@@ -6,22 +6,12 @@
 #include "core/base/str.h"
 #include "core/manager/job.h"
 #include "core/model/naming.h"
+#include "core/model/status.h"
 
 static bool
 is_complete(const struct task *t)
 {
 	return t->status.state == TASK_COMPLETE;
-}
-
-/* Replicated jobs have one completion per slot, global ones one per node. */
-static int
-by_place(const struct task *a, const struct task *b)
-{
-	if (a->slot != b->slot)
-		return a->slot < b->slot ? -1 : 1;
-	return a->slot != 0
-		       ? 0
-		       : strcmp(str_or(a->node_id, ""), str_or(b->node_id, ""));
 }
 
 /* Sorts the task that counts first: a completed one, or else the newest. */
@@ -30,7 +20,7 @@ by_weight(const void *x, const void *y)
 {
 	const struct task *a = *(const struct task *const *)x;
 	const struct task *b = *(const struct task *const *)y;
-	int r = by_place(a, b);
+	int r = task_cmp_place(a, b);
 
 	if (r != 0)
 		return r;
@@ -42,9 +32,10 @@ by_weight(const void *x, const void *y)
 }
 
 void
-job_count(const struct service *s, struct task_span tasks,
+job_count(const struct state *state, const struct service *s,
 	  struct service_status *ret)
 {
+	struct task_span tasks = state_tasks_of_service(state, s->head.id);
 	bool per_node = mode_is_per_node(mode_of(&s->spec));
 	const struct task **v = mem_new_array(tasks.count + 1, sizeof(*v));
 	size_t count = 0;
@@ -55,10 +46,10 @@ job_count(const struct service *s, struct task_span tasks,
 	qsort(v, count, sizeof(*v), by_weight);
 	*ret = (struct service_status){ 0 };
 	for (size_t i = 0; i < count; i++) {
-		if (i > 0 && by_place(v[i - 1], v[i]) == 0)
+		if (i > 0 && task_cmp_place(v[i - 1], v[i]) == 0)
 			continue;
 		ret->completed_tasks += is_complete(v[i]);
-		ret->running_tasks += v[i]->status.state == TASK_RUNNING;
+		ret->running_tasks += state_task_runs(state, v[i]);
 		ret->desired_tasks += per_node && !is_complete(v[i]);
 	}
 	if (!per_node)

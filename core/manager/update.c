@@ -347,13 +347,6 @@ update_is_active(const struct service *s)
 	       state_of(s) == UPDATE_ROLLBACK_STARTED;
 }
 
-bool
-update_is_paused(const struct service *s)
-{
-	return state_of(s) == UPDATE_PAUSED ||
-	       state_of(s) == UPDATE_ROLLBACK_PAUSED;
-}
-
 static void
 begin(struct work *k)
 {

@@ -449,7 +449,8 @@ TYPE(task_status, "TaskStatus",
 	STRING(applied_by, "AppliedBy", 7, INTERNAL),
 	TIME(applied_at, "AppliedAt", 8, INTERNAL),
 	STRING(address, "Address", 9, INTERNAL),
-	STRING(health, "Health", 10, INTERNAL));
+	STRING(health, "Health", 10, INTERNAL),
+	BOOL(lost, "Lost", 11, OMIT));
 #undef THIS
 
 #define THIS struct ipam_range

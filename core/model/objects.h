@@ -382,6 +382,9 @@ struct task_status {
 	const char *err;
 	struct container_status *container;
 	struct port_status ports;
+	/* Computed for the API, never stored: it has not ended, but its node is
+	 * down. */
+	bool lost;
 	/* Internal: */
 	const char *applied_by; /* ID of the manager's node */
 	int64_t applied_at;	/* by the manager's clock */

@@ -107,7 +107,7 @@ struct watcher {
 struct journal {
 	char leader[ID_LEN + 1]; /* "": none yet */
 	uint64_t lost_ms;	 /* when the leader was lost; 0: there is one */
-	bool logged;		 /* the loss was logged */
+	bool logged; /* the loss was logged: it is no mere election */
 };
 
 /* An order to the runner that waits until its worker row is on disk. */
@@ -268,6 +268,12 @@ void request_refuse(struct node *n, uint64_t request_id);
 void request_gone(struct node *n, uint64_t request_id);
 /* Returns this node's data for core/api/control.h, valid for this step. */
 struct control_env request_env(struct node *n);
+/* The same with the managers, for problems_find(). On a manager that does not
+ * lead, it says that there is no leader. */
+struct control_env request_env_for_problems(struct node *n);
+/* Answers on a manager that finds no leader. Returns false if only the leader
+ * can. */
+bool request_answer_leaderless(struct node *n, const struct request *r);
 /* Calls control_request() with everything that this node knows. */
 void request_control(struct node *n, const struct request *r,
 		     const struct control_secrets *secrets,

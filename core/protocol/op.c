@@ -21,6 +21,7 @@
 #define STREAMS .streams = true
 #define RAW_BODY .raw_body = true
 #define SEES_MANAGERS .sees_managers = true
+#define LEADERLESS .leaderless = true
 #define SIZED .sized = true
 #define FROM_WORKERS .from_workers = true
 #define PARTS(what) .parts = OP_##what##_PARTS
@@ -69,6 +70,9 @@ static const struct op_row rows[] = {
 	[OP_SWARM_OVERVIEW] = { ROUTES("GET /swarm/overview"),
 		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED),
 		SEES_MANAGERS },
+	[OP_SWARM_PROBLEMS] = { ROUTES("GET /swarm/problems"),
+		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED),
+		SEES_MANAGERS, LEADERLESS },
 
 	[OP_NODE_LIST] = { ROUTES("GET /nodes"),
 		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED),

@@ -127,7 +127,8 @@ enum op {
 	OP_CONTAINER_PAUSE = 103,
 	OP_CONTAINER_UNPAUSE = 104,
 	OP_CONTAINER_UPDATE = 105,
-	OP_END /* one more than the last operation */
+	OP_SWARM_PROBLEMS = 106, /* core/api/problems/problems.h */
+	OP_END			 /* one more than the last operation */
 };
 
 /* The part of the program that has the handler. */
@@ -210,6 +211,7 @@ struct op_row {
 	bool raw_body; /* the handler takes the connection and reads the body */
 	bool streams;  /* the answer may last until the client disconnects */
 	bool sees_managers; /* the handler needs control_env's members */
+	bool leaderless;    /* a manager without a leader answers itself */
 	bool sized; /* with ?size=1, the request gets the containers' sizes */
 	enum op_parts parts;
 	enum op_about about;

@@ -357,3 +357,20 @@ state_tasks_of_node(const struct state *s, const char *node_id)
 
 	return span(&s->node_tasks, &probe, node_of, node_id);
 }
+
+bool
+state_task_is_lost(const struct state *s, const struct task *t)
+{
+	const struct node_object *n;
+
+	if (str_empty(t->node_id))
+		return false;
+	n = state_get(s, OBJECT_NODE, t->node_id);
+	return n == NULL || n->status.state == NODE_DOWN;
+}
+
+bool
+state_task_runs(const struct state *s, const struct task *t)
+{
+	return t->status.state == TASK_RUNNING && !state_task_is_lost(s, t);
+}

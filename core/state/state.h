@@ -126,4 +126,10 @@ struct task_span state_tasks_of_slot(const struct state *s,
 struct task_span state_tasks_of_node(const struct state *s,
 				     const char *node_id);
 
+/* Returns whether t's node is down or was removed. Its status is then only the
+ * last one that was heard of. */
+bool state_task_is_lost(const struct state *s, const struct task *t);
+/* Returns whether t runs, and is not lost. */
+bool state_task_runs(const struct state *s, const struct task *t);
+
 #endif

@@ -332,6 +332,9 @@ int cmd_secret_inspect(struct cli *cli, const struct parsed *p);
 int cmd_secret_ls(struct cli *cli, const struct parsed *p);
 int cmd_secret_rm(struct cli *cli, const struct parsed *p);
 int cmd_secret_update(struct cli *cli, const struct parsed *p);
+/* cmd_problems.c */
+int cmd_problems(struct cli *cli, const struct parsed *p);
+
 /* cmd_doctor.c */
 int cmd_doctor(struct cli *cli, const struct parsed *p);
 /* cmd_system.c, events.c */

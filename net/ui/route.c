@@ -18,6 +18,7 @@ static const struct {
 } requests[] = {
 	{ OP_SWARM_OVERVIEW, true },
 	{ OP_SWARM_DOCTOR, false },
+	{ OP_SWARM_PROBLEMS, false },
 	{ OP_TASK_LOGS, false },
 };
 

@@ -327,6 +327,8 @@ control_task_shown(const struct control *c, const struct task *t)
 	uint32_t count = t->networks.count;
 
 	node_grace_show_task(c->env->state, c->env->now, c->a, &shown);
+	shown.status.lost = !task_state_ended(t->status.state) &&
+			    state_task_is_lost(c->env->state, t);
 	if (count == 0)
 		return shown;
 	shown.networks.v =

@@ -7,6 +7,7 @@
 #include "core/api/stack/stack.h"
 #include "core/manager/spec_change.h"
 #include "core/model/naming.h"
+#include "core/model/status.h"
 
 /* ---- specs --------------------------------------------------------------- */
 
@@ -96,14 +97,6 @@ foresee(struct stack_work *w, const struct service *from,
 	stack_foresee(w, s);
 }
 
-static bool
-is_paused(const struct service *s)
-{
-	return s->update_status != NULL &&
-	       (s->update_status->state == UPDATE_PAUSED ||
-		s->update_status->state == UPDATE_ROLLBACK_PAUSED);
-}
-
 /* Deploying the same spec again resumes a paused update. */
 static void
 note_resumed(struct stack_work *w, const struct service *from, struct diff *d)
@@ -127,7 +120,7 @@ note_change(struct stack_work *w, const struct service *from,
 
 	if (!model_equal(&service_spec_type, &from->spec, to)) {
 		diff_records(&service_spec_type, &x, &y, w->c->a, &d);
-	} else if (is_paused(from)) {
+	} else if (update_is_paused(from)) {
 		note_resumed(w, from, &d);
 	} else {
 		stack_note(w, STACK_UNCHANGED, &from->head, NULL);

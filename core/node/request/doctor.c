@@ -40,6 +40,7 @@ struct doctor {
 	uint64_t number;
 	uint64_t until_ms;
 	bool alone;
+	bool one_node; /* the user named it */
 	struct part *parts;
 	size_t count, left_out;
 	size_t done, of; /* for progress lines */
@@ -145,6 +146,30 @@ view_networks(struct node *n, struct doctor_view *v)
 	v->network_count = count;
 }
 
+static struct part *
+part_of(struct doctor *d, const char *node_id)
+{
+	for (size_t i = 0; i < d->count; i++)
+		if (strcmp(d->parts[i].node_id, node_id) == 0)
+			return &d->parts[i];
+	return NULL;
+}
+
+static void
+view_problems(struct node *n, struct doctor *d, struct doctor_view *v)
+{
+	struct control_env env = request_env_for_problems(n);
+	struct problems all = problems_find(&env, &n->step.arena);
+
+	v->problems.v = all.v;
+	for (size_t i = 0; i < all.count; i++) {
+		const struct part *p = part_of(d, all.v[i].id);
+
+		if (!d->one_node || (p != NULL && p->shown))
+			v->problems.v[v->problems.count++] = all.v[i];
+	}
+}
+
 static const char *
 why_alone(const struct node *n)
 {
@@ -170,6 +195,8 @@ finish(struct node *n, struct doctor *d)
 		view_part(&d->parts[i], &nodes[i]);
 	if (!d->alone)
 		view_networks(n, &v);
+	if (!d->alone && n->controllers != NULL)
+		view_problems(n, d, &v);
 	doctor_tell(&v, &lines);
 	effect_stream(n, d->request_id, STREAM_JSON, lines.p, lines.len);
 	effect_stream_end(n, d->request_id);
@@ -351,6 +378,7 @@ ask_all(struct node *n, const struct request *r)
 	struct doctor *d = doctor_new(n, r->id, count);
 	size_t shown = 0;
 
+	d->one_node = *name != '\0';
 	for (size_t i = 0; i < count; i++)
 		add_part(n, d, state_at(n->state, OBJECT_NODE, i));
 	for (size_t i = 0; i < d->count; i++) {
@@ -388,15 +416,6 @@ doctor_ask(struct node *n, const struct request *r)
 		ask_alone(n, r);
 	else
 		ask_all(n, r);
-}
-
-static struct part *
-part_of(struct doctor *d, const char *node_id)
-{
-	for (size_t i = 0; i < d->count; i++)
-		if (strcmp(d->parts[i].node_id, node_id) == 0)
-			return &d->parts[i];
-	return NULL;
 }
 
 /* Assumes that the request took half of the round trip. The estimate may be

@@ -12,12 +12,13 @@
  * The answer is a stream of JSON objects, one per line:
  *   {"Progress":{"Hostname":"h1","Done":1,"Of":3}}
  *   {"Level":"problem","Check":"vxlan","Hostname":"h1","NodeID":"..",
- *    "Text":"..","Advice":".."}
+ *    "Text":"..","Advice":".."}      with "Key" if "swarm problems" lists it
  *   {"Summary":{"Nodes":3,"Examined":3,"Problems":1}}     the last one
  */
 #ifndef CORE_NODE_REQUEST_DOCTOR_H
 #define CORE_NODE_REQUEST_DOCTOR_H
 
+#include "core/api/problems/problems.h"
 #include "core/base/buf.h"
 #include "core/node/link/peers_rpc.h"
 
@@ -71,6 +72,7 @@ struct doctor_view {
 	size_t count;
 	const struct doctor_network *networks;
 	size_t network_count;
+	struct problems problems; /* of the cluster, or of the one node */
 	uint64_t data_path_port;
 	bool alone;	       /* a node that does not know about others */
 	const char *why_alone; /* why, for the user; or NULL */

@@ -16,7 +16,8 @@ struct tell {
 	const struct doctor_view *v;
 	struct buf *out;
 	size_t problems;
-	bool bad; /* there was a problem in the current check */
+	const char *key; /* of the problem that is being told, or NULL */
+	bool bad;	 /* there was a problem in the current check */
 };
 
 /* ---- output lines ------------------------------------------------------- */
@@ -37,6 +38,8 @@ put_line(struct tell *t, enum doctor_level level, const char *check,
 	json_put_str(&w, "NodeID", node != NULL ? node->id : "");
 	json_put_str(&w, "Text", said[0]);
 	json_put_str(&w, "Advice", said[1]);
+	if (t->key != NULL)
+		json_put_str(&w, "Key", t->key);
 	json_close(&w, '}');
 	buf_putc(t->out, '\n');
 	t->problems += level == DOCTOR_PROBLEM;
@@ -72,6 +75,43 @@ say(struct tell *t, enum doctor_level level, const char *check,
 		 (const char *const[]){ buf_cstr(&first), buf_cstr(&second) });
 	buf_fini(&first);
 	buf_fini(&second);
+}
+
+/* ---- the list of problems ----------------------------------------------- */
+
+static const struct doctor_node *
+node_of(const struct doctor_view *v, const char *id)
+{
+	for (size_t i = 0; i < v->count; i++)
+		if (str_eq(v->nodes[i].id, id))
+			return &v->nodes[i];
+	return NULL;
+}
+
+static void
+tell_problems(struct tell *t)
+{
+	for (size_t i = 0; i < t->v->problems.count; i++) {
+		const struct problem *p = &t->v->problems.v[i];
+		struct buf text = { 0 };
+
+		buf_printf(&text, "%s: %s", p->name, p->cause);
+		t->key = p->key;
+		put_line(t, DOCTOR_PROBLEM, p->kind, node_of(t->v, p->id),
+			 (const char *const[]){ buf_cstr(&text), p->remedy });
+		buf_fini(&text);
+	}
+	t->key = NULL;
+}
+
+static bool
+is_listed_as_down(const struct doctor_view *v, const struct doctor_node *node)
+{
+	for (size_t i = 0; i < v->problems.count; i++)
+		if (str_eq(v->problems.v[i].id, node->id) &&
+		    str_eq(v->problems.v[i].kind, PROBLEM_HOST_DOWN))
+			return true;
+	return false;
 }
 
 /* ---- findings on one host ----------------------------------------------- */
@@ -229,7 +269,11 @@ tell_hosts(struct tell *t)
 
 		if (!node->shown)
 			continue;
-		if (node->down != NULL)
+		if (node->down != NULL && is_listed_as_down(t->v, node))
+			say(t, DOCTOR_NOTE, "nodes", node,
+			    "{0} {1}: it was not examined", "", node->down,
+			    NULL);
+		else if (node->down != NULL)
 			say(t, DOCTOR_PROBLEM, "nodes", node,
 			    "{0} {1}: it was not examined",
 			    "Check the log of the daemon there (journalctl -u "
@@ -375,15 +419,6 @@ names_of(struct named *to)
 	if (to->count > NAMED_MAX)
 		buf_printf(&to->names, " and %zu more", to->count - NAMED_MAX);
 	return buf_cstr(&to->names);
-}
-
-static const struct doctor_node *
-node_of(const struct doctor_view *v, const char *id)
-{
-	for (size_t i = 0; i < v->count; i++)
-		if (str_eq(v->nodes[i].id, id))
-			return &v->nodes[i];
-	return NULL;
 }
 
 static bool
@@ -699,5 +734,6 @@ doctor_tell(const struct doctor_view *v, struct buf *out)
 		    "only the first " TEXT_OF(DOCTOR_PEERS_MAX) " nodes were "
 								"examined",
 		    "Examine the others with --node", NULL, NULL);
+	tell_problems(&t);
 	put_summary(&t);
 }

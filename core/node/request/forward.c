@@ -145,7 +145,7 @@ give_up(struct node *n, struct waiter *w)
 		effect_error(
 			n, id, 503,
 			"the request conflicted with other changes: try again");
-	} else {
+	} else if (!request_answer_leaderless(n, &w->request)) {
 		effect_error(n, id, 503, "%s", no_leader(n));
 	}
 	waiter_free(n, w);
@@ -290,7 +290,9 @@ step_waiting(struct node *n, struct waiter *w)
 	} else if (n->disk.full && consensus_voters(n) <= 1) {
 		effect_disk_full(n, w->request.id);
 		waiter_free(n, w);
-	} else if (n->now.mono_ms >= until_ms(w)) {
+	} else if (n->now.mono_ms >= until_ms(w) ||
+		   (n->journal.logged && consensus_leader(n) == NULL &&
+		    op_row(w->request.op)->leaderless)) {
 		give_up(n, w);
 	} else {
 		send_request(n, w);

@@ -7,10 +7,11 @@
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/api/control.h"
+#include "core/api/problems/problems.h"
 #include "core/manager/controllers.h"
 #include "core/node/node_impl.h"
 
-#define LABELS_MAX 2
+#define LABELS_MAX 3
 
 struct metric;
 
@@ -231,6 +232,42 @@ raft_committed(const struct scrape *s)
 	return (double)raft_commit(s->n->raft);
 }
 
+/* A manager has no list while it follows a leader or waits for an election. */
+static bool
+find_problems(struct node *n, struct arena *a, struct problems *ret)
+{
+	struct control_env env;
+
+	if (n->controllers == NULL && !n->journal.logged)
+		return false;
+	env = request_env_for_problems(n);
+	*ret = problems_find(&env, a);
+	return true;
+}
+
+static void
+problem_count(struct scrape *s)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct problems all;
+
+	if (find_problems(s->n, &a, &all))
+		PUT(s, all.count, { 0 });
+}
+
+static void
+each_problem(struct scrape *s)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct problems all;
+
+	if (!find_problems(s->n, &a, &all))
+		return;
+	for (size_t i = 0; i < all.count; i++)
+		PUT(s, 1, { "kind", all.v[i].kind }, { "name", all.v[i].name },
+		    { "id", all.v[i].id });
+}
+
 /* ---- the leader --------------------------------------------------------- */
 
 static double
@@ -304,7 +341,7 @@ tasks_healthy(const struct node *n, const struct service *s)
 	for (size_t i = 0; i < span.count; i++) {
 		const struct task *t = span.v[i];
 
-		count += t->status.state == TASK_RUNNING &&
+		count += state_task_runs(n->state, t) &&
 			 t->desired_state <= TASK_RUNNING &&
 			 (str_empty(t->status.health) ||
 			  str_eq(t->status.health, "healthy"));
@@ -401,6 +438,13 @@ static const struct metric metrics[] = {
 	{ "swarm_raft_commit_index", "gauge", OF_MANAGERS,
 	  "Last entry that this manager knows to be committed.",
 	  .value = raft_committed },
+	{ "swarm_problems", "gauge", OF_MANAGERS,
+	  "Problems of the cluster. Only the leader reports it, or a manager "
+	  "that finds no leader.",
+	  .several = problem_count },
+	{ "swarm_problem", "gauge", OF_MANAGERS,
+	  "1 for each of those problems.",
+	  .several = each_problem },
 	{ "swarm_raft_members", "gauge", OF_LEADER,
 	  "Managers that are members of the raft.",
 	  .value = members },

@@ -111,11 +111,14 @@ request_env(struct node *n)
 /* People count the reachable managers before they stop one. So a learner, which
  * has no vote yet, is not among them. */
 static enum reachability
-reachability_of(const struct node *n, uint64_t raft_id)
+reachability_of(struct node *n, const struct node_object *o)
 {
 	struct raft_peer_status peer;
 
-	if (raft_peer_status(n->raft, raft_id, &peer) < 0 || !peer.active)
+	if (n->controllers == NULL)
+		return peers_to(n, o->head.id) != NULL ? REACH_REACHABLE
+						       : REACH_UNREACHABLE;
+	if (raft_peer_status(n->raft, o->raft_id, &peer) < 0 || !peer.active)
 		return REACH_UNREACHABLE;
 	return peer.learner ? REACH_UNKNOWN : REACH_REACHABLE;
 }
@@ -128,24 +131,23 @@ view_member(struct node *n, const struct node_object *o,
 
 	*ret = (struct control_member){
 		.node_id = o->head.id,
-		.leader = self,
-		.reachability =
-			self ? REACH_REACHABLE : reachability_of(n, o->raft_id),
+		.leader = self && n->controllers != NULL,
+		.reachability = self ? REACH_REACHABLE : reachability_of(n, o),
 		.voters = consensus_voters(n),
 	};
+	if (n->controllers == NULL)
+		return;
 	ret->may_go = raft_can_remove(n->raft, self ? n->raft_id : o->raft_id,
 				      &ret->answer, &ret->needed) != -EPERM;
 }
 
-/* Adds what only the leader knows about the managers. */
+/* Adds what the tables do not say about the managers. */
 static void
 view_members(struct node *n, struct control_env *env)
 {
 	struct control_member *v;
 	size_t count = 0;
 
-	if (n->controllers == NULL)
-		return;
 	v = arena_array(&n->step.arena, RAFT_MEMBERS_MAX, sizeof(*v));
 	for (size_t i = 0; i < state_count(n->state, OBJECT_NODE); i++) {
 		const struct node_object *o =
@@ -161,6 +163,21 @@ view_members(struct node *n, struct control_env *env)
 	}
 	env->members = v;
 	env->member_count = count;
+}
+
+struct control_env
+request_env_for_problems(struct node *n)
+{
+	struct control_env env = request_env(n);
+	uint64_t lost_ms = n->journal.lost_ms;
+
+	view_members(n, &env);
+	env.leaderless = n->controllers == NULL;
+	if (env.leaderless && lost_ms != 0)
+		env.leaderless_since =
+			n->now.wall_ns -
+			(int64_t)(n->now.mono_ms - lost_ms) * NS_PER_MS;
+	return env;
 }
 
 /* ---- answers ------------------------------------------------------------ */
@@ -307,7 +324,7 @@ request_control(struct node *n, const struct request *r,
 	env.changed = n->overviews.changed;
 	if (is_own(r))
 		env.egress_subnet = n->host.egress_subnet;
-	if (op_row(r->op)->sees_managers)
+	if (op_row(r->op)->sees_managers && n->controllers != NULL)
 		view_members(n, &env);
 	control_request(&env, r, ret);
 }
@@ -344,6 +361,22 @@ request_decide(struct node *n, const struct request *r,
 		effect_reply(n, r->id, reply.status, &reply.body);
 	control_page_fini(&page);
 	control_reply_fini(&reply);
+}
+
+bool
+request_answer_leaderless(struct node *n, const struct request *r)
+{
+	struct control_reply reply = { 0 };
+	struct control_env env;
+
+	if (!op_row(r->op)->leaderless || n->member.removed ||
+	    state_cluster(n->state) == NULL)
+		return false;
+	env = request_env_for_problems(n);
+	control_request(&env, r, &reply);
+	effect_reply(n, r->id, reply.status, &reply.body);
+	control_reply_fini(&reply);
+	return true;
 }
 
 static void

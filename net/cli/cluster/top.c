@@ -35,6 +35,7 @@
 struct source {
 	struct cli *cli;
 	json_t *nodes, *services, *events;
+	json_t *problems; /* NULL: unknown */
 	int64_t since_ns; /* events up to here are known */
 	int64_t ahead_ns; /* of the daemon's clock */
 	bool asked;	  /* ahead_ns is known */
@@ -116,6 +117,19 @@ read_list(struct cli *cli, const char *path, json_t **list, struct err *e)
 	return rc;
 }
 
+/* A leader of release 0.2.0 has no such list. Any other failure shows with the
+ * next request. */
+static void
+read_problems(struct source *s, struct cli *cli)
+{
+	struct err e;
+
+	if (read_list(cli, "/swarm/problems", &s->problems, &e) == 0)
+		return;
+	json_decref(s->problems);
+	s->problems = NULL;
+}
+
 /* Asks for everything. After a failure, the former lists stay. */
 static int
 read_all(struct source *s, struct err *e)
@@ -125,6 +139,7 @@ read_all(struct source *s, struct err *e)
 
 	arena_init(&cli.arena);
 	rc = read_clock(s, &cli, e);
+	read_problems(s, &cli);
 	if (rc == 0)
 		rc = read_list(&cli, "/nodes?usage=true", &s->nodes, e);
 	if (rc == 0)
@@ -139,8 +154,9 @@ read_all(struct source *s, struct err *e)
 static json_t *
 as_data(const struct source *s, const char *error)
 {
-	return json_pack("{s:O, s:O, s:O, s:s}", "nodes", s->nodes, "services",
-			 s->services, "events", s->events, "error", error);
+	return json_pack("{s:O?, s:O, s:O, s:O, s:s}", "problems", s->problems,
+			 "nodes", s->nodes, "services", s->services, "events",
+			 s->events, "error", error);
 }
 
 static void
@@ -155,6 +171,7 @@ source_init(struct source *s, struct cli *cli)
 static void
 source_fini(struct source *s)
 {
+	json_decref(s->problems);
 	json_decref(s->nodes);
 	json_decref(s->services);
 	json_decref(s->events);

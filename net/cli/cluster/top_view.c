@@ -117,6 +117,16 @@ put_text(struct buf *out, const char *s, size_t width)
 
 /* ---- the lists ---------------------------------------------------------- */
 
+static void
+fill_problem(struct arena *a, const json_t *problem, struct row *r)
+{
+	(void)a;
+	r->cell[0] = tree_str(problem, "Kind");
+	r->cell[1] = tree_str(problem, "Name");
+	r->cell[2] = tree_str(problem, "Cause");
+	r->alarm = true;
+}
+
 static const char *
 host_state(struct arena *a, const json_t *node)
 {
@@ -217,6 +227,9 @@ fill_event(struct arena *a, const json_t *event, struct row *r)
 }
 
 static const struct pane panes[TOP_PANES] = {
+	[TOP_PROBLEMS] = { "problems",
+			   { "PROBLEM", "OF", "CAUSE" },
+			   fill_problem },
 	[TOP_HOSTS] = { "nodes",
 			{ "HOST", "ROLE", "STATE", "CPU", "MEMORY", "TASKS" },
 			fill_host },
@@ -236,6 +249,19 @@ column_count(enum top_pane pane)
 	while (count < COLUMNS_MAX && panes[pane].titles[count] != NULL)
 		count++;
 	return count;
+}
+
+static size_t
+list_size(const struct top_view *v, enum top_pane pane)
+{
+	return json_array_size(json_object_get(v->data, panes[pane].list));
+}
+
+/* The problems take no room while there are none. */
+static enum top_pane
+first_pane(const struct top_view *v)
+{
+	return list_size(v, TOP_PROBLEMS) > 0 ? TOP_PROBLEMS : TOP_HOSTS;
 }
 
 static bool
@@ -378,17 +404,18 @@ put_pane(struct top_view *v, enum top_pane pane, struct rows *rows,
 			  rows->v[i].cell, rows, column_count(pane));
 }
 
-/* Shares the lines out: a third for each list, and what one does not need for
- * the others. */
+/* Shares the lines out: the same part for each list, and what one does not need
+ * for the others. */
 static void
 share_lines(const struct top_view *v, const struct rows rows[TOP_PANES],
 	    size_t ret[TOP_PANES])
 {
-	size_t left = (size_t)v->height - FRAME_LINES - TOP_PANES;
-	size_t third = left / TOP_PANES;
+	size_t count = TOP_PANES - first_pane(v);
+	size_t left = (size_t)v->height - FRAME_LINES - count;
+	size_t part = left / count;
 
 	for (size_t i = 0; i < TOP_PANES; i++) {
-		ret[i] = min_u64(rows[i].count, third);
+		ret[i] = min_u64(rows[i].count, part);
 		left -= ret[i];
 	}
 	for (size_t i = 0; i < TOP_PANES; i++) {
@@ -404,7 +431,10 @@ put_panes(struct top_view *v, struct arena *a, struct buf *out)
 {
 	struct rows rows[TOP_PANES];
 	size_t lines[TOP_PANES];
+	int first = (int)first_pane(v);
 
+	if ((int)v->pane < first)
+		v->pane = (enum top_pane)first;
 	for (int i = 0; i < TOP_PANES; i++) {
 		rows[i] = make_rows(v, (enum top_pane)i, a);
 		lines[i] = rows[i].count;
@@ -416,8 +446,8 @@ put_panes(struct top_view *v, struct arena *a, struct buf *out)
 	}
 	if (v->height > 0)
 		share_lines(v, rows, lines);
-	for (int i = 0; i < TOP_PANES; i++) {
-		if (v->height == 0 && i > 0)
+	for (int i = first; i < TOP_PANES; i++) {
+		if (v->height == 0 && i > first)
 			buf_putc(out, '\n');
 		put_pane(v, (enum top_pane)i, &rows[i], lines[i], a, out);
 	}
@@ -440,8 +470,7 @@ static const char *
 summary(const struct top_view *v, enum top_pane pane, const char *fine,
 	const char *alarm, struct arena *a)
 {
-	size_t all =
-		json_array_size(json_object_get(v->data, panes[pane].list));
+	size_t all = list_size(v, pane);
 	size_t alarms = count_alarms(v, pane, a);
 
 	if (alarms == 0)
@@ -449,14 +478,27 @@ summary(const struct top_view *v, enum top_pane pane, const char *fine,
 	return arena_printf(a, "%zu, %zu %s", all, alarms, alarm);
 }
 
+static const char *
+problem_summary(const struct top_view *v, struct arena *a)
+{
+	size_t count = list_size(v, TOP_PROBLEMS);
+
+	if (!json_is_array(json_object_get(v->data, panes[TOP_PROBLEMS].list)))
+		return "unknown";
+	return count == 0
+		       ? "none"
+		       : arena_printf(a, "%zu, see \"swarm problems\"", count);
+}
+
 static void
 put_summary(const struct top_view *v, struct arena *a, struct buf *out)
 {
 	put_line(v, out, "",
-		 arena_printf(a, "Hosts: %s   Services: %s",
-			      summary(v, TOP_HOSTS, "ready", "not ready", a),
-			      summary(v, TOP_SERVICES, "complete",
-				      "with problems", a)));
+		 arena_printf(
+			 a, "Hosts: %s   Services: %s   Problems: %s",
+			 summary(v, TOP_HOSTS, "ready", "not ready", a),
+			 summary(v, TOP_SERVICES, "complete", "incomplete", a),
+			 problem_summary(v, a)));
 }
 
 static void
@@ -608,7 +650,7 @@ top_view_key(struct top_view *v, int key)
 		v->filter[0] = '\0';
 		break;
 	case '\t':
-		v->pane = (v->pane + 1) % TOP_PANES;
+		v->pane = v->pane + 1 < TOP_PANES ? v->pane + 1 : first_pane(v);
 		break;
 	case 's':
 		o->column = (o->column + 1) % column_count(v->pane);

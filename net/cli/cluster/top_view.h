@@ -1,7 +1,7 @@
 /*
- * top_view.h - what "swarm top" shows of the cluster: hosts, services and
- * events, each in a pane that can be sorted and scrolled. Pure: it draws an
- * answer of the daemon as text.
+ * top_view.h - what "swarm top" shows of the cluster: problems, hosts,
+ * services and events, each in a pane that can be sorted and scrolled. Pure: it
+ * draws an answer of the daemon as text.
  */
 #ifndef NET_CLI_CLUSTER_TOP_VIEW_H
 #define NET_CLI_CLUSTER_TOP_VIEW_H
@@ -11,7 +11,7 @@
 #include "core/base/arena.h"
 #include "core/base/buf.h"
 
-enum top_pane { TOP_HOSTS, TOP_SERVICES, TOP_EVENTS, TOP_PANES };
+enum top_pane { TOP_PROBLEMS, TOP_HOSTS, TOP_SERVICES, TOP_EVENTS, TOP_PANES };
 
 #define TOP_FILTER_MAX 64
 
@@ -25,8 +25,9 @@ struct top_view {
 	} order[TOP_PANES];
 	bool typing; /* the filter */
 	char filter[TOP_FILTER_MAX];
-	/* {"nodes":[..],"services":[..],"events":[..],"error":".."}; the lists
-	 * as the API gives them. Or NULL: nothing was received yet. */
+	/* {"problems":[..],"nodes":[..],"services":[..],"events":[..],
+	 * "error":".."}; the lists as the API gives them. Or NULL: nothing was
+	 * received yet. */
 	json_t *data;
 };
 

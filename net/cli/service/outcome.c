@@ -6,26 +6,17 @@
 
 #include "core/base/str.h"
 #include "core/model/naming.h"
+#include "core/model/status.h"
 
 /* Failures with a greater distance are considered unrelated. */
 #define TOGETHER_NS (10 * 60 * NS_PER_S)
-
-static int
-by_place(const struct task *a, const struct task *b)
-{
-	if (a->slot != b->slot)
-		return a->slot < b->slot ? -1 : 1;
-	if (a->slot != 0)
-		return 0;
-	return strcmp(str_or(a->node_id, ""), str_or(b->node_id, ""));
-}
 
 /* Sorts by slot or node, then newest first. */
 static int
 by_place_and_age(const void *x, const void *y)
 {
 	const struct task *a = x, *b = y;
-	int r = by_place(a, b);
+	int r = task_cmp_place(a, b);
 
 	if (r != 0)
 		return r;
@@ -139,11 +130,8 @@ has_limit(const struct task *t)
 static bool
 is_stranded(const struct task *t)
 {
-	const char *why = str_or(t->status.err, "");
-
-	return t->status.state <= TASK_PENDING && *why != '\0' &&
-	       (!str_starts(why, "waiting for service ") ||
-		str_ends(why, "does not exist"));
+	return t->status.state <= TASK_PENDING && !str_empty(t->status.err) &&
+	       !task_waits_for_service(t);
 }
 
 /* Returns why the slot will not reach the desired state, or NULL. */
@@ -164,6 +152,12 @@ look_at(const struct service *s, const struct group *g, struct arena *a,
 				"%s is still pending: %s; see: swarm service "
 				"ps %s",
 				name_of(s, t, a), t->status.err, s->spec.name);
+		if (t->status.lost && ret->waiting == NULL)
+			ret->waiting = arena_printf(
+				a,
+				"%s is on a host that is down; see: swarm "
+				"problems",
+				name_of(s, t, a));
 		if (t->status.state == TASK_RUNNING || has_limit(t) ||
 		    ends_in_a_row(g) < OUTCOME_ENDS_MAX)
 			return NULL;
@@ -236,7 +230,7 @@ outcome_of(const struct service *s, struct task *tasks, uint32_t count,
 		const char *why, **ret_why;
 
 		while (i + g.count < count &&
-		       by_place(&tasks[i], &tasks[i + g.count]) == 0)
+		       task_cmp_place(&tasks[i], &tasks[i + g.count]) == 0)
 			g.count++;
 		why = look_at(s, &g, a, ret);
 		ret_why = is_old(s, &g) ? &ret->old_failure : &ret->failure;

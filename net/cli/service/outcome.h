@@ -21,7 +21,8 @@ struct outcome {
 	 * service. If they are of an earlier try of the same update, they are
 	 * replaced soon. */
 	const char *old_failure;
-	/* Why a task has no node yet; NULL: all have one. */
+	/* Why a task has no node yet, or none that is up; NULL: all have one.
+	 */
 	const char *waiting;
 };
 

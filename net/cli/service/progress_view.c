@@ -6,6 +6,7 @@
 
 #include "core/base/str.h"
 #include "core/model/naming.h"
+#include "core/model/status.h"
 
 /* Time for a node to get room, in addition to the time old tasks have to
  * stop. */
@@ -69,10 +70,7 @@ look_at_update(const struct service *s, struct progress_view *v)
 		return;
 	v->update_state = s->update_status->state;
 	v->update_message = s->update_status->message;
-	/* After a manual rollback there is a previous spec; after an automatic
-	 * one there is none. */
-	v->undone = v->update_state == UPDATE_ROLLBACK_COMPLETED &&
-		    s->previous_spec == NULL;
+	v->undone = update_was_undone(s);
 }
 
 static uint64_t
@@ -121,7 +119,8 @@ progress_look(const struct service *s, struct task_list *tasks, struct arena *a,
 		b->version = t->head.version.index;
 		b->state = t->status.state;
 		b->running = t->status.state == TASK_RUNNING &&
-			     t->desired_state == TASK_RUNNING;
+			     t->desired_state == TASK_RUNNING &&
+			     !t->status.lost;
 		b->err = t->status.err;
 	}
 	qsort(v->bars, v->bar_count, sizeof(*v->bars), by_slot);

@@ -7,6 +7,7 @@
 
 #include "core/base/str.h"
 #include "core/base/time_text.h"
+#include "core/model/status.h"
 #include "net/cli/format.h"
 #include "net/cli/service/progress.h"
 #include "net/cli/service/progress_view.h"
@@ -116,36 +117,28 @@ first_error(const struct progress_view *v)
 /* Returns "shop_web.1", or the task's ID if it is not in the list. */
 static const char *
 name_of(const struct service *s, const struct task_list *tasks, const char *id,
-	size_t len, struct arena *a)
+	struct arena *a)
 {
 	for (uint32_t i = 0; i < tasks->count; i++) {
 		const struct task *t = &tasks->v[i];
 
-		if (t->slot != 0 && strlen(t->head.id) == len &&
-		    memcmp(t->head.id, id, len) == 0)
+		if (t->slot != 0 && str_eq(t->head.id, id))
 			return arena_printf(a, "%s.%llu", s->spec.name,
 					    (unsigned long long)t->slot);
 	}
-	return arena_printf(a, "task %.*s", (int)min_u64(len, ID_SHOWN), id);
+	return arena_printf(a, "task %.*s", ID_SHOWN, id);
 }
 
-/* Docker's words for a failed update, which the service keeps, are no sentence.
- * Returns one, or why. */
+/* Returns a sentence for the message of a failed update, or else why. */
 static const char *
 sentence(const struct service *s, const struct task_list *tasks,
 	 const char *why, struct arena *a)
 {
-	static const char before[] = "termination of task ", task[] = "task: ";
-	const char *id = strstr(why, before), *reason, *what;
-	size_t len;
+	struct update_failure f;
+	const char *what;
 
-	if (id == NULL || s->update_status == NULL)
+	if (s->update_status == NULL || !update_failure_read(why, a, &f))
 		return why;
-	id += strlen(before);
-	len = strcspn(id, ":");
-	reason = id + len + strspn(id + len, ": ");
-	if (str_starts(reason, task))
-		reason += strlen(task);
 	what = s->update_status->state == UPDATE_PAUSED ? "the update is paused"
 	       : s->update_status->state == UPDATE_ROLLBACK_PAUSED
 		       ? "the rollback is paused"
@@ -153,8 +146,9 @@ sentence(const struct service *s, const struct task_list *tasks,
 	return arena_printf(a,
 			    "%s, because %s failed: %s; see: swarm service "
 			    "%s %s",
-			    what, name_of(s, tasks, id, len, a), reason,
-			    str_starts(reason, "non-zero exit") ? "logs" : "ps",
+			    what, name_of(s, tasks, f.task_id, a), f.reason,
+			    str_starts(f.reason, "non-zero exit") ? "logs"
+								  : "ps",
 			    s->spec.name);
 }
 

@@ -59,6 +59,14 @@ static const struct flag events_flags[] = {
 	     "interrupted)"),
 };
 
+static const struct flag problems_flags[] = {
+	FILTER('f', "kind, type, name and id"),
+	FLAG("format", 0, FLAG_STRING,
+	     "Print a table, or each problem as json or by a Go template "
+	     "(default text)"),
+	FLAG("quiet", 'q', FLAG_BOOL, "Print only the keys"),
+};
+
 static const struct flag doctor_flags[] = {
 	FLAG("format", 0, FLAG_STRING,
 	     "With json, print one object per line (default text)"),
@@ -101,6 +109,10 @@ static const struct command rows[] = {
 	  "Print changes as they happen",
 	  "swarm events --since 1h --filter type=task", FLAGS(events_flags), 0,
 	  0, 0, cmd_events },
+	{ "problems", NULL, "[OPTIONS]",
+	  "List what is wrong in the cluster now, with causes and remedies",
+	  "swarm problems --filter type=node", FLAGS(problems_flags), 0, 0, 0,
+	  cmd_problems },
 	{ "doctor", NULL, "[OPTIONS] [HOST[:PORT]]",
 	  "Test the hosts and the network between them", "swarm doctor --quiet",
 	  FLAGS(doctor_flags), 0, 1, 0, cmd_doctor },

@@ -80,7 +80,7 @@ function taskName(t, full) {
 }
 
 function taskState(t) {
-	if (t.State === 'running' && nodes.has(t.Node) && nodes.get(t.Node).data.State === 'down')
+	if (t.State === 'running' && (!nodes.has(t.Node) || nodes.get(t.Node).data.State === 'down'))
 		return 'unreachable';
 	if (t.State === 'running' && t.Message === 'paused')
 		return 'paused';
@@ -241,8 +241,8 @@ function drawServices() {
 	let running = 0, bad = 0;
 	for (const { data: t } of tasks.values()) {
 		const s = services.get(t.Service);
-		const runs = t.State === 'running' && t.Wanted;
-		running += runs && taskState(t) !== 'unreachable';
+		const runs = t.State === 'running' && t.Wanted && taskState(t) !== 'unreachable';
+		running += runs;
 		bad += isShown(t) && isBad(t);
 		if (!s || !t.Wanted)
 			continue;
@@ -681,6 +681,31 @@ function openShell(t) {
 	};
 }
 
+// ---- problems -----------------------------------------------------------
+
+function drawProblems(list) {
+	const items = list.map((p) => {
+		const since = p.SinceMs || Date.parse(p.Since);
+		return make('li', {},
+			make('b', { className: 'bad', textContent: [p.Name, p.Kind.replaceAll('-', ' ')].filter(Boolean).join(': ') }),
+			since ? make('span', { className: 'quiet', textContent: `began ${ago(since)}` }) : null,
+			p.Cause && make('span', { textContent: p.Cause }),
+			p.Remedy && make('span', { className: 'quiet', textContent: p.Remedy }));
+	});
+	if (items.map((e) => e.textContent).join('') !== $('problems').textContent) // a selected text stays selected
+		$('problems').replaceChildren(...items);
+	$('wrong').hidden = list.length === 0;
+}
+
+// The overview, which everybody may see, has no causes and remedies. If it
+// fails, the manager may still know why: it has no leader.
+async function takeProblems(list) {
+	if (mayAll && (!list || list.length > 0))
+		list = await ask('swarm/problems', AbortSignal.timeout(ASK_MS)).then((a) => a.json(), () => list);
+	if (list)
+		drawProblems(list);
+}
+
 // ---- the doctor's checks ------------------------------------------------
 
 // The worst come first.
@@ -696,12 +721,13 @@ function addFinding(line) {
 }
 
 function takeFinding(line) {
+	const found = () => $('findings').querySelectorAll('.bad').length;
 	if (line.Progress)
 		say($('progress'), `Checking: ${line.Progress.Done} of ${count(line.Progress.Of, 'host')}`);
 	else if (line.Summary)
-		say($('progress'), line.Summary.Problems ? count(line.Summary.Problems, 'problem') :
-			`${count(line.Summary.Examined, 'host')} checked, all is well`);
-	else if (line.Level !== 'ok')
+		say($('progress'), found() ? count(found(), 'problem') :
+			`${count(line.Summary.Examined, 'host')} checked, ${line.Summary.Problems ? 'no further problem' : 'all is well'}`);
+	else if (line.Level !== 'ok' && !line.Key) // with a key, it is among the problems
 		addFinding(line);
 }
 
@@ -792,9 +818,11 @@ async function poll() {
 	const whole = trouble || index === 0;
 	const query = whole ? '' : `?since=${index}&known=${services.size + tasks.size}&wait=${+!document.hidden}`;
 	const before = index;
+	let problems = null;
 	try {
-		const answer = await ask(`swarm/overview${query}`, AbortSignal.timeout(ASK_MS));
-		take(await answer.json(), whole);
+		const answer = await (await ask(`swarm/overview${query}`, AbortSignal.timeout(ASK_MS))).json();
+		take(answer, whole);
+		problems = answer.Problems || []; // an older leader has none
 		trouble = false;
 	} catch (e) {
 		trouble = true;
@@ -802,6 +830,7 @@ async function poll() {
 	}
 	$('trouble').hidden = !trouble;
 	flag(document.body, 'stale', trouble);
+	await takeProblems(problems).catch(() => {}); // the next round asks again
 	const pause = document.hidden ? HIDDEN_MS : trouble || index === before ? POLL_MS : 0;
 	setTimeout(poll, Math.max(PAUSE_MS, pause - (Date.now() - began)));
 }

@@ -125,6 +125,7 @@ def test_sums_over_managers_count_each_service_once():
         check("swarm_raft_term" not in all_[2], all_[2])
         names = {name for g in all_ for name in g}
     names |= {"swarm_service_update_state"}  # of services that were updated
+    names |= {"swarm_problem"}
     with open(os.path.join(REPO, "etc/alerts.yml")) as f:
         for text in (f.read(), " ".join(questions())):
             check(used(text) and used(text) <= names, used(text) - names)

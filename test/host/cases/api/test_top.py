@@ -149,8 +149,8 @@ def test_one_snapshot_without_a_terminal():
         n.init()
         n.create("--name", "web", "swarm/whoami")
         lines = n.swarm("top").split("\n")
-        check(lines[0] == "Hosts: 1, all ready   Services: 1, all complete",
-              lines)
+        check(lines[0] == "Hosts: 1, all ready   Services: 1, all complete"
+              "   Problems: none", lines)
         check(any(re.match(r"web +1/1 +swarm/whoami", l) for l in lines), lines)
         check("\x1b" not in "".join(lines), lines)
         task = n.live("web")[0]["Status"]["ContainerStatus"]["ContainerID"]

@@ -90,7 +90,9 @@ def changes(n, b):
             "--restart-condition", "none", "busybox", "sh", "-c", "exit 9")
     click(b, "the failed task", ".task.bad", "bad.1")
     b.see("the reason", "$('view').innerText.includes('non-zero exit (9)')")
+    b.see("the problem", "$('problems').innerText.includes('bad.1 failed')")
     n.swarm("service", "rm", "bad", "box")
+    b.see("no problem", "$('wrong').hidden")
     b.see("no tasks", "document.querySelectorAll('.task').length === 0")
     b.see("a hint", "$('none').innerText.includes('swarm service create')")
 
@@ -197,9 +199,11 @@ def test_tasks_leave_a_lost_host():
             click(b, "it", ".queue .task", "box.1")
             b.see("why", "$('view').innerText.includes('no suitable node')")
             click(b, "another check", "#again:enabled")
-            b.see("the lost host before all notes", f"""$('findings')
-                .firstChild?.innerText.includes('{lost.name}') &&
-                $('findings').firstChild.innerText.startsWith('problem')""")
+            b.see("the lost host, and its remedy", f"""$('problems').innerText
+                .includes('swarm node rm {lost.name}')""")
+            b.see("the check says it once", f"""$('findings').innerText
+                .includes('{lost.name} is down') &&
+                !$('findings').innerText.includes('problem')""")
             if "SHOTS" in os.environ:
                 b.shot(os.path.join(os.environ["SHOTS"], "lost.png"))
             check(b.complaints() == [], b.complaints())
@@ -291,7 +295,8 @@ def test_everybodys_page_only_shows():
                     get("/api/swarm/overview")))
             check_in('"Name":"secretive"', got)
             check("secret\"" not in got, got)
-        for path in ("/api/swarm/doctor", "/api/tasks/x/logs", "/api/nodes"):
+        for path in ("/api/swarm/doctor", "/api/swarm/problems",
+                     "/api/tasks/x/logs", "/api/nodes"):
             check(get(path).endswith("403"), path)
         with Browser() as b:
             b.open(host)

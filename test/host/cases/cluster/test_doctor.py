@@ -217,8 +217,9 @@ def test_mtu_and_subnet_problems():
                  lambda: h1.node(h3)["Status"]["State"] == "down")
         lines, summary = doctor(h1)
         check(summary["Examined"] == 2, summary)
-        check(("nodes", "h3 is down: it was not examined")
+        check(("host-down", "h3: it does not answer the managers")
               in problems(lines), lines)
+        check_in("h3 is down: it was not examined", str(lines))
 
 
 def test_a_host_that_is_in_no_swarm():

@@ -48,7 +48,7 @@ counts(struct cluster_test *c, const char *id)
 	static char text[40];
 	struct service_status n;
 
-	job_count(ct_service(c, id), ct_tasks(c, id), &n);
+	job_count(c->state, ct_service(c, id), &n);
 	snprintf(text, sizeof(text), "%d/%d %d", (int)n.running_tasks,
 		 (int)n.desired_tasks, (int)n.completed_tasks);
 	return text;

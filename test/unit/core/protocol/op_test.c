@@ -120,6 +120,7 @@ T(numbers_never_change)
 		"POST /containers/{id}/pause",
 		"POST /containers/{id}/unpause",
 		"POST /containers/{id}/update",
+		"GET /swarm/problems",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(routes); i++)

@@ -98,6 +98,11 @@ static const struct fake_answer answers[] = {
 	  "{\"Type\":\"node\",\"Action\":\"up\\u001b\",\"Actor\":{\"ID\":\"y\"}"
 	  ",\"time\":1700000001}\n",
 	  0 },
+	{ "GET /swarm/problems", 200,
+	  "[{\"Key\":\"host-down/n2\",\"Kind\":\"host-down\",\"Type\":\"node\","
+	  "\"ID\":\"n2\",\"Name\":\"h2\",\"Cause\":\"it is\\u001b silent\","
+	  "\"Remedy\":\"start it\"}]",
+	  0 },
 	{ "GET /nodes?usage=true", 200,
 	  "[{\"Description\":{\"Hostname\":\"rack1\",\"Resources\":{"
 	  "\"MemoryBytes\":2147483648}},\"Spec\":{\"Role\":\"worker\","
@@ -346,8 +351,23 @@ T(messages_match_docker)
 		  "" },
 		{ "events --until 1700000000.000000000 --format {{.Type}}", 0,
 		  "service\nnode\n", "" },
+		{ "problems", 1,
+		  "h2: host-down\n"
+		  "  Cause:  it is silent\n"
+		  "  Remedy: start it\n",
+		  "" },
+		{ "problems -q", 1, "host-down/n2\n", "" },
+		{ "problems --format json", 1,
+		  "{\"Cause\":\"it is silent\",\"ID\":\"n2\",\"Key\":"
+		  "\"host-down/n2\",\"Kind\":\"host-down\",\"Name\":\"h2\","
+		  "\"Remedy\":\"start it\",\"Since\":\"\",\"Type\":\"node\"}\n",
+		  "" },
 		{ "top", 0,
-		  "Hosts: 1, all ready   Services: 1, 1 with problems\n"
+		  "Hosts: 1, all ready   Services: 1, 1 incomplete   "
+		  "Problems: 1, see \"swarm problems\"\n"
+		  "\n"
+		  "PROBLEM    OF   CAUSE\n"
+		  "host-down  h2   it is silent\n"
 		  "\n"
 		  "HOST   ROLE    STATE         CPU    MEMORY       TASKS\n"
 		  "rack1  worker  ready, drain  12.3%  1GiB / 2GiB  7\n"

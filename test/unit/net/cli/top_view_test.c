@@ -71,7 +71,7 @@ T(a_job_that_is_complete_is_no_problem)
 	} rows[] = {
 		{ 0, 3, "Services: 1, all complete" },
 		{ 1, 2, "Services: 1, all complete" },
-		{ 0, 2, "Services: 1, 1 with problems" },
+		{ 0, 2, "Services: 1, 1 incomplete" },
 	};
 	struct buf out = { 0 };
 

@@ -1,0 +1,44 @@
+/*
+ * finders.h - one function for each kind of problem; private to this folder.
+ * "A new kind of problem" in swarm-internals(7) says how to add one.
+ */
+#ifndef CORE_API_PROBLEMS_FINDERS_H
+#define CORE_API_PROBLEMS_FINDERS_H
+
+#include "core/api/problems/problems.h"
+
+struct search {
+	const struct control_env *env;
+	struct arena *a; /* for the texts */
+};
+
+/* Is called for each object of the type in its row (problems.c). Returns
+ * whether the object has the problem, and then sets cause, remedy and, if the
+ * tables know it, since. */
+typedef bool find_fn(const struct search *s, const void *object,
+		     struct problem *ret);
+
+/* hosts.c */
+find_fn find_no_leader, find_majority_at_risk, find_host_down;
+/* replicas.c */
+find_fn find_too_few_replicas, find_job_failed;
+/* updates.c */
+find_fn find_update_paused, find_update_rolled_back;
+
+/* Names for a sentence: "a, b, c, d, e and 7 more". */
+#define PROBLEM_NAMES_MAX 5
+struct problem_names {
+	const char *text;
+	size_t count;
+};
+void problem_names_add(const struct search *s, struct problem_names *names,
+		       const char *name);
+const char *problem_names_text(const struct search *s,
+			       const struct problem_names *names);
+
+/* Returns the hostname of a node, or else its ID. */
+const char *problem_host_name(const struct search *s, const char *node_id);
+/* Returns "web.1", or "web on HOST" for a global service. */
+const char *problem_task_name(const struct search *s, const struct task *t);
+
+#endif

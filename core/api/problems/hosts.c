@@ -1,0 +1,160 @@
+/* hosts.c - problems of hosts, and of the managers' majority. */
+#include "core/api/problems/finders.h"
+#include "core/base/str.h"
+#include "core/manager/node_grace.h"
+#include "core/model/naming.h"
+
+/* ---- managers ----------------------------------------------------------- */
+
+struct majority {
+	uint32_t voters, answer, needed;
+	struct problem_names silent;
+	int64_t since; /* when the last of the silent ones went down */
+};
+
+static struct majority
+count_managers(const struct search *s)
+{
+	struct majority ret = { 0 };
+
+	for (size_t i = 0; i < s->env->member_count; i++) {
+		const struct control_member *m = &s->env->members[i];
+		const struct node_object *n =
+			state_get(s->env->state, OBJECT_NODE, m->node_id);
+
+		ret.voters = m->voters;
+		ret.answer += m->reachability == REACH_REACHABLE;
+		if (m->reachability != REACH_UNREACHABLE)
+			continue;
+		problem_names_add(s, &ret.silent,
+				  problem_host_name(s, m->node_id));
+		if (n != NULL && n->down_since > ret.since)
+			ret.since = n->down_since;
+	}
+	ret.needed = ret.voters / 2 + 1;
+	return ret;
+}
+
+bool
+find_no_leader(const struct search *s, const void *object, struct problem *ret)
+{
+	struct majority m;
+
+	(void)object;
+	if (!s->env->leaderless)
+		return false;
+	m = count_managers(s);
+	ret->since = s->env->leaderless_since;
+	ret->cause = arena_printf(
+		s->a,
+		"%s reaches %u of %u managers, itself included, and a leader "
+		"needs %u; containers keep running, but nothing can be changed "
+		"or replaced",
+		problem_host_name(s, s->env->node_id), m.answer, m.voters,
+		m.needed);
+	if (m.answer >= m.needed || m.silent.count == 0)
+		ret->remedy = "read the managers' logs (journalctl -u swarm), "
+			      "and check their disks and the network between "
+			      "them";
+	else
+		ret->remedy = arena_printf(
+			s->a,
+			"start, unlock or reconnect %s; only if a majority is "
+			"gone for good, run on one manager: swarm init "
+			"--force-new-cluster",
+			problem_names_text(s, &m.silent));
+	return true;
+}
+
+/* One or two managers that all answer are the user's choice. */
+bool
+find_majority_at_risk(const struct search *s, const void *object,
+		      struct problem *ret)
+{
+	struct majority m = count_managers(s);
+
+	(void)object;
+	if (m.silent.count == 0 || m.answer >= m.voters || m.answer > m.needed)
+		return false;
+	ret->since = m.since;
+	ret->cause = arena_printf(s->a,
+				  "only %u of %u managers answer, so one more "
+				  "loss ends the majority",
+				  m.answer, m.voters);
+	ret->remedy = arena_printf(
+		s->a,
+		"start, unlock or reconnect %s; to replace a manager that is "
+		"gone for good: swarm node demote LOST && swarm node promote "
+		"WORKER",
+		problem_names_text(s, &m.silent));
+	return true;
+}
+
+/* ---- hosts that are down ------------------------------------------------ */
+
+/* Returns the tasks that have not been replaced. */
+static struct problem_names
+tasks_left_on(const struct search *s, const struct node_object *n)
+{
+	struct task_span tasks = state_tasks_of_node(s->env->state, n->head.id);
+	struct problem_names ret = { 0 };
+
+	for (size_t i = 0; i < tasks.count; i++) {
+		const struct task *t = tasks.v[i];
+
+		if (t->spec.container != NULL && task_is_wanted(t) &&
+		    !task_state_ended(t->status.state))
+			problem_names_add(s, &ret,
+					  t->slot == 0 && t->standalone == NULL
+						  ? t->service_name
+						  : problem_task_name(s, t));
+	}
+	return ret;
+}
+
+/* Returns the hostname, unless another node has it too. */
+static const char *
+argument_for(const struct search *s, const struct node_object *n)
+{
+	struct object_span all = state_all(s->env->state, OBJECT_NODE);
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct node_object *other = all.v[i];
+
+		if (other != n && str_eq(other->description.hostname,
+					 n->description.hostname))
+			return n->head.id;
+	}
+	return problem_host_name(s, n->head.id);
+}
+
+bool
+find_host_down(const struct search *s, const void *object, struct problem *ret)
+{
+	const struct node_object *n = object;
+	struct problem_names tasks;
+	const char *name, *removal;
+
+	if (n->status.state != NODE_DOWN)
+		return false;
+	tasks = tasks_left_on(s, n);
+	name = argument_for(s, n);
+	removal = arena_printf(s->a, "swarm node rm %s", name);
+	if (n->spec.role == ROLE_MANAGER)
+		removal = arena_printf(s->a, "swarm node demote %s && %s", name,
+				       removal);
+	ret->since = n->down_since;
+	ret->cause =
+		arena_printf(s->a, "%s%s%s",
+			     node_grace_is_silent(n)
+				     ? "it does not answer the managers"
+				     : str_or(n->status.message, "it is down"),
+			     tasks.count > 0 ? "; waiting for it: " : "",
+			     problem_names_text(s, &tasks));
+	ret->remedy = arena_printf(s->a,
+				   "start the host and its daemon, or run "
+				   "\"swarm doctor\" there; if it is gone for "
+				   "good: %s",
+				   removal);
+	return true;
+}

@@ -1,0 +1,193 @@
+/* problems.c - the table of the kinds of problems, and GET /swarm/problems. */
+#include "core/api/problems/problems.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/api/control_impl.h"
+#include "core/api/problems/finders.h"
+#include "core/base/check.h"
+#include "core/base/str.h"
+#include "core/codec/fields.h"
+#include "core/model/naming.h"
+
+/* clang-format off */
+#define THIS struct problem
+TYPE(problem, "Problem",
+	STRING(key, "Key", 1, 0),
+	STRING(kind, "Kind", 2, 0),
+	STRING(type, "Type", 3, 0),
+	STRING(id, "ID", 4, 0),
+	STRING(name, "Name", 5, 0),
+	TIME(since, "Since", 6, OMIT),
+	STRING(cause, "Cause", 7, 0),
+	STRING(remedy, "Remedy", 8, 0));
+#undef THIS
+/* clang-format on */
+
+/* The gravest first. Users' scripts and alerts rely on the names. */
+static const struct finder {
+	const char *kind;
+	enum object_type of;
+	find_fn *find;
+} finders[] = {
+	{ "no-leader", OBJECT_CLUSTER, find_no_leader },
+	{ "majority-at-risk", OBJECT_CLUSTER, find_majority_at_risk },
+	{ PROBLEM_HOST_DOWN, OBJECT_NODE, find_host_down },
+	{ "too-few-replicas", OBJECT_SERVICE, find_too_few_replicas },
+	{ "job-failed", OBJECT_SERVICE, find_job_failed },
+	{ "update-paused", OBJECT_SERVICE, find_update_paused },
+	{ "update-rolled-back", OBJECT_SERVICE, find_update_rolled_back },
+};
+
+/* ---- words for the finders ---------------------------------------------- */
+
+void
+problem_names_add(const struct search *s, struct problem_names *names,
+		  const char *name)
+{
+	if (names->count == 0)
+		names->text = name;
+	else if (names->count < PROBLEM_NAMES_MAX)
+		names->text = arena_printf(s->a, "%s, %s", names->text, name);
+	names->count++;
+}
+
+const char *
+problem_names_text(const struct search *s, const struct problem_names *names)
+{
+	if (names->count <= PROBLEM_NAMES_MAX)
+		return str_or(names->text, "");
+	return arena_printf(s->a, "%s and %zu more", names->text,
+			    names->count - PROBLEM_NAMES_MAX);
+}
+
+const char *
+problem_host_name(const struct search *s, const char *node_id)
+{
+	const char *id = str_or(node_id, "");
+	const struct node_object *n = state_get(s->env->state, OBJECT_NODE, id);
+
+	return n != NULL ? str_or(n->description.hostname, id) : id;
+}
+
+const char *
+problem_task_name(const struct search *s, const struct task *t)
+{
+	if (t->standalone != NULL)
+		return task_name(t, s->a);
+	if (t->slot == 0)
+		return arena_printf(s->a, "%s on %s", t->service_name,
+				    problem_host_name(s, t->node_id));
+	return arena_printf(s->a, "%s.%llu", t->service_name,
+			    (unsigned long long)t->slot);
+}
+
+/* ---- the list ----------------------------------------------------------- */
+
+static int
+by_name(const void *x, const void *y)
+{
+	const struct problem *a = x, *b = y;
+	int r = str_cmp_natural(a->name, b->name);
+
+	return r != 0 ? r : strcmp(a->id, b->id);
+}
+
+static void
+add(const struct search *s, const struct finder *f, const struct object *o,
+    struct problem *p, struct buf *list)
+{
+	check(!str_empty(p->cause));
+	check(!str_empty(p->remedy));
+	p->key = arena_printf(s->a, "%s/%s", f->kind, o->id);
+	p->kind = f->kind;
+	p->type = object_type_name(o->type);
+	p->id = o->id;
+	p->name = o->type == OBJECT_CLUSTER
+			  ? "cluster"
+			  : str_or(object_name(o, s->a), o->id);
+	buf_put(list, p, sizeof(*p));
+}
+
+/* Appends to list, which is an array of struct problem. */
+static void
+find_kind(const struct search *s, const struct finder *f, struct buf *list)
+{
+	struct object_span all = state_all(s->env->state, f->of);
+	size_t begin = list->len;
+
+	for (size_t i = 0; i < all.count; i++) {
+		struct problem p = { 0 };
+
+		if (f->find(s, all.v[i], &p))
+			add(s, f, all.v[i], &p, list);
+	}
+	if (list->len > begin)
+		qsort(list->p + begin,
+		      (list->len - begin) / sizeof(struct problem),
+		      sizeof(struct problem), by_name);
+}
+
+struct problems
+problems_find(const struct control_env *env, struct arena *a)
+{
+	const struct search s = { env, a };
+	size_t kinds = env->leaderless ? 1 : ARRAY_LEN(finders);
+	owned(buf_fini) struct buf list = { 0 };
+
+	check(finders[0].find == find_no_leader);
+	for (size_t i = 0; i < kinds; i++)
+		find_kind(&s, &finders[i], &list);
+	if (list.len == 0)
+		return (struct problems){ 0 };
+	return (struct problems){ arena_dup(a, list.p, list.len),
+				  list.len / sizeof(struct problem) };
+}
+
+/* ---- the request -------------------------------------------------------- */
+
+static bool
+matches(const struct filters *f, const struct problem *p)
+{
+	return filters_match(f, "kind", p->kind) &&
+	       filters_match(f, "type", p->type) &&
+	       control_filter_prefix(f, "id", p->id) &&
+	       control_filter_prefix(f, "name", p->name);
+}
+
+/* A misspelt filter would say for ever that all is well. */
+static bool
+read_filters(struct control *c, struct filters *ret)
+{
+	static const char *const allowed[] = { "id", "kind", "name", "type",
+					       NULL };
+	const char *kinds[ARRAY_LEN(finders) + 1] = { 0 };
+	const char *types[ARRAY_LEN(finders) + 1] = { 0 };
+
+	for (size_t i = 0; i < ARRAY_LEN(finders); i++) {
+		kinds[i] = finders[i].kind;
+		types[i] = object_type_name(finders[i].of);
+	}
+	return control_filters(c, allowed, ret) &&
+	       control_filter_words(c, ret, "kind", kinds) &&
+	       control_filter_words(c, ret, "type", types);
+}
+
+void
+control_problem_list(struct control *c)
+{
+	struct control_list l;
+	struct problems all;
+	struct filters f;
+
+	if (!read_filters(c, &f))
+		return;
+	all = problems_find(c->env, c->a);
+	control_list_begin(c, (struct object_span){ 0 }, &l);
+	/* Without a leader, nobody knows whether a filter would match. */
+	for (size_t i = 0; i < all.count; i++)
+		if (c->env->leaderless || matches(&f, &all.v[i]))
+			control_list_put(&l, &problem_type, &all.v[i]);
+	control_list_end(&l);
+}

@@ -1,0 +1,39 @@
+/*
+ * problems.h - what is wrong in the cluster now, each with its cause and its
+ * remedy. The list is a pure function of the tables and of what the leader
+ * knows in addition. "swarm problems", top, the page, the doctor and the
+ * metrics all show it.
+ *
+ * A problem is a condition, not an event: it is in the list for as long as it
+ * lasts, and keeps its key.
+ */
+#ifndef CORE_API_PROBLEMS_PROBLEMS_H
+#define CORE_API_PROBLEMS_PROBLEMS_H
+
+#include "core/api/control.h"
+
+#define PROBLEM_HOST_DOWN "host-down"
+
+struct problem {
+	const char *key;  /* KIND/ID; unique in the list */
+	const char *kind; /* "host-down" */
+	/* The object that has the problem: "node", its ID, and its name. */
+	const char *type, *id, *name;
+	int64_t since; /* wall ns; 0: unknown */
+	/* These may quote programs, and name paths and sizes. So they are only
+	 * for clients with access to the API. */
+	const char *cause, *remedy;
+};
+extern const struct type problem_type;
+
+struct problems {
+	struct problem *v;
+	size_t count;
+};
+
+/* Returns the problems, the gravest kinds first, allocated in a. env needs its
+ * state and members. A manager without a leader has only that problem, because
+ * its tables may be old. */
+struct problems problems_find(const struct control_env *env, struct arena *a);
+
+#endif

@@ -1,0 +1,353 @@
+/*
+ * replicas.c - services that lack replicas, and jobs that fail. Each slot is
+ * judged by its tasks, the newest first. A slot that is only between two tasks
+ * is no problem, and one whose host is down is a part of that host's problem.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/api/problems/finders.h"
+#include "core/base/mem.h"
+#include "core/base/str.h"
+#include "core/manager/controllers_impl.h"
+#include "core/model/naming.h"
+#include "core/model/status.h"
+
+/* How long a slot may be without a running task: if no node takes the task, or
+ * its restart is delayed; while the task starts; and while something else has
+ * the task wait that reports its own failures, such as an update. */
+#define PLACE_NS (10 * NS_PER_S)
+#define START_NS (60 * NS_PER_S)
+#define SLOW_NS (600 * NS_PER_S)
+/* Tasks that run for less keep failing if there are so many in a row. */
+#define STEADY_NS (30 * NS_PER_S)
+#define FAILURES_MIN 2
+
+enum lack { LACK_NONE, LACK_WAITS, LACK_FAILS, LACK_GIVEN_UP };
+
+struct verdict {
+	enum lack lack;
+	const struct task *task; /* that has the reason */
+	size_t failures;	 /* in a row */
+	int64_t since;
+};
+
+/* The tasks of one slot, or of one node for a global service; newest first. */
+struct history {
+	const struct task *const *v;
+	size_t count;
+};
+
+/* ---- one slot ----------------------------------------------------------- */
+
+/* Nodes' clocks may differ from the leader's. */
+static int64_t
+reported_at(const struct task *t)
+{
+	return t->status.applied_at != 0 ? t->status.applied_at
+					 : t->status.timestamp;
+}
+
+/* A command that completes and is started again after a delay of the user's
+ * choice works as intended. */
+static bool
+has_failed(const struct task *t)
+{
+	const struct restart_policy *r = t->spec.restart;
+
+	if (t->status.state != TASK_COMPLETE)
+		return restart_ended_by_itself(t) && !enforcer_refuses(t);
+	return t->job_iteration == NULL &&
+	       restart_condition_of(&t->spec) == RESTART_ANY &&
+	       (r == NULL || !r->delay_ns.set);
+}
+
+/* Counts the latest failures, up to one that ended a steady run. */
+static struct verdict
+count_failures(const struct history *h)
+{
+	const struct task *newest = h->v[0];
+	struct verdict v = { .task = newest, .since = newest->head.created_at };
+
+	for (size_t i = !task_state_ended(newest->status.state); i < h->count;
+	     i++) {
+		const struct task *t = h->v[i];
+		bool steady = restart_ran_ns(t) >= STEADY_NS;
+
+		if (!has_failed(t) || t->spec_version != newest->spec_version)
+			break;
+		if (v.failures++ == 0)
+			v.task = t;
+		v.since = steady ? reported_at(t) : t->head.created_at;
+		if (steady)
+			break;
+	}
+	return v;
+}
+
+static bool
+runs_steadily(const struct search *s, const struct task *t)
+{
+	return t->status.state == TASK_RUNNING &&
+	       (!t->is_restart ||
+		s->env->now.wall_ns - t->running_at >= STEADY_NS);
+}
+
+/* Returns whether an earlier task still runs, as during an update. */
+static bool
+has_running(const struct search *s, const struct history *h, bool wanted)
+{
+	for (size_t i = 1; i < h->count; i++)
+		if (state_task_runs(s->env->state, h->v[i]) &&
+		    task_is_wanted(h->v[i]) == wanted)
+			return true;
+	return false;
+}
+
+static int64_t
+patience_ns(const struct search *s, const struct service *service,
+	    const struct history *h)
+{
+	const struct task *t = h->v[0];
+
+	if (has_running(s, h, false))
+		return stop_grace_ns(&t->spec) + SLOW_NS;
+	if (t->status.state <= TASK_PENDING)
+		return task_waits_for_service(t) ? SLOW_NS : PLACE_NS;
+	if (t->is_restart && t->desired_state == TASK_READY)
+		return PLACE_NS;
+	return update_is_active(service) ? SLOW_NS : START_NS;
+}
+
+/* The newest task has ended, or was stopped, and gets no successor. */
+static struct verdict
+judge_ended(const struct search *s, const struct service *service,
+	    const struct history *h)
+{
+	const struct task *t = h->v[0];
+	struct verdict v = count_failures(h);
+
+	if (t->status.state == TASK_COMPLETE ||
+	    state_task_runs(s->env->state, t))
+		return (struct verdict){ 0 };
+	/* A global service needs no task on a node that it had to leave. */
+	if (t->slot == 0 && (!has_failed(t) || !task_is_current(service, t) ||
+			     state_task_is_lost(s->env->state, t)))
+		return (struct verdict){ 0 };
+	v.lack = LACK_GIVEN_UP;
+	if (v.failures == 0)
+		v.since = t->head.updated_at;
+	return v;
+}
+
+static bool
+is_resting(const struct history *h)
+{
+	return h->count > 1 && h->v[0]->desired_state == TASK_READY &&
+	       h->v[1]->status.state == TASK_COMPLETE && !has_failed(h->v[1]);
+}
+
+static bool
+has_completed(const struct history *h)
+{
+	for (size_t i = 0; i < h->count; i++)
+		if (job_has_completed(h->v[i]))
+			return true;
+	return false;
+}
+
+static struct verdict
+judge(const struct search *s, const struct service *service,
+      const struct history *h)
+{
+	const struct task *t = h->v[0];
+	struct verdict v;
+
+	if (has_completed(h) || has_running(s, h, true))
+		return (struct verdict){ 0 };
+	if (!task_is_wanted(t))
+		return judge_ended(s, service, h);
+	if (runs_steadily(s, t) || is_resting(h) ||
+	    state_task_is_lost(s->env->state, t))
+		return (struct verdict){ 0 };
+	v = count_failures(h);
+	if (v.failures >= FAILURES_MIN)
+		v.lack = LACK_FAILS;
+	else if (t->status.state < TASK_RUNNING &&
+		 s->env->now.wall_ns - v.since >= patience_ns(s, service, h))
+		v.lack = LACK_WAITS;
+	if (v.lack == LACK_WAITS && !str_empty(t->status.err))
+		v.task = t;
+	return v;
+}
+
+/* ---- all slots of a service --------------------------------------------- */
+
+static int
+by_place_and_age(const void *x, const void *y)
+{
+	const struct task *a = *(const struct task *const *)x;
+	const struct task *b = *(const struct task *const *)y;
+	int r = task_cmp_place(a, b);
+
+	if (r != 0)
+		return r;
+	if (a->head.made != b->head.made)
+		return a->head.made > b->head.made ? -1 : 1;
+	return strcmp(a->head.id, b->head.id);
+}
+
+/* Returns the tasks that count, sorted. The caller frees the array. */
+static const struct task **
+sorted_tasks(const struct search *s, const struct service *service,
+	     size_t *ret_count)
+{
+	struct task_span all =
+		state_tasks_of_service(s->env->state, service->head.id);
+	const struct task **v = mem_new_array(all.count + 1, sizeof(*v));
+	size_t count = 0;
+
+	for (size_t i = 0; i < all.count; i++)
+		if (all.v[i]->desired_state != TASK_REMOVE &&
+		    (service->job == NULL ||
+		     task_is_current(service, all.v[i])))
+			v[count++] = all.v[i];
+	qsort(v, count, sizeof(*v), by_place_and_age);
+	*ret_count = count;
+	return v;
+}
+
+/* The slots whose lack is from least to most. */
+struct lacking {
+	size_t count;
+	struct verdict first; /* the one that has lacked for longest */
+};
+
+static struct lacking
+count_lacking(const struct search *s, const struct service *service,
+	      enum lack least, enum lack most)
+{
+	struct lacking ret = { 0 };
+	size_t count;
+	const struct task **v = sorted_tasks(s, service, &count);
+
+	for (size_t i = 0; i < count;) {
+		struct history h = { v + i, 1 };
+		struct verdict it;
+
+		while (i + h.count < count &&
+		       task_cmp_place(v[i], v[i + h.count]) == 0)
+			h.count++;
+		i += h.count;
+		it = judge(s, service, &h);
+		if (it.lack < least || it.lack > most)
+			continue;
+		if (ret.count++ == 0 || it.since < ret.first.since)
+			ret.first = it;
+	}
+	mem_free(v);
+	return ret;
+}
+
+/* ---- words -------------------------------------------------------------- */
+
+static const char *
+reason_of(const struct task *t)
+{
+	if (t->status.state == TASK_COMPLETE)
+		return "its command completed, but that of a service has to go "
+		       "on";
+	if (str_empty(t->status.err) && str_eq(t->status.health, "starting"))
+		return "its health check has not passed yet";
+	return task_reason(str_or(t->status.err, str_or(t->status.message,
+							"no reason is known")));
+}
+
+static const char *
+cause_of(const struct search *s, const struct verdict *v)
+{
+	const struct task *t = v->task;
+	const char *what = "keeps failing";
+
+	if (v->lack == LACK_GIVEN_UP && v->failures == 0)
+		return arena_printf(
+			s->a,
+			"%s had to leave %s, and its restart policy "
+			"does not replace it",
+			problem_task_name(s, t),
+			problem_host_name(s, t->node_id));
+	if (v->lack == LACK_GIVEN_UP)
+		what = "failed, and its restart policy does not replace it";
+	else if (v->lack == LACK_WAITS && has_failed(t))
+		what = "failed, and has not run since";
+	else if (v->lack == LACK_WAITS)
+		what = t->status.state <= TASK_PENDING ? "is pending"
+						       : "has not started";
+	return arena_printf(s->a, "%s %s: %s", problem_task_name(s, t), what,
+			    reason_of(t));
+}
+
+/* Logs exist only if the task's program ran. */
+static const char *
+remedy_of(const struct search *s, const struct service *service,
+	  const struct verdict *v)
+{
+	const struct task *t = v->task;
+	const char *name = service->spec.name;
+	bool has_logs = t->running_at != 0 ||
+			t->status.state == TASK_STARTING ||
+			(t->status.container != NULL &&
+			 t->status.container->exit_code != 0);
+
+	if (t->status.state <= TASK_PENDING && v->lack == LACK_WAITS)
+		return arena_printf(
+			s->a,
+			"provide what the task waits for, or change "
+			"the service: swarm service update OPTIONS "
+			"%s",
+			name);
+	return arena_printf(
+		s->a,
+		"see \"swarm service %s %s\" and correct the cause; "
+		"then: swarm service update --force %s",
+		has_logs ? "logs" : "ps --no-trunc", name, name);
+}
+
+static bool
+describe(const struct search *s, const struct service *service,
+	 struct lacking l, struct problem *ret)
+{
+	if (l.count == 0)
+		return false;
+	ret->since = l.first.since;
+	ret->cause = cause_of(s, &l.first);
+	if (l.count > 1)
+		ret->cause = arena_printf(s->a, "%zu tasks are missing; %s",
+					  l.count, ret->cause);
+	ret->remedy = remedy_of(s, service, &l.first);
+	return true;
+}
+
+/* ---- the finders -------------------------------------------------------- */
+
+bool
+find_too_few_replicas(const struct search *s, const void *object,
+		      struct problem *ret)
+{
+	const struct service *service = object;
+	enum lack most = service->job != NULL ? LACK_WAITS : LACK_GIVEN_UP;
+
+	return describe(s, service, count_lacking(s, service, LACK_WAITS, most),
+			ret);
+}
+
+bool
+find_job_failed(const struct search *s, const void *object, struct problem *ret)
+{
+	const struct service *service = object;
+
+	return service->job != NULL &&
+	       describe(s, service,
+			count_lacking(s, service, LACK_FAILS, LACK_GIVEN_UP),
+			ret);
+}

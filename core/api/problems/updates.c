@@ -1,0 +1,68 @@
+/* updates.c - updates that have failed. */
+#include "core/api/problems/finders.h"
+#include "core/base/str.h"
+#include "core/model/status.h"
+
+/* Returns "the update was stopped, because web.1 failed: non-zero exit (1)". */
+static const char *
+cause_of(const struct search *s, const struct service *service,
+	 const char *what)
+{
+	const char *message = str_or(service->update_status->message, what);
+	struct update_failure failure;
+	const struct task *t;
+
+	if (!update_failure_read(message, s->a, &failure))
+		return arena_strdup(s->a, message);
+	t = state_get(s->env->state, OBJECT_TASK, failure.task_id);
+	return arena_printf(s->a, "%s, because %s failed: %s", what,
+			    t != NULL ? problem_task_name(s, t) : "a new task",
+			    failure.reason);
+}
+
+bool
+find_update_paused(const struct search *s, const void *object,
+		   struct problem *ret)
+{
+	const struct service *service = object;
+	const char *name = service->spec.name;
+	bool back;
+
+	if (!update_is_paused(service))
+		return false;
+	back = service->update_status->state == UPDATE_ROLLBACK_PAUSED;
+	/* The next change of the service ends the pause. */
+	ret->since = service->head.updated_at;
+	ret->cause = cause_of(s, service,
+			      back ? "the rollback is paused"
+				   : "the update is paused");
+	ret->remedy = arena_printf(s->a,
+				   "correct the service and deploy it again, "
+				   "or try again: swarm service update %s",
+				   name);
+	if (!back && service->previous_spec != NULL)
+		ret->remedy =
+			arena_printf(s->a,
+				     "correct the service and deploy it again, "
+				     "or go back: swarm service rollback %s",
+				     name);
+	return true;
+}
+
+bool
+find_update_rolled_back(const struct search *s, const void *object,
+			struct problem *ret)
+{
+	const struct service *service = object;
+
+	if (!update_was_undone(service))
+		return false;
+	ret->since = service->update_status->completed_at;
+	ret->cause = cause_of(s, service, "the update was rolled back");
+	ret->remedy = arena_printf(s->a,
+				   "correct the service and deploy it again, "
+				   "or keep it as it runs: swarm service "
+				   "update %s",
+				   service->spec.name);
+	return true;
+}

@@ -1,0 +1,71 @@
+/* status.c - see status.h. */
+#include "core/model/status.h"
+
+#include <string.h>
+
+#include "core/base/str.h"
+
+static int
+state_of(const struct service *s)
+{
+	return s->update_status != NULL ? s->update_status->state : 0;
+}
+
+bool
+update_is_paused(const struct service *s)
+{
+	return state_of(s) == UPDATE_PAUSED ||
+	       state_of(s) == UPDATE_ROLLBACK_PAUSED;
+}
+
+/* After a user's rollback there is a previous spec. */
+bool
+update_was_undone(const struct service *s)
+{
+	return state_of(s) == UPDATE_ROLLBACK_COMPLETED &&
+	       s->previous_spec == NULL;
+}
+
+bool
+update_failure_read(const char *message, struct arena *a,
+		    struct update_failure *ret)
+{
+	static const char before[] = "termination of task ";
+	const char *id = strstr(message, before);
+	size_t len;
+
+	if (id == NULL)
+		return false;
+	id += strlen(before);
+	len = strcspn(id, ":");
+	ret->task_id = arena_strndup(a, id, len);
+	ret->reason = task_reason(id + len + strspn(id + len, ": "));
+	return true;
+}
+
+const char *
+task_reason(const char *err)
+{
+	static const char lead[] = "task: ";
+
+	return str_starts(err, lead) ? err + strlen(lead) : err;
+}
+
+bool
+task_waits_for_service(const struct task *t)
+{
+	const char *why = str_or(t->status.err, "");
+
+	return str_starts(why, "waiting for service ") &&
+	       !str_ends(why, "does not exist");
+}
+
+int
+task_cmp_place(const struct task *a, const struct task *b)
+{
+	if (a->slot != b->slot)
+		return a->slot < b->slot ? -1 : 1;
+	if (a->slot != 0)
+		return 0;
+	return strcmp(str_or(a->node_id, ""), str_or(b->node_id, ""));
+}

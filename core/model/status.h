@@ -1,0 +1,31 @@
+/* status.h - reads the status of a service or task, for the managers and for
+ * the command line alike. */
+#ifndef CORE_MODEL_STATUS_H
+#define CORE_MODEL_STATUS_H
+
+#include "core/base/arena.h"
+#include "core/model/objects.h"
+
+/* Returns whether the service's update, or its rollback, is paused. */
+bool update_is_paused(const struct service *s);
+/* Returns whether the managers have rolled back a failed update. */
+bool update_was_undone(const struct service *s);
+
+/* Docker's message for a failed update, which the service keeps, is no
+ * sentence. Reads its parts; returns false for any other message. */
+struct update_failure {
+	const char *task_id; /* allocated in a */
+	const char *reason;  /* a part of message */
+};
+bool update_failure_read(const char *message, struct arena *a,
+			 struct update_failure *ret);
+
+/* Returns a task's error without the "task: " that Docker's begin with. */
+const char *task_reason(const char *err);
+/* Returns whether t is pending until another service, which exists, is ready
+ * (depends_on). */
+bool task_waits_for_service(const struct task *t);
+/* Orders the tasks of a service by slot or, if it has none, by node. */
+int task_cmp_place(const struct task *a, const struct task *b);
+
+#endif

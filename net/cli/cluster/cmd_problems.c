@@ -1,0 +1,88 @@
+/* cmd_problems.c - swarm problems: what is wrong in the cluster now. Docker has
+ * no such command. */
+#include "core/base/str.h"
+#include "net/cli/command.h"
+#include "net/cli/format.h"
+#include "net/cli/tree.h"
+
+enum { KEY, KIND, TYPE, ID, NAME, SINCE, AGO, CAUSE, REMEDY };
+
+static const struct column columns[] = {
+	[KEY] = { "Key", "KEY", NULL, COLUMN_EXTRA },
+	[KIND] = { "Kind", "PROBLEM", NULL, 0 },
+	[TYPE] = { "Type", "TYPE", NULL, COLUMN_EXTRA },
+	[ID] = { "ID", "ID", NULL, COLUMN_EXTRA },
+	[NAME] = { "Name", "OF", NULL, 0 },
+	[SINCE] = { "Since", "SINCE", NULL, COLUMN_EXTRA },
+	[AGO] = { "", "SINCE", NULL, COLUMN_SHOWN },
+	[CAUSE] = { "Cause", "CAUSE", NULL, 0 },
+	[REMEDY] = { "Remedy", "REMEDY", NULL, 0 },
+};
+
+static void
+add_problem(struct table *t, const json_t *problem)
+{
+	const char **cell = table_row(t);
+	int64_t since = tree_time(problem, "Since");
+
+	for (size_t i = 0; i < ARRAY_LEN(columns); i++)
+		if (i != AGO)
+			cell[i] = tree_str(problem, columns[i].field);
+	cell[AGO] = since != 0 ? text_ago(t->cli, since) : "";
+}
+
+/* Causes and remedies are too long for the columns of a terminal. */
+static void
+print_text(const struct table *t)
+{
+	struct arena *a = &t->cli->arena;
+
+	if (t->count == 0)
+		fputs("No problems.\n", t->cli->out);
+	for (size_t i = 0; i < t->count; i++) {
+		const char *const *cell = t->rows[i];
+
+		cli_put(t->cli->out,
+			arena_printf(a,
+				     "%s%s: %s%s%s\n"
+				     "  Cause:  %s\n"
+				     "  Remedy: %s\n",
+				     i > 0 ? "\n" : "", cell[NAME], cell[KIND],
+				     *cell[AGO] != '\0' ? ", began " : "",
+				     cell[AGO], cell[CAUSE], cell[REMEDY]));
+	}
+}
+
+int
+cmd_problems(struct cli *cli, const struct parsed *p)
+{
+	const char *format = flag_str(p, "format"), *filters = NULL;
+	bool quiet = flag_bool(p, "quiet");
+	json_t *list = NULL, *problem;
+	struct err e = { 0 };
+	struct table t;
+	size_t i;
+	int rc = cli_filters(cli, flag_list(p, "filter"), &filters, &e);
+
+	if (rc == 0)
+		rc = cli_get(cli,
+			     cli_path(cli, "/swarm/problems", "filters",
+				      filters, NULL),
+			     &list, &e);
+	if (rc != 0)
+		return cli_fail_err(cli, &e);
+	table_init(&t, cli, columns, ARRAY_LEN(columns));
+	json_array_foreach(list, i, problem)
+	{
+		add_problem(&t, problem);
+	}
+	if (*format == '\0' && !quiet)
+		print_text(&t);
+	else
+		rc = table_print(&t, format, quiet);
+	if (t.count > 0)
+		rc = CLI_FAILED;
+	table_fini(&t);
+	json_decref(list);
+	return rc;
+}
