@@ -49,6 +49,7 @@ $(call folder,core/node,core/agent core/api core/dispatcher core/gossip \
 	core/raft)
 $(call folder,exec/os,core/codec)
 $(call folder,exec/archive,exec/os)
+$(call folder,exec/copier,exec/os)
 $(call folder,exec/host,core/model exec/os)
 $(call folder,exec/oci,core/overlay exec/host)
 $(call folder,exec/image,core/agent exec/archive)
@@ -73,7 +74,7 @@ $(call folder,net/fetch,net/http net/socket)
 $(call folder,net/remote,net/fetch)
 $(call folder,net/registry,net/remote)
 $(call folder,net/cli,core/compose exec/archive net/socket net/ui)
-$(call folder,net/daemon,exec/session net/cli net/dns net/doctor \
+$(call folder,net/daemon,exec/copier exec/session net/cli net/dns net/doctor \
 	net/egress net/overlay net/peers net/registry net/relay store)
 
 DEPS = build/deps$(CROSS:%=-%)
@@ -93,7 +94,7 @@ override CFLAGS += -std=gnu17 $(WARN) -fno-common -fno-strict-aliasing \
 override CFLAGS += $(if $(CROSS),-DSWARM_EMULATED)
 LDLIBS = -L$(DEPS)/lib $(DEPS_LIBS) -pthread -lm
 DEPS_LIBS = -lev -llmdb -lbearssl $(MSGPACK) -ljansson -larchive -lz -lbz2 \
-	-llzma -lzstd -lllhttp -lmnl -lyaml
+	-llzma -lzstd -lllhttp -lmnl -lyaml -lxxhash
 MSGPACK = $(if $(wildcard $(if $(CROSS),$(DEPS)/lib,/usr/lib/*)/libmsgpack-c.a \
 	),-lmsgpack-c,-lmsgpackc)
 

@@ -28,7 +28,7 @@ digests='
 c018069b22f5d53ac630bdc360d6c8bc7df78626cfb22276cbfb280aa64ac4b6  libllhttp-dev_9.2.1~7.3.0+dfsg1+~cs24.12.11-1_amd64.deb'
 
 libraries='libev-dev libyaml-dev libbearssl-dev liblmdb-dev libjansson-dev libarchive-dev
-	zlib1g-dev libbz2-dev liblzma-dev libzstd-dev
+	zlib1g-dev libbz2-dev liblzma-dev libzstd-dev libxxhash-dev
 	libmsgpack-c-dev|libmsgpack-dev'
 build="gcc:gcc make:make libc6-dev $libraries libmnl-dev libllhttp-dev?"
 run='iproute2:ip curl:curl util-linux:nsenter'
@@ -41,12 +41,13 @@ tests='clang:clang clang-format:clang-format binutils:readelf
 	python3-jsondiff docker-compose:docker-compose
 	nginx-light:nginx redis-server:redis-server postgresql:pg_ctlcluster
 	skopeo:skopeo wrk:wrk openssh-server:sshd chromium?
-	xz-utils:xz zstd:zstd e2fsprogs:mkfs.ext4 clang-tidy:clang-tidy cppcheck:cppcheck
+	xz-utils:xz zstd:zstd e2fsprogs:mkfs.ext4 xfsprogs:mkfs.xfs
+	btrfs-progs:mkfs.btrfs clang-tidy:clang-tidy cppcheck:cppcheck
 	shellcheck:shellcheck pyflakes3:pyflakes3 nodejs:node npm:npm
 	libnghttp2-dev libssl-dev'
 bench='etcd-server:etcd etcd-client:etcdctl libnghttp2-dev libssl-dev
 	openssl:openssl qemu-system-x86:qemu-system-x86_64
-	busybox-static:busybox kmod:modprobe cpio:cpio'
+	busybox-static:busybox kmod:modprobe cpio:cpio rsync:rsync'
 arm64='make:make gcc-aarch64-linux-gnu:aarch64-linux-gnu-gcc
 	libc6-dev-arm64-cross qemu-user:qemu-aarch64'
 

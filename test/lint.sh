@@ -75,7 +75,9 @@ only() { # REGEX FOLDER...
 	only 'llhttp' net/http
 	only 'archive' exec/archive
 	only 'zlib' exec/archive exec/log
-	only '(bzlib|lzma|zstd)' exec/archive
+	only '(bzlib|lzma)' exec/archive
+	only 'zstd' exec/archive exec/copier
+	only 'xxhash' exec/copier
 	only 'ev\.h' . exec/image exec/log exec/os exec/runner net/daemon net/dns \
 		net/doctor net/egress net/http net/overlay net/peers net/relay \
 		net/remote net/socket

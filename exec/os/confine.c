@@ -1,4 +1,4 @@
-/* confine.c - restricts the image loader; see confine.h. */
+/* confine.c - restricts child processes; see confine.h. */
 #include "exec/os/confine.h"
 
 #include <errno.h>
@@ -25,22 +25,23 @@
 
 #define READS CAP_BIT(CAP_DAC_READ_SEARCH)
 
+#define INERT (MS_NOSUID | MS_NODEV | MS_NOEXEC)
+
 static int
 cannot(const char *what, struct err *e)
 {
 	int code = -errno;
 
-	return err_set(e, code, "cannot %s the image loader: %s", what,
+	return err_set(e, code, "cannot %s a helper process: %s", what,
 		       strerror(-code));
 }
 
 /* Root may write to its own files without any capability. So this mounts the
- * directory read-only over itself, and lets dir refer to that mount. */
+ * directory over itself with flags, and lets dir refer to that mount. With
+ * MS_REC, mounts below it stay visible, and keep their own flags. */
 static int
-protect(int dir, struct err *e)
+protect(int dir, unsigned long flags, struct err *e)
 {
-	const unsigned long flags =
-		MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC;
 	char here[32], where[PATH_MAX];
 	own_fd int fd = -1;
 	ssize_t n;
@@ -50,8 +51,9 @@ protect(int dir, struct err *e)
 	if (n < 0)
 		return cannot("find the directory of", e);
 	where[n] = '\0';
-	if (mount(where, where, NULL, MS_BIND, NULL) < 0 ||
-	    mount(NULL, where, NULL, MS_REMOUNT | MS_BIND | flags, NULL) < 0)
+	if (mount(where, where, NULL, MS_BIND | (flags & MS_REC), NULL) < 0 ||
+	    mount(NULL, where, NULL, MS_REMOUNT | MS_BIND | (flags & ~MS_REC),
+		  NULL) < 0)
 		return cannot("protect the files from", e);
 	fd = open(where, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (fd < 0 || dup3(fd, dir, O_CLOEXEC) < 0)
@@ -62,12 +64,12 @@ protect(int dir, struct err *e)
 /* The mount namespace keeps the loader's mounts private. The new root is final,
  * because CAP_SYS_CHROOT is dropped next. */
 static int
-change_root(int dir, bool writes, struct err *e)
+change_root(int dir, unsigned long flags, struct err *e)
 {
 	if (unshare(CLONE_NEWNS) < 0 ||
 	    mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
 		return cannot("make a mount namespace for", e);
-	if (!writes && protect(dir, e) < 0)
+	if (flags != 0 && protect(dir, flags, e) < 0)
 		return -EPERM;
 	if (fchdir(dir) < 0 || chroot(".") < 0 || chdir("/") < 0)
 		return cannot("change the root of", e);
@@ -102,11 +104,11 @@ drop_capabilities(uint64_t keep, struct err *e)
 	return 0;
 }
 
+/* Without flags, dir is not mounted anew, and may be a deleted directory. */
 static int
-confine(int dir, uint64_t keep, struct err *e)
+confine(int dir, uint64_t keep, unsigned long flags, struct err *e)
 {
-	/* Without a capability, the directory is a deleted one. */
-	int r = change_root(dir, keep != READS, e);
+	int r = change_root(dir, flags, e);
 
 	if (r == 0)
 		r = drop_capabilities(keep, e);
@@ -118,7 +120,7 @@ confine(int dir, uint64_t keep, struct err *e)
 int
 confine_to(int dir, struct err *e)
 {
-	int r = confine(dir, KEPT, e);
+	int r = confine(dir, KEPT, 0, e);
 
 	return r < 0 ? r : confine_calls(e);
 }
@@ -126,13 +128,32 @@ confine_to(int dir, struct err *e)
 int
 confine_server(int dir, struct err *e)
 {
-	return confine(dir, READS, e);
+	return confine(dir, READS, INERT | MS_RDONLY, e);
+}
+
+/* Only CAP_SYS_ADMIN sees trusted.* attributes. The filter of the calls takes
+ * away its other uses. */
+int
+confine_volume_sender(int dir, struct err *e)
+{
+	int r = confine(dir, READS | CAP_BIT(CAP_SYS_ADMIN),
+			INERT | MS_RDONLY | MS_REC, e);
+
+	return r < 0 ? r : confine_calls_but_devices(e);
+}
+
+int
+confine_volume_receiver(int dir, struct err *e)
+{
+	int r = confine(dir, KEPT, INERT | MS_NOATIME | MS_REC, e);
+
+	return r < 0 ? r : confine_calls_but_devices(e);
 }
 
 int
 confine_source(int dir, struct err *e)
 {
-	int r = confine(dir, 0, e);
+	int r = confine(dir, 0, 0, e);
 
 	return r < 0 ? r : confine_calls_but_network(e);
 }

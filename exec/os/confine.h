@@ -1,5 +1,5 @@
-/* confine.h - drops privileges of the image loader before it reads an
- * archive. */
+/* confine.h - drops the privileges of a child process before it reads foreign
+ * bytes. */
 #ifndef EXEC_OS_CONFINE_H
 #define EXEC_OS_CONFINE_H
 
@@ -21,10 +21,21 @@ int confine_source(int dir, struct err *e);
  * afterwards. Call confine_calls() or confine_calls_but_network() next. */
 int confine_server(int dir, struct err *e);
 
+/*
+ * For the two sides of the copier, once they are connected. The sender may read
+ * everything below dir, and write nothing. The receiver may create anything
+ * there, even a device, but can open none. dir refers to a new mount
+ * afterwards. Close all other directories first.
+ */
+int confine_volume_sender(int dir, struct err *e);
+int confine_volume_receiver(int dir, struct err *e);
+
 /* The last step of confine_to(): forbids creating devices, mounting, starting
  * programs, and using sockets. */
 int confine_calls(struct err *e);
 /* The same, but allows internet sockets. */
 int confine_calls_but_network(struct err *e);
+/* The same, but allows creating devices, and forbids ioctl(2). */
+int confine_calls_but_devices(struct err *e);
 
 #endif

@@ -1,8 +1,9 @@
 /*
- * confine_calls.c - the image loader's seccomp filter. The capabilities needed
- * for unpacking would also allow creating a device node or mounting the host's
- * disk. If an attacker takes over the loader through a bug in a decompressor,
- * the filter prevents that, as well as starting programs and using sockets.
+ * confine_calls.c - the seccomp filter of confined processes. The capabilities
+ * needed for unpacking would also allow creating a device node or mounting the
+ * host's disk. If an attacker takes over the loader through a bug in a
+ * decompressor, the filter prevents that, as well as starting programs and
+ * using sockets.
  */
 #include <errno.h>
 #include <linux/audit.h>
@@ -38,6 +39,9 @@
 	 CLONE_SYSVSEM | CLONE_SETTLS | CLONE_PARENT_SETTID |                  \
 	 CLONE_CHILD_CLEARTID)
 #define OPS_MAX 192
+#define OPEN_TREE_ATTR 467 /* Linux 6.15, on all architectures */
+
+enum allowed { NOTHING_MORE, NETWORK, DEVICES };
 
 static const uint16_t refused[] = {
 #ifdef SYS_fork
@@ -64,10 +68,12 @@ static const uint16_t refused[] = {
 	SYS_keyctl,
 	SYS_kill,
 	SYS_mount,
+	SYS_mount_setattr,
 	SYS_move_mount,
 	SYS_name_to_handle_at,
 	SYS_open_by_handle_at,
 	SYS_open_tree,
+	OPEN_TREE_ATTR,
 	SYS_perf_event_open,
 	SYS_pidfd_getfd,
 	SYS_pidfd_open,
@@ -163,8 +169,20 @@ refuse_processes(struct program *p)
 	give(p, SECCOMP_RET_ALLOW);
 }
 
+/* FIFOs and whiteouts have device number 0; its lower half is all the kernel
+ * uses. */
 static void
-write_program(struct program *p, bool network)
+refuse_devices(struct program *p)
+{
+	if_equal(p, SYS_mknodat, 0, 3);
+	load(p,
+	     offsetof(struct seccomp_data, args) + DEV_ARG * sizeof(uint64_t));
+	if_equal(p, 0, 1, 0);
+	give(p, REFUSED);
+}
+
+static void
+write_program(struct program *p, enum allowed allowed)
 {
 	load(p, offsetof(struct seccomp_data, arch));
 	if_equal(p, NATIVE, 1, 0);
@@ -176,29 +194,26 @@ write_program(struct program *p, bool network)
 	for (size_t i = 0; i < ARRAY_LEN(refused); i++)
 		refuse(p, refused[i]);
 	refuse_processes(p);
-	if (network) {
+	if (allowed == NETWORK) {
 		refuse_other_sockets(p);
 	} else {
 		refuse(p, SYS_connect);
 		refuse(p, SYS_socket);
 	}
-	/* FIFOs and whiteouts have device number 0; its lower half is all the
-	 * kernel uses */
-	if_equal(p, SYS_mknodat, 0, 3);
-	load(p,
-	     offsetof(struct seccomp_data, args) + DEV_ARG * sizeof(uint64_t));
-	if_equal(p, 0, 1, 0);
-	give(p, REFUSED);
+	if (allowed == DEVICES)
+		refuse(p, SYS_ioctl);
+	else
+		refuse_devices(p);
 	give(p, SECCOMP_RET_ALLOW);
 }
 
 static int
-filter_calls(bool network, struct err *e)
+filter_calls(enum allowed allowed, struct err *e)
 {
 	struct program p = { .count = 0 };
 	struct sock_fprog prog = { .filter = p.ops };
 
-	write_program(&p, network);
+	write_program(&p, allowed);
 	prog.len = p.count;
 	if (prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &prog, 0, 0) == 0)
 		return 0;
@@ -206,19 +221,24 @@ filter_calls(bool network, struct err *e)
 	if (errno == EINVAL || errno == ENOSYS)
 		return 0;
 	return err_set(e, -errno,
-		       "cannot filter the calls of the image "
-		       "loader: %s",
+		       "cannot filter the calls of a helper process: %s",
 		       strerror(errno));
 }
 
 int
 confine_calls(struct err *e)
 {
-	return filter_calls(false, e);
+	return filter_calls(NOTHING_MORE, e);
 }
 
 int
 confine_calls_but_network(struct err *e)
 {
-	return filter_calls(true, e);
+	return filter_calls(NETWORK, e);
+}
+
+int
+confine_calls_but_devices(struct err *e)
+{
+	return filter_calls(DEVICES, e);
 }

@@ -125,6 +125,20 @@ fs_write_all(int fd, const void *p, size_t len)
 }
 
 int
+fs_write_all_at(int fd, const void *p, size_t len, uint64_t offset)
+{
+	for (size_t done = 0; done < len;) {
+		ssize_t n = pwrite(fd, (const char *)p + done, len - done,
+				   (off_t)(offset + done));
+
+		if (n < 0 && errno != EINTR)
+			return -errno;
+		done += n < 0 ? 0 : (size_t)n;
+	}
+	return 0;
+}
+
+int
 fs_write(const char *path, const void *p, size_t len, mode_t mode,
 	 struct err *e)
 {

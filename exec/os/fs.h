@@ -36,6 +36,7 @@ int fs_write(const char *path, const void *p, size_t len, mode_t mode,
 	     struct err *e);
 
 int fs_write_all(int fd, const void *p, size_t len); /* 0 or -errno */
+int fs_write_all_at(int fd, const void *p, size_t len, uint64_t offset);
 
 /* The same below a directory, without following a link. Writing creates the
  * file or overwrites it in place. An existing directory is fine. */

@@ -1,0 +1,29 @@
+/* backlog.h - a file to which the receiver appends what it must remember, so
+ * that its memory stays small. The functions return 0 or -errno. */
+#ifndef EXEC_COPIER_BACKLOG_H
+#define EXEC_COPIER_BACKLOG_H
+
+#include "core/codec/type.h"
+
+struct backlog {
+	int fd;		  /* owned; -1: none */
+	uint64_t written; /* the length of the file */
+	struct buf tail;  /* follows the file */
+	struct buf window;
+	uint64_t window_at;
+};
+
+void backlog_fini(struct backlog *b);
+uint64_t backlog_len(const struct backlog *b);
+
+int backlog_append(struct backlog *b, const void *p, size_t len);
+int backlog_flush(struct backlog *b);
+/* Fast if calls go forward in small steps. */
+int backlog_read(struct backlog *b, uint64_t at, void *ret, size_t len);
+
+int backlog_put(struct backlog *b, const struct type *t, const void *record);
+/* Reads the record at *at into a, and moves *at to the next one. */
+int backlog_get(struct backlog *b, const struct type *t, uint64_t *at,
+		struct arena *a, void *ret);
+
+#endif

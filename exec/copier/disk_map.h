@@ -1,0 +1,34 @@
+/*
+ * disk_map.h - a hash table in a file, from a hash to four numbers. It is not
+ * mapped into memory, where a full disk would be a signal. The functions return
+ * -errno on failure.
+ */
+#ifndef EXEC_COPIER_DISK_MAP_H
+#define EXEC_COPIER_DISK_MAP_H
+
+#include "exec/copier/piece.h"
+
+struct disk_map_value {
+	uint64_t v[4];
+};
+
+struct disk_map {
+	int fd;	       /* borrowed */
+	uint64_t at;   /* where the slots begin; they end with the file */
+	uint64_t bits; /* there are 2^bits slots; 0: none yet */
+	uint64_t count;
+	/* The last search, which a put often repeats. */
+	struct piece_hash last_key;
+	uint64_t last_slot;
+	bool last_found;
+};
+
+/* Returns 1 if the key is there; else 0, and ret is zeroed. */
+int disk_map_get(struct disk_map *m, struct piece_hash key,
+		 struct disk_map_value *ret);
+int disk_map_put(struct disk_map *m, struct piece_hash key,
+		 const struct disk_map_value *value);
+/* Makes room for count keys in all. Putting does that, too. */
+int disk_map_reserve(struct disk_map *m, uint64_t count);
+
+#endif

@@ -1,0 +1,69 @@
+/* piece.c - see piece.h. */
+#include "exec/copier/piece.h"
+
+#include <errno.h>
+#include <unistd.h>
+#include <xxhash.h>
+
+#include "core/base/check.h"
+
+struct piece_hash
+piece_hash(const struct piece_secret *s, const void *p, size_t len)
+{
+	XXH128_hash_t h =
+		XXH3_128bits_withSecret(p, len, s->bytes, sizeof(s->bytes));
+
+	return (struct piece_hash){ h.low64, h.high64 };
+}
+
+struct piece
+piece_take(const struct piece_secret *s, struct piece_span *span)
+{
+	size_t len = min_u64(span->len,
+			     PIECE_LEN_MAX - span->offset % PIECE_LEN_MAX);
+	struct piece piece = { span->offset, piece_hash(s, span->p, len) };
+
+	piece.hash.low ^= piece.offset;
+	span->offset += len;
+	span->p += len;
+	span->len -= len;
+	return piece;
+}
+
+static int
+hole_until(struct piece_reader *r, uint64_t end, struct piece_span *ret)
+{
+	*ret = (struct piece_span){ r->at, min_u64(end, r->to) - r->at, NULL };
+	r->at += ret->len;
+	return 0;
+}
+
+/* The file may change between any two calls. */
+int
+piece_read(struct piece_reader *r, struct piece_span *ret)
+{
+	size_t len = PIECE_SPAN_MAX - r->at % PIECE_LEN_MAX;
+	ssize_t n;
+
+	check(r->at < r->to);
+	if (r->at >= r->data_end) {
+		off_t next = lseek(r->fd, (off_t)r->at, SEEK_HOLE);
+
+		if (next == (off_t)r->at) {
+			next = lseek(r->fd, next, SEEK_DATA);
+			if (next > (off_t)r->at)
+				return hole_until(r, (uint64_t)next, ret);
+		}
+		if (next < 0)
+			return errno == ENXIO ? hole_until(r, r->to, ret)
+					      : -errno;
+		r->data_end = max_u64((uint64_t)next, r->at + 1);
+	}
+	len = min_u64(len, min_u64(r->data_end, r->to) - r->at);
+	n = pread(r->fd, r->buffer, len, (off_t)r->at);
+	if (n <= 0)
+		return n == 0 ? hole_until(r, r->to, ret) : -errno;
+	*ret = (struct piece_span){ r->at, (uint64_t)n, r->buffer };
+	r->at += ret->len;
+	return 0;
+}

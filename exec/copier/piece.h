@@ -1,0 +1,53 @@
+/*
+ * piece.h - the units in which contents are compared. A piece is a run of data,
+ * without a hole, within one aligned block of a file. Holes cost nothing,
+ * however large they are.
+ */
+#ifndef EXEC_COPIER_PIECE_H
+#define EXEC_COPIER_PIECE_H
+
+#include "core/base/base.h"
+
+#define PIECE_LEN_MAX 16384U /* the size of a block */
+#define PIECE_SPAN_MAX (8 * PIECE_LEN_MAX)
+
+/* Random, so that a program cannot prepare two blocks with one hash. */
+struct piece_secret {
+	uint8_t bytes[192];
+};
+
+struct piece_hash {
+	uint64_t low, high;
+};
+
+/* These bytes are on the wire and on the disk. */
+struct piece {
+	uint64_t offset;
+	struct piece_hash hash; /* covers the offset and the length, too */
+};
+
+_Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "one byte order");
+
+/* A part of a file: data, or a hole if p is NULL. */
+struct piece_span {
+	uint64_t offset, len;
+	const uint8_t *p;
+};
+
+struct piece_hash piece_hash(const struct piece_secret *s, const void *p,
+			     size_t len);
+/* Removes the first piece from a span of data, and returns it. */
+struct piece piece_take(const struct piece_secret *s, struct piece_span *span);
+
+struct piece_reader {
+	int fd;
+	uint64_t at, to;
+	uint8_t *buffer;   /* of PIECE_SPAN_MAX bytes; borrowed */
+	uint64_t data_end; /* starts as 0 */
+};
+
+/* Reads the next span; at must be below to. Whatever is beyond the file's end
+ * is a hole. Returns 0 or -errno. */
+int piece_read(struct piece_reader *r, struct piece_span *ret);
+
+#endif
