@@ -60,7 +60,7 @@ static bool
 is_gone(int code)
 {
 	return code == -ENOENT || code == -ENOTDIR || code == -ELOOP ||
-	       code == -ESTALE || code == -EAGAIN;
+	       code == -ESTALE || code == -EAGAIN || code == -ENXIO;
 }
 
 static int
@@ -144,27 +144,33 @@ answer_list(struct sender *s, const char *dir)
 
 /* ---- contents ------------------------------------------------------------ */
 
+/* Returns 0 for a regular file, else -errno. */
+static int
+check_regular(int dir, const char *name)
+{
+	struct inode inode;
+	int r = inode_stat(dir, name, &inode);
+
+	return r < 0 ? r : S_ISREG(inode.mode) ? 0 : -ENOENT;
+}
+
 /* Looks first, because opening a FIFO or a device has effects. */
 static int
 open_regular(struct sender *s, const char *path)
 {
 	const char *name = subpath_name(path);
 	own_fd int fd = -1;
-	struct inode inode;
 	int r = workdir_enter_parent(&s->workdir, path);
 
 	if (r == 0)
-		r = inode_stat(s->workdir.fd, name, &inode);
-	if (r < 0 || !S_ISREG(inode.mode))
-		return r < 0 ? r : -ENOENT;
+		r = check_regular(s->workdir.fd, name);
+	if (r < 0)
+		return r;
 	fd = subpath_open_name(s->workdir.fd, name,
 			       O_RDONLY | O_NONBLOCK | O_NOCTTY);
-	if (fd == -ENXIO || fd == -EACCES) { /* a socket or a device by now? */
-		r = inode_stat(s->workdir.fd, name, &inode);
-		return r < 0 ? r : S_ISREG(inode.mode) ? fd : -ENOENT;
-	}
-	r = fd < 0 ? fd : inode_stat(fd, "", &inode);
-	return r < 0 ? r : S_ISREG(inode.mode) ? fs_take(&fd) : -ENOENT;
+	/* A socket or a device may have taken the name meanwhile. */
+	r = fd < 0 ? check_regular(s->workdir.fd, name) : check_regular(fd, "");
+	return r < 0 ? r : fs_take(&fd);
 }
 
 /*

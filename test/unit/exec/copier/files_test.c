@@ -61,8 +61,7 @@ static const char *const changes[] = {
 	"truncate -s 1M file",
 	"fallocate -p -o 4096 -l 8192 file",
 	"fallocate -p -o 0 -l 1M file",
-	"cp -p file t && printf x | dd of=file conv=notrunc status=none && "
-	"touch -r t file && rm t",
+	"cp -p file t && printf x 1<>file && touch -r t file && rm t",
 	"head -c 100000 /dev/zero >t && touch -r file t && mv t file",
 	"chown 1:2 file link null dir .",
 	"chmod 644 file fifo dir .",
