@@ -41,6 +41,18 @@ store_error(int r)
 	return r > 0 ? -r : -EIO;
 }
 
+/* LMDB reports EIO for a write that a full disk cut short. errno tells it from
+ * an error of the device. */
+int
+store_txn_commit(MDB_txn *txn)
+{
+	int r;
+
+	errno = 0;
+	r = mdb_txn_commit(txn);
+	return r == EIO && errno != EIO ? ENOSPC : r;
+}
+
 /* ---- the checking child ---------------------------------------------- */
 
 /*
@@ -437,7 +449,7 @@ open_all_tables(struct store *s)
 		mdb_txn_abort(txn);
 		return r;
 	}
-	return mdb_txn_commit(txn);
+	return store_txn_commit(txn);
 }
 
 int
@@ -608,7 +620,7 @@ upgrade(struct store *s, struct err *e)
 			mdb_txn_abort(txn);
 	}
 	if (r == 0)
-		r = mdb_txn_commit(txn);
+		r = store_txn_commit(txn);
 	if (r != 0)
 		return env_error(s, r, "write", e);
 	return store_open_tail(s, e);

@@ -128,9 +128,12 @@ store_unlock(struct store *s, const uint8_t unlock_key[STORE_LOCK_LEN],
 }
 
 void
-store_on_full(struct store *s, store_full_fn full)
+store_on_full(struct store *s, store_full_fn full, store_reserve_fn reserve)
 {
+	pthread_mutex_lock(&s->mutex);
 	s->full = full;
+	s->reserve = reserve;
+	pthread_mutex_unlock(&s->mutex);
 }
 
 /* Removes the data first: data without its key would look like damage. */
@@ -142,6 +145,10 @@ store_wipe(struct store *s, struct err *e)
 	store_give_up(s);
 	close_data(s);
 	s->hard = (struct record_hard){ 0 };
+	s->reserved_bytes = 0;
+	if (s->reserve_short && s->reserve != NULL)
+		s->reserve(s->ctx, true); /* an empty store needs none */
+	s->reserve_short = false;
 	r = store_remove_file(s->dir, "data.mdb", e);
 	if (r == 0)
 		r = store_sync_dir(s->dir, e);

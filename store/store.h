@@ -7,6 +7,10 @@
  * tail, with one write and one sync. When the tail is nearly full, its contents
  * go to LMDB in one transaction. An idle store writes nothing.
  *
+ * The store keeps a reserve: space that is allocated to LMDB's file beyond its
+ * end. No other program can take it, so the store goes on writing on a full
+ * disk. It is renewed as the file grows, whenever the disk has space.
+ *
  * Values are sealed (ChaCha20-Poly1305) with a data key, which is in
  * ROOT/state/key, mode 0600. Table and key are authenticated with each value,
  * so a value that was damaged, swapped or forged is detected. The data key
@@ -25,6 +29,10 @@ struct store;
  * NULL when there is space again.
  */
 typedef void (*store_full_fn)(void *ctx, const char *why);
+
+/* Called when the reserve cannot be renewed, and when it is whole again: on the
+ * writer thread, or from store_wipe(). */
+typedef void (*store_reserve_fn)(void *ctx, bool whole);
 
 /* Called on the writer thread when all batches up to number seq are on the
  * disk. */
@@ -81,16 +89,17 @@ void store_relock(struct store *s, const uint8_t unlock_key[STORE_LOCK_LEN],
  * order; all waiting ones are written together or not at all. Entries must
  * follow the last one without a gap (see batch.h).
  *
- * A full disk matters only when the tail is full, too; then the write is
- * retried every second. Any other error, such as EIO, ends the process with
- * fatal(): nothing was acknowledged, and the next start reads what is on the
- * disk.
+ * A full disk matters only when the reserve and the tail are used up; then the
+ * write is retried every second. Any other error, such as EIO, ends the process
+ * with fatal(): nothing was acknowledged, and the next start reads what is on
+ * the disk.
  */
 void store_submit(struct store *s, const struct batch *b);
 
-/* Sets the function to call when the disk is full, with the ctx of
+/* Sets the functions to call when the disk is full, with the ctx of
  * store_open(). Call it before the first batch. */
-void store_on_full(struct store *s, store_full_fn full);
+void store_on_full(struct store *s, store_full_fn full,
+		   store_reserve_fn reserve);
 
 /* Deletes everything, for swarm leave, and creates a new key in clear text.
  * Works on a locked store, too. Waits for the writer. */

@@ -74,9 +74,14 @@ struct store {
 	/* Checkpoint when this much of the tail is used. */
 	size_t tail_limit;
 	uint64_t checkpoint_ms; /* time of the last checkpoint; 0: never */
+	/* data.mdb has blocks up to here, also beyond its end; 0: unknown. */
+	uint64_t reserved_bytes;
+	bool reserve_due;   /* the files may have grown since it was renewed */
+	bool reserve_short; /* it could not be renewed */
 
 	store_done_fn done;
-	store_full_fn full; /* may be NULL */
+	store_full_fn full;	  /* may be NULL */
+	store_reserve_fn reserve; /* may be NULL */
 	void *ctx;
 	pthread_t thread;
 	bool has_thread;
@@ -120,6 +125,8 @@ int store_unseal(const struct store *s, const struct record_place *place,
 /* Doubles the map and returns true if r says that it is full; the caller then
  * retries. The disk itself may have space. */
 bool store_env_grow(struct store *s, int r);
+/* Commits as mdb_txn_commit() does, but returns ENOSPC for a short write. */
+int store_txn_commit(MDB_txn *txn);
 int store_error(int r); /* converts LMDB's code to a negative errno */
 int store_env_probe(const char *dir, struct err *e);
 /*
@@ -146,6 +153,9 @@ int store_open_tail(struct store *s, struct err *e); /* reads it into fold */
 /* Creates the files of a new store; does nothing if they exist. Call it before
  * the other functions of write.c, and again after it failed. */
 int store_make(struct store *s, struct err *e);
+
+/* reserve.c; writer only. Returns false if the disk has too little space. */
+bool store_reserve_renew(struct store *s);
 
 /* relock.c: changes the keys while the store is in use; writer only */
 int store_relock_begin(struct store *s, struct relock *ask, struct err *e);

@@ -134,8 +134,8 @@ store_put_fold(struct store *s, MDB_txn *txn, const struct fold *f)
 }
 
 /*
- * If a write is cut short because the disk is full, LMDB reports EIO. So treat
- * EIO as a full disk if there is almost no space left.
+ * A large transaction writes pages before its commit, and LMDB reports EIO if a
+ * full disk cuts that short. f_bfree would count blocks that nobody can have.
  */
 static bool
 is_full(const struct store *s, int r)
@@ -145,7 +145,7 @@ is_full(const struct store *s, int r)
 	if (store_error(r) == -ENOSPC)
 		return true;
 	return store_error(r) == -EIO && statvfs(s->dir, &fs) == 0 &&
-	       (uint64_t)fs.f_bfree * fs.f_frsize < FULL_BYTES;
+	       (uint64_t)fs.f_bavail * fs.f_frsize < FULL_BYTES;
 }
 
 int

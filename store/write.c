@@ -134,7 +134,7 @@ try_commit(struct store *s, const struct fold *f)
 		return r;
 	r = store_put_fold(s, txn, f);
 	if (r == 0)
-		return mdb_txn_commit(txn);
+		return store_txn_commit(txn);
 	mdb_txn_abort(txn);
 	return r;
 }
@@ -146,6 +146,7 @@ commit(struct store *s, const struct fold *f, struct err *e)
 
 	if (r < 0)
 		return r;
+	s->reserve_due = true;
 	do
 		r = try_commit(s, f);
 	while (store_env_grow(s, r));

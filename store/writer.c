@@ -203,7 +203,26 @@ write_batches(struct store *s, struct work *w)
 static bool
 is_tidy(const struct store *s)
 {
-	return s->env == NULL && tail_used(s->tail) < QUIET_BYTES;
+	return s->env == NULL && tail_used(s->tail) < QUIET_BYTES &&
+	       (s->tail == NULL || s->reserved_bytes > 0);
+}
+
+/* Renews the reserve if it may be short, and reports a change. */
+static void
+keep_reserve(struct store *s)
+{
+	bool was_short = s->reserve_short;
+	store_reserve_fn tell;
+
+	if (!s->reserve_due && !was_short && s->reserved_bytes > 0)
+		return;
+	s->reserve_due = false;
+	s->reserve_short = !store_reserve_renew(s);
+	pthread_mutex_lock(&s->mutex);
+	tell = s->reserve;
+	pthread_mutex_unlock(&s->mutex);
+	if (tell != NULL && s->reserve_short != was_short)
+		tell(s->ctx, !s->reserve_short);
 }
 
 /*
@@ -277,7 +296,8 @@ writer(void *ctx)
 			relock(s, &w.ask);
 		if (s->keys->has_old)
 			rewrite(s);
-		s->is_tidy = w.is_quiet || is_tidy(s);
+		keep_reserve(s);
+		s->is_tidy = (w.is_quiet || is_tidy(s)) && !s->reserve_short;
 		work_done(s);
 	}
 	last_checkpoint(s);
@@ -316,15 +336,6 @@ store_relock(struct store *s, const uint8_t unlock_key[STORE_LOCK_LEN],
 	pthread_mutex_unlock(&s->mutex);
 }
 
-static void
-store_wait_idle(struct store *s)
-{
-	pthread_mutex_lock(&s->mutex);
-	while (s->has_thread && (s->writing || has_work(s)))
-		pthread_cond_wait(&s->cond, &s->mutex);
-	pthread_mutex_unlock(&s->mutex);
-}
-
 /* Drops all waiting batches, because the store will be wiped. */
 void
 store_give_up(struct store *s)
@@ -332,9 +343,8 @@ store_give_up(struct store *s)
 	pthread_mutex_lock(&s->mutex);
 	s->wiping = true;
 	pthread_cond_broadcast(&s->cond);
-	pthread_mutex_unlock(&s->mutex);
-	store_wait_idle(s);
-	pthread_mutex_lock(&s->mutex);
+	while (s->has_thread && (s->writing || has_work(s)))
+		pthread_cond_wait(&s->cond, &s->mutex);
 	s->is_tidy = true; /* the caller handles the files now */
 	s->wiping = false;
 	pthread_mutex_unlock(&s->mutex);

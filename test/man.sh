@@ -73,6 +73,7 @@ place() { # PATH -> PAGE SECTION
 	daemon) echo swarm-daemon DESCRIPTION ;;
 	-) echo swarm Options ;;
 	login | logout) echo "swarm-registry $1" ;;
+	container_prune) echo swarm-container prune ;;
 	attach | commit | container_* | cp | create | exec | export | inspect | \
 		kill | pause | port | port-forward | rename | restart | rm | run | \
 		start | stats | stop | top | unpause | wait)
@@ -163,6 +164,7 @@ strays() { # PAGE PREFIX
 		grep -q "^command $2$name here" "$rows" ||
 			case $1:$name in
 			swarm:Commands | swarm:Options) ;;
+			swarm-container:prune) ;;
 			swarm-registry:login | swarm-registry:logout) ;;
 			*) echo "$1(8): there is no command $name" ;;
 			esac

@@ -25,7 +25,9 @@ struct node_edit {
 	uint64_t data_mtu, esp_epoch;
 	struct strings used_subnets;
 	char *manager_addr; /* NULL: unchanged */
-	bool orphan;	    /* its tasks are given up for good */
+	bool has_disk;
+	int disk;    /* enum disk_level */
+	bool orphan; /* its tasks are given up for good */
 };
 
 /* A task of a worker that may have changed since the last message. */

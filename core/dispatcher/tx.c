@@ -156,6 +156,20 @@ dispatcher_manager_at(struct dispatcher *d, const char *node_id,
 	w->edit->manager_addr = mem_strdup(addr);
 }
 
+void
+dispatcher_disk(struct dispatcher *d, const char *node_id,
+		enum disk_level level)
+{
+	struct worker *w = dispatcher_worker(d, node_id);
+	const struct node_object *o = state_get(d->state, OBJECT_NODE, node_id);
+
+	if (w == NULL || o == NULL ||
+	    (w->edit == NULL && o->status.disk == (int)level))
+		return;
+	dispatcher_edit_of(d, w)->has_disk = true;
+	w->edit->disk = level;
+}
+
 static void
 apply_state(const struct node_edit *edit, struct node_object *o, struct now now)
 {
@@ -181,6 +195,8 @@ apply_edit(const struct node_edit *edit, struct node_object *o, struct now now)
 		o->status.addr = arena_strdup(a, edit->addr);
 	if (edit->manager_addr != NULL)
 		o->manager_addr = arena_strdup(a, edit->manager_addr);
+	if (edit->has_disk)
+		o->status.disk = edit->disk;
 	if (!edit->described)
 		return;
 	if (is_back(o))

@@ -185,6 +185,7 @@ static bool
 same_node(const struct node_object *a, const struct node_object *b)
 {
 	return a->status.state == b->status.state && a->role == b->role &&
+	       a->status.disk == b->status.disk &&
 	       str_eq(a->status.addr, b->status.addr) &&
 	       model_equal(&node_spec_type, &a->spec, &b->spec) &&
 	       model_equal(&node_description_type, &a->description,

@@ -41,6 +41,8 @@ NAMES(node_availability,
 	"active", "pause", "drain");
 NAMES(node_state,
 	"unknown", "down", "ready", "disconnected");
+NAMES(disk_level,
+	"nearly full", "full");
 NAMES(reachability,
 	"unknown", "unreachable", "reachable");
 
@@ -590,7 +592,8 @@ LOCAL_TYPE(node_status, "NodeStatus",
 	ENUM(state, "State", 1, OMIT, node_state),
 	STRING(message, "Message", 2, OMIT),
 	STRING(addr, "Addr", 3, OMIT),
-	TIME(replaced_at, "ReplacedAt", 4, OMIT));
+	TIME(replaced_at, "ReplacedAt", 4, OMIT),
+	ENUM(disk, "Disk", 5, OMIT, disk_level));
 #undef THIS
 
 #define THIS struct manager_status
@@ -606,11 +609,21 @@ LOCAL_TYPE(node_attachment, "NodeAttachment",
 	STRING(addr, "Addr", 2, INTERNAL));
 #undef THIS
 
+#define THIS struct disk_space
+LOCAL_TYPE(disk_space, "DiskSpace",
+	U64(total_bytes, "TotalBytes", 1, 0),
+	U64(used_bytes, "UsedBytes", 2, 0),
+	U64(free_bytes, "FreeBytes", 3, 0),
+	U64(total_inodes, "TotalInodes", 4, 0),
+	U64(free_inodes, "FreeInodes", 5, 0));
+#undef THIS
+
 #define THIS struct node_usage
 TYPE(node_usage, "NodeUsage",
 	U64(cpu_permille, "CPUPermille", 1, 0),
 	U64(memory_bytes, "MemoryBytes", 2, 0),
-	U64(tasks, "Tasks", 3, 0));
+	U64(tasks, "Tasks", 3, 0),
+	STRUCT(disk, "Disk", 4, 0, disk_space));
 #undef THIS
 
 #define THIS struct node_object

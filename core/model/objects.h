@@ -488,6 +488,8 @@ struct task {
 enum node_role { ROLE_WORKER = 1, ROLE_MANAGER };
 enum node_availability { NODE_ACTIVE = 1, NODE_PAUSE, NODE_DRAIN };
 enum node_state { NODE_UNKNOWN = 1, NODE_DOWN, NODE_READY, NODE_DISCONNECTED };
+/* Of the disk that holds ROOT; see disk_space.h. */
+enum disk_level { DISK_FINE, DISK_NEARLY_FULL, DISK_FULL };
 enum reachability { REACH_UNKNOWN = 1, REACH_UNREACHABLE, REACH_REACHABLE };
 
 struct node_spec {
@@ -528,6 +530,7 @@ struct node_status {
 	const char *addr;
 	int64_t replaced_at; /* computed for the API, never stored: when the
 				first of the waiting tasks is replaced */
+	int disk;	     /* enum disk_level, as the node last reported it */
 };
 struct manager_status { /* computed, not stored */
 	bool leader;
@@ -539,11 +542,18 @@ struct node_attachment {
 	const char *network_id;
 	const char *addr; /* CIDR */
 };
+/* The file system that holds ROOT. All 0: unknown. */
+struct disk_space {
+	uint64_t total_bytes, used_bytes;
+	uint64_t free_bytes; /* without what is reserved for root */
+	uint64_t total_inodes, free_inodes;
+};
 /* What a node uses now; for ?usage=true, never stored. */
 struct node_usage {
 	uint64_t cpu_permille; /* of all its processors */
 	uint64_t memory_bytes; /* without what the kernel can drop */
 	uint64_t tasks;	       /* that have not ended; the leader adds them */
+	struct disk_space disk;
 };
 struct node_object {
 	struct object head;
@@ -761,6 +771,6 @@ extern const struct enum_names task_state_names, mount_type_names, rerun_names,
 	restart_condition_names, failure_action_names, update_order_names,
 	endpoint_mode_names, port_protocol_names, publish_mode_names,
 	update_state_names, node_role_names, node_availability_names,
-	node_state_names, reachability_names, mode_names;
+	node_state_names, reachability_names, mode_names, disk_level_names;
 
 #endif

@@ -4,7 +4,9 @@
 #include <string.h>
 
 #include "core/base/check.h"
+#include "core/base/map.h"
 #include "core/base/mem.h"
+#include "core/base/str.h"
 #include "core/node/node_impl.h"
 #include "core/overlay/names.h"
 #include "core/protocol/http_text.h"
@@ -168,6 +170,42 @@ effect_order(struct node *n, const struct runner_order *o)
 	list_append(&n->work.held_orders, &h->link);
 }
 
+static void
+release(struct node *n, struct held_order *h)
+{
+	list_remove(&h->link);
+	list_append(&n->step.spent_orders, &h->link);
+	effect_add(n, EFFECT_RUNNER)->order = &h->order;
+}
+
+/*
+ * The store cannot write. Orders that create nothing go ahead of their rows,
+ * since they may be what frees the disk. After a crash, the agent takes such a
+ * container for one that ended by itself. The orders of a task keep their
+ * sequence.
+ */
+static void
+release_harmless(struct node *n)
+{
+	struct map held;
+
+	map_init(&held, 0); /* no random seed: managers create the IDs */
+	list_each_safe (it, tmp, &n->work.held_orders) {
+		struct held_order *h =
+			container_of(it, struct held_order, link);
+		const char *id = str_or(h->order.task_id, "");
+
+		if (map_get(&held, id) != NULL)
+			continue;
+		if (h->order.verb == RUNNER_PREPARE ||
+		    h->order.verb == RUNNER_START)
+			(void)map_put(&held, id, h);
+		else
+			release(n, h);
+	}
+	map_fini(&held);
+}
+
 /* Sends orders whose worker rows are on disk. A node that leaves with a full
  * disk does not wait: its rows are deleted next, which also frees space. */
 void
@@ -180,11 +218,11 @@ effect_release_orders(struct node *n)
 			container_of(it, struct held_order, link);
 
 		if (wait && h->need_seq > n->disk.durable_seq)
-			return;
-		list_remove(it);
-		list_append(&n->step.spent_orders, it);
-		effect_add(n, EFFECT_RUNNER)->order = &h->order;
+			break;
+		release(n, h);
 	}
+	if (n->disk.full)
+		release_harmless(n);
 }
 
 void

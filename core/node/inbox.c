@@ -215,9 +215,11 @@ inbox_add_usage(struct inbox *in, const struct node_usage *usage)
 }
 
 void
-inbox_add_disk_used(struct inbox *in, unsigned percent)
+inbox_add_disk_used(struct inbox *in, const struct disk_space *disk)
 {
-	add(in, EVENT_DISK_USED)->ev.disk_used = percent;
+	struct waiting *w = add(in, EVENT_DISK_USED);
+
+	w->ev.disk = arena_dup(&w->arena, disk, sizeof(*disk));
 }
 
 void

@@ -38,7 +38,7 @@ void inbox_add_api_event(struct inbox *in, const struct api_event *e);
 void inbox_add_usage(struct inbox *in, const struct node_usage *usage);
 void inbox_add_images(struct inbox *in, const struct bytes *images,
 		      const struct bytes *given, uint64_t count);
-void inbox_add_disk_used(struct inbox *in, unsigned percent);
+void inbox_add_disk_used(struct inbox *in, const struct disk_space *disk);
 void inbox_add_network(struct inbox *in,
 		       const struct network_progress *progress);
 void inbox_add_port(struct inbox *in, const char *trouble);

@@ -190,22 +190,24 @@ static void
 on_measured(struct node *n, const struct event *ev)
 {
 	if (ev->type == EVENT_DISK_USED) {
-		n->host.disk_used = ev->disk_used;
-		session_disk_used(n);
-		return;
+		space_measured(n, ev->disk);
+	} else {
+		n->host.usage.cpu_permille = ev->usage->cpu_permille;
+		n->host.usage.memory_bytes = ev->usage->memory_bytes;
 	}
-	n->host.usage = *ev->usage;
 	if (n->controllers != NULL)
-		controllers_usage(n->controllers, n->node_id, ev->usage);
+		controllers_usage(n->controllers, n->node_id, &n->host.usage);
 }
 
 static void
-on_disk(struct node *n, bool full)
+on_store(struct node *n, enum event_type type)
 {
-	if (full)
+	if (type == EVENT_DISK_FULL)
 		disk_is_full(n);
-	else
+	else if (type == EVENT_DISK_SPACE)
 		n->disk.full = false;
+	else
+		n->space.reserve_short = type == EVENT_RESERVE_SHORT;
 }
 
 static void
@@ -268,7 +270,9 @@ take_event(struct node *n, const struct event *ev)
 		return;
 	case EVENT_DISK_FULL:
 	case EVENT_DISK_SPACE:
-		on_disk(n, ev->type == EVENT_DISK_FULL);
+	case EVENT_RESERVE_SHORT:
+	case EVENT_RESERVE_WHOLE:
+		on_store(n, ev->type);
 		return;
 	case EVENT_LINK:
 		peers_report(n, ev->link);

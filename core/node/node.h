@@ -62,12 +62,14 @@ enum event_type {
 	EVENT_VOLUMES,	    /* the set of local volumes may have changed */
 	/* something that GET /events tells: see struct api_event */
 	EVENT_API_EVENT,
-	EVENT_DISK_USED,   /* the disk with the images was measured */
-	EVENT_USAGE,	   /* the host's processors and memory were measured */
-	EVENT_DISK_FULL,   /* the disk is full; unwritten batches are kept */
-	EVENT_DISK_SPACE,  /* batches can be written again */
-	EVENT_LINK,	   /* report about a link to another node */
-	EVENT_TRUST,	   /* result of an EFFECT_TRUST */
+	EVENT_DISK_USED,  /* the disk that holds ROOT was measured */
+	EVENT_USAGE,	  /* the host's processors and memory were measured */
+	EVENT_DISK_FULL,  /* the disk is full; unwritten batches are kept */
+	EVENT_DISK_SPACE, /* batches can be written again */
+	EVENT_RESERVE_SHORT, /* the store cannot renew its reserve of space */
+	EVENT_RESERVE_WHOLE, /* it can again */
+	EVENT_LINK,	     /* report about a link to another node */
+	EVENT_TRUST,	     /* result of an EFFECT_TRUST */
 	EVENT_GOSSIP,	   /* packet received, or refused by its destination */
 	EVENT_LOG_PIECE,   /* part of a log that another node reads */
 	EVENT_STREAM_FULL, /* the client of request_id reads too slowly */
@@ -118,7 +120,7 @@ struct event {
 	 * belong to the action */
 	const struct api_event *api_event;
 	const struct node_usage *usage;		/* USAGE */
-	unsigned disk_used;			/* DISK_USED: in per cent */
+	const struct disk_space *disk;		/* DISK_USED */
 	const struct link_report *link;		/* LINK */
 	const struct trust_report *trust;	/* TRUST */
 	const struct gossip_packet *gossip;	/* GOSSIP */

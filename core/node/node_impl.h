@@ -153,6 +153,7 @@ struct node {
 	struct node_stop stop;
 	struct node_step_state step;
 	struct node_disk disk;
+	struct node_space space;
 	struct node_changes changes;
 	struct node_receipts receipts;
 	struct node_snapshots snapshots;
@@ -233,6 +234,18 @@ void disk_forget(struct node *n);
 void disk_is_full(struct node *n);
 /* Writes a row of TABLE_IDENTITY. */
 void disk_identity(struct node *n, const char *key, const void *p, size_t len);
+
+/* ---- space.c ------------------------------------------------------------ */
+
+void space_measured(struct node *n, const struct disk_space *disk);
+/* A store that is short of space makes it DISK_FULL, whatever was measured. */
+enum disk_level space_level(const struct node *n);
+/* Returns "1.2MB of 48MB are free", in the step's arena. */
+const char *space_text(struct node *n);
+void space_refuse(struct node *n, uint64_t request_id); /* nothing is added */
+/* Returns true, after an answer, if the disk is too full for this change. */
+bool space_refuses(struct node *n, uint64_t request_id, const struct tx *tx);
+void space_step(struct node *n);
 
 /* change.c */
 /* Proposes tx as a log entry, and takes ownership of p if that succeeds. Fails

@@ -64,6 +64,7 @@ static const struct part {
 	{ NULL, NULL, effect_release_orders, NULL, NULL },
 	{ NULL, NULL, snapshot_tick, NULL, NULL },
 	{ NULL, NULL, consensus_full_step, NULL, NULL },
+	{ NULL, NULL, space_step, NULL, NULL },
 	{ NULL, NULL, consensus_stop_step, NULL, NULL },
 	{ "journal", NULL, journal_step, journal_deadline, NULL },
 	{ NULL, NULL, consensus_send, NULL, NULL },

@@ -166,6 +166,15 @@ struct node_disk {
 	uint64_t applied, applied_sent, trimmed; /* raft indexes */
 };
 
+/* How full the disk is: space.c. */
+struct node_space {
+	enum disk_level measured;
+	enum disk_level logged;
+	bool reserve_short;    /* see EVENT_RESERVE_SHORT */
+	uint64_t collect_ms;   /* next question whether images must go */
+	uint64_t hand_over_ms; /* next attempt to give up leadership */
+};
+
 /* A change by the controllers, or of reported task statuses. It may need
  * several log entries. */
 struct own_change {

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/un.h>
 #include <sys/utsname.h>
 #include <unistd.h>
@@ -219,4 +220,21 @@ host_notify(const char *text, struct err *e)
 		return err_set(e, -errno, "notify %s: %s", path,
 			       strerror(errno));
 	return 0;
+}
+
+bool
+host_disk_space(const char *path, struct disk_space *ret)
+{
+	struct statvfs v;
+
+	if (statvfs(path, &v) < 0 || v.f_blocks == 0)
+		return false;
+	*ret = (struct disk_space){
+		.total_bytes = v.f_blocks * v.f_frsize,
+		.used_bytes = (v.f_blocks - v.f_bfree) * v.f_frsize,
+		.free_bytes = v.f_bavail * v.f_frsize,
+		.total_inodes = v.f_files,
+		.free_inodes = v.f_favail,
+	};
+	return true;
 }

@@ -25,6 +25,9 @@ void host_find_facts(struct arena *a, struct host_facts *ret);
 int host_find_runtime(const char *given, struct arena *a, const char **ret,
 		      struct err *e);
 
+/* Measures the file system that holds path. Returns false if it has no size. */
+bool host_disk_space(const char *path, struct disk_space *ret);
+
 /* Creates a single directory unless it exists. */
 int host_make_dir(const char *path, unsigned mode, struct err *e);
 

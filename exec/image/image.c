@@ -89,6 +89,7 @@ images_open(const char *root, struct images **ret, struct err *e)
 		return r;
 	}
 	builtin_init(im);
+	index_keep_spare(im->dir); /* earlier releases made none */
 	images_sweep(im);
 	*ret = im;
 	return 0;

@@ -66,21 +66,34 @@ end(struct removal *x)
 	arena_fini(&x->a);
 }
 
+/* On a full disk, tmp/ may have no room for another name. The layer is then
+ * deleted in place, although that blocks the loop. */
+static void
+trash_layer(int dir, const char *hex)
+{
+	char from[96], to[96];
+
+	snprintf(from, sizeof(from), "layers/%s", hex);
+	/* An earlier copy of the layer may not be deleted yet. */
+	for (int n = 0; n < TRASH_MAX; n++) {
+		snprintf(to, sizeof(to), "tmp/trash-%.8s.%d", hex, n);
+		if (renameat(dir, from, dir, to) == 0)
+			return;
+		if (fs_is_full(-errno))
+			break;
+	}
+	(void)fs_remove_at(dir, from, NULL); /* unused files do no harm */
+}
+
 /* A crash before the end leaves unused files, but does no harm. */
 static void
 drop_files(struct removal *x)
 {
-	char from[96], to[96];
+	char from[96];
 
 	for (uint32_t i = 0; i < x->dead_layers.count; i++) {
-		snprintf(from, sizeof(from), "layers/%s", x->dead_layers.v[i]);
-		/* An earlier copy of the layer may not be deleted yet. */
-		for (int n = 0, r = -1; r < 0 && n < TRASH_MAX; n++) {
-			snprintf(to, sizeof(to), "tmp/trash-%s.%d",
-				 x->dead_layers.v[i], n);
-			r = renameat(x->im->dir, from, x->im->dir, to);
-		}
 		tar_split_files_remove(x->im->dir, x->dead_layers.v[i]);
+		trash_layer(x->im->dir, x->dead_layers.v[i]);
 	}
 	for (uint32_t i = 0; i < x->dead_blobs.count; i++) {
 		snprintf(from, sizeof(from), "blobs/sha256/%s",

@@ -15,6 +15,7 @@
 #include "exec/os/fs.h"
 
 #define INDEX_NAME "index.json"
+#define SPARE_NAME INDEX_NAME ".spare"
 #define INDEX_VERSION 1
 
 #define FIELD(T, text, number, what, member)                                   \
@@ -143,6 +144,53 @@ index_read(int dir, struct arena *a, struct image_index *ret, struct err *e)
 	return 0;
 }
 
+void
+index_keep_spare(int dir)
+{
+	own_fd int fd = -1;
+	struct stat st;
+
+	if (fstatat(dir, INDEX_NAME, &st, 0) == 0)
+		fd = openat(dir, SPARE_NAME,
+			    O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	if (fd >= 0) /* without space, the spare stays as it is */
+		(void)fallocate(fd, 0, 0, st.st_size);
+}
+
+/* Overwrites the spare, which needs no new block, and exchanges the two files.
+ * Blanks fill it up: a block that was cut off might not be had again. */
+static bool
+write_spare(int dir, struct buf *text)
+{
+	own_fd int fd =
+		openat(dir, SPARE_NAME, O_WRONLY | O_NOFOLLOW | O_CLOEXEC);
+	struct stat st;
+
+	if (fd < 0 || fstat(fd, &st) < 0 || st.st_size > INDEX_SIZE_MAX)
+		return false;
+	while (text->len < (size_t)st.st_size)
+		buf_putc(text, ' ');
+	return fs_write_all(fd, text->p, text->len) == 0 && fsync(fd) == 0 &&
+	       renameat2(dir, SPARE_NAME, dir, INDEX_NAME, RENAME_EXCHANGE) ==
+		       0;
+}
+
+static int
+write_new(int dir, const struct buf *text, struct err *e)
+{
+	int r = fs_write_synced_at(dir, INDEX_NAME ".new", text->p, text->len,
+				   e);
+
+	if (r == 0 && renameat(dir, INDEX_NAME ".new", dir, INDEX_NAME) < 0)
+		r = err_set(e, -errno, "cannot replace " INDEX_NAME ": %s",
+			    strerror(errno));
+	if (r == 0)
+		index_keep_spare(dir);
+	else
+		(void)unlinkat(dir, INDEX_NAME ".new", 0); /* if it exists */
+	return r;
+}
+
 int
 index_write(int dir, const struct image_index *index, struct err *e)
 {
@@ -151,12 +199,9 @@ index_write(int dir, const struct image_index *index, struct err *e)
 
 	model_json_write(&index_type, index, &text);
 	buf_putc(&text, '\n');
-	r = fs_write_synced_at(dir, INDEX_NAME ".new", text.p, text.len, e);
-	if (r < 0)
+	r = write_new(dir, &text, e);
+	if (r < 0 && !(fs_is_full(r) && write_spare(dir, &text)))
 		return r;
-	if (renameat(dir, INDEX_NAME ".new", dir, INDEX_NAME) < 0)
-		return err_set(e, -errno, "cannot replace " INDEX_NAME ": %s",
-			       strerror(errno));
 	if (fsync(dir) < 0)
 		return err_set(e, -errno, "cannot sync the images: %s",
 			       strerror(errno));

@@ -51,6 +51,9 @@ int index_read(int dir, struct arena *a, struct image_index *ret,
 	       struct err *e);
 /* Synced to the disk when it returns. Needs the lock. */
 int index_write(int dir, const struct image_index *index, struct err *e);
+/* Keeps a file of the index's size, with which index_write() can remove images
+ * on a full disk. */
+void index_keep_spare(int dir);
 
 struct image_record *index_image(const struct image_index *index,
 				 const char *id);

@@ -98,6 +98,9 @@ volume_set_aside(const char *root, const char *name, struct arena *a,
 		*ret = to;
 		if (rename(from, to) == 0)
 			return 0;
+		/* A full disk may have no room for the new name. */
+		if (fs_is_full(-errno))
+			return fs_remove_tree(from, e);
 		return err_set(e, -errno, "cannot remove volume %s: %s", name,
 			       strerror(errno));
 	}

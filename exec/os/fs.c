@@ -211,6 +211,12 @@ fs_mkdir_at(int dir, const char *name, mode_t mode, struct err *e)
 }
 
 bool
+fs_is_full(int code)
+{
+	return code == -ENOSPC || code == -EDQUOT;
+}
+
+bool
 fs_exists(const char *path)
 {
 	struct stat st;

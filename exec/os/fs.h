@@ -46,6 +46,9 @@ int fs_write_synced_at(int dir, const char *name, const void *p, size_t len,
 		       struct err *e);
 int fs_mkdir_at(int dir, const char *name, mode_t mode, struct err *e);
 
+/* Returns whether a negative errno means that the disk or a quota is full. */
+bool fs_is_full(int code);
+
 bool fs_exists(const char *path); /* true also for a dangling link */
 
 /*

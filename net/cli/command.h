@@ -360,6 +360,7 @@ int cmd_container_wait(struct cli *cli, const struct parsed *p);
 int cmd_container_rename(struct cli *cli, const struct parsed *p);
 int cmd_container_inspect(struct cli *cli, const struct parsed *p);
 int cmd_container_rm(struct cli *cli, const struct parsed *p);
+int cmd_container_prune(struct cli *cli, const struct parsed *p);
 /* cmd_exec.c */
 int cmd_exec(struct cli *cli, const struct parsed *p);
 /* cmd_cp.c, save.c, cmd_diff.c */

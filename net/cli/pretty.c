@@ -502,6 +502,7 @@ pretty_node(struct cli *cli, const json_t *n, struct buf *out)
 	if (*tree_str(n, "Status.Message"))
 		buf_printf(out, " Message:\t\t%s\n",
 			   text_title(a, tree_str(n, "Status.Message")));
+	put_text(n, "Status.Disk", " Disk:\t\t\t", out);
 	buf_printf(out, " Availability:         \t%s\n",
 		   text_title(a, tree_str(n, "Spec.Availability")));
 	put_text(n, "Status.Addr", " Address:\t\t", out);

@@ -39,6 +39,7 @@ struct daemon {
 	struct network_io *network;
 	struct doctor_thread *doctor;
 	struct image_share *image_share;
+	struct host_usage *host_usage;
 	struct list supply, pending, exec, tcp_listener;
 };
 

@@ -4,10 +4,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "exec/host/host.h"
 #include "exec/os/fs.h"
 #include "net/daemon/daemon.h"
 
 #define MEASURE_S 5.
+/* A disk with less free space could fill within MEASURE_S. */
+#define TIGHT_BYTES (UINT64_C(2) << 30)
+#define TIGHT_S 1.
 #define FILE_MAX 1048576
 #define BYTES_PER_KB 1024
 
@@ -19,6 +23,7 @@ struct ticks {
 struct host_usage {
 	struct daemon *d;
 	ev_timer timer;
+	ev_timer tight; /* runs while the disk has less than TIGHT_BYTES */
 	struct ticks last;
 };
 
@@ -67,19 +72,18 @@ memory_used(void)
 	return all > left ? all - left : 0;
 }
 
+/* The first time, it has the average since the host's start. */
 static void
-on_measure(struct ev_loop *loop, ev_timer *w, int revents)
+measure_load(struct host_usage *u)
 {
-	struct host_usage *u = container_of(w, struct host_usage, timer);
 	struct ticks now, last = u->last;
 	struct node_usage usage = { .memory_bytes = memory_used() };
 
-	(void)loop, (void)revents;
 	if (!read_ticks(&now))
 		return;
 	u->last = now;
-	if (last.all == 0 || now.all <= last.all)
-		return; /* the first time, or the counters were reset */
+	if (now.all <= last.all)
+		return; /* the counters were reset */
 	usage.cpu_permille =
 		1000 -
 		min_u64(1000,
@@ -89,11 +93,46 @@ on_measure(struct ev_loop *loop, ev_timer *w, int revents)
 }
 
 void
+host_usage_disk(struct daemon *d)
+{
+	struct host_usage *u = d->host_usage;
+	struct disk_space disk;
+
+	if (!host_disk_space(d->options.root, &disk))
+		return;
+	inbox_add_disk_used(&d->inbox, &disk);
+	if (disk.free_bytes < TIGHT_BYTES)
+		ev_timer_again(d->loop, &u->tight);
+	else
+		ev_timer_stop(d->loop, &u->tight);
+}
+
+static void
+on_tight(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	(void)loop, (void)revents;
+	host_usage_disk(container_of(w, struct host_usage, tight)->d);
+}
+
+static void
+on_measure(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	struct host_usage *u = container_of(w, struct host_usage, timer);
+
+	(void)loop, (void)revents;
+	measure_load(u);
+	host_usage_disk(u->d);
+}
+
+void
 host_usage_open(struct daemon *d)
 {
 	struct host_usage *u = arena_alloc(&d->arena, sizeof(*u));
 
 	u->d = d;
-	ev_timer_init(&u->timer, on_measure, 0, MEASURE_S);
+	d->host_usage = u;
+	ev_timer_init(&u->tight, on_tight, 0, TIGHT_S);
+	ev_timer_init(&u->timer, on_measure, MEASURE_S, MEASURE_S);
 	ev_timer_start(d->loop, &u->timer);
+	on_measure(d->loop, &u->timer, 0);
 }

@@ -11,6 +11,7 @@
 #include "net/daemon/daemon.h"
 #include "net/daemon/api/pending.h"
 #include "net/daemon/api/event_emit.h"
+#include "net/daemon/host_usage.h"
 #include "net/daemon/local_images.h"
 #include "net/daemon/image_share.h"
 
@@ -157,7 +158,7 @@ on_ended(void *ctx, int code)
 		announce(l);
 	else
 		tell_leader(l, SHARE_GAVE_UP);
-	local_images_measure(l->question.d);
+	host_usage_disk(l->question.d);
 	l->config.ended(l->config.ctx, code == 0);
 	load_free(l);
 }

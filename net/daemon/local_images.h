@@ -1,6 +1,6 @@
 /*
- * local_images.h - tells the node which images this host has and how full their
- * disk is, and removes the spare ones when the node says so.
+ * local_images.h - tells the node which images this host has, and removes the
+ * spare ones when the node says so.
  */
 #ifndef NET_DAEMON_LOCAL_IMAGES_H
 #define NET_DAEMON_LOCAL_IMAGES_H
@@ -9,9 +9,7 @@
 
 struct daemon;
 
-void local_images_open(struct daemon *d); /* measures regularly from now on */
 void local_images_report(struct daemon *d);
-void local_images_measure(struct daemon *d);
 void local_images_collect(struct daemon *d, const struct supply_order *o);
 
 #endif

@@ -28,7 +28,6 @@
 #include "net/daemon/docker_socket.h"
 #include "net/daemon/host_usage.h"
 #include "net/daemon/idle_trim.h"
-#include "net/daemon/local_images.h"
 #include "net/daemon/image_share.h"
 
 struct start {
@@ -59,12 +58,24 @@ on_store_full(void *ctx, const char *why)
 	if (why != NULL)
 		log_print(LOG_ERROR, "%s", why);
 	else
-		log_print(LOG_INFO, "the disk has space again: all is written");
+		log_print(LOG_INFO,
+			  "the store can write again: all is written");
 	if (d->start->disk_full == (why != NULL))
 		return;
 	d->start->disk_full = why != NULL;
 	inbox_add(mailbox_lock(&d->mailbox),
 		  why != NULL ? EVENT_DISK_FULL : EVENT_DISK_SPACE);
+	mailbox_unlock(&d->mailbox);
+}
+
+/* Called on the store's thread. */
+static void
+on_store_reserve(void *ctx, bool whole)
+{
+	struct daemon *d = ctx;
+
+	inbox_add(mailbox_lock(&d->mailbox),
+		  whole ? EVENT_RESERVE_WHOLE : EVENT_RESERVE_SHORT);
 	mailbox_unlock(&d->mailbox);
 }
 
@@ -222,8 +233,6 @@ open_base(struct daemon *d, struct err *e)
 		ev_signal_init(w, on_signal, signals[i]);
 		ev_signal_start(d->loop, w);
 	}
-	local_images_open(d);
-	host_usage_open(d);
 	idle_trim_open(d);
 	host_describe(d->options.hostname, SWARM_VERSION, &d->arena,
 		      &d->start->description);
@@ -249,7 +258,7 @@ open_store(struct daemon *d, struct stored *ret_stored, struct err *e)
 		r = store_open(d->options.root, on_store_done, d, &d->store,
 			       ret_stored, e);
 	if (r == 0 || r == -ENOKEY)
-		store_on_full(d->store, on_store_full);
+		store_on_full(d->store, on_store_full, on_store_reserve);
 	return r == -ENOKEY ? 1 : r;
 }
 
@@ -302,6 +311,7 @@ open_all(struct daemon *d, struct err *e)
 	stored_fini(&stored);
 	if (r < 0)
 		return r;
+	host_usage_open(d);
 	/* The state of a locked node is unknown, so its containers are left
 	 * alone. */
 	if (!locked)

@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "exec/os/fs.h"
 #include "net/doctor/doctor_impl.h"
 
 /* Relative paths, because a comma or colon in the directory's own path would
@@ -80,7 +81,10 @@ try_in(struct doctor_run *run, char *dir)
 	if (inside)
 		failed = try_layers();
 	code = errno;
-	if (failed != NULL)
+	if (failed != NULL && fs_is_full(-code))
+		doctor_found(run, FINDING_NO_CHECK, "the file system",
+			     "its disk is full");
+	else if (failed != NULL)
 		doctor_found(run, FINDING_NO_LAYERS, run->root,
 			     arena_printf(&run->arena, "cannot %s: %s", failed,
 					  strerror(code)));

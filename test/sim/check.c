@@ -85,6 +85,9 @@ check_placed(struct host *h, const struct task *t)
 			   "task %s was placed on a node that is not "
 			   "ready",
 			   t->head.id);
+	if (n->status.disk == DISK_FULL && t->spec.attachment == NULL)
+		world_fail(h->w, "task %s was placed on a full disk",
+			   t->head.id);
 }
 
 /*

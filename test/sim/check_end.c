@@ -241,6 +241,8 @@ host_rest(struct world *w, struct host *h, const struct state *st, char *why,
 	if (o->status.state != NODE_READY || o->spec.role != o->role ||
 	    voter != (o->role == ROLE_MANAGER))
 		return why;
+	if (o->status.disk == DISK_FULL)
+		return "a disk that has space again is full in the tables";
 	if (strcmp(node_swarm_state(h->node), o->role == ROLE_MANAGER
 						      ? "active/manager"
 						      : "active/worker") != 0)

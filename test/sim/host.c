@@ -69,13 +69,33 @@ images_of(const struct host *h, uint64_t keys[IMAGES], struct bytes *ret)
 }
 
 static void
+measure(struct host *h, uint64_t percent)
+{
+	const uint64_t hundredth = 1 << 20;
+	const struct disk_space disk = {
+		.total_bytes = 100 * hundredth,
+		.used_bytes = percent * hundredth,
+		.free_bytes = (100 - percent) * hundredth,
+	};
+
+	if (h->node != NULL)
+		host_give(h, &(struct event){ EVENT_DISK_USED, .disk = &disk });
+}
+
+static void
 on_poke(struct world *w, void *ctx, uint64_t type)
 {
 	uint64_t keys[IMAGES];
 	struct bytes images;
-	struct event ev = { .type = (enum event_type)type, .disk_used = 95 };
+	struct event ev = { .type = (enum event_type)type };
+	struct host *h = ctx;
 
 	(void)w;
+	if (type == EVENT_DISK_USED) { /* images go when the disk has grown */
+		measure(h, h->on_reserve ? 100 : 88);
+		measure(h, h->on_reserve ? 100 : 89);
+		return;
+	}
 	if (type == EVENT_IMAGES)
 		ev.images = images_of(ctx, keys, &images);
 	host_give(ctx, &ev);
@@ -225,6 +245,18 @@ host_disk_full(struct host *h, bool full)
 		host_poke(h, EVENT_DISK_SPACE);
 	}
 	sync_arm(h);
+}
+
+void
+host_on_reserve(struct host *h, bool on)
+{
+	if (h->on_reserve == on)
+		return;
+	world_trace(h->w, "%s: %s", h->name,
+		    on ? "only the store's reserve is left on the disk"
+		       : "the disk has more than the reserve again");
+	h->on_reserve = on;
+	host_poke(h, EVENT_DISK_USED);
 }
 
 /* In a crash, some of the pending writes are completed, in their order. */
@@ -537,6 +569,8 @@ host_start(struct host *h)
 	/* The node may already have effects, which swarm.c collects in its
 	 * first turn. */
 	host_give(h, &ev);
+	if (h->on_reserve)
+		host_poke(h, EVENT_DISK_USED);
 }
 
 static void

@@ -190,12 +190,26 @@ on_space(struct world *w, void *ctx, uint64_t arg)
 }
 
 static void
+on_freed(struct world *w, void *ctx, uint64_t arg)
+{
+	(void)w, (void)arg;
+	host_on_reserve(ctx, false);
+}
+
+/* Half of the time, the store's reserve is used up, too. */
+static void
 fill(struct world *w)
 {
 	struct host *h = some_victim(w);
 
-	if (h->disk_full)
+	if (h->disk_full || h->on_reserve)
 		return;
+	if (dice(w, 2) == 0) {
+		host_on_reserve(h, true);
+		world_at(w, NULL, w->us + dice(w, 30 * US_PER_S), on_freed, h,
+			 0);
+		return;
+	}
 	host_disk_full(h, true);
 	world_at(w, NULL, w->us + dice(w, 5 * US_PER_S), on_space, h, 0);
 }
@@ -409,6 +423,7 @@ faults_stop(struct world *w)
 
 		h->stall_until_us = 0;
 		host_disk_full(h, false);
+		host_on_reserve(h, false);
 		host_continue(h);
 		host_jump(h, 0);
 		host_power_on(h);

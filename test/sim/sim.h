@@ -148,6 +148,7 @@ struct host {
 	uint64_t sync_us;  /* when the next sync is due; UINT64_MAX: none */
 	uint64_t wiped_by; /* the last daemon that has left a cluster */
 	bool disk_full, disk_full_told;
+	bool on_reserve; /* the disk is full, but the store can write */
 	uint64_t stall_until_us;
 	uint64_t disk_made; /* changes when the disk is replaced */
 	uint8_t lock[32];   /* the key that seals the store */
@@ -315,6 +316,7 @@ void host_continue(struct host *h);
 void host_jump(struct host *h, int64_t wall_off_ns);
 void host_lose_disk(struct host *h);
 void host_disk_full(struct host *h, bool full);
+void host_on_reserve(struct host *h, bool on);
 void host_move(struct host *h); /* to another address */
 void host_drain(struct host *h);
 

@@ -158,3 +158,37 @@ find_host_down(const struct search *s, const void *object, struct problem *ret)
 				   removal);
 	return true;
 }
+
+/* ---- disks -------------------------------------------------------------- */
+
+/* The cause has no figure, so that it does not change with each heartbeat. */
+static bool
+find_disk(const struct search *s, const struct node_object *n,
+	  enum disk_level level, struct problem *ret)
+{
+	if (n->status.state != NODE_READY || n->status.disk != (int)level)
+		return false;
+	ret->cause = level == DISK_FULL
+			     ? "its disk is full, so it gets no new tasks, and "
+			       "its containers cannot write"
+			     : "its disk is nearly full";
+	ret->remedy = arena_printf(
+		s->a,
+		"on %s, \"swarm df\" shows what takes the space, and \"swarm "
+		"image prune -a\" removes unused images",
+		problem_host_name(s, n->head.id));
+	return true;
+}
+
+bool
+find_disk_full(const struct search *s, const void *object, struct problem *ret)
+{
+	return find_disk(s, object, DISK_FULL, ret);
+}
+
+bool
+find_disk_nearly_full(const struct search *s, const void *object,
+		      struct problem *ret)
+{
+	return find_disk(s, object, DISK_NEARLY_FULL, ret);
+}

@@ -195,6 +195,14 @@ unreached(const struct needs *n, const struct sched_node *sn)
 	return NULL;
 }
 
+/* An attachment has no container, and needs no space. */
+static bool
+has_disk(const struct group *g, const struct sched_node *sn)
+{
+	return sn->object->status.disk != DISK_FULL ||
+	       g->like->spec.attachment != NULL;
+}
+
 /* The filters whose result changes while tasks are placed. */
 static bool
 has_room(const struct group *g, const struct sched_node *sn)
@@ -202,7 +210,8 @@ has_room(const struct group *g, const struct sched_node *sn)
 	const struct needs *n = &g->needs;
 
 	return has_resources(g, sn) && has_ports(n, sn) &&
-	       sn->of_service < n->max_replicas && unreached(n, sn) == NULL;
+	       sn->of_service < n->max_replicas && unreached(n, sn) == NULL &&
+	       has_disk(g, sn);
 }
 
 static bool
@@ -233,7 +242,9 @@ group_refuses(const struct group *g, const struct sched_node *sn)
 		return REFUSED_PORT;
 	if (unreached(n, sn) != NULL)
 		return REFUSED_NETWORK;
-	return sn->of_service < n->max_replicas ? FITS : REFUSED_MAX_REPLICAS;
+	if (sn->of_service >= n->max_replicas)
+		return REFUSED_MAX_REPLICAS;
+	return has_disk(g, sn) ? FITS : REFUSED_DISK;
 }
 
 /* ---- heaps ------------------------------------------------------------ */
@@ -622,6 +633,21 @@ explain_image(const struct group *g, const struct sched_node *first,
 	arena_fini(&a);
 }
 
+/* "the disk of worker1 is full"; "the disks of worker1 and 2 others are full"
+ */
+static void
+explain_disk(const struct sched_node *first, size_t nodes, struct buf *out)
+{
+	const char *name =
+		str_or(first->object->description.hostname, first->id);
+
+	if (nodes == 1)
+		buf_printf(out, "the disk of %s is full", name);
+	else
+		buf_printf(out, "the disks of %s and %zu other%s are full",
+			   name, nodes - 1, nodes == 2 ? "" : "s");
+}
+
 /* Writes why n and others, nodes in total, refuse the task. */
 static void
 explain_part(const struct group *g, enum refusal why,
@@ -644,6 +670,8 @@ explain_part(const struct group *g, enum refusal why,
 		explain_resources(g, n, nodes, out);
 	else if (why == REFUSED_IMAGE)
 		explain_image(g, n, nodes, out);
+	else if (why == REFUSED_DISK)
+		explain_disk(n, nodes, out);
 	else if (why == REFUSED_NETWORK)
 		buf_printf(out, "no address free on network %s for %zu %s",
 			   full_network(g), nodes, noun);

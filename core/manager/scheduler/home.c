@@ -143,6 +143,7 @@ home_wait_ms(const struct controllers *m, const struct task *t,
 	case REFUSED_RESOURCES:
 	case REFUSED_PORT:
 	case REFUSED_NETWORK:
+	case REFUSED_DISK:
 		return room_wait_ms(m, t, now);
 	case REFUSED_CONSTRAINT:
 	case REFUSED_PLATFORM:

@@ -63,8 +63,8 @@ struct sched_node { /* a node, or a deleted one that tasks still name */
 	bool shares; /* it can get images from other nodes */
 	/* The names of its volumes, each ends with NUL. */
 	struct buf volumes;
-	/* The load of its host, only shown to users: placement does not depend
-	 * on it. All 0: unknown. */
+	/* The load and the disk of its host, as of its last heartbeat. All 0:
+	 * unknown. Whether the disk is full is in object->status. */
 	struct node_usage usage;
 	/* For the group that is being placed: */
 	uint32_t of_service; /* running tasks of the service */

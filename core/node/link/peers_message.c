@@ -177,7 +177,9 @@ LOCAL_TYPE(session_body, "Session",
 	BYTES(images, "Images", 12, 0),
 	BOOL(shares, "Shares", 13, 0),
 	BYTES(given, "Given", 14, 0),
-	BYTES(volumes, "Volumes", 15, 0));
+	BYTES(volumes, "Volumes", 15, 0),
+	PTR(usage, "Usage", 16, 0, node_usage),
+	ENUM(disk, "Disk", 17, 0, disk_level));
 #undef THIS
 
 #define THIS struct heartbeat_body
@@ -192,7 +194,8 @@ LOCAL_TYPE(heartbeat_body, "Heartbeat",
 	BOOL(shares, "Shares", 8, 0),
 	BYTES(given, "Given", 9, 0),
 	BYTES(volumes, "Volumes", 10, 0),
-	PTR(usage, "Usage", 11, 0, node_usage));
+	PTR(usage, "Usage", 11, 0, node_usage),
+	ENUM(disk, "Disk", 12, 0, disk_level));
 #undef THIS
 
 #define THIS struct status_item

@@ -179,6 +179,8 @@ struct session_body {
 	/* With has_images: the names of the node's volumes, each ends with
 	 * NUL. */
 	struct bytes volumes;
+	struct node_usage *usage; /* as in a heartbeat */
+	int disk;		  /* the same */
 };
 struct heartbeat_body {
 	uint64_t session; /* from SETTINGS */
@@ -195,6 +197,7 @@ struct heartbeat_body {
 	uint64_t disk_used;
 	/* HEARTBEAT: what the host uses now; NULL: not measured yet */
 	struct node_usage *usage;
+	int disk; /* HEARTBEAT: enum disk_level */
 	/* HEARD: remove images until the disk is filled to this percentage, but
 	 * none of those in needed, which is as images; 0: remove none. */
 	uint64_t disk_goal;
@@ -324,8 +327,10 @@ enum finding_kind {
 	FINDING_MANAGER_PORT_HELD,
 	/* As FORWARD_DROPS, but a final rule rejects. */
 	FINDING_FORWARD_REJECTS,
-	FINDING_NO_LAYERS,	 /* what: the directory; why */
-	FINDING_BRIDGE_FILTERED, /* what: the namespace of a network */
+	FINDING_NO_LAYERS,	  /* what: the directory; why */
+	FINDING_BRIDGE_FILTERED,  /* what: the namespace of a network */
+	FINDING_DISK_FULL,	  /* what: the directory; why: what is free */
+	FINDING_DISK_NEARLY_FULL, /* the same */
 	FINDING_KIND_COUNT,
 };
 

@@ -342,6 +342,13 @@ held_hash(const struct node *n)
 	return 31 * n->host.images_hash + n->host.volumes_hash;
 }
 
+/* Returns NULL if the host was not measured yet. */
+static struct node_usage *
+usage_of(struct node *n)
+{
+	return n->host.usage.memory_bytes > 0 ? &n->host.usage : NULL;
+}
+
 static void
 ask(struct node *n, struct session *s, const struct session_path *path)
 {
@@ -361,6 +368,8 @@ ask(struct node *n, struct session *s, const struct session_path *path)
 	b.given = bytes_of(&n->host.given);
 	b.volumes = bytes_of(&n->host.volumes);
 	s->images_known = s->images_sent = held_hash(n);
+	b.usage = usage_of(n);
+	b.disk = s->disk_sent = space_level(n);
 	if (s->has_set) {
 		b.assigned = s->sum.count;
 		b.checksum = s->sum.sum;
@@ -470,13 +479,27 @@ beat(struct node *n, struct session *s)
 		b.given = bytes_of(&n->host.given);
 		b.volumes = bytes_of(&n->host.volumes);
 	}
-	if (n->host.usage.memory_bytes > 0)
-		b.usage = &n->host.usage;
+	b.usage = usage_of(n);
+	b.disk = s->disk_sent = space_level(n);
 	b.disk_used = n->host.disk_used;
 	n->host.disk_used = 0;
 	(void)rpc_call(n, NULL, &m, s->doubted ? DOUBT_MS : ANSWER_MS, heard,
 		       (void *)(uintptr_t)s->attempt);
 	s->doubted = false;
+}
+
+/* A new level of the disk does not wait for the next heartbeat. The leader
+ * reports its own without one. */
+static void
+report_disk(struct node *n, struct session *s)
+{
+	if (s->disk_sent == space_level(n))
+		return;
+	s->beat_ms = n->now.mono_ms;
+	if (!is_local(s) || n->dispatcher == NULL)
+		return;
+	s->disk_sent = space_level(n);
+	dispatcher_disk(n->dispatcher, n->node_id, s->disk_sent);
 }
 
 /* ---- task statuses ------------------------------------------------------ */
@@ -575,8 +598,10 @@ session_step(struct node *n)
 	check_path(n, s);
 	if (s->phase == SESSION_NONE)
 		begin(n, s);
-	if (s->phase == SESSION_OPEN)
+	if (s->phase == SESSION_OPEN) {
+		report_disk(n, s);
 		beat(n, s);
+	}
 	work_drain(n);
 }
 

@@ -85,6 +85,15 @@ dispatch_volumes(struct node *n, const char *node_id, const struct bytes *names)
 		controllers_volumes(n->controllers, node_id, names);
 }
 
+static void
+take_measured(struct node *n, const char *node_id,
+	      const struct node_usage *usage, int disk)
+{
+	if (usage != NULL && n->controllers != NULL)
+		controllers_usage(n->controllers, node_id, usage);
+	dispatcher_disk(n->dispatcher, node_id, (enum disk_level)disk);
+}
+
 void
 dispatch_on_session(struct node *n, const struct sender *from,
 		    const struct message *m)
@@ -112,6 +121,7 @@ dispatch_on_session(struct node *n, const struct sender *from,
 				b->shares ? &b->given : NULL);
 		dispatch_volumes(n, from->node_id, &b->volumes);
 	}
+	take_measured(n, from->node_id, b->usage, b->disk);
 	own_address(n, from, h.addr);
 }
 
@@ -161,9 +171,8 @@ dispatch_on_heartbeat(struct node *n, const struct sender *from,
 						     : NULL);
 		dispatch_volumes(n, from->node_id, &m->heartbeat->volumes);
 	}
-	if (m->heartbeat->usage != NULL && n->controllers != NULL)
-		controllers_usage(n->controllers, from->node_id,
-				  m->heartbeat->usage);
+	take_measured(n, from->node_id, m->heartbeat->usage,
+		      m->heartbeat->disk);
 	if (m->heartbeat->disk_used > 0)
 		send_room(n, &from->route, m->heartbeat);
 }

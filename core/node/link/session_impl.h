@@ -63,6 +63,7 @@ struct session {
 	/* Hashes of the host's images and volumes: confirmed by the leader, and
 	 * last sent. */
 	uint64_t images_known, images_sent;
+	enum disk_level disk_sent;
 	/* task statuses */
 	uint64_t batch_last, batch_floor, report_ms;
 	uint32_t statuses_open;

@@ -379,7 +379,9 @@ container_create(struct node *n, const struct request *r)
 		return;
 	}
 	image = str_or(spec.task.container->image, "");
-	if (has_image(n, image))
+	if (space_level(n) == DISK_FULL)
+		space_refuse(n, r->id);
+	else if (has_image(n, image))
 		(void)attach_ask(n, r, NULL);
 	else
 		effect_error(n, r->id, 404, "No such image: %s", image);

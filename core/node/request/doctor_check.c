@@ -95,6 +95,27 @@ put_silent(struct node *n, const struct doctor_check *x,
 	}
 }
 
+/* Adds a finding if the disk is full, or nearly. */
+static void
+put_disk(struct node *n, struct findings_body *f)
+{
+	enum disk_level level = space_level(n);
+	struct finding *v;
+
+	if (level == DISK_FINE)
+		return;
+	v = arena_array(&n->step.arena, f->findings.count + 1, sizeof(*v));
+	v[0] = (struct finding){ .kind = level == DISK_FULL
+						 ? FINDING_DISK_FULL
+						 : FINDING_DISK_NEARLY_FULL,
+				 .what = n->host.root_dir,
+				 .why = space_text(n) };
+	for (uint32_t i = 0; i < f->findings.count; i++)
+		v[i + 1] = f->findings.v[i];
+	f->findings.v = v;
+	f->findings.count++;
+}
+
 static void
 forget(struct node *n)
 {
@@ -118,6 +139,7 @@ doctor_check_done(struct node *n, const struct findings_body *found)
 	f.wall_ns = x->wall_ns;
 	f.last = true;
 	put_silent(n, x, &f);
+	put_disk(n, &f);
 	if (x->alone)
 		doctor_alone_done(n, &f);
 	else

@@ -169,6 +169,15 @@ static const struct sentence sentences[FINDING_KIND_COUNT] = {
 		"{0} cannot mount the layers of images in {1}: {2}",
 		"Put --root on a file system that overlayfs supports: "
 		"ext4, btrfs, or xfs made with ftype=1; not NFS" },
+	[FINDING_DISK_FULL] = { DOCTOR_PROBLEM, "storage",
+		"the disk that holds {1} on {0} is full ({2}): it gets no new "
+		"tasks",
+		"On that host, \"swarm df\" shows what takes the space, and "
+		"\"swarm image prune -a\" and \"swarm container prune\" free "
+		"some" },
+	[FINDING_DISK_NEARLY_FULL] = { DOCTOR_NOTE, "storage",
+		"the disk that holds {1} on {0} is nearly full ({2})",
+		"On that host, \"swarm df\" shows what takes the space" },
 	[FINDING_BRIDGE_FILTERED] = { DOCTOR_PROBLEM, "networks",
 		"the kernel of {0} treats bridged packets of the network in {1} "
 		"as routed ones (bridge-nf-call-iptables is 1): connections to "

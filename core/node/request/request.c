@@ -232,10 +232,8 @@ propose_for(struct node *n, const struct request *r,
 	struct err e;
 	int code;
 
-	if (n->disk.full) {
-		effect_disk_full(n, r->id);
+	if (space_refuses(n, r->id, &reply->tx))
 		return;
-	}
 	if (n->changes.count >= PROPOSALS_MAX) {
 		effect_error(n, r->id, 503,
 			     "%d changes wait for the disk already: try "

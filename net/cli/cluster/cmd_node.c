@@ -78,6 +78,24 @@ note_silent(struct cli *cli, json_t *const *nodes, size_t count)
 	}
 }
 
+/* Prints to stderr which nodes are short of space. */
+static void
+note_disks(struct cli *cli, json_t *const *nodes, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		const char *name = tree_str(nodes[i], "Description.Hostname");
+		const char *disk = tree_str(nodes[i], "Status.Disk");
+
+		if (*disk == '\0' ||
+		    !str_eq(tree_str(nodes[i], "Status.State"), "ready"))
+			continue;
+		fprintf(cli->err, "%s: its disk is %s\n",
+			cli_clean(&cli->arena, name),
+			str_eq(disk, "full") ? "full, so it gets no new tasks"
+					     : "nearly full");
+	}
+}
+
 static int
 cmp_nodes(const void *x, const void *y)
 {
@@ -113,8 +131,10 @@ cmd_node_ls(struct cli *cli, const struct parsed *p)
 	for (size_t i = 0; i < count; i++)
 		add_node(&t, sorted[i], info);
 	rc = table_print(&t, flag_str(p, "format"), flag_bool(p, "quiet"));
-	if (!flag_given(p, "format") && !flag_bool(p, "quiet"))
+	if (!flag_given(p, "format") && !flag_bool(p, "quiet")) {
 		note_silent(cli, sorted, count);
+		note_disks(cli, sorted, count);
+	}
 	table_fini(&t);
 	mem_free(sorted);
 	json_decref(nodes);

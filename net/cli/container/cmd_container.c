@@ -1,5 +1,6 @@
 /* cmd_container.c - swarm start, stop, restart, pause, unpause, kill, wait, rm,
- * rename, inspect: a request for each named container, wherever it runs. */
+ * rename, inspect: a request for each named container, wherever it runs. And
+ * container prune. */
 #include <stdio.h>
 #include <string.h>
 
@@ -162,4 +163,31 @@ cmd_container_rm(struct cli *cli, const struct parsed *p)
 		    cli_path(cli, "", "force",
 			     flag_bool(p, "force") ? "1" : NULL, "v",
 			     flag_bool(p, "volumes") ? "1" : NULL, NULL));
+}
+
+int
+cmd_container_prune(struct cli *cli, const struct parsed *p)
+{
+	owned(buf_fini) struct buf answer = { 0 };
+	const json_t *ids;
+	json_t *tree;
+	struct err e;
+
+	if (!flag_bool(p, "force") &&
+	    !cli_confirm(cli, "All containers of this host that do not run "
+			      "will be deleted, with their files."))
+		return CLI_OK; /* declining is no error, as in Docker */
+	if (cli_ask(cli, "POST", "/containers/prune", NULL, &answer, &e) != 0)
+		return cli_fail_err(cli, &e);
+	tree = json_loadb(answer.p, answer.len, 0, NULL);
+	ids = tree_get(tree, "ContainersDeleted");
+	if (json_array_size(ids) > 0)
+		fputs("Deleted Containers:\n", cli->out);
+	for (size_t i = 0; i < json_array_size(ids); i++) {
+		cli_put(cli->out,
+			str_or(json_string_value(json_array_get(ids, i)), ""));
+		fputc('\n', cli->out);
+	}
+	json_decref(tree);
+	return CLI_OK;
 }

@@ -96,6 +96,8 @@ static const struct flag rm_flags[] = {
 	FLAG("volumes", 'v', FLAG_BOOL, "Also delete their unnamed volumes"),
 };
 
+static const struct flag prune_flags[] = { DO_NOT_ASK };
+
 static const struct command rows[] = {
 	{ "run", "container run", "[OPTIONS] IMAGE [COMMAND] [ARG...]",
 	  "Run one container on any node, without a service",
@@ -138,6 +140,10 @@ static const struct command rows[] = {
 	  "Delete containers without a service, and their files",
 	  "swarm rm --force old-cache", FLAGS(rm_flags), 1, ARGS_MANY, 0,
 	  cmd_container_rm },
+	{ "container prune", NULL, "[OPTIONS]",
+	  "Delete the containers of this host that do not run",
+	  "swarm container prune", FLAGS(prune_flags), 0, 0, 0,
+	  cmd_container_prune },
 };
 
 const struct command_table run_table = TABLE(rows);

@@ -62,7 +62,6 @@ static const struct command unlisted[] = {
 	NOT_YET("buildx", NULL),
 	NOT_YET("commit", "container commit"),
 	NOT_YET("compose", NULL),
-	NOT_YET("container prune", NULL),
 	NOT_YET("container update", NULL),
 	NOT_YET("context", NULL),
 	NOT_YET("image build", NULL),

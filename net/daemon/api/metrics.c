@@ -4,12 +4,12 @@
 #include <limits.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "core/agent/agent.h"
 #include "core/base/str.h"
 #include "core/node/request/metrics.h"
+#include "exec/host/host.h"
 #include "exec/host/cgroup_read.h"
 #include "exec/os/fs.h"
 #include "exec/os/log.h"
@@ -48,7 +48,7 @@ api_metrics(struct daemon *d, const struct request *r)
 	struct container_uses all;
 	struct container_metrics *v;
 	struct host_metrics host = { 0 };
-	struct statvfs disk;
+	struct disk_space disk;
 
 	node_container_uses(d->node, &a, &all);
 	v = arena_array(&a, all.count, sizeof(*v));
@@ -56,9 +56,9 @@ api_metrics(struct daemon *d, const struct request *r)
 		if (all.v[i].pid != 0)
 			measure(d, &all.v[i], &v[host.container_count++]);
 	host.containers = v;
-	if (statvfs(d->options.root, &disk) == 0) {
-		host.disk_bytes = disk.f_blocks * disk.f_frsize;
-		host.disk_free_bytes = disk.f_bavail * disk.f_frsize;
+	if (host_disk_space(d->options.root, &disk)) {
+		host.disk_bytes = disk.total_bytes;
+		host.disk_free_bytes = disk.free_bytes;
 	}
 	node_metrics(d->node, &host, &body);
 	http_reply(d->http, r->id, 200, METRICS_TYPE, body.p, body.len);

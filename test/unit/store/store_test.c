@@ -436,39 +436,78 @@ submit_big(struct store *s, uint64_t i)
 	store_submit(s, b);
 }
 
-T(a_full_disk_is_waited_for_and_nothing_is_lost)
+static _Atomic bool reserve_whole = true;
+
+static void
+on_reserve(void *ctx, bool whole)
+{
+	(void)ctx;
+	OK(atomic_exchange(&reserve_whole, whole) != whole);
+}
+
+/* Writes large batches behind number seq until one waits, and returns its
+ * number. */
+static uint64_t
+use_up_reserve(struct store *s, uint64_t seq)
+{
+	const struct timespec ms = { 0, 1000000 };
+	int before = atomic_load(&fulls);
+
+	while (atomic_load(&fulls) == before) {
+		submit_big(s, ++seq);
+		while (atomic_load(&durable) < seq &&
+		       atomic_load(&fulls) == before)
+			nanosleep(&ms, NULL);
+	}
+	return seq;
+}
+
+static void
+wait_for_reserve(void)
+{
+	const struct timespec ms = { 0, 1000000 };
+
+	for (int i = 0; i < 10000 && !atomic_load(&reserve_whole); i++)
+		nanosleep(&ms, NULL);
+	OK(atomic_load(&reserve_whole));
+}
+
+T(a_full_disk_is_waited_for_behind_the_reserve_and_nothing_is_lost)
 {
 	struct stored got = { 0 };
 	char ballast[128];
 	struct store *s;
+	uint64_t seq;
 
 	if (geteuid() != 0)
 		return;
 	make_root();
-	if (mount("none", root, "tmpfs", 0, "size=8m") != 0)
+	if (mount("none", root, "tmpfs", 0, "size=48m") != 0)
 		return;
 	snprintf(ballast, sizeof(ballast), "%s/ballast", root);
 	s = open_root(on_done, &got);
-	store_on_full(s, on_full);
+	store_on_full(s, on_full, on_reserve);
 	submit_big(s, 1);
 	wait_for(1);
+	store_submit(s, log_and_row(2, 2, 2, "x"));
+	wait_for(2); /* the reserve was renewed in between */
 	fill_disk(ballast);
-	submit_big(s, 2);
-	wait_for_fulls(1);
-	EQ(atomic_load(&durable), 1);
+	seq = use_up_reserve(s, 2);
+	OK(seq > 6 && !atomic_load(&reserve_whole));
+	EQ(atomic_load(&durable), seq - 1);
 	unlink(ballast);
-	wait_for(2);
+	wait_for(seq);
+	wait_for_reserve();
 	EQ(atomic_load(&fulls), 2);
 	fill_disk(ballast);
-	submit_big(s, 3);
-	wait_for_fulls(3);
+	seq = use_up_reserve(s, seq);
 	/* It would fit into the tail, but must not overtake the previous
 	 * batch. */
-	store_submit(s, log_and_row(4, 4, 4, "x"));
+	store_submit(s, log_and_row(seq + 1, seq + 1, seq + 1, "x"));
 	store_close(s); /* does not wait for space */
 	s = open_root(on_done, &got);
-	EQ(got.entries[got.entry_count - 1].index, 2);
-	EQ(got.applied, 2);
+	EQ(got.entries[got.entry_count - 1].index, seq - 1);
+	EQ(got.applied, seq - 1);
 	stored_fini(&got);
 	store_close(s);
 	umount2(root, MNT_DETACH);
@@ -493,7 +532,7 @@ T(running_out_of_descriptors_delays_writes)
 
 	make_root();
 	s = open_root(on_done, &got);
-	store_on_full(s, on_no_files);
+	store_on_full(s, on_no_files, NULL);
 	EQ(getrlimit(RLIMIT_NOFILE, &before), 0);
 	none = (struct rlimit){ 3, before.rlim_max };
 	EQ(setrlimit(RLIMIT_NOFILE, &none), 0);
@@ -527,7 +566,7 @@ T(a_new_store_on_a_full_disk_is_refused_or_waits)
 		atomic_store(&fulls, 0);
 		s = open_root(on_done, &got);
 		EQ(got.applied, 0);
-		store_on_full(s, on_full);
+		store_on_full(s, on_full, NULL);
 		fill_disk(ballast);
 		store_submit(s, log_and_row(1, 1, 1, "x"));
 		wait_for_fulls(1);
@@ -563,7 +602,7 @@ T(a_full_disk_does_not_matter_while_the_tail_has_room)
 	atomic_store(&durable, 0);
 	snprintf(ballast, sizeof(ballast), "%s/ballast", root);
 	s = open_root(on_done, &got);
-	store_on_full(s, on_full);
+	store_on_full(s, on_full, NULL);
 	store_submit(s, log_and_row(1, 1, 1, "x")); /* creates the files */
 	wait_for(1);
 	fill_disk(ballast);

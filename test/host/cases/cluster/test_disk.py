@@ -57,8 +57,8 @@ def names(n):
 
 
 def create_until_refused(n, known, limit=4000):
-    """Creates services until one is rejected, and returns that response. When
-    the disk is full, the space reserved for the store's log still takes many.
+    """Creates services until one is rejected, and returns that response. The
+    daemon may take a moment to notice that the disk is full.
     """
     for i in range(limit):
         a = n.ask("POST", "/services/create", {
@@ -93,7 +93,7 @@ def test_a_full_disk_is_reported_and_nothing_acknowledged_is_lost():
             a = create_until_refused(n, known)
             check(a.status == 503, (a.status, a.body))
             check_in("is full", a.json()["message"])
-            check_in("the disk is full; free some space", n.log())
+            check_in("is full, so this node gets no new tasks", n.log())
             again = n.swarm("service", "create", "--detach", "--name", "no",
                             "swarm/whoami", ok=False)
             check_in("until there is space", again)

@@ -433,3 +433,23 @@ T(without_a_leader_nothing_else_is_known)
 	       "nothing can be changed or replaced\n");
 	ct_fini(&c);
 }
+
+T(a_disk_is_a_problem_while_its_host_is_up)
+{
+	struct cluster_test c;
+	struct node_object *n;
+
+	run_web(&c, 2, 0);
+	n = ct_node(&c, "node2");
+	n->status.disk = DISK_NEARLY_FULL;
+	ct_node_put(&c, n);
+	OK(str_starts(listed(&c), "disk-nearly-full/node2 "));
+	n = ct_node(&c, "node2");
+	n->status.disk = DISK_FULL;
+	ct_node_put(&c, n);
+	OK(str_starts(listed(&c), "disk-full/node2 "));
+	OK(strstr(listed(&c), "nearly") == NULL);
+	set_state(&c, "node2", NODE_DOWN);
+	OK(strstr(listed(&c), "disk") == NULL);
+	ct_fini(&c);
+}

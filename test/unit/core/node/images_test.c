@@ -62,9 +62,13 @@ T(the_leader_knows_the_images_of_all_nodes)
 static void
 measure(size_t i, unsigned disk_used)
 {
+	const struct disk_space disk = { .total_bytes = 100,
+					 .used_bytes = disk_used,
+					 .free_bytes = 100 - disk_used };
+
 	hosts[i].disk_goal = 0;
-	give(&hosts[i], &(struct event){ .type = EVENT_DISK_USED,
-					 .disk_used = disk_used });
+	give(&hosts[i],
+	     &(struct event){ .type = EVENT_DISK_USED, .disk = &disk });
 	pass(6000); /* until after the next heartbeat */
 }
 

@@ -336,7 +336,9 @@ T(a_layer_can_be_removed_twice_in_a_row)
 	scratch_open(&s);
 	load(&s, "db:1", other);
 	snprintf(command, sizeof(command),
-		 "cd %s/images && mkdir -p tmp/trash-$(ls layers).0/x", s.root);
+		 "cd %s/images && mkdir -p tmp/trash-$(ls layers | cut -c "
+		 "-8).0/x",
+		 s.root);
 	EQ(system(command), 0);
 	EQ(remove_image(&s, "db:1", false, NULL, &body), 200);
 	EQ(count_entries(&s, "layers"), 0);

@@ -1,0 +1,57 @@
+/* disk_space.c - see disk_space.h. */
+#include "core/model/disk_space.h"
+
+/* A level begins when less than this is free: a share of the disk, but on a
+ * large disk no more than bytes_max or inodes_max. */
+static const struct limit {
+	uint64_t percent, bytes_max, inodes_max;
+} limits[] = {
+	[DISK_NEARLY_FULL] = { 10, UINT64_C(10) << 30, 100000 },
+	[DISK_FULL] = { 2, UINT64_C(256) << 20, 1000 },
+};
+
+static uint64_t
+limit_of(uint64_t total, uint64_t percent, uint64_t max)
+{
+	return min_u64(total / 100 * percent, max);
+}
+
+/* A file system that has no fixed number of inodes reports 0 for both. */
+static bool
+is_at(enum disk_level level, enum disk_level was, const struct disk_space *d)
+{
+	const struct limit *l = &limits[level];
+	uint64_t bytes = limit_of(d->total_bytes, l->percent, l->bytes_max);
+	uint64_t inodes = limit_of(d->total_inodes, l->percent, l->inodes_max);
+
+	if (was >= level) {
+		bytes += bytes / 4;
+		inodes += inodes / 4;
+	}
+	return d->free_bytes < bytes || d->free_inodes < inodes;
+}
+
+enum disk_level
+disk_level_next(enum disk_level was, const struct disk_space *d)
+{
+	if (is_at(DISK_FULL, was, d))
+		return DISK_FULL;
+	return is_at(DISK_NEARLY_FULL, was, d) ? DISK_NEARLY_FULL : DISK_FINE;
+}
+
+uint64_t
+disk_lacks_bytes(const struct disk_space *d)
+{
+	const struct limit *l = &limits[DISK_NEARLY_FULL];
+	uint64_t want = limit_of(d->total_bytes, l->percent, l->bytes_max);
+
+	return want > d->free_bytes ? want - d->free_bytes : 0;
+}
+
+unsigned
+disk_percent_used(const struct disk_space *d)
+{
+	uint64_t all = d->used_bytes + d->free_bytes;
+
+	return all == 0 ? 0 : (unsigned)((d->used_bytes * 100 + all - 1) / all);
+}

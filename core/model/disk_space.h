@@ -1,0 +1,19 @@
+/*
+ * disk_space.h - when the disk that holds ROOT counts as nearly full, and when
+ * as full. Each node judges its own disk; the tables have the result.
+ */
+#ifndef CORE_MODEL_DISK_SPACE_H
+#define CORE_MODEL_DISK_SPACE_H
+
+#include "core/model/objects.h"
+
+/* Returns the level of a disk that had the level was. A level is left only well
+ * above its limit, so that a log that rotates does not change it each time. */
+enum disk_level disk_level_next(enum disk_level was,
+				const struct disk_space *d);
+/* Returns how many bytes must be freed until the disk is not nearly full. */
+uint64_t disk_lacks_bytes(const struct disk_space *d);
+/* As df(1) calculates it: blocks that are reserved for root do not count. */
+unsigned disk_percent_used(const struct disk_space *d);
+
+#endif
