@@ -166,6 +166,38 @@ def thaw(cgroup):
         f.write("THAWED")
 
 
+class Background:
+    """A swarm command that runs within a with statement. Its output can be
+    read at any time."""
+
+    def __init__(self, n, *words):
+        self.out = tempfile.TemporaryFile()
+        self.process = subprocess.Popen(
+            [SWARM, "-H", n.host, *words], stdout=self.out,
+            stderr=subprocess.STDOUT)
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *why):
+        if not self.has_ended():
+            self.process.send_signal(signal.SIGINT)
+        self.process.wait(30)
+        self.out.close()
+
+    def has_ended(self):
+        return self.process.poll() is not None
+
+    def text(self):
+        at = os.fstat(self.out.fileno()).st_size
+        return os.pread(self.out.fileno(), at, 0).decode(errors="replace")
+
+    def says(self, word):
+        """Waits for word in the output, and returns all output so far."""
+        wait_for(f"the command says {word!r}", lambda: word in self.text())
+        return self.text()
+
+
 class Answer:
     def __init__(self, status, headers, body):
         self.status, self.headers, self.body = status, headers, body

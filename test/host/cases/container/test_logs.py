@@ -3,14 +3,14 @@ several tasks."""
 import calendar
 import os
 import re
-import signal
 import subprocess
 import tempfile
 import time
 
 import archives
 from cluster import Cluster
-from node import SANITIZED, SWARM, Failed, Node, check, check_in, wait_for
+from node import (SANITIZED, SWARM, Background, Failed, Node, check, check_in,
+                  wait_for)
 
 
 def box(n):
@@ -37,31 +37,8 @@ def ended(n, name):
         for t in n.tasks(name)))
 
 
-class Follow:
-    """Runs service logs --follow and writes its output to a file."""
-
-    def __init__(self, n, *words):
-        self.out = tempfile.TemporaryFile()
-        self.p = subprocess.Popen(
-            [SWARM, "-H", "unix://" + n.sock, "service", "logs", "--follow",
-             *words], stdout=self.out, stderr=subprocess.STDOUT)
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *why):
-        if self.p.poll() is None:
-            self.p.send_signal(signal.SIGINT)
-        self.p.wait(30)
-        self.out.close()
-
-    def text(self):
-        at = os.fstat(self.out.fileno()).st_size
-        return os.pread(self.out.fileno(), at, 0).decode(errors="replace")
-
-    def says(self, word):
-        return wait_for(f"the follow says {word!r}", lambda: (
-            lambda t: t if word in t else None)(self.text()))
+def follow(n, *words):
+    return Background(n, "service", "logs", "--follow", *words)
 
 
 def memory(n):
@@ -91,7 +68,7 @@ def test_a_follow_goes_across_rotation():
                "done; echo END; sleep 1000", "--log-driver", "json-file",
                "--log-opt", "max-size=20k", "--log-opt", "max-file=3",
                "--mount", f"type=bind,source={n.dir},target=/tmp")
-        with Follow(n, "--raw", "r") as f:
+        with follow(n, "--raw", "r") as f:
             f.says("ready")
             for step in range(1, 5):
                 archives.write(os.path.join(n.dir, f"go.{step}"), b"")
@@ -121,7 +98,7 @@ def test_a_daemon_that_is_killed_loses_no_line():
         n.kill()
         time.sleep(0.3)
         n.start()
-        with Follow(n, "--raw", "k") as f:
+        with follow(n, "--raw", "k") as f:
             lines = f.says("END").splitlines()
         check(lines == [f"line {i}" for i in range(1, 301)] + ["END"],
               f"{len(lines)} lines: {lines[:2]} ... {lines[-2:]}")
@@ -260,18 +237,18 @@ def test_what_is_followed_ends_or_goes_on():
                  "echo mine; while test ! -e /tmp/end; do sleep 0.05; done; "
                  "rm /tmp/end; echo bye")
         task = n.live("e")[0]["ID"]
-        with Follow(n, "--raw", task) as one, Follow(n, "--raw", "e") as all_:
+        with follow(n, "--raw", task) as one, follow(n, "--raw", "e") as all_:
             one.says("mine")
             all_.says("mine")
             archives.write(os.path.join(n.dir, "end"), b"")
-            wait_for("the task's follow ends", lambda: one.p.poll() is not None)
+            wait_for("the task's follow ends", one.has_ended)
             check(one.text() == "mine\nbye\n", one.text())
             try:
                 wait_for("the service's has the next task's line",
                          lambda: all_.text().count("mine") == 2)
             except Failed as e:
                 raise Failed(f"{e}: {all_.text()!r}") from None
-            check(all_.p.poll() is None, "and goes on")
+            check(not all_.has_ended(), "and goes on")
         check_in("bye", n.swarm("service", "logs", "--raw", task))
         n.swarm("service", "rm", "e")
         wait_for("all is gone", lambda: not n.tasks())
@@ -303,7 +280,7 @@ def test_following_goes_on_when_the_leader_dies():
                "busybox sed 's/^/line /'; i=$((i+3)); "
                "busybox sleep 0.1 || sleep 1; done", "--constraint",
                f"node.hostname=={b.name}")
-        with Follow(a, "ticks", "--no-task-ids") as f:
+        with follow(a, "ticks", "--no-task-ids") as f:
             wait_for("it is followed", lambda: "line 20\n" in f.text())
             leader.power_off()
             wait_for("it goes on", lambda: "line 450\n" in f.text())

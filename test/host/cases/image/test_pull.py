@@ -17,8 +17,8 @@ import images
 import mock_registry
 import registry
 from mock_registry import MANIFEST, Mock, descriptor
-from node import (SWARM, Node, Skipped, Unix, check, check_in, long, processes,
-                  wait_for)
+from node import (SWARM, Background, Node, Skipped, Unix, check, check_in, long,
+                  processes, wait_for)
 
 CONFIG = "application/vnd.oci.image.config.v1+json"
 LIST = ("image", "ls", "--digests", "--format",
@@ -207,19 +207,17 @@ def test_a_task_says_how_far_its_pull_is():
             check(data == image.config or gate.wait(60), "it waits forever")
             h.wfile.write(data[len(data) // 2:])
         m.blob = half
-        said = []
-        wait = threading.Thread(target=lambda: said.append(n.swarm(
-            "service", "create", "--name", "a", "--stop-grace-period", "1s",
-            f"{m.host}/box:1")))
         size = -(-len(image.blob) // 1000000)
         far = re.compile(rf"pulling \d+ of {size} MB")
-        wait.start()
-        wait_for("it says how much", lambda: n.tasks() and far.fullmatch(
-            n.tasks()[0]["Status"].get("Err", "")))
-        check(far.search(n.swarm("service", "ps", "--no-trunc", "a")), "ps")
-        gate.set()
-        wait.join()
-        check(far.search(said[0]), said)
+        with Background(n, "service", "create", "--stop-grace-period", "1s",
+                        "--name", "a", f"{m.host}/box:1") as create:
+            # The command polls, so the pull must wait until it has looked.
+            wait_for("it says how much", lambda: far.search(create.text()))
+            check(far.fullmatch(n.tasks()[0]["Status"]["Err"]), n.tasks())
+            check(far.search(n.swarm("service", "ps", "--no-trunc", "a")), "ps")
+            gate.set()
+            wait_for("the command ends", create.has_ended)
+            check(create.process.returncode == 0, create.text())
         check("Err" not in n.tasks("a")[0]["Status"], n.tasks("a"))
 
 
