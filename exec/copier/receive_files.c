@@ -166,10 +166,11 @@ ask(struct fetch *f, struct range *g)
 /* ---- writing ------------------------------------------------------------- */
 
 /* Sets the size first: XFS allocates ahead of a file that grows, also where a
- * hole is to be. */
+ * hole is to be. A file that arrives in one run needs no such call. */
 static int
-open_copy(struct fetch *f, const struct range *g, const char *path)
+open_copy(struct fetch *f, const struct range *g, uint64_t first_data_len)
 {
+	const char *path = bytes_string(g->job.path);
 	struct receiver *r = f->r;
 	struct patch *p = &f->patch;
 	struct inode copy = { 0 };
@@ -188,7 +189,8 @@ open_copy(struct fetch *f, const struct range *g, const char *path)
 	else
 		code = inode_stat(p->fd, "", &copy);
 	p->old_size = copy.size;
-	if (code == 0 && copy.size != g->job.inode.size &&
+	if (code == 0 &&
+	    max_u64(copy.size, first_data_len) != g->job.inode.size &&
 	    ftruncate(p->fd, (off_t)g->job.inode.size) < 0)
 		return -errno;
 	return code;
@@ -283,7 +285,9 @@ take_run(struct fetch *f, struct range *g, const struct copier_record *run)
 	    len > g->to - f->patch.at)
 		return wire_unexpected(f->r->wire, f->r->e);
 	if (f->patch.fd < 0)
-		code = receive_fail(f->r, "write", path, open_copy(f, g, path));
+		code = receive_fail(
+			f->r, "write", path,
+			open_copy(f, g, run->kind == COPIER_DATA ? len : 0));
 	if (code < 0)
 		return code;
 	code = run->kind == COPIER_SAME	  ? take_same(f, g, len)
@@ -320,7 +324,7 @@ finish_file(struct fetch *f, const struct range *g)
 	count_done(f, UINT64_MAX);
 	r->progress.files_done++;
 	if (p->fd < 0 && !p->gone)
-		code = open_copy(f, g, path);
+		code = open_copy(f, g, 0);
 	fs_closep(&p->fd);
 	if (code == 0)
 		code = workdir_enter_parent(&r->workdir, path);
