@@ -145,7 +145,7 @@ confine_volume_sender(int dir, struct err *e)
 int
 confine_volume_receiver(int dir, struct err *e)
 {
-	int r = confine(dir, KEPT, INERT | MS_NOATIME | MS_REC, e);
+	int r = confine(dir, KEPT, INERT | MS_REC, e);
 
 	return r < 0 ? r : confine_calls_but_devices(e);
 }
