@@ -1,7 +1,5 @@
 /* files_test.c - each kind of file and of change arrives, and no more travels
  * than differs. */
-#include <sys/sysmacros.h>
-
 #include "test/unit/exec/copier/two_hosts.h"
 
 #define IN_SOURCE "cd " SOURCE " && "
@@ -111,14 +109,17 @@ T(an_access_time_alone_arrives)
 	OK(exact_round().sender.disk_read_bytes < MIB / 2);
 }
 
-T(a_round_changes_no_access_time_of_the_source)
+T(reading_changes_no_access_time_on_either_side)
 {
 	two_hosts();
 	make_each_kind();
-	sh("mount -o remount,bind,strictatime a");
-	good_round((struct round){ .final = true });
-	sh("mount -o remount,bind,noatime a");
-	same_tree(SOURCE, COPY);
+	for (int i = 0; i < 2; i++) {
+		sh("for h in a b; do mount -o remount,bind,strictatime $h; "
+		   "done");
+		good_round((struct round){ .final = true });
+		sh("for h in a b; do mount -o remount,bind,noatime $h; done");
+		same_tree(SOURCE, COPY);
+	}
 }
 
 T(attributes_change_and_go)
@@ -140,8 +141,8 @@ T(capabilities_and_set_uid_survive_a_change)
 	two_hosts();
 	make_each_kind();
 	exact_round();
-	for (uid_t owner = 1; owner < 3; owner++) {
-		write_at(SOURCE "/file", 0, 10, 5 + owner);
+	for (int writes = 0; writes < 2; writes++) {
+		write_at(SOURCE "/file", 0, 10 * writes, 5);
 		EQ(chown(SOURCE "/file", 1, 1), 0);
 		EQ(chmod(SOURCE "/file", 06711), 0);
 		EQ(set_capability(SOURCE "/file"), 0);
@@ -246,6 +247,28 @@ T(holes_cost_nothing_and_zeros_stay_data)
 	EQ(final_round().result.bytes_differed, 0);
 }
 
+T(reserved_space_reads_as_zeros)
+{
+	two_hosts();
+	write_at(SOURCE "/wal", 0, MIB, 1);
+	exact_round();
+	sh(IN_SOURCE "fallocate -z -l 2M wal && printf x 1<>wal");
+	good_round((struct round){ .final = true });
+	sh("cmp " SOURCE "/wal " COPY "/wal");
+}
+
+/* Each subvolume numbers its inodes anew. */
+T(subvolumes_of_btrfs_become_directories)
+{
+	if (getenv("TEST_LONG") == NULL)
+		return;
+	two_hosts_on("btrfs", "xfs");
+	sh(IN_SOURCE "for v in x y; do btrfs -q subvolume create $v && "
+		     "echo $v >$v/f && ln $v/f $v/g; done");
+	good_round((struct round){ .final = true });
+	sh("diff -r " SOURCE " " COPY " && test " COPY "/y/f -ef " COPY "/y/g");
+}
+
 T(only_changed_blocks_travel_and_only_changed_files_are_read)
 {
 	struct round r;
@@ -331,7 +354,7 @@ T(many_files_take_several_turns)
 	char path[64];
 
 	two_hosts();
-	for (int i = 0; i < 5000; i++) {
+	for (int i = 0; i < (getenv("TEST_LONG") ? 20000 : 2500); i++) {
 		snprintf(path, sizeof(path), SOURCE "/%d", i);
 		write_at(path, 0, i % 7, i);
 	}
@@ -340,13 +363,14 @@ T(many_files_take_several_turns)
 	final_round();
 }
 
+/* A plain frame would take seconds, so load cannot change the choice. */
 T(a_slow_link_gets_compressed_data)
 {
 	struct round r;
 
 	two_hosts();
-	sh("seq 400000 >" SOURCE "/text");
-	r = good_round((struct round){ .link_bytes_per_s = 2 * MIB });
+	sh("yes | head -c 1M >" SOURCE "/text");
+	r = good_round((struct round){ .link_bytes_per_s = 32 * KIB });
 	OK(r.result.bytes_on_wire < r.result.bytes_differed / 2);
 	same_tree(SOURCE, COPY);
 }

@@ -1,7 +1,7 @@
 /*
  * two_hosts.h - a source and a copy, and rounds between two processes. A test
- * runs in a mount namespace and a directory of its own, in which a/ is the
- * source's volume and b/ the copy's. It needs root.
+ * runs in a mount namespace and a tmpfs of its own, in which a/ is the source's
+ * volume and b/ the copy's. So no sync waits for a real disk. It needs root.
  */
 #ifndef TEST_TWO_HOSTS_H
 #define TEST_TWO_HOSTS_H
@@ -50,11 +50,10 @@ remove_top(void)
 	if (getpid() != top_owner || chdir("/") < 0)
 		return;
 	(void)umount2(top, MNT_DETACH);
-	(void)fs_remove_at(AT_FDCWD, top, NULL);
+	(void)rmdir(top);
 }
 
-/* type is NULL for the file system of /tmp; ext4, xfs and btrfs get a loop
- * device. */
+/* type is NULL for a plain directory; ext4, xfs and btrfs get a loop device. */
 static inline void
 make_host(const char *dir, const char *type)
 {
@@ -79,20 +78,36 @@ two_hosts_on(const char *source_type, const char *copy_type)
 	EQ(atexit(remove_top), 0);
 	EQ(unshare(CLONE_NEWNS), 0);
 	EQ(mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL), 0);
-	EQ(mount(top, top, NULL, MS_BIND, NULL), 0);
-	EQ(mount(NULL, top, NULL, MS_REMOUNT | MS_BIND | MS_NOATIME, NULL), 0);
+	EQ(mount("none", top, "tmpfs", MS_NOATIME, NULL), 0);
 	EQ(chdir(top), 0);
 	make_host("a", source_type);
 	make_host("b", copy_type);
 	EQ(mkdir(SOURCE, 0755), 0);
 }
 
-/* The sender trusts times only on some file systems, and /tmp may be another.
- * Syncing it may also take long. So most tests use a loop device. */
+/* The sender trusts times only on some file systems, such as ext4. */
 static inline void
 two_hosts(void)
 {
 	two_hosts_on("ext4", "ext4");
+}
+
+/* Runs fn in a process of its own, with new hosts. */
+static inline void
+on_file_systems(const char *source_type, const char *copy_type,
+		void (*fn)(void))
+{
+	pid_t pid = fork();
+	int status;
+
+	if (pid == 0) {
+		fprintf(stderr, "from %s to %s\n", source_type, copy_type);
+		two_hosts_on(source_type, copy_type);
+		fn();
+		exit(0);
+	}
+	EQ(waitpid(pid, &status, 0), pid);
+	EQ(status, 0);
 }
 
 static inline void
