@@ -222,13 +222,14 @@ guards:
 
 # ---- the programs of make bench ----
 $(eval $(call link,bench/balance,net/overlay))
+$(eval $(call link,bench/copier,net/daemon))
 $(eval $(call link,bench/dns,net/dns))
 $(eval $(call link,bench/sched,core/manager))
 $(eval $(call link,bench/store,store))
 $(eval $(call link,bench/wire,core/base))
 $(eval $(call link,bench/workers,net/peers))
 $(eval $(call link,bench/yaml,core/compose))
-$(B)/test/bench/store: LDFLAGS = $(LDMODE)
+$(B)/test/bench/copier $(B)/test/bench/store: LDFLAGS = $(LDMODE)
 $(B)/test/bench/workers: LDFLAGS = -Wl,--wrap=connect
 $(B)/test/bench/load: $(patsubst %,$(B)/test/bench/%.o,load load_swarm \
 		load_etcd)
@@ -277,8 +278,9 @@ bench: deps-test
 	@test/bench/images
 	@test/bench/stacks
 	@test/bench/exec
+	@B=$(B) test/bench/volumes
 	@$(MAKE) --no-print-directory bench-dns bench-yaml
-bench-tools: $(patsubst %,$(B)/test/bench/%,load workers wire balance)
+bench-tools: $(patsubst %,$(B)/test/bench/%,load workers wire balance copier)
 
 # The scheduler, the DNS of the tasks (as root), compose files of 1 MB.
 bench-sched bench-dns bench-yaml: bench-%: $(B)/test/bench/%
