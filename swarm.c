@@ -239,6 +239,7 @@ static const struct {
 	{ "image-loader", child_image_loader },
 	{ "image-sender", child_image_sender },
 	{ "image-server", child_image_server },
+	{ "log-tidy", child_log_tidy },
 	{ "tcp-api", child_tcp_api },
 };
 

@@ -85,6 +85,7 @@ adopt_exited(struct agent *a, struct local_task *lt)
 		.started_at = lt->found_started_at,
 		.finished_at = lt->found_finished_at,
 		.oom_killed = lt->found_oom,
+		.last_lines = lt->found_lines,
 	};
 
 	if (lt->r.phase == PHASE_REMOVING)

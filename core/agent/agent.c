@@ -395,6 +395,23 @@ agent_contents(const struct agent *a, struct arena *arena, struct strings *ret)
 	}
 }
 
+struct agent_tasks
+agent_unwanted(const struct agent *a, const char *service, struct arena *arena)
+{
+	struct agent_tasks ret = { arena_array(arena, a->count, sizeof(*ret.v)),
+				   0 };
+
+	for (size_t i = 0; i < a->count; i++) {
+		const struct local_task *lt = a->tasks[i];
+
+		if (lt->task != NULL && lt->r.ordered &&
+		    str_eq(lt->task->service_name, service) &&
+		    life_is_unwanted(a, lt))
+			ret.v[ret.count++] = lt->task;
+	}
+	return ret;
+}
+
 bool
 agent_has_ended(const struct agent *a, const char *task_id)
 {

@@ -214,6 +214,15 @@ struct container_uses {
 void agent_container_uses(const struct agent *a, struct arena *arena,
 			  struct container_uses *ret);
 
+/* The tasks of the service with this name that have a container, but are not to
+ * run any more. The list is in arena; the tasks are borrowed. */
+struct agent_tasks {
+	const struct task **v;
+	size_t count;
+};
+struct agent_tasks agent_unwanted(const struct agent *a, const char *service,
+				  struct arena *arena);
+
 /* Stops and removes all tasks, for "swarm leave". agent_is_empty() returns true
  * when none is left. */
 void agent_leave(struct agent *a, struct now now);

@@ -123,6 +123,7 @@ struct local_task {
 	uint64_t found_born;
 	int64_t found_pid, found_started_at, found_finished_at, found_code;
 	bool found_oom;
+	struct strings found_lines; /* in its arena, until it is adopted */
 };
 
 struct out_item {
@@ -193,6 +194,8 @@ void status_health(struct agent *a, struct local_task *lt);
 /* A failure before STARTING counts as a rejection. */
 void status_fail(struct agent *a, struct local_task *lt, const char *why);
 void status_end(struct agent *a, struct local_task *lt); /* by its exit code */
+/* Keeps them if the task has failed. */
+void status_last_lines(struct local_task *lt, const struct strings *lines);
 
 /* ---- local_task.c ------------------------------------------------------- */
 

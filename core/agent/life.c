@@ -8,6 +8,7 @@
 #include "core/agent/agent_impl.h"
 #include "core/base/check.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/model/naming.h"
 #include "core/base/mem.h"
 
@@ -69,11 +70,18 @@ life_order_stop(struct agent *a, struct local_task *lt)
 void
 life_order_remove(struct agent *a, struct local_task *lt)
 {
+	struct runner_order *o;
+
 	lt->comes_back = standalone_is(lt) && !life_is_unwanted(a, lt) &&
 			 !task_state_ended(lt->r.status.state);
 	life_enter(a, lt, PHASE_REMOVING);
 	lt->retry_ms = UINT64_MAX;
-	out_order(a, lt, RUNNER_REMOVE, NULL)->keep_files = lt->comes_back;
+	o = out_order(a, lt, RUNNER_REMOVE, NULL);
+	o->keep_files = lt->comes_back;
+	o->keep_log = lt->task != NULL && !str_empty(lt->task->service_id) &&
+		      !a->leaving;
+	if (o->keep_log)
+		o->names = prepare_names(a, lt, &a->out_arena);
 }
 
 static void fail_and_stop(struct agent *a, struct local_task *lt,
@@ -247,6 +255,7 @@ life_take_back(struct agent *a, struct local_task *lt)
 		lt->r.status.state = state;
 		return false;
 	}
+	lt->r.status.last_lines = (struct strings){ 0 };
 	lt->status_dirty = false;
 	out_flush(a, lt);
 	return true;
@@ -410,6 +419,7 @@ life_exited(struct agent *a, struct local_task *lt,
 		status_set(a, lt, TASK_SHUTDOWN, TASK_RESTARTED, "");
 	} else {
 		status_end(a, lt);
+		status_last_lines(lt, &r->last_lines);
 	}
 	life_end(a, lt);
 }
@@ -577,6 +587,7 @@ found(struct local_task *lt, const struct runner_report *r)
 	lt->found_finished_at = r->finished_at;
 	lt->found_code = r->exit_code;
 	lt->found_oom = r->oom_killed;
+	lt->found_lines = strings_copy(&r->last_lines, &lt->arena);
 }
 
 void

@@ -32,6 +32,7 @@ TYPE(runner_order, "RunnerOrder",
 	STRING(signal, "Signal", 19, 0),
 	I64(grace_ns, "Grace", 20, 0),
 	BOOL(keep_files, "KeepFiles", 23, 0),
+	BOOL(keep_log, "KeepLog", 30, 0),
 	BOOL(frozen, "Frozen", 24, 0),
 	STRINGS(volumes, "Volumes", 25, 0));
 #undef THIS
@@ -62,6 +63,7 @@ runner_report_copy(const struct runner_report *r, struct arena *a,
 	ret->contents = (struct strings){ 0 };
 	for (uint32_t i = 0; i < r->contents.count; i++)
 		strings_add(&ret->contents, a, r->contents.v[i]);
+	ret->last_lines = strings_copy(&r->last_lines, a);
 	if (r->image_healthcheck != NULL) {
 		struct healthcheck *h = arena_alloc(a, sizeof(*h));
 

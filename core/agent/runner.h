@@ -89,6 +89,8 @@ struct runner_order {
 	/* REMOVE: the container's files and logs stay, because it will be
 	 * prepared again */
 	bool keep_files;
+	/* REMOVE: keep its log (kept_logs.h) as that of names.service_name */
+	bool keep_log;
 	/* FREEZE: halt them */
 	bool frozen;
 	/* DROP: names */
@@ -150,6 +152,7 @@ struct runner_report {
 	int64_t exit_code; /* 128 + n after signal n */
 	int64_t finished_at;
 	bool oom_killed;
+	struct strings last_lines; /* of its log, if exit_code is not 0 */
 	/* FROZEN: whether the processes are halted now */
 	bool frozen;
 	/* FAILED, PORT_LOST, WAITS: one sentence. FROZEN: why nothing changed,

@@ -4,6 +4,7 @@
 
 #include "core/agent/agent_impl.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 
 /* Exit status of a shell, and of our init, for a missing command (POSIX). */
 #define EXIT_NOT_FOUND 127
@@ -83,4 +84,11 @@ status_end(struct agent *a, struct local_task *lt)
 		return;
 	}
 	status_set(a, lt, TASK_COMPLETE, "finished", "");
+}
+
+void
+status_last_lines(struct local_task *lt, const struct strings *lines)
+{
+	if (lt->r.status.state == TASK_FAILED)
+		lt->r.status.last_lines = strings_copy(lines, &lt->arena);
 }

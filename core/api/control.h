@@ -211,6 +211,9 @@ struct log_selection {
 	const struct task **tasks; /* allocated in a */
 	size_t count;
 	const char *service_id; /* NULL for the logs of one task */
+	/* With ?removed=1: the name of the service, whose removed tasks are
+	 * wanted, too. The service itself may be gone. Otherwise NULL. */
+	const char *past;
 	bool tty; /* the tasks write to a terminal: the log has no frames */
 };
 int control_logs(const struct control_env *env, const struct request *r,

@@ -13,6 +13,7 @@
 #include "core/api/standalone.h"
 #include "core/manager/upgrade.h"
 #include "core/manager/validate/validate.h"
+#include "core/model/log_limits.h"
 #include "core/model/naming.h"
 
 #define SINGLES_MAX 1000 /* per node */
@@ -232,6 +233,7 @@ static const char *
 create(struct control *c, struct service_spec *spec,
        struct standalone *standalone, const char *node_id)
 {
+	const struct cluster *cluster = state_cluster(c->env->state);
 	struct task from = {
 		.labels = spec->labels,
 		.node_id = node_id,
@@ -240,7 +242,10 @@ create(struct control *c, struct service_spec *spec,
 			    .timestamp = c->env->now.wall_ns,
 			    .message = "created" },
 		.endpoint = spec->endpoint,
-		.log_driver = spec->task.log_driver,
+		.log_driver = log_limits_inherit(
+			spec->task.log_driver,
+			cluster ? cluster->spec.task_defaults.log_driver : NULL,
+			c->a),
 		.standalone = standalone,
 		/* Tasks with the same version would be placed as one group. */
 		.spec_version = rand_next(c->env->rand_state) | 1,

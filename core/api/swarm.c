@@ -12,6 +12,7 @@
 #include "core/api/control_impl.h"
 #include "core/manager/scheduler/image_gc.h"
 #include "core/codec/fields.h"
+#include "core/model/log_limits.h"
 #include "core/model/naming.h"
 
 #define HISTORY_LIMIT 5
@@ -102,6 +103,16 @@ control_swarm_inspect(struct control *c)
 	control_reply_object(c, &cluster_type, cluster);
 }
 
+/* Earlier releases stored any driver, which must not block other changes. */
+static int
+check_new_logs(const struct driver *was, const struct driver *now,
+	       struct err *e)
+{
+	if (was != NULL && now != NULL && model_equal(&driver_type, was, now))
+		return 0;
+	return log_limits_check(now, e);
+}
+
 /* Reads and checks the spec of an update. On failure sets the reply. */
 bool
 control_read_update(struct control *c, struct cluster_spec *ret)
@@ -115,6 +126,9 @@ control_read_update(struct control *c, struct cluster_spec *ret)
 	    !control_body(c, &cluster_spec_type, ret))
 		return false;
 	r = control_cluster_check(ret, &e);
+	if (r == 0)
+		r = check_new_logs(from->spec.task_defaults.log_driver,
+				   ret->task_defaults.log_driver, &e);
 	if (r < 0)
 		control_spec_error(c->ret, r, e.msg);
 	return r == 0;
@@ -257,6 +271,9 @@ check_init(const struct init *i, struct err *e)
 {
 	int r = control_cluster_check(&i->cluster_spec, e);
 
+	if (r == 0)
+		r = log_limits_check(i->cluster_spec.task_defaults.log_driver,
+				     e);
 	if (r < 0)
 		return r;
 	if (i->data_path_port != 0)

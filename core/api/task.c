@@ -6,6 +6,7 @@
 #include "core/base/str.h"
 #include "core/api/control_impl.h"
 #include "core/manager/controllers.h"
+#include "core/manager/validate/validate.h"
 #include "core/model/naming.h"
 
 /* Replaces names by IDs in the values of key. On failure sets the reply. */
@@ -192,11 +193,38 @@ select_service(const struct control *c, const struct service *s, bool follow,
 	qsort(ret->tasks, ret->count, sizeof(*ret->tasks), by_slot);
 }
 
+/* Only on request: Docker's client gives up at the first line of a task that it
+ * cannot inspect. */
+static bool
+wants_removed(const struct control *c)
+{
+	return request_query_bool(c->r, "removed");
+}
+
+static int
+select_named(struct control *c, struct arena *a, struct log_selection *ret)
+{
+	const struct service *s = control_find(c, OBJECT_SERVICE, c->r->target);
+	struct err e;
+
+	if (s) {
+		select_service(c, s, request_query_bool(c->r, "follow"), a,
+			       ret);
+		ret->past = wants_removed(c) ? s->spec.name : NULL;
+		return 0;
+	}
+	if (c->ret->status != 404 || !wants_removed(c) ||
+	    validate_name(c->r->target, &e) < 0)
+		return -1;
+	c->ret->status = 0;
+	ret->past = c->r->target;
+	return 0;
+}
+
 static int
 select_logs(struct control *c, struct arena *a, struct log_selection *ret)
 {
 	const struct request *r = c->r;
-	const struct service *s;
 	const struct task *t;
 
 	if (!request_query_bool(r, "stdout") &&
@@ -206,13 +234,8 @@ select_logs(struct control *c, struct arena *a, struct log_selection *ret)
 			      "stream");
 		return -1;
 	}
-	if (r->op == OP_SERVICE_LOGS) {
-		s = control_find(c, OBJECT_SERVICE, r->target);
-		if (!s)
-			return -1;
-		select_service(c, s, request_query_bool(r, "follow"), a, ret);
-		return 0;
-	}
+	if (r->op == OP_SERVICE_LOGS)
+		return select_named(c, a, ret);
 	t = control_find(c, OBJECT_TASK, r->target);
 	if (!t)
 		return -1;

@@ -42,3 +42,14 @@ strings_remove(struct strings *list, const char *s)
 	}
 	return false;
 }
+
+struct strings
+strings_copy(const struct strings *list, struct arena *a)
+{
+	struct strings copy = { arena_array(a, list->count, sizeof(*copy.v)),
+				list->count };
+
+	for (uint32_t i = 0; i < list->count; i++)
+		copy.v[i] = arena_strdup(a, list->v[i]);
+	return copy;
+}

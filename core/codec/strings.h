@@ -8,6 +8,8 @@ bool strings_has(const struct strings *list, const char *s);
 /* Appends s unless it is in the list. The new array and the copy of s are in
  * a. */
 void strings_add(struct strings *list, struct arena *a, const char *s);
+/* Returns a copy in a. It may hold a string several times. */
+struct strings strings_copy(const struct strings *list, struct arena *a);
 /* Removes s in place, so the list must own its array. Returns false if s was
  * not there. */
 bool strings_remove(struct strings *list, const char *s);

@@ -8,6 +8,7 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/dispatcher/dispatcher_impl.h"
 
 /* ---- nodes -------------------------------------------------------------- */
@@ -68,17 +69,6 @@ is_as_described(const struct node_object *o, const struct dispatcher_hello *h)
 			   h->description);
 }
 
-static struct strings
-copy_strings(const struct strings *s, struct arena *a)
-{
-	struct strings copy = { arena_array(a, s->count, sizeof(*copy.v)),
-				s->count };
-
-	for (uint32_t i = 0; i < s->count; i++)
-		copy.v[i] = arena_strdup(a, s->v[i]);
-	return copy;
-}
-
 /* All nodes get to see what a node reports about its host, so drop implausible
  * values. */
 static void
@@ -124,7 +114,7 @@ describe(struct node_edit *edit, const struct dispatcher_hello *h)
 	edit->load_balancer = arena_strdup(&edit->arena, h->load_balancer);
 	edit->data_mtu = h->data_mtu;
 	edit->esp_epoch = h->esp_epoch;
-	edit->used_subnets = copy_strings(&h->used_subnets, &edit->arena);
+	edit->used_subnets = strings_copy(&h->used_subnets, &edit->arena);
 }
 
 void
@@ -206,7 +196,7 @@ apply_edit(const struct node_edit *edit, struct node_object *o, struct now now)
 	o->data_mtu = edit->data_mtu;
 	o->esp_epoch = edit->esp_epoch;
 	o->load_balancer = arena_strdup(a, edit->load_balancer);
-	o->used_subnets = copy_strings(&edit->used_subnets, a);
+	o->used_subnets = strings_copy(&edit->used_subnets, a);
 	model_copy(&node_description_type, &edit->description, a,
 		   &o->description);
 }

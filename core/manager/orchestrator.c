@@ -12,6 +12,7 @@
 #include "core/base/sorted.h"
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
+#include "core/model/log_limits.h"
 #include "core/model/naming.h"
 
 /* The stopped tasks of a deleted service can be seen for so long. "docker stack
@@ -28,25 +29,14 @@ copy_endpoint(struct task *t, const struct service *s, struct arena *a)
 	model_copy(&endpoint_spec_type, s->spec.endpoint, a, t->endpoint);
 }
 
-/* Uses the service's log driver, or else the cluster's default. */
 static void
 copy_log_driver(const struct work *k, struct task *t, struct arena *a)
 {
 	const struct cluster *c = state_cluster(k->m->state);
-	const struct driver *d = k->s->spec.task.log_driver;
-	struct kvs none = { 0 };
 
-	if (d == NULL && c != NULL)
-		d = c->spec.task_defaults.log_driver;
-	if (d == NULL)
-		return;
-	t->log_driver = arena_alloc(a, sizeof(*t->log_driver));
-	t->log_driver->name = arena_strdup(a, d->name);
-	t->log_driver->options = kvs_with(&none, a, "", NULL);
-	for (uint32_t i = 0; i < d->options.count; i++)
-		t->log_driver->options =
-			kvs_with(&t->log_driver->options, a,
-				 d->options.v[i].key, d->options.v[i].value);
+	t->log_driver = log_limits_of_task(
+		k->s->spec.task.log_driver,
+		c != NULL ? c->spec.task_defaults.log_driver : NULL, a);
 }
 
 static struct kvs

@@ -48,6 +48,21 @@ disk_lacks_bytes(const struct disk_space *d)
 	return want > d->free_bytes ? want - d->free_bytes : 0;
 }
 
+uint64_t
+disk_lacks_inodes(const struct disk_space *d)
+{
+	const struct limit *l = &limits[DISK_NEARLY_FULL];
+	uint64_t want = limit_of(d->total_inodes, l->percent, l->inodes_max);
+
+	return want > d->free_inodes ? want - d->free_inodes : 0;
+}
+
+bool
+disk_is_short(const struct disk_space *d)
+{
+	return disk_level_next(DISK_FINE, d) != DISK_FINE;
+}
+
 unsigned
 disk_percent_used(const struct disk_space *d)
 {

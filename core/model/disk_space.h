@@ -13,6 +13,8 @@ enum disk_level disk_level_next(enum disk_level was,
 				const struct disk_space *d);
 /* Returns how many bytes must be freed until the disk is not nearly full. */
 uint64_t disk_lacks_bytes(const struct disk_space *d);
+uint64_t disk_lacks_inodes(const struct disk_space *d); /* the same */
+bool disk_is_short(const struct disk_space *d);		/* it lacks either */
 /* As df(1) calculates it: blocks that are reserved for root do not count. */
 unsigned disk_percent_used(const struct disk_space *d);
 

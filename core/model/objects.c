@@ -452,7 +452,8 @@ TYPE(task_status, "TaskStatus",
 	TIME(applied_at, "AppliedAt", 8, INTERNAL),
 	STRING(address, "Address", 9, INTERNAL),
 	STRING(health, "Health", 10, INTERNAL),
-	BOOL(lost, "Lost", 11, OMIT));
+	BOOL(lost, "Lost", 11, OMIT),
+	STRINGS(last_lines, "LastLines", 12, OMIT));
 #undef THIS
 
 #define THIS struct ipam_range

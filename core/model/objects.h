@@ -382,6 +382,9 @@ struct task_status {
 	const char *err;
 	struct container_status *container;
 	struct port_status ports;
+	/* Of the log of a task that failed. They may hold passwords, so nothing
+	 * that is public shows them. */
+	struct strings last_lines;
 	/* Computed for the API, never stored: it has not ended, but its node is
 	 * down. */
 	bool lost;

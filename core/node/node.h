@@ -95,6 +95,7 @@ struct log_piece {
 	const void *p;
 	size_t len;
 	bool ended;
+	bool caught_up; /* of a followed log: only new lines will follow */
 };
 /* Set in the request ID of an EFFECT_LOGS that serves another node. The log
  * comes back as EVENT_LOG_PIECE; EFFECT_LOGS_STOP ends it. */
@@ -210,6 +211,12 @@ struct log_source {
 	struct kvs details; /* com.docker.swarm.{node,service,task}.id */
 	bool ended;	    /* the log is complete */
 };
+/* The first EFFECT_LOGS of a request may ask for the logs that this node has
+ * kept of a service (core/agent/kept_logs.h). It then needs no source. */
+struct log_past {
+	const char *service; /* its name */
+	const char *node_id; /* of this node, for the details */
+};
 struct log_options {
 	bool out, err, follow, timestamps, details;
 	bool raw;		    /* a terminal's output, without frames */
@@ -228,6 +235,7 @@ struct effect {
 	size_t body_len;
 	const struct log_source *logs; /* LOGS */
 	size_t log_count;
+	const struct log_past *log_past; /* LOGS; or NULL */
 	struct log_options log_options;
 	bool log_endless; /* LOGS: more tasks may join (a followed service) */
 	uint64_t log_credit; /* bytes; LOGS (REQUEST_REMOTE), LOGS_MORE */

@@ -9,22 +9,11 @@
 
 #include "core/base/buf.h"
 #include "core/base/err.h"
-#include "core/model/objects.h"
+#include "core/model/log_limits.h"
 
 /* ---- writing, in the shim ------------------------------------------------ */
 
 struct log_writer;
-
-struct log_limits {
-	uint64_t max_size_bytes; /* 0: no rotation */
-	/* number of files, including the current one; at least 1 */
-	uint32_t max_file;
-	bool compress; /* compress rotated files with gzip */
-};
-/* Parses the options of the json-file driver. Fails with -EINVAL, and e names
- * the invalid option. */
-int log_limits_read(const struct kvs *options, struct log_limits *ret,
-		    struct err *e);
 
 int log_writer_open(const char *path, const struct log_limits *limits,
 		    struct log_writer **ret, struct err *e);
@@ -49,6 +38,7 @@ void log_writer_close(struct log_writer *w);
  */
 struct ev_loop;
 struct log_options;
+struct log_past;
 struct log_source;
 struct log_stream;
 
@@ -68,7 +58,12 @@ struct log_stream_config {
 	 * marks the last call, after which the stream frees itself.
 	 */
 	bool (*piece)(void *ctx, const void *p, size_t len, bool ended);
+	/* Called once for a followed stream, when the lines that exist have
+	 * been passed on. May be NULL. */
+	void (*caught_up)(void *ctx);
 	void *ctx;
+	/* Adds the kept logs of a service (kept.h); may be NULL. */
+	const struct log_past *past;
 };
 
 int log_stream_open(const struct log_stream_config *config,

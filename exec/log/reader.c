@@ -12,12 +12,12 @@
 #include <zlib.h>
 
 #include "core/base/mem.h"
+#include "core/model/log_limits.h"
 #include "exec/os/fs.h"
 
 #define READ_PIECE 16384
 #define SCAN_PIECE 65536
 #define HEAD_LEN LOG_JSON_MAX /* contains a complete line, and so a time */
-#define FILES_MAX 1000
 /* Limit for unpacking a compressed file, well above usual log sizes. */
 #define UNPACKED_MAX (UINT64_C(1) << 30)
 
@@ -32,6 +32,7 @@ struct log_reader {
 	struct log_file file;
 	/* text of a compressed file; -1 if it is not compressed */
 	int unpacked;
+	gzFile packed; /* of log_reader_open_packed(), instead of the above */
 	uint64_t pos;
 	struct buf buf; /* bytes read; those from at on are not used yet */
 	size_t at;
@@ -65,7 +66,7 @@ open_name(const char *path, uint32_t number, const char *suffix)
 static bool
 open_next(const char *path, uint32_t *number, struct log_file *ret)
 {
-	for (int missed = 0; missed < 2 && *number <= FILES_MAX; missed++) {
+	for (int missed = 0; missed < 2 && *number <= LOG_FILES_MAX; missed++) {
 		uint32_t i = (*number)++;
 
 		ret->fd = open_name(path, i, "");
@@ -173,23 +174,23 @@ gunzip(int from, int to)
 			   ? -1
 			   : fcntl(from, F_DUPFD_CLOEXEC, 0);
 	gzFile z = copy >= 0 ? gzdopen(copy, "rb") : NULL;
-	int n = 0;
+	int n = 0, r = 0;
 
 	if (z == NULL) {
 		fs_closep(&copy);
 		return -EIO;
 	}
-	while (total < UNPACKED_MAX &&
+	while (r == 0 && total < UNPACKED_MAX &&
 	       (n = gzread(z, piece, sizeof(piece))) > 0) {
-		if (write(to, piece, (size_t)n) != n)
-			break;
+		r = fs_write_all(to, piece, (size_t)n);
 		total += (uint64_t)n;
 	}
 	(void)gzclose_r(z); /* cannot fail after reading */
-	return 0;	    /* of a damaged file, show what could be unpacked */
+	return r;	    /* of a damaged file, show what could be unpacked */
 }
 
-/* Unpacks a compressed file into an unnamed file in the same directory. */
+/* Unpacks a compressed file into an unnamed file in the same directory, or into
+ * memory if the disk is full. */
 static int
 unpack(const char *path, int packed)
 {
@@ -202,8 +203,10 @@ unpack(const char *path, int packed)
 	if (slash != NULL && slash != dir)
 		*slash = '\0';
 	plain = open(dir, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
-	if (plain < 0)
-		plain = memfd_create("log", MFD_CLOEXEC);
+	if (plain >= 0 && gunzip(packed, plain) == 0)
+		return plain;
+	fs_closep(&plain);
+	plain = memfd_create("log", MFD_CLOEXEC);
 	if (plain >= 0)
 		(void)gunzip(packed, plain);
 	return plain;
@@ -297,6 +300,17 @@ seek_tail(struct log_reader *r, uint64_t lines)
 		r->pos = tail_offset(text_of(r), &lines);
 }
 
+static struct log_reader *
+reader_new(const char *path)
+{
+	struct log_reader *r = mem_new(sizeof(*r));
+
+	r->path = mem_strdup(path);
+	r->file.fd = -1;
+	r->unpacked = -1;
+	return r;
+}
+
 int
 log_reader_open(const char *path, int64_t tail, struct log_reader **ret,
 		struct err *e)
@@ -309,10 +323,7 @@ log_reader_open(const char *path, int64_t tail, struct log_reader **ret,
 		     : !open_next(path, &number, &first))
 		return err_set(e, -errno, "cannot open the log %s: %s", path,
 			       strerror(errno));
-	r = mem_new(sizeof(*r));
-	r->path = mem_strdup(path);
-	r->file.fd = -1;
-	r->unpacked = -1;
+	r = reader_new(path);
 	if (!enter(r, &first)) {
 		log_reader_close(r);
 		return err_set(e, -EIO, "cannot unpack the log %s", path);
@@ -325,12 +336,52 @@ log_reader_open(const char *path, int64_t tail, struct log_reader **ret,
 	return 0;
 }
 
+int
+log_reader_open_last(const char *path, uint64_t bytes, struct log_reader **ret,
+		     struct err *e)
+{
+	struct log_file older;
+	struct log_reader *r;
+	int code = log_reader_open(path, 0, &r, e);
+
+	if (code < 0)
+		return code;
+	while (r->pos < bytes && find_older(r->path, &r->file, &older)) {
+		uint64_t newer = r->pos;
+
+		if (!enter(r, &older))
+			break;
+		bytes -= newer;
+		r->pos = size_of(text_of(r));
+	}
+	r->pos -= min_u64(r->pos, bytes);
+	r->skipping = r->pos > 0;
+	r->pos -= r->skipping; /* a line may begin exactly there */
+	*ret = r;
+	return 0;
+}
+
+int
+log_reader_open_packed(const char *path, struct log_reader **ret, struct err *e)
+{
+	gzFile z = gzopen(path, "rbe");
+
+	if (z == NULL)
+		return err_set(e, -errno, "cannot open the log %s: %s", path,
+			       strerror(errno));
+	*ret = reader_new(path);
+	(*ret)->packed = z;
+	return 0;
+}
+
 void
 log_reader_close(struct log_reader *r)
 {
 	if (r == NULL)
 		return;
 	leave(r);
+	if (r->packed != NULL)
+		(void)gzclose_r(r->packed); /* cannot fail after reading */
 	buf_fini(&r->buf);
 	buf_fini(&r->scratch);
 	mem_free(r->path);
@@ -338,6 +389,19 @@ log_reader_close(struct log_reader *r)
 }
 
 /* ---- reading lines ------------------------------------------------------- */
+
+static ssize_t
+read_piece(struct log_reader *r, char *ret)
+{
+	ssize_t n;
+
+	if (r->packed != NULL)
+		return gzread(r->packed, ret, READ_PIECE);
+	do
+		n = pread(text_of(r), ret, READ_PIECE, (off_t)r->pos);
+	while (n < 0 && errno == EINTR);
+	return n;
+}
 
 /* Reads more bytes of the current file. Returns false at its end. */
 static bool
@@ -351,10 +415,7 @@ fill(struct log_reader *r)
 		buf_clear(&r->buf);
 		r->skipping = true;
 	}
-	do
-		n = pread(text_of(r), buf_room(&r->buf, READ_PIECE), READ_PIECE,
-			  (off_t)r->pos);
-	while (n < 0 && errno == EINTR);
+	n = read_piece(r, buf_room(&r->buf, READ_PIECE));
 	if (n <= 0)
 		return false;
 	r->buf.len += (size_t)n;
@@ -372,7 +433,7 @@ next_file(struct log_reader *r)
 {
 	struct log_file newer;
 
-	if (fstat(r->file.fd, &r->file.st) < 0)
+	if (r->packed != NULL || fstat(r->file.fd, &r->file.st) < 0)
 		return false;
 	if (find_newer(r->path, &r->file, &newer)) {
 		if (!fill(r))

@@ -12,6 +12,12 @@ struct log_reader;
  * with the last tail lines, or with the first line if tail is -1. */
 int log_reader_open(const char *path, int64_t tail, struct log_reader **ret,
 		    struct err *e);
+/* The same, but starts with the lines in the last bytes of the log. */
+int log_reader_open_last(const char *path, uint64_t bytes,
+			 struct log_reader **ret, struct err *e);
+/* Opens one compressed file that nobody writes to. */
+int log_reader_open_packed(const char *path, struct log_reader **ret,
+			   struct err *e);
 void log_reader_close(struct log_reader *r); /* r may be NULL */
 
 /* Returns false if there is no further line yet. *ret is valid until the next

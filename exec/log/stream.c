@@ -14,10 +14,14 @@
 #include <unistd.h>
 
 #include "core/base/list.h"
+#include "core/base/map.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/node/node.h"
+#include "core/protocol/log_frame.h"
+#include "exec/log/files.h"
+#include "exec/log/kept.h"
 #include "exec/log/reader.h"
 #include "exec/log/logs.h"
 #include "exec/os/fs.h"
@@ -28,7 +32,11 @@
 #define PIECES_PER_TURN 8
 /* limit for the lines read in a turn, in bytes */
 #define READ_PER_TURN_MAX (1U << 20)
-#define LINE_COST 128 /* fixed cost of each line, also in bytes */
+#define LINE_COST 128	/* fixed cost of each line, also in bytes */
+#define OPEN_COST 32768 /* and of opening a kept log */
+/* Kept logs are opened when their first line is due. If more than this many
+ * overlap in time, the lines of the others come late. */
+#define KEPT_OPEN_MAX 128
 
 struct source {
 	struct list link;
@@ -44,6 +52,8 @@ struct source {
 	struct log_line line;
 	bool ended; /* its log is complete */
 	bool late;  /* joined later: starts with its first line */
+	bool kept;  /* its task was removed: it is closed after its last line */
+	uint64_t skip; /* lines */
 };
 
 struct log_stream {
@@ -52,6 +62,11 @@ struct log_stream {
 	struct log_options options;
 	struct list sources;
 	size_t source_count;
+	/* The kept logs to read; those from kept_next on are not open yet. */
+	struct kept_list kept;
+	size_t kept_next, kept_open;
+	char *service, *node_id;
+	bool caught_up;
 	int inotify; /* -1: do not follow */
 	ev_io changed;
 	ev_timer again;
@@ -67,10 +82,29 @@ source_free(struct log_stream *s, struct source *it)
 {
 	list_remove(&it->link);
 	s->source_count--;
+	s->kept_open -= it->kept;
 	log_reader_close(it->reader);
 	buf_fini(&it->details);
 	mem_free(it->task_id);
 	mem_free(it);
+}
+
+static struct source *
+add_source(struct log_stream *s, const struct log_source *from, bool late)
+{
+	struct source *it = mem_new(sizeof(*it));
+
+	it->task_id = mem_strdup(from->task_id);
+	it->watch = -1;
+	it->late = late;
+	it->ended = from->ended;
+	if (s->options.details) {
+		log_details_write(&from->details, &it->details);
+		buf_putc(&it->details, ' ');
+	}
+	list_append(&s->sources, &it->link);
+	s->source_count++;
+	return it;
 }
 
 /* Watches the parent directory while the task's directory does not exist. */
@@ -99,8 +133,7 @@ open_reader(struct log_stream *s, struct source *it)
 	if (it->reader != NULL)
 		return;
 	watch(s, it); /* first, to not miss a line in between */
-	snprintf(path, sizeof(path), "%s/containers/%s/%s-json.log", s->root,
-		 it->task_id, it->task_id);
+	log_files_path(s->root, it->task_id, path);
 	/* Fails if the task has no log yet, or the log driver "none". */
 	(void)log_reader_open(path, it->late ? -1 : s->options.tail,
 			      &it->reader, &ignored);
@@ -132,7 +165,10 @@ fetch(struct log_stream *s, struct source *it)
 		if (!log_reader_next(it->reader, &it->line))
 			break;
 		s->read_left -= (int64_t)it->line.len + LINE_COST;
-		it->have = is_wanted(s, &it->line);
+		if (it->skip > 0)
+			it->skip--;
+		else
+			it->have = is_wanted(s, &it->line);
 	}
 	it->dry = !it->have;
 }
@@ -165,21 +201,68 @@ put_frame(struct log_stream *s, const struct source *it)
  * this turn.
  */
 static struct source *
-next_source(struct log_stream *s)
+oldest_source(struct log_stream *s)
 {
 	struct source *best = NULL;
 
-	list_each (it, &s->sources) {
+	list_each_safe (it, tmp, &s->sources) {
 		struct source *one = container_of(it, struct source, link);
 
 		fetch(s, one);
 		if (!one->have && !one->dry)
 			return NULL;
-		if (one->have &&
-		    (best == NULL || one->line.time_ns < best->line.time_ns))
+		if (!one->have && one->kept)
+			source_free(s, one);
+		else if (one->have && (best == NULL ||
+				       one->line.time_ns < best->line.time_ns))
 			best = one;
 	}
 	return best;
+}
+
+/* A log that has expired since it was listed is left out. */
+static void
+open_kept(struct log_stream *s, const struct kept_log *k)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const struct log_source from = {
+		.task_id = k->task_id,
+		.ended = true,
+		.details = log_details(
+			&(struct log_origin){ s->node_id, k->service_id,
+					      k->task_id, s->service, k->slot },
+			&a),
+	};
+	struct log_reader *reader;
+	struct source *it;
+	struct err e;
+
+	s->read_left -= OPEN_COST;
+	if (kept_open(s->root, s->service, k, &reader, &e) < 0)
+		return;
+	it = add_source(s, &from, false);
+	it->reader = reader;
+	it->skip = k->skip;
+	it->kept = true;
+	s->kept_open++;
+}
+
+/* As oldest_source(), but opens the kept logs whose time has come. */
+static struct source *
+next_source(struct log_stream *s)
+{
+	for (;;) {
+		struct source *best = oldest_source(s);
+
+		if (s->kept_next == s->kept.count ||
+		    s->kept_open == KEPT_OPEN_MAX ||
+		    (best != NULL &&
+		     best->line.time_ns < s->kept.v[s->kept_next].first_ns))
+			return best;
+		if (s->read_left <= 0)
+			return NULL;
+		open_kept(s, &s->kept.v[s->kept_next++]);
+	}
 }
 
 /* Fills s->out. Returns false if there is no more output for now. */
@@ -206,6 +289,9 @@ stream_free(struct log_stream *s)
 		source_free(s, container_of(it, struct source, link));
 	fs_closep(&s->inotify);
 	buf_fini(&s->out);
+	kept_list_fini(&s->kept);
+	mem_free(s->service);
+	mem_free(s->node_id);
 	mem_free(s->root);
 	mem_free(s);
 }
@@ -278,6 +364,16 @@ await_until(struct log_stream *s)
 }
 
 static void
+say_caught_up(struct log_stream *s)
+{
+	if (!s->caught_up && s->config.caught_up != NULL)
+		s->config.caught_up(s->config.ctx);
+	s->caught_up = true;
+	kept_list_fini(&s->kept);
+	s->kept_next = 0;
+}
+
+static void
 pump(struct log_stream *s)
 {
 	list_each (it, &s->sources)
@@ -292,6 +388,7 @@ pump(struct log_stream *s)
 		if (s->read_left <= 0)
 			break;
 		if (!more) {
+			say_caught_up(s);
 			drop_ended(s);
 			await_until(s);
 			return;
@@ -324,22 +421,6 @@ on_changed(struct ev_loop *loop, ev_io *w, int revents)
 		pump(s);
 }
 
-static void
-add_source(struct log_stream *s, const struct log_source *from, bool late)
-{
-	struct source *it = mem_new(sizeof(*it));
-
-	it->task_id = mem_strdup(from->task_id);
-	it->watch = -1;
-	it->late = late;
-	if (s->options.details) {
-		log_details_write(&from->details, &it->details);
-		buf_putc(&it->details, ' ');
-	}
-	list_append(&s->sources, &it->link);
-	s->source_count++;
-}
-
 static int
 start_following(struct log_stream *s, struct err *e)
 {
@@ -350,6 +431,36 @@ start_following(struct log_stream *s, struct err *e)
 	ev_io_set(&s->changed, s->inotify, EV_READ);
 	ev_io_start(s->config.loop, &s->changed);
 	return 0;
+}
+
+/* A task may be removed at this moment. Its log is opened before the kept ones
+ * are listed, so it is found in one place or the other. A task that runs may
+ * have a kept log, too: from before its node restarted it without a manager. */
+static void
+find_kept(struct log_stream *s, const struct log_past *past)
+{
+	const struct kept_wish wish = { s->options.since_ns,
+					s->options.until_ns, s->options.tail };
+	struct map open;
+	size_t count = 0;
+
+	s->service = mem_strdup(past->service);
+	s->node_id = mem_strdup(past->node_id);
+	map_init(&open, 0); /* no random seed: managers create the IDs */
+	list_each (it, &s->sources) {
+		struct source *one = container_of(it, struct source, link);
+
+		open_reader(s, one);
+		if (one->reader != NULL && one->ended &&
+		    map_get(&open, one->task_id) == NULL)
+			(void)map_put(&open, one->task_id, one);
+	}
+	kept_list(s->root, s->service, &s->kept);
+	for (size_t i = 0; i < s->kept.count; i++)
+		if (map_get(&open, s->kept.v[i].task_id) == NULL)
+			s->kept.v[count++] = s->kept.v[i];
+	s->kept.count = kept_logs_select(&wish, s->kept.v, count);
+	map_fini(&open);
 }
 
 int
@@ -375,13 +486,15 @@ log_stream_open(const struct log_stream_config *config,
 	ev_init(&s->changed, on_changed);
 	ev_init(&s->again, on_again);
 	for (size_t i = 0; i < count; i++)
-		add_source(s, &sources[i], false);
+		(void)add_source(s, &sources[i], false);
 	if (options->follow)
 		r = start_following(s, e);
 	if (r < 0) {
 		stream_free(s);
 		return r;
 	}
+	if (config->past != NULL)
+		find_kept(s, config->past);
 	soon(s, 0.);
 	*ret = s;
 	return 0;
@@ -405,9 +518,9 @@ log_stream_add(struct log_stream *s, const struct log_source *source)
 			return;
 	/* Cannot happen in practice: sources that ended are removed, and no
 	 * service has that many tasks running. */
-	if (s->source_count == SOURCES_MAX)
+	if (s->source_count >= SOURCES_MAX)
 		return;
-	add_source(s, source, true);
+	(void)add_source(s, source, true);
 	soon(s, 0.);
 }
 

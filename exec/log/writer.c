@@ -14,13 +14,11 @@
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/base/time_text.h"
 #include "exec/log/line.h"
 #include "exec/log/sender.h"
 #include "exec/log/logs.h"
 #include "exec/os/fs.h"
 
-#define LOG_FILES_MAX 1000
 #define PIECE 16384
 
 struct partial {
@@ -33,104 +31,11 @@ struct log_writer {
 	struct log_limits limits;
 	int fd;
 	uint64_t size;
+	bool torn;		 /* the file ends within a line */
 	struct partial parts[2]; /* stdout, stderr */
 	struct buf out;
 	struct log_copy *copy; /* or NULL */
 };
-
-/* ---- options ------------------------------------------------------------- */
-
-static int
-read_max_file(const char *value, struct log_limits *ret, struct err *e)
-{
-	uint64_t v;
-
-	if (!str_to_u64(value, &v) || v > LOG_FILES_MAX)
-		return err_set(e, -EINVAL,
-			       "log option max-file=%s is not a number from 1 "
-			       "to %d",
-			       value, LOG_FILES_MAX);
-	if (v < 1)
-		return err_set(e, -EINVAL, "max-file cannot be less than 1");
-	ret->max_file = (uint32_t)v;
-	return 0;
-}
-
-static int
-read_max_size(const char *value, struct log_limits *ret, struct err *e)
-{
-	int64_t v;
-
-	if (str_eq(value, "-1")) { /* Docker's value for no rotation */
-		ret->max_size_bytes = 0;
-		return 0;
-	}
-	if (!size_parse(value, &v) || v <= 0)
-		return err_set(e, -EINVAL,
-			       "log option max-size=%s is not a positive size "
-			       "such as 10m",
-			       value);
-	ret->max_size_bytes = (uint64_t)v;
-	return 0;
-}
-
-static int
-read_compress(const char *value, struct log_limits *ret, struct err *e)
-{
-	bool yes = str_eq(value, "true") || str_eq(value, "1");
-
-	if (!yes && !str_eq(value, "false") && !str_eq(value, "0"))
-		return err_set(e, -EINVAL,
-			       "log option compress=%s is neither true nor "
-			       "false",
-			       value);
-	ret->compress = yes;
-	return 0;
-}
-
-static int
-read_option(const struct kv *o, struct log_limits *ret, struct err *e)
-{
-	/* Docker's other options. They are accepted but have no effect: they
-	 * add fields to the lines that this program does not read. */
-	static const char *const accepted[] = {
-		"labels", "labels-regex",   "env", "env-regex", "tag",
-		"mode",	  "max-buffer-size"
-	};
-
-	if (str_eq(o->key, "max-file"))
-		return read_max_file(str_or(o->value, ""), ret, e);
-	if (str_eq(o->key, "max-size"))
-		return read_max_size(str_or(o->value, ""), ret, e);
-	if (str_eq(o->key, "compress"))
-		return read_compress(str_or(o->value, ""), ret, e);
-	for (size_t i = 0; i < ARRAY_LEN(accepted); i++)
-		if (str_eq(o->key, accepted[i]))
-			return 0;
-	return err_set(e, -EINVAL,
-		       "unknown log opt '%s' for json-file log driver", o->key);
-}
-
-int
-log_limits_read(const struct kvs *options, struct log_limits *ret,
-		struct err *e)
-{
-	struct log_limits limits = { .max_file = 1 };
-
-	for (uint32_t i = 0; i < options->count; i++) {
-		int r = read_option(&options->v[i], &limits, e);
-
-		if (r < 0)
-			return r;
-	}
-	if (limits.compress &&
-	    (limits.max_file < 2 || limits.max_size_bytes == 0))
-		return err_set(e, -EINVAL,
-			       "compress cannot be true when max-file is less "
-			       "than 2 or max-size is not set");
-	*ret = limits;
-	return 0;
-}
 
 /* ---- rotation ------------------------------------------------------------ */
 
@@ -210,6 +115,7 @@ static int
 open_file(struct log_writer *w)
 {
 	struct stat st;
+	char last = '\n';
 	int fd = open(w->path,
 		      O_RDWR | O_CREAT | O_APPEND | O_NOFOLLOW | O_CLOEXEC,
 		      0640);
@@ -223,6 +129,8 @@ open_file(struct log_writer *w)
 	fs_closep(&w->fd);
 	w->fd = fd;
 	w->size = (uint64_t)st.st_size;
+	w->torn = st.st_size > 0 && pread(fd, &last, 1, st.st_size - 1) == 1 &&
+		  last != '\n';
 	return 0;
 }
 
@@ -233,19 +141,35 @@ rotate(struct log_writer *w)
 		if (ftruncate(w->fd, 0) < 0)
 			return -errno;
 		w->size = 0;
+		w->torn = false;
 		return 0;
 	}
-	shift_files(w);
+	/* On a full disk, the last rotation may have failed to make the file.
+	 */
+	if (fs_exists(w->path))
+		shift_files(w);
 	return open_file(w);
+}
+
+/* Ends a line that a killed shim or a full disk left incomplete, so that it
+ * does not damage the next one. */
+static int
+end_torn_line(struct log_writer *w)
+{
+	int r = w->torn ? fs_write_all(w->fd, "\n", 1) : 0;
+
+	w->size += w->torn && r == 0;
+	w->torn = r < 0;
+	return r;
 }
 
 static int
 flush(struct log_writer *w)
 {
 	size_t done = 0;
-	int r = 0;
+	int r = end_torn_line(w);
 
-	while (done < w->out.len) {
+	while (r == 0 && done < w->out.len) {
 		ssize_t n = write(w->fd, w->out.p + done, w->out.len - done);
 
 		if (n < 0 && errno == EINTR)
@@ -257,6 +181,8 @@ flush(struct log_writer *w)
 		done += (size_t)n;
 		w->size += (uint64_t)n;
 	}
+	if (done > 0)
+		w->torn = w->out.p[done - 1] != '\n';
 	/* If the disk is full, drop the rest: the container must not stop. */
 	buf_clear(&w->out);
 	return r;
@@ -337,20 +263,6 @@ log_writer_put(struct log_writer *w, const char *stream, const void *p,
 	return r < 0 ? r : flush(w);
 }
 
-/* Ends a line that a killed shim left incomplete, so that it does not damage
- * the next one. */
-static int
-end_torn_line(struct log_writer *w)
-{
-	char last;
-
-	if (w->size == 0 || pread(w->fd, &last, 1, (off_t)w->size - 1) != 1 ||
-	    last == '\n')
-		return 0;
-	buf_putc(&w->out, '\n');
-	return flush(w);
-}
-
 int
 log_writer_open(const char *path, const struct log_limits *limits,
 		struct log_writer **ret, struct err *e)
@@ -364,8 +276,6 @@ log_writer_open(const char *path, const struct log_limits *limits,
 		w->limits.max_file = 1;
 	w->fd = -1;
 	r = open_file(w);
-	if (r == 0)
-		r = end_torn_line(w);
 	if (r < 0) {
 		log_writer_close(w);
 		return err_set(e, r, "cannot open the log %s: %s", path,

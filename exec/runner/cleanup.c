@@ -16,6 +16,7 @@
 #include "core/base/id.h"
 #include "core/base/str.h"
 #include "exec/host/cgroups.h"
+#include "exec/log/kept.h"
 #include "exec/mount/secret_files.h"
 #include "exec/os/fs.h"
 #include "exec/runner/shim_proto.h"
@@ -180,6 +181,26 @@ remove_files(const char *dir, const char *root, const char *id, bool reset)
 	return r;
 }
 
+/* A log that cannot be kept, as on a full disk, does not hold up the removal.
+ */
+static void
+keep_log(const char *root, const char *id, char *owner)
+{
+	const char *service = strsep(&owner, "/");
+	const char *service_id = str_or(strsep(&owner, "/"), "");
+	struct kept_log k = { 0 };
+	struct err e;
+
+	if (!id_valid(service_id) || !id_valid(id))
+		return;
+	memcpy(k.service_id, service_id, sizeof(k.service_id));
+	memcpy(k.task_id, id, sizeof(k.task_id));
+	(void)str_to_u64(str_or(owner, ""), &k.slot); /* or it has none */
+	if (kept_add(root, service, &k, &e) < 0)
+		fprintf(stderr, "cannot keep the log of task %s: %s\n", id,
+			e.msg);
+}
+
 int
 cleanup_main(int argc, char **argv)
 {
@@ -190,7 +211,7 @@ cleanup_main(int argc, char **argv)
 	struct err e;
 	int r;
 
-	if (argc != 5 || (slash = strrchr(argv[1], '/')) == NULL ||
+	if (argc < 5 || argc > 6 || (slash = strrchr(argv[1], '/')) == NULL ||
 	    slash - argv[1] < 7)
 		return 2;
 	if (fs_path(run, sizeof(run), &e, "%.*s", (int)(slash - argv[1] - 6),
@@ -211,6 +232,8 @@ cleanup_main(int argc, char **argv)
 	cleanup_release(&rt);
 	if (strcmp(argv[4], "keep") == 0)
 		return mark_as_ended(rt.dir) < 0;
+	if (argc == 6)
+		keep_log(argv[2], rt.id, argv[5]);
 	return remove_files(rt.dir, argv[2], rt.id,
 			    strcmp(argv[4], "reset") == 0) < 0;
 }

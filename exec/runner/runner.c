@@ -94,6 +94,7 @@ runner_task_free(struct runner_task *t)
 	list_remove(&t->node);
 	map_del(&r->by_id, t->id);
 	mem_free(t->dir);
+	mem_free(t->keep_log);
 	mem_free(t);
 	if (r->closed)
 		return;
@@ -238,17 +239,32 @@ freeze(struct runner_task *t, const struct runner_order *o)
 	report_frozen(t->r, o, r < 0 ? e.msg : NULL);
 }
 
+static void
+want_removal(struct runner_task *t, const struct runner_order *o)
+{
+	struct buf owner = { 0 };
+
+	t->remove_wanted = true;
+	t->keep_files = o->keep_files;
+	if (!o->keep_log)
+		return;
+	buf_printf(&owner, "%s/%s/%s", str_or(o->names.service_name, ""),
+		   str_or(o->names.service_id, ""),
+		   str_or(o->names.task_slot, ""));
+	mem_free(t->keep_log);
+	t->keep_log = buf_take(&owner);
+}
+
 /* Ends the shim first, if there is one. After that, as for a dead shim, the
  * cleaner removes everything. */
 static void
-remove_task(struct runner_task *t, bool keep_files)
+remove_task(struct runner_task *t, const struct runner_order *o)
 {
 	const struct shim_request q = request(SHIM_END);
 
 	if (t->remove_wanted)
 		return;
-	t->remove_wanted = true;
-	t->keep_files = keep_files;
+	want_removal(t, o);
 	list_remove(&t->queue);
 	if (t->fd >= 0) {
 		runner_send(t, &q);
@@ -271,18 +287,19 @@ has_dir(const char *base, const char *name, const char *id)
 
 /* Removes files in ROOT. A reboot deletes RUN but leaves them. */
 static void
-sweep(struct runner *r, const char *id)
+sweep(struct runner *r, const struct runner_order *o)
 {
-	struct runner_task *t = runner_task_new(r, id);
+	struct runner_task *t = runner_task_new(r, o->task_id);
 
-	t->remove_wanted = true;
+	want_removal(t, o);
 	list_append(&r->left, &t->sweep);
 	sweep_next(r);
 }
 
 static void
-remove_unknown(struct runner *r, const char *id, bool keep_files)
+remove_unknown(struct runner *r, const struct runner_order *o)
 {
+	const char *id = o->task_id;
 	const struct runner_report removed = {
 		.event = RUNNER_REMOVED,
 		.task_id = id,
@@ -290,10 +307,10 @@ remove_unknown(struct runner *r, const char *id, bool keep_files)
 
 	if (id_valid(id) && has_dir(r->c.run, "tasks", id))
 		/* an earlier removal failed */
-		remove_task(runner_task_new(r, id), keep_files);
-	else if (!keep_files && id_valid(id) &&
+		remove_task(runner_task_new(r, id), o);
+	else if (!o->keep_files && id_valid(id) &&
 		 has_dir(r->c.root, "containers", id))
-		sweep(r, id);
+		sweep(r, o);
 	else
 		report_later(r, &removed);
 }
@@ -314,7 +331,7 @@ order_unknown(struct runner *r, const struct runner_order *o)
 		stop_nothing(r, o->task_id, NULL);
 		return;
 	case RUNNER_REMOVE:
-		remove_unknown(r, o->task_id, o->keep_files);
+		remove_unknown(r, o);
 		return;
 	case RUNNER_FREEZE:
 		report_frozen(r, o, "the container is not running");
@@ -357,7 +374,7 @@ runner_order(struct runner *r, const struct runner_order *o)
 		stop(t, o);
 		return;
 	case RUNNER_REMOVE:
-		remove_task(t, o->keep_files);
+		remove_task(t, o);
 		return;
 	case RUNNER_FREEZE:
 		freeze(t, o);

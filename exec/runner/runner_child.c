@@ -91,6 +91,7 @@ runner_spawn_cleaner(struct runner_task *t, enum cleaner_mode mode)
 		mode == CLEANER_KEEP ? "keep"
 		: t->keep_files	     ? "reset"
 				     : "remove",
+		t->keep_log, /* if NULL, it ends the list */
 		NULL,
 	};
 	const struct child_config watch = { .ended = on_cleaned, .ctx = t };

@@ -64,6 +64,9 @@ struct runner_task {
 	enum cleaner_mode cleaner_mode;
 	bool remove_wanted;
 	bool keep_files; /* of the removal */
+	/* Of the removal: "SERVICE/SERVICE_ID/SLOT"; NULL: the log goes, too.
+	 */
+	char *keep_log;
 	bool reported_wait;
 	/* the shim was told to end, or no cleaner could be started */
 	ev_timer hung;

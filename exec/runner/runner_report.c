@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "core/base/mem.h"
+#include "exec/log/files.h"
 #include "exec/os/fs.h"
 #include "exec/oci/order.h"
 #include "exec/runner/runner_impl.h"
@@ -51,6 +52,14 @@ add_image(const struct runner_task *t, struct arena *a,
 	ret->image_healthcheck = o.image.healthcheck;
 }
 
+static void
+add_last_lines(const struct runner_task *t, const struct shim_state *s,
+	       struct arena *a, struct runner_report *ret)
+{
+	if (s->phase == SHIM_EXITED && s->exit_code != 0)
+		ret->last_lines = log_files_last_lines(t->r->c.root, t->id, a);
+}
+
 void
 report_state(struct runner_task *t, enum runner_event event,
 	     const struct shim_state *s)
@@ -71,6 +80,8 @@ report_state(struct runner_task *t, enum runner_event event,
 	arena_init(&a);
 	if (event == RUNNER_PREPARED)
 		add_image(t, &a, &report);
+	if (event == RUNNER_EXITED)
+		add_last_lines(t, s, &a, &report);
 	t->r->c.report(t->r->c.ctx, &report);
 	arena_fini(&a);
 }
@@ -95,6 +106,7 @@ runner_found(struct runner_task *t, const struct shim_state *s,
 
 	arena_init(&a);
 	add_image(t, &a, &report);
+	add_last_lines(t, s, &a, &report);
 	t->r->c.report(t->r->c.ctx, &report);
 	arena_fini(&a);
 }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "exec/log/files.h"
 #include "exec/os/fs.h"
 #include "exec/runner/shim_impl.h"
 #include "exec/os/clock.h"
@@ -22,13 +23,12 @@ set_nonblocking(int fd)
 static void
 open_log(struct shim *s, const struct prepared *p)
 {
-	char path[PREPARE_PATH_MAX + 128];
+	char path[PATH_MAX];
 	struct err e;
 
 	/* Without a log on this host, lines are made to be sent away. */
 	if (p->keep_logs)
-		snprintf(path, sizeof(path), "%s/containers/%s/%s-json.log",
-			 p->root, s->id, s->id);
+		log_files_path(p->root, s->id, path);
 	else
 		snprintf(path, sizeof(path), "/dev/null");
 	/* without a log, the container still runs */

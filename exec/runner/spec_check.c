@@ -4,21 +4,15 @@
 #include <errno.h>
 
 #include "core/base/str.h"
-#include "core/model/log_driver.h"
-#include "exec/log/logs.h"
+#include "core/model/log_limits.h"
 #include "exec/os/signals.h"
 
 int
 spec_check(const struct task_spec *t, struct err *e)
 {
 	const struct container_spec *c = t->container;
-	const struct driver *log = t->log_driver;
-	struct log_limits limits;
 
-	if (log_driver_check(log, e) < 0)
-		return -EINVAL;
-	if (log != NULL && log_driver_kind(log) == LOG_JSON_FILE &&
-	    log_limits_read(&log->options, &limits, e) < 0)
+	if (log_limits_check(t->log_driver, e) < 0)
 		return -EINVAL;
 	if (c == NULL)
 		return 0;

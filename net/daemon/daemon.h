@@ -40,6 +40,7 @@ struct daemon {
 	struct doctor_thread *doctor;
 	struct image_share *image_share;
 	struct host_usage *host_usage;
+	struct log_tidy *log_tidy;
 	struct list supply, pending, exec, tcp_listener;
 };
 

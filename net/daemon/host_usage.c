@@ -7,6 +7,7 @@
 #include "exec/host/host.h"
 #include "exec/os/fs.h"
 #include "net/daemon/daemon.h"
+#include "net/daemon/log_tidy.h"
 
 #define MEASURE_S 5.
 /* A disk with less free space could fill within MEASURE_S. */
@@ -101,6 +102,7 @@ host_usage_disk(struct daemon *d)
 	if (!host_disk_space(d->options.root, &disk))
 		return;
 	inbox_add_disk_used(&d->inbox, &disk);
+	log_tidy_measured(d, &disk);
 	if (disk.free_bytes < TIGHT_BYTES)
 		ev_timer_again(d->loop, &u->tight);
 	else

@@ -12,6 +12,7 @@
 #include "core/base/check.h"
 #include "exec/host/host.h"
 #include "exec/image/image.h"
+#include "exec/log/kept.h"
 #include "exec/os/clock.h"
 #include "exec/os/log.h"
 #include "exec/os/random.h"
@@ -29,6 +30,7 @@
 #include "net/daemon/host_usage.h"
 #include "net/daemon/idle_trim.h"
 #include "net/daemon/image_share.h"
+#include "net/daemon/log_tidy.h"
 
 struct start {
 	struct node_description description;
@@ -85,6 +87,7 @@ on_report(void *ctx, const struct runner_report *r)
 	struct daemon *d = ctx;
 
 	inbox_add_report(&d->inbox, r);
+	log_tidy_report(d, r);
 	if (r->event == RUNNER_PREPARED) /* it may have created volumes */
 		api_report_volumes(d);
 }
@@ -177,6 +180,9 @@ start_wipe(struct daemon *d)
 		fatal(e.msg);
 	network_wipe(d);
 	if (egress_remove(d->egress, &e) < 0)
+		log_print(LOG_WARN, "leave: %s", e.msg);
+	/* Another cluster may have services with the same names. */
+	if (kept_remove_all(d->options.root, &e) < 0)
 		log_print(LOG_WARN, "leave: %s", e.msg);
 	docker_socket_forget(d);
 }
@@ -311,6 +317,7 @@ open_all(struct daemon *d, struct err *e)
 	stored_fini(&stored);
 	if (r < 0)
 		return r;
+	log_tidy_open(d);
 	host_usage_open(d);
 	/* The state of a locked node is unknown, so its containers are left
 	 * alone. */

@@ -1,12 +1,15 @@
 /*
  * log_line_fuzz.c - any bytes as a log line: a parsed line must stay the same
  * when it is written and parsed again. Any output of a container must be
- * writable too.
+ * writable too. The same bytes are read as a frame from another node, and as
+ * the name of a kept log.
  */
 #include <stdint.h>
 #include <string.h>
 
+#include "core/agent/kept_logs.h"
 #include "core/base/check.h"
+#include "core/protocol/log_frame.h"
 #include "exec/log/line.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -32,6 +35,20 @@ round_trip(const struct log_line *line)
 	buf_fini(&again);
 }
 
+static void
+read_others(const uint8_t *data, size_t size)
+{
+	owned(buf_fini) struct buf name = { 0 };
+	struct log_frame f;
+	struct kept_log k;
+
+	if (log_frame_read(data, size, &f))
+		check(OUTPUT_HEAD + f.time_len <= f.len && f.len <= size);
+	buf_put(&name, data, size);
+	if (kept_log_parse(buf_cstr(&name), &k))
+		check(strchr(buf_cstr(&name), '/') == NULL);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -48,5 +65,6 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	    line.len <= LOG_PART_MAX)
 		round_trip(&line);
 	buf_fini(&scratch);
+	read_others(data, size);
 	return 0;
 }

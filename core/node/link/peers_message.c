@@ -286,7 +286,9 @@ LOCAL_TYPE(logs_body, "Logs",
 	BYTES(piece, "Piece", 12, 0),
 	BOOL(last, "Last", 13, 0),
 	STRING(why, "Why", 14, 0),
-	U64(credit, "Credit", 15, 0));
+	U64(credit, "Credit", 15, 0),
+	STRING(past, "Past", 16, 0),
+	BOOL(caught_up, "CaughtUp", 17, 0));
 #undef THIS
 
 #define THIS struct relay_body

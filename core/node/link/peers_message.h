@@ -265,9 +265,13 @@ struct logs_body {
 	LIST_OF(struct log_request) tasks;
 	bool out, err, follow, timestamps, details, endless;
 	int64_t since_ns, until_ns, tail;
+	/* The first LOGS of a stream: add the removed tasks of the service with
+	 * this name. Empty: do not. */
+	const char *past;
 	/* LOG_PIECE */
 	struct bytes piece;
 	bool last;
+	bool caught_up;	 /* see struct log_piece */
 	const char *why; /* with last: why the log is incomplete; or NULL */
 	uint64_t credit; /* LOGS, MORE: additional bytes that may be sent */
 };

@@ -9,7 +9,7 @@
 #include "core/base/rand.h"
 #include "core/base/str.h"
 #include "core/model/naming.h"
-#include "core/node/node_impl.h"
+#include "core/node/request/logs_impl.h"
 
 #define INCOMPLETE                                                             \
 	"warning: incomplete log stream. some logs could not be retrieved "    \
@@ -18,32 +18,9 @@
 #define REASONS_MAX 4096 /* bytes */
 /* A node may send a piece that it has begun, even without credit. */
 #define ROOM_SLACK 1048576
-
-/* One node's part of a read. */
-struct log_part {
-	struct list link;
-	char node_id[ID_LEN + 1];
-	uint64_t stream;    /* ID of the request to the node; 0: none is open */
-	struct route route; /* by which the request was sent */
-	uint64_t owed;	    /* bytes received but not confirmed */
-	uint64_t room;	    /* bytes that may still arrive */
-	bool finished;	    /* the node has sent everything */
-};
-
-struct log_read {
-	struct list link;
-	uint64_t request_id;
-	/* With follow: the service or task whose containers are added. */
-	char *service_id, *task_id;
-	struct log_options options;
-	bool full; /* the client reads too slowly */
-	bool last; /* with follow: all nodes know that no task will be added */
-	/* Set while nodes are asked: this node may answer synchronously, which
-	 * must not end the read yet. */
-	bool busy;
-	struct list parts;
-	struct buf why; /* reasons why the log is incomplete */
-};
+/* A followed log waits this long for the old lines of a silent node. Those of
+ * release 0.2.0 never say that they have caught up. */
+#define BEHIND_MS 2000
 
 /* ---- bookkeeping -------------------------------------------------------- */
 
@@ -51,6 +28,7 @@ static void
 part_free(struct log_part *p)
 {
 	list_remove(&p->link);
+	buf_fini(&p->queue);
 	mem_free(p);
 }
 
@@ -63,24 +41,40 @@ read_free(struct node *n, struct log_read *r)
 	n->logs.read_count--;
 	mem_free(r->service_id);
 	mem_free(r->task_id);
+	mem_free(r->past);
 	buf_fini(&r->why);
 	mem_free(r);
 }
 
 static struct log_part *
-part_of_node(struct log_read *r, const char *node_id)
+part_new(struct log_read *r, const char *node_id)
 {
-	struct log_part *p;
+	struct log_part *p = mem_new(sizeof(*p));
 
-	list_each (it, &r->parts) {
-		p = container_of(it, struct log_part, link);
-		if (strcmp(p->node_id, node_id) == 0)
-			return p;
-	}
-	p = mem_new(sizeof(*p));
 	snprintf(p->node_id, sizeof(p->node_id), "%s", node_id);
 	list_append(&r->parts, &p->link);
 	return p;
+}
+
+/* Returns the part for the node's tasks, or NULL. */
+static struct log_part *
+part_find(struct log_read *r, const char *node_id)
+{
+	list_each (it, &r->parts) {
+		struct log_part *p = container_of(it, struct log_part, link);
+
+		if (!p->only_past && strcmp(p->node_id, node_id) == 0)
+			return p;
+	}
+	return NULL;
+}
+
+static struct log_part *
+part_of_node(struct log_read *r, const char *node_id)
+{
+	struct log_part *p = part_find(r, node_id);
+
+	return p != NULL ? p : part_new(r, node_id);
 }
 
 static struct log_part *
@@ -126,21 +120,24 @@ has_container(const struct task *t)
 	       !str_empty(c->container_id);
 }
 
+struct kvs
+logs_details(struct node *n, const struct task *t, const char *service)
+{
+	const struct log_origin o = { t->node_id, t->service_id, t->head.id,
+				      service, t->slot };
+
+	return log_details(&o, &n->step.arena);
+}
+
+/* Also the output of a terminal is asked for in frames, for merging. */
 static void
 request_of(struct node *n, const struct log_read *r, const struct task *t,
 	   struct log_request *ret)
 {
-	struct kv *v = arena_array(&n->step.arena, 3, sizeof(*v));
-
-	v[0] = (struct kv){ "com.docker.swarm.node.id", t->node_id };
-	v[1] = (struct kv){ "com.docker.swarm.service.id",
-			    str_or(t->service_id, "") };
-	v[2] = (struct kv){ "com.docker.swarm.task.id", t->head.id };
 	*ret = (struct log_request){
 		.task_id = t->head.id,
 		.container_id = t->status.container->container_id,
-		.details = { v, 3 },
-		.tty = r->options.raw,
+		.details = logs_details(n, t, r->past),
 		.ended = task_state_ended(t->status.state),
 	};
 }
@@ -173,10 +170,11 @@ send_requests(struct node *n, const struct log_read *r,
 		.tasks = { v, count },
 		.out = o->out,
 		.err = o->err,
-		.follow = o->follow,
-		.timestamps = o->timestamps,
+		.follow = o->follow && !p->only_past,
+		.timestamps = true,
 		.details = o->details,
-		.endless = r->service_id != NULL && !r->last,
+		.endless = r->service_id != NULL && !r->last && !p->only_past,
+		.past = p->behind ? r->past : NULL,
 		.since_ns = o->since_ns,
 		.until_ns = o->until_ns,
 		.tail = o->tail,
@@ -211,13 +209,25 @@ is_down(const struct node *n, const char *node_id)
 }
 
 static void
+open_stream(struct node *n, const struct log_read *r, struct log_part *p)
+{
+	p->stream = rand_next(&n->rand_state) | 1;
+	p->owed = 0;
+	p->room = credit_each(r) + ROOM_SLACK;
+	p->heard_ms = n->now.mono_ms;
+}
+
+static void
 ask(struct node *n, struct log_read *r, struct log_part *p,
     const struct task *const *tasks, size_t count)
 {
 	struct log_request *v;
-	uint32_t found = requests_of(n, r, p, tasks, count, &v);
+	uint32_t found;
 
-	if (found == 0 || p->finished)
+	if (p->finished || p->only_past)
+		return;
+	found = requests_of(n, r, p, tasks, count, &v);
+	if (found == 0)
 		return;
 	if (p->stream == 0) {
 		if (!dispatch_route(n, p->node_id, &p->route)) {
@@ -227,13 +237,25 @@ ask(struct node *n, struct log_read *r, struct log_part *p,
 			p->finished = !r->options.follow;
 			if (p->finished)
 				note_why(n, r, p->node_id, "is not available");
+			if (p->behind)
+				merge_put_last_lines(
+					n, r, p,
+					(struct task_span){ tasks, count });
+			p->behind = false;
 			return;
 		}
-		p->stream = rand_next(&n->rand_state) | 1;
-		p->owed = 0;
-		p->room = credit_each(r) + ROOM_SLACK;
+		open_stream(n, r, p);
 	}
 	send_requests(n, r, p, v, found);
+}
+
+static void
+ask_past(struct node *n, struct log_read *r, struct log_part *p)
+{
+	if (!dispatch_route(n, p->node_id, &p->route))
+		return;
+	open_stream(n, r, p);
+	send_requests(n, r, p, NULL, 0);
 }
 
 static struct task_span
@@ -245,6 +267,47 @@ tasks_of(struct node *n, const struct log_read *r, const struct task **one)
 	if (r->task_id != NULL)
 		*one = state_get(n->state, OBJECT_TASK, r->task_id);
 	return (struct task_span){ one, *one != NULL };
+}
+
+/* ---- passing lines on ---------------------------------------------------- */
+
+/* A part whose lines wait for those of others needs no credit yet. */
+static void
+give_credit(struct node *n, struct log_read *r)
+{
+	list_each (it, &r->parts) {
+		struct log_part *p = container_of(it, struct log_part, link);
+		struct logs_body body = { .credit = p->owed };
+
+		if (r->full || p->owed == 0 || p->stream == 0 ||
+		    (p->at < p->queue.len && p->owed < LOG_CREDIT_MIN / 2))
+			continue;
+		p->room += p->owed;
+		p->owed = 0;
+		p->heard_ms = n->now.mono_ms;
+		send_to(n, p, MESSAGE_MORE, &body);
+	}
+}
+
+static void
+pass_on(struct node *n, struct log_read *r)
+{
+	owned(buf_fini) struct buf lines = { 0 };
+
+	merge_take(r, &lines);
+	if (lines.len > 0)
+		effect_stream(n, r->request_id,
+			      r->options.raw ? STREAM_RAW : STREAM_FRAMES,
+			      lines.p, lines.len);
+	give_credit(n, r);
+	/* Most nodes of a large cluster have nothing, and only slow the merge.
+	 */
+	list_each_safe (it, tmp, &r->parts) {
+		struct log_part *p = container_of(it, struct log_part, link);
+
+		if (p->only_past && p->stream == 0 && p->at == p->queue.len)
+			part_free(p);
+	}
 }
 
 /* ---- end of a read ------------------------------------------------------ */
@@ -291,13 +354,16 @@ is_last(struct node *n, const struct log_read *r)
 	       tasks.count == 0;
 }
 
-/* Ends the read if nothing more can arrive. */
+/* Passes on what has arrived, and ends the read if nothing more can. */
 static void
-end_if_complete(struct node *n, struct log_read *r)
+advance(struct node *n, struct log_read *r)
 {
 	bool open = false;
 
-	if (r->busy || !is_last(n, r))
+	if (r->busy)
+		return;
+	pass_on(n, r);
+	if (!is_last(n, r))
 		return;
 	if (r->service_id != NULL && !r->last) {
 		r->last = r->busy = true;
@@ -305,10 +371,11 @@ end_if_complete(struct node *n, struct log_read *r)
 			struct log_part *p =
 				container_of(it, struct log_part, link);
 
-			if (p->stream != 0)
+			if (p->stream != 0 && !p->only_past)
 				send_requests(n, r, p, NULL, 0);
 		}
 		r->busy = false;
+		pass_on(n, r);
 	}
 	list_each (it, &r->parts)
 		open |= container_of(it, struct log_part, link)->stream != 0;
@@ -327,6 +394,7 @@ read_new(struct node *n, const struct request *q,
 
 	r->request_id = q->id;
 	r->options = *options;
+	r->past = mem_strdup(sel->past);
 	if (options->follow)
 		r->service_id = mem_strdup(sel->service_id);
 	if (options->follow && sel->service_id == NULL && one != NULL)
@@ -335,6 +403,24 @@ read_new(struct node *n, const struct request *q,
 	list_append(&n->logs.reads, &r->link);
 	n->logs.read_count++;
 	return r;
+}
+
+/* All parts are made before the first is asked, because they share the credit.
+ * No table says where the removed tasks ran, so each node is asked for them. */
+static void
+make_parts(struct node *n, struct log_read *r, const struct log_selection *sel)
+{
+	struct object_span nodes = state_all(n->state, OBJECT_NODE);
+
+	for (size_t i = 0; i < sel->count; i++)
+		if (has_container(sel->tasks[i]))
+			(void)part_of_node(r, sel->tasks[i]->node_id);
+	for (size_t i = 0; r->past != NULL && i < nodes.count; i++) {
+		const struct node_object *o = nodes.v[i];
+
+		if (part_find(r, o->head.id) == NULL)
+			part_new(r, o->head.id)->only_past = true;
+	}
 }
 
 void
@@ -353,16 +439,19 @@ logs_read(struct node *n, const struct request *q,
 	/* Send the headers first: a followed log may not have a line yet. */
 	effect_stream(n, q->id, r->options.raw ? STREAM_RAW : STREAM_FRAMES,
 		      NULL, 0);
-	/* Create all parts first, because they share the credit. */
-	for (size_t i = 0; i < sel->count; i++)
-		if (has_container(sel->tasks[i]))
-			(void)part_of_node(r, sel->tasks[i]->node_id);
+	make_parts(n, r, sel);
 	r->busy = true;
-	list_each (it, &r->parts)
-		ask(n, r, container_of(it, struct log_part, link), sel->tasks,
-		    sel->count);
+	list_each (it, &r->parts) {
+		struct log_part *p = container_of(it, struct log_part, link);
+
+		p->behind = true;
+		if (p->only_past)
+			ask_past(n, r, p);
+		else
+			ask(n, r, p, sel->tasks, sel->count);
+	}
 	r->busy = false;
-	end_if_complete(n, r);
+	advance(n, r);
 }
 
 /* Adds a task to a followed log once it has a container. */
@@ -395,33 +484,23 @@ logs_changes(struct node *n, const struct changes *changes)
 		for (size_t i = 0; i < changes->count && r->options.follow; i++)
 			join(n, r, &changes->v[i]);
 		r->busy = false;
-		end_if_complete(n, r);
+		advance(n, r);
 	}
 }
 
 /* ---- received pieces ---------------------------------------------------- */
 
+/* Stops a node that breaks the rules. Beyond its credit, it would fill the
+ * memory of this manager. */
 static void
-taken(struct node *n, struct log_part *p, uint64_t bytes)
+part_cut(struct node *n, struct log_read *r, struct log_part *p,
+	 const char *why)
 {
-	struct logs_body body = { .credit = bytes };
-
-	if (bytes == 0 || p->stream == 0)
-		return;
-	p->room += bytes;
-	send_to(n, p, MESSAGE_MORE, &body);
-}
-
-/* Stops a node that exceeds its credit, which would fill the memory of this
- * manager. */
-static void
-part_cut(struct node *n, struct log_read *r, struct log_part *p)
-{
-	note_why(n, r, p->node_id, "sent more than was requested");
+	note_why(n, r, p->node_id, why);
 	send_to(n, p, MESSAGE_LOGS_STOP, &(struct logs_body){});
 	p->stream = 0;
 	p->finished = true;
-	end_if_complete(n, r);
+	advance(n, r);
 }
 
 void
@@ -441,25 +520,25 @@ logs_on_piece(struct node *n, const struct sender *from,
 		return;
 	}
 	if (b->piece.len > p->room) {
-		part_cut(n, r, p);
+		part_cut(n, r, p, "sent more than was requested");
+		return;
+	}
+	if (!merge_put(p, b->piece)) {
+		part_cut(n, r, p, "sent a garbled log");
 		return;
 	}
 	p->room -= b->piece.len;
-	if (b->piece.len > 0)
-		effect_stream(n, r->request_id,
-			      r->options.raw ? STREAM_RAW : STREAM_FRAMES,
-			      b->piece.p, b->piece.len);
+	p->heard_ms = n->now.mono_ms;
+	if (b->caught_up)
+		p->behind = false;
 	if (b->last) {
 		if (!str_empty(b->why))
 			note_why(n, r, p->node_id, b->why);
 		p->stream = 0;
+		p->behind = false;
 		p->finished = true;
-		end_if_complete(n, r);
-	} else if (r->full) {
-		p->owed += b->piece.len;
-	} else {
-		taken(n, p, b->piece.len);
 	}
+	advance(n, r);
 }
 
 void
@@ -471,15 +550,7 @@ logs_room(struct node *n, uint64_t request_id, bool room)
 		if (r->request_id != request_id)
 			continue;
 		r->full = !room;
-		list_each (at, &r->parts) {
-			struct log_part *p =
-				container_of(at, struct log_part, link);
-
-			if (!room)
-				break;
-			taken(n, p, p->owed);
-			p->owed = 0;
-		}
+		give_credit(n, r);
 		return;
 	}
 }
@@ -491,6 +562,9 @@ static void
 part_lost(struct node *n, struct log_read *r, struct log_part *p)
 {
 	p->stream = 0;
+	p->behind = false;
+	if (r->options.follow && p->only_past)
+		return;
 	if (r->options.follow) {
 		r->options.since_ns = n->now.wall_ns;
 		r->options.tail = -1;
@@ -521,7 +595,7 @@ logs_route_down(struct node *n, const struct route *route)
 			if (p->stream != 0 && route_is(&p->route, route))
 				part_lost(n, r, p);
 		}
-		end_if_complete(n, r);
+		advance(n, r);
 	}
 }
 
@@ -543,9 +617,12 @@ check_nodes(struct node *n, struct log_read *r)
 			part_lost(n, r, p);
 		if (p->stream == 0)
 			ask(n, r, p, tasks.v, tasks.count);
+		if (r->options.follow && p->at == p->queue.len &&
+		    p->owed == 0 && n->now.mono_ms >= p->heard_ms + BEHIND_MS)
+			p->behind = false;
 	}
 	r->busy = false;
-	end_if_complete(n, r);
+	advance(n, r);
 }
 
 void

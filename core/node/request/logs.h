@@ -4,7 +4,8 @@
  * them has its driver read the logs and sends them (logs_feed.c). A node may
  * only send as many bytes as it was given credit for, and gets more as the
  * client reads. So a long log fills neither memory nor the link that also
- * carries the session.
+ * carries the session. The leader puts the lines of all nodes into the order of
+ * their times (logs_merge.c).
  *
  * A cluster of one node does not need this: see watch.c.
  */
@@ -22,6 +23,7 @@
 #define LOG_FEEDS_MAX 256 /* on each node */
 #define LOG_LOOK_MS 1000  /* interval of checks for nodes that came or left */
 
+struct effect;
 struct log_options;
 struct log_piece;
 
@@ -42,6 +44,11 @@ uint64_t logs_deadline(const struct node *n);
 void logs_init(struct node *n);
 void logs_fini(struct node *n);
 
+/* The details of a task's lines, in the step's arena. service: see struct
+ * log_origin. */
+struct kvs logs_details(struct node *n, const struct task *t,
+			const char *service);
+
 void logs_on_piece(struct node *n, const struct sender *from,
 		   const struct message *m);
 
@@ -53,6 +60,9 @@ void feed_on_stop(struct node *n, const struct sender *from,
 		  const struct message *m);
 /* MESSAGE_MORE without a call. */
 void feed_on_more(struct node *n, const struct message *m);
+/* Adds the removed tasks of a service to an EFFECT_LOGS; service may be NULL.
+ */
+void feed_add_past(struct node *n, const char *service, struct effect *e);
 void feed_piece(struct node *n, const struct log_piece *p);
 void feed_step(struct node *n); /* ends feeds whose session has ended */
 void feed_fini(struct node *n);

@@ -2,6 +2,7 @@
  * logs.h. */
 #include <string.h>
 
+#include "core/agent/kept_logs.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/node/request/logs.h"
@@ -44,15 +45,20 @@ stop(struct node *n, struct log_feed *f)
 }
 
 static bool
-send_piece(struct node *n, uint64_t stream, struct bytes piece, bool last,
-	   const char *why)
+send_piece(struct node *n, struct logs_body *body)
 {
-	struct logs_body body = {
-		.stream = stream, .piece = piece, .last = last, .why = why
-	};
-
 	return rpc_send_leader(n, &(struct message){ .kind = MESSAGE_LOG_PIECE,
-						     .logs = &body });
+						     .logs = body });
+}
+
+/* why is NULL if there is nothing to read. */
+static void
+send_end(struct node *n, uint64_t stream, const char *why)
+{
+	/* If that fails, the leader notices that the session ended. */
+	(void)send_piece(n, &(struct logs_body){ .stream = stream,
+						 .last = true,
+						 .why = why });
 }
 
 /* ---- requests ----------------------------------------------------------- */
@@ -93,23 +99,63 @@ source_of(struct node *n, const struct log_request *w, struct log_source *ret)
 	return true;
 }
 
+static bool
+is_source(const struct effect *e, size_t count, const char *task_id)
+{
+	for (size_t i = 0; i < count; i++)
+		if (str_eq(e->logs[i].task_id, task_id))
+			return true;
+	return false;
+}
+
+/* A task that has left the tables may still be stopping, and its log is not a
+ * kept one before it is removed. */
+void
+feed_add_past(struct node *n, const char *service, struct effect *e)
+{
+	struct arena *a = &n->step.arena;
+	struct agent_tasks old = { 0 };
+	struct log_past past = { .node_id = arena_strdup(a, n->node_id) };
+	size_t given = e->log_count;
+	struct log_source *v;
+
+	if (!kept_logs_is_service(service))
+		return;
+	if (n->agent != NULL)
+		old = agent_unwanted(n->agent, service, a);
+	v = arena_array(a, given + old.count, sizeof(*v));
+	for (size_t i = 0; i < given; i++)
+		v[i] = e->logs[i];
+	for (size_t i = 0; i < old.count; i++)
+		if (!is_source(e, given, old.v[i]->head.id))
+			v[e->log_count++] = (struct log_source){
+				.task_id = arena_strdup(a, old.v[i]->head.id),
+				.details = logs_details(n, old.v[i], service),
+				.ended = true,
+			};
+	past.service = arena_strdup(a, service);
+	e->logs = v;
+	e->log_past = arena_dup(a, &past, sizeof(past));
+}
+
 static void
 read_logs(struct node *n, struct log_feed *f, const struct logs_body *b)
 {
 	struct log_source *v =
 		arena_array(&n->step.arena, b->tasks.count, sizeof(*v));
+	bool past = !f->begun && kept_logs_is_service(b->past);
 	struct effect *e;
 	size_t count = 0;
 
 	for (uint32_t i = 0; i < b->tasks.count; i++)
 		if (source_of(n, &b->tasks.v[i], &v[count]))
 			count++;
-	if (count == 0 && (b->endless || (f->begun && b->tasks.count > 0)))
+	if (count == 0 && !past &&
+	    (b->endless || (f->begun && b->tasks.count > 0)))
 		/* Tasks may join, or the present ones will end the log. */
 		return;
-	if (count == 0 && !f->begun) {
-		(void)send_piece(n, f->stream, (struct bytes){ NULL, 0 }, true,
-				 NULL);
+	if (count == 0 && !past && !f->begun) {
+		send_end(n, f->stream, NULL);
 		feed_free(n, f);
 		return;
 	}
@@ -131,6 +177,8 @@ read_logs(struct node *n, struct log_feed *f, const struct logs_body *b)
 		.until_ns = b->until_ns,
 		.tail = b->tail,
 	};
+	if (past)
+		feed_add_past(n, b->past, e);
 	f->begun = true;
 }
 
@@ -157,9 +205,8 @@ feed_on_logs(struct node *n, const struct sender *from, const struct message *m)
 	if (n->agent == NULL || session_id(n) == 0)
 		return; /* the leader notices that the session ended */
 	if (f == NULL && n->logs.feed_count >= LOG_FEEDS_MAX) {
-		(void)send_piece(
-			n, b->stream, (struct bytes){ NULL, 0 }, true,
-			"reads " TEXT_OF(LOG_FEEDS_MAX) " logs already");
+		send_end(n, b->stream,
+			 "reads " TEXT_OF(LOG_FEEDS_MAX) " logs already");
 		return;
 	}
 	if (f == NULL)
@@ -201,8 +248,11 @@ feed_piece(struct node *n, const struct log_piece *p)
 
 		if (f->id != p->request_id)
 			continue;
-		sent = send_piece(n, f->stream, (struct bytes){ p->p, p->len },
-				  p->ended, NULL);
+		sent = send_piece(
+			n, &(struct logs_body){ .stream = f->stream,
+						.piece = { p->p, p->len },
+						.last = p->ended,
+						.caught_up = p->caught_up });
 		if (p->ended)
 			feed_free(n, f);
 		else if (!sent)

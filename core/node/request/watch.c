@@ -217,20 +217,6 @@ read_log_options(const struct node *n, const struct request *r,
 	return 0;
 }
 
-static struct kvs
-log_details(struct node *n, const struct task *t)
-{
-	struct kvs m = { arena_array(&n->step.arena, 3, sizeof(*m.v)), 3 };
-
-	m.v[0] = (struct kv){ "com.docker.swarm.node.id", t->node_id };
-	m.v[1] = (struct kv){ "com.docker.swarm.service.id", t->service_id };
-	m.v[2] = (struct kv){ "com.docker.swarm.task.id", t->head.id };
-	for (uint32_t i = 0; i < m.count; i++)
-		m.v[i].value =
-			arena_strdup(&n->step.arena, str_or(m.v[i].value, ""));
-	return m;
-}
-
 /* Returns "" if the task has not been started. */
 static const char *
 container_of_task(const struct task *t)
@@ -255,7 +241,7 @@ log_source(struct node *n, const struct task *t, struct log_source *ret)
 		return false;
 	ret->task_id = arena_strdup(a, t->head.id);
 	ret->container_id = arena_strdup(a, container_id);
-	ret->details = log_details(n, t);
+	ret->details = logs_details(n, t, NULL);
 	ret->ended = agent_has_ended(n->agent, t->head.id);
 	return true;
 }
@@ -334,9 +320,11 @@ send_logs(struct node *n, const struct request *r,
 	for (size_t i = 0; i < sel->count; i++)
 		if (log_source(n, sel->tasks[i], &v[count]))
 			count++;
-	if (count > 0) {
-		effect_logs(n, r->id, v, count, options)->log_endless =
-			options->follow && sel->service_id != NULL;
+	if (count > 0 || sel->past != NULL) {
+		struct effect *e = effect_logs(n, r->id, v, count, options);
+
+		e->log_endless = options->follow && sel->service_id != NULL;
+		feed_add_past(n, sel->past, e);
 		if (w != NULL)
 			w->begun = true;
 		return;
@@ -363,6 +351,8 @@ begin_logs(struct node *n, const struct request *r,
 	   const struct log_selection *sel, struct log_options *options)
 {
 	options->raw = sel->tty;
+	if (sel->service_id == NULL && sel->count == 0)
+		options->follow = false; /* the service is gone */
 	if (is_alone(n, r))
 		send_logs(n, r, sel, options);
 	else
@@ -425,7 +415,7 @@ watch_container_logs(struct node *n, const struct request *r)
 	v = arena_alloc(&n->step.arena, sizeof(*v));
 	v->task_id = arena_strdup(&n->step.arena, t->head.id);
 	v->container_id = arena_strdup(&n->step.arena, container_id);
-	v->details = log_details(n, t);
+	v->details = logs_details(n, t, NULL);
 	options.raw = t->spec.container != NULL && t->spec.container->tty;
 	v->ended = agent_has_ended(n->agent, t->head.id);
 	(void)effect_logs(n, r->id, v, 1, &options);

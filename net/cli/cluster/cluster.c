@@ -57,6 +57,28 @@ set_label(json_t *spec, const char *name, const char *value)
 	(void)json_object_set_new(labels, name, json_string(value));
 }
 
+/* option is KEY=VALUE; without a value, the default applies again. */
+static void
+set_log_option(json_t *spec, const char *option)
+{
+	const char *path = "TaskDefaults.LogDriver.Options";
+	size_t len = strcspn(option, "=");
+	const char *value = option + len + (option[len] == '=');
+	json_t *options;
+
+	if (*tree_str(spec, "TaskDefaults.LogDriver.Name") == '\0')
+		tree_set(spec, "TaskDefaults.LogDriver.Name",
+			 json_string("json-file"));
+	if (!json_is_object(tree_get(spec, path)))
+		tree_set(spec, path, json_object());
+	options = tree_get(spec, path);
+	if (*value == '\0')
+		(void)json_object_deln(options, option, len);
+	else
+		(void)json_object_setn_new(options, option, len,
+					   json_string(value));
+}
+
 void
 cluster_edit(const struct parsed *p, json_t *spec)
 {
@@ -73,12 +95,15 @@ cluster_edit(const struct parsed *p, json_t *spec)
 		{ "cert-expiry", "CAConfig.NodeCertExpiry", FLAG_DURATION },
 		{ "autolock", "EncryptionConfig.AutoLockManagers", FLAG_BOOL },
 	};
+	const struct strings *log_opts = flag_list(p, "log-opt");
 	char grace[TIME_TEXT_MAX];
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
 		if (flag_given(p, rows[i].flag))
 			tree_set(spec, rows[i].path,
 				 value_of(p, rows[i].flag, rows[i].kind));
+	for (uint32_t i = 0; i < log_opts->count; i++)
+		set_log_option(spec, log_opts->v[i]);
 	if (flag_given(p, "image-gc"))
 		set_label(spec, LABEL_IMAGE_GC, flag_str(p, "image-gc"));
 	if (flag_given(p, "node-grace")) {

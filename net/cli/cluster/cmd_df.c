@@ -94,6 +94,19 @@ of_volumes(const json_t *df)
 	return u;
 }
 
+static struct usage
+of_logs(const json_t *df)
+{
+	return (struct usage){
+		.type = "Logs",
+		.total = (size_t)tree_i64(df, "Logs.Count"),
+		.active = (size_t)tree_i64(df, "Logs.RunningCount"),
+		.size = tree_i64(df, "Logs.Size") +
+			tree_i64(df, "Logs.KeptSize"),
+		.used = tree_i64(df, "Logs.RunningSize"),
+	};
+}
+
 /* Docker shows the containers' sizes without their images here. */
 static const json_t *
 without_images(json_t *containers)
@@ -133,12 +146,15 @@ print_sums(struct cli *cli, const json_t *df, const char *format)
 {
 	struct usage u[3] = { of_images(df), of_containers(df),
 			      of_volumes(df) };
+	struct usage logs = of_logs(df);
 	struct table t;
 	int rc;
 
 	table_init(&t, cli, columns, ARRAY_LEN(columns));
 	for (size_t i = 0; i < ARRAY_LEN(u); i++)
 		add_usage(&t, &u[i]);
+	if (tree_get(df, "Logs") != NULL) /* older daemons do not tell */
+		add_usage(&t, &logs);
 	rc = table_print(&t, format, false);
 	table_fini(&t);
 	return rc;

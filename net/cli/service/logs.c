@@ -18,7 +18,7 @@
 #include "net/cli/service/task.h"
 #include "net/cli/tree.h"
 #include "net/cli/time_flag.h"
-#include "core/protocol/http_text.h"
+#include "core/protocol/log_frame.h"
 
 #define FRAME_MAX 16777216 /* bytes of a frame */
 #define TASKS_MAX 65536	   /* with cached names */
@@ -48,31 +48,47 @@ struct logs {
 	size_t speaker_count, speaker_cap;
 	/* Parameters of the request; the first two may be NULL. */
 	const char *since, *until, *tail;
-	bool resumes;  /* under a new leader; lines then need their times */
-	bool cut;      /* the leader changed, and no line has arrived since */
-	bool answered; /* the current stream has had a line */
+	bool resumes;	 /* under a new leader; lines then need their times */
+	bool cut;	 /* the leader changed, and no line has arrived since */
+	bool answered;	 /* the current stream has had a line */
+	bool of_service; /* its removed tasks are asked for, too */
+	bool got;	 /* any piece of the log has arrived */
 	struct err *e;
 	int rc;
+};
+
+struct details {
+	const char *node_id, *service_id, *task_id;
+	const char *slot; /* LOG_DETAIL_SLOT; or NULL */
+	/* "k=v,k=v" in the original order, which is sorted. */
+	struct buf others;
 };
 
 /* ---- names of tasks -------------------------------------------------- */
 
 static const char *
-name_of(struct logs *l, const char *service_id, const char *task_id)
+name_of(struct logs *l, const struct details *d)
 {
 	struct arena *a = &l->cli->arena;
-	const char *name = names_service(&l->names, service_id);
+	const char *dot = d->slot != NULL ? strrchr(d->slot, '.') : NULL;
 	json_t *task = NULL;
 	struct err e;
 	int64_t slot = 0;
 
+	if (dot != NULL)
+		return l->names.cli != NULL
+			       ? arena_strdup(a, d->slot)
+			       : arena_printf(a, "%s%s", d->service_id, dot);
 	/* A removed task still has log lines; show them with slot 0. */
 	if (cli_get(l->cli,
-		    arena_printf(a, "/tasks/%s", cli_escape(l->cli, task_id)),
+		    arena_printf(a, "/tasks/%s",
+				 cli_escape(l->cli, d->task_id)),
 		    &task, &e) == 0)
 		slot = tree_i64(task, "Slot");
 	json_decref(task);
-	return arena_printf(a, "%s.%lld", name, (long long)slot);
+	return arena_printf(a, "%s.%lld",
+			    names_service(&l->names, d->service_id),
+			    (long long)slot);
 }
 
 static unsigned
@@ -84,42 +100,43 @@ digits_of(const char *name)
 }
 
 static const char *
-make_prefix(struct logs *l, const char *service_id, const char *task_id,
-	    const char *node_id)
+make_prefix(struct logs *l, const struct details *d)
 {
 	struct arena *a = &l->cli->arena;
-	const char *name = name_of(l, service_id, task_id);
+	const char *name = name_of(l, d);
 	unsigned width = digits_of(name);
 	unsigned pad = l->slot_width > width ? l->slot_width - width : 0;
 
 	if (!l->no_task_ids)
 		name = arena_printf(a, "%s.%s", name,
-				    l->no_trunc ? task_id
-						: short_id(a, task_id));
+				    l->no_trunc ? d->task_id
+						: short_id(a, d->task_id));
 	return cli_clean(a, arena_printf(a, "%s@%s%*s    | ", name,
-					 names_node(&l->names, node_id),
+					 names_node(&l->names, d->node_id),
 					 (int)pad, ""));
 }
 
+/* The search begins with the newest: a job may have had thousands of runs. */
 static struct speaker *
-speaker_of(struct logs *l, const char *service_id, const char *task_id,
-	   const char *node_id)
+speaker_of(struct logs *l, const struct details *d)
 {
 	struct arena *a = &l->cli->arena;
 	struct speaker *s;
 
-	for (size_t i = 0; i < l->speaker_count; i++)
-		if (str_eq(l->speakers[i].task_id, task_id) &&
-		    str_eq(l->speakers[i].node_id, node_id))
-			return &l->speakers[i];
+	for (size_t i = l->speaker_count; i > 0; i--) {
+		s = &l->speakers[i - 1];
+		if (str_eq(s->task_id, d->task_id) &&
+		    str_eq(s->node_id, d->node_id))
+			return s;
+	}
 	if (l->speaker_count == TASKS_MAX)
 		return NULL;
 	l->speakers = mem_grow(l->speakers, l->speaker_count, &l->speaker_cap,
 			       sizeof(*l->speakers));
 	s = &l->speakers[l->speaker_count++];
-	*s = (struct speaker){ .task_id = arena_strdup(a, task_id) };
-	s->node_id = arena_strdup(a, node_id);
-	s->prefix = make_prefix(l, service_id, s->task_id, s->node_id);
+	*s = (struct speaker){ .task_id = arena_strdup(a, d->task_id) };
+	s->node_id = arena_strdup(a, d->node_id);
+	s->prefix = make_prefix(l, d);
 	return s;
 }
 
@@ -161,12 +178,6 @@ unescape(char *s)
 	*to = '\0';
 }
 
-struct details {
-	const char *node_id, *service_id, *task_id;
-	/* "k=v,k=v" in the original order, which is sorted. */
-	struct buf others;
-};
-
 /* Modifies text. */
 static void
 parse_details(char *text, struct details *ret)
@@ -195,6 +206,8 @@ parse_details(char *text, struct details *ret)
 			ret->service_id = value;
 		else if (str_eq(text, "com.docker.swarm.task.id"))
 			ret->task_id = value;
+		else if (str_eq(text, LOG_DETAIL_SLOT))
+			ret->slot = value;
 		else
 			buf_printf(&ret->others, "%s%s=%s",
 				   ret->others.len ? "," : "", text, value);
@@ -234,7 +247,7 @@ put_line(struct logs *l, FILE *to, const char *payload, size_t len)
 		return err_set(l->e, -EPROTO, "invalid context in log message");
 	}
 	parse_details(details, &d);
-	speaker = speaker_of(l, d.service_id, d.task_id, d.node_id);
+	speaker = speaker_of(l, &d);
 	len -= (size_t)(message - text);
 	l->cut = false;
 	l->answered = true;
@@ -314,6 +327,7 @@ on_piece(void *ctx, const void *p, size_t len)
 {
 	struct logs *l = ctx;
 
+	l->got |= len > 0;
 	if (l->tty) { /* a TTY's output has no frames */
 		fwrite(p, 1, len, l->cli->out);
 	} else {
@@ -347,6 +361,7 @@ find_target(struct logs *l, const char *ref, const char **ret_path)
 	const char *path = arena_printf(&cli->arena, "/services/%s", id);
 	int rc = cli_get(cli, path, &tree, l->e);
 
+	l->of_service = rc == 0;
 	if (rc == 0) {
 		if (l->names.cli != NULL)
 			names_add_service(&l->names, tree);
@@ -387,7 +402,8 @@ stream(struct logs *l, const struct parsed *p, const char *path)
 			  l->since, "until", l->until, "timestamps",
 			  l->timestamps || l->resumes ? "1" : NULL, "follow",
 			  flag_bool(p, "follow") ? "1" : NULL, "tail", l->tail,
-			  "details", details ? "1" : NULL, NULL);
+			  "details", details ? "1" : NULL, "removed",
+			  l->of_service ? "1" : NULL, NULL);
 	rc = cli_exchange(l->cli, &x, &body, l->e);
 	buf_fini(&body);
 	return l->rc != 0 ? l->rc : rc;
@@ -452,6 +468,26 @@ stream_on(struct logs *l, const struct parsed *p, const char *path,
 	}
 }
 
+/* No service has this name now, but the nodes may have kept logs of one. If
+ * they have none, the error that l->e has stays. */
+static int
+stream_removed(struct logs *l, const struct parsed *p, const char *name,
+	       const char *until)
+{
+	const struct err unknown = *l->e;
+	int rc;
+
+	l->of_service = true;
+	rc = stream_on(l, p,
+		       arena_printf(&l->cli->arena, "/services/%s/logs",
+				    cli_escape(l->cli, name)),
+		       until);
+	if (l->got || (rc != 0 && rc != -ENOENT))
+		return rc;
+	*l->e = unknown;
+	return -ENOENT;
+}
+
 static int
 end(struct logs *l, int rc)
 {
@@ -480,6 +516,8 @@ cmd_service_logs(struct cli *cli, const struct parsed *p)
 	rc = find_target(&l, p->args.v[0], &path);
 	if (rc == 0)
 		rc = stream_on(&l, p, path, "");
+	else if (rc == -ENOENT)
+		rc = stream_removed(&l, p, p->args.v[0], "");
 	return end(&l, rc);
 }
 
@@ -522,5 +560,7 @@ cmd_logs(struct cli *cli, const struct parsed *p)
 	}
 	if (rc == 0)
 		rc = stream_on(&l, p, path, flag_str(p, "until"));
+	else if (rc == -ENOENT)
+		rc = stream_removed(&l, p, ref, flag_str(p, "until"));
 	return end(&l, rc);
 }

@@ -1,4 +1,5 @@
 /* cluster.c - the commands that create, join, change and leave a cluster. */
+#include "core/model/log_limits.h"
 #include "net/cli/cluster/cluster.h"
 #include "core/model/naming.h"
 #include "net/cli/service/text.h"
@@ -41,6 +42,10 @@
 	PRESET("image-gc", 0, FLAG_STRING, IMAGE_GC_DEFAULT, \
 	       "Disk usage at which a node starts and stops removing unused " \
 	       "images, or off"), \
+	FLAG("log-opt", 0, FLAG_LIST, \
+	     "Limit for the logs of new containers that have none: " \
+	     "max-size=" LOG_MAX_SIZE_DEFAULT ", max-file=" \
+	     LOG_MAX_FILE_DEFAULT ", compress=false"), \
 	FLAG("max-snapshots", 0, FLAG_U64, \
 	     "No effect; stored for compatibility"), \
 	PRESET("node-grace", 0, FLAG_DURATION, "2s", \

@@ -11,6 +11,7 @@
 #include "exec/mount/volumes_api.h"
 #include "exec/mount/volumes_remove.h"
 #include "exec/image/image.h"
+#include "exec/log/files.h"
 #include "net/daemon/api/api.h"
 #include "net/daemon/api/dir_size.h"
 
@@ -32,7 +33,7 @@ struct usage {
 	/* For a request to prune volumes, which has no containers. */
 	struct volumes_pruned pruned;
 	bool prunes;
-	/* Of the containers, followed by the volumes. Set to answer. */
+	/* In the order of dirs_of(). Set to answer. */
 	const int64_t *sizes;
 };
 
@@ -111,6 +112,34 @@ put_volumes(struct usage *u, struct json *w)
 	json_close(w, ']');
 }
 
+/* Docker has no such member, and counts logs nowhere. */
+static void
+put_logs(struct usage *u, struct json *w)
+{
+	uint64_t count = 0, running = 0, bytes = 0, running_bytes = 0;
+
+	if (!u->wants[CONTAINERS])
+		return;
+	for (uint32_t i = 0; i < u->containers.count; i++) {
+		const struct container_use *c = &u->containers.v[i];
+		uint64_t size = log_files_size(u->d->options.root, c->task_id);
+
+		count += size > 0;
+		bytes += size;
+		running += size > 0 && c->pid != 0;
+		running_bytes += c->pid != 0 ? size : 0;
+	}
+	json_key(w, "Logs");
+	json_open(w, '{');
+	json_put_u64(w, "Count", count);
+	json_put_u64(w, "Size", bytes);
+	json_put_u64(w, "RunningCount", running);
+	json_put_u64(w, "RunningSize", running_bytes);
+	json_put_i64(w, "KeptSize",
+		     u->sizes[u->containers.count + u->volumes.count]);
+	json_close(w, '}');
+}
+
 static void
 usage_free(struct usage *u)
 {
@@ -144,6 +173,7 @@ put_usage(struct usage *u)
 {
 	put_containers(u, &u->json);
 	put_volumes(u, &u->json);
+	put_logs(u, &u->json);
 	if (wants(u, BUILD_CACHE, "BuildCache", &u->json)) {
 		json_open(&u->json, '[');
 		json_close(&u->json, ']');
@@ -167,8 +197,8 @@ on_measured(void *ctx, const int64_t *sizes)
 	usage_free(u);
 }
 
-/* The directories of the containers, and of the volumes that are shown or
- * pruned. */
+/* The directories of the containers, of the volumes that are shown or pruned,
+ * and of the kept logs. */
 static struct strings
 dirs_of(struct usage *u)
 {
@@ -190,6 +220,9 @@ dirs_of(struct usage *u)
 	for (uint32_t i = 0; i < gone->count; i++)
 		ret.v[ret.count++] =
 			arena_printf(&u->arena, "%s/_data", gone->v[i]);
+	if (u->wants[CONTAINERS])
+		ret.v[ret.count++] =
+			arena_printf(&u->arena, "%s/logs", u->d->options.root);
 	return ret;
 }
 

@@ -53,7 +53,7 @@ reader_free(struct reader *s)
 static bool
 remote_piece(struct reader *s, const void *p, size_t len, bool ended)
 {
-	struct log_piece piece = { s->request.id, p, len, ended };
+	struct log_piece piece = { s->request.id, p, len, ended, false };
 
 	inbox_add_log_piece(&s->request.d->inbox, &piece);
 	s->credit -= (int64_t)len;
@@ -61,6 +61,16 @@ remote_piece(struct reader *s, const void *p, size_t len, bool ended)
 		return s->credit > 0;
 	reader_free(s);
 	return true;
+}
+
+static void
+on_caught_up(void *ctx)
+{
+	struct reader *s = ctx;
+	struct log_piece piece = { s->request.id, .caught_up = true };
+
+	if ((s->request.id & REQUEST_REMOTE) != 0)
+		inbox_add_log_piece(&s->request.d->inbox, &piece);
 }
 
 static bool
@@ -100,7 +110,7 @@ join_logs(struct daemon *d, const struct effect *f)
 	bool last = f->log_count == 0 && !f->log_endless;
 
 	if (s == NULL)
-		return last;
+		return last && f->log_past == NULL;
 	for (size_t i = 0; i < f->log_count; i++)
 		log_stream_add(s->logs, &f->logs[i]);
 	note_ended(s, f);
@@ -120,7 +130,9 @@ start_logs(struct daemon *d, const struct effect *f)
 		.raw = raw,
 		.endless = f->log_endless,
 		.piece = on_log_piece,
+		.caught_up = on_caught_up,
 		.ctx = s,
+		.past = f->log_past,
 	};
 	struct err e;
 

@@ -11,6 +11,7 @@ int child_host_clean(int argc, char **argv);
 int child_image_loader(int argc, char **argv);
 int child_image_sender(int argc, char **argv);
 int child_image_server(int argc, char **argv);
+int child_log_tidy(int argc, char **argv);
 int child_port(int argc, char **argv);
 int child_shim(int argc, char **argv);
 int child_tcp_api(int argc, char **argv);

@@ -194,7 +194,7 @@ def test_a_million_lines_are_all_there():
     with Node() as n:
         box(n.init())
         count = 100000 if SANITIZED else 1000000
-        script(n, "m", f"seq {count}; echo END")
+        script(n, "m", f"seq {count}; echo END", "--log-opt", "max-size=-1")
         ended(n, "m")
         before = memory(n)
         out = tempfile.TemporaryFile()
@@ -252,8 +252,9 @@ def test_what_is_followed_ends_or_goes_on():
         check_in("bye", n.swarm("service", "logs", "--raw", task))
         n.swarm("service", "rm", "e")
         wait_for("all is gone", lambda: not n.tasks())
+        check_in("bye", n.swarm("service", "logs", "e"))
         check_in("no such task or service",
-                 n.swarm("service", "logs", "e", ok=False).lower())
+                 n.swarm("service", "logs", task, ok=False).lower())
 
 
 def test_history_has_its_logs():

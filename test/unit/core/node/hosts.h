@@ -51,7 +51,7 @@ struct host {
 	struct fact *facts;
 	size_t fact_count;
 	int orders[8]; /* total by verb */
-	size_t log_sources, log_stops;
+	size_t log_sources, log_pasts, log_stops;
 	bool log_last;
 	/* the last doctor check that its driver received; 0: none */
 	uint64_t doctor_number, doctor_index;
@@ -450,6 +450,7 @@ take_logs(struct host *h, const struct effect *e)
 	h->log_stops += e->type == EFFECT_LOGS_STOP;
 	h->log_last =
 		e->type == EFFECT_LOGS && e->log_count == 0 && !e->log_endless;
+	h->log_pasts += e->type == EFFECT_LOGS && e->log_past != NULL;
 }
 
 static void

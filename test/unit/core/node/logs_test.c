@@ -1,5 +1,7 @@
 /* logs_test.c - logs of tasks on several nodes are merged, limited by credit,
  * and ended correctly. The test acts as the drivers. */
+#include "core/base/time_text.h"
+#include "core/protocol/http_text.h"
 #include "test/unit/core/node/asks.h"
 
 #define SERVICE                                                                \
@@ -31,14 +33,58 @@ cluster(size_t count)
 }
 
 static void
-driver_says(size_t i, const char *text, bool ended)
+driver_gives(size_t i, struct log_piece p)
 {
-	struct log_piece p = { hosts[i].log_id, text, strlen(text), ended };
-
-	hosts[i].log_credit -= (int64_t)strlen(text);
+	p.request_id = hosts[i].log_id;
+	hosts[i].log_credit -= (int64_t)p.len;
 	give(&hosts[i],
 	     &(struct event){ .type = EVENT_LOG_PIECE, .log_piece = &p });
 	settle();
+}
+
+#define FRAMING 39 /* bytes of a frame's head and time */
+
+/* Sends text as a line with this time; "" sends none. */
+static void
+driver_says_at(size_t i, int64_t time_ns, const char *text, bool ended)
+{
+	owned(buf_fini) struct buf frame = { 0 };
+	char time[TIME_TEXT_MAX];
+
+	time_format_fixed(time_ns, time);
+	buf_printf(&frame, "12345678%s %s", time, text);
+	output_head_write(frame.p, OUTPUT_STDOUT, frame.len - OUTPUT_HEAD);
+	driver_gives(i, (struct log_piece){ .p = frame.p,
+					    .len = *text ? frame.len : 0,
+					    .ended = ended });
+}
+
+static void
+driver_says(size_t i, const char *text, bool ended)
+{
+	static int64_t time_ns;
+
+	driver_says_at(i, ++time_ns, text, ended);
+}
+
+/* Returns the text of all frames, with a "!" before that of an error. */
+static const char *
+text_of(const struct answer *a)
+{
+	static char text[1000];
+	size_t len = 0;
+
+	text[0] = '\0';
+	for (size_t at = 0; at < a->body.len;) {
+		const char *head = a->body.p + at;
+
+		len += snprintf(text + len, sizeof(text) - len, "%s%.*s",
+				*head == OUTPUT_ERROR ? "!" : "",
+				(int)output_head_len(head), head + OUTPUT_HEAD);
+		OK(len < sizeof(text));
+		at += OUTPUT_HEAD + output_head_len(head);
+	}
+	return text;
 }
 
 static void
@@ -74,7 +120,7 @@ T(all_nodes_are_read_and_the_last_one_ends_the_stream)
 	OK(!a->ended);
 	driver_says(1, ", the end", true);
 	OK(a->ended);
-	EQ_STR(buf_cstr(&a->body), "from the worker from the manager, the end");
+	EQ_STR(text_of(a), "from the worker from the manager, the end");
 	EQ(hosts[0].node->logs.read_count, 0);
 	EQ(hosts[1].node->logs.feed_count, 0);
 	hosts_end();
@@ -88,15 +134,16 @@ T(a_slow_client_pauses_the_nodes_and_nothing_is_lost)
 	cluster(2);
 	a = logs(0, false);
 	id = asked;
+	driver_says(0, "", true);
 	driver_says(1, "12345", false);
 	EQ(hosts[1].log_credit, LOG_CREDIT_MAX); /* confirmed at once */
 	room(0, id, false);
 	driver_says(1, "678", false);
 	driver_says(1, "90", false);
-	EQ(hosts[1].log_credit, LOG_CREDIT_MAX - 5);
+	EQ(hosts[1].log_credit, LOG_CREDIT_MAX - 5 - 2 * FRAMING);
 	room(0, id, true);
 	EQ(hosts[1].log_credit, LOG_CREDIT_MAX);
-	EQ_STR(buf_cstr(&a->body), "1234567890");
+	EQ_STR(text_of(a), "1234567890");
 	hosts_end();
 }
 
@@ -112,9 +159,9 @@ T(a_node_that_exceeds_its_credit_is_stopped)
 	room(0, asked, false);
 	for (size_t i = 0; i < 50; i++)
 		driver_says(1, text, false);
-	OK(a->body.len <= 2 << 20);
 	OK(!a->ended);
 	driver_says(0, "", true);
+	OK(a->body.len <= 2 << 20);
 	OK(a->ended);
 	buf_drop(&a->body, a->body.len - 100);
 	OK(says(a, "sent more than was requested"));
@@ -134,8 +181,8 @@ T(an_unavailable_node_is_named_at_the_end)
 	a = logs(0, false);
 	driver_says(0, "text", true);
 	OK(a->ended);
-	EQ(a->body.p[4], 3); /* an error frame of the daemon */
-	buf_drop(&a->body, 4 + 8);
+	OK(strstr(text_of(a), "text!warning") != NULL);
+	buf_drop(&a->body, 8 + 4 + 8);
 	OK(says(a, "warning: incomplete log stream. some logs could not be "
 		   "retrieved for the following reasons: node "));
 	OK(says(a, id));
@@ -174,7 +221,7 @@ T(a_node_that_fails_during_a_read_is_named_too)
 	down(1);
 	pass(2000);
 	OK(a->ended);
-	buf_drop(&a->body, 4 + 8);
+	buf_drop(&a->body, 8 + 4 + 8);
 	OK(says(a, "disconnected unexpectedly"));
 	hosts_end();
 }
@@ -205,7 +252,7 @@ T(a_followed_log_gains_tasks_on_other_nodes_and_ends_with_the_service)
 	driver_says(0, "", true);
 	driver_says(1, "", true);
 	OK(a->ended);
-	EQ_STR(buf_cstr(&a->body), "more");
+	EQ_STR(text_of(a), "more");
 	hosts_end();
 }
 
@@ -226,7 +273,7 @@ T(a_followed_node_that_returns_is_read_again)
 	EQ(hosts[1].log_stops, 1);
 	OK(hosts[1].log_id != before);
 	driver_says(1, "again", false);
-	EQ_STR(buf_cstr(&a->body), "again");
+	EQ_STR(text_of(a), "again");
 	hosts_end();
 }
 
@@ -242,7 +289,9 @@ T(logs_are_the_same_through_any_manager)
 	driver_says(2, "worker ", false);
 	driver_says(1, "here ", true);
 	driver_says(0, "leader ", true);
-	EQ_STR(buf_cstr(&a->body), "worker here leader ");
+	EQ_STR(text_of(a), "worker "); /* it may have more that is older */
+	driver_says(2, "again", false);
+	EQ_STR(text_of(a), "worker here leader again");
 	/* a slow client of this manager eventually pauses the worker */
 	room(1, id, false);
 	for (int i = 0; i < 40; i++) {
@@ -324,5 +373,105 @@ T(ids_from_a_manager_cannot_be_paths)
 	EQ(hosts[1].node->logs.feed_count, 0);
 	EQ(hosts[1].log_sources, 0);
 	settle();
+	hosts_end();
+}
+
+T(lines_of_several_nodes_come_in_the_order_of_their_times)
+{
+	struct answer *a;
+
+	cluster(3);
+	a = logs(0, false);
+	driver_says_at(1, 2, "b", false);
+	driver_says_at(1, 5, "e", true);
+	driver_says_at(0, 3, "c", false);
+	EQ_STR(text_of(a), "");
+	driver_says_at(2, 1, "a", false);
+	EQ_STR(text_of(a), "a");
+	driver_says_at(2, 4, "d", true);
+	driver_says_at(0, 6, "f", true);
+	EQ_STR(text_of(a), "abcdef");
+	OK(a->ended);
+	hosts_end();
+}
+
+T(a_followed_log_waits_for_old_lines_but_not_for_new_ones)
+{
+	struct answer *a;
+
+	cluster(3);
+	a = logs(0, true);
+	driver_says_at(0, 2, "b", false);
+	driver_gives(0, (struct log_piece){ .caught_up = true });
+	driver_says_at(1, 1, "a", false);
+	driver_gives(1, (struct log_piece){ .caught_up = true });
+	EQ_STR(text_of(a), "");
+	pass(4000); /* the third is of release 0.2.0, and says nothing */
+	EQ_STR(text_of(a), "ab");
+	driver_says_at(1, 3, "c", false);
+	EQ_STR(text_of(a), "abc");
+	hosts_end();
+}
+
+T(a_node_that_sends_no_frames_is_stopped)
+{
+	struct answer *a;
+
+	cluster(2);
+	a = logs(0, false);
+	driver_gives(1,
+		     (struct log_piece){ .p = "\3\0\0\0\0\0\0\1x", .len = 9 });
+	driver_says(0, "", true);
+	OK(a->ended && strstr(text_of(a), "sent a garbled log") != NULL);
+	hosts_end();
+}
+
+T(each_node_is_asked_for_the_logs_of_a_removed_service)
+{
+	struct answer *a;
+
+	cluster(3);
+	EQ(ask(0, OP_SERVICE_REMOVE, "web", NULL, NULL)->status, 200);
+	pass(20000);
+	EQ(logs(1, false)->status, 404);
+	EQ(ask(1, OP_SERVICE_LOGS, "../x", NULL, "stdout=1&removed=1")->status,
+	   404);
+	a = ask(1, OP_SERVICE_LOGS, "web", NULL, "stdout=1&removed=1");
+	for (size_t i = 0; i < 3; i++) {
+		EQ(hosts[i].log_pasts, 1);
+		driver_says_at(i, 9 - (int64_t)i, &"abc"[i], true);
+	}
+	OK(a->ended);
+	EQ_STR(text_of(a), "cbcabc");
+	hosts_end();
+}
+
+T(the_last_lines_of_a_failed_task_outlive_its_host)
+{
+	const char *lines[] = { "no such table", "giving up" };
+	struct runner_report r = { .event = RUNNER_EXITED,
+				   .exit_code = 3,
+				   .started_at = 5,
+				   .last_lines = { lines, 2 } };
+	char id[ID_LEN + 1];
+	struct answer *a;
+
+	cluster(2);
+	snprintf(id, sizeof(id), "%s",
+		 state_tasks_of_node(node_state(hosts[0].node),
+				     hosts[1].node->node_id)
+			 .v[0]
+			 ->head.id);
+	r.task_id = id;
+	give(&hosts[1], &(struct event){ EVENT_RUNNER, .report = &r });
+	pass(1000);
+	down(1);
+	pass(1000);
+	a = ask(0, OP_TASK_LOGS, id, NULL, "stdout=1");
+	OK(strstr(text_of(a), "no such table\ngiving up\n!warning") != NULL);
+	a = ask(0, OP_TASK_LOGS, id, NULL, "stdout=1&tail=1");
+	OK(strstr(text_of(a), "table") == NULL);
+	a = ask(0, OP_SWARM_OVERVIEW, NULL, NULL, NULL);
+	OK(says(a, "non-zero exit (3)") && !says(a, "giving up"));
 	hosts_end();
 }

@@ -344,31 +344,6 @@ T(a_truncated_line_loses_only_that_line)
 	remove_dir(&d);
 }
 
-T(options_are_read_and_bad_ones_named)
-{
-	static const struct {
-		const char *key, *value;
-		int code;
-	} rows[] = {
-		{ "max-size", "10m", 0 },	 { "max-size", "-1", 0 },
-		{ "max-size", "0", -EINVAL },	 { "max-size", "x", -EINVAL },
-		{ "max-file", "3", 0 },		 { "max-file", "0", -EINVAL },
-		{ "compress", "true", -EINVAL }, { "compress", "2", -EINVAL },
-		{ "labels", "a,b", 0 },		 { "color", "red", -EINVAL },
-	};
-
-	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-		struct kv kv = { rows[i].key, rows[i].value };
-		struct kvs options = { &kv, 1 };
-		struct log_limits limits;
-		struct err e = { "" };
-
-		T_ROW(rows[i].value);
-		EQ(log_limits_read(&options, &limits, &e), rows[i].code);
-		EQ(strstr(e.msg, rows[i].key) != NULL, rows[i].code != 0);
-	}
-}
-
 /* ---- streams ------------------------------------------------------------- */
 
 struct client {

@@ -1,6 +1,7 @@
 /* logs_test.c - how the logs of services and tasks are printed. */
 #include <unistd.h>
 
+#include "core/protocol/log_frame.h"
 #include "test/unit/net/cli/fake.h"
 #include "test/unit/net/cli/objects.h"
 
@@ -8,7 +9,9 @@
 	"com.docker.swarm.node.id=" NODE_ID                                    \
 	",com.docker.swarm.service.id=" SERVICE_ID                             \
 	",com.docker.swarm.task.id=task2222222222222222222222"
-#define LOG_PATH "GET /services/web/logs?stdout=1&stderr=1&tail=all&details=1"
+#define LOG_PATH                                                               \
+	"GET "                                                                 \
+	"/services/web/logs?stdout=1&stderr=1&tail=all&details=1&removed=1"
 
 static void
 frame(struct buf *b, char stream, const char *text)
@@ -101,6 +104,29 @@ T(log_lines_are_prefixed_with_their_task)
 	buf_fini(&stream);
 }
 
+T(a_removed_service_has_its_lines_or_is_unknown)
+{
+	struct buf stream = { 0 };
+	struct fake_answer few[] = {
+		{ "GET /services/web", 404, "{\"message\":\"no\"}", 0 },
+		{ "GET /tasks/web", 404, "{\"message\":\"no\"}", 0 },
+		{ "GET /nodes/" NODE_ID, 200, NODE, 0 },
+		{ LOG_PATH, 200, "", 0 },
+		{ NULL, 0, NULL, 0 },
+	};
+	struct fake f;
+
+	EQ(fake_run(&f, few, "service logs web"), 1);
+	EQ_STR(f.err, "no such task or service: web\n");
+	fake_fini(&f);
+	frame(&stream, 1, DETAILS "," LOG_DETAIL_SLOT "=web.7 bye\n");
+	few[3] = (struct fake_answer){ LOG_PATH, 200, stream.p, stream.len };
+	EQ(fake_run(&f, few, "service logs web"), 0);
+	EQ_STR(f.out, "web.7.task22222222@box    | bye\n");
+	fake_fini(&f);
+	buf_fini(&stream);
+}
+
 T(invalid_log_streams_are_refused)
 {
 	struct buf stream = { 0 };
@@ -128,7 +154,7 @@ T(invalid_log_streams_are_refused)
 
 #define FOLLOW(since, tail)                                                    \
 	"GET /services/web/logs?stdout=1&stderr=1" since                       \
-	"&timestamps=1&follow=1&tail=" tail "&details=1"
+	"&timestamps=1&follow=1&tail=" tail "&details=1&removed=1"
 
 /* Each word is a line: its task, its minute, and its text, as "a1x". */
 static void

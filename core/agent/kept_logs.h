@@ -1,0 +1,59 @@
+/*
+ * kept_logs.h - the logs of removed tasks, which their node keeps for a while:
+ * how their files are named, which of them a reader gets, and which must go.
+ * exec/log/kept.h does the I/O.
+ *
+ * Each is ROOT/logs/SERVICE/SERVICE_ID.SLOT.TASK_ID.FIRST.LAST.LINES.gz. The
+ * name says all that is needed to choose among them, so no index can be wrong,
+ * and anybody may delete the files.
+ */
+#ifndef CORE_AGENT_KEPT_LOGS_H
+#define CORE_AGENT_KEPT_LOGS_H
+
+#include "core/base/id.h"
+#include "core/model/objects.h"
+
+#define KEPT_LOG_AGE_S (7 * 86400)
+#define KEPT_LOG_BYTES_MAX (UINT64_C(64) << 20) /* of one, not compressed */
+#define KEPT_LOGS_PERCENT 5			/* of the disk, for all .. */
+#define KEPT_LOGS_BYTES_MAX (UINT64_C(1) << 30) /* .. and at most this */
+#define KEPT_LOGS_MAX 50000
+#define KEPT_LOG_NAME_MAX 160
+
+struct kept_log {
+	char service_id[ID_LEN + 1], task_id[ID_LEN + 1];
+	uint64_t slot;
+	int64_t first_ns, last_ns; /* times of its oldest and newest line */
+	uint64_t lines;
+	uint64_t skip; /* lines; set by kept_logs_select() */
+	/* For kept_logs_expire(): */
+	uint32_t service; /* the same number for all of one directory */
+	uint64_t bytes;	  /* on the disk */
+	int64_t kept_s;	  /* wall clock: when the task was removed */
+};
+
+/* Returns whether the name of a service is safe as that of a directory. */
+bool kept_logs_is_service(const char *name);
+void kept_log_name(const struct kept_log *k, char ret[KEPT_LOG_NAME_MAX]);
+/* Returns false unless kept_log_name() could have written name. */
+bool kept_log_parse(const char *name, struct kept_log *ret);
+
+struct kept_wish {
+	int64_t since_ns, until_ns; /* 0: no limit */
+	int64_t tail;		    /* lines of all logs together; -1: all */
+};
+/* Moves the logs that a reader gets to the front of v, ordered by their first
+ * line. Returns their number. */
+size_t kept_logs_select(const struct kept_wish *wish, struct kept_log *v,
+			size_t count);
+
+/*
+ * Moves the logs that must go to the front of v, and returns their number:
+ * those that are too old, and then as many as the budget or a nearly full disk
+ * demand. The service that takes most gives its oldest log first, so that a
+ * loud one does not displace the others.
+ */
+size_t kept_logs_expire(const struct disk_space *disk, int64_t now_s,
+			struct kept_log *v, size_t count);
+
+#endif
