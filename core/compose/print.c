@@ -10,6 +10,8 @@
 #include "core/compose/normal.h"
 #include "core/compose/scalar.h"
 
+#define REPLACEMENT 0xfffd
+
 /* ---- texts ---- */
 
 /* Whether another reader takes the text for something else, if it has no
@@ -32,20 +34,38 @@ is_ambiguous(const char *s)
 	return *s >= '0' && *s <= '9' && s[strspn(s, "0123456789_:.-")] == '\0';
 }
 
+/* Returns the first character of s, and moves s behind it. A byte that is not
+ * UTF-8 becomes U+FFFD, as it does in the JSON that deploy sends. */
+static uint32_t
+next_character(const char **s)
+{
+	const unsigned char *p = (const unsigned char *)*s;
+	size_t len = str_utf8_len(*s, strnlen(*s, 4));
+	uint32_t c = len > 1 ? p[0] & (0x7fU >> len) : p[0];
+
+	for (size_t i = 1; i < len; i++)
+		c = c << 6 | (p[i] & 0x3fU);
+	*s += len > 0 ? len : 1;
+	return len > 0 ? c : REPLACEMENT;
+}
+
+/* Whether c needs an escape: YAML 1.1 forbids it (section 5.1), or takes it for
+ * a line break or a byte order mark. */
+static bool
+is_special(uint32_t c)
+{
+	return c < ' ' || (c >= 0x7f && c <= 0x9f) || c == 0x2028 ||
+	       c == 0x2029 || c == 0xfeff || (c >= REPLACEMENT && c <= 0xffff);
+}
+
 /* Whether all characters can be written as they are. */
 static bool
 is_printable(const char *s)
 {
-	size_t len = strlen(s);
+	while (*s != '\0') {
+		uint32_t c = next_character(&s);
 
-	for (size_t i = 0, n; i < len; i += n) {
-		n = str_utf8_len(s + i, len - i);
-		if (n == 0 || (unsigned char)s[i] == 0x7f ||
-		    ((unsigned char)s[i] < ' ' && s[i] != '\n') ||
-		    memcmp(s + i, "\xc2\x85", n < 2 ? 2 : n) == 0 ||
-		    (n == 3 && (memcmp(s + i, "\xe2\x80\xa8", 3) == 0 ||
-				memcmp(s + i, "\xe2\x80\xa9", 3) == 0 ||
-				memcmp(s + i, "\xef\xbb\xbf", 3) == 0)))
+		if (c != '\n' && is_special(c))
 			return false;
 	}
 	return true;
@@ -69,15 +89,16 @@ static void
 put_double_quoted(struct buf *out, const char *s)
 {
 	buf_putc(out, '"');
-	for (; *s != '\0'; s++) {
-		const char *at = strchr("\"\\\n\t\r", *s);
+	while (*s != '\0') {
+		const char *from = s, *at = strchr("\"\\\n\t\r", *s);
+		uint32_t c = next_character(&s);
 
 		if (at != NULL)
 			buf_printf(out, "\\%c", "\"\\ntr"[at - "\"\\\n\t\r"]);
-		else if ((unsigned char)*s < ' ' || *s == 0x7f)
-			buf_printf(out, "\\x%02X", *s);
+		else if (is_special(c))
+			buf_printf(out, c <= 0xff ? "\\x%02X" : "\\u%04X", c);
 		else
-			buf_putc(out, *s);
+			buf_put(out, from, (size_t)(s - from));
 	}
 	buf_putc(out, '"');
 }

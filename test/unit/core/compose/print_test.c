@@ -161,6 +161,12 @@ T(texts_have_quotes_where_docker_writes_them)
 		{ "a\tb", "\"a\\tb\"" },
 		{ "a\x01\\", "\"a\\x01\\\\\"" },
 		{ "gr\xc3\xbcn", "gr\xc3\xbcn" },
+		{ "\xf0\x9f\x90\xb3", "\xf0\x9f\x90\xb3" },
+		{ "\xc2\x81\xc3\xbc", "\"\\x81\xc3\xbc\"" },
+		{ "x\xc2\x85y", "\"x\\x85y\"" },
+		{ "x\xe2\x80\xa8 y", "\"x\\u2028 y\"" },
+		{ "\xef\xbb\xbf", "\"\\uFEFF\"" },
+		{ "\xef\xbf\xbf", "\"\\uFFFF\"" },
 		{ "a\nb", "|-\n  a\n  b" },
 		{ "a\n\n b\n", "|\n  a\n\n   b" },
 		{ "a\n\n", "|+\n  a\n" },
@@ -188,4 +194,16 @@ T(texts_have_quotes_where_docker_writes_them)
 		buf_fini(&want);
 		arena_fini(&a);
 	}
+}
+
+/* A variable's value may be in any encoding. */
+T(bytes_that_are_not_utf8_are_printed_as_deploy_sends_them)
+{
+	struct doc text = { DOC_STRING, .key = "x-a", .text = "gr\xfcn\xe2" };
+	struct doc d = { DOC_MAP, .v = &text, .count = 1 };
+	struct buf b = { 0 };
+
+	compose_print(&d, &b);
+	EQ_STR(buf_cstr(&b), "version: \"3.13\"\nx-a: \"gr\\uFFFDn\\uFFFD\"\n");
+	buf_fini(&b);
 }
