@@ -34,12 +34,12 @@ static const struct finder {
 	{ "no-leader", OBJECT_CLUSTER, find_no_leader },
 	{ "majority-at-risk", OBJECT_CLUSTER, find_majority_at_risk },
 	{ PROBLEM_HOST_DOWN, OBJECT_NODE, find_host_down },
-	{ "disk-full", OBJECT_NODE, find_disk_full },
+	{ PROBLEM_DISK_FULL, OBJECT_NODE, find_disk_full },
 	{ "too-few-replicas", OBJECT_SERVICE, find_too_few_replicas },
 	{ "job-failed", OBJECT_SERVICE, find_job_failed },
 	{ "update-paused", OBJECT_SERVICE, find_update_paused },
 	{ "update-rolled-back", OBJECT_SERVICE, find_update_rolled_back },
-	{ "disk-nearly-full", OBJECT_NODE, find_disk_nearly_full },
+	{ PROBLEM_DISK_NEARLY_FULL, OBJECT_NODE, find_disk_nearly_full },
 };
 
 /* ---- words for the finders ---------------------------------------------- */

@@ -13,6 +13,8 @@
 #include "core/api/control.h"
 
 #define PROBLEM_HOST_DOWN "host-down"
+#define PROBLEM_DISK_FULL "disk-full"
+#define PROBLEM_DISK_NEARLY_FULL "disk-nearly-full"
 
 struct problem {
 	const char *key;  /* KIND/ID; unique in the list */

@@ -105,11 +105,12 @@ tell_problems(struct tell *t)
 }
 
 static bool
-is_listed_as_down(const struct doctor_view *v, const struct doctor_node *node)
+is_listed(const struct doctor_view *v, const struct doctor_node *node,
+	  const char *kind)
 {
 	for (size_t i = 0; i < v->problems.count; i++)
 		if (str_eq(v->problems.v[i].id, node->id) &&
-		    str_eq(v->problems.v[i].kind, PROBLEM_HOST_DOWN))
+		    str_eq(v->problems.v[i].kind, kind))
 			return true;
 	return false;
 }
@@ -234,6 +235,17 @@ any_encrypted(const struct doctor_view *v)
 	return false;
 }
 
+/* A host reports its disk itself, because the tables may lag behind. */
+static bool
+repeats_a_problem(const struct doctor_view *v, const struct doctor_node *node,
+		  const struct finding *f)
+{
+	if (f->kind == FINDING_DISK_FULL)
+		return is_listed(v, node, PROBLEM_DISK_FULL);
+	return f->kind == FINDING_DISK_NEARLY_FULL &&
+	       is_listed(v, node, PROBLEM_DISK_NEARLY_FULL);
+}
+
 static void
 say_finding(struct tell *t, const struct doctor_node *node,
 	    const struct finding *f)
@@ -241,6 +253,8 @@ say_finding(struct tell *t, const struct doctor_node *node,
 	const struct sentence *s = &sentences[f->kind];
 	enum doctor_level level = s->level;
 
+	if (repeats_a_problem(t->v, node, f))
+		return;
 	if (f->kind == FINDING_NO_ESP && any_encrypted(t->v))
 		level = DOCTOR_PROBLEM;
 	say(t, level, s->check, node, s->text, s->advice, f->what, f->why);
@@ -278,7 +292,8 @@ tell_hosts(struct tell *t)
 
 		if (!node->shown)
 			continue;
-		if (node->down != NULL && is_listed_as_down(t->v, node))
+		if (node->down != NULL &&
+		    is_listed(t->v, node, PROBLEM_HOST_DOWN))
 			say(t, DOCTOR_NOTE, "nodes", node,
 			    "{0} {1}: it was not examined", "", node->down,
 			    NULL);

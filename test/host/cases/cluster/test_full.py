@@ -102,7 +102,7 @@ def a_full_disk_is_not_the_end(kind):
         wait_for("the layers are gone", lambda: len(os.listdir(
             os.path.join(n.root, "images/layers"))) == 1)
         said = n.swarm("doctor", "-q", ok=False)
-        check_in("is full", said)
+        check(said.count("is full") == 1, said)
         check("overlayfs" not in said, said)
         check_in("its disk is full", n.swarm("problems", ok=False))
         check_in("its disk is full", n.swarm("node", "ls", stderr=True))
