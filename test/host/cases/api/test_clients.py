@@ -7,7 +7,7 @@ import subprocess
 import tempfile
 
 import images
-from node import Node, check, check_in, long
+from node import REPO, Node, Skipped, check, check_in, long
 
 PYTHON = """
 import docker
@@ -169,11 +169,13 @@ def test_docker_py():
 
 
 def test_dockerode():
+    modules = os.path.join(REPO, "build/deps/npm/node_modules")
+    if not os.path.isdir(os.path.join(modules, "dockerode")):
+        raise Skipped("dockerode is not installed: make deps-test")
     with Node() as n:
         n.init()
         n.swarm("image", "load", "-i", images.busybox(n.dir))
-        run(n, "env", "NODE_PATH=" + os.path.abspath(
-            "build/deps/npm/node_modules"), "node", "-", stdin=DOCKERODE)
+        run(n, "env", "NODE_PATH=" + modules, "node", "-", stdin=DOCKERODE)
 
 
 @long
