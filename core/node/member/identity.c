@@ -479,6 +479,58 @@ identity_host(const struct node *n)
 	return n->identity->addr.host;
 }
 
+int
+identity_move(struct node *n, const struct addresses *given, struct err *e)
+{
+	const struct host_addrs *have = &n->host.addrs;
+	struct addresses to = n->identity->addresses;
+	char data[IP_TEXT_MAX];
+	struct addr at;
+
+	/* Clients always send one to listen on, if only the default. */
+	if (addr_is_foreign(to.listen, have))
+		to.listen = given->listen;
+	if (!str_empty(given->data_path) || addr_is_foreign(to.data_path, have))
+		to.data_path = given->data_path;
+	if (str_empty(given->advertise) && addr_is_foreign(to.advertise, have))
+		return err_set(
+			e, -EINVAL,
+			"this manager advertises %s, which is no address "
+			"of this host: repeat the command with "
+			"--advertise-addr and the address at which other "
+			"hosts reach this one",
+			to.advertise);
+	to.advertise = str_or(given->advertise, to.advertise);
+	if (addr_choose(to.listen, to.advertise, have, n->host.default_addr,
+			&at, e) < 0 ||
+	    addr_data_path(to.data_path, have, data, e) < 0)
+		return -EINVAL;
+	set_addresses(n, &to);
+	identity_address(n);
+	identity_store(n);
+	describe_addresses(n);
+	return 0;
+}
+
+/* Returns "" if it is not known. */
+static const char *
+own_manager_addr(const struct node *n, struct arena *a)
+{
+	const char *addr =
+		roles_addr(n->reach.manager_addr, identity_host(n), a);
+
+	return str_empty(addr) || addr[0] == ':' ? "" : addr;
+}
+
+bool
+identity_has_moved(const struct node *n, const struct node_object *self)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const char *addr = own_manager_addr(n, &a);
+
+	return *addr != '\0' && !str_eq(addr, self->manager_addr);
+}
+
 /* Updates the leader's own address in the tables. The addresses of other
  * managers are updated by the nodes that they connect to (roles_seen()). */
 void
@@ -493,8 +545,8 @@ identity_self_tx(struct node *n, struct tx *tx)
 	if (o == NULL || n->identity == NULL || o->raft_id != n->raft_id)
 		return;
 	arena_init(&a);
-	addr = roles_addr(n->reach.manager_addr, host, &a);
-	if (!str_empty(addr) && addr[0] != ':' &&
+	addr = own_manager_addr(n, &a);
+	if (*addr != '\0' &&
 	    (!str_eq(addr, o->manager_addr) || !str_eq(host, o->status.addr))) {
 		to = object_clone(o);
 		to->manager_addr = arena_strdup(object_arena(to), addr);

@@ -49,6 +49,12 @@ void identity_set(struct node *n, const struct certificate *c,
 		  const struct addresses *a);
 void identity_use(struct node *n);
 void identity_store(struct node *n);
+/* For a state that may have been restored on another host: stores the addresses
+ * that are given instead of the former ones. Fails with -EINVAL if one is
+ * invalid, or if this node would go on advertising that of another host. */
+int identity_move(struct node *n, const struct addresses *given, struct err *e);
+/* Returns whether self, this node's object, has an outdated address. */
+bool identity_has_moved(const struct node *n, const struct node_object *self);
 void identity_free(struct node *n);
 /* Wipes the keys in this process and the driver, and closes all links. The copy
  * on disk is deleted by disk_forget() and EFFECT_WIPE. */

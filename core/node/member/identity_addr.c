@@ -232,6 +232,17 @@ own_addr(const struct host_addrs *have, const char *given)
 	return NULL;
 }
 
+bool
+addr_is_foreign(const char *given, const struct host_addrs *have)
+{
+	struct split at;
+	struct ip ip;
+
+	return split(str_or(given, ""), &at) && ip_parse(at.host, &ip) &&
+	       !is_unspecified(at.host) && have->count > 0 &&
+	       own_addr(have, at.host) == NULL;
+}
+
 int
 addr_data_path(const char *given, const struct host_addrs *have,
 	       char ret[IP_TEXT_MAX], struct err *e)

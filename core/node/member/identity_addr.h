@@ -52,4 +52,8 @@ int addr_data_path(const char *given, const struct host_addrs *have,
 int addr_with_port(const char *s, unsigned port, char ret[LINK_ADDR_MAX],
 		   struct err *e);
 
+/* Returns whether the user has given an IP address that this host does not
+ * have. */
+bool addr_is_foreign(const char *given, const struct host_addrs *have);
+
 #endif

@@ -337,6 +337,19 @@ forced(struct node *n)
 	n->force.asked = false;
 }
 
+/* The client goes on to print how others join, from the tables. Those of a
+ * backup have the address of another host at first. */
+static bool
+is_listed(const struct node *n)
+{
+	const struct node_object *self =
+		state_get(n->state, OBJECT_NODE, n->node_id);
+
+	return n->controllers != NULL &&
+	       (self == NULL ||
+		(self->raft_id == n->raft_id && !identity_has_moved(n, self)));
+}
+
 /* Returns true if nothing is being written or waits to be, so that memory and
  * disk are equal. */
 static bool
@@ -384,7 +397,7 @@ member_force_step(struct node *n)
 		return;
 	}
 	if (n->force.seq != 0) {
-		if (n->disk.durable_seq >= n->force.seq)
+		if (n->disk.durable_seq >= n->force.seq && is_listed(n))
 			forced(n);
 		return;
 	}
@@ -411,23 +424,26 @@ member_force(struct node *n, const struct request *r)
 	struct control_env env = request_env(n);
 	struct control_reply reply = { 0 };
 	struct init_params params;
-	struct arena a;
-	bool force;
-
-	arena_init(&a);
-	force = control_init_read(&env, r, &a, &params, &reply) &&
+	struct addresses given;
+	struct err e;
+	bool force =
+		control_init_read(&env, r, &n->step.arena, &params, &reply) &&
 		params.force_new_cluster && !n->member.joining &&
 		!n->force.asked && !n->member.removed;
+
 	control_reply_fini(&reply);
-	arena_fini(&a);
 	if (!force)
 		return false;
+	given = (struct addresses){ params.listen_addr, params.advertise_addr,
+				    params.data_path_addr };
 	if (n->disk.full) {
 		effect_disk_full(n, r->id);
-		return true;
+	} else if (identity_move(n, &given, &e) < 0) {
+		effect_error(n, r->id, 400, "%s", e.msg);
+	} else {
+		n->force.asked = true;
+		n->force.request_id = r->id;
 	}
-	n->force.asked = true;
-	n->force.request_id = r->id;
 	return true;
 }
 

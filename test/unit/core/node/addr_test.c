@@ -273,3 +273,15 @@ T(the_data_path_uses_an_address_of_this_host)
 		       rows[i].want ? rows[i].want : rows[i].err);
 	}
 }
+
+T(only_an_ip_address_can_be_that_of_another_host)
+{
+	const struct host_addrs own = { two, 2, NULL, 0 };
+
+	OK(addr_is_foreign("10.0.0.2", &own));
+	OK(addr_is_foreign("10.0.0.2:2377", &own));
+	OK(!addr_is_foreign("10.1.0.1:2377", &own));
+	OK(!addr_is_foreign("0.0.0.0:2377", &own));
+	OK(!addr_is_foreign("eth0", &own));
+	OK(!addr_is_foreign(NULL, &own));
+}
