@@ -205,7 +205,7 @@ SIM_WRAP = raft_new raft_propose raft_msg_next raft_send_held raft_on_vote \
 	batch_row_put effect_order \
 	dispatcher_drain_forget dispatcher_liveness numbers_next view_put \
 	plug_is_done plug_drains agent_has_ended agent_supplied \
-	agent_contents node_images_used
+	agent_contents node_images_used image_gc_elsewhere kept_is_due
 SIM_OBJS = $(patsubst %.c,$(B)/%.o,$(wildcard test/sim/*.c))
 $(B)/test/sim/sim: $(SIM_OBJS) $(call libs,$(USES_core/node))
 	$(call say,ld $@)

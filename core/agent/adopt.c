@@ -5,8 +5,6 @@
 #include "core/agent/agent_impl.h"
 #include "core/model/naming.h"
 
-#define EXIT_LOST 255 /* as in Docker, after the host was restarted */
-
 /* A container without a service stays, as after any other end. */
 static bool
 rests_when_lost(struct agent *a, struct local_task *lt)
@@ -116,11 +114,20 @@ adopt_task(struct agent *a, struct local_task *lt)
 	enum runner_phase what = lt->found;
 
 	lt->found = 0;
+	if (lt->task == NULL && lt->has_record)
+		out_kept(a, lt);
 	if (lt->task == NULL) {
 		life_order_remove(a, lt);
 		return;
 	}
-	lt->status_dirty = true; /* the managers may not know the last one */
+	if (lt->from_record) {
+		kept_adopt(a, lt, what);
+		return;
+	}
+	/* The managers may not know the last one. */
+	lt->status_dirty = lt->assigned;
+	/* Release 0.2.0 wrote no records. */
+	lt->row_dirty |= kept_is_due(lt) && !lt->has_record;
 	if (what != 0)
 		lt->r.ordered = true;
 	if (what == 0) {

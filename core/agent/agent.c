@@ -35,8 +35,10 @@ agent_new(const struct agent_config *config, struct now now)
 	a->node_id = mem_strdup(config->node_id);
 	a->root_dir = mem_strdup(str_or(config->root_dir, ""));
 	a->description = config->description;
-	check(config->view != NULL);
 	a->view = config->view;
+	if (a->view == NULL)
+		a->view = a->own_view =
+			view_new(config->node_id, config->egress_subnet);
 	set_subnet(a, config->egress_subnet);
 	arena_init(&a->out_arena);
 	a->now = now;
@@ -52,9 +54,26 @@ agent_free(struct agent *a)
 		local_task_free(a->tasks[i]);
 	mem_free(a->tasks);
 	out_fini(a);
+	view_free(a->own_view);
 	mem_free(a->node_id);
 	mem_free(a->root_dir);
 	mem_free(a);
+}
+
+void
+agent_take_over(struct agent *a, struct agent *from)
+{
+	check(a->count == 0);
+	check(from->out_at == from->out_count);
+	mem_free(a->tasks);
+	a->tasks = from->tasks;
+	a->count = from->count;
+	a->cap = from->cap;
+	a->scanned = from->scanned;
+	from->tasks = NULL;
+	from->count = from->cap = 0;
+	for (size_t i = 0; i < a->count; i++)
+		a->tasks[i]->assigned = false;
 }
 
 int
@@ -77,7 +96,7 @@ agent_load(struct agent *a, const char *task_id, const void *row, size_t len,
 				task_id);
 	}
 	lt->r.status.container = &lt->r.container;
-	lt->assigned = true; /* until a manager sends the assignments */
+	lt->assigned = !lt->r.kept; /* until a manager sends the assignments */
 	return 0;
 }
 
@@ -96,6 +115,7 @@ assign_new(struct agent *a, const struct task *t)
 	local_task_set_task(lt, t);
 	lt->assigned = true;
 	lt->r.status.state = t->status.state;
+	lt->r.unclaimed = t->standalone != NULL && t->standalone->for_run;
 	if (t->status.state >= TASK_STARTING)
 		adopt_lost(a, lt);
 	life_step(a, lt);
@@ -129,6 +149,7 @@ assign(struct agent *a, const struct task *t)
 		return;
 	}
 	lt->assigned = true;
+	kept_take_back(a, lt, t);
 	if (was_changed(lt, t)) {
 		view_task_change(a->view, t);
 		rename_to(a, lt, t->name);
@@ -352,7 +373,8 @@ agent_deadline(const struct agent *a)
 {
 	uint64_t at = UINT64_MAX;
 
-	for (size_t i = 0; i < a->count; i++)
+	/* No task takes a step before the runner has reported what it found. */
+	for (size_t i = 0; i < a->count && a->scanned; i++)
 		at = min_u64(at, life_deadline(a->tasks[i]));
 	return at;
 }
@@ -372,11 +394,14 @@ agent_images(const struct agent *a, struct arena *arena, struct strings *ret)
 	*ret = (struct strings){ 0 };
 	for (size_t i = 0; i < a->count; i++) {
 		const struct local_task *lt = a->tasks[i];
+		bool ended = task_state_ended(lt->r.status.state);
 
 		if (lt->task == NULL || lt->task->spec.container == NULL ||
-		    task_state_ended(lt->r.status.state))
+		    (ended && !kept_is_due(lt)))
 			continue;
-		strings_add(ret, arena, lt->task->spec.container->image);
+		if (!ended)
+			strings_add(ret, arena,
+				    lt->task->spec.container->image);
 		/* The image's name may have moved to a newer image since. */
 		if (lt->r.image != NULL && !str_empty(lt->r.image->id))
 			strings_add(ret, arena, lt->r.image->id);
@@ -431,7 +456,10 @@ agent_status(const struct agent *a, const char *task_id)
 bool
 agent_is_empty(const struct agent *a)
 {
-	return a->count == 0;
+	for (size_t i = 0; i < a->count; i++)
+		if (!a->tasks[i]->r.kept || a->tasks[i]->r.phase != PHASE_ENDED)
+			return false;
+	return true;
 }
 
 struct container_counts

@@ -29,17 +29,22 @@ struct agent_config {
 	 * belongs to the ingress namespace (see view.h). */
 	const char *egress_subnet;
 	const char *root_dir; /* where the volumes are */
-	struct view *view;    /* borrowed; outlives the agent */
+	/* Borrowed; outlives the agent. NULL: this node is in no cluster. */
+	struct view *view;
 };
 
 struct agent *agent_new(const struct agent_config *config, struct now now);
 void agent_free(struct agent *a);
+/* The node enters or has left a cluster: takes the containers of its former
+ * agent, whose output was read. */
+void agent_take_over(struct agent *a, struct agent *from);
 
 /* Loads one row of TABLE_WORKER. At start, before any other call. */
 int agent_load(struct agent *a, const char *task_id, const void *row,
 	       size_t len, struct err *e);
 
 /* Replaces all assignments: tasks that are not in set are stopped and removed.
+ * Containers without a service are kept, unless their user has removed them.
  * Tasks are borrowed for the call; the agent takes its own references. */
 void agent_assign_all(struct agent *a, const struct task *const *set,
 		      size_t count, struct now now);
@@ -90,8 +95,8 @@ void agent_plugged(struct agent *a, const struct network_progress *progress,
 enum agent_wish { AGENT_START = 1, AGENT_STOP, AGENT_RESTART };
 void agent_wish(struct agent *a, const char *task_id, enum agent_wish wish,
 		const char *signal, int64_t grace_ns, struct now now);
-/* Removes the container of a service's task once it has ended. The task
- * stays. */
+/* Removes the container of a service's task, or one that is unknown to the
+ * managers, once it has ended. The task stays. */
 void agent_discard(struct agent *a, const char *task_id, struct now now);
 /* Sends a signal to a running container. */
 void agent_signal(struct agent *a, const char *task_id, const char *signal,
@@ -102,6 +107,7 @@ void agent_freeze(struct agent *a, const char *task_id, bool frozen,
 /* The state that clients wait for. The texts are valid until the next call. */
 struct container_look {
 	bool standalone; /* it has no service */
+	bool unknown;	 /* .. and the managers no longer know it */
 	bool runs;	 /* or waits for a restart */
 	bool is_up, frozen;
 	int64_t started_at, finished_at, exit_code;
@@ -136,11 +142,15 @@ enum agent_out_type {
 	AGENT_STATUS, /* report this status to the managers */
 	AGENT_PORTS, /* the wanted host ports have changed, see agent_ports() */
 	AGENT_API_EVENT, /* clients that follow events are to be told */
+	/* The managers no longer know the container name. NULL: nor does this
+	 * node, because its record is damaged. */
+	AGENT_KEPT,
 };
 struct agent_out {
 	enum agent_out_type type;
 	const struct runner_order *order;
 	const char *task_id;
+	const char *name;
 	const void *row;
 	size_t row_len;
 	const struct task_status *status;
@@ -181,7 +191,8 @@ const struct task_status *agent_status(const struct agent *a,
 bool agent_has_ended(const struct agent *a, const char *task_id);
 
 /* Lists the images of all tasks that have not ended: by the name in the task's
- * spec and, if known, also by ID. The strings are in arena. */
+ * spec and, if known, also by ID; and those that kept files lie upon. The
+ * strings are in arena. */
 void agent_images(const struct agent *a, struct arena *arena,
 		  struct strings *ret);
 
@@ -193,6 +204,15 @@ void agent_contents(const struct agent *a, struct arena *arena,
 /* Lists the volumes of all containers of this host, ended ones too. Each key is
  * a volume, its value the names of the containers that use it. In arena. */
 void agent_volumes(const struct agent *a, struct arena *arena, struct kvs *ret);
+/* What the files of a container consist of, besides its own layer. In arena. */
+struct container_files {
+	const char *image_id; /* or NULL */
+	/* Its folders and whole volumes, each with a path as source. */
+	struct mount *binds;
+	uint32_t bind_count;
+};
+void agent_container_files(const struct agent *a, const char *task_id,
+			   struct arena *arena, struct container_files *ret);
 /* Sets whether the next removal of this container also removes its volumes
  * without a name, as "docker rm -v" does. */
 void agent_drop_volumes(struct agent *a, const char *task_id, bool drop);
@@ -206,6 +226,7 @@ struct container_use {
 	const char *task_id, *service; /* service: "" if it has none */
 	int64_t pid;		       /* 0: it does not run */
 	int64_t created_at;	       /* wall clock, ns */
+	bool unknown;		       /* to the managers */
 };
 struct container_uses {
 	struct container_use *v;
@@ -224,7 +245,7 @@ struct agent_tasks agent_unwanted(const struct agent *a, const char *service,
 				  struct arena *arena);
 
 /* Stops and removes all tasks, for "swarm leave". agent_is_empty() returns true
- * when none is left. */
+ * when none is left but those that are kept. */
 void agent_leave(struct agent *a, struct now now);
 bool agent_is_empty(const struct agent *a);
 

@@ -22,7 +22,9 @@
  * the task goes to ENDED.
  *
  * A container without a service also goes from RUNNING to WAITING, and back to
- * NEW when a client or its restart policy starts it. It keeps its files.
+ * NEW when a client or its restart policy starts it. It keeps its files. One
+ * that is no longer assigned goes from REMOVING back to ENDED, and stays there
+ * with its files until a client removes it (kept.c).
  */
 #ifndef CORE_AGENT_AGENT_IMPL_H
 #define CORE_AGENT_AGENT_IMPL_H
@@ -34,6 +36,7 @@
 #include "core/codec/type.h"
 
 #define LOCAL_TASKS_MAX 65536
+#define EXIT_LOST 255 /* as in Docker, after the host was restarted */
 #define REMOVE_RETRY_MS UINT64_C(5000)
 /* a network fact that fails for this long fails the task */
 #define PLUG_FAIL_MS UINT64_C(5000)
@@ -80,6 +83,9 @@ struct local_task_row {
 	 * again after its end. */
 	bool wanted, again;
 	bool frozen; /* see freeze.c */
+	bool kept;   /* see kept.c: only its files are left */
+	/* It was made for "swarm run", which has not started it. */
+	bool unclaimed;
 };
 
 struct local_task {
@@ -94,6 +100,10 @@ struct local_task {
 	struct health_log health_log; /* kept until the task runs again */
 	/* REMOVING: its files stay, and it is prepared again */
 	bool comes_back;
+	bool keeps;	/* REMOVING: its files stay, and it is kept */
+	bool abandoned; /* it was unclaimed for too long */
+	/* The runner has found a record of it; and there was no row. */
+	bool has_record, from_record;
 	bool drops_volumes; /* those without a name, with the container */
 	bool stop_asked;    /* RUNNING: a client stops it */
 	bool restart_asked; /* the same, and its service shall start another */
@@ -109,6 +119,7 @@ struct local_task {
 	/* REMOVING: repeat the order then; UINT64_MAX: never */
 	uint64_t retry_ms;
 	uint64_t restart_ms; /* WAITING: start it again then */
+	uint64_t abandon_ms; /* if it is unclaimed; UINT64_MAX: never */
 	/*
 	 * PLUGGING: the generation of the view that has all of the task's
 	 * facts; since when one of them has failed (UINT64_MAX: none has), and
@@ -141,6 +152,7 @@ struct agent {
 	struct local_task **tasks; /* sorted by task ID */
 	size_t count, cap;
 	struct view *view;
+	struct view *own_view; /* an empty one, outside of a cluster */
 	uint64_t mesh_version; /* of the last mesh ports that were put out */
 	bool scanned, leaving, alone;
 	bool networked; /* agent_networks() was called */
@@ -163,6 +175,7 @@ void out_stop(struct agent *a, struct local_task *lt, const char *signal,
 void out_ports(struct agent *a);
 /* puts out the row, then the status */
 void out_flush(struct agent *a, struct local_task *lt);
+void out_kept(struct agent *a, const struct local_task *lt);
 void out_forgotten(struct agent *a, const char *task_id);
 void out_api_event(struct agent *a, const struct api_event *n); /* copies n */
 
@@ -250,6 +263,9 @@ struct mounts {
  * declares, with the names that volumes have on this host. */
 struct mounts volumes_mounts(const struct agent *a, const struct local_task *lt,
 			     struct arena *arena);
+/* Returns where on this host the source of m is. */
+const char *volumes_path(const struct agent *a, const struct mount *m,
+			 struct arena *arena);
 /* Gives the volumes of c that have no name one, unless they belong to a
  * service's container. */
 void volumes_name(const struct local_task *lt, struct container_spec *c,
@@ -294,8 +310,30 @@ bool standalone_wanted(const struct local_task *lt);
 bool standalone_rests(struct agent *a, struct local_task *lt);
 /* The same when it could not be started. */
 bool standalone_fails(struct agent *a, struct local_task *lt, const char *why);
+/* Enters WAITING. */
+void standalone_rest(struct agent *a, struct local_task *lt);
 /* After a restart of the daemon. */
 void standalone_adopt(struct agent *a, struct local_task *lt);
+/* Gives lt up if the "swarm run" that made it does not start it. */
+void standalone_await_start(struct agent *a, struct local_task *lt);
+
+/* ---- kept.c: containers that the managers no longer know ----------------- */
+
+/* Returns whether lt's files must stay, because nobody asked to delete them. */
+bool kept_is_due(const struct local_task *lt);
+/* Returns whether lt is kept, or on its way there or to its removal. */
+bool kept_is_unknown(const struct agent *a, const struct local_task *lt);
+/* The runner has removed everything but lt's files. */
+void kept_rest(struct agent *a, struct local_task *lt);
+/* If lt is kept, and the managers have its task t after all, it can be started
+ * again. */
+void kept_take_back(struct agent *a, struct local_task *lt,
+		    const struct task *t);
+void kept_pack_record(const struct local_task *lt, struct buf *out);
+/* Without a row, reads lt from the record; then kept_adopt() is for it. */
+void kept_found(struct local_task *lt, const struct bytes *record);
+void kept_adopt(struct agent *a, struct local_task *lt,
+		enum runner_phase found);
 
 /* ---- probe.c ------------------------------------------------------------ */
 

@@ -28,19 +28,29 @@ is_called(const struct local_task *lt, const char *ref)
 	return str_eq(lt->r.name, ref) || str_eq(lt->r.container_id, ref);
 }
 
-/* Task IDs are not accepted here: docker inspect tries containers first, and
- * would never reach the task. */
-const struct local_task *
-container_find(const struct agent *a, const char *ref)
+/* The name of a container that is kept may have been given again. */
+static const struct local_task *
+find_by_name(const struct agent *a, const char *ref)
 {
 	const struct local_task *hit = NULL;
 
-	if (str_empty(ref))
-		return NULL;
-	for (size_t i = 0; i < a->count; i++)
-		if (container_is_shown(a->tasks[i]) &&
-		    is_called(a->tasks[i], ref))
-			return a->tasks[i];
+	for (size_t i = 0; i < a->count; i++) {
+		const struct local_task *lt = a->tasks[i];
+
+		if (!container_is_shown(lt) || !is_called(lt, ref))
+			continue;
+		if (!lt->r.kept)
+			return lt;
+		hit = lt;
+	}
+	return hit;
+}
+
+static const struct local_task *
+find_by_prefix(const struct agent *a, const char *ref)
+{
+	const struct local_task *hit = NULL;
+
 	for (size_t i = 0; i < a->count; i++) {
 		if (!container_is_shown(a->tasks[i]) ||
 		    !str_starts(a->tasks[i]->r.container_id, ref))
@@ -50,6 +60,19 @@ container_find(const struct agent *a, const char *ref)
 		hit = a->tasks[i];
 	}
 	return hit;
+}
+
+/* Task IDs are not accepted here: docker inspect tries containers first, and
+ * would never reach the task. */
+const struct local_task *
+container_find(const struct agent *a, const char *ref)
+{
+	const struct local_task *hit;
+
+	if (str_empty(ref))
+		return NULL;
+	hit = find_by_name(a, ref);
+	return hit != NULL ? hit : find_by_prefix(a, ref);
 }
 
 const struct task *
@@ -121,6 +144,8 @@ put_status(struct json *w, const struct local_task *lt, struct now now)
 	} else {
 		buf_puts(&b, "Created");
 	}
+	if (lt->r.kept)
+		buf_puts(&b, " (in no cluster)");
 	json_put_str(w, "Status", buf_cstr(&b));
 	buf_fini(&b);
 }
@@ -169,17 +194,13 @@ put_labels(struct json *w, const struct agent *a, const struct local_task *lt)
 static void
 put_mount(struct json *w, const struct agent *a, const struct mount *m)
 {
-	bool named = m->type == MOUNT_VOLUME && !str_empty(m->source);
-	struct buf path = { 0 };
+	owned(arena_fini) struct arena arena = { 0 };
 
-	if (named)
-		buf_printf(&path, "%s/volumes/%s/_data", a->root_dir,
-			   m->source);
 	json_open(w, '{');
 	json_put_str(w, "Type", enum_name(&mount_type_names, m->type));
 	if (m->type == MOUNT_VOLUME)
 		json_put_str(w, "Name", m->source);
-	json_put_str(w, "Source", named ? buf_cstr(&path) : m->source);
+	json_put_str(w, "Source", volumes_path(a, m, &arena));
 	json_put_str(w, "Destination", m->target);
 	if (m->type == MOUNT_VOLUME)
 		json_put_str(w, "Driver", "local");
@@ -187,7 +208,6 @@ put_mount(struct json *w, const struct agent *a, const struct mount *m)
 	json_put_bool(w, "RW", !m->read_only);
 	json_put_str(w, "Propagation", m->type == MOUNT_BIND ? "rprivate" : "");
 	json_close(w, '}');
-	buf_fini(&path);
 }
 
 static void
@@ -600,6 +620,7 @@ agent_container_uses(const struct agent *a, struct arena *arena,
 			.pid = container_is_running(lt) ? lt->r.container.pid
 							: 0,
 			.created_at = container_created_at(lt),
+			.unknown = kept_is_unknown(a, lt),
 		};
 	}
 }

@@ -54,7 +54,7 @@ life_end(struct agent *a, struct local_task *lt)
 bool
 life_is_unwanted(const struct agent *a, const struct local_task *lt)
 {
-	return a->leaving || !lt->assigned ||
+	return a->leaving || !lt->assigned || lt->abandoned ||
 	       lt->task->desired_state >= TASK_SHUTDOWN;
 }
 
@@ -74,10 +74,13 @@ life_order_remove(struct agent *a, struct local_task *lt)
 
 	lt->comes_back = standalone_is(lt) && !life_is_unwanted(a, lt) &&
 			 !task_state_ended(lt->r.status.state);
+	/* Even a damaged record says that the files are a user's. */
+	lt->keeps = lt->task == NULL ? lt->has_record
+				     : !lt->comes_back && kept_is_due(lt);
 	life_enter(a, lt, PHASE_REMOVING);
 	lt->retry_ms = UINT64_MAX;
 	o = out_order(a, lt, RUNNER_REMOVE, NULL);
-	o->keep_files = lt->comes_back;
+	o->keep_files = lt->comes_back || lt->keeps;
 	o->keep_log = lt->task != NULL && !str_empty(lt->task->service_id) &&
 		      !a->leaving;
 	if (o->keep_log)
@@ -103,7 +106,7 @@ order_start(struct agent *a, struct local_task *lt)
 		life_order_remove(a, lt);
 		return;
 	}
-	lt->r.frozen = false;
+	lt->r.frozen = lt->r.unclaimed = false;
 	status_set(a, lt, TASK_STARTING, "starting", "");
 	life_enter(a, lt, PHASE_STARTING);
 	out_order(a, lt, RUNNER_START, NULL);
@@ -207,7 +210,8 @@ agent_discard(struct agent *a, const char *task_id, struct now now)
 static bool
 step_ended(struct agent *a, struct local_task *lt)
 {
-	if (lt->assigned && !a->leaving && !lt->discarded)
+	if ((lt->assigned && !a->leaving && !lt->discarded) ||
+	    (lt->r.kept && kept_is_due(lt)))
 		return false;
 	if (lt->r.ordered) {
 		life_order_remove(a, lt);
@@ -266,6 +270,7 @@ life_step(struct agent *a, struct local_task *lt)
 {
 	if (!a->scanned || lt->task == NULL)
 		return;
+	standalone_await_start(a, lt);
 	if (lt->r.phase == PHASE_NEW)
 		step_new(a, lt);
 	if (lt->r.phase == PHASE_WAITING)
@@ -556,7 +561,11 @@ removed(struct agent *a, struct local_task *lt)
 	if (lt->r.phase != PHASE_REMOVING)
 		return false;
 	if (lt->comes_back && life_is_unwanted(a, lt)) {
-		life_order_remove(a, lt); /* its files, too */
+		life_order_remove(a, lt); /* its files, too, unless kept */
+		return false;
+	}
+	if (lt->keeps && lt->task != NULL) {
+		kept_rest(a, lt);
 		return false;
 	}
 	if (lt->task != NULL && !lt->comes_back) {
@@ -579,6 +588,8 @@ removed(struct agent *a, struct local_task *lt)
 static void
 found(struct local_task *lt, const struct runner_report *r)
 {
+	if (r->has_record)
+		kept_found(lt, &r->record);
 	keep_image(lt, r);
 	lt->found = r->phase;
 	lt->found_pid = r->pid;
@@ -667,10 +678,14 @@ plug_end(const struct local_task *lt)
 static void
 remove_again(struct agent *a, struct local_task *lt)
 {
-	if (a->leaving)
-		forget(a, lt);
-	else
+	if (!a->leaving) {
 		life_order_remove(a, lt);
+	} else if (kept_is_due(lt)) {
+		kept_rest(a, lt);
+		out_flush(a, lt);
+	} else {
+		forget(a, lt);
+	}
 }
 
 void
@@ -685,7 +700,8 @@ life_tick(struct agent *a, struct local_task *lt)
 		fail_and_stop(a, lt, lt->plug_error);
 		out_flush(a, lt);
 	}
-	if ((lt->r.phase == PHASE_WAITING &&
+	if (lt->abandon_ms <= a->now.mono_ms ||
+	    (lt->r.phase == PHASE_WAITING &&
 	     lt->restart_ms <= a->now.mono_ms) ||
 	    (lt->r.phase == PHASE_RUNNING && lt->drain_ms <= a->now.mono_ms))
 		life_step(a, lt);
@@ -694,7 +710,7 @@ life_tick(struct agent *a, struct local_task *lt)
 uint64_t
 life_deadline(const struct local_task *lt)
 {
-	uint64_t at = lt->retry_ms;
+	uint64_t at = min_u64(lt->retry_ms, lt->abandon_ms);
 
 	if (lt->r.phase == PHASE_RUNNING && lt->drain_ms == UINT64_MAX)
 		at = min_u64(at, lt->health.next_ms);

@@ -42,7 +42,9 @@ LOCAL_TYPE(local_task_row, "LocalTaskRow",
 	STRING(complaint, "Complaint", 18, OMIT),
 	BOOL(wanted, "Wanted", 19, OMIT),
 	BOOL(again, "Again", 20, OMIT),
-	BOOL(frozen, "Frozen", 21, OMIT));
+	BOOL(frozen, "Frozen", 21, OMIT),
+	BOOL(kept, "Kept", 22, OMIT),
+	BOOL(unclaimed, "Unclaimed", 23, OMIT));
 #undef THIS
 /* clang-format on */
 
@@ -76,6 +78,7 @@ local_task_add(struct agent *a, const char *task_id)
 	lt->r.status.container = &lt->r.container;
 	lt->retry_ms = UINT64_MAX;
 	lt->restart_ms = UINT64_MAX;
+	lt->abandon_ms = UINT64_MAX;
 	lt->drain_ms = UINT64_MAX;
 	lt->plug_failed_ms = UINT64_MAX;
 	lt->health.next_ms = UINT64_MAX;

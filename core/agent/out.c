@@ -48,6 +48,34 @@ out_add(struct agent *a, enum agent_out_type type, const char *task_id,
 	return &i->out;
 }
 
+static struct runner_order *
+add_order(struct agent *a, const struct local_task *lt, enum runner_verb verb,
+	  const void *hold)
+{
+	struct runner_order *order = arena_alloc(&a->out_arena, sizeof(*order));
+
+	order->verb = verb;
+	order->task_id = arena_strdup(&a->out_arena, lt->id);
+	out_add(a, AGENT_ORDER, lt->id, hold)->order = order;
+	return order;
+}
+
+/* Only of the phases that last. */
+static void
+out_record(struct agent *a, const struct local_task *lt)
+{
+	owned(buf_fini) struct buf record = { 0 };
+
+	if (!kept_is_due(lt) ||
+	    (lt->r.phase != PHASE_READY && lt->r.phase != PHASE_RUNNING &&
+	     lt->r.phase != PHASE_WAITING && lt->r.phase != PHASE_ENDED))
+		return;
+	kept_pack_record(lt, &record);
+	add_order(a, lt, RUNNER_RECORD, NULL)->record =
+		(struct bytes){ arena_dup(&a->out_arena, record.p, record.len),
+				record.len };
+}
+
 static void
 out_row(struct agent *a, struct local_task *lt)
 {
@@ -61,6 +89,7 @@ out_row(struct agent *a, struct local_task *lt)
 	o = out_add(a, AGENT_ROW, lt->id, NULL);
 	o->row = arena_dup(&a->out_arena, row.p, row.len);
 	o->row_len = row.len;
+	out_record(a, lt);
 }
 
 /* Puts out an order, after the row that records it. */
@@ -68,14 +97,9 @@ struct runner_order *
 out_order(struct agent *a, struct local_task *lt, enum runner_verb verb,
 	  const void *hold)
 {
-	struct runner_order *order = arena_alloc(&a->out_arena, sizeof(*order));
-
 	if (verb != RUNNER_PROBE)
 		out_row(a, lt);
-	order->verb = verb;
-	order->task_id = arena_strdup(&a->out_arena, lt->id);
-	out_add(a, AGENT_ORDER, lt->id, hold)->order = order;
-	return order;
+	return add_order(a, lt, verb, hold);
 }
 
 void
@@ -116,6 +140,13 @@ out_flush(struct agent *a, struct local_task *lt)
 	copy = arena_alloc(&a->out_arena, sizeof(*copy));
 	model_copy(&task_status_type, &lt->r.status, &a->out_arena, copy);
 	out_add(a, AGENT_STATUS, lt->id, NULL)->status = copy;
+}
+
+void
+out_kept(struct agent *a, const struct local_task *lt)
+{
+	out_add(a, AGENT_KEPT, lt->id, NULL)->name =
+		arena_strdup(&a->out_arena, lt->r.name);
 }
 
 void

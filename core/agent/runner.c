@@ -6,7 +6,7 @@
 
 /* clang-format off */
 NAMES(runner_verb, "prepare", "start", "probe", "stop", "remove", "freeze",
-      "drop");
+      "drop", "record");
 
 #define THIS struct runner_order
 TYPE(runner_order, "RunnerOrder",
@@ -34,7 +34,8 @@ TYPE(runner_order, "RunnerOrder",
 	BOOL(keep_files, "KeepFiles", 23, 0),
 	BOOL(keep_log, "KeepLog", 30, 0),
 	BOOL(frozen, "Frozen", 24, 0),
-	STRINGS(volumes, "Volumes", 25, 0));
+	STRINGS(volumes, "Volumes", 25, 0),
+	BYTES(record, "Record", 26, 0));
 #undef THIS
 
 #define THIS struct runner_image
@@ -60,6 +61,8 @@ runner_report_copy(const struct runner_report *r, struct arena *a,
 	*ret = *r;
 	ret->task_id = arena_strdup(a, r->task_id);
 	ret->err = arena_strdup(a, r->err);
+	if (r->record.len > 0)
+		ret->record.p = arena_dup(a, r->record.p, r->record.len);
 	ret->contents = (struct strings){ 0 };
 	for (uint32_t i = 0; i < r->contents.count; i++)
 		strings_add(&ret->contents, a, r->contents.v[i]);

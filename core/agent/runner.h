@@ -13,6 +13,8 @@
  *   REMOVE  -> REMOVED | FAILED           (stops it if necessary; frees mounts,
  *                                          namespaces, logs and cgroup)
  *   DROP                                  (deletes volumes that nobody named)
+ *   RECORD                                (stores a record among its files,
+ *                                          which FOUND reports)
  *
  * A task with an attachment has no container: its process exists already.
  * PREPARE finds the process, START confirms that it is on its networks, STOP
@@ -48,6 +50,7 @@ enum runner_verb {
 	RUNNER_REMOVE,
 	RUNNER_FREEZE,
 	RUNNER_DROP,
+	RUNNER_RECORD,
 };
 
 struct runner_order {
@@ -87,7 +90,7 @@ struct runner_order {
 	const char *signal;
 	int64_t grace_ns;
 	/* REMOVE: the container's files and logs stay, because it will be
-	 * prepared again */
+	 * prepared again or is kept */
 	bool keep_files;
 	/* REMOVE: keep its log (kept_logs.h) as that of names.service_name */
 	bool keep_log;
@@ -95,6 +98,8 @@ struct runner_order {
 	bool frozen;
 	/* DROP: names */
 	struct strings volumes;
+	/* RECORD */
+	struct bytes record;
 };
 extern const struct type runner_order_type;
 extern const struct enum_names runner_verb_names;
@@ -165,6 +170,8 @@ struct runner_report {
 	struct strings contents;
 	/* FOUND */
 	enum runner_phase phase;
+	bool has_record;
+	struct bytes record; /* may be empty or damaged after a power failure */
 };
 void runner_report_copy(const struct runner_report *r, struct arena *a,
 			struct runner_report *ret);

@@ -6,6 +6,7 @@
 
 #include "core/base/sorted.h"
 #include "core/codec/strings.h"
+#include "core/model/naming.h"
 
 static uint64_t
 key_at(const struct bytes *keys, size_t i)
@@ -17,18 +18,33 @@ key_at(const struct bytes *keys, size_t i)
 }
 
 static bool
+has_key(const struct bytes *keys, uint64_t key)
+{
+	size_t count = keys->len / sizeof(uint64_t);
+	size_t at = sorted_place(count, i, key_at(keys, i) < key);
+
+	return at < count && key_at(keys, at) == key;
+}
+
+bool
+spare_images_is_among(const struct local_image *image, const struct bytes *keys)
+{
+	for (size_t k = 0; k < image->key_count; k++)
+		if (has_key(keys, image->keys[k]))
+			return true;
+	return false;
+}
+
+/* Another node may have another image under the same name: only the ID
+ * counts. */
+static bool
 is_spare(const struct spare_rule *rule, const struct local_image *image)
 {
-	size_t count = rule->needed.len / sizeof(uint64_t);
-
-	for (size_t k = 0; k < image->key_count; k++) {
-		uint64_t key = image->keys[k];
-		size_t at =
-			sorted_place(count, i, key_at(&rule->needed, i) < key);
-
-		if (at < count && key_at(&rule->needed, at) == key)
-			return false;
-	}
+	if (spare_images_is_among(image, &rule->needed))
+		return false;
+	if (image->loaded &&
+	    (image->tagged || !has_key(&rule->elsewhere, image_key(image->id))))
+		return false;
 	return image->used_s < rule->now_s - SPARE_IMAGES_AGE_S &&
 	       !strings_has(&rule->in_use, image->id);
 }

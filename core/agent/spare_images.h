@@ -2,6 +2,9 @@
  * spare_images.h - which images a host removes when its disk is too full. The
  * leader says when, and which images the cluster needs
  * (core/manager/scheduler/image_gc.h).
+ *
+ * An image that was loaded cannot be pulled again. It stays where it has a tag,
+ * and one copy always stays in the cluster.
  */
 #ifndef CORE_AGENT_SPARE_IMAGES_H
 #define CORE_AGENT_SPARE_IMAGES_H
@@ -15,6 +18,9 @@ struct local_image {
 	const char *id;
 	const uint64_t *keys; /* image_key() of each of its names */
 	size_t key_count;
+	bool loaded; /* here or on another node: no registry is known to have it
+		      */
+	bool tagged;
 	int64_t used_s; /* wall clock: when it was last loaded or started */
 };
 
@@ -22,8 +28,12 @@ struct spare_rule {
 	struct bytes needed;   /* image_key()s, as sorted uint64_t */
 	struct strings in_use; /* IDs, of the tasks of this host */
 	int64_t now_s;
+	struct bytes elsewhere; /* as needed: loaded images that others keep */
 };
 
+/* Returns whether one of the image's keys is among these, which are sorted. */
+bool spare_images_is_among(const struct local_image *image,
+			   const struct bytes *keys);
 /* Moves the images that may be removed to the front of v, the longest unused
  * first. Returns their number. */
 size_t spare_images_choose(const struct spare_rule *rule, struct local_image *v,

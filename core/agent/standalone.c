@@ -13,6 +13,9 @@
 #define DELAY_MAX_MS UINT64_C(60000)
 #define RAN_LONG_NS (10 * NS_PER_S)
 #define EXIT_NOT_STARTED 127 /* as a shell says it */
+/* From a container of "swarm run" being ready to its start. The client may
+ * have to wait for a new leader in between. */
+#define START_WAIT_MS UINT64_C(60000)
 #define NEVER_NS (INT64_C(86400) * 365 * 100 * NS_PER_S)
 
 bool
@@ -61,8 +64,8 @@ delay_ms(const struct local_task *lt)
 	return min_u64(ms, DELAY_MAX_MS);
 }
 
-static void
-rest(struct agent *a, struct local_task *lt)
+void
+standalone_rest(struct agent *a, struct local_task *lt)
 {
 	lt->r.again = false;
 	lt->r.phase = PHASE_WAITING;
@@ -93,7 +96,7 @@ standalone_rests(struct agent *a, struct local_task *lt)
 		if (lt->task->standalone->auto_remove)
 			return false; /* the managers remove ended tasks */
 	}
-	rest(a, lt);
+	standalone_rest(a, lt);
 	return true;
 }
 
@@ -107,6 +110,8 @@ standalone_fails(struct agent *a, struct local_task *lt, const char *why)
 		return false;
 	lt->r.status.err = arena_strdup(&lt->arena, why);
 	lt->r.wanted = lt->r.again = false;
+	lt->r.unclaimed = lt->task->standalone->for_run &&
+			  lt->r.started_at == 0 && lt->r.finished_at == 0;
 	lt->r.container.exit_code = EXIT_NOT_STARTED;
 	if (local_task_is_live(lt)) {
 		/* It rests when the runner reports its end. */
@@ -114,7 +119,7 @@ standalone_fails(struct agent *a, struct local_task *lt, const char *why)
 		return true;
 	}
 	lt->restart_ms = UINT64_MAX;
-	rest(a, lt);
+	standalone_rest(a, lt);
 	return true;
 }
 
@@ -126,6 +131,21 @@ standalone_adopt(struct agent *a, struct local_task *lt)
 		return;
 	lt->r.wanted = true;
 	lt->restart_ms = a->now.mono_ms;
+}
+
+void
+standalone_await_start(struct agent *a, struct local_task *lt)
+{
+	bool waits =
+		lt->r.unclaimed && !lt->r.wanted && !lt->abandoned &&
+		(lt->r.phase == PHASE_READY || lt->r.phase == PHASE_WAITING);
+
+	if (waits && lt->abandon_ms <= a->now.mono_ms)
+		lt->abandoned = true;
+	if (!waits || lt->abandoned)
+		lt->abandon_ms = UINT64_MAX;
+	else if (lt->abandon_ms == UINT64_MAX)
+		lt->abandon_ms = a->now.mono_ms + START_WAIT_MS;
 }
 
 /* ---- wishes ------------------------------------------------------------- */
@@ -159,6 +179,7 @@ agent_look(const struct agent *a, const char *task_id,
 		return false;
 	*ret = (struct container_look){
 		.standalone = standalone_is(lt),
+		.unknown = kept_is_unknown(a, lt),
 		.runs = runs_or_begins(lt) || lt->r.phase == PHASE_STOPPING ||
 			(standalone_is(lt) && lt->restart_ms != UINT64_MAX),
 		.started_at = lt->r.started_at,

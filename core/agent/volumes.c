@@ -101,6 +101,41 @@ agent_volumes(const struct agent *a, struct arena *arena, struct kvs *ret)
 	}
 }
 
+const char *
+volumes_path(const struct agent *a, const struct mount *m, struct arena *arena)
+{
+	if (m->type != MOUNT_VOLUME || str_empty(m->source))
+		return m->source;
+	return arena_printf(arena, "%s/volumes/%s/_data", a->root_dir,
+			    m->source);
+}
+
+/* A subpath may lead through links of the container's making. */
+void
+agent_container_files(const struct agent *a, const char *task_id,
+		      struct arena *arena, struct container_files *ret)
+{
+	const struct local_task *lt = local_task_find(a, task_id);
+	struct mounts all = volumes_mounts(a, lt, arena);
+
+	*ret = (struct container_files){ .binds = all.v };
+	if (lt->r.image != NULL)
+		ret->image_id = arena_strdup(arena, lt->r.image->id);
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct mount m = all.v[i];
+
+		if (str_empty(m.source) ||
+		    (m.type != MOUNT_BIND && m.type != MOUNT_VOLUME) ||
+		    (m.volume != NULL && !str_empty(m.volume->subpath)))
+			continue;
+		ret->binds[ret->bind_count++] = (struct mount){
+			.source = volumes_path(a, &m, arena),
+			.target = str_or(m.target, ""),
+			.read_only = m.read_only,
+		};
+	}
+}
+
 /* ---- removal ------------------------------------------------------------- */
 
 void

@@ -168,6 +168,10 @@ void control_keep_image(struct control *c, const struct service_spec *from,
 void control_node_shown(struct control *c, const struct node_object *n,
 			struct node_object *ret,
 			struct manager_status *manager);
+/* For the removal of n: returns the body of the answer, which warns of what the
+ * cluster loses with it. Without "force" that is refused: returns NULL and sets
+ * the reply. */
+const char *control_node_loss(struct control *c, const struct node_object *n);
 /* Returns the address at which other nodes reach a manager, ADDR:2377. */
 const char *control_manager_addr(const struct node_object *n, struct arena *a);
 /* Returns t with the details of its networks, as the API shows it; allocated in

@@ -241,6 +241,7 @@ control_node_remove(struct control *c)
 {
 	const struct node_object *n =
 		control_find(c, OBJECT_NODE, c->r->target);
+	const char *warnings;
 
 	if (!n)
 		return;
@@ -252,6 +253,9 @@ control_node_remove(struct control *c)
 				  n->head.id);
 		return;
 	}
+	warnings = control_node_loss(c, n);
+	if (warnings == NULL)
+		return;
 	if (n->status.state == NODE_READY &&
 	    !request_query_bool(c->r, "force")) {
 		control_rpc_error(c->ret, RPC_FAILED_PRECONDITION,
@@ -261,5 +265,5 @@ control_node_remove(struct control *c)
 	}
 	ca_delete_node(state_cluster(c->env->state), n, c->env->now,
 		       &c->ret->tx);
-	control_propose(c, 200, "");
+	control_propose(c, 200, warnings);
 }

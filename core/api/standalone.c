@@ -306,11 +306,12 @@ control_task_create(struct control *c)
 	struct standalone standalone = {
 		.auto_remove = request_query_bool(c->r, "rm"),
 		.stdin_once = true,
-		/* Its client wants the exit code, or the reason why it was
-		   rejected. Only a detached one with "rm" must go at its end.
-		 */
+		/* Its client wants the exit code. Only a detached one with "rm"
+		 * must go at its end. */
 		.lingers = !request_query_bool(c->r, "detach") ||
 			   !request_query_bool(c->r, "rm"),
+		.lingers_if_rejected = true,
+		.for_run = request_query_bool(c->r, "run"),
 	};
 	struct service_spec spec;
 	const char *id;

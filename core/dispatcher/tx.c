@@ -10,6 +10,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/dispatcher/dispatcher_impl.h"
+#include "core/model/status.h"
 
 /* ---- nodes -------------------------------------------------------------- */
 
@@ -214,7 +215,7 @@ put_orphans(struct dispatcher *d, const struct worker *w, struct now now,
 		struct task *next;
 
 		if (t->status.state < TASK_ASSIGNED ||
-		    t->status.state > TASK_RUNNING)
+		    t->status.state > TASK_RUNNING || task_outlasts_absence(t))
 			continue;
 		next = object_clone(t);
 		next->status.state = TASK_ORPHANED;

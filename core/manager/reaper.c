@@ -112,8 +112,13 @@ is_late(struct work *k, const struct task *t)
 static bool
 lingers(struct work *k, const struct task *t)
 {
-	return t->standalone != NULL && t->standalone->lingers &&
-	       t->desired_state <= TASK_RUNNING &&
+	const struct standalone *s = t->standalone;
+
+	if (s == NULL || t->desired_state > TASK_RUNNING ||
+	    t->status.state == TASK_SHUTDOWN)
+		return false;
+	return (s->lingers ||
+		(s->lingers_if_rejected && t->status.state == TASK_REJECTED)) &&
 	       is_waiting(k, LINGER_NS, t->status.applied_at);
 }
 

@@ -91,6 +91,12 @@ has_host_networks(const struct state *s)
 	return false;
 }
 
+bool
+upgrade_keeps_containers(const struct node_object *n)
+{
+	return knows(n->description.engine.version, "0.3.0");
+}
+
 int
 upgrade_check_version(const struct state *s, const char *version,
 		      const char *name, struct err *e)

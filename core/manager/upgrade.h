@@ -20,6 +20,8 @@ int upgrade_check_spec(const struct state *s, const struct service_spec *spec,
 int upgrade_check_fields(const struct state *s, struct err *e);
 /* Returns whether all managers know networks that are leaving. */
 bool upgrade_knows_leaving(const struct state *s);
+/* Returns whether n keeps the files of containers that the managers forget. */
+bool upgrade_keeps_containers(const struct node_object *n);
 /* Fails with -EPERM if this node, which is to become a manager, does not know a
  * type that exists. */
 int upgrade_check_manager(const struct state *s, const struct node_object *n,

@@ -83,6 +83,13 @@ int image_ref_parse(const char *s, struct arena *a, struct image_ref *ret,
  * invalid or may be a prefix of an image ID. */
 #define IMAGE_KEYS_MAX 4096 /* per node; a node with more reports none */
 uint64_t image_key(const char *text);
+/* With each key of an image that it can give and that no registry is known to
+ * have, a node reports this one. */
+static inline uint64_t
+image_key_loaded(uint64_t key)
+{
+	return ~key;
+}
 
 /* Translates the kernel's name of an architecture to Docker's: "amd64". */
 const char *arch_name(const char *machine);

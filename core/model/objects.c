@@ -511,7 +511,9 @@ LOCAL_TYPE(standalone, "Single",
 	BOOL(auto_remove, "AutoRemove", 3, OMIT),
 	BOOL(stdin_once, "StdinOnce", 4, OMIT),
 	BOOL(lingers, "Lingers", 5, OMIT),
-	STRING(network, "Network", 6, OMIT));
+	STRING(network, "Network", 6, OMIT),
+	BOOL(lingers_if_rejected, "LingersIfRejected", 7, INTERNAL),
+	BOOL(for_run, "ForRun", 8, INTERNAL));
 #undef THIS
 
 #define THIS struct task

@@ -450,6 +450,10 @@ struct standalone {
 	/* After its end, the task stays for a while: its client asks how it
 	 * ended, and then removes it. */
 	bool lingers;
+	bool lingers_if_rejected; /* the same, for the reason */
+	/* Its client starts it at once. If that does not happen, the client
+	 * was interrupted, and the node ends the task. */
+	bool for_run;
 	const char *network; /* the value of its client's --network */
 };
 

@@ -60,6 +60,12 @@ task_waits_for_service(const struct task *t)
 	       !str_ends(why, "does not exist");
 }
 
+bool
+task_outlasts_absence(const struct task *t)
+{
+	return t->standalone != NULL && t->desired_state <= TASK_RUNNING;
+}
+
 int
 task_cmp_place(const struct task *a, const struct task *b)
 {

@@ -25,6 +25,9 @@ const char *task_reason(const char *err);
 /* Returns whether t is pending until another service, which exists, is ready
  * (depends_on). */
 bool task_waits_for_service(const struct task *t);
+/* Returns whether t stays however long its node is down. Nothing replaces a
+ * container without a service. */
+bool task_outlasts_absence(const struct task *t);
 /* Orders the tasks of a service by slot or, if it has none, by node. */
 int task_cmp_place(const struct task *a, const struct task *b);
 

@@ -110,6 +110,8 @@ node_new(const struct node_config *config, struct now now)
 		n->phase = NODE_LOCKED;
 	else if (config->stored != NULL)
 		member_load(n, config->stored, config->force_new_cluster);
+	if (n->phase == NODE_OUTSIDE)
+		work_start_outside(n);
 	first_init(n, config->first);
 	return n;
 }
@@ -417,6 +419,13 @@ node_container(const struct node *n, const char *ref,
 	ret->runs = look.runs;
 	ret->frozen = look.frozen;
 	return true;
+}
+
+void
+node_container_files(const struct node *n, const char *task_id, struct arena *a,
+		     struct container_files *ret)
+{
+	agent_container_files(n->agent, task_id, a, ret);
 }
 
 void

@@ -336,6 +336,10 @@ struct container_found {
 };
 bool node_container(const struct node *n, const char *ref,
 		    struct container_found *ret);
+/* Of a container that node_container() has found. */
+struct container_files;
+void node_container_files(const struct node *n, const char *task_id,
+			  struct arena *a, struct container_files *ret);
 /* request/locate.c: the node that has the container of a request (op_about).
  * Returns false if this node answers itself. The strings are valid until the
  * next step. */

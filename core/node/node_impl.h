@@ -133,8 +133,8 @@ struct node {
 	struct state *state; /* on managers: the replicated tables */
 	struct controllers *controllers; /* on the leader */
 	struct dispatcher *dispatcher;	 /* on the leader */
-	struct agent *agent; /* in a cluster; session and alive, too */
-	struct session *session;
+	struct agent *agent;		 /* unless the store is locked */
+	struct session *session;	 /* in a cluster; alive, too */
 	struct alive *alive;
 	uint64_t session_link; /* a worker's link to a manager; 0: none */
 	/* The link to the leader that workers connected to this manager were
@@ -582,10 +582,13 @@ void network_cache_forget(struct node *n);
 void work_init(struct node *n);
 void work_tick(struct node *n);
 uint64_t work_deadline(const struct node *n);
-/* Creates the agent and the network view. */
+/* Creates the network view, and the agent for the cluster. */
 void work_start(struct node *n);
-/* Removes the containers that the runner found while the store was locked. */
-void work_remove_strays(struct node *n);
+/* Creates the agent of a node that is in no cluster. It removes all containers
+ * but those that are kept. */
+void work_start_outside(struct node *n);
+void work_end(struct node *n); /* the node has left its cluster */
+bool work_is_in_cluster(const struct node *n);
 /* Passes a report of the runner to the agent. */
 void work_report(struct node *n, const struct runner_report *r);
 /* Takes the agent's output: orders, rows, statuses and ports. */

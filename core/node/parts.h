@@ -309,8 +309,6 @@ struct pending_status {
 struct node_work {
 	/* The runner has reported the containers found at start. */
 	bool scanned;
-	char **strays; /* IDs of tasks found while the store was locked */
-	size_t stray_count, stray_cap;
 	struct pending_status **statuses; /* sorted by task ID */
 	size_t status_count, status_cap;
 	bool ports_dirty; /* the driver must be sent the wanted ports */

@@ -8,81 +8,59 @@
 #include "core/base/sorted.h"
 #include "core/node/node_impl.h"
 
+/* view is NULL outside of a cluster. */
+static void
+renew_agent(struct node *n, struct view *view)
+{
+	struct agent_config config = { .rand_state = &n->rand_state,
+				       .node_id =
+					       view != NULL ? n->node_id : "",
+				       .description = &n->host.description,
+				       .egress_subnet = n->host.egress_subnet,
+				       .root_dir = n->host.root_dir,
+				       .view = view };
+	struct agent *former = n->agent;
+
+	work_drain(n);
+	n->agent = agent_new(&config, n->now);
+	if (former != NULL)
+		agent_take_over(n->agent, former);
+	agent_free(former);
+}
+
 void
 work_start(struct node *n)
 {
-	struct agent_config config = { .rand_state = &n->rand_state,
-				       .node_id = n->node_id,
-				       .description = &n->host.description,
-				       .egress_subnet = n->host.egress_subnet,
-				       .root_dir = n->host.root_dir };
-	struct runner_report scanned = { .event = RUNNER_SCANNED };
+	struct view *view = view_new(n->node_id, n->host.egress_subnet);
 
-	check(n->agent == NULL && n->network.view == NULL);
-	n->network.view = config.view =
-		view_new(n->node_id, n->host.egress_subnet);
+	check(!work_is_in_cluster(n));
+	renew_agent(n, view);
+	n->network.view = view;
 	n->network.kernel_generation = 0;
-	n->agent = agent_new(&config, n->now);
-	/* The runner reported its containers before there was an agent, and
-	 * they were removed then (see stray()). */
-	if (n->work.scanned)
-		agent_report(n->agent, &scanned, n->now);
+}
+
+void
+work_start_outside(struct node *n)
+{
+	renew_agent(n, NULL);
+}
+
+bool
+work_is_in_cluster(const struct node *n)
+{
+	return n->network.view != NULL;
 }
 
 /* ---- reports ------------------------------------------------------------ */
 
-/* Removes a container that belongs to a cluster that this node has left. */
-static void
-stray(struct node *n, const struct runner_report *r)
-{
-	struct runner_order order = { .verb = RUNNER_REMOVE,
-				      .task_id = r->task_id };
-
-	if (r->event == RUNNER_FOUND)
-		effect_order(n, &order);
-}
-
-/* Remembers a container found while the store is locked. Its owner, if any, is
- * known once the store is open. */
-static void
-keep_stray(struct node *n, const struct runner_report *r)
-{
-	if (r->event != RUNNER_FOUND)
-		return;
-	n->work.strays = mem_grow(n->work.strays, n->work.stray_count,
-				  &n->work.stray_cap, sizeof(char *));
-	n->work.strays[n->work.stray_count++] = mem_strdup(r->task_id);
-}
-
-static void
-forget_strays(struct node *n)
-{
-	while (n->work.stray_count > 0)
-		mem_free(n->work.strays[--n->work.stray_count]);
-	mem_free(n->work.strays);
-	n->work.strays = NULL;
-	n->work.stray_cap = 0;
-}
-
-void
-work_remove_strays(struct node *n)
-{
-	for (size_t i = 0; i < n->work.stray_count; i++)
-		effect_order(n, &(struct runner_order){
-					.verb = RUNNER_REMOVE,
-					.task_id = n->work.strays[i] });
-	forget_strays(n);
-}
-
 void
 work_report(struct node *n, const struct runner_report *r)
 {
-	if (n->agent != NULL)
-		agent_report(n->agent, r, n->now);
-	else if (n->phase != NODE_LOCKED)
-		stray(n, r);
-	else
-		keep_stray(n, r);
+	/* The runner looks for containers only once the store is open or wiped.
+	 */
+	if (n->agent == NULL)
+		return;
+	agent_report(n->agent, r, n->now);
 	supply_runner(n, r);
 	if (r->event != RUNNER_SCANNED)
 		return;
@@ -246,8 +224,11 @@ work_send_ports(struct node *n)
 static void
 take_row(struct node *n, const struct agent_out *out)
 {
-	struct batch *b = disk_batch(n);
+	struct batch *b;
 
+	if (!work_is_in_cluster(n))
+		return; /* there is no store */
+	b = disk_batch(n);
 	if (out->row != NULL)
 		batch_row_put(b, TABLE_WORKER, out->task_id, out->row,
 			      out->row_len);
@@ -256,6 +237,23 @@ take_row(struct node *n, const struct agent_out *out)
 	if (out->row == NULL)
 		work_auth_put(n, out->task_id, NULL);
 	n->work.row_seq = b->seq;
+}
+
+static void
+say_kept(struct node *n, const struct agent_out *out)
+{
+	if (out->name != NULL)
+		journal_say(n, true,
+			    "container %s is in no cluster any more: it is "
+			    "stopped, and its files are kept until \"swarm "
+			    "rm\" on this host",
+			    out->name);
+	else
+		journal_say(n, true,
+			    "%s/containers/%s has the files of a container "
+			    "whose record is damaged: take what you need from "
+			    "upper/, and delete the directory",
+			    n->host.root_dir, out->task_id);
 }
 
 void
@@ -282,6 +280,9 @@ work_drain(struct node *n)
 		case AGENT_API_EVENT:
 			watch_described(n, out.api_event);
 			break;
+		case AGENT_KEPT:
+			say_kept(n, &out);
+			break;
 		}
 	}
 }
@@ -306,19 +307,31 @@ work_deadline(const struct node *n)
 	return n->agent != NULL ? agent_deadline(n->agent) : UINT64_MAX;
 }
 
-void
-work_fini(struct node *n)
+static void
+forget_cluster(struct node *n)
 {
 	work_auth_fini(n);
-	forget_strays(n);
 	for (size_t i = 0; i < n->work.status_count; i++)
 		status_free(n->work.statuses[i]);
 	mem_free(n->work.statuses);
 	n->work.statuses = NULL;
 	n->work.status_count = n->work.status_cap = 0;
-	agent_free(n->agent);
-	n->agent = NULL;
 	network_cache_forget(n);
 	view_free(n->network.view);
 	n->network.view = NULL;
+}
+
+void
+work_end(struct node *n)
+{
+	work_start_outside(n);
+	forget_cluster(n);
+}
+
+void
+work_fini(struct node *n)
+{
+	agent_free(n->agent);
+	n->agent = NULL;
+	forget_cluster(n);
 }

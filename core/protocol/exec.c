@@ -41,6 +41,15 @@ TYPE(exec_order, "ExecOrder",
 	BOOL(awaits_start, "AwaitsStart", 11, OMIT));
 #undef THIS
 
+#define THIS struct files_left
+LOCAL_TYPE(files_left, "FilesLeft",
+	STRING(dir, "Dir", 1, 0),
+	STRINGS(layers, "Layers", 2, OMIT),
+	STRING(user, "User", 3, OMIT),
+	BOOL(read_only, "ReadOnly", 4, OMIT),
+	LIST(binds, "Binds", 5, OMIT, mount));
+#undef THIS
+
 #define THIS struct files_order
 TYPE(files_order, "FilesOrder",
 	STRING(run, "Run", 1, 0),
@@ -52,7 +61,8 @@ TYPE(files_order, "FilesOrder",
 	BOOL(sets_owner, "SetsOwner", 7, OMIT),
 	BOOL(keeps_types, "KeepsTypes", 8, OMIT),
 	U64(body_len, "BodyLength", 9, OMIT),
-	BYTES(typed, "Typed", 10, OMIT));
+	BYTES(typed, "Typed", 10, OMIT),
+	PTR(left, "Left", 11, OMIT, files_left));
 #undef THIS
 
 #define THIS struct exec_message

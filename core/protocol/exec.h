@@ -7,6 +7,7 @@
 #define CORE_PROTOCOL_EXEC_H
 
 #include "core/codec/type.h"
+#include "core/model/objects.h"
 
 /* POST /containers/{id}/exec */
 struct exec_config {
@@ -67,6 +68,16 @@ struct forward_order {
 	struct bytes typed; /* as above */
 };
 
+/* How to mount the files of a container of which RUN knows nothing, as after a
+ * restart of the host. */
+struct files_left {
+	const char *dir;       /* ROOT/containers/ID */
+	struct strings layers; /* of its image, lowest first */
+	const char *user;
+	bool read_only;
+	LIST_OF(struct mount) binds; /* source is a path of the host */
+};
+
 /* For the process that copies files from or to a container. */
 struct files_order {
 	const char *run; /* directory RUN */
@@ -76,8 +87,9 @@ struct files_order {
 	struct bytes path;     /* need not be UTF-8 */
 	bool head;	       /* the method is HEAD */
 	bool sets_owner, keeps_types;
-	uint64_t body_len;  /* or HTTP_CHUNKED */
-	struct bytes typed; /* the first bytes of the body */
+	uint64_t body_len;	 /* or HTTP_CHUNKED */
+	struct bytes typed;	 /* the first bytes of the body */
+	struct files_left *left; /* NULL: it runs, or its image is gone */
 };
 
 extern const struct type files_order_type, exec_message_type;

@@ -40,6 +40,9 @@ struct oci_platform {
 	struct strings os_features;
 	const char *variant;
 };
+/* In the archive of a pull: the image is a copy of one that was loaded. */
+#define PULL_ANNOTATION_LOADED "swarm.loaded"
+
 struct oci_descriptor {
 	const char *media_type;
 	const char *digest; /* "sha256:HEX" */

@@ -4,7 +4,7 @@
 #include "core/codec/fields.h"
 
 /* clang-format off */
-NAMES(share_about, "image", "holders", "goes-on", "gave-up");
+NAMES(share_about, "image", "holders", "goes-on", "gave-up", "needed");
 
 #define THIS struct share_ask
 TYPE(share_ask, "question for an image",
@@ -21,7 +21,9 @@ LOCAL_TYPE(share_sources, "sources",
 #define THIS struct share_answer
 TYPE(share_answer, "sources of an image",
 	LIST(keys, "keys", 1, 0, share_sources),
-	I64(wait_ms, "wait", 2, OMIT));
+	I64(wait_ms, "wait", 2, OMIT),
+	BOOL(loaded, "loaded", 3, OMIT),
+	BYTES(needed, "needed", 4, OMIT));
 #undef THIS
 
 #define THIS struct share_identity

@@ -18,6 +18,7 @@ enum share_about {
 	SHARE_HOLDERS,	 /* which nodes have these images or layers now */
 	SHARE_GOES_ON,	 /* the pull of that image makes progress */
 	SHARE_GAVE_UP,	 /* it has failed */
+	SHARE_NEEDED, /* no key: which images the cluster needs, for a prune */
 };
 
 struct share_ask {
@@ -34,7 +35,9 @@ struct share_answer {
 	/* One for each key. If none has an address, and wait_ms is 0, the
 	 * registry is to be asked. */
 	LIST_OF(struct share_sources) keys;
-	int64_t wait_ms; /* ask again after this time */
+	int64_t wait_ms;     /* ask again after this time */
+	bool loaded;	     /* one key: it is that of a loaded image */
+	struct bytes needed; /* as in struct spare_rule */
 };
 
 /* The credentials with which a process speaks to other nodes as this node. */

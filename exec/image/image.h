@@ -42,7 +42,8 @@ void images_keys(struct images *im, struct buf *ret);
 
 /* The same for images and layers that other nodes can get from this one: the
  * names and digests of images whose layers all have a record of their stream
- * (tar_split.h), and the diff IDs of these layers. */
+ * (tar_split.h), and the diff IDs of these layers. See image_key_loaded(), too.
+ */
 void images_given(struct images *im, struct buf *ret);
 
 /* The properties of an image that a container needs. All data is in the
@@ -104,6 +105,11 @@ enum image_origin {
 	IMAGE_PULLED,
 };
 enum image_origin images_origin(struct images *im, const char *ref);
+
+/* Adds the IDs of the loaded images that have a key in needed, which is as in
+ * struct spare_rule. NULL: of all loaded images. Returns their number. */
+size_t images_add_loaded(struct images *im, const struct bytes *needed,
+			 struct arena *a, struct strings *ids);
 
 /* Remembers that a task was started from the image. */
 void images_touch(struct images *im, const char *id);

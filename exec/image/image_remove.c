@@ -402,6 +402,36 @@ last_used_s(struct images *im, const char *id)
 	return fstatat(im->dir, path, &st, 0) == 0 ? st.st_mtim.tv_sec : 0;
 }
 
+static struct local_image
+local_image_of(const struct image_record *r, struct arena *a)
+{
+	struct local_image ret = { .id = r->id,
+				   .loaded = !r->pulled,
+				   .tagged = r->tags.count > 0 };
+
+	ret.keys = image_keys(r, a, &ret.key_count);
+	return ret;
+}
+
+size_t
+images_add_loaded(struct images *im, const struct bytes *needed,
+		  struct arena *a, struct strings *ids)
+{
+	size_t count = 0;
+
+	for (uint32_t i = 0; i < im->index.images.count; i++) {
+		struct local_image it =
+			local_image_of(&im->index.images.v[i], a);
+
+		if (!it.loaded ||
+		    (needed != NULL && !spare_images_is_among(&it, needed)))
+			continue;
+		strings_add(ids, a, it.id);
+		count++;
+	}
+	return count;
+}
+
 int
 images_collect(struct images *im, const struct spare_rule *rule, int64_t bytes,
 	       int64_t *ret_bytes, size_t *ret_count, struct err *e)
@@ -413,9 +443,7 @@ images_collect(struct images *im, const struct spare_rule *rule, int64_t bytes,
 	struct local_image *v = arena_array(&x.a, count, sizeof(*v));
 
 	for (size_t i = 0; i < count; i++) {
-		v[i].id = x.index.images.v[i].id;
-		v[i].keys =
-			image_keys(&x.index.images.v[i], &x.a, &v[i].key_count);
+		v[i] = local_image_of(&x.index.images.v[i], &x.a);
 		v[i].used_s = last_used_s(im, v[i].id);
 	}
 	count = spare_images_choose(rule, v, count);

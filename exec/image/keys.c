@@ -17,12 +17,17 @@ struct keys {
 };
 
 static void
+add_key(struct keys *k, uint64_t key)
+{
+	k->v = mem_grow(k->v, k->count, &k->cap, sizeof(*k->v));
+	k->v[k->count++] = key;
+}
+
+static void
 add(struct keys *k, const char *text)
 {
-	if (str_empty(text))
-		return;
-	k->v = mem_grow(k->v, k->count, &k->cap, sizeof(*k->v));
-	k->v[k->count++] = image_key(text);
+	if (!str_empty(text))
+		add_key(k, image_key(text));
 }
 
 static void
@@ -101,6 +106,16 @@ add_layers(struct images *im, const struct image_record *r, struct keys *k)
 	return all;
 }
 
+static void
+add_given(struct keys *k, const struct image_record *r)
+{
+	size_t begin = k->count;
+
+	add_image(k, r);
+	for (size_t i = begin, end = k->count; i < end && !r->pulled; i++)
+		add_key(k, image_key_loaded(k->v[i]));
+}
+
 void
 images_given(struct images *im, struct buf *ret)
 {
@@ -111,7 +126,7 @@ images_given(struct images *im, struct buf *ret)
 
 		/* Every node has the built-in image. */
 		if (!builtin_is(im, r) && add_layers(im, r, &k))
-			add_image(&k, r);
+			add_given(&k, r);
 	}
 	put_sorted(&k, ret);
 }

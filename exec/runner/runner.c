@@ -337,6 +337,7 @@ order_unknown(struct runner *r, const struct runner_order *o)
 		report_frozen(r, o, "the container is not running");
 		return;
 	case RUNNER_DROP:
+	case RUNNER_RECORD:
 		break;
 	}
 	unreachable();
@@ -349,6 +350,10 @@ runner_order(struct runner *r, const struct runner_order *o)
 
 	if (o->verb == RUNNER_DROP) {
 		volumes_drop(r->c.root, &o->volumes);
+		return;
+	}
+	if (o->verb == RUNNER_RECORD) {
+		record_write(r, o);
 		return;
 	}
 	if (guest_order(r, o))
@@ -380,6 +385,7 @@ runner_order(struct runner *r, const struct runner_order *o)
 		freeze(t, o);
 		return;
 	case RUNNER_DROP:
+	case RUNNER_RECORD:
 		break;
 	}
 	unreachable();
@@ -408,14 +414,17 @@ find(struct runner *r, const char *id)
 static void
 find_files(struct runner *r, const char *id)
 {
-	const struct runner_report left = {
+	owned(arena_fini) struct arena a = { 0 };
+	struct runner_report left = {
 		.event = RUNNER_FOUND,
 		.task_id = id,
 		.phase = RUNNER_PHASE_FILES,
 	};
 
-	if (id_valid(id) && runner_task_find(r, id) == NULL)
-		report_later(r, &left);
+	if (!id_valid(id) || runner_task_find(r, id) != NULL)
+		return;
+	record_read(r, &a, &left);
+	report_later(r, &left);
 }
 
 static void

@@ -106,6 +106,11 @@ void report_later(struct runner *r, const struct runner_report *report);
 void reports_flush(struct runner *r);
 void reports_drop(struct runner *r);
 
+/* runner_record.c. record_read() adds the record to a FOUND report, in a. */
+void record_write(struct runner *r, const struct runner_order *o);
+void record_read(const struct runner *r, struct arena *a,
+		 struct runner_report *ret);
+
 /* runner_shim.c: the connection to a shim. */
 int runner_connect(struct runner_task *t, struct err *e);
 void runner_disconnect(struct runner_task *t);

@@ -107,6 +107,7 @@ runner_found(struct runner_task *t, const struct shim_state *s,
 	arena_init(&a);
 	add_image(t, &a, &report);
 	add_last_lines(t, s, &a, &report);
+	record_read(t->r, &a, &report);
 	t->r->c.report(t->r->c.ctx, &report);
 	arena_fini(&a);
 }

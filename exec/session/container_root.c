@@ -59,21 +59,24 @@ has_option(const json_t *row, const char *name)
 	return false;
 }
 
+static const char *
+text_of(const json_t *row, const char *key, struct arena *a)
+{
+	return arena_strdup(a, json_string_value(json_object_get(row, key)));
+}
+
 /* What is gone, like secrets and file systems of other hosts, stays out. */
 static void
-mount_again(int root, const json_t *row)
+mount_again(int root, const struct mount *m)
 {
-	const char *source = json_string_value(json_object_get(row, "source"));
-	const char *to = json_string_value(json_object_get(row, "destination"));
+	const char *source = m->source, *to = m->target;
 	own_fd int at = -1;
 	char path[64];
 
-	if (!has_option(row, "rbind") && !has_option(row, "bind"))
-		return;
 	at = rootfs_open(root, str_or(to, ""), O_PATH);
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", at);
 	if (at >= 0 && mount(source, path, NULL, MS_BIND | MS_REC, NULL) == 0 &&
-	    has_option(row, "ro")) {
+	    m->read_only) {
 		/* The path now leads to what is mounted there. */
 		fs_closep(&at);
 		at = rootfs_open(root, str_or(to, ""), O_PATH);
@@ -83,12 +86,14 @@ mount_again(int root, const json_t *row)
 	}
 }
 
+/* Reads the bind mounts that the container had, from runc's bundle. */
 static int
-mount_volumes(const char *dir, int root, struct err *e)
+read_binds(const char *dir, struct arena *a, struct files_left *ret,
+	   struct err *e)
 {
 	owned(buf_fini) struct buf text = { .secret = true };
 	char path[PATH_MAX];
-	const json_t *it;
+	const json_t *it, *rows;
 	json_t *config;
 	size_t i;
 	int r = fs_path(path, sizeof(path), e, "%s/config.json", dir);
@@ -100,35 +105,44 @@ mount_volumes(const char *dir, int root, struct err *e)
 	if (r < 0)
 		return r;
 	config = json_loadb(text.p, text.len, 0, NULL);
-	json_array_foreach(json_object_get(config, "mounts"), i, it)
+	rows = json_object_get(config, "mounts");
+	ret->binds.v = arena_array(a, json_array_size(rows) + 1,
+				   sizeof(*ret->binds.v));
+	json_array_foreach(rows, i, it)
 	{
-		mount_again(root, it);
+		if (has_option(it, "rbind") || has_option(it, "bind"))
+			ret->binds.v[ret->binds.count++] = (struct mount){
+				.source = text_of(it, "source", a),
+				.target = text_of(it, "destination", a),
+				.read_only = has_option(it, "ro"),
+			};
 	}
 	json_decref(config);
 	return 0;
 }
 
 static int
-mount_all(const char *dir, const struct order *o, const char *container,
-	  int *ret_space, struct err *e)
+mount_all(const char *dir, const struct files_left *left, int *ret_space,
+	  struct err *e)
 {
 	own_fd int root = -1;
 	char path[PATH_MAX];
 	int r = rootfs_unshare(dir, e);
 
 	if (r == 0)
-		r = rootfs_mount(dir, container, &o->image.layers, NULL, e);
+		r = rootfs_mount(dir, left->dir, &left->layers, NULL, e);
 	if (r == 0)
 		r = fs_path(path, sizeof(path), e, "%s/rootfs", dir);
 	if (r < 0)
 		return r;
 	*ret_space = open("/proc/self/ns/mnt", O_RDONLY | O_CLOEXEC);
 	root = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	r = mount_volumes(dir, root, e);
-	if (r == 0 && o->spec.container->read_only)
+	for (uint32_t i = 0; i < left->binds.count; i++)
+		mount_again(root, &left->binds.v[i]);
+	if (left->read_only)
 		(void)mount(NULL, path, NULL, MS_BIND | MS_REMOUNT | MS_RDONLY,
 			    NULL);
-	if (r == 0 && (chdir(path) < 0 || chroot(".") < 0))
+	if (chdir(path) < 0 || chroot(".") < 0)
 		r = err_set(e, -errno, "cannot enter %s: %s", path,
 			    strerror(errno));
 	return r;
@@ -138,7 +152,7 @@ mount_all(const char *dir, const struct order *o, const char *container,
 
 /* Mounts the image by itself. Only the descriptors refer to both then. */
 static int
-open_layer(const char *dir, const struct order *o, const char *container,
+open_layer(const char *dir, const struct files_left *left,
 	   struct container_root *ret, struct err *e)
 {
 	char at[PATH_MAX], path[PATH_MAX];
@@ -151,7 +165,7 @@ open_layer(const char *dir, const struct order *o, const char *container,
 	if (r == 0)
 		r = rootfs_unshare(dir, e);
 	if (r == 0)
-		r = rootfs_mount(at, at, &o->image.layers, NULL, e);
+		r = rootfs_mount(at, at, &left->layers, NULL, e);
 	if (r == 0)
 		r = fs_path(path, sizeof(path), e, "%s/rootfs", at);
 	if (r == 0) {
@@ -163,7 +177,7 @@ open_layer(const char *dir, const struct order *o, const char *container,
 			    strerror(errno));
 	(void)fs_remove_tree(at, &ignored);
 	if (r == 0)
-		r = fs_path(path, sizeof(path), e, "%s/upper", container);
+		r = fs_path(path, sizeof(path), e, "%s/upper", left->dir);
 	if (r < 0)
 		return r;
 	ret->fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -220,52 +234,100 @@ open_root(enum container_view view, int *ret, struct err *e)
 	return 0;
 }
 
+/* The container as the runner has it in RUN, or else as the daemon knows it. */
+struct found {
+	const char *dir; /* for mount points */
+	struct files_left left;
+	struct shim_state state;
+};
+
 static int
-find(const char *dir, struct arena *a, struct order *o, struct shim_state *s,
+find_in_run(const struct files_order *order, struct arena *a, struct found *ret,
+	    struct err *e)
+{
+	struct order o;
+	int r;
+
+	ret->dir = arena_printf(a, "%s/tasks/%s", order->run, order->task_id);
+	r = order_read(arena_printf(a, "%s/order", ret->dir), a, &o, e);
+	if (r == 0)
+		r = shim_state_read(ret->dir, &ret->state, e);
+	if (r < 0)
+		return r;
+	ret->left = (struct files_left){
+		.dir = arena_printf(a, "%s/containers/%s", o.root,
+				    order->task_id),
+		.layers = o.image.layers,
+		.user = str_or(o.spec.container->user, o.image.user),
+		.read_only = o.spec.container->read_only,
+	};
+	return 0;
+}
+
+/* Its mount points are on a tmpfs that only this process sees. */
+static int
+find_left(const struct files_order *order, struct arena *a, struct found *ret,
+	  struct err *e)
+{
+	int r;
+
+	*ret = (struct found){ .dir = arena_printf(a, "%s/files", order->run),
+			       .left = *order->left,
+			       .state.phase = SHIM_EXITED };
+	r = fs_mkdirs(ret->dir, 0700, e);
+	if (r == 0)
+		r = rootfs_unshare(ret->dir, e);
+	if (r == 0 && mount("tmpfs", ret->dir, "tmpfs", 0, "mode=700") < 0)
+		r = err_set(e, -errno, "cannot mount a tmpfs on %s: %s",
+			    ret->dir, strerror(errno));
+	return r;
+}
+
+static int
+find(const struct files_order *order, struct arena *a, struct found *ret,
      struct err *e)
 {
-	char path[PATH_MAX];
-	int r = fs_path(path, sizeof(path), e, "%s/order", dir);
+	int r = find_in_run(order, a, ret, e);
 
 	if (r == 0)
-		r = order_read(path, a, o, e);
-	return r < 0 ? r : shim_state_read(dir, s, e);
+		return ret->state.phase > SHIM_RUNNING
+			       ? read_binds(ret->dir, a, &ret->left, e)
+			       : 0;
+	if (order->left != NULL &&
+	    fs_exists(arena_printf(a, "%s/upper", order->left->dir)))
+		return find_left(order, a, ret, e);
+	return err_wrap(e, r, "the container's files are gone");
 }
 
 int
-container_root_open(const char *run, const char *task_id,
-		    enum container_view view, struct arena *a,
-		    struct container_root *ret, struct err *e)
+container_root_open(const struct files_order *order, enum container_view view,
+		    struct arena *a, struct container_root *ret, struct err *e)
 {
-	const char *dir = arena_printf(a, "%s/tasks/%s", run, task_id);
-	const char *container;
 	own_fd int nowhere = -1;
-	struct shim_state state;
-	struct order o = { 0 };
+	struct found f = { 0 };
 	bool lives;
-	int r = find(dir, a, &o, &state, e);
+	int r = find(order, a, &f, e);
 
 	if (r < 0)
-		return err_wrap(e, r, "the container's files are gone");
-	container = arena_printf(a, "%s/containers/%s", o.root, task_id);
+		return r;
 	/* One that was only created has its files, too, in its first process.
 	 */
-	lives = state.phase == SHIM_RUNNING ||
-		(state.phase == SHIM_CREATED && state.pid > 0);
-	if (state.phase < SHIM_RUNNING && !lives)
+	lives = f.state.phase == SHIM_RUNNING ||
+		(f.state.phase == SHIM_CREATED && f.state.pid > 0);
+	if (f.state.phase < SHIM_RUNNING && !lives)
 		return err_set(e, -EAGAIN,
 			       "the container is being started: try again in a "
 			       "moment");
-	r = open_nowhere(dir, &nowhere, e);
+	r = open_nowhere(f.dir, &nowhere, e);
 	if (r == 0 && view == CONTAINER_LAYER)
-		r = open_layer(dir, &o, container, ret, e);
+		r = open_layer(f.dir, &f.left, ret, e);
 	else if (r == 0)
-		r = lives ? enter(&state, &ret->space, e)
-			  : mount_all(dir, &o, container, &ret->space, e);
+		r = lives ? enter(&f.state, &ret->space, e)
+			  : mount_all(f.dir, &f.left, &ret->space, e);
 	if (r == 0 && view != CONTAINER_LAYER)
 		r = open_root(view, &ret->fd, e);
 	if (r == 0)
 		r = confine_to(nowhere, e);
-	ret->user = str_or(o.spec.container->user, str_or(o.image.user, ""));
+	ret->user = str_or(f.left.user, "");
 	return r;
 }

@@ -9,6 +9,7 @@
 
 #include "core/base/arena.h"
 #include "core/base/err.h"
+#include "core/protocol/exec.h"
 
 struct container_root {
 	int fd;
@@ -25,11 +26,11 @@ enum container_view {
 };
 
 /*
- * run is the directory RUN. Afterwards, this process sees no other files than
+ * Afterwards, this process sees no other files than
  * those of the container, can start no program and open no socket: what it
  * reads comes from strangers. ret is in a. Needs root and a single thread.
  */
-int container_root_open(const char *run, const char *task_id,
+int container_root_open(const struct files_order *order,
 			enum container_view view, struct arena *a,
 			struct container_root *ret, struct err *e);
 

@@ -9,6 +9,7 @@
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/model/naming.h"
+#include "net/cli/command.h"
 
 /* Length of a name; paths are constants in the program. */
 #define NAME_MAX_LEN 64
@@ -217,4 +218,19 @@ text_replicas(struct arena *a, const json_t *service)
 		text = arena_printf(a, "%s (max %lld per node)", text,
 				    (long long)per_node);
 	return text;
+}
+
+void
+cli_put_warnings(struct cli *cli, const json_t *answer)
+{
+	const json_t *warning;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "Warnings"), i, warning)
+	{
+		if (json_is_string(warning))
+			fprintf(cli->err, "%s\n",
+				cli_clean(&cli->arena,
+					  json_string_value(warning)));
+	}
 }

@@ -44,4 +44,8 @@ const char *text_image(struct arena *a, const char *image);
 bool tree_job_is_done(const json_t *service);
 const char *text_replicas(struct arena *a, const json_t *service);
 
+/* Prints the "Warnings" of a response on stderr. */
+struct cli;
+void cli_put_warnings(struct cli *cli, const json_t *answer);
+
 #endif

@@ -31,12 +31,20 @@ struct image_load {
 
 /* ---- questions for other nodes ------------------------------------------- */
 
-static void
-ask_leader(struct image_load *l, uint64_t request_id,
-	   const struct share_ask *ask)
+void
+image_question_add(struct daemon *d, struct pending *p,
+		   const struct pending_ops *ops)
+{
+	static uint64_t count;
+
+	pending_add(d, p, REQUEST_SHARE | ++count, ops);
+}
+
+void
+image_question_ask(struct daemon *d, uint64_t request_id,
+		   const struct share_ask *ask)
 {
 	owned(buf_fini) struct buf text = { 0 };
-	struct daemon *d = l->question.d;
 
 	model_json_write(&share_ask_type, ask, &text);
 	inbox_add_request(&d->inbox, &(struct request){ .id = request_id,
@@ -44,7 +52,14 @@ ask_leader(struct image_load *l, uint64_t request_id,
 							.target = "",
 							.body = text.p,
 							.body_len = text.len });
-	l->told = ev_now(d->loop);
+}
+
+static void
+ask_leader(struct image_load *l, uint64_t request_id,
+	   const struct share_ask *ask)
+{
+	image_question_ask(l->question.d, request_id, ask);
+	l->told = ev_now(l->question.d->loop);
 }
 
 /* Nobody waits for the answer. */
@@ -75,15 +90,21 @@ on_question(struct image_load *l, const struct share_ask *ask)
 }
 
 void
-image_load_answer(struct daemon *d, const struct effect *f)
+image_question_answer(struct daemon *d, const struct effect *f)
 {
 	struct pending *p = pending_find(d, f->request_id);
+
+	if (p != NULL)
+		p->ops->answer(p, f);
+}
+
+static void
+on_answer(struct pending *p, const struct effect *f)
+{
 	owned(arena_fini) struct arena a = { 0 };
 	struct share_answer answer = { 0 }; /* then the registry is asked */
 	struct err ignored;
 
-	if (p == NULL)
-		return;
 	if (f->status == 200)
 		(void)model_json_read(&share_answer_type, f->body, f->body_len,
 				      &a, &answer, &ignored);
@@ -167,8 +188,7 @@ int
 image_load_start(struct daemon *d, const struct image_load_config *config,
 		 struct image_load **ret, struct err *e)
 {
-	static const struct pending_ops none = { 0 };
-	static uint64_t started;
+	static const struct pending_ops ops = { .answer = on_answer };
 	struct image_load *l = mem_new(sizeof(*l));
 	struct pull_order pull = config->pull;
 	const struct child_config child = {
@@ -189,7 +209,7 @@ image_load_start(struct daemon *d, const struct image_load_config *config,
 	l->action = config->order.pulls		   ? "pull"
 		    : config->order.import != NULL ? "import"
 						   : "load";
-	pending_add(d, &l->question, REQUEST_SHARE | ++started, &none);
+	image_question_add(d, &l->question, &ops);
 	if (r < 0) {
 		load_free(l);
 		return r;

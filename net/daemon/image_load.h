@@ -29,7 +29,16 @@ int image_load_start(struct daemon *d, const struct image_load_config *config,
 bool image_load_put(struct image_load *l, const void *p, size_t len);
 /* Only ended() is called from now on. */
 void image_load_cancel(struct image_load *l);
-/* Takes the answer to a request with REQUEST_SHARE. */
-void image_load_answer(struct daemon *d, const struct effect *f);
+
+/* Questions about images for the leader. They need a pending request, whose
+ * answer() gets the leader's or a refusal; with the ID REQUEST_SHARE, nobody
+ * does. */
+struct pending;
+struct pending_ops;
+void image_question_add(struct daemon *d, struct pending *p,
+			const struct pending_ops *ops);
+void image_question_ask(struct daemon *d, uint64_t request_id,
+			const struct share_ask *ask);
+void image_question_answer(struct daemon *d, const struct effect *f);
 
 #endif

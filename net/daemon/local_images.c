@@ -28,6 +28,7 @@ void
 local_images_collect(struct daemon *d, const struct supply_order *o)
 {
 	struct spare_rule rule = { .needed = o->data,
+				   .elsewhere = o->elsewhere,
 				   .now_s = clock_wall_ns() / NS_PER_S };
 	struct disk_space disk;
 	struct arena a;

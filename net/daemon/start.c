@@ -2,6 +2,7 @@
 #include "net/daemon/start.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdio.h>
@@ -9,11 +10,13 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
+#include "core/agent/agent.h"
 #include "core/base/check.h"
 #include "exec/host/host.h"
 #include "exec/image/image.h"
 #include "exec/log/kept.h"
 #include "exec/os/clock.h"
+#include "exec/os/fs.h"
 #include "exec/os/log.h"
 #include "exec/os/random.h"
 #include "exec/runner/api_socket.h"
@@ -39,6 +42,7 @@ struct start {
 	struct node *unlocked; /* replaces the node after this step */
 	ev_signal signals[3];
 	bool stopping;
+	bool locked;	/* the node is; its containers were not looked for */
 	bool disk_full; /* of the store's thread */
 };
 
@@ -171,11 +175,36 @@ make_node(struct daemon *d, const struct stored *stored)
 	return n;
 }
 
+/* Once the store is wiped, only their records protect the containers that are
+ * kept (exec/runner/runner_record.c). */
+static void
+sync_records(struct daemon *d)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	own_fd int dir =
+		open(arena_printf(&a, "%s/containers", d->options.root),
+		     O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	struct container_uses kept;
+
+	node_container_uses(d->node, &a, &kept);
+	if (dir >= 0 && (kept.count > 0 || d->start->locked) && syncfs(dir) < 0)
+		log_print(LOG_WARN, "leave: sync the containers: %s",
+			  strerror(errno));
+}
+
+static void
+find_containers(struct daemon *d)
+{
+	d->start->locked = false;
+	runner_scan(d->runner);
+}
+
 void
 start_wipe(struct daemon *d)
 {
 	struct err e;
 
+	sync_records(d);
 	if (store_wipe(d->store, &e) < 0)
 		fatal(e.msg);
 	network_wipe(d);
@@ -185,6 +214,8 @@ start_wipe(struct daemon *d)
 	if (kept_remove_all(d->options.root, &e) < 0)
 		log_print(LOG_WARN, "leave: %s", e.msg);
 	docker_socket_forget(d);
+	if (d->start->locked)
+		find_containers(d);
 }
 
 /* Opens an encrypted store and creates a new node from it. The old node
@@ -215,7 +246,7 @@ start_replace_node(struct daemon *d)
 	node_free(d->node);
 	d->node = d->start->unlocked;
 	d->start->unlocked = NULL;
-	runner_scan(d->runner);
+	find_containers(d);
 	inbox_add(&d->inbox, EVENT_TICK);
 }
 
@@ -305,15 +336,14 @@ open_all(struct daemon *d, struct err *e)
 {
 	struct stored stored = { 0 };
 	int r = open_base(d, e);
-	bool locked;
 
 	if (r == 0)
 		r = open_store(d, &stored, e);
-	locked = r == 1;
+	d->start->locked = r == 1;
 	if (r >= 0)
 		r = open_parts(d, e);
 	if (r == 0)
-		d->node = make_node(d, locked ? NULL : &stored);
+		d->node = make_node(d, d->start->locked ? NULL : &stored);
 	stored_fini(&stored);
 	if (r < 0)
 		return r;
@@ -321,8 +351,8 @@ open_all(struct daemon *d, struct err *e)
 	host_usage_open(d);
 	/* The state of a locked node is unknown, so its containers are left
 	 * alone. */
-	if (!locked)
-		runner_scan(d->runner);
+	if (!d->start->locked)
+		find_containers(d);
 	api_report_volumes(d);
 	return api_open(d, e);
 }

@@ -119,6 +119,7 @@ peer_pull_parts(struct pull *p, enum share_about about, struct parts *ret,
 		if (answer.keys.count == 1 &&
 		    answer.keys.v[0].addrs.count > 0) {
 			code = try_nodes(p, &answer.keys.v[0], ret, e);
+			p->loaded = code == 0 && answer.loaded;
 			if (code == 0 || is_final(code))
 				return code;
 			failures++;

@@ -87,6 +87,8 @@ put_index(struct pull *p, const struct text *root, struct err *e)
 		json_put_str(&w, "org.opencontainers.image.ref.name",
 			     arena_printf(&p->r->a, "%s/%s:%s", ref->domain,
 					  ref->path, ref->tag));
+	if (p->loaded)
+		json_put_str(&w, PULL_ANNOTATION_LOADED, "true");
 	json_close(&w, '}');
 	json_close(&w, '}');
 	json_close(&w, ']');

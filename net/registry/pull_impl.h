@@ -12,6 +12,7 @@ struct pull {
 	const int *archive_fds; /* REGISTRY_PIPES */
 	struct output out;	/* the first of them */
 	bool started;		/* session_start() was called for r */
+	bool loaded; /* a node gives it, and no registry is known to have it */
 	/* The nodes that can give each layer, or nothing. */
 	struct share_answer givers;
 };

@@ -193,6 +193,10 @@ containers_rest(const struct host *h, const struct state *st, char *why,
 			st != NULL ? state_get(st, OBJECT_TASK, c->task_id)
 				   : NULL;
 
+		if (c->single && single_rest(h, c, st, why, size) != NULL)
+			return why;
+		if (c->single && t == NULL)
+			continue;
 		snprintf(why, size,
 			 "%s: the container of %s is in phase %d, "
 			 "and is %s",

@@ -68,6 +68,17 @@ images_of(const struct host *h, uint64_t keys[IMAGES], struct bytes *ret)
 	return h->index % 4 == 3 ? NULL : ret;
 }
 
+/* The keys of what it gives to others. */
+static const struct bytes *
+given_of(const struct host *h, uint64_t keys[2], struct bytes *ret)
+{
+	keys[0] = image_key(LOADED_IMAGE);
+	keys[1] = image_key_loaded(keys[0]);
+	*ret = (struct bytes){ (uint8_t *)keys,
+			       h->has_loaded ? 2 * sizeof(*keys) : 0 };
+	return ret;
+}
+
 static void
 measure(struct host *h, uint64_t percent)
 {
@@ -85,8 +96,8 @@ measure(struct host *h, uint64_t percent)
 static void
 on_poke(struct world *w, void *ctx, uint64_t type)
 {
-	uint64_t keys[IMAGES];
-	struct bytes images;
+	uint64_t keys[IMAGES], given_keys[2];
+	struct bytes images, given;
 	struct event ev = { .type = (enum event_type)type };
 	struct host *h = ctx;
 
@@ -96,8 +107,10 @@ on_poke(struct world *w, void *ctx, uint64_t type)
 		measure(h, h->on_reserve ? 100 : 89);
 		return;
 	}
-	if (type == EVENT_IMAGES)
-		ev.images = images_of(ctx, keys, &images);
+	if (type == EVENT_IMAGES) {
+		ev.images = images_of(h, keys, &images);
+		ev.given = given_of(h, given_keys, &given);
+	}
 	host_give(ctx, &ev);
 }
 
@@ -314,7 +327,7 @@ host_lose_disk(struct host *h)
 	world_trace(h->w, "%s: the disk is lost", h->name);
 	check_disk_lost(h);
 	wipe(h);
-	h->container_count = 0;
+	runner_forget_all(h);
 	h->force_new = false;
 }
 
@@ -386,6 +399,8 @@ carry_out(struct host *h, const struct effect *e)
 	case EFFECT_WIPE:
 		world_trace(h->w, "%s has left", h->name);
 		wipe(h);
+		if (h->scan_us == UINT64_MAX)
+			runner_started(h);
 		return;
 	case EFFECT_LINK:
 		net_order(h, e->link_order);
@@ -524,10 +539,11 @@ make_node(struct host *h, const struct stored *stored)
 	struct node_description description;
 	struct host_addrs addrs;
 	struct host_addr v[2];
-	uint64_t keys[IMAGES];
-	struct bytes images;
+	uint64_t keys[IMAGES], given_keys[2];
+	struct bytes images, given;
 	struct node_config c = { .seed = rand_next(&h->w->rnd),
 				 .images = images_of(h, keys, &images),
+				 .given = given_of(h, given_keys, &given),
 				 .version = "1",
 				 .root_dir = "/root",
 				 .runtime = "runc",
@@ -563,9 +579,11 @@ host_start(struct host *h)
 	disk_stored(&h->disk, &stored);
 	planted_host(h);
 	h->node = make_node(h, h->lock_len > 0 ? NULL : &stored);
-	runner_started(h);
-	if (h->lock_len == 0)
+	h->scan_us = UINT64_MAX; /* while it is locked */
+	if (h->lock_len == 0) {
+		runner_started(h);
 		check_started(h);
+	}
 	/* The node may already have effects, which swarm.c collects in its
 	 * first turn. */
 	host_give(h, &ev);
@@ -739,6 +757,7 @@ host_init(struct host *h, struct world *w, int index)
 	h->timer_us = h->sync_us = h->runner_us = UINT64_MAX;
 	for (int i = 0; i < IMAGES; i++)
 		h->has_image[i] = dice(w, 3) == 0;
+	h->has_loaded = true;
 }
 
 void
@@ -747,6 +766,7 @@ host_fini(struct host *h)
 	node_free(h->node);
 	disk_remove(&h->disk);
 	dues_fini(&h->deferred);
+	runner_forget_all(h);
 	mem_free(h->containers);
 	kernel_fini(h);
 }

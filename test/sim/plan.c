@@ -66,6 +66,7 @@ static const struct {
 	[FAULT_ATTACH] = { 1500, 3, false },
 	[FAULT_STACK] = { 1500, 0, false },
 	[FAULT_SECRET] = { 400, 0, false },
+	[FAULT_SINGLE] = { 700, 0, false },
 };
 
 static void
@@ -78,6 +79,8 @@ choose_faults(struct world *w, struct plan *p)
 	/* By the seed's number, so that other seeds keep their histories. */
 	if (w->seed % 4 == 1)
 		p->every_ms[FAULT_STACK] = faults[FAULT_STACK].every_ms;
+	if (w->seed % 4 == 2)
+		p->every_ms[FAULT_SINGLE] = faults[FAULT_SINGLE].every_ms;
 	if (w->seed % 4 == 3)
 		p->every_ms[FAULT_SECRET] = faults[FAULT_SECRET].every_ms;
 	for (int i = 0; i < FAULTS; i++)
@@ -381,6 +384,7 @@ static void (*const cause[FAULTS])(struct world *w) = {
 	[FAULT_ATTACH] = attach_some,
 	[FAULT_STACK] = stack_some,
 	[FAULT_SECRET] = secret_some,
+	[FAULT_SINGLE] = single_some,
 };
 
 static void on_fault(struct world *w, void *ctx, uint64_t fault);

@@ -9,6 +9,8 @@
 #include "core/agent/agent_impl.h"
 #include "core/dispatcher/dispatcher_impl.h"
 #include "core/manager/allocator/numbers.h"
+#include "core/manager/controllers.h"
+#include "core/model/naming.h"
 #include "core/node/node_impl.h"
 #include "core/raft/raft_impl.h"
 #include "test/sim/sim.h"
@@ -41,6 +43,8 @@ static const char *const names[BUGS] = {
 	[BUG_PULL] = "a pull fails, and no task hears of it",
 	[BUG_TIDY] = "the secret of a running task is removed",
 	[BUG_SPARE] = "the image of a running task is removed",
+	[BUG_KEPT] = "a container that the managers do not know is deleted",
+	[BUG_LAST_COPY] = "all nodes rely on each other's copy of an image",
 };
 
 const char *
@@ -393,4 +397,29 @@ __wrap_node_images_used(const struct node *n, struct arena *a,
 {
 	if (!is_planted(BUG_SPARE))
 		__real_node_images_used(n, a, ret);
+}
+
+void __real_image_gc_elsewhere(const struct controllers *m, const char *node_id,
+			       struct buf *ret);
+void __wrap_image_gc_elsewhere(const struct controllers *m, const char *node_id,
+			       struct buf *ret);
+void
+__wrap_image_gc_elsewhere(const struct controllers *m, const char *node_id,
+			  struct buf *ret)
+{
+	uint64_t key = image_key(LOADED_IMAGE);
+
+	__real_image_gc_elsewhere(m, node_id, ret);
+	if (ret->len == 0 && is_planted(BUG_LAST_COPY))
+		buf_put(ret, &key, sizeof(key));
+}
+
+/* ---- bugs: containers without a service --------------------------------- */
+
+bool __real_kept_is_due(const struct local_task *lt);
+bool __wrap_kept_is_due(const struct local_task *lt);
+bool
+__wrap_kept_is_due(const struct local_task *lt)
+{
+	return __real_kept_is_due(lt) && !is_planted(BUG_KEPT);
 }

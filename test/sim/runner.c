@@ -27,6 +27,7 @@ forget(struct host *h, struct container *c)
 {
 	size_t at = (size_t)(c - h->containers);
 
+	buf_fini(&c->record);
 	h->container_count--;
 	memmove(c, c + 1, (h->container_count - at) * sizeof(*c));
 }
@@ -49,7 +50,9 @@ report(struct host *h, const struct container *c, enum runner_event event,
 				   .finished_at = c->finished_at,
 				   .exit_code = c->exit_code,
 				   .phase = c->phase,
+				   .has_record = c->record.len > 0,
 				   .err = err };
+	owned(buf_fini) struct buf record = { 0 };
 	struct event ev = { .type = EVENT_RUNNER, .report = &r };
 	char id[sizeof(c->task_id)], content[sizeof(c->content)];
 
@@ -57,6 +60,8 @@ report(struct host *h, const struct container *c, enum runner_event event,
 	 * report. */
 	memcpy(id, c->task_id, sizeof(id));
 	r.task_id = id;
+	buf_put(&record, c->record.p, c->record.len);
+	r.record = (struct bytes){ (const uint8_t *)record.p, record.len };
 	memcpy(content, c->content, sizeof(content));
 	r.contents = (struct strings){ &(const char *){ content },
 				       lacks_content(h, c) };
@@ -167,9 +172,11 @@ note_task(struct container *c, const struct runner_order *o)
 	ref = secret_data_at(o->task->spec.container, 0, &secret);
 	snprintf(c->content, sizeof(c->content), "%s",
 		 ref != NULL ? ref->content : "");
+	c->single = o->task->standalone != NULL;
 	c->image = o->task->spec.container->image[strlen("img:")] - '0';
 	snprintf(c->slot_of, sizeof(c->slot_of), "%s.%llu %llu",
-		 o->task->service_id, (unsigned long long)o->task->slot,
+		 str_or(o->task->service_id, o->task_id),
+		 (unsigned long long)o->task->slot,
 		 (unsigned long long)o->task->spec_version);
 	snprintf(c->address, sizeof(c->address), "%s", str_or(o->address, ""));
 	c->networks = o->overlay_address != NULL;
@@ -182,6 +189,13 @@ runner_take(struct host *h, const struct runner_order *o)
 {
 	struct container *c = find(h, o->task_id);
 
+	if (o->verb == RUNNER_RECORD) {
+		if (c != NULL) {
+			buf_clear(&c->record);
+			buf_put(&c->record, o->record.p, o->record.len);
+		}
+		return;
+	}
 	check_remembered(h, o);
 	check_address(h, o);
 	world_trace(h->w, "order %d for %.5s", o->verb, o->task_id);
@@ -203,10 +217,12 @@ runner_take(struct host *h, const struct runner_order *o)
 		memset(c, 0, sizeof(*c));
 		snprintf(c->task_id, sizeof(c->task_id), "%s", o->task_id);
 		c->exit_us = UINT64_MAX;
-	} else if (o->verb == RUNNER_PREPARE && c->phase != 0) {
+	} else if (o->verb == RUNNER_PREPARE && c->phase != 0 &&
+		   c->phase != RUNNER_PHASE_FILES) {
 		world_fail(h->w, "%s is to be prepared again in phase %d",
 			   o->task_id, c->phase);
 	}
+	single_check_order(h, c, o);
 	if (o->verb == RUNNER_START)
 		kernel_check_start(h, c);
 	if (o->verb == RUNNER_STOP && !c->stopping)
@@ -221,6 +237,7 @@ runner_take(struct host *h, const struct runner_order *o)
 	if (c->todo_count == 0)
 		c->due_us = duration(h, o->verb);
 	c->probe_id[c->todo_count] = o->probe_id;
+	c->keep_files[c->todo_count] = o->keep_files;
 	c->todo[c->todo_count++] = o->verb;
 	arm(h);
 }
@@ -297,7 +314,15 @@ do_remove(struct host *h, struct container *c)
 {
 	struct container gone = *c;
 
-	forget(h, c);
+	gone.record = (struct buf){ 0 };
+	if (c->keep_files[0]) {
+		c->phase = RUNNER_PHASE_FILES;
+		c->exit_us = UINT64_MAX;
+		c->pid = c->started_at = c->finished_at = 0;
+		c->todo_count = 0;
+	} else {
+		forget(h, c);
+	}
 	report(h, &gone, RUNNER_REMOVED, NULL);
 }
 
@@ -334,6 +359,7 @@ carry_out(struct host *h, struct container *c)
 		break;
 	case RUNNER_FREEZE: /* the simulated clients pause none */
 	case RUNNER_DROP:   /* and have no volumes */
+	case RUNNER_RECORD: /* is done at once */
 		break;
 	}
 	/* The report may have caused new orders, or removed the container. */
@@ -344,6 +370,7 @@ carry_out(struct host *h, struct container *c)
 	memmove(c->todo, c->todo + 1, c->todo_count * sizeof(c->todo[0]));
 	memmove(c->probe_id, c->probe_id + 1,
 		c->todo_count * sizeof(c->probe_id[0]));
+	memmove(c->keep_files, c->keep_files + 1, c->todo_count);
 	if (c->todo_count > 0)
 		c->due_us = duration(h, c->todo[0]);
 }
@@ -482,6 +509,7 @@ half_done(struct host *h, struct container *c)
 	case RUNNER_PROBE:
 	case RUNNER_FREEZE:
 	case RUNNER_DROP:
+	case RUNNER_RECORD:
 		break;
 	case RUNNER_STOP:
 		if (c->phase == RUNNER_PHASE_RUNNING && is_done)
@@ -520,4 +548,11 @@ runner_host_died(struct host *h)
 		h->containers[i].phase = RUNNER_PHASE_GONE;
 		h->containers[i].exit_us = UINT64_MAX;
 	}
+}
+
+void
+runner_forget_all(struct host *h)
+{
+	while (h->container_count > 0)
+		forget(h, &h->containers[h->container_count - 1]);
 }

@@ -19,8 +19,9 @@
 #define SERVICES 6	 /* named s_0 to s_5 */
 #define GLOBAL_SERVICE 5 /* the global one */
 #define CONTAINERS_MAX 512
-#define IMAGES 6	/* img:0 to img:5 */
-#define CONTENTS_MAX 64 /* on a host */
+#define IMAGES 6		/* img:0 to img:5 */
+#define LOADED_IMAGE "sha256:1" /* an ID that no registry has */
+#define CONTENTS_MAX 64		/* on a host */
 #define HISTORY_MAX 5
 #define US_PER_MS UINT64_C(1000)
 #define US_PER_S UINT64_C(1000000)
@@ -91,11 +92,15 @@ struct container {
 	int image;
 	char content[32]; /* of its secret; "": none */
 	char address[24];
-	char overlay[24]; /* on its first overlay network; "": none */
-	bool stopping;	  /* it was told to stop */
-	int64_t guest;	  /* PID of an attached process; 0: a container */
-	bool networks;	  /* it is on overlay networks, and has .. */
-	bool plugs;	  /* .. to be connected to them before it starts */
+	char overlay[24];   /* on its first overlay network; "": none */
+	bool stopping;	    /* it was told to stop */
+	int64_t guest;	    /* PID of an attached process; 0: a container */
+	bool networks;	    /* it is on overlay networks, and has .. */
+	bool plugs;	    /* .. to be connected to them before it starts */
+	bool keep_files[8]; /* of the orders in todo */
+	/* It has no service; has had its user's files; is to go. */
+	bool single, precious, removal_asked;
+	struct buf record;
 };
 
 /* A pull, or a content on its way to the host's memory. */
@@ -170,6 +175,7 @@ struct host {
 	uint64_t scan_us;   /* when the runner reports what it found; 0: done */
 	uint64_t runner_us; /* when the runner's next order is due */
 	bool has_image[IMAGES];
+	bool has_loaded; /* a copy of LOADED_IMAGE */
 	int64_t image_used_s[IMAGES];
 	char contents[CONTENTS_MAX][32]; /* "": unused */
 	struct supply_work supply[CONTENTS_MAX];
@@ -215,6 +221,7 @@ enum fault {
 	FAULT_ATTACH, /* attaches a process to a network, or detaches it */
 	FAULT_STACK,  /* deploys or removes a stack */
 	FAULT_SECRET, /* changes a secret, or a service that uses it */
+	FAULT_SINGLE, /* creates or changes a container without a service */
 	FAULTS,
 };
 
@@ -327,6 +334,7 @@ void runner_arm(struct host *h);
 void runner_started(struct host *h);
 void runner_daemon_died(struct host *h);
 void runner_host_died(struct host *h);
+void runner_forget_all(struct host *h); /* its disk is lost */
 /* refuses a host port, some time from now */
 void runner_refuse(struct host *h);
 size_t runner_running(const struct host *h, const char *task_id);
@@ -448,6 +456,12 @@ void admin_lock(struct world *w);
 void attach_some(struct world *w);
 const char *attach_rest(struct world *w, const struct state *st, char *why,
 			size_t size);
+/* single.c: containers without a service; checks that their files stay */
+void single_some(struct world *w);
+void single_check_order(struct host *h, struct container *c,
+			const struct runner_order *o);
+const char *single_rest(const struct host *h, const struct container *c,
+			const struct state *st, char *why, size_t size);
 /* stack.c: deploys and removes a stack; checks that it is never half-made */
 void stack_some(struct world *w);
 void stack_check(struct host *h);
@@ -536,6 +550,8 @@ enum bug {
 	BUG_PULL,
 	BUG_TIDY,
 	BUG_SPARE,
+	BUG_KEPT,
+	BUG_LAST_COPY,
 	BUGS,
 };
 extern enum bug planted_bug;

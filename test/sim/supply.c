@@ -118,13 +118,30 @@ is_live(const struct host *h, const struct container *c)
 	       !task_state_ended(s->state);
 }
 
+/* Here only a collection removes a copy, so one must always be left. */
+static void
+collect_loaded(struct host *h, const struct spare_rule *rule)
+{
+	uint64_t key = image_key(LOADED_IMAGE);
+	struct local_image it = { LOADED_IMAGE, &key, 1, .loaded = true };
+
+	if (!h->has_loaded || spare_images_choose(rule, &it, 1) == 0)
+		return;
+	h->has_loaded = false;
+	for (int i = 0; i < h->w->host_count; i++)
+		if (h->w->hosts[i].has_loaded)
+			return;
+	world_fail(h->w, "%s removes the last copy of a loaded image", h->name);
+}
+
 static void
 collect(struct host *h, const struct supply_order *o)
 {
 	static const char *const ids[IMAGES] = { "img:0", "img:1", "img:2",
 						 "img:3", "img:4", "img:5" };
 	const struct spare_rule rule = { o->data, o->used,
-					 host_now(h).wall_ns / NS_PER_S };
+					 host_now(h).wall_ns / NS_PER_S,
+					 o->elsewhere };
 	struct local_image v[IMAGES];
 	uint64_t keys[IMAGES];
 	size_t count = 0;
@@ -132,8 +149,10 @@ collect(struct host *h, const struct supply_order *o)
 	for (int i = 0; i < IMAGES; i++) {
 		keys[i] = key_of(i);
 		if (h->has_image[i])
-			v[count++] = (struct local_image){ ids[i], &keys[i], 1,
-							   h->image_used_s[i] };
+			v[count++] = (struct local_image){
+				ids[i], &keys[i], 1,
+				.used_s = h->image_used_s[i]
+			};
 	}
 	count = spare_images_choose(&rule, v, count);
 	for (size_t i = 0; i < count; i++) {
@@ -147,6 +166,7 @@ collect(struct host *h, const struct supply_order *o)
 					   h->name, v[i].id,
 					   h->containers[k].task_id);
 	}
+	collect_loaded(h, &rule);
 	host_poke(h, EVENT_IMAGES);
 }
 
@@ -161,6 +181,9 @@ supply_disturb(struct host *h)
 	for (int i = 0; i < IMAGES; i++) /* as if hours had passed */
 		h->image_used_s[i] -= (int64_t)dice(h->w, 4) * 3600;
 	host_poke(h, EVENT_DISK_USED);
+	/* Disks fill together, as after a large image was deployed. */
+	for (int i = dice(h->w, 4) == 0 ? h->w->host_count : 0; i > 0; i--)
+		host_poke(&h->w->hosts[i - 1], EVENT_DISK_USED);
 }
 
 /* ---- contents ------------------------------------------------------------ */

@@ -6,6 +6,7 @@
 #define CORE_API_PROBLEMS_FINDERS_H
 
 #include "core/api/problems/problems.h"
+#include "core/base/name_list.h"
 
 struct search {
 	const struct control_env *env;
@@ -25,17 +26,6 @@ find_fn find_disk_full, find_disk_nearly_full;
 find_fn find_too_few_replicas, find_job_failed;
 /* updates.c */
 find_fn find_update_paused, find_update_rolled_back;
-
-/* Names for a sentence: "a, b, c, d, e and 7 more". */
-#define PROBLEM_NAMES_MAX 5
-struct problem_names {
-	const char *text;
-	size_t count;
-};
-void problem_names_add(const struct search *s, struct problem_names *names,
-		       const char *name);
-const char *problem_names_text(const struct search *s,
-			       const struct problem_names *names);
 
 /* Returns the hostname of a node, or else its ID. */
 const char *problem_host_name(const struct search *s, const char *node_id);

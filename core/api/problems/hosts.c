@@ -1,4 +1,4 @@
-/* hosts.c - problems of hosts, and of the managers' majority. */
+/* hosts.c - problems of hosts, their disks, and the managers' majority. */
 #include "core/api/problems/finders.h"
 #include "core/base/str.h"
 #include "core/manager/node_grace.h"
@@ -8,7 +8,7 @@
 
 struct majority {
 	uint32_t voters, answer, needed;
-	struct problem_names silent;
+	struct name_list silent;
 	int64_t since; /* when the last of the silent ones went down */
 };
 
@@ -26,8 +26,8 @@ count_managers(const struct search *s)
 		ret.answer += m->reachability == REACH_REACHABLE;
 		if (m->reachability != REACH_UNREACHABLE)
 			continue;
-		problem_names_add(s, &ret.silent,
-				  problem_host_name(s, m->node_id));
+		name_list_add(&ret.silent, s->a,
+			      problem_host_name(s, m->node_id));
 		if (n != NULL && n->down_since > ret.since)
 			ret.since = n->down_since;
 	}
@@ -62,7 +62,7 @@ find_no_leader(const struct search *s, const void *object, struct problem *ret)
 			"start, unlock or reconnect %s; only if a majority is "
 			"gone for good, run on one manager: swarm init "
 			"--force-new-cluster",
-			problem_names_text(s, &m.silent));
+			name_list_text(&m.silent, s->a));
 	return true;
 }
 
@@ -86,28 +86,28 @@ find_majority_at_risk(const struct search *s, const void *object,
 		"start, unlock or reconnect %s; to replace a manager that is "
 		"gone for good: swarm node demote LOST && swarm node promote "
 		"WORKER",
-		problem_names_text(s, &m.silent));
+		name_list_text(&m.silent, s->a));
 	return true;
 }
 
 /* ---- hosts that are down ------------------------------------------------ */
 
 /* Returns the tasks that have not been replaced. */
-static struct problem_names
+static struct name_list
 tasks_left_on(const struct search *s, const struct node_object *n)
 {
 	struct task_span tasks = state_tasks_of_node(s->env->state, n->head.id);
-	struct problem_names ret = { 0 };
+	struct name_list ret = { 0 };
 
 	for (size_t i = 0; i < tasks.count; i++) {
 		const struct task *t = tasks.v[i];
 
 		if (t->spec.container != NULL && task_is_wanted(t) &&
 		    !task_state_ended(t->status.state))
-			problem_names_add(s, &ret,
-					  t->slot == 0 && t->standalone == NULL
-						  ? t->service_name
-						  : problem_task_name(s, t));
+			name_list_add(&ret, s->a,
+				      t->slot == 0 && t->standalone == NULL
+					      ? t->service_name
+					      : problem_task_name(s, t));
 	}
 	return ret;
 }
@@ -132,7 +132,7 @@ bool
 find_host_down(const struct search *s, const void *object, struct problem *ret)
 {
 	const struct node_object *n = object;
-	struct problem_names tasks;
+	struct name_list tasks;
 	const char *name, *removal;
 
 	if (n->status.state != NODE_DOWN)
@@ -150,7 +150,7 @@ find_host_down(const struct search *s, const void *object, struct problem *ret)
 				     ? "it does not answer the managers"
 				     : str_or(n->status.message, "it is down"),
 			     tasks.count > 0 ? "; waiting for it: " : "",
-			     problem_names_text(s, &tasks));
+			     name_list_text(&tasks, s->a));
 	ret->remedy = arena_printf(s->a,
 				   "start the host and its daemon, or run "
 				   "\"swarm doctor\" there; if it is gone for "

@@ -44,26 +44,6 @@ static const struct finder {
 
 /* ---- words for the finders ---------------------------------------------- */
 
-void
-problem_names_add(const struct search *s, struct problem_names *names,
-		  const char *name)
-{
-	if (names->count == 0)
-		names->text = name;
-	else if (names->count < PROBLEM_NAMES_MAX)
-		names->text = arena_printf(s->a, "%s, %s", names->text, name);
-	names->count++;
-}
-
-const char *
-problem_names_text(const struct search *s, const struct problem_names *names)
-{
-	if (names->count <= PROBLEM_NAMES_MAX)
-		return str_or(names->text, "");
-	return arena_printf(s->a, "%s and %zu more", names->text,
-			    names->count - PROBLEM_NAMES_MAX);
-}
-
 const char *
 problem_host_name(const struct search *s, const char *node_id)
 {

@@ -85,7 +85,9 @@ orphan_tasks(struct controllers *m, struct plan *p,
 	struct task_span tasks = state_tasks_of_node(m->state, node->id);
 
 	for (size_t i = 0; i < tasks.count; i++)
-		if (task_occupies_node(tasks.v[i]))
+		if (task_occupies_node(tasks.v[i]) &&
+		    (node->object == NULL ||
+		     !task_outlasts_absence(tasks.v[i])))
 			plan_status(p, plan_track(p, tasks.v[i]), TASK_ORPHANED,
 				    why, "");
 }

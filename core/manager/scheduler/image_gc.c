@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/manager/controllers_impl.h"
 #include "core/model/naming.h"
 
 /* ---- the limits ------------------------------------------------------ */
@@ -140,4 +141,51 @@ image_gc_needed(const struct state *state, struct buf *ret)
 			add(&t->spec, ret);
 	}
 	sort_unique(ret);
+}
+
+/* ---- loaded images --------------------------------------------------- */
+
+static bool
+is_kept_by_other(const struct sched_nodes *nodes, const struct sched_node *n,
+		 uint64_t key)
+{
+	for (size_t i = 0; i < nodes->count; i++) {
+		const struct sched_node *other = nodes->v[i];
+
+		if (strcmp(other->id, n->id) < 0 && other->object != NULL &&
+		    other->object->status.state == NODE_READY &&
+		    sched_node_gives(other, image_key_loaded(key)))
+			return true;
+	}
+	return false;
+}
+
+void
+image_gc_elsewhere(const struct controllers *m, const char *node_id,
+		   struct buf *ret)
+{
+	const struct sched_node *n = sched_nodes_get(&m->nodes, node_id);
+
+	for (size_t i = 0; n != NULL && i < n->given_count; i++)
+		if (sched_node_gives(n, image_key_loaded(n->given[i])) &&
+		    is_kept_by_other(&m->nodes, n, n->given[i]))
+			buf_put(ret, &n->given[i], sizeof(n->given[i]));
+}
+
+bool
+image_gc_is_only_on(const struct controllers *m, const char *node_id,
+		    const struct task_spec *spec)
+{
+	const struct sched_node *n = sched_nodes_get(&m->nodes, node_id);
+	uint64_t key;
+
+	if (n == NULL || spec->container == NULL ||
+	    !image_ref_key(str_or(spec->container->image, ""), &key) ||
+	    !sched_node_gives(n, image_key_loaded(key)))
+		return false;
+	for (size_t i = 0; i < m->nodes.count; i++)
+		if (m->nodes.v[i] != n && m->nodes.v[i]->object != NULL &&
+		    sched_node_gives(m->nodes.v[i], key))
+			return false;
+	return true;
 }

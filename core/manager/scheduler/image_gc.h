@@ -30,4 +30,17 @@ unsigned image_gc_goal(const struct state *state, uint64_t used);
  * rollbacks need, as uint64_t, sorted. */
 void image_gc_needed(const struct state *state, struct buf *ret);
 
+/*
+ * Appends in the same way the keys of the node's loaded images that another
+ * node keeps. Of the nodes that are up and have an image, that with the lowest
+ * ID keeps it. So nodes that remove images at once never rely on each other.
+ */
+struct controllers;
+void image_gc_elsewhere(const struct controllers *m, const char *node_id,
+			struct buf *ret);
+
+/* Returns whether spec has a loaded image that only this node can give. */
+bool image_gc_is_only_on(const struct controllers *m, const char *node_id,
+			 const struct task_spec *spec);
+
 #endif

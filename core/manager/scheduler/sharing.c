@@ -269,7 +269,12 @@ sharing_ask(struct sharing *s, const struct sched_nodes *nodes,
 	drop_expired(s, now);
 	if (count == 0)
 		return;
+	for (size_t i = 0; count == 1 && i < nodes->count; i++)
+		ret->loaded |= sched_node_gives(nodes->v[i],
+						image_key_loaded(keys[0]));
 	switch ((enum share_about)ask->about) {
+	case SHARE_NEEDED: /* the tables answer that */
+		return;
 	case SHARE_IMAGE:
 		ret->keys.v = arena_array(a, 1, sizeof(*ret->keys.v));
 		ret->keys.count = 1;

@@ -202,6 +202,7 @@ struct heartbeat_body {
 	 * none of those in needed, which is as images; 0: remove none. */
 	uint64_t disk_goal;
 	struct bytes needed;
+	struct bytes elsewhere; /* HEARD: see image_gc_elsewhere() */
 };
 struct status_item {
 	const char *task_id;

@@ -43,7 +43,7 @@
 static void
 go_alone(struct node *n)
 {
-	if (n->agent == NULL)
+	if (!work_is_in_cluster(n))
 		return; /* the node is leaving its cluster */
 	agent_alone(n->agent, true, n->now);
 	work_statuses_take_back(n);
@@ -658,7 +658,8 @@ session_images(struct node *n)
 static void
 collect_images(struct node *n, const struct heartbeat_body *b)
 {
-	supply_collect(n, (unsigned)min_u64(b->disk_goal, 100), b->needed);
+	supply_collect(n, (unsigned)min_u64(b->disk_goal, 100), b->needed,
+		       b->elsewhere);
 }
 
 /* The next heartbeat reports it. The leader asks itself. */
@@ -669,7 +670,7 @@ session_disk_used(struct node *n)
 
 	if (!session_is_open(n) || !is_local(n->session))
 		return;
-	if (dispatch_image_gc(n, n->host.disk_used, &room))
+	if (dispatch_image_gc(n, n->node_id, n->host.disk_used, &room))
 		collect_images(n, &room);
 	n->host.disk_used = 0;
 }

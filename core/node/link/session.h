@@ -90,7 +90,7 @@ void dispatch_volumes(struct node *n, const char *node_id,
 		      const struct bytes *names);
 /* If a node whose disk is that full is to remove images, returns true and says
  * which in *ret. The data lives for this step. */
-bool dispatch_image_gc(struct node *n, uint64_t disk_used,
+bool dispatch_image_gc(struct node *n, const char *node_id, uint64_t disk_used,
 		       struct heartbeat_body *ret);
 void dispatch_on_heartbeat(struct node *n, const struct sender *from,
 			   const struct message *m);

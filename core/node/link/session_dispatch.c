@@ -125,8 +125,19 @@ dispatch_on_session(struct node *n, const struct sender *from,
 	own_address(n, from, h.addr);
 }
 
+static struct bytes
+take_keys(struct node *n, struct buf *keys)
+{
+	struct bytes ret = {
+		arena_dup(&n->step.arena, buf_cstr(keys), keys->len), keys->len
+	};
+
+	buf_clear(keys);
+	return ret;
+}
+
 bool
-dispatch_image_gc(struct node *n, uint64_t disk_used,
+dispatch_image_gc(struct node *n, const char *node_id, uint64_t disk_used,
 		  struct heartbeat_body *ret)
 {
 	unsigned goal = 0;
@@ -138,20 +149,21 @@ dispatch_image_gc(struct node *n, uint64_t disk_used,
 		return false;
 	image_gc_needed(node_state(n), &keys);
 	ret->disk_goal = goal;
-	ret->needed.p = arena_dup(&n->step.arena, buf_cstr(&keys), keys.len);
-	ret->needed.len = keys.len;
+	ret->needed = take_keys(n, &keys);
+	image_gc_elsewhere(n->controllers, node_id, &keys);
+	ret->elsewhere = take_keys(n, &keys);
 	buf_fini(&keys);
 	return true;
 }
 
 static void
-send_room(struct node *n, const struct route *to,
+send_room(struct node *n, const struct sender *from,
 	  const struct heartbeat_body *b)
 {
 	struct heartbeat_body room = { .session = b->session };
 
-	if (dispatch_image_gc(n, b->disk_used, &room))
-		rpc_send(n, to,
+	if (dispatch_image_gc(n, from->node_id, b->disk_used, &room))
+		rpc_send(n, &from->route,
 			 &(struct message){ .kind = MESSAGE_HEARD,
 					    .heartbeat = &room });
 }
@@ -174,7 +186,7 @@ dispatch_on_heartbeat(struct node *n, const struct sender *from,
 	take_measured(n, from->node_id, m->heartbeat->usage,
 		      m->heartbeat->disk);
 	if (m->heartbeat->disk_used > 0)
-		send_room(n, &from->route, m->heartbeat);
+		send_room(n, from, m->heartbeat);
 }
 
 void

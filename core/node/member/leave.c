@@ -8,12 +8,12 @@
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
+#include "core/base/name_list.h"
 #include "core/base/str.h"
 #include "core/node/node_impl.h"
 
 #define REMOVED_MS 5000 /* for the removal from the raft members */
 #define NOTIFY_MS 2000	/* for the managers to be notified */
-#define NAMED_MAX 5	/* containers named in one message */
 
 #define NOT_MEMBER "This node is not part of a swarm"
 #define MANAGER                                                                \
@@ -50,30 +50,26 @@ manager_warning(struct node *n)
 					   : MANAGER RESTORE;
 }
 
-/* Docker keeps the containers of "docker run". Here the managers know them. */
+/* In Docker the containers of "docker run" go on. Here they need the managers.
+ */
 static const char *
 containers_warning(struct node *n)
 {
+	struct arena *a = &n->step.arena;
 	struct container_uses all = { 0 };
-	const char *names = "";
-	size_t count = 0;
+	struct name_list names = { 0 };
 
-	node_container_uses(n, &n->step.arena, &all);
+	node_container_uses(n, a, &all);
 	for (uint32_t i = 0; i < all.count; i++)
-		if (str_empty(all.v[i].service) && count++ < NAMED_MAX)
-			names = arena_printf(&n->step.arena, "%s%s%s", names,
-					     *names != '\0' ? ", " : "",
-					     all.v[i].name);
-	if (count > NAMED_MAX)
-		names = arena_printf(&n->step.arena, "%s and %zu more", names,
-				     count - NAMED_MAX);
-	return *names == '\0'
-		       ? ""
-		       : arena_printf(&n->step.arena,
-				      "These containers belong to no service, "
-				      "and are deleted with their files when "
-				      "this node leaves: %s. ",
-				      names);
+		if (str_empty(all.v[i].service) && !all.v[i].unknown)
+			name_list_add(&names, a, all.v[i].name);
+	if (names.count == 0)
+		return "";
+	return arena_printf(a,
+			    "These containers belong to no service, and are "
+			    "stopped for good when this node leaves: %s. Their "
+			    "files are kept, except with --rm. ",
+			    name_list_text(&names, a));
 }
 
 /* Returns whether the node stays. */
@@ -235,7 +231,8 @@ void
 member_removed(struct node *n)
 {
 	/* A leader has a majority behind it, so the report is wrong. */
-	if (n->member.removed || n->agent == NULL || n->controllers != NULL)
+	if (n->member.removed || !work_is_in_cluster(n) ||
+	    n->controllers != NULL)
 		return;
 	n->member.removed = true;
 	if (n->work.scanned)

@@ -39,7 +39,7 @@ leave(struct node *n, const struct request *r)
 		return;
 	}
 	n->phase = NODE_OUTSIDE;
-	work_remove_strays(n);
+	work_start_outside(n);
 	network_end(n);
 	effect_add(n, EFFECT_WIPE);
 	effect_reply(n, r->id, 200, NULL);

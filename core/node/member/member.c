@@ -452,7 +452,7 @@ member_forget(struct node *n)
 {
 	member_end_consensus(n);
 	network_end(n);
-	work_fini(n);
+	work_end(n);
 	disk_forget(n);
 	identity_forget(n);
 	n->work.ports_dirty = true;

@@ -274,6 +274,16 @@ refuse_ended(struct node *n, const struct request *r, const struct task *t)
 			       "one");
 }
 
+static void
+refuse_unknown(struct node *n, const struct request *r)
+{
+	effect_error(n, r->id, 409,
+		     "container %s is in no cluster any more, and is kept only "
+		     "for its files: get them with \"swarm cp\" or \"swarm "
+		     "export\", and then remove it",
+		     r->target);
+}
+
 void
 container_change(struct node *n, const struct request *r)
 {
@@ -289,6 +299,10 @@ container_change(struct node *n, const struct request *r)
 		return;
 	if (l.runs ? wish == AGENT_START : wish == AGENT_STOP) {
 		effect_reply(n, r->id, 304, NULL);
+		return;
+	}
+	if (l.unknown && wish != AGENT_STOP) {
+		refuse_unknown(n, r);
 		return;
 	}
 	if (!l.runs && t->standalone == NULL) {
@@ -369,7 +383,7 @@ container_create(struct node *n, const struct request *r)
 	const char *image;
 	struct err e;
 
-	if (n->agent == NULL) {
+	if (!work_is_in_cluster(n)) {
 		request_refuse(n, r->id);
 		return;
 	}
@@ -438,7 +452,10 @@ container_remove(struct node *n, const struct request *r)
 			   n->now);
 	agent_drop_volumes(n->agent, t->head.id, request_query_bool(r, "v"));
 	ask.target = t->head.id;
-	(void)attach_ask(n, &ask, t->head.id);
+	if (!l.unknown)
+		(void)attach_ask(n, &ask, t->head.id);
+	else if (wait_for(n, r, t, &l))
+		agent_discard(n->agent, t->head.id, n->now);
 }
 
 /* The name, or the restart policy. */
@@ -457,6 +474,8 @@ container_edit(struct node *n, const struct request *r)
 			     r->op == OP_CONTAINER_RENAME
 				     ? "names its containers"
 				     : "has its settings: update that");
+	} else if (t != NULL && l.unknown) {
+		refuse_unknown(n, r);
 	} else if (t != NULL) {
 		ask.target = t->head.id;
 		(void)attach_ask(n, &ask, t->head.id);
@@ -470,7 +489,7 @@ begin_removal(struct node *n, const char *task_id)
 	struct request ask = { .op = OP_CONTAINER_REMOVE, .target = task_id };
 	struct container_look l;
 
-	if (!agent_look(n->agent, task_id, &l) || l.standalone)
+	if (!agent_look(n->agent, task_id, &l) || (l.standalone && !l.unknown))
 		return attach_ask(n, &ask, task_id);
 	agent_discard(n->agent, task_id, n->now);
 	return true;

@@ -8,6 +8,7 @@
 #include <errno.h>
 
 #include "core/base/str.h"
+#include "core/manager/scheduler/image_gc.h"
 #include "core/protocol/sharing.h"
 #include "core/node/node_impl.h"
 
@@ -45,6 +46,16 @@ share_take(struct node *n, const struct request *r)
 			       (void *)(uintptr_t)r->id);
 }
 
+static void
+tell_needed(const struct node *n, struct arena *a, struct share_answer *ret)
+{
+	owned(buf_fini) struct buf keys = { 0 };
+
+	image_gc_needed(n->state, &keys);
+	ret->needed = (struct bytes){ arena_dup(a, buf_cstr(&keys), keys.len),
+				      keys.len };
+}
+
 void
 share_on_ask(struct node *n, const struct sender *from, const struct message *m)
 {
@@ -68,6 +79,8 @@ share_on_ask(struct node *n, const struct sender *from, const struct message *m)
 	} else {
 		controllers_share(n->controllers, from->node_id, &ask, n->now,
 				  &a, &answer);
+		if (ask.about == SHARE_NEEDED)
+			tell_needed(n, &a, &answer);
 		model_json_write(&share_answer_type, &answer, &body);
 		reply.body = (struct bytes){ (uint8_t *)body.p, body.len };
 		rpc_send(n, &from->route,

@@ -29,8 +29,9 @@ struct supply_order {
 	/* KEEP: a packed struct content. COLLECT: the image_key()s that the
 	 * cluster needs, as sorted uint64_t. */
 	struct bytes data;
-	struct strings used; /* TIDY: contents; COLLECT: names of images */
-	unsigned disk_goal;  /* COLLECT: in per cent */
+	struct bytes elsewhere; /* COLLECT: see struct spare_rule */
+	struct strings used;	/* TIDY: contents; COLLECT: names of images */
+	unsigned disk_goal;	/* COLLECT: in per cent */
 };
 
 enum supply_event { SUPPLY_PROGRESS = 1, SUPPLY_DONE, SUPPLY_FAILED };

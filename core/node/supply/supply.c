@@ -255,7 +255,8 @@ supply_report(struct node *n, const struct supply_report *r)
 }
 
 void
-supply_collect(struct node *n, unsigned disk_goal, struct bytes needed)
+supply_collect(struct node *n, unsigned disk_goal, struct bytes needed,
+	       struct bytes elsewhere)
 {
 	struct supply_order *o = supply_order(n, SUPPLY_COLLECT, NULL);
 
@@ -263,6 +264,9 @@ supply_collect(struct node *n, unsigned disk_goal, struct bytes needed)
 	o->data =
 		(struct bytes){ arena_dup(&n->step.arena, needed.p, needed.len),
 				needed.len };
+	o->elsewhere = (struct bytes){ arena_dup(&n->step.arena, elsewhere.p,
+						 elsewhere.len),
+				       elsewhere.len };
 	node_images_used(n, &n->step.arena, &o->used);
 }
 

@@ -47,7 +47,8 @@ void supply_fini(struct node *n);
 void supply_runner(struct node *n, const struct runner_report *r);
 void supply_report(struct node *n, const struct supply_report *r);
 /* The leader found this host's disk too full. */
-void supply_collect(struct node *n, unsigned disk_goal, struct bytes needed);
+void supply_collect(struct node *n, unsigned disk_goal, struct bytes needed,
+		    struct bytes elsewhere);
 
 /* For pull.c and fetch.c. */
 struct supply_order *supply_order(struct node *n, enum supply_verb verb,

@@ -25,6 +25,7 @@ struct candidate {
 	const struct oci_descriptor *d;
 	const char *name;		 /* full name, or NULL */
 	const char *repo_digest, *meant; /* as in struct image_plan */
+	bool pulled;
 	const char *text;
 	size_t len;
 	struct oci_manifest manifest;
@@ -266,6 +267,9 @@ set_repo_digest(struct planner *p, const struct oci_descriptor *d, size_t begin,
 		p->candidates[i].repo_digest =
 			name_digested(&ref, d->digest, p->a);
 		p->candidates[i].meant = full_name(p, str_or(meant, ""));
+		p->candidates[i].pulled =
+			kvs_get(&d->annotations, PULL_ANNOTATION_LOADED) ==
+			NULL;
 	}
 	return r;
 }
@@ -417,6 +421,7 @@ plan_candidate(struct planner *p, const struct candidate *c, struct err *e)
 		strings_add(&it->names, p->a, c->name);
 	it->repo_digest = c->repo_digest;
 	it->meant = c->meant;
+	it->pulled = c->pulled;
 	it->blobs = man->layers.v;
 	it->index = c->index;
 	it->index_len = c->index_len;

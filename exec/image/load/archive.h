@@ -44,6 +44,7 @@ struct image_plan {
 	/* That index; NULL: none. Other nodes need it to check the image. */
 	const char *index;
 	size_t index_len;
+	bool pulled; /* as in struct image_record */
 };
 struct archive_plan {
 	struct image_plan *images;

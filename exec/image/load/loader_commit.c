@@ -218,7 +218,7 @@ put_image(struct loader *l, struct image_index *index,
 	record->variant = it->image.variant;
 	record->os = str_or(it->image.os, "linux");
 	record->labels = it->image.config.labels;
-	record->pulled |= l->config->source != 0;
+	record->pulled |= it->pulled;
 	put_names(l, index, it);
 	return 0;
 }

@@ -240,6 +240,25 @@ cmd_join(struct cli *cli, const struct parsed *p)
 
 /* ---- leave, update --------------------------------------------------- */
 
+static void
+tell_of_kept(struct cli *cli)
+{
+	json_t *list = NULL;
+	struct err ignored;
+	size_t count;
+
+	if (cli_get(cli, "/containers/json?all=true", &list, &ignored) < 0)
+		return;
+	count = json_array_size(list);
+	json_decref(list);
+	if (count > 0)
+		fprintf(cli->err,
+			"The files of %zu container%s without a service are "
+			"kept: see \"swarm ps -a\", \"cp\", \"export\" and "
+			"\"rm\".\n",
+			count, count == 1 ? "" : "s");
+}
+
 int
 cmd_leave(struct cli *cli, const struct parsed *p)
 {
@@ -254,6 +273,7 @@ cmd_leave(struct cli *cli, const struct parsed *p)
 	if (rc != 0)
 		return cli_fail_err(cli, &e);
 	fputs("Node left the swarm.\n", cli->out);
+	tell_of_kept(cli);
 	return CLI_OK;
 }
 

@@ -182,6 +182,7 @@ cmd_node_rm(struct cli *cli, const struct parsed *p)
 						cli_escape(cli, ref));
 		struct buf body = { 0 };
 		struct err e = { 0 };
+		json_t *answer;
 
 		if (cli_ask(cli, "DELETE",
 			    cli_path(cli, path, "force", force, NULL), NULL,
@@ -190,6 +191,9 @@ cmd_node_rm(struct cli *cli, const struct parsed *p)
 		else
 			buf_printf(&errors, "%s%s", errors.len ? "\n" : "",
 				   e.msg);
+		answer = json_loads(buf_cstr(&body), 0, NULL);
+		cli_put_warnings(cli, answer);
+		json_decref(answer);
 		buf_fini(&body);
 	}
 	if (errors.len > 0)

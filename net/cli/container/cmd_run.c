@@ -31,6 +31,7 @@ struct run {
 	const char *task, *container; /* IDs */
 	bool tty, input;
 	bool detach; /* this command does not wait for the container's end */
+	bool starts; /* it is run, not create */
 	struct run_restart restart;
 	const char *detach_keys;
 	const char *ended_before; /* State.FinishedAt, at first */
@@ -177,7 +178,7 @@ create(struct run *r, const struct parsed *p, const struct service_spec *spec,
 			      "rm", flag_bool(p, "rm") ? "1" : NULL, "detach",
 			      r->detach ? "1" : NULL, "restart",
 			      r->restart.policy, "retries", r->restart.retries,
-			      NULL),
+			      "run", r->starts ? "1" : NULL, NULL),
 		     buf_cstr(&body), &answer, e);
 	if (rc < 0)
 		return rc;
@@ -269,7 +270,7 @@ wait_until_ready(struct run *r, struct err *e)
 			return err_set(
 				e, rc,
 				"the container was removed before it was "
-				"ready; without --rm, the reason is shown");
+				"ready");
 		if (rc < 0)
 			return rc;
 		state = enum_from_name(&task_state_names,
@@ -458,6 +459,7 @@ cmd_run(struct cli *cli, const struct parsed *p)
 		.tty = flag_bool(p, "tty"),
 		.input = flag_bool(p, "interactive"),
 		.detach = flag_bool(p, "detach"),
+		.starts = true,
 		.detach_keys = flag_str(p, "detach-keys"),
 		.ended_before = "0001-01-01T00:00:00Z",
 	};

@@ -337,6 +337,7 @@ cmd_image_prune(struct cli *cli, const struct parsed *p)
 			json_loadb(body.len ? body.p : "", body.len, 0, NULL);
 
 		put_pruned(cli, report);
+		cli_put_warnings(cli, report);
 		json_decref(report);
 	}
 	buf_fini(&body);

@@ -290,7 +290,7 @@ update_service(struct cli *cli, const json_t *service, const char *rollback,
 		     body, &answer, e);
 	if (rc == 0 && answer.len > 0)
 		tree = json_loadb(answer.p, answer.len, 0, NULL);
-	service_put_warnings(cli, tree);
+	cli_put_warnings(cli, tree);
 	json_decref(tree);
 	buf_fini(&answer);
 	free(body); /* allocated by jansson */

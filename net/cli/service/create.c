@@ -11,6 +11,7 @@
 #include "net/cli/service/edit.h"
 #include "net/cli/service/image.h"
 #include "net/cli/service/text.h"
+#include "net/cli/tree.h"
 
 struct kvs
 edit_pairs(const struct strings *rows, struct arena *a)
@@ -203,21 +204,6 @@ edit_create(const struct parsed *p, struct service_spec *s, struct arena *a,
 	return edit_common(p, s, a, e);
 }
 
-void
-service_put_warnings(struct cli *cli, const json_t *answer)
-{
-	const json_t *warning;
-	size_t i;
-
-	json_array_foreach(json_object_get(answer, "Warnings"), i, warning)
-	{
-		if (json_is_string(warning))
-			fprintf(cli->err, "%s\n",
-				cli_clean(&cli->arena,
-					  json_string_value(warning)));
-	}
-}
-
 /* Returns the ID from {"ID":"...","Warnings":[...]} and prints the warnings. */
 static const char *
 read_created(struct cli *cli, struct buf *body)
@@ -226,7 +212,7 @@ read_created(struct cli *cli, struct buf *body)
 	const char *text = json_string_value(json_object_get(root, "ID"));
 
 	text = text ? arena_strdup(&cli->arena, text) : NULL;
-	service_put_warnings(cli, root);
+	cli_put_warnings(cli, root);
 	json_decref(root);
 	return text;
 }

@@ -63,10 +63,6 @@ struct kvs client_environment(struct arena *a);
 int edit_check(const struct cli *cli, const struct parsed *p,
 	       const struct task_spec *t, struct err *e);
 
-/* Prints the "Warnings" of a response on stderr. */
-struct json_t;
-void service_put_warnings(struct cli *cli, const struct json_t *answer);
-
 /* Apply the flags for generic resources of the two commands. */
 int create_generic(const struct parsed *p, struct task_spec *t, struct arena *a,
 		   struct err *e);

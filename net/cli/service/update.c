@@ -12,6 +12,7 @@
 #include "net/cli/service/image.h"
 #include "net/cli/service/network.h"
 #include "net/cli/service/text.h"
+#include "net/cli/tree.h"
 
 /* ---- lists of strings ------------------------------------------------ */
 
@@ -429,7 +430,7 @@ post_update(struct cli *cli, const struct parsed *p, const struct service *s,
 
 	if (r == 0)
 		root = json_loadb(answer.p, answer.len, 0, NULL);
-	service_put_warnings(cli, root);
+	cli_put_warnings(cli, root);
 	json_decref(root);
 	buf_fini(&answer);
 	return r;

@@ -74,7 +74,7 @@ void
 api_reply(struct daemon *d, const struct effect *f)
 {
 	if ((f->request_id & REQUEST_SHARE) != 0)
-		image_load_answer(d, f);
+		image_question_answer(d, f);
 	else if (f->request_id != REQUEST_FIRST)
 		http_reply(d->http, f->request_id, f->status, HTTP_JSON,
 			   f->body, f->body_len);

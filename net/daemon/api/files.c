@@ -2,10 +2,50 @@
  * files.c - requests to copy files from and to containers. Each has a process
  * of its own, so no data pass through the daemon.
  */
+#include <stdlib.h>
 #include <string.h>
 
+#include "core/agent/agent.h"
+#include "core/base/str.h"
 #include "core/protocol/exec.h"
+#include "exec/image/image.h"
 #include "net/daemon/api/api.h"
+
+static int
+outer_first(const void *x, const void *y)
+{
+	size_t a = strlen(((const struct mount *)x)->target);
+	size_t b = strlen(((const struct mount *)y)->target);
+
+	return (a > b) - (a < b);
+}
+
+static struct files_left *
+files_left_of(struct daemon *d, const struct task *t, struct arena *a)
+{
+	const struct container_spec *spec = t->spec.container;
+	struct files_left *left = arena_alloc(a, sizeof(*left));
+	struct container_files files;
+	struct image_config image;
+	struct err ignored;
+
+	node_container_files(d->node, t->head.id, a, &files);
+	if (images_find(d->images, str_or(files.image_id, ""), a, &image,
+			&ignored) < 0)
+		return NULL;
+	if (files.bind_count > 0)
+		qsort(files.binds, files.bind_count, sizeof(*files.binds),
+		      outer_first);
+	*left = (struct files_left){
+		.dir = arena_printf(a, "%s/containers/%s", d->options.root,
+				    t->head.id),
+		.layers = image.layers,
+		.user = str_or(spec->user, image.user),
+		.read_only = spec->read_only,
+		.binds = { files.binds, files.bind_count },
+	};
+	return left;
+}
 
 void
 api_files(struct daemon *d, const struct request *r)
@@ -31,6 +71,8 @@ api_files(struct daemon *d, const struct request *r)
 		return;
 	client = http_take_away(d->http, r->id, &typed);
 	o.task_id = c.task->head.id;
+	if (!c.runs)
+		o.left = files_left_of(d, c.task, &a);
 	o.typed = (struct bytes){ (const uint8_t *)typed.p, typed.len };
 	api_hand_over(d,
 		      (struct child_config){ .command = "container-files",

@@ -5,6 +5,7 @@
 #include "core/base/list.h"
 
 struct daemon;
+struct effect;
 struct pending;
 
 /* Each may be NULL. */
@@ -14,6 +15,8 @@ struct pending_ops {
 	void (*drained)(struct pending *p); /* the client has caught up */
 	/* The client has gone, or the daemon stops. p has been removed. */
 	void (*gone)(struct pending *p);
+	/* The node's answer to the question with this ID (REQUEST_SHARE). */
+	void (*answer)(struct pending *p, const struct effect *f);
 };
 
 /* Part of the struct of whoever answers. */

@@ -321,8 +321,7 @@ child_files(int argc, char **argv)
 	http_io_init(&t->io, (struct stream){ CHILD_OUT, -1, SILENCE_MS, NULL },
 		     HTTP_READS_REQUESTS);
 	http_io_continue(&t->io, o->body_len, o->typed.p, o->typed.len);
-	r = container_root_open(o->run, o->task_id, views[o->op], &t->arena,
-				&t->root, &e);
+	r = container_root_open(o, views[o->op], &t->arena, &t->root, &e);
 	if (r == 0)
 		r = acts[o->op](t, &e);
 	if (r < 0)

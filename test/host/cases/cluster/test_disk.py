@@ -448,37 +448,41 @@ def test_a_backup_is_restored_on_a_new_host():
 
 
 def test_unused_images_leave_a_full_disk():
-    """The oldest ones go, but none that a service or its rollback needs."""
-    def image(name, size=6 << 20):
-        layer = archives.tar([archives.member("sh", random.randbytes(size))])
+    """The oldest ones go, but none that a service or its rollback needs, and
+    none that was loaded."""
+    def loaded(name):
+        layer = archives.tar([archives.member("sh", random.randbytes(6 << 20))])
         return archives.old_save([([name], [layer, archives.shell()])])
 
-    with Small("96m") as s:
-        n = s.n
+    with Small("96m") as s, Mock() as m:
+        n, box = s.n, f"{m.host}/box:"
         n.init()
-        for name in ("old:1", "web:1", "web:2", "older:1", "new:1"):
-            n.swarm("image", "load", stdin=image(name))
-        n.create("--name", "web", "web:1", "sleep", "1000")
-        n.swarm("service", "update", "--image", "web:2", "web")
+        n.swarm("image", "load", stdin=loaded("localhost/mine:1"))
+        for tag in ("old", "web1", "web2", "older", "new"):
+            m.add(tag, registry.Image(tag, files=[
+                ("data", random.randbytes(6 << 20))]))
+            n.swarm("pull", box + tag)
+        n.create("--name", "web", "--stop-grace-period", "1s", box + "web1")
+        n.swarm("service", "update", "-d", "--image", box + "web2", "web")
         day = 86400
-        for i, name in enumerate(("older:1", "old:1", "web:1", "web:2")):
+        for i, name in enumerate(("localhost/mine:1", box + "older", box + "old",
+                                  box + "web1", box + "web2")):
             found = n.ask("GET", f"/images/{name}/json").json()["Id"]
             blob = os.path.join(n.root, "images/blobs/sha256", found[7:])
             os.utime(blob, (day * (i + 1), day * (i + 1)))
         disk = os.statvfs(n.root)
         used = 100 - 100 * disk.f_bavail // disk.f_blocks
-        n.swarm("update", "--image-gc", f"high={used}%,low={used - 3}%")
-        n.swarm("image", "load", stdin=image("last:1"))
+        n.swarm("update", "--image-gc", f"high={used}%,low={used - 12}%")
+        n.swarm("image", "load", stdin=loaded("localhost/last:1"))
 
         def left():
             return {t for i in n.ask("GET", "/images/json").json()
                     for t in i["RepoTags"]} - {"swarm/whoami:latest"}
-        wait_for("room", lambda: "older:1" not in left(), 15)
-        check("old:1" not in left(), "two images made room")
-        check_in("web:1", left())
-        check_in("web:2", left())
-        check_in("new:1", left())
-        check_in("last:1", left())
+        wait_for("room", lambda: box + "older" not in left(), 15)
+        for name in (box + "web1", box + "web2", box + "new", "localhost/mine:1",
+                     "localhost/last:1"):
+            check_in(name, left())
+        check(box + "old" not in left(), "two images made room")
         check_in("% full: removed", n.log())
 
 

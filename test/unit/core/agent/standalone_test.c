@@ -6,7 +6,7 @@
 static struct host h;
 
 static void
-create(int rerun, bool auto_remove)
+create_as(struct standalone how)
 {
 	struct task *t;
 
@@ -15,10 +15,16 @@ create(int rerun, bool auto_remove)
 	t->service_id = t->service_name = NULL;
 	t->name = "db";
 	t->standalone = arena_alloc(object_arena(t), sizeof(*t->standalone));
-	*t->standalone = (struct standalone){ .rerun = rerun,
-					      .auto_remove = auto_remove };
+	*t->standalone = how;
 	assign(&h, t);
 	report(&h, "t1", RUNNER_PREPARED);
+}
+
+static void
+create(int rerun, bool auto_remove)
+{
+	create_as((struct standalone){ .rerun = rerun,
+				       .auto_remove = auto_remove });
 }
 
 static void
@@ -189,4 +195,149 @@ T(the_host_was_restarted)
 		EQ_STR(state(), rows[i].runs ? "restarting" : "exited");
 		fini(&h);
 	}
+}
+
+/* ---- containers that the managers no longer know ------------------------- */
+
+static void
+create_and_start(void)
+{
+	create(RERUN_ALWAYS, false);
+	wish(AGENT_START);
+	report(&h, "t1", RUNNER_STARTED);
+}
+
+static void
+becomes_kept(void)
+{
+	struct container_look l;
+
+	OK(order(&h, RUNNER_STOP) != NULL);
+	exits(&h, "t1", 143);
+	OK(order(&h, RUNNER_REMOVE)->keep_files);
+	report(&h, "t1", RUNNER_REMOVED);
+	OK(agent_look(h.a, "t1", &l) && l.unknown && !l.runs);
+	OK(agent_is_empty(h.a));
+	wait_ms(&h, 100000);
+	EQ(h.count, 0);
+}
+
+static void
+is_forgotten_by_managers(void)
+{
+	agent_assign_all(h.a, NULL, 0, h.now);
+	drain(&h);
+	becomes_kept();
+}
+
+/* The daemon starts without its rows, and finds the files of the container. */
+static void
+boot_with_record(const struct buf *record)
+{
+	struct runner_report r = {
+		.event = RUNNER_FOUND,
+		.task_id = "t1",
+		.phase = RUNNER_PHASE_FILES,
+		.has_record = true,
+		.record = { (const uint8_t *)record->p, record->len },
+	};
+
+	die(&h);
+	for (size_t i = 0; i < ROWS_MAX; i++) {
+		mem_free(h.rows[i].p);
+		h.rows[i].p = NULL;
+	}
+	boot(&h);
+	report_full(&h, &r);
+	scan_done(&h);
+}
+
+T(its_files_stay_until_its_user_removes_it)
+{
+	create_and_start();
+	is_forgotten_by_managers();
+	agent_discard(h.a, "t1", h.now);
+	drain(&h);
+	OK(!order(&h, RUNNER_REMOVE)->keep_files);
+	report(&h, "t1", RUNNER_REMOVED);
+	OK(local_task_find(h.a, "t1") == NULL);
+	fini(&h);
+}
+
+T(its_files_stay_when_the_node_leaves)
+{
+	create_and_start();
+	agent_leave(h.a, h.now);
+	drain(&h);
+	becomes_kept();
+	fini(&h);
+}
+
+T(it_can_run_again_if_the_managers_know_it_after_all)
+{
+	create_and_start();
+	is_forgotten_by_managers();
+	assign(&h, h.task);
+	wish(AGENT_START);
+	runs_again();
+	fini(&h);
+}
+
+T(its_record_replaces_its_row)
+{
+	owned(buf_fini) struct buf record = { 0 };
+
+	create_and_start();
+	OK(order(&h, RUNNER_RECORD) != NULL);
+	kept_pack_record(local_task_find(h.a, "t1"), &record);
+	boot_with_record(&record);
+	OK(order(&h, RUNNER_REMOVE)->keep_files);
+	report(&h, "t1", RUNNER_REMOVED);
+	EQ_STR(state(), "exited");
+	EQ_STR(local_task_find(h.a, "t1")->r.name, "db");
+	fini(&h);
+}
+
+T(a_record_of_any_length_protects_the_files)
+{
+	owned(buf_fini) struct buf record = { 0 };
+
+	create_and_start();
+	kept_pack_record(local_task_find(h.a, "t1"), &record);
+	while (record.len-- > 0) {
+		boot_with_record(&record);
+		OK(order(&h, RUNNER_REMOVE)->keep_files);
+	}
+	record.len = 0;
+	fini(&h);
+}
+
+T(a_run_that_never_starts_it_leaves_nothing)
+{
+	for (int for_run = 0; for_run <= 1; for_run++) {
+		create_as((struct standalone){ .for_run = for_run });
+		wait_ms(&h, 59000);
+		EQ(h.count, 0);
+		wait_ms(&h, 1000);
+		EQ(order(&h, RUNNER_STOP) != NULL, for_run);
+		if (for_run) {
+			exits(&h, "t1", 137);
+			EQ(status(&h)->state, TASK_SHUTDOWN);
+			agent_unassign(h.a, "t1", h.now);
+			drain(&h);
+			OK(!order(&h, RUNNER_REMOVE)->keep_files);
+		}
+		fini(&h);
+	}
+}
+
+T(a_run_that_has_started_it_is_not_given_up)
+{
+	create_as((struct standalone){ .for_run = true });
+	wish(AGENT_START);
+	report(&h, "t1", RUNNER_STARTED);
+	exits(&h, "t1", 0);
+	wait_ms(&h, 100000);
+	EQ(h.count, 0);
+	fini(&h);
 }

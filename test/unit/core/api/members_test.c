@@ -183,3 +183,44 @@ T(a_raft_member_cannot_be_removed)
 	EQ_STR(state_cluster(w.state)->removed.v[0].node_id, THIRD);
 	world_close(&w);
 }
+
+static void
+add_container(struct world *w, const char *version)
+{
+	struct node_object *n =
+		object_clone(state_get(w->state, OBJECT_NODE, OTHER));
+	struct task *t = object_new(OBJECT_TASK);
+	struct tx tx = { .wall_ns = WORLD_TIME };
+
+	n->description.engine.version = version;
+	n->status.state = NODE_READY;
+	t->head.id = "task00000000000000000000a";
+	t->name = "notes";
+	t->node_id = OTHER;
+	t->desired_state = t->status.state = TASK_RUNNING;
+	t->standalone = arena_alloc(object_arena(t), sizeof(*t->standalone));
+	tx_put(&tx, n, TX_ANY);
+	tx_put(&tx, t, TX_ABSENT);
+	world_apply(w, &tx);
+	tx_fini(&tx);
+}
+
+T(a_removal_says_what_becomes_of_containers_without_a_service)
+{
+	static const char *const rows[][2] = {
+		{ "0.3.0", "notes; their files stay" },
+		{ "0.2.0", "notes; its release deletes their files" },
+	};
+	struct world w;
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		world_init(&w);
+		add_node(&w, OTHER, ROLE_WORKER, 0);
+		add_container(&w, rows[i][0]);
+		EQ(ask(&w, "DELETE", "/nodes/" OTHER, NULL), 400);
+		OK(strstr(answer(&w), rows[i][1]) != NULL);
+		EQ(ask(&w, "DELETE", "/nodes/" OTHER "?force=1", NULL), 200);
+		OK(strstr(answer(&w), rows[i][1]) != NULL);
+		world_close(&w);
+	}
+}

@@ -111,3 +111,46 @@ T(services_and_their_rollbacks_need_images)
 	OK(!is_needed(&c, "data"));
 	ct_fini(&c);
 }
+
+static void
+gives_loaded(struct cluster_test *c, const char *node_id, const char *image)
+{
+	uint64_t keys[2];
+
+	OK(image_ref_key(image, &keys[0]));
+	keys[1] = image_key_loaded(keys[0]);
+	controllers_given(c->controllers, node_id,
+			  &(struct bytes){ (uint8_t *)keys, sizeof(keys) });
+}
+
+static bool
+relies_on_another(struct cluster_test *c, const char *node_id)
+{
+	owned(buf_fini) struct buf keys = { 0 };
+
+	image_gc_elsewhere(c->controllers, node_id, &keys);
+	return keys.len > 0;
+}
+
+T(one_node_that_is_up_keeps_a_loaded_image)
+{
+	struct container_spec container = { .image = "box:1" };
+	const struct task_spec spec = { .container = &container };
+	struct node_object *first;
+	struct cluster_test c;
+
+	ct_init(&c, 3);
+	gives_loaded(&c, "node2", "box:1");
+	OK(!relies_on_another(&c, "node2"));
+	OK(image_gc_is_only_on(c.controllers, "node2", &spec));
+	OK(!image_gc_is_only_on(c.controllers, "node1", &spec));
+	gives_loaded(&c, "node1", "box:1");
+	OK(!relies_on_another(&c, "node1"));
+	OK(relies_on_another(&c, "node2"));
+	OK(!image_gc_is_only_on(c.controllers, "node2", &spec));
+	first = ct_node(&c, "node1");
+	first->status.state = NODE_DOWN;
+	ct_node_put(&c, first);
+	OK(!relies_on_another(&c, "node2"));
+	ct_fini(&c);
+}

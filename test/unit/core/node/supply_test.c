@@ -4,6 +4,7 @@
 
 #include "core/agent/spare_images.h"
 #include "core/base/base64.h"
+#include "core/model/naming.h"
 #include "core/model/secret_data.h"
 
 #define NOT_YOURS "the leader knows no task of this node that uses it"
@@ -238,9 +239,11 @@ T(spare_images_are_old_and_needed_by_nobody)
 		.now_s = 100 + SPARE_IMAGES_AGE_S,
 	};
 	struct local_image v[] = {
-		{ "recent", keys, 1, 100 },    { "old", keys, 2, 99 },
-		{ "needed", keys + 1, 2, 1 },  { "runs", keys, 1, 1 },
-		{ "oldest", keys + 3, 1, 50 },
+		{ "recent", keys, 1, .used_s = 100 },
+		{ "old", keys, 2, .used_s = 99 },
+		{ "needed", keys + 1, 2, .used_s = 1 },
+		{ "runs", keys, 1, .used_s = 1 },
+		{ "oldest", keys + 3, 1, .used_s = 50 },
 	};
 
 	EQ(spare_images_choose(&rule, v, ARRAY_LEN(v)), 2);
@@ -248,4 +251,21 @@ T(spare_images_are_old_and_needed_by_nobody)
 	EQ_STR(v[1].id, "old");
 	EQ(spare_images_excess(900, 1000, 75), 150);
 	EQ(spare_images_excess(700, 1000, 75), 0);
+}
+
+T(a_loaded_image_is_spare_only_as_a_copy_without_a_tag)
+{
+	const uint64_t key = image_key("copied");
+	const struct spare_rule rule = {
+		.elsewhere = { (const uint8_t *)&key, sizeof(key) },
+		.now_s = 100 + SPARE_IMAGES_AGE_S,
+	};
+	struct local_image v[] = {
+		{ "only", .loaded = true },
+		{ "copied", .loaded = true, .tagged = true },
+		{ "copied", .loaded = true },
+	};
+
+	EQ(spare_images_choose(&rule, v, ARRAY_LEN(v)), 1);
+	OK(str_eq(v[0].id, "copied") && !v[0].tagged);
 }

@@ -530,6 +530,11 @@ T(room_is_made_by_the_oldest_use)
 		(struct strings){ (const char *[]){ id_of(&s, "a:1", &a) }, 1 };
 	rule.needed = (struct bytes){ (uint8_t *)&needed, sizeof(needed) };
 
+	EQ(images_collect(s.images, &rule, 100, &bytes, &count, &e), 0);
+	EQ(count, 0); /* they were loaded */
+	for (uint32_t i = 0; i < s.images->index.images.count; i++)
+		s.images->index.images.v[i].pulled = true;
+	EQ(index_write(s.images->dir, &s.images->index, &e), 0);
 	EQ(images_collect(s.images, &rule, 1, &bytes, &count, &e), 0);
 	EQ(bytes, 5);
 	EQ(count, 1);
