@@ -43,9 +43,12 @@ for page in PAGES:
 
 
 def anchors(name):
-    """Returns the names that GitHub gives to the headings."""
-    return [re.sub(r"[^\w -]", "", h.lower()).replace(" ", "-")
-            for h in re.findall(r"^#+ (.*)", prose(name), re.M)]
+    """Returns the names that GitHub gives to the headings. It numbers those
+    that repeat."""
+    found = [re.sub(r"[^\w -]", "", h.lower()).replace(" ", "-")
+             for h in re.findall(r"^#+ (.*)", prose(name), re.M)]
+    return [f"{h}-{found[:i].count(h)}" if h in found[:i] else h
+            for i, h in enumerate(found)]
 
 
 def test_links_lead_somewhere():
