@@ -480,6 +480,33 @@ T(a_worker_is_promoted_and_demoted_and_keeps_no_secrets)
 	hosts_end();
 }
 
+/* Its log lists it as a member and its role is as before, so only the answer to
+ * its request for votes tells it. Later it would also ask to join by itself;
+ * here it does not. */
+T(a_manager_demoted_and_promoted_while_down_is_told_to_join)
+{
+	char id[ID_LEN + 1];
+
+	hosts_begin(3);
+	init(0);
+	for (size_t i = 1; i < 3; i++) {
+		join(i, 0, true);
+		pass(3000);
+	}
+	memcpy(id, hosts[2].node->node_id, sizeof(id));
+	down(2);
+	EQ(set_role_of(0, id, "worker")->status, 200);
+	pass(60000);
+	EQ(raft_members(hosts[0].node->raft)->count, 2);
+	EQ(set_role_of(0, id, "manager")->status, 200);
+	up(2);
+	hosts[2].node->member.join_at_ms = UINT64_MAX;
+	pass(30000);
+	OK(is(2, "active/manager"));
+	OK(raft_is_voter(hosts[0].node->raft, hosts[2].node->raft_id));
+	hosts_end();
+}
+
 /* People wait for "Reachable" before they stop another manager. */
 T(a_promoted_node_is_reachable_only_once_it_votes)
 {
