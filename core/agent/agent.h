@@ -117,9 +117,15 @@ struct container_look {
 	uint64_t freezes;
 	const char *freeze_err;
 };
-/* Lists the containers that have ended, or never ran: the ID of each task, with
- * that of its container. In arena. */
-struct kvs agent_ended(const struct agent *a, struct arena *arena);
+struct ended_container {
+	const char *task_id, *id;
+};
+struct ended_containers {
+	struct ended_container *v;
+	uint32_t count;
+};
+/* Lists the containers that have ended, or never ran. In arena. */
+struct ended_containers agent_ended(const struct agent *a, struct arena *arena);
 /* Returns false if this node does not have the task. */
 bool agent_look(const struct agent *a, const char *task_id,
 		struct container_look *ret);

@@ -575,10 +575,12 @@ agent_containers(const struct agent *a, const struct request *r, struct now now,
 	return container_list(a, r, now, body);
 }
 
-struct kvs
+struct ended_containers
 agent_ended(const struct agent *a, struct arena *arena)
 {
-	struct kvs ret = { 0 };
+	struct ended_containers ret = {
+		arena_array(arena, a->count, sizeof(*ret.v)), 0
+	};
 	struct container_look l;
 
 	for (size_t i = 0; i < a->count; i++) {
@@ -587,8 +589,11 @@ agent_ended(const struct agent *a, struct arena *arena)
 		if (container_is_shown(lt) && agent_look(a, lt->id, &l) &&
 		    !l.runs &&
 		    (standalone_is(lt) || task_state_ended(lt->r.status.state)))
-			ret = kvs_with(&ret, arena, lt->id,
-				       str_or(lt->r.container_id, ""));
+			ret.v[ret.count++] = (struct ended_container){
+				arena_strdup(arena, lt->id),
+				arena_strdup(arena,
+					     str_or(lt->r.container_id, "")),
+			};
 	}
 	return ret;
 }

@@ -428,6 +428,8 @@ void attach_take(struct node *n, const struct request *r);
  * with it. Requests for the same subject are executed in order; NULL: there is
  * none yet. Returns false if the request is refused instead. */
 bool attach_ask(struct node *n, const struct request *r, const char *subject);
+/* Returns true while a request for this subject is not answered. */
+bool attach_is_open(const struct node *n, const char *subject);
 bool attach_take_piece(struct node *n, const struct message *m);
 void attach_step(struct node *n);
 uint64_t attach_deadline(const struct node *n);

@@ -410,6 +410,16 @@ attach_ask(struct node *n, const struct request *r, const char *subject)
 	return true;
 }
 
+bool
+attach_is_open(const struct node *n, const char *subject)
+{
+	list_each (it, &n->attach.list)
+		if (str_eq(container_of(it, struct attach, link)->subject,
+			   subject))
+			return true;
+	return false;
+}
+
 /* Returns the task of a container without a service, or NULL for a process or
  * after an answer. A number always means a process, even if a container's ID
  * starts with it. */

@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/base/json.h"
 #include "core/base/mem.h"
 #include "core/base/signal_name.h"
 #include "core/base/str.h"
@@ -14,6 +13,7 @@
 #include "core/api/standalone.h"
 #include "core/model/naming.h"
 #include "core/node/node_impl.h"
+#include "core/node/request/container_prune.h"
 
 #define WAITS_MAX 1000
 #define GRACE_MAX_S 1000000
@@ -26,7 +26,8 @@ struct container_wait {
 	enum op op;
 	char task_id[ID_LEN + 1];
 	struct container_look first, last;
-	bool next_exit, removed; /* the conditions of WAIT */
+	bool next_exit, removed;       /* the conditions of WAIT */
+	struct container_prune *prune; /* of PRUNE, which has no task_id */
 };
 
 /* ---- answers ------------------------------------------------------------ */
@@ -36,6 +37,7 @@ wait_free(struct node *n, struct container_wait *w)
 {
 	list_remove(&w->link);
 	n->containers.count--;
+	container_prune_free(w->prune);
 	mem_free(w);
 }
 
@@ -133,8 +135,15 @@ look(struct node *n, struct container_wait *w)
 void
 container_step(struct node *n)
 {
-	list_each_safe (it, tmp, &n->containers.list)
-		look(n, container_of(it, struct container_wait, link));
+	list_each_safe (it, tmp, &n->containers.list) {
+		struct container_wait *w =
+			container_of(it, struct container_wait, link);
+
+		if (w->prune == NULL)
+			look(n, w);
+		else if (container_prune_step(n, w->prune, w->request_id))
+			wait_free(n, w);
+	}
 }
 
 void
@@ -179,12 +188,10 @@ find(struct node *n, const struct request *r, struct container_look *ret)
 	return NULL;
 }
 
-/* Returns false after an answer. */
-static bool
-wait_for(struct node *n, const struct request *r, const struct task *t,
-	 const struct container_look *first)
+/* Returns NULL after an answer. */
+static struct container_wait *
+wait_new(struct node *n, const struct request *r)
 {
-	const char *condition = request_query(r, "condition");
 	struct container_wait *w;
 
 	if (n->containers.count >= WAITS_MAX) {
@@ -192,17 +199,30 @@ wait_for(struct node *n, const struct request *r, const struct task *t,
 			     "%d clients wait for containers already: try "
 			     "again later",
 			     WAITS_MAX);
-		return false;
+		return NULL;
 	}
 	w = mem_new(sizeof(*w));
 	w->request_id = r->id;
 	w->op = r->op;
+	list_append(&n->containers.list, &w->link);
+	n->containers.count++;
+	return w;
+}
+
+/* Returns false after an answer. */
+static bool
+wait_for(struct node *n, const struct request *r, const struct task *t,
+	 const struct container_look *first)
+{
+	const char *condition = request_query(r, "condition");
+	struct container_wait *w = wait_new(n, r);
+
+	if (w == NULL)
+		return false;
 	memcpy(w->task_id, t->head.id, strlen(t->head.id) + 1);
 	w->first = *first;
 	w->next_exit = str_eq(condition, "next-exit");
 	w->removed = str_eq(condition, "removed");
-	list_append(&n->containers.list, &w->link);
-	n->containers.count++;
 	if (r->op == OP_CONTAINER_WAIT) /* clients wait for the header */
 		effect_stream(n, r->id, STREAM_JSON, "", 0);
 	return true;
@@ -482,28 +502,11 @@ container_edit(struct node *n, const struct request *r)
 	}
 }
 
-/* Returns false if too many are on their way. */
-static bool
-begin_removal(struct node *n, const char *task_id)
-{
-	struct request ask = { .op = OP_CONTAINER_REMOVE, .target = task_id };
-	struct container_look l;
-
-	if (!agent_look(n->agent, task_id, &l) || (l.standalone && !l.unknown))
-		return attach_ask(n, &ask, task_id);
-	agent_discard(n->agent, task_id, n->now);
-	return true;
-}
-
-/* The client does not wait until they are gone. It is told only of those whose
- * removal has begun. */
 void
 container_prune(struct node *n, const struct request *r)
 {
 	const char *filters = request_query(r, "filters");
-	owned(buf_fini) struct buf body = { 0 };
-	struct json w = { .out = &body };
-	struct kvs ended = { 0 };
+	struct container_wait *w;
 
 	if (!str_empty(filters) && !str_eq(filters, "{}")) {
 		effect_error(n, r->id, 501,
@@ -511,18 +514,7 @@ container_prune(struct node *n, const struct request *r)
 			     "yet");
 		return;
 	}
-	if (n->agent != NULL)
-		ended = agent_ended(n->agent, &n->step.arena);
-	json_open(&w, '{');
-	json_key(&w, "ContainersDeleted");
-	json_open(&w, '[');
-	for (uint32_t i = 0; i < ended.count; i++) {
-		if (!begin_removal(n, ended.v[i].key))
-			break;
-		json_str(&w, ended.v[i].value);
-	}
-	json_close(&w, ']');
-	json_put_i64(&w, "SpaceReclaimed", 0);
-	json_close(&w, '}');
-	effect_reply(n, r->id, 200, &body);
+	w = wait_new(n, r);
+	if (w != NULL)
+		w->prune = container_prune_new(n);
 }

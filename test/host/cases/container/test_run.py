@@ -84,9 +84,10 @@ def test_docker_starts_stops_and_removes_it():
         n.docker("start", "box")
         check_in("container is running", n.docker("rm", "box", ok=False))
         n.docker("rm", "-f", "box")
-        n.docker("create", "busybox", "true")
-        n.docker("container", "prune", "-f")
-        wait_for("nothing is left", lambda: states(n) == {})
+        made = [n.swarm("create", "busybox", "true").strip() for _ in range(20)]
+        said = n.docker("container", "prune", "-f")
+        check(all(one in said for one in made), said)
+        check(states(n) == {}, "prune answers when they are gone")
         check(not os.listdir(os.path.join(n.root, "containers")), "files")
 
 

@@ -1,0 +1,23 @@
+/*
+ * container_prune.h - removes the containers of this host that do not run, some
+ * at a time. The client is answered when they are gone, so that its next
+ * command finds their images and volumes unused.
+ */
+#ifndef CORE_NODE_REQUEST_CONTAINER_PRUNE_H
+#define CORE_NODE_REQUEST_CONTAINER_PRUNE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct container_prune;
+struct node;
+
+/* Chooses the containers. */
+struct container_prune *container_prune_new(struct node *n);
+/* Removals that have begun go on. */
+void container_prune_free(struct container_prune *p);
+/* Returns true once it has answered the request. */
+bool container_prune_step(struct node *n, struct container_prune *p,
+			  uint64_t request_id);
+
+#endif
