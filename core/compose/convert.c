@@ -38,24 +38,29 @@ convert_notice(const struct convert *c, const struct cursor *p, const char *fmt,
 
 /* ---- networks, volumes, secrets and configs ------------------------------ */
 
-/* "external: true", or in the old form "external: {name: x}". */
-static void
-read_external(const struct cursor *p, struct shared *ret)
+bool
+convert_is_external(const struct doc *object)
 {
-	const struct doc *external = doc_get(p->d, "external");
-	const char *text = scalar_text(external);
+	const struct doc *external = doc_get(object, "external");
 	struct value v;
 	struct err e;
 
-	if (external == NULL)
-		return;
-	ret->external = external->kind == DOC_MAP ||
-			(text != NULL &&
-			 value_read(KEY_BOOL, external, NULL, &v, &e) == 0 &&
-			 v.number != 0);
-	text = scalar_text(doc_get(external, "name"));
-	if (!str_empty(text))
-		ret->name = text;
+	return external != NULL &&
+	       (external->kind == DOC_MAP ||
+		(scalar_text(external) != NULL &&
+		 value_read(KEY_BOOL, external, NULL, &v, &e) == 0 &&
+		 v.number != 0));
+}
+
+const char *
+convert_given_name(const struct doc *object)
+{
+	const char *name = scalar_text(doc_get(object, "name"));
+
+	if (str_empty(name))
+		name = scalar_text(
+			doc_get(doc_get(object, "external"), "name"));
+	return str_empty(name) ? NULL : name;
 }
 
 static int
@@ -63,13 +68,11 @@ shared_at(const struct convert *c, const struct cursor *p, struct shared *ret)
 {
 	static const char *const own[] = { "driver", "driver_opts", "labels",
 					   "file",   "environment", "content" };
-	const char *name = scalar_text(doc_get(p->d, "name"));
 
-	*ret = (struct shared){ .place = *p };
-	read_external(p, ret);
-	if (!str_empty(name))
-		ret->name = name;
-	else if (ret->name == NULL)
+	*ret = (struct shared){ .place = *p,
+				.name = convert_given_name(p->d),
+				.external = convert_is_external(p->d) };
+	if (ret->name == NULL)
 		ret->name =
 			ret->external ? p->d->key : convert_name(c, p->d->key);
 	for (size_t i = 0; i < ARRAY_LEN(own) && ret->external; i++)

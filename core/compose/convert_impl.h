@@ -36,6 +36,11 @@ struct shared {
 /* Finds what user refers to. Fails if the file does not define it. */
 int convert_find(const struct convert *c, const char *kind, const char *key,
 		 const struct cursor *user, struct shared *ret);
+/* Of a network, volume, secret or config: "external: true", or in the old form
+ * "external: {name: x}". */
+bool convert_is_external(const struct doc *object);
+/* Returns the name that it gives in either form, or NULL. */
+const char *convert_given_name(const struct doc *object);
 /* Fills obj from a shared object that is not external. */
 int convert_shared(const struct convert *c, const struct shared *s,
 		   const struct type *t, void *obj);

@@ -175,18 +175,14 @@ static struct doc
 named_object(const struct cursor *p, struct arena *a)
 {
 	struct doc ret = empty_map(p->d->key);
-	const struct doc *external = doc_get(p->d, "external");
-	const struct doc *old = doc_get(external, "name");
+	const char *name = convert_given_name(p->d);
 
 	if (p->d->kind != DOC_MAP)
 		return ret;
-	ret = *p->d;
-	if (external == NULL ||
-	    (external->kind == DOC_BOOL && external->number == 0))
-		return ret;
+	if (!convert_is_external(p->d))
+		return *p->d;
 	doc_copy(p->d, a, &ret);
-	if (doc_get(&ret, "name") == NULL)
-		put_text(&ret, "name", old != NULL ? old->text : p->d->key, a);
+	put_text(&ret, "name", name != NULL ? name : p->d->key, a);
 	put_true(&ret, "external", a);
 	return ret;
 }

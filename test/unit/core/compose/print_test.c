@@ -207,3 +207,37 @@ T(bytes_that_are_not_utf8_are_printed_as_deploy_sends_them)
 	EQ_STR(buf_cstr(&b), "version: \"3.13\"\nx-a: \"gr\\uFFFDn\\uFFFD\"\n");
 	buf_fini(&b);
 }
+
+T(external_is_printed_as_deploy_reads_it)
+{
+	static const char named[] = "\n    name: v\n    external: true\n";
+	static const struct {
+		const char *file, *want;
+	} rows[] = {
+		{ "volumes: {v: {external: {name: }}}", named },
+		{ "volumes: {v: {external: {name: ~}}}", named },
+		{ "volumes: {v: {external: true, name: ''}}", named },
+		{ "volumes: {v: {external: 'true'}}", named },
+		{ "volumes: {v: {external: 'false'}}",
+		  "\n    external: \"false\"\n" },
+		{ "volumes: {v: {external: }}", " {}\n" },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		const char *file = rows[i].file;
+		struct buf b = { 0 };
+		struct err e = { 0 };
+		struct arena a;
+		struct doc *d;
+
+		arena_init(&a);
+		T_ROW(file);
+		EQ(doc_read("f", file, strlen(file), &a, &d, &e), 0);
+		compose_print(d, &b);
+		EQ_STR(buf_cstr(&b),
+		       arena_printf(&a, "version: \"3.13\"\nvolumes:\n  v:%s",
+				    rows[i].want));
+		buf_fini(&b);
+		arena_fini(&a);
+	}
+}
