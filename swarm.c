@@ -39,6 +39,7 @@
 #include "net/daemon/doctor.h"
 #include "net/daemon/supply.h"
 #include "net/daemon/start.h"
+#include "net/daemon/volume_jobs.h"
 
 struct loop {
 	struct daemon d;
@@ -121,6 +122,9 @@ carry_out(struct daemon *d, const struct effect *f)
 		break;
 	case EFFECT_SUPPLY:
 		supply_carry_out(d, f->supply);
+		break;
+	case EFFECT_VOLUMES:
+		volume_jobs_start(d, f->volume_job);
 		break;
 	case EFFECT_JOURNAL:
 		log_event(f->warns ? LOG_WARN : LOG_INFO, f->body);
@@ -241,6 +245,8 @@ static const struct {
 	{ "image-server", child_image_server },
 	{ "log-tidy", child_log_tidy },
 	{ "tcp-api", child_tcp_api },
+	{ "volume-job", child_volume_job },
+	{ "volume-sender", child_volume_sender },
 };
 
 /*

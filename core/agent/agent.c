@@ -39,6 +39,7 @@ agent_new(const struct agent_config *config, struct now now)
 	if (a->view == NULL)
 		a->view = a->own_view =
 			view_new(config->node_id, config->egress_subnet);
+	a->gate = config->gate;
 	set_subnet(a, config->egress_subnet);
 	arena_init(&a->out_arena);
 	a->now = now;
@@ -287,6 +288,7 @@ agent_report(struct agent *a, const struct runner_report *r, struct now now)
 	life_report(a, lt, r);
 	if (attachment)
 		step_new(a);
+	gate_retry(a);
 }
 
 void

@@ -15,11 +15,20 @@
 #include "core/protocol/api_event.h"
 #include "core/protocol/request.h"
 #include "core/overlay/view.h"
+#include "core/protocol/volume/volume_report.h"
 
 /* longest wait for peers to stop connecting before a task is stopped */
 #define AGENT_DRAIN_MS 500
 
 struct agent;
+
+/* What decides whether a task may use its volumes; see gate.c. */
+struct volume_gate {
+	bool known; /* the disk was read */
+	struct volume_report report;
+	struct volume_orders orders;
+	struct strings busy; /* volumes that are being changed */
+};
 
 struct agent_config {
 	uint64_t *rand_state;
@@ -31,6 +40,7 @@ struct agent_config {
 	const char *root_dir; /* where the volumes are */
 	/* Borrowed; outlives the agent. NULL: this node is in no cluster. */
 	struct view *view;
+	const struct volume_gate *gate; /* borrowed; NULL: nothing is checked */
 };
 
 struct agent *agent_new(const struct agent_config *config, struct now now);
@@ -219,6 +229,11 @@ struct container_files {
 };
 void agent_container_files(const struct agent *a, const char *task_id,
 			   struct arena *arena, struct container_files *ret);
+/* Returns whether a container may write to the volume, now or without a
+ * further check of the gate. */
+bool agent_uses_volume(const struct agent *a, const char *name);
+/* Lets the tasks that wait at the gate try again. */
+void agent_gate_changed(struct agent *a, struct now now);
 /* Sets whether the next removal of this container also removes its volumes
  * without a name, as "docker rm -v" does. */
 void agent_drop_volumes(struct agent *a, const char *task_id, bool drop);

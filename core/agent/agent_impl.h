@@ -153,6 +153,8 @@ struct agent {
 	size_t count, cap;
 	struct view *view;
 	struct view *own_view; /* an empty one, outside of a cluster */
+	const struct volume_gate *gate;
+	bool gated;	       /* a task may be waiting there */
 	uint64_t mesh_version; /* of the last mesh ports that were put out */
 	bool scanned, leaving, alone;
 	bool networked; /* agent_networks() was called */
@@ -272,6 +274,15 @@ void volumes_name(const struct local_task *lt, struct container_spec *c,
 		  struct arena *arena);
 /* Orders the removal of those that go with the container. */
 void volumes_forget(struct agent *a, struct local_task *lt);
+
+/* ---- gate.c -------------------------------------------------------------- */
+
+/* Return false if the task has to wait, and then set its status: before it is
+ * prepared, and before it starts. The first may also fail it. */
+bool gate_lets_prepare(struct agent *a, struct local_task *lt);
+bool gate_lets_start(struct agent *a, struct local_task *lt);
+/* Lets the tasks that wait try again. */
+void gate_retry(struct agent *a);
 
 /* ---- plug.c: a task's networks ------------------------------------------ */
 

@@ -176,7 +176,7 @@ step_new(struct agent *a, struct local_task *lt)
 		life_end(a, lt);
 	} else if (missing != NULL) {
 		wait_for(a, lt, missing);
-	} else {
+	} else if (gate_lets_prepare(a, lt)) {
 		prepare(a, lt);
 	}
 }
@@ -280,7 +280,7 @@ life_step(struct agent *a, struct local_task *lt)
 		if (life_is_unwanted(a, lt))
 			life_order_stop(a, lt);
 		else if (lt->task->desired_state >= TASK_RUNNING &&
-			 standalone_wanted(lt))
+			 standalone_wanted(lt) && gate_lets_start(a, lt))
 			order_start(a, lt);
 		break;
 	case PHASE_RUNNING:

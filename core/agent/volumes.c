@@ -7,6 +7,7 @@
 #include "core/base/str.h"
 #include "core/model/text.h"
 #include "core/protocol/volume.h"
+#include "core/model/naming.h"
 
 void
 volumes_name(const struct local_task *lt, struct container_spec *c,
@@ -78,6 +79,19 @@ volumes_mounts(const struct agent *a, const struct local_task *lt,
 	return ret;
 }
 
+/* A service's container that has ended goes with its task. The managers may
+ * have deleted that a moment before this node hears of it. */
+static bool
+keeps_container(const struct local_task *lt)
+{
+	if (standalone_is(lt) || lt->r.phase < PHASE_ENDED ||
+	    lt->r.phase == PHASE_WAITING ||
+	    !task_state_ended(lt->r.status.state))
+		return true;
+	return lt->r.ordered && lt->assigned && !lt->discarded &&
+	       lt->task->desired_state != TASK_REMOVE;
+}
+
 void
 agent_volumes(const struct agent *a, struct arena *arena, struct kvs *ret)
 {
@@ -86,7 +100,8 @@ agent_volumes(const struct agent *a, struct arena *arena, struct kvs *ret)
 		const struct local_task *lt = a->tasks[i];
 		struct mounts all = volumes_mounts(a, lt, arena);
 
-		for (uint32_t k = 0; k < all.count; k++) {
+		for (uint32_t k = 0; k < all.count && keeps_container(lt);
+		     k++) {
 			const char *name = all.v[k].source, *had;
 
 			if (all.v[k].type != MOUNT_VOLUME || str_empty(name))

@@ -522,6 +522,13 @@ static void (*const handlers[OP_END])(struct control *c) = {
 	[OP_STACK_DEPLOY] = control_stack_deploy,
 	[OP_STACK_REMOVE] = control_stack_remove,
 	[OP_SWARM_VOLUMES] = control_volume_list,
+	[OP_VOLUME_MOVE] = control_volume_move,
+	[OP_VOLUME_ABANDON] = control_volume_abandon,
+	[OP_VOLUME_PROMOTE] = control_volume_promote,
+	[OP_VOLUME_DISCARD] = control_volume_discard,
+	[OP_MOVE_INSPECT] = control_move_inspect,
+	[OP_NODE_DRAIN] = control_node_drain,
+	[OP_SERVICE_TIES] = control_service_ties,
 	[OP_NOT_SUPPORTED] = refuse_target,
 };
 

@@ -136,6 +136,13 @@ void control_registry_list(struct control *c);
 void control_registry_add(struct control *c);
 void control_registry_remove(struct control *c);
 void control_volume_list(struct control *c);
+void control_volume_move(struct control *c);
+void control_volume_abandon(struct control *c);
+void control_volume_promote(struct control *c);
+void control_volume_discard(struct control *c);
+void control_move_inspect(struct control *c);
+void control_node_drain(struct control *c);
+void control_service_ties(struct control *c);
 /* Of secrets and configs. */
 void control_secret_list(struct control *c);
 void control_secret_inspect(struct control *c);

@@ -2,6 +2,8 @@
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/api/control_impl.h"
+#include "core/base/time_text.h"
+#include "core/model/volumes.h"
 
 static bool
 is_leaving(const struct change *c, const void *network)
@@ -98,13 +100,64 @@ put_node(struct api_event *n, struct arena *a, const struct node_object *before,
 		 enum_name(&node_state_names, after->status.state));
 }
 
+static bool
+put_volume(const struct volume_object *before, const struct volume_object *o,
+	   struct arena *a, struct api_event *ret)
+{
+	char since[TIME_TEXT_MAX];
+
+	if (o == NULL || o->news.turn == 0 ||
+	    (before != NULL && before->news.at == o->news.at))
+		return false;
+	ret->type = "volume";
+	ret->action = enum_name(&volume_turn_names, o->news.turn);
+	ret->actor.id = arena_strdup(a, o->name);
+	api_event_put(ret, a, "name", o->name);
+	put_pair(ret, a, "host", o->news.from, str_or(o->hostname, ""));
+	if (o->news.as_of != 0) {
+		time_format(o->news.as_of, since);
+		api_event_put(ret, a, "lost.since", since);
+	}
+	for (uint32_t i = 0; i < o->claims.count; i++)
+		api_event_about(ret, a, "service", o->claims.v[i].service);
+	return true;
+}
+
+static bool
+put_failed_move(const struct volume_move *before, const struct volume_move *m,
+		struct arena *a, struct api_event *ret)
+{
+	if (before == NULL || m == NULL || !move_is_active(before) ||
+	    m->phase != MOVE_FAILED)
+		return false;
+	ret->type = "volume";
+	ret->action = "move-fail";
+	ret->actor.id = arena_strdup(a, m->items.v[0].name);
+	api_event_put(ret, a, "name", m->items.v[0].name);
+	api_event_put(ret, a, "error", m->why);
+	return true;
+}
+
+/* Returns false if the change is no event. */
+static bool
+put_own(const struct state *s, const struct change *c, struct arena *a,
+	struct api_event *ret)
+{
+	if (c->type == OBJECT_VOLUME)
+		return put_volume(c->before, c->after, a, ret);
+	if (c->type == OBJECT_MOVE)
+		return put_failed_move(c->before, c->after, a, ret);
+	return control_event_task(s, c, a, ret);
+}
+
 bool
 control_event(const struct state *s, const struct change *c, struct now now,
 	      struct arena *a, struct api_event *ret)
 {
 	*ret = (struct api_event){ 0 };
-	if (c->type == OBJECT_TASK) {
-		if (!control_event_task(s, c, a, ret))
+	if (c->type == OBJECT_TASK || c->type == OBJECT_VOLUME ||
+	    c->type == OBJECT_MOVE) {
+		if (!put_own(s, c, a, ret))
 			return false;
 		api_event_finish(ret, "swarm", now.wall_ns);
 		return true;

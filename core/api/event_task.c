@@ -64,6 +64,8 @@ reason(const struct state *s, const struct task *old, const struct task *t,
 		return old->status.err;
 	if (n == NULL)
 		return "its node was removed";
+	if (old->follows_data && n->spec.availability != NODE_DRAIN)
+		return "it follows its data";
 	if (n->spec.availability == NODE_DRAIN)
 		return arena_printf(a, "node %s is drained",
 				    host_name(s, old->node_id));

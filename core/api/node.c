@@ -8,6 +8,7 @@
 #include "core/api/control_impl.h"
 #include "core/manager/controllers.h"
 #include "core/manager/upgrade.h"
+#include "core/api/volume/volume.h"
 
 #define MANAGER_PORT 2377
 
@@ -230,6 +231,7 @@ control_node_update(struct control *c)
 	to = object_clone(n);
 	model_copy(&node_spec_type, &spec, object_arena(to), &to->spec);
 	to->spec_version = n->head.version.index;
+	control_node_availability(c, n, to);
 	tx_put(&c->ret->tx, to, n->head.version.index);
 	if (spec.role == ROLE_WORKER && n->spec.role == ROLE_MANAGER)
 		keep_another(c, n);
@@ -263,6 +265,8 @@ control_node_remove(struct control *c)
 				  n->head.id);
 		return;
 	}
+	if (!control_node_may_go(c, n))
+		return;
 	ca_delete_node(state_cluster(c->env->state), n, c->env->now,
 		       &c->ret->tx);
 	control_propose(c, 200, warnings);

@@ -11,6 +11,7 @@
 #include "core/model/naming.h"
 #include "core/model/status.h"
 #include "core/protocol/registry.h"
+#include "core/api/volume/volume.h"
 
 #define UPDATED "{\"Warnings\":null}\n"
 
@@ -187,7 +188,7 @@ control_service_add(struct control *c, struct service_spec *spec)
 	if (str_empty(spec->name))
 		spec->name =
 			control_random_name(state, c->env->rand_state, c->a);
-	if (!spec_is_valid(c, spec))
+	if (!spec_is_valid(c, spec) || !control_options_fit(c, NULL, spec))
 		return;
 	if (state_named(state, OBJECT_SERVICE, spec->name)) {
 		control_rpc_error(c->ret, RPC_ALREADY_EXISTS,
@@ -332,7 +333,8 @@ control_service_change(struct control *c, const struct service *s,
 	/* Any update runs a job again. */
 	if (s->job == NULL && model_equal(&service_spec_type, &s->spec, spec))
 		resume(c, s, auth);
-	else if (spec_is_valid(c, spec) && may_become(c, &s->spec, spec))
+	else if (spec_is_valid(c, spec) && may_become(c, &s->spec, spec) &&
+		 control_options_fit(c, &s->spec, spec))
 		propose_spec(c, s, spec, auth, false);
 }
 

@@ -94,6 +94,27 @@ arena_array(struct arena *a, size_t count, size_t size)
 	return arena_alloc(a, count * size);
 }
 
+static void *
+copy_into(void *to, const void *v, size_t len)
+{
+	return len > 0 ? memcpy(to, v, len) : to;
+}
+
+void *
+arena_extend(struct arena *a, const void *v, size_t count, size_t size)
+{
+	return copy_into(arena_array(a, count + 1, size), v, count * size);
+}
+
+void *
+arena_grow(struct arena *a, void *v, size_t count, size_t size)
+{
+	if ((count & (count - 1)) != 0)
+		return v;
+	return copy_into(arena_array(a, max_u64(2 * count, 1), size), v,
+			 count * size);
+}
+
 void *
 arena_dup(struct arena *a, const void *p, size_t size)
 {

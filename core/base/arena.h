@@ -30,6 +30,12 @@ void arena_wipe(struct arena *a);
 void *arena_alloc(struct arena *a, size_t size);
 void *arena_array(struct arena *a, size_t count, size_t size);
 
+/* Return an array with the count elements of v and room for one more, zeroed.
+ * arena_grow() copies only when count is a power of two, so v must be its own
+ * last result. */
+void *arena_extend(struct arena *a, const void *v, size_t count, size_t size);
+void *arena_grow(struct arena *a, void *v, size_t count, size_t size);
+
 void *arena_dup(struct arena *a, const void *p, size_t size);
 /* s may be NULL, then returns NULL */
 char *arena_strdup(struct arena *a, const char *s);

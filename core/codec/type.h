@@ -32,6 +32,19 @@ struct kv {
 		T *v;                                                          \
 		uint32_t count;                                                \
 	}
+/* Appends a zeroed element to a LIST_OF(), and returns it. The list moves to
+ * the arena, so its earlier array may be of any origin. For short lists: it
+ * copies all elements each time. */
+#define array_add(list, arena)                                                 \
+	((list)->v = arena_extend(arena, (list)->v, (list)->count,             \
+				  sizeof(*(list)->v)),                         \
+	 &(list)->v[(list)->count++])
+/* The same for a list that began empty, and grows only by this. It takes
+ * constant time on average. */
+#define array_push(list, arena)                                                \
+	((list)->v = arena_grow(arena, (list)->v, (list)->count,               \
+				sizeof(*(list)->v)),                           \
+	 &(list)->v[(list)->count++])
 struct strings {
 	const char **v;
 	uint32_t count;

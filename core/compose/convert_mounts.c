@@ -128,8 +128,10 @@ use_volume(const struct convert *c, const struct cursor *p, struct mount *m)
 	m->source = s.name;
 	if (m->volume == NULL)
 		m->volume = arena_alloc(c->a, sizeof(*m->volume));
-	if (s.external)
+	if (s.external) {
+		strings_add(&c->stack->external_volumes, c->a, s.name);
 		return 0;
+	}
 	own = m->volume->labels;
 	if (fill_part(&s.place, c->a, m, &container_spec_type, "Mounts", c->e) <
 	    0)

@@ -237,6 +237,15 @@ dispatcher_route(struct dispatcher *d, const char *node_id,
 	return true;
 }
 
+bool
+dispatcher_has_session(struct dispatcher *d, const char *node_id,
+		       uint64_t session)
+{
+	const struct worker *w = dispatcher_worker(d, node_id);
+
+	return w != NULL && session != 0 && w->session == session;
+}
+
 size_t
 dispatcher_sessions(const struct dispatcher *d)
 {

@@ -202,6 +202,8 @@ void dispatcher_tx_done(struct dispatcher *d, bool applied);
 /* Returns the path to a node, or false if the node has no session. */
 bool dispatcher_route(struct dispatcher *d, const char *node_id,
 		      struct dispatcher_route *ret);
+bool dispatcher_has_session(struct dispatcher *d, const char *node_id,
+			    uint64_t session);
 /* For tests. */
 size_t dispatcher_sessions(const struct dispatcher *d);
 

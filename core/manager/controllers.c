@@ -16,6 +16,7 @@
 #include "core/manager/controllers_impl.h"
 #include "core/manager/depends.h"
 #include "core/model/naming.h"
+#include "core/manager/drain.h"
 
 /* ---- watched services ------------------------------------------------- */
 
@@ -85,6 +86,12 @@ mark(struct controllers *m, struct watched *w)
 {
 	w->dirty = true;
 	watched_queue(m, w);
+}
+
+void
+controllers_mark(struct controllers *m, const char *service_id)
+{
+	mark(m, watch(m, service_id));
 }
 
 static void
@@ -186,6 +193,7 @@ same_node(const struct node_object *a, const struct node_object *b)
 {
 	return a->status.state == b->status.state && a->role == b->role &&
 	       a->status.disk == b->status.disk &&
+	       a->keeps_volumes == b->keeps_volumes &&
 	       str_eq(a->status.addr, b->status.addr) &&
 	       model_equal(&node_spec_type, &a->spec, &b->spec) &&
 	       model_equal(&node_description_type, &a->description,
@@ -237,6 +245,7 @@ one_changed(struct controllers *m, const struct change *c, struct now now)
 
 	allocator_changed(m, c);
 	content_changed(m, c);
+	homes_changed(m, c);
 	if (c->type == OBJECT_TASK) {
 		task_changed(m, c->before, c->after, now);
 	} else if (c->type == OBJECT_SERVICE) {
@@ -280,6 +289,7 @@ controllers_new(const struct state *state, uint64_t *rand_state,
 	ledger_init(&m->ledger, state, m->nodes.index.seed);
 	ledger_load(&m->ledger);
 	m->nodes.ledger = &m->ledger;
+	homes_init(m);
 	for (size_t i = 0; i < nodes; i++) {
 		const struct node_object *n = state_at(state, OBJECT_NODE, i);
 
@@ -308,6 +318,7 @@ controllers_free(struct controllers *m)
 		watched_free(m->v[i]);
 	mem_free(m->v);
 	map_fini(&m->index);
+	homes_fini(m);
 	sharing_fini(&m->sharing);
 	sched_nodes_fini(&m->nodes);
 	ledger_fini(&m->ledger);
@@ -320,10 +331,12 @@ controllers_free(struct controllers *m)
 static void
 slots_step(struct work *k)
 {
+	homes_slots(k);
 	restart_slots(k);
 	switch (mode_of(&k->s->spec)) {
 	case MODE_REPLICATED:
 		orchestrator_replicated(k);
+		drain_slots(k);
 		break;
 	case MODE_REPLICATED_JOB:
 		job_slots(k);
@@ -444,6 +457,7 @@ controllers_step(struct controllers *m, struct now now, struct tx *tx)
 	remark(m);
 	unwatch_gone(m);
 	plan_init(&p, m, now);
+	homes_step(m, &p);
 	allocator_networks(m, &p);
 	allocator_services(m, &p);
 	enforcer_nodes(m, &p);
@@ -452,7 +466,8 @@ controllers_step(struct controllers *m, struct now now, struct tx *tx)
 		scheduler_run(m, &p);
 	allocator_nodes(m, &p);
 	allocator_end(m, &p);
-	m->tx_on_its_way = p.ops > 0;
+	m->tx_on_its_way = p.ops > 0 || p.homes.drafts.count > 0;
+	homes_finish(m, &p, tx);
 	plan_finish(&p, tx);
 	content_sweep(m, tx);
 	reaper_networks(m, tx);
@@ -540,6 +555,7 @@ controllers_deadline(const struct controllers *m)
 	uint64_t at = min_u64(min_u64(m->nodes.orphan_at_ms, m->schedule_ms),
 			      m->contents_ms);
 
+	at = min_u64(at, homes_deadline(m));
 	if (scheduler_is_due(m) || m->nodes.marked > 0 || allocator_is_due(m))
 		return 0;
 	list_each (it, &m->todo)

@@ -44,10 +44,30 @@ void controllers_images(struct controllers *m, const char *node_id,
  * Nodes of earlier releases report none. */
 void controllers_given(struct controllers *m, const char *node_id,
 		       const struct bytes *keys);
-/* Stores the names of a node's volumes, each ends with NUL. Nodes of earlier
- * releases report none. */
+/* Stores what a node says about its volumes and paths. A node of an earlier
+ * release has only names, each of which ends with NUL; or NULL if it does not
+ * know them either. */
+struct volume_report;
 void controllers_volumes(struct controllers *m, const char *node_id,
-			 const struct bytes *names);
+			 const struct volume_report *report);
+void controllers_volume_names(struct controllers *m, const char *node_id,
+			      const struct bytes *names);
+/* The node has a new session, and needs its orders again. */
+void controllers_volume_session(struct controllers *m, const char *node_id);
+/* Returns the orders of the nodes for which they have changed since the last
+ * call. They are in a, and valid until the next step. */
+struct node_orders {
+	const char *node_id;
+	struct volume_orders *orders;
+};
+struct node_orders_list {
+	struct node_orders *v;
+	uint32_t count;
+};
+struct node_orders_list controllers_volume_orders(struct controllers *m,
+						  struct now now,
+						  struct arena *a);
+
 /* Stores what a node uses, and tells it. Returns false if it is not known. */
 void controllers_usage(struct controllers *m, const char *node_id,
 		       const struct node_usage *usage);

@@ -18,6 +18,7 @@
 #include "core/manager/scheduler/sharing.h"
 #include "core/model/objects.h"
 #include "core/model/status.h"
+#include "core/manager/homes/homes.h"
 
 /* Limits of one step, so that it takes a few ms; the next step does the rest.
  * They count operations, and tasks read (a step always reads at least one
@@ -53,6 +54,7 @@ struct plan {
 	struct sched_node *
 		*promised; /* nodes that this step attaches to networks */
 	size_t promised_count, promised_cap;
+	struct homes_view homes; /* its changes come first in the tx */
 };
 
 void plan_init(struct plan *p, const struct controllers *m, struct now now);
@@ -171,6 +173,7 @@ struct controllers {
 	struct sched_nodes nodes;
 	struct sharing sharing;
 	struct ledger ledger;
+	struct homes homes;
 	bool networks_due; /* some may need a subnet */
 	bool networks_in_flight;
 	bool ingress_is_stuck; /* it cannot grow, or is growing */
@@ -179,6 +182,8 @@ struct controllers {
 	uint64_t contents_ms;  /* when to look for contents out of use */
 };
 
+/* Has the next step handle the service. */
+void controllers_mark(struct controllers *m, const char *service_id);
 void watched_wake_at(struct watched *w, uint64_t at_ms);
 /* Returns why the service has to wait for others, or NULL; see depends.h. It is
  * handled again when a task of any service makes progress. */
@@ -286,9 +291,6 @@ void update_pause(struct work *k, const struct task *t, const char *more);
 /* Returns whether a task of the slot failed and counts against this update. */
 bool update_failed_in(const struct work *k, const struct slot *slot);
 
-/* Returns a volume of spec that o used on its node, or NULL. */
-const char *home_volume(const struct task_spec *spec, const struct task *o);
-
 void reaper_slots(struct work *k);
 void reaper_attachments(struct work *k, struct task_span tasks);
 /* Deletes removed networks that are no longer used. */
@@ -357,5 +359,18 @@ void scheduler_run(struct controllers *m, struct plan *p);
  * all services. */
 void scheduler_try(struct controllers *m, struct watched *w);
 bool scheduler_is_due(const struct controllers *m);
+/* For a task that was booked on the node. */
+#define SCHEDULER_ASSIGNED "scheduler assigned task to node"
+#define SCHEDULER_CONFIRMED                                                    \
+	"scheduler confirmed task can run on preassigned node"
+void scheduler_assign(struct controllers *m, struct plan *p, struct draft *d,
+		      struct sched_node *node, const char *message);
+/* The task waits and says why. Writes nothing if the reason is unchanged. */
+void scheduler_wait(struct plan *p, struct draft *d, const char *why);
+/* For a task that has its node already: books it there, or else lets it wait
+ * and returns false. */
+struct group;
+bool scheduler_fits(struct controllers *m, struct plan *p, struct group *g,
+		    struct draft *d);
 
 #endif

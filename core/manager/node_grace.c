@@ -7,7 +7,6 @@
 #include "core/base/time_text.h"
 #include "core/manager/controllers_impl.h"
 #include "core/model/naming.h"
-#include "core/protocol/volume.h"
 
 bool
 node_grace_is_silent(const struct node_object *n)
@@ -16,29 +15,28 @@ node_grace_is_silent(const struct node_object *n)
 	       str_eq(n->status.message, NODE_GRACE_SILENT);
 }
 
-static bool
-has_volume(const struct task_spec *s, const char *name)
+bool
+node_grace_is_endless(const struct state *state, const struct task *t)
 {
-	const struct container_spec *c = s->container;
+	const struct node_object *n =
+		state_get(state, OBJECT_NODE, str_or(t->node_id, ""));
 
-	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++)
-		if (mount_keeps_data(&c->mounts.v[i]) &&
-		    str_eq(c->mounts.v[i].source, name))
-			return true;
-	return false;
+	return n != NULL && node_grace_is_silent(n) &&
+	       homes_waits_for_host(state_get(state, OBJECT_SERVICE,
+					      str_or(t->service_id, "")),
+				    t);
 }
 
-const char *
-node_grace_shared_volume(const struct task_spec *spec,
-			 const struct task_spec *other)
+static bool
+has_volumes(const struct service *s)
 {
-	const struct container_spec *c = spec->container;
+	owned(arena_fini) struct arena a = { 0 };
+	struct sources all = sources_of(&s->spec.task, &s->spec.labels, &a);
 
-	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++)
-		if (mount_keeps_data(&c->mounts.v[i]) &&
-		    has_volume(other, c->mounts.v[i].source))
-			return c->mounts.v[i].source;
-	return NULL;
+	for (uint32_t i = 0; i < all.count; i++)
+		if (all.v[i].may_tie && !all.v[i].folder)
+			return true;
+	return false;
 }
 
 static bool
@@ -71,7 +69,7 @@ node_grace_ns(const struct state *state, const struct service *s)
 
 	if (c != NULL)
 		(void)read_label(&c->spec.labels, LABEL_NODE_GRACE, &ns);
-	if (s != NULL && node_grace_shared_volume(&s->spec.task, &s->spec.task))
+	if (s != NULL && has_volumes(s))
 		ns = ns > NODE_GRACE_VOLUMES_NS ? ns : NODE_GRACE_VOLUMES_NS;
 	if (s != NULL)
 		(void)read_label(&s->spec.labels, LABEL_RESCHEDULE_AFTER, &ns);
@@ -103,7 +101,7 @@ node_grace_end_ns(const struct state *state, const struct task *t,
 	int64_t end;
 
 	if (n == NULL || !node_grace_is_silent(n) || !task_occupies_node(t) ||
-	    !task_is_wanted(t))
+	    !task_is_wanted(t) || node_grace_is_endless(state, t))
 		return 0;
 	end = n->down_since +
 	      node_grace_ns(state, state_get(state, OBJECT_SERVICE,
@@ -133,11 +131,15 @@ node_grace_show_task(const struct state *state, struct now now, struct arena *a,
 {
 	int64_t end = node_grace_end_ns(state, t, now);
 	char since[TIME_TEXT_MAX], until[TIME_TEXT_MAX];
-	const struct node_object *n;
+	const struct node_object *n =
+		state_get(state, OBJECT_NODE, str_or(t->node_id, ""));
 
+	if (task_occupies_node(t) && task_is_wanted(t) &&
+	    node_grace_is_endless(state, t))
+		t->status.err =
+			homes_away_text(t->holds.v[0].name, node_name(n), n, a);
 	if (end == 0)
 		return;
-	n = state_get(state, OBJECT_NODE, t->node_id);
 	t->status.err =
 		arena_printf(a, "silent %s, replaced in %s",
 			     seconds_text(now.wall_ns - n->down_since, since),

@@ -21,10 +21,13 @@
 /* Time from a node's last packet until it is marked down. The periods in the
  * labels include it. */
 #define NODE_GRACE_NOTICED_NS (2 * NS_PER_S)
-/* The default for services that keep data in named volumes. */
+/* The default for replicas with volumes; see node_grace_is_endless(). */
 #define NODE_GRACE_VOLUMES_NS (60 * NS_PER_S)
 
 bool node_grace_is_silent(const struct node_object *n);
+/* Returns whether t's node is silent, and t is not replaced: another task could
+ * only wait for the data, while this one may still run. */
+bool node_grace_is_endless(const struct state *state, const struct task *t);
 
 /* Returns how long after its node was marked down a task of s is replaced. s is
  * NULL for a task without a service. */
@@ -45,9 +48,5 @@ void node_grace_show_task(const struct state *state, struct now now,
 			  struct arena *a, struct task *t);
 void node_grace_show_node(const struct state *state, struct now now,
 			  struct arena *a, struct node_object *n);
-
-/* Returns the first named volume that both specs use, or NULL. */
-const char *node_grace_shared_volume(const struct task_spec *spec,
-				     const struct task_spec *other);
 
 #endif

@@ -61,6 +61,7 @@ inherit(struct task *t, const struct draft *from)
 		return;
 	t->took_turn = old->took_turn;
 	t->update_failed = old->update_failed;
+	t->relieves = old->relieves && old->running_at == 0;
 }
 
 enum task_state
@@ -226,6 +227,18 @@ rank_count(struct rank *v, size_t count)
 	mem_free(sorted);
 }
 
+/* Such a service keeps its first slots: they were there before it grew, and
+ * they come back after it had none. */
+static bool
+has_data(const struct work *k)
+{
+	for (size_t i = 0; i < k->slots.count; i++)
+		for (size_t j = 0; j < k->slots.v[i]->count; j++)
+			if (draft_task(k->slots.v[i]->v[j])->holds.count > 0)
+				return true;
+	return false;
+}
+
 static void
 scale_down(struct work *k, struct slot *const *held, size_t count, size_t keep)
 {
@@ -234,9 +247,11 @@ scale_down(struct work *k, struct slot *const *held, size_t count, size_t keep)
 	check(keep < count);
 	for (size_t i = 0; i < count; i++)
 		v[i] = rank_of(held[i]);
-	qsort(v, count, sizeof(struct rank), by_running);
-	rank_count(v, count);
-	qsort(v, count, sizeof(struct rank), by_nth);
+	if (!has_data(k)) {
+		qsort(v, count, sizeof(struct rank), by_running);
+		rank_count(v, count);
+		qsort(v, count, sizeof(struct rank), by_nth);
+	}
 	for (size_t i = keep; i < count && !plan_is_full(k->p); i++)
 		remove_slot(k, v[i].slot);
 	mem_free(v);

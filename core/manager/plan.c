@@ -50,7 +50,7 @@ plan_finish(struct plan *p, struct tx *tx)
 bool
 plan_is_full(const struct plan *p)
 {
-	return p->ops >= PLAN_OPS_MAX;
+	return p->ops + p->homes.drafts.count >= PLAN_OPS_MAX;
 }
 
 bool

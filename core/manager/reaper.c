@@ -39,33 +39,19 @@ is_history(const struct task *t)
 	       t->status.state < TASK_ASSIGNED;
 }
 
-/* Returns the task that shows which node has the slot's volumes, or NULL. */
-static const struct draft *
-last_home(const struct work *k, const struct slot *slot)
-{
-	for (size_t i = slot->count; i > 0; i--)
-		if (!slot->v[i - 1]->deleted &&
-		    home_volume(&k->s->spec.task, draft_task(slot->v[i - 1])))
-			return slot->v[i - 1];
-	return NULL;
-}
-
-/* Two tasks stay whatever the limit. The last task of a slot without a live one
- * shows that the slot is finished; without it the slot would be filled again.
- * The other one shows the next task where its volumes are. */
+/* The last task of a slot without a live one stays whatever the limit. It shows
+ * that the slot is finished; without it the slot would be filled again. */
 static void
 reap_slot(struct work *k, const struct slot *slot, uint64_t limit)
 {
 	const struct draft *last =
 		slot_is_live(slot) ? NULL : slot_newest(slot);
-	const struct draft *home = last_home(k, slot);
 	uint64_t count = 0;
 
 	for (size_t i = 0; i < slot->count; i++)
 		count += !slot->v[i]->deleted;
 	for (size_t i = 0; i < slot->count && count > limit; i++)
-		if (slot->v[i] != last && slot->v[i] != home &&
-		    !slot->v[i]->deleted &&
+		if (slot->v[i] != last && !slot->v[i]->deleted &&
 		    is_history(draft_task(slot->v[i]))) {
 			plan_delete(k->p, slot->v[i]);
 			count--;

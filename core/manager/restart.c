@@ -15,6 +15,8 @@
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 #include "core/model/naming.h"
+#include "core/manager/drain.h"
+#include "core/manager/node_grace.h"
 
 /* The maximum delay between restarts if the policy has no window. */
 #define DELAY_MAX_NS (60 * NS_PER_S)
@@ -86,14 +88,15 @@ was_restarted(const struct task *t)
 }
 
 /* The maximum number of attempts applies to tasks that end, not to those that
- * have to move to another node. No policy applies to a user's restart. */
+ * have to move to another node. No policy applies to a user's restart, nor to
+ * a task that follows its data. */
 bool
 restart_is_wanted(const struct slot *slot, const struct task *t)
 {
 	enum restart_condition c = restart_condition_of(&t->spec);
 	uint64_t max = attempts_max(&t->spec);
 
-	if (was_restarted(t))
+	if (was_restarted(t) || (t->follows_data && !job_has_completed(t)))
 		return true;
 	if (c == RESTART_NONE || !job_restarts(slot, t))
 		return false;
@@ -124,14 +127,17 @@ restart_is_displaced(const struct controllers *m, const struct task *t)
 
 	if (str_empty(t->node_id) || t->status.state < TASK_ASSIGNED)
 		return false;
-	if (enforcer_refuses(t))
+	if (enforcer_refuses(t) || t->follows_data)
 		return true;
 	n = state_get(m->state, OBJECT_NODE, t->node_id);
-	if (n == NULL || n->spec.availability == NODE_DRAIN)
+	if (n == NULL)
 		return true;
-	return n->status.state == NODE_DOWN &&
-	       node_grace_wait_ms(m, str_or(t->service_id, ""), t->node_id) ==
-		       0;
+	if (n->spec.availability == NODE_DRAIN)
+		return drain_displaces(m, t);
+	if (n->status.state != NODE_DOWN || node_grace_is_endless(m->state, t))
+		return false;
+	return node_grace_wait_ms(m, str_or(t->service_id, ""), t->node_id) ==
+	       0;
 }
 
 bool
@@ -223,6 +229,8 @@ delay_left_ms(struct controllers *m, const struct task *t, struct now now)
 						 : restart_delay_ns(&t->spec);
 	int64_t passed = now.wall_ns - t->head.created_at;
 
+	if (t->relieves && !t->is_restart)
+		return 0;
 	if (old != NULL && (old->spec_version != t->spec_version ||
 			    was_restarted(old) || restart_is_displaced(m, old)))
 		return 0;
@@ -262,7 +270,7 @@ has_other_live(const struct work *k, const struct slot *slot,
 		const struct task *t = draft_task(slot->v[i]);
 
 		if (slot->v[i] != d && !slot->v[i]->deleted &&
-		    task_is_wanted(t) &&
+		    task_is_wanted(t) && t->relieved == 0 &&
 		    t->spec_version == k->s->spec_version &&
 		    !task_state_ended(t->status.state))
 			return true;

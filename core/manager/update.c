@@ -16,6 +16,7 @@
 #include "core/manager/scheduler/rebalance.h"
 #include "core/model/naming.h"
 #include "core/codec/strings.h"
+#include "core/manager/drain.h"
 
 #define IN_PROGRESS "update in progress"
 #define PROOF_MS 1000 /* how long the first new task has to run */
@@ -147,6 +148,8 @@ inspect_slot(const struct work *k, const struct slot *slot)
 			f.dirty_waits &= !has_run(t);
 			continue;
 		}
+		if (drain_is_relieved(slot, t))
+			continue;
 		f.clean_has_run |= t->status.state == TASK_RUNNING ||
 				   t->status.state == TASK_COMPLETE;
 		if (!live)
@@ -464,12 +467,20 @@ gave_up(const struct work *k, const struct slot *slot)
 	return last;
 }
 
+/* A running task goes on while the next one would have to wait for its data. */
 static void
 slot_start(struct work *k, struct slot *slot, bool takes_turn)
 {
+	bool stops_first;
+	const char *why = homes_holds_update(k, slot, &stops_first);
 	struct draft *d;
 
-	if (update_config_of(k->s)->order == ORDER_START_FIRST) {
+	if (why != NULL && takes_turn) {
+		k->held = why;
+		return;
+	}
+	if (update_config_of(k->s)->order == ORDER_START_FIRST &&
+	    !stops_first) {
 		d = orchestrator_new_task(k, slot, TASK_RUNNING);
 	} else {
 		retire_dirty(k, slot);

@@ -73,6 +73,21 @@ upgrade_check_spec(const struct state *s, const struct service_spec *spec,
 }
 
 bool
+upgrade_is_due(const struct node_object *n)
+{
+	const char *version = n->description.engine.version;
+
+	return !str_empty(version) &&
+	       !knows(version, object_traits(OBJECT_VOLUME)->since);
+}
+
+bool
+upgrade_lists_volumes(const char *version)
+{
+	return knows(version, FIELDS_SINCE);
+}
+
+bool
 upgrade_knows_leaving(const struct state *s)
 {
 	struct err e;

@@ -18,6 +18,11 @@ int upgrade_check_spec(const struct state *s, const struct service_spec *spec,
 		       struct err *e);
 /* The same for containers without a service. */
 int upgrade_check_fields(const struct state *s, struct err *e);
+/* Returns whether the node has a release that does not know the homes of
+ * volumes. */
+bool upgrade_is_due(const struct node_object *n);
+/* Returns whether its release lists its volumes, as 0.1.0 does not. */
+bool upgrade_lists_volumes(const char *version);
 /* Returns whether all managers know networks that are leaving. */
 bool upgrade_knows_leaving(const struct state *s);
 /* Returns whether n keeps the files of containers that the managers forget. */

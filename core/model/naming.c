@@ -27,6 +27,12 @@ task_name(const struct task *t, struct arena *a)
 }
 
 const char *
+node_name(const struct node_object *n)
+{
+	return str_or(n->description.hostname, n->head.id);
+}
+
+const char *
 network_name_on(const char *node_id, const char *name, struct arena *a)
 {
 	return arena_printf(a, "%s/%s", node_id, str_or(name, ""));
@@ -278,4 +284,11 @@ arch_name(const char *machine)
 		if (str_eq(machine, words[i][0]))
 			return words[i][1];
 	return str_or(machine, "");
+}
+
+bool
+path_is_docker_socket(const char *path)
+{
+	return str_eq(path, "/var/run/docker.sock") ||
+	       str_eq(path, "/run/docker.sock");
 }

@@ -10,6 +10,9 @@
  * its own name. */
 const char *task_name(const struct task *t, struct arena *a);
 
+/* Returns its hostname or, if it has not told that yet, its ID. */
+const char *node_name(const struct node_object *n);
+
 /* Returns the name under which the tables have a network of one host; a user
  * cannot choose such a name. */
 const char *network_name_on(const char *node_id, const char *name,
@@ -28,6 +31,9 @@ const char *network_name_on(const char *node_id, const char *name,
 #define LABEL_IMAGE_GC "swarm.image-gc"
 #define IMAGE_GC_DEFAULT "high=85%,low=75%"
 #define LABEL_RESCHEDULE_AFTER "swarm.reschedule-after"
+/* Labels of a service: see core/manager/homes/source.h. */
+#define LABEL_UNTIE "swarm.untie"
+#define LABEL_SHARED_WRITES "swarm.shared-writes"
 
 /* These return Docker's defaults for absent fields. */
 enum restart_condition restart_condition_of(const struct task_spec *s);
@@ -90,6 +96,10 @@ image_key_loaded(uint64_t key)
 {
 	return ~key;
 }
+
+/* Returns whether a bind mount of this path gets the API on a host without
+ * Docker. */
+bool path_is_docker_socket(const char *path);
 
 /* Translates the kernel's name of an architecture to Docker's: "amd64". */
 const char *arch_name(const char *machine);

@@ -8,6 +8,7 @@
 #include "core/model/naming.h"
 #include "core/model/net_item.h"
 #include "core/model/objects.h"
+#include "core/model/volumes.h"
 
 /* clang-format off */
 #define THIS struct version
@@ -70,6 +71,22 @@ name_of_content_owner(const void *object, struct arena *a)
 	return ((const struct content_owner *)object)->spec.name;
 }
 
+static const char *
+name_of_volume(const void *object, struct arena *a)
+{
+	(void)a;
+	return ((const struct volume_object *)object)->name;
+}
+
+static const char *
+name_of_move(const void *object, struct arena *a)
+{
+	const struct volume_move *m = object;
+
+	(void)a;
+	return m->items.count > 0 ? m->items.v[0].name : "";
+}
+
 /* clang-format off */
 /* One row per type: the suffix of its enum object_type, its name in messages,
  * its field table, and then further members of struct object_traits. */
@@ -92,7 +109,11 @@ name_of_content_owner(const void *object, struct arena *a)
 	ROW(CONFIG, "config", &config_type, .unique = true,		\
 	    .name = name_of_content_owner, .events = true,		\
 	    .since = "0.2.0")						\
-	ROW(CONTENT, "content", &content_type, .since = "0.2.0")
+	ROW(CONTENT, "content", &content_type, .since = "0.2.0")	\
+	ROW(VOLUME, "volume", &volume_object_type, .indexed = true,	\
+	    .name = name_of_volume, .events = true, .since = "0.3.0")	\
+	ROW(MOVE, "move", &volume_move_type, .events = true,		\
+	    .name = name_of_move, .since = "0.3.0")
 
 #define TRAITS(type, ...) [OBJECT_##type] = { __VA_ARGS__ },
 #define WORD(type, word, ...) [OBJECT_##type] = word,

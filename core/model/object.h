@@ -29,6 +29,8 @@ enum object_type {
 	OBJECT_SECRET = 8,
 	OBJECT_CONFIG = 9,
 	OBJECT_CONTENT = 10,
+	OBJECT_VOLUME = 11,
+	OBJECT_MOVE = 12,
 	OBJECT_TYPE_COUNT, /* greater than all types */
 };
 
@@ -62,9 +64,10 @@ struct object_traits {
 	 * ID; NULL: there is none. a is needed only for tasks, whose names are
 	 * composed. */
 	const char *(*name)(const void *object, struct arena *a);
-	bool unique; /* names are unique, ignoring case */
-	bool by_age; /* listed by age, not by ID */
-	bool events; /* changes are events of the type word */
+	bool unique;  /* names are unique, ignoring case */
+	bool indexed; /* names are not unique, but state_all_named() works */
+	bool by_age;  /* listed by age, not by ID */
+	bool events;  /* changes are events of the type word */
 	/* The part of the objects that nodes get (net_item.h); NULL: none. */
 	const struct item_source *items;
 	/* The release that brought the type, whose objects are created only

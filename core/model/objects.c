@@ -504,6 +504,14 @@ LOCAL_TYPE(volume_attachment, "VolumeAttachment",
 	STRING(target, "Target", 3, OMIT));
 #undef THIS
 
+#define THIS struct hold
+TYPE(hold, "Hold",
+	STRING(name, "Name", 1, INTERNAL),
+	STRING(id, "ID", 2, INTERNAL),
+	U64(epoch, "Epoch", 3, INTERNAL),
+	BOOL(sole, "Sole", 4, INTERNAL));
+#undef THIS
+
 #define THIS struct standalone
 LOCAL_TYPE(standalone, "Single",
 	ENUM(rerun, "RestartPolicy", 1, OMIT, rerun),
@@ -541,7 +549,11 @@ TYPE(task, "Task",
 	BOOL(update_failed, "UpdateFailed", 21, INTERNAL),
 	PTR(job_iteration, "JobIteration", 22, OMIT, version),
 	LIST(generic, "GenericResources", 23, OMIT, generic_resource),
-	PTR(standalone, "Single", 24, OMIT, standalone));
+	PTR(standalone, "Single", 24, OMIT, standalone),
+	LIST(holds, "Holds", 30, INTERNAL, hold),
+	BOOL(follows_data, "FollowsData", 31, INTERNAL),
+	U64(relieved, "Relieved", 32, INTERNAL),
+	BOOL(relieves, "Relieves", 33, INTERNAL));
 #undef THIS
 
 /* ---- node -------------------------------------------------------------- */
@@ -629,6 +641,12 @@ TYPE(node_usage, "NodeUsage",
 	STRUCT(disk, "Disk", 4, 0, disk_space));
 #undef THIS
 
+#define THIS struct left_slot
+LOCAL_TYPE(left_slot, "LeftSlot",
+	STRING(service_id, "ServiceID", 1, INTERNAL),
+	U64(slot, "Slot", 2, INTERNAL));
+#undef THIS
+
 #define THIS struct node_object
 TYPE(node, "Node",
 	EMBED(head, "head", 1, object, object_head_type),
@@ -650,7 +668,10 @@ TYPE(node, "Node",
 	STRING(load_balancer, "LoadBalancer", 17, INTERNAL),
 	U64(esp_epoch, "ESPEpoch", 18, INTERNAL),
 	U64(spec_version, "SpecVersion", 19, INTERNAL),
-	PTR(usage, "Usage", 20, OMIT, node_usage));
+	PTR(usage, "Usage", 20, OMIT, node_usage),
+	BOOL(keeps_volumes, "KeepsVolumes", 30, OMIT),
+	LIST(left, "Left", 31, INTERNAL, left_slot),
+	BOOL(brings_back, "BringsBack", 32, OMIT));
 #undef THIS
 
 /* ---- network ----------------------------------------------------------- */

@@ -61,6 +61,15 @@ task_waits_for_service(const struct task *t)
 }
 
 bool
+task_waits_for_move(const struct task *t)
+{
+	const char *why = str_or(t->status.err, "");
+
+	return str_starts(why, "waiting for volume ") &&
+	       str_ends(why, " to move");
+}
+
+bool
 task_outlasts_absence(const struct task *t)
 {
 	return t->standalone != NULL && t->desired_state <= TASK_RUNNING;

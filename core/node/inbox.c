@@ -188,12 +188,13 @@ inbox_add_images(struct inbox *in, const struct bytes *images,
 }
 
 void
-inbox_add_volumes(struct inbox *in, const struct bytes *names)
+inbox_add_volumes(struct inbox *in, const struct volume_result *r)
 {
 	struct waiting *w = add(in, EVENT_VOLUMES);
-	struct bytes copy = copy_bytes(*names, &w->arena);
+	struct volume_result *copy = arena_alloc(&w->arena, sizeof(*copy));
 
-	w->ev.volumes = arena_dup(&w->arena, &copy, sizeof(copy));
+	model_copy(&volume_result_type, r, &w->arena, copy);
+	w->ev.volumes = copy;
 }
 
 void

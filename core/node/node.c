@@ -8,7 +8,7 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/dispatcher/pull_auth.h"
+#include "core/manager/pull_auth.h"
 #include "core/model/naming.h"
 #include "core/codec/strings.h"
 #include "core/node/node_impl.h"
@@ -126,7 +126,6 @@ node_free(struct node *n)
 	arena_fini(&n->host.description_arena);
 	buf_fini(&n->host.images);
 	buf_fini(&n->host.given);
-	buf_fini(&n->host.volumes);
 	arena_fini(&n->host.config_arena);
 	mem_free(n);
 }
@@ -146,13 +145,6 @@ on_images(struct node *n, const struct event *ev)
 	if (n->controllers != NULL)
 		controllers_retry(n->controllers);
 	n->changes.dirty = true;
-}
-
-static void
-on_volumes(struct node *n, const struct bytes *names)
-{
-	n->host.volumes_hash = take_keys(names, &n->host.volumes);
-	session_images(n);
 }
 
 static bool
@@ -228,7 +220,7 @@ on_host(struct node *n, const struct event *ev)
 	else if (ev->type == EVENT_IMAGES)
 		on_images(n, ev);
 	else if (ev->type == EVENT_VOLUMES)
-		on_volumes(n, ev->volumes);
+		volumes_take_result(n, ev->volumes);
 	else if (ev->type == EVENT_ADDRESSES)
 		on_addresses(n, ev);
 	else if (ev->type == EVENT_PORT)
@@ -393,14 +385,6 @@ node_images_used(const struct node *n, struct arena *a, struct strings *ret)
 		    !task_state_ended(t->status.state))
 			strings_add(ret, a, t->spec.container->image);
 	}
-}
-
-void
-node_volumes_used(const struct node *n, struct arena *a, struct kvs *ret)
-{
-	*ret = (struct kvs){ 0 };
-	if (n->agent != NULL)
-		agent_volumes(n->agent, a, ret);
 }
 
 bool

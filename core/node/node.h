@@ -19,6 +19,7 @@
 #include "core/node/link/peers_link.h"
 #include "core/overlay/view.h"
 #include "core/node/supply/order.h"
+#include "core/protocol/volume/volume_job.h"
 
 struct doctor_check_body;
 struct findings_body;
@@ -59,7 +60,7 @@ enum event_type {
 	EVENT_SUPPLY,	    /* report on an EFFECT_SUPPLY */
 	EVENT_DESCRIPTION,  /* the description of this host changed */
 	EVENT_IMAGES,	    /* the set of local images changed */
-	EVENT_VOLUMES,	    /* the set of local volumes may have changed */
+	EVENT_VOLUMES,	    /* result of an EFFECT_VOLUMES, or other news */
 	/* something that GET /events tells: see struct api_event */
 	EVENT_API_EVENT,
 	EVENT_DISK_USED,  /* the disk that holds ROOT was measured */
@@ -115,8 +116,8 @@ struct event {
 	const struct bytes *images; /* IMAGES; as in node_config */
 	const struct bytes *given;  /* IMAGES; as in node_config */
 	uint64_t image_count;	    /* IMAGES; as in node_config */
-	/* VOLUMES: all names, each ends with NUL. */
-	const struct bytes *volumes;
+	/* VOLUMES. The driver gets no job before its first RESULT_STALE. */
+	const struct volume_result *volumes;
 	/* API_EVENT: the type, the action, the ID, and the attributes that
 	 * belong to the action */
 	const struct api_event *api_event;
@@ -164,6 +165,7 @@ enum effect_type {
 	EFFECT_DOCTOR_CHECK,
 	EFFECT_JOURNAL, /* write body to the daemon's log */
 	EFFECT_SUPPLY,	/* order for secrets, configs and images */
+	EFFECT_VOLUMES, /* a job on volumes or paths */
 };
 
 struct network_wanted {
@@ -250,6 +252,7 @@ struct effect {
 	struct names *names;			      /* NAMES */
 	const struct doctor_check_body *doctor_check; /* DOCTOR_CHECK */
 	const struct supply_order *supply;	      /* SUPPLY */
+	const struct volume_job *volume_job;	      /* VOLUMES */
 };
 
 /* Configuration and stored state at start; see store/store.h. */
@@ -328,6 +331,14 @@ void node_images_used(const struct node *n, struct arena *a,
 /* The volumes of the containers on this host, each with its containers;
  * allocated in a. */
 void node_volumes_used(const struct node *n, struct arena *a, struct kvs *ret);
+/* Returns whether a service names the volume, or may: no manager is in reach.
+ */
+bool node_volume_is_needed(const struct node *n, const char *name);
+/* Returns whether a container has it that runs, or is ready to. */
+bool node_volume_is_mounted(const struct node *n, const char *name);
+/* The orders that let this peer read volumes; valid until the next step. */
+struct volume_orders node_volume_offers(const struct node *n, const char *peer,
+					struct arena *a);
 /* Finds a container of this host by its ID or name. */
 struct container_found {
 	const char *id;

@@ -20,6 +20,7 @@
 #include "core/node/link/session.h"
 #include "core/overlay/view.h"
 #include "core/node/supply/supply.h"
+#include "core/node/volumes/volumes.h"
 
 #define WATCHERS_MAX 512   /* event streams and followed logs */
 #define PROPOSALS_MAX 4096 /* changes of API requests not committed yet */
@@ -171,6 +172,7 @@ struct node {
 	struct node_rpc rpc;
 	struct node_work work;
 	struct node_supply supply;
+	struct node_volumes volumes;
 	struct node_network network;
 	struct node_network_cache network_cache;
 };

@@ -56,6 +56,8 @@ static const struct part {
 	{ NULL, NULL, member_force_step, NULL, NULL },
 	{ "leave", NULL, member_leave_step, leave_deadline, NULL },
 	{ NULL, NULL, work_drain, NULL, NULL },
+	{ "volumes", volumes_init, volumes_step, volumes_deadline,
+	  volumes_fini },
 	{ "supply", NULL, supply_step, supply_deadline, NULL },
 	{ "network cache", network_cache_init, network_cache_step,
 	  network_cache_deadline, NULL },

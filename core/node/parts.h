@@ -29,10 +29,8 @@ struct node_host {
 	struct node_description description;
 	struct arena description_arena;
 	struct buf images, given; /* see struct node_config */
-	struct buf volumes;	  /* see struct event */
 	bool shares;		  /* given is known */
 	uint64_t images_hash;	  /* hash of both; 0: not known yet */
-	uint64_t volumes_hash;
 	uint64_t image_count;
 	/* How full the disk with the images is, in per cent; 0: reported. */
 	uint64_t disk_used;

@@ -12,13 +12,15 @@
 static void
 renew_agent(struct node *n, struct view *view)
 {
-	struct agent_config config = { .rand_state = &n->rand_state,
-				       .node_id =
-					       view != NULL ? n->node_id : "",
-				       .description = &n->host.description,
-				       .egress_subnet = n->host.egress_subnet,
-				       .root_dir = n->host.root_dir,
-				       .view = view };
+	struct agent_config config = {
+		.rand_state = &n->rand_state,
+		.node_id = view != NULL ? n->node_id : "",
+		.description = &n->host.description,
+		.egress_subnet = n->host.egress_subnet,
+		.root_dir = n->host.root_dir,
+		.view = view,
+		.gate = view != NULL ? &n->volumes.gate : NULL
+	};
 	struct agent *former = n->agent;
 
 	work_drain(n);
@@ -62,6 +64,8 @@ work_report(struct node *n, const struct runner_report *r)
 		return;
 	agent_report(n->agent, r, n->now);
 	supply_runner(n, r);
+	if (r->event == RUNNER_FAILED)
+		volumes_doubt(n);
 	if (r->event != RUNNER_SCANNED)
 		return;
 	n->work.scanned = true;

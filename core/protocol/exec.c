@@ -62,7 +62,8 @@ TYPE(files_order, "FilesOrder",
 	BOOL(keeps_types, "KeepsTypes", 8, OMIT),
 	U64(body_len, "BodyLength", 9, OMIT),
 	BYTES(typed, "Typed", 10, OMIT),
-	PTR(left, "Left", 11, OMIT, files_left));
+	PTR(left, "Left", 11, OMIT, files_left),
+	STRING(volume, "Volume", 12, OMIT));
 #undef THIS
 
 #define THIS struct exec_message

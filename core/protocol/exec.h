@@ -82,6 +82,7 @@ struct files_left {
 struct files_order {
 	const char *run; /* directory RUN */
 	const char *task_id;
+	const char *volume;    /* its directory, in the place of a task */
 	uint64_t op;	       /* enum op */
 	const char *container; /* as the client named it */
 	struct bytes path;     /* need not be UTF-8 */

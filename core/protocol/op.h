@@ -128,7 +128,17 @@ enum op {
 	OP_CONTAINER_UNPAUSE = 104,
 	OP_CONTAINER_UPDATE = 105,
 	OP_SWARM_PROBLEMS = 106, /* core/api/problems/problems.h */
-	OP_END			 /* one more than the last operation */
+	/* core/api/volume */
+	OP_VOLUME_MOVE = 107,
+	OP_VOLUME_ABANDON = 108,
+	OP_VOLUME_PROMOTE = 109,
+	OP_VOLUME_DISCARD = 110, /* a former copy */
+	OP_MOVE_INSPECT = 111,
+	OP_NODE_DRAIN = 112, /* how far it has come */
+	OP_SERVICE_TIES = 113,
+	OP_VOLUME_EXPORT = 114,
+	OP_VOLUME_IMPORT = 115,
+	OP_END /* one more than the last operation */
 };
 
 /* The part of the program that has the handler. */
@@ -186,7 +196,8 @@ enum op_parts {
 /* The kind of the target, if the API of the container's node must answer. */
 enum op_about {
 	OP_ABOUT_CONTAINER = 1,
-	OP_ABOUT_EXEC, /* a command in a container */
+	OP_ABOUT_EXEC,	 /* a command in a container */
+	OP_ABOUT_VOLUME, /* of the node whose ID the parameter "node" has */
 };
 
 #define OP_ROUTES_MAX 3

@@ -20,7 +20,8 @@ TYPE(stack, "Stack",
 	LIST(networks, "Networks", 3, 0, network_body),
 	LIST_AS(secrets, "Secrets", 4, 0, content_spec, secret_spec_type),
 	LIST_AS(configs, "Configs", 5, 0, content_spec, config_spec_type),
-	STRINGS(external_networks, "ExternalNetworks", 6, OMIT));
+	STRINGS(external_networks, "ExternalNetworks", 6, OMIT),
+	STRINGS(external_volumes, "ExternalVolumes", 7, OMIT));
 #undef THIS
 
 #define THIS struct stack_field
@@ -44,7 +45,8 @@ LOCAL_TYPE(stack_change, "Change",
 #define THIS struct stack_answer
 TYPE(stack_answer, "StackAnswer",
 	LIST(changes, "Changes", 1, 0, stack_change),
-	STRINGS(warnings, "Warnings", 2, OMIT));
+	STRINGS(warnings, "Warnings", 2, OMIT),
+	STRINGS(ties, "Ties", 3, OMIT));
 #undef THIS
 
 #define THIS struct stack_problem

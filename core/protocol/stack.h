@@ -36,8 +36,8 @@ struct stack {
 	LIST_OF(struct stack_service) services;
 	LIST_OF(struct network_body) networks;
 	LIST_OF(struct content_spec) secrets, configs;
-	/* Networks that must exist already. */
-	struct strings external_networks;
+	/* These must exist already. */
+	struct strings external_networks, external_volumes;
 };
 
 enum stack_action {
@@ -62,6 +62,7 @@ struct stack_change {
 struct stack_answer {
 	LIST_OF(struct stack_change) changes; /* unchanged objects, too */
 	struct strings warnings;
+	struct strings ties; /* sentences: what holds a service on a node */
 };
 
 /* The body of a refusal. */

@@ -145,16 +145,69 @@ volume_options_equal(const struct kvs *x, const struct kvs *y)
 }
 
 bool
-mount_keeps_data(const struct mount *m)
+volume_is_anonymous(const char *name)
 {
-	static const char *const elsewhere[] = { "tmpfs", "ramfs", "nfs",
-						 "nfs4",  "cifs",  "smb3",
-						 "ceph",  "9p" };
-	const struct driver *d = m->volume != NULL ? m->volume->driver : NULL;
-	const char *type = d != NULL ? kvs_get(&d->options, "type") : NULL;
+	return strspn(name, "0123456789abcdef") == VOLUME_ID_LEN &&
+	       name[VOLUME_ID_LEN] == '\0';
+}
 
-	for (size_t i = 0; i < ARRAY_LEN(elsewhere); i++)
-		if (str_eq(type, elsewhere[i]))
-			return false;
-	return m->type == MOUNT_VOLUME && !str_empty(m->source);
+bool
+volume_type_is_shared(const char *type)
+{
+	static const char *const types[] = {
+		"9p",
+		"afs",
+		"beegfs",
+		"ceph",
+		"cifs",
+		"fuse.ceph-fuse",
+		"fuse.gcsfuse",
+		"fuse.glusterfs",
+		"fuse.juicefs",
+		"fuse.mfs",
+		"fuse.rclone",
+		"fuse.s3fs",
+		"fuse.seaweedfs",
+		"fuse.sshfs",
+		"gfs2",
+		"gpfs",
+		"lustre",
+		"nfs",
+		"nfs4",
+		"ocfs2",
+		"smb3",
+		"virtiofs",
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(types); i++)
+		if (str_eq(type, types[i]))
+			return true;
+	return false;
+}
+
+enum volume_kind
+volume_kind_of(const struct kvs *options)
+{
+	const char *type = kvs_get(options, "type");
+
+	if (volume_type_is_shared(type) || str_eq(type, "tmpfs") ||
+	    str_eq(type, "ramfs"))
+		return VOLUME_SHARED;
+	return kvs_get(options, "device") != NULL ? VOLUME_DEVICE
+						  : VOLUME_PLAIN;
+}
+
+uint64_t
+volume_options_hash(const struct kvs *options)
+{
+	uint64_t h = HASH_BEGIN;
+
+	for (uint32_t i = 0; i < options->count; i++) {
+		const char *value = str_or(options->v[i].value, "");
+
+		h = hash_add(h, options->v[i].key,
+			     strlen(options->v[i].key) + 1);
+		h = hash_add(h, value, strlen(value) + 1);
+	}
+	return options->count > 0 ? h : 0;
 }

@@ -6,7 +6,7 @@
 #ifndef CORE_PROTOCOL_VOLUME_H
 #define CORE_PROTOCOL_VOLUME_H
 
-#include "core/model/objects.h"
+#include "core/model/volumes.h"
 
 #define VOLUME_NAME_MAX 255
 /* Docker's label of volumes that were created without a name. */
@@ -34,6 +34,8 @@ bool volume_name_valid(const char *name);
 #define VOLUME_ID_LEN 64
 void volume_anonymous_name(const char *container_id, const char *target,
 			   char ret[VOLUME_ID_LEN + 1]);
+/* Returns whether the name has that form. */
+bool volume_is_anonymous(const char *name);
 /* Gives a mount without a source this name, and Docker's label. In a. */
 void volume_name_mount(const char *container_id, struct mount *m,
 		       struct arena *a);
@@ -43,9 +45,12 @@ int volume_check_name(const char *name, struct err *e);
 int volume_check_driver(const char *driver, struct err *e);
 int volume_check_options(const struct kvs *options, struct err *e);
 
-/* Returns whether the mount is a volume with a name whose data is only on its
- * host: not on a file server, and not in memory. */
-bool mount_keeps_data(const struct mount *m);
+/* Returns whether hosts share file systems of this type, such as "nfs4". */
+bool volume_type_is_shared(const char *type);
+/* Returns what a volume with these options is. */
+enum volume_kind volume_kind_of(const struct kvs *options);
+/* Options may have a password, so the tables get only this. 0: none. */
+uint64_t volume_options_hash(const struct kvs *options);
 
 /* Returns whether both have the same keys and values. */
 bool volume_options_equal(const struct kvs *x, const struct kvs *y);

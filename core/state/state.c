@@ -61,7 +61,7 @@ change_indexes(struct state *s, enum object_type type, const void *before,
 	       const void *after)
 {
 	index_change(&s->all[type], before, after);
-	if (object_traits(type)->unique)
+	if (object_traits(type)->unique || object_traits(type)->indexed)
 		index_change(&s->names[type], before, after);
 	if (type == OBJECT_TASK) {
 		index_change(&s->service_tasks, before, after);
@@ -263,6 +263,18 @@ state_named(const struct state *s, enum object_type type, const char *name)
 	check(object_traits(type)->unique);
 	return at < x->count && compare_name(x->v[at], name) == 0 ? x->v[at]
 								  : NULL;
+}
+
+struct object_span
+state_all_named(const struct state *s, enum object_type type, const char *name)
+{
+	const struct index *x = &s->names[type];
+	size_t at = sorted_place(x->count, i, compare_name(x->v[i], name) < 0);
+	size_t end =
+		sorted_place(x->count, i, compare_name(x->v[i], name) <= 0);
+
+	check(object_traits(type)->indexed);
+	return (struct object_span){ at < end ? x->v + at : NULL, end - at };
 }
 
 const struct cluster *

@@ -109,6 +109,9 @@ struct object_span {
 	size_t count;
 };
 struct object_span state_all(const struct state *s, enum object_type type);
+/* Those with this name, ignoring case, of a type whose names are indexed. */
+struct object_span state_all_named(const struct state *s, enum object_type type,
+				   const char *name);
 
 /*
  * The tasks of a service, sorted by slot and ID, and those of a node, sorted by

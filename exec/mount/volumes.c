@@ -17,6 +17,7 @@
 #include "exec/os/fs.h"
 #include "exec/oci/rootfs.h"
 #include "exec/mount/volumes_dir.h"
+#include "exec/mount/volumes_copies.h"
 
 #define LINKS "mounted"
 
@@ -146,13 +147,54 @@ check_spec(const struct mount *m, const struct kvs *options, struct err *e)
 	return r < 0 ? r : volume_check_options(options, e);
 }
 
+/* The agent has checked this, but the disk may have changed since. */
+static int
+check_copy(const struct volume_request *q, struct arena *a, struct err *e)
+{
+	const char *all = arena_printf(a, "%s/volumes", q->root);
+	struct volume_fact f;
+
+	if (str_empty(q->spec->source))
+		return 0;
+	if (!copies_read(all, q->spec->source, a, &f))
+		return err_set(e, -ENOENT, "it is missing");
+	if (!str_empty(f.move))
+		return err_set(e, -EBUSY, "it is moving to another node");
+	if (q->hold != NULL && !str_empty(f.id) &&
+	    !volume_fact_is(&f, q->hold->id, q->hold->epoch))
+		return err_set(e, -ESTALE,
+			       "it is not the one that the service has used");
+	return 0;
+}
+
+/* Returns a descriptor that holds its lock. A volume that the managers know is
+ * never created here. */
+static int
+lock_dir(const struct volume_request *q, const char *dir,
+	 const struct volume *v, struct arena *a, struct err *e)
+{
+	own_fd int lock = -1;
+	int r = q->hold == NULL ? volume_dir_make(dir, v, e)
+				: check_copy(q, a, e);
+
+	if (r < 0)
+		return r;
+	lock = volume_dir_lock(dir, e);
+	r = lock < 0 ? lock : check_copy(q, a, e);
+	if (r == 0)
+		r = fs_mkdirs(arena_printf(a, "%s/_data", dir), 0755, e);
+	if (r == 0)
+		r = volume_dir_describe(dir, v, e);
+	return r < 0 ? r : fs_take(&lock);
+}
+
 /* The options of an existing volume stay. A task that wants others would work
  * on the wrong data. */
 static int
 open_dir(const struct volume_request *q, const char *dir, struct volume *v,
 	 struct arena *a, struct err *e)
 {
-	own_fd int lock = volume_dir_make(dir, v, e);
+	own_fd int lock = lock_dir(q, dir, v, a, e);
 	struct kvs wanted = v->options;
 	int r;
 
@@ -195,23 +237,6 @@ volume_open(const struct volume_request *q, struct err *e)
 
 /* ---- the image's files --------------------------------------------------- */
 
-static bool
-is_empty(int dir_fd)
-{
-	int fd = openat(dir_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
-	struct dirent *d;
-	bool empty = true;
-
-	if (dir == NULL)
-		return false;
-	while (empty && (d = readdir(dir)) != NULL)
-		empty = strcmp(d->d_name, ".") == 0 ||
-			strcmp(d->d_name, "..") == 0;
-	closedir(dir);
-	return empty;
-}
-
 /*
  * The image's files are first copied next to the data directory and moved there
  * when the copy is complete. Other tasks may already write to the volume, and
@@ -253,7 +278,7 @@ move_in(const struct copy_paths *p, struct err *e)
 	/* The data directory may be a separate mount or on NFS. Existing files
 	 * stay. */
 	if (r == -EXDEV || r == -EINVAL)
-		r = is_empty(to) ? copy_tree(from, to, e) : 0;
+		r = fs_is_empty(to, ".") ? copy_tree(from, to, e) : 0;
 	if (r < 0)
 		return err_set(e, r, "cannot move the image's files to %s: %s",
 			       p->data, strerror(-r));
@@ -290,7 +315,7 @@ fill(const struct volume_request *q, const struct copy_paths *p, struct err *e)
 	if (to < 0)
 		return err_set(e, -errno, "cannot open %s: %s", p->data,
 			       strerror(errno));
-	if (!is_empty(to))
+	if (!fs_is_empty(to, "."))
 		return 0;
 	from = rootfs_open(q->rootfs_fd, q->spec->target,
 			   O_RDONLY | O_DIRECTORY);
@@ -339,7 +364,7 @@ fill_part(const struct volume_request *q, const char *at, struct err *e)
 
 	if (lock < 0)
 		return lock;
-	if (from < 0 || q->spec->volume->no_copy || !is_empty(lock))
+	if (from < 0 || q->spec->volume->no_copy || !fs_is_empty(lock, "."))
 		return 0;
 	return copy_tree(from, lock, e);
 }

@@ -1,6 +1,7 @@
 /*
  * volumes.h - the volumes of tasks: ROOT/volumes/NAME/_data, or a directory of
- * the container for a volume without a name. They are created on first use.
+ * the container for a volume without a name. They are created on first use,
+ * except those of the tables (volumes_copies.h).
  *
  * If a volume has options (core/protocol/volume.h), its file system is mounted
  * on _data as long as a task uses it. RUN/tasks/ID/mounted has a link to each
@@ -23,6 +24,7 @@ struct volume_request {
 	/* the image's files, copied into an empty volume */
 	int rootfs_fd;
 	const struct mount *spec; /* its type is volume */
+	const struct hold *hold;  /* the copy that must be there; or NULL */
 	const struct net_hooks *net;
 };
 

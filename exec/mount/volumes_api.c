@@ -17,6 +17,7 @@
 #include "exec/mount/volumes_remove.h"
 #include "core/base/id.h"
 #include "exec/os/random.h"
+#include "exec/mount/volumes_copies.h"
 
 #define VOLUMES_MAX 100000 /* maximal number in a list */
 
@@ -107,8 +108,8 @@ volumes_names(const char *root, struct arena *a)
 }
 
 static int
-list(const char *root, const struct request *r, const struct kvs *used,
-     struct arena *a, struct buf *body)
+list(const struct volumes_host *h, const struct request *r, struct arena *a,
+     struct buf *body)
 {
 	static const char *const allowed[] = { "dangling", "driver", "label",
 					       "name", NULL };
@@ -120,15 +121,15 @@ list(const char *root, const struct request *r, const struct kvs *used,
 
 	if (!str_empty(text) && filters_read(text, allowed, a, &f, &e) < 0)
 		return image_reply_error(body, -EINVAL, e.msg);
-	names = volumes_names(root, a);
+	names = volumes_names(h->root, a);
 	json_open(&w, '{');
 	json_key(&w, "Volumes");
 	json_open(&w, '[');
 	for (uint32_t i = 0; i < names.count; i++) {
-		struct volume v = read_volume(root, names.v[i], a);
+		struct volume v = read_volume(h->root, names.v[i], a);
 
-		if (is_selected(&f, &v, used))
-			put_volume(root, v, a, &w);
+		if (is_selected(&f, &v, &h->used))
+			put_volume(h->root, v, a, &w);
 	}
 	json_close(&w, ']');
 	json_key(&w, "Warnings");
@@ -140,23 +141,40 @@ list(const char *root, const struct request *r, const struct kvs *used,
 
 /* ---- remove and prune ---------------------------------------------------- */
 
+static bool
+is_anonymous(const struct volume *v)
+{
+	return kvs_get(&v->labels, VOLUME_ANONYMOUS) != NULL;
+}
+
 /* Takes the volume out of the list, and unmounts what a killed task may have
  * left mounted on it. */
 static int
-take_out(const char *root, const struct volume *v, struct arena *a,
-	 const char **ret, struct err *e)
+take_out(const struct volumes_host *h, const struct volume *v, struct arena *a,
+	 struct volume_fact *ret_copy, const char **ret, struct err *e)
 {
+	const char *all = arena_printf(a, "%s/volumes", h->root);
+	const char *dir = dir_of(h->root, v->name, a);
+	bool known = copies_read(all, v->name, a, ret_copy);
+
+	if (!str_empty(ret_copy->move) && h->is_member)
+		return err_set(e, -EBUSY,
+			       "remove %s: volume is moving to another node",
+			       v->name);
 	if (kvs_get(&v->options, "device") != NULL)
-		volume_unmount(dir_of(root, v->name, a));
-	return volume_set_aside(root, v->name, a, ret, e);
+		volume_unmount(dir);
+	if (known && h->is_member && !is_anonymous(v))
+		copies_note_deleted(all, ret_copy);
+	return volume_set_aside(dir, a, ret, e);
 }
 
 static int
-remove_volume(const char *root, const char *name, const struct kvs *used,
-	      struct arena *a, struct buf *body)
+remove_volume(const struct volumes_host *h, const char *name, struct arena *a,
+	      struct buf *body)
 {
-	struct volume v = read_volume(root, name, a);
-	const char *users = kvs_get(used, name), *gone;
+	struct volume v = read_volume(h->root, name, a);
+	const char *users = kvs_get(&h->used, name), *gone;
+	struct volume_fact f;
 	struct err e;
 	int r;
 
@@ -165,10 +183,12 @@ remove_volume(const char *root, const char *name, const struct kvs *used,
 			body, -EBUSY,
 			arena_printf(a, "remove %s: volume is in use - [%s]",
 				     name, users));
-	r = take_out(root, &v, a, &gone, &e);
+	r = take_out(h, &v, a, &f, &gone, &e);
 	if (r < 0)
 		return image_reply_error(body, r, e.msg);
-	volumes_sweep(root);
+	f.role = COPY_DELETED;
+	h->changed(h->ctx, &f);
+	volumes_sweep(h->root);
 	return 204;
 }
 
@@ -188,11 +208,11 @@ wants_all(const struct request *r, const struct filters *f, bool *ret,
 }
 
 int
-volumes_prune(const char *root, const struct request *r, const struct kvs *used,
+volumes_prune(const struct volumes_host *h, const struct request *r,
 	      struct arena *a, struct volumes_pruned *ret, struct err *e)
 {
 	static const char *const allowed[] = { "all", "label", "label!", NULL };
-	struct strings names = volumes_names(root, a);
+	struct strings names = volumes_names(h->root, a);
 	struct volumes_pruned p = {
 		{ arena_array(a, names.count + 1u, sizeof(char *)), 0 },
 		{ arena_array(a, names.count + 1u, sizeof(char *)), 0 },
@@ -204,12 +224,15 @@ volumes_prune(const char *root, const struct request *r, const struct kvs *used,
 	if (code == 0)
 		code = wants_all(r, &f, &all, e);
 	for (uint32_t i = 0; code == 0 && i < names.count; i++) {
-		struct volume v = read_volume(root, names.v[i], a);
+		struct volume v = read_volume(h->root, names.v[i], a);
+		struct volume_fact copy;
 
-		if (kvs_get(used, v.name) == NULL && v.options.count == 0 &&
-		    (all || kvs_get(&v.labels, VOLUME_ANONYMOUS) != NULL) &&
+		if (kvs_get(&h->used, v.name) == NULL && v.options.count == 0 &&
+		    (is_anonymous(&v) ||
+		     (all && !h->is_needed(h->ctx, v.name))) &&
 		    filters_prune_labels(&f, &v.labels) &&
-		    take_out(root, &v, a, &p.paths.v[p.paths.count], e) == 0) {
+		    take_out(h, &v, a, &copy, &p.paths.v[p.paths.count], e) ==
+			    0) {
 			p.names.v[p.names.count++] = v.name;
 			p.paths.count++;
 		}
@@ -232,11 +255,11 @@ random_name(struct arena *a)
 
 /* As in Docker, an existing volume is the answer, whatever its options are. */
 static int
-create_volume(const char *root, struct volume_body *b, struct arena *a,
-	      struct err *e)
+create_volume(const struct volumes_host *h, struct volume_body *b,
+	      struct arena *a, struct err *e)
 {
 	struct volume v = { .labels = b->labels, .options = b->options };
-	own_fd int lock = -1;
+	struct volume_fact f;
 	int r = 0;
 
 	if (str_empty(b->name)) {
@@ -251,13 +274,18 @@ create_volume(const char *root, struct volume_body *b, struct arena *a,
 		r = volume_check_options(&v.options, e);
 	if (r < 0)
 		return err_wrap(e, r, "create %.255s", v.name);
-	lock = volume_dir_make(dir_of(root, v.name, a), &v, e);
-	return lock < 0 ? lock : 0;
+	r = volume_dir_make(dir_of(h->root, v.name, a), &v, e);
+	if (r == 0) /* the leader's order makes none */
+		r = volume_dir_describe(dir_of(h->root, v.name, a), &v, e);
+	if (r == 0 &&
+	    copies_read(arena_printf(a, "%s/volumes", h->root), v.name, a, &f))
+		h->changed(h->ctx, &f);
+	return r;
 }
 
 static int
-create(const char *root, const struct request *r, const struct kvs *used,
-       struct arena *a, struct buf *body)
+create(const struct volumes_host *h, const struct request *r, struct arena *a,
+       struct buf *body)
 {
 	struct json w = { .out = body };
 	struct volume_body b;
@@ -266,12 +294,11 @@ create(const char *root, const struct request *r, const struct kvs *used,
 		model_json_read(&volume_body_type, str_or(r->body, "{}"),
 				r->body != NULL ? r->body_len : 2, a, &b, &e);
 
-	(void)used;
 	if (code == 0)
-		code = create_volume(root, &b, a, &e);
+		code = create_volume(h, &b, a, &e);
 	if (code < 0)
 		return image_reply_error(body, code, e.msg);
-	put_volume(root, read_volume(root, b.name, a), a, &w);
+	put_volume(h->root, read_volume(h->root, b.name, a), a, &w);
 	buf_putc(body, '\n');
 	return 201;
 }
@@ -294,34 +321,60 @@ not_there(const char *name, struct arena *a, struct buf *body)
 }
 
 static int
-inspect(const char *root, const struct request *r, const struct kvs *used,
-	struct arena *a, struct buf *body)
+inspect(const struct volumes_host *h, const struct request *r, struct arena *a,
+	struct buf *body)
 {
 	struct json w = { .out = body };
 
-	(void)used;
-	if (!is_there(root, r->target, a))
+	if (!is_there(h->root, r->target, a))
 		return not_there(r->target, a, body);
-	put_volume(root, read_volume(root, r->target, a), a, &w);
+	put_volume(h->root, read_volume(h->root, r->target, a), a, &w);
 	buf_putc(body, '\n');
 	return 200;
 }
 
 static int
-remove_named(const char *root, const struct request *r, const struct kvs *used,
+remove_named(const struct volumes_host *h, const struct request *r,
 	     struct arena *a, struct buf *body)
 {
-	if (is_there(root, r->target, a))
-		return remove_volume(root, r->target, used, a, body);
+	if (is_there(h->root, r->target, a))
+		return remove_volume(h, r->target, a, body);
 	if (request_query_bool(r, "force"))
 		return 204;
 	return not_there(r->target, a, body);
 }
 
+int
+volumes_for_archive(const struct volumes_host *h, const struct request *r,
+		    struct arena *a, const char **ret, struct err *e)
+{
+	const char *name = r->target, *users = kvs_get(&h->used, name);
+	struct volume_body b = { .name = name };
+	int code = 0;
+
+	if (r->op == OP_VOLUME_IMPORT && h->is_mounted(h->ctx, name))
+		return err_set(e, -EBUSY,
+			       "volume %s is in use by %.200s: stop that first",
+			       name, str_or(users, "a container"));
+	if (r->op == OP_VOLUME_IMPORT)
+		code = create_volume(h, &b, a, e);
+	if (code < 0)
+		return code;
+	if (!is_there(h->root, name, a))
+		return err_set(e, -ENOENT, "get %.255s: no such volume", name);
+	if (read_volume(h->root, name, a).options.count > 0)
+		return err_set(e, -EINVAL,
+			       "volume %s is a mount, by its options: copy the "
+			       "files at its source",
+			       name);
+	*ret = dir_of(h->root, name, a);
+	return 0;
+}
+
 /* The handlers of operations at OP_AT_VOLUMES; see volumes_prune() for the
  * other one. */
-static int (*const handlers[OP_END])(const char *root, const struct request *r,
-				     const struct kvs *used, struct arena *a,
+static int (*const handlers[OP_END])(const struct volumes_host *h,
+				     const struct request *r, struct arena *a,
 				     struct buf *body) = {
 	[OP_VOLUME_LIST] = list,
 	[OP_VOLUME_INSPECT] = inspect,
@@ -330,15 +383,15 @@ static int (*const handlers[OP_END])(const char *root, const struct request *r,
 };
 
 int
-volumes_answer(const char *root, const struct request *r,
-	       const struct kvs *used, struct buf *body)
+volumes_answer(const struct volumes_host *h, const struct request *r,
+	       struct buf *body)
 {
 	struct arena a;
 	int status;
 
 	check(handlers[r->op] != NULL);
 	arena_init(&a);
-	status = handlers[r->op](root, r, used, &a, body);
+	status = handlers[r->op](h, r, &a, body);
 	arena_fini(&a);
 	return status;
 }

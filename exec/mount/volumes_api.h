@@ -4,14 +4,31 @@
 
 #include "core/base/buf.h"
 #include "core/protocol/request.h"
+#include "core/protocol/volume/volume_report.h"
+#include "core/protocol/volume.h"
 
-/*
- * Answers a request whose operation has OP_AT_VOLUMES. used lists the volumes
- * of existing containers. Returns the HTTP status and appends the response to
- * body, if there is one.
- */
-int volumes_answer(const char *root, const struct request *r,
-		   const struct kvs *used, struct buf *body);
+struct volumes_host {
+	const char *root;
+	struct kvs
+		used; /* the volumes of existing containers, and their users */
+	bool is_member; /* of a cluster */
+	/* Returns whether a service may need the volume. */
+	bool (*is_needed)(void *ctx, const char *name);
+	/* Returns whether a container has it that runs, or is ready to. */
+	bool (*is_mounted)(void *ctx, const char *name);
+	/* A live copy was created; or it was removed, and has another role. */
+	void (*changed)(void *ctx, const struct volume_fact *f);
+	void *ctx;
+};
+
+/* Answers a request whose operation has OP_AT_VOLUMES. Returns the HTTP status
+ * and appends the response to body, if there is one. */
+int volumes_answer(const struct volumes_host *h, const struct request *r,
+		   struct buf *body);
+/* Returns the directory for OP_VOLUME_EXPORT or OP_VOLUME_IMPORT, in a. An
+ * import creates the volume, and is refused while that is in use. */
+int volumes_for_archive(const struct volumes_host *h, const struct request *r,
+			struct arena *a, const char **ret, struct err *e);
 
 /* Returns all names, sorted and allocated in a; none if the directory does not
  * exist. */
@@ -25,8 +42,7 @@ struct strings volumes_names(const char *root, struct arena *a);
 struct volumes_pruned {
 	struct strings names, paths;
 };
-int volumes_prune(const char *root, const struct request *r,
-		  const struct kvs *used, struct arena *a,
-		  struct volumes_pruned *ret, struct err *e);
+int volumes_prune(const struct volumes_host *h, const struct request *r,
+		  struct arena *a, struct volumes_pruned *ret, struct err *e);
 
 #endif

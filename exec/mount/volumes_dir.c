@@ -6,13 +6,15 @@
 #include <limits.h>
 #include <string.h>
 #include <sys/file.h>
+#include <stdio.h>
 
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "exec/os/fs.h"
 #include "exec/os/clock.h"
-
-#define FACTS_MAX 65536 /* maximal size of volume.json in bytes */
+#include "core/base/id.h"
+#include "exec/os/random.h"
+#include "exec/mount/volumes_copies.h"
 
 int
 volume_dir_lock(const char *dir, struct err *e)
@@ -25,13 +27,13 @@ volume_dir_lock(const char *dir, struct err *e)
 	return fs_take(&lock);
 }
 
-static int
-describe(const char *dir, const struct volume *v, struct err *e)
+int
+volume_dir_describe(const char *dir, const struct volume *v, struct err *e)
 {
 	char path[PATH_MAX], when[TIME_TEXT_MAX];
 	struct volume facts = *v;
 	struct buf out = { 0 };
-	int r = fs_path(path, sizeof(path), e, "%s/volume.json", dir);
+	int r = fs_path(path, sizeof(path), e, "%s/" VOLUME_DESCRIPTION, dir);
 
 	/* volumes without name and options need none */
 	if (str_empty(v->name) && v->options.count == 0)
@@ -39,33 +41,68 @@ describe(const char *dir, const struct volume *v, struct err *e)
 	if (r < 0 || fs_exists(path))
 		return r;
 	time_format(clock_wall_ns() / NS_PER_S * NS_PER_S, when);
-	facts.created_at = when;
+	facts.created_at = str_or(v->created_at, when);
 	facts.driver = "local";
 	model_json_write(&volume_type, &facts, &out);
-	if (out.len > FACTS_MAX)
+	if (out.len > VOLUME_DESCRIPTION_MAX)
 		r = err_set(e, -E2BIG,
 			    "the labels and options are longer than %d bytes",
-			    FACTS_MAX);
+			    VOLUME_DESCRIPTION_MAX);
 	else
 		r = fs_write(path, out.p, out.len, 0600, e);
 	buf_fini(&out);
 	return r;
 }
 
+static int
+fill_new(const char *dir, const struct volume *v, const char *mark,
+	 struct arena *a, struct err *e)
+{
+	int r = fs_mkdirs(arena_printf(a, "%s/_data", dir), 0755, e);
+
+	if (r == 0 && mark != NULL)
+		r = fs_write(arena_printf(a, "%s/%s", dir, mark), "", 0, 0600,
+			     e);
+	return r == 0 && v != NULL ? volume_dir_describe(dir, v, e) : r;
+}
+
+/* Only the leader's orders wait for the disk. */
+int
+volume_dir_create(const char *dir, const struct volume *v, const char *mark,
+		  struct err *e)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const char *all =
+		arena_strndup(&a, dir, (size_t)(strrchr(dir, '/') - dir));
+	const char *draft = arena_printf(&a, "%s/" VOLUME_DIR_NEW "%016llx",
+					 all, (unsigned long long)random_u64());
+	int r = fill_new(draft, v, mark, &a, e);
+	struct err ignored;
+
+	if (r == 0 && v == NULL)
+		r = fs_sync_dir(draft, e);
+	if (r == 0 && rename(draft, dir) < 0)
+		r = err_set(e, errno == ENOTEMPTY ? -EEXIST : -errno,
+			    "cannot create %s: %s", dir, strerror(errno));
+	if (r < 0)
+		(void)fs_remove_tree(draft, &ignored);
+	return r == 0 && v == NULL ? fs_sync_dir(all, e) : r;
+}
+
 int
 volume_dir_make(const char *dir, const struct volume *v, struct err *e)
 {
-	char data[PATH_MAX];
-	own_fd int lock = -1;
-	int r = fs_path(data, sizeof(data), e, "%s/_data", dir);
+	owned(arena_fini) struct arena a = { 0 };
+	uint64_t seed = random_u64();
+	char id[ID_LEN + 1];
+	int r;
 
-	if (r == 0)
-		r = fs_mkdirs(data, 0755, e);
-	if (r < 0)
-		return r;
-	lock = volume_dir_lock(dir, e);
-	r = lock < 0 ? lock : describe(dir, v, e);
-	return r < 0 ? r : fs_take(&lock);
+	if (fs_exists(dir))
+		return 0;
+	id_make(&seed, id);
+	r = volume_dir_create(
+		dir, v, str_empty(v->name) ? NULL : copies_mark(id, 1, &a), e);
+	return r == -EEXIST ? 0 : r;
 }
 
 struct volume
@@ -76,12 +113,13 @@ volume_dir_read(const char *dir, const char *name, struct arena *a)
 	char path[PATH_MAX];
 	struct err e;
 
-	if (fs_path(path, sizeof(path), &e, "%s/volume.json", dir) < 0 ||
-	    fs_read(path, FACTS_MAX, &text, &e) < 0 ||
+	if (fs_path(path, sizeof(path), &e, "%s/" VOLUME_DESCRIPTION, dir) <
+		    0 ||
+	    fs_read(path, VOLUME_DESCRIPTION_MAX, &text, &e) < 0 ||
 	    model_json_read(&volume_type, text.p, text.len, a, &v, &e) < 0)
 		v = (struct volume){ 0 };
 	buf_fini(&text);
-	v.name = arena_strdup(a, name);
+	v.name = arena_strdup(a, str_or(name, str_or(v.name, "")));
 	v.driver = "local";
 	return v;
 }

@@ -5,17 +5,23 @@
 
 #include "core/protocol/volume.h"
 
-/*
- * Creates the directory unless it exists, and locks it. Returns a descriptor
- * that holds the lock. v describes a new volume; the description of an existing
- * one stays.
- */
+#define VOLUME_DESCRIPTION "volume.json"
+#define VOLUME_DESCRIPTION_MAX 65536 /* bytes */
+#define VOLUME_DIR_NEW "~new."	     /* while it is created */
+
+/* Creates the directory, whole or not at all. v, and the name of its mark
+ * (volumes_copies.h), may be NULL. Fails with -EEXIST. */
+int volume_dir_create(const char *dir, const struct volume *v, const char *mark,
+		      struct err *e);
+/* The same unless it exists. A volume with a name gets a new ID. */
 int volume_dir_make(const char *dir, const struct volume *v, struct err *e);
-/* Locks an existing directory. */
+/* Returns a descriptor that holds the lock. */
 int volume_dir_lock(const char *dir, struct err *e);
 
-/* Returns the description; only with the name if the file is missing or
- * invalid. */
+/* Writes the description, unless there is one. */
+int volume_dir_describe(const char *dir, const struct volume *v, struct err *e);
+/* Returns the description; an empty one if the file is missing or invalid. name
+ * takes the place of the one in the file, unless it is NULL. */
 struct volume volume_dir_read(const char *dir, const char *name,
 			      struct arena *a);
 

@@ -17,9 +17,13 @@
 
 #include "core/base/mem.h"
 #include "exec/os/fs.h"
+#include "core/base/str.h"
+#include "exec/os/random.h"
+#include "exec/os/clock.h"
+#include "exec/mount/volumes_dir.h"
 
 #define GONE "~removed" /* volume names cannot contain "~" */
-#define GONE_MAX 100000
+#define DRAFT_S 3600	/* then its process has died */
 
 int64_t
 volumes_size(const char *dir)
@@ -40,6 +44,17 @@ volumes_size(const char *dir)
 	return size;
 }
 
+static bool
+is_garbage(DIR *dir, const char *name)
+{
+	struct stat st;
+
+	return str_starts(name, GONE) ||
+	       (str_starts(name, VOLUME_DIR_NEW) &&
+		fstatat(dirfd(dir), name, &st, 0) == 0 &&
+		st.st_mtime + DRAFT_S < clock_wall_ns() / NS_PER_S);
+}
+
 /* Also deletes volumes that a previous daemon did not finish. */
 static void *
 sweep(void *arg)
@@ -50,7 +65,7 @@ sweep(void *arg)
 	struct err e;
 
 	while (dir != NULL && (d = readdir(dir)) != NULL)
-		if (strncmp(d->d_name, GONE, strlen(GONE)) == 0 &&
+		if (is_garbage(dir, d->d_name) &&
 		    fs_path(path, sizeof(path), &e, "%s/%s", where,
 			    d->d_name) == 0)
 			/* if it fails, the next sweep tries again */
@@ -81,33 +96,21 @@ volumes_sweep(const char *root)
 	(void)pthread_sigmask(SIG_SETMASK, &old, NULL);
 }
 
-/* Renames the volume to an unused name, since earlier removals may still be in
- * progress. */
 int
-volume_set_aside(const char *root, const char *name, struct arena *a,
-		 const char **ret, struct err *e)
+volume_set_aside(const char *path, struct arena *a, const char **ret,
+		 struct err *e)
 {
-	const char *where = arena_printf(a, "%s/volumes", root);
-	const char *from = arena_printf(a, "%s/%s", where, name);
+	const char *name = strrchr(path, '/') + 1;
 
-	for (unsigned i = 0; i < GONE_MAX; i++) {
-		const char *to = arena_printf(a, "%s/" GONE ".%u", where, i);
-
-		if (fs_exists(to))
-			continue;
-		*ret = to;
-		if (rename(from, to) == 0)
-			return 0;
-		/* A full disk may have no room for the new name. */
-		if (fs_is_full(-errno))
-			return fs_remove_tree(from, e);
-		return err_set(e, -errno, "cannot remove volume %s: %s", name,
-			       strerror(errno));
-	}
-	return err_set(
-		e, -EBUSY,
-		"cannot remove volume %s: %d others are still being deleted",
-		name, GONE_MAX);
+	*ret = arena_printf(a, "%.*s" GONE ".%016llx", (int)(name - path), path,
+			    (unsigned long long)random_u64());
+	if (rename(path, *ret) == 0)
+		return 0;
+	/* A full disk may have no room for the new name. */
+	if (fs_is_full(-errno))
+		return fs_remove_tree(path, e);
+	return err_set(e, -errno, "cannot remove volume %s: %s", name,
+		       strerror(errno));
 }
 
 void
@@ -119,7 +122,9 @@ volumes_drop(const char *root, const struct strings *names)
 
 	arena_init(&a);
 	for (uint32_t i = 0; i < names->count; i++) {
-		int r = volume_set_aside(root, names->v[i], &a, &gone, &e);
+		int r = volume_set_aside(
+			arena_printf(&a, "%s/volumes/%s", root, names->v[i]),
+			&a, &gone, &e);
 
 		if (r < 0 && r != -ENOENT)
 			fprintf(stderr, "%s\n", e.msg);

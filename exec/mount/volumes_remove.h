@@ -6,10 +6,10 @@
 #include "core/base/err.h"
 #include "core/codec/type.h"
 
-/* Takes the volume out of the list at once. Returns where its files are until
- * volumes_sweep(), allocated in a. */
-int volume_set_aside(const char *root, const char *name, struct arena *a,
-		     const char **ret, struct err *e);
+/* Takes an entry of ROOT/volumes out of the list at once. Returns where its
+ * files are until volumes_sweep(), allocated in a. */
+int volume_set_aside(const char *path, struct arena *a, const char **ret,
+		     struct err *e);
 /* Starts a thread that deletes the files of removed volumes. */
 void volumes_sweep(const char *root);
 /* Does both for these names. Volumes that are missing are not an error. */

@@ -52,6 +52,7 @@ struct order {
 	/* The volumes that the image declares stay when the container is
 	 * removed: it belongs to no service. */
 	bool keeps_volumes;
+	struct holds holds;
 };
 
 extern const struct type order_type;

@@ -61,13 +61,14 @@ static int
 take_descriptor(struct child *c)
 {
 	size_t count;
-	char byte;
+	char text[CHILD_TEXT_MAX + 1] = { 0 };
 	int fd;
-	ssize_t n = fd_receive(c->socket.fd, &byte, 1, &fd, 1, &count);
+	ssize_t n =
+		fd_receive(c->socket.fd, text, CHILD_TEXT_MAX, &fd, 1, &count);
 
 	if (count == 0)
 		return n < 0 ? (int)n : -EPIPE;
-	c->config.descriptor(c->config.ctx, fd);
+	c->config.descriptor(c->config.ctx, fd, text);
 	return 0;
 }
 

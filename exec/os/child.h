@@ -18,6 +18,7 @@
 
 /* The code of a child that was killed, or still runs at children_fini(). */
 #define CHILD_KILLED 255
+#define CHILD_TEXT_MAX 64
 
 struct ev_loop;
 struct child;
@@ -43,7 +44,8 @@ struct child_config {
 	/* The child sends either reports or descriptors. */
 	const struct type *report_type;
 	void (*report)(void *ctx, const void *report);
-	void (*descriptor)(void *ctx, int fd); /* owns fd */
+	/* Owns fd. text came with it, and is cut to CHILD_TEXT_MAX. */
+	void (*descriptor)(void *ctx, int fd, const char *text);
 	/* Makes CHILD_OUT a pipe. false: pause until child_resume(). */
 	bool (*output)(void *ctx, const void *p, size_t len);
 	/* Makes CHILD_EXTRA a pipe, for child_put(). */

@@ -210,6 +210,36 @@ fs_mkdir_at(int dir, const char *name, mode_t mode, struct err *e)
 	return 0;
 }
 
+int
+fs_sync_dir(const char *path, struct err *e)
+{
+	own_fd int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (fd < 0 || fsync(fd) < 0)
+		return err_set(e, -errno, "cannot sync %s: %s", path,
+			       strerror(errno));
+	return 0;
+}
+
+bool
+fs_is_empty(int dir, const char *name)
+{
+	int fd = openat(dir, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	DIR *list = fd >= 0 ? fdopendir(fd) : NULL;
+	struct dirent *d;
+	bool empty = true;
+
+	if (list == NULL) {
+		fs_closep(&fd);
+		return false;
+	}
+	while (empty && (d = readdir(list)) != NULL)
+		empty = strcmp(d->d_name, ".") == 0 ||
+			strcmp(d->d_name, "..") == 0;
+	closedir(list);
+	return empty;
+}
+
 bool
 fs_is_full(int code)
 {

@@ -48,8 +48,12 @@ int fs_mkdir_at(int dir, const char *name, mode_t mode, struct err *e);
 
 /* Returns whether a negative errno means that the disk or a quota is full. */
 bool fs_is_full(int code);
+/* Makes the names in a directory survive a power cut. */
+int fs_sync_dir(const char *path, struct err *e);
 
 bool fs_exists(const char *path); /* true also for a dangling link */
+/* Returns whether name, in dir, is a directory without entries. */
+bool fs_is_empty(int dir, const char *name);
 
 /*
  * Removes path with everything below it. Does not follow links or cross mounts.

@@ -13,6 +13,7 @@
 
 #include "core/base/str.h"
 #include "exec/os/fs.h"
+#include "core/model/naming.h"
 
 #define BACKLOG 128
 #define RETRY_S 1.0
@@ -24,9 +25,7 @@ api_socket_wanted(const struct mount *m, const char *run)
 	char api[PATH_MAX];
 	struct err e;
 
-	if (m->type != MOUNT_BIND ||
-	    (!str_eq(m->source, "/var/run/docker.sock") &&
-	     !str_eq(m->source, "/run/docker.sock")))
+	if (m->type != MOUNT_BIND || !path_is_docker_socket(m->source))
 		return false;
 	if (stat(m->source, &st) < 0)
 		return errno == ENOENT;

@@ -68,6 +68,18 @@ struct work {
 
 /* ---- directories, root file system, volumes ------------------------------ */
 
+static const struct hold *
+hold_of(const struct work *w, const struct mount *spec)
+{
+	const struct holds *all = &w->order.holds;
+
+	for (uint32_t i = 0; i < all->count; i++)
+		if (!str_empty(all->v[i].id) &&
+		    str_eq(all->v[i].name, spec->source))
+			return &all->v[i];
+	return NULL;
+}
+
 static struct volume_request
 volume_request(const struct work *w, const struct mount *spec, uint32_t number)
 {
@@ -78,6 +90,7 @@ volume_request(const struct work *w, const struct mount *spec, uint32_t number)
 		.number = number,
 		.rootfs_fd = w->root_fd,
 		.spec = spec,
+		.hold = hold_of(w, spec),
 		.net = w->p->net,
 	};
 }

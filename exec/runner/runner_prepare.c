@@ -120,6 +120,7 @@ write_order(struct runner_task *t, const struct runner_order *o,
 		.log_driver = o->task->log_driver,
 		.names = o->names,
 		.keeps_volumes = o->task->standalone != NULL,
+		.holds = o->task->holds,
 	};
 	int r;
 

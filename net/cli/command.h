@@ -379,6 +379,9 @@ int cmd_node_ls(struct cli *cli, const struct parsed *p);
 int cmd_node_inspect(struct cli *cli, const struct parsed *p);
 int cmd_node_ps(struct cli *cli, const struct parsed *p);
 /* node_update.c */
+int cmd_node_activate(struct cli *cli, const struct parsed *p);
+int cmd_node_drain(struct cli *cli, const struct parsed *p);
+int cmd_node_pause(struct cli *cli, const struct parsed *p);
 int cmd_node_update(struct cli *cli, const struct parsed *p);
 int cmd_node_promote(struct cli *cli, const struct parsed *p);
 int cmd_node_demote(struct cli *cli, const struct parsed *p);
@@ -413,7 +416,12 @@ int cmd_network_inspect(struct cli *cli, const struct parsed *p);
 int cmd_network_ls(struct cli *cli, const struct parsed *p);
 int cmd_network_prune(struct cli *cli, const struct parsed *p);
 int cmd_network_rm(struct cli *cli, const struct parsed *p);
-/* cmd_volume.c, cmd_df.c */
+/* The folder volume, load.c, save.c, cmd_df.c */
+int cmd_volume_abandon(struct cli *cli, const struct parsed *p);
+int cmd_volume_export(struct cli *cli, const struct parsed *p);
+int cmd_volume_import(struct cli *cli, const struct parsed *p);
+int cmd_volume_move(struct cli *cli, const struct parsed *p);
+int cmd_volume_promote(struct cli *cli, const struct parsed *p);
 int cmd_volume_create(struct cli *cli, const struct parsed *p);
 int cmd_volume_inspect(struct cli *cli, const struct parsed *p);
 int cmd_volume_ls(struct cli *cli, const struct parsed *p);

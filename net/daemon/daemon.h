@@ -41,6 +41,7 @@ struct daemon {
 	struct image_share *image_share;
 	struct host_usage *host_usage;
 	struct log_tidy *log_tidy;
+	struct volume_jobs *volume_jobs;
 	struct list supply, pending, exec, tcp_listener;
 };
 

@@ -16,6 +16,7 @@
 #include "net/peers/gossip.h"
 #include "net/remote/peer_listener.h"
 #include "net/daemon/api/api.h"
+#include "net/daemon/volume_jobs.h"
 
 struct image_share {
 	struct peer_listener *server;
@@ -105,6 +106,12 @@ on_manager(void *ctx, int fd)
 }
 
 static void
+on_volume(void *ctx, int fd, const char *node_id)
+{
+	volume_jobs_send(ctx, fd, node_id);
+}
+
+static void
 on_trouble(void *ctx, const char *why)
 {
 	char holder[PORT_OWNER_TEXT_MAX], text[ERR_MSG_MAX];
@@ -149,6 +156,7 @@ image_share_open(struct daemon *d)
 						     .images = images_path(
 							     d->images),
 						     .client = on_manager,
+						     .volume = on_volume,
 						     .trouble = on_trouble,
 						     .ctx = d };
 

@@ -34,6 +34,7 @@
 #include "net/daemon/idle_trim.h"
 #include "net/daemon/image_share.h"
 #include "net/daemon/log_tidy.h"
+#include "net/daemon/volume_jobs.h"
 
 struct start {
 	struct node_description description;
@@ -92,8 +93,6 @@ on_report(void *ctx, const struct runner_report *r)
 
 	inbox_add_report(&d->inbox, r);
 	log_tidy_report(d, r);
-	if (r->event == RUNNER_PREPARED) /* it may have created volumes */
-		api_report_volumes(d);
 }
 
 static void
@@ -248,6 +247,7 @@ start_replace_node(struct daemon *d)
 	d->start->unlocked = NULL;
 	find_containers(d);
 	inbox_add(&d->inbox, EVENT_TICK);
+	volume_jobs_rescan(d);
 }
 
 /* ---- start and end ------------------------------------------------------- */
@@ -353,7 +353,7 @@ open_all(struct daemon *d, struct err *e)
 	 * alone. */
 	if (!d->start->locked)
 		find_containers(d);
-	api_report_volumes(d);
+	volume_jobs_open(d);
 	return api_open(d, e);
 }
 
@@ -409,6 +409,7 @@ start_close(struct daemon *d)
 {
 	log_counts(true);
 	api_stop(d);
+	volume_jobs_close(d);
 	children_fini(&d->children);
 	doctor_close(d);
 	api_close(d);

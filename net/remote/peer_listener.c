@@ -61,10 +61,14 @@ on_ended(void *ctx, int code)
 }
 
 static void
-on_client(void *ctx, int fd)
+on_client(void *ctx, int fd, const char *node_id)
 {
 	struct peer_listener *s = ctx;
 
+	if (node_id[0] != '\0') {
+		s->c.volume(s->c.ctx, fd, node_id);
+		return;
+	}
 	(void)fcntl(fd, F_SETFL, O_NONBLOCK);
 	s->c.client(s->c.ctx, fd);
 }

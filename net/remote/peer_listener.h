@@ -16,6 +16,8 @@ struct peer_listener_config {
 	const char *images; /* the directory; borrowed */
 	/* A manager that reaches this host's API; owns fd. */
 	void (*client)(void *ctx, int fd);
+	/* A node that asks for a volume; owns fd, which blocks. */
+	void (*volume)(void *ctx, int fd, const char *node_id);
 	/* The port is in use (why), or usable again (NULL). */
 	void (*trouble)(void *ctx, const char *why);
 	void *ctx;

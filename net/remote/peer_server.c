@@ -82,6 +82,7 @@ struct served {
 	br_ssl_server_context tls;
 	struct http_io io;
 	struct chain *chain;
+	struct tls_peer peer;
 	char piece[PIECE_LEN];
 };
 
@@ -93,12 +94,19 @@ forget_api(struct peer_server_config *c)
 	fs_closep(&c->daemon_fd);
 }
 
+static bool
+wants_volume(const struct served *s)
+{
+	return str_eq(br_ssl_engine_get_server_name(&s->tls.eng),
+		      PEER_SERVER_VOLUME);
+}
+
 static int
 handshake(struct served *s, struct err *e)
 {
 	struct tls_roots *roots = tls_identity_roots(s->config->identity);
 	br_ssl_engine_context *eng = &s->tls.eng;
-	struct tls_peer peer;
+	struct tls_peer *peer = &s->peer;
 	int r;
 
 	s->chain = chain_new(&(struct chain_config){
@@ -113,12 +121,12 @@ handshake(struct served *s, struct err *e)
 		return err_set(e, -EPROTO, "cannot set up TLS");
 	(void)stream_handshake(
 		&s->io.stream); /* chain_peer() says if it failed */
-	r = chain_peer(s->chain, &peer, e);
-	if (r == 0 && (peer.trust != TLS_VERIFIED ||
-		       !str_eq(peer.cluster_id, s->config->cluster_id)))
+	r = chain_peer(s->chain, peer, e);
+	if (r == 0 && (peer->trust != TLS_VERIFIED ||
+		       !str_eq(peer->cluster_id, s->config->cluster_id)))
 		r = err_set(e, -EACCES, "it is no node of this cluster");
 	/* Before anything else of the peer is read. */
-	if (r < 0 || !str_eq(peer.role, "swarm-manager"))
+	if (r < 0 || (!str_eq(peer->role, "swarm-manager") && !wants_volume(s)))
 		forget_api(s->config);
 	return r;
 }
@@ -198,6 +206,25 @@ give_api(struct served *s, struct err *e)
 	return r < 0 ? r : -ECONNRESET; /* nothing can follow */
 }
 
+/* The daemon knows what this node may have. Nothing of the peer is read while
+ * this process can still reach the daemon. */
+static int
+give_volume(struct served *s, struct err *e)
+{
+	struct peer_server_config *c = s->config;
+	const char *id = s->peer.node_id;
+	int r = c->api_fd < 0 ? -EMFILE
+			      : fd_send(c->daemon_fd, id, strlen(id) + 1,
+					&c->api_end_fd, 1);
+
+	fs_closep(&c->api_end_fd);
+	fs_closep(&c->daemon_fd);
+	if (r < 0)
+		return err_set(e, r, "cannot reach the daemon: %s",
+			       strerror(-r));
+	return duplex_plain(&s->tls.eng, c->fd, c->api_fd, e);
+}
+
 static int
 answer(struct served *s, const struct http_head *h, struct err *e)
 {
@@ -255,7 +282,7 @@ peer_server_run(struct peer_server_config *config, struct err *e)
 	r = handshake(s, e);
 	s->io.stream.silence_ms = SILENCE_S * 1000;
 	if (r == 0)
-		r = answer_all(s, e);
+		r = wants_volume(s) ? give_volume(s, e) : answer_all(s, e);
 	http_io_fini(&s->io);
 	chain_free(s->chain);
 	mem_wipe(s, sizeof(*s));

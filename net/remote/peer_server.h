@@ -9,6 +9,9 @@
  *                                      layer by its diff ID, not compressed
  *   POST /v2/api                       101, then the API of this host, in the
  *                                      frames of duplex.h; for managers only
+ *
+ * A client that asks TLS for the server name "volume" is connected with the
+ * daemon instead, which is told the client's node ID.
  */
 #ifndef NET_REMOTE_PEER_SERVER_H
 #define NET_REMOTE_PEER_SERVER_H
@@ -39,14 +42,15 @@ struct peer_server_config {
 	const char *cluster_id; /* of the nodes that are served */
 	struct strings tokens;	/* as in struct share_identity */
 	const struct peer_server_source *source;
-	/* For managers: a connection to the daemon, once the other end was sent
-	 * to it; or -1 and -1. Both are closed if the peer is no manager. */
+	/* A connection to the daemon, once the other end was sent to it; or -1
+	 * and -1. Both are closed if the peer may not have it. */
 	int api_fd, api_end_fd;
 	int daemon_fd; /* takes it */
 };
 
 #define PEER_SERVER_TOKEN "Bearer " /* begins the header Authorization */
 #define PEER_SERVER_API "/v2/api"
+#define PEER_SERVER_VOLUME "volume"
 /* At once: nodes that get images, to which the leader sends few others, and
  * managers that reach containers here, one for each command or forwarded
  * connection. Further ones are closed. */

@@ -158,6 +158,19 @@ stream_read(struct stream *s, void *p, size_t cap)
 }
 
 int
+stream_read_all(struct stream *s, void *p, size_t len)
+{
+	for (size_t at = 0; at < len;) {
+		ssize_t n = stream_read(s, (char *)p + at, len - at);
+
+		if (n <= 0)
+			return n < 0 ? (int)n : -EPIPE;
+		at += (size_t)n;
+	}
+	return 0;
+}
+
+int
 stream_write(struct stream *s, const void *p, size_t len)
 {
 	struct stream_tls *t = s->tls;

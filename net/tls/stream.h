@@ -21,6 +21,7 @@ struct stream {
 
 /* Returns the number of bytes, 0 at the end, or -errno. */
 ssize_t stream_read(struct stream *s, void *p, size_t cap);
+int stream_read_all(struct stream *s, void *p, size_t len);
 int stream_write(struct stream *s, const void *p, size_t len);
 /* Writes a part, and returns its length. Without TLS, returns 0 instead if
  * there is something to read. */

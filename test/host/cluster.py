@@ -349,6 +349,7 @@ class Host(Node):
 
 class Cluster:
     """Hosts on a bridge. Use it as a context manager."""
+    host_type = Host
 
     def __init__(self, managers=0, workers=0, init=(), args=()):
         self.dir = tempfile.mkdtemp(prefix="swarm-cl-")
@@ -405,7 +406,7 @@ class Cluster:
     def host(self, size=None, boot=True, args=()):
         """Adds a host. With size, its root directory is a separate file system
         of that size."""
-        h = Host(self, len(self.hosts) + 1, [*self.args, *args])
+        h = self.host_type(self, len(self.hosts) + 1, [*self.args, *args])
         self.hosts.append(h)
         if size:
             run("mount", "-t", "tmpfs", "-o", f"size={size},mode=711", "none",

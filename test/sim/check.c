@@ -189,8 +189,8 @@ is_live(const struct task *t)
 
 /*
  * A slot never has two wanted tasks of the same version of its service. With
- * start-first, an old task may run beside a new one. Tasks of a node that is
- * down are not wanted any more, though they may still be running.
+ * start-first, an old task may run beside a new one, also in a drain. Tasks of
+ * a node that is down are not wanted any more, though they may still run.
  */
 static void
 check_slot(struct host *h, const struct task_span *span, size_t i)
@@ -201,7 +201,8 @@ check_slot(struct host *h, const struct task_span *span, size_t i)
 	for (size_t k = 0; k < span->count; k++)
 		if (span->v[k]->slot == t->slot && is_live(span->v[k]) &&
 		    (t->slot != 0 || str_eq(span->v[k]->node_id, t->node_id)) &&
-		    span->v[k]->spec_version == t->spec_version)
+		    span->v[k]->spec_version == t->spec_version &&
+		    span->v[k]->relieved == 0)
 			live++;
 	if (live > 1)
 		world_fail(h->w, "%d tasks live in slot %d of %s", live,

@@ -294,9 +294,8 @@ placement_text(struct world *w)
 }
 
 /*
- * How long the service waits for silent nodes, and volumes that tie its tasks
- * to them. Derived from the revision, not random, so that existing seeds keep
- * their histories.
+ * How long the service waits for silent nodes. Derived from the revision, not
+ * random, so that existing seeds keep their histories.
  */
 static const char *
 patience_text(uint64_t rev)
@@ -307,14 +306,6 @@ patience_text(uint64_t rev)
 	};
 
 	return texts[rev % ARRAY_LEN(texts)];
-}
-
-static const char *
-mounts_text(uint64_t rev)
-{
-	return rev % 5 != 0 ? ""
-			    : ",\"Mounts\":[{\"Type\":\"volume\","
-			      "\"Source\":\"data\",\"Target\":\"/data\"}]";
 }
 
 static void
@@ -345,7 +336,7 @@ spec_text(struct world *w, struct client *c, uint64_t rev)
 	snprintf(c->body, sizeof(c->body),
 		 "{\"Name\":\"s_%d\",\"Labels\":{\"rev\":\"%llu\"%s},"
 		 "\"TaskTemplate\":{\"ContainerSpec\":{\"Image\":\"img:%d\","
-		 "\"Env\":[\"R=%d\"]%s%s},"
+		 "\"Env\":[\"R=%d\"]%s},"
 		 "\"RestartPolicy\":{\"Condition\":\"%s\",\"Delay\":%d}%s},"
 		 "\"Mode\":%s,"
 		 "\"UpdateConfig\":{\"Parallelism\":%d,\"Delay\":%d,"
@@ -353,7 +344,7 @@ spec_text(struct world *w, struct client *c, uint64_t rev)
 		 "\"MaxFailureRatio\":%s,\"FailureAction\":\"%s\"}%s}",
 		 c->service, (unsigned long long)rev, patience_text(rev),
 		 (int)dice(w, IMAGES), (int)dice(w, 2), health[dice(w, 2)],
-		 mounts_text(rev), condition[dice(w, ARRAY_LEN(condition))],
+		 condition[dice(w, ARRAY_LEN(condition))],
 		 (int)dice(w, 3) * 1000000000, placement_text(w), mode,
 		 (int)dice(w, 3), (int)dice(w, 2) * 500000000,
 		 start_first ? "start-first" : "stop-first",

@@ -441,6 +441,7 @@ carry_out(struct host *h, const struct effect *e)
 	case EFFECT_SUPPLY:
 		supply_take(h, e->supply);
 		return;
+	case EFFECT_VOLUMES:
 	case EFFECT_DOCTOR_CHECK: /* never requested here */
 		return;
 	}

@@ -7,10 +7,12 @@
 
 #include "core/api/problems/problems.h"
 #include "core/base/name_list.h"
+#include "core/manager/homes/view.h"
 
 struct search {
 	const struct control_env *env;
 	struct arena *a; /* for the texts */
+	struct homes_view *homes;
 };
 
 /* Is called for each object of the type in its row (problems.c). Returns
@@ -24,6 +26,9 @@ find_fn find_no_leader, find_majority_at_risk, find_host_down;
 find_fn find_disk_full, find_disk_nearly_full;
 /* replicas.c */
 find_fn find_too_few_replicas, find_job_failed;
+/* data.c */
+find_fn find_data_away, find_data_missing, find_data_emptied, find_data_split,
+	find_data_stuck;
 /* updates.c */
 find_fn find_update_paused, find_update_rolled_back;
 

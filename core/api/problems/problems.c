@@ -33,10 +33,15 @@ static const struct finder {
 } finders[] = {
 	{ "no-leader", OBJECT_CLUSTER, find_no_leader },
 	{ "majority-at-risk", OBJECT_CLUSTER, find_majority_at_risk },
+	{ "data-emptied", OBJECT_VOLUME, find_data_emptied },
+	{ "data-missing", OBJECT_VOLUME, find_data_missing },
+	{ "data-split", OBJECT_VOLUME, find_data_split },
+	{ "data-away", OBJECT_VOLUME, find_data_away },
 	{ PROBLEM_HOST_DOWN, OBJECT_NODE, find_host_down },
 	{ PROBLEM_DISK_FULL, OBJECT_NODE, find_disk_full },
 	{ "too-few-replicas", OBJECT_SERVICE, find_too_few_replicas },
 	{ "job-failed", OBJECT_SERVICE, find_job_failed },
+	{ "data-cannot-move", OBJECT_VOLUME, find_data_stuck },
 	{ "update-paused", OBJECT_SERVICE, find_update_paused },
 	{ "update-rolled-back", OBJECT_SERVICE, find_update_rolled_back },
 	{ PROBLEM_DISK_NEARLY_FULL, OBJECT_NODE, find_disk_nearly_full },
@@ -114,13 +119,16 @@ find_kind(const struct search *s, const struct finder *f, struct buf *list)
 struct problems
 problems_find(const struct control_env *env, struct arena *a)
 {
-	const struct search s = { env, a };
+	struct homes_view homes;
+	const struct search s = { env, a, &homes };
 	size_t kinds = env->leaderless ? 1 : ARRAY_LEN(finders);
 	owned(buf_fini) struct buf list = { 0 };
 
 	check(finders[0].find == find_no_leader);
+	homes_view_init(&homes, env->state, env->controllers, env->now);
 	for (size_t i = 0; i < kinds; i++)
 		find_kind(&s, &finders[i], &list);
+	homes_view_end(&homes, NULL);
 	if (list.len == 0)
 		return (struct problems){ 0 };
 	return (struct problems){ arena_dup(a, list.p, list.len),

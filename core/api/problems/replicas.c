@@ -25,7 +25,7 @@
 
 enum lack { LACK_NONE, LACK_WAITS, LACK_FAILS, LACK_GIVEN_UP };
 
-struct verdict {
+struct finding {
 	enum lack lack;
 	const struct task *task; /* that has the reason */
 	size_t failures;	 /* in a row */
@@ -63,11 +63,11 @@ has_failed(const struct task *t)
 }
 
 /* Counts the latest failures, up to one that ended a steady run. */
-static struct verdict
+static struct finding
 count_failures(const struct history *h)
 {
 	const struct task *newest = h->v[0];
-	struct verdict v = { .task = newest, .since = newest->head.created_at };
+	struct finding v = { .task = newest, .since = newest->head.created_at };
 
 	for (size_t i = !task_state_ended(newest->status.state); i < h->count;
 	     i++) {
@@ -120,20 +120,20 @@ patience_ns(const struct search *s, const struct service *service,
 }
 
 /* The newest task has ended, or was stopped, and gets no successor. */
-static struct verdict
+static struct finding
 judge_ended(const struct search *s, const struct service *service,
 	    const struct history *h)
 {
 	const struct task *t = h->v[0];
-	struct verdict v = count_failures(h);
+	struct finding v = count_failures(h);
 
 	if (t->status.state == TASK_COMPLETE ||
 	    state_task_runs(s->env->state, t))
-		return (struct verdict){ 0 };
+		return (struct finding){ 0 };
 	/* A global service needs no task on a node that it had to leave. */
 	if (t->slot == 0 && (!has_failed(t) || !task_is_current(service, t) ||
 			     state_task_is_lost(s->env->state, t)))
-		return (struct verdict){ 0 };
+		return (struct finding){ 0 };
 	v.lack = LACK_GIVEN_UP;
 	if (v.failures == 0)
 		v.since = t->head.updated_at;
@@ -156,20 +156,20 @@ has_completed(const struct history *h)
 	return false;
 }
 
-static struct verdict
+static struct finding
 judge(const struct search *s, const struct service *service,
       const struct history *h)
 {
 	const struct task *t = h->v[0];
-	struct verdict v;
+	struct finding v;
 
 	if (has_completed(h) || has_running(s, h, true))
-		return (struct verdict){ 0 };
+		return (struct finding){ 0 };
 	if (!task_is_wanted(t))
 		return judge_ended(s, service, h);
 	if (runs_steadily(s, t) || is_resting(h) ||
 	    state_task_is_lost(s->env->state, t))
-		return (struct verdict){ 0 };
+		return (struct finding){ 0 };
 	v = count_failures(h);
 	if (v.failures >= FAILURES_MIN)
 		v.lack = LACK_FAILS;
@@ -220,7 +220,7 @@ sorted_tasks(const struct search *s, const struct service *service,
 /* The slots whose lack is from least to most. */
 struct lacking {
 	size_t count;
-	struct verdict first; /* the one that has lacked for longest */
+	struct finding first; /* the one that has lacked for longest */
 };
 
 static struct lacking
@@ -233,7 +233,7 @@ count_lacking(const struct search *s, const struct service *service,
 
 	for (size_t i = 0; i < count;) {
 		struct history h = { v + i, 1 };
-		struct verdict it;
+		struct finding it;
 
 		while (i + h.count < count &&
 		       task_cmp_place(v[i], v[i + h.count]) == 0)
@@ -264,7 +264,7 @@ reason_of(const struct task *t)
 }
 
 static const char *
-cause_of(const struct search *s, const struct verdict *v)
+cause_of(const struct search *s, const struct finding *v)
 {
 	const struct task *t = v->task;
 	const char *what = "keeps failing";
@@ -290,7 +290,7 @@ cause_of(const struct search *s, const struct verdict *v)
 /* Logs exist only if the task's program ran. */
 static const char *
 remedy_of(const struct search *s, const struct service *service,
-	  const struct verdict *v)
+	  const struct finding *v)
 {
 	const struct task *t = v->task;
 	const char *name = service->spec.name;

@@ -188,7 +188,7 @@ static void
 reply(struct stack_work *w, bool dry_run)
 {
 	struct control_reply *ret = w->c->ret;
-	struct stack_answer answer = { 0 };
+	struct stack_answer answer = { .ties = w->ties };
 	owned(buf_fini) struct buf text = { 0 };
 
 	answer.changes.v = w->changes;
@@ -448,6 +448,7 @@ control_stack_deploy(struct control *c)
 		stack_networks(&w);
 		stack_secrets(&w);
 		stack_services(&w);
+		stack_volumes(&w);
 		check_removed(&w);
 	}
 	end(&w, request_query_bool(c->r, "dry-run"));

@@ -19,6 +19,7 @@ struct stack_work {
 	struct control_env env; /* the request's, with the branch */
 	struct stack_change *changes;
 	size_t count, cap;
+	struct strings ties;
 	struct stack_refusal refusal;
 	int status; /* of the first problem */
 };
@@ -65,5 +66,6 @@ bool stack_wants(const struct stack_work *w, const struct object *o);
 void stack_networks(struct stack_work *w);
 void stack_secrets(struct stack_work *w); /* and configs */
 void stack_services(struct stack_work *w);
+void stack_volumes(struct stack_work *w); /* after the services */
 
 #endif

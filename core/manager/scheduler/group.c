@@ -203,13 +203,41 @@ has_disk(const struct group *g, const struct sched_node *sn)
 	       g->like->spec.attachment != NULL;
 }
 
+void
+group_bar(struct group *g, const struct sched_node *n, const char *why)
+{
+	if (why == NULL)
+		return;
+	if (g->needs.bars == NULL)
+		g->needs.bars = arena_array(&g->arena, g->nodes->slot_cap,
+					    sizeof(*g->needs.bars));
+	g->needs.bars[n->slot] = why;
+}
+
+static bool
+is_barred(const struct needs *n, const struct sched_node *sn)
+{
+	return n->bars != NULL && n->bars[sn->slot] != NULL;
+}
+
+static bool
+takes_tasks(const struct group *g, const struct sched_node *sn)
+{
+	if (sn->object == NULL)
+		return false;
+	return bit_get(g->nodes->ready, sn->slot) ||
+	       (g->needs.despite_drain &&
+		sn->object->spec.availability == NODE_DRAIN &&
+		sn->object->status.state == NODE_READY);
+}
+
 /* The filters whose result changes while tasks are placed. */
 static bool
 has_room(const struct group *g, const struct sched_node *sn)
 {
 	const struct needs *n = &g->needs;
 
-	return has_resources(g, sn) && has_ports(n, sn) &&
+	return has_resources(g, sn) && has_ports(n, sn) && !is_barred(n, sn) &&
 	       sn->of_service < n->max_replicas && unreached(n, sn) == NULL &&
 	       has_disk(g, sn);
 }
@@ -228,7 +256,7 @@ group_refuses(const struct group *g, const struct sched_node *sn)
 {
 	const struct needs *n = &g->needs;
 
-	if (sn->object == NULL || !bit_get(g->nodes->ready, sn->slot))
+	if (!takes_tasks(g, sn))
 		return REFUSED_NOT_READY;
 	if (!has_resources(g, sn))
 		return REFUSED_RESOURCES;
@@ -236,6 +264,8 @@ group_refuses(const struct group *g, const struct sched_node *sn)
 		return REFUSED_CONSTRAINT;
 	if (n->platforms != NULL && !bit_get(rule_bits(n->platforms), sn->slot))
 		return REFUSED_PLATFORM;
+	if (is_barred(n, sn))
+		return REFUSED_BARRED;
 	if (n->images != NULL && !bit_get(rule_bits(n->images), sn->slot))
 		return REFUSED_IMAGE;
 	if (!has_ports(n, sn))
@@ -668,6 +698,9 @@ explain_part(const struct group *g, enum refusal why,
 			   noun);
 	else if (why == REFUSED_RESOURCES)
 		explain_resources(g, n, nodes, out);
+	else if (why == REFUSED_BARRED)
+		buf_printf(out, "%s on %zu %s", g->needs.bars[n->slot], nodes,
+			   noun);
 	else if (why == REFUSED_IMAGE)
 		explain_image(g, n, nodes, out);
 	else if (why == REFUSED_DISK)

@@ -19,6 +19,7 @@ enum refusal {
 	REFUSED_RESOURCES,
 	REFUSED_CONSTRAINT,
 	REFUSED_PLATFORM,
+	REFUSED_BARRED,
 	REFUSED_IMAGE,
 	REFUSED_PORT,
 	REFUSED_NETWORK,
@@ -47,6 +48,8 @@ struct needs {
 	size_t constraint_count;
 	const struct rule *platforms; /* NULL: any */
 	const struct rule *images;    /* NULL: ignore where the image is */
+	const char **bars;	      /* by the node's slot: see group_bar() */
+	bool despite_drain;	      /* a drained node may take it */
 };
 
 /* An entry of a heap, for a node or a branch. The smallest key is on top. */
@@ -83,6 +86,9 @@ void group_begin(struct group *g, struct sched_nodes *nodes,
 		 const struct task *like, struct now now);
 void group_end(struct group *g);
 
+/* Refuses the node for this reason, unless why is NULL. It is borrowed, and
+ * reads well before " on 2 nodes". */
+void group_bar(struct group *g, const struct sched_node *n, const char *why);
 /* Builds the heaps. Call it before the first group_next(). */
 void group_rank(struct group *g);
 /* Returns the best node with room for a task, or NULL. */
@@ -106,21 +112,5 @@ void group_explain_one(const struct group *g, enum refusal why,
 struct plan;
 void sched_generic_assign(const struct controllers *m, const struct plan *p,
 			  const struct sched_node *n, struct task *t);
-
-/* ---- the node that has a task's volumes: home.c  */
-
-struct home {
-	struct sched_node *node; /* the node that has them */
-	const char *volume;	 /* the name of one of them */
-};
-/* Returns false if the task has no named volumes, or no node has them yet. */
-bool home_find(const struct controllers *m, const struct task *t,
-	       struct home *ret);
-/* Returns until when t waits for a home that refuses it, in mono ms; 0: it
- * waits no longer. */
-uint64_t home_wait_ms(const struct controllers *m, const struct task *t,
-		      const struct home *h, enum refusal why, struct now now);
-void home_explain(const struct group *g, const struct home *h, enum refusal why,
-		  struct buf *out);
 
 #endif

@@ -8,6 +8,7 @@
 #include "core/base/sorted.h"
 #include "core/base/str.h"
 #include "core/manager/node_grace.h"
+#include "core/manager/homes/homes.h"
 
 struct row { /* number of the service's tasks on one node */
 	uint32_t slot;
@@ -47,7 +48,7 @@ node_free(struct sched_node *n)
 	sched_node_nets_fini(n);
 	mem_free(n->images);
 	mem_free(n->given);
-	buf_fini(&n->volumes);
+	homes_host_free(n->volumes);
 	mem_free(n->ports);
 	sched_node_uses_fini(n);
 	mem_free(n->id);

@@ -60,9 +60,8 @@ struct sched_node { /* a node, or a deleted one that tasks still name */
 	/* Sorted keys of what it can give to other nodes; see sharing.h. */
 	uint64_t *given;
 	size_t given_count;
-	bool shares; /* it can get images from other nodes */
-	/* The names of its volumes, each ends with NUL. */
-	struct buf volumes;
+	bool shares;		      /* it can get images from other nodes */
+	struct host_volumes *volumes; /* NULL: it has not reported them */
 	/* The load and the disk of its host, as of its last heartbeat. All 0:
 	 * unknown. Whether the disk is full is in object->status. */
 	struct node_usage usage;

@@ -8,7 +8,6 @@
 #include "core/base/mem.h"
 #include "core/base/sorted.h"
 #include "core/base/str.h"
-#include "core/manager/node_grace.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/scheduler/group.h"
 
@@ -34,14 +33,14 @@ struct finder {
 	uint32_t *have;
 };
 
-/* Tasks with named volumes stay on the node that has them. */
+/* Tasks with data stay on the node that has it. */
 static bool
 may_move(const struct finder *f, const struct task *t)
 {
 	const struct sched_node *n;
 
-	if (node_grace_shared_volume(&t->spec, &t->spec) != NULL ||
-	    !task_occupies_node(t) || t->desired_state > TASK_RUNNING)
+	if (t->holds.count > 0 || !task_occupies_node(t) ||
+	    t->desired_state > TASK_RUNNING)
 		return false;
 	n = sched_nodes_get(&f->nodes, t->node_id);
 	return n != NULL && bit_get(f->nodes.ready, n->slot);

@@ -12,7 +12,6 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/manager/node_grace.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/scheduler/group.h"
 #include "core/model/naming.h"
@@ -28,9 +27,9 @@ is_preassigned(const struct task *t)
 	return !str_empty(t->node_id);
 }
 
-static void
-assign(struct controllers *m, struct plan *p, struct draft *d,
-       struct sched_node *node, const char *message)
+void
+scheduler_assign(struct controllers *m, struct plan *p, struct draft *d,
+		 struct sched_node *node, const char *message)
 {
 	struct task *t = plan_edit(p, d);
 
@@ -41,57 +40,11 @@ assign(struct controllers *m, struct plan *p, struct draft *d,
 	sched_nodes_book_nets(&m->nodes, node, t, 1);
 }
 
-/* The task waits and says why. Writes nothing if the reason is unchanged. */
-static void
-leave_pending(struct plan *p, struct draft *d, const char *why)
+void
+scheduler_wait(struct plan *p, struct draft *d, const char *why)
 {
 	if (!str_eq(draft_task(d)->status.err, why))
 		plan_status(p, d, TASK_PENDING, "pending task scheduling", why);
-}
-
-/* Returns true if the task was placed with its volumes, or waits for that. */
-static bool
-place_at_home(struct controllers *m, struct plan *p, struct group *g,
-	      struct draft *d)
-{
-	struct buf why = { 0 };
-	struct home h;
-	enum refusal r;
-	uint64_t until;
-
-	if (!home_find(m, draft_task(d), &h))
-		return false;
-	r = group_refuses(g, h.node);
-	if (r == FITS) {
-		group_take_at(g, h.node);
-		assign(m, p, d, h.node,
-		       "scheduler assigned task to the node with its volumes");
-		return true;
-	}
-	until = home_wait_ms(m, draft_task(d), &h, r, p->now);
-	if (until == 0)
-		return false;
-	m->schedule_ms = min_u64(m->schedule_ms, until);
-	home_explain(g, &h, r, &why);
-	leave_pending(p, d, buf_cstr(&why));
-	buf_fini(&why);
-	return true;
-}
-
-/* Moves the other tasks to the front of v and returns their count. */
-static size_t
-place_homed(struct controllers *m, struct plan *p, struct group *g,
-	    struct draft **v, size_t count)
-{
-	const struct task_spec *spec = &g->like->spec;
-	size_t left = 0;
-
-	if (node_grace_shared_volume(spec, spec) == NULL)
-		return count;
-	for (size_t i = 0; i < count; i++)
-		if (!place_at_home(m, p, g, v[i]))
-			v[left++] = v[i];
-	return left;
 }
 
 static void
@@ -100,65 +53,95 @@ place_group(struct controllers *m, struct plan *p, struct group *g,
 {
 	struct buf why = { 0 };
 
-	count = place_homed(m, p, g, v, count);
 	group_rank(g);
 	for (size_t i = 0; i < count; i++) {
 		struct sched_node *sn = group_next(g);
 
 		if (sn != NULL) {
 			group_take(g);
-			assign(m, p, v[i], sn,
-			       "scheduler assigned task to node");
+			scheduler_assign(m, p, v[i], sn, SCHEDULER_ASSIGNED);
 			continue;
 		}
 		if (why.len == 0)
 			group_explain(g, &why);
 		m->lacking |= g->needs.net_count > 0;
-		leave_pending(p, v[i], buf_cstr(&why));
+		scheduler_wait(p, v[i], buf_cstr(&why));
 	}
 	buf_fini(&why);
 }
 
-/* A task of a global service has its node already; it only has to fit there. */
-static void
-confirm_place(struct controllers *m, struct plan *p, struct group *g,
-	      struct draft *d)
+bool
+scheduler_fits(struct controllers *m, struct plan *p, struct group *g,
+	       struct draft *d)
 {
 	struct sched_node *sn =
 		sched_nodes_get(g->nodes, draft_task(d)->node_id);
-	struct buf why = { 0 };
+	owned(buf_fini) struct buf why = { 0 };
 	enum refusal r;
 
 	if (sn == NULL || sn->object == NULL)
-		return;
+		return false;
+	g->needs.max_replicas = UINT64_MAX; /* exactly one task runs there, */
+	g->needs.images = NULL;		    /* and it can run nowhere else */
 	r = group_refuses(g, sn);
 	if (r == FITS) {
 		group_take_at(g, sn);
-		assign(m, p, d, sn,
-		       "scheduler confirmed task can run on preassigned node");
-		return;
+		return true;
 	}
 	group_explain_one(g, r, sn, &why);
 	m->lacking |= g->needs.net_count > 0;
-	leave_pending(p, d, buf_cstr(&why));
-	buf_fini(&why);
+	scheduler_wait(p, d, buf_cstr(&why));
+	return false;
 }
 
 static void
-run_group(struct controllers *m, struct plan *p, struct draft **v, size_t count)
+confirm_group(struct controllers *m, struct plan *p, struct group *g,
+	      struct draft **v, size_t count)
 {
+	for (size_t i = 0; i < count; i++)
+		if (scheduler_fits(m, p, g, v[i]))
+			scheduler_assign(
+				m, p, v[i],
+				sched_nodes_get(g->nodes,
+						draft_task(v[i])->node_id),
+				SCHEDULER_CONFIRMED);
+}
+
+/* Places the tasks that may belong on a certain node. Moves the others to the
+ * front of v and returns their count. */
+static size_t
+place_singly(struct controllers *m, struct plan *p, struct draft **v,
+	     size_t count)
+{
+	size_t left = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		const struct task *t = draft_task(v[i]);
+
+		if (sources_any(&t->spec) ||
+		    (t->relieves && m->homes.returning.count > 0))
+			homes_place(m, p, v[i]);
+		else
+			v[left++] = v[i];
+	}
+	return left;
+}
+
+static void
+run_group(struct controllers *m, struct plan *p, struct draft **all,
+	  size_t count)
+{
+	struct draft **v = arena_dup(&p->arena, all, count * sizeof(*all));
 	struct group g;
 
+	count = place_singly(m, p, v, count);
+	if (count == 0)
+		return;
 	group_begin(&g, &m->nodes, draft_task(v[0]), p->now);
-	if (is_preassigned(draft_task(v[0]))) {
-		g.needs.max_replicas =
-			UINT64_MAX;    /* exactly one task runs there, */
-		g.needs.images = NULL; /* and it can run nowhere else */
-		for (size_t i = 0; i < count; i++)
-			confirm_place(m, p, &g, v[i]);
-	} else {
+	if (is_preassigned(draft_task(v[0])))
+		confirm_group(m, p, &g, v, count);
+	else
 		place_group(m, p, &g, v, count);
-	}
 	group_end(&g);
 }
 
@@ -347,7 +330,7 @@ hold_back(struct controllers *m, struct plan *p, struct draft **v, size_t count)
 		m, str_or(draft_task(v[0])->service_id, ""), &p->arena);
 
 	for (size_t i = 0; i < count && why != NULL; i++)
-		leave_pending(p, v[i], why);
+		scheduler_wait(p, v[i], why);
 	return why != NULL;
 }
 

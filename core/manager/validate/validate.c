@@ -10,6 +10,7 @@
 #include "core/base/str.h"
 #include "core/manager/node_grace.h"
 #include "core/model/naming.h"
+#include "core/manager/homes/source.h"
 
 int
 validate_later(struct err *e, const char *what)
@@ -113,6 +114,8 @@ validate_service_spec(const struct state *state,
 
 	if (r == 0)
 		r = node_grace_check(&spec->labels, LABEL_RESCHEDULE_AFTER, e);
+	if (r == 0)
+		r = source_check_labels(spec, e);
 	if (r == 0)
 		r = check_mode(spec, e);
 	if (r == 0)

@@ -179,7 +179,9 @@ LOCAL_TYPE(session_body, "Session",
 	BYTES(given, "Given", 14, 0),
 	BYTES(volumes, "Volumes", 15, 0),
 	PTR(usage, "Usage", 16, 0, node_usage),
-	ENUM(disk, "Disk", 17, 0, disk_level));
+	ENUM(disk, "Disk", 17, 0, disk_level),
+	BOOL(marks, "Marks", 30, 0),
+	PTR(volume_report, "VolumeReport", 31, 0, volume_report));
 #undef THIS
 
 #define THIS struct heartbeat_body
@@ -196,7 +198,10 @@ LOCAL_TYPE(heartbeat_body, "Heartbeat",
 	BYTES(given, "Given", 9, 0),
 	BYTES(volumes, "Volumes", 10, 0),
 	PTR(usage, "Usage", 11, 0, node_usage),
-	ENUM(disk, "Disk", 12, 0, disk_level));
+	ENUM(disk, "Disk", 12, 0, disk_level),
+	BOOL(marks, "Marks", 30, 0),
+	PTR(volume_report, "VolumeReport", 31, 0, volume_report),
+	PTR(volume_orders, "VolumeOrders", 32, 0, volume_orders));
 #undef THIS
 
 #define THIS struct status_item

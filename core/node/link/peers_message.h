@@ -10,6 +10,7 @@
 
 #include "core/model/objects.h"
 #include "core/raft/raft.h"
+#include "core/protocol/volume/volume_report.h"
 
 /* The protocol version. A node refuses peers with a newer one. */
 #define WIRE_VERSION 1
@@ -176,11 +177,13 @@ struct session_body {
 	struct bytes images; /* as in node_config */
 	bool shares;	     /* the node gives images to others .. */
 	struct bytes given;  /* .. these, as in node_config */
-	/* With has_images: the names of the node's volumes, each ends with
-	 * NUL. */
+	/* With has_images, as release 0.2.0 sends and reads them: the names of
+	 * the node's volumes, each ends with NUL. */
 	struct bytes volumes;
 	struct node_usage *usage; /* as in a heartbeat */
 	int disk;		  /* the same */
+	bool marks; /* it takes orders for volumes, and reports them: */
+	struct volume_report *volume_report; /* NULL: not yet */
 };
 struct heartbeat_body {
 	uint64_t session; /* from SETTINGS */
@@ -192,6 +195,9 @@ struct heartbeat_body {
 	bool shares;
 	struct bytes given;
 	struct bytes volumes;
+	bool marks;
+	struct volume_report *volume_report;
+	struct volume_orders *volume_orders; /* HEARD without a call */
 	/* HEARTBEAT: how full the disk with the images is, in per cent; 0: not
 	 * measured since the last one. */
 	uint64_t disk_used;

@@ -307,6 +307,7 @@ open_session(struct node *n, struct session *s, const struct settings_body *b)
 	work_drain(n);
 	agent_report_all(n->agent, n->now);
 	work_drain(n);
+	session_images(n); /* they may have changed since it was asked for */
 }
 
 static void
@@ -339,7 +340,7 @@ bytes_of(const struct buf *b)
 static uint64_t
 held_hash(const struct node *n)
 {
-	return 31 * n->host.images_hash + n->host.volumes_hash;
+	return 31 * n->host.images_hash + n->volumes.hash;
 }
 
 /* Returns NULL if the host was not measured yet. */
@@ -366,7 +367,9 @@ ask(struct node *n, struct session *s, const struct session_path *path)
 	b.images = bytes_of(&n->host.images);
 	b.shares = n->host.shares;
 	b.given = bytes_of(&n->host.given);
-	b.volumes = bytes_of(&n->host.volumes);
+	b.volumes = volumes_as_names(n);
+	b.marks = true;
+	b.volume_report = volumes_report(n);
 	s->images_known = s->images_sent = held_hash(n);
 	b.usage = usage_of(n);
 	b.disk = s->disk_sent = space_level(n);
@@ -477,7 +480,9 @@ beat(struct node *n, struct session *s)
 		b.images = bytes_of(&n->host.images);
 		b.shares = n->host.shares;
 		b.given = bytes_of(&n->host.given);
-		b.volumes = bytes_of(&n->host.volumes);
+		b.volumes = volumes_as_names(n);
+		b.marks = true;
+		b.volume_report = volumes_report(n);
 	}
 	b.usage = usage_of(n);
 	b.disk = s->disk_sent = space_level(n);
@@ -639,7 +644,7 @@ void
 session_images(struct node *n)
 {
 	struct session *s = n->session;
-	struct bytes images, given, volumes;
+	struct bytes images, given;
 
 	if (s == NULL || s->phase != SESSION_OPEN ||
 	    s->images_known == held_hash(n))
@@ -650,9 +655,8 @@ session_images(struct node *n)
 	s->images_known = held_hash(n);
 	images = bytes_of(&n->host.images);
 	given = bytes_of(&n->host.given);
-	volumes = bytes_of(&n->host.volumes);
 	dispatch_images(n, n->node_id, &images, n->host.shares ? &given : NULL);
-	dispatch_volumes(n, n->node_id, &volumes);
+	dispatch_volumes(n, n->node_id, volumes_report(n));
 }
 
 static void
@@ -762,6 +766,8 @@ session_on_heard(struct node *n, const struct sender *from,
 		return;
 	if (m->call != 0)
 		(void)rpc_answer(n, m);
+	else if (m->heartbeat->volume_orders != NULL)
+		volumes_take_orders(n, m->heartbeat->volume_orders);
 	else if (m->heartbeat->session != n->session->id)
 		return;
 	else if (m->heartbeat->disk_goal > 0)

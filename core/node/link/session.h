@@ -85,9 +85,9 @@ void dispatch_on_session(struct node *n, const struct sender *from,
  * may be NULL. */
 void dispatch_images(struct node *n, const char *node_id,
 		     const struct bytes *images, const struct bytes *given);
-/* Passes on the names of a node's volumes, in the form of struct event. */
+/* Passes a node's report on to the controllers. It may be NULL. */
 void dispatch_volumes(struct node *n, const char *node_id,
-		      const struct bytes *names);
+		      const struct volume_report *report);
 /* If a node whose disk is that full is to remove images, returns true and says
  * which in *ret. The data lives for this step. */
 bool dispatch_image_gc(struct node *n, const char *node_id, uint64_t disk_used,

@@ -10,8 +10,9 @@
 #include "core/base/str.h"
 #include "core/manager/ca.h"
 #include "core/manager/scheduler/image_gc.h"
-#include "core/dispatcher/pull_auth.h"
+#include "core/manager/pull_auth.h"
 #include "core/node/node_impl.h"
+#include "core/manager/upgrade.h"
 
 #define NO_LEADER UINT64_MAX
 
@@ -79,10 +80,20 @@ dispatch_images(struct node *n, const char *node_id, const struct bytes *images,
 }
 
 void
-dispatch_volumes(struct node *n, const char *node_id, const struct bytes *names)
+dispatch_volumes(struct node *n, const char *node_id,
+		 const struct volume_report *report)
 {
-	if (n->controllers != NULL)
-		controllers_volumes(n->controllers, node_id, names);
+	if (n->controllers != NULL && report != NULL)
+		controllers_volumes(n->controllers, node_id, report);
+}
+
+/* For a node of an earlier release. */
+static void
+take_names(struct node *n, const char *node_id, const char *version,
+	   const struct bytes *names)
+{
+	controllers_volume_names(n->controllers, node_id,
+				 upgrade_lists_volumes(version) ? names : NULL);
 }
 
 static void
@@ -116,11 +127,15 @@ dispatch_on_session(struct node *n, const struct sender *from,
 	if (has_none(n, from, m))
 		return;
 	dispatcher_session(n->dispatcher, &f, &h, n->now);
-	if (b->has_images) {
+	if (b->has_images)
 		dispatch_images(n, from->node_id, &b->images,
 				b->shares ? &b->given : NULL);
-		dispatch_volumes(n, from->node_id, &b->volumes);
-	}
+	if (b->marks)
+		dispatch_volumes(n, from->node_id, b->volume_report);
+	else
+		take_names(n, from->node_id, b->description.engine.version,
+			   b->has_images ? &b->volumes : NULL);
+	controllers_volume_session(n->controllers, from->node_id);
 	take_measured(n, from->node_id, b->usage, b->disk);
 	own_address(n, from, h.addr);
 }
@@ -168,6 +183,24 @@ send_room(struct node *n, const struct sender *from,
 					    .heartbeat = &room });
 }
 
+/* A heartbeat of an earlier session may be late, and its report old. */
+static void
+take_volumes(struct node *n, const struct sender *from,
+	     const struct heartbeat_body *b)
+{
+	const struct node_object *o =
+		state_get(n->state, OBJECT_NODE, from->node_id);
+
+	if (o == NULL ||
+	    !dispatcher_has_session(n->dispatcher, from->node_id, b->session))
+		return;
+	if (b->marks)
+		dispatch_volumes(n, from->node_id, b->volume_report);
+	else
+		take_names(n, from->node_id, o->description.engine.version,
+			   &b->volumes);
+}
+
 void
 dispatch_on_heartbeat(struct node *n, const struct sender *from,
 		      const struct message *m)
@@ -181,7 +214,7 @@ dispatch_on_heartbeat(struct node *n, const struct sender *from,
 		dispatch_images(n, from->node_id, &m->heartbeat->images,
 				m->heartbeat->shares ? &m->heartbeat->given
 						     : NULL);
-		dispatch_volumes(n, from->node_id, &m->heartbeat->volumes);
+		take_volumes(n, from, m->heartbeat);
 	}
 	take_measured(n, from->node_id, m->heartbeat->usage,
 		      m->heartbeat->disk);
@@ -487,6 +520,29 @@ tell_workers(struct node *n)
 	}
 }
 
+/* They precede the tasks that need them. */
+static void
+send_volume_orders(struct node *n)
+{
+	owned(arena_wipe) struct arena a = { 0 };
+	struct node_orders_list all =
+		controllers_volume_orders(n->controllers, n->now, &a);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		struct heartbeat_body b = { .volume_orders = all.v[i].orders };
+		struct route to;
+
+		if (!dispatch_route(n, all.v[i].node_id, &to))
+			continue; /* its next session gets them */
+		if (to.link == 0)
+			volumes_take_orders(n, b.volume_orders);
+		else
+			rpc_send(n, &to,
+				 &(struct message){ .kind = MESSAGE_HEARD,
+						    .heartbeat = &b });
+	}
+}
+
 void
 dispatch_step(struct node *n)
 {
@@ -496,6 +552,7 @@ dispatch_step(struct node *n)
 	if (n->dispatcher == NULL)
 		return;
 	dispatcher_tick(n->dispatcher, n->now);
+	send_volume_orders(n);
 	while (dispatcher_next(n->dispatcher, n->now, &o))
 		send_out(n, &o);
 	work_drain(n);

@@ -72,16 +72,38 @@ containers_warning(struct node *n)
 			    name_list_text(&names, a));
 }
 
+static const char *
+volumes_warning(struct node *n)
+{
+	const struct volume_orders *all = &n->volumes.gate.orders;
+
+	for (uint32_t i = 0; i < all->all.count; i++) {
+		const struct volume_order *o = &all->all.v[i];
+
+		if (o->verb == VOLUME_KEEP && o->last)
+			return arena_printf(
+				&n->step.arena,
+				"This node has the only copy of %s, and "
+				"service "
+				"%s would wait for it: first run \"swarm node "
+				"drain\" on a manager. ",
+				o->name, o->text);
+	}
+	return "";
+}
+
 /* Returns whether the node stays. */
 static bool
 is_refused(struct node *n, const struct request *r)
 {
-	const char *containers = containers_warning(n);
+	const char *stays =
+		arena_printf(&n->step.arena, "%s%s", volumes_warning(n),
+			     containers_warning(n));
 
 	if (request_query_bool(r, "force") ||
-	    (n->phase != NODE_MANAGER && *containers == '\0'))
+	    (n->phase != NODE_MANAGER && *stays == '\0'))
 		return false;
-	effect_error(n, r->id, 503, "%s%s", containers,
+	effect_error(n, r->id, 503, "%s%s", stays,
 		     n->phase == NODE_MANAGER
 			     ? manager_warning(n)
 			     : "Use `--force` to ignore this message.");

@@ -1,4 +1,4 @@
-/* locate.c - finds the node that has the container of a request. */
+/* locate.c - finds the node that has the container or volume of a request. */
 #include <stdio.h>
 #include <string.h>
 
@@ -114,8 +114,11 @@ node_place_of(const struct node *n, const struct request *r,
 
 	if (about == 0 || node_state(n) == NULL)
 		return false;
-	id = about == OP_ABOUT_EXEC ? node_of_exec(n, r->target)
-				    : node_of_container(n, r->target);
+	if (about == OP_ABOUT_VOLUME)
+		id = request_query(r, "node");
+	else
+		id = about == OP_ABOUT_EXEC ? node_of_exec(n, r->target)
+					    : node_of_container(n, r->target);
 	if (str_empty(id) || str_eq(id, node_id(n)))
 		return false;
 	o = state_get(node_state(n), OBJECT_NODE, id);

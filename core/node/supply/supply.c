@@ -185,7 +185,19 @@ supply_end(struct node *n, struct supply_job *j, const char *pull_error)
 		}
 		wait_free(w);
 	}
+	if (j->for_move)
+		transfers_pulled(n, j->name, pull_error);
 	job_free(n, j);
+}
+
+void
+supply_prefetch(struct node *n, const char *image, const char *auth)
+{
+	struct supply_job *j =
+		find_or_add(n, &n->supply.pulls, image, str_or(auth, ""));
+
+	j->waiting += !j->for_move;
+	j->for_move = true;
 }
 
 static void

@@ -91,6 +91,10 @@ of_volumes(const json_t *df)
 		u.size += size > 0 ? size : 0; /* -1: unknown */
 		u.used += active && size > 0 ? size : 0;
 	}
+	u.total += (size_t)tree_i64(df, "UnlistedVolumes.Count");
+	u.active += (size_t)tree_i64(df, "UnlistedVolumes.RunningCount");
+	u.size += tree_i64(df, "UnlistedVolumes.Size");
+	u.used += tree_i64(df, "UnlistedVolumes.RunningSize");
 	return u;
 }
 

@@ -1,4 +1,5 @@
-/* node_update.c - swarm node update, promote, demote, rm. */
+/* node_update.c - swarm node update, drain, activate, pause, promote, demote,
+ * rm. */
 #include <errno.h>
 #include <jansson.h>
 #include <string.h>
@@ -6,6 +7,8 @@
 #include "core/base/str.h"
 #include "net/cli/cluster/cluster.h"
 #include "net/cli/tree.h"
+#include "net/cli/service/edit.h"
+#include "net/cli/volume/steps.h"
 
 /* ---- requests -------------------------------------------------------- */
 
@@ -18,8 +21,9 @@ read_node(struct cli *cli, const char *ref, json_t **ret, struct err *e)
 		ret, e);
 }
 
+/* query is "", or begins with "&". */
 static int
-send_node(struct cli *cli, const json_t *node, struct err *e)
+send_node(struct cli *cli, const json_t *node, const char *query, struct err *e)
 {
 	struct arena *a = &cli->arena;
 	json_t *spec = tree_get(node, "Spec");
@@ -30,9 +34,9 @@ send_node(struct cli *cli, const json_t *node, struct err *e)
 	if (!json_is_object(spec))
 		return err_set(e, -EPROTO,
 			       "the daemon returned a node without a spec");
-	path = arena_printf(a, "/nodes/%s/update?version=%lld",
+	path = arena_printf(a, "/nodes/%s/update?version=%lld%s",
 			    cli_escape(cli, tree_str(node, "ID")),
-			    (long long)tree_i64(node, "Version.Index"));
+			    (long long)tree_i64(node, "Version.Index"), query);
 	rc = cli_ask(cli, "POST", path, cluster_dump(json_incref(spec), a),
 		     &answer, e);
 	buf_fini(&answer);
@@ -85,29 +89,117 @@ lower(struct arena *a, const char *word)
 	return json_string(copy);
 }
 
+static int
+edit_node(const struct parsed *p, json_t *node, struct arena *a, struct err *e)
+{
+	if (flag_given(p, "availability"))
+		tree_set(node, "Spec.Availability",
+			 lower(a, flag_str(p, "availability")));
+	if (flag_given(p, "role"))
+		tree_set(node, "Spec.Role", lower(a, flag_str(p, "role")));
+	return edit_labels(p, node, a, e);
+}
+
+/* Sets the availability, or with NULL what the flags say. Returns the node's
+ * ID, or NULL after printing the error. */
+static const char *
+update(struct cli *cli, const struct parsed *p, const char *availability,
+       const char *query)
+{
+	const char *id = NULL;
+	struct err e = { 0 };
+
+	for (int i = 0;
+	     id == NULL && i < EDIT_TRIES_MAX && (i == 0 || edit_lost_race(&e));
+	     i++) {
+		json_t *node = NULL;
+		int rc = read_node(cli, p->args.v[0], &node, &e);
+
+		if (rc == 0 && availability != NULL)
+			tree_set(node, "Spec.Availability",
+				 json_string(availability));
+		else if (rc == 0)
+			rc = edit_node(p, node, &cli->arena, &e);
+		if (rc == 0 && send_node(cli, node, query, &e) == 0)
+			id = arena_strdup(&cli->arena, tree_str(node, "ID"));
+		json_decref(node);
+	}
+	if (id == NULL)
+		(void)cli_fail_err(cli, &e);
+	return id;
+}
+
+static int
+confirm(struct cli *cli, const struct parsed *p, const char *id)
+{
+	if (id == NULL)
+		return CLI_FAILED;
+	fprintf(cli->out, "%s\n", cli_clean(&cli->arena, p->args.v[0]));
+	return CLI_OK;
+}
+
 int
 cmd_node_update(struct cli *cli, const struct parsed *p)
 {
-	struct arena *a = &cli->arena;
-	const char *ref = p->args.v[0];
-	json_t *node = NULL;
-	struct err e = { 0 };
-	int rc = read_node(cli, ref, &node, &e);
+	return confirm(cli, p, update(cli, p, NULL, ""));
+}
 
-	if (rc == 0)
-		rc = edit_labels(p, node, a, &e);
-	if (rc == 0 && flag_given(p, "availability"))
-		tree_set(node, "Spec.Availability",
-			 lower(a, flag_str(p, "availability")));
-	if (rc == 0 && flag_given(p, "role"))
-		tree_set(node, "Spec.Role", lower(a, flag_str(p, "role")));
-	if (rc == 0)
-		rc = send_node(cli, node, &e);
-	json_decref(node);
-	if (rc != 0)
-		return cli_fail_err(cli, &e);
-	fprintf(cli->out, "%s\n", cli_clean(a, ref));
-	return CLI_OK;
+/* ---- drain, activate, pause ------------------------------------------ */
+
+int
+cmd_node_drain(struct cli *cli, const struct parsed *p)
+{
+	struct arena *a = &cli->arena;
+	bool keeps = flag_bool(p, "keep-volumes");
+	const char *ref = p->args.v[0];
+	const char *id =
+		update(cli, p, "drain",
+		       keeps ? "&keepVolumes=true" : "&keepVolumes=false");
+
+	if (id == NULL)
+		return CLI_FAILED;
+	return steps_wait(
+		cli,
+		&(struct steps){
+			arena_printf(a, "/nodes/%s/drain", cli_escape(cli, id)),
+			flag_ns(p, "timeout"),
+			arena_printf(a, "node %s is drained", ref),
+			arena_printf(a, "node %s is not fully drained", ref),
+			arena_printf(a, "swarm node drain %s%s",
+				     keeps ? "--keep-volumes " : "", ref),
+		});
+}
+
+int
+cmd_node_activate(struct cli *cli, const struct parsed *p)
+{
+	struct arena *a = &cli->arena;
+	bool back = flag_bool(p, "bring-back");
+	const char *ref = p->args.v[0];
+	const char *id =
+		update(cli, p, "active", back ? "&bringBack=true" : "");
+
+	if (id == NULL || !back)
+		return confirm(cli, p, id);
+	return steps_wait(
+		cli,
+		&(struct steps){
+			arena_printf(a, "/nodes/%s/drain?back=1",
+				     cli_escape(cli, id)),
+			flag_ns(p, "timeout"),
+			arena_printf(a, "node %s has its tasks back", ref),
+			arena_printf(a,
+				     "node %s does not have all its tasks back",
+				     ref),
+			arena_printf(a, "swarm node activate --bring-back %s",
+				     ref),
+		});
+}
+
+int
+cmd_node_pause(struct cli *cli, const struct parsed *p)
+{
+	return confirm(cli, p, update(cli, p, "pause", ""));
 }
 
 /* ---- promote, demote ------------------------------------------------- */
@@ -126,7 +218,7 @@ change_role(struct cli *cli, const char *ref, const char *role,
 			cli_clean(a, tree_str(node, "ID")), role);
 	} else if (rc == 0) {
 		tree_set(node, "Spec.Role", json_string(role));
-		rc = send_node(cli, node, e);
+		rc = send_node(cli, node, "", e);
 		if (rc == 0)
 			fprintf(cli->out, "%s %s %s.\n", done[0],
 				cli_clean(a, ref), done[1]);

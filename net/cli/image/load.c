@@ -1,4 +1,5 @@
-/* load.c - swarm image load: sends an archive and prints the progress. */
+/* load.c - swarm image load, image import and volume import: send an archive
+ * and print the progress. */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -13,10 +14,12 @@
 #include "net/cli/command.h"
 #include "net/cli/lines.h"
 #include "net/cli/tree.h"
+#include "net/cli/volume/place.h"
 
 struct load {
 	struct cli *cli;
-	int fd; /* -1: read from dir */
+	const char *method; /* NULL: POST */
+	int fd;		    /* -1: read from dir */
 	struct tar_writer *dir;
 	struct lines lines;
 	struct bar bar;
@@ -141,7 +144,7 @@ static int
 send(struct load *l, const char *api_path, const char *path)
 {
 	struct http_exchange x = {
-		.method = "POST",
+		.method = str_or(l->method, "POST"),
 		.path = api_path,
 		.content_type = "application/x-tar",
 		.upload = on_upload,
@@ -228,5 +231,28 @@ cmd_image_import(struct cli *cli, const struct parsed *p)
 				 lines_of(&cli->arena, flag_list(p, "change")),
 				 NULL),
 			path);
+	return end(&l, rc);
+}
+
+/* ---- the files of a volume ----------------------------------------------- */
+
+int
+cmd_volume_import(struct cli *cli, const struct parsed *p)
+{
+	struct load l = { cli, "PUT", .fd = -1, .bar = { .out = cli->out } };
+	const char *path = p->args.count > 1 && !str_eq(p->args.v[1], "-")
+				   ? p->args.v[1]
+				   : "";
+	struct volume_place v;
+	int rc = volume_find(cli, p->args.v[0], flag_str(p, "on"), CHOOSE_USED,
+			     &v, &l.e);
+
+	json_decref(v.row);
+	if (rc == 0)
+		rc = open_input(&l, path);
+	if (rc == 0)
+		rc = send(&l, volume_path(cli, &v, "/import"), path);
+	if (rc == 0)
+		fprintf(cli->out, "%s\n", cli_clean(&cli->arena, v.name));
 	return end(&l, rc);
 }

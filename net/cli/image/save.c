@@ -1,4 +1,4 @@
-/* save.c - swarm image save and swarm export: write an archive. */
+/* save.c - swarm image save, export and volume export: write an archive. */
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -8,6 +8,7 @@
 #include "core/base/str.h"
 #include "net/cli/command.h"
 #include "net/cli/container/container.h"
+#include "net/cli/volume/place.h"
 
 struct save {
 	struct cli *cli;
@@ -148,5 +149,28 @@ cmd_export(struct cli *cli, const struct parsed *p)
 		rc = run_save(&s, arena_printf(&cli->arena,
 					       "/containers/%s/export", id));
 	rc = close_output(&s, rc);
+	return rc == 0 ? CLI_OK : cli_fail_err(cli, &s.e);
+}
+
+int
+cmd_volume_export(struct cli *cli, const struct parsed *p)
+{
+	struct save s = { .cli = cli, .path = flag_str(p, "output"), .fd = -1 };
+	struct volume_place v;
+	int rc = volume_find(cli, p->args.v[0], flag_str(p, "on"), CHOOSE_USED,
+			     &v, &s.e);
+	const char *users = volume_users(v.row, &cli->arena);
+
+	if (rc == 0)
+		rc = open_output(&s);
+	if (rc == 0 && *users != '\0')
+		fprintf(cli->err,
+			"WARNING: the volume is used by %s; if files change "
+			"meanwhile, the archive mixes old and new ones\n",
+			cli_clean(&cli->arena, users));
+	if (rc == 0)
+		rc = run_save(&s, volume_path(cli, &v, "/export"));
+	rc = close_output(&s, rc);
+	json_decref(v.row);
 	return rc == 0 ? CLI_OK : cli_fail_err(cli, &s.e);
 }

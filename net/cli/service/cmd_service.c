@@ -200,6 +200,26 @@ find_service(struct cli *cli, const char *ref, struct names *names,
 	return 0;
 }
 
+/* On stderr, so that the output stays a table. */
+static void
+put_ties(struct cli *cli, const char *id)
+{
+	json_t *all = NULL;
+	struct err e;
+
+	(void)fflush(cli->out);
+	/* Fails with managers of earlier releases. */
+	(void)cli_get(cli, arena_printf(&cli->arena, "/services/%s/ties", id),
+		      &all, &e);
+	for (size_t i = 0; i < json_array_size(all); i++)
+		fprintf(cli->err, "%s\n",
+			cli_clean(&cli->arena,
+				  str_or(json_string_value(
+						 json_array_get(all, i)),
+					 "")));
+	json_decref(all);
+}
+
 int
 cmd_service_ps(struct cli *cli, const struct parsed *p)
 {
@@ -227,6 +247,9 @@ cmd_service_ps(struct cli *cli, const struct parsed *p)
 		rc = cli_fail_err(cli, &e);
 	else if (ids.count > 0)
 		rc = tasks_print(cli, p, filters, &names);
+	for (uint32_t i = 0; i < ids.count && rc == CLI_OK; i++)
+		if (!flag_bool(p, "quiet") && !flag_given(p, "format"))
+			put_ties(cli, ids.v[i]);
 	if (errors.len > 0)
 		rc = cli_fail(cli, "%s", buf_cstr(&errors));
 	buf_fini(&errors);

@@ -453,12 +453,19 @@ edit_endpoint_mode(const struct parsed *p, struct service_spec *s,
 	return 0;
 }
 
-/* Stored as a label, which Docker's clients preserve. */
+/* Stored as labels, which Docker's clients preserve. */
 static void
-edit_absence(const struct parsed *p, struct service_spec *s, struct arena *a)
+edit_data(const struct parsed *p, struct service_spec *s, struct arena *a)
 {
 	char text[TIME_TEXT_MAX];
 
+	if (flag_given(p, "untie"))
+		s->labels = kvs_with(&s->labels, a, LABEL_UNTIE,
+				     flag_str(p, "untie"));
+	if (flag_given(p, "shared-writes"))
+		s->labels = kvs_with(&s->labels, a, LABEL_SHARED_WRITES,
+				     flag_bool(p, "shared-writes") ? "true"
+								   : "false");
 	if (!flag_given(p, "reschedule-after"))
 		return;
 	duration_format(flag_ns(p, "reschedule-after"), text);
@@ -494,7 +501,7 @@ edit_common(const struct parsed *p, struct service_spec *s, struct arena *a,
 			(struct opt_i64){ true,
 					  flag_ns(p, "stop-grace-period") };
 	edit_resources(p, &s->task, a);
-	edit_absence(p, s, a);
+	edit_data(p, s, a);
 	return 0;
 }
 

@@ -126,12 +126,12 @@ has_limit(const struct task *t)
 }
 
 /* Returns whether t waits for something that may never come, unlike another
- * service, which reports its own failures. */
+ * service, which reports its own failures, or a move. */
 static bool
 is_stranded(const struct task *t)
 {
 	return t->status.state <= TASK_PENDING && !str_empty(t->status.err) &&
-	       !task_waits_for_service(t);
+	       !task_waits_for_service(t) && !task_waits_for_move(t);
 }
 
 /* Returns why the slot will not reach the desired state, or NULL. */

@@ -13,8 +13,8 @@
 #include "core/base/str.h"
 #include "core/model/naming.h"
 #include "core/model/objects.h"
-#include "net/cli/format.h"
 #include "net/cli/service/progress_view.h"
+#include "net/cli/screen.h"
 
 #define POLL_MS 100
 #define BARS_MAX 20 /* with more tasks, only the total is shown */
@@ -69,8 +69,7 @@ struct watch {
 	struct cli *cli;
 	const char *id;
 	bool show;
-	int lines;	    /* number of lines on the terminal */
-	struct buf written; /* last output if it is no terminal */
+	struct screen screen;
 	struct progress_clock clock;
 	int exit_code;
 };
@@ -87,18 +86,9 @@ label_of(const struct progress_view *v, const struct progress_bar *b,
 			    (unsigned long long)v->wanted);
 }
 
-/* Truncates the line, because a wrapped line could not be redrawn. */
 static void
-draw_text(struct cli *cli, const char *text, struct arena *a)
-{
-	size_t width = cli->width > 1 ? (size_t)cli->width - 1 : 1;
-
-	fprintf(cli->out, "%s\033[K\n", text_ellipsis(a, text, width));
-}
-
-static void
-draw_bar(struct cli *cli, const struct progress_view *v,
-	 const struct progress_bar *b, struct arena *a)
+put_bar(struct cli *cli, const struct progress_view *v,
+	const struct progress_bar *b, struct arena *a, struct buf *to)
 {
 	static const char fill[] =
 		"==================================================";
@@ -110,38 +100,11 @@ draw_bar(struct cli *cli, const struct progress_view *v,
 	room = room > BAR_WIDTH ? BAR_WIDTH : room > 0 ? room : 0;
 	width = step * room / TASK_RUNNING;
 	if (!str_empty(b->err))
-		draw_text(
-			cli,
-			arena_printf(a, "%s: %s", label, cli_clean(a, b->err)),
-			a);
-	else
-		draw_text(cli,
-			  arena_printf(a, "%s: %-9s [%.*s>%*s]", label,
-				       enum_name(&task_state_names, b->state),
-				       width, fill, room - width, ""),
-			  a);
-}
-
-/* Returns the next line, with its end, and moves *at behind it. */
-static struct bytes
-next_line(const char **at)
-{
-	const char *line = *at;
-
-	*at = strchr(line, '\n') + 1;
-	return (struct bytes){ (const uint8_t *)line, (size_t)(*at - line) };
-}
-
-static bool
-has_line(const char *text, struct bytes line)
-{
-	while (*text != '\0') {
-		struct bytes it = next_line(&text);
-
-		if (it.len == line.len && memcmp(it.p, line.p, it.len) == 0)
-			return true;
-	}
-	return false;
+		buf_printf(to, "%s: %s\n", label, cli_clean(a, b->err));
+	else if (cli->out_tty)
+		buf_printf(to, "%s: %-9s [%.*s>%*s]\n", label,
+			   enum_name(&task_state_names, b->state), width, fill,
+			   room - width, "");
 }
 
 static const char *
@@ -153,53 +116,6 @@ headline(const struct progress_view *v, struct arena *a)
 			  : "overall progress: %llu out of %llu "
 			    "tasks",
 		(unsigned long long)v->running, (unsigned long long)v->wanted);
-}
-
-/* Without a terminal: prints the lines that are new. */
-static void
-write_plain(struct watch *w, const struct progress_view *v, struct arena *a)
-{
-	struct buf text = { 0 };
-
-	buf_printf(&text, "%s\n", headline(v, a));
-	for (uint32_t i = 0; i < v->bar_count && v->wanted <= BARS_MAX; i++)
-		if (!str_empty(v->bars[i].err))
-			buf_printf(&text, "%s: %s\n",
-				   label_of(v, &v->bars[i], a),
-				   cli_clean(a, v->bars[i].err));
-	for (const char *at = buf_cstr(&text); *at != '\0';) {
-		struct bytes line = next_line(&at);
-
-		if (!has_line(buf_cstr(&w->written), line))
-			(void)fwrite(line.p, 1, line.len, w->cli->out);
-	}
-	(void)fflush(w->cli->out);
-	buf_clear(&w->written);
-	buf_puts(&w->written, buf_cstr(&text));
-	buf_fini(&text);
-}
-
-/* Redraws the progress and returns its number of lines. */
-static int
-draw(struct cli *cli, const struct progress_view *v, int lines,
-     const char *verdict, struct arena *a)
-{
-	uint32_t most = cli->height > 3 ? (uint32_t)cli->height - 3 : 0;
-
-	if (lines > 0)
-		fprintf(cli->out, "\033[%dA", lines);
-	draw_text(cli, headline(v, a), a);
-	lines = 2;
-	if (most > BARS_MAX)
-		most = BARS_MAX;
-	for (uint32_t i = 0; i < v->bar_count && v->wanted <= most; i++) {
-		draw_bar(cli, v, &v->bars[i], a);
-		lines++;
-	}
-	draw_text(cli, arena_printf(a, "verify: %s", verdict), a);
-	fputs("\033[J", cli->out);
-	(void)fflush(cli->out);
-	return lines;
 }
 
 /* ---- watching -------------------------------------------------------- */
@@ -230,10 +146,18 @@ static void
 show_view(struct watch *w, const struct progress_view *v, const char *verdict,
 	  struct arena *a)
 {
-	if (w->show && w->cli->out_tty)
-		w->lines = draw(w->cli, v, w->lines, verdict, a);
-	else if (w->show)
-		write_plain(w, v, a);
+	struct cli *cli = w->cli;
+	owned(buf_fini) struct buf text = { 0 };
+	uint32_t most = BARS_MAX;
+
+	if (cli->out_tty && cli->height < BARS_MAX + 3)
+		most = cli->height > 3 ? (uint32_t)cli->height - 3 : 0;
+	buf_printf(&text, "%s\n", headline(v, a));
+	for (uint32_t i = 0; i < v->bar_count && v->wanted <= most; i++)
+		put_bar(cli, v, &v->bars[i], a, &text);
+	if (cli->out_tty)
+		buf_printf(&text, "verify: %s\n", verdict);
+	screen_show(&w->screen, buf_cstr(&text), a);
 }
 
 /* Polls once. Returns true at the end. */
@@ -256,7 +180,8 @@ watch_step(void *ctx, struct arena *a)
 		text = v.is_job
 			       ? "job complete"
 			       : arena_printf(a, "Service %s converged", w->id);
-	show_view(w, &v, text, a);
+	if (w->show)
+		show_view(w, &v, text, a);
 	if (state == PROGRESS_FAILED)
 		w->exit_code = cli_fail(w->cli, "%s", cli_clean(a, why));
 	if (state == PROGRESS_DONE && w->show && !w->cli->out_tty)
@@ -296,6 +221,7 @@ progress_wait(struct cli *cli, const char *service_id, enum progress_mode mode)
 		.cli = cli,
 		.id = service_id,
 		.show = mode == PROGRESS_SHOW,
+		.screen = { .cli = cli },
 	};
 
 	if (!progress_poll(watch_step, &w))
@@ -303,6 +229,6 @@ progress_wait(struct cli *cli, const char *service_id, enum progress_mode mode)
 			"Stopped waiting; the managers continue.\n`swarm "
 			"service ps %s` shows how far they are.\n",
 			service_id);
-	buf_fini(&w.written);
+	screen_fini(&w.screen);
 	return w.exit_code;
 }

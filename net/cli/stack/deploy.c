@@ -217,6 +217,7 @@ complete_tree(const struct buf *body)
 
 	fill_list(tree, "Changes");
 	fill_list(tree, "Warnings");
+	fill_list(tree, "Ties");
 	changes = json_object_get(tree, "Changes");
 	for (size_t i = 0; i < json_array_size(changes); i++) {
 		fill_list(json_array_get(changes, i), "Fields");
@@ -246,6 +247,10 @@ put_answer(struct cli *cli, const struct parsed *p, const struct buf *body,
 	}
 	for (uint32_t i = 0; i < answer->changes.count; i++)
 		put(cli, &answer->changes.v[i]);
+	(void)fflush(cli->out);
+	for (uint32_t i = 0; i < answer->ties.count; i++)
+		fprintf(cli->err, "%s\n",
+			cli_clean(&cli->arena, answer->ties.v[i]));
 	return CLI_OK;
 }
 

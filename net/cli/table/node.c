@@ -2,6 +2,24 @@
 #include "net/cli/service/text.h"
 #include "net/cli/table/rows.h"
 
+#define TIMEOUT                                                                \
+	FLAG("timeout", 0, FLAG_DURATION,                                      \
+	     "Stop waiting after this time, and fail (default no limit)")
+
+static const struct flag activate_flags[] = {
+	FLAG("bring-back", 0, FLAG_BOOL,
+	     "Return the tasks and volumes that the last drain took away, and "
+	     "wait for them"),
+	TIMEOUT,
+};
+
+static const struct flag drain_flags[] = {
+	FLAG("keep-volumes", 0, FLAG_BOOL,
+	     "For a reboot: tasks with data stop and wait, and their volumes "
+	     "stay"),
+	TIMEOUT,
+};
+
 static const struct flag inspect_flags[] = { INSPECT_FORMAT, PRETTY };
 
 static const struct flag ls_flags[] = {
@@ -22,7 +40,7 @@ static const struct flag rm_flags[] = {
 static const struct flag update_flags[] = {
 	FLAG("availability", 0, FLAG_STRING,
 	     "\"active\" gets tasks, \"pause\" gets no new ones, \"drain\" "
-	     "also moves its tasks away"),
+	     "also moves its tasks and their volumes away"),
 	TYPED("label-add", 0, FLAG_LIST, NULL,
 	      "Set the label KEY=VALUE, which constraints match as "
 	      "node.labels.KEY",
@@ -36,9 +54,17 @@ static const struct command rows[] = {
 	GROUP("node",
 	      "List, drain, promote and remove the hosts of the cluster",
 	      "swarm node ls"),
+	{ "node activate", NULL, "[OPTIONS] NODE",
+	  "Let a drained or paused node get tasks again",
+	  "swarm node activate --bring-back host2", FLAGS(activate_flags), 1, 1,
+	  0, cmd_node_activate },
 	{ "node demote", NULL, "NODE [NODE...]", "Turn managers into workers",
 	  "swarm node demote host3", NO_FLAGS, 1, ARGS_MANY, 0,
 	  cmd_node_demote },
+	{ "node drain", NULL, "[OPTIONS] NODE",
+	  "Move all tasks and their volumes off a node, and wait for that",
+	  "swarm node drain host2", FLAGS(drain_flags), 1, 1, 0,
+	  cmd_node_drain },
 	{ "node inspect", NULL, "[OPTIONS] self|NODE [NODE...]",
 	  "Print the settings, resources and state of nodes",
 	  "swarm node inspect --pretty self", FLAGS(inspect_flags), 1,
@@ -47,6 +73,9 @@ static const struct command rows[] = {
 	  "List the nodes with their state and role",
 	  "swarm node ls --filter role=manager", FLAGS(ls_flags), 0, 0, 0,
 	  cmd_node_ls },
+	{ "node pause", NULL, "NODE",
+	  "Give a node no new tasks; those that it has go on",
+	  "swarm node pause host2", NO_FLAGS, 1, 1, 0, cmd_node_pause },
 	{ "node promote", NULL, "NODE [NODE...]", "Turn workers into managers",
 	  "swarm node promote host2 host3", NO_FLAGS, 1, ARGS_MANY, 0,
 	  cmd_node_promote },

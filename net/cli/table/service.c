@@ -58,8 +58,14 @@
 	     "(default unlimited)"), \
 	FLAG("reschedule-after", 0, FLAG_DURATION, \
 	     "How long a node may be silent before the service's tasks are " \
-	     "replaced (default the cluster's --node-grace, at least 1m with " \
-	     "named volumes)")
+	     "replaced, also on empty volumes (default the cluster's " \
+	     "--node-grace; a task with data waits without limit)"), \
+	FLAG("shared-writes", 0, FLAG_BOOL, \
+	     "Let a new task write to a volume while the task that it " \
+	     "replaces still does"), \
+	FLAG("untie", 0, FLAG_STRING, \
+	     "Volumes and folders, separated by commas, that do not hold the " \
+	     "service on a node")
 
 #define RESTART_FLAGS \
 	PRESET("restart-condition", 0, FLAG_STRING, "any", \

@@ -23,9 +23,43 @@ static const struct flag create_flags[] = {
 	LATER("type", 0, FLAG_STRING),
 };
 
-static const struct flag inspect_flags[] = { INSPECT_FORMAT };
+#define ON(help) TYPED("on", 0, FLAG_STRING, "node", help, NULL)
+#define ON_WHICH                                                               \
+	ON("The node whose volume is meant, if several have one of this name")
+#define EPOCH                                                                  \
+	FLAG("epoch", 0, FLAG_U64, "Which former copy, if the node has several")
+
+static const struct flag abandon_flags[] = { ON_WHICH };
+
+static const struct flag export_flags[] = {
+	ON_WHICH,
+	FLAG("output", 'o', FLAG_STRING,
+	     "Write to this file (default standard output)"),
+};
+
+static const struct flag import_flags[] = {
+	ON("The node that gets the files (default the one that has the volume, "
+	   "or this one)"),
+};
+
+static const struct flag inspect_flags[] = { INSPECT_FORMAT, ON_WHICH };
+
+static const struct flag move_flags[] = {
+	FLAG("cancel", 0, FLAG_BOOL,
+	     "End the volume's move; it stays where it is"),
+	FLAG("detach", 'd', FLAG_BOOL, "Begin the move, and do not wait"),
+	ON_WHICH,
+};
+
+static const struct flag promote_flags[] = {
+	EPOCH,
+	ON("The node whose copy is to be used"),
+};
 
 static const struct flag ls_flags[] = {
+	FLAG("all", 'a', FLAG_BOOL,
+	     "Also list the copies that moves have left, and the folders that "
+	     "hold services"),
 	LATER("cluster", 0, FLAG_BOOL),
 	FILTER('f', "name, label, driver and dangling; lists only this node's "
 		    "volumes"),
@@ -35,37 +69,64 @@ static const struct flag ls_flags[] = {
 };
 
 static const struct flag prune_flags[] = {
-	FLAG("all", 'a', FLAG_BOOL, "Also remove volumes that have a name"),
+	FLAG("all", 'a', FLAG_BOOL,
+	     "Also remove volumes that have a name, unless a service needs "
+	     "them"),
 	FILTER(0, "label and label!"),
 	DO_NOT_ASK,
 };
 
 static const struct flag rm_flags[] = {
-	FLAG("force", 'f', FLAG_BOOL, "Ignore volumes that do not exist"),
+	EPOCH,
+	FLAG("force", 'f', FLAG_BOOL,
+	     "Ignore volumes that do not exist; other nodes then need --on"),
+	FLAG("former", 0, FLAG_BOOL,
+	     "Delete a former copy, not the one in use"),
+	ON_WHICH,
 };
 
 static const struct command rows[] = {
 	GROUP("volume", "Keep data that outlives containers",
 	      "swarm volume ls"),
+	{ "volume abandon", NULL, "[OPTIONS] VOLUME|FOLDER",
+	  "Let services go on without the data of a node that is lost",
+	  "swarm volume abandon shop_db --on host3", FLAGS(abandon_flags), 1, 1,
+	  0, cmd_volume_abandon },
 	{ "volume create", NULL, "[OPTIONS] [VOLUME]",
 	  "Create a volume on this node",
 	  "swarm volume create -o type=nfs -o device=:/srv -o o=addr=10.0.0.9 "
 	  "files",
 	  FLAGS(create_flags), 0, 1, 0, cmd_volume_create },
+	{ "volume export", NULL, "[OPTIONS] VOLUME",
+	  "Write the files of a volume as a tar archive",
+	  "swarm volume export -o uploads.tar shop_uploads",
+	  FLAGS(export_flags), 1, 1, 0, cmd_volume_export },
+	{ "volume import", NULL, "[OPTIONS] VOLUME [FILE|DIRECTORY|-]",
+	  "Fill a new or empty volume from a tar archive or a directory",
+	  "swarm volume import --on host2 shop_uploads uploads.tar",
+	  FLAGS(import_flags), 1, 2, 0, cmd_volume_import },
 	{ "volume inspect", NULL, "[OPTIONS] VOLUME [VOLUME...]",
-	  "Print the path and options of this node's volumes",
+	  "Print the node, path and options of volumes",
 	  "swarm volume inspect --format '{{.Mountpoint}}' data",
 	  FLAGS(inspect_flags), 1, ARGS_MANY, 0, cmd_volume_inspect },
 	{ "volume ls", "volume list", "[OPTIONS]",
 	  "List volumes; on a manager, those of all nodes",
 	  "swarm volume ls --filter dangling=true", FLAGS(ls_flags), 0, 0, 0,
 	  cmd_volume_ls },
+	{ "volume move", NULL, "[OPTIONS] VOLUME NODE",
+	  "Move a volume to another node, with the tasks that use it",
+	  "swarm volume move shop_db host2", FLAGS(move_flags), 1, 2, 0,
+	  cmd_volume_move },
+	{ "volume promote", NULL, "--on NODE [OPTIONS] VOLUME",
+	  "Let services use another copy of a volume",
+	  "swarm volume promote shop_db --on host3", FLAGS(promote_flags), 1, 1,
+	  0, cmd_volume_promote },
 	{ "volume prune", NULL, "[OPTIONS]",
 	  "Delete this node's unnamed volumes that no container uses",
 	  "swarm volume prune --filter 'label!=keep'", FLAGS(prune_flags), 0, 0,
 	  0, cmd_volume_prune },
 	{ "volume rm", "volume remove", "[OPTIONS] VOLUME [VOLUME...]",
-	  "Delete volumes of this node with their data, unless in use",
+	  "Delete volumes with their data, unless in use",
 	  "swarm volume rm data", FLAGS(rm_flags), 1, ARGS_MANY, 0,
 	  cmd_volume_rm },
 };

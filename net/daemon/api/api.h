@@ -9,6 +9,7 @@
 #include "core/protocol/image_report.h"
 #include "net/daemon/daemon.h"
 #include "net/http/server.h"
+#include "exec/mount/volumes_api.h"
 
 int api_open(struct daemon *d, struct err *e);
 /* Ends the requests that are pending. Call it before children_fini(). */
@@ -54,7 +55,11 @@ void api_prune_volumes(struct daemon *d, const struct request *r);
 /* Passes a request on to the node that has its container. Returns false if
  * that is this node, or if there is none. */
 bool api_proxy_request(struct daemon *d, const struct request *r);
-void api_report_volumes(struct daemon *d); /* their names, to the node */
+/* For an export or an import. Returns NULL after a refusal. */
+const char *api_volume_dir(struct daemon *d, const struct request *r,
+			   struct arena *a);
+/* Returns what the requests about volumes need to know, in a. */
+struct volumes_host api_volumes_host(struct daemon *d, struct arena *a);
 /* Listens at --metrics-addr, if there is one. */
 int api_metrics_open(struct daemon *d, struct err *e);
 void api_exec_close(struct daemon *d);

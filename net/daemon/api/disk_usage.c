@@ -14,6 +14,8 @@
 #include "exec/log/files.h"
 #include "net/daemon/api/api.h"
 #include "net/daemon/api/dir_size.h"
+#include "exec/mount/volumes_copies.h"
+#include "exec/os/fs.h"
 
 /* The types that a client can ask for. The others are null in the answer. */
 static const char *const kinds[] = { "image", "container", "volume",
@@ -30,6 +32,10 @@ struct usage {
 	struct container_uses containers;
 	struct strings volumes;
 	struct kvs volumes_used;
+	/* Directories of volumes that have no name in the list. Running
+	 * containers use the first ones. */
+	struct strings unlisted;
+	uint32_t unlisted_used;
 	/* For a request to prune volumes, which has no containers. */
 	struct volumes_pruned pruned;
 	bool prunes;
@@ -112,6 +118,59 @@ put_volumes(struct usage *u, struct json *w)
 	json_close(w, ']');
 }
 
+/* The volumes that tasks have to themselves, and the copies that are not live.
+ */
+static void
+find_unlisted(struct usage *u)
+{
+	const char *root = u->d->options.root;
+	struct arena *a = &u->arena;
+	struct volume_report r;
+	const char *dir = arena_printf(a, "%s/volumes", root);
+	struct err ignored;
+
+	for (int runs = 1; runs >= 0; runs--) {
+		u->unlisted_used = u->unlisted.count;
+		for (uint32_t i = 0; i < u->containers.count; i++) {
+			const struct container_use *c = &u->containers.v[i];
+			const char *path =
+				arena_printf(a, "%s/containers/%s/volumes",
+					     root, c->task_id);
+
+			if ((c->pid != 0) == runs && fs_exists(path))
+				*array_push(&u->unlisted, a) = path;
+		}
+	}
+	(void)copies_list(dir, false, a, &r, &ignored);
+	for (uint32_t i = 0; i < r.facts.count; i++)
+		if (r.facts.v[i].role == COPY_FORMER ||
+		    r.facts.v[i].role == COPY_INCOMING)
+			*array_push(&u->unlisted, a) =
+				copies_path(dir, &r.facts.v[i], a);
+}
+
+static void
+put_unlisted(struct usage *u, struct json *w)
+{
+	const int64_t *sizes =
+		u->sizes + u->containers.count + u->volumes.count;
+	int64_t bytes = 0, used_bytes = 0;
+
+	if (u->unlisted.count == 0)
+		return;
+	for (uint32_t i = 0; i < u->unlisted.count; i++) {
+		bytes += sizes[i];
+		used_bytes += i < u->unlisted_used ? sizes[i] : 0;
+	}
+	json_key(w, "UnlistedVolumes");
+	json_open(w, '{');
+	json_put_u64(w, "Count", u->unlisted.count);
+	json_put_i64(w, "Size", bytes);
+	json_put_u64(w, "RunningCount", u->unlisted_used);
+	json_put_i64(w, "RunningSize", used_bytes);
+	json_close(w, '}');
+}
+
 /* Docker has no such member, and counts logs nowhere. */
 static void
 put_logs(struct usage *u, struct json *w)
@@ -136,7 +195,8 @@ put_logs(struct usage *u, struct json *w)
 	json_put_u64(w, "RunningCount", running);
 	json_put_u64(w, "RunningSize", running_bytes);
 	json_put_i64(w, "KeptSize",
-		     u->sizes[u->containers.count + u->volumes.count]);
+		     u->sizes[u->containers.count + u->volumes.count +
+			      u->unlisted.count]);
 	json_close(w, '}');
 }
 
@@ -165,7 +225,6 @@ put_pruned(struct usage *u)
 	json_put_i64(&w, "SpaceReclaimed", sum);
 	json_close(&w, '}');
 	volumes_sweep(u->d->options.root);
-	api_report_volumes(u->d);
 }
 
 static void
@@ -173,6 +232,7 @@ put_usage(struct usage *u)
 {
 	put_containers(u, &u->json);
 	put_volumes(u, &u->json);
+	put_unlisted(u, &u->json);
 	put_logs(u, &u->json);
 	if (wants(u, BUILD_CACHE, "BuildCache", &u->json)) {
 		json_open(&u->json, '[');
@@ -203,12 +263,13 @@ static struct strings
 dirs_of(struct usage *u)
 {
 	const struct strings *volumes = &u->volumes, *gone = &u->pruned.paths;
-	struct strings ret = { arena_array(&u->arena,
-					   u->containers.count +
-						   volumes->count +
-						   gone->count + 1u,
-					   sizeof(char *)),
-			       0 };
+	struct strings ret = {
+		arena_array(&u->arena,
+			    u->containers.count + volumes->count +
+				    u->unlisted.count + gone->count + 1u,
+			    sizeof(char *)),
+		0
+	};
 
 	for (uint32_t i = 0; i < u->containers.count; i++)
 		ret.v[ret.count++] = dir_size_container(
@@ -217,6 +278,8 @@ dirs_of(struct usage *u)
 		ret.v[ret.count++] =
 			arena_printf(&u->arena, "%s/volumes/%s/_data",
 				     u->d->options.root, volumes->v[i]);
+	for (uint32_t i = 0; i < u->unlisted.count; i++)
+		ret.v[ret.count++] = u->unlisted.v[i];
 	for (uint32_t i = 0; i < gone->count; i++)
 		ret.v[ret.count++] =
 			arena_printf(&u->arena, "%s/_data", gone->v[i]);
@@ -266,8 +329,10 @@ api_disk_usage(struct daemon *d, const struct request *r)
 	arena_init(&u->arena);
 	node_container_uses(d->node, &u->arena, &u->containers);
 	node_volumes_used(d->node, &u->arena, &u->volumes_used);
-	if (u->wants[VOLUMES])
+	if (u->wants[VOLUMES]) {
 		u->volumes = volumes_names(d->options.root, &u->arena);
+		find_unlisted(u);
+	}
 	images = images_of(&u->containers, &u->arena);
 	json_open(&u->json, '{');
 	if (u->wants[IMAGES])
@@ -281,6 +346,7 @@ void
 api_prune_volumes(struct daemon *d, const struct request *r)
 {
 	struct usage *u = mem_new(sizeof(*u));
+	struct volumes_host host;
 	struct err e;
 	int code;
 
@@ -288,9 +354,8 @@ api_prune_volumes(struct daemon *d, const struct request *r)
 	u->request_id = r->id;
 	u->prunes = true;
 	arena_init(&u->arena);
-	node_volumes_used(d->node, &u->arena, &u->volumes_used);
-	code = volumes_prune(d->options.root, r, &u->volumes_used, &u->arena,
-			     &u->pruned, &e);
+	host = api_volumes_host(d, &u->arena);
+	code = volumes_prune(&host, r, &u->arena, &u->pruned, &e);
 	if (code < 0) {
 		usage_free(u);
 		api_refuse(d, r->id, code == -EINVAL ? 400 : 500, "%s", e.msg);

@@ -1,6 +1,6 @@
 /*
- * files.c - requests to copy files from and to containers. Each has a process
- * of its own, so no data pass through the daemon.
+ * files.c - requests to copy files from and to containers and volumes. Each has
+ * a process of its own, so no data pass through the daemon.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -67,11 +67,14 @@ api_files(struct daemon *d, const struct request *r)
 	int client;
 
 	_Static_assert(REQUEST_CHUNKED == HTTP_CHUNKED, "the same length");
-	if (!api_find_container(d, r, &c))
+	if (op_row(r->op)->about == OP_ABOUT_VOLUME)
+		o.volume = api_volume_dir(d, r, &a);
+	else if (api_find_container(d, r, &c))
+		o.task_id = c.task->head.id;
+	if (o.volume == NULL && o.task_id == NULL)
 		return;
 	client = http_take_away(d->http, r->id, &typed);
-	o.task_id = c.task->head.id;
-	if (!c.runs)
+	if (o.task_id != NULL && !c.runs)
 		o.left = files_left_of(d, c.task, &a);
 	o.typed = (struct bytes){ (const uint8_t *)typed.p, typed.len };
 	api_hand_over(d,

@@ -1,50 +1,97 @@
-/* volumes.c - the volumes of this host: requests, and what the managers
- * know of them. */
-#include <string.h>
+/* volumes.c - requests about the volumes of this host. */
+#include <errno.h>
 
 #include "exec/mount/volumes_api.h"
 #include "net/daemon/api/api.h"
+#include "core/base/str.h"
 
-#define NAMES_MAX 262144 /* bytes that are reported */
-
-void
-api_report_volumes(struct daemon *d)
+static bool
+is_needed(void *ctx, const char *name)
 {
-	struct strings names;
-	struct buf out = { 0 };
-	struct arena a;
+	return node_volume_is_needed(((struct daemon *)ctx)->node, name);
+}
 
-	arena_init(&a);
-	names = volumes_names(d->options.root, &a);
-	for (uint32_t i = 0; i < names.count && out.len < NAMES_MAX; i++)
-		buf_put(&out, names.v[i], strlen(names.v[i]) + 1);
-	inbox_add_volumes(&d->inbox,
-			  &(struct bytes){ (uint8_t *)out.p, out.len });
-	buf_fini(&out);
-	arena_fini(&a);
+static bool
+is_mounted(void *ctx, const char *name)
+{
+	return node_volume_is_mounted(((struct daemon *)ctx)->node, name);
+}
+
+static void
+on_changed(void *ctx, const struct volume_fact *f)
+{
+	struct volume_result r = { .kind = f->role == COPY_LIVE
+						   ? RESULT_CREATED
+						   : RESULT_REMOVED };
+	struct volume_fact copy = *f;
+
+	r.report.facts.v = &copy;
+	r.report.facts.count = 1;
+	inbox_add_volumes(&((struct daemon *)ctx)->inbox, &r);
+}
+
+struct volumes_host
+api_volumes_host(struct daemon *d, struct arena *a)
+{
+	struct volumes_host h = {
+		d->options.root,	.is_member = node_id(d->node) != NULL,
+		.is_needed = is_needed, .is_mounted = is_mounted,
+		.changed = on_changed,	.ctx = d
+	};
+
+	node_volumes_used(d->node, a, &h.used);
+	return h;
+}
+
+/* A request for another node gets here if it cannot be passed on. */
+static bool
+is_for_here(struct daemon *d, const struct request *r)
+{
+	const char *node = request_query(r, "node");
+
+	if (str_empty(node) || str_eq(node, node_id(d->node)))
+		return true;
+	api_refuse(d, r->id, 404,
+		   "node %.100s is not known here: ask a manager", node);
+	return false;
+}
+
+const char *
+api_volume_dir(struct daemon *d, const struct request *r, struct arena *a)
+{
+	struct volumes_host h = api_volumes_host(d, a);
+	const char *dir = NULL;
+	struct err e;
+	int code;
+
+	if (!is_for_here(d, r))
+		return NULL;
+	code = volumes_for_archive(&h, r, a, &dir, &e);
+	if (code < 0)
+		api_refuse(d, r->id,
+			   code == -ENOENT   ? 404
+			   : code == -EINVAL ? 400
+					     : 409,
+			   "%s", e.msg);
+	return code < 0 ? NULL : dir;
 }
 
 void
 api_volumes(struct daemon *d, const struct request *r)
 {
-	struct kvs used = { 0 };
-	struct buf body = { 0 };
-	struct arena a;
-	/* http_reply() frees the request. */
-	bool changes = op_row(r->op)->changes == OP_CHANGES_HOST;
+	owned(arena_fini) struct arena a = { 0 };
+	owned(buf_fini) struct buf body = { 0 };
+	struct volumes_host h;
 	int status;
 
 	if (r->op == OP_VOLUME_PRUNE) {
 		api_prune_volumes(d, r);
 		return;
 	}
-	arena_init(&a);
-	node_volumes_used(d->node, &a, &used);
-	status = volumes_answer(d->options.root, r, &used, &body);
+	if (!is_for_here(d, r))
+		return;
+	h = api_volumes_host(d, &a);
+	status = volumes_answer(&h, r, &body);
 	http_reply(d->http, r->id, status, body.len > 0 ? HTTP_JSON : NULL,
 		   body.p, body.len);
-	if (changes)
-		api_report_volumes(d);
-	buf_fini(&body);
-	arena_fini(&a);
 }

@@ -15,5 +15,7 @@ int child_log_tidy(int argc, char **argv);
 int child_port(int argc, char **argv);
 int child_shim(int argc, char **argv);
 int child_tcp_api(int argc, char **argv);
+int child_volume_job(int argc, char **argv);
+int child_volume_sender(int argc, char **argv);
 
 #endif

@@ -1,5 +1,5 @@
 /* files.c - "swarm container-files" answers one request of "docker cp", "docker
- * export" or "docker diff". */
+ * export" or "docker diff", or exports or imports a volume. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -29,11 +29,14 @@
 #include "exec/os/child.h"
 #include "exec/os/message.h"
 #include "net/daemon/child/child.h"
+#include "exec/mount/volumes_dir.h"
+#include "exec/os/confine.h"
 
 #define PIECE_MAX 65536
 #define SILENCE_MS 300000
 #define LINGER_MS 2000 /* for a client to read why its archive is refused */
 #define LINGER_MAX_MS 60000
+#define IMPORTING "importing" /* beside a volume's _data */
 
 struct talk {
 	struct arena arena;
@@ -285,6 +288,68 @@ write_archive(struct talk *t, struct err *e)
 	return r;
 }
 
+/* ---- volumes --------------------------------------------------------- */
+
+static int
+export_volume(struct talk *t, struct err *e)
+{
+	const char *data = arena_printf(&t->arena, "%s/_data", t->order.volume);
+	int dir = open(data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	int r = dir < 0 ? err_set(e, -errno, "cannot open %s: %s", data,
+				  strerror(errno))
+			: confine_volume_sender(dir, e);
+
+	if (r < 0)
+		return r;
+	return send_files(t,
+			  &(struct tar_writer_source){ dir, ".", ".", false },
+			  HTTP_CLOSE, e);
+}
+
+/* The files appear all at once, and on the disk. */
+static int
+fill_volume(struct talk *t, int dir, struct err *e)
+{
+	struct layer_files to = { .dir = "/", .owners = LAYER_OWNERS_KEPT };
+	own_fd int fd = -1;
+	int r = fs_mkdir_at(dir, IMPORTING, 0755, e);
+
+	to.root = fd =
+		openat(dir, IMPORTING, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (r == 0)
+		r = unpack(t, &to, e);
+	if (r == 0 &&
+	    (syncfs(fd) < 0 || renameat(dir, IMPORTING, dir, "_data") < 0 ||
+	     fsync(dir) < 0))
+		r = err_set(e, -errno, "cannot finish the import: %s",
+			    strerror(errno));
+	return r;
+}
+
+/* Tasks and moves wait for the lock. */
+static int
+import_volume(struct talk *t, struct err *e)
+{
+	own_fd int lock = volume_dir_lock(t->order.volume, e);
+	own_fd int dir = lock < 0 ? lock : dup(lock);
+	int r = dir < 0 ? dir : confine_to(dir, e);
+
+	if (r < 0)
+		return r;
+	if (!fs_is_empty(dir, "_data"))
+		return err_set(e, -EINVAL,
+			       "volume %s is not empty: import under another "
+			       "name, or remove it first",
+			       t->order.container);
+	(void)fs_remove_at(dir, IMPORTING, NULL);
+	r = fill_volume(t, dir, e);
+	if (r < 0)
+		(void)fs_remove_at(dir, IMPORTING, NULL);
+	else
+		answer(t, 200, HTTP_CLOSE, &(struct buf){ 0 });
+	return r;
+}
+
 /* ---- the process ----------------------------------------------------- */
 
 static int (*const acts[OP_END])(struct talk *t, struct err *e) = {
@@ -292,6 +357,8 @@ static int (*const acts[OP_END])(struct talk *t, struct err *e) = {
 	[OP_ARCHIVE_WRITE] = write_archive,
 	[OP_CONTAINER_EXPORT] = export_files,
 	[OP_CONTAINER_CHANGES] = list_changes,
+	[OP_VOLUME_EXPORT] = export_volume,
+	[OP_VOLUME_IMPORT] = import_volume,
 };
 
 static const enum container_view views[OP_END] = {
@@ -321,7 +388,9 @@ child_files(int argc, char **argv)
 	http_io_init(&t->io, (struct stream){ CHILD_OUT, -1, SILENCE_MS, NULL },
 		     HTTP_READS_REQUESTS);
 	http_io_continue(&t->io, o->body_len, o->typed.p, o->typed.len);
-	r = container_root_open(o, views[o->op], &t->arena, &t->root, &e);
+	if (views[o->op] != 0)
+		r = container_root_open(o, views[o->op], &t->arena, &t->root,
+					&e);
 	if (r == 0)
 		r = acts[o->op](t, &e);
 	if (r < 0)

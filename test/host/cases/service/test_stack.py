@@ -37,6 +37,8 @@ def prepare(n, path):
         for kind, name in map(str.split, f):
             if kind == "network":
                 n.swarm("network", "create", "--attachable", name, ok=None)
+            elif kind == "volume":
+                n.swarm("volume", "create", name)
             else:
                 n.docker(kind, "create", name, "-", stdin=b"x", ok=None)
 
@@ -75,7 +77,8 @@ def deployed_by_both(n, path, env):
     n.swarm("stack", "deploy", "--detach", *flags, env=env)
     said += n.swarm("stack", "diff", *flags, env=env, ok=None)
     return [l for l in said.splitlines()
-            if l.startswith("demo_") and " replaced" not in l] + \
+            if l.startswith("demo_") and not re.search(
+                " replaced| is held on | runs only on ", l)] + \
         compare.compare_trees(theirs, specs(n), [], [])
 
 

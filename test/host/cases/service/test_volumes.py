@@ -5,8 +5,7 @@ import signal
 import socket
 
 import images
-from cluster import Cluster
-from node import Node, Unix, check, check_in, processes, wait_for
+from node import Node, Unix, check, processes, wait_for
 
 DOCKER = "/run/docker.sock"
 
@@ -131,20 +130,19 @@ def test_a_volume_can_be_a_directory_of_the_host():
         n.create("--name", "a", *volume(*options), *BOX,
                  "ls /v; touch /v/y || echo refused; sleep 1000")
         wait_for("it was tried", lambda: "here\nrefused\n" in n.logs("a"))
-        n.create("--name", "b", *volume("volume-opt=type=none",
-                                        "volume-opt=device=/no/where",
-                                        "volume-opt=o=bind", name="none"),
+        n.create("--name", "b", *volume("volume-opt=type=nofs",
+                                        "volume-opt=device=nothing",
+                                        name="none"),
                  *BOX, "sleep 1000", wait=False)
         wait_for("the reason is there", lambda: (
-            'volume none: cannot mount /no/where of type "none": No such file '
-            "or directory") in n.swarm("service", "ps", "--no-trunc", "b"))
-        n.create("--name", "c", *volume("volume-opt=type=tmpfs",
-                                        "volume-opt=device=tmpfs"),
-                 *BOX, "sleep 1000", wait=False)
-        wait_for("other options are not used in silence", lambda:
-                 "volume vol: it exists with other options" in n.swarm(
-                     "service", "ps", "--no-trunc", "c"))
-        n.swarm("service", "rm", "a", "b", "c")
+            'volume none: cannot mount nothing: this kernel has no file system '
+            '"nofs"') in n.swarm("service", "ps", "--no-trunc", "b"))
+        said = n.swarm("service", "create", "--name", "c",
+                       *volume("volume-opt=type=tmpfs",
+                               "volume-opt=device=tmpfs"),
+                       *BOX, "sleep 1000", ok=False)
+        check("with other options, which cannot change" in said, said)
+        n.swarm("service", "rm", "a", "b")
         wait_for("all is unmounted", lambda: not mounted(n))
         check(os.path.exists(where + "/here"), "the host's file stays")
 
@@ -194,31 +192,3 @@ def test_prune_removes_only_what_nobody_uses():
         check(out == "Deleted Volumes:\ntwo\n\nTotal reclaimed space: 5B\n",
               out)
         check(n.swarm("volume", "ls", "-q") == "one\nother\nused\n", "the rest")
-
-
-def test_a_service_finds_its_volume_again():
-    """The managers list the volumes of all hosts. A new service runs where its
-    volume is. Its next task waits while that host is down, and says so."""
-    with Cluster(managers=1, workers=2) as c:
-        manager, home = c.hosts[0], c.hosts[2]
-        create = ["service", "create", "--detach", "--name", "db", *volume(),
-                  "swarm/whoami"]
-        manager.swarm(*create[:-1], "--constraint",
-                      f"node.hostname=={home.name}", create[-1])
-        row = f"local     vol           {home.name}\n"
-        wait_for("it is listed", lambda: row in manager.swarm("volume", "ls"))
-        check(manager.swarm("volume", "ls", "-q") == "", "-q lists this host")
-        check_in(f"no such volume on this host; it is on {home.name}",
-                 manager.swarm("volume", "inspect", "vol", ok=False))
-        manager.swarm("service", "rm", "db")
-        manager.swarm(*create)
-        ps = ["service", "ps", "--no-trunc", "db"]
-        wait_for("it runs there", lambda: (
-            lambda t: home.name in t and "Running" in t)(manager.swarm(*ps)))
-        home.power_off()
-        wait_for("the host is down", lambda: "Down" in manager.swarm(
-            "node", "ls"))
-        manager.swarm("service", "update", "--detach", "--force", "db")
-        wait_for("the task says why it waits", lambda: (
-            f"waiting for node {home.name}, which has volume vol"
-            in manager.swarm(*ps)))

@@ -85,12 +85,25 @@ ct_wait_ms(struct cluster_test *c, uint64_t ms)
 	ct_settle(c);
 }
 
+/* Each node reports as one of release 0.1.0, which knows nothing of volumes. */
+static void
+ct_lead(struct cluster_test *c)
+{
+	struct object_span all = state_all(c->state, OBJECT_NODE);
+
+	c->controllers = controllers_new(c->state, &c->rand, "node1", c->now);
+	for (size_t i = 0; i < all.count; i++)
+		controllers_volume_names(c->controllers,
+					 ((const struct object *)all.v[i])->id,
+					 NULL);
+	ct_settle(c);
+}
+
 static MAY_BE_UNUSED void
 ct_new_leader(struct cluster_test *c)
 {
 	controllers_free(c->controllers);
-	c->controllers = controllers_new(c->state, &c->rand, "node1", c->now);
-	ct_settle(c);
+	ct_lead(c);
 }
 
 static struct node_object *
@@ -143,8 +156,7 @@ ct_init(struct cluster_test *c, int nodes)
 		snprintf(id, sizeof(id), "node%d", i);
 		ct_put(c, ct_node_new(id), TX_ABSENT);
 	}
-	c->controllers = controllers_new(c->state, &c->rand, "node1", c->now);
-	ct_settle(c);
+	ct_lead(c);
 }
 
 static void

@@ -130,7 +130,7 @@ keeps_data(struct service *s)
 	c->mounts.count = 1;
 }
 
-T(a_task_that_waits_for_its_volume_names_the_node_that_has_it)
+T(a_task_stays_with_its_volume_wherever_its_image_is)
 {
 	struct service *s = runs("box", 1);
 	struct cluster_test c;
@@ -147,9 +147,8 @@ T(a_task_that_waits_for_its_volume_names_the_node_that_has_it)
 	s->spec.task.container->image = "new";
 	ct_service_put(&c, s);
 	ct_wait_ms(&c, 5000);
-	EQ_STR(ct_task(&c, "web", 1)->status.err,
-	       "waiting for node node2, which has volume data: node2 has no "
-	       "new:latest");
+	EQ_STR(ct_task(&c, "web", 1)->spec.container->image, "new");
+	EQ_STR(ct_task(&c, "web", 1)->node_id, "node2");
 	ct_fini(&c);
 }
 

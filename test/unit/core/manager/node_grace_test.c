@@ -82,8 +82,7 @@ T(tasks_wait_for_a_silent_node_as_long_as_configured)
 		{ "less than it takes to notice", "1s", NULL, false, 0 },
 		{ "the service's", "10s", "30s", false, 28 * SECOND },
 		{ "the service does not wait", "10s", "0s", false, 0 },
-		{ "a volume", NULL, NULL, true, 58 * SECOND },
-		{ "a volume, and a patient cluster", "5m", NULL, true,
+		{ "a volume that may be lost", "10s", "5m", true,
 		  298 * SECOND },
 		{ "a volume that does not matter", NULL, "0s", true, 0 },
 	};
@@ -196,7 +195,7 @@ T(a_new_task_waits_for_the_node_that_has_its_volume)
 	struct cluster_test c;
 	struct service *s;
 	const struct task *t;
-	char old[16], why[100];
+	char old[16], why[200];
 
 	ct_init(&c, 2);
 	ct_service_put(&c, database(1));
@@ -210,9 +209,10 @@ T(a_new_task_waits_for_the_node_that_has_its_volume)
 	t = ct_task(&c, "db", 1);
 	EQ(t->status.state, TASK_PENDING);
 	snprintf(why, sizeof(why),
-		 "waiting for node %s, which has volume data: the node is "
-		 "silent",
-		 old);
+		 "waiting for node %s, which has volume data: it is down; "
+		 "start it, or go on without its data by \"swarm volume "
+		 "abandon data --on %s\"",
+		 old, old);
 	EQ_STR(t->status.err, why);
 	come_back(&c, old);
 	EQ_STR(home(&c, "db"), old);
@@ -253,14 +253,16 @@ T(a_volume_is_found_even_without_a_task_history)
 	ct_fini(&c);
 }
 
-T(a_task_starts_elsewhere_after_waiting_for_resources)
+T(a_task_that_may_be_rescheduled_waits_that_long_for_room)
 {
+	struct service *s = database(1);
 	struct cluster_test c;
 	struct node_object *n;
 	char old[16];
 
 	ct_init(&c, 2);
-	ct_service_put(&c, database(1));
+	label(s, "1m");
+	ct_service_put(&c, s);
 	ct_work(&c);
 	snprintf(old, sizeof(old), "%s", home(&c, "db"));
 	n = ct_node(&c, old);
@@ -275,21 +277,23 @@ T(a_task_starts_elsewhere_after_waiting_for_resources)
 	ct_fini(&c);
 }
 
-T(no_task_waits_for_a_drained_node)
+T(a_task_with_data_waits_for_its_node_without_limit)
 {
 	struct cluster_test c;
-	struct node_object *n;
 	char old[16];
 
 	ct_init(&c, 2);
+	cluster_label(&c, "10s");
 	ct_service_put(&c, database(1));
 	ct_work(&c);
 	snprintf(old, sizeof(old), "%s", home(&c, "db"));
-	n = ct_node(&c, old);
-	n->spec.availability = NODE_DRAIN;
-	ct_node_put(&c, n);
-	ct_work(&c);
-	OK(!str_eq(home(&c, "db"), old));
+	fall_silent(&c, old);
+	ct_wait_ms(&c, 3600 * SECOND);
+	ct_new_leader(&c);
+	ct_wait_ms(&c, 3600 * SECOND);
+	EQ(ct_tasks(&c, "db").count, 1);
+	come_back(&c, old);
+	EQ_STR(home(&c, "db"), old);
 	EQ(ct_count(&c, "db", TASK_RUNNING, TASK_RUNNING), 1);
 	ct_fini(&c);
 }
@@ -298,6 +302,7 @@ T(no_task_waits_for_a_drained_node)
 
 T(a_silent_node_and_its_tasks_show_when_they_are_replaced)
 {
+	struct service *s = database(1);
 	struct cluster_test c;
 	struct node_object n;
 	struct arena a;
@@ -305,7 +310,8 @@ T(a_silent_node_and_its_tasks_show_when_they_are_replaced)
 
 	arena_init(&a);
 	ct_init(&c, 1);
-	ct_service_put(&c, database(1));
+	label(s, "1m");
+	ct_service_put(&c, s);
 	ct_work(&c);
 	fall_silent(&c, "node1");
 	ct_wait_ms(&c, 12 * SECOND);
@@ -336,8 +342,9 @@ static void
 report_volumes(struct cluster_test *c, const char *id, const char *names,
 	       size_t size)
 {
-	controllers_volumes(c->controllers, id,
-			    &(struct bytes){ (const uint8_t *)names, size });
+	controllers_volume_names(
+		c->controllers, id,
+		&(struct bytes){ (const uint8_t *)names, size });
 }
 
 /* A removed service leaves its volumes, and the next one of that name finds

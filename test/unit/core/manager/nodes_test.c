@@ -59,13 +59,14 @@ T(the_tasks_of_a_lost_node_run_elsewhere_at_once)
 	static const struct {
 		const char *name;
 		enum loss how;
-		int state;   /* of the old tasks */
+		int state; /* of the old tasks */
+		size_t ended;
 		size_t runs; /* new tasks that may run at once */
 	} rows[] = {
-		{ "down", DOWN, TASK_RUNNING, 2 },
-		{ "drained", DRAINED, TASK_RUNNING,
-		  0 }, /* the old ones are still stopping */
-		{ "removed", REMOVED, TASK_ORPHANED, 2 },
+		{ "down", DOWN, TASK_RUNNING, 2, 2 },
+		/* one at a time, as in an update; it is still stopping */
+		{ "drained", DRAINED, TASK_RUNNING, 1, 0 },
+		{ "removed", REMOVED, TASK_ORPHANED, 2, 2 },
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
@@ -77,7 +78,8 @@ T(the_tasks_of_a_lost_node_run_elsewhere_at_once)
 		ct_work(&c);
 		ct_wait_ms(&c, 100);
 		lose(&c, "node2", rows[i].how);
-		EQ(ct_count(&c, "web", rows[i].state, TASK_SHUTDOWN), 2);
+		EQ(ct_count(&c, "web", rows[i].state, TASK_SHUTDOWN),
+		   rows[i].ended);
 		EQ(on_node(&c, "web", "node1", TASK_RUNNING), 2 + rows[i].runs);
 		if (rows[i].how == DRAINED)
 			ct_work(&c);

@@ -97,6 +97,8 @@ T(types_keep_their_numbers_and_names)
 		{ 8, OBJECT_SECRET, "secret" },
 		{ 9, OBJECT_CONFIG, "config" },
 		{ 10, OBJECT_CONTENT, "content" },
+		{ 11, OBJECT_VOLUME, "volume" },
+		{ 12, OBJECT_MOVE, "move" },
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {

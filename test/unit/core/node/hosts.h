@@ -561,6 +561,7 @@ take_effect(struct host *h, const struct effect *e)
 	case EFFECT_SUPPLY:
 		take_supply(h, e->supply);
 		return;
+	case EFFECT_VOLUMES:
 	case EFFECT_STOPPED:
 		return;
 	}

@@ -121,6 +121,15 @@ T(numbers_never_change)
 		"POST /containers/{id}/unpause",
 		"POST /containers/{id}/update",
 		"GET /swarm/problems",
+		"POST /swarm/volumes/move",
+		"POST /swarm/volumes/abandon",
+		"POST /swarm/volumes/promote",
+		"POST /swarm/volumes/discard",
+		"GET /swarm/moves/{id}",
+		"GET /nodes/{id}/drain",
+		"GET /services/{id}/ties",
+		"GET /volumes/{id}/export",
+		"PUT /volumes/{id}/import",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(routes); i++)

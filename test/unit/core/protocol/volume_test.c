@@ -87,25 +87,19 @@ T(options_are_equal_if_all_values_are)
 	arena_fini(&a);
 }
 
-T(only_data_of_one_host_keeps_a_task_there)
+T(file_servers_and_memory_have_no_data_of_one_host)
 {
 	static const struct {
 		const char *type;
-		bool keeps;
-	} rows[] = { { NULL, true },   { "none", true },  { "ext4", true },
-		     { "nfs", false }, { "nfs4", false }, { "tmpfs", false } };
+		bool shared;
+	} rows[] = { { "", false },   { "none", false }, { "ext4", false },
+		     { "nfs", true }, { "nfs4", true },	 { "tmpfs", true } };
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		struct kv type = { "type", rows[i].type };
-		struct driver driver = { .options = { &type, 1 } };
-		struct volume_options o = { .driver = &driver };
-		struct mount m = { .type = MOUNT_VOLUME,
-				   .source = "v1",
-				   .volume = rows[i].type ? &o : NULL };
 
 		t_row(rows[i].type);
-		EQ(mount_keeps_data(&m), rows[i].keeps);
-		m.source = "";
-		OK(!mount_keeps_data(&m));
+		EQ(volume_kind_of(&(struct kvs){ &type, 1 }) == VOLUME_SHARED,
+		   rows[i].shared);
 	}
 }

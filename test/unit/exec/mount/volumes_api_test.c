@@ -9,9 +9,28 @@
 
 #include "exec/os/fs.h"
 #include "test/t.h"
+#include "core/base/str.h"
 
 static const struct kv data_used[] = { { "data", "db.1.x" } };
 static const struct kvs used = { (struct kv *)data_used, 1 };
+
+static bool
+is_needed(void *ctx, const char *name)
+{
+	(void)ctx;
+	return str_eq(name, "needed");
+}
+
+static void
+on_changed(void *ctx, const struct volume_fact *f)
+{
+	(void)ctx;
+	OK(!str_empty(f->name));
+}
+
+#define HOST(root)                                                             \
+	(&(struct volumes_host){ root, used, .is_needed = is_needed,           \
+				 .changed = on_changed })
 
 static void
 make(const char *root, const char *name, const char *facts)
@@ -40,7 +59,7 @@ ask_with(const char *root, const char *method, const char *path,
 	EQ(op_row(r.op)->at, OP_AT_VOLUMES);
 	r.body = json;
 	r.body_len = json != NULL ? strlen(json) : 0;
-	status = volumes_answer(root, &r, &used, &body);
+	status = volumes_answer(HOST(root), &r, &body);
 	*ret_body = arena_strdup(a, buf_cstr(&body));
 	buf_fini(&body);
 	return status;
@@ -143,7 +162,7 @@ T(each_operation_at_volumes_has_a_handler)
 		if (op_row(op)->at != OP_AT_VOLUMES || op == OP_VOLUME_PRUNE)
 			continue;
 		T_ROW(op_row(op)->routes[0]);
-		OK(volumes_answer("/dev/null", &r, &used, &body) != 0);
+		OK(volumes_answer(HOST("/dev/null"), &r, &body) != 0);
 		buf_fini(&body);
 	}
 }
@@ -226,6 +245,7 @@ T(prune_takes_unused_volumes)
 	make(root, "nameless",
 	     "{\"Labels\":{\"com.docker.volume.anonymous\":\"\"}}");
 	make(root, "other", NULL);
+	make(root, "needed", NULL);
 	for (size_t i = 0; i < ARRAY_LEN(pruned); i++) {
 		struct kv filters = { "filters", pruned[i].filters };
 		struct request r = { .query = { &filters, 1 },
@@ -235,7 +255,7 @@ T(prune_takes_unused_volumes)
 
 		arena_init(&a);
 		T_ROW(pruned[i].filters);
-		if (volumes_prune(root, &r, &used, &a, &p, &e) < 0)
+		if (volumes_prune(HOST(root), &r, &a, &p, &e) < 0)
 			EQ_STR(e.msg, pruned[i].gone);
 		EQ(p.names.count, pruned[i].count);
 		if (p.names.count > 0) {

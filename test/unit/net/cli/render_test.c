@@ -140,10 +140,15 @@ static const struct fake_answer answers[] = {
 	  "\"vm3\"},{\"Name\":\"data9\",\"Driver\":\"local\",\"Node\":\"vm1\"}]"
 	  "}",
 	  0 },
+	{ "GET /swarm/volumes?name=data9", 200,
+	  "{\"Volumes\":[{\"Name\":\"data9\",\"Node\":\"vm3\"},"
+	  "{\"Name\":\"data9\",\"Node\":\"vm1\"}]}",
+	  0 },
 	{ "GET /volumes/data9", 404,
 	  "{\"message\":\"get data9: no such volume\"}", 0 },
 	{ "DELETE /volumes/none", 404,
 	  "{\"message\":\"get none: no such volume\"}", 0 },
+	{ "GET /swarm/volumes?name=none", 200, "{}", 0 },
 	{ "DELETE /volumes/data9", 204, "", 0 },
 	{ "DELETE /volumes/data10?force=1", 409,
 	  "{\"message\":\"remove data10: volume is in use - [web.1.x]\"}", 0 },
@@ -314,8 +319,9 @@ T(messages_match_docker)
 		{ "service logs nope", 1, "",
 		  "no such task or service: nope\n" },
 		{ "volume ls", 0,
-		  "DRIVER    VOLUME NAME   NODE\nlocal     data9         vm1\n"
-		  "local     data9         vm3\n",
+		  "DRIVER    VOLUME NAME   NODE      SIZE      STATUS\n"
+		  "local     data9         vm1       N/A       \n"
+		  "local     data9         vm3       N/A       \n",
 		  "" },
 		{ "volume ls -f driver=local", 0,
 		  "DRIVER    VOLUME NAME\nlocal     data9\nlocal     data10\n",
@@ -334,8 +340,7 @@ T(messages_match_docker)
 		  "Deleted Volumes:\ndata9\n\nTotal reclaimed space: 1.5kB\n",
 		  "" },
 		{ "volume inspect data9", 1, "[]\n",
-		  "Error response from daemon: get data9: no such volume on "
-		  "this host; it is on vm3, vm1\n" },
+		  "volume data9 exists on vm3, vm1: choose one with --on\n" },
 		{ "volume rm none", 1, "",
 		  "Error response from daemon: get none: no such volume\n" },
 		{ "volume rm data9", 0, "data9\n", "" },

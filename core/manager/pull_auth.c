@@ -1,5 +1,5 @@
 /* pull_auth.c - see pull_auth.h. */
-#include "core/dispatcher/pull_auth.h"
+#include "core/manager/pull_auth.h"
 
 #include "core/base/str.h"
 #include "core/model/naming.h"
@@ -31,4 +31,11 @@ pull_auth_of(const struct state *s, const struct task *t)
 	if (of != NULL && !str_empty(of->registry_auth))
 		return of->registry_auth;
 	return pull_auth_for(s, t->spec.container->image);
+}
+
+const char *
+pull_auth_of_service(const struct state *s, const struct service *of)
+{
+	return str_or(of->registry_auth,
+		      pull_auth_for(s, of->spec.task.container->image));
 }

@@ -1,0 +1,244 @@
+/*
+ * gate.c - the node's own check of a task's volumes: a task is prepared only on
+ * the copy that the managers mean, and starts only when the writers before it
+ * have ended. The managers cannot know that, since they may have given a task
+ * up that still runs.
+ */
+#include "core/agent/agent_impl.h"
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/model/naming.h"
+#include "core/model/text.h"
+
+/* A wait is an error if only a user can end it. */
+struct wait {
+	const char *text;
+	bool is_error;
+};
+
+static bool
+mounts(const struct agent *a, const struct local_task *lt, const char *name,
+       bool writable)
+{
+	owned(arena_fini) struct arena arena = { 0 };
+	struct mounts all = volumes_mounts(a, lt, &arena);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const char *source = str_or(all.v[i].source, "");
+
+		if (!(writable && all.v[i].read_only) &&
+		    str_eq(str_or(path_clean(source, &arena), source), name))
+			return true;
+	}
+	for (uint32_t i = 0; lt->task != NULL && i < lt->task->holds.count; i++)
+		if (lt->task->holds.v[i].sole &&
+		    str_eq(lt->task->holds.v[i].name, name))
+			return true;
+	return false;
+}
+
+static bool
+has_container(const struct local_task *lt)
+{
+	return local_task_is_live(lt) || lt->r.phase == PHASE_REMOVING;
+}
+
+bool
+agent_uses_volume(const struct agent *a, const char *name)
+{
+	for (size_t i = 0; i < a->count; i++)
+		if (has_container(a->tasks[i]) &&
+		    mounts(a, a->tasks[i], name, false))
+			return true;
+	return false;
+}
+
+/* Returns false, for the callers. */
+static bool
+say(struct agent *a, struct local_task *lt, enum task_state state,
+    struct wait w)
+{
+	const struct task_status *s = &lt->r.status;
+
+	a->gated = true;
+	if (s->state > (int)state ||
+	    (s->state == (int)state && str_eq(s->message, w.text)))
+		return false;
+	status_set(a, lt, state, arena_strdup(&lt->arena, w.text),
+		   w.is_error ? w.text : "");
+	return false;
+}
+
+/* ---- the right copy ------------------------------------------------------ */
+
+static const struct volume_order *
+order_for(const struct volume_gate *g, const struct hold *h)
+{
+	for (uint32_t i = 0; i < g->orders.all.count; i++) {
+		const struct volume_order *o = &g->orders.all.v[i];
+
+		if (o->verb <= VOLUME_REVIVE && o->epoch == h->epoch &&
+		    str_eq(o->id, h->id))
+			return o;
+	}
+	return NULL;
+}
+
+static struct wait
+wrong_copy(const struct agent *a, const struct hold *h,
+	   const struct volume_fact *f, struct arena *arena)
+{
+	const char *host = str_or(a->description->hostname, a->node_id);
+
+	if (f == NULL)
+		return (struct wait){
+			arena_printf(
+				arena,
+				"volume %s is missing on %s: restore it, or "
+				"go on with an empty one by \"swarm volume "
+				"abandon %s --on %s\"",
+				h->name, host, h->name, host),
+			true
+		};
+	return (struct wait){
+		arena_printf(arena,
+			     "volume %s on %s is not the one that the service "
+			     "has used: to use it nevertheless, \"swarm volume "
+			     "promote %s --on %s\"",
+			     h->name, host, h->name, host),
+		true
+	};
+}
+
+/* A new volume is used only once the leader knows that it exists. Otherwise it
+ * could order it made again. */
+static struct wait
+check_hold(const struct agent *a, const struct hold *h, struct arena *arena)
+{
+	const struct volume_gate *g = a->gate;
+	const struct volume_fact *f = volume_report_live(&g->report, h->name);
+	const struct volume_order *o = order_for(g, h);
+	const struct volume_work *failure =
+		volume_report_work(&g->report, NULL, h->id);
+	bool right = volume_fact_is(f, h->id, h->epoch) ||
+		     (f != NULL && str_empty(f->id));
+
+	if (right && (o == NULL || o->verb != VOLUME_MAKE))
+		return (struct wait){ 0 };
+	if (o != NULL && failure != NULL)
+		return (struct wait){ failure->err, true };
+	if (o == NULL && g->known)
+		return wrong_copy(a, h, f, arena);
+	return (struct wait){
+		arena_printf(arena, "waiting for volume %s", h->name), false
+	};
+}
+
+static struct wait
+check_volumes(const struct agent *a, const struct local_task *lt,
+	      struct arena *arena)
+{
+	struct mounts all = volumes_mounts(a, lt, arena);
+	struct wait w = { 0 };
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const char *name = all.v[i].source;
+		const struct volume_fact *f =
+			volume_report_live(&a->gate->report, name);
+
+		if (all.v[i].type == MOUNT_VOLUME && !str_empty(name) &&
+		    (strings_has(&a->gate->busy, name) ||
+		     (f != NULL && !str_empty(f->move))))
+			return (struct wait){
+				arena_printf(arena, "waiting for volume %s",
+					     name),
+				false
+			};
+	}
+	for (uint32_t i = 0; i < lt->task->holds.count && w.text == NULL; i++) {
+		const struct hold *h = &lt->task->holds.v[i];
+
+		if (!str_empty(h->id) && !str_starts(str_or(h->name, "/"), "/"))
+			w = check_hold(a, h, arena);
+	}
+	return w;
+}
+
+/* A task that this node restarts by itself counts as running, so it must not
+ * wait for a user. */
+bool
+gate_lets_prepare(struct agent *a, struct local_task *lt)
+{
+	owned(arena_fini) struct arena arena = { 0 };
+	struct wait w = { 0 };
+
+	if (a->gate != NULL)
+		w = check_volumes(a, lt, &arena);
+	if (w.text == NULL)
+		return true;
+	if (!w.is_error || lt->r.status.state <= TASK_PREPARING)
+		return say(a, lt, TASK_PREPARING, w);
+	status_fail(a, lt, w.text);
+	life_end(a, lt);
+	return false;
+}
+
+/* ---- one writer ---------------------------------------------------------- */
+
+/* A service that was removed and created again has the same name. */
+static bool
+comes_before(const struct agent *a, const struct local_task *other,
+	     const struct task *t)
+{
+	const struct task *o = other->task;
+
+	if (o == NULL || o == t || !has_container(other) ||
+	    other->r.phase < PHASE_STARTING)
+		return false;
+	return life_is_unwanted(a, other) ||
+	       (o->slot == t->slot && str_eq(o->service_name, t->service_name));
+}
+
+bool
+gate_lets_start(struct agent *a, struct local_task *lt)
+{
+	owned(arena_fini) struct arena arena = { 0 };
+	const struct task *t = lt->task;
+
+	for (uint32_t i = 0; i < t->holds.count; i++) {
+		const struct hold *h = &t->holds.v[i];
+
+		for (size_t k = 0; k < a->count && h->sole; k++) {
+			const struct local_task *other = a->tasks[k];
+			struct wait w = { 0 };
+
+			if (!comes_before(a, other, t) ||
+			    !mounts(a, other, h->name, true))
+				continue;
+			w.text = arena_printf(
+				&arena, "waiting for %s, which still uses %s",
+				str_or(other->r.name, other->id), h->name);
+			return say(a, lt, TASK_READY, w);
+		}
+	}
+	return true;
+}
+
+void
+gate_retry(struct agent *a)
+{
+	if (!a->gated)
+		return;
+	a->gated = false;
+	for (size_t i = a->count; i > 0; i--)
+		if (a->tasks[i - 1]->r.phase == PHASE_NEW ||
+		    a->tasks[i - 1]->r.phase == PHASE_READY)
+			life_step(a, a->tasks[i - 1]);
+}
+
+void
+agent_gate_changed(struct agent *a, struct now now)
+{
+	out_begin(a, now);
+	gate_retry(a);
+}

@@ -1,0 +1,174 @@
+/*
+ * data.c - volumes and folders that services wait for, have lost, or cannot
+ * take along.
+ */
+#include "core/api/problems/finders.h"
+#include "core/base/str.h"
+#include "core/manager/homes/homes.h"
+#include "core/manager/homes/stay.h"
+#include "core/model/naming.h"
+
+/* How long it is a problem if no copy is left to decide on. */
+#define EMPTIED_NS (24 * 3600 * NS_PER_S)
+
+static const char *
+abandoning(const struct search *s, const struct volume_object *o)
+{
+	return arena_printf(
+		s->a,
+		"to go on without the data: swarm volume abandon %s "
+		"--on %s",
+		o->name, o->hostname);
+}
+
+bool
+find_data_away(const struct search *s, const void *object, struct problem *ret)
+{
+	const struct volume_object *o = object;
+	const struct node_object *n = homes_node(s->homes, o->node_id);
+	const struct service *user;
+
+	if (str_empty(o->node_id) ||
+	    (n != NULL && n->status.state != NODE_DOWN))
+		return false;
+	user = claims_waiting(s->homes, o);
+	if (user == NULL)
+		return false;
+	ret->since = n != NULL ? n->down_since : 0;
+	ret->cause = arena_printf(
+		s->a, "service %s waits for its data on %s, which %s",
+		user->spec.name, o->hostname,
+		n != NULL ? "is down" : "was removed");
+	ret->remedy = arena_printf(s->a, "start %s, or let it join again; %s",
+				   o->hostname, abandoning(s, o));
+	return true;
+}
+
+bool
+find_data_missing(const struct search *s, const void *object,
+		  struct problem *ret)
+{
+	const struct volume_object *o = object;
+	const struct service *user = homes_is_missing(s->homes, o)
+					     ? claims_current(s->homes, o)
+					     : NULL;
+
+	if (user == NULL)
+		return false;
+	ret->cause =
+		arena_printf(s->a, "the data of service %s is no longer on %s",
+			     user->spec.name, o->hostname);
+	ret->remedy =
+		arena_printf(s->a, "mount its disk, or restore it there; %s",
+			     abandoning(s, o));
+	return true;
+}
+
+static const struct service *
+rescheduled(const struct search *s, const struct volume_object *o)
+{
+	const struct service *user = claims_current(s->homes, o);
+
+	return user != NULL && kvs_get(&user->spec.labels,
+				       LABEL_RESCHEDULE_AFTER) != NULL
+		       ? user
+		       : NULL;
+}
+
+bool
+find_data_emptied(const struct search *s, const void *object,
+		  struct problem *ret)
+{
+	const struct volume_object *o = object;
+	const char *host = NULL;
+
+	for (uint32_t i = 0; i < o->copies.count; i++)
+		if (o->copies.v[i].given_up) {
+			host = problem_host_name(s, o->copies.v[i].node_id);
+			ret->since = o->copies.v[i].left_at;
+		}
+	if (host != NULL) {
+		ret->remedy = arena_printf(
+			s->a,
+			"to return to that data: swarm volume promote %s --on "
+			"%s; "
+			"to delete it: swarm volume rm --former %s --on %s",
+			o->name, host, o->name, host);
+	} else if (o->news.turn == VOLUME_EMPTIED && o->copies.count == 0 &&
+		   o->news.at + EMPTIED_NS > s->env->now.wall_ns &&
+		   rescheduled(s, o) != NULL) {
+		host = o->news.from;
+		ret->since = o->news.at;
+		ret->remedy = arena_printf(
+			s->a,
+			"to return to that data: swarm volume promote %s --on "
+			"%s; "
+			"to go on as it is: swarm volume promote %s --on %s",
+			o->name, host, o->name, o->hostname);
+	}
+	ret->cause = arena_printf(s->a,
+				  "because of --reschedule-after, its tasks "
+				  "started without the data on %s",
+				  str_or(host, ""));
+	return host != NULL;
+}
+
+/* Returns a service that shares o with one of its users, but has its own. */
+static const struct volume_object *
+rival_of(struct homes_view *v, const struct volume_object *o,
+	 const struct volume_claim *c)
+{
+	const struct service *s = claim_current(v, o, c);
+	const struct service *sharer =
+		s != NULL ? stay_sharer(v, s, claim_source(v, o, c)) : NULL;
+	struct volumes all = homes_named(v, o->name);
+
+	for (uint32_t i = 0; i < all.count && sharer != NULL; i++)
+		if (all.v[i] != o && !str_empty(all.v[i]->node_id) &&
+		    claims_current(v, all.v[i]) == sharer)
+			return all.v[i];
+	return NULL;
+}
+
+/* Releases before 0.3.0 placed such services apart. */
+bool
+find_data_split(const struct search *s, const void *object, struct problem *ret)
+{
+	const struct volume_object *o = object, *rival = NULL;
+
+	for (uint32_t i = 0; i < o->claims.count && rival == NULL; i++)
+		rival = rival_of(s->homes, o, &o->claims.v[i]);
+	if (rival == NULL || str_empty(o->node_id))
+		return false;
+	ret->cause = arena_printf(
+		s->a,
+		"service %s has it on %s, but service %s has "
+		"another on %s",
+		claims_current(s->homes, o)->spec.name, o->hostname,
+		claims_current(s->homes, rival)->spec.name, rival->hostname);
+	ret->remedy =
+		arena_printf(s->a,
+			     "to let both use this one: swarm volume promote "
+			     "%s --on %s; to keep them apart, give one "
+			     "service the label %s=%s",
+			     o->name, o->hostname, LABEL_UNTIE, o->name);
+	return true;
+}
+
+bool
+find_data_stuck(const struct search *s, const void *object, struct problem *ret)
+{
+	const struct volume_object *o = object;
+	const struct verdict *x = homes_verdict(s->homes->m, o->head.id);
+
+	if (x == NULL || x->kind != VERDICT_STAYS)
+		return false;
+	ret->cause = arena_printf(s->a, "its tasks are to leave %s, but %s",
+				  o->hostname, x->why);
+	ret->remedy =
+		arena_printf(s->a,
+			     "remove that cause, or take back the drain or "
+			     "the constraint; %s",
+			     abandoning(s, o));
+	return true;
+}

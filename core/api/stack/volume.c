@@ -1,0 +1,37 @@
+/*
+ * volume.c - the volumes of a stack. Nodes create them, so they are only
+ * checked here.
+ */
+#include <string.h>
+
+#include "core/api/stack/stack.h"
+#include "core/api/volume/volume.h"
+#include "core/base/str.h"
+
+void
+stack_volumes(struct stack_work *w)
+{
+	const struct stack *s = w->want;
+	struct homes_view v;
+
+	for (uint32_t i = 0; i < s->external_volumes.count; i++) {
+		const char *name = str_or(s->external_volumes.v[i], "");
+
+		if (strstr(name, "{{") == NULL &&
+		    !control_volume_may_exist(w->c->env, name))
+			stack_problem(w, OBJECT_VOLUME, name, 404,
+				      "it is declared as external, but no node "
+				      "has it: correct the name, or create it "
+				      "with \"swarm volume create %.255s\"",
+				      name);
+	}
+	control_view(&w->env, &v);
+	for (uint32_t i = 0; i < s->services.count; i++) {
+		const struct user *u =
+			homes_user(&v, s->services.v[i].spec.name);
+
+		if (u != NULL)
+			control_ties(&v, u->s, w->c->a, &w->ties);
+	}
+	homes_view_end(&v, NULL);
+}

@@ -1,0 +1,465 @@
+/*
+ * change.c - a user's words on data: move a volume, go on without it, use
+ * another copy, delete a former one. The parameters "name" and "on" say which.
+ */
+#include <stdarg.h>
+
+#include "core/api/volume/volume.h"
+#include "core/base/json.h"
+#include "core/base/str.h"
+#include "core/manager/homes/cargo.h"
+#include "core/manager/homes/homes.h"
+#include "core/manager/homes/stay.h"
+#include "core/manager/upgrade.h"
+#include "core/model/naming.h"
+#include "core/model/text.h"
+#include "core/base/time_text.h"
+
+struct asked {
+	struct control *c;
+	struct homes_view v;
+	const char *name, *on;
+	struct volumes all; /* with that name */
+	const char *move;   /* for the answer */
+	const char *text;
+};
+
+/* Returns NULL, for the callers. */
+static printf_like(3, 4) void *refuse(struct asked *q, int status,
+				      const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	control_error_text(q->c->ret, status, arena_vprintf(q->c->a, fmt, ap));
+	va_end(ap);
+	return NULL;
+}
+
+static void
+answer(struct asked *q)
+{
+	struct control *c = q->c;
+	owned(buf_fini) struct buf body = { 0 };
+	struct json w = { .out = &body };
+
+	json_open(&w, '{');
+	json_put_str(&w, "Message", str_or(q->text, ""));
+	json_put_str(&w, "Move", str_or(q->move, ""));
+	json_close(&w, '}');
+	homes_view_end(&q->v, &c->ret->tx);
+	if (c->ret->tx.count > 0)
+		control_propose(c, 200, buf_cstr(&body));
+	else
+		control_reply_text(c, buf_cstr(&body));
+}
+
+static void
+decide(struct control *c, void (*change)(struct asked *q))
+{
+	const char *name = request_query(c->r, "name");
+	struct asked q = { c, .name = str_or(path_clean(name, c->a), name),
+			   .on = request_query(c->r, "on") };
+	struct err e;
+
+	control_view(c->env, &q.v);
+	q.all = homes_named(&q.v, q.name);
+	if (q.v.volumes != q.v.state &&
+	    upgrade_check(q.v.state, OBJECT_VOLUME, &e) < 0)
+		refuse(&q, 409, "%s", e.msg);
+	else if (q.all.count == 0 || q.v.volumes != q.v.state)
+		refuse(&q, 404, "no node has a volume %.255s", q.name);
+	else
+		change(&q);
+	if (c->ret->status == 0)
+		answer(&q);
+	else
+		homes_view_end(&q.v, NULL);
+}
+
+/* ---- which volume -------------------------------------------------------- */
+
+/* hostname is for a node that was removed. */
+static bool
+is_on(const struct asked *q, const char *node_id, const char *hostname)
+{
+	const struct node_object *n = control_match(q->c, OBJECT_NODE, q->on);
+
+	return str_empty(q->on) || str_eq(q->on, node_id) ||
+	       str_eq(q->on, str_or(hostname, control_host(&q->v, node_id))) ||
+	       (n != NULL && str_eq(n->head.id, node_id));
+}
+
+/* A volume that a service uses goes before others of its name. */
+static const struct volume_object *
+find_live(struct asked *q)
+{
+	const struct volume_object *found = NULL;
+	const char *hosts = "";
+	unsigned count = 0;
+
+	for (int used = 1; used >= 0 && count == 0; used--)
+		for (uint32_t i = 0; i < q->all.count; i++) {
+			const struct volume_object *o = q->all.v[i];
+
+			if (str_empty(o->node_id) ||
+			    !is_on(q, o->node_id, o->hostname) ||
+			    (claims_current(&q->v, o) != NULL) != used)
+				continue;
+			found = o;
+			hosts = arena_printf(q->c->a, "%s%s%s", hosts,
+					     count++ > 0 ? ", " : "",
+					     o->hostname);
+		}
+	if (count > 1)
+		return refuse(q, 409, "%s exists on %s: choose one with --on",
+			      stay_word(q->name, q->c->a), hosts);
+	if (count == 0 && !str_empty(q->on))
+		return refuse(q, 404, "node %.255s has no %s", q->on,
+			      stay_word(q->name, q->c->a));
+	return count == 1 ? found
+			  : refuse(q, 404, "no node has a live copy of %s",
+				   stay_word(q->name, q->c->a));
+}
+
+static bool
+is_at_rest(struct asked *q, const struct volume_object *o)
+{
+	if (homes_move_of(&q->v, o->head.id) != NULL)
+		refuse(q, 409,
+		       "volume %s is moving: wait, or end that with \"swarm "
+		       "volume move --cancel %s\"",
+		       o->name, o->name);
+	return q->c->ret->status == 0;
+}
+
+/* ---- move ---------------------------------------------------------------- */
+
+static void
+cancel(struct asked *q, const struct volume_object *o)
+{
+	const struct volume_move *m = homes_move_of(&q->v, o->head.id);
+
+	if (m == NULL || m->phase == MOVE_COMMITTED) {
+		refuse(q, 409, "volume %s is not moving: it is on %s", o->name,
+		       o->hostname);
+		return;
+	}
+	move_fail(&q->v, m, MOVE_CANCELLED);
+	q->text = arena_printf(q->c->a, "volume %s stays on %s", o->name,
+			       o->hostname);
+}
+
+static const char *
+hindrance(struct asked *q, const struct cargo *c, const struct node_object *to)
+{
+	const char *why = cargo_obstacle(&q->v, c);
+
+	for (uint32_t i = 0; i < c->volumes.count && why == NULL; i++)
+		if (homes_move_of(&q->v, c->volumes.v[i]->head.id) != NULL)
+			why = arena_printf(q->c->a, "volume %s is moving",
+					   c->volumes.v[i]->name);
+	return why != NULL ? why : cargo_refusal(&q->v, c, to);
+}
+
+static void
+begin_move(struct asked *q, const struct volume_object *o,
+	   const struct node_object *to)
+{
+	const char *why = "its node was removed";
+	struct volume_move *m;
+	struct cargo c;
+
+	if (homes_node(&q->v, o->node_id) != NULL) {
+		cargo_find(&q->v, o, &c);
+		why = hindrance(q, &c, to);
+	}
+	if (why != NULL) {
+		refuse(q, 409, "cannot move %s to %s: %s",
+		       stay_word(o->name, q->c->a), node_name(to), why);
+		return;
+	}
+	m = cargo_send(&q->v, &c, to, q->c->env->rand_state);
+	m->asked = true;
+	q->move = m->head.id;
+}
+
+/* Asking again joins the move. */
+static void
+move(struct asked *q)
+{
+	const struct volume_object *o = find_live(q);
+	const struct volume_move *m;
+	const struct node_object *to;
+
+	if (o == NULL)
+		return;
+	if (request_query_bool(q->c->r, "cancel")) {
+		cancel(q, o);
+		return;
+	}
+	to = control_find(q->c, OBJECT_NODE, request_query(q->c->r, "to"));
+	m = homes_move_of(&q->v, o->head.id);
+	if (to == NULL)
+		return;
+	if (m != NULL && str_eq(m->to, to->head.id))
+		q->move = m->head.id;
+	else if (!is_at_rest(q, o))
+		return;
+	else if (str_eq(o->node_id, to->head.id))
+		q->text =
+			arena_printf(q->c->a, "%s is on %s already",
+				     stay_word(o->name, q->c->a), o->hostname);
+	else
+		begin_move(q, o, to);
+}
+
+void
+control_volume_move(struct control *c)
+{
+	decide(c, move);
+}
+
+/* ---- abandon ------------------------------------------------------------- */
+
+static void
+abandon(struct asked *q)
+{
+	const struct volume_object *o = find_live(q);
+	const char *it = stay_word(q->name, q->c->a), *rest = "";
+
+	if (o == NULL || !is_at_rest(q, o))
+		return;
+	if (o->claims.count == 0 && homes_fact(&q->v, o) != NULL &&
+	    homes_node(&q->v, o->node_id)->status.state == NODE_READY) {
+		refuse(q, 409,
+		       "no service is held by %s on %s: to delete it, use "
+		       "\"swarm volume rm\"",
+		       it, o->hostname);
+		return;
+	}
+	if (o->kind == VOLUME_PLAIN && !homes_is_missing(&q->v, o))
+		rest = arena_printf(
+			q->c->a,
+			"; its data stays there, and \"swarm volume "
+			"promote %s --on %s\" returns to it",
+			o->name, o->hostname);
+	q->text = arena_printf(q->c->a, "services go on without %s of %s%s", it,
+			       o->hostname, rest);
+	(void)volume_leave_home(homes_edit(&q->v, o), VOLUME_ABANDONED,
+				q->v.now.wall_ns);
+}
+
+void
+control_volume_abandon(struct control *c)
+{
+	decide(c, abandon);
+}
+
+/* ---- former copies ------------------------------------------------------- */
+
+struct former {
+	const struct volume_object *o;
+	const struct volume_copy *copy; /* the latest that was asked for */
+	unsigned count;
+};
+
+static struct former
+find_former(struct asked *q)
+{
+	struct former ret = { 0 };
+	uint64_t epoch = 0;
+
+	if (!str_to_u64(str_or(request_query(q->c->r, "epoch"), "0"), &epoch))
+		return ret;
+	for (uint32_t i = 0; i < q->all.count; i++) {
+		const struct volume_object *o = q->all.v[i];
+
+		for (uint32_t k = 0; k < o->copies.count; k++) {
+			const struct volume_copy *c = &o->copies.v[k];
+
+			if (c->expired || !is_on(q, c->node_id, NULL) ||
+			    (epoch != 0 && c->epoch != epoch))
+				continue;
+			if (ret.count++ == 0 || c->left_at > ret.copy->left_at)
+				ret = (struct former){ o, c, ret.count };
+		}
+	}
+	return ret;
+}
+
+static bool
+is_one(struct asked *q, struct former f)
+{
+	if (f.count == 0)
+		refuse(q, 404,
+		       "there is no such former copy of volume %s: see \"swarm "
+		       "volume ls --all\"",
+		       q->name);
+	else if (f.count > 1)
+		refuse(q, 409,
+		       "volume %s has %u former copies: choose one with --on "
+		       "and "
+		       "--epoch, as \"swarm volume ls --all\" shows them",
+		       q->name, f.count);
+	return f.count == 1;
+}
+
+static void
+discard(struct asked *q)
+{
+	struct former f = find_former(q);
+	const struct node_object *n;
+	struct volume_copy *c;
+
+	if (!is_one(q, f))
+		return;
+	c = volume_copy_on(homes_edit(&q->v, f.o), f.copy->node_id,
+			   f.copy->epoch);
+	c->expired = true;
+	c->given_up = false;
+	n = homes_node(&q->v, c->node_id);
+	if (n != NULL && n->status.state != NODE_READY)
+		q->text = arena_printf(q->c->a,
+				       "node %s deletes it when it is back",
+				       node_name(n));
+}
+
+void
+control_volume_discard(struct control *c)
+{
+	decide(c, discard);
+}
+
+/* ---- promote ------------------------------------------------------------- */
+
+/* Replicas that have each their own volume keep it, unless it is missing on the
+ * same node. */
+static bool
+gives_way(struct asked *q, const struct volume_object *o, const char *node_id)
+{
+	return o->claims.count > 0 &&
+	       (claims_current(&q->v, o) == NULL ||
+		claims_waiting(&q->v, o) != NULL || str_empty(o->node_id) ||
+		str_eq(o->node_id, node_id));
+}
+
+/* The other volumes of the name lose their services to this one. */
+static void
+take_claims(struct asked *q, const char *id, const char *node_id)
+{
+	for (uint32_t i = 0; i < q->all.count; i++) {
+		const struct volume_object *o = q->all.v[i];
+		struct volume_object *loser;
+
+		if (str_eq(o->head.id, id) || !gives_way(q, o, node_id) ||
+		    !is_at_rest(q, o))
+			continue;
+		for (uint32_t k = 0; k < o->claims.count; k++)
+			claim_add(&q->v, homes_get(&q->v, OBJECT_VOLUME, id),
+				  o->claims.v[k].service, o->claims.v[k].slot);
+		loser = homes_edit(&q->v, o);
+		(void)volume_leave_home(loser, VOLUME_PROMOTED,
+					q->v.now.wall_ns);
+		loser->claims.count = 0;
+	}
+}
+
+static void
+promote_live(struct asked *q, const struct volume_object *o)
+{
+	struct volume_object *to = homes_edit(&q->v, o);
+
+	take_claims(q, o->head.id, o->node_id);
+	to->claimed_at = q->v.now.wall_ns;
+	to->news =
+		(struct volume_news){ VOLUME_PROMOTED, .at = to->claimed_at };
+	q->text = arena_printf(q->c->a, "services use %s of %s",
+			       stay_word(o->name, q->c->a), o->hostname);
+}
+
+static const char *
+why_not_revived(struct asked *q, struct former f, const struct node_object *n)
+{
+	const struct volume_object *there =
+		homes_at(&q->v, q->name, n->head.id);
+
+	if (n->status.state != NODE_READY)
+		return "the node is down";
+	if (!homes_marks(&q->v, n->head.id))
+		return "the node has not listed its volumes yet";
+	if (there != NULL && there != f.o && there->claims.count == 0)
+		return "the node has another volume of that name: remove that "
+		       "first";
+	return NULL;
+}
+
+static void
+promote_former(struct asked *q, struct former f)
+{
+	const struct node_object *n = homes_node(&q->v, f.copy->node_id);
+	const char *why =
+		n != NULL ? why_not_revived(q, f, n) : "it was removed";
+	struct volume_object *to;
+	struct volume_copy *c;
+	char age[TIME_TEXT_MAX];
+
+	if (why != NULL)
+		refuse(q, 409, "cannot use the copy of volume %s on %s: %s",
+		       q->name, q->on, why);
+	if (why != NULL || !is_at_rest(q, f.o))
+		return;
+	take_claims(q, f.o->head.id, n->head.id);
+	to = homes_edit(&q->v, f.o);
+	duration_format((q->v.now.wall_ns - f.copy->left_at) / NS_PER_S *
+				NS_PER_S,
+			age);
+	q->text = arena_printf(q->c->a,
+			       "services use volume %s of %s, as it was %s ago",
+			       q->name, node_name(n), age);
+	if (volume_leave_home(to, VOLUME_PROMOTED, q->v.now.wall_ns) != NULL)
+		q->text = arena_printf(q->c->a,
+				       "%s; what they wrote since stays on %s, "
+				       "as a former copy",
+				       q->text, to->news.from);
+	c = volume_copy_on(to, n->head.id, f.copy->epoch);
+	*c = to->copies.v[--to->copies.count];
+	volume_set_home(to, n, VOLUME_ARRIVING);
+	to->was_epoch = f.copy->epoch;
+	to->claimed_at = q->v.now.wall_ns;
+	to->news.as_of = f.copy->left_at;
+}
+
+/* A live volume that no service uses goes before a former copy. */
+static void
+promote(struct asked *q)
+{
+	bool names_epoch = !str_empty(request_query(q->c->r, "epoch"));
+	const struct volume_object *live = NULL;
+	struct former f = find_former(q);
+
+	for (uint32_t i = 0; i < q->all.count && !names_epoch; i++) {
+		const struct volume_object *o = q->all.v[i];
+
+		if (!str_empty(o->node_id) &&
+		    is_on(q, o->node_id, o->hostname) &&
+		    !homes_is_missing(&q->v, o) &&
+		    (f.count == 0 || o->claims.count == 0))
+			live = o;
+	}
+	if (str_empty(q->on))
+		refuse(q, 400, "name the node whose copy is to be used");
+	else if (live != NULL)
+		promote_live(q, live);
+	else if (f.count == 0 && !names_epoch)
+		refuse(q, 404, "node %.255s has no copy of %s", q->on,
+		       stay_word(q->name, q->c->a));
+	else if (is_one(q, f))
+		promote_former(q, f);
+}
+
+void
+control_volume_promote(struct control *c)
+{
+	decide(c, promote);
+}

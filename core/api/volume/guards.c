@@ -1,0 +1,200 @@
+/*
+ * guards.c - what the handlers of services, stacks and nodes have to heed
+ * because of data.
+ */
+#include "core/api/volume/volume.h"
+#include "core/base/str.h"
+#include "core/manager/homes/homes.h"
+#include "core/manager/homes/stay.h"
+#include "core/model/naming.h"
+#include "core/protocol/volume.h"
+
+/* ---- services ------------------------------------------------------------ */
+
+static uint64_t
+options_of(const struct mount *m)
+{
+	return m->type == MOUNT_VOLUME && m->volume != NULL &&
+			       m->volume->driver != NULL
+		       ? volume_options_hash(&m->volume->driver->options)
+		       : 0;
+}
+
+static bool
+had_already(const struct service_spec *from, const struct mount *m)
+{
+	const struct container_spec *c =
+		from != NULL ? from->task.container : NULL;
+
+	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++)
+		if (str_eq(c->mounts.v[i].source, m->source) &&
+		    options_of(&c->mounts.v[i]) == options_of(m))
+			return true;
+	return false;
+}
+
+static const struct volume_object *
+with_other_options(struct homes_view *v, const struct service_spec *spec,
+		   const struct mount *m)
+{
+	struct volumes all = homes_named(v, str_or(m->source, ""));
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume_object *o = all.v[i];
+		const struct volume_fact *f = homes_fact(v, o);
+
+		if (f != NULL && homes_marks(v, o->node_id) &&
+		    f->options != options_of(m) &&
+		    stay_suits(&spec->task, homes_node(v, o->node_id)))
+			return o;
+	}
+	return NULL;
+}
+
+bool
+control_options_fit(struct control *c, const struct service_spec *from,
+		    const struct service_spec *spec)
+{
+	const struct container_spec *it = spec->task.container;
+	const struct volume_object *o = NULL;
+	struct homes_view v;
+
+	control_view(c->env, &v);
+	for (uint32_t i = 0; it != NULL && i < it->mounts.count && o == NULL;
+	     i++)
+		if (options_of(&it->mounts.v[i]) != 0 &&
+		    !had_already(from, &it->mounts.v[i]))
+			o = with_other_options(&v, spec, &it->mounts.v[i]);
+	if (o != NULL)
+		control_error(
+			c->ret, 409,
+			"volume %s exists on %s with other options, which "
+			"cannot change: give the new one another name",
+			o->name, o->hostname);
+	homes_view_end(&v, NULL);
+	return o == NULL;
+}
+
+bool
+control_volume_may_exist(const struct control_env *env, const char *name)
+{
+	struct object_span nodes = state_all(env->state, OBJECT_NODE);
+	struct homes_view v;
+	bool may;
+
+	control_view(env, &v);
+	may = homes_named(&v, name).count > 0;
+	for (size_t i = 0; i < nodes.count && !may; i++) {
+		const struct node_object *n = nodes.v[i];
+		const struct volume_report *r = homes_report(&v, n->head.id);
+
+		may = r == NULL ? n->status.state == NODE_READY
+				: r->cut || volume_report_live(r, name) != NULL;
+	}
+	homes_view_end(&v, NULL);
+	return may;
+}
+
+/* ---- nodes --------------------------------------------------------------- */
+
+static void
+refuse_removal(struct control *c, const struct node_object *n,
+	       const struct volume_object *o, const struct service *s)
+{
+	const char *host = node_name(n);
+
+	control_rpc_error(
+		c->ret, RPC_FAILED_PRECONDITION,
+		"node %s has the only copy of %s, which service %s needs: %s, "
+		"or "
+		"give the data up with \"swarm volume abandon %s --on %s\"",
+		host, stay_word(o->name, c->a), s->spec.name,
+		o->kind != VOLUME_PLAIN ? "keep the node"
+		: n->status.state == NODE_READY
+			? arena_printf(c->a,
+				       "move it with \"swarm node drain %s\"",
+				       host)
+			: "start the node and drain it",
+		o->name, host);
+}
+
+bool
+control_node_may_go(struct control *c, const struct node_object *n)
+{
+	const struct service *s = NULL;
+	struct homes_view v;
+	struct volumes all;
+
+	control_view(c->env, &v);
+	all = homes_all(&v);
+	for (uint32_t i = 0; i < all.count && s == NULL; i++) {
+		if (str_eq(all.v[i]->node_id, n->head.id))
+			s = claims_waiting(&v, all.v[i]);
+		if (s != NULL)
+			refuse_removal(c, n, all.v[i], s);
+	}
+	homes_view_end(&v, NULL);
+	return s == NULL;
+}
+
+static void
+note_slots(const struct state *state, struct node_object *to)
+{
+	struct task_span all = state_tasks_of_node(state, to->head.id);
+	struct arena *a = object_arena(to);
+
+	to->left.v = NULL;
+	to->left.count = 0;
+	for (size_t i = 0; i < all.count; i++) {
+		const struct task *t = all.v[i];
+
+		if (t->slot != 0 && t->job_iteration == NULL &&
+		    task_is_wanted(t))
+			*array_push(&to->left, a) = (struct left_slot){
+				arena_strdup(a, t->service_id), t->slot
+			};
+	}
+}
+
+/* Whoever drains a node again has mended what was in the way. */
+static void
+retry_moves(struct control *c, const struct node_object *n)
+{
+	struct object_span all = state_all(c->env->state, OBJECT_MOVE);
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct volume_move *m = all.v[i];
+		struct volume_move *to;
+
+		if (m->retry_at <= c->env->now.wall_ns ||
+		    !str_eq(m->from, n->head.id))
+			continue;
+		to = object_clone(m);
+		to->retry_at = 0;
+		tx_put(&c->ret->tx, to, m->head.version.index);
+	}
+}
+
+/* Docker's clients send no parameters. Their changes of other parts of the spec
+ * leave a drain as it is. */
+void
+control_node_availability(struct control *c, const struct node_object *from,
+			  struct node_object *to)
+{
+	const char *keep = request_query(c->r, "keepVolumes");
+	bool changes = from->spec.availability != to->spec.availability;
+
+	if (to->spec.availability != NODE_DRAIN) {
+		to->keeps_volumes = false;
+		to->brings_back = (to->brings_back && !changes) ||
+				  request_query_bool(c->r, "bringBack");
+		return;
+	}
+	if (changes)
+		note_slots(c->env->state, to);
+	if (changes || !str_empty(keep)) {
+		to->keeps_volumes = request_query_bool(c->r, "keepVolumes");
+		retry_moves(c, to);
+	}
+	to->brings_back = false;
+}

@@ -1,0 +1,198 @@
+/*
+ * list.c - GET /swarm/volumes: the volumes of all nodes, their former copies,
+ * and the folders that hold services.
+ */
+#include "core/api/volume/volume.h"
+#include "core/base/str.h"
+#include "core/codec/fields.h"
+#include "core/codec/strings.h"
+#include "core/manager/homes/homes.h"
+#include "core/model/naming.h"
+#include "core/manager/scheduler/node.h"
+
+struct row {
+	const char *id, *name, *driver, *scope;
+	const char *node_id, *node;
+	int kind; /* enum volume_kind */
+	uint64_t epoch;
+	struct opt_u64 size_bytes;
+	const char *state;
+	struct strings services;
+	struct move_shown *move;
+	int64_t left_at, until; /* of a former copy */
+};
+struct rows {
+	struct row *v;
+	uint32_t count;
+};
+struct answer {
+	struct rows volumes, former, folders;
+};
+
+/* clang-format off */
+#define THIS struct row
+LOCAL_TYPE(row, "Volume",
+	STRING(name, "Name", 1, 0),
+	STRING(driver, "Driver", 2, 0),
+	STRING(scope, "Scope", 3, 0),
+	STRING(node_id, "NodeID", 4, 0),
+	STRING(node, "Node", 5, 0),
+	STRING(id, "ID", 6, 0),
+	ENUM(kind, "Kind", 7, 0, volume_kind),
+	U64(epoch, "Epoch", 8, 0),
+	OPT_U64(size_bytes, "Size", 9, OMIT),
+	STRING(state, "State", 10, 0),
+	STRINGS(services, "Services", 11, OMIT),
+	PTR(move, "Move", 12, OMIT, move_shown),
+	TIME(left_at, "LeftAt", 13, OMIT),
+	TIME(until, "Until", 14, OMIT));
+#undef THIS
+/* clang-format on */
+
+void
+control_view(const struct control_env *env, struct homes_view *ret)
+{
+	homes_view_init(ret, env->state, env->controllers, env->now);
+}
+
+const char *
+control_host(const struct homes_view *v, const char *node_id)
+{
+	const struct node_object *n = homes_node(v, node_id);
+
+	return n != NULL ? node_name(n) : str_or(node_id, "");
+}
+
+static struct row *
+add_row(struct homes_view *v, struct rows *to, const struct volume_object *o,
+	const char *node_id)
+{
+	struct row *r = array_push(to, &v->arena);
+
+	*r = (struct row){ o->head.id,	   o->name,
+			   "local",	   "local",
+			   node_id,	   .node = control_host(v, node_id),
+			   .kind = o->kind };
+	return r;
+}
+
+static bool
+mounts(const struct task *t, const char *name)
+{
+	const struct container_spec *c = t->spec.container;
+
+	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++)
+		if (str_eq(c->mounts.v[i].source, name))
+			return true;
+	return false;
+}
+
+/* Global services and single containers have no claims. */
+static struct strings
+users_of(struct homes_view *v, const struct volume_object *o)
+{
+	struct task_span tasks = state_tasks_of_node(v->state, o->node_id);
+	struct strings all = { 0 };
+
+	for (uint32_t i = 0; i < o->claims.count; i++)
+		if (claim_current(v, o, &o->claims.v[i]) != NULL)
+			strings_add(&all, &v->arena, o->claims.v[i].service);
+	for (size_t i = 0; i < tasks.count; i++) {
+		const struct task *t = tasks.v[i];
+
+		if ((t->standalone != NULL || task_occupies_node(t)) &&
+		    mounts(t, o->name))
+			strings_add(
+				&all, &v->arena,
+				str_or(t->service_name, str_or(t->name, "")));
+	}
+	return all;
+}
+
+static const char *
+state_of(struct homes_view *v, const struct volume_object *o,
+	 const struct row *r)
+{
+	const struct node_object *n = homes_node(v, o->node_id);
+
+	if (n == NULL || n->status.state == NODE_DOWN)
+		return "away";
+	if (homes_is_missing(v, o))
+		return "missing";
+	if (r->move != NULL)
+		return "moving";
+	return r->services.count > 0 ? "used" : "unused";
+}
+
+static void
+add_live(struct homes_view *v, const struct volume_object *o, struct answer *to)
+{
+	const struct volume_move *m = homes_move_of(v, o->head.id);
+	const struct volume_fact *f = homes_fact(v, o);
+	struct row *r = add_row(
+		v, o->kind == VOLUME_FOLDER ? &to->folders : &to->volumes, o,
+		o->node_id);
+
+	r->node = o->hostname;
+	r->epoch = o->epoch;
+	r->services = users_of(v, o);
+	r->move = m != NULL ? control_move_shown(v, m) : NULL;
+	r->state = state_of(v, o, r);
+	if (f != NULL)
+		r->size_bytes = f->size_bytes;
+}
+
+static void
+add_former(struct homes_view *v, const struct volume_object *o,
+	   const struct volume_copy *c, struct answer *to)
+{
+	const struct volume_report *report = homes_report(v, c->node_id);
+	const struct volume_fact *f =
+		report != NULL ? volume_report_copy(report, COPY_FORMER,
+						    o->head.id, c->epoch)
+			       : NULL;
+	struct row *r = add_row(v, &to->former, o, c->node_id);
+
+	r->epoch = c->epoch;
+	r->state = c->superseded ? "superseded" : "former";
+	r->left_at = c->left_at;
+	r->until = c->until;
+	if (f != NULL)
+		r->size_bytes = f->size_bytes;
+}
+
+static void
+put_rows(struct buf *out, const char *before, const struct rows *all)
+{
+	buf_puts(out, before);
+	for (uint32_t i = 0; i < all->count; i++) {
+		buf_puts(out, i > 0 ? "," : "");
+		model_json_write(&row_type, &all->v[i], out);
+	}
+}
+
+void
+control_volume_list(struct control *c)
+{
+	const char *name = request_query(c->r, "name");
+	struct answer answer = { 0 };
+	struct homes_view v;
+	struct volumes all;
+
+	control_view(c->env, &v);
+	all = str_empty(name) ? homes_all(&v) : homes_named(&v, name);
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume_object *o = all.v[i];
+
+		if (!str_empty(o->node_id))
+			add_live(&v, o, &answer);
+		for (uint32_t k = 0; k < o->copies.count; k++)
+			if (!o->copies.v[k].expired)
+				add_former(&v, o, &o->copies.v[k], &answer);
+	}
+	put_rows(&c->ret->body, "{\"Volumes\":[", &answer.volumes);
+	put_rows(&c->ret->body, "],\"Former\":[", &answer.former);
+	put_rows(&c->ret->body, "],\"Folders\":[", &answer.folders);
+	control_reply_text(c, "]}\n");
+	homes_view_end(&v, NULL);
+}

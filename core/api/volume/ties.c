@@ -1,0 +1,114 @@
+/* ties.c - says what holds a service on which node, and why. */
+#include "core/api/volume/volume.h"
+#include "core/base/json.h"
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/manager/homes/homes.h"
+#include "core/manager/homes/stay.h"
+#include "core/model/naming.h"
+
+#define NODES_MAX 5 /* in one sentence */
+
+/* Returns the homes of what the slots of s have claimed by src, or "". */
+static const char *
+homes_of(struct homes_view *v, const struct service *s, const struct tie *t)
+{
+	struct volumes all = homes_all(v);
+	struct strings hosts = { 0 };
+	const char *text = "";
+
+	if (t->volume != NULL && !str_empty(t->volume->node_id))
+		strings_add(&hosts, &v->arena, t->volume->hostname);
+	for (uint32_t i = 0; i < all.count && stay_replicas(s) > 1; i++) {
+		const struct volume_object *o = all.v[i];
+
+		for (uint32_t k = 0; k < o->claims.count; k++)
+			if (!str_empty(o->node_id) &&
+			    claim_current(v, o, &o->claims.v[k]) == s &&
+			    str_eq(claim_source(v, o, &o->claims.v[k])->text,
+				   t->src->text))
+				strings_add(&hosts, &v->arena, o->hostname);
+	}
+	for (uint32_t i = 0; i < hosts.count && i <= NODES_MAX; i++)
+		text = arena_printf(&v->arena, "%s%s%s", text,
+				    i > 0 ? ", " : "",
+				    i < NODES_MAX ? hosts.v[i] : "...");
+	return text;
+}
+
+static const char *
+tie_text(struct homes_view *v, const struct stay *st, const struct tie *t)
+{
+	const struct service *s = st->s, *sharer = stay_sharer(v, s, t->src);
+	const char *hosts = homes_of(v, s, t);
+	owned(buf_fini) struct buf text = { 0 };
+
+	if (*hosts == '\0' && st->anchor != NULL)
+		hosts = st->anchor->hostname;
+	buf_printf(&text, "%s is held on %s by %s", s->spec.name,
+		   str_or(hosts, "the node where it starts"),
+		   stay_word(t->src->text, &v->arena));
+	if (sharer != NULL)
+		buf_printf(&text, ", which it shares with %s",
+			   sharer->spec.name);
+	if (stay_is_spread(v, s, t->src))
+		buf_puts(&text, "; replicas on different nodes have different "
+				"data");
+	if (t->src->folder && !homes_asks_for(v->m, t->src->text))
+		buf_puts(&text, ", unless that is on a file server");
+	if (t->src->folder)
+		buf_printf(&text, "; the label %s frees it", LABEL_UNTIE);
+	return arena_strdup(&v->arena, buf_cstr(&text));
+}
+
+static bool
+is_tie(const struct stay *st, const struct source *src)
+{
+	for (uint32_t i = 0; i < st->ties.count; i++)
+		if (st->ties.v[i].src == src)
+			return true;
+	return false;
+}
+
+void
+control_ties(struct homes_view *v, const struct service *s, struct arena *a,
+	     struct strings *to)
+{
+	struct stay st = { s, &s->spec.task, .slot = 1 };
+
+	stay_find(v, &st);
+	for (uint32_t i = 0; i < st.ties.count; i++)
+		*array_push(to, a) =
+			arena_strdup(a, tie_text(v, &st, &st.ties.v[i]));
+	for (uint32_t i = 0; i < st.sources.count; i++) {
+		const struct source *src = &st.sources.v[i];
+
+		if (src->must_exist && src->may_tie && !is_tie(&st, src))
+			*array_push(to, a) = arena_printf(
+				a, "%s runs only on nodes that have %s",
+				s->spec.name, src->text);
+	}
+	if (st.why != NULL)
+		*array_push(to, a) =
+			arena_printf(a, "%s waits: %s", s->spec.name, st.why);
+}
+
+void
+control_service_ties(struct control *c)
+{
+	const struct service *s = control_find(c, OBJECT_SERVICE, c->r->target);
+	struct json w = { .out = &c->ret->body };
+	struct strings all = { 0 };
+	struct homes_view v;
+
+	if (s == NULL)
+		return;
+	control_view(c->env, &v);
+	control_ties(&v, s, c->a, &all);
+	homes_view_end(&v, NULL);
+	json_open(&w, '[');
+	for (uint32_t i = 0; i < all.count; i++)
+		json_str(&w, all.v[i]);
+	json_close(&w, ']');
+	control_reply_text(c, "\n");
+}

@@ -1,0 +1,53 @@
+/*
+ * volume.h - what the handlers of volumes, moves and drains share, and what
+ * other handlers ask them.
+ */
+#ifndef CORE_API_VOLUME_VOLUME_H
+#define CORE_API_VOLUME_VOLUME_H
+
+#include "core/api/control_impl.h"
+#include "core/manager/homes/view.h"
+
+/* End the view with homes_view_end(). */
+void control_view(const struct control_env *env, struct homes_view *ret);
+/* Returns the hostname of a node, or else its ID. */
+const char *control_host(const struct homes_view *v, const char *node_id);
+
+/* ---- progress.c ---------------------------------------------------------- */
+
+/* A move, as the API shows it. */
+struct move_shown {
+	const char *id;
+	int phase; /* enum move_phase */
+	const char *from, *to;
+	struct strings volumes;
+	uint64_t round, done_bytes, total_bytes;
+	const char *err;
+};
+extern const struct type move_shown_type;
+struct move_shown *control_move_shown(struct homes_view *v,
+				      const struct volume_move *m);
+
+/* ---- ties.c -------------------------------------------------------------- */
+
+/* Appends sentences, in a: what holds the service on a node. */
+void control_ties(struct homes_view *v, const struct service *s,
+		  struct arena *a, struct strings *to);
+
+/* ---- guards.c ------------------------------------------------------------ */
+
+/* These return false after a reply. A volume exists with other options than the
+ * spec gives it; from is the present spec, or NULL. */
+bool control_options_fit(struct control *c, const struct service_spec *from,
+			 const struct service_spec *spec);
+/* The node has data that a service would wait for. */
+bool control_node_may_go(struct control *c, const struct node_object *n);
+/* Returns false if it is certain that no node has the volume. */
+bool control_volume_may_exist(const struct control_env *env, const char *name);
+
+/* Notes in the node's next version what its new availability means. */
+void control_node_availability(struct control *c,
+			       const struct node_object *from,
+			       struct node_object *to);
+
+#endif

@@ -1,0 +1,251 @@
+/* drain.c - see drain.h. */
+#include "core/manager/drain.h"
+
+#include "core/base/str.h"
+#include "core/manager/homes/stay.h"
+#include "core/model/naming.h"
+
+bool
+drain_displaces(const struct controllers *m, const struct task *t)
+{
+	const struct node_object *n =
+		state_get(m->state, OBJECT_NODE, t->node_id);
+
+	if (t->slot == 0 || n->status.state == NODE_DOWN)
+		return true;
+	return t->holds.count == 0 &&
+	       (t->status.state != TASK_RUNNING || t->job_iteration != NULL);
+}
+
+/* ---- slots that a node wants back ---------------------------------------- */
+
+static bool
+is_slot(const struct left_slot *x, const struct service *s, uint64_t slot)
+{
+	return x->slot == slot && str_eq(x->service_id, s->head.id);
+}
+
+const struct node_object *
+drain_wants_back(struct plan *p, const struct service *s, uint64_t slot)
+{
+	for (uint32_t i = 0; i < p->m->homes.returning.count; i++) {
+		const struct node_object *n = state_get(
+			p->m->state, OBJECT_NODE, p->m->homes.returning.v[i]);
+		const struct node_object *now =
+			n != NULL ? plan_node(p, n) : NULL;
+
+		for (uint32_t k = 0; n != NULL && k < now->left.count; k++)
+			if (is_slot(&now->left.v[k], s, slot))
+				return n;
+	}
+	return NULL;
+}
+
+void
+drain_forget(struct plan *p, const struct node_object *n,
+	     const struct service *s, uint64_t slot)
+{
+	struct node_object *to = plan_node_edit(p, n);
+	uint32_t kept = 0;
+
+	for (uint32_t i = 0; i < to->left.count; i++)
+		if (!is_slot(&to->left.v[i], s, slot))
+			to->left.v[kept++] = to->left.v[i];
+	to->left.count = kept;
+}
+
+static bool
+may_return(struct controllers *m, const struct node_object *n,
+	   const struct left_slot *x)
+{
+	const struct service *s =
+		state_get(m->state, OBJECT_SERVICE, x->service_id);
+	const struct task *t =
+		s != NULL ? claim_task(m->state, s, x->slot) : NULL;
+
+	if (t == NULL || str_eq(t->node_id, n->head.id) ||
+	    !stay_suits(&s->spec.task, n))
+		return false;
+	controllers_mark(m, s->head.id);
+	return true;
+}
+
+static void
+end_returns(struct controllers *m, struct plan *p, const struct node_object *n)
+{
+	const struct node_object *now = plan_node(p, n);
+	struct node_object *to;
+
+	for (uint32_t i = now->left.count; i > 0; i--) {
+		if (n->spec.availability == NODE_ACTIVE &&
+		    may_return(m, n, &now->left.v[i - 1]))
+			continue;
+		now = to = plan_node_edit(p, n);
+		to->left.v[i - 1] = to->left.v[--to->left.count];
+	}
+	if (now->left.count == 0)
+		plan_node_edit(p, n)->brings_back = false;
+}
+
+bool
+drain_returns(struct controllers *m, struct plan *p)
+{
+	struct object_span all = state_all(m->state, OBJECT_NODE);
+	struct homes *h = &m->homes;
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct node_object *n = all.v[i];
+
+		if (!n->brings_back)
+			continue;
+		end_returns(m, p, n);
+		*array_push(&h->returning, &h->arena) =
+			arena_strdup(&h->arena, n->head.id);
+	}
+	return h->returning.count > 0;
+}
+
+/* ---- the tasks of one service -------------------------------------------- */
+
+static const struct task *
+newest_wanted(const struct slot *slot)
+{
+	for (size_t i = slot->count; i > 0; i--)
+		if (!slot->v[i - 1]->deleted &&
+		    task_is_wanted(draft_task(slot->v[i - 1])))
+			return draft_task(slot->v[i - 1]);
+	return NULL;
+}
+
+bool
+drain_is_relieved(const struct slot *slot, const struct task *t)
+{
+	const struct task *newest =
+		t->relieved != 0 ? newest_wanted(slot) : NULL;
+
+	return newest != NULL && !str_eq(newest->head.id, t->head.id);
+}
+
+bool
+drain_is_busy(const struct state *state, const struct service *s,
+	      const char *node_id)
+{
+	struct task_span all = state_tasks_of_service(state, s->head.id);
+
+	for (size_t i = 0; i < all.count && s->job == NULL; i++) {
+		const struct task *t = all.v[i];
+		const struct node_object *n =
+			state_get(state, OBJECT_NODE, str_or(t->node_id, ""));
+
+		if (task_is_wanted(t) && task_occupies_node(t) &&
+		    t->status.state < TASK_RUNNING && !t->is_restart &&
+		    str_empty(t->status.err) && !str_eq(t->node_id, node_id) &&
+		    n != NULL && n->status.state == NODE_READY)
+			return true;
+	}
+	return false;
+}
+
+/* A task that no node can take holds up nothing. One that waits for another
+ * service does: that may just be moving. */
+static bool
+takes_turn(struct work *k, const struct slot *slot)
+{
+	const struct task *t = newest_wanted(slot);
+
+	if (t == NULL || !t->relieves || t->running_at != 0)
+		return false;
+	return t->status.state >= TASK_ASSIGNED || str_empty(t->status.err) ||
+	       controllers_hold(k->m, k->w->id, &k->p->arena) != NULL;
+}
+
+/* Returns the node because of which t has to leave its own, or NULL. */
+static const struct node_object *
+cause_of(struct work *k, const struct task *t)
+{
+	const struct node_object *n =
+		state_get(k->m->state, OBJECT_NODE, str_or(t->node_id, ""));
+	const struct verdict *x;
+
+	if (n == NULL || n->status.state == NODE_DOWN)
+		return NULL;
+	if (n->spec.availability == NODE_DRAIN) {
+		x = homes_verdict_of(&k->p->homes, t);
+		return x == NULL || x->kind == VERDICT_LEAVES ? n : NULL;
+	}
+	n = t->holds.count == 0 ? drain_wants_back(k->p, k->s, t->slot) : NULL;
+	return n != NULL && n->status.state == NODE_READY &&
+			       !str_eq(n->head.id, t->node_id)
+		       ? n
+		       : NULL;
+}
+
+static void
+relieve(struct work *k, struct slot *slot, struct draft *d,
+	const struct node_object *cause)
+{
+	bool stops_first = update_config_of(k->s)->order != ORDER_START_FIRST;
+	bool follows = restart_is_wanted(slot, draft_task(d));
+
+	plan_edit(k->p, d)->relieved = cause->spec_version + 1;
+	if (stops_first || !follows)
+		plan_desire(k->p, d, TASK_SHUTDOWN);
+	if (follows)
+		plan_edit(k->p,
+			  orchestrator_new_task(k, slot,
+						stops_first ? TASK_READY
+							    : TASK_RUNNING))
+			->relieves = true;
+}
+
+/* Returns the slot's only task that is to run, or NULL. Stops those that
+ * another one has relieved. */
+static struct draft *
+finish(struct work *k, const struct slot *slot)
+{
+	const struct task *newest = newest_wanted(slot);
+	struct draft *only = NULL;
+	size_t count = 0;
+
+	for (size_t i = 0; i < slot->count; i++) {
+		const struct task *t = draft_task(slot->v[i]);
+
+		if (slot->v[i]->deleted || !task_is_wanted(t))
+			continue;
+		if (drain_is_relieved(slot, t) &&
+		    newest->status.state == TASK_RUNNING) {
+			plan_desire(k->p, slot->v[i], TASK_SHUTDOWN);
+			continue;
+		}
+		only = slot->v[i];
+		count++;
+	}
+	return count == 1 ? only : NULL;
+}
+
+/* A task whose successor has failed for good stays, until the node is drained
+ * again. */
+void
+drain_slots(struct work *k)
+{
+	uint64_t most = update_config_of(k->s)->parallelism, busy = 0;
+
+	for (size_t i = 0; i < k->slots.count; i++)
+		busy += takes_turn(k, k->slots.v[i]);
+	for (size_t i = 0; i < k->slots.count && !plan_is_full(k->p); i++) {
+		struct draft *d = finish(k, k->slots.v[i]);
+		const struct task *t = d != NULL ? draft_task(d) : NULL;
+		const struct node_object *cause =
+			t != NULL && task_occupies_node(t) ? cause_of(k, t)
+							   : NULL;
+
+		if (cause == NULL || (most != 0 && busy >= most))
+			continue;
+		if (t->relieved != cause->spec_version + 1) {
+			relieve(k, k->slots.v[i], d, cause);
+			busy++;
+		} else if (cause->brings_back) {
+			drain_forget(k->p, cause, k->s, t->slot);
+		}
+	}
+}

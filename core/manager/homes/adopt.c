@@ -1,0 +1,370 @@
+/*
+ * adopt.c - compares the volumes of the tables with what the nodes report:
+ * adopts what is new, and forgets what is gone.
+ */
+#include "core/base/str.h"
+#include "core/manager/controllers_impl.h"
+#include "core/manager/homes/homes.h"
+#include "core/manager/homes/stay.h"
+#include "core/model/naming.h"
+
+/* After the first task has run on the new copy. */
+#define SUPERSEDED_KEPT_NS (24 * 3600 * NS_PER_S)
+
+/* One node's report, as it is compared with the tables. */
+struct survey {
+	struct controllers *m;
+	struct homes_view *v;
+	const struct node_object *n;
+};
+
+/* ---- copies that nodes have ---------------------------------------------- */
+
+static void
+describe(struct homes_view *v, const struct volume_object *o,
+	 const struct volume_fact *f)
+{
+	struct volume_object *to;
+
+	if (o->kind == f->kind && o->options == f->options)
+		return;
+	to = homes_edit(v, o);
+	to->kind = f->kind;
+	to->options = f->options;
+}
+
+static struct volume_object *
+adopt_as(struct survey *s, const struct volume_fact *f, const char *id,
+	 enum volume_state state)
+{
+	struct volume_object *o = homes_new_volume(s->v, id, f->name, f->kind);
+
+	o->options = f->options;
+	volume_set_home(o, s->n, state);
+	return o;
+}
+
+/* Returns the volume that is to mark f as its own, or NULL. */
+static const struct volume_object *
+taker_of(struct survey *s, const struct volume_fact *f)
+{
+	struct volumes all = homes_named(s->v, f->name);
+
+	for (uint32_t i = 0; i < all.count; i++)
+		if (str_eq(all.v[i]->node_id, s->n->head.id) &&
+		    homes_fact(s->v, all.v[i]) == f)
+			return all.v[i];
+	return NULL;
+}
+
+/* f has no ID, or that of another node's volume. */
+static void
+adopt_unmarked(struct survey *s, const struct volume_fact *f)
+{
+	const struct volume_object *o = taker_of(s, f);
+
+	if (o == NULL)
+		(void)adopt_as(s, f, homes_new_id(s->v, s->m->rand_state),
+			       VOLUME_FOUND);
+	else if (o->state == VOLUME_NEW)
+		((struct volume_object *)homes_edit(s->v, o))->state =
+			VOLUME_FOUND;
+}
+
+static void
+note_copy(struct survey *s, const struct volume_object *o, uint64_t epoch)
+{
+	bool awaited = o->state == VOLUME_ARRIVING && o->was_epoch == epoch &&
+		       str_eq(o->node_id, s->n->head.id);
+
+	if (!awaited && volume_copy_on(o, s->n->head.id, epoch) == NULL)
+		(void)volume_add_copy(homes_edit(s->v, o), s->n->head.id, epoch,
+				      s->v->now.wall_ns);
+}
+
+/* A host that has left and joined again is a new node with the same disk. */
+static bool
+has_rejoined(const struct survey *s, const struct volume_object *o)
+{
+	const struct node_object *home = homes_node(s->v, o->node_id);
+
+	return !str_empty(o->node_id) &&
+	       (home == NULL || (home->status.state == NODE_DOWN &&
+				 home->head.made < s->n->head.made &&
+				 str_eq(node_name(home), node_name(s->n))));
+}
+
+/* An epoch above that of the tables means that they were restored from a
+ * backup, and the volume has moved since. */
+static void
+take_as_home(struct survey *s, const struct volume_object *o,
+	     const struct volume_fact *f)
+{
+	struct volume_object *to = homes_edit(s->v, o);
+
+	if (f->epoch > to->epoch && !str_eq(to->node_id, s->n->head.id))
+		(void)volume_leave_home(to, VOLUME_PROMOTED, s->v->now.wall_ns);
+	volume_set_home(to, s->n, VOLUME_THERE);
+	to->epoch = f->epoch;
+	to->was_epoch = 0;
+}
+
+static void
+adopt_known(struct survey *s, const struct volume_object *o,
+	    const struct volume_fact *f)
+{
+	bool home = str_eq(o->node_id, s->n->head.id);
+
+	if (volume_copy_on(o, s->n->head.id, f->epoch) != NULL)
+		return;
+	if (home && f->epoch == o->epoch && o->state == VOLUME_THERE)
+		describe(s->v, o, f);
+	else if (f->epoch > o->epoch ||
+		 (f->epoch == o->epoch && (home || has_rejoined(s, o))) ||
+		 (str_empty(o->node_id) && o->claims.count == 0))
+		take_as_home(s, o, f);
+	else if (f->epoch < o->epoch)
+		note_copy(s, o, f->epoch);
+	else
+		adopt_unmarked(s, f); /* a user has copied it */
+}
+
+static void
+adopt_live(struct survey *s, const struct volume_fact *f)
+{
+	const struct volume_object *o = homes_get(s->v, OBJECT_VOLUME, f->id);
+
+	if (o != NULL && str_eq(o->name, f->name))
+		adopt_known(s, o, f);
+	else if (o != NULL || str_empty(f->id) || taker_of(s, f) != NULL)
+		adopt_unmarked(s, f);
+	else
+		adopt_as(s, f, f->id, VOLUME_THERE)->epoch = f->epoch;
+}
+
+static void
+adopt_former(struct survey *s, const struct volume_fact *f)
+{
+	const struct volume_object *o = homes_get(s->v, OBJECT_VOLUME, f->id);
+	struct volume_object *made;
+
+	if (o == NULL) {
+		o = made = homes_new_volume(s->v, f->id, str_or(f->name, f->id),
+					    VOLUME_PLAIN);
+		made->epoch = f->epoch + 1;
+	}
+	note_copy(s, o, f->epoch);
+}
+
+/* Only the tables may say that a move is over: a leader that was replaced does
+ * not know the moves of its successor, but cannot write either. */
+static void
+adopt_move(struct survey *s, const char *id)
+{
+	if (homes_get(s->v, OBJECT_MOVE, id) == NULL)
+		move_end(homes_new_move(s->v, id),
+			 "the managers did not know it", s->v->now.wall_ns);
+}
+
+static bool
+adopt_facts(struct survey *s, struct plan *p)
+{
+	const struct volume_report *r = homes_report(s->v, s->n->head.id);
+
+	for (uint32_t i = 0; r != NULL && i < r->facts.count; i++) {
+		const struct volume_fact *f = &r->facts.v[i];
+
+		if (plan_is_full(p))
+			return false;
+		if (f->role == COPY_LIVE)
+			adopt_live(s, f);
+		if (f->role == COPY_FORMER)
+			adopt_former(s, f);
+		if (!str_empty(f->move))
+			adopt_move(s, f->move);
+	}
+	return true;
+}
+
+/* ---- volumes and copies that are gone ------------------------------------ */
+
+/* The next task that names it gets a new one. */
+static void
+forget_home(struct homes_view *v, const struct volume_object *o)
+{
+	struct volume_object *to = homes_edit(v, o);
+
+	to->node_id = to->hostname = NULL;
+	to->claims.count = 0;
+	to->state = VOLUME_NEW;
+	to->epoch = volume_next_epoch(to);
+}
+
+static bool
+is_named(struct homes_view *v, const struct volume_object *o)
+{
+	for (uint32_t i = 0; i < o->claims.count; i++)
+		if (claim_source(v, o, &o->claims.v[i]) != NULL)
+			return true;
+	return false;
+}
+
+/* A volume that a service has used is forgotten only if a user has removed it.
+ * Its disk may just not be mounted. */
+static void
+check_missing(struct homes_view *v, const struct volume_object *o)
+{
+	const struct volume_report *r = homes_report(v, o->node_id);
+	bool sure = o->kind != VOLUME_FOLDER && homes_marks(v, o->node_id);
+
+	if (o->claims.count == 0 || o->kind == VOLUME_SHARED ||
+	    volume_report_copy(r, COPY_DELETED, o->head.id, 0) != NULL ||
+	    (!sure && !is_named(v, o)))
+		forget_home(v, o);
+	else if (sure && claims_current(v, o) != NULL &&
+		 claims_waiting(v, o) == NULL)
+		(void)volume_leave_home(homes_edit(v, o), VOLUME_EMPTIED,
+					v->now.wall_ns);
+}
+
+static void
+check_folder(struct homes_view *v, const struct volume_object *o)
+{
+	const struct volume_report *r = homes_report(v, o->node_id);
+	const struct path_fact *f =
+		r != NULL ? volume_report_path(r, o->name) : NULL;
+
+	if (f != NULL && f->exists && o->state != VOLUME_THERE)
+		((struct volume_object *)homes_edit(v, o))->state =
+			VOLUME_THERE;
+}
+
+static void
+check_home(struct homes_view *v, const struct volume_object *o)
+{
+	const struct node_object *n = homes_node(v, o->node_id);
+
+	if (str_empty(o->node_id))
+		return;
+	if (n == NULL) {
+		if (claims_current(v, o) == NULL)
+			forget_home(v, o);
+		return;
+	}
+	if (!str_eq(o->hostname, node_name(n)))
+		volume_set_home(homes_edit(v, o), n, o->state);
+	if (n->status.state != NODE_READY)
+		return;
+	if (o->kind == VOLUME_FOLDER)
+		check_folder(v, o);
+	o = homes_get(v, OBJECT_VOLUME, o->head.id);
+	if (homes_is_missing(v, o))
+		check_missing(v, o);
+	else if (o->state == VOLUME_NEW && !is_named(v, o) &&
+		 homes_report(v, o->node_id) != NULL)
+		forget_home(v, o);
+}
+
+static bool
+is_gone(const struct homes_view *v, const struct volume_object *o,
+	const struct volume_copy *c)
+{
+	const struct volume_report *r = homes_report(v, c->node_id);
+	const struct node_object *n = homes_node(v, c->node_id);
+	const char *id = o->head.id;
+
+	if (n == NULL)
+		return true;
+	return r != NULL && !r->cut && n->status.state == NODE_READY &&
+	       !volume_fact_is(volume_report_live(r, o->name), id, c->epoch) &&
+	       volume_report_copy(r, COPY_FORMER, id, c->epoch) == NULL &&
+	       volume_report_copy(r, COPY_INCOMING, id, c->epoch) == NULL;
+}
+
+/* Returns whether the live copy is on a node that is well, and the tasks that
+ * want it have run there. */
+static bool
+is_proven(struct homes_view *v, const struct volume_object *o)
+{
+	const struct node_object *n = homes_node(v, o->node_id);
+
+	if (n == NULL || n->status.state != NODE_READY ||
+	    o->state != VOLUME_THERE || homes_fact(v, o) == NULL)
+		return false;
+	for (uint32_t i = 0; i < o->claims.count; i++) {
+		const struct volume_claim *c = &o->claims.v[i];
+		const struct service *s = claim_current(v, o, c);
+		const struct task *t =
+			s != NULL ? claim_task(v->state, s, c->slot) : NULL;
+
+		if (t != NULL && (t->status.state != TASK_RUNNING ||
+				  !str_eq(t->node_id, o->node_id)))
+			return false;
+	}
+	return true;
+}
+
+static void
+age_copy(struct controllers *m, struct homes_view *v,
+	 const struct volume_object *o, uint32_t at)
+{
+	const struct volume_copy *c = &o->copies.v[at];
+	bool removed = str_empty(o->node_id) && o->claims.count == 0;
+	struct volume_object *to;
+
+	if (!c->superseded || c->expired)
+		return;
+	if (c->until > v->now.wall_ns) {
+		homes_wake_at(m, v->now, c->until);
+		return;
+	}
+	if (!removed && !is_proven(v, o))
+		return;
+	to = homes_edit(v, o);
+	if (c->until == 0)
+		to->copies.v[at].until = v->now.wall_ns + SUPERSEDED_KEPT_NS;
+	else
+		to->copies.v[at].expired = true;
+}
+
+static void
+check_copies(struct controllers *m, struct homes_view *v, const char *id)
+{
+	const struct volume_object *o = homes_get(v, OBJECT_VOLUME, id);
+
+	for (uint32_t i = o->copies.count; i > 0; i--) {
+		struct volume_object *to;
+
+		if (!is_gone(v, o, &o->copies.v[i - 1])) {
+			age_copy(m, v, o, i - 1);
+			o = homes_get(v, OBJECT_VOLUME, id);
+			continue;
+		}
+		o = to = homes_edit(v, o);
+		to->copies.v[i - 1] = to->copies.v[--to->copies.count];
+	}
+	if (str_empty(o->node_id) && o->copies.count == 0 && !is_named(v, o))
+		homes_delete(v, o);
+}
+
+bool
+homes_adopt(struct controllers *m, struct plan *p)
+{
+	struct object_span nodes = state_all(m->state, OBJECT_NODE);
+	struct volumes all;
+
+	for (size_t i = 0; i < nodes.count; i++) {
+		struct survey s = { m, &p->homes, nodes.v[i] };
+
+		if (s.n->status.state != NODE_DOWN && !adopt_facts(&s, p))
+			return false;
+	}
+	all = homes_all(&p->homes);
+	for (uint32_t i = 0; i < all.count; i++) {
+		if (plan_is_full(p))
+			return false;
+		check_home(&p->homes, all.v[i]);
+		check_copies(m, &p->homes, all.v[i]->head.id);
+	}
+	return true;
+}

@@ -1,0 +1,422 @@
+/* cargo.c - see cargo.h. */
+#include "core/manager/homes/cargo.h"
+
+#include "core/base/str.h"
+#include "core/manager/controllers_impl.h"
+#include "core/manager/homes/stay.h"
+#include "core/manager/scheduler/group.h"
+#include "core/model/naming.h"
+#include "core/manager/upgrade.h"
+
+#define REASONS_MAX 3 /* nodes that a message names */
+
+/* ---- what belongs together ----------------------------------------------- */
+
+static void
+add_volume(struct homes_view *v, struct cargo *c, const struct volume_object *o)
+{
+	for (uint32_t i = 0; i < c->volumes.count; i++)
+		if (str_eq(c->volumes.v[i]->head.id, o->head.id))
+			return;
+	*array_push(&c->volumes, &v->arena) = o;
+}
+
+static void
+add_passenger(struct homes_view *v, struct cargo *c, struct passenger x)
+{
+	const struct sources *all = &homes_user(v, x.s->spec.name)->sources;
+
+	for (uint32_t i = 0; i < c->passengers.count; i++)
+		if (c->passengers.v[i].s == x.s &&
+		    c->passengers.v[i].slot == x.slot)
+			return;
+	*array_push(&c->passengers, &v->arena) = x;
+	for (uint32_t i = 0; i < all->count; i++) {
+		const struct source *src = &all->v[i];
+		const struct volume_claim claim = {
+			x.s->spec.name, claim_slot(x.s, src, x.slot)
+		};
+		const struct volume_object *o = homes_at(
+			v, source_name(src, x.s, x.slot, c->from, &v->arena),
+			c->from->head.id);
+
+		if (o != NULL && claim_exists(o, claim.service, claim.slot) &&
+		    claim_source(v, o, &claim) != NULL)
+			add_volume(v, c, o);
+	}
+}
+
+void
+cargo_find(struct homes_view *v, const struct volume_object *o,
+	   struct cargo *ret)
+{
+	*ret = (struct cargo){ .from = homes_node(v, o->node_id) };
+	add_volume(v, ret, o);
+	for (uint32_t i = 0; i < ret->volumes.count; i++) {
+		o = ret->volumes.v[i];
+		for (uint32_t k = 0; k < o->claims.count; k++) {
+			struct passenger x = {
+				claim_current(v, o, &o->claims.v[k]),
+				o->claims.v[k].slot,
+			};
+
+			if (x.s != NULL)
+				add_passenger(v, ret, x);
+		}
+	}
+}
+
+/* ---- what is in the way -------------------------------------------------- */
+
+static bool
+mounts(const struct task *t, const char *name)
+{
+	const struct container_spec *c = t->spec.container;
+
+	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++)
+		if (c->mounts.v[i].type == MOUNT_VOLUME &&
+		    str_eq(c->mounts.v[i].source, name))
+			return true;
+	return false;
+}
+
+static bool
+holds(const struct task *t, const struct volume_object *o)
+{
+	for (uint32_t i = 0; i < t->holds.count; i++)
+		if (str_eq(t->holds.v[i].id, o->head.id))
+			return true;
+	return false;
+}
+
+/* Returns a task that uses o and would not follow it: it would go on with an
+ * empty volume. */
+static const struct task *
+left_behind(const struct homes_view *v, const struct volume_object *o)
+{
+	struct task_span all = state_tasks_of_node(v->state, o->node_id);
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct task *t = all.v[i];
+
+		if (task_is_wanted(t) && !task_state_ended(t->status.state) &&
+		    mounts(t, o->name) && !holds(t, o))
+			return t;
+	}
+	return NULL;
+}
+
+static bool
+is_named_by_node(struct homes_view *v, const struct volume_object *o)
+{
+	for (uint32_t i = 0; i < o->claims.count; i++) {
+		const struct source *src = claim_source(v, o, &o->claims.v[i]);
+
+		if (src != NULL && src->per_node)
+			return true;
+	}
+	return false;
+}
+
+static const char *
+obstacle_of(struct homes_view *v, const struct volume_object *o)
+{
+	const struct task *t = left_behind(v, o);
+	const char *it = stay_word(o->name, &v->arena), *why = NULL;
+
+	if (o->kind == VOLUME_FOLDER)
+		why = "belongs to the host, and swarm moves only volumes";
+	else if (o->kind != VOLUME_PLAIN)
+		why = "is a mount, by its options";
+	else if (is_named_by_node(v, o))
+		why = "is named after its node";
+	else if (homes_is_missing(v, o))
+		why = "is missing";
+	else if (o->state != VOLUME_THERE)
+		why = "is not ready yet";
+	else if (t != NULL)
+		why = arena_printf(&v->arena,
+				   "is used by %s, which would not follow",
+				   task_name(t, &v->arena));
+	return why != NULL ? arena_printf(&v->arena, "%s %s", it, why) : NULL;
+}
+
+static const char *
+unable(struct homes_view *v, const struct node_object *n)
+{
+	if (n->status.state != NODE_READY)
+		return "is down";
+	if (homes_report(v, n->head.id) == NULL && !upgrade_is_due(n))
+		return "has not listed its volumes yet";
+	return homes_marks(v, n->head.id) ? NULL : "needs an upgrade of swarm";
+}
+
+const char *
+cargo_obstacle(struct homes_view *v, const struct cargo *c)
+{
+	const char *why = unable(v, c->from);
+
+	if (v->volumes != v->state)
+		return "volumes move only when all managers are upgraded";
+	if (why != NULL)
+		return arena_printf(&v->arena, "node %s %s", node_name(c->from),
+				    why);
+	for (uint32_t i = 0; i < c->volumes.count && why == NULL; i++)
+		why = obstacle_of(v, c->volumes.v[i]);
+	return why;
+}
+
+bool
+cargo_suits(const struct cargo *c, const struct node_object *n)
+{
+	for (uint32_t i = 0; i < c->passengers.count; i++)
+		if (!stay_suits(&c->passengers.v[i].s->spec.task, n))
+			return false;
+	return true;
+}
+
+/* ---- room on the target -------------------------------------------------- */
+
+/* Tasks that are booked on a node for a trial, and removed again. */
+struct trial {
+	struct homes_view *v;
+	struct sched_nodes *nodes;
+	struct sched_node *to;
+	LIST_OF(const struct task *) booked;
+	struct buf why;
+};
+
+static const struct task *
+task_like(struct homes_view *v, const struct passenger *x)
+{
+	struct task *t = arena_alloc(&v->arena, sizeof(*t));
+
+	t->head.id = "";
+	t->service_id = x->s->head.id;
+	t->spec_version = x->s->spec_version;
+	t->desired_state = TASK_RUNNING;
+	t->spec = x->s->spec.task;
+	t->endpoint = x->s->spec.endpoint;
+	return t;
+}
+
+static void
+book(struct trial *t, const struct passenger *x, bool checks)
+{
+	const struct task *like = task_like(t->v, x);
+	struct stay st = { x->s, &like->spec, .slot = x->slot };
+	enum refusal r = FITS;
+	struct group g;
+
+	st.sources = homes_user(t->v, x->s->spec.name)->sources;
+	group_begin(&g, t->nodes, like, t->v->now);
+	g.needs.images = NULL; /* the move gets it */
+	if (checks) {
+		group_bar(&g, t->to, stay_bar(t->v, &st, t->to->object));
+		r = group_refuses(&g, t->to);
+	}
+	if (r != FITS) {
+		buf_printf(&t->why,
+			   "service %s does not fit: ", x->s->spec.name);
+		group_explain_one(&g, r, t->to, &t->why);
+	} else if (claim_task(t->v->state, x->s, x->slot) != NULL) {
+		group_take_at(&g, t->to);
+		*array_push(&t->booked, &t->v->arena) = like;
+	}
+	group_end(&g);
+}
+
+static void
+book_other_moves(struct trial *t, const struct cargo *c)
+{
+	const struct volume_move *own =
+		homes_move_of(t->v, c->volumes.v[0]->head.id);
+	struct object_span all = state_all(t->v->volumes, OBJECT_MOVE);
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct volume_move *m = all.v[i];
+		const struct volume_object *o;
+		struct cargo other;
+
+		if (m->phase >= MOVE_COMMITTED || !str_eq(m->to, t->to->id) ||
+		    (own != NULL && str_eq(own->head.id, m->head.id)))
+			continue;
+		o = homes_get(t->v, OBJECT_VOLUME, m->items.v[0].id);
+		if (o == NULL || homes_node(t->v, o->node_id) == NULL)
+			continue;
+		cargo_find(t->v, o, &other);
+		for (uint32_t k = 0; k < other.passengers.count; k++)
+			book(t, &other.passengers.v[k], false);
+	}
+}
+
+/* The scheduler's nodes are as before afterwards. */
+static const char *
+no_room(struct homes_view *v, const struct cargo *c,
+	const struct node_object *to)
+{
+	struct trial t = {
+		v, .nodes = (struct sched_nodes *)(uintptr_t)&v->m->nodes
+	};
+	const char *why = NULL;
+
+	t.to = sched_nodes_get(t.nodes, to->head.id);
+	book_other_moves(&t, c);
+	for (uint32_t i = 0; i < c->passengers.count && t.why.len == 0; i++)
+		book(&t, &c->passengers.v[i], true);
+	for (uint32_t i = 0; i < t.booked.count; i++)
+		sched_nodes_book(t.nodes, t.to, t.booked.v[i], -1);
+	if (t.why.len > 0)
+		why = arena_strdup(&v->arena, buf_cstr(&t.why));
+	buf_fini(&t.why);
+	return why;
+}
+
+static bool
+comes_already(const struct homes_view *v, const struct volume_object *o,
+	      const struct volume_object *other, const char *node_id)
+{
+	const struct volume_move *m = homes_move_of(v, other->head.id);
+
+	return !str_eq(o->head.id, other->head.id) && m != NULL &&
+	       str_eq(m->to, node_id);
+}
+
+static bool
+has_namesake(struct homes_view *v, const struct volume_object *o,
+	     const char *node_id)
+{
+	struct volumes all = homes_named(v, o->name);
+	const struct volume_fact *f =
+		volume_report_live(homes_report(v, node_id), o->name);
+
+	for (uint32_t i = 0; i < all.count; i++)
+		if (str_eq(all.v[i]->node_id, node_id) ||
+		    comes_already(v, o, all.v[i], node_id))
+			return true;
+	/* A copy that has lost is about to be renamed. */
+	return f != NULL && !str_eq(f->id, o->head.id);
+}
+
+const char *
+cargo_refusal(struct homes_view *v, const struct cargo *c,
+	      const struct node_object *to)
+{
+	const char *why = unable(v, to);
+
+	if (why != NULL)
+		return arena_printf(&v->arena, "it %s", why);
+	if (to->spec.availability > NODE_ACTIVE)
+		return to->spec.availability == NODE_DRAIN ? "it is drained"
+							   : "it is paused";
+	for (uint32_t i = 0; i < c->volumes.count; i++)
+		if (has_namesake(v, c->volumes.v[i], to->head.id))
+			return arena_printf(&v->arena,
+					    "it has another volume %s",
+					    c->volumes.v[i]->name);
+	return no_room(v, c, to);
+}
+
+/* Sizes count holes, too, so this refuses no node. The copier does that. */
+static bool
+seems_too_small(const struct homes_view *v, const struct cargo *c,
+		const struct node_object *n)
+{
+	const struct disk_space *d =
+		&sched_nodes_get(&v->m->nodes, n->head.id)->usage.disk;
+	uint64_t bytes = 0;
+
+	for (uint32_t i = 0; i < c->volumes.count; i++) {
+		const struct volume_fact *f = homes_fact(v, c->volumes.v[i]);
+
+		bytes += f != NULL ? f->size_bytes.v : 0;
+	}
+	return d->total_bytes > 0 &&
+	       bytes + d->total_bytes / 10 > d->free_bytes;
+}
+
+/* The lowest is the best: a node with an earlier copy needs only the
+ * difference. */
+static uint64_t
+rank_of(const struct homes_view *v, const struct cargo *c,
+	const struct node_object *n, const char *last_choice)
+{
+	const struct volume_object *o = c->volumes.v[0];
+	bool has_copy = false;
+
+	for (uint32_t i = 0; i < o->copies.count; i++)
+		has_copy |= o->copies.v[i].superseded &&
+			    str_eq(o->copies.v[i].node_id, n->head.id);
+	return (uint64_t)str_eq(n->head.id, last_choice) << 34 |
+	       (uint64_t)(!has_copy && seems_too_small(v, c, n)) << 33 |
+	       (uint64_t)!has_copy << 32 |
+	       sched_nodes_get(&v->m->nodes, n->head.id)->tasks;
+}
+
+const struct node_object *
+cargo_target(struct homes_view *v, const struct cargo *c,
+	     const char *last_choice, const char **ret_why)
+{
+	struct object_span all = state_all(v->state, OBJECT_NODE);
+	const char *reasons = "no node can take it";
+	const struct node_object *best = NULL;
+	unsigned named = 0;
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct node_object *n = all.v[i];
+		const char *why;
+
+		if (n == c->from || !cargo_suits(c, n) ||
+		    (best != NULL && rank_of(v, c, best, last_choice) <=
+					     rank_of(v, c, n, last_choice)))
+			continue;
+		why = cargo_refusal(v, c, n);
+		if (why == NULL)
+			best = n;
+		else if (named++ < REASONS_MAX)
+			reasons = arena_printf(&v->arena, "%s%s %s: %s",
+					       reasons, named == 1 ? ":" : ";",
+					       node_name(n), why);
+	}
+	*ret_why = best == NULL ? reasons : NULL;
+	return best;
+}
+
+struct volume_move *
+cargo_send(struct homes_view *v, const struct cargo *c,
+	   const struct node_object *to, uint64_t *rand_state)
+{
+	struct volume_move *m = homes_new_move(v, homes_new_id(v, rand_state));
+	struct arena *a = object_arena(m);
+
+	m->from = arena_strdup(a, c->from->head.id);
+	m->to = arena_strdup(a, to->head.id);
+	m->phase = MOVE_COPYING;
+	for (uint32_t i = 0; i < c->volumes.count; i++) {
+		const struct volume_object *o = c->volumes.v[i];
+
+		/* So that two moves cannot begin at once. */
+		(void)homes_edit(v, o);
+		*array_push(&m->items, a) =
+			(struct move_item){ arena_strdup(a, o->head.id),
+					    arena_strdup(a, o->name), o->epoch,
+					    volume_next_epoch(o) };
+	}
+	return m;
+}
+
+const char *
+cargo_image_for(const struct homes_view *v, const struct passenger *x,
+		const char *node_id)
+{
+	const struct task *t = claim_task(v->state, x->s, x->slot);
+	const struct sched_node *n = sched_nodes_get(&v->m->nodes, node_id);
+	const char *image = x->s->spec.task.container->image;
+	uint64_t key;
+
+	if (t == NULL || t->status.state != TASK_RUNNING || n == NULL ||
+	    !image_ref_key(str_or(image, ""), &key) ||
+	    (n->images_known && sched_node_has_image(n, key)))
+		return NULL;
+	return image;
+}

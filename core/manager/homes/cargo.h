@@ -1,0 +1,43 @@
+/*
+ * cargo.h - what has to move together, and where it can go: the volumes of one
+ * node that tasks connect, and those tasks.
+ */
+#ifndef CORE_MANAGER_HOMES_CARGO_H
+#define CORE_MANAGER_HOMES_CARGO_H
+
+#include "core/manager/homes/view.h"
+
+struct passenger {
+	const struct service *s;
+	uint64_t slot;
+};
+struct cargo {
+	const struct node_object *from;
+	struct volumes volumes;
+	LIST_OF(struct passenger) passengers;
+};
+
+/* o must have a home that is a node. The view needs the controllers. */
+void cargo_find(struct homes_view *v, const struct volume_object *o,
+		struct cargo *ret);
+/* These return NULL if nothing is in the way, otherwise the reason: of any
+ * move; and of one to that node. */
+const char *cargo_obstacle(struct homes_view *v, const struct cargo *c);
+const char *cargo_refusal(struct homes_view *v, const struct cargo *c,
+			  const struct node_object *to);
+/* Returns whether the node satisfies the constraints of all its services. */
+bool cargo_suits(const struct cargo *c, const struct node_object *n);
+/* Returns the best node for it, or NULL and the reason in *ret_why. The node
+ * with the ID last_choice is taken only if there is no other. */
+const struct node_object *cargo_target(struct homes_view *v,
+				       const struct cargo *c,
+				       const char *last_choice,
+				       const char **ret_why);
+struct volume_move *cargo_send(struct homes_view *v, const struct cargo *c,
+			       const struct node_object *to,
+			       uint64_t *rand_state);
+/* Returns the image that a passenger needs on the target, or NULL. */
+const char *cargo_image_for(const struct homes_view *v,
+			    const struct passenger *x, const char *node_id);
+
+#endif

@@ -1,0 +1,366 @@
+/* homes.c - see homes.h. */
+#include "core/manager/homes/homes.h"
+
+#include <string.h>
+
+#include "core/base/check.h"
+#include "core/base/hash.h"
+#include "core/base/id.h"
+#include "core/base/mem.h"
+#include "core/base/str.h"
+#include "core/manager/controllers_impl.h"
+#include "core/manager/drain.h"
+#include "core/manager/homes/stay.h"
+#include "core/manager/upgrade.h"
+
+#define SLOT_PATHS_MAX 256  /* of one path with a template */
+#define WAKE_MAX_MS 3600000 /* the wall clock may jump */
+
+void
+homes_init(struct controllers *m)
+{
+	m->homes = (struct homes){ .due = true, .at_ms = MONO_NEVER };
+	map_init(&m->homes.verdicts, m->index.seed);
+	map_init(&m->homes.asked, m->index.seed);
+}
+
+static void
+forget_step(struct controllers *m)
+{
+	struct homes *h = &m->homes;
+
+	map_fini(&h->verdicts);
+	map_fini(&h->asked);
+	map_init(&h->verdicts, m->index.seed);
+	map_init(&h->asked, m->index.seed);
+	arena_fini(&h->arena);
+	h->paths = h->returning = (struct strings){ 0 };
+	h->watches_tasks = false;
+}
+
+void
+homes_fini(struct controllers *m)
+{
+	forget_step(m);
+	state_free(m->homes.scratch);
+}
+
+const struct verdict *
+homes_verdict(const struct controllers *m, const char *volume_id)
+{
+	return m != NULL ? map_get(&m->homes.verdicts, volume_id) : NULL;
+}
+
+bool
+homes_asks_for(const struct controllers *m, const char *path)
+{
+	return m != NULL && map_get(&m->homes.asked, path) != NULL;
+}
+
+const char *
+homes_new_id(struct homes_view *v, uint64_t *rand_state)
+{
+	char *id = arena_alloc(&v->arena, ID_LEN + 1);
+
+	id_make(rand_state, id);
+	return id;
+}
+
+void
+homes_wake_in(struct controllers *m, uint64_t ms)
+{
+	m->homes.at_ms = min_u64(m->homes.at_ms, m->now_ms + ms);
+}
+
+void
+homes_wake_at(struct controllers *m, struct now now, int64_t wall_ns)
+{
+	int64_t left = wall_ns > now.wall_ns ? wall_ns - now.wall_ns : 0;
+
+	homes_wake_in(m,
+		      min_u64((uint64_t)(left / NS_PER_MS) + 1, WAKE_MAX_MS));
+}
+
+uint64_t
+homes_deadline(const struct controllers *m)
+{
+	return m->homes.due ? 0 : m->homes.at_ms;
+}
+
+/* ---- events -------------------------------------------------------------- */
+
+static void
+mark_users(struct controllers *m)
+{
+	struct object_span all = state_all(m->state, OBJECT_SERVICE);
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct service *s = all.v[i];
+
+		if (sources_any(&s->spec.task))
+			controllers_mark(m, s->head.id);
+	}
+	m->schedule = true;
+}
+
+static void
+mark_claimers(struct controllers *m, const struct volume_object *o)
+{
+	for (uint32_t i = 0; o != NULL && i < o->claims.count; i++) {
+		const struct service *s = state_named(m->state, OBJECT_SERVICE,
+						      o->claims.v[i].service);
+
+		if (s != NULL)
+			controllers_mark(m, s->head.id);
+	}
+	m->schedule |= o != NULL && o->claims.count > 0;
+}
+
+static bool
+has_sources(const struct service *s)
+{
+	return s != NULL && sources_any(&s->spec.task);
+}
+
+static bool
+task_matters(const struct controllers *m, const struct task *x,
+	     const struct task *y)
+{
+	const struct task *t = y != NULL ? y : x;
+
+	if (!m->homes.watches_tasks && t->holds.count == 0)
+		return false;
+	return x == NULL || y == NULL || x->desired_state != y->desired_state ||
+	       (x->status.state != y->status.state &&
+		y->status.state >= TASK_RUNNING);
+}
+
+static void
+service_changed(struct controllers *m, const struct service *x,
+		const struct service *y)
+{
+	if (x != NULL && y != NULL && x->spec_version == y->spec_version)
+		return;
+	m->homes.due |= m->homes.watches_tasks;
+	if (!has_sources(x) && !has_sources(y))
+		return;
+	m->homes.due = true;
+	m->homes.users_changed = true;
+}
+
+void
+homes_changed(struct controllers *m, const struct change *c)
+{
+	if (c->type == OBJECT_TASK) {
+		m->homes.due |= task_matters(m, c->before, c->after);
+	} else if (c->type == OBJECT_SERVICE) {
+		service_changed(m, c->before, c->after);
+	} else if (c->type == OBJECT_VOLUME) {
+		mark_claimers(m, c->before);
+		mark_claimers(m, c->after);
+		m->homes.due = m->homes.orders_due = true;
+	} else if (c->type == OBJECT_MOVE) {
+		m->homes.due = m->homes.orders_due = true;
+		m->homes.users_changed = true;
+	} else if (c->type == OBJECT_NODE) {
+		m->homes.due = true;
+	}
+}
+
+void
+homes_host_free(struct host_volumes *h)
+{
+	if (h != NULL)
+		arena_fini(&h->arena);
+	mem_free(h);
+}
+
+static bool
+same_paths(const struct volume_report *x, const struct volume_report *y)
+{
+	struct volume_report a = { .paths = { x->paths.v, x->paths.count } };
+	struct volume_report b = { .paths = { y->paths.v, y->paths.count } };
+
+	return model_equal(&volume_report_type, &a, &b);
+}
+
+static void
+take_report(struct controllers *m, const char *node_id,
+	    const struct volume_report *report, bool marks)
+{
+	struct sched_node *n = sched_nodes_get(&m->nodes, node_id);
+	struct host_volumes *h, *old;
+
+	if (n == NULL)
+		return;
+	old = n->volumes;
+	n->volumes = h = mem_new(sizeof(*h));
+	model_copy(&volume_report_type, report, &h->arena, &h->report);
+	volume_report_tidy(&h->report);
+	h->marks = marks;
+	h->sent_hash = old != NULL ? old->sent_hash : 0;
+	m->homes.users_changed |=
+		old == NULL || !same_paths(&old->report, &h->report);
+	m->homes.due = true;
+	homes_host_free(old);
+}
+
+void
+controllers_volumes(struct controllers *m, const char *node_id,
+		    const struct volume_report *report)
+{
+	take_report(m, node_id, report, true);
+}
+
+void
+controllers_volume_names(struct controllers *m, const char *node_id,
+			 const struct bytes *names)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct volume_report r = { .cut = names == NULL };
+	const char *all = names != NULL ? (const char *)names->p : NULL;
+	size_t len = names != NULL ? names->len : 0;
+
+	if (len > 0 && all[len - 1] != '\0')
+		len = 0;
+	for (size_t at = 0; at < len; at += strlen(all + at) + 1)
+		*array_push(&r.facts, &a) =
+			(struct volume_fact){ COPY_LIVE, all + at,
+					      .kind = VOLUME_PLAIN };
+	take_report(m, node_id, &r, false);
+}
+
+void
+controllers_volume_session(struct controllers *m, const char *node_id)
+{
+	struct sched_node *n = sched_nodes_get(&m->nodes, node_id);
+
+	if (n != NULL && n->volumes != NULL)
+		n->volumes->sent_hash = 0;
+	m->homes.orders_due = true;
+}
+
+/* ---- the paths that nodes are asked about -------------------------------- */
+
+static void
+ask(struct homes *h, const char *path)
+{
+	if (h->paths.count == VOLUME_PATHS_MAX ||
+	    map_get(&h->asked, path) != NULL)
+		return;
+	path = arena_strdup(&h->arena, path);
+	*array_push(&h->paths, &h->arena) = path;
+	(void)map_put(&h->asked, path, h);
+}
+
+static void
+ask_source(struct homes *h, struct homes_view *v, const struct service *s,
+	   const struct source *src)
+{
+	struct object_span nodes = state_all(v->state, OBJECT_NODE);
+	bool global = mode_is_per_node(mode_of(&s->spec));
+	bool per_node = src->per_node || (global && src->per_slot);
+	uint64_t slots = src->per_slot && !global
+				 ? min_u64(stay_replicas(s), SLOT_PATHS_MAX)
+				 : 1;
+
+	for (size_t i = 0; i < (per_node ? nodes.count : 1); i++)
+		for (uint64_t slot = 1; slot <= slots; slot++)
+			ask(h, source_name(src, s, global ? 0 : slot,
+					   per_node ? nodes.v[i] : NULL,
+					   &v->arena));
+}
+
+static void
+ask_paths(struct controllers *m, struct homes_view *v)
+{
+	struct volumes all = homes_all(v);
+	struct homes *h = &m->homes;
+	uint64_t hash = HASH_BEGIN;
+
+	homes_find_users(v);
+	for (uint32_t i = 0; i < v->users.count; i++) {
+		const struct user *u = v->users.v[i];
+
+		for (uint32_t k = 0; k < u->sources.count; k++)
+			if (u->sources.v[k].folder)
+				ask_source(h, v, u->s, &u->sources.v[k]);
+	}
+	for (uint32_t i = 0; i < all.count; i++)
+		if (all.v[i]->kind == VOLUME_FOLDER)
+			ask(h, all.v[i]->name);
+	for (uint32_t i = 0; i < h->paths.count; i++)
+		hash = hash_add(hash, h->paths.v[i], strlen(h->paths.v[i]) + 1);
+	if (hash != h->paths_hash)
+		h->asked_ms = m->now_ms;
+	h->paths_hash = hash;
+}
+
+/* ---- a step -------------------------------------------------------------- */
+
+static void
+choose_tables(struct controllers *m)
+{
+	struct homes *h = &m->homes;
+	struct err e;
+	bool known = state_count(m->state, OBJECT_VOLUME) > 0 ||
+		     upgrade_check(m->state, OBJECT_VOLUME, &e) == 0;
+
+	if (known == (h->scratch == NULL))
+		return;
+	state_free(h->scratch);
+	h->scratch = known ? NULL : state_new(m->index.seed);
+	h->users_changed = true;
+}
+
+void
+homes_step(struct controllers *m, struct plan *p)
+{
+	struct homes *h = &m->homes;
+
+	h->due |= h->in_flight || h->at_ms <= m->now_ms;
+	if (h->due)
+		choose_tables(m);
+	homes_view_init(&p->homes, m->state, m, p->now);
+	if (!h->due)
+		return;
+	h->at_ms = MONO_NEVER;
+	forget_step(m);
+	ask_paths(m, &p->homes);
+	h->due = !homes_adopt(m, p);
+	h->orders_due = true;
+	if (h->due)
+		return;
+	h->watches_tasks = drain_returns(m, p);
+	homes_move(m, p);
+	if (h->users_changed || h->verdicts.count > 0 || h->put_off)
+		mark_users(m);
+	h->users_changed = h->put_off = false;
+}
+
+static void
+apply_to_scratch(struct controllers *m, struct tx *tx)
+{
+	struct changes changes = { 0 };
+	struct err e;
+
+	check(state_apply(m->homes.scratch, tx, ++m->homes.scratch_index,
+			  &changes, &e) == 0);
+	for (size_t i = 0; i < changes.count; i++)
+		homes_changed(m, &changes.v[i]);
+	changes_fini(&changes);
+	tx_fini(tx);
+}
+
+void
+homes_finish(struct controllers *m, struct plan *p, struct tx *tx)
+{
+	struct tx own = { .wall_ns = p->now.wall_ns };
+
+	/* The transaction may be refused. */
+	m->homes.in_flight = p->homes.drafts.count > 0 ||
+			     (m->homes.watches_tasks && p->ops > 0);
+	homes_view_end(&p->homes, m->homes.scratch != NULL ? &own : tx);
+	if (own.count > 0)
+		apply_to_scratch(m, &own);
+}

@@ -1,0 +1,134 @@
+/*
+ * homes.h - the leader's controller of volumes. It keeps the tables in line
+ * with what the nodes have (adopt.c), places tasks with their data (place.c),
+ * moves volumes (move.c), and tells the nodes what to do (orders.c).
+ *
+ * Its rules:
+ *
+ *  1. A task mounts only the live copy of the current epoch.
+ *  2. A volume begins empty only at its first use, or by a user's word.
+ *     Replicas that share a name go on without a lost host's volume.
+ *  3. Data goes back in time only by a user's word.
+ *  4. The epoch rises, in one transaction, when another copy becomes live.
+ *  5. A copy that lost is renamed, and stays until a user removes it.
+ *  6. All volumes of a task move together, and arrive complete.
+ *  7. Nothing drops the last copy of a volume that a service needs.
+ */
+#ifndef CORE_MANAGER_HOMES_HOMES_H
+#define CORE_MANAGER_HOMES_HOMES_H
+
+#include "core/manager/homes/view.h"
+
+struct draft;
+struct plan;
+struct slot;
+struct work;
+
+/* A node's last report. */
+struct host_volumes {
+	struct arena arena;
+	struct volume_report report;
+	bool marks;	    /* see homes_marks() */
+	uint64_t sent_hash; /* of its last orders; 0: none were sent */
+};
+
+/* What becomes of a volume whose tasks have to leave its home. */
+enum verdict_kind {
+	VERDICT_MOVES = 1,
+	VERDICT_STAYS,	/* it cannot move; its tasks go on */
+	VERDICT_STOPS,	/* its tasks stop, and wait for the node */
+	VERDICT_LEAVES, /* its replicas go on elsewhere without it */
+};
+struct verdict {
+	enum verdict_kind kind;
+	const char *why; /* it does not move */
+};
+
+struct homes {
+	/* While a manager's release does not know volumes, they must not be in
+	 * the log. They are in these tables then, which end with the leader,
+	 * and nodes are told nothing of them. */
+	struct state *scratch;
+	uint64_t scratch_index;
+	bool due, in_flight, orders_due;
+	bool users_changed; /* the services with sources need a step */
+	bool put_off;	    /* a task was not placed because of due */
+	uint64_t at_ms;	    /* due at this time, too */
+	/* From the last step: */
+	struct arena arena;
+	struct map verdicts; /* by the volume's ID */
+	struct map asked;    /* has the paths */
+	struct strings paths;
+	uint64_t paths_hash, asked_ms; /* since when these are asked for */
+	struct strings returning;      /* nodes with brings_back */
+	bool watches_tasks;
+};
+
+void homes_init(struct controllers *m);
+void homes_fini(struct controllers *m);
+void homes_host_free(struct host_volumes *h); /* h may be NULL */
+void homes_changed(struct controllers *m, const struct change *c);
+/* Before the other controllers of a step, and after them. */
+void homes_step(struct controllers *m, struct plan *p);
+void homes_finish(struct controllers *m, struct plan *p, struct tx *tx);
+uint64_t homes_deadline(const struct controllers *m);
+
+/* m may be NULL for these two. */
+const struct verdict *homes_verdict(const struct controllers *m,
+				    const char *volume_id);
+/* Returns whether the nodes are asked about this path. */
+bool homes_asks_for(const struct controllers *m, const char *path);
+
+/* ---- place.c ------------------------------------------------------------- */
+
+/* Assigns a task that has sources to a node, or says why it waits. */
+void homes_place(struct controllers *m, struct plan *p, struct draft *d);
+/* Returns the error of a task whose volume is on a node that is away. */
+const char *homes_away_text(const char *name, const char *hostname,
+			    const struct node_object *n, struct arena *a);
+
+/* ---- slots.c ------------------------------------------------------------- */
+
+/* Adopts the volumes of tasks from earlier releases, and marks the tasks that
+ * have to stop for their data. */
+void homes_slots(struct work *k);
+/* Returns why the slot's task is not to be replaced yet: the next one could not
+ * start. Otherwise NULL, and *ret_stops_first says whether the two would be
+ * writers of one volume. */
+const char *homes_holds_update(struct work *k, const struct slot *slot,
+			       bool *ret_stops_first);
+/* Returns whether t stays the task of its slot for as long as its node is
+ * silent. s may be NULL. */
+bool homes_waits_for_host(const struct service *s, const struct task *t);
+/* Returns the verdict on t's volumes, or NULL. */
+const struct verdict *homes_verdict_of(struct homes_view *v,
+				       const struct task *t);
+
+/* ---- move.c -------------------------------------------------------------- */
+
+/* For a move that is not committed. */
+void move_fail(struct homes_view *v, const struct volume_move *m,
+	       const char *why);
+/* Returns the volume's latest move, or NULL. */
+const struct volume_move *move_last_of(const struct homes_view *v,
+				       const char *volume_id);
+
+/* ---- for the files of this folder ---------------------------------------- */
+
+/* Has the next step come within ms, or by a time of the wall clock. */
+void homes_wake_in(struct controllers *m, uint64_t ms);
+void homes_wake_at(struct controllers *m, struct now now, int64_t wall_ns);
+const char *homes_new_id(struct homes_view *v, uint64_t *rand_state);
+/* Returns false if the plan is full. */
+bool homes_adopt(struct controllers *m, struct plan *p);
+void homes_move(struct controllers *m, struct plan *p);
+/* Notes in t that it uses o, which may be NULL for a global service. */
+void homes_hold(struct homes_view *v, struct task *t, const struct source *src,
+		const struct volume_object *o);
+bool homes_is_sole(struct homes_view *v, const struct service *s, uint64_t slot,
+		   const struct volume_object *o);
+/* Returns whether the node has said that the source is on a disk of its own. */
+bool homes_is_local(struct homes_view *v, const char *name,
+		    const char *node_id);
+
+#endif

@@ -1,0 +1,486 @@
+/*
+ * move.c - takes each move through its phases (core/model/volumes.h), and
+ * begins the moves that a drain or a change of constraints asks for.
+ */
+#include "core/base/str.h"
+#include "core/manager/controllers_impl.h"
+#include "core/manager/drain.h"
+#include "core/manager/homes/cargo.h"
+#include "core/manager/homes/homes.h"
+#include "core/manager/homes/stay.h"
+#include "core/model/naming.h"
+
+#define MOVES_FROM_MAX 2 /* that begin by themselves, from one node at once */
+#define LOOK_MS 5000	 /* for a target, while there is none */
+/* Until a failed move is tried again. It doubles, since each try may stop the
+ * tasks for a moment. */
+#define RETRY_NS (15 * NS_PER_S)
+#define RETRY_DOUBLINGS_MAX 8
+#define KEPT_NS (2 * 3600 * NS_PER_S) /* a move that has ended */
+
+/* ---- the phases of a move ------------------------------------------------ */
+
+void
+move_fail(struct homes_view *v, const struct volume_move *m, const char *why)
+{
+	struct volume_move *to = homes_edit(v, m);
+
+	move_end(to, why, v->now.wall_ns);
+	to->retry_at = v->now.wall_ns +
+		       (RETRY_NS << min_u64(to->failures, RETRY_DOUBLINGS_MAX));
+}
+
+static const char *
+trouble_on(struct homes_view *v, const struct volume_move *m,
+	   const char *node_id)
+{
+	const struct node_object *n = homes_node(v, node_id);
+	const struct volume_report *r = homes_report(v, node_id);
+
+	if (n == NULL)
+		return "a node was removed";
+	if (n->status.state == NODE_DOWN)
+		return arena_printf(&v->arena, "node %s went down",
+				    node_name(n));
+	for (uint32_t i = 0; r != NULL && i < r->work.count; i++)
+		if (str_eq(r->work.v[i].move, m->head.id) &&
+		    !str_empty(r->work.v[i].err))
+			return arena_printf(&v->arena, "on %s: %.400s",
+					    node_name(n), r->work.v[i].err);
+	return NULL;
+}
+
+/* Returns why the move cannot go on, or NULL and its cargo. */
+static const char *
+trouble_of(struct homes_view *v, const struct volume_move *m, struct cargo *ret)
+{
+	const char *why = trouble_on(v, m, m->from);
+
+	if (why == NULL)
+		why = trouble_on(v, m, m->to);
+	for (uint32_t i = 0; i < m->items.count && why == NULL; i++) {
+		const struct move_item *item = &m->items.v[i];
+		const struct volume_object *o =
+			homes_get(v, OBJECT_VOLUME, item->id);
+
+		if (o == NULL || o->epoch != item->epoch ||
+		    !str_eq(o->node_id, m->from))
+			return arena_printf(&v->arena,
+					    "volume %s was removed or replaced",
+					    item->name);
+		if (i == 0)
+			cargo_find(v, o, ret);
+	}
+	for (uint32_t i = 0; why == NULL && i < ret->volumes.count; i++)
+		if (move_item_of(m, ret->volumes.v[i]->head.id) == NULL)
+			why = arena_printf(
+				&v->arena, "its tasks now use %s, too",
+				stay_word(ret->volumes.v[i]->name, &v->arena));
+	return why;
+}
+
+static bool
+is_ready(const struct volume_report *r, const struct volume_move *m,
+	 const char *what)
+{
+	const struct volume_work *w = volume_report_work(r, m->head.id, what);
+
+	return w != NULL && w->ready;
+}
+
+/* A job is not interrupted. */
+static bool
+may_stop(const struct homes_view *v, const struct volume_move *m,
+	 const struct cargo *c)
+{
+	const struct volume_report *r = homes_report(v, m->to);
+
+	for (uint32_t i = 0; i < m->items.count; i++)
+		if (!is_ready(r, m, m->items.v[i].id))
+			return false;
+	for (uint32_t i = 0; i < c->passengers.count; i++) {
+		const struct passenger *x = &c->passengers.v[i];
+		const struct task *t = claim_task(v->state, x->s, x->slot);
+		const char *image = cargo_image_for(v, x, m->to);
+
+		if ((image != NULL && !is_ready(r, m, image)) ||
+		    (x->s->job != NULL && t != NULL && task_occupies_node(t)))
+			return false;
+	}
+	return true;
+}
+
+static bool
+has_arrived(const struct homes_view *v, const struct volume_move *m)
+{
+	for (uint32_t i = 0; i < m->items.count; i++) {
+		const struct move_item *item = &m->items.v[i];
+		const struct volume_fact *f = volume_report_copy(
+			homes_report(v, m->to), COPY_INCOMING, item->id,
+			item->next_epoch);
+
+		if (f == NULL || !f->complete || !str_eq(f->move, m->head.id))
+			return false;
+	}
+	return true;
+}
+
+/* Returns false if all volumes have their new home already. */
+static bool
+follow_commit(struct homes_view *v, const struct volume_move *m)
+{
+	const struct node_object *n = homes_node(v, m->to);
+	bool any = false;
+
+	for (uint32_t i = 0; i < m->items.count; i++) {
+		const struct move_item *item = &m->items.v[i];
+		const struct volume_object *o =
+			homes_get(v, OBJECT_VOLUME, item->id);
+		struct volume_object *to;
+
+		if (o == NULL || o->epoch != item->epoch)
+			continue;
+		to = homes_edit(v, o);
+		volume_add_copy(to, m->from, to->epoch, v->now.wall_ns)
+			->superseded = true;
+		to->news = (struct volume_news){ VOLUME_MOVED, v->now.wall_ns,
+						 .from = to->hostname };
+		to->node_id = arena_strdup(object_arena(to), m->to);
+		to->hostname = arena_strdup(object_arena(to),
+					    n != NULL ? node_name(n) : m->to);
+		to->state = VOLUME_ARRIVING;
+		to->epoch = to->was_epoch = item->next_epoch;
+		any = true;
+	}
+	return any;
+}
+
+static void
+set_phase(struct homes_view *v, const struct volume_move *m,
+	  enum move_phase phase)
+{
+	((struct volume_move *)homes_edit(v, m))->phase = phase;
+}
+
+/* Returns why a move that still copies has lost its purpose, or NULL. */
+static const char *
+in_vain(struct homes_view *v, const struct volume_move *m,
+	const struct cargo *c)
+{
+	const struct node_object *to = homes_node(v, m->to);
+
+	if (to->spec.availability == NODE_DRAIN)
+		return arena_printf(&v->arena, "%s is drained", node_name(to));
+	if (m->asked || c->from->spec.availability == NODE_DRAIN ||
+	    !cargo_suits(c, c->from))
+		return NULL;
+	return "its tasks no longer have to leave";
+}
+
+/* The target is checked again before each step. */
+static void
+advance(struct homes_view *v, const struct volume_move *m)
+{
+	struct cargo c = { 0 };
+	const char *why = trouble_of(v, m, &c);
+	bool goes_on;
+
+	if (why == NULL && m->phase == MOVE_COPYING)
+		why = in_vain(v, m, &c);
+	if (why != NULL) {
+		move_fail(v, m, why);
+		return;
+	}
+	if (homes_report(v, m->from) == NULL || homes_report(v, m->to) == NULL)
+		return;
+	goes_on = m->phase == MOVE_COPYING ? may_stop(v, m, &c)
+					   : has_arrived(v, m);
+	why = cargo_obstacle(v, &c);
+	if (why == NULL && goes_on) {
+		why = cargo_refusal(v, &c, homes_node(v, m->to));
+		if (why != NULL)
+			why = arena_printf(&v->arena, "%s cannot take it: %s",
+					   node_name(homes_node(v, m->to)),
+					   why);
+	}
+	if (why != NULL) {
+		move_fail(v, m, why);
+	} else if (goes_on && m->phase == MOVE_COPYING) {
+		set_phase(v, m, MOVE_STOPPING);
+	} else if (goes_on) {
+		set_phase(v, m, MOVE_COMMITTED);
+		(void)follow_commit(v, m);
+	}
+}
+
+/* Only its object says that the target's copy counts. */
+static bool
+is_needed(const struct homes_view *v, const struct volume_move *m)
+{
+	const struct volume_report *r = homes_report(v, m->to);
+
+	if (m->phase != MOVE_DONE || homes_node(v, m->to) == NULL)
+		return false;
+	for (uint32_t i = 0; r != NULL && i < r->facts.count; i++)
+		if (str_eq(r->facts.v[i].move, m->head.id))
+			return true;
+	return r == NULL;
+}
+
+static void
+step_move(struct controllers *ctl, struct homes_view *v,
+	  const struct volume_move *m)
+{
+	ctl->homes.watches_tasks |= move_is_active(m);
+	if (m->phase == MOVE_COMMITTED) {
+		if (!follow_commit(v, m))
+			move_end(homes_edit(v, m), NULL, v->now.wall_ns);
+	} else if (move_is_active(m)) {
+		advance(v, m);
+	} else if (m->ended_at + KEPT_NS > v->now.wall_ns) {
+		homes_wake_at(ctl, v->now, m->ended_at + KEPT_NS);
+	} else if (!is_needed(v, m)) {
+		homes_delete(v, m);
+	}
+}
+
+const struct volume_move *
+move_last_of(const struct homes_view *v, const char *volume_id)
+{
+	struct object_span all = state_all(v->volumes, OBJECT_MOVE);
+	const struct volume_move *last = NULL;
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct volume_move *m = homes_get(
+			v, OBJECT_MOVE, ((const struct object *)all.v[i])->id);
+
+		if (m != NULL && move_item_of(m, volume_id) != NULL &&
+		    (last == NULL || m->head.made > last->head.made))
+			last = m;
+	}
+	return last;
+}
+
+/* ---- volumes whose tasks have to leave ----------------------------------- */
+
+struct mover {
+	struct controllers *m;
+	struct plan *p;
+	struct homes_view *v;
+	LIST_OF(struct cargo) moving;
+};
+
+static void
+judge(struct mover *w, const struct cargo *c, enum verdict_kind kind,
+      const char *why)
+{
+	struct homes *h = &w->m->homes;
+	struct verdict *x = arena_alloc(&h->arena, sizeof(*x));
+
+	*x = (struct verdict){ kind, arena_strdup(&h->arena, why) };
+	for (uint32_t i = 0; i < c->volumes.count; i++)
+		(void)map_put(&h->verdicts,
+			      arena_strdup(&h->arena, c->volumes.v[i]->head.id),
+			      x);
+	h->watches_tasks = true;
+	if (kind == VERDICT_STAYS)
+		homes_wake_in(w->m, LOOK_MS);
+}
+
+static bool
+share_service(const struct cargo *x, const struct cargo *y)
+{
+	for (uint32_t i = 0; i < x->passengers.count; i++)
+		for (uint32_t k = 0; k < y->passengers.count; k++)
+			if (x->passengers.v[i].s == y->passengers.v[k].s)
+				return true;
+	return false;
+}
+
+/* The replicas of a service move one after the other. */
+static bool
+has_turn(const struct mover *w, const struct cargo *c)
+{
+	unsigned from_here = 0;
+
+	for (uint32_t i = 0; i < w->moving.count; i++) {
+		if (share_service(c, &w->moving.v[i]))
+			return false;
+		from_here += w->moving.v[i].from == c->from;
+	}
+	for (uint32_t i = 0; i < c->passengers.count; i++)
+		if (drain_is_busy(w->v->state, c->passengers.v[i].s,
+				  c->from->head.id))
+			return false;
+	return from_here < MOVES_FROM_MAX;
+}
+
+static struct volume_move *
+send_to(struct mover *w, const struct cargo *c, const struct node_object *to)
+{
+	*array_push(&w->moving, &w->v->arena) = *c;
+	w->m->homes.watches_tasks = true;
+	return cargo_send(w->v, c, to, w->m->rand_state);
+}
+
+static bool
+is_spread(struct homes_view *v, const struct cargo *c)
+{
+	for (uint32_t i = 0; i < c->volumes.count; i++)
+		if (claims_waiting(v, c->volumes.v[i]) != NULL)
+			return false;
+	return true;
+}
+
+static bool
+has_elsewhere(const struct homes_view *v, const struct cargo *c)
+{
+	struct object_span all = state_all(v->state, OBJECT_NODE);
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct node_object *n = all.v[i];
+
+		if (n != c->from && n->spec.availability != NODE_DRAIN &&
+		    cargo_suits(c, n))
+			return true;
+	}
+	return false;
+}
+
+/* Returns whether it takes only a moment until the move can begin. */
+static bool
+is_settling(const struct homes_view *v, const struct cargo *c)
+{
+	struct object_span all = state_all(v->state, OBJECT_NODE);
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct node_object *n = all.v[i];
+
+		if (n->status.state == NODE_READY &&
+		    homes_report(v, n->head.id) == NULL)
+			return true;
+	}
+	for (uint32_t i = 0; i < c->volumes.count; i++)
+		if (c->volumes.v[i]->state != VOLUME_THERE &&
+		    c->volumes.v[i]->kind == VOLUME_PLAIN &&
+		    homes_marks(v, c->from->head.id) &&
+		    !homes_is_missing(v, c->volumes.v[i]))
+			return true;
+	return false;
+}
+
+static void
+evacuate(struct mover *w, const struct cargo *c)
+{
+	struct homes_view *v = w->v;
+	const struct volume_move *last =
+		move_last_of(v, c->volumes.v[0]->head.id);
+	bool failed = last != NULL && last->phase == MOVE_FAILED;
+	const char *why = cargo_obstacle(v, c);
+	const struct node_object *to = NULL;
+
+	if (is_settling(v, c) || !has_turn(w, c)) {
+		judge(w, c, VERDICT_MOVES, NULL);
+		return;
+	}
+	if (why == NULL)
+		to = cargo_target(v, c, failed ? last->to : NULL, &why);
+	if (to == NULL) {
+		judge(w, c, is_spread(v, c) ? VERDICT_LEAVES : VERDICT_STAYS,
+		      why);
+	} else if (failed && last->retry_at > v->now.wall_ns) {
+		judge(w, c, VERDICT_STAYS,
+		      arena_printf(&v->arena, "its move failed: %s",
+				   last->why));
+	} else {
+		send_to(w, c, to)->failures = failed ? last->failures + 1 : 0;
+		judge(w, c, VERDICT_MOVES, NULL);
+	}
+}
+
+/* A service that can run nowhere else stops for a drain, as in Docker. */
+static void
+leave(struct mover *w, const struct cargo *c)
+{
+	bool drained = c->from->spec.availability == NODE_DRAIN;
+
+	if (drained && c->from->keeps_volumes)
+		judge(w, c, VERDICT_STOPS, "the node keeps its volumes");
+	else if (drained && w->m->homes.scratch != NULL)
+		judge(w, c, VERDICT_STOPS, cargo_obstacle(w->v, c));
+	else if (!has_elsewhere(w->v, c))
+		judge(w, c, drained ? VERDICT_STOPS : VERDICT_STAYS,
+		      "no other node that is not drained satisfies the "
+		      "constraints");
+	else
+		evacuate(w, c);
+}
+
+/* One try: the volume is well where it is. */
+static void
+bring_back(struct mover *w, const struct cargo *c, const struct node_object *to)
+{
+	if (to->status.state != NODE_READY || is_settling(w->v, c) ||
+	    !has_turn(w, c))
+		return;
+	for (uint32_t i = 0; i < c->passengers.count; i++)
+		drain_forget(w->p, to, c->passengers.v[i].s,
+			     c->passengers.v[i].slot);
+	if (cargo_obstacle(w->v, c) == NULL && cargo_suits(c, to) &&
+	    cargo_refusal(w->v, c, to) == NULL)
+		send_to(w, c, to)->asked = true;
+}
+
+static void
+consider(struct mover *w, const struct volume_object *o)
+{
+	const struct node_object *n = homes_node(w->v, o->node_id),
+				 *back = NULL;
+	struct cargo c;
+
+	if (o->claims.count == 0 || n == NULL || n->status.state == NODE_DOWN ||
+	    homes_verdict(w->m, o->head.id) != NULL)
+		return;
+	cargo_find(w->v, o, &c);
+	for (uint32_t i = 0; i < c.passengers.count && back == NULL; i++)
+		back = drain_wants_back(w->p, c.passengers.v[i].s,
+					c.passengers.v[i].slot);
+	if (c.passengers.count == 0)
+		return;
+	if (homes_move_of(w->v, o->head.id) != NULL)
+		judge(w, &c, VERDICT_MOVES, NULL);
+	else if (n->spec.availability == NODE_DRAIN || !cargo_suits(&c, n))
+		leave(w, &c);
+	else if (back != NULL && back != n)
+		bring_back(w, &c, back);
+}
+
+static void
+note_moving(struct mover *w, const struct volume_move *m)
+{
+	const struct volume_object *o =
+		m != NULL && move_is_active(m)
+			? homes_get(w->v, OBJECT_VOLUME, m->items.v[0].id)
+			: NULL;
+
+	if (o != NULL && homes_node(w->v, o->node_id) != NULL)
+		cargo_find(w->v, o, array_push(&w->moving, &w->v->arena));
+}
+
+void
+homes_move(struct controllers *m, struct plan *p)
+{
+	struct object_span moves = state_all(p->homes.volumes, OBJECT_MOVE);
+	struct mover w = { m, p, .v = &p->homes };
+	struct volumes all;
+
+	for (size_t i = 0; i < moves.count; i++) {
+		const struct volume_move *move = moves.v[i];
+
+		step_move(m, w.v, move);
+		note_moving(&w, homes_get(w.v, OBJECT_MOVE, move->head.id));
+	}
+	all = homes_all(w.v);
+	for (uint32_t i = 0; i < all.count; i++)
+		consider(&w, all.v[i]);
+}

@@ -1,0 +1,314 @@
+/*
+ * orders.c - what each node is to do with its volumes: a function of the
+ * committed tables and the nodes' reports.
+ */
+#include <string.h>
+
+#include "core/base/hash.h"
+#include "core/base/str.h"
+#include "core/manager/controllers_impl.h"
+#include "core/manager/homes/cargo.h"
+#include "core/manager/homes/homes.h"
+#include "core/manager/homes/stay.h"
+#include "core/manager/pull_auth.h"
+#include "core/model/naming.h"
+
+struct writer {
+	struct homes_view view;
+	struct arena *a;
+	struct volume_orders *by_slot; /* of the scheduler's nodes */
+	struct map named;	       /* a volume's name -> a service */
+};
+
+/* Skips a node that takes no orders. */
+static void
+order(struct writer *w, const char *node_id, struct volume_order o)
+{
+	struct volume_orders *to;
+
+	if (!homes_marks(&w->view, node_id))
+		return;
+	to = &w->by_slot[sched_nodes_get(&w->view.m->nodes, node_id)->slot];
+	model_copy(&volume_order_type, &o, w->a, array_push(&to->all, w->a));
+}
+
+static struct volume_order
+about(enum volume_verb verb, const struct volume_fact *f)
+{
+	return (struct volume_order){ verb,  f->name,  f->role,
+				      f->id, f->epoch, .move = f->move };
+}
+
+/* ---- volumes ------------------------------------------------------------- */
+
+static void
+find_named(struct writer *w)
+{
+	struct homes_view *v = &w->view;
+
+	homes_find_users(v);
+	for (uint32_t i = 0; i < v->users.count; i++) {
+		const struct user *u = v->users.v[i];
+
+		for (uint32_t k = 0; k < u->sources.count; k++)
+			(void)map_put(&w->named,
+				      source_name(&u->sources.v[k], u->s, 1,
+						  NULL, &v->arena),
+				      (void *)(uintptr_t)u->s);
+	}
+}
+
+static void
+order_keep(struct writer *w, const struct volume_object *o)
+{
+	const struct service *s = claims_waiting(&w->view, o);
+	bool waits = s != NULL;
+
+	for (uint32_t i = 0; i < o->claims.count && s == NULL; i++)
+		if (claim_source(&w->view, o, &o->claims.v[i]) != NULL)
+			s = homes_user(&w->view, o->claims.v[i].service)->s;
+	if (s == NULL && o->kind != VOLUME_FOLDER)
+		s = map_get(&w->named, o->name);
+	if (s != NULL)
+		order(w, o->node_id,
+		      (struct volume_order){ VOLUME_KEEP, o->name,
+					     .last = waits,
+					     .text = s->spec.name });
+}
+
+/* A copy that has lost is never taken for a new volume. */
+static bool
+may_take(const struct writer *w, const struct volume_object *o,
+	 const struct volume_fact *f)
+{
+	const struct volume_object *owner =
+		homes_get(&w->view, OBJECT_VOLUME, f->id);
+
+	if (owner == NULL || !str_eq(owner->name, f->name))
+		return true;
+	return owner != o && owner->epoch == f->epoch &&
+	       !str_eq(owner->node_id, o->node_id);
+}
+
+static void
+order_live(struct writer *w, const struct volume_object *o)
+{
+	const struct volume_fact *f = homes_fact(&w->view, o);
+	struct volume_order x = { .name = o->name,
+				  .role = COPY_LIVE,
+				  .was_id = o->head.id,
+				  .was_epoch = o->was_epoch,
+				  .id = o->head.id,
+				  .epoch = o->epoch };
+
+	if (o->state == VOLUME_ARRIVING) {
+		x.verb = VOLUME_MARK;
+		if (o->was_epoch != o->epoch)
+			order(w, o->node_id, x);
+		x.verb = VOLUME_REVIVE;
+		x.role = COPY_FORMER;
+		order(w, o->node_id, x);
+		return;
+	}
+	x.verb = VOLUME_MAKE;
+	if (o->state == VOLUME_NEW)
+		order(w, o->node_id, x);
+	if (f == NULL || str_eq(f->id, o->head.id) || !may_take(w, o, f))
+		return;
+	x.verb = VOLUME_MARK;
+	x.was_id = f->id;
+	x.was_epoch = f->epoch;
+	order(w, o->node_id, x);
+}
+
+static void
+order_volume(struct writer *w, const struct volume_object *o)
+{
+	order_keep(w, o);
+	if (o->kind == VOLUME_FOLDER || w->view.volumes != w->view.state)
+		return;
+	for (uint32_t i = 0; i < o->copies.count; i++) {
+		const struct volume_copy *c = &o->copies.v[i];
+		struct volume_order x = { VOLUME_RETIRE, o->name, COPY_LIVE,
+					  o->head.id, .was_epoch = c->epoch };
+
+		order(w, c->node_id, x);
+		x.verb = VOLUME_DROP;
+		x.role = COPY_FORMER;
+		if (c->expired)
+			order(w, c->node_id, x);
+	}
+	order_live(w, o);
+}
+
+/* ---- what moves and removals have left ----------------------------------- */
+
+static void
+order_fact(struct writer *w, const char *node_id, const struct volume_fact *f)
+{
+	const struct volume_move *m = homes_get(&w->view, OBJECT_MOVE, f->move);
+	const struct volume_object *o;
+
+	if (f->role == COPY_DELETED) {
+		o = homes_get(&w->view, OBJECT_VOLUME, f->id);
+		if (o == NULL || !str_eq(o->node_id, node_id) ||
+		    !homes_is_missing(&w->view, o))
+			order(w, node_id, about(VOLUME_DROP, f));
+	} else if (m != NULL && m->phase == MOVE_FAILED) {
+		order(w, node_id,
+		      about(f->role == COPY_LIVE ? VOLUME_UNSEAL : VOLUME_DROP,
+			    f));
+	} else if (m != NULL && m->phase >= MOVE_COMMITTED &&
+		   f->role == COPY_INCOMING) {
+		order(w, node_id, about(VOLUME_RETIRE, f));
+	}
+}
+
+static void
+order_facts(struct writer *w, const char *node_id)
+{
+	const struct volume_report *r = homes_report(&w->view, node_id);
+
+	for (uint32_t i = 0; r != NULL && i < r->facts.count; i++)
+		if (r->facts.v[i].role == COPY_DELETED ||
+		    !str_empty(r->facts.v[i].move))
+			order_fact(w, node_id, &r->facts.v[i]);
+}
+
+/* ---- moves --------------------------------------------------------------- */
+
+static uint64_t
+base_epoch(const struct volume_object *o, const char *node_id)
+{
+	uint64_t epoch = 0;
+
+	for (uint32_t i = 0; o != NULL && i < o->copies.count; i++)
+		if (o->copies.v[i].superseded &&
+		    str_eq(o->copies.v[i].node_id, node_id))
+			epoch = max_u64(epoch, o->copies.v[i].epoch);
+	return epoch;
+}
+
+static void
+order_item(struct writer *w, const struct volume_move *m,
+	   const struct move_item *item, const char *addr)
+{
+	const struct volume_report *r = homes_report(&w->view, m->from);
+	const struct volume_fact *f =
+		r != NULL ? volume_report_live(r, item->name) : NULL;
+	struct volume_order x = { VOLUME_OFFER, item->name,  COPY_LIVE,
+				  item->id,	item->epoch, .move = m->head.id,
+				  .peer = m->to };
+
+	order(w, m->from, x);
+	x.verb = VOLUME_SEAL;
+	if (m->phase == MOVE_STOPPING)
+		order(w, m->from, x);
+	x.verb = VOLUME_RECEIVE;
+	x.role = COPY_FORMER;
+	x.was_epoch =
+		base_epoch(homes_get(&w->view, OBJECT_VOLUME, item->id), m->to);
+	x.id = item->id;
+	x.epoch = item->next_epoch;
+	x.peer = m->from;
+	x.addr = addr;
+	x.last = f != NULL && str_eq(f->move, m->head.id);
+	order(w, m->to, x);
+}
+
+static void
+order_images(struct writer *w, const struct volume_move *m)
+{
+	struct homes_view *v = &w->view;
+	const struct volume_object *o =
+		homes_get(v, OBJECT_VOLUME, m->items.v[0].id);
+	struct cargo c;
+
+	if (o == NULL || homes_node(v, o->node_id) == NULL)
+		return;
+	cargo_find(v, o, &c);
+	for (uint32_t i = 0; i < c.passengers.count; i++) {
+		const struct passenger *x = &c.passengers.v[i];
+		const char *image = cargo_image_for(v, x, m->to);
+
+		if (image != NULL)
+			order(w, m->to,
+			      (struct volume_order){
+				      VOLUME_PULL, image, .move = m->head.id,
+				      .text = pull_auth_of_service(v->state,
+								   x->s) });
+	}
+}
+
+static void
+order_move(struct writer *w, const struct volume_move *m)
+{
+	const struct node_object *from = homes_node(&w->view, m->from);
+	char addr[NODE_ADDR_MAX] = "";
+
+	if (m->phase >= MOVE_COMMITTED || from == NULL)
+		return;
+	(void)node_gossip_addr(from, addr);
+	for (uint32_t i = 0; i < m->items.count; i++)
+		order_item(w, m, &m->items.v[i], addr);
+	if (m->phase == MOVE_COPYING)
+		order_images(w, m);
+}
+
+/* ---- all nodes ----------------------------------------------------------- */
+
+/* A node carries out its orders in this sequence, so a copy is renamed before
+ * another order needs it. */
+static void
+write_all(struct writer *w)
+{
+	struct homes_view *v = &w->view;
+	struct object_span moves = state_all(v->volumes, OBJECT_MOVE);
+	struct volumes all = homes_all(v);
+
+	find_named(w);
+	for (size_t i = 0; i < v->m->nodes.count; i++)
+		order_facts(w, v->m->nodes.v[i]->id);
+	for (uint32_t i = 0; i < all.count; i++)
+		order_volume(w, all.v[i]);
+	for (size_t i = 0; i < moves.count; i++)
+		order_move(w, moves.v[i]);
+}
+
+static bool
+is_news(struct host_volumes *h, const struct volume_orders *o)
+{
+	owned(buf_fini) struct buf packed = { .secret = true };
+	uint64_t was = h->sent_hash;
+
+	model_pack(&volume_orders_type, o, &packed);
+	h->sent_hash = hash_add(HASH_BEGIN, packed.p, packed.len);
+	return h->sent_hash != was;
+}
+
+struct node_orders_list
+controllers_volume_orders(struct controllers *m, struct now now,
+			  struct arena *a)
+{
+	struct node_orders_list ret = { 0 };
+	struct writer w = { .a = a };
+
+	if (!m->homes.orders_due)
+		return ret;
+	m->homes.orders_due = false;
+	homes_view_init(&w.view, m->state, m, now);
+	map_init(&w.named, m->index.seed);
+	w.by_slot = arena_array(a, m->nodes.slot_cap, sizeof(*w.by_slot));
+	write_all(&w);
+	for (size_t i = 0; i < m->nodes.count; i++) {
+		const struct sched_node *n = m->nodes.v[i];
+		struct volume_orders *o = &w.by_slot[n->slot];
+
+		o->paths = m->homes.paths;
+		if (homes_marks(&w.view, n->id) && is_news(n->volumes, o))
+			*array_push(&ret, a) = (struct node_orders){ n->id, o };
+	}
+	map_fini(&w.named);
+	homes_view_end(&w.view, NULL);
+	return ret;
+}

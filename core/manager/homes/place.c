@@ -1,0 +1,582 @@
+/*
+ * place.c - places a task that has mounts: with its data (stay.h), or else
+ * where its paths exist. Such a task waits for its home, unless it may go on
+ * without.
+ */
+#include "core/base/str.h"
+#include "core/manager/controllers_impl.h"
+#include "core/manager/drain.h"
+#include "core/manager/homes/homes.h"
+#include "core/manager/homes/stay.h"
+#include "core/manager/node_grace.h"
+#include "core/manager/scheduler/group.h"
+#include "core/model/naming.h"
+
+/* For the nodes' answers. Then a node that owes one about a path is passed
+ * over, and one that owes the list of its volumes is named. */
+#define ANSWER_MS 2000
+
+struct placing {
+	struct controllers *m;
+	struct plan *p;
+	struct homes_view *v;
+	struct draft *d;
+	struct stay stay;
+	struct stay
+		given_up; /* before it left its home; no anchor: it did not */
+	struct group g;
+};
+
+static void
+wake_at(struct placing *w, uint64_t at_ms)
+{
+	w->m->schedule_ms = min_u64(w->m->schedule_ms, at_ms);
+}
+
+/* ---- holds --------------------------------------------------------------- */
+
+bool
+homes_is_sole(struct homes_view *v, const struct service *s, uint64_t slot,
+	      const struct volume_object *o)
+{
+	if (source_writes_shared(&s->spec.labels))
+		return false;
+	for (uint32_t i = 0; o != NULL && i < o->claims.count; i++) {
+		const struct volume_claim *c = &o->claims.v[i];
+
+		if (c->slot != slot && c->slot != 0 &&
+		    str_eq(c->service, s->spec.name) &&
+		    claim_current(v, o, c) != NULL)
+			return false;
+	}
+	return true;
+}
+
+void
+homes_hold(struct homes_view *v, struct task *t, const struct source *src,
+	   const struct volume_object *o)
+{
+	const struct service *s =
+		state_get(v->state, OBJECT_SERVICE, t->service_id);
+	const char *name = source_name(src, s, t->slot,
+				       homes_node(v, t->node_id), &v->arena);
+	struct arena *a = object_arena(t);
+	struct hold *h = NULL;
+
+	for (uint32_t i = 0; i < t->holds.count; i++)
+		if (str_eq(t->holds.v[i].name, name))
+			h = &t->holds.v[i];
+	if (h == NULL)
+		h = array_add(&t->holds, a);
+	*h = (struct hold){ .name = arena_strdup(a, name) };
+	h->sole = src->writes && homes_is_sole(v, s, t->slot, o);
+	if (o == NULL || v->volumes != v->state)
+		return;
+	h->id = arena_strdup(a, o->head.id);
+	h->epoch = o->epoch;
+}
+
+bool
+homes_is_local(struct homes_view *v, const char *name, const char *node_id)
+{
+	const struct volume_report *r = homes_report(v, node_id);
+	const struct path_fact *f;
+
+	if (!source_is_path(name))
+		return true;
+	f = r != NULL ? volume_report_path(r, name) : NULL;
+	return f != NULL && !f->shared;
+}
+
+/* Returns the volume that the tie has on the node, which gets it if it has no
+ * home yet. NULL: it is no tie there. */
+static const struct volume_object *
+settle(struct placing *w, const struct tie *t, const struct node_object *n)
+{
+	const char *name =
+		source_name(t->src, w->stay.s, w->stay.slot, n, &w->v->arena);
+	const struct volume_object *o =
+		t->volume != NULL
+			? homes_get(w->v, OBJECT_VOLUME, t->volume->head.id)
+			: NULL;
+	struct volume_object *to;
+
+	if (o != NULL && !str_empty(o->node_id))
+		return o;
+	if (o != NULL && (o->kind == VOLUME_FOLDER || !str_eq(o->name, name))) {
+		claim_drop(w->v, o, w->stay.s->spec.name, t->slot);
+		o = NULL;
+	}
+	if (o == NULL) {
+		o = homes_at(w->v, name, n->head.id);
+		if (o != NULL && !homes_is_missing(w->v, o))
+			return o;
+		if (!homes_is_local(w->v, name, n->head.id))
+			return NULL;
+		o = homes_new_volume(
+			w->v, homes_new_id(w->v, w->m->rand_state), name,
+			t->src->folder ? VOLUME_FOLDER : VOLUME_PLAIN);
+	}
+	to = homes_edit(w->v, o);
+	volume_set_home(to, n, VOLUME_NEW);
+	return to;
+}
+
+static bool
+has_other_claims(struct placing *w, const struct volume_object *o)
+{
+	for (uint32_t i = 0; i < o->claims.count; i++)
+		if ((!str_eq(o->claims.v[i].service, w->stay.s->spec.name) ||
+		     o->claims.v[i].slot != w->stay.slot) &&
+		    claim_current(w->v, o, &o->claims.v[i]) != NULL)
+			return true;
+	return false;
+}
+
+/* A volume that only this task uses goes on, with a new epoch, so that its old
+ * copy is never taken for the current one. Returns the hostname of a volume
+ * that stays behind instead, or NULL. */
+static const char *
+give_up(struct placing *w, struct tie *t, const struct node_object *n)
+{
+	const struct volume_object *o = NULL;
+	struct volume_copy *c;
+
+	for (uint32_t i = 0; i < w->given_up.ties.count; i++)
+		if (str_eq(w->given_up.ties.v[i].src->text, t->src->text))
+			o = w->given_up.ties.v[i].volume;
+	if (o == NULL || !str_eq(o->node_id, w->stay.lost))
+		return NULL;
+	if (o->kind != VOLUME_PLAIN || t->volume != NULL || t->src->per_node ||
+	    stay_is_spread(w->v, w->stay.s, t->src) || has_other_claims(w, o) ||
+	    homes_at(w->v, o->name, n->head.id) != NULL) {
+		claim_drop(w->v, o, w->stay.s->spec.name, t->slot);
+		return o->hostname;
+	}
+	c = volume_leave_home(homes_edit(w->v, o), VOLUME_EMPTIED,
+			      w->p->now.wall_ns);
+	c->given_up = true;
+	t->volume = o;
+	return NULL;
+}
+
+static void
+take_tie(struct placing *w, struct tie *t, const struct node_object *n)
+{
+	const char *from = give_up(w, t, n);
+	const struct volume_object *o = settle(w, t, n);
+	struct volume_object *to;
+
+	if (o == NULL)
+		return;
+	claim_add(w->v, o, w->stay.s->spec.name, t->slot);
+	if (from != NULL) {
+		to = homes_edit(w->v, o);
+		to->news = (struct volume_news){
+			VOLUME_EMPTIED, w->p->now.wall_ns,
+			.from = arena_strdup(object_arena(to), from)
+		};
+	}
+	homes_hold(w->v, plan_edit(w->p, w->d), t->src,
+		   homes_get(w->v, OBJECT_VOLUME, o->head.id));
+}
+
+/* The task of a global service has whatever its node has. */
+static void
+hold_global(struct placing *w, const struct node_object *n)
+{
+	for (uint32_t i = 0; i < w->stay.sources.count; i++) {
+		const struct source *src = &w->stay.sources.v[i];
+		const char *name =
+			source_name(src, w->stay.s, 0, n, &w->v->arena);
+
+		if (src->writes && stay_may_tie(w->v, w->stay.s, src, name) &&
+		    homes_is_local(w->v, name, n->head.id))
+			homes_hold(w->v, plan_edit(w->p, w->d), src, NULL);
+	}
+}
+
+static void
+assign(struct placing *w, struct sched_node *n, const char *message)
+{
+	const struct service *s = w->stay.s;
+
+	scheduler_assign(w->m, w->p, w->d, n, message);
+	if (s == NULL)
+		return;
+	if (mode_is_per_node(mode_of(&s->spec)))
+		hold_global(w, n->object);
+	for (uint32_t i = 0; i < w->stay.ties.count; i++)
+		take_tie(w, &w->stay.ties.v[i], n->object);
+}
+
+/* ---- a task whose node is decided ---------------------------------------- */
+
+const char *
+homes_away_text(const char *name, const char *hostname,
+		const struct node_object *n, struct arena *a)
+{
+	return arena_printf(
+		a,
+		"waiting for node %s, which has %s: %s, or go on "
+		"without its data by \"swarm volume abandon %s --on "
+		"%s\"",
+		hostname, stay_word(name, a),
+		n == NULL || !node_grace_is_silent(n)
+			? "it has left; let it join again"
+			: "it is down; start it",
+		name, hostname);
+}
+
+static const char *
+refusal_text(struct placing *w, enum refusal r, const struct sched_node *n)
+{
+	const struct volume_object *o = w->stay.anchor;
+	const struct verdict *x = homes_verdict(w->m, o->head.id);
+	owned(buf_fini) struct buf why = { 0 };
+	struct arena *a = &w->v->arena;
+
+	buf_printf(&why, "waiting for node %s, which has %s: ", o->hostname,
+		   stay_word(o->name, a));
+	if (r == REFUSED_NOT_READY &&
+	    n->object->spec.availability > NODE_ACTIVE)
+		buf_printf(&why,
+			   "it is %s; end that by \"swarm node activate %s\"",
+			   n->object->spec.availability == NODE_DRAIN
+				   ? "drained"
+				   : "paused",
+			   o->hostname);
+	else
+		group_explain_one(&w->g, r, n, &why);
+	if (x != NULL && x->kind == VERDICT_STAYS)
+		buf_printf(&why, "; it cannot move: %s", x->why);
+	if (o->kind == VOLUME_FOLDER && r != REFUSED_NOT_READY)
+		buf_printf(&why,
+			   "; to go on without it: \"swarm volume abandon %s\"",
+			   o->name);
+	else if (o->kind == VOLUME_PLAIN &&
+		 (x == NULL || x->kind == VERDICT_STOPS))
+		buf_printf(&why, "; to move it: \"swarm volume move %s HOST\"",
+			   o->name);
+	return arena_strdup(a, buf_cstr(&why));
+}
+
+/* Returns what the task waits for while one of its volumes moves, or NULL. */
+static const char *
+moving_text(struct placing *w)
+{
+	for (uint32_t i = 0; i <= w->stay.ties.count; i++) {
+		const struct volume_object *o =
+			i < w->stay.ties.count ? w->stay.ties.v[i].volume
+					       : w->stay.anchor;
+		const struct volume_move *m =
+			o != NULL ? homes_move_of(w->v, o->head.id) : NULL;
+		const struct verdict *x =
+			o != NULL ? homes_verdict(w->m, o->head.id) : NULL;
+		const struct node_object *n =
+			o != NULL ? homes_node(w->v, o->node_id) : NULL;
+
+		if ((m != NULL && m->phase != MOVE_COPYING &&
+		     o->epoch != move_item_of(m, o->head.id)->next_epoch) ||
+		    (x != NULL && x->kind == VERDICT_MOVES && n != NULL &&
+		     !stay_suits(w->stay.spec, n)))
+			return arena_printf(&w->v->arena,
+					    "waiting for volume %s to move",
+					    o->name);
+	}
+	return NULL;
+}
+
+static bool
+may_reschedule(const struct service *s)
+{
+	return s != NULL &&
+	       kvs_get(&s->spec.labels, LABEL_RESCHEDULE_AFTER) != NULL;
+}
+
+static bool
+may_give_up(struct placing *w)
+{
+	bool any = false;
+
+	for (uint32_t i = 0; i < w->stay.ties.count && w->stay.s != NULL; i++) {
+		const struct tie *t = &w->stay.ties.v[i];
+
+		if (t->volume == NULL)
+			continue;
+		if (!stay_is_spread(w->v, w->stay.s, t->src))
+			return may_reschedule(w->stay.s);
+		any = true;
+	}
+	return any || may_reschedule(w->stay.s);
+}
+
+static uint64_t
+room_wait_ms(const struct placing *w)
+{
+	int64_t made = draft_task(w->d)->head.created_at;
+	int64_t left = node_grace_ns(w->m->state, w->stay.s);
+
+	if (made != 0 && made < w->p->now.wall_ns)
+		left -= w->p->now.wall_ns - made;
+	return left > 0 ? w->m->now_ms + (uint64_t)(left / NS_PER_MS) + 1 : 0;
+}
+
+/* Returns until when the task waits for a home that refuses it; 0: it goes on
+ * without its data. n is NULL if the node was removed. */
+static uint64_t
+wait_ms(struct placing *w, const struct node_object *n, enum refusal r)
+{
+	const struct verdict *x = homes_verdict(w->m, w->stay.anchor->head.id);
+
+	if (w->stay.lost != NULL || !may_give_up(w))
+		return MONO_NEVER;
+	if (n == NULL || (x != NULL && x->kind == VERDICT_LEAVES))
+		return 0;
+	if (n->status.state == NODE_DOWN)
+		return node_grace_wait_ms(w->m, w->stay.s->head.id, n->head.id);
+	if (x != NULL || n->spec.availability == NODE_DRAIN ||
+	    r == REFUSED_CONSTRAINT || !may_reschedule(w->stay.s))
+		return MONO_NEVER;
+	return room_wait_ms(w);
+}
+
+/* The claims come first, so that the volumes can move for the task. Returns
+ * false if it gives them up. */
+static bool
+place_at_home(struct placing *w)
+{
+	const struct volume_object *o = w->stay.anchor;
+	const struct node_object *n = homes_node(w->v, o->node_id);
+	struct sched_node *sn = sched_nodes_get(&w->m->nodes, o->node_id);
+	const struct verdict *x = homes_verdict(w->m, o->head.id);
+	enum refusal r = REFUSED_NOT_READY;
+	uint64_t until;
+
+	for (uint32_t i = 0; i < w->stay.ties.count && w->stay.s != NULL; i++)
+		if (w->stay.ties.v[i].volume != NULL && w->stay.lost == NULL)
+			claim_add(w->v, w->stay.ties.v[i].volume,
+				  w->stay.s->spec.name, w->stay.ties.v[i].slot);
+	if (n != NULL) {
+		w->g.needs.images = NULL; /* it can run nowhere else */
+		w->g.needs.despite_drain =
+			x != NULL && x->kind <= VERDICT_STAYS;
+		group_bar(&w->g, sn, stay_bar(w->v, &w->stay, n));
+		r = group_refuses(&w->g, sn);
+	}
+	if (r == FITS) {
+		group_take_at(&w->g, sn);
+		assign(w, sn,
+		       "scheduler assigned task to the node with its volumes");
+		return true;
+	}
+	until = wait_ms(w, n, r);
+	if (until == 0)
+		return false;
+	wake_at(w, until);
+	scheduler_wait(
+		w->p, w->d,
+		n == NULL || n->status.state == NODE_DOWN
+			? homes_away_text(o->name, o->hostname, n, &w->v->arena)
+			: refusal_text(w, r, sn));
+	return true;
+}
+
+static void
+confirm_place(struct placing *w)
+{
+	struct sched_node *n =
+		sched_nodes_get(&w->m->nodes, draft_task(w->d)->node_id);
+
+	if (n == NULL || n->object == NULL)
+		return;
+	if (w->stay.s != NULL)
+		group_bar(&w->g, n, stay_bar(w->v, &w->stay, n->object));
+	if (scheduler_fits(w->m, w->p, &w->g, w->d))
+		assign(w, n, SCHEDULER_CONFIRMED);
+}
+
+/* ---- a task that is free ------------------------------------------------- */
+
+static bool
+is_taken(struct placing *w, const struct volume_object *o)
+{
+	for (uint32_t i = 0; i < o->claims.count; i++)
+		if (claim_current(w->v, o, &o->claims.v[i]) != NULL)
+			return true;
+	return false;
+}
+
+/* Returns a node with room that has an unused volume of the task, or NULL. */
+static struct sched_node *
+with_volume(struct placing *w)
+{
+	for (uint32_t i = 0; i < w->stay.ties.count; i++) {
+		const struct tie *t = &w->stay.ties.v[i];
+		struct volumes all = homes_named(
+			w->v, source_name(t->src, w->stay.s, w->stay.slot, NULL,
+					  &w->v->arena));
+
+		for (uint32_t k = 0; k < all.count && t->volume == NULL; k++) {
+			struct sched_node *n = sched_nodes_get(
+				&w->m->nodes, str_or(all.v[k]->node_id, ""));
+
+			if (n != NULL && n->of_service == 0 &&
+			    !is_taken(w, all.v[k]) &&
+			    group_refuses(&w->g, n) == FITS)
+				return n;
+		}
+	}
+	return NULL;
+}
+
+static struct sched_node *
+wanted_back(struct placing *w)
+{
+	const struct node_object *n =
+		w->stay.s != NULL && draft_task(w->d)->relieves
+			? drain_wants_back(w->p, w->stay.s, w->stay.slot)
+			: NULL;
+	struct sched_node *sn;
+
+	if (n == NULL)
+		return NULL;
+	drain_forget(w->p, n, w->stay.s, w->stay.slot);
+	sn = sched_nodes_get(&w->m->nodes, n->head.id);
+	return group_refuses(&w->g, sn) == FITS ? sn : NULL;
+}
+
+static void
+place_anywhere(struct placing *w)
+{
+	owned(buf_fini) struct buf why = { 0 };
+	struct sched_node *n;
+
+	for (size_t i = 0; i < w->m->nodes.count; i++) {
+		n = w->m->nodes.v[i];
+		if (n->object != NULL)
+			group_bar(&w->g, n,
+				  stay_bar(w->v, &w->stay, n->object));
+	}
+	n = wanted_back(w);
+	if (n == NULL)
+		n = with_volume(w);
+	if (n == NULL) {
+		group_rank(&w->g);
+		n = group_next(&w->g);
+	}
+	if (n != NULL) {
+		group_take_at(&w->g, n);
+		assign(w, n, SCHEDULER_ASSIGNED);
+		return;
+	}
+	group_explain(&w->g, &why);
+	w->m->lacking |= w->g.needs.net_count > 0;
+	scheduler_wait(w->p, w->d, buf_cstr(&why));
+}
+
+/* ---- the nodes' answers -------------------------------------------------- */
+
+static bool
+owes_path(struct placing *w, const struct node_object *n)
+{
+	const struct volume_report *r = homes_report(w->v, n->head.id);
+
+	for (uint32_t i = 0; i < w->stay.sources.count && w->stay.s; i++) {
+		const struct source *src = &w->stay.sources.v[i];
+		const char *path = source_name(src, w->stay.s, w->stay.slot, n,
+					       &w->v->arena);
+
+		if (src->folder && homes_asks_for(w->m, path) &&
+		    (r == NULL || (homes_marks(w->v, n->head.id) &&
+				   volume_report_path(r, path) == NULL)))
+			return true;
+	}
+	return false;
+}
+
+/* A volume is new only if no node has it. */
+static bool
+needs_lists(const struct placing *w)
+{
+	for (uint32_t i = 0; i < w->stay.ties.count; i++)
+		if (!w->stay.ties.v[i].src->folder &&
+		    (w->stay.ties.v[i].volume == NULL ||
+		     w->stay.ties.v[i].volume->claimed_at == 0))
+			return str_empty(draft_task(w->d)->node_id);
+	return false;
+}
+
+static bool
+awaits_answers(struct placing *w)
+{
+	struct object_span all = state_all(w->m->state, OBJECT_NODE);
+	uint64_t until = w->m->homes.asked_ms + ANSWER_MS;
+	bool early = w->m->now_ms < until, lists = needs_lists(w);
+
+	for (size_t i = 0; i < all.count && (early || lists); i++) {
+		const struct node_object *n = all.v[i];
+		bool owes_list =
+			lists && homes_report(w->v, n->head.id) == NULL;
+
+		if (n->status.state != NODE_READY ||
+		    !(owes_list || (early && owes_path(w, n))))
+			continue;
+		if (early)
+			wake_at(w, until);
+		else
+			scheduler_wait(w->p, w->d,
+				       arena_printf(&w->v->arena,
+						    "waiting for node %s to "
+						    "list its volumes",
+						    node_name(n)));
+		return true;
+	}
+	return false;
+}
+
+/* ---- one task ------------------------------------------------------------ */
+
+/* Returns false if the task gives up its home. */
+static bool
+try_place(struct placing *w)
+{
+	const char *why = moving_text(w);
+	bool done = true;
+
+	group_begin(&w->g, &w->m->nodes, draft_task(w->d), w->p->now);
+	if (!str_empty(draft_task(w->d)->node_id))
+		confirm_place(w);
+	else if (why != NULL || w->stay.why != NULL)
+		scheduler_wait(w->p, w->d, str_or(why, w->stay.why));
+	else if (w->stay.anchor != NULL)
+		done = place_at_home(w);
+	else
+		place_anywhere(w);
+	group_end(&w->g);
+	return done;
+}
+
+void
+homes_place(struct controllers *m, struct plan *p, struct draft *d)
+{
+	const struct task *t = draft_task(d);
+	struct placing w = { m, p, &p->homes, .d = d };
+
+	if (m->homes.due) {
+		m->homes.put_off = true;
+		return;
+	}
+	w.stay = (struct stay){ state_get(m->state, OBJECT_SERVICE,
+					  str_or(t->service_id, "")),
+				&t->spec, .slot = t->slot };
+	if (w.stay.s == NULL && !str_empty(t->service_id))
+		return; /* it is about to be removed */
+	stay_find(w.v, &w.stay);
+	if (awaits_answers(&w) || try_place(&w))
+		return;
+	w.given_up = w.stay;
+	w.stay.lost = w.given_up.anchor->node_id;
+	stay_find(w.v, &w.stay);
+	(void)try_place(&w);
+}

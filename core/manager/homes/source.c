@@ -1,0 +1,296 @@
+/* source.c - see source.h. */
+#include "core/manager/homes/source.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/model/expand.h"
+#include "core/model/naming.h"
+#include "core/model/text.h"
+#include "core/protocol/volume.h"
+
+#define ALL "all"
+
+/* What belongs to a host's system, with everything below it. Each host has its
+ * own, and no service keeps its data there. */
+static const char *const system_paths[] = {
+	"/bin",
+	"/boot",
+	"/dev",
+	"/etc/ca-certificates",
+	"/etc/group",
+	"/etc/hostname",
+	"/etc/hosts",
+	"/etc/localtime",
+	"/etc/machine-id",
+	"/etc/os-release",
+	"/etc/passwd",
+	"/etc/pki",
+	"/etc/resolv.conf",
+	"/etc/ssl/certs",
+	"/etc/timezone",
+	"/lib",
+	"/lib64",
+	"/proc",
+	"/run",
+	"/sbin",
+	"/sys",
+	"/tmp/.X11-unix",
+	"/usr/bin",
+	"/usr/lib",
+	"/usr/local/bin",
+	"/usr/sbin",
+	"/usr/share/fonts",
+	"/usr/share/zoneinfo",
+	"/var/lib/docker/containers",
+	"/var/lib/swarm/containers",
+	"/var/log",
+	"/var/run",
+};
+/* These, but not what is below them. */
+static const char *const system_folders[] = {
+	"/",
+	"/etc",
+	"/var/lib/docker",
+	"/var/lib/docker/volumes",
+	"/var/lib/swarm",
+	"/var/lib/swarm/volumes",
+};
+
+static bool
+is_below(const char *path, const char *folder)
+{
+	size_t len = strlen(folder);
+
+	return strncmp(path, folder, len) == 0 &&
+	       (path[len] == '\0' || path[len] == '/');
+}
+
+static bool
+is_system(const char *path)
+{
+	for (size_t i = 0; i < ARRAY_LEN(system_paths); i++)
+		if (is_below(path, system_paths[i]))
+			return true;
+	for (size_t i = 0; i < ARRAY_LEN(system_folders); i++)
+		if (str_eq(path, system_folders[i]))
+			return true;
+	return str_ends(path, ".sock");
+}
+
+bool
+source_overlaps(const char *x, const char *y)
+{
+	return is_below(x, y) || is_below(y, x);
+}
+
+/* ---- labels -------------------------------------------------------------- */
+
+/* Returns the next word of a list with commas, or NULL at its end. */
+static const char *
+next_word(const char **list, struct arena *a)
+{
+	const char *word = *list + strspn(*list, ", ");
+	size_t len = strcspn(word, ",");
+
+	*list = word + len;
+	while (len > 0 && word[len - 1] == ' ')
+		len--;
+	if (len == 0)
+		return NULL;
+	word = arena_strndup(a, word, len);
+	return str_or(path_clean(word, a), word);
+}
+
+/* A word names a mount by its source or its target. */
+static bool
+is_named(const char *word, const struct mount *m, struct arena *a)
+{
+	const char *source = str_or(m->source, "");
+
+	return str_eq(word, ALL) ||
+	       str_eq(word, str_or(path_clean(source, a), source)) ||
+	       str_eq(word, path_clean(str_or(m->target, ""), a));
+}
+
+static bool
+is_untied(const struct kvs *labels, const struct mount *m, struct arena *a)
+{
+	const char *list = str_or(kvs_get(labels, LABEL_UNTIE), ""), *word;
+
+	while ((word = next_word(&list, a)) != NULL)
+		if (is_named(word, m, a))
+			return true;
+	return false;
+}
+
+bool
+source_writes_shared(const struct kvs *labels)
+{
+	return str_eq(kvs_get(labels, LABEL_SHARED_WRITES), "true");
+}
+
+static bool
+names_any(const char *word, const struct container_spec *c, struct arena *a)
+{
+	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++)
+		if (is_named(word, &c->mounts.v[i], a))
+			return true;
+	return str_eq(word, ALL);
+}
+
+int
+source_check_labels(const struct service_spec *spec, struct err *e)
+{
+	const char *shared = kvs_get(&spec->labels, LABEL_SHARED_WRITES);
+	const char *list = str_or(kvs_get(&spec->labels, LABEL_UNTIE), "");
+	owned(arena_fini) struct arena a = { 0 };
+	const char *word;
+
+	if (shared != NULL && !str_eq(shared, "true") &&
+	    !str_eq(shared, "false"))
+		return err_set(e, -EINVAL,
+			       "invalid value \"%.60s\" of the label %s: want "
+			       "true or false",
+			       shared, LABEL_SHARED_WRITES);
+	while ((word = next_word(&list, &a)) != NULL)
+		if (!names_any(word, spec->task.container, &a))
+			return err_set(e, -EINVAL,
+				       "the label %s names \"%.100s\", which "
+				       "the service does not mount: want "
+				       "sources or targets of mounts, or " ALL,
+				       LABEL_UNTIE, word);
+	return 0;
+}
+
+/* ---- sources ------------------------------------------------------------- */
+
+static bool
+has_template(const char *text, const char *field)
+{
+	const char *begin = strstr(text, "{{");
+
+	return begin != NULL && strstr(begin, field) != NULL;
+}
+
+/* A volume whose options mount a path of its host is that path. */
+static void
+read_volume(const struct mount *m, struct arena *a, struct source *ret)
+{
+	const struct driver *d = m->volume != NULL ? m->volume->driver : NULL;
+	const char *path;
+
+	ret->text = m->source;
+	if (d == NULL || d->options.count == 0)
+		return;
+	ret->options = &d->options;
+	if (volume_kind_of(&d->options) == VOLUME_SHARED) {
+		ret->may_tie = false;
+		return;
+	}
+	path = path_clean(str_or(kvs_get(&d->options, "device"), ""), a);
+	if (path == NULL)
+		return;
+	ret->text = path;
+	ret->folder = ret->must_exist = true;
+	ret->may_tie = !is_system(path) || str_starts(path, "/dev/");
+}
+
+static bool
+read_mount(const struct mount *m, struct arena *a, struct source *ret)
+{
+	*ret = (struct source){ .writes = !m->read_only, .may_tie = true };
+	if (str_empty(m->source))
+		return false;
+	if (m->type == MOUNT_VOLUME) {
+		read_volume(m, a, ret);
+	} else if (m->type == MOUNT_BIND) {
+		ret->text = path_clean(m->source, a);
+		ret->folder = true;
+		ret->must_exist =
+			(m->bind == NULL || !m->bind->create_mountpoint) &&
+			!path_is_docker_socket(m->source);
+		ret->may_tie = ret->text != NULL && !is_system(ret->text);
+	}
+	if (ret->text == NULL)
+		return false;
+	ret->per_slot = has_template(ret->text, ".Slot");
+	ret->per_node = has_template(ret->text, ".Node");
+	return !has_template(ret->text, ".Task.ID") &&
+	       !has_template(ret->text, ".Task.Name");
+}
+
+static void
+add(struct sources *all, const struct source *src, struct arena *a)
+{
+	for (uint32_t i = 0; i < all->count; i++) {
+		struct source *had = &all->v[i];
+
+		if (!str_eq(had->text, src->text))
+			continue;
+		had->writes |= src->writes;
+		had->must_exist |= src->must_exist;
+		had->may_tie |= src->may_tie;
+		return;
+	}
+	*array_push(all, a) = *src;
+}
+
+struct sources
+sources_of(const struct task_spec *spec, const struct kvs *labels,
+	   struct arena *a)
+{
+	const struct container_spec *c = spec->container;
+	struct sources all = { 0 };
+
+	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++) {
+		struct source src;
+
+		if (!read_mount(&c->mounts.v[i], a, &src))
+			continue;
+		src.may_tie &= !is_untied(labels, &c->mounts.v[i], a);
+		add(&all, &src, a);
+	}
+	return all;
+}
+
+bool
+sources_any(const struct task_spec *spec)
+{
+	const struct container_spec *c = spec->container;
+
+	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++)
+		if (!str_empty(c->mounts.v[i].source))
+			return true;
+	return false;
+}
+
+const char *
+source_name(const struct source *src, const struct service *s, uint64_t slot,
+	    const struct node_object *n, struct arena *a)
+{
+	static const struct node_object nowhere;
+	struct expand_names names;
+	const char *name;
+	struct err e;
+
+	if (s == NULL || strstr(src->text, "{{") == NULL)
+		return src->text;
+	n = n != NULL ? n : &nowhere;
+	names = (struct expand_names){
+		.service_id = s->head.id,
+		.service_name = s->spec.name,
+		.service_labels = s->spec.labels,
+		.node_id = n->head.id,
+		.node_hostname = n->description.hostname,
+		.node_os = n->description.platform.os,
+		.node_arch = n->description.platform.architecture,
+		.task_slot = slot == 0 ? n->head.id
+				       : arena_printf(a, "%llu",
+						      (unsigned long long)slot),
+	};
+	/* The node rejects a task whose template fails. */
+	return expand_text(src->text, &names, a, &name, &e) == 0 ? name
+								 : src->text;
+}

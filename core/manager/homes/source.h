@@ -1,0 +1,55 @@
+/*
+ * source.h - what the mounts of a service mean for its placement.
+ *
+ * A volume, and a writable folder on a local disk, tie a task to the host that
+ * has the data. System paths, file servers and what the label swarm.untie names
+ * do not. The source of a bind mount must exist in any case.
+ */
+#ifndef CORE_MANAGER_HOMES_SOURCE_H
+#define CORE_MANAGER_HOMES_SOURCE_H
+
+#include "core/model/objects.h"
+
+struct source {
+	const char *text; /* a volume's name, or a path; may have templates */
+	bool folder;	  /* or a file, or a device */
+	bool writes;
+	bool must_exist;
+	bool may_tie;
+	bool per_slot, per_node;   /* its name depends on these */
+	const struct kvs *options; /* of a volume; or NULL */
+};
+struct sources {
+	struct source *v;
+	uint32_t count;
+};
+
+/* Lists each source once, in a. Leaves out volumes that no later task could
+ * use. labels are those of the service. */
+struct sources sources_of(const struct task_spec *spec,
+			  const struct kvs *labels, struct arena *a);
+/* Returns whether spec has a named volume or a bind mount. */
+bool sources_any(const struct task_spec *spec);
+
+/* Returns the name without templates. s and n may be NULL. */
+const char *source_name(const struct source *src, const struct service *s,
+			uint64_t slot, const struct node_object *n,
+			struct arena *a);
+
+/* Returns whether two names are the same volume, or one path contains the
+ * other. */
+bool source_overlaps(const char *x, const char *y);
+
+static inline bool
+source_is_path(const char *name)
+{
+	return name[0] == '/';
+}
+
+/* Returns whether the user lets a new task write while the one that it replaces
+ * still does. */
+bool source_writes_shared(const struct kvs *labels);
+/* Fails with -EINVAL if one of the two labels has an invalid value. */
+int source_check_labels(const struct service_spec *spec, struct err *e);
+
+#endif

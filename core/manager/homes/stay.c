@@ -1,0 +1,613 @@
+/* stay.c - see stay.h. */
+#include "core/manager/homes/stay.h"
+
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/manager/scheduler/constraint.h"
+#include "core/manager/upgrade.h"
+#include "core/model/naming.h"
+#include "core/manager/homes/homes.h"
+
+uint64_t
+stay_replicas(const struct service *s)
+{
+	if (s == NULL)
+		return 1;
+	return mode_is_job(mode_of(&s->spec)) ? job_completions(&s->spec)
+					      : service_replicas(&s->spec);
+}
+
+bool
+stay_suits(const struct task_spec *spec, const struct node_object *n)
+{
+	return spec->placement == NULL ||
+	       constraints_match(&spec->placement->constraints, n);
+}
+
+const char *
+stay_word(const char *name, struct arena *a)
+{
+	return arena_printf(a, "%s %s",
+			    source_is_path(name) ? "folder" : "volume", name);
+}
+
+static bool
+is_global(const struct service *s)
+{
+	return mode_is_per_node(mode_of(&s->spec));
+}
+
+/* ---- partners ------------------------------------------------------------ */
+
+static bool
+is_constrained(const struct service *s)
+{
+	return s->spec.task.placement != NULL &&
+	       s->spec.task.placement->constraints.count > 0;
+}
+
+/* Services that their constraints keep apart have each their own data. While no
+ * node suits one of them, they stay partners. */
+static bool
+can_meet(const struct homes_view *v, const struct service *x,
+	 const struct service *y)
+{
+	struct object_span all = state_all(v->state, OBJECT_NODE);
+	bool any_x = false, any_y = false;
+
+	if (!is_constrained(x) || !is_constrained(y))
+		return true;
+	for (size_t i = 0; i < all.count; i++) {
+		bool suits_x = stay_suits(&x->spec.task, all.v[i]);
+		bool suits_y = stay_suits(&y->spec.task, all.v[i]);
+
+		if (suits_x && suits_y)
+			return true;
+		any_x |= suits_x;
+		any_y |= suits_y;
+	}
+	return !any_x || !any_y;
+}
+
+/* The name, as far as it is the same for all tasks. */
+static const char *
+common_name(struct homes_view *v, const struct service *s,
+	    const struct source *src)
+{
+	return src->per_slot || src->per_node
+		       ? src->text
+		       : source_name(src, s, 1, NULL, &v->arena);
+}
+
+/* One host may export the folder that the others mount. */
+static bool
+is_shared_path(const struct homes_view *v, const char *path)
+{
+	struct object_span all = state_all(v->state, OBJECT_NODE);
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct object *n = all.v[i];
+		const struct volume_report *r = homes_report(v, n->id);
+		const struct path_fact *f =
+			r != NULL ? volume_report_path(r, path) : NULL;
+
+		if (f != NULL && f->shared)
+			return true;
+	}
+	return false;
+}
+
+/* A user has created the volume with options for a file server. */
+static bool
+is_shared_volume(struct homes_view *v, const char *name)
+{
+	struct volumes all = homes_named(v, name);
+	bool shared = false;
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		if (all.v[i]->claims.count > 0 &&
+		    all.v[i]->kind != VOLUME_SHARED)
+			return false;
+		shared |= all.v[i]->kind == VOLUME_SHARED;
+	}
+	return shared;
+}
+
+static bool
+is_shared(struct homes_view *v, const char *name)
+{
+	return source_is_path(name) ? is_shared_path(v, name)
+				    : is_shared_volume(v, name);
+}
+
+/* Returns whether u shares with s what s has by src under this name. */
+static bool
+shares(struct homes_view *v, const struct service *s, const struct source *src,
+       const char *name, const struct user *u)
+{
+	if (str_eq(u->s->spec.name, s->spec.name) || is_global(u->s))
+		return false;
+	for (uint32_t i = 0; i < u->sources.count; i++) {
+		const struct source *other = &u->sources.v[i];
+		const char *its = common_name(v, u->s, other);
+
+		if (other->may_tie && source_overlaps(name, its) &&
+		    (!src->folder || src->writes || other->writes) &&
+		    !is_shared(v, name) && !is_shared(v, its))
+			return can_meet(v, s, u->s);
+	}
+	return false;
+}
+
+const struct service *
+stay_sharer(struct homes_view *v, const struct service *s,
+	    const struct source *src)
+{
+	const char *name;
+
+	if (s == NULL || !src->may_tie || is_global(s))
+		return NULL;
+	name = common_name(v, s, src);
+	homes_find_users(v);
+	for (uint32_t i = 0; i < v->users.count; i++)
+		if (shares(v, s, src, name, v->users.v[i]))
+			return v->users.v[i]->s;
+	return NULL;
+}
+
+bool
+stay_may_tie(struct homes_view *v, const struct service *s,
+	     const struct source *src, const char *name)
+{
+	if (!src->may_tie || is_shared(v, name))
+		return false;
+	return !src->folder ||
+	       (s != NULL && (src->writes || stay_sharer(v, s, src) != NULL));
+}
+
+static bool
+limits_replicas(const struct service *s)
+{
+	return s->spec.task.placement != NULL &&
+	       s->spec.task.placement->max_replicas > 0;
+}
+
+/* Returns whether all tasks of s have src on one host. */
+static bool
+is_together(struct homes_view *v, const struct service *s,
+	    const struct source *src)
+{
+	return s != NULL && !src->per_slot &&
+	       (mode_is_job(mode_of(&s->spec)) ||
+		(src->folder && !limits_replicas(s)) ||
+		stay_sharer(v, s, src) != NULL);
+}
+
+bool
+stay_is_spread(struct homes_view *v, const struct service *s,
+	       const struct source *src)
+{
+	return stay_replicas(s) > 1 && !src->per_slot && !src->folder &&
+	       !is_together(v, s, src);
+}
+
+static bool
+is_partner(const struct stay *st, const struct service *s)
+{
+	for (uint32_t i = 0; i < st->partners.count; i++)
+		if (st->partners.v[i] == s)
+			return true;
+	return st->s != NULL && str_eq(st->s->spec.name, s->spec.name);
+}
+
+static void
+add_partners(struct homes_view *v, struct stay *st, const struct service *s,
+	     const struct sources *sources)
+{
+	for (uint32_t i = 0; i < sources->count; i++) {
+		const struct source *src = &sources->v[i];
+		const char *name = common_name(v, s, src);
+
+		for (uint32_t k = 0; k < v->users.count && src->may_tie; k++)
+			if (shares(v, s, src, name, v->users.v[k]) &&
+			    !is_partner(st, v->users.v[k]->s))
+				*array_push(&st->partners, &v->arena) =
+					v->users.v[k]->s;
+	}
+}
+
+static void
+find_partners(struct homes_view *v, struct stay *st)
+{
+	homes_find_users(v);
+	add_partners(v, st, st->s, &st->sources);
+	for (uint32_t i = 0; i < st->partners.count; i++) {
+		const struct service *s = st->partners.v[i];
+
+		add_partners(v, st, s, &homes_user(v, s->spec.name)->sources);
+	}
+}
+
+/* ---- the volume of one source -------------------------------------------- */
+
+/* A search for the volume that a slot must use. */
+struct pick {
+	struct homes_view *v;
+	struct stay *st; /* of the task, which may be a partner of s */
+	const struct service *s;
+	const struct task_spec *spec;
+	const struct source *src;
+	uint64_t slot;
+	struct volumes all; /* with its name */
+};
+
+static void
+add_named(struct pick *p, const char *name)
+{
+	struct volumes all = homes_named(p->v, name);
+
+	for (uint32_t i = 0; i < all.count; i++)
+		if (all.v[i]->kind != VOLUME_SHARED &&
+		    (p->st->lost == NULL ||
+		     !str_eq(all.v[i]->node_id, p->st->lost)))
+			*array_push(&p->all, &p->v->arena) = all.v[i];
+}
+
+static void
+find_named(struct pick *p)
+{
+	struct object_span nodes = state_all(p->v->state, OBJECT_NODE);
+	struct arena *a = &p->v->arena;
+	struct strings names = { 0 };
+
+	if (!p->src->per_node)
+		add_named(p, source_name(p->src, p->s, p->slot, NULL, a));
+	for (size_t i = 0; i < nodes.count && p->src->per_node; i++)
+		strings_add(&names, a,
+			    source_name(p->src, p->s, p->slot, nodes.v[i], a));
+	for (uint32_t i = 0; i < names.count; i++)
+		add_named(p, names.v[i]);
+}
+
+static const struct volume_object *
+newer(const struct volume_object *x, const struct volume_object *y)
+{
+	return x == NULL || y->claimed_at > x->claimed_at ? y : x;
+}
+
+static const struct volume_object *
+pick_own(const struct pick *p)
+{
+	const struct volume_object *found = NULL;
+
+	for (uint32_t i = 0; i < p->all.count && p->s != NULL; i++)
+		if (claim_exists(p->all.v[i], p->s->spec.name,
+				 claim_slot(p->s, p->src, p->slot)))
+			found = newer(found, p->all.v[i]);
+	return found;
+}
+
+enum use {
+	USE_NONE,
+	USE_SLOT,    /* another slot of the service has it */
+	USE_PARTNER, /* another service, which can run on the same host */
+	USE_STRANGER,
+};
+
+static enum use
+use_of(const struct pick *p, const struct volume_object *o)
+{
+	enum use use = USE_NONE;
+
+	for (uint32_t i = 0; i < o->claims.count; i++) {
+		const struct volume_claim *c = &o->claims.v[i];
+		const struct service *s = claim_current(p->v, o, c);
+
+		if (s == NULL)
+			continue;
+		if (p->s != NULL && str_eq(s->spec.name, p->s->spec.name))
+			use = use == USE_NONE ? USE_SLOT : use;
+		else if (p->s == NULL || can_meet(p->v, p->s, s))
+			return USE_PARTNER;
+		else
+			use = USE_STRANGER;
+	}
+	return use;
+}
+
+static const struct volume_object *
+pick_shared(const struct pick *p)
+{
+	bool together = is_together(p->v, p->s, p->src);
+	const struct volume_object *found = NULL;
+
+	for (uint32_t i = 0; i < p->all.count; i++) {
+		enum use use = use_of(p, p->all.v[i]);
+
+		if (use == USE_PARTNER || (use == USE_SLOT && together))
+			found = newer(found, p->all.v[i]);
+	}
+	return found;
+}
+
+static bool
+home_suits(const struct pick *p, const struct volume_object *o)
+{
+	const struct node_object *n = homes_node(p->v, o->node_id);
+
+	return n == NULL || stay_suits(p->spec, n);
+}
+
+/* A volume follows the constraints of its service; a folder cannot. */
+static bool
+is_free(const struct pick *p, const struct volume_object *o)
+{
+	const struct volume_fact *f = homes_fact(p->v, o);
+
+	if (str_empty(o->node_id) || use_of(p, o) != USE_NONE)
+		return false;
+	if (o->kind != VOLUME_PLAIN || p->s == NULL)
+		return home_suits(p, o) &&
+		       !(o->kind == VOLUME_FOLDER && homes_is_missing(p->v, o));
+	return o->claimed_at != 0 || f == NULL || !f->empty;
+}
+
+static bool
+is_used_everywhere(const struct pick *p)
+{
+	homes_find_users(p->v);
+	for (uint32_t i = 0; i < p->v->users.count; i++) {
+		const struct user *u = p->v->users.v[i];
+
+		for (uint32_t k = 0; k < u->sources.count; k++)
+			if (is_global(u->s) &&
+			    str_eq(u->sources.v[k].text, p->src->text))
+				return true;
+	}
+	return false;
+}
+
+/* Of two that no service has used, the constraints may choose one. */
+static const struct volume_object *
+choose(const struct pick *p, const struct volume_object *x,
+       const struct volume_object *y)
+{
+	if (home_suits(p, x) != home_suits(p, y))
+		return home_suits(p, x) ? x : y;
+	if (p->s != NULL && x->kind == VOLUME_PLAIN)
+		p->st->why = arena_printf(
+			&p->v->arena,
+			"volume %s exists on %s and on %s, and no service has "
+			"used either: choose one with \"swarm volume promote "
+			"%s --on HOST\"",
+			x->name, x->hostname, y->hostname, x->name);
+	return x;
+}
+
+static const struct volume_object *
+pick_free(const struct pick *p)
+{
+	const struct volume_object *used = NULL, *unused = NULL;
+
+	if (p->all.count == 0 || p->src->per_node ||
+	    (stay_replicas(p->s) > 1 && !p->src->per_slot &&
+	     !is_together(p->v, p->s, p->src)))
+		return NULL;
+	for (uint32_t i = 0; i < p->all.count; i++)
+		if (p->all.v[i]->claimed_at != 0 && is_free(p, p->all.v[i]))
+			used = newer(used, p->all.v[i]);
+	if (used != NULL || is_used_everywhere(p))
+		return used;
+	for (uint32_t i = 0; i < p->all.count; i++)
+		if (is_free(p, p->all.v[i]))
+			unused = unused == NULL
+					 ? p->all.v[i]
+					 : choose(p, unused, p->all.v[i]);
+	return unused;
+}
+
+static const struct volume_object *
+pick(struct pick *p)
+{
+	const struct volume_object *o;
+
+	find_named(p);
+	o = pick_own(p);
+	if (o == NULL)
+		o = pick_shared(p);
+	return o != NULL ? o : pick_free(p);
+}
+
+/* ---- the task's node ----------------------------------------------------- */
+
+static void
+add_tie(struct homes_view *v, struct stay *st, const struct source *src)
+{
+	struct pick p = { v, st, st->s, st->spec, src, st->slot, { 0 } };
+	const struct volume_object *o = pick(&p), *first = st->anchor;
+	struct arena *a = &v->arena;
+
+	*array_push(&st->ties, a) = (struct tie){
+		src, st->s != NULL ? claim_slot(st->s, src, st->slot) : 0, o
+	};
+	if (o == NULL || str_empty(o->node_id))
+		return;
+	if (first == NULL) {
+		st->anchor = o;
+		return;
+	}
+	if (str_eq(first->node_id, o->node_id))
+		return;
+	if (o->kind != VOLUME_PLAIN) {
+		first = o;
+		o = st->anchor;
+	}
+	st->why = arena_printf(a,
+			       "%s is on %s, but %s is on %s: bring them "
+			       "together with \"swarm volume move %s %s\"",
+			       stay_word(first->name, a), first->hostname,
+			       stay_word(o->name, a), o->hostname, o->name,
+			       first->hostname);
+}
+
+static void
+anchor_at_partner(struct homes_view *v, struct stay *st,
+		  const struct service *s)
+{
+	const struct sources *all = &homes_user(v, s->spec.name)->sources;
+
+	for (uint32_t i = 0; i < all->count && st->anchor == NULL; i++) {
+		const struct source *src = &all->v[i];
+		struct pick p = { v, st, s, &s->spec.task, src, 1, { 0 } };
+		const struct volume_object *o;
+
+		if (src->per_slot && stay_replicas(s) > 1)
+			continue;
+		if (!stay_may_tie(v, s, src, common_name(v, s, src)))
+			continue;
+		o = pick(&p);
+		if (o != NULL && !str_empty(o->node_id))
+			st->anchor = o;
+	}
+}
+
+/* A node of an earlier release that has been down since the upgrade may have
+ * any volume. */
+static void
+doubt_unknown(struct homes_view *v, struct stay *st, const struct tie *t)
+{
+	struct object_span all = state_all(v->state, OBJECT_NODE);
+	const char *name = common_name(v, st->s, t->src);
+
+	if (t->src->folder || t->volume != NULL ||
+	    homes_named(v, name).count > 0 || stay_is_spread(v, st->s, t->src))
+		return;
+	for (size_t i = 0; i < all.count && st->why == NULL; i++) {
+		const struct node_object *n = all.v[i];
+
+		if (n->status.state == NODE_DOWN && upgrade_is_due(n) &&
+		    homes_report(v, n->head.id) == NULL &&
+		    stay_suits(st->spec, n))
+			st->why = arena_printf(
+				&v->arena,
+				"node %s is down, and may have volume %s from "
+				"an earlier release: start it, or remove it "
+				"with \"swarm node rm %s\"",
+				node_name(n), name, node_name(n));
+	}
+}
+
+void
+stay_find(struct homes_view *v, struct stay *st)
+{
+	static const struct kvs none;
+	const struct service *s = st->s;
+
+	*st = (struct stay){ s, st->spec, st->slot, .lost = st->lost };
+	st->sources = sources_of(st->spec, s != NULL ? &s->spec.labels : &none,
+				 &v->arena);
+	if (s != NULL && is_global(s))
+		return;
+	for (uint32_t i = 0; i < st->sources.count; i++) {
+		const struct source *src = &st->sources.v[i];
+
+		if (stay_may_tie(
+			    v, s, src,
+			    source_name(src, s, st->slot, NULL, &v->arena)))
+			add_tie(v, st, src);
+	}
+	if (s == NULL || st->ties.count == 0 || st->anchor != NULL)
+		return;
+	find_partners(v, st);
+	for (uint32_t i = 0; i < st->partners.count; i++)
+		anchor_at_partner(v, st, st->partners.v[i]);
+	for (uint32_t i = 0; i < st->ties.count; i++)
+		doubt_unknown(v, st, &st->ties.v[i]);
+}
+
+/* ---- nodes that cannot take the task ------------------------------------- */
+
+static const char *
+bar_path(struct homes_view *v, const struct source *src, const char *path,
+	 const struct node_object *n)
+{
+	const struct path_fact *f;
+
+	if (!src->must_exist || !homes_marks(v, n->head.id) ||
+	    !homes_asks_for(v->m, path))
+		return NULL;
+	f = volume_report_path(homes_report(v, n->head.id), path);
+	if (f == NULL)
+		return arena_printf(&v->arena, "no answer yet about %s", path);
+	return f->exists ? NULL
+			 : arena_printf(&v->arena,
+					"bind source path does not exist: %s",
+					path);
+}
+
+static const char *
+bar_source(struct homes_view *v, const struct stay *st,
+	   const struct source *src, const struct node_object *n)
+{
+	const char *name = source_name(src, st->s, st->slot, n, &v->arena);
+
+	if (src->folder)
+		return st->s != NULL ? bar_path(v, src, name, n) : NULL;
+	if (src->options == NULL && src->may_tie && is_shared_volume(v, name) &&
+	    homes_at(v, name, n->head.id) == NULL)
+		return arena_printf(&v->arena,
+				    "volume %s with its options is missing",
+				    name);
+	return NULL;
+}
+
+static const char *
+bar_tie(struct homes_view *v, const struct tie *t, const struct node_object *n)
+{
+	const struct volume_object *o = t->volume;
+
+	if (o == NULL)
+		return NULL;
+	if (o->kind == VOLUME_FOLDER && homes_is_missing(v, o))
+		return arena_printf(&v->arena, "folder %s is gone", o->name);
+	if (o->kind == VOLUME_FOLDER || !str_empty(o->node_id))
+		return NULL;
+	/* The volume is to begin empty. A node of an earlier release would use
+	 * whatever it has. */
+	if (homes_at(v, o->name, n->head.id) != NULL ||
+	    (!homes_marks(v, n->head.id) &&
+	     volume_report_live(homes_report(v, n->head.id), o->name) != NULL))
+		return arena_printf(&v->arena, "another volume %s exists",
+				    o->name);
+	return NULL;
+}
+
+const char *
+stay_bar(struct homes_view *v, const struct stay *st,
+	 const struct node_object *n)
+{
+	const char *why = NULL;
+
+	if (homes_report(v, n->head.id) == NULL)
+		return st->ties.count > 0 && st->anchor == NULL
+			       ? "no answer yet about volumes"
+			       : NULL;
+	for (uint32_t i = 0; i < st->sources.count && why == NULL; i++)
+		why = bar_source(v, st, &st->sources.v[i], n);
+	for (uint32_t i = 0; i < st->ties.count && why == NULL; i++)
+		why = bar_tie(v, &st->ties.v[i], n);
+	for (uint32_t i = 0;
+	     i < st->partners.count && why == NULL && st->anchor == NULL; i++) {
+		const struct service *s = st->partners.v[i];
+		struct stay other = { s, &s->spec.task, .slot = 1 };
+
+		other.sources = homes_user(v, s->spec.name)->sources;
+		why = stay_suits(other.spec, n) ? stay_bar(v, &other, n) : "";
+		if (why != NULL)
+			why = arena_printf(&v->arena,
+					   "service %s, which shares its data, "
+					   "cannot run",
+					   s->spec.name);
+	}
+	return why;
+}

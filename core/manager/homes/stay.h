@@ -1,0 +1,64 @@
+/*
+ * stay.h - what holds a task to a host.
+ *
+ * A slot stays with the volumes and folders that it has claimed. A slot without
+ * claims goes where its partners' data is: partners are services that share a
+ * volume or a folder, unless no host satisfies the constraints of both.
+ * Otherwise it takes a volume that exists, and only then a new one.
+ */
+#ifndef CORE_MANAGER_HOMES_STAY_H
+#define CORE_MANAGER_HOMES_STAY_H
+
+#include "core/manager/homes/view.h"
+
+/* A source that ties the task. */
+struct tie {
+	const struct source *src;
+	uint64_t slot; /* of its claim */
+	/* The volume that it must use; NULL: whichever its node has, or a new
+	 * one. */
+	const struct volume_object *volume;
+};
+
+struct stay {
+	const struct service *s; /* NULL for a single container */
+	const struct task_spec *spec;
+	uint64_t slot;
+	/* Its volumes on this node do not count: the task gives them up. */
+	const char *lost;
+
+	/* From stay_find(): */
+	struct sources sources;
+	LIST_OF(struct tie) ties;
+	/* The volume that decides the node; perhaps a partner's. NULL: the
+	 * task is free. */
+	const struct volume_object *anchor;
+	LIST_OF(const struct service *) partners; /* also through others */
+	const char *why; /* it has to wait for a user; or NULL */
+};
+
+void stay_find(struct homes_view *v, struct stay *st);
+/* Returns why the node cannot take the task, because of its mounts or its
+ * partners; or NULL. */
+const char *stay_bar(struct homes_view *v, const struct stay *st,
+		     const struct node_object *n);
+
+/* Returns whether src, with this name, can tie s: for a folder that depends on
+ * its file system, and on who writes to it. */
+bool stay_may_tie(struct homes_view *v, const struct service *s,
+		  const struct source *src, const char *name);
+/* Returns a partner of s that shares src, or NULL. */
+const struct service *stay_sharer(struct homes_view *v, const struct service *s,
+				  const struct source *src);
+/* Returns whether several replicas have src each on their own host. They go on
+ * without it if that host is lost. */
+bool stay_is_spread(struct homes_view *v, const struct service *s,
+		    const struct source *src);
+uint64_t stay_replicas(const struct service *s);
+/* Returns whether the node satisfies the constraints of spec. */
+bool stay_suits(const struct task_spec *spec, const struct node_object *n);
+
+/* "volume data", "folder /srv/data" */
+const char *stay_word(const char *name, struct arena *a);
+
+#endif

@@ -1,0 +1,343 @@
+/* view.c - see view.h. */
+#include "core/manager/homes/view.h"
+
+#include <string.h>
+
+#include "core/base/check.h"
+#include "core/base/str.h"
+#include "core/manager/controllers_impl.h"
+
+struct view_draft {
+	enum object_type type;
+	const char *id;
+	const struct object *base; /* committed; NULL: it is new */
+	struct object *next;
+	bool deleted;
+};
+
+void
+homes_view_init(struct homes_view *v, const struct state *state,
+		const struct controllers *m, struct now now)
+{
+	uint64_t seed = m != NULL ? m->index.seed : 0;
+
+	*v = (struct homes_view){ state, state, m, .now = now };
+	if (m != NULL && m->homes.scratch != NULL)
+		v->volumes = m->homes.scratch;
+	map_init(&v->index, seed);
+	map_init(&v->created, seed);
+	map_init(&v->user_index, seed);
+}
+
+static void
+emit(const struct view_draft *d, struct tx *tx)
+{
+	uint64_t expect = d->base != NULL ? d->base->version.index : TX_ABSENT;
+
+	if (tx != NULL && !d->deleted) {
+		tx_put(tx, d->next, expect);
+		return;
+	}
+	if (tx != NULL && d->base != NULL)
+		tx_delete(tx, d->type, d->id, expect);
+	object_unref(d->next);
+}
+
+void
+homes_view_end(struct homes_view *v, struct tx *tx)
+{
+	for (uint32_t i = 0; i < v->drafts.count; i++)
+		emit(v->drafts.v[i], tx);
+	map_fini(&v->index);
+	map_fini(&v->created);
+	map_fini(&v->user_index);
+	arena_fini(&v->arena);
+}
+
+/* ---- changes ------------------------------------------------------------- */
+
+#define KEY_MAX 64
+
+/* A node may report a volume and a move with the same ID. */
+static const char *
+key_of(enum object_type type, const char *id, char ret[KEY_MAX])
+{
+	ret[0] = type == OBJECT_VOLUME ? 'v' : 'm';
+	ret[1] = '\0';
+	return strncat(ret, id, KEY_MAX - 2);
+}
+
+static struct view_draft *
+find(const struct homes_view *v, enum object_type type, const char *id)
+{
+	char key[KEY_MAX];
+
+	return v->drafts.count > 0 ? map_get(&v->index, key_of(type, id, key))
+				   : NULL;
+}
+
+static struct view_draft *
+track(struct homes_view *v, enum object_type type, const char *id)
+{
+	struct view_draft *d = find(v, type, id);
+	char key[KEY_MAX];
+
+	if (d != NULL)
+		return d;
+	d = arena_alloc(&v->arena, sizeof(*d));
+	d->type = type;
+	d->id = arena_strdup(&v->arena, id);
+	d->base = state_get(v->volumes, type, id);
+	*array_push(&v->drafts, &v->arena) = d;
+	(void)map_put(&v->index, arena_strdup(&v->arena, key_of(type, id, key)),
+		      d);
+	return d;
+}
+
+const void *
+homes_get(const struct homes_view *v, enum object_type type, const char *id)
+{
+	const struct view_draft *d = find(v, type, str_or(id, ""));
+
+	if (d == NULL)
+		return state_get(v->volumes, type, str_or(id, ""));
+	return d->deleted ? NULL : d->next;
+}
+
+void *
+homes_edit(struct homes_view *v, const void *object)
+{
+	const struct object *o = object;
+	struct view_draft *d = track(v, o->type, o->id);
+
+	if (d->next == NULL)
+		d->next = object_clone(d->base);
+	d->deleted = false;
+	return d->next;
+}
+
+void
+homes_delete(struct homes_view *v, const void *object)
+{
+	const struct object *o = object;
+
+	track(v, o->type, o->id)->deleted = true;
+}
+
+static void *
+create(struct homes_view *v, enum object_type type, const char *id)
+{
+	struct view_draft *d = track(v, type, id);
+
+	check(d->base == NULL && d->next == NULL);
+	d->next = object_new(type);
+	d->next->id = arena_strdup(object_arena(d->next), id);
+	return d->next;
+}
+
+struct volume_move *
+homes_new_move(struct homes_view *v, const char *id)
+{
+	return create(v, OBJECT_MOVE, id);
+}
+
+struct volume_object *
+homes_new_volume(struct homes_view *v, const char *id, const char *name,
+		 enum volume_kind kind)
+{
+	struct volume_object *o = create(v, OBJECT_VOLUME, id);
+	struct volumes *same = map_get(&v->created, name);
+
+	o->name = arena_strdup(object_arena(o), name);
+	o->kind = kind;
+	o->state = VOLUME_NEW;
+	o->epoch = 1;
+	if (same == NULL) {
+		same = arena_alloc(&v->arena, sizeof(*same));
+		(void)map_put(&v->created, o->name, same);
+	}
+	*array_push(same, &v->arena) = o;
+	return o;
+}
+
+/* ---- volumes ------------------------------------------------------------- */
+
+static void
+add_current(struct homes_view *v, const struct volume_object *o,
+	    struct volumes *to)
+{
+	o = homes_get(v, OBJECT_VOLUME, o->head.id);
+	if (o != NULL)
+		*array_push(to, &v->arena) = o;
+}
+
+struct volumes
+homes_all(struct homes_view *v)
+{
+	struct object_span all = state_all(v->volumes, OBJECT_VOLUME);
+	struct volumes ret = { 0 };
+
+	for (size_t i = 0; i < all.count; i++)
+		add_current(v, all.v[i], &ret);
+	for (uint32_t i = 0; i < v->drafts.count; i++) {
+		const struct view_draft *d = v->drafts.v[i];
+
+		if (d->type == OBJECT_VOLUME && d->base == NULL)
+			add_current(v, (const void *)d->next, &ret);
+	}
+	return ret;
+}
+
+struct volumes
+homes_named(struct homes_view *v, const char *name)
+{
+	struct object_span all =
+		state_all_named(v->volumes, OBJECT_VOLUME, name);
+	const struct volumes *created = map_get(&v->created, name);
+	struct volumes ret = { 0 };
+
+	for (size_t i = 0; i < all.count; i++)
+		if (str_eq(((const struct volume_object *)all.v[i])->name,
+			   name))
+			add_current(v, all.v[i], &ret);
+	for (uint32_t i = 0; created != NULL && i < created->count; i++)
+		add_current(v, created->v[i], &ret);
+	return ret;
+}
+
+/* A node has two of one name if it lost the first, and made another. */
+const struct volume_object *
+homes_at(struct homes_view *v, const char *name, const char *node_id)
+{
+	struct volumes all = homes_named(v, name);
+	const struct volume_object *found = NULL;
+
+	for (uint32_t i = 0; i < all.count; i++)
+		if (str_eq(all.v[i]->node_id, node_id) &&
+		    (found == NULL || homes_is_missing(v, found)))
+			found = all.v[i];
+	return found;
+}
+
+static bool
+moves(const struct volume_move *m, const char *volume_id)
+{
+	return m != NULL && move_is_active(m) &&
+	       move_item_of(m, volume_id) != NULL;
+}
+
+const struct volume_move *
+homes_move_of(const struct homes_view *v, const char *volume_id)
+{
+	struct object_span all = state_all(v->volumes, OBJECT_MOVE);
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct volume_move *m = all.v[i];
+
+		if (!moves(m, volume_id))
+			continue;
+		m = homes_get(v, OBJECT_MOVE, m->head.id);
+		if (moves(m, volume_id))
+			return m;
+	}
+	for (uint32_t i = 0; i < v->drafts.count; i++) {
+		const struct view_draft *d = v->drafts.v[i];
+
+		if (d->type == OBJECT_MOVE && d->base == NULL &&
+		    moves((const void *)d->next, volume_id))
+			return (const void *)d->next;
+	}
+	return NULL;
+}
+
+/* ---- nodes --------------------------------------------------------------- */
+
+const struct node_object *
+homes_node(const struct homes_view *v, const char *node_id)
+{
+	return state_get(v->state, OBJECT_NODE, str_or(node_id, ""));
+}
+
+static const struct host_volumes *
+host_of(const struct homes_view *v, const char *node_id)
+{
+	const struct sched_node *n =
+		v->m != NULL
+			? sched_nodes_get(&v->m->nodes, str_or(node_id, ""))
+			: NULL;
+
+	return n != NULL && n->object != NULL ? n->volumes : NULL;
+}
+
+const struct volume_report *
+homes_report(const struct homes_view *v, const char *node_id)
+{
+	const struct host_volumes *h = host_of(v, node_id);
+
+	return h != NULL ? &h->report : NULL;
+}
+
+bool
+homes_marks(const struct homes_view *v, const char *node_id)
+{
+	const struct host_volumes *h = host_of(v, node_id);
+
+	return h != NULL && h->marks;
+}
+
+const struct volume_fact *
+homes_fact(const struct homes_view *v, const struct volume_object *o)
+{
+	const struct volume_report *r = homes_report(v, o->node_id);
+	const struct volume_fact *f =
+		r != NULL ? volume_report_live(r, o->name) : NULL;
+
+	if (f == NULL || o->state == VOLUME_NEW || o->state == VOLUME_FOUND)
+		return f;
+	if (o->state == VOLUME_THERE && str_empty(f->id))
+		return f;
+	return volume_fact_is(f, o->head.id, o->epoch) ? f : NULL;
+}
+
+bool
+homes_is_missing(const struct homes_view *v, const struct volume_object *o)
+{
+	const struct volume_report *r = homes_report(v, o->node_id);
+	const struct path_fact *path;
+
+	if (r == NULL || o->state == VOLUME_NEW || o->state == VOLUME_ARRIVING)
+		return false;
+	if (o->kind != VOLUME_FOLDER)
+		return !r->cut && homes_fact(v, o) == NULL;
+	path = volume_report_path(r, o->name);
+	return path != NULL && !path->exists;
+}
+
+/* ---- services ------------------------------------------------------------ */
+
+void
+homes_find_users(struct homes_view *v)
+{
+	struct object_span all = state_all(v->state, OBJECT_SERVICE);
+
+	for (size_t i = 0; i < all.count && !v->has_users; i++) {
+		const struct service *s = all.v[i];
+		struct user *u;
+
+		if (!sources_any(&s->spec.task))
+			continue;
+		u = arena_alloc(&v->arena, sizeof(*u));
+		*u = (struct user){ s, sources_of(&s->spec.task,
+						  &s->spec.labels, &v->arena) };
+		*array_push(&v->users, &v->arena) = u;
+		(void)map_put(&v->user_index, str_or(s->spec.name, ""), u);
+	}
+	v->has_users = true;
+}
+
+const struct user *
+homes_user(struct homes_view *v, const char *service_name)
+{
+	homes_find_users(v);
+	return map_get(&v->user_index, str_or(service_name, ""));
+}

@@ -1,0 +1,122 @@
+/*
+ * view.h - the volumes and moves as the tables have them, with the changes that
+ * one step or one request has made so far, and with the nodes' reports.
+ */
+#ifndef CORE_MANAGER_HOMES_VIEW_H
+#define CORE_MANAGER_HOMES_VIEW_H
+
+#include "core/base/base.h"
+#include "core/base/map.h"
+#include "core/manager/homes/source.h"
+#include "core/protocol/volume/volume_report.h"
+#include "core/state/state.h"
+
+struct controllers;
+struct view_draft;
+
+/* A service with sources. */
+struct user {
+	const struct service *s;
+	struct sources sources;
+};
+
+struct homes_view {
+	const struct state *state;
+	/* Has the volumes: see struct homes. */
+	const struct state *volumes;
+	const struct controllers *m; /* NULL: no node has reported */
+	struct now now;
+	struct arena arena; /* has all results */
+	struct map index, created;
+	LIST_OF(struct view_draft *) drafts;
+	struct map user_index;
+	LIST_OF(struct user *) users;
+	bool has_users;
+};
+
+struct volumes {
+	const struct volume_object **v;
+	uint32_t count;
+};
+
+void homes_view_init(struct homes_view *v, const struct state *state,
+		     const struct controllers *m, struct now now);
+/* Appends the changes to tx, in the order in which they began. tx may be NULL,
+ * which drops them. */
+void homes_view_end(struct homes_view *v, struct tx *tx);
+
+/* The type is OBJECT_VOLUME or OBJECT_MOVE. Returns NULL if there is none. */
+const void *homes_get(const struct homes_view *v, enum object_type type,
+		      const char *id);
+/* Returns the version of an object that may be changed. It takes the place of
+ * the earlier one. */
+void *homes_edit(struct homes_view *v, const void *object);
+void homes_delete(struct homes_view *v, const void *object);
+struct volume_move *homes_new_move(struct homes_view *v, const char *id);
+/* It has epoch 1, and no home yet. */
+struct volume_object *homes_new_volume(struct homes_view *v, const char *id,
+				       const char *name, enum volume_kind kind);
+
+struct volumes homes_all(struct homes_view *v);
+struct volumes homes_named(struct homes_view *v, const char *name);
+/* Returns the volume of this name whose home the node is, or NULL. */
+const struct volume_object *homes_at(struct homes_view *v, const char *name,
+				     const char *node_id);
+/* Returns the move of the volume that has not ended, or NULL. */
+const struct volume_move *homes_move_of(const struct homes_view *v,
+					const char *volume_id);
+
+/* Return NULL if the node is unknown, or has not reported to this leader. */
+const struct node_object *homes_node(const struct homes_view *v,
+				     const char *node_id);
+const struct volume_report *homes_report(const struct homes_view *v,
+					 const char *node_id);
+/* Returns whether the node has reported, and takes orders: those of earlier
+ * releases do not. */
+bool homes_marks(const struct homes_view *v, const char *node_id);
+/* Returns the live copy if its home has reported it, or NULL. */
+const struct volume_fact *homes_fact(const struct homes_view *v,
+				     const struct volume_object *o);
+/* Returns whether its home says that it lacks a volume that it should have. */
+bool homes_is_missing(const struct homes_view *v,
+		      const struct volume_object *o);
+
+/* Fills in v->users. */
+void homes_find_users(struct homes_view *v);
+/* Returns NULL if there is no such service, or it has no sources. */
+const struct user *homes_user(struct homes_view *v, const char *service_name);
+
+/* ---- claims.c ------------------------------------------------------------ */
+
+/* Returns the slot under which a task claims src: the tasks of a job share what
+ * does not depend on their slot. */
+uint64_t claim_slot(const struct service *s, const struct source *src,
+		    uint64_t slot);
+bool claim_exists(const struct volume_object *o, const char *service,
+		  uint64_t slot);
+void claim_add(struct homes_view *v, const struct volume_object *o,
+	       const char *service, uint64_t slot);
+void claim_drop(struct homes_view *v, const struct volume_object *o,
+		const char *service, uint64_t slot);
+
+/* Returns the source by which the claim's service still names the volume, or
+ * NULL: the claim is dormant then. */
+const struct source *claim_source(struct homes_view *v,
+				  const struct volume_object *o,
+				  const struct volume_claim *c);
+/* Returns the service if, moreover, the slot is in use, or is the first. */
+const struct service *claim_current(struct homes_view *v,
+				    const struct volume_object *o,
+				    const struct volume_claim *c);
+/* Returns a service with a current claim, or NULL. */
+const struct service *claims_current(struct homes_view *v,
+				     const struct volume_object *o);
+/* Returns a service that would wait for the volume without limit, or NULL. */
+const struct service *claims_waiting(struct homes_view *v,
+				     const struct volume_object *o);
+
+/* Returns the newest task of the slot that is to run, or NULL. Slot 0: any. */
+const struct task *claim_task(const struct state *state,
+			      const struct service *s, uint64_t slot);
+
+#endif

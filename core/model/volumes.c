@@ -1,0 +1,162 @@
+/* volumes.c - see volumes.h. */
+#include "core/model/volumes.h"
+
+#include "core/base/str.h"
+#include "core/codec/fields.h"
+#include "core/model/naming.h"
+
+NAMES(volume_kind, "plain", "device", "shared", "folder");
+NAMES(volume_turn, "move", "empty", "abandon", "promote");
+NAMES(move_phase, "copying", "stopping", "committed", "done", "failed");
+
+static const char *const state_words[] = { NULL, "new", "found", "arriving",
+					   "there" };
+static const struct enum_names volume_state_names = { state_words,
+						      ARRAY_LEN(state_words),
+						      0 };
+
+/* clang-format off */
+#define THIS struct volume_claim
+LOCAL_TYPE(volume_claim, "VolumeClaim",
+	STRING(service, "Service", 1, 0),
+	U64(slot, "Slot", 2, 0));
+#undef THIS
+
+#define THIS struct volume_copy
+LOCAL_TYPE(volume_copy, "VolumeCopy",
+	STRING(node_id, "NodeID", 1, 0),
+	U64(epoch, "Epoch", 2, 0),
+	TIME(left_at, "LeftAt", 3, 0),
+	BOOL(superseded, "Superseded", 4, 0),
+	TIME(until, "Until", 5, OMIT),
+	BOOL(expired, "Expired", 6, OMIT),
+	BOOL(given_up, "GivenUp", 7, OMIT));
+#undef THIS
+
+#define THIS struct volume_news
+LOCAL_TYPE(volume_news, "VolumeNews",
+	ENUM(turn, "Turn", 1, 0, volume_turn),
+	TIME(at, "At", 2, 0),
+	STRING(from, "From", 3, 0),
+	TIME(as_of, "AsOf", 4, 0));
+#undef THIS
+
+#define THIS struct volume_object
+TYPE(volume_object, "Volume",
+	EMBED(head, "head", 1, object, object_head_type),
+	STRING(name, "Name", 2, 0),
+	ENUM(kind, "Kind", 3, 0, volume_kind),
+	ENUM(state, "State", 4, 0, volume_state),
+	STRING(node_id, "NodeID", 5, 0),
+	STRING(hostname, "Node", 6, 0),
+	U64(epoch, "Epoch", 7, 0),
+	U64(was_epoch, "WasEpoch", 8, INTERNAL),
+	U64(options, "Options", 10, INTERNAL),
+	LIST(claims, "Claims", 11, 0, volume_claim),
+	TIME(claimed_at, "ClaimedAt", 12, OMIT),
+	LIST(copies, "Copies", 13, 0, volume_copy),
+	STRUCT(news, "News", 14, INTERNAL, volume_news));
+#undef THIS
+
+#define THIS struct move_item
+LOCAL_TYPE(move_item, "MoveItem",
+	STRING(id, "ID", 1, 0),
+	STRING(name, "Name", 2, 0),
+	U64(epoch, "Epoch", 3, 0),
+	U64(next_epoch, "NextEpoch", 4, 0));
+#undef THIS
+
+#define THIS struct volume_move
+TYPE(volume_move, "Move",
+	EMBED(head, "head", 1, object, object_head_type),
+	STRING(from, "From", 2, 0),
+	STRING(to, "To", 3, 0),
+	LIST(items, "Volumes", 4, 0, move_item),
+	ENUM(phase, "Phase", 5, 0, move_phase),
+	BOOL(asked, "Asked", 6, 0),
+	U64(failures, "Failures", 7, 0),
+	STRING(why, "Why", 8, OMIT),
+	TIME(ended_at, "EndedAt", 9, OMIT),
+	TIME(retry_at, "RetryAt", 10, OMIT));
+#undef THIS
+/* clang-format on */
+
+uint64_t
+volume_next_epoch(const struct volume_object *v)
+{
+	uint64_t most = v->epoch;
+
+	for (uint32_t i = 0; i < v->copies.count; i++)
+		most = max_u64(most, v->copies.v[i].epoch);
+	return most + 1;
+}
+
+struct volume_copy *
+volume_copy_on(const struct volume_object *v, const char *node_id,
+	       uint64_t epoch)
+{
+	for (uint32_t i = 0; i < v->copies.count; i++)
+		if (v->copies.v[i].epoch == epoch &&
+		    str_eq(v->copies.v[i].node_id, node_id))
+			return &v->copies.v[i];
+	return NULL;
+}
+
+const struct move_item *
+move_item_of(const struct volume_move *m, const char *volume_id)
+{
+	for (uint32_t i = 0; i < m->items.count; i++)
+		if (str_eq(m->items.v[i].id, volume_id))
+			return &m->items.v[i];
+	return NULL;
+}
+
+struct volume_copy *
+volume_add_copy(struct volume_object *v, const char *node_id, uint64_t epoch,
+		int64_t now_ns)
+{
+	struct volume_copy *c = volume_copy_on(v, node_id, epoch);
+
+	if (c == NULL)
+		c = array_add(&v->copies, object_arena(v));
+	*c = (struct volume_copy){
+		.node_id = arena_strdup(object_arena(v), node_id),
+		.epoch = epoch,
+		.left_at = now_ns,
+	};
+	return c;
+}
+
+void
+volume_set_home(struct volume_object *v, const struct node_object *n,
+		enum volume_state state)
+{
+	v->node_id = arena_strdup(object_arena(v), n->head.id);
+	v->hostname = arena_strdup(object_arena(v), node_name(n));
+	v->state = state;
+}
+
+struct volume_copy *
+volume_leave_home(struct volume_object *v, enum volume_turn turn,
+		  int64_t now_ns)
+{
+	uint64_t epoch = v->state == VOLUME_ARRIVING ? v->was_epoch : v->epoch;
+	struct volume_copy *c = NULL;
+
+	if (v->kind == VOLUME_PLAIN && !str_empty(v->node_id))
+		c = volume_add_copy(v, v->node_id, epoch, now_ns);
+	v->news = (struct volume_news){ turn, now_ns, .from = v->hostname };
+	v->epoch = volume_next_epoch(v);
+	v->node_id = v->hostname = NULL;
+	v->was_epoch = 0;
+	v->state = VOLUME_NEW;
+	return c;
+}
+
+void
+move_end(struct volume_move *m, const char *why, int64_t now_ns)
+{
+	m->phase = why != NULL ? MOVE_FAILED : MOVE_DONE;
+	m->why = arena_strdup(object_arena(m), why);
+	m->ended_at = now_ns;
+}

@@ -1,0 +1,142 @@
+/*
+ * volumes.h - where data is: the volumes and folders of all nodes, and their
+ * moves. core/manager/homes keeps these objects.
+ *
+ * A volume has one home. Its epoch rises whenever another copy becomes the live
+ * one, and each copy on a disk is marked with the volume's ID and an epoch. So
+ * a node can tell an old copy from the current one.
+ */
+#ifndef CORE_MODEL_VOLUMES_H
+#define CORE_MODEL_VOLUMES_H
+
+#include "core/model/objects.h"
+
+enum volume_kind {
+	VOLUME_PLAIN = 1, /* a directory below ROOT/volumes: it can move */
+	VOLUME_DEVICE,	  /* its options mount something of its host */
+	VOLUME_SHARED,	  /* its options mount a file server, or memory */
+	VOLUME_FOLDER,	  /* the source of a bind mount; its name is the path */
+};
+
+enum volume_state {
+	VOLUME_NEW = 1,	 /* its home is to create it */
+	VOLUME_FOUND,	 /* its home has it, but not marked with its ID */
+	VOLUME_ARRIVING, /* its home is to revive the copy of was_epoch */
+	VOLUME_THERE,
+};
+
+/* A slot uses the volume. It names the service by its name, so that a service
+ * that is removed and created again finds its data. */
+struct volume_claim {
+	const char *service;
+	uint64_t slot; /* 0: all tasks of a job */
+};
+
+/* A copy that is not the live one. */
+struct volume_copy {
+	const char *node_id;
+	uint64_t epoch;
+	int64_t left_at;
+	/* A move took all its data along. Other copies stay until a user
+	 * removes them. */
+	bool superseded;
+	int64_t until; /* superseded: when it is deleted; 0: not known yet */
+	bool expired;  /* its node is to delete it */
+	/* The volume went on empty, because of --reschedule-after. */
+	bool given_up;
+};
+
+/* What last happened to the data; each is an event. */
+enum volume_turn {
+	VOLUME_MOVED = 1,
+	VOLUME_EMPTIED,	  /* tasks go on without the data that from has */
+	VOLUME_ABANDONED, /* the same, by a user's command */
+	VOLUME_PROMOTED,  /* another copy became the live one */
+};
+struct volume_news {
+	int turn; /* enum volume_turn */
+	int64_t at;
+	const char *from; /* hostname */
+	int64_t as_of;	  /* PROMOTED: when that copy was left; or 0 */
+};
+
+struct volume_object {
+	struct object head;
+	const char *name; /* unique among the volumes of its home */
+	int kind;	  /* enum volume_kind */
+	int state;	  /* enum volume_state */
+	/* Its home. Empty: it has none, and is created anew for its next
+	 * task. */
+	const char *node_id;
+	const char *hostname; /* of its home, which may be removed */
+	uint64_t epoch, was_epoch;
+	uint64_t options; /* volume_options_hash() */
+	LIST_OF(struct volume_claim) claims;
+	int64_t claimed_at; /* 0: no service has used it */
+	LIST_OF(struct volume_copy) copies;
+	struct volume_news news;
+};
+
+/*
+ *   COPYING -> STOPPING -> COMMITTED -> DONE
+ *      +----------+------> FAILED
+ *
+ * One change of this object commits the move of all its volumes. Their objects
+ * follow.
+ */
+enum move_phase {
+	MOVE_COPYING = 1, /* while the tasks run */
+	MOVE_STOPPING,	  /* they stop, and the last difference is sent */
+	MOVE_COMMITTED,
+	MOVE_DONE,
+	MOVE_FAILED,
+};
+#define MOVE_CANCELLED "a user cancelled it"
+struct move_item {
+	const char *id, *name;
+	uint64_t epoch, next_epoch;
+};
+struct volume_move {
+	struct object head;
+	const char *from, *to; /* nodes */
+	LIST_OF(struct move_item) items;
+	int phase; /* enum move_phase */
+	/* By a user's command; otherwise because the tasks have to leave. */
+	bool asked;
+	uint64_t failures; /* of the attempts before it */
+	const char *why;   /* FAILED */
+	int64_t ended_at;
+	int64_t retry_at; /* FAILED: no move begins by itself before this */
+};
+
+extern const struct type volume_object_type, volume_move_type;
+extern const struct enum_names volume_kind_names, volume_turn_names,
+	move_phase_names;
+
+/* Returns a number above the epochs of all its copies. */
+uint64_t volume_next_epoch(const struct volume_object *v);
+/* Returns NULL if there is none. */
+struct volume_copy *volume_copy_on(const struct volume_object *v,
+				   const char *node_id, uint64_t epoch);
+const struct move_item *move_item_of(const struct volume_move *m,
+				     const char *volume_id);
+
+/* These change an object that is not committed. */
+struct volume_copy *volume_add_copy(struct volume_object *v,
+				    const char *node_id, uint64_t epoch,
+				    int64_t now_ns);
+void volume_set_home(struct volume_object *v, const struct node_object *n,
+		     enum volume_state state);
+/* Makes the live copy a former one, raises the epoch, and leaves the volume
+ * without a home. Returns that copy, or NULL if there is none. */
+struct volume_copy *volume_leave_home(struct volume_object *v,
+				      enum volume_turn turn, int64_t now_ns);
+void move_end(struct volume_move *m, const char *why, int64_t now_ns);
+
+static inline bool
+move_is_active(const struct volume_move *m)
+{
+	return m->phase < MOVE_DONE;
+}
+
+#endif

@@ -1,0 +1,503 @@
+/* volumes.c - see volumes.h. */
+#include "core/node/volumes/volumes.h"
+
+#include <string.h>
+
+#include "core/base/hash.h"
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/node/node_impl.h"
+
+#define SETTLE_MS 20 /* after a change of the disk: others may follow */
+#define SCAN_MS 60000
+#define RETRY_MS 5000
+#define PATHS_MS 60000
+#define MISSING_PATHS_MS 3000
+/* Measuring takes at most this share of the time. */
+#define MEASURE_MS 15000
+#define MEASURE_SHARE 200
+
+struct volume_job *
+volumes_job(struct node *n, enum volume_job_kind kind)
+{
+	struct volume_job *j = arena_alloc(&n->step.arena, sizeof(*j));
+
+	j->kind = kind;
+	j->id = ++n->volumes.last_job;
+	effect_add(n, EFFECT_VOLUMES)->volume_job = j;
+	return j;
+}
+
+void
+volumes_cancel(struct node *n, uint64_t job)
+{
+	if (job != 0)
+		volumes_job(n, JOB_CANCEL)->id = job;
+}
+
+static struct volume_job *
+begin(struct node *n, struct volume_chore *c, enum volume_job_kind kind)
+{
+	struct volume_job *j = volumes_job(n, kind);
+
+	c->job = j->id;
+	c->began_ms = n->now.mono_ms;
+	c->due_ms = UINT64_MAX;
+	return j;
+}
+
+static void
+due_in(struct node *n, struct volume_chore *c, uint64_t ms)
+{
+	c->due_ms = min_u64(c->due_ms, n->now.mono_ms + ms);
+}
+
+static uint64_t
+due_of(const struct volume_chore *c)
+{
+	return c->job == 0 ? c->due_ms : UINT64_MAX;
+}
+
+/* ---- the report ---------------------------------------------------------- */
+
+/* So that a volume that grows is not reported every time. */
+static uint64_t
+three_digits(uint64_t bytes)
+{
+	uint64_t unit = 1;
+
+	while (bytes / unit >= 1000)
+		unit *= 10;
+	return (bytes + unit / 2) / unit * unit;
+}
+
+static void
+add_size(const struct node_volumes *v, struct volume_fact *f)
+{
+	const struct volume_fact *measured = volume_report_copy(
+		&v->sizes, f->role, f->role == COPY_LIVE ? f->name : f->id,
+		f->role == COPY_LIVE ? 0 : f->epoch);
+
+	if (measured != NULL && measured->size_bytes.set &&
+	    (str_empty(measured->id) || str_eq(measured->id, f->id)))
+		f->size_bytes = (struct opt_u64){
+			true, three_digits(measured->size_bytes.v)
+		};
+}
+
+struct volume_report *
+volumes_report(struct node *n)
+{
+	const struct volume_report *own = &n->volumes.gate.report;
+	struct arena *a = &n->step.arena;
+	struct volume_report *r;
+
+	if (!n->volumes.gate.known)
+		return NULL;
+	r = arena_dup(a, own, sizeof(*own));
+	r->facts.v = arena_extend(a, own->facts.v, own->facts.count,
+				  sizeof(*own->facts.v));
+	for (uint32_t i = 0; i < r->facts.count; i++)
+		add_size(&n->volumes, &r->facts.v[i]);
+	transfers_report(n, r);
+	return r;
+}
+
+struct bytes
+volumes_as_names(struct node *n)
+{
+	const struct volume_report *r = &n->volumes.gate.report;
+	owned(buf_fini) struct buf all = { 0 };
+
+	for (uint32_t i = 0; i < r->facts.count; i++)
+		if (r->facts.v[i].role == COPY_LIVE)
+			buf_put(&all, r->facts.v[i].name,
+				strlen(r->facts.v[i].name) + 1);
+	return (struct bytes){
+		arena_dup(&n->step.arena, buf_cstr(&all), all.len), all.len
+	};
+}
+
+static void
+tell(struct node *n)
+{
+	owned(buf_fini) struct buf packed = { 0 };
+	const struct volume_report *r = volumes_report(n);
+
+	n->volumes.dirty = false;
+	if (r != NULL) {
+		model_pack(&volume_report_type, r, &packed);
+		n->volumes.hash = hash_add(HASH_BEGIN, packed.p, packed.len);
+		session_images(n);
+	}
+}
+
+static void
+gate_changed(struct node *n)
+{
+	n->volumes.dirty = true;
+	if (n->agent == NULL)
+		return;
+	agent_gate_changed(n->agent, n->now);
+	work_drain(n);
+}
+
+/* ---- results ------------------------------------------------------------- */
+
+/* Copies r into the chore's arena, in the place of its last result. */
+static struct volume_report
+keep(struct volume_chore *c, const struct volume_report *r)
+{
+	struct arena old = c->arena;
+	struct volume_report copy;
+
+	arena_init(&c->arena);
+	model_copy(&volume_report_type, r, &c->arena, &copy);
+	volume_report_tidy(&copy);
+	arena_fini(&old);
+	return copy;
+}
+
+static bool
+lacks_size(const struct node_volumes *v)
+{
+	for (uint32_t i = 0; i < v->gate.report.facts.count; i++) {
+		struct volume_fact f = v->gate.report.facts.v[i];
+
+		add_size(v, &f);
+		if (f.role == COPY_LIVE && f.kind == VOLUME_PLAIN &&
+		    !f.size_bytes.set)
+			return true;
+	}
+	return false;
+}
+
+static void
+take_facts(struct node *n, struct volume_report r)
+{
+	struct node_volumes *v = &n->volumes;
+	struct volume_report had = v->gate.report;
+
+	r.paths.count = 0;
+	v->gate.report = keep(&v->change, &r);
+	v->gate.report.paths = had.paths;
+	if (lacks_size(v))
+		due_in(n, &v->measure, MEASURE_MS / 10);
+}
+
+/* A failure stays in the report until its order is tried again. */
+static void
+changed(struct node *n, const struct volume_result *r)
+{
+	struct node_volumes *v = &n->volumes;
+	struct volume_report facts = r->report;
+
+	if (!str_empty(r->err)) {
+		journal_say(n, true, "cannot read the volumes: %s", r->err);
+		v->retry_ms = n->now.mono_ms + RETRY_MS;
+		due_in(n, &v->change, RETRY_MS);
+		return;
+	}
+	if (v->gate.busy.count == 0)
+		facts.work = v->gate.report.work;
+	else if (facts.work.count > 0)
+		v->retry_ms = n->now.mono_ms + RETRY_MS;
+	take_facts(n, facts);
+	v->gate.known = true;
+	v->gate.busy = (struct strings){ 0 };
+	arena_fini(&v->busy_arena);
+	due_in(n, &v->change, SCAN_MS);
+}
+
+static void
+looked(struct node *n, const struct volume_result *r)
+{
+	struct node_volumes *v = &n->volumes;
+	bool missing = !str_empty(r->err);
+
+	if (!missing)
+		v->gate.report.paths = keep(&v->paths, &r->report).paths;
+	for (uint32_t i = 0; i < v->gate.report.paths.count; i++)
+		missing |= !v->gate.report.paths.v[i].exists;
+	due_in(n, &v->paths, missing ? MISSING_PATHS_MS : PATHS_MS);
+}
+
+static void
+measured(struct node *n, const struct volume_result *r)
+{
+	struct node_volumes *v = &n->volumes;
+	uint64_t took = n->now.mono_ms - v->measure.began_ms;
+
+	if (str_empty(r->err))
+		v->sizes = keep(&v->measure, &r->report);
+	if (v->gate.report.facts.count > 0)
+		due_in(n, &v->measure,
+		       max_u64(MEASURE_MS, took * MEASURE_SHARE));
+	/* The same pass tells which volumes are no longer empty. */
+	for (uint32_t i = 0; i < v->gate.report.facts.count; i++) {
+		struct volume_fact *f = &v->gate.report.facts.v[i];
+		const struct volume_fact *now =
+			f->role == COPY_LIVE
+				? volume_report_live(&v->sizes, f->name)
+				: NULL;
+
+		f->empty &= now == NULL || now->empty;
+	}
+}
+
+/* The client may use the volume at once, so this does not wait for a scan. */
+static void
+edited(struct node *n, const struct volume_fact *f, bool created)
+{
+	struct volume_report r = n->volumes.gate.report;
+	const struct volume_fact *had = volume_report_live(&r, f->name);
+	struct volume_fact *to;
+
+	if (had == NULL && created) {
+		*array_add(&r.facts, &n->step.arena) = *f;
+	} else if (had != NULL && !created) {
+		to = &r.facts.v[had - r.facts.v];
+		to->role = str_eq(to->id, f->id) ? f->role : 0;
+		to->move = NULL;
+	}
+	take_facts(n, r);
+}
+
+static bool
+ends(struct volume_chore *c, const struct volume_result *r)
+{
+	if (r->kind != RESULT_DONE || r->job != c->job)
+		return false;
+	c->job = 0;
+	return true;
+}
+
+void
+volumes_take_result(struct node *n, const struct volume_result *r)
+{
+	struct node_volumes *v = &n->volumes;
+
+	v->started = true;
+	if (r->kind == RESULT_STALE) {
+		due_in(n, &v->change, v->gate.known ? SETTLE_MS : 0);
+		return;
+	}
+	if (r->kind == RESULT_CREATED || r->kind == RESULT_REMOVED)
+		edited(n, &r->report.facts.v[0], r->kind == RESULT_CREATED);
+	else if (ends(&v->change, r))
+		changed(n, r);
+	else if (ends(&v->paths, r))
+		looked(n, r);
+	else if (ends(&v->measure, r))
+		measured(n, r);
+	else
+		transfers_result(n, r);
+	gate_changed(n);
+}
+
+void
+volumes_doubt(struct node *n)
+{
+	if (n->volumes.gate.report.facts.count > 0)
+		due_in(n, &n->volumes.change, SETTLE_MS);
+	due_in(n, &n->volumes.paths, SETTLE_MS);
+}
+
+/* ---- orders -------------------------------------------------------------- */
+
+static bool
+same_paths(const struct volume_orders *x, const struct volume_orders *y)
+{
+	struct volume_orders a = { .paths = x->paths },
+			     b = { .paths = y->paths };
+
+	return model_equal(&volume_orders_type, &a, &b);
+}
+
+void
+volumes_take_orders(struct node *n, const struct volume_orders *orders)
+{
+	struct node_volumes *v = &n->volumes;
+	struct arena old = v->orders_arena;
+
+	if (!same_paths(&v->gate.orders, orders))
+		due_in(n, &v->paths, 0);
+	arena_init(&v->orders_arena);
+	model_copy(&volume_orders_type, orders, &v->orders_arena,
+		   &v->gate.orders);
+	arena_wipe(&old);
+	v->has_orders = true;
+	v->retry_ms = 0;
+	gate_changed(n);
+}
+
+static bool
+is_in_use(const struct node *n, const struct volume_order *o)
+{
+	return o->role == COPY_LIVE &&
+	       (o->verb == VOLUME_RETIRE || o->verb == VOLUME_SEAL) &&
+	       agent_uses_volume(n->agent, o->name);
+}
+
+/* The driver checks each order again. So those that wait for another one on the
+ * same name go with it, and a move needs one job less. */
+static void
+change(struct node *n)
+{
+	struct node_volumes *v = &n->volumes;
+	const struct volume_orders *all = &v->gate.orders;
+	struct volume_orders todo = { 0 };
+	struct arena *a = &n->step.arena;
+
+	for (uint32_t i = 0; i < all->all.count && v->gate.known &&
+			     n->work.scanned && v->retry_ms <= n->now.mono_ms;
+	     i++) {
+		const struct volume_order *o = &all->all.v[i];
+		const char *name = str_or(o->name, o->was_id);
+
+		if (o->verb > VOLUME_UNSEAL ||
+		    !(volume_order_applies(o, &v->gate.report) ||
+		      strings_has(&v->gate.busy, name)) ||
+		    is_in_use(n, o))
+			continue;
+		model_copy(&volume_order_type, o, a, array_push(&todo.all, a));
+		strings_add(&v->gate.busy, &v->busy_arena, name);
+	}
+	if (todo.all.count > 0 || v->change.due_ms <= n->now.mono_ms)
+		begin(n, &v->change, JOB_CHANGE)->orders = todo;
+}
+
+static void
+look(struct node *n)
+{
+	struct node_volumes *v = &n->volumes;
+	struct volume_orders paths = { .paths = v->gate.orders.paths };
+
+	if (paths.paths.count > 0) {
+		model_copy(&volume_orders_type, &paths, &n->step.arena,
+			   &begin(n, &v->paths, JOB_PATHS)->orders);
+		return;
+	}
+	v->paths.due_ms = UINT64_MAX;
+	v->dirty |= v->gate.report.paths.count > 0;
+	v->gate.report.paths.count = 0;
+}
+
+/* ---- the part ------------------------------------------------------------ */
+
+static bool
+is_member(const struct node *n)
+{
+	return work_is_in_cluster(n) && n->volumes.started;
+}
+
+void
+volumes_step(struct node *n)
+{
+	struct node_volumes *v = &n->volumes;
+
+	if (!work_is_in_cluster(n) && v->has_orders) {
+		volumes_take_orders(n, &(struct volume_orders){ 0 });
+		v->has_orders = false;
+	}
+	transfers_step(n);
+	if (!is_member(n))
+		return;
+	if (v->retry_ms <= n->now.mono_ms)
+		v->retry_ms = 0;
+	if (v->change.job == 0)
+		change(n);
+	if (due_of(&v->paths) <= n->now.mono_ms)
+		look(n);
+	if (due_of(&v->measure) <= n->now.mono_ms)
+		(void)begin(n, &v->measure, JOB_MEASURE);
+	if (v->dirty)
+		tell(n);
+}
+
+uint64_t
+volumes_deadline(const struct node *n)
+{
+	const struct node_volumes *v = &n->volumes;
+	uint64_t at = v->retry_ms != 0 ? v->retry_ms : UINT64_MAX;
+
+	if (!is_member(n))
+		return UINT64_MAX;
+	if (v->dirty)
+		return 0;
+	at = min_u64(at, min_u64(due_of(&v->change), due_of(&v->paths)));
+	return min_u64(at, min_u64(due_of(&v->measure), transfers_deadline(n)));
+}
+
+void
+volumes_init(struct node *n)
+{
+	struct node_volumes *v = &n->volumes;
+
+	list_init(&v->transfers);
+	v->change.due_ms = v->paths.due_ms = v->measure.due_ms = UINT64_MAX;
+}
+
+void
+volumes_fini(struct node *n)
+{
+	struct node_volumes *v = &n->volumes;
+
+	transfers_fini(n);
+	arena_wipe(&v->orders_arena);
+	arena_fini(&v->busy_arena);
+	arena_fini(&v->change.arena);
+	arena_fini(&v->paths.arena);
+	arena_fini(&v->measure.arena);
+}
+
+/* ---- for the driver ------------------------------------------------------ */
+
+struct volume_orders
+node_volume_offers(const struct node *n, const char *peer, struct arena *a)
+{
+	const struct volume_orders *all = &n->volumes.gate.orders;
+	struct volume_orders ret = { 0 };
+
+	for (uint32_t i = 0; i < all->all.count; i++)
+		if (all->all.v[i].verb == VOLUME_OFFER &&
+		    str_eq(all->all.v[i].peer, peer))
+			*array_push(&ret.all, a) = all->all.v[i];
+	return ret;
+}
+
+void
+node_volumes_used(const struct node *n, struct arena *a, struct kvs *ret)
+{
+	const struct volume_orders *all = &n->volumes.gate.orders;
+
+	*ret = (struct kvs){ 0 };
+	if (n->agent != NULL)
+		agent_volumes(n->agent, a, ret);
+	for (uint32_t i = 0; i < all->all.count; i++) {
+		const char *name = str_or(all->all.v[i].name, "");
+
+		if (all->all.v[i].verb == VOLUME_OFFER &&
+		    kvs_get(ret, name) == NULL)
+			*ret = kvs_with(ret, a, name, "a move to another node");
+	}
+}
+
+bool
+node_volume_is_needed(const struct node *n, const char *name)
+{
+	const struct volume_orders *all = &n->volumes.gate.orders;
+
+	for (uint32_t i = 0; i < all->all.count; i++)
+		if (all->all.v[i].verb == VOLUME_KEEP &&
+		    str_eq(all->all.v[i].name, name))
+			return true;
+	return n->phase != NODE_OUTSIDE &&
+	       !(n->volumes.has_orders && session_is_open(n));
+}
+
+bool
+node_volume_is_mounted(const struct node *n, const char *name)
+{
+	return n->agent != NULL && agent_uses_volume(n->agent, name);
+}

@@ -1,0 +1,68 @@
+/*
+ * volumes.h - a node's side of volumes: it knows the copies on its disk,
+ * reports them to the leader, and carries out the leader's orders when no
+ * container is in their way. The agent starts no task on a copy that is old or
+ * sealed.
+ */
+#ifndef CORE_NODE_VOLUMES_VOLUMES_H
+#define CORE_NODE_VOLUMES_VOLUMES_H
+
+#include "core/agent/agent.h"
+#include "core/base/list.h"
+#include "core/protocol/volume/volume_job.h"
+
+struct node;
+
+/* Work that is done again and again, one job at a time. */
+struct volume_chore {
+	uint64_t job; /* 0: none runs */
+	uint64_t began_ms, due_ms;
+	struct arena arena; /* has its last result */
+};
+
+struct node_volumes {
+	/* The agent reads this. Its report has the failed orders as work. */
+	struct volume_gate gate;
+	struct arena orders_arena, busy_arena;
+	bool has_orders; /* since the daemon started */
+	bool started;	 /* the driver does jobs */
+	struct volume_chore change, paths, measure;
+	struct volume_report sizes;
+	uint64_t retry_ms;     /* for orders that failed */
+	struct list transfers; /* transfer.c */
+	uint64_t last_job;
+	bool dirty;    /* hash is out of date */
+	uint64_t hash; /* of the report; 0: there is none yet */
+};
+
+void volumes_init(struct node *n);
+void volumes_step(struct node *n);
+uint64_t volumes_deadline(const struct node *n);
+void volumes_fini(struct node *n);
+
+void volumes_take_orders(struct node *n, const struct volume_orders *orders);
+void volumes_take_result(struct node *n, const struct volume_result *r);
+/* A task has failed, perhaps because something changed on the disk. */
+void volumes_doubt(struct node *n);
+/* Both are valid for this step. The report is NULL until the disk was read. The
+ * names are for leaders of release 0.2.0. */
+struct volume_report *volumes_report(struct node *n);
+struct bytes volumes_as_names(struct node *n);
+
+/* Returns a job with a new ID, for the caller to fill in from the step's
+ * arena. */
+struct volume_job *volumes_job(struct node *n, enum volume_job_kind kind);
+void volumes_cancel(struct node *n, uint64_t job);
+
+/* ---- transfer.c: the rounds of a move, and its images, on the target ------
+ */
+
+void transfers_step(struct node *n);
+uint64_t transfers_deadline(const struct node *n);
+void transfers_result(struct node *n, const struct volume_result *r);
+/* A pull has ended. error is "" after a success. */
+void transfers_pulled(struct node *n, const char *image, const char *error);
+void transfers_report(struct node *n, struct volume_report *to);
+void transfers_fini(struct node *n);
+
+#endif

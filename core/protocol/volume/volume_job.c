@@ -1,0 +1,26 @@
+/* volume_job.c - the field tables of volume_job.h. */
+#include "core/protocol/volume/volume_job.h"
+
+#include "core/codec/fields.h"
+
+/* clang-format off */
+#define THIS struct volume_job
+TYPE(volume_job, "VolumeJob",
+	U64(kind, "Kind", 1, 0),
+	U64(id, "ID", 2, 0),
+	STRUCT(orders, "Orders", 3, 0, volume_orders),
+	STRUCT(identity, "Identity", 4, 0, share_identity));
+#undef THIS
+
+#define THIS struct volume_result
+TYPE(volume_result, "VolumeResult",
+	U64(kind, "Kind", 1, 0),
+	U64(job, "Job", 2, 0),
+	STRUCT(report, "Report", 3, 0, volume_report),
+	U64(done_bytes, "Done", 4, 0),
+	U64(total_bytes, "Total", 5, 0),
+	U64(differed_bytes, "Differed", 6, 0),
+	STRING(err, "Err", 7, 0),
+	BOOL(again, "Again", 8, 0));
+#undef THIS
+/* clang-format on */

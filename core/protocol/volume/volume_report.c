@@ -1,0 +1,217 @@
+/* volume_report.c - see volume_report.h. */
+#include "core/protocol/volume/volume_report.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/base/id.h"
+#include "core/base/sorted.h"
+#include "core/base/str.h"
+#include "core/codec/fields.h"
+#include "core/protocol/volume.h"
+
+static const char *const role_words[] = { NULL, "live", "incoming", "former",
+					  "deleted" };
+static const struct enum_names copy_role_names = { role_words,
+						   ARRAY_LEN(role_words), 0 };
+static const char *const verb_words[] = {
+	NULL,	"make",	  "mark",  "retire",  "revive", "drop",
+	"seal", "unseal", "offer", "receive", "pull",	"keep",
+};
+static const struct enum_names volume_verb_names = { verb_words,
+						     ARRAY_LEN(verb_words), 0 };
+
+/* clang-format off */
+#define THIS struct volume_fact
+TYPE(volume_fact, "VolumeFact",
+	ENUM(role, "Role", 1, 0, copy_role),
+	STRING(name, "Name", 2, 0),
+	STRING(id, "ID", 3, 0),
+	U64(epoch, "Epoch", 4, 0),
+	STRING(move, "Move", 5, 0),
+	BOOL(complete, "Complete", 6, 0),
+	ENUM(kind, "Kind", 7, 0, volume_kind),
+	U64(options, "Options", 8, 0),
+	BOOL(empty, "Empty", 9, 0),
+	OPT_U64(size_bytes, "Size", 10, 0));
+#undef THIS
+
+#define THIS struct path_fact
+LOCAL_TYPE(path_fact, "PathFact",
+	STRING(path, "Path", 1, 0),
+	BOOL(exists, "Exists", 2, 0),
+	BOOL(shared, "Shared", 3, 0));
+#undef THIS
+
+#define THIS struct volume_work
+LOCAL_TYPE(volume_work, "VolumeWork",
+	STRING(move, "Move", 1, 0),
+	STRING(what, "What", 2, 0),
+	BOOL(ready, "Ready", 3, 0),
+	U64(round, "Round", 4, 0),
+	U64(done_bytes, "Done", 5, 0),
+	U64(total_bytes, "Total", 6, 0),
+	STRING(err, "Err", 7, 0));
+#undef THIS
+
+#define THIS struct volume_report
+TYPE(volume_report, "VolumeReport",
+	LIST(facts, "Facts", 1, 0, volume_fact),
+	BOOL(cut, "Cut", 2, 0),
+	LIST(paths, "Paths", 3, 0, path_fact),
+	LIST(work, "Work", 4, 0, volume_work));
+#undef THIS
+
+#define THIS struct volume_order
+TYPE(volume_order, "VolumeOrder",
+	ENUM(verb, "Verb", 1, 0, volume_verb),
+	STRING(name, "Name", 2, 0),
+	ENUM(role, "Role", 3, 0, copy_role),
+	STRING(was_id, "WasID", 4, 0),
+	U64(was_epoch, "WasEpoch", 5, 0),
+	STRING(id, "ID", 6, 0),
+	U64(epoch, "Epoch", 7, 0),
+	STRING(move, "Move", 8, 0),
+	STRING(peer, "Peer", 9, 0),
+	STRING(addr, "Addr", 10, 0),
+	BOOL(last, "Last", 11, 0),
+	STRING(text, "Text", 12, 0));
+#undef THIS
+
+#define THIS struct volume_orders
+TYPE(volume_orders, "VolumeOrders",
+	LIST(all, "Orders", 1, 0, volume_order),
+	STRINGS(paths, "Paths", 2, 0));
+#undef THIS
+/* clang-format on */
+
+/* Live copies are found by name, the others by ID. */
+static int
+compare(const struct volume_fact *f, int role, const char *key)
+{
+	if (f->role != role)
+		return f->role - role;
+	return strcmp(str_or(role == COPY_LIVE ? f->name : f->id, ""),
+		      str_or(key, ""));
+}
+
+static int
+by_key(const void *x, const void *y)
+{
+	const struct volume_fact *a = x, *b = y;
+	int r = compare(a, b->role, b->role == COPY_LIVE ? b->name : b->id);
+
+	return r != 0 ? r : (a->epoch > b->epoch) - (a->epoch < b->epoch);
+}
+
+static int
+by_path(const void *x, const void *y)
+{
+	return strcmp(((const struct path_fact *)x)->path,
+		      ((const struct path_fact *)y)->path);
+}
+
+static bool
+is_valid(const struct volume_fact *f)
+{
+	bool live = f->role == COPY_LIVE;
+
+	if (f->role == 0 || f->kind == 0 || f->kind == VOLUME_FOLDER ||
+	    (!str_empty(f->move) && !id_valid(f->move)) ||
+	    (f->role == COPY_INCOMING && str_empty(f->move)))
+		return false;
+	if (str_empty(f->name) ? live : !volume_name_valid(f->name))
+		return false;
+	if (str_empty(f->id))
+		return live && f->epoch == 0;
+	return id_valid(f->id) && f->epoch > 0 && f->epoch < VOLUME_EPOCH_MAX;
+}
+
+void
+volume_report_tidy(struct volume_report *r)
+{
+	uint32_t facts = 0, paths = 0;
+
+	for (uint32_t i = 0; i < r->facts.count; i++)
+		if (is_valid(&r->facts.v[i]))
+			r->facts.v[facts++] = r->facts.v[i];
+	for (uint32_t i = 0; i < r->paths.count; i++)
+		if (!str_empty(r->paths.v[i].path))
+			r->paths.v[paths++] = r->paths.v[i];
+	r->cut |= facts > VOLUME_FACTS_MAX;
+	r->facts.count = facts = (uint32_t)min_u64(facts, VOLUME_FACTS_MAX);
+	r->paths.count = paths;
+	if (facts > 1)
+		qsort(r->facts.v, facts, sizeof(*r->facts.v), by_key);
+	if (paths > 1)
+		qsort(r->paths.v, paths, sizeof(*r->paths.v), by_path);
+}
+
+const struct volume_fact *
+volume_report_copy(const struct volume_report *r, enum copy_role role,
+		   const char *id, uint64_t epoch)
+{
+	const struct volume_fact *v = r->facts.v;
+	size_t at =
+		sorted_place(r->facts.count, i, compare(&v[i], role, id) < 0);
+
+	for (; at < r->facts.count && compare(&v[at], role, id) == 0; at++)
+		if (epoch == 0 || v[at].epoch == epoch)
+			return &v[at];
+	return NULL;
+}
+
+const struct volume_fact *
+volume_report_live(const struct volume_report *r, const char *name)
+{
+	return volume_report_copy(r, COPY_LIVE, name, 0);
+}
+
+const struct path_fact *
+volume_report_path(const struct volume_report *r, const char *path)
+{
+	const struct path_fact *v = r->paths.v;
+	size_t at =
+		sorted_place(r->paths.count, i, strcmp(v[i].path, path) < 0);
+
+	return at < r->paths.count && str_eq(v[at].path, path) ? &v[at] : NULL;
+}
+
+const struct volume_work *
+volume_report_work(const struct volume_report *r, const char *move,
+		   const char *what)
+{
+	for (uint32_t i = 0; i < r->work.count; i++)
+		if (str_eq(r->work.v[i].move, move) &&
+		    str_eq(r->work.v[i].what, what))
+			return &r->work.v[i];
+	return NULL;
+}
+
+bool
+volume_fact_is(const struct volume_fact *f, const char *id, uint64_t epoch)
+{
+	return f != NULL && f->epoch == epoch && str_eq(f->id, id);
+}
+
+bool
+volume_order_applies(const struct volume_order *o,
+		     const struct volume_report *r)
+{
+	const struct volume_fact *live = volume_report_live(r, o->name);
+	const struct volume_fact *f =
+		o->role == COPY_LIVE ? live
+				     : volume_report_copy(r, o->role, o->was_id,
+							  o->was_epoch);
+
+	if (o->verb == VOLUME_MAKE)
+		return live == NULL;
+	if (o->verb > VOLUME_UNSEAL ||
+	    !volume_fact_is(f, o->was_id, o->was_epoch))
+		return false;
+	if (o->verb == VOLUME_SEAL)
+		return str_empty(f->move);
+	if (o->verb == VOLUME_REVIVE)
+		return live == NULL;
+	return str_empty(o->move) || str_eq(f->move, o->move);
+}

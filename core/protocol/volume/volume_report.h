@@ -1,0 +1,130 @@
+/*
+ * volume_report.h - what a node says about its volumes and paths, and what the
+ * leader asks of it. Each side sends its whole list again when it changes.
+ *
+ * An order stays harmless if it comes late, or from a leader that was replaced:
+ * it names the copy by ID and epoch, and the node skips it unless that copy is
+ * there.
+ */
+#ifndef CORE_PROTOCOL_VOLUME_VOLUME_REPORT_H
+#define CORE_PROTOCOL_VOLUME_VOLUME_REPORT_H
+
+#include "core/model/volumes.h"
+
+#define VOLUME_FACTS_MAX 20000 /* of one node */
+#define VOLUME_PATHS_MAX 4096
+#define VOLUME_EPOCH_MAX (UINT64_C(1) << 48)
+
+enum copy_role {
+	COPY_LIVE = 1, /* it is where tasks mount it */
+	COPY_INCOMING, /* a move fills it */
+	COPY_FORMER,
+	COPY_DELETED, /* only a note that a user removed it */
+};
+
+/* A copy of a volume on a node. */
+struct volume_fact {
+	int role;	  /* enum copy_role */
+	const char *name; /* may be empty, except for a live one */
+	const char *id;	  /* empty: an earlier release or a user made it */
+	uint64_t epoch;
+	/* Incoming: its move. Live: the move that sealed it; no container
+	 * starts on it then. */
+	const char *move;
+	bool complete; /* incoming: it has the sealed copy's data, synced */
+	int kind;      /* enum volume_kind */
+	uint64_t options;
+	bool empty;
+	struct opt_u64 size_bytes;
+};
+
+struct path_fact {
+	const char *path;
+	bool exists;
+	bool shared; /* it is on a file system that hosts share */
+};
+
+/* The transfer of a volume for a move, a pull for a move, or an order that
+ * failed. */
+struct volume_work {
+	const char *move; /* empty: the order is of no move */
+	const char *what; /* the volume's ID, or the image */
+	/* The pull has ended, or further rounds would not get shorter. */
+	bool ready;
+	uint64_t round, done_bytes, total_bytes;
+	const char *err;
+};
+
+struct volume_report {
+	LIST_OF(struct volume_fact) facts;
+	bool cut; /* there are more than VOLUME_FACTS_MAX */
+	LIST_OF(struct path_fact) paths;
+	LIST_OF(struct volume_work) work;
+};
+
+enum volume_verb {
+	/* Changes of the disk: */
+	VOLUME_MAKE = 1, /* create the live copy */
+	VOLUME_MARK,	 /* give the live copy a new ID and epoch */
+	VOLUME_RETIRE,	 /* make a live or complete copy a former one */
+	VOLUME_REVIVE,	 /* make a former copy the live one, and mark it */
+	VOLUME_DROP,	 /* delete a copy that is not live */
+	VOLUME_SEAL,
+	VOLUME_UNSEAL,
+	/* For a move: */
+	VOLUME_OFFER,	/* let peer read the live copy */
+	VOLUME_RECEIVE, /* get it from peer */
+	VOLUME_PULL,	/* get an image */
+	VOLUME_KEEP,	/* a service needs the volume: do not prune it */
+};
+
+struct volume_order {
+	int verb;	  /* enum volume_verb */
+	const char *name; /* of the volume; PULL: of the image */
+	/* The copy that must be there; not for MAKE. RECEIVE: a former one to
+	 * begin with, if there is one. */
+	int role;
+	const char *was_id;
+	uint64_t was_epoch;
+	/* MAKE, MARK, REVIVE, RECEIVE: what the copy is afterwards. */
+	const char *id;
+	uint64_t epoch;
+	const char *move;
+	const char *peer, *addr; /* a node's ID; RECEIVE: its "ip:port" */
+	/* RECEIVE: the source is sealed. KEEP: its tasks would wait for it. */
+	bool last;
+	const char *text; /* KEEP: the service; PULL: X-Registry-Auth */
+};
+
+struct volume_orders {
+	LIST_OF(struct volume_order) all;
+	struct strings paths; /* to report on */
+};
+
+extern const struct type volume_fact_type, volume_report_type,
+	volume_order_type, volume_orders_type;
+
+/* Sorts the facts and paths, and drops those that are invalid. The functions
+ * below need a sorted report. */
+void volume_report_tidy(struct volume_report *r);
+/* These return NULL if there is none. */
+const struct volume_fact *volume_report_live(const struct volume_report *r,
+					     const char *name);
+/* For the other roles. epoch 0: any. */
+const struct volume_fact *volume_report_copy(const struct volume_report *r,
+					     enum copy_role role,
+					     const char *id, uint64_t epoch);
+const struct path_fact *volume_report_path(const struct volume_report *r,
+					   const char *path);
+const struct volume_work *volume_report_work(const struct volume_report *r,
+					     const char *move,
+					     const char *what);
+
+/* Returns whether f is a copy with this ID and epoch. f may be NULL. */
+bool volume_fact_is(const struct volume_fact *f, const char *id,
+		    uint64_t epoch);
+/* Returns whether an order that changes the disk has something to do. */
+bool volume_order_applies(const struct volume_order *o,
+			  const struct volume_report *r);
+
+#endif

@@ -1,0 +1,107 @@
+/* paths.c - see paths.h. */
+#include "exec/mount/paths.h"
+
+#include <fcntl.h>
+#include <limits.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+
+#include "core/base/str.h"
+#include "core/protocol/volume.h"
+#include "exec/os/fs.h"
+#include "exec/os/clock.h"
+
+#define AT_ONCE 64
+#define ANSWER_MS 2000
+#define STACK_BYTES (256U << 10)
+#define MOUNTS_BYTES_MAX (64U << 20)
+
+struct look {
+	const char *path;
+	pthread_t thread;
+	bool started, answered;
+	/* From the thread: */
+	bool exists;
+	struct statx st; /* of the path, or of the nearest folder above it */
+};
+
+static void *
+ask(void *arg)
+{
+	struct look *l = arg;
+	char path[PATH_MAX], *slash = path;
+
+	l->exists = true;
+	snprintf(path, sizeof(path), "%s", l->path);
+	while (slash != NULL &&
+	       statx(AT_FDCWD, path, 0, STATX_TYPE, &l->st) < 0) {
+		l->exists = false;
+		slash = strrchr(path, '/');
+		if (slash != NULL)
+			slash[0] = '\0';
+	}
+	return NULL;
+}
+
+static void
+ask_all(struct look *v, size_t count)
+{
+	struct timespec until;
+	pthread_attr_t small;
+
+	(void)pthread_attr_init(&small);
+	(void)pthread_attr_setstacksize(&small, STACK_BYTES);
+	for (size_t i = 0; i < count; i++)
+		v[i].started =
+			pthread_create(&v[i].thread, &small, ask, &v[i]) == 0;
+	(void)pthread_attr_destroy(&small);
+	until = clock_after_ms(ANSWER_MS);
+	for (size_t i = 0; i < count; i++) {
+		if (!v[i].started)
+			(void)ask(&v[i]);
+		v[i].answered =
+			!v[i].started ||
+			pthread_clockjoin_np(v[i].thread, NULL, CLOCK_MONOTONIC,
+					     &until) == 0;
+	}
+}
+
+/* A line is "36 35 98:0 /root /point options - type source options". Paths have
+ * no spaces there. */
+static bool
+is_shared(const char *mounts, const struct statx *st, struct arena *a)
+{
+	const char *line =
+		strstr(mounts, arena_printf(a, " %u:%u /", st->stx_dev_major,
+					    st->stx_dev_minor));
+	const char *type = line != NULL ? strstr(line, " - ") : NULL;
+
+	return type != NULL && volume_type_is_shared(arena_strndup(
+				       a, type + 3, strcspn(type + 3, " ")));
+}
+
+void
+paths_look(const struct strings *paths, struct arena *a,
+	   struct volume_report *ret)
+{
+	struct look *v = arena_array(a, paths->count + 1u, sizeof(*v));
+	owned(buf_fini) struct buf mounts = { 0 };
+	struct err ignored;
+
+	for (uint32_t i = 0; i < paths->count; i++)
+		v[i].path = str_or(paths->v[i], "");
+	for (uint32_t i = 0; i < paths->count; i += AT_ONCE)
+		ask_all(v + i, min_u64(AT_ONCE, paths->count - i));
+	/* Only now: asking may have mounted something. */
+	(void)fs_read("/proc/self/mountinfo", MOUNTS_BYTES_MAX, &mounts,
+		      &ignored);
+	for (uint32_t i = 0; i < paths->count; i++)
+		*array_push(&ret->paths, a) = (struct path_fact){
+			v[i].path, !v[i].answered || v[i].exists,
+			!v[i].answered ||
+				is_shared(buf_cstr(&mounts), &v[i].st, a)
+		};
+}

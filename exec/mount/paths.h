@@ -1,0 +1,18 @@
+/*
+ * paths.h - looks at the sources of bind mounts: whether they exist, and on
+ * what kind of file system.
+ */
+#ifndef EXEC_MOUNT_PATHS_H
+#define EXEC_MOUNT_PATHS_H
+
+#include "core/protocol/volume/volume_report.h"
+
+/*
+ * Fills in ret->paths, in a. A path that does not answer within two seconds is
+ * taken to be on a file server. The thread that asked for it stays, so the
+ * process has to end without freeing a or paths.
+ */
+void paths_look(const struct strings *paths, struct arena *a,
+		struct volume_report *ret);
+
+#endif

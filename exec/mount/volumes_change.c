@@ -1,0 +1,331 @@
+/*
+ * volumes_change.c - changes the copies of volumes, as the leader orders; see
+ * volumes_copies.h.
+ */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "core/base/id.h"
+#include "core/base/str.h"
+#include "exec/mount/volumes_copies.h"
+#include "exec/mount/volumes_dir.h"
+#include "exec/mount/volumes_remove.h"
+#include "exec/os/fs.h"
+
+/* One order. */
+struct change {
+	const char *dir;
+	const struct volume_order *o;
+	struct volume_fact copy; /* that it names */
+	const char *path;
+	int fd; /* of path, if that is a directory */
+	struct arena arena;
+};
+
+static int
+failed(struct err *e, const char *what, const char *path)
+{
+	return err_set(e, -errno, "cannot %s %s: %s", what, path,
+		       strerror(errno));
+}
+
+/* It replaces no directory that has files. */
+static int
+rename_synced(const char *dir, const char *from, const char *to, struct err *e)
+{
+	if (rename(from, to) < 0)
+		return err_set(e, -errno, "cannot rename %s to %s: %s", from,
+			       to, strerror(errno));
+	return fs_sync_dir(dir, e);
+}
+
+/* Removes the files with this beginning, but for one. */
+static int
+remove_marks(int fd, const char *path, const char *prefix, const char *kept,
+	     struct err *e)
+{
+	DIR *dir = opendir(path);
+	int r = dir == NULL ? failed(e, "read", path) : 0;
+	struct dirent *d;
+
+	while (dir != NULL && r == 0 && (d = readdir(dir)) != NULL)
+		if (str_starts(d->d_name, prefix) && !str_eq(d->d_name, kept) &&
+		    unlinkat(fd, d->d_name, 0) < 0)
+			r = failed(e, "change", path);
+	if (dir != NULL)
+		closedir(dir);
+	return r;
+}
+
+/* ---- the verbs ----------------------------------------------------------- */
+
+static int
+make(struct change *c, struct err *e)
+{
+	int r = volume_dir_create(c->path, NULL,
+				  copies_mark(c->o->id, c->o->epoch, &c->arena),
+				  e);
+
+	return r == -EEXIST ? 0 : r;
+}
+
+/* A live copy is never without a mark, since it would pass for any volume. */
+static int
+mark(struct change *c, struct err *e)
+{
+	const char *had =
+		copies_mark(str_or(c->copy.id, ""), c->copy.epoch, &c->arena);
+	const char *next = copies_mark(c->o->id, c->o->epoch, &c->arena);
+	int r = remove_marks(c->fd, c->path, COPY_MARK, had, e);
+
+	if (r == 0 && renameat(c->fd, had, c->fd, next) < 0)
+		r = errno == ENOENT ? fs_write_synced_at(c->fd, next, "", 0, e)
+				    : failed(e, "mark", c->path);
+	if (r == 0)
+		r = remove_marks(c->fd, c->path, COPY_SEAL, NULL, e);
+	return r < 0 ? r : fs_sync_dir(c->path, e);
+}
+
+/* An import holds the lock, and so does a task that is being prepared. */
+static int
+lock(struct change *c, struct err *e)
+{
+	if (flock(c->fd, LOCK_EX | LOCK_NB) < 0)
+		return err_set(e, -EBUSY, "files are being copied into it");
+	return 0;
+}
+
+static int
+retire(struct change *c, struct err *e)
+{
+	struct volume_fact former = c->copy;
+	struct err ignored;
+
+	former.role = COPY_FORMER;
+	if (c->copy.role == COPY_INCOMING && !c->copy.complete)
+		return err_set(e, -EIO, "%s is incomplete", c->path);
+	if (c->copy.role == COPY_LIVE) {
+		volume_unmount(c->path);
+		/* so that its name is known without the tables */
+		(void)volume_dir_describe(
+			c->path, &(struct volume){ .name = c->copy.name },
+			&ignored);
+	}
+	return rename_synced(c->dir, c->path,
+			     copies_path(c->dir, &former, &c->arena), e);
+}
+
+static int
+revive(struct change *c, struct err *e)
+{
+	int r = remove_marks(c->fd, c->path, COPY_COMPLETE, NULL, e);
+
+	if (r == 0)
+		r = mark(c, e);
+	if (r < 0)
+		return r;
+	return rename_synced(
+		c->dir, c->path,
+		arena_printf(&c->arena, "%s/%s", c->dir, c->o->name), e);
+}
+
+static int
+drop(struct change *c, struct err *e)
+{
+	const char *gone;
+
+	if (c->copy.role == COPY_LIVE)
+		return err_set(e, -EPERM, "only a user deletes a live copy");
+	return volume_set_aside(c->path, &c->arena, &gone, e);
+}
+
+static int
+seal(struct change *c, struct err *e)
+{
+	const char *name = arena_printf(&c->arena, COPY_SEAL "%s", c->o->move);
+	int r = lock(c, e);
+
+	if (r == 0)
+		r = fs_write_synced_at(c->fd, name, "", 0, e);
+	return r < 0 ? r : fs_sync_dir(c->path, e);
+}
+
+static int
+unseal(struct change *c, struct err *e)
+{
+	int r = remove_marks(c->fd, c->path, COPY_SEAL, NULL, e);
+
+	return r < 0 ? r : fs_sync_dir(c->path, e);
+}
+
+static int (*const verbs[VOLUME_UNSEAL + 1])(struct change *c,
+					     struct err *e) = {
+	[VOLUME_MAKE] = make,	  [VOLUME_MARK] = mark,
+	[VOLUME_RETIRE] = retire, [VOLUME_REVIVE] = revive,
+	[VOLUME_DROP] = drop,	  [VOLUME_SEAL] = seal,
+	[VOLUME_UNSEAL] = unseal,
+};
+
+/* ---- orders -------------------------------------------------------------- */
+
+static bool
+is_id_or_empty(const char *id)
+{
+	return str_empty(id) || id_valid(id);
+}
+
+/* Its texts become parts of paths. */
+static int
+check_order(const struct volume_order *o, struct err *e)
+{
+	bool names = o->role == COPY_LIVE || o->verb == VOLUME_REVIVE;
+	bool marks = o->verb == VOLUME_MAKE || o->verb == VOLUME_MARK ||
+		     o->verb == VOLUME_REVIVE || o->verb == VOLUME_RECEIVE;
+
+	if (o->verb < VOLUME_MAKE || o->role < COPY_LIVE ||
+	    (names && !volume_name_valid(str_or(o->name, ""))) ||
+	    !is_id_or_empty(o->id) || !is_id_or_empty(o->was_id) ||
+	    !is_id_or_empty(o->move) ||
+	    (marks && (str_empty(o->id) || o->epoch == 0)) ||
+	    ((o->verb == VOLUME_SEAL || o->verb == VOLUME_RECEIVE) &&
+	     str_empty(o->move)))
+		return err_set(e, -EINVAL, "the leader's order is invalid");
+	return 0;
+}
+
+static void
+add_copy(struct change *c, const struct volume_fact *named,
+	 struct volume_report *to)
+{
+	const char *path = copies_path("", named, &c->arena);
+	struct volume_fact f;
+
+	if (copies_read(c->dir, path + 1, &c->arena, &f))
+		*array_push(&to->facts, &c->arena) = f;
+}
+
+/* Looks at the disk again: an earlier order, or a user, may have changed it. */
+static bool
+applies(struct change *c)
+{
+	const struct volume_order *o = c->o;
+	struct volume_fact named = { o->role, o->name, str_or(o->was_id, ""),
+				     o->was_epoch,
+				     .move = str_or(o->move, "") };
+	struct volume_report now = { 0 };
+
+	c->path = copies_path(c->dir, &named, &c->arena);
+	add_copy(c, &named, &now);
+	if (now.facts.count > 0)
+		c->copy = now.facts.v[0];
+	named.role = COPY_LIVE;
+	if (o->verb == VOLUME_REVIVE)
+		add_copy(c, &named, &now);
+	volume_report_tidy(&now);
+	return volume_order_applies(o, &now);
+}
+
+static int
+carry_out(const char *dir, const struct volume_order *o, struct err *e)
+{
+	struct change c = { dir, o, .fd = -1 };
+	int r = check_order(o, e);
+
+	if (r == 0 && applies(&c)) {
+		c.fd = open(c.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+		r = c.fd < 0 && o->verb != VOLUME_MAKE && o->verb != VOLUME_DROP
+			    ? failed(e, "open", c.path)
+			    : verbs[o->verb](&c, e);
+	}
+	fs_closep(&c.fd);
+	arena_fini(&c.arena);
+	return r;
+}
+
+int
+copies_change(const char *dir, const struct volume_orders *orders,
+	      struct arena *a, struct volume_report *ret, struct err *e)
+{
+	own_fd int turn = volume_dir_lock(dir, e);
+	struct volume_report failures = { 0 };
+	struct err why;
+	int r;
+
+	for (uint32_t i = 0; i < orders->all.count; i++) {
+		const struct volume_order *o = &orders->all.v[i];
+
+		if (carry_out(dir, o, &why) < 0)
+			*array_push(&failures.work, a) = (struct volume_work){
+				o->move, str_or(o->id, o->was_id),
+				.err = arena_printf(a, "volume %s: %s",
+						    str_or(o->name, ""),
+						    why.msg)
+			};
+	}
+	r = copies_list(dir, false, a, ret, e);
+	ret->work = failures.work;
+	return r;
+}
+
+/* ---- for moves and removals ---------------------------------------------- */
+
+static int
+begin_with_former(struct change *c, const char *to, struct err *e)
+{
+	int r;
+
+	c->copy = (struct volume_fact){ COPY_FORMER, .id = c->o->id,
+					.epoch = c->o->was_epoch };
+	c->path = copies_path(c->dir, &c->copy, &c->arena);
+	c->fd = open(c->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (c->fd < 0)
+		return fs_mkdirs(to, 0755, e);
+	r = remove_marks(c->fd, c->path, COPY_COMPLETE, NULL, e);
+	if (r == 0)
+		r = fs_sync_dir(c->path, e);
+	return r < 0 ? r : rename_synced(c->dir, c->path, to, e);
+}
+
+int
+copies_open_incoming(const char *dir, const struct volume_order *o,
+		     struct err *e)
+{
+	const struct volume_fact incoming = { COPY_INCOMING, .id = o->id,
+					      .epoch = o->epoch,
+					      .move = str_or(o->move, "") };
+	struct change c = { dir, o, .fd = -1 };
+	int r = check_order(o, e);
+	const char *path = r < 0 ? NULL : copies_path(dir, &incoming, &c.arena);
+
+	if (r == 0 && !fs_exists(path))
+		r = begin_with_former(&c, path, e);
+	if (r == 0)
+		r = fs_sync_dir(dir, e);
+	if (r == 0) {
+		r = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+		r = r < 0 ? failed(e, "open", path) : r;
+	}
+	fs_closep(&c.fd);
+	arena_fini(&c.arena);
+	return r;
+}
+
+/* A link needs no space. Without the note, the volume counts as missing. */
+void
+copies_note_deleted(const char *dir, const struct volume_fact *live)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct volume_fact note = *live;
+
+	note.role = COPY_DELETED;
+	if (!str_empty(live->id))
+		(void)!link(
+			arena_printf(&a, "%s/%s/%s", dir, live->name,
+				     copies_mark(live->id, live->epoch, &a)),
+			copies_path(dir, &note, &a));
+}

@@ -1,0 +1,49 @@
+/*
+ * volumes_copies.h - the copies of volumes in ROOT/volumes. Names say all that
+ * swarm knows of them, so each change is one rename, and works on a full disk.
+ *
+ *   NAME/                     the live copy, with _data and volume.json
+ *     copy.ID.EPOCH           its mark; none: it is not adopted yet
+ *     sealed.MOVE             no container starts on it
+ *   ~incoming.ID.EPOCH.MOVE/  a move fills it
+ *     complete                it has all data of the sealed copy, synced
+ *   ~former.ID.EPOCH/
+ *   ~deleted.ID.EPOCH         a file: a user has removed the live copy
+ */
+#ifndef EXEC_MOUNT_VOLUMES_COPIES_H
+#define EXEC_MOUNT_VOLUMES_COPIES_H
+
+#include "core/protocol/volume/volume_report.h"
+
+#define COPY_MARK "copy."
+#define COPY_SEAL "sealed."
+#define COPY_COMPLETE "complete"
+
+/* All results are in a. dir is ROOT/volumes. */
+
+/* Returns the path of the copy with f's role, name, ID, epoch and move. */
+const char *copies_path(const char *dir, const struct volume_fact *f,
+			struct arena *a);
+const char *copies_mark(const char *id, uint64_t epoch, struct arena *a);
+
+/* Returns false if the entry of dir is no copy. */
+bool copies_read(const char *dir, const char *entry, struct arena *a,
+		 struct volume_fact *ret);
+/* Lists all copies, sorted. With sizes, that is slow. */
+int copies_list(const char *dir, bool sizes, struct arena *a,
+		struct volume_report *ret, struct err *e);
+
+/* ---- volumes_change.c ---------------------------------------------------- */
+
+/* Carries out the orders that apply, syncs, and lists all copies. ret->work has
+ * the orders that failed. Waits for other processes that do the same. */
+int copies_change(const char *dir, const struct volume_orders *orders,
+		  struct arena *a, struct volume_report *ret, struct err *e);
+/* Opens the copy that a VOLUME_RECEIVE fills. The first time, it is made from
+ * the order's former copy, or empty. */
+int copies_open_incoming(const char *dir, const struct volume_order *o,
+			 struct err *e);
+/* Leaves the note that a user removes this live copy. */
+void copies_note_deleted(const char *dir, const struct volume_fact *live);
+
+#endif

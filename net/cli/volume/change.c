@@ -1,0 +1,70 @@
+/*
+ * change.c - swarm volume move, abandon, promote: they change where services
+ * find their data.
+ */
+
+#include "net/cli/tree.h"
+#include "net/cli/volume/steps.h"
+
+/* key and value are one more parameter. Prints what the managers say, and waits
+ * for the move that they name. */
+static int
+change(struct cli *cli, const struct parsed *p, const char *verb,
+       const char *key, const char *value)
+{
+	struct arena *a = &cli->arena;
+	const char *name = p->args.v[0], *move;
+	owned(buf_fini) struct buf body = { 0 };
+	json_t *answer;
+	struct err e;
+
+	if (cli_ask(cli, "POST",
+		    cli_path(cli, arena_printf(a, "/swarm/volumes/%s", verb),
+			     "name", name, "on", flag_str(p, "on"), key, value,
+			     NULL),
+		    NULL, &body, &e) < 0)
+		return cli_fail_err(cli, &e);
+	answer = json_loadb(buf_cstr(&body), body.len, 0, NULL);
+	move = arena_strdup(a, tree_str(answer, "Move"));
+	if (*move == '\0')
+		fprintf(cli->out, "%s\n",
+			cli_clean(a, tree_str(answer, "Message")));
+	json_decref(answer);
+	if (*move == '\0')
+		return CLI_OK;
+	if (flag_bool(p, "detach")) {
+		fprintf(cli->out, "%s\n", cli_clean(a, name));
+		return CLI_OK;
+	}
+	return steps_wait(
+		cli, &(struct steps){
+			     .path = arena_printf(a, "/swarm/moves/%s",
+						  cli_escape(cli, move)),
+			     .failed = "not all tasks run",
+			     .again = arena_printf(a, "swarm volume move %s %s",
+						   name, value),
+		     });
+}
+
+int
+cmd_volume_move(struct cli *cli, const struct parsed *p)
+{
+	if (flag_bool(p, "cancel"))
+		return change(cli, p, "move", "cancel", "true");
+	if (p->args.count < 2)
+		return cli_fail(cli, "name the node that is to get the volume: "
+				     "swarm volume move VOLUME NODE");
+	return change(cli, p, "move", "to", p->args.v[1]);
+}
+
+int
+cmd_volume_abandon(struct cli *cli, const struct parsed *p)
+{
+	return change(cli, p, "abandon", NULL, NULL);
+}
+
+int
+cmd_volume_promote(struct cli *cli, const struct parsed *p)
+{
+	return change(cli, p, "promote", "epoch", flag_str(p, "epoch"));
+}

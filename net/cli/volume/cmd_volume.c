@@ -1,0 +1,249 @@
+/* cmd_volume.c - swarm volume inspect, create, prune, rm. */
+#include <errno.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "net/cli/cluster/cluster.h"
+#include "net/cli/format.h"
+#include "net/cli/tree.h"
+#include "net/cli/volume/place.h"
+
+/* ---- inspect ------------------------------------------------------------- */
+
+static int
+refuse_lost(const struct volume_place *v, struct err *e)
+{
+	const char *host = tree_str(v->row, "Node");
+
+	return err_set(
+		e, -EHOSTDOWN,
+		str_eq(tree_str(v->row, "State"), "away")
+			? "volume %s is on node %s, which is down: start "
+			  "it, or give the data up with \"swarm volume "
+			  "abandon %s --on %s\""
+			: "volume %s is missing on node %s: put it back, "
+			  "or give the data up with \"swarm volume "
+			  "abandon %s --on %s\"",
+		v->name, host, v->name, host);
+}
+
+/* Docker's field for what a driver knows of a volume is "Status". */
+static int
+get_volume(struct cli *cli, const char *name, const char *on, struct buf *ret,
+	   struct err *e)
+{
+	static const char *const own[] = { "Name", "Driver", "Scope" };
+	struct volume_place v;
+	json_t *volume = NULL;
+	int r = volume_find(cli, name, on, CHOOSE_LOCAL, &v, e);
+
+	if (r == 0 && volume_is_lost(&v))
+		volume = json_object();
+	else if (r == 0)
+		r = cli_get(cli, volume_path(cli, &v, ""), &volume, e);
+	for (size_t i = 0; r == 0 && v.row != NULL && i < ARRAY_LEN(own); i++) {
+		(void)json_object_set(volume, own[i], tree_get(v.row, own[i]));
+		(void)json_object_del(v.row, own[i]);
+	}
+	if (r == 0 && v.row != NULL)
+		(void)json_object_set(volume, "Status", v.row);
+	if (r == 0)
+		buf_puts(ret, cluster_dump(volume, &cli->arena));
+	json_decref(v.row);
+	return r;
+}
+
+/* ref is the node, or nothing; a slash; and the name. */
+static int
+get_by_ref(struct cli *cli, const char *ref, struct buf *ret, struct err *e)
+{
+	size_t len = strcspn(ref, "/");
+
+	return get_volume(cli, ref + len + 1,
+			  arena_strndup(&cli->arena, ref, len), ret, e);
+}
+
+int
+cmd_volume_inspect(struct cli *cli, const struct parsed *p)
+{
+	struct strings refs = { 0 };
+
+	for (uint32_t i = 0; i < p->args.count; i++)
+		*array_push(&refs, &cli->arena) = arena_printf(
+			&cli->arena, "%s/%s", flag_str(p, "on"), p->args.v[i]);
+	return inspect_print(cli, &refs, flag_str(p, "format"), NULL,
+			     get_by_ref);
+}
+
+/* ---- create -------------------------------------------------------------- */
+
+/* The answer for an existing volume is the same as for a new one. */
+static void
+warn_of_options(struct cli *cli, const json_t *volume, const json_t *wanted)
+{
+	if (json_object_size(wanted) == 0 ||
+	    json_equal(tree_get(volume, "Options"), wanted))
+		return;
+	fprintf(cli->err,
+		"WARNING: volume %s exists with other options, which stay as "
+		"they are\n",
+		cli_clean(&cli->arena, tree_str(volume, "Name")));
+}
+
+int
+cmd_volume_create(struct cli *cli, const struct parsed *p)
+{
+	struct arena *a = &cli->arena;
+	json_t *options = tree_of_pairs(flag_list(p, "opt"), a);
+	json_t *body = json_object(), *volume = NULL;
+	struct buf answer = { 0 };
+	struct err e = { 0 };
+	int rc;
+
+	if (p->args.count > 0)
+		tree_set(body, "Name", json_string(p->args.v[0]));
+	tree_set(body, "Driver", json_string(flag_str(p, "driver")));
+	tree_set(body, "DriverOpts", json_incref(options));
+	tree_set(body, "Labels", tree_of_pairs(flag_list(p, "label"), a));
+	rc = cli_ask(cli, "POST", "/volumes/create", cluster_dump(body, a),
+		     &answer, &e);
+	if (rc == 0) {
+		volume = json_loadb(buf_cstr(&answer), answer.len, 0, NULL);
+		warn_of_options(cli, volume, options);
+		fprintf(cli->out, "%s\n",
+			cli_clean(a, tree_str(volume, "Name")));
+	}
+	json_decref(volume);
+	json_decref(options);
+	buf_fini(&answer);
+	return rc == 0 ? CLI_OK : cli_fail_err(cli, &e);
+}
+
+/* ---- prune, rm ----------------------------------------------------------- */
+
+static void
+put_pruned(struct cli *cli, struct buf *body)
+{
+	json_t *report = json_loadb(buf_cstr(body), body->len, 0, NULL);
+	const json_t *list = tree_get(report, "VolumesDeleted");
+	int64_t bytes = tree_i64(report, "SpaceReclaimed");
+
+	if (json_array_size(list) > 0)
+		fputs("Deleted Volumes:\n", cli->out);
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		cli_put(cli->out,
+			str_or(json_string_value(json_array_get(list, i)), ""));
+		fputc('\n', cli->out);
+	}
+	if (json_array_size(list) > 0)
+		fputc('\n', cli->out);
+	fprintf(cli->out, "Total reclaimed space: %s\n",
+		text_bytes(&cli->arena, bytes));
+	json_decref(report);
+}
+
+int
+cmd_volume_prune(struct cli *cli, const struct parsed *p)
+{
+	bool all = flag_bool(p, "all");
+	const struct strings *rows = flag_list(p, "filter");
+	struct strings with = { 0 };
+	const char *filters = NULL;
+	struct buf body = { 0 };
+	struct err e = { 0 };
+	int rc;
+
+	with.v = arena_array(&cli->arena, rows->count + 1u, sizeof(*with.v));
+	for (uint32_t i = 0; i < rows->count; i++)
+		with.v[with.count++] = rows->v[i];
+	if (all)
+		with.v[with.count++] = "all=true";
+	rc = cli_filters(cli, &with, &filters, &e);
+	if (rc == 0 && !flag_bool(p, "force") &&
+	    !cli_confirm(cli,
+			 all ? "All volumes of this node that no container or "
+			       "service uses will be deleted, with their data."
+			     : "This node's unnamed volumes that no container "
+			       "uses will be deleted, with their data."))
+		return CLI_OK; /* declining is no error, as in Docker */
+	if (rc == 0)
+		rc = cli_ask(cli, "POST",
+			     cli_path(cli, "/volumes/prune", "filters", filters,
+				      NULL),
+			     NULL, &body, &e);
+	if (rc == 0)
+		put_pruned(cli, &body);
+	buf_fini(&body);
+	return rc == 0 ? CLI_OK : cli_fail_err(cli, &e);
+}
+
+static int
+remove_former(struct cli *cli, const struct parsed *p, const char *name,
+	      struct err *e)
+{
+	owned(buf_fini) struct buf body = { 0 };
+	int r = cli_ask(cli, "POST",
+			cli_path(cli, "/swarm/volumes/discard", "name", name,
+				 "on", flag_str(p, "on"), "epoch",
+				 flag_str(p, "epoch"), NULL),
+			NULL, &body, e);
+
+	return r == -ENOENT && flag_bool(p, "force") ? 0 : r;
+}
+
+static int
+remove_at(struct cli *cli, const struct parsed *p, const struct volume_place *v,
+	  struct err *e)
+{
+	owned(buf_fini) struct buf body = { 0 };
+	const char *path = volume_path(cli, v, "");
+
+	if (flag_bool(p, "force"))
+		path = arena_printf(&cli->arena, "%s%cforce=1", path,
+				    v->node_id != NULL ? '&' : '?');
+	return cli_ask(cli, "DELETE", path, NULL, &body, e);
+}
+
+/* This node's volume can be removed without the managers. Scripts use --force
+ * to clean up whatever this node may have, so it reaches others only by --on.
+ */
+static int
+remove_live(struct cli *cli, const struct parsed *p, const char *name,
+	    struct err *e)
+{
+	struct volume_place v = { .name = name };
+	int r = flag_given(p, "on") ? -ENOENT : remove_at(cli, p, &v, e);
+	struct err first = *e;
+
+	if (r != -ENOENT)
+		return r;
+	r = volume_find(cli, name, flag_str(p, "on"), CHOOSE_LOCAL, &v, e);
+	if (r == 0 && volume_is_lost(&v))
+		r = refuse_lost(&v, e);
+	else if (r == 0 && (v.node_id != NULL || flag_given(p, "on")))
+		r = remove_at(cli, p, &v, e);
+	else if (r == 0)
+		r = err_set(e, -ENOENT, "%s", first.msg);
+	json_decref(v.row);
+	return r;
+}
+
+int
+cmd_volume_rm(struct cli *cli, const struct parsed *p)
+{
+	bool former = flag_bool(p, "former") || flag_given(p, "epoch");
+	owned(buf_fini) struct buf errors = { 0 };
+
+	for (uint32_t i = 0; i < p->args.count; i++) {
+		const char *name = p->args.v[i];
+		struct err e = { 0 };
+
+		if ((former ? remove_former : remove_live)(cli, p, name, &e) ==
+		    0)
+			fprintf(cli->out, "%s\n", cli_clean(&cli->arena, name));
+		else
+			buf_printf(&errors, "%s%s", errors.len ? "\n" : "",
+				   e.msg);
+	}
+	return errors.len > 0 ? cli_fail(cli, "%s", buf_cstr(&errors)) : CLI_OK;
+}

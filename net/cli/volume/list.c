@@ -1,0 +1,178 @@
+/* list.c - swarm volume ls. */
+#include <string.h>
+
+#include "core/base/mem.h"
+#include "core/base/str.h"
+#include "net/cli/format.h"
+#include "net/cli/tree.h"
+#include "net/cli/volume/place.h"
+
+static const struct column columns[] = {
+	{ "", "NAME", NULL, COLUMN_EXTRA | COLUMN_SHOWN }, /* for -q */
+	{ "Driver", "DRIVER", "driver", 0 },
+	{ "Name", "VOLUME NAME", "name", 0 },
+	{ "Labels", "LABELS", NULL, COLUMN_EXTRA },
+	{ "Mountpoint", "MOUNTPOINT", NULL, COLUMN_EXTRA },
+	{ "Scope", "SCOPE", NULL, COLUMN_EXTRA },
+	{ "Size", "SIZE", NULL, COLUMN_EXTRA },
+	{ "Links", "LINKS", NULL, COLUMN_EXTRA },
+	/* In a list of all nodes: */
+	{ "Node", "NODE", NULL, 0 },
+	{ "", "SIZE", NULL, COLUMN_SHOWN },
+	{ "Status", "STATUS", NULL, 0 },
+	{ "State", "STATE", NULL, COLUMN_EXTRA },
+	{ "Epoch", "EPOCH", NULL, COLUMN_EXTRA },
+};
+#define LOCAL_COLUMNS 8
+
+static const char *
+status_of(struct cli *cli, const json_t *v)
+{
+	const char *state = tree_str(v, "State"),
+		   *users = volume_users(v, &cli->arena);
+	struct arena *a = &cli->arena;
+
+	if (tree_get(v, "LeftAt") != NULL)
+		return arena_printf(
+			a, "%s copy of epoch %lld, left %s", state,
+			(long long)tree_i64(v, "Epoch"),
+			text_lower(text_ago(cli, tree_time(v, "LeftAt")), a));
+	if (str_eq(state, "moving"))
+		return arena_printf(a, "moving to %s", tree_str(v, "Move.To"));
+	if (str_eq(state, "used"))
+		state = arena_printf(a, "used by %s", users);
+	else if (*users != '\0')
+		state = arena_printf(a, "%s, needed by %s", state, users);
+	return str_empty(state) || str_eq(tree_str(v, "Kind"), "plain")
+		       ? state
+		       : arena_printf(a, "%s; not protected", state);
+}
+
+static void
+add_volume(struct table *t, const json_t *volume)
+{
+	struct arena *a = &t->cli->arena;
+	const char **cell = table_row(t);
+
+	cell[0] = cell[2] = tree_str(volume, "Name");
+	cell[1] = tree_str(volume, "Driver");
+	cell[3] = tree_pairs(&t->cli->arena, tree_get(volume, "Labels"));
+	cell[4] = tree_str(volume, "Mountpoint");
+	cell[5] = tree_str(volume, "Scope");
+	cell[6] = cell[7] = "N/A";
+	if (tree_get(volume, "UsageData") != NULL) { /* in the disk usage */
+		cell[6] = text_bytes(a, tree_i64(volume, "UsageData.Size"));
+		cell[7] = arena_printf(
+			a, "%lld",
+			(long long)tree_i64(volume, "UsageData.RefCount"));
+	}
+	if (t->column_count == LOCAL_COLUMNS)
+		return;
+	if (tree_get(volume, "Size") != NULL)
+		cell[6] = text_size(a, tree_i64(volume, "Size"));
+	if (str_eq(tree_str(volume, "Kind"), "folder"))
+		cell[1] = "folder";
+	cell[8] = tree_str(volume, "Node");
+	cell[9] = cell[6];
+	cell[10] = status_of(t->cli, volume);
+	cell[11] = tree_str(volume, "State");
+	cell[12] =
+		arena_printf(a, "%lld", (long long)tree_i64(volume, "Epoch"));
+}
+
+static int
+cmp_volumes(const void *x, const void *y)
+{
+	const json_t *a = *(json_t *const *)x, *b = *(json_t *const *)y;
+
+	int r = str_cmp_natural(tree_str(a, "Name"), tree_str(b, "Name"));
+
+	if (r == 0)
+		r = (tree_get(a, "LeftAt") != NULL) -
+		    (tree_get(b, "LeftAt") != NULL);
+	if (r == 0)
+		r = str_cmp_natural(tree_str(a, "Node"), tree_str(b, "Node"));
+	return r != 0					     ? r
+	       : tree_i64(a, "Epoch") > tree_i64(b, "Epoch") ? -1
+							     : 1;
+}
+
+/* Scripts remove what "-q" or a format prints, and mean this host's volumes.
+ * The managers do not know what the filters ask for. */
+static bool
+wants_all_nodes(const struct parsed *p)
+{
+	static const char *const fields[] = { ".Node", ".Stat", ".Epoch" };
+	const char *format = flag_str(p, "format");
+	bool asks = str_empty(format) || flag_bool(p, "all");
+
+	for (size_t i = 0; i < ARRAY_LEN(fields); i++)
+		asks |= strstr(format, fields[i]) != NULL;
+	return asks && !flag_bool(p, "quiet") &&
+	       flag_list(p, "filter")->count == 0;
+}
+
+/* The table always has the copies that wait for a user's decision. */
+static void
+add_others(const struct parsed *p, json_t *answer)
+{
+	json_t *to = tree_get(answer, "Volumes"),
+	       *former = tree_get(answer, "Former");
+	bool all = flag_bool(p, "all");
+
+	for (size_t i = 0; i < json_array_size(former); i++) {
+		json_t *copy = json_array_get(former, i);
+
+		if (all || (str_empty(flag_str(p, "format")) &&
+			    str_eq(tree_str(copy, "State"), "former")))
+			(void)json_array_append(to, copy);
+	}
+	if (all)
+		(void)json_array_extend(to, tree_get(answer, "Folders"));
+}
+
+int
+cmd_volume_ls(struct cli *cli, const struct parsed *p)
+{
+	json_t *answer = NULL, **sorted;
+	const char *filters = NULL;
+	struct err e = { 0 };
+	struct table t;
+	size_t count;
+	/* Fails on a host that is no manager. */
+	bool all = wants_all_nodes(p) &&
+		   cli_get(cli, "/swarm/volumes", &answer, &e) == 0;
+	int rc = cli_filters(cli, flag_list(p, "filter"), &filters, &e);
+
+	if (rc == 0 && !all)
+		rc = cli_get(
+			cli,
+			cli_path(cli, "/volumes", "filters", filters, NULL),
+			&answer, &e);
+	if (rc != 0)
+		return cli_fail_err(cli, &e);
+	add_others(p, answer);
+	table_init(&t, cli, columns, all ? ARRAY_LEN(columns) : LOCAL_COLUMNS);
+	sorted = tree_sorted(tree_get(answer, "Volumes"), &count, cmp_volumes);
+	for (size_t i = 0; i < count; i++)
+		add_volume(&t, sorted[i]);
+	rc = table_print(&t, flag_str(p, "format"), flag_bool(p, "quiet"));
+	table_fini(&t);
+	mem_free(sorted);
+	json_decref(answer);
+	return rc;
+}
+
+int
+volumes_print(struct cli *cli, const json_t *list, const char *format)
+{
+	struct table t;
+	int rc;
+
+	table_init(&t, cli, columns, LOCAL_COLUMNS);
+	for (size_t i = 0; i < json_array_size(list); i++)
+		add_volume(&t, json_array_get(list, i));
+	rc = table_print(&t, format, false);
+	table_fini(&t);
+	return rc;
+}

@@ -1,0 +1,53 @@
+/*
+ * volume_job.c - "swarm volume-job DIR" does one job
+ * (core/protocol/volume/volume_job.h) on ROOT/volumes.
+ */
+#include <errno.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "exec/mount/paths.h"
+#include "exec/mount/volumes_copies.h"
+#include "exec/os/message.h"
+#include "net/daemon/child/child.h"
+#include "net/daemon/child/volume_link.h"
+
+#define NICE 19 /* the disk's scheduler heeds it, too */
+
+static int
+work(const char *dir, const struct volume_job *job, struct arena *a,
+     struct volume_result *ret, struct err *e)
+{
+	switch (job->kind) {
+	case JOB_CHANGE:
+		return copies_change(dir, &job->orders, a, &ret->report, e);
+	case JOB_PATHS:
+		paths_look(&job->orders.paths, a, &ret->report);
+		return 0;
+	case JOB_MEASURE:
+		(void)setpriority(PRIO_PROCESS, 0, NICE);
+		return copies_list(dir, true, a, &ret->report, e);
+	case JOB_RECEIVE:
+		return volume_receive(dir, job, ret, e);
+	default:
+		return err_set(e, -EINVAL, "unknown job");
+	}
+}
+
+int
+child_volume_job(int argc, char **argv)
+{
+	struct volume_result result = { .kind = RESULT_DONE };
+	struct volume_job job;
+	struct arena a = { 0 };
+	struct err e;
+
+	if (argc != 2 ||
+	    message_receive(MESSAGE_FD, &volume_job_type, &a, &job, &e) < 0)
+		return 2;
+	result.job = job.id;
+	if (work(argv[1], &job, &a, &result, &e) < 0)
+		result.err = e.msg;
+	/* Threads may hang, and the files of exit handlers be out of reach. */
+	_exit(message_send(MESSAGE_FD, &volume_result_type, &result) < 0);
+}

@@ -1,0 +1,145 @@
+"""swarm node drain, and the way back."""
+import os
+import time
+
+from cluster import Cluster
+from data import (IMAGE, home, keeper, load, log, only_on, own_folder, path,
+                  put, says, slow)
+from net import Caller, reaches
+from node import Background, check, check_in, long, wait_for
+
+
+def test_a_drain_takes_the_data_along_and_names_what_stays():
+    with Cluster(managers=1, workers=2) as c:
+        m, host = c.hosts[0], c.hosts[2]
+        load(c)
+        keeper(c, "db", on=host)
+        only_on(c, host, lambda: m.create("--name", "web", "swarm/whoami"))
+        log(host, "db", "start")
+
+        check_in("volume db: stays, and db waits for it",
+                 m.swarm("node", "drain", "--keep-volumes", host.name))
+        log(host, "db", "start stop")
+        check(home(c, "web") is not host and not m.live("db"), "db waits")
+        says(m, f"swarm node activate {host.name}", "service", "ps",
+             "--no-trunc", "db")
+        m.swarm("node", "activate", "--bring-back", host.name)
+        check(home(c, "db") is host and home(c, "web") is host, "both return")
+
+        check_in(f"node {host.name} is drained",
+                 m.swarm("node", "drain", host.name))
+        check(m.live("db") and m.live("web"), "it has waited for them")
+        log(home(c, "db"), "db", "start stop start stop start")
+        m.swarm("node", "activate", "--bring-back", host.name)
+        check(home(c, "db") is host and home(c, "web") is host, "again")
+        log(host, "db", "start stop start stop start stop start")
+
+        for h in c.hosts:
+            own_folder(h, "site")
+        keeper(c, "site", volume="/mnt/site,type=bind", on=host)
+        check_in("folder /mnt/site: cannot move, so site goes on here",
+                 m.swarm("node", "drain", host.name, ok=False))
+        check(home(c, "site") is host and home(c, "db") is not host, "the rest")
+        check_in("/mnt/site", m.swarm("problems", ok=False))
+
+
+def no_request_is_lost(replicas, order, rounds):
+    with Cluster(managers=1, workers=2) as c:
+        m = c.hosts[0]
+        m.swarm("node", "pause", m.name)
+        check(m.ask("POST", "/services/create", {
+            "Name": "web", "Mode": {"Replicated": {"Replicas": replicas}},
+            "TaskTemplate": {"ContainerSpec": {
+                "Image": "swarm/whoami", "Healthcheck": {
+                    "Test": ["CMD", "/swarm", "whoami", "--health"],
+                    "Interval": 200000000}}},
+            "UpdateConfig": {"Order": order, "Parallelism": 1},
+            "EndpointSpec": {"Ports": [{"TargetPort": 80,
+                                        "PublishedPort": 8080}]},
+        }).status == 201, "it is created")
+        m.wait_running("web")
+        wait_for("it answers", lambda: reaches(None, m.ip, 8080))
+        with Caller(None, m.ip, 8080, a_second=50, timeout=5) as caller:
+            for _ in range(rounds):
+                node = m.live("web")[0]["NodeID"]
+                m.swarm("node", "drain", node)
+                check(all(t["NodeID"] != node for t in m.live("web")), "empty")
+                time.sleep(0.2)
+                m.swarm("node", "activate", node)
+        check(caller.good and not caller.bad, caller.bad[:5])
+
+
+def test_one_replica_with_start_first_loses_no_request():
+    no_request_is_lost(1, "start-first", 2)
+
+
+@long
+def test_many_drains_lose_no_request():
+    no_request_is_lost(1, "start-first", 10)
+    no_request_is_lost(4, "stop-first", 10)
+
+
+@long
+def test_replicas_take_their_volumes_along_one_by_one():
+    with Cluster(managers=1, workers=2) as c:
+        m, host = c.hosts[0], c.hosts[2]
+        load(c)
+        keeper(c, "db", "--replicas", "10", volume="db{{.Task.Slot}}", on=host)
+        for slot in range(1, 11):
+            log(host, f"db{slot}", "start")
+        m.swarm("node", "drain", host.name)
+        by_id = {h.id: h for h in c.hosts}
+        for t in m.wait_running("db", 10):
+            log(by_id[t["NodeID"]], f"db{t['Slot']}", "start stop start")
+        check(len({t["NodeID"] for t in m.live("db")}) == 2, "they spread")
+        m.swarm("node", "rm", "-f", host.name)
+
+
+@long
+def test_a_drain_copes_with_other_drains():
+    """Its target is drained meanwhile; no host is left; it is taken back."""
+    with Cluster(managers=1, workers=2) as c:
+        m, one, two = c.hosts
+        load(c)
+        keeper(c, "db", on=one)
+        log(one, "db", "start")
+        put(path(one, "db", "big"), os.urandom(30 << 20))
+        slow(one, "8mbit")
+        m.swarm("node", "pause", m.name)
+        with Background(m, "node", "drain", one.name) as drain:
+            drain.says(f"copying to {two.name}, round")
+            m.swarm("node", "activate", one.name)
+            drain.says("is now active")
+        says(m, "used by db", "volume", "ls")
+        with Background(m, "node", "drain", one.name) as drain:
+            drain.says(f"copying to {two.name}, round")
+            m.swarm("node", "drain", two.name)
+            drain.says("cannot move, so db goes on here")
+            check(drain.process.wait() == 1, "its exit status")
+        check(len(m.tasks("db")) == 1, "the task was not touched")
+        m.swarm("node", "activate", m.name)
+        check_in("in time", m.swarm("node", "drain", "--timeout", "1s",
+                                    one.name, ok=False))
+        slow(one, None)
+        m.swarm("node", "drain", one.name)
+        log(m, "db", "start stop start")
+
+
+@long
+def test_a_drain_waits_for_jobs_with_data_and_for_tasks_that_stop():
+    with Cluster(managers=1, workers=1) as c:
+        m, host = c.hosts
+        load(c)
+        box = ["--no-resolve-image", "--entrypoint", "sh", IMAGE, "-c"]
+        m.create("--name", "all", "--mode", "global", "--stop-grace-period",
+                 "8s", *box, "sleep 1000; true", wait=False)
+        m.wait_running("all", 2)
+        m.swarm("node", "pause", m.name)
+        m.create("--name", "job", "--mode", "replicated-job", "--mount",
+                 "source=job,target=/d", *box,
+                 "echo start >>/d/log; sleep 4; echo stop >>/d/log", wait=False)
+        log(host, "job", "start")
+        m.swarm("node", "activate", m.name)
+        m.swarm("node", "drain", host.name)
+        check(not host.swarm("ps", "-q"), "something still runs")
+        log(m, "job", "start stop")

@@ -1,0 +1,159 @@
+"""data.py - services that keep data, and hosts whose disks lose what was not
+synced."""
+import fcntl
+import hashlib
+import os
+import stat
+import struct
+
+import archives
+import registry
+from cluster import Cluster, Host, run
+from node import check, wait_for
+
+IMAGE = "localhost/box:1"
+SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, 2  # FS_IOC_SHUTDOWN and its flag
+
+# Appends a line when it starts, and one when it has stopped.
+KEEPS = """trap 'sleep 0.3; echo stop >>/d/log; exit 0' TERM
+echo start >>/d/log; while :; do sleep 0.1; done"""
+
+
+def load(c, host=None):
+    """Loads IMAGE. Other hosts get it from this one."""
+    archive = os.path.join(c.dir, "box.tar")
+    if not os.path.exists(archive):
+        archives.write(archive, archives.old_save([([IMAGE], [registry.layer()])]))
+    (host or c.hosts[0]).swarm("image", "load", "-i", archive)
+
+
+def only_on(c, host, action):
+    """Calls action() while all other hosts are paused."""
+    others = [h for h in c.hosts if h is not host and h.is_up()]
+    for h in others:
+        c.hosts[0].swarm("node", "pause", h.name)
+    action()
+    for h in others:
+        c.hosts[0].swarm("node", "activate", h.name)
+
+
+def keeper(c, name, *flags, volume=None, on=None, wait=True):
+    """Creates a service that writes to /d. volume is the source, and perhaps
+    further fields of the mount."""
+    def create():
+        c.hosts[0].create("--name", name, "--no-resolve-image", "--mount",
+                          f"target=/d,source={volume or name}",
+                          "--update-monitor", "100ms", "--restart-delay",
+                          "100ms", *flags, "--entrypoint", "sh", IMAGE, "-c",
+                          KEEPS, wait=wait)
+    if on is None:
+        create()
+    else:
+        only_on(c, on, create)
+
+
+def home(c, service, by=None):
+    """Returns the host of the service's running task, once it has one."""
+    m = by or c.hosts[0]
+    node = m.wait_running(service, 1)[0]["NodeID"]
+    return next(h for h in c.hosts if h.id == node)
+
+
+def path(host, volume, *below):
+    return os.path.join(host.root, "volumes", volume, "_data", *below)
+
+
+def put(where, data):
+    with open(where, "wb") as f:
+        f.write(data)
+
+
+def log(host, volume, want):
+    """Waits until the log of a keeper has exactly these words."""
+    def words():
+        try:
+            with open(path(host, volume, "log")) as f:
+                return " ".join(f.read().split())
+        except FileNotFoundError:
+            return ""
+    wait_for(f"{host} has {want}", lambda: len(words()) >= len(want))
+    check(words() == want, f"{host} has {words()}, not {want}")
+
+
+def says(m, text, *command):
+    """Waits until the command's output has the text, and returns it."""
+    last = [""]
+
+    def has():
+        last[0] = m.swarm(*command, ok=None)
+        return text in last[0]
+    try:
+        wait_for(f"{' '.join(command)} says {text!r}", has)
+    finally:
+        if text not in last[0]:
+            print(last[0])
+    return last[0]
+
+
+def describe(top):
+    """Returns all that a copy of the tree has to keep."""
+    all_files, inodes = {}, {}
+    for where, dirs, files in os.walk(top):
+        dirs.sort()
+        for name in [".", *sorted(files), *dirs]:
+            full = os.path.join(where, name)
+            st = os.lstat(full)
+            row = [st.st_mode, st.st_uid, st.st_gid, st.st_mtime_ns, st.st_rdev,
+                   inodes.setdefault(st.st_ino, len(inodes)),
+                   {key: os.getxattr(full, key, follow_symlinks=False)
+                    for key in os.listxattr(full, follow_symlinks=False)}]
+            if stat.S_ISLNK(st.st_mode):
+                row.append(os.readlink(full))
+            elif stat.S_ISREG(st.st_mode):
+                with open(full, "rb") as f:
+                    row.append(hashlib.file_digest(f, "sha1").hexdigest())
+            all_files[os.path.relpath(full, top)] = row
+    return all_files
+
+
+def own_folder(host, name):
+    """Creates /mnt/NAME on this host alone."""
+    host.inside("sh", "-c", f"mount -t tmpfs none /mnt && mkdir /mnt/{name}")
+
+
+def slow(host, rate):
+    """Limits what the host sends; None ends that."""
+    host.inside("tc", "qdisc", *(["replace", "dev", "eth0", "root", "tbf",
+                                  "rate", rate, "burst", "64k", "latency",
+                                  "20ms"] if rate else
+                                 ["del", "dev", "eth0", "root"]))
+
+
+class DiskHost(Host):
+    """Its ROOT is an ext4 of its own, which only it has mounted. A power cut
+    loses what the kernel has not written to it."""
+
+    def start(self, wait=True):
+        disk = os.path.join(self.dir, "disk")
+        if not os.path.exists(disk):
+            run("mkfs.ext4", "-q", disk, "3G")
+        wait_for("the disk is mounted", lambda: self.inside(
+            "sh", "-c", 'mountpoint -q "$1" || { [ -z "$(losetup -j "$0")" ] '
+            '&& mount -o loop "$0" "$1"; } && echo yes', disk, self.root,
+            ok=False) == "yes\n")
+        return super().start(wait)
+
+    def power_off(self):
+        if self.holder is not None:
+            # Nobody must hear what the dying processes make of their errors.
+            run("ip", "link", "set", f"sw-{self.name}", "down", ok=False)
+            fd = os.open(f"/proc/{self.inner}/root{self.root}", os.O_RDONLY)
+            try:
+                fcntl.ioctl(fd, SHUTDOWN, struct.pack("I", NO_LOG_FLUSH))
+            finally:
+                os.close(fd)
+        super().power_off()
+
+
+class DiskCluster(Cluster):
+    host_type = DiskHost
