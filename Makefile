@@ -279,6 +279,7 @@ bench: deps-test
 	@test/bench/stacks
 	@test/bench/exec
 	@B=$(B) test/bench/volumes
+	@test/bench/move
 	@$(MAKE) --no-print-directory bench-dns bench-yaml
 bench-tools: $(patsubst %,$(B)/test/bench/%,load workers wire balance copier)
 

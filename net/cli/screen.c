@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "net/cli/screen.h"
 #include "net/cli/format.h"
 
 /* Returns the next line, with its end, and moves *at behind it. */

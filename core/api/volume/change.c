@@ -448,7 +448,8 @@ promote(struct asked *q)
 			live = o;
 	}
 	if (str_empty(q->on))
-		refuse(q, 400, "name the node whose copy is to be used");
+		refuse(q, 400,
+		       "name the node whose copy is to be used, with --on");
 	else if (live != NULL)
 		promote_live(q, live);
 	else if (f.count == 0 && !names_epoch)

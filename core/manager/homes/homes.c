@@ -343,9 +343,10 @@ apply_to_scratch(struct controllers *m, struct tx *tx)
 {
 	struct changes changes = { 0 };
 	struct err e;
+	int r = state_apply(m->homes.scratch, tx, ++m->homes.scratch_index,
+			    &changes, &e);
 
-	check(state_apply(m->homes.scratch, tx, ++m->homes.scratch_index,
-			  &changes, &e) == 0);
+	check(r == 0);
 	for (size_t i = 0; i < changes.count; i++)
 		homes_changed(m, &changes.v[i]);
 	changes_fini(&changes);

@@ -248,13 +248,15 @@ why_not_at_home(struct homes_view *v, const struct stay *st)
 	const struct node_object *n = homes_node(v, o->node_id);
 	const struct verdict *x = homes_verdict(v->m, o->head.id);
 	const char *it = stay_word(o->name, &v->arena), *bar;
+	bool suits;
 
 	if (n == NULL || n->status.state != NODE_READY ||
 	    (x != NULL && x->kind == VERDICT_LEAVES))
 		return NULL;
-	if (!stay_suits(st->spec, n) && (x == NULL || x->why == NULL))
+	suits = stay_suits(st->spec, n);
+	if (!suits && (x == NULL || x->why == NULL))
 		return arena_printf(&v->arena, "waiting for %s to move", it);
-	if (!stay_suits(st->spec, n))
+	if (!suits)
 		return arena_printf(
 			&v->arena,
 			"the constraints exclude node %s, which has %s, and it "

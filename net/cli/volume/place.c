@@ -3,7 +3,6 @@
 
 #include <errno.h>
 
-#include "net/cli/volume/place.h"
 #include "core/base/str.h"
 #include "net/cli/tree.h"
 

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 
-#include "net/cli/volume/steps.h"
 #include "core/base/str.h"
 #include "net/cli/format.h"
 #include "net/cli/screen.h"

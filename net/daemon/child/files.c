@@ -331,7 +331,7 @@ static int
 import_volume(struct talk *t, struct err *e)
 {
 	own_fd int lock = volume_dir_lock(t->order.volume, e);
-	own_fd int dir = lock < 0 ? lock : dup(lock);
+	own_fd int dir = lock < 0 ? lock : fcntl(lock, F_DUPFD_CLOEXEC, 0);
 	int r = dir < 0 ? dir : confine_to(dir, e);
 
 	if (r < 0)

@@ -6,6 +6,7 @@ import subprocess
 import time
 
 import images
+from cluster import run
 from data import DiskCluster
 from node import (Background, Failed, Meanwhile, check, long, seed, wait_for)
 
@@ -73,9 +74,8 @@ class Postgres(Database):
 class Pgbench(Meanwhile):
     def __init__(self, ip):
         super().__init__()
-        self.argv = ["pgbench", "-h", ip, "-U", "postgres"]
-        check(client([*self.argv, "-i", "-s", "2"], PATIENCE_S) is not None,
-              "pgbench creates its tables")
+        self.argv = ["pgbench", "-h", ip, "-U", "postgres", "postgres"]
+        run(*self.argv, "-i", "-s", "2")
 
     def run(self):
         while not self.done.wait(0.1):
