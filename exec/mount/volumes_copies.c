@@ -48,7 +48,7 @@ next_part(const char **text, struct arena *a)
 	return part;
 }
 
-/* Reads "ID.EPOCH". Returns what follows, or NULL. */
+/* Reads "ID.EPOCH". Returns what follows, in a; or NULL. */
 static const char *
 read_id(const char *text, struct arena *a, struct volume_fact *to)
 {
@@ -60,7 +60,7 @@ read_id(const char *text, struct arena *a, struct volume_fact *to)
 		return NULL;
 	to->id = id;
 	to->epoch = epoch;
-	return text;
+	return arena_strdup(a, text);
 }
 
 static int64_t

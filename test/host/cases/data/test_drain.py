@@ -6,7 +6,7 @@ from cluster import Cluster
 from data import (IMAGE, home, keeper, load, log, only_on, own_folder, path,
                   put, says, slow)
 from net import Caller, reaches
-from node import Background, check, check_in, long, wait_for
+from node import DEADLINE, Background, check, check_in, long, wait_for
 
 
 def test_a_drain_takes_the_data_along_and_names_what_stays():
@@ -143,3 +143,17 @@ def test_a_drain_waits_for_jobs_with_data_and_for_tasks_that_stop():
         m.swarm("node", "drain", host.name)
         check(not host.swarm("ps", "-q"), "something still runs")
         log(m, "job", "start stop")
+
+
+@long
+def test_fifty_services_with_data_leave_and_return():
+    with Cluster(managers=1, workers=2) as c:
+        m, host = c.hosts[0], c.hosts[2]
+        only_on(c, host, lambda: [
+            m.create("--name", f"db{i}", "--mount", f"source=db{i},target=/d",
+                     "swarm/whoami") for i in range(50)])
+        patience = ["--timeout", f"{DEADLINE}s", host.name]
+        m.swarm("node", "drain", *patience)
+        m.swarm("node", "activate", "--bring-back", *patience)
+        check(m.swarm("volume", "ls", "--format", "{{.Node}}")
+              == f"{host.name}\n" * 50, "all are back")
