@@ -56,8 +56,7 @@ job_begin(struct work *k, struct task_span tasks)
 	return true;
 }
 
-/* Returns whether a task of the slot runs, or will. A task that has failed
- * stays wanted until its restart delay is over. */
+/* Returns whether a task of the slot runs, or will. */
 static bool
 is_busy(const struct work *k, const struct slot *slot)
 {
@@ -67,7 +66,7 @@ is_busy(const struct work *k, const struct slot *slot)
 		if (slot->v[i]->deleted)
 			continue;
 		if (!restart_has_stopped(k->m, t) ||
-		    (task_is_wanted(t) && !job_has_completed(t)))
+		    (task_is_wanted(t) && !task_state_ended(t->status.state)))
 			return true;
 	}
 	return false;

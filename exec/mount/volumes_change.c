@@ -256,6 +256,7 @@ copies_change(const char *dir, const struct volume_orders *orders,
 	struct err why;
 	int r;
 
+	(void)turn; /* without it, each order fails with its own reason */
 	for (uint32_t i = 0; i < orders->all.count; i++) {
 		const struct volume_order *o = &orders->all.v[i];
 

@@ -62,7 +62,11 @@ homes_new_id(struct homes_view *v, uint64_t *rand_state)
 {
 	char *id = arena_alloc(&v->arena, ID_LEN + 1);
 
-	id_make(rand_state, id);
+	/* Nodes name IDs, too. */
+	do
+		id_make(rand_state, id);
+	while (homes_get(v, OBJECT_VOLUME, id) != NULL ||
+	       homes_get(v, OBJECT_MOVE, id) != NULL);
 	return id;
 }
 
@@ -113,10 +117,7 @@ mark_claimers(struct controllers *m, const struct volume_object *o)
 		if (s != NULL)
 			controllers_mark(m, s->head.id);
 	}
-	/* Any task may wait for a volume without claims, or be on a copy. */
-	m->homes.users_changed |=
-		o != NULL && (o->claims.count == 0 || o->copies.count > 0);
-	m->schedule |= o != NULL;
+	m->schedule |= o != NULL && o->claims.count > 0;
 }
 
 static bool
@@ -134,8 +135,6 @@ task_matters(const struct controllers *m, const struct task *x,
 	if (!m->homes.watches_tasks && t->holds.count == 0)
 		return false;
 	return x == NULL || y == NULL || x->desired_state != y->desired_state ||
-	       (m->homes.returning.count > 0 &&
-		y->status.state < TASK_ASSIGNED) ||
 	       (x->status.state != y->status.state &&
 		y->status.state >= TASK_RUNNING);
 }

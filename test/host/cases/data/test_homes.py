@@ -132,15 +132,15 @@ def test_neither_a_partition_nor_a_blackout_gives_a_second_copy():
 
 STACK = """
 services:
-  a: {image: %(image)s, entrypoint: [sleep, "1000"], init: true,
+  a: {image: %(image)s, entrypoint: [sleep, "1000"], stop_signal: KILL,
       volumes: ["x:/x"]}
-  b: {image: %(image)s, entrypoint: [sleep, "1000"], init: true,
+  b: {image: %(image)s, entrypoint: [sleep, "1000"], stop_signal: KILL,
       volumes: ["x:/x", "y:/y"]}
-  c: {image: %(image)s, entrypoint: [sleep, "1000"], init: true,
+  c: {image: %(image)s, entrypoint: [sleep, "1000"], stop_signal: KILL,
       volumes: ["y:/y"]}
-  folder: {image: %(image)s, entrypoint: [sleep, "1000"], init: true,
+  folder: {image: %(image)s, entrypoint: [sleep, "1000"], stop_signal: KILL,
            volumes: ["/mnt/site:/site"]}
-  clock: {image: %(image)s, entrypoint: [sleep, "1000"], init: true,
+  clock: {image: %(image)s, entrypoint: [sleep, "1000"], stop_signal: KILL,
           volumes: ["/proc:/host/proc"], deploy: {replicas: 3}}
 volumes: {x: {}, y: {}}
 """
