@@ -91,20 +91,19 @@ find_data_emptied(const struct search *s, const void *object,
 		ret->remedy = arena_printf(
 			s->a,
 			"to return to that data: swarm volume promote %s --on "
-			"%s; "
-			"to delete it: swarm volume rm --former %s --on %s",
+			"%s; to delete it: swarm volume rm --former %s --on %s",
 			o->name, host, o->name, host);
 	} else if (o->news.turn == VOLUME_EMPTIED && o->copies.count == 0 &&
 		   o->news.at + EMPTIED_NS > s->env->now.wall_ns &&
 		   rescheduled(s, o) != NULL) {
 		host = o->news.from;
 		ret->since = o->news.at;
-		ret->remedy = arena_printf(
-			s->a,
-			"to return to that data: swarm volume promote %s --on "
-			"%s; "
-			"to go on as it is: swarm volume promote %s --on %s",
-			o->name, host, o->name, o->hostname);
+		ret->remedy =
+			arena_printf(s->a,
+				     "to return to that data: swarm volume "
+				     "promote %s --on %s; to go on as it is: "
+				     "swarm volume promote %s --on %s",
+				     o->name, host, o->name, o->hostname);
 	}
 	ret->cause = arena_printf(s->a,
 				  "because of --reschedule-after, its tasks "

@@ -299,8 +299,7 @@ is_one(struct asked *q, struct former f)
 	else if (f.count > 1)
 		refuse(q, 409,
 		       "volume %s has %u former copies: choose one with --on "
-		       "and "
-		       "--epoch, as \"swarm volume ls --all\" shows them",
+		       "and --epoch, as \"swarm volume ls --all\" shows them",
 		       q->name, f.count);
 	return f.count == 1;
 }

@@ -106,8 +106,7 @@ refuse_removal(struct control *c, const struct node_object *n,
 	control_rpc_error(
 		c->ret, RPC_FAILED_PRECONDITION,
 		"node %s has the only copy of %s, which service %s needs: %s, "
-		"or "
-		"give the data up with \"swarm volume abandon %s --on %s\"",
+		"or give the data up with \"swarm volume abandon %s --on %s\"",
 		host, stay_word(o->name, c->a), s->spec.name,
 		o->kind != VOLUME_PLAIN ? "keep the node"
 		: n->status.state == NODE_READY

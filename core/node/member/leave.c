@@ -81,13 +81,12 @@ volumes_warning(struct node *n)
 		const struct volume_order *o = &all->all.v[i];
 
 		if (o->verb == VOLUME_KEEP && o->last)
-			return arena_printf(
-				&n->step.arena,
-				"This node has the only copy of %s, and "
-				"service "
-				"%s would wait for it: first run \"swarm node "
-				"drain\" on a manager. ",
-				o->name, o->text);
+			return arena_printf(&n->step.arena,
+					    "This node has the only copy of "
+					    "%s, and service %s would wait for "
+					    "it: first run \"swarm node "
+					    "drain\" on a manager. ",
+					    o->name, o->text);
 	}
 	return "";
 }

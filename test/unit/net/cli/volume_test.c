@@ -67,8 +67,7 @@ T(a_move_and_a_drain_say_how_they_end)
 		{ "volume move -d db b", 0, "db\n", "" },
 		{ "volume move db c", 1, "",
 		  "cannot move volume db to b: node b went down; the data is "
-		  "on "
-		  "a as before\n" },
+		  "on a as before\n" },
 		{ "volume move db", 1, "",
 		  "name the node that is to get the volume: swarm volume move "
 		  "VOLUME NODE\n" },
@@ -88,8 +87,7 @@ T(a_name_that_several_nodes_have_is_not_guessed)
 		{ "volume rm --on b db", 0, "db\n", "" },
 		{ "volume rm --on c db", 1, "",
 		  "volume db is on node c, which is down: start it, or give "
-		  "the "
-		  "data up with \"swarm volume abandon db --on c\"\n" },
+		  "the data up with \"swarm volume abandon db --on c\"\n" },
 	};
 
 	fake_rows(answers, rows, ARRAY_LEN(rows));
