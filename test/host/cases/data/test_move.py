@@ -166,3 +166,27 @@ def test_a_source_that_dies_leaves_no_lock():
                 "--stop-grace-period", "20s", "db")
         m.swarm("volume", "move", "db", two.name)
         log(two, "db", "start start stop start start")
+
+
+@long
+def test_a_volume_leaves_a_disk_that_it_has_filled():
+    with Cluster(managers=1) as c:
+        m = c.hosts[0]
+        small = c.host(size="100m")
+        small.join(m)
+        c.wait_ready()
+        load(c)
+        keeper(c, "db", on=small)
+        log(small, "db", "start")
+
+        def is_full():
+            small.inside("sh", "-c", 'cat /dev/zero >>"$0"',
+                         path(small, "db", "big"), ok=False)
+            return "is full" in m.swarm("problems", ok=None)
+        wait_for("it is full", is_full)
+        is_full()  # the reserve, too
+        size = os.path.getsize(path(small, "db", "big"))
+        m.swarm("node", "drain", small.name)
+        check(os.path.getsize(path(m, "db", "big")) == size, "all has arrived")
+        m.swarm("volume", "rm", "--former", "db")
+        wait_for("it has room", lambda: is_clean(small))
