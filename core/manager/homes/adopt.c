@@ -188,12 +188,23 @@ adopt_facts(struct survey *s, struct plan *p)
 
 /* ---- volumes and copies that are gone ------------------------------------ */
 
+static bool
+was_deleted(const struct homes_view *v, const struct volume_object *o)
+{
+	const struct volume_report *r = homes_report(v, o->node_id);
+
+	return r != NULL &&
+	       volume_report_copy(r, COPY_DELETED, o->head.id, 0) != NULL;
+}
+
 /* The next task that names it gets a new one. */
 static void
 forget_home(struct homes_view *v, const struct volume_object *o)
 {
 	struct volume_object *to = homes_edit(v, o);
 
+	if (!was_deleted(v, o))
+		volume_keep_copies(to);
 	to->node_id = to->hostname = NULL;
 	to->claims.count = 0;
 	to->state = VOLUME_NEW;
@@ -214,12 +225,10 @@ is_named(struct homes_view *v, const struct volume_object *o)
 static void
 check_missing(struct homes_view *v, const struct volume_object *o)
 {
-	const struct volume_report *r = homes_report(v, o->node_id);
 	bool sure = o->kind != VOLUME_FOLDER && homes_marks(v, o->node_id);
 
 	if (o->claims.count == 0 || o->kind == VOLUME_SHARED ||
-	    volume_report_copy(r, COPY_DELETED, o->head.id, 0) != NULL ||
-	    (!sure && !is_named(v, o)))
+	    was_deleted(v, o) || (!sure && !is_named(v, o)))
 		forget_home(v, o);
 	else if (sure && claims_current(v, o) != NULL &&
 		 claims_waiting(v, o) == NULL)

@@ -190,3 +190,18 @@ def test_a_volume_leaves_a_disk_that_it_has_filled():
         check(os.path.getsize(path(m, "db", "big")) == size, "all has arrived")
         m.swarm("volume", "rm", "--former", "db")
         wait_for("it has room", lambda: is_clean(small))
+
+
+@long
+def test_the_old_copy_stays_if_the_new_home_is_removed():
+    with Cluster(managers=1, workers=1) as c:
+        m, two = c.hosts
+        m.swarm("volume", "create", "db")
+        put(path(m, "db", "rows"), b"orders")
+        wait_for("it moves", lambda: "moved" in m.swarm(
+            "volume", "move", "db", two.name, ok=None))
+        two.power_off()
+        m.swarm("node", "rm", "-f", two.name)
+        says(m, "former copy", "volume", "ls")
+        m.swarm("volume", "promote", "db", "--on", m.name)
+        wait_for("it is back", lambda: os.path.exists(path(m, "db", "rows")))
