@@ -206,7 +206,11 @@ SIM_WRAP = raft_new raft_propose raft_msg_next raft_send_held raft_on_vote \
 	dispatcher_drain_forget dispatcher_liveness numbers_next view_put \
 	plug_is_done plug_drains agent_has_ended agent_supplied \
 	agent_contents node_images_used image_gc_elsewhere kept_is_due
-SIM_OBJS = $(patsubst %.c,$(B)/%.o,$(wildcard test/sim/*.c))
+SIM_WRAP += state_apply gate_lets_prepare gate_lets_start agent_uses_volume \
+	node_volume_is_needed stay_is_spread homes_view_end volume_next_epoch \
+	volume_leave_home cargo_find volume_report_copy control_node_may_go \
+	cargo_of_move drain_displaces
+SIM_OBJS = $(patsubst %.c,$(B)/%.o,$(wildcard test/sim/*.c test/sim/data/*.c))
 $(B)/test/sim/sim: $(SIM_OBJS) $(call libs,$(USES_core/node))
 	$(call say,ld $@)
 	$(Q)$(CC) $(CFLAGS) $(if $(SAN),$(LDMODE)) -o $@ $(SIM_OBJS) \

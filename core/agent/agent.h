@@ -26,6 +26,7 @@ struct agent;
 struct volume_gate {
 	bool known; /* the disk was read */
 	struct volume_report report;
+	bool has_orders; /* since the daemon started */
 	struct volume_orders orders;
 	struct strings busy; /* volumes that are being changed */
 };

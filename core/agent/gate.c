@@ -110,10 +110,24 @@ wrong_copy(const struct agent *a, const struct hold *h,
 	};
 }
 
+/* Returns whether the volume is not in the live copy, but in another one that
+ * is to take its place. o is h's order, or NULL. */
+static bool
+is_elsewhere(const struct volume_gate *g, const struct hold *h,
+	     const struct volume_order *o)
+{
+	if (o != NULL)
+		return o->verb == VOLUME_REVIVE || str_eq(o->was_id, h->id);
+	return volume_report_copy(&g->report, COPY_FORMER, h->id, 0) != NULL ||
+	       volume_report_copy(&g->report, COPY_INCOMING, h->id, 0) != NULL;
+}
+
 /* A new volume is used only once the leader knows that it exists. Otherwise it
- * could order it made again. */
+ * could order it made again. So a task's first container waits for the orders.
+ */
 static struct wait
-check_hold(const struct agent *a, const struct hold *h, struct arena *arena)
+check_hold(const struct agent *a, const struct local_task *lt,
+	   const struct hold *h, struct arena *arena)
 {
 	const struct volume_gate *g = a->gate;
 	const struct volume_fact *f = volume_report_live(&g->report, h->name);
@@ -121,17 +135,32 @@ check_hold(const struct agent *a, const struct hold *h, struct arena *arena)
 	const struct volume_work *failure =
 		volume_report_work(&g->report, NULL, h->id);
 	bool right = volume_fact_is(f, h->id, h->epoch) ||
-		     (f != NULL && str_empty(f->id));
+		     (f != NULL && str_empty(f->id) && !is_elsewhere(g, h, o));
+	bool knows = g->has_orders || !str_empty(lt->r.container_id);
 
-	if (right && (o == NULL || o->verb != VOLUME_MAKE))
+	if (knows && right && (o == NULL || o->verb != VOLUME_MAKE))
 		return (struct wait){ 0 };
 	if (o != NULL && failure != NULL)
 		return (struct wait){ failure->err, true };
-	if (o == NULL && g->known)
+	if (o == NULL && g->known && knows)
 		return wrong_copy(a, h, f, arena);
 	return (struct wait){
 		arena_printf(arena, "waiting for volume %s", h->name), false
 	};
+}
+
+/* Returns whether the live copy f is sealed, or is about to be renamed. */
+static bool
+is_leaving(const struct volume_gate *g, const struct volume_fact *f)
+{
+	for (uint32_t i = 0; i < g->orders.all.count; i++) {
+		const struct volume_order *o = &g->orders.all.v[i];
+
+		if (o->verb == VOLUME_RETIRE && o->role == COPY_LIVE &&
+		    volume_fact_is(f, o->was_id, o->was_epoch))
+			return true;
+	}
+	return !str_empty(f->move);
 }
 
 static struct wait
@@ -148,7 +177,7 @@ check_volumes(const struct agent *a, const struct local_task *lt,
 
 		if (all.v[i].type == MOUNT_VOLUME && !str_empty(name) &&
 		    (strings_has(&a->gate->busy, name) ||
-		     (f != NULL && !str_empty(f->move))))
+		     (f != NULL && is_leaving(a->gate, f))))
 			return (struct wait){
 				arena_printf(arena, "waiting for volume %s",
 					     name),
@@ -159,7 +188,7 @@ check_volumes(const struct agent *a, const struct local_task *lt,
 		const struct hold *h = &lt->task->holds.v[i];
 
 		if (!str_empty(h->id) && !str_starts(str_or(h->name, "/"), "/"))
-			w = check_hold(a, h, arena);
+			w = check_hold(a, lt, h, arena);
 	}
 	return w;
 }

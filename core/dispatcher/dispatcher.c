@@ -373,6 +373,11 @@ dispatcher_session(struct dispatcher *d, const struct dispatcher_from *f,
 		done(d, f, -ENOENT, "the cluster does not know this node");
 		return;
 	}
+	/* A request from before this node led may arrive late. */
+	if (f->route.link != 0 && is_local(w)) {
+		done(d, f, -EAGAIN, "this node has a session with itself");
+		return;
+	}
 	if (f->route.link != 0 && begins_too_often(w, f, now)) {
 		done(d, f, -EAGAIN,
 		     "this node started too many sessions; it has to wait "

@@ -55,6 +55,16 @@ drain_forget(struct plan *p, const struct node_object *n,
 }
 
 static bool
+is_any_moving(const struct state *state)
+{
+	for (size_t i = 0; i < state_count(state, OBJECT_MOVE); i++)
+		if (move_is_active(state_at(state, OBJECT_MOVE, i)))
+			return true;
+	return false;
+}
+
+/* A task that no node can take does not return, unless it waits for a move. */
+static bool
 may_return(struct controllers *m, const struct node_object *n,
 	   const struct left_slot *x)
 {
@@ -65,6 +75,9 @@ may_return(struct controllers *m, const struct node_object *n,
 
 	if (t == NULL || str_eq(t->node_id, n->head.id) ||
 	    !stay_suits(&s->spec.task, n))
+		return false;
+	if (str_empty(t->node_id) && !str_empty(t->status.err) &&
+	    (!sources_any(&t->spec) || !is_any_moving(m->state)))
 		return false;
 	controllers_mark(m, s->head.id);
 	return true;

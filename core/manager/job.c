@@ -56,7 +56,8 @@ job_begin(struct work *k, struct task_span tasks)
 	return true;
 }
 
-/* Returns whether a task of the slot runs, or will. */
+/* Returns whether a task of the slot runs, or will. A task that has failed
+ * stays wanted until its restart delay is over. */
 static bool
 is_busy(const struct work *k, const struct slot *slot)
 {
@@ -66,7 +67,7 @@ is_busy(const struct work *k, const struct slot *slot)
 		if (slot->v[i]->deleted)
 			continue;
 		if (!restart_has_stopped(k->m, t) ||
-		    (task_is_wanted(t) && !task_state_ended(t->status.state)))
+		    (task_is_wanted(t) && !job_has_completed(t)))
 			return true;
 	}
 	return false;

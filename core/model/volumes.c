@@ -136,6 +136,15 @@ volume_set_home(struct volume_object *v, const struct node_object *n,
 	v->state = state;
 }
 
+void
+volume_keep_copies(struct volume_object *v)
+{
+	for (uint32_t i = 0; i < v->copies.count; i++) {
+		v->copies.v[i].superseded = false;
+		v->copies.v[i].until = 0;
+	}
+}
+
 struct volume_copy *
 volume_leave_home(struct volume_object *v, enum volume_turn turn,
 		  int64_t now_ns)
@@ -143,6 +152,7 @@ volume_leave_home(struct volume_object *v, enum volume_turn turn,
 	uint64_t epoch = v->state == VOLUME_ARRIVING ? v->was_epoch : v->epoch;
 	struct volume_copy *c = NULL;
 
+	volume_keep_copies(v);
 	if (v->kind == VOLUME_PLAIN && !str_empty(v->node_id))
 		c = volume_add_copy(v, v->node_id, epoch, now_ns);
 	v->news = (struct volume_news){ turn, now_ns, .from = v->hostname };

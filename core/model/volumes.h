@@ -127,6 +127,9 @@ struct volume_copy *volume_add_copy(struct volume_object *v,
 				    int64_t now_ns);
 void volume_set_home(struct volume_object *v, const struct node_object *n,
 		     enum volume_state state);
+/* Keeps the sources of finished moves until a user removes them, because the
+ * copy that took their data along may be lost. */
+void volume_keep_copies(struct volume_object *v);
 /* Makes the live copy a former one, raises the epoch, and leaves the volume
  * without a home. Returns that copy, or NULL if there is none. */
 struct volume_copy *volume_leave_home(struct volume_object *v,

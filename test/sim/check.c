@@ -75,7 +75,9 @@ check_placed(struct host *h, const struct task *t)
 	    n->head.version.index + IN_FLIGHT_MAX > t->head.version.index ||
 	    t->desired_state > TASK_RUNNING)
 		return;
-	if (n->spec.availability != NODE_ACTIVE)
+	/* A task stays with data that cannot leave a drained node. */
+	if (n->spec.availability == NODE_PAUSE ||
+	    (n->spec.availability == NODE_DRAIN && t->holds.count == 0))
 		world_fail(h->w, "task %s was placed on a node that is %s",
 			   t->head.id,
 			   n->spec.availability == NODE_PAUSE ? "paused"
@@ -107,6 +109,7 @@ check_patience(struct host *h, const struct task *t)
 	if (h->w->plan.every_ms[FAULT_CLOCK] != 0 || h->w->plan.drift ||
 	    v == NULL || v->spec_version != t->spec_version || n == NULL ||
 	    n->spec.availability != NODE_ACTIVE || !str_empty(t->status.err) ||
+	    t->follows_data ||
 	    (n->spec_version != 0 &&
 	     n->spec_version + IN_FLIGHT_MAX > t->head.version.index))
 		return;

@@ -144,6 +144,8 @@ service_rest(const struct world *w, const struct state *st,
 					   : service_replicas(&s->spec) };
 	bool fits;
 
+	if (data_has_service(w, s->spec.name))
+		return NULL;
 	for (size_t i = 0; i < span.count; i++)
 		count_task(host_of(w, span.v[i]->node_id), &span, span.v[i],
 			   &c);
@@ -279,7 +281,7 @@ ghosts_rest(const struct world *w, const struct state *st, char *why,
 const char *
 check_rest(struct world *w)
 {
-	static char why[240];
+	static char why[440];
 	struct host *leader = admin_leader(w);
 	const struct state *st;
 	const char *bad;
@@ -299,6 +301,8 @@ check_rest(struct world *w)
 		bad = stack_rest(st, why, sizeof(why));
 	if (bad == NULL)
 		bad = secret_rest(st, why, sizeof(why));
+	if (bad == NULL)
+		bad = data_rest(w, st, why, sizeof(why));
 	for (int i = 0; i < w->host_count && bad == NULL; i++)
 		if (w->hosts[i].node != NULL)
 			bad = containers_rest(&w->hosts[i], st, why,

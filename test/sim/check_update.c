@@ -54,8 +54,11 @@ check_turns(struct host *h, const struct service *s,
 	    const struct update_config *u, const struct task_span *span)
 {
 	uint64_t most = u != NULL ? u->parallelism : 1, busy = 0, gained = 0;
+	uint64_t last = 0; /* scaling down may leave gaps */
 
-	for (uint64_t slot = 1; slot <= service_replicas(&s->spec); slot++) {
+	for (size_t i = 0; i < span->count; i++)
+		last = max_u64(last, span->v[i]->slot);
+	for (uint64_t slot = 1; slot <= last; slot++) {
 		struct slot_view v = look_at(s, span, slot);
 
 		busy += is_in_turn(&v);

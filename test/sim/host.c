@@ -33,7 +33,8 @@ host_now(const struct host *h)
 {
 	return (struct now){
 		.mono_ms = mono_us(h) / US_PER_MS,
-		.wall_ns = WALL_NS + (int64_t)h->w->us * 1000 + h->wall_off_ns,
+		.wall_ns = WALL_NS + (int64_t)h->w->us * 1000 +
+			   h->w->skipped_ns + h->wall_off_ns,
 	};
 }
 
@@ -327,6 +328,7 @@ host_lose_disk(struct host *h)
 	world_trace(h->w, "%s: the disk is lost", h->name);
 	check_disk_lost(h);
 	wipe(h);
+	data_disk_lost(h);
 	runner_forget_all(h);
 	h->force_new = false;
 }
@@ -376,6 +378,7 @@ unlock(struct host *h)
 	h->node = make_node(h, &stored);
 	h->timer_us = UINT64_MAX;
 	runner_started(h);
+	data_daemon_started(h);
 	ask_take(h, &reply);
 	check_started(h);
 }
@@ -442,6 +445,8 @@ carry_out(struct host *h, const struct effect *e)
 		supply_take(h, e->supply);
 		return;
 	case EFFECT_VOLUMES:
+		data_take_job(h, e->volume_job);
+		return;
 	case EFFECT_DOCTOR_CHECK: /* never requested here */
 		return;
 	}
@@ -518,6 +523,12 @@ host_give(struct host *h, const struct event *ev)
 
 /* ---- the daemon's life cycle -------------------------------------------- */
 
+static const char *
+version_of(const struct host *h)
+{
+	return h->old ? "0.2.0" : "1";
+}
+
 static void
 describe(struct host *h, struct node_description *d, struct host_addrs *addrs,
 	 struct host_addr v[2])
@@ -526,7 +537,7 @@ describe(struct host *h, struct node_description *d, struct host_addrs *addrs,
 		.hostname = h->name,
 		.platform = { "x86_64", "linux" },
 		.resources = { INT64_C(8000000000), INT64_C(8) << 30 },
-		.engine = { .version = "1" },
+		.engine = { .version = version_of(h) },
 	};
 	v[0] = (struct host_addr){ .name = "lo", .ip = "127.0.0.1" };
 	v[1] = (struct host_addr){ .name = "eth0", .ip = h->ip };
@@ -545,7 +556,7 @@ make_node(struct host *h, const struct stored *stored)
 	struct node_config c = { .seed = rand_next(&h->w->rnd),
 				 .images = images_of(h, keys, &images),
 				 .given = given_of(h, given_keys, &given),
-				 .version = "1",
+				 .version = version_of(h),
 				 .root_dir = "/root",
 				 .runtime = "runc",
 				 .description = &description,
@@ -583,6 +594,7 @@ host_start(struct host *h)
 	h->scan_us = UINT64_MAX; /* while it is locked */
 	if (h->lock_len == 0) {
 		runner_started(h);
+		data_daemon_started(h);
 		check_started(h);
 	}
 	/* The node may already have effects, which swarm.c collects in its
@@ -638,6 +650,7 @@ host_crash(struct host *h)
 	net_daemon_died(h);
 	ask_daemon_died(h);
 	runner_daemon_died(h);
+	data_daemon_died(h);
 	memset(h->supply, 0, sizeof(h->supply));
 	kernel_daemon_died(h);
 	if (h->stopped_until_us != 0)
@@ -653,6 +666,7 @@ host_die(struct host *h)
 	runner_host_died(h);
 	memset(h->contents, 0, sizeof(h->contents));
 	kernel_host_died(h);
+	data_host_died(h);
 }
 
 void

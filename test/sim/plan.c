@@ -4,7 +4,6 @@
  */
 #include <string.h>
 
-#include "core/base/check.h"
 #include "core/base/str.h"
 #include "test/sim/sim.h"
 
@@ -21,16 +20,21 @@ static const struct size sizes[] = {
 	{ 5, 3, 10, 20, 8 },  { 2, 3, 40, 100, 6 }, { 1, 1, 100, 100, 6 },
 };
 
+/* Data needs somewhere to go, and time for a history. */
+static const struct size data_sizes[] = {
+	{ 500, 1, 1, 3, 50 },
+	{ 500, 3, 0, 1, 40 },
+};
+
 static void
 choose_size(struct world *w, struct plan *p)
 {
 	uint64_t at = dice(w, 1000);
-	const struct size *s = sizes;
+	const struct size *s = w->seed < DATA_SEEDS ? sizes : data_sizes;
 
 	while (at >= s->share) {
 		at -= s->share;
 		s++;
-		check(s < sizes + ARRAY_LEN(sizes));
 	}
 	p->managers = s->managers;
 	p->workers =
@@ -92,6 +96,33 @@ choose_faults(struct world *w, struct plan *p)
 		p->at_effect = alone ? 400 : 1000 + (unsigned)dice(w, 3000);
 }
 
+/* Faults are rarer, so that moves also complete, and few are about other things
+ * than hosts and the network. */
+static void
+plan_data(struct world *w, struct plan *p)
+{
+	static const enum fault others[] = { FAULT_TOKEN, FAULT_ROOT,
+					     FAULT_LOCK,  FAULT_ATTACH,
+					     FAULT_STACK, FAULT_SECRET,
+					     FAULT_SINGLE };
+
+	for (int i = 0; i < FAULTS; i++)
+		p->every_ms[i] *= 1 + dice(w, 4);
+	for (size_t i = 0; i < ARRAY_LEN(others); i++)
+		p->every_ms[others[i]] = 0;
+	if (dice(w, 2) == 0)
+		p->every_ms[FAULT_DEATH] = 8000 + dice(w, 20000);
+	p->every_ms[FAULT_DATA] = 300 + dice(w, 1500);
+	p->clients = 0;
+	p->after_forming = true;
+	/* Over so long a time, these together may cost the majority. */
+	if (p->every_ms[FAULT_LOSS] != 0 || p->every_ms[FAULT_LEAVE] != 0)
+		p->every_ms[FAULT_ROLE] = 0;
+	if (p->every_ms[FAULT_LOSS] != 0 && p->managers > 1)
+		p->every_ms[FAULT_ADDRESS] = 0;
+	p->lose_majority = false;
+}
+
 void
 plan_make(struct world *w, struct plan *p)
 {
@@ -125,6 +156,8 @@ plan_make(struct world *w, struct plan *p)
 	p->subnet_bits =
 		w->seed % 2 == 0 && p->managers + p->workers < 12 ? 28 : 24;
 	p->lose_majority = p->managers > 1 && dice(w, 25) == 0;
+	if (w->seed >= DATA_SEEDS)
+		plan_data(w, p);
 }
 
 /* ---- faults ------------------------------------------------------------- */
@@ -169,12 +202,13 @@ on_power(struct world *w, void *ctx, uint64_t arg)
 static void
 death(struct world *w)
 {
+	uint64_t most_s = w->data != NULL ? 20 : 8;
 	struct host *h = some_victim(w);
 
 	if (h->off)
 		return;
 	host_die(h);
-	world_at(w, NULL, w->us + dice(w, 8 * US_PER_S), on_power, h, 0);
+	world_at(w, NULL, w->us + dice(w, most_s * US_PER_S), on_power, h, 0);
 }
 
 static void
@@ -385,6 +419,7 @@ static void (*const cause[FAULTS])(struct world *w) = {
 	[FAULT_STACK] = stack_some,
 	[FAULT_SECRET] = secret_some,
 	[FAULT_SINGLE] = single_some,
+	[FAULT_DATA] = data_command,
 };
 
 static void on_fault(struct world *w, void *ctx, uint64_t fault);
@@ -434,6 +469,7 @@ faults_stop(struct world *w)
 		if (h->node == NULL)
 			host_start_later(h, dice(w, 100));
 		for (size_t k = 0; k < h->container_count; k++)
-			h->containers[k].exit_us = UINT64_MAX;
+			if (!data_is_job(&h->containers[k]))
+				h->containers[k].exit_us = UINT64_MAX;
 	}
 }

@@ -45,6 +45,19 @@ static const char *const names[BUGS] = {
 	[BUG_SPARE] = "the image of a running task is removed",
 	[BUG_KEPT] = "a container that the managers do not know is deleted",
 	[BUG_LAST_COPY] = "all nodes rely on each other's copy of an image",
+	/* The check that finds one of these must begin with the same words. */
+	[BUG_OLD_COPY] = "rule 1: a node mounts whatever copy it has",
+	[BUG_SEAL] = "rule 1: a copy is sealed or renamed under its task",
+	[BUG_EMPTY] = "rule 2: any task goes on without its lost host",
+	[BUG_FAILOVER] = "rule 3: a former copy stands in for a lost host",
+	[BUG_EPOCH] = "rule 4: a move keeps the epoch",
+	[BUG_LOSER] = "rule 5: a copy that has lost is deleted",
+	[BUG_APART] = "rule 6: the volumes of a task move one by one",
+	[BUG_INCOMPLETE] = "rule 6: a move does not wait for its last round",
+	[BUG_NODE_RM] = "rule 7: any node can be removed",
+	[BUG_PRUNE] = "rule 7: any volume without a container is pruned",
+	[BUG_TWO_WRITERS] = "one writer: a task does not wait for the old one",
+	[BUG_STOP_FIRST] = "drain: all tasks of the node are stopped at once",
 };
 
 const char *
@@ -63,6 +76,12 @@ void
 planted_host(struct host *h)
 {
 	host = h;
+}
+
+struct host *
+planted_stepped(void)
+{
+	return host;
 }
 
 static bool

@@ -234,6 +234,8 @@ runner_take(struct host *h, const struct runner_order *o)
 		return;
 	}
 	note_task(c, o);
+	if (o->verb == RUNNER_PREPARE)
+		data_note_task(h, c, o->task);
 	if (c->todo_count == 0)
 		c->due_us = duration(h, o->verb);
 	c->probe_id[c->todo_count] = o->probe_id;
@@ -265,11 +267,13 @@ begin_run(struct host *h, struct container *c)
 	c->exit_us = UINT64_MAX;
 	if (!h->w->calm && dice(h->w, 3) == 0)
 		c->exit_us = h->w->us + dice(h->w, 30 * US_PER_S);
+	data_begin_run(h, c);
 }
 
 static void
 end_run(struct host *h, struct container *c, int64_t code)
 {
+	data_write(h, c);
 	c->phase = RUNNER_PHASE_EXITED;
 	c->finished_at = host_now(h).wall_ns;
 	c->exit_code = code;
@@ -295,13 +299,16 @@ do_start(struct host *h, struct container *c)
 static void
 do_prepare(struct host *h, struct container *c)
 {
+	const char *why;
+
 	if (c->guest == 0 && (lacks_content(h, c) || !h->has_image[c->image])) {
 		report(h, c, RUNNER_LACKS, NULL);
 		return;
 	}
 	h->image_used_s[c->image] = host_now(h).wall_ns / NS_PER_S;
-	if (fails(h)) {
-		report(h, c, RUNNER_FAILED, "cannot prepare");
+	why = fails(h) ? "cannot prepare" : data_mount(h, c);
+	if (why != NULL) {
+		report(h, c, RUNNER_FAILED, why);
 		return;
 	}
 	create(h, c);
@@ -358,7 +365,7 @@ carry_out(struct host *h, struct container *c)
 		do_remove(h, c);
 		break;
 	case RUNNER_FREEZE: /* the simulated clients pause none */
-	case RUNNER_DROP:   /* and have no volumes */
+	case RUNNER_DROP:   /* and have no volumes without a name */
 	case RUNNER_RECORD: /* is done at once */
 		break;
 	}
@@ -431,7 +438,7 @@ run_one(struct host *h)
 		if (due(h, c) > h->w->us)
 			continue;
 		if (c->exit_us <= h->w->us) {
-			end_run(h, c, (int64_t)dice(h->w, 3));
+			end_run(h, c, h->w->calm ? 0 : (int64_t)dice(h->w, 3));
 			if (h->node != NULL && h->scan_us == 0)
 				report(h, c, RUNNER_EXITED, NULL);
 		} else {
@@ -499,7 +506,7 @@ half_done(struct host *h, struct container *c)
 	switch (verb) {
 	case RUNNER_PREPARE:
 		c->phase = RUNNER_PHASE_GONE;
-		if (is_done)
+		if (is_done && data_mount(h, c) == NULL)
 			create(h, c);
 		break;
 	case RUNNER_START:

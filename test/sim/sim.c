@@ -73,6 +73,8 @@ form(struct world *w)
 		world_run(w, w->us + LOOK_MS * US_PER_MS);
 	if (!w->failed && !admin_has_formed(w))
 		world_fail(w, "the cluster does not form: %s", check_rest(w));
+	if (w->data != NULL) /* until the hosts have listed their volumes */
+		world_run(w, w->us + 2 * US_PER_S);
 	w->calm = false;
 }
 
@@ -216,6 +218,8 @@ begin(struct world *w, uint64_t seed, bool trace)
 		host_init(&w->hosts[i], w, i);
 		host_start_later(&w->hosts[i], dice(w, 500));
 	}
+	if (seed >= DATA_SEEDS)
+		data_init(w);
 	admin_start(w);
 	clients_start(w);
 }
@@ -225,6 +229,7 @@ end(struct world *w)
 {
 	for (int i = 0; i < w->host_count; i++)
 		host_fini(&w->hosts[i]);
+	data_fini(w);
 	net_fini(w);
 	packets_fini(w);
 	trust_reports_fini(w);
@@ -241,6 +246,16 @@ struct sums {
 	uint64_t passed, failed;
 };
 
+/* A bug that was planted for a rule on data has to be found by that rule. */
+static bool
+is_expected(const char *reason)
+{
+	const char *bug = planted_name(planted_bug);
+
+	return planted_bug < BUG_OLD_COPY ||
+	       strncmp(reason, bug, strcspn(bug, ":")) == 0;
+}
+
 static uint64_t
 run(uint64_t seed, bool trace, struct sums *sum, bool *ret_fine)
 {
@@ -249,6 +264,7 @@ run(uint64_t seed, bool trace, struct sums *sum, bool *ret_fine)
 	current = &w;
 	begin(&w, seed, trace);
 	live(&w);
+	w.failed &= is_expected(w.reason);
 	*ret_fine = !w.failed;
 	if (w.failed)
 		check_dump(&w);
@@ -324,6 +340,7 @@ find_bug(enum bug b)
 	child = fork();
 	if (child == 0) {
 		struct sums unused = { 0 };
+		uint64_t base = b < BUG_OLD_COPY ? 0 : DATA_SEEDS;
 		bool fine = true;
 
 		planted_bug = b;
@@ -331,7 +348,7 @@ find_bug(enum bug b)
 		fflush(stdout);
 		dup2(STDOUT_FILENO, STDERR_FILENO);
 		for (uint64_t seed = 1; fine && seed <= PLANTED_SEEDS; seed++)
-			(void)run(seed, false, &unused, &fine);
+			(void)run(base + seed, false, &unused, &fine);
 		_exit(fine ? 0 : 1);
 	}
 	check(child > 0 && waitpid(child, &status, 0) == child);

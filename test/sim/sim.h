@@ -23,6 +23,9 @@
 #define LOADED_IMAGE "sha256:1" /* an ID that no registry has */
 #define CONTENTS_MAX 64		/* on a host */
 #define HISTORY_MAX 5
+#define MOUNTS_MAX 2 /* of a container */
+/* The seeds from this one on are clusters with data; see data/data.h. */
+#define DATA_SEEDS UINT64_C(10000000000)
 #define US_PER_MS UINT64_C(1000)
 #define US_PER_S UINT64_C(1000000)
 
@@ -77,6 +80,14 @@ const struct batch_row *disk_row(const struct disk *d, int table,
 
 /* ---- the runner --------------------------------------------------------- */
 
+struct mounted { /* a volume or folder of a container */
+	const char *name;
+	const char *id; /* of the task's hold; NULL: it has none */
+	uint64_t epoch;
+	bool sole;
+	uint64_t inode; /* of the copy that the shim has mounted */
+};
+
 struct container {
 	char task_id[32];
 	char slot_of[64];	 /* service and slot */
@@ -101,6 +112,11 @@ struct container {
 	/* It has no service; has had its user's files; is to go. */
 	bool single, precious, removal_asked;
 	struct buf record;
+	const struct data_service *service; /* NULL: it is none of them */
+	const char *service_id;
+	uint64_t slot;
+	struct mounted mounts[MOUNTS_MAX];
+	size_t mount_count;
 };
 
 /* A pull, or a content on its way to the host's memory. */
@@ -128,8 +144,9 @@ struct host {
 	bool is_manager; /* joins as a manager */
 	/* joins the cluster; otherwise it stays outside */
 	bool wanted;
-	bool off;		   /* without power */
-	bool gone;		   /* off forever */
+	bool off;  /* without power */
+	bool gone; /* off forever */
+	bool old;  /* it says that its release does not know volumes */
 	uint64_t stopped_until_us; /* suspended by SIGSTOP; 0: running */
 	struct dues deferred;	   /* timers that came due meanwhile */
 
@@ -222,6 +239,7 @@ enum fault {
 	FAULT_STACK,  /* deploys or removes a stack */
 	FAULT_SECRET, /* changes a secret, or a service that uses it */
 	FAULT_SINGLE, /* creates or changes a container without a service */
+	FAULT_DATA,   /* a command of the user with data */
 	FAULTS,
 };
 
@@ -255,7 +273,9 @@ struct world {
 	struct plan plan;
 	struct host *hosts;
 	int host_count;
-	bool calm; /* no more faults */
+	bool calm;	    /* no more faults */
+	int64_t skipped_ns; /* all wall clocks are ahead by this */
+	struct data *data;  /* NULL: the cluster has none */
 
 	/* net.c, packets.c */
 	struct list wires, packets;
@@ -287,7 +307,7 @@ struct world {
 	uint64_t hash;
 	uint64_t steps, crashes, replies, acked, links, leaders;
 	bool trace, failed;
-	char reason[256];
+	char reason[512];
 };
 
 /* Adds to the hash of the history. */
@@ -477,6 +497,27 @@ bool admin_is_manager(const struct host *h); /* according to its disk */
 /* Requests the state that is checked at the end. */
 void admin_finish(struct world *w);
 
+/* ---- data/ -------------------------------------------------------------- */
+
+void data_init(struct world *w);
+void data_fini(struct world *w);
+void data_command(struct world *w);
+void data_take_job(struct host *h, const struct volume_job *job);
+void data_daemon_started(struct host *h);
+void data_daemon_died(struct host *h);
+void data_host_died(struct host *h);
+void data_disk_lost(struct host *h);
+void data_note_task(struct host *h, struct container *c, const struct task *t);
+/* Returns NULL, or why the shim refuses the container's volumes. */
+const char *data_mount(struct host *h, struct container *c);
+void data_begin_run(struct host *h, struct container *c);
+void data_write(struct host *h, const struct container *c);
+bool data_is_job(const struct container *c);
+/* Returns whether data_rest() checks the service of this name. */
+bool data_has_service(const struct world *w, const char *name);
+const char *data_rest(struct world *w, const struct state *st, char *why,
+		      size_t size);
+
 /* ---- plan.c ------------------------------------------------------------- */
 
 void faults_start(struct world *w);
@@ -552,6 +593,19 @@ enum bug {
 	BUG_SPARE,
 	BUG_KEPT,
 	BUG_LAST_COPY,
+	/* in clusters with data */
+	BUG_OLD_COPY,
+	BUG_SEAL,
+	BUG_EMPTY,
+	BUG_FAILOVER,
+	BUG_EPOCH,
+	BUG_LOSER,
+	BUG_APART,
+	BUG_INCOMPLETE,
+	BUG_NODE_RM,
+	BUG_PRUNE,
+	BUG_TWO_WRITERS,
+	BUG_STOP_FIRST,
 	BUGS,
 };
 extern enum bug planted_bug;
@@ -559,5 +613,6 @@ const char *planted_name(enum bug b);
 /* the simulation whose nodes are stepped from now on */
 void planted_world(struct world *w);
 void planted_host(struct host *h);
+struct host *planted_stepped(void);
 
 #endif

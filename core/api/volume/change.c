@@ -90,7 +90,20 @@ is_on(const struct asked *q, const char *node_id, const char *hostname)
 	       (n != NULL && str_eq(n->head.id, node_id));
 }
 
-/* A volume that a service uses goes before others of its name. */
+/* A volume that a service uses goes before others of its name. --on cannot tell
+ * a reinstalled host from its former node: a move is about the volume that is
+ * there, and anything else about the one that is away. */
+static int
+rank_of(struct asked *q, const struct volume_object *o)
+{
+	const struct node_object *n = homes_node(&q->v, o->node_id);
+	bool away = n == NULL || n->status.state == NODE_DOWN;
+	bool meant = away != (q->c->r->op == OP_VOLUME_MOVE);
+
+	return 2 * (claims_current(&q->v, o) != NULL) +
+	       (meant && !str_empty(q->on));
+}
+
 static const struct volume_object *
 find_live(struct asked *q)
 {
@@ -98,13 +111,13 @@ find_live(struct asked *q)
 	const char *hosts = "";
 	unsigned count = 0;
 
-	for (int used = 1; used >= 0 && count == 0; used--)
+	for (int rank = 3; rank >= 0 && count == 0; rank--)
 		for (uint32_t i = 0; i < q->all.count; i++) {
 			const struct volume_object *o = q->all.v[i];
 
 			if (str_empty(o->node_id) ||
 			    !is_on(q, o->node_id, o->hostname) ||
-			    (claims_current(&q->v, o) != NULL) != used)
+			    rank_of(q, o) != rank)
 				continue;
 			found = o;
 			hosts = arena_printf(q->c->a, "%s%s%s", hosts,
@@ -222,6 +235,43 @@ control_volume_move(struct control *c)
 
 /* ---- abandon ------------------------------------------------------------- */
 
+/* Returns a service that can stay with o, while its constraints keep another
+ * user of o away; or NULL. */
+static const struct service *
+keeper_of(struct asked *q, const struct volume_object *o)
+{
+	const struct node_object *n = homes_node(&q->v, o->node_id);
+
+	if (n == NULL || n->status.state != NODE_READY ||
+	    homes_is_missing(&q->v, o))
+		return NULL;
+	for (uint32_t i = 0; i < o->claims.count; i++) {
+		const struct service *s =
+			claim_current(&q->v, o, &o->claims.v[i]);
+
+		if (s != NULL && stay_suits(&s->spec.task, n) &&
+		    claims_apart(&q->v, o, s) != NULL)
+			return s;
+	}
+	return NULL;
+}
+
+static void
+leave_to(struct asked *q, const struct volume_object *o,
+	 const struct service *keeper)
+{
+	struct volume_object *to = homes_edit(&q->v, o);
+
+	q->text = arena_printf(
+		q->c->a,
+		"service %s goes on without %s of %s; service %s keeps it",
+		claims_apart(&q->v, o, keeper)->spec.name,
+		stay_word(o->name, q->c->a), o->hostname, keeper->spec.name);
+	claims_drop_apart(&q->v, to, keeper);
+	to->news = (struct volume_news){ VOLUME_ABANDONED, q->v.now.wall_ns,
+					 .from = to->hostname };
+}
+
 static void
 abandon(struct asked *q)
 {
@@ -230,6 +280,10 @@ abandon(struct asked *q)
 
 	if (o == NULL || !is_at_rest(q, o))
 		return;
+	if (keeper_of(q, o) != NULL) {
+		leave_to(q, o, keeper_of(q, o));
+		return;
+	}
 	if (o->claims.count == 0 && homes_fact(&q->v, o) != NULL &&
 	    homes_node(&q->v, o->node_id)->status.state == NODE_READY) {
 		refuse(q, 409,
@@ -333,14 +387,20 @@ control_volume_discard(struct control *c)
 /* ---- promote ------------------------------------------------------------- */
 
 /* Replicas that have each their own volume keep it, unless it is missing on the
- * same node. */
+ * same node. So do services that constraints keep from the winner's. */
 static bool
-gives_way(struct asked *q, const struct volume_object *o, const char *node_id)
+gives_way(struct asked *q, const struct volume_object *o, const char *winner_id,
+	  const char *node_id)
 {
+	const struct service *s = claims_current(&q->v, o);
+
+	if (s != NULL && !str_eq(o->node_id, node_id) &&
+	    claims_apart(&q->v, homes_get(&q->v, OBJECT_VOLUME, winner_id),
+			 s) != NULL)
+		return false;
 	return o->claims.count > 0 &&
-	       (claims_current(&q->v, o) == NULL ||
-		claims_waiting(&q->v, o) != NULL || str_empty(o->node_id) ||
-		str_eq(o->node_id, node_id));
+	       (s == NULL || claims_waiting(&q->v, o) != NULL ||
+		str_empty(o->node_id) || str_eq(o->node_id, node_id));
 }
 
 /* The other volumes of the name lose their services to this one. */
@@ -351,7 +411,7 @@ take_claims(struct asked *q, const char *id, const char *node_id)
 		const struct volume_object *o = q->all.v[i];
 		struct volume_object *loser;
 
-		if (str_eq(o->head.id, id) || !gives_way(q, o, node_id) ||
+		if (str_eq(o->head.id, id) || !gives_way(q, o, id, node_id) ||
 		    !is_at_rest(q, o))
 			continue;
 		for (uint32_t k = 0; k < o->claims.count; k++)

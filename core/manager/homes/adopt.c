@@ -18,6 +18,81 @@ struct survey {
 	const struct node_object *n;
 };
 
+/* ---- hosts that have joined again --------------------------------------- */
+
+/* A host that has left and joined again is a new node with the same disk.
+ * Returns that node for o's home, or NULL. Two hosts may have one name, so the
+ * address has to be the same, too. */
+static const struct node_object *
+successor_of(const struct homes_view *v, const struct volume_object *o)
+{
+	struct object_span all = state_all(v->state, OBJECT_NODE);
+	const struct node_object *home = homes_node(v, o->node_id), *n = home;
+
+	if (str_empty(o->node_id) ||
+	    (home != NULL && home->status.state != NODE_DOWN))
+		return NULL;
+	for (size_t i = 0; i < all.count; i++) {
+		const struct node_object *other = all.v[i];
+
+		if (str_eq(node_name(other), o->hostname) &&
+		    (home == NULL ||
+		     str_eq(other->status.addr, home->status.addr)) &&
+		    (n == NULL || other->head.made > n->head.made))
+			n = other;
+	}
+	return n != home ? n : NULL;
+}
+
+/* Returns NULL while the node has not said whether it has o. */
+static const struct volume_report *
+answer_of(const struct homes_view *v, const struct node_object *n,
+	  const struct volume_object *o)
+{
+	const struct volume_report *r = homes_report(v, n->head.id);
+
+	if (r == NULL || n->status.state == NODE_DOWN ||
+	    (o->kind == VOLUME_FOLDER &&
+	     volume_report_path(r, o->name) == NULL))
+		return NULL;
+	return r;
+}
+
+/* Without a mark, the name has to do. A new volume has no data yet. */
+static bool
+is_on_disk(const struct volume_report *r, const struct volume_object *o)
+{
+	const struct volume_fact *f = volume_report_live(r, o->name);
+
+	if (o->kind == VOLUME_FOLDER)
+		return volume_report_path(r, o->name)->exists;
+	if (o->state == VOLUME_NEW ||
+	    (o->state == VOLUME_FOUND && f != NULL && str_empty(f->id)))
+		return true;
+	return volume_fact_is(f, o->head.id, o->epoch) ||
+	       (o->state == VOLUME_ARRIVING &&
+		homes_has_copy(r, o, o->was_epoch));
+}
+
+static void
+follow_host(struct homes_view *v, const struct volume_object *o)
+{
+	const struct node_object *n = successor_of(v, o);
+	const struct volume_report *r = n != NULL ? answer_of(v, n, o) : NULL;
+
+	if (r != NULL && is_on_disk(r, o) &&
+	    homes_at(v, o->name, n->head.id) == NULL)
+		volume_set_home(homes_edit(v, o), n, o->state);
+}
+
+static bool
+awaits_host(const struct homes_view *v, const struct volume_object *o)
+{
+	const struct node_object *n = successor_of(v, o);
+
+	return n != NULL && answer_of(v, n, o) == NULL;
+}
+
 /* ---- copies that nodes have ---------------------------------------------- */
 
 static void
@@ -82,20 +157,30 @@ note_copy(struct survey *s, const struct volume_object *o, uint64_t epoch)
 				      s->v->now.wall_ns);
 }
 
-/* A host that has left and joined again is a new node with the same disk. */
+/* Returns whether the node has the name of o's home, and has joined later. */
+static bool
+is_named_as_home(const struct survey *s, const struct volume_object *o)
+{
+	const struct node_object *home = homes_node(s->v, o->node_id);
+
+	return home != NULL && home->head.made < s->n->head.made &&
+	       str_eq(node_name(home), node_name(s->n));
+}
+
+/* For a copy with o's mark, which needs no proof by the address. */
 static bool
 has_rejoined(const struct survey *s, const struct volume_object *o)
 {
 	const struct node_object *home = homes_node(s->v, o->node_id);
 
-	return !str_empty(o->node_id) &&
-	       (home == NULL || (home->status.state == NODE_DOWN &&
-				 home->head.made < s->n->head.made &&
-				 str_eq(node_name(home), node_name(s->n))));
+	if (home == NULL)
+		return !str_empty(o->node_id);
+	return home->status.state == NODE_DOWN && is_named_as_home(s, o);
 }
 
 /* An epoch above that of the tables means that they were restored from a
- * backup, and the volume has moved since. */
+ * backup, and the volume has moved since. A copy with a lower one is marked
+ * anew, since the epoch never falls. */
 static void
 take_as_home(struct survey *s, const struct volume_object *o,
 	     const struct volume_fact *f)
@@ -104,9 +189,10 @@ take_as_home(struct survey *s, const struct volume_object *o,
 
 	if (f->epoch > to->epoch && !str_eq(to->node_id, s->n->head.id))
 		(void)volume_leave_home(to, VOLUME_PROMOTED, s->v->now.wall_ns);
-	volume_set_home(to, s->n, VOLUME_THERE);
-	to->epoch = f->epoch;
-	to->was_epoch = 0;
+	to->was_epoch = f->epoch < to->epoch ? f->epoch : 0;
+	to->epoch = max_u64(to->epoch, f->epoch);
+	volume_set_home(to, s->n,
+			to->was_epoch != 0 ? VOLUME_ARRIVING : VOLUME_THERE);
 }
 
 static void
@@ -121,12 +207,32 @@ adopt_known(struct survey *s, const struct volume_object *o,
 		describe(s->v, o, f);
 	else if (f->epoch > o->epoch ||
 		 (f->epoch == o->epoch && (home || has_rejoined(s, o))) ||
-		 (str_empty(o->node_id) && o->claims.count == 0))
+		 (str_empty(o->node_id) && o->claims.count == 0 &&
+		  homes_at(s->v, o->name, s->n->head.id) == NULL))
 		take_as_home(s, o, f);
 	else if (f->epoch < o->epoch)
 		note_copy(s, o, f->epoch);
 	else
 		adopt_unmarked(s, f); /* a user has copied it */
+}
+
+/* A host may join again before its former node is found to be down. Returns
+ * whether f may be a volume of that node. */
+static bool
+may_have_rejoined(struct survey *s, const struct volume_fact *f)
+{
+	struct volumes all = homes_named(s->v, f->name);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume_object *o = all.v[i];
+
+		if (is_named_as_home(s, o) && !has_rejoined(s, o) &&
+		    (str_empty(f->id)
+			     ? o->state == VOLUME_FOUND
+			     : volume_fact_is(f, o->head.id, o->epoch)))
+			return true;
+	}
+	return false;
 }
 
 static void
@@ -176,7 +282,7 @@ adopt_facts(struct survey *s, struct plan *p)
 
 		if (plan_is_full(p))
 			return false;
-		if (f->role == COPY_LIVE)
+		if (f->role == COPY_LIVE && !may_have_rejoined(s, f))
 			adopt_live(s, f);
 		if (f->role == COPY_FORMER)
 			adopt_former(s, f);
@@ -208,6 +314,7 @@ forget_home(struct homes_view *v, const struct volume_object *o)
 	to->node_id = to->hostname = NULL;
 	to->claims.count = 0;
 	to->state = VOLUME_NEW;
+	to->was_epoch = 0;
 	to->epoch = volume_next_epoch(to);
 }
 
@@ -248,12 +355,34 @@ check_folder(struct homes_view *v, const struct volume_object *o)
 			VOLUME_THERE;
 }
 
+/* A user may create a volume while one of that name arrives. It becomes a
+ * former copy then. */
+static void
+make_way(struct homes_view *v, const struct volume_object *o)
+{
+	struct volumes all = homes_named(v, o->name);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume_object *other = all.v[i];
+		struct volume_object *to;
+
+		if (!str_eq(other->node_id, o->node_id) ||
+		    other->state != VOLUME_THERE ||
+		    other->kind != VOLUME_PLAIN ||
+		    claims_current(v, other) != NULL)
+			continue;
+		to = homes_edit(v, other);
+		(void)volume_leave_home(to, 0, v->now.wall_ns);
+		to->claims.count = 0;
+	}
+}
+
 static void
 check_home(struct homes_view *v, const struct volume_object *o)
 {
 	const struct node_object *n = homes_node(v, o->node_id);
 
-	if (str_empty(o->node_id))
+	if (str_empty(o->node_id) || awaits_host(v, o))
 		return;
 	if (n == NULL) {
 		if (claims_current(v, o) == NULL)
@@ -269,6 +398,8 @@ check_home(struct homes_view *v, const struct volume_object *o)
 	o = homes_get(v, OBJECT_VOLUME, o->head.id);
 	if (homes_is_missing(v, o))
 		check_missing(v, o);
+	else if (o->state == VOLUME_ARRIVING)
+		make_way(v, o);
 	else if (o->state == VOLUME_NEW && !is_named(v, o) &&
 		 homes_report(v, o->node_id) != NULL)
 		forget_home(v, o);
@@ -280,14 +411,11 @@ is_gone(const struct homes_view *v, const struct volume_object *o,
 {
 	const struct volume_report *r = homes_report(v, c->node_id);
 	const struct node_object *n = homes_node(v, c->node_id);
-	const char *id = o->head.id;
 
 	if (n == NULL)
 		return true;
 	return r != NULL && !r->cut && n->status.state == NODE_READY &&
-	       !volume_fact_is(volume_report_live(r, o->name), id, c->epoch) &&
-	       volume_report_copy(r, COPY_FORMER, id, c->epoch) == NULL &&
-	       volume_report_copy(r, COPY_INCOMING, id, c->epoch) == NULL;
+	       !homes_has_copy(r, o, c->epoch);
 }
 
 /* Returns whether the live copy is on a node that is well, and the tasks that
@@ -360,8 +488,10 @@ bool
 homes_adopt(struct controllers *m, struct plan *p)
 {
 	struct object_span nodes = state_all(m->state, OBJECT_NODE);
-	struct volumes all;
+	struct volumes all = homes_all(&p->homes);
 
+	for (uint32_t i = 0; i < all.count && !plan_is_full(p); i++)
+		follow_host(&p->homes, all.v[i]);
 	for (size_t i = 0; i < nodes.count; i++) {
 		struct survey s = { m, &p->homes, nodes.v[i] };
 
@@ -372,7 +502,8 @@ homes_adopt(struct controllers *m, struct plan *p)
 	for (uint32_t i = 0; i < all.count; i++) {
 		if (plan_is_full(p))
 			return false;
-		check_home(&p->homes, all.v[i]);
+		check_home(&p->homes, homes_get(&p->homes, OBJECT_VOLUME,
+						all.v[i]->head.id));
 		check_copies(m, &p->homes, all.v[i]->head.id);
 	}
 	return true;

@@ -46,14 +46,13 @@ add_passenger(struct homes_view *v, struct cargo *c, struct passenger x)
 	}
 }
 
-void
-cargo_find(struct homes_view *v, const struct volume_object *o,
-	   struct cargo *ret)
+/* Adds the tasks of its volumes, and their other volumes. */
+static void
+complete(struct homes_view *v, struct cargo *c)
 {
-	*ret = (struct cargo){ .from = homes_node(v, o->node_id) };
-	add_volume(v, ret, o);
-	for (uint32_t i = 0; i < ret->volumes.count; i++) {
-		o = ret->volumes.v[i];
+	for (uint32_t i = 0; i < c->volumes.count; i++) {
+		const struct volume_object *o = c->volumes.v[i];
+
 		for (uint32_t k = 0; k < o->claims.count; k++) {
 			struct passenger x = {
 				claim_current(v, o, &o->claims.v[k]),
@@ -61,9 +60,36 @@ cargo_find(struct homes_view *v, const struct volume_object *o,
 			};
 
 			if (x.s != NULL)
-				add_passenger(v, ret, x);
+				add_passenger(v, c, x);
 		}
 	}
+}
+
+void
+cargo_find(struct homes_view *v, const struct volume_object *o,
+	   struct cargo *ret)
+{
+	*ret = (struct cargo){ .from = homes_node(v, o->node_id) };
+	add_volume(v, ret, o);
+	complete(v, ret);
+}
+
+bool
+cargo_of_move(struct homes_view *v, const struct volume_move *m,
+	      struct cargo *ret)
+{
+	*ret = (struct cargo){ 0 };
+	for (uint32_t i = 0; i < m->items.count; i++) {
+		const struct volume_object *o =
+			homes_get(v, OBJECT_VOLUME, m->items.v[i].id);
+
+		if (o == NULL || homes_node(v, o->node_id) == NULL)
+			return false;
+		ret->from = homes_node(v, o->node_id);
+		add_volume(v, ret, o);
+	}
+	complete(v, ret);
+	return ret->from != NULL;
 }
 
 /* ---- what is in the way -------------------------------------------------- */
@@ -235,16 +261,13 @@ book_other_moves(struct trial *t, const struct cargo *c)
 
 	for (size_t i = 0; i < all.count; i++) {
 		const struct volume_move *m = all.v[i];
-		const struct volume_object *o;
 		struct cargo other;
 
 		if (m->phase >= MOVE_COMMITTED || !str_eq(m->to, t->to->id) ||
 		    (own != NULL && str_eq(own->head.id, m->head.id)))
 			continue;
-		o = homes_get(t->v, OBJECT_VOLUME, m->items.v[0].id);
-		if (o == NULL || homes_node(t->v, o->node_id) == NULL)
+		if (!cargo_of_move(t->v, m, &other))
 			continue;
-		cargo_find(t->v, o, &other);
 		for (uint32_t k = 0; k < other.passengers.count; k++)
 			book(t, &other.passengers.v[k], false);
 	}
@@ -299,21 +322,29 @@ has_namesake(struct homes_view *v, const struct volume_object *o,
 }
 
 const char *
+cargo_namesake(struct homes_view *v, const struct cargo *c, const char *node_id)
+{
+	for (uint32_t i = 0; i < c->volumes.count; i++)
+		if (has_namesake(v, c->volumes.v[i], node_id))
+			return c->volumes.v[i]->name;
+	return NULL;
+}
+
+const char *
 cargo_refusal(struct homes_view *v, const struct cargo *c,
 	      const struct node_object *to)
 {
-	const char *why = unable(v, to);
+	const char *why = unable(v, to), *name;
 
 	if (why != NULL)
 		return arena_printf(&v->arena, "it %s", why);
 	if (to->spec.availability > NODE_ACTIVE)
 		return to->spec.availability == NODE_DRAIN ? "it is drained"
 							   : "it is paused";
-	for (uint32_t i = 0; i < c->volumes.count; i++)
-		if (has_namesake(v, c->volumes.v[i], to->head.id))
-			return arena_printf(&v->arena,
-					    "it has another volume %s",
-					    c->volumes.v[i]->name);
+	name = cargo_namesake(v, c, to->head.id);
+	if (name != NULL)
+		return arena_printf(&v->arena, "it has another volume %s",
+				    name);
 	return no_room(v, c, to);
 }
 

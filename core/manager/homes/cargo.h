@@ -20,11 +20,19 @@ struct cargo {
 /* o must have a home that is a node. The view needs the controllers. */
 void cargo_find(struct homes_view *v, const struct volume_object *o,
 		struct cargo *ret);
+/* The same for all volumes of a move, which tasks may no longer connect.
+ * Returns false if one of them is gone, or has no home. */
+bool cargo_of_move(struct homes_view *v, const struct volume_move *m,
+		   struct cargo *ret);
 /* These return NULL if nothing is in the way, otherwise the reason: of any
  * move; and of one to that node. */
 const char *cargo_obstacle(struct homes_view *v, const struct cargo *c);
 const char *cargo_refusal(struct homes_view *v, const struct cargo *c,
 			  const struct node_object *to);
+/* Returns the name of one of its volumes that the node has, too; or NULL. The
+ * node must have reported. */
+const char *cargo_namesake(struct homes_view *v, const struct cargo *c,
+			   const char *node_id);
 /* Returns whether the node satisfies the constraints of all its services. */
 bool cargo_suits(const struct cargo *c, const struct node_object *n);
 /* Returns the best node for it, or NULL and the reason in *ret_why. The node

@@ -140,3 +140,32 @@ claims_waiting(struct homes_view *v, const struct volume_object *o)
 	}
 	return NULL;
 }
+
+const struct service *
+claims_apart(struct homes_view *v, const struct volume_object *o,
+	     const struct service *s)
+{
+	for (uint32_t i = 0; i < o->claims.count; i++) {
+		const struct service *other =
+			claim_current(v, o, &o->claims.v[i]);
+
+		if (other != NULL && !stay_can_meet(v, s, other))
+			return other;
+	}
+	return NULL;
+}
+
+void
+claims_drop_apart(struct homes_view *v, const struct volume_object *o,
+		  const struct service *s)
+{
+	for (uint32_t i = o->claims.count; i > 0; i--) {
+		const struct volume_claim c = o->claims.v[i - 1];
+		const struct service *other = claim_current(v, o, &c);
+
+		if (other == NULL || stay_can_meet(v, s, other))
+			continue;
+		claim_drop(v, o, c.service, c.slot);
+		o = homes_get(v, OBJECT_VOLUME, o->head.id);
+	}
+}

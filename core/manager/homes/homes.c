@@ -117,7 +117,10 @@ mark_claimers(struct controllers *m, const struct volume_object *o)
 		if (s != NULL)
 			controllers_mark(m, s->head.id);
 	}
-	m->schedule |= o != NULL && o->claims.count > 0;
+	/* Any task may wait for a volume without claims, or be on a copy. */
+	m->homes.users_changed |=
+		o != NULL && (o->claims.count == 0 || o->copies.count > 0);
+	m->schedule |= o != NULL;
 }
 
 static bool
@@ -135,6 +138,8 @@ task_matters(const struct controllers *m, const struct task *x,
 	if (!m->homes.watches_tasks && t->holds.count == 0)
 		return false;
 	return x == NULL || y == NULL || x->desired_state != y->desired_state ||
+	       (m->homes.returning.count > 0 &&
+		y->status.state < TASK_ASSIGNED) ||
 	       (x->status.state != y->status.state &&
 		y->status.state >= TASK_RUNNING);
 }

@@ -68,9 +68,9 @@ trouble_of(struct homes_view *v, const struct volume_move *m, struct cargo *ret)
 			return arena_printf(&v->arena,
 					    "volume %s was removed or replaced",
 					    item->name);
-		if (i == 0)
-			cargo_find(v, o, ret);
 	}
+	if (why == NULL)
+		(void)cargo_of_move(v, m, ret); /* all its volumes are there */
 	for (uint32_t i = 0; why == NULL && i < ret->volumes.count; i++)
 		if (move_item_of(m, ret->volumes.v[i]->head.id) == NULL)
 			why = arena_printf(
@@ -177,7 +177,8 @@ in_vain(struct homes_view *v, const struct volume_move *m,
 	return "its tasks no longer have to leave";
 }
 
-/* The target is checked again before each step. */
+/* The target is checked again before each step. It receives nothing while it
+ * has another volume of the same name. */
 static void
 advance(struct homes_view *v, const struct volume_move *m)
 {
@@ -196,7 +197,7 @@ advance(struct homes_view *v, const struct volume_move *m)
 	goes_on = m->phase == MOVE_COPYING ? may_stop(v, m, &c)
 					   : has_arrived(v, m);
 	why = cargo_obstacle(v, &c);
-	if (why == NULL && goes_on) {
+	if (why == NULL && (goes_on || cargo_namesake(v, &c, m->to) != NULL)) {
 		why = cargo_refusal(v, &c, homes_node(v, m->to));
 		if (why != NULL)
 			why = arena_printf(&v->arena, "%s cannot take it: %s",
@@ -369,6 +370,14 @@ is_settling(const struct homes_view *v, const struct cargo *c)
 	return false;
 }
 
+/* A clock that was set back does not prolong the wait. */
+static bool
+is_too_early(const struct homes_view *v, const struct volume_move *failed)
+{
+	return failed->ended_at <= v->now.wall_ns &&
+	       v->now.wall_ns < failed->retry_at;
+}
+
 static void
 evacuate(struct mover *w, const struct cargo *c)
 {
@@ -388,7 +397,7 @@ evacuate(struct mover *w, const struct cargo *c)
 	if (to == NULL) {
 		judge(w, c, is_spread(v, c) ? VERDICT_LEAVES : VERDICT_STAYS,
 		      why);
-	} else if (failed && last->retry_at > v->now.wall_ns) {
+	} else if (failed && is_too_early(v, last)) {
 		judge(w, c, VERDICT_STAYS,
 		      arena_printf(&v->arena, "its move failed: %s",
 				   last->why));
@@ -416,6 +425,14 @@ leave(struct mover *w, const struct cargo *c)
 		evacuate(w, c);
 }
 
+static void
+end_return(struct mover *w, const struct cargo *c, const struct node_object *to)
+{
+	for (uint32_t i = 0; i < c->passengers.count; i++)
+		drain_forget(w->p, to, c->passengers.v[i].s,
+			     c->passengers.v[i].slot);
+}
+
 /* One try: the volume is well where it is. */
 static void
 bring_back(struct mover *w, const struct cargo *c, const struct node_object *to)
@@ -423,9 +440,7 @@ bring_back(struct mover *w, const struct cargo *c, const struct node_object *to)
 	if (to->status.state != NODE_READY || is_settling(w->v, c) ||
 	    !has_turn(w, c))
 		return;
-	for (uint32_t i = 0; i < c->passengers.count; i++)
-		drain_forget(w->p, to, c->passengers.v[i].s,
-			     c->passengers.v[i].slot);
+	end_return(w, c, to);
 	if (cargo_obstacle(w->v, c) == NULL && cargo_suits(c, to) &&
 	    cargo_refusal(w->v, c, to) == NULL)
 		send_to(w, c, to)->asked = true;
@@ -436,6 +451,7 @@ consider(struct mover *w, const struct volume_object *o)
 {
 	const struct node_object *n = homes_node(w->v, o->node_id),
 				 *back = NULL;
+	const struct verdict *x;
 	struct cargo c;
 
 	if (o->claims.count == 0 || n == NULL || n->status.state == NODE_DOWN ||
@@ -453,18 +469,18 @@ consider(struct mover *w, const struct volume_object *o)
 		leave(w, &c);
 	else if (back != NULL && back != n)
 		bring_back(w, &c, back);
+	x = homes_verdict(w->m, o->head.id);
+	if (back != NULL && x != NULL && x->kind != VERDICT_MOVES)
+		end_return(w, &c, back);
 }
 
 static void
 note_moving(struct mover *w, const struct volume_move *m)
 {
-	const struct volume_object *o =
-		m != NULL && move_is_active(m)
-			? homes_get(w->v, OBJECT_VOLUME, m->items.v[0].id)
-			: NULL;
+	struct cargo c;
 
-	if (o != NULL && homes_node(w->v, o->node_id) != NULL)
-		cargo_find(w->v, o, array_push(&w->moving, &w->v->arena));
+	if (m != NULL && move_is_active(m) && cargo_of_move(w->v, m, &c))
+		*array_push(&w->moving, &w->v->arena) = c;
 }
 
 void

@@ -101,6 +101,8 @@ order_live(struct writer *w, const struct volume_object *o)
 				  .id = o->head.id,
 				  .epoch = o->epoch };
 
+	if (homes_is_missing(&w->view, o))
+		return;
 	if (o->state == VOLUME_ARRIVING) {
 		x.verb = VOLUME_MARK;
 		if (o->was_epoch != o->epoch)
@@ -220,13 +222,10 @@ static void
 order_images(struct writer *w, const struct volume_move *m)
 {
 	struct homes_view *v = &w->view;
-	const struct volume_object *o =
-		homes_get(v, OBJECT_VOLUME, m->items.v[0].id);
 	struct cargo c;
 
-	if (o == NULL || homes_node(v, o->node_id) == NULL)
+	if (!cargo_of_move(v, m, &c))
 		return;
-	cargo_find(v, o, &c);
 	for (uint32_t i = 0; i < c.passengers.count; i++) {
 		const struct passenger *x = &c.passengers.v[i];
 		const char *image = cargo_image_for(v, x, m->to);

@@ -119,6 +119,7 @@ settle(struct placing *w, const struct tie *t, const struct node_object *n)
 	}
 	to = homes_edit(w->v, o);
 	volume_set_home(to, n, VOLUME_NEW);
+	claims_drop_apart(w->v, to, w->stay.s);
 	return to;
 }
 
@@ -250,10 +251,13 @@ refusal_text(struct placing *w, enum refusal r, const struct sched_node *n)
 		group_explain_one(&w->g, r, n, &why);
 	if (x != NULL && x->kind == VERDICT_STAYS)
 		buf_printf(&why, "; it cannot move: %s", x->why);
-	if (o->kind == VOLUME_FOLDER && r != REFUSED_NOT_READY)
+	if ((o->kind == VOLUME_FOLDER && r != REFUSED_NOT_READY) ||
+	    (r == REFUSED_CONSTRAINT && w->stay.s != NULL &&
+	     claims_apart(w->v, o, w->stay.s) != NULL))
 		buf_printf(&why,
-			   "; to go on without it: \"swarm volume abandon %s\"",
-			   o->name);
+			   "; to go on without it: \"swarm volume abandon %s "
+			   "--on %s\"",
+			   o->name, o->hostname);
 	else if (o->kind == VOLUME_PLAIN &&
 		 (x == NULL || x->kind == VERDICT_STOPS))
 		buf_printf(&why, "; to move it: \"swarm volume move %s HOST\"",
@@ -446,18 +450,35 @@ wanted_back(struct placing *w)
 	return group_refuses(&w->g, sn) == FITS ? sn : NULL;
 }
 
+/* Nodes that lack the image are refused if others have it. That does not hold
+ * if the mounts bar those others. */
+static void
+bar_nodes(struct placing *w)
+{
+	bool fits = false, barred = false;
+
+	for (size_t i = 0; i < w->m->nodes.count; i++) {
+		const struct sched_node *n = w->m->nodes.v[i];
+		enum refusal r;
+
+		if (n->object == NULL)
+			continue;
+		group_bar(&w->g, n, stay_bar(w->v, &w->stay, n->object));
+		r = group_refuses(&w->g, n);
+		fits |= r == FITS;
+		barred |= r == REFUSED_BARRED;
+	}
+	if (barred && !fits)
+		w->g.needs.images = NULL;
+}
+
 static void
 place_anywhere(struct placing *w)
 {
 	owned(buf_fini) struct buf why = { 0 };
 	struct sched_node *n;
 
-	for (size_t i = 0; i < w->m->nodes.count; i++) {
-		n = w->m->nodes.v[i];
-		if (n->object != NULL)
-			group_bar(&w->g, n,
-				  stay_bar(w->v, &w->stay, n->object));
-	}
+	bar_nodes(w);
 	n = wanted_back(w);
 	if (n == NULL)
 		n = with_volume(w);

@@ -169,6 +169,26 @@ is_outdated(struct homes_view *v, const struct task *t, const struct hold *h)
 	return m != NULL && m->phase == MOVE_STOPPING;
 }
 
+/* The task of a global service has no ID in its hold. It keeps its node from
+ * renaming a copy that has lost. */
+static bool
+has_lost_copy(struct homes_view *v, const struct task *t)
+{
+	const struct volume_report *r = homes_report(v, t->node_id);
+
+	for (uint32_t i = 0; r != NULL && i < t->holds.count; i++) {
+		const struct volume_fact *f =
+			volume_report_live(r, t->holds.v[i].name);
+		const struct volume_object *o =
+			f != NULL ? homes_get(v, OBJECT_VOLUME, f->id) : NULL;
+
+		if (o != NULL &&
+		    volume_copy_on(o, t->node_id, f->epoch) != NULL)
+			return t->status.state == TASK_RUNNING;
+	}
+	return false;
+}
+
 static bool
 has_to_stop(struct homes_view *v, const struct task *t)
 {
@@ -209,10 +229,13 @@ stop_for_data(struct work *k, const struct slot *slot)
 
 		if (!is_active(d) || t->holds.count == 0)
 			continue;
-		if (newest != NULL && waits_for(newest, t))
+		if (newest != NULL &&
+		    (waits_for(newest, t) ||
+		     (t->status.state < TASK_STARTING && waits_for(t, newest))))
 			plan_desire(k->p, d, TASK_SHUTDOWN);
-		else if (!is_global(k) && !t->follows_data &&
-			 has_to_stop(&k->p->homes, t))
+		else if (!t->follows_data &&
+			 (is_global(k) ? has_lost_copy(&k->p->homes, t)
+				       : has_to_stop(&k->p->homes, t)))
 			plan_edit(k->p, d)->follows_data = true;
 		if (newest == NULL)
 			newest = t;

@@ -46,11 +46,9 @@ is_constrained(const struct service *s)
 	       s->spec.task.placement->constraints.count > 0;
 }
 
-/* Services that their constraints keep apart have each their own data. While no
- * node suits one of them, they stay partners. */
-static bool
-can_meet(const struct homes_view *v, const struct service *x,
-	 const struct service *y)
+bool
+stay_can_meet(const struct homes_view *v, const struct service *x,
+	      const struct service *y)
 {
 	struct object_span all = state_all(v->state, OBJECT_NODE);
 	bool any_x = false, any_y = false;
@@ -134,7 +132,7 @@ shares(struct homes_view *v, const struct service *s, const struct source *src,
 		if (other->may_tie && source_overlaps(name, its) &&
 		    (!src->folder || src->writes || other->writes) &&
 		    !is_shared(v, name) && !is_shared(v, its))
-			return can_meet(v, s, u->s);
+			return stay_can_meet(v, s, u->s);
 	}
 	return false;
 }
@@ -307,7 +305,7 @@ use_of(const struct pick *p, const struct volume_object *o)
 			continue;
 		if (p->s != NULL && str_eq(s->spec.name, p->s->spec.name))
 			use = use == USE_NONE ? USE_SLOT : use;
-		else if (p->s == NULL || can_meet(p->v, p->s, s))
+		else if (p->s == NULL || stay_can_meet(p->v, p->s, s))
 			return USE_PARTNER;
 		else
 			use = USE_STRANGER;
@@ -420,6 +418,58 @@ pick(struct pick *p)
 
 /* ---- the task's node ----------------------------------------------------- */
 
+static bool
+is_away(const struct homes_view *v, const struct volume_object *o)
+{
+	const struct node_object *n = homes_node(v, o->node_id);
+
+	return n == NULL || n->status.state == NODE_DOWN;
+}
+
+static bool
+can_join(struct homes_view *v, const struct volume_object *o,
+	 const struct volume_object *other)
+{
+	const struct node_object *n = homes_node(v, other->node_id);
+
+	return o->kind == VOLUME_PLAIN && n != NULL &&
+	       n->spec.availability <= NODE_ACTIVE &&
+	       homes_at(v, o->name, other->node_id) == NULL;
+}
+
+/* Returns the error of a task that needs two volumes with different homes. */
+static const char *
+apart_text(struct homes_view *v, const struct volume_object *x,
+	   const struct volume_object *y)
+{
+	const struct volume_object *away = is_away(v, x) ? x : y;
+	const struct volume_object *missing = homes_is_missing(v, x) ? x : y;
+	const struct volume_object *stays =
+		y->kind != VOLUME_PLAIN ||
+				(!can_join(v, y, x) && can_join(v, x, y))
+			? y
+			: x;
+	const struct volume_object *goes = stays == x ? y : x;
+	struct arena *a = &v->arena;
+
+	if (is_away(v, away))
+		return homes_away_text(away->name, away->hostname,
+				       homes_node(v, away->node_id), a);
+	if (homes_is_missing(v, missing))
+		return arena_printf(
+			a,
+			"%s is missing on %s: restore it, or go on "
+			"without it by \"swarm volume abandon %s --on %s\"",
+			stay_word(missing->name, a), missing->hostname,
+			missing->name, missing->hostname);
+	return arena_printf(a,
+			    "%s is on %s, but %s is on %s: bring them together "
+			    "with \"swarm volume move %s %s\"",
+			    stay_word(stays->name, a), stays->hostname,
+			    stay_word(goes->name, a), goes->hostname,
+			    goes->name, stays->hostname);
+}
+
 static void
 add_tie(struct homes_view *v, struct stay *st, const struct source *src)
 {
@@ -432,22 +482,10 @@ add_tie(struct homes_view *v, struct stay *st, const struct source *src)
 	};
 	if (o == NULL || str_empty(o->node_id))
 		return;
-	if (first == NULL) {
+	if (first == NULL)
 		st->anchor = o;
-		return;
-	}
-	if (str_eq(first->node_id, o->node_id))
-		return;
-	if (o->kind != VOLUME_PLAIN) {
-		first = o;
-		o = st->anchor;
-	}
-	st->why = arena_printf(a,
-			       "%s is on %s, but %s is on %s: bring them "
-			       "together with \"swarm volume move %s %s\"",
-			       stay_word(first->name, a), first->hostname,
-			       stay_word(o->name, a), o->hostname, o->name,
-			       first->hostname);
+	else if (!str_eq(first->node_id, o->node_id) && st->why == NULL)
+		st->why = apart_text(v, first, o);
 }
 
 static void
@@ -561,11 +599,31 @@ bar_source(struct homes_view *v, const struct stay *st,
 	return NULL;
 }
 
+static bool
+is_awaited(struct homes_view *v, const char *name, const struct node_object *n)
+{
+	struct volumes all = homes_named(v, name);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume_move *m =
+			homes_move_of(v, all.v[i]->head.id);
+
+		if (m != NULL && m->phase < MOVE_COMMITTED &&
+		    str_eq(m->to, n->head.id))
+			return true;
+	}
+	return false;
+}
+
 static const char *
 bar_tie(struct homes_view *v, const struct tie *t, const struct node_object *n)
 {
 	const struct volume_object *o = t->volume;
 
+	if ((o == NULL || str_empty(o->node_id)) &&
+	    is_awaited(v, t->src->text, n))
+		return arena_printf(&v->arena, "another volume %s is arriving",
+				    t->src->text);
 	if (o == NULL)
 		return NULL;
 	if (o->kind == VOLUME_FOLDER && homes_is_missing(v, o))
@@ -577,9 +635,22 @@ bar_tie(struct homes_view *v, const struct tie *t, const struct node_object *n)
 	if (homes_at(v, o->name, n->head.id) != NULL ||
 	    (!homes_marks(v, n->head.id) &&
 	     volume_report_live(homes_report(v, n->head.id), o->name) != NULL))
-		return arena_printf(&v->arena, "another volume %s exists",
-				    o->name);
+		return arena_printf(&v->arena,
+				    "another volume %s (to use that: \"swarm "
+				    "volume promote %s --on %s\") exists",
+				    o->name, o->name, node_name(n));
 	return NULL;
+}
+
+/* Returns whether the node's volumes decide which one the task gets. */
+static bool
+has_no_home(const struct stay *st)
+{
+	for (uint32_t i = 0; i < st->ties.count; i++)
+		if (st->ties.v[i].volume == NULL ||
+		    str_empty(st->ties.v[i].volume->node_id))
+			return true;
+	return false;
 }
 
 const char *
@@ -589,9 +660,7 @@ stay_bar(struct homes_view *v, const struct stay *st,
 	const char *why = NULL;
 
 	if (homes_report(v, n->head.id) == NULL)
-		return st->ties.count > 0 && st->anchor == NULL
-			       ? "no answer yet about volumes"
-			       : NULL;
+		return has_no_home(st) ? "no answer yet about volumes" : NULL;
 	for (uint32_t i = 0; i < st->sources.count && why == NULL; i++)
 		why = bar_source(v, st, &st->sources.v[i], n);
 	for (uint32_t i = 0; i < st->ties.count && why == NULL; i++)

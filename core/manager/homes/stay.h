@@ -54,6 +54,10 @@ const struct service *stay_sharer(struct homes_view *v, const struct service *s,
  * without it if that host is lost. */
 bool stay_is_spread(struct homes_view *v, const struct service *s,
 		    const struct source *src);
+/* Services that their constraints keep apart have each their own data. While no
+ * node suits one of them, they stay partners. */
+bool stay_can_meet(const struct homes_view *v, const struct service *x,
+		   const struct service *y);
 uint64_t stay_replicas(const struct service *s);
 /* Returns whether the node satisfies the constraints of spec. */
 bool stay_suits(const struct task_spec *spec, const struct node_object *n);

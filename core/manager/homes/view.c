@@ -300,12 +300,25 @@ homes_fact(const struct homes_view *v, const struct volume_object *o)
 }
 
 bool
+homes_has_copy(const struct volume_report *r, const struct volume_object *o,
+	       uint64_t epoch)
+{
+	const char *id = o->head.id;
+
+	return volume_fact_is(volume_report_live(r, o->name), id, epoch) ||
+	       volume_report_copy(r, COPY_FORMER, id, epoch) != NULL ||
+	       volume_report_copy(r, COPY_INCOMING, id, epoch) != NULL;
+}
+
+bool
 homes_is_missing(const struct homes_view *v, const struct volume_object *o)
 {
 	const struct volume_report *r = homes_report(v, o->node_id);
 	const struct path_fact *path;
 
-	if (r == NULL || o->state == VOLUME_NEW || o->state == VOLUME_ARRIVING)
+	if (r == NULL || o->state == VOLUME_NEW)
+		return false;
+	if (o->state == VOLUME_ARRIVING && homes_has_copy(r, o, o->was_epoch))
 		return false;
 	if (o->kind != VOLUME_FOLDER)
 		return !r->cut && homes_fact(v, o) == NULL;

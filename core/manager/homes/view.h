@@ -77,6 +77,9 @@ bool homes_marks(const struct homes_view *v, const char *node_id);
 /* Returns the live copy if its home has reported it, or NULL. */
 const struct volume_fact *homes_fact(const struct homes_view *v,
 				     const struct volume_object *o);
+/* Returns whether a report has o's copy of this epoch, in any role. */
+bool homes_has_copy(const struct volume_report *r,
+		    const struct volume_object *o, uint64_t epoch);
 /* Returns whether its home says that it lacks a volume that it should have. */
 bool homes_is_missing(const struct homes_view *v,
 		      const struct volume_object *o);
@@ -114,6 +117,15 @@ const struct service *claims_current(struct homes_view *v,
 /* Returns a service that would wait for the volume without limit, or NULL. */
 const struct service *claims_waiting(struct homes_view *v,
 				     const struct volume_object *o);
+
+/* Returns a service with a current claim that cannot run on a host with s, or
+ * NULL. */
+const struct service *claims_apart(struct homes_view *v,
+				   const struct volume_object *o,
+				   const struct service *s);
+/* Drops the claims of the services that cannot run on a host with s. */
+void claims_drop_apart(struct homes_view *v, const struct volume_object *o,
+		       const struct service *s);
 
 /* Returns the newest task of the slot that is to run, or NULL. Slot 0: any. */
 const struct task *claim_task(const struct state *state,

@@ -12,6 +12,8 @@
 #include "core/manager/allocator/ledger.h"
 #include "core/model/naming.h"
 
+#define BARS_SHOWN_MAX 3 /* different reasons in one message */
+
 /* ---- requirements of a task ------------------------------------------- */
 
 /* A container whose client chose the node needs its ports when it is started,
@@ -678,6 +680,43 @@ explain_disk(const struct sched_node *first, size_t nodes, struct buf *out)
 			   name, nodes - 1, nodes == 2 ? "" : "s");
 }
 
+/* Returns how many of the first nodes are refused for this text. */
+static size_t
+count_barred(const struct group *g, size_t first, const char *why)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < first; i++) {
+		const struct sched_node *n = g->nodes->v[i];
+
+		count += n->object != NULL &&
+			 str_eq(g->needs.bars[n->slot], why) &&
+			 group_refuses(g, n) == REFUSED_BARRED;
+	}
+	return count;
+}
+
+/* Each node may be barred for another reason. */
+static void
+explain_bars(const struct group *g, struct buf *out)
+{
+	size_t shown = 0;
+
+	for (size_t i = 0; i < g->nodes->count && shown < BARS_SHOWN_MAX; i++) {
+		const struct sched_node *n = g->nodes->v[i];
+		const char *why = g->needs.bars[n->slot];
+		size_t count;
+
+		if (n->object == NULL ||
+		    group_refuses(g, n) != REFUSED_BARRED ||
+		    count_barred(g, i, why) > 0)
+			continue;
+		count = count_barred(g, g->nodes->count, why);
+		buf_printf(out, "%s%s on %zu node%s", shown++ > 0 ? "; " : "",
+			   why, count, count == 1 ? "" : "s");
+	}
+}
+
 /* Writes why n and others, nodes in total, refuse the task. */
 static void
 explain_part(const struct group *g, enum refusal why,
@@ -699,8 +738,7 @@ explain_part(const struct group *g, enum refusal why,
 	else if (why == REFUSED_RESOURCES)
 		explain_resources(g, n, nodes, out);
 	else if (why == REFUSED_BARRED)
-		buf_printf(out, "%s on %zu %s", g->needs.bars[n->slot], nodes,
-			   noun);
+		explain_bars(g, out);
 	else if (why == REFUSED_IMAGE)
 		explain_image(g, n, nodes, out);
 	else if (why == REFUSED_DISK)

@@ -192,6 +192,11 @@ changed(struct node *n, const struct volume_result *r)
 	struct node_volumes *v = &n->volumes;
 	struct volume_report facts = r->report;
 
+	if (v->outdated) {
+		v->outdated = false;
+		due_in(n, &v->change, 0);
+		return;
+	}
 	if (!str_empty(r->err)) {
 		journal_say(n, true, "cannot read the volumes: %s", r->err);
 		v->retry_ms = n->now.mono_ms + RETRY_MS;
@@ -261,6 +266,7 @@ edited(struct node *n, const struct volume_fact *f, bool created)
 		to->move = NULL;
 	}
 	take_facts(n, r);
+	n->volumes.outdated = n->volumes.change.job != 0;
 }
 
 static bool
@@ -326,7 +332,7 @@ volumes_take_orders(struct node *n, const struct volume_orders *orders)
 	model_copy(&volume_orders_type, orders, &v->orders_arena,
 		   &v->gate.orders);
 	arena_wipe(&old);
-	v->has_orders = true;
+	v->gate.has_orders = true;
 	v->retry_ms = 0;
 	gate_changed(n);
 }
@@ -396,9 +402,9 @@ volumes_step(struct node *n)
 {
 	struct node_volumes *v = &n->volumes;
 
-	if (!work_is_in_cluster(n) && v->has_orders) {
+	if (!work_is_in_cluster(n) && v->gate.has_orders) {
 		volumes_take_orders(n, &(struct volume_orders){ 0 });
-		v->has_orders = false;
+		v->gate.has_orders = false;
 	}
 	transfers_step(n);
 	if (!is_member(n))
@@ -493,7 +499,7 @@ node_volume_is_needed(const struct node *n, const char *name)
 		    str_eq(all->all.v[i].name, name))
 			return true;
 	return n->phase != NODE_OUTSIDE &&
-	       !(n->volumes.has_orders && session_is_open(n));
+	       !(n->volumes.gate.has_orders && session_is_open(n));
 }
 
 bool

@@ -24,8 +24,8 @@ struct node_volumes {
 	/* The agent reads this. Its report has the failed orders as work. */
 	struct volume_gate gate;
 	struct arena orders_arena, busy_arena;
-	bool has_orders; /* since the daemon started */
-	bool started;	 /* the driver does jobs */
+	bool outdated; /* a client has changed the disk during the job */
+	bool started;  /* the driver does jobs */
 	struct volume_chore change, paths, measure;
 	struct volume_report sizes;
 	uint64_t retry_ms;     /* for orders that failed */

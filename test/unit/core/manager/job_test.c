@@ -206,3 +206,16 @@ T(a_global_job_runs_once_on_each_node_and_on_later_ones)
 	EQ_STR(counts(&c, "job"), "3/3 0");
 	ct_fini(&c);
 }
+
+T(a_task_that_fails_during_its_delay_keeps_its_place)
+{
+	struct cluster_test c;
+
+	ct_init(&c, 1);
+	ct_service_put(&c, job_new("job", 2, 1));
+	ct_work(&c);
+	ends(&c, "job", 1, TASK_FAILED);
+	ends(&c, "job", 1, TASK_REJECTED);
+	EQ(ct_tasks(&c, "job").count, 2); /* none in slot 2 */
+	ct_fini(&c);
+}

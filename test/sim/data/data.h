@@ -1,0 +1,185 @@
+/*
+ * data.h - clusters with data: the copies of volumes on the hosts' disks, the
+ * driver that changes and moves them, containers that write, a user, and the
+ * rules of core/manager/homes/homes.h as invariants.
+ *
+ * What a copy contains is a point in a history of writes. So the checks know
+ * whether a task finds what the one before it wrote, whatever the tables say.
+ */
+#ifndef TEST_SIM_DATA_DATA_H
+#define TEST_SIM_DATA_DATA_H
+
+#include "core/model/volumes.h"
+#include "test/sim/sim.h"
+
+#define SLOTS_MAX 3 /* of a service */
+#define DATA_FOLDER "/srv/data"
+
+/* ---- services.c: what the user may deploy -------------------------------- */
+
+enum habit {
+	HABIT_SINGLE,	/* at most one replica */
+	HABIT_SLOTS,	/* each replica has a name of its own */
+	HABIT_SPREAD,	/* replicas share one name */
+	HABIT_JOB,	/* one task at a time */
+	HABIT_GIVES_UP, /* --reschedule-after */
+	HABIT_APART, /* constraints keep it from the other user of its name */
+	HABIT_GLOBAL,
+	HABIT_NO_DATA, /* and start-first */
+};
+struct data_service {
+	const char *name;
+	enum habit habit;
+	unsigned group; /* services of a group share volumes */
+	const char *sources[MOUNTS_MAX];
+	/* NULL: none; "": one that changes, or none. */
+	const char *constraint;
+};
+extern const struct data_service data_services[];
+extern const size_t data_service_count;
+
+/* Returns NULL if it is not one of them. */
+const struct data_service *services_find(const char *name);
+/* Returns one of the groups of this seed. */
+const struct data_service *services_some(struct world *w);
+/* Returns the name of one of its sources, or NULL if it has none. */
+const char *services_source(struct world *w, const struct data_service *d);
+/* Returns the JSON of a random spec. */
+const char *services_spec(struct world *w, const struct data_service *d,
+			  struct arena *a);
+bool services_mounts(const struct service *s, uint64_t slot, const char *name);
+
+/* ---- copies.c: a host's disk --------------------------------------------- */
+
+/* A line of writes. Writing to an earlier state begins a new line. */
+struct lineage {
+	uint64_t writes;
+	size_t parent; /* 0: it began empty */
+	uint64_t forked_at;
+};
+struct files {
+	size_t lineage; /* 0: empty */
+	uint64_t writes;
+	bool torn; /* a mixture of several states */
+};
+/* A folder is a live copy whose name is a path. Role 0: it is not mounted. */
+struct copy {
+	uint64_t inode;
+	struct volume_fact fact;
+	struct files files;
+	bool discarded; /* a user has asked for that */
+};
+
+/* The copies are valid until the next one is added or removed. These return
+ * NULL if there is none. */
+struct copy *copies_get(struct host *h, uint64_t inode);
+struct copy *copies_live(struct host *h, const char *name);
+struct copy *copies_find(struct host *h, enum copy_role role, const char *id,
+			 uint64_t epoch);
+struct copy *copies_add(struct host *h, struct volume_fact f);
+void copies_remove(struct host *h, struct copy *c);
+void copies_write(struct world *w, struct copy *c);
+/* Returns whether x is y, or was reached from y by writes. */
+bool copies_contain(const struct world *w, struct files x, struct files y);
+struct volume_report copies_list(struct host *h, struct arena *a);
+/* As exec/mount/volumes_change.c. Returns NULL, or why it fails. */
+const char *copies_change(struct host *h, const struct volume_order *o);
+/* Returns the copy that a round fills. */
+struct copy *copies_incoming(struct host *h, const struct volume_order *o);
+/* "swarm volume rm". Returns false if it is refused. */
+bool copies_delete(struct host *h, const char *name);
+
+/* ---- jobs.c, mounts.c, user.c -------------------------------------------- */
+
+/* Tells the daemon that the directory has changed, as inotify does. */
+void jobs_notify(struct host *h);
+void jobs_fini(struct host *h);
+/* Lets the host's containers write. */
+void mounts_write(struct host *h);
+void user_follow_advice(struct world *w, const struct service *s,
+			const char *error);
+
+/* ---- rules.c, tables.c --------------------------------------------------- */
+
+/* What the tasks of a volume have last seen. Replicas that share a name have
+ * one for each slot, and services that are kept apart have one each. */
+struct trail {
+	const char *name;
+	uint64_t slot;
+	size_t lineage;
+	bool known; /* to the tables; nothing is promised before that */
+	/* The last task that has started: */
+	uint64_t assigned; /* index of the log */
+	const char *task_id, *volume_id;
+	const char *service_id; /* NULL: it does not always mount it */
+};
+/* What has happened to the volumes of a name. */
+struct turns {
+	const char *name;
+	unsigned abandons, promotes; /* requested, and not yet in the tables */
+	/* Indexes of the log: when a user last gave the data up, and when the
+	 * cluster last did, with an event. */
+	uint64_t by_user, by_event;
+};
+struct turns *rules_turns(struct world *w, const char *name);
+struct trail *rules_trail(struct world *w, const char *name, uint64_t slot);
+void rules_mount(struct host *h, const struct container *c,
+		 const struct mounted *m);
+void rules_start(struct host *h, const struct container *c,
+		 const struct mounted *m);
+void rules_write(struct host *h, const struct container *c,
+		 const struct mounted *m);
+/* Before an order deletes or overwrites a copy, and before a prune does. */
+void rules_destroy(struct host *h, const struct copy *c);
+void rules_prune(struct host *h, const struct copy *c);
+/* Returns the service that would miss l's data, or NULL. */
+const struct service *rules_needed_by(struct world *w, const struct state *st,
+				      const struct trail *l);
+
+/* Checks a transaction of the log that h has just applied. */
+void tables_check(struct host *h, uint64_t index, const struct changes *all);
+/* Returns the index of the log that gave the task its node. */
+uint64_t tables_assigned(const struct world *w, const char *task_id);
+/* These return NULL if there is no such host, or no such node. */
+struct host *tables_named(struct world *w, const char *name);
+struct host *tables_host(struct world *w, const struct state *st,
+			 const char *node_id);
+
+/* ---- all ----------------------------------------------------------------- */
+
+struct assignment {
+	const char *task_id;
+	uint64_t index;
+};
+struct data_host {
+	LIST_OF(struct copy) copies;
+	struct list jobs;
+	bool notified; /* the daemon is about to be told */
+};
+struct data {
+	struct arena arena; /* has the lists and all strings */
+	unsigned groups;    /* a bit for each group of services */
+	struct data_host hosts[HOSTS_MAX];
+	uint64_t last_inode, last_job;
+	LIST_OF(struct lineage) lineages;
+	LIST_OF(struct files) lost; /* with a disk, or by a user's command */
+	LIST_OF(struct trail *) trails;
+	LIST_OF(struct turns *) turns;
+	LIST_OF(struct assignment) assignments;
+	uint64_t index;	    /* the log was checked up to here */
+	uint64_t advice_us; /* when the user last followed one */
+};
+
+static inline struct data_host *
+data_of(const struct host *h)
+{
+	return &h->w->data->hosts[h->index];
+}
+
+static inline const char *
+data_keep(struct world *w, const char *text)
+{
+	return arena_strdup(&w->data->arena, text);
+}
+
+#endif

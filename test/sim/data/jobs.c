@@ -1,0 +1,306 @@
+/*
+ * jobs.c - the driver of core/protocol/volume_job.h. Jobs are slow, fail, and
+ * end with their daemon after any step. A result may be out of date when it
+ * arrives.
+ */
+#include "core/base/mem.h"
+#include "core/base/str.h"
+#include "core/node/node_impl.h"
+#include "test/sim/data/data.h"
+
+#define ROUND_STEPS 3 /* on average, each with a report */
+
+struct job {
+	struct list link;
+	struct host *h;
+	uint64_t serial;
+	struct arena arena;
+	struct volume_job job;
+	struct volume_result result;
+	void (*step)(struct job *j); /* the next one */
+	uint32_t done;		     /* orders */
+	/* RECEIVE */
+	struct host *source;
+	uint64_t source_daemon, from, to; /* the inodes */
+	struct files began;		  /* those of the source */
+};
+
+static void
+job_free(struct job *j)
+{
+	list_remove(&j->link);
+	arena_fini(&j->arena);
+	mem_free(j);
+}
+
+static void
+on_step(struct world *w, void *ctx, uint64_t serial)
+{
+	(void)w;
+	list_each (it, &data_of(ctx)->jobs) {
+		struct job *j = container_of(it, struct job, link);
+
+		if (j->serial == serial) {
+			j->step(j);
+			return;
+		}
+	}
+}
+
+static void
+then(struct job *j, void (*step)(struct job *j))
+{
+	struct world *w = j->h->w;
+	uint64_t most_ms = chance(w, 12) ? 3000 : 60;
+
+	j->step = step;
+	world_at(w, j->h, w->us + 100 + dice(w, most_ms * US_PER_MS), on_step,
+		 j->h, j->serial);
+}
+
+static void
+give(struct host *h, const struct volume_result *r)
+{
+	host_give(h, &(struct event){ EVENT_VOLUMES, .volumes = r });
+}
+
+static void
+report(struct job *j)
+{
+	list_remove(&j->link); /* the daemon may die, or cancel it */
+	list_init(&j->link);
+	give(j->h, &j->result);
+	job_free(j);
+}
+
+static void
+fail(struct job *j, const char *why, bool again)
+{
+	world_trace(j->h->w, "%s: a job on volumes fails: %s", j->h->name, why);
+	j->result.err = why;
+	j->result.again = again;
+	then(j, report);
+}
+
+/* ---- the disk ------------------------------------------------------------ */
+
+static void
+list(struct job *j)
+{
+	struct volume_report r = copies_list(j->h, &j->arena);
+
+	for (uint32_t i = 0; i < r.facts.count; i++)
+		r.facts.v[i].size_bytes.set = j->job.kind == JOB_MEASURE;
+	j->result.report.facts = r.facts;
+	if (chance(j->h->w, 60))
+		fail(j, "its process was killed", false);
+	else
+		then(j, report);
+}
+
+/* An order may fail before it has its effect, or afterwards. */
+static void
+change(struct job *j)
+{
+	const struct volume_order *o = &j->job.orders.all.v[j->done++];
+	struct world *w = j->h->w;
+	const char *why = chance(w, 40) ? "No space left on device"
+					: copies_change(j->h, o);
+
+	if (why == NULL && chance(w, 80))
+		why = "cannot sync";
+	if (why != NULL)
+		*array_push(&j->result.report.work, &j->arena) =
+			(struct volume_work){ o->move, str_or(o->id, o->was_id),
+					      .err = why };
+	then(j, j->done < j->job.orders.all.count ? change : list);
+}
+
+static void
+look(struct job *j)
+{
+	const struct strings *all = &j->job.orders.paths;
+
+	for (uint32_t i = 0; i < all->count; i++)
+		*array_push(&j->result.report.paths, &j->arena) =
+			(struct path_fact){
+				all->v[i],
+				.exists = copies_live(j->h, all->v[i]) != NULL
+			};
+	then(j, report);
+}
+
+/* ---- a round of a move --------------------------------------------------- */
+
+static bool
+is_connected(const struct job *j)
+{
+	const struct host *s = j->source;
+
+	return s != NULL && host_answers(s) && s->daemon == j->source_daemon &&
+	       net_path(s->w, s, j->h) && net_path(s->w, j->h, s);
+}
+
+static void
+complete(struct job *j)
+{
+	struct copy *to = copies_get(j->h, j->to);
+
+	if (to != NULL && to->fact.role == COPY_INCOMING)
+		to->fact.complete = true;
+	then(j, report);
+}
+
+/* Files that change while they are read arrive torn. Only the last round
+ * syncs. */
+static void
+end_round(struct job *j, const struct copy *from, struct copy *to)
+{
+	bool last = j->job.orders.all.v[0].last;
+
+	j->result.total_bytes = from->files.writes;
+	j->result.differed_bytes = from->files.writes - j->began.writes;
+	to->files = j->began;
+	to->files.torn |= !last || j->result.differed_bytes != 0;
+	world_trace(j->h->w, "%s: disk: received %s: files %d+%d%s", j->h->name,
+		    to->fact.name, (int)to->files.lineage,
+		    (int)to->files.writes, last ? ", the last round" : "");
+	then(j, last ? complete : report);
+}
+
+static void
+receive(struct job *j)
+{
+	struct copy *from = copies_get(j->source, j->from);
+	struct copy *to = copies_get(j->h, j->to);
+	struct host *h = j->h;
+
+	mounts_write(j->source);
+	if (!is_connected(j)) {
+		fail(j, "the connection broke", true);
+	} else if (from == NULL || to == NULL || chance(h->w, 60)) {
+		fail(j, "Input/output error", false);
+	} else if (dice(h->w, ROUND_STEPS) == 0) {
+		end_round(j, from, to);
+	} else {
+		to->files.torn = true;
+		then(j, receive);
+		give(h, &(struct volume_result){ RESULT_PROGRESS, j->job.id,
+						 .done_bytes = 1 });
+	}
+}
+
+static const struct volume_order *
+offer_in(const struct volume_orders *all, const struct volume_order *o)
+{
+	for (uint32_t i = 0; i < all->all.count; i++)
+		if (str_eq(all->all.v[i].move, o->move) &&
+		    str_eq(all->all.v[i].was_id, o->id))
+			return &all->all.v[i];
+	return NULL;
+}
+
+/* As net/daemon/child/volume_sender.c. */
+static void
+ask_source(struct job *j)
+{
+	const struct volume_order *o = &j->job.orders.all.v[0];
+	const struct volume_orders all =
+		is_connected(j)
+			? node_volume_offers(j->source->node,
+					     node_id(j->h->node), &j->arena)
+			: (struct volume_orders){ 0 };
+	const struct volume_order *offer = offer_in(&all, o);
+	const struct copy *from =
+		offer != NULL ? copies_live(j->source, offer->name) : NULL;
+
+	if (offer == NULL) {
+		fail(j, "the leader has not offered this volume", true);
+	} else if (from == NULL || !volume_fact_is(&from->fact, offer->was_id,
+						   offer->was_epoch)) {
+		fail(j, "the volume is no longer there", false);
+	} else if (o->last && !str_eq(from->fact.move, o->move)) {
+		fail(j, "the volume may still be in use", false);
+	} else {
+		j->from = from->inode;
+		j->began = from->files;
+		then(j, receive);
+	}
+}
+
+static void
+connect_to_source(struct job *j)
+{
+	const struct volume_order *o = &j->job.orders.all.v[0];
+	unsigned port = 0;
+
+	j->source = net_host_at(j->h->w, str_or(o->addr, ""), &port);
+	if (j->source != NULL)
+		j->source_daemon = j->source->daemon;
+	if (!is_connected(j) || j->source->gossip_port != port ||
+	    !str_eq(node_id(j->source->node), o->peer)) {
+		fail(j, "cannot connect", true);
+		return;
+	}
+	j->to = copies_incoming(j->h, o)->inode;
+	then(j, ask_source);
+}
+
+/* ---- the daemon's side --------------------------------------------------- */
+
+/* 0: all. */
+static void
+cancel(struct host *h, uint64_t id)
+{
+	list_each_safe (it, tmp, &data_of(h)->jobs) {
+		struct job *j = container_of(it, struct job, link);
+
+		if (id == 0 || j->job.id == id)
+			job_free(j);
+	}
+}
+
+void
+data_take_job(struct host *h, const struct volume_job *job)
+{
+	struct job *j;
+
+	if (job->kind == JOB_CANCEL) {
+		cancel(h, job->id);
+		return;
+	}
+	j = mem_new(sizeof(*j));
+	j->h = h;
+	j->serial = ++h->w->data->last_job;
+	j->result = (struct volume_result){ RESULT_DONE, .job = job->id };
+	model_copy(&volume_job_type, job, &j->arena, &j->job);
+	list_append(&data_of(h)->jobs, &j->link);
+	if (job->kind == JOB_PATHS)
+		then(j, look);
+	else if (job->kind == JOB_RECEIVE)
+		then(j, connect_to_source);
+	else
+		then(j, job->orders.all.count > 0 ? change : list);
+}
+
+static void
+on_notify(struct world *w, void *ctx, uint64_t arg)
+{
+	(void)w, (void)arg;
+	data_of(ctx)->notified = false;
+	give(ctx, &(struct volume_result){ .kind = RESULT_STALE });
+}
+
+void
+jobs_notify(struct host *h)
+{
+	if (!data_of(h)->notified)
+		world_at(h->w, h, h->w->us + 100, on_notify, h, 0);
+	data_of(h)->notified = true;
+}
+
+void
+jobs_fini(struct host *h)
+{
+	cancel(h, 0);
+}

@@ -1,0 +1,154 @@
+/*
+ * planted.c - a deliberate bug for each rule on data; see test/sim/planted.c.
+ * Always: each transaction of the log is checked.
+ */
+#include "core/agent/agent_impl.h"
+#include "core/api/volume/volume.h"
+#include "core/base/str.h"
+#include "core/manager/homes/cargo.h"
+#include "core/manager/homes/homes.h"
+#include "core/manager/homes/stay.h"
+#include "core/node/node_impl.h"
+#include "test/sim/data/data.h"
+
+/* Declares the original, and begins the function that replaces it. */
+#define WRAP(type, name, ...)                                                  \
+	type __real_##name(__VA_ARGS__);                                       \
+	type __wrap_##name(__VA_ARGS__);                                       \
+	type __wrap_##name(__VA_ARGS__)
+
+WRAP(int, state_apply, struct state *s, struct tx *tx, uint64_t index,
+     struct changes *changes, struct err *e)
+{
+	int r = __real_state_apply(s, tx, index, changes, e);
+	struct host *h = planted_stepped();
+
+	if (r == 0 && h->w->data != NULL && h->node != NULL &&
+	    s == node_state(h->node))
+		tables_check(h, index, changes);
+	return r;
+}
+
+/* ---- the node ------------------------------------------------------------ */
+
+/* The shim does not check either: see mounts.c. */
+WRAP(bool, gate_lets_prepare, struct agent *a, struct local_task *lt)
+{
+	return planted_bug == BUG_OLD_COPY || __real_gate_lets_prepare(a, lt);
+}
+
+WRAP(bool, gate_lets_start, struct agent *a, struct local_task *lt)
+{
+	return planted_bug == BUG_TWO_WRITERS || __real_gate_lets_start(a, lt);
+}
+
+WRAP(bool, agent_uses_volume, const struct agent *a, const char *name)
+{
+	return planted_bug != BUG_SEAL && __real_agent_uses_volume(a, name);
+}
+
+WRAP(bool, node_volume_is_needed, const struct node *n, const char *name)
+{
+	return planted_bug != BUG_PRUNE &&
+	       __real_node_volume_is_needed(n, name);
+}
+
+/* ---- the leader ---------------------------------------------------------- */
+
+WRAP(bool, stay_is_spread, struct homes_view *v, const struct service *s,
+     const struct source *src)
+{
+	return planted_bug == BUG_EMPTY || __real_stay_is_spread(v, s, src);
+}
+
+static void
+use_former(struct homes_view *v, const struct volume_object *o)
+{
+	const struct volume_copy former = o->copies.v[0];
+	const struct node_object *n = homes_node(v, former.node_id);
+	struct volume_object *to;
+
+	if (n == NULL || n->status.state != NODE_READY)
+		return;
+	to = homes_edit(v, o);
+	to->copies.v[0] = to->copies.v[--to->copies.count];
+	(void)volume_leave_home(to, VOLUME_MOVED, v->now.wall_ns);
+	volume_set_home(to, n, VOLUME_ARRIVING);
+	to->was_epoch = former.epoch;
+}
+
+WRAP(void, homes_view_end, struct homes_view *v, struct tx *tx)
+{
+	struct volumes all = { 0 };
+
+	if (planted_bug == BUG_FAILOVER && tx != NULL)
+		all = homes_all(v);
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct node_object *home =
+			homes_node(v, all.v[i]->node_id);
+
+		if (home != NULL && home->status.state == NODE_DOWN &&
+		    all.v[i]->copies.count > 0)
+			use_former(v, all.v[i]);
+	}
+	__real_homes_view_end(v, tx);
+}
+
+WRAP(uint64_t, volume_next_epoch, const struct volume_object *v)
+{
+	return planted_bug == BUG_EPOCH ? v->epoch
+					: __real_volume_next_epoch(v);
+}
+
+WRAP(struct volume_copy *, volume_leave_home, struct volume_object *v,
+     enum volume_turn turn, int64_t now_ns)
+{
+	struct volume_copy *c = __real_volume_leave_home(v, turn, now_ns);
+
+	if (c != NULL && planted_bug == BUG_LOSER)
+		c->expired = true;
+	return c;
+}
+
+WRAP(void, cargo_find, struct homes_view *v, const struct volume_object *o,
+     struct cargo *ret)
+{
+	__real_cargo_find(v, o, ret);
+	if (planted_bug == BUG_APART)
+		ret->volumes.count = 1;
+}
+
+WRAP(bool, cargo_of_move, struct homes_view *v, const struct volume_move *m,
+     struct cargo *ret)
+{
+	bool found = __real_cargo_of_move(v, m, ret);
+
+	if (found && planted_bug == BUG_APART)
+		ret->volumes.count = 1;
+	return found;
+}
+
+/* The leader looks up incoming copies only to see whether they are complete. */
+WRAP(const struct volume_fact *, volume_report_copy,
+     const struct volume_report *r, enum copy_role role, const char *id,
+     uint64_t epoch)
+{
+	const struct volume_fact *f =
+		__real_volume_report_copy(r, role, id, epoch);
+
+	if (planted_bug == BUG_INCOMPLETE && f != NULL &&
+	    role == COPY_INCOMING && epoch != 0)
+		((struct volume_fact *)(uintptr_t)f)->complete = true;
+	return f;
+}
+
+WRAP(bool, control_node_may_go, struct control *c, const struct node_object *n)
+{
+	return planted_bug == BUG_NODE_RM || __real_control_node_may_go(c, n);
+}
+
+WRAP(bool, drain_displaces, const struct controllers *m, const struct task *t)
+{
+	return (planted_bug == BUG_STOP_FIRST && t->holds.count == 0) ||
+	       __real_drain_displaces(m, t);
+}

@@ -1,0 +1,166 @@
+/* services.c - services with data, one for each way to have it. */
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/model/naming.h"
+#include "test/sim/data/data.h"
+
+#define SLOT_TEMPLATE "{{.Task.Slot}}"
+
+/* Only the constraints of the last two keep services apart. */
+const struct data_service data_services[] = {
+	{ "db", HABIT_SINGLE, 0, { "db" }, "" },
+	{ "two", HABIT_SINGLE, 1, { "table", "log" }, "" },
+	{ "left", HABIT_SINGLE, 2, { "in" }, "" },
+	{ "middle", HABIT_SINGLE, 2, { "in", "out" }, NULL },
+	{ "right", HABIT_SINGLE, 2, { "out" }, NULL },
+	{ "shards", HABIT_SLOTS, 3, { "shard" SLOT_TEMPLATE }, "" },
+	{ "spread", HABIT_SPREAD, 4, { "same" }, "" },
+	{ "job", HABIT_JOB, 5, { "work" }, "" },
+	{ "files", HABIT_SINGLE, 6, { DATA_FOLDER, "index" }, "" },
+	{ "cache", HABIT_GIVES_UP, 7, { "cache" }, "" },
+	{ "agent", HABIT_GLOBAL, 8, { "state" }, NULL },
+	{ "web", HABIT_NO_DATA, 9, { NULL }, "" },
+	{ "here", HABIT_APART, 10, { "own" }, "==h0" },
+	{ "there", HABIT_APART, 11, { "own" }, "!=h0" },
+};
+const size_t data_service_count = ARRAY_LEN(data_services);
+
+const struct data_service *
+services_find(const char *name)
+{
+	for (size_t i = 0; i < data_service_count; i++)
+		if (str_eq(data_services[i].name, name))
+			return &data_services[i];
+	return NULL;
+}
+
+const struct data_service *
+services_some(struct world *w)
+{
+	const struct data_service *d;
+
+	do
+		d = &data_services[dice(w, data_service_count)];
+	while ((w->data->groups >> d->group & 1) == 0);
+	return d;
+}
+
+static const char *
+name_in_slot(const char *source, uint64_t slot, struct arena *a)
+{
+	if (!str_ends(source, SLOT_TEMPLATE))
+		return source;
+	return arena_printf(a, "%.*s%d", (int)strcspn(source, "{"), source,
+			    (int)slot);
+}
+
+const char *
+services_source(struct world *w, const struct data_service *d)
+{
+	const char *source = d->sources[d->sources[1] != NULL ? dice(w, 2) : 0];
+
+	return source != NULL ? name_in_slot(source, 1 + dice(w, SLOTS_MAX),
+					     &w->data->arena)
+			      : NULL;
+}
+
+bool
+services_mounts(const struct service *s, uint64_t slot, const char *name)
+{
+	const struct container_spec *c = s->spec.task.container;
+	owned(arena_fini) struct arena a = { 0 };
+
+	for (uint32_t i = 0; i < c->mounts.count; i++)
+		if (str_eq(name_in_slot(c->mounts.v[i].source, slot, &a), name))
+			return true;
+	return false;
+}
+
+/* ---- specs --------------------------------------------------------------- */
+
+static const char *
+mount_text(const char *source, int number, struct arena *a)
+{
+	return arena_printf(
+		a, "{\"Type\":\"%s\",\"Source\":\"%s\",\"Target\":\"/%d\"}",
+		source[0] == '/' ? "bind" : "volume", source, number);
+}
+
+/* The second source comes and goes. */
+static const char *
+mounts_text(struct world *w, const struct data_service *d, struct arena *a)
+{
+	if (d->sources[0] == NULL)
+		return "";
+	if (d->sources[1] == NULL || dice(w, 6) == 0)
+		return mount_text(d->sources[0], 0, a);
+	return arena_printf(a, "%s,%s", mount_text(d->sources[0], 0, a),
+			    mount_text(d->sources[1], 1, a));
+}
+
+static const char *
+mode_text(struct world *w, const struct data_service *d, struct arena *a)
+{
+	bool one = d->habit == HABIT_SINGLE || d->habit == HABIT_GIVES_UP ||
+		   d->habit == HABIT_APART;
+	int count = 1 + (int)dice(w, one ? 1 : SLOTS_MAX);
+
+	if (d->habit == HABIT_GLOBAL)
+		return "\"Global\":{}";
+	if (d->habit == HABIT_JOB)
+		return arena_printf(a,
+				    "\"ReplicatedJob\":{\"MaxConcurrent\":1,"
+				    "\"TotalCompletions\":%d}",
+				    count);
+	return arena_printf(a, "\"Replicated\":{\"Replicas\":%d}",
+			    dice(w, 8) == 0 ? 0 : count);
+}
+
+static const char *
+constraint_text(struct world *w, const struct data_service *d, struct arena *a)
+{
+	const char *relation = dice(w, 2) == 0 ? "==" : "!=";
+
+	if (!str_empty(d->constraint))
+		return arena_printf(a, "\"node.hostname%s\"", d->constraint);
+	if (d->constraint == NULL || dice(w, 4) != 0)
+		return "";
+	return arena_printf(a, "\"node.hostname%s%s\"", relation,
+			    w->hosts[dice(w, (uint64_t)w->host_count)].name);
+}
+
+static const char *
+update_text(struct world *w, const struct data_service *d, struct arena *a)
+{
+	bool starts_first = d->habit == HABIT_NO_DATA || dice(w, 2) == 0;
+
+	if (d->habit == HABIT_JOB)
+		return "";
+	return arena_printf(a,
+			    ",\"UpdateConfig\":{\"Parallelism\":1,\"Order\":"
+			    "\"%s\",\"FailureAction\":\"continue\"}",
+			    starts_first ? "start-first" : "stop-first");
+}
+
+const char *
+services_spec(struct world *w, const struct data_service *d, struct arena *a)
+{
+	const char *mounts = mounts_text(w, d, a), *mode = mode_text(w, d, a);
+	const char *constraint = constraint_text(w, d, a);
+	const char *update = update_text(w, d, a);
+
+	return arena_printf(
+		a,
+		"{\"Name\":\"%s\",\"Labels\":{%s},\"TaskTemplate\":{"
+		"\"ContainerSpec\":{\"Image\":\"img:%d\",\"Mounts\":[%s]},"
+		"\"RestartPolicy\":{\"Condition\":\"%s\",\"Delay\":500000000},"
+		"\"Placement\":{\"Constraints\":[%s]}},\"Mode\":{%s}%s}",
+		d->name,
+		d->habit == HABIT_GIVES_UP ? "\"" LABEL_RESCHEDULE_AFTER
+					     "\":\"5s\""
+					   : "",
+		(int)dice(w, 3), mounts,
+		d->habit == HABIT_JOB ? "on-failure" : "any", constraint, mode,
+		update);
+}
