@@ -404,6 +404,23 @@ pick_free(const struct pick *p)
 	return unused;
 }
 
+/* Another service may have begun anew since o was given up. Returns its volume,
+ * or else o. */
+static const struct volume_object *
+pick_successor(const struct pick *p, const struct volume_object *o)
+{
+	const struct volume_object *found = NULL;
+
+	for (uint32_t i = 0; i < p->all.count; i++) {
+		const struct volume_object *x = p->all.v[i];
+
+		if (!str_empty(x->node_id) && x->claimed_at > o->news.at &&
+		    (use_of(p, x) == USE_PARTNER || is_free(p, x)))
+			found = newer(found, x);
+	}
+	return found != NULL && !stay_is_spread(p->v, p->s, p->src) ? found : o;
+}
+
 static const struct volume_object *
 pick(struct pick *p)
 {
@@ -413,7 +430,9 @@ pick(struct pick *p)
 	o = pick_own(p);
 	if (o == NULL)
 		o = pick_shared(p);
-	return o != NULL ? o : pick_free(p);
+	if (o == NULL)
+		return pick_free(p);
+	return str_empty(o->node_id) ? pick_successor(p, o) : o;
 }
 
 /* ---- the task's node ----------------------------------------------------- */

@@ -222,6 +222,9 @@ node_rest(const struct rest *r, const struct node_object *n)
 static bool
 is_missing(const struct rest *r, const struct volume_object *o)
 {
+	if (o->state == VOLUME_FOUND)
+		return copies_live(tables_host(r->w, r->st, o->node_id),
+				   o->name) == NULL;
 	return o->state == VOLUME_ARRIVING &&
 	       copies_find(tables_host(r->w, r->st, o->node_id), COPY_FORMER,
 			   o->head.id, o->was_epoch) == NULL;

@@ -283,6 +283,10 @@ create_on(struct host *h, const char *name)
 	if (name == NULL || source_is_path(name) || h == NULL ||
 	    !host_answers(h) || copies_live(h, name) != NULL)
 		return;
+	/* It passes for a restored copy of a volume that is missing. */
+	for (uint32_t i = 0; i < data_of(h)->copies.count; i++)
+		if (data_of(h)->copies.v[i].fact.role == 0)
+			rules_turns(h->w, name)->by_user = h->w->data->index;
 	(void)copies_add(h, f);
 	r.report.facts.v = &f;
 	r.report.facts.count = 1;
