@@ -145,6 +145,15 @@ image_gc_needed(const struct state *state, struct buf *ret)
 
 /* ---- loaded images --------------------------------------------------- */
 
+/* A host that has left and joined again is two nodes for a moment. */
+static bool
+is_other_host(const struct sched_node *x, const struct sched_node *y)
+{
+	return x->object != NULL && y->object != NULL &&
+	       !str_eq(x->object->description.hostname,
+		       y->object->description.hostname);
+}
+
 static bool
 is_kept_by_other(const struct sched_nodes *nodes, const struct sched_node *n,
 		 uint64_t key)
@@ -152,7 +161,7 @@ is_kept_by_other(const struct sched_nodes *nodes, const struct sched_node *n,
 	for (size_t i = 0; i < nodes->count; i++) {
 		const struct sched_node *other = nodes->v[i];
 
-		if (strcmp(other->id, n->id) < 0 && other->object != NULL &&
+		if (strcmp(other->id, n->id) < 0 && is_other_host(other, n) &&
 		    other->object->status.state == NODE_READY &&
 		    sched_node_gives(other, image_key_loaded(key)))
 			return true;

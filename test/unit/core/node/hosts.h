@@ -50,7 +50,7 @@ struct host {
 	uint64_t network_generation, network_wiped;
 	struct fact *facts;
 	size_t fact_count;
-	int orders[8]; /* total by verb */
+	int orders[RUNNER_RECORD + 1]; /* total by verb */
 	size_t log_sources, log_pasts, log_stops;
 	bool log_last;
 	/* the last doctor check that its driver received; 0: none */
@@ -376,9 +376,12 @@ take_order(struct host *h, const struct runner_order *o)
 		[RUNNER_REMOVE] = RUNNER_REMOVED,
 		[RUNNER_FREEZE] = RUNNER_FROZEN,
 	};
-	struct thing *t = thing_new(h, EVENT_RUNNER);
+	struct thing *t;
 
 	h->orders[o->verb]++;
+	if (o->verb > RUNNER_FREEZE) /* they have no report */
+		return;
+	t = thing_new(h, EVENT_RUNNER);
 	t->runner = (struct runner_report){
 		.event = events[o->verb],
 		.task_id = arena_strdup(&t->arena, o->task_id),

@@ -29,7 +29,7 @@ static size_t said_count;
 static uint64_t opened[OPENED_MAX], opened_ms[OPENED_MAX];
 static char opened_addr[OPENED_MAX][64];
 static size_t opened_count;
-static int orders[8];
+static int orders[RUNNER_RECORD + 1];
 static int gossips[4]; /* by verb */
 static char gossip_addr[64];
 static size_t gossip_keys;
