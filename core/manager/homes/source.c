@@ -9,6 +9,7 @@
 #include "core/model/naming.h"
 #include "core/model/text.h"
 #include "core/protocol/volume.h"
+#include "core/protocol/overview.h"
 
 #define ALL "all"
 
@@ -198,6 +199,14 @@ read_volume(const struct mount *m, struct arena *a, struct source *ret)
 }
 
 static bool
+is_made_by_node(const struct mount *m)
+{
+	return (m->bind != NULL && m->bind->create_mountpoint) ||
+	       path_is_docker_socket(m->source) ||
+	       str_eq(m->source, OVERVIEW_SOURCE);
+}
+
+static bool
 read_mount(const struct mount *m, struct arena *a, struct source *ret)
 {
 	*ret = (struct source){ .writes = !m->read_only, .may_tie = true };
@@ -208,9 +217,7 @@ read_mount(const struct mount *m, struct arena *a, struct source *ret)
 	} else if (m->type == MOUNT_BIND) {
 		ret->text = path_clean(m->source, a);
 		ret->folder = true;
-		ret->must_exist =
-			(m->bind == NULL || !m->bind->create_mountpoint) &&
-			!path_is_docker_socket(m->source);
+		ret->must_exist = !is_made_by_node(m);
 		ret->may_tie = ret->text != NULL && !is_system(ret->text);
 	}
 	if (ret->text == NULL)
