@@ -16,7 +16,7 @@ SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, 2  # FS_IOC_SHUTDOWN and its flag
 
 # Appends a line when it starts, and one when it has stopped.
 KEEPS = """trap 'sleep 0.3; echo stop >>/d/log; exit 0' TERM
-echo start >>/d/log; while :; do sleep 0.1; done"""
+echo start >>/d/log; : >/tmp/up; while :; do sleep 0.1; done"""
 
 
 def load(c, host=None):

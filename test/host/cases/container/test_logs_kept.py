@@ -84,7 +84,8 @@ def test_earlier_runs_are_found_on_any_host_in_order():
         worker.power_off()
         worker.boot()
         c.wait_ready()
-        wait_for("it has all", lambda: words(boss, "nightly") == all_words)
+        wait_for("it has all", lambda: boss.swarm(
+            "service", "logs", "--raw", "nightly", ok=None).split() == all_words)
         check(words(other, "--since", since, "nightly") == all_words[4:], "since")
         check(words(other, "--tail", "1", "nightly") == ["b2", "c2", "d2"], "tail")
         check_in(f"@{worker.name}    | a1\nnightly.1.",

@@ -25,6 +25,7 @@ def test_a_drain_takes_the_data_along_and_names_what_stays():
              "--no-trunc", "db")
         m.swarm("node", "activate", "--bring-back", host.name)
         check(home(c, "db") is host and home(c, "web") is host, "both return")
+        log(host, "db", "start stop start")
 
         check_in(f"node {host.name} is drained",
                  m.swarm("node", "drain", host.name))

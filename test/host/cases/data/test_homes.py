@@ -67,7 +67,8 @@ def test_a_volume_has_one_writer():
         m.swarm("service", "rm", "db")
         keeper(c, "db", "--update-order", "start-first")
         log(host, "db", "start stop start stop start")
-        m.swarm("service", "update", "-q", "--shared-writes", "--force", "db")
+        m.swarm("service", "update", "-q", "--shared-writes", "--health-cmd",
+                "test -e /tmp/up", "--health-interval", "100ms", "db")
         log(host, "db", "start stop start stop start start stop")
 
         m.swarm("service", "scale", "db=0")
