@@ -149,15 +149,20 @@ check_hold(const struct agent *a, const struct local_task *lt,
 	};
 }
 
-/* Returns whether the live copy f is sealed, or is about to be renamed. */
+/* Returns whether the live copy f is sealed, is about to be renamed, or is so
+ * new that the leader could order it made again. This also holds up tasks that
+ * were placed before the tables had volumes. */
 static bool
-is_leaving(const struct volume_gate *g, const struct volume_fact *f)
+is_unsettled(const struct volume_gate *g, const struct volume_fact *f)
 {
 	for (uint32_t i = 0; i < g->orders.all.count; i++) {
 		const struct volume_order *o = &g->orders.all.v[i];
 
 		if (o->verb == VOLUME_RETIRE && o->role == COPY_LIVE &&
 		    volume_fact_is(f, o->was_id, o->was_epoch))
+			return true;
+		if (o->verb == VOLUME_MAKE &&
+		    volume_fact_is(f, o->id, o->epoch))
 			return true;
 	}
 	return !str_empty(f->move);
@@ -177,7 +182,7 @@ check_volumes(const struct agent *a, const struct local_task *lt,
 
 		if (all.v[i].type == MOUNT_VOLUME && !str_empty(name) &&
 		    (strings_has(&a->gate->busy, name) ||
-		     (f != NULL && is_leaving(a->gate, f))))
+		     (f != NULL && is_unsettled(a->gate, f))))
 			return (struct wait){
 				arena_printf(arena, "waiting for volume %s",
 					     name),

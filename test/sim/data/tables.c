@@ -165,7 +165,8 @@ check_arrival(const struct entry *e, const struct volume_move *m,
 			   item->name, target->name);
 }
 
-/* Returns whether the task, and its service as it is now, use the volume. */
+/* Returns whether the task, and its service as it is now, use the volume. After
+ * the task's end, a promotion may have given the service another one. */
 static bool
 uses(const struct entry *e, const struct task *t, const struct hold *h)
 {
@@ -175,7 +176,8 @@ uses(const struct entry *e, const struct task *t, const struct hold *h)
 		state_get(e->st, OBJECT_VOLUME, str_or(h->id, ""));
 
 	return s != NULL && s->spec_version == t->spec_version && o != NULL &&
-	       t->desired_state != TASK_REMOVE && o->epoch == h->epoch;
+	       t->desired_state != TASK_REMOVE && o->epoch == h->epoch &&
+	       (o->claims.count > 0 || !task_state_ended(t->status.state));
 }
 
 static void
