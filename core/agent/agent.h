@@ -22,7 +22,7 @@
 
 struct agent;
 
-/* What decides whether a task may use its volumes; see gate.c. */
+/* The copies and orders against which gate.c checks the volumes of a task. */
 struct volume_gate {
 	bool known; /* the disk was read */
 	struct volume_report report;

@@ -175,7 +175,7 @@ control_problem_list(struct control *c)
 		return;
 	all = problems_find(c->env, c->a);
 	control_list_begin(c, (struct object_span){ 0 }, &l);
-	/* Without a leader, nobody knows whether a filter would match. */
+	/* No filter hides the lack of a leader: other problems are unknown. */
 	for (size_t i = 0; i < all.count; i++)
 		if (c->env->leaderless || matches(&f, &all.v[i]))
 			control_list_put(&l, &problem_type, &all.v[i]);

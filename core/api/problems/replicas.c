@@ -220,7 +220,7 @@ sorted_tasks(const struct search *s, const struct service *service,
 /* The slots whose lack is from least to most. */
 struct lacking {
 	size_t count;
-	struct finding first; /* the one that has lacked for longest */
+	struct finding first; /* the oldest finding */
 };
 
 static struct lacking
