@@ -7,7 +7,14 @@
 #define CORE_COMPOSE_COMPOSE_H
 
 #include "core/compose/doc.h"
+#include "core/compose/meaning.h"
 #include "core/protocol/stack.h"
+
+/* What compose_load() finds out beside the document. */
+struct compose_project {
+	const char *name;	/* of the stack; empty: there is none */
+	struct reading reading; /* compose_convert() adds to it */
+};
 
 struct compose_input {
 	/* The files, in order: a later one overrides an earlier one. "-" was
@@ -15,6 +22,9 @@ struct compose_input {
 	 * the first one, or at folder if that is "-". */
 	const char *const *files;
 	uint32_t file_count;
+	/* The override file that lies beside a file which the user did not
+	 * name, or NULL. Only the meaning of Compose reads it. */
+	const char *override;
 	const char *folder; /* the current one, absolute */
 	const char *home;   /* for "~"; NULL: unknown */
 	struct kvs env;	    /* the client's environment */
@@ -22,13 +32,17 @@ struct compose_input {
 	const char *const *env_files;
 	uint32_t env_file_count;
 	struct strings profiles;
-	const char *stack;   /* name; NULL: that of the file's "name:" */
+	const char *stack;   /* name; NULL: the project has its own */
 	bool keep_variables; /* leave ${...} as it is, for stack config */
 	/* Reads a whole file into a. Returns 0, or -errno with a message that
 	 * has no path. */
 	int (*read)(void *ctx, const char *path, struct arena *a,
 		    struct bytes *ret, struct err *e);
+	/* Returns the meaning of the stack that runs under this name, or 0 if
+	 * none does. May be NULL. */
+	enum meaning (*deployed)(void *ctx, const char *stack);
 	void *ctx;
+	struct compose_project *project; /* is filled; may be NULL */
 };
 
 /* Reads and merges the files. Fails with one or several lines, each "FILE:LINE:

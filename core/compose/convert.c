@@ -36,6 +36,13 @@ convert_notice(const struct convert *c, const struct cursor *p, const char *fmt,
 	strings_add(c->notices, c->a, e.msg);
 }
 
+bool
+convert_as_compose(const struct convert *c, const struct cursor *p,
+		   enum difference d)
+{
+	return meaning_is_compose_at(c->reading, p, d);
+}
+
 /* ---- networks, volumes, secrets and configs ------------------------------ */
 
 bool
@@ -114,7 +121,8 @@ convert_shared(const struct convert *c, const struct shared *s,
 static int
 name_stack(struct convert *c)
 {
-	const char *name = c->in->stack;
+	const struct compose_input *in = c->in;
+	const char *name = in->project != NULL ? in->project->name : in->stack;
 
 	if (str_empty(name))
 		name = scalar_text(doc_get(c->top.d, "name"));
@@ -153,6 +161,7 @@ compose_convert(const struct compose_input *in, const struct doc *d,
 		struct err *e)
 {
 	struct stack stack = { 0 };
+	struct reading own;
 	struct convert c = {
 		.in = in,
 		.top = { .d = d },
@@ -160,8 +169,11 @@ compose_convert(const struct compose_input *in, const struct doc *d,
 		.stack = &stack,
 		.notices = notices,
 		.e = e,
+		.reading = in->project != NULL ? &in->project->reading : &own,
 	};
 
+	if (in->project == NULL && meaning_choose(d, 1, 0, a, &own, e) < 0)
+		return -EINVAL;
 	if (name_stack(&c) < 0 || convert_services(&c) < 0 ||
 	    convert_networks(&c) < 0 || convert_contents(&c) < 0)
 		return -EINVAL;

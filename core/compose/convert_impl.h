@@ -14,6 +14,7 @@ struct convert {
 	struct stack *stack;
 	struct strings *notices;
 	struct err *e;
+	struct reading *reading;
 	/* Keys of the networks that a service uses: only these are created. */
 	struct strings networks;
 };
@@ -26,6 +27,11 @@ void convert_label(const struct convert *c, struct kvs *labels);
 /* Appends "stack.yml:14: services.web.ports: ..." to the notices. */
 void convert_notice(const struct convert *c, const struct cursor *p,
 		    const char *fmt, ...) printf_like(3, 4);
+
+/* Call it where the two meanings of a file give different results. Returns
+ * whether the file has that of Compose. */
+bool convert_as_compose(const struct convert *c, const struct cursor *p,
+			enum difference d);
 
 /* A network, volume, secret or config below the top-level key kind. */
 struct shared {

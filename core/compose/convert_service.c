@@ -354,6 +354,9 @@ convert_service(struct convert *c, const struct cursor *p,
 		return -EINVAL;
 	ret->name = convert_name(c, p->d->key);
 	convert_label(c, &ret->labels);
+	if (c->reading->meaning == MEANING_COMPOSE)
+		ret->labels = kvs_with(&ret->labels, c->a, STACK_MEANING_LABEL,
+				       meaning_name(MEANING_COMPOSE));
 	set_platform(c, p, t->placement);
 	if (set_image(c, p, ret) < 0 || set_mode(c, p, &ret->mode) < 0 ||
 	    set_restart(c, p, t) < 0 || set_depends(c, p, ret) < 0 ||

@@ -11,7 +11,8 @@
 #include "core/base/err.h"
 
 /* Limits of a document. An error names the limit that was exceeded. */
-#define DOC_BYTES_MAX (16U << 20)
+#define DOC_BYTES_MAX (16U << 20) /* also with aliases expanded */
+#define DOC_COUNT_MAX 100	  /* documents in a file */
 #define DOC_DEPTH_MAX 64
 #define DOC_NODES_MAX 1000000 /* with aliases expanded */
 
@@ -48,11 +49,15 @@ struct doc {
 };
 
 /*
- * Reads the first document of a file. Accepts UTF-8 with and without a byte
+ * Reads the documents of a file into a list that has at least one member. Empty
+ * documents are left out. Accepts UTF-8 with and without a byte
  * order mark, UTF-16 with one, and CRLF. Fails with -EINVAL and "FILE:LINE:
  * ..." for a tab in the indentation, a duplicate key, an unknown alias, another
  * encoding, and whatever is no YAML.
  */
+int doc_read_all(const char *file, const void *text, size_t len,
+		 struct arena *a, struct doc **ret, struct err *e);
+/* The same, but returns the first document. */
 int doc_read(const char *file, const void *text, size_t len, struct arena *a,
 	     struct doc **ret, struct err *e);
 

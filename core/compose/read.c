@@ -37,12 +37,12 @@ struct reader {
 	yaml_parser_t parser;
 	struct open open[DOC_DEPTH_MAX];
 	uint32_t depth;
-	struct doc *pending; /* the children of all open lists and maps */
+	struct doc *pending; /* the documents, and the children of all open
+			      * lists and maps */
 	size_t pending_count, pending_cap;
 	struct map anchors; /* of struct doc */
 	uint32_t node_count;
-	struct doc *root;
-	size_t second_line; /* of a second document; 0: none so far */
+	size_t copied_bytes; /* of the texts that aliases add */
 };
 
 /* The key "<<" without quotes has this address. */
@@ -188,23 +188,25 @@ take_key(struct reader *r, struct open *o, const struct doc *d)
 	return 0;
 }
 
-/* Puts a complete value into the list or map around it. */
+/* Puts a complete value into the list or map around it, or among the
+ * documents. */
 static int
 add(struct reader *r, struct doc d)
 {
 	struct open *o = r->depth > 0 ? &r->open[r->depth - 1] : NULL;
 
-	if (o == NULL) {
-		if (r->root == NULL)
-			r->root = arena_dup(r->a, &d, sizeof(d));
-		return 0;
-	}
-	if (o->d.kind == DOC_MAP && o->key == NULL)
+	if (o == NULL && d.kind == DOC_NULL)
+		return 0; /* many files end with "---" */
+	if (o == NULL && r->pending_count == DOC_COUNT_MAX)
+		return fail_at(r, d.line, "more than %d documents",
+			       DOC_COUNT_MAX);
+	if (o != NULL && o->d.kind == DOC_MAP && o->key == NULL)
 		return take_key(r, o, &d);
-	d.key = o->key;
-	if (o->key != NULL)
+	d.key = o != NULL ? o->key : NULL;
+	if (d.key != NULL) {
 		d.line = o->key_line;
-	o->key = NULL;
+		o->key = NULL;
+	}
 	r->pending = mem_grow(r->pending, r->pending_count, &r->pending_cap,
 			      sizeof(d));
 	r->pending[r->pending_count++] = d;
@@ -322,6 +324,12 @@ count_copy(struct reader *r, const struct doc *d, uint32_t depth, size_t line)
 {
 	int rc = count_node(r, line);
 
+	r->copied_bytes +=
+		strlen(str_or(d->text, "")) + strlen(str_or(d->key, ""));
+	if (r->copied_bytes > DOC_BYTES_MAX)
+		return fail_at(r, line,
+			       "more than %u MB of text, with aliases expanded",
+			       DOC_BYTES_MAX >> 20);
 	if (d->kind != DOC_LIST && d->kind != DOC_MAP)
 		return rc;
 	if (depth == DOC_DEPTH_MAX)
@@ -353,26 +361,11 @@ on_alias(struct reader *r, const yaml_event_t *ev)
 	return add(r, d);
 }
 
-/* Many files end with "---": that is no second document. */
-static int
-check_second(struct reader *r, const yaml_event_t *ev)
-{
-	if (r->second_line == 0 || ev->type == YAML_DOCUMENT_END_EVENT ||
-	    ev->type == YAML_STREAM_END_EVENT ||
-	    (ev->type == YAML_SCALAR_EVENT && ev->data.scalar.length == 0))
-		return 0;
-	return fail_at(r, r->second_line,
-		       "a second document begins here: put it into a file of "
-		       "its own");
-}
-
 static int
 on_event(struct reader *r, const yaml_event_t *ev)
 {
 	int rc = count_node(r, ev->start_mark.line + 1);
 
-	if (rc == 0)
-		rc = check_second(r, ev);
 	if (rc < 0)
 		return rc;
 	switch (ev->type) {
@@ -390,9 +383,6 @@ on_event(struct reader *r, const yaml_event_t *ev)
 	case YAML_MAPPING_END_EVENT:
 		return on_close(r);
 	case YAML_DOCUMENT_START_EVENT:
-		if (r->root != NULL)
-			r->second_line = ev->start_mark.line + 1;
-		return 0;
 	case YAML_NO_EVENT:
 	case YAML_STREAM_START_EVENT:
 	case YAML_STREAM_END_EVENT:
@@ -420,9 +410,23 @@ read_events(struct reader *r)
 	return rc;
 }
 
+/* Returns the list of the documents. An empty file has one that is null. */
+static struct doc *
+documents(const struct reader *r)
+{
+	const struct doc none = { DOC_NULL, .text = "", .file = r->file,
+				  .line = 1 };
+	struct doc list = { DOC_LIST, .file = r->file, .line = 1 };
+
+	list.count = (uint32_t)max_u64(r->pending_count, 1);
+	list.v = arena_dup(r->a, r->pending_count > 0 ? r->pending : &none,
+			   list.count * sizeof(none));
+	return arena_dup(r->a, &list, sizeof(list));
+}
+
 int
-doc_read(const char *file, const void *text, size_t len, struct arena *a,
-	 struct doc **ret, struct err *e)
+doc_read_all(const char *file, const void *text, size_t len, struct arena *a,
+	     struct doc **ret, struct err *e)
 {
 	struct reader r = { .file = arena_strdup(a, file), .a = a, .e = e };
 	char *clean;
@@ -444,14 +448,20 @@ doc_read(const char *file, const void *text, size_t len, struct arena *a,
 	rc = read_events(&r);
 	map_fini(&r.anchors);
 	yaml_parser_delete(&r.parser);
+	if (rc == 0)
+		*ret = documents(&r);
 	mem_free(r.pending);
-	if (rc < 0)
-		return rc;
-	if (r.root == NULL) {
-		r.root = arena_alloc(a, sizeof(*r.root));
-		*r.root = (struct doc){ DOC_NULL, .text = "", .file = r.file,
-					.line = 1 };
-	}
-	*ret = r.root;
-	return 0;
+	return rc;
+}
+
+int
+doc_read(const char *file, const void *text, size_t len, struct arena *a,
+	 struct doc **ret, struct err *e)
+{
+	struct doc *all;
+	int rc = doc_read_all(file, text, len, a, &all, e);
+
+	if (rc == 0)
+		*ret = all->v;
+	return rc;
 }

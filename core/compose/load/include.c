@@ -57,16 +57,11 @@ static int
 load_entry(struct loader *l, struct source *s, const struct doc *paths,
 	   uint32_t count, struct doc **ret)
 {
-	struct doc *over;
-
 	for (uint32_t i = 0; i < count; i++) {
 		s->path =
 			load_path(l, s->up->folder, str_or(paths[i].text, ""));
-		if (load_file(l, s, &paths[i], &over) < 0 ||
-		    load_merge(l, *ret, over) < 0)
+		if (load_file(l, s, &paths[i], ret) < 0)
 			return -EINVAL;
-		if (i == 0)
-			*ret = over;
 	}
 	return 0;
 }

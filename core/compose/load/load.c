@@ -98,48 +98,75 @@ check_chain(struct loader *l, const struct source *s, const struct doc *by)
 }
 
 int
-load_read(struct loader *l, const struct source *s, const struct doc *by,
-	  struct doc **ret)
+load_parse(struct loader *l, const struct source *s, const struct doc *by,
+	   struct doc **ret)
 {
 	struct bytes text;
-	struct doc *d;
-	int rc = check_chain(l, s, by);
 
-	if (rc < 0)
-		return rc;
 	if (++l->file_count > LOAD_FILES_MAX)
 		return err_set(l->e, -EINVAL, "%.150s: more than %d files",
 			       s->path, LOAD_FILES_MAX);
 	if (l->in->read(l->in->ctx, s->path, l->a, &text, l->e) < 0)
 		return fail_read(l, s, by);
-	rc = doc_read(strcmp(s->path, "-") == 0 ? "standard input" : s->path,
-		      text.p, text.len, l->a, &d, l->e);
-	if (rc == 0 && !l->in->keep_variables)
-		rc = vars_fill(s->vars, d, l->e);
+	return doc_read_all(str_eq(s->path, "-") ? "standard input" : s->path,
+			    text.p, text.len, l->a, ret, l->e);
+}
+
+/* Returns the checked documents of a file, with their variables filled in. */
+static int
+read_documents(struct loader *l, const struct source *s, const struct doc *by,
+	       struct doc **ret)
+{
+	struct doc *list = s->up == NULL ? map_del(&l->parsed, s->path) : NULL;
+	int rc = check_chain(l, s, by);
+
+	if (rc == 0 && list == NULL)
+		rc = load_parse(l, s, by, &list);
+	for (uint32_t i = 0; rc == 0 && i < list->count; i++) {
+		if (!l->in->keep_variables)
+			rc = vars_fill(s->vars, &list->v[i], l->e);
+		if (rc == 0)
+			rc = compose_check(&list->v[i], l->a, l->notices, l->e);
+	}
 	if (rc == 0)
-		rc = compose_check(d, l->a, l->notices, l->e);
+		*ret = list;
+	return rc;
+}
+
+int
+load_read(struct loader *l, const struct source *s, const struct doc *by,
+	  struct doc **ret)
+{
+	struct doc *list;
+	int rc = read_documents(l, s, by, &list);
+
+	for (uint32_t i = 1; rc == 0 && i < list->count; i++)
+		rc = load_merge(l, list->v, &list->v[i]);
 	if (rc == 0)
-		*ret = d;
+		*ret = list->v;
 	return rc;
 }
 
 int
 load_file(struct loader *l, const struct source *s, const struct doc *by,
-	  struct doc **ret)
+	  struct doc **base)
 {
-	struct doc *d;
-	int rc = load_read(l, s, by, &d);
+	struct doc *list;
 
-	if (rc == 0)
-		rc = load_includes(l, s, d);
-	if (rc == 0)
-		rc = load_extends(l, s, d);
-	if (rc == 0)
-		rc = load_environments(l, s, d);
-	if (rc < 0)
-		return rc;
-	load_rebase(l, s, d);
-	*ret = d;
+	if (read_documents(l, s, by, &list) < 0)
+		return -EINVAL;
+	for (uint32_t i = 0; i < list->count; i++) {
+		struct doc *d = &list->v[i];
+
+		if (load_includes(l, s, d) < 0 || load_extends(l, s, d) < 0 ||
+		    load_environments(l, s, d) < 0)
+			return -EINVAL;
+		load_rebase(l, s, d);
+		if (load_merge(l, *base, d) < 0)
+			return -EINVAL;
+		if (*base == NULL)
+			*base = d;
+	}
 	return 0;
 }
 
@@ -203,21 +230,38 @@ load_env_files(struct loader *l, const struct source *s)
 }
 
 static int
+load_override(struct loader *l, struct source *s, struct doc **base)
+{
+	const struct doc file = { .file = l->in->override, .line = 1 };
+
+	s->path = l->in->override;
+	if (meaning_is_compose_at(&l->project->reading,
+				  &(struct cursor){ .d = &file },
+				  DIFFERENCE_OVERRIDE_FILE))
+		return load_file(l, s, NULL, base);
+	strings_add(
+		l->notices, l->a,
+		arena_printf(l->a, "%s is left out: %s", s->path,
+			     meaning_advice(DIFFERENCE_OVERRIDE_FILE, l->a)));
+	return 0;
+}
+
+static int
 load_all(struct loader *l, struct vars *v, struct doc **ret)
 {
 	struct source s = { .vars = v,
 			    .folder = load_folder(l, l->in->files[0]) };
-	struct doc *base = NULL, *over = NULL;
+	struct doc *base = NULL;
 	int rc = load_env_files(l, &s);
 
+	if (rc == 0)
+		rc = load_project(l, v);
 	for (uint32_t i = 0; rc == 0 && i < l->in->file_count; i++) {
 		s.path = l->in->files[i];
-		rc = load_file(l, &s, NULL, &over);
-		if (rc == 0)
-			rc = load_merge(l, base, over);
-		if (base == NULL)
-			base = over;
+		rc = load_file(l, &s, NULL, &base);
 	}
+	if (rc == 0 && l->in->override != NULL)
+		rc = load_override(l, &s, &base);
 	if (rc == 0)
 		rc = load_profiles(l, v, base);
 	if (rc == 0)
@@ -230,15 +274,19 @@ compose_load(const struct compose_input *in, struct arena *a, struct doc **ret,
 	     struct strings *notices, struct err *e)
 {
 	struct loader l = { .in = in, .a = a, .notices = notices, .e = e };
+	struct compose_project unwanted;
 	struct vars v;
 	int rc;
 
 	check(in->file_count > 0);
 	vars_init(&v, NULL, &in->env, a);
+	l.project = in->project != NULL ? in->project : &unwanted;
+	map_init(&l.parsed, 0);
 	map_init(&l.extended, 0);
 	rc = load_all(&l, &v, ret);
 	name_unset(&l, &v); /* it may be why a value is refused */
 	map_fini(&l.extended);
+	map_fini(&l.parsed);
 	vars_fini(&v);
 	return rc;
 }

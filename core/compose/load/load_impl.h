@@ -15,6 +15,10 @@ struct loader {
 	struct arena *a;
 	struct strings *notices;
 	struct err *e;
+	struct compose_project *project;
+	/* The lists of documents that load_project() has read, by path.
+	 * Standard input can be read only once. */
+	struct map parsed;
 	uint32_t file_count; /* that were read */
 	struct map extended; /* struct doc of files with services to extend */
 };
@@ -40,14 +44,16 @@ int load_variables(struct loader *l, const struct source *s,
 		   const struct doc *list, const char *from);
 /* Reads the files of --env-file, or .env beside the first file. */
 int load_env_files(struct loader *l, const struct source *s);
-/* Reads a file, fills in its variables and checks it. by names it, or is
- * NULL. */
+/* Reads the list of a file's documents. by names the file, or is NULL. */
+int load_parse(struct loader *l, const struct source *s, const struct doc *by,
+	       struct doc **ret);
+/* Reads a file, fills in its variables, checks it and merges its documents. */
 int load_read(struct loader *l, const struct source *s, const struct doc *by,
 	      struct doc **ret);
-/* The same, with the files that it includes and the services that it
- * extends. */
+/* The same, with the files that it includes and the services that it extends.
+ * The result is merged into *base, which is NULL for the first file. */
 int load_file(struct loader *l, const struct source *s, const struct doc *by,
-	      struct doc **ret);
+	      struct doc **base);
 
 /* Merges over into base, also by the tags of its members. base is NULL for the
  * first file. */
@@ -55,6 +61,8 @@ int load_merge(struct loader *l, struct doc *base, struct doc *over);
 
 /* ---- the others ---------------------------------------------------------- */
 
+/* Sets l->project. */
+int load_project(struct loader *l, struct vars *v);
 int load_includes(struct loader *l, const struct source *s, struct doc *d);
 int load_extends(struct loader *l, const struct source *s, struct doc *d);
 /* Reads the env files of the services into their environment, and gives values

@@ -30,6 +30,8 @@ vars_get(const struct vars *v, const char *name)
 {
 	const char *value = NULL;
 
+	if (!str_empty(v->project) && str_eq(name, VARS_PROJECT))
+		return v->project;
 	if (v->up != NULL)
 		value = vars_get(v->up, name);
 	if (value == NULL && v->client != NULL)

@@ -20,13 +20,16 @@
 #define VARS_DEPTH_MAX 16	   /* texts with variables in each other */
 #define VARS_BYTES_MAX (64U << 20) /* of all texts that have variables */
 
+#define VARS_PROJECT "COMPOSE_PROJECT_NAME"
+
 struct vars {
 	struct arena *a; /* for all texts */
 	/* Where a name is looked for: the file that includes this one, and the
 	 * client's environment. Each may be NULL. */
 	struct vars *up;
 	const struct kvs *client;
-	struct map files; /* then the values of env files */
+	struct map files;    /* then the values of env files */
+	const char *project; /* the value of VARS_PROJECT, once it is known */
 	/* Names that had neither value nor default. That of the first file has
 	 * them all. */
 	struct strings unset;

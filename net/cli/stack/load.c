@@ -118,6 +118,7 @@ stack_load(struct cli *cli, const struct parsed *p, struct arena *a,
 		.stack = p->args.count > 0 ? p->args.v[0] : NULL,
 		.read = read_file,
 		.ctx = cli,
+		.project = arena_alloc(a, sizeof(*in->project)),
 	};
 	free(folder);
 	if (r < 0)

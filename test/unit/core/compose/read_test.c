@@ -150,9 +150,6 @@ T(invalid_files_are_refused_with_line_and_reason)
 		  "f.yml:1: *b without an &b before it" },
 		{ "an alias in itself", "a: &b [*b]\n",
 		  "f.yml:1: *b without an &b before it" },
-		{ "two documents", "a: 1\n---\nb: 2\n",
-		  "f.yml:2: a second document begins here: put it into a file "
-		  "of its own" },
 		{ "Latin-1", "a: 1\nb: \xe4\n",
 		  "f.yml:2: not UTF-8: save the file as UTF-8" },
 		{ "a control character", "a: 1\nb: \x01\n",

@@ -150,11 +150,21 @@ client_env(const char *name, struct arena *a)
 	return env;
 }
 
+/* Docker's client knows only this meaning. */
+static enum meaning
+as_stack(void *ctx, const char *stack)
+{
+	(void)ctx;
+	(void)stack;
+	return MEANING_STACK;
+}
+
 static void
 make_stack(const char *name, struct arena *a, struct made *ret)
 {
 	const char *files[2] = { arena_printf(a, "%s.yml", name),
 				 arena_printf(a, "%s.override.yml", name) };
+	struct compose_project project;
 	struct bytes text;
 	struct compose_input in = {
 		.files = files,
@@ -164,6 +174,8 @@ make_stack(const char *name, struct arena *a, struct made *ret)
 		.env = client_env(name, a),
 		.stack = "demo",
 		.read = read_file,
+		.deployed = as_stack,
+		.project = &project,
 	};
 	struct buf json = { 0 };
 	struct stack stack;

@@ -1,0 +1,235 @@
+/* meaning.c - see meaning.h. */
+#include "core/compose/meaning.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "core/base/check.h"
+#include "core/base/str.h"
+#include "core/compose/value.h"
+
+/* clang-format off */
+static const struct {
+	const char *topic, *stack, *compose;
+} differences[DIFFERENCE_COUNT] = {
+	[DIFFERENCE_OVERRIDE_FILE] = { "the override file",
+		"it is read only if -c names it",
+		"it is read after the first file" },
+	[DIFFERENCE_MERGE] = { "merging",
+		"a later definition replaces the earlier one",
+		"the definitions are merged" },
+	[DIFFERENCE_ENV_FILE] = { "env_file",
+		"a value is the rest of its line, as it stands",
+		"it is read like .env" },
+	[DIFFERENCE_EMPTY_VARIABLE] = { "empty variables",
+		"an empty variable gets the client's value",
+		"it stays empty" },
+	[DIFFERENCE_COMMENT] = { "\"#\" in a command",
+		"a word that begins with \"#\" starts a comment",
+		"the program gets it" },
+	[DIFFERENCE_TEMPLATE] = { "double braces",
+		"double braces are a template",
+		"they are text, unless they name .Service, .Node or .Task" },
+	[DIFFERENCE_RESTART] = { "restarts",
+		"a task that ends is restarted, also with restart: \"no\"",
+		"a task that has completed runs once" },
+	[DIFFERENCE_FIRST_HEALTH] = { "health checks",
+		"a task that does not become healthy in time is replaced",
+		"it is left running until it is healthy" },
+	[DIFFERENCE_BIND_SOURCE] = { "bind mounts",
+		"the source must exist on the node",
+		"a missing folder is created" },
+};
+
+/* Keys that tell for which program a file was written. "*" is any name. */
+static const struct sign {
+	enum meaning meaning;
+	const char *path[4];
+	const char *value; /* NULL: any */
+} signs[] = {
+	{ MEANING_STACK, { "services", "*", "deploy", "mode" }, NULL },
+	{ MEANING_STACK, { "services", "*", "deploy", "placement" }, NULL },
+	{ MEANING_STACK, { "services", "*", "deploy", "update_config" }, NULL },
+	{ MEANING_STACK, { "services", "*", "deploy", "rollback_config" }, NULL },
+	{ MEANING_STACK, { "services", "*", "deploy", "endpoint_mode" }, NULL },
+	{ MEANING_STACK, { "services", "*", "deploy", "labels" }, NULL },
+	{ MEANING_STACK, { "networks", "*", "driver" }, "overlay" },
+	{ MEANING_COMPOSE, { "name" }, NULL },
+	{ MEANING_COMPOSE, { "include" }, NULL },
+	{ MEANING_COMPOSE, { "services", "*", "build" }, NULL },
+	{ MEANING_COMPOSE, { "services", "*", "container_name" }, NULL },
+	{ MEANING_COMPOSE, { "services", "*", "network_mode" }, NULL },
+	{ MEANING_COMPOSE, { "services", "*", "profiles" }, NULL },
+	{ MEANING_COMPOSE, { "services", "*", "restart" }, NULL },
+	{ MEANING_COMPOSE, { "services", "*", "depends_on", "*" }, NULL },
+};
+/* clang-format on */
+
+const char *
+meaning_name(enum meaning m)
+{
+	return m == MEANING_COMPOSE ? "compose" : "stack";
+}
+
+static enum meaning
+meaning_of(const struct doc *d)
+{
+	const char *word = scalar_text(doc_get(d, MEANING_KEY));
+
+	return str_eq(word, meaning_name(MEANING_COMPOSE)) ? MEANING_COMPOSE
+							   : MEANING_STACK;
+}
+
+/* ---- the rule ------------------------------------------------------------ */
+
+/* Returns the value that shows the sign, or NULL. The recursion ends with the
+ * path. */
+static const struct doc *
+find_sign(const struct doc *d, const struct sign *s, size_t depth)
+{
+	const struct doc *found = NULL;
+
+	if (d == NULL || d->kind == DOC_NULL)
+		return NULL;
+	if (depth == ARRAY_LEN(s->path) || s->path[depth] == NULL)
+		return s->value == NULL || str_eq(scalar_text(d), s->value)
+			       ? d
+			       : NULL;
+	if (!str_eq(s->path[depth], "*"))
+		return find_sign(doc_get(d, s->path[depth]), s, depth + 1);
+	for (uint32_t i = 0; d->kind == DOC_MAP && i < d->count && !found; i++)
+		found = find_sign(&d->v[i], s, depth + 1);
+	return found;
+}
+
+/* Returns a reason for the meaning m, or NULL if no key gives one. */
+static const char *
+key_reason(const struct doc *files, uint32_t count, enum meaning m,
+	   struct arena *a)
+{
+	for (size_t i = 0; i < ARRAY_LEN(signs) * count; i++) {
+		const struct sign *s = &signs[i % ARRAY_LEN(signs)];
+		const struct doc *d;
+
+		if (s->meaning != m)
+			continue;
+		d = find_sign(&files[i / ARRAY_LEN(signs)], s, 0);
+		if (d != NULL)
+			return arena_printf(a, "because of \"%s\" at %s:%u",
+					    str_eq(s->path[3], "*")
+						    ? s->path[2]
+						    : str_or(s->value, d->key),
+					    d->file, d->line);
+	}
+	return NULL;
+}
+
+static const char *
+compose_reason(const struct doc *files, uint32_t count, struct arena *a)
+{
+	const char *slash = strrchr(files->file, '/');
+	const char *why = key_reason(files, count, MEANING_COMPOSE, a);
+
+	if (strstr(slash != NULL ? slash : files->file, "compose") != NULL)
+		return "because of its name";
+	if (why == NULL && count > 1)
+		return "because no file has a key of Swarm";
+	return why;
+}
+
+/* Sets *ret if a file has MEANING_KEY. The last one counts. */
+static int
+read_choice(const struct doc *files, uint32_t count, enum meaning *ret,
+	    struct err *e)
+{
+	for (uint32_t i = 0; i < count; i++) {
+		const struct doc *d = doc_get(&files[i], MEANING_KEY);
+
+		if (d == NULL)
+			continue;
+		*ret = meaning_of(&files[i]);
+		if (!str_eq(scalar_text(d), meaning_name(*ret)))
+			return err_set(e, -EINVAL,
+				       "%.150s:%u: " MEANING_KEY
+				       ": write \"compose\" or \"stack\"",
+				       d->file, d->line);
+	}
+	return 0;
+}
+
+int
+meaning_choose(const struct doc *files, uint32_t count, enum meaning deployed,
+	       struct arena *a, struct reading *ret, struct err *e)
+{
+	const char *stack = key_reason(files, count, MEANING_STACK, a);
+	const char *compose = compose_reason(files, count, a);
+	enum meaning chosen = 0;
+
+	check(count > 0);
+	if (read_choice(files, count, &chosen, e) < 0)
+		return -EINVAL;
+	*ret = (struct reading){ .meaning = MEANING_STACK,
+				 .why = stack,
+				 .needs_notice = compose != NULL };
+	if (stack == NULL && compose != NULL) {
+		ret->meaning = MEANING_COMPOSE;
+		ret->why = compose;
+	}
+	if (deployed != 0 && deployed != ret->meaning)
+		*ret = (struct reading){
+			.meaning = deployed,
+			.why = "because the stack was deployed so",
+			.needs_notice = true
+		};
+	if (chosen != 0)
+		*ret = (struct reading){ .meaning = chosen };
+	return 0;
+}
+
+/* ---- where it matters ---------------------------------------------------- */
+
+bool
+meaning_is_compose_at(struct reading *r, const struct cursor *p,
+		      enum difference d)
+{
+	struct err place;
+
+	check(d < DIFFERENCE_COUNT);
+	if (r->differences == 0) {
+		(void)cursor_fail(p, &place, "%s", ""); /* for its text */
+		(void)snprintf(r->first, sizeof(r->first), "%.159s", place.msg);
+	}
+	r->differences |= 1U << d;
+	return r->meaning == MEANING_COMPOSE;
+}
+
+const char *
+meaning_notice(const struct reading *r, struct arena *a)
+{
+	const char *topics = NULL;
+
+	for (uint32_t d = 0; d < DIFFERENCE_COUNT; d++)
+		if ((r->differences & 1U << d) != 0)
+			topics = arena_printf(a, "%s%s%s", str_or(topics, ""),
+					      topics != NULL ? ", " : "",
+					      differences[d].topic);
+	if (!r->needs_notice || topics == NULL)
+		return NULL;
+	return arena_printf(
+		a,
+		"%sthe file is read as by \"docker %s\", %s. That "
+		"matters for %s: see " MEANING_KEY " in swarm-compose(7)",
+		r->first,
+		r->meaning == MEANING_COMPOSE ? "compose" : "stack deploy",
+		r->why, topics);
+}
+
+const char *
+meaning_advice(enum difference d, struct arena *a)
+{
+	check(d < DIFFERENCE_COUNT);
+	return arena_printf(
+		a, "in a stack file, %s; with \"" MEANING_KEY ": compose\", %s",
+		differences[d].stack, differences[d].compose);
+}
