@@ -178,7 +178,8 @@ pin(struct container_spec *c, const struct content_owner *owner,
 	return found;
 }
 
-/* Gives the services that use owner a spec with the content. */
+/* Gives the services that use owner a spec with the content. A job gets it at
+ * its next run. */
 static void
 spread(const struct state *s, const struct content_owner *owner,
        const char *content, struct tx *tx)
@@ -186,6 +187,7 @@ spread(const struct state *s, const struct content_owner *owner,
 	for (size_t i = 0; i < state_count(s, OBJECT_SERVICE); i++) {
 		const struct service *v = state_at(s, OBJECT_SERVICE, i);
 		struct service_spec spec;
+		struct service *next;
 		struct arena a;
 
 		if (!control_secret_is_used(&v->spec, owner))
@@ -193,8 +195,9 @@ spread(const struct state *s, const struct content_owner *owner,
 		arena_init(&a);
 		model_copy(&service_spec_type, &v->spec, &a, &spec);
 		check(pin(spec.task.container, owner, content));
-		tx_put(tx, spec_change_next(v, &spec, v->registry_auth),
-		       v->head.version.index);
+		next = spec_change_next(v, &spec, v->registry_auth);
+		spec_change_keep_run(next, v);
+		tx_put(tx, next, v->head.version.index);
 		arena_fini(&a);
 	}
 }

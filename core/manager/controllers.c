@@ -375,7 +375,7 @@ service_step(struct controllers *m, struct plan *p, struct watched *w)
 	}
 	if (k.s->job != NULL && !job_begin(&k, tasks))
 		return;
-	slots_build(&k.slots, p, tasks, mode_of(&k.s->spec));
+	slots_build(&k.slots, p, tasks, k.s);
 	if (!update_judge(&k))
 		slots_step(&k);
 	slots_fini(&k.slots);

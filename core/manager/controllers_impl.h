@@ -101,7 +101,7 @@ struct slots {
 
 /* Also deletes tasks that have stopped and whose desired state is REMOVE. */
 void slots_build(struct slots *s, struct plan *p, struct task_span tasks,
-		 enum mode mode);
+		 const struct service *of);
 void slots_fini(struct slots *s);
 struct slot *slots_add(struct slots *s, uint64_t number, const char *node_id);
 void slot_append(struct slot *s, struct draft *d);
@@ -291,6 +291,9 @@ void update_pause(struct work *k, const struct task *t, const char *more);
 /* Returns whether a task of the slot failed and counts against this update. */
 bool update_failed_in(const struct work *k, const struct slot *slot);
 
+/* Returns the cluster's limit for the tasks of a slot, and the runs of a job.
+ */
+uint64_t reaper_history_limit(const struct state *state);
 void reaper_slots(struct work *k);
 void reaper_attachments(struct work *k, struct task_span tasks);
 /* Deletes removed networks that are no longer used. */

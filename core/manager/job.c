@@ -3,9 +3,9 @@
  * a number of times, at most so many at once, and each completion has its own
  * slot; a global job completes once on each node.
  *
- * Each change of the service starts the job again. Tasks know by their
- * job_iteration which run they belong to. A run begins when the tasks of the
- * earlier ones have stopped, so that no two runs overlap.
+ * Tasks know by their job_iteration which run they belong to. A run begins when
+ * the tasks of the earlier ones have stopped, so that no two runs overlap. The
+ * tasks of the last runs stay as their record.
  */
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
@@ -33,24 +33,35 @@ job_restarts(const struct slot *slot, const struct task *t)
 	return t->job_iteration == NULL || !slot_is_done(slot);
 }
 
+/* Stops a task of an earlier run, and removes it when its run is too old. */
+static void
+retire(struct work *k, const struct task *t, uint64_t runs_kept)
+{
+	uint64_t now = k->s->job->iteration.index;
+
+	if (t->job_iteration == NULL || t->desired_state == TASK_REMOVE ||
+	    t->status.state < TASK_ASSIGNED ||
+	    now - t->job_iteration->index >= runs_kept)
+		orchestrator_remove_task(k, plan_track(k->p, t));
+	else if (task_is_wanted(t))
+		plan_desire(k->p, plan_track(k->p, t), TASK_SHUTDOWN);
+}
+
 bool
 job_begin(struct work *k, struct task_span tasks)
 {
-	const struct job_status *job = k->s->job;
+	uint64_t runs_kept = reaper_history_limit(k->m->state);
 	bool free = true;
 
 	for (size_t i = 0; i < tasks.count && !plan_is_full(k->p); i++) {
-		const struct task *t = tasks.v[i];
-
-		if (t->job_iteration != NULL &&
-		    t->job_iteration->index == job->iteration.index)
+		if (task_is_current(k->s, tasks.v[i]))
 			continue;
-		free &= restart_has_stopped(k->m, t);
-		orchestrator_remove_task(k, plan_track(k->p, t));
+		free &= restart_has_stopped(k->m, tasks.v[i]);
+		retire(k, tasks.v[i], runs_kept);
 	}
 	if (!free || plan_is_full(k->p))
 		return false;
-	if (job->last_execution == 0)
+	if (k->s->job->last_execution == 0)
 		plan_service_edit(k->p, k->s)->job->last_execution =
 			k->p->now.wall_ns;
 	return true;

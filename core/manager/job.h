@@ -9,5 +9,7 @@
  * was down for a while. */
 void job_count(const struct state *state, const struct service *s,
 	       struct service_status *ret);
+/* Returns whether the job's current run has ended without completing. */
+bool job_has_given_up(const struct state *state, const struct service *s);
 
 #endif

@@ -31,23 +31,52 @@ by_weight(const void *x, const void *y)
 	return strcmp(a->head.id, b->head.id);
 }
 
-void
-job_count(const struct state *state, const struct service *s,
-	  struct service_status *ret)
+/* Returns the task that counts of each slot or node. The caller frees them. */
+static const struct task **
+counting(const struct state *state, const struct service *s, size_t *ret_count)
 {
 	struct task_span tasks = state_tasks_of_service(state, s->head.id);
-	bool per_node = mode_is_per_node(mode_of(&s->spec));
 	const struct task **v = mem_new_array(tasks.count + 1, sizeof(*v));
-	size_t count = 0;
+	size_t count = 0, kept = 0;
 
 	for (size_t i = 0; i < tasks.count; i++)
 		if (task_is_current(s, tasks.v[i]))
 			v[count++] = tasks.v[i];
 	qsort(v, count, sizeof(*v), by_weight);
+	for (size_t i = 0; i < count; i++)
+		if (kept == 0 || task_cmp_place(v[kept - 1], v[i]) != 0)
+			v[kept++] = v[i];
+	*ret_count = kept;
+	return v;
+}
+
+bool
+job_has_given_up(const struct state *state, const struct service *s)
+{
+	size_t count;
+	const struct task **v = counting(state, s, &count);
+	bool failed = false, busy = false;
+
+	for (size_t i = 0; i < count; i++) {
+		if (is_complete(v[i]))
+			continue;
+		busy |= task_is_wanted(v[i]);
+		failed |= v[i]->slot != 0 || v[i]->status.state >= TASK_FAILED;
+	}
+	mem_free(v);
+	return failed && !busy;
+}
+
+void
+job_count(const struct state *state, const struct service *s,
+	  struct service_status *ret)
+{
+	bool per_node = mode_is_per_node(mode_of(&s->spec));
+	size_t count;
+	const struct task **v = counting(state, s, &count);
+
 	*ret = (struct service_status){ 0 };
 	for (size_t i = 0; i < count; i++) {
-		if (i > 0 && task_cmp_place(v[i - 1], v[i]) == 0)
-			continue;
 		ret->completed_tasks += is_complete(v[i]);
 		ret->running_tasks += state_task_runs(state, v[i]);
 		ret->desired_tasks += per_node && !is_complete(v[i]);

@@ -16,7 +16,22 @@ node_grace_is_silent(const struct node_object *n)
 }
 
 bool
-node_grace_is_endless(const struct state *state, const struct task *t)
+node_grace_holds_job(const struct state *state, const struct task *t)
+{
+	const struct node_object *n;
+	const struct service *s;
+
+	if (t->job_iteration == NULL || !task_occupies_node(t))
+		return false;
+	n = state_get(state, OBJECT_NODE, t->node_id);
+	s = state_get(state, OBJECT_SERVICE, t->service_id);
+	return n != NULL && node_grace_is_silent(n) &&
+	       n->spec.availability != NODE_DRAIN && s != NULL &&
+	       kvs_get(&s->spec.labels, LABEL_RESCHEDULE_AFTER) == NULL;
+}
+
+static bool
+waits_for_data(const struct state *state, const struct task *t)
 {
 	const struct node_object *n =
 		state_get(state, OBJECT_NODE, str_or(t->node_id, ""));
@@ -25,6 +40,12 @@ node_grace_is_endless(const struct state *state, const struct task *t)
 	       homes_waits_for_host(state_get(state, OBJECT_SERVICE,
 					      str_or(t->service_id, "")),
 				    t);
+}
+
+bool
+node_grace_is_endless(const struct state *state, const struct task *t)
+{
+	return node_grace_holds_job(state, t) || waits_for_data(state, t);
 }
 
 static bool
@@ -135,9 +156,16 @@ node_grace_show_task(const struct state *state, struct now now, struct arena *a,
 		state_get(state, OBJECT_NODE, str_or(t->node_id, ""));
 
 	if (task_occupies_node(t) && task_is_wanted(t) &&
-	    node_grace_is_endless(state, t))
+	    waits_for_data(state, t))
 		t->status.err =
 			homes_away_text(t->holds.v[0].name, node_name(n), n, a);
+	else if (node_grace_holds_job(state, t))
+		t->status.err = arena_printf(
+			a,
+			"waiting for node %s, where the job may still run: it "
+			"is down; start it, or give it up by \"swarm node "
+			"drain %s\"",
+			node_name(n), node_name(n));
 	if (end == 0)
 		return;
 	t->status.err =

@@ -25,8 +25,11 @@
 #define NODE_GRACE_VOLUMES_NS (60 * NS_PER_S)
 
 bool node_grace_is_silent(const struct node_object *n);
-/* Returns whether t's node is silent, and t is not replaced: another task could
- * only wait for the data, while this one may still run. */
+/* Returns whether t belongs to a job and may still run on a silent node that no
+ * user has given up. The job starts nothing in its place. */
+bool node_grace_holds_job(const struct state *state, const struct task *t);
+/* Returns whether t's node is silent, and t is not replaced: it holds its job,
+ * or another task could only wait for its data. */
 bool node_grace_is_endless(const struct state *state, const struct task *t);
 
 /* Returns how long after its node was marked down a task of s is replaced. s is

@@ -14,6 +14,7 @@
 #include "core/manager/controllers_impl.h"
 #include "core/model/log_limits.h"
 #include "core/model/naming.h"
+#include "core/manager/node_grace.h"
 
 /* The stopped tasks of a deleted service can be seen for so long. "docker stack
  * rm --detach=false" counts how often it has seen any, and never ends if they
@@ -331,7 +332,8 @@ shut_slot(struct work *k, struct slot *slot)
 {
 	for (size_t i = 0; i < slot->count; i++)
 		if (!slot->v[i]->deleted &&
-		    !job_has_completed(draft_task(slot->v[i])))
+		    !job_has_completed(draft_task(slot->v[i])) &&
+		    !node_grace_holds_job(k->m->state, draft_task(slot->v[i])))
 			plan_desire(k->p, slot->v[i], TASK_SHUTDOWN);
 }
 

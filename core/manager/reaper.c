@@ -14,20 +14,27 @@
 #define SINGLE_WAIT_NS (3600 * NS_PER_S)
 #define LINGER_NS (60 * NS_PER_S)
 
+uint64_t
+reaper_history_limit(const struct state *state)
+{
+	const struct cluster *c = state_cluster(state);
+	int64_t limit = HISTORY_LIMIT;
+
+	if (c != NULL && c->spec.orchestration.task_history_limit.set)
+		limit = c->spec.orchestration.task_history_limit.v;
+	return limit < 0 ? UINT64_MAX : (uint64_t)limit;
+}
+
 /* Returns how many tasks a slot may keep, including the live one. */
 static uint64_t
 history_limit(const struct work *k)
 {
 	const struct restart_policy *r = k->s->spec.task.restart;
-	const struct cluster *c = state_cluster(k->m->state);
-	int64_t limit = HISTORY_LIMIT;
 
 	if (r != NULL && r->max_attempts.set && r->max_attempts.v > 0)
 		return r->max_attempts.v < UINT64_MAX ? r->max_attempts.v + 1
 						      : UINT64_MAX;
-	if (c != NULL && c->spec.orchestration.task_history_limit.set)
-		limit = c->spec.orchestration.task_history_limit.v;
-	return limit < 0 ? UINT64_MAX : (uint64_t)limit;
+	return reaper_history_limit(k->m->state);
 }
 
 static bool

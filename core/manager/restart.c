@@ -149,7 +149,8 @@ restart_has_stopped(const struct controllers *m, const struct task *t)
 	    task_state_ended(t->status.state))
 		return true;
 	n = state_get(m->state, OBJECT_NODE, str_or(t->node_id, ""));
-	return n == NULL || n->status.state == NODE_DOWN;
+	return n == NULL || (n->status.state == NODE_DOWN &&
+			     !node_grace_holds_job(m->state, t));
 }
 
 /* ---- timers of tasks with the desired state READY --------------------- */

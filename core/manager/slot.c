@@ -85,15 +85,19 @@ is_sorted(struct draft *const *v, size_t count)
 
 void
 slots_build(struct slots *s, struct plan *p, struct task_span tasks,
-	    enum mode mode)
+	    const struct service *of)
 {
+	enum mode mode = mode_of(&of->spec);
 	struct draft **v = mem_new_array(tasks.count + 1, sizeof(*v));
 	size_t count = 0;
 
 	*s = (struct slots){ 0 };
 	for (size_t i = 0; i < tasks.count; i++) {
-		struct draft *d = plan_track(p, tasks.v[i]);
+		struct draft *d;
 
+		if (of->job != NULL && !task_is_current(of, tasks.v[i]))
+			continue; /* job_begin() has the earlier runs */
+		d = plan_track(p, tasks.v[i]);
 		if (!d->deleted && is_removed(draft_task(d)))
 			plan_delete(p, d);
 		if (!d->deleted && draft_task(d)->desired_state < TASK_REMOVE)

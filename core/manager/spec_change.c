@@ -53,6 +53,13 @@ spec_change_next(const struct service *from, const struct service_spec *spec,
 	return s;
 }
 
+void
+spec_change_keep_run(struct service *s, const struct service *from)
+{
+	if (from->job != NULL)
+		*s->job = *from->job;
+}
+
 int
 spec_change_may_return(const struct state *state,
 		       const struct service_spec *spec, struct err *e)

@@ -26,5 +26,7 @@ struct service *spec_change_next(const struct service *from,
  * of validate.h. */
 int spec_change_may_return(const struct state *state,
 			   const struct service_spec *spec, struct err *e);
+/* Undoes that a change of from, which gave s, runs a job again. */
+void spec_change_keep_run(struct service *s, const struct service *from);
 
 #endif

@@ -39,7 +39,8 @@ LOCAL_TYPE(stack_change, "Change",
 	ENUM(action, "Action", 4, 0, stack_action),
 	LIST(fields, "Fields", 5, OMIT, stack_field),
 	U64(tasks, "Tasks", 6, 0),
-	STRINGS(replaced, "Replaced", 7, OMIT));
+	STRINGS(replaced, "Replaced", 7, OMIT),
+	BOOL(runs, "Runs", 8, 0));
 #undef THIS
 
 #define THIS struct stack_answer

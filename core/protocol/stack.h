@@ -62,6 +62,7 @@ struct stack_change {
 	LIST_OF(struct stack_field) fields; /* of an update */
 	uint64_t tasks; /* that the update replaces or the removal stops */
 	struct strings replaced; /* "shop_web.1": the first of these tasks */
+	bool runs;		 /* it is a job, and a run of it begins */
 };
 struct stack_answer {
 	LIST_OF(struct stack_change) changes; /* unchanged objects, too */

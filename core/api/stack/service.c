@@ -8,6 +8,7 @@
 #include "core/manager/spec_change.h"
 #include "core/model/naming.h"
 #include "core/model/status.h"
+#include "core/manager/job.h"
 
 /* ---- specs --------------------------------------------------------------- */
 
@@ -78,6 +79,17 @@ keeps_port(const struct endpoint_spec *s, const struct port_config *port)
 	return false;
 }
 
+/* A job runs again if its work changes, or if its last run has failed. */
+static bool
+runs_again(const struct stack_work *w, const struct service *from,
+	   const struct service_spec *to)
+{
+	return from->job != NULL &&
+	       (!model_equal(&task_spec_type, &from->spec.task, &to->task) ||
+		job_completions(&from->spec) != job_completions(to) ||
+		job_has_given_up(w->c->env->state, from));
+}
+
 /* Puts the service into the branch as it will be once the allocator has taken
  * back the ports that it no longer publishes. */
 static void
@@ -89,6 +101,8 @@ foresee(struct stack_work *w, const struct service *from,
 	uint32_t kept = 0;
 
 	spec_change_put(s, spec, from->head.version.index);
+	if (!runs_again(w, from, spec))
+		spec_change_keep_run(s, from);
 	s->moving = (struct strings){ 0 };
 	for (uint32_t i = 0; i < e->ports.count; i++)
 		if (keeps_port(spec->endpoint, &e->ports.v[i]))
@@ -116,17 +130,21 @@ note_change(struct stack_work *w, const struct service *from,
 	const struct service *next =
 		state_get(w->branch, OBJECT_SERVICE, from->head.id);
 	struct service_spec x = readable(w, &from->spec), y = readable(w, to);
+	bool runs = runs_again(w, from, to);
+	struct stack_change *noted;
 	struct diff d = { 0 };
 
 	if (!model_equal(&service_spec_type, &from->spec, to)) {
 		diff_records(&service_spec_type, &x, &y, w->c->a, &d);
 	} else if (update_is_paused(from)) {
 		note_resumed(w, from, &d);
-	} else {
+	} else if (!runs) {
 		stack_note(w, STACK_UNCHANGED, &from->head, NULL);
 		return;
 	}
-	stack_note_tasks(w, stack_note(w, STACK_UPDATE, &from->head, &d), next);
+	noted = stack_note(w, STACK_UPDATE, &from->head, &d);
+	noted->runs = runs;
+	stack_note_tasks(w, noted, next);
 }
 
 /* ---- all services -------------------------------------------------------- */
@@ -157,6 +175,20 @@ prepare(struct stack_work *w, struct stack_service *x,
 	return true;
 }
 
+/* The API runs a job at any update; a deployment only by runs_again(). */
+static void
+change(struct stack_work *w, struct stack_part *p, const struct service *from,
+       struct service_spec *to)
+{
+	bool rests = from->job != NULL && !runs_again(w, from, to);
+
+	if (rests && model_equal(&service_spec_type, &from->spec, to))
+		return;
+	control_service_change(&p->c, from, to);
+	if (rests && p->reply.propose)
+		spec_change_keep_run(p->reply.tx.ops[0].object, from);
+}
+
 static void
 decide(struct stack_work *w, struct stack_service *x,
        const struct service *from)
@@ -167,7 +199,7 @@ decide(struct stack_work *w, struct stack_service *x,
 	stack_part_begin(w, &p);
 	p.r.registry_auth = x->registry_auth;
 	if (from != NULL)
-		control_service_change(&p.c, from, &x->spec);
+		change(w, &p, from, &x->spec);
 	else
 		control_service_add(&p.c, &x->spec);
 	if (from == NULL && p.reply.propose)
@@ -179,7 +211,8 @@ decide(struct stack_work *w, struct stack_service *x,
 		return;
 	}
 	check(made != NULL);
-	stack_note(w, STACK_CREATE, &made->head, NULL);
+	stack_note(w, STACK_CREATE, &made->head, NULL)->runs =
+		made->job != NULL;
 	stack_foresee(w, made);
 }
 

@@ -116,6 +116,10 @@ tasks_text(const struct stack_change *c, struct arena *a)
 {
 	const char *what = c->action == STACK_REMOVE ? "stopped" : "replaced";
 
+	if (c->runs)
+		return c->fields.count > 0 ? "the job runs again"
+					   : "the job runs again, because its "
+					     "last run failed";
 	if (c->tasks == 0)
 		return arena_printf(a, "no task is %s", what);
 	return arena_printf(a, "%llu task%s %s%s", (unsigned long long)c->tasks,
@@ -163,8 +167,9 @@ put_difference(struct cli *cli, const struct stack_change *c)
 	case STACK_UNCHANGED:
 		return;
 	case STACK_CREATE:
-		fprintf(cli->out, "%s: the %s is created\n",
-			cli_clean(a, c->name), c->type);
+		fprintf(cli->out, "%s: the %s is created%s\n",
+			cli_clean(a, c->name), c->type,
+			c->runs ? ", and runs as a job" : "");
 		return;
 	case STACK_REMOVE:
 		fprintf(cli->out, "%s: the %s is removed%s%s\n",

@@ -38,7 +38,7 @@ def test_a_job_completes_and_runs_again_when_asked():
         check(len(first) == 3, "one task for each completion")
         n.swarm("service", "update", "--force", "sum")
         again = {t["ID"] for t in n.tasks("sum")}
-        check(len(again) == 3 and not first & again, "a new run, no old tasks")
+        check(len(again) == 6 and first < again, "a new run beside the old one")
         status = n.ask("GET", "/services/sum").json()["JobStatus"]
         check(status["JobIteration"]["Index"] == 1, status)
         n.swarm("service", "scale", "sum=2")
@@ -91,3 +91,42 @@ def test_a_service_waits_for_what_it_depends_on():
                  n.swarm("service", "ps", "--no-trunc", "shop_web"))
         n.job("shop_seed", *stack)
         n.wait_running("shop_web")
+
+
+def test_a_deployment_runs_only_jobs_that_changed_or_failed():
+    """Also a new secret does not run one, and diff names those that run."""
+    text = """services:
+      seed:
+        image: sh:1
+        command: [sh, -c, 'exit %d']
+        secrets: [key]
+        deploy:
+          mode: replicated-job
+          labels: {note: "%s"}
+          restart_policy: {condition: none}
+secrets: {key: {external: true}}
+"""
+    with Shell() as n:
+        def stack(verb, status, note, **kw):
+            return n.swarm("stack", verb, "--resolve-image", "never", "-c",
+                           "-", "shop", stdin=(text % (status, note)).encode(),
+                           **kw)
+
+        def runs():
+            job = n.ask("GET", "/services/shop_seed").json()["JobStatus"]
+            return job["JobIteration"].get("Index", 0) + 1
+
+        n.swarm("secret", "create", "key", "-", stdin=b"one")
+        check_in("runs as a job", stack("diff", 0, "a", ok=False))
+        for note in "aab":
+            stack("deploy", 0, note)
+        n.swarm("secret", "update", "key", "-", stdin=b"two")
+        check(stack("diff", 0, "b") == "" and runs() == 1, "one run")
+        check_in("the job runs again", stack("diff", 3, "b", ok=False))
+        stack("deploy", 3, "b", ok=False)
+        check_in("its last run failed", stack("diff", 3, "b", ok=False))
+        stack("deploy", 3, "b", ok=False)
+        check(runs() == 3, "a failed job is tried again")
+        stack("deploy", 0, "b")
+        check_in("exit (3)", n.swarm("service", "ps", "--no-trunc",
+                                     "shop_seed"))

@@ -3,6 +3,7 @@
 #include "core/manager/job.h"
 #include "core/manager/spec_change.h"
 #include "test/unit/core/manager/cluster.h"
+#include "core/manager/node_grace.h"
 
 /* Makes a job without putting it. total is 0 for a global job. */
 static struct service *
@@ -104,8 +105,10 @@ T(a_failed_task_of_a_job_is_restarted_by_its_policy)
 	ends(&c, "job", 1, TASK_FAILED); /* no attempt is left */
 	EQ(ct_task(&c, "job", 1)->status.state, TASK_FAILED);
 	EQ_STR(counts(&c, "job"), "1/1 0"); /* slot 2 */
+	OK(!job_has_given_up(c.state, ct_service(&c, "job")));
 	ends(&c, "job", 2, TASK_COMPLETE);
 	EQ_STR(counts(&c, "job"), "0/1 1");
+	OK(job_has_given_up(c.state, ct_service(&c, "job")));
 	EQ(controllers_deadline(c.controllers), UINT64_MAX);
 	ct_fini(&c);
 }
@@ -120,17 +123,115 @@ T(an_update_runs_the_job_again_when_the_old_tasks_have_stopped)
 	ends(&c, "job", 1, TASK_COMPLETE);
 	run_again(&c, "job");
 	EQ(ct_service(&c, "job")->job->iteration.index, 1);
-	EQ(ct_tasks(&c, "job").count, 1);
-	EQ(ct_task(&c, "job", 2)->desired_state, TASK_REMOVE);
+	EQ(ct_tasks(&c, "job").count, 2);
+	EQ(ct_task(&c, "job", 2)->desired_state, TASK_SHUTDOWN);
 	EQ_STR(counts(&c, "job"), "0/2 0");
 	ct_work(&c);
 	EQ_STR(counts(&c, "job"), "2/2 0");
-	EQ(ct_tasks(&c, "job").count, 2);
+	EQ(ct_tasks(&c, "job").count, 4);
 	EQ(ct_task(&c, "job", 1)->job_iteration->index, 1);
 	ct_fini(&c);
 }
 
-T(a_job_continues_elsewhere_if_its_node_goes_down)
+T(the_tasks_of_the_last_five_runs_stay)
+{
+	struct cluster_test c;
+
+	ct_init(&c, 1);
+	ct_service_put(&c, job_new("job", 1, 1));
+	for (int run = 1; run <= 8; run++) {
+		ct_work(&c);
+		ends(&c, "job", 1, TASK_COMPLETE);
+		EQ_STR(counts(&c, "job"), "0/1 1");
+		EQ(ct_tasks(&c, "job").count, run < 5 ? run : 5);
+		run_again(&c, "job");
+	}
+	ct_fini(&c);
+}
+
+/* Returns the node on which the job's first task runs. It falls silent. */
+static const char *
+lose_node(struct cluster_test *c, struct service *job)
+{
+	static char id[ID_LEN + 1];
+	struct node_object *n;
+
+	ct_init(c, 2);
+	ct_service_put(c, job);
+	ct_work(c);
+	snprintf(id, sizeof(id), "%s", ct_tasks(c, "job").v[0]->node_id);
+	n = ct_node(c, id);
+	n->status.state = NODE_DOWN;
+	n->status.message = NODE_GRACE_SILENT;
+	n->down_since = c->now.wall_ns;
+	ct_node_put(c, n);
+	ct_wait_ms(c, 3600000);
+	ct_new_leader(c);
+	return id;
+}
+
+static void
+give_up(struct cluster_test *c, const char *node_id)
+{
+	struct node_object *n = ct_node(c, node_id);
+
+	n->spec.availability = NODE_DRAIN;
+	ct_node_put(c, n);
+}
+
+T(a_job_waits_for_a_silent_node_until_a_user_gives_it_up)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct cluster_test c;
+	const char *node = lose_node(&c, job_new("job", 1, 1));
+	struct task shown = *ct_task(&c, "job", 1);
+
+	EQ(ct_tasks(&c, "job").count, 1);
+	EQ(shown.desired_state, TASK_COMPLETE);
+	node_grace_show_task(c.state, c.now, &a, &shown);
+	OK(strstr(shown.status.err, "swarm node drain") != NULL);
+	give_up(&c, node);
+	EQ(ct_tasks(&c, "job").count, 2);
+	ct_fini(&c);
+}
+
+T(the_next_run_waits_for_a_silent_node_too)
+{
+	struct cluster_test c;
+	const char *node = lose_node(&c, job_new("job", 1, 1));
+
+	run_again(&c, "job");
+	ct_wait_ms(&c, 3600000);
+	EQ(ct_tasks(&c, "job").count, 1);
+	give_up(&c, node);
+	EQ(ct_task(&c, "job", 1)->job_iteration->index, 1);
+	ct_fini(&c);
+}
+
+T(a_job_with_reschedule_after_does_not_wait)
+{
+	struct service *s = job_new("job", 1, 1);
+	struct cluster_test c;
+
+	s->spec.labels = kvs_with(&s->spec.labels, object_arena(s),
+				  LABEL_RESCHEDULE_AFTER, "1m");
+	(void)lose_node(&c, s);
+	EQ(ct_tasks(&c, "job").count, 2);
+	ct_fini(&c);
+}
+
+T(a_global_job_is_not_interrupted_on_a_silent_node)
+{
+	struct cluster_test c;
+
+	(void)lose_node(&c, job_new("job", 0, 0));
+	EQ(ct_tasks(&c, "job").count, 2);
+	EQ(ct_tasks(&c, "job").v[0]->desired_state, TASK_COMPLETE);
+	EQ(ct_tasks(&c, "job").v[1]->desired_state, TASK_COMPLETE);
+	ct_fini(&c);
+}
+
+T(a_job_continues_elsewhere_if_its_node_leaves)
 {
 	struct cluster_test c;
 	struct node_object *n;
