@@ -221,6 +221,8 @@ is_fine(struct control *c, const struct service_spec *spec)
 
 	if (r == 0)
 		r = upgrade_check_fields(c->env->state, &e);
+	if (r == 0)
+		r = upgrade_check_spec(c->env->state, spec, &e);
 	if (r < 0)
 		control_spec_error(c->ret, r, e.msg);
 	return r == 0;

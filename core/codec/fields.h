@@ -12,6 +12,7 @@
 #define INTERNAL FIELD_INTERNAL
 #define FILL FIELD_FILL
 #define NEW FIELD_NEW
+#define NEWER FIELD_NEWER
 #define KEYED FIELD_KEYED
 
 #define MEMBER(m) __typeof__(((THIS *)0)->m)

@@ -359,17 +359,19 @@ equal_field(const struct field *f, const void *x, const void *y)
 }
 
 static const char *
-new_in_list(const struct type *t, const struct any_list *l)
+flagged_in_list(const struct type *t, const struct any_list *l,
+		enum field_flag flag)
 {
 	const char *found = NULL;
 
 	for (uint32_t i = 0; i < l->count && found == NULL; i++)
-		found = model_new_field(t, (const char *)l->v + i * t->size);
+		found = model_flagged_field(t, (const char *)l->v + i * t->size,
+					    flag);
 	return found;
 }
 
 const char *
-model_new_field(const struct type *t, const void *obj)
+model_flagged_field(const struct type *t, const void *obj, enum field_flag flag)
 {
 	const char *found = NULL;
 
@@ -379,14 +381,15 @@ model_new_field(const struct type *t, const void *obj)
 
 		if (field_is_zero(f, p))
 			continue;
-		if (f->flags & FIELD_NEW)
+		if (f->flags & flag)
 			found = f->name;
 		else if (f->kind == FIELD_PTR)
-			found = model_new_field(f->type, *(void *const *)p);
+			found = model_flagged_field(f->type, *(void *const *)p,
+						    flag);
 		else if (f->kind == FIELD_LIST)
-			found = new_in_list(f->type, p);
+			found = flagged_in_list(f->type, p, flag);
 		else if (is_inline(f))
-			found = model_new_field(f->type, p);
+			found = model_flagged_field(f->type, p, flag);
 	}
 	return found;
 }

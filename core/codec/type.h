@@ -104,6 +104,7 @@ enum field_flag {
 	/* Of a FIELD_LIST; JSON: an object of arrays. The first field of the
 	 * elements, an internal string, is the name of their array. */
 	FIELD_KEYED = 32,
+	FIELD_NEWER = 64, /* as FIELD_NEW, for the releases before 0.3.0 */
 };
 
 struct enum_names {
@@ -165,8 +166,9 @@ void model_copy(const struct type *t, const void *obj, struct arena *a,
 		void *ret);
 bool model_equal(const struct type *t, const void *x, const void *y);
 
-/* Returns the name of the first field with FIELD_NEW that is set, or NULL. */
-const char *model_new_field(const struct type *t, const void *obj);
+/* Returns the name of the first field with this flag that is set, or NULL. */
+const char *model_flagged_field(const struct type *t, const void *obj,
+				enum field_flag flag);
 
 /* enum_from_name() ignores case and returns -1 for an unknown name; enum_name()
  * returns "" for an invalid index. */

@@ -63,13 +63,34 @@ upgrade_check_fields(const struct state *s, struct err *e)
 	return check_nodes(s, FIELDS_SINCE, is_there, "nodes", e);
 }
 
+static bool
+is_newer(const struct type *t, const void *obj)
+{
+	return obj != NULL && model_flagged_field(t, obj, FIELD_NEWER) != NULL;
+}
+
 int
 upgrade_check_spec(const struct state *s, const struct service_spec *spec,
 		   struct err *e)
 {
-	if (model_new_field(&service_spec_type, spec) == NULL)
+	if (is_newer(&service_spec_type, spec))
+		return check_nodes(s, NEWER_SINCE, is_there, "nodes", e);
+	if (model_flagged_field(&service_spec_type, spec, FIELD_NEW) == NULL)
 		return 0;
 	return upgrade_check_fields(s, e);
+}
+
+bool
+upgrade_is_needed(const struct task *t)
+{
+	return is_newer(&task_spec_type, &t->spec) ||
+	       is_newer(&endpoint_spec_type, t->endpoint);
+}
+
+bool
+upgrade_is_done(const struct node_object *n)
+{
+	return knows(n->description.engine.version, NEWER_SINCE);
 }
 
 bool
@@ -106,6 +127,26 @@ has_host_networks(const struct state *s)
 	return false;
 }
 
+static bool
+has_newer_services(const struct state *s)
+{
+	struct object_span all = state_all(s, OBJECT_SERVICE);
+
+	for (size_t i = 0; i < all.count; i++)
+		if (is_newer(&service_type, all.v[i]))
+			return true;
+	return false;
+}
+
+static int
+refuse_manager(const char *since, const char *name, struct err *e)
+{
+	return err_set(e, -EPERM,
+		       "a manager of this swarm needs swarm %s or later: first "
+		       "upgrade %s",
+		       since, name);
+}
+
 bool
 upgrade_keeps_containers(const struct node_object *n)
 {
@@ -116,20 +157,16 @@ int
 upgrade_check_version(const struct state *s, const char *version,
 		      const char *name, struct err *e)
 {
+	if (!knows(version, NEWER_SINCE) && has_newer_services(s))
+		return refuse_manager(NEWER_SINCE, name, e);
 	if (!knows(version, FIELDS_SINCE) && has_host_networks(s))
-		return err_set(e, -EPERM,
-			       "a manager of this swarm needs swarm %s or "
-			       "later: first upgrade %s",
-			       FIELDS_SINCE, name);
+		return refuse_manager(FIELDS_SINCE, name, e);
 	for (int t = OBJECT_CLUSTER; t < OBJECT_TYPE_COUNT; t++) {
 		const char *since = object_traits((enum object_type)t)->since;
 
 		if (since != NULL && state_count(s, (enum object_type)t) > 0 &&
 		    !knows(version, since))
-			return err_set(e, -EPERM,
-				       "a manager of this swarm needs swarm %s "
-				       "or later: first upgrade %s",
-				       since, name);
+			return refuse_manager(since, name, e);
 	}
 	return 0;
 }

@@ -10,13 +10,18 @@
 
 /* Fails with -EAGAIN, and names the managers to upgrade. */
 int upgrade_check(const struct state *s, enum object_type type, struct err *e);
-/* The same if the spec has fields that release 0.1.0 would lose (FIELD_NEW).
- * Then workers count as well, because they run the tasks; but not those that
- * are down. */
+/* The same if the spec has fields that an earlier release would lose
+ * (FIELD_NEW, FIELD_NEWER). Then workers count as well, because they run the
+ * tasks; but not those that are down. */
 #define FIELDS_SINCE "0.2.0"
+#define NEWER_SINCE "0.3.0"
 int upgrade_check_spec(const struct state *s, const struct service_spec *spec,
 		       struct err *e);
-/* The same for containers without a service. */
+/* An older node may come back or join later. These return whether the task has
+ * such a field of FIELD_NEWER, and whether the node may get it. */
+bool upgrade_is_needed(const struct task *t);
+bool upgrade_is_done(const struct node_object *n);
+/* Fails as upgrade_check_spec() does for FIELD_NEW. */
 int upgrade_check_fields(const struct state *s, struct err *e);
 /* Returns whether the node has a release that does not know the homes of
  * volumes. */

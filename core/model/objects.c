@@ -290,7 +290,10 @@ LOCAL_TYPE(network_attachment_config, "NetworkAttachmentConfig",
 	STRING(target, "Target", 1, OMIT),
 	STRINGS(aliases, "Aliases", 2, OMIT),
 	KVS(driver_opts, "DriverOpts", 3, OMIT),
-	STRING(address, "Address", 4, INTERNAL));
+	STRING(address, "Address", 4, INTERNAL),
+	STRING(virtual_ip, "VirtualIP", 5, OMIT | NEWER),
+	KVS(links, "Links", 6, OMIT | NEWER),
+	STRING(service, "Service", 7, OMIT | NEWER));
 #undef THIS
 
 #define THIS struct attachment_spec
@@ -331,7 +334,8 @@ TYPE(port_config, "PortConfig",
 	U64(target_port, "TargetPort", 3, OMIT),
 	U64(published_port, "PublishedPort", 4, OMIT),
 	ENUM(publish_mode, "PublishMode", 5, OMIT | FILL, publish_mode),
-	STRING(host_ip, "HostIP", 6, INTERNAL));
+	STRING(host_ip, "HostIP", 6, INTERNAL),
+	STRINGS(allow, "Allow", 7, INTERNAL | NEWER));
 #undef THIS
 
 #define THIS struct endpoint_spec
@@ -553,7 +557,8 @@ TYPE(task, "Task",
 	LIST(holds, "Holds", 30, INTERNAL, hold),
 	BOOL(follows_data, "FollowsData", 31, INTERNAL),
 	U64(relieved, "Relieved", 32, INTERNAL),
-	BOOL(relieves, "Relieves", 33, INTERNAL));
+	BOOL(relieves, "Relieves", 33, INTERNAL),
+	STRING(owner_id, "OwnerID", 40, INTERNAL));
 #undef THIS
 
 /* ---- node -------------------------------------------------------------- */

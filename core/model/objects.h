@@ -38,9 +38,10 @@ struct port_config {
 	uint64_t target_port;
 	uint64_t published_port; /* 0: any */
 	int publish_mode;	 /* enum publish_mode; absent is ingress */
-	/* Of a container without a service: the only address of its host that
-	 * the port is open at. */
+	/* See port.h: where it is open, and for which callers. Empty: at all
+	 * addresses, and for all. */
 	const char *host_ip;
+	struct strings allow;
 };
 struct endpoint_spec {
 	int mode; /* enum endpoint_mode */
@@ -298,6 +299,9 @@ struct task {
 	 * this version of a node's spec; and it is such a task. */
 	uint64_t relieved;
 	bool relieves;
+	/* The ID of the task whose network namespace it shares: see
+	 * core/manager/homes/follow.h. */
+	const char *owner_id;
 };
 
 /* ---- node -------------------------------------------------------------- */

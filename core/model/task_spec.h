@@ -194,6 +194,13 @@ struct network_attachment_config {
 	struct kvs driver_opts;
 	const char *address; /* internal: address requested for an attachment;
 				empty: any */
+	/* A service's virtual address on this network; empty: any. */
+	const char *virtual_ip;
+	/* Names for this task alone: alias -> name on the network. */
+	struct kvs links;
+	/* With the network none: the name of the service whose network
+	 * namespaces the tasks share. */
+	const char *service;
 };
 
 /* Connects a process that belongs to no service to a network. */

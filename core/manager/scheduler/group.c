@@ -10,6 +10,7 @@
 #include "core/base/time_text.h"
 #include "core/manager/scheduler/constraint.h"
 #include "core/manager/allocator/ledger.h"
+#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 
 #define BARS_SHOWN_MAX 3 /* different reasons in one message */
@@ -112,6 +113,19 @@ needs_image(struct group *g)
 		}
 }
 
+static void
+needs_release(struct group *g)
+{
+	if (!upgrade_is_needed(g->like))
+		return;
+	for (size_t i = 0; i < g->nodes->count; i++) {
+		const struct sched_node *n = g->nodes->v[i];
+
+		if (n->object != NULL && !upgrade_is_done(n->object))
+			group_bar(g, n, "swarm is older than " NEWER_SINCE);
+	}
+}
+
 void
 group_begin(struct group *g, struct sched_nodes *nodes, const struct task *like,
 	    struct now now)
@@ -129,6 +143,7 @@ group_begin(struct group *g, struct sched_nodes *nodes, const struct task *like,
 	needs_ports(&g->needs, like, &g->arena);
 	needs_nets(g);
 	needs_placement(g, like->spec.placement);
+	needs_release(g);
 	needs_image(g);
 	sched_nodes_open(nodes, str_or(like->service_id, ""),
 			 like->spec_version, now);
