@@ -1,7 +1,7 @@
 /* normal.h - one form for each value of a compose file: that of docker stack
  * config. */
-#ifndef CORE_COMPOSE_NORMAL_H
-#define CORE_COMPOSE_NORMAL_H
+#ifndef CORE_COMPOSE_PRINT_NORMAL_H
+#define CORE_COMPOSE_PRINT_NORMAL_H
 
 #include "core/compose/doc.h"
 

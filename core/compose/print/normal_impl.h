@@ -1,6 +1,6 @@
 /* normal_impl.h - the parts of compose_normal(). */
-#ifndef CORE_COMPOSE_NORMAL_IMPL_H
-#define CORE_COMPOSE_NORMAL_IMPL_H
+#ifndef CORE_COMPOSE_PRINT_NORMAL_IMPL_H
+#define CORE_COMPOSE_PRINT_NORMAL_IMPL_H
 
 #include "core/compose/cursor.h"
 

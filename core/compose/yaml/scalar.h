@@ -1,6 +1,6 @@
 /* scalar.h - the types of plain YAML scalars. */
-#ifndef CORE_COMPOSE_SCALAR_H
-#define CORE_COMPOSE_SCALAR_H
+#ifndef CORE_COMPOSE_YAML_SCALAR_H
+#define CORE_COMPOSE_YAML_SCALAR_H
 
 #include "core/compose/doc.h"
 

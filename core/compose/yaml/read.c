@@ -15,8 +15,8 @@
 #include "core/base/str.h"
 #include "core/base/text.h"
 #include "core/compose/doc.h"
-#include "core/compose/scalar.h"
-#include "core/compose/yaml_cause.h"
+#include "core/compose/yaml/scalar.h"
+#include "core/compose/yaml/yaml_cause.h"
 
 #define YAML_TAG "tag:yaml.org,2002:"
 

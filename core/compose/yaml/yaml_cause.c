@@ -1,5 +1,5 @@
 /* yaml_cause.c - see yaml_cause.h. */
-#include "core/compose/yaml_cause.h"
+#include "core/compose/yaml/yaml_cause.h"
 
 #include <string.h>
 

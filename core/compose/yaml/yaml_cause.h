@@ -1,7 +1,7 @@
 /* yaml_cause.h - what is wrong with a text that libyaml refused, in the words
  * of its author. libyaml often notices a mistake only lines after it. */
-#ifndef CORE_COMPOSE_YAML_CAUSE_H
-#define CORE_COMPOSE_YAML_CAUSE_H
+#ifndef CORE_COMPOSE_YAML_YAML_CAUSE_H
+#define CORE_COMPOSE_YAML_YAML_CAUSE_H
 
 #include <yaml.h>
 

@@ -7,8 +7,8 @@
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/compose/compose.h"
-#include "core/compose/normal.h"
-#include "core/compose/scalar.h"
+#include "core/compose/print/normal.h"
+#include "core/compose/yaml/scalar.h"
 
 #define REPLACEMENT 0xfffd
 

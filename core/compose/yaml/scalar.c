@@ -1,5 +1,5 @@
 /* scalar.c - see scalar.h. */
-#include "core/compose/scalar.h"
+#include "core/compose/yaml/scalar.h"
 
 #include <errno.h>
 #include <stdlib.h>

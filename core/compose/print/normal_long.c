@@ -3,7 +3,7 @@
 
 #include "core/base/str.h"
 #include "core/compose/convert_impl.h"
-#include "core/compose/normal_impl.h"
+#include "core/compose/print/normal_impl.h"
 #include "core/compose/value.h"
 
 static void

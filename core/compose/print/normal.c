@@ -1,5 +1,5 @@
 /* normal.c - see normal.h. */
-#include "core/compose/normal.h"
+#include "core/compose/print/normal.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -7,7 +7,7 @@
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
-#include "core/compose/normal_impl.h"
+#include "core/compose/print/normal_impl.h"
 #include "core/compose/cursor.h"
 #include "core/compose/value.h"
 
