@@ -11,7 +11,9 @@
 #include "core/base/mem.h"
 #include "core/base/rand.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/model/naming.h"
+#include "core/model/port.h"
 
 enum net_kind
 addresses_net_kind(const struct task *t)
@@ -131,18 +133,11 @@ addresses_gateway(const struct agent *a, struct arena *arena)
 
 /* ---- ports -------------------------------------------------------------- */
 
-static int
-protocol_of(const struct port_config *c)
-{
-	return c->protocol == 0 ? PROTO_TCP : c->protocol;
-}
-
 static bool
-uses_port(const struct local_task *lt, uint64_t port, int protocol)
+uses_port(const struct local_task *lt, const struct port_config *p)
 {
 	for (uint32_t i = 0; i < lt->r.ports.count; i++)
-		if (lt->r.ports.v[i].published_port == port &&
-		    protocol_of(&lt->r.ports.v[i]) == protocol)
+		if (port_clashes(&lt->r.ports.v[i], p))
 			return true;
 	return false;
 }
@@ -151,9 +146,12 @@ static bool
 port_is_used(const struct agent *a, const struct local_task *self,
 	     uint64_t port, int protocol)
 {
+	const struct port_config p = { .protocol = protocol,
+				       .published_port = port };
+
 	for (size_t i = 0; i < a->count; i++)
 		if ((a->tasks[i] == self || local_task_is_live(a->tasks[i])) &&
-		    uses_port(a->tasks[i], port, protocol))
+		    uses_port(a->tasks[i], &p))
 			return true;
 	return false;
 }
@@ -193,7 +191,8 @@ addresses_choose_ports(struct agent *a, struct local_task *lt, struct err *e)
 			continue;
 		c.name = arena_strdup(&lt->arena, c.name);
 		c.host_ip = arena_strdup(&lt->arena, c.host_ip);
-		c.protocol = protocol_of(&c);
+		c.allow = strings_copy(&c.allow, &lt->arena);
+		c.protocol = port_protocol(&c);
 		if (c.published_port == 0)
 			c.published_port = choose_port(a, lt, c.protocol);
 		if (c.published_port == 0 || c.published_port > UINT16_MAX ||
@@ -218,6 +217,7 @@ port_of(const struct local_task *lt, const struct port_config *c,
 		.target = (uint16_t)c->target_port,
 		.address = lt->r.status.address,
 		.host_ip = c->host_ip,
+		.allow = c->allow,
 	};
 }
 
@@ -233,16 +233,17 @@ static const char *
 port_owner(struct agent *a, struct local_task *lt, const struct port_config *p)
 {
 	struct view_mesh mesh = view_mesh(a->view);
-	int protocol = protocol_of(p);
+	int protocol = port_protocol(p);
 
 	for (size_t i = 0; i < a->count; i++)
 		if (a->tasks[i] != lt && has_ports(a->tasks[i]) &&
-		    uses_port(a->tasks[i], p->published_port, protocol))
+		    uses_port(a->tasks[i], p))
 			return arena_printf(&lt->arena, "container %s",
 					    a->tasks[i]->r.name);
 	for (size_t i = 0; i < mesh.count; i++)
 		if (mesh.v[i].published == p->published_port &&
-		    mesh.v[i].protocol == protocol)
+		    mesh.v[i].protocol == protocol &&
+		    port_addresses_overlap(mesh.v[i].host_ip, p->host_ip))
 			return arena_printf(&lt->arena, "service %s",
 					    str_or(mesh.v[i].service_name, ""));
 	return NULL;
@@ -260,7 +261,8 @@ addresses_taken_port(struct agent *a, struct local_task *lt)
 				&lt->arena,
 				"port %llu/%s is already allocated: %s has it",
 				(unsigned long long)p->published_port,
-				enum_name(&port_protocol_names, protocol_of(p)),
+				enum_name(&port_protocol_names,
+					  port_protocol(p)),
 				owner);
 	}
 	return NULL;
@@ -299,13 +301,9 @@ is_outbid(const struct agent *a, const struct local_task *lt,
 	for (size_t i = 0; i < a->count; i++) {
 		const struct local_task *o = a->tasks[i];
 
-		if (o == lt || !has_ports(o) || !comes_before(o, lt))
-			continue;
-		for (uint32_t k = 0; k < o->r.ports.count; k++)
-			if (o->r.ports.v[k].published_port ==
-				    p->published_port &&
-			    o->r.ports.v[k].protocol == p->protocol)
-				return true;
+		if (o != lt && has_ports(o) && comes_before(o, lt) &&
+		    uses_port(o, p))
+			return true;
 	}
 	return false;
 }
@@ -322,6 +320,8 @@ port_of_mesh(const struct view_mesh *m, size_t at)
 		/* the load balancer maps it to the target port */
 		.target = p->published,
 		.address = m->leg,
+		.host_ip = p->host_ip,
+		.allow = p->allow,
 	};
 }
 

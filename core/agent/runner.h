@@ -185,7 +185,8 @@ struct host_port {
 	uint16_t published;	  /* never 0: the agent has chosen one */
 	uint16_t target;
 	const char *address; /* without prefix length */
-	const char *host_ip; /* the only address that it is open at; or empty */
+	const char *host_ip; /* these two: see core/model/port.h */
+	struct strings allow;
 };
 
 #endif

@@ -117,6 +117,8 @@ put_port(struct json *w, const struct port_config *p)
 		w, "Protocol",
 		str_or(enum_name(&port_protocol_names, p->protocol), "tcp"));
 	put_name(w, "Mode", &publish_mode_names, p->publish_mode);
+	if (!str_empty(p->host_ip))
+		json_put_str(w, "HostIP", p->host_ip);
 	json_close(w, '}');
 }
 

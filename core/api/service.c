@@ -4,6 +4,7 @@
 #include "core/base/id.h"
 #include "core/base/str.h"
 #include "core/api/control_impl.h"
+#include "core/api/network/keep.h"
 #include "core/manager/job.h"
 #include "core/manager/spec_change.h"
 #include "core/manager/upgrade.h"
@@ -356,8 +357,11 @@ control_service_update(struct control *c)
 			      rollback);
 		return;
 	}
-	if (control_service_spec(c, &s->spec, &spec))
-		control_service_change(c, s, &spec);
+	if (!control_service_spec(c, &s->spec, &spec))
+		return;
+	if (!request_query_bool(c->r, "complete"))
+		keep_network_fields(&s->spec, &spec, c->a);
+	control_service_change(c, s, &spec);
 }
 
 void

@@ -15,6 +15,7 @@
 #include "core/manager/validate/validate.h"
 #include "core/model/log_limits.h"
 #include "core/model/naming.h"
+#include "core/model/port.h"
 
 #define SINGLES_MAX 1000 /* per node */
 
@@ -217,12 +218,20 @@ is_fine(struct control *c, const struct service_spec *spec)
 {
 	const struct kvs none = { 0 };
 	struct err e;
+	struct service_spec checked = *spec;
 	int r = validate_task_spec(c->env->state, &spec->task, &none, &e);
 
+	/* The container's own host has read these ports, and can open them. */
+	if (c->r->op == OP_CONTAINER_CREATE)
+		checked.endpoint = NULL;
+	for (uint32_t i = 0; r == 0 && spec->endpoint != NULL &&
+			     i < spec->endpoint->ports.count;
+	     i++)
+		r = port_check_limits(&spec->endpoint->ports.v[i], &e);
 	if (r == 0)
 		r = upgrade_check_fields(c->env->state, &e);
 	if (r == 0)
-		r = upgrade_check_spec(c->env->state, spec, &e);
+		r = upgrade_check_spec(c->env->state, &checked, &e);
 	if (r < 0)
 		control_spec_error(c->ret, r, e.msg);
 	return r == 0;

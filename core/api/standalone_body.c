@@ -11,7 +11,9 @@
 #include "core/base/str.h"
 #include "core/api/standalone.h"
 #include "core/codec/fields.h"
+#include "core/model/port.h"
 #include "core/model/short_mount.h"
+#include "core/model/text.h"
 
 #define SHM_SIZE (INT64_C(64) << 20) /* that a container has anyway */
 #define STOP_TIMEOUT_MAX_S 1000000000
@@ -475,10 +477,8 @@ static int
 read_port(const struct port_body *p, struct arena *a, struct port_config *ret,
 	  struct err *e)
 {
-	const char *ip = str_or(p->host_ip, "");
 	size_t len = strcspn(str_or(p->port, ""), "/");
 	const char *protocol = p->port[len] == '/' ? p->port + len + 1 : "tcp";
-	struct ip at;
 
 	*ret = (struct port_config){
 		.protocol = enum_from_name(&port_protocol_names, protocol),
@@ -492,16 +492,8 @@ read_port(const struct port_body *p, struct arena *a, struct port_config *ret,
 			       "invalid port \"%.40s:%.40s\": want one port of "
 			       "the host and one of the container, as 8080:80",
 			       str_or(p->host_port, ""), p->port);
-	if (*ip == '\0' || str_eq(ip, "0.0.0.0") || str_eq(ip, "::"))
-		return 0;
-	if (!ip_parse(ip, &at) || !ip_is_v4(&at))
-		return err_set(e, -EOPNOTSUPP,
-			       "publishing port %s only at the address %.60s "
-			       "is not supported: want an IPv4 address of the "
-			       "host",
-			       str_or(p->host_port, p->port), ip);
-	ret->host_ip = ip;
-	return 0;
+	ret->host_ip = text_to_host_ip(p->host_ip, a);
+	return port_check_limits(ret, e);
 }
 
 static int

@@ -53,3 +53,12 @@ strings_copy(const struct strings *list, struct arena *a)
 		copy.v[i] = arena_strdup(a, list->v[i]);
 	return copy;
 }
+
+bool
+strings_equal(const struct strings *x, const struct strings *y)
+{
+	for (uint32_t i = 0; i < x->count && x->count == y->count; i++)
+		if (!str_eq(x->v[i], y->v[i]))
+			return false;
+	return x->count == y->count;
+}

@@ -5,6 +5,8 @@
 #include "core/codec/type.h"
 
 bool strings_has(const struct strings *list, const char *s);
+/* The order counts. */
+bool strings_equal(const struct strings *x, const struct strings *y);
 /* Appends s unless it is in the list. The new array and the copy of s are in
  * a. */
 void strings_add(struct strings *list, struct arena *a, const char *s);

@@ -4,38 +4,19 @@
 
 #include "core/compose/convert_impl.h"
 #include "core/compose/value.h"
+#include "core/model/port.h"
 #include "core/model/text.h"
-
-/* Returns the length of "127.0.0.1:" or "[::1]:" at the start of a port. */
-static size_t
-address_len(const char *s)
-{
-	size_t colons = 0, end = 0;
-
-	if (*s == '[' && strstr(s, "]:") != NULL)
-		return (size_t)(strstr(s, "]:") - s) + 2;
-	for (size_t i = strlen(s); i-- > 0 && end == 0;)
-		if (s[i] == ':' && ++colons == 2)
-			end = i + 1;
-	return end;
-}
 
 int
 convert_short_port(const struct convert *c, const struct cursor *p,
 		   struct ports *ret)
 {
 	const char *s = scalar_text(p->d);
-	size_t skip = address_len(s);
 	struct err why;
 
-	if (text_to_short_ports(s + skip, c->a, ret, &why) < 0)
+	if (text_to_short_ports(s, c->a, ret, &why) < 0)
 		return cursor_fail(p, c->e, "\"%.80s\" is no port: %s", s,
 				   why.msg);
-	if (skip > 0)
-		convert_notice(c, p,
-			       "%s is open on all addresses of the nodes, not "
-			       "only on %.*s",
-			       s + skip, (int)skip - 1, s);
 	return 0;
 }
 
@@ -43,6 +24,7 @@ static int
 long_port(const struct convert *c, const struct cursor *p, struct ports *ret)
 {
 	struct port_config *port = arena_alloc(c->a, sizeof(*port));
+	struct err why;
 
 	if (fill_record(p, c->a, &port_config_type, port, c->e) < 0)
 		return -EINVAL;
@@ -54,6 +36,14 @@ long_port(const struct convert *c, const struct cursor *p, struct ports *ret)
 	if (port->published_port > 65535)
 		return cursor_fail(p, c->e,
 				   "\"published\" is no port up to 65535");
+	port->host_ip = text_to_host_ip(port->host_ip, c->a);
+	if (port_check_limits(port, &why) < 0)
+		return cursor_fail(p, c->e, "%s", why.msg);
+	if (doc_get(p->d, "x-allow") != NULL && port->allow.count == 0)
+		return cursor_fail(
+			p, c->e,
+			"\"x-allow\" is empty: name the subnets that may "
+			"call, or leave it out to allow all");
 	*ret = (struct ports){ port, 1 };
 	return 0;
 }
@@ -62,10 +52,15 @@ long_port(const struct convert *c, const struct cursor *p, struct ports *ret)
 static void
 insert(struct endpoint_spec *spec, const struct port_config *port)
 {
-	uint32_t at = spec->ports.count++;
+	uint32_t at = spec->ports.count;
 
-	for (; at > 0 &&
-	       spec->ports.v[at - 1].published_port > port->published_port;
+	/* Files name a port at 0.0.0.0 and at [::] to have both families. */
+	if (at > 0 && port->published_port != 0 &&
+	    model_equal(&port_config_type, &spec->ports.v[at - 1], port))
+		return;
+	for (spec->ports.count++;
+	     at > 0 &&
+	     spec->ports.v[at - 1].published_port > port->published_port;
 	     at--)
 		spec->ports.v[at] = spec->ports.v[at - 1];
 	spec->ports.v[at] = *port;

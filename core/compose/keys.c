@@ -137,7 +137,8 @@ static const struct key keys[] = {
 	USED(NUMBER, "services.ports.published", "PublishedPort"),
 	USED(TEXT, "services.ports.protocol", "Protocol"),
 	USED(TEXT, "services.ports.mode", "PublishMode"),
-	IGNORED("services.ports.host_ip"),
+	USED(TEXT, "services.ports.host_ip", "HostIP"),
+	USED(TEXTS, "services.ports.x-allow", "Allow"),
 	IGNORED("services.ports.app_protocol"),
 
 	READ(PARTS, "services.volumes"),

@@ -83,8 +83,10 @@ upgrade_check_spec(const struct state *s, const struct service_spec *spec,
 bool
 upgrade_is_needed(const struct task *t)
 {
+	bool is_local = t->standalone != NULL && !str_empty(t->node_id);
+
 	return is_newer(&task_spec_type, &t->spec) ||
-	       is_newer(&endpoint_spec_type, t->endpoint);
+	       (!is_local && is_newer(&endpoint_spec_type, t->endpoint));
 }
 
 bool

@@ -10,6 +10,7 @@
 #include "core/base/str.h"
 #include "core/codec/fields.h"
 #include "core/model/naming.h"
+#include "core/model/port.h"
 
 #define OPTION_MTU "com.docker.network.driver.mtu"
 #define OPTION_ENCRYPTED "encrypted"
@@ -49,7 +50,8 @@ LOCAL_TYPE(net_service, "Service",
 	STRING(name, "Name", 1, 0),
 	STRING(vip, "VIP", 2, 0),
 	STRINGS(aliases, "Aliases", 3, 0),
-	LIST(ports, "Ports", 4, 0, port_config));
+	LIST(ports, "Ports", 4, 0, port_config),
+	LIST(limited_ports, "LimitedPorts", 5, OMIT, port_config));
 #undef THIS
 
 #define THIS struct net_task
@@ -229,6 +231,16 @@ bare(const char *cidr, struct arena *a)
 			     : arena_strndup(a, cidr, (size_t)(slash - cidr));
 }
 
+static void
+put_ports(struct net_service *x, const struct endpoint *e, struct arena *a)
+{
+	for (uint32_t i = 0; i < e->ports.count; i++)
+		if (port_is_limited(&e->ports.v[i]))
+			*array_push(&x->limited_ports, a) = e->ports.v[i];
+		else
+			*array_push(&x->ports, a) = e->ports.v[i];
+}
+
 static bool
 make_service(const void *object, const char *network_id, struct arena *a,
 	     struct net_item *ret)
@@ -253,12 +265,10 @@ make_service(const void *object, const char *network_id, struct arena *a,
 		*x = (struct net_service){ .vip = "" };
 	}
 	x->name = s->spec.name;
-	if (c != NULL) {
+	if (c != NULL)
 		x->aliases = c->aliases;
-	} else {
-		x->ports.v = s->endpoint.ports.v;
-		x->ports.count = s->endpoint.ports.count;
-	}
+	else
+		put_ports(x, &s->endpoint, a);
 	ret->service = x;
 	return true;
 }

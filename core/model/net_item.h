@@ -29,8 +29,9 @@ struct net_service {
 	const char *name;
 	const char *vip;	/* address; empty in mode dnsrr */
 	struct strings aliases; /* on this network */
-	/* Only on the ingress network: the published ports. */
-	LIST_OF(struct port_config) ports;
+	/* Only on the ingress network: the published ports. Those with limits
+	 * (port.h) are apart: a release before 0.3.0 would open them to all. */
+	LIST_OF(struct port_config) ports, limited_ports;
 };
 enum net_task_state {
 	NET_TASK_THERE = 1, /* has an address, gets no connections */

@@ -334,8 +334,8 @@ TYPE(port_config, "PortConfig",
 	U64(target_port, "TargetPort", 3, OMIT),
 	U64(published_port, "PublishedPort", 4, OMIT),
 	ENUM(publish_mode, "PublishMode", 5, OMIT | FILL, publish_mode),
-	STRING(host_ip, "HostIP", 6, INTERNAL),
-	STRINGS(allow, "Allow", 7, INTERNAL | NEWER));
+	STRING(host_ip, "HostIP", 6, OMIT | NEWER),
+	STRINGS(allow, "Allow", 7, OMIT | NEWER));
 #undef THIS
 
 #define THIS struct endpoint_spec

@@ -7,6 +7,7 @@
 #include "core/base/buf.h"
 #include "core/base/ip.h"
 #include "core/base/str.h"
+#include "core/model/port.h"
 
 #define NUMBER_TEXT_MAX 64 /* length of a number's text */
 
@@ -130,9 +131,9 @@ text_to_protocol(const char *s, int *ret, struct err *e)
 	return 0;
 }
 
-int
-text_to_short_ports(const char *s, struct arena *a, struct ports *ret,
-		    struct err *e)
+static int
+read_short_ports(const char *s, struct arena *a, struct ports *ret,
+		 struct err *e)
 {
 	const char *slash = strchr(s, '/'), *colon;
 	char *ports = slash ? arena_strndup(a, s, (size_t)(slash - s))
@@ -151,8 +152,6 @@ text_to_short_ports(const char *s, struct arena *a, struct ports *ret,
 		const char *host =
 			arena_strndup(a, ports, (size_t)(colon - ports));
 
-		if (strchr(host, ':') != NULL)
-			return err_set(e, -EINVAL, "hostip is not supported");
 		if (*host != '\0' && !text_to_range(host, a, &from, &from_end))
 			return err_set(e, -EINVAL, "invalid hostPort: %s",
 				       host);
@@ -176,6 +175,43 @@ text_to_short_ports(const char *s, struct arena *a, struct ports *ret,
 			.publish_mode = PUBLISH_INGRESS,
 		};
 	return 0;
+}
+
+const char *
+text_to_host_ip(const char *s, struct arena *a)
+{
+	if (str_starts(str_or(s, ""), "[") && str_ends(s, "]"))
+		s = arena_strndup(a, s + 1, strlen(s) - 2);
+	return str_empty(s) || str_eq(s, "0.0.0.0") || str_eq(s, "::") ? NULL
+								       : s;
+}
+
+/* Returns the length of "127.0.0.1:" or "[::1]:" at the start of a port. */
+static size_t
+address_len(const char *s)
+{
+	size_t colons = 0;
+
+	for (size_t i = strlen(s); i-- > 0;)
+		if (s[i] == ':' && ++colons == 2)
+			return i + 1;
+	return 0;
+}
+
+int
+text_to_short_ports(const char *s, struct arena *a, struct ports *ret,
+		    struct err *e)
+{
+	size_t len = address_len(s);
+	const char *host_ip =
+		len > 0 ? text_to_host_ip(arena_strndup(a, s, len - 1), a)
+			: NULL;
+
+	if (read_short_ports(s + len, a, ret, e) < 0)
+		return -EINVAL;
+	for (uint32_t i = 0; i < ret->count; i++)
+		ret->v[i].host_ip = host_ip;
+	return port_check_limits(&ret->v[0], e);
 }
 
 /* ---- CPUs: exact decimals with at most nine places ------------------- */

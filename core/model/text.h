@@ -16,9 +16,11 @@ struct ports {
 	uint32_t count;
 };
 
-/* 8080:80/tcp, 8000-8009:80-89 */
+/* 8080:80/tcp, 8000-8009:80-89, 127.0.0.1:8080:80, [::1]::80 */
 int text_to_short_ports(const char *s, struct arena *a, struct ports *ret,
 			struct err *e);
+/* Removes the brackets of "[::1]". Returns NULL for all addresses. */
+const char *text_to_host_ip(const char *s, struct arena *a);
 bool text_to_port(const char *s, uint64_t *ret); /* 1 to 65535 */
 int text_to_protocol(const char *s, int *ret, struct err *e);
 /* Instead of an address: that of the host which runs the task. */

@@ -120,12 +120,14 @@ struct network_progress {
 	uint32_t path_mtu;
 };
 
-/* A port of the routing mesh: this host answers at all of its addresses and
- * forwards to the ingress namespace. */
+/* A port of the routing mesh: this host answers, and forwards to the ingress
+ * namespace. */
 struct view_port {
 	int protocol; /* enum port_protocol */
 	uint16_t published;
 	const char *service_name;
+	const char *host_ip; /* these two: see core/model/port.h */
+	struct strings allow;
 };
 struct view_mesh {
 	const struct view_port *v;

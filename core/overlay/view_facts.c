@@ -15,6 +15,7 @@
 #include "core/base/mem.h"
 #include "core/base/sorted.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/overlay/view_impl.h"
 
 #define UNDERLAY_MTU 1500 /* of a node that has not reported its MTU */
@@ -319,6 +320,16 @@ is_meshed(const struct port_config *p)
 	       p->target_port <= UINT16_MAX;
 }
 
+/* Returns the service's port with this index, or NULL after the last one. */
+static const struct port_config *
+port_at(const struct net_service *x, uint32_t i)
+{
+	if (i < x->ports.count)
+		return &x->ports.v[i];
+	i -= x->ports.count;
+	return i < x->limited_ports.count ? &x->limited_ports.v[i] : NULL;
+}
+
 static void
 add_port(struct view *v, const struct view_item *s, const struct port_config *p)
 {
@@ -329,6 +340,8 @@ add_port(struct view *v, const struct view_item *s, const struct port_config *p)
 	x = &v->ports[v->port_count++];
 	x->protocol = p->protocol != 0 ? p->protocol : PROTO_TCP;
 	x->published = (uint16_t)p->published_port;
+	x->host_ip = arena_strdup(&v->ports_arena, str_or(p->host_ip, ""));
+	x->allow = strings_copy(&p->allow, &v->ports_arena);
 	x->service_name =
 		arena_strdup(&v->ports_arena, str_or(s->i.service->name, ""));
 }
@@ -355,17 +368,19 @@ add_services(struct work *w, const struct net *n)
 	for (size_t i = 0; i < n->services.count; i++) {
 		const struct view_item *s = n->services.v[i];
 		const struct net_service *x = s->i.service;
+		const struct port_config *p;
 
 		if (!n->ingress && s->has_addr) {
 			add_address(w, n, &s->addr.ip, sizeof(struct ip) * 8);
 			add_balanced(w, FACT_SERVICE, n, s, NULL);
 		}
-		for (uint32_t k = 0; n->ingress && k < x->ports.count; k++) {
-			if (!is_meshed(&x->ports.v[k]))
+		for (uint32_t k = 0; n->ingress && (p = port_at(x, k)) != NULL;
+		     k++) {
+			if (!is_meshed(p))
 				continue;
-			add_balanced(w, FACT_SERVICE, n, s, &x->ports.v[k]);
+			add_balanced(w, FACT_SERVICE, n, s, p);
 			if (!s->left)
-				add_port(w->v, s, &x->ports.v[k]);
+				add_port(w->v, s, p);
 		}
 	}
 }
@@ -431,9 +446,9 @@ static void
 add_mesh_backends(struct work *w, const struct net *n, const struct member *m)
 {
 	const struct net_service *x = m->service->i.service;
+	const struct port_config *p;
 
-	for (uint32_t k = 0; k < x->ports.count; k++) {
-		const struct port_config *p = &x->ports.v[k];
+	for (uint32_t k = 0; (p = port_at(x, k)) != NULL; k++) {
 		uint16_t target = target_of(m->task->i.task, p);
 
 		if (is_meshed(p) && target != 0)
@@ -675,6 +690,8 @@ by_port(const void *a, const void *b)
 		return x->protocol - y->protocol;
 	if (x->published != y->published)
 		return x->published - y->published;
+	if (!str_eq(x->host_ip, y->host_ip))
+		return strcmp(x->host_ip, y->host_ip);
 	return strcmp(x->service_name, y->service_name);
 }
 
@@ -685,7 +702,8 @@ same_ports(const struct view_port *a, size_t a_count, const struct view_port *b,
 	if (a_count != b_count)
 		return false;
 	for (size_t i = 0; i < a_count; i++)
-		if (by_port(&a[i], &b[i]) != 0)
+		if (by_port(&a[i], &b[i]) != 0 ||
+		    !strings_equal(&a[i].allow, &b[i].allow))
 			return false;
 	return true;
 }

@@ -339,11 +339,21 @@ put_ports(const json_t *s, struct buf *out)
 	buf_puts(out, "Ports:\n");
 	for (size_t i = 0; i < json_array_size(list); i++) {
 		const json_t *p = json_array_get(list, i);
+		const json_t *allow = tree_get(p, "Allow");
 
+		buf_printf(out, " PublishedPort = %lld\n",
+			   (long long)tree_i64(p, "PublishedPort"));
+		if (*tree_str(p, "HostIP") != '\0')
+			buf_printf(out, "  HostIP = %s\n",
+				   tree_str(p, "HostIP"));
+		for (size_t k = 0; k < json_array_size(allow); k++)
+			buf_printf(out, "  Allow = %s\n",
+				   str_or(json_string_value(
+						  json_array_get(allow, k)),
+					  ""));
 		buf_printf(out,
-			   " PublishedPort = %lld\n  Protocol = %s\n"
+			   "  Protocol = %s\n"
 			   "  TargetPort = %lld\n  PublishMode = %s%s\n",
-			   (long long)tree_i64(p, "PublishedPort"),
 			   str_or(tree_str(p, "Protocol"), "tcp"),
 			   (long long)tree_i64(p, "TargetPort"),
 			   str_or(tree_str(p, "PublishMode"), "ingress"),

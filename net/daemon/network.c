@@ -151,6 +151,7 @@ network_ports(struct daemon *d, const struct effect *f)
 		p->service_name = arena_strdup(a, str_or(p->service_name, ""));
 		p->address = arena_strdup(a, str_or(p->address, ""));
 		p->host_ip = arena_strdup(a, str_or(p->host_ip, ""));
+		p->allow = strings_copy(&p->allow, a);
 	}
 	take_ports(d);
 }

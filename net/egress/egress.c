@@ -323,6 +323,7 @@ egress_close(struct egress *g)
 	for (size_t i = 0; i < g->port_count; i++)
 		close(g->ports[i].fd);
 	mem_free(g->ports);
+	arena_fini(&g->callers);
 	mem_free(g->lost);
 	mem_free(g);
 }

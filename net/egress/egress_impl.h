@@ -23,8 +23,12 @@ struct held_port {
 	int fd; /* keeps other programs from taking the port */
 	uint32_t address;
 	uint16_t target;
-	/* The host's address that it is open at, in host byte order; 0: all. */
-	uint32_t at;
+	bool of_mesh;
+	struct subnet at; /* the addresses that it is open at; 0 bits: all */
+	/* If limited, only this host and these subnets may call. */
+	bool limited;
+	const struct subnet *callers;
+	uint32_t caller_count;
 };
 
 struct egress {
@@ -35,17 +39,20 @@ struct egress {
 	struct subnet subnet;
 	struct held_port *ports; /* sorted by protocol and number */
 	size_t port_count;
+	struct arena callers; /* of ports */
 	bool knows_ports; /* egress_ports() was called, so ports is complete */
 	bool removed;	  /* after swarm leave: nothing shall exist */
-	/* Ports in use by other programs; only protocol and port are set. */
+	/* Ports in use by other programs; without callers. */
 	struct held_port *lost;
 	size_t lost_count, lost_cap;
 };
 
 /* How many rules egress_write_table() has written, and how many ports are in
- * the maps of those that are open at all addresses. */
+ * the maps of those without limits. */
 void egress_expect(const struct egress *g, size_t *ret_rules,
 		   size_t *ret_ports);
+
+bool egress_same_limits(const struct held_port *x, const struct held_port *y);
 
 bool egress_is_task(const char *link_name);
 /*

@@ -21,11 +21,13 @@
 #include "core/base/mem.h"
 #include "core/base/sorted.h"
 #include "core/base/str.h"
+#include "core/model/port.h"
 #include "net/egress/egress_impl.h"
 #include "net/socket/port_owner.h"
 #include "net/netlink/ct.h"
 
 #define WHY_MAX 256
+#define LOOPBACK_BYTE 127
 
 /* ---- holding ports --------------------------------------------------- */
 
@@ -45,27 +47,37 @@ take(int fd, enum port_protocol protocol, const struct sockaddr_in *sa)
 
 /*
  * IPv4 only: a browser tries ::1 first for "localhost". An IPv6 socket would
- * accept that connection, which is not translated, and leave it hanging.
+ * accept that connection, which is not translated, and leave it hanging. For
+ * the same reason, nothing holds a port that is open in a subnet.
+ *
+ * A port of the routing mesh may be at an address that this host does not have,
+ * or not yet.
  */
 static int
-hold(enum port_protocol protocol, uint16_t port, uint32_t at)
+hold(const struct held_port *h)
 {
+	const struct egress_protocol *p = &egress_protocols[h->protocol];
 	struct sockaddr_in sa = { .sin_family = AF_INET,
-				  .sin_addr.s_addr = htonl(at),
-				  .sin_port = htons(port) };
-	int fd = socket(AF_INET,
-			egress_protocols[protocol].socket | SOCK_CLOEXEC,
-			egress_protocols[protocol].number);
-	int code = 0;
+				  .sin_addr.s_addr = htonl(h->at.address),
+				  .sin_port = htons(h->port) };
+	bool is_subnet = h->at.bits != 0 && h->at.bits != 32;
+	int fd = is_subnet
+			 ? -1
+			 : socket(AF_INET, p->socket | SOCK_CLOEXEC, p->number);
+	int code;
 
 	/* If the kernel lacks SCTP, no other program can take the port
 	 * either. */
-	if (fd < 0 && errno == EPROTONOSUPPORT)
+	if (fd < 0 && (is_subnet || errno == EPROTONOSUPPORT)) {
 		fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
-	else if (fd >= 0)
-		code = take(fd, protocol, &sa);
+		return fd < 0 ? -errno : fd;
+	}
 	if (fd < 0)
 		return -errno;
+	if (h->of_mesh)
+		(void)setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &(int){ 1 },
+				 sizeof(int));
+	code = take(fd, h->protocol, &sa);
 	if (code == 0)
 		return fd;
 	close(fd);
@@ -73,11 +85,19 @@ hold(enum port_protocol protocol, uint16_t port, uint32_t at)
 }
 
 static void
-explain(enum port_protocol protocol, uint16_t port, int code, char why[WHY_MAX])
+explain(const struct host_port *p, enum port_protocol protocol, int code,
+	char why[WHY_MAX])
 {
 	char holder[PORT_OWNER_TEXT_MAX];
+	uint16_t port = p->published;
 
-	if (code != -EADDRINUSE)
+	if (code == -EADDRNOTAVAIL)
+		snprintf(why, WHY_MAX,
+			 "Host port %u/%s cannot be opened at %.60s: this host "
+			 "does not have that address.",
+			 port, egress_protocols[protocol].name,
+			 str_or(p->host_ip, ""));
+	else if (code != -EADDRINUSE)
 		snprintf(why, WHY_MAX, "Host port %u/%s cannot be taken: %s.",
 			 port, egress_protocols[protocol].name,
 			 strerror(-code));
@@ -105,6 +125,7 @@ struct change {
 	struct held_port *now; /* ports held now, and the request for each */
 	const struct host_port **now_requests;
 	size_t now_count;
+	struct arena callers;
 };
 
 /* The default protocol is TCP. */
@@ -147,46 +168,91 @@ request_address(const struct host_port *p, uint32_t *ret)
 	return true;
 }
 
-/* Returns 0 if the port is open at all addresses. */
-static uint32_t
-host_address(const struct host_port *p)
+static bool
+read_subnet(const struct ip_net *n, struct subnet *ret)
 {
-	struct ip ip;
-
-	return !str_empty(p->host_ip) && ip_parse(p->host_ip, &ip) &&
-			       ip_is_v4(&ip)
-		       ? ip_v4(&ip)
-		       : 0;
+	if (!subnet_from_net(n, ret))
+		return false;
+	ret->address &= subnet_mask(ret->bits);
+	return true;
 }
 
-/* Returns the socket that already holds the port, for the new array, or -1. */
-static int
-take_held(struct egress *g, enum port_protocol protocol, uint16_t port,
-	  uint32_t at)
+/*
+ * Returns false if the port is not open for IPv4. The address translation comes
+ * before the kernel's own check of loopback addresses, so such a port accepts
+ * no caller: a neighbour could send a packet for 127.0.0.1.
+ */
+static bool
+read_limits(struct change *ch, const struct host_port *p, struct held_port *h)
 {
-	struct held_port *v = g->ports;
-	size_t i = sorted_place(
-		g->port_count, k,
-		port_order(v[k].protocol, v[k].port, protocol, port) < 0);
-	int fd;
+	struct subnet *callers =
+		arena_array(&ch->callers, p->allow.count, sizeof(*callers));
+	struct ip_net n;
+	bool is_loopback;
 
-	if (i == g->port_count ||
-	    port_order(v[i].protocol, v[i].port, protocol, port) != 0 ||
-	    v[i].at != at)
-		return -1;
-	fd = v[i].fd;
-	v[i].fd = -1;
-	return fd;
+	if (port_address(p->host_ip, &n) && !read_subnet(&n, &h->at))
+		return false;
+	is_loopback = h->at.address >> 24 == LOOPBACK_BYTE;
+	h->limited = is_loopback || p->allow.count > 0;
+	h->callers = callers;
+	for (uint32_t i = 0; i < p->allow.count && !is_loopback; i++)
+		h->caller_count += port_subnet(p->allow.v[i], &n) &&
+				   read_subnet(&n, &callers[h->caller_count]);
+	return true;
 }
 
 static bool
-is_twin(const struct change *ch, enum port_protocol protocol, uint16_t port)
+same_port(const struct held_port *a, const struct held_port *b)
 {
-	const struct held_port *last =
-		ch->now_count ? &ch->now[ch->now_count - 1] : NULL;
+	return port_order(a->protocol, a->port, b->protocol, b->port) == 0;
+}
 
-	return last &&
-	       port_order(last->protocol, last->port, protocol, port) == 0;
+/* Returns the index of the entry of v for key's port and address, or count. */
+static size_t
+find_port(const struct held_port *v, size_t count, const struct held_port *key)
+{
+	size_t i = sorted_place(count, k,
+				port_order(v[k].protocol, v[k].port,
+					   key->protocol, key->port) < 0);
+
+	for (; i < count && same_port(&v[i], key); i++)
+		if (v[i].at.address == key->at.address &&
+		    v[i].at.bits == key->at.bits)
+			return i;
+	return count;
+}
+
+/* Returns the socket that already holds the port, for the new array, or -1.
+ * Sockets that hold it at other addresses of h's are closed. */
+static int
+take_held(struct egress *g, const struct held_port *h)
+{
+	struct held_port *v = g->ports;
+	size_t same = find_port(v, g->port_count, h);
+	int fd = -1;
+
+	if (same < g->port_count) {
+		fd = v[same].fd;
+		v[same].fd = -1;
+	}
+	for (size_t i = 0; fd < 0 && i < g->port_count; i++) {
+		if (v[i].fd < 0 || !same_port(&v[i], h) ||
+		    !subnet_overlap(&v[i].at, &h->at))
+			continue;
+		close(v[i].fd);
+		v[i].fd = -1;
+	}
+	return fd;
+}
+
+/* Returns the request that has the port already, or NULL. */
+static const struct host_port *
+twin_of(const struct change *ch, const struct held_port *h)
+{
+	for (size_t i = ch->now_count; i-- > 0 && same_port(&ch->now[i], h);)
+		if (subnet_overlap(&ch->now[i].at, &h->at))
+			return ch->now_requests[i];
+	return NULL;
 }
 
 static void
@@ -202,7 +268,7 @@ egress_lacks(const struct egress *g, bool *ret_free)
 {
 	*ret_free = false;
 	for (size_t i = 0; i < g->lost_count && !*ret_free; i++) {
-		int fd = hold(g->lost[i].protocol, g->lost[i].port, 0);
+		int fd = hold(&g->lost[i]);
 
 		if (fd >= 0)
 			close(fd);
@@ -215,17 +281,20 @@ static void
 fulfil(struct change *ch, const struct host_port *p)
 {
 	enum port_protocol protocol = protocol_of(p);
-	struct held_port h = { protocol, p->published, -1,
-			       0,	 p->target,    host_address(p) };
+	struct held_port h = { protocol, p->published, .target = p->target,
+			       .of_mesh = p->task_id == NULL };
+	const struct host_port *twin;
 	char why[WHY_MAX];
 
+	if (!read_limits(ch, p, &h))
+		return; /* the relay opens it */
 	if (!request_address(p, &h.address)) {
 		ch->refused(ch->ctx, p, "The task has no IPv4 address.");
 		return;
 	}
-	if (is_twin(ch, protocol, p->published)) {
-		const char *owner =
-			ch->now_requests[ch->now_count - 1]->service_name;
+	twin = twin_of(ch, &h);
+	if (twin != NULL) {
+		const char *owner = twin->service_name;
 
 		snprintf(why, sizeof(why),
 			 "Host port %u/%s is already published by %s%.120s on "
@@ -236,13 +305,13 @@ fulfil(struct change *ch, const struct host_port *p)
 		ch->refused(ch->ctx, p, why);
 		return;
 	}
-	h.fd = take_held(ch->g, protocol, p->published, h.at);
+	h.fd = take_held(ch->g, &h);
 	if (h.fd < 0)
-		h.fd = hold(protocol, p->published, h.at);
+		h.fd = hold(&h);
 	if (h.fd < 0) {
 		if (p->task_id == NULL)
 			note_lost(ch->g, &h);
-		explain(protocol, p->published, h.fd, why);
+		explain(p, protocol, h.fd, why);
 		ch->refused(ch->ctx, p, why);
 		return;
 	}
@@ -264,22 +333,6 @@ sort_requests(struct change *ch, const struct host_port *ports, size_t count)
 
 /* ---- tracked connections --------------------------------------------- */
 
-static const struct held_port *
-find_port(const struct held_port *v, size_t count, const struct held_port *key)
-{
-	for (size_t i = 0; i < count; i++)
-		if (port_order(v[i].protocol, v[i].port, key->protocol,
-			       key->port) == 0)
-			return &v[i];
-	return NULL;
-}
-
-static bool
-same_target(const struct held_port *a, const struct held_port *b)
-{
-	return a && b && a->address == b->address && a->target == b->target;
-}
-
 /* UDP ports whose target changed or was removed. */
 struct moved {
 	const struct held_port **v; /* new targets; address 0: removed */
@@ -300,6 +353,7 @@ leads_elsewhere(void *ctx, const struct ct_flow *f)
 	return false;
 }
 
+/* A flow is not checked again when the limits of its port change. */
 static void
 forget_moved(const struct change *ch)
 {
@@ -309,19 +363,25 @@ forget_moved(const struct change *ch)
 	struct moved m = { .v = mem_new_array(room, sizeof(*m.v)) };
 	struct err ignored;
 
-	for (size_t i = 0; i < ch->now_count; i++)
-		if (ch->now[i].protocol == PROTO_UDP &&
-		    !same_target(
-			    find_port(g->ports, g->port_count, &ch->now[i]),
-			    &ch->now[i]))
-			m.v[m.count++] = &ch->now[i];
 	for (size_t i = 0; i < g->port_count; i++) {
+		size_t k = find_port(ch->now, ch->now_count, &g->ports[i]);
+
 		if (g->ports[i].protocol != PROTO_UDP ||
-		    find_port(ch->now, ch->now_count, &g->ports[i]))
+		    (k < ch->now_count &&
+		     egress_same_limits(&ch->now[k], &g->ports[i])))
 			continue;
 		gone[i] = (struct held_port){ .protocol = PROTO_UDP,
 					      .port = g->ports[i].port };
 		m.v[m.count++] = &gone[i];
+	}
+	for (size_t i = 0; i < ch->now_count; i++) {
+		const struct held_port *p = &ch->now[i];
+		size_t k = find_port(g->ports, g->port_count, p);
+
+		if (p->protocol == PROTO_UDP &&
+		    (k == g->port_count || g->ports[k].address != p->address ||
+		     g->ports[k].target != p->target))
+			m.v[m.count++] = p;
 	}
 	/* Without ctnetlink, the entries expire later by themselves. */
 	if (m.count > 0)
@@ -339,6 +399,7 @@ let_go(struct egress *g)
 		if (g->ports[i].fd >= 0)
 			close(g->ports[i].fd);
 	mem_free(g->ports);
+	arena_fini(&g->callers);
 	g->ports = NULL;
 	g->port_count = 0;
 }
@@ -365,6 +426,7 @@ egress_ports(struct egress *g, const struct host_port *ports, size_t count,
 		forget_moved(&ch);
 	let_go(g);
 	g->ports = ch.now;
+	g->callers = ch.callers;
 	g->port_count = ch.now_count;
 	mem_free(ch.requests);
 	mem_free(ch.now_requests);

@@ -6,6 +6,7 @@
 #include <linux/netfilter/nf_conntrack_common.h>
 #include <linux/netfilter/nf_tables.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/socket.h>
 
 #include "core/base/check.h"
@@ -29,92 +30,153 @@ const struct egress_protocol egress_protocols[EGRESS_PROTOCOLS] = {
 };
 
 #define MAP_MAX 32
-#define MAP_BYTES                                                              \
-	2048	 /* upper limit of a map and its two rules in a request        \
-		  */
-#define RULES 14 /* that put_table() writes, without those of such maps */
+#define RULE_BYTES 1024 /* upper limit of a map or a rule in a request */
+#define RULES 14 /* that put_table() writes for the ports without limits */
 
-/* The ports that are open at one address have a map of their own. */
-static const char *
-map_of(enum port_protocol protocol, uint32_t at, char ret[MAP_MAX])
+struct table_ports {
+	const struct held_port *v;
+	size_t count;
+};
+
+bool
+egress_same_limits(const struct held_port *x, const struct held_port *y)
 {
-	snprintf(ret, MAP_MAX, at != 0 ? "%s_%08x" : "%s",
-		 egress_protocols[protocol].map, at);
-	return ret;
+	return x->at.address == y->at.address && x->at.bits == y->at.bits &&
+	       x->limited == y->limited && x->caller_count == y->caller_count &&
+	       (x->caller_count == 0 ||
+		memcmp(x->callers, y->callers,
+		       x->caller_count * sizeof(*x->callers)) == 0);
+}
+
+static bool
+has_limits(const struct held_port *p)
+{
+	return p->at.bits != 0 || p->limited;
+}
+
+/* Ports with the same protocol and the same limits share a map. */
+static bool
+same_map(const struct held_port *x, const struct held_port *y)
+{
+	return x->protocol == y->protocol && egress_same_limits(x, y);
+}
+
+/* Returns whether port i has limits, and is the first one of its map. */
+static bool
+begins_map(struct table_ports all, size_t i)
+{
+	for (size_t k = i; has_limits(&all.v[i]) && k-- > 0;)
+		if (same_map(&all.v[k], &all.v[i]))
+			return false;
+	return has_limits(&all.v[i]);
 }
 
 static void
-add_ports(struct nft *n, enum port_protocol protocol, uint32_t at,
-	  const struct held_port *ports, size_t count)
+add_ports(struct nft *n, const char *map, const struct held_port *like,
+	  struct table_ports all)
 {
-	struct nft_port *v = mem_new_array(count, sizeof(*v));
-	char map[MAP_MAX];
+	struct nft_port *v = mem_new_array(all.count, sizeof(*v));
 	size_t used = 0;
 
-	for (size_t i = 0; i < count; i++)
-		if (ports[i].protocol == protocol && ports[i].at == at)
-			v[used++] = (struct nft_port){ ports[i].port,
-						       ports[i].address,
-						       ports[i].target };
-	nft_port_map(n, map_of(protocol, at, map));
+	for (size_t i = 0; i < all.count; i++)
+		if (same_map(&all.v[i], like))
+			v[used++] = (struct nft_port){ all.v[i].port,
+						       all.v[i].address,
+						       all.v[i].target };
+	nft_port_map(n, map);
 	nft_port_elements(n, map, v, used);
 	mem_free(v);
 }
 
-/* Returns whether port i is open at one address, and is the first such in the
- * list. */
-static bool
-begins_map(const struct held_port *ports, size_t i)
-{
-	for (size_t k = 0; k < i; k++)
-		if (ports[k].protocol == ports[i].protocol &&
-		    ports[k].at == ports[i].at)
-			return false;
-	return ports[i].at != 0;
-}
-
+/* Counts the rules that limited_rules() writes. */
 static size_t
-maps_at(const struct held_port *ports, size_t count)
+count_limited_rules(struct table_ports all)
 {
-	size_t maps = 0;
+	size_t rules = 0;
 
-	for (size_t i = 0; i < count; i++)
-		maps += begins_map(ports, i);
-	return maps;
+	for (size_t i = 0; i < all.count; i++)
+		if (begins_map(all, i))
+			rules += 2 + all.v[i].caller_count;
+	return rules;
 }
 
 void
 egress_expect(const struct egress *g, size_t *ret_rules, size_t *ret_ports)
 {
-	*ret_rules = RULES + 2 * maps_at(g->ports, g->port_count);
+	*ret_rules = RULES + count_limited_rules((struct table_ports){
+				     g->ports, g->port_count });
 	*ret_ports = 0;
 	for (size_t i = 0; i < g->port_count; i++)
-		*ret_ports += g->ports[i].at == 0;
+		*ret_ports += !has_limits(&g->ports[i]);
 }
 
 static void
-dnat_rules(struct nft *n, const char *chain, const struct held_port *ports,
-	   size_t count)
+begin_rule(struct nft *n, const char *chain, const struct held_port *p)
 {
+	nft_rule(n, chain);
+	nft_protocol(n, egress_protocols[p->protocol].number);
+	if (p->at.bits != 0)
+		nft_destination(n, p->at.address, p->at.bits);
+	nft_destination_is_local(n);
+}
+
+static void
+dnat_rule(struct nft *n, const char *chain, const struct held_port *p,
+	  const char *map)
+{
+	begin_rule(n, chain, p);
+	nft_dnat_by_port(n, map);
+	nft_rule_end(n);
+}
+
+/* This host may always call. Other callers that are not allowed are dropped:
+ * they would reach the socket that holds the port. */
+static void
+limited_rules(struct nft *n, struct table_ports all, size_t first)
+{
+	const struct held_port *p = &all.v[first];
 	char map[MAP_MAX];
 
-	for (size_t i = 0; i < count; i++) {
-		if (!begins_map(ports, i))
-			continue;
-		nft_rule(n, chain);
-		nft_protocol(n, egress_protocols[ports[i].protocol].number);
-		nft_destination(n, ports[i].at, 32);
-		nft_dnat_by_port(n,
-				 map_of(ports[i].protocol, ports[i].at, map));
+	snprintf(map, sizeof(map), "%s_%zu", egress_protocols[p->protocol].map,
+		 first);
+	add_ports(n, map, p, all);
+	dnat_rule(n, "output", p, map);
+	if (!p->limited) {
+		dnat_rule(n, "prerouting", p, map);
+		return;
+	}
+	for (uint32_t i = 0; i < p->caller_count; i++) {
+		begin_rule(n, "prerouting", p);
+		nft_source(n, p->callers[i].address, p->callers[i].bits);
+		nft_dnat_by_port(n, map);
 		nft_rule_end(n);
 	}
-	for (size_t i = PROTO_TCP; i < EGRESS_PROTOCOLS; i++) {
-		nft_rule(n, chain);
-		nft_protocol(n, egress_protocols[i].number);
-		nft_destination_is_local(n);
-		nft_dnat_by_port(n, egress_protocols[i].map);
-		nft_rule_end(n);
+	begin_rule(n, "prerouting", p);
+	nft_load_port(n, 0);
+	nft_load_by(n, map);
+	nft_drop(n);
+	nft_rule_end(n);
+}
+
+static void
+dnat_rules(struct nft *n, struct table_ports all)
+{
+	nft_chain(n, "prerouting",
+		  &(struct nft_hook){ "nat", NF_INET_PRE_ROUTING,
+				      PRIORITY_DNAT });
+	nft_chain(
+		n, "output",
+		&(struct nft_hook){ "nat", NF_INET_LOCAL_OUT, PRIORITY_DNAT });
+	for (enum port_protocol i = PROTO_TCP; i < EGRESS_PROTOCOLS; i++) {
+		const struct held_port open = { .protocol = i };
+
+		add_ports(n, egress_protocols[i].map, &open, all);
+		dnat_rule(n, "prerouting", &open, egress_protocols[i].map);
+		dnat_rule(n, "output", &open, egress_protocols[i].map);
 	}
+	for (size_t i = 0; i < all.count; i++)
+		if (begins_map(all, i))
+			limited_rules(n, all, i);
 }
 
 /*
@@ -199,24 +261,10 @@ forward_rules(const struct egress *g, struct nft *n)
 }
 
 static void
-put_table(struct nft *n, const struct egress *g, const struct held_port *ports,
-	  size_t count)
+put_table(struct nft *n, const struct egress *g, struct table_ports all)
 {
-	for (size_t i = PROTO_TCP; i < EGRESS_PROTOCOLS; i++)
-		add_ports(n, (enum port_protocol)i, 0, ports, count);
-	for (size_t i = 0; i < count; i++)
-		if (begins_map(ports, i))
-			add_ports(n, ports[i].protocol, ports[i].at, ports,
-				  count);
 	raw_rules(g, n);
-	nft_chain(n, "prerouting",
-		  &(struct nft_hook){ "nat", NF_INET_PRE_ROUTING,
-				      PRIORITY_DNAT });
-	dnat_rules(n, "prerouting", ports, count);
-	nft_chain(
-		n, "output",
-		&(struct nft_hook){ "nat", NF_INET_LOCAL_OUT, PRIORITY_DNAT });
-	dnat_rules(n, "output", ports, count);
+	dnat_rules(n, all);
 	masquerade_rules(g, n);
 	forward_rules(g, n);
 }
@@ -225,15 +273,16 @@ int
 egress_write_table(const struct egress *g, const struct held_port *ports,
 		   size_t count, struct err *e)
 {
-	owned(nft_freep) struct nft *n =
-		nft_new(g->table, NFT_BASE_BYTES + count * NFT_ELEMENT_BYTES +
-					  maps_at(ports, count) * MAP_BYTES);
+	const struct table_ports all = { ports, count };
+	owned(nft_freep) struct nft *n = nft_new(
+		g->table, NFT_BASE_BYTES + count * NFT_ELEMENT_BYTES +
+				  2 * count_limited_rules(all) * RULE_BYTES);
 
 	/* No ports and no table, as after a leave: leave it so. */
 	if (count == 0 && nft_table_exists(g->table, e) == 0)
 		return 0;
 	nft_table_renew(n);
-	put_table(n, g, ports, count);
+	put_table(n, g, all);
 	return nft_commit(n, e);
 }
 
@@ -245,7 +294,7 @@ egress_make_table(const struct egress *g, struct err *e)
 
 	egress_make_timeouts(g);
 	nft_table_new(n);
-	put_table(n, g, NULL, 0);
+	put_table(n, g, (struct table_ports){ 0 });
 	code = nft_commit(n, e);
 	return code == -EEXIST ? 0 : code;
 }

@@ -14,6 +14,8 @@
 #include "core/base/ip.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/model/port.h"
 #include "net/relay/relay_impl.h"
 
 /* After a change, check for the process again: soon at first, then less and
@@ -104,33 +106,72 @@ on_closed(struct ev_loop *loop, ev_io *io, int revents)
 	look_again(container_of(io, struct relay, closed), AGAIN_MIN_S);
 }
 
+/* Returns false if no IPv6 client may call. */
 static bool
 goal_of(const struct host_port *p, struct relay_goal *ret)
 {
+	struct ip_net at;
 	struct ip ip;
 
 	memset(ret, 0, sizeof(*ret));
-	if (p->protocol == PROTO_SCTP || !str_empty(p->host_ip) ||
+	if (p->protocol == PROTO_SCTP ||
 	    !ip_parse(str_or(p->address, ""), &ip) || !ip_is_v4(&ip))
 		return false;
+	if (port_address(p->host_ip, &at))
+		ret->at = at.ip;
 	ret->udp = p->protocol == PROTO_UDP;
 	ret->port = p->published;
 	ret->target = p->target;
 	ret->address = ip_v4(&ip);
 	snprintf(ret->task, sizeof(ret->task), "%s", str_or(p->task_id, ""));
-	return true;
+	return !ip_is_v4(&ret->at);
+}
+
+/* Adds the IPv6 subnets of allow. Returns their number for a goal, or 0 if
+ * there are none. */
+static uint32_t
+add_callers(struct relay_settings *w, const struct strings *allow, size_t *cap)
+{
+	size_t before = w->caller_count;
+	struct relay_caller c = { .allow = (uint32_t)before + 1 };
+
+	for (uint32_t i = 0; i < allow->count; i++) {
+		if (!port_subnet(allow->v[i], &c.net) || ip_is_v4(&c.net.ip))
+			continue;
+		w->callers =
+			mem_grow(w->callers, w->caller_count, cap, sizeof(c));
+		w->callers[w->caller_count++] = c;
+	}
+	return w->caller_count > before ? c.allow : 0;
+}
+
+/* The ports of a range share their callers. */
+static void
+set_goals(struct relay_settings *w, const struct host_port *ports, size_t count)
+{
+	uint32_t allow = 0;
+	size_t cap = 0;
+
+	mem_free(w->goals);
+	mem_free(w->callers);
+	w->goals = mem_new_array(count + 1, sizeof(*w->goals));
+	w->callers = NULL;
+	w->goal_count = w->caller_count = 0;
+	for (size_t i = 0; i < count; i++) {
+		const struct host_port *p = &ports[i];
+
+		if (i == 0 || !strings_equal(&p->allow, &ports[i - 1].allow))
+			allow = add_callers(w, &p->allow, &cap);
+		if ((allow != 0 || p->allow.count == 0) &&
+		    goal_of(p, &w->goals[w->goal_count]))
+			w->goals[w->goal_count++].allow = allow;
+	}
 }
 
 void
 relay_ports(struct relay *r, const struct host_port *ports, size_t count)
 {
-	struct relay_settings *w = &r->settings;
-
-	mem_free(w->goals);
-	w->goals = mem_new_array(count + 1, sizeof(*w->goals));
-	w->goal_count = 0;
-	for (size_t i = 0; i < count; i++)
-		w->goal_count += goal_of(&ports[i], &w->goals[w->goal_count]);
+	set_goals(&r->settings, ports, count);
 	tell(r);
 	look_again(r, AGAIN_MIN_S);
 }

@@ -24,6 +24,14 @@ struct relay_goal { /* written to a file as it is: padding is zero */
 	/* The task that publishes it on its host; "": a port of the routing
 	 * mesh. */
 	char task[ID_LEN + 1];
+	struct ip at; /* the address that is listened on; zeros: all */
+	/* Not 0: only ::1 and the callers with this number may call. */
+	uint32_t allow;
+};
+
+struct relay_caller {
+	uint32_t allow;
+	struct ip_net net;
 };
 
 /* A task behind a port of the routing mesh. */
@@ -66,6 +74,8 @@ struct relay_settings {
 	size_t task_count;
 	struct relay_local *locals;
 	size_t local_count;
+	struct relay_caller *callers;
+	size_t caller_count;
 };
 
 struct relay_server {
@@ -110,6 +120,7 @@ int relay_serve(const char *dir); /* returns when nothing is left to do */
 
 /* Stops accepting for a moment, because file descriptors ran out. */
 void relay_pause(struct relay_port *p);
+bool relay_allows(const struct relay_port *p, const struct in6_addr *caller);
 int relay_dial(const struct relay_goal *g, int type);
 /* Connects with the client's own address as source and returns the chosen task,
  * or -1 if that is impossible. The task may still refuse the connection or not

@@ -38,6 +38,22 @@ relay_dial(const struct relay_goal *g, int type)
 	return -1;
 }
 
+bool
+relay_allows(const struct relay_port *p, const struct in6_addr *caller)
+{
+	const struct relay_settings *w = &p->r->settings;
+	struct ip ip;
+
+	if (p->goal.allow == 0 || IN6_IS_ADDR_LOOPBACK(caller))
+		return true;
+	memcpy(ip.b, caller, sizeof(ip.b));
+	for (size_t i = 0; i < w->caller_count; i++)
+		if (w->callers[i].allow == p->goal.allow &&
+		    ip_net_contains(&w->callers[i].net, &ip))
+			return true;
+	return false;
+}
+
 /* ---- ports ----------------------------------------------------------- */
 
 static void
@@ -72,14 +88,17 @@ relay_pause(struct relay_port *p)
 static int
 listen_at(const struct relay_goal *g)
 {
-	const struct sockaddr_in6 sa = { .sin6_family = AF_INET6,
-					 .sin6_port = htons(g->port) };
+	struct sockaddr_in6 sa = { .sin6_family = AF_INET6,
+				   .sin6_port = htons(g->port) };
 	const int on = 1;
 	int type = g->udp ? SOCK_DGRAM : SOCK_STREAM;
 	int fd = socket(AF_INET6, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
 	if (fd < 0)
 		return -1;
+	memcpy(&sa.sin6_addr, g->at.b, sizeof(sa.sin6_addr));
+	/* This host may get the address later. */
+	(void)setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &on, sizeof(on));
 	(void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof(on));
 	if (g->udp)
 		(void)setsockopt(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, &on,
@@ -130,15 +149,20 @@ same_goal(const struct relay_goal *a, const struct relay_goal *b)
 {
 	return a->udp == b->udp && a->port == b->port &&
 	       a->target == b->target && a->address == b->address &&
-	       str_eq(a->task, b->task);
+	       str_eq(a->task, b->task) &&
+	       memcmp(&a->at, &b->at, sizeof(a->at)) == 0;
 }
 
+/* Returns false if p is not among the goals. Otherwise p gets its callers. */
 static bool
-is_wanted(const struct relay_goal *g, const struct relay_goal *v, size_t count)
+renew(struct relay_port *p, const struct relay_goal *v, size_t count)
 {
-	for (size_t i = 0; i < count; i++)
-		if (same_goal(&v[i], g))
-			return true;
+	for (size_t i = 0; i < count; i++) {
+		if (!same_goal(&v[i], &p->goal))
+			continue;
+		p->goal.allow = v[i].allow;
+		return true;
+	}
 	return false;
 }
 
@@ -172,7 +196,7 @@ take_goals(struct relay_server *r)
 		struct relay_port *p =
 			container_of(it, struct relay_port, link);
 
-		if (!is_wanted(&p->goal, w->goals, w->goal_count))
+		if (!renew(p, w->goals, w->goal_count))
 			close_port(p);
 	}
 	for (size_t i = 0; i < w->goal_count; i++)

@@ -1,5 +1,5 @@
 /*
- * settings.c - the relay's configuration as a file: a header and three arrays
+ * settings.c - the relay's configuration as a file: a header and four arrays
  * in their memory layout. Only the same version of the program reads it.
  */
 #include <errno.h>
@@ -12,14 +12,14 @@
 #include "core/base/mem.h"
 #include "net/relay/relay_impl.h"
 
-#define MAGIC "swarm-relay 2"
+#define MAGIC "swarm-relay 3"
 #define COUNT_MAX (1 << 20) /* entries per array */
 
 struct head {
 	char magic[16], version[RELAY_VERSION_MAX];
 	char spaces[RELAY_PATH_MAX];
-	uint32_t goals, tasks, locals;
-	uint32_t sizes[3];
+	uint32_t goals, tasks, locals, callers;
+	uint32_t sizes[4];
 };
 
 void
@@ -28,6 +28,7 @@ relay_settings_fini(struct relay_settings *w)
 	mem_free(w->goals);
 	mem_free(w->tasks);
 	mem_free(w->locals);
+	mem_free(w->callers);
 	*w = (struct relay_settings){ 0 };
 }
 
@@ -44,9 +45,11 @@ head_of(const struct relay_settings *w)
 	h.goals = (uint32_t)w->goal_count;
 	h.tasks = (uint32_t)w->task_count;
 	h.locals = (uint32_t)w->local_count;
+	h.callers = (uint32_t)w->caller_count;
 	h.sizes[0] = sizeof(*w->goals);
 	h.sizes[1] = sizeof(*w->tasks);
 	h.sizes[2] = sizeof(*w->locals);
+	h.sizes[3] = sizeof(*w->callers);
 	return h;
 }
 
@@ -59,6 +62,7 @@ relay_settings_pack(const struct relay_settings *w, struct buf *out)
 	buf_put(out, w->goals, w->goal_count * sizeof(*w->goals));
 	buf_put(out, w->tasks, w->task_count * sizeof(*w->tasks));
 	buf_put(out, w->locals, w->local_count * sizeof(*w->locals));
+	buf_put(out, w->callers, w->caller_count * sizeof(*w->callers));
 }
 
 static void *
@@ -84,19 +88,26 @@ relay_settings_unpack(const void *p, size_t len, struct relay_settings *ret)
 	    memcmp(h.version, ours.version, sizeof(h.version)) != 0 ||
 	    memcmp(h.sizes, ours.sizes, sizeof(h.sizes)) != 0 ||
 	    h.goals > COUNT_MAX || h.tasks > COUNT_MAX ||
-	    h.locals > COUNT_MAX || h.spaces[sizeof(h.spaces) - 1] != '\0' ||
+	    h.locals > COUNT_MAX || h.callers > COUNT_MAX ||
+	    h.spaces[sizeof(h.spaces) - 1] != '\0' ||
 	    len - sizeof(h) != (size_t)h.goals * h.sizes[0] +
 				       (size_t)h.tasks * h.sizes[1] +
-				       (size_t)h.locals * h.sizes[2])
+				       (size_t)h.locals * h.sizes[2] +
+				       (size_t)h.callers * h.sizes[3])
 		return -EPROTO;
 	at += sizeof(h);
 	memcpy(w.spaces, h.spaces, sizeof(w.spaces));
 	w.goal_count = h.goals;
 	w.task_count = h.tasks;
 	w.local_count = h.locals;
+	w.caller_count = h.callers;
 	w.goals = take(&at, h.goals, sizeof(*w.goals));
 	w.tasks = take(&at, h.tasks, sizeof(*w.tasks));
 	w.locals = take(&at, h.locals, sizeof(*w.locals));
+	w.callers = take(&at, h.callers, sizeof(*w.callers));
+	for (size_t i = 0; i < w.caller_count; i++)
+		w.callers[i].net.bits = (unsigned)min_u64(
+			w.callers[i].net.bits, 8 * sizeof(struct ip));
 	for (size_t i = 0; i < w.goal_count; i++)
 		w.goals[i].task[sizeof(w.goals[i].task) - 1] = '\0';
 	for (size_t i = 0; i < w.local_count; i++)

@@ -246,6 +246,7 @@ relay_tcp_accept(struct relay_port *p)
 	c->r = p->r;
 	c->goal = p->goal;
 	if (p->r->conn_count >= RELAY_TCP_MAX ||
+	    !relay_allows(p, &client.sin6_addr) ||
 	    !call_task(c, &client.sin6_addr)) {
 		close(fd);
 		mem_free(c);

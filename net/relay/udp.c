@@ -310,6 +310,8 @@ pass_one(struct relay_port *p)
 
 	if (n < 0)
 		return false;
+	if (!relay_allows(p, &client.sin6_addr))
+		return true;
 	f = find(p, &client);
 	if (f == NULL) {
 		read_at(&m, &at);

@@ -55,6 +55,7 @@ long_ports(const struct convert *c, const struct cursor *p, struct doc **ret)
 
 		*d = empty_map(NULL);
 		put_text(d, "mode", "ingress", c->a);
+		put_text(d, "host_ip", port->host_ip, c->a);
 		put_number(d, "target", port->target_port, c->a);
 		put_number(d, "published", port->published_port, c->a);
 		put_text(d, "protocol",

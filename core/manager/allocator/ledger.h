@@ -11,6 +11,7 @@
 
 #include "core/base/map.h"
 #include "core/manager/allocator/pool.h"
+#include "core/model/port.h"
 #include "core/state/state.h"
 
 #define PORT_DYNAMIC_FIRST 30000 /* for ports without a number */
@@ -67,13 +68,6 @@ bool ledger_give_node(struct ledger *l, struct pool *p, uint32_t *ret);
 bool ledger_give_port(struct ledger *l, int protocol, uint32_t published,
 		      uint32_t *ret);
 void ledger_step_end(struct ledger *l);
-
-/* Returns the port's enum port_protocol; TCP if it is unset. */
-static inline int
-port_protocol(const struct port_config *c)
-{
-	return c->protocol == 0 ? PROTO_TCP : c->protocol;
-}
 
 /* Returns whether a committed task occupies its addresses. */
 static inline bool

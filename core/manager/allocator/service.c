@@ -137,6 +137,16 @@ give_any(struct fit *f, const struct port_config *v, uint32_t count,
 	return false;
 }
 
+/* Returns whether port i is allocated already, at another address. */
+static bool
+is_given(const struct port_config *v, const bool *given, uint32_t i)
+{
+	for (uint32_t k = 0; k < i && !str_empty(v[i].host_ip); k++)
+		if (given[k] && same_published(&v[k], &v[i]))
+			return true;
+	return false;
+}
+
 /* Keeps the order of the spec. Ports with a number are allocated first. */
 static void
 fit_ports(struct fit *f)
@@ -149,7 +159,8 @@ fit_ports(struct fit *f)
 	for (uint32_t i = 0; i < count; i++) {
 		v[i] = spec->ports.v[i];
 		if (!is_mesh(&v[i]) || v[i].published_port != 0)
-			given[i] = give_asked(f, &v[i]);
+			given[i] =
+				is_given(v, given, i) || give_asked(f, &v[i]);
 	}
 	for (uint32_t i = 0; i < count; i++)
 		if (is_mesh(&v[i]) && v[i].published_port == 0)

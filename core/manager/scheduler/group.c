@@ -113,6 +113,33 @@ needs_image(struct group *g)
 		}
 }
 
+static bool
+has_address(const struct sched_node *n, const char *address)
+{
+	return n->object != NULL && (str_eq(n->object->status.addr, address) ||
+				     str_eq(n->object->data_addr, address));
+}
+
+/* Not all addresses of the nodes are known here. A node that lacks an unknown
+ * one rejects the task. */
+static void
+needs_address(struct group *g, const struct port_config *p)
+{
+	const struct sched_nodes *all = g->nodes;
+	const char *why = NULL;
+
+	if (p->publish_mode != PUBLISH_HOST || str_empty(p->host_ip) ||
+	    str_starts(p->host_ip, "127."))
+		return;
+	for (size_t i = 0; i < all->count && why == NULL; i++)
+		if (has_address(all->v[i], p->host_ip))
+			why = arena_printf(&g->arena, "no address %s",
+					   p->host_ip);
+	for (size_t i = 0; i < all->count; i++)
+		if (!has_address(all->v[i], p->host_ip))
+			group_bar(g, all->v[i], why);
+}
+
 static void
 needs_release(struct group *g)
 {
@@ -143,6 +170,9 @@ group_begin(struct group *g, struct sched_nodes *nodes, const struct task *like,
 	needs_ports(&g->needs, like, &g->arena);
 	needs_nets(g);
 	needs_placement(g, like->spec.placement);
+	for (uint32_t i = 0; like->endpoint && i < like->endpoint->ports.count;
+	     i++)
+		needs_address(g, &like->endpoint->ports.v[i]);
 	needs_release(g);
 	needs_image(g);
 	sched_nodes_open(nodes, str_or(like->service_id, ""),
@@ -190,7 +220,7 @@ has_ports(const struct needs *n, const struct sched_node *sn)
 {
 	for (size_t i = 0; i < n->port_count; i++)
 		for (size_t k = 0; k < sn->port_count; k++)
-			if (n->ports[i] == sn->ports[k])
+			if (host_port_keys_clash(n->ports[i], sn->ports[k]))
 				return false;
 	return true;
 }

@@ -4,11 +4,13 @@
 #include <string.h>
 
 #include "core/base/check.h"
+#include "core/base/hash.h"
 #include "core/base/mem.h"
 #include "core/base/sorted.h"
 #include "core/base/str.h"
 #include "core/manager/node_grace.h"
 #include "core/manager/homes/homes.h"
+#include "core/model/port.h"
 
 struct row { /* number of the service's tasks on one node */
 	uint32_t slot;
@@ -420,14 +422,30 @@ task_occupies_node(const struct task *t)
 	       t->status.state <= TASK_RUNNING && !str_empty(t->node_id);
 }
 
+#define PORT_BITS 24 /* of a key: number and protocol */
+
+/* The highest byte is a hash of the port's only address; 0: it has several. */
 uint32_t
 host_port_key(const struct port_config *c)
 {
-	int protocol = c->protocol == 0 ? PROTO_TCP : c->protocol;
+	uint32_t at = 0;
+	struct ip_net n;
 
 	if (c->publish_mode != PUBLISH_HOST || c->published_port == 0)
 		return 0;
-	return (uint32_t)c->published_port << 8 | (uint32_t)protocol;
+	if (port_address(c->host_ip, &n) && n.bits == 8 * sizeof(n.ip))
+		at = (uint32_t)(hash_add(HASH_BEGIN, &n.ip, sizeof(n.ip)) %
+				255) +
+		     1;
+	return at << PORT_BITS | (uint32_t)c->published_port << 8 |
+	       (uint32_t)port_protocol(c);
+}
+
+bool
+host_port_keys_clash(uint32_t x, uint32_t y)
+{
+	return x == y || (x << (32 - PORT_BITS) == y << (32 - PORT_BITS) &&
+			  (x >> PORT_BITS == 0 || y >> PORT_BITS == 0));
 }
 
 static void

@@ -7,14 +7,9 @@
 #include "core/base/str.h"
 #include "core/manager/validate/validate.h"
 #include "core/model/net_item.h"
+#include "core/model/port.h"
 
 #define PORT_MAX UINT16_MAX
-
-static int
-protocol_of(const struct port_config *p)
-{
-	return p->protocol ? p->protocol : PROTO_TCP;
-}
 
 static bool
 is_mesh(const struct port_config *p)
@@ -42,20 +37,35 @@ check_port(const struct port_config *p, const struct endpoint_spec *s,
 		return err_set(e, -EINVAL,
 			       "EndpointSpec: port published with ingress mode "
 			       "can't be used with dnsrr mode");
-	return 0;
+	return port_check_limits(p, e);
 }
 
 static bool
-is_published_before(const struct endpoint_spec *s, uint32_t i)
+same_number(const struct port_config *a, const struct port_config *b)
 {
-	const struct port_config *p = &s->ports.v[i];
+	return a->published_port != 0 &&
+	       a->published_port == b->published_port &&
+	       port_protocol(a) == port_protocol(b);
+}
 
-	for (uint32_t k = 0; k < i; k++)
-		if (p->published_port != 0 &&
-		    s->ports.v[k].published_port == p->published_port &&
-		    protocol_of(&s->ports.v[k]) == protocol_of(p))
-			return true;
-	return false;
+/* The routing mesh knows a port by its number alone. */
+static int
+check_twice(const struct port_config *a, const struct port_config *b,
+	    struct err *e)
+{
+	if (port_clashes(a, b))
+		return err_set(
+			e, -EINVAL,
+			"EndpointSpec: duplicate published ports provided");
+	if (same_number(a, b) && (is_mesh(a) || is_mesh(b)) &&
+	    (is_mesh(a) != is_mesh(b) || a->target_port != b->target_port))
+		return err_set(
+			e, -EINVAL,
+			"EndpointSpec: port %llu of the routing mesh has "
+			"one target at all of its addresses: publish both "
+			"in host mode",
+			(unsigned long long)a->published_port);
+	return 0;
 }
 
 static int
@@ -68,11 +78,9 @@ check_ports(const struct endpoint_spec *s, struct err *e)
 			       "EndpointSpec: %u ports are too many: a service "
 			       "can have %d",
 			       s->ports.count, SERVICE_PORTS_MAX);
-	for (uint32_t i = 0; i < s->ports.count; i++)
-		if (is_published_before(s, i))
-			return err_set(e, -EINVAL,
-				       "EndpointSpec: duplicate published "
-				       "ports provided");
+	for (uint32_t i = 0; r == 0 && i < s->ports.count; i++)
+		for (uint32_t k = 0; r == 0 && k < i; k++)
+			r = check_twice(&s->ports.v[k], &s->ports.v[i], e);
 	for (uint32_t i = 0; r == 0 && i < s->ports.count; i++)
 		r = check_port(&s->ports.v[i], s, e);
 	return r;
@@ -84,9 +92,7 @@ check_ports(const struct endpoint_spec *s, struct err *e)
 static bool
 clash(const struct port_config *a, const struct port_config *b)
 {
-	return a->published_port != 0 &&
-	       a->published_port == b->published_port &&
-	       protocol_of(a) == protocol_of(b) && (is_mesh(a) || is_mesh(b));
+	return same_number(a, b) && (is_mesh(a) || is_mesh(b));
 }
 
 static int
@@ -99,13 +105,18 @@ check_against(const struct endpoint_spec *want, const struct service *s,
 				return err_set(
 					e, -EINVAL,
 					"port '%llu' is already in use by "
-					"service '%s' (%s) as %s port",
+					"service '%s' (%s) as %s port%s",
 					(unsigned long long)taken[i]
 						.published_port,
 					s->spec.name, s->head.id,
-					is_mesh(&taken[i])
-						? "an ingress"
-						: "a host-published");
+					is_mesh(&taken[i]) ? "an ingress"
+							   : "a host-published",
+					port_clashes(&want->ports.v[k],
+						     &taken[i])
+						? ""
+						: ": to have it at different "
+						  "addresses, publish both in "
+						  "host mode");
 	return 0;
 }
 

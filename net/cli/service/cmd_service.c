@@ -6,6 +6,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/model/objects.h"
+#include "core/model/port.h"
 #include "net/cli/command.h"
 #include "net/cli/format.h"
 #include "net/cli/pretty.h"
@@ -44,7 +45,7 @@ mode_cell(const json_t *service)
 /* Consecutive ports, shown as one range: "*:80-82->80-82/tcp". */
 struct port_run {
 	int64_t pub, pub_end, target, target_end;
-	const char *protocol;
+	const char *protocol, *address;
 };
 
 static void
@@ -52,7 +53,8 @@ put_run(const struct port_run *r, struct buf *b)
 {
 	if (r->pub == 0)
 		return;
-	buf_printf(b, "%s*:%lld", b->len ? ", " : "", (long long)r->pub);
+	buf_printf(b, "%s%s:%lld", b->len ? ", " : "", r->address,
+		   (long long)r->pub);
 	if (r->pub_end > r->pub)
 		buf_printf(b, "-%lld", (long long)r->pub_end);
 	buf_printf(b, "->%lld", (long long)r->target);
@@ -67,8 +69,9 @@ follows(const struct port_run *r, const struct port_run *p)
 	int64_t pub = p->pub - r->pub_end, target = p->target - r->target_end;
 	bool range = r->target_end != r->target;
 
-	return r->pub != 0 && str_eq(p->protocol, r->protocol) && pub >= 0 &&
-	       pub <= 1 && target >= 0 && target <= 1 &&
+	return r->pub != 0 && str_eq(p->protocol, r->protocol) &&
+	       str_eq(p->address, r->address) && pub >= 0 && pub <= 1 &&
+	       target >= 0 && target <= 1 &&
 	       !(range && p->target <= r->target_end);
 }
 
@@ -80,6 +83,8 @@ cmp_ports(const void *x, const void *y)
 	int64_t pa = tree_i64(a, "PublishedPort"),
 		pb = tree_i64(b, "PublishedPort");
 
+	if (d == 0)
+		d = strcmp(tree_str(a, "HostIP"), tree_str(b, "HostIP"));
 	return d != 0 ? d : (pa > pb) - (pa < pb);
 }
 
@@ -100,6 +105,8 @@ ports_cell(struct arena *a, const json_t *service)
 			.target = tree_i64(ports[i], "TargetPort"),
 			.protocol =
 				str_or(tree_str(ports[i], "Protocol"), "tcp"),
+			.address = port_address_text(
+				tree_str(ports[i], "HostIP"), a),
 		};
 
 		if (!str_eq(str_or(mode, "ingress"), "ingress"))

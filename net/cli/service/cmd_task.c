@@ -7,6 +7,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
+#include "core/model/port.h"
 #include "net/cli/format.h"
 #include "net/cli/tree.h"
 
@@ -89,8 +90,10 @@ ports_cell(struct listing *l, const json_t *task)
 	for (size_t i = 0; i < json_array_size(ports); i++) {
 		const json_t *p = json_array_get(ports, i);
 
-		out = arena_printf(&l->cli->arena, "%s%s*:%lld->%lld/%s", out,
+		out = arena_printf(&l->cli->arena, "%s%s%s:%lld->%lld/%s", out,
 				   *out ? "," : "",
+				   port_address_text(tree_str(p, "HostIP"),
+						     &l->cli->arena),
 				   (long long)tree_i64(p, "PublishedPort"),
 				   (long long)tree_i64(p, "TargetPort"),
 				   str_or(tree_str(p, "Protocol"), "tcp"));

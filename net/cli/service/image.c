@@ -9,6 +9,7 @@
 #include "core/model/naming.h"
 #include "core/model/objects.h"
 #include "net/cli/image/credentials.h"
+#include "net/cli/service/release.h"
 
 /* Reads the platforms for the scheduler's filter. */
 static void
@@ -161,8 +162,10 @@ service_send(struct cli *cli, const struct parsed *p, const char *path,
 	struct buf body = { 0 };
 	struct image_ref ref;
 	struct err ignored;
-	int r;
+	int r = release_check(cli, &service_spec_type, spec, e);
 
+	if (r < 0)
+		return r;
 	if (flag_bool(p, "with-registry-auth") &&
 	    image_ref_parse(str_or(spec->task.container->image, ""),
 			    &cli->arena, &ref, &ignored) == 0)

@@ -7,6 +7,8 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/model/port.h"
 #include "net/cli/command.h"
 
 int
@@ -105,13 +107,17 @@ long_port(const char *s, struct arena *a, struct ports *ret, struct err *e)
 		if (value == NULL)
 			return err_set(e, -EINVAL, "invalid field: %s",
 				       fields.v[i]);
-		if (long_port_field(key, text_lower(value, a), p, e) < 0)
+		if (str_eq(key, "host_ip") || str_eq(key, "host-ip"))
+			p->host_ip = text_to_host_ip(value, a);
+		else if (str_eq(key, "allow"))
+			strings_add(&p->allow, a, value);
+		else if (long_port_field(key, text_lower(value, a), p, e) < 0)
 			return -EINVAL;
 	}
 	if (p->target_port == 0)
 		return err_set(e, -EINVAL, "missing mandatory field 'target'");
 	*ret = (struct ports){ p, 1 };
-	return 0;
+	return port_check_limits(p, e);
 }
 
 int

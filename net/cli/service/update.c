@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/model/port.h"
 #include "net/cli/service/secrets.h"
 #include "net/cli/service/progress.h"
 #include "net/cli/service/edit.h"
@@ -161,17 +162,11 @@ mode_of(const struct port_config *p)
 	return p->publish_mode ? p->publish_mode : PUBLISH_INGRESS;
 }
 
-static int
-protocol_of(const struct port_config *p)
-{
-	return p->protocol ? p->protocol : PROTO_TCP;
-}
-
 static bool
 same_target(const struct port_config *a, const struct port_config *b)
 {
 	return a->target_port == b->target_port &&
-	       protocol_of(a) == protocol_of(b);
+	       port_protocol(a) == port_protocol(b);
 }
 
 /* Removes ports from ep. "80" means every published port with target 80;
@@ -186,6 +181,8 @@ port_remove(struct endpoint_spec *ep, const struct port_config *gone, int mode)
 		if (same_target(&ep->ports.v[i], gone) &&
 		    (published == 0 ||
 		     published == ep->ports.v[i].published_port) &&
+		    (gone->host_ip == NULL ||
+		     str_eq(gone->host_ip, ep->ports.v[i].host_ip)) &&
 		    mode_of(&ep->ports.v[i]) == mode) {
 			LIST_REMOVE(&ep->ports, i);
 			found = true;
@@ -214,15 +211,30 @@ remove_ports(struct endpoint_spec *ep, const char *text, struct arena *a,
 	return 0;
 }
 
-static bool
-has_port(const struct endpoint_spec *ep, const struct port_config *p)
+/* A port that is there already only gets the new limits. */
+static void
+add_port(struct endpoint_spec *ep, const struct port_config *p, struct arena *a)
 {
-	for (uint32_t i = 0; i < ep->ports.count; i++)
-		if (same_target(&ep->ports.v[i], p) &&
-		    mode_of(&ep->ports.v[i]) == mode_of(p) &&
-		    ep->ports.v[i].published_port == p->published_port)
-			return true;
-	return false;
+	bool found = false;
+
+	for (uint32_t i = 0; i < ep->ports.count;) {
+		struct port_config *o = &ep->ports.v[i];
+
+		if (!same_target(o, p) || mode_of(o) != mode_of(p) ||
+		    o->published_port != p->published_port ||
+		    !port_addresses_overlap(o->host_ip, p->host_ip)) {
+			i++;
+		} else if (found) {
+			LIST_REMOVE(&ep->ports, i);
+		} else {
+			o->host_ip = p->host_ip;
+			o->allow = p->allow;
+			found = true;
+			i++;
+		}
+	}
+	if (!found)
+		LIST_ADD(&ep->ports, a, *p);
 }
 
 static int
@@ -234,8 +246,7 @@ add_ports(struct endpoint_spec *ep, const char *text, struct arena *a,
 	if (text_to_ports(text, a, &ports, e) < 0)
 		return -EINVAL;
 	for (uint32_t i = 0; i < ports.count; i++)
-		if (!has_port(ep, &ports.v[i]))
-			LIST_ADD(&ep->ports, a, ports.v[i]);
+		add_port(ep, &ports.v[i], a);
 	return 0;
 }
 
@@ -462,12 +473,16 @@ static int
 update_once(struct cli *cli, const struct parsed *p, struct service *s,
 	    struct err *e)
 {
+	const char *query = "";
 	int r;
 
 	*s = (struct service){ 0 };
 	r = read_service(cli, p->args.v[0], s, e);
 	if (r == 0 && flag_bool(p, "rollback"))
 		return post_update(cli, p, s, "&rollback=previous", e);
+	/* The managers keep such fields for clients that do not know them. */
+	if (model_flagged_field(&service_spec_type, &s->spec, FIELD_NEWER))
+		query = "&complete=1";
 	if (r == 0)
 		r = edit_update(p, &s->spec, &cli->arena, e);
 	if (r == 0)
@@ -477,7 +492,7 @@ update_once(struct cli *cli, const struct parsed *p, struct service *s,
 	if (r == 0)
 		service_image_resolve(cli, p, flag_given(p, "image"),
 				      &s->spec.task);
-	return r == 0 ? post_update(cli, p, s, "", e) : r;
+	return r == 0 ? post_update(cli, p, s, query, e) : r;
 }
 
 int

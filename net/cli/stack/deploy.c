@@ -5,6 +5,7 @@
 #include "core/model/naming.h"
 #include "net/cli/image/credentials.h"
 #include "net/cli/format.h"
+#include "net/cli/service/release.h"
 #include "net/cli/stack/stack.h"
 
 /* ---- the request ----------------------------------------------------- */
@@ -31,8 +32,10 @@ send_stack(struct cli *cli, const struct parsed *p, const struct stack *s,
 	const char *path = arena_printf(&cli->arena, "/stacks/%s/deploy",
 					cli_escape(cli, s->name));
 	struct buf body = { 0 };
-	int r;
+	int r = release_check(cli, &stack_type, s, e);
 
+	if (r < 0)
+		return r;
 	path = cli_path(cli, path, "dry-run", dry_run ? "true" : NULL, "prune",
 			flag_bool(p, "prune") ? "true" : NULL, NULL);
 	model_json_write(&stack_type, s, &body);

@@ -140,9 +140,11 @@
 	"Spread tasks evenly over the values of a label, such as "             \
 	"spread=node.labels.zone"
 #define HELP_PUBLISH                                                           \
-	"Open a port on all nodes: PUBLISHED:TARGET[/udp] or "                 \
-	"published=N,target=N; add mode=host to the latter for only the "      \
-	"nodes that run a task"
+	"Open a port on all nodes: [ADDRESS:]PUBLISHED:TARGET[/udp] or "       \
+	"published=N,target=N; add to the latter host_ip=ADDRESS, "            \
+	"allow=SUBNET "                                                        \
+	"for only those callers, or mode=host for only the nodes that run a "  \
+	"task"
 
 /* ---- the flags of each command --------------------------------------- */
 

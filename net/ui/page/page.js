@@ -213,7 +213,7 @@ function takeServices(list) {
 }
 
 const isJob = (d) => d.Mode.endsWith('job');
-const portText = (p) => `${p.Published || '?'}→${p.Target}${p.Protocol === 'tcp' ? '' : '/' + p.Protocol}`;
+const portText = (p) => `${p.HostIP ? p.HostIP + ':' : ''}${p.Published || '?'}→${p.Target}${p.Protocol === 'tcp' ? '' : '/' + p.Protocol}`;
 
 function drawService(s) {
 	const d = s.data;

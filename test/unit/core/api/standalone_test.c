@@ -134,8 +134,8 @@ T(what_is_not_supported_is_refused_by_name)
 		  "--network container: is not supported yet" },
 		{ "POST", "/containers/create",
 		  HOST("\"PortBindings\":{\"80/tcp\":[{\"HostIp\":"
-		       "\"::1\",\"HostPort\":\"80\"}]}"),
-		  501, "only at the address ::1 is not supported" },
+		       "\"here\",\"HostPort\":\"80\"}]}"),
+		  400, "invalid host address" },
 		{ "POST", "/containers/create",
 		  HOST("\"PortBindings\":{\"80/x\":[{}]}"), 400,
 		  "invalid port" },

@@ -91,6 +91,13 @@ T(keys_become_fields)
 		  "\"Groups\":[\"1\",\"video\"],\"DNSConfig\":{"
 		  "\"Nameservers\":[\"1.1.1.1\"],\"Search\":[\"a\",\"b\"],"
 		  "\"Options\":[\"ndots:1\"]}" },
+		{ "a port's address", WEB "ports: [\"[::1]:81:80\"]",
+		  "\"HostIP\":\"::1\"}" },
+		{ "all addresses, twice",
+		  WEB "ports: [\"0.0.0.0:81:80\", \"[::]:81:80\"]",
+		  "\"PublishedPort\":81,\"PublishMode\":\"ingress\"}]" },
+		{ "callers", WEB "ports: [{target: 80, x-allow: 10.0.0.0/8}]",
+		  "\"Allow\":[\"10.0.0.0/8\"]" },
 		{ "sysctls", WEB "sysctls: {net.core.somaxconn: 1024}",
 		  "\"Sysctls\":{\"net.core.somaxconn\":\"1024\"}" },
 		{ "hosts", WEB "extra_hosts: {six: [\"[::1]\"], db: 10.0.0.5}",
@@ -181,9 +188,6 @@ T(dependencies_with_conditions_become_a_label)
 T(a_notice_says_what_is_different)
 {
 	static const struct row rows[] = {
-		{ "an address", WEB "ports: [\"127.0.0.1:80:80\"]",
-		  "f.yml:4: services.web.ports: 80:80 is open on all addresses "
-		  "of the nodes, not only on 127.0.0.1\n" },
 		{ "a label", WEB "security_opt: [\"label:disable\"]",
 		  "\"label:disable\" has no effect" },
 	};

@@ -70,6 +70,78 @@ route_of_internet(void)
 	nl_close(nl);
 }
 
+T(a_port_is_open_at_its_address_and_for_its_callers_alone)
+{
+	static const char *internet[] = { "fd00::/8", "198.51.100.2" };
+	static const char *others[] = { "10.0.0.0/8" };
+	struct host_port v[] = {
+		host_port(PROTO_TCP, 8080, "172.20.0.2", 80),
+		host_port(PROTO_TCP, 8080, "172.20.0.3", 80),
+		host_port(PROTO_TCP, 8081, "172.20.0.2", 80),
+		host_port(PROTO_TCP, 8082, "172.20.0.2", 80),
+		host_port(PROTO_TCP, 8083, "172.20.0.2", 80),
+		host_port(PROTO_TCP, 8084, "172.20.0.2", 80),
+	};
+	struct err e;
+
+	if (!begin())
+		return;
+	serve(&w.one, SOCK_STREAM, 80, "one");
+	serve(&w.two, SOCK_STREAM, 80, "two");
+	v[0].host_ip = "127.0.0.1";
+	v[1].host_ip = HOST;
+	v[2].host_ip = "198.51.100.0/24";
+	v[3].allow = (struct strings){ internet, ARRAY_LEN(internet) };
+	v[4].allow = (struct strings){ others, ARRAY_LEN(others) };
+	v[5].host_ip = "::1";
+	publish(v, ARRAY_LEN(v));
+	EQ_STR(w.refusals, "");
+	EQ(egress_repair(w.egress, &e), 0);
+	EQ_STR(call(NULL, SOCK_STREAM, "127.0.0.1", 8080), "one 172.20.0.1");
+	EQ_STR(call(&w.internet, SOCK_STREAM, HOST, 8080), "two " INTERNET);
+	EQ_STR(call(&w.one, SOCK_STREAM, "172.20.0.1", 8080), "refused");
+	EQ_STR(call(&w.internet, SOCK_STREAM, HOST, 8081), "one " INTERNET);
+	EQ_STR(call(NULL, SOCK_STREAM, "127.0.0.1", 8081), "refused");
+	EQ_STR(call(&w.internet, SOCK_STREAM, HOST, 8082), "one " INTERNET);
+	EQ_STR(call(NULL, SOCK_STREAM, HOST, 8083), "one " HOST);
+	EQ_STR(call_for(&w.internet, SOCK_STREAM, HOST, 8083, SILENCE_MS),
+	       "silence");
+	EQ_STR(call(NULL, SOCK_STREAM, HOST, 8084), "refused");
+	/* The sockets of the two addresses make room for that of all. */
+	v[0].host_ip = NULL;
+	publish(v, 1);
+	EQ_STR(w.refusals, "");
+	EQ_STR(call(&w.internet, SOCK_STREAM, HOST, 8080), "one " INTERNET);
+	end();
+}
+
+T(a_udp_flow_ends_when_its_caller_is_no_longer_allowed)
+{
+	static const char *others[] = { "10.0.0.0/8" };
+	struct host_port p = host_port(PROTO_UDP, 8080, "172.20.0.2", 80);
+	const struct sockaddr_in to = at(HOST, 8080);
+	int here, fd;
+	char said[64];
+
+	if (!begin())
+		return;
+	here = open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);
+	serve(&w.one, SOCK_DGRAM, 80, "one");
+	EQ(setns(w.internet.fd, CLONE_NEWNET), 0);
+	fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	EQ(setns(here, CLONE_NEWNET), 0);
+	publish(&p, 1);
+	converse(fd, &to, WAIT_MS, said, sizeof(said));
+	EQ_STR(said, "one " INTERNET);
+	p.allow = (struct strings){ others, ARRAY_LEN(others) };
+	publish(&p, 1);
+	converse(fd, &to, SILENCE_MS, said, sizeof(said));
+	EQ_STR(said, "silence");
+	close(fd);
+	close(here);
+	end();
+}
+
 T(unpublished_ports_are_not_forwarded)
 {
 	const struct host_port web =

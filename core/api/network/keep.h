@@ -1,0 +1,17 @@
+/*
+ * keep.h - Docker's API has no addresses and callers of ports, and no fixed
+ * addresses, links or shared namespaces of services. So Docker's clients drop
+ * them from a spec that they read and send back, which would open a private
+ * port to all. An update by such a client keeps them.
+ */
+#ifndef CORE_API_NETWORK_KEEP_H
+#define CORE_API_NETWORK_KEEP_H
+
+#include "core/model/objects.h"
+
+/* Gives those ports and networks of to that have none of these fields the
+ * values of their counterparts in from, which are borrowed. */
+void keep_network_fields(const struct service_spec *from,
+			 struct service_spec *to, struct arena *a);
+
+#endif

@@ -1,0 +1,41 @@
+/*
+ * port.h - the limits of a published port: at which addresses of a host it is
+ * open (host_ip), and which callers it accepts (allow).
+ *
+ * Both are addresses or subnets, as text. A subnet as host_ip stands for the
+ * addresses that each host has in it. An empty host_ip, 0.0.0.0 and :: stand
+ * for all addresses of both families.
+ */
+#ifndef CORE_MODEL_PORT_H
+#define CORE_MODEL_PORT_H
+
+#include "core/base/ip.h"
+#include "core/model/objects.h"
+
+#define PORT_ALLOW_MAX 64 /* subnets of one port */
+
+/* Returns the port's enum port_protocol; TCP if it is unset. */
+static inline int
+port_protocol(const struct port_config *p)
+{
+	return p->protocol == 0 ? PROTO_TCP : p->protocol;
+}
+
+/* Parses an address or a subnet. */
+bool port_subnet(const char *text, struct ip_net *ret);
+/* Returns false if host_ip is invalid, or stands for all addresses. */
+bool port_address(const char *host_ip, struct ip_net *ret);
+/* Returns whether a host may have an address that both stand for. */
+bool port_addresses_overlap(const char *x, const char *y);
+
+/* Returns whether p has a host_ip or allows only some callers. */
+bool port_is_limited(const struct port_config *p);
+/* Returns whether the two cannot be open on one host at the same time. */
+bool port_clashes(const struct port_config *x, const struct port_config *y);
+/* Fails with -EINVAL if host_ip or allow is invalid. */
+int port_check_limits(const struct port_config *p, struct err *e);
+
+/* Returns "*", "127.0.0.1" or "[::1]", to be followed by ":PORT". */
+const char *port_address_text(const char *host_ip, struct arena *a);
+
+#endif
