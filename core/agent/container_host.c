@@ -137,6 +137,17 @@ put_dns(struct json *w, const struct dns_config *dns)
 	container_put_strings(w, "DnsSearch", &dns->search);
 }
 
+/* Continues an object that has members. obj must have one, too. */
+static void
+put_members(struct json *w, const struct type *t, const void *obj)
+{
+	owned(buf_fini) struct buf text = { 0 };
+
+	model_json_write(t, obj, &text);
+	buf_putc(w->out, ',');
+	buf_put(w->out, text.p + 1, text.len - 2);
+}
+
 void
 container_put_host_config(struct json *w, const struct local_task *lt)
 {
@@ -156,7 +167,7 @@ container_put_host_config(struct json *w, const struct local_task *lt)
 	put_hosts(w, &c->hosts, &a);
 	container_put_strings(w, "GroupAdd", &c->groups);
 	json_put_i64(w, "OomScoreAdj", c->oom_score_adj);
-	json_put_bool(w, "Privileged", false);
+	put_members(w, &host_config_type, host_config_of(c));
 	json_put_bool(w, "ReadonlyRootfs", c->read_only);
 	put_security(w, c->privileges);
 	put_pairs(w, "Sysctls", &c->sysctls);

@@ -9,6 +9,7 @@
 #include "core/base/id.h"
 #include "core/base/str.h"
 #include "core/model/expand.h"
+#include "core/model/host/gpus.h"
 #include "core/model/text.h"
 #include "core/model/generic.h"
 #include "core/model/naming.h"
@@ -72,7 +73,8 @@ hostname_of(const struct agent *a, const struct local_task *lt, struct task *t)
 {
 	if (!str_empty(t->spec.container->hostname))
 		return t->spec.container->hostname;
-	if (addresses_net_kind(t) == NET_HOST)
+	if (addresses_net_kind(t) == NET_HOST ||
+	    namespace_is_hosts(host_config_of(t->spec.container)->uts))
 		return a->description->hostname;
 	return arena_strndup(object_arena(t), lt->r.container_id, 12);
 }
@@ -89,6 +91,18 @@ expand_hosts(const struct agent *a, struct arena *arena, struct strings *hosts)
 						   addresses_gateway(a, arena),
 						   row + strlen(HOST_GATEWAY));
 	}
+}
+
+/* The node does not rely on the scheduler for what its owner forbids. */
+static int
+add_devices(const struct agent *a, struct task *expanded, struct err *e)
+{
+	struct err why;
+	int r;
+
+	gpus_resolve(expanded, a->description, object_arena(expanded));
+	r = policy_check(&expanded->spec, a->description, &why);
+	return r < 0 ? err_set(e, r, "%s on this node", why.msg) : 0;
 }
 
 int
@@ -116,7 +130,7 @@ prepare_furnish(struct agent *a, struct local_task *lt, struct task *expanded,
 		generic_env((struct generic_list){ expanded->generic.v,
 						   expanded->generic.count },
 			    arena, &expanded->spec.container->env);
-	return r;
+	return r < 0 ? r : add_devices(a, expanded, e);
 }
 
 void

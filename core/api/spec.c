@@ -22,6 +22,17 @@ complete(struct service_spec *spec, struct arena *a)
 		spec->task.container->isolation = "default";
 }
 
+/* Docker's clients do not know the host's config, and send a spec back without
+ * it. "docker service scale" must not take the devices away. */
+static void
+complete_host(const struct service_spec *current, struct container_spec *c)
+{
+	if (c->host != NULL)
+		host_config_tidy(c);
+	else if (current != NULL && current->task.container != NULL)
+		c->host = current->task.container->host;
+}
+
 static bool
 runs_ui(const struct service_spec *spec, struct arena *a)
 {
@@ -187,6 +198,7 @@ control_service_complete(struct control *c, const struct service_spec *current,
 	}
 	drop_newer(ret, c->r->api_minor);
 	complete(ret, c->a);
+	complete_host(current, ret->task.container);
 	complete_ui(ret, c->a);
 	take_old_networks(ret);
 	return resolve_networks(c, ret) && complete_secrets(c, current, ret);

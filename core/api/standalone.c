@@ -3,6 +3,7 @@
  * a task. With Docker's request it stays on the node that was asked; "swarm
  * run" lets the scheduler find one.
  */
+#include <errno.h>
 #include <string.h>
 
 #include "core/base/id.h"
@@ -195,6 +196,22 @@ platform_is_fine(struct control *c, const char *node_id)
 	return false;
 }
 
+/* Docker's client would wait for a container that its node never takes. */
+static bool
+host_is_willing(struct control *c, const struct task_spec *spec,
+		const char *node_id)
+{
+	const struct node_object *n =
+		state_get(c->env->state, OBJECT_NODE, node_id);
+	struct err e;
+	int r = n != NULL ? policy_check(spec, &n->description, &e) : 0;
+
+	if (r < 0)
+		control_error(c->ret, r == -EPERM ? 403 : 400,
+			      "%s on this node", e.msg);
+	return r == 0;
+}
+
 static bool
 has_room(struct control *c, const char *node_id)
 {
@@ -294,6 +311,7 @@ create_on_node(struct control *c)
 	}
 	if (!platform_is_fine(c, node_id) ||
 	    !control_service_complete(c, NULL, &spec) ||
+	    !host_is_willing(c, &spec.task, node_id) ||
 	    !is_attachable(c, &spec.task) || !addresses_are_fine(c, &spec.task))
 		return;
 	id = create(c, &spec, &standalone, node_id);

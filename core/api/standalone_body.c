@@ -11,6 +11,7 @@
 #include "core/base/str.h"
 #include "core/api/standalone.h"
 #include "core/codec/fields.h"
+#include "core/model/host/gpus.h"
 #include "core/model/port.h"
 #include "core/model/short_mount.h"
 #include "core/model/text.h"
@@ -56,7 +57,8 @@ struct host_body {
 	LIST_OF(struct mount) mounts;
 	int init; /* enum tristate */
 	struct log_body log;
-	const char *ipc, *runtime, *cgroupns;
+	const char *runtime, *userns;
+	struct host_config config;
 };
 struct create_body {
 	const char *hostname, *user, *image, *dir, *stop_signal;
@@ -116,25 +118,9 @@ LOCAL_TYPE(log_body, "LogConfig",
 
 /* Of HostConfig, in the requests that create and that update a container */
 #define RESOURCES_LATER \
-	LATER_FLAG("BlkioDeviceReadBps", "--device-read-bps"), \
-	LATER_FLAG("BlkioDeviceReadIOps", "--device-read-iops"), \
-	LATER_FLAG("BlkioDeviceWriteBps", "--device-write-bps"), \
-	LATER_FLAG("BlkioDeviceWriteIOps", "--device-write-iops"), \
-	LATER_FLAG("BlkioWeight", "--blkio-weight"), \
-	LATER_FLAG("BlkioWeightDevice", "--blkio-weight-device"), \
 	LATER_FLAG("CgroupParent", "--cgroup-parent"), \
-	LATER_FLAG("CpuPeriod", "--cpu-period"), \
 	LATER_FLAG("CpuRealtimePeriod", "--cpu-rt-period"), \
-	LATER_FLAG("CpuRealtimeRuntime", "--cpu-rt-runtime"), \
-	LATER_FLAG("CpuQuota", "--cpu-quota"), \
-	LATER_FLAG("CpuShares", "--cpu-shares"), \
-	LATER_FLAG("CpusetCpus", "--cpuset-cpus"), \
-	LATER_FLAG("CpusetMems", "--cpuset-mems"), \
-	LATER_FLAG("DeviceCgroupRules", "--device-cgroup-rule"), \
-	LATER_FLAG("DeviceRequests", "--gpus"), \
-	LATER_FLAG("Devices", "--device"), \
-	LATER_FLAG("MemoryReservation", "--memory-reservation"), \
-	LATER_FLAG("OomKillDisable", "--oom-kill-disable")
+	LATER_FLAG("CpuRealtimeRuntime", "--cpu-rt-runtime")
 
 #define THIS struct host_body
 LOCAL_TYPE(host_body, "HostConfig",
@@ -165,18 +151,14 @@ LOCAL_TYPE(host_body, "HostConfig",
 	LIST(mounts, "Mounts", 26, OMIT, mount),
 	OPT_BOOL(init, "Init", 27, OMIT),
 	STRUCT(log, "LogConfig", 28, OMIT, log_body),
-	STRING(ipc, "IpcMode", 29, OMIT),
+	EMBED(config, "config", 29, host_config, host_config_type),
 	STRING(runtime, "Runtime", 30, OMIT),
-	STRING(cgroupns, "CgroupnsMode", 31, OMIT),
+	STRING(userns, "UsernsMode", 31, OMIT),
 	STRINGS(links, "Links", 32, OMIT),
 	RESOURCES_LATER,
 	LATER_FLAG("Annotations", "--annotation"),
-	LATER_FLAG("PidMode", "--pid"),
-	LATER_FLAG("Privileged", "--privileged"),
 	LATER_FLAG("PublishAllPorts", "--publish-all"),
 	LATER_FLAG("StorageOpt", "--storage-opt"),
-	LATER_FLAG("UTSMode", "--uts"),
-	LATER_FLAG("UsernsMode", "--userns"),
 	LATER_FLAG("VolumeDriver", "--volume-driver"),
 	LATER_FLAG("VolumesFrom", "--volumes-from"));
 #undef THIS
@@ -185,6 +167,22 @@ LOCAL_TYPE(host_body, "HostConfig",
 LOCAL_TYPE(update_body, "UpdateConfig",
 	STRUCT(restart, "RestartPolicy", 1, OMIT, restart_body),
 	RESOURCES_LATER,
+	LATER_FLAG("BlkioDeviceReadBps", "--device-read-bps"),
+	LATER_FLAG("BlkioDeviceReadIOps", "--device-read-iops"),
+	LATER_FLAG("BlkioDeviceWriteBps", "--device-write-bps"),
+	LATER_FLAG("BlkioDeviceWriteIOps", "--device-write-iops"),
+	LATER_FLAG("BlkioWeight", "--blkio-weight"),
+	LATER_FLAG("BlkioWeightDevice", "--blkio-weight-device"),
+	LATER_FLAG("CpuPeriod", "--cpu-period"),
+	LATER_FLAG("CpuQuota", "--cpu-quota"),
+	LATER_FLAG("CpuShares", "--cpu-shares"),
+	LATER_FLAG("CpusetCpus", "--cpuset-cpus"),
+	LATER_FLAG("CpusetMems", "--cpuset-mems"),
+	LATER_FLAG("DeviceCgroupRules", "--device-cgroup-rule"),
+	LATER_FLAG("DeviceRequests", "--gpus"),
+	LATER_FLAG("Devices", "--device"),
+	LATER_FLAG("MemoryReservation", "--memory-reservation"),
+	LATER_FLAG("OomKillDisable", "--oom-kill-disable"),
 	LATER_FLAG("Memory", "--memory"),
 	LATER_FLAG("MemorySwap", "--memory-swap"),
 	LATER("MemorySwappiness"),
@@ -516,25 +514,17 @@ read_ports(const struct host_body *h, struct arena *a, struct service_spec *ret,
 
 /* ---- all of it ---------------------------------------------------------- */
 
-/* These have values that change nothing. */
+/* All containers are in the user namespace of their host. */
 static int
-check_modes(const struct host_body *h, struct err *e)
+read_host(const struct host_body *h, struct arena *a, struct container_spec *c,
+	  struct err *e)
 {
-	const struct {
-		const char *flag, *value, *same;
-	} modes[] = {
-		{ "--ipc", h->ipc, "private" },
-		{ "--runtime", h->runtime, "runc" },
-		{ "--cgroupns", h->cgroupns, "private" },
-	};
-
-	for (size_t i = 0; i < ARRAY_LEN(modes); i++)
-		if (!str_empty(modes[i].value) &&
-		    !str_eq(modes[i].value, modes[i].same))
-			return err_set(e, -EOPNOTSUPP,
-				       "%s %.60s is not supported yet",
-				       modes[i].flag, modes[i].value);
-	return 0;
+	if (!str_empty(h->userns) && !namespace_is_hosts(h->userns))
+		return err_set(e, -EOPNOTSUPP,
+			       "--userns %.60s is not supported yet",
+			       h->userns);
+	*host_config_edit(c, a) = h->config;
+	return gpus_of_runtime(h->runtime, c, a, e);
 }
 
 static int
@@ -542,11 +532,11 @@ convert(const struct create_body *b, struct arena *a, struct service_spec *ret,
 	struct err *e)
 {
 	struct container_spec *c = arena_alloc(a, sizeof(*c));
-	int r = check_modes(&b->host, e);
+	int r = read_container(b, a, c, e);
 
 	ret->task.container = c;
 	if (r == 0)
-		r = read_container(b, a, c, e);
+		r = read_host(&b->host, a, c, e);
 	if (r == 0)
 		r = read_networks(b, a, &ret->task, e);
 	if (r == 0)

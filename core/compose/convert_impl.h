@@ -57,6 +57,9 @@ int convert_service(struct convert *c, const struct cursor *p,
 		    struct service_spec *ret);
 int convert_container(const struct convert *c, const struct cursor *p,
 		      struct container_spec *ret);
+/* Call it after convert_container(). */
+int convert_host(const struct convert *c, const struct cursor *p,
+		 struct task_spec *t);
 int convert_ports(const struct convert *c, const struct cursor *p,
 		  struct endpoint_spec *ret);
 int convert_mounts(const struct convert *c, const struct cursor *p,

@@ -365,7 +365,7 @@ convert_service(struct convert *c, const struct cursor *p,
 	    set_generic(c, p, t->resources) < 0)
 		return -EINVAL;
 	if (convert_container(c, p, t->container) < 0 ||
-	    convert_ports(c, p, ret->endpoint) < 0)
+	    convert_host(c, p, t) < 0 || convert_ports(c, p, ret->endpoint) < 0)
 		return -EINVAL;
 	return convert_attachments(c, p, t);
 }

@@ -12,7 +12,7 @@
 #define RESERVED TASK "Resources.Reservations."
 #define RESTART TASK "RestartPolicy."
 #define GENERIC "services.deploy.resources.reservations.generic_resources"
-#define LIMIT(name) "set deploy.resources.limits." name " instead"
+#define HOST CONTAINER "HostConfig."
 
 #define USED(type, path, to)                                                   \
 	{                                                                      \
@@ -50,6 +50,18 @@
 		USED(TEXT, path ".uid", "File.UID"),                           \
 		USED(TEXT, path ".gid", "File.GID"),                           \
 		USED(MODE, path ".mode", "File.Mode")
+/* A request for GPUs. */
+#define GPUS(path)                                                             \
+	READ(PARTS, path), USED(TEXT, path ".driver", "Driver"),               \
+		READ(TEXT, path ".count"),                                     \
+		USED(TEXTS, path ".device_ids", "DeviceIDs"),                  \
+		READ(TEXTS, path ".capabilities"),                             \
+		SILENT(ANY, path ".options")
+/* Limits for single disks. */
+#define DISKS(name, type, value)                                               \
+	READ(PARTS, "services.blkio_config." name),                            \
+		READ(TEXT, "services.blkio_config." name ".path"),             \
+		READ(type, "services.blkio_config." name "." value)
 /* The keys that networks, volumes, secrets and configs share. */
 #define OBJECT(path, in, driver, options)                                      \
 	READ(OBJECTS, path), READ(TEXT, path ".name"),                         \
@@ -223,58 +235,66 @@ static const struct key keys[] = {
 		"DiscreteResourceSpec.Kind"),
 	USED(NUMBER, GENERIC ".discrete_resource_spec.value",
 		"DiscreteResourceSpec.Value"),
-	REFUSED("services.deploy.resources.reservations.devices",
-		"swarm gives tasks no devices; reserve what nodes have a "
-		"number of with generic_resources"),
+	GPUS("services.deploy.resources.reservations.devices"),
+
+	USED(BOOL, "services.privileged", HOST "Privileged"),
+	USED(TEXT, "services.pid", HOST "PidMode"),
+	USED(TEXT, "services.ipc", HOST "IpcMode"),
+	USED(TEXT, "services.uts", HOST "UTSMode"),
+	USED(TEXT, "services.cgroup", HOST "CgroupnsMode"),
+	READ(PARTS, "services.devices"),
+	USED(TEXT, "services.devices.source", "PathOnHost"),
+	USED(TEXT, "services.devices.target", "PathInContainer"),
+	USED(TEXT, "services.devices.permissions", "CgroupPermissions"),
+	USED(TEXTS, "services.device_cgroup_rules", HOST "DeviceCgroupRules"),
+	GPUS("services.gpus"),
+	READ(TEXT, "services.runtime"),
+	READ(CPUS, "services.cpus"),
+	USED(NUMBER, "services.cpu_shares", HOST "CpuShares"),
+	USED(NUMBER, "services.cpu_period", HOST "CpuPeriod"),
+	USED(INTEGER, "services.cpu_quota", HOST "CpuQuota"),
+	USED(TEXT, "services.cpuset", HOST "CpusetCpus"),
+	SILENT(ANY, "services.cpu_count"), /* these two are for Windows */
+	SILENT(ANY, "services.cpu_percent"),
+	REFUSED("services.cpu_rt_period", "swarm has no real-time limits"),
+	REFUSED("services.cpu_rt_runtime", "swarm has no real-time limits"),
+	READ(BYTES, "services.mem_limit"),
+	USED(BYTES, "services.mem_reservation", HOST "MemoryReservation"),
+	USED(INTEGER, "services.mem_swappiness",
+		TASK "Resources.MemorySwappiness"),
+	READ(TEXT, "services.memswap_limit"),
+	USED(BOOL, "services.oom_kill_disable", HOST "OomKillDisable"),
+	READ(INTEGER, "services.pids_limit"),
+	READ(RECORD, "services.blkio_config"),
+	USED(NUMBER, "services.blkio_config.weight", HOST "BlkioWeight"),
+	DISKS("weight_device", NUMBER, "weight"),
+	DISKS("device_read_bps", BYTES, "rate"),
+	DISKS("device_write_bps", BYTES, "rate"),
+	DISKS("device_read_iops", NUMBER, "rate"),
+	DISKS("device_write_iops", NUMBER, "rate"),
 
 	IGNORED("services.annotations"),
 	IGNORED("services.attach"),
-	IGNORED("services.blkio_config"),
 	IGNORED("services.build"),
-	IGNORED("services.cgroup"),
 	IGNORED("services.cgroup_parent"),
 	IGNORED("services.cgroupns_mode"),
 	IGNORED("services.container_name"),
-	IGNORED("services.cpu_count"),
-	IGNORED("services.cpu_percent"),
-	IGNORED("services.cpu_period"),
-	IGNORED("services.cpu_rt_period"),
-	IGNORED("services.cpu_rt_runtime"),
 	IGNORED("services.develop"),
-	IGNORED("services.device_cgroup_rules"),
-	IGNORED("services.devices"),
 	IGNORED("services.domainname"),
 	IGNORED("services.expose"),
 	IGNORED("services.external_links"),
-	IGNORED("services.ipc"),
 	IGNORED("services.label_file"),
 	IGNORED("services.links"),
 	IGNORED("services.mac_address"),
 	IGNORED("services.models"),
 	IGNORED("services.network_mode"),
-	IGNORED("services.oom_kill_disable"),
-	IGNORED("services.pid"),
 	IGNORED("services.post_start"),
 	IGNORED("services.pre_stop"),
-	IGNORED("services.privileged"),
 	IGNORED("services.pull_policy"),
 	IGNORED("services.pull_refresh_after"),
-	IGNORED("services.runtime"),
 	IGNORED("services.storage_opt"),
 	IGNORED("services.use_api_socket"),
 	IGNORED("services.userns_mode"),
-	IGNORED("services.uts"),
-	REFUSED("services.cpu_quota", LIMIT("cpus")),
-	REFUSED("services.cpu_shares", LIMIT("cpus")),
-	REFUSED("services.cpus", LIMIT("cpus")),
-	REFUSED("services.cpuset", LIMIT("cpus")),
-	REFUSED("services.mem_limit", LIMIT("memory")),
-	REFUSED("services.mem_reservation",
-		"set deploy.resources.reservations.memory instead"),
-	REFUSED("services.mem_swappiness", LIMIT("memory")),
-	REFUSED("services.memswap_limit", LIMIT("memory")),
-	REFUSED("services.pids_limit", LIMIT("pids")),
-	REFUSED("services.gpus", "swarm gives tasks no devices"),
 	REFUSED("services.credential_spec", "it is for Windows containers"),
 	REFUSED("services.provider", "swarm runs containers only"),
 	REFUSED("services.volume_driver",

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/model/host/gpus.h"
 
 int
 generic_read(const char *text, struct arena *a, struct generic_resource *ret,
@@ -108,7 +109,7 @@ generic_env(struct generic_list list, struct arena *a, struct strings *env)
 	for (uint32_t i = 0; i < list.count; i++) {
 		const char *value = value_from(list, i, a);
 
-		if (value != NULL)
+		if (value != NULL && !cdi_is_kind(generic_kind(&list.v[i])))
 			env->v[env->count++] = arena_printf(
 				a, "DOCKER_RESOURCE_%s=%s",
 				upper(generic_kind(&list.v[i]), a), value);

@@ -22,7 +22,7 @@ const char *generic_kind(const struct generic_resource *r);
 int64_t generic_count(struct generic_list list, const char *kind);
 
 /* Appends a variable for each kind, as Docker does: "DOCKER_RESOURCE_GPU=2", or
- * the names with commas between them. */
+ * the names with commas between them. A kind of CDI gets none. */
 void generic_env(struct generic_list list, struct arena *a,
 		 struct strings *env);
 

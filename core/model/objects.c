@@ -210,7 +210,8 @@ TYPE(container_spec, "ContainerSpec",
 	LIST_AS(secrets, "Secrets", 27, OMIT | NEW, content_ref,
 		secret_ref_type),
 	LIST_AS(configs, "Configs", 28, OMIT | NEW, content_ref,
-		config_ref_type));
+		config_ref_type),
+	PTR(host, "HostConfig", 40, OMIT | NEWER, host_config));
 #undef THIS
 
 #define THIS struct named_resource
@@ -604,7 +605,9 @@ TYPE(node_description, "NodeDescription",
 	STRUCT(platform, "Platform", 2, 0, platform),
 	STRUCT(resources, "Resources", 3, 0, node_resources),
 	STRUCT(engine, "Engine", 4, 0, engine_description),
-	STRUCT(tls, "TLSInfo", 5, 0, tls_info));
+	STRUCT(tls, "TLSInfo", 5, 0, tls_info),
+	PTR(policy, "Allowed", 6, OMIT, host_policy),
+	STRINGS(cdi_names, "CDIDevices", 7, OMIT));
 #undef THIS
 
 #define THIS struct node_status

@@ -10,6 +10,7 @@
 #ifndef CORE_MODEL_OBJECTS_H
 #define CORE_MODEL_OBJECTS_H
 
+#include "core/model/host/policy.h"
 #include "core/model/object.h"
 #include "core/codec/type.h"
 #include "core/model/task_spec.h"
@@ -344,6 +345,8 @@ struct node_description {
 	struct node_resources resources;
 	struct engine_description engine;
 	struct tls_info tls;
+	struct host_policy *policy; /* NULL: everything is allowed */
+	struct strings cdi_names;   /* see host/gpus.h */
 };
 struct node_status {
 	int state; /* enum node_state */

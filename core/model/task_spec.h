@@ -3,6 +3,7 @@
 #define CORE_MODEL_TASK_SPEC_H
 
 #include "core/codec/type.h"
+#include "core/model/host/config.h"
 
 struct driver {
 	const char *name;
@@ -132,6 +133,7 @@ struct container_spec {
 	const char *isolation;
 	struct privileges *privileges;
 	LIST_OF(struct content_ref) secrets, configs;
+	struct host_config *host; /* see host_config_of() */
 };
 
 struct resource_limits {

@@ -40,4 +40,7 @@ int text_to_nano(const char *s, int64_t *ret, struct err *e);
  * absolute. */
 const char *path_clean(const char *path, struct arena *a);
 
+/* A bind source that the node provides: see core/protocol/overview.h. */
+#define OVERVIEW_SOURCE "/run/swarm/overview.sock"
+
 #endif

@@ -208,6 +208,16 @@ inbox_add_api_event(struct inbox *in, const struct api_event *e)
 }
 
 void
+inbox_add_description(struct inbox *in, const struct node_description *d)
+{
+	struct waiting *w = add(in, EVENT_DESCRIPTION);
+	struct node_description *copy = arena_alloc(&w->arena, sizeof(*copy));
+
+	model_copy(&node_description_type, d, &w->arena, copy);
+	w->ev.description = copy;
+}
+
+void
 inbox_add_usage(struct inbox *in, const struct node_usage *usage)
 {
 	struct waiting *w = add(in, EVENT_USAGE);

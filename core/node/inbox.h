@@ -35,6 +35,7 @@ void inbox_add_addrs(struct inbox *in, const struct host_addrs *addrs,
 		     const char *default_addr);
 void inbox_add_volumes(struct inbox *in, const struct volume_result *r);
 void inbox_add_api_event(struct inbox *in, const struct api_event *e);
+void inbox_add_description(struct inbox *in, const struct node_description *d);
 void inbox_add_usage(struct inbox *in, const struct node_usage *usage);
 void inbox_add_images(struct inbox *in, const struct bytes *images,
 		      const struct bytes *given, uint64_t count);

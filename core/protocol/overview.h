@@ -8,8 +8,9 @@
 #ifndef CORE_PROTOCOL_OVERVIEW_H
 #define CORE_PROTOCOL_OVERVIEW_H
 
+#include "core/model/text.h"
+
 #define UI_IMAGE "swarm/ui"
-#define OVERVIEW_SOURCE "/run/swarm/overview.sock"
 /* Where the program looks for its daemon. */
 #define OVERVIEW_TARGET "/run/swarm/swarm.sock"
 

@@ -13,6 +13,7 @@
 
 #include "core/base/id.h"
 #include "core/base/str.h"
+#include "exec/mount/allowed.h"
 #include "exec/mount/copy.h"
 #include "exec/os/fs.h"
 #include "exec/oci/rootfs.h"
@@ -196,6 +197,7 @@ open_dir(const struct volume_request *q, const char *dir, struct volume *v,
 {
 	own_fd int lock = lock_dir(q, dir, v, a, e);
 	struct kvs wanted = v->options;
+	own_fd int source = -1;
 	int r;
 
 	if (lock < 0)
@@ -208,7 +210,9 @@ open_dir(const struct volume_request *q, const char *dir, struct volume *v,
 			       "on this node");
 	if (kvs_get(&v->options, "device") == NULL)
 		return 0;
-	r = hold(q, dir, e);
+	r = allowed_volume(q->policy, &v->options, a, &source, e);
+	if (r == 0)
+		r = hold(q, dir, e);
 	return r < 0 ? r : volume_mount(dir, &v->options, q->net->resolve, e);
 }
 

@@ -26,6 +26,7 @@ struct volume_request {
 	const struct mount *spec; /* its type is volume */
 	const struct hold *hold;  /* the copy that must be there; or NULL */
 	const struct net_hooks *net;
+	const struct host_policy *policy; /* or NULL */
 };
 
 /* Creates the volume unless it exists, and mounts its file system. Call this

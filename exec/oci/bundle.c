@@ -6,12 +6,12 @@
 
 #include "core/base/json.h"
 #include "core/base/str.h"
+#include "exec/oci/bundle_impl.h"
 #include "exec/oci/caps.h"
 #include "exec/oci/seccomp.h"
 
 #define DEFAULT_PATH                                                           \
 	"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-#define CPU_PERIOD_US 100000
 #define FILES_SOFT 1024
 
 static const char *const masked_paths[] = {
@@ -32,14 +32,11 @@ static const char *const readonly_paths[] = {
 	"/proc/sysrq-trigger",
 };
 
-/* Allowed character devices: zero null urandom random tty console. */
-static const struct {
-	bool allow;
-	int major, minor;
-} devices[] = {
-	{ true, 1, 5 }, { true, 1, 3 }, { true, 1, 9 },	    { true, 1, 8 },
-	{ true, 5, 0 }, { true, 5, 1 }, { false, 10, 229 }, /* fuse */
-};
+static const struct host_config *
+host_of(const struct bundle *b)
+{
+	return host_config_of(b->order->spec.container);
+}
 
 /* ---- environment --------------------------------------------------------- */
 
@@ -86,9 +83,11 @@ bundle_env(const struct bundle *b, struct arena *a)
 {
 	const struct container_spec *c = b->order->spec.container;
 	const struct strings *image = &b->order->image.env;
+	const struct strings *cdi = &b->devices.cdi.env;
 	struct strings env = { 0 };
 
-	env.v = arena_array(a, c->env.count + image->count + 4, sizeof(char *));
+	env.v = arena_array(a, c->env.count + image->count + cdi->count + 4,
+			    sizeof(char *));
 	put_env(&env, DEFAULT_PATH);
 	put_env(&env, arena_printf(a, "HOSTNAME=%s", b->hostname));
 	if (c->tty)
@@ -98,6 +97,8 @@ bundle_env(const struct bundle *b, struct arena *a)
 	for (uint32_t i = 0; i < image->count; i++)
 		if (find_key(&c->env, image->v[i]) == NULL)
 			put_env(&env, image->v[i]);
+	for (uint32_t i = 0; i < cdi->count; i++)
+		put_env(&env, cdi->v[i]);
 	if (find_key(&env, "HOME=") == NULL)
 		put_env(&env, arena_printf(a, "HOME=%s", b->user.home));
 	return env;
@@ -275,87 +276,32 @@ put_mounts(struct json *w, const struct plan *plan)
 }
 
 static void
-put_devices(struct json *w)
+put_hook(struct json *w, const struct cdi_hook *h)
 {
-	json_key(w, "devices");
-	json_open(w, '[');
 	json_open(w, '{');
-	json_put_bool(w, "allow", false);
-	json_put_str(w, "access", "rwm");
-	json_close(w, '}');
-	for (size_t i = 0; i < ARRAY_LEN(devices); i++) {
-		json_open(w, '{');
-		json_put_bool(w, "allow", devices[i].allow);
-		json_put_str(w, "type", "c");
-		json_put_i64(w, "major", devices[i].major);
-		json_put_i64(w, "minor", devices[i].minor);
-		json_put_str(w, "access", "rwm");
-		json_close(w, '}');
-	}
-	json_close(w, ']');
-}
-
-/* The runtime wants the limit of memory and swap together. Docker's default is
- * as much swap as memory. */
-static int64_t
-swap_of(const struct resource_requirements *q, int64_t memory_bytes)
-{
-	int64_t swap = q->swap_bytes.set ? q->swap_bytes.v : memory_bytes;
-
-	if (swap < 0)
-		return -1;
-	return memory_bytes <= INT64_MAX - swap ? memory_bytes + swap
-						: INT64_MAX;
-}
-
-static void
-put_memory(struct json *w, const struct bundle *b)
-{
-	const struct resource_requirements *q = b->order->spec.resources;
-	int64_t limit = q && q->limits ? q->limits->memory_bytes : 0;
-
-	json_key(w, "memory");
-	json_open(w, '{');
-	if (limit > 0) {
-		json_put_i64(w, "limit", limit);
-		if (b->limits_swap)
-			json_put_i64(w, "swap", swap_of(q, limit));
-	}
-	/* Version 2 of cgroups has no such setting. */
-	if (q && q->memory_swappiness.set && q->memory_swappiness.v >= 0 &&
-	    !b->cgroup_v2)
-		json_put_i64(w, "swappiness", q->memory_swappiness.v);
-	json_put_bool(w, "disableOOMKiller", false);
+	json_put_str(w, "path", h->path);
+	put_strings(w, "args", h->args.v, h->args.count);
+	if (h->env.count > 0)
+		put_strings(w, "env", h->env.v, h->env.count);
+	if (h->timeout_s.v > 0)
+		json_put_i64(w, "timeout", h->timeout_s.v);
 	json_close(w, '}');
 }
 
 static void
-put_resources(struct json *w, const struct bundle *b)
+put_hooks(struct json *w, const struct cdi_edits *x)
 {
-	const struct order *o = b->order;
-	static const struct resource_limits none = { 0 };
-	const struct resource_limits *l =
-		o->spec.resources && o->spec.resources->limits
-			? o->spec.resources->limits
-			: &none;
-
-	json_key(w, "resources");
+	if (x->hooks.count == 0)
+		return;
+	json_key(w, "hooks");
 	json_open(w, '{');
-	put_devices(w);
-	put_memory(w, b);
-	json_key(w, "cpu");
-	json_open(w, '{');
-	if (l->nano_cpus > 0) {
-		json_put_i64(w, "quota",
-			     l->nano_cpus / (1000000000 / CPU_PERIOD_US));
-		json_put_u64(w, "period", CPU_PERIOD_US);
-	}
-	json_close(w, '}');
-	if (l->pids > 0) {
-		json_key(w, "pids");
-		json_open(w, '{');
-		json_put_i64(w, "limit", l->pids);
-		json_close(w, '}');
+	for (const char *const *name = cdi_hook_names; *name != NULL; name++) {
+		json_key(w, *name);
+		json_open(w, '[');
+		for (uint32_t i = 0; i < x->hooks.count; i++)
+			if (str_eq(x->hooks.v[i].name, *name))
+				put_hook(w, &x->hooks.v[i]);
+		json_close(w, ']');
 	}
 	json_close(w, '}');
 }
@@ -373,15 +319,20 @@ put_namespace(struct json *w, const char *type, const char *path)
 static void
 put_namespaces(struct json *w, const struct bundle *b)
 {
+	const struct host_config *h = host_of(b);
+
 	json_key(w, "namespaces");
 	json_open(w, '[');
 	put_namespace(w, "mount", NULL);
 	if (b->netns != NULL)
 		put_namespace(w, "network", b->netns);
-	put_namespace(w, "uts", NULL);
-	put_namespace(w, "pid", NULL);
-	put_namespace(w, "ipc", NULL);
-	if (b->cgroup_v2)
+	if (!namespace_is_hosts(h->uts))
+		put_namespace(w, "uts", NULL);
+	if (!namespace_is_hosts(h->pid))
+		put_namespace(w, "pid", NULL);
+	if (!namespace_is_hosts(h->ipc))
+		put_namespace(w, "ipc", NULL);
+	if (b->cgroup_v2 && !namespace_is_hosts(h->cgroupns))
 		put_namespace(w, "cgroup", NULL);
 	json_close(w, ']');
 }
@@ -412,7 +363,8 @@ put_seccomp(struct json *w, const struct bundle *b)
 {
 	const struct privileges *p = b->order->spec.container->privileges;
 
-	if (p && p->seccomp && str_eq(p->seccomp->mode, "unconfined"))
+	if ((p && p->seccomp && str_eq(p->seccomp->mode, "unconfined")) ||
+	    (host_of(b)->privileged && b->seccomp == NULL))
 		return;
 	json_key(w, "seccomp");
 	if (b->seccomp != NULL)
@@ -431,7 +383,8 @@ put_linux(struct json *w, const struct bundle *b)
 	json_key(w, "linux");
 	json_open(w, '{');
 	put_sysctl(w, b);
-	put_resources(w, b);
+	bundle_put_resources(w, b);
+	bundle_put_nodes(w, b);
 	json_put_str(w, "cgroupsPath", buf_cstr(&cgroup));
 	buf_fini(&cgroup);
 	put_namespaces(w, b);
@@ -440,9 +393,12 @@ put_linux(struct json *w, const struct bundle *b)
 		json_put_str(w, "mountLabel", b->selinux.file);
 	if (b->plan.propagation != NULL)
 		json_put_str(w, "rootfsPropagation", b->plan.propagation);
-	put_strings(w, "maskedPaths", masked_paths, ARRAY_LEN(masked_paths));
-	put_strings(w, "readonlyPaths", readonly_paths,
-		    ARRAY_LEN(readonly_paths));
+	if (!host_of(b)->privileged) {
+		put_strings(w, "maskedPaths", masked_paths,
+			    ARRAY_LEN(masked_paths));
+		put_strings(w, "readonlyPaths", readonly_paths,
+			    ARRAY_LEN(readonly_paths));
+	}
 	json_close(w, '}');
 }
 
@@ -459,8 +415,10 @@ bundle_write(const struct bundle *b, struct buf *out)
 	json_put_str(&w, "path", b->rootfs);
 	json_put_bool(&w, "readonly", b->order->spec.container->read_only);
 	json_close(&w, '}');
-	json_put_str(&w, "hostname", b->hostname);
+	if (!namespace_is_hosts(host_of(b)->uts))
+		json_put_str(&w, "hostname", b->hostname);
 	put_mounts(&w, &b->plan);
+	put_hooks(&w, &b->devices.cdi);
 	put_linux(&w, b);
 	json_close(&w, '}');
 }

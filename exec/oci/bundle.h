@@ -4,6 +4,7 @@
 #define EXEC_OCI_BUNDLE_H
 
 #include "core/base/buf.h"
+#include "exec/oci/devices.h"
 #include "exec/oci/mount_plan.h"
 #include "exec/oci/order.h"
 #include "exec/oci/passwd.h"
@@ -18,6 +19,8 @@ struct bundle {
 	const char *hostname;
 	const char *netns; /* path of the namespace; NULL: the host's */
 	struct plan plan;
+	struct devices devices;
+	bool no_disk_weights; /* the kernel has refused them */
 	bool cgroup_v2;
 	const char *apparmor; /* name of the profile; NULL: none */
 	struct selinux_labels selinux;
@@ -32,7 +35,7 @@ struct bundle {
 };
 
 /* Returns PATH, HOSTNAME and TERM (for a terminal), the service's variables,
- * the image's, and HOME. */
+ * the image's, those of CDI devices, and HOME. */
 struct strings bundle_env(const struct bundle *b, struct arena *a);
 
 void bundle_write(const struct bundle *b, struct buf *out);

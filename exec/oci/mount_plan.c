@@ -12,6 +12,7 @@
 #include "exec/os/fs.h"
 
 #define OPTIONS_MAX 8
+#define SHM "/dev/shm"
 
 static const struct {
 	const char *destination;
@@ -64,6 +65,15 @@ add(struct plan *p, struct arena *a, const char *type, const char *destination,
 	return m;
 }
 
+/* The host's IPC namespace comes with the host's shared memory. As in Docker, a
+ * size for the container's own has no effect then. */
+static bool
+is_void(const struct plan_request *q, const struct mount *m)
+{
+	return namespace_is_hosts(host_config_of(q->spec)->ipc) &&
+	       m->type == MOUNT_TMPFS && str_eq(m->target, SHM);
+}
+
 /* Returns true if the service has a mount at destination or above it, which
  * replaces the default mount. */
 static bool
@@ -74,6 +84,8 @@ is_taken(const struct plan_request *q, struct arena *a, const char *destination)
 		const char *target = path_clean(given, a);
 		size_t len = target ? strlen(target) : 0;
 
+		if (is_void(q, &q->spec->mounts.v[i]))
+			continue;
 		if (len > 1 && strncmp(destination, target, len) == 0 &&
 		    (destination[len] == '\0' || destination[len] == '/'))
 			return true;
@@ -82,19 +94,33 @@ is_taken(const struct plan_request *q, struct arena *a, const char *destination)
 }
 
 static void
+add_default(size_t at, const struct host_config *h, struct plan *p,
+	    struct arena *a)
+{
+	bool is_shm = str_eq(defaults[at].destination, SHM);
+	struct plan_mount *m;
+
+	if (is_shm && namespace_is_hosts(h->ipc)) {
+		m = add(p, a, "bind", SHM, SHM);
+		option(m, "rbind");
+		option(m, "rprivate");
+		return;
+	}
+	if (is_shm && str_eq(h->ipc, "none"))
+		return;
+	m = add(p, a, defaults[at].type, defaults[at].destination,
+		defaults[at].source);
+	for (int i = 0; i < OPTIONS_MAX && defaults[at].options[i] != NULL; i++)
+		if (!h->privileged || !str_eq(defaults[at].options[i], "ro"))
+			option(m, defaults[at].options[i]);
+}
+
+static void
 add_defaults(const struct plan_request *q, struct plan *p, struct arena *a)
 {
-	for (size_t i = 0; i < ARRAY_LEN(defaults); i++) {
-		struct plan_mount *m;
-
-		if (is_taken(q, a, defaults[i].destination))
-			continue;
-		m = add(p, a, defaults[i].type, defaults[i].destination,
-			defaults[i].source);
-		for (int j = 0; j < OPTIONS_MAX; j++)
-			if (defaults[i].options[j] != NULL)
-				option(m, defaults[i].options[j]);
-	}
+	for (size_t i = 0; i < ARRAY_LEN(defaults); i++)
+		if (!is_taken(q, a, defaults[i].destination))
+			add_default(i, host_config_of(q->spec), p, a);
 	if (q->init != NULL) {
 		struct plan_mount *m =
 			add(p, a, "bind", "/sbin/docker-init", q->init);
@@ -218,6 +244,22 @@ mount_at(const struct plan *p, const char *destination)
 	return NULL;
 }
 
+/* Several devices may need the same file. */
+static void
+add_cdi(const struct cdi_edits *x, struct plan *p)
+{
+	for (uint32_t i = 0; x != NULL && i < x->mounts.count; i++) {
+		const struct cdi_mount *m = &x->mounts.v[i];
+		const struct plan_mount *had = mount_at(p, m->container_path);
+
+		if (had == NULL || !str_eq(had->source, m->host_path))
+			p->v[p->count++] =
+				(struct plan_mount){ m->container_path,
+						     str_or(m->type, "bind"),
+						     m->host_path, m->options };
+	}
+}
+
 /*
  * Returns true if our file can be mounted in the container's /etc. If the file
  * is missing there, the runtime creates it, which fails in a read-only
@@ -317,14 +359,18 @@ mount_plan(const struct plan_request *q, struct arena *a, struct plan *ret,
 	   struct err *e)
 {
 	size_t most = ARRAY_LEN(defaults) + 4 + q->spec->mounts.count +
-		      q->volume_count + q->file_count;
+		      q->volume_count + q->file_count +
+		      (q->cdi != NULL ? q->cdi->mounts.count : 0);
 	struct plan p = { .v = arena_array(a, most, sizeof(*p.v)) };
 	uint32_t first;
 	int r = 0;
 
 	add_defaults(q, &p, a);
 	first = p.count;
+	add_cdi(q->cdi, &p);
 	for (uint32_t i = 0; r == 0 && i < q->spec->mounts.count; i++) {
+		if (is_void(q, &q->spec->mounts.v[i]))
+			continue;
 		r = add_spec_mount(&q->spec->mounts.v[i], q->sources[i], &p, a,
 				   e);
 		if (r == 0)

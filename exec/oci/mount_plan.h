@@ -6,6 +6,7 @@
 #ifndef EXEC_OCI_MOUNT_PLAN_H
 #define EXEC_OCI_MOUNT_PLAN_H
 
+#include "exec/oci/cdi.h"
 #include "exec/oci/order.h"
 
 struct plan_mount {
@@ -29,6 +30,7 @@ struct plan_request {
 	uint32_t volume_count;
 	const struct plan_volume *files; /* mounted read-only */
 	uint32_t file_count;
+	const struct cdi_edits *cdi; /* its mounts are added; may be NULL */
 	/* directory with resolv.conf, hostname and hosts */
 	const char *etc_dir;
 	/* program to mount as /sbin/docker-init, or NULL */

@@ -53,6 +53,8 @@ struct order {
 	 * removed: it belongs to no service. */
 	bool keeps_volumes;
 	struct holds holds;
+	struct host_policy *policy; /* NULL: everything is allowed */
+	struct strings cdi_folders;
 };
 
 extern const struct type order_type;

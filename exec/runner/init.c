@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -73,6 +74,8 @@ container_init_main(int argc, char **argv)
 		fprintf(stderr, "usage: %s -- PROGRAM [ARGS]\n", argv[0]);
 		return 2;
 	}
+	/* In the host's PID namespace, this is not process 1. */
+	(void)prctl(PR_SET_CHILD_SUBREAPER, 1);
 	block_all(&before);
 	program = fork();
 	if (program == 0)

@@ -9,15 +9,12 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <linux/capability.h>
 #include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
-#include <sys/resource.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/utsname.h>
 #include <unistd.h>
 #include <signal.h>
@@ -25,13 +22,9 @@
 #include "core/base/str.h"
 #include "core/protocol/volume.h"
 #include "core/protocol/overview.h"
-#include "core/model/seccomp.h"
 #include "core/model/text.h"
+#include "exec/mount/allowed.h"
 #include "exec/runner/api_socket.h"
-#include "exec/host/apparmor.h"
-#include "exec/oci/bundle.h"
-#include "exec/oci/caps.h"
-#include "exec/host/cgroups.h"
 #include "exec/mount/secret_files.h"
 #include "exec/oci/etc_files.h"
 #include "exec/os/fs.h"
@@ -42,29 +35,9 @@
 #include "exec/oci/runtime.h"
 #include "exec/mount/volumes.h"
 #include "exec/os/spawn.h"
+#include "exec/runner/prepare_impl.h"
 
 #define ETC_BYTES_MAX (256U << 10)
-
-struct work {
-	const struct prepare *p;
-	struct arena arena;
-	struct order order;
-	const char *container; /* ROOT/containers/ID */
-	const char *netns;     /* NULL: the host's namespace */
-	bool host_network;
-	struct selinux_labels selinux;
-	int root_fd;
-	const char **sources; /* host paths of the service's mounts */
-	struct plan_volume *volumes;
-	uint32_t volume_count;
-	struct secret_files files;
-	struct prepared *out;
-	int fds[PREPARE_FDS_MAX]; /* passed to the shim */
-	int api_fd;		  /* see api_socket.h; -1: none */
-	int log_fd;		  /* see exec/log/sender.h; -1: none */
-	/* the container's stdin, stdout and stderr */
-	int child[3];
-};
 
 /* ---- directories, root file system, volumes ------------------------------ */
 
@@ -92,6 +65,7 @@ volume_request(const struct work *w, const struct mount *spec, uint32_t number)
 		.spec = spec,
 		.hold = hold_of(w, spec),
 		.net = w->p->net,
+		.policy = w->order.policy,
 	};
 }
 
@@ -212,7 +186,7 @@ make_root(struct work *w, struct err *e)
 	return r < 0 ? r : use_image_volumes(w, e);
 }
 
-/* ---- logs, binds, user --------------------------------------------------- */
+/* ---- logs, binds --------------------------------------------------------- */
 
 /* A driver that sends the output away keeps a part of it on this host, as in
  * Docker: 100 MB by default. */
@@ -284,7 +258,7 @@ give_api(struct work *w, const char **ret_source, struct err *e)
 }
 
 static int
-check_bind(const struct mount *m, struct err *e)
+check_bind(const struct work *w, const struct mount *m, struct err *e)
 {
 	struct stat st;
 
@@ -300,11 +274,25 @@ check_bind(const struct mount *m, struct err *e)
 		return err_set(e, -errno, "cannot read bind source %s: %s",
 			       m->source, strerror(errno));
 	if (m->bind != NULL && m->bind->create_mountpoint)
-		return fs_mkdirs(m->source, 0755, e);
+		return allowed_to_create(w->order.policy, m->source, e) < 0
+			       ? -EPERM
+			       : fs_mkdirs(m->source, 0755, e);
 	return err_set(e, -ENOENT,
 		       "invalid mount config for type \"bind\": bind source "
 		       "path does not exist: %s",
 		       m->source);
+}
+
+static int
+use_bind(struct work *w, uint32_t at, struct err *e)
+{
+	const struct mount *m = &w->order.spec.container->mounts.v[at];
+	int r = check_bind(w, m, e);
+
+	if (r < 0 || !allowed_is_limited(w->order.policy))
+		return r;
+	w->sources[at] = arena_printf(&w->arena, "%s/bind.%u", w->p->dir, at);
+	return allowed_pin(w->order.policy, m->source, w->sources[at], e);
 }
 
 static int
@@ -321,18 +309,8 @@ check_binds(struct work *w, struct err *e)
 			r = give_socket(w, API_OVERVIEW_NAME, &w->sources[i],
 					e);
 		else if (c->mounts.v[i].type == MOUNT_BIND)
-			r = check_bind(&c->mounts.v[i], e);
+			r = use_bind(w, i, e);
 	return r;
-}
-
-static int
-find_user(struct work *w, struct user_ids *ret, struct err *e)
-{
-	const struct container_spec *c = w->order.spec.container;
-
-	return passwd_resolve_in(w->root_fd,
-				 str_or(c->user, w->order.image.user),
-				 &c->groups, &w->arena, ret, e);
 }
 
 /* ---- network and files of /etc ------------------------------------------- */
@@ -445,145 +423,6 @@ write_etc_files(struct work *w, const char *hostname, struct err *e)
 	return r;
 }
 
-/* ---- the bundle ---------------------------------------------------------- */
-
-static int
-write_text(struct work *w, const char *name, struct buf *text, struct err *e)
-{
-	const char *path = arena_printf(&w->arena, "%s/%s", w->p->dir, name);
-	int r = fs_write(path, text->p, text->len, 0600, e);
-
-	buf_clear(text);
-	return r;
-}
-
-/* Returns true if the kernel has mount_setattr(2), which makes a mount
- * recursively read-only. */
-static bool
-kernel_sets_trees(void)
-{
-	return syscall(SYS_mount_setattr, -1, "", 0, NULL, 0) == 0 ||
-	       errno != ENOSYS;
-}
-
-static int
-plan_mounts(struct work *w, struct plan *ret, struct err *e)
-{
-	struct plan_request q = {
-		.spec = w->order.spec.container,
-		.sources = w->sources,
-		.volumes = w->volumes,
-		.volume_count = w->volume_count,
-		.files = w->files.v,
-		.file_count = w->files.count,
-		.etc_dir = w->container,
-		.init = w->order.spec.container->init == YES ? w->order.self
-							     : NULL,
-		.all_read_only = kernel_sets_trees(),
-	};
-
-	return mount_plan(&q, &w->arena, ret, e);
-}
-
-static void
-prepend_init(struct work *w, struct strings *argv)
-{
-	struct strings with = { 0 };
-
-	if (w->order.spec.container->init != YES)
-		return;
-	with.v = arena_array(&w->arena, argv->count + 3, sizeof(char *));
-	with.v[with.count++] = "/sbin/docker-init"; /* this program */
-	with.v[with.count++] = "container-init";
-	with.v[with.count++] = "--";
-	for (uint32_t i = 0; i < argv->count; i++)
-		with.v[with.count++] = argv->v[i];
-	*argv = with;
-}
-
-/* A service with CAP_SYS_ADMIN gets no profile, since that denies mounting. */
-static const char *
-find_profile(const struct work *w, uint64_t caps)
-{
-	const struct privileges *p = w->order.spec.container->privileges;
-	struct err why;
-
-	if (caps & (UINT64_C(1) << CAP_SYS_ADMIN) ||
-	    (p && p->apparmor && str_eq(p->apparmor->mode, "disabled")))
-		return NULL;
-	if (apparmor_load(w->p->run, &why))
-		return APPARMOR_PROFILE;
-	if (why.msg[0] != '\0')
-		fprintf(stderr,
-			"this task runs without an AppArmor profile: %s\n",
-			why.msg);
-	return NULL;
-}
-
-/* Applies the service's own settings for seccomp and SELinux. */
-static int
-apply_privileges(struct work *w, struct bundle *b, struct err *e)
-{
-	const struct privileges *p = w->order.spec.container->privileges;
-	struct seccomp_profile *own;
-	struct utsname host;
-
-	if (p != NULL && p->selinux != NULL)
-		selinux_change(p->selinux, &w->arena, &b->selinux);
-	if (p == NULL || p->seccomp == NULL ||
-	    !str_eq(p->seccomp->mode, "custom"))
-		return 0;
-	(void)uname(&host); /* cannot fail */
-	own = arena_alloc(&w->arena, sizeof(*own));
-	b->seccomp = own;
-	b->kernel = arena_strdup(&w->arena, host.release);
-	return seccomp_profile_read(&p->seccomp->profile, &w->arena, own, e);
-}
-
-static int
-make_bundle(struct work *w, struct err *e)
-{
-	const struct container_spec *c = w->order.spec.container;
-	struct bundle b = { .order = &w->order, .netns = w->netns };
-	struct buf out = { 0 };
-	struct rlimit files;
-	int r;
-
-	(void)getrlimit(RLIMIT_NOFILE, &files); /* cannot fail */
-	b.files.soft = files.rlim_cur;
-	b.files.hard = files.rlim_max;
-	b.cgroup_v2 = cgroup_is_v2();
-	b.limits_swap = cgroup_limits_swap(CGROUP_TOP);
-	b.hostname = hostname_of(w);
-	b.rootfs = "rootfs";
-	r = order_argv(&w->order, &w->arena, &b.argv, e);
-	if (r == 0)
-		r = find_user(w, &b.user, e);
-	if (r == 0)
-		r = caps_compute(&c->capability_add, &c->capability_drop,
-				 caps_possible(), &b.caps, e);
-	if (r == 0)
-		r = plan_mounts(w, &b.plan, e);
-	if (r == 0)
-		r = write_etc_files(w, b.hostname, e);
-	if (r == 0 && b.cgroup_v2)
-		r = cgroup_note(w->p->dir, order_cgroup_parent(&w->order), e);
-	b.selinux = w->selinux;
-	if (r == 0)
-		r = apply_privileges(w, &b, e);
-	if (r < 0)
-		return r;
-	b.apparmor = find_profile(w, b.caps);
-	prepend_init(w, &b.argv);
-	bundle_write(&b, &out);
-	r = write_text(w, "config.json", &out, e);
-	bundle_write_probe(&b, &out);
-	if (r == 0)
-		r = write_text(w, "probe.json", &out, e);
-	buf_fini(&out);
-	return r;
-}
-
 /* ---- runtime create ------------------------------------------------------ */
 
 static int
@@ -651,6 +490,20 @@ lost_its_cgroup(const struct err *e)
 	       strstr(e->msg, "no such file or directory") != NULL;
 }
 
+/* The weights of disks need a kernel with the scheduler BFQ, or with iocost. As
+ * in Docker, the container runs without them otherwise. */
+static bool
+drops_weights(struct work *w, struct err *e)
+{
+	if (strstr(e->msg, "io.weight") == NULL &&
+	    strstr(e->msg, "bfq.weight") == NULL)
+		return false;
+	fprintf(stderr, "this task runs without its disk weights: %s\n",
+		e->msg);
+	w->bundle.no_disk_weights = true;
+	return prepare_write_bundle(w, e) == 0;
+}
+
 static int
 run_create(struct work *w, struct err *e)
 {
@@ -670,6 +523,8 @@ run_create(struct work *w, struct err *e)
 	}
 	r = run_runtime(w, args, e);
 	if (r < 0 && lost_its_cgroup(e))
+		r = run_runtime(w, args, e);
+	if (r < 0 && drops_weights(w, e))
 		r = run_runtime(w, args, e);
 	if (r < 0)
 		return r;
@@ -710,7 +565,9 @@ prepare_rest(struct work *w, struct err *e)
 	if (r == 0)
 		r = make_network(w, e);
 	if (r == 0)
-		r = make_bundle(w, e);
+		r = write_etc_files(w, hostname_of(w), e);
+	if (r == 0)
+		r = prepare_bundle(w, hostname_of(w), e);
 	return r < 0 ? r : create(w, e);
 }
 

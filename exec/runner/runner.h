@@ -26,6 +26,9 @@ struct runner_config {
 	const char *runtime; /* path of runc or crun */
 	const char *self;    /* path of this program */
 	const char *bridge;  /* name of the egress bridge */
+	/* These two are borrowed until the runner is closed. */
+	struct host_policy *policy; /* NULL: everything is allowed */
+	struct strings cdi_folders;
 	struct ev_loop *loop;
 	struct images *images;
 	/* Called from the loop. The report is valid during the call only. */

@@ -121,6 +121,8 @@ write_order(struct runner_task *t, const struct runner_order *o,
 		.names = o->names,
 		.keeps_volumes = o->task->standalone != NULL,
 		.holds = o->task->holds,
+		.policy = c->policy,
+		.cdi_folders = c->cdi_folders,
 	};
 	int r;
 

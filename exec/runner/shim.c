@@ -346,6 +346,8 @@ on_init_exited(struct shim *s, int code)
 	s->state.finished_at = clock_wall_ns();
 	s->state.exit_code = code;
 	s->state.oom_killed = cgroup_oom_killed(s->dir);
+	/* In the host's PID namespace, the others do not end with it. */
+	(void)cgroup_kill(s->dir);
 	s->kill_ms = 0;
 	fs_closep(&s->init_pidfd);
 	shim_attach_make_room(s);

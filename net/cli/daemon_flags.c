@@ -6,7 +6,9 @@
 
 #include "core/base/check.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/model/generic.h"
+#include "core/model/text.h"
 #include "net/cli/cluster/cluster.h"
 #include "net/cli/tls_flags.h"
 
@@ -122,6 +124,86 @@ read_generic(const struct parsed *p, struct arena *a,
 	return -1;
 }
 
+/* ---- what containers may have ---------------------------------------- */
+
+/* Returns a value of a flag --allow-... as the policy has it; NULL if it is
+ * invalid. */
+typedef const char *allowed_fn(const char *value, struct arena *a);
+
+static const char *
+allowed_device(const char *value, struct arena *a)
+{
+	return value[0] == '/' ? path_clean(value, a) : str_or(value, NULL);
+}
+
+static const char *
+allowed_namespace(const char *value, struct arena *a)
+{
+	(void)a;
+	return str_eq(value, "pid") || str_eq(value, "ipc") ||
+			       str_eq(value, "uts") || str_eq(value, "cgroup")
+		       ? value
+		       : NULL;
+}
+
+/* A privileged container gets around all other limits, so each of them forbids
+ * it by default. */
+static int
+read_policy(const struct parsed *p, struct arena *a, struct daemon_options *ret)
+{
+	struct host_policy policy = { 0 };
+	const struct {
+		const char *flag, *want;
+		allowed_fn *read;
+		struct strings *to;
+	} lists[] = {
+		{ "allow-device", "a pattern", allowed_device,
+		  &policy.devices },
+		{ "allow-bind", "an absolute path", path_clean, &policy.binds },
+		{ "allow-capability", "a capability", capability_name,
+		  &policy.capabilities },
+		{ "allow-namespace", "pid, ipc, uts, cgroup", allowed_namespace,
+		  &policy.namespaces },
+	};
+	bool limited = false;
+
+	for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
+		const struct strings *all = flag_list(p, lists[i].flag);
+
+		for (uint32_t k = 0; k < all->count; k++) {
+			const char *v = str_eq(all->v[k], ALLOW_NONE)
+						? ALLOW_NONE
+						: lists[i].read(all->v[k], a);
+
+			if (v == NULL)
+				return usage(arena_printf(
+					a, "--%s \"%s\": want %s, or none",
+					lists[i].flag, all->v[k],
+					lists[i].want));
+			strings_add(lists[i].to, a, v);
+			limited = true;
+		}
+	}
+	policy.no_privileged = flag_given(p, "allow-privileged")
+				       ? !flag_bool(p, "allow-privileged")
+				       : limited;
+	if (limited || policy.no_privileged)
+		ret->policy = arena_dup(a, &policy, sizeof(policy));
+	return -1;
+}
+
+static void
+read_cdi(const struct parsed *p, struct arena *a, struct daemon_options *ret)
+{
+	ret->cdi_folders = *flag_list(p, "cdi-spec-dir");
+	if (ret->cdi_folders.count > 0)
+		return;
+	strings_add(&ret->cdi_folders, a, "/etc/cdi");
+	strings_add(&ret->cdi_folders, a, "/var/run/cdi");
+}
+
+/* ---- the rest -------------------------------------------------------- */
+
 /* A unix socket takes the place of the usual one; the others are in addition to
  * it. */
 static int
@@ -176,5 +258,8 @@ daemon_flags_read(int argc, char **argv, struct arena *a,
 	code = read_hosts(&p, a, ret);
 	if (code < 0)
 		code = read_generic(&p, a, ret);
+	if (code < 0)
+		code = read_policy(&p, a, ret);
+	read_cdi(&p, a, ret);
 	return code >= 0 ? code : read_first(&p, a, ret);
 }

@@ -23,6 +23,8 @@ struct daemon_options {
 	const char *metrics_addr;    /* "127.0.0.1:9323"; "": none */
 	struct registry_hosts hosts;
 	LIST_OF(struct generic_resource) generic; /* of this node */
+	struct host_policy *policy; /* NULL: everything is allowed */
+	struct strings cdi_folders;
 	/* Request for --init or --join, to be handled first; or NULL. */
 	const struct request *first;
 	bool force_new_cluster;

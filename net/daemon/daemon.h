@@ -40,6 +40,7 @@ struct daemon {
 	struct doctor_thread *doctor;
 	struct image_share *image_share;
 	struct host_usage *host_usage;
+	struct cdi_watch *cdi_watch;
 	struct log_tidy *log_tidy;
 	struct volume_jobs *volume_jobs;
 	struct list supply, pending, exec, tcp_listener;

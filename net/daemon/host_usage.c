@@ -6,6 +6,7 @@
 
 #include "exec/host/host.h"
 #include "exec/os/fs.h"
+#include "net/daemon/cdi_watch.h"
 #include "net/daemon/daemon.h"
 #include "net/daemon/log_tidy.h"
 
@@ -123,6 +124,7 @@ on_measure(struct ev_loop *loop, ev_timer *w, int revents)
 
 	(void)loop, (void)revents;
 	measure_load(u);
+	cdi_watch_check(u->d);
 	host_usage_disk(u->d);
 }
 

@@ -21,6 +21,7 @@
 #include "exec/os/random.h"
 #include "exec/runner/api_socket.h"
 #include "exec/runner/runner.h"
+#include "net/daemon/cdi_watch.h"
 #include "net/registry/registry.h"
 #include "store/store.h"
 #include "net/daemon/daemon.h"
@@ -243,6 +244,7 @@ start_replace_node(struct daemon *d)
 	if (d->start->unlocked == NULL)
 		return;
 	node_free(d->node);
+	cdi_watch_close(d);
 	d->node = d->start->unlocked;
 	d->start->unlocked = NULL;
 	find_containers(d);
@@ -276,6 +278,8 @@ open_base(struct daemon *d, struct err *e)
 	d->start->description.resources.generic.v = d->options.generic.v;
 	d->start->description.resources.generic.count =
 		d->options.generic.count;
+	d->start->description.policy = d->options.policy;
+	cdi_watch_open(d, &d->start->description);
 	return host_find_runtime(d->options.runtime, &d->arena,
 				 &d->options.runtime, e);
 }
@@ -308,6 +312,8 @@ open_parts(struct daemon *d, struct err *e)
 		.runtime = d->options.runtime,
 		.self = d->self,
 		.bridge = d->bridge,
+		.policy = d->options.policy,
+		.cdi_folders = d->options.cdi_folders,
 		.loop = d->loop,
 		.report = on_report,
 		.client = on_client,

@@ -83,7 +83,8 @@ control_ties(struct homes_view *v, const struct service *s, struct arena *a,
 	for (uint32_t i = 0; i < st.sources.count; i++) {
 		const struct source *src = &st.sources.v[i];
 
-		if (src->must_exist && src->may_tie && !is_tie(&st, src))
+		if (src->device ||
+		    (src->must_exist && src->may_tie && !is_tie(&st, src)))
 			*array_push(to, a) = arena_printf(
 				a, "%s runs only on nodes that have %s",
 				s->spec.name, src->text);

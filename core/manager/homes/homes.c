@@ -129,12 +129,22 @@ has_sources(const struct service *s)
 	return s != NULL && sources_any(&s->spec.task);
 }
 
+/* Returns whether t belongs to no service, and needs a node with a device. */
+static bool
+seeks_devices(const struct task *t)
+{
+	return t != NULL && t->standalone != NULL && str_empty(t->node_id) &&
+	       host_config_names_devices(host_config_of(t->spec.container));
+}
+
 static bool
 task_matters(const struct controllers *m, const struct task *x,
 	     const struct task *y)
 {
 	const struct task *t = y != NULL ? y : x;
 
+	if (seeks_devices(x) != seeks_devices(y))
+		return true;
 	if (!m->homes.watches_tasks && t->holds.count == 0)
 		return false;
 	return x == NULL || y == NULL || x->desired_state != y->desired_state ||
@@ -281,6 +291,24 @@ ask_source(struct homes *h, struct homes_view *v, const struct service *s,
 }
 
 static void
+ask_for_containers(struct homes *h, struct homes_view *v)
+{
+	struct task_span all = state_tasks_of_service(v->state, "");
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct task *t = all.v[i];
+		struct sources s;
+
+		if (!seeks_devices(t))
+			continue;
+		s = sources_of(&t->spec, &t->labels, &v->arena);
+		for (uint32_t k = 0; k < s.count; k++)
+			if (s.v[k].device)
+				ask(h, s.v[k].text);
+	}
+}
+
+static void
 ask_paths(struct controllers *m, struct homes_view *v)
 {
 	struct volumes all = homes_all(v);
@@ -298,6 +326,7 @@ ask_paths(struct controllers *m, struct homes_view *v)
 	for (uint32_t i = 0; i < all.count; i++)
 		if (all.v[i]->kind == VOLUME_FOLDER)
 			ask(h, all.v[i]->name);
+	ask_for_containers(h, v);
 	for (uint32_t i = 0; i < h->paths.count; i++)
 		hash = hash_add(hash, h->paths.v[i], strlen(h->paths.v[i]) + 1);
 	if (hash != h->paths_hash)

@@ -450,26 +450,17 @@ wanted_back(struct placing *w)
 	return group_refuses(&w->g, sn) == FITS ? sn : NULL;
 }
 
-/* Nodes that lack the image are refused if others have it. That does not hold
- * if the mounts bar those others. */
 static void
 bar_nodes(struct placing *w)
 {
-	bool fits = false, barred = false;
-
 	for (size_t i = 0; i < w->m->nodes.count; i++) {
 		const struct sched_node *n = w->m->nodes.v[i];
-		enum refusal r;
 
-		if (n->object == NULL)
-			continue;
-		group_bar(&w->g, n, stay_bar(w->v, &w->stay, n->object));
-		r = group_refuses(&w->g, n);
-		fits |= r == FITS;
-		barred |= r == REFUSED_BARRED;
+		if (n->object != NULL)
+			group_bar(&w->g, n,
+				  stay_bar(w->v, &w->stay, n->object));
 	}
-	if (barred && !fits)
-		w->g.needs.images = NULL;
+	group_reconsider_image(&w->g);
 }
 
 static void
@@ -503,12 +494,13 @@ owes_path(struct placing *w, const struct node_object *n)
 {
 	const struct volume_report *r = homes_report(w->v, n->head.id);
 
-	for (uint32_t i = 0; i < w->stay.sources.count && w->stay.s; i++) {
+	for (uint32_t i = 0; i < w->stay.sources.count; i++) {
 		const struct source *src = &w->stay.sources.v[i];
 		const char *path = source_name(src, w->stay.s, w->stay.slot, n,
 					       &w->v->arena);
 
-		if (src->folder && homes_asks_for(w->m, path) &&
+		if (src->folder && (w->stay.s != NULL || src->device) &&
+		    homes_asks_for(w->m, path) &&
 		    (r == NULL || (homes_marks(w->v, n->head.id) &&
 				   volume_report_path(r, path) == NULL)))
 			return true;

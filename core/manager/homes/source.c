@@ -238,10 +238,33 @@ add(struct sources *all, const struct source *src, struct arena *a)
 			continue;
 		had->writes |= src->writes;
 		had->must_exist |= src->must_exist;
+		had->device |= src->device;
 		had->may_tie |= src->may_tie;
 		return;
 	}
 	*array_push(all, a) = *src;
+}
+
+static void
+add_device(struct sources *all, const char *path, struct arena *a)
+{
+	struct source src = { .text = path_clean(str_or(path, ""), a),
+			      .folder = true,
+			      .device = true,
+			      .must_exist = true };
+
+	if (src.text != NULL) /* a CDI name is in the node's description */
+		add(all, &src, a);
+}
+
+static void
+add_devices(struct sources *all, const struct host_config *h, struct arena *a)
+{
+	for (uint32_t i = 0; i < h->devices.count; i++)
+		add_device(all, h->devices.v[i].source, a);
+	for (int k = 0; k < DISK_SETTING_COUNT; k++)
+		for (uint32_t i = 0; i < h->disks[k].count; i++)
+			add_device(all, h->disks[k].v[i].path, a);
 }
 
 struct sources
@@ -259,6 +282,7 @@ sources_of(const struct task_spec *spec, const struct kvs *labels,
 		src.may_tie &= !is_untied(labels, &c->mounts.v[i], a);
 		add(&all, &src, a);
 	}
+	add_devices(&all, host_config_of(c), a);
 	return all;
 }
 
@@ -270,7 +294,7 @@ sources_any(const struct task_spec *spec)
 	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++)
 		if (!str_empty(c->mounts.v[i].source))
 			return true;
-	return false;
+	return host_config_names_devices(host_config_of(c));
 }
 
 const char *

@@ -14,6 +14,7 @@ struct source {
 	const char *text; /* a volume's name, or a path; may have templates */
 	bool folder;	  /* or a file, or a device */
 	bool writes;
+	bool device; /* it is no mount, and ties nothing */
 	bool must_exist;
 	bool may_tie;
 	bool per_slot, per_node;   /* its name depends on these */
@@ -28,7 +29,7 @@ struct sources {
  * use. labels are those of the service. */
 struct sources sources_of(const struct task_spec *spec,
 			  const struct kvs *labels, struct arena *a);
-/* Returns whether spec has a named volume or a bind mount. */
+/* Returns whether spec has a named volume, a bind mount or a device. */
 bool sources_any(const struct task_spec *spec);
 
 /* Returns the name without templates. s and n may be NULL. */

@@ -596,10 +596,12 @@ bar_path(struct homes_view *v, const struct source *src, const char *path,
 	f = volume_report_path(homes_report(v, n->head.id), path);
 	if (f == NULL)
 		return arena_printf(&v->arena, "no answer yet about %s", path);
-	return f->exists ? NULL
-			 : arena_printf(&v->arena,
-					"bind source path does not exist: %s",
-					path);
+	if (f->exists)
+		return NULL;
+	return arena_printf(&v->arena,
+			    src->device ? "device %s does not exist"
+					: "bind source path does not exist: %s",
+			    path);
 }
 
 static const char *
@@ -609,7 +611,8 @@ bar_source(struct homes_view *v, const struct stay *st,
 	const char *name = source_name(src, st->s, st->slot, n, &v->arena);
 
 	if (src->folder)
-		return st->s != NULL ? bar_path(v, src, name, n) : NULL;
+		return st->s != NULL || src->device ? bar_path(v, src, name, n)
+						    : NULL;
 	if (src->options == NULL && src->may_tie && is_shared_volume(v, name) &&
 	    homes_at(v, name, n->head.id) == NULL)
 		return arena_printf(&v->arena,
@@ -677,7 +680,10 @@ stay_bar(struct homes_view *v, const struct stay *st,
 	 const struct node_object *n)
 {
 	const char *why = NULL;
+	struct err e;
 
+	if (policy_check(st->spec, &n->description, &e) < 0)
+		return arena_strdup(&v->arena, e.msg);
 	if (homes_report(v, n->head.id) == NULL)
 		return has_no_home(st) ? "no answer yet about volumes" : NULL;
 	for (uint32_t i = 0; i < st->sources.count && why == NULL; i++)

@@ -38,8 +38,8 @@ struct stay {
 };
 
 void stay_find(struct homes_view *v, struct stay *st);
-/* Returns why the node cannot take the task, because of its mounts or its
- * partners; or NULL. */
+/* Returns why the node cannot take the task, because of its mounts, its devices
+ * or its partners; or NULL. */
 const char *stay_bar(struct homes_view *v, const struct stay *st,
 		     const struct node_object *n);
 

@@ -1,8 +1,11 @@
 /*
  * enforcer.c - checks after a change of a node that its tasks still satisfy the
- * constraints of their services, and that their reservations fit. Gives up the
- * tasks of nodes that were deleted, or down for a day.
+ * constraints of their services, that their reservations fit, and that the
+ * node's owner still allows them. Gives up the tasks of nodes that were
+ * deleted, or down for a day.
  */
+#include <errno.h>
+
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 
@@ -55,6 +58,16 @@ reserve(struct node_resources *left, const struct task *t)
 	return true;
 }
 
+/* A GPU whose file is missing for a moment stops nothing. */
+static bool
+is_forbidden(const struct task *t, const struct node_object *n)
+{
+	struct err e;
+
+	return n->description.policy != NULL && t->standalone == NULL &&
+	       policy_check(&t->spec, &n->description, &e) == -EPERM;
+}
+
 static void
 enforce_tasks(struct controllers *m, struct plan *p,
 	      const struct sched_node *node)
@@ -70,6 +83,7 @@ enforce_tasks(struct controllers *m, struct plan *p,
 		where = placement_of(m, tasks.v[i]);
 		if ((where == NULL ||
 		     sched_nodes_allow(&m->nodes, &where->constraints, node)) &&
+		    !is_forbidden(tasks.v[i], node->object) &&
 		    reserve(&left, tasks.v[i]))
 			continue;
 		plan_status(p, plan_track(p, tasks.v[i]),

@@ -1,11 +1,14 @@
 /*
  * generic.c - generic resources (core/model/generic.h): how many of
- * each kind a node has left, and which ones a task gets.
+ * each kind a node has left, and which ones a task gets. A reservation excludes
+ * other reservations. A request for GPUs excludes nothing, because the services
+ * of a compose file expect to share them; it gets those with the fewest tasks.
  */
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/scheduler/group.h"
+#include "core/model/host/gpus.h"
 
 static struct generic_list
 needed_by(const struct task *t)
@@ -94,74 +97,120 @@ names(const struct task *t, const struct named_resource *r)
 	return false;
 }
 
+/* The tasks that have a named resource. */
+struct users {
+	size_t count;
+	bool reserved;
+};
+
+static void
+count_user(const struct task *t, const struct named_resource *r,
+	   struct users *to)
+{
+	if (!task_occupies_node(t) || !names(t, r))
+		return;
+	to->count++;
+	to->reserved |= generic_count(needed_by(t), r->kind) > 0;
+}
+
+struct choice {
+	const struct controllers *m;
+	const struct plan *p;
+	const struct sched_node *n;
+	struct task *t;
+};
+
 /* Looks at the committed tasks of the node, and at those that this step puts
  * there. */
-static bool
-is_taken(const struct controllers *m, const struct plan *p,
-	 const struct sched_node *n, const struct named_resource *r)
+static struct users
+users_of(const struct choice *c, const struct named_resource *r)
 {
-	struct task_span there = state_tasks_of_node(m->state, n->id);
+	struct task_span there = state_tasks_of_node(c->m->state, c->n->id);
+	struct users all = { 0 };
 
 	for (size_t i = 0; i < there.count; i++)
-		if (task_occupies_node(there.v[i]) && names(there.v[i], r))
-			return true;
-	for (size_t i = 0; i < p->count; i++) {
-		const struct task *t = draft_task(p->v[i]);
+		count_user(there.v[i], r, &all);
+	for (size_t i = 0; i < c->p->count; i++) {
+		const struct draft *d = c->p->v[i];
 
-		if (str_eq(t->node_id, n->id) && task_occupies_node(t) &&
-		    names(t, r))
-			return true;
+		if (str_eq(draft_task(d)->node_id, c->n->id) &&
+		    (d->base == NULL || !task_occupies_node(d->base)))
+			count_user(draft_task(d), r, &all);
 	}
-	return false;
+	return all;
 }
 
 static void
 give(struct task *t, const struct generic_resource *from)
 {
 	struct arena *a = object_arena(t);
-	struct generic_resource *to = &t->generic.v[t->generic.count++];
 
-	model_copy(&generic_resource_type, from, a, to);
+	model_copy(&generic_resource_type, from, a, array_add(&t->generic, a));
 }
 
-/* Gives t this number of a kind: by name if the node names them. */
-static void
-choose(const struct controllers *m, const struct plan *p,
-       const struct sched_node *n, struct task *t,
-       const struct generic_resource *need)
+/* Gives the task the name of this kind with the fewest tasks. Returns false if
+ * there is none. */
+static bool
+give_one(const struct choice *c, const char *kind)
 {
-	struct generic_list all = had_by(n);
-	int64_t missing = need->discrete->value;
-	bool named = false;
+	bool reserves = generic_count(needed_by(c->t), kind) > 0;
+	const struct generic_resource *best = NULL;
+	struct generic_list all = had_by(c->n);
+	size_t fewest = SIZE_MAX;
 
-	for (uint32_t i = 0; i < all.count && missing > 0; i++) {
+	for (uint32_t i = 0; i < all.count && fewest > 0; i++) {
 		const struct named_resource *r = all.v[i].named;
+		struct users u;
 
-		if (r == NULL || !str_eq(r->kind, need->discrete->kind))
+		if (r == NULL || !str_eq(r->kind, kind) || names(c->t, r))
 			continue;
-		named = true;
-		if (is_taken(m, p, n, r))
-			continue;
-		give(t, &all.v[i]);
-		missing--;
+		u = users_of(c, r);
+		if (u.reserved && !reserves)
+			u.count += UINT32_MAX; /* only as the last resort */
+		if (u.count < fewest && !(u.reserved && reserves)) {
+			fewest = u.count;
+			best = &all.v[i];
+		}
 	}
-	if (!named && missing > 0)
-		give(t, need);
+	if (best != NULL)
+		give(c->t, best);
+	return best != NULL;
+}
+
+/* Returns whether the task got any name. */
+static bool
+give_names(const struct choice *c, const char *kind, int64_t count)
+{
+	int64_t given = 0;
+
+	while (given < count && give_one(c, kind))
+		given++;
+	return given > 0;
 }
 
 void
 sched_generic_assign(const struct controllers *m, const struct plan *p,
 		     const struct sched_node *n, struct task *t)
 {
+	const struct host_config *h = host_config_of(t->spec.container);
 	struct generic_list list = needed_by(t);
+	const struct choice c = { m, p, n, t };
 
-	if (list.count == 0 || n->object == NULL)
+	if (n->object == NULL)
 		return;
 	t->generic.count = 0;
-	t->generic.v =
-		arena_array(object_arena(t), list.count + had_by(n).count,
-			    sizeof(*t->generic.v));
-	for (uint32_t i = 0; i < list.count; i++)
-		if (list.v[i].discrete != NULL)
-			choose(m, p, n, t, &list.v[i]);
+	for (uint32_t i = 0; i < list.count; i++) {
+		const struct discrete_resource *d = list.v[i].discrete;
+
+		if (d != NULL && d->value > 0 &&
+		    !give_names(&c, d->kind, d->value))
+			give(t, &list.v[i]);
+	}
+	for (uint32_t i = 0; i < h->requests.count; i++) {
+		const struct device_request *q = &h->requests.v[i];
+		const char *kind = gpus_kind(q, &n->object->description);
+
+		if (kind != NULL)
+			(void)give_names(&c, kind, q->count);
+	}
 }

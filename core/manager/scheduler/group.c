@@ -153,6 +153,27 @@ needs_release(struct group *g)
 	}
 }
 
+static void
+needs_consent(struct group *g)
+{
+	const char *why = NULL;
+	struct err e;
+
+	if (!policy_matters(&g->like->spec))
+		return;
+	for (size_t i = 0; i < g->nodes->count; i++) {
+		const struct sched_node *n = g->nodes->v[i];
+
+		if (n->object == NULL ||
+		    policy_check(&g->like->spec, &n->object->description, &e) ==
+			    0)
+			continue;
+		if (!str_eq(why, e.msg))
+			why = arena_strdup(&g->arena, e.msg);
+		group_bar(g, n, why);
+	}
+}
+
 void
 group_begin(struct group *g, struct sched_nodes *nodes, const struct task *like,
 	    struct now now)
@@ -173,10 +194,12 @@ group_begin(struct group *g, struct sched_nodes *nodes, const struct task *like,
 	for (uint32_t i = 0; like->endpoint && i < like->endpoint->ports.count;
 	     i++)
 		needs_address(g, &like->endpoint->ports.v[i]);
+	needs_consent(g);
 	needs_release(g);
 	needs_image(g);
 	sched_nodes_open(nodes, str_or(like->service_id, ""),
 			 like->spec_version, now);
+	group_reconsider_image(g);
 }
 
 void
@@ -322,6 +345,22 @@ group_refuses(const struct group *g, const struct sched_node *sn)
 	if (sn->of_service >= n->max_replicas)
 		return REFUSED_MAX_REPLICAS;
 	return has_disk(g, sn) ? FITS : REFUSED_DISK;
+}
+
+void
+group_reconsider_image(struct group *g)
+{
+	bool barred = false;
+
+	for (size_t i = 0; g->needs.bars != NULL && i < g->nodes->count; i++) {
+		enum refusal r = group_refuses(g, g->nodes->v[i]);
+
+		if (r == FITS)
+			return;
+		barred |= r == REFUSED_BARRED;
+	}
+	if (barred)
+		g->needs.images = NULL;
 }
 
 /* ---- heaps ------------------------------------------------------------ */

@@ -89,6 +89,9 @@ void group_end(struct group *g);
 /* Refuses the node for this reason, unless why is NULL. It is borrowed, and
  * reads well before " on 2 nodes". */
 void group_bar(struct group *g, const struct sched_node *n, const char *why);
+/* Nodes that lack the image are refused if others have it. Call this after
+ * group_bar(): that does not hold if those others are barred. */
+void group_reconsider_image(struct group *g);
 /* Builds the heaps. Call it before the first group_next(). */
 void group_rank(struct group *g);
 /* Returns the best node with room for a task, or NULL. */

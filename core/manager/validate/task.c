@@ -99,6 +99,25 @@ check_resources(const struct resource_requirements *q, struct err *e)
 	return r == 0 && q ? check_swap(q, e) : r;
 }
 
+/* A value must not silently replace another one. */
+static int
+check_host(const struct task_spec *t, struct err *e)
+{
+	const struct host_config *h = host_config_of(t->container);
+	const struct resource_limits *l =
+		t->resources ? t->resources->limits : NULL;
+
+	if (l && l->nano_cpus > 0 && h->cpu_quota_us > 0)
+		return err_set(e, -EINVAL,
+			       "a number of CPUs and a CPU quota are the same "
+			       "limit: remove one of them");
+	if (l && l->memory_bytes > 0 && h->soft_memory_bytes > l->memory_bytes)
+		return err_set(e, -EINVAL,
+			       "the memory reservation is above the memory "
+			       "limit: lower it");
+	return 0;
+}
+
 /* ---- the container ------------------------------------------------------ */
 
 static int
@@ -334,7 +353,7 @@ check_container(const struct container_spec *c, struct err *e)
 		r = check_ulimits(c, e);
 	if (r == 0 && c->privileges)
 		r = check_privileges(c->privileges, e);
-	return r;
+	return r == 0 ? host_config_check(host_config_of(c), e) : r;
 }
 
 /* Checks the spec with its templates expanded, using placeholder names. */
@@ -412,6 +431,8 @@ validate_task_spec(const struct state *state, const struct task_spec *spec,
 						  "attachment of its own"
 						: "missing container spec");
 	r = check_resources(spec->resources, e);
+	if (r == 0)
+		r = check_host(spec, e);
 	if (r == 0)
 		r = check_restart(spec->restart, e);
 	if (r == 0)

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/model/host/gpus.h"
 #include "core/model/short_mount.h"
 #include "net/cli/service/edit.h"
 
@@ -50,6 +51,29 @@ set_limits(const struct parsed *p, struct task_spec *t, struct arena *a)
 		task_limits(t, a)->pids = flag_i64(p, "pids-limit");
 }
 
+/* Unlike that of a service, the limit includes the memory, as in Docker. */
+static int
+set_swap(const struct parsed *p, struct task_spec *t, struct arena *a,
+	 struct err *e)
+{
+	int64_t memory = flag_bytes(p, "memory");
+	struct opt_i64 *swap;
+
+	edit_swap(p, t, a);
+	if (!flag_given(p, "memory-swap"))
+		return 0;
+	swap = &t->resources->swap_bytes;
+	if (swap->v > 0 && (memory == 0 || swap->v < memory))
+		return err_set(e, -EINVAL,
+			       "--memory-swap limits memory and swap together: "
+			       "add a --memory that is not larger");
+	if (swap->v == 0 || memory == 0)
+		*swap = (struct opt_i64){ 0 };
+	else if (swap->v > 0)
+		swap->v -= memory;
+	return 0;
+}
+
 int
 run_spec(const struct parsed *p, const char *node_id, struct arena *a,
 	 struct service_spec *ret, struct err *e)
@@ -58,7 +82,8 @@ run_spec(const struct parsed *p, const char *node_id, struct arena *a,
 
 	if (edit_new(p, ret, a, e) < 0 || edit_container(p, ret, a, e) < 0 ||
 	    edit_hosts(c, flag_list(p, "add-host"), a, e) < 0 ||
-	    add_mounts(p, c, a, e) < 0)
+	    add_mounts(p, c, a, e) < 0 || set_swap(p, &ret->task, a, e) < 0 ||
+	    gpus_of_runtime(flag_str(p, "runtime"), c, a, e) < 0)
 		return -EINVAL;
 	c->labels = edit_pairs(flag_list(p, "label"), a);
 	c->groups = *flag_list(p, "group-add");

@@ -6,6 +6,7 @@
 
 #include "core/base/str.h"
 #include "core/model/naming.h"
+#include "net/cli/service/host_flags.h"
 #include "net/cli/service/secrets.h"
 #include "net/cli/service/progress.h"
 #include "net/cli/service/edit.h"
@@ -181,6 +182,7 @@ edit_new(const struct parsed *p, struct service_spec *s, struct arena *a,
 	content_create(p, c, a);
 	if (create_lists(p, c, a, e) < 0 || create_ports(p, s, a, e) < 0 ||
 	    create_networks(p, &s->task, a, e) < 0 ||
+	    host_flags_new(p, c, a, e) < 0 ||
 	    env_read(flag_list(p, "env-file"), flag_list(p, "env"), a, &c->env,
 		     e) < 0)
 		return -EINVAL;

@@ -8,6 +8,7 @@
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/model/naming.h"
+#include "net/cli/service/host_flags.h"
 #include "net/cli/service/text.h"
 
 /* ---- optional parts of a spec ---------------------------------------- */
@@ -150,8 +151,10 @@ edit_container(const struct parsed *p, struct service_spec *s, struct arena *a,
 	if (flag_given(p, "workdir"))
 		c->dir = flag_str(p, "workdir");
 	edit_capabilities(p, c, a);
+	if (flag_given(p, "oom-score-adj"))
+		c->oom_score_adj = flag_i64(p, "oom-score-adj");
 	edit_logs(p, &s->task, a);
-	return 0;
+	return host_flags_edit(p, c, a, e);
 }
 
 static int
@@ -217,7 +220,7 @@ swap_check(const char *s, struct err *e)
 	return text_to_swap(s, &ignored, e);
 }
 
-static void
+void
 edit_swap(const struct parsed *p, struct task_spec *t, struct arena *a)
 {
 	struct opt_i64 bytes = { true, 0 };
@@ -494,8 +497,6 @@ edit_common(const struct parsed *p, struct service_spec *s, struct arena *a,
 		r = edit_endpoint_mode(p, s, a, e);
 	if (r < 0)
 		return r;
-	if (flag_given(p, "oom-score-adj"))
-		c->oom_score_adj = flag_i64(p, "oom-score-adj");
 	if (flag_given(p, "stop-grace-period"))
 		c->stop_grace_period_ns =
 			(struct opt_i64){ true,

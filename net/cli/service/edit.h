@@ -33,6 +33,9 @@ int edit_container(const struct parsed *p, struct service_spec *s,
 int edit_hosts(struct container_spec *c, const struct strings *rows,
 	       struct arena *a, struct err *e);
 
+/* Applies --memory-swap and --memory-swappiness. */
+void edit_swap(const struct parsed *p, struct task_spec *t, struct arena *a);
+
 /* Returns the map of "k=v" rows; the value of a bare "k" is "". */
 struct kvs edit_pairs(const struct strings *rows, struct arena *a);
 /* Applies --NAME-rm, then --NAME-add. */

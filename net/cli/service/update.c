@@ -7,6 +7,7 @@
 
 #include "core/base/str.h"
 #include "core/model/port.h"
+#include "net/cli/service/host_flags.h"
 #include "net/cli/service/secrets.h"
 #include "net/cli/service/progress.h"
 #include "net/cli/service/edit.h"
@@ -405,7 +406,8 @@ edit_update(const struct parsed *p, struct service_spec *s, struct arena *a,
 	    update_ulimits(p, c, a, e) < 0 || update_hosts(p, c, a, e) < 0 ||
 	    update_ports(p, s, a, e) < 0 ||
 	    update_placement(p, &s->task, a, e) < 0 ||
-	    update_generic(p, &s->task, a, e) < 0)
+	    update_generic(p, &s->task, a, e) < 0 ||
+	    host_flags_update(p, c, a, e) < 0)
 		return -EINVAL;
 	return edit_common(p, s, a, e);
 }

@@ -139,6 +139,29 @@ static const struct flag daemon_flags[] = {
 	      "Offer a resource that services can reserve: KIND=NUMBER or "
 	      "KIND=NAME, such as gpu=2",
 	      generic_check),
+	TYPED("cdi-spec-dir", 0, FLAG_LIST, "dir",
+	      "Folder with the CDI files that describe GPUs (default /etc/cdi "
+	      "and /var/run/cdi)",
+	      NULL),
+	FLAG("allow-privileged", 0, FLAG_BOOL,
+	     "With =false, run no privileged or unconfined container (default "
+	     "true, unless another --allow flag is given)"),
+	TYPED("allow-device", 0, FLAG_LIST, "glob",
+	      "Give containers only these devices, such as '/dev/ttyUSB*', or "
+	      "none (default all)",
+	      NULL),
+	TYPED("allow-bind", 0, FLAG_LIST, "dir",
+	      "Let containers mount only paths in these folders, or none "
+	      "(default all)",
+	      NULL),
+	TYPED("allow-capability", 0, FLAG_LIST, "name",
+	      "Let containers add only these capabilities, or none (default "
+	      "all)",
+	      NULL),
+	TYPED("allow-namespace", 0, FLAG_LIST, "name",
+	      "Share only these namespaces of the host: \"pid\", \"ipc\", "
+	      "\"uts\", \"cgroup\" or \"none\" (default all)",
+	      NULL),
 	FLAG("init", 0, FLAG_BOOL,
 	     "Create a cluster, unless this node is in one"),
 	TYPED("join", 0, FLAG_LIST, "node-addr",

@@ -193,7 +193,64 @@ int filter_check(const char *value, struct err *e);
 	     "Start in this directory (default the " origin "'s)")
 
 /* Of "service create", "service update" and "run". */
+#define HOST_FLAGS \
+	FLAG("blkio-weight", 0, FLAG_U64, \
+	     "Share of the disks when they are busy, from 10 to 1000"), \
+	TYPED("blkio-weight-device", 0, FLAG_LIST, "limit", \
+	      "The same for one disk: DISK:WEIGHT; 0 removes it", \
+	      NULL), \
+	FLAG("cgroupns", 0, FLAG_STRING, \
+	     "Whose cgroup tree it sees: \"private\" (the default) or " \
+	     "\"host\""), \
+	FLAG("cpu-period", 0, FLAG_I64, \
+	     "Microseconds in which --cpu-quota counts (default 100000)"), \
+	FLAG("cpu-quota", 0, FLAG_I64, \
+	     "Microseconds of processor time in each period (default " \
+	     "unlimited)"), \
+	FLAG("cpu-shares", 'c', FLAG_I64, \
+	     "Weight against other containers when the processors are busy " \
+	     "(default 1024)"), \
+	FLAG("cpuset-cpus", 0, FLAG_STRING, \
+	     "Run only on these processors, such as 0-3,8"), \
+	FLAG("cpuset-mems", 0, FLAG_STRING, \
+	     "Use only the memory of these NUMA nodes"), \
+	TYPED("device-read-bps", 0, FLAG_LIST, "limit", \
+	      "Read at most DISK:BYTES per second; 0 removes the limit", \
+	      NULL), \
+	TYPED("device-read-iops", 0, FLAG_LIST, "limit", \
+	      "Read at most DISK:TIMES per second; 0 removes the limit", \
+	      NULL), \
+	TYPED("device-write-bps", 0, FLAG_LIST, "limit", \
+	      "Write at most DISK:BYTES per second; 0 removes the limit", \
+	      NULL), \
+	TYPED("device-write-iops", 0, FLAG_LIST, "limit", \
+	      "Write at most DISK:TIMES per second; 0 removes the limit", \
+	      NULL), \
+	FLAG("gpus", 0, FLAG_STRING, \
+	     "Run on a node with GPUs, and get them: all, a number, or " \
+	     "device=ID,ID"), \
+	FLAG("ipc", 0, FLAG_STRING, \
+	     "Whose shared memory it uses: \"private\" (the default), " \
+	     "\"host\" or \"none\""), \
+	FLAG("memory-reservation", 0, FLAG_BYTES, \
+	     "When the host lacks memory, it first takes back what is used " \
+	     "above this"), \
+	FLAG("oom-kill-disable", 0, FLAG_BOOL, \
+	     "At the memory limit, halt processes instead of killing one; " \
+	     "cgroups v1 only"), \
+	FLAG("pid", 0, FLAG_STRING, \
+	     "Whose processes it sees: \"private\" (the default) or " \
+	     "\"host\""), \
+	FLAG("privileged", 0, FLAG_BOOL, \
+	     "Grant all capabilities and devices, without seccomp or " \
+	     "AppArmor"), \
+	FLAG("shm-size", 0, FLAG_BYTES, \
+	     "Size of /dev/shm (default 64MiB)"), \
+	FLAG("uts", 0, FLAG_STRING, \
+	     "Whose host name it has: \"private\" (the default) or " \
+	     "\"host\"")
 #define CONTAINER_FLAGS \
+	HOST_FLAGS, \
 	FLAG("cap-add", 0, FLAG_LIST, \
 	     "Grant a capability, such as NET_ADMIN, or ALL"), \
 	FLAG("cap-drop", 0, FLAG_LIST, \
@@ -215,6 +272,17 @@ int filter_check(const char *value, struct err *e);
 	     "else TERM)"), \
 	PROCESS_FLAGS("image")
 /* clang-format on */
+#define HELP_DEVICE                                                            \
+	"Run on a node that has a device, and get it: "                        \
+	"PATH[:TARGET][:rwm], or a CDI name"
+#define HELP_DEVICE_RULE                                                       \
+	"Allow access to devices by their numbers, such as 'c 188:* rmw'"
+#define HELP_OOM_SCORE                                                         \
+	"How readily the kernel kills the container when memory runs out, "    \
+	"from -1000 (never) to 1000 (default 0)"
+#define HELP_SWAPPINESS                                                        \
+	"How readily memory is swapped out, from 0 to 100; cgroups v1 only "   \
+	"(default the host's)"
 #define HOSTNAME(letter)                                                       \
 	FLAG("hostname", letter, FLAG_STRING,                                  \
 	     "Host name that the process sees (default the short container "   \

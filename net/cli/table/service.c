@@ -35,12 +35,8 @@
 	      "Swap in addition to --limit-memory, or -1 for unlimited " \
 	      "(default as much as that limit)", \
 	      swap_check), \
-	FLAG("memory-swappiness", 0, FLAG_I64, \
-	     "How readily memory is swapped out, from 0 to 100; cgroups v1 " \
-	     "only (default the host's)"), \
-	FLAG("oom-score-adj", 0, FLAG_I64, \
-	     "How readily the kernel kills the container when memory runs " \
-	     "out, from -1000 (never) to 1000 (default 0)"), \
+	FLAG("memory-swappiness", 0, FLAG_I64, HELP_SWAPPINESS), \
+	FLAG("oom-score-adj", 0, FLAG_I64, HELP_OOM_SCORE), \
 	FLAG("reserve-cpu", 0, FLAG_DECIMAL, \
 	     "Processors that a node must have unreserved for each task " \
 	     "(default 0)"), \
@@ -154,6 +150,8 @@ static const struct flag create_flags[] = {
 	FLAG("constraint", 0, FLAG_LIST, HELP_CONSTRAINT),
 	TYPED("container-label", 0, FLAG_LIST, NULL, HELP_CONTAINER_LABEL,
 	      label_check),
+	FLAG("device", 0, FLAG_LIST, HELP_DEVICE),
+	FLAG("device-cgroup-rule", 0, FLAG_LIST, HELP_DEVICE_RULE),
 	TYPED("dns", 0, FLAG_LIST, NULL, HELP_DNS, ip_check),
 	FLAG("dns-option", 0, FLAG_LIST, HELP_DNS_OPTION),
 	FLAG("dns-search", 0, FLAG_LIST, HELP_DNS_SEARCH),
@@ -195,6 +193,11 @@ static const struct flag update_flags[] = {
 	      label_check),
 	FLAG("container-label-rm", 0, FLAG_LIST,
 	     "Delete the containers' label with this key"),
+	FLAG("device-add", 0, FLAG_LIST, HELP_DEVICE),
+	FLAG("device-cgroup-rule-add", 0, FLAG_LIST, HELP_DEVICE_RULE),
+	FLAG("device-cgroup-rule-rm", 0, FLAG_LIST, "Delete this device rule"),
+	FLAG("device-rm", 0, FLAG_LIST,
+	     "Withdraw the device with this path or name"),
 	TYPED("dns-add", 0, FLAG_LIST, NULL,
 	      "Add the name server at this address", ip_check),
 	FLAG("dns-option-add", 0, FLAG_LIST,

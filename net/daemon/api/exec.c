@@ -240,6 +240,11 @@ create(struct daemon *d, const struct request *r)
 		api_refuse(d, r->id, 400, "%s", e.msg);
 	else if (x->config.cmd.count == 0)
 		api_refuse(d, r->id, 400, "No exec command specified");
+	else if (x->config.privileged && d->options.policy != NULL &&
+		 d->options.policy->no_privileged)
+		api_refuse(d, r->id, 403,
+			   "the daemon's --allow-privileged forbids privileged "
+			   "commands on this node");
 	else {
 		emit_event(x, "exec_create");
 		answer_id(x, r);

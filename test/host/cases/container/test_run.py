@@ -33,7 +33,7 @@ def streams(n, client, *flags):
     check_in('exec: "nosuch": executable file not found in $PATH',
              err.decode())
     check_in("not supported yet",
-             run(n, client, "--privileged", "busybox", "true")[2].decode())
+             run(n, client, "--publish-all", "busybox", "true")[2].decode())
     t = Terminal(n, client, "--rm", *flags, "busybox", "sh", verb="run")
     t.shows("# ")
     t.types("echo $((6*7)); exit 5\n")
@@ -91,21 +91,17 @@ def test_docker_starts_stops_and_removes_it():
         check(not os.listdir(os.path.join(n.root, "containers")), "files")
 
 
-MISSING = """blkio-weight=100 blkio-weight-device=/dev/null:100
-cgroup-parent=x cpu-period=1000 cpu-quota=1000 cpu-rt-period=1 cpu-rt-runtime=1
-cpu-shares=2 cpuset-cpus=0 cpuset-mems=0 device=/dev/null device-read-bps=/dev/a:1
-device-read-iops=/dev/a:1 device-write-bps=/dev/a:1 device-write-iops=/dev/a:1
-domainname=a gpus=all ip6=fd00::2 link-local-ip=169.254.1.1
-mac-address=02:00:00:00:00:01 memory-reservation=64m oom-kill-disable pid=host
-privileged publish-all storage-opt=size=1g userns=host uts=host volume-driver=x
-volumes-from=x"""
+MISSING = """cgroup-parent=x cpu-rt-period=1 cpu-rt-runtime=1 domainname=a
+ip6=fd00::2 link-local-ip=169.254.1.1
+mac-address=02:00:00:00:00:01 publish-all storage-opt=size=1g
+volume-driver=x volumes-from=x"""
 
 
 def test_a_missing_flag_is_refused_by_its_name():
     with Node() as n:
         n.init()
         n.docker("network", "create", "shop")
-        for flag in MISSING.split() + ["device-cgroup-rule=c 1:3 r"]:
+        for flag in MISSING.split():
             check_in(f"leave out --{flag.split('=')[0]}\n", n.docker(
                 "create", "--network", "shop", "--" + flag, "swarm/whoami",
                 ok=False))

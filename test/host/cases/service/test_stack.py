@@ -84,8 +84,8 @@ def deployed_by_both(n, path, env):
 
 # Differences that are wanted: (file, pattern, reason).
 BETTER = [
-    ("laptop-habits", r".*(Mounts|Seccomp).*",
-     "tmpfs, shm_size and security_opt have an effect"),
+    ("laptop-habits", r".*(Mounts|Seccomp|HostConfig).*",
+     "tmpfs, shm_size, devices, privileged and security_opt have an effect"),
 ]
 
 

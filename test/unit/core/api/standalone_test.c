@@ -124,8 +124,9 @@ T(what_is_not_supported_is_refused_by_name)
 		  "image reference must be provided" },
 		{ "POST", "/containers/create?name=-x", HOST(""), 400,
 		  "Invalid container name (-x)" },
-		{ "POST", "/containers/create", HOST("\"Privileged\":true"),
-		  400, "HostConfig.Privileged: is not supported yet" },
+		{ "POST", "/containers/create",
+		  HOST("\"PublishAllPorts\":true"), 400,
+		  "HostConfig.PublishAllPorts: is not supported yet" },
 		{ "POST", "/containers/create",
 		  HOST("\"Annotations\":{\"a\":\"b\"}"), 400,
 		  "leave out --annotation" },
@@ -139,8 +140,9 @@ T(what_is_not_supported_is_refused_by_name)
 		{ "POST", "/containers/create",
 		  HOST("\"PortBindings\":{\"80/x\":[{}]}"), 400,
 		  "invalid port" },
-		{ "POST", "/containers/create", HOST("\"IpcMode\":\"host\""),
-		  501, "--ipc host is not supported yet" },
+		{ "POST", "/containers/create",
+		  HOST("\"IpcMode\":\"container:x\""), 400,
+		  "the ipc namespace cannot be" },
 		{ "POST", "/containers/create",
 		  HOST("\"SecurityOpt\":[\"seccomp=/x\"]"), 501,
 		  "--security-opt seccomp=/x is not supported yet" },
@@ -295,5 +297,27 @@ T(a_container_can_be_connected_and_disconnected)
 	EQ(ask(&w, "POST", disconnect, "{\"Container\":\"db\"}"), 404);
 	w.env.node_id = "another"; /* its clients cannot name this one */
 	EQ(ask(&w, "POST", connect, "{\"Container\":\"db\"}"), 404);
+	world_close(&w);
+}
+
+T(a_client_that_does_not_know_the_hosts_config_keeps_it)
+{
+#define SPEC(more)                                                             \
+	"{\"Name\":\"web\",\"TaskTemplate\":{\"ContainerSpec\":{\"Image\":"    \
+	"\"box\"" more "}}}"
+	struct world w;
+
+	world_open(&w);
+	w.description.engine.version = "0.3.0";
+	EQ(ask(&w, "POST", "/swarm/init", "{\"AdvertiseAddr\":\"10.0.0.1\"}"),
+	   200);
+	EQ(ask(&w, "POST", "/services/create",
+	       SPEC(",\"HostConfig\":{\"Privileged\":true}")),
+	   201);
+	EQ(update(&w, "web", "", SPEC(",\"User\":\"1\"")), 200);
+	OK(host_config_of(world_service(&w, "web")->spec.task.container)
+		   ->privileged);
+	EQ(update(&w, "web", "", SPEC(",\"HostConfig\":{}")), 200);
+	OK(world_service(&w, "web")->spec.task.container->host == NULL);
 	world_close(&w);
 }

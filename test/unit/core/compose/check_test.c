@@ -120,17 +120,17 @@ T(a_mistake_is_named_with_its_place)
 		{ "a key of a user's network",
 		  WEB "    networks: {a: {alias: b}}\n",
 		  AT("4", ".networks.a.alias") "no such key in compose files" },
-		{ "refused", WEB "    mem_limit: 1g\n",
-		  AT("4", ".mem_limit") "not supported: set "
-					"deploy.resources.limits.memory "
-					"instead" },
-		{ "two mistakes", WEB "    tty: 3\n    cpus: 1\n",
-		  AT("4", ".tty") "\"3\" is no boolean: write true or "
-				  "false\n" AT("5",
-					       ".cpus") "not supported: set "
-							"deploy.resources."
-							"limits.cpus "
-							"instead" },
+		{ "refused", WEB "    cpu_rt_period: 1\n",
+		  AT("4", ".cpu_rt_period") "not supported: swarm has no "
+					    "real-time limits" },
+		{ "two mistakes", WEB "    tty: 3\n    cpu_rt_period: 1\n",
+		  AT("4",
+		     ".tty") "\"3\" is no boolean: write true or "
+			     "false\n" AT(
+				     "5",
+				     ".cpu_rt_period") "not supported: swarm "
+						       "has no real-time "
+						       "limits" },
 	};
 
 	check_rows(rows, ARRAY_LEN(rows), -EINVAL);

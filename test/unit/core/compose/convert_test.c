@@ -272,3 +272,62 @@ T(the_field_of_every_key_exists)
 	OK(strstr(buf_cstr(&b), "\"FailureAction\":\"pause\"") != NULL);
 	buf_fini(&b);
 }
+
+T(devices_and_limits_become_fields)
+{
+	static const struct row rows[] = {
+		{ "the later device",
+		  WEB "devices: [\"/dev/a:/dev/x\", {source: /dev/b, targ"
+		      "et: /dev/x}]",
+		  "\"Devices\":[{\"PathOnHost\":\"/dev/b\",\"PathInContain"
+		  "er\":\"/dev/x\",\"CgroupPermissions\":\"rwm\"}]" },
+		{ "colons in a source",
+		  WEB "devices: [\"/dev/pci-0:1.0:/dev/x:r\"]",
+		  "\"/dev/pci-0:1.0\",\"PathInContainer\":\"/dev/x\",\"Cgr"
+		  "oupPermissions\":\"r\"" },
+		{ "all GPUs", WEB "gpus: all",
+		  "[{\"Driver\":\"\",\"Count\":-1}]" },
+		{ "no count",
+		  WEB "deploy: {resources: {reservations: {devices: [{c"
+		      "apabilities: [gpu]}]}}}",
+		  "\"Count\":-1" },
+		{ "a runtime",
+		  WEB "runtime: nvidia\n    environment: [\"NVIDIA_VISIBL"
+		      "E_DEVICES=0,2\"]",
+		  "\"DeviceIDs\":[\"0\",\"2\"]" },
+		{ "defaults",
+		  WEB "privileged: false\n    ipc: shareable\n    mem_lim"
+		      "it: 0",
+		  "}},\"Resources\":{}" },
+		{ "limits",
+		  WEB "cpus: 0.5\n    mem_limit: 8m\n    memswap_limit: 9"
+		      "m\n    pids_limit: -1",
+		  "{\"NanoCPUs\":500000000,\"MemoryBytes\":8388608,\"Pid"
+		  "s\":-1},\"SwapBytes\":1048576" },
+		{ "a disk",
+		  WEB "blkio_config: {device_read_bps: [{path: /dev/a, "
+		      "rate: 1kb}]}",
+		  "\"BlkioDeviceReadBps\":[{\"Path\":\"/dev/a\",\"Rate\":10"
+		  "24}]" },
+	};
+	static const struct row wrong[] = {
+		{ "two limits",
+		  WEB "cpus: 1\n    deploy: {resources: {limits: {cpus: "
+		      "2}}}",
+		  "f.yml:4: services.web.cpus: deploy.resources has"
+		  " another" },
+		{ "swap alone", WEB "memswap_limit: 1g", "set a mem_limit" },
+		{ "a relative device", WEB "devices: [ttyUSB0]",
+		  "invalid device \"ttyUSB0\"" },
+		{ "a rule", WEB "device_cgroup_rules: [c 1 rw]",
+		  "invalid device rule" },
+		{ "count and IDs", WEB "gpus: [{count: 1, device_ids: [0]}]",
+		  "a count or IDs" },
+		{ "a runtime", WEB "runtime: runsc",
+		  "cannot choose the runtime" },
+		{ "a cpuset", WEB "cpuset: 3-1", "invalid cpuset" },
+	};
+
+	convert_rows(rows, ARRAY_LEN(rows), 0);
+	convert_rows(wrong, ARRAY_LEN(wrong), -EINVAL);
+}

@@ -250,6 +250,8 @@ take_back(struct service_spec *s)
 	    (str_eq(c->mounts.v[0].target, "/run") ||
 	     c->mounts.v[0].tmpfs->size_bytes == 256 << 20))
 		c->mounts.count = 0; /* tmpfs: /run, shm_size: 256m */
+	if (host_config_of(c)->privileged)
+		c->host = NULL; /* privileged, devices */
 	if (c->privileges->seccomp != NULL &&
 	    str_eq(c->privileges->seccomp->mode, "unconfined"))
 		c->privileges->seccomp = NULL;

@@ -396,6 +396,41 @@ T(each_task_gets_a_generic_resource_of_its_own)
 	ct_fini(&c);
 }
 
+T(tasks_share_gpus_evenly_and_leave_a_node_that_forbids_them)
+{
+	static const char *const named[] = { "a.b/gpu=0", "a.b/gpu=1" };
+	struct service *s = ct_service_new("web", 4);
+	struct arena *a = object_arena(s);
+	struct container_spec *box = arena_alloc(a, sizeof(*box));
+	struct host_config *h = host_config_edit(box, a);
+	struct cluster_test c;
+	struct node_object *n;
+	int first = 0;
+
+	s->spec.task.container = box;
+	h->privileged = true;
+	array_add(&h->requests, a)->count = 1;
+	ct_init(&c, 2);
+	n = ct_node(&c, "node1");
+	n->description.engine.version = "0.3.0";
+	ct_node_put(&c, n);
+	has_gpus(&c, "node1", named, 2);
+	ct_service_put(&c, s);
+	EQ(on_node(&c, "web", "node1"), 4);
+	for (size_t i = 0; i < 4; i++)
+		first += str_eq(
+			ct_tasks(&c, "web").v[i]->generic.v[0].named->value,
+			"0");
+	EQ(first, 2);
+	n = ct_node(&c, "node1");
+	n->description.policy =
+		arena_alloc(object_arena(n), sizeof(struct host_policy));
+	n->description.policy->no_privileged = true;
+	ct_node_put(&c, n);
+	EQ(on_node(&c, "web", "node1"), 0);
+	ct_fini(&c);
+}
+
 T(a_task_that_never_got_a_node_is_shut_down_by_the_manager)
 {
 	struct cluster_test c;

@@ -432,3 +432,29 @@ T(dropping_an_added_capability_only_removes_it)
 	OK(strstr(got, "CHOWN") == NULL);
 	arena_fini(&a);
 }
+
+T(devices_and_weights_are_set_and_withdrawn)
+{
+	static const struct row created[] = {
+		{ "--gpus \"device=0,2\" img", "\"DeviceIDs\":[\"0\",\"2\"]" },
+		{ "--gpus driver=amd img", "\"Driver\":\"amd\",\"Count\":1" },
+		{ "--gpus many img", "invalid GPUs" },
+		{ "--device a.b/c=0:1 img", "\"PathOnHost\":\"a.b/c=0:1\"" },
+		{ "--device-read-bps /dev/a img", "want DISK:NUMBER" },
+		{ "--pid container:x img", "the pid namespace cannot be" },
+	};
+	static const struct row updated[] = {
+		{ "--device-rm /dev/b --gpus 0 --privileged=false w"
+		  "eb",
+		  "\"HostConfig\":{\"Privileged\":false}" },
+		{ "--device-add /dev/c:/dev/b web",
+		  "\"Devices\":[{\"PathOnHost\":\"/dev/c\"," },
+		{ "--device-rm /dev/c web", "has no device /dev/c" },
+		{ "-c 2 --cpuset-cpus 1 web",
+		  "\"CpuShares\":2,\"CpusetCpus\":\"1\"" },
+	};
+
+	check_rows(created, ARRAY_LEN(created), NULL);
+	check_rows(updated, ARRAY_LEN(updated),
+		   "--device /dev/a:/dev/b --gpus all --privileged img");
+}

@@ -1,0 +1,35 @@
+/* prepare_impl.h - what the files of prepare_main() share. */
+#ifndef EXEC_RUNNER_PREPARE_IMPL_H
+#define EXEC_RUNNER_PREPARE_IMPL_H
+
+#include "exec/mount/secret_files.h"
+#include "exec/oci/bundle.h"
+#include "exec/runner/prepare.h"
+
+struct work {
+	const struct prepare *p;
+	struct arena arena;
+	struct order order;
+	const char *container; /* ROOT/containers/ID */
+	const char *netns;     /* NULL: the host's namespace */
+	bool host_network;
+	struct selinux_labels selinux;
+	int root_fd;
+	const char **sources; /* host paths of the service's mounts */
+	struct plan_volume *volumes;
+	uint32_t volume_count;
+	struct secret_files files;
+	struct bundle bundle;
+	struct prepared *out;
+	int fds[PREPARE_FDS_MAX]; /* passed to the shim */
+	int api_fd;		  /* see api_socket.h; -1: none */
+	int log_fd;		  /* see exec/log/sender.h; -1: none */
+	/* the container's stdin, stdout and stderr */
+	int child[3];
+};
+
+/* prepare_bundle.c: fills w->bundle, and writes it for the runtime. */
+int prepare_bundle(struct work *w, const char *hostname, struct err *e);
+int prepare_write_bundle(struct work *w, struct err *e);
+
+#endif
