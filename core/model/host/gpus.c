@@ -204,10 +204,11 @@ const char *
 gpus_kind(const struct device_request *q, const struct node_description *d)
 {
 	for (uint32_t i = 0; i < d->resources.generic.count; i++) {
-		const char *kind = generic_kind(&d->resources.generic.v[i]);
+		const struct generic_resource *r = &d->resources.generic.v[i];
 
-		if (cdi_is_kind(kind) && is_driver_of(q->driver, kind))
-			return kind;
+		if (r->named != NULL && cdi_is_kind(generic_kind(r)) &&
+		    is_driver_of(q->driver, generic_kind(r)))
+			return generic_kind(r);
 	}
 	return NULL;
 }

@@ -398,7 +398,7 @@ T(each_task_gets_a_generic_resource_of_its_own)
 
 T(tasks_share_gpus_evenly_and_leave_a_node_that_forbids_them)
 {
-	static const char *const named[] = { "a.b/gpu=0", "a.b/gpu=1" };
+	static const char *const named[] = { "a.b/gpu=A", "a.b/gpu=B" };
 	struct service *s = ct_service_new("web", 4);
 	struct arena *a = object_arena(s);
 	struct container_spec *box = arena_alloc(a, sizeof(*box));
@@ -420,7 +420,7 @@ T(tasks_share_gpus_evenly_and_leave_a_node_that_forbids_them)
 	for (size_t i = 0; i < 4; i++)
 		first += str_eq(
 			ct_tasks(&c, "web").v[i]->generic.v[0].named->value,
-			"0");
+			"A");
 	EQ(first, 2);
 	n = ct_node(&c, "node1");
 	n->description.policy =
