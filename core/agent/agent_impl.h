@@ -272,6 +272,10 @@ const char *volumes_path(const struct agent *a, const struct mount *m,
  * service's container. */
 void volumes_name(const struct local_task *lt, struct container_spec *c,
 		  struct arena *arena);
+/* A folder that has had the task's data is not made anew if it is missing: its
+ * disk may not be mounted. */
+void volumes_keep_folders(const struct local_task *lt, struct container_spec *c,
+			  struct arena *arena);
 /* Orders the removal of those that go with the container. */
 void volumes_forget(struct agent *a, struct local_task *lt);
 

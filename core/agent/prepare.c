@@ -124,8 +124,10 @@ prepare_furnish(struct agent *a, struct local_task *lt, struct task *expanded,
 	r = expand_container(expanded->spec.container, &names, arena, e);
 	if (r == 0)
 		expand_hosts(a, arena, &expanded->spec.container->hosts);
-	if (r == 0)
+	if (r == 0) {
 		volumes_name(lt, expanded->spec.container, arena);
+		volumes_keep_folders(lt, expanded->spec.container, arena);
+	}
 	if (r == 0 && expanded->generic.count > 0)
 		generic_env((struct generic_list){ expanded->generic.v,
 						   expanded->generic.count },

@@ -20,6 +20,23 @@ volumes_name(const struct local_task *lt, struct container_spec *c,
 					  arena);
 }
 
+void
+volumes_keep_folders(const struct local_task *lt, struct container_spec *c,
+		     struct arena *arena)
+{
+	const struct holds *all = &lt->task->holds;
+
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		struct mount *m = &c->mounts.v[i];
+
+		for (uint32_t k = 0; k < all->count && m->bind != NULL; k++)
+			if ((all->v[k].exists || lt->r.restarts > 0) &&
+			    str_eq(path_clean(str_or(m->source, ""), arena),
+				   all->v[k].name))
+				m->bind->create_mountpoint = false;
+	}
+}
+
 static bool
 has_mount(const struct container_spec *c, const char *path, struct arena *a)
 {

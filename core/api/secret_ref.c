@@ -7,6 +7,7 @@
 #include "core/base/str.h"
 #include "core/api/secret.h"
 #include "core/api/secret_impl.h"
+#include "core/protocol/volume/parcel.h"
 
 #define FILE_MODE 0444
 
@@ -70,6 +71,17 @@ struct refs {
 	struct ref_list before; /* of the current spec */
 };
 
+static void
+pin(const struct refs *k, struct content_ref *r, const char *content_id)
+{
+	const struct content *c =
+		state_get(k->s, OBJECT_CONTENT, str_or(content_id, ""));
+
+	r->content = content_id;
+	r->is_parcel =
+		k->type == OBJECT_SECRET && c != NULL && parcel_is(c->data);
+}
+
 /*
  * Sets what is missing in a reference, and its content. Returns false if there
  * is no such secret. After a rollback, a service may use one that was removed:
@@ -88,12 +100,12 @@ resolve(const struct refs *k, struct content_ref *r)
 	if (o != NULL && str_eq(o->spec.name, r->name)) {
 		r->id = o->head.id;
 		before = find_ref(k->before, r->id);
-		r->content = before != NULL ? before->content : o->content;
+		pin(k, r, before != NULL ? before->content : o->content);
 		return true;
 	}
 	if (o != NULL || before == NULL || !str_eq(before->name, r->name))
 		return false;
-	r->content = before->content;
+	pin(k, r, before->content);
 	return true;
 }
 

@@ -9,6 +9,7 @@
 #include "core/compose/doc.h"
 #include "core/compose/meaning.h"
 #include "core/protocol/stack.h"
+#include "core/compose/site.h"
 
 /* What compose_load() finds out beside the document. */
 struct compose_project {
@@ -41,6 +42,9 @@ struct compose_input {
 	/* Returns the meaning of the stack that runs under this name, or 0 if
 	 * none does. May be NULL. */
 	enum meaning (*deployed)(void *ctx, const char *stack);
+	/* Fills ret, in a. NULL: bind mounts stay as they are written. */
+	int (*site)(void *ctx, const char *stack, struct arena *a,
+		    struct site *ret, struct err *e);
 	void *ctx;
 	struct compose_project *project; /* is filled; may be NULL */
 };

@@ -77,5 +77,7 @@ int convert_networks(struct convert *c);
 int convert_files(const struct convert *c, const struct cursor *p,
 		  struct container_spec *ret);
 int convert_contents(struct convert *c);
+/* Last: decides where the sources of bind mounts are. */
+int convert_binds(struct convert *c);
 
 #endif

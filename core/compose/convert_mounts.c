@@ -7,6 +7,7 @@
 #include "core/compose/path.h"
 #include "core/compose/value.h"
 #include "core/codec/strings.h"
+#include "core/protocol/overview.h"
 
 static const char *const propagations[] = { "private", "rprivate", "shared",
 					    "rshared", "slave",	   "rslave" };
@@ -144,6 +145,23 @@ use_volume(const struct convert *c, const struct cursor *p, struct mount *m)
 }
 
 static int
+use_path(const struct convert *c, const struct cursor *p, struct mount *m)
+{
+	if (str_empty(m->source))
+		return cursor_fail(p, c->e, "a bind mount has no \"source\"");
+	m->source = compose_path(compose_folder(c->in, c->a), c->in->home,
+				 m->source, c->a);
+	if (doc_get(doc_get(p->d, "bind"), "create_host_path") != NULL ||
+	    path_is_given(m->source) ||
+	    !convert_as_compose(c, p, DIFFERENCE_BIND_SOURCE))
+		return 0;
+	if (m->bind == NULL)
+		m->bind = arena_alloc(c->a, sizeof(*m->bind));
+	m->bind->create_mountpoint = true;
+	return 0;
+}
+
+static int
 use_source(const struct convert *c, const struct cursor *p, struct mount *m)
 {
 	const char *kind = NULL;
@@ -161,12 +179,7 @@ use_source(const struct convert *c, const struct cursor *p, struct mount *m)
 				   kind, enum_name(&mount_type_names, m->type));
 	if (m->type == MOUNT_VOLUME)
 		return use_volume(c, p, m);
-	if (m->type == MOUNT_BIND && str_empty(m->source))
-		return cursor_fail(p, c->e, "a bind mount has no \"source\"");
-	if (m->type == MOUNT_BIND)
-		m->source = compose_path(compose_folder(c->in, c->a),
-					 c->in->home, m->source, c->a);
-	return 0;
+	return m->type == MOUNT_BIND ? use_path(c, p, m) : 0;
 }
 
 /* A template may give an absolute path on the node. */

@@ -34,6 +34,9 @@ const char *network_name_on(const char *node_id, const char *name,
 /* Labels of a service: see core/manager/homes/source.h. */
 #define LABEL_UNTIE "swarm.untie"
 #define LABEL_SHARED_WRITES "swarm.shared-writes"
+/* The folder of the compose file, and the ID of the node that has it. */
+#define LABEL_PROJECT_FOLDER "swarm.project.folder"
+#define LABEL_PROJECT_NODE "swarm.project.node"
 
 /* These return Docker's defaults for absent fields. */
 enum restart_condition restart_condition_of(const struct task_spec *s);

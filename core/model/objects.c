@@ -134,7 +134,8 @@ LOCAL_TYPE(secret_ref, "SecretReference",
 	PTR(runtime, "Runtime", 5, INTERNAL, empty),
 	STRING(id, "SecretID", 2, 0),
 	STRING(name, "SecretName", 3, 0),
-	STRING(content, "Content", 4, INTERNAL));
+	STRING(content, "Content", 4, INTERNAL),
+	BOOL(is_parcel, "Parcel", 6, INTERNAL | NEWER));
 LOCAL_TYPE(config_ref, "ConfigReference",
 	PTR(file, "File", 1, OMIT, content_file),
 	PTR(runtime, "Runtime", 5, OMIT, empty),
@@ -514,7 +515,8 @@ TYPE(hold, "Hold",
 	STRING(name, "Name", 1, INTERNAL),
 	STRING(id, "ID", 2, INTERNAL),
 	U64(epoch, "Epoch", 3, INTERNAL),
-	BOOL(sole, "Sole", 4, INTERNAL));
+	BOOL(sole, "Sole", 4, INTERNAL),
+	BOOL(exists, "Exists", 5, INTERNAL));
 #undef THIS
 
 #define THIS struct standalone

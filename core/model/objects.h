@@ -228,7 +228,8 @@ struct hold {
 	const char *name; /* of the volume, or the folder's path */
 	const char *id;	  /* of a volume that the node checks; or empty */
 	uint64_t epoch;
-	bool sole; /* the task starts when the writers before it have ended */
+	bool sole;   /* the task starts when the writers before it have ended */
+	bool exists; /* a folder that must not be made anew */
 };
 struct holds {
 	struct hold *v;

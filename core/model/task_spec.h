@@ -81,6 +81,7 @@ struct content_ref {
 	/* Internal: the ID of the content (struct content) that the spec was
 	 * made with. The secret may have a newer one. */
 	const char *content;
+	bool is_parcel; /* internal: that content is one; see parcel.h */
 };
 
 struct credential_spec { /* for Windows: refused */

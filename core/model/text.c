@@ -322,3 +322,12 @@ path_clean(const char *path, struct arena *a)
 	to[n] = '\0';
 	return to;
 }
+
+bool
+path_is_within(const char *path, const char *folder)
+{
+	size_t len = strlen(folder);
+
+	return strncmp(path, folder, len) == 0 &&
+	       (path[len] == '\0' || path[len] == '/');
+}

@@ -39,6 +39,8 @@ int text_to_nano(const char *s, int64_t *ret, struct err *e);
 /* Removes repeated slashes, "." and "..". Returns NULL if path is not
  * absolute. */
 const char *path_clean(const char *path, struct arena *a);
+/* Returns whether path is the folder or lies in it. Both are clean. */
+bool path_is_within(const char *path, const char *folder);
 
 /* A bind source that the node provides: see core/protocol/overview.h. */
 #define OVERVIEW_SOURCE "/run/swarm/overview.sock"

@@ -8,10 +8,19 @@
 #ifndef CORE_PROTOCOL_OVERVIEW_H
 #define CORE_PROTOCOL_OVERVIEW_H
 
+#include "core/base/str.h"
+#include "core/model/naming.h"
 #include "core/model/text.h"
 
 #define UI_IMAGE "swarm/ui"
 /* Where the program looks for its daemon. */
 #define OVERVIEW_TARGET "/run/swarm/swarm.sock"
+
+/* Returns whether a bind mount of this path gets a socket of the daemon. */
+static inline bool
+path_is_given(const char *path)
+{
+	return path_is_docker_socket(path) || str_eq(path, OVERVIEW_SOURCE);
+}
 
 #endif

@@ -7,17 +7,17 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <time.h>
 
 #include "core/base/str.h"
 #include "core/protocol/volume.h"
-#include "exec/os/fs.h"
 #include "exec/os/clock.h"
+#include "exec/os/mounts.h"
 
 #define AT_ONCE 64
 #define ANSWER_MS 2000
 #define STACK_BYTES (256U << 10)
-#define MOUNTS_BYTES_MAX (64U << 20)
 
 struct look {
 	const char *path;
@@ -69,18 +69,11 @@ ask_all(struct look *v, size_t count)
 	}
 }
 
-/* A line is "36 35 98:0 /root /point options - type source options". Paths have
- * no spaces there. */
 static bool
 is_shared(const char *mounts, const struct statx *st, struct arena *a)
 {
-	const char *line =
-		strstr(mounts, arena_printf(a, " %u:%u /", st->stx_dev_major,
-					    st->stx_dev_minor));
-	const char *type = line != NULL ? strstr(line, " - ") : NULL;
-
-	return type != NULL && volume_type_is_shared(arena_strndup(
-				       a, type + 3, strcspn(type + 3, " ")));
+	return volume_type_is_shared(mounts_type(
+		mounts, makedev(st->stx_dev_major, st->stx_dev_minor), a));
 }
 
 void
@@ -88,20 +81,17 @@ paths_look(const struct strings *paths, struct arena *a,
 	   struct volume_report *ret)
 {
 	struct look *v = arena_array(a, paths->count + 1u, sizeof(*v));
-	owned(buf_fini) struct buf mounts = { 0 };
-	struct err ignored;
+	const char *mounts;
 
 	for (uint32_t i = 0; i < paths->count; i++)
 		v[i].path = str_or(paths->v[i], "");
 	for (uint32_t i = 0; i < paths->count; i += AT_ONCE)
 		ask_all(v + i, min_u64(AT_ONCE, paths->count - i));
 	/* Only now: asking may have mounted something. */
-	(void)fs_read("/proc/self/mountinfo", MOUNTS_BYTES_MAX, &mounts,
-		      &ignored);
+	mounts = mounts_read(a);
 	for (uint32_t i = 0; i < paths->count; i++)
 		*array_push(&ret->paths, a) = (struct path_fact){
 			v[i].path, !v[i].answered || v[i].exists,
-			!v[i].answered ||
-				is_shared(buf_cstr(&mounts), &v[i].st, a)
+			!v[i].answered || is_shared(mounts, &v[i].st, a)
 		};
 }

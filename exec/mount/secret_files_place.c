@@ -12,11 +12,13 @@
 #include "core/model/secret_data.h"
 #include "exec/mount/secret_files.h"
 #include "exec/os/fs.h"
+#include "core/protocol/volume/parcel.h"
 
 #define SECRETS_DIR "/run/secrets"
 
 static int
-mount_tmpfs(const char *path, const char *label, struct arena *a, struct err *e)
+mount_tmpfs(const char *path, unsigned long flags, const char *label,
+	    struct arena *a, struct err *e)
 {
 	const char *options =
 		label == NULL
@@ -26,7 +28,7 @@ mount_tmpfs(const char *path, const char *label, struct arena *a, struct err *e)
 	if (mkdir(path, 0700) < 0 && errno != EEXIST)
 		return err_set(e, -errno, "cannot make directory %s: %s", path,
 			       strerror(errno));
-	if (mount("tmpfs", path, "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC,
+	if (mount("tmpfs", path, "tmpfs", MS_NOSUID | MS_NODEV | flags,
 		  options) < 0)
 		return err_set(e, -errno, "cannot mount a tmpfs on %s: %s",
 			       path, strerror(errno));
@@ -79,24 +81,90 @@ write_file(const char *path, const struct content_file *f,
 	return 0;
 }
 
+/* ---- parcels ------------------------------------------------------------- */
+
+/* Returns 0 or -errno. Fails if the path exists, also as a link. */
 static int
-place(const struct order *o, const struct content_ref *ref, bool secret,
-      const char *path, struct err *e)
+make_file(const char *path, const struct parcel_file *f, struct arena *a)
+{
+	own_fd int fd = -1;
+
+	if (f->kind == PARCEL_FOLDER)
+		return mkdir(path, 0700) < 0 ? -errno : 0;
+	if (f->kind == PARCEL_LINK)
+		return symlink(arena_strndup(a,
+					     f->data.len > 0
+						     ? (const char *)f->data.p
+						     : "",
+					     f->data.len),
+			       path) < 0
+			       ? -errno
+			       : 0;
+	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	return fd < 0 ? -errno : fs_write_all(fd, f->data.p, f->data.len);
+}
+
+static int
+write_parcel(const char *top, struct bytes data, struct err *e)
+{
+	owned(arena_wipe) struct arena a = { 0 };
+	struct parcel p;
+	int r = parcel_unpack(data, &a, &p, e);
+
+	for (uint32_t i = 0; r == 0 && i < p.files.count; i++) {
+		const struct parcel_file *f = &p.files.v[i];
+		const char *path = arena_printf(&a, "%s%s", top, f->path);
+
+		r = make_file(path, f, &a);
+		if (r == 0 && (lchown(path, (uid_t)f->uid, (gid_t)f->gid) < 0 ||
+			       (f->kind != PARCEL_LINK &&
+				chmod(path, (mode_t)f->mode & 0777) < 0)))
+			r = -errno;
+		if (r < 0)
+			return err_set(e, r, "cannot write %s: %s", path,
+				       strerror(-r));
+	}
+	return r;
+}
+
+/* ---- all files ----------------------------------------------------------- */
+
+struct placing {
+	const struct order *o;
+	const char *label;
+	struct arena *a;
+};
+
+/* A parcel may have programs, so it gets a tmpfs that allows them. */
+static int
+place_parcel(const struct placing *w, struct bytes data, struct plan_volume *f,
+	     struct err *e)
+{
+	int r = mount_tmpfs(f->source, 0, w->label, w->a, e);
+
+	f->source = arena_printf(w->a, "%s/files", f->source);
+	return r < 0 ? r : write_parcel(f->source, data, e);
+}
+
+static int
+place(const struct placing *w, const struct content_ref *ref, bool secret,
+      struct plan_volume *f, struct err *e)
 {
 	struct buf text = { .secret = true };
 	struct bytes data;
 	struct content *c;
-	int r = secret_files_read(o->run, ref->content, &c, e);
+	int r = secret_files_read(w->o->run, ref->content, &c, e);
 
 	if (r < 0)
 		return r;
 	data = c->data;
 	if (c->is_template) {
-		r = secret_files_expand(o, c, secret, &text, e);
+		r = secret_files_expand(w->o, c, secret, &text, e);
 		data = (struct bytes){ (uint8_t *)text.p, text.len };
 	}
 	if (r == 0)
-		r = write_file(path, ref->file, &data, e);
+		r = ref->is_parcel ? place_parcel(w, data, f, e)
+				   : write_file(f->source, ref->file, &data, e);
 	buf_fini(&text);
 	secret_files_free(c);
 	return r;
@@ -108,13 +176,14 @@ secret_files_place(const struct order *o, const char *dir, const char *label,
 {
 	const struct container_spec *c = o->spec.container;
 	const char *base = arena_printf(a, "%s/contents", dir);
+	const struct placing w = { o, label, a };
 	const struct content_ref *ref;
 	bool secret;
 	int r;
 
 	if (secret_data_at(c, 0, &secret) == NULL)
 		return 0;
-	r = mount_tmpfs(base, label, a, e);
+	r = mount_tmpfs(base, MS_NOEXEC, label, a, e);
 	ret->v = arena_array(a, c->secrets.count + c->configs.count,
 			     sizeof(*ret->v));
 	for (uint32_t i = 0;
@@ -125,7 +194,7 @@ secret_files_place(const struct order *o, const char *dir, const char *label,
 		f->destination = target_of(ref, secret, a);
 		r = f->destination == NULL
 			    ? err_set(e, -EINVAL, "its target is no file")
-			    : place(o, ref, secret, f->source, e);
+			    : place(&w, ref, secret, f, e);
 		if (r < 0)
 			return err_wrap(e, r, "%s %s",
 					secret ? "secret" : "config",

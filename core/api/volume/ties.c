@@ -6,6 +6,7 @@
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/stay.h"
 #include "core/model/naming.h"
+#include "core/manager/homes/folder.h"
 
 #define NODES_MAX 5 /* in one sentence */
 
@@ -45,6 +46,9 @@ tie_text(struct homes_view *v, const struct stay *st, const struct tie *t)
 
 	if (*hosts == '\0' && st->anchor != NULL)
 		hosts = st->anchor->hostname;
+	if (*hosts == '\0' && t->src->in_project &&
+	    folder_project_node(v, s) != NULL)
+		hosts = node_name(folder_project_node(v, s));
 	buf_printf(&text, "%s is held on %s by %s", s->spec.name,
 		   str_or(hosts, "the node where it starts"),
 		   stay_word(t->src->text, &v->arena));

@@ -74,6 +74,7 @@ homes_hold(struct homes_view *v, struct task *t, const struct source *src,
 		return;
 	h->id = arena_strdup(a, o->head.id);
 	h->epoch = o->epoch;
+	h->exists = o->kind == VOLUME_FOLDER && o->state == VOLUME_THERE;
 }
 
 bool

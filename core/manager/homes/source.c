@@ -10,8 +10,7 @@
 #include "core/model/text.h"
 #include "core/protocol/volume.h"
 #include "core/protocol/overview.h"
-
-#define ALL "all"
+#include "core/protocol/volume/untie.h"
 
 /* What belongs to a host's system, with everything below it. Each host has its
  * own, and no service keeps its data there. */
@@ -60,19 +59,10 @@ static const char *const system_folders[] = {
 };
 
 static bool
-is_below(const char *path, const char *folder)
-{
-	size_t len = strlen(folder);
-
-	return strncmp(path, folder, len) == 0 &&
-	       (path[len] == '\0' || path[len] == '/');
-}
-
-static bool
 is_system(const char *path)
 {
 	for (size_t i = 0; i < ARRAY_LEN(system_paths); i++)
-		if (is_below(path, system_paths[i]))
+		if (path_is_within(path, system_paths[i]))
 			return true;
 	for (size_t i = 0; i < ARRAY_LEN(system_folders); i++)
 		if (str_eq(path, system_folders[i]))
@@ -83,48 +73,10 @@ is_system(const char *path)
 bool
 source_overlaps(const char *x, const char *y)
 {
-	return is_below(x, y) || is_below(y, x);
+	return path_is_within(x, y) || path_is_within(y, x);
 }
 
 /* ---- labels -------------------------------------------------------------- */
-
-/* Returns the next word of a list with commas, or NULL at its end. */
-static const char *
-next_word(const char **list, struct arena *a)
-{
-	const char *word = *list + strspn(*list, ", ");
-	size_t len = strcspn(word, ",");
-
-	*list = word + len;
-	while (len > 0 && word[len - 1] == ' ')
-		len--;
-	if (len == 0)
-		return NULL;
-	word = arena_strndup(a, word, len);
-	return str_or(path_clean(word, a), word);
-}
-
-/* A word names a mount by its source or its target. */
-static bool
-is_named(const char *word, const struct mount *m, struct arena *a)
-{
-	const char *source = str_or(m->source, "");
-
-	return str_eq(word, ALL) ||
-	       str_eq(word, str_or(path_clean(source, a), source)) ||
-	       str_eq(word, path_clean(str_or(m->target, ""), a));
-}
-
-static bool
-is_untied(const struct kvs *labels, const struct mount *m, struct arena *a)
-{
-	const char *list = str_or(kvs_get(labels, LABEL_UNTIE), ""), *word;
-
-	while ((word = next_word(&list, a)) != NULL)
-		if (is_named(word, m, a))
-			return true;
-	return false;
-}
 
 bool
 source_writes_shared(const struct kvs *labels)
@@ -132,22 +84,10 @@ source_writes_shared(const struct kvs *labels)
 	return str_eq(kvs_get(labels, LABEL_SHARED_WRITES), "true");
 }
 
-static bool
-names_any(const char *word, const struct container_spec *c, struct arena *a)
-{
-	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++)
-		if (is_named(word, &c->mounts.v[i], a))
-			return true;
-	return str_eq(word, ALL);
-}
-
 int
 source_check_labels(const struct service_spec *spec, struct err *e)
 {
 	const char *shared = kvs_get(&spec->labels, LABEL_SHARED_WRITES);
-	const char *list = str_or(kvs_get(&spec->labels, LABEL_UNTIE), "");
-	owned(arena_fini) struct arena a = { 0 };
-	const char *word;
 
 	if (shared != NULL && !str_eq(shared, "true") &&
 	    !str_eq(shared, "false"))
@@ -155,14 +95,7 @@ source_check_labels(const struct service_spec *spec, struct err *e)
 			       "invalid value \"%.60s\" of the label %s: want "
 			       "true or false",
 			       shared, LABEL_SHARED_WRITES);
-	while ((word = next_word(&list, &a)) != NULL)
-		if (!names_any(word, spec->task.container, &a))
-			return err_set(e, -EINVAL,
-				       "the label %s names \"%.100s\", which "
-				       "the service does not mount: want "
-				       "sources or targets of mounts, or " ALL,
-				       LABEL_UNTIE, word);
-	return 0;
+	return untie_check(spec, e);
 }
 
 /* ---- sources ------------------------------------------------------------- */
@@ -199,14 +132,6 @@ read_volume(const struct mount *m, struct arena *a, struct source *ret)
 }
 
 static bool
-is_made_by_node(const struct mount *m)
-{
-	return (m->bind != NULL && m->bind->create_mountpoint) ||
-	       path_is_docker_socket(m->source) ||
-	       str_eq(m->source, OVERVIEW_SOURCE);
-}
-
-static bool
 read_mount(const struct mount *m, struct arena *a, struct source *ret)
 {
 	*ret = (struct source){ .writes = !m->read_only, .may_tie = true };
@@ -217,7 +142,8 @@ read_mount(const struct mount *m, struct arena *a, struct source *ret)
 	} else if (m->type == MOUNT_BIND) {
 		ret->text = path_clean(m->source, a);
 		ret->folder = true;
-		ret->must_exist = !is_made_by_node(m);
+		ret->is_made = m->bind != NULL && m->bind->create_mountpoint;
+		ret->must_exist = !ret->is_made && !path_is_given(m->source);
 		ret->may_tie = ret->text != NULL && !is_system(ret->text);
 	}
 	if (ret->text == NULL)
@@ -240,6 +166,7 @@ add(struct sources *all, const struct source *src, struct arena *a)
 		had->must_exist |= src->must_exist;
 		had->device |= src->device;
 		had->may_tie |= src->may_tie;
+		had->in_project |= src->in_project;
 		return;
 	}
 	*array_push(all, a) = *src;
@@ -272,6 +199,7 @@ sources_of(const struct task_spec *spec, const struct kvs *labels,
 	   struct arena *a)
 {
 	const struct container_spec *c = spec->container;
+	const char *project = kvs_get(labels, LABEL_PROJECT_FOLDER);
 	struct sources all = { 0 };
 
 	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++) {
@@ -279,7 +207,10 @@ sources_of(const struct task_spec *spec, const struct kvs *labels,
 
 		if (!read_mount(&c->mounts.v[i], a, &src))
 			continue;
-		src.may_tie &= !is_untied(labels, &c->mounts.v[i], a);
+		if (untie_names(labels, &c->mounts.v[i], a))
+			src.may_tie = src.is_made = false;
+		src.in_project = src.may_tie && !str_empty(project) &&
+				 path_is_within(src.text, project);
 		add(&all, &src, a);
 	}
 	add_devices(&all, host_config_of(c), a);

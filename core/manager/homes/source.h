@@ -3,7 +3,8 @@
  *
  * A volume, and a writable folder on a local disk, tie a task to the host that
  * has the data. System paths, file servers and what the label swarm.untie names
- * do not. The source of a bind mount must exist in any case.
+ * do not. The source of a bind mount must exist, unless the node is to make it.
+ * A path beside the compose file holds a task on the node that has the file.
  */
 #ifndef CORE_MANAGER_HOMES_SOURCE_H
 #define CORE_MANAGER_HOMES_SOURCE_H
@@ -16,7 +17,9 @@ struct source {
 	bool writes;
 	bool device; /* it is no mount, and ties nothing */
 	bool must_exist;
+	bool is_made; /* if no node has it */
 	bool may_tie;
+	bool in_project;	   /* it lies beside the compose file */
 	bool per_slot, per_node;   /* its name depends on these */
 	const struct kvs *options; /* of a volume; or NULL */
 };

@@ -7,6 +7,7 @@
 #include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/manager/homes/homes.h"
+#include "core/manager/homes/folder.h"
 
 uint64_t
 stay_replicas(const struct service *s)
@@ -159,8 +160,8 @@ stay_may_tie(struct homes_view *v, const struct service *s,
 {
 	if (!src->may_tie || is_shared(v, name))
 		return false;
-	return !src->folder ||
-	       (s != NULL && (src->writes || stay_sharer(v, s, src) != NULL));
+	return !src->folder || (s != NULL && (src->writes || src->in_project ||
+					      stay_sharer(v, s, src) != NULL));
 }
 
 static bool
@@ -239,13 +240,28 @@ struct pick {
 	struct volumes all; /* with its name */
 };
 
+/* Returns whether o is a path of the project on another node than the
+ * project's. */
+static bool
+is_astray(const struct pick *p, const struct volume_object *o)
+{
+	const struct node_object *n = folder_project_node(p->v, p->s);
+
+	return p->src->in_project && n != NULL && !str_empty(o->node_id) &&
+	       !str_eq(o->node_id, n->head.id);
+}
+
+/* A path that is only read follows the project; data does not. */
 static void
 add_named(struct pick *p, const char *name)
 {
 	struct volumes all = homes_named(p->v, name);
+	bool is_data = p->src->writes || !p->src->in_project ||
+		       stay_sharer(p->v, p->s, p->src) != NULL;
 
 	for (uint32_t i = 0; i < all.count; i++)
 		if (all.v[i]->kind != VOLUME_SHARED &&
+		    (is_data || !is_astray(p, all.v[i])) &&
 		    (p->st->lost == NULL ||
 		     !str_eq(all.v[i]->node_id, p->st->lost)))
 			*array_push(&p->all, &p->v->arena) = all.v[i];
@@ -585,33 +601,13 @@ stay_find(struct homes_view *v, struct stay *st)
 /* ---- nodes that cannot take the task ------------------------------------- */
 
 static const char *
-bar_path(struct homes_view *v, const struct source *src, const char *path,
-	 const struct node_object *n)
-{
-	const struct path_fact *f;
-
-	if (!src->must_exist || !homes_marks(v, n->head.id) ||
-	    !homes_asks_for(v->m, path))
-		return NULL;
-	f = volume_report_path(homes_report(v, n->head.id), path);
-	if (f == NULL)
-		return arena_printf(&v->arena, "no answer yet about %s", path);
-	if (f->exists)
-		return NULL;
-	return arena_printf(&v->arena,
-			    src->device ? "device %s does not exist"
-					: "bind source path does not exist: %s",
-			    path);
-}
-
-static const char *
 bar_source(struct homes_view *v, const struct stay *st,
 	   const struct source *src, const struct node_object *n)
 {
 	const char *name = source_name(src, st->s, st->slot, n, &v->arena);
 
 	if (src->folder)
-		return st->s != NULL || src->device ? bar_path(v, src, name, n)
+		return st->s != NULL || src->device ? folder_bar(v, st, src, n)
 						    : NULL;
 	if (src->options == NULL && src->may_tie && is_shared_volume(v, name) &&
 	    homes_at(v, name, n->head.id) == NULL)

@@ -6,15 +6,9 @@
 #include "net/cli/service/image.h"
 #include "net/cli/stack/stack.h"
 
-struct service_list {
-	struct service *v;
-	uint32_t count;
-};
-
-/* Reads the services that the stack has now. */
-static int
-ask_services(struct cli *cli, const char *stack, struct arena *a,
-	     struct service_list *ret, struct err *e)
+int
+stack_ask_services(struct cli *cli, const char *stack, struct arena *a,
+		   struct service_list *ret, struct err *e)
 {
 	const struct strings none = { 0 };
 	const char *filters = NULL;
@@ -110,7 +104,7 @@ stack_pin_images(struct cli *cli, const struct parsed *p, struct stack *s,
 {
 	const char *when = flag_str(p, "resolve-image");
 	struct service_list before = { 0 };
-	int r = ask_services(cli, s->name, a, &before, e);
+	int r = stack_ask_services(cli, s->name, a, &before, e);
 
 	for (uint32_t i = 0; r == 0 && i < s->services.count; i++) {
 		struct service_spec *spec = &s->services.v[i].spec;

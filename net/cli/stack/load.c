@@ -117,6 +117,8 @@ stack_load(struct cli *cli, const struct parsed *p, struct arena *a,
 		.profiles = choose_profiles(p, a),
 		.stack = p->args.count > 0 ? p->args.v[0] : NULL,
 		.read = read_file,
+		.site = str_eq(p->command->path, "stack config") ? NULL
+								 : stack_site,
 		.ctx = cli,
 		.project = arena_alloc(a, sizeof(*in->project)),
 	};

@@ -29,7 +29,21 @@ int stack_load(struct cli *cli, const struct parsed *p, struct arena *a,
 int stack_read(struct cli *cli, const struct parsed *p, struct arena *a,
 	       struct doc **ret_doc, struct stack *ret, struct err *e);
 
+/* ---- site.c ---- */
+
+/* For compose_input; ctx is the cli. */
+int stack_site(void *ctx, const char *stack, struct arena *a, struct site *ret,
+	       struct err *e);
+
 /* ---- image.c ---- */
+
+struct service_list {
+	struct service *v;
+	uint32_t count;
+};
+/* Reads the services that the stack has now. */
+int stack_ask_services(struct cli *cli, const char *stack, struct arena *a,
+		       struct service_list *ret, struct err *e);
 
 /* Pins the images of the stack's services, each different one with one question
  * to its registry, as the flag resolve-image wants it. */

@@ -20,11 +20,6 @@
 #define SAY_AGAIN_NS (10 * NS_PER_S)
 #define ID_SHOWN 12 /* characters, as in ps */
 
-struct service_list {
-	struct service *v;
-	uint32_t count;
-};
-
 struct member {
 	const char *id, *name;
 	bool changed; /* by this deployment */

@@ -1,0 +1,119 @@
+/* folder.c - see folder.h. */
+#include "core/manager/homes/folder.h"
+
+#include "core/base/str.h"
+#include "core/manager/homes/homes.h"
+#include "core/model/naming.h"
+
+static const struct node_object *
+deployed_from(const struct homes_view *v, const struct service *s)
+{
+	return s != NULL ? homes_node(v, kvs_get(&s->spec.labels,
+						 LABEL_PROJECT_NODE))
+			 : NULL;
+}
+
+const struct node_object *
+folder_project_node(const struct homes_view *v, const struct service *s)
+{
+	const struct node_object *n = deployed_from(v, s);
+
+	return n != NULL && stay_suits(&s->spec.task, n) ? n : NULL;
+}
+
+/* Returns NULL if n has not answered. */
+static const struct path_fact *
+fact_on(struct homes_view *v, const struct node_object *n, const char *path)
+{
+	const struct volume_report *r = homes_report(v, n->head.id);
+
+	return r != NULL ? volume_report_path(r, path) : NULL;
+}
+
+static bool
+has_path(struct homes_view *v, const struct node_object *n, const char *path)
+{
+	const struct path_fact *f = fact_on(v, n, path);
+
+	return f != NULL && f->exists;
+}
+
+/* Returns whether the task is yet to find its folder: it has none, has given
+ * none up, and nothing else holds it on a node. */
+static bool
+is_new(const struct stay *st, const struct source *src)
+{
+	for (uint32_t i = 0; i < st->ties.count; i++)
+		if (st->ties.v[i].src == src && st->ties.v[i].volume != NULL)
+			return false;
+	return st->s != NULL && st->lost == NULL &&
+	       !mode_is_per_node(mode_of(&st->s->spec));
+}
+
+/* The author of a compose file means the paths of the host that has it. */
+static const char *
+bar_away_from_project(struct homes_view *v, const struct stay *st,
+		      const struct source *src, const struct node_object *n)
+{
+	const struct node_object *home = folder_project_node(v, st->s);
+	const char *path = source_name(src, st->s, st->slot, n, &v->arena);
+
+	if (home == NULL || home == n || !stay_may_tie(v, st->s, src, path) ||
+	    !(src->in_project ||
+	      (st->anchor == NULL && has_path(v, home, path))))
+		return NULL;
+	return arena_printf(&v->arena, "%s is that of node %s", path,
+			    node_name(home));
+}
+
+/* Returns a node that has files at path which no service has taken, or NULL. */
+static const struct node_object *
+node_with(struct homes_view *v, const struct stay *st, const char *path)
+{
+	struct object_span all = state_all(v->state, OBJECT_NODE);
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct node_object *n = all.v[i];
+
+		if (has_path(v, n, path) &&
+		    homes_at(v, path, n->head.id) == NULL &&
+		    (stay_suits(st->spec, n) || n == deployed_from(v, st->s)))
+			return n;
+	}
+	return NULL;
+}
+
+static const char *
+bar_missing(struct homes_view *v, const struct stay *st,
+	    const struct source *src, const struct node_object *n)
+{
+	const char *path = source_name(src, st->s, st->slot, n, &v->arena);
+	const struct node_object *other;
+
+	if (!homes_marks(v, n->head.id) || !homes_asks_for(v->m, path) ||
+	    has_path(v, n, path) || !(src->must_exist || src->is_made))
+		return NULL;
+	if (fact_on(v, n, path) == NULL)
+		return arena_printf(&v->arena, "no answer yet about %s", path);
+	if (src->must_exist)
+		return arena_printf(
+			&v->arena, "bind source path does not exist: %s", path);
+	if (!is_new(st, src) ||
+	    (src->in_project && n == folder_project_node(v, st->s)))
+		return NULL;
+	other = node_with(v, st, path);
+	return other == NULL ? NULL
+			     : arena_printf(&v->arena,
+					    "%s, which node %s has, is missing",
+					    path, node_name(other));
+}
+
+const char *
+folder_bar(struct homes_view *v, const struct stay *st,
+	   const struct source *src, const struct node_object *n)
+{
+	const char *why =
+		is_new(st, src) ? bar_away_from_project(v, st, src, n) : NULL;
+
+	return why != NULL ? why : bar_missing(v, st, src, n);
+}

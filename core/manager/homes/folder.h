@@ -1,0 +1,18 @@
+/*
+ * folder.h - which nodes can give a task the source of a bind mount, while no
+ * claim says so. An empty folder is made only if no node has that path.
+ */
+#ifndef CORE_MANAGER_HOMES_FOLDER_H
+#define CORE_MANAGER_HOMES_FOLDER_H
+
+#include "core/manager/homes/stay.h"
+
+/* Returns the node that has the compose file of s, unless the constraints of s
+ * exclude it; or NULL. s may be NULL. */
+const struct node_object *folder_project_node(const struct homes_view *v,
+					      const struct service *s);
+/* Returns why n cannot take the task because of src, or NULL. */
+const char *folder_bar(struct homes_view *v, const struct stay *st,
+		       const struct source *src, const struct node_object *n);
+
+#endif

@@ -1,0 +1,96 @@
+/* parcel.c - see parcel.h. */
+#include "core/protocol/volume/parcel.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "core/base/map.h"
+#include "core/base/str.h"
+#include "core/codec/fields.h"
+
+/* With its NUL. */
+static const char magic[] = "\177swarm parcel 1";
+
+static const char *const kind_words[] = { NULL, "file", "folder", "link" };
+static const struct enum_names parcel_kind_names = { kind_words,
+						     ARRAY_LEN(kind_words), 0 };
+
+/* clang-format off */
+#define THIS struct parcel_file
+LOCAL_TYPE(parcel_file, "ParcelFile",
+	STRING(path, "Path", 1, 0),
+	ENUM(kind, "Kind", 2, 0, parcel_kind),
+	U64(mode, "Mode", 3, 0),
+	U64(uid, "UID", 4, 0),
+	U64(gid, "GID", 5, 0),
+	BYTES(data, "Data", 6, 0));
+#undef THIS
+
+#define THIS struct parcel
+LOCAL_TYPE(parcel, "Parcel",
+	LIST(files, "Files", 1, 0, parcel_file));
+#undef THIS
+/* clang-format on */
+
+bool
+parcel_is(struct bytes data)
+{
+	return data.len >= sizeof(magic) &&
+	       memcmp(data.p, magic, sizeof(magic)) == 0;
+}
+
+void
+parcel_pack(const struct parcel *p, struct buf *out)
+{
+	buf_put(out, magic, sizeof(magic));
+	model_pack(&parcel_type, p, out);
+}
+
+static bool
+is_in_folder(const struct map *folders, const char *path, struct arena *a)
+{
+	const char *name = strrchr(path, '/');
+
+	return name != NULL && name[1] != '\0' && !str_eq(name, "/.") &&
+	       !str_eq(name, "/..") && strlen(path) <= PARCEL_PATH_MAX &&
+	       map_get(folders,
+		       arena_strndup(a, path, (size_t)(name - path))) != NULL;
+}
+
+static bool
+is_valid(struct parcel *p, struct arena *a)
+{
+	bool valid = p->files.count > 0 && p->files.count <= PARCEL_FILES_MAX;
+	struct map folders;
+
+	map_init(&folders, 0);
+	for (uint32_t i = 0; i < p->files.count && valid; i++) {
+		struct parcel_file *f = &p->files.v[i];
+
+		f->path = str_or(f->path, "");
+		valid = f->kind >= PARCEL_FILE && f->kind <= PARCEL_LINK &&
+			f->uid < UINT32_MAX && f->gid < UINT32_MAX &&
+			(i == 0 ? *f->path == '\0' && f->kind != PARCEL_LINK
+				: is_in_folder(&folders, f->path, a));
+		if (f->kind == PARCEL_FOLDER)
+			(void)map_put(&folders, f->path, f);
+	}
+	map_fini(&folders);
+	return valid;
+}
+
+int
+parcel_unpack(struct bytes data, struct arena *a, struct parcel *ret,
+	      struct err *e)
+{
+	struct parcel p = { 0 };
+
+	if (!parcel_is(data) ||
+	    model_unpack(&parcel_type, data.p + sizeof(magic),
+			 data.len - sizeof(magic), a, &p, e) < 0 ||
+	    !is_valid(&p, a))
+		return err_set(e, -EINVAL,
+			       "its files are damaged: deploy the stack again");
+	*ret = p;
+	return 0;
+}

@@ -1,0 +1,35 @@
+/*
+ * parcel.h - a file or a small folder as the data of a secret. This is how the
+ * read-only files of a project reach all nodes. A parcel has no times, so the
+ * same files give the same bytes.
+ */
+#ifndef CORE_PROTOCOL_VOLUME_PARCEL_H
+#define CORE_PROTOCOL_VOLUME_PARCEL_H
+
+#include "core/model/objects.h"
+
+#define PARCEL_FILES_MAX 2000
+#define PARCEL_PATH_MAX 1024
+/* The reason for one of SECRET_BYTES_MAX or more. */
+#define PARCEL_TOO_LARGE "it has more than 500 kB"
+
+enum parcel_kind { PARCEL_FILE = 1, PARCEL_FOLDER, PARCEL_LINK };
+struct parcel_file {
+	const char *path; /* "" for the first; "/a", "/a/b" in it */
+	int kind;	  /* enum parcel_kind */
+	uint64_t mode, uid, gid;
+	struct bytes data; /* of a link: its target */
+};
+/* A folder comes before the files in it. */
+struct parcel {
+	LIST_OF(struct parcel_file) files;
+};
+
+bool parcel_is(struct bytes data);
+void parcel_pack(const struct parcel *p, struct buf *out);
+/* Fails with -EINVAL unless each file lies in a folder of the parcel, so that
+ * none can be written through a link. ret is in a. */
+int parcel_unpack(struct bytes data, struct arena *a, struct parcel *ret,
+		  struct err *e);
+
+#endif
