@@ -117,12 +117,18 @@ def tree(text):
         values.append(value)
 
 
+def sort_key(value, names):
+    """A container's name comes first: its times differ between two runs."""
+    name = value.get("Names", "") if isinstance(value, dict) else ""
+    return scalar(json.dumps([name, value]), names, "")
+
+
 def compare(real, ours, real_names=(), our_names=(), unordered=False):
     a, b = tree(real), tree(ours)
     order = sorted if unordered else list
     if a is not None and b is not None:
         if unordered:
-            a = sorted(a, key=lambda v: scalar(json.dumps(v), real_names, ""))
-            b = sorted(b, key=lambda v: scalar(json.dumps(v), our_names, ""))
+            a = sorted(a, key=lambda v: sort_key(v, real_names))
+            b = sorted(b, key=lambda v: sort_key(v, our_names))
         return compare_trees(a, b, real_names, our_names)
     return compare_lines(real, ours, real_names, our_names, order)

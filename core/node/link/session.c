@@ -176,10 +176,30 @@ chance(struct session *s, const struct peer_addr *m)
 {
 	int weight = peer_of(s, str_or(m->node_id, ""))->weight;
 
-	/* A manager that failed may be the only one available later. */
-	return weight > 0 ? (uint64_t)weight * 1000 + 1 : 1;
+	return weight > 0 ? (uint64_t)weight : 0;
 }
 
+/* Returns the manager that was not tried for the longest time, or NULL. */
+static const struct peer_addr *
+next_in_turn(struct session *s, const struct known_managers *m)
+{
+	const struct peer_addr *found = NULL;
+	uint64_t oldest = UINT64_MAX;
+
+	for (uint32_t i = 0; i < m->v.count; i++) {
+		uint64_t tried =
+			peer_of(s, str_or(m->v.v[i].node_id, ""))->tried;
+
+		if (tried < oldest) {
+			oldest = tried;
+			found = &m->v.v[i];
+		}
+	}
+	return found;
+}
+
+/* If all managers have failed, they take turns: one may be the only one left.
+ */
 static const struct peer_addr *
 choose(struct node *n, struct session *s)
 {
@@ -190,7 +210,7 @@ choose(struct node *n, struct session *s)
 	for (uint32_t i = 0; i < m->v.count; i++)
 		all += chance(s, &m->v.v[i]);
 	if (all == 0)
-		return NULL;
+		return next_in_turn(s, m);
 	at = rand_next(&n->rand_state) % all;
 	for (uint32_t i = 0; i < m->v.count; i++) {
 		uint64_t c = chance(s, &m->v.v[i]);
@@ -358,6 +378,8 @@ ask(struct node *n, struct session *s, const struct session_path *path)
 				  .assigned = ASSIGNMENT_NONE };
 	struct message m = { .kind = MESSAGE_SESSION, .session = &b };
 
+	if (s->phase == SESSION_DIALLING)
+		peer_of(s, s->manager)->misses--;
 	s->path = *path;
 	s->phase = SESSION_ASKED;
 	s->attempt++;
@@ -381,18 +403,18 @@ ask(struct node *n, struct session *s, const struct session_path *path)
 		       (void *)(uintptr_t)s->attempt);
 }
 
-/* Chooses the address of a manager. Attempts alternate between the address that
- * the cluster knows and the one where gossip last heard the manager. All
- * managers may have moved at once, and then nobody could report their new
- * addresses. */
+/* Chooses the address of a manager. Until one answers, attempts alternate
+ * between the address that the cluster knows and the one where gossip last
+ * heard the manager. All managers may have moved at once, and then nobody could
+ * report their new addresses. */
 static void
-place_of(const struct node *n, const struct session *s,
+place_of(const struct node *n, const struct session_peer *p,
 	 const struct peer_addr *m, char ret[LINK_ADDR_MAX])
 {
 	const char *port = strrchr(m->addr, ':');
 	size_t len;
 
-	if (s->attempt % 2 == 0 || port == NULL ||
+	if (p->misses % 2 == 0 || port == NULL ||
 	    !alive_host(n, str_or(m->node_id, ""), ret)) {
 		snprintf(ret, LINK_ADDR_MAX, "%s", m->addr);
 		return;
@@ -405,14 +427,19 @@ static void
 dial(struct node *n, struct session *s)
 {
 	const struct peer_addr *m = choose(n, s);
+	struct session_peer *p =
+		m != NULL ? peer_of(s, str_or(m->node_id, "")) : NULL;
 	char addr[LINK_ADDR_MAX];
 
-	if (m == NULL || str_empty(m->addr)) {
+	if (p != NULL)
+		p->tried = s->attempt + 1;
+	if (p == NULL || str_empty(m->addr)) {
 		lose(n, s);
 		return;
 	}
-	snprintf(s->manager, sizeof(s->manager), "%s", str_or(m->node_id, ""));
-	place_of(n, s, m, addr);
+	snprintf(s->manager, sizeof(s->manager), "%s", p->node_id);
+	place_of(n, p, m, addr);
+	p->misses++;
 	n->session_link = peers_dial(n, USE_SESSION, addr, NULL)->id;
 	s->phase = SESSION_DIALLING;
 	s->renews = false;
@@ -697,8 +724,8 @@ session_try(struct node *n, const char *node_id)
 	close_link(n);
 	lose(n, s);
 	peer_of(s, node_id)->weight = WEIGHT_FIRST;
-	/* Even, so that place_of() uses the address that the user gave. */
-	s->attempt += s->attempt % 2;
+	peer_of(s, node_id)->misses =
+		0; /* for the address that the user gave */
 	s->wait_ms = 0;
 	s->at_ms = n->now.mono_ms;
 }

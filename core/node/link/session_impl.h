@@ -23,6 +23,8 @@ struct session_path {
 struct session_peer {
 	char node_id[ID_LEN + 1];
 	int weight;
+	uint64_t tried;	 /* the session's attempt that dialled it last */
+	unsigned misses; /* dials whose link did not come up */
 };
 
 struct assigned {  /* a task or a network item */

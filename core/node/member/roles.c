@@ -240,6 +240,23 @@ roles_init(struct node *n)
 	n->roles.at_ms = UINT64_MAX;
 }
 
+/* The proposal of a manager's new address fails if its session changes the node
+ * at the same time. The session then tells which link has the new address. */
+static void
+step_addrs(struct node *n)
+{
+	list_each (it, &n->peers.managers) {
+		const struct peer_link *l =
+			container_of(it, struct peer_link, managers);
+		const struct node_object *o =
+			state_get(n->state, OBJECT_NODE, l->peer.node_id);
+
+		if (l->helloed && o != NULL &&
+		    str_eq(o->status.addr, l->peer.ip))
+			roles_seen(n, l);
+	}
+}
+
 void
 roles_step(struct node *n)
 {
@@ -252,6 +269,7 @@ roles_step(struct node *n)
 	n->changes.dirty = true;
 	if (!step_members(n))
 		step_drained(n);
+	step_addrs(n);
 }
 
 static bool is_left_behind(const struct node *n);

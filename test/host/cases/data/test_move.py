@@ -143,6 +143,8 @@ def test_a_host_without_room_is_refused():
         check_in("make room there", m.swarm("volume", "move", "db", small.name,
                                             ok=False))
         wait_for("nothing stays", lambda: is_clean(small))
+        one.stop()  # it measures at once then; otherwise rarely, if it is busy
+        one.start()
         says(m, "105MB", "volume", "ls")
         check(len(m.tasks("db")) == 1, "the task was not touched")
         m.swarm("node", "drain", one.name)
