@@ -104,9 +104,14 @@ static int
 retire(struct change *c, struct err *e)
 {
 	struct volume_fact former = c->copy;
+	const char *to, *gone;
 	struct err ignored;
 
 	former.role = COPY_FORMER;
+	to = copies_path(c->dir, &former, &c->arena);
+	/* A volume that was out of reach before its first use is made twice. */
+	if (c->copy.empty && fs_exists(to))
+		return volume_set_aside(c->path, &c->arena, &gone, e);
 	if (c->copy.role == COPY_INCOMING && !c->copy.complete)
 		return err_set(e, -EIO, "%s is incomplete", c->path);
 	if (c->copy.role == COPY_LIVE) {
@@ -116,8 +121,7 @@ retire(struct change *c, struct err *e)
 			c->path, &(struct volume){ .name = c->copy.name },
 			&ignored);
 	}
-	return rename_synced(c->dir, c->path,
-			     copies_path(c->dir, &former, &c->arena), e);
+	return rename_synced(c->dir, c->path, to, e);
 }
 
 static int

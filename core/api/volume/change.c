@@ -92,24 +92,38 @@ is_on(const struct asked *q, const char *node_id, const char *hostname)
 
 /* A volume that a service uses goes before others of its name. --on cannot tell
  * a reinstalled host from its former node: a move is about the volume that is
- * there, and anything else about the one that is away. */
+ * there, and anything else about one that is away or missing. */
 static int
 rank_of(struct asked *q, const struct volume_object *o)
 {
 	const struct node_object *n = homes_node(&q->v, o->node_id);
-	bool away = n == NULL || n->status.state == NODE_DOWN;
+	bool away = n == NULL || n->status.state == NODE_DOWN ||
+		    homes_is_missing(&q->v, o);
 	bool meant = away != (q->c->r->op == OP_VOLUME_MOVE);
 
 	return 2 * (claims_current(&q->v, o) != NULL) +
 	       (meant && !str_empty(q->on));
 }
 
+/* Returns what --on takes for the home of o. */
+static const char *
+home_word(const struct asked *q, const struct volume_object *o)
+{
+	for (uint32_t i = 0; i < q->all.count; i++)
+		if (q->all.v[i] != o &&
+		    str_eq(q->all.v[i]->hostname, o->hostname))
+			return arena_printf(q->c->a, "%s (%s)", o->node_id,
+					    o->hostname);
+	return o->hostname;
+}
+
+/* Several that are all gone from the named host are taken one at a time. */
 static const struct volume_object *
 find_live(struct asked *q)
 {
 	const struct volume_object *found = NULL;
 	const char *hosts = "";
-	unsigned count = 0;
+	unsigned count = 0, there = 0;
 
 	for (int rank = 3; rank >= 0 && count == 0; rank--)
 		for (uint32_t i = 0; i < q->all.count; i++) {
@@ -120,19 +134,21 @@ find_live(struct asked *q)
 			    rank_of(q, o) != rank)
 				continue;
 			found = o;
+			there += homes_node(&q->v, o->node_id) != NULL &&
+				 !homes_is_missing(&q->v, o);
 			hosts = arena_printf(q->c->a, "%s%s%s", hosts,
 					     count++ > 0 ? ", " : "",
-					     o->hostname);
+					     home_word(q, o));
 		}
-	if (count > 1)
+	if (count > 1 && (there > 0 || str_empty(q->on)))
 		return refuse(q, 409, "%s exists on %s: choose one with --on",
 			      stay_word(q->name, q->c->a), hosts);
 	if (count == 0 && !str_empty(q->on))
 		return refuse(q, 404, "node %.255s has no %s", q->on,
 			      stay_word(q->name, q->c->a));
-	return count == 1 ? found
-			  : refuse(q, 404, "no node has a live copy of %s",
-				   stay_word(q->name, q->c->a));
+	return count > 0 ? found
+			 : refuse(q, 404, "no node has a live copy of %s",
+				  stay_word(q->name, q->c->a));
 }
 
 static bool
@@ -403,24 +419,38 @@ gives_way(struct asked *q, const struct volume_object *o, const char *winner_id,
 		str_empty(o->node_id) || str_eq(o->node_id, node_id));
 }
 
-/* The other volumes of the name lose their services to this one. */
+static void
+take_claims_of(struct asked *q, const struct volume_object *o, const char *id)
+{
+	struct volume_object *loser;
+
+	for (uint32_t k = 0; k < o->claims.count; k++)
+		claim_add(&q->v, homes_get(&q->v, OBJECT_VOLUME, id),
+			  o->claims.v[k].service, o->claims.v[k].slot);
+	loser = homes_edit(&q->v, o);
+	(void)volume_leave_home(loser, VOLUME_PROMOTED, q->v.now.wall_ns);
+	loser->claims.count = 0;
+}
+
+/* The other volumes of the name lose their services to this one. Services that
+ * may run on its node come first, since they keep those away that may not. */
 static void
 take_claims(struct asked *q, const char *id, const char *node_id)
 {
-	for (uint32_t i = 0; i < q->all.count; i++) {
-		const struct volume_object *o = q->all.v[i];
-		struct volume_object *loser;
+	const struct node_object *n = homes_node(&q->v, node_id);
 
-		if (str_eq(o->head.id, id) || !gives_way(q, o, id, node_id) ||
-		    !is_at_rest(q, o))
+	for (uint32_t i = 0; i < 2 * q->all.count; i++) {
+		const struct volume_object *o =
+			homes_get(&q->v, OBJECT_VOLUME,
+				  q->all.v[i % q->all.count]->head.id);
+		const struct service *s = claims_current(&q->v, o);
+
+		if (i < q->all.count &&
+		    (s == NULL || n == NULL || !stay_suits(&s->spec.task, n)))
 			continue;
-		for (uint32_t k = 0; k < o->claims.count; k++)
-			claim_add(&q->v, homes_get(&q->v, OBJECT_VOLUME, id),
-				  o->claims.v[k].service, o->claims.v[k].slot);
-		loser = homes_edit(&q->v, o);
-		(void)volume_leave_home(loser, VOLUME_PROMOTED,
-					q->v.now.wall_ns);
-		loser->claims.count = 0;
+		if (!str_eq(o->head.id, id) && gives_way(q, o, id, node_id) &&
+		    is_at_rest(q, o))
+			take_claims_of(q, o, id);
 	}
 }
 

@@ -253,6 +253,7 @@ refusal_text(struct placing *w, enum refusal r, const struct sched_node *n)
 	if (x != NULL && x->kind == VERDICT_STAYS)
 		buf_printf(&why, "; it cannot move: %s", x->why);
 	if ((o->kind == VOLUME_FOLDER && r != REFUSED_NOT_READY) ||
+	    homes_is_missing(w->v, o) ||
 	    (r == REFUSED_CONSTRAINT && w->stay.s != NULL &&
 	     claims_apart(w->v, o, w->stay.s) != NULL))
 		buf_printf(&why,

@@ -42,6 +42,10 @@ used_by(struct work *k, const struct task *t, const struct source *src,
 	const struct volume_report *r = homes_report(v, t->node_id);
 	struct volume_object *made;
 
+	if (o != NULL && o->state == VOLUME_NEW && had_container(t) &&
+	    hold_of(t, name) == NULL)
+		((struct volume_object *)homes_edit(v, o))->state =
+			VOLUME_FOUND;
 	if (o != NULL ||
 	    (!task_occupies_node(t) && !src->folder && r != NULL && !r->cut))
 		return o;

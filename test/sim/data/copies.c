@@ -196,6 +196,12 @@ copies_change(struct host *h, const struct volume_order *o)
 		return NULL;
 	if (o->verb == VOLUME_DROP)
 		return drop(h, c);
+	if (o->verb == VOLUME_RETIRE && c->fact.role == COPY_LIVE &&
+	    c->files.lineage == 0 &&
+	    copies_find(h, COPY_FORMER, c->fact.id, c->fact.epoch) != NULL) {
+		copies_remove(h, c);
+		return NULL;
+	}
 	if (o->verb == VOLUME_RETIRE)
 		why = retire(h, c);
 	else if (o->verb == VOLUME_MARK || o->verb == VOLUME_REVIVE)

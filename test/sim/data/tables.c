@@ -102,7 +102,8 @@ trace_parts(const struct entry *e, const struct volume_object *o)
 }
 
 /* A volume that is missing is forgotten if no task has used it; and one that
- * was lost with its disk, when no service needs it. */
+ * was lost with its disk, when no service needs it. A folder that is missing
+ * while no service names it counts as deleted by the user. */
 static void
 note_forgotten(const struct entry *e, const struct volume_object *x)
 {
@@ -113,7 +114,8 @@ note_forgotten(const struct entry *e, const struct volume_object *x)
 	if (l->task_id == NULL)
 		l->known = false;
 	if (h != NULL && (c == NULL || !str_eq(c->fact.id, x->head.id)) &&
-	    state_get(e->st, OBJECT_NODE, x->node_id) == NULL &&
+	    (state_get(e->st, OBJECT_NODE, x->node_id) == NULL ||
+	     (x->kind == VOLUME_FOLDER && c == NULL)) &&
 	    rules_needed_by(e->w, e->st, l) == NULL)
 		rules_turns(e->w, x->name)->by_user = e->index;
 }

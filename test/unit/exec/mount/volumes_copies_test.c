@@ -108,6 +108,24 @@ T(a_copy_that_lost_is_kept_and_can_be_used_again)
 	disk_fini(&d);
 }
 
+T(an_empty_twin_of_a_former_copy_goes_and_one_with_files_stays)
+{
+	struct volume_order make = order(VOLUME_MAKE, COPY_LIVE, 0, 1);
+	struct volume_order retire = order(VOLUME_RETIRE, COPY_LIVE, 1, 0);
+	struct disk d;
+
+	disk_init(&d);
+	(void)after(&d, make);
+	touch(&d, "data/_data/rows");
+	(void)after(&d, retire);
+	EQ_STR(after(&d, make), "live v1; former v1; ");
+	EQ_STR(after(&d, retire), "former v1; ");
+	(void)after(&d, make);
+	touch(&d, "data/_data/rows");
+	EQ_STR(after(&d, retire), "live v1; former v1; failed");
+	disk_fini(&d);
+}
+
 T(an_order_that_comes_late_changes_nothing)
 {
 	struct volume_order other = order(VOLUME_RETIRE, COPY_LIVE, 3, 0);
