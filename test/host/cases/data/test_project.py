@@ -1,0 +1,117 @@
+"""The paths of a compose project: its data has a home, its files travel."""
+import os
+import shutil
+
+from cluster import Cluster
+from data import IMAGE, home, load, says
+from node import SWARM, check, check_in, long, wait_for
+from project import Project, on, own_disks
+from test_remote_api import sshd
+from test_volumes import own_run
+
+SERVICE = f"""
+    image: {IMAGE}
+    entrypoint: [sleep, "1000"]
+    stop_grace_period: 0s
+    restart: always"""
+SHOP = {
+    "compose.yml": f"""name: shop
+services:
+  db:{SERVICE}
+    volumes: [./data:/data]
+  web:{SERVICE}
+    volumes: [./site:/site:ro]
+    deploy: {{replicas: 2}}
+""",
+    "site/index.html": "one",
+    "site/bin/hello": "#!/bin/sh\necho hello\n",
+    "site/empty": "",
+}
+
+
+def tasks(m):
+    return {t["ID"] for t in m.tasks() if t["DesiredState"] == "running"}
+
+
+def pages(m):
+    return [m.swarm("exec", f"shop_web.{slot}", "cat", "/site/index.html")
+            for slot in (1, 2)]
+
+
+def test_data_is_made_beside_the_file_and_other_files_travel():
+    with Cluster(managers=1, workers=1) as c:
+        m, worker = c.hosts
+        own_disks(c)
+        load(c)
+        os.makedirs(on(worker, "/mnt/shop/data"))  # of an earlier attempt
+        p = Project("shop", SHOP, m)
+        os.symlink("index.html", p.path("site/link"))
+        said = p.deploy()
+        check_in("./site travels with the stack", said)
+        check_in(f"shop_db is held on {m.name} by folder /mnt/shop/data", said)
+        m.swarm("exec", "shop_db.1", "touch", "/data/rows")
+        check(p.get("data/rows") == "", "the folder is beside the file")
+        check(len({t["NodeID"] for t in m.live("shop_web")}) == 2, "spread")
+        for slot in "12":
+            check(m.swarm("exec", "shop_web." + slot, "sh", "-c",
+                          "/site/bin/hello; cat /site/link /site/empty; "
+                          "touch /site/x || :") == "hello\none", "its files")
+
+        before = tasks(m)
+        os.utime(p.path("site/index.html"), (1, 1))
+        p.deploy()
+        check(tasks(m) == before, "the same files restart nothing")
+        p.put("site/index.html", "two")
+        p.deploy("-d")
+        wait_for("both have the new page", lambda: pages(m) == ["two"] * 2)
+
+
+@long
+def test_a_folder_is_not_made_where_another_host_has_it_or_had_it():
+    text = f"name: shop\nservices:\n  db:{SERVICE}\n    volumes: [/mnt/db:/d]"
+    with Cluster(managers=1, workers=2) as c:
+        m, has = c.hosts[0], c.hosts[2]
+        own_disks(c)
+        load(c)
+        os.makedirs(on(has, "/mnt/db/base"))
+        p = Project("shop", {"compose.yml": text}, m)
+        p.deploy()
+        check(home(c, "shop_db") is has, "it runs on its data")
+        has.inside("mv", "/mnt/db", "/mnt/away")
+        m.swarm("kill", "shop_db.1")
+        says(m, "/mnt/db is gone", "service", "ps", "--no-trunc", "shop_db")
+        check(not any(os.path.exists(on(h, "/mnt/db")) for h in c.hosts),
+              "no empty folder takes its place")
+        has.inside("mv", "/mnt/away", "/mnt/db")
+        check(home(c, "shop_db") is has, "it goes on")
+
+        m.swarm("stack", "rm", "--detach=false", "shop")
+        shutil.rmtree(on(has, "/mnt/db"))
+        p.deploy()  # the user wants to begin anew
+        check(os.listdir(on(home(c, "shop_db"), "/mnt/db")) == [], "empty")
+
+
+@long
+def test_two_laptops_deploy_one_project():
+    with own_run(), Cluster(managers=1, workers=1) as c, \
+            sshd(c.hosts[0]) as commands:
+        m = c.hosts[0]
+        os.symlink(SWARM, commands + "/swarm")
+        own_disks(c)
+        load(c)
+        Project("ann", SHOP, door="ssh://box").deploy()
+        m.swarm("exec", "shop_db.1", "touch", "/data/rows")
+        check(os.path.exists(on(home(c, "shop_db"), "/mnt/ann/data/rows")),
+              "the folder is made on the task's host")
+        before = tasks(m)
+        other = Project("bob", SHOP, door="ssh://box")
+        other.deploy()
+        check(tasks(m) == before, "nothing changes")
+        other.put("site/index.html", "two")
+        other.deploy()
+        check(pages(m) == ["two"] * 2, "the new page")
+        m.swarm("service", "rollback", "-q", "shop_web")
+        check(pages(m) == ["one"] * 2, "the old page")
+        other.put("site/film", "x" * 600000)
+        check_in("./site no longer travels with the stack, because it has "
+                 "more than 500 kB", other.deploy(ok=False))

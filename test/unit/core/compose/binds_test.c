@@ -1,0 +1,219 @@
+/* binds_test.c - what becomes of a path beside the compose file. */
+#include "core/compose/compose.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/model/naming.h"
+#include "test/t.h"
+
+#define WEB "name: s\nservices:\n  web:\n    image: nginx\n    volumes: "
+#define TWO "\n    deploy: {replicas: 2}"
+
+/* A client, and the stack that it has deployed last. */
+struct client {
+	struct arena arena;
+	const char *text, *node_id;
+	struct site site;
+	struct stack stack;
+};
+
+/* /old has been renamed. Elsewhere, "data" and "new" do not exist. */
+static enum sight
+look(const char *path)
+{
+	if (str_starts(path, "/old") || str_ends(path, "/data") ||
+	    str_ends(path, "/new"))
+		return SIGHT_MISSING;
+	return str_ends(path, "/nfs") ? SIGHT_SHARED : SIGHT_FILLED;
+}
+
+static int
+gather(const char *path, struct arena *a, struct parcel *ret, struct err *e)
+{
+	if (str_ends(path, "/big"))
+		return err_set(e, -EFBIG, PARCEL_TOO_LARGE);
+	*ret = (struct parcel){ 0 };
+	*array_add(&ret->files, a) =
+		(struct parcel_file){ "", .kind = PARCEL_FILE };
+	return 0;
+}
+
+static int
+site(void *ctx, const char *stack, struct arena *a, struct site *ret,
+     struct err *e)
+{
+	const struct client *c = ctx;
+
+	(void)stack;
+	(void)e;
+	*ret = (struct site){ c->node_id, .look = look, .gather = gather };
+	for (uint32_t i = 0; i < c->stack.services.count; i++)
+		array_add(&ret->deployed, a)->spec =
+			c->stack.services.v[i].spec;
+	return 0;
+}
+
+static int
+read_file(void *ctx, const char *path, struct arena *a, struct bytes *ret,
+	  struct err *e)
+{
+	const struct client *c = ctx;
+
+	if (!str_ends(path, "f.yml"))
+		return err_set(e, -ENOENT, "no such file");
+	*ret = (struct bytes){ (const uint8_t *)arena_strdup(a, c->text),
+			       strlen(c->text) };
+	return 0;
+}
+
+/* Returns "NODE:HOME" of the first service, then its sources, with "+" if they
+ * are made, and "@TARGET" for a parcel; then the notices. Or the error. */
+static const char *
+deploy(struct client *c, const char *node_id, const char *folder,
+       const char *text)
+{
+	static const char *const file = "f.yml";
+	struct compose_project project = { 0 };
+	const struct compose_input in = {
+		&file,	      1,	.folder = folder,   .read = read_file,
+		.site = site, .ctx = c, .project = &project
+	};
+	struct strings notices = { 0 };
+	struct arena *a = &c->arena;
+	const struct service_spec *s;
+	struct doc *d;
+	struct err e;
+
+	c->text = text;
+	c->node_id = node_id;
+	EQ(compose_load(&in, a, &d, &notices, &e), 0);
+	if (compose_convert(&in, d, a, &c->stack, &notices, &e) < 0)
+		return arena_strdup(a, e.msg);
+	s = &c->stack.services.v[0].spec;
+	text = arena_printf(
+		a, "%s:%s", str_or(kvs_get(&s->labels, LABEL_PROJECT_NODE), ""),
+		str_or(kvs_get(&s->labels, LABEL_PROJECT_FOLDER), ""));
+	for (uint32_t i = 0; i < s->task.container->mounts.count; i++) {
+		const struct mount *m = &s->task.container->mounts.v[i];
+
+		text = arena_printf(a, "%s %s%s", text, m->source,
+				    m->bind && m->bind->create_mountpoint ? "+"
+									  : "");
+	}
+	for (uint32_t i = 0; i < s->task.container->secrets.count; i++)
+		text = arena_printf(a, "%s @%s", text,
+				    s->task.container->secrets.v[i].file->name);
+	for (uint32_t i = 0; i < notices.count; i++)
+		if (strstr(notices.v[i], MEANING_KEY) == NULL)
+			text = arena_printf(a, "%s; %s", text,
+					    strstr(notices.v[i], ": .") + 2);
+	return text;
+}
+
+#define TRAVELS "travels with the stack as a copy: deploy again when it changes"
+
+T(a_first_deployment)
+{
+	static const struct {
+		const char *name, *node_id, *text, *want;
+	} rows[] = {
+		{ "missing folders are made", "n1",
+		  WEB "[./data:/d, /srv/x:/x]", "n1:/p /p/data+ /srv/x+" },
+		{ "unless the file says no", "n1",
+		  WEB "[{type: bind, source: ./data, target: /d, bind: "
+		      "{create_host_path: false}}]",
+		  "n1:/p /p/data" },
+		{ "Docker's socket is not", "n1",
+		  WEB "[/var/run/docker.sock:/s]",
+		  "n1:/p /var/run/docker.sock" },
+		{ "one replica sees the file itself", "n1",
+		  WEB "[./conf:/c:ro]", "n1:/p /p/conf" },
+		{ "two get a copy", "n1", WEB "[./conf:/c:ro]" TWO,
+		  ": @/c; ./conf " TRAVELS },
+		{ "unless their data holds them here", "n1",
+		  WEB "[./conf:/c:ro, ./data:/d]" TWO,
+		  "n1:/p /p/conf /p/data+" },
+		{ "or another service writes to it", "n1",
+		  WEB "[./conf/a:/c:ro]" TWO
+		      "\n  other: {image: x, volumes: [./conf:/c]}",
+		  "n1:/p /p/conf/a" },
+		{ "or it is on a file server", "n1", WEB "[./nfs:/c:ro]" TWO,
+		  "n1:/p /p/nfs" },
+		{ "or it is large", "n1", WEB "[./big:/c:ro]" TWO,
+		  "n1:/p /p/big; ./big does not travel with the stack, because "
+		  "it has more than 500 kB" },
+		{ "from another computer", "", WEB "[./conf:/c:ro, ./data:/d]",
+		  ":/p /p/data+ @/c; ./conf " TRAVELS },
+		{ "files there never become an empty folder", "",
+		  WEB "[./conf:/c]",
+		  ":/p /p/conf; ./conf stays on this computer, because it is "
+		  "mounted without \":ro\"; the service needs /p/conf on its "
+		  "node" },
+		{ "a stack file makes nothing", "n1",
+		  WEB
+		  "[./data:/d, ./conf:/c:ro]\n    deploy: {mode: replicated}",
+		  ": /p/data /p/conf" },
+		{ "but its files travel", "n1",
+		  WEB "[./conf:/c:ro]\n    deploy: {mode: global}",
+		  ": @/c; ./conf " TRAVELS },
+		{ "unless it unties them", "n1",
+		  WEB "[./conf:/c:ro]\n    deploy: {mode: global, labels: "
+		      "{swarm.untie: /c}}",
+		  ": /p/conf" },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		struct client c = { 0 };
+
+		T_ROW(rows[i].name);
+		EQ_STR(deploy(&c, rows[i].node_id, "/p", rows[i].text),
+		       rows[i].want);
+		arena_fini(&c.arena);
+	}
+}
+
+T(data_stays_at_the_home_of_the_project)
+{
+	static const char text[] = WEB "[./data:/d]";
+	struct client c = { 0 };
+
+	EQ_STR(deploy(&c, "n1", "/old", text), "n1:/old /old/data+");
+	EQ_STR(deploy(&c, "", "/laptop", text), "n1:/old /old/data+");
+	EQ_STR(deploy(&c, "n2", "/p", text), "n1:/old /old/data+");
+	EQ_STR(deploy(&c, "n1", "/p", text), "n1:/p /p/data+"); /* renamed */
+	EQ_STR(deploy(&c, "n1", "/clone", text), "n1:/p /p/data+");
+	OK(strstr(deploy(&c, "n1", "/clone", WEB "[./files:/d]"),
+		  "/clone/files has files, but the stack keeps its data in "
+		  "/p") != NULL);
+	arena_fini(&c.arena);
+}
+
+T(a_project_without_data_follows_a_new_checkout)
+{
+	struct client c = { 0 };
+
+	EQ_STR(deploy(&c, "n1", "/a", WEB "[./conf:/c:ro]"), "n1:/a /a/conf");
+	EQ_STR(deploy(&c, "n1", "/b", WEB "[./conf:/c:ro]"), "n1:/b /b/conf");
+	arena_fini(&c.arena);
+}
+
+T(a_file_that_has_travelled_goes_on_travelling)
+{
+	struct client c = { 0 };
+
+	(void)deploy(&c, "n1", "/p", WEB "[./conf:/c:ro]" TWO);
+	EQ_STR(deploy(&c, "n1", "/p", WEB "[./conf:/c:ro]"), ": @/c");
+	arena_fini(&c.arena);
+}
+
+T(a_stack_file_that_runs_keeps_its_bind_mounts)
+{
+#define SWARM WEB "[./conf:/c:ro]\n    deploy: {mode: replicated}"
+	struct client c = { 0 };
+
+	EQ_STR(deploy(&c, "n1", "/p", SWARM), ": /p/conf");
+	EQ_STR(deploy(&c, "", "/p", SWARM), ": /p/conf");
+	arena_fini(&c.arena);
+}
