@@ -49,13 +49,13 @@ def test_data_is_made_beside_the_file_and_other_files_travel():
         said = p.deploy()
         check_in("./site travels with the stack", said)
         check_in(f"shop_db is held on {m.name} by folder /mnt/shop/data", said)
-        m.swarm("exec", "shop_db.1", "touch", "/data/rows")
+        m.swarm("exec", "shop_db.1", "sh", "-c", ": >/data/rows")
         check(p.get("data/rows") == "", "the folder is beside the file")
         check(len({t["NodeID"] for t in m.live("shop_web")}) == 2, "spread")
         for slot in "12":
             check(m.swarm("exec", "shop_web." + slot, "sh", "-c",
                           "/site/bin/hello; cat /site/link /site/empty; "
-                          "touch /site/x || :") == "hello\none", "its files")
+                          "(: >/site/x) 2>&- || :") == "hello\none", "its files")
 
         before = tasks(m)
         os.utime(p.path("site/index.html"), (1, 1))
@@ -87,7 +87,9 @@ def test_a_folder_is_not_made_where_another_host_has_it_or_had_it():
 
         m.swarm("stack", "rm", "--detach=false", "shop")
         shutil.rmtree(on(has, "/mnt/db"))
-        p.deploy()  # the user wants to begin anew
+        wait_for("the removal is noticed", lambda: "/mnt/db" not in m.swarm(
+            "volume", "ls", "--all"))
+        p.deploy()
         check(os.listdir(on(home(c, "shop_db"), "/mnt/db")) == [], "empty")
 
 
@@ -100,7 +102,7 @@ def test_two_laptops_deploy_one_project():
         own_disks(c)
         load(c)
         Project("ann", SHOP, door="ssh://box").deploy()
-        m.swarm("exec", "shop_db.1", "touch", "/data/rows")
+        m.swarm("exec", "shop_db.1", "sh", "-c", ": >/data/rows")
         check(os.path.exists(on(home(c, "shop_db"), "/mnt/ann/data/rows")),
               "the folder is made on the task's host")
         before = tasks(m)
