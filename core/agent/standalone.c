@@ -6,6 +6,7 @@
 #include "core/agent/agent_impl.h"
 #include "core/base/signal_name.h"
 #include "core/base/str.h"
+#include "core/model/naming.h"
 
 /* Docker's delays before a restart: each is twice the last one, until the
  * container has run for a while. */
@@ -161,7 +162,8 @@ start(struct agent *a, struct local_task *lt)
 {
 	lt->r.wanted = true;
 	lt->r.restarts = 0;
-	lt->r.status.err = "";
+	if (!task_state_ended(lt->r.status.state))
+		lt->r.status.err = "";
 	lt->restart_ms = a->now.mono_ms;
 	lt->row_dirty = true;
 	if (local_task_is_live(lt) && lt->r.ports.count > 0)
