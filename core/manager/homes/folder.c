@@ -21,6 +21,17 @@ folder_project_node(const struct homes_view *v, const struct service *s)
 	return n != NULL && stay_suits(&s->spec.task, n) ? n : NULL;
 }
 
+bool
+folder_may_begin_anew(const struct homes_view *v, const struct stay *st,
+		      const struct tie *t)
+{
+	const struct node_object *n = folder_project_node(v, st->s);
+
+	return t->src->in_project && t->src->is_made && t->volume != NULL &&
+	       n != NULL && str_eq(t->volume->node_id, n->head.id) &&
+	       t->volume->claimed_at < st->s->head.created_at;
+}
+
 /* Returns NULL if n has not answered. */
 static const struct path_fact *
 fact_on(struct homes_view *v, const struct node_object *n, const char *path)

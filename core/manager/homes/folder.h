@@ -14,5 +14,9 @@ const struct node_object *folder_project_node(const struct homes_view *v,
 /* Returns why n cannot take the task because of src, or NULL. */
 const char *folder_bar(struct homes_view *v, const struct stay *st,
 		       const struct source *src, const struct node_object *n);
+/* Returns whether the tie's folder is made again if it is missing: its service
+ * was removed and is deployed anew from there, so the disk is mounted. */
+bool folder_may_begin_anew(const struct homes_view *v, const struct stay *st,
+			   const struct tie *t);
 
 #endif

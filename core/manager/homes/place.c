@@ -11,6 +11,7 @@
 #include "core/manager/node_grace.h"
 #include "core/manager/scheduler/group.h"
 #include "core/model/naming.h"
+#include "core/manager/homes/folder.h"
 
 /* For the nodes' answers. Then a node that owes one about a path is passed
  * over, and one that owes the list of its volumes is named. */
@@ -171,6 +172,11 @@ take_tie(struct placing *w, struct tie *t, const struct node_object *n)
 
 	if (o == NULL)
 		return;
+	if (folder_may_begin_anew(w->v, &w->stay, t)) {
+		to = homes_edit(w->v, o);
+		to->state = VOLUME_NEW;
+		to->claimed_at = w->p->now.wall_ns;
+	}
 	claim_add(w->v, o, w->stay.s->spec.name, t->slot);
 	if (from != NULL) {
 		to = homes_edit(w->v, o);

@@ -634,7 +634,8 @@ is_awaited(struct homes_view *v, const char *name, const struct node_object *n)
 }
 
 static const char *
-bar_tie(struct homes_view *v, const struct tie *t, const struct node_object *n)
+bar_tie(struct homes_view *v, const struct stay *st, const struct tie *t,
+	const struct node_object *n)
 {
 	const struct volume_object *o = t->volume;
 
@@ -642,7 +643,7 @@ bar_tie(struct homes_view *v, const struct tie *t, const struct node_object *n)
 	    is_awaited(v, t->src->text, n))
 		return arena_printf(&v->arena, "another volume %s is arriving",
 				    t->src->text);
-	if (o == NULL)
+	if (o == NULL || folder_may_begin_anew(v, st, t))
 		return NULL;
 	if (o->kind == VOLUME_FOLDER && homes_is_missing(v, o))
 		return arena_printf(&v->arena, "folder %s is gone", o->name);
@@ -685,7 +686,7 @@ stay_bar(struct homes_view *v, const struct stay *st,
 	for (uint32_t i = 0; i < st->sources.count && why == NULL; i++)
 		why = bar_source(v, st, &st->sources.v[i], n);
 	for (uint32_t i = 0; i < st->ties.count && why == NULL; i++)
-		why = bar_tie(v, &st->ties.v[i], n);
+		why = bar_tie(v, st, &st->ties.v[i], n);
 	for (uint32_t i = 0;
 	     i < st->partners.count && why == NULL && st->anchor == NULL; i++) {
 		const struct service *s = st->partners.v[i];

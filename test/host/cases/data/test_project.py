@@ -34,8 +34,8 @@ def tasks(m):
 
 
 def pages(m):
-    return [m.swarm("exec", f"shop_web.{slot}", "cat", "/site/index.html")
-            for slot in (1, 2)]
+    return [m.swarm("exec", f"shop_web.{slot}", "cat", "/site/index.html",
+                    ok=None) for slot in (1, 2)]
 
 
 def test_data_is_made_beside_the_file_and_other_files_travel():
@@ -65,6 +65,12 @@ def test_data_is_made_beside_the_file_and_other_files_travel():
         p.deploy("-d")
         wait_for("both have the new page", lambda: pages(m) == ["two"] * 2)
 
+        m.swarm("stack", "rm", "--detach=false", "shop")
+        shutil.rmtree(p.path("data"))
+        p.deploy("-d")
+        check(home(c, "shop_db") is m and not os.listdir(p.path("data")) and
+              len(m.tasks("shop_db")) == 1, "the user begins anew")
+
 
 @long
 def test_a_folder_is_not_made_where_another_host_has_it_or_had_it():
@@ -84,13 +90,6 @@ def test_a_folder_is_not_made_where_another_host_has_it_or_had_it():
               "no empty folder takes its place")
         has.inside("mv", "/mnt/away", "/mnt/db")
         check(home(c, "shop_db") is has, "it goes on")
-
-        m.swarm("stack", "rm", "--detach=false", "shop")
-        shutil.rmtree(on(has, "/mnt/db"))
-        wait_for("the removal is noticed", lambda: "/mnt/db" not in m.swarm(
-            "volume", "ls", "--all"))
-        p.deploy()
-        check(os.listdir(on(home(c, "shop_db"), "/mnt/db")) == [], "empty")
 
 
 @long
