@@ -106,6 +106,9 @@ bar_missing(struct homes_view *v, const struct stay *st,
 		return NULL;
 	if (fact_on(v, n, path) == NULL)
 		return arena_printf(&v->arena, "no answer yet about %s", path);
+	if (src->device)
+		return arena_printf(&v->arena, "device %s does not exist",
+				    path);
 	if (src->must_exist)
 		return arena_printf(
 			&v->arena, "bind source path does not exist: %s", path);
