@@ -1,5 +1,5 @@
 /*
- * update_failure.c - failed updates. Counts tasks of the new spec that end on
+ * failure.c - failed updates. Counts tasks of the new spec that end on
  * their own within the monitoring period, one per slot, and then pauses the
  * update, rolls it back or continues.
  *
