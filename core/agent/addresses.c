@@ -221,9 +221,13 @@ port_of(const struct local_task *lt, const struct port_config *c,
 	};
 }
 
+/* A task that stands by leaves its ports to the old one until it starts. */
 static bool
 has_ports(const struct local_task *lt)
 {
+	if (lt->task != NULL && lt->task->stands_by &&
+	    lt->r.status.state < TASK_STARTING)
+		return false;
 	return local_task_is_live(lt) && !str_empty(lt->r.address) &&
 	       !task_state_ended(lt->r.status.state) && standalone_wanted(lt);
 }

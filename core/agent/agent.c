@@ -403,7 +403,7 @@ agent_images(const struct agent *a, struct arena *arena, struct strings *ret)
 			continue;
 		if (!ended)
 			strings_add(ret, arena,
-				    lt->task->spec.container->image);
+				    agent_image_of(a, lt->task, arena));
 		/* The image's name may have moved to a newer image since. */
 		if (lt->r.image != NULL && !str_empty(lt->r.image->id))
 			strings_add(ret, arena, lt->r.image->id);

@@ -82,6 +82,9 @@ bool agent_restart_unreported(struct agent *a, const char *task_id,
 			      struct now now);
 /* Reports the status of every task again, for a new leader. */
 void agent_report_all(struct agent *a, struct now now);
+/* Returns the image that t runs on this node, with the digest of its pin. */
+const char *agent_image_of(const struct agent *a, const struct task *t,
+			   struct arena *arena);
 /* Returns the task if it waits since RUNNER_LACKS, or NULL. */
 const struct task *agent_lacking(const struct agent *a, const char *task_id);
 /* Prepares such a task again. pull_error is NULL if no pull was tried, and ""

@@ -11,6 +11,7 @@
 #include "core/codec/strings.h"
 #include "core/model/naming.h"
 #include "core/base/mem.h"
+#include "core/protocol/stack.h"
 
 void
 life_enter(struct agent *a, struct local_task *lt, enum local_phase phase)
@@ -109,6 +110,8 @@ order_start(struct agent *a, struct local_task *lt)
 	lt->r.frozen = lt->r.unclaimed = false;
 	status_set(a, lt, TASK_STARTING, "starting", "");
 	life_enter(a, lt, PHASE_STARTING);
+	if (lt->task->stands_by && lt->r.ports.count > 0)
+		out_ports(a);
 	out_order(a, lt, RUNNER_START, NULL);
 }
 
@@ -341,6 +344,7 @@ prepared(struct agent *a, struct local_task *lt, const struct runner_report *r)
 	if (lt->r.phase != PHASE_PREPARING)
 		return;
 	keep_image(lt, r);
+	status_pin(a, lt);
 	if (r->pid != 0 && !lt->comes_back)
 		event_emit(a, lt, "create");
 	lt->comes_back = false;
@@ -526,15 +530,31 @@ agent_supplied(struct agent *a, const char *task_id, const char *pull_error,
 	life_step(a, lt);
 }
 
+/* Compose stops no container for its health, so its files often allow a program
+ * too little time to start. */
+static bool
+may_start_slowly(const struct local_task *lt)
+{
+	return lt->r.status.state < TASK_RUNNING &&
+	       kvs_get(&lt->task->service_labels, STACK_MEANING_LABEL) != NULL;
+}
+
 static void
-stop_unhealthy(struct agent *a, struct local_task *lt)
+unhealthy(struct agent *a, struct local_task *lt)
 {
 	char complaint[HEALTH_COMPLAINT_MAX];
+	char why[HEALTH_COMPLAINT_MAX + 20];
 
 	health_log_complaint(&lt->health_log, complaint);
-	lt->r.complaint = arena_strdup(&lt->arena, complaint);
-	lt->r.unhealthy = true;
-	life_order_stop(a, lt);
+	if (!may_start_slowly(lt)) {
+		lt->r.complaint = arena_strdup(&lt->arena, complaint);
+		lt->r.unhealthy = true;
+		life_order_stop(a, lt);
+	} else if (str_empty(lt->r.status.err)) {
+		snprintf(why, sizeof(why), "not healthy yet%s%s",
+			 complaint[0] != '\0' ? ": " : "", complaint);
+		status_set(a, lt, TASK_STARTING, "starting", why);
+	}
 }
 
 static void
@@ -551,7 +571,7 @@ probed(struct agent *a, struct local_task *lt, const struct runner_report *r)
 	    lt->r.status.state < TASK_RUNNING)
 		status_set(a, lt, TASK_RUNNING, "started", "");
 	if (lt->health.state == HEALTH_UNHEALTHY && !standalone_is(lt))
-		stop_unhealthy(a, lt);
+		unhealthy(a, lt);
 }
 
 /* Returns true if lt was freed. */

@@ -13,6 +13,7 @@
 #include "core/model/text.h"
 #include "core/model/generic.h"
 #include "core/model/naming.h"
+#include "core/model/image_pin.h"
 
 struct expand_names
 prepare_names(const struct agent *a, const struct local_task *lt,
@@ -105,6 +106,12 @@ add_devices(const struct agent *a, struct task *expanded, struct err *e)
 	return r < 0 ? err_set(e, r, "%s on this node", why.msg) : 0;
 }
 
+const char *
+agent_image_of(const struct agent *a, const struct task *t, struct arena *arena)
+{
+	return image_pin_apply(t, a->description->platform.architecture, arena);
+}
+
 int
 prepare_furnish(struct agent *a, struct local_task *lt, struct task *expanded,
 		struct err *e)
@@ -121,6 +128,7 @@ prepare_furnish(struct agent *a, struct local_task *lt, struct task *expanded,
 	if (r < 0)
 		return r;
 	names = prepare_names(a, lt, arena);
+	expanded->spec.container->image = agent_image_of(a, expanded, arena);
 	r = expand_container(expanded->spec.container, &names, arena, e);
 	if (r == 0)
 		expand_hosts(a, arena, &expanded->spec.container->hosts);

@@ -50,7 +50,8 @@ TYPE(runner_image, "RunnerImage",
 	KVS(labels, "Labels", 8, OMIT),
 	STRINGS(exposed_ports, "ExposedPorts", 9, OMIT),
 	STRINGS(volumes, "Volumes", 10, OMIT),
-	PTR(healthcheck, "Healthcheck", 11, OMIT, healthcheck));
+	PTR(healthcheck, "Healthcheck", 11, OMIT, healthcheck),
+	STRING(repo_digest, "RepoDigest", 20, OMIT));
 #undef THIS
 /* clang-format on */
 

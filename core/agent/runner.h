@@ -106,7 +106,8 @@ extern const struct enum_names runner_verb_names;
 
 /* The parts of an image's configuration that docker inspect shows. */
 struct runner_image {
-	const char *id; /* sha256:... */
+	const char *id;		 /* sha256:... */
+	const char *repo_digest; /* NAME@DIGEST; empty: of no registry */
 	struct strings entrypoint, cmd, env;
 	const char *user, *working_dir, *stop_signal;
 	struct kvs labels;

@@ -5,6 +5,8 @@
 #include "core/agent/agent_impl.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/model/image_pin.h"
+#include "core/model/naming.h"
 
 /* Exit status of a shell, and of our init, for a missing command (POSIX). */
 #define EXIT_NOT_FOUND 127
@@ -44,6 +46,45 @@ status_health(struct agent *a, struct local_task *lt)
 	event_emit_health(a, lt);
 }
 
+/* Returns whether both name the same repository. */
+static bool
+is_from(const char *image, const struct image_ref *pulled, struct arena *a)
+{
+	struct image_ref ref;
+	struct err ignored;
+
+	return image_ref_parse(image, a, &ref, &ignored) == 0 &&
+	       str_eq(ref.domain, pulled->domain) &&
+	       str_eq(ref.path, pulled->path);
+}
+
+void
+status_pin(struct agent *a, struct local_task *lt)
+{
+	const struct container_spec *c = lt->task->spec.container;
+	const struct runner_image *has = lt->r.image;
+	owned(arena_fini) struct arena arena = { 0 };
+	struct image_pin pin = { 0 };
+	struct image_ref pulled;
+	struct err ignored;
+
+	if (has == NULL || c == NULL || standalone_is(lt) ||
+	    lt->task->pin != NULL || !image_pin_is_wanted(c->image))
+		return;
+	if (str_empty(has->repo_digest))
+		pin = (struct image_pin){
+			has->id,
+			arch_name(str_or(a->description->platform.architecture,
+					 ""))
+		};
+	else if (image_ref_parse(has->repo_digest, &arena, &pulled, &ignored) ==
+			 0 &&
+		 is_from(c->image, &pulled, &arena))
+		pin.digest = pulled.digest;
+	if (!str_empty(pin.digest))
+		lt->r.status.pin = image_pin_copy(&pin, &lt->arena);
+}
+
 void
 status_fail(struct agent *a, struct local_task *lt, const char *why)
 {
@@ -53,24 +94,28 @@ status_fail(struct agent *a, struct local_task *lt, const char *why)
 		   NULL, str_or(why, "the container runner gave no reason"));
 }
 
+/* Many programs exit with 0 when they are stopped for being unhealthy. */
 static void
 say_exit(const struct local_task *lt, bool oom, char *out, size_t len)
 {
-	const char *cause = "";
+	int64_t code = lt->r.container.exit_code;
+	const char *cause = "", *complaint = "";
+	char head[48] = "task";
 
 	if (lt->r.unhealthy && !str_empty(lt->r.complaint)) {
-		snprintf(out, len, "task: non-zero exit (%lld): unhealthy: %s",
-			 (long long)lt->r.container.exit_code, lt->r.complaint);
-		return;
-	}
-	if (lt->r.unhealthy)
+		cause = ": unhealthy: ";
+		complaint = lt->r.complaint;
+	} else if (lt->r.unhealthy) {
 		cause = ": unhealthy container";
-	else if (oom)
+	} else if (oom) {
 		cause = ": out of memory";
-	else if (lt->r.container.exit_code == EXIT_NOT_FOUND)
+	} else if (code == EXIT_NOT_FOUND) {
 		cause = ": command not found";
-	snprintf(out, len, "task: non-zero exit (%lld)%s",
-		 (long long)lt->r.container.exit_code, cause);
+	}
+	if (code != 0)
+		snprintf(head, sizeof(head), "task: non-zero exit (%lld)",
+			 (long long)code);
+	snprintf(out, len, "%s%s%s", head, cause, complaint);
 }
 
 void
@@ -78,7 +123,7 @@ status_end(struct agent *a, struct local_task *lt)
 {
 	char why[HEALTH_COMPLAINT_MAX + 80];
 
-	if (lt->r.container.exit_code != 0) {
+	if (lt->r.container.exit_code != 0 || lt->r.unhealthy) {
 		say_exit(lt, lt->r.oom_killed, why, sizeof(why));
 		status_fail(a, lt, why);
 		return;

@@ -6,6 +6,7 @@
 #include "core/base/check.h"
 #include "core/base/hash.h"
 #include "core/base/str.h"
+#include "core/model/image_pin.h"
 
 #define PRUNE_MS 10000
 #define PRUNE_SOON_MS 50
@@ -20,15 +21,16 @@ hash_text(uint64_t h, const char *s)
 }
 
 /* Independent of the order: a request that another manager forwarded has its
- * parameters sorted. */
+ * parameters sorted. Pins are not from the client. */
 static uint64_t
 hash_query(const struct kvs *query)
 {
 	uint64_t sum = 0;
 
 	for (uint32_t i = 0; i < query->count; i++)
-		sum += hash_text(hash_text(HASH_BEGIN, query->v[i].key),
-				 query->v[i].value);
+		if (!str_starts(query->v[i].key, IMAGE_PIN_PARAMETER))
+			sum += hash_text(hash_text(HASH_BEGIN, query->v[i].key),
+					 query->v[i].value);
 	return sum;
 }
 

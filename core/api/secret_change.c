@@ -13,6 +13,7 @@
 #include "core/manager/spec_change.h"
 #include "core/manager/upgrade.h"
 #include "core/model/expand.h"
+#include "core/manager/update/revision.h"
 
 #define LABELS_MAX 1000
 
@@ -186,16 +187,17 @@ spread(const struct state *s, const struct content_owner *owner,
 {
 	for (size_t i = 0; i < state_count(s, OBJECT_SERVICE); i++) {
 		const struct service *v = state_at(s, OBJECT_SERVICE, i);
-		struct service_spec spec;
+		struct revision to;
 		struct service *next;
 		struct arena a;
 
 		if (!control_secret_is_used(&v->spec, owner))
 			continue;
 		arena_init(&a);
-		model_copy(&service_spec_type, &v->spec, &a, &spec);
-		check(pin(spec.task.container, owner, content));
-		next = spec_change_next(v, &spec, v->registry_auth);
+		to = revision_pinned(s, v);
+		model_copy(&service_spec_type, &v->spec, &a, &to.spec);
+		check(pin(to.spec.task.container, owner, content));
+		next = spec_change_next(s, v, &to);
 		spec_change_keep_run(next, v);
 		tx_put(tx, next, v->head.version.index);
 		arena_fini(&a);

@@ -13,6 +13,9 @@
 #include "core/model/status.h"
 #include "core/protocol/registry.h"
 #include "core/api/volume/volume.h"
+#include "core/manager/update/revision.h"
+#include "core/model/image_pin.h"
+#include "core/manager/update/fallback.h"
 
 #define UPDATED "{\"Warnings\":null}\n"
 
@@ -176,6 +179,12 @@ read_auth(struct control *c, const char **ret)
 	return true;
 }
 
+static struct image_pin *
+pin_for(struct control *c, const struct service_spec *spec)
+{
+	return image_pin_read(&c->r->query, spec->task.container->image, c->a);
+}
+
 void
 control_service_add(struct control *c, struct service_spec *spec)
 {
@@ -203,6 +212,7 @@ control_service_add(struct control *c, struct service_spec *spec)
 	s->head.id = arena_strdup(object_arena(s), id);
 	spec_change_put(s, spec, 0);
 	s->registry_auth = arena_strdup(object_arena(s), auth);
+	s->pin = image_pin_copy(pin_for(c, spec), object_arena(s));
 	tx_put(&c->ret->tx, s, TX_ABSENT);
 	control_propose(c, 201, created_body(c, id));
 }
@@ -216,73 +226,84 @@ control_service_create(struct control *c)
 		control_service_add(c, &spec);
 }
 
-/* Replaces the spec of from, and the credentials for its image. */
 static void
-propose_spec(struct control *c, const struct service *from,
-	     const struct service_spec *spec, const char *auth, bool rollback)
+propose(struct control *c, const struct service *from, struct service *to)
 {
-	struct service *s = spec_change_next(from, spec, auth);
-
-	if (rollback && s->job == NULL) {
-		s->update_status =
-			arena_alloc(object_arena(s), sizeof(*s->update_status));
-		s->update_status->state = UPDATE_ROLLBACK_STARTED;
-		s->update_status->started_at = c->env->now.wall_ns;
-		s->update_status->message = "manually requested rollback";
-	}
-	tx_put(&c->ret->tx, s, from->head.version.index);
+	tx_put(&c->ret->tx, to, from->head.version.index);
 	control_propose(c, 200, UPDATED);
 }
 
-/* The spec is unchanged: resumes a paused update, accepts that one was rolled
- * back, and takes new credentials. The spec for a rollback stays. */
+bool
+control_service_is_failing(const struct state *state, const struct service *s)
+{
+	struct task_span all = state_tasks_of_service(state, s->head.id);
+
+	for (size_t i = 0; i < all.count && s->job == NULL; i++)
+		if (restart_needs_retry(state, all.v[i]) &&
+		    controllers_is_current(state, s, all.v[i]))
+			return true;
+	return false;
+}
+
+/* The cause of a failure may have been mended, perhaps by a new image. */
+static void
+try_again(struct control *c, const struct service *from, struct service *s)
+{
+	const struct image_pin *pin = pin_for(c, &s->spec);
+
+	s->spec_version = from->head.version.index;
+	s->retry_at = c->env->now.wall_ns;
+	s->update_status = NULL;
+	if (pin != NULL)
+		s->pin = image_pin_copy(pin, object_arena(s));
+	fallback_choose(c->env->state, from, s);
+}
+
+/* The spec is unchanged: resumes a paused update, tries failing tasks again,
+ * accepts that an update was rolled back, and takes new credentials. The spec
+ * for a rollback stays. */
 static void
 resume(struct control *c, const struct service *from, const char *auth)
 {
-	bool paused = update_is_paused(from);
-	bool settles = paused || update_was_undone(from);
+	bool again = update_is_paused(from) ||
+		     (!update_is_active(from) &&
+		      control_service_is_failing(c->env->state, from));
 	struct service *s;
 
-	if (!settles &&
+	if (!again && !update_was_undone(from) &&
 	    str_eq(str_or(auth, ""), str_or(from->registry_auth, ""))) {
 		control_reply_text(c, UPDATED);
 		return;
 	}
 	s = object_clone(from);
 	s->registry_auth = arena_strdup(object_arena(s), auth);
-	if (paused)
-		s->spec_version = from->head.version.index;
-	if (settles)
+	if (again)
+		try_again(c, from, s);
+	else if (update_was_undone(from))
 		s->update_status = NULL;
-	tx_put(&c->ret->tx, s, from->head.version.index);
-	control_propose(c, 200, UPDATED);
+	propose(c, from, s);
 }
 
-static bool
-may_return(struct control *c, const struct service_spec *spec)
+void
+control_service_roll_back(struct control *c, const struct service *s)
 {
+	const struct state *state = c->env->state;
+	struct revision to;
 	struct err e;
-	int r = spec_change_may_return(c->env->state, spec, &e);
+	int r;
 
-	if (r < 0)
-		control_spec_error(c->ret, r, e.msg);
-	return r == 0;
-}
-
-static void
-roll_back(struct control *c, const struct service *s)
-{
-	struct service_spec spec;
-
-	if (!s->previous_spec) {
+	if (!revision_has_earlier(s)) {
 		control_rpc_error(c->ret, RPC_FAILED_PRECONDITION,
 				  "service %s does not have a previous spec",
 				  s->head.id);
 		return;
 	}
-	model_copy(&service_spec_type, s->previous_spec, c->a, &spec);
-	if (may_return(c, &spec))
-		propose_spec(c, s, &spec, s->previous_registry_auth, true);
+	r = revision_earlier(state, s, c->a, &to, &e);
+	if (r < 0)
+		control_spec_error(c->ret, r, e.msg);
+	else
+		propose(c, s,
+			spec_change_back(state, s, &to, c->env->now.wall_ns));
 }
 
 static bool
@@ -336,7 +357,11 @@ control_service_change(struct control *c, const struct service *s,
 		resume(c, s, auth);
 	else if (spec_is_valid(c, spec) && may_become(c, &s->spec, spec) &&
 		 control_options_fit(c, &s->spec, spec))
-		propose_spec(c, s, spec, auth, false);
+		propose(c, s,
+			spec_change_next(
+				c->env->state, s,
+				&(struct revision){ *spec, 0, auth,
+						    pin_for(c, spec) }));
 }
 
 void
@@ -349,7 +374,7 @@ control_service_update(struct control *c)
 	if (!s || !control_knows_spec(c, &s->head, s->spec_version))
 		return;
 	if (!strcmp(rollback, "previous")) {
-		roll_back(c, s);
+		control_service_roll_back(c, s);
 		return;
 	}
 	if (*rollback && strcmp(rollback, "none") != 0) {

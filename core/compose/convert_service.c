@@ -203,8 +203,10 @@ set_depends(const struct convert *c, const struct cursor *p,
 				continue;
 			return cursor_fail(&one, c->e, "no such service");
 		}
-		buf_printf(&b, "%s%s:%s:false", b.len > 0 ? "," : "",
-			   one.d->key, word);
+		buf_printf(&b, "%s%s:%s:false%s", b.len > 0 ? "," : "",
+			   one.d->key, word,
+			   str_eq(required, "false") ? STACK_DEPENDS_OPTIONAL
+						     : "");
 	}
 	if (b.len > 0)
 		s->labels = kvs_with(&s->labels, c->a, STACK_DEPENDS_LABEL,

@@ -17,6 +17,7 @@
 #include "core/manager/depends.h"
 #include "core/model/naming.h"
 #include "core/manager/drain.h"
+#include "core/manager/update/standby.h"
 
 /* ---- watched services ------------------------------------------------- */
 
@@ -139,7 +140,8 @@ release_held(struct controllers *m)
 	m->held = false;
 }
 
-/* No controller needs a worker's progress towards RUNNING. */
+/* No controller needs a worker's progress towards RUNNING, unless an update
+ * waits for it. */
 static bool
 concerns_controllers(const struct task *before, const struct task *after)
 {
@@ -150,8 +152,10 @@ concerns_controllers(const struct task *before, const struct task *after)
 	    enforcer_refuses(before) != enforcer_refuses(after))
 		return true;
 	if (before->status.state == after->status.state)
-		return false;
-	return before->status.state <= TASK_PENDING ||
+		return after->status.state == TASK_STARTING &&
+		       str_empty(before->status.err) !=
+			       str_empty(after->status.err);
+	return before->status.state <= TASK_PENDING || standby_is(after) ||
 	       after->status.state >= TASK_RUNNING;
 }
 
@@ -164,7 +168,10 @@ task_changed(struct controllers *m, const struct task *before,
 
 	sched_nodes_task(&m->nodes, before, after);
 	m->services_may_go |= after == NULL;
-	if (after != NULL && after->status.state >= TASK_STARTING)
+	if (after != NULL &&
+	    (after->status.state >= TASK_STARTING ||
+	     (after->status.state <= TASK_PENDING &&
+	      !str_empty(after->status.err) && !task_waits_for_service(after))))
 		release_held(m);
 	if (!concerns_controllers(before, after))
 		return;
@@ -250,6 +257,7 @@ one_changed(struct controllers *m, const struct change *c, struct now now)
 		task_changed(m, c->before, c->after, now);
 	} else if (c->type == OBJECT_SERVICE) {
 		service_changed(m, head->id);
+		release_held(m);
 		m->services_may_go |= c->after == NULL;
 	} else if (c->type == OBJECT_NODE) {
 		node_changed(m, c->before, c->after, now);
@@ -331,6 +339,8 @@ controllers_free(struct controllers *m)
 static void
 slots_step(struct work *k)
 {
+	if (k->s->job == NULL)
+		update_begin(k);
 	homes_slots(k);
 	restart_slots(k);
 	switch (mode_of(&k->s->spec)) {

@@ -107,6 +107,7 @@ struct slot *slots_add(struct slots *s, uint64_t number, const char *node_id);
 void slot_append(struct slot *s, struct draft *d);
 bool slot_is_live(const struct slot *s);	 /* a task should run */
 struct draft *slot_newest(const struct slot *s); /* NULL: the slot is empty */
+const struct task *slot_newest_wanted(const struct slot *s); /* or NULL */
 
 /* ---- kept between steps ----------------------------------------------- */
 
@@ -186,7 +187,7 @@ struct controllers {
 void controllers_mark(struct controllers *m, const char *service_id);
 void watched_wake_at(struct watched *w, uint64_t at_ms);
 /* Returns why the service has to wait for others, or NULL; see depends.h. It is
- * handled again when a task of any service makes progress. */
+ * handled again when any service or its tasks make progress. */
 const char *controllers_hold(struct controllers *m, const char *service_id,
 			     struct arena *a);
 
@@ -220,6 +221,8 @@ struct work {
 		*held; /* why the update waits for another service, or NULL */
 	bool on_trial; /* the update's first task runs, and is monitored before
 		       more are replaced */
+	struct revision current; /* for new tasks, .. */
+	bool has_current;	 /* .. once there is one */
 };
 
 void orchestrator_replicated(struct work *k);
@@ -236,6 +239,11 @@ void orchestrator_remove_task(struct work *k, struct draft *d);
 enum task_state orchestrator_goal(const struct service *s);
 struct draft *orchestrator_new_task(struct work *k, struct slot *slot,
 				    enum task_state desired);
+/* The same in the place of old, which may be NULL. The task is of the last
+ * version that worked if update/fallback.h says so. */
+struct draft *orchestrator_replace(struct work *k, struct slot *slot,
+				   const struct task *old,
+				   enum task_state desired);
 
 /* Removes tasks of earlier runs. Returns false while some of them have not
  * stopped, so the current run cannot begin. */
@@ -262,6 +270,11 @@ bool restart_ended_by_itself(const struct task *t);
 /* Returns the task that t replaced: the newest of its slot that is older. */
 const struct task *restart_predecessor(const struct state *s,
 				       const struct task *t);
+/* Returns whether t's slot has a newer task, or another one that is wanted. */
+bool restart_has_successor(const struct state *s, const struct task *t);
+/* Returns whether t is the last task of its slot, and has failed or waits out
+ * the delay after a failure. A deployment replaces it at once. */
+bool restart_needs_retry(const struct state *s, const struct task *t);
 /* Returns how long t ran until its last status; 0 if it never ran. */
 int64_t restart_ran_ns(const struct task *t);
 void restart_task_changed(struct controllers *m, struct watched *w,
@@ -274,7 +287,17 @@ void restart_task_changed(struct controllers *m, struct watched *w,
 uint64_t node_grace_wait_ms(const struct controllers *m, const char *service_id,
 			    const char *node_id);
 
+/* Before any task of the step is replaced, and after that. */
+void update_begin(struct work *k);
 void update_slots(struct work *k);
+/* next replaces old, and takes over its turn from an earlier update. */
+void update_pass_turn(struct work *k, const struct slot *slot,
+		      const struct task *old, struct task *next);
+/* Returns whether t has run for the monitoring period. If it is about to, the
+ * service gets a step then. */
+bool update_has_lasted(const struct work *k, const struct task *t);
+/* Returns whether t is unhealthy since its start, and has had time enough. */
+bool update_has_stalled(const struct work *k, const struct task *t);
 void update_forget(struct watched *w);
 /* Returns the settings of the current update, or of the rollback if that is
  * what is running. */

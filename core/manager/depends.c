@@ -8,10 +8,11 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/manager/controllers.h"
+#include "core/manager/controllers_impl.h"
 #include "core/manager/job.h"
 #include "core/manager/validate/validate.h"
 #include "core/model/naming.h"
+#include "core/manager/update/revision.h"
 
 enum condition { STARTED = 1, HEALTHY, COMPLETED };
 
@@ -27,6 +28,7 @@ static const struct {
 struct dependency {
 	char name[SERVICE_NAME_MAX + 1]; /* without the stack's */
 	enum condition condition;
+	bool optional;
 };
 
 /* Returns 0 if the word of this length is no condition. */
@@ -47,6 +49,7 @@ read_one(const char **at, struct dependency *ret)
 {
 	const char *name = *at, *word;
 	size_t name_len = strcspn(name, ":,");
+	size_t mark_len = strlen(STACK_DEPENDS_OPTIONAL);
 
 	if (name_len == 0 || name_len > SERVICE_NAME_MAX ||
 	    name[name_len] != ':')
@@ -56,6 +59,9 @@ read_one(const char **at, struct dependency *ret)
 	memcpy(ret->name, name, name_len);
 	ret->name[name_len] = '\0';
 	*at = word + strcspn(word, ",");
+	ret->optional =
+		(size_t)(*at - word) > mark_len &&
+		memcmp(*at - mark_len, STACK_DEPENDS_OPTIONAL, mark_len) == 0;
 	*at += **at == ',';
 	return ret->condition != 0;
 }
@@ -94,11 +100,29 @@ holds_for(const struct task *t, enum condition c)
 	return t->status.state == TASK_RUNNING || (c == STARTED && started);
 }
 
+/* The history of a slot may have tasks with the same spec, from before another
+ * one was deployed. */
+static bool
+is_deployed(const struct state *state, const struct service *s,
+	    const struct task *t)
+{
+	return controllers_is_current(state, s, t) &&
+	       (s->job != NULL || t->spec_version == s->spec_version ||
+		task_is_wanted(t) || !restart_has_successor(state, t));
+}
+
 static bool
 has_completed(const struct state *state, const struct service *s)
 {
+	struct task_span tasks = state_tasks_of_service(state, s->head.id);
 	struct service_status n;
 
+	for (size_t i = 0; i < tasks.count && s->job == NULL; i++)
+		if (!restart_has_successor(state, tasks.v[i]) &&
+		    tasks.v[i]->slot != 0 &&
+		    tasks.v[i]->desired_state != TASK_REMOVE &&
+		    !task_is_current(s, tasks.v[i]))
+			return false;
 	job_count(state, s, &n);
 	switch (mode_of(&s->spec)) {
 	case MODE_REPLICATED:
@@ -118,11 +142,50 @@ holds(const struct state *state, const struct service *s, enum condition c)
 	struct task_span tasks = state_tasks_of_service(state, s->head.id);
 
 	for (size_t i = 0; i < tasks.count && c != COMPLETED; i++)
-		if (holds_for(tasks.v[i], c) &&
-		    !state_task_is_lost(state, tasks.v[i]))
+		if (holds_for(tasks.v[i], c) && task_is_wanted(tasks.v[i]) &&
+		    !state_task_is_lost(state, tasks.v[i]) &&
+		    controllers_is_current(state, s, tasks.v[i]))
 			return true;
 	/* A job may complete before anything looks at it. */
 	return (c == COMPLETED || s->job != NULL) && has_completed(state, s);
+}
+
+/* Returns whether the update of to is paused, or was rolled back after s got
+ * its spec. */
+static bool
+update_has_failed(const struct service *to, const struct service *s)
+{
+	int now = to->update_status != NULL ? to->update_status->state : 0;
+
+	if (update_is_paused(to))
+		return to->fallback != NULL;
+	return now >= UPDATE_ROLLBACK_STARTED && to->previous_spec == NULL &&
+	       to->spec_version > max_u64(s->spec_version, s->head.made - 1);
+}
+
+/* Returns whether a task has failed or finds no node, or none is wanted. */
+static bool
+is_hopeless(const struct state *state, const struct service *s,
+	    enum condition c)
+{
+	struct task_span tasks = state_tasks_of_service(state, s->head.id);
+
+	for (size_t i = 0; i < tasks.count; i++) {
+		const struct task *t = tasks.v[i];
+		bool ended = c == COMPLETED ? t->status.state >= TASK_FAILED
+					    : restart_ended_by_itself(t);
+
+		if ((ended ||
+		     (t->status.state == TASK_STARTING &&
+		      !str_empty(t->status.err)) ||
+		     (t->status.state <= TASK_PENDING &&
+		      !str_empty(t->status.err) &&
+		      !task_waits_for_service(t))) &&
+		    is_deployed(state, s, t))
+			return true;
+	}
+	return mode_of(&s->spec) == MODE_REPLICATED &&
+	       service_replicas(&s->spec) == 0;
 }
 
 static bool
@@ -130,11 +193,14 @@ has_run_once(const struct state *state, const struct service *s)
 {
 	struct task_span tasks = state_tasks_of_service(state, s->head.id);
 
-	for (size_t i = 0; i < tasks.count; i++)
-		if ((tasks.v[i]->running_at != 0 ||
-		     tasks.v[i]->status.state == TASK_RUNNING) &&
-		    controllers_is_current(state, s, tasks.v[i]))
+	for (size_t i = 0; i < tasks.count; i++) {
+		const struct task *t = tasks.v[i];
+
+		if ((t->running_at != 0 || t->status.state == TASK_RUNNING) &&
+		    (s->fallback != NULL ? is_deployed(state, s, t)
+					 : controllers_is_current(state, s, t)))
 			return true;
+	}
 	return false;
 }
 
@@ -148,14 +214,32 @@ wait_for(const struct state *state, const struct service *s,
 				   : arena_printf(a, "%s_%s", stack, d->name);
 	const struct service *to = state_named(state, OBJECT_SERVICE, name);
 
+	if (d->optional && (to == NULL || update_has_failed(to, s) ||
+			    is_hopeless(state, to, d->condition)))
+		return NULL;
 	if (to == NULL)
 		return arena_printf(
 			a, "waiting for service %s, which does not exist",
 			name);
-	if (holds(state, to, d->condition))
-		return NULL;
-	return arena_printf(a, "waiting for service %s %s", name,
-			    conditions[d->condition].wish);
+	if (update_has_failed(to, s))
+		return arena_printf(
+			a, "waiting for service %s, whose update has failed",
+			name);
+	if (!holds(state, to, d->condition))
+		return arena_printf(a, "waiting for service %s %s", name,
+				    conditions[d->condition].wish);
+	if (update_is_active(to) && revision_returns_to_fallback(to))
+		return arena_printf(a, "waiting for service %s to be updated",
+				    name);
+	return NULL;
+}
+
+/* A rollback must not wait for the migration that has failed. */
+static bool
+goes_back(const struct service *s)
+{
+	return s->update_status != NULL &&
+	       s->update_status->state >= UPDATE_ROLLBACK_STARTED;
 }
 
 const char *
@@ -166,7 +250,7 @@ depends_wait(const struct state *state, const struct service *s,
 	const char *why = NULL;
 
 	if (str_empty(kvs_get(&s->spec.labels, STACK_DEPENDS_LABEL)) ||
-	    has_run_once(state, s))
+	    goes_back(s) || has_run_once(state, s))
 		return NULL;
 	d = mem_new(sizeof(*d));
 	(void)read_all(&s->spec, d); /* invalid parts have no effect */

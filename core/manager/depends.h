@@ -2,6 +2,10 @@
  * depends.h - the order in which the services of a stack start: depends_on of
  * its compose file, from the label STACK_DEPENDS_LABEL (core/protocol/stack.h).
  *
+ * A condition is about the version of the other service that is being deployed.
+ * If that replaces a version that worked, its update must have succeeded. An
+ * optional dependency is waited for until it fails.
+ *
  * A condition holds back only tasks that have not been placed yet. If a
  * dependency fails later, running tasks continue.
  */
@@ -22,7 +26,7 @@ int depends_check(const struct stack *stack, struct err *e);
 
 /* Returns why tasks of s may not start yet, as in "waiting for service shop_db
  * to be healthy", or NULL. Once a task of the current spec has run, s waits for
- * nothing. */
+ * nothing; nor does a rollback. */
 const char *depends_wait(const struct state *state, const struct service *s,
 			 struct arena *a);
 

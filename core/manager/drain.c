@@ -4,6 +4,7 @@
 #include "core/base/str.h"
 #include "core/manager/homes/stay.h"
 #include "core/model/naming.h"
+#include "core/manager/update/standby.h"
 
 bool
 drain_displaces(const struct controllers *m, const struct task *t)
@@ -120,12 +121,22 @@ drain_returns(struct controllers *m, struct plan *p)
 
 /* ---- the tasks of one service -------------------------------------------- */
 
+/* A task that stands by in vain does not keep the old one on its node. */
+static bool
+counts(const struct slot *slot, const struct draft *d)
+{
+	const struct task *t = draft_task(d);
+
+	return !d->deleted && task_is_wanted(t) &&
+	       !(standby_waits(slot, t) &&
+		 (t->is_restart || t->status.state < TASK_ASSIGNED));
+}
+
 static const struct task *
 newest_wanted(const struct slot *slot)
 {
 	for (size_t i = slot->count; i > 0; i--)
-		if (!slot->v[i - 1]->deleted &&
-		    task_is_wanted(draft_task(slot->v[i - 1])))
+		if (counts(slot, slot->v[i - 1]))
 			return draft_task(slot->v[i - 1]);
 	return NULL;
 }
@@ -152,8 +163,9 @@ drain_is_busy(const struct state *state, const struct service *s,
 
 		if (task_is_wanted(t) && task_occupies_node(t) &&
 		    t->status.state < TASK_RUNNING && !t->is_restart &&
-		    str_empty(t->status.err) && !str_eq(t->node_id, node_id) &&
-		    n != NULL && n->status.state == NODE_READY)
+		    !standby_is(t) && str_empty(t->status.err) &&
+		    !str_eq(t->node_id, node_id) && n != NULL &&
+		    n->status.state == NODE_READY)
 			return true;
 	}
 	return false;
@@ -200,15 +212,14 @@ relieve(struct work *k, struct slot *slot, struct draft *d,
 	bool stops_first = update_config_of(k->s)->order != ORDER_START_FIRST;
 	bool follows = restart_is_wanted(slot, draft_task(d));
 
+	standby_cancel(k, slot);
 	plan_edit(k->p, d)->relieved = cause->spec_version + 1;
 	if (stops_first || !follows)
 		plan_desire(k->p, d, TASK_SHUTDOWN);
 	if (follows)
-		plan_edit(k->p,
-			  orchestrator_new_task(k, slot,
-						stops_first ? TASK_READY
-							    : TASK_RUNNING))
-			->relieves = true;
+		orchestrator_replace(k, slot, draft_task(d),
+				     stops_first ? TASK_READY : TASK_RUNNING)
+			->next->relieves = true;
 }
 
 /* Returns the slot's only task that is to run, or NULL. Stops those that
@@ -223,7 +234,7 @@ finish(struct work *k, const struct slot *slot)
 	for (size_t i = 0; i < slot->count; i++) {
 		const struct task *t = draft_task(slot->v[i]);
 
-		if (slot->v[i]->deleted || !task_is_wanted(t))
+		if (!counts(slot, slot->v[i]))
 			continue;
 		if (drain_is_relieved(slot, t) &&
 		    newest->status.state == TASK_RUNNING) {

@@ -15,6 +15,9 @@
 #include "core/model/log_limits.h"
 #include "core/model/naming.h"
 #include "core/manager/node_grace.h"
+#include "core/manager/update/fallback.h"
+#include "core/manager/update/revision.h"
+#include "core/model/image_pin.h"
 
 /* The stopped tasks of a deleted service can be seen for so long. "docker stack
  * rm --detach=false" counts how often it has seen any, and never ends if they
@@ -22,12 +25,12 @@
 #define SHOWN_MS 500
 
 static void
-copy_endpoint(struct task *t, const struct service *s, struct arena *a)
+copy_endpoint(struct task *t, const struct service_spec *s, struct arena *a)
 {
-	if (s->spec.endpoint == NULL)
+	if (s->endpoint == NULL)
 		return;
 	t->endpoint = arena_alloc(a, sizeof(*t->endpoint));
-	model_copy(&endpoint_spec_type, s->spec.endpoint, a, t->endpoint);
+	model_copy(&endpoint_spec_type, s->endpoint, a, t->endpoint);
 }
 
 static void
@@ -36,7 +39,7 @@ copy_log_driver(const struct work *k, struct task *t, struct arena *a)
 	const struct cluster *c = state_cluster(k->m->state);
 
 	t->log_driver = log_limits_of_task(
-		k->s->spec.task.log_driver,
+		t->spec.log_driver,
 		c != NULL ? c->spec.task_defaults.log_driver : NULL, a);
 }
 
@@ -54,10 +57,8 @@ copy_labels(const struct kvs *from, struct arena *a)
 
 /* A replacement keeps the slot's update history while the spec is the same. */
 static void
-inherit(struct task *t, const struct draft *from)
+inherit(struct task *t, const struct task *old)
 {
-	const struct task *old = from != NULL ? draft_task(from) : NULL;
-
 	if (old == NULL || old->spec_version != t->spec_version)
 		return;
 	t->took_turn = old->took_turn;
@@ -71,9 +72,9 @@ orchestrator_goal(const struct service *s)
 	return s->job != NULL ? TASK_COMPLETE : TASK_RUNNING;
 }
 
-struct draft *
-orchestrator_new_task(struct work *k, struct slot *slot,
-		      enum task_state desired)
+static struct draft *
+make_task(struct work *k, struct slot *slot, const struct revision *of,
+	  enum task_state desired)
 {
 	struct task *t = object_new(OBJECT_TASK);
 	struct arena *a = object_arena(t);
@@ -84,15 +85,16 @@ orchestrator_new_task(struct work *k, struct slot *slot,
 	t->head.id = arena_strdup(a, id);
 	t->service_id = arena_strdup(a, k->s->head.id);
 	t->service_name = arena_strdup(a, k->s->spec.name);
-	t->service_labels = copy_labels(&k->s->spec.labels, a);
+	t->service_labels = copy_labels(&of->spec.labels, a);
 	t->slot = slot->number;
 	t->node_id = arena_strdup(a, slot->node_id);
-	t->spec_version = k->s->spec_version;
+	t->spec_version = of->spec_version;
+	t->pin = image_pin_copy(of->pin, a);
 	t->desired_state =
 		desired == TASK_RUNNING ? orchestrator_goal(k->s) : desired;
-	inherit(t, slot_newest(slot));
-	model_copy(&task_spec_type, &k->s->spec.task, a, &t->spec);
-	copy_endpoint(t, k->s, a);
+	t->is_ahead = fallback_is_overtaken(k->s, slot);
+	model_copy(&task_spec_type, &of->spec.task, a, &t->spec);
+	copy_endpoint(t, &of->spec, a);
 	copy_log_driver(k, t, a);
 	if (k->s->job != NULL)
 		t->job_iteration = arena_dup(a, &k->s->job->iteration,
@@ -101,6 +103,48 @@ orchestrator_new_task(struct work *k, struct slot *slot,
 	plan_status(k->p, d, TASK_NEW, "created", "");
 	slot_append(slot, d);
 	scheduler_try(k->m, k->w);
+	return d;
+}
+
+static const struct revision *
+current_of(struct work *k)
+{
+	if (!k->has_current)
+		k->current = revision_pinned(k->m->state, k->s);
+	k->has_current = true;
+	return &k->current;
+}
+
+static const struct task *
+newest_of(const struct slot *slot)
+{
+	const struct draft *d = slot_newest(slot);
+
+	return d != NULL ? draft_task(d) : NULL;
+}
+
+struct draft *
+orchestrator_new_task(struct work *k, struct slot *slot,
+		      enum task_state desired)
+{
+	const struct task *old = newest_of(slot);
+	struct draft *d = make_task(k, slot, current_of(k), desired);
+
+	inherit(d->next, old);
+	return d;
+}
+
+struct draft *
+orchestrator_replace(struct work *k, struct slot *slot, const struct task *old,
+		     enum task_state desired)
+{
+	bool back = fallback_is_due(k, slot, old);
+	struct draft *d = make_task(
+		k, slot, back ? k->s->fallback : current_of(k), desired);
+
+	inherit(d->next, old);
+	if (!back && old != NULL)
+		update_pass_turn(k, slot, old, d->next);
 	return d;
 }
 
@@ -274,7 +318,7 @@ orchestrator_fill(struct work *k, uint64_t missing)
 			continue;
 		if (slot == NULL)
 			slot = slots_add(&k->slots, n, "");
-		orchestrator_new_task(k, slot, TASK_RUNNING);
+		orchestrator_replace(k, slot, newest_of(slot), TASK_RUNNING);
 		missing--;
 	}
 }
@@ -365,7 +409,7 @@ cover_node(struct work *k, size_t sorted, const struct node_object *n)
 		return;
 	if (slot == NULL)
 		slot = slots_add(&k->slots, 0, n->head.id);
-	orchestrator_new_task(k, slot, TASK_RUNNING);
+	orchestrator_replace(k, slot, newest_of(slot), TASK_RUNNING);
 }
 
 void

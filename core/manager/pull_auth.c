@@ -3,6 +3,7 @@
 
 #include "core/base/str.h"
 #include "core/model/naming.h"
+#include "core/manager/update/fallback.h"
 
 const char *
 pull_auth_for(const struct state *s, const char *image)
@@ -28,6 +29,10 @@ pull_auth_of(const struct state *s, const struct task *t)
 	    t->spec.container == NULL)
 		return NULL;
 	of = state_get(s, OBJECT_SERVICE, str_or(t->service_id, ""));
+	if (of != NULL && fallback_has(of, t) &&
+	    !str_empty(of->fallback->registry_auth) &&
+	    !str_eq(t->spec.container->image, of->spec.task.container->image))
+		return of->fallback->registry_auth;
 	if (of != NULL && !str_empty(of->registry_auth))
 		return of->registry_auth;
 	return pull_auth_for(s, t->spec.container->image);

@@ -1,9 +1,10 @@
 /*
  * reaper_network.c - deletes networks that were removed while tasks on them
  * were ending, or whose host is gone. They are in use until all tasks, services
- * and nodes have returned their addresses.
+ * and nodes have returned their addresses, and no rollback needs them.
  */
 #include "core/manager/controllers_impl.h"
+#include "core/manager/update/revision.h"
 
 static bool
 is_used(const struct controllers *m, const struct network *n)
@@ -26,7 +27,8 @@ reaper_networks(const struct controllers *m, struct tx *tx)
 	for (size_t i = 0; i < state_count(m->state, OBJECT_NETWORK); i++) {
 		const struct network *n = state_at(m->state, OBJECT_NETWORK, i);
 
-		if ((n->leaving || has_lost_host(m, n)) && !is_used(m, n))
+		if ((n->leaving || has_lost_host(m, n)) && !is_used(m, n) &&
+		    !revision_needs_network(m->state, n->head.id))
 			tx_delete(tx, OBJECT_NETWORK, n->head.id,
 				  n->head.version.index);
 	}

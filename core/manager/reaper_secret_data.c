@@ -75,6 +75,8 @@ keep_used(struct sweep *w)
 		const struct service *s = state_at(w->s, OBJECT_SERVICE, i);
 
 		keep_of(w, s->spec.task.container);
+		if (s->fallback != NULL)
+			keep_of(w, s->fallback->spec.task.container);
 		if (s->previous_spec != NULL)
 			keep_of(w, s->previous_spec->task.container);
 	}

@@ -17,6 +17,8 @@
 #include "core/model/naming.h"
 #include "core/manager/drain.h"
 #include "core/manager/node_grace.h"
+#include "core/manager/update/fallback.h"
+#include "core/manager/update/standby.h"
 
 /* The maximum delay between restarts if the policy has no window. */
 #define DELAY_MAX_NS (60 * NS_PER_S)
@@ -232,7 +234,7 @@ delay_left_ms(struct controllers *m, const struct task *t, struct now now)
 
 	if (t->relieves && !t->is_restart)
 		return 0;
-	if (old != NULL && (old->spec_version != t->spec_version ||
+	if (old != NULL && (old->spec_version < t->spec_version ||
 			    was_restarted(old) || restart_is_displaced(m, old)))
 		return 0;
 	if (passed < 0)
@@ -261,21 +263,30 @@ restart_task_changed(struct controllers *m, struct watched *w,
 
 /* ---- restarting tasks ------------------------------------------------- */
 
-/* Returns whether the slot has another task that is up to date and
- * continues. */
+/* A task of the update holds the slot for one of the fallback only when it is
+ * about to run. */
 static bool
-has_other_live(const struct work *k, const struct slot *slot,
-	       const struct draft *d)
+holds_slot(const struct work *k, const struct task *t, bool for_fallback)
 {
-	for (size_t i = 0; i < slot->count; i++) {
-		const struct task *t = draft_task(slot->v[i]);
+	if (!task_is_wanted(t) || t->relieved != 0 ||
+	    task_state_ended(t->status.state))
+		return false;
+	if (!for_fallback)
+		return t->spec_version == k->s->spec_version || standby_is(t);
+	return update_is_dirty(k, t) || (t->status.state >= TASK_READY &&
+					 !restart_is_displaced(k->m, t));
+}
 
-		if (slot->v[i] != d && !slot->v[i]->deleted &&
-		    task_is_wanted(t) && t->relieved == 0 &&
-		    t->spec_version == k->s->spec_version &&
-		    !task_state_ended(t->status.state))
+/* Returns whether the slot has another task that continues in t's place. */
+static bool
+has_other_live(struct work *k, const struct slot *slot, const struct task *t)
+{
+	bool for_fallback = fallback_is_due(k, slot, t);
+
+	for (size_t i = 0; i < slot->count; i++)
+		if (!slot->v[i]->deleted &&
+		    holds_slot(k, draft_task(slot->v[i]), for_fallback))
 			return true;
-	}
 	return false;
 }
 
@@ -310,13 +321,14 @@ restart_place_takes_more(const struct work *k, const struct slot *slot)
 	       n->status.state != NODE_DOWN;
 }
 
-/* Returns whether replacing t counts as an attempt. It does not if t lost its
- * node, or if the new task is the first one of a new spec. */
+/* Returns whether replacing t by next counts as an attempt. It does not if t
+ * lost its node, or if next is of another spec. */
 static bool
-costs_attempt(const struct work *k, const struct task *t)
+costs_attempt(const struct work *k, const struct task *t,
+	      const struct task *next)
 {
 	return restart_ended_by_itself(t) &&
-	       t->spec_version == k->s->spec_version &&
+	       t->spec_version == next->spec_version &&
 	       !restart_is_displaced(k->m, t);
 }
 
@@ -354,30 +366,104 @@ grown_delay_ns(const struct work *k, const struct task *t)
 	return delay > usual ? delay : 0;
 }
 
+static bool
+has_failed(const struct task *t)
+{
+	return t != NULL && (t->status.state == TASK_FAILED ||
+			     t->status.state == TASK_REJECTED);
+}
+
+bool
+restart_has_successor(const struct state *s, const struct task *t)
+{
+	struct task_span all =
+		t->slot != 0 ? state_tasks_of_slot(s, t->service_id, t->slot)
+			     : state_tasks_of_node(s, t->node_id);
+
+	for (size_t i = 0; i < all.count; i++)
+		if (all.v[i] != t &&
+		    str_eq(all.v[i]->service_id, t->service_id) &&
+		    (all.v[i]->head.made > t->head.made ||
+		     task_is_wanted(all.v[i])))
+			return true;
+	return false;
+}
+
+bool
+restart_needs_retry(const struct state *s, const struct task *t)
+{
+	const struct node_object *n;
+	bool rests = t->is_restart && t->desired_state == TASK_READY &&
+		     !task_state_ended(t->status.state);
+
+	if (t->desired_state == TASK_REMOVE ||
+	    !has_failed(rests ? restart_predecessor(s, t) : t))
+		return false;
+	n = state_get(s, OBJECT_NODE, str_or(t->node_id, ""));
+	if (t->slot == 0 && (n == NULL || n->status.state != NODE_READY ||
+			     n->spec.availability > NODE_ACTIVE))
+		return false;
+	return !restart_has_successor(s, t);
+}
+
+/* The updater replaces a task that is outdated. */
+static bool
+is_retried(const struct work *k, const struct draft *d)
+{
+	const struct task *t = d->base;
+
+	return t != NULL && t->status.applied_at <= k->s->retry_at &&
+	       t->spec_version < k->s->spec_version &&
+	       restart_needs_retry(k->m->state, t) && !update_is_dirty(k, t);
+}
+
+/* Returns whether t has failed an update that stopped a task of the fallback
+ * for it. That one returns, whatever t's restart policy says. */
+static bool
+yields_to_fallback(struct work *k, const struct slot *slot,
+		   const struct task *t)
+{
+	return t->update_failed && t->took_turn && !fallback_has(k->s, t) &&
+	       update_is_paused(plan_service(k->p, k->s)) &&
+	       fallback_is_due(k, slot, t);
+}
+
+static void
+replace(struct work *k, struct slot *slot, const struct task *t)
+{
+	struct task *next = orchestrator_replace(k, slot, t, TASK_READY)->next;
+
+	next->stands_by = t->stands_by && next->spec_version >= t->spec_version;
+	next->stands_by = standby_waits(slot, next);
+	next->is_restart = costs_attempt(k, t, next);
+	if (next->is_restart)
+		next->restart_delay_ns = grown_delay_ns(k, t);
+}
+
 static void
 restart_task(struct work *k, struct slot *slot, struct draft *d)
 {
 	const struct task *t = draft_task(d);
-	bool ended = task_state_ended(t->status.state);
-	struct task *next;
+	bool ended = task_state_ended(t->status.state), forced;
 
-	if (d->deleted || !task_is_wanted(t) || job_has_completed(t))
+	if (d->deleted)
 		return;
-	if (!ended && !restart_is_displaced(k->m, t)) {
+	forced = is_retried(k, d);
+	if (!forced && (!task_is_wanted(t) || job_has_completed(t)))
+		return;
+	forced |= yields_to_fallback(k, slot, t) &&
+		  (ended || update_has_stalled(k, t));
+	if (!forced && !ended && !restart_is_displaced(k->m, t)) {
 		wake_if_absent(k, t);
 		return;
 	}
-	if (ended && still_delayed(k, t))
+	if (!forced && ended && still_delayed(k, t))
 		return;
 	plan_desire(k->p, d, TASK_SHUTDOWN);
-	if (has_other_live(k, slot, d) || !restart_place_takes_more(k, slot) ||
-	    !restart_is_wanted(slot, draft_task(d)))
-		return;
-	next = plan_edit(k->p, orchestrator_new_task(k, slot, TASK_READY));
 	t = draft_task(d);
-	next->is_restart = costs_attempt(k, t);
-	if (next->is_restart)
-		next->restart_delay_ns = grown_delay_ns(k, t);
+	if (!has_other_live(k, slot, t) && restart_place_takes_more(k, slot) &&
+	    (forced || restart_is_wanted(slot, t)))
+		replace(k, slot, t);
 }
 
 void
@@ -406,17 +492,30 @@ old_ones_stopped(const struct work *k, const struct slot *slot,
 	return true;
 }
 
+/* Returns whether this step stops the task that t has stood by for. */
+static bool
+takes_over(const struct slot *slot, const struct task *t)
+{
+	for (size_t i = 0; i < slot->count; i++)
+		if (slot->v[i]->base != NULL &&
+		    standby_replaces(t, slot->v[i]->base))
+			return !standby_is(slot->v[i]->base);
+	return false;
+}
+
 static void
 start_ready(struct work *k, const struct slot *slot, struct draft *d)
 {
 	const struct task *t = draft_task(d);
-	const struct ready_timer *r;
+	struct ready_timer *r;
 	uint64_t now = k->p->now.mono_ms;
 
 	if (d->deleted || d->base == NULL || t->desired_state != TASK_READY ||
-	    task_state_ended(t->status.state))
+	    task_state_ended(t->status.state) || standby_waits(slot, t))
 		return;
 	r = timer_find(k->w, t->head.id);
+	if (r != NULL && takes_over(slot, t))
+		r->due_ms = now;
 	if (r != NULL && r->due_ms > now) {
 		watched_wake_at(k->w, r->due_ms);
 		return;

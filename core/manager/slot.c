@@ -124,10 +124,17 @@ slots_fini(struct slots *s)
 bool
 slot_is_live(const struct slot *s)
 {
-	for (size_t i = 0; i < s->count; i++)
-		if (!s->v[i]->deleted && task_is_wanted(draft_task(s->v[i])))
-			return true;
-	return false;
+	return slot_newest_wanted(s) != NULL;
+}
+
+const struct task *
+slot_newest_wanted(const struct slot *s)
+{
+	for (size_t i = s->count; i > 0; i--)
+		if (!s->v[i - 1]->deleted &&
+		    task_is_wanted(draft_task(s->v[i - 1])))
+			return draft_task(s->v[i - 1]);
+	return NULL;
 }
 
 struct draft *

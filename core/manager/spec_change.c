@@ -1,9 +1,11 @@
 /* spec_change.c - see spec_change.h. */
 #include "core/manager/spec_change.h"
 
-#include "core/manager/validate/validate.h"
 #include "core/model/naming.h"
 #include "core/model/net_item.h"
+#include "core/manager/update/fallback.h"
+#include "core/manager/update/revision.h"
+#include "core/model/image_pin.h"
 
 /* A job runs again after each change. The orchestrator sets the time. */
 static void
@@ -36,21 +38,95 @@ spec_change_put(struct service *s, const struct service_spec *spec,
 	p->ports.count = p->spec.ports.count;
 }
 
-struct service *
-spec_change_next(const struct service *from, const struct service_spec *spec,
-		 const char *auth)
+/* Returns whether both differ in more than the nodes that they allow. */
+static bool
+replaces_tasks(const struct service_spec *from, const struct service_spec *to)
+{
+	struct task_spec was = from->task;
+
+	was.placement = to->task.placement;
+	return !model_equal(&task_spec_type, &was, &to->task) ||
+	       !endpoint_spec_same(from->endpoint, to->endpoint);
+}
+
+static void
+put_revision(struct service *s, const struct revision *to)
+{
+	struct arena *a = object_arena(s);
+
+	spec_change_put(s, &to->spec, s->head.version.index);
+	s->registry_auth = arena_strdup(a, to->registry_auth);
+	s->pin = image_pin_copy(to->pin, a);
+}
+
+static struct service *
+next_of(const struct state *state, const struct service *from,
+	const struct revision *to)
 {
 	struct service *s = object_clone(from);
 	struct arena *a = object_arena(s);
 
 	s->previous_spec = arena_alloc(a, sizeof(*s->previous_spec));
 	model_copy(&service_spec_type, &from->spec, a, s->previous_spec);
-	spec_change_put(s, spec, from->head.version.index);
 	s->previous_registry_auth = s->registry_auth;
-	s->registry_auth = arena_strdup(a, auth);
+	s->previous_pin = image_pin_copy(revision_pinned(state, from).pin, a);
+	put_revision(s, to);
 	s->update_status = NULL;
 	s->moving = (struct strings){ 0 }; /* the update replaces a rebalance */
+	fallback_choose(state, from, s);
 	return s;
+}
+
+struct service *
+spec_change_next(const struct state *state, const struct service *from,
+		 const struct revision *to)
+{
+	struct revision next = *to;
+
+	if (!replaces_tasks(&from->spec, &to->spec) &&
+	    (from->job == NULL || to->pin == NULL))
+		next.pin = from->pin;
+	return next_of(state, from, &next);
+}
+
+/* The fallback stays until the rollback is complete, and gets its networks. */
+static void
+return_to(struct service *s, const struct service *from,
+	  const struct revision *to)
+{
+	if (revision_returns_to_fallback(from))
+		s->fallback = revision_copy(to, object_arena(s));
+	if (s->job != NULL)
+		return;
+	if (s->update_status == NULL)
+		s->update_status =
+			arena_alloc(object_arena(s), sizeof(*s->update_status));
+	s->update_status->state = UPDATE_ROLLBACK_STARTED;
+}
+
+struct service *
+spec_change_back(const struct state *state, const struct service *from,
+		 const struct revision *to, int64_t now_ns)
+{
+	struct service *s = next_of(state, from, to);
+
+	return_to(s, from, to);
+	if (s->job != NULL)
+		return s;
+	s->update_status->started_at = now_ns;
+	s->update_status->message = "manually requested rollback";
+	return s;
+}
+
+void
+spec_change_undo(struct service *s, const struct service *from,
+		 const struct revision *to)
+{
+	put_revision(s, to);
+	s->previous_spec = NULL;
+	s->previous_registry_auth = NULL;
+	s->previous_pin = NULL;
+	return_to(s, from, to);
 }
 
 void
@@ -58,13 +134,4 @@ spec_change_keep_run(struct service *s, const struct service *from)
 {
 	if (from->job != NULL)
 		*s->job = *from->job;
-}
-
-int
-spec_change_may_return(const struct state *state,
-		       const struct service_spec *spec, struct err *e)
-{
-	int r = validate_attachments(state, &spec->task, e);
-
-	return r < 0 ? r : validate_ports(state, spec->name, spec, e);
 }

@@ -105,6 +105,18 @@ upgrade_is_due(const struct node_object *n)
 }
 
 bool
+upgrade_has_old_manager(const struct state *s)
+{
+	for (size_t i = 0; i < state_count(s, OBJECT_NODE); i++) {
+		const struct node_object *n = state_at(s, OBJECT_NODE, i);
+
+		if (is_manager(n) && upgrade_is_due(n))
+			return true;
+	}
+	return false;
+}
+
+bool
 upgrade_lists_volumes(const char *version)
 {
 	return knows(version, FIELDS_SINCE);

@@ -26,6 +26,8 @@ int upgrade_check_fields(const struct state *s, struct err *e);
 /* Returns whether the node has a release that does not know the homes of
  * volumes. */
 bool upgrade_is_due(const struct node_object *n);
+/* Returns whether a manager is known to have such a release. */
+bool upgrade_has_old_manager(const struct state *s);
 /* Returns whether its release lists its volumes, as 0.1.0 does not. */
 bool upgrade_lists_volumes(const char *version);
 /* Returns whether all managers know networks that are leaving. */

@@ -7,6 +7,7 @@
 
 #include "core/base/check.h"
 #include "core/base/str.h"
+#include "core/model/image_pin.h"
 
 #define RESTART_DELAY_NS (5 * NS_PER_S)
 #define STOP_GRACE_NS (10 * NS_PER_S)
@@ -170,7 +171,8 @@ task_is_current(const struct service *s, const struct task *t)
 	if (s->spec_version == t->spec_version)
 		return true;
 	return model_equal(&task_spec_type, &s->spec.task, &t->spec) &&
-	       endpoint_spec_same(s->spec.endpoint, t->endpoint);
+	       endpoint_spec_same(s->spec.endpoint, t->endpoint) &&
+	       image_pin_agrees(s->pin, image_pin_of(t));
 }
 
 /* ---- defaults ------------------------------------------------------------ */

@@ -417,6 +417,20 @@ LOCAL_TYPE(job_status, "JobStatus",
 	TIME(last_execution, "LastExecution", 2, OMIT));
 #undef THIS
 
+#define THIS struct image_pin
+TYPE(image_pin, "ImagePin",
+	STRING(digest, "Digest", 1, INTERNAL),
+	STRING(architecture, "Architecture", 2, INTERNAL));
+#undef THIS
+
+#define THIS struct revision
+TYPE(revision, "Revision",
+	STRUCT(spec, "Spec", 1, INTERNAL, service_spec),
+	U64(spec_version, "SpecVersion", 2, INTERNAL),
+	STRING(registry_auth, "RegistryAuth", 3, INTERNAL),
+	PTR(pin, "Pin", 4, INTERNAL, image_pin));
+#undef THIS
+
 #define THIS struct service
 TYPE(service, "Service",
 	EMBED(head, "head", 1, object, object_head_type),
@@ -429,6 +443,10 @@ TYPE(service, "Service",
 	STRINGS(moving, "Moving", 8, INTERNAL),
 	STRING(registry_auth, "RegistryAuth", 9, INTERNAL),
 	STRING(previous_registry_auth, "PreviousRegistryAuth", 10, INTERNAL),
+	PTR(fallback, "Fallback", 20, INTERNAL, revision),
+	PTR(pin, "Pin", 21, INTERNAL, image_pin),
+	PTR(previous_pin, "PreviousPin", 22, INTERNAL, image_pin),
+	I64(retry_at, "RetryAt", 23, INTERNAL),
 	PTR(job, "JobStatus", 11, OMIT, job_status));
 #undef THIS
 
@@ -458,6 +476,7 @@ TYPE(task_status, "TaskStatus",
 	TIME(applied_at, "AppliedAt", 8, INTERNAL),
 	STRING(address, "Address", 9, INTERNAL),
 	STRING(health, "Health", 10, INTERNAL),
+	PTR(pin, "Pin", 20, INTERNAL, image_pin),
 	BOOL(lost, "Lost", 11, OMIT),
 	STRINGS(last_lines, "LastLines", 12, OMIT));
 #undef THIS
@@ -558,6 +577,9 @@ TYPE(task, "Task",
 	LIST(generic, "GenericResources", 23, OMIT, generic_resource),
 	PTR(standalone, "Single", 24, OMIT, standalone),
 	LIST(holds, "Holds", 30, INTERNAL, hold),
+	BOOL(stands_by, "StandsBy", 50, INTERNAL),
+	BOOL(is_ahead, "IsAhead", 51, INTERNAL),
+	PTR(pin, "Pin", 52, INTERNAL, image_pin),
 	BOOL(follows_data, "FollowsData", 31, INTERNAL),
 	U64(relieved, "Relieved", 32, INTERNAL),
 	BOOL(relieves, "Relieves", 33, INTERNAL),
@@ -710,6 +732,7 @@ TYPE(network, "Network",
 	U64(vni, "VNI", 12, INTERNAL),
 	STRING(why, "Why", 13, INTERNAL),
 	STRINGS(excluded, "Excluded", 14, INTERNAL),
+	STRINGS(replaces, "Replaces", 30, INTERNAL),
 	BOOL(leaving, "Leaving", 15, INTERNAL),
 	STRING(node_id, "NodeID", 16, INTERNAL),
 	STRING(unique_name, "UniqueName", 17, INTERNAL));

@@ -119,6 +119,20 @@ struct job_status {
 	int64_t last_execution;
 };
 
+/* What the tag of an image meant when a spec without a digest was made. */
+struct image_pin {
+	const char *digest;
+	const char *architecture; /* of a loaded image; empty: it is for any */
+};
+
+/* A version of a service, with all that its tasks are made from. */
+struct revision {
+	struct service_spec spec;
+	uint64_t spec_version;
+	const char *registry_auth;
+	struct image_pin *pin; /* or NULL */
+};
+
 struct service {
 	struct object head;
 	struct service_spec spec;
@@ -135,6 +149,13 @@ struct service {
 	 * spec, and of the previous one; "": none */
 	const char *registry_auth, *previous_registry_auth;
 	struct job_status *job; /* NULL: the service is no job */
+	/* internal: the last version that worked, until the current one does;
+	 * see core/manager/update/fallback.h */
+	struct revision *fallback;
+	/* internal: for the spec, and for the previous one; or NULL */
+	struct image_pin *pin, *previous_pin;
+	/* internal: tasks that had failed by then are replaced at once */
+	int64_t retry_at;
 };
 
 /* ---- task -------------------------------------------------------------- */
@@ -184,6 +205,7 @@ struct task_status {
 	int64_t applied_at;	/* by the manager's clock */
 	const char *address;	/* of the task, on the egress network */
 	const char *health;	/* "", starting, healthy, unhealthy */
+	struct image_pin *pin;	/* what its node took for a task without one */
 };
 
 /* A task's attachment to a network. They have the order of the spec, with the
@@ -301,6 +323,12 @@ struct task {
 	 * this version of a node's spec; and it is such a task. */
 	uint64_t relieved;
 	bool relieves;
+	/* It is prepared while the task that it replaces still runs; see
+	 * core/manager/update/standby.h. */
+	bool stands_by;
+	/* A version that is not known to work has had the data of its slot. */
+	bool is_ahead;
+	struct image_pin *pin; /* or NULL */
 	/* The ID of the task whose network namespace it shares: see
 	 * core/manager/homes/follow.h. */
 	const char *owner_id;
@@ -549,6 +577,8 @@ struct network {
 	/* For a network of one host: that node. Each host may have one with the
 	 * same name, so unique_name is NODE/NAME. */
 	const char *node_id, *unique_name;
+	/* The IDs of the networks that its stack last had under this name. */
+	struct strings replaces;
 };
 
 /* The cluster's login for a registry. */
@@ -597,7 +627,7 @@ extern const struct type service_spec_type, task_spec_type, node_spec_type,
 	update_config_type, endpoint_spec_type, node_description_type,
 	update_status_type, port_config_type, secret_spec_type,
 	config_spec_type, generic_resource_type, node_usage_type, mount_type,
-	ulimit_type;
+	ulimit_type, image_pin_type, revision_type;
 
 extern const struct enum_names task_state_names, mount_type_names, rerun_names,
 	restart_condition_names, failure_action_names, update_order_names,

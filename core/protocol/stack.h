@@ -26,6 +26,9 @@
  * third word says whether a restart of the other restarts this one, too; it is
  * not obeyed. */
 #define STACK_DEPENDS_LABEL "com.docker.compose.depends_on"
+#define STACK_DEPENDS_OPTIONAL                                                 \
+	":optional" /* a fourth word: required: false                          \
+		     */
 
 /* "compose" on the services of a stack whose file has that meaning
  * (core/compose/meaning.h). The services of a stack file lack the label. */

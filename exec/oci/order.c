@@ -41,6 +41,7 @@ static const struct type driver_type_here = TYPE(driver, driver_fields);
 static const struct field image_fields[] = {
 	F(I, id, 1, FIELD_STRING),
 	F(I, reference, 2, FIELD_STRING),
+	F(I, repo_digest, 20, FIELD_STRING),
 	F(I, layers, 3, FIELD_STRINGS),
 	F(I, entrypoint, 4, FIELD_STRINGS),
 	F(I, cmd, 5, FIELD_STRINGS),

@@ -15,7 +15,7 @@
 /* The image's configuration when the task was prepared. */
 struct order_image {
 	const char *id;
-	const char *reference;
+	const char *reference, *repo_digest;
 	struct strings layers; /* directories, lowest layer first */
 	struct strings entrypoint, cmd, env;
 	const char *user, *working_dir, *stop_signal;

@@ -37,6 +37,7 @@ add_image(const struct runner_task *t, struct arena *a,
 	image = arena_alloc(a, sizeof(*image));
 	*image = (struct runner_image){
 		.id = o.image.id,
+		.repo_digest = o.image.repo_digest,
 		.entrypoint = o.image.entrypoint,
 		.cmd = o.image.cmd,
 		.env = o.image.env,

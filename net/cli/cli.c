@@ -262,7 +262,7 @@ code_of_status(int status)
 }
 
 /* The daemon's messages name Docker's commands. Replaces these with the names
- * used here. */
+ * used here, and leaves out the "rpc error" that programs match. */
 static const char *
 in_our_words(struct arena *a, const char *s)
 {
@@ -276,11 +276,16 @@ in_our_words(struct arena *a, const char *s)
 	const char *copy;
 
 	while (*s != '\0') {
+		const char *desc = str_starts(s, "rpc error: code = ")
+					   ? strstr(s, " desc = ")
+					   : NULL;
 		size_t i = 0;
 
 		while (i < ARRAY_LEN(words) && !str_starts(s, words[i].theirs))
 			i++;
-		if (i < ARRAY_LEN(words)) {
+		if (desc != NULL) {
+			s = desc + strlen(" desc = ");
+		} else if (i < ARRAY_LEN(words)) {
 			buf_puts(&b, words[i].ours);
 			s += strlen(words[i].theirs);
 		} else {

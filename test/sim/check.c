@@ -12,6 +12,7 @@
 #include "core/model/naming.h"
 #include "core/node/node_impl.h"
 #include "test/sim/sim.h"
+#include "core/manager/update/standby.h"
 
 /* ---- tasks over time ---------------------------------------------------- */
 
@@ -109,7 +110,7 @@ check_patience(struct host *h, const struct task *t)
 	if (h->w->plan.every_ms[FAULT_CLOCK] != 0 || h->w->plan.drift ||
 	    v == NULL || v->spec_version != t->spec_version || n == NULL ||
 	    n->spec.availability != NODE_ACTIVE || !str_empty(t->status.err) ||
-	    t->follows_data ||
+	    t->follows_data || t->stands_by ||
 	    (n->spec_version != 0 &&
 	     n->spec_version + IN_FLIGHT_MAX > t->head.version.index))
 		return;
@@ -250,7 +251,8 @@ check_service(struct host *h, const struct service *s)
 	check_update(h, s, span);
 }
 
-/* Reserved resources never exceed those of the node. */
+/* Reserved resources never exceed those of the node. A task that stands by
+ * uses none yet. */
 static void
 check_resources(struct host *h, const struct node_object *n)
 {
@@ -263,7 +265,7 @@ check_resources(struct host *h, const struct node_object *n)
 		const struct resource_requirements *r = t->spec.resources;
 
 		if (is_live(t) && t->status.state >= TASK_ASSIGNED &&
-		    r != NULL && r->reservations != NULL)
+		    !standby_is(t) && r != NULL && r->reservations != NULL)
 			cpus += r->reservations->nano_cpus;
 	}
 	if (cpus > n->description.resources.nano_cpus &&

@@ -9,6 +9,7 @@
 #include "core/model/naming.h"
 #include "core/node/node_impl.h"
 #include "test/sim/sim.h"
+#include "core/manager/update/standby.h"
 
 static const struct host *
 host_of(const struct world *w, const char *id)
@@ -99,7 +100,7 @@ fit_nodes(const struct state *s)
 static bool
 is_waiting(const struct task *t)
 {
-	return t->desired_state == TASK_RUNNING &&
+	return (t->desired_state == TASK_RUNNING || standby_is(t)) &&
 	       t->status.state <= TASK_PENDING && !str_empty(t->status.err);
 }
 
@@ -144,7 +145,7 @@ service_rest(const struct world *w, const struct state *st,
 					   : service_replicas(&s->spec) };
 	bool fits;
 
-	if (data_has_service(w, s->spec.name))
+	if (data_has_service(w, s->spec.name) || s->job != NULL)
 		return NULL;
 	for (size_t i = 0; i < span.count; i++)
 		count_task(host_of(w, span.v[i]->node_id), &span, span.v[i],
@@ -293,6 +294,8 @@ check_rest(struct world *w)
 		if (host_rest(w, &w->hosts[i], st, why, sizeof(why)) != NULL)
 			return why;
 	bad = ghosts_rest(w, st, why, sizeof(why));
+	if (bad == NULL)
+		bad = deploy_rest(w, st, why, sizeof(why));
 	if (bad == NULL)
 		bad = check_services(leader, why, sizeof(why));
 	if (bad == NULL)

@@ -97,7 +97,7 @@ raft_view_reset(struct world *w)
 	view->committed = view->leader_count = 0; /* members keep their IDs */
 	for (int i = 0; i < w->host_count; i++)
 		*w->hosts[i].view = (struct raft_view){ 0 };
-	w->seen_count = w->seen_applied = 0;
+	w->seen_count = w->seen_applied = w->seen_entry = 0;
 }
 
 static struct slot *

@@ -33,7 +33,8 @@ struct client {
 
 /* The last known state of each service, from any client. May be outdated. */
 struct last_seen {
-	uint64_t rev, version, previous;
+	uint64_t rev, version;
+	bool has_previous;
 };
 
 struct clients_world {
@@ -93,16 +94,6 @@ has(const struct answer *a, const char *word)
 	return a->len > 0 && memmem(a->body, a->len, word, strlen(word));
 }
 
-static uint64_t
-previous_rev(const struct answer *a)
-{
-	const char *at = memmem(a->body, a->len, "\"PreviousSpec\"", 14);
-
-	if (at == NULL)
-		return 0;
-	return number_after(at, a->len - (size_t)(at - a->body), "\"rev\":\"");
-}
-
 static void
 take_read(struct world *w, int service, size_t at, const struct answer *a)
 {
@@ -117,7 +108,7 @@ take_read(struct world *w, int service, size_t at, const struct answer *a)
 		*s = (struct last_seen){
 			number_after(a->body, a->len, "\"rev\":\""),
 			number_after(a->body, a->len, "\"Index\":"),
-			previous_rev(a)
+			has(a, "\"PreviousSpec\"")
 		};
 	else if (fine)
 		*s = (struct last_seen){ 0 };
@@ -384,14 +375,6 @@ name_target(struct client *c, const struct last_seen *s)
 			 (unsigned long long)s->version);
 }
 
-/* The updater may do it at any time. */
-static void
-may_roll_back(struct world *w, int service, uint64_t from, uint64_t to)
-{
-	record_end(w, service, record(w, service, OP_CAS, from, to),
-		   OP_UNKNOWN);
-}
-
 static void
 update(struct world *w, struct client *c, struct host *h)
 {
@@ -400,12 +383,11 @@ update(struct world *w, struct client *c, struct host *h)
 
 	name_target(c, s);
 	spec_text(w, c, rev);
-	if (strstr(c->body, "\"FailureAction\":\"rollback\"") != NULL)
-		may_roll_back(w, c->service, rev, s->rev);
 	begin(w, c, h, OP_SERVICE_UPDATE,
 	      record(w, c->service, OP_CAS, s->rev, rev));
 }
 
+/* clients_rolled_back() records the change itself. */
 static void
 roll_back(struct world *w, struct client *c, struct host *h)
 {
@@ -414,7 +396,7 @@ roll_back(struct world *w, struct client *c, struct host *h)
 	name_target(c, s);
 	c->rollback = true;
 	begin(w, c, h, OP_SERVICE_UPDATE,
-	      record(w, c->service, OP_CAS, s->rev, s->previous));
+	      record(w, c->service, OP_CAS, s->rev, s->rev));
 }
 
 static void
@@ -501,7 +483,7 @@ turn(struct world *w, struct client *c, struct host *h)
 		create(w, c, h);
 	else if (what < 80)
 		update(w, c, h);
-	else if (what < 87 && s->previous != 0)
+	else if (what < 87 && s->has_previous)
 		roll_back(w, c, h);
 	else if (what < 92)
 		create(w, c, h);
@@ -629,6 +611,19 @@ rev_of(const struct service_spec *s)
 
 /* The cluster continues with the state s. */
 void
+clients_rolled_back(struct world *w, const struct service *from,
+		    const struct service *to)
+{
+	int service = from->spec.name[strlen("s_")] - '0';
+
+	if (str_starts(from->spec.name, "s_"))
+		record_end(w, service,
+			   record(w, service, OP_CAS, rev_of(&from->spec),
+				  rev_of(&to->spec)),
+			   OP_UNKNOWN);
+}
+
+void
 clients_begin_with(struct world *w, const struct state *s)
 {
 	clients_forget(w);
@@ -641,9 +636,6 @@ clients_begin_with(struct world *w, const struct state *s)
 		if (found == NULL)
 			continue;
 		w->history[i].first = rev_of(&found->spec);
-		if (found->previous_spec != NULL)
-			may_roll_back(w, i, rev_of(&found->spec),
-				      rev_of(found->previous_spec));
 	}
 }
 

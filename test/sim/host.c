@@ -547,7 +547,7 @@ describe(struct host *h, struct node_description *d, struct host_addrs *addrs,
 static struct node *
 make_node(struct host *h, const struct stored *stored)
 {
-	const struct plan *p = &h->w->plan;
+	const struct scenario *p = &h->w->plan;
 	struct node_description description;
 	struct host_addrs addrs;
 	struct host_addr v[2];
@@ -758,7 +758,7 @@ host_move(struct host *h)
 void
 host_init(struct host *h, struct world *w, int index)
 {
-	const struct plan *p = &w->plan;
+	const struct scenario *p = &w->plan;
 
 	h->w = w;
 	h->index = index;

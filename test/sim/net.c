@@ -98,7 +98,7 @@ wire_done(struct wire *x)
 uint64_t
 net_latency_us(struct world *w)
 {
-	const struct plan *p = &w->plan;
+	const struct scenario *p = &w->plan;
 	uint64_t us = p->latency_us + dice(w, p->latency_us + 1);
 
 	if (!w->calm && p->jitter_us > 0 && dice(w, 20) == 0)

@@ -20,17 +20,17 @@ static const struct size sizes[] = {
 	{ 5, 3, 10, 20, 8 },  { 2, 3, 40, 100, 6 }, { 1, 1, 100, 100, 6 },
 };
 
-/* Data needs somewhere to go, and time for a history. */
+/* Data and versions need somewhere to go, and time for a history. */
 static const struct size data_sizes[] = {
 	{ 500, 1, 1, 3, 50 },
 	{ 500, 3, 0, 1, 40 },
 };
 
 static void
-choose_size(struct world *w, struct plan *p)
+choose_size(struct world *w, struct scenario *p)
 {
 	uint64_t at = dice(w, 1000);
-	const struct size *s = w->seed < DATA_SEEDS ? sizes : data_sizes;
+	const struct size *s = w->seed < DEPLOY_SEEDS ? sizes : data_sizes;
 
 	while (at >= s->share) {
 		at -= s->share;
@@ -74,7 +74,7 @@ static const struct {
 };
 
 static void
-choose_faults(struct world *w, struct plan *p)
+choose_faults(struct world *w, struct scenario *p)
 {
 	bool alone = p->managers + p->workers == 1;
 
@@ -99,7 +99,7 @@ choose_faults(struct world *w, struct plan *p)
 /* Faults are rarer, so that moves also complete, and few are about other things
  * than hosts and the network. */
 static void
-plan_data(struct world *w, struct plan *p)
+plan_history(struct world *w, struct scenario *p)
 {
 	static const enum fault others[] = { FAULT_TOKEN, FAULT_ROOT,
 					     FAULT_LOCK,  FAULT_ATTACH,
@@ -112,7 +112,15 @@ plan_data(struct world *w, struct plan *p)
 		p->every_ms[others[i]] = 0;
 	if (dice(w, 2) == 0)
 		p->every_ms[FAULT_DEATH] = 8000 + dice(w, 20000);
-	p->every_ms[FAULT_DATA] = 300 + dice(w, 1500);
+	if (w->seed >= DATA_SEEDS) {
+		p->every_ms[FAULT_DATA] = 300 + dice(w, 1500);
+	} else {
+		p->every_ms[FAULT_DEPLOY] = 1000 + dice(w, 5000);
+		p->every_ms[FAULT_CLOCK] = 0; /* its rules measure times */
+		p->subnet_bits = 24;
+		p->refuse_large = false; /* its stack is large */
+		p->chaos_ms *= 2;
+	}
 	p->clients = 0;
 	p->after_forming = true;
 	/* Over so long a time, these together may cost the majority. */
@@ -124,12 +132,12 @@ plan_data(struct world *w, struct plan *p)
 }
 
 void
-plan_make(struct world *w, struct plan *p)
+plan_make(struct world *w, struct scenario *p)
 {
 	static const uint64_t slow_ms[] = { 1, 5, 20, 40 };
 	static const uint64_t latencies_us[] = { 100, 500, 2000, 10000 };
 
-	*p = (struct plan){ 0 };
+	*p = (struct scenario){ 0 };
 	choose_size(w, p);
 	choose_faults(w, p);
 	p->clients = 1 + (int)dice(w, 3);
@@ -156,8 +164,8 @@ plan_make(struct world *w, struct plan *p)
 	p->subnet_bits =
 		w->seed % 2 == 0 && p->managers + p->workers < 12 ? 28 : 24;
 	p->lose_majority = p->managers > 1 && dice(w, 25) == 0;
-	if (w->seed >= DATA_SEEDS)
-		plan_data(w, p);
+	if (w->seed >= DEPLOY_SEEDS)
+		plan_history(w, p);
 }
 
 /* ---- faults ------------------------------------------------------------- */
@@ -420,6 +428,7 @@ static void (*const cause[FAULTS])(struct world *w) = {
 	[FAULT_SECRET] = secret_some,
 	[FAULT_SINGLE] = single_some,
 	[FAULT_DATA] = data_command,
+	[FAULT_DEPLOY] = deploy_command,
 };
 
 static void on_fault(struct world *w, void *ctx, uint64_t fault);
@@ -469,7 +478,8 @@ faults_stop(struct world *w)
 		if (h->node == NULL)
 			host_start_later(h, dice(w, 100));
 		for (size_t k = 0; k < h->container_count; k++)
-			if (!data_is_job(&h->containers[k]))
+			if (!data_is_job(&h->containers[k]) &&
+			    h->containers[k].conduct <= CONDUCT_WORKS)
 				h->containers[k].exit_us = UINT64_MAX;
 	}
 }

@@ -46,6 +46,13 @@ static const char *const names[BUGS] = {
 	[BUG_KEPT] = "a container that the managers do not know is deleted",
 	[BUG_LAST_COPY] = "all nodes rely on each other's copy of an image",
 	/* The check that finds one of these must begin with the same words. */
+	[BUG_NO_STANDBY] = "image first: the old task is stopped at once",
+	[BUG_NEW_TURNS] = "cost: each update begins with all of its turns",
+	[BUG_HEALS_BADLY] = "healing: an ended task gets the new version",
+	[BUG_PREVIOUS] = "rollback: it goes to the previous spec",
+	[BUG_LOST_NETWORK] = "networks: those of the fallback are deleted",
+	[BUG_ANY_VERSION] = "depends_on: a task of any version will do",
+	[BUG_OLD_PIN] = "same image: a forced update keeps the pin",
 	[BUG_OLD_COPY] = "rule 1: a node mounts whatever copy it has",
 	[BUG_SEAL] = "rule 1: a copy is sealed or renamed under its task",
 	[BUG_EMPTY] = "rule 2: any task goes on without its lost host",

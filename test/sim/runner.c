@@ -70,6 +70,10 @@ report(struct host *h, const struct container *c, enum runner_event event,
 		r.exit_code = !h->w->calm && dice(h->w, 3) == 0;
 		r.timed_out = !h->w->calm && dice(h->w, 6) == 0;
 	}
+	if (event == RUNNER_PROBED && c->conduct != CONDUCT_ANY) {
+		r.exit_code = c->conduct == CONDUCT_SICK;
+		r.timed_out = false;
+	}
 	world_trace(h->w, "report %d of %.5s phase %d %s", event, id, r.phase,
 		    err ? err : "");
 	host_give(h, &ev);
@@ -99,6 +103,9 @@ static uint64_t
 duration(struct host *h, enum runner_verb verb)
 {
 	uint64_t most = verb == RUNNER_STOP && !h->w->calm ? 12000 : 400;
+
+	if (h->w->deploys != NULL) /* so that updates also end */
+		most = min_u64(most, 1000);
 
 	return h->w->us + 1000 + dice(h->w, most * US_PER_MS);
 }
@@ -234,8 +241,10 @@ runner_take(struct host *h, const struct runner_order *o)
 		return;
 	}
 	note_task(c, o);
-	if (o->verb == RUNNER_PREPARE)
+	if (o->verb == RUNNER_PREPARE) {
 		data_note_task(h, c, o->task);
+		deploy_note_task(h, c, o->task);
+	}
 	if (c->todo_count == 0)
 		c->due_us = duration(h, o->verb);
 	c->probe_id[c->todo_count] = o->probe_id;
@@ -247,7 +256,7 @@ runner_take(struct host *h, const struct runner_order *o)
 static bool
 fails(struct host *h)
 {
-	return !h->w->calm && dice(h->w, 12) == 0;
+	return !h->w->calm && dice(h->w, h->w->deploys != NULL ? 100 : 12) == 0;
 }
 
 /* Its process exists and waits for the START order. */
@@ -267,6 +276,8 @@ begin_run(struct host *h, struct container *c)
 	c->exit_us = UINT64_MAX;
 	if (!h->w->calm && dice(h->w, 3) == 0)
 		c->exit_us = h->w->us + dice(h->w, 30 * US_PER_S);
+	if (c->conduct == CONDUCT_COMPLETES || c->conduct == CONDUCT_EXITS)
+		c->exit_us = h->w->us + dice(h->w, 800 * US_PER_MS);
 	data_begin_run(h, c);
 }
 
@@ -301,7 +312,8 @@ do_prepare(struct host *h, struct container *c)
 {
 	const char *why;
 
-	if (c->guest == 0 && (lacks_content(h, c) || !h->has_image[c->image])) {
+	if (c->guest == 0 && (lacks_content(h, c) || !h->has_image[c->image] ||
+			      c->conduct == CONDUCT_NO_IMAGE)) {
 		report(h, c, RUNNER_LACKS, NULL);
 		return;
 	}
@@ -428,6 +440,14 @@ scan(struct host *h)
 		report(h, &none, RUNNER_SCANNED, NULL);
 }
 
+static int64_t
+exit_code_of(struct host *h, const struct container *c)
+{
+	if (c->conduct != CONDUCT_ANY)
+		return c->conduct != CONDUCT_COMPLETES;
+	return h->w->calm ? 0 : (int64_t)dice(h->w, 3);
+}
+
 /* Executes the order that is due first. */
 static void
 run_one(struct host *h)
@@ -438,7 +458,7 @@ run_one(struct host *h)
 		if (due(h, c) > h->w->us)
 			continue;
 		if (c->exit_us <= h->w->us) {
-			end_run(h, c, h->w->calm ? 0 : (int64_t)dice(h->w, 3));
+			end_run(h, c, exit_code_of(h, c));
 			if (h->node != NULL && h->scan_us == 0)
 				report(h, c, RUNNER_EXITED, NULL);
 		} else {

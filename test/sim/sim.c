@@ -4,8 +4,8 @@
  * requested. One in a hundred runs twice: the same seed must give the same
  * history.
  *
- * sim planted: simulates clusters with each of the bugs in planted.c, until it
- * is found.
+ * sim planted [PREFIX]: simulates clusters with each of the bugs in planted.c
+ * whose name begins so, until it is found.
  */
 #include <stdarg.h>
 #include <stdio.h>
@@ -220,6 +220,8 @@ begin(struct world *w, uint64_t seed, bool trace)
 	}
 	if (seed >= DATA_SEEDS)
 		data_init(w);
+	else if (seed >= DEPLOY_SEEDS)
+		deploy_init(w);
 	admin_start(w);
 	clients_start(w);
 }
@@ -230,6 +232,7 @@ end(struct world *w)
 	for (int i = 0; i < w->host_count; i++)
 		host_fini(&w->hosts[i]);
 	data_fini(w);
+	deploy_fini(w);
 	net_fini(w);
 	packets_fini(w);
 	trust_reports_fini(w);
@@ -246,13 +249,13 @@ struct sums {
 	uint64_t passed, failed;
 };
 
-/* A bug that was planted for a rule on data has to be found by that rule. */
+/* A bug that was planted for a certain rule has to be found by that rule. */
 static bool
 is_expected(const char *reason)
 {
 	const char *bug = planted_name(planted_bug);
 
-	return planted_bug < BUG_OLD_COPY ||
+	return planted_bug < BUG_NO_STANDBY ||
 	       strncmp(reason, bug, strcspn(bug, ":")) == 0;
 }
 
@@ -340,7 +343,9 @@ find_bug(enum bug b)
 	child = fork();
 	if (child == 0) {
 		struct sums unused = { 0 };
-		uint64_t base = b < BUG_OLD_COPY ? 0 : DATA_SEEDS;
+		uint64_t base = b < BUG_NO_STANDBY ? 0
+				: b < BUG_OLD_COPY ? DEPLOY_SEEDS
+						   : DATA_SEEDS;
 		bool fine = true;
 
 		planted_bug = b;
@@ -358,14 +363,18 @@ find_bug(enum bug b)
 }
 
 static int
-run_planted(void)
+run_planted(const char *prefix)
 {
-	int found = 0;
+	int found = 0, tried = 0;
 
-	for (int b = BUG_NONE + 1; b < BUGS; b++)
+	for (int b = BUG_NONE + 1; b < BUGS; b++) {
+		if (!str_starts(planted_name((enum bug)b), prefix))
+			continue;
 		found += find_bug((enum bug)b);
-	printf("%d passed, %d failed\n", found, BUGS - 1 - found);
-	return found != BUGS - 1;
+		tried++;
+	}
+	printf("%d passed, %d failed\n", found, tried - found);
+	return found != tried;
 }
 
 int
@@ -373,12 +382,12 @@ main(int argc, char **argv)
 {
 	uint64_t seed = 1, count = 100;
 
-	if (argc == 2 && strcmp(argv[1], "planted") == 0)
-		return run_planted();
+	if (argc >= 2 && argc <= 3 && strcmp(argv[1], "planted") == 0)
+		return run_planted(argc == 3 ? argv[2] : "");
 	if ((argc > 1 && !str_to_u64(argv[1], &seed)) ||
 	    (argc > 2 && !str_to_u64(argv[2], &count)) || argc > 4) {
 		fprintf(stderr, "usage: sim [SEED [COUNT [trace]]]\n"
-				"       sim planted\n");
+				"       sim planted [PREFIX]\n");
 		return 2;
 	}
 	return run_seeds(seed, count, argc == 4);

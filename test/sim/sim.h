@@ -24,6 +24,8 @@
 #define CONTENTS_MAX 64		/* on a host */
 #define HISTORY_MAX 5
 #define MOUNTS_MAX 2 /* of a container */
+/* The seeds from this one on deploy good and bad versions: deploy/deploy.h. */
+#define DEPLOY_SEEDS UINT64_C(5000000000)
 /* The seeds from this one on are clusters with data; see data/data.h. */
 #define DATA_SEEDS UINT64_C(10000000000)
 #define US_PER_MS UINT64_C(1000)
@@ -88,6 +90,17 @@ struct mounted { /* a volume or folder of a container */
 	uint64_t inode; /* of the copy that the shim has mounted */
 };
 
+/* What the version of a container does; see deploy/deploy.h. */
+enum conduct {
+	CONDUCT_ANY, /* it is of no such version */
+	CONDUCT_WORKS,
+	CONDUCT_COMPLETES,
+	CONDUCT_EXITS,	  /* with 1, soon after its start */
+	CONDUCT_SICK,	  /* it is never healthy */
+	CONDUCT_NO_IMAGE, /* no registry has it */
+	CONDUCT_NO_NODE,  /* none is large enough */
+};
+
 struct container {
 	char task_id[32];
 	char slot_of[64];	 /* service and slot */
@@ -101,6 +114,7 @@ struct container {
 	uint64_t exit_us; /* when the container ends by itself */
 	uint64_t up_us;	  /* when it was started */
 	int image;
+	enum conduct conduct;
 	char content[32]; /* of its secret; "": none */
 	char address[24];
 	char overlay[24];   /* on its first overlay network; "": none */
@@ -124,6 +138,7 @@ struct supply_work {
 	uint64_t id; /* 0: unused */
 	int image;   /* -1: no pull */
 	bool cancelled, failed;
+	uint64_t key; /* of the image's name, with its digest */
 };
 
 /* The networks in the kernel: the wanted and the actual facts. */
@@ -240,10 +255,11 @@ enum fault {
 	FAULT_SECRET, /* changes a secret, or a service that uses it */
 	FAULT_SINGLE, /* creates or changes a container without a service */
 	FAULT_DATA,   /* a command of the user with data */
+	FAULT_DEPLOY, /* a command of the user who deploys versions */
 	FAULTS,
 };
 
-struct plan {
+struct scenario {
 	int managers, workers;
 	uint64_t chaos_ms;
 	uint64_t election_ms, heartbeat_ms;
@@ -261,7 +277,7 @@ struct plan {
 	bool after_forming; /* faults begin when all hosts have joined */
 	bool lose_majority; /* for good: needs force-new-cluster */
 };
-void plan_make(struct world *w, struct plan *p);
+void plan_make(struct world *w, struct scenario *p);
 
 /* ---- the simulation ----------------------------------------------------- */
 
@@ -270,12 +286,15 @@ struct world {
 	uint64_t us;
 	struct dues dues;
 	uint64_t tie;
-	struct plan plan;
+	struct scenario plan;
 	struct host *hosts;
 	int host_count;
-	bool calm;	    /* no more faults */
-	int64_t skipped_ns; /* all wall clocks are ahead by this */
-	struct data *data;  /* NULL: the cluster has none */
+	bool calm;		 /* no more faults */
+	int64_t skipped_ns;	 /* all wall clocks are ahead by this */
+	struct data *data;	 /* NULL: the cluster has none */
+	struct deploys *deploys; /* NULL: no user deploys versions */
+	uint64_t seen_entry; /* deploy_check_entry() has had the log up to here
+			      */
 
 	/* net.c, packets.c */
 	struct list wires, packets;
@@ -438,6 +457,9 @@ void clients_fini(struct world *w);
 bool clients_read_all(struct world *w);
 /* the cluster was replaced by another one */
 void clients_forget(struct world *w);
+/* A rollback, whose target the clients cannot know, is in the log. */
+void clients_rolled_back(struct world *w, const struct service *from,
+			 const struct service *to);
 void clients_begin_with(struct world *w, const struct state *s);
 
 enum op_kind { OP_READ = 1, OP_CREATE, OP_CAS, OP_REMOVE };
@@ -518,6 +540,23 @@ bool data_has_service(const struct world *w, const char *name);
 const char *data_rest(struct world *w, const struct state *st, char *why,
 		      size_t size);
 
+/* ---- deploy/ ------------------------------------------------------------ */
+
+#define MISSING_IMAGE 5 /* in these seeds */
+void deploy_init(struct world *w);
+void deploy_fini(struct world *w);
+void deploy_command(struct world *w);
+void deploy_note_task(struct host *h, struct container *c,
+		      const struct task *t);
+const char *deploy_rest(struct world *w, const struct state *st, char *why,
+			size_t size);
+/* For all seeds: an entry that a node has applied, and a transaction that the
+ * controllers have made of this state. */
+void deploy_check_entry(struct host *h, uint64_t index,
+			const struct changes *all);
+void deploy_check_step(struct host *h, const struct state *st,
+		       const struct tx *tx);
+
 /* ---- plan.c ------------------------------------------------------------- */
 
 void faults_start(struct world *w);
@@ -593,6 +632,14 @@ enum bug {
 	BUG_SPARE,
 	BUG_KEPT,
 	BUG_LAST_COPY,
+	/* in clusters that deploy versions */
+	BUG_NO_STANDBY,
+	BUG_NEW_TURNS,
+	BUG_HEALS_BADLY,
+	BUG_PREVIOUS,
+	BUG_LOST_NETWORK,
+	BUG_ANY_VERSION,
+	BUG_OLD_PIN,
 	/* in clusters with data */
 	BUG_OLD_COPY,
 	BUG_SEAL,
@@ -608,6 +655,11 @@ enum bug {
 	BUG_STOP_FIRST,
 	BUGS,
 };
+/* Declares the original, and begins the function that replaces it. */
+#define WRAP(type, name, ...)                                                  \
+	type __real_##name(__VA_ARGS__);                                       \
+	type __wrap_##name(__VA_ARGS__);                                       \
+	type __wrap_##name(__VA_ARGS__)
 extern enum bug planted_bug;
 const char *planted_name(enum bug b);
 /* the simulation whose nodes are stepped from now on */

@@ -10,6 +10,7 @@
 #include "core/protocol/stack.h"
 #include "core/node/node_impl.h"
 #include "test/sim/sim.h"
+#include "core/manager/update/revision.h"
 
 #define STACK "st"
 #define LABEL "deployed" /* "REVISION/OBJECTS" */
@@ -136,7 +137,7 @@ stack_rest(const struct state *st, char *why, size_t size)
 	for (size_t i = 0; i < state_count(st, OBJECT_NETWORK); i++) {
 		const struct network *n = state_at(st, OBJECT_NETWORK, i);
 
-		if (!n->leaving)
+		if (!n->leaving || revision_needs_network(st, n->head.id))
 			continue;
 		snprintf(why, size, "network %s is still leaving", n->head.id);
 		return why;

@@ -10,6 +10,7 @@
 #include "core/codec/strings.h"
 #include "core/node/node_impl.h"
 #include "test/sim/sim.h"
+#include "core/model/naming.h"
 
 #define PULL_STEPS 4 /* on average, each with a report */
 
@@ -63,14 +64,16 @@ on_work(struct world *w, void *ctx, uint64_t arg)
 
 /* Returns false if the work is going to fail. */
 static bool
-begin_work(struct host *h, uint64_t id, int image)
+begin_work(struct host *h, const struct supply_order *o, int image)
 {
 	for (size_t i = 0; i < ARRAY_LEN(h->supply); i++) {
 		struct supply_work *x = &h->supply[i];
 
 		if (x->id != 0)
 			continue;
-		*x = (struct supply_work){ id, image, false, chance(h->w, 4) };
+		*x = (struct supply_work){ o->id, image, false, chance(h->w, 4),
+					   image_key(o->name) };
+		x->failed |= h->w->deploys != NULL && image == MISSING_IMAGE;
 		go_on_later(h, x);
 		return !x->failed;
 	}
@@ -92,10 +95,10 @@ pull(struct host *h, const struct supply_order *o)
 			continue;
 		if (++running == SUPPLY_PULLS_MAX)
 			world_fail(h->w, "%s: too many pulls at once", h->name);
-		if (x->image == image && !x->cancelled)
+		if (x->key == image_key(o->name) && !x->cancelled)
 			world_fail(h->w, "%s pulls %s twice", h->name, o->name);
 	}
-	(void)begin_work(h, o->id, image);
+	(void)begin_work(h, o, image);
 }
 
 static void
@@ -209,7 +212,7 @@ keep(struct host *h, const struct supply_order *o)
 	    !str_eq(c->id, o->name))
 		world_fail(h->w, "%s keeps wrong data as %s", h->name, o->name);
 	object_unref(c);
-	if (!begin_work(h, o->id, -1) || supply_has_content(h, o->name))
+	if (!begin_work(h, o, -1) || supply_has_content(h, o->name))
 		return;
 	while (i < CONTENTS_MAX && h->contents[i][0] != '\0')
 		i++;

@@ -2,6 +2,7 @@
 #include "core/api/problems/finders.h"
 #include "core/base/str.h"
 #include "core/model/status.h"
+#include "core/manager/update/revision.h"
 
 /* Returns "the update was stopped, because web.1 failed: non-zero exit (1)". */
 static const char *
@@ -40,7 +41,7 @@ find_update_paused(const struct search *s, const void *object,
 				   "correct the service and deploy it again, "
 				   "or try again: swarm service update %s",
 				   name);
-	if (!back && service->previous_spec != NULL)
+	if (!back && revision_has_earlier(service))
 		ret->remedy =
 			arena_printf(s->a,
 				     "correct the service and deploy it again, "

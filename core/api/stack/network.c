@@ -7,6 +7,9 @@
 #include "core/base/str.h"
 #include "core/api/network/network.h"
 #include "core/api/stack/stack.h"
+#include "core/codec/strings.h"
+
+#define REPLACED_MAX 16 /* earlier networks that a network remembers */
 
 /* ---- one network --------------------------------------------------------- */
 
@@ -24,9 +27,22 @@ asked(const struct network *n)
 				 .ipam = n->ipam };
 }
 
-/* d has the differences from the network that is replaced, or is NULL. */
 static void
-create(struct stack_work *w, const struct network_body *b, const struct diff *d)
+note_replaced(struct network *n, const struct network *from)
+{
+	struct arena *a = object_arena(n);
+
+	strings_add(&n->replaces, a, arena_strdup(a, from->head.id));
+	for (uint32_t i = 0; i < from->replaces.count && i < REPLACED_MAX; i++)
+		strings_add(&n->replaces, a,
+			    arena_strdup(a, from->replaces.v[i]));
+}
+
+/* from is the network that is replaced, and d has the differences from it; or
+ * both are NULL. */
+static void
+create(struct stack_work *w, const struct network *from,
+       const struct network_body *b, const struct diff *d)
 {
 	struct network *n = NULL;
 	struct stack_part p;
@@ -38,6 +54,8 @@ create(struct stack_work *w, const struct network_body *b, const struct diff *d)
 	if (!stack_part_end(w, &p, OBJECT_NETWORK, b->name))
 		return;
 	check(n != NULL);
+	if (from != NULL)
+		note_replaced(n, from);
 	stack_note(w, d != NULL ? STACK_UPDATE : STACK_CREATE, &n->head, d);
 	stack_foresee(w, n);
 }
@@ -47,7 +65,7 @@ replace(struct stack_work *w, const struct network *from,
 	const struct network_body *b, const struct diff *d)
 {
 	stack_drop(w, &from->head);
-	create(w, b, d);
+	create(w, from, b, d);
 }
 
 static void
@@ -115,7 +133,7 @@ stack_networks(struct stack_work *w)
 		if (from != NULL)
 			deploy(w, from, b);
 		else
-			create(w, b, NULL);
+			create(w, NULL, b, NULL);
 	}
 	for (uint32_t i = 0; i < s->external_networks.count; i++)
 		check_external(w, str_or(s->external_networks.v[i], ""));

@@ -9,6 +9,7 @@
 #include "core/model/naming.h"
 #include "core/model/status.h"
 #include "core/manager/job.h"
+#include "core/manager/controllers_impl.h"
 
 /* ---- specs --------------------------------------------------------------- */
 
@@ -138,7 +139,9 @@ note_change(struct stack_work *w, const struct service *from,
 		diff_records(&service_spec_type, &x, &y, w->c->a, &d);
 	} else if (update_is_paused(from)) {
 		note_resumed(w, from, &d);
-	} else if (!runs) {
+	} else if (!runs &&
+		   (update_is_active(from) ||
+		    !control_service_is_failing(w->c->env->state, from))) {
 		stack_note(w, STACK_UNCHANGED, &from->head, NULL);
 		return;
 	}
@@ -175,7 +178,8 @@ prepare(struct stack_work *w, struct stack_service *x,
 	return true;
 }
 
-/* The API runs a job at any update; a deployment only by runs_again(). */
+/* The API runs a job at any update; a deployment only by runs_again(). A
+ * deployment tries failing tasks again, whatever it changes. */
 static void
 change(struct stack_work *w, struct stack_part *p, const struct service *from,
        struct service_spec *to)
@@ -187,6 +191,9 @@ change(struct stack_work *w, struct stack_part *p, const struct service *from,
 	control_service_change(&p->c, from, to);
 	if (rests && p->reply.propose)
 		spec_change_keep_run(p->reply.tx.ops[0].object, from);
+	if (from->job == NULL && p->reply.propose)
+		((struct service *)p->reply.tx.ops[0].object)->retry_at =
+			w->env.now.wall_ns;
 }
 
 static void

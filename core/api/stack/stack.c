@@ -69,7 +69,8 @@ refuse(struct stack_work *w)
 void
 stack_part_begin(struct stack_work *w, struct stack_part *p)
 {
-	*p = (struct stack_part){ .r.api_minor = w->c->r->api_minor };
+	*p = (struct stack_part){ .r.api_minor = w->c->r->api_minor,
+				  .r.query = w->c->r->query };
 	p->c = (struct control){ &w->env, &p->r, &p->reply, w->c->a };
 }
 

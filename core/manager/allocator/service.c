@@ -208,6 +208,21 @@ fit_vip(struct fit *f, const struct network *n)
 		(struct virtual_ip){ n->head.id, addr };
 }
 
+/* The tasks of the last version that worked stay reachable on its networks. */
+static void
+keep_vips(struct fit *f, const struct task_spec *of)
+{
+	for (uint32_t i = 0; i < of->networks.count; i++) {
+		const char *id = of->networks.v[i].target;
+		const char *addr = vip_of(&f->s->endpoint, id);
+
+		if (addr != NULL && vip_of(&f->want, id) == NULL &&
+		    ledger_pool(&f->m->ledger, id) != NULL)
+			*array_add(&f->want.virtual_ips, &f->p->arena) =
+				(struct virtual_ip){ id, addr };
+	}
+}
+
 static void
 fit_vips(struct fit *f)
 {
@@ -232,6 +247,8 @@ fit_vips(struct fit *f)
 						  : NULL;
 	if (n != NULL)
 		fit_vip(f, n);
+	if (f->s->fallback != NULL)
+		keep_vips(f, &f->s->fallback->spec.task);
 }
 
 /* ---- one service ------------------------------------------------------ */

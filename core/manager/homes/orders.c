@@ -42,20 +42,32 @@ about(enum volume_verb verb, const struct volume_fact *f)
 /* ---- volumes ------------------------------------------------------------- */
 
 static void
+add_named(struct writer *w, const struct service *s, struct sources sources)
+{
+	for (uint32_t i = 0; i < sources.count; i++)
+		(void)map_put(
+			&w->named,
+			source_name(&sources.v[i], s, 1, NULL, &w->view.arena),
+			(void *)(uintptr_t)s);
+}
+
+/* A failed update returns to the volumes of the last version that worked. */
+static void
 find_named(struct writer *w)
 {
 	struct homes_view *v = &w->view;
 
-	homes_find_users(v);
-	for (uint32_t i = 0; i < v->users.count; i++) {
-		const struct user *u = v->users.v[i];
+	for (size_t i = 0; i < state_count(v->state, OBJECT_SERVICE); i++) {
+		const struct service *s = state_at(v->state, OBJECT_SERVICE, i);
 
-		for (uint32_t k = 0; k < u->sources.count; k++)
-			(void)map_put(&w->named,
-				      source_name(&u->sources.v[k], u->s, 1,
-						  NULL, &v->arena),
-				      (void *)(uintptr_t)u->s);
+		if (s->fallback != NULL)
+			add_named(w, s,
+				  sources_of(&s->fallback->spec.task,
+					     &s->spec.labels, &v->arena));
 	}
+	homes_find_users(v);
+	for (uint32_t i = 0; i < v->users.count; i++)
+		add_named(w, v->users.v[i]->s, v->users.v[i]->sources);
 }
 
 static void

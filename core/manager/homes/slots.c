@@ -7,6 +7,7 @@
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/stay.h"
 #include "core/model/naming.h"
+#include "core/manager/update/standby.h"
 
 static const struct hold *
 hold_of(const struct task *t, const char *name)
@@ -230,10 +231,11 @@ stop_for_data(struct work *k, const struct slot *slot)
 	for (size_t i = slot->count; i > 0; i--) {
 		struct draft *d = slot->v[i - 1];
 		const struct task *t = draft_task(d);
+		bool waits = standby_waits(slot, t);
 
 		if (!is_active(d) || t->holds.count == 0)
 			continue;
-		if (newest != NULL &&
+		if (newest != NULL && !waits &&
 		    (waits_for(newest, t) ||
 		     (t->status.state < TASK_STARTING && waits_for(t, newest))))
 			plan_desire(k->p, d, TASK_SHUTDOWN);
@@ -241,7 +243,7 @@ stop_for_data(struct work *k, const struct slot *slot)
 			 (is_global(k) ? has_lost_copy(&k->p->homes, t)
 				       : has_to_stop(&k->p->homes, t)))
 			plan_edit(k->p, d)->follows_data = true;
-		if (newest == NULL)
+		if (newest == NULL && !waits)
 			newest = t;
 	}
 }

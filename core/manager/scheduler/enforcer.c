@@ -8,6 +8,7 @@
 
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
+#include "core/manager/update/standby.h"
 
 #define REFUSED "assigned node no longer meets constraints"
 
@@ -28,7 +29,8 @@ placement_of(const struct controllers *m, const struct task *t)
 		state_get(m->state, OBJECT_SERVICE, str_or(t->service_id, ""));
 
 	if (s == NULL || (t->spec_version != s->spec_version &&
-			  (update_is_active(s) || update_is_paused(s))))
+			  (update_is_active(s) || update_is_paused(s) ||
+			   s->fallback != NULL)))
 		return t->spec.placement;
 	return s->spec.task.placement;
 }
@@ -84,7 +86,7 @@ enforce_tasks(struct controllers *m, struct plan *p,
 		if ((where == NULL ||
 		     sched_nodes_allow(&m->nodes, &where->constraints, node)) &&
 		    !is_forbidden(tasks.v[i], node->object) &&
-		    reserve(&left, tasks.v[i]))
+		    (standby_is(tasks.v[i]) || reserve(&left, tasks.v[i])))
 			continue;
 		plan_status(p, plan_track(p, tasks.v[i]),
 			    tasks.v[i]->status.state,

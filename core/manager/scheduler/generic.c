@@ -9,6 +9,7 @@
 #include "core/manager/controllers_impl.h"
 #include "core/manager/scheduler/group.h"
 #include "core/model/host/gpus.h"
+#include "core/manager/update/standby.h"
 
 static struct generic_list
 needed_by(const struct task *t)
@@ -129,7 +130,8 @@ users_of(const struct choice *c, const struct named_resource *r)
 	struct users all = { 0 };
 
 	for (size_t i = 0; i < there.count; i++)
-		count_user(there.v[i], r, &all);
+		if (!standby_replaces(c->t, there.v[i]))
+			count_user(there.v[i], r, &all);
 	for (size_t i = 0; i < c->p->count; i++) {
 		const struct draft *d = c->p->v[i];
 

@@ -8,6 +8,7 @@
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 #include "core/model/naming.h"
+#include "core/model/image_pin.h"
 
 /* ---- the limits ------------------------------------------------------ */
 
@@ -92,13 +93,17 @@ image_gc_goal(const struct state *state, uint64_t used)
 /* ---- the images ------------------------------------------------------ */
 
 static void
-add(const struct task_spec *spec, struct buf *ret)
+add(const struct task_spec *spec, const struct image_pin *pin, struct buf *ret)
 {
 	uint64_t key;
 
 	if (spec->container != NULL && !str_empty(spec->container->image) &&
 	    image_ref_key(spec->container->image, &key))
 		buf_put(ret, &key, sizeof(key));
+	if (pin == NULL)
+		return;
+	key = image_key(str_or(pin->digest, ""));
+	buf_put(ret, &key, sizeof(key));
 }
 
 static int
@@ -130,15 +135,17 @@ image_gc_needed(const struct state *state, struct buf *ret)
 	for (size_t i = 0; i < state_count(state, OBJECT_SERVICE); i++) {
 		const struct service *s = state_at(state, OBJECT_SERVICE, i);
 
-		add(&s->spec.task, ret);
+		add(&s->spec.task, s->pin, ret);
+		if (s->fallback != NULL)
+			add(&s->fallback->spec.task, s->fallback->pin, ret);
 		if (s->previous_spec != NULL)
-			add(&s->previous_spec->task, ret);
+			add(&s->previous_spec->task, s->previous_pin, ret);
 	}
 	for (size_t i = 0; i < state_count(state, OBJECT_TASK); i++) {
 		const struct task *t = state_at(state, OBJECT_TASK, i);
 
 		if (task_is_wanted(t))
-			add(&t->spec, ret);
+			add(&t->spec, image_pin_of(t), ret);
 	}
 	sort_unique(ret);
 }

@@ -15,6 +15,8 @@
 #include "core/manager/controllers_impl.h"
 #include "core/manager/scheduler/group.h"
 #include "core/model/naming.h"
+#include "core/manager/update/standby.h"
+#include "core/manager/update/fallback.h"
 
 /* Nodes checked per step, for all groups together. */
 #define NODE_CHECKS_MAX 200000
@@ -128,10 +130,8 @@ place_singly(struct controllers *m, struct plan *p, struct draft **v,
 }
 
 static void
-run_group(struct controllers *m, struct plan *p, struct draft **all,
-	  size_t count)
+run_alike(struct controllers *m, struct plan *p, struct draft **v, size_t count)
 {
-	struct draft **v = arena_dup(&p->arena, all, count * sizeof(*all));
 	struct group g;
 
 	count = place_singly(m, p, v, count);
@@ -143,6 +143,26 @@ run_group(struct controllers *m, struct plan *p, struct draft **all,
 	else
 		place_group(m, p, &g, v, count);
 	group_end(&g);
+}
+
+/* A task that stands by may have the place of the task that it replaces. */
+static void
+run_group(struct controllers *m, struct plan *p, struct draft **all,
+	  size_t count)
+{
+	struct draft **v = arena_array(&p->arena, count, sizeof(*v));
+	size_t left = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		if (!standby_is(draft_task(all[i]))) {
+			v[left++] = all[i];
+			continue;
+		}
+		standby_book(m, p, draft_task(all[i]), -1);
+		run_alike(m, p, &all[i], 1);
+		standby_book(m, p, draft_task(all[i]), 1);
+	}
+	run_alike(m, p, v, left);
 }
 
 /* ---- pending tasks ---------------------------------------------------- */
@@ -326,9 +346,13 @@ put_off(struct controllers *m, const struct task *t)
 static bool
 hold_back(struct controllers *m, struct plan *p, struct draft **v, size_t count)
 {
-	const char *why = controllers_hold(
-		m, str_or(draft_task(v[0])->service_id, ""), &p->arena);
+	const struct task *t = draft_task(v[0]);
+	const struct service *s =
+		state_get(m->state, OBJECT_SERVICE, str_or(t->service_id, ""));
+	const char *why = NULL;
 
+	if (s != NULL && !fallback_has(s, t))
+		why = controllers_hold(m, s->head.id, &p->arena);
 	for (size_t i = 0; i < count && why != NULL; i++)
 		scheduler_wait(p, v[i], why);
 	return why != NULL;

@@ -9,6 +9,12 @@
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/spec_change.h"
+#include "core/manager/update/fallback.h"
+#include "core/manager/update/revision.h"
+#include "core/model/naming.h"
+
+/* How long a task that is left running although it is unhealthy may take. */
+#define STALL_NS (60 * NS_PER_S)
 
 bool
 update_failed_in(const struct work *k, const struct slot *slot)
@@ -23,14 +29,73 @@ update_failed_in(const struct work *k, const struct slot *slot)
 	return false;
 }
 
+/* Returns whether t's status is that old. If not, the service gets a step when
+ * it is. A status from the future was stored by a clock that was wrong. */
+static bool
+is_older(const struct work *k, const struct task *t, int64_t age_ns)
+{
+	int64_t age = k->p->now.wall_ns - t->status.applied_at;
+
+	if (age < 0 || age >= age_ns)
+		return true;
+	watched_wake_at(k->w, k->p->now.mono_ms +
+				      (uint64_t)((age_ns - age) / NS_PER_MS) +
+				      1);
+	return false;
+}
+
+bool
+update_has_lasted(const struct work *k, const struct task *t)
+{
+	return t->status.state == TASK_RUNNING &&
+	       is_older(k, t, update_monitor_ns(k->s));
+}
+
+bool
+update_has_stalled(const struct work *k, const struct task *t)
+{
+	int64_t monitor = update_monitor_ns(k->s);
+
+	return t->status.state == TASK_STARTING && !str_empty(t->status.err) &&
+	       is_older(k, t, monitor > STALL_NS ? monitor : STALL_NS);
+}
+
+/* As in Docker, a task is monitored at least until the next one has had a
+ * second of its turn. */
+static bool
+ended_early(const struct work *k, const struct task *t)
+{
+	int64_t delay = update_config_of(k->s)->delay_ns;
+	int64_t monitor = update_monitor_ns(k->s), ran = restart_ran_ns(t);
+
+	return delay >= monitor ? ran - NS_PER_S <= delay : ran <= monitor;
+}
+
+/* Returns whether t has done its work, like the tasks before it. */
+static bool
+is_done(const struct work *k, const struct slot *slot, const struct task *t)
+{
+	if (t->status.state != TASK_COMPLETE || k->s->fallback != NULL ||
+	    restart_condition_of(&t->spec) == RESTART_ANY)
+		return false;
+	for (size_t i = 0; i < slot->count; i++)
+		if (!slot->v[i]->deleted &&
+		    task_is_wanted(draft_task(slot->v[i])) &&
+		    draft_task(slot->v[i])->status.state == TASK_RUNNING)
+			return false;
+	return true;
+}
+
 /* A task that was told to stop or has to leave its node is no failure. */
 static bool
-is_failure(const struct work *k, const struct task *t)
+is_failure(const struct work *k, const struct slot *slot, const struct task *t)
 {
-	return t->spec_version == k->s->spec_version &&
-	       t->desired_state <= TASK_RUNNING && restart_ended_by_itself(t) &&
-	       !restart_is_displaced(k->m, t) &&
-	       restart_ran_ns(t) <= update_monitor_ns(k->s);
+	if (t->spec_version != k->s->spec_version ||
+	    t->desired_state > TASK_RUNNING || restart_is_displaced(k->m, t))
+		return false;
+	if (!restart_ended_by_itself(t))
+		return update_has_stalled(k, t);
+	return ended_early(k, t) && !is_done(k, slot, t);
 }
 
 /* Marks new failures and returns the last one, or NULL. Failures that do not
@@ -48,7 +113,7 @@ count_new(struct work *k)
 		for (size_t j = 0; j < slot->count; j++) {
 			struct draft *d = slot->v[j];
 
-			if (d->deleted || !is_failure(k, draft_task(d)))
+			if (d->deleted || !is_failure(k, slot, draft_task(d)))
 				continue;
 			plan_edit(k->p, d)->update_failed = true;
 			last = draft_task(d);
@@ -115,19 +180,18 @@ update_pause(struct work *k, const struct task *t, const char *more)
 static bool
 roll_back(struct work *k, const struct task *t)
 {
-	const struct service_spec *to = k->s->previous_spec;
+	struct revision to;
 	struct service *s;
-	struct arena *a;
 	struct err e;
 
 	/* A rebalance does not change the spec, so previous_spec is that of an
 	 * earlier update. */
-	if (to == NULL || k->s->moving.count > 0) {
+	if (!revision_has_earlier(k->s) || k->s->moving.count > 0) {
 		update_pause(k, t,
 			     "; there is no earlier spec to roll back to");
 		return false;
 	}
-	if (spec_change_may_return(k->m->state, to, &e) < 0) {
+	if (revision_earlier(k->m->state, k->s, &k->p->arena, &to, &e) < 0) {
 		update_pause(k, t,
 			     arena_printf(&k->p->arena,
 					  "; it cannot be rolled back: %s",
@@ -135,18 +199,24 @@ roll_back(struct work *k, const struct task *t)
 		return false;
 	}
 	s = plan_service_edit(k->p, k->s);
-	a = object_arena(s);
-	spec_change_put(s, to, k->s->head.version.index);
-	s->registry_auth = s->previous_registry_auth;
-	s->previous_registry_auth = NULL;
-	s->previous_spec = NULL;
-	s->update_status->state = UPDATE_ROLLBACK_STARTED;
+	spec_change_undo(s, k->s, &to);
 	s->update_status->message = arena_printf(
-		a,
+		object_arena(s),
 		"update rolled back due to failure or early termination of "
 		"task %s: %s",
 		t->head.id, reason_of(t));
 	return true;
+}
+
+static const char *
+data_note(const struct work *k)
+{
+	for (size_t i = 0; i < k->slots.count; i++)
+		if (update_failed_in(k, k->slots.v[i]) &&
+		    fallback_is_overtaken(k->s, k->slots.v[i]))
+			return "; the new version has had the data, so only a "
+			       "rollback starts the old one again";
+	return "";
 }
 
 bool
@@ -163,6 +233,6 @@ update_judge(struct work *k)
 	if (action == FAILURE_ROLLBACK &&
 	    k->s->update_status->state == UPDATE_UPDATING)
 		return roll_back(k, last);
-	update_pause(k, last, "");
+	update_pause(k, last, data_note(k));
 	return false;
 }

@@ -9,6 +9,7 @@
 #include "core/base/str.h"
 #include "core/manager/allocator/allocator.h"
 #include "core/manager/validate/validate.h"
+#include "core/manager/update/revision.h"
 
 #define SUBNET_BITS_MIN 16
 #define SUBNET_BITS_MAX 29
@@ -323,7 +324,10 @@ find(const struct state *state, const char *target)
 	n = state_get(state, OBJECT_NETWORK, target);
 	if (n == NULL)
 		n = state_named(state, OBJECT_NETWORK, target);
-	return n != NULL && n->leaving ? NULL : n;
+	if (n != NULL && n->leaving &&
+	    !revision_needs_network(state, n->head.id))
+		return NULL;
+	return n;
 }
 
 static bool

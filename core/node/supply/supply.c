@@ -204,7 +204,7 @@ static void
 lacks(struct node *n, const struct task *t, const struct strings *contents)
 {
 	const char *id = t->head.id;
-	const char *image = str_or(t->spec.container->image, "");
+	const char *image = agent_image_of(n->agent, t, &n->step.arena);
 	struct node_supply *s = &n->supply;
 	struct image_ref ref;
 	struct err ignored;

@@ -10,6 +10,10 @@
 #include "core/model/objects.h"
 #include "net/cli/image/credentials.h"
 #include "net/cli/service/release.h"
+#include "core/protocol/stack.h"
+
+/* The digest that a user wrote after the tag: a forced update keeps it. */
+#define LABEL_DIGEST "swarm.image-digest"
 
 /* Reads the platforms for the scheduler's filter. */
 static void
@@ -112,17 +116,52 @@ resolve(struct cli *cli, struct task_spec *t)
 			cli_clean(&cli->arena, image_pin_error(&e)));
 }
 
-/* Removes the digest of what the tag named before. */
+/* The service keeps its version if the registry does not answer. */
 static void
-forget_digest(struct cli *cli, struct container_spec *c)
+resolve_again(struct cli *cli, struct task_spec *t)
+{
+	const char *was = str_or(t->container->image, "");
+	struct image_ref ref;
+	struct err e;
+	int r;
+
+	if (image_ref_parse(was, &cli->arena, &ref, &e) < 0 || ref.tag == NULL)
+		return;
+	t->container->image = image_ref_familiar(&ref, &cli->arena, false);
+	r = image_pin(cli, t, &e);
+	if (r < 0 && r != -ECONNREFUSED)
+		fprintf(cli->err,
+			"Whether there is a newer version of the image %s is "
+			"unknown, so the service keeps its own: %s\n",
+			cli_clean(&cli->arena, t->container->image),
+			cli_clean(&cli->arena, image_pin_error(&e)));
+	if (r < 0)
+		t->container->image = was;
+}
+
+/* Returns whether the spec has a digest that was found for its tag, not one
+ * that a user wrote. */
+static bool
+follows_tag(const struct service_spec *s)
+{
+	const char *digest = strchr(str_or(s->task.container->image, ""), '@');
+
+	return digest != NULL &&
+	       !str_ends(str_or(kvs_get(&s->labels, STACK_IMAGE_LABEL), ""),
+			 digest) &&
+	       !str_eq(kvs_get(&s->labels, LABEL_DIGEST), digest + 1);
+}
+
+static void
+note_digest(struct service_spec *s, struct arena *a)
 {
 	struct image_ref ref;
 	struct err ignored;
 
-	if (image_ref_parse(str_or(c->image, ""), &cli->arena, &ref,
-			    &ignored) == 0 &&
-	    ref.tag != NULL)
-		c->image = image_ref_familiar(&ref, &cli->arena, false);
+	if (image_ref_parse(str_or(s->task.container->image, ""), a, &ref,
+			    &ignored) == 0)
+		s->labels = kvs_with(&s->labels, a, LABEL_DIGEST,
+				     ref.tag != NULL ? ref.digest : NULL);
 }
 
 int
@@ -136,17 +175,19 @@ resolve_check(const char *value, struct err *e)
 
 void
 service_image_resolve(struct cli *cli, const struct parsed *p, bool changed,
-		      struct task_spec *t)
+		      struct service_spec *s)
 {
 	const char *when = flag_str(p, "resolve-image");
 
+	if (changed)
+		note_digest(s, &cli->arena);
 	if (flag_bool(p, "no-resolve-image") || str_eq(when, "never"))
 		return;
-	if (!changed && !str_eq(when, "always"))
-		return;
-	if (!changed)
-		forget_digest(cli, t->container);
-	resolve(cli, t);
+	if (changed)
+		resolve(cli, &s->task);
+	else if (str_eq(when, "always") ||
+		 (flag_bool(p, "force") && follows_tag(s)))
+		resolve_again(cli, &s->task);
 }
 
 int

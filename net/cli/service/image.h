@@ -12,11 +12,12 @@ struct task_spec;
  * Asks the daemon which digest and platforms the image has in its registry, and
  * records them in the spec ("nginx:1.25@sha256:..."), as Docker's client does.
  * If that fails, the name stays unchanged and a warning is printed on stderr.
- * changed says whether the command names an image. The flags resolve-image and
- * no-resolve-image of p can demand or forbid the question.
+ * changed says whether the command names an image; a forced update asks, too.
+ * The flags resolve-image and no-resolve-image of p can demand or forbid the
+ * question.
  */
 void service_image_resolve(struct cli *cli, const struct parsed *p,
-			   bool changed, struct task_spec *t);
+			   bool changed, struct service_spec *s);
 
 /* The same for one image. Returns 0, or -errno with the reason; the name then
  * is unchanged. */

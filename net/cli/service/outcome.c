@@ -98,16 +98,33 @@ ended_likewise(const struct task *t, const struct task *next)
 	return has_failed(t);
 }
 
-/* Returns how many of the latest tasks failed in a row, or completed. */
-static uint32_t
-ends_in_a_row(const struct group *g)
+/* Returns when the service was changed, if the managers have not reacted yet.
+ */
+static int64_t
+changed_at(const struct service *s)
 {
+	const struct update_status *u = s->update_status;
+
+	if (u == NULL)
+		return s->head.updated_at;
+	return u->completed_at == 0 ? u->started_at : 0;
+}
+
+/* Returns how many of the latest tasks failed in a row, or completed. If the
+ * newest is from after the last change, older ones do not count: their cause
+ * may be mended. */
+static uint32_t
+ends_in_a_row(const struct service *s, const struct group *g)
+{
+	int64_t since =
+		g->v[0].head.created_at >= changed_at(s) ? changed_at(s) : 0;
 	uint32_t n = 0, first = 0;
 
 	if (!task_state_ended(g->v[0].status.state))
 		first = 1; /* its replacement exists already */
 	for (uint32_t i = first; i < g->count; i++, n++)
-		if (!ended_likewise(&g->v[i], &g->v[first]) ||
+		if (g->v[i].head.created_at < since ||
+		    !ended_likewise(&g->v[i], &g->v[first]) ||
 		    g->v[first].status.timestamp - g->v[i].status.timestamp >
 			    TOGETHER_NS)
 			break;
@@ -134,6 +151,25 @@ is_stranded(const struct task *t)
 	       !task_waits_for_service(t) && !task_waits_for_move(t);
 }
 
+/* Returns NULL if t runs, or is on its way. */
+static const char *
+why_waiting(const struct service *s, const struct task *t, struct arena *a)
+{
+	if (is_stranded(t))
+		return arena_printf(
+			a, "%s is still pending: %s; see: swarm service ps %s",
+			name_of(s, t, a), t->status.err, s->spec.name);
+	if (t->status.lost)
+		return arena_printf(
+			a, "%s is on a host that is down; see: swarm problems",
+			name_of(s, t, a));
+	if (t->status.state == TASK_STARTING && !str_empty(t->status.err))
+		return arena_printf(a, "%s is %s; see: swarm service logs %s",
+				    name_of(s, t, a), t->status.err,
+				    s->spec.name);
+	return NULL;
+}
+
 /* Returns why the slot will not reach the desired state, or NULL. */
 static const char *
 look_at(const struct service *s, const struct group *g, struct arena *a,
@@ -146,20 +182,10 @@ look_at(const struct service *s, const struct group *g, struct arena *a,
 	    t->desired_state >= TASK_COMPLETE) {
 		ret->completed++;
 	} else if (task_is_wanted(t)) {
-		if (is_stranded(t) && ret->waiting == NULL)
-			ret->waiting = arena_printf(
-				a,
-				"%s is still pending: %s; see: swarm service "
-				"ps %s",
-				name_of(s, t, a), t->status.err, s->spec.name);
-		if (t->status.lost && ret->waiting == NULL)
-			ret->waiting = arena_printf(
-				a,
-				"%s is on a host that is down; see: swarm "
-				"problems",
-				name_of(s, t, a));
+		if (ret->waiting == NULL)
+			ret->waiting = why_waiting(s, t, a);
 		if (t->status.state == TASK_RUNNING || has_limit(t) ||
-		    ends_in_a_row(g) < OUTCOME_ENDS_MAX)
+		    ends_in_a_row(s, g) < OUTCOME_ENDS_MAX)
 			return NULL;
 		last += !task_state_ended(t->status.state);
 		if (last->status.state == TASK_COMPLETE)
@@ -182,18 +208,6 @@ look_at(const struct service *s, const struct group *g, struct arena *a,
 				    details_of(t, a), where_to_look(s, t, a));
 	}
 	return NULL;
-}
-
-/* Returns when the service was changed, if the managers have not reacted yet.
- */
-static int64_t
-changed_at(const struct service *s)
-{
-	const struct update_status *u = s->update_status;
-
-	if (u == NULL)
-		return s->head.updated_at;
-	return u->completed_at == 0 ? u->started_at : 0;
 }
 
 static bool

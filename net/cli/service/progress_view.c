@@ -42,7 +42,7 @@ by_slot(const void *x, const void *y)
 
 /*
  * During an update, the updater decides how to react to failures, unless its
- * failure action is "continue".
+ * settings tolerate them: then it may try for ever.
  */
 static bool
 updater_decides(const struct service *s)
@@ -53,7 +53,8 @@ updater_decides(const struct service *s)
 						: s->spec.update;
 
 	return (state == UPDATE_UPDATING || state == UPDATE_ROLLBACK_STARTED) &&
-	       (u == NULL || u->failure_action != FAILURE_CONTINUE);
+	       (u == NULL || (u->failure_action != FAILURE_CONTINUE &&
+			      u->max_failure_ratio == 0));
 }
 
 static bool

@@ -472,6 +472,23 @@ edit_lost_race(const struct err *e)
 }
 
 static int
+roll_back(struct cli *cli, const struct parsed *p, const struct service *s,
+	  struct err *e)
+{
+	int r = post_update(cli, p, s, "&rollback=previous", e);
+
+	if (r == 0 || strstr(e->msg, "does not have a previous spec") == NULL)
+		return r;
+	return err_set(e, r,
+		       "service %s has no earlier version to go back to: %s",
+		       cli_clean(&cli->arena, s->spec.name),
+		       s->update_status != NULL
+			       ? "its last update was rolled back already"
+			       : "it was not updated since it was created or "
+				 "last rolled back");
+}
+
+static int
 update_once(struct cli *cli, const struct parsed *p, struct service *s,
 	    struct err *e)
 {
@@ -481,7 +498,7 @@ update_once(struct cli *cli, const struct parsed *p, struct service *s,
 	*s = (struct service){ 0 };
 	r = read_service(cli, p->args.v[0], s, e);
 	if (r == 0 && flag_bool(p, "rollback"))
-		return post_update(cli, p, s, "&rollback=previous", e);
+		return roll_back(cli, p, s, e);
 	/* The managers keep such fields for clients that do not know them. */
 	if (model_flagged_field(&service_spec_type, &s->spec, FIELD_NEWER))
 		query = "&complete=1";
@@ -492,8 +509,7 @@ update_once(struct cli *cli, const struct parsed *p, struct service *s,
 	if (r == 0)
 		r = service_network_update(cli, p, &s->spec.task, e);
 	if (r == 0)
-		service_image_resolve(cli, p, flag_given(p, "image"),
-				      &s->spec.task);
+		service_image_resolve(cli, p, flag_given(p, "image"), &s->spec);
 	return r == 0 ? post_update(cli, p, s, query, e) : r;
 }
 

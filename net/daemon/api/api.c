@@ -117,7 +117,7 @@ queue_request(struct daemon *d, const struct request *r)
 /* The function that takes the requests of each part. The HTTP server answers
  * its own. */
 static void (*const parts[])(struct daemon *d, const struct request *r) = {
-	[OP_AT_CONTROL] = queue_request,
+	[OP_AT_CONTROL] = api_pin_first,
 	[OP_AT_NODE] = queue_request,
 	[OP_AT_IMAGES] = api_images,
 	[OP_AT_VOLUMES] = api_volumes,

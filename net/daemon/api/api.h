@@ -44,6 +44,8 @@ void api_image_send(struct daemon *d, const struct request *r);
 void api_image_upload(struct daemon *d, const struct request *r);
 void api_metrics(struct daemon *d, const struct request *r);
 void api_registry_query(struct daemon *d, const struct request *r);
+/* Finds out what the tags in r mean, and then passes it to the node. */
+void api_pin_first(struct daemon *d, const struct request *r);
 void api_volumes(struct daemon *d, const struct request *r);
 
 void api_attach(struct daemon *d, const struct request *r,

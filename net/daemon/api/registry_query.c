@@ -2,8 +2,12 @@
  * registry_query.c - requests that a registry answers. A process of its own
  * asks it, as for a pull, and its answer is passed on. An image that is on this
  * host is answered from here if the registry fails to answer soon.
+ *
+ * A request that makes tasks of an image without a digest waits for the same
+ * answer, and takes it along to the managers (core/model/image_pin.h).
  */
 #include <string.h>
+#include <jansson.h>
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
@@ -12,6 +16,9 @@
 #include "exec/image/image.h"
 #include "net/daemon/api/api.h"
 #include "net/daemon/api/pending.h"
+#include "core/api/pins.h"
+#include "core/model/image_pin.h"
+#include "core/protocol/oci.h"
 
 #define QUESTIONS_MAX 16 /* at once */
 /* Clients ask before they create a service, and should not wait long for a
@@ -24,7 +31,29 @@ struct query {
 	struct child *child;
 	char *image; /* NULL: this host does not have it */
 	ev_timer timer;
+	struct arena arena;
+	struct request *next;	/* goes on with the answer; or NULL */
+	const char *next_image; /* what it names */
 };
+
+/* Adds the digest in an answer to GET /distribution. That of an image's
+ * configuration is for one architecture. */
+static void
+add_pin(struct request *r, const char *image, const char *answer,
+	struct arena *a)
+{
+	json_t *root = json_loads(answer, 0, NULL);
+	struct image_pin pin = { 0 };
+	const char *type;
+
+	if (json_unpack(root, "{s:{s:s,s:s}}", "Descriptor", "digest",
+			&pin.digest, "mediaType", &type) == 0 &&
+	    (!str_eq(type, OCI_MEDIA_CONFIG) ||
+	     json_unpack(root, "{s:[{s:s}]}", "Platforms", "architecture",
+			 &pin.architecture) == 0))
+		r->query = image_pin_write(&r->query, image, &pin, a);
+	json_decref(root);
+}
 
 static void
 answer_from_here(struct daemon *d, uint64_t request_id, const char *image)
@@ -44,6 +73,7 @@ on_gone(struct pending *p)
 	if (q->child != NULL)
 		child_forget(q->child);
 	mem_free(q->image);
+	arena_wipe(&q->arena);
 	mem_free(q);
 }
 
@@ -55,7 +85,9 @@ fail(struct query *q, uint64_t status, const char *why)
 {
 	struct pending *p = &q->request;
 
-	if (q->image != NULL)
+	if (q->next != NULL)
+		inbox_add_request(&p->d->inbox, q->next);
+	else if (q->image != NULL)
 		answer_from_here(p->d, p->id, q->image);
 	else
 		api_refuse(p->d, p->id,
@@ -77,8 +109,13 @@ on_report(void *ctx, const void *report)
 		fail(q, r->status, text);
 		return;
 	}
-	http_reply(q->request.d->http, q->request.id, 200, HTTP_JSON, text,
-		   strlen(text));
+	if (q->next != NULL) {
+		add_pin(q->next, q->next_image, text, &q->arena);
+		inbox_add_request(&q->request.d->inbox, q->next);
+	} else {
+		http_reply(q->request.d->http, q->request.id, 200, HTTP_JSON,
+			   text, strlen(text));
+	}
 	pending_gone(&q->request);
 }
 
@@ -111,7 +148,8 @@ is_busy(const struct daemon *d)
 
 /* here: this host has the image, if the order is about one. */
 static void
-ask(struct daemon *d, uint64_t request_id, struct pull_order *order, bool here)
+ask(struct daemon *d, const struct request *r, struct pull_order *order,
+    bool here)
 {
 	struct child_config config = {
 		.command = "image-loader",
@@ -127,13 +165,18 @@ ask(struct daemon *d, uint64_t request_id, struct pull_order *order, bool here)
 
 	if (is_busy(d)) {
 		api_refuse(
-			d, request_id, 503,
+			d, r->id, 503,
 			"too many questions to registries at once: try again");
 		return;
 	}
 	config.ctx = q = mem_new(sizeof(*q));
 	q->image = here ? mem_strdup(order->image) : NULL;
-	pending_add(d, &q->request, request_id, &ops);
+	if (op_row(r->op)->at != OP_AT_REGISTRY) {
+		q->next = arena_alloc(&q->arena, sizeof(*q->next));
+		request_copy(r, &q->arena, q->next);
+		q->next_image = arena_strdup(&q->arena, order->image);
+	}
+	pending_add(d, &q->request, r->id, &ops);
 	ev_timer_init(&q->timer, on_timeout, here ? HERE_S : ELSEWHERE_S, 0);
 	ev_timer_start(d->loop, &q->timer);
 	order->hosts = d->options.hosts;
@@ -169,7 +212,7 @@ find_digest(struct daemon *d, const struct request *r)
 	else if (!named)
 		api_refuse(d, r->id, 400, "%s", e.msg);
 	else
-		ask(d, r->id, &order, origin == IMAGE_PULLED);
+		ask(d, r, &order, origin == IMAGE_PULLED);
 }
 
 static void
@@ -187,7 +230,7 @@ log_in(struct daemon *d, const struct request *r)
 	} else {
 		order.server = registry_host(auth.server, &a);
 		order.auth = registry_auth_write(&auth, &a);
-		ask(d, r->id, &order, false);
+		ask(d, r, &order, false);
 	}
 	arena_wipe(&a);
 }
@@ -199,4 +242,34 @@ api_registry_query(struct daemon *d, const struct request *r)
 		log_in(d, r);
 	else
 		find_digest(d, r);
+}
+
+/* Without a pin, the first task decides. So no failure refuses the request. */
+void
+api_pin_first(struct daemon *d, const struct request *r)
+{
+	const struct state *state = node_state(d->node);
+	owned(arena_wipe) struct arena a = { 0 };
+	struct pins_wanted want = { 0 };
+	struct request next = *r;
+
+	if (state != NULL)
+		pins_find(state, r, &a, &want);
+	for (uint32_t i = 0; i < want.images.count; i++) {
+		struct pull_order order = { .image = want.images.v[i],
+					    .auth = want.registry_auth };
+		enum image_origin origin =
+			images_origin(d->images, order.image);
+		owned(buf_fini) struct buf answer = { 0 };
+
+		if (origin != IMAGE_MADE && want.asks_registry && !is_busy(d)) {
+			ask(d, r, &order, origin == IMAGE_PULLED);
+			return;
+		}
+		if (origin == IMAGE_MADE &&
+		    images_api_distribution(d->images, order.image, &answer) ==
+			    200)
+			add_pin(&next, order.image, buf_cstr(&answer), &a);
+	}
+	inbox_add_request(&d->inbox, &next);
 }

@@ -11,20 +11,16 @@
 #include "core/node/node_impl.h"
 #include "test/sim/data/data.h"
 
-/* Declares the original, and begins the function that replaces it. */
-#define WRAP(type, name, ...)                                                  \
-	type __real_##name(__VA_ARGS__);                                       \
-	type __wrap_##name(__VA_ARGS__);                                       \
-	type __wrap_##name(__VA_ARGS__)
-
 WRAP(int, state_apply, struct state *s, struct tx *tx, uint64_t index,
      struct changes *changes, struct err *e)
 {
 	int r = __real_state_apply(s, tx, index, changes, e);
 	struct host *h = planted_stepped();
 
-	if (r == 0 && h->w->data != NULL && h->node != NULL &&
-	    s == node_state(h->node))
+	if (r < 0 || h->node == NULL || s != node_state(h->node))
+		return r;
+	deploy_check_entry(h, index, changes);
+	if (h->w->data != NULL)
 		tables_check(h, index, changes);
 	return r;
 }

@@ -138,8 +138,8 @@ def test_a_constraint_that_no_node_meets_is_explained():
 
 def test_health_decides_when_a_task_runs():
     """A task is starting until it is healthy, and stopped when it is
-    unhealthy. As in Docker, a container that exits with 0 on the stop signal
-    is complete even then."""
+    unhealthy. It has failed then, even if it exits with 0 on the stop
+    signal."""
     with Node() as n:
         n.init()
         body = {"Name": "h", "TaskTemplate": {
@@ -154,7 +154,7 @@ def test_health_decides_when_a_task_runs():
             "CMD", "/swarm", "whoami", "--no-such-flag"]
         check(n.ask("POST", "/services/create", body).status == 201, "create")
         wait_for("it is stopped and replaced", lambda: [
-            t for t in n.tasks("u") if t["Status"]["State"] == "complete"])
+            t for t in n.tasks("u") if t["Status"]["State"] == "failed"])
         check(not [t for t in n.tasks("u") if t["Status"]["State"] ==
                    "running"], "an unhealthy task was called running")
 

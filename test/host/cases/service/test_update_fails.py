@@ -28,14 +28,15 @@ class Updates(Shell):
 
 
 def test_a_failed_update_is_paused_and_says_why():
-    """The other tasks stay. An update without a change tries again, and a
-    rollback ends it."""
+    """The other tasks stay, and the old version replaces the one that failed.
+    An update without a change tries again, and a rollback ends it."""
     with Updates() as n:
         n.service("web", "--replicas", "3")
         out = n.update("web", ok=False)
         check_in(f"service update paused: update paused {TASK} ", out)
         check_in("task: non-zero exit (3)", out)
-        check(n.old("web") == 2, "two are as they were")
+        wait_for("the old version is back in the third slot",
+                 lambda: n.old("web") == 3)
         why = n.status("web")["Message"]
         out = n.swarm("service", "inspect", "--pretty", "web")
         check_in(" State:\t\tpaused\n", out)

@@ -597,7 +597,7 @@ T(a_paused_container_goes_on_to_be_stopped)
 	fini(&h);
 }
 
-T(an_unhealthy_task_that_exits_with_0_is_complete)
+T(an_unhealthy_task_that_exits_with_0_has_failed)
 {
 	struct host h;
 
@@ -607,7 +607,8 @@ T(an_unhealthy_task_that_exits_with_0_is_complete)
 	probe_result(&h, 1);
 	probe_result(&h, 1);
 	exits(&h, "t1", 0);
-	EQ(status(&h)->state, TASK_COMPLETE);
+	EQ(status(&h)->state, TASK_FAILED);
+	OK(str_starts(status(&h)->err, "task: unhealthy"));
 	fini(&h);
 }
 

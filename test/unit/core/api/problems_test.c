@@ -115,7 +115,8 @@ update_web(struct cluster_test *c, int failure_action)
 
 	spec.task.force_update++;
 	spec.update = &u;
-	ct_service_put(c, spec_change_next(from, &spec, NULL));
+	ct_service_put(c, spec_change_next(c->state, from,
+					   &(struct revision){ .spec = spec }));
 }
 
 T(a_start_is_a_problem_only_if_it_takes_long)
@@ -308,8 +309,10 @@ T(a_job_is_one_while_it_fails)
 	EQ_STR(listed(&c), "job-failed/job 0: job.1 failed, and its restart "
 			   "policy does not replace it: non-zero exit (3)\n");
 	ct_service_put(&c,
-		       spec_change_next(ct_service(&c, "job"),
-					&ct_service(&c, "job")->spec, NULL));
+		       spec_change_next(
+			       c.state, ct_service(&c, "job"),
+			       &(struct revision){
+				       .spec = ct_service(&c, "job")->spec }));
 	ct_work(&c);
 	ct_reports(&c, ct_task(&c, "job", 1), TASK_COMPLETE);
 	wait_s(&c, 700);

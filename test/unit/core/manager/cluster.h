@@ -315,6 +315,19 @@ ct_obey(struct cluster_test *c, const struct task *t)
 	return true;
 }
 
+/* The workers prepare the tasks that stand by, and do nothing else. */
+static MAY_BE_UNUSED void
+ct_prepare(struct cluster_test *c)
+{
+	for (size_t i = 0; i < state_count(c->state, OBJECT_TASK); i++) {
+		const struct task *t = state_at(c->state, OBJECT_TASK, i);
+
+		if (t->stands_by && t->desired_state == TASK_READY)
+			(void)ct_obey(c, t);
+	}
+	ct_settle(c);
+}
+
 /* All workers move their tasks to the desired states until nothing changes. */
 static MAY_BE_UNUSED void
 ct_work(struct cluster_test *c)

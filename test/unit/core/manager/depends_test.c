@@ -206,6 +206,7 @@ T(an_update_waits_before_it_stops_anything)
 	ct_reports(&c, ct_task(&c, "shop_db", 1), TASK_RUNNING);
 	EQ_STR(ct_service(&c, "shop_web")->update_status->message,
 	       "update in progress");
+	ct_prepare(&c);
 	EQ(ct_count(&c, "shop_web", TASK_RUNNING, TASK_RUNNING), 0);
 	ct_fini(&c);
 }

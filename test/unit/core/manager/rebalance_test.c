@@ -231,6 +231,7 @@ T(tasks_move_within_the_limits_of_the_update_config)
 		EQ(s->moving.count, 4);
 		EQ(s->update_status->state, UPDATE_UPDATING);
 		EQ_STR(s->update_status->message, "rebalance in progress");
+		ct_prepare(&c);
 		EQ(ct_count(&c, "web", TASK_RUNNING, TASK_SHUTDOWN),
 		   rows[i].first);
 		EQ(ask(&c, "", &body), 400);
@@ -261,6 +262,7 @@ T(a_rebalance_continues_under_a_new_leader)
 	EQ(ask(&c, "", &body), 200);
 	ct_settle(&c);
 	ct_new_leader(&c);
+	ct_prepare(&c);
 	EQ(ct_count(&c, "web", 0, TASK_SHUTDOWN), 1); /* no second one */
 	ct_work(&c);
 	EQ(on_node(&c, "node1"), 2);

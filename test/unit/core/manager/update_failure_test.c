@@ -126,7 +126,7 @@ T(the_first_failure_pauses_an_update_by_default)
 		ct_wait_ms(&c, 600000);
 		ct_new_leader(&c);
 		ct_work(&c);
-		EQ(count(&c, "whoami", true), 2);
+		EQ(count(&c, "whoami", true), rows[i].runs_first ? 2 : 3);
 		EQ(state(&c), UPDATE_PAUSED);
 		update(&c, "good"); /* and continues with the next spec */
 		for (int slot = 0; slot < 3; slot++) {
@@ -191,7 +191,9 @@ T(failures_beyond_the_ratio_stop_an_update)
 				if (!str_eq(t->spec.container->image, "bad") ||
 				    t->is_restart)
 					continue;
-				ct_reports(&c, t, TASK_REJECTED);
+				ct_prepare(&c);
+				ct_reports(&c, ct_task(&c, "web", slot),
+					   TASK_REJECTED);
 				ct_new_leader(
 					&c); /* which must know the failures */
 				ct_wait_ms(&c, 1);
@@ -250,7 +252,7 @@ T(thousands_of_simultaneous_failures_are_all_counted)
 	for (uint64_t slot = 1; slot <= 2500; slot++) {
 		all = state_tasks_of_slot(c.state, "web", slot);
 		for (size_t i = 0; i < all.count; i++)
-			if (all.v[i]->desired_state <= TASK_RUNNING) {
+			if (all.v[i]->stands_by) {
 				ct_report(&c, all.v[i], TASK_REJECTED);
 				break;
 			}
@@ -287,7 +289,7 @@ T(a_failed_update_is_rolled_back)
 		EQ_STR(ct_service(&c, "web")->spec.task.container->image,
 		       "whoami");
 		OK(ct_service(&c, "web")->previous_spec == NULL);
-		EQ(count(&c, "whoami", true), 2); /* never stopped */
+		EQ(count(&c, "whoami", true), 4); /* never stopped */
 		ct_work(&c);
 		EQ(count(&c, "whoami", true), 4);
 		EQ(count(&c, "bad", false), 0);
@@ -313,6 +315,7 @@ T(a_failed_rollback_is_paused)
 	s->previous_spec->rollback->failure_action = FAILURE_ROLLBACK;
 	ct_service_put(&c, s);
 	ct_wait_ms(&c, 1);
+	ct_prepare(&c);
 	OK(fail_one(&c, "bad", TASK_FAILED));
 	EQ(state(&c), UPDATE_ROLLBACK_STARTED);
 	ct_wait_ms(&c, 1);
@@ -382,6 +385,7 @@ T(a_slot_without_a_node_does_not_block_others)
 		update(&c, images[i]);
 		if (i == 1)
 			ct_new_leader(&c);
+		ct_prepare(&c);
 		OK(count(&c, i == 0 ? "whoami" : images[i - 1], true) == 2);
 		ct_work(&c);
 		ct_wait_ms(&c, 1000);
@@ -414,9 +418,9 @@ need_a_label(struct service *s)
 	p->constraints.count = 1;
 }
 
-/* The updated slot finds no node. No other slot may be stopped, even when the
+/* The updated slot finds no node. No task may be stopped, even when the
  * nodes are checked again. */
-T(an_update_that_finds_no_node_stops_only_one_slot)
+T(an_update_that_finds_no_node_stops_no_task)
 {
 	static void (*const needs[])(struct service *) = { need_much_memory,
 							   need_a_label };
@@ -435,7 +439,7 @@ T(an_update_that_finds_no_node_stops_only_one_slot)
 		ct_new_leader(&c);
 		ct_wait_ms(&c, 600000);
 		ct_work(&c);
-		EQ(count(&c, "whoami", true), 3);
+		EQ(count(&c, "whoami", true), 4);
 		EQ(state(&c), UPDATE_UPDATING);
 		ct_fini(&c);
 	}

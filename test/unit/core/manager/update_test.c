@@ -87,6 +87,8 @@ T(an_update_replaces_one_slot_after_the_other_by_default)
 	EQ_STR(ct_service(&c, "web")->update_status->message,
 	       "update in progress");
 	EQ(live(&c, "v2"), 1);
+	EQ(live(&c, "whoami"), 3); /* until the new task is prepared */
+	ct_prepare(&c);
 	EQ(live(&c, "whoami"), 2);
 	/* stop-first: the new task waits for the old one */
 	EQ(ct_count(&c, "web", TASK_RUNNING, TASK_SHUTDOWN), 1);
@@ -97,7 +99,7 @@ T(an_update_replaces_one_slot_after_the_other_by_default)
 			break;
 		}
 	EQ(ct_count(&c, "web", 0, TASK_READY), 0);
-	EQ(ct_count(&c, "web", TASK_ASSIGNED, TASK_RUNNING), 1);
+	EQ(ct_count(&c, "web", TASK_READY, TASK_RUNNING), 1);
 	EQ(live(&c, "v2"), 1); /* until the new task runs */
 	work(&c);
 	EQ(live(&c, "v2"), 3);
@@ -525,9 +527,8 @@ T(a_host_port_is_handed_over)
 	ct_work(&c);
 	ct_wait_ms(&c, 1000);
 	new_image(&c, "v2");
-	EQ(ct_task(&c, "web", 1)->status.state, TASK_PENDING);
-	EQ_STR(ct_task(&c, "web", 1)->status.err,
-	       "no suitable node (host-mode port already in use on 1 node)");
+	EQ(ct_task(&c, "web", 1)->status.state, TASK_ASSIGNED);
+	EQ(live(&c, "whoami"), 1);
 	ct_work(&c);
 	EQ(live(&c, "v2"), 1);
 	EQ(final_state(&c), UPDATE_COMPLETED);

@@ -1,0 +1,86 @@
+/* pins.c - see pins.h. */
+#include "core/api/pins.h"
+
+#include "core/api/control_impl.h"
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/manager/pull_auth.h"
+#include "core/model/image_pin.h"
+#include "core/model/status.h"
+#include "core/protocol/stack.h"
+#include "core/model/naming.h"
+
+static void
+add(const struct service_spec *spec, struct arena *a, struct pins_wanted *ret)
+{
+	const struct container_spec *c = spec->task.container;
+
+	if (c != NULL && image_pin_is_wanted(c->image) &&
+	    !strings_has(&ret->images, c->image))
+		strings_add(&ret->images, a, c->image);
+}
+
+static void
+find_in_stack(const struct request *r, struct arena *a, struct pins_wanted *ret)
+{
+	struct stack stack;
+	struct err ignored;
+
+	if (model_json_read(&stack_type, str_or(r->body, ""), r->body_len, a,
+			    &stack, &ignored) < 0)
+		return;
+	for (uint32_t i = 0; i < stack.services.count; i++)
+		add(&stack.services.v[i].spec, a, ret);
+}
+
+/* Clients send the defaults that they have read, as when they scale. */
+static bool
+starts_tasks(const struct state *state, const struct service *s,
+	     const struct service_spec *spec, struct arena *a)
+{
+	struct service_spec was, is;
+
+	service_spec_with_defaults(&s->spec, a, &was);
+	service_spec_with_defaults(spec, a, &is);
+	return s->job != NULL || update_is_paused(s) ||
+	       !model_equal(&task_spec_type, &was.task, &is.task) ||
+	       !endpoint_spec_same(was.endpoint, is.endpoint) ||
+	       control_service_is_failing(state, s);
+}
+
+static void
+find_in_service(const struct state *state, const struct request *r,
+		struct arena *a, struct pins_wanted *ret)
+{
+	const struct service *s = NULL;
+	struct service_spec spec;
+	struct err ignored;
+
+	if (str_eq(request_query(r, "rollback"), "previous") ||
+	    model_json_read(&service_spec_type, str_or(r->body, ""),
+			    r->body_len, a, &spec, &ignored) < 0)
+		return;
+	add(&spec, a, ret);
+	if (ret->images.count == 0)
+		return;
+	if (r->op == OP_SERVICE_UPDATE && !str_empty(spec.name))
+		s = state_named(state, OBJECT_SERVICE, spec.name);
+	if (s != NULL && !starts_tasks(state, s, &spec, a))
+		ret->images.count = 0;
+	ret->asks_registry = true;
+	ret->registry_auth = str_or(
+		r->registry_auth,
+		str_or(s != NULL ? s->registry_auth : NULL,
+		       pull_auth_for(state, spec.task.container->image)));
+}
+
+void
+pins_find(const struct state *state, const struct request *r, struct arena *a,
+	  struct pins_wanted *ret)
+{
+	*ret = (struct pins_wanted){ 0 };
+	if (r->op == OP_STACK_DEPLOY)
+		find_in_stack(r, a, ret);
+	else if (r->op == OP_SERVICE_CREATE || r->op == OP_SERVICE_UPDATE)
+		find_in_service(state, r, a, ret);
+}

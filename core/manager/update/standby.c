@@ -1,0 +1,180 @@
+/* standby.c - see standby.h. */
+#include "core/manager/update/standby.h"
+
+#include "core/base/str.h"
+#include "core/manager/upgrade.h"
+#include "core/model/naming.h"
+
+bool
+standby_is(const struct task *t)
+{
+	return t->stands_by && t->desired_state == TASK_READY;
+}
+
+bool
+standby_replaces(const struct task *t, const struct task *other)
+{
+	return standby_is(t) && task_is_wanted(other) &&
+	       !str_eq(t->head.id, other->head.id) &&
+	       str_eq(t->service_id, other->service_id) &&
+	       task_cmp_place(t, other) == 0;
+}
+
+/* Returns a task that t waits for, or NULL. Of two that stand by, the older
+ * one has lost the task that it waited for, and goes first. */
+static const struct task *
+awaited_by(const struct slot *slot, const struct task *t)
+{
+	for (size_t i = 0; i < slot->count && standby_is(t); i++) {
+		const struct task *o = draft_task(slot->v[i]);
+
+		if (!slot->v[i]->deleted && standby_replaces(t, o) &&
+		    (!standby_is(o) || o->spec_version < t->spec_version))
+			return o;
+	}
+	return NULL;
+}
+
+bool
+standby_waits(const struct slot *slot, const struct task *t)
+{
+	return awaited_by(slot, t) != NULL;
+}
+
+/* ---- when it begins and ends --------------------------------------------- */
+
+static bool
+has_port(const struct task *t, uint32_t key)
+{
+	for (uint32_t i = 0; t->endpoint && i < t->endpoint->ports.count; i++) {
+		uint32_t own = host_port_key(&t->endpoint->ports.v[i]);
+
+		if (own != 0 && (key == 0 || own == key))
+			return true;
+	}
+	return false;
+}
+
+/* An earlier release would, as the leader, start the new task beside the old
+ * one; and as their node, open the ports of both. */
+bool
+standby_is_possible(const struct work *k, const struct task *old)
+{
+	const struct node_object *n =
+		state_get(k->m->state, OBJECT_NODE, str_or(old->node_id, ""));
+
+	return !upgrade_has_old_manager(k->m->state) &&
+	       !(n != NULL && upgrade_is_due(n) && has_port(old, 0));
+}
+
+static bool
+fills_network(const struct work *k, const struct task *old)
+{
+	for (uint32_t i = 0; i < old->networks.count; i++) {
+		const struct pool *p = ledger_pool(
+			&k->m->ledger, old->networks.v[i].network_id);
+
+		if (p != NULL && numbers_free(&p->numbers) == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool
+is_port_awaited(const struct state *state, const struct task *t, uint32_t key)
+{
+	for (size_t i = 0; i < state_count(state, OBJECT_TASK); i++) {
+		const struct task *o = state_at(state, OBJECT_TASK, i);
+
+		if (standby_is(o) && o->status.state == TASK_PENDING &&
+		    !str_eq(o->service_id, t->service_id) && has_port(o, key))
+			return true;
+	}
+	return false;
+}
+
+/* Two services exchange their host ports. */
+static bool
+swaps_port(const struct work *k, const struct task *t, const struct task *old)
+{
+	const struct endpoint_spec *e = old->endpoint;
+
+	for (uint32_t i = 0; e != NULL && i < e->ports.count; i++) {
+		uint32_t key = host_port_key(&e->ports.v[i]);
+
+		if (key != 0 && !has_port(t, key) && has_port(t, 0) &&
+		    is_port_awaited(k->m->state, t, key))
+			return true;
+	}
+	return false;
+}
+
+/* In two cases a task gets no node before the old one has stopped. */
+bool
+standby_is_ready(const struct work *k, const struct slot *slot,
+		 const struct task *t)
+{
+	const struct task *old = awaited_by(slot, t);
+	const struct node_object *n =
+		state_get(k->m->state, OBJECT_NODE, str_or(t->node_id, ""));
+
+	if (old == NULL)
+		return false;
+	if (t->status.state == TASK_NEW && !str_empty(t->status.err))
+		return k->w->endpoint_why == NULL && fills_network(k, old);
+	if (t->status.state == TASK_PENDING && !str_empty(t->status.err))
+		return swaps_port(k, t, old);
+	return t->status.state == TASK_READY && n != NULL &&
+	       n->status.state == NODE_READY && !restart_is_displaced(k->m, t);
+}
+
+void
+standby_cancel(struct work *k, const struct slot *slot)
+{
+	for (size_t i = 0; i < slot->count; i++)
+		if (!slot->v[i]->deleted &&
+		    standby_waits(slot, draft_task(slot->v[i])))
+			plan_desire(k->p, slot->v[i], TASK_SHUTDOWN);
+}
+
+void
+standby_sweep(struct work *k)
+{
+	bool paused = update_is_paused(plan_service(k->p, k->s));
+
+	for (size_t i = 0; i < k->slots.count; i++) {
+		const struct slot *slot = k->slots.v[i];
+
+		for (size_t j = 0; j < slot->count; j++) {
+			const struct task *t = draft_task(slot->v[j]);
+
+			if (!slot->v[j]->deleted && standby_waits(slot, t) &&
+			    (paused || update_is_dirty(k, t)))
+				plan_desire(k->p, slot->v[j], TASK_SHUTDOWN);
+		}
+	}
+}
+
+/* ---- its place ----------------------------------------------------------- */
+
+void
+standby_book(struct controllers *m, struct plan *p, const struct task *t,
+	     int sign)
+{
+	struct task_span all =
+		t->slot != 0
+			? state_tasks_of_slot(m->state, t->service_id, t->slot)
+			: state_tasks_of_node(m->state, t->node_id);
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct draft *d = map_get(&p->index, all.v[i]->head.id);
+		const struct task *old = d != NULL ? draft_task(d) : all.v[i];
+
+		if ((d == NULL || !d->deleted) && task_occupies_node(old) &&
+		    standby_replaces(t, old))
+			sched_nodes_book(
+				&m->nodes,
+				sched_nodes_get(&m->nodes, old->node_id), old,
+				sign);
+	}
+}

@@ -1,0 +1,70 @@
+/*
+ * planted.c - a deliberate bug for each rule of deploy.h; see
+ * test/sim/planted.c. Always: each step of the controllers is checked.
+ */
+#include "core/manager/spec_change.h"
+#include "core/manager/update/fallback.h"
+#include "core/manager/update/revision.h"
+#include "core/manager/update/standby.h"
+#include "test/sim/sim.h"
+
+WRAP(void, controllers_step, struct controllers *m, struct now now,
+     struct tx *tx)
+{
+	__real_controllers_step(m, now, tx);
+	deploy_check_step(planted_stepped(), m->state, tx);
+}
+
+WRAP(bool, standby_is_possible, const struct work *k, const struct task *old)
+{
+	return planted_bug != BUG_NO_STANDBY &&
+	       __real_standby_is_possible(k, old);
+}
+
+/* The tasks of failed updates then look as if they had cost nothing. */
+WRAP(bool, fallback_has, const struct service *s, const struct task *t)
+{
+	return __real_fallback_has(s, t) ||
+	       (planted_bug == BUG_NEW_TURNS && t->took_turn &&
+		t->status.state >= TASK_ASSIGNED);
+}
+
+WRAP(bool, fallback_is_due, struct work *k, const struct slot *slot,
+     const struct task *old)
+{
+	return planted_bug != BUG_HEALS_BADLY &&
+	       __real_fallback_is_due(k, slot, old);
+}
+
+WRAP(int, revision_earlier, const struct state *state, const struct service *s,
+     struct arena *a, struct revision *ret, struct err *e)
+{
+	struct service without = *s;
+
+	if (planted_bug == BUG_PREVIOUS && s->previous_spec != NULL)
+		without.fallback = NULL;
+	return __real_revision_earlier(state, &without, a, ret, e);
+}
+
+WRAP(bool, revision_needs_network, const struct state *state, const char *id)
+{
+	return planted_bug != BUG_LOST_NETWORK &&
+	       __real_revision_needs_network(state, id);
+}
+
+WRAP(bool, controllers_is_current, const struct state *state,
+     const struct service *s, const struct task *t)
+{
+	return __real_controllers_is_current(state, s, t) ||
+	       (planted_bug == BUG_ANY_VERSION && s->fallback != NULL);
+}
+
+WRAP(struct service *, spec_change_next, const struct state *state,
+     const struct service *from, const struct revision *to)
+{
+	struct revision next = *to;
+
+	if (planted_bug == BUG_OLD_PIN)
+		next.pin = from->pin;
+	return __real_spec_change_next(state, from, &next);
+}
