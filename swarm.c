@@ -6,12 +6,14 @@
  * sleeps, the node is stepped until the inbox is empty, and the resulting
  * effects are carried out in order.
  */
+#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "core/api/control.h"
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "exec/archive/digest.h"
@@ -261,6 +263,21 @@ fill_standard_fds(void)
 			(void)open("/dev/null", O_RDWR); // NOLINT(*-cloexec-*)
 }
 
+static int
+check_stack(const struct stack *s, struct buf *ret_body, struct err *e)
+{
+	struct control_reply reply = { 0 };
+	int r = 0;
+
+	control_stack_check(s, SWARM_VERSION, &reply);
+	if (reply.status >= 400) {
+		r = err_set(e, -EINVAL, "%s", reply.why);
+		buf_put(ret_body, reply.body.p, reply.body.len);
+	}
+	control_reply_fini(&reply);
+	return r;
+}
+
 int
 main(int argc, char **argv)
 {
@@ -270,6 +287,7 @@ main(int argc, char **argv)
 		.start_daemon = start_daemon,
 		.dial_tcp = tcp_api_connect,
 		.check_task = spec_check,
+		.check_stack = check_stack,
 		.digest_of = digest_of,
 	};
 

@@ -243,10 +243,7 @@ words_of(const struct local_task *lt)
 
 	if (lt->r.image != NULL)
 		w = (struct words){ lt->r.image->entrypoint, lt->r.image->cmd };
-	if (c->command.count > 0)
-		w = (struct words){ c->command, c->args };
-	else if (c->args.count > 0)
-		w.cmd = c->args;
+	container_words(c, &w.entrypoint, &w.cmd);
 	return w;
 }
 

@@ -116,6 +116,12 @@ void control_request(const struct control_env *env, const struct request *r,
  * = Unknown desc = update out of sequence" for a stale version. */
 void control_refused(int code, const char *why, struct control_reply *ret);
 
+/* Replies as a new cluster of this release would to a deployment of the stack,
+ * if it had the stack's external objects. Changes nothing. */
+struct stack;
+void control_stack_check(const struct stack *stack, const char *version,
+			 struct control_reply *ret);
+
 /* OP_SWARM_INIT has two steps. control_init_read() checks the body (400) and
  * returns what the node has to do. control_init() then creates the first
  * objects of the cluster in one transaction: the cluster, this node as manager

@@ -44,20 +44,28 @@ runs_ui(const struct service_spec *spec, struct arena *a)
 	       str_eq(ref.domain, "docker.io") && str_eq(ref.path, UI_IMAGE);
 }
 
+/* A file that had a visualizer still mounts Docker's socket. The page needs
+ * only the overview, and a container has only one of the two. */
 static void
 add_overview(struct container_spec *c, struct arena *a)
 {
 	struct mount *v = arena_array(a, c->mounts.count + 1, sizeof(*v));
+	uint32_t count = 0;
+	bool has_it = false;
 
 	for (uint32_t i = 0; i < c->mounts.count; i++) {
-		if (str_eq(c->mounts.v[i].source, OVERVIEW_SOURCE))
-			return;
-		v[i] = c->mounts.v[i];
+		const struct mount *m = &c->mounts.v[i];
+
+		has_it |= str_eq(m->source, OVERVIEW_SOURCE);
+		if (!path_is_docker_socket(str_or(m->source, "")))
+			v[count++] = *m;
 	}
-	v[c->mounts.count++] = (struct mount){ .type = MOUNT_BIND,
-					       .source = OVERVIEW_SOURCE,
-					       .target = OVERVIEW_TARGET };
+	if (!has_it)
+		v[count++] = (struct mount){ .type = MOUNT_BIND,
+					     .source = OVERVIEW_SOURCE,
+					     .target = OVERVIEW_TARGET };
 	c->mounts.v = v;
+	c->mounts.count = count;
 }
 
 static void

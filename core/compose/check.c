@@ -13,9 +13,9 @@
 #include "core/codec/strings.h"
 
 struct checker {
-	struct arena *a;	/* for the notices */
-	struct arena scratch;	/* for values, which are not kept */
-	struct strings ignored; /* paths of keys */
+	struct arena *a;      /* for the notices */
+	struct arena scratch; /* for values, which are not kept */
+	struct strings *notices;
 	struct mistakes mistakes;
 };
 
@@ -95,14 +95,33 @@ has_effect(const struct doc *d)
 	return !str_empty(scalar_text(d));
 }
 
-static void
-ignore(struct checker *c, const struct key *key)
+/* Returns whether the group and the others have no more rights than the owner,
+ * and each right to write comes with that to read. */
+static bool
+is_usual_mode(int64_t mode)
 {
-	const char *path = key->path;
+	int64_t owner = mode >> 6 & 7, group = mode >> 3 & 7, others = mode & 7;
 
-	if (str_starts(path, "services."))
-		path += strlen("services.");
-	strings_add(&c->ignored, c->a, path);
+	return (group & ~owner) == 0 && (others & ~group) == 0 &&
+	       (mode & 0222 & ~(mode >> 1)) == 0 && (mode & 0400) != 0 &&
+	       (mode < 01000 || mode == 01777);
+}
+
+/* YAML reads "mode: 400" as a decimal number. So does Docker, and files rely
+ * on it with numbers such as 256. */
+static void
+check_mode(struct checker *c, const struct cursor *p)
+{
+	const struct doc *d = p->d;
+
+	if (d->kind != DOC_INT || d->text[0] == '0' ||
+	    d->text[strspn(d->text, "01234567")] != '\0' ||
+	    is_usual_mode(d->number))
+		return;
+	cursor_notice(p, c->notices, c->a,
+		      "%s is a decimal number, and gives the mode %#llo: write "
+		      "0%s",
+		      d->text, (unsigned long long)d->number, d->text);
 }
 
 /* Names end up in those of objects, and in the DNS. */
@@ -193,6 +212,8 @@ check_form(struct checker *c, const struct cursor *p, struct err *e)
 	}
 	if (value_read(p->key->type, p->d, &c->scratch, &v, &why) < 0)
 		return cursor_fail(p, e, "%s", why.msg);
+	if (p->key->type == KEY_MODE)
+		check_mode(c, p);
 	return 0;
 }
 
@@ -222,13 +243,15 @@ check_place(struct checker *c, const struct cursor *p)
 		return;
 	}
 	if (p->key != NULL && p->key->fate == KEY_REFUSED) {
+		if (!has_effect(p->d))
+			return;
 		(void)cursor_fail(p, &e, "not supported: %s", p->key->to);
 		mistakes_add(&c->mistakes, e.msg);
 		return;
 	}
 	if (p->key != NULL && p->key->fate == KEY_IGNORED) {
 		if (has_effect(p->d))
-			ignore(c, p->key);
+			cursor_notice(p, c->notices, c->a, "has no effect");
 		return;
 	}
 	if (p->key != NULL && check_form(c, p, &e) < 0) {
@@ -244,27 +267,12 @@ check_place(struct checker *c, const struct cursor *p)
 	}
 }
 
-static void
-name_ignored(struct checker *c, const struct doc *d, struct strings *notices)
-{
-	struct buf b = { 0 };
-
-	if (c->ignored.count == 0)
-		return;
-	buf_printf(&b, "%s: without effect: ", d->file);
-	for (uint32_t i = 0; i < c->ignored.count; i++)
-		buf_printf(&b, "%s%s", i > 0 ? ", " : "", c->ignored.v[i]);
-	strings_add(notices, c->a, buf_cstr(&b));
-	buf_fini(&b);
-}
-
 int
 compose_check(const struct doc *d, struct arena *a, struct strings *notices,
 	      struct err *e)
 {
-	struct checker c = { .a = a };
+	struct checker c = { .a = a, .notices = notices };
 	struct cursor top = { .d = d };
-	int code;
 
 	if (d->kind == DOC_NULL)
 		return cursor_fail(&top, e, "the file is empty");
@@ -275,8 +283,5 @@ compose_check(const struct doc *d, struct arena *a, struct strings *notices,
 	arena_init(&c.scratch);
 	check_place(&c, &top);
 	arena_fini(&c.scratch);
-	code = mistakes_end(&c.mistakes, e);
-	if (code == 0)
-		name_ignored(&c, d, notices);
-	return code;
+	return mistakes_end(&c.mistakes, e);
 }

@@ -11,10 +11,21 @@
 #include "core/protocol/stack.h"
 #include "core/compose/site.h"
 
+/* The services that a stack has in the cluster. */
+struct service_list {
+	struct service *v;
+	uint32_t count;
+};
+
+/* Returns the spec of the service with this complete name, or NULL. */
+const struct service_spec *deployed_service(const struct service_list *d,
+					    const char *name);
+
 /* What compose_load() finds out beside the document. */
 struct compose_project {
 	const char *name;	/* of the stack; empty: there is none */
 	struct reading reading; /* compose_convert() adds to it */
+	struct service_list deployed;
 };
 
 struct compose_input {
@@ -39,15 +50,24 @@ struct compose_input {
 	 * has no path. */
 	int (*read)(void *ctx, const char *path, struct arena *a,
 		    struct bytes *ret, struct err *e);
-	/* Returns the meaning of the stack that runs under this name, or 0 if
-	 * none does. May be NULL. */
-	enum meaning (*deployed)(void *ctx, const char *stack);
+	/* Returns the services of a stack, in a. May be NULL. */
+	struct service_list (*deployed)(void *ctx, const char *stack,
+					struct arena *a);
 	/* Fills ret, in a. NULL: bind mounts stay as they are written. */
 	int (*site)(void *ctx, const char *stack, struct arena *a,
 		    struct site *ret, struct err *e);
 	void *ctx;
 	struct compose_project *project; /* is filled; may be NULL */
 };
+
+/* Sets the files of in to those of the project in the current folder. Fails
+ * with -ENOENT if there is none. */
+int compose_find(struct compose_input *in, struct arena *a,
+		 struct strings *notices, struct err *e);
+
+/* Only fills in->project, for commands that need the stack's name. */
+int compose_name(const struct compose_input *in, struct arena *a,
+		 struct err *e);
 
 /* Reads and merges the files. Fails with one or several lines, each "FILE:LINE:
  * services.web.ports: ...". notices has lines for people: what is ignored. */
@@ -65,6 +85,10 @@ int compose_convert(const struct compose_input *in, const struct doc *d,
 bool compose_locate(const struct doc *d, const char *stack,
 		    const struct stack_refusal *r, struct err *e);
 
+/* Changes the document so that, once printed, it gives the same stack in any
+ * folder and under any file name. */
+void compose_detach(const struct compose_input *in, struct doc *d,
+		    struct arena *a);
 /* Writes the document as YAML, as docker stack config does. */
 void compose_print(const struct doc *d, struct buf *out);
 

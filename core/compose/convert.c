@@ -1,7 +1,5 @@
 /* convert.c - see compose.h: the stack as a whole. */
 #include <errno.h>
-#include <stdarg.h>
-#include <stdio.h>
 
 #include "core/base/check.h"
 #include "core/base/str.h"
@@ -19,21 +17,6 @@ void
 convert_label(const struct convert *c, struct kvs *labels)
 {
 	*labels = kvs_with(labels, c->a, STACK_LABEL, c->stack->name);
-}
-
-void
-convert_notice(const struct convert *c, const struct cursor *p, const char *fmt,
-	       ...)
-{
-	char text[ERR_MSG_MAX];
-	struct err e;
-	va_list ap;
-
-	va_start(ap, fmt);
-	(void)vsnprintf(text, sizeof(text), fmt, ap); /* may be cut off */
-	va_end(ap);
-	(void)cursor_fail(p, &e, "%s", text);
-	strings_add(c->notices, c->a, e.msg);
 }
 
 bool
@@ -139,20 +122,23 @@ static int
 convert_services(struct convert *c)
 {
 	struct cursor all;
+	int r = 0;
 
 	if (!fill_get(&c->top, "services", &all) || all.d->count == 0)
 		return cursor_fail(&c->top, c->e, "there are no services");
 	c->stack->services.v =
 		arena_array(c->a, all.d->count, sizeof(*c->stack->services.v));
-	for (uint32_t i = 0; i < all.d->count; i++) {
+	map_init(&c->awaited, 0);
+	convert_find_awaited(c);
+	for (uint32_t i = 0; r == 0 && i < all.d->count; i++) {
 		struct cursor p = cursor_below(&all, &all.d->v[i]);
 		struct stack_service *s =
 			&c->stack->services.v[c->stack->services.count++];
 
-		if (convert_service(c, &p, &s->spec) < 0)
-			return -EINVAL;
+		r = convert_service(c, &p, &s->spec);
 	}
-	return 0;
+	map_fini(&c->awaited);
+	return r;
 }
 
 int

@@ -7,12 +7,51 @@
 #include "core/base/str.h"
 #include "core/compose/convert_impl.h"
 #include "core/codec/strings.h"
+#include "core/base/buf.h"
+#include "core/model/naming.h"
 #include "core/model/text.h"
 
 static int
 by_text(const void *x, const void *y)
 {
 	return strcmp(*(const char *const *)x, *(const char *const *)y);
+}
+
+static bool
+names_task(const char *s)
+{
+	while ((s = strstr(s, "{{")) != NULL) {
+		const char *end = strstr(s, "}}");
+		size_t len = end != NULL ? (size_t)(end - s) : 0;
+
+		if (memmem(s, len, ".Service.", 9) != NULL ||
+		    memmem(s, len, ".Node.", 6) != NULL ||
+		    memmem(s, len, ".Task.", 6) != NULL)
+			return true;
+		if (end == NULL)
+			break;
+		s = end;
+	}
+	return false;
+}
+
+/* The nodes expand a variable's value as a template. Returns a template that
+ * gives the value itself, if its braces are the program's own. */
+static const char *
+quote_braces(const struct convert *c, const struct cursor *p, const char *s)
+{
+	owned(buf_fini) struct buf b = { 0 };
+	const char *at;
+
+	if (strstr(s, "{{") == NULL || names_task(s) ||
+	    !convert_as_compose(c, p, DIFFERENCE_TEMPLATE))
+		return s;
+	for (; (at = strstr(s, "{{")) != NULL; s = at + 2) {
+		buf_put(&b, s, (size_t)(at - s));
+		buf_puts(&b, "{{\"{{\"}}");
+	}
+	buf_puts(&b, s);
+	return arena_strdup(c->a, buf_cstr(&b));
 }
 
 /* compose_load() has read the env files and the client's variables. One that
@@ -33,8 +72,9 @@ set_environment(const struct convert *c, const struct cursor *p,
 		ret->v[ret->count++] =
 			pair->value == NULL
 				? pair->key
-				: arena_printf(c->a, "%s=%s", pair->key,
-					       pair->value);
+				: arena_printf(
+					  c->a, "%s=%s", pair->key,
+					  quote_braces(c, &at, pair->value));
 	}
 	if (ret->count > 1)
 		qsort(ret->v, ret->count, sizeof(*ret->v), by_text);
@@ -218,18 +258,41 @@ set_health(const struct convert *c, const struct cursor *p,
 	return 0;
 }
 
+/* As in Docker's API, one empty word removes the entrypoint of the image. */
+static void
+set_entrypoint(const struct convert *c, const struct cursor *p,
+	       struct container_spec *s)
+{
+	struct cursor at;
+
+	if (fill_get(p, "entrypoint", &at) && s->command.count == 0)
+		strings_add(&s->command, c->a, "");
+}
+
+static void
+set_domain(const struct convert *c, const struct cursor *p,
+	   struct container_spec *s)
+{
+	const char *name = scalar_text(doc_get(p->d, "domainname"));
+
+	if (!str_empty(name))
+		s->sysctls = kvs_with(&s->sysctls, c->a, SYSCTL_DOMAIN, name);
+}
+
 int
 convert_container(const struct convert *c, const struct cursor *p,
 		  struct container_spec *ret)
 {
 	convert_label(c, &ret->labels);
+	set_entrypoint(c, p, ret);
+	set_domain(c, p, ret);
 	if (set_capabilities(c, p, ret) < 0 ||
 	    set_security(c, p, ret->privileges) < 0 ||
 	    set_hosts(c, p, &ret->hosts) < 0 || set_ulimits(c, p, ret) < 0 ||
 	    set_health(c, p, ret) < 0)
 		return -EINVAL;
 	if (set_environment(c, p, &ret->env) < 0 ||
-	    convert_mounts(c, p, ret) < 0)
+	    convert_mounts(c, p, ret) < 0 || convert_files(c, p, ret) < 0)
 		return -EINVAL;
-	return convert_files(c, p, ret);
+	return convert_check_targets(c, p, ret);
 }

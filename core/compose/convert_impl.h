@@ -3,6 +3,7 @@
 #ifndef CORE_COMPOSE_CONVERT_IMPL_H
 #define CORE_COMPOSE_CONVERT_IMPL_H
 
+#include "core/base/map.h"
 #include "core/compose/compose.h"
 #include "core/compose/fill.h"
 #include "core/model/text.h"
@@ -15,6 +16,7 @@ struct convert {
 	struct strings *notices;
 	struct err *e;
 	struct reading *reading;
+	struct map awaited; /* keys of services that others want completed */
 	/* Keys of the networks that a service uses: only these are created. */
 	struct strings networks;
 };
@@ -25,8 +27,8 @@ struct convert {
 const char *convert_name(const struct convert *c, const char *key);
 void convert_label(const struct convert *c, struct kvs *labels);
 /* Appends "stack.yml:14: services.web.ports: ..." to the notices. */
-void convert_notice(const struct convert *c, const struct cursor *p,
-		    const char *fmt, ...) printf_like(3, 4);
+#define convert_notice(c, p, ...)                                              \
+	cursor_notice(p, (c)->notices, (c)->a, __VA_ARGS__)
 
 /* Call it where the two meanings of a file give different results. Returns
  * whether the file has that of Compose. */
@@ -64,6 +66,20 @@ int convert_ports(const struct convert *c, const struct cursor *p,
 		  struct endpoint_spec *ret);
 int convert_mounts(const struct convert *c, const struct cursor *p,
 		   struct container_spec *ret);
+struct mount *convert_add_mount(const struct convert *c,
+				struct container_spec *s);
+/* The mounts of the keys tmpfs and shm_size. */
+int convert_tmpfs(const struct convert *c, const struct cursor *p,
+		  struct container_spec *s);
+/* Fails if a secret or config has the target of another one or of a mount. */
+int convert_check_targets(const struct convert *c, const struct cursor *p,
+			  const struct container_spec *s);
+void convert_find_awaited(struct convert *c);
+int convert_restart(const struct convert *c, const struct cursor *p,
+		    struct task_spec *t);
+/* Returns the mode of a service whose file names none. */
+enum mode convert_default_mode(const struct convert *c, const struct cursor *p,
+			       const struct service_spec *s);
 /* Read "8080:80" and "./data:/data:ro". */
 int convert_short_port(const struct convert *c, const struct cursor *p,
 		       struct ports *ret);

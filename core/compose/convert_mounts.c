@@ -1,4 +1,4 @@
-/* convert_mounts.c - the mounts of a service: volumes, tmpfs and shm_size. */
+/* convert_mounts.c - the mounts of a service: its key "volumes". */
 #include <errno.h>
 #include <string.h>
 
@@ -8,6 +8,7 @@
 #include "core/compose/value.h"
 #include "core/codec/strings.h"
 #include "core/protocol/overview.h"
+#include "core/protocol/volume.h"
 
 static const char *const propagations[] = { "private", "rprivate", "shared",
 					    "rshared", "slave",	   "rslave" };
@@ -137,6 +138,14 @@ use_volume(const struct convert *c, const struct cursor *p, struct mount *m)
 	if (fill_part(&s.place, c->a, m, &container_spec_type, "Mounts", c->e) <
 	    0)
 		return -EINVAL;
+	if (m->volume->driver != NULL &&
+	    volume_check_driver(m->volume->driver->name, c->e) < 0)
+		return cursor_fail(&s.place, c->e,
+				   "swarm has no volume plugins such as %.80s: "
+				   "for a volume on a file server, remove "
+				   "\"driver\" and set type, o and device in "
+				   "\"driver_opts\"; see swarm-volume(8)",
+				   m->volume->driver->name);
 	for (uint32_t i = 0; i < own.count; i++)
 		m->volume->labels = kvs_with(&m->volume->labels, c->a,
 					     own.v[i].key, own.v[i].value);
@@ -195,8 +204,8 @@ check_target(const struct convert *c, const struct cursor *p,
 			   m->target);
 }
 
-static struct mount *
-add(const struct convert *c, struct container_spec *s)
+struct mount *
+convert_add_mount(const struct convert *c, struct container_spec *s)
 {
 	struct mount *v = arena_array(c->a, s->mounts.count + 1, sizeof(*v));
 
@@ -204,72 +213,6 @@ add(const struct convert *c, struct container_spec *s)
 		memcpy(v, s->mounts.v, s->mounts.count * sizeof(*v));
 	s->mounts.v = v;
 	return &v[s->mounts.count++];
-}
-
-/* ---- tmpfs and shm_size: Docker's stacks ignore them --------------------- */
-
-/* /run:size=64m,mode=1777 */
-static int
-tmpfs_mount(const struct convert *c, const struct cursor *p, const char *s,
-	    struct container_spec *ret)
-{
-	size_t len = strcspn(s, ":");
-	struct mount *m = add(c, ret);
-
-	m->type = MOUNT_TMPFS;
-	m->target = arena_strndup(c->a, s, len);
-	s += len + (s[len] == ':');
-	while (*s != '\0') {
-		struct doc d = { .kind = DOC_STRING };
-		struct value v;
-		const char *option;
-
-		len = strcspn(s, ",");
-		option = arena_strndup(c->a, s, len);
-		s += len + (s[len] == ',');
-		if (m->tmpfs == NULL)
-			m->tmpfs = arena_alloc(c->a, sizeof(*m->tmpfs));
-		d.text = strchr(option, '=') ? strchr(option, '=') + 1 : "";
-		if (str_eq(option, "ro"))
-			m->read_only = true;
-		else if (str_starts(option, "size=") &&
-			 value_read(KEY_BYTES, &d, c->a, &v, c->e) == 0)
-			m->tmpfs->size_bytes = v.number;
-		else if (str_starts(option, "mode=") &&
-			 value_read(KEY_MODE, &d, c->a, &v, c->e) == 0)
-			m->tmpfs->mode = (uint64_t)v.number;
-		else
-			return cursor_fail(p, c->e,
-					   "\"%.80s\" is no option of a tmpfs: "
-					   "it has size, mode and ro",
-					   option);
-	}
-	return 0;
-}
-
-static int
-memory_mounts(const struct convert *c, const struct cursor *p,
-	      struct container_spec *ret)
-{
-	struct value v;
-	struct cursor at;
-
-	if (fill_get(p, "tmpfs", &at)) {
-		if (value_read(KEY_TEXTS, at.d, c->a, &v, c->e) < 0)
-			return -EINVAL;
-		for (uint32_t i = 0; i < v.texts.count; i++)
-			if (tmpfs_mount(c, &at, v.texts.v[i], ret) < 0)
-				return -EINVAL;
-	}
-	if (fill_get(p, "shm_size", &at)) {
-		if (value_read(KEY_BYTES, at.d, c->a, &v, c->e) < 0)
-			return -EINVAL;
-		return tmpfs_mount(c, &at,
-				   arena_printf(c->a, "/dev/shm:size=%lld",
-						(long long)v.number),
-				   ret);
-	}
-	return 0;
 }
 
 int
@@ -281,7 +224,7 @@ convert_mounts(const struct convert *c, const struct cursor *p,
 
 	for (uint32_t i = 0; i < count; i++) {
 		struct cursor one = cursor_at(&all, i);
-		struct mount *m = add(c, ret);
+		struct mount *m = convert_add_mount(c, ret);
 
 		if ((one.d->kind == DOC_MAP
 			     ? long_mount(c, &one, m)
@@ -289,5 +232,5 @@ convert_mounts(const struct convert *c, const struct cursor *p,
 		    check_target(c, &one, m) < 0 || use_source(c, &one, m) < 0)
 			return -EINVAL;
 	}
-	return memory_mounts(c, p, ret);
+	return convert_tmpfs(c, p, ret);
 }

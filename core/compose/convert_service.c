@@ -13,6 +13,18 @@
 
 /* ---- image --------------------------------------------------------------- */
 
+/* Returns PROJECT-SERVICE, as Compose names an image that it has built. */
+static const char *
+built_name(const struct convert *c, const char *key)
+{
+	char *name = arena_printf(c->a, "%s-%s", c->stack->name, key);
+
+	for (char *s = name; *s != '\0'; s++)
+		if (*s >= 'A' && *s <= 'Z')
+			*s = (char)(*s - 'A' + 'a');
+	return name;
+}
+
 static int
 set_image(const struct convert *c, const struct cursor *p,
 	  struct service_spec *s)
@@ -22,10 +34,11 @@ set_image(const struct convert *c, const struct cursor *p,
 	struct cursor at;
 	struct err why;
 
-	if (str_empty(text))
+	if (str_empty(text) && !fill_get(p, "build", &at))
 		return cursor_fail(p, c->e,
-				   "no image: swarm does not build images; "
-				   "build and push it, then name it here");
+				   "no image: write \"image\" or \"build\"");
+	if (str_empty(text))
+		text = built_name(c, p->d->key);
 	s->labels = kvs_with(&s->labels, c->a, STACK_IMAGE_LABEL, text);
 	if (image_ref_parse(text, c->a, &ref, &why) < 0)
 		return cursor_fail(fill_get(p, "image", &at) ? &at : p, c->e,
@@ -34,7 +47,7 @@ set_image(const struct convert *c, const struct cursor *p,
 	return 0;
 }
 
-/* ---- mode, replicas, restarts -------------------------------------------- */
+/* ---- mode and replicas --------------------------------------------------- */
 
 /* Returns 1, or 0 if the file has no number. deploy may be NULL; *ret_at refers
  * to it or to p. */
@@ -82,10 +95,10 @@ make_mode(enum mode mode, struct opt_u64 replicas, struct arena *a,
 
 static int
 set_mode(const struct convert *c, const struct cursor *p,
-	 struct service_mode *ret)
+	 struct service_spec *s)
 {
 	struct opt_u64 replicas = { 0 };
-	int mode = MODE_REPLICATED;
+	int mode = 0;
 	struct cursor deploy, at;
 	bool has_deploy = fill_get(p, "deploy", &deploy);
 
@@ -96,47 +109,14 @@ set_mode(const struct convert *c, const struct cursor *p,
 	    0)
 		return -EINVAL;
 	if (mode == 0)
-		mode = MODE_REPLICATED; /* mode: "" */
+		mode = convert_default_mode(c, p, s);
 	if (replicas.set && mode_is_per_node(mode))
 		return cursor_fail(
 			&at, c->e,
 			"a %s service has a task on each node, not a "
 			"number of tasks",
 			enum_name(&mode_names, mode));
-	make_mode(mode, replicas, c->a, ret);
-	return 0;
-}
-
-/* restart counts only without deploy.restart_policy. */
-static int
-set_restart(const struct convert *c, const struct cursor *p,
-	    struct task_spec *t)
-{
-	struct restart_policy *r;
-	struct cursor at;
-	const char *word;
-
-	if (t->restart != NULL || !fill_get(p, "restart", &at))
-		return 0;
-	word = scalar_text(at.d);
-	if (str_empty(word) || str_eq(word, "no") || str_eq(word, "false"))
-		return 0;
-	r = arena_alloc(c->a, sizeof(*r));
-	if (str_eq(word, "always") || str_eq(word, "unless-stopped")) {
-		r->condition = RESTART_ANY;
-	} else if (str_eq(word, "on-failure") ||
-		   (str_starts(word, "on-failure:") &&
-		    str_to_u64(word + strlen("on-failure:"),
-			       &r->max_attempts.v))) {
-		r->condition = RESTART_ON_FAILURE;
-		r->max_attempts.set = r->max_attempts.v > 0;
-	} else {
-		return cursor_fail(&at, c->e,
-				   "\"%.80s\" is none of: no, always, "
-				   "unless-stopped, on-failure, on-failure:5",
-				   word);
-	}
-	t->restart = r;
+	make_mode(mode, replicas, c->a, &s->mode);
 	return 0;
 }
 
@@ -320,6 +300,19 @@ set_platform(const struct convert *c, const struct cursor *p,
 
 /* ---- the service --------------------------------------------------------- */
 
+/* The driver "local" is json-file in another format, with other limits. */
+static void
+set_log_driver(const struct convert *c, struct driver *d)
+{
+	if (d == NULL || !str_eq(d->name, "local"))
+		return;
+	d->name = "json-file";
+	if (kvs_get(&d->options, "max-size") == NULL)
+		d->options = kvs_with(&d->options, c->a, "max-size", "20m");
+	if (kvs_get(&d->options, "max-file") == NULL)
+		d->options = kvs_with(&d->options, c->a, "max-file", "5");
+}
+
 /* Makes the records that Docker's client always sends. An update without a
  * number of tasks replaces one at a time. */
 static void
@@ -360,8 +353,9 @@ convert_service(struct convert *c, const struct cursor *p,
 		ret->labels = kvs_with(&ret->labels, c->a, STACK_MEANING_LABEL,
 				       meaning_name(MEANING_COMPOSE));
 	set_platform(c, p, t->placement);
-	if (set_image(c, p, ret) < 0 || set_mode(c, p, &ret->mode) < 0 ||
-	    set_restart(c, p, t) < 0 || set_depends(c, p, ret) < 0 ||
+	set_log_driver(c, t->log_driver);
+	if (set_image(c, p, ret) < 0 || convert_restart(c, p, t) < 0 ||
+	    set_mode(c, p, ret) < 0 || set_depends(c, p, ret) < 0 ||
 	    check_constraints(c, p, t->placement) < 0 ||
 	    set_preferences(c, p, t->placement) < 0 ||
 	    set_generic(c, p, t->resources) < 0)

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "core/base/check.h"
+#include "core/codec/strings.h"
 
 bool
 cursor_has_members(const struct key *key)
@@ -87,4 +88,17 @@ cursor_fail(const struct cursor *p, struct err *e, const char *fmt, ...)
 	put_names(p, names, sizeof(names));
 	return err_wrap(e, -EINVAL, "%s:%u%s%s", p->d->file, p->d->line,
 			names[0] != '\0' ? ": " : "", names);
+}
+
+void
+cursor_notice(const struct cursor *p, struct strings *notices, struct arena *a,
+	      const char *fmt, ...)
+{
+	struct err line;
+	va_list ap;
+
+	va_start(ap, fmt);
+	(void)cursor_fail(p, &line, "%s", arena_vprintf(a, fmt, ap));
+	va_end(ap);
+	strings_add(notices, a, line.msg);
 }

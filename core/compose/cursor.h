@@ -4,6 +4,7 @@
 #ifndef CORE_COMPOSE_CURSOR_H
 #define CORE_COMPOSE_CURSOR_H
 
+#include "core/codec/type.h"
 #include "core/compose/doc.h"
 #include "core/compose/keys.h"
 
@@ -26,5 +27,8 @@ struct cursor cursor_at(const struct cursor *list, uint32_t i);
 /* Returns -EINVAL and sets "stack.yml:14: services.web.ports: ...". */
 int cursor_fail(const struct cursor *p, struct err *e, const char *fmt, ...)
 	printf_like(3, 4);
+/* Appends such a line to the notices. */
+void cursor_notice(const struct cursor *p, struct strings *notices,
+		   struct arena *a, const char *fmt, ...) printf_like(4, 5);
 
 #endif

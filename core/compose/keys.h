@@ -40,7 +40,8 @@ enum key_type {
 	/* The same, with values that may be absent; or a list of names. The
 	 * override replaces each key that it has. */
 	KEY_NAMES,
-	/* As KEY_NAMED, but the override replaces a whole record. */
+	/* As KEY_NAMED, but in a stack file the override replaces a whole
+	 * record. */
 	KEY_OBJECTS,
 	/* Numbers or records by name. The override replaces a whole value. */
 	KEY_LIMITS,

@@ -43,6 +43,40 @@ put_place(const struct doc *top, const char *stack,
 	return false;
 }
 
+/* The managers' advice names the flags of commands. */
+static const struct {
+	const char *flag, *key;
+} keys_of_flags[] = {
+	{ "--driver ", "driver: " },
+	{ "--log-driver ", "logging.driver: " },
+	{ "--log-opt ", "logging.options: " },
+	{ "--limit-memory", "deploy.resources.limits.memory" },
+	{ "--ipam-driver", "ipam.driver" },
+	{ "--ipam-opt", "ipam.options" },
+	{ "--ipv6", "enable_ipv6" },
+	{ "--ipv4", "enable_ipv4" },
+	{ "ContainerSpec: ", "" },
+	{ "TaskSpec: ", "" },
+};
+
+static void
+put_with_keys(const char *s, struct buf *out)
+{
+	while (*s != '\0') {
+		size_t i = 0;
+
+		while (i < ARRAY_LEN(keys_of_flags) &&
+		       !str_starts(s, keys_of_flags[i].flag))
+			i++;
+		if (i == ARRAY_LEN(keys_of_flags)) {
+			buf_putc(out, *s++);
+			continue;
+		}
+		buf_puts(out, keys_of_flags[i].key);
+		s += strlen(keys_of_flags[i].flag);
+	}
+}
+
 bool
 compose_locate(const struct doc *d, const char *stack,
 	       const struct stack_refusal *r, struct err *e)
@@ -53,7 +87,8 @@ compose_locate(const struct doc *d, const char *stack,
 
 	for (uint32_t i = 0; i < r->problems.count; i++) {
 		found |= put_place(d, stack, &r->problems.v[i], &line);
-		buf_printf(&line, ": %s", str_or(r->problems.v[i].why, ""));
+		buf_puts(&line, ": ");
+		put_with_keys(str_or(r->problems.v[i].why, ""), &line);
 		mistakes_add(&all, buf_cstr(&line));
 		buf_clear(&line);
 	}

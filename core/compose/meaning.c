@@ -125,17 +125,33 @@ key_reason(const struct doc *files, uint32_t count, enum meaning m,
 	return NULL;
 }
 
+static bool
+is_named_compose(const struct doc *file)
+{
+	const char *slash = strrchr(file->file, '/');
+
+	return strstr(slash != NULL ? slash : file->file, "compose") != NULL;
+}
+
+/* Old Compose files have a version too, but those have Compose's names. */
+static const char *
+stack_reason(const struct doc *files, uint32_t count, struct arena *a)
+{
+	const char *why = key_reason(files, count, MEANING_STACK, a);
+	const char *version = scalar_text(doc_get(files, "version"));
+
+	if (why == NULL && !is_named_compose(files) && version != NULL &&
+	    version[0] == '3')
+		return "because of its \"version\"";
+	return why;
+}
+
 static const char *
 compose_reason(const struct doc *files, uint32_t count, struct arena *a)
 {
-	const char *slash = strrchr(files->file, '/');
-	const char *why = key_reason(files, count, MEANING_COMPOSE, a);
-
-	if (strstr(slash != NULL ? slash : files->file, "compose") != NULL)
+	if (is_named_compose(files))
 		return "because of its name";
-	if (why == NULL && count > 1)
-		return "because no file has a key of Swarm";
-	return why;
+	return key_reason(files, count, MEANING_COMPOSE, a);
 }
 
 /* Sets *ret if a file has MEANING_KEY. The last one counts. */
@@ -162,13 +178,15 @@ int
 meaning_choose(const struct doc *files, uint32_t count, enum meaning deployed,
 	       struct arena *a, struct reading *ret, struct err *e)
 {
-	const char *stack = key_reason(files, count, MEANING_STACK, a);
+	const char *stack = stack_reason(files, count, a);
 	const char *compose = compose_reason(files, count, a);
 	enum meaning chosen = 0;
 
 	check(count > 0);
 	if (read_choice(files, count, &chosen, e) < 0)
 		return -EINVAL;
+	if (stack == NULL && compose == NULL && count > 1)
+		compose = "because no file has a key of Swarm";
 	*ret = (struct reading){ .meaning = MEANING_STACK,
 				 .why = stack,
 				 .needs_notice = compose != NULL };

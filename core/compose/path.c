@@ -31,3 +31,10 @@ compose_folder(const struct compose_input *in, struct arena *a)
 	return slash == path ? "/"
 			     : arena_strndup(a, path, (size_t)(slash - path));
 }
+
+bool
+compose_is_address(const char *context)
+{
+	return strstr(context, "://") != NULL || str_starts(context, "git@") ||
+	       str_starts(context, "github.com/");
+}

@@ -10,5 +10,7 @@ const char *compose_folder(const struct compose_input *in, struct arena *a);
  * absolute path is returned as it is. */
 const char *compose_path(const char *folder, const char *home, const char *path,
 			 struct arena *a);
+/* Returns whether the context of a build is on a server, not in a folder. */
+bool compose_is_address(const char *context);
 
 #endif

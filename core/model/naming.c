@@ -294,3 +294,15 @@ path_is_docker_socket(const char *path)
 	return str_eq(path, "/var/run/docker.sock") ||
 	       str_eq(path, "/run/docker.sock");
 }
+
+void
+container_words(const struct container_spec *c, struct strings *entrypoint,
+		struct strings *cmd)
+{
+	bool removes = c->command.count == 1 && str_empty(c->command.v[0]);
+
+	if (c->command.count > 0)
+		*entrypoint = removes ? (struct strings){ 0 } : c->command;
+	if (c->args.count > 0 || (c->command.count > 0 && !removes))
+		*cmd = c->args;
+}

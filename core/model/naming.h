@@ -38,6 +38,14 @@ const char *network_name_on(const char *node_id, const char *name,
 #define LABEL_PROJECT_FOLDER "swarm.project.folder"
 #define LABEL_PROJECT_NODE "swarm.project.node"
 
+/* The sysctl with a container's domain, which /etc/hosts gets too. */
+#define SYSCTL_DOMAIN "kernel.domainname"
+
+/* Replaces the entrypoint and the command of an image with those of c. An
+ * entrypoint of one empty word removes that of the image. */
+void container_words(const struct container_spec *c, struct strings *entrypoint,
+		     struct strings *cmd);
+
 /* These return Docker's defaults for absent fields. */
 enum restart_condition restart_condition_of(const struct task_spec *s);
 int64_t restart_delay_ns(const struct task_spec *s);

@@ -75,6 +75,7 @@ LOCAL_TYPE(volume_options, "VolumeOptions",
 LOCAL_TYPE(tmpfs_options, "TmpfsOptions",
 	I64(size_bytes, "SizeBytes", 1, OMIT),
 	U64(mode, "Mode", 2, OMIT),
+	STRINGS(flags, "Flags", 3, OMIT | NEWER),
 	LATER("Options"));
 #undef THIS
 

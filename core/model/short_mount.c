@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/base/time_text.h"
+#include "core/codec/strings.h"
 
 static int
 mount_option(struct mount *m, const char *o, struct arena *a, struct err *e)
@@ -68,32 +70,11 @@ short_mount_read(const char *s, struct arena *a, struct mount *m, struct err *e)
 	return r;
 }
 
-/* "64m" */
-static bool
-read_size(const char *s, int64_t *ret)
-{
-	static const char units[] = "bkmg";
-	size_t len = strspn(s, "0123456789");
-	char digits[20] = "";
-	const char *unit = units;
-	uint64_t n;
-
-	if (len == 0 || len >= sizeof(digits))
-		return false;
-	memcpy(digits, s, len);
-	if (s[len] != '\0')
-		unit = strchr(units, s[len] | 0x20);
-	if (unit == NULL || (s[len] != '\0' && s[len + 1] != '\0') ||
-	    !str_to_u64(digits, &n) || n > INT64_MAX >> 30)
-		return false;
-	*ret = (int64_t)(n << 10 * (unit - units));
-	return true;
-}
-
 static bool
 read_mode(const char *s, uint64_t *ret)
 {
 	*ret = 0;
+	s += str_starts(s, "0o") ? 2 : 0;
 	if (*s == '\0' || strlen(s) > 5 || strspn(s, "01234567") != strlen(s))
 		return false;
 	for (; *s != '\0'; s++)
@@ -101,30 +82,93 @@ read_mode(const char *s, uint64_t *ret)
 	return true;
 }
 
+/* Returns whether s has digits, and then at most one of the units. */
+static bool
+is_number(const char *s, const char *units)
+{
+	size_t len = strspn(s, "0123456789");
+
+	return len > 0 && len <= 10 &&
+	       (s[len] == '\0' ||
+		(s[len + 1] == '\0' && strchr(units, s[len]) != NULL));
+}
+
+static int
+check_flag(const char *s, struct err *e)
+{
+	static const char *const words[] = {
+		"exec",	    "suid",	   "dev",	 "noatime",
+		"relatime", "strictatime", "nodiratime", "noswap",
+	};
+	static const struct {
+		const char *name, *units;
+	} numbers[] = { { "uid=", "" },
+			{ "gid=", "" },
+			{ "nr_inodes=", "kmg" },
+			{ "nr_blocks=", "kmg" },
+			{ "size=", "%" } };
+
+	for (size_t i = 0; i < ARRAY_LEN(words); i++)
+		if (str_eq(s, words[i]))
+			return 0;
+	for (size_t i = 0; s != NULL && i < ARRAY_LEN(numbers); i++)
+		if (str_starts(s, numbers[i].name) &&
+		    is_number(strchr(s, '=') + 1, numbers[i].units))
+			return 0;
+	return err_set(e, -EINVAL,
+		       "invalid tmpfs option \"%.80s\": want size=64m, "
+		       "mode=1777, uid=1000, gid=1000, ro, exec, suid or dev",
+		       str_or(s, ""));
+}
+
+int
+tmpfs_check_flags(const struct strings *flags, struct err *e)
+{
+	int r = 0;
+
+	if (flags->count > TMPFS_FLAGS_MAX)
+		return err_set(e, -EINVAL,
+			       "a tmpfs has at most %d options beside size, "
+			       "mode and ro",
+			       TMPFS_FLAGS_MAX);
+	for (uint32_t i = 0; r == 0 && i < flags->count; i++)
+		r = check_flag(flags->v[i], e);
+	return r;
+}
+
+static int
+tmpfs_option(struct mount *m, const char *o, struct arena *a, struct err *e)
+{
+	struct tmpfs_options *t = m->tmpfs;
+
+	if (str_eq(o, "ro") || str_eq(o, "rw")) {
+		m->read_only = str_eq(o, "ro");
+	} else if (str_eq(o, "noexec") || str_eq(o, "nosuid") ||
+		   str_eq(o, "nodev")) { /* the defaults */
+		(void)strings_remove(&t->flags, o + strlen("no"));
+	} else if (!(str_starts(o, "mode=") && read_mode(o + 5, &t->mode)) &&
+		   !(str_starts(o, "size=") &&
+		     size_parse(o + 5, &t->size_bytes)) &&
+		   !str_eq(o, "defaults")) {
+		strings_add(&t->flags, a, o);
+		return tmpfs_check_flags(&t->flags, e);
+	}
+	return 0;
+}
+
 int
 short_tmpfs_read(const char *target, const char *options, struct arena *a,
 		 struct mount *m, struct err *e)
 {
+	int r = 0;
+
 	*m = (struct mount){ .type = MOUNT_TMPFS, .target = target };
 	m->tmpfs = arena_alloc(a, sizeof(*m->tmpfs));
-	for (const char *at = str_or(options, ""); *at != '\0';) {
+	for (const char *at = str_or(options, ""); r == 0 && *at != '\0';) {
 		size_t len = strcspn(at, ",");
-		const char *o = arena_strndup(a, at, len);
 
+		r = tmpfs_option(m, arena_strndup(a, at, len), a, e);
 		at += len + (at[len] == ',');
-		if (str_eq(o, "ro"))
-			m->read_only = true;
-		else if ((str_starts(o, "mode=") &&
-			  read_mode(o + 5, &m->tmpfs->mode)) ||
-			 (str_starts(o, "size=") &&
-			  read_size(o + 5, &m->tmpfs->size_bytes)))
-			continue;
-		else if (!str_eq(o, "rw") && !str_eq(o, "nosuid") &&
-			 !str_eq(o, "nodev") && !str_eq(o, "noexec"))
-			return err_set(e, -EINVAL,
-				       "invalid tmpfs option \"%.80s\": want "
-				       "size, mode or ro",
-				       o);
 	}
-	return 0;
+	return r;
 }

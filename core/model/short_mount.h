@@ -13,5 +13,8 @@ int short_mount_read(const char *s, struct arena *a, struct mount *m,
 /* Reads the options of a file system in memory: "size=64m,mode=1777,ro". */
 int short_tmpfs_read(const char *target, const char *options, struct arena *a,
 		     struct mount *m, struct err *e);
+#define TMPFS_FLAGS_MAX 8
+/* Checks the flags of a tmpfs. Fails with -EINVAL. */
+int tmpfs_check_flags(const struct strings *flags, struct err *e);
 
 #endif

@@ -34,7 +34,8 @@ struct volume_options {
 };
 struct tmpfs_options {
 	int64_t size_bytes;
-	uint64_t mode; /* Go's os.FileMode bits, decimal in JSON */
+	uint64_t mode;	      /* Go's os.FileMode bits, decimal in JSON */
+	struct strings flags; /* further options: "exec", "uid=1000" */
 };
 struct mount {
 	int type; /* enum mount_type */

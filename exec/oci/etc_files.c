@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/model/naming.h"
 #include "core/overlay/resolv_conf.h"
 
 #define WORDS_MAX 64 /* further words of a line are ignored */
@@ -51,6 +52,18 @@ word_is(struct word w, const char *s)
 }
 
 /* An extra host is "IP NAME ...". Only the first name is used, as in Docker. */
+/* The first name is what "hostname -f" prints. */
+static void
+put_own_name(const struct etc_request *q, struct buf *out)
+{
+	const char *domain = kvs_get(&q->spec->sysctls, SYSCTL_DOMAIN);
+
+	buf_printf(out, "%.*s\t", (int)strcspn(q->address, "/"), q->address);
+	if (!str_empty(domain) && strpbrk(domain, " \t\r\n") == NULL)
+		buf_printf(out, "%s.%s ", q->hostname, domain);
+	buf_printf(out, "%s\n", q->hostname);
+}
+
 void
 etc_hosts(const struct etc_request *q, struct buf *out)
 {
@@ -70,8 +83,7 @@ etc_hosts(const struct etc_request *q, struct buf *out)
 			   (int)w[1].len, w[1].p);
 	}
 	if (!str_empty(q->address))
-		buf_printf(out, "%.*s\t%s\n", (int)strcspn(q->address, "/"),
-			   q->address, q->hostname);
+		put_own_name(q, out);
 }
 
 /* Containers cannot reach a server on the host's loopback, nor one with an IPv6

@@ -8,10 +8,11 @@
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/model/short_mount.h"
 #include "core/model/text.h"
 #include "exec/os/fs.h"
 
-#define OPTIONS_MAX 8
+#define OPTIONS_MAX (8 + TMPFS_FLAGS_MAX)
 #define SHM "/dev/shm"
 
 static const struct {
@@ -191,10 +192,16 @@ static void
 add_tmpfs(const struct mount *spec, struct plan *p, struct arena *a)
 {
 	struct plan_mount *m = add(p, a, "tmpfs", spec->target, "tmpfs");
+	static const char *const limits[] = { "noexec", "nosuid", "nodev" };
+	const struct strings flags = spec->tmpfs != NULL
+					     ? spec->tmpfs->flags
+					     : (struct strings){ 0 };
 
-	option(m, "noexec");
-	option(m, "nosuid");
-	option(m, "nodev");
+	for (size_t i = 0; i < ARRAY_LEN(limits); i++)
+		if (!strings_has(&flags, limits[i] + strlen("no")))
+			option(m, limits[i]);
+	for (uint32_t i = 0; i < flags.count; i++)
+		option(m, flags.v[i]);
 	option(m, "rprivate");
 	if (spec->read_only)
 		option(m, "ro");

@@ -5,6 +5,7 @@
 #include <signal.h>
 
 #include "core/base/str.h"
+#include "core/model/naming.h"
 #include "exec/os/fs.h"
 #include "exec/os/signals.h"
 
@@ -126,20 +127,13 @@ int
 order_argv(const struct order *o, struct arena *a, struct strings *ret,
 	   struct err *e)
 {
-	const struct container_spec *c = o->spec.container;
-	const struct strings *entry = &o->image.entrypoint;
-	const struct strings *args = &o->image.cmd;
+	struct strings entry = o->image.entrypoint, args = o->image.cmd;
 	struct strings argv = { 0 };
 
-	if (c->command.count > 0) {
-		entry = &c->command;
-		args = &c->args;
-	} else if (c->args.count > 0) {
-		args = &c->args;
-	}
-	argv.v = arena_array(a, entry->count + args->count + 1, sizeof(char *));
-	append(&argv, entry);
-	append(&argv, args);
+	container_words(o->spec.container, &entry, &args);
+	argv.v = arena_array(a, entry.count + args.count + 1, sizeof(char *));
+	append(&argv, &entry);
+	append(&argv, &args);
 	if (argv.count == 0 || str_empty(argv.v[0]))
 		return err_set(e, -EINVAL, "No command specified");
 	*ret = argv;

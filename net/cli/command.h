@@ -280,6 +280,7 @@ void cli_put(FILE *to, const char *s);
 /* ---- the program ----------------------------------------------------- */
 
 /* Functions that swarm.c provides. */
+struct stack;
 struct task_spec;
 struct cli_hooks {
 	const char *version; /* "0.1.0" */
@@ -294,6 +295,10 @@ struct cli_hooks {
 	/* Checks whether a host would reject the task because of its stop
 	 * signal or log driver. */
 	int (*check_task)(const struct task_spec *t, struct err *e);
+	/* Checks a stack as the managers of a new cluster would. Fails with
+	 * -EINVAL; ret_body then has their answer. */
+	int (*check_stack)(const struct stack *s, struct buf *ret_body,
+			   struct err *e);
 	/* SHA-256 as 64 hex digits, NUL-terminated. */
 	void (*digest_of)(const void *p, size_t len, char *ret);
 };

@@ -120,6 +120,30 @@ check_external(struct stack_work *w, const char *name)
 }
 
 void
+stack_detach(struct task_spec *t, const struct strings *networks)
+{
+	uint32_t kept = 0;
+
+	for (uint32_t i = 0; i < t->networks.count; i++)
+		if (!strings_has(networks, str_or(t->networks.v[i].target, "")))
+			t->networks.v[kept++] = t->networks.v[i];
+	t->networks.count = kept;
+}
+
+/* The stack is refused anyway. Its services are checked without the networks
+ * that failed, so that the answer has only their own problems. */
+static void
+detach_refused(struct stack_work *w)
+{
+	struct strings refused = { 0 };
+
+	for (uint32_t i = 0; i < w->refusal.problems.count; i++)
+		strings_add(&refused, w->c->a, w->refusal.problems.v[i].name);
+	for (uint32_t i = 0; i < w->want->services.count; i++)
+		stack_detach(&w->want->services.v[i].spec.task, &refused);
+}
+
+void
 stack_networks(struct stack_work *w)
 {
 	const struct stack *s = w->want;
@@ -137,4 +161,5 @@ stack_networks(struct stack_work *w)
 	}
 	for (uint32_t i = 0; i < s->external_networks.count; i++)
 		check_external(w, str_or(s->external_networks.v[i], ""));
+	detach_refused(w);
 }

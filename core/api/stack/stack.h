@@ -67,5 +67,7 @@ void stack_networks(struct stack_work *w);
 void stack_secrets(struct stack_work *w); /* and configs */
 void stack_services(struct stack_work *w);
 void stack_volumes(struct stack_work *w); /* after the services */
+/* Removes the attachments to these networks. */
+void stack_detach(struct task_spec *t, const struct strings *networks);
 
 #endif

@@ -10,13 +10,14 @@
 
 #define BLANKS " \t\v\f\r"
 #define NAME_CHARS                                                             \
-	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-"
+	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-[]"
 
 struct reader {
 	const char *file;
 	const char *s; /* the rest of the text */
 	size_t line;
 	struct vars *v;
+	struct buf *names; /* of the lines, each with its NUL; or NULL */
 	struct err *e;
 };
 
@@ -121,13 +122,12 @@ read_value(struct reader *r, const char *name, const char **ret)
 	} else {
 		*ret = read_plain(r);
 	}
-	if (rc == 0 && first != '\'')
-		rc = vars_expand(r->v, *ret, ret, r->e);
-	else
+	if (rc < 0 || first == '\'' || strchr(*ret, '$') == NULL)
 		return rc;
-	return rc < 0 ? err_wrap(r->e, rc, "%.150s:%zu: %.100s", r->file,
-				 r->line, name)
-		      : 0;
+	r->v->place = arena_printf(r->v->a, "%.150s:%zu: %.100s", r->file,
+				   r->line, name);
+	rc = vars_expand(r->v, *ret, ret, r->e);
+	return rc < 0 ? err_wrap(r->e, rc, "%s", r->v->place) : 0;
 }
 
 static int
@@ -148,6 +148,8 @@ read_line(struct reader *r)
 	name = arena_strndup(r->v->a, r->s, len);
 	r->s += len;
 	skip_blanks(r);
+	if (r->names != NULL)
+		buf_put(r->names, name, len + 1);
 	/* A name alone has its value from the client's environment, where
 	 * vars_get() looks anyway. */
 	if (len > 0 && (*r->s == '\n' || *r->s == '\0'))
@@ -161,17 +163,50 @@ read_line(struct reader *r)
 	return rc;
 }
 
+static int
+read_all(struct reader *r, const void *bytes, size_t len)
+{
+	char *text;
+	int rc = text_decode(r->file, bytes, len, r->v->a, &text, r->e);
+
+	if (rc < 0)
+		return rc;
+	for (r->s = text; rc == 0 && *r->s != '\0'; skip_line(r))
+		rc = read_line(r);
+	return rc;
+}
+
 int
 dotenv_read(const char *file, const void *bytes, size_t len, struct vars *v,
 	    struct err *e)
 {
-	struct reader r = { .file = file, .line = 1, .v = v, .e = e };
-	char *text;
-	int rc = text_decode(file, bytes, len, v->a, &text, e);
+	return read_all(&(struct reader){ file, .line = 1, .v = v, .e = e },
+			bytes, len);
+}
 
-	if (rc < 0)
-		return rc;
-	for (r.s = text; rc == 0 && *r.s != '\0'; skip_line(&r))
-		rc = read_line(&r);
-	return rc;
+int
+dotenv_read_rows(const char *file, const struct bytes *text, struct vars *v,
+		 struct strings *env, struct err *e)
+{
+	owned(buf_fini) struct buf names = { 0 };
+	struct reader r = { file, .line = 1, .v = v, .names = &names, .e = e };
+	const char **rows;
+
+	if (read_all(&r, text->p, text->len) < 0)
+		return -EINVAL;
+	rows = arena_array(v->a, env->count + r.line, sizeof(*rows));
+	for (uint32_t i = 0; i < env->count; i++)
+		rows[i] = env->v[i];
+	env->v = rows;
+	for (size_t at = 0; at < names.len; at += strlen(names.p + at) + 1) {
+		const char *name = names.p + at;
+		const char *value = map_get(&v->files, name);
+
+		if (value == NULL)
+			value = vars_get(v, name);
+		if (value != NULL)
+			rows[env->count++] =
+				arena_printf(v->a, "%s=%s", name, value);
+	}
+	return 0;
 }

@@ -15,16 +15,21 @@
 int dotenv_read(const char *file, const void *bytes, size_t len, struct vars *v,
 		struct err *e);
 
+/* The same for an env_file of a service. Appends NAME=VALUE to env for each
+ * line. A NAME alone has its value from v, and is left out if that has none. */
+int dotenv_read_rows(const char *file, const struct bytes *text, struct vars *v,
+		     struct strings *env, struct err *e);
+
 /*
  * Reads an env_file of a service, as docker stack deploy does: the value is the
  * rest of the line as it stands. "export" may stand before the name. A NAME
  * alone has its value from client, and is left out if that has none. A value
- * replaces an earlier one of env, whose texts are NAME=VALUE. notices may be
- * NULL; it gets a line that names the values for which docker compose has other
- * rules. Everything is in a.
+ * replaces an earlier one of env, whose texts are NAME=VALUE. unlike may be
+ * NULL; it gets the names of the first values that docker compose reads
+ * differently. Everything is in a.
  */
 int env_file_read(const char *file, const void *bytes, size_t len,
 		  const struct kvs *client, struct arena *a,
-		  struct strings *env, struct strings *notices, struct err *e);
+		  struct strings *env, struct strings *unlike, struct err *e);
 
 #endif

@@ -8,14 +8,14 @@
 #include "core/compose/load/dotenv.h"
 #include "core/codec/strings.h"
 
-#define LITERAL_NAMES_MAX 10 /* in the notice */
+#define UNLIKE_MAX 5
 
 struct env_file {
 	const struct kvs *client;
 	struct arena *a;
-	struct strings *env; /* with room for all lines */
-	struct map places;   /* in env->v, by name */
-	struct strings literal;
+	struct strings *env;	/* with room for all lines */
+	struct map places;	/* in env->v, by name */
+	struct strings *unlike; /* or NULL */
 };
 
 static const char *
@@ -36,12 +36,16 @@ put(struct env_file *f, const char *name, const char *row)
 	*place = row;
 }
 
-/* Whether docker compose, which reads quotes and comments, reads another
- * value. */
+/* Returns whether docker compose, which knows quotes, comments and variables
+ * and drops blanks, reads another value. */
 static bool
-is_literal(const char *value)
+is_unlike(const char *value)
 {
-	return *value == '"' || *value == '\'' || strstr(value, " #") != NULL;
+	if (*value == '\0')
+		return false;
+	return strchr("\"' \t", *value) != NULL ||
+	       strchr(" \t", value[strlen(value) - 1]) != NULL ||
+	       strstr(value, " #") != NULL || strchr(value, '$') != NULL;
 }
 
 /* Returns the mistake in the line, or NULL. */
@@ -63,8 +67,9 @@ read_line(struct env_file *f, const char *line)
 	if (strpbrk(name, " \t") != NULL)
 		return "a blank in the name before the \"=\"";
 	if (strchr(line, '=') != NULL) {
-		if (is_literal(line + strlen(name) + 1))
-			strings_add(&f->literal, f->a, name);
+		if (f->unlike != NULL && f->unlike->count < UNLIKE_MAX &&
+		    is_unlike(line + strlen(name) + 1))
+			strings_add(f->unlike, f->a, name);
 		put(f, name, line);
 		return NULL;
 	}
@@ -91,32 +96,14 @@ prepare(struct env_file *f, const char *text)
 	f->env->v = v;
 }
 
-static void
-name_literals(const struct env_file *f, const char *file,
-	      struct strings *notices)
-{
-	char *names = NULL;
-
-	if (notices == NULL || f->literal.count == 0)
-		return;
-	for (uint32_t i = 0; i < f->literal.count && i < LITERAL_NAMES_MAX; i++)
-		names = arena_printf(f->a, "%s%s%s", i > 0 ? names : "",
-				     i > 0 ? ", " : "", f->literal.v[i]);
-	strings_add(notices, f->a,
-		    arena_printf(f->a,
-				 "%s: quotes and comments are part of the "
-				 "value: %s%s",
-				 file, names,
-				 f->literal.count > LITERAL_NAMES_MAX ? ", ..."
-								      : ""));
-}
-
 int
 env_file_read(const char *file, const void *bytes, size_t len,
 	      const struct kvs *client, struct arena *a, struct strings *env,
-	      struct strings *notices, struct err *e)
+	      struct strings *unlike, struct err *e)
 {
-	struct env_file f = { .client = client, .a = a, .env = env };
+	struct env_file f = {
+		.client = client, .a = a, .env = env, .unlike = unlike
+	};
 	const char *why = NULL;
 	size_t number = 1;
 	char *text, *next;
@@ -137,6 +124,5 @@ env_file_read(const char *file, const void *bytes, size_t len,
 	map_fini(&f.places);
 	if (why != NULL)
 		return err_set(e, -EINVAL, "%.150s:%zu: %s", file, number, why);
-	name_literals(&f, file, notices);
 	return 0;
 }

@@ -5,55 +5,132 @@
 
 #include "core/base/map.h"
 #include "core/base/str.h"
+#include "core/compose/fill.h"
 #include "core/compose/load/dotenv.h"
 #include "core/compose/load/load_impl.h"
+#include "core/compose/path.h"
 
 struct environment {
 	struct loader *l;
 	const struct source *s;
-	struct doc *d; /* the map, which has room for all members */
+	const struct cursor *service;
+	struct vars vars;    /* the project's, then those of the env files */
+	struct strings rows; /* of the env files: NAME=VALUE */
+	struct doc *d;	     /* the map, which has room for all members */
 	struct map places;
 };
 
+/* Reads the file as it stands. Sets *unlike to the names whose values Compose
+ * reads differently. */
 static int
-read_file(struct loader *l, const struct source *s, const struct doc *d,
-	  struct strings *env)
+read_raw(struct environment *env, const char *name, const struct bytes *text,
+	 struct strings *unlike)
 {
-	const struct doc *path = d->kind == DOC_MAP ? doc_get(d, "path") : d;
-	const struct doc *required = doc_get(d, "required");
-	struct bytes text;
-	const char *name;
-	struct err why;
-	int rc;
+	struct loader *l = env->l;
 
-	if (path == NULL || str_empty(path->text))
-		return err_set(l->e, -EINVAL,
-			       "%.150s:%u: env_file: write the path of a file",
-			       d->file, d->line);
-	name = load_path(l, s->folder, path->text);
-	rc = l->in->read(l->in->ctx, name, l->a, &text, &why);
-	if (rc == -ENOENT && required != NULL && required->kind == DOC_BOOL &&
-	    required->number == 0)
-		return 0;
-	if (rc < 0)
-		return err_set(l->e, -EINVAL, "%.150s:%u: env_file: %.150s: %s",
-			       d->file, d->line, name, why.msg);
-	return env_file_read(name, text.p, text.len, &l->in->env, l->a, env,
-			     l->notices, l->e);
+	return env_file_read(name, text->p, text->len, &l->in->env, l->a,
+			     &env->rows, unlike, l->e);
+}
+
+/* Returns whether the file is the same in both meanings. */
+static bool
+is_plain(const struct loader *l, const struct bytes *text)
+{
+	struct strings rows = { 0 }, unlike = { 0 };
+	struct err ignored;
+
+	return env_file_read("", text->p, text->len, &l->in->env, l->a, &rows,
+			     &unlike, &ignored) == 0 &&
+	       unlike.count == 0;
 }
 
 static int
-read_files(struct loader *l, const struct source *s, const struct doc *files,
-	   struct strings *env)
+read_text(struct environment *env, const struct cursor *p, const char *name,
+	  const struct bytes *text)
 {
-	if (files == NULL || files->kind == DOC_NULL)
-		return 0;
-	if (files->kind != DOC_LIST)
-		return read_file(l, s, files, env);
-	for (uint32_t i = 0; i < files->count; i++)
-		if (read_file(l, s, &files->v[i], env) < 0)
-			return -EINVAL;
+	struct reading *reading = &env->l->project->reading;
+	struct strings unlike = { 0 };
+	struct arena *a = env->l->a;
+	const char *names = "";
+
+	if (!is_plain(env->l, text))
+		(void)meaning_is_compose_at(reading, p, DIFFERENCE_ENV_FILE);
+	if (reading->meaning == MEANING_COMPOSE)
+		return dotenv_read_rows(name, text, &env->vars, &env->rows,
+					env->l->e);
+	if (read_raw(env, name, text, &unlike) < 0)
+		return -EINVAL;
+	for (uint32_t i = 0; i < unlike.count; i++)
+		names = arena_printf(a, "%s%s%.30s", names, i > 0 ? ", " : "",
+				     unlike.v[i]);
+	if (unlike.count > 0)
+		cursor_notice(p, env->l->notices, a, "%s of %s: %s", names,
+			      name, meaning_advice(DIFFERENCE_ENV_FILE, a));
 	return 0;
+}
+
+static bool
+is_optional(const struct doc *d)
+{
+	const struct doc *required = doc_get(d, "required");
+	struct err ignored;
+	struct value v;
+
+	return scalar_text(required) != NULL &&
+	       value_read(KEY_BOOL, required, NULL, &v, &ignored) == 0 &&
+	       v.number == 0;
+}
+
+static int
+read_file(struct environment *env, const struct cursor *p)
+{
+	const struct doc *d = p->d;
+	const char *path =
+		scalar_text(d->kind == DOC_MAP ? doc_get(d, "path") : d);
+	const char *format = scalar_text(doc_get(d, "format"));
+	struct loader *l = env->l;
+	struct bytes text;
+	struct err why;
+	int rc;
+
+	if (str_empty(path))
+		return cursor_fail(p, l->e, "write the path of a file");
+	if (!str_empty(format) && !str_eq(format, "raw"))
+		return cursor_fail(
+			p, l->e,
+			"\"%.80s\" is no format: write raw, or leave "
+			"it out",
+			format);
+	path = *path == '~'
+		       ? compose_path(l->in->folder, l->in->home, path, l->a)
+		       : load_path(l, env->s->folder, path);
+	rc = l->in->read(l->in->ctx, path, l->a, &text, &why);
+	if (rc == -ENOENT && is_optional(d))
+		return 0;
+	if (rc < 0)
+		return cursor_fail(p, l->e, "%.150s: %s", path, why.msg);
+	return str_empty(format) ? read_text(env, p, path, &text)
+				 : read_raw(env, path, &text, NULL);
+}
+
+static int
+read_files(struct environment *env)
+{
+	struct cursor all;
+	int rc = 0;
+
+	if (!fill_get(env->service, "env_file", &all))
+		return 0;
+	vars_init(&env->vars, env->s->vars, NULL, env->l->a);
+	env->vars.bytes = env->s->vars->bytes; /* the limit is for all */
+	for (uint32_t i = 0; rc == 0 && i < cursor_count(&all); i++) {
+		struct cursor one = cursor_at(&all, i);
+
+		rc = read_file(env, &one);
+	}
+	env->s->vars->bytes = env->vars.bytes;
+	vars_fini(&env->vars);
+	return rc;
 }
 
 /* Adds "NAME=VALUE" or "NAME", which stands where at does. */
@@ -71,8 +148,7 @@ pair(struct arena *a, const struct doc *at, const char *text)
 	return d;
 }
 
-/* A variable without a value gets the client's, and so does an empty one: that
- * is what Docker does. Without a value, .env is looked at, too. */
+/* A variable without a value gets that of the client or of .env. */
 static void
 put(struct environment *env, struct doc d)
 {
@@ -81,7 +157,10 @@ put(struct environment *env, struct doc d)
 
 	if (d.kind == DOC_NULL)
 		value = vars_get(env->s->vars, d.key);
-	else if (str_empty(d.text))
+	else if (str_empty(d.text) &&
+		 !str_empty(kvs_get(&env->l->in->env, d.key)) &&
+		 !meaning_is_compose_at(&env->l->project->reading, env->service,
+					DIFFERENCE_EMPTY_VARIABLE))
 		value = kvs_get(&env->l->in->env, d.key);
 	if (value != NULL) {
 		d.kind = DOC_STRING;
@@ -96,26 +175,27 @@ put(struct environment *env, struct doc d)
 }
 
 static int
-resolve(struct loader *l, const struct source *s, struct doc *service)
+resolve(struct loader *l, const struct source *s, const struct cursor *p,
+	struct doc *service)
 {
 	const struct doc *files = doc_get(service, "env_file");
 	const struct doc *own = doc_get(service, "environment");
 	struct doc d = { DOC_MAP, .key = "environment", .file = service->file,
 			 .line = service->line };
-	struct environment env = { .l = l, .s = s, .d = &d };
-	struct strings rows = { 0 };
+	struct environment env = { .l = l, .s = s, .service = p, .d = &d };
 
 	if (files == NULL && own == NULL)
 		return 0;
-	if (read_files(l, s, files, &rows) < 0)
+	if (read_files(&env) < 0)
 		return -EINVAL;
 	if (own != NULL)
 		d.line = own->line;
-	d.v = arena_array(l->a, rows.count + (own ? own->count : 0) + (size_t)1,
+	d.v = arena_array(l->a,
+			  env.rows.count + (own ? own->count : 0) + (size_t)1,
 			  sizeof(*d.v));
 	map_init(&env.places, 0);
-	for (uint32_t i = 0; i < rows.count; i++)
-		put(&env, pair(l->a, files, rows.v[i]));
+	for (uint32_t i = 0; i < env.rows.count; i++)
+		put(&env, pair(l->a, files, env.rows.v[i]));
 	for (uint32_t i = 0; own != NULL && i < own->count; i++)
 		put(&env, own->kind == DOC_MAP
 				  ? own->v[i]
@@ -123,16 +203,25 @@ resolve(struct loader *l, const struct source *s, struct doc *service)
 					 str_or(own->v[i].text, "")));
 	map_fini(&env.places);
 	doc_put(service, &d, l->a);
+	if (l->project->reading.meaning == MEANING_COMPOSE)
+		doc_drop(service, "env_file");
 	return 0;
 }
 
 int
 load_environments(struct loader *l, const struct source *s, struct doc *d)
 {
+	const struct cursor top = { .d = d };
 	struct doc *services = doc_get(d, "services");
+	struct cursor all;
 
-	for (uint32_t i = 0; services != NULL && i < services->count; i++)
-		if (resolve(l, s, &services->v[i]) < 0)
+	if (!fill_get(&top, "services", &all))
+		return 0;
+	for (uint32_t i = 0; i < services->count; i++) {
+		struct cursor p = cursor_at(&all, i);
+
+		if (resolve(l, s, &p, &services->v[i]) < 0)
 			return -EINVAL;
+	}
 	return 0;
 }

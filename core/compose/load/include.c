@@ -95,6 +95,9 @@ include(struct loader *l, const struct source *up, struct doc *d,
 	if (rc == 0)
 		rc = load_entry(l, &s, first, is_list ? paths->count : 1,
 				&from);
+	/* An included file has variables of its own. */
+	if (rc == 0 && l->project->reading.meaning == MEANING_COMPOSE)
+		rc = load_environments(l, &s, from);
 	vars_fini(&v);
 	return rc < 0 ? rc : add_file(l, d, from);
 }

@@ -125,8 +125,10 @@ read_documents(struct loader *l, const struct source *s, const struct doc *by,
 	for (uint32_t i = 0; rc == 0 && i < list->count; i++) {
 		if (!l->in->keep_variables)
 			rc = vars_fill(s->vars, &list->v[i], l->e);
-		if (rc == 0)
-			rc = compose_check(&list->v[i], l->a, l->notices, l->e);
+		if (rc < 0)
+			break;
+		load_prepare(l, &list->v[i]);
+		rc = compose_check(&list->v[i], l->a, l->notices, l->e);
 	}
 	if (rc == 0)
 		*ret = list;
@@ -147,6 +149,14 @@ load_read(struct loader *l, const struct source *s, const struct doc *by,
 	return rc;
 }
 
+/* Compose reads env files after merging, and only those of the services that
+ * are wanted; "docker stack deploy" reads them with each file. */
+static bool
+is_compose(const struct loader *l)
+{
+	return l->project->reading.meaning == MEANING_COMPOSE;
+}
+
 int
 load_file(struct loader *l, const struct source *s, const struct doc *by,
 	  struct doc **base)
@@ -159,7 +169,7 @@ load_file(struct loader *l, const struct source *s, const struct doc *by,
 		struct doc *d = &list->v[i];
 
 		if (load_includes(l, s, d) < 0 || load_extends(l, s, d) < 0 ||
-		    load_environments(l, s, d) < 0)
+		    (!is_compose(l) && load_environments(l, s, d) < 0))
 			return -EINVAL;
 		load_rebase(l, s, d);
 		if (load_merge(l, *base, d) < 0)
@@ -168,6 +178,26 @@ load_file(struct loader *l, const struct source *s, const struct doc *by,
 			*base = d;
 	}
 	return 0;
+}
+
+/* Removes the member of a map, or NAME=VALUE or NAME of a list. */
+static void
+drop_named(struct doc *d, const char *name)
+{
+	uint32_t kept = 0;
+
+	if (doc_get(d, name) != NULL)
+		doc_drop(d, name);
+	if (d == NULL || d->kind != DOC_LIST)
+		return;
+	for (uint32_t i = 0; i < d->count; i++) {
+		const char *text = str_or(d->v[i].text, "");
+
+		if (!str_starts(text, name) ||
+		    strcspn(text, "=") != strlen(name))
+			d->v[kept++] = d->v[i];
+	}
+	d->count = kept;
 }
 
 /* Removes what the tags of over say. The recursion is limited by
@@ -180,8 +210,8 @@ take_tags(struct doc *base, struct doc *over)
 
 		if (d->tag == DOC_MERGE && d->kind == DOC_MAP)
 			take_tags(doc_get(base, d->key), d);
-		if (d->tag != DOC_MERGE && doc_get(base, d->key) != NULL)
-			doc_drop(base, d->key);
+		if (d->tag != DOC_MERGE && d->key != NULL)
+			drop_named(base, d->key);
 		if (d->tag == DOC_RESET)
 			doc_drop(over, d->key);
 		else
@@ -193,7 +223,9 @@ int
 load_merge(struct loader *l, struct doc *base, struct doc *over)
 {
 	take_tags(base, over);
-	return base != NULL ? compose_merge(base, over, l->a, l->e) : 0;
+	return base != NULL ? compose_merge(base, over, &l->project->reading,
+					    l->a, l->e)
+			    : 0;
 }
 
 /* ---- all files ---- */
@@ -202,18 +234,15 @@ load_merge(struct loader *l, struct doc *base, struct doc *over)
 static void
 name_unset(struct loader *l, const struct vars *v)
 {
-	const char *names = "";
-
-	if (v->unset.count == 0)
-		return;
-	for (uint32_t i = 0; i < v->unset.count && i < 10; i++)
-		names = arena_printf(l->a, "%s%s%s", names, i > 0 ? ", " : "",
-				     v->unset.v[i]);
-	strings_add(l->notices, l->a,
-		    arena_printf(l->a,
-				 "variables that are not set, and so "
-				 "empty: %s%s",
-				 names, v->unset.count > 10 ? ", ..." : ""));
+	for (uint32_t i = 0; i < v->unset.count; i++)
+		strings_add(l->notices, l->a,
+			    i == VARS_NAMED_MAX
+				    ? "more variables are not set"
+				    : arena_printf(l->a,
+						   "%s: the variable %.100s is "
+						   "not set, so it is empty",
+						   v->unset_at[i],
+						   v->unset.v[i]));
 }
 
 int
@@ -263,7 +292,11 @@ load_all(struct loader *l, struct vars *v, struct doc **ret)
 	if (rc == 0 && l->in->override != NULL)
 		rc = load_override(l, &s, &base);
 	if (rc == 0)
+		rc = load_volumes(l, base);
+	if (rc == 0)
 		rc = load_profiles(l, v, base);
+	if (rc == 0 && is_compose(l))
+		rc = load_environments(l, &s, base);
 	if (rc == 0)
 		*ret = base;
 	return rc;
@@ -286,6 +319,25 @@ compose_load(const struct compose_input *in, struct arena *a, struct doc **ret,
 	rc = load_all(&l, &v, ret);
 	name_unset(&l, &v); /* it may be why a value is refused */
 	map_fini(&l.extended);
+	map_fini(&l.parsed);
+	vars_fini(&v);
+	return rc;
+}
+
+int
+compose_name(const struct compose_input *in, struct arena *a, struct err *e)
+{
+	struct loader l = { .in = in, .a = a, .e = e, .project = in->project };
+	struct vars v;
+	struct source s = { .vars = &v,
+			    .folder = load_folder(&l, in->files[0]) };
+	int rc;
+
+	vars_init(&v, NULL, &in->env, a);
+	map_init(&l.parsed, 0);
+	rc = load_env_files(&l, &s);
+	if (rc == 0)
+		rc = load_project(&l, &v);
 	map_fini(&l.parsed);
 	vars_fini(&v);
 	return rc;

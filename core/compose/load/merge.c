@@ -6,8 +6,14 @@
 
 #include "core/base/check.h"
 #include "core/base/str.h"
-#include "core/compose/cursor.h"
+#include "core/compose/convert_impl.h"
 #include "core/compose/value.h"
+#include "core/model/text.h"
+
+struct merger {
+	struct reading *reading;
+	struct arena *a;
+};
 
 /* ---- one form for values that have several ------------------------------- */
 
@@ -101,33 +107,77 @@ port_identity(const struct doc *d, struct arena *a)
 			    str_or(protocol, "tcp"));
 }
 
+/* Returns the address of a port, or "". */
 static const char *
-volume_identity(const struct doc *d, struct arena *a)
+port_address(const struct doc *d, struct arena *a)
 {
-	const char *s = scalar_text(d), *target;
+	const char *s = scalar_text(d), *end;
 
 	if (s == NULL)
-		return scalar_text(doc_get(d, "target"));
-	target = strchr(s, ':');
-	if (target == NULL)
+		return str_or(scalar_text(doc_get(d, "host_ip")), "");
+	end = strrchr(s, ':');
+	end = end != NULL ? memrchr(s, ':', (size_t)(end - s)) : NULL;
+	return end != NULL ? arena_strndup(a, s, (size_t)(end - s)) : "";
+}
+
+const char *
+merge_volume_target(const struct doc *d, struct arena *a)
+{
+	const char *s = scalar_text(d), *colon;
+
+	if (s == NULL)
+		s = str_or(scalar_text(doc_get(d, "target")), "");
+	else if ((colon = strchr(s, ':')) != NULL)
+		s = arena_strndup(a, colon + 1, strcspn(colon + 1, ":"));
+	return str_or(path_clean(s, a), s);
+}
+
+static bool
+is_content(const struct key *key)
+{
+	return str_eq(key->path, "services.secrets") ||
+	       str_eq(key->path, "services.configs");
+}
+
+static const char *
+content_source(const struct doc *d)
+{
+	return scalar_text(d->kind == DOC_MAP ? doc_get(d, "source") : d);
+}
+
+static const char *
+content_target(const struct key *key, const struct doc *d, struct arena *a)
+{
+	const char *s = str_or(scalar_text(doc_get(d, "target")),
+			       str_or(content_source(d), ""));
+
+	if (*s == '/')
 		return s;
-	return arena_strndup(a, target + 1, strcspn(target + 1, ":"));
+	return arena_printf(
+		a, "%s/%s",
+		str_eq(key->path, "services.secrets") ? "/run/secrets" : "", s);
 }
 
 /* Returns NULL if the member is never the same as another. */
 static const char *
-part_identity(const struct key *key, const struct doc *d, struct arena *a)
+part_identity(const struct key *key, const struct doc *d, enum meaning m,
+	      struct arena *a)
 {
+	bool is_compose = m == MEANING_COMPOSE;
+
 	if (str_eq(key->path, "services.ports"))
-		return port_identity(d, a);
+		return arena_printf(a, "%s %s",
+				    is_compose ? port_address(d, a) : "",
+				    port_identity(d, a));
 	if (str_eq(key->path, "services.volumes"))
-		return volume_identity(d, a);
+		return merge_volume_target(d, a);
 	if (key->type == KEY_NAMES)
 		return scalar_text(d);
-	if (str_eq(key->path, "services.secrets") ||
-	    str_eq(key->path, "services.configs"))
-		return d->kind == DOC_MAP ? scalar_text(doc_get(d, "source"))
-					  : scalar_text(d);
+	if (is_content(key))
+		return is_compose ? content_target(key, d, a)
+				  : content_source(d);
+	if (is_compose && str_eq(key->path, "networks.ipam.config"))
+		return scalar_text(doc_get(d, "subnet"));
 	return NULL;
 }
 
@@ -153,53 +203,71 @@ join(struct doc *base, const struct doc *over, struct arena *a)
 		base->v[base->count++] = over->v[i];
 }
 
-static void
-merge_parts(const struct key *key, struct doc *base, const struct doc *over,
-	    struct arena *a)
+/* Returns the position of the member of base that d replaces, or count. */
+static uint32_t
+find_part(const struct key *key, const struct doc *base, const struct doc *d,
+	  enum meaning m, struct arena *a)
 {
-	uint32_t count = base->count;
+	const char *id = part_identity(key, d, m, a);
+	owned(arena_fini) struct arena scratch = { 0 };
+	uint32_t at = 0;
 
-	grow(base, over, a);
+	while (at < base->count &&
+	       (str_empty(id) ||
+		!str_eq(id, part_identity(key, &base->v[at], m, &scratch))))
+		at++;
+	return at;
+}
+
+static void
+merge_parts(const struct cursor *p, struct doc *base, const struct doc *over,
+	    const struct merger *m)
+{
+	const struct doc before = *base;
+
+	grow(base, over, m->a);
 	for (uint32_t i = 0; i < over->count; i++) {
-		const char *id = part_identity(key, &over->v[i], a);
-		uint32_t at = 0;
+		const struct doc *d = &over->v[i];
+		uint32_t at =
+			find_part(p->key, &before, d, MEANING_STACK, m->a);
+		uint32_t other =
+			find_part(p->key, &before, d, MEANING_COMPOSE, m->a);
 
-		while (at < count &&
-		       (id == NULL ||
-			!str_eq(id, part_identity(key, &base->v[at], a))))
-			at++;
-		if (at == count)
+		if (at != other &&
+		    meaning_is_compose_at(m->reading, p, DIFFERENCE_MERGE))
+			at = other;
+		if (at == before.count)
 			at = base->count++;
-		base->v[at] = over->v[i];
+		base->v[at] = *d;
 	}
 }
 
 static void merge_value(const struct cursor *p, struct doc *base,
-			const struct doc *over, struct arena *a);
+			const struct doc *over, const struct merger *m);
 
 /* Merges the maps by key. Two members with the same key are merged, too, if
  * deeper is set; else the one of over replaces the other. */
 static void
 merge_map(const struct cursor *p, struct doc *base, const struct doc *over,
-	  bool deeper, struct arena *a)
+	  bool deeper, const struct merger *m)
 {
 	uint32_t count = base->count;
 
-	grow(base, over, a);
+	grow(base, over, m->a);
 	for (uint32_t i = 0; i < over->count; i++) {
-		const struct doc *m = &over->v[i];
+		const struct doc *d = &over->v[i];
 		uint32_t at = 0;
 
-		while (at < count && strcmp(base->v[at].key, m->key) != 0)
+		while (at < count && strcmp(base->v[at].key, d->key) != 0)
 			at++;
 		if (at == count) {
-			base->v[base->count++] = *m;
+			base->v[base->count++] = *d;
 		} else if (deeper) {
-			struct cursor below = cursor_below(p, m);
+			struct cursor below = cursor_below(p, d);
 
-			merge_value(&below, &base->v[at], m, a);
-		} else if (m->kind != DOC_NULL || p->key->type == KEY_PAIRS) {
-			base->v[at] = *m;
+			merge_value(&below, &base->v[at], d, m);
+		} else if (d->kind != DOC_NULL || p->key->type == KEY_PAIRS) {
+			base->v[at] = *d;
 		}
 	}
 }
@@ -214,33 +282,80 @@ has_other_driver(const struct doc *base, const struct doc *over)
 	return !str_empty(b) && !str_empty(o) && !str_eq(b, o);
 }
 
+/* Returns whether replacing base with over may lose something that merging
+ * keeps. */
+static bool
+loses_keys(const struct doc *base, const struct doc *over)
+{
+	for (uint32_t i = 0; i < base->count; i++)
+		if (base->v[i].count > 0 ||
+		    doc_get(over, base->v[i].key) == NULL)
+			return true;
+	return false;
+}
+
+/* Merges two networks, volumes, secrets or configs of the same name. An
+ * external one has no settings, and a secret has only one source. */
+static void
+merge_object(const struct cursor *p, struct doc *base, const struct doc *over,
+	     const struct merger *m)
+{
+	static const char *const sources[] = { "file", "environment", "content",
+					       "external" };
+	bool has_source = false;
+
+	if (convert_is_external(over)) {
+		const struct doc *name = doc_get(base, "name");
+
+		*base = *over;
+		if (name != NULL && convert_given_name(over) == NULL &&
+		    meaning_is_compose_at(m->reading, p, DIFFERENCE_MERGE))
+			doc_put(base, name, m->a);
+		return;
+	}
+	if (!loses_keys(base, over) ||
+	    !meaning_is_compose_at(m->reading, p, DIFFERENCE_MERGE)) {
+		*base = *over;
+		return;
+	}
+	for (size_t i = 0; i < ARRAY_LEN(sources); i++)
+		has_source |= doc_get(over, sources[i]) != NULL;
+	for (size_t i = 0; i < ARRAY_LEN(sources) && has_source; i++)
+		doc_drop(base, sources[i]);
+	merge_map(p, base, over, true, m);
+}
+
 /* Merges the keys of a record. */
 static void
 merge_record(const struct cursor *p, struct doc *base, const struct doc *over,
-	     struct arena *a)
+	     const struct merger *m)
 {
 	if (base->kind != DOC_MAP || over->kind != DOC_MAP ||
 	    has_other_driver(base, over))
 		*base = *over;
+	else if (p->is_member && p->key->type == KEY_OBJECTS)
+		merge_object(p, base, over, m);
 	else
 		merge_map(p, base, over,
-			  p->key == NULL || p->key->type != KEY_NAMES, a);
+			  p->key == NULL || p->key->type != KEY_NAMES ||
+				  m->reading->meaning == MEANING_COMPOSE,
+			  m);
 }
 
 /* Two lists of names stay a list: depends_on has another meaning as a map. */
 static void
 merge_named(const struct cursor *p, struct doc *base, const struct doc *over,
-	    struct arena *a)
+	    const struct merger *m)
 {
-	struct doc b = as_map(base, a), o = as_map(over, a);
+	struct doc b = as_map(base, m->a), o = as_map(over, m->a);
 	enum key_type type = p->key->type;
 
 	if (type == KEY_NAMES && base->kind == DOC_LIST &&
 	    over->kind == DOC_LIST) {
-		merge_parts(p->key, base, over, a);
+		merge_parts(p, base, over, m);
 		return;
 	}
-	merge_map(p, &b, &o, type == KEY_NAMED || type == KEY_NAMES, a);
+	merge_map(p, &b, &o, type != KEY_PAIRS && type != KEY_LIMITS, m);
 	*base = b;
 }
 
@@ -248,7 +363,7 @@ merge_named(const struct cursor *p, struct doc *base, const struct doc *over,
  * changes nothing. */
 static void
 merge_value(const struct cursor *p, struct doc *base, const struct doc *over,
-	    struct arena *a)
+	    const struct merger *m)
 {
 	struct doc o;
 
@@ -259,7 +374,7 @@ merge_value(const struct cursor *p, struct doc *base, const struct doc *over,
 		return;
 	}
 	if (p->is_member) {
-		merge_record(p, base, over, a);
+		merge_record(p, base, over, m);
 		return;
 	}
 	switch ((enum key_type)p->key->type) {
@@ -277,42 +392,42 @@ merge_value(const struct cursor *p, struct doc *base, const struct doc *over,
 		*base = *over;
 		return;
 	case KEY_TEXTS:
-		*base = as_list(base, a);
-		o = as_list(over, a);
-		join(base, &o, a);
+		*base = as_list(base, m->a);
+		o = as_list(over, m->a);
+		join(base, &o, m->a);
 		return;
 	case KEY_HOSTS:
-		*base = as_hosts(base, a);
-		o = as_hosts(over, a);
-		join(base, &o, a);
+		*base = as_hosts(base, m->a);
+		o = as_hosts(over, m->a);
+		join(base, &o, m->a);
 		return;
 	case KEY_PARTS:
-		*base = as_list(base, a);
-		o = as_list(over, a);
-		merge_parts(p->key, base, &o, a);
+		*base = as_list(base, m->a);
+		o = as_list(over, m->a);
+		merge_parts(p, base, &o, m);
 		return;
 	case KEY_RECORD:
-		merge_record(p, base, over, a);
+		merge_record(p, base, over, m);
 		return;
 	case KEY_PAIRS:
 	case KEY_NAMED:
 	case KEY_NAMES:
 	case KEY_OBJECTS:
 	case KEY_LIMITS:
-		merge_named(p, base, over, a);
+		merge_named(p, base, over, m);
 		return;
 	}
 	unreachable();
 }
 
 int
-compose_merge(struct doc *base, const struct doc *over, struct arena *a,
-	      struct err *e)
+compose_merge(struct doc *base, const struct doc *over, struct reading *r,
+	      struct arena *a, struct err *e)
 {
 	struct cursor top = { .d = over };
 
 	if (base->kind != DOC_MAP || over->kind != DOC_MAP)
 		return cursor_fail(&top, e, "is no compose file");
-	merge_record(&top, base, over, a);
+	merge_record(&top, base, over, &(struct merger){ r, a });
 	return 0;
 }

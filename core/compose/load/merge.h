@@ -2,7 +2,7 @@
 #ifndef CORE_COMPOSE_LOAD_MERGE_H
 #define CORE_COMPOSE_LOAD_MERGE_H
 
-#include "core/compose/doc.h"
+#include "core/compose/meaning.h"
 
 /*
  * Changes base so that it says what both files say together; over wins. Both
@@ -10,7 +10,10 @@
  * the types of keys (keys.h). Parts of over become part of base. Everything new
  * is in a.
  */
-int compose_merge(struct doc *base, const struct doc *over, struct arena *a,
-		  struct err *e);
+int compose_merge(struct doc *base, const struct doc *over, struct reading *r,
+		  struct arena *a, struct err *e);
+
+/* Returns the target of a volume in either form; "" if it has none. */
+const char *merge_volume_target(const struct doc *d, struct arena *a);
 
 #endif

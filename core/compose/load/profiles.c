@@ -77,6 +77,7 @@ load_profiles(struct loader *l, const struct vars *v, struct doc *d)
 	struct strings selected = l->in->profiles, left_out = { 0 };
 	struct doc *services = doc_get(d, "services");
 	const char *names = "";
+	struct doc first = { 0 }; /* of those that are left out */
 	uint32_t kept = 0;
 
 	if (services == NULL)
@@ -84,6 +85,8 @@ load_profiles(struct loader *l, const struct vars *v, struct doc *d)
 	if (selected.count == 0)
 		add_words(&selected, l->a,
 			  str_or(vars_get(v, "COMPOSE_PROFILES"), ""));
+	if (selected.count == 0) /* as in Compose */
+		strings_add(&selected, l->a, "");
 	for (uint32_t i = 0; i < services->count; i++) {
 		struct doc *service = &services->v[i];
 
@@ -91,6 +94,8 @@ load_profiles(struct loader *l, const struct vars *v, struct doc *d)
 			services->v[kept++] = *service;
 			continue;
 		}
+		if (left_out.count == 0)
+			first = *service;
 		names = arena_printf(l->a, "%s%s%s", names,
 				     left_out.count > 0 ? ", " : "",
 				     service->key);
@@ -99,10 +104,11 @@ load_profiles(struct loader *l, const struct vars *v, struct doc *d)
 	services->count = kept;
 	if (left_out.count == 0)
 		return 0;
-	strings_add(l->notices, l->a,
-		    arena_printf(l->a,
-				 "left out, because no --profile selects "
-				 "them: %s",
-				 names));
+	strings_add(
+		l->notices, l->a,
+		arena_printf(l->a,
+			     "%s:%u: services that no --profile selects are "
+			     "left out: %s",
+			     first.file, first.line, names));
 	return check_needs(l, &left_out, services);
 }

@@ -42,6 +42,8 @@ written_name(const struct doc *v, uint32_t count, struct vars *vars)
 	while (count-- > 0) {
 		const char *name = scalar_text(doc_get(&v[count], "name"));
 
+		vars->place = arena_printf(vars->a, "%s:%u: name",
+					   v[count].file, v[count].line);
 		if (name != NULL &&
 		    vars_expand(vars, name, &name, &ignored) == 0 &&
 		    *name != '\0')
@@ -67,22 +69,42 @@ folder_name(const struct loader *l)
 	return name;
 }
 
+const struct service_spec *
+deployed_service(const struct service_list *d, const char *name)
+{
+	for (uint32_t i = 0; i < d->count; i++)
+		if (str_eq(d->v[i].spec.name, name))
+			return &d->v[i].spec;
+	return NULL;
+}
+
+/* Returns 0 if there is no such stack. */
 static enum meaning
-deployed(const struct loader *l, const char *name)
+deployed_meaning(const struct service_list *d)
+{
+	for (uint32_t i = 0; i < d->count; i++)
+		if (kvs_get(&d->v[i].spec.labels, STACK_MEANING_LABEL) != NULL)
+			return MEANING_COMPOSE;
+	return d->count > 0 ? MEANING_STACK : 0;
+}
+
+static struct service_list
+ask(const struct loader *l, const char *name)
 {
 	if (l->in->deployed == NULL || str_empty(name))
-		return 0;
-	return l->in->deployed(l->in->ctx, name);
+		return (struct service_list){ 0 };
+	return l->in->deployed(l->in->ctx, name, l->a);
 }
 
 /*
- * Sets the name, and returns the meaning of the stack that has it, or 0. A
- * stack file's "name:" wins over the variable and the override file if that
+ * A stack file's "name:" wins over the variable and the override file if that
  * stack runs: under another name, its services would get empty volumes.
  */
-static enum meaning
+static void
 choose_name(struct loader *l, struct vars *v, const struct documents *all)
 {
+	struct compose_project *p = l->project;
+	struct service_list other;
 	const char *own = written_name(all->v, all->named_count, v);
 	const char *name = l->in->stack;
 
@@ -92,11 +114,13 @@ choose_name(struct loader *l, struct vars *v, const struct documents *all)
 		name = written_name(all->v, all->count, v);
 	if (str_empty(name))
 		name = folder_name(l);
-	if (str_empty(l->in->stack) && !str_eq(own, name) &&
-	    deployed(l, own) == MEANING_STACK && deployed(l, name) == 0)
-		name = own;
-	l->project->name = name;
-	return deployed(l, name);
+	*p = (struct compose_project){ name, .deployed = ask(l, name) };
+	if (p->deployed.count > 0 || !str_empty(l->in->stack) ||
+	    str_eq(own, name))
+		return;
+	other = ask(l, own);
+	if (deployed_meaning(&other) == MEANING_STACK)
+		*p = (struct compose_project){ own, .deployed = other };
 }
 
 int
@@ -112,7 +136,8 @@ load_project(struct loader *l, struct vars *v)
 	if (l->in->override != NULL &&
 	    add_documents(l, l->in->override, &all) < 0)
 		return -EINVAL;
-	before = choose_name(l, v, &all);
+	choose_name(l, v, &all);
+	before = deployed_meaning(&l->project->deployed);
 	v->project = l->project->name;
 	return meaning_choose(all.v, all.count, before, l->a,
 			      &l->project->reading, l->e);

@@ -9,6 +9,7 @@ struct rebase {
 	const char *folder; /* absolute */
 	const char *home;   /* or NULL */
 	struct arena *a;
+	bool is_foreign; /* the folder is not that of the first file */
 };
 
 static void
@@ -62,11 +63,28 @@ change_env_file(const struct rebase *r, struct doc *d)
 						  : &d->v[i]);
 }
 
+/* A context may also be a repository's address. */
+static void
+change_context(const struct rebase *r, struct doc *d)
+{
+	if (d != NULL && d->kind == DOC_STRING && !compose_is_address(d->text))
+		change(r, d);
+}
+
 static void
 change_service(const struct rebase *r, struct doc *d)
 {
 	struct doc *volumes = doc_get(d, "volumes");
+	struct doc *build = doc_get(d, "build");
 
+	if (build != NULL && build->kind == DOC_MAP &&
+	    doc_get(build, "context") == NULL && r->is_foreign)
+		doc_put(build,
+			&(struct doc){ DOC_STRING, .key = "context",
+				       .text = ".", .file = build->file,
+				       .line = build->line },
+			r->a);
+	change_context(r, doc_get(build, "context"));
 	for (uint32_t i = 0; volumes != NULL && i < volumes->count; i++)
 		change_volume(r, &volumes->v[i]);
 }
@@ -82,7 +100,7 @@ void
 load_rebase(struct loader *l, const struct source *s, struct doc *d)
 {
 	struct rebase r = { compose_path(l->in->folder, NULL, s->folder, l->a),
-			    l->in->home, l->a };
+			    l->in->home, l->a, s->up != NULL };
 	struct doc *services = doc_get(d, "services");
 
 	for (uint32_t i = 0; services != NULL && i < services->count; i++) {

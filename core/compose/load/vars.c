@@ -79,8 +79,11 @@ put_value(struct expansion *x, const char *name, const char *value)
 
 	while (first->up != NULL)
 		first = first->up;
-	if (value == NULL)
+	if (value == NULL && first->unset.count <= VARS_NAMED_MAX) {
+		if (first->unset.count < VARS_NAMED_MAX)
+			first->unset_at[first->unset.count] = x->v->place;
 		strings_add(&first->unset, first->a, name);
+	}
 	buf_puts(&x->out, str_or(value, ""));
 	return 0;
 }
@@ -143,7 +146,7 @@ put_variable(struct expansion *x, const char **s, const char *end,
 	const char *at = *s + 1, *close;
 	size_t len = name_len(at);
 
-	if (*at == '$') {
+	if (at < end && *at == '$') {
 		*s = at + 1;
 		buf_putc(&x->out, '$');
 		return 0;
@@ -155,10 +158,11 @@ put_variable(struct expansion *x, const char **s, const char *end,
 		*s = close + 1;
 		return put_braced(x, at + 1, close, depth + 1);
 	}
-	if (len == 0)
-		return err_set(x->e, -EINVAL,
-			       "a \"$\" that begins no variable: write $$ for "
-			       "a plain $");
+	if (len == 0) { /* as in $(date), $? or $2y$10$ */
+		*s = at;
+		buf_putc(&x->out, '$');
+		return 0;
+	}
 	*s = at + len;
 	at = arena_strndup(x->v->a, at, len);
 	return put_value(x, at, vars_get(x->v, at));

@@ -8,7 +8,7 @@
  *	${NAME:+text} ${NAME+text}	text in the other cases, else empty
  *	$$			a "$"
  *
- * Each text may have variables, too.
+ * Each text may have variables, too. A "$" that begins none of these stays.
  */
 #ifndef CORE_COMPOSE_LOAD_VARS_H
 #define CORE_COMPOSE_LOAD_VARS_H
@@ -20,6 +20,7 @@
 #define VARS_DEPTH_MAX 16	   /* texts with variables in each other */
 #define VARS_BYTES_MAX (64U << 20) /* of all texts that have variables */
 
+#define VARS_NAMED_MAX 10 /* unset variables that get a notice */
 #define VARS_PROJECT "COMPOSE_PROJECT_NAME"
 
 struct vars {
@@ -31,8 +32,11 @@ struct vars {
 	struct map files;    /* then the values of env files */
 	const char *project; /* the value of VARS_PROJECT, once it is known */
 	/* Names that had neither value nor default. That of the first file has
-	 * them all. */
+	 * them, up to one more than VARS_NAMED_MAX. */
 	struct strings unset;
+	const char
+		*unset_at[VARS_NAMED_MAX]; /* where the first ones are used */
+	const char *place; /* of the text that is expanded: "a.yml:3: name" */
 	size_t bytes;
 };
 

@@ -19,9 +19,12 @@ fill_text(struct filler *f, struct doc *d)
 	const char *text;
 	struct err e;
 
+	if (strchr(d->text, '$') == NULL)
+		return;
+	f->v->place = arena_printf(f->v->a, "%.150s:%u: %.150s", d->file,
+				   d->line, buf_cstr(&f->path));
 	if (vars_expand(f->v, d->text, &text, &e) < 0) {
-		(void)err_wrap(&e, -EINVAL, "%.150s:%u: %.150s", d->file,
-			       d->line, buf_cstr(&f->path));
+		(void)err_wrap(&e, -EINVAL, "%s", f->v->place);
 		mistakes_add(&f->mistakes, e.msg);
 	} else if (text != d->text) {
 		d->text = text;

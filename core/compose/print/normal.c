@@ -218,15 +218,23 @@ scalar(const struct cursor *p, const struct value *v, struct arena *a)
 	return ret;
 }
 
+/* For these keys, false or empty is not the same as no value. */
+static const char *const unlike_none[] = {
+	"init",	 "required",	"create_host_path", "entrypoint",
+	"build", "enable_ipv4", "restart_policy",   "deploy",
+};
+
 /* Whether Docker leaves the value out: it is the same as none. */
 static bool
 is_nothing(const struct cursor *p, const struct doc *d)
 {
 	if (p->is_member || p->key == NULL)
 		return false;
+	for (size_t i = 0; i < ARRAY_LEN(unlike_none); i++)
+		if (str_eq(d->key, unlike_none[i]))
+			return d->kind == DOC_NULL;
 	if (d->kind == DOC_BOOL)
-		return d->number == 0 && !str_eq(d->key, "init") &&
-		       !str_eq(d->key, "required");
+		return d->number == 0;
 	return d->kind == DOC_NULL ||
 	       ((d->kind == DOC_LIST || d->kind == DOC_MAP) && d->count == 0);
 }

@@ -8,6 +8,7 @@
 #include "core/base/str.h"
 #include "core/compose/compose.h"
 #include "core/compose/print/normal.h"
+#include "core/compose/print/normal_impl.h"
 #include "core/compose/yaml/scalar.h"
 
 #define REPLACEMENT 0xfffd
@@ -226,6 +227,38 @@ put_members(struct buf *out, const struct doc *d, uint32_t indent,
 		put_scalar(out, m, indent + 2);
 		buf_putc(out, '\n');
 	}
+}
+
+/* Writes "$$" for each "$". The recursion is limited by DOC_DEPTH_MAX. */
+static void
+quote_dollars(struct doc *d, struct arena *a)
+{
+	owned(buf_fini) struct buf b = { 0 };
+
+	for (uint32_t i = 0; i < d->count; i++)
+		quote_dollars(&d->v[i], a);
+	if (d->kind != DOC_STRING || strchr(d->text, '$') == NULL)
+		return;
+	for (const char *s = d->text; *s != '\0'; s++)
+		buf_put(&b, *s == '$' ? "$$" : s, *s == '$' ? 2 : 1);
+	d->text = arena_strdup(a, buf_cstr(&b));
+}
+
+/* The output for a stack file is that of docker stack config, which leaves a
+ * "$" as it is. */
+void
+compose_detach(const struct compose_input *in, struct doc *d, struct arena *a)
+{
+	const struct reading *r = &in->project->reading;
+	struct doc name = normal_text("name", in->project->name);
+	struct doc meaning = normal_text(MEANING_KEY, meaning_name(r->meaning));
+
+	if (r->meaning == MEANING_COMPOSE && !in->keep_variables) {
+		quote_dollars(d, a);
+		doc_put(d, &name, a);
+	}
+	if (r->meaning == MEANING_COMPOSE || r->needs_notice)
+		doc_put(d, &meaning, a);
 }
 
 void

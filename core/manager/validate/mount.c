@@ -4,6 +4,7 @@
 
 #include "core/base/str.h"
 #include "core/manager/validate/validate.h"
+#include "core/model/short_mount.h"
 #include "core/protocol/volume.h"
 
 /* Returns whether the path contains "..", which could lead out of the directory
@@ -134,6 +135,8 @@ check_tmpfs(const struct mount *m, struct err *e)
 		return err_set(e, -EINVAL,
 			       "ContainerSpec: a tmpfs size cannot be "
 			       "negative");
+	if (m->tmpfs && tmpfs_check_flags(&m->tmpfs->flags, e) < 0)
+		return err_wrap(e, -EINVAL, "ContainerSpec");
 	return 0;
 }
 

@@ -303,7 +303,7 @@ int
 validate_network(const struct state *state, const struct network *n,
 		 struct err *e)
 {
-	int r = validate_name(n->name, e);
+	int r = validate_object_name(n->name, &n->labels, e);
 
 	for (uint32_t i = 0; r == 0 && i < n->options.count; i++)
 		r = check_option(state, n, &n->options.v[i], e);

@@ -10,6 +10,7 @@
 #include "core/base/str.h"
 #include "core/manager/node_grace.h"
 #include "core/model/naming.h"
+#include "core/protocol/stack.h"
 #include "core/manager/homes/source.h"
 
 int
@@ -25,22 +26,37 @@ is_alnum(char c)
 	       (c >= 'A' && c <= 'Z');
 }
 
-int
-validate_name(const char *name, struct err *e)
+/* inner are the characters that may stand between letters and digits. */
+static int
+check_name(const char *name, const char *inner, size_t max, struct err *e)
 {
 	size_t len = name ? strlen(name) : 0;
-	bool ok = len > 0 && is_alnum(name[0]) && is_alnum(name[len - 1]);
+	bool ok = len > 0 && is_alnum(name[0]) && is_alnum(name[len - 1]) &&
+		  strstr(name, "..") == NULL;
 
 	for (size_t i = 0; ok && i < len; i++)
-		ok = is_alnum(name[i]) || name[i] == '-' || name[i] == '_';
+		ok = is_alnum(name[i]) || strchr(inner, name[i]) != NULL;
 	if (!ok)
 		return err_set(e, -EINVAL,
 			       "name must be valid as a DNS name component");
-	if (len > SERVICE_NAME_MAX)
+	if (len > max)
 		return err_set(e, -EINVAL,
-			       "name must be %d characters or fewer",
-			       SERVICE_NAME_MAX);
+			       "name must be %zu characters or fewer", max);
 	return 0;
+}
+
+int
+validate_name(const char *name, struct err *e)
+{
+	return check_name(name, "-_", SERVICE_NAME_MAX, e);
+}
+
+int
+validate_object_name(const char *name, const struct kvs *labels, struct err *e)
+{
+	if (kvs_get(labels, STACK_LABEL) == NULL)
+		return validate_name(name, e);
+	return check_name(name, "-_.", 2 * SERVICE_NAME_MAX + 1, e);
 }
 
 /* what is "replicas" or the like. */
@@ -110,7 +126,7 @@ int
 validate_service_spec(const struct state *state,
 		      const struct service_spec *spec, struct err *e)
 {
-	int r = validate_name(spec->name, e);
+	int r = validate_object_name(spec->name, &spec->labels, e);
 
 	if (r == 0)
 		r = node_grace_check(&spec->labels, LABEL_RESCHEDULE_AFTER, e);

@@ -51,6 +51,11 @@ int validate_network(const struct state *state, const struct network *n,
 /* Checks a name that DNS has to carry: letters and digits, with '-' and '_'
  * inside. */
 int validate_name(const char *name, struct err *e);
+/* The same for a service or a network. In a stack, the DNS carries the name
+ * without the stack's, so it may be twice as long. It may also have dots, as in
+ * Compose. */
+int validate_object_name(const char *name, const struct kvs *labels,
+			 struct err *e);
 
 /* Fails with "X is not supported yet". */
 int validate_later(struct err *e, const char *what);

@@ -27,10 +27,10 @@ struct asked {
 	enum choice choice;
 };
 
+/* len is that of the service's name. */
 static struct asked
-take_apart(struct cli *cli, const char *ref)
+take_apart(struct cli *cli, const char *ref, size_t len)
 {
-	size_t len = strcspn(ref, ".");
 	const char *rest = ref[len] == '.' ? ref + len + 1 : "";
 	size_t part_len = strcspn(rest, ".");
 
@@ -64,11 +64,35 @@ service_of(struct cli *cli, const char *name, const char **ret_id,
 	return rc;
 }
 
+/* The name of a stack's service may have dots: "shop_php8.2" is asked for if
+ * "shop_php8" is no service. */
 static int
-tasks_of(struct cli *cli, const struct asked *q, json_t **ret, struct err *e)
+find_service(struct cli *cli, struct asked *q, const char **ret_id,
+	     struct err *e)
+{
+	int rc = service_of(cli, q->service, ret_id, e);
+	size_t len = strlen(q->service);
+	struct asked longer;
+	struct err ignored;
+
+	while (rc == -ENOENT && q->ref[len] == '.' &&
+	       strchr(q->service, '_') != NULL) {
+		len += 1 + strcspn(q->ref + len + 1, ".");
+		longer = take_apart(cli, q->ref, len);
+		longer.choice = q->choice;
+		if (service_of(cli, longer.service, ret_id, &ignored) == 0) {
+			*q = longer;
+			return 0;
+		}
+	}
+	return rc;
+}
+
+static int
+tasks_of(struct cli *cli, struct asked *q, json_t **ret, struct err *e)
 {
 	const char *id = "", *filters = NULL;
-	int rc = service_of(cli, q->service, &id, e);
+	int rc = find_service(cli, q, &id, e);
 	const char *rows[] = { arena_printf(&cli->arena, "service=%s", id),
 			       "desired-state=running" };
 	const struct strings filter = { rows, q->choice == NEWEST ? 1 : 2 };
@@ -137,7 +161,7 @@ choose(const struct asked *q, const json_t *tasks, const json_t **ret,
 int
 task_named(struct cli *cli, const char *ref, const char **ret_id, struct err *e)
 {
-	struct asked q = take_apart(cli, ref);
+	struct asked q = take_apart(cli, ref, strcspn(ref, "."));
 	const json_t *task;
 	json_t *tasks = NULL;
 	int rc;
@@ -146,6 +170,8 @@ task_named(struct cli *cli, const char *ref, const char **ret_id, struct err *e)
 	if (str_empty(q.part))
 		return err_set(e, -ENOENT, "no such task: %s", ref);
 	rc = tasks_of(cli, &q, &tasks, e);
+	if (rc == 0 && str_empty(q.part))
+		rc = err_set(e, -ENOENT, "no such task: %s", ref);
 	if (rc == 0)
 		rc = choose(&q, tasks, &task, e);
 	if (rc == 0)
@@ -197,7 +223,7 @@ static int
 find_by_service(struct cli *cli, const char *ref, enum choice choice,
 		const char **ret_id, struct err *e)
 {
-	struct asked q = take_apart(cli, ref);
+	struct asked q = take_apart(cli, ref, strcspn(ref, "."));
 	const json_t *task = NULL; /* stays so on a worker */
 	json_t *tasks = NULL;
 	int rc;

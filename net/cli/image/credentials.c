@@ -66,7 +66,12 @@ read_entry(const json_t *entry, struct arena *a, struct registry_auth *ret)
 		json_string_value(json_object_get(entry, "identitytoken"));
 	const char *colon;
 
-	*ret = (struct registry_auth){ 0 };
+	*ret = (struct registry_auth){
+		.username = arena_strdup(a, json_string_value(json_object_get(
+						    entry, "username"))),
+		.password = arena_strdup(a, json_string_value(json_object_get(
+						    entry, "password"))),
+	};
 	if (!str_empty(auth) && base64_read(auth, strlen(auth), &pair)) {
 		colon = strchr(buf_cstr(&pair), ':');
 		if (colon != NULL) {

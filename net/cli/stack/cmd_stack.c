@@ -93,15 +93,14 @@ int
 cmd_stack_ps(struct cli *cli, const struct parsed *p)
 {
 	struct names names = { .cli = cli };
-	const char *filters = NULL;
+	const char *filters = NULL, *name;
 	struct err e = { 0 };
-	int rc = stack_check_name(p->args.v[0], &e);
+	int rc = stack_name(cli, p, &name, &e);
 
 	if (rc == 0)
-		rc = cli_filters(cli,
-				 stack_filters(cli, flag_list(p, "filter"),
-					       p->args.v[0]),
-				 &filters, &e);
+		rc = cli_filters(
+			cli, stack_filters(cli, flag_list(p, "filter"), name),
+			&filters, &e);
 	if (rc != 0)
 		return cli_fail_err(cli, &e);
 	rc = tasks_print(cli, p, filters, &names);
@@ -113,12 +112,12 @@ int
 cmd_stack_services(struct cli *cli, const struct parsed *p)
 {
 	struct err e = { 0 };
+	const char *name;
 
-	if (stack_check_name(p->args.v[0], &e) != 0)
+	if (stack_name(cli, p, &name, &e) != 0)
 		return cli_fail_err(cli, &e);
-	return services_print(
-		cli, p,
-		stack_filters(cli, flag_list(p, "filter"), p->args.v[0]));
+	return services_print(cli, p,
+			      stack_filters(cli, flag_list(p, "filter"), name));
 }
 
 /* ---- rm -------------------------------------------------------------- */

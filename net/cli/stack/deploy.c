@@ -1,4 +1,5 @@
 /* deploy.c - swarm stack deploy, diff, config. */
+#include <errno.h>
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
@@ -65,25 +66,25 @@ static int
 deploy(struct cli *cli, const struct parsed *p, bool dry_run,
        const char **ret_name, struct buf *ret_body, struct err *e)
 {
-	struct stack s = { 0 };
+	struct stack_files f;
+	struct stack *s = &f.stack;
 	struct arena a;
-	struct doc *doc;
 	int r;
 
 	arena_init(&a);
-	r = stack_read(cli, p, &a, &doc, &s, e);
+	r = stack_read(cli, p, &a, &f, e);
 	if (r == 0)
-		r = stack_check_name(s.name, e);
+		r = stack_check_name(s->name, e);
 	if (r == 0)
-		r = stack_pin_images(cli, p, &s, &a, e);
+		r = stack_pin_images(cli, p, &f, &a, e);
 	if (r == 0 && flag_bool(p, "with-registry-auth"))
-		add_logins(&s, &a);
+		add_logins(s, &a);
 	if (r == 0) {
-		r = send_stack(cli, p, &s, dry_run, ret_body, e);
+		r = send_stack(cli, p, s, dry_run, ret_body, e);
 		if (r < 0)
-			locate(doc, s.name, ret_body, e);
+			locate(f.doc, s->name, ret_body, e);
 	}
-	*ret_name = arena_strdup(&cli->arena, str_or(s.name, ""));
+	*ret_name = arena_strdup(&cli->arena, str_or(s->name, ""));
 	arena_wipe(&a);
 	return r;
 }
@@ -309,17 +310,32 @@ cmd_stack_deploy(struct cli *cli, const struct parsed *p)
 	return stack_wait(cli, p, name, &answer);
 }
 
+/* Checks the stack as the managers would, as far as that needs no cluster. */
+static int
+check_alone(struct cli *cli, const struct stack_files *f, struct err *e)
+{
+	owned(buf_fini) struct buf body = { 0 };
+
+	if (f->in.keep_variables || cli->hooks == NULL ||
+	    cli->hooks->check_stack == NULL ||
+	    cli->hooks->check_stack(&f->stack, &body, e) == 0)
+		return 0;
+	locate(f->doc, f->stack.name, &body, e);
+	return -EINVAL;
+}
+
 int
 cmd_stack_config(struct cli *cli, const struct parsed *p)
 {
 	struct buf out = { 0 };
-	struct compose_input in;
-	struct doc *doc;
+	struct stack_files f;
 	struct err e = { 0 };
 
-	if (stack_load(cli, p, &cli->arena, &in, &doc, &e) < 0)
+	if (stack_read(cli, p, &cli->arena, &f, &e) < 0 ||
+	    check_alone(cli, &f, &e) < 0)
 		return cli_fail_err(cli, &e);
-	compose_print(doc, &out);
+	compose_detach(&f.in, f.doc, &cli->arena);
+	compose_print(f.doc, &out);
 	cli_put(cli->out, buf_cstr(&out));
 	buf_fini(&out);
 	return CLI_OK;

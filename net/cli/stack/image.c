@@ -6,27 +6,6 @@
 #include "net/cli/service/image.h"
 #include "net/cli/stack/stack.h"
 
-int
-stack_ask_services(struct cli *cli, const char *stack, struct arena *a,
-		   struct service_list *ret, struct err *e)
-{
-	const struct strings none = { 0 };
-	const char *filters = NULL;
-	struct buf body = { 0 };
-	int r = cli_filters(cli, stack_filters(cli, &none, stack), &filters, e);
-
-	if (r == 0)
-		r = cli_ask(
-			cli, "GET",
-			cli_path(cli, "/services", "filters", filters, NULL),
-			NULL, &body, e);
-	if (r == 0)
-		r = model_json_read_list(&service_type, body.p, body.len, a,
-					 ret, e);
-	buf_fini(&body);
-	return r;
-}
-
 /* Returns the image as the compose file has it. */
 static const char *
 written(const struct service_spec *s)
@@ -38,13 +17,12 @@ written(const struct service_spec *s)
 static const struct service_spec *
 same_before(const struct service_list *before, const struct service_spec *s)
 {
-	for (uint32_t i = 0; i < before->count; i++) {
-		const struct service_spec *old = &before->v[i].spec;
+	const struct service_spec *old = deployed_service(before, s->name);
 
-		if (str_eq(old->name, s->name) && old->task.container != NULL)
-			return str_eq(written(old), written(s)) ? old : NULL;
-	}
-	return NULL;
+	return old != NULL && old->task.container != NULL &&
+			       str_eq(written(old), written(s))
+		       ? old
+		       : NULL;
 }
 
 /* Gives the task the image of another one, with its platforms, unless the file
@@ -99,16 +77,17 @@ pin(struct cli *cli, struct service_spec *s, const struct service_spec *old,
 }
 
 int
-stack_pin_images(struct cli *cli, const struct parsed *p, struct stack *s,
+stack_pin_images(struct cli *cli, const struct parsed *p, struct stack_files *f,
 		 struct arena *a, struct err *e)
 {
 	const char *when = flag_str(p, "resolve-image");
-	struct service_list before = { 0 };
-	int r = stack_ask_services(cli, s->name, a, &before, e);
+	const struct service_list *before = &f->in.project->deployed;
+	struct stack *s = &f->stack;
+	int r = stack_check_deployed(f, e);
 
 	for (uint32_t i = 0; r == 0 && i < s->services.count; i++) {
 		struct service_spec *spec = &s->services.v[i].spec;
-		const struct service_spec *old = same_before(&before, spec);
+		const struct service_spec *old = same_before(before, spec);
 		const struct service_spec *first = &s->services.v[0].spec;
 
 		/* Each image is one version in the whole stack. */

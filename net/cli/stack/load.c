@@ -7,14 +7,20 @@
 #include <unistd.h>
 
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "net/cli/service/edit.h"
 #include "net/cli/stack/stack.h"
 
 #define PIECE 65536
 
-/* The names of a compose file, if none is given. */
-static const char *const usual[] = { "compose.yaml", "compose.yml",
-				     "docker-compose.yml", "stack.yml" };
+/* The context of compose_input. */
+struct loading {
+	struct cli *cli;
+	struct compose_project project;
+	int asked_rc; /* why the stack's services are unknown; 0: they are known
+		       */
+	struct err asked;
+};
 
 static int
 read_to_end(int fd, struct buf *b, struct err *e)
@@ -39,7 +45,7 @@ static int
 read_file(void *ctx, const char *path, struct arena *a, struct bytes *ret,
 	  struct err *e)
 {
-	struct cli *cli = ctx;
+	struct cli *cli = ((struct loading *)ctx)->cli;
 	bool is_stdin = str_eq(path, "-");
 	int fd = is_stdin ? cli->in_fd : open(path, O_RDONLY | O_CLOEXEC);
 	struct buf b = { 0 };
@@ -58,32 +64,57 @@ read_file(void *ctx, const char *path, struct arena *a, struct bytes *ret,
 	return r;
 }
 
+/* For compose_input. A failure is reported after the mistakes of the files. */
+static struct service_list
+ask_services(void *ctx, const char *stack, struct arena *a)
+{
+	struct loading *l = ctx;
+	struct cli *cli = l->cli;
+	owned(buf_fini) struct buf body = { 0 };
+	const struct strings none = { 0 };
+	struct service_list ret = { 0 };
+	const char *filters = NULL;
+	int r = l->asked_rc;
+
+	if (r == 0)
+		r = cli_filters(cli, stack_filters(cli, &none, stack), &filters,
+				&l->asked);
+	if (r == 0)
+		r = cli_ask(
+			cli, "GET",
+			cli_path(cli, "/services", "filters", filters, NULL),
+			NULL, &body, &l->asked);
+	if (r == 0)
+		r = model_json_read_list(&service_type, body.p, body.len, a,
+					 &ret, &l->asked);
+	l->asked_rc = r;
+	return r == 0 ? ret : (struct service_list){ 0 };
+}
+
+static int
+check_asked(const struct loading *l, struct err *e)
+{
+	if (l->asked_rc < 0)
+		*e = l->asked;
+	return l->asked_rc;
+}
+
+/* For compose_input. */
+static int
+look_at_site(void *ctx, const char *stack, struct arena *a, struct site *ret,
+	     struct err *e)
+{
+	const struct loading *l = ctx;
+	int r = check_asked(l, e);
+
+	(void)stack;
+	return r < 0 ? r : stack_site(l->cli, &l->project.deployed, a, ret, e);
+}
+
 static bool
 is_file_name(const char *s)
 {
 	return str_ends(s, ".yml") || str_ends(s, ".yaml");
-}
-
-static int
-choose_files(const struct parsed *p, struct arena *a, struct strings *ret,
-	     struct err *e)
-{
-	*ret = flag_fields(p, "compose-file", a);
-	if (ret->count == 0 && p->args.count > 0 && is_file_name(p->args.v[0]))
-		return err_set(e, -EINVAL,
-			       "%s is no name of a stack: write -c %s STACK",
-			       p->args.v[0], p->args.v[0]);
-	for (size_t i = 0; ret->count == 0 && i < ARRAY_LEN(usual); i++)
-		if (access(usual[i], F_OK) == 0)
-			*ret = (struct strings){
-				arena_dup(a, &usual[i], sizeof(usual[i])), 1
-			};
-	if (ret->count > 0)
-		return 0;
-	return err_set(e, -ENOENT,
-		       "no compose file: name one with -c FILE; this folder "
-		       "has no compose.yaml, compose.yml, docker-compose.yml "
-		       "or stack.yml");
 }
 
 /* Returns the profiles of --profile, or else those of COMPOSE_PROFILES. */
@@ -99,53 +130,111 @@ choose_profiles(const struct parsed *p, struct arena *a)
 	return ret;
 }
 
-int
-stack_load(struct cli *cli, const struct parsed *p, struct arena *a,
-	   struct compose_input *in, struct doc **ret, struct err *e)
+static struct compose_input
+new_input(struct cli *cli, struct arena *a)
 {
-	const struct strings *env_files = flag_list(p, "env-file");
-	struct strings files, notices = { 0 };
+	struct loading *l = arena_alloc(a, sizeof(*l));
 	char *folder = getcwd(NULL, 0);
-	int r = choose_files(p, a, &files, e);
-
-	*in = (struct compose_input){
+	const struct compose_input in = {
 		.folder = arena_strdup(a, str_or(folder, "/")),
 		.home = getenv("HOME"),
 		.env = client_environment(a),
-		.env_files = env_files->v,
-		.env_file_count = env_files->count,
-		.profiles = choose_profiles(p, a),
-		.stack = p->args.count > 0 ? p->args.v[0] : NULL,
 		.read = read_file,
-		.site = str_eq(p->command->path, "stack config") ? NULL
-								 : stack_site,
-		.ctx = cli,
-		.project = arena_alloc(a, sizeof(*in->project)),
+		.deployed = ask_services,
+		.ctx = l,
+		.project = &l->project,
 	};
+
+	l->cli = cli;
 	free(folder);
-	if (r < 0)
-		return r;
+	return in;
+}
+
+static void
+put_notices(struct cli *cli, const struct strings *notices, struct arena *a)
+{
+	for (uint32_t i = 0; i < notices->count; i++)
+		fprintf(cli->err, "%s\n", cli_clean(a, notices->v[i]));
+}
+
+static int
+read_flags(const struct parsed *p, struct arena *a, struct compose_input *in,
+	   struct strings *notices, struct err *e)
+{
+	const struct strings *env_files = flag_list(p, "env-file");
+	const struct strings files = flag_fields(p, "compose-file", a);
+
 	in->files = files.v;
 	in->file_count = files.count;
+	in->env_files = env_files->v;
+	in->env_file_count = env_files->count;
+	in->profiles = choose_profiles(p, a);
+	in->stack = p->args.count > 0 ? p->args.v[0] : NULL;
 	in->keep_variables = str_eq(p->command->path, "stack config") &&
 			     flag_bool(p, "skip-interpolation");
-	r = compose_load(in, a, ret, &notices, e);
-	for (uint32_t i = 0; i < notices.count; i++)
-		fprintf(cli->err, "%s\n", cli_clean(a, notices.v[i]));
-	return r;
+	if (!str_eq(p->command->path, "stack config"))
+		in->site = look_at_site;
+	if (in->stack != NULL && stack_check_name(in->stack, e) < 0)
+		return -EINVAL;
+	if (files.count > 0)
+		return 0;
+	if (in->stack != NULL && is_file_name(in->stack))
+		return err_set(e, -EINVAL,
+			       "%s is no name of a stack: write -c %s STACK",
+			       in->stack, in->stack);
+	return compose_find(in, a, notices, e);
 }
 
 int
 stack_read(struct cli *cli, const struct parsed *p, struct arena *a,
-	   struct doc **ret_doc, struct stack *ret, struct err *e)
+	   struct stack_files *ret, struct err *e)
+{
+	struct compose_input *in = &ret->in;
+	struct strings notices = { 0 };
+	const char *meaning;
+	int r;
+
+	*ret = (struct stack_files){ .in = new_input(cli, a) };
+	r = read_flags(p, a, in, &notices, e);
+	if (r == 0)
+		r = compose_load(in, a, &ret->doc, &notices, e);
+	if (r == 0 && !in->keep_variables)
+		r = compose_convert(in, ret->doc, a, &ret->stack, &notices, e);
+	meaning = meaning_notice(&in->project->reading, a);
+	if (meaning != NULL)
+		strings_add(&notices, a, meaning);
+	put_notices(cli, &notices, a);
+	return r;
+}
+
+int
+stack_check_deployed(const struct stack_files *f, struct err *e)
+{
+	return check_asked(f->in.ctx, e);
+}
+
+int
+stack_name(struct cli *cli, const struct parsed *p, const char **ret,
+	   struct err *e)
 {
 	struct strings notices = { 0 };
 	struct compose_input in;
-	int r = stack_load(cli, p, a, &in, ret_doc, e);
+	int r;
 
+	if (p->args.count > 0) {
+		*ret = p->args.v[0];
+		return stack_check_name(*ret, e);
+	}
+	in = new_input(cli, &cli->arena);
+	r = compose_find(&in, &cli->arena, &notices, e);
+	if (r == -ENOENT)
+		return err_set(e, r,
+			       "name a stack, or run this in the folder of its "
+			       "compose file");
 	if (r == 0)
-		r = compose_convert(&in, *ret_doc, a, ret, &notices, e);
-	for (uint32_t i = 0; i < notices.count; i++)
-		fprintf(cli->err, "%s\n", cli_clean(a, notices.v[i]));
-	return r;
+		r = compose_name(&in, &cli->arena, e);
+	if (r < 0)
+		return r;
+	*ret = in.project->name;
+	return stack_check_name(*ret, e);
 }

@@ -162,21 +162,19 @@ gather(const char *path, struct arena *a, struct parcel *ret, struct err *e)
 /* ---- the site ------------------------------------------------------------ */
 
 int
-stack_site(void *ctx, const char *stack, struct arena *a, struct site *ret,
-	   struct err *e)
+stack_site(struct cli *cli, const struct service_list *before, struct arena *a,
+	   struct site *ret, struct err *e)
 {
-	struct cli *cli = ctx;
-	struct service_list before = { 0 };
 	json_t *info = NULL;
-	int r = stack_ask_services(cli, stack, a, &before, e);
+	int r = 0;
 
-	if (r == 0 && str_starts(cli->host, "unix://"))
+	if (str_starts(cli->host, "unix://"))
 		r = cli_get(cli, "/info", &info, e);
 	*ret = (struct site){
 		arena_strdup(
 			a, json_string_value(json_object_get(
 				   json_object_get(info, "Swarm"), "NodeID"))),
-		{ before.v, before.count },
+		{ before->v, before->count },
 		look,
 		gather,
 	};

@@ -18,37 +18,36 @@ int stack_read_answer(struct cli *cli, const struct buf *body,
 
 /* ---- load.c ---- */
 
-/*
- * Reads the compose files that the flags name, or else the one in this folder.
- * ret_in is what compose_convert() needs; everything is in a. Prints the
- * notices for the user on stderr.
- */
-int stack_load(struct cli *cli, const struct parsed *p, struct arena *a,
-	       struct compose_input *ret_in, struct doc **ret, struct err *e);
-/* The same, and makes the stack of it. Its images are not pinned yet. */
+struct stack_files {
+	struct compose_input in;
+	struct doc *doc;
+	struct stack stack; /* its images are not pinned yet */
+};
+
+/* Reads the compose files that the flags name, or else those of the project in
+ * this folder. Everything is in a. Prints the notices on stderr. */
 int stack_read(struct cli *cli, const struct parsed *p, struct arena *a,
-	       struct doc **ret_doc, struct stack *ret, struct err *e);
+	       struct stack_files *ret, struct err *e);
+/* Fails if the cluster did not say which services the stack has. The files may
+ * then have been read with the wrong meaning. */
+int stack_check_deployed(const struct stack_files *f, struct err *e);
+/* Returns the command's first argument, or else the name of the project in this
+ * folder. */
+int stack_name(struct cli *cli, const struct parsed *p, const char **ret,
+	       struct err *e);
 
 /* ---- site.c ---- */
 
-/* For compose_input; ctx is the cli. */
-int stack_site(void *ctx, const char *stack, struct arena *a, struct site *ret,
-	       struct err *e);
+/* Describes this computer and the stack's services for compose_input. */
+int stack_site(struct cli *cli, const struct service_list *before,
+	       struct arena *a, struct site *ret, struct err *e);
 
 /* ---- image.c ---- */
 
-struct service_list {
-	struct service *v;
-	uint32_t count;
-};
-/* Reads the services that the stack has now. */
-int stack_ask_services(struct cli *cli, const char *stack, struct arena *a,
-		       struct service_list *ret, struct err *e);
-
 /* Pins the images of the stack's services, each different one with one question
  * to its registry, as the flag resolve-image wants it. */
-int stack_pin_images(struct cli *cli, const struct parsed *p, struct stack *s,
-		     struct arena *a, struct err *e);
+int stack_pin_images(struct cli *cli, const struct parsed *p,
+		     struct stack_files *f, struct arena *a, struct err *e);
 
 /* ---- wait.c ---- */
 

@@ -6,8 +6,8 @@
 #define FILE_FLAGS \
 	TYPED("compose-file", 'c', FLAG_LIST, "strings", \
 	      "Compose file, or - for standard input; a later one overrides " \
-	      "an earlier one (default compose.yaml, compose.yml, " \
-	      "docker-compose.yml or stack.yml)", \
+	      "an earlier one (default compose.yaml, " \
+	      "docker-compose.yml or stack.yml, with its override file)", \
 	      fields_check), \
 	FLAG("env-file", 0, FLAG_LIST, \
 	     "File with values for the variables (default .env beside the " \
@@ -72,10 +72,10 @@ static const struct flag services_flags[] = {
 static const struct command rows[] = {
 	GROUP("stack", "Deploy the services of a compose file together",
 	      "swarm stack deploy -c compose.yml shop"),
-	{ "stack config", NULL, "[OPTIONS]",
-	  "Print compose files as one, with their variables filled in",
+	{ "stack config", NULL, "[OPTIONS] [STACK]",
+	  "Check compose files, and print them as one",
 	  "swarm stack config -c compose.yml -c production.yml",
-	  FLAGS(config_flags), 0, 0, 0, cmd_stack_config },
+	  FLAGS(config_flags), 0, 1, 0, cmd_stack_config },
 	{ "stack deploy", "stack up", "[OPTIONS] [STACK]",
 	  "Make a stack match its compose files, and wait until it runs",
 	  "swarm stack deploy -c compose.yml --prune shop", FLAGS(deploy_flags),
@@ -87,17 +87,17 @@ static const struct command rows[] = {
 	{ "stack ls", "stack list", "[OPTIONS]",
 	  "List the stacks with their number of services", "swarm stack ls",
 	  FLAGS(ls_flags), 0, 0, 0, cmd_stack_ls },
-	{ "stack ps", NULL, "[OPTIONS] STACK",
+	{ "stack ps", NULL, "[OPTIONS] [STACK]",
 	  "Show where a stack's tasks run, and why earlier ones ended",
 	  "swarm stack ps --filter desired-state=running shop", FLAGS(ps_flags),
-	  1, 1, 0, cmd_stack_ps },
+	  0, 1, 0, cmd_stack_ps },
 	{ "stack rm", "stack remove, stack down", "[OPTIONS] STACK [STACK...]",
 	  "Remove everything that stacks consist of, except volumes",
 	  "swarm stack rm --detach=false shop", FLAGS(rm_flags), 1, ARGS_MANY,
 	  0, cmd_stack_rm },
-	{ "stack services", NULL, "[OPTIONS] STACK",
+	{ "stack services", NULL, "[OPTIONS] [STACK]",
 	  "List a stack's services with their replicas and ports",
-	  "swarm stack services shop", FLAGS(services_flags), 1, 1, 0,
+	  "swarm stack services shop", FLAGS(services_flags), 0, 1, 0,
 	  cmd_stack_services },
 };
 

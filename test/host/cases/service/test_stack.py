@@ -86,6 +86,7 @@ def deployed_by_both(n, path, env):
 BETTER = [
     ("laptop-habits", r".*(Mounts|Seccomp|HostConfig).*",
      "tmpfs, shm_size, devices, privileged and security_opt have an effect"),
+    ("ports", r".*HostIP.*", "a port is open only at its address"),
 ]
 
 

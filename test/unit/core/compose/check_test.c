@@ -136,13 +136,11 @@ T(a_mistake_is_named_with_its_place)
 	check_rows(rows, ARRAY_LEN(rows), -EINVAL);
 }
 
-T(what_has_no_effect_is_named_once)
+T(keys_that_do_not_matter_get_no_notice)
 {
 	static const struct row rows[] = {
-		{ "two services",
-		  "services:\n  a: {image: x, build: ., links: [b]}\n"
-		  "  b: {image: x, build: .}\n",
-		  "f.yml: without effect: build, links" },
+		{ "for Compose alone",
+		  WEB "    expose: [80]\n    develop: {watch: []}\n", "" },
 		{ "off", WEB "    privileged: false\n    devices: []\n", "" },
 		{ "own keys", "x-a: 1\n" WEB "    x-b: 2\n", "" },
 		{ "empty", "version: \"2\"\n" WEB "    ports:\n    deploy:\n",

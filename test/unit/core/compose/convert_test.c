@@ -201,9 +201,9 @@ T(a_refusal_says_what_to_write)
 {
 	static const struct row rows[] = {
 		{ "no services", "name: x", "f.yml:1: there are no services" },
-		{ "no image", "services:\n  web:\n    build: .\n",
-		  "f.yml:2: services.web: no image: swarm does not build "
-		  "images; build and push it, then name it here" },
+		{ "no image", "services:\n  web:\n    user: me\n",
+		  "f.yml:2: services.web: no image: write \"image\" or "
+		  "\"build\"" },
 		{ "an image", "services: {web: {image: \"A b\"}}",
 		  "services.web.image: " },
 		{ "a port", WEB "ports: [\"80:http\"]",

@@ -82,11 +82,8 @@ T(invalid_dotenv_files_are_refused_with_line_and_name)
 		  ".env:2: B: the quote is never closed" },
 		{ "more text", "A='b'c\n",
 		  ".env:1: A: text after the closing quote" },
-		{ "a $", "A=1\n\nB=5$\n",
-		  ".env:3: B: a \"$\" that begins no variable: write $$ for a "
-		  "plain $" },
-		{ "Latin-1", "A=\xe4\n",
-		  ".env:1: not UTF-8: save the file as UTF-8" },
+		{ "a ${", "A=1\n\nB=5${\n",
+		  ".env:3: B: \"${\" without a \"}\"" },
 	};
 
 	check_values(rows, ARRAY_LEN(rows), -EINVAL);
@@ -98,7 +95,7 @@ static void
 check_env(const struct row *r, int want_rc)
 {
 	const char *before[] = { "X=0", "OLD=1" };
-	struct strings env = { before, 2 }, notices = { 0 };
+	struct strings env = { before, 2 }, unlike = { 0 };
 	struct err e = { 0 };
 	struct buf b = { 0 };
 	struct arena a;
@@ -107,11 +104,11 @@ check_env(const struct row *r, int want_rc)
 	arena_init(&a);
 	T_ROW(r->name);
 	rc = env_file_read("f", r->text, strlen(r->text), &client, &a, &env,
-			   &notices, &e);
+			   &unlike, &e);
 	for (uint32_t i = 0; i < env.count; i++)
 		buf_printf(&b, "%s|", env.v[i]);
-	for (uint32_t i = 0; i < notices.count; i++)
-		buf_puts(&b, notices.v[i]);
+	for (uint32_t i = 0; i < unlike.count; i++)
+		buf_puts(&b, unlike.v[i]);
 	EQ_STR(rc == 0 ? buf_cstr(&b) : e.msg, r->want);
 	EQ(rc, want_rc);
 	buf_fini(&b);
@@ -124,13 +121,12 @@ T(values_of_env_files_are_the_rest_of_the_line)
 		{ "nothing", "", "X=0|OLD=1|" },
 		{ "a new value", "X=1\nY=2\nX=3\n", "X=3|OLD=1|Y=2|" },
 		{ "as it stands", "A=b=c $X \n  B=\n\n# C=1\n",
-		  "X=0|OLD=1|A=b=c $X |B=|" },
+		  "X=0|OLD=1|A=b=c $X |B=|A" },
 		{ "export", "export A=1\nexported=2\n",
 		  "X=0|OLD=1|A=1|exported=2|" },
 		{ "from the client", "CLIENT\nNONE\n", "X=0|OLD=1|CLIENT=1|" },
 		{ "quotes and comments", "A=\"a\"\r\nB=1 # one\r\n",
-		  "X=0|OLD=1|A=\"a\"|B=1 # one|f: quotes and comments are "
-		  "part of the value: A, B" },
+		  "X=0|OLD=1|A=\"a\"|B=1 # one|AB" },
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++)

@@ -101,7 +101,10 @@ T(variables_come_from_the_client_and_from_env_beside_the_file)
 		{ "none",
 		  { { "a.yml", "services: {a: {image: x$TAG$TAG$OTHER}}" } },
 		  "{services:{a:{image:\"x\"}}}",
-		  "variables that are not set, and so empty: TAG, OTHER" },
+		  "a.yml:1: services.a.image: the variable TAG is not set, so "
+		  "it is empty\n"
+		  "a.yml:1: services.a.image: the variable OTHER is not set, "
+		  "so it is empty" },
 	};
 
 	check_rows(rows, ARRAY_LEN(rows), 0);
@@ -114,7 +117,8 @@ T(an_unset_variable_is_named_if_its_value_is_refused)
 		{ { "a.yml",
 		    "services: {a: {ports: [{published: \"$X\"}]}}" } },
 		"a.yml:1: services.a.ports.published: \"\" is no whole number",
-		"variables that are not set, and so empty: X",
+		"a.yml:1: services.a.ports.published: the variable X is not "
+		"set, so it is empty",
 	};
 
 	check_rows(&row, 1, -EINVAL);
@@ -129,7 +133,8 @@ T(the_files_of_the_command_line_replace_the_one_beside_the_file)
 		  { "y", "B=$A$CLIENT\n" },
 		  { ".env", "C=4\n" } },
 		"{services:{a:{image:\"1-11-\"}}}",
-		"variables that are not set, and so empty: C",
+		"a.yml:1: services.a.image: the variable C is not set, so it "
+		"is empty",
 	};
 	static const char *const files[] = { "x", "y" };
 	struct compose_input in = input(&r);
@@ -277,7 +282,8 @@ T(services_with_profiles_are_left_out_unless_selected)
 			       "  b: {image: b, profiles: [x, y]}\n"
 			       "  c: {image: c, profiles: [z]}\n" } },
 		  "{services:{a:{image:\"a\"}}}",
-		  "left out, because no --profile selects them: b, c" },
+		  "a.yml:3: services that no --profile selects are left out: "
+		  "b, c" },
 		{ "by a variable",
 		  { { "a.yml", "services:\n  a: {image: a, profiles: x}\n" },
 		    { ".env", "COMPOSE_PROFILES=y,x" } },
@@ -291,7 +297,7 @@ T(services_with_profiles_are_left_out_unless_selected)
 			     "  c: {image: c, profiles: [z]}\n" } },
 		"{services:{a:{image:\"a\"} b:{image:\"b\" "
 		"profiles:[\"x\" \"y\"]}}}",
-		"left out, because no --profile selects them: c"
+		"a.yml:4: services that no --profile selects are left out: c"
 	};
 	const char *names[] = { "y" };
 	struct compose_input in = input(&y);
@@ -312,7 +318,7 @@ T(mistakes_between_files_are_named)
 		  NULL },
 		{ "an env_file that is missing",
 		  { { "a.yml", "services:\n  a:\n    env_file: e\n" } },
-		  "a.yml:3: env_file: e: No such file or directory",
+		  "a.yml:3: services.a.env_file: e: No such file or directory",
 		  NULL },
 		{ "a circle of files",
 		  { { "a.yml", "include: b.yml" },

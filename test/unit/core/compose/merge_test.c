@@ -91,7 +91,9 @@ merges_to(const char *before, const char *base, const char *over,
 
 	arena_init(&a);
 	d = read_part(before, base, &a);
-	EQ(compose_merge(d, read_part(before, over, &a), &a, &e), 0);
+	EQ(compose_merge(d, read_part(before, over, &a),
+			 &(struct reading){ .meaning = MEANING_STACK }, &a, &e),
+	   0);
 	doc_text(d, &b);
 	EQ_STR(buf_cstr(&b), want);
 	buf_fini(&b);

@@ -151,12 +151,13 @@ client_env(const char *name, struct arena *a)
 }
 
 /* Docker's client knows only this meaning. */
-static enum meaning
-as_stack(void *ctx, const char *stack)
+static struct service_list
+as_stack(void *ctx, const char *stack, struct arena *a)
 {
 	(void)ctx;
 	(void)stack;
-	return MEANING_STACK;
+	return (struct service_list){ arena_alloc(a, sizeof(struct service)),
+				      1 };
 }
 
 static void

@@ -40,6 +40,8 @@ check_rows(const struct row *rows, size_t count, int want_rc)
 T(variables_become_their_values)
 {
 	static const struct row rows[] = {
+		{ "^/(a|b)($|/) $(x) $5 ${NONE:-$} 5$",
+		  "^/(a|b)($|/) $(x) $5 $ 5$" },
 		{ "", "" },
 		{ "no variable", "no variable" },
 		{ "$A ${A} $a-b", "1 1 small-b" },
@@ -60,7 +62,7 @@ T(variables_become_their_values)
 	check_rows(rows, ARRAY_LEN(rows), 0);
 }
 
-#define PLAIN "a \"$\" that begins no variable: write $$ for a plain $"
+#define OPEN "\"${\" without a \"}\""
 
 T(invalid_variables_are_named)
 {
@@ -70,10 +72,6 @@ T(invalid_variables_are_named)
 		  "required variable EMPTY is missing a value: set 1" },
 		{ "${NONE?now}",
 		  "required variable NONE is missing a value: now" },
-		{ "^/(a|b)($|/)", PLAIN },
-		{ "5$", PLAIN },
-		{ "$5", PLAIN },
-		{ "${NONE:-$}", PLAIN },
 		{ "${A", "\"${\" without a \"}\"" },
 		{ "${NONE:-${A}", "\"${\" without a \"}\"" },
 		{ "${}", "\"${\" without a variable's name: write $$ for a "
@@ -156,7 +154,7 @@ T(each_mistake_has_its_line_and_key)
 	static const char text[] =
 		"services:\n  db:\n    environment:\n      P: ${P:?Please set "
 		"P}\n"
-		"    command: [a, 5$]\n    list:\n    - $!\n";
+		"    command: [a, '5${']\n    list:\n    - ${\n";
 	struct arena a;
 	struct vars v;
 	struct err e;
@@ -168,8 +166,8 @@ T(each_mistake_has_its_line_and_key)
 	EQ(vars_fill(&v, d, &e), -EINVAL);
 	EQ_STR(e.msg, "f:4: services.db.environment.P: required variable P is "
 		      "missing a value: Please set P\n"
-		      "f:5: services.db.command: " PLAIN "\n"
-		      "f:7: services.db.list: " PLAIN);
+		      "f:5: services.db.command: " OPEN "\n"
+		      "f:7: services.db.list: " OPEN);
 	vars_fini(&v);
 	arena_fini(&a);
 }

@@ -62,7 +62,9 @@ T(file_systems_in_memory)
 		{ "size=1x", -1, 0 },
 		{ "size=99999999999999999g", -1, 0 },
 		{ "mode=9", -1, 0 },
-		{ "uid=1", -1, 0 },
+		{ "uid=1", 0, 0 },
+		{ "uid=me", -1, 0 },
+		{ "bind", -1, 0 },
 	};
 	struct mount m;
 	struct arena a;

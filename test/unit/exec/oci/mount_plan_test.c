@@ -141,8 +141,8 @@ static struct bind_options slave = { .propagation = "rslave" };
 static struct bind_options shared = { .propagation = "shared" };
 static struct bind_options flat = { .non_recursive = true };
 static struct bind_options odd = { .propagation = "sideways" };
-static struct tmpfs_options small = { 3 << 20, 01777 };
-static struct tmpfs_options odd_size = { 1025, 0 };
+static struct tmpfs_options small = { .size_bytes = 3 << 20, .mode = 01777 };
+static struct tmpfs_options odd_size = { .size_bytes = 1025, .mode = 0 };
 
 static const struct {
 	const char *name;
