@@ -206,7 +206,7 @@ void status_set(struct agent *a, struct local_task *lt, enum task_state state,
 		const char *message, const char *err);
 void status_container(struct local_task *lt);
 void status_health(struct agent *a, struct local_task *lt);
-/* Tells which image a task without a pin has got: core/model/image_pin.h. */
+/* Tells which image a task without a pin has got: core/model/image/pin.h. */
 void status_pin(struct agent *a, struct local_task *lt);
 /* A failure before STARTING counts as a rejection. */
 void status_fail(struct agent *a, struct local_task *lt, const char *why);

@@ -13,7 +13,7 @@
 #include "core/model/text.h"
 #include "core/model/generic.h"
 #include "core/model/naming.h"
-#include "core/model/image_pin.h"
+#include "core/model/image/pin.h"
 
 struct expand_names
 prepare_names(const struct agent *a, const struct local_task *lt,

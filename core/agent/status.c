@@ -5,7 +5,7 @@
 #include "core/agent/agent_impl.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
-#include "core/model/image_pin.h"
+#include "core/model/image/pin.h"
 #include "core/model/naming.h"
 
 /* Exit status of a shell, and of our init, for a missing command (POSIX). */

@@ -5,7 +5,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/pull_auth.h"
-#include "core/model/image_pin.h"
+#include "core/model/image/pin.h"
 #include "core/model/status.h"
 #include "core/protocol/stack.h"
 #include "core/model/naming.h"

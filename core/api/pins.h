@@ -1,6 +1,6 @@
 /*
  * pins.h - finds the images of a request that need a pin; see
- * core/model/image_pin.h.
+ * core/model/image/pin.h.
  */
 #ifndef CORE_API_PINS_H
 #define CORE_API_PINS_H

@@ -6,7 +6,7 @@
 #include "core/base/check.h"
 #include "core/base/hash.h"
 #include "core/base/str.h"
-#include "core/model/image_pin.h"
+#include "core/model/image/pin.h"
 
 #define PRUNE_MS 10000
 #define PRUNE_SOON_MS 50

@@ -14,7 +14,7 @@
 #include "core/protocol/registry.h"
 #include "core/api/volume/volume.h"
 #include "core/manager/update/revision.h"
-#include "core/model/image_pin.h"
+#include "core/model/image/pin.h"
 #include "core/manager/update/fallback.h"
 
 #define UPDATED "{\"Warnings\":null}\n"

@@ -17,7 +17,7 @@
 #include "core/manager/node_grace.h"
 #include "core/manager/update/fallback.h"
 #include "core/manager/update/revision.h"
-#include "core/model/image_pin.h"
+#include "core/model/image/pin.h"
 
 /* The stopped tasks of a deleted service can be seen for so long. "docker stack
  * rm --detach=false" counts how often it has seen any, and never ends if they

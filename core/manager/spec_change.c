@@ -5,7 +5,7 @@
 #include "core/model/net_item.h"
 #include "core/manager/update/fallback.h"
 #include "core/manager/update/revision.h"
-#include "core/model/image_pin.h"
+#include "core/model/image/pin.h"
 
 /* A job runs again after each change. The orchestrator sets the time. */
 static void

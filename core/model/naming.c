@@ -7,7 +7,7 @@
 
 #include "core/base/check.h"
 #include "core/base/str.h"
-#include "core/model/image_pin.h"
+#include "core/model/image/pin.h"
 
 #define RESTART_DELAY_NS (5 * NS_PER_S)
 #define STOP_GRACE_NS (10 * NS_PER_S)

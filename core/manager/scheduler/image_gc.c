@@ -8,7 +8,7 @@
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 #include "core/model/naming.h"
-#include "core/model/image_pin.h"
+#include "core/model/image/pin.h"
 
 /* ---- the limits ------------------------------------------------------ */
 

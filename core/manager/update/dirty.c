@@ -4,7 +4,7 @@
 #include "core/manager/controllers_impl.h"
 #include "core/manager/scheduler/constraint.h"
 #include "core/manager/scheduler/rebalance.h"
-#include "core/model/image_pin.h"
+#include "core/model/image/pin.h"
 #include "core/model/naming.h"
 
 /* Returns whether only the placement differs, and the task's node satisfies the

@@ -5,7 +5,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/validate/validate.h"
-#include "core/model/image_pin.h"
+#include "core/model/image/pin.h"
 #include "core/model/naming.h"
 
 struct revision

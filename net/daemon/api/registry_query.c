@@ -4,7 +4,7 @@
  * host is answered from here if the registry fails to answer soon.
  *
  * A request that makes tasks of an image without a digest waits for the same
- * answer, and takes it along to the managers (core/model/image_pin.h).
+ * answer, and takes it along to the managers (core/model/image/pin.h).
  */
 #include <string.h>
 #include <jansson.h>
@@ -17,7 +17,7 @@
 #include "net/daemon/api/api.h"
 #include "net/daemon/api/pending.h"
 #include "core/api/pins.h"
-#include "core/model/image_pin.h"
+#include "core/model/image/pin.h"
 #include "core/protocol/oci.h"
 
 #define QUESTIONS_MAX 16 /* at once */

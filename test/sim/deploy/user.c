@@ -4,7 +4,7 @@
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/model/image_pin.h"
+#include "core/model/image/pin.h"
 #include "core/model/naming.h"
 #include "core/model/status.h"
 #include "core/node/node_impl.h"

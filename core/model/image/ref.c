@@ -1,5 +1,5 @@
 /*
- * image_ref.c - image references, see naming.h. The grammar is that of
+ * ref.c - image references, see naming.h. The grammar is that of
  * distribution/reference: [domain/]path[:tag][@digest]. The first part is a
  * domain only if it contains a dot, a port or a capital letter, or is
  * "localhost".

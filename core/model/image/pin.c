@@ -1,5 +1,5 @@
-/* image_pin.c - see image_pin.h. */
-#include "core/model/image_pin.h"
+/* pin.c - see pin.h. */
+#include "core/model/image/pin.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /*
- * image_pin.h - keeps the tasks of a service on one image if its spec names
+ * pin.h - keeps the tasks of a service on one image if its spec names
  * only a tag. The pin is kept beside the spec, so clients read back what they
  * wrote.
  *
