@@ -248,6 +248,9 @@ set_health(const struct convert *c, const struct cursor *p,
 	if (set_test(c, &health, &s->healthcheck->test) < 0 ||
 	    fill_value(&health, "disable", c->a, &at, &off, c->e) < 0)
 		return -EINVAL;
+	/* The label of the meaning tells the node. */
+	if (off.number == 0 && doc_get(health.d, "start_period") == NULL)
+		(void)convert_as_compose(c, &health, DIFFERENCE_FIRST_HEALTH);
 	if (off.number == 0)
 		return 0;
 	if (s->healthcheck->test.count > 0)

@@ -108,6 +108,9 @@ void slot_append(struct slot *s, struct draft *d);
 bool slot_is_live(const struct slot *s);	 /* a task should run */
 struct draft *slot_newest(const struct slot *s); /* NULL: the slot is empty */
 const struct task *slot_newest_wanted(const struct slot *s); /* or NULL */
+/* Returns the committed tasks of t's slot. For a global service it returns
+ * those of t's node, of all services. */
+struct task_span slot_tasks_with(const struct state *s, const struct task *t);
 
 /* ---- kept between steps ----------------------------------------------- */
 
@@ -270,8 +273,6 @@ bool restart_ended_by_itself(const struct task *t);
 /* Returns the task that t replaced: the newest of its slot that is older. */
 const struct task *restart_predecessor(const struct state *s,
 				       const struct task *t);
-/* Returns whether t's slot has a newer task, or another one that is wanted. */
-bool restart_has_successor(const struct state *s, const struct task *t);
 /* Returns whether t is the last task of its slot, and has failed or waits out
  * the delay after a failure. A deployment replaces it at once. */
 bool restart_needs_retry(const struct state *s, const struct task *t);

@@ -106,9 +106,34 @@ static bool
 is_deployed(const struct state *state, const struct service *s,
 	    const struct task *t)
 {
-	return controllers_is_current(state, s, t) &&
-	       (s->job != NULL || t->spec_version == s->spec_version ||
-		task_is_wanted(t) || !restart_has_successor(state, t));
+	struct task_span all = slot_tasks_with(state, t);
+
+	if (!controllers_is_current(state, s, t))
+		return false;
+	if (s->job != NULL || t->spec_version == s->spec_version ||
+	    task_is_wanted(t))
+		return true;
+	for (size_t i = 0; i < all.count; i++)
+		if (str_eq(all.v[i]->service_id, t->service_id) &&
+		    all.v[i]->head.made > t->head.made &&
+		    !controllers_is_current(state, s, all.v[i]))
+			return false;
+	return true;
+}
+
+/* Returns whether t's slot has completed in this deployment. */
+static bool
+is_done(const struct state *state, const struct service *s,
+	const struct task *t)
+{
+	struct task_span all = slot_tasks_with(state, t);
+
+	for (size_t i = 0; i < all.count; i++)
+		if (str_eq(all.v[i]->service_id, t->service_id) &&
+		    all.v[i]->status.state == TASK_COMPLETE &&
+		    is_deployed(state, s, all.v[i]))
+			return true;
+	return false;
 }
 
 static bool
@@ -118,10 +143,9 @@ has_completed(const struct state *state, const struct service *s)
 	struct service_status n;
 
 	for (size_t i = 0; i < tasks.count && s->job == NULL; i++)
-		if (!restart_has_successor(state, tasks.v[i]) &&
-		    tasks.v[i]->slot != 0 &&
-		    tasks.v[i]->desired_state != TASK_REMOVE &&
-		    !task_is_current(s, tasks.v[i]))
+		if (tasks.v[i]->status.state == TASK_COMPLETE &&
+		    task_is_current(s, tasks.v[i]) &&
+		    !is_done(state, s, tasks.v[i]))
 			return false;
 	job_count(state, s, &n);
 	switch (mode_of(&s->spec)) {
@@ -163,6 +187,17 @@ update_has_failed(const struct service *to, const struct service *s)
 	       to->spec_version > max_u64(s->spec_version, s->head.made - 1);
 }
 
+static bool
+has_trouble(const struct task *t, enum condition c)
+{
+	if (t->status.state == TASK_COMPLETE)
+		return c != COMPLETED;
+	if (t->status.state == TASK_STARTING || t->status.state <= TASK_PENDING)
+		return !str_empty(t->status.err) &&
+		       !task_waits_for_service(t) && !task_waits_for_move(t);
+	return restart_ended_by_itself(t);
+}
+
 /* Returns whether a task has failed or finds no node, or none is wanted. */
 static bool
 is_hopeless(const struct state *state, const struct service *s,
@@ -170,20 +205,10 @@ is_hopeless(const struct state *state, const struct service *s,
 {
 	struct task_span tasks = state_tasks_of_service(state, s->head.id);
 
-	for (size_t i = 0; i < tasks.count; i++) {
-		const struct task *t = tasks.v[i];
-		bool ended = c == COMPLETED ? t->status.state >= TASK_FAILED
-					    : restart_ended_by_itself(t);
-
-		if ((ended ||
-		     (t->status.state == TASK_STARTING &&
-		      !str_empty(t->status.err)) ||
-		     (t->status.state <= TASK_PENDING &&
-		      !str_empty(t->status.err) &&
-		      !task_waits_for_service(t))) &&
-		    is_deployed(state, s, t))
+	for (size_t i = 0; i < tasks.count; i++)
+		if (has_trouble(tasks.v[i], c) &&
+		    is_deployed(state, s, tasks.v[i]))
 			return true;
-	}
 	return mode_of(&s->spec) == MODE_REPLICATED &&
 	       service_replicas(&s->spec) == 0;
 }

@@ -373,12 +373,10 @@ has_failed(const struct task *t)
 			     t->status.state == TASK_REJECTED);
 }
 
-bool
-restart_has_successor(const struct state *s, const struct task *t)
+static bool
+has_successor(const struct state *s, const struct task *t)
 {
-	struct task_span all =
-		t->slot != 0 ? state_tasks_of_slot(s, t->service_id, t->slot)
-			     : state_tasks_of_node(s, t->node_id);
+	struct task_span all = slot_tasks_with(s, t);
 
 	for (size_t i = 0; i < all.count; i++)
 		if (all.v[i] != t &&
@@ -403,7 +401,7 @@ restart_needs_retry(const struct state *s, const struct task *t)
 	if (t->slot == 0 && (n == NULL || n->status.state != NODE_READY ||
 			     n->spec.availability > NODE_ACTIVE))
 		return false;
-	return !restart_has_successor(s, t);
+	return !has_successor(s, t);
 }
 
 /* The updater replaces a task that is outdated. */

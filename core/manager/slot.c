@@ -145,3 +145,10 @@ slot_newest(const struct slot *s)
 			return s->v[i - 1];
 	return NULL;
 }
+
+struct task_span
+slot_tasks_with(const struct state *s, const struct task *t)
+{
+	return t->slot != 0 ? state_tasks_of_slot(s, t->service_id, t->slot)
+			    : state_tasks_of_node(s, str_or(t->node_id, ""));
+}

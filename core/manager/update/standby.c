@@ -161,10 +161,7 @@ void
 standby_book(struct controllers *m, struct plan *p, const struct task *t,
 	     int sign)
 {
-	struct task_span all =
-		t->slot != 0
-			? state_tasks_of_slot(m->state, t->service_id, t->slot)
-			: state_tasks_of_node(m->state, t->node_id);
+	struct task_span all = slot_tasks_with(m->state, t);
 
 	for (size_t i = 0; i < all.count; i++) {
 		const struct draft *d = map_get(&p->index, all.v[i]->head.id);
