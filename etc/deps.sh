@@ -40,7 +40,7 @@ tests='clang:clang clang-format:clang-format binutils:readelf
 	prometheus:promtool python3-docker ansible:ansible-playbook
 	python3-jsondiff docker-compose:docker-compose
 	nginx-light:nginx redis-server:redis-server postgresql:pg_ctlcluster
-	skopeo:skopeo wrk:wrk openssh-server:sshd chromium?
+	buildah:buildah podman:podman skopeo:skopeo wrk:wrk openssh-server:sshd chromium?
 	xz-utils:xz zstd:zstd e2fsprogs:mkfs.ext4 xfsprogs:mkfs.xfs
 	btrfs-progs:mkfs.btrfs clang-tidy:clang-tidy cppcheck:cppcheck
 	sqlite3:sqlite3 shellcheck:shellcheck pyflakes3:pyflakes3 nodejs:node npm:npm

@@ -99,6 +99,7 @@ convert_restart(const struct convert *c, const struct cursor *p,
 		return 0;
 	}
 	if (r.condition == 0 &&
+	    doc_get(doc_get(p->d, "deploy"), "mode") == NULL &&
 	    (is_awaited(c, p) ||
 	     (doc_get(p->d, "deploy") == NULL &&
 	      convert_as_compose(c, p, DIFFERENCE_RESTART))))

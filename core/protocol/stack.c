@@ -10,7 +10,8 @@ NAMES(stack_action,
 #define THIS struct stack_service
 LOCAL_TYPE(stack_service, "StackService",
 	STRUCT(spec, "Spec", 1, 0, service_spec),
-	STRING(registry_auth, "RegistryAuth", 2, OMIT));
+	STRING(registry_auth, "RegistryAuth", 2, OMIT),
+	BOOL(local_image, "LocalImage", 3, OMIT));
 #undef THIS
 
 #define THIS struct stack

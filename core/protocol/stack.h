@@ -37,6 +37,7 @@
 struct stack_service {
 	struct service_spec spec;
 	const char *registry_auth; /* X-Registry-Auth; empty: none */
+	bool local_image; /* no registry has the image, so a node must */
 };
 struct stack {
 	const char *name;

@@ -5,6 +5,7 @@
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/api/stack/stack.h"
+#include "core/manager/scheduler/image_gc.h"
 #include "core/manager/spec_change.h"
 #include "core/model/naming.h"
 #include "core/model/status.h"
@@ -196,6 +197,25 @@ change(struct stack_work *w, struct stack_part *p, const struct service *from,
 			w->env.now.wall_ns;
 }
 
+/* Returns false if the service was refused. */
+static bool
+has_image(struct stack_work *w, const struct stack_service *x)
+{
+	const struct controllers *m = w->c->env->controllers;
+	const char *image = x->spec.task.container->image;
+
+	if (!x->local_image || m == NULL ||
+	    !image_gc_is_nowhere(m, str_or(image, "")))
+		return true;
+	stack_problem(
+		w, OBJECT_SERVICE, x->spec.name, 404,
+		"no node has the image %.200s: build it with \"swarm stack "
+		"deploy --build\", or load it with \"docker save %.200s | "
+		"swarm image load\"",
+		image, image);
+	return false;
+}
+
 static void
 decide(struct stack_work *w, struct stack_service *x,
        const struct service *from)
@@ -234,6 +254,6 @@ stack_services(struct stack_work *w)
 	for (uint32_t i = 0; i < s->services.count; i++)
 		ready[i] = prepare(w, &s->services.v[i], &from[i]);
 	for (uint32_t i = 0; i < s->services.count; i++)
-		if (ready[i])
+		if (ready[i] && has_image(w, &s->services.v[i]))
 			decide(w, &s->services.v[i], from[i]);
 }

@@ -127,7 +127,7 @@ read_documents(struct loader *l, const struct source *s, const struct doc *by,
 			rc = vars_fill(s->vars, &list->v[i], l->e);
 		if (rc < 0)
 			break;
-		load_prepare(l, &list->v[i]);
+		load_prepare(l, s->vars, &list->v[i]);
 		rc = compose_check(&list->v[i], l->a, l->notices, l->e);
 	}
 	if (rc == 0)

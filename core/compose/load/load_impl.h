@@ -64,7 +64,7 @@ int load_merge(struct loader *l, struct doc *base, struct doc *over);
 /* Sets l->project. */
 int load_project(struct loader *l, struct vars *v);
 /* Removes the comments of commands, and gives "build" its long form. */
-void load_prepare(struct loader *l, struct doc *d);
+void load_prepare(struct loader *l, const struct vars *v, struct doc *d);
 /* Replaces volumes_from with volumes. Of two with one target, the later one
  * stays. */
 int load_volumes(struct loader *l, struct doc *d);

@@ -68,8 +68,27 @@ prepare_build(struct loader *l, struct doc *build)
 	doc_put(build, &context, l->a);
 }
 
+/* An argument without a value gets that of the client or of .env. */
+static void
+prepare_args(struct loader *l, const struct vars *v, struct doc *args)
+{
+	for (uint32_t i = 0; args != NULL && i < args->count; i++) {
+		struct doc *d = &args->v[i];
+		const char *name = str_or(d->key, str_or(d->text, ""));
+		const char *value = vars_get(v, name);
+
+		if (value == NULL || (d->key != NULL && d->kind != DOC_NULL) ||
+		    d->count > 0)
+			continue;
+		d->kind = DOC_STRING;
+		d->text = d->key != NULL
+				  ? value
+				  : arena_printf(l->a, "%s=%s", name, value);
+	}
+}
+
 void
-load_prepare(struct loader *l, struct doc *d)
+load_prepare(struct loader *l, const struct vars *v, struct doc *d)
 {
 	const struct cursor top = { .d = d };
 	struct doc *services = doc_get(d, "services");
@@ -84,5 +103,6 @@ load_prepare(struct loader *l, struct doc *d)
 		prepare_command(l, &p, "command");
 		prepare_command(l, &p, "entrypoint");
 		prepare_build(l, doc_get(p.d, "build"));
+		prepare_args(l, v, doc_get(doc_get(p.d, "build"), "args"));
 	}
 }

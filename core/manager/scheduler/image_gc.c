@@ -205,3 +205,22 @@ image_gc_is_only_on(const struct controllers *m, const char *node_id,
 			return false;
 	return true;
 }
+
+bool
+image_gc_is_nowhere(const struct controllers *m, const char *image)
+{
+	uint64_t key;
+
+	if (!image_ref_key(image, &key))
+		return false;
+	for (size_t i = 0; i < m->nodes.count; i++) {
+		const struct sched_node *n = m->nodes.v[i];
+
+		if (n->images_known
+			    ? sched_node_has_image(n, key)
+			    : n->object != NULL &&
+				      n->object->status.state == NODE_READY)
+			return false;
+	}
+	return true;
+}

@@ -42,5 +42,8 @@ void image_gc_elsewhere(const struct controllers *m, const char *node_id,
 /* Returns whether spec has a loaded image that only this node can give. */
 bool image_gc_is_only_on(const struct controllers *m, const char *node_id,
 			 const struct task_spec *spec);
+/* Returns whether no node has the image, as far as all that are up have said
+ * which they have. */
+bool image_gc_is_nowhere(const struct controllers *m, const char *image);
 
 #endif

@@ -544,6 +544,26 @@ find_named(struct planner *p, const char *name, const struct member **ret,
 	return 0;
 }
 
+/* As with Docker, an archive may lack a layer that this host has. Its member
+ * has no contents, and only serves the manifest. */
+static int
+find_named_layer(struct planner *p, const char *name, const char *diff_id,
+		 const struct member **ret, struct err *e)
+{
+	const char *hex = digest_hex_part(diff_id);
+	int r = find_named(p, name, ret, e);
+	struct member m = { .name = name };
+
+	if (r == 0 || p->s->known == NULL)
+		return r;
+	m.size = p->s->known(p->s->ctx, hex);
+	if (m.size == 0)
+		return r;
+	memcpy(m.hex, hex, sizeof(m.hex));
+	*ret = arena_dup(p->a, &m, sizeof(m));
+	return 0;
+}
+
 static int
 add_tag(struct planner *p, struct image_plan *it, const char *tag,
 	struct err *e)
@@ -570,7 +590,9 @@ plan_docker(struct planner *p, const struct docker_manifest *d, struct err *e)
 	if (r == 0)
 		r = start_plan(p, m, d->layers.count, &it, e);
 	for (uint32_t i = 0; r == 0 && i < d->layers.count; i++)
-		r = find_named(p, d->layers.v[i], &it->layers[i], e);
+		r = find_named_layer(p, d->layers.v[i],
+				     it->image.rootfs.diff_ids.v[i],
+				     &it->layers[i], e);
 	for (uint32_t i = 0; r == 0 && i < d->repo_tags.count; i++)
 		r = add_tag(p, it, d->repo_tags.v[i], e);
 	if (r == 0)

@@ -109,7 +109,7 @@ take_layer(struct loader *l, const struct member *m, const char *hex,
 		return 0;
 	a = m != NULL ? m->layer : NULL;
 	/* It was left out, or only hashed. */
-	if (m == NULL || (a != NULL && a->dir == NULL))
+	if (m == NULL || (a != NULL ? a->dir : m->file) == NULL)
 		return err_set(e, -EAGAIN,
 			       "it was removed from this host meanwhile; try "
 			       "again");

@@ -194,6 +194,16 @@ read_lane(void *ctx)
 	return NULL;
 }
 
+static uint64_t
+known(void *ctx, const char *hex)
+{
+	const struct loader *l = ((struct lane *)ctx)->l;
+
+	return loader_has_layer(l, hex)
+		       ? tar_split_files_size(l->config->dir, hex)
+		       : 0;
+}
+
 static void
 start_lane(struct loader *l, size_t i)
 {
@@ -202,7 +212,10 @@ start_lane(struct loader *l, size_t i)
 	*lane = (struct lane){
 		.l = l,
 		.fd = i == 0 ? l->config->in_fd : l->config->more_fds[i - 1],
-		.spool = { .dir = l->tmp, .unpack = unpack, .ctx = lane },
+		.spool = { .dir = l->tmp,
+			   .unpack = unpack,
+			   .known = known,
+			   .ctx = lane },
 	};
 	spool_init(&lane->spool);
 	lane->spool.label = arena_printf(&lane->spool.a, "%zu-", i);

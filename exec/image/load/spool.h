@@ -37,13 +37,16 @@ struct spool {
 	 * likes, and sets m->layer. A failure ends the load. */
 	int (*unpack)(void *ctx, struct member_reader *in, struct member *m,
 		      struct err *e);
+	/* Returns the size of the tar stream of a layer that this host has, or
+	 * 0. An archive may leave out such a layer. May be NULL. */
+	uint64_t (*known)(void *ctx, const char *hex);
 	void *ctx;
 	struct arena a; /* for names */
 	struct member *members;
 	size_t count, cap;
 };
 
-/* The caller sets the first four fields. */
+/* The caller sets the fields up to ctx. */
 void spool_init(struct spool *s);
 void spool_fini(struct spool *s);
 

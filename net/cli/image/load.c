@@ -11,6 +11,7 @@
 #include "core/base/str.h"
 #include "exec/archive/tar_writer.h"
 #include "net/cli/image/bar.h"
+#include "net/cli/image/saved.h"
 #include "net/cli/command.h"
 #include "net/cli/lines.h"
 #include "net/cli/tree.h"
@@ -21,6 +22,9 @@ struct load {
 	const char *method; /* NULL: POST */
 	int fd;		    /* -1: read from dir */
 	struct tar_writer *dir;
+	/* Another source than these two. The daemon's text is not printed. */
+	ssize_t (*read)(void *ctx, void *p, size_t cap, struct err *e);
+	void *ctx;
 	struct lines lines;
 	struct bar bar;
 	bool bars;	 /* show progress bars */
@@ -35,7 +39,9 @@ on_upload(void *ctx, void *p, size_t cap)
 	struct load *l = ctx;
 	ssize_t n;
 
-	if (l->dir != NULL) {
+	if (l->read != NULL) {
+		n = l->read(l->ctx, p, cap, &l->e);
+	} else if (l->dir != NULL) {
 		n = tar_writer_read(l->dir, p, cap, &l->e);
 	} else {
 		n = read(l->fd, p, cap);
@@ -64,6 +70,8 @@ on_object(void *ctx, json_t *object, struct err *e)
 		bar_close(&l->bar);
 		return err_set(e, -EPROTO, "%s", why);
 	}
+	if (l->read != NULL)
+		return 0;
 	if (*text == '\0' && str_starts(status, "sha256:"))
 		text = arena_printf(&l->cli->arena, "%s\n", status);
 	if (*text != '\0') {
@@ -197,6 +205,24 @@ cmd_image_load(struct cli *cli, const struct parsed *p)
 				   archive_name(&l, path), NULL),
 			  path);
 	return end(&l, rc);
+}
+
+int
+image_load_stream(struct cli *cli,
+		  ssize_t (*source)(void *ctx, void *p, size_t cap,
+				    struct err *e),
+		  void *ctx, struct err *e)
+{
+	struct load l = { .cli = cli, .fd = -1, .read = source, .ctx = ctx };
+	int rc;
+
+	l.bar.out = cli->out;
+	l.lines = (struct lines){ .object = on_object, .ctx = &l };
+	rc = send(&l, "/images/load?quiet=1", "the image");
+	lines_fini(&l.lines);
+	if (rc < 0)
+		*e = l.e;
+	return rc;
 }
 
 /* ---- import: the files of a root directory ------------------------------- */

@@ -60,6 +60,36 @@ locate(const struct doc *d, const char *stack, const struct buf *body,
 		(void)compose_locate(d, stack, &r, e); /* or e stays */
 }
 
+/* Checks the stack as the managers would, as far as that needs no cluster. */
+static int
+check_alone(struct cli *cli, const struct stack_files *f, struct err *e)
+{
+	owned(buf_fini) struct buf body = { 0 };
+
+	if (f->in.keep_variables || cli->hooks == NULL ||
+	    cli->hooks->check_stack == NULL ||
+	    cli->hooks->check_stack(&f->stack, &body, e) == 0)
+		return 0;
+	locate(f->doc, f->stack.name, &body, e);
+	return -EINVAL;
+}
+
+/* A build takes long, so mistakes in the files are found before it. */
+static int
+prepare_images(struct cli *cli, const struct parsed *p, bool builds,
+	       struct stack_files *f, struct arena *a, struct err *e)
+{
+	int r = stack_check_deployed(f, e);
+
+	if (r == 0 && builds)
+		r = check_alone(cli, f, e);
+	if (r == 0 && builds)
+		r = stack_build(cli, p, f, a, e);
+	if (r == 0)
+		stack_pin_images(cli, p, f, a);
+	return r;
+}
+
 /* Sends what the compose files say. *ret_name and the answer are in the cli's
  * arena. */
 static int
@@ -76,7 +106,8 @@ deploy(struct cli *cli, const struct parsed *p, bool dry_run,
 	if (r == 0)
 		r = stack_check_name(s->name, e);
 	if (r == 0)
-		r = stack_pin_images(cli, p, &f, &a, e);
+		r = prepare_images(cli, p, !dry_run && flag_bool(p, "build"),
+				   &f, &a, e);
 	if (r == 0 && flag_bool(p, "with-registry-auth"))
 		add_logins(s, &a);
 	if (r == 0) {
@@ -296,6 +327,10 @@ cmd_stack_deploy(struct cli *cli, const struct parsed *p)
 
 	if (rc != CLI_OK)
 		return rc;
+	if (flag_bool(p, "dry-run") && flag_bool(p, "build"))
+		return cli_fail(
+			cli, "--dry-run loads no image, so it cannot tell what "
+			     "--build would change: leave out one of them");
 	if (flag_bool(p, "dry-run"))
 		return cmd_stack_diff(cli, p);
 	if (deploy(cli, p, false, &name, &body, &e) < 0 ||
@@ -308,20 +343,6 @@ cmd_stack_deploy(struct cli *cli, const struct parsed *p)
 	if (rc != CLI_OK || flag_bool(p, "detach"))
 		return rc;
 	return stack_wait(cli, p, name, &answer);
-}
-
-/* Checks the stack as the managers would, as far as that needs no cluster. */
-static int
-check_alone(struct cli *cli, const struct stack_files *f, struct err *e)
-{
-	owned(buf_fini) struct buf body = { 0 };
-
-	if (f->in.keep_variables || cli->hooks == NULL ||
-	    cli->hooks->check_stack == NULL ||
-	    cli->hooks->check_stack(&f->stack, &body, e) == 0)
-		return 0;
-	locate(f->doc, f->stack.name, &body, e);
-	return -EINVAL;
 }
 
 int

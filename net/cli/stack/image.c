@@ -1,8 +1,10 @@
 /* image.c - pins the images of a stack's services; see stack.h. */
 #include <errno.h>
+#include <jansson.h>
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/compose/build.h"
 #include "net/cli/service/image.h"
 #include "net/cli/stack/stack.h"
 
@@ -76,31 +78,57 @@ pin(struct cli *cli, struct service_spec *s, const struct service_spec *old,
 		cli_clean(a, image_pin_error(&e)));
 }
 
-int
-stack_pin_images(struct cli *cli, const struct parsed *p, struct stack_files *f,
-		 struct arena *a, struct err *e)
+/* An image that no registry has is pinned only if this host has it. Else the
+ * managers look for it on the other nodes. */
+static bool
+may_pin(struct cli *cli, enum image_source source, struct stack_service *s)
 {
-	const char *when = flag_str(p, "resolve-image");
-	const struct service_list *before = &f->in.project->deployed;
-	struct stack *s = &f->stack;
-	int r = stack_check_deployed(f, e);
+	json_t *image = NULL;
+	struct err ignored;
 
-	for (uint32_t i = 0; r == 0 && i < s->services.count; i++) {
-		struct service_spec *spec = &s->services.v[i].spec;
-		const struct service_spec *old = same_before(before, spec);
-		const struct service_spec *first = &s->services.v[0].spec;
+	if (source != SOURCE_CLUSTER)
+		return true;
+	s->local_image = cli_get(cli,
+				 arena_printf(&cli->arena, "/images/%s/json",
+					      s->spec.task.container->image),
+				 &image, &ignored) < 0;
+	json_decref(image);
+	return !s->local_image;
+}
 
-		/* Each image is one version in the whole stack. */
-		for (uint32_t k = 1; !str_eq(written(first), written(spec));
-		     k++)
-			first = &s->services.v[k].spec;
-		if (old != NULL && (!str_eq(when, "always") ||
-				    (first != spec && !is_pinned(first))))
-			copy_image(&old->task, &spec->task, a);
-		else if (first != spec)
-			copy_image(&first->task, &spec->task, a);
-		else if (!str_eq(when, "never"))
-			pin(cli, spec, old, a);
+static void
+pin_service(struct cli *cli, const char *when, struct stack_files *f,
+	    uint32_t i, struct arena *a)
+{
+	const struct stack_service *all = f->stack.services.v;
+	struct stack_service *s = &f->stack.services.v[i];
+	const struct service_spec *old =
+		same_before(&f->in.project->deployed, &s->spec);
+	enum image_source source = compose_image_source(f->doc, i);
+	bool renews = str_eq(when, "always") && source != SOURCE_ONCE;
+	const struct service_spec *first = &all[0].spec;
+
+	/* Each image is one version in the whole stack. */
+	for (uint32_t k = 1; !str_eq(written(first), written(&s->spec)); k++)
+		first = &all[k].spec;
+	if (old != NULL &&
+	    (!renews || (first != &s->spec && !is_pinned(first))))
+		copy_image(&old->task, &s->spec.task, a);
+	else if (first != &s->spec)
+		copy_image(&first->task, &s->spec.task, a);
+	else if (may_pin(cli, source, s) && !str_eq(when, "never"))
+		pin(cli, &s->spec, old, a);
+}
+
+void
+stack_pin_images(struct cli *cli, const struct parsed *p, struct stack_files *f,
+		 struct arena *a)
+{
+	for (uint32_t i = 0; i < f->stack.services.count; i++) {
+		const struct service_spec *s = &f->stack.services.v[i].spec;
+
+		/* --build has pinned its images. */
+		if (!is_pinned(s) || strchr(written(s), '@') != NULL)
+			pin_service(cli, flag_str(p, "resolve-image"), f, i, a);
 	}
-	return r;
 }

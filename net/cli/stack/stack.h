@@ -46,8 +46,16 @@ int stack_site(struct cli *cli, const struct service_list *before,
 
 /* Pins the images of the stack's services, each different one with one question
  * to its registry, as the flag resolve-image wants it. */
-int stack_pin_images(struct cli *cli, const struct parsed *p,
-		     struct stack_files *f, struct arena *a, struct err *e);
+void stack_pin_images(struct cli *cli, const struct parsed *p,
+		      struct stack_files *f, struct arena *a);
+
+/* ---- build.c ---- */
+
+/* Builds and loads the images of the services with "build", and pins the
+ * services to them. */
+int stack_build(struct cli *cli, const struct parsed *p, struct stack_files *f,
+		struct arena *a, struct err *e);
+int stack_builder_check(const char *value, struct err *e); /* of --builder */
 
 /* ---- wait.c ---- */
 

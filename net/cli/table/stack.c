@@ -1,5 +1,6 @@
 /* stack.c - the commands and flags of "swarm stack". */
 #include "net/cli/service/image.h"
+#include "net/cli/stack/stack.h"
 #include "net/cli/table/rows.h"
 
 /* clang-format off */
@@ -41,6 +42,13 @@ static const struct flag config_flags[] = {
 
 static const struct flag deploy_flags[] = {
 	CHANGE_FLAGS,
+	FLAG("build", 0, FLAG_BOOL,
+	     "Build the images of services with \"build\" on this computer, "
+	     "and load them into the cluster"),
+	TYPED("builder", 0, FLAG_STRING, "program",
+	      "What --build runs: docker, podman or buildah (default the first "
+	      "one that works)",
+	      stack_builder_check),
 	DETACH("the services run"),
 	FLAG("dry-run", 0, FLAG_BOOL,
 	     "Only show what would change; exit with 2 if anything would"),

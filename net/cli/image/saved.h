@@ -1,0 +1,24 @@
+/* saved.h - loads an image that a builder has saved, without the layers that
+ * the daemon has. */
+#ifndef NET_CLI_IMAGE_SAVED_H
+#define NET_CLI_IMAGE_SAVED_H
+
+#include "net/cli/command.h"
+
+struct saved_result {
+	uint32_t layer_count, sent_count;
+	uint64_t sent_bytes;
+};
+
+/* fd is a file with one image in the format of docker save. The image gets the
+ * name, which has a tag. */
+int saved_load(struct cli *cli, int fd, const char *name,
+	       struct saved_result *ret, struct err *e);
+
+/* load.c: sends an archive to the daemon, and prints nothing. */
+int image_load_stream(struct cli *cli,
+		      ssize_t (*source)(void *ctx, void *p, size_t cap,
+					struct err *e),
+		      void *ctx, struct err *e);
+
+#endif

@@ -1,0 +1,336 @@
+/* build.c - stack deploy --build: has a program on the client build the images,
+ * and loads them; see stack.h. */
+#include "core/compose/build.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/utsname.h>
+#include <unistd.h>
+
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/model/naming.h"
+#include "exec/os/fs.h"
+#include "exec/os/spawn.h"
+#include "net/cli/format.h"
+#include "net/cli/image/saved.h"
+#include "net/cli/stack/stack.h"
+#include "net/cli/tree.h"
+
+#define ANSWER_MAX 4096 /* bytes that a question to a builder prints */
+#define IMAGE "IMAGE"	/* stands for the image's name */
+
+/* Docker's format keeps a HEALTHCHECK, and with it the ID stays the same when
+ * the image is saved. --layers is the cache that makes an unchanged build give
+ * the same image. */
+static const struct builder {
+	const char *name;
+	const char *probe[4], *build[6], *id[6], *save[5];
+} builders[] = {
+	{ "docker",
+	  { "version", "--format={{.Server.Platform.Name}}" },
+	  { "build", "--tag", IMAGE },
+	  { "image", "inspect", "--format={{.Id}}", IMAGE },
+	  { "save", IMAGE } },
+	{ "podman",
+	  { "--version" },
+	  { "build", "--format=docker", "--layers", "--tag", IMAGE },
+	  { "image", "inspect", "--format={{.Id}}", IMAGE },
+	  { "save", "--quiet", "--format=docker-archive", IMAGE } },
+	{ "buildah",
+	  { "--version" },
+	  { "build", "--format=docker", "--layers", "--tag", IMAGE },
+	  { "inspect", "--type=image", "--format={{.FromImageID}}", IMAGE },
+	  { "push", "--quiet", IMAGE, "docker-archive:/dev/stdout" } },
+};
+
+struct building {
+	struct cli *cli;
+	struct arena *a;
+	const struct builder *builder;
+	struct strings archs; /* of the nodes */
+	const char *own_arch;
+	const char *image; /* the name of the one that is being built */
+};
+
+/* ---- programs ------------------------------------------------------------ */
+
+/* Returns a file without a name, so that an interrupt leaves nothing. */
+static int
+open_scratch(struct arena *a, struct err *e)
+{
+	const char *folder = getenv("TMPDIR");
+	char *path;
+	int fd;
+
+	folder = str_empty(folder) ? "/var/tmp" : folder;
+	path = arena_printf(a, "%s/swarm-build-XXXXXX", folder);
+	fd = mkostemp(path, O_CLOEXEC);
+	if (fd < 0)
+		return err_set(e, -errno,
+			       "cannot write to %s: %s; set TMPDIR to another "
+			       "folder",
+			       folder, strerror(errno));
+	(void)unlink(path); /* the folder was just written to */
+	return fd;
+}
+
+/* more are further arguments, or NULL. */
+static int
+run(const struct building *b, const char *const *words,
+    const struct build *more, const int fds[3], struct err *e)
+{
+	LIST_OF(const char *) argv = { 0 };
+	pid_t pid;
+	int code;
+
+	*array_push(&argv, b->a) = b->builder->name;
+	for (const char *const *w = words; *w != NULL; w++)
+		*array_push(&argv, b->a) = str_eq(*w, IMAGE) ? b->image : *w;
+	for (uint32_t i = 0; more != NULL && i < more->words.count; i++)
+		*array_push(&argv, b->a) = more->words.v[i];
+	*array_push(&argv, b->a) = NULL;
+	(void)fflush(NULL); /* only for the order of the lines */
+	pid = spawn(argv.v,
+		    &(struct spawn){ .fds = { fds[0], fds[1], fds[2] },
+				     .death_signal = SIGTERM,
+				     .keeps_env = true },
+		    e);
+	if (pid < 0)
+		return pid;
+	code = spawn_wait(pid);
+	return code == 0 ? 0
+			 : err_set(e, -EIO, "\"%s %s\" ended with status %d",
+				   b->builder->name, words[0], code);
+}
+
+/* Returns what the builder prints, or NULL if it fails. */
+static const char *
+ask(const struct building *b, const char *const *words)
+{
+	owned(buf_fini) struct buf text = { 0 };
+	own_fd int fd = memfd_create("answer", MFD_CLOEXEC);
+	struct err ignored;
+
+	if (fd < 0 ||
+	    run(b, words, NULL, (int[]){ -1, fd, -1 }, &ignored) < 0 ||
+	    lseek(fd, 0, SEEK_SET) < 0 ||
+	    fs_read_fd(fd, ANSWER_MAX, &text, &ignored) < 0)
+		return NULL;
+	return text_trim(buf_cstr(&text), b->a);
+}
+
+int
+stack_builder_check(const char *value, struct err *e)
+{
+	for (size_t i = 0; i < ARRAY_LEN(builders); i++)
+		if (str_eq(value, builders[i].name))
+			return 0;
+	return err_set(e, -EINVAL, "want docker, podman or buildah");
+}
+
+/* A docker whose daemon is swarm's cannot build. */
+static int
+choose_builder(struct building *b, const char *wanted, struct err *e)
+{
+	for (size_t i = 0; i < ARRAY_LEN(builders); i++) {
+		const char *answer;
+
+		b->builder = &builders[i];
+		if (!str_empty(wanted) && str_eq(wanted, b->builder->name))
+			return 0;
+		answer = str_empty(wanted) ? ask(b, b->builder->probe) : NULL;
+		if (answer != NULL && !str_eq(answer, "swarm"))
+			return 0;
+	}
+	return err_set(e, -ENOENT,
+		       "--build needs podman, buildah, or docker with Docker's "
+		       "own daemon on this computer: install one of them");
+}
+
+/* ---- architectures ------------------------------------------------------- */
+
+static void
+add_arch(void *ctx, const json_t *node)
+{
+	struct building *b = ctx;
+	const char *machine =
+		tree_str(node, "Description.Platform.Architecture");
+
+	if (!str_empty(machine) &&
+	    !str_eq(tree_str(node, "Spec.Availability"), "drain"))
+		strings_add(&b->archs, b->a, arch_name(machine));
+}
+
+/* A service is pinned to one image, which has one architecture. That of this
+ * computer needs no emulator. */
+static const char *
+choose_platform(const struct building *b, const char *service)
+{
+	const char *arch =
+		b->archs.count == 0 || strings_has(&b->archs, b->own_arch)
+			? b->own_arch
+			: b->archs.v[0];
+
+	if (b->archs.count > 1)
+		fprintf(b->cli->err,
+			"%s is built for %s, and runs only on such nodes; "
+			"\"platform\" in its file chooses another one\n",
+			service, cli_clean(b->a, arch));
+	return str_eq(arch, b->own_arch) ? NULL
+					 : arena_printf(b->a, "linux/%s", arch);
+}
+
+/* ---- one image ----------------------------------------------------------- */
+
+static int
+build(const struct building *b, struct build plan, struct err *e)
+{
+	own_fd int in = -1;
+
+	if (plan.platform != NULL) {
+		const char *context = plan.words.v[--plan.words.count];
+
+		*array_push(&plan.words, b->a) =
+			arena_printf(b->a, "--platform=%s", plan.platform);
+		*array_push(&plan.words, b->a) = context;
+	}
+	if (plan.dockerfile != NULL) {
+		in = memfd_create("Dockerfile", MFD_CLOEXEC);
+		if (in < 0 || fs_write_all_at(in, plan.dockerfile,
+					      strlen(plan.dockerfile), 0) < 0)
+			return err_set(e, -EIO,
+				       "cannot pass on dockerfile_inline: %s",
+				       strerror(errno));
+	}
+	/* Standard output is for the changes, which --format prints. */
+	return run(b, b->builder->build, &plan,
+		   (int[]){ in, STDERR_FILENO, STDERR_FILENO }, e);
+}
+
+static int
+inspect(const struct building *b, json_t **ret, struct err *e)
+{
+	return cli_get(b->cli, arena_printf(b->a, "/images/%s/json", b->image),
+		       ret, e);
+}
+
+static bool
+is_loaded(const struct building *b)
+{
+	const char *id = ask(b, b->builder->id);
+	json_t *image = NULL;
+	struct err ignored;
+	bool same = !str_empty(id) && inspect(b, &image, &ignored) == 0 &&
+		    str_ends(tree_str(image, "Id"), id);
+
+	json_decref(image);
+	return same;
+}
+
+static int
+load(const struct building *b, struct err *e)
+{
+	own_fd int fd = open_scratch(b->a, e);
+	struct saved_result sent;
+	int r = fd < 0 ? fd
+		       : run(b, b->builder->save, NULL,
+			     (int[]){ -1, fd, STDERR_FILENO }, e);
+
+	if (r == 0)
+		r = saved_load(b->cli, fd, b->image, &sent, e);
+	if (r == 0)
+		fprintf(b->cli->err,
+			"Loaded %s: %u of its %u layers sent, %s\n", b->image,
+			sent.sent_count, sent.layer_count,
+			text_size(b->a, (int64_t)sent.sent_bytes));
+	return r;
+}
+
+/* Pins each service that names the image, also one without "build". */
+static int
+pin(const struct building *b, struct stack *s, struct err *e)
+{
+	struct platform *platform = arena_alloc(b->a, sizeof(*platform));
+	const char *pinned, *arch;
+	json_t *image = NULL;
+	int r = inspect(b, &image, e);
+
+	if (r < 0)
+		return r;
+	pinned = arena_printf(b->a, "%s@%s", b->image, tree_str(image, "Id"));
+	arch = tree_str(image, "Architecture");
+	*platform = (struct platform){
+		str_eq(arch, "arm") ? "" : arena_strdup(b->a, arch), "linux"
+	};
+	json_decref(image);
+	for (uint32_t i = 0; i < s->services.count; i++) {
+		struct task_spec *t = &s->services.v[i].spec.task;
+
+		if (!str_eq(t->container->image, b->image))
+			continue;
+		t->container->image = pinned;
+		if (t->placement->platforms.count == 0) {
+			t->placement->platforms.v = platform;
+			t->placement->platforms.count = 1;
+		}
+	}
+	return 0;
+}
+
+static int
+build_service(struct building *b, struct stack *s,
+	      const struct service_spec *spec, struct build plan, struct err *e)
+{
+	int r;
+
+	b->image = spec->task.container->image;
+	if (strchr(b->image, '@') != NULL)
+		return 0; /* by its file, or it was built for another service */
+	if (str_empty(plan.platform))
+		plan.platform = choose_platform(b, spec->name);
+	fprintf(b->cli->err, "Building %s with %s\n", b->image,
+		b->builder->name);
+	r = build(b, plan, e);
+	if (r == 0 && !is_loaded(b))
+		r = load(b, e);
+	if (r == 0)
+		r = pin(b, s, e);
+	return r < 0 ? err_wrap(e, r,
+				"nothing was deployed, because the build of %s "
+				"failed",
+				spec->name)
+		     : 0;
+}
+
+int
+stack_build(struct cli *cli, const struct parsed *p, struct stack_files *f,
+	    struct arena *a, struct err *e)
+{
+	struct stack *s = &f->stack;
+	struct build *plans = arena_array(a, s->services.count, sizeof(*plans));
+	struct building b = { .cli = cli, .a = a };
+	struct utsname own;
+	int count = 0, r = 0;
+
+	for (uint32_t i = 0; r >= 0 && i < s->services.count; i++) {
+		r = compose_build(&f->in, f->doc, i, a, &plans[i], e);
+		count += r > 0;
+	}
+	if (r < 0 || count == 0)
+		return r;
+	(void)uname(&own); /* cannot fail */
+	b.own_arch = arch_name(own.machine);
+	r = cli_get_each(cli, "/nodes", add_arch, &b, e);
+	if (r == 0)
+		r = choose_builder(&b, flag_str(p, "builder"), e);
+	for (uint32_t i = 0; r == 0 && i < s->services.count; i++)
+		if (plans[i].words.count > 0)
+			r = build_service(&b, s, &s->services.v[i].spec,
+					  plans[i], e);
+	return r;
+}
