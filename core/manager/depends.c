@@ -174,17 +174,21 @@ holds(const struct state *state, const struct service *s, enum condition c)
 	return (c == COMPLETED || s->job != NULL) && has_completed(state, s);
 }
 
-/* Returns whether the update of to is paused, or was rolled back after s got
- * its spec. */
 static bool
-update_has_failed(const struct service *to, const struct service *s)
+is_rolled_back(const struct service *s)
 {
-	int now = to->update_status != NULL ? to->update_status->state : 0;
+	return s->update_status != NULL &&
+	       s->update_status->state >= UPDATE_ROLLBACK_STARTED;
+}
 
-	if (update_is_paused(to))
-		return to->fallback != NULL;
-	return now >= UPDATE_ROLLBACK_STARTED && to->previous_spec == NULL &&
-	       to->spec_version > max_u64(s->spec_version, s->head.made - 1);
+/* Returns whether its update is paused, or the managers have rolled it back.
+ * Any later update or deployment of s ends that. */
+static bool
+update_has_failed(const struct service *s)
+{
+	if (update_is_paused(s))
+		return s->fallback != NULL;
+	return is_rolled_back(s) && s->previous_spec == NULL;
 }
 
 static bool
@@ -239,14 +243,14 @@ wait_for(const struct state *state, const struct service *s,
 				   : arena_printf(a, "%s_%s", stack, d->name);
 	const struct service *to = state_named(state, OBJECT_SERVICE, name);
 
-	if (d->optional && (to == NULL || update_has_failed(to, s) ||
+	if (d->optional && (to == NULL || update_has_failed(to) ||
 			    is_hopeless(state, to, d->condition)))
 		return NULL;
 	if (to == NULL)
 		return arena_printf(
 			a, "waiting for service %s, which does not exist",
 			name);
-	if (update_has_failed(to, s))
+	if (update_has_failed(to))
 		return arena_printf(
 			a, "waiting for service %s, whose update has failed",
 			name);
@@ -260,13 +264,6 @@ wait_for(const struct state *state, const struct service *s,
 }
 
 /* A rollback must not wait for the migration that has failed. */
-static bool
-goes_back(const struct service *s)
-{
-	return s->update_status != NULL &&
-	       s->update_status->state >= UPDATE_ROLLBACK_STARTED;
-}
-
 const char *
 depends_wait(const struct state *state, const struct service *s,
 	     struct arena *a)
@@ -275,7 +272,7 @@ depends_wait(const struct state *state, const struct service *s,
 	const char *why = NULL;
 
 	if (str_empty(kvs_get(&s->spec.labels, STACK_DEPENDS_LABEL)) ||
-	    goes_back(s) || has_run_once(state, s))
+	    is_rolled_back(s) || has_run_once(state, s))
 		return NULL;
 	d = mem_new(sizeof(*d));
 	(void)read_all(&s->spec, d); /* invalid parts have no effect */

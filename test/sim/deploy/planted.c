@@ -25,8 +25,8 @@ WRAP(bool, standby_is_possible, const struct work *k, const struct task *old)
 WRAP(bool, fallback_has, const struct service *s, const struct task *t)
 {
 	return __real_fallback_has(s, t) ||
-	       (planted_bug == BUG_NEW_TURNS && t->took_turn &&
-		t->status.state >= TASK_ASSIGNED);
+	       (planted_bug == BUG_NEW_TURNS && s->fallback != NULL &&
+		t->took_turn && t->status.state >= TASK_ASSIGNED);
 }
 
 WRAP(bool, fallback_is_due, struct work *k, const struct slot *slot,
