@@ -320,7 +320,7 @@ plants() {
 		'there is no node_steps'
 	plant swarm-internals.7 's/^\.It Pa core\/raft/&s/' \
 		'there is no core/rafts'
-	plant swarm-compose.7 's/ userns_mode ,//' 'key userns_mode is missing'
+	plant swarm-compose.7 's/ userns_mode//' 'key userns_mode is missing'
 	plant swarm-node.8 's/^\.Sh EXAMPLES/.Sh/' 'mandoc'
 }
 

@@ -108,8 +108,15 @@ kept_logs_select(const struct kept_wish *wish, struct kept_log *v, size_t count)
 			left -= v[i].lines - v[i].skip;
 		v[chosen++] = v[i];
 	}
-	qsort(v, chosen, sizeof(*v), by_first);
+	kept_logs_sort(v, chosen);
 	return chosen;
+}
+
+void
+kept_logs_sort(struct kept_log *v, size_t count)
+{
+	if (count > 1)
+		qsort(v, count, sizeof(*v), by_first);
 }
 
 /* ---- giving way ---------------------------------------------------------- */

@@ -25,11 +25,11 @@ struct kept_log {
 	uint64_t slot;
 	int64_t first_ns, last_ns; /* times of its oldest and newest line */
 	uint64_t lines;
-	uint64_t skip; /* lines; set by kept_logs_select() */
-	/* For kept_logs_expire(): */
+	uint64_t skip;	  /* lines; set by kept_logs_select() */
 	uint32_t service; /* the same number for all of one directory */
-	uint64_t bytes;	  /* on the disk */
-	int64_t kept_s;	  /* wall clock: when the task was removed */
+	/* For kept_logs_expire(): */
+	uint64_t bytes; /* on the disk */
+	int64_t kept_s; /* wall clock: when the task was removed */
 };
 
 /* Returns whether the name of a service is safe as that of a directory. */
@@ -46,6 +46,8 @@ struct kept_wish {
  * line. Returns their number. */
 size_t kept_logs_select(const struct kept_wish *wish, struct kept_log *v,
 			size_t count);
+/* Orders the logs by their first line. */
+void kept_logs_sort(struct kept_log *v, size_t count);
 
 /*
  * Moves the logs that must go to the front of v, and returns their number:

@@ -211,15 +211,25 @@ void control_count_tasks(const struct state *state, const struct service *s,
 bool control_event(const struct state *s, const struct change *c,
 		   struct now now, struct arena *a, struct api_event *ret);
 
-/* OP_SERVICE_LOGS and OP_TASK_LOGS: selects the tasks, ordered by slot and
- * borrowed from the state. Fails by setting ret->status. */
+/* The services of a stack whose logs are read. */
+struct log_stack {
+	const char *name;	 /* NULL: the logs are not those of a stack */
+	struct strings services; /* whole names; none: all */
+};
+/* Returns whether a service with this name and these labels is among them. */
+bool control_logs_include(const struct log_stack *s, const char *service,
+			  const struct kvs *labels);
+
+/* OP_STACK_LOGS, OP_SERVICE_LOGS and OP_TASK_LOGS: selects the tasks, ordered
+ * by slot and borrowed from the state. Fails by setting ret->status. */
 struct log_selection {
 	const struct task **tasks; /* allocated in a */
 	size_t count;
-	const char *service_id; /* NULL for the logs of one task */
-	/* With ?removed=1: the name of the service, whose removed tasks are
-	 * wanted, too. The service itself may be gone. Otherwise NULL. */
-	const char *past;
+	const char *service_id; /* NULL for the logs of a task or a stack */
+	struct log_stack stack;
+	/* With ?removed=1: the names of the services, whose removed tasks are
+	 * wanted, too. The services themselves may be gone. */
+	struct strings past;
 	bool tty; /* the tasks write to a terminal: the log has no frames */
 };
 int control_logs(const struct control_env *env, const struct request *r,

@@ -5,9 +5,11 @@
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/api/control_impl.h"
+#include "core/codec/strings.h"
 #include "core/manager/controllers.h"
 #include "core/manager/validate/validate.h"
 #include "core/model/naming.h"
+#include "core/protocol/stack.h"
 
 /* Replaces names by IDs in the values of key. On failure sets the reply. */
 static bool
@@ -210,14 +212,83 @@ select_named(struct control *c, struct arena *a, struct log_selection *ret)
 	if (s) {
 		select_service(c, s, request_query_bool(c->r, "follow"), a,
 			       ret);
-		ret->past = wants_removed(c) ? s->spec.name : NULL;
+		if (wants_removed(c))
+			strings_add(&ret->past, a, s->spec.name);
 		return 0;
 	}
 	if (c->ret->status != 404 || !wants_removed(c) ||
 	    validate_name(c->r->target, &e) < 0)
 		return -1;
 	c->ret->status = 0;
-	ret->past = c->r->target;
+	strings_add(&ret->past, a, c->r->target);
+	return 0;
+}
+
+bool
+control_logs_include(const struct log_stack *s, const char *service,
+		     const struct kvs *labels)
+{
+	return str_eq(kvs_get(labels, STACK_LABEL), s->name) &&
+	       (s->services.count == 0 || strings_has(&s->services, service));
+}
+
+/* ?services=shop_web,shop_db */
+static int
+read_services(struct control *c, struct arena *a, struct strings *ret)
+{
+	const char *list = request_query(c->r, "services");
+	struct err e;
+
+	while (*list != '\0') {
+		size_t len = strcspn(list, ",");
+		const char *name = arena_strndup(a, list, len);
+
+		if (validate_name(name, &e) < 0) {
+			control_error(c->ret, 400, "service \"%.80s\": %s",
+				      name, e.msg);
+			return -1;
+		}
+		*array_push(ret, a) = name;
+		list += len + (list[len] == ',');
+	}
+	return 0;
+}
+
+static int
+select_stack(struct control *c, struct arena *a, struct log_selection *ret)
+{
+	struct object_span services = state_all(c->env->state, OBJECT_SERVICE);
+	struct object_span tasks = state_all(c->env->state, OBJECT_TASK);
+	struct strings names = { 0 };
+
+	ret->stack.name = c->r->target;
+	if (read_services(c, a, &ret->stack.services) < 0)
+		return -1;
+	for (size_t i = 0; i < services.count; i++) {
+		const struct service *s = services.v[i];
+
+		if (control_logs_include(&ret->stack, s->spec.name,
+					 &s->spec.labels))
+			*array_push(&names, a) = s->spec.name;
+	}
+	if (ret->stack.services.count > 0)
+		names = ret->stack.services;
+	if (names.count == 0) {
+		control_error(c->ret, 404, "nothing found in stack: %s",
+			      c->r->target);
+		return -1;
+	}
+	if (wants_removed(c))
+		ret->past = names;
+	ret->tasks = arena_array(a, tasks.count, sizeof(*ret->tasks));
+	for (size_t i = 0; i < tasks.count; i++) {
+		const struct task *t = tasks.v[i];
+
+		if (control_logs_include(&ret->stack, t->service_name,
+					 &t->service_labels))
+			ret->tasks[ret->count++] = t;
+	}
+	qsort(ret->tasks, ret->count, sizeof(*ret->tasks), by_slot);
 	return 0;
 }
 
@@ -234,6 +305,8 @@ select_logs(struct control *c, struct arena *a, struct log_selection *ret)
 			      "stream");
 		return -1;
 	}
+	if (r->op == OP_STACK_LOGS)
+		return select_stack(c, a, ret);
 	if (r->op == OP_SERVICE_LOGS)
 		return select_named(c, a, ret);
 	t = control_find(c, OBJECT_TASK, r->target);
@@ -252,7 +325,8 @@ control_logs(const struct control_env *env, const struct request *r,
 {
 	struct control c = { env, r, ret, a };
 
-	check(r->op == OP_SERVICE_LOGS || r->op == OP_TASK_LOGS);
+	check(r->op == OP_STACK_LOGS || r->op == OP_SERVICE_LOGS ||
+	      r->op == OP_TASK_LOGS);
 	*ret_sel = (struct log_selection){ 0 };
 	return select_logs(&c, a, ret_sel);
 }

@@ -213,11 +213,12 @@ struct log_source {
 	struct kvs details; /* com.docker.swarm.{node,service,task}.id */
 	bool ended;	    /* the log is complete */
 };
+#define LOG_SOURCES_MAX 1024 /* of one request on one node */
 /* The first EFFECT_LOGS of a request may ask for the logs that this node has
- * kept of a service (core/agent/kept_logs.h). It then needs no source. */
+ * kept of services (core/agent/kept_logs.h). It then needs no source. */
 struct log_past {
-	const char *service; /* its name */
-	const char *node_id; /* of this node, for the details */
+	struct strings services; /* their names */
+	const char *node_id;	 /* of this node, for the details */
 };
 struct log_options {
 	bool out, err, follow, timestamps, details;

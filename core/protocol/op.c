@@ -174,6 +174,8 @@ static const struct op_row rows[] = {
 	[OP_STACK_DEPLOY] = { ROUTES("POST /stacks/{id}/deploy"),
 		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED), JSON,
 		STRICT("dry-run", "prune"), PARTS(USES_AND_REMOVES) },
+	[OP_STACK_LOGS] = { ROUTES("GET /stacks/{id}/logs"),
+		ROW(NODE, LEADER, NOTHING, REQUEST, REFUSED), STREAMS },
 	[OP_STACK_REMOVE] = { ROUTES("DELETE /stacks/{id}"),
 		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED),
 		PARTS(USES_AND_REMOVES) },

@@ -138,6 +138,7 @@ enum op {
 	OP_SERVICE_TIES = 113,
 	OP_VOLUME_EXPORT = 114,
 	OP_VOLUME_IMPORT = 115,
+	OP_STACK_LOGS = 116,
 	OP_END /* one more than the last operation */
 };
 

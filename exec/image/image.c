@@ -396,6 +396,18 @@ copy_config(const struct oci_image *from, const struct image_record *r,
 }
 
 int
+images_resolve_listed(struct images *im, const char *ref, struct arena *a,
+		      const struct image_record **ret, struct err *e)
+{
+	int code = images_resolve(im, ref, a, ret, e);
+
+	if (code == -ENOENT && find_meant(im, ref, a, ret) == 0 &&
+	    (*ret)->tags.count == 0)
+		return 0;
+	return code;
+}
+
+int
 images_find(struct images *im, const char *ref, struct arena *a,
 	    struct image_config *ret, struct err *e)
 {

@@ -108,21 +108,20 @@ matches_reference(const struct strings *patterns, const char *familiar,
 	return false;
 }
 
-/* Returns the tags to show, or false if the image is not listed. */
-static bool
-select_tags(struct list *l, const struct image_record *r, struct strings *ret)
+/* Returns the names that the filter reference lets through. */
+static struct strings
+select_names(struct list *l, const struct strings *names)
 {
 	const struct strings *patterns = filters_get(&l->filters, "reference");
+	struct strings found = { 0 };
 
-	*ret = r->tags;
 	if (patterns == NULL)
-		return true;
-	*ret = (struct strings){ 0 };
-	for (uint32_t i = 0; i < r->tags.count; i++)
+		return *names;
+	for (uint32_t i = 0; i < names->count; i++)
 		if (matches_reference(patterns,
-				      name_familiar(r->tags.v[i], l->a), l->a))
-			strings_add(ret, l->a, r->tags.v[i]);
-	return ret->count > 0;
+				      name_familiar(names->v[i], l->a), l->a))
+			strings_add(&found, l->a, names->v[i]);
+	return found;
 }
 
 static bool
@@ -193,9 +192,12 @@ newest_first(const void *x, const void *y)
 static void
 put_summary(struct list *l, struct json *w, const struct image_record *r)
 {
-	struct strings tags;
+	struct strings tags = select_names(l, &r->tags);
+	struct strings meant = select_names(l, &r->meant);
 
-	if (!is_selected(l, r) || !select_tags(l, r, &tags))
+	if (!is_selected(l, r) ||
+	    (filters_get(&l->filters, "reference") != NULL && tags.count == 0 &&
+	     (r->tags.count > 0 || meant.count == 0)))
 		return;
 	json_open(w, '{');
 	json_put_i64(w, "Containers", -1);
@@ -205,6 +207,8 @@ put_summary(struct list *l, struct json *w, const struct image_record *r)
 	json_put_str(w, "ParentId", "");
 	put_names(w, "RepoDigests", &r->digests, l->a);
 	put_names(w, "RepoTags", &tags, l->a);
+	if (meant.count > 0)
+		put_names(w, "PulledFor", &meant, l->a);
 	json_put_i64(w, "SharedSize", -1);
 	json_put_i64(w, "Size", r->size);
 	json_close(w, '}');
@@ -344,7 +348,7 @@ images_api_inspect(struct images *im, const char *ref, unsigned api_minor,
 	struct oci_image image;
 	struct json w = { .out = body };
 	struct err e;
-	int code = images_resolve(im, ref, &a, &r, &e);
+	int code = images_resolve_listed(im, ref, &a, &r, &e);
 
 	if (code == 0)
 		code = images_config(im, r, &a, &image, &e);

@@ -256,7 +256,7 @@ remove_locked(struct removal *x, const char *ref, bool force,
 {
 	const struct image_record *r;
 	struct target t = { .ref = ref, .force = force };
-	int code = images_resolve(x->im, ref, &x->a, &r, e);
+	int code = images_resolve_listed(x->im, ref, &x->a, &r, e);
 
 	if (code < 0)
 		return code;

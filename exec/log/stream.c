@@ -18,6 +18,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
+#include "core/codec/strings.h"
 #include "core/node/node.h"
 #include "core/protocol/log_frame.h"
 #include "exec/log/files.h"
@@ -27,7 +28,6 @@
 #include "exec/os/fs.h"
 #include "core/protocol/http_text.h"
 
-#define SOURCES_MAX 1024
 #define PIECE_BYTES 32768
 #define PIECES_PER_TURN 8
 /* limit for the lines read in a turn, in bytes */
@@ -65,7 +65,8 @@ struct log_stream {
 	/* The kept logs to read; those from kept_next on are not open yet. */
 	struct kept_list kept;
 	size_t kept_next, kept_open;
-	char *service, *node_id;
+	struct log_past past;
+	struct arena arena; /* has past */
 	bool caught_up;
 	int inotify; /* -1: do not follow */
 	ev_io changed;
@@ -225,12 +226,13 @@ static void
 open_kept(struct log_stream *s, const struct kept_log *k)
 {
 	owned(arena_fini) struct arena a = { 0 };
+	const char *service = s->past.services.v[k->service];
 	const struct log_source from = {
 		.task_id = k->task_id,
 		.ended = true,
 		.details = log_details(
-			&(struct log_origin){ s->node_id, k->service_id,
-					      k->task_id, s->service, k->slot },
+			&(struct log_origin){ s->past.node_id, k->service_id,
+					      k->task_id, service, k->slot },
 			&a),
 	};
 	struct log_reader *reader;
@@ -238,7 +240,7 @@ open_kept(struct log_stream *s, const struct kept_log *k)
 	struct err e;
 
 	s->read_left -= OPEN_COST;
-	if (kept_open(s->root, s->service, k, &reader, &e) < 0)
+	if (kept_open(s->root, service, k, &reader, &e) < 0)
 		return;
 	it = add_source(s, &from, false);
 	it->reader = reader;
@@ -290,8 +292,7 @@ stream_free(struct log_stream *s)
 	fs_closep(&s->inotify);
 	buf_fini(&s->out);
 	kept_list_fini(&s->kept);
-	mem_free(s->service);
-	mem_free(s->node_id);
+	arena_fini(&s->arena);
 	mem_free(s->root);
 	mem_free(s);
 }
@@ -433,19 +434,36 @@ start_following(struct log_stream *s, struct err *e)
 	return 0;
 }
 
+/* Appends the kept logs of one service, except those of the open tasks. */
+static void
+add_kept(struct log_stream *s, uint32_t service, const struct map *open)
+{
+	const struct kept_wish wish = { s->options.since_ns,
+					s->options.until_ns, s->options.tail };
+	size_t first = s->kept.count, count = first;
+
+	kept_list(s->root, s->past.services.v[service], &s->kept);
+	for (size_t i = first; i < s->kept.count; i++) {
+		s->kept.v[i].service = service;
+		if (map_get(open, s->kept.v[i].task_id) == NULL)
+			s->kept.v[count++] = s->kept.v[i];
+	}
+	s->kept.count = first;
+	if (count > first)
+		s->kept.count += kept_logs_select(&wish, s->kept.v + first,
+						  count - first);
+}
+
 /* A task may be removed at this moment. Its log is opened before the kept ones
  * are listed, so it is found in one place or the other. A task that runs may
  * have a kept log, too: from before its node restarted it without a manager. */
 static void
 find_kept(struct log_stream *s, const struct log_past *past)
 {
-	const struct kept_wish wish = { s->options.since_ns,
-					s->options.until_ns, s->options.tail };
 	struct map open;
-	size_t count = 0;
 
-	s->service = mem_strdup(past->service);
-	s->node_id = mem_strdup(past->node_id);
+	s->past.services = strings_copy(&past->services, &s->arena);
+	s->past.node_id = arena_strdup(&s->arena, past->node_id);
 	map_init(&open, 0); /* no random seed: managers create the IDs */
 	list_each (it, &s->sources) {
 		struct source *one = container_of(it, struct source, link);
@@ -455,11 +473,9 @@ find_kept(struct log_stream *s, const struct log_past *past)
 		    map_get(&open, one->task_id) == NULL)
 			(void)map_put(&open, one->task_id, one);
 	}
-	kept_list(s->root, s->service, &s->kept);
-	for (size_t i = 0; i < s->kept.count; i++)
-		if (map_get(&open, s->kept.v[i].task_id) == NULL)
-			s->kept.v[count++] = s->kept.v[i];
-	s->kept.count = kept_logs_select(&wish, s->kept.v, count);
+	for (uint32_t i = 0; i < past->services.count; i++)
+		add_kept(s, i, &open);
+	kept_logs_sort(s->kept.v, s->kept.count);
 	map_fini(&open);
 }
 
@@ -472,11 +488,11 @@ log_stream_open(const struct log_stream_config *config,
 	struct log_stream *s;
 	int r = 0;
 
-	if (count > SOURCES_MAX)
+	if (count > LOG_SOURCES_MAX)
 		return err_set(e, -E2BIG,
 			       "cannot show the logs of %zu tasks at once "
 			       "(limit: %d); request those of a single task",
-			       count, SOURCES_MAX);
+			       count, LOG_SOURCES_MAX);
 	s = mem_new(sizeof(*s));
 	s->config = *config;
 	s->root = mem_strdup(config->root);
@@ -518,7 +534,7 @@ log_stream_add(struct log_stream *s, const struct log_source *source)
 			return;
 	/* Cannot happen in practice: sources that ended are removed, and no
 	 * service has that many tasks running. */
-	if (s->source_count >= SOURCES_MAX)
+	if (s->source_count >= LOG_SOURCES_MAX)
 		return;
 	(void)add_source(s, source, true);
 	soon(s, 0.);

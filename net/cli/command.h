@@ -374,6 +374,8 @@ int cmd_export(struct cli *cli, const struct parsed *p);
 int cmd_diff(struct cli *cli, const struct parsed *p);
 /* cmd_forward.c */
 int cmd_port_forward(struct cli *cli, const struct parsed *p);
+/* cmd_port.c */
+int cmd_port(struct cli *cli, const struct parsed *p);
 /* cmd_ui.c */
 int cmd_ui(struct cli *cli, const struct parsed *p);
 /* cmd_top.c */
@@ -409,6 +411,7 @@ int cmd_service_update(struct cli *cli, const struct parsed *p);
 int cmd_stack_config(struct cli *cli, const struct parsed *p);
 int cmd_stack_deploy(struct cli *cli, const struct parsed *p);
 int cmd_stack_diff(struct cli *cli, const struct parsed *p);
+int cmd_stack_logs(struct cli *cli, const struct parsed *p);
 int cmd_stack_ls(struct cli *cli, const struct parsed *p);
 int cmd_stack_ps(struct cli *cli, const struct parsed *p);
 int cmd_stack_rm(struct cli *cli, const struct parsed *p);
@@ -433,6 +436,8 @@ int cmd_volume_ls(struct cli *cli, const struct parsed *p);
 int cmd_volume_prune(struct cli *cli, const struct parsed *p);
 int cmd_volume_rm(struct cli *cli, const struct parsed *p);
 int cmd_system_df(struct cli *cli, const struct parsed *p);
+/* cmd_prune.c */
+int cmd_system_prune(struct cli *cli, const struct parsed *p);
 /* cmd_image.c, image_*.c */
 int cmd_image_history(struct cli *cli, const struct parsed *p);
 int cmd_image_import(struct cli *cli, const struct parsed *p);

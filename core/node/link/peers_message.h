@@ -275,6 +275,7 @@ struct logs_body {
 	/* The first LOGS of a stream: add the removed tasks of the service with
 	 * this name. Empty: do not. */
 	const char *past;
+	struct strings more_past; /* and those of these services */
 	/* LOG_PIECE */
 	struct bytes piece;
 	bool last;

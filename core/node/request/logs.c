@@ -8,6 +8,7 @@
 #include "core/base/mem.h"
 #include "core/base/rand.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/model/naming.h"
 #include "core/node/request/logs_impl.h"
 
@@ -41,7 +42,7 @@ read_free(struct node *n, struct log_read *r)
 	n->logs.read_count--;
 	mem_free(r->service_id);
 	mem_free(r->task_id);
-	mem_free(r->past);
+	arena_fini(&r->arena);
 	buf_fini(&r->why);
 	mem_free(r);
 }
@@ -137,7 +138,8 @@ request_of(struct node *n, const struct log_read *r, const struct task *t,
 	*ret = (struct log_request){
 		.task_id = t->head.id,
 		.container_id = t->status.container->container_id,
-		.details = logs_details(n, t, r->past),
+		.details = logs_details(
+			n, t, r->past.count > 0 ? t->service_name : NULL),
 		.ended = task_state_ended(t->status.state),
 	};
 }
@@ -161,6 +163,13 @@ send_to(struct node *n, const struct log_part *p, int kind,
 	rpc_send(n, &p->route, &(struct message){ .kind = kind, .logs = body });
 }
 
+/* Returns whether further tasks may join the read. */
+static bool
+is_open(const struct log_read *r)
+{
+	return (r->service_id != NULL || r->stack.name != NULL) && !r->last;
+}
+
 static void
 send_requests(struct node *n, const struct log_read *r,
 	      const struct log_part *p, struct log_request *v, uint32_t count)
@@ -173,14 +182,18 @@ send_requests(struct node *n, const struct log_read *r,
 		.follow = o->follow && !p->only_past,
 		.timestamps = true,
 		.details = o->details,
-		.endless = r->service_id != NULL && !r->last && !p->only_past,
-		.past = p->behind ? r->past : NULL,
+		.endless = is_open(r) && !p->only_past,
 		.since_ns = o->since_ns,
 		.until_ns = o->until_ns,
 		.tail = o->tail,
 		.credit = credit_each(r),
 	};
 
+	if (p->behind && r->past.count > 0) {
+		body.past = r->past.v[0];
+		body.more_past =
+			(struct strings){ r->past.v + 1, r->past.count - 1 };
+	}
 	send_to(n, p, MESSAGE_LOGS, &body);
 }
 
@@ -229,6 +242,13 @@ ask(struct node *n, struct log_read *r, struct log_part *p,
 	found = requests_of(n, r, p, tasks, count, &v);
 	if (found == 0)
 		return;
+	if (found > LOG_SOURCES_MAX) {
+		note_why(n, r, p->node_id,
+			 "has more than " TEXT_OF(
+				 LOG_SOURCES_MAX) " of the tasks: ask for "
+						  "fewer");
+		found = LOG_SOURCES_MAX;
+	}
 	if (p->stream == 0) {
 		if (!dispatch_route(n, p->node_id, &p->route)) {
 			/* Nothing follows, unless the host returns. */
@@ -258,10 +278,34 @@ ask_past(struct node *n, struct log_read *r, struct log_part *p)
 	send_requests(n, r, p, NULL, 0);
 }
 
+static bool
+is_followed(const struct log_read *r, const struct task *t)
+{
+	if (r->stack.name != NULL)
+		return control_logs_include(&r->stack, t->service_name,
+					    &t->service_labels);
+	return r->service_id != NULL ? str_eq(r->service_id, t->service_id)
+				     : str_eq(r->task_id, t->head.id);
+}
+
+static struct task_span
+tasks_of_stack(struct node *n, const struct log_read *r)
+{
+	struct object_span all = state_all(n->state, OBJECT_TASK);
+	LIST_OF(const struct task *) found = { 0 };
+
+	for (size_t i = 0; i < all.count; i++)
+		if (is_followed(r, all.v[i]))
+			*array_push(&found, &n->step.arena) = all.v[i];
+	return (struct task_span){ found.v, found.count };
+}
+
 static struct task_span
 tasks_of(struct node *n, const struct log_read *r, const struct task **one)
 {
 	*one = NULL;
+	if (r->stack.name != NULL)
+		return tasks_of_stack(n, r);
 	if (r->service_id != NULL)
 		return state_tasks_of_service(n->state, r->service_id);
 	if (r->task_id != NULL)
@@ -339,19 +383,37 @@ end_read(struct node *n, struct log_read *r)
 	read_free(n, r);
 }
 
+static bool
+has_service(const struct node *n, const struct log_read *r)
+{
+	struct object_span all = state_all(n->state, OBJECT_SERVICE);
+
+	if (r->stack.name == NULL)
+		return state_get(n->state, OBJECT_SERVICE, r->service_id) !=
+		       NULL;
+	for (size_t i = 0; i < all.count; i++) {
+		const struct service *s = all.v[i];
+
+		if (control_logs_include(&r->stack, s->spec.name,
+					 &s->spec.labels))
+			return true;
+	}
+	return false;
+}
+
 /* Returns true if no further task can be added. */
 static bool
 is_last(struct node *n, const struct log_read *r)
 {
 	const struct task *one;
-	struct task_span tasks = tasks_of(n, r, &one);
 
-	if (!r->options.follow)
+	if (!r->options.follow ||
+	    (r->options.until_ns != 0 && n->now.wall_ns > r->options.until_ns))
 		return true;
 	if (r->task_id != NULL)
-		return one == NULL || task_state_ended(one->status.state);
-	return state_get(n->state, OBJECT_SERVICE, r->service_id) == NULL &&
-	       tasks.count == 0;
+		return tasks_of(n, r, &one).count == 0 ||
+		       task_state_ended(one->status.state);
+	return !has_service(n, r) && tasks_of(n, r, &one).count == 0;
 }
 
 /* Passes on what has arrived, and ends the read if nothing more can. */
@@ -365,7 +427,7 @@ advance(struct node *n, struct log_read *r)
 	pass_on(n, r);
 	if (!is_last(n, r))
 		return;
-	if (r->service_id != NULL && !r->last) {
+	if (is_open(r)) {
 		r->last = r->busy = true;
 		list_each (it, &r->parts) {
 			struct log_part *p =
@@ -394,10 +456,14 @@ read_new(struct node *n, const struct request *q,
 
 	r->request_id = q->id;
 	r->options = *options;
-	r->past = mem_strdup(sel->past);
-	if (options->follow)
+	r->past = strings_copy(&sel->past, &r->arena);
+	if (options->follow) {
 		r->service_id = mem_strdup(sel->service_id);
-	if (options->follow && sel->service_id == NULL && one != NULL)
+		r->stack.name = arena_strdup(&r->arena, sel->stack.name);
+		r->stack.services =
+			strings_copy(&sel->stack.services, &r->arena);
+	}
+	if (options->follow && !is_open(r) && one != NULL)
 		r->task_id = mem_strdup(one->head.id);
 	list_init(&r->parts);
 	list_append(&n->logs.reads, &r->link);
@@ -415,7 +481,7 @@ make_parts(struct node *n, struct log_read *r, const struct log_selection *sel)
 	for (size_t i = 0; i < sel->count; i++)
 		if (has_container(sel->tasks[i]))
 			(void)part_of_node(r, sel->tasks[i]->node_id);
-	for (size_t i = 0; r->past != NULL && i < nodes.count; i++) {
+	for (size_t i = 0; r->past.count > 0 && i < nodes.count; i++) {
 		const struct node_object *o = nodes.v[i];
 
 		if (part_find(r, o->head.id) == NULL)
@@ -464,8 +530,7 @@ join(struct node *n, struct log_read *r, const struct change *c)
 	if (c->type != OBJECT_TASK || after == NULL || !has_container(after) ||
 	    (before != NULL && has_container(before)))
 		return;
-	if (r->service_id != NULL ? !str_eq(r->service_id, after->service_id)
-				  : !str_eq(r->task_id, after->head.id))
+	if (!is_followed(r, after))
 		return;
 	p = part_of_node(r, after->node_id);
 	p->finished = false;

@@ -7,7 +7,7 @@
  * carries the session. The leader puts the lines of all nodes into the order of
  * their times (logs_merge.c).
  *
- * A cluster of one node does not need this: see watch.c.
+ * A cluster of one node needs this only for a stack: see watch.c.
  */
 #ifndef CORE_NODE_REQUEST_LOGS_H
 #define CORE_NODE_REQUEST_LOGS_H
@@ -60,9 +60,9 @@ void feed_on_stop(struct node *n, const struct sender *from,
 		  const struct message *m);
 /* MESSAGE_MORE without a call. */
 void feed_on_more(struct node *n, const struct message *m);
-/* Adds the removed tasks of a service to an EFFECT_LOGS; service may be NULL.
- */
-void feed_add_past(struct node *n, const char *service, struct effect *e);
+/* Adds the removed tasks of the services to an EFFECT_LOGS. */
+void feed_add_past(struct node *n, const struct strings *services,
+		   struct effect *e);
 void feed_piece(struct node *n, const struct log_piece *p);
 void feed_step(struct node *n); /* ends feeds whose session has ended */
 void feed_fini(struct node *n);

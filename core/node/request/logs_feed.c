@@ -110,32 +110,45 @@ is_source(const struct effect *e, size_t count, const char *task_id)
 
 /* A task that has left the tables may still be stopping, and its log is not a
  * kept one before it is removed. */
-void
-feed_add_past(struct node *n, const char *service, struct effect *e)
+static void
+add_unwanted(struct node *n, const char *service, struct effect *e)
 {
 	struct arena *a = &n->step.arena;
-	struct agent_tasks old = { 0 };
-	struct log_past past = { .node_id = arena_strdup(a, n->node_id) };
+	struct agent_tasks old = agent_unwanted(n->agent, service, a);
 	size_t given = e->log_count;
 	struct log_source *v;
 
-	if (!kept_logs_is_service(service))
+	if (old.count == 0)
 		return;
-	if (n->agent != NULL)
-		old = agent_unwanted(n->agent, service, a);
 	v = arena_array(a, given + old.count, sizeof(*v));
 	for (size_t i = 0; i < given; i++)
 		v[i] = e->logs[i];
-	for (size_t i = 0; i < old.count; i++)
+	for (size_t i = 0; i < old.count && e->log_count < LOG_SOURCES_MAX; i++)
 		if (!is_source(e, given, old.v[i]->head.id))
 			v[e->log_count++] = (struct log_source){
 				.task_id = arena_strdup(a, old.v[i]->head.id),
 				.details = logs_details(n, old.v[i], service),
 				.ended = true,
 			};
-	past.service = arena_strdup(a, service);
 	e->logs = v;
-	e->log_past = arena_dup(a, &past, sizeof(past));
+}
+
+void
+feed_add_past(struct node *n, const struct strings *services, struct effect *e)
+{
+	struct arena *a = &n->step.arena;
+	struct log_past past = { .node_id = arena_strdup(a, n->node_id) };
+
+	for (uint32_t i = 0; i < services->count; i++) {
+		if (!kept_logs_is_service(services->v[i]))
+			continue;
+		*array_push(&past.services, a) =
+			arena_strdup(a, services->v[i]);
+		if (n->agent != NULL)
+			add_unwanted(n, services->v[i], e);
+	}
+	if (past.services.count > 0)
+		e->log_past = arena_dup(a, &past, sizeof(past));
 }
 
 static void
@@ -144,6 +157,7 @@ read_logs(struct node *n, struct log_feed *f, const struct logs_body *b)
 	struct log_source *v =
 		arena_array(&n->step.arena, b->tasks.count, sizeof(*v));
 	bool past = !f->begun && kept_logs_is_service(b->past);
+	struct strings services = b->more_past;
 	struct effect *e;
 	size_t count = 0;
 
@@ -177,8 +191,9 @@ read_logs(struct node *n, struct log_feed *f, const struct logs_body *b)
 		.until_ns = b->until_ns,
 		.tail = b->tail,
 	};
+	*array_add(&services, &n->step.arena) = b->past;
 	if (past)
-		feed_add_past(n, b->past, e);
+		feed_add_past(n, &services, e);
 	f->begun = true;
 }
 

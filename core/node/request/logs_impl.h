@@ -31,7 +31,9 @@ struct log_read {
 	uint64_t request_id;
 	/* With follow: the service or task whose containers are added. */
 	char *service_id, *task_id;
-	char *past; /* see struct log_selection */
+	struct log_stack stack; /* with follow: likewise */
+	struct strings past;	/* see struct log_selection */
+	struct arena arena;	/* has these two */
 	struct log_options options;
 	bool full; /* the client reads too slowly */
 	bool last; /* with follow: all nodes know that no task will be added */

@@ -320,11 +320,11 @@ send_logs(struct node *n, const struct request *r,
 	for (size_t i = 0; i < sel->count; i++)
 		if (log_source(n, sel->tasks[i], &v[count]))
 			count++;
-	if (count > 0 || sel->past != NULL) {
+	if (count > 0 || sel->past.count > 0) {
 		struct effect *e = effect_logs(n, r->id, v, count, options);
 
 		e->log_endless = options->follow && sel->service_id != NULL;
-		feed_add_past(n, sel->past, e);
+		feed_add_past(n, &sel->past, e);
 		if (w != NULL)
 			w->begun = true;
 		return;
@@ -351,9 +351,10 @@ begin_logs(struct node *n, const struct request *r,
 	   const struct log_selection *sel, struct log_options *options)
 {
 	options->raw = sel->tty;
-	if (sel->service_id == NULL && sel->count == 0)
+	if (sel->service_id == NULL && sel->stack.name == NULL &&
+	    sel->count == 0)
 		options->follow = false; /* the service is gone */
-	if (is_alone(n, r))
+	if (is_alone(n, r) && sel->stack.name == NULL)
 		send_logs(n, r, sel, options);
 	else
 		logs_read(n, r, sel, options);

@@ -211,29 +211,27 @@ static int
 choose(struct cli *cli, const struct strings *refs, struct seen **ret,
        size_t *ret_count, struct err *e)
 {
-	size_t count = refs->count;
-	json_t *all = NULL;
-	int rc = 0;
+	LIST_OF(struct seen) all = { 0 };
+	struct strings ids = { 0 };
+	json_t *here = NULL;
+	int rc = refs->count == 0 ? cli_get(cli, "/containers/json", &here, e)
+				  : 0;
 
-	if (count == 0)
-		rc = cli_get(cli, "/containers/json", &all, e);
-	if (count == 0)
-		count = json_array_size(all);
-	*ret = arena_array(&cli->arena, count, sizeof(**ret));
-	for (size_t i = 0; rc == 0 && i < count; i++) {
-		struct seen *s = &(*ret)[i];
+	for (size_t i = 0; i < json_array_size(here); i++) {
+		const char *id = arena_strdup(
+			&cli->arena, tree_str(json_array_get(here, i), "Id"));
 
-		if (refs->count > 0) {
-			s->ref = refs->v[i];
-			rc = container_named(cli, s->ref, &s->id, e);
-		} else {
-			s->ref = s->id = arena_strdup(
-				&cli->arena,
-				tree_str(json_array_get(all, i), "Id"));
-		}
+		*array_push(&all, &cli->arena) = (struct seen){ id, .id = id };
 	}
-	json_decref(all);
-	*ret_count = count;
+	json_decref(here);
+	for (uint32_t i = 0; rc == 0 && i < refs->count; i++) {
+		rc = containers_named(cli, refs->v[i], &ids, e);
+		for (uint32_t k = all.count; k < ids.count; k++)
+			*array_push(&all, &cli->arena) =
+				(struct seen){ refs->v[i], .id = ids.v[k] };
+	}
+	*ret = all.v;
+	*ret_count = all.count;
 	return rc;
 }
 

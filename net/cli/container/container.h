@@ -16,6 +16,10 @@ int container_named(struct cli *cli, const char *ref, const char **ret_id,
 int container_any(struct cli *cli, const char *ref, const char **ret_id,
 		  struct err *e);
 
+/* The same, but appends the IDs of all running containers of a service. */
+int containers_named(struct cli *cli, const char *ref, struct strings *to,
+		     struct err *e);
+
 /* Finds the newest task of a slot, as web.3, even if it has ended. Fails with
  * -ENOENT. */
 int task_named(struct cli *cli, const char *ref, const char **ret_id,

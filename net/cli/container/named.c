@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "net/cli/container/container.h"
 #include "net/cli/tree.h"
 
@@ -297,4 +298,30 @@ container_any(struct cli *cli, const char *ref, const char **ret_id,
 	      struct err *e)
 {
 	return find(cli, ref, ANY, ret_id, e);
+}
+
+int
+containers_named(struct cli *cli, const char *ref, struct strings *to,
+		 struct err *e)
+{
+	struct asked q = take_apart(cli, ref, strcspn(ref, "."));
+	const json_t *task;
+	json_t *tasks = NULL;
+	const char *id;
+	size_t i;
+	int rc = container_named(cli, ref, &id, e);
+
+	if (rc == 0)
+		strings_add(to, &cli->arena, id);
+	if (rc != -EINVAL || str_empty(ref))
+		return rc;
+	rc = tasks_of(cli, &q, &tasks, e);
+	json_array_foreach(tasks, i, task)
+	{
+		if (is_task(&q, task) && !tree_bool(task, "Status.Lost") &&
+		    str_eq(tree_str(task, "Status.State"), "running"))
+			strings_add(to, &cli->arena, container_of_task(task));
+	}
+	json_decref(tasks);
+	return rc;
 }

@@ -113,6 +113,9 @@ add_image(struct listing *l, const json_t *image)
 	const json_t *digests = tree_get(image, "RepoDigests");
 	size_t rows = 0;
 
+	/* Nodes pull the images of services by digest. */
+	if (json_array_size(tags) == 0)
+		tags = tree_get(image, "PulledFor");
 	for (size_t i = 0; i < json_array_size(tags); i++) {
 		const char *name =
 			str_or(json_string_value(json_array_get(tags, i)), "");

@@ -1,8 +1,8 @@
 /*
- * logs.c - swarm logs, service logs: prints log frames as they arrive, each
- * line preceded by the name of its task. Log messages are printed unchanged,
- * including colours, as Docker does; only the names are cleaned of control
- * characters.
+ * logs.c - swarm logs, service logs, stack logs: prints log frames as they
+ * arrive, each line preceded by the name of its task. Log messages are printed
+ * unchanged, including colours, as Docker does; only the names are cleaned of
+ * control characters.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -16,6 +16,7 @@
 #include "net/cli/format.h"
 #include "net/cli/service/log_mark.h"
 #include "net/cli/service/task.h"
+#include "net/cli/stack/stack.h"
 #include "net/cli/tree.h"
 #include "net/cli/time_flag.h"
 #include "core/protocol/log_frame.h"
@@ -42,12 +43,14 @@ struct logs {
 	struct names names;
 	bool raw, tty, timestamps, details, no_trunc, no_task_ids;
 	unsigned slot_width;
-	struct buf in; /* an incomplete frame */
-	FILE *last;    /* the stream written to last */
+	size_t name_width; /* of a stack: of its longest "shop_web.12" */
+	struct buf in;	   /* an incomplete frame */
+	FILE *last;	   /* the stream written to last */
 	struct speaker *speakers;
 	size_t speaker_count, speaker_cap;
 	/* Parameters of the request; the first two may be NULL. */
 	const char *since, *until, *tail;
+	const char *services; /* of a stack, with commas; NULL: all */
 	bool resumes;	 /* under a new leader; lines then need their times */
 	bool cut;	 /* the leader changed, and no line has arrived since */
 	bool answered;	 /* the current stream has had a line */
@@ -107,6 +110,8 @@ make_prefix(struct logs *l, const struct details *d)
 	unsigned width = digits_of(name);
 	unsigned pad = l->slot_width > width ? l->slot_width - width : 0;
 
+	if (l->name_width > strlen(name))
+		pad = (unsigned)(l->name_width - strlen(name));
 	if (!l->no_task_ids)
 		name = arena_printf(a, "%s.%s", name,
 				    l->no_trunc ? d->task_id
@@ -403,7 +408,8 @@ stream(struct logs *l, const struct parsed *p, const char *path)
 			  l->timestamps || l->resumes ? "1" : NULL, "follow",
 			  flag_bool(p, "follow") ? "1" : NULL, "tail", l->tail,
 			  "details", details ? "1" : NULL, "removed",
-			  l->of_service ? "1" : NULL, NULL);
+			  l->of_service ? "1" : NULL, "services", l->services,
+			  NULL);
 	rc = cli_exchange(l->cli, &x, &body, l->e);
 	buf_fini(&body);
 	return l->rc != 0 ? l->rc : rc;
@@ -442,8 +448,7 @@ rewind_all(struct logs *l, int64_t began_ns)
 }
 
 static int
-stream_on(struct logs *l, const struct parsed *p, const char *path,
-	  const char *until)
+stream_on(struct logs *l, const struct parsed *p, const char *path)
 {
 	const struct timespec pause = { 0, AGAIN_NS };
 	const int64_t began_ns = l->cli->clock_ns(l->cli);
@@ -452,7 +457,8 @@ stream_on(struct logs *l, const struct parsed *p, const char *path,
 				 &l->since, l->e);
 
 	if (rc == 0)
-		rc = time_flag_param(l->cli, "until", until, &l->until, l->e);
+		rc = time_flag_param(l->cli, "until", flag_str(p, "until"),
+				     &l->until, l->e);
 	if (rc != 0)
 		return rc;
 	l->tail = flag_str(p, "tail");
@@ -471,8 +477,7 @@ stream_on(struct logs *l, const struct parsed *p, const char *path,
 /* No service has this name now, but the nodes may have kept logs of one. If
  * they have none, the error that l->e has stays. */
 static int
-stream_removed(struct logs *l, const struct parsed *p, const char *name,
-	       const char *until)
+stream_removed(struct logs *l, const struct parsed *p, const char *name)
 {
 	const struct err unknown = *l->e;
 	int rc;
@@ -480,8 +485,7 @@ stream_removed(struct logs *l, const struct parsed *p, const char *name,
 	l->of_service = true;
 	rc = stream_on(l, p,
 		       arena_printf(&l->cli->arena, "/services/%s/logs",
-				    cli_escape(l->cli, name)),
-		       until);
+				    cli_escape(l->cli, name)));
 	if (l->got || (rc != 0 && rc != -ENOENT))
 		return rc;
 	*l->e = unknown;
@@ -497,29 +501,122 @@ end(struct logs *l, int rc)
 	return rc == 0 ? CLI_OK : cli_fail_err(l->cli, l->e);
 }
 
-int
-cmd_service_logs(struct cli *cli, const struct parsed *p)
+static struct logs
+logs_of_tasks(struct cli *cli, const struct parsed *p, struct err *e)
 {
-	struct err e = { 0 };
 	struct logs l = { .cli = cli,
 			  .raw = flag_bool(p, "raw"),
 			  .timestamps = flag_bool(p, "timestamps"),
 			  .details = flag_bool(p, "details"),
 			  .no_trunc = flag_bool(p, "no-trunc"),
 			  .no_task_ids = flag_bool(p, "no-task-ids"),
-			  .e = &e };
-	const char *path = NULL;
-	int rc;
+			  .e = e };
 
 	if (!l.raw && !flag_bool(p, "no-resolve"))
 		l.names.cli = cli;
+	return l;
+}
+
+int
+cmd_service_logs(struct cli *cli, const struct parsed *p)
+{
+	struct err e = { 0 };
+	struct logs l = logs_of_tasks(cli, p, &e);
+	const char *path = NULL;
+	int rc;
+
 	rc = find_target(&l, p->args.v[0], &path);
 	if (rc == 0)
-		rc = stream_on(&l, p, path, "");
+		rc = stream_on(&l, p, path);
 	else if (rc == -ENOENT)
-		rc = stream_removed(&l, p, p->args.v[0], "");
+		rc = stream_removed(&l, p, p->args.v[0]);
 	return end(&l, rc);
 }
+
+/* ---- a stack --------------------------------------------------------- */
+
+/* Finds a service by its name in the file, or by its whole name. */
+static const json_t *
+find_member(const json_t *services, const char *stack, const char *given,
+	    struct arena *a)
+{
+	const char *names[] = { arena_printf(a, "%s_%s", stack, given), given };
+
+	for (size_t k = 0; k < ARRAY_LEN(names); k++)
+		for (size_t i = 0; i < json_array_size(services); i++)
+			if (str_eq(tree_str(json_array_get(services, i),
+					    "Spec.Name"),
+				   names[k]))
+				return json_array_get(services, i);
+	return NULL;
+}
+
+static void
+make_room_for(struct logs *l, const json_t *service)
+{
+	int64_t replicas = tree_i64(service, "Spec.Mode.Replicated.Replicas");
+
+	l->name_width =
+		max_u64(l->name_width, strlen(tree_str(service, "Spec.Name")) +
+					       1 + width_of(replicas));
+}
+
+static int
+choose_members(struct logs *l, const struct strings *args, const json_t *all)
+{
+	struct arena *a = &l->cli->arena;
+
+	if (json_array_size(all) == 0)
+		return err_set(
+			l->e, -ENOENT,
+			"nothing found in stack: %s; \"swarm service logs\" "
+			"shows the logs of a removed service",
+			args->v[0]);
+	for (size_t i = 0; args->count == 1 && i < json_array_size(all); i++)
+		make_room_for(l, json_array_get(all, i));
+	for (uint32_t i = 1; i < args->count; i++) {
+		const json_t *s = find_member(all, args->v[0], args->v[i], a);
+
+		if (s == NULL)
+			return err_set(l->e, -ENOENT,
+				       "stack %s has no service %s", args->v[0],
+				       args->v[i]);
+		make_room_for(l, s);
+		l->services = arena_printf(a, "%s%s%s", str_or(l->services, ""),
+					   i > 1 ? "," : "",
+					   tree_str(s, "Spec.Name"));
+	}
+	return 0;
+}
+
+int
+cmd_stack_logs(struct cli *cli, const struct parsed *p)
+{
+	const char *stack = p->args.v[0], *filters = NULL;
+	const struct strings none = { 0 };
+	struct err e = { 0 };
+	struct logs l = logs_of_tasks(cli, p, &e);
+	int rc = stack_check_name(stack, &e);
+
+	l.of_service = true;
+	if (rc == 0)
+		rc = cli_filters(cli, stack_filters(cli, &none, stack),
+				 &filters, &e);
+	if (rc == 0)
+		rc = cli_get(
+			cli,
+			cli_path(cli, "/services", "filters", filters, NULL),
+			&l.names.services, &e);
+	if (rc == 0)
+		rc = choose_members(&l, &p->args, l.names.services);
+	if (rc == 0)
+		rc = stream_on(&l, p,
+			       arena_printf(&cli->arena, "/stacks/%s/logs",
+					    cli_escape(cli, stack)));
+	return end(&l, rc);
+}
+
+/* ---- a container ----------------------------------------------------- */
 
 /* Finds a container. Its lines are printed without a prefix. */
 static int
@@ -559,8 +656,8 @@ cmd_logs(struct cli *cli, const struct parsed *p)
 				"no such container, service or task: %s", ref);
 	}
 	if (rc == 0)
-		rc = stream_on(&l, p, path, flag_str(p, "until"));
+		rc = stream_on(&l, p, path);
 	else if (rc == -ENOENT)
-		rc = stream_removed(&l, p, ref, flag_str(p, "until"));
+		rc = stream_removed(&l, p, ref);
 	return end(&l, rc);
 }

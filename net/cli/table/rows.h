@@ -104,7 +104,20 @@ int filter_check(const char *value, struct err *e);
 	FLAG("since", 0, FLAG_STRING, "Begin at this time" TIME_FORMS), \
 	PRESET("tail", 'n', FLAG_STRING, "all", \
 	       "Begin with the last N lines of each container"), \
-	FLAG("timestamps", 't', FLAG_BOOL, "Prefix each line with its time")
+	FLAG("timestamps", 't', FLAG_BOOL, "Prefix each line with its time"), \
+	FLAG("until", 0, FLAG_STRING, \
+	     "End at this time, written as for --since")
+/* Of the lines of several tasks. */
+#define LOG_PREFIX_FLAGS \
+	FLAG("details", 0, FLAG_BOOL, \
+	     "With --raw: prefix each line with the IDs of its node, service " \
+	     "and task"), \
+	NO_RESOLVE, \
+	FLAG("no-task-ids", 0, FLAG_BOOL, \
+	     "Leave the task's ID out of each prefix"), \
+	NO_TRUNC("IDs"), \
+	FLAG("raw", 0, FLAG_BOOL, \
+	     "Do not prefix lines with their task and node")
 /* clang-format on */
 
 /* clang-format off */

@@ -256,18 +256,7 @@ static const struct flag update_flags[] = {
 
 static const struct flag inspect_flags[] = { INSPECT_FORMAT, PRETTY };
 
-static const struct flag logs_flags[] = {
-	LOG_FLAGS,
-	FLAG("details", 0, FLAG_BOOL,
-	     "With --raw: prefix each line with the IDs of its node, service "
-	     "and task"),
-	NO_RESOLVE,
-	FLAG("no-task-ids", 0, FLAG_BOOL,
-	     "Leave the task's ID out of each prefix"),
-	NO_TRUNC("IDs"),
-	FLAG("raw", 0, FLAG_BOOL,
-	     "Do not prefix lines with their task and node"),
-};
+static const struct flag logs_flags[] = { LOG_FLAGS, LOG_PREFIX_FLAGS };
 
 static const struct flag ls_flags[] = {
 	FILTER('f', SERVICE_KEYS),

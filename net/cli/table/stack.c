@@ -60,6 +60,8 @@ static const struct flag deploy_flags[] = {
 
 static const struct flag diff_flags[] = { CHANGE_FLAGS };
 
+static const struct flag logs_flags[] = { LOG_FLAGS, LOG_PREFIX_FLAGS };
+
 static const struct flag ls_flags[] = { LIST_FORMAT };
 
 static const struct flag ps_flags[] = {
@@ -92,6 +94,10 @@ static const struct command rows[] = {
 	  "Show what a deployment would change; exit with 2 if anything",
 	  "swarm stack diff -c compose.yml shop", FLAGS(diff_flags), 0, 1, 0,
 	  cmd_stack_diff },
+	{ "stack logs", NULL, "[OPTIONS] STACK [SERVICE...]",
+	  "Print the output of a stack's services, in the order of time",
+	  "swarm stack logs --follow --tail 20 shop web db", FLAGS(logs_flags),
+	  1, ARGS_MANY, 0, cmd_stack_logs },
 	{ "stack ls", "stack list", "[OPTIONS]",
 	  "List the stacks with their number of services", "swarm stack ls",
 	  FLAGS(ls_flags), 0, 0, 0, cmd_stack_ls },

@@ -66,9 +66,7 @@ static const struct command unlisted[] = {
 	NOT_YET("context", NULL),
 	NOT_YET("image build", NULL),
 	NOT_YET("plugin", NULL),
-	NOT_YET("port", "container port"),
 	NOT_YET("search", NULL),
-	NOT_YET("system prune", NULL),
 	NOT_YET("volume update", NULL),
 };
 

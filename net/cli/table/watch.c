@@ -34,8 +34,13 @@ static const struct flag logs_flags[] = {
 	FLAG("details", 0, FLAG_BOOL,
 	     "Prefix each line of a container with the IDs of its node, "
 	     "service and task"),
-	FLAG("until", 0, FLAG_STRING,
-	     "End at this time, written as for --since"),
+};
+
+static const struct flag prune_flags[] = {
+	FLAG("all", 'a', FLAG_BOOL, "Also remove images that have a name"),
+	LATER("filter", 0, FLAG_LIST),
+	DO_NOT_ASK,
+	FLAG("volumes", 0, FLAG_BOOL, "Also delete unnamed volumes"),
 };
 
 static const struct flag stats_flags[] = {
@@ -101,7 +106,7 @@ static const struct command rows[] = {
 	  "Print the output of a container, service or task",
 	  "swarm logs --follow --since 10m web", FLAGS(logs_flags), 1, 1, 0,
 	  cmd_logs },
-	{ "stats", "container stats", "[OPTIONS] [CONTAINER...]",
+	{ "stats", "container stats", "[OPTIONS] [CONTAINER|SERVICE...]",
 	  "Show the CPU, memory, network and disk use of containers",
 	  "swarm stats --no-stream web.1", FLAGS(stats_flags), 0, ARGS_MANY, 0,
 	  cmd_stats },
@@ -119,6 +124,9 @@ static const struct command rows[] = {
 	{ "df", "system df", "[OPTIONS]",
 	  "Show the disk space of this node's images, containers and volumes",
 	  "swarm df --verbose", FLAGS(df_flags), 0, 0, 0, cmd_system_df },
+	{ "prune", "system prune", "[OPTIONS]",
+	  "Delete unused containers, networks and images", "swarm prune --all",
+	  FLAGS(prune_flags), 0, 0, 0, cmd_system_prune },
 	{ "info", "system info", "[OPTIONS]",
 	  "Show the settings and state of this node",
 	  "swarm info --format '{{.Swarm.NodeID}}'", FLAGS(info_flags), 0, 0, 0,

@@ -84,6 +84,7 @@ T(numbers_never_change)
 		"DELETE /configs/{id}",
 		NULL, /* OP_CONTENT */
 		"POST /stacks/{id}/deploy",
+		"GET /stacks/{id}/logs",
 		"DELETE /stacks/{id}",
 		"POST /volumes/create",
 		"POST /volumes/prune",

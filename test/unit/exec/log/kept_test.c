@@ -90,9 +90,13 @@ reads(struct log_options options, int first, int last)
 	struct kept_log live = task(0);
 	const struct log_source source = { live.task_id, .ended = true };
 	const struct log_stream_config config = {
-		root,	     ev_loop_new(0),
-		.raw = true, .piece = on_piece,
-		.ctx = &got, .past = &(struct log_past){ "web", "node" },
+		root,
+		ev_loop_new(0),
+		.raw = true,
+		.piece = on_piece,
+		.ctx = &got,
+		.past = &(struct log_past){ { (const char *[]){ "web" }, 1 },
+					    "node" },
 	};
 	struct log_stream *s;
 

@@ -100,11 +100,8 @@ T(unsupported_features_are_refused_by_name)
 		{ "ca --rotate --external-ca", 1, "",
 		  "--external-ca is not supported yet\n" },
 		{ "--tls ps", 1, "", "--tls is not supported yet\n" },
-		{ "system prune -af", 1, "",
-		  "swarm system prune is not supported yet\n" },
-		{ "port web", 1, "", "swarm port is not supported yet\n" },
-		{ "container port web", 1, "",
-		  "swarm port is not supported yet\n" },
+		{ "container commit web", 1, "",
+		  "swarm commit is not supported yet\n" },
 	};
 
 	fake_rows(none, rows, ARRAY_LEN(rows));
