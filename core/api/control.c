@@ -520,6 +520,7 @@ static void (*const handlers[OP_END])(struct control *c) = {
 	[OP_CONFIG_UPDATE] = control_secret_update,
 	[OP_CONFIG_REMOVE] = control_secret_remove,
 	[OP_STACK_DEPLOY] = control_stack_deploy,
+	[OP_STACK_ROLLBACK] = control_stack_rollback,
 	[OP_STACK_REMOVE] = control_stack_remove,
 	[OP_SWARM_VOLUMES] = control_volume_list,
 	[OP_VOLUME_MOVE] = control_volume_move,

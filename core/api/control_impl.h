@@ -150,6 +150,7 @@ void control_secret_new(struct control *c);
 void control_secret_update(struct control *c);
 void control_secret_remove(struct control *c);
 void control_stack_deploy(struct control *c);
+void control_stack_rollback(struct control *c);
 void control_stack_remove(struct control *c);
 
 /* Reads the body as a complete service spec. On failure sets the reply. current

@@ -1,14 +1,16 @@
 /*
  * reaper_secret_data.c - deletes contents of secrets and configs that are out
  * of use. An update leaves the old content behind, for rollbacks and for the
- * tasks that have it. It goes when no secret, no service and no task that may
- * still start names it.
+ * tasks that have it. It goes when no secret, no service, no task that may
+ * still start, and no stack's notes for a rollback name it.
  */
 #include "core/base/rand.h"
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 #include "core/model/secret_data.h"
 #include "core/model/naming.h"
+#include "core/model/stack/undo.h"
+#include "core/protocol/stack.h"
 
 /* A sweep reads all tasks, so changes that come together share one. */
 #define SWEEP_MS 10000
@@ -88,6 +90,34 @@ keep_used(struct sweep *w)
 	}
 }
 
+bool
+controllers_has_stack(const struct state *s, const char *name)
+{
+	for (size_t i = 0; i < state_count(s, OBJECT_SERVICE); i++) {
+		const struct service *o = state_at(s, OBJECT_SERVICE, i);
+
+		if (str_eq(kvs_get(&o->spec.labels, STACK_LABEL), name))
+			return true;
+	}
+	return false;
+}
+
+/* Docker's client removes a stack piece by piece, and leaves its notes. */
+static void
+keep_for_rollback(struct sweep *w, const struct stack_undo *u, struct tx *tx)
+{
+	if (!controllers_has_stack(w->s, u->name)) {
+		tx_delete(tx, OBJECT_STACK, u->head.id, u->head.version.index);
+		return;
+	}
+	for (uint32_t i = 0; i < u->services.count; i++)
+		keep_of(w, u->services.v[i].spec.task.container);
+	for (uint32_t i = 0; i < u->secrets.count; i++)
+		keep(w, u->secrets.v[i].content);
+	for (uint32_t i = 0; i < u->configs.count; i++)
+		keep(w, u->configs.v[i].content);
+}
+
 void
 content_sweep(struct controllers *m, struct tx *tx)
 {
@@ -107,6 +137,8 @@ content_sweep(struct controllers *m, struct tx *tx)
 	keep_owned(&w, OBJECT_SECRET);
 	keep_owned(&w, OBJECT_CONFIG);
 	keep_used(&w);
+	for (size_t i = 0; i < state_count(w.s, OBJECT_STACK); i++)
+		keep_for_rollback(&w, state_at(w.s, OBJECT_STACK, i), tx);
 	for (size_t i = 0; i < state_count(w.s, OBJECT_CONTENT); i++) {
 		const struct content *c = state_at(w.s, OBJECT_CONTENT, i);
 

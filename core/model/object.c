@@ -8,6 +8,7 @@
 #include "core/model/naming.h"
 #include "core/model/net_item.h"
 #include "core/model/objects.h"
+#include "core/model/stack/undo.h"
 #include "core/model/volumes.h"
 
 /* clang-format off */
@@ -87,6 +88,13 @@ name_of_move(const void *object, struct arena *a)
 	return m->items.count > 0 ? m->items.v[0].name : "";
 }
 
+static const char *
+name_of_stack(const void *object, struct arena *a)
+{
+	(void)a;
+	return ((const struct stack_undo *)object)->name;
+}
+
 /* clang-format off */
 /* One row per type: the suffix of its enum object_type, its name in messages,
  * its field table, and then further members of struct object_traits. */
@@ -113,7 +121,9 @@ name_of_move(const void *object, struct arena *a)
 	ROW(VOLUME, "volume", &volume_object_type, .indexed = true,	\
 	    .name = name_of_volume, .events = true, .since = "0.3.0")	\
 	ROW(MOVE, "move", &volume_move_type, .events = true,		\
-	    .name = name_of_move, .since = "0.3.0")
+	    .name = name_of_move, .since = "0.3.0")			\
+	ROW(STACK, "stack", &stack_undo_type, .unique = true,		\
+	    .name = name_of_stack, .since = "0.3.0")
 
 #define TRAITS(type, ...) [OBJECT_##type] = { __VA_ARGS__ },
 #define WORD(type, word, ...) [OBJECT_##type] = word,

@@ -31,6 +31,7 @@ enum object_type {
 	OBJECT_CONTENT = 10,
 	OBJECT_VOLUME = 11,
 	OBJECT_MOVE = 12,
+	OBJECT_STACK = 13, /* struct stack_undo */
 	OBJECT_TYPE_COUNT, /* greater than all types */
 };
 

@@ -12,7 +12,7 @@
  * the services, networks, secrets and configs of the stack that the body lacks.
  *
  * OP_STACK_REMOVE has the same answer, without changes if there is no such
- * stack.
+ * stack. So has OP_STACK_ROLLBACK, which takes dry-run, too.
  */
 #ifndef CORE_PROTOCOL_STACK_H
 #define CORE_PROTOCOL_STACK_H

@@ -413,6 +413,7 @@ int cmd_stack_deploy(struct cli *cli, const struct parsed *p);
 int cmd_stack_diff(struct cli *cli, const struct parsed *p);
 int cmd_stack_logs(struct cli *cli, const struct parsed *p);
 int cmd_stack_ls(struct cli *cli, const struct parsed *p);
+int cmd_stack_rollback(struct cli *cli, const struct parsed *p);
 int cmd_stack_ps(struct cli *cli, const struct parsed *p);
 int cmd_stack_rm(struct cli *cli, const struct parsed *p);
 int cmd_stack_services(struct cli *cli, const struct parsed *p);

@@ -8,6 +8,7 @@
 #include "core/base/str.h"
 #include "core/model/secret_data.h"
 #include "core/model/naming.h"
+#include "core/model/stack/undo.h"
 #include "core/node/node_impl.h"
 #include "test/sim/sim.h"
 
@@ -176,6 +177,15 @@ is_owned(const struct state *s, enum object_type type, const char *content)
 }
 
 static bool
+is_noted(const struct stack_undo *u, const char *content)
+{
+	for (uint32_t i = 0; i < u->configs.count; i++)
+		if (str_eq(u->configs.v[i].content, content))
+			return true;
+	return false;
+}
+
+static bool
 is_used(const struct state *s, const char *content)
 {
 	if (is_owned(s, OBJECT_SECRET, content) ||
@@ -190,6 +200,9 @@ is_used(const struct state *s, const char *content)
 					 content)))
 			return true;
 	}
+	for (size_t i = 0; i < state_count(s, OBJECT_STACK); i++)
+		if (is_noted(state_at(s, OBJECT_STACK, i), content))
+			return true;
 	for (size_t i = 0; i < state_count(s, OBJECT_TASK); i++) {
 		const struct task *t = state_at(s, OBJECT_TASK, i);
 

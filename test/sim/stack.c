@@ -1,7 +1,8 @@
 /*
- * stack.c - a user who deploys, changes and removes a stack through any
- * manager. At any time, the tables have all objects of one deployment, or none:
- * each object has a label with the number of the deployment and of its objects.
+ * stack.c - a user who deploys, changes, rolls back and removes a stack through
+ * any manager. At any time, the tables have all objects of one deployment, or
+ * none: each object has a label with the number of the deployment and of its
+ * objects.
  */
 #include <stdio.h>
 #include <string.h>
@@ -23,7 +24,9 @@ on_answer(struct world *w, void *ctx, uint64_t arg, const struct answer *a)
 	(void)ctx, (void)arg;
 	/* While managers are upgraded, there are no configs yet. */
 	if (a->status >= 400 && a->status < 500 &&
-	    memmem(a->body, a->len, "first upgrade", 13) == NULL)
+	    memmem(a->body, a->len, "first upgrade", 13) == NULL &&
+	    memmem(a->body, a->len, "no earlier version", 18) == NULL &&
+	    memmem(a->body, a->len, "nothing found", 13) == NULL)
 		world_fail(w, "a stack was refused: %.*s", (int)a->len,
 			   a->body);
 }
@@ -67,7 +70,8 @@ void
 stack_some(struct world *w)
 {
 	struct host *h = &w->hosts[dice(w, (uint64_t)w->host_count)];
-	const struct question q = { .op = OP_STACK_REMOVE,
+	const struct question q = { .op = dice(w, 2) ? OP_STACK_REMOVE
+						     : OP_STACK_ROLLBACK,
 				    .target = STACK,
 				    .fn = on_answer };
 

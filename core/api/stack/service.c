@@ -92,11 +92,9 @@ runs_again(const struct stack_work *w, const struct service *from,
 		job_has_given_up(w->c->env->state, from));
 }
 
-/* Puts the service into the branch as it will be once the allocator has taken
- * back the ports that it no longer publishes. */
-static void
-foresee(struct stack_work *w, const struct service *from,
-	const struct service_spec *spec)
+void
+stack_service_foresee(struct stack_work *w, const struct service *from,
+		      const struct service_spec *spec)
 {
 	struct service *s = object_clone(from);
 	struct endpoint *e = &s->endpoint;
@@ -125,19 +123,29 @@ note_resumed(struct stack_work *w, const struct service *from, struct diff *d)
 	};
 }
 
+struct stack_change *
+stack_note_service(struct stack_work *w, const struct service *from,
+		   const struct service_spec *to)
+{
+	struct service_spec x = readable(w, &from->spec), y = readable(w, to);
+	struct diff d = { 0 };
+
+	diff_records(&service_spec_type, &x, &y, w->c->a, &d);
+	return stack_note(w, STACK_UPDATE, &from->head, &d);
+}
+
 static void
 note_change(struct stack_work *w, const struct service *from,
 	    const struct service_spec *to)
 {
 	const struct service *next =
 		state_get(w->branch, OBJECT_SERVICE, from->head.id);
-	struct service_spec x = readable(w, &from->spec), y = readable(w, to);
 	bool runs = runs_again(w, from, to);
-	struct stack_change *noted;
+	struct stack_change *noted = NULL;
 	struct diff d = { 0 };
 
 	if (!model_equal(&service_spec_type, &from->spec, to)) {
-		diff_records(&service_spec_type, &x, &y, w->c->a, &d);
+		noted = stack_note_service(w, from, to);
 	} else if (update_is_paused(from)) {
 		note_resumed(w, from, &d);
 	} else if (!runs &&
@@ -146,7 +154,8 @@ note_change(struct stack_work *w, const struct service *from,
 		stack_note(w, STACK_UNCHANGED, &from->head, NULL);
 		return;
 	}
-	noted = stack_note(w, STACK_UPDATE, &from->head, &d);
+	if (noted == NULL)
+		noted = stack_note(w, STACK_UPDATE, &from->head, &d);
 	noted->runs = runs;
 	stack_note_tasks(w, noted, next);
 }
@@ -175,7 +184,7 @@ prepare(struct stack_work *w, struct stack_service *x,
 	keep_digest(w, &(*from)->spec, &x->spec);
 	keep_order((*from)->spec.endpoint, x->spec.endpoint);
 	x->spec.task.force_update = (*from)->spec.task.force_update;
-	foresee(w, *from, &x->spec);
+	stack_service_foresee(w, *from, &x->spec);
 	return true;
 }
 

@@ -189,7 +189,8 @@ static void
 reply(struct stack_work *w, bool dry_run)
 {
 	struct control_reply *ret = w->c->ret;
-	struct stack_answer answer = { .ties = w->ties };
+	struct stack_answer answer = { .ties = w->ties,
+				       .warnings = w->warnings };
 	owned(buf_fini) struct buf text = { 0 };
 
 	answer.changes.v = w->changes;
@@ -316,6 +317,17 @@ count_live(const struct state *s, const struct object *o)
 	return count;
 }
 
+void
+stack_remove(struct stack_work *w, const struct object *o)
+{
+	struct stack_change *x;
+
+	stack_drop(w, o);
+	x = stack_note(w, STACK_REMOVE, o, NULL);
+	if (o->type == OBJECT_SERVICE)
+		x->tasks = count_live(w->c->env->state, o);
+}
+
 /* Removes the stack's objects of a type that the request lacks. */
 static void
 prune(struct stack_work *w, enum object_type type)
@@ -324,14 +336,9 @@ prune(struct stack_work *w, enum object_type type)
 
 	for (size_t i = 0; i < state_count(s, type); i++) {
 		const struct object *o = state_at(s, type, i);
-		struct stack_change *x;
 
-		if (!is_ours(w, labels_of(o)) || stack_wants(w, o))
-			continue;
-		stack_drop(w, o);
-		x = stack_note(w, STACK_REMOVE, o, NULL);
-		if (type == OBJECT_SERVICE)
-			x->tasks = count_live(s, o);
+		if (is_ours(w, labels_of(o)) && !stack_wants(w, o))
+			stack_remove(w, o);
 	}
 }
 
@@ -376,9 +383,8 @@ removed_by(const struct stack_work *w, const struct tx_op *op)
 			 n != NULL ? n->head.id : op->id);
 }
 
-/* Reports removed and replaced objects that others use. */
-static void
-check_removed(struct stack_work *w)
+void
+stack_check_removed(struct stack_work *w)
 {
 	const struct tx *tx = &w->c->ret->tx;
 
@@ -397,8 +403,8 @@ check_removed(struct stack_work *w)
 
 /* ---- requests ------------------------------------------------------------ */
 
-static void
-begin(struct stack_work *w, struct control *c, struct stack *want)
+void
+stack_begin(struct stack_work *w, struct control *c, struct stack *want)
 {
 	*w = (struct stack_work){ .c = c, .name = c->r->target, .want = want };
 	w->branch = state_branch(c->env->state);
@@ -407,8 +413,8 @@ begin(struct stack_work *w, struct control *c, struct stack *want)
 	map_init(&w->wanted, 0);
 }
 
-static void
-end(struct stack_work *w, bool dry_run)
+void
+stack_end(struct stack_work *w, bool dry_run)
 {
 	if (w->refusal.problems.count > 0)
 		refuse(w);
@@ -441,7 +447,7 @@ control_stack_deploy(struct control *c)
 
 	if (!control_body(c, &stack_type, &want) || !is_valid(c, &want))
 		return;
-	begin(&w, c, &want);
+	stack_begin(&w, c, &want);
 	expect_all(&w);
 	if (w.refusal.problems.count == 0) {
 		if (request_query_bool(c->r, "prune"))
@@ -450,9 +456,10 @@ control_stack_deploy(struct control *c)
 		stack_secrets(&w);
 		stack_services(&w);
 		stack_volumes(&w);
-		check_removed(&w);
+		stack_check_removed(&w);
+		stack_undo_note(&w);
 	}
-	end(&w, request_query_bool(c->r, "dry-run"));
+	stack_end(&w, request_query_bool(c->r, "dry-run"));
 }
 
 void
@@ -461,8 +468,9 @@ control_stack_remove(struct control *c)
 	struct stack none = { 0 };
 	struct stack_work w;
 
-	begin(&w, c, &none);
+	stack_begin(&w, c, &none);
 	prune_all(&w);
-	check_removed(&w);
-	end(&w, false);
+	stack_check_removed(&w);
+	stack_undo_drop(&w);
+	stack_end(&w, false);
 }

@@ -19,10 +19,14 @@ struct stack_work {
 	struct control_env env; /* the request's, with the branch */
 	struct stack_change *changes;
 	size_t count, cap;
-	struct strings ties;
+	struct strings ties, warnings;
 	struct stack_refusal refusal;
 	int status; /* of the first problem */
 };
+
+/* The end sets the reply: the problems, or else the changes. */
+void stack_begin(struct stack_work *w, struct control *c, struct stack *want);
+void stack_end(struct stack_work *w, bool dry_run);
 
 /* Reports why the stack cannot be deployed or removed. */
 void stack_problem(struct stack_work *w, enum object_type type,
@@ -45,6 +49,10 @@ bool stack_part_end(struct stack_work *w, struct stack_part *p,
 void stack_foresee(struct stack_work *w, void *object);
 /* Removes an object of the stack. */
 void stack_drop(struct stack_work *w, const struct object *o);
+/* The same, and adds it to the answer. */
+void stack_remove(struct stack_work *w, const struct object *o);
+/* Reports removed and replaced objects that others use. */
+void stack_check_removed(struct stack_work *w);
 
 /* Adds a change to the answer. d may be NULL. */
 struct stack_change *stack_note(struct stack_work *w, enum stack_action action,
@@ -62,6 +70,19 @@ bool stack_find(struct stack_work *w, enum object_type type, const char *name,
 
 /* Returns whether the request has an object of this type and name. */
 bool stack_wants(const struct stack_work *w, const struct object *o);
+
+/* Puts the service into the branch as it will be with this spec, once the
+ * allocator has taken back the ports that it no longer publishes. */
+void stack_service_foresee(struct stack_work *w, const struct service *from,
+			   const struct service_spec *spec);
+/* Adds an update of the service to the answer, with the fields that differ. */
+struct stack_change *stack_note_service(struct stack_work *w,
+					const struct service *from,
+					const struct service_spec *to);
+
+/* undo.c: notes what takes the changes so far back, or forgets the notes. */
+void stack_undo_note(struct stack_work *w);
+void stack_undo_drop(struct stack_work *w);
 
 void stack_networks(struct stack_work *w);
 void stack_secrets(struct stack_work *w); /* and configs */

@@ -9,6 +9,7 @@
 #include "core/manager/controllers_impl.h"
 #include "core/model/naming.h"
 #include "core/model/image/pin.h"
+#include "core/model/stack/undo.h"
 
 /* ---- the limits ------------------------------------------------------ */
 
@@ -140,6 +141,13 @@ image_gc_needed(const struct state *state, struct buf *ret)
 			add(&s->fallback->spec.task, s->fallback->pin, ret);
 		if (s->previous_spec != NULL)
 			add(&s->previous_spec->task, s->previous_pin, ret);
+	}
+	for (size_t i = 0; i < state_count(state, OBJECT_STACK); i++) {
+		const struct stack_undo *u = state_at(state, OBJECT_STACK, i);
+
+		for (uint32_t k = 0; k < u->services.count; k++)
+			add(&u->services.v[k].spec.task, u->services.v[k].pin,
+			    ret);
 	}
 	for (size_t i = 0; i < state_count(state, OBJECT_TASK); i++) {
 		const struct task *t = state_at(state, OBJECT_TASK, i);

@@ -1,4 +1,4 @@
-/* deploy.c - swarm stack deploy, diff, config. */
+/* deploy.c - swarm stack deploy, diff, rollback, config. */
 #include <errno.h>
 
 #include "core/base/mem.h"
@@ -188,6 +188,9 @@ put_fields(struct cli *cli, const struct stack_change *c)
 
 		fprintf(cli->out, "%s\n", cli_clean(a, line));
 	}
+	if (!str_eq(c->type, "service") && c->fields.count == 0)
+		fprintf(cli->out, "%s: the %s is changed\n",
+			cli_clean(a, c->name), c->type);
 	if (str_eq(c->type, "service"))
 		fprintf(cli->out, "%s: %s\n", cli_clean(a, c->name),
 			cli_clean(a, tasks_text(c, a)));
@@ -341,6 +344,34 @@ cmd_stack_deploy(struct cli *cli, const struct parsed *p)
 	buf_fini(&body);
 	(void)fflush(cli->out);
 	if (rc != CLI_OK || flag_bool(p, "detach"))
+		return rc;
+	return stack_wait(cli, p, name, &answer);
+}
+
+int
+cmd_stack_rollback(struct cli *cli, const struct parsed *p)
+{
+	const char *name = p->args.v[0];
+	const char *path = arena_printf(&cli->arena, "/stacks/%s/rollback",
+					cli_escape(cli, name));
+	bool dry_run = flag_bool(p, "dry-run");
+	owned(buf_fini) struct buf body = { 0 };
+	struct stack_answer answer = { 0 };
+	struct err e = { 0 };
+	int rc = format_check(cli, flag_str(p, "format"));
+
+	if (rc != CLI_OK)
+		return rc;
+	path = cli_path(cli, path, "dry-run", dry_run ? "true" : NULL, NULL);
+	if (stack_check_name(name, &e) < 0 ||
+	    cli_ask(cli, "POST", path, NULL, &body, &e) < 0 ||
+	    stack_read_answer(cli, &body, &answer, &e) < 0)
+		return cli_fail_err(cli, &e);
+	rc = put_answer(cli, p, &body, &answer,
+			dry_run ? put_difference : put_done);
+	if (rc == CLI_OK && dry_run && is_changed(&answer))
+		return CLI_DIFFERS;
+	if (rc != CLI_OK || dry_run || flag_bool(p, "detach"))
 		return rc;
 	return stack_wait(cli, p, name, &answer);
 }

@@ -17,11 +17,23 @@
 	     "Include the services of this profile (default " \
 	     "$COMPOSE_PROFILES)")
 
-#define CHANGE_FLAGS \
-	FILE_FLAGS, \
+#define CHANGE_FORMAT \
 	FLAG("format", 0, FLAG_STRING, \
 	     "Print the changes as json or by a Go template (default lines " \
-	     "of text)"), \
+	     "of text)")
+
+#define WAIT_FLAGS \
+	DETACH("the services run"), \
+	FLAG("dry-run", 0, FLAG_BOOL, \
+	     "Only show what would change; exit with 2 if anything would"), \
+	NO_PROGRESS, \
+	FLAG("timeout", 0, FLAG_DURATION, \
+	     "Fail if the services do not run after this time (default no " \
+	     "limit)")
+
+#define CHANGE_FLAGS \
+	FILE_FLAGS, \
+	CHANGE_FORMAT, \
 	FLAG("prune", 0, FLAG_BOOL, \
 	     "Remove the services, networks, secrets and configs that the " \
 	     "files no longer have"), \
@@ -49,13 +61,7 @@ static const struct flag deploy_flags[] = {
 	      "What --build runs: docker, podman or buildah (default the first "
 	      "one that works)",
 	      stack_builder_check),
-	DETACH("the services run"),
-	FLAG("dry-run", 0, FLAG_BOOL,
-	     "Only show what would change; exit with 2 if anything would"),
-	NO_PROGRESS,
-	FLAG("timeout", 0, FLAG_DURATION,
-	     "Fail if the services do not run after this time (default no "
-	     "limit)"),
+	WAIT_FLAGS,
 };
 
 static const struct flag diff_flags[] = { CHANGE_FLAGS };
@@ -72,6 +78,8 @@ static const struct flag rm_flags[] = {
 	PRESET("detach", 'd', FLAG_BOOL, "true",
 	       "Return at once; =false waits until the tasks have ended"),
 };
+
+static const struct flag rollback_flags[] = { CHANGE_FORMAT, WAIT_FLAGS };
 
 static const struct flag services_flags[] = {
 	FILTER('f', SERVICE_KEYS),
@@ -109,6 +117,10 @@ static const struct command rows[] = {
 	  "Remove everything that stacks consist of, except volumes",
 	  "swarm stack rm --detach=false shop", FLAGS(rm_flags), 1, ARGS_MANY,
 	  0, cmd_stack_rm },
+	{ "stack rollback", NULL, "[OPTIONS] STACK",
+	  "Undo the last deployment of a stack, and wait until it runs",
+	  "swarm stack rollback shop", FLAGS(rollback_flags), 1, 1, 0,
+	  cmd_stack_rollback },
 	{ "stack services", NULL, "[OPTIONS] [STACK]",
 	  "List a stack's services with their replicas and ports",
 	  "swarm stack services shop", FLAGS(services_flags), 0, 1, 0,

@@ -99,6 +99,7 @@ T(types_keep_their_numbers_and_names)
 		{ 10, OBJECT_CONTENT, "content" },
 		{ 11, OBJECT_VOLUME, "volume" },
 		{ 12, OBJECT_MOVE, "move" },
+		{ 13, OBJECT_STACK, "stack" },
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {

@@ -85,6 +85,7 @@ T(numbers_never_change)
 		NULL, /* OP_CONTENT */
 		"POST /stacks/{id}/deploy",
 		"GET /stacks/{id}/logs",
+		"POST /stacks/{id}/rollback",
 		"DELETE /stacks/{id}",
 		"POST /volumes/create",
 		"POST /volumes/prune",

@@ -1,0 +1,239 @@
+/*
+ * rollback.c - takes the last deployment of a stack back, in one transaction,
+ * by the notes of undo.c. Volumes stay, and so do the secrets and configs that
+ * the deployment added: their data may exist nowhere else.
+ */
+#include "core/api/stack/stack.h"
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/manager/controllers.h"
+#include "core/manager/job.h"
+#include "core/manager/spec_change.h"
+#include "core/manager/update/revision.h"
+#include "core/manager/validate/validate.h"
+#include "core/model/image/pin.h"
+#include "core/model/naming.h"
+#include "core/model/stack/undo.h"
+
+/* ---- networks, secrets and configs --------------------------------------- */
+
+static void
+remove_new(struct stack_work *w, enum object_type type,
+	   const struct strings *names)
+{
+	for (uint32_t i = 0; i < names->count; i++) {
+		const void *o;
+
+		if (stack_find(w, type, names->v[i], &o) && o != NULL)
+			stack_remove(w, o);
+	}
+}
+
+static void
+restore_networks(struct stack_work *w, const struct stack_undo *u)
+{
+	for (uint32_t i = 0; i < u->networks.count; i++) {
+		const struct network *n = &u->networks.v[i];
+		struct network_body *b =
+			array_push(&w->want->networks, w->c->a);
+
+		*b = (struct network_body){ .name = n->name,
+					    .driver = n->driver,
+					    .internal = n->internal,
+					    .attachable = n->attachable,
+					    .ingress = n->ingress,
+					    .options = n->options,
+					    .labels = n->labels };
+		if (!str_empty(n->ipam.subnet))
+			*array_push(&b->ipam.configs, w->c->a) = n->ipam;
+	}
+	stack_networks(w);
+}
+
+/* It gets its former ID, which the former services name. */
+static void
+restore_owner(struct stack_work *w, enum object_type type,
+	      const struct content_owner *was)
+{
+	const struct content_owner *is =
+		state_named(w->branch, type, was->spec.name);
+	struct content_owner *to;
+
+	if (state_get(w->branch, OBJECT_CONTENT, was->content) == NULL) {
+		stack_problem(w, type, was->spec.name, 409,
+			      "its former data is gone: deploy the earlier "
+			      "files instead");
+		return;
+	}
+	if (is != NULL && !str_eq(is->head.id, was->head.id))
+		return; /* a user has made another one since */
+	to = object_new(type);
+	model_copy(object_table(type), was, object_arena(to), to);
+	tx_put(&w->c->ret->tx, to,
+	       is != NULL ? is->head.version.index : TX_ABSENT);
+	stack_note(w, is != NULL ? STACK_UPDATE : STACK_CREATE, &to->head,
+		   NULL);
+	stack_foresee(w, object_clone(to));
+}
+
+static void
+restore_owners(struct stack_work *w, enum object_type type,
+	       const struct content_owners *all)
+{
+	for (uint32_t i = 0; i < all->count; i++)
+		restore_owner(w, type, &all->v[i]);
+}
+
+/* ---- services ------------------------------------------------------------ */
+
+/* Returns the ID of the network that stands for a former one. */
+static const char *
+network_now(struct stack_work *w, const struct stack_undo *u, const char *id)
+{
+	struct object_span all = state_all(w->branch, OBJECT_NETWORK);
+	const struct network *n = state_get(w->branch, OBJECT_NETWORK, id);
+	const char *name = NULL;
+
+	if (n != NULL && !n->leaving)
+		return id;
+	for (uint32_t i = 0; i < u->networks.count; i++)
+		if (str_eq(u->networks.v[i].head.id, id))
+			name = u->networks.v[i].name;
+	for (size_t i = 0; i < all.count; i++) {
+		n = all.v[i];
+		if (!n->leaving &&
+		    (str_eq(n->name, name) || strings_has(&n->replaces, id)))
+			return n->head.id;
+	}
+	return id;
+}
+
+struct way_back {
+	const struct service *from; /* NULL: it is created again */
+	struct revision *to;
+};
+
+static struct way_back
+prepare(struct stack_work *w, const struct stack_undo *u,
+	const struct revision *was)
+{
+	struct way_back b = { state_named(w->c->env->state, OBJECT_SERVICE,
+					  was->spec.name),
+			      revision_copy(was, w->c->a) };
+	struct task_spec *t = &b.to->spec.task;
+
+	for (uint32_t i = 0; i < t->networks.count; i++)
+		t->networks.v[i].target =
+			network_now(w, u, t->networks.v[i].target);
+	if (b.from != NULL && mode_of(&b.from->spec) != mode_of(&b.to->spec)) {
+		stack_remove(w, &b.from->head);
+		b.from = NULL;
+	}
+	if (b.from != NULL)
+		stack_service_foresee(w, b.from, &b.to->spec);
+	return b;
+}
+
+static void
+create_again(struct stack_work *w, struct revision *r)
+{
+	struct service *made = NULL;
+	struct stack_part p;
+
+	stack_part_begin(w, &p);
+	p.r.registry_auth = r->registry_auth;
+	control_service_add(&p.c, &r->spec);
+	if (p.reply.propose)
+		made = p.reply.tx.ops[0].object;
+	if (!stack_part_end(w, &p, OBJECT_SERVICE, r->spec.name) ||
+	    made == NULL)
+		return;
+	made->pin = image_pin_copy(r->pin, object_arena(made));
+	stack_note(w, STACK_CREATE, &made->head, NULL)->runs =
+		made->job != NULL;
+	stack_foresee(w, object_ref(made));
+}
+
+/* A former migration may not know the data of the later one, so a job that has
+ * completed does not run again. A failed one must: others may wait for it. */
+static void
+return_to(struct stack_work *w, const struct service *from,
+	  const struct revision *to)
+{
+	const struct state *state = w->c->env->state;
+	bool runs = from->job != NULL && job_has_given_up(state, from);
+	struct stack_change *noted;
+	struct service *next;
+	struct err e;
+
+	if (model_equal(&service_spec_type, &from->spec, &to->spec) &&
+	    image_pin_agrees(from->pin, to->pin)) {
+		stack_note(w, STACK_UNCHANGED, &from->head, NULL);
+		return;
+	}
+	if (validate_service_spec(w->branch, &to->spec, &e) < 0) {
+		stack_problem(w, OBJECT_SERVICE, from->spec.name, 400, "%s",
+			      e.msg);
+		return;
+	}
+	next = spec_change_back(state, from, to, w->env.now.wall_ns);
+	if (!runs)
+		spec_change_keep_run(next, from);
+	tx_put(&w->c->ret->tx, next, from->head.version.index);
+	noted = stack_note_service(w, from, &to->spec);
+	noted->runs = runs;
+	stack_note_tasks(w, noted, next);
+}
+
+/* All are changed in the branch first, so that they can exchange ports. A
+ * service outside of the stack may have got new data from it; if that service
+ * is gone, it stays so. */
+static void
+restore_services(struct stack_work *w, const struct stack_undo *u)
+{
+	struct way_back *v =
+		arena_array(w->c->a, u->services.count, sizeof(*v));
+
+	for (uint32_t i = 0; i < u->services.count; i++)
+		v[i] = prepare(w, u, &u->services.v[i]);
+	for (uint32_t i = 0; i < u->services.count; i++)
+		if (v[i].from != NULL)
+			return_to(w, v[i].from, v[i].to);
+		else if (str_eq(kvs_get(&v[i].to->spec.labels, STACK_LABEL),
+				w->name))
+			create_again(w, v[i].to);
+}
+
+void
+control_stack_rollback(struct control *c)
+{
+	const char *name = c->r->target;
+	const struct stack_undo *u =
+		state_named(c->env->state, OBJECT_STACK, name);
+	struct stack want = { 0 };
+	struct stack_work w;
+
+	if (!controllers_has_stack(c->env->state, name)) {
+		control_error(c->ret, 404, "nothing found in stack: %s", name);
+		return;
+	}
+	if (u == NULL) {
+		control_error(
+			c->ret, 409,
+			"stack %s has no earlier version to return to: "
+			"deploy its earlier files, or use \"swarm service "
+			"rollback\"",
+			name);
+		return;
+	}
+	stack_begin(&w, c, &want);
+	remove_new(&w, OBJECT_SERVICE, &u->new_services);
+	remove_new(&w, OBJECT_NETWORK, &u->new_networks);
+	restore_networks(&w, u);
+	restore_owners(&w, OBJECT_SECRET, &u->secrets);
+	restore_owners(&w, OBJECT_CONFIG, &u->configs);
+	restore_services(&w, u);
+	stack_check_removed(&w);
+	stack_undo_drop(&w);
+	stack_end(&w, request_query_bool(c->r, "dry-run"));
+}
