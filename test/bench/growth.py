@@ -1,0 +1,103 @@
+"""growth.py - the processor time of the command and of the manager for ten times
+the work: services in a stack, runs of a job, and rejected tasks.
+
+Each measurement has a new daemon with one node, in a network namespace of its
+own. The manager's time is that of the daemon's threads, which includes its part
+as the worker; the containers and their supervisors are left out."""
+import glob
+import os
+import resource
+import statistics
+import subprocess
+import time
+
+import node
+from hosts import say
+from stack_speed import INIT, OWN_NETWORK
+
+ROUNDS = int(os.environ.get("ROUNDS", "3"))
+IMAGE = "swarm/whoami"
+
+
+def daemon_s(n):
+    total = 0
+    for path in glob.glob(f"/proc/{n.process.pid}/task/*/schedstat"):
+        with open(path) as f:
+            total += int(f.read().split()[0])
+    return total / 1e9
+
+
+def children_s():
+    return sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
+
+
+def services(n, count):
+    path = os.path.join(n.dir, "stack.yml")
+    with open(path, "w") as f:
+        f.write("services:\n" + "".join(
+            f"  web{i}: {{image: {IMAGE}, stop_grace_period: 0s}}\n"
+            for i in range(count)))
+    return ["stack", "deploy", "-q", "-c", path, "bench"], 0
+
+
+def runs(_, count):
+    return ["service", "create", "-q", "--name", "job", "--mode",
+            "replicated-job", "--replicas", str(count), "--max-concurrent", "4",
+            "--network", "none", "--entrypoint", "/swarm", IMAGE, "--help"], 0
+
+
+def rejected(_, count):
+    """The node finds that a template of each task fails."""
+    return ["service", "create", "-q", "--name", "bad", "--replicas", str(count),
+            "--restart-condition", "none", "--network", "none", "--env",
+            'A={{if eq .Node.ID "nodeid"}}{{else}}{{.Missing}}{{end}}', IMAGE], 1
+
+
+def is_quiet(n):
+    """Returns whether no task is on its way."""
+    return not n.ask("GET", '/tasks?filters={"desired-state":["running"]}').json()
+
+
+def once(work, count):
+    """Returns the seconds of the command and of the manager."""
+    n = node.Node()
+    n.wrap = OWN_NETWORK
+    with n:
+        n.swarm(*INIT[1:])
+        words, code = work(n, count)
+        began = children_s(), daemon_s(n)
+        done = subprocess.run([node.SWARM, "-H", n.host, *words], check=False,
+                              capture_output=True, text=True)
+        command = children_s() - began[0]
+        node.check(done.returncode == code, done.stderr)
+        if code != 0:  # the command ends at the first failure
+            wait_until_idle(n)
+            node.check(is_quiet(n), "all tasks were rejected")
+        return command, daemon_s(n) - began[1]
+
+
+def wait_until_idle(n):
+    """Asks the kernel, because a request would cost the manager time."""
+    while True:
+        before = daemon_s(n)
+        time.sleep(1)
+        if daemon_s(n) - before < 0.003:
+            return
+
+
+def compare(name, work, count):
+    small, large = ([statistics.median(x) for x in
+                     zip(*(once(work, size) for _ in range(ROUNDS)))]
+                    for size in (count, 10 * count))
+    for i, who in enumerate(("command", "manager")):
+        say(f"{count} and {10 * count} {name}: {who}",
+            f"{small[i]:.3f} {large[i]:.3f} s")
+        say(f"ten times the {name}: {who}", f"{large[i] / small[i]:.1f} times",
+            "at most 12")
+
+
+PARTS = {
+    "services": lambda: compare("services", services, 20),
+    "runs": lambda: compare("runs", runs, 60),
+    "rejected": lambda: compare("rejected tasks", rejected, 1000),
+}
