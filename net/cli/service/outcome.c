@@ -238,7 +238,8 @@ outcome_of(const struct service *s, struct task *tasks, uint32_t count,
 					    "%s runs no task while "
 					    "--max-concurrent is 0",
 					    s->spec.name);
-	qsort(tasks, count, sizeof(*tasks), by_place_and_age);
+	if (count > 1)
+		qsort(tasks, count, sizeof(*tasks), by_place_and_age);
 	for (uint32_t i = 0; i < count;) {
 		struct group g = { &tasks[i], 1 };
 		const char *why, **ret_why;

@@ -17,6 +17,8 @@
 #include "net/cli/screen.h"
 
 #define POLL_MS 100
+#define READ_BYTES_PER_MS 300 /* about one task in 5 ms */
+#define LATE_PART 4
 #define BARS_MAX 20 /* with more tasks, only the total is shown */
 #define BAR_WIDTH 50
 #define BAR_REST 16 /* columns besides bar and label, and an empty last one */
@@ -189,6 +191,16 @@ watch_step(void *ctx, struct arena *a)
 	return state != PROGRESS_WAITS;
 }
 
+/* Ten times the tasks take ten times as long, so polls at a fixed rate would
+ * cost a hundred times as much. The pause grows with the answer instead, but
+ * stays a small part of the time that the user has waited. */
+static uint64_t
+pause_ms(size_t read_bytes, uint64_t waited_ms)
+{
+	return max_u64(POLL_MS, min_u64(read_bytes / READ_BYTES_PER_MS,
+					waited_ms / LATE_PART));
+}
+
 bool
 progress_poll(bool (*step)(void *ctx, struct arena *a), void *ctx)
 {
@@ -199,16 +211,19 @@ progress_poll(bool (*step)(void *ctx, struct arena *a), void *ctx)
 	(void)sigaction(SIGINT,
 			&(struct sigaction){ .sa_handler = on_interrupt },
 			&was);
-	while (!over && !interrupted) {
-		struct arena a;
+	for (uint64_t waited_ms = 0; !over && !interrupted;) {
+		struct arena a = { 0 };
+		uint64_t ms;
 
-		arena_init(&a);
 		over = step(ctx, &a);
+		ms = pause_ms(a.total_bytes, waited_ms);
 		arena_fini(&a);
-		if (!over)
-			(void)nanosleep(
-				&(struct timespec){ 0, POLL_MS * NS_PER_MS },
-				NULL);
+		waited_ms += ms;
+		if (!over && !interrupted)
+			(void)nanosleep(&(struct timespec){ (time_t)(ms / 1000),
+							    (long)(ms % 1000) *
+								    NS_PER_MS },
+					NULL);
 	}
 	(void)sigaction(SIGINT, &was, NULL);
 	return over;

@@ -17,8 +17,9 @@ enum progress_mode { PROGRESS_SHOW, PROGRESS_QUIET };
 int progress_wait(struct cli *cli, const char *service_id,
 		  enum progress_mode mode);
 
-/* Calls step() every 100 ms, with an arena that is emptied afterwards, until it
- * returns true. Returns false if the user interrupts with SIGINT. */
+/* Calls step() with an arena that is emptied afterwards, until it returns true:
+ * every 100 ms, or less often if it puts much into the arena. Returns false if
+ * the user interrupts with SIGINT. */
 bool progress_poll(bool (*step)(void *ctx, struct arena *a), void *ctx);
 
 #endif

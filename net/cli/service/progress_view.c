@@ -15,29 +15,32 @@
 /* Time for the managers to begin an update. */
 #define BEGIN_WAIT_NS (5 * NS_PER_S)
 
+static int
+by_place(const void *x, const void *y)
+{
+	return task_cmp_place(x, y);
+}
+
+static void
+sort_tasks(struct task_list *tasks)
+{
+	if (tasks->count > 1)
+		qsort(tasks->v, tasks->count, sizeof(*tasks->v), by_place);
+}
+
+/* The tasks must come sorted. */
 static struct progress_bar *
 bar_of(struct progress_view *v, const struct task *t)
 {
-	for (uint32_t i = 0; i < v->bar_count; i++) {
-		struct progress_bar *b = &v->bars[i];
+	struct progress_bar *last =
+		v->bar_count > 0 ? &v->bars[v->bar_count - 1] : NULL;
 
-		if (b->slot == t->slot &&
-		    (t->slot != 0 || str_eq(b->node_id, t->node_id)))
-			return b;
-	}
+	if (last != NULL && last->slot == t->slot &&
+	    (t->slot != 0 || str_eq(last->node_id, t->node_id)))
+		return last;
 	v->bars[v->bar_count] =
 		(struct progress_bar){ .slot = t->slot, .node_id = t->node_id };
 	return &v->bars[v->bar_count++];
-}
-
-static int
-by_slot(const void *x, const void *y)
-{
-	const struct progress_bar *a = x, *b = y;
-
-	if (a->slot != b->slot)
-		return a->slot < b->slot ? -1 : 1;
-	return strcmp(str_or(a->node_id, ""), str_or(b->node_id, ""));
 }
 
 /*
@@ -103,14 +106,15 @@ progress_look(const struct service *s, struct task_list *tasks, struct arena *a,
 		v->monitor_ns = u->monitor_ns;
 	v->place_wait_ns = PLACE_WAIT_NS + stop_grace_ns(&s->spec.task);
 	look_at_update(s, v);
+	/* For Docker's clients, the slots of jobs are counted from 0 here. */
+	for (uint32_t i = 0; i < tasks->count; i++)
+		tasks->v[i].slot += v->is_job && !v->is_per_node;
+	sort_tasks(tasks);
 	v->bars = arena_array(a, tasks->count, sizeof(*v->bars));
 	for (uint32_t i = 0; i < tasks->count; i++) {
 		struct task *t = &tasks->v[i];
 		struct progress_bar *b;
 
-		/* For Docker's clients, the slots of jobs are counted from 0
-		 * here. */
-		t->slot += v->is_job && !v->is_per_node;
 		if (!task_is_wanted(t) ||
 		    (v->is_job && t->status.state == TASK_COMPLETE))
 			continue;
@@ -124,7 +128,6 @@ progress_look(const struct service *s, struct task_list *tasks, struct arena *a,
 			     !t->status.lost;
 		b->err = t->status.err;
 	}
-	qsort(v->bars, v->bar_count, sizeof(*v->bars), by_slot);
 	for (uint32_t i = 0; i < v->bar_count; i++)
 		v->running += v->bars[i].running;
 	outcome_of(s, tasks->v, tasks->count, a, &v->outcome);
@@ -147,13 +150,14 @@ progress_is_partial(const struct progress_view *v)
 }
 
 void
-progress_add_outdated(const struct task_list *tasks, struct arena *a,
+progress_add_outdated(struct task_list *tasks, struct arena *a,
 		      struct progress_view *v)
 {
 	struct progress_view all = {
 		.bars = arena_array(a, tasks->count, sizeof(*all.bars)),
 	};
 
+	sort_tasks(tasks);
 	for (uint32_t i = 0; i < tasks->count; i++)
 		if (task_is_wanted(&tasks->v[i]))
 			(void)bar_of(&all, &tasks->v[i]);

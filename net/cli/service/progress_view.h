@@ -47,7 +47,7 @@ void progress_look(const struct service *s, struct task_list *tasks,
  * Returns whether nodes may be missing in the view for that reason. Then
  * progress_add_outdated() counts them. tasks are all tasks of the service. */
 bool progress_is_partial(const struct progress_view *v);
-void progress_add_outdated(const struct task_list *tasks, struct arena *a,
+void progress_add_outdated(struct task_list *tasks, struct arena *a,
 			   struct progress_view *v);
 
 /* What was seen when; starts as { 0 }. */

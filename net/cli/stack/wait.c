@@ -3,8 +3,10 @@
  * stack.h. All are watched at once, so the first failure ends the waiting.
  */
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "core/base/sorted.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/model/status.h"
@@ -69,24 +71,45 @@ ask(struct stack_watch *w, struct arena *a, struct service_list *services,
 
 /* ---- evaluation ------------------------------------------------------ */
 
-static const struct service *
-find_service(const struct service_list *services, const char *id)
+static int
+by_id(const void *x, const void *y)
 {
-	for (uint32_t i = 0; i < services->count; i++)
-		if (str_eq(services->v[i].head.id, id))
-			return &services->v[i];
-	return NULL;
+	const struct service *a = x, *b = y;
+
+	return strcmp(str_or(a->head.id, ""), str_or(b->head.id, ""));
+}
+
+static int
+by_service(const void *x, const void *y)
+{
+	const struct task *a = x, *b = y;
+
+	return strcmp(str_or(a->service_id, ""), str_or(b->service_id, ""));
+}
+
+/* These two need sorted lists. */
+static const struct service *
+find_service(const struct service_list *all, const char *id)
+{
+	size_t at = sorted_place(all->count, i,
+				 strcmp(str_or(all->v[i].head.id, ""), id) < 0);
+
+	return at < all->count && str_eq(all->v[at].head.id, id) ? &all->v[at]
+								 : NULL;
 }
 
 static struct task_list
-tasks_of(const struct task_list *all, const char *id, struct arena *a)
+tasks_of(const struct task_list *all, const char *id)
 {
-	struct task_list ret = { .v = arena_array(a, all->count,
-						  sizeof(*ret.v)) };
+	size_t first =
+		sorted_place(all->count, i,
+			     strcmp(str_or(all->v[i].service_id, ""), id) < 0);
+	struct task_list ret = { .v = first < all->count ? all->v + first
+							 : NULL };
 
-	for (uint32_t i = 0; i < all->count; i++)
-		if (str_eq(all->v[i].service_id, id))
-			ret.v[ret.count++] = all->v[i];
+	while (first + ret.count < all->count &&
+	       str_eq(ret.v[ret.count].service_id, id))
+		ret.count++;
 	return ret;
 }
 
@@ -335,9 +358,13 @@ step(void *ctx, struct arena *a)
 		w->exit_code = cli_fail_err(w->cli, &e);
 		return true;
 	}
+	if (services.count > 1)
+		qsort(services.v, services.count, sizeof(*services.v), by_id);
+	if (all.count > 1)
+		qsort(all.v, all.count, sizeof(*all.v), by_service);
 	for (uint32_t i = 0; i < w->count; i++) {
 		struct member *m = &w->v[i];
-		struct task_list tasks = tasks_of(&all, m->id, a);
+		struct task_list tasks = tasks_of(&all, m->id);
 		const char *why =
 			judge(w, m, find_service(&services, m->id), &tasks, a);
 
@@ -361,7 +388,7 @@ choose_members(struct stack_watch *w, const struct stack_answer *answer)
 
 		if (str_eq(c->type, "service") && c->action != STACK_REMOVE)
 			w->v[w->count++] = (struct member){
-				.id = c->id,
+				.id = str_or(c->id, ""),
 				.name = cli_clean(a, c->name),
 				.changed = c->action != STACK_UNCHANGED,
 				.err = "",
