@@ -84,8 +84,6 @@ T(numbers_never_change)
 		"DELETE /configs/{id}",
 		NULL, /* OP_CONTENT */
 		"POST /stacks/{id}/deploy",
-		"GET /stacks/{id}/logs",
-		"POST /stacks/{id}/rollback",
 		"DELETE /stacks/{id}",
 		"POST /volumes/create",
 		"POST /volumes/prune",
@@ -132,6 +130,8 @@ T(numbers_never_change)
 		"GET /services/{id}/ties",
 		"GET /volumes/{id}/export",
 		"PUT /volumes/{id}/import",
+		"GET /stacks/{id}/logs",
+		"POST /stacks/{id}/rollback",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(routes); i++)
