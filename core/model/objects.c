@@ -142,7 +142,8 @@ LOCAL_TYPE(config_ref, "ConfigReference",
 	PTR(runtime, "Runtime", 5, OMIT, empty),
 	STRING(id, "ConfigID", 2, 0),
 	STRING(name, "ConfigName", 3, 0),
-	STRING(content, "Content", 4, INTERNAL));
+	STRING(content, "Content", 4, INTERNAL),
+	BOOL(is_parcel, "Parcel", 6, INTERNAL | NEWER));
 #undef THIS
 
 #define THIS struct credential_spec

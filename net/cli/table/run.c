@@ -46,7 +46,7 @@ static const struct flag run_flags[] = {
 	FLAG("pids-limit", 0, FLAG_I64, HELP_LIMIT_PIDS),
 	TYPED("publish", 'p', FLAG_LIST, "port",
 	      "Open a port on the container's node: "
-	      "[ADDRESS:]PUBLISHED:TARGET[/udp]",
+	      "[IP:]PUBLISHED:TARGET[/udp]",
 	      port_check),
 	{ "restart", 0, FLAG_STRING, NULL, "no",
 	  "When its node starts the container again: \"no\", \"on-failure\" "

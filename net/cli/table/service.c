@@ -136,7 +136,7 @@
 	"Spread tasks evenly over the values of a label, such as "             \
 	"spread=node.labels.zone"
 #define HELP_PUBLISH                                                           \
-	"Open a port on all nodes: [ADDRESS:]PUBLISHED:TARGET[/udp] or "       \
+	"Open a port on all nodes: [IP:]PUBLISHED:TARGET[/udp] or "            \
 	"published=N,target=N; add to the latter host_ip=ADDRESS, "            \
 	"allow=SUBNET "                                                        \
 	"for only those callers, or mode=host for only the nodes that run a "  \
