@@ -251,13 +251,18 @@ scanned(struct agent *a)
 	bool ports = false;
 
 	a->scanned = true;
-	for (size_t i = 0; i < a->count; i++)
-		ports |= local_task_is_live(a->tasks[i]) &&
-			 a->tasks[i]->r.ports.count > 0;
+	for (size_t i = 0; i < a->count; i++) {
+		const struct local_task *lt = a->tasks[i];
+
+		ports |= local_task_is_live(lt) && lt->r.ports.count > 0;
+		a->has_followers |=
+			lt->task != NULL && !str_empty(lt->task->owner_id);
+	}
 	if (ports)
 		out_ports(a);
 	for (size_t i = a->count; i > 0; i--)
 		adopt_task(a, a->tasks[i - 1]);
+	gate_retry(a);
 }
 
 void

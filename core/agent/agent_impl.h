@@ -127,6 +127,9 @@ struct local_task {
 	 */
 	uint64_t generation, plug_failed_ms;
 	const char *plug_error;
+	int32_t ns_pid;	   /* a process in its network namespace, */
+	uint64_t ns_born;  /* and the start time of that */
+	bool lets_go;	   /* RUNNING: it waits for its followers to stop */
 	bool drained;	   /* no node sends it new connections */
 	uint64_t drain_ms; /* RUNNING: stop it then; UINT64_MAX: not draining */
 	/* tasks that the runner found when the daemon started */
@@ -154,6 +157,7 @@ struct agent {
 	struct view *view;
 	struct view *own_view; /* an empty one, outside of a cluster */
 	const struct volume_gate *gate;
+	bool has_followers;    /* or has had: see follow.c */
 	bool gated;	       /* a task may be waiting there */
 	uint64_t mesh_version; /* of the last mesh ports that were put out */
 	bool scanned, leaving, alone;
@@ -289,6 +293,26 @@ bool gate_lets_prepare(struct agent *a, struct local_task *lt);
 bool gate_lets_start(struct agent *a, struct local_task *lt);
 /* Lets the tasks that wait try again. */
 void gate_retry(struct agent *a);
+
+/* ---- follow.c: tasks in another task's network namespace ----------------- */
+
+/* Returns what the task must wait for before it is prepared, or NULL. */
+const char *follow_wait(const struct agent *a, const struct local_task *lt,
+			struct arena *arena);
+/* Gives the order of a follower its owner's network. */
+void follow_order(struct agent *a, const struct local_task *lt,
+		  struct runner_order *o);
+/* Returns whether lt is a follower that must stop, because its owner does. */
+bool follow_is_orphan(struct agent *a, const struct local_task *lt);
+/* For an unwanted task that runs: returns whether it waits for a relative. */
+bool follow_delays_stop(struct agent *a, struct local_task *lt);
+/* For a follower that was stopped as an orphan. Returns true if lt now waits to
+ * be started again here. */
+bool follow_comes_back(struct agent *a, struct local_task *lt);
+/* Returns the status message of a task that was stopped. */
+const char *follow_message(const struct agent *a, const struct local_task *lt);
+/* Steps the tasks that depend on a relative. */
+void follow_retry(struct agent *a);
 
 /* ---- plug.c: a task's networks ------------------------------------------ */
 

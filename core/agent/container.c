@@ -8,6 +8,7 @@
 #include "core/agent/container_impl.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
+#include "core/model/compose_names.h"
 #include "core/model/naming.h"
 #include "core/protocol/http_text.h"
 
@@ -62,6 +63,26 @@ find_by_prefix(const struct agent *a, const char *ref)
 	return hit;
 }
 
+/* Returns the container that runs, or else the one that was started last. */
+static const struct local_task *
+find_by_compose_name(const struct agent *a, const char *name)
+{
+	const struct local_task *hit = NULL;
+
+	for (size_t i = 0; i < a->count; i++) {
+		const struct local_task *lt = a->tasks[i];
+
+		if (!container_is_shown(lt) ||
+		    !compose_names_has(lt->task, name))
+			continue;
+		if (container_is_running(lt))
+			return lt;
+		if (hit == NULL || lt->r.started_at > hit->r.started_at)
+			hit = lt;
+	}
+	return hit;
+}
+
 /* Task IDs are not accepted here: docker inspect tries containers first, and
  * would never reach the task. */
 const struct local_task *
@@ -72,6 +93,8 @@ container_find(const struct agent *a, const char *ref)
 	if (str_empty(ref))
 		return NULL;
 	hit = find_by_name(a, ref);
+	if (hit == NULL)
+		hit = find_by_compose_name(a, ref);
 	return hit != NULL ? hit : find_by_prefix(a, ref);
 }
 

@@ -204,9 +204,9 @@ bool
 gate_lets_prepare(struct agent *a, struct local_task *lt)
 {
 	owned(arena_fini) struct arena arena = { 0 };
-	struct wait w = { 0 };
+	struct wait w = { follow_wait(a, lt, &arena), false };
 
-	if (a->gate != NULL)
+	if (w.text == NULL && a->gate != NULL)
 		w = check_volumes(a, lt, &arena);
 	if (w.text == NULL)
 		return true;
@@ -261,6 +261,7 @@ gate_lets_start(struct agent *a, struct local_task *lt)
 void
 gate_retry(struct agent *a)
 {
+	follow_retry(a);
 	if (!a->gated)
 		return;
 	a->gated = false;

@@ -21,7 +21,7 @@ life_enter(struct agent *a, struct local_task *lt, enum local_phase phase)
 	lt->r.phase = phase;
 	lt->row_dirty = true;
 	lt->drain_ms = UINT64_MAX;
-	lt->lacks = false;
+	lt->lacks = lt->lets_go = false;
 	if (phase > PHASE_PREPARING) {
 		mem_free(lt->pull_error);
 		lt->pull_error = NULL;
@@ -191,10 +191,12 @@ step_running(struct agent *a, struct local_task *lt)
 {
 	if (!life_is_unwanted(a, lt))
 		return;
-	if (!plug_drains(a, lt) || lt->drain_ms <= a->now.mono_ms)
-		life_order_stop(a, lt);
-	else if (lt->drain_ms == UINT64_MAX)
+	if (!plug_drains(a, lt) || lt->drain_ms <= a->now.mono_ms) {
+		if (!follow_delays_stop(a, lt))
+			life_order_stop(a, lt);
+	} else if (lt->drain_ms == UINT64_MAX) {
 		lt->drain_ms = a->now.mono_ms + AGENT_DRAIN_MS;
+	}
 }
 
 void
@@ -274,6 +276,8 @@ life_step(struct agent *a, struct local_task *lt)
 	if (!a->scanned || lt->task == NULL)
 		return;
 	standalone_await_start(a, lt);
+	if (follow_is_orphan(a, lt))
+		life_order_stop(a, lt);
 	if (lt->r.phase == PHASE_NEW)
 		step_new(a, lt);
 	if (lt->r.phase == PHASE_WAITING)
@@ -421,7 +425,9 @@ life_exited(struct agent *a, struct local_task *lt,
 	restart = lt->restart_asked;
 	lt->stop_asked = lt->restart_asked = false;
 	if (lt->r.phase == PHASE_STOPPING && !lt->r.unhealthy) {
-		status_set(a, lt, TASK_SHUTDOWN, "shutdown", "");
+		if (follow_comes_back(a, lt))
+			return;
+		status_set(a, lt, TASK_SHUTDOWN, follow_message(a, lt), "");
 	} else if (life_waits_alone(a, lt)) {
 		return;
 	} else if (restart) {

@@ -89,6 +89,8 @@ plug_in(struct agent *a, struct local_task *lt, int64_t pid, uint64_t born)
 			       .pid = (int32_t)pid,
 			       .born = born };
 
+	lt->ns_pid = pid > 0 && pid <= INT32_MAX ? (int32_t)pid : 0;
+	lt->ns_born = born;
 	if (!plug_has_resolver(lt))
 		return true;
 	if (pid <= 0 || pid > INT32_MAX || strlen(lt->id) > ID_LEN)

@@ -78,6 +78,11 @@ struct runner_order {
 	const char *overlay_address;
 	const char *nameserver; /* "127.0.0.11"; NULL: the host's */
 	const char *network;	/* "host", "none"; NULL: by address */
+	/* With "none": it uses the network namespace of this task instead,
+	 * which has that process. */
+	const char *owner_id;
+	int64_t owner_pid;
+	uint64_t owner_born;
 	const char *node_id, *node_hostname;
 	struct kvs labels;	   /* of the container, Docker's own included */
 	struct expand_names names; /* for templates of secrets and configs */

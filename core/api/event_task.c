@@ -57,6 +57,8 @@ reason(const struct state *s, const struct task *old, const struct task *t,
 	if (restart_ended_by_itself(old))
 		return str_empty(old->status.err) ? "it had ended"
 						  : old->status.err;
+	if (!str_empty(old->owner_id) && old->follows_data)
+		return "it follows the task whose network it uses";
 	if (old->status.state == TASK_SHUTDOWN &&
 	    str_eq(old->status.message, TASK_RESTARTED))
 		return "a user restarted it";

@@ -238,6 +238,13 @@ is_fine(struct control *c, const struct service_spec *spec)
 	struct service_spec checked = *spec;
 	int r = validate_task_spec(c->env->state, &spec->task, &none, &e);
 
+	for (uint32_t i = 0; r == 0 && i < spec->task.networks.count; i++)
+		if (!str_empty(spec->task.networks.v[i].service) ||
+		    !str_empty(spec->task.networks.v[i].virtual_ip))
+			r = err_set(
+				&e, -EINVAL,
+				"only a service can have a virtual address, "
+				"or use the network of another service");
 	/* The container's own host has read these ports, and can open them. */
 	if (c->r->op == OP_CONTAINER_CREATE)
 		checked.endpoint = NULL;

@@ -85,9 +85,13 @@ int convert_short_port(const struct convert *c, const struct cursor *p,
 		       struct ports *ret);
 int convert_short_mount(const struct convert *c, const struct cursor *p,
 			struct mount *m);
+/* network_mode, or else the networks with the service's names on them. Call it
+ * after the ports are read. */
+int convert_network_mode(struct convert *c, const struct cursor *p,
+			 struct service_spec *ret);
 /* The networks of a service, and those of the stack. */
 int convert_attachments(struct convert *c, const struct cursor *p,
-			struct task_spec *ret);
+			struct service_spec *ret);
 int convert_networks(struct convert *c);
 /* The secrets and configs of a service, and those of the stack. */
 int convert_files(const struct convert *c, const struct cursor *p,

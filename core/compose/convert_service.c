@@ -363,5 +363,5 @@ convert_service(struct convert *c, const struct cursor *p,
 	if (convert_container(c, p, t->container) < 0 ||
 	    convert_host(c, p, t) < 0 || convert_ports(c, p, ret->endpoint) < 0)
 		return -EINVAL;
-	return convert_attachments(c, p, t);
+	return convert_network_mode(c, p, ret);
 }

@@ -3,6 +3,7 @@
 
 #include "core/base/str.h"
 #include "core/manager/homes/stay.h"
+#include "core/model/follower.h"
 #include "core/model/naming.h"
 #include "core/manager/update/standby.h"
 
@@ -14,7 +15,7 @@ drain_displaces(const struct controllers *m, const struct task *t)
 
 	if (t->slot == 0 || n->status.state == NODE_DOWN)
 		return true;
-	return t->holds.count == 0 &&
+	return t->holds.count == 0 && str_empty(t->owner_id) &&
 	       (t->status.state != TASK_RUNNING || t->job_iteration != NULL);
 }
 
@@ -75,7 +76,7 @@ may_return(struct controllers *m, const struct node_object *n,
 		s != NULL ? claim_task(m->state, s, x->slot) : NULL;
 
 	if (t == NULL || str_eq(t->node_id, n->head.id) ||
-	    !stay_suits(&s->spec.task, n))
+	    follower_owner(&t->spec) != NULL || !stay_suits(&s->spec.task, n))
 		return false;
 	if (str_empty(t->node_id) && !str_empty(t->status.err) &&
 	    (!sources_any(&t->spec) || !is_any_moving(m->state)))
@@ -192,7 +193,9 @@ cause_of(struct work *k, const struct task *t)
 		state_get(k->m->state, OBJECT_NODE, str_or(t->node_id, ""));
 	const struct verdict *x;
 
-	if (n == NULL || n->status.state == NODE_DOWN)
+	/* A follower leaves when its owner does. */
+	if (n == NULL || n->status.state == NODE_DOWN ||
+	    !str_empty(t->owner_id))
 		return NULL;
 	if (n->spec.availability == NODE_DRAIN) {
 		x = homes_verdict_of(&k->p->homes, t);

@@ -12,6 +12,7 @@
 #include "core/base/sorted.h"
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
+#include "core/manager/homes/follow.h"
 #include "core/model/log_limits.h"
 #include "core/model/naming.h"
 #include "core/manager/node_grace.h"
@@ -292,7 +293,7 @@ scale_down(struct work *k, struct slot *const *held, size_t count, size_t keep)
 	check(keep < count);
 	for (size_t i = 0; i < count; i++)
 		v[i] = rank_of(held[i]);
-	if (!has_data(k)) {
+	if (!has_data(k) && !follow_is_tied(&k->p->homes, k->s->spec.name)) {
 		qsort(v, count, sizeof(struct rank), by_running);
 		rank_count(v, count);
 		qsort(v, count, sizeof(struct rank), by_nth);

@@ -9,6 +9,7 @@
 #include "core/base/rand.h"
 #include "core/base/str.h"
 #include "core/codec/fields.h"
+#include "core/model/compose_names.h"
 #include "core/model/naming.h"
 #include "core/model/port.h"
 
@@ -321,8 +322,9 @@ names_of(const struct task *t, const struct network_attachment *at,
 	 struct arena *a)
 {
 	const struct container_spec *c = t->spec.container;
-	struct strings s = { .v = arena_array(a, at->aliases.count + 2,
+	struct strings s = { .v = arena_array(a, at->aliases.count + 3,
 					      sizeof(*s.v)) };
+	const char *generated = compose_names_generated(t, a);
 
 	/* Otherwise its service has these. */
 	if (t->spec.attachment != NULL || t->standalone != NULL)
@@ -335,6 +337,9 @@ names_of(const struct task *t, const struct network_attachment *at,
 	/* Only the task's node expands templates. */
 	if (c != NULL && !str_empty(c->hostname) && !strchr(c->hostname, '{'))
 		s.v[s.count++] = c->hostname;
+	if (generated != NULL &&
+	    spec_of_network(&t->spec, at->network_id) != NULL)
+		s.v[s.count++] = generated;
 	return s;
 }
 

@@ -44,8 +44,9 @@ struct net_task {
 	const char *addr; /* CIDR */
 	int state;	  /* enum net_task_state */
 	const char *name; /* SERVICE.SLOT.ID */
-	/* Other DNS names on this network: the container's short ID and the
-	 * hostname if one was set; for an attachment, its aliases. */
+	/* Other DNS names on this network: the container's short ID, the
+	 * hostname if one was set, and STACK-SERVICE-SLOT; for an attachment,
+	 * its aliases. */
 	struct strings names;
 	/* Only on the ingress network: the service's ports when the task was
 	 * created. An update may map a published port to another target

@@ -10,6 +10,7 @@
 #include "core/base/ip.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/overlay/names_impl.h"
 
 #define TASKS_PREFIX "tasks."
@@ -144,6 +145,7 @@ struct service_names {
 	const char **tasks; /* with the prefix "tasks." */
 	size_t count;
 	bool balanced; /* the names resolve to its VIP */
+	bool runs;     /* one of its tasks does */
 };
 
 static void
@@ -179,7 +181,7 @@ put_service(struct names *n, struct service_names *c)
 
 /* c is the task's service, or NULL if that was removed. */
 static void
-put_task(struct names *n, struct names_zone *z, const struct service_names *c,
+put_task(struct names *n, struct names_zone *z, struct service_names *c,
 	 const struct net_task *t, bool doubted)
 {
 	const char *name = small(&n->arena, t->name);
@@ -192,6 +194,8 @@ put_task(struct names *n, struct names_zone *z, const struct service_names *c,
 		put(n, z, small(&n->arena, t->names.v[i]), p);
 	if (p == NULL)
 		return;
+	if (c != NULL)
+		c->runs = true;
 	if (*name != '\0')
 		put_reverse(n, z, name, at.ip);
 	for (size_t i = 0; c != NULL && i < c->count; i++) {
@@ -256,19 +260,37 @@ put_tasks(struct names *n, const struct net_item *const *items, size_t count,
 		put_task(n, z, map_get(&z->services, str_or(t->service_id, "")),
 			 t, doubted != NULL && doubted[i]);
 	}
-	for (size_t i = 0; i < n->zone_count; i++)
-		map_fini(&n->zones[i].services);
 }
 
-static struct strings
-copy(struct arena *a, const struct strings *s)
+static void
+add_own(struct names *n, struct names_member *m, const struct names_zone *z,
+	const char *name, uint32_t ip)
 {
-	struct strings c = { .count = s->count };
+	*array_push(&m->own, &n->arena) =
+		(struct names_own){ map_get(&z->entries, name), ip };
+}
 
-	c.v = arena_array(a, s->count, sizeof(*c.v));
-	for (uint32_t i = 0; i < s->count; i++)
-		c.v[i] = arena_strdup(a, s->v[i]);
-	return c;
+/* While another task runs, the service's names lead there: a new member of a
+ * database cluster must not take itself for the cluster. */
+static void
+put_own(struct names *n, const struct net_item *item)
+{
+	const struct names_zone *z = map_get(&n->zones_by_id, item->network_id);
+	struct names_member *m = map_get(&n->members_by_id, item->id);
+	const struct net_task *t = item->task;
+	const struct service_names *c;
+	uint32_t ip;
+
+	if (z == NULL || m == NULL || t->state != NET_TASK_THERE ||
+	    !read_v4(t->addr, &ip))
+		return;
+	c = map_get(&z->services, str_or(t->service_id, ""));
+	if (c == NULL || c->runs)
+		return;
+	for (size_t i = 0; i < c->count; i++)
+		add_own(n, m, z, c->names[i], ip);
+	for (uint32_t i = 0; i < t->names.count; i++)
+		add_own(n, m, z, small(&n->arena, t->names.v[i]), ip);
 }
 
 static void
@@ -278,7 +300,11 @@ add_member(struct names *n, struct names_member *m, const struct names_task *t)
 	m->forward = t->forward;
 	m->no_single_label = t->no_single_label;
 	m->guest = t->guest;
-	m->nameservers = copy(&n->arena, &t->nameservers);
+	m->nameservers = strings_copy(&t->nameservers, &n->arena);
+	for (uint32_t i = 0; i < t->links.count; i++)
+		*array_push(&m->links, &n->arena) =
+			(struct kv){ small(&n->arena, t->links.v[i].key),
+				     small(&n->arena, t->links.v[i].value) };
 	m->zones = arena_array(&n->arena, t->networks.count, sizeof(*m->zones));
 	for (uint32_t i = 0; i < t->networks.count; i++) {
 		const struct names_zone *z =
@@ -308,6 +334,11 @@ names_new(const struct net_item *const *items, size_t item_count,
 	n->members = arena_array(&n->arena, task_count, sizeof(*n->members));
 	for (size_t i = 0; i < task_count; i++)
 		add_member(n, &n->members[i], &tasks[i]);
+	for (size_t i = 0; i < item_count; i++)
+		if (items[i]->type == OBJECT_TASK)
+			put_own(n, items[i]);
+	for (size_t i = 0; i < n->zone_count; i++)
+		map_fini(&n->zones[i].services);
 	mem_free(all);
 	return n;
 }

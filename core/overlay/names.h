@@ -11,6 +11,9 @@
  * without an address of the requested type, gets an empty answer. Such queries
  * are not forwarded: an external server would say that the name does not exist,
  * and the client would cache that.
+ *
+ * While no task of a service runs, a task that is starting gets its own address
+ * for its names and those of the service: its health check may use them.
  */
 #ifndef CORE_OVERLAY_NAMES_H
 #define CORE_OVERLAY_NAMES_H
@@ -25,6 +28,7 @@ struct names_task {
 	const char *task_id;
 	/* IDs of its networks. The first one that knows a name answers. */
 	struct strings networks;
+	struct kvs links; /* names for this task alone: alias -> name */
 	/*
 	 * Its own DNS servers (--dns), asked from its namespace for all other
 	 * names. Without them, the host's servers are asked if forward is set.

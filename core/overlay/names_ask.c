@@ -64,6 +64,18 @@ find(const struct names_member *m, const char *name)
 	return known;
 }
 
+/* A link hides the network's name, but only if its target is known. */
+static const struct names_entry *
+find_for_task(const struct names_member *m, const char *name)
+{
+	const struct names_entry *x = NULL;
+
+	for (uint32_t i = 0; i < m->links.count && x == NULL; i++)
+		if (str_eq(m->links.v[i].key, name))
+			x = look_up(m, NULL, m->links.v[i].value);
+	return x != NULL ? x : find(m, name);
+}
+
 /* Writes NAME.NETWORK to ret. It may be too long for DNS. */
 static bool
 find_reverse(const struct names_member *m, const char *name,
@@ -89,11 +101,17 @@ find_reverse(const struct names_member *m, const char *name,
 /* Starts at a random address, so that all tasks get their share and truncated
  * answers vary. */
 static void
-put_addresses(struct dns_writer *w, const struct names_entry *x,
-	      uint64_t *rand_state)
+put_addresses(struct dns_writer *w, const struct names_member *m,
+	      const struct names_entry *x, uint64_t *rand_state)
 {
 	size_t from = x->count > 1 ? rand_next(rand_state) % x->count : 0;
 
+	for (uint32_t i = 0; i < m->own.count; i++) {
+		if (m->own.v[i].entry != x)
+			continue;
+		dns_put_a(w, m->own.v[i].ip, NAMES_TTL_S);
+		return;
+	}
 	for (size_t i = 0; i < x->count && !w->truncated; i++)
 		dns_put_a(w, x->v[(from + i) % x->count], NAMES_TTL_S);
 }
@@ -139,7 +157,7 @@ answer(const struct names_member *m, const struct dns_question *q,
        const void *query, bool over_tcp, uint64_t *rand_state,
        struct names_reply *reply)
 {
-	const struct names_entry *x = find(m, q->name);
+	const struct names_entry *x = find_for_task(m, q->name);
 	char reverse[REVERSE_MAX];
 	bool is_reverse = x == NULL && q->type == DNS_TYPE_PTR &&
 			  find_reverse(m, q->name, reverse);
@@ -151,7 +169,7 @@ answer(const struct names_member *m, const struct dns_question *q,
 	if (is_reverse)
 		dns_put_ptr(&w, reverse, NAMES_TTL_S);
 	else if (q->type == DNS_TYPE_A || q->type == DNS_TYPE_ANY)
-		put_addresses(&w, x, rand_state);
+		put_addresses(&w, m, x, rand_state);
 	reply->len = dns_end(&w, q, DNS_NOERROR);
 	return NAMES_ANSWER;
 }

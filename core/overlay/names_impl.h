@@ -26,12 +26,20 @@ struct names_zone {
 	struct map services;
 };
 
+/* A name that leads a task to itself. */
+struct names_own {
+	const struct names_entry *entry;
+	uint32_t ip;
+};
+
 struct names_member { /* a task of this node */
 	const char *task_id;
 	const struct names_zone **zones;
 	size_t zone_count;
 	bool forward, no_single_label, guest;
 	struct strings nameservers;
+	struct kvs links; /* in lower case, and not sorted */
+	LIST_OF(struct names_own) own;
 };
 
 /* Everything is in one arena and constant after names_new(). */

@@ -63,6 +63,9 @@ task_of(const struct view *v, const struct view_local *l, struct arena *a)
 		.guest = view_is_guest(l),
 	};
 
+	for (uint32_t i = 0; i < t->spec.networks.count && ret.links.count == 0;
+	     i++)
+		ret.links = t->spec.networks.v[i].links;
 	if (c != NULL && c->dns != NULL) {
 		ret.nameservers = c->dns->nameservers;
 		ret.no_single_label = has_ndots(c->dns);

@@ -17,9 +17,9 @@
 #ifndef CORE_PROTOCOL_STACK_H
 #define CORE_PROTOCOL_STACK_H
 
+#include "core/model/compose_names.h"
 #include "core/protocol/network_body.h"
 
-#define STACK_LABEL "com.docker.stack.namespace"
 #define STACK_IMAGE_LABEL "com.docker.stack.image" /* the image as written */
 /* "db:service_healthy:false,cache:service_started:false": service names without
  * the stack's, and conditions, as docker compose writes it on containers. The

@@ -39,6 +39,10 @@ struct order {
 	/* CIDR notation; its hostname resolves to this */
 	const char *overlay_address;
 	const char *nameserver; /* empty: use the host's servers */
+	/* See struct runner_order. */
+	const char *owner_id;
+	int64_t owner_pid;
+	uint64_t owner_born;
 	const char *root;
 	const char *run;
 	const char *runtime;

@@ -19,6 +19,10 @@ struct net_hooks {
 	/* Finds an address of a host. *ret is allocated in a. */
 	int (*resolve)(const char *host, struct arena *a, const char **ret,
 		       struct err *e);
+	/* Returns a descriptor of the network namespace of a process. */
+	int (*open_of)(int32_t pid, uint64_t born, struct err *e);
+	/* Disables the veth that attach() has added. */
+	void (*unplug)(const char *task_id);
 };
 
 #endif

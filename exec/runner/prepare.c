@@ -342,6 +342,32 @@ make_netns(const char *path, struct err *e)
 	return r;
 }
 
+/* The mark comes first: if the owner lives after that, its supervisor sees it.
+ */
+static int
+join_netns(struct work *w, struct err *e)
+{
+	const struct order *o = &w->order;
+	const char *mark = arena_printf(&w->arena, "%s/../%s/" FOLLOWED_FILE,
+					w->p->dir, o->owner_id);
+	own_fd int ns = -1;
+	int r = fs_write(mark, "", 0, 0600, e);
+
+	if (r == 0)
+		r = fs_write(w->netns, "", 0, 0600, e);
+	if (r == 0)
+		r = ns = w->p->net->open_of((int32_t)o->owner_pid,
+					    o->owner_born, e);
+	if (r < 0)
+		return err_wrap(e, r, "cannot use the network of task %s",
+				o->owner_id);
+	if (mount(arena_printf(&w->arena, "/proc/self/fd/%d", ns), w->netns,
+		  NULL, MS_BIND, NULL) < 0)
+		return err_set(e, -errno, "cannot mount a namespace on %s: %s",
+			       w->netns, strerror(errno));
+	return 0;
+}
+
 static int
 make_network(struct work *w, struct err *e)
 {
@@ -353,6 +379,8 @@ make_network(struct work *w, struct err *e)
 	if (w->host_network)
 		return 0;
 	w->netns = arena_printf(&w->arena, "%s/netns", w->p->dir);
+	if (!str_empty(o->owner_id))
+		return join_netns(w, e);
 	r = make_netns(w->netns, e);
 	if (r == 0)
 		r = net->loopback(w->netns, e);

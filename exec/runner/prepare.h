@@ -34,6 +34,9 @@ struct prepared {
 };
 #define PREPARE_FDS_MAX 5
 
+/* In the directory of a task whose network namespace another one uses. */
+#define FOLLOWED_FILE "followed"
+
 struct prepare {
 	const char *dir; /* RUN/tasks/ID */
 	const char *id;	 /* the task ID */

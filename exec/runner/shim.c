@@ -340,9 +340,21 @@ stop_container(struct shim *s, int number, int64_t grace_ns)
 	s->kill_ms = now + max_u64((uint64_t)(grace_ns / NS_PER_MS), 1);
 }
 
+/* Followers keep the namespace. Without the VPN that the container may have
+ * been, their traffic would leave directly. */
+static void
+cut_off_followers(const struct shim *s)
+{
+	own_fd int dir = open(s->dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
+
+	if (faccessat(dir, FOLLOWED_FILE, F_OK, 0) == 0)
+		s->net->unplug(s->id);
+}
+
 static void
 on_init_exited(struct shim *s, int code)
 {
+	cut_off_followers(s);
 	s->state.finished_at = clock_wall_ns();
 	s->state.exit_code = code;
 	s->state.oom_killed = cgroup_oom_killed(s->dir);
@@ -722,7 +734,7 @@ tear_down(struct shim *s)
 static int
 supervise(const char *dir, const struct net_hooks *net)
 {
-	struct shim s = { .dir = dir, .listen_fd = SHIM_LISTEN_FD };
+	struct shim s = { .dir = dir, .net = net, .listen_fd = SHIM_LISTEN_FD };
 	int r;
 
 	s.prepare_fd = s.init_pidfd = s.stdin_fd = s.fifo = s.api_fd = -1;

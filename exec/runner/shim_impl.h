@@ -38,6 +38,7 @@ struct shim_client {
 struct shim {
 	const char *dir;
 	const char *id;
+	const struct net_hooks *net;
 	char *run;
 	char *root;
 	char *program; /* path of the runtime */

@@ -8,6 +8,7 @@
 
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "exec/os/fs.h"
 #include "exec/os/log.h"
 #include "net/netlink/ethtool.h"
 #include "net/daemon/daemon.h"
@@ -194,6 +195,32 @@ balancer_named(const char *name)
 		if (strcmp(name, lb_name(k)) == 0)
 			return k;
 	return LB_AUTO;
+}
+
+/* Firewalls and the access rules of databases may name the subnet. A host that
+ * has run a release before 0.3.0 has no record, and chooses as that did. */
+int
+network_open_bridge(struct daemon *d, const char **ret_subnet, struct err *e)
+{
+	const char *root = d->options.root;
+	const char *path = arena_printf(&d->arena, "%s/subnet", root);
+	owned(buf_fini) struct buf before = { 0 };
+	const char *first = NULL;
+	struct err why;
+	int r;
+
+	if (fs_read(path, IP_TEXT_MAX, &before, &why) == 0 && before.len > 0)
+		first = buf_cstr(&before);
+	else if (!fs_exists(arena_printf(&d->arena, "%s/images", root)))
+		first = EGRESS_RARE_SUBNET;
+	egress_name(d->options.run, d->bridge);
+	r = egress_open(d->bridge, first, &d->egress, ret_subnet, e);
+	if (r < 0)
+		return err_wrap(e, r, "set up the network %s", d->bridge);
+	if (!str_eq(buf_cstr(&before), *ret_subnet) &&
+	    fs_write(path, *ret_subnet, strlen(*ret_subnet), 0644, &why) < 0)
+		log_print(LOG_WARN, "%s", why.msg);
+	return 0;
 }
 
 int

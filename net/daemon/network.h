@@ -21,4 +21,9 @@ void network_wipe(struct daemon *d); /* waits until all networks are removed */
  * another thread. */
 const struct strings *network_refused_ports(const struct daemon *d);
 
+/* Sets up the tasks' bridge, with the subnet that it had on this host if that
+ * is free. Call it before ROOT/images is created. */
+int network_open_bridge(struct daemon *d, const char **ret_subnet,
+			struct err *e);
+
 #endif

@@ -319,15 +319,13 @@ open_parts(struct daemon *d, struct err *e)
 		.client = on_client,
 		.ctx = d,
 	};
-	int r = images_open(d->options.root, &d->images, e);
+	int r = network_open_bridge(d, &d->start->subnet, e);
 
+	if (r == 0)
+		r = images_open(d->options.root, &d->images, e);
 	if (r < 0)
 		return r;
 	event_emit_open(d);
-	egress_name(d->options.run, d->bridge);
-	r = egress_open(d->bridge, &d->egress, &d->start->subnet, e);
-	if (r < 0)
-		return err_wrap(e, r, "set up the network %s", d->bridge);
 	r = network_open(d, e);
 	if (r < 0)
 		return r;

@@ -222,6 +222,21 @@ egress_attach(const char *bridge, const char *task_id, const char *netns_path,
 	return 0;
 }
 
+void
+egress_unplug(const char *task_id)
+{
+	owned(nl_closep) struct nl *nl = NULL;
+	struct link_change c = { .what = LINK_SET_DOWN };
+	char name[LINK_NAME_MAX];
+	struct err ignored; /* the daemon stops the followers anyway */
+
+	egress_link_name(task_id, name);
+	if (nl_open(NETLINK_ROUTE, &nl, &ignored) == 0)
+		c.index = link_find(nl, name, &ignored);
+	if (c.index > 0)
+		(void)link_change(nl, &c, &ignored);
+}
+
 int
 egress_loopback(const char *netns_path, struct err *e)
 {

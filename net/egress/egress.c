@@ -154,10 +154,13 @@ is_used(const struct used *u, const struct subnet *s)
 }
 
 static int
-choose(const struct used *u, struct subnet *ret, struct err *e)
+choose(const struct used *u, unsigned first, struct subnet *ret, struct err *e)
 {
-	for (unsigned n = 0; egress_candidate(n, ret); n++)
-		if (!is_used(u, ret))
+	const unsigned count = POOL_A_COUNT + POOL_B_COUNT;
+
+	for (unsigned n = 0; n < count; n++)
+		if (egress_candidate((first + n) % count, ret) &&
+		    !is_used(u, ret))
 			return 0;
 	return err_set(e, -EADDRNOTAVAIL,
 		       "No subnet is free for the tasks: every /20 of "
@@ -251,7 +254,7 @@ find_or_make(struct egress *g, struct nl *nl, struct used *u, struct err *e)
 	}
 	before = g->subnet;
 	code = before.bits ? choose_again(u, &before, &g->subnet, e)
-			   : choose(u, &g->subnet, e);
+			   : choose(u, g->first, &g->subnet, e);
 	if (code < 0)
 		return code;
 	/* The bridge has the first address of the subnet. */
@@ -280,15 +283,31 @@ set_names(struct egress *g, const char *name)
 	egress_table_name(name, g->table);
 }
 
+/* Returns 0 if cidr is no candidate. */
+static unsigned
+candidate_of(const char *cidr)
+{
+	struct subnet want, s;
+	struct ip_net net;
+
+	if (!ip_net_parse(cidr, &net) || !subnet_from_net(&net, &want))
+		return 0;
+	for (unsigned n = 0; egress_candidate(n, &s); n++)
+		if (s.address == want.address)
+			return n;
+	return 0;
+}
+
 int
-egress_open(const char *name, struct egress **ret, const char **ret_subnet,
-	    struct err *e)
+egress_open(const char *name, const char *first, struct egress **ret,
+	    const char **ret_subnet, struct err *e)
 {
 	struct egress *g = mem_new(sizeof(*g));
 	uint32_t a;
 	int code;
 
 	set_names(g, name);
+	g->first = candidate_of(first);
 	code = set_up(g, e);
 	if (code < 0) {
 		egress_close(g);

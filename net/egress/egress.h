@@ -12,6 +12,8 @@
 struct egress;
 
 #define EGRESS_NAME_MAX 16
+/* Compose files often name subnets of 172.16.0.0/12, and hardly ever this. */
+#define EGRESS_RARE_SUBNET "10.207.0.0/20"
 
 /* Returns the bridge's name for a daemon with this run directory: "swarm0" for
  * /run/swarm, otherwise "swarm-" and digits derived from the path. Pure. */
@@ -21,14 +23,15 @@ void egress_name(const char *run, char ret[EGRESS_NAME_MAX]);
  * Creates whatever is missing:
  * - the bridge and its address. An existing address is kept; otherwise it is
  *   from the first /20 of 172.20.0.0/14 and 10.200.0.0/13 that overlaps no
- *   address or route of this host;
+ *   address or route of this host. The search begins at the one that is first
+ *   (may be NULL), and goes on in a circle;
  * - ip_forward;
  * - the table "swarm_NAME": masquerading, forwarding, port maps.
  *
  * *ret_subnet ("172.20.0.0/20") is valid as long as the egress.
  */
-int egress_open(const char *name, struct egress **ret, const char **ret_subnet,
-		struct err *e);
+int egress_open(const char *name, const char *first, struct egress **ret,
+		const char **ret_subnet, struct err *e);
 /* Frees g and leaves the kernel's objects in place for running containers. g
  * may be NULL. */
 void egress_close(struct egress *g);
@@ -85,6 +88,7 @@ void egress_watch_close(struct egress_watch *w); /* w may be NULL */
 int egress_attach(const char *bridge, const char *task_id,
 		  const char *netns_path, const char *device,
 		  const char *address, const char *gateway, struct err *e);
+void egress_unplug(const char *task_id); /* sets its veth down, if it has one */
 int egress_loopback(const char *netns_path, struct err *e);
 
 /* Removes veth devices on the bridge whose task is not in the list. Called at

@@ -37,6 +37,7 @@ struct egress {
 	char subnet_text[SUBNET_TEXT_MAX];
 	/* host bits are 0; bits is 0 if none is chosen yet */
 	struct subnet subnet;
+	unsigned first;		 /* the candidate at which a search begins */
 	struct held_port *ports; /* sorted by protocol and number */
 	size_t port_count;
 	struct arena callers; /* of ports */

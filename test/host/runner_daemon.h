@@ -460,8 +460,9 @@ is_alive(int64_t pid)
 static int
 daemon_main(int argc, char **argv)
 {
-	static const struct net_hooks net = { no_attach, loopback_up,
-					      no_resolve };
+	static const struct net_hooks net = { .attach = no_attach,
+					      .loopback = loopback_up,
+					      .resolve = no_resolve };
 	ssize_t n;
 
 	if (argc > 1 && strcmp(argv[1], "container-init") == 0)

@@ -46,7 +46,7 @@ driver_is_fine(struct control *c, const struct network_body *b)
 			continue;
 		control_error(c->ret, 501,
 			      "networks of the driver \"%s\" are not "
-			      "supported%s: use --driver overlay",
+			      "supported%s: use the driver overlay",
 			      driver,
 			      str_eq(driver, "bridge")
 				      ? " in a stack, whose services can run "
@@ -136,7 +136,7 @@ kind_is_fine(struct control *c, const struct network_body *b)
 	    (b->ingress || str_eq(b->scope, "swarm")))
 		return refuse(c, 501,
 			      "a network with the driver bridge belongs to one "
-			      "host: use --driver overlay for the swarm");
+			      "host: use the driver overlay for the swarm");
 	if (b->ingress && (b->attachable || b->internal)) {
 		control_rpc_error(c->ret, RPC_INVALID_ARGUMENT,
 				  "ingress network cannot be %s",

@@ -162,6 +162,21 @@ note_change(struct stack_work *w, const struct service *from,
 
 /* ---- all services -------------------------------------------------------- */
 
+/* The network's own problem is the cause; the service would add "not found". */
+static bool
+lacks_network(const struct stack_work *w, const struct task_spec *t)
+{
+	for (uint32_t i = 0; i < w->refusal.problems.count; i++) {
+		const struct stack_problem *p = &w->refusal.problems.v[i];
+
+		for (uint32_t k = 0; k < t->networks.count; k++)
+			if (str_eq(p->type, object_type_name(OBJECT_NETWORK)) &&
+			    str_eq(p->name, t->networks.v[k].target))
+				return true;
+	}
+	return false;
+}
+
 /* Returns false if the service was refused. */
 static bool
 prepare(struct stack_work *w, struct stack_service *x,
@@ -171,6 +186,8 @@ prepare(struct stack_work *w, struct stack_service *x,
 	struct stack_part p;
 	const void *found;
 
+	if (lacks_network(w, &x->spec.task))
+		return false;
 	stack_part_begin(w, &p);
 	(void)control_service_complete(&p.c, NULL,
 				       &x->spec); /* the reply says so */

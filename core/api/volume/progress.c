@@ -286,6 +286,19 @@ add_volume(struct watch *w, const struct node_object *n,
 }
 
 static void
+add_follower(struct watch *w, const struct node_object *n, const struct task *t,
+	     const char *name)
+{
+	const struct task *owner =
+		state_get(w->v.state, OBJECT_TASK, t->owner_id);
+	bool stays = owner != NULL && task_is_wanted(owner) &&
+		     owner->relieved == n->spec_version + 1;
+
+	add(w, name, stays ? STEP_STAYS : STEP_BUSY,
+	    "leaves when the service does whose network it uses");
+}
+
+static void
 add_task(struct watch *w, const struct node_object *n, const struct task *t)
 {
 	const struct service *s = state_get(w->v.state, OBJECT_SERVICE,
@@ -304,6 +317,12 @@ add_task(struct watch *w, const struct node_object *n, const struct task *t)
 	} else if (claim_task(w->v.state, s, t->slot) != t) {
 		add_slot(w, s, t->slot);
 		add(w, name, STEP_BUSY, "is replaced");
+	} else if (x != NULL && x->kind == VERDICT_STAYS) {
+		add(w, name, STEP_STAYS,
+		    "goes on here, in one network with a service whose data "
+		    "cannot move");
+	} else if (!str_empty(t->owner_id)) {
+		add_follower(w, n, t, name);
 	} else if (t->relieved == n->spec_version + 1) {
 		add(w, name, STEP_STUCK,
 		    "goes on here, because its successor failed");

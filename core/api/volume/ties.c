@@ -7,6 +7,7 @@
 #include "core/manager/homes/stay.h"
 #include "core/model/naming.h"
 #include "core/manager/homes/folder.h"
+#include "core/model/follower.h"
 
 #define NODES_MAX 5 /* in one sentence */
 
@@ -93,6 +94,10 @@ control_ties(struct homes_view *v, const struct service *s, struct arena *a,
 				a, "%s runs only on nodes that have %s",
 				s->spec.name, src->text);
 	}
+	if (follower_owner(st.spec) != NULL)
+		*array_push(to, a) = arena_printf(
+			a, "%s runs with %s, whose network it uses",
+			s->spec.name, follower_owner(st.spec));
 	if (st.why != NULL)
 		*array_push(to, a) =
 			arena_printf(a, "%s waits: %s", s->spec.name, st.why);

@@ -9,6 +9,7 @@
 #ifndef CORE_MANAGER_ALLOCATOR_LEDGER_H
 #define CORE_MANAGER_ALLOCATOR_LEDGER_H
 
+#include "core/base/id.h"
 #include "core/base/map.h"
 #include "core/manager/allocator/pool.h"
 #include "core/model/port.h"
@@ -25,6 +26,12 @@ struct ledger_entry { /* an allocation of the current step */
 	bool node; /* an address of a node */
 };
 
+/* A service asks for this virtual address, whether it has it yet or not. */
+struct ledger_wish {
+	char network_id[ID_LEN + 1];
+	uint32_t address;
+};
+
 struct ledger {
 	const struct state *state;
 	struct map index; /* network id -> pool */
@@ -33,6 +40,8 @@ struct ledger {
 	size_t encrypted;     /* number of encrypted networks */
 	struct pool *ingress; /* NULL: no ingress network has a subnet */
 	struct numbers ports[PORT_PROTOCOLS]; /* of the mesh */
+	struct ledger_wish *wishes;	      /* in no order */
+	size_t wish_count, wish_cap;
 	struct ledger_entry *step;
 	size_t step_count, step_cap;
 	bool room; /* something was released since this was last set to false */
@@ -59,7 +68,12 @@ void ledger_node(struct ledger *l, const struct node_object *before,
 /* Returns NULL if the network does not exist or has no subnet yet. */
 struct pool *ledger_pool(const struct ledger *l, const char *network_id);
 
-/* Allocate until ledger_step_end(). They return false if nothing is free. */
+/* Returns whether a service asks for this address. */
+bool ledger_is_wished(const struct ledger *l, const struct pool *p,
+		      uint32_t address);
+
+/* Allocate until ledger_step_end(). They return false if nothing is free. An
+ * address that a service asks for is given to others only if it is the last. */
 bool ledger_give(struct ledger *l, struct pool *p, uint32_t *ret);
 /* Allocates this address; false if it is in use or cannot be allocated. */
 bool ledger_give_at(struct ledger *l, struct pool *p, uint32_t address);

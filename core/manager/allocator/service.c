@@ -183,13 +183,78 @@ vip_of(const struct endpoint *e, const char *network_id)
 	return NULL;
 }
 
-static void
-fit_vip(struct fit *f, const struct network *n)
+/* Returns the service's address if it may keep it. It gives up one that another
+ * service asks for. */
+static const char *
+kept_vip(const struct fit *f, const struct pool *pool, uint32_t wish)
 {
-	const char *addr = vip_of(&f->s->endpoint, n->head.id);
-	struct pool *pool = ledger_pool(&f->m->ledger, n->head.id);
+	const char *addr = vip_of(&f->s->endpoint, pool->network_id);
 	uint32_t address;
+
+	if (addr == NULL || !pool_address(pool, addr, &address))
+		return wish == 0 ? addr : NULL;
+	if (wish != 0)
+		return wish == address ? addr : NULL;
+	return ledger_is_wished(&f->m->ledger, pool, address) &&
+			       numbers_free(&pool->numbers) >
+				       f->m->ledger.wish_count
+		       ? NULL
+		       : addr;
+}
+
+/* Has the service that has the address give it up. */
+static void
+claim_vip(struct fit *f, const struct network *n, const char *addr)
+{
+	struct object_span all = state_all(f->m->state, OBJECT_SERVICE);
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct service *o = all.v[i];
+		struct watched *w = map_get(&f->m->index, o->head.id);
+
+		if (w == NULL ||
+		    !str_eq(vip_of(&o->endpoint, n->head.id), addr))
+			continue;
+		w->endpoint_due = f->m->endpoints_due = true;
+		watched_queue(f->m, w);
+	}
+}
+
+/* Returns the new address, or NULL. wish 0: any. */
+static const char *
+give_vip(struct fit *f, const struct network *n, struct pool *pool,
+	 uint32_t wish)
+{
+	struct arena *a = &f->p->arena;
+	char text[IP_TEXT_MAX];
 	struct err e;
+
+	if (wish != 0 ? ledger_give_at(&f->m->ledger, pool, wish)
+		      : ledger_give(&f->m->ledger, pool, &wish))
+		return pool_text(pool, wish, a);
+	if (wish == 0) {
+		allocator_is_full(f->m, pool, &e);
+		lack(f, e.msg);
+		return NULL;
+	}
+	claim_vip(f, n, pool_text(pool, wish, a));
+	ip_v4_format(wish, text);
+	lack(f,
+	     arena_printf(a,
+			  "address %s of network %s is in use: choose another "
+			  "one, or remove the stack and deploy it again",
+			  text, n->name));
+	return NULL;
+}
+
+/* fixed is the address that the spec asks for, or NULL. */
+static void
+fit_vip(struct fit *f, const struct network *n, const char *fixed)
+{
+	struct pool *pool = ledger_pool(&f->m->ledger, n->head.id);
+	uint32_t wish = 0;
+	const char *addr;
+	struct ip ip;
 
 	if (vip_of(&f->want, n->head.id) != NULL)
 		return;
@@ -197,15 +262,14 @@ fit_vip(struct fit *f, const struct network *n)
 		lack(f, allocator_no_subnet(f->m, n->head.id, &f->p->arena));
 		return;
 	}
-	if (addr == NULL && !ledger_give(&f->m->ledger, pool, &address)) {
-		allocator_is_full(f->m, pool, &e);
-		lack(f, e.msg);
-		return;
-	}
+	if (ip_parse(fixed, &ip) && ip_is_v4(&ip))
+		wish = ip_v4(&ip);
+	addr = kept_vip(f, pool, wish);
 	if (addr == NULL)
-		addr = pool_text(pool, address, &f->p->arena);
-	f->want.virtual_ips.v[f->want.virtual_ips.count++] =
-		(struct virtual_ip){ n->head.id, addr };
+		addr = give_vip(f, n, pool, wish);
+	if (addr != NULL)
+		f->want.virtual_ips.v[f->want.virtual_ips.count++] =
+			(struct virtual_ip){ n->head.id, addr };
 }
 
 /* The tasks of the last version that worked stay reachable on its networks. */
@@ -241,12 +305,12 @@ fit_vips(struct fit *f)
 		if (n == NULL)
 			lack(f, allocator_no_subnet(f->m, id, &f->p->arena));
 		else if (network_is_overlay(n))
-			fit_vip(f, n);
+			fit_vip(f, n, spec->task.networks.v[i].virtual_ip);
 	}
 	n = endpoint_uses_ingress(spec->endpoint) ? allocator_ingress(f->m)
 						  : NULL;
 	if (n != NULL)
-		fit_vip(f, n);
+		fit_vip(f, n, NULL);
 	if (f->s->fallback != NULL)
 		keep_vips(f, &f->s->fallback->spec.task);
 }

@@ -3,6 +3,7 @@
 
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
+#include "core/manager/homes/follow.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/scheduler/group.h"
 #include "core/model/naming.h"
@@ -46,7 +47,19 @@ add_passenger(struct homes_view *v, struct cargo *c, struct passenger x)
 	}
 }
 
-/* Adds the tasks of its volumes, and their other volumes. */
+static void
+add_relatives(struct homes_view *v, struct cargo *c, struct passenger x)
+{
+	for (uint32_t i = 0; i < v->users.count; i++) {
+		const struct service *s = v->users.v[i]->s;
+
+		if (v->users.v[i]->is_tied && follow_are_relatives(x.s, s) &&
+		    x.slot <= stay_replicas(s))
+			add_passenger(v, c, (struct passenger){ s, x.slot });
+	}
+}
+
+/* Adds the tasks of its volumes, their relatives, and their other volumes. */
 static void
 complete(struct homes_view *v, struct cargo *c)
 {
@@ -59,8 +72,11 @@ complete(struct homes_view *v, struct cargo *c)
 				o->claims.v[k].slot,
 			};
 
-			if (x.s != NULL)
-				add_passenger(v, c, x);
+			if (x.s == NULL)
+				continue;
+			add_passenger(v, c, x);
+			if (homes_user(v, x.s->spec.name)->is_tied)
+				add_relatives(v, c, x);
 		}
 	}
 }

@@ -8,10 +8,12 @@
 #include "core/base/id.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/drain.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/upgrade.h"
+#include "core/model/follower.h"
 
 #define SLOT_PATHS_MAX 256  /* of one path with a template */
 #define WAKE_MAX_MS 3600000 /* the wall clock may jump */
@@ -34,7 +36,7 @@ forget_step(struct controllers *m)
 	map_init(&h->verdicts, m->index.seed);
 	map_init(&h->asked, m->index.seed);
 	arena_fini(&h->arena);
-	h->paths = h->returning = (struct strings){ 0 };
+	h->paths = h->returning = h->owners = (struct strings){ 0 };
 	h->watches_tasks = false;
 }
 
@@ -108,15 +110,19 @@ mark_users(struct controllers *m)
 }
 
 static void
+mark_named(struct controllers *m, const char *name)
+{
+	const struct service *s = state_named(m->state, OBJECT_SERVICE, name);
+
+	if (s != NULL)
+		controllers_mark(m, s->head.id);
+}
+
+static void
 mark_claimers(struct controllers *m, const struct volume_object *o)
 {
-	for (uint32_t i = 0; o != NULL && i < o->claims.count; i++) {
-		const struct service *s = state_named(m->state, OBJECT_SERVICE,
-						      o->claims.v[i].service);
-
-		if (s != NULL)
-			controllers_mark(m, s->head.id);
-	}
+	for (uint32_t i = 0; o != NULL && i < o->claims.count; i++)
+		mark_named(m, o->claims.v[i].service);
 	/* Any task may wait for a volume without claims, or be on a copy. */
 	m->homes.users_changed |=
 		o != NULL && (o->claims.count == 0 || o->copies.count > 0);
@@ -126,7 +132,8 @@ mark_claimers(struct controllers *m, const struct volume_object *o)
 static bool
 has_sources(const struct service *s)
 {
-	return s != NULL && sources_any(&s->spec.task);
+	return s != NULL && (sources_any(&s->spec.task) ||
+			     follower_owner(&s->spec.task) != NULL);
 }
 
 /* Returns whether t belongs to no service, and needs a node with a device. */
@@ -145,6 +152,11 @@ task_matters(const struct controllers *m, const struct task *x,
 
 	if (seeks_devices(x) != seeks_devices(y))
 		return true;
+	if (strings_has(&m->homes.owners, str_or(t->service_name, "")))
+		return x == NULL || y == NULL ||
+		       x->desired_state != y->desired_state ||
+		       x->status.state != y->status.state ||
+		       x->follows_data != y->follows_data;
 	if (!m->homes.watches_tasks && t->holds.count == 0)
 		return false;
 	return x == NULL || y == NULL || x->desired_state != y->desired_state ||
@@ -160,11 +172,13 @@ service_changed(struct controllers *m, const struct service *x,
 {
 	if (x != NULL && y != NULL && x->spec_version == y->spec_version)
 		return;
-	m->homes.due |= m->homes.watches_tasks;
+	m->homes.due |= m->homes.watches_tasks || m->homes.has_followers;
 	if (!has_sources(x) && !has_sources(y))
 		return;
 	m->homes.due = true;
 	m->homes.users_changed = true;
+	if (x != NULL && follower_owner(&x->spec.task) != NULL)
+		mark_named(m, follower_owner(&x->spec.task)); /* for its hold */
 }
 
 void
@@ -336,6 +350,26 @@ ask_paths(struct controllers *m, struct homes_view *v)
 
 /* ---- a step -------------------------------------------------------------- */
 
+/* A change of a task, a volume or a node may concern a relative. */
+static void
+mark_relatives(struct controllers *m, struct homes_view *v)
+{
+	struct homes *h = &m->homes;
+
+	for (uint32_t i = 0; i < v->users.count; i++) {
+		const struct service *s = v->users.v[i]->s;
+		const char *owner = follower_owner(&s->spec.task);
+
+		if (owner != NULL && !strings_has(&h->owners, owner))
+			*array_push(&h->owners, &h->arena) =
+				arena_strdup(&h->arena, owner);
+		if (v->users.v[i]->is_tied)
+			controllers_mark(m, s->head.id);
+	}
+	h->has_followers = h->owners.count > 0;
+	m->schedule |= h->has_followers;
+}
+
 static void
 choose_tables(struct controllers *m)
 {
@@ -365,6 +399,7 @@ homes_step(struct controllers *m, struct plan *p)
 	h->at_ms = MONO_NEVER;
 	forget_step(m);
 	ask_paths(m, &p->homes);
+	mark_relatives(m, &p->homes);
 	h->due = !homes_adopt(m, p);
 	h->orders_due = true;
 	if (h->due)

@@ -61,7 +61,8 @@ struct homes {
 	struct strings paths;
 	uint64_t paths_hash, asked_ms; /* since when these are asked for */
 	struct strings returning;      /* nodes with brings_back */
-	bool watches_tasks;
+	struct strings owners;	       /* names of services: see follow.h */
+	bool watches_tasks, has_followers;
 };
 
 void homes_init(struct controllers *m);
@@ -81,7 +82,10 @@ bool homes_asks_for(const struct controllers *m, const char *path);
 
 /* ---- place.c ------------------------------------------------------------- */
 
-/* Assigns a task that has sources to a node, or says why it waits. */
+/* Returns whether t may belong on a certain node. */
+bool homes_may_hold(struct controllers *m, struct plan *p,
+		    const struct task *t);
+/* Assigns such a task to a node, or says why it waits. */
 void homes_place(struct controllers *m, struct plan *p, struct draft *d);
 /* Returns the error of a task whose volume is on a node that is away. */
 const char *homes_away_text(const char *name, const char *hostname,
@@ -100,7 +104,7 @@ const char *homes_holds_update(struct work *k, const struct slot *slot,
 /* Returns whether t stays the task of its slot for as long as its node is
  * silent. s may be NULL. */
 bool homes_waits_for_host(const struct service *s, const struct task *t);
-/* Returns the verdict on t's volumes, or NULL. */
+/* Returns the verdict on t's volumes, or else on its owner's; or NULL. */
 const struct verdict *homes_verdict_of(struct homes_view *v,
 				       const struct task *t);
 

@@ -6,10 +6,12 @@
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/drain.h"
+#include "core/manager/homes/follow.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/node_grace.h"
 #include "core/manager/scheduler/group.h"
+#include "core/model/follower.h"
 #include "core/model/naming.h"
 #include "core/manager/homes/folder.h"
 
@@ -26,6 +28,8 @@ struct placing {
 	struct stay
 		given_up; /* before it left its home; no anchor: it did not */
 	struct group g;
+	const struct task *owner; /* of a follower */
+	struct followers_needs followers;
 };
 
 static void
@@ -210,6 +214,11 @@ assign(struct placing *w, struct sched_node *n, const char *message)
 	const struct service *s = w->stay.s;
 
 	scheduler_assign(w->m, w->p, w->d, n, message);
+	if (w->owner != NULL) {
+		struct task *t = plan_edit(w->p, w->d);
+
+		t->owner_id = arena_strdup(object_arena(t), w->owner->head.id);
+	}
 	if (s == NULL)
 		return;
 	if (mode_is_per_node(mode_of(&s->spec)))
@@ -374,6 +383,12 @@ place_at_home(struct placing *w)
 		w->g.needs.despite_drain =
 			x != NULL && x->kind <= VERDICT_STAYS;
 		group_bar(&w->g, sn, stay_bar(w->v, &w->stay, n));
+		if (w->owner != NULL && !str_eq(w->owner->node_id, n->head.id))
+			group_bar(&w->g, sn,
+				  arena_printf(&w->v->arena,
+					       "service %s, whose network it "
+					       "uses, does not run",
+					       w->owner->service_name));
 		r = group_refuses(&w->g, sn);
 	}
 	if (r == FITS) {
@@ -406,6 +421,34 @@ confirm_place(struct placing *w)
 		group_bar(&w->g, n, stay_bar(w->v, &w->stay, n->object));
 	if (scheduler_fits(w->m, w->p, &w->g, w->d))
 		assign(w, n, SCHEDULER_CONFIRMED);
+}
+
+/* The owner may have to stay on a drained node. */
+static void
+place_with_owner(struct placing *w)
+{
+	struct sched_node *n = sched_nodes_get(&w->m->nodes, w->owner->node_id);
+	owned(buf_fini) struct buf why = { 0 };
+	enum refusal r;
+
+	if (n == NULL || n->object == NULL)
+		return; /* the owner is about to be replaced */
+	w->g.needs.images = NULL;
+	w->g.needs.despite_drain = true;
+	if (sources_any(w->stay.spec))
+		group_bar(&w->g, n, stay_bar(w->v, &w->stay, n->object));
+	r = group_refuses(&w->g, n);
+	if (r == FITS) {
+		group_take_at(&w->g, n);
+		assign(w, n,
+		       "scheduler assigned task to the node with its network");
+		return;
+	}
+	buf_printf(&why,
+		   "waiting for node %s, which has the network of service %s: ",
+		   node_name(n->object), w->owner->service_name);
+	group_explain_one(&w->g, r, n, &why);
+	scheduler_wait(w->p, w->d, buf_cstr(&why));
 }
 
 /* ---- a task that is free ------------------------------------------------- */
@@ -458,6 +501,56 @@ wanted_back(struct placing *w)
 	return group_refuses(&w->g, sn) == FITS ? sn : NULL;
 }
 
+static struct sched_node *
+if_it_fits(struct placing *w, const char *node_id)
+{
+	struct sched_node *n =
+		sched_nodes_get(&w->m->nodes, str_or(node_id, ""));
+
+	return n != NULL && group_refuses(&w->g, n) == FITS ? n : NULL;
+}
+
+/* A follower's data will be where its owner is, and so must that of its
+ * partners. */
+static struct sched_node *
+with_partner(struct placing *w)
+{
+	struct sched_node *n = NULL;
+
+	for (uint32_t i = 0; i < w->stay.partners.count && n == NULL; i++)
+		n = if_it_fits(w, follow_node_of(w->p, w->stay.partners.v[i]));
+	return n;
+}
+
+static bool
+is_on_host_network(const struct task *t)
+{
+	return t->slot != 0 && t->spec.networks.count == 1 &&
+	       str_eq(t->spec.networks.v[0].target, "host");
+}
+
+/* Clients know the only task in the host's network by that host's address. One
+ * that could not start there tries another. */
+static struct sched_node *
+as_before(struct placing *w)
+{
+	const struct task *t = draft_task(w->d), *found = NULL;
+	struct task_span all;
+
+	if (!is_on_host_network(t) || stay_replicas(w->stay.s) != 1)
+		return NULL;
+	all = state_tasks_of_slot(w->m->state, t->service_id, t->slot);
+	for (size_t i = 0; i < all.count; i++)
+		if (!str_empty(all.v[i]->node_id) &&
+		    (found == NULL || all.v[i]->head.made > found->head.made))
+			found = all.v[i];
+	/* While it is to run, it has the ports that the new task needs. */
+	if (found == NULL || found->running_at == 0 ||
+	    task_is_wanted(draft_task(plan_track(w->p, found))))
+		return NULL;
+	return if_it_fits(w, found->node_id);
+}
+
 static void
 bar_nodes(struct placing *w)
 {
@@ -478,7 +571,12 @@ place_anywhere(struct placing *w)
 	struct sched_node *n;
 
 	bar_nodes(w);
+	follow_add_needs(&w->g, &w->followers);
 	n = wanted_back(w);
+	if (n == NULL)
+		n = with_partner(w);
+	if (n == NULL)
+		n = as_before(w);
 	if (n == NULL)
 		n = with_volume(w);
 	if (n == NULL) {
@@ -565,6 +663,9 @@ try_place(struct placing *w)
 	const char *why = moving_text(w);
 	bool done = true;
 
+	if (w->stay.anchor == NULL)
+		w->followers =
+			follow_needs(w->m, w->p, w->stay.s, w->stay.slot);
 	group_begin(&w->g, &w->m->nodes, draft_task(w->d), w->p->now);
 	if (!str_empty(draft_task(w->d)->node_id))
 		confirm_place(w);
@@ -572,10 +673,36 @@ try_place(struct placing *w)
 		scheduler_wait(w->p, w->d, str_or(why, w->stay.why));
 	else if (w->stay.anchor != NULL)
 		done = place_at_home(w);
+	else if (w->owner != NULL)
+		place_with_owner(w);
 	else
 		place_anywhere(w);
 	group_end(&w->g);
 	return done;
+}
+
+/* Returns false if the task is a follower's, and must wait for its owner. */
+static bool
+find_owner(struct placing *w)
+{
+	const struct task *t = draft_task(w->d);
+	const char *why = NULL;
+
+	if (follower_owner(&t->spec) == NULL)
+		return true;
+	w->owner = follow_owner_of(w->p, t, &why);
+	if (w->owner == NULL)
+		scheduler_wait(w->p, w->d, why);
+	return w->owner != NULL;
+}
+
+bool
+homes_may_hold(struct controllers *m, struct plan *p, const struct task *t)
+{
+	return sources_any(&t->spec) || follower_owner(&t->spec) != NULL ||
+	       is_on_host_network(t) ||
+	       (t->relieves && m->homes.returning.count > 0) ||
+	       follow_is_tied(&p->homes, t->service_name);
 }
 
 void
@@ -593,6 +720,8 @@ homes_place(struct controllers *m, struct plan *p, struct draft *d)
 				&t->spec, .slot = t->slot };
 	if (w.stay.s == NULL && !str_empty(t->service_id))
 		return; /* it is about to be removed */
+	if (!find_owner(&w))
+		return;
 	stay_find(w.v, &w.stay);
 	if (awaits_answers(&w) || try_place(&w))
 		return;

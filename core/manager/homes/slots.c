@@ -4,8 +4,10 @@
  */
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
+#include "core/manager/homes/follow.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/stay.h"
+#include "core/model/follower.h"
 #include "core/model/naming.h"
 #include "core/manager/update/standby.h"
 
@@ -147,16 +149,24 @@ volume_of(struct homes_view *v, const struct task *t, const struct hold *h)
 				: homes_get(v, OBJECT_VOLUME, h->id);
 }
 
-const struct verdict *
-homes_verdict_of(struct homes_view *v, const struct task *t)
+static const struct verdict *
+verdict_on_holds(struct homes_view *v, const struct task *t)
 {
-	for (uint32_t i = 0; i < t->holds.count; i++) {
+	for (uint32_t i = 0; t != NULL && i < t->holds.count; i++) {
 		const struct volume_object *o = volume_of(v, t, &t->holds.v[i]);
 
 		if (o != NULL && homes_verdict(v->m, o->head.id) != NULL)
 			return homes_verdict(v->m, o->head.id);
 	}
 	return NULL;
+}
+
+const struct verdict *
+homes_verdict_of(struct homes_view *v, const struct task *t)
+{
+	if (t->holds.count == 0 && !str_empty(t->owner_id))
+		t = state_get(v->state, OBJECT_TASK, t->owner_id);
+	return verdict_on_holds(v, t);
 }
 
 static bool
@@ -253,6 +263,7 @@ homes_slots(struct work *k)
 {
 	bool has_sources = sources_any(&k->s->spec.task);
 
+	follow_slots(k);
 	for (size_t i = 0; i < k->slots.count && !plan_is_full(k->p); i++) {
 		if (has_sources)
 			adopt_slot(k, k->slots.v[i]);
@@ -328,7 +339,8 @@ homes_holds_update(struct work *k, const struct slot *slot,
 	struct homes_view *v = &k->p->homes;
 	bool active = false;
 
-	*ret_stops_first = false;
+	/* Two tasks in one namespace would listen on the same ports. */
+	*ret_stops_first = follower_owner(st.spec) != NULL;
 	if (!sources_any(st.spec))
 		return NULL;
 	stay_find(v, &st);

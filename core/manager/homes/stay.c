@@ -3,11 +3,13 @@
 
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/manager/homes/follow.h"
 #include "core/manager/scheduler/constraint.h"
 #include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/folder.h"
+#include "core/model/follower.h"
 
 uint64_t
 stay_replicas(const struct service *s)
@@ -203,6 +205,13 @@ static void
 add_partners(struct homes_view *v, struct stay *st, const struct service *s,
 	     const struct sources *sources)
 {
+	for (uint32_t k = 0; k < v->users.count && stay_replicas(s) == 1; k++) {
+		const struct service *other = v->users.v[k]->s;
+
+		if (v->users.v[k]->is_tied && follow_are_relatives(s, other) &&
+		    stay_replicas(other) == 1 && !is_partner(st, other))
+			*array_push(&st->partners, &v->arena) = other;
+	}
 	for (uint32_t i = 0; i < sources->count; i++) {
 		const struct source *src = &sources->v[i];
 		const char *name = common_name(v, s, src);
@@ -544,6 +553,58 @@ anchor_at_partner(struct homes_view *v, struct stay *st,
 	}
 }
 
+/* Replicas go on without a volume that each host has for itself, so that counts
+ * only while its home takes tasks. */
+static bool
+holds_relatives(struct homes_view *v, const struct service *s,
+		const struct source *src, const struct volume_object *o)
+{
+	const struct node_object *n = homes_node(v, o->node_id);
+	const struct verdict *x = homes_verdict(v->m, o->head.id);
+
+	return !stay_is_spread(v, s, src) ||
+	       (n != NULL && n->status.state == NODE_READY &&
+		(x == NULL || x->kind != VERDICT_LEAVES));
+}
+
+static const struct volume_object *
+volume_of_slot(struct homes_view *v, const struct user *u, uint64_t slot)
+{
+	struct stay st = { u->s, &u->s->spec.task, .slot = slot };
+
+	for (uint32_t i = 0; i < u->sources.count; i++) {
+		const struct source *src = &u->sources.v[i];
+		struct pick p = { v, &st, u->s, st.spec, src, slot, { 0 } };
+		const struct volume_object *o;
+
+		if (!stay_may_tie(
+			    v, u->s, src,
+			    source_name(src, u->s, slot, NULL, &v->arena)))
+			continue;
+		o = pick(&p);
+		if (o != NULL && !str_empty(o->node_id) &&
+		    holds_relatives(v, u->s, src, o))
+			return o;
+	}
+	return NULL;
+}
+
+const struct volume_object *
+stay_of_relatives(struct homes_view *v, const struct service *s, uint64_t slot)
+{
+	const struct volume_object *o = NULL;
+
+	homes_find_users(v);
+	for (uint32_t i = 0; i < v->users.count && o == NULL; i++) {
+		const struct user *u = v->users.v[i];
+
+		if (u->is_tied && follow_are_relatives(s, u->s) &&
+		    slot <= stay_replicas(u->s))
+			o = volume_of_slot(v, u, slot);
+	}
+	return o;
+}
+
 /* A node of an earlier release that has been down since the upgrade may have
  * any volume. */
 static void
@@ -570,6 +631,16 @@ doubt_unknown(struct homes_view *v, struct stay *st, const struct tie *t)
 	}
 }
 
+static void
+anchor_at_others(struct homes_view *v, struct stay *st)
+{
+	if (st->lost == NULL && follow_is_tied(v, st->s->spec.name))
+		st->anchor = stay_of_relatives(v, st->s, st->slot);
+	find_partners(v, st);
+	for (uint32_t i = 0; i < st->partners.count; i++)
+		anchor_at_partner(v, st, st->partners.v[i]);
+}
+
 void
 stay_find(struct homes_view *v, struct stay *st)
 {
@@ -589,11 +660,11 @@ stay_find(struct homes_view *v, struct stay *st)
 			    source_name(src, s, st->slot, NULL, &v->arena)))
 			add_tie(v, st, src);
 	}
-	if (s == NULL || st->ties.count == 0 || st->anchor != NULL)
+	if (s == NULL || st->anchor != NULL ||
+	    (st->ties.count == 0 && !follow_is_tied(v, s->spec.name)))
 		return;
-	find_partners(v, st);
-	for (uint32_t i = 0; i < st->partners.count; i++)
-		anchor_at_partner(v, st, st->partners.v[i]);
+	if (follower_owner(st->spec) == NULL) /* otherwise its owner decides */
+		anchor_at_others(v, st);
 	for (uint32_t i = 0; i < st->ties.count; i++)
 		doubt_unknown(v, st, &st->ties.v[i]);
 }
@@ -694,6 +765,8 @@ stay_bar(struct homes_view *v, const struct stay *st,
 
 		other.sources = homes_user(v, s->spec.name)->sources;
 		why = stay_suits(other.spec, n) ? stay_bar(v, &other, n) : "";
+		if (follow_are_relatives(st->s, s))
+			why = NULL; /* see follow_needs() */
 		if (why != NULL)
 			why = arena_printf(&v->arena,
 					   "service %s, which shares its data, "

@@ -4,6 +4,7 @@
  * A slot stays with the volumes and folders that it has claimed. A slot without
  * claims goes where its partners' data is: partners are services that share a
  * volume or a folder, unless no host satisfies the constraints of both.
+ * Relatives (follow.h) with one replica each are partners, too.
  * Otherwise it takes a volume that exists, and only then a new one.
  */
 #ifndef CORE_MANAGER_HOMES_STAY_H
@@ -38,6 +39,10 @@ struct stay {
 };
 
 void stay_find(struct homes_view *v, struct stay *st);
+/* Returns a volume that the same slot of a relative (follow.h) must use, or
+ * NULL. */
+const struct volume_object *
+stay_of_relatives(struct homes_view *v, const struct service *s, uint64_t slot);
 /* Returns why the node cannot take the task, because of its mounts, its devices
  * or its partners; or NULL. */
 const char *stay_bar(struct homes_view *v, const struct stay *st,

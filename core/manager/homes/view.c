@@ -6,6 +6,7 @@
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
+#include "core/model/follower.h"
 
 struct view_draft {
 	enum object_type type;
@@ -328,22 +329,39 @@ homes_is_missing(const struct homes_view *v, const struct volume_object *o)
 
 /* ---- services ------------------------------------------------------------ */
 
+static struct user *
+add_user(struct homes_view *v, const struct service *s)
+{
+	struct user *u = map_get(&v->user_index, str_or(s->spec.name, ""));
+
+	if (u != NULL)
+		return u;
+	u = arena_alloc(&v->arena, sizeof(*u));
+	*u = (struct user){ s,
+			    .sources = sources_of(&s->spec.task,
+						  &s->spec.labels, &v->arena) };
+	*array_push(&v->users, &v->arena) = u;
+	(void)map_put(&v->user_index, str_or(s->spec.name, ""), u);
+	return u;
+}
+
 void
 homes_find_users(struct homes_view *v)
 {
 	struct object_span all = state_all(v->state, OBJECT_SERVICE);
 
 	for (size_t i = 0; i < all.count && !v->has_users; i++) {
-		const struct service *s = all.v[i];
-		struct user *u;
+		const struct service *s = all.v[i], *owner;
 
-		if (!sources_any(&s->spec.task))
+		if (sources_any(&s->spec.task))
+			(void)add_user(v, s);
+		if (follower_owner(&s->spec.task) == NULL)
 			continue;
-		u = arena_alloc(&v->arena, sizeof(*u));
-		*u = (struct user){ s, sources_of(&s->spec.task,
-						  &s->spec.labels, &v->arena) };
-		*array_push(&v->users, &v->arena) = u;
-		(void)map_put(&v->user_index, str_or(s->spec.name, ""), u);
+		add_user(v, s)->is_tied = true;
+		owner = state_named(v->state, OBJECT_SERVICE,
+				    follower_owner(&s->spec.task));
+		if (owner != NULL)
+			add_user(v, owner)->is_tied = true;
 	}
 	v->has_users = true;
 }

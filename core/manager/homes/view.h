@@ -14,10 +14,11 @@
 struct controllers;
 struct view_draft;
 
-/* A service with sources. */
+/* A service with sources, or with relatives (follow.h). */
 struct user {
 	const struct service *s;
 	struct sources sources;
+	bool is_tied; /* it is a follower or an owner */
 };
 
 struct homes_view {
@@ -86,7 +87,7 @@ bool homes_is_missing(const struct homes_view *v,
 
 /* Fills in v->users. */
 void homes_find_users(struct homes_view *v);
-/* Returns NULL if there is no such service, or it has no sources. */
+/* Returns NULL if there is no such service, or it is no user. */
 const struct user *homes_user(struct homes_view *v, const char *service_name);
 
 /* ---- claims.c ------------------------------------------------------------ */

@@ -33,14 +33,15 @@ struct finder {
 	uint32_t *have;
 };
 
-/* Tasks with data stay on the node that has it. */
+/* Tasks with data stay on the node that has it, and followers with their
+ * owners. */
 static bool
 may_move(const struct finder *f, const struct task *t)
 {
 	const struct sched_node *n;
 
-	if (t->holds.count > 0 || !task_occupies_node(t) ||
-	    t->desired_state > TASK_RUNNING)
+	if (t->holds.count > 0 || !str_empty(t->owner_id) ||
+	    !task_occupies_node(t) || t->desired_state > TASK_RUNNING)
 		return false;
 	n = sched_nodes_get(&f->nodes, t->node_id);
 	return n != NULL && bit_get(f->nodes.ready, n->slot);

@@ -118,10 +118,7 @@ place_singly(struct controllers *m, struct plan *p, struct draft **v,
 	size_t left = 0;
 
 	for (size_t i = 0; i < count; i++) {
-		const struct task *t = draft_task(v[i]);
-
-		if (sources_any(&t->spec) ||
-		    (t->relieves && m->homes.returning.count > 0))
+		if (homes_may_hold(m, p, draft_task(v[i])))
 			homes_place(m, p, v[i]);
 		else
 			v[left++] = v[i];

@@ -157,6 +157,8 @@ revision_earlier(const struct state *state, const struct service *s,
 	follow_networks(state, s, &to.spec.task, a);
 	r = validate_attachments(state, &to.spec.task, e);
 	if (r == 0)
+		r = validate_endpoints(state, &to.spec, e);
+	if (r == 0)
 		r = validate_ports(state, to.spec.name, &to.spec, e);
 	if (r == 0)
 		*ret = to;

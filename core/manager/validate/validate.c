@@ -141,6 +141,8 @@ validate_service_spec(const struct state *state,
 	if (r == 0)
 		r = check_update(spec->rollback, "rollback", e);
 	if (r == 0)
+		r = validate_endpoints(state, spec, e);
+	if (r == 0)
 		r = validate_ports(state, spec->name, spec, e);
 	return r;
 }

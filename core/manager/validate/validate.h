@@ -35,6 +35,9 @@ int validate_task_spec(const struct state *state, const struct task_spec *spec,
 int validate_mounts(const struct container_spec *c, struct err *e);
 
 /* Checks the networks that a task's spec names by ID or name. */
+/* Fixed addresses, links, and core/model/follower.h. */
+int validate_endpoints(const struct state *state,
+		       const struct service_spec *spec, struct err *e);
 int validate_attachments(const struct state *state, const struct task_spec *t,
 			 struct err *e);
 /* Checks the ports of the service called name (NULL: a new one) against those

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/model/compose_names.h"
 #include "core/model/naming.h"
 #include "core/node/node_impl.h"
 
@@ -42,6 +43,19 @@ find_standalone(const struct state *s, const char *name)
 	return found;
 }
 
+static const struct task *
+find_by_compose_name(const struct state *s, const char *name)
+{
+	struct object_span all = state_all(s, OBJECT_TASK);
+	const struct task *found = NULL;
+
+	for (size_t i = 0; i < all.count; i++)
+		if (compose_names_has(all.v[i], name) &&
+		    compose_names_prefer(all.v[i], found))
+			found = all.v[i];
+	return found;
+}
+
 /* Returns NULL if several match. */
 static const struct task *
 find_by_id(const struct state *s, const char *id)
@@ -65,8 +79,11 @@ node_of_container(const struct node *n, const char *ref)
 {
 	const struct state *s = node_state(n);
 	struct container_found here;
-	const struct task *t;
+	const struct task *t = find_by_compose_name(s, ref);
 
+	/* This node may have an earlier container of that name. */
+	if (t != NULL && find_standalone(s, ref) == NULL)
+		return t->node_id;
 	if (node_container(n, ref, &here))
 		return NULL;
 	t = find_by_name(s, ref);

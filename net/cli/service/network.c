@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/model/follower.h"
 #include "net/cli/service/text.h"
 #include "net/cli/tree.h"
 
@@ -56,7 +57,10 @@ remove_one(struct cli *cli, struct task_spec *t, const char *name,
 	const char *id = name;
 	int rc = 0;
 
-	if (!is_in(t, name))
+	if (str_starts(name, FOLLOWER_PREFIX) &&
+	    str_eq(follower_owner(t), name + strlen(FOLLOWER_PREFIX)))
+		id = t->networks.v[0].target;
+	else if (!is_in(t, name))
 		rc = resolve(cli, name, &id, e);
 	if (rc == 0)
 		take_out(t, id);

@@ -4,6 +4,7 @@
 
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/model/follower.h"
 #include "net/cli/command.h"
 #include "net/cli/service/text.h"
 
@@ -35,6 +36,8 @@ read_field(const char *field, struct arena *a,
 		ret->target = value;
 	else if (str_eq(key, "alias"))
 		strings_add(&ret->aliases, a, value);
+	else if (str_eq(key, "ip"))
+		ret->virtual_ip = value;
 	else if (str_eq(key, "driver-opt"))
 		return read_driver_opt(value, a, ret, e);
 	else
@@ -49,6 +52,11 @@ text_to_network(const char *s, struct arena *a,
 	struct strings fields;
 
 	*ret = (struct network_attachment_config){ 0 };
+	if (str_starts(s, FOLLOWER_PREFIX) && !str_eq(s, FOLLOWER_PREFIX)) {
+		ret->target = "none";
+		ret->service = arena_strdup(a, s + strlen(FOLLOWER_PREFIX));
+		return 0;
+	}
 	if (strchr(s, '=') == NULL) {
 		ret->target = arena_strdup(a, s);
 		return 0;

@@ -2,6 +2,7 @@
 #include "exec/runner/runner.h"
 #include "net/daemon/child/child.h"
 #include "net/egress/egress.h"
+#include "net/netlink/netns.h"
 #include "net/socket/address.h"
 #include "net/socket/resolve.h"
 
@@ -28,7 +29,8 @@ int
 child_shim(int argc, char **argv)
 {
 	static const struct net_hooks net = { egress_attach, egress_loopback,
-					      resolve_address };
+					      resolve_address, netns_of,
+					      egress_unplug };
 
 	return shim_main(argc, argv, &net);
 }

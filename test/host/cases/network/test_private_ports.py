@@ -49,7 +49,7 @@ def deploy(c):
     with open(path, "w") as f:
         f.write(COMPOSE)
     run("ip", "addr", "add", STRANGER + "/24", "dev", "swarm-test")
-    c.hosts[0].swarm("stack", "deploy", "-c", path, "p")
+    c.hosts[0].swarm("stack", "deploy", "--detach", "-c", path, "p")
     return path
 
 

@@ -108,7 +108,7 @@ T(network_settings_are_checked)
 		  "operation is not permitted on predefined default network" },
 		{ NET("i", "\"Ingress\":true,"), 409, "is already present" },
 		{ "{\"Name\":\"a\",\"Driver\":\"macvlan\"}", 501,
-		  "--driver overlay" },
+		  "use the driver overlay" },
 		{ "{\"Name\":\"a\",\"Driver\":\"weave\"}", 404,
 		  "plugin \\\"weave\\\" not found" },
 		{ NET("a", "\"Scope\":\"local\","), 400,

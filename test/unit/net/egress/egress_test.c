@@ -135,7 +135,7 @@ T(a_restarted_daemon_keeps_the_network)
 	publish(&web, 1);
 	egress_close(w.egress);
 	EQ_STR(call(&w.internet, SOCK_STREAM, HOST, 8080), "one " INTERNET);
-	must(egress_open(BRIDGE, &w.egress, &w.subnet, &e), &e);
+	must(egress_open(BRIDGE, NULL, &w.egress, &w.subnet, &e), &e);
 	EQ_STR(w.subnet, "172.20.0.0/20");
 	EQ_STR(call(&w.internet, SOCK_STREAM, HOST, 8080), "one " INTERNET);
 	publish(&web, 1);
@@ -152,7 +152,7 @@ T(two_daemons_have_two_subnets)
 
 	if (!begin())
 		return;
-	must(egress_open("swarm-other", &other, &subnet, &e), &e);
+	must(egress_open("swarm-other", NULL, &other, &subnet, &e), &e);
 	EQ_STR(subnet, "172.20.16.0/20");
 	must(egress_remove(other, &e), &e);
 	egress_close(other);
@@ -175,7 +175,7 @@ T(a_subnet_in_use_is_not_chosen)
 	must(nl_open(NETLINK_ROUTE, &nl, &e), &e);
 	must(route_add(nl, &r, &e), &e);
 	nl_close(nl);
-	must(egress_open(BRIDGE, &g, &subnet, &e), &e);
+	must(egress_open(BRIDGE, NULL, &g, &subnet, &e), &e);
 	EQ_STR(subnet, "172.21.0.0/20");
 	egress_close(g);
 	end_place(&w.internet);

@@ -286,7 +286,7 @@ begin(void)
 
 	if (!new_host())
 		return false;
-	must(egress_open(BRIDGE, &w.egress, &w.subnet, &e), &e);
+	must(egress_open(BRIDGE, NULL, &w.egress, &w.subnet, &e), &e);
 	EQ_STR(w.subnet, "172.20.0.0/20");
 	w.one = new_place();
 	w.two = new_place();

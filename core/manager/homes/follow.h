@@ -1,0 +1,46 @@
+/*
+ * follow.h - the tie between a follower and its owner (core/model/follower.h).
+ * The two services are relatives, and so are the followers of one owner.
+ *
+ *  1. A follower's task is placed on the node of its owner: the task in the
+ * same slot of the other service. It names that task, and ends with it.
+ *  2. An owner is placed where its followers can run, and with their data.
+ *  3. Only the owner leaves a node by itself, and only when its relatives' data
+ *     does. For that, it has a hold on that data.
+ */
+#ifndef CORE_MANAGER_HOMES_FOLLOW_H
+#define CORE_MANAGER_HOMES_FOLLOW_H
+
+#include "core/manager/homes/view.h"
+
+struct group;
+struct plan;
+struct work;
+
+/* Returns whether the service is a follower or an owner. */
+bool follow_is_tied(struct homes_view *v, const char *service_name);
+/* Returns whether the two are different services in the same namespaces. */
+bool follow_are_relatives(const struct service *x, const struct service *y);
+
+/* Returns the task whose namespace the task t of a follower is to use, also if
+ * it was placed in this step. NULL: t must wait, and *ret_why says for what. */
+const struct task *follow_owner_of(struct plan *p, const struct task *t,
+				   const char **ret_why);
+/* Returns the node of a task of s, if s is an owner; or NULL. */
+const char *follow_node_of(struct plan *p, const struct service *s);
+
+/* What the followers of one slot need of its node. */
+struct followers_needs {
+	const char *
+		*bars; /* by the node's slot; NULL: there are no followers */
+	int64_t nano_cpus, memory_bytes;
+};
+/* No group may be open. */
+struct followers_needs follow_needs(struct controllers *m, struct plan *p,
+				    const struct service *owner, uint64_t slot);
+void follow_add_needs(struct group *g, const struct followers_needs *n);
+
+/* Marks the tasks that have to be replaced because of a relative. */
+void follow_slots(struct work *k);
+
+#endif

@@ -1,0 +1,19 @@
+/* compose_names.h - the names that "docker compose" would give the container of
+ * a stack's task. DNS knows them, and so do requests about a container. */
+#ifndef CORE_MODEL_COMPOSE_NAMES_H
+#define CORE_MODEL_COMPOSE_NAMES_H
+
+#include "core/model/objects.h"
+
+#define STACK_LABEL "com.docker.stack.namespace"
+/* Of a container: its container_name. */
+#define LABEL_CONTAINER_NAME "swarm.container-name"
+
+/* Returns STACK-SERVICE-SLOT, or NULL if t has no stack or no slot. */
+const char *compose_names_generated(const struct task *t, struct arena *a);
+/* Returns whether name is that one, or t's container_name. */
+bool compose_names_has(const struct task *t, const char *name);
+/* Of two tasks with the name, returns whether x is meant. y may be NULL. */
+bool compose_names_prefer(const struct task *x, const struct task *y);
+
+#endif
