@@ -161,3 +161,54 @@ exec {home}/bin/postgres -D /data -h 0.0.0.0 -k /tmp
         "--config.entrypoint", "/bin/start", "--config.user", "postgres",
         "--config.env", "PATH=/usr/bin:/bin", "--config.volume", "/data",
         "--config.exposedports", "5432/tcp", "--config.stopsignal", "SIGINT"])
+
+
+def fill_with_modules(packages, programs):
+    """Also copies the libraries that the packages' modules need."""
+    def fill(rootfs):
+        fill_package(packages, programs)(rootfs)
+        for path in output("dpkg", "-L", *packages).split("\n"):
+            if path.endswith(".so") and not os.path.islink(path):
+                libraries(path, rootfs)
+    return fill
+
+
+def php(where):
+    """php-fpm on port 9000, with the modules for PostgreSQL and Redis."""
+    program = sorted(glob.glob("/usr/sbin/php-fpm?*"))[-1]
+    version = program.removeprefix("/usr/sbin/php-fpm")
+    modules = ("pgsql", "igbinary", "redis")
+
+    def fill(rootfs):
+        fill_with_modules([f"php{version}-{m}" for m in modules],
+                          [program])(rootfs)
+        copy("/usr/share/zoneinfo/UTC", rootfs)
+        with open(rootfs + "/etc/php.ini", "w") as f:
+            f.writelines(f"extension={m}\n" for m in modules)
+        with open(rootfs + "/etc/fpm.conf", "w") as f:
+            f.write("[global]\nerror_log=/proc/self/fd/2\n[www]\nuser=root\n"
+                    "listen=9000\npm=static\npm.max_children=2\nclear_env=no\n")
+    return layout(where, "php", fill, [
+        word for arg in (program, "-Rc/etc/php.ini", "-y/etc/fpm.conf")
+        for word in ("--config.entrypoint", arg)] + [
+        "--config.env", "PATH=/usr/sbin:/usr/bin:/sbin:/bin",
+        "--config.stopsignal", "SIGQUIT"])
+
+
+def python(where):
+    """Debian's Python with rq and psycopg2."""
+    program = os.path.realpath("/usr/bin/python3")
+    name = os.path.basename(program)
+    packages = [f"lib{name}-minimal", f"lib{name}-stdlib"] + [
+        "python3-" + p for p in ("rq", "redis", "click", "psycopg2",
+                                 "pkg-resources", "async-timeout")]
+    return layout(
+        where, "python",
+        fill_with_modules(packages, ["/usr/bin/python3", program]),
+        ["--config.env", "PATH=/usr/bin:/bin"])
+
+
+def openvpn(where):
+    return layout(where, "openvpn", fill_package([], ["/usr/sbin/openvpn"]),
+                  ["--config.entrypoint", "/usr/sbin/openvpn", "--config.env",
+                   "PATH=/usr/sbin:/usr/bin:/sbin:/bin"])
