@@ -51,7 +51,7 @@ int receive_files(struct receiver *r);
 int receive_nodes(struct receiver *r);
 int receive_dir_attributes(struct receiver *r);
 
-/* Reads the next record of an answer. Whoever has read the last answer sets
+/* Reads the next record of an answer. The reader of the last answer sets
  * our_turn. */
 int receive_next(struct receiver *r, struct copier_record *ret);
 /* Fails in a final round if path no longer has the stamp that was listed. */

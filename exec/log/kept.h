@@ -9,8 +9,8 @@
 #include "core/agent/kept_logs.h"
 #include "exec/log/reader.h"
 
-/* Makes the log of an ended task a kept one. who has its IDs and its slot. Does
- * nothing if it has no line, or was kept before. Takes up to seconds. */
+/* Makes the log of an ended task a kept one; "who" names the task and slot.
+ * Does nothing if it has no line, or was kept before. Takes up to seconds. */
 int kept_add(const char *root, const char *service, const struct kept_log *who,
 	     struct err *e);
 

@@ -155,7 +155,7 @@ note_slots(const struct state *state, struct node_object *to)
 	}
 }
 
-/* Whoever drains a node again has mended what was in the way. */
+/* A user who drains a node again has removed the obstacle. */
 static void
 retry_moves(struct control *c, const struct node_object *n)
 {
