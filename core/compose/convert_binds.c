@@ -236,13 +236,22 @@ may_run_elsewhere(const struct project *p, const struct bind *b)
 		!mounts_within(b->old, p->home_folder, false, p->c->a));
 }
 
-/* A stack file's service that runs with the bind mount keeps it. */
+static bool
+runs_once(const struct service_spec *s)
+{
+	return mode_is_job(mode_of(s)) ||
+	       restart_condition_of(&s->task) == RESTART_NONE;
+}
+
+/* A stack file's service that runs with the bind mount keeps it. A job's files
+ * always travel, so that a change of them runs it again. */
 static bool
 is_to_travel(const struct project *p, const struct bind *b)
 {
 	if (is_written(p, b->path) || (!p->as_compose && old_mount(b) != NULL))
 		return false;
-	if (!has_travelled(p, b) && !may_run_elsewhere(p, b))
+	if (!has_travelled(p, b) && !may_run_elsewhere(p, b) &&
+	    !(p->as_compose && runs_once(b->s)))
 		return false;
 	return p->site.look(b->path) == SIGHT_FILLED ||
 	       (p->site.look(b->path) == SIGHT_SHARED && !is_on_home_node(p));
