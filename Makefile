@@ -209,7 +209,7 @@ SIM_WRAP = raft_new raft_propose raft_msg_next raft_send_held raft_on_vote \
 SIM_WRAP += state_apply gate_lets_prepare gate_lets_start agent_uses_volume \
 	node_volume_is_needed stay_is_spread homes_view_end volume_next_epoch \
 	volume_leave_home cargo_find volume_report_copy control_node_may_go \
-	cargo_of_move drain_displaces
+	cargo_of_move drain_displaces node_grace_holds_job node_grace_is_endless
 SIM_WRAP += controllers_step standby_is_possible fallback_has fallback_is_due \
 	revision_earlier revision_needs_network controllers_is_current \
 	spec_change_next

@@ -65,6 +65,7 @@ static const char *const names[BUGS] = {
 	[BUG_PRUNE] = "rule 7: any volume without a container is pruned",
 	[BUG_TWO_WRITERS] = "one writer: a task does not wait for the old one",
 	[BUG_STOP_FIRST] = "drain: all tasks of the node are stopped at once",
+	[BUG_JOB_TWICE] = "job: a task of a silent node is replaced",
 };
 
 const char *

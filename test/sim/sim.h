@@ -653,6 +653,7 @@ enum bug {
 	BUG_PRUNE,
 	BUG_TWO_WRITERS,
 	BUG_STOP_FIRST,
+	BUG_JOB_TWICE,
 	BUGS,
 };
 /* Declares the original, and begins the function that replaces it. */

@@ -129,6 +129,7 @@ void rules_start(struct host *h, const struct container *c,
 		 const struct mounted *m);
 void rules_write(struct host *h, const struct container *c,
 		 const struct mounted *m);
+void rules_run(struct host *h, const struct container *c); /* of a job */
 /* Before an order deletes or overwrites a copy, and before a prune does. */
 void rules_destroy(struct host *h, const struct copy *c);
 void rules_prune(struct host *h, const struct copy *c);
@@ -166,8 +167,9 @@ struct data {
 	LIST_OF(struct trail *) trails;
 	LIST_OF(struct turns *) turns;
 	LIST_OF(struct assignment) assignments;
-	uint64_t index;	    /* the log was checked up to here */
-	uint64_t advice_us; /* when the user last followed one */
+	struct strings given_up; /* tasks of jobs, with their hosts */
+	uint64_t index;		 /* the log was checked up to here */
+	uint64_t advice_us;	 /* when the user last followed one */
 };
 
 static inline struct data_host *

@@ -7,7 +7,7 @@
 #include "core/manager/homes/source.h"
 #include "test/sim/data/data.h"
 
-#define JOB_MS 4000 /* a job's task runs for at most so long */
+#define JOB_MS 8000 /* a job's task runs for at most so long */
 
 static const struct hold *
 hold_of(const struct task *t, const char *name)
@@ -96,8 +96,10 @@ data_begin_run(struct host *h, struct container *c)
 {
 	for (size_t i = 0; i < c->mount_count; i++)
 		rules_start(h, c, &c->mounts[i]);
-	if (data_is_job(c))
-		c->exit_us = h->w->us + dice(h->w, JOB_MS * US_PER_MS);
+	if (!data_is_job(c))
+		return;
+	rules_run(h, c);
+	c->exit_us = h->w->us + dice(h->w, JOB_MS * US_PER_MS);
 }
 
 void

@@ -10,6 +10,7 @@
 #include "core/manager/homes/stay.h"
 #include "core/node/node_impl.h"
 #include "test/sim/data/data.h"
+#include "core/manager/node_grace.h"
 
 WRAP(int, state_apply, struct state *s, struct tx *tx, uint64_t index,
      struct changes *changes, struct err *e)
@@ -147,4 +148,18 @@ WRAP(bool, drain_displaces, const struct controllers *m, const struct task *t)
 {
 	return (planted_bug == BUG_STOP_FIRST && t->holds.count == 0) ||
 	       __real_drain_displaces(m, t);
+}
+
+WRAP(bool, node_grace_holds_job, const struct state *state,
+     const struct task *t)
+{
+	return planted_bug != BUG_JOB_TWICE &&
+	       __real_node_grace_holds_job(state, t);
+}
+
+WRAP(bool, node_grace_is_endless, const struct state *state,
+     const struct task *t)
+{
+	return (planted_bug != BUG_JOB_TWICE || t->holds.count > 0) &&
+	       __real_node_grace_is_endless(state, t);
 }

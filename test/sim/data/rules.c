@@ -7,6 +7,7 @@
 #include "core/model/naming.h"
 #include "core/node/node_impl.h"
 #include "test/sim/data/data.h"
+#include "core/codec/strings.h"
 
 struct turns *
 rules_turns(struct world *w, const char *name)
@@ -173,6 +174,29 @@ rules_start(struct host *h, const struct container *c, const struct mounted *m)
 	l->task_id = data_keep(h->w, c->task_id);
 	l->volume_id = m->id;
 	l->service_id = m == c->mounts ? c->service_id : NULL;
+}
+
+/* These jobs run one task at a time. */
+void
+rules_run(struct host *h, const struct container *c)
+{
+	const struct strings *given_up = &h->w->data->given_up;
+
+	for (int i = 0; i < h->w->host_count; i++)
+		for (size_t k = 0; k < h->w->hosts[i].container_count; k++) {
+			const struct container *x =
+				&h->w->hosts[i].containers[k];
+
+			if (x != c && x->phase == RUNNER_PHASE_RUNNING &&
+			    str_eq(x->service_id, c->service_id) &&
+			    !strings_has(given_up, x->task_id) &&
+			    !strings_has(given_up, c->task_id))
+				world_fail(h->w,
+					   "job: task %.5s starts on %s while "
+					   "%.5s runs on %s",
+					   c->task_id, h->name, x->task_id,
+					   h->w->hosts[i].name);
+		}
 }
 
 /* ---- copies that go ------------------------------------------------------ */

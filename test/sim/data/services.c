@@ -21,6 +21,7 @@ const struct data_service data_services[] = {
 	{ "cache", HABIT_GIVES_UP, 7, { "cache" }, "" },
 	{ "agent", HABIT_GLOBAL, 8, { "state" }, NULL },
 	{ "web", HABIT_NO_DATA, 9, { NULL }, "" },
+	{ "chore", HABIT_JOB, 12, { NULL }, "" },
 	{ "here", HABIT_APART, 10, { "own" }, "==h0" },
 	{ "there", HABIT_APART, 11, { "own" }, "!=h0" },
 };

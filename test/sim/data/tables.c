@@ -6,6 +6,8 @@
 #include "core/model/naming.h"
 #include "core/node/node_impl.h"
 #include "test/sim/data/data.h"
+#include "core/codec/strings.h"
+#include "core/manager/node_grace.h"
 
 /* One transaction. */
 struct entry {
@@ -275,6 +277,32 @@ note_adopted(const struct entry *e, const struct task *t)
 		}
 }
 
+/* A host is given up if it is removed, leaves, is drained while it is down, or
+ * is down for a day. */
+static void
+note_given_up(const struct entry *e, const struct task *t)
+{
+	const struct node_object *n =
+		state_get(e->st, OBJECT_NODE, str_or(t->node_id, ""));
+
+	if (t->job_iteration != NULL && !str_empty(t->node_id) &&
+	    (n == NULL || t->status.state == TASK_ORPHANED ||
+	     (n->status.state == NODE_DOWN &&
+	      (n->spec.availability == NODE_DRAIN ||
+	       !node_grace_is_silent(n)))))
+		strings_add(&e->w->data->given_up, &e->w->data->arena,
+			    data_keep(e->w, t->head.id));
+}
+
+static void
+node_changed(const struct entry *e, const struct node_object *n)
+{
+	struct task_span all = state_tasks_of_node(e->st, n->head.id);
+
+	for (size_t i = 0; i < all.count; i++)
+		note_given_up(e, all.v[i]);
+}
+
 static void
 task_changed(const struct entry *e, const struct task *x, const struct task *y)
 {
@@ -290,6 +318,7 @@ task_changed(const struct entry *e, const struct task *x, const struct task *y)
 			(struct assignment){ data_keep(e->w, y->head.id),
 					     e->index };
 	note_adopted(e, y);
+	note_given_up(e, y);
 	if (!str_empty(y->status.err) &&
 	    (x == NULL || !str_eq(x->status.err, y->status.err)))
 		world_trace(e->w, "task %.5s: %s", y->head.id, y->status.err);
@@ -362,5 +391,7 @@ tables_check(struct host *h, uint64_t index, const struct changes *all)
 			task_changed(&e, c->before, c->after);
 		else if (c->type == OBJECT_NODE && c->after == NULL)
 			node_removed(&e, c->before);
+		if (c->type == OBJECT_NODE)
+			node_changed(&e, c->after ? c->after : c->before);
 	}
 }

@@ -448,19 +448,38 @@ move_to(struct command *c, const char *name, const char *to)
 	}
 }
 
+/* After the faults, a node that is still down is gone for good. */
+static void
+give_node_up(struct command *c)
+{
+	struct object_span all = state_all(c->st, OBJECT_NODE);
+
+	for (size_t i = 0; i < all.count && c->q.op == 0; i++) {
+		const struct node_object *n = all.v[i];
+
+		if (n->status.state == NODE_DOWN &&
+		    n->spec.availability != NODE_DRAIN)
+			set_availability(c, n, NODE_DRAIN);
+	}
+}
+
 /* The user abandons data that is lost, or that stands in the way of the
  * constraints, but no other. A volume has to follow its own service unasked. */
 void
 user_follow_advice(struct world *w, const struct service *s, const char *error)
 {
 	const char *advice = strstr(str_or(error, ""), "\"swarm volume ");
+	bool of_job = strstr(str_or(error, ""), "\"swarm node drain ") != NULL;
 	struct command c = { w, .st = node_state(admin_leader(w)->node) };
 	char verb[16] = "", name[32] = "", on[32] = "";
 
-	if (advice == NULL || w->us < w->data->advice_us + ADVICE_US)
+	if ((advice == NULL && !of_job) ||
+	    w->us < w->data->advice_us + ADVICE_US)
 		return;
-	if (sscanf(advice, "\"swarm volume %15s %31[^ \"] --on %31[^\"]", verb,
-		   name, on) == 2)
+	if (of_job)
+		give_node_up(&c);
+	else if (sscanf(advice, "\"swarm volume %15s %31[^ \"] --on %31[^\"]",
+			verb, name, on) == 2)
 		(void)sscanf(advice, "\"swarm volume move %*s %31[^\"]", on);
 	if (str_eq(verb, "abandon") &&
 	    (has_lost(&c, name, on) || strstr(error, "constraints") != NULL)) {
