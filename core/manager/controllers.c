@@ -156,6 +156,7 @@ concerns_controllers(const struct task *before, const struct task *after)
 		       str_empty(before->status.err) !=
 			       str_empty(after->status.err);
 	return before->status.state <= TASK_PENDING || standby_is(after) ||
+	       (after->holds.count > 0 && after->status.state >= TASK_READY) ||
 	       after->status.state >= TASK_RUNNING;
 }
 

@@ -10,6 +10,7 @@
 #include "core/model/follower.h"
 #include "core/model/naming.h"
 #include "core/manager/update/standby.h"
+#include "core/manager/upgrade.h"
 
 static const struct hold *
 hold_of(const struct task *t, const char *name)
@@ -233,6 +234,18 @@ is_active(const struct draft *d)
 	       task_occupies_node(draft_task(d));
 }
 
+/* A task that runs goes on until the next one is prepared, if their node keeps
+ * the two from writing at once. */
+static bool
+is_its_turn(struct work *k, const struct task *next, const struct task *old)
+{
+	const struct node_object *n = homes_node(&k->p->homes, old->node_id);
+
+	return next->status.state >= TASK_READY ||
+	       old->status.state != TASK_RUNNING || n == NULL ||
+	       upgrade_is_due(n);
+}
+
 static void
 stop_for_data(struct work *k, const struct slot *slot)
 {
@@ -246,7 +259,7 @@ stop_for_data(struct work *k, const struct slot *slot)
 		if (!is_active(d) || t->holds.count == 0)
 			continue;
 		if (newest != NULL && !waits &&
-		    (waits_for(newest, t) ||
+		    ((waits_for(newest, t) && is_its_turn(k, newest, t)) ||
 		     (t->status.state < TASK_STARTING && waits_for(t, newest))))
 			plan_desire(k->p, d, TASK_SHUTDOWN);
 		else if (!t->follows_data &&
