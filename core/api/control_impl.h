@@ -168,9 +168,9 @@ void control_service_change(struct control *c, const struct service *s,
 			    struct service_spec *spec);
 /* Goes to the last version that worked: core/manager/update/revision.h. */
 void control_service_roll_back(struct control *c, const struct service *s);
-/* Returns whether s has failed tasks that a deployment would try again. */
-bool control_service_is_failing(const struct state *state,
-				const struct service *s);
+/* Counts the failed tasks of s that a deployment would try again. */
+uint64_t control_count_failing(const struct state *state,
+			       const struct service *s);
 /* Keeps the old spelling of the image if an update means the same one: Docker's
  * client adds ":latest" to an image without a tag, and that would replace every
  * task. */

@@ -45,7 +45,7 @@ starts_tasks(const struct state *state, const struct service *s,
 	return s->job != NULL || update_is_paused(s) ||
 	       !model_equal(&task_spec_type, &was.task, &is.task) ||
 	       !endpoint_spec_same(was.endpoint, is.endpoint) ||
-	       control_service_is_failing(state, s);
+	       control_count_failing(state, s) > 0;
 }
 
 static void

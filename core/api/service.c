@@ -16,6 +16,7 @@
 #include "core/manager/update/revision.h"
 #include "core/model/image/pin.h"
 #include "core/manager/update/fallback.h"
+#include "core/manager/update/standby.h"
 
 #define UPDATED "{\"Warnings\":null}\n"
 
@@ -41,7 +42,8 @@ control_count_tasks(const struct state *state, const struct service *s,
 		ret->running_tasks += state_task_runs(state, t) &&
 				      t->desired_state <= TASK_RUNNING;
 		ret->desired_tasks +=
-			per_node && t->desired_state <= TASK_RUNNING;
+			per_node && t->desired_state <= TASK_RUNNING &&
+			!(standby_is(t) && t->status.state < TASK_READY);
 	}
 }
 
@@ -233,16 +235,18 @@ propose(struct control *c, const struct service *from, struct service *to)
 	control_propose(c, 200, UPDATED);
 }
 
-bool
-control_service_is_failing(const struct state *state, const struct service *s)
+uint64_t
+control_count_failing(const struct state *state, const struct service *s)
 {
 	struct task_span all = state_tasks_of_service(state, s->head.id);
+	uint64_t count = 0;
 
-	for (size_t i = 0; i < all.count && s->job == NULL; i++)
-		if (restart_needs_retry(state, all.v[i]) &&
-		    controllers_is_current(state, s, all.v[i]))
-			return true;
-	return false;
+	if (s->job != NULL || update_is_active(s))
+		return 0;
+	for (size_t i = 0; i < all.count; i++)
+		count += restart_needs_retry(state, all.v[i]) &&
+			 controllers_is_current(state, s, all.v[i]);
+	return count;
 }
 
 /* The cause of a failure may have been mended, perhaps by a new image. */
@@ -266,8 +270,7 @@ static void
 resume(struct control *c, const struct service *from, const char *auth)
 {
 	bool again = update_is_paused(from) ||
-		     (!update_is_active(from) &&
-		      control_service_is_failing(c->env->state, from));
+		     control_count_failing(c->env->state, from) > 0;
 	struct service *s;
 
 	if (!again && !update_was_undone(from) &&

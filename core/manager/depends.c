@@ -252,7 +252,7 @@ wait_for(const struct state *state, const struct service *s,
 			name);
 	if (update_has_failed(to))
 		return arena_printf(
-			a, "waiting for service %s, whose update has failed",
+			a, "waiting for service %s" UPDATE_DEPENDENCY_FAILED,
 			name);
 	if (!holds(state, to, d->condition))
 		return arena_printf(a, "waiting for service %s %s", name,

@@ -11,6 +11,9 @@ bool update_is_paused(const struct service *s);
 /* Returns whether the managers have rolled back a failed update. */
 bool update_was_undone(const struct service *s);
 
+/* The end of an update's message while it waits for such a service. */
+#define UPDATE_DEPENDENCY_FAILED ", whose update has failed"
+
 /* Docker's message for a failed update, which the service keeps, is no
  * sentence. Reads its parts; returns false for any other message. */
 struct update_failure {

@@ -14,6 +14,7 @@
 struct slot_view {
 	const struct task *now; /* the newest one with the current spec */
 	bool has_run;
+	bool displaces; /* it takes the place of a task that was to go on */
 	size_t count;
 };
 
@@ -28,6 +29,10 @@ look_at(const struct service *s, const struct task_span *span, uint64_t slot)
 		if (t->slot != slot)
 			continue;
 		v.count++;
+		v.displaces |= t->spec_version == s->spec_version
+				       ? t->stands_by
+				       : t->status.state == TASK_RUNNING &&
+						 task_is_wanted(t);
 		if (t->spec_version != s->spec_version)
 			continue;
 		v.has_run |= t->running_at != 0;
@@ -38,12 +43,13 @@ look_at(const struct service *s, const struct task_span *span, uint64_t slot)
 }
 
 /* Returns true if a running task was stopped for a new one that does not run
- * yet. */
+ * yet. The slots that an earlier update has cost are all replaced at once. */
 static bool
 is_in_turn(const struct slot_view *v)
 {
-	return v->now != NULL && v->now->took_turn && !v->now->update_failed &&
-	       !v->has_run && v->count < HISTORY_MIN &&
+	return v->now != NULL && v->now->took_turn && v->displaces &&
+	       !v->now->update_failed && !v->has_run &&
+	       v->count < HISTORY_MIN &&
 	       v->now->desired_state <= TASK_RUNNING &&
 	       v->now->status.state >= TASK_ASSIGNED &&
 	       v->now->status.state < TASK_RUNNING;

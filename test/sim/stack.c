@@ -96,20 +96,25 @@ labels_of(const struct object *o)
 }
 
 /* Counts the stack's objects of a type. Returns false if two of the stack are
- * of different deployments. */
+ * of different deployments. A rollback, which leaves no notes for another one,
+ * takes a service to the last deployment in which it worked. */
 static bool
 count(const struct state *s, enum object_type type, const char **deployed,
       unsigned *ret)
 {
+	bool may_differ = type == OBJECT_SERVICE &&
+			  state_named(s, OBJECT_STACK, STACK) == NULL;
+
 	for (size_t i = 0; i < state_count(s, type); i++) {
 		const struct kvs *labels = labels_of(state_at(s, type, i));
 		const char *mine = kvs_get(labels, LABEL);
 
 		if (!str_eq(kvs_get(labels, STACK_LABEL), STACK))
 			continue;
-		if (*deployed != NULL && !str_eq(*deployed, mine))
+		if (*deployed == NULL)
+			*deployed = mine;
+		if (!may_differ && !str_eq(*deployed, mine))
 			return false;
-		*deployed = mine;
 		++*ret;
 	}
 	return true;

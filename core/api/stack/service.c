@@ -10,7 +10,6 @@
 #include "core/model/naming.h"
 #include "core/model/status.h"
 #include "core/manager/job.h"
-#include "core/manager/controllers_impl.h"
 
 /* ---- specs --------------------------------------------------------------- */
 
@@ -111,16 +110,24 @@ stack_service_foresee(struct stack_work *w, const struct service *from,
 	stack_foresee(w, s);
 }
 
+static void
+note_field(struct stack_work *w, struct stack_field f, struct diff *d)
+{
+	d->v = arena_dup(w->c->a, &f, sizeof(f));
+	d->count = 1;
+}
+
 /* Deploying the same spec again resumes a paused update. */
 static void
 note_resumed(struct stack_work *w, const struct service *from, struct diff *d)
 {
-	d->v = arena_alloc(w->c->a, sizeof(*d->v));
-	d->v[d->count++] = (struct stack_field){
-		"UpdateStatus.State",
-		enum_name(&update_state_names, from->update_status->state),
-		enum_name(&update_state_names, UPDATE_UPDATING)
-	};
+	note_field(w,
+		   (struct stack_field){
+			   "UpdateStatus.State",
+			   enum_name(&update_state_names,
+				     from->update_status->state),
+			   enum_name(&update_state_names, UPDATE_UPDATING) },
+		   d);
 }
 
 struct stack_change *
@@ -142,15 +149,19 @@ note_change(struct stack_work *w, const struct service *from,
 		state_get(w->branch, OBJECT_SERVICE, from->head.id);
 	bool runs = runs_again(w, from, to);
 	struct stack_change *noted = NULL;
+	uint64_t failing = control_count_failing(w->c->env->state, from);
 	struct diff d = { 0 };
 
 	if (!model_equal(&service_spec_type, &from->spec, to)) {
 		noted = stack_note_service(w, from, to);
 	} else if (update_is_paused(from)) {
 		note_resumed(w, from, &d);
-	} else if (!runs &&
-		   (update_is_active(from) ||
-		    !control_service_is_failing(w->c->env->state, from))) {
+	} else if (failing > 0) {
+		note_field(w,
+			   (struct stack_field){ "Tasks", "failed",
+						 "started again" },
+			   &d);
+	} else if (!runs) {
 		stack_note(w, STACK_UNCHANGED, &from->head, NULL);
 		return;
 	}
@@ -158,6 +169,8 @@ note_change(struct stack_work *w, const struct service *from,
 		noted = stack_note(w, STACK_UPDATE, &from->head, &d);
 	noted->runs = runs;
 	stack_note_tasks(w, noted, next);
+	if (noted->tasks == 0)
+		noted->tasks = failing;
 }
 
 /* ---- all services -------------------------------------------------------- */

@@ -81,7 +81,7 @@ is_unsettled(const struct state *state, const char *service)
 	       (revision_returns_to_fallback(s) ||
 		(s->update_status != NULL && s->previous_spec == NULL) ||
 		(s->job != NULL ? job_has_given_up(state, s)
-				: control_service_is_failing(state, s)));
+				: control_count_failing(state, s) > 0));
 }
 
 static bool

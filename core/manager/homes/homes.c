@@ -166,12 +166,22 @@ task_matters(const struct controllers *m, const struct task *x,
 		y->status.state >= TASK_RUNNING);
 }
 
+/* Says what an update waits for. A move may follow when that changes. */
+static const char *
+update_text(const struct service *s)
+{
+	return s->update_status != NULL ? s->update_status->message : NULL;
+}
+
 static void
 service_changed(struct controllers *m, const struct service *x,
 		const struct service *y)
 {
-	if (x != NULL && y != NULL && x->spec_version == y->spec_version)
+	if (x != NULL && y != NULL && x->spec_version == y->spec_version) {
+		m->homes.due |= has_sources(y) &&
+				!str_eq(update_text(x), update_text(y));
 		return;
+	}
 	m->homes.due |= m->homes.watches_tasks || m->homes.has_followers;
 	if (!has_sources(x) && !has_sources(y))
 		return;

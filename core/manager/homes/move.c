@@ -9,6 +9,7 @@
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/stay.h"
 #include "core/model/naming.h"
+#include "core/manager/depends.h"
 
 #define MOVES_FROM_MAX 2 /* that begin by themselves, from one node at once */
 #define LOOK_MS 5000	 /* for a target, while there is none */
@@ -446,6 +447,24 @@ bring_back(struct mover *w, const struct cargo *c, const struct node_object *to)
 		send_to(w, c, to)->asked = true;
 }
 
+/* New constraints do not stop a task that works while the update that brings
+ * them cannot go on. */
+static bool
+is_held_up(struct mover *w, const struct cargo *c)
+{
+	for (uint32_t i = 0; i < c->passengers.count; i++) {
+		const struct service *s = c->passengers.v[i].s;
+
+		if (s->fallback == NULL || stay_suits(&s->spec.task, c->from) ||
+		    !stay_suits(&s->fallback->spec.task, c->from))
+			continue;
+		if (update_is_paused(s) ||
+		    depends_wait(w->v->state, s, &w->v->arena) != NULL)
+			return true;
+	}
+	return false;
+}
+
 static void
 consider(struct mover *w, const struct volume_object *o)
 {
@@ -465,7 +484,8 @@ consider(struct mover *w, const struct volume_object *o)
 		return;
 	if (homes_move_of(w->v, o->head.id) != NULL)
 		judge(w, &c, VERDICT_MOVES, NULL);
-	else if (n->spec.availability == NODE_DRAIN || !cargo_suits(&c, n))
+	else if (n->spec.availability == NODE_DRAIN ||
+		 (!cargo_suits(&c, n) && !is_held_up(w, &c)))
 		leave(w, &c);
 	else if (back != NULL && back != n)
 		bring_back(w, &c, back);

@@ -237,7 +237,8 @@ has_cost(const struct work *k, const struct task *t)
 static bool
 keeps_turn(const struct work *k, const struct task *t)
 {
-	return has_cost(k, t) && t->spec_version != k->s->spec_version &&
+	return t != NULL && t->spec_version != k->s->spec_version &&
+	       has_cost(k, t) &&
 	       (t->status.state != TASK_RUNNING ||
 		(t->update_failed && !update_has_lasted(k, t))) &&
 	       !update_is_dirty(k, t);

@@ -472,7 +472,9 @@ cmd_service_rollback(struct cli *cli, const struct parsed *p)
 	int rc = read_service(cli, ref, &service, &e);
 
 	if (rc == 0)
-		rc = update_service(cli, service, "previous", &e);
+		rc = edit_rollback_error(
+			cli, ref, update_service(cli, service, "previous", &e),
+			&e);
 	if (rc == 0)
 		id = arena_strdup(&cli->arena, tree_str(service, "ID"));
 	json_decref(service);

@@ -84,5 +84,8 @@ struct container_spec *container_of_spec(struct service_spec *s,
  * was read. The edit is then made again, up to EDIT_TRIES_MAX times in all. */
 #define EDIT_TRIES_MAX 10
 bool edit_lost_race(const struct err *e);
+/* Returns r, the result of a rollback, with Docker's error in our words. */
+int edit_rollback_error(struct cli *cli, const char *service, int r,
+			struct err *e);
 
 #endif

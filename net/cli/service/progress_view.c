@@ -133,6 +133,11 @@ progress_look(const struct service *s, struct task_list *tasks, struct arena *a,
 	outcome_of(s, tasks->v, tasks->count, a, &v->outcome);
 	if (updater_decides(s))
 		v->outcome.failure = NULL;
+	if (is_updating(v) && v->outcome.waiting == NULL &&
+	    str_ends(str_or(v->update_message, ""), UPDATE_DEPENDENCY_FAILED))
+		v->outcome.waiting =
+			arena_printf(a, "%s is still %s; see: swarm problems",
+				     s->spec.name, v->update_message);
 	if (is_updating(v))
 		v->outcome.old_failure = NULL;
 	if (v->is_job)

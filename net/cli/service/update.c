@@ -471,21 +471,16 @@ edit_lost_race(const struct err *e)
 	return strstr(e->msg, "update out of sequence") != NULL;
 }
 
-static int
-roll_back(struct cli *cli, const struct parsed *p, const struct service *s,
-	  struct err *e)
+int
+edit_rollback_error(struct cli *cli, const char *service, int r, struct err *e)
 {
-	int r = post_update(cli, p, s, "&rollback=previous", e);
-
 	if (r == 0 || strstr(e->msg, "does not have a previous spec") == NULL)
 		return r;
-	return err_set(e, r,
-		       "service %s has no earlier version to go back to: %s",
-		       cli_clean(&cli->arena, s->spec.name),
-		       s->update_status != NULL
-			       ? "its last update was rolled back already"
-			       : "it was not updated since it was created or "
-				 "last rolled back");
+	return err_set(
+		e, r,
+		"service %s has no earlier version to go back to: it was "
+		"not updated yet, or its last update was rolled back",
+		cli_clean(&cli->arena, service));
 }
 
 static int
@@ -498,7 +493,9 @@ update_once(struct cli *cli, const struct parsed *p, struct service *s,
 	*s = (struct service){ 0 };
 	r = read_service(cli, p->args.v[0], s, e);
 	if (r == 0 && flag_bool(p, "rollback"))
-		return roll_back(cli, p, s, e);
+		return edit_rollback_error(
+			cli, p->args.v[0],
+			post_update(cli, p, s, "&rollback=previous", e), e);
 	/* The managers keep such fields for clients that do not know them. */
 	if (model_flagged_field(&service_spec_type, &s->spec, FIELD_NEWER))
 		query = "&complete=1";

@@ -21,12 +21,11 @@ WRAP(bool, standby_is_possible, const struct work *k, const struct task *old)
 	       __real_standby_is_possible(k, old);
 }
 
-/* The tasks of failed updates then look as if they had cost nothing. */
-WRAP(bool, fallback_has, const struct service *s, const struct task *t)
+/* The updater then sees no turn that a task has taken earlier. */
+WRAP(const struct task *, slot_newest_wanted, const struct slot *s)
 {
-	return __real_fallback_has(s, t) ||
-	       (planted_bug == BUG_NEW_TURNS && s->fallback != NULL &&
-		t->took_turn && t->status.state >= TASK_ASSIGNED);
+	return planted_bug != BUG_NEW_TURNS ? __real_slot_newest_wanted(s)
+					    : NULL;
 }
 
 WRAP(bool, fallback_is_due, struct work *k, const struct slot *slot,

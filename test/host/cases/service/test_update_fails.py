@@ -118,8 +118,8 @@ def test_a_task_stays_until_its_successor_is_prepared():
         n.service("web", "--publish", "mode=host,published=8080,target=80",
                   "--update-monitor", "100ms")
         before = [t["ID"] for t in n.live("web")]
-        check_in("has no earlier version", n.update("web", "--rollback",
-                                                    ok=False))
+        check_in("has no earlier version", n.swarm("service", "rollback", "web",
+                                                   ok=False))
         check_in("No such image", n.update("web", "--image", "localhost/typo:1",
                                            ok=False))
         check([t["ID"] for t in n.live("web")] == before, "it still runs")
