@@ -235,12 +235,11 @@ named() {
 	done <"$tmp/said"
 }
 
-# swarm-compose(7) names all keys of services, and all without an effect.
+# swarm-compose(7) names all keys of services.
 keys() {
 	is_read swarm-compose || return
 	tr -cs 'a-z0-9_' '\n' <"$man/swarm-compose.7" | sort -u >"$tmp/said"
-	sed -n 's/.*[DY](.*"services\.\([a-z0-9_]*\)".*/\1/p
-		s/.*IGNORED(".*\.\([a-z0-9_]*\)").*/\1/p' core/compose/keys.c |
+	sed -n 's/.*[DY](.*"services\.\([a-z0-9_]*\)".*/\1/p' core/compose/keys.c |
 		sort -u >"$tmp/have"
 	passed=$((passed + $(comm -12 "$tmp/have" "$tmp/said" | wc -l)))
 	for key in $(comm -23 "$tmp/have" "$tmp/said"); do

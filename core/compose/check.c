@@ -249,11 +249,6 @@ check_place(struct checker *c, const struct cursor *p)
 		mistakes_add(&c->mistakes, e.msg);
 		return;
 	}
-	if (p->key != NULL && p->key->fate == KEY_IGNORED) {
-		if (has_effect(p->d))
-			cursor_notice(p, c->notices, c->a, "has no effect");
-		return;
-	}
 	if (p->key != NULL && check_form(c, p, &e) < 0) {
 		mistakes_add(&c->mistakes, e.msg);
 		return;

@@ -1,11 +1,14 @@
 /* convert.c - see compose.h: the stack as a whole. */
 #include <errno.h>
+#include <string.h>
 
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/compose/convert_impl.h"
 #include "core/compose/value.h"
 #include "core/codec/strings.h"
+
+#define NAME_CHARS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-"
 
 const char *
 convert_name(const struct convert *c, const char *key)
@@ -106,6 +109,7 @@ name_stack(struct convert *c)
 {
 	const struct compose_input *in = c->in;
 	const char *name = in->project != NULL ? in->project->name : in->stack;
+	struct cursor at;
 
 	if (str_empty(name))
 		name = scalar_text(doc_get(c->top.d, "name"));
@@ -114,6 +118,10 @@ name_stack(struct convert *c)
 			       "the stack has no name: give one, or write "
 			       "\"name:\" in %s",
 			       c->top.d->file);
+	if (name[strspn(name, NAME_CHARS)] != '\0' && fill_get(&c->top, "name", &at) &&
+	    str_eq(scalar_text(at.d), name))
+		return cursor_fail(&at, c->e,
+				   "a stack's name has only the letters a to z, digits, \"-\" and \"_\"");
 	c->stack->name = name;
 	return 0;
 }

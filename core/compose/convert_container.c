@@ -114,36 +114,92 @@ set_capabilities(const struct convert *c, const struct cursor *p,
 	return 0;
 }
 
+/* The client reads the profile, as Docker's does. */
+static int
+set_seccomp(const struct convert *c, const struct cursor *p, const char *value,
+	    struct privileges *ret)
+{
+	struct seccomp_opts *s = arena_alloc(c->a, sizeof(*s));
+
+	if (str_eq(value, "builtin"))
+		return 0;
+	ret->seccomp = s;
+	s->mode = str_eq(value, "unconfined") ? "unconfined" : "custom";
+	return str_eq(value, "unconfined")
+		       ? 0
+		       : convert_read_file(c, p, value, &s->profile);
+}
+
+/* Reads "disable" or "type:container_t". Returns false for anything else. */
+static bool
+set_selinux(const struct convert *c, const char *value, struct privileges *p)
+{
+	struct selinux_context *s =
+		p->selinux != NULL ? p->selinux : arena_alloc(c->a, sizeof(*s));
+	const char **part = str_starts(value, "user:")	  ? &s->user
+			    : str_starts(value, "role:")  ? &s->role
+			    : str_starts(value, "type:")  ? &s->type
+			    : str_starts(value, "level:") ? &s->level
+							  : NULL;
+
+	p->selinux = s;
+	if (part != NULL)
+		*part = strchr(value, ':') + 1;
+	s->disable |= str_eq(value, "disable");
+	return part != NULL || str_eq(value, "disable");
+}
+
+static int
+set_security_option(const struct convert *c, const struct cursor *p,
+		    const char *text, struct privileges *ret)
+{
+	size_t len = strcspn(text, ":=");
+	const char *name = arena_strndup(c->a, text, len);
+	const char *value = text + len + (text[len] != '\0');
+
+	if (str_eq(name, "seccomp") && *value != '\0')
+		return set_seccomp(c, p, value, ret);
+	if (str_eq(name, "no-new-privileges")) {
+		ret->no_new_privileges = !str_eq(value, "false");
+	} else if (str_eq(name, "apparmor") && str_eq(value, "unconfined")) {
+		ret->apparmor = arena_alloc(c->a, sizeof(*ret->apparmor));
+		ret->apparmor->mode = "disabled";
+	} else if (!(str_eq(name, "apparmor") &&
+		     str_eq(value, "docker-default")) &&
+		   !(str_eq(name, "label") && set_selinux(c, value, ret))) {
+		return cursor_fail(p, c->e,
+				   "\"%.80s\" is not supported: remove it, or "
+				   "write no-new-privileges, seccomp=FILE, "
+				   "seccomp=unconfined, apparmor=unconfined or "
+				   "label=disable",
+				   text);
+	}
+	return 0;
+}
+
 static int
 set_security(const struct convert *c, const struct cursor *p,
 	     struct privileges *ret)
 {
 	struct value v = { 0 };
 	struct cursor at;
+	int r = fill_value(p, "security_opt", c->a, &at, &v, c->e);
 
-	if (fill_value(p, "security_opt", c->a, &at, &v, c->e) < 0)
-		return -EINVAL;
-	for (uint32_t i = 0; i < v.texts.count; i++) {
-		const char *s = v.texts.v[i];
-		size_t len = strcspn(s, ":=");
-		bool off = s[len] != '\0' && str_eq(s + len + 1, "unconfined");
+	for (uint32_t i = 0; r >= 0 && i < v.texts.count; i++)
+		r = set_security_option(c, &at, v.texts.v[i], ret);
+	return r < 0 ? r : 0;
+}
 
-		if (str_eq(s, "no-new-privileges") ||
-		    str_eq(s, "no-new-privileges:true") ||
-		    str_eq(s, "no-new-privileges=true")) {
-			ret->no_new_privileges = true;
-		} else if (off && str_starts(s, "seccomp")) {
-			ret->seccomp = arena_alloc(c->a, sizeof(*ret->seccomp));
-			ret->seccomp->mode = "unconfined";
-		} else if (off && str_starts(s, "apparmor")) {
-			ret->apparmor =
-				arena_alloc(c->a, sizeof(*ret->apparmor));
-			ret->apparmor->mode = "disabled";
-		} else {
-			convert_notice(c, &at, "\"%.80s\" has no effect", s);
-		}
-	}
-	return 0;
+/* Containers have the users of their host. */
+static int
+check_user_namespace(const struct convert *c, const struct cursor *p)
+{
+	const char *mode = scalar_text(doc_get(p->d, "userns_mode"));
+	struct cursor at;
+
+	if (!fill_get(p, "userns_mode", &at) || str_empty(mode) || str_eq(mode, "host"))
+		return 0;
+	return cursor_fail(&at, c->e, "swarm has no user namespaces: remove the key, and set \"user\"");
 }
 
 static int
@@ -289,7 +345,7 @@ convert_container(const struct convert *c, const struct cursor *p,
 	convert_label(c, &ret->labels);
 	set_entrypoint(c, p, ret);
 	set_domain(c, p, ret);
-	if (set_capabilities(c, p, ret) < 0 ||
+	if (check_user_namespace(c, p) < 0 || set_capabilities(c, p, ret) < 0 ||
 	    set_security(c, p, ret->privileges) < 0 ||
 	    set_hosts(c, p, &ret->hosts) < 0 || set_ulimits(c, p, ret) < 0 ||
 	    set_health(c, p, ret) < 0)

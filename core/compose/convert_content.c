@@ -81,9 +81,9 @@ convert_files(const struct convert *c, const struct cursor *p,
 
 /* ---- the stack's own ----------------------------------------------------- */
 
-static int
-read_file(const struct convert *c, const struct cursor *p, const char *file,
-	  struct bytes *ret)
+int
+convert_read_file(const struct convert *c, const struct cursor *p,
+		  const char *file, struct bytes *ret)
 {
 	const char *path = compose_path(compose_folder(c->in, c->a),
 					c->in->home, file, c->a);
@@ -127,7 +127,7 @@ read_data(const struct convert *c, const struct cursor *p, struct bytes *ret)
 				   "has more than one of: file, environment, "
 				   "content");
 	if (file != NULL)
-		return read_file(c, p, file, ret);
+		return convert_read_file(c, p, file, ret);
 	if (name != NULL) {
 		int rc = read_variable(c, name, &text);
 

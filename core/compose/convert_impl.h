@@ -97,6 +97,9 @@ int convert_networks(struct convert *c);
 int convert_files(const struct convert *c, const struct cursor *p,
 		  struct container_spec *ret);
 int convert_contents(struct convert *c);
+/* Reads a file of the project, which p names. */
+int convert_read_file(const struct convert *c, const struct cursor *p,
+		      const char *file, struct bytes *ret);
 /* Last: decides where the sources of bind mounts are. */
 int convert_binds(struct convert *c);
 

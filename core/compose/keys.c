@@ -13,6 +13,7 @@
 #define RESTART TASK "RestartPolicy."
 #define GENERIC "services.deploy.resources.reservations.generic_resources"
 #define HOST CONTAINER "HostConfig."
+#define MAC "swarm chooses the address; remove the key"
 
 #define USED(type, path, to)                                                   \
 	{                                                                      \
@@ -25,10 +26,6 @@
 #define SILENT(type, path)                                                     \
 	{                                                                      \
 		KEY_##type, KEY_SILENT, sizeof(path) - 1, path, NULL           \
-	}
-#define IGNORED(path)                                                          \
-	{                                                                      \
-		KEY_ANY, KEY_IGNORED, sizeof(path) - 1, path, NULL             \
 	}
 #define REFUSED(path, instead)                                                 \
 	{                                                                      \
@@ -219,9 +216,12 @@ static const struct key keys[] = {
 	READ(TEXT, "services.networks.ipv6_address"),
 	USED(TEXTS, "services.networks.aliases", "Aliases"),
 	USED(PAIRS, "services.networks.driver_opts", "DriverOpts"),
-	IGNORED("services.networks.link_local_ips"),
-	IGNORED("services.networks.mac_address"),
-	IGNORED("services.networks.interface_name"),
+	REFUSED("services.networks.link_local_ips",
+		"write ipv4_address"),
+	REFUSED("services.networks.mac_address",
+		MAC),
+	REFUSED("services.networks.interface_name",
+		"swarm names the interfaces; remove the key"),
 	SILENT(INTEGER, "services.networks.gw_priority"),
 	SILENT(INTEGER, "services.networks.priority"),
 
@@ -308,12 +308,15 @@ static const struct key keys[] = {
 
 	SILENT(ANY, "services.annotations"),
 	SILENT(ANY, "services.attach"),
-	IGNORED("services.cgroup_parent"),
-	IGNORED("services.cgroupns_mode"),
+	REFUSED("services.cgroup_parent",
+		"set the limits of the service itself"),
+	REFUSED("services.cgroupns_mode",
+		"write cgroup"),
 	SILENT(ANY, "services.develop"),
 	SILENT(ANY, "services.expose"),
 	REFUSED("services.label_file", "write the labels below labels"),
-	IGNORED("services.mac_address"),
+	REFUSED("services.mac_address",
+		MAC),
 	REFUSED("services.models", "swarm runs containers only"),
 	REFUSED("services.post_start",
 		"run the command in the entrypoint, or as a service that "
@@ -325,7 +328,7 @@ static const struct key keys[] = {
 		"keep the data in a volume, with size in its driver_opts"),
 	REFUSED("services.use_api_socket",
 		"mount /var/run/docker.sock below volumes"),
-	IGNORED("services.userns_mode"),
+	READ(TEXT, "services.userns_mode"),
 	REFUSED("services.credential_spec", "it is for Windows containers"),
 	REFUSED("services.provider", "swarm runs containers only"),
 	REFUSED("services.volume_driver",

@@ -53,8 +53,7 @@ enum key_type {
 enum key_fate {
 	KEY_USED = 1,
 	KEY_SILENT,  /* without effect, as everybody expects */
-	KEY_IGNORED, /* named in a notice, unless it is false or empty */
-	KEY_REFUSED,
+	KEY_REFUSED, /* unless it is false or empty */
 };
 
 struct key {

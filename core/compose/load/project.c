@@ -66,6 +66,8 @@ folder_name(const struct loader *l)
 		    (end > name && (c == '_' || c == '-')))
 			*end++ = c;
 	}
+	while (end > name && (end[-1] == '_' || end[-1] == '-'))
+		*--end = '\0';
 	return name;
 }
 

@@ -201,16 +201,6 @@ T(dependencies_with_conditions_become_a_label)
 	convert_rows(rows, ARRAY_LEN(rows), 0);
 }
 
-T(a_notice_says_what_is_different)
-{
-	static const struct row rows[] = {
-		{ "a label", WEB "security_opt: [\"label:disable\"]",
-		  "\"label:disable\" has no effect" },
-	};
-
-	convert_rows(rows, ARRAY_LEN(rows), 0);
-}
-
 #define AT "f.yml:4: services.web"
 
 T(a_refusal_says_what_to_write)
