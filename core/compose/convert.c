@@ -8,7 +8,8 @@
 #include "core/compose/value.h"
 #include "core/codec/strings.h"
 
-#define NAME_CHARS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-"
+#define NAME_CHARS                                                             \
+	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-"
 
 const char *
 convert_name(const struct convert *c, const char *key)
@@ -118,10 +119,11 @@ name_stack(struct convert *c)
 			       "the stack has no name: give one, or write "
 			       "\"name:\" in %s",
 			       c->top.d->file);
-	if (name[strspn(name, NAME_CHARS)] != '\0' && fill_get(&c->top, "name", &at) &&
-	    str_eq(scalar_text(at.d), name))
+	if (name[strspn(name, NAME_CHARS)] != '\0' &&
+	    fill_get(&c->top, "name", &at) && str_eq(scalar_text(at.d), name))
 		return cursor_fail(&at, c->e,
-				   "a stack's name has only the letters a to z, digits, \"-\" and \"_\"");
+				   "a stack's name has only the letters a to "
+				   "z, digits, \"-\" and \"_\"");
 	c->stack->name = name;
 	return 0;
 }

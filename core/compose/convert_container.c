@@ -197,9 +197,12 @@ check_user_namespace(const struct convert *c, const struct cursor *p)
 	const char *mode = scalar_text(doc_get(p->d, "userns_mode"));
 	struct cursor at;
 
-	if (!fill_get(p, "userns_mode", &at) || str_empty(mode) || str_eq(mode, "host"))
+	if (!fill_get(p, "userns_mode", &at) || str_empty(mode) ||
+	    str_eq(mode, "host"))
 		return 0;
-	return cursor_fail(&at, c->e, "swarm has no user namespaces: remove the key, and set \"user\"");
+	return cursor_fail(&at, c->e,
+			   "swarm has no user namespaces: remove the key, and "
+			   "set \"user\"");
 }
 
 static int

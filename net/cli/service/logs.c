@@ -592,11 +592,11 @@ choose_members(struct logs *l, const struct strings *args, const json_t *all)
 int
 cmd_stack_logs(struct cli *cli, const struct parsed *p)
 {
-	const char *stack = p->args.v[0], *filters = NULL;
+	const char *stack = NULL, *filters = NULL;
 	const struct strings none = { 0 };
 	struct err e = { 0 };
 	struct logs l = logs_of_tasks(cli, p, &e);
-	int rc = stack_check_name(stack, &e);
+	int rc = stack_name(cli, p, &stack, &e);
 
 	l.of_service = true;
 	if (rc == 0)

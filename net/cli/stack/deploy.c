@@ -351,9 +351,7 @@ cmd_stack_deploy(struct cli *cli, const struct parsed *p)
 int
 cmd_stack_rollback(struct cli *cli, const struct parsed *p)
 {
-	const char *name = p->args.v[0];
-	const char *path = arena_printf(&cli->arena, "/stacks/%s/rollback",
-					cli_escape(cli, name));
+	const char *name, *path;
 	bool dry_run = flag_bool(p, "dry-run");
 	owned(buf_fini) struct buf body = { 0 };
 	struct stack_answer answer = { 0 };
@@ -362,9 +360,12 @@ cmd_stack_rollback(struct cli *cli, const struct parsed *p)
 
 	if (rc != CLI_OK)
 		return rc;
+	if (stack_name(cli, p, &name, &e) < 0)
+		return cli_fail_err(cli, &e);
+	path = arena_printf(&cli->arena, "/stacks/%s/rollback",
+			    cli_escape(cli, name));
 	path = cli_path(cli, path, "dry-run", dry_run ? "true" : NULL, NULL);
-	if (stack_check_name(name, &e) < 0 ||
-	    cli_ask(cli, "POST", path, NULL, &body, &e) < 0 ||
+	if (cli_ask(cli, "POST", path, NULL, &body, &e) < 0 ||
 	    stack_read_answer(cli, &body, &answer, &e) < 0)
 		return cli_fail_err(cli, &e);
 	rc = put_answer(cli, p, &body, &answer,
