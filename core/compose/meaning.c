@@ -194,6 +194,9 @@ meaning_choose(const struct doc *files, uint32_t count, enum meaning deployed,
 		ret->meaning = MEANING_COMPOSE;
 		ret->why = compose;
 	}
+	if (deployed == MEANING_COMPOSE)
+		ret->needs_notice =
+			false; /* the first deployment has said it */
 	if (deployed != 0 && deployed != ret->meaning)
 		*ret = (struct reading){
 			.meaning = deployed,

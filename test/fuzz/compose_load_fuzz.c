@@ -9,6 +9,7 @@
 
 #include "core/base/check.h"
 #include "core/base/str.h"
+#include "core/compose/build.h"
 #include "core/compose/check.h"
 #include "core/compose/compose.h"
 
@@ -51,10 +52,27 @@ check_printed(const struct doc *d, struct arena *a)
 	buf_fini(&again);
 }
 
+static void
+convert(const struct compose_input *in, struct doc *d, struct arena *a)
+{
+	struct strings notices = { 0 };
+	struct build build;
+	struct stack stack;
+	struct err e;
+
+	if (compose_convert(in, d, a, &stack, &notices, &e) < 0)
+		return;
+	for (uint32_t i = 0; i < stack.services.count; i++)
+		(void)compose_build(in, d, i, a, &build, &e);
+	(void)meaning_notice(&in->project->reading, a);
+	compose_detach(in, d, a);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static struct kv client = { "A", "1" };
+	struct compose_project project;
 	struct bytes parts[PARTS] = { 0 };
 	const struct compose_input in = {
 		.files = names,
@@ -64,6 +82,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		.env = { &client, 1 },
 		.read = read_file,
 		.ctx = parts,
+		.project = &project,
 	};
 	struct strings notices = { 0 };
 	struct err e = { 0 };
@@ -82,10 +101,12 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		data = end + 1;
 	}
 	arena_init(&a);
-	if (compose_load(&in, &a, &d, &notices, &e) == 0)
+	if (compose_load(&in, &a, &d, &notices, &e) == 0) {
 		check_printed(d, &a);
-	else
+		convert(&in, d, &a);
+	} else {
 		check(e.msg[0] != '\0');
+	}
 	arena_fini(&a);
 	return 0;
 }

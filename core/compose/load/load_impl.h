@@ -7,8 +7,9 @@
 #include "core/compose/compose.h"
 #include "core/compose/load/vars.h"
 
-#define LOAD_FILES_MAX 1000 /* that are read for one stack */
-#define LOAD_DEPTH_MAX 16   /* files that include or extend each other */
+#define LOAD_FILES_MAX 1000   /* that are read for one stack */
+#define LOAD_DEPTH_MAX 16     /* files that include or extend each other */
+#define LOAD_COPIES_MAX 10000 /* volumes that volumes_from copies */
 
 struct loader {
 	const struct compose_input *in;
@@ -20,6 +21,7 @@ struct loader {
 	 * Standard input can be read only once. */
 	struct map parsed;
 	uint32_t file_count; /* that were read */
+	uint32_t copied_count;
 	struct map extended; /* struct doc of files with services to extend */
 };
 

@@ -29,16 +29,14 @@ keep_last(struct doc *list, struct arena *a)
 	map_fini(&last);
 }
 
-static void
+static struct doc *
 append(struct doc *list, const struct doc *member, struct arena *a)
 {
-	struct doc *v = arena_array(a, (size_t)list->count + 1, sizeof(*v));
+	struct doc *d = array_push(list, a);
 
-	for (uint32_t i = 0; i < list->count; i++)
-		v[i] = list->v[i];
-	doc_copy(member, a, &v[list->count]);
-	v[list->count++].key = NULL;
-	list->v = v;
+	doc_copy(member, a, d);
+	d->key = NULL;
+	return d;
 }
 
 static uint32_t
@@ -94,6 +92,7 @@ copy_volumes(struct loader *l, const struct cursor *p, const struct doc *other,
 				   other->key);
 	for (uint32_t i = 0; i < count_of(all); i++) {
 		const struct doc *d = member_of(all, i);
+		struct doc *copy;
 
 		if (str_eq(scalar_text(doc_get(d, "type")), "tmpfs"))
 			continue;
@@ -104,9 +103,14 @@ copy_volumes(struct loader *l, const struct cursor *p, const struct doc *other,
 					   "it one",
 					   merge_volume_target(d, l->a),
 					   other->key);
-		append(list, d, l->a);
+		if (++l->copied_count > LOAD_COPIES_MAX)
+			return cursor_fail(p, l->e,
+					   "more than %d volumes are taken "
+					   "from other services",
+					   LOAD_COPIES_MAX);
+		copy = append(list, d, l->a);
 		if (read_only)
-			make_read_only(&list->v[list->count - 1], l->a);
+			make_read_only(copy, l->a);
 	}
 	return 0;
 }
@@ -164,11 +168,10 @@ resolve(struct loader *l, const struct cursor *services, struct doc *service,
 		one.key = from->key;
 		if (take_from(l, &p, depth, &list) < 0)
 			return -EINVAL;
-		keep_last(&list, l->a);
 	}
 	if (count_of(from) > 0) {
 		for (uint32_t i = 0; i < count_of(own); i++)
-			append(&list, member_of(own, i), l->a);
+			(void)append(&list, member_of(own, i), l->a);
 		doc_drop(service, "volumes_from");
 		doc_put(service, &list, l->a);
 		own = doc_get(service, "volumes");

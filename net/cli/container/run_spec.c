@@ -85,6 +85,9 @@ run_spec(const struct parsed *p, const char *node_id, struct arena *a,
 	    add_mounts(p, c, a, e) < 0 || set_swap(p, &ret->task, a, e) < 0 ||
 	    gpus_of_runtime(flag_str(p, "runtime"), c, a, e) < 0)
 		return -EINVAL;
+	/* As with "docker run", this removes the entrypoint of the image. */
+	if (flag_given(p, "entrypoint") && c->command.count == 0)
+		strings_add(&c->command, a, "");
 	c->labels = edit_pairs(flag_list(p, "label"), a);
 	c->groups = *flag_list(p, "group-add");
 	c->open_stdin = flag_bool(p, "interactive");

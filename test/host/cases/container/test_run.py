@@ -212,9 +212,10 @@ def test_settings_as_docker_shows_them():
         check_in(d["NetworkSettings"]["IPAddress"],
                  n.docker("exec", "box", "busybox", "ip", "addr"))
         check(n.docker("port", "box").count("\n") == 2, "both ports")
-        got = run(n, "docker", "--rm", "--entrypoint", "", "busybox", "busybox",
-                  "echo", "x")
-        check(got == (0, b"x\n", b""), got)
+        for client in "docker", "swarm":
+            got = run(n, client, "--rm", "--entrypoint", "", "busybox",
+                      "busybox", "echo", "x")
+            check(got == (0, b"x\n", b""), got)
         n.docker("network", "create", "--subnet", "10.99.0.0/24", "n2")
         for ip in "10.98.0.9", "10.99.0.1":
             check_in(f"address {ip} is not available on network n2",

@@ -277,6 +277,11 @@ def test_logins_are_kept_as_docker_does():
         check_in("non TTY", n.swarm("login", "-u", "x", m.host, env=env,
                                     ok=False))
         n.swarm("logout", m.host, env=env)
+        with open(path, "w") as f:
+            json.dump({"auths": {m.host: {
+                "username": mock_registry.USER,
+                "password": mock_registry.PASSWORD}}}, f)
+        n.swarm("pull", ref, env=env)
 
         helper = os.path.join(where, "docker-credential-fake")
         with open(helper, "w") as f:

@@ -257,6 +257,22 @@ T(the_page_gets_an_overview_on_a_manager)
 	}
 }
 
+T(the_page_does_not_get_the_socket_of_a_visualizer)
+{
+	struct world w;
+
+	world_init(&w);
+	EQ(ask(&w, "POST", "/services/create",
+	       "{\"Name\":\"web\",\"TaskTemplate\":{\"ContainerSpec\":{"
+	       "\"Image\":\"swarm/ui\",\"Mounts\":[{\"Type\":\"bind\","
+	       "\"Source\":\"/var/run/docker.sock\",\"Target\":\"/a\"}]}}}"),
+	   201);
+	shows(&w, "\"Mounts\":[{\"Type\":\"bind\",\"Source\":"
+		  "\"/run/swarm/overview.sock\",\"Target\":"
+		  "\"/run/swarm/swarm.sock\"}]");
+	world_close(&w);
+}
+
 T(what_the_page_has_is_not_added_again)
 {
 	struct world w;

@@ -189,6 +189,8 @@ T(one_rule_chooses_the_meaning)
 		    "because the stack was deployed so"),
 		ROW("so does the other", 1, MEANING_COMPOSE,
 		    ({ "a.yml", "name: old\n" WEB "deploy: {endpoint_mode: vip}" }), IS_COMPOSE),
+		ROW("the notice is not repeated", 1, MEANING_COMPOSE,
+		    ({ "compose.yml", "name: old\n" WEB }), "!is read as"),
 		ROW("until the user chooses", 1, MEANING_STACK,
 		    ({ "a.yml", COMPOSE "name: old\n" WEB }), IS_COMPOSE),
 	};
