@@ -63,7 +63,8 @@ TYPE(files_order, "FilesOrder",
 	U64(body_len, "BodyLength", 9, OMIT),
 	BYTES(typed, "Typed", 10, OMIT),
 	PTR(left, "Left", 11, OMIT, files_left),
-	STRING(volume, "Volume", 12, OMIT));
+	STRING(volume, "Volume", 12, OMIT),
+	BOOL(created, "Created", 13, OMIT));
 #undef THIS
 
 #define THIS struct exec_message

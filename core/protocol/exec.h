@@ -88,6 +88,7 @@ struct files_order {
 	struct bytes path;     /* need not be UTF-8 */
 	bool head;	       /* the method is HEAD */
 	bool sets_owner, keeps_types;
+	bool created;		 /* the volume, for this import */
 	uint64_t body_len;	 /* or HTTP_CHUNKED */
 	struct bytes typed;	 /* the first bytes of the body */
 	struct files_left *left; /* NULL: it runs, or its image is gone */

@@ -259,7 +259,6 @@ create_volume(const struct volumes_host *h, struct volume_body *b,
 	      struct arena *a, struct err *e)
 {
 	struct volume v = { .labels = b->labels, .options = b->options };
-	struct volume_fact f;
 	int r = 0;
 
 	if (str_empty(b->name)) {
@@ -277,10 +276,16 @@ create_volume(const struct volumes_host *h, struct volume_body *b,
 	r = volume_dir_make(dir_of(h->root, v.name, a), &v, e);
 	if (r == 0) /* the leader's order makes none */
 		r = volume_dir_describe(dir_of(h->root, v.name, a), &v, e);
-	if (r == 0 &&
-	    copies_read(arena_printf(a, "%s/volumes", h->root), v.name, a, &f))
-		h->changed(h->ctx, &f);
 	return r;
+}
+
+static void
+announce(const struct volumes_host *h, const char *name, struct arena *a)
+{
+	struct volume_fact f;
+
+	if (copies_read(arena_printf(a, "%s/volumes", h->root), name, a, &f))
+		h->changed(h->ctx, &f);
 }
 
 static int
@@ -298,6 +303,7 @@ create(const struct volumes_host *h, const struct request *r, struct arena *a,
 		code = create_volume(h, &b, a, &e);
 	if (code < 0)
 		return image_reply_error(body, code, e.msg);
+	announce(h, b.name, a);
 	put_volume(h->root, read_volume(h->root, b.name, a), a, &w);
 	buf_putc(body, '\n');
 	return 201;
@@ -344,22 +350,10 @@ remove_named(const struct volumes_host *h, const struct request *r,
 	return not_there(r->target, a, body);
 }
 
-int
-volumes_for_archive(const struct volumes_host *h, const struct request *r,
-		    struct arena *a, const char **ret, struct err *e)
+static int
+find_plain(const struct volumes_host *h, const char *name, struct arena *a,
+	   const char **ret, struct err *e)
 {
-	const char *name = r->target, *users = kvs_get(&h->used, name);
-	struct volume_body b = { .name = name };
-	int code = 0;
-
-	if (r->op == OP_VOLUME_IMPORT && h->is_mounted(h->ctx, name))
-		return err_set(e, -EBUSY,
-			       "volume %s is in use by %.200s: stop that first",
-			       name, str_or(users, "a container"));
-	if (r->op == OP_VOLUME_IMPORT)
-		code = create_volume(h, &b, a, e);
-	if (code < 0)
-		return code;
 	if (!is_there(h->root, name, a))
 		return err_set(e, -ENOENT, "get %.255s: no such volume", name);
 	if (read_volume(h->root, name, a).options.count > 0)
@@ -369,6 +363,31 @@ volumes_for_archive(const struct volumes_host *h, const struct request *r,
 			       name);
 	*ret = dir_of(h->root, name, a);
 	return 0;
+}
+
+int
+volumes_for_archive(const struct volumes_host *h, const struct request *r,
+		    struct arena *a, struct volume_import *ret, struct err *e)
+{
+	const char *name = r->target, *users = kvs_get(&h->used, name);
+	int code;
+
+	*ret = (struct volume_import){ .lock = -1 };
+	if (r->op == OP_VOLUME_EXPORT)
+		return find_plain(h, name, a, &ret->dir, e);
+	if (h->is_mounted(h->ctx, name))
+		return err_set(e, -EBUSY,
+			       "volume %s is in use by %.200s: stop that first",
+			       name, str_or(users, "a container"));
+	ret->created = !is_there(h->root, name, a);
+	code = create_volume(h, &(struct volume_body){ .name = name }, a, e);
+	if (code == 0)
+		code = find_plain(h, name, a, &ret->dir, e);
+	if (code == 0)
+		code = volume_import_begin(ret, e);
+	if (code == 0)
+		announce(h, name, a);
+	return code;
 }
 
 /* The handlers of operations at OP_AT_VOLUMES; see volumes_prune() for the

@@ -6,6 +6,7 @@
 #include "core/protocol/request.h"
 #include "core/protocol/volume/volume_report.h"
 #include "core/protocol/volume.h"
+#include "exec/mount/volumes_import.h"
 
 struct volumes_host {
 	const char *root;
@@ -16,7 +17,8 @@ struct volumes_host {
 	bool (*is_needed)(void *ctx, const char *name);
 	/* Returns whether a container has it that runs, or is ready to. */
 	bool (*is_mounted)(void *ctx, const char *name);
-	/* A live copy was created; or it was removed, and has another role. */
+	/* A live copy was created or is being filled; or it was removed, and
+	 * has another role. */
 	void (*changed)(void *ctx, const struct volume_fact *f);
 	void *ctx;
 };
@@ -25,10 +27,12 @@ struct volumes_host {
  * and appends the response to body, if there is one. */
 int volumes_answer(const struct volumes_host *h, const struct request *r,
 		   struct buf *body);
-/* Returns the directory for OP_VOLUME_EXPORT or OP_VOLUME_IMPORT, in a. An
- * import creates the volume, and is refused while that is in use. */
+/* Finds the directory for OP_VOLUME_EXPORT or OP_VOLUME_IMPORT, in a. For an
+ * import, it creates the volume and calls volume_import_begin(); that is
+ * refused while the volume is in use. */
 int volumes_for_archive(const struct volumes_host *h, const struct request *r,
-			struct arena *a, const char **ret, struct err *e);
+			struct arena *a, struct volume_import *ret,
+			struct err *e);
 
 /* Returns all names, sorted and allocated in a; none if the directory does not
  * exist. */

@@ -10,6 +10,7 @@
 #include "core/base/id.h"
 #include "core/base/str.h"
 #include "exec/mount/volumes_dir.h"
+#include "exec/mount/volumes_import.h"
 #include "exec/mount/volumes_remove.h"
 #include "exec/os/fs.h"
 
@@ -142,8 +143,10 @@ copies_read(const char *dir, const char *entry, struct arena *a,
 	read_marks(path, a, ret);
 	ret->kind = volume_kind_of(&v.options);
 	ret->options = volume_options_hash(&v.options);
+	/* In this order, since an import may end between the two. */
 	ret->empty =
 		ret->kind == VOLUME_PLAIN &&
+		!fs_exists(arena_printf(&own, "%s/" VOLUME_IMPORTING, path)) &&
 		fs_is_empty(AT_FDCWD, arena_printf(&own, "%s/_data", path));
 	return true;
 }

@@ -260,7 +260,9 @@ edited(struct node *n, const struct volume_fact *f, bool created)
 
 	if (had == NULL && created) {
 		*array_add(&r.facts, &n->step.arena) = *f;
-	} else if (had != NULL && !created) {
+	} else if (had != NULL && created) {
+		r.facts.v[had - r.facts.v].empty &= f->empty;
+	} else if (had != NULL) {
 		to = &r.facts.v[had - r.facts.v];
 		to->role = str_eq(to->id, f->id) ? f->role : 0;
 		to->move = NULL;

@@ -33,8 +33,8 @@ enum volume_result_kind {
 	RESULT_PROGRESS,
 	/* Without a job: */
 	RESULT_STALE,	/* the copies may have changed */
-	RESULT_CREATED, /* a client has created the live copy in facts */
-	RESULT_REMOVED, /* or removed it */
+	RESULT_CREATED, /* a client created or fills the live copy in facts */
+	RESULT_REMOVED, /* a client has removed it */
 };
 struct volume_result {
 	uint64_t kind; /* enum volume_result_kind */

@@ -57,9 +57,10 @@ void api_prune_volumes(struct daemon *d, const struct request *r);
 /* Passes a request on to the node that has its container. Returns false if
  * that is this node, or if there is none. */
 bool api_proxy_request(struct daemon *d, const struct request *r);
-/* For an export or an import. Returns NULL after a refusal. */
-const char *api_volume_dir(struct daemon *d, const struct request *r,
-			   struct arena *a);
+/* Calls volumes_for_archive(). Returns false after a refusal. */
+struct volume_import;
+bool api_volume_archive(struct daemon *d, const struct request *r,
+			struct arena *a, struct volume_import *ret);
 /* Returns what the requests about volumes need to know, in a. */
 struct volumes_host api_volumes_host(struct daemon *d, struct arena *a);
 /* Listens at --metrics-addr, if there is one. */

@@ -9,6 +9,8 @@
 #include "core/base/str.h"
 #include "core/protocol/exec.h"
 #include "exec/image/image.h"
+#include "exec/mount/volumes_import.h"
+#include "exec/os/fs.h"
 #include "net/daemon/api/api.h"
 
 static int
@@ -63,23 +65,28 @@ api_files(struct daemon *d, const struct request *r)
 		.keeps_types = request_query_bool(r, "noOverwriteDirNonDir"),
 		.body_len = r->raw_len,
 	};
-	struct container_found c;
+	struct volume_import volume = { .lock = -1 };
+	struct container_found c = { 0 };
 	int client;
 
 	_Static_assert(REQUEST_CHUNKED == HTTP_CHUNKED, "the same length");
-	if (op_row(r->op)->about == OP_ABOUT_VOLUME)
-		o.volume = api_volume_dir(d, r, &a);
-	else if (api_find_container(d, r, &c))
-		o.task_id = c.task->head.id;
-	if (o.volume == NULL && o.task_id == NULL)
+	if (op_row(r->op)->about == OP_ABOUT_VOLUME
+		    ? !api_volume_archive(d, r, &a, &volume)
+		    : !api_find_container(d, r, &c))
 		return;
+	o.volume = volume.dir;
+	o.created = volume.created;
+	o.task_id = c.task != NULL ? c.task->head.id : NULL;
 	client = http_take_away(d->http, r->id, &typed);
 	if (o.task_id != NULL && !c.runs)
 		o.left = files_left_of(d, c.task, &a);
 	o.typed = (struct bytes){ (const uint8_t *)typed.p, typed.len };
 	api_hand_over(d,
-		      (struct child_config){ .command = "container-files",
-					     .order_type = &files_order_type,
-					     .order = &o },
+		      (struct child_config){
+			      .command = "container-files",
+			      .order_type = &files_order_type,
+			      .order = &o,
+			      .extra_fd = volume.lock < 0 ? 0 : volume.lock },
 		      client);
+	fs_closep(&volume.lock);
 }

@@ -56,24 +56,24 @@ is_for_here(struct daemon *d, const struct request *r)
 	return false;
 }
 
-const char *
-api_volume_dir(struct daemon *d, const struct request *r, struct arena *a)
+bool
+api_volume_archive(struct daemon *d, const struct request *r, struct arena *a,
+		   struct volume_import *ret)
 {
 	struct volumes_host h = api_volumes_host(d, a);
-	const char *dir = NULL;
 	struct err e;
 	int code;
 
 	if (!is_for_here(d, r))
-		return NULL;
-	code = volumes_for_archive(&h, r, a, &dir, &e);
+		return false;
+	code = volumes_for_archive(&h, r, a, ret, &e);
 	if (code < 0)
 		api_refuse(d, r->id,
 			   code == -ENOENT   ? 404
 			   : code == -EINVAL ? 400
 					     : 409,
 			   "%s", e.msg);
-	return code < 0 ? NULL : dir;
+	return code == 0;
 }
 
 void

@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/wait.h>
 #include <unistd.h>
 #include <poll.h>
 
@@ -29,14 +30,13 @@
 #include "exec/os/child.h"
 #include "exec/os/message.h"
 #include "net/daemon/child/child.h"
-#include "exec/mount/volumes_dir.h"
+#include "exec/mount/volumes_import.h"
 #include "exec/os/confine.h"
 
 #define PIECE_MAX 65536
 #define SILENCE_MS 300000
 #define LINGER_MS 2000 /* for a client to read why its archive is refused */
 #define LINGER_MAX_MS 60000
-#define IMPORTING "importing" /* beside a volume's _data */
 
 struct talk {
 	struct arena arena;
@@ -306,46 +306,68 @@ export_volume(struct talk *t, struct err *e)
 			  HTTP_CLOSE, e);
 }
 
-/* The files appear all at once, and on the disk. */
-static int
-fill_volume(struct talk *t, int dir, struct err *e)
-{
-	struct layer_files to = { .dir = "/", .owners = LAYER_OWNERS_KEPT };
-	own_fd int fd = -1;
-	int r = fs_mkdir_at(dir, IMPORTING, 0755, e);
+struct outcome {
+	int code;
+	struct err e;
+};
 
-	to.root = fd =
-		openat(dir, IMPORTING, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (r == 0)
-		r = unpack(t, &to, e);
-	if (r == 0 &&
-	    (syncfs(fd) < 0 || renameat(dir, IMPORTING, dir, "_data") < 0 ||
-	     fsync(dir) < 0))
-		r = err_set(e, -errno, "cannot finish the import: %s",
-			    strerror(errno));
-	return r;
+static _Noreturn void
+unpack_confined(struct talk *t, int dir, int report)
+{
+	const struct layer_files to = { .root = dir,
+					.dir = "/",
+					.owners = LAYER_OWNERS_KEPT };
+	struct outcome o = { 0 };
+
+	(void)close(CHILD_EXTRA); /* it leads out of dir */
+	o.code = confine_to(dir, &o.e);
+	if (o.code == 0)
+		o.code = unpack(t, &to, &o.e);
+	_exit(fs_write_all(report, &o, sizeof(o)) < 0);
 }
 
-/* Tasks and moves wait for the lock. */
+/* A process of its own reads the archive, since this one must still be able to
+ * remove the volume. */
+static int
+unpack_apart(struct talk *t, int dir, struct err *e)
+{
+	struct outcome o;
+	int ends[2] = { -1, -1 };
+	pid_t pid = pipe2(ends, O_CLOEXEC) < 0 ? -1 : fork();
+	own_fd int from = ends[0];
+	ssize_t len;
+
+	if (pid == 0)
+		unpack_confined(t, dir, ends[1]);
+	fs_closep(&ends[1]);
+	if (pid < 0)
+		return err_set(e, -errno, "cannot start a process: %s",
+			       strerror(errno));
+	len = read(from, &o, sizeof(o));
+	(void)waitpid(pid, NULL, 0); /* o has the result */
+	if (len != sizeof(o))
+		return err_set(e, -EIO,
+			       "the process that unpacks the archive was "
+			       "killed");
+	if (o.code == 0)
+		return 0;
+	return err_set(e, o.code < 0 ? o.code : -EIO, "%.*s",
+		       (int)sizeof(o.e.msg) - 1, o.e.msg);
+}
+
+/* The daemon has begun the import, and passed the lock on. */
 static int
 import_volume(struct talk *t, struct err *e)
 {
-	own_fd int lock = volume_dir_lock(t->order.volume, e);
-	own_fd int dir = lock < 0 ? lock : fcntl(lock, F_DUPFD_CLOEXEC, 0);
-	int r = dir < 0 ? dir : confine_to(dir, e);
+	struct volume_import v = { t->order.volume, CHILD_EXTRA,
+				   t->order.created };
+	own_fd int dir = volume_import_open(&v, e);
+	int r = dir < 0 ? dir : unpack_apart(t, dir, e);
 
-	if (r < 0)
-		return r;
-	if (!fs_is_empty(dir, "_data"))
-		return err_set(e, -EINVAL,
-			       "volume %s is not empty: import under another "
-			       "name, or remove it first",
-			       t->order.container);
-	(void)fs_remove_at(dir, IMPORTING, NULL);
-	r = fill_volume(t, dir, e);
-	if (r < 0)
-		(void)fs_remove_at(dir, IMPORTING, NULL);
-	else
+	if (r == 0)
+		r = volume_import_commit(&v, e);
+	volume_import_end(&v);
+	if (r == 0)
 		answer(t, 200, HTTP_CLOSE, &(struct buf){ 0 });
 	return r;
 }

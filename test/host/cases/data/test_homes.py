@@ -193,7 +193,8 @@ def test_any_manager_reaches_the_volumes_of_all_hosts():
         with open(archive, "rb") as f:
             m.swarm("volume", "import", "--on", two.name, "vv",
                     stdin=f.read()[:3000], ok=False)
-        check(os.listdir(path(two, "vv")) == [], "a cut archive leaves nothing")
+        check(os.listdir(two.root + "/volumes") == [],
+              "a cut archive leaves nothing")
         m.swarm("volume", "import", "--on", two.name, "vv", archive)
         got = os.stat(path(two, "vv", "file"))
         check((got.st_size, got.st_uid, got.st_gid) == (5000, 70, 71), got)
