@@ -27,6 +27,8 @@
 #define WHITEOUT_OPAQUE ".wh..wh..opq"
 #define WHITEOUT_META ".wh..wh."
 #define OPAQUE_XATTR "trusted.overlay.opaque"
+#define ACCESS_ACL "system.posix_acl_access"
+#define DEFAULT_ACL "system.posix_acl_default"
 #define LAYER_DIR_MTIMES_MAX (UINT64_C(64) << 20) /* bytes of the paths */
 #define LAYER_XATTR_MAX 65536
 /* Device nodes; a typical /dev has a few hundred. */
@@ -58,6 +60,7 @@ struct layer {
 	uint64_t time_bytes;
 	char **devices; /* paths of the skipped device nodes */
 	size_t device_count, device_cap;
+	bool has_default_acl; /* new files may inherit an ACL */
 };
 
 static int
@@ -190,6 +193,34 @@ xattr_wanted(const char *name)
 	return str_starts(name, "user.") && !str_starts(name, "user.overlay.");
 }
 
+static bool
+is_volume(const struct layer *l)
+{
+	return l->files != NULL && l->files->is_volume;
+}
+
+/* A file has the ACLs of its entry, and none from its directory. */
+static int
+set_data_xattrs(struct layer *l, int fd, const struct tar_entry *en,
+		struct err *e)
+{
+	const char *name;
+	const void *p;
+	size_t len;
+
+	if (l->has_default_acl) { /* these fail if there is none */
+		(void)fremovexattr(fd, ACCESS_ACL);
+		(void)fremovexattr(fd, DEFAULT_ACL);
+	}
+	while (tar_xattr(l->tar, &name, &p, &len)) {
+		if (tar_xattr_is_data(name) &&
+		    fsetxattr(fd, name, p, len, 0) < 0)
+			return cannot(en, "set an extended attribute of", e);
+		l->has_default_acl |= str_eq(name, DEFAULT_ACL);
+	}
+	return 0;
+}
+
 static int
 set_xattrs(struct layer *l, int fd, const struct tar_entry *en, struct err *e)
 {
@@ -197,6 +228,8 @@ set_xattrs(struct layer *l, int fd, const struct tar_entry *en, struct err *e)
 	const void *p;
 	size_t len;
 
+	if (is_volume(l))
+		return set_data_xattrs(l, fd, en, e);
 	while (tar_xattr(l->tar, &name, &p, &len)) {
 		if (!xattr_wanted(name))
 			continue;
@@ -350,9 +383,15 @@ static int
 make_fifo(struct layer *l, const char *name, const struct tar_entry *en,
 	  struct err *e)
 {
+	own_fd int fd = -1;
+
 	if (mknodat(l->dir, name, S_IFIFO | 0600, 0) < 0)
 		return cannot(en, "create", e);
-	return set_meta_at(l, name, en, e);
+	if (!l->has_default_acl)
+		return set_meta_at(l, name, en, e);
+	fd = openat(l->dir, name,
+		    O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC);
+	return fd < 0 ? cannot(en, "open", e) : set_meta(l, fd, en, e);
 }
 
 /*
@@ -648,6 +687,10 @@ unpack(struct layer *l, struct err *e)
 	}
 	if (r < 0)
 		return r;
+	if (is_volume(l) && !tar_has_end(l->tar))
+		return err_set(e, -EPROTO,
+			       "the tar archive is incomplete: it lacks the "
+			       "mark of its end");
 	set_dir_times(l);
 	return tar_drain(l->tar, e);
 }

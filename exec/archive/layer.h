@@ -46,6 +46,9 @@ struct layer_files {
 	/* Fail rather than replace a directory by something else, or something
 	 * else by a directory. */
 	bool keep_types;
+	/* Set all attributes that tar_xattr_is_data() names, or fail. Fail,
+	 * too, if the archive lacks its end. */
+	bool is_volume;
 	/* Without the owners, set-user-ID bits would mean another user. */
 	enum layer_owners {
 		LAYER_OWNERS_KEPT = 1, /* those of the archive */

@@ -9,6 +9,7 @@
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
+#include "core/base/str.h"
 #include "exec/archive/tar_split_writer.h"
 #include "exec/archive/decompress.h"
 
@@ -180,4 +181,21 @@ tar_xattr(struct tar *t, const char **ret_name, const void **ret,
 {
 	return archive_entry_xattr_next(t->at, ret_name, ret, ret_len) ==
 	       ARCHIVE_OK;
+}
+
+/* XFS shows each ACL a second time, in its own format. */
+bool
+tar_xattr_is_data(const char *name)
+{
+	if (str_starts(name, "trusted."))
+		return !str_starts(name, "trusted.SGI_ACL_");
+	return str_starts(name, "user.") ||
+	       str_starts(name, "system.posix_acl_") ||
+	       str_eq(name, "security.capability");
+}
+
+bool
+tar_has_end(const struct tar *t)
+{
+	return tar_position(t) > (uint64_t)archive_read_header_position(t->a);
 }

@@ -7,6 +7,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/limits.h>
 #include <linux/magic.h>
 #include <stdio.h>
 #include <string.h>
@@ -17,11 +18,13 @@
 #include <unistd.h>
 
 #include "core/base/arena.h"
+#include "core/base/base64.h"
 #include "core/base/buf.h"
 #include "core/base/check.h"
 #include "core/base/map.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "exec/archive/tar.h"
 #include "exec/os/fs.h"
 
 #define BLOCK 512
@@ -43,18 +46,24 @@ struct level { /* a directory that is being read */
 	size_t path_len;
 };
 
+struct run { /* of data in a file */
+	int64_t at, len;
+};
+
 struct tar_writer {
 	struct level levels[TAR_WRITER_DEPTH_MAX];
 	unsigned depth;
 	unsigned entries;
-	bool refuses_special;
+	bool refuses_special, is_volume;
 	char path[PATH_TEXT_MAX]; /* of the entry, in the archive */
 	struct arena arena;	  /* paths of files with hard links, by inode */
 	struct map links;
 	struct buf out; /* generated, not read yet */
 	size_t out_at;
-	int fd; /* the file whose contents come next, or -1 */
-	int64_t file_left, padding;
+	int fd;		  /* the file whose contents come next, or -1 */
+	struct run *runs; /* of that file; reading consumes them */
+	size_t run_at, run_count, run_cap;
+	size_t padding;
 	bool done;
 };
 
@@ -160,8 +169,9 @@ struct item {
 	const struct stat *st;
 	char type;
 	const char *link;
-	const void *caps; /* the value of CAPS, or NULL */
-	size_t caps_len;
+	uint64_t size;		   /* bytes that follow the header */
+	const char *name;	   /* NULL: the path */
+	const struct buf *records; /* may be NULL */
 };
 
 static void
@@ -173,18 +183,18 @@ put_header(struct tar_writer *t, const struct item *it)
 			    .version = { '0', '0' } };
 	owned(buf_fini) struct buf records = { 0 };
 
-	put_text(h.name, sizeof(h.name), t->path, "path", &records);
+	put_text(h.name, sizeof(h.name), str_or(it->name, t->path), "path",
+		 &records);
 	put_text(h.link, sizeof(h.link), str_or(it->link, ""), "linkpath",
 		 &records);
-	if (it->caps != NULL)
-		put_record(&records, PAX_RECORD CAPS, it->caps, it->caps_len);
+	if (it->records != NULL)
+		buf_put(&records, it->records->p, it->records->len);
 	put_number(h.mode, sizeof(h.mode), st->st_mode & 07777);
 	put_number(h.uid, sizeof(h.uid), st->st_uid);
 	put_number(h.gid, sizeof(h.gid), st->st_gid);
 	put_number(h.mtime, sizeof(h.mtime),
 		   st->st_mtime > 0 ? (uint64_t)st->st_mtime : 0);
-	put_number(h.size, sizeof(h.size),
-		   it->type == '0' ? (uint64_t)st->st_size : 0);
+	put_number(h.size, sizeof(h.size), it->size);
 	if (it->type == '3' || it->type == '4') {
 		put_number(h.major, sizeof(h.major), major(st->st_rdev));
 		put_number(h.minor, sizeof(h.minor), minor(st->st_rdev));
@@ -194,7 +204,7 @@ put_header(struct tar_writer *t, const struct item *it)
 	buf_put(&t->out, &h, sizeof(h));
 }
 
-/* ---- entries --------------------------------------------------------- */
+/* ---- extended attributes --------------------------------------------- */
 
 static int
 fail_entry(const struct tar_writer *t, const char *verb, struct err *e)
@@ -202,6 +212,133 @@ fail_entry(const struct tar_writer *t, const char *verb, struct err *e)
 	return err_set(e, -errno, "%s %.300s: %s", verb, t->path,
 		       strerror(errno));
 }
+
+/* A key cannot contain "=". libarchive's own record encodes name and value. */
+static void
+put_xattr(struct buf *records, const char *name, const void *p, size_t len)
+{
+	owned(buf_fini) struct buf key = { 0 }, value = { 0 };
+
+	if (strchr(name, '=') == NULL) {
+		buf_printf(&key, PAX_RECORD "%s", name);
+		put_record(records, buf_cstr(&key), p, len);
+		return;
+	}
+	buf_puts(&key, "LIBARCHIVE.xattr.");
+	for (const char *c = name; *c != '\0'; c++)
+		buf_printf(&key, "%%%02X", (uint8_t)*c);
+	base64_put(&value, p, len);
+	put_record(records, buf_cstr(&key), buf_cstr(&value), value.len);
+}
+
+static int
+put_data_xattrs(struct tar_writer *t, int fd, struct buf *records,
+		struct err *e)
+{
+	owned(mem_freep) char *names = NULL, *value = NULL;
+	ssize_t len = flistxattr(fd, NULL, 0);
+
+	if (len > 0) {
+		names = mem_resize(NULL, XATTR_LIST_MAX);
+		value = mem_resize(NULL, XATTR_SIZE_MAX);
+		len = flistxattr(fd, names, XATTR_LIST_MAX);
+	}
+	if (len < 0 && errno != ENOTSUP)
+		return fail_entry(t, "list the extended attributes of", e);
+	for (ssize_t at = 0; at < len; at += (ssize_t)strlen(names + at) + 1) {
+		ssize_t n;
+
+		if (!tar_xattr_is_data(names + at))
+			continue;
+		n = fgetxattr(fd, names + at, value, XATTR_SIZE_MAX);
+		if (n < 0 && errno != ENODATA)
+			return fail_entry(t, "read an extended attribute of",
+					  e);
+		if (n >= 0)
+			put_xattr(records, names + at, value, (size_t)n);
+		if (records->len > TAR_WRITER_XATTRS_MAX)
+			return err_set(e, -E2BIG,
+				       "%.300s has too many extended "
+				       "attributes",
+				       t->path);
+	}
+	return 0;
+}
+
+static void
+put_capabilities(int fd, struct buf *records)
+{
+	char caps[CAPS_LEN_MAX];
+	ssize_t n = fgetxattr(fd, CAPS, caps, sizeof(caps));
+
+	if (n > 0)
+		put_xattr(records, CAPS, caps, (size_t)n);
+}
+
+/* ---- holes ----------------------------------------------------------- */
+
+static void
+add_run(struct tar_writer *t, int64_t from, int64_t to)
+{
+	t->runs =
+		mem_grow(t->runs, t->run_count, &t->run_cap, sizeof(*t->runs));
+	t->runs[t->run_count++] = (struct run){ from, to - from };
+}
+
+/* The last run ends at the file's size, and may be empty. If lseek() fails, the
+ * rest counts as data. */
+static void
+find_runs(struct tar_writer *t, int fd, const struct stat *st)
+{
+	const bool has_holes =
+		t->is_volume && st->st_blocks * S_BLKSIZE < st->st_size;
+	off_t at = 0;
+
+	t->run_at = t->run_count = 0;
+	while (has_holes && t->run_count < TAR_WRITER_RUNS_MAX - 1) {
+		off_t data = lseek(fd, at, SEEK_DATA), hole;
+
+		if (data < 0 && errno != ENXIO)
+			break;
+		at = data < 0 || data > st->st_size ? st->st_size : data;
+		hole = lseek(fd, at, SEEK_HOLE);
+		if (hole <= at || hole >= st->st_size)
+			break;
+		add_run(t, at, hole);
+		at = hole;
+	}
+	add_run(t, at, st->st_size);
+}
+
+/*
+ * GNU tar's sparse format 1.0: the contents begin with a map of the runs. The
+ * header has another name, so that a reader without this format does not take
+ * them for the file.
+ */
+static void
+put_sparse(struct tar_writer *t, struct item it, struct buf *records)
+{
+	owned(buf_fini) struct buf map = { 0 };
+	char name[100], size[24];
+
+	buf_printf(&map, "%zu\n", t->run_count);
+	for (size_t i = 0; i < t->run_count; i++)
+		buf_printf(&map, "%lld\n%lld\n", (long long)t->runs[i].at,
+			   (long long)t->runs[i].len);
+	snprintf(size, sizeof(size), "%lld", (long long)it.st->st_size);
+	put_record(records, "GNU.sparse.major", "1", 1);
+	put_record(records, "GNU.sparse.minor", "0", 1);
+	put_record(records, "GNU.sparse.name", t->path, strlen(t->path));
+	put_record(records, "GNU.sparse.realsize", size, strlen(size));
+	snprintf(name, sizeof(name), "GNUSparseFile.0/%u", t->entries);
+	it.name = name;
+	it.size += map.len + padding_of(map.len);
+	put_header(t, &it);
+	buf_put(&t->out, map.p, map.len);
+	put_zeros(t, padding_of(map.len));
+}
+
+/* ---- entries --------------------------------------------------------- */
 
 /* Returns the name of an earlier entry that is the same file, or NULL. */
 static const char *
@@ -226,10 +363,10 @@ add_file(struct tar_writer *t, int dir, const char *name, struct err *e)
 	/* O_NONBLOCK: it may have become a FIFO just now. */
 	own_fd int fd = openat(dir, name,
 			       O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-	char caps[CAPS_LEN_MAX];
+	owned(buf_fini) struct buf records = { 0 };
 	struct stat st;
-	struct item it = { .st = &st, .type = '0' };
-	ssize_t n;
+	struct item it = { .st = &st, .type = '0', .records = &records };
+	int r = 0;
 
 	if (fd < 0 || fstat(fd, &st) < 0)
 		return fail_entry(t, "open", e);
@@ -241,15 +378,21 @@ add_file(struct tar_writer *t, int dir, const char *name, struct err *e)
 		put_header(t, &it);
 		return 0;
 	}
-	n = fgetxattr(fd, CAPS, caps, sizeof(caps));
-	if (n > 0) {
-		it.caps = caps;
-		it.caps_len = (size_t)n;
-	}
-	put_header(t, &it);
+	if (t->is_volume)
+		r = put_data_xattrs(t, fd, &records, e);
+	else
+		put_capabilities(fd, &records);
+	if (r < 0)
+		return r;
+	find_runs(t, fd, &st);
+	for (size_t i = 0; i < t->run_count; i++)
+		it.size += (uint64_t)t->runs[i].len;
+	if (it.size < (uint64_t)st.st_size)
+		put_sparse(t, it, &records);
+	else
+		put_header(t, &it);
 	t->fd = fs_take(&fd);
-	t->file_left = st.st_size;
-	t->padding = (int64_t)padding_of((uint64_t)st.st_size);
+	t->padding = padding_of(it.size);
 	return 0;
 }
 
@@ -313,9 +456,20 @@ static int
 add_directory(struct tar_writer *t, int dir, const char *name,
 	      const struct stat *st, struct err *e)
 {
+	owned(buf_fini) struct buf records = { 0 };
+	const unsigned depth = t->depth;
+	int r;
+
 	memcpy(t->path + strlen(t->path), "/", 2);
-	put_header(t, &(struct item){ .st = st, .type = '5' });
-	return enter(t, dir, name, e);
+	r = enter(t, dir, name, e);
+	if (r == 0 && t->is_volume && t->depth > depth)
+		r = put_data_xattrs(t, dirfd(t->levels[depth].dir), &records,
+				    e);
+	if (r == 0)
+		put_header(t, &(struct item){ .st = st,
+					      .type = '5',
+					      .records = &records });
+	return r;
 }
 
 static int
@@ -415,6 +569,7 @@ tar_writer_open(const struct tar_writer_source *from, struct tar_writer **ret,
 	arena_init(&t->arena);
 	map_init(&t->links, 0);
 	t->refuses_special = from->refuses_special;
+	t->is_volume = from->is_volume;
 	check(strlen(str_or(from->top, "")) + 2 <= sizeof(t->path));
 	memcpy(t->path, str_or(from->top, ""), strlen(str_or(from->top, "")));
 	rc = from->top != NULL ? add_entry(t, from->dir, from->name, e)
@@ -438,13 +593,15 @@ tar_writer_close(struct tar_writer *t)
 	map_fini(&t->links);
 	arena_fini(&t->arena);
 	buf_fini(&t->out);
+	mem_free(t->runs);
 	mem_free(t);
 }
 
 static ssize_t
 read_file(struct tar_writer *t, void *p, size_t cap, struct err *e)
 {
-	ssize_t n = read(t->fd, p, min_u64(cap, (uint64_t)t->file_left));
+	struct run *run = &t->runs[t->run_at];
+	ssize_t n = pread(t->fd, p, min_u64(cap, (uint64_t)run->len), run->at);
 
 	if (n < 0)
 		return fail_entry(t, "read", e);
@@ -453,7 +610,8 @@ read_file(struct tar_writer *t, void *p, size_t cap, struct err *e)
 			e, -EIO,
 			"%.300s: the file became shorter while it was read",
 			t->path);
-	t->file_left -= n;
+	run->at += n;
+	run->len -= n;
 	return n;
 }
 
@@ -462,7 +620,7 @@ end_file(struct tar_writer *t)
 {
 	fs_closep(&t->fd);
 	t->fd = -1;
-	put_zeros(t, (size_t)t->padding);
+	put_zeros(t, t->padding);
 }
 
 static ssize_t
@@ -480,9 +638,11 @@ read_some(struct tar_writer *t, void *p, size_t cap, struct err *e)
 		}
 		buf_clear(&t->out);
 		t->out_at = 0;
-		if (t->fd >= 0 && t->file_left > 0)
+		if (t->fd >= 0 && t->runs[t->run_at].len > 0)
 			return read_file(t, p, cap, e);
-		if (t->fd >= 0)
+		if (t->fd >= 0 && t->run_at + 1 < t->run_count)
+			t->run_at++;
+		else if (t->fd >= 0)
 			end_file(t);
 		else if (t->done)
 			return 0;

@@ -15,6 +15,9 @@
 #define TAR_WRITER_ENTRIES_MAX 10000000
 /* Further hard links are stored as files of their own. */
 #define TAR_WRITER_LINKS_MAX 1000000
+/* Readers refuse more than 1 MiB of records, or of a sparse file's map. */
+#define TAR_WRITER_XATTRS_MAX (768U << 10) /* bytes of one file's records */
+#define TAR_WRITER_RUNS_MAX 24000	   /* further holes become zeros */
 
 struct tar_writer;
 
@@ -25,6 +28,9 @@ struct tar_writer_source {
 	 * NULL: only the contents of the directory, without itself. */
 	const char *top;
 	bool refuses_special; /* fail at a FIFO, a socket or a device */
+	/* Also keep holes, and the attributes of files and directories that
+	 * tar_xattr_is_data() names. */
+	bool is_volume;
 };
 
 /* Sockets, and the contents of /proc, /sys and the like, are left out. */

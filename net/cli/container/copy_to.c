@@ -86,7 +86,7 @@ static int
 open_files(const struct copy *c, const char *top, struct tar_writer **ret,
 	   struct err *e)
 {
-	struct tar_writer_source from = { AT_FDCWD, c->from.path, top, false };
+	struct tar_writer_source from = { AT_FDCWD, c->from.path, .top = top };
 	char real[PATH_MAX];
 
 	if (c->follow && realpath(c->from.path, real) != NULL)

@@ -25,6 +25,7 @@ struct load {
 	/* Another source than these two. The daemon's text is not printed. */
 	ssize_t (*read)(void *ctx, void *p, size_t cap, struct err *e);
 	void *ctx;
+	bool is_volume;
 	struct lines lines;
 	struct bar bar;
 	bool bars;	 /* show progress bars */
@@ -112,11 +113,16 @@ open_input(struct load *l, const char *path)
 		return err_set(&l->e, -errno, "open %s: %s", path,
 			       strerror(errno));
 	if (S_ISDIR(st.st_mode)) {
-		path = arena_printf(&l->cli->arena, "%s/.", path);
-		return tar_writer_open(&(struct tar_writer_source){ AT_FDCWD,
-								    path, NULL,
-								    true },
-				       &l->dir, &l->e);
+		/* A volume also gets the owner and mode of the directory. */
+		const struct tar_writer_source from = {
+			.dir = AT_FDCWD,
+			.name = arena_printf(&l->cli->arena, "%s/.", path),
+			.top = l->is_volume ? "." : NULL,
+			.refuses_special = !l->is_volume,
+			.is_volume = l->is_volume,
+		};
+
+		return tar_writer_open(&from, &l->dir, &l->e);
 	}
 	l->fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (l->fd < 0)
@@ -265,7 +271,8 @@ cmd_image_import(struct cli *cli, const struct parsed *p)
 int
 cmd_volume_import(struct cli *cli, const struct parsed *p)
 {
-	struct load l = { cli, "PUT", .fd = -1, .bar = { .out = cli->out } };
+	struct load l = { cli, "PUT", .fd = -1, .is_volume = true,
+			  .bar = { .out = cli->out } };
 	const char *path = p->args.count > 1 && !str_eq(p->args.v[1], "-")
 				   ? p->args.v[1]
 				   : "";

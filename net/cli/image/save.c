@@ -1,11 +1,13 @@
 /* save.c - swarm image save, export and volume export: write an archive. */
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "core/base/str.h"
+#include "exec/os/fs.h"
 #include "net/cli/command.h"
 #include "net/cli/container/container.h"
 #include "net/cli/volume/place.h"
@@ -152,6 +154,16 @@ cmd_export(struct cli *cli, const struct parsed *p)
 	return rc == 0 ? CLI_OK : cli_fail_err(cli, &s.e);
 }
 
+/* A user may write to a directory without being allowed to read it. */
+static int
+sync_name(struct save *s)
+{
+	int rc = fs_sync_dir(dirname(arena_strdup(&s->cli->arena, s->path)),
+			     &s->e);
+
+	return rc == -EACCES || rc == -EINVAL ? 0 : rc;
+}
+
 int
 cmd_volume_export(struct cli *cli, const struct parsed *p)
 {
@@ -170,7 +182,13 @@ cmd_volume_export(struct cli *cli, const struct parsed *p)
 			cli_clean(&cli->arena, users));
 	if (rc == 0)
 		rc = run_save(&s, volume_path(cli, &v, "/export"));
+	/* The user may delete the volume next. A pipe cannot be synced. */
+	if (rc == 0 && fsync(s.fd) < 0 && errno != EINVAL && errno != EROFS)
+		rc = err_set(&s.e, -errno, "cannot sync the archive: %s",
+			     strerror(errno));
 	rc = close_output(&s, rc);
+	if (rc == 0 && s.tmp != NULL)
+		rc = sync_name(&s);
 	json_decref(v.row);
 	return rc == 0 ? CLI_OK : cli_fail_err(cli, &s.e);
 }

@@ -28,6 +28,7 @@
 #include "core/protocol/op.h"
 #include "exec/os/clock.h"
 #include "exec/os/child.h"
+#include "exec/os/log.h"
 #include "exec/os/message.h"
 #include "net/daemon/child/child.h"
 #include "exec/mount/volumes_import.h"
@@ -118,7 +119,7 @@ linger(void)
 /* ---- from the container ---------------------------------------------- */
 
 /* After a failure, the last chunk is missing, so the client sees that the
- * archive is incomplete. */
+ * archive is incomplete. Only the log can have the reason. */
 static int
 send_files(struct talk *t, const struct tar_writer_source *from,
 	   const char *headers, struct err *e)
@@ -137,6 +138,10 @@ send_files(struct talk *t, const struct tar_writer_source *from,
 						  .len = HTTP_CHUNKED });
 	while (r == 0 && len > 0) {
 		len = tar_writer_read(tar, piece, PIECE_MAX, e);
+		if (len < 0)
+			log_print(LOG_WARN,
+				  "cannot send the files of %.100s: %s",
+				  t->order.container, e->msg);
 		r = len < 0 ? (int)len
 			    : http_io_chunk(&t->io, piece, (size_t)len);
 	}
@@ -189,7 +194,7 @@ read_archive(struct talk *t, struct err *e)
 static int
 export_files(struct talk *t, struct err *e)
 {
-	const struct tar_writer_source all = { t->root.fd, ".", NULL, false };
+	const struct tar_writer_source all = { .dir = t->root.fd, .name = "." };
 
 	return send_files(t, &all, HTTP_CLOSE, e);
 }
@@ -301,9 +306,10 @@ export_volume(struct talk *t, struct err *e)
 
 	if (r < 0)
 		return r;
-	return send_files(t,
-			  &(struct tar_writer_source){ dir, ".", ".", false },
-			  HTTP_CLOSE, e);
+	return send_files(
+		t,
+		&(struct tar_writer_source){ dir, ".", ".", .is_volume = true },
+		HTTP_CLOSE, e);
 }
 
 struct outcome {
@@ -316,6 +322,7 @@ unpack_confined(struct talk *t, int dir, int report)
 {
 	const struct layer_files to = { .root = dir,
 					.dir = "/",
+					.is_volume = true,
 					.owners = LAYER_OWNERS_KEPT };
 	struct outcome o = { 0 };
 

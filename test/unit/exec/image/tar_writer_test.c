@@ -46,7 +46,7 @@ static void
 pack(const struct place *p, const char *name, const char *top, size_t piece,
      struct buf *ret)
 {
-	const struct tar_writer_source from = { p->dir, name, top, false };
+	const struct tar_writer_source from = { p->dir, name, .top = top };
 	struct tar_writer *t;
 	struct err e;
 	ssize_t n = (ssize_t)piece;

@@ -1,0 +1,127 @@
+"""swarm volume export and import."""
+import io
+import os
+import socket
+import struct
+import subprocess
+import tarfile
+
+from cluster import Cluster
+from data import describe, home, keeper, load, log, path, put, says
+from node import Background, check, check_in, wait_for
+
+MIB = 1 << 20
+# Owner, user 70, group, mask and others, as the kernel encodes an ACL.
+ACL = struct.pack("<I", 2) + b"".join(
+    struct.pack("<HHi", *row) for row in
+    [(1, 7, -1), (2, 6, 70), (4, 5, -1), (16, 7, -1), (32, 0, -1)])
+# The size of each file, and the offsets of its data.
+SPARSE = {"hole": (4 * MIB, []), "tail": (4 * MIB + 3, [4 * MIB]),
+          "\xe4" * 100: (5 * MIB + 1, [0, MIB, 3 * MIB])}
+
+
+def fill(top):
+    os.makedirs(top + "/dir")
+    put(top + "/dir/plain", b"inherits no ACL")
+    os.mkfifo(top + "/dir/fifo")
+    put(top + "/file", b"x")
+    for name, (size, offsets) in SPARSE.items():
+        with open(f"{top}/{name}", "wb") as f:
+            for at in offsets:
+                os.pwrite(f.fileno(), b"abc", at)
+            f.truncate(size)
+    os.link(top + "/tail", top + "/link")
+    for name, key, value in [
+            (".", "user.top", b"t"), ("dir", "system.posix_acl_default", ACL),
+            ("file", "system.posix_acl_access", ACL), ("file", "user.none", b""),
+            ("file", "user.a=b", b"\0\n"), ("tail", "trusted.x", b"\0y\n")]:
+        os.setxattr(f"{top}/{name}", key, value)
+    os.chown(top, 72, 73)
+    os.chmod(top, 0o750)
+
+
+def contents(top):
+    """An archive has times to the second. Unpacking changes that of the top."""
+    rows = describe(top)
+    for name, row in rows.items():
+        row[3] = row[3] // 10**9 if name != "." else 0
+    return rows
+
+
+def check_copy(top, want):
+    check(contents(top) == want, f"{contents(top)}\nis not\n{want}")
+    for name in SPARSE:
+        check(os.stat(f"{top}/{name}").st_blocks * 512 < MIB, f"holes of {name}")
+
+
+def two_files():
+    """Returns an archive whose second entry begins at byte 1024."""
+    out = io.BytesIO()
+    with tarfile.open(fileobj=out, mode="w", format=tarfile.USTAR_FORMAT) as tar:
+        for name in "ab":
+            entry = tarfile.TarInfo(name)
+            entry.size = 1
+            tar.addfile(entry, io.BytesIO(b"x"))
+    return out.getvalue()
+
+
+def test_an_archive_of_a_volume_keeps_holes_and_attributes():
+    with Cluster(managers=1, workers=0) as c:
+        m, source, archive = c.hosts[0], c.dir + "/source", c.dir + "/v.tar"
+        fill(source)
+        want = contents(source)
+        with socket.socket(socket.AF_UNIX) as left_behind:
+            left_behind.bind(source + "/socket")
+        m.swarm("volume", "import", "one", source)
+        check_copy(path(m, "one"), want)
+        m.swarm("volume", "export", "-o", archive, "one")
+        check(os.path.getsize(archive) < MIB, "the archive has no zeros")
+        m.swarm("volume", "import", "two", archive)
+        check_copy(path(m, "two"), want)
+        subprocess.run(["tar", "-xf", archive, "-C", source], check=True,
+                       capture_output=True)
+        for name in SPARSE:
+            check(contents(source)[name][-1] == want[name][-1], f"tar: {name}")
+
+
+def test_a_failed_import_changes_nothing():
+    with Cluster(managers=1, workers=0) as c:
+        m, whole = c.hosts[0], two_files()
+        m.swarm("volume", "create", "old")
+        there = os.path.dirname(path(m, "old"))
+        had = sorted(os.listdir(there))
+        for name in ["new", "old"]:
+            for length in [0, 600, 1024]:
+                m.swarm("volume", "import", name, stdin=whole[:length], ok=False)
+        check(os.listdir(m.root + "/volumes") == ["old"], "no new volume")
+        check(sorted(os.listdir(there)) == had and not os.listdir(path(m, "old")),
+              "the old one is as it was")
+        put(there + "/sealed." + "a" * 25, b"")
+        check_in("is moving", m.swarm("volume", "import", "old", stdin=whole,
+                                      ok=False))
+
+
+def test_a_service_that_is_created_during_an_import_waits_for_it():
+    with Cluster(managers=1, workers=1) as c:
+        m, worker = c.hosts
+        load(c)
+        whole, fifo = two_files(), c.dir + "/fifo"
+        os.mkfifo(fifo)
+        with Background(m, "volume", "import", "--on", worker.name, "db",
+                        fifo) as importing:
+            with open(fifo, "wb", buffering=0) as f:
+                f.write(whole[:1024])
+                says(m, worker.name, "volume", "ls")
+                check_in("being copied", worker.swarm("volume", "import", "db",
+                                                      stdin=whole, ok=False))
+                m.swarm("node", "pause", worker.name)  # a new volume: on m
+                keeper(c, "db", wait=False)
+                wait_for("the task is placed, or waits", lambda: any(
+                    t.get("NodeID") or t["Status"].get("Err")
+                    for t in m.tasks("db")))
+                m.swarm("node", "activate", worker.name)
+                f.write(whole[1024:])
+            wait_for("the import has ended", importing.has_ended)
+        check(home(c, "db") is worker, "it runs on the imported files")
+        log(worker, "db", "start")
+        check(os.path.exists(path(worker, "db", "b")), "all of them")
