@@ -36,6 +36,7 @@ struct row {
 struct listing {
 	struct cli *cli;
 	struct names *names;
+	struct names *nodes; /* for their states, also with --no-resolve */
 	/* table: earlier tasks of a slot are shown as a branch. */
 	bool trunc, table;
 	bool quiet_short; /* -q shortens IDs, too */
@@ -61,6 +62,9 @@ current_state(struct listing *l, const json_t *task)
 	char *ago = arena_strdup(
 		a, text_ago(l->cli, tree_time(task, "Status.Timestamp")));
 
+	if (str_eq(tree_str(task, "Status.State"), "running") &&
+	    names_node_is_down(l->nodes, tree_str(task, "NodeID")))
+		return "Unknown: node is down";
 	for (char *c = ago; *c != '\0'; c++)
 		if (*c >= 'A' && *c <= 'Z')
 			*c = (char)(*c - 'A' + 'a');
@@ -181,6 +185,7 @@ tasks_print(struct cli *cli, const struct parsed *p, const char *filters,
 	struct names ids = { 0 };
 	struct listing l = { .cli = cli,
 			     .names = &ids,
+			     .nodes = known,
 			     .trunc = !flag_bool(p, "no-trunc"),
 			     .quiet_short = str_eq(p->command->path, "node ps"),
 			     .table = *format == '\0' ||
@@ -190,10 +195,10 @@ tasks_print(struct cli *cli, const struct parsed *p, const char *filters,
 	int rc = cli_get(cli, cli_path(cli, "/tasks", "filters", filters, NULL),
 			 &tasks, &e);
 
-	if (rc == 0 && !flag_bool(p, "no-resolve")) {
+	if (!flag_bool(p, "no-resolve"))
 		l.names = known;
-		rc = names_read(l.names, tasks, &e);
-	}
+	if (rc == 0)
+		rc = names_read(known, tasks, &e);
 	if (rc != 0)
 		rc = cli_fail_err(cli, &e);
 	else if (json_array_size(tasks) == 0 &&

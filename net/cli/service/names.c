@@ -74,6 +74,14 @@ names_node(struct names *n, const char *id)
 	return str_or(tree_str(node, "Spec.Name"), str_or(hostname, id));
 }
 
+bool
+names_node_is_down(struct names *n, const char *id)
+{
+	const json_t *node = look_up(n->cli, "/nodes", id, &n->nodes);
+
+	return str_eq(tree_str(node, "Status.State"), "down");
+}
+
 /* Returns whether the tasks refer to more than ONE_BY_ONE_MAX objects. */
 static bool
 has_many(const json_t *tasks, const char *key)

@@ -19,6 +19,7 @@ struct names {
 void names_fini(struct names *n);
 const char *names_service(struct names *n, const char *id);
 const char *names_node(struct names *n, const char *id);
+bool names_node_is_down(struct names *n, const char *id);
 /* Adds a service that was already read. The caller keeps its reference. */
 void names_add_service(struct names *n, json_t *service);
 /* Call this before looking up the names for many tasks. */
@@ -27,7 +28,7 @@ int names_read(struct names *n, const json_t *tasks, struct err *e);
 /*
  * Prints the tasks selected by the filters parameter, according to the flags
  * that both commands have (format, no-resolve, no-trunc, quiet). known belongs
- * to the caller; it is not used if IDs are to be shown.
+ * to the caller.
  */
 int tasks_print(struct cli *cli, const struct parsed *p, const char *filters,
 		struct names *known);

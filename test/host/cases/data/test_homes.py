@@ -25,6 +25,7 @@ def test_a_task_waits_for_its_data_until_a_user_gives_it_up():
         says(m, abandon, *ps("db"))
         check_in(abandon, m.swarm("problems", ok=False))
         check_in("0/1", m.swarm("service", "ls"))
+        check_in("Unknown: node is down", m.swarm(*ps("db"), "--no-resolve"))
         m.swarm("service", "rm", "db")
         keeper(c, "db", wait=False)
         says(m, abandon, *ps("db"))
