@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/file.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "core/base/str.h"
 #include "core/base/time_text.h"
@@ -25,6 +26,24 @@ volume_dir_lock(const char *dir, struct err *e)
 		return err_set(e, -errno, "cannot lock %s: %s", dir,
 			       strerror(errno));
 	return fs_take(&lock);
+}
+
+/* Without its options, a mount would pass for an empty local volume after a
+ * power cut. */
+static int
+write_synced(const char *dir, const struct buf *text, struct err *e)
+{
+	static const char draft[] = VOLUME_DESCRIPTION ".new";
+	own_fd int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	int r = fd < 0 ? 0
+		       : fs_write_synced_at(fd, draft, text->p, text->len, e);
+
+	if (r == 0 &&
+	    (fd < 0 || renameat(fd, draft, fd, VOLUME_DESCRIPTION) < 0 ||
+	     fsync(fd) < 0))
+		r = err_set(e, -errno, "cannot write to %s: %s", dir,
+			    strerror(errno));
+	return r;
 }
 
 int
@@ -48,6 +67,8 @@ volume_dir_describe(const char *dir, const struct volume *v, struct err *e)
 		r = err_set(e, -E2BIG,
 			    "the labels and options are longer than %d bytes",
 			    VOLUME_DESCRIPTION_MAX);
+	else if (v->options.count > 0)
+		r = write_synced(dir, &out, e);
 	else
 		r = fs_write(path, out.p, out.len, 0600, e);
 	buf_fini(&out);
@@ -66,7 +87,7 @@ fill_new(const char *dir, const struct volume *v, const char *mark,
 	return r == 0 && v != NULL ? volume_dir_describe(dir, v, e) : r;
 }
 
-/* Only the leader's orders wait for the disk. */
+/* Only the leader's orders, and volumes with options, wait for the disk. */
 int
 volume_dir_create(const char *dir, const struct volume *v, const char *mark,
 		  struct err *e)
@@ -76,6 +97,7 @@ volume_dir_create(const char *dir, const struct volume *v, const char *mark,
 		arena_strndup(&a, dir, (size_t)(strrchr(dir, '/') - dir));
 	const char *draft = arena_printf(&a, "%s/" VOLUME_DIR_NEW "%016llx",
 					 all, (unsigned long long)random_u64());
+	const bool syncs = v == NULL || v->options.count > 0;
 	int r = fill_new(draft, v, mark, &a, e);
 	struct err ignored;
 
@@ -86,7 +108,7 @@ volume_dir_create(const char *dir, const struct volume *v, const char *mark,
 			    "cannot create %s: %s", dir, strerror(errno));
 	if (r < 0)
 		(void)fs_remove_tree(draft, &ignored);
-	return r == 0 && v == NULL ? fs_sync_dir(all, e) : r;
+	return r == 0 && syncs ? fs_sync_dir(all, e) : r;
 }
 
 int

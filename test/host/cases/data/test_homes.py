@@ -4,7 +4,8 @@ import os
 import shutil
 
 from cluster import Cluster
-from data import IMAGE, home, keeper, load, log, own_folder, path, put, says
+from data import (IMAGE, DiskCluster, home, keeper, load, log, own_folder, path,
+                  put, says)
 from node import Background, check, check_in, long, wait_for
 
 
@@ -206,3 +207,15 @@ def test_any_manager_reaches_the_volumes_of_all_hosts():
         check(not os.path.exists(path(one, "vv")), "it is gone")
         wait_for("the other one is the only one", lambda: m.swarm(
             "volume", "rm", "vv", ok=None) == "vv\n")
+
+
+@long
+def test_the_options_of_a_new_volume_outlive_a_power_cut():
+    """Without them, a service would start on an empty local volume."""
+    with DiskCluster(managers=1, workers=0) as c:
+        m = c.hosts[0]
+        m.swarm("volume", "create", "-o", "type=none", "-o", "o=bind", "-o",
+                "device=/mnt", "site")
+        m.power_off()
+        m.boot()
+        says(m, "/mnt", "volume", "inspect", "site")
