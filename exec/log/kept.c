@@ -141,15 +141,15 @@ keep(struct log_reader *from, const char *root, const char *service,
 /* The current file goes first: without it, a second attempt after a crash does
  * not keep what is left of the rotated ones. */
 int
-kept_add(const char *root, const char *service, const struct kept_log *who,
+kept_add(const char *root, const char *service, const struct kept_log *task,
 	 struct err *e)
 {
-	struct kept_log k = *who;
+	struct kept_log k = *task;
 	struct log_reader *from;
 	char path[PATH_MAX];
 	int r;
 
-	log_files_path(root, who->task_id, path);
+	log_files_path(root, task->task_id, path);
 	if (!kept_logs_is_service(service) || !fs_exists(path))
 		return 0;
 	r = log_reader_open_last(path, KEPT_LOG_BYTES_MAX, &from, e);

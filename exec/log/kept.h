@@ -9,9 +9,9 @@
 #include "core/agent/kept_logs.h"
 #include "exec/log/reader.h"
 
-/* Makes the log of an ended task a kept one; "who" names the task and slot.
- * Does nothing if it has no line, or was kept before. Takes up to seconds. */
-int kept_add(const char *root, const char *service, const struct kept_log *who,
+/* Keeps the log of an ended task; task gives its IDs and its slot. Does nothing
+ * if the log has no line, or was kept before. May take seconds. */
+int kept_add(const char *root, const char *service, const struct kept_log *task,
 	     struct err *e);
 
 struct kept_list {

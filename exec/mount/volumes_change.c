@@ -21,7 +21,7 @@
 struct change {
 	const char *dir;
 	const struct volume_order *o;
-	struct volume_fact copy; /* that it names */
+	struct volume_fact copy; /* the copy that the order names */
 	const char *path;
 	int fd; /* of path, if that is a directory */
 	struct arena arena;
@@ -34,7 +34,7 @@ failed(struct err *e, const char *what, const char *path)
 		       strerror(errno));
 }
 
-/* It replaces no directory that has files. */
+/* Fails if to is a directory that has files. */
 static int
 rename_synced(const char *dir, const char *from, const char *to, struct err *e)
 {
@@ -44,7 +44,7 @@ rename_synced(const char *dir, const char *from, const char *to, struct err *e)
 	return fs_sync_dir(dir, e);
 }
 
-/* Removes the files with this beginning, but for one. */
+/* Removes the files whose names begin with prefix, except kept. */
 static int
 remove_marks(int fd, const char *path, const char *prefix, const char *kept,
 	     struct err *e)

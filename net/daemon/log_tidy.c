@@ -24,8 +24,8 @@ struct log_tidy {
 	struct daemon *d;
 	ev_timer timer;
 	bool runs;
-	/* Nothing has ended or was removed since a run on a nearly full disk.
-	 */
+	/* The last run left the disk nearly full, and no task has ended or was
+	 * removed since. */
 	bool exhausted;
 };
 

@@ -1,6 +1,6 @@
 /*
- * change.c - a user's words on data: move a volume, go on without it, use
- * another copy, delete a former one. The parameters "name" and "on" say which.
+ * change.c - requests that move a volume, abandon it, promote another copy, or
+ * delete a former one. The parameters "name" and "on" select the volume.
  */
 #include <stdarg.h>
 
@@ -213,7 +213,7 @@ begin_move(struct asked *q, const struct volume_object *o,
 	q->move = m->head.id;
 }
 
-/* Asking again joins the move. */
+/* A repeated request gets the ID of the move that is under way. */
 static void
 move(struct asked *q)
 {

@@ -1,6 +1,6 @@
 /*
- * guards.c - what the handlers of services, stacks and nodes have to heed
- * because of data.
+ * guards.c - the checks that protect data, for the handlers of services, stacks
+ * and nodes.
  */
 #include "core/api/volume/volume.h"
 #include "core/base/str.h"

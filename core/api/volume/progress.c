@@ -259,7 +259,8 @@ add_judged(struct watch *w, const struct node_object *n,
 				 x->why));
 }
 
-/* Its step speaks for its tasks, unless they leave it. */
+/* The volume's tasks get no steps of their own, unless they leave without
+ * it. */
 static void
 add_volume(struct watch *w, const struct node_object *n,
 	   const struct volume_object *o)

@@ -12,7 +12,7 @@
  * the one before. */
 #define QUICK_MS 500
 #define ROUNDS_MAX 8
-#define REFRESH_MS 10000 /* then, while the move waits for something else */
+#define REFRESH_MS 10000 /* between later rounds, while the move waits */
 /* The source may not have its order yet, or its daemon restarts. */
 #define AGAIN_MS 200
 #define FAILING_MS 10000
@@ -71,7 +71,8 @@ count_running(const struct node *n)
 	return count;
 }
 
-/* A copy of an earlier move has to go first. */
+/* Returns whether no round may start: the copy is complete, or the leader has
+ * yet to remove another copy of the volume. */
 static bool
 is_in_the_way(const struct node *n, const struct volume_order *o)
 {

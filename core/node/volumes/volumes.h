@@ -54,8 +54,7 @@ struct bytes volumes_as_names(struct node *n);
 struct volume_job *volumes_job(struct node *n, enum volume_job_kind kind);
 void volumes_cancel(struct node *n, uint64_t job);
 
-/* ---- transfer.c: the rounds of a move, and its images, on the target ------
- */
+/* ---- transfer.c: a move's rounds and images, on the target --------------- */
 
 void transfers_step(struct node *n);
 uint64_t transfers_deadline(const struct node *n);
