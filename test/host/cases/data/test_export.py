@@ -78,10 +78,12 @@ def test_an_archive_of_a_volume_keeps_holes_and_attributes():
         check(os.path.getsize(archive) < MIB, "the archive has no zeros")
         m.swarm("volume", "import", "two", archive)
         check_copy(path(m, "two"), want)
-        subprocess.run(["tar", "-xf", archive, "-C", source], check=True,
-                       capture_output=True)
+        os.mkdir(c.dir + "/gnu")
+        subprocess.run(["tar", "-xf", archive, "-C", c.dir + "/gnu", "--xattrs",
+                        "--xattrs-include=*"], check=True, capture_output=True)
+        got = contents(c.dir + "/gnu")
         for name in SPARSE:
-            check(contents(source)[name][-1] == want[name][-1], f"tar: {name}")
+            check(got[name] == want[name], f"GNU tar unpacks {name}")
 
 
 def test_a_failed_import_changes_nothing():
@@ -97,8 +99,8 @@ def test_a_failed_import_changes_nothing():
         check(sorted(os.listdir(there)) == had and not os.listdir(path(m, "old")),
               "the old one is as it was")
         put(there + "/sealed." + "a" * 25, b"")
-        check_in("is moving", m.swarm("volume", "import", "old", stdin=whole,
-                                      ok=False))
+        check_in("is moving", m.swarm("volume", "import", "old", ok=False,
+                                      stdin=whole + bytes(8 * MIB)))
 
 
 def test_a_service_that_is_created_during_an_import_waits_for_it():
