@@ -42,7 +42,8 @@ read_variables(struct loader *l, const struct source *s, const char *path,
 	struct err why;
 	int rc = l->in->read(l->in->ctx, path, l->a, &text, &why);
 
-	if (rc == -ENOENT && !must_exist)
+	/* A folder of that name is a virtual environment of Python. */
+	if ((rc == -ENOENT || rc == -EISDIR) && !must_exist)
 		return 0;
 	if (rc < 0)
 		return err_set(l->e, -EINVAL, "%.150s: %s", path, why.msg);

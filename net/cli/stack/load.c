@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "core/base/str.h"
@@ -13,10 +14,17 @@
 
 #define PIECE 65536
 
+/* What a pipe has given, as with --env-file <(COMMAND). */
+struct piped {
+	const char *path;
+	struct bytes text;
+};
+
 /* The context of compose_input. */
 struct loading {
 	struct cli *cli;
 	struct compose_project project;
+	LIST_OF(struct piped) pipes; /* they can be read only once */
 	int asked_rc; /* why the stack's services are unknown; 0: they are known
 		       */
 	struct err asked;
@@ -40,12 +48,11 @@ read_to_end(int fd, struct buf *b, struct err *e)
 	return 0;
 }
 
-/* For compose_input: reads a file, which may contain a secret. */
+/* Reads a file, which may contain a secret. */
 static int
-read_file(void *ctx, const char *path, struct arena *a, struct bytes *ret,
+read_once(struct cli *cli, const char *path, struct arena *a, struct bytes *ret,
 	  struct err *e)
 {
-	struct cli *cli = ((struct loading *)ctx)->cli;
 	bool is_stdin = str_eq(path, "-");
 	int fd = is_stdin ? cli->in_fd : open(path, O_RDONLY | O_CLOEXEC);
 	struct buf b = { 0 };
@@ -61,6 +68,27 @@ read_file(void *ctx, const char *path, struct arena *a, struct bytes *ret,
 	if (b.p != NULL)
 		explicit_bzero(b.p, b.len);
 	buf_fini(&b);
+	return r;
+}
+
+/* For compose_input. */
+static int
+read_file(void *ctx, const char *path, struct arena *a, struct bytes *ret,
+	  struct err *e)
+{
+	struct loading *l = ctx;
+	struct stat st;
+	int r;
+
+	for (uint32_t i = 0; i < l->pipes.count; i++)
+		if (str_eq(l->pipes.v[i].path, path)) {
+			*ret = l->pipes.v[i].text;
+			return 0;
+		}
+	r = read_once(l->cli, path, a, ret, e);
+	if (r == 0 && (stat(path, &st) < 0 || !S_ISREG(st.st_mode)))
+		*array_push(&l->pipes, a) =
+			(struct piped){ arena_strdup(a, path), *ret };
 	return r;
 }
 

@@ -3,6 +3,8 @@ import json
 import os
 import re
 import shutil
+import subprocess
+import tempfile
 
 import archives
 import dockerd
@@ -100,7 +102,7 @@ def test_config_refuses_what_the_managers_refuse():
     text = """services:
   a: {image: a, networks: [lan, outside], secrets: [key]}
   b: {image: b, networks: [lan], logging: {driver: splunk}}
-networks: {lan: {driver: weave}, outside: {external: true}}
+networks: {lan: {driver_opts: {speed: high}}, outside: {external: true}}
 secrets: {key: {external: true}}
 """
     n = Node()
@@ -112,6 +114,21 @@ secrets: {key: {external: true}}
         check_in("stack.yml:3: services.b: logging.driver: splunk", lines[1])
     finally:
         shutil.rmtree(n.dir)
+
+
+def test_variables_come_from_a_pipe_and_not_from_a_folder():
+    """The pipe is needed three times. A folder .env belongs to Python."""
+    with tempfile.TemporaryDirectory() as folder:
+        write(folder, {".env/bin/python": "", "compose.yml": """
+services: {a: {image: "a:${TAG:-0}", secrets: [key]}}
+secrets: {key: {environment: PATH}, tag: {environment: "${NAME:-PATH}"}}
+"""})
+        for flags, tag in ([], 0), (["--env-file", "/dev/stdin"], 1):
+            said = subprocess.run(
+                [SWARM, "-H", f"unix://{folder}/none", "stack", "config",
+                 *flags], cwd=folder, input="TAG=1\nNAME=TAG\n", text=True,
+                capture_output=True, check=False)
+            check(f"image: a:{tag}\n" in said.stdout, said)
 
 
 BUILT = {
