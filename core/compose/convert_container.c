@@ -134,18 +134,20 @@ set_seccomp(const struct convert *c, const struct cursor *p, const char *value,
 static bool
 set_selinux(const struct convert *c, const char *value, struct privileges *p)
 {
-	struct selinux_context *s =
-		p->selinux != NULL ? p->selinux : arena_alloc(c->a, sizeof(*s));
-	const char **part = str_starts(value, "user:")	  ? &s->user
-			    : str_starts(value, "role:")  ? &s->role
-			    : str_starts(value, "type:")  ? &s->type
-			    : str_starts(value, "level:") ? &s->level
-							  : NULL;
+	struct selinux_context *s;
+	const char **part;
 
-	p->selinux = s;
+	if (p->selinux == NULL)
+		p->selinux = arena_alloc(c->a, sizeof(*p->selinux));
+	s = p->selinux;
+	s->disable |= str_eq(value, "disable");
+	part = str_starts(value, "user:")    ? &s->user
+	       : str_starts(value, "role:")  ? &s->role
+	       : str_starts(value, "type:")  ? &s->type
+	       : str_starts(value, "level:") ? &s->level
+					     : NULL;
 	if (part != NULL)
 		*part = strchr(value, ':') + 1;
-	s->disable |= str_eq(value, "disable");
 	return part != NULL || str_eq(value, "disable");
 }
 

@@ -54,6 +54,11 @@ set_container_name(const struct convert *c, const struct cursor *p,
 
 	if (first == NULL || !fill_get(p, "container_name", &at))
 		return 0;
+	if (!convert_as_compose(c, &at, DIFFERENCE_CONTAINER_NAME)) {
+		convert_notice(c, &at, "%s",
+			       meaning_advice(DIFFERENCE_CONTAINER_NAME, c->a));
+		return 0;
+	}
 	if (!str_eq(first->key, p->d->key))
 		return cursor_fail(&at, c->e,
 				   "service %s has this name already",

@@ -84,12 +84,12 @@ static int
 take_target(struct targets *t, const struct content_ref *ref, const char *key,
 	    const char *folder)
 {
-	const char *name = ref->file != NULL ? ref->file->name : NULL;
+	const char *name = ref->file != NULL ? str_or(ref->file->name, "") : "";
 	struct arena *a = t->c->a;
 	const char *path, *other;
 	struct cursor at;
 
-	if (str_empty(name))
+	if (*name == '\0')
 		return 0;
 	path = path_clean(
 		arena_printf(a, "%s/%s", *name == '/' ? "" : folder, name), a);

@@ -40,6 +40,9 @@ static const struct {
 	[DIFFERENCE_BIND_SOURCE] = { "bind mounts",
 		"the source must exist on the node",
 		"a missing folder is created" },
+	[DIFFERENCE_CONTAINER_NAME] = { "container_name",
+		"a service is not found by this name",
+		"it is a name on the service's networks" },
 };
 
 /* Keys that tell for which program a file was written. "*" is any name. */

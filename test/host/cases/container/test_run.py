@@ -212,7 +212,7 @@ def test_settings_as_docker_shows_them():
         check_in(d["NetworkSettings"]["IPAddress"],
                  n.docker("exec", "box", "busybox", "ip", "addr"))
         check(n.docker("port", "box").count("\n") == 2, "both ports")
-        for client in "docker", "swarm":
+        for client in (SWARM, "docker"):
             got = run(n, client, "--rm", "--entrypoint", "", "busybox",
                       "busybox", "echo", "x")
             check(got == (0, b"x\n", b""), got)

@@ -7,6 +7,7 @@ from cluster import Cluster
 from node import check, check_in, long, wait_for
 
 COMPOSE = """
+x-swarm-meaning: compose
 services:
   app:
     image: swarm/whoami

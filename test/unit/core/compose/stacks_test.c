@@ -256,10 +256,6 @@ take_back(struct service_spec *s)
 	if (c->privileges->seccomp != NULL &&
 	    str_eq(c->privileges->seccomp->mode, "unconfined"))
 		c->privileges->seccomp = NULL;
-	if (kvs_get(&c->labels, LABEL_CONTAINER_NAME) != NULL) {
-		c->labels.count--; /* it is sorted last */
-		s->task.networks.v[0].aliases.count--;
-	}
 	for (uint32_t i = 0; i < s->endpoint->ports.count; i++)
 		if (s->endpoint->ports.v[i].published_port == 5432)
 			s->endpoint->ports.v[i].host_ip = NULL; /* of ports */
