@@ -35,6 +35,12 @@ TYPE(oci_descriptor, "descriptor",
 	PTR(platform, "platform", 6, OMIT, oci_platform));
 #undef THIS
 
+#define THIS struct oci_distribution
+TYPE(oci_distribution, "distribution",
+	STRUCT(descriptor, "Descriptor", 1, 0, oci_descriptor),
+	LIST(platforms, "Platforms", 2, 0, oci_platform));
+#undef THIS
+
 #define THIS struct oci_index
 TYPE(oci_index, "index",
 	I64(schema_version, "schemaVersion", 1, 0),

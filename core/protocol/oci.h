@@ -51,6 +51,10 @@ struct oci_descriptor {
 	struct kvs annotations;
 	struct oci_platform *platform;
 };
+struct oci_distribution { /* the answer to GET /distribution/NAME/json */
+	struct oci_descriptor descriptor;
+	LIST_OF(struct oci_platform) platforms;
+};
 struct oci_index { /* index.json or a manifest list */
 	int64_t schema_version;
 	const char *media_type;
@@ -112,6 +116,6 @@ bool oci_is_image(const struct oci_descriptor *d);
 
 extern const struct type docker_manifest_type, oci_descriptor_type,
 	oci_index_type, oci_manifest_type, oci_layout_type, oci_config_type,
-	oci_image_type, oci_past_type;
+	oci_image_type, oci_past_type, oci_distribution_type;
 
 #endif

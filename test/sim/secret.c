@@ -153,6 +153,9 @@ secret_check(struct host *h)
 		if (v->previous_spec != NULL)
 			check_there(h, v->previous_spec->task.container,
 				    v->spec.name);
+		if (v->fallback != NULL)
+			check_there(h, v->fallback->spec.task.container,
+				    v->spec.name);
 		if (str_eq(v->spec.name, FOLLOWER))
 			check_newest(h, v);
 	}
@@ -179,6 +182,10 @@ is_owned(const struct state *s, enum object_type type, const char *content)
 static bool
 is_noted(const struct stack_undo *u, const char *content)
 {
+	for (uint32_t i = 0; i < u->services.count; i++)
+		if (secret_data_is_used(u->services.v[i].spec.task.container,
+					content))
+			return true;
 	for (uint32_t i = 0; i < u->configs.count; i++)
 		if (str_eq(u->configs.v[i].content, content))
 			return true;
@@ -195,6 +202,9 @@ is_used(const struct state *s, const char *content)
 		const struct service *v = state_at(s, OBJECT_SERVICE, i);
 
 		if (secret_data_is_used(v->spec.task.container, content) ||
+		    (v->fallback != NULL &&
+		     secret_data_is_used(v->fallback->spec.task.container,
+					 content)) ||
 		    (v->previous_spec != NULL &&
 		     secret_data_is_used(v->previous_spec->task.container,
 					 content)))

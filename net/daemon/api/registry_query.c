@@ -7,7 +7,6 @@
  * answer, and takes it along to the managers (core/model/image/pin.h).
  */
 #include <string.h>
-#include <jansson.h>
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
@@ -42,17 +41,19 @@ static void
 add_pin(struct request *r, const char *image, const char *answer,
 	struct arena *a)
 {
-	json_t *root = json_loads(answer, 0, NULL);
 	struct image_pin pin = { 0 };
-	const char *type;
+	struct oci_distribution is;
+	struct err ignored;
 
-	if (json_unpack(root, "{s:{s:s,s:s}}", "Descriptor", "digest",
-			&pin.digest, "mediaType", &type) == 0 &&
-	    (!str_eq(type, OCI_MEDIA_CONFIG) ||
-	     json_unpack(root, "{s:[{s:s}]}", "Platforms", "architecture",
-			 &pin.architecture) == 0))
-		r->query = image_pin_write(&r->query, image, &pin, a);
-	json_decref(root);
+	if (model_json_read(&oci_distribution_type, answer, strlen(answer), a,
+			    &is, &ignored) < 0 ||
+	    str_empty(is.descriptor.digest))
+		return;
+	pin.digest = is.descriptor.digest;
+	if (str_eq(is.descriptor.media_type, OCI_MEDIA_CONFIG) &&
+	    is.platforms.count > 0)
+		pin.architecture = is.platforms.v[0].architecture;
+	r->query = image_pin_write(&r->query, image, &pin, a);
 }
 
 static void
