@@ -201,7 +201,7 @@ def python(where):
     name = os.path.basename(program)
     packages = [f"lib{name}-minimal", f"lib{name}-stdlib"] + [
         "python3-" + p for p in ("rq", "redis", "click", "psycopg2",
-                                 "pkg-resources", "async-timeout")]
+                                 "pkg-resources", "async-timeout", "packaging")]
     return layout(
         where, "python",
         fill_with_modules(packages, ["/usr/bin/python3", program]),

@@ -10,7 +10,7 @@ import threading
 import images
 from cluster import NET, Cluster, port_open, run
 from data import home
-from node import check, check_in, long, wait_for
+from node import Failed, check, check_in, long, wait_for
 from project import Project, own_disks
 
 APPS = pathlib.Path(__file__).parents[2] / "apps"
@@ -30,7 +30,11 @@ def application(name, hosts, *programs):
             m.swarm("image", "tag", program, "localhost/" + program)
         files = {str(f.relative_to(APPS / name)): f.read_text()
                  for f in (APPS / name).rglob("*") if f.is_file()}
-        yield c, Project(name, files, m)
+        try:
+            yield c, Project(name, files, m)
+        except Failed:
+            print(m.swarm("stack", "logs", "--tail", "15", name, ok=None))
+            raise
 
 
 def get(url):
