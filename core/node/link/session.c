@@ -32,7 +32,6 @@
 #define STATUSES_MAX 1000 /* per message */
 #define STATUSES_OPEN_MAX 4
 #define STATUSES_MS 30000
-#define WEIGHT_FIRST 10 /* of a manager that was not tried yet */
 
 /*
  * Called when no manager is connected. The agent then restarts tasks itself: it
@@ -126,102 +125,6 @@ close_link(struct node *n)
 		peers_hang_up(n, l);
 }
 
-/* ---- choice of a manager ------------------------------------------------ */
-
-/* Updates a manager's weight: the average of the old weight and by, which is 10
- * for success and -10 for failure. */
-static void
-judge(struct session *s, const char *node_id, int by)
-{
-	for (size_t i = 0; i < s->peer_count; i++)
-		if (strcmp(s->peers[i].node_id, node_id) == 0)
-			s->peers[i].weight = (s->peers[i].weight + by) / 2;
-}
-
-static struct session_peer *
-peer_of(struct session *s, const char *node_id)
-{
-	struct session_peer *p;
-
-	for (size_t i = 0; i < s->peer_count; i++)
-		if (strcmp(s->peers[i].node_id, node_id) == 0)
-			return &s->peers[i];
-	s->peers = mem_grow(s->peers, s->peer_count, &s->peer_cap,
-			    sizeof(*s->peers));
-	p = &s->peers[s->peer_count++];
-	*p = (struct session_peer){ .weight = WEIGHT_FIRST };
-	snprintf(p->node_id, sizeof(p->node_id), "%s", node_id);
-	return p;
-}
-
-/* Drops weights of nodes that are no longer managers. */
-static void
-forget_peers(struct session *s, const struct known_managers *m)
-{
-	size_t kept = 0;
-
-	for (size_t i = 0; i < s->peer_count; i++) {
-		bool there = false;
-
-		for (uint32_t k = 0; k < m->v.count; k++)
-			there |= str_eq(m->v.v[k].node_id, s->peers[i].node_id);
-		if (there)
-			s->peers[kept++] = s->peers[i];
-	}
-	s->peer_count = kept;
-}
-
-static uint64_t
-chance(struct session *s, const struct peer_addr *m)
-{
-	int weight = peer_of(s, str_or(m->node_id, ""))->weight;
-
-	return weight > 0 ? (uint64_t)weight : 0;
-}
-
-/* Returns the manager that was not tried for the longest time, or NULL. */
-static const struct peer_addr *
-next_in_turn(struct session *s, const struct known_managers *m)
-{
-	const struct peer_addr *found = NULL;
-	uint64_t oldest = UINT64_MAX;
-
-	for (uint32_t i = 0; i < m->v.count; i++) {
-		uint64_t tried =
-			peer_of(s, str_or(m->v.v[i].node_id, ""))->tried;
-
-		if (tried < oldest) {
-			oldest = tried;
-			found = &m->v.v[i];
-		}
-	}
-	return found;
-}
-
-/* If all managers have failed, they take turns: one may be the only one left.
- */
-static const struct peer_addr *
-choose(struct node *n, struct session *s)
-{
-	const struct known_managers *m = identity_managers(n);
-	uint64_t all = 0, at;
-
-	forget_peers(s, m);
-	for (uint32_t i = 0; i < m->v.count; i++)
-		all += chance(s, &m->v.v[i]);
-	if (all == 0)
-		return next_in_turn(s, m);
-	at = rand_next(&n->rand_state) % all;
-	for (uint32_t i = 0; i < m->v.count; i++) {
-		uint64_t c = chance(s, &m->v.v[i]);
-
-		if (at < c)
-			return &m->v.v[i];
-		at -= c;
-	}
-	unreachable();
-}
-
 /* ---- loss of the session ------------------------------------------------ */
 
 /* Reconnects at once after an open session, otherwise with exponential backoff
@@ -261,7 +164,7 @@ static void
 leave_manager(struct node *n, struct session *s)
 {
 	if (n->phase == NODE_WORKER) {
-		judge(s, s->manager, -10);
+		choice_failed(s);
 		close_link(n);
 	}
 	s->refused = 0;
@@ -320,7 +223,7 @@ open_session(struct node *n, struct session *s, const struct settings_body *b)
 	s->report_ms = 0;
 	s->beat_ms = UINT64_MAX;
 	if (n->phase == NODE_WORKER)
-		judge(s, s->manager, 10);
+		choice_worked(s);
 	force_new_cluster_heard(n, b->forces);
 	take_settings(n, b);
 	agent_alone(n->agent, false, n->now);
@@ -379,7 +282,7 @@ ask(struct node *n, struct session *s, const struct session_path *path)
 	struct message m = { .kind = MESSAGE_SESSION, .session = &b };
 
 	if (s->phase == SESSION_DIALLING)
-		peer_of(s, s->manager)->misses--;
+		choice_reached(s);
 	s->path = *path;
 	s->phase = SESSION_ASKED;
 	s->attempt++;
@@ -403,43 +306,15 @@ ask(struct node *n, struct session *s, const struct session_path *path)
 		       (void *)(uintptr_t)s->attempt);
 }
 
-/* Chooses the address of a manager. Until one answers, attempts alternate
- * between the address that the cluster knows and the one where gossip last
- * heard the manager. All managers may have moved at once, and then nobody could
- * report their new addresses. */
-static void
-place_of(const struct node *n, const struct session_peer *p,
-	 const struct peer_addr *m, char ret[LINK_ADDR_MAX])
-{
-	const char *port = strrchr(m->addr, ':');
-	size_t len;
-
-	if (p->misses % 2 == 0 || port == NULL ||
-	    !alive_host(n, str_or(m->node_id, ""), ret)) {
-		snprintf(ret, LINK_ADDR_MAX, "%s", m->addr);
-		return;
-	}
-	len = strlen(ret);
-	snprintf(ret + len, LINK_ADDR_MAX - len, "%s", port);
-}
-
 static void
 dial(struct node *n, struct session *s)
 {
-	const struct peer_addr *m = choose(n, s);
-	struct session_peer *p =
-		m != NULL ? peer_of(s, str_or(m->node_id, "")) : NULL;
 	char addr[LINK_ADDR_MAX];
 
-	if (p != NULL)
-		p->tried = s->attempt + 1;
-	if (p == NULL || str_empty(m->addr)) {
+	if (!choice_next(n, s, addr)) {
 		lose(n, s);
 		return;
 	}
-	snprintf(s->manager, sizeof(s->manager), "%s", p->node_id);
-	place_of(n, p, m, addr);
-	p->misses++;
 	n->session_link = peers_dial(n, USE_SESSION, addr, NULL)->id;
 	s->phase = SESSION_DIALLING;
 	s->renews = false;
@@ -723,9 +598,7 @@ session_try(struct node *n, const char *node_id)
 		return;
 	close_link(n);
 	lose(n, s);
-	peer_of(s, node_id)->weight = WEIGHT_FIRST;
-	peer_of(s, node_id)->misses =
-		0; /* for the address that the user gave */
+	choice_prefer(s, node_id);
 	s->wait_ms = 0;
 	s->at_ms = n->now.mono_ms;
 }
@@ -750,7 +623,7 @@ session_link_down(struct node *n, const struct peer_link *l)
 	n->session_link = 0;
 	if (n->session == NULL || n->session->phase == SESSION_NONE)
 		return;
-	judge(n->session, n->session->manager, -10);
+	choice_failed(n->session);
 	lose(n, n->session);
 }
 

@@ -97,4 +97,16 @@ void assigned_lost(struct session *s); /* the session ended */
 /* Returns a hash of describe_fill()'s result. */
 uint64_t describe_hash(struct node *n);
 
+/* ---- session_choice.c ---- */
+
+/* Sets s->manager. Returns false if there is none to dial. */
+bool choice_next(struct node *n, struct session *s,
+		 char ret_addr[LINK_ADDR_MAX]);
+/* About s->manager: its link is up; it has opened a session; it has failed. */
+void choice_reached(struct session *s);
+void choice_worked(struct session *s);
+void choice_failed(struct session *s);
+/* A user has given this manager's address. */
+void choice_prefer(struct session *s, const char *node_id);
+
 #endif

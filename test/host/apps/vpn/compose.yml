@@ -12,7 +12,7 @@ services:
     ports:
       - 8081:80
     healthcheck:
-      test: wget -q -T 1 -O /dev/null http://10.200.0.1:8000/
+      test: busybox timeout 2 wget -q -O /dev/null http://10.200.0.1:8000/
       interval: 1s
       retries: 30
 

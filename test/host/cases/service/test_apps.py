@@ -221,8 +221,8 @@ def vpn(hosts):
 
         def works(version):
             becomes(f"10.200.0.2 {version}\n", lambda: m.swarm(
-                "exec", "vpn_app.1", "sh", "-c", "echo $(wget -q -T 2 -O - "
-                "http://10.200.0.1:8000/) $VERSION", ok=None))
+                "exec", "vpn_app.1", "sh", "-c", "echo $(busybox timeout 2 "
+                "wget -q -O - http://10.200.0.1:8000/) $VERSION", ok=None))
             for url in ("10.200.0.2", f"{c.hosts[-1].ip}:8081"):
                 becomes(True, lambda url=url: "nginx" in get(f"http://{url}/"))
             check(home(c, "vpn_app") is home(c, "vpn_vpn"), "on one host")
