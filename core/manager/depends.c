@@ -140,24 +140,13 @@ static bool
 has_completed(const struct state *state, const struct service *s)
 {
 	struct task_span tasks = state_tasks_of_service(state, s->head.id);
-	struct service_status n;
 
 	for (size_t i = 0; i < tasks.count && s->job == NULL; i++)
 		if (tasks.v[i]->status.state == TASK_COMPLETE &&
 		    task_is_current(s, tasks.v[i]) &&
 		    !is_done(state, s, tasks.v[i]))
 			return false;
-	job_count(state, s, &n);
-	switch (mode_of(&s->spec)) {
-	case MODE_REPLICATED:
-		return n.completed_tasks >= service_replicas(&s->spec);
-	case MODE_REPLICATED_JOB:
-		return n.completed_tasks >= job_completions(&s->spec);
-	case MODE_GLOBAL:
-	case MODE_GLOBAL_JOB:
-		return n.completed_tasks > 0 && n.desired_tasks == 0;
-	}
-	unreachable();
+	return job_is_complete(state, s);
 }
 
 static bool

@@ -9,6 +9,8 @@
  * was down for a while. */
 void job_count(const struct state *state, const struct service *s,
 	       struct service_status *ret);
+/* Returns whether all of these tasks have completed. */
+bool job_is_complete(const struct state *state, const struct service *s);
 /* Returns whether the job's current run has ended without completing. */
 bool job_has_given_up(const struct state *state, const struct service *s);
 

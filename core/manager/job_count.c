@@ -7,6 +7,7 @@
 #include "core/manager/job.h"
 #include "core/model/naming.h"
 #include "core/model/status.h"
+#include "core/base/check.h"
 
 static bool
 is_complete(const struct task *t)
@@ -84,4 +85,22 @@ job_count(const struct state *state, const struct service *s,
 	if (!per_node)
 		ret->desired_tasks = job_concurrent(&s->spec);
 	mem_free(v);
+}
+
+bool
+job_is_complete(const struct state *state, const struct service *s)
+{
+	struct service_status n;
+
+	job_count(state, s, &n);
+	switch (mode_of(&s->spec)) {
+	case MODE_REPLICATED:
+		return n.completed_tasks >= service_replicas(&s->spec);
+	case MODE_REPLICATED_JOB:
+		return n.completed_tasks >= job_completions(&s->spec);
+	case MODE_GLOBAL:
+	case MODE_GLOBAL_JOB:
+		return n.completed_tasks > 0 && n.desired_tasks == 0;
+	}
+	unreachable();
 }

@@ -155,13 +155,13 @@ create_again(struct stack_work *w, struct revision *r)
 }
 
 /* A former migration may not know the data of the later one, so a job that has
- * completed does not run again. A failed one must: others may wait for it. */
+ * completed does not run again. Any other must: others may wait for it. */
 static void
 return_to(struct stack_work *w, const struct service *from,
 	  const struct revision *to)
 {
 	const struct state *state = w->c->env->state;
-	bool runs = from->job != NULL && job_has_given_up(state, from);
+	bool runs = from->job != NULL && !job_is_complete(state, from);
 	struct stack_change *noted;
 	struct service *next;
 	struct err e;

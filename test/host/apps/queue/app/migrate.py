@@ -1,4 +1,4 @@
-"""Brings the tables up to date, and counts its runs."""
+"""migrate.py - brings the tables up to date, and counts its runs."""
 from tasks import sql
 
 sql("create table if not exists entries (name text primary key, version int)")

@@ -1,4 +1,4 @@
-"""What the workers do."""
+"""tasks.py - what the workers do."""
 import os
 
 import psycopg2
