@@ -7,6 +7,31 @@
 #include "core/api/stack/stack.h"
 #include "core/api/volume/volume.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
+
+/* Compose refuses it. Docker's stacks create it, and their users rely on that.
+ */
+static void
+lack(struct stack_work *w, const char *name)
+{
+	const struct stack *s = w->want;
+
+	if (s->services.count > 0 &&
+	    kvs_get(&s->services.v[0].spec.labels, STACK_MEANING_LABEL) != NULL)
+		stack_problem(w, OBJECT_VOLUME, name, 404,
+			      "it is declared as external, but no node has it: "
+			      "correct the name, or create it with \"swarm "
+			      "volume create %.255s\"",
+			      name);
+	else
+		strings_add(
+			&w->warnings, w->c->a,
+			arena_printf(w->c->a,
+				     "volume %.255s is declared as external, "
+				     "but no node has it, so it begins "
+				     "empty: check its name",
+				     name));
+}
 
 void
 stack_volumes(struct stack_work *w)
@@ -19,11 +44,7 @@ stack_volumes(struct stack_work *w)
 
 		if (strstr(name, "{{") == NULL &&
 		    !control_volume_may_exist(w->c->env, name))
-			stack_problem(w, OBJECT_VOLUME, name, 404,
-				      "it is declared as external, but no node "
-				      "has it: correct the name, or create it "
-				      "with \"swarm volume create %.255s\"",
-				      name);
+			lack(w, name);
 	}
 	control_view(&w->env, &v);
 	for (uint32_t i = 0; i < s->services.count; i++) {

@@ -116,3 +116,15 @@ def test_two_laptops_deploy_one_project():
         other.put("site/film", "x" * 600000)
         check_in("./site no longer travels with the stack, because it has "
                  "more than 500 kB", other.deploy(ok=False))
+
+
+def test_an_external_volume_that_no_host_has_is_named():
+    text = (f"services:\n  db:\n    image: {IMAGE}\n    volumes: [data:/d]\n"
+            "volumes:\n  data: {external: true, name: dtaa}\nx-swarm-meaning: ")
+    with Cluster(managers=1) as c:
+        own_disks(c)
+        p = Project("shop", {"compose.yml": text + "compose"}, c.hosts[0])
+        wait_for("it is refused", lambda: "swarm volume create dtaa" in p.stack(
+            "diff", "--resolve-image", "never", ok=False))
+        p.put("compose.yml", text + "stack")
+        check_in("dtaa is declared as external", p.deploy("-d"))
