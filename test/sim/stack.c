@@ -12,6 +12,7 @@
 #include "core/node/node_impl.h"
 #include "test/sim/sim.h"
 #include "core/manager/update/revision.h"
+#include "core/model/naming.h"
 
 #define STACK "st"
 #define LABEL "deployed" /* "REVISION/OBJECTS" */
@@ -140,13 +141,28 @@ stack_check(struct host *h)
 			   deployed, found);
 }
 
+/* A paused update may leave a task of any earlier version running. */
+static bool
+has_task(const struct state *st, const struct network *n)
+{
+	for (size_t i = 0; i < state_count(st, OBJECT_TASK); i++) {
+		const struct task *t = state_at(st, OBJECT_TASK, i);
+
+		if (task_is_wanted(t) && t->networks.count > 0 &&
+		    str_eq(t->networks.v[0].network_id, n->head.id))
+			return true;
+	}
+	return false;
+}
+
 const char *
 stack_rest(const struct state *st, char *why, size_t size)
 {
 	for (size_t i = 0; i < state_count(st, OBJECT_NETWORK); i++) {
 		const struct network *n = state_at(st, OBJECT_NETWORK, i);
 
-		if (!n->leaving || revision_needs_network(st, n->head.id))
+		if (!n->leaving || has_task(st, n) ||
+		    revision_needs_network(st, n->head.id))
 			continue;
 		snprintf(why, size, "network %s is still leaving", n->head.id);
 		return why;

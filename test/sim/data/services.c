@@ -134,14 +134,17 @@ constraint_text(struct world *w, const struct data_service *d, struct arena *a)
 static const char *
 update_text(struct world *w, const struct data_service *d, struct arena *a)
 {
+	static const char *const actions[] = { "continue", "pause", "continue",
+					       "rollback" };
 	bool starts_first = d->habit == HABIT_NO_DATA || dice(w, 2) == 0;
 
 	if (d->habit == HABIT_JOB)
 		return "";
 	return arena_printf(a,
 			    ",\"UpdateConfig\":{\"Parallelism\":1,\"Order\":"
-			    "\"%s\",\"FailureAction\":\"continue\"}",
-			    starts_first ? "start-first" : "stop-first");
+			    "\"%s\",\"FailureAction\":\"%s\"}",
+			    starts_first ? "start-first" : "stop-first",
+			    actions[w->seed % ARRAY_LEN(actions)]);
 }
 
 const char *
