@@ -371,7 +371,7 @@ addresses_labels(const struct agent *a, const struct local_task *lt,
 {
 	const struct task *t = lt->task;
 	const struct kv own[] = {
-		{ "com.docker.swarm.node.id", a->node_id },
+		{ "com.docker.swarm.node.id", str_or(t->node_id, a->node_id) },
 		{ "com.docker.swarm.service.id", t->service_id },
 		{ "com.docker.swarm.service.name", t->service_name },
 		{ "com.docker.swarm.task", "" },

@@ -192,6 +192,20 @@ int agent_containers(const struct agent *a, const struct request *r,
 		     struct now now, struct buf *body);
 const struct task *agent_container(const struct agent *a, const char *ref,
 				   const char **ret_container_id);
+struct agent_tasks {
+	const struct task **v;
+	size_t count;
+};
+/* See core/protocol/socket_scope.h. The list also has those of the tasks that
+ * run on other nodes. */
+int agent_containers_with(const struct agent *a, const struct request *r,
+			  struct agent_tasks tasks, struct now now,
+			  struct buf *body);
+/* Makes the event of such a task that has begun or ceased to run. Returns false
+ * if there is none. before and after may be NULL. */
+bool agent_remote_event(const struct agent *a, const struct task *before,
+			const struct task *after, struct arena *arena,
+			struct api_event *ret);
 /* Adds the attributes that Docker gives each event of this container to n,
  * which has an action. Returns false if there is no such container. */
 bool agent_describe(const struct agent *a, const char *container_id,
@@ -262,10 +276,6 @@ void agent_container_uses(const struct agent *a, struct arena *arena,
 
 /* The tasks of the service with this name that have a container, but are not to
  * run any more. The list is in arena; the tasks are borrowed. */
-struct agent_tasks {
-	const struct task **v;
-	size_t count;
-};
 struct agent_tasks agent_unwanted(const struct agent *a, const char *service,
 				  struct arena *arena);
 

@@ -592,7 +592,8 @@ agent_containers(const struct agent *a, const struct request *r, struct now now,
 {
 	if (r->op == OP_CONTAINER_INSPECT)
 		return inspect(a, r, body);
-	return container_list(a, r, now, body);
+	return agent_containers_with(a, r, (struct agent_tasks){ 0 }, now,
+				     body);
 }
 
 struct ended_containers

@@ -35,8 +35,11 @@ void container_put_host_config(struct json *w, const struct local_task *lt);
 
 /* ---- container_list.c --------------------------------------------------- */
 
-int container_list(const struct agent *a, const struct request *r,
-		   struct now now, struct buf *body);
+/* Describes the container of a task that runs on another node, as far as the
+ * tables tell. Returns false if t is no such task. ret borrows from t and
+ * arena. */
+bool container_of_remote(const struct agent *a, const struct task *t,
+			 struct arena *arena, struct local_task *ret);
 
 /* ---- container_net.c ---------------------------------------------------- */
 

@@ -12,6 +12,7 @@
 /* A parsed request. All but the patterns is borrowed or in the arena. */
 struct query {
 	const struct agent *agent;
+	struct agent_tasks others;
 	struct filters f;
 	struct patterns *names, *ids;
 	const struct local_task *before, *since; /* NULL: no such filter */
@@ -291,18 +292,50 @@ passes(const struct query *q, const struct local_task *lt)
 
 /* ---- the list ----------------------------------------------------------- */
 
+/* A task with a health check runs only while it is healthy. */
+bool
+container_of_remote(const struct agent *a, const struct task *t,
+		    struct arena *arena, struct local_task *ret)
+{
+	if (t == NULL || t->status.state != TASK_RUNNING ||
+	    t->status.container == NULL || t->spec.container == NULL ||
+	    str_empty(t->service_id) || str_eq(t->node_id, a->node_id))
+		return false;
+	*ret = (struct local_task){
+		.r = { .phase = PHASE_RUNNING,
+		       .container_id = t->status.container->container_id,
+		       .name = task_name(t, arena),
+		       .ports = { t->status.ports.ports.v,
+				  t->status.ports.ports.count },
+		       .started_at = t->running_at,
+		       .ordered = true },
+		.id = arena_strdup(arena, t->head.id),
+		.task = t,
+		.health.state = str_empty(t->status.health) ? HEALTH_NONE
+							    : HEALTH_HEALTHY,
+	};
+	return container_is_shown(ret);
+}
+
 static void
 put_list(const struct query *q, const struct request *r, struct now now,
 	 struct buf *body)
 {
 	const struct agent *a = q->agent;
-	const struct local_task **v = mem_new_array(a->count + 1, sizeof(*v));
+	const struct local_task **v =
+		mem_new_array(a->count + q->others.count + 1, sizeof(*v));
+	owned(arena_fini) struct arena arena = { 0 };
+	struct local_task remote;
 	struct json w = { .out = body };
 	size_t count = 0;
 
 	for (size_t i = 0; i < a->count; i++)
 		if (passes(q, a->tasks[i]))
 			v[count++] = a->tasks[i];
+	for (size_t i = 0; i < q->others.count; i++)
+		if (container_of_remote(a, q->others.v[i], &arena, &remote) &&
+		    passes(q, &remote))
+			v[count++] = arena_dup(&arena, &remote, sizeof(remote));
 	qsort(v, count, sizeof(*v), by_age);
 	json_open(&w, '[');
 	for (size_t i = 0; i < count && (q->limit == 0 || i < q->limit); i++)
@@ -312,10 +345,11 @@ put_list(const struct query *q, const struct request *r, struct now now,
 }
 
 int
-container_list(const struct agent *a, const struct request *r, struct now now,
-	       struct buf *body)
+agent_containers_with(const struct agent *a, const struct request *r,
+		      struct agent_tasks tasks, struct now now,
+		      struct buf *body)
 {
-	struct query q = { .agent = a };
+	struct query q = { .agent = a, .others = tasks };
 	struct arena arena;
 	struct err e;
 	int code, status = 200;

@@ -21,7 +21,8 @@ describe(const struct agent *a, const struct local_task *lt,
 	api_event_about(n, arena, "image", image);
 	api_event_about(n, arena, "service", lt->task->service_id);
 	api_event_about(n, arena, "service", lt->task->service_name);
-	api_event_about(n, arena, "node", a->node_id);
+	api_event_about(n, arena, "node",
+			str_or(lt->task->node_id, a->node_id));
 }
 
 bool
@@ -33,6 +34,29 @@ agent_describe(const struct agent *a, const char *container_id,
 	if (lt == NULL)
 		return false;
 	describe(a, lt, arena, n);
+	return true;
+}
+
+bool
+agent_remote_event(const struct agent *a, const struct task *before,
+		   const struct task *after, struct arena *arena,
+		   struct api_event *ret)
+{
+	struct local_task was, is;
+	bool ran = container_of_remote(a, before, arena, &was);
+	bool runs = container_of_remote(a, after, arena, &is);
+
+	if (ran == runs)
+		return false;
+	*ret = (struct api_event){ .type = "container",
+				   .action = runs ? "start" : "die" };
+	if (ran && after != NULL && after->status.container != NULL)
+		api_event_put(
+			ret, arena, "exitCode",
+			arena_printf(
+				arena, "%lld",
+				(long long)after->status.container->exit_code));
+	describe(a, runs ? &is : &was, arena, ret);
 	return true;
 }
 

@@ -1,5 +1,5 @@
 /* convert_network_mode.c - whose network a service uses, and its names there:
- * network_mode, container_name and links. */
+ * network_mode, container_name and links; and how a proxy finds the others. */
 #include <errno.h>
 #include <string.h>
 
@@ -8,6 +8,8 @@
 #include "core/compose/convert_impl.h"
 #include "core/model/compose_names.h"
 #include "core/model/follower.h"
+#include "core/model/naming.h"
+#include "core/protocol/socket_scope.h"
 
 #define CONTAINER_PREFIX "container:"
 
@@ -110,6 +112,28 @@ set_links(const struct convert *c, const struct cursor *p, struct task_spec *t)
 		if (has_names(&t->networks.v[i]))
 			t->networks.v[i].links = links;
 	return 0;
+}
+
+/* A global service is meant to look at each node by itself. */
+static void
+set_socket_scope(const struct convert *c, const struct cursor *p,
+		 struct service_spec *s)
+{
+	struct container_spec *to = s->task.container;
+	bool has_socket = false;
+
+	for (uint32_t i = 0; i < to->mounts.count; i++)
+		has_socket |= path_is_docker_socket(
+			str_or(to->mounts.v[i].source, ""));
+	if (!has_socket || mode_is_per_node(mode_of(s)) ||
+	    kvs_get(&to->labels, LABEL_SOCKET_SCOPE) != NULL ||
+	    !convert_as_compose(c, p, DIFFERENCE_SOCKET))
+		return;
+	to->labels = kvs_with(&to->labels, c->a, LABEL_SOCKET_SCOPE,
+			      SOCKET_SCOPE_CLUSTER);
+	if (s->task.placement->constraints.count == 0)
+		strings_add(&s->task.placement->constraints, c->a,
+			    "node.role==manager");
 }
 
 /* ---- network_mode -------------------------------------------------------- */
@@ -248,5 +272,6 @@ convert_network_mode(struct convert *c, const struct cursor *p,
 		r = convert_attachments(c, p, ret);
 	if (r < 0 || set_container_name(c, p, &ret->task) < 0)
 		return -EINVAL;
+	set_socket_scope(c, p, ret);
 	return set_links(c, p, &ret->task);
 }

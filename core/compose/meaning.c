@@ -43,6 +43,9 @@ static const struct {
 	[DIFFERENCE_CONTAINER_NAME] = { "container_name",
 		"a service is not found by this name",
 		"it is a name on the service's networks" },
+	[DIFFERENCE_SOCKET] = { "Docker's socket",
+		"it shows the containers of the task's node",
+		"the task runs on a manager, and sees those of all nodes" },
 };
 
 /* Keys that tell for which program a file was written. "*" is any name. */

@@ -95,6 +95,7 @@ struct watcher {
 	uint64_t request_id;
 	/* for events */
 	struct api_event_filter *filter;
+	bool of_cluster;   /* core/protocol/socket_scope.h */
 	uint64_t until_ms; /* UINT64_MAX: none */
 	/* for the logs of one service or one task */
 	char *service_id, *task_id;

@@ -72,13 +72,13 @@ api_socket_make(const char *dir, const char *name, const char *run,
 
 /* The kernel gives a connection the name of the socket that accepted it. */
 bool
-api_socket_is_whole(int fd)
+api_socket_is(int fd, const char *name)
 {
 	struct sockaddr_un sa = { 0 };
 	socklen_t len = sizeof(sa) - 1;
 
 	return getsockname(fd, (struct sockaddr *)&sa, &len) == 0 &&
-	       str_ends(sa.sun_path, "/" API_SOCKET_NAME);
+	       str_eq(str_or(strrchr(sa.sun_path, '/'), "/") + 1, name);
 }
 
 static void

@@ -17,6 +17,8 @@
 #include "core/model/objects.h"
 
 #define API_SOCKET_NAME "docker.sock"
+/* The same with LABEL_SOCKET_SCOPE (core/protocol/socket_scope.h). */
+#define API_CLUSTER_NAME "cluster.sock"
 /* The same for mounts of OVERVIEW_SOURCE (core/protocol/overview.h), on which
  * the daemon answers one request only. */
 #define API_OVERVIEW_NAME "overview.sock"
@@ -29,8 +31,8 @@ bool api_socket_wanted(const struct mount *m, const char *run);
  * RUN/swarm.sock. Returns the descriptor. */
 int api_socket_make(const char *dir, const char *name, const char *run,
 		    struct err *e);
-/* Returns whether a connection came through API_SOCKET_NAME. */
-bool api_socket_is_whole(int fd);
+/* Returns whether a connection came through the socket of this name. */
+bool api_socket_is(int fd, const char *name);
 
 struct api_socket {
 	struct ev_loop *loop;

@@ -23,6 +23,7 @@
 #include "core/protocol/volume.h"
 #include "core/protocol/overview.h"
 #include "core/model/text.h"
+#include "core/protocol/socket_scope.h"
 #include "exec/mount/allowed.h"
 #include "exec/runner/api_socket.h"
 #include "exec/mount/secret_files.h"
@@ -254,7 +255,14 @@ give_socket(struct work *w, const char *name, const char **ret_source,
 static int
 give_api(struct work *w, const char **ret_source, struct err *e)
 {
-	return give_socket(w, API_SOCKET_NAME, ret_source, e);
+	const char *scope =
+		kvs_get(&w->order.spec.container->labels, LABEL_SOCKET_SCOPE);
+
+	return give_socket(w,
+			   str_eq(scope, SOCKET_SCOPE_CLUSTER)
+				   ? API_CLUSTER_NAME
+				   : API_SOCKET_NAME,
+			   ret_source, e);
 }
 
 static int

@@ -12,6 +12,7 @@
 
 #include "core/agent/agent.h"
 #include "core/base/check.h"
+#include "core/protocol/socket_scope.h"
 #include "exec/host/host.h"
 #include "exec/image/image.h"
 #include "exec/log/kept.h"
@@ -101,8 +102,10 @@ on_client(void *ctx, int fd)
 {
 	struct daemon *d = ctx;
 
-	if (api_socket_is_whole(fd))
+	if (api_socket_is(fd, API_SOCKET_NAME))
 		http_server_take(d->http, fd);
+	else if (api_socket_is(fd, API_CLUSTER_NAME))
+		http_server_take_with(d->http, fd, SOCKET_SCOPE_CLUSTER "=1");
 	else
 		http_server_take_guest(d->http, fd, OP_SWARM_OVERVIEW);
 }

@@ -217,6 +217,8 @@ route(struct conn *c, const struct http_head *h)
 
 	if (code == 0 && c->only != 0 && c->request.op != c->only)
 		code = -ENOENT;
+	if (code == 0 && c->form != NULL)
+		code = request_add_form(&c->request, c->form, &c->arena, &e);
 	new_id(c);
 	c->request.head = str_eq(h->method, "HEAD");
 	c->request.upgrade = str_cmp_nocase(h->upgrade, "tcp") == 0;

@@ -228,12 +228,18 @@ server_conn_gone(struct http_server *s, struct conn *c)
 }
 
 void
-http_server_take(struct http_server *s, int fd)
+http_server_take_with(struct http_server *s, int fd, const char *form)
 {
 	if (room_for_conn(s))
-		(void)add_conn(s, fd);
+		add_conn(s, fd)->form = form;
 	else
 		close(fd);
+}
+
+void
+http_server_take(struct http_server *s, int fd)
+{
+	http_server_take_with(s, fd, NULL);
 }
 
 void

@@ -66,6 +66,9 @@ void http_server_take(struct http_server *s, int fd);
  * as the others for it. Closes fd if HTTP_GUESTS_MAX such clients are
  * connected. */
 void http_server_take_guest(struct http_server *s, int fd, enum op only);
+/* As http_server_take(), and each request gets the parameters of form ("a=1"),
+ * which is borrowed for ever. */
+void http_server_take_with(struct http_server *s, int fd, const char *form);
 
 /* Sends a complete response. content_type may be NULL for JSON. */
 void http_reply(struct http_server *s, uint64_t request_id, int status,

@@ -51,7 +51,8 @@ struct conn {
 	ev_io io;
 	ev_timer timer;
 	enum conn_phase phase;
-	enum op only; /* 0: all operations */
+	enum op only;	  /* 0: all operations */
+	const char *form; /* parameters of each request; or NULL */
 	struct http_parser *parser;
 	struct buf in;	/* received, not yet parsed .. */
 	size_t in_used; /* .. but for these bytes, of a request being asked */

@@ -8,6 +8,7 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/model/follower.h"
 #include "test/sim/sim.h"
 #include "core/model/secret_data.h"
 
@@ -154,6 +155,49 @@ check_address(struct host *h, const struct runner_order *o)
 	}
 }
 
+/* A follower gets its owner's namespace and no other. An owner gets a new one
+ * only when no follower uses the old one. */
+static void
+check_namespace(struct host *h, const struct runner_order *o)
+{
+	const struct container *owner;
+
+	if (o->verb != RUNNER_PREPARE)
+		return;
+	for (size_t i = 0; i < h->container_count; i++)
+		if (h->containers[i].phase == RUNNER_PHASE_RUNNING &&
+		    str_eq(h->containers[i].owner, o->task_id))
+			world_fail(h->w,
+				   "%s is prepared while %s is in its old "
+				   "namespace",
+				   o->task_id, h->containers[i].task_id);
+	if (follower_owner(&o->task->spec) == NULL)
+		return;
+	owner = find(h, str_or(o->owner_id, ""));
+	if (o->address != NULL || owner == NULL ||
+	    (owner->phase == RUNNER_PHASE_RUNNING &&
+	     owner->pid != o->owner_pid))
+		world_fail(h->w,
+			   "the follower %s does not get its owner's namespace",
+			   o->task_id);
+}
+
+bool
+runner_follows(const struct host *h, const char *task_id)
+{
+	for (size_t i = 0; i < h->container_count; i++) {
+		const struct container *c = &h->containers[i];
+
+		for (size_t k = 0;
+		     k < h->container_count && str_eq(c->task_id, task_id); k++)
+			if (str_eq(c->owner, h->containers[k].task_id))
+				return h->containers[k].phase ==
+					       RUNNER_PHASE_RUNNING &&
+				       h->containers[k].pid == c->owner_pid;
+	}
+	return false;
+}
+
 static void
 note_guest(struct container *c, const struct task *t)
 {
@@ -186,6 +230,10 @@ note_task(struct container *c, const struct runner_order *o)
 		 (unsigned long long)o->task->slot,
 		 (unsigned long long)o->task->spec_version);
 	snprintf(c->address, sizeof(c->address), "%s", str_or(o->address, ""));
+	snprintf(c->owner, sizeof(c->owner), "%s", str_or(o->owner_id, ""));
+	c->owner_pid = o->owner_pid;
+	if (o->owner_id != NULL)
+		return;
 	c->networks = o->overlay_address != NULL;
 	snprintf(c->overlay, sizeof(c->overlay), "%s",
 		 str_or(o->overlay_address, ""));
@@ -205,6 +253,7 @@ runner_take(struct host *h, const struct runner_order *o)
 	}
 	check_remembered(h, o);
 	check_address(h, o);
+	check_namespace(h, o);
 	world_trace(h->w, "order %d for %.5s", o->verb, o->task_id);
 	if (c == NULL) {
 		h->containers =
@@ -230,7 +279,7 @@ runner_take(struct host *h, const struct runner_order *o)
 			   o->task_id, c->phase);
 	}
 	single_check_order(h, c, o);
-	if (o->verb == RUNNER_START)
+	if (o->verb == RUNNER_START && c->owner[0] == '\0')
 		kernel_check_start(h, c);
 	if (o->verb == RUNNER_STOP && !c->stopping)
 		check_stop(h, c);

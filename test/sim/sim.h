@@ -28,6 +28,8 @@
 #define DEPLOY_SEEDS UINT64_C(5000000000)
 /* The seeds from this one on are clusters with data; see data/data.h. */
 #define DATA_SEEDS UINT64_C(10000000000)
+/* Those from here on also have followers (core/model/follower.h). */
+#define FOLLOWER_SEEDS UINT64_C(15000000000)
 #define US_PER_MS UINT64_C(1000)
 #define US_PER_S UINT64_C(1000000)
 
@@ -117,7 +119,9 @@ struct container {
 	enum conduct conduct;
 	char content[32]; /* of its secret; "": none */
 	char address[24];
-	char overlay[24];   /* on its first overlay network; "": none */
+	char overlay[24]; /* on its first overlay network; "": none */
+	char owner[32];	  /* the task whose namespace it uses; "": none */
+	int64_t owner_pid;
 	bool stopping;	    /* it was told to stop */
 	int64_t guest;	    /* PID of an attached process; 0: a container */
 	bool networks;	    /* it is on overlay networks, and has .. */
@@ -377,6 +381,8 @@ void runner_forget_all(struct host *h); /* its disk is lost */
 /* refuses a host port, some time from now */
 void runner_refuse(struct host *h);
 size_t runner_running(const struct host *h, const char *task_id);
+/* Returns whether the follower runs in the namespace of a task that runs. */
+bool runner_follows(const struct host *h, const char *task_id);
 
 /* ---- supply.c ----------------------------------------------------------- */
 

@@ -281,6 +281,22 @@ hold_for_relative(struct work *k, struct draft *d, const char *name)
 				       .epoch = EPOCH_OF_RELATIVE };
 }
 
+/* Returns whether a new task of the slot would be placed on the node. */
+static bool
+would_go_to(struct homes_view *v, const struct service *s, uint64_t slot,
+	    const struct node_object *n)
+{
+	struct stay st = { s, &s->spec.task, .slot = slot };
+
+	if (n == NULL || n->status.state != NODE_READY ||
+	    n->spec.availability > NODE_ACTIVE || !stay_suits(st.spec, n))
+		return false;
+	stay_find(v, &st);
+	return st.why == NULL && st.anchor != NULL &&
+	       str_eq(st.anchor->node_id, n->head.id) &&
+	       stay_bar(v, &st, n) == NULL;
+}
+
 /* An owner without data goes where that of its followers is, if it can. */
 static void
 stay_with_data(struct work *k, struct draft *d)
@@ -288,14 +304,11 @@ stay_with_data(struct work *k, struct draft *d)
 	struct homes_view *v = &k->p->homes;
 	const struct task *t = draft_task(d);
 	const struct volume_object *o = stay_of_relatives(v, k->s, t->slot);
-	const struct node_object *home =
-		o != NULL ? homes_node(v, o->node_id) : NULL;
 	bool is_here = o != NULL && str_eq(o->node_id, t->node_id);
 
 	hold_for_relative(k, d, is_here ? o->name : NULL);
-	if (!is_here && home != NULL && home->status.state == NODE_READY &&
-	    home->spec.availability <= NODE_ACTIVE &&
-	    stay_suits(&k->s->spec.task, home) && !sources_any(&t->spec))
+	if (o != NULL && !is_here &&
+	    would_go_to(v, k->s, t->slot, homes_node(v, o->node_id)))
 		plan_edit(k->p, d)->follows_data = true;
 }
 

@@ -245,6 +245,35 @@ homes_away_text(const char *name, const char *hostname,
 		name, hostname);
 }
 
+/* Returns whether a follower's data is not where its owner is. */
+static bool
+is_apart(const struct placing *w)
+{
+	return w->owner != NULL &&
+	       !str_eq(w->owner->node_id, w->stay.anchor->node_id);
+}
+
+static const char *
+apart_text(struct placing *w)
+{
+	const struct volume_object *o = w->stay.anchor;
+	const struct node_object *n = homes_node(w->v, w->owner->node_id);
+	const char *there = n != NULL ? node_name(n) : w->owner->node_id;
+	struct arena *a = &w->v->arena;
+	const char *fact = arena_printf(
+		a,
+		"%s is on %s, but service %s, whose network it uses, is on %s",
+		stay_word(o->name, a), o->hostname, w->owner->service_name,
+		there);
+
+	if (o->kind != VOLUME_PLAIN)
+		return arena_printf(a, "%s: let that run on %s", fact,
+				    o->hostname);
+	return arena_printf(
+		a, "%s: bring them together with \"swarm volume move %s %s\"",
+		fact, o->name, there);
+}
+
 static const char *
 refusal_text(struct placing *w, enum refusal r, const struct sched_node *n)
 {
@@ -253,6 +282,8 @@ refusal_text(struct placing *w, enum refusal r, const struct sched_node *n)
 	owned(buf_fini) struct buf why = { 0 };
 	struct arena *a = &w->v->arena;
 
+	if (is_apart(w))
+		return apart_text(w);
 	buf_printf(&why, "waiting for node %s, which has %s: ", o->hostname,
 		   stay_word(o->name, a));
 	if (r == REFUSED_NOT_READY &&
@@ -383,12 +414,8 @@ place_at_home(struct placing *w)
 		w->g.needs.despite_drain =
 			x != NULL && x->kind <= VERDICT_STAYS;
 		group_bar(&w->g, sn, stay_bar(w->v, &w->stay, n));
-		if (w->owner != NULL && !str_eq(w->owner->node_id, n->head.id))
-			group_bar(&w->g, sn,
-				  arena_printf(&w->v->arena,
-					       "service %s, whose network it "
-					       "uses, does not run",
-					       w->owner->service_name));
+		if (is_apart(w))
+			group_bar(&w->g, sn, "its network is not");
 		r = group_refuses(&w->g, sn);
 	}
 	if (r == FITS) {

@@ -7,6 +7,7 @@
 #include "core/base/str.h"
 #include "core/api/receipt.h"
 #include "core/node/node_impl.h"
+#include "core/protocol/socket_scope.h"
 
 #define NOT_IN_SWARM                                                           \
 	"This node is not a swarm manager. Use \"docker swarm init\" or "      \
@@ -377,6 +378,21 @@ request_answer_leaderless(struct node *n, const struct request *r)
 	return true;
 }
 
+/* A node that does not answer would not answer about its containers either. */
+static struct agent_tasks
+reachable_tasks(struct node *n)
+{
+	struct object_span all = state_all(n->state, OBJECT_TASK);
+	const struct task **v =
+		arena_array(&n->step.arena, all.count, sizeof(*v));
+	size_t count = 0;
+
+	for (size_t i = 0; i < all.count; i++)
+		if (state_task_runs(n->state, all.v[i]))
+			v[count++] = all.v[i];
+	return (struct agent_tasks){ v, count };
+}
+
 static void
 containers(struct node *n, const struct request *r)
 {
@@ -384,7 +400,13 @@ containers(struct node *n, const struct request *r)
 	int status;
 
 	if (n->agent != NULL) {
-		status = agent_containers(n->agent, r, n->now, &body);
+		status = r->op == OP_CONTAINER_LIST && n->state != NULL &&
+					 request_query_bool(
+						 r, SOCKET_SCOPE_CLUSTER)
+				 ? agent_containers_with(n->agent, r,
+							 reachable_tasks(n),
+							 n->now, &body)
+				 : agent_containers(n->agent, r, n->now, &body);
 		effect_reply(n, r->id, status, &body);
 	} else if (r->op == OP_CONTAINER_LIST) {
 		buf_puts(&body, "[]");

@@ -8,6 +8,7 @@
 #include "core/model/log_driver.h"
 #include "core/model/naming.h"
 #include "core/node/node_impl.h"
+#include "core/protocol/socket_scope.h"
 
 /* An empty string gives 0. */
 static int
@@ -119,6 +120,7 @@ watch_events(struct node *n, const struct request *r)
 		return;
 	}
 	w->filter = filter;
+	w->of_cluster = request_query_bool(r, SOCKET_SCOPE_CLUSTER);
 	/* Send the headers first: the client shows nothing before them. */
 	effect_stream(n, r->id, STREAM_JSON, NULL, 0);
 	if (since != 0)
@@ -187,6 +189,19 @@ tell_change(struct node *n, const struct change *c)
 		return;
 	if (control_event(n->state, c, n->now, &a, &e))
 		tell(n, &e);
+}
+
+static void
+tell_remote(struct node *n, const struct watcher *w, const struct change *c)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct api_event e;
+
+	if (c->type != OBJECT_TASK || n->agent == NULL ||
+	    !agent_remote_event(n->agent, c->before, c->after, &a, &e))
+		return;
+	api_event_finish(&e, "local", n->now.wall_ns);
+	send_event(n, w, &e);
 }
 
 /* ---- logs --------------------------------------------------------------- */
@@ -463,6 +478,8 @@ watch_changes(struct node *n, const struct changes *changes)
 
 			if (w->filter == NULL)
 				join_logs(n, w, c);
+			else if (w->of_cluster)
+				tell_remote(n, w, c);
 			end_logs(n, w);
 		}
 	}

@@ -51,7 +51,9 @@ choose_services(struct data *d, const struct data_service *like)
 {
 	for (size_t i = 0; i < data_service_count; i++)
 		if (data_services[i].group == like->group ||
-		    str_eq(data_services[i].sources[0], like->sources[0]))
+		    (data_services[i].group < RELATED_GROUP &&
+		     like->group < RELATED_GROUP &&
+		     str_eq(data_services[i].sources[0], like->sources[0])))
 			d->groups |= 1u << data_services[i].group;
 }
 
@@ -90,7 +92,7 @@ data_init(struct world *w)
 
 	(void)array_push(&d->lineages, &d->arena); /* 0 means empty */
 	for (uint64_t i = 1 + dice(w, 3); i > 0; i--)
-		choose_services(d, &data_services[dice(w, data_service_count)]);
+		choose_services(d, services_any(w));
 	for (int i = 0; i < w->host_count; i++) {
 		list_init(&d->hosts[i].jobs);
 		if (dice(w, 4) != 0)

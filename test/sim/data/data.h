@@ -26,7 +26,9 @@ enum habit {
 	HABIT_APART, /* constraints keep it from the other user of its name */
 	HABIT_GLOBAL,
 	HABIT_NO_DATA, /* and start-first */
+	HABIT_PAIRS,   /* no data, and related to another service */
 };
+#define RELATED_GROUP 13 /* the first group with followers */
 struct data_service {
 	const char *name;
 	enum habit habit;
@@ -34,10 +36,13 @@ struct data_service {
 	const char *sources[MOUNTS_MAX];
 	/* NULL: none; "": one that changes, or none. */
 	const char *constraint;
+	const char *owner; /* of a follower */
 };
 extern const struct data_service data_services[];
 extern const size_t data_service_count;
 
+/* Returns any of those that the world may have. */
+const struct data_service *services_any(struct world *w);
 /* Returns NULL if it is not one of them. */
 const struct data_service *services_find(const char *name);
 /* Returns one of the groups of this seed. */

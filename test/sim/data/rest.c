@@ -151,7 +151,18 @@ runs(const struct rest *r, const struct task *t)
 	const struct host *h = tables_host(r->w, r->st, t->node_id);
 
 	return t->desired_state == TASK_RUNNING && h != NULL &&
-	       t->status.state == TASK_RUNNING && runner_running(h, t->head.id);
+	       t->status.state == TASK_RUNNING &&
+	       runner_running(h, t->head.id) &&
+	       (str_empty(t->owner_id) || runner_follows(h, t->head.id));
+}
+
+static bool
+lacks_owner(const struct rest *r, const struct data_service *d)
+{
+	const struct service *s =
+		state_named(r->st, OBJECT_SERVICE, str_or(d->owner, ""));
+
+	return d->owner != NULL && (s == NULL || stay_replicas(s) == 0);
 }
 
 static const char *
@@ -185,6 +196,7 @@ service_rest(const struct rest *r, const struct data_service *d)
 		error = str_or(error, s->update_status->message);
 	}
 	if ((good >= stay_replicas(s) && others == 0) ||
+	    (good == 0 && lacks_owner(r, d)) ||
 	    (error != NULL && strstr(error, "without it") == NULL &&
 	     may_wait(r, d->group)) ||
 	    (s->job != NULL && others == 0))
@@ -209,8 +221,8 @@ node_rest(const struct rest *r, const struct node_object *n)
 			services_find(all.v[i]->service_name);
 
 		if (n->spec.availability == NODE_DRAIN && d != NULL &&
-		    d->habit == HABIT_NO_DATA && task_is_wanted(all.v[i]) &&
-		    !may_wait(r, d->group))
+		    (d->habit == HABIT_NO_DATA || d->habit == HABIT_PAIRS) &&
+		    task_is_wanted(all.v[i]) && !may_wait(r, d->group))
 			return r->why;
 	}
 	return n->brings_back && n->status.state == NODE_READY ? r->why : NULL;

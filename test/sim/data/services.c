@@ -6,24 +6,33 @@
 #include "test/sim/data/data.h"
 
 #define SLOT_TEMPLATE "{{.Task.Slot}}"
+#define RELATED 8 /* the last ones, which only FOLLOWER_SEEDS have */
 
-/* Only the constraints of the last two keep services apart. */
+/* Only the constraints of "here" and "there" keep services apart. */
 const struct data_service data_services[] = {
-	{ "db", HABIT_SINGLE, 0, { "db" }, "" },
-	{ "two", HABIT_SINGLE, 1, { "table", "log" }, "" },
-	{ "left", HABIT_SINGLE, 2, { "in" }, "" },
-	{ "middle", HABIT_SINGLE, 2, { "in", "out" }, NULL },
-	{ "right", HABIT_SINGLE, 2, { "out" }, NULL },
-	{ "shards", HABIT_SLOTS, 3, { "shard" SLOT_TEMPLATE }, "" },
-	{ "spread", HABIT_SPREAD, 4, { "same" }, "" },
-	{ "job", HABIT_JOB, 5, { "work" }, "" },
-	{ "files", HABIT_SINGLE, 6, { DATA_FOLDER, "index" }, "" },
-	{ "cache", HABIT_GIVES_UP, 7, { "cache" }, "" },
-	{ "agent", HABIT_GLOBAL, 8, { "state" }, NULL },
-	{ "web", HABIT_NO_DATA, 9, { NULL }, "" },
-	{ "chore", HABIT_JOB, 12, { NULL }, "" },
-	{ "here", HABIT_APART, 10, { "own" }, "==h0" },
-	{ "there", HABIT_APART, 11, { "own" }, "!=h0" },
+	{ "db", HABIT_SINGLE, 0, { "db" }, "", NULL },
+	{ "two", HABIT_SINGLE, 1, { "table", "log" }, "", NULL },
+	{ "left", HABIT_SINGLE, 2, { "in" }, "", NULL },
+	{ "middle", HABIT_SINGLE, 2, { "in", "out" }, NULL, NULL },
+	{ "right", HABIT_SINGLE, 2, { "out" }, NULL, NULL },
+	{ "shards", HABIT_SLOTS, 3, { "shard" SLOT_TEMPLATE }, "", NULL },
+	{ "spread", HABIT_SPREAD, 4, { "same" }, "", NULL },
+	{ "job", HABIT_JOB, 5, { "work" }, "", NULL },
+	{ "files", HABIT_SINGLE, 6, { DATA_FOLDER, "index" }, "", NULL },
+	{ "cache", HABIT_GIVES_UP, 7, { "cache" }, "", NULL },
+	{ "agent", HABIT_GLOBAL, 8, { "state" }, NULL, NULL },
+	{ "web", HABIT_NO_DATA, 9, { NULL }, "", NULL },
+	{ "chore", HABIT_JOB, 12, { NULL }, "", NULL },
+	{ "here", HABIT_APART, 10, { "own" }, "==h0", NULL },
+	{ "there", HABIT_APART, 11, { "own" }, "!=h0", NULL },
+	{ "vpn", HABIT_SINGLE, 13, { NULL }, NULL, NULL },
+	{ "client", HABIT_SINGLE, 13, { "queue" }, NULL, "vpn" },
+	{ "reader", HABIT_SINGLE, 13, { "queue" }, NULL, NULL },
+	{ "tunnel", HABIT_SINGLE, 14, { "keys" }, "", NULL },
+	{ "guest", HABIT_SINGLE, 14, { "notes" }, NULL, "tunnel" },
+	{ "helper", HABIT_SINGLE, 14, { NULL }, NULL, "tunnel" },
+	{ "proxy", HABIT_PAIRS, 15, { NULL }, "", NULL },
+	{ "sidecar", HABIT_PAIRS, 15, { NULL }, NULL, "proxy" },
 };
 const size_t data_service_count = ARRAY_LEN(data_services);
 
@@ -37,12 +46,22 @@ services_find(const char *name)
 }
 
 const struct data_service *
+services_any(struct world *w)
+{
+	size_t plain = data_service_count - RELATED;
+
+	if (w->seed >= FOLLOWER_SEEDS && dice(w, 4) != 0)
+		return &data_services[plain + dice(w, RELATED)];
+	return &data_services[dice(w, plain)];
+}
+
+const struct data_service *
 services_some(struct world *w)
 {
 	const struct data_service *d;
 
 	do
-		d = &data_services[dice(w, data_service_count)];
+		d = services_any(w);
 	while ((w->data->groups >> d->group & 1) == 0);
 	return d;
 }
@@ -159,12 +178,18 @@ services_spec(struct world *w, const struct data_service *d, struct arena *a)
 		"{\"Name\":\"%s\",\"Labels\":{%s},\"TaskTemplate\":{"
 		"\"ContainerSpec\":{\"Image\":\"img:%d\",\"Mounts\":[%s]},"
 		"\"RestartPolicy\":{\"Condition\":\"%s\",\"Delay\":500000000},"
+		"\"Networks\":[%s],"
 		"\"Placement\":{\"Constraints\":[%s]}},\"Mode\":{%s}%s}",
 		d->name,
 		d->habit == HABIT_GIVES_UP ? "\"" LABEL_RESCHEDULE_AFTER
 					     "\":\"5s\""
 					   : "",
 		(int)dice(w, 3), mounts,
-		d->habit == HABIT_JOB ? "on-failure" : "any", constraint, mode,
-		update);
+		d->habit == HABIT_JOB ? "on-failure" : "any",
+		d->owner != NULL
+			? arena_printf(
+				  a, "{\"Target\":\"none\",\"Service\":\"%s\"}",
+				  d->owner)
+			: "",
+		constraint, mode, update);
 }

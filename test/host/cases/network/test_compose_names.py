@@ -1,10 +1,11 @@
 """The names and addresses that a file for "docker compose" relies on."""
+import json
 import os
 
 import data
 import net
 from cluster import Cluster
-from node import check, check_in, long, wait_for
+from node import Unix, check, check_in, long, wait_for
 
 COMPOSE = """
 x-swarm-meaning: compose
@@ -104,3 +105,49 @@ def test_subnet_stays():
             m.power_off()
             m.boot()
             check_in(" 172.20.0.1/20", m.inside("ip", "-4", "addr"))
+
+
+PROXY = """
+services:
+  proxy:
+    image: swarm/whoami
+    restart: always
+    volumes: ["/var/run/docker.sock:/docker.sock"]
+  web:
+    image: swarm/whoami
+    labels: {route: web}
+    scale: 4
+"""
+
+
+@long
+def test_socket_of_a_proxy():
+    """The socket of a Compose service shows the containers of all hosts: in the
+    list, one by one, and as events."""
+    with Cluster(1, 2) as c:
+        m = c.hosts[0]
+        deploy(c, PROXY)
+        proxy = net.tasks(c, "s_proxy", 1)[0]
+        check(proxy.host is m, "it runs on the manager")
+        web = net.tasks(c, "s_web", 4)
+        path = f"/proc/{proxy.pid}/root/docker.sock"
+
+        def get(target):
+            conn = Unix(path)
+            conn.request("GET", target)
+            return conn.getresponse()
+        rows = json.load(get('/containers/json?filters={"label":["route"]}'))
+        check({r["NetworkSettings"]["Networks"]["s_default"]["IPAddress"]
+               for r in rows} == {t.ips["s_default"] for t in web}, rows)
+        for r in rows:
+            one = json.load(get(f"/containers/{r['Id']}/json"))
+            check(one["Config"]["Labels"]["route"] == "web", one)
+        check(len(m.ask("GET", "/containers/json").json()) < 5,
+              "the host's own socket shows its own")
+        events = get('/events?filters={"type":["container"]}')
+        far = next(t for t in web if t.host is not m)
+        far.host.kill_container(far.json["Status"]["ContainerStatus"]["PID"])
+        seen = []
+        while "start" not in seen:
+            seen.append(json.loads(events.readline())["Action"])
+        check(seen[0] == "die", seen)

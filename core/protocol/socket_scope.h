@@ -1,0 +1,16 @@
+/*
+ * socket_scope.h - a proxy that Compose runs sees all containers of its project
+ * through Docker's socket. Here those are on several hosts. So a manager can
+ * add the running tasks of other hosts to its list of containers and to its
+ * events.
+ */
+#ifndef CORE_PROTOCOL_SOCKET_SCOPE_H
+#define CORE_PROTOCOL_SOCKET_SCOPE_H
+
+/* A boolean parameter of the two requests. */
+#define SOCKET_SCOPE_CLUSTER "cluster"
+/* A container's label. With the value SOCKET_SCOPE_CLUSTER, all requests
+ * through its socket have that parameter. */
+#define LABEL_SOCKET_SCOPE "swarm.socket-scope"
+
+#endif
