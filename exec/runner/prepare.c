@@ -400,12 +400,54 @@ make_network(struct work *w, struct err *e)
 	return r;
 }
 
+/* Returns the path of one of the files for /etc that the task's owner has. */
+static const char *
+etc_of_owner(struct work *w, const char *name)
+{
+	return arena_printf(&w->arena, "%s/../%s/%s", w->container,
+			    w->order.owner_id, name);
+}
+
+/* Returns whether the task gets its owner's file, as in Docker: a VPN writes
+ * its DNS server there, and other queries would bypass it. */
+static bool
+shares_etc(const struct work *w, const char *name)
+{
+	const struct container_spec *c = w->order.spec.container;
+
+	if (str_empty(w->order.owner_id))
+		return false;
+	if (str_eq(name, "resolv.conf"))
+		return c->dns == NULL;
+	return str_empty(c->hostname) &&
+	       (str_eq(name, "hostname") || c->hosts.count == 0);
+}
+
+static int
+link_etc(struct work *w, const char *name, const char *path, struct err *e)
+{
+	(void)unlink(path); /* of an earlier start */
+	if (link(etc_of_owner(w, name), path) < 0)
+		return err_set(e, -errno,
+			       "cannot share /etc/%s with task %s: %s", name,
+			       w->order.owner_id, strerror(errno));
+	return selinux_label_dir(path, w->selinux.shared, e);
+}
+
 static const char *
 hostname_of(struct work *w)
 {
 	const char *given = w->order.hostname;
+	owned(buf_fini) struct buf owners = { 0 };
+	struct err ignored;
 	struct utsname u;
 
+	if (shares_etc(w, "hostname") &&
+	    fs_read(etc_of_owner(w, "hostname"), ETC_BYTES_MAX, &owners,
+		    &ignored) == 0)
+		return arena_strndup(&w->arena, buf_cstr(&owners),
+				     min_u64(strcspn(buf_cstr(&owners), "\n"),
+					     HOST_NAME_MAX));
 	if (!str_empty(given))
 		return given;
 	if (w->host_network && uname(&u) == 0)
@@ -418,7 +460,9 @@ static int
 write_etc(struct work *w, const char *name, struct buf *text, struct err *e)
 {
 	const char *path = arena_printf(&w->arena, "%s/%s", w->container, name);
-	int r = fs_write(path, text->p, text->len, 0644, e);
+	int r = shares_etc(w, name)
+			? link_etc(w, name, path, e)
+			: fs_write(path, text->p, text->len, 0644, e);
 
 	buf_fini(text);
 	return r;

@@ -210,7 +210,8 @@ network_open_bridge(struct daemon *d, const char **ret_subnet, struct err *e)
 	int r;
 
 	if (fs_read(path, IP_TEXT_MAX, &before, &why) == 0 && before.len > 0)
-		first = buf_cstr(&before);
+		first = arena_strndup(&d->arena, buf_cstr(&before),
+				      strcspn(buf_cstr(&before), "\r\n"));
 	else if (!fs_exists(arena_printf(&d->arena, "%s/images", root)))
 		first = EGRESS_RARE_SUBNET;
 	egress_name(d->options.run, d->bridge);

@@ -36,6 +36,8 @@ read_field(const char *field, struct arena *a,
 		ret->target = value;
 	else if (str_eq(key, "alias"))
 		strings_add(&ret->aliases, a, value);
+	else if (str_eq(key, "service"))
+		ret->service = value;
 	else if (str_eq(key, "ip"))
 		ret->virtual_ip = value;
 	else if (str_eq(key, "driver-opt"))

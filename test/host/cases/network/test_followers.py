@@ -64,6 +64,10 @@ def test_followers():
         now = pairs(c, 2)
         wait_for("the owner's port leads to the follower",
                  lambda: net.reaches(None, m.ip, 8080))
+        with open(f"/proc/{now[0][0].pid}/root/etc/resolv.conf", "w") as f:
+            f.write("nameserver 127.0.0.1\n")
+        with open(f"/proc/{now[0][1].pid}/root/etc/resolv.conf") as f:
+            check_in("nameserver 127.0.0.1\n", f.read())
         kill(now[0][0])
         after = pairs(c, 2, now[:1])
         check(after[1][1].id == now[1][1].id, "the other slot goes on")

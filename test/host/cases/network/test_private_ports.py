@@ -2,9 +2,10 @@
 import os
 
 import net
+import releases
 from cluster import NET, Cluster, run
 from net import CLIENT, Server, reaches, reaches_udp
-from node import check, long, wait_for
+from node import check, check_in, long, wait_for
 
 STRANGER = NET + "201"
 
@@ -120,3 +121,33 @@ def test_private_host_ports():
             with Server(a.ns, 9000, udp=True):
                 wait_for("UDP", lambda: reaches_udp(own, "::1", 9000))
                 check(not reaches_udp(None, ips[h.name], 9000), "a stranger")
+
+
+@long
+def test_private_ports_and_an_old_release():
+    """A host of release 0.2.0 that joins later does not open a private port,
+    and gets no task that has one. While it is there, no new one is accepted,
+    nor by a leader of that release."""
+    program = releases.program("0.2.0")
+    with Cluster(1, 0) as c:
+        m = c.hosts[0]
+        m.create("--name", "a", "-p", "127.0.0.1:8080:80", "-p", "8081:80",
+                 "swarm/whoami")
+        m.create("--name", "g", "--mode", "global", "-p",
+                 f"mode=host,published=8082,target=80,allow={CLIENT}",
+                 "swarm/whoami", wait=False)
+        old = c.host(boot=False)
+        old.program = program
+        old.boot()
+        old.join(m)
+        opens(None, old.ip, 8081)
+        is_closed(None, old.ip, 8080)
+        wait_for("the task says why it waits", lambda: "older than 0.3.0" in
+                 m.swarm("service", "ps", "--no-trunc", "g"))
+        private = ("service", "create", "-p", "127.0.0.1:90:80", "swarm/whoami")
+        check_in(f"first upgrade {old.name}", m.swarm(*private, ok=False))
+        check_in("needs swarm 0.3.0", m.swarm("node", "promote", old.name,
+                                              ok=False))
+        old.swarm("leave")
+        old.init()
+        check_in(f"first upgrade {old.name}", old.swarm(*private, ok=False))
