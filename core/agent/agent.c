@@ -321,7 +321,8 @@ agent_restart_unreported(struct agent *a, const char *task_id, struct now now)
 	struct local_task *lt = local_task_find(a, task_id);
 
 	out_begin(a, now);
-	return lt != NULL && a->alone && life_take_back(a, lt);
+	return lt != NULL && a->alone &&
+	       (follow_take_back(a, lt) || life_take_back(a, lt));
 }
 
 void

@@ -309,6 +309,8 @@ bool follow_delays_stop(struct agent *a, struct local_task *lt);
 /* For a follower that was stopped as an orphan. Returns true if lt now waits to
  * be started again here. */
 bool follow_comes_back(struct agent *a, struct local_task *lt);
+/* The same for one that has ended so, if no manager has heard of that. */
+bool follow_take_back(struct agent *a, struct local_task *lt);
 /* Returns the status message of a task that was stopped. */
 const char *follow_message(const struct agent *a, const struct local_task *lt);
 /* Steps the tasks that depend on a relative. */

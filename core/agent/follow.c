@@ -144,15 +144,38 @@ follow_message(const struct agent *a, const struct local_task *lt)
 	return was_orphan(a, lt) ? TASK_RESTARTED : "shutdown";
 }
 
+static void
+await_owner(struct agent *a, struct local_task *lt)
+{
+	lt->health = (struct health){ .next_ms = UINT64_MAX };
+	lt->restart_ms = a->now.mono_ms;
+	life_enter(a, lt, PHASE_WAITING);
+}
+
 /* No restart policy applies: the task has not ended by itself. */
 bool
 follow_comes_back(struct agent *a, struct local_task *lt)
 {
 	if (!was_orphan(a, lt) || !a->alone)
 		return false;
-	lt->health = (struct health){ .next_ms = UINT64_MAX };
-	lt->restart_ms = a->now.mono_ms;
-	life_enter(a, lt, PHASE_WAITING);
+	await_owner(a, lt);
+	return true;
+}
+
+/* The node may have noticed only later that it has no manager. */
+bool
+follow_take_back(struct agent *a, struct local_task *lt)
+{
+	if (!is_follower(lt) || life_is_unwanted(a, lt) ||
+	    lt->r.phase != PHASE_ENDED || lt->r.status.state != TASK_SHUTDOWN ||
+	    !str_eq(lt->r.status.message, TASK_RESTARTED))
+		return false;
+	lt->r.status.state =
+		lt->r.started_at != 0 ? TASK_RUNNING : TASK_STARTING;
+	lt->r.status.message = "started";
+	lt->status_dirty = false;
+	await_owner(a, lt);
+	out_flush(a, lt);
 	return true;
 }
 

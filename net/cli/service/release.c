@@ -11,7 +11,8 @@
 static void
 note_if_old(void *ctx, const json_t *node)
 {
-	const char *version = tree_str(node, "Description.Engine.Version");
+	const char *version =
+		tree_str(node, "Description.Engine.EngineVersion");
 	struct buf *old = ctx;
 
 	if (tree_get(node, "ManagerStatus") != NULL && *version != '\0' &&

@@ -1,5 +1,6 @@
 """Services in the network of another one: network_mode: service:NAME."""
 import os
+import time
 
 import data
 import net
@@ -117,6 +118,7 @@ def test_followers_without_managers():
             r = net.reaches(None, h.ip, 8080)
             return r and r.who
         wait_for("it serves", serves)
+        time.sleep(6)  # until the host has stored its networks
         m.stop()
         kill(old[0])
         wait_for("the follower has stopped",
