@@ -52,12 +52,16 @@ task_reason(const char *err)
 }
 
 bool
+text_waits_for_service(const char *err)
+{
+	return str_starts(str_or(err, ""), "waiting for service ") &&
+	       !str_ends(err, "does not exist");
+}
+
+bool
 task_waits_for_service(const struct task *t)
 {
-	const char *why = str_or(t->status.err, "");
-
-	return str_starts(why, "waiting for service ") &&
-	       !str_ends(why, "does not exist");
+	return text_waits_for_service(t->status.err);
 }
 
 bool

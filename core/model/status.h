@@ -28,6 +28,7 @@ const char *task_reason(const char *err);
 /* Returns whether t is pending until another service, which exists, is ready
  * (depends_on). */
 bool task_waits_for_service(const struct task *t);
+bool text_waits_for_service(const char *err); /* the same by its error */
 /* The same for a volume that is on its way to another node. */
 bool task_waits_for_move(const struct task *t);
 /* Returns whether t stays however long its node is down. Nothing replaces a

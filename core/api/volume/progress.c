@@ -66,6 +66,7 @@ struct watch {
 	struct homes_view v;
 	struct progress progress;
 	struct map seen; /* by the names of steps */
+	bool holds_back; /* a service does not run again by itself */
 };
 
 static void
@@ -84,9 +85,32 @@ begin(struct control *c, struct watch *w)
 	map_init(&w->seen, 0);
 }
 
+static bool
+awaits_service(const struct step *s)
+{
+	return s->state == STEP_BUSY && text_waits_for_service(s->text);
+}
+
+/* Tasks may wait for a service that is held back. That does not end. */
+static void
+end_waits(struct watch *w)
+{
+	struct step *v = w->progress.steps.v;
+
+	for (uint32_t i = 0; i < w->progress.steps.count; i++) {
+		if (v[i].state == STEP_BUSY && !awaits_service(&v[i]))
+			return;
+		w->holds_back |= v[i].state == STEP_STUCK;
+	}
+	for (uint32_t i = 0; i < w->progress.steps.count && w->holds_back; i++)
+		if (awaits_service(&v[i]))
+			v[i].state = STEP_STAYS;
+}
+
 static void
 end(struct control *c, struct watch *w)
 {
+	end_waits(w);
 	if (c->ret->status == 0)
 		control_reply_object(c, &progress_type, &w->progress);
 	map_fini(&w->seen);
@@ -238,6 +262,7 @@ add_judged(struct watch *w, const struct node_object *n,
 	const char *name = stay_word(o->name, &w->v.arena);
 	struct arena *a = &w->v.arena;
 
+	w->holds_back |= n->keeps_volumes;
 	if (n->keeps_volumes)
 		add(w, name, STEP_STAYS,
 		    arena_printf(a, "stays, and %s waits for it",
