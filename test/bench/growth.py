@@ -34,7 +34,8 @@ def children_s():
 def services(n, count):
     path = os.path.join(n.dir, "stack.yml")
     with open(path, "w") as f:
-        f.write("services:\n" + "".join(
+        f.write("networks: {default: {ipam: {config: [subnet: 10.9.0.0/20]}}}\n"
+                "services:\n" + "".join(
             f"  web{i}: {{image: {IMAGE}, stop_grace_period: 0s}}\n"
             for i in range(count)))
     return ["stack", "deploy", "-q", "-c", path, "bench"], 0
