@@ -36,3 +36,9 @@ clock_now(void)
 	return (struct now){ .mono_ms = clock_mono_ms(),
 			     .wall_ns = clock_wall_ns() };
 }
+
+uint64_t
+clock_thread_us(void)
+{
+	return (uint64_t)read_ns(CLOCK_THREAD_CPUTIME_ID) / 1000;
+}

@@ -4,7 +4,7 @@
  * firewall with "flush ruleset", which removes our table too.
  *
  * A netlink watch reports any change in the host's namespace. The check runs
- * MEND_S later, and every PERIOD_S in any case.
+ * MEND_MS later, and every PERIOD_S in any case.
  */
 #include <errno.h>
 #include <ev.h>
@@ -14,12 +14,17 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "exec/os/clock.h"
 #include "net/egress/egress_impl.h"
 #include "net/netlink/monitor.h"
 #include "net/netlink/nft/nft.h"
 #include "net/netlink/nl.h"
 
-#define MEND_S 0.3
+#define MEND_MS 300
+/* A check takes longer with more tasks, and each new task causes one. The pause
+ * after it is REST_FACTOR times its processor time. */
+#define REST_FACTOR 200
+#define REST_MAX_MS 10000
 #define RETRY_S 1.0 /* while another program holds one of our ports */
 #define PERIOD_S 30.0
 
@@ -210,6 +215,7 @@ struct egress_watch {
 	struct monitor *links, *rules;
 	ev_io on_links, on_rules;
 	ev_timer soon, period;
+	uint64_t rest_ms; /* when the pause after the last check ends */
 };
 
 static void
@@ -217,8 +223,11 @@ look(struct egress_watch *w)
 {
 	struct err e;
 	bool is_free;
+	uint64_t began = clock_thread_us();
 	int code = egress_repair(w->c.egress, &e);
+	uint64_t rest = (clock_thread_us() - began) * REST_FACTOR / 1000;
 
+	w->rest_ms = clock_mono_ms() + min_u64(rest, REST_MAX_MS);
 	if (code != 0)
 		w->c.mended(w->c.ctx, code < 0 ? e.msg : NULL);
 	if (egress_lacks(w->c.egress, &is_free) > 0 && is_free)
@@ -251,12 +260,14 @@ on_change(struct ev_loop *loop, ev_io *io, int revents)
 {
 	struct egress_watch *w = io->data;
 	bool rules = io == &w->on_rules;
+	uint64_t now = clock_mono_ms();
+	uint64_t at = max_u64(now + MEND_MS, w->rest_ms);
 
 	(void)revents;
 	if (monitor_drain(rules ? w->rules : w->links) == 0 ||
 	    ev_is_active(&w->soon))
 		return;
-	ev_timer_set(&w->soon, MEND_S, 0);
+	ev_timer_set(&w->soon, (double)(at - now) / 1000, 0);
 	ev_timer_start(loop, &w->soon);
 }
 
@@ -285,7 +296,7 @@ egress_watch(const struct egress_watching *c, struct egress_watch **ret,
 	w->c = *c;
 	listen_to(w, w->links, &w->on_links);
 	listen_to(w, w->rules, &w->on_rules);
-	ev_timer_init(&w->soon, on_soon, MEND_S, 0);
+	ev_timer_init(&w->soon, on_soon, 0, 0);
 	ev_timer_init(&w->period, on_period, RETRY_S, PERIOD_S);
 	w->soon.data = w->period.data = w;
 	ev_timer_start(c->loop, &w->period);

@@ -26,6 +26,11 @@
 #define STACK_BYTES 262144
 /* Delay between a notification and the next reading, to combine changes. */
 #define SETTLE_MS 300
+/* A reading takes longer with more tasks, and each new task causes one. The
+ * pause after it is REST_FACTOR times its processor time, so that starting many
+ * tasks does not take quadratic time. */
+#define REST_FACTOR 200
+#define REST_MAX_MS 10000
 /* Polling interval for IPVS, which sends no notifications. */
 #define ASK_MS 1000
 #define FAILURES_MAX 1024 /* per report */
@@ -54,6 +59,7 @@ struct overlay {
 	struct resolvers resolvers;
 	struct underlay underlay;
 	uint64_t keep_ms; /* when lb_keep() is due */
+	uint64_t rest_ms; /* when the pause after the last reading ends */
 	/* doubt_ms: when to read again; 0: not planned */
 	uint64_t reported, reported_failures, doubt_ms;
 	uint32_t reported_epoch, reported_mtu;
@@ -123,6 +129,7 @@ read_kernel(struct overlay *o)
 {
 	struct err e;
 	struct read_all all = { .o = o, .e = &e };
+	uint64_t began = clock_thread_us(), rest;
 	int r = spaces_each(&o->spaces, read_one, &all, &e);
 
 	underlay_measure(&o->underlay, o->spaces.host, clock_mono_ms());
@@ -139,6 +146,8 @@ read_kernel(struct overlay *o)
 		reconciler_not_found(o->r, clock_mono_ms());
 	}
 	mem_free(all.found.v);
+	rest = (clock_thread_us() - began) * REST_FACTOR / 1000;
+	o->rest_ms = clock_mono_ms() + min_u64(rest, REST_MAX_MS);
 }
 
 /* ---- executing operations ------------------------------------------------ */
@@ -458,7 +467,7 @@ static void
 doubt_soon(struct overlay *o)
 {
 	if (o->doubt_ms == 0)
-		o->doubt_ms = clock_mono_ms() + SETTLE_MS;
+		o->doubt_ms = max_u64(clock_mono_ms() + SETTLE_MS, o->rest_ms);
 }
 
 static void
@@ -504,10 +513,13 @@ sleep_on(struct overlay *o)
 
 	o->poll_count = 0;
 	add_poll(o, o->wake);
-	each_monitor(o, add_monitor);
+	/* While a reading is planned, further notifications add nothing. */
+	if (o->doubt_ms == 0)
+		each_monitor(o, add_monitor);
 	(void)poll(o->polls, o->poll_count, wait_ms(o));
 	(void)!read(o->wake, &n, sizeof(n));
-	each_monitor(o, drain);
+	if (o->doubt_ms <= clock_mono_ms())
+		each_monitor(o, drain);
 	check_balancers(o);
 	if (o->doubt_ms != 0 && o->doubt_ms <= clock_mono_ms()) {
 		o->doubt_ms = 0;
