@@ -71,6 +71,7 @@ agent_take_over(struct agent *a, struct agent *from)
 	a->count = from->count;
 	a->cap = from->cap;
 	a->scanned = from->scanned;
+	a->due_ms = from->due_ms = 0;
 	from->tasks = NULL;
 	from->count = from->cap = 0;
 	for (size_t i = 0; i < a->count; i++)
@@ -377,13 +378,16 @@ agent_drained(struct agent *a, const char *task_id, struct now now)
 }
 
 uint64_t
-agent_deadline(const struct agent *a)
+agent_deadline(struct agent *a)
 {
 	uint64_t at = UINT64_MAX;
 
+	if (a->due_ms != 0)
+		return a->due_ms;
 	/* No task takes a step before the runner has reported what it found. */
 	for (size_t i = 0; i < a->count && a->scanned; i++)
 		at = min_u64(at, life_deadline(a->tasks[i]));
+	a->due_ms = at;
 	return at;
 }
 

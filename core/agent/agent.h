@@ -147,7 +147,7 @@ bool agent_look(const struct agent *a, const char *task_id,
 /* All nodes have stopped sending new connections to this task: it may be
  * stopped. */
 void agent_drained(struct agent *a, const char *task_id, struct now now);
-uint64_t agent_deadline(const struct agent *a); /* mono_ms */
+uint64_t agent_deadline(struct agent *a); /* mono_ms */
 
 /*
  * The agent's orders. Call agent_next() until it returns false, after each call

@@ -161,8 +161,9 @@ struct agent {
 	bool gated;	       /* a task may be waiting there */
 	uint64_t mesh_version; /* of the last mesh ports that were put out */
 	bool scanned, leaving, alone;
-	bool networked; /* agent_networks() was called */
-	struct now now; /* time of the current call */
+	bool networked;	 /* agent_networks() was called */
+	struct now now;	 /* time of the current call */
+	uint64_t due_ms; /* agent_deadline(); 0: a call may have changed it */
 	uint64_t last_probe;
 	struct out_item *out;
 	size_t out_at, out_count, out_cap;

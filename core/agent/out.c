@@ -20,6 +20,7 @@ void
 out_begin(struct agent *a, struct now now)
 {
 	a->now = now;
+	a->due_ms = 0;
 	if (a->out_at == a->out_count)
 		drop_items(a);
 }

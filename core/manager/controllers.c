@@ -386,6 +386,8 @@ service_step(struct controllers *m, struct plan *p, struct watched *w)
 	}
 	if (k.s->job != NULL && !job_begin(&k, tasks))
 		return;
+	if (k.s->job != NULL)
+		tasks = job_skip_done(&k, tasks);
 	slots_build(&k.slots, p, tasks, k.s);
 	if (!update_judge(&k))
 		slots_step(&k);

@@ -219,7 +219,8 @@ struct work {
 	struct watched *w;
 	const struct service *s;
 	struct slots slots;
-	size_t busy; /* slots that count towards the update's parallelism */
+	uint64_t done; /* a job's first slots: completed, and not in slots */
+	size_t busy;   /* slots that count towards the update's parallelism */
 	const char
 		*held; /* why the update waits for another service, or NULL */
 	bool on_trial; /* the update's first task runs, and is monitored before
@@ -251,6 +252,9 @@ struct draft *orchestrator_replace(struct work *k, struct slot *slot,
 /* Removes tasks of earlier runs. Returns false while some of them have not
  * stopped, so the current run cannot begin. */
 bool job_begin(struct work *k, struct task_span tasks);
+/* Sets k->done and returns the tasks of the other slots, so that a step does
+ * not take longer with each completion. */
+struct task_span job_skip_done(struct work *k, struct task_span tasks);
 void job_slots(struct work *k);		      /* of a replicated job */
 bool job_has_completed(const struct task *t); /* false if t is of no job */
 /* Returns false if t belongs to a job and its slot has completed. */

@@ -9,6 +9,7 @@
  */
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
+#include "core/manager/homes/source.h"
 #include "core/model/naming.h"
 
 bool
@@ -67,6 +68,40 @@ job_begin(struct work *k, struct task_span tasks)
 	return true;
 }
 
+/* Returns how many of the first tasks are in the slot, or 0 if it may need
+ * work. It needs none if its only task of this run has completed. */
+static size_t
+count_done(const struct work *k, struct task_span tasks, uint64_t slot)
+{
+	size_t count = 0, current = 0;
+
+	for (; count < tasks.count && tasks.v[count]->slot == slot; count++) {
+		const struct task *t = tasks.v[count];
+
+		if (!task_is_current(k->s, t))
+			continue;
+		if (!job_has_completed(t) || t->desired_state == TASK_REMOVE)
+			return 0;
+		if (t->holds.count == 0 && sources_any(&t->spec))
+			return 0; /* homes_slots() may still adopt its data */
+		current++;
+	}
+	return current == 1 ? count : 0;
+}
+
+struct task_span
+job_skip_done(struct work *k, struct task_span tasks)
+{
+	size_t count;
+
+	while ((count = count_done(k, tasks, k->done + 1)) > 0) {
+		tasks.v += count;
+		tasks.count -= count;
+		k->done++;
+	}
+	return tasks;
+}
+
 /* Returns whether a task of the slot runs, or will. A task that has failed
  * stays wanted until its restart delay is over. */
 static bool
@@ -100,7 +135,7 @@ drop_needless(struct work *k, const struct slot *slot)
 void
 job_slots(struct work *k)
 {
-	uint64_t busy = 0, held = 0;
+	uint64_t busy = 0, held = k->done;
 	uint64_t total = job_completions(&k->s->spec);
 	uint64_t most = job_concurrent(&k->s->spec);
 

@@ -190,6 +190,24 @@ def test_a_task_pulls_its_image():
         check_in("check its name and tag", said)
 
 
+@long
+def test_an_image_that_a_service_pulled_is_listed_with_its_tag():
+    """The task pulls by digest, because the service is pinned."""
+    with Node() as n, Mock() as m:
+        n.init()
+        m.add("1", registry.Image())
+        ref = f"{m.host}/box:1"
+        n.create("--name", "a", "--stop-grace-period", "1s", ref)
+        check_in(f"{ref} sha256:", n.swarm(*LIST))
+        n.kill()
+        n.start()
+        check_in(f"{ref} sha256:", n.swarm(*LIST))
+        n.swarm("service", "rm", "a")
+        wait_for("no task is left", lambda: not n.tasks())
+        n.swarm("rmi", "--force", ref)
+        check("/box" not in n.swarm(*LIST), "the image is still listed")
+
+
 def test_a_task_says_how_far_its_pull_is():
     """In service ps, inspect, and to whoever waits for the service."""
     image = registry.Image()

@@ -4,7 +4,7 @@ import os
 
 from cluster import Cluster
 from data import IMAGE, load, says
-from node import Background, check, check_in
+from node import Background, check, check_in, long
 
 # Prints the next number whenever it is this service's turn.
 TURNS = """for i in {0}; do until test -e /t/$$i; do sleep 0.05; done
@@ -57,6 +57,7 @@ def test_a_stacks_lines_come_in_the_order_of_time():
         check(lines("s") == "124578", ("with the removed tasks", out))
 
 
+@long
 def test_stats_port_and_prune():
     with Cluster(managers=1, workers=1) as c:
         m = c.hosts[0]
