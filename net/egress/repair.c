@@ -22,7 +22,8 @@
 
 #define MEND_MS 300
 /* A check takes longer with more tasks, and each new task causes one. The pause
- * after it is REST_FACTOR times its processor time. */
+ * after it is REST_FACTOR times its processor time. The repair of the rules
+ * does not wait for that. */
 #define REST_FACTOR 200
 #define REST_MAX_MS 10000
 #define RETRY_S 1.0 /* while another program holds one of our ports */
@@ -260,14 +261,18 @@ on_change(struct ev_loop *loop, ev_io *io, int revents)
 {
 	struct egress_watch *w = io->data;
 	bool rules = io == &w->on_rules;
-	uint64_t now = clock_mono_ms();
-	uint64_t at = max_u64(now + MEND_MS, w->rest_ms);
+	uint64_t now = clock_mono_ms(), ms = MEND_MS;
 
 	(void)revents;
-	if (monitor_drain(rules ? w->rules : w->links) == 0 ||
-	    ev_is_active(&w->soon))
+	if (monitor_drain(rules ? w->rules : w->links) == 0)
 		return;
-	ev_timer_set(&w->soon, (double)(at - now) / 1000, 0);
+	if (!rules && w->rest_ms > now + ms)
+		ms = w->rest_ms - now;
+	if (ev_is_active(&w->soon) &&
+	    ev_timer_remaining(loop, &w->soon) <= (double)ms / 1000)
+		return;
+	ev_timer_stop(loop, &w->soon);
+	ev_timer_set(&w->soon, (double)ms / 1000, 0);
 	ev_timer_start(loop, &w->soon);
 }
 

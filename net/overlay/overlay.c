@@ -430,14 +430,12 @@ work(struct overlay *o)
 	pthread_mutex_unlock(&o->mutex);
 }
 
-/* Calls each() for all monitors: those of the host, the networks and the tasks.
- * NULL is one that is not open. */
+/* Calls each() for the monitors of the networks and the tasks. NULL is one that
+ * is not open. */
 static void
 each_monitor(struct overlay *o,
 	     void (*each)(struct overlay *o, struct monitor *m))
 {
-	each(o, o->spaces.senders.rules);
-	each(o, o->spaces.esp.ipsec);
 	for (size_t i = 0; i < o->spaces.count; i++) {
 		each(o, o->spaces.v[i]->links);
 		each(o, o->spaces.v[i]->rules);
@@ -477,6 +475,18 @@ drain(struct overlay *o, struct monitor *m)
 		doubt_soon(o);
 }
 
+/* The host's rules keep strangers out, so their repair does not wait for the
+ * pause after a reading. */
+static void
+drain_host(struct overlay *o, struct monitor *m)
+{
+	uint64_t at = clock_mono_ms() + SETTLE_MS;
+
+	if (m != NULL && monitor_drain(m) != 0 &&
+	    (o->doubt_ms == 0 || o->doubt_ms > at))
+		o->doubt_ms = at;
+}
+
 static void
 check_balancers(struct overlay *o)
 {
@@ -513,11 +523,15 @@ sleep_on(struct overlay *o)
 
 	o->poll_count = 0;
 	add_poll(o, o->wake);
+	add_monitor(o, o->spaces.senders.rules);
+	add_monitor(o, o->spaces.esp.ipsec);
 	/* While a reading is planned, further notifications add nothing. */
 	if (o->doubt_ms == 0)
 		each_monitor(o, add_monitor);
 	(void)poll(o->polls, o->poll_count, wait_ms(o));
 	(void)!read(o->wake, &n, sizeof(n));
+	drain_host(o, o->spaces.senders.rules);
+	drain_host(o, o->spaces.esp.ipsec);
 	if (o->doubt_ms <= clock_mono_ms())
 		each_monitor(o, drain);
 	check_balancers(o);

@@ -164,7 +164,8 @@ def test_a_task_pulls_its_image():
                  ref, wait=False)
         wait_for("the tasks are preparing", lambda: [
             t["Status"]["State"] for t in n.tasks("a")] == ["preparing"] * 2)
-        check_in(f"pulling {ref}", n.swarm("service", "ps", "--no-trunc", "a"))
+        wait_for("they say why", lambda: f"pulling {ref}" in n.swarm(
+            "service", "ps", "--no-trunc", "a"))
         n.create("--name", "gone", f"{m.host}/box:2", wait=False)
         wait_for("it is preparing", lambda: [
             t for t in n.tasks("gone") if t["Status"]["State"] == "preparing"])
