@@ -14,19 +14,15 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "exec/os/clock.h"
 #include "net/egress/egress_impl.h"
 #include "net/netlink/monitor.h"
 #include "net/netlink/nft/nft.h"
 #include "net/netlink/nl.h"
+#include "exec/os/rest.h"
 
 #define MEND_MS 300
-/* A check takes longer with more tasks, and each new task causes one. The pause
- * after it is REST_FACTOR times its processor time. The repair of the rules
- * does not wait for that. */
-#define REST_FACTOR 200
-#define REST_MAX_MS 10000
-#define RETRY_S 1.0 /* while another program holds one of our ports */
+#define CHEAP_US 2000 /* a check with a few tasks */
+#define RETRY_S 1.0   /* while another program holds one of our ports */
 #define PERIOD_S 30.0
 
 /* ---- the bridge ------------------------------------------------------ */
@@ -216,7 +212,7 @@ struct egress_watch {
 	struct monitor *links, *rules;
 	ev_io on_links, on_rules;
 	ev_timer soon, period;
-	uint64_t rest_ms; /* when the pause after the last check ends */
+	struct rest rest; /* delays the repair of links, not that of rules */
 };
 
 static void
@@ -224,11 +220,11 @@ look(struct egress_watch *w)
 {
 	struct err e;
 	bool is_free;
-	uint64_t began = clock_thread_us();
-	int code = egress_repair(w->c.egress, &e);
-	uint64_t rest = (clock_thread_us() - began) * REST_FACTOR / 1000;
+	int code;
 
-	w->rest_ms = clock_mono_ms() + min_u64(rest, REST_MAX_MS);
+	rest_before(&w->rest, CHEAP_US);
+	code = egress_repair(w->c.egress, &e);
+	rest_after(&w->rest);
 	if (code != 0)
 		w->c.mended(w->c.ctx, code < 0 ? e.msg : NULL);
 	if (egress_lacks(w->c.egress, &is_free) > 0 && is_free)
@@ -261,13 +257,11 @@ on_change(struct ev_loop *loop, ev_io *io, int revents)
 {
 	struct egress_watch *w = io->data;
 	bool rules = io == &w->on_rules;
-	uint64_t now = clock_mono_ms(), ms = MEND_MS;
+	uint64_t ms = rules ? MEND_MS : rest_left_ms(&w->rest, MEND_MS);
 
 	(void)revents;
 	if (monitor_drain(rules ? w->rules : w->links) == 0)
 		return;
-	if (!rules && w->rest_ms > now + ms)
-		ms = w->rest_ms - now;
 	if (ev_is_active(&w->soon) &&
 	    ev_timer_remaining(loop, &w->soon) <= (double)ms / 1000)
 		return;

@@ -20,17 +20,14 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "net/netlink/nl.h"
+#include "exec/os/rest.h"
 #include "net/overlay/overlay_impl.h"
 #include "exec/os/clock.h"
 
 #define STACK_BYTES 262144
 /* Delay between a notification and the next reading, to combine changes. */
 #define SETTLE_MS 300
-/* A reading takes longer with more tasks, and each new task causes one. The
- * pause after it is REST_FACTOR times its processor time, so that starting many
- * tasks does not take quadratic time. */
-#define REST_FACTOR 200
-#define REST_MAX_MS 10000
+#define CHEAP_US 10000 /* a reading with a few networks and tasks */
 /* Polling interval for IPVS, which sends no notifications. */
 #define ASK_MS 1000
 #define FAILURES_MAX 1024 /* per report */
@@ -59,7 +56,7 @@ struct overlay {
 	struct resolvers resolvers;
 	struct underlay underlay;
 	uint64_t keep_ms; /* when lb_keep() is due */
-	uint64_t rest_ms; /* when the pause after the last reading ends */
+	struct rest rest;
 	/* doubt_ms: when to read again; 0: not planned */
 	uint64_t reported, reported_failures, doubt_ms;
 	uint32_t reported_epoch, reported_mtu;
@@ -129,9 +126,10 @@ read_kernel(struct overlay *o)
 {
 	struct err e;
 	struct read_all all = { .o = o, .e = &e };
-	uint64_t began = clock_thread_us(), rest;
-	int r = spaces_each(&o->spaces, read_one, &all, &e);
+	int r;
 
+	rest_before(&o->rest, CHEAP_US);
+	r = spaces_each(&o->spaces, read_one, &all, &e);
 	underlay_measure(&o->underlay, o->spaces.host, clock_mono_ms());
 	if (r == 0)
 		r = senders_read(&o->spaces.senders, &all.found, &e);
@@ -146,8 +144,7 @@ read_kernel(struct overlay *o)
 		reconciler_not_found(o->r, clock_mono_ms());
 	}
 	mem_free(all.found.v);
-	rest = (clock_thread_us() - began) * REST_FACTOR / 1000;
-	o->rest_ms = clock_mono_ms() + min_u64(rest, REST_MAX_MS);
+	rest_after(&o->rest);
 }
 
 /* ---- executing operations ------------------------------------------------ */
@@ -465,7 +462,8 @@ static void
 doubt_soon(struct overlay *o)
 {
 	if (o->doubt_ms == 0)
-		o->doubt_ms = max_u64(clock_mono_ms() + SETTLE_MS, o->rest_ms);
+		o->doubt_ms =
+			clock_mono_ms() + rest_left_ms(&o->rest, SETTLE_MS);
 }
 
 static void

@@ -16,18 +16,21 @@
 #include "net/netlink/inet.h"
 #include "net/netlink/link.h"
 #include "net/netlink/nl.h"
+#include "exec/os/rest.h"
 #include "net/netlink/route.h"
 
 #define ADDRS_MAX 1024
 #define LINKS_MAX 4096
-#define USED_MAX 512 /* subnets that are kept; further ones are ignored */
-#define SETTLE_S 0.5 /* one renumbering causes several messages */
+#define USED_MAX 512  /* subnets that are kept; further ones are ignored */
+#define SETTLE_MS 500 /* one renumbering causes several messages */
+#define CHEAP_US 1500 /* a listing with a few tasks */
 
 struct addrs_watch {
 	int fd;
 	struct ev_loop *loop;
 	ev_io io;
 	ev_timer timer;
+	struct rest rest;
 	void (*changed)(void *ctx);
 	void *ctx;
 };
@@ -154,21 +157,25 @@ addrs_list(struct arena *a, struct host_addrs *ret, struct err *e)
 
 /* ---- watching -------------------------------------------------------- */
 
-/* Discards the messages' contents, because the list is read again as a
- * whole. */
+/* Discards the messages' contents, because the list is read again as a whole.
+ * Tasks come and go with links, so only changes of links wait for a pause. */
 static void
 on_readable(struct ev_loop *loop, ev_io *io, int revents)
 {
 	struct addrs_watch *w = container_of(io, struct addrs_watch, io);
-	char buf[8192];
+	uint64_t ms = rest_left_ms(&w->rest, SETTLE_MS);
+	struct nlmsghdr h = { 0 };
 
 	(void)revents;
-	while (recv(w->fd, buf, sizeof(buf), MSG_DONTWAIT) > 0)
-		;
-	if (!ev_is_active(&w->timer)) {
-		ev_timer_set(&w->timer, SETTLE_S, 0);
-		ev_timer_start(loop, &w->timer);
-	}
+	while (recv(w->fd, &h, sizeof(h), MSG_DONTWAIT) > 0)
+		if (h.nlmsg_type != RTM_NEWLINK && h.nlmsg_type != RTM_DELLINK)
+			ms = SETTLE_MS;
+	if (ev_is_active(&w->timer) &&
+	    ev_timer_remaining(loop, &w->timer) <= (double)ms / 1000)
+		return;
+	ev_timer_stop(loop, &w->timer);
+	ev_timer_set(&w->timer, (double)ms / 1000, 0);
+	ev_timer_start(loop, &w->timer);
 }
 
 static void
@@ -177,7 +184,9 @@ on_settled(struct ev_loop *loop, ev_timer *t, int revents)
 	struct addrs_watch *w = container_of(t, struct addrs_watch, timer);
 
 	(void)loop, (void)revents;
+	rest_before(&w->rest, CHEAP_US);
 	w->changed(w->ctx);
+	rest_after(&w->rest);
 }
 
 int

@@ -19,7 +19,8 @@ int addrs_list(struct arena *a, struct host_addrs *ret, struct err *e);
 struct addrs_watch;
 
 /* Calls changed on the loop, half a second after the first of several changes.
- * The caller then lists the addresses again. */
+ * With many tasks, a change of a link takes longer (exec/os/rest.h). The
+ * caller then lists the addresses again. */
 int addrs_watch_open(struct ev_loop *loop, void (*changed)(void *ctx),
 		     void *ctx, struct addrs_watch **ret, struct err *e);
 void addrs_watch_close(struct addrs_watch *w); /* w may be NULL */

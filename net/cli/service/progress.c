@@ -18,6 +18,7 @@
 
 #define POLL_MS 100
 #define READ_BYTES_PER_MS 300 /* about one task in 5 ms */
+#define DOUBLED_AT_MS 1500    /* long pauses grow faster than the answer */
 #define LATE_PART 4
 #define BARS_MAX 20 /* with more tasks, only the total is shown */
 #define BAR_WIDTH 50
@@ -197,8 +198,10 @@ watch_step(void *ctx, struct arena *a)
 static uint64_t
 pause_ms(size_t read_bytes, uint64_t waited_ms)
 {
-	return max_u64(POLL_MS, min_u64(read_bytes / READ_BYTES_PER_MS,
-					waited_ms / LATE_PART));
+	uint64_t ms = read_bytes / READ_BYTES_PER_MS;
+
+	ms += ms * ms / DOUBLED_AT_MS;
+	return max_u64(POLL_MS, min_u64(ms, waited_ms / LATE_PART));
 }
 
 bool
