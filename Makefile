@@ -245,7 +245,7 @@ $(B)/test/bench/load: $(patsubst %,$(B)/test/bench/%.o,load load_swarm \
 
 # ---- fuzz targets: make FUZZ=1 fuzz SECONDS=n, each for n seconds ----
 SECONDS = 5
-FUZZ_SRC = $(sort $(wildcard test/fuzz/*_fuzz.c))
+FUZZ_SRC = $(sort $(wildcard test/fuzz/*_fuzz.c test/fuzz/host/*_fuzz.c))
 FUZZERS = $(patsubst %.c,$(B)/%,$(FUZZ_SRC))
 $(FUZZERS): %: %.o $(B)/test/fuzz/main.o \
 		$(call libs,$(FOLDERS))

@@ -308,7 +308,8 @@ orchestrator_fill(struct work *k, uint64_t missing)
 {
 	size_t at = 0, count = k->slots.count; /* sorted by number */
 
-	for (uint64_t n = k->done + 1; missing > 0 && !plan_is_full(k->p); n++) {
+	for (uint64_t n = k->done + 1; missing > 0 && !plan_is_full(k->p);
+	     n++) {
 		struct slot *slot = NULL;
 
 		while (at < count && k->slots.v[at]->number < n)

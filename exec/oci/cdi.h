@@ -1,7 +1,7 @@
 /*
  * cdi.h - reads the files of the Container Device Interface, in JSON or YAML.
  * A vendor's tool writes them; they say what a container needs to use a device
- * (github.com/cncf-tags/container-device-interface, SPEC.md).
+ * (github.com/cncf-tags/container-device-interface).
  */
 #ifndef EXEC_OCI_CDI_H
 #define EXEC_OCI_CDI_H

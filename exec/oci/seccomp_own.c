@@ -1,7 +1,7 @@
 /* seccomp_own.c - a service's own seccomp profile, as config.json wants it. */
 
 #include "core/base/str.h"
-#include "core/model/seccomp.h"
+#include "core/model/host/seccomp.h"
 #include "exec/oci/caps.h"
 #include "exec/oci/seccomp.h"
 

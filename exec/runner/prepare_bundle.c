@@ -10,7 +10,7 @@
 
 #include "core/base/str.h"
 #include "core/codec/strings.h"
-#include "core/model/seccomp.h"
+#include "core/model/host/seccomp.h"
 #include "exec/host/apparmor.h"
 #include "exec/host/cgroups.h"
 #include "exec/oci/caps.h"

@@ -102,6 +102,8 @@ void group_take(struct group *g);
 /* Checks one node, for tasks of global services, which have their node
  * already. */
 enum refusal group_refuses(const struct group *g, const struct sched_node *n);
+bool needs_cpus_fit(const struct needs *n, const struct sched_node *sn);
+bool needs_memory_fit(const struct needs *n, const struct sched_node *sn);
 /* Books a task at p without using the heaps. */
 void group_take_at(struct group *g, struct sched_node *n);
 

@@ -11,7 +11,7 @@
 #include "core/model/generic.h"
 #include "core/model/log_driver.h"
 #include "core/model/naming.h"
-#include "core/model/seccomp.h"
+#include "core/model/host/seccomp.h"
 
 #define NANO_CPUS_MIN 1000000	    /* 0.001 of a CPU */
 #define MEMORY_MIN INT64_C(4194304) /* 4 MiB */

@@ -2,7 +2,7 @@
 #include "exec/oci/bundle.h"
 
 #include "core/base/json.h"
-#include "core/model/seccomp.h"
+#include "core/model/host/seccomp.h"
 #include "exec/oci/caps.h"
 #include "exec/oci/seccomp.h"
 #include "test/t.h"

@@ -1,5 +1,5 @@
 /* seccomp.c - see seccomp.h. */
-#include "core/model/seccomp.h"
+#include "core/model/host/seccomp.h"
 
 #include <errno.h>
 #include <string.h>

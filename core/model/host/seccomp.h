@@ -1,7 +1,7 @@
 /* seccomp.h - a service's own seccomp profile, in the format of Docker's
  * profiles. */
-#ifndef CORE_MODEL_SECCOMP_H
-#define CORE_MODEL_SECCOMP_H
+#ifndef CORE_MODEL_HOST_SECCOMP_H
+#define CORE_MODEL_HOST_SECCOMP_H
 
 #include "core/codec/type.h"
 
