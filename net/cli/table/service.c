@@ -232,8 +232,8 @@ static const struct flag update_flags[] = {
 	FLAG("mount-rm", 0, FLAG_LIST,
 	     "Delete the mount at this path in the container"),
 	TYPED("network-add", 0, FLAG_LIST, "network",
-	      "Connect to a network: NAME, name=NAME,alias=ALIAS,ip=ADDRESS, "
-	      "or service:NAME",
+	      "Connect to a network: NAME, service:NAME, or "
+	      "name=NAME,alias=ALIAS",
 	      network_check),
 	FLAG("network-rm", 0, FLAG_LIST, "Disconnect from this network"),
 	TYPED("placement-pref-add", 0, FLAG_LIST, "pref", HELP_PREF,

@@ -1,4 +1,5 @@
 """Services in the network of another one: network_mode: service:NAME."""
+import concurrent.futures
 import os
 import time
 
@@ -188,3 +189,42 @@ def test_followers_placement():
         check_in("make both global", m.swarm(
             "service", "create", "--network", "service:g", "swarm/whoami",
             ok=False))
+
+
+SERVED = """
+services:
+  vpn:
+    image: swarm/whoami
+    ports: ["8080:8000"]
+    healthcheck: {test: [CMD, /swarm, whoami, --health, --port, "8000"],
+                  interval: 200ms, start_period: 30s, start_interval: 200ms}
+    deploy: {replicas: 2, update_config: {monitor: 100ms}}
+  app:
+    image: swarm/whoami
+    command: --port 8000
+    network_mode: service:vpn
+    deploy: {replicas: 2}
+"""
+
+
+@long
+def test_followers_lose_no_request():
+    """If the owner's health check calls the follower, updates of the owner lose
+    no request. A new leader replaces nothing."""
+    with Cluster(3, 0) as c:
+        m = c.hosts[0]
+        deploy(c, SERVED)
+        now = pairs(c, 2)
+        wait_for("it serves", lambda: net.reaches(None, m.ip, 8080))
+        for order in ("stop-first", "start-first"):
+            update = concurrent.futures.ThreadPoolExecutor(1).submit(
+                m.swarm, "service", "update", "--force", "--update-order",
+                order, "f_vpn")
+            while not update.done():
+                net.get(None, m.ip, 8080)
+                time.sleep(0.02)
+            update.result()
+            now = pairs(c, 2, now)
+        c.leader().stop()
+        check([p[1].id for p in pairs(c, 2)] == [p[1].id for p in now],
+              "the followers go on")
