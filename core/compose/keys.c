@@ -207,6 +207,7 @@ static const struct key keys[] = {
 	CONTENT_FILE("services.secrets"),
 	CONTENT_FILE("services.configs"),
 
+	REFUSED("services.x-allow", "write it in the long form of each port"),
 	READ(TEXT, "services.network_mode"),
 	READ(TEXT, "services.container_name"),
 	READ(TEXTS, "services.links"),

@@ -2,6 +2,7 @@
 #include "core/manager/drain.h"
 
 #include "core/base/str.h"
+#include "core/manager/homes/follow.h"
 #include "core/manager/homes/stay.h"
 #include "core/model/follower.h"
 #include "core/model/naming.h"
@@ -212,7 +213,8 @@ static void
 relieve(struct work *k, struct slot *slot, struct draft *d,
 	const struct node_object *cause)
 {
-	bool stops_first = update_config_of(k->s)->order != ORDER_START_FIRST;
+	bool stops_first = update_config_of(k->s)->order != ORDER_START_FIRST ||
+			   follow_is_tied(&k->p->homes, k->s->spec.name);
 	bool follows = restart_is_wanted(slot, draft_task(d));
 
 	standby_cancel(k, slot);

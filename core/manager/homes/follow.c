@@ -55,8 +55,8 @@ can_own(const struct task *t)
 	       !t->follows_data;
 }
 
-/* In an update that starts the new task first, the old one is the owner until
- * the new one runs. */
+/* While a slot has two tasks, the old one is the owner until the new one runs.
+ */
 static const struct task *
 better(const struct task *x, const struct task *y)
 {

@@ -7,6 +7,8 @@
  *  2. An owner is placed where its followers can run, and with their data.
  *  3. Only the owner leaves a node by itself, and only when its relatives' data
  *     does. For that, it has a hold on that data.
+ *  4. Both stop first when they are replaced. Two followers would listen on the
+ *     same ports, and a new owner may need its follower to become healthy.
  */
 #ifndef CORE_MANAGER_HOMES_FOLLOW_H
 #define CORE_MANAGER_HOMES_FOLLOW_H

@@ -7,7 +7,6 @@
 #include "core/manager/homes/follow.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/stay.h"
-#include "core/model/follower.h"
 #include "core/model/naming.h"
 #include "core/manager/update/standby.h"
 #include "core/manager/upgrade.h"
@@ -352,8 +351,7 @@ homes_holds_update(struct work *k, const struct slot *slot,
 	struct homes_view *v = &k->p->homes;
 	bool active = false;
 
-	/* Two tasks in one namespace would listen on the same ports. */
-	*ret_stops_first = follower_owner(st.spec) != NULL;
+	*ret_stops_first = follow_is_tied(v, k->s->spec.name);
 	if (!sources_any(st.spec))
 		return NULL;
 	stay_find(v, &st);
