@@ -8,6 +8,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
+#include "core/model/follower.h"
 #include "net/cli/tree.h"
 
 /* ---- parts ----------------------------------------------------------- */
@@ -313,13 +314,18 @@ put_networks(struct cli *cli, const json_t *s, struct buf *out)
 	buf_puts(out, "Networks:");
 	for (size_t i = 0; i < json_array_size(list); i++) {
 		const char *id = tree_str(json_array_get(list, i), "Target");
+		const char *owner =
+			tree_str(json_array_get(list, i), "Service");
 		json_t *network = NULL;
 		struct err e;
 
-		if (cli_get(cli,
-			    arena_printf(&cli->arena, "/networks/%s",
-					 cli_escape(cli, id)),
-			    &network, &e) == 0)
+		if (*owner != '\0')
+			id = arena_printf(&cli->arena, FOLLOWER_PREFIX "%s",
+					  cli_clean(&cli->arena, owner));
+		else if (cli_get(cli,
+				 arena_printf(&cli->arena, "/networks/%s",
+					      cli_escape(cli, id)),
+				 &network, &e) == 0)
 			id = str_or(arena_strdup(&cli->arena,
 						 tree_str(network, "Name")),
 				    id);
