@@ -31,17 +31,25 @@ put_port(struct ports_shown *s, const char *port, const char *ip,
 }
 
 static void
-put_own(struct ports_shown *s, const json_t *container)
+put_bindings(struct ports_shown *s, const char *port, const json_t *list)
 {
-	const json_t *at;
-	const char *port;
-	json_t *list;
-	size_t i;
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		const json_t *at = json_array_get(list, i);
 
-	json_object_foreach(tree_get(container, "NetworkSettings.Ports"), port,
-			    list) json_array_foreach(list, i, at)
 		put_port(s, port, tree_str(at, "HostIp"),
 			 tree_str(at, "HostPort"));
+	}
+}
+
+static void
+put_own(struct ports_shown *s, const json_t *container)
+{
+	json_t *ports = tree_get(container, "NetworkSettings.Ports");
+
+	for (void *it = json_object_iter(ports); it != NULL;
+	     it = json_object_iter_next(ports, it))
+		put_bindings(s, json_object_iter_key(it),
+			     json_object_iter_value(it));
 }
 
 /* The routing mesh leads to the container, too. A worker does not know it. */
