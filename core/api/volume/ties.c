@@ -38,28 +38,52 @@ homes_of(struct homes_view *v, const struct service *s, const struct tie *t)
 	return text;
 }
 
+/* Returns the node of a task that has none yet, or "" if it is free. */
 static const char *
-tie_text(struct homes_view *v, const struct stay *st, const struct tie *t)
+first_host(struct homes_view *v, const struct stay *st)
+{
+	const struct node_object *n = folder_project_node(v, st->s);
+
+	if (st->anchor != NULL)
+		return st->anchor->hostname;
+	for (uint32_t i = 0; i < st->ties.count && n != NULL; i++)
+		if (st->ties.v[i].src->in_project)
+			return node_name(n);
+	return "";
+}
+
+/* These share one sentence. */
+static bool
+is_own_folder(struct homes_view *v, const struct stay *st, const struct tie *t)
+{
+	return t->src->folder && !t->src->per_slot &&
+	       stay_sharer(v, st->s, t->src) == NULL;
+}
+
+/* more: the number of further folders that the sentence is about. */
+static const char *
+tie_text(struct homes_view *v, const struct stay *st, const struct tie *t,
+	 unsigned more)
 {
 	const struct service *s = st->s, *sharer = stay_sharer(v, s, t->src);
 	const char *hosts = homes_of(v, s, t);
 	owned(buf_fini) struct buf text = { 0 };
 
-	if (*hosts == '\0' && st->anchor != NULL)
-		hosts = st->anchor->hostname;
-	if (*hosts == '\0' && t->src->in_project &&
-	    folder_project_node(v, s) != NULL)
-		hosts = node_name(folder_project_node(v, s));
+	if (*hosts == '\0')
+		hosts = first_host(v, st);
 	buf_printf(&text, "%s is held on %s by %s", s->spec.name,
 		   str_or(hosts, "the node where it starts"),
 		   stay_word(t->src->text, &v->arena));
+	if (more > 0)
+		buf_printf(&text, " and %u more", more);
 	if (sharer != NULL)
 		buf_printf(&text, ", which it shares with %s",
 			   sharer->spec.name);
 	if (stay_is_spread(v, s, t->src))
 		buf_puts(&text, "; replicas on different nodes have different "
 				"data");
-	if (t->src->folder && !homes_asks_for(v->m, t->src->text))
+	if (t->src->folder && !t->src->in_project &&
+	    !homes_asks_for(v->m, t->src->text))
 		buf_puts(&text, ", unless that is on a file server");
 	if (t->src->folder)
 		buf_printf(&text, "; the label %s frees it", LABEL_UNTIE);
@@ -75,6 +99,29 @@ is_tie(const struct stay *st, const struct source *src)
 	return false;
 }
 
+static void
+add_held(struct homes_view *v, const struct stay *st, struct arena *a,
+	 struct strings *to)
+{
+	const struct tie *folder = NULL;
+	unsigned more = 0;
+
+	for (uint32_t i = 0; i < st->ties.count; i++) {
+		const struct tie *t = &st->ties.v[i];
+
+		if (!is_own_folder(v, st, t))
+			*array_push(to, a) =
+				arena_strdup(a, tie_text(v, st, t, 0));
+		else if (folder == NULL)
+			folder = t;
+		else
+			more++;
+	}
+	if (folder != NULL)
+		*array_push(to, a) =
+			arena_strdup(a, tie_text(v, st, folder, more));
+}
+
 void
 control_ties(struct homes_view *v, const struct service *s, struct arena *a,
 	     struct strings *to)
@@ -82,9 +129,7 @@ control_ties(struct homes_view *v, const struct service *s, struct arena *a,
 	struct stay st = { s, &s->spec.task, .slot = 1 };
 
 	stay_find(v, &st);
-	for (uint32_t i = 0; i < st.ties.count; i++)
-		*array_push(to, a) =
-			arena_strdup(a, tie_text(v, &st, &st.ties.v[i]));
+	add_held(v, &st, a, to);
 	for (uint32_t i = 0; i < st.sources.count; i++) {
 		const struct source *src = &st.sources.v[i];
 
