@@ -93,15 +93,27 @@ container_put_address(struct json *w, const struct agent *a,
 	arena_fini(&arena);
 }
 
+/* A proxy calls a follower at the addresses of its owner. */
+static const struct local_task *
+with_network(const struct agent *a, const struct local_task *lt)
+{
+	const struct local_task *o =
+		local_task_find(a, str_or(lt->task->owner_id, ""));
+
+	return o != NULL && o->task != NULL ? o : lt;
+}
+
 /* Writes the task's overlay networks. Like Docker, shows the egress network
  * only for a task that is on no overlay network. */
 void
 container_put_networks(struct json *w, const struct agent *a,
 		       const struct local_task *lt)
 {
-	const char *mode = container_network_mode(lt);
+	const char *mode;
 	struct arena arena;
 
+	lt = with_network(a, lt);
+	mode = container_network_mode(lt);
 	arena_init(&arena);
 	json_key(w, "Networks");
 	json_open(w, '{');

@@ -91,7 +91,7 @@ int convert_network_mode(struct convert *c, const struct cursor *p,
 			 struct service_spec *ret);
 /* The networks of a service, and those of the stack. */
 int convert_attachments(struct convert *c, const struct cursor *p,
-			struct service_spec *ret);
+			struct service_spec *spec);
 int convert_networks(struct convert *c);
 /* The secrets and configs of a service, and those of the stack. */
 int convert_files(const struct convert *c, const struct cursor *p,

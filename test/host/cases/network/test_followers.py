@@ -66,6 +66,8 @@ def test_followers():
         now = pairs(c, 2)
         wait_for("the owner's port leads to the follower",
                  lambda: net.reaches(None, m.ip, 8080))
+        check_in(now[0][0].ips["f_default"], m.ask(
+            "GET", "/containers/f-app-1/json").body.decode())
         with open(f"/proc/{now[0][0].pid}/root/etc/resolv.conf", "w") as f:
             f.write("nameserver 127.0.0.1\n")
         with open(f"/proc/{now[0][1].pid}/root/etc/resolv.conf") as f:

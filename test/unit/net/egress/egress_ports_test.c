@@ -115,6 +115,34 @@ T(a_port_is_open_at_its_address_and_for_its_callers_alone)
 	end();
 }
 
+/* The neighbour has a route to 127.0.0.1 through this host. */
+T(a_neighbour_does_not_reach_a_port_at_the_loopback_address)
+{
+	const struct route r = route_v4(0x7f000001, 32, 0xc6336401);
+	struct host_port p = host_port(PROTO_TCP, 8080, "172.20.0.2", 80);
+	struct nl *nl = NULL;
+	struct err e;
+
+	if (!begin())
+		return;
+	serve(&w.one, SOCK_STREAM, 80, "one");
+	must(sysctl_set_in(w.internet.fd, "net/ipv4/conf/all/route_localnet",
+			   "1", &e),
+	     &e);
+	must(nl_open_in(w.internet.fd, NETLINK_ROUTE, &nl, &e), &e);
+	must(route_add(nl, &r, &e), &e);
+	nl_close(nl);
+	publish(&p, 1);
+	EQ_STR(call(&w.internet, SOCK_STREAM, "127.0.0.1", 8080),
+	       "one " INTERNET);
+	p.host_ip = "127.0.0.1";
+	publish(&p, 1);
+	EQ_STR(call_for(&w.internet, SOCK_STREAM, "127.0.0.1", 8080,
+			SILENCE_MS),
+	       "silence");
+	end();
+}
+
 T(a_udp_flow_ends_when_its_caller_is_no_longer_allowed)
 {
 	static const char *others[] = { "10.0.0.0/8" };
