@@ -129,9 +129,10 @@ flight_is_over(struct work *k, struct flight *f, const struct slot *slot)
 	if (f->until_ms == 0) {
 		found = flight_inspect(k, slot);
 		/* The slot is empty and no task was created for it: the global
-		 * service no longer runs on this node. */
+		 * service no longer runs on this node. The slot of a replica
+		 * is filled or removed in the next step. */
 		if (!slot_is_live(slot) && !restart_slot_is_held(slot))
-			return true;
+			return slot->number == 0;
 		/* Only the old task exists: the transaction that was to start
 		 * the flight was refused. */
 		if (found.dirty && found.clean == NULL && slot_is_live(slot))
