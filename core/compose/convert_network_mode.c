@@ -185,9 +185,9 @@ static int
 follow(const struct convert *c, const struct cursor *at, struct service_spec *s)
 {
 	struct network_attachment_config *n = s->task.networks.v;
-	const struct doc *owner, *awaited;
+	const struct doc *owner = NULL, *awaited;
 
-	if (find_owner(c, at, &owner) < 0)
+	if (find_owner(c, at, &owner) < 0 || owner == NULL)
 		return -EINVAL;
 	if (s->endpoint->ports.count > 0)
 		return cursor_fail(at, c->e,

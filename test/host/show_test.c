@@ -17,7 +17,7 @@ static struct mount rich_mounts[] = {
 	{ .type = MOUNT_BIND, .target = "/bnd/x", .read_only = true },
 };
 static struct ulimit rich_limits[] = { { "nofile", 100, 200 } };
-static struct tmpfs_options rich_tmpfs = { 1 << 20, 0700 };
+static struct tmpfs_options rich_tmpfs = { 1 << 20, .mode = 0700 };
 static struct bind_options rich_bind = { .propagation = "private" };
 static struct kv rich_sysctl[] = { { "net.core.somaxconn", "99" } };
 static struct resource_limits rich_resources = {
