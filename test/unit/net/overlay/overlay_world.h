@@ -30,7 +30,7 @@
 
 #define VNI 4097
 #define WAIT_MS 30000
-#define MEND_MS 2000 /* time limit for repairs */
+#define MEND_MS 20000 /* for repairs: above the longest pause of rest.h */
 #define TASK_ID "0123456789abcdefghijklmno"
 
 static struct {
