@@ -17,21 +17,34 @@ has_worked(const struct service *s, const struct task *t)
 		restart_ran_ns(t) > update_monitor_ns(s));
 }
 
-static const struct task *
-find_working(const struct state *state, const struct service *s,
-	     const struct revision *r)
+static bool
+current_has_worked(const struct state *state, const struct service *s)
 {
 	struct task_span all = state_tasks_of_service(state, s->head.id);
 
 	for (size_t i = 0; i < all.count; i++)
 		if (has_worked(s, all.v[i]) &&
-		    (r != NULL ? revision_made(r, all.v[i])
-			       : controllers_is_current(state, s, all.v[i])))
+		    controllers_is_current(state, s, all.v[i]))
+			return true;
+	return false;
+}
+
+static const struct task *
+find_running(const struct state *state, const struct service *s,
+	     const struct revision *r)
+{
+	struct task_span all = state_tasks_of_service(state, s->head.id);
+
+	for (size_t i = 0; i < all.count; i++)
+		if (all.v[i]->status.state == TASK_RUNNING &&
+		    revision_made(r, all.v[i]))
 			return all.v[i];
 	return NULL;
 }
 
-/* An earlier release may have left an unfinished update without a fallback. */
+/* An unfinished update has no fallback if it began before any task ran, or
+ * under an earlier release. Only a running task has kept the networks of the
+ * previous spec. */
 static struct revision *
 from_previous(const struct state *state, const struct service *s,
 	      struct arena *a)
@@ -45,7 +58,7 @@ from_previous(const struct state *state, const struct service *s,
 		return NULL;
 	r = (struct revision){ *s->previous_spec, UINT64_MAX,
 			       s->previous_registry_auth, s->previous_pin };
-	t = find_working(state, s, &r);
+	t = find_running(state, s, &r);
 	if (t == NULL || t->spec_version == s->spec_version)
 		return NULL;
 	r.spec_version = t->spec_version;
@@ -64,7 +77,7 @@ fallback_choose(const struct state *state, const struct service *from,
 	next->fallback = from_previous(state, from, a);
 	was = revision_pinned(state, from);
 	if (next->fallback == NULL && !revision_same_tasks(&was, &is) &&
-	    find_working(state, from, NULL) != NULL)
+	    current_has_worked(state, from))
 		next->fallback = revision_copy(&was, a);
 }
 
