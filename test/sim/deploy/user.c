@@ -248,6 +248,17 @@ change_plain(struct world *w, struct host *h, const struct service *s)
 	(void)ask(h, &q);
 }
 
+/* Changes only labels, while the update of a bad version is under way. */
+static void
+on_again(struct world *w, void *ctx, uint64_t arg)
+{
+	struct host *h = admin_leader(w);
+
+	(void)ctx, (void)arg;
+	if (h != NULL && !w->leaving && !w->calm)
+		send_stack(w, h);
+}
+
 void
 deploy_command(struct world *w)
 {
@@ -269,6 +280,9 @@ deploy_command(struct world *w)
 		if (what > 7 || w->deploys->last_number == 0)
 			make_release(w);
 		send_stack(w, h);
+		if (w->deploys->sent[WEB].conduct == CONDUCT_SICK)
+			world_at(w, NULL, w->us + dice(w, 3 * US_PER_S),
+				 on_again, NULL, 0);
 	}
 }
 
