@@ -143,7 +143,7 @@ def test_a_port_at_one_address():
         check_in("GET / HTTP/1.1", curl("http://127.0.0.2:18082/"))
         n.docker("rm", "-f", "web")
         wait_for("it is closed", lambda: not port_open("127.0.0.1", 18080))
-        check_in("Cannot assign requested address",
+        check_in("this host does not have that address",
                  n.docker("run", "-p", "192.0.2.1:80:80", "swarm/whoami",
                           ok=False))
 

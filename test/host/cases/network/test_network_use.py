@@ -354,7 +354,9 @@ def crowded(c):
     vnis = [net.vni_of(m, name) for name in ("web", "ingress")]
     for vni in vnis:
         fill(h, vni)
-    time.sleep(1)  # until the overlay has read the change
+    h.kill()  # the next daemon reads the change at once
+    h.start()
+    c.wait_ready()
     m.create("--name", "more", "--network", "web", "-p", "8081:80",
              "--replicas", "2", "--constraint", f"node.hostname=={h.name}",
              "swarm/whoami")
