@@ -258,7 +258,7 @@ int filter_check(const char *value, struct err *e);
 	     "Grant all capabilities and devices, without seccomp or " \
 	     "AppArmor"), \
 	FLAG("shm-size", 0, FLAG_BYTES, \
-	     "Size of /dev/shm (default 64MiB)"), \
+	     "Memory that /dev/shm may hold (default 64MiB)"), \
 	FLAG("uts", 0, FLAG_STRING, \
 	     "Whose host name it has: \"private\" (the default) or " \
 	     "\"host\"")

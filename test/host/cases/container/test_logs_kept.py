@@ -26,8 +26,9 @@ def words(n, *args):
 
 
 def run_job(n, day, *flags):
-    """Runs the job nightly, which says DAY1 and DAY2."""
+    """Runs the job nightly, which says DAY1 and DAY2. Its earlier tasks go."""
     if n.ask("GET", "/services/nightly").status == 404:
+        n.swarm("update", "--task-history-limit", "1")
         n.swarm("service", "create", "-q", "--name", "nightly", "--mode",
                 "replicated-job", "-e", f"DAY={day}", *flags, BOX, "sh", "-c",
                 "echo ${DAY}1; echo ${DAY}2")
