@@ -9,7 +9,7 @@
 /* No program listens on the port: a reachable address refuses the connection at
  * once, an unreachable one leads to a timeout. */
 #define REACHES(address)                                                       \
-	"timeout 2 bash -c '</dev/tcp/" address "/9' 2>/dev/null; test $? = 1"
+	"timeout 2 bash -c '</dev/tcp/" address "/9' 2>&1 | grep -q refused"
 
 static pid_t other;
 
@@ -92,7 +92,7 @@ T(more_tasks_fit_than_a_bridge_has_ports)
 	run(OTHER "ip neigh | grep -q '10.0.1.2 .*02:42:0a:00:01:02'");
 	drop_other();
 	make();
-	OK(holds(MEND_MS, "! " SPACE "ip link show br1 2>/dev/null"));
+	OK(holds(MEND_MS, "! " SPACE "ip link show br1 >/dev/null 2>&1"));
 	end_full_world();
 }
 
