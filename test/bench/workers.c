@@ -261,6 +261,7 @@ carry_out(struct worker *w, const struct effect *f)
 				.generation = f->network->generation });
 		break;
 	case EFFECT_PORTS: /* there are none */
+	case EFFECT_VOLUMES:
 	case EFFECT_WIPE:
 		break;
 	}
@@ -345,7 +346,8 @@ make_node(struct worker *w, const char *manager, const char *token)
 	const struct node_description description = {
 		.hostname = w->name,
 		.platform = { "x86_64", "linux" },
-		.resources = { INT64_C(8000000000), INT64_C(8) << 30 },
+		.resources = { INT64_C(8000000000), .memory_bytes = INT64_C(8)
+								    << 30 },
 	};
 	struct node_config config = { .version = "0",
 				      .root_dir = "/",

@@ -65,13 +65,15 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	size_t len = end != NULL ? (size_t)(end - data) : size;
 	struct err e = { 0 };
 	struct arena a;
+	struct reading r = { .meaning = size % 2 == 0 ? MEANING_STACK
+						      : MEANING_COMPOSE };
 	struct doc *base, *over;
 
 	arena_init(&a);
 	if (read_part(data, len, &a, &base)) {
 		if (end != NULL &&
 		    read_part(end + 1, size - len - 1, &a, &over))
-			check(compose_merge(base, over, &a, &e) == 0);
+			check(compose_merge(base, over, &r, &a, &e) == 0);
 		convert(base, &a);
 	}
 	arena_fini(&a);
