@@ -11,7 +11,14 @@ void job_count(const struct state *state, const struct service *s,
 	       struct service_status *ret);
 /* Returns whether all of these tasks have completed. */
 bool job_is_complete(const struct state *state, const struct service *s);
-/* Returns whether the job's current run has ended without completing. */
-bool job_has_given_up(const struct state *state, const struct service *s);
+
+enum job_run {
+	JOB_AT_REST,  /* all its tasks have completed, or it has none */
+	JOB_BUSY,     /* a task runs, or is still to be tried */
+	JOB_GIVEN_UP, /* it has ended without completing */
+};
+
+/* Returns how far the job's current run is. */
+enum job_run job_run_of(const struct state *state, const struct service *s);
 
 #endif

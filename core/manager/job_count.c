@@ -51,8 +51,8 @@ counting(const struct state *state, const struct service *s, size_t *ret_count)
 	return v;
 }
 
-bool
-job_has_given_up(const struct state *state, const struct service *s)
+enum job_run
+job_run_of(const struct state *state, const struct service *s)
 {
 	size_t count;
 	const struct task **v = counting(state, s, &count);
@@ -65,7 +65,9 @@ job_has_given_up(const struct state *state, const struct service *s)
 		failed |= v[i]->slot != 0 || v[i]->status.state >= TASK_FAILED;
 	}
 	mem_free(v);
-	return failed && !busy;
+	if (busy)
+		return JOB_BUSY;
+	return failed ? JOB_GIVEN_UP : JOB_AT_REST;
 }
 
 void

@@ -88,7 +88,7 @@ runs_again(const struct stack_work *w, const struct service *from,
 	return from->job != NULL &&
 	       (!model_equal(&task_spec_type, &from->spec.task, &to->task) ||
 		job_completions(&from->spec) != job_completions(to) ||
-		job_has_given_up(w->c->env->state, from));
+		job_run_of(w->c->env->state, from) == JOB_GIVEN_UP);
 }
 
 void

@@ -80,7 +80,7 @@ is_unsettled(const struct state *state, const char *service)
 	return s != NULL &&
 	       (revision_returns_to_fallback(s) ||
 		(s->update_status != NULL && s->previous_spec == NULL) ||
-		(s->job != NULL ? job_has_given_up(state, s)
+		(s->job != NULL ? job_run_of(state, s) != JOB_AT_REST
 				: control_count_failing(state, s) > 0));
 }
 

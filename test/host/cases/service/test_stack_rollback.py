@@ -86,3 +86,24 @@ def test_a_rollback_goes_to_the_last_stack_that_worked():
         check(n.specs() == before, n.specs())
         check_in("blue", n.swarm("exec", "s_web", "cat", "/conf"))
         check_in("1/1 completed", n.row("s_migrate"))
+
+
+@long
+def test_a_job_that_still_retries_has_not_worked():
+    def stack(script):
+        return {"migrate": (script, {"deploy": {
+            "mode": "replicated-job",
+            "restart_policy": {"condition": "on-failure", "delay": "1h"}}})}
+
+    def has_failed(script):
+        return any(t["Status"]["State"] == "failed" and
+                   script in json.dumps(t["Spec"]) for t in n.tasks("s_migrate"))
+
+    with Shop() as n:
+        n.deploy(stack("true"))
+        before = n.specs()
+        for script in ("exit 2", "exit 3"):
+            n.deploy(stack(script), "--detach")
+            wait_for("the job has failed", lambda s=script: has_failed(s))
+        n.swarm("stack", "rollback", "--timeout", "1m", "s")
+        check(n.specs() == before, n.specs())

@@ -105,10 +105,10 @@ T(a_failed_task_of_a_job_is_restarted_by_its_policy)
 	ends(&c, "job", 1, TASK_FAILED); /* no attempt is left */
 	EQ(ct_task(&c, "job", 1)->status.state, TASK_FAILED);
 	EQ_STR(counts(&c, "job"), "1/1 0"); /* slot 2 */
-	OK(!job_has_given_up(c.state, ct_service(&c, "job")));
+	EQ(job_run_of(c.state, ct_service(&c, "job")), JOB_BUSY);
 	ends(&c, "job", 2, TASK_COMPLETE);
 	EQ_STR(counts(&c, "job"), "0/1 1");
-	OK(job_has_given_up(c.state, ct_service(&c, "job")));
+	EQ(job_run_of(c.state, ct_service(&c, "job")), JOB_GIVEN_UP);
 	EQ(controllers_deadline(c.controllers), UINT64_MAX);
 	ct_fini(&c);
 }
