@@ -238,8 +238,10 @@ take_row(struct node *n, const struct agent_out *out)
 			      out->row_len);
 	else
 		batch_row_delete(b, TABLE_WORKER, out->task_id);
-	if (out->row == NULL)
+	if (out->row == NULL) {
 		work_auth_put(n, out->task_id, NULL);
+		supply_tidy_soon(n);
+	}
 	n->work.row_seq = b->seq;
 }
 
@@ -276,6 +278,8 @@ work_drain(struct node *n)
 		case AGENT_STATUS:
 			if (out.status->state >= TASK_READY)
 				work_auth_put(n, out.task_id, NULL);
+			if (task_state_ended(out.status->state))
+				supply_tidy_soon(n);
 			keep_status(n, out.task_id, out.status);
 			break;
 		case AGENT_PORTS:

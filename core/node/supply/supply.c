@@ -225,6 +225,13 @@ lacks(struct node *n, const struct task *t, const struct strings *contents)
 /* ---- events -------------------------------------------------------------- */
 
 void
+supply_tidy_soon(struct node *n)
+{
+	n->supply.tidy_ms =
+		min_u64(n->supply.tidy_ms, n->now.mono_ms + TIDY_MS);
+}
+
+void
 supply_runner(struct node *n, const struct runner_report *r)
 {
 	const struct task *t = r->event == RUNNER_LACKS && n->agent != NULL
@@ -237,8 +244,7 @@ supply_runner(struct node *n, const struct runner_report *r)
 	}
 	if (r->event == RUNNER_EXITED || r->event == RUNNER_FAILED ||
 	    r->event == RUNNER_REMOVED || r->event == RUNNER_SCANNED)
-		n->supply.tidy_ms =
-			min_u64(n->supply.tidy_ms, n->now.mono_ms + TIDY_MS);
+		supply_tidy_soon(n);
 }
 
 static struct supply_job *

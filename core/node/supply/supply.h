@@ -46,6 +46,8 @@ uint64_t supply_deadline(const struct node *n);
 void supply_fini(struct node *n);
 /* Call it after the agent has had the report. */
 void supply_runner(struct node *n, const struct runner_report *r);
+/* A task has ended, perhaps without a container: its secrets may go. */
+void supply_tidy_soon(struct node *n);
 void supply_report(struct node *n, const struct supply_report *r);
 /* Pulls an image for tasks that are to come; see transfers_pulled(). */
 void supply_prefetch(struct node *n, const char *image, const char *auth);
