@@ -307,6 +307,9 @@ void update_forget(struct watched *w);
 /* Returns the settings of the current update, or of the rollback if that is
  * what is running. */
 const struct update_config *update_config_of(const struct service *s);
+/* Returns c, or the defaults if that is NULL. */
+const struct update_config *
+update_config_or_usual(const struct update_config *c);
 int64_t update_monitor_ns(const struct service *s);
 bool update_is_active(const struct service *s);
 /* Returns whether t differs from the service's current spec. */

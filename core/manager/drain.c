@@ -209,11 +209,18 @@ cause_of(struct work *k, const struct task *t)
 		       : NULL;
 }
 
+/* The update order counts, also during a rollback. */
+static const struct update_config *
+config_of(const struct work *k)
+{
+	return update_config_or_usual(k->s->spec.update);
+}
+
 static void
 relieve(struct work *k, struct slot *slot, struct draft *d,
 	const struct node_object *cause)
 {
-	bool stops_first = update_config_of(k->s)->order != ORDER_START_FIRST ||
+	bool stops_first = config_of(k)->order != ORDER_START_FIRST ||
 			   follow_is_tied(&k->p->homes, k->s->spec.name);
 	bool follows = restart_is_wanted(slot, draft_task(d));
 
@@ -257,7 +264,7 @@ finish(struct work *k, const struct slot *slot)
 void
 drain_slots(struct work *k)
 {
-	uint64_t most = update_config_of(k->s)->parallelism, busy = 0;
+	uint64_t most = config_of(k)->parallelism, busy = 0;
 
 	for (size_t i = 0; i < k->slots.count; i++)
 		busy += takes_turn(k, k->slots.v[i]);

@@ -25,15 +25,20 @@
 /* ---- settings --------------------------------------------------------- */
 
 const struct update_config *
-update_config_of(const struct service *s)
+update_config_or_usual(const struct update_config *c)
 {
 	static const struct update_config usual = { .parallelism = 1 };
-	const struct update_status *u = s->update_status;
-	bool back = u != NULL && u->state == UPDATE_ROLLBACK_STARTED;
-	const struct update_config *c =
-		back ? s->spec.rollback : s->spec.update;
 
 	return c != NULL ? c : &usual;
+}
+
+const struct update_config *
+update_config_of(const struct service *s)
+{
+	const struct update_status *u = s->update_status;
+	bool back = u != NULL && u->state == UPDATE_ROLLBACK_STARTED;
+
+	return update_config_or_usual(back ? s->spec.rollback : s->spec.update);
 }
 
 int64_t
@@ -202,6 +207,15 @@ worth_of(const struct work *k, const struct task *t)
 	       (fallback_has(k->s, t) && !stuck);
 }
 
+/* Returns whether d is to take the place of keep, which leaves its node. */
+static bool
+is_relief(const struct slot *slot, const struct draft *d,
+	  const struct draft *keep)
+{
+	return draft_task(keep)->relieved != 0 &&
+	       draft_task(d) == slot_newest_wanted(slot);
+}
+
 /* Overlapping updates may leave several old tasks. Keeps only the best, since
  * the new task may have to wait for a long time. Returns it, or NULL. */
 static const struct task *
@@ -218,7 +232,8 @@ keep_one(struct work *k, struct slot *slot)
 		best = worth_of(k, draft_task(keep));
 	}
 	for (size_t i = 0; keep != NULL && i < slot->count; i++)
-		if (slot->v[i] != keep && is_old_one(k, slot->v[i]))
+		if (slot->v[i] != keep && is_old_one(k, slot->v[i]) &&
+		    !is_relief(slot, slot->v[i], keep))
 			plan_desire(k->p, slot->v[i], TASK_SHUTDOWN);
 	return keep != NULL ? draft_task(keep) : NULL;
 }

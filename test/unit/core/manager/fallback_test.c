@@ -347,6 +347,62 @@ T(a_drain_moves_the_old_task_while_the_new_one_finds_no_node)
 	ct_fini(&c);
 }
 
+static struct service *
+starting_first(struct service *s)
+{
+	s->spec.update = arena_alloc(object_arena(s), sizeof(*s->spec.update));
+	s->spec.update->parallelism = 1;
+	s->spec.update->order = ORDER_START_FIRST;
+	return s;
+}
+
+static void
+drain(struct cluster_test *c, const char *id)
+{
+	struct node_object *n = ct_node(c, id);
+
+	n->spec.availability = NODE_DRAIN;
+	ct_node_put(c, n);
+}
+
+T(a_drain_moves_the_old_task_of_a_paused_update_without_a_gap)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct cluster_test c;
+	const char *from;
+
+	start(&c, 2, starting_first(web(1)));
+	update(&c, "web", "bad");
+	ct_reports(&c, find(&c, "bad"), TASK_REJECTED);
+	pass_time(&c);
+	EQ(state(&c, "web"), UPDATE_PAUSED);
+	from = arena_strdup(&a, find(&c, "good")->node_id);
+	drain(&c, from);
+	EQ(running(&c, "good"), 1);
+	pass_time(&c);
+	EQ(running(&c, "good"), 1);
+	OK(!str_eq(find(&c, "good")->node_id, from));
+	ct_fini(&c);
+}
+
+T(a_drain_keeps_the_order_of_updates_during_a_rollback)
+{
+	struct cluster_test c;
+
+	start(&c, 2, starting_first(web(1)));
+	update(&c, "web", "v2");
+	pass_time(&c);
+	roll_back(&c);
+	ct_work(&c);
+	ct_wait_ms(&c, 1);
+	ct_work(&c);
+	EQ(state(&c, "web"), UPDATE_ROLLBACK_STARTED);
+	EQ(running(&c, "good"), 1);
+	drain(&c, find(&c, "good")->node_id);
+	EQ(running(&c, "good"), 1);
+	ct_fini(&c);
+}
+
 /* ---- depends_on ---------------------------------------------------------- */
 
 static struct service *
