@@ -238,6 +238,20 @@ keep_one(struct work *k, struct slot *slot)
 	return keep != NULL ? draft_task(keep) : NULL;
 }
 
+/* An old task that has no node and has never worked would only wait beside the
+ * new one, with an error that no longer applies. */
+static void
+retire_unplaced(struct work *k, struct slot *slot)
+{
+	for (size_t i = 0; i < slot->count; i++) {
+		const struct task *t = draft_task(slot->v[i]);
+
+		if (is_old_one(k, slot->v[i]) &&
+		    t->status.state < TASK_ASSIGNED && !fallback_has(k->s, t))
+			plan_desire(k->p, slot->v[i], TASK_SHUTDOWN);
+	}
+}
+
 /* Returns whether an update has given up a working task for t, or for a task
  * before it, and has not succeeded since. */
 static bool
@@ -289,6 +303,7 @@ slot_start(struct work *k, struct slot *slot, const struct task *old,
 		old = NULL;
 	if (stops_first && old == NULL)
 		retire_dirty(k, slot);
+	retire_unplaced(k, slot);
 	t = orchestrator_new_task(k, slot,
 				  stops_first ? TASK_READY : TASK_RUNNING)
 		    ->next;

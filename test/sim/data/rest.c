@@ -21,6 +21,15 @@ struct rest {
 
 /* ---- where the services of a group can run ------------------------------- */
 
+/* While an update is paused, new tasks are of the fallback. */
+static bool
+suits(const struct service *s, const struct node_object *n)
+{
+	return stay_suits(&s->spec.task, n) &&
+	       (s->fallback == NULL || !update_is_paused(s) ||
+		stay_suits(&s->fallback->spec.task, n));
+}
+
 static bool
 suits_group(const struct rest *r, unsigned group, const struct node_object *n)
 {
@@ -34,9 +43,8 @@ suits_group(const struct rest *r, unsigned group, const struct node_object *n)
 						      data_services[i].name);
 
 		if (s != NULL && data_services[i].group == group &&
-		    (!stay_suits(&s->spec.task, n) ||
-		     (services_mounts(s, 1, DATA_FOLDER) &&
-		      copies_live(h, DATA_FOLDER) == NULL)))
+		    (!suits(s, n) || (services_mounts(s, 1, DATA_FOLDER) &&
+				      copies_live(h, DATA_FOLDER) == NULL)))
 			return false;
 	}
 	return true;

@@ -385,6 +385,21 @@ T(a_drain_moves_the_old_task_of_a_paused_update_without_a_gap)
 	ct_fini(&c);
 }
 
+T(an_old_task_without_a_node_does_not_wait_beside_the_new_one)
+{
+	struct service *s = starting_first(web(1));
+	struct cluster_test c;
+
+	*array_add(&ct_placement(s)->constraints, object_arena(s)) =
+		"node.labels.a==b";
+	start(&c, 1, s);
+	update(&c, "web", "v2");
+	pass_time(&c);
+	OK(find(&c, "good") == NULL);
+	OK(find(&c, "v2") != NULL);
+	ct_fini(&c);
+}
+
 T(a_drain_keeps_the_order_of_updates_during_a_rollback)
 {
 	struct cluster_test c;
