@@ -2,6 +2,7 @@
 #ifndef TEST_T_H
 #define TEST_T_H
 
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,12 +18,17 @@ struct t {
 void t_add(struct t *t);
 
 /* Names are sentences that are true: T(final_states_have_no_way_out). */
-#define T(id)                                                                  \
+#define T(id) T_IF(id, true)
+/* One that takes many seconds: only make test-long, which sets TEST_LONG, runs
+ * it. */
+#define T_LONG(id) T_IF(id, getenv("TEST_LONG") != NULL)
+#define T_IF(id, wanted)                                                       \
 	static void t_##id(void);                                              \
 	__attribute__((constructor)) static void t_add_##id(void)              \
 	{                                                                      \
 		static struct t t = { #id, t_##id, NULL };                     \
-		t_add(&t);                                                     \
+		if (wanted)                                                    \
+			t_add(&t);                                             \
 	}                                                                      \
 	static void t_##id(void)
 
@@ -31,8 +37,8 @@ void t_add(struct t *t);
 #define EQ(got, want)                                                          \
 	t_eq(__FILE__, __LINE__, #got, (long long)(got), (long long)(want))
 #define EQ_STR(got, want) t_eq_str(__FILE__, __LINE__, #got, got, want)
-/* For limits on time, which depend on the machine: only make test-long, which
- * sets TEST_LONG, checks them. */
+/* For limits on time, which depend on the machine: only make test-long checks
+ * them. */
 #define IN_TIME(cond) OK((cond) || getenv("TEST_LONG") == NULL)
 #define T_ROW(name) t_row(name)
 

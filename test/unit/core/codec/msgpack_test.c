@@ -222,7 +222,7 @@ T(a_damaged_record_is_refused_or_reads_as_one_that_packs_again)
 
 	fill(&r, &service_type, s);
 	object_pack(s, &b);
-	for (int i = 0; i < 3000; i++) {
+	for (int i = 0; i < T_TRIES(3000); i++) {
 		size_t at = rand_next(&rand) % b.len;
 		char was = b.p[at];
 		void *one = NULL, *two = NULL;

@@ -124,7 +124,7 @@ T(a_session_that_starts_during_changes_misses_none)
 	end();
 }
 
-T(a_large_network_is_sent_in_parts)
+T_LONG(a_large_network_is_sent_in_parts)
 {
 	struct tx tx = { 0 };
 

@@ -240,7 +240,7 @@ T(unrelated_failures_do_not_count_against_an_update)
 }
 
 /* More failures than fit in one transaction. */
-T(thousands_of_simultaneous_failures_are_all_counted)
+T_LONG(thousands_of_simultaneous_failures_are_all_counted)
 {
 	const struct update_config u = { .failure_action = FAILURE_CONTINUE };
 	struct cluster_test c;

@@ -272,7 +272,7 @@ number(const char *name, uint64_t otherwise)
 T(random_clusters_keep_the_invariants_and_agree)
 {
 	uint64_t first = number("RAFT_SEED", 1);
-	uint64_t count = number("RAFT_SEEDS", 3000);
+	uint64_t count = number("RAFT_SEEDS", T_TRIES(3000));
 	char name[32];
 
 	memset(&seen, 0, sizeof(seen));

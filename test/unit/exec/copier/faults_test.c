@@ -232,12 +232,10 @@ T(a_time_that_the_copy_cannot_have_is_named)
 			  "system cannot store that date");
 }
 
-T(more_hard_links_than_the_copy_can_have_are_named)
+T_LONG(more_hard_links_than_the_copy_can_have_are_named)
 {
 	char path[64];
 
-	if (getenv("TEST_LONG") == NULL)
-		return;
 	two_hosts_on("tmpfs", "ext4");
 	write_at(SOURCE "/f", 0, 1, 1);
 	for (int i = 0; i < 65000; i++) {

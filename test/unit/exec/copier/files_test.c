@@ -258,10 +258,8 @@ T(reserved_space_reads_as_zeros)
 }
 
 /* Each subvolume numbers its inodes anew. */
-T(subvolumes_of_btrfs_become_directories)
+T_LONG(subvolumes_of_btrfs_become_directories)
 {
-	if (getenv("TEST_LONG") == NULL)
-		return;
 	two_hosts_on("btrfs", "xfs");
 	sh(IN_SOURCE "for v in x y; do btrfs -q subvolume create $v && "
 		     "echo $v >$v/f && ln $v/f $v/g; done");

@@ -192,10 +192,8 @@ T(random_histories_end_in_an_exact_copy)
 	on_file_systems("tmpfs", "tmpfs", history);
 }
 
-T(random_histories_cross_file_systems)
+T_LONG(random_histories_cross_file_systems)
 {
-	if (getenv("TEST_LONG") == NULL)
-		return;
 	on_file_systems("xfs", "btrfs", history);
 	on_file_systems("btrfs", "ext4", history);
 	on_file_systems("ext4", "xfs", history);

@@ -75,7 +75,7 @@ drop_other(void)
 					 "ip neigh | grep -q '10.0.1.6 "       \
 					 ".*02:42:0a:00:01:06'"
 
-T(more_tasks_fit_than_a_bridge_has_ports)
+T_LONG(more_tasks_fit_than_a_bridge_has_ports)
 {
 	if (!new_full_world(0))
 		return;
@@ -96,7 +96,7 @@ T(more_tasks_fit_than_a_bridge_has_ports)
 	end_full_world();
 }
 
-T(a_second_bridge_is_read_and_repaired)
+T_LONG(a_second_bridge_is_read_and_repaired)
 {
 	static const char *const harm[] = {
 		SPACE "ip link del br1",      SPACE "ip link del to1",
