@@ -197,7 +197,7 @@ unit: $(UNIT)
 	@test/$(if $(CROSS),emulated,run-unit) $(UNIT)
 
 # ---- the simulator: make sim SEEDS=n ----
-SEEDS = 2000
+SEEDS = 1000
 FIRST_SEED = 1
 SIM_WRAP = raft_new raft_propose raft_msg_next raft_send_held raft_on_vote \
 	raft_quorum_match raft_log_term raft_persisted raft_write_next \

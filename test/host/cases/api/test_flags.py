@@ -16,7 +16,7 @@ import tempfile
 import threading
 import urllib.parse
 
-from node import SWARM, Skipped, check
+from node import SWARM, Skipped, check, long
 
 NETWORK = {"Name": "back", "Id": "n" * 25, "Scope": "swarm",
            "Driver": "overlay"}
@@ -458,6 +458,7 @@ def rows():
             yield line
 
 
+@long
 def test_a_command_line_asks_for_what_dockers_client_asks():
     if not shutil.which("docker"):
         raise Skipped("no docker client")

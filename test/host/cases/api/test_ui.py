@@ -138,6 +138,7 @@ def test_page_shows_tasks_logs_and_shells():
             check(b.complaints() == [], b.complaints())
 
 
+@long
 def test_containers_that_end_or_stand_still():
     with Node() as n:
         n.init()

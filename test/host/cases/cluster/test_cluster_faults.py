@@ -6,7 +6,7 @@ import threading
 import time
 
 from cluster import NET, SLOW, Cluster, run
-from node import Failed, check, check_in, in_time, timed, wait_for
+from node import Failed, check, check_in, in_time, long, timed, wait_for
 from writer import Load, spec_of
 
 NO_LEADER = "The swarm does not have a leader. It's possible that too few " \
@@ -88,6 +88,7 @@ def away_for_a_moment(c, w):
     check(pids(c.leader()) == before, "its tasks were kept")
 
 
+@long
 def test_a_link_to_one_manager_is_not_a_worker_down():
     """If a link between a worker and one manager fails, in one or both
     directions, no node is reported as down and no task moves. The same holds
@@ -197,6 +198,7 @@ def test_a_worker_daemon_dies_and_comes_back():
         c.wait_converged()
 
 
+@long
 def test_a_daemon_that_is_stopped_keeps_its_tasks():
     """A daemon that is stopped for seven seconds, as for an upgrade, keeps its
     tasks, on workers and managers. If it does not return, they are replaced.
@@ -263,6 +265,7 @@ def test_the_only_manager_moves_while_a_worker_is_off():
         c.wait_ready()
 
 
+@long
 def test_addresses_change():
     """A manager's and a worker's host get new addresses without any command.
     All nodes find each other and no task is affected. If all hosts move at
@@ -449,6 +452,7 @@ def test_the_majority_is_lost_for_good():
         check(pids(left) == before, "no task was touched")
 
 
+@long
 def test_seven_managers():
     """The cluster works with three of seven managers dead, not with four, and
     works again when one of them returns."""

@@ -9,7 +9,7 @@ import socket
 import subprocess
 
 from cluster import Cluster, run
-from node import SWARM, check, check_in, wait_for
+from node import SWARM, check, check_in, long, wait_for
 from test_cluster_faults import create, pids, state_of, stays
 
 LOCKED = "Swarm is encrypted and needs to be unlocked before it can be used"
@@ -209,6 +209,7 @@ def roots_of(m, c):
         "TrustRoot") for h in c.hosts}
 
 
+@long
 def test_the_root_is_rotated():
     """During a rotation of the root, services continue and one host is away.
     All nodes get new certificates, the progress is shown, and afterwards the

@@ -105,6 +105,7 @@ def test_the_demo_shows_what_it_says_and_leaves_nothing():
         check("\033" not in out, "colours are in a file")
 
 
+@long
 def test_the_demo_ends_whole_on_a_signal_at_any_time():
     for number, words in ((signal.SIGINT, "swarm join-token manager"),
                           (signal.SIGTERM, "swarm service create"),

@@ -158,6 +158,7 @@ def test_init_names_who_has_the_port_of_the_networks():
         wait_for("the warning is gone", lambda: not h.info()["Error"])
 
 
+@long
 def test_mtu_and_subnet_problems():
     """Finds a small MTU on the way that is not signalled, a route with
     fragmentation, and a network's subnet that contains a host's address."""

@@ -6,7 +6,7 @@ import signal
 import registry
 from cluster import NET, Cluster
 from mock_registry import Mock, certificates
-from node import Gone, check, check_in, wait_for
+from node import Gone, check, check_in, long, wait_for
 from test_doctor import doctor, held, problems
 from test_pull import trust
 
@@ -134,6 +134,7 @@ def servers(host):
     return found
 
 
+@long
 def test_a_source_that_dies_is_replaced():
     """Another host goes on where it stopped, so little is sent twice."""
     image = Big(size=60000000)

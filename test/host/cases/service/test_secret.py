@@ -5,7 +5,7 @@ import tempfile
 import time
 
 import dockerd
-from node import Failed, Node, Skipped, check, check_in, wait_for
+from node import Failed, Node, Skipped, check, check_in, long, wait_for
 from test_docker import API, Row, differences, run
 from test_secret_files import read, root_of
 
@@ -79,6 +79,7 @@ def run_all(d, words, api):
             for row in ROWS]
 
 
+@long
 def test_docker_prints_what_it_prints_against_dockerd_for_secrets():
     """Each row gives the same output with both daemons; with ours also in the
     newest version of the API."""

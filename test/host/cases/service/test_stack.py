@@ -7,7 +7,7 @@ import shlex
 
 import compare
 import images
-from node import REPO, Failed, Node, check, check_in, wait_for
+from node import REPO, Failed, Node, check, check_in, long, wait_for
 
 STACKS = os.path.join(REPO, "test/stacks")
 SPACE = "com.docker.stack.namespace"
@@ -242,6 +242,7 @@ def test_new_constraints_that_hold_already_converge_at_once():
         check(ids(n) == before, n.tasks())
 
 
+@long
 def test_a_stack_is_removed_and_deployed_ten_times_in_a_row():
     with Node() as n:
         n.init()
