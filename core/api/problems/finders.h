@@ -25,7 +25,7 @@ typedef bool find_fn(const struct search *s, const void *object,
 find_fn find_no_leader, find_majority_at_risk, find_host_down;
 find_fn find_disk_full, find_disk_nearly_full;
 /* replicas.c */
-find_fn find_too_few_replicas, find_job_failed;
+find_fn find_too_few_replicas, find_job_failed, find_update_stuck;
 /* data.c */
 find_fn find_data_away, find_data_missing, find_data_emptied, find_data_split,
 	find_data_stuck;

@@ -43,6 +43,7 @@ static const struct finder {
 	{ "job-failed", OBJECT_SERVICE, find_job_failed },
 	{ "data-cannot-move", OBJECT_VOLUME, find_data_stuck },
 	{ "update-paused", OBJECT_SERVICE, find_update_paused },
+	{ "update-stuck", OBJECT_SERVICE, find_update_stuck },
 	{ "update-rolled-back", OBJECT_SERVICE, find_update_rolled_back },
 	{ PROBLEM_DISK_NEARLY_FULL, OBJECT_NODE, find_disk_nearly_full },
 };

@@ -1,7 +1,8 @@
 /*
- * replicas.c - services that lack replicas, and jobs that fail. Each slot is
- * judged by its tasks, the newest first. A slot that is only between two tasks
- * is no problem, and one whose host is down is a part of that host's problem.
+ * replicas.c - services that lack replicas or cannot replace them, and jobs
+ * that fail. Each slot is judged by its tasks, the newest first. A slot that is
+ * only between two tasks is no problem, and one whose host is down is a part of
+ * that host's problem.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -23,7 +24,13 @@
 #define STEADY_NS (30 * NS_PER_S)
 #define FAILURES_MIN 2
 
-enum lack { LACK_NONE, LACK_WAITS, LACK_FAILS, LACK_GIVEN_UP };
+enum lack {
+	LACK_NONE,
+	LACK_OUTDATED, /* a task runs, but its successor finds no node */
+	LACK_WAITS,
+	LACK_FAILS,
+	LACK_GIVEN_UP,
+};
 
 struct finding {
 	enum lack lack;
@@ -156,6 +163,22 @@ has_completed(const struct history *h)
 	return false;
 }
 
+/* An earlier task of the slot still runs. */
+static struct finding
+judge_successor(const struct search *s, const struct service *service,
+		const struct history *h)
+{
+	const struct task *t = h->v[0];
+
+	if (!update_is_active(service) || service->moving.count > 0 ||
+	    !task_is_wanted(t) || t->status.state > TASK_PENDING ||
+	    s->env->now.wall_ns - t->head.created_at <
+		    patience_ns(s, service, h))
+		return (struct finding){ 0 };
+	return (struct finding){ LACK_OUTDATED, t,
+				 .since = t->head.created_at };
+}
+
 static struct finding
 judge(const struct search *s, const struct service *service,
       const struct history *h)
@@ -163,8 +186,10 @@ judge(const struct search *s, const struct service *service,
 	const struct task *t = h->v[0];
 	struct finding v;
 
-	if (has_completed(h) || has_running(s, h, true))
+	if (has_completed(h))
 		return (struct finding){ 0 };
+	if (has_running(s, h, true))
+		return judge_successor(s, service, h);
 	if (!task_is_wanted(t))
 		return judge_ended(s, service, h);
 	if (runs_steadily(s, t) || is_resting(h) ||
@@ -299,7 +324,7 @@ remedy_of(const struct search *s, const struct service *service,
 			(t->status.container != NULL &&
 			 t->status.container->exit_code != 0);
 
-	if (t->status.state <= TASK_PENDING && v->lack == LACK_WAITS)
+	if (t->status.state <= TASK_PENDING && v->lack <= LACK_WAITS)
 		return arena_printf(
 			s->a,
 			"provide what the task waits for, or change "
@@ -350,4 +375,25 @@ find_job_failed(const struct search *s, const void *object, struct problem *ret)
 	       describe(s, service,
 			count_lacking(s, service, LACK_FAILS, LACK_GIVEN_UP),
 			ret);
+}
+
+bool
+find_update_stuck(const struct search *s, const void *object,
+		  struct problem *ret)
+{
+	const struct service *service = object;
+	struct finding v = { 0 };
+
+	if (update_is_active(service))
+		v = count_lacking(s, service, LACK_OUTDATED, LACK_OUTDATED)
+			    .first;
+	if (v.task == NULL)
+		return false;
+	ret->since = v.since;
+	ret->cause = arena_printf(
+		s->a,
+		"the old version still runs, because the new %s is pending: %s",
+		problem_task_name(s, v.task), reason_of(v.task));
+	ret->remedy = remedy_of(s, service, &v);
+	return true;
 }

@@ -8,6 +8,7 @@
 #include "core/manager/spec_change.h"
 #include "core/protocol/stack.h"
 #include "test/unit/core/manager/cluster.h"
+#include "core/manager/update/revision.h"
 
 static struct control_env
 env_of(struct cluster_test *c)
@@ -265,6 +266,30 @@ T(a_paused_update_names_the_task)
 	fail_update(&c, FAILURE_PAUSE);
 	EQ_STR(listed(&c), "update-paused/web 8: the update is paused, because "
 			   "web.1 failed: non-zero exit (3)\n");
+	ct_fini(&c);
+}
+
+T(an_update_whose_task_finds_no_node_is_one)
+{
+	struct cluster_test c;
+	struct revision to;
+	struct service *s;
+
+	run_web(&c, 1, 1);
+	s = ct_service_edit(&c, "web");
+	s->spec.task.force_update++;
+	constrain(s, "node.labels.a==b");
+	to = revision_of(s);
+	ct_service_put(&c,
+		       spec_change_next(c.state, ct_service(&c, "web"), &to));
+	object_unref(s);
+	wait_s(&c, 9);
+	EQ_STR(listed(&c), "");
+	wait_s(&c, 1);
+	EQ_STR(listed(&c),
+	       "update-stuck/web 0: the old version still runs, because "
+	       "the new web.1 is pending: no suitable node (scheduling "
+	       "constraints not satisfied on 1 node)\n");
 	ct_fini(&c);
 }
 
