@@ -96,6 +96,23 @@ change_contents(const struct rebase *r, struct doc *d)
 		change(r, doc_get(&d->v[i], "file"));
 }
 
+/* A volume with the mount option "bind" has a folder as its device. */
+static void
+change_devices(const struct rebase *r, struct doc *d)
+{
+	for (uint32_t i = 0; d != NULL && i < d->count; i++) {
+		struct doc *options = doc_get(&d->v[i], "driver_opts");
+		const struct doc *o = doc_get(options, "o");
+		struct doc *device = doc_get(options, "device");
+
+		if (o != NULL && o->kind == DOC_STRING &&
+		    strstr(o->text, "bind") != NULL && device != NULL &&
+		    device->kind == DOC_STRING &&
+		    strstr(device->text, "{{") == NULL)
+			change(r, device);
+	}
+}
+
 void
 load_rebase(struct loader *l, const struct source *s, struct doc *d)
 {
@@ -109,6 +126,7 @@ load_rebase(struct loader *l, const struct source *s, struct doc *d)
 			change_env_file(&r,
 					doc_get(&services->v[i], "env_file"));
 	}
+	change_devices(&r, doc_get(d, "volumes"));
 	change_contents(&r, doc_get(d, "configs"));
 	change_contents(&r, doc_get(d, "secrets"));
 }

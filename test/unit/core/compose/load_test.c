@@ -233,6 +233,15 @@ T(files_are_included)
 		  "volumes:{v:{name:\"w\"}} "
 		  "configs:{c:{file:\"/home/x/d/c.txt\"}}}",
 		  NULL },
+		{ "with a volume that binds a folder",
+		  { { "a.yml", "include: [d/b.yml]\n" },
+		    { "d/b.yml", "services: {b: {image: b}}\nvolumes:\n"
+				 "  v: {driver_opts: {o: bind, device: ./x}}\n"
+				 "  w: {driver_opts: {device: tmpfs}}\n" } },
+		  "{services:{b:{image:\"b\"}} volumes:{v:{driver_opts:"
+		  "{o:\"bind\" device:\"/home/x/d/x\"}} "
+		  "w:{driver_opts:{device:\"tmpfs\"}}}}",
+		  NULL },
 		{ "a map",
 		  { { "a.yml", "include:\n- path: [d/b.yml, c.yml]\n"
 			       "  project_directory: e\n  env_file: v\n" },
