@@ -11,6 +11,7 @@
 #include "core/model/naming.h"
 #include "core/node/node_impl.h"
 #include "test/sim/data/data.h"
+#include "core/model/status.h"
 
 struct rest {
 	struct world *w;
