@@ -13,6 +13,7 @@
 #include "core/base/str.h"
 #include "core/model/text.h"
 #include "core/protocol/volume.h"
+#include "exec/mount/volumes_dir.h"
 #include "exec/os/fs.h"
 
 bool
@@ -99,27 +100,43 @@ allowed_pin(const struct host_policy *p, const char *source, const char *at,
 	return 0;
 }
 
+/* Other types, such as proc and overlay, ignore the device and show files of
+ * the host. */
+static bool
+is_disk_type(const char *type)
+{
+	static const char *const types[] = {
+		"bcachefs", "btrfs", "erofs",	"exfat", "ext2", "ext3",
+		"ext4",	    "f2fs",  "iso9660", "jfs",	 "ntfs", "ntfs3",
+		"squashfs", "udf",   "vfat",	"xfs",
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(types); i++)
+		if (str_eq(type, types[i]))
+			return true;
+	return false;
+}
+
 int
 allowed_volume(const struct host_policy *p, struct kvs *options,
 	       struct arena *a, int *ret_fd, struct err *e)
 {
 	const char *device = str_or(kvs_get(options, "device"), "");
 	const char *type = str_or(kvs_get(options, "type"), "none");
-	const char *path = str_or(path_clean(device, a), "");
-	bool binds = strstr(str_or(kvs_get(options, "o"), ""), "bind") != NULL;
+	const char *path = str_or(path_clean(device, a), device);
+	bool binds = volume_binds(options);
+	bool is_disk = !binds && is_disk_type(type);
 	int fd;
 
 	if (p == NULL || (!binds && volume_kind_of(options) == VOLUME_SHARED))
 		return 0;
-	if (str_starts(path, "/dev/") && !policy_allows_device(p, path))
+	if ((is_disk || str_starts(path, "/dev/")) &&
+	    !policy_allows_device(p, path))
 		return err_set(e, -EPERM,
 			       "the daemon's --allow-device forbids %s on this "
 			       "node",
 			       path);
-	if (!allowed_is_limited(p))
-		return 0;
-	/* A disk is no folder, but the options of an overlay name some. */
-	if (!binds && str_starts(path, "/dev/") && !str_eq(type, "overlay"))
+	if (!allowed_is_limited(p) || (is_disk && str_starts(path, "/dev/")))
 		return 0;
 	if (!binds)
 		return err_set(e, -EPERM,

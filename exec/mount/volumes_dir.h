@@ -35,5 +35,7 @@ int volume_mount(const char *dir, const struct kvs *options,
 		 struct err *e);
 /* Unmounts it, if it is mounted. */
 void volume_unmount(const char *dir);
+/* Returns whether volume_mount() would make a bind mount. */
+bool volume_binds(const struct kvs *options);
 
 #endif

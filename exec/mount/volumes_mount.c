@@ -180,3 +180,19 @@ volume_unmount(const char *dir)
 	if (fs_path(at, sizeof(at), &e, "%s/_data", dir) == 0 && is_mounted(at))
 		(void)umount2(at, MNT_DETACH | UMOUNT_NOFOLLOW);
 }
+
+bool
+volume_binds(const struct kvs *options)
+{
+	const char *words = str_or(kvs_get(options, "o"), "");
+	owned(arena_fini) struct arena a = { 0 };
+	unsigned long all = 0;
+
+	while (*words != '\0') {
+		size_t len = strcspn(words, ",");
+
+		(void)read_flag(arena_strndup(&a, words, len), &all);
+		words += len + (words[len] == ',');
+	}
+	return (all & MS_BIND) != 0;
+}

@@ -1,10 +1,13 @@
 /* volumes_copies_test.c - the leader's orders, on a real directory. */
 #include "exec/mount/volumes_copies.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "exec/mount/allowed.h"
 #include "exec/os/fs.h"
 #include "test/t.h"
 
@@ -212,5 +215,40 @@ T(no_text_of_an_order_leads_out_of_the_directory)
 	o[2].move = "..";
 	for (size_t i = 0; i < ARRAY_LEN(o); i++)
 		EQ_STR(after(&d, o[i]), "failed");
+	disk_fini(&d);
+}
+
+T(options_of_a_volume_stay_within_what_the_host_allows)
+{
+	static const struct {
+		const char *type, *o, *device; /* NULL: the allowed folder */
+		int code;
+	} rows[] = {
+		{ "none", "ro,rbind", NULL, 0 },
+		{ "none", "bind", "/", -EPERM },
+		{ "tmpfs", "size=1m", "tmpfs", 0 },
+		{ "ext4", "", "/dev/sdb1", 0 },
+		{ "xfs", "", "/dev/sda1", -EPERM },
+		{ "proc", "", "/dev/sdb1", -EPERM },
+		{ "overlay", "lowerdir=/etc:/etc/bind", NULL, -EPERM },
+	};
+	struct host_policy p = { 0 };
+	struct disk d;
+
+	disk_init(&d);
+	strings_add(&p.binds, &d.arena, d.dir);
+	strings_add(&p.devices, &d.arena, "/dev/sdb*");
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		struct kv v[] = { { "device", str_or(rows[i].device, d.dir) },
+				  { "o", rows[i].o },
+				  { "type", rows[i].type } };
+		struct kvs options = { v, ARRAY_LEN(v) };
+		own_fd int fd = -1;
+		struct err e;
+
+		T_ROW(rows[i].type);
+		EQ(allowed_volume(&p, &options, &d.arena, &fd, &e),
+		   rows[i].code);
+	}
 	disk_fini(&d);
 }
