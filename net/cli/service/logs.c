@@ -562,8 +562,9 @@ make_room_for(struct logs *l, const json_t *service)
 }
 
 static int
-choose_members(struct logs *l, const struct strings *args, const json_t *all)
+choose_members(struct logs *l, const char *stack, const struct strings *args)
 {
+	const json_t *all = l->names.services;
 	struct arena *a = &l->cli->arena;
 
 	if (json_array_size(all) == 0)
@@ -571,15 +572,15 @@ choose_members(struct logs *l, const struct strings *args, const json_t *all)
 			l->e, -ENOENT,
 			"nothing found in stack: %s; \"swarm service logs\" "
 			"shows the logs of a removed service",
-			args->v[0]);
-	for (size_t i = 0; args->count == 1 && i < json_array_size(all); i++)
+			stack);
+	for (size_t i = 0; args->count <= 1 && i < json_array_size(all); i++)
 		make_room_for(l, json_array_get(all, i));
 	for (uint32_t i = 1; i < args->count; i++) {
-		const json_t *s = find_member(all, args->v[0], args->v[i], a);
+		const json_t *s = find_member(all, stack, args->v[i], a);
 
 		if (s == NULL)
 			return err_set(l->e, -ENOENT,
-				       "stack %s has no service %s", args->v[0],
+				       "stack %s has no service %s", stack,
 				       args->v[i]);
 		make_room_for(l, s);
 		l->services = arena_printf(a, "%s%s%s", str_or(l->services, ""),
@@ -608,7 +609,7 @@ cmd_stack_logs(struct cli *cli, const struct parsed *p)
 			cli_path(cli, "/services", "filters", filters, NULL),
 			&l.names.services, &e);
 	if (rc == 0)
-		rc = choose_members(&l, &p->args, l.names.services);
+		rc = choose_members(&l, stack, &p->args);
 	if (rc == 0)
 		rc = stream_on(&l, p,
 			       arena_printf(&cli->arena, "/stacks/%s/logs",

@@ -1,5 +1,6 @@
 /* stack_deploy_test.c - swarm stack deploy and diff: what they ask the daemon,
  * what they print, and when waiting ends. */
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "net/cli/stack/stack.h"
@@ -345,4 +346,17 @@ T(a_timeout_names_the_service_that_is_late)
 	EQ_STR(f.err, "the stack has not converged within 120 seconds: "
 		      "shop_db: 0/1 waiting for tasks to run\n");
 	fake_fini(&f);
+}
+
+T(logs_name_the_project_that_is_not_deployed)
+{
+	struct fake f;
+
+	EQ(setenv("COMPOSE_FILE", "-", 1), 0);
+	EQ(setenv("COMPOSE_PROJECT_NAME", "shop", 1), 0);
+	EQ(run(&f, answers, "stack logs"), 1);
+	OK(str_starts(f.err, "nothing found in stack: shop;"));
+	fake_fini(&f);
+	EQ(unsetenv("COMPOSE_FILE"), 0);
+	EQ(unsetenv("COMPOSE_PROJECT_NAME"), 0);
 }
