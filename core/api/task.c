@@ -217,7 +217,7 @@ select_named(struct control *c, struct arena *a, struct log_selection *ret)
 		return 0;
 	}
 	if (c->ret->status != 404 || !wants_removed(c) ||
-	    validate_name(c->r->target, &e) < 0)
+	    validate_name_in_stack(c->r->target, &e) < 0)
 		return -1;
 	c->ret->status = 0;
 	strings_add(&ret->past, a, c->r->target);
@@ -243,7 +243,7 @@ read_services(struct control *c, struct arena *a, struct strings *ret)
 		size_t len = strcspn(list, ",");
 		const char *name = arena_strndup(a, list, len);
 
-		if (validate_name(name, &e) < 0) {
+		if (validate_name_in_stack(name, &e) < 0) {
 			control_error(c->ret, 400, "service \"%.80s\": %s",
 				      name, e.msg);
 			return -1;

@@ -52,11 +52,17 @@ validate_name(const char *name, struct err *e)
 }
 
 int
+validate_name_in_stack(const char *name, struct err *e)
+{
+	return check_name(name, "-_.", 2 * SERVICE_NAME_MAX + 1, e);
+}
+
+int
 validate_object_name(const char *name, const struct kvs *labels, struct err *e)
 {
 	if (kvs_get(labels, STACK_LABEL) == NULL)
 		return validate_name(name, e);
-	return check_name(name, "-_.", 2 * SERVICE_NAME_MAX + 1, e);
+	return validate_name_in_stack(name, e);
 }
 
 /* what is "replicas" or the like. */

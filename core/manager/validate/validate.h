@@ -34,10 +34,10 @@ int validate_task_spec(const struct state *state, const struct task_spec *spec,
 		       const struct kvs *labels, struct err *e);
 int validate_mounts(const struct container_spec *c, struct err *e);
 
-/* Checks the networks that a task's spec names by ID or name. */
-/* Fixed addresses, links, and core/model/follower.h. */
+/* Checks fixed addresses, links, and followers (core/model/follower.h). */
 int validate_endpoints(const struct state *state,
 		       const struct service_spec *spec, struct err *e);
+/* Checks the networks that a task's spec names by ID or name. */
 int validate_attachments(const struct state *state, const struct task_spec *t,
 			 struct err *e);
 /* Checks the ports of the service called name (NULL: a new one) against those
@@ -54,9 +54,10 @@ int validate_network(const struct state *state, const struct network *n,
 /* Checks a name that DNS has to carry: letters and digits, with '-' and '_'
  * inside. */
 int validate_name(const char *name, struct err *e);
-/* The same for a service or a network. In a stack, the DNS carries the name
- * without the stack's, so it may be twice as long. It may also have dots, as in
- * Compose. */
+/* In a stack, the DNS carries the name without the stack's, so it may be twice
+ * as long. It may also have dots, as in Compose. */
+int validate_name_in_stack(const char *name, struct err *e);
+/* Applies one of the two to a service or a network, by its labels. */
 int validate_object_name(const char *name, const struct kvs *labels,
 			 struct err *e);
 

@@ -553,6 +553,19 @@ T(logs_come_from_started_tasks_ordered_by_slot)
 	world_close(&w);
 }
 
+T(logs_take_the_names_that_services_of_stacks_have)
+{
+	struct log_selection sel;
+	struct world w;
+
+	world_init(&w);
+	EQ(logs(&w, "/stacks/s/logs?stdout=1&services=s_php8.2", &sel), 0);
+	EQ(logs(&w, "/services/s_php8.2/logs?stdout=1&removed=1", &sel), 0);
+	EQ(sel.past.count, 1);
+	OK(logs(&w, "/stacks/s/logs?stdout=1&services=..", &sel) < 0);
+	world_close(&w);
+}
+
 /* ---- lists in pieces ---------------------------------------------------- */
 
 /* Returns the whole reply, made in pieces of this many objects. One service is
