@@ -55,9 +55,12 @@ insert(struct endpoint_spec *spec, const struct port_config *port)
 	uint32_t at = spec->ports.count;
 
 	/* Files name a port at 0.0.0.0 and at [::] to have both families. */
-	if (at > 0 && port->published_port != 0 &&
-	    model_equal(&port_config_type, &spec->ports.v[at - 1], port))
-		return;
+	for (uint32_t i = at;
+	     i > 0 && port->published_port != 0 &&
+	     spec->ports.v[i - 1].published_port >= port->published_port;
+	     i--)
+		if (model_equal(&port_config_type, &spec->ports.v[i - 1], port))
+			return;
 	for (spec->ports.count++;
 	     at > 0 &&
 	     spec->ports.v[at - 1].published_port > port->published_port;

@@ -96,6 +96,12 @@ T(keys_become_fields)
 		{ "all addresses, twice",
 		  WEB "ports: [\"0.0.0.0:81:80\", \"[::]:81:80\"]",
 		  "\"PublishedPort\":81,\"PublishMode\":\"ingress\"}]" },
+		{ "all addresses, twice and apart",
+		  WEB "ports: [\"0.0.0.0:81:80\", \"82:80\", \"[::]:81:80\"]",
+		  "\"Ports\":[{\"Protocol\":\"tcp\",\"TargetPort\":80,"
+		  "\"PublishedPort\":81,\"PublishMode\":\"ingress\"},"
+		  "{\"Protocol\":\"tcp\",\"TargetPort\":80,"
+		  "\"PublishedPort\":82," },
 		{ "callers", WEB "ports: [{target: 80, x-allow: 10.0.0.0/8}]",
 		  "\"Allow\":[\"10.0.0.0/8\"]" },
 		{ "the host's network",
