@@ -367,6 +367,34 @@ control_service_change(struct control *c, const struct service *s,
 						    pin_for(c, spec) }));
 }
 
+static void
+keep_flags_of(const struct mount *old, struct container_spec *c,
+	      struct arena *a)
+{
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		struct mount *m = &c->mounts.v[i];
+
+		if (m->type != MOUNT_TMPFS || !str_eq(m->target, old->target))
+			continue;
+		if (m->tmpfs == NULL)
+			m->tmpfs = arena_alloc(a, sizeof(*m->tmpfs));
+		if (m->tmpfs->flags.count == 0)
+			m->tmpfs->flags = old->tmpfs->flags;
+	}
+}
+
+/* Docker's clients drop "exec" and "uid=" of a tmpfs, as they do the fields of
+ * core/api/network/keep.h. */
+static void
+keep_tmpfs_flags(const struct container_spec *from, struct container_spec *to,
+		 struct arena *a)
+{
+	for (uint32_t i = 0; from != NULL && i < from->mounts.count; i++)
+		if (from->mounts.v[i].tmpfs != NULL &&
+		    from->mounts.v[i].tmpfs->flags.count > 0)
+			keep_flags_of(&from->mounts.v[i], to, a);
+}
+
 void
 control_service_update(struct control *c)
 {
@@ -387,8 +415,11 @@ control_service_update(struct control *c)
 	}
 	if (!control_service_spec(c, &s->spec, &spec))
 		return;
-	if (!request_query_bool(c->r, "complete"))
+	if (!request_query_bool(c->r, "complete")) {
 		keep_network_fields(&s->spec, &spec, c->a);
+		keep_tmpfs_flags(s->spec.task.container, spec.task.container,
+				 c->a);
+	}
 	control_service_change(c, s, &spec);
 }
 

@@ -288,3 +288,38 @@ T(what_the_page_has_is_not_added_again)
 	shows(&w, "\"Constraints\":[\"node.role == manager\"]");
 	world_close(&w);
 }
+
+#define WITH_TMPFS(options)                                                    \
+	"{\"Name\":\"web\",\"TaskTemplate\":{\"ContainerSpec\":{"              \
+	"\"Image\":\"x\",\"Mounts\":[{\"Type\":\"tmpfs\","                     \
+	"\"Target\":\"/t\",\"TmpfsOptions\":{" options "}}]}}}"
+
+static uint32_t
+count_flags(struct world *w)
+{
+	const struct service *s = world_service(w, "web");
+
+	return s->spec.task.container->mounts.v[0].tmpfs->flags.count;
+}
+
+T(an_update_by_dockers_client_keeps_the_flags_of_a_tmpfs)
+{
+	struct node_object *n;
+	struct tx tx = { 0 };
+	struct world w;
+
+	world_init(&w);
+	n = object_clone(state_get(w.state, OBJECT_NODE, WORLD_NODE));
+	n->description.engine.version = "0.3.0";
+	tx_put(&tx, n, n->head.version.index);
+	world_apply(&w, &tx);
+	tx_fini(&tx);
+	EQ(ask(&w, "POST", "/services/create",
+	       WITH_TMPFS("\"Flags\":[\"exec\"]")),
+	   201);
+	EQ(update(&w, "web", "", WITH_TMPFS("")), 200);
+	EQ(count_flags(&w), 1);
+	EQ(update(&w, "web", "&complete=1", WITH_TMPFS("")), 200);
+	EQ(count_flags(&w), 0);
+	world_close(&w);
+}
