@@ -247,7 +247,6 @@ start_replace_node(struct daemon *d)
 	if (d->start->unlocked == NULL)
 		return;
 	node_free(d->node);
-	cdi_watch_close(d);
 	d->node = d->start->unlocked;
 	d->start->unlocked = NULL;
 	find_containers(d);
@@ -428,6 +427,7 @@ start_close(struct daemon *d)
 	egress_close(d->egress);
 	images_close(d->images);
 	node_free(d->node);
+	cdi_watch_close(d);
 	mailbox_fini(&d->mailbox);
 	inbox_fini(&d->inbox);
 	ev_loop_destroy(d->loop);
