@@ -51,7 +51,6 @@ word_is(struct word w, const char *s)
 	return w.len == strlen(s) && memcmp(w.p, s, w.len) == 0;
 }
 
-/* An extra host is "IP NAME ...". Only the first name is used, as in Docker. */
 /* The first name is what "hostname -f" prints. */
 static void
 put_own_name(const struct etc_request *q, struct buf *out)
@@ -64,6 +63,7 @@ put_own_name(const struct etc_request *q, struct buf *out)
 	buf_printf(out, "%s\n", q->hostname);
 }
 
+/* An extra host is "IP NAME ...". Only the first name is used, as in Docker. */
 void
 etc_hosts(const struct etc_request *q, struct buf *out)
 {

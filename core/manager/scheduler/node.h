@@ -138,7 +138,7 @@ void sched_nodes_close(struct sched_nodes *nodes, const char *service_id);
 
 /* Returns whether t occupies resources of its node. */
 bool task_occupies_node(const struct task *t);
-/* Returns port << 8 | protocol of a port published on the host, otherwise 0. */
+/* Returns a key for a port that is published on the host, otherwise 0. */
 uint32_t host_port_key(const struct port_config *c);
 bool host_port_keys_clash(uint32_t x, uint32_t y);
 /* Adds t to p (sign 1) or removes it (-1), except for its networks. */

@@ -1,7 +1,7 @@
 /*
  * undo.h - what takes the last deployment of a stack back: the objects that it
  * changed or removed, as they were before, and the names of those that it
- * added. core/api/stack/rollback.c writes and uses it.
+ * added. In core/api/stack, undo.c writes it and rollback.c uses it.
  */
 #ifndef CORE_MODEL_STACK_UNDO_H
 #define CORE_MODEL_STACK_UNDO_H
