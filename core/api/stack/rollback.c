@@ -113,6 +113,12 @@ struct way_back {
 	struct revision *to;
 };
 
+static bool
+was_member(const struct stack_work *w, const struct revision *r)
+{
+	return str_eq(kvs_get(&r->spec.labels, STACK_LABEL), w->name);
+}
+
 static struct way_back
 prepare(struct stack_work *w, const struct stack_undo *u,
 	const struct revision *was)
@@ -121,7 +127,11 @@ prepare(struct stack_work *w, const struct stack_undo *u,
 					  was->spec.name),
 			      revision_copy(was, w->c->a) };
 	struct task_spec *t = &b.to->spec.task;
+	const void *other;
 
+	/* A service that has taken its name since is noted as a problem. */
+	if (was_member(w, was))
+		(void)stack_find(w, OBJECT_SERVICE, was->spec.name, &other);
 	for (uint32_t i = 0; i < t->networks.count; i++)
 		t->networks.v[i].target =
 			network_now(w, u, t->networks.v[i].target);
@@ -199,8 +209,7 @@ restore_services(struct stack_work *w, const struct stack_undo *u)
 	for (uint32_t i = 0; i < u->services.count; i++)
 		if (v[i].from != NULL)
 			return_to(w, v[i].from, v[i].to);
-		else if (str_eq(kvs_get(&v[i].to->spec.labels, STACK_LABEL),
-				w->name))
+		else if (was_member(w, v[i].to))
 			create_again(w, v[i].to);
 }
 

@@ -107,3 +107,15 @@ def test_a_job_that_still_retries_has_not_worked():
             wait_for("the job has failed", lambda s=script: has_failed(s))
         n.swarm("stack", "rollback", "--timeout", "1m", "s")
         check(n.specs() == before, n.specs())
+
+
+@long
+def test_a_rollback_leaves_a_service_that_has_taken_a_name():
+    with Shop() as n:
+        n.deploy({"a": runs(1), "b": runs(1)})
+        n.deploy({"a": runs(1)}, "--prune")
+        n.create("--name", "s_b", "--stop-grace-period", "0s", "sh:1",
+                 "sh", "-c", "exec sleep 7777")
+        check_in("does not belong to the stack",
+                 n.swarm("stack", "rollback", "s", ok=False))
+        check_in("7777", json.dumps(n.specs()["s_b"]))
