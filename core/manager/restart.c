@@ -273,8 +273,9 @@ holds_slot(const struct work *k, const struct task *t, bool for_fallback)
 		return false;
 	if (!for_fallback)
 		return t->spec_version == k->s->spec_version || standby_is(t);
-	return update_is_dirty(k, t) || (t->status.state >= TASK_READY &&
-					 !restart_is_displaced(k->m, t));
+	return update_is_dirty(k, t) || fallback_has(k->s, t) ||
+	       (t->status.state >= TASK_READY &&
+		!restart_is_displaced(k->m, t));
 }
 
 /* Returns whether the slot has another task that continues in t's place. */

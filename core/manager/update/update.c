@@ -313,15 +313,31 @@ slot_start(struct work *k, struct slot *slot, const struct task *old,
 	k->busy += takes_turn;
 }
 
+/* A task of the fallback that has replaced the old one may be newer. */
+static const struct task *
+turn_keeper(const struct work *k, const struct slot *slot)
+{
+	for (size_t i = slot->count; i > 0; i--) {
+		const struct task *t = draft_task(slot->v[i - 1]);
+
+		if (!slot->v[i - 1]->deleted && task_is_wanted(t) &&
+		    keeps_turn(k, t))
+			return t;
+	}
+	return NULL;
+}
+
 /* Returns the new task of the slot if that has a turn, else NULL. A task that
  * has stood by after a failure has no flight, but needs a turn to take over. */
 static const struct task *
 in_turn(const struct work *k, const struct slot *slot)
 {
-	const struct task *t = slot_newest_wanted(slot);
+	const struct task *keeper = turn_keeper(k, slot);
+	const struct task *t =
+		keeper != NULL ? keeper : slot_newest_wanted(slot);
 
 	if (t != NULL && restart_place_takes_more(k, slot) &&
-	    (keeps_turn(k, t) ||
+	    (keeper != NULL ||
 	     (t->stands_by && t->status.state < TASK_RUNNING &&
 	      !standby_waits(slot, t) && !update_is_dirty(k, t))))
 		return t;
