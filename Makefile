@@ -126,7 +126,7 @@ PROGRAM = swarm$(CROSS:%=-%)
 all: $(PROGRAM)
 $(PROGRAM): $(B)/swarm
 	$(TOOLS)strip -o $(B)/stripped $<
-	cp $(B)/stripped $@
+	cp -f $(B)/stripped $@
 
 $(B)/swarm: $(B)/swarm.o $(call libs,$(FOLDERS)) etc/layout.ld
 	$(call say,ld $@)
