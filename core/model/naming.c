@@ -301,8 +301,10 @@ container_words(const struct container_spec *c, struct strings *entrypoint,
 {
 	bool removes = c->command.count == 1 && str_empty(c->command.v[0]);
 
-	if (c->command.count > 0)
-		*entrypoint = removes ? (struct strings){ 0 } : c->command;
+	if (removes)
+		*entrypoint = (struct strings){ 0 };
+	else if (c->command.count > 0)
+		*entrypoint = c->command;
 	if (c->args.count > 0 || (c->command.count > 0 && !removes))
 		*cmd = c->args;
 }

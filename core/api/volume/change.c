@@ -438,14 +438,15 @@ static void
 take_claims(struct asked *q, const char *id, const char *node_id)
 {
 	const struct node_object *n = homes_node(&q->v, node_id);
+	const uint32_t count = q->all.count;
 
-	for (uint32_t i = 0; i < 2 * q->all.count; i++) {
+	for (uint32_t i = 0; i < 2 * count; i++) {
 		const struct volume_object *o =
 			homes_get(&q->v, OBJECT_VOLUME,
-				  q->all.v[i % q->all.count]->head.id);
+				  q->all.v[i < count ? i : i - count]->head.id);
 		const struct service *s = claims_current(&q->v, o);
 
-		if (i < q->all.count &&
+		if (i < count &&
 		    (s == NULL || n == NULL || !stay_suits(&s->spec.task, n)))
 			continue;
 		if (!str_eq(o->head.id, id) && gives_way(q, o, id, node_id) &&

@@ -32,12 +32,13 @@ sort_tasks(struct task_list *tasks)
 static struct progress_bar *
 bar_of(struct progress_view *v, const struct task *t)
 {
-	struct progress_bar *last =
-		v->bar_count > 0 ? &v->bars[v->bar_count - 1] : NULL;
+	if (v->bar_count > 0) {
+		struct progress_bar *last = &v->bars[v->bar_count - 1];
 
-	if (last != NULL && last->slot == t->slot &&
-	    (t->slot != 0 || str_eq(last->node_id, t->node_id)))
-		return last;
+		if (last->slot == t->slot &&
+		    (t->slot != 0 || str_eq(last->node_id, t->node_id)))
+			return last;
+	}
 	v->bars[v->bar_count] =
 		(struct progress_bar){ .slot = t->slot, .node_id = t->node_id };
 	return &v->bars[v->bar_count++];
