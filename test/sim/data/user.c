@@ -10,6 +10,7 @@
 #include "core/model/naming.h"
 #include "core/node/node_impl.h"
 #include "test/sim/data/data.h"
+#include "core/model/status.h"
 
 #define ADVICE_US (2 * US_PER_S)
 
@@ -464,7 +465,8 @@ give_node_up(struct command *c)
 }
 
 /* The user abandons data that is lost, or that stands in the way of the
- * constraints, but no other. A volume has to follow its own service unasked. */
+ * constraints, but no other. A volume has to follow its own service unasked,
+ * but not back to the fallback of a paused update. */
 void
 user_follow_advice(struct world *w, const struct service *s, const char *error)
 {
@@ -492,6 +494,7 @@ user_follow_advice(struct world *w, const struct service *s, const char *error)
 	} else if (str_eq(verb, "move") &&
 		   (!str_eq(on, "HOST") ||
 		    strstr(error, "bind source") != NULL ||
+		    update_is_paused(s) ||
 		    !services_mounts(s, slot_in(name), name))) {
 		move_to(&c, name, str_eq(on, "HOST") ? some_host(w)->name : on);
 	}
