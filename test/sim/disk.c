@@ -96,10 +96,13 @@ disk_write(struct disk *d, const struct batch *b)
 	}
 	if (b->hard_dirty)
 		d->hard = b->hard;
-	if (b->applied != 0)
-		d->applied = b->applied;
 	if (b->truncate_from != 0)
 		cut(d, b->truncate_from);
+	/* A log that begins anew, after a snapshot, comes with its rows. */
+	check(d->entry_count > 0 || b->entry_count == 0 || b->rows_replace ||
+	      b->entries[0].index <= d->applied + 1);
+	if (b->applied != 0)
+		d->applied = b->applied;
 	for (size_t i = 0; i < b->entry_count; i++)
 		add_entry(d, &b->entries[i]);
 	if (b->trim_below != 0)
