@@ -201,7 +201,8 @@ LOCAL_TYPE(heartbeat_body, "Heartbeat",
 	ENUM(disk, "Disk", 12, 0, disk_level),
 	BOOL(marks, "Marks", 30, 0),
 	PTR(volume_report, "VolumeReport", 31, 0, volume_report),
-	PTR(volume_orders, "VolumeOrders", 32, 0, volume_orders));
+	PTR(volume_orders, "VolumeOrders", 32, 0, volume_orders),
+	U64(term, "Term", 33, 0));
 #undef THIS
 
 #define THIS struct status_item

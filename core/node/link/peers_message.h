@@ -198,6 +198,7 @@ struct heartbeat_body {
 	bool marks;
 	struct volume_report *volume_report;
 	struct volume_orders *volume_orders; /* HEARD without a call */
+	uint64_t term;			     /* of the leader that gives them */
 	/* HEARTBEAT: how full the disk with the images is, in per cent; 0: not
 	 * measured since the last one. */
 	uint64_t disk_used;

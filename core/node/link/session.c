@@ -149,7 +149,7 @@ lose(struct node *n, struct session *s)
 	wait_longer(n, s);
 	s->phase = SESSION_NONE;
 	s->attempt++;
-	s->id = 0;
+	s->id = s->orders_term = 0;
 	s->beating = s->doubted = false;
 	s->statuses_open = 0;
 	s->batch_floor = s->batch_last;
@@ -658,6 +658,17 @@ session_on_settings(struct node *n, const struct sender *from,
 		take_settings(n, m->settings);
 }
 
+/* They may precede the session's ID. Those of a former leader may come later,
+ * through the same manager. */
+static void
+take_orders(struct node *n, const struct heartbeat_body *b)
+{
+	if (b->term < n->session->orders_term)
+		return;
+	n->session->orders_term = b->term;
+	volumes_take_orders(n, b->volume_orders);
+}
+
 void
 session_on_heard(struct node *n, const struct sender *from,
 		 const struct message *m)
@@ -667,7 +678,7 @@ session_on_heard(struct node *n, const struct sender *from,
 	if (m->call != 0)
 		(void)rpc_answer(n, m);
 	else if (m->heartbeat->volume_orders != NULL)
-		volumes_take_orders(n, m->heartbeat->volume_orders);
+		take_orders(n, m->heartbeat);
 	else if (m->heartbeat->session != n->session->id)
 		return;
 	else if (m->heartbeat->disk_goal > 0)

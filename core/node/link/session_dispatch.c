@@ -529,7 +529,8 @@ send_volume_orders(struct node *n)
 		controllers_volume_orders(n->controllers, n->now, &a);
 
 	for (uint32_t i = 0; i < all.count; i++) {
-		struct heartbeat_body b = { .volume_orders = all.v[i].orders };
+		struct heartbeat_body b = { .volume_orders = all.v[i].orders,
+					    .term = raft_term(n->raft) };
 		struct route to;
 
 		if (!dispatch_route(n, all.v[i].node_id, &to))

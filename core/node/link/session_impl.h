@@ -45,6 +45,7 @@ struct session {
 	struct session_path path; /* valid from ASKED on */
 	uint64_t attempt;	  /* answers to earlier attempts are ignored */
 	uint64_t id;		  /* assigned by the leader; OPEN */
+	uint64_t orders_term;	  /* of the latest orders for volumes */
 	uint64_t period_ms;
 	/* NONE: time of the next attempt, current backoff. */
 	uint64_t at_ms, wait_ms;

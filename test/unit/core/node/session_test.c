@@ -177,6 +177,28 @@ T(a_heartbeat_requested_by_the_leader_is_sent_at_once)
 	end();
 }
 
+static void
+order_volumes(uint64_t term, uint32_t count)
+{
+	struct volume_order keep = { .verb = VOLUME_KEEP, .name = "v" };
+	struct volume_orders all = { .all = { &keep, count } };
+	struct heartbeat_body b = { .volume_orders = &all, .term = term };
+
+	say(last_link(),
+	    &(struct message){ .kind = MESSAGE_HEARD, .heartbeat = &b });
+}
+
+T(a_former_leaders_late_orders_for_volumes_are_ignored)
+{
+	begin();
+	order_volumes(7, 1);
+	order_volumes(6, 0);
+	EQ(node->volumes.gate.orders.all.count, 1);
+	order_volumes(7, 0);
+	EQ(node->volumes.gate.orders.all.count, 0);
+	end();
+}
+
 /* ---- gossip ------------------------------------------------------------- */
 
 static void
