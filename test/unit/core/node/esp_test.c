@@ -11,7 +11,7 @@ tag(size_t i)
 	return cluster_at(0)->esp_keys.v[i].tag;
 }
 
-T_LONG(keys_are_made_with_the_first_encrypted_network_and_then_renewed)
+T(keys_are_made_with_the_first_encrypted_network_and_then_renewed)
 {
 	uint64_t first, second;
 
