@@ -217,6 +217,17 @@ is_given_up(struct progress_clock *c, const struct progress_view *v,
 	return c->old_since != 0 && now - c->old_since >= BEGIN_WAIT_NS;
 }
 
+/* The tasks are read after their service, so the update may have been paused or
+ * undone in between. The next look tells. */
+static bool
+has_failed(struct progress_clock *c, const struct progress_view *v)
+{
+	bool is_sure = c->saw_failure || !is_updating(v);
+
+	c->saw_failure = v->outcome.failure != NULL;
+	return c->saw_failure && is_sure;
+}
+
 /* Returns why waiting is pointless, or NULL if it is not. */
 static const char *
 hopeless(struct progress_clock *c, const struct progress_view *v, int64_t now,
@@ -227,7 +238,7 @@ hopeless(struct progress_clock *c, const struct progress_view *v, int64_t now,
 	if (failed != NULL)
 		return arena_printf(a, "%s: %s", failed,
 				    str_or(v->update_message, ""));
-	if (v->outcome.failure != NULL)
+	if (has_failed(c, v))
 		return v->outcome.failure;
 	if (is_given_up(c, v, now))
 		return v->outcome.old_failure;

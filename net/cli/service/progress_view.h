@@ -56,6 +56,7 @@ struct progress_clock {
 	int64_t stuck_since;  /* 0: no task waits for a node */
 	int64_t old_since;    /* 0: there is no old failure */
 	uint64_t running;     /* number of running tasks at stuck_since */
+	bool saw_failure;     /* in the look before */
 };
 
 enum progress_state {

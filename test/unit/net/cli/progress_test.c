@@ -4,6 +4,7 @@
 
 #include "test/unit/net/cli/fake.h"
 #include "test/unit/net/cli/objects.h"
+#include "net/cli/service/progress_view.h"
 
 #define TASKS_OF_S                                                             \
 	"GET /tasks?filters=%7B%22service%22%3A%7B%22s%22%3Atrue%7D%2C%22"     \
@@ -257,4 +258,18 @@ T(waiting_for_a_service_ends)
 		EQ_STR(f.err, rows[i].says);
 		fake_fini(&f);
 	}
+}
+
+T(a_failure_during_an_update_counts_when_it_is_seen_twice)
+{
+	struct progress_view v = { .wanted = 1,
+				   .update_state = UPDATE_UPDATING,
+				   .outcome.failure = "it has ended" };
+	owned(arena_fini) struct arena a = { 0 };
+	struct progress_clock c = { 0 };
+	const char *text, *why;
+
+	EQ(progress_judge(&c, &v, 1, &a, &text, &why), PROGRESS_WAITS);
+	EQ(progress_judge(&c, &v, 2, &a, &text, &why), PROGRESS_FAILED);
+	EQ_STR(why, "it has ended");
 }
