@@ -48,8 +48,6 @@ static const struct {
 	const char *flag, *key;
 } keys_of_flags[] = {
 	{ "--driver ", "driver: " },
-	{ "--log-driver ", "logging.driver: " },
-	{ "--log-opt ", "logging.options: " },
 	{ "--limit-memory", "deploy.resources.limits.memory" },
 	{ "--ipam-driver", "ipam.driver" },
 	{ "--ipam-opt", "ipam.options" },

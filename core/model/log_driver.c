@@ -5,11 +5,17 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/base/time_text.h"
 
 #define FOR(kind) (1U << (kind))
 #define REMOTE                                                                 \
 	(FOR(LOG_SYSLOG) | FOR(LOG_JOURNALD) | FOR(LOG_GELF) | FOR(LOG_FLUENTD))
 #define ALL (REMOTE | FOR(LOG_JSON_FILE))
+
+/* Of output that waits for a receiver. */
+#define BUFFER_BYTES (1 << 20)
+#define BUFFER_BYTES_MIN 65536
+#define BUFFER_BYTES_MAX (256 << 20)
 
 static const struct {
 	const char *name;
@@ -46,7 +52,6 @@ static const struct {
 	{ "env", ALL, false },
 	{ "labels-regex", ALL, true },
 	{ "env-regex", ALL, true },
-	/* The output never waits for its receiver. */
 	{ "mode", ALL, false },
 	{ "max-buffer-size", ALL, false },
 	{ "syslog-address", FOR(LOG_SYSLOG), false },
@@ -68,7 +73,7 @@ static const struct {
 	{ "fluentd-buffer-limit", FOR(LOG_FLUENTD), false },
 	{ "fluentd-max-retries", FOR(LOG_FLUENTD), false },
 	{ "fluentd-retry-wait", FOR(LOG_FLUENTD), false },
-	{ "fluentd-sub-second-precision", FOR(LOG_FLUENTD), true },
+	{ "fluentd-sub-second-precision", FOR(LOG_FLUENTD), false },
 	{ "fluentd-request-ack", FOR(LOG_FLUENTD), true },
 	{ "fluentd-write-timeout", FOR(LOG_FLUENTD), false },
 };
@@ -88,6 +93,31 @@ const char *
 log_option(const struct driver *d, const char *name)
 {
 	return d != NULL ? kvs_get(&d->options, name) : NULL;
+}
+
+bool
+log_option_is_set(const struct driver *d, const char *name)
+{
+	const char *value = str_or(log_option(d, name), "");
+
+	return str_eq(value, "1") || str_cmp_nocase(value, "t") == 0 ||
+	       str_cmp_nocase(value, "true") == 0;
+}
+
+struct log_mode
+log_driver_mode(const struct driver *d)
+{
+	int64_t bytes;
+
+	if (!size_parse(str_or(log_option(d, "max-buffer-size"), ""), &bytes) ||
+	    bytes <= 0)
+		bytes = BUFFER_BYTES;
+	return (struct log_mode){
+		.blocking = !str_eq(log_option(d, "mode"), "non-blocking"),
+		.buffer_bytes = (int64_t)max_u64(
+			min_u64((uint64_t)bytes, BUFFER_BYTES_MAX),
+			BUFFER_BYTES_MIN),
+	};
 }
 
 int
@@ -182,20 +212,20 @@ log_driver_target(const struct driver *d, struct arena *a,
 	text = str_or(text, drivers[kind].fallback);
 	if (text == NULL)
 		return err_set(e, -EINVAL,
-			       "the log driver %s needs --log-opt %s=udp://"
-			       "HOST:PORT",
+			       "the log driver %s needs the option %s, such as "
+			       "udp://HOST:PORT",
 			       drivers[kind].name, option);
 	/* fluentd's address may be HOST:PORT. */
 	if (kind == LOG_FLUENTD && strstr(text, "://") == NULL)
 		text = arena_printf(a, "tcp://%s", text);
 	if (strstr(text, "tls://") != NULL)
 		return err_set(e, -EOPNOTSUPP,
-			       "--log-opt %s=%.100s: TLS is not supported yet",
+			       "log option %s=%.100s: TLS is not supported yet",
 			       option, text);
 	if (read_address(text, drivers[kind].port, a, ret) < 0)
 		return err_set(
 			e, -EINVAL,
-			"invalid address in --log-opt %s=%.100s: want "
+			"invalid address in log option %s=%.100s: want "
 			"udp://HOST:PORT, tcp://HOST:PORT or unix://PATH",
 			option, text);
 	return 0;
@@ -213,7 +243,8 @@ check_option(enum log_kind kind, const struct kv *o, struct err *e)
 		if (!options[i].refused)
 			return 0;
 		return err_set(e, -EOPNOTSUPP,
-			       "--log-opt %s is not supported yet", o->key);
+			       "the log option %s is not supported yet",
+			       o->key);
 	}
 	return err_set(e, -EINVAL, "unknown log opt '%.100s' for %s log driver",
 		       o->key, drivers[kind].name);
@@ -224,14 +255,21 @@ check_words(const struct driver *d, const char *name, const char *const *words,
 	    struct err *e)
 {
 	const char *value = log_option(d, name);
+	owned(buf_fini) struct buf all = { 0 };
 
 	if (str_empty(value))
 		return 0;
-	for (; *words != NULL; words++)
+	for (; *words != NULL; words++) {
 		if (str_eq(value, *words))
 			return 0;
-	return err_set(e, -EINVAL, "invalid value in --log-opt %s=%.100s", name,
-		       value);
+		buf_printf(&all, "%s%s",
+			   all.len == 0	      ? ""
+			   : words[1] != NULL ? ", "
+					      : " or ",
+			   *words);
+	}
+	return err_set(e, -EINVAL, "invalid log option %s=%.100s: want %s",
+		       name, value, buf_cstr(&all));
 }
 
 int
@@ -249,7 +287,7 @@ log_driver_check(const struct driver *d, struct err *e)
 
 	if (kind == 0)
 		return err_set(e, -EOPNOTSUPP,
-			       "--log-driver %.100s is not supported: use "
+			       "the log driver %.100s is not supported: use "
 			       "json-file, syslog, journald, gelf, fluentd or "
 			       "none",
 			       d->name);
@@ -270,4 +308,20 @@ log_driver_check(const struct driver *d, struct err *e)
 	r = log_driver_target(d, &a, &ignored, e);
 	arena_fini(&a);
 	return r;
+}
+
+int
+log_driver_check_new(const struct driver *d, struct err *e)
+{
+	static const char *const modes[] = { "blocking", "non-blocking", NULL };
+	const char *size = log_option(d, "max-buffer-size");
+	int64_t bytes;
+	int r = check_words(d, "mode", modes, e);
+
+	if (r == 0 && !str_empty(size) && !size_parse(size, &bytes))
+		r = err_set(e, -EINVAL,
+			    "log option max-buffer-size=%.100s is not a size "
+			    "such as 4m",
+			    size);
+	return r < 0 ? r : log_driver_check_tag(d, e);
 }

@@ -35,14 +35,43 @@ struct log_target {
 enum log_kind log_driver_kind(const struct driver *d);
 /* Returns the value of an option, or NULL. */
 const char *log_option(const struct driver *d, const char *name);
+/* Returns whether an option is true, in any of Go's spellings. */
+bool log_option_is_set(const struct driver *d, const char *name);
 /* Checks the name, the options and the address. Fails with -EOPNOTSUPP for what
  * Docker has and this program lacks, otherwise with -EINVAL. */
 int log_driver_check(const struct driver *d, struct err *e);
+/* Checks what earlier releases accepted, and so may be in a stored task: the
+ * mode and the tag. Only for new settings. */
+int log_driver_check_new(const struct driver *d, struct err *e);
 /* Reads the address of a driver that sends the output away, or its default;
  * strings are in a. */
 int log_driver_target(const struct driver *d, struct arena *a,
 		      struct log_target *ret, struct err *e);
-/* Returns the code of --log-opt syslog-facility, or -1. */
+/* Returns the code of the option syslog-facility, or -1. */
 int log_facility(const char *name);
+
+/* The options mode and max-buffer-size. An invalid value is the default. */
+struct log_mode {
+	bool blocking;
+	int64_t buffer_bytes;
+};
+struct log_mode log_driver_mode(const struct driver *d);
+
+/* ---- log_tag.c ----------------------------------------------------------- */
+
+/* What the template in the option tag can show. No string is NULL. */
+struct log_tag_facts {
+	const char *id, *name, *image, *image_id, *hostname, *command;
+	const char *log_path;
+	int64_t created_ns;
+	struct strings argv, env;
+	struct kvs labels;
+	struct kvs extra; /* chosen by the options labels and env */
+};
+/* Expands the driver's tag, or the default one. *ret is in a. */
+int log_driver_tag(const struct driver *d, const struct log_tag_facts *f,
+		   struct arena *a, const char **ret, struct err *e);
+/* Fails if no container could expand the tag. */
+int log_driver_check_tag(const struct driver *d, struct err *e);
 
 #endif

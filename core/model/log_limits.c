@@ -110,8 +110,10 @@ log_limits_check(const struct driver *d, struct err *e)
 	struct log_limits ignored;
 	int r = log_driver_check(d, e);
 
-	if (r < 0 || d == NULL || log_driver_kind(d) != LOG_JSON_FILE)
+	if (r < 0 || d == NULL || log_driver_kind(d) == LOG_NONE)
 		return r;
+	if (log_driver_kind(d) != LOG_JSON_FILE)
+		return log_driver_check_new(d, e);
 	return log_limits_read(&d->options, &ignored, e);
 }
 

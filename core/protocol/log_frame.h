@@ -9,6 +9,11 @@
 #include "core/codec/type.h"
 #include "core/protocol/http_text.h"
 
+/* A longer line is split between two characters, into parts of this size or up
+ * to three bytes less. */
+#define LOG_PART_MAX 16384
+#define LOG_PART_MIN (LOG_PART_MAX - 3)
+
 /* "web.1"; among the details if the tables may no longer have the task. */
 #define LOG_DETAIL_SLOT "swarm.slot"
 

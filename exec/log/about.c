@@ -1,49 +1,44 @@
 /* about.c - see about.h. */
 #include "exec/log/about.h"
 
-#include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/utsname.h>
 
 #include "core/base/base.h"
 #include "core/base/str.h"
-#include "core/template/template.h"
+#include "core/codec/strings.h"
+#include "exec/log/files.h"
 #include "exec/os/clock.h"
 
 #define FACILITY_DAEMON 3
 
-static const char *
-short_id(const char *id, struct arena *a)
-{
-	const char *colon = strchr(id, ':'); /* sha256:... */
-
-	return arena_strndup(a, colon != NULL ? colon + 1 : id, 12);
-}
-
 /* ---- the tag ------------------------------------------------------------- */
 
 static int
-expand_tag(const char *tag, struct log_about *about, struct arena *a,
-	   struct err *e)
+expand_tag(const struct order *o, const struct driver *d, struct arena *a,
+	   struct log_about *about, struct err *e)
 {
-	json_t *data = json_pack(
-		"{s:s,s:s,s:s,s:s,s:s,s:s,s:s}", "ID", short_id(about->id, a),
-		"FullID", about->id, "Name", about->name, "ImageID",
-		short_id(about->image_id, a), "ImageFullID", about->image_id,
-		"ImageName", about->image, "DaemonName", "swarm");
-	struct template *t = NULL;
-	struct buf out = { 0 };
-	int r = template_parse(tag, &t, e);
+	struct log_tag_facts facts = {
+		.id = about->id,
+		.name = about->name,
+		.image = about->image,
+		.image_id = about->image_id,
+		.hostname = about->hostname,
+		.command = about->command,
+		.created_ns = about->created_ns,
+		.env = strings_copy(&o->spec.container->env, a),
+		.labels = o->labels,
+		.extra = about->extra,
+	};
+	char path[PATH_MAX];
 
-	if (r == 0)
-		r = template_run(t, data, TEMPLATE_STRICT, &out, e);
-	if (r == 0)
-		about->tag = arena_strdup(a, buf_cstr(&out));
-	template_free(t);
-	json_decref(data);
-	buf_fini(&out);
-	return r < 0 ? err_wrap(e, r, "--log-opt tag") : 0;
+	log_files_path(o->root, o->task_id, path);
+	facts.log_path = path;
+	for (uint32_t i = 0; i < o->image.env.count; i++)
+		strings_add(&facts.env, a, o->image.env.v[i]);
+	(void)order_argv(o, a, &facts.argv, e); /* the task fails later */
+	return log_driver_tag(d, &facts, a, &about->tag, e);
 }
 
 /* ---- labels and variables ------------------------------------------------ */
@@ -107,6 +102,8 @@ log_about_read(const struct order *o, const struct driver *d, struct arena *a,
 		.format = arena_strdup(a, log_option(d, "syslog-format")),
 		.packing =
 			arena_strdup(a, log_option(d, "gelf-compression-type")),
+		.nanoseconds =
+			log_option_is_set(d, "fluentd-sub-second-precision"),
 		.command = "",
 	};
 	if (order_argv(o, a, &argv, e) == 0)
@@ -116,5 +113,5 @@ log_about_read(const struct order *o, const struct driver *d, struct arena *a,
 					     i > 0 ? " " : "", argv.v[i]);
 	choose(o, log_option(d, "labels"), label, a, &ret->extra);
 	choose(o, log_option(d, "env"), variable, a, &ret->extra);
-	return expand_tag(str_or(log_option(d, "tag"), "{{.ID}}"), ret, a, e);
+	return expand_tag(o, d, a, ret, e);
 }

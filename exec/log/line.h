@@ -6,9 +6,8 @@
 #include "core/base/base.h"
 #include "core/base/buf.h"
 #include "core/codec/type.h"
+#include "core/protocol/log_frame.h"
 
-/* A container's longer lines are split into parts of this size. */
-#define LOG_PART_MAX 16384
 /* Limit for a line of the file: every byte escaped, plus the other members. */
 #define LOG_JSON_MAX (LOG_PART_MAX * 6 + 4096)
 

@@ -21,9 +21,6 @@ int log_writer_open(const char *path, const struct log_limits *limits,
  * it into lines, and lines longer than 16 KiB into parts. */
 int log_writer_put(struct log_writer *w, const char *stream, const void *p,
 		   size_t len, int64_t wall_ns);
-/* Sends each line to c, too, which outlives w. */
-struct log_copy;
-void log_writer_copy(struct log_writer *w, struct log_copy *c);
 /* Writes the remaining partial lines. w may be NULL. */
 void log_writer_close(struct log_writer *w);
 

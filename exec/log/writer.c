@@ -15,7 +15,6 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "exec/log/line.h"
-#include "exec/log/sender.h"
 #include "exec/log/logs.h"
 #include "exec/os/fs.h"
 
@@ -34,7 +33,6 @@ struct log_writer {
 	bool torn;		 /* the file ends within a line */
 	struct partial parts[2]; /* stdout, stderr */
 	struct buf out;
-	struct log_copy *copy; /* or NULL */
 };
 
 /* ---- rotation ------------------------------------------------------------ */
@@ -197,8 +195,6 @@ put_line(struct log_writer *w, const struct log_line *line)
 	uint64_t max = w->limits.max_size_bytes;
 	int r;
 
-	if (w->copy != NULL)
-		log_copy_put(w->copy, line);
 	log_line_write(line, &w->out);
 	if (max == 0 || w->size + w->out.len <= max ||
 	    (w->size == 0 && before == 0))
@@ -213,18 +209,20 @@ put_line(struct log_writer *w, const struct log_line *line)
 	return r;
 }
 
+/* Writes the first len bytes. */
 static int
-put_partial(struct log_writer *w, struct partial *p)
+put_partial(struct log_writer *w, struct partial *p, size_t len)
 {
 	struct log_line line = {
 		.log = p->text.p,
-		.len = p->text.len,
+		.len = len,
 		.err = p == &w->parts[1],
 		.time_ns = p->time_ns,
 	};
-	int r = p->text.len > 0 ? put_line(w, &line) : 0;
+	int r = len > 0 ? put_line(w, &line) : 0;
 
-	buf_clear(&p->text);
+	if (len > 0)
+		buf_drop(&p->text, len);
 	return r;
 }
 
@@ -244,7 +242,11 @@ put_bytes(struct log_writer *w, struct partial *p, const char *s, size_t len)
 		len -= n;
 		if (end == NULL && p->text.len < LOG_PART_MAX)
 			continue;
-		r = put_partial(w, p);
+		/* JSON cannot hold half a character. */
+		r = put_partial(
+			w, p,
+			end != NULL ? p->text.len
+				    : str_utf8_whole(p->text.p, p->text.len));
 		if (r < 0)
 			return r;
 	}
@@ -286,19 +288,13 @@ log_writer_open(const char *path, const struct log_limits *limits,
 }
 
 void
-log_writer_copy(struct log_writer *w, struct log_copy *c)
-{
-	w->copy = c;
-}
-
-void
 log_writer_close(struct log_writer *w)
 {
 	if (w == NULL)
 		return;
 	for (size_t i = 0; w->fd >= 0 && i < ARRAY_LEN(w->parts); i++)
 		/* there is no caller to report errors to */
-		(void)put_partial(w, &w->parts[i]);
+		(void)put_partial(w, &w->parts[i], w->parts[i].text.len);
 	if (w->fd >= 0)
 		(void)flush(w);
 	for (size_t i = 0; i < ARRAY_LEN(w->parts); i++)

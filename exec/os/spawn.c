@@ -17,10 +17,18 @@
 
 #define FDS 4
 
-static const char *const clean_env[] = {
-	"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
-	NULL,
-};
+#define CLEAN_PATH                                                             \
+	"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+/* Returns the variable with this process's time zone, or NULL. */
+static const char *
+time_zone(void)
+{
+	for (char **v = environ; v != NULL && *v != NULL; v++)
+		if (str_starts(*v, "TZ="))
+			return *v;
+	return NULL;
+}
 
 /* Duplicates them to higher numbers first, since they may be 0 to 3
  * themselves. */
@@ -52,6 +60,7 @@ become(const char *const argv[], const struct spawn *how, pid_t parent,
        volatile int *ret_errno)
 {
 	static const struct sigaction ignore = { .sa_handler = SIG_IGN };
+	const char *const clean_env[] = { CLEAN_PATH, time_zone(), NULL };
 
 	signals_reset();
 	if (how->ignores_keys) {

@@ -15,7 +15,7 @@ struct spawn {
 	int death_signal;    /* sent to it when this thread ends; 0: none */
 	int fourth_fd;	     /* becomes descriptor 3; 0: none */
 	const char *program; /* NULL: argv[0]; without a slash, in PATH */
-	bool keeps_env;	     /* otherwise it gets only a PATH */
+	bool keeps_env;	     /* otherwise it gets only PATH and TZ */
 	/* In a session of its own, without descriptors that this process has
 	 * inherited. */
 	bool detached;

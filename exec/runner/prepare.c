@@ -22,6 +22,7 @@
 #include "core/base/str.h"
 #include "core/protocol/volume.h"
 #include "core/protocol/overview.h"
+#include "core/model/log_driver.h"
 #include "core/model/text.h"
 #include "core/protocol/socket_scope.h"
 #include "exec/mount/allowed.h"
@@ -232,9 +233,10 @@ read_log_driver(struct work *w, struct err *e)
 	if (kind == LOG_JSON_FILE)
 		return log_limits_read(&d->options, &w->out->limits, e);
 	r = read_cache(w, d, e);
-	if (r == 0)
-		w->log_fd = log_sender_start(&w->order, d, w->p->net, e);
-	return w->log_fd >= 0 ? 0 : r < 0 ? r : w->log_fd;
+	if (r < 0)
+		return r;
+	w->log_fd = log_sender_start(&w->order, d, w->p->net, e);
+	return w->log_fd < 0 ? w->log_fd : 0;
 }
 
 /* Several mounts of Docker's socket get the same one. */
@@ -635,10 +637,8 @@ create(struct work *w, struct err *e)
 static int
 prepare_rest(struct work *w, struct err *e)
 {
-	int r = read_log_driver(w, e);
+	int r = check_binds(w, e);
 
-	if (r == 0)
-		r = check_binds(w, e);
 	if (r == 0)
 		r = secret_files_place(&w->order, w->p->dir, w->selinux.file,
 				       &w->arena, &w->files, e);
@@ -670,15 +670,19 @@ read_order(struct work *w, struct err *e)
 static void
 prepare_all(struct work *w)
 {
-	struct err e = { 0 };
+	struct err e = { 0 }, logs = { 0 };
 	int r = read_order(w, &e);
+	/* The sender may outlive the container, so it must not inherit its
+	 * mounts. */
+	int logs_r = r == 0 ? read_log_driver(w, &logs) : 0;
 
 	w->out->outcome = PREPARE_FAILED;
 	if (r == 0)
 		r = make_root(w, &e);
 	if (r == 0) {
 		w->out->outcome = PREPARE_CANNOT_START;
-		r = prepare_rest(w, &e);
+		e = logs;
+		r = logs_r < 0 ? logs_r : prepare_rest(w, &e);
 	}
 	if (r == 0)
 		w->out->outcome = PREPARE_OK;

@@ -36,6 +36,8 @@
 
 #define DRAIN_MS 1000
 #define CLIENT_MS 10000 /* after the end, for a client that does not read */
+/* poll() reports room in a socket only when most of it is free. */
+#define COPY_AGAIN_MS 100
 /* like Docker's shims: among the last ones to be killed */
 #define OOM_SCORE "-998"
 
@@ -362,7 +364,7 @@ on_init_exited(struct shim *s, int code)
 	(void)cgroup_kill(s->dir);
 	s->kill_ms = 0;
 	fs_closep(&s->init_pidfd);
-	shim_attach_make_room(s);
+	shim_output_make_room(s);
 	s->drain_ms = clock_mono_ms() + DRAIN_MS;
 }
 
@@ -370,12 +372,7 @@ on_init_exited(struct shim *s, int code)
 static void
 finish(struct shim *s)
 {
-	/* If this process was delayed, output may still be waiting. */
-	s->held[0] = s->held[1] = 0;
-	for (int i = 0; i < 2; i++)
-		if (s->streams[i] >= 0)
-			shim_output_read(s, i);
-	shim_output_close(s);
+	shim_output_finish(s);
 	s->drain_ms = 0;
 	if (s->state.phase == SHIM_CREATED && s->cannot_start[0] != '\0')
 		fail(s, s->cannot_start);
@@ -517,6 +514,7 @@ enum {
 	AT_SIGNAL,
 	AT_PREPARE,
 	AT_FIFO,
+	AT_COPY,
 	AT_CONN,
 	AT_STREAM = AT_CONN + SHIM_CONNS_MAX,
 	AT_PROBE = AT_STREAM + 2,
@@ -528,7 +526,7 @@ enum {
 static uint64_t
 drained_at(const struct shim *s)
 {
-	return s->drain_ms + (shim_attach_is_late(s) ? CLIENT_MS : 0);
+	return s->drain_ms + (shim_output_is_late(s) ? CLIENT_MS : 0);
 }
 
 static int
@@ -541,6 +539,8 @@ timeout_ms(const struct shim *s)
 		first = min_u64(first, s->kill_ms);
 	if (s->drain_ms != 0)
 		first = min_u64(first, drained_at(s));
+	if (log_copy_is_late(&s->copy))
+		first = min_u64(first, now + COPY_AGAIN_MS);
 	if (first == UINT64_MAX)
 		return -1;
 	return first <= now ? 0 : (int)min_u64(first - now, 3600 * 1000);
@@ -553,6 +553,7 @@ fill(const struct shim *s, struct pollfd *p)
 	p[AT_SIGNAL].fd = s->signal_fd;
 	p[AT_PREPARE].fd = s->prepare_fd;
 	p[AT_FIFO].fd = s->fifo;
+	p[AT_COPY].fd = s->copy.fd;
 	for (int i = 0; i < SHIM_CONNS_MAX; i++)
 		p[AT_CONN + i].fd = s->conns[i];
 	for (int i = 0; i < 2; i++)
@@ -561,6 +562,8 @@ fill(const struct shim *s, struct pollfd *p)
 		p[AT_PROBE + i].fd = s->probes[i].used ? s->probes[i].fd : -1;
 	for (int i = 0; i < AT_COUNT; i++)
 		p[i].events = POLLIN;
+	if (log_copy_wants_room(&s->copy))
+		p[AT_COPY].events |= POLLOUT;
 	for (int i = 0; i < 2 * SHIM_CLIENTS_MAX; i++) {
 		const struct shim_client *c = &s->clients[i / 2];
 
@@ -590,6 +593,8 @@ dispatch(struct shim *s, const struct pollfd *p)
 		if (p[AT_STREAM + i].revents)
 			shim_output_read(s, i);
 	retry_clients(s, p);
+	if (p[AT_COPY].revents)
+		log_copy_ready(&s->copy);
 	for (int i = 0; i < SHIM_PROBES_MAX; i++)
 		if (p[AT_PROBE + i].revents && s->probes[i].fd >= 0)
 			shim_probe_read(&s->probes[i]);
@@ -612,13 +617,15 @@ tick(struct shim *s)
 	uint64_t now = clock_mono_ms();
 
 	shim_probe_tick(s, now);
+	if (log_copy_is_late(&s->copy))
+		shim_output_retry(s);
 	if (s->kill_ms != 0 && now >= s->kill_ms) {
 		signal_init(s, SIGKILL);
 		s->kill_ms = 0;
 	}
 	if (s->drain_ms == 0 ||
 	    (now < drained_at(s) &&
-	     (shim_attach_is_late(s) || !shim_output_ended(s))))
+	     (shim_output_is_late(s) || !shim_output_ended(s))))
 		return;
 	shim_attach_drop(s, true);
 	finish(s);

@@ -16,9 +16,6 @@
 #include "exec/os/pass_fd.h"
 #include "exec/runner/shim_impl.h"
 
-/* Twice what a container can leave in a pipe: /proc/sys/fs/pipe-max-size. */
-#define REST_BYTES (2 << 20)
-
 static void
 drop(struct shim_client *c)
 {
@@ -138,7 +135,8 @@ shim_attach_make_room(struct shim *s)
 		for (int k = 0; k < 2 && s->clients[i].out[k] >= 0; k++)
 			/* On failure, the client has ten seconds to read. */
 			(void)setsockopt(s->clients[i].out[k], SOL_SOCKET,
-					 SO_SNDBUFFORCE, &(int){ REST_BYTES },
+					 SO_SNDBUFFORCE,
+					 &(int){ SHIM_REST_BYTES },
 					 sizeof(int));
 }
 

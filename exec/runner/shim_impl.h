@@ -13,6 +13,8 @@
 #define SHIM_CONNS_MAX 4
 #define SHIM_PROBES_MAX 4
 #define SHIM_OUTPUT_MAX 4096 /* reported bytes of a probe's output */
+/* Twice what a container can leave in a pipe: /proc/sys/fs/pipe-max-size. */
+#define SHIM_REST_BYTES (2 << 20)
 
 struct shim_probe {
 	bool used;
@@ -69,7 +71,7 @@ struct shim {
 	struct log_writer *log;
 	struct log_copy copy;
 	struct shim_client clients[SHIM_CLIENTS_MAX];
-	size_t held[2]; /* bytes of the stream that a client has yet to take */
+	size_t held[2]; /* bytes of the stream that a reader has yet to take */
 	struct shim_probe probes[SHIM_PROBES_MAX];
 };
 
@@ -90,8 +92,13 @@ int shim_start_fifo(struct shim *s, struct err *e);
 /* shim_output.c: the container's output. */
 void shim_output_open(struct shim *s, const struct prepared *p, int fds[3]);
 void shim_output_read(struct shim *s, int stream);
-/* Call when a client may have read. */
+/* Call when a client or the log driver may have read. */
 void shim_output_retry(struct shim *s);
+bool shim_output_is_late(const struct shim *s);
+/* The container has ended: lets the rest of its output wait in sockets. */
+void shim_output_make_room(struct shim *s);
+/* Passes on what needs no waiting, and closes. */
+void shim_output_finish(struct shim *s);
 bool shim_output_ended(const struct shim *s);
 void shim_output_close(struct shim *s);
 

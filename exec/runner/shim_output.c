@@ -9,7 +9,7 @@
 #include "exec/runner/shim_impl.h"
 #include "exec/os/clock.h"
 
-#define READ_BYTES 16384
+#define READ_BYTES LOG_PART_MAX
 #define READS_PER_TURN 8 /* so that constant output does not block the loop */
 
 static char parts[2][READ_BYTES]; /* what was read last of each stream */
@@ -26,16 +26,10 @@ open_log(struct shim *s, const struct prepared *p)
 	char path[PATH_MAX];
 	struct err e;
 
-	/* Without a log on this host, lines are made to be sent away. */
-	if (p->keep_logs)
-		log_files_path(p->root, s->id, path);
-	else
-		snprintf(path, sizeof(path), "/dev/null");
+	log_files_path(p->root, s->id, path);
 	/* without a log, the container still runs */
 	if (log_writer_open(path, &p->limits, &s->log, &e) < 0)
 		fprintf(stderr, "no log for task %s: %s\n", s->id, e.msg);
-	else if (p->copies_logs)
-		log_writer_copy(s->log, &s->copy);
 }
 
 void
@@ -48,18 +42,32 @@ shim_output_open(struct shim *s, const struct prepared *p, int fds[3])
 	for (int i = 0; i < 2; i++)
 		if (s->streams[i] >= 0)
 			set_nonblocking(s->streams[i]);
-	if (p->keep_logs || p->copies_logs)
+	if (p->keep_logs)
 		open_log(s, p);
+}
+
+/* Returns false if a client or the log driver has yet to take the piece. */
+static bool
+pass_on(struct shim *s, int stream, size_t len)
+{
+	const struct log_line piece = { parts[stream], len, stream == 1,
+					clock_wall_ns() };
+	bool taken;
+
+	/* ignore errors: a full disk must not stop the container, so lines are
+	 * lost */
+	if (s->log != NULL)
+		(void)log_writer_put(s->log, piece.err ? "stderr" : "stdout",
+				     piece.log, len, piece.time_ns);
+	taken = shim_attach_put(s, stream, piece.log, len);
+	return log_copy_put(&s->copy, &piece) && taken;
 }
 
 void
 shim_output_read(struct shim *s, int stream)
 {
-	static const char *const names[] = { "stdout", "stderr" };
-	char *part = parts[stream];
-
 	for (int i = 0; i < READS_PER_TURN && s->held[stream] == 0; i++) {
-		ssize_t n = read(s->streams[stream], part, READ_BYTES);
+		ssize_t n = read(s->streams[stream], parts[stream], READ_BYTES);
 
 		if (n < 0 && (errno == EAGAIN || errno == EINTR))
 			return;
@@ -67,12 +75,7 @@ shim_output_read(struct shim *s, int stream)
 			fs_closep(&s->streams[stream]);
 			return;
 		}
-		/* ignore errors: a full disk must not stop the container, so
-		 * lines are lost */
-		if (s->log != NULL)
-			(void)log_writer_put(s->log, names[stream], part,
-					     (size_t)n, clock_wall_ns());
-		if (!shim_attach_put(s, stream, part, (size_t)n))
+		if (!pass_on(s, stream, (size_t)n))
 			s->held[stream] = (size_t)n;
 	}
 }
@@ -80,10 +83,39 @@ shim_output_read(struct shim *s, int stream)
 void
 shim_output_retry(struct shim *s)
 {
-	for (int i = 0; i < 2; i++)
-		if (s->held[i] > 0 &&
-		    shim_attach_again(s, i, parts[i], s->held[i]))
+	for (int i = 0; i < 2; i++) {
+		bool taken = s->held[i] == 0 ||
+			     shim_attach_again(s, i, parts[i], s->held[i]);
+
+		if (log_copy_again(&s->copy, i) && taken)
 			s->held[i] = 0;
+	}
+}
+
+bool
+shim_output_is_late(const struct shim *s)
+{
+	return shim_attach_is_late(s) || log_copy_is_late(&s->copy);
+}
+
+void
+shim_output_make_room(struct shim *s)
+{
+	shim_attach_make_room(s);
+	log_copy_make_room(&s->copy, SHIM_REST_BYTES);
+}
+
+/* If this process was delayed, output may still be waiting. */
+void
+shim_output_finish(struct shim *s)
+{
+	s->copy.drops = true;
+	shim_output_retry(s);
+	s->held[0] = s->held[1] = 0;
+	for (int i = 0; i < 2; i++)
+		if (s->streams[i] >= 0)
+			shim_output_read(s, i);
+	shim_output_close(s);
 }
 
 bool
@@ -101,5 +133,5 @@ shim_output_close(struct shim *s)
 	shim_attach_drop(s, false);
 	log_writer_close(s->log);
 	s->log = NULL;
-	fs_closep(&s->copy.fd);
+	log_copy_close(&s->copy);
 }

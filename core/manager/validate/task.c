@@ -9,7 +9,7 @@
 #include "core/model/text.h"
 #include "core/model/expand.h"
 #include "core/model/generic.h"
-#include "core/model/log_driver.h"
+#include "core/model/log_limits.h"
 #include "core/model/naming.h"
 #include "core/model/host/seccomp.h"
 
@@ -440,7 +440,7 @@ validate_task_spec(const struct state *state, const struct task_spec *spec,
 	if (r == 0)
 		r = check_expanded(spec->container, labels, e);
 	if (r == 0)
-		r = log_driver_check(spec->log_driver, e);
+		r = log_limits_check(spec->log_driver, e);
 	if (r == 0)
 		r = validate_attachments(state, spec, e);
 	return r;

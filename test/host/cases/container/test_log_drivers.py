@@ -3,11 +3,12 @@ import contextlib
 import gzip
 import json
 import os
+import re
 import socket
 import threading
 import time
 
-from node import check, check_in, wait_for
+from node import check, check_in, long, wait_for
 from test_lifecycle import SLEEP, Box
 
 QUICK = ("--stop-grace-period", "1s")
@@ -16,7 +17,9 @@ QUICK = ("--stop-grace-period", "1s")
 class Receiver:
     """Collects what arrives at a socket."""
 
-    def __init__(self, kind, address):
+    def __init__(self, kind, address, asleep_s=0):
+        self.asleep_s = asleep_s
+        self.connection = None
         family = socket.AF_UNIX if isinstance(address, str) else socket.AF_INET
         self.socket = socket.socket(family, kind)
         if family == socket.AF_INET:
@@ -32,6 +35,8 @@ class Receiver:
         with contextlib.suppress(OSError):
             while True:
                 c = self.socket.accept()[0] if self.stream else self.socket
+                self.connection = c
+                time.sleep(self.asleep_s)
                 data = c.recv(65536)
                 while data:
                     self.got.append(data)
@@ -114,10 +119,72 @@ def test_the_last_lines_of_a_container_are_sent():
             wait_for("the line comes", lambda: b"last words" in r.all())
 
 
+def syslog_to(address, *options):
+    options += ("syslog-address=" + address,)
+    return ("--log-driver", "syslog", "--restart-condition", "none", *QUICK,
+            *("--log-opt=" + o for o in options))
+
+
+def messages(receiver):
+    return [line.split(b"]: ", 1)[1] for line in receiver.all().split(b"\n")[:-1]]
+
+
+@long
+def test_a_slow_receiver_gets_every_line_whole():
+    """More than all buffers hold; the container ends right after it."""
+    with Box() as n, Receiver(socket.SOCK_STREAM, ("127.0.0.1", 0), 7) as r:
+        want = [b"%0100d" % i for i in range(100000)]
+        want += [b"x" * 3000000, b"the end"]
+        with open(os.path.join(n.dir, "lines"), "wb") as f:
+            f.write(b"\n".join(want))
+        n.sh("job", "cat /host/lines", *syslog_to(f"tcp://127.0.0.1:{r.port}"))
+        wait_for("all has come", lambda: b"the end\n" in b"".join(r.got[-2:]))
+        check(messages(r) == want, f"{len(messages(r))} lines")
+
+
+@long
+def test_lines_that_cannot_wait_are_counted():
+    """If the receiver is away, or with mode=non-blocking."""
+    with Box() as n:
+        with open(os.path.join(n.dir, "lines"), "w") as f:
+            f.writelines("%0999d\n" % i for i in range(10000))
+
+        def start(name, *options):
+            n.sh(name, f"cat /host/lines; touch /host/{name}.done; {SLEEP}",
+                 *syslog_to(f"unix://{n.dir}/{name}", *options))
+            wait_for("the container goes on",
+                     lambda: os.path.exists(f"{n.dir}/{name}.done"))
+
+        def total(r):
+            return sum(1 if len(m) == 999 else int(re.match(rb"swarm: (\d+) ", m)[1])
+                       for m in messages(r))
+
+        start("away")
+        with Receiver(socket.SOCK_STREAM, n.dir + "/away") as r:
+            wait_for("each line came or was counted", lambda: total(r) == 10000)
+        with Receiver(socket.SOCK_STREAM, n.dir + "/slow", 5) as r:
+            start("slow", "mode=non-blocking")
+            wait_for("each line came or was counted", lambda: total(r) == 10000)
+            check_in(b"were lost", r.all())
+
+
+@long
+def test_no_line_is_lost_when_the_receiver_closes_the_connection():
+    with Box() as n, Receiver(socket.SOCK_STREAM, ("127.0.0.1", 0)) as r:
+        n.sh("web", "echo one; until test -e /host/go; do sleep 0.1; done; echo two",
+             *syslog_to(f"tcp://127.0.0.1:{r.port}"))
+        wait_for("the first line", lambda: messages(r) == [b"one"])
+        r.connection.shutdown(socket.SHUT_RDWR)
+        open(n.dir + "/go", "w").close()
+        wait_for("the second line", lambda: messages(r) == [b"one", b"two"])
+
+
 def test_mistakes_are_refused_when_the_service_is_created():
     with Box() as n:
         for flags, want in (
-                (("--log-driver", "gelf"), "needs --log-opt gelf-address"),
+                (("--log-driver", "gelf"), "needs the option gelf-address"),
+                (("--log-driver", "syslog", "--log-opt", "tag={{.Nome}}"),
+                 "invalid log option tag"),
                 (("--log-driver", "awslogs"), "awslogs is not supported"),
                 (("--log-driver", "syslog", "--log-opt", "max-size=1m"),
                  "unknown log opt 'max-size' for syslog log driver")):

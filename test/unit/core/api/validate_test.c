@@ -295,8 +295,12 @@ T(unsupported_settings_are_refused_by_name)
 		  "placement preferences are too many: a service can have "
 		  "8" },
 		{ TASK("\"LogDriver\":{\"Name\":\"awslogs\"}"), 501,
-		  "--log-driver awslogs is not supported: use json-file, "
+		  "the log driver awslogs is not supported: use json-file, "
 		  "syslog, journald, gelf, fluentd or none" },
+		{ TASK("\"LogDriver\":{\"Options\":{\"max-size\":\"big\"}}"),
+		  400,
+		  "rpc error: code = InvalidArgument desc = log option "
+		  "max-size=big is not a positive size such as 10m" },
 		{ TASK("\"LogDriver\":{\"Name\":\"json-file\",\"Options\":{"
 		       "\"tag\":\"x\"}}"),
 		  201, NULL },

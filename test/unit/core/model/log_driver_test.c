@@ -78,3 +78,61 @@ T(addresses_have_dockers_forms)
 	}
 	arena_fini(&a);
 }
+
+T(a_tag_has_dockers_fields)
+{
+	static const struct kv rows[] = {
+		{ "{{.ID}} {{.ContainerName}}", "0123456789ab /web" },
+		{ "{{index .ContainerLabels \"a.b\"}}@{{.Hostname}}",
+		  "c@host" },
+		{ "{{(.ExtraAttributes nil).x}}", "y" },
+		{ "{{.ContainerEntrypoint}} {{index .ContainerArgs 0}}",
+		  "sh -c" },
+		{ "{{.ContainerLabels.none}}", "<no value>" },
+		{ "{{.Service}}", NULL },
+		{ "{{.ID", NULL },
+	};
+	const char *argv[] = { "sh", "-c" };
+	struct kv label = { "a.b", "c" }, extra = { "x", "y" };
+	const struct log_tag_facts facts = {
+		"0123456789abcdef",
+		"web",
+		"img",
+		"sha256:aa",
+		"host",
+		"sh -c",
+		"",
+		.argv = { argv, 2 },
+		.labels = { &label, 1 },
+		.extra = { &extra, 1 },
+	};
+	owned(arena_fini) struct arena a = { 0 };
+	struct err e;
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		struct kv option = { "tag", rows[i].key };
+		struct driver d = { "syslog", { &option, 1 } };
+		const char *tag = "";
+
+		T_ROW(rows[i].key);
+		EQ(log_driver_check_new(&d, &e), rows[i].value ? 0 : -22);
+		if (log_driver_tag(&d, &facts, &a, &tag, &e) == 0)
+			EQ_STR(tag, rows[i].value);
+		else
+			OK(rows[i].value == NULL);
+	}
+}
+
+T(a_mistyped_mode_is_refused)
+{
+	struct kv option = { "mode", "nonblocking" };
+	struct driver d = { "syslog", { &option, 1 } };
+	struct err e;
+
+	EQ(log_driver_check_new(&d, &e), -22);
+	EQ_STR(e.msg, "invalid log option mode=nonblocking: want blocking or "
+		      "non-blocking");
+	OK(log_driver_mode(&d).blocking);
+	option.value = "non-blocking";
+	OK(!log_driver_mode(&d).blocking);
+}

@@ -579,3 +579,28 @@ T(a_followed_stream_can_be_closed_at_any_time)
 	ev_loop_destroy(c.loop);
 	remove_dir(&d);
 }
+
+T(a_long_line_is_split_between_two_characters)
+{
+	owned(buf_fini) struct buf text = { 0 };
+	owned(buf_fini) struct buf got = { 0 };
+	struct dir d = make_dir(only_a);
+	struct log_reader *r;
+	struct log_writer *w;
+	struct log_line line;
+	char path[256];
+	struct err e;
+
+	while (text.len < 40000)
+		buf_puts(&text, "\xe2\x82\xac");
+	log_path(&d, "a", path);
+	w = open_writer(path, 0, 1, false);
+	put(w, "stdout", buf_cstr(&text), 1);
+	log_writer_close(w);
+	EQ(log_reader_open(path, -1, &r, &e), 0);
+	while (log_reader_next(r, &line))
+		buf_put(&got, line.log, line.len);
+	OK(str_eq(buf_cstr(&got), buf_cstr(&text)));
+	log_reader_close(r);
+	remove_dir(&d);
+}
