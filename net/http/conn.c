@@ -130,6 +130,7 @@ conn_answered(struct conn *c)
 	      c->phase == CONN_UPLOAD);
 	c->id = 0;
 	c->paused = c->full = false;
+	c->streamed = c->streaming;
 	if (whole && c->keep_alive) {
 		next_request(c);
 	} else {
@@ -570,12 +571,24 @@ on_io(struct ev_loop *loop, ev_io *w, int revents)
 		arm(c, HANGUP_S);
 }
 
+/* A pager may stop at the end of a log for as long as in the middle. */
+static bool
+is_reading_stream(const struct conn *c)
+{
+	return (c->phase == CONN_HEAD || c->phase == CONN_LAST) &&
+	       c->streamed && conn_waiting_bytes(c) > 0;
+}
+
 static void
 on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct conn *c = container_of(w, struct conn, timer);
 
 	(void)revents;
+	if (is_reading_stream(c)) {
+		arm(c, IDLE_S);
+		return;
+	}
 	switch (c->phase) {
 	case CONN_HEAD:
 		if (http_parser_midway(c->parser) && !c->eof)

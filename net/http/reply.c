@@ -195,8 +195,7 @@ http_stream(struct http_server *s, uint64_t request_id,
 		begin_stream(c, content_type);
 	put_piece(c, piece, len);
 	conn_poke(c);
-	c->full = conn_waiting_bytes(c) > HTTP_QUEUE_MAX;
-	return !c->full;
+	return !http_is_behind(s, request_id, HTTP_QUEUE_MAX);
 }
 
 bool

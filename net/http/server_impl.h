@@ -75,7 +75,8 @@ struct conn {
 	bool asked;	/* request() was called */
 	bool paused;	/* body() wants no more for now */
 	bool streaming; /* the header of a streamed response is sent */
-	bool full;	/* http_stream() returned false */
+	bool streamed;	/* the last complete response was a stream */
+	bool full;	/* http_stream() returns false, until drained() */
 	bool keep_alive;
 	unsigned minor; /* HTTP/1.minor */
 };

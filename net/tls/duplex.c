@@ -3,8 +3,8 @@
 
 #include <errno.h>
 #include <linux/sockios.h>
+#include <linux/tcp.h>
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <poll.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -12,6 +12,7 @@
 
 #include "core/base/buf.h"
 #include "core/base/mem.h"
+#include "exec/os/clock.h"
 #include "net/tls/chain.h"
 #include "net/tls/half_close.h"
 
@@ -25,6 +26,7 @@
 /* A peer is lost if it has answered nothing for this long and this often. */
 #define LOST_MS 7000
 #define LOST_TRIES 3
+#define SILENT_MS 20000 /* without a packet; four times a node's keepalive */
 #define LOOK_MS 1000
 
 struct duplex {
@@ -44,8 +46,10 @@ struct duplex {
 	char down[PIECE_MAX]; /* decrypted, from offset down_at */
 	size_t down_at, down_len;
 	bool heard_end, shut;
-	bool deaf;  /* deaf: nothing reads the socket's other end */
-	bool moved; /* something happened in this turn */
+	bool deaf;	  /* deaf: nothing reads the socket's other end */
+	bool moved;	  /* something happened in this turn */
+	uint32_t packets; /* received from the peer, the last one at heard_ms */
+	uint64_t heard_ms;
 	/* Without frames: */
 	bool plain;
 	struct records in;
@@ -298,19 +302,6 @@ feed_tls(struct duplex *d)
 
 /* ---- the loop -------------------------------------------------------- */
 
-/* A peer that has merely stopped reading still answers the kernel's probes. */
-static bool
-is_lost(int fd)
-{
-	struct tcp_info t;
-	socklen_t len = sizeof(t);
-
-	return getsockopt(fd, IPPROTO_TCP, TCP_INFO, &t, &len) == 0 &&
-	       t.tcpi_last_ack_recv > LOST_MS &&
-	       (t.tcpi_retransmits >= LOST_TRIES ||
-		t.tcpi_probes >= LOST_TRIES);
-}
-
 /* Keepalive finds a lost peer only while there is nothing to send. */
 static bool
 is_sending(int fd)
@@ -318,6 +309,39 @@ is_sending(int fd)
 	int bytes = 0;
 
 	return ioctl(fd, SIOCOUTQ, &bytes) == 0 && bytes > 0;
+}
+
+/*
+ * The kernel probes a peer that does not read ever more rarely, in the end
+ * every two minutes. But a node sends keepalive packets of its own, unless it
+ * has data to send, too, which we do not take.
+ */
+static bool
+is_silent(struct duplex *d, const struct tcp_info *t)
+{
+	uint64_t now = clock_mono_ms();
+	int unread = 0;
+
+	if (d->plain || t->tcpi_segs_in != d->packets ||
+	    !is_sending(d->tls_fd) || ioctl(d->tls_fd, SIOCINQ, &unread) < 0 ||
+	    unread > 0 || d->heard_ms == 0)
+		d->heard_ms = now;
+	d->packets = t->tcpi_segs_in;
+	return now - d->heard_ms > SILENT_MS;
+}
+
+/* A peer that has merely stopped reading still answers the kernel's probes. */
+static bool
+is_lost(struct duplex *d)
+{
+	struct tcp_info t = { 0 };
+	socklen_t len = sizeof(t);
+
+	if (getsockopt(d->tls_fd, IPPROTO_TCP, TCP_INFO, &t, &len) < 0)
+		return false;
+	return is_silent(d, &t) || (t.tcpi_last_ack_recv > LOST_MS &&
+				    (t.tcpi_retransmits >= LOST_TRIES ||
+				     t.tcpi_probes >= LOST_TRIES));
 }
 
 static void
@@ -340,7 +364,7 @@ wait_for_more(struct duplex *d)
 		v[1].fd = -1;
 	if (v[0].events == 0)
 		v[0].fd = -1;
-	if (is_lost(d->tls_fd)) /* the next turn finds the end */
+	if (is_lost(d)) /* the next turn finds the end */
 		(void)shutdown(d->tls_fd, SHUT_RDWR);
 	(void)poll(v, ARRAY_LEN(v), is_sending(d->tls_fd) ? LOOK_MS : -1);
 	if (may_leave && (v[1].revents & (POLLHUP | POLLERR)) != 0)

@@ -22,6 +22,8 @@
 /* A followed log waits this long for the old lines of a silent node. Those of
  * release 0.2.0 never say that they have caught up. */
 #define BEHIND_MS 2000
+/* For the session of a node that is not down, as after a change of leader. */
+#define SESSION_MS 10000
 
 /* ---- bookkeeping -------------------------------------------------------- */
 
@@ -189,7 +191,11 @@ send_requests(struct node *n, const struct log_read *r,
 		.credit = credit_each(r),
 	};
 
-	if (p->behind && r->past.count > 0) {
+	if (p->was_lost && (p->mark_count > 0 || !p->behind)) {
+		body.since_ns = p->mark_count > 0 ? p->mark_ns : r->began_ns;
+		body.tail = -1;
+	}
+	if (p->with_past) {
 		body.past = r->past.v[0];
 		body.more_past =
 			(struct strings){ r->past.v + 1, r->past.count - 1 };
@@ -228,20 +234,50 @@ open_stream(struct node *n, const struct log_read *r, struct log_part *p)
 	p->owed = 0;
 	p->room = credit_each(r) + ROOM_SLACK;
 	p->heard_ms = n->now.mono_ms;
+	p->repeats = p->was_lost ? p->mark_count : 0;
+}
+
+/* The part's node has no session. */
+static void
+miss(struct node *n, struct log_read *r, struct log_part *p,
+     struct task_span tasks)
+{
+	bool down = is_down(n, p->node_id);
+
+	if (p->behind && !down && n->now.mono_ms < p->heard_ms + SESSION_MS)
+		return;
+	if (p->behind && !p->was_lost && !p->only_past)
+		merge_put_last_lines(n, r, p, tasks);
+	p->behind = false;
+	/* Nothing follows, unless the host returns. */
+	if (r->task_id != NULL && down)
+		r->options.follow = false;
+	p->finished = !r->options.follow || p->only_past;
+	if (p->finished && (p->was_lost || !p->only_past))
+		note_why(n, r, p->node_id,
+			 p->was_lost ? "disconnected unexpectedly"
+				     : "is not available");
 }
 
 static void
 ask(struct node *n, struct log_read *r, struct log_part *p,
-    const struct task *const *tasks, size_t count)
+    struct task_span tasks)
 {
-	struct log_request *v;
-	uint32_t found;
+	struct log_request *v = NULL;
+	uint32_t found = 0;
 
-	if (p->finished || p->only_past)
+	if (p->finished)
 		return;
-	found = requests_of(n, r, p, tasks, count, &v);
-	if (found == 0)
+	if (!p->only_past)
+		found = requests_of(n, r, p, tasks.v, tasks.count, &v);
+	if (found == 0 && !(p->with_past && p->stream == 0)) {
+		p->behind &= p->stream != 0;
 		return;
+	}
+	if (p->stream == 0 && !dispatch_route(n, p->node_id, &p->route)) {
+		miss(n, r, p, tasks);
+		return;
+	}
 	if (found > LOG_SOURCES_MAX) {
 		note_why(n, r, p->node_id,
 			 "has more than " TEXT_OF(
@@ -249,33 +285,9 @@ ask(struct node *n, struct log_read *r, struct log_part *p,
 						  "fewer");
 		found = LOG_SOURCES_MAX;
 	}
-	if (p->stream == 0) {
-		if (!dispatch_route(n, p->node_id, &p->route)) {
-			/* Nothing follows, unless the host returns. */
-			if (r->task_id != NULL && is_down(n, p->node_id))
-				r->options.follow = false;
-			p->finished = !r->options.follow;
-			if (p->finished)
-				note_why(n, r, p->node_id, "is not available");
-			if (p->behind)
-				merge_put_last_lines(
-					n, r, p,
-					(struct task_span){ tasks, count });
-			p->behind = false;
-			return;
-		}
+	if (p->stream == 0)
 		open_stream(n, r, p);
-	}
 	send_requests(n, r, p, v, found);
-}
-
-static void
-ask_past(struct node *n, struct log_read *r, struct log_part *p)
-{
-	if (!dispatch_route(n, p->node_id, &p->route))
-		return;
-	open_stream(n, r, p);
-	send_requests(n, r, p, NULL, 0);
 }
 
 static bool
@@ -301,9 +313,26 @@ tasks_of_stack(struct node *n, const struct log_read *r)
 }
 
 static struct task_span
+tasks_by_id(struct node *n, const struct strings *ids)
+{
+	LIST_OF(const struct task *) found = { 0 };
+
+	for (uint32_t i = 0; i < ids->count; i++) {
+		const struct task *t =
+			state_get(n->state, OBJECT_TASK, ids->v[i]);
+
+		if (t != NULL)
+			*array_push(&found, &n->step.arena) = t;
+	}
+	return (struct task_span){ found.v, found.count };
+}
+
+static struct task_span
 tasks_of(struct node *n, const struct log_read *r, const struct task **one)
 {
 	*one = NULL;
+	if (r->task_ids.count > 0)
+		return tasks_by_id(n, &r->task_ids);
 	if (r->stack.name != NULL)
 		return tasks_of_stack(n, r);
 	if (r->service_id != NULL)
@@ -338,18 +367,22 @@ pass_on(struct node *n, struct log_read *r)
 {
 	owned(buf_fini) struct buf lines = { 0 };
 
-	merge_take(r, &lines);
-	if (lines.len > 0)
-		effect_stream(n, r->request_id,
-			      r->options.raw ? STREAM_RAW : STREAM_FRAMES,
-			      lines.p, lines.len);
+	do {
+		buf_clear(&lines);
+		merge_take(r, &lines);
+		if (lines.len > 0)
+			effect_stream(n, r->request_id,
+				      r->options.raw ? STREAM_RAW
+						     : STREAM_FRAMES,
+				      lines.p, lines.len);
+	} while (lines.len >= MERGE_BYTES);
 	give_credit(n, r);
 	/* Most nodes of a large cluster have nothing, and only slow the merge.
 	 */
 	list_each_safe (it, tmp, &r->parts) {
 		struct log_part *p = container_of(it, struct log_part, link);
 
-		if (p->only_past && p->stream == 0 && p->at == p->queue.len)
+		if (p->only_past && p->finished && p->at == p->queue.len)
 			part_free(p);
 	}
 }
@@ -439,8 +472,11 @@ advance(struct node *n, struct log_read *r)
 		r->busy = false;
 		pass_on(n, r);
 	}
-	list_each (it, &r->parts)
-		open |= container_of(it, struct log_part, link)->stream != 0;
+	list_each (it, &r->parts) {
+		struct log_part *p = container_of(it, struct log_part, link);
+
+		open |= p->stream != 0 || p->behind;
+	}
 	if (!open)
 		end_read(n, r);
 }
@@ -456,6 +492,11 @@ read_new(struct node *n, const struct request *q,
 
 	r->request_id = q->id;
 	r->options = *options;
+	r->began_ns = options->since_ns > n->now.wall_ns ? options->since_ns
+							 : n->now.wall_ns;
+	for (size_t i = 0; !options->follow && i < sel->count; i++)
+		*array_push(&r->task_ids, &r->arena) =
+			arena_strdup(&r->arena, sel->tasks[i]->head.id);
 	r->past = strings_copy(&sel->past, &r->arena);
 	if (options->follow) {
 		r->service_id = mem_strdup(sel->service_id);
@@ -511,10 +552,9 @@ logs_read(struct node *n, const struct request *q,
 		struct log_part *p = container_of(it, struct log_part, link);
 
 		p->behind = true;
-		if (p->only_past)
-			ask_past(n, r, p);
-		else
-			ask(n, r, p, sel->tasks, sel->count);
+		p->heard_ms = n->now.mono_ms;
+		p->with_past = r->past.count > 0;
+		ask(n, r, p, (struct task_span){ sel->tasks, sel->count });
 	}
 	r->busy = false;
 	advance(n, r);
@@ -534,7 +574,9 @@ join(struct node *n, struct log_read *r, const struct change *c)
 		return;
 	p = part_of_node(r, after->node_id);
 	p->finished = false;
-	ask(n, r, p, &after, 1);
+	if (p->stream != 0 ||
+	    !p->was_lost) /* else check_nodes() asks for all */
+		ask(n, r, p, (struct task_span){ &after, 1 });
 }
 
 void
@@ -564,6 +606,7 @@ part_cut(struct node *n, struct log_read *r, struct log_part *p,
 	note_why(n, r, p->node_id, why);
 	send_to(n, p, MESSAGE_LOGS_STOP, &(struct logs_body){});
 	p->stream = 0;
+	p->behind = false;
 	p->finished = true;
 	advance(n, r);
 }
@@ -595,12 +638,12 @@ logs_on_piece(struct node *n, const struct sender *from,
 	p->room -= b->piece.len;
 	p->heard_ms = n->now.mono_ms;
 	if (b->caught_up)
-		p->behind = false;
+		p->behind = p->with_past = false;
 	if (b->last) {
 		if (!str_empty(b->why))
 			note_why(n, r, p->node_id, b->why);
 		p->stream = 0;
-		p->behind = false;
+		p->behind = p->with_past = false;
 		p->finished = true;
 	}
 	advance(n, r);
@@ -622,21 +665,13 @@ logs_room(struct node *n, uint64_t request_id, bool room)
 
 /* ---- lost nodes and clients --------------------------------------------- */
 
-/* The node is no longer connected. A followed log continues when it is back. */
+/* The node is no longer connected. When it is back, it goes on at its mark. */
 static void
-part_lost(struct node *n, struct log_read *r, struct log_part *p)
+part_lost(struct node *n, struct log_part *p)
 {
 	p->stream = 0;
-	p->behind = false;
-	if (r->options.follow && p->only_past)
-		return;
-	if (r->options.follow) {
-		r->options.since_ns = n->now.wall_ns;
-		r->options.tail = -1;
-		return;
-	}
-	p->finished = true;
-	note_why(n, r, p->node_id, "disconnected unexpectedly");
+	p->was_lost = true;
+	p->heard_ms = n->now.mono_ms;
 }
 
 static bool
@@ -658,7 +693,7 @@ logs_route_down(struct node *n, const struct route *route)
 				container_of(at, struct log_part, link);
 
 			if (p->stream != 0 && route_is(&p->route, route))
-				part_lost(n, r, p);
+				part_lost(n, p);
 		}
 		advance(n, r);
 	}
@@ -679,11 +714,12 @@ check_nodes(struct node *n, struct log_read *r)
 
 		if (p->stream != 0 && (!dispatch_route(n, p->node_id, &now) ||
 				       !route_is(&p->route, &now)))
-			part_lost(n, r, p);
+			part_lost(n, p);
 		if (p->stream == 0)
-			ask(n, r, p, tasks.v, tasks.count);
-		if (r->options.follow && p->at == p->queue.len &&
-		    p->owed == 0 && n->now.mono_ms >= p->heard_ms + BEHIND_MS)
+			ask(n, r, p, tasks);
+		if (r->options.follow && p->stream != 0 &&
+		    p->at == p->queue.len && p->owed == 0 &&
+		    n->now.mono_ms >= p->heard_ms + BEHIND_MS)
 			p->behind = false;
 	}
 	r->busy = false;

@@ -5,7 +5,8 @@
  * only send as many bytes as it was given credit for, and gets more as the
  * client reads. So a long log fills neither memory nor the link that also
  * carries the session. The leader puts the lines of all nodes into the order of
- * their times (logs_merge.c).
+ * their times (logs_merge.c). If a node loses its session, it goes on after its
+ * last line; if the leader changes, the client asks again.
  *
  * A cluster of one node needs this only for a stack: see watch.c.
  */

@@ -18,9 +18,16 @@ struct log_part {
 	 * removed ones. They are not followed, and may be missing. */
 	bool only_past;
 	/* The node is sending old lines, so the other parts wait for its next
-	 * one. Since heard_ms it has had credit, but sent nothing. */
+	 * one. Since heard_ms it has had credit, but sent nothing; or it has
+	 * had no session. */
 	bool behind;
 	uint64_t heard_ms;
+	bool with_past; /* it has yet to send the logs of removed tasks */
+	bool was_lost;	/* a stream has ended with its session */
+	/* The time of its newest line, and the number of lines with that time.
+	 * A new stream begins there; repeats of them are yet to be left out. */
+	int64_t mark_ns;
+	uint64_t mark_count, repeats;
 	struct buf queue; /* valid frames with times; those from at on wait */
 	size_t at;
 	struct log_frame next; /* the one at at, if any waits */
@@ -31,9 +38,11 @@ struct log_read {
 	uint64_t request_id;
 	/* With follow: the service or task whose containers are added. */
 	char *service_id, *task_id;
-	struct log_stack stack; /* with follow: likewise */
-	struct strings past;	/* see struct log_selection */
-	struct arena arena;	/* has these two */
+	struct log_stack stack;	 /* with follow: likewise */
+	struct strings past;	 /* see struct log_selection */
+	struct strings task_ids; /* without follow */
+	struct arena arena;	 /* has these three */
+	int64_t began_ns;
 	struct log_options options;
 	bool full; /* the client reads too slowly */
 	bool last; /* with follow: all nodes know that no task will be added */
@@ -51,7 +60,10 @@ bool merge_put(struct log_part *p, struct bytes piece);
 void merge_put_last_lines(struct node *n, const struct log_read *r,
 			  struct log_part *p, struct task_span tasks);
 /* Appends the lines that no part can precede any more, as the client wants
- * them, and adds their bytes to what the parts are owed. */
+ * them, and adds their bytes to what the parts are owed. Stops after
+ * MERGE_BYTES, so that no line is spread over two messages to another manager:
+ * the reason for a break can then follow any of them. */
+#define MERGE_BYTES (FOREIGN_PIECE_MAX / 2)
 void merge_take(struct log_read *r, struct buf *out);
 
 #endif

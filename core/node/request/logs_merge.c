@@ -27,19 +27,41 @@ look(struct log_part *p)
 	check(valid);
 }
 
+/* Returns false if an earlier stream has had the line. */
+static bool
+advance_mark(struct log_part *p, int64_t time_ns)
+{
+	if (p->repeats > 0 && time_ns <= p->mark_ns) {
+		p->repeats -= time_ns == p->mark_ns;
+		return false;
+	}
+	p->repeats = 0;
+	if (time_ns > p->mark_ns) {
+		p->mark_ns = time_ns;
+		p->mark_count = 0;
+	}
+	p->mark_count += time_ns == p->mark_ns;
+	return true;
+}
+
 bool
 merge_put(struct log_part *p, struct bytes piece)
 {
+	size_t had = p->queue.len;
 	struct log_frame f;
 
-	for (size_t at = 0; at < piece.len; at += f.len)
-		if (!log_frame_read(piece.p + at, piece.len - at, &f))
+	for (size_t at = 0; at < piece.len; at += f.len) {
+		if (!log_frame_read(piece.p + at, piece.len - at, &f)) {
+			p->queue.len = had;
 			return false;
-	if (piece.len == 0)
-		return true;
+		}
+		if (advance_mark(p, f.time_ns))
+			buf_put(&p->queue, piece.p + at, f.len);
+		else
+			p->owed += f.len;
+	}
 	buf_drop(&p->queue, p->at);
 	p->at = 0;
-	buf_put(&p->queue, piece.p, piece.len);
 	look(p);
 	return true;
 }
@@ -53,7 +75,7 @@ oldest(struct log_read *r)
 	list_each (it, &r->parts) {
 		struct log_part *p = container_of(it, struct log_part, link);
 
-		if (!has_next(p) && p->stream != 0 && p->behind)
+		if (!has_next(p) && p->behind)
 			return NULL;
 		if (has_next(p) &&
 		    (best == NULL || p->next.time_ns < best->next.time_ns))
@@ -67,7 +89,7 @@ merge_take(struct log_read *r, struct buf *out)
 {
 	struct log_part *p;
 
-	while ((p = oldest(r)) != NULL) {
+	while (out->len < MERGE_BYTES && (p = oldest(r)) != NULL) {
 		size_t skip = OUTPUT_HEAD +
 			      (r->options.timestamps ? 0 : p->next.time_len);
 		char head[OUTPUT_HEAD];

@@ -365,7 +365,8 @@ static void
 begin_logs(struct node *n, const struct request *r,
 	   const struct log_selection *sel, struct log_options *options)
 {
-	options->raw = sel->tty;
+	/* Without frames, a stream cannot say why it ends. */
+	options->raw = sel->tty && !request_query_bool(r, "frames");
 	if (sel->service_id == NULL && sel->stack.name == NULL &&
 	    sel->count == 0)
 		options->follow = false; /* the service is gone */

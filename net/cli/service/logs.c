@@ -21,11 +21,12 @@
 #include "net/cli/time_flag.h"
 #include "core/protocol/log_frame.h"
 
-#define FRAME_MAX 16777216 /* bytes of a frame */
-#define TASKS_MAX 65536	   /* with cached names */
-#define DETAILS_MAX 256	   /* k=v pairs of a line */
+#define FRAME_MAX 16777216	/* bytes of a frame */
+#define TASKS_MAX 65536		/* with cached names */
+#define LINE_MAX_BYTES 16777216 /* of a line whose parts are joined */
+#define DETAILS_MAX 256		/* k=v pairs of a line */
 
-/* A stream that is followed is asked for again when the leader changes. The new
+/* A stream is asked for again when the leader changes. The new
  * one begins earlier, and the lines that were printed are left out. */
 #define AGAIN "try again"
 #define AGAIN_MAX 60 /* attempts without a line */
@@ -36,6 +37,8 @@
 struct speaker {
 	const char *task_id, *node_id, *prefix;
 	struct log_mark mark;
+	/* Of stdout and stderr: the parts of a long line, as it is printed. */
+	struct buf lines[2];
 };
 
 struct logs {
@@ -48,12 +51,18 @@ struct logs {
 	FILE *last;	   /* the stream written to last */
 	struct speaker *speakers;
 	size_t speaker_count, speaker_cap;
+	/* The details of the last line, and what they say. */
+	struct buf heard, others;
+	struct speaker *speaker;
+	struct speaker anybody; /* if there are no details, or too many tasks */
 	/* Parameters of the request; the first two may be NULL. */
 	const char *since, *until, *tail;
 	const char *services; /* of a stack, with commas; NULL: all */
-	bool resumes;	 /* under a new leader; lines then need their times */
-	bool cut;	 /* the leader changed, and no line has arrived since */
-	bool answered;	 /* the current stream has had a line */
+	bool resumes;  /* under a new leader; lines then need times and details
+			*/
+	bool unframed; /* the output of a terminal comes as it is */
+	bool cut;      /* the leader changed, and no line has arrived since */
+	bool answered; /* the current stream has had a line */
 	bool of_service; /* its removed tasks are asked for, too */
 	bool got;	 /* any piece of the log has arrived */
 	struct err *e;
@@ -135,23 +144,14 @@ speaker_of(struct logs *l, const struct details *d)
 			return s;
 	}
 	if (l->speaker_count == TASKS_MAX)
-		return NULL;
+		return &l->anybody;
 	l->speakers = mem_grow(l->speakers, l->speaker_count, &l->speaker_cap,
 			       sizeof(*l->speakers));
 	s = &l->speakers[l->speaker_count++];
 	*s = (struct speaker){ .task_id = arena_strdup(a, d->task_id) };
 	s->node_id = arena_strdup(a, d->node_id);
-	s->prefix = make_prefix(l, d);
+	s->prefix = l->raw ? NULL : make_prefix(l, d);
 	return s;
-}
-
-static bool
-is_repeated(struct speaker *s, const char *time, const char *line, size_t len)
-{
-	int64_t ns;
-
-	return s != NULL && time_parse(time, &ns) &&
-	       !log_mark_advance(&s->mark, ns, line, len);
 }
 
 /* ---- details: "k=v,k=v", URL-encoded --------------------------------- */
@@ -221,72 +221,143 @@ parse_details(char *text, struct details *ret)
 
 /* ---- lines ----------------------------------------------------------- */
 
-/* Cuts off and returns the word before the next blank. Returns NULL if there is
- * no blank. */
-static char *
-take_word(char **s)
+struct span {
+	const char *p;
+	size_t len;
+};
+
+/* Moves the next word and its blank from *text to *ret. Returns false if there
+ * is no blank. */
+static bool
+take_word(struct span *text, struct span *ret)
 {
-	char *word = *s, *blank = strchr(word, ' ');
+	const char *blank = memchr(text->p, ' ', text->len);
 
 	if (blank == NULL)
-		return NULL;
-	*blank = '\0';
-	*s = blank + 1;
-	return word;
+		return false;
+	*ret = (struct span){ text->p, (size_t)(blank + 1 - text->p) };
+	text->p += ret->len;
+	text->len -= ret->len;
+	return true;
 }
 
-static int
-put_line(struct logs *l, FILE *to, const char *payload, size_t len)
+/* Sets l->speaker and l->others. Most lines have the details of the last. */
+static void
+hear(struct logs *l, struct span details)
 {
-	char *text = mem_new(len + 1), *message = text, *details;
-	const char *time = "";
-	struct speaker *speaker;
+	owned(buf_fini) struct buf text = { 0 };
 	struct details d;
 
-	memcpy(text, payload, len);
-	if (l->timestamps || l->resumes)
-		time = take_word(&message);
-	details = time != NULL ? take_word(&message) : NULL;
-	if (details == NULL) {
-		mem_free(text);
-		return err_set(l->e, -EPROTO, "invalid context in log message");
+	if (details.len == 0) {
+		l->speaker = &l->anybody;
+		return;
 	}
-	parse_details(details, &d);
-	speaker = speaker_of(l, &d);
-	len -= (size_t)(message - text);
-	l->cut = false;
-	l->answered = true;
-	if (l->resumes && is_repeated(speaker, time, message, len)) {
-		buf_fini(&d.others);
-		mem_free(text);
-		return 0;
-	}
-	if (l->timestamps) {
-		cli_put(to, time);
-		fputc(' ', to);
-	}
-	fputs(speaker != NULL ? speaker->prefix : "", to);
-	if (l->details) {
-		cli_put(to, buf_cstr(&d.others));
-		fputc(' ', to);
-	}
-	/* The message may contain NULs, so write it by length. */
-	fwrite(message, 1, len, to);
-	buf_fini(&d.others);
-	mem_free(text);
-	return 0;
+	if (details.len == l->heard.len &&
+	    memcmp(details.p, l->heard.p, details.len) == 0)
+		return;
+	buf_clear(&l->heard);
+	buf_put(&l->heard, details.p, details.len);
+	buf_put(&text, details.p, details.len - 1);
+	buf_putc(&text, '\0');
+	parse_details(text.p, &d);
+	l->speaker = speaker_of(l, &d);
+	buf_fini(&l->others);
+	l->others = d.others;
 }
 
-static int
-put_frame(struct logs *l, unsigned stream, const char *payload, size_t len)
+static bool
+is_repeated(struct logs *l, struct span time, struct span message)
 {
-	FILE *to = stream == OUTPUT_STDERR ? l->cli->err : l->cli->out;
+	char text[TIME_TEXT_MAX] = "";
+	int64_t ns;
 
+	memcpy(text, time.p, min_u64(time.len, sizeof(text)) - 1);
+	return l->speaker != &l->anybody && time_parse(text, &ns) &&
+	       !log_mark_advance(&l->speaker->mark, ns, message.p, message.len);
+}
+
+static void
+put_head(struct logs *l, struct span time, struct span details, struct buf *out)
+{
+	owned(arena_fini) struct arena a = { 0 };
+
+	if (l->timestamps)
+		buf_puts(out,
+			 cli_clean(&a, arena_strndup(&a, time.p, time.len)));
+	buf_puts(out, str_or(l->speaker->prefix, ""));
+	if (l->details && l->raw)
+		buf_put(out, details.p, details.len);
+	else if (l->details)
+		buf_printf(out, "%s ", cli_clean(&a, buf_cstr(&l->others)));
+}
+
+/* The last line of a task may lack its newline, but a prefix begins a line. */
+static void
+print_line(struct logs *l, struct buf *line, bool err)
+{
+	FILE *to = err ? l->cli->err : l->cli->out;
+
+	if (line->len == 0)
+		return;
 	/* Both streams may go to the same pipe, but only stdout is buffered:
 	 * flush to keep the order. */
 	if (to != l->last && l->last != NULL)
 		(void)fflush(l->last);
 	l->last = to;
+	if (!l->raw && line->p[line->len - 1] != '\n')
+		buf_putc(line, '\n');
+	fwrite(line->p, 1, line->len, to);
+	buf_fini(line);
+}
+
+static bool
+has_times(const struct logs *l)
+{
+	return l->timestamps || l->resumes;
+}
+
+static bool
+has_details(const struct logs *l)
+{
+	return l->details || l->resumes;
+}
+
+/* The parts of a long line wait for the last one: lines of other tasks may come
+ * between them. */
+static int
+put_line(struct logs *l, bool err, struct span text)
+{
+	struct span time = { "", 0 }, details = { "", 0 };
+	struct buf *line;
+
+	if ((has_times(l) && !take_word(&text, &time)) ||
+	    (has_details(l) && !take_word(&text, &details)))
+		return err_set(l->e, -EPROTO, "invalid context in log message");
+	hear(l, details);
+	l->cut = false;
+	l->answered = true;
+	if (l->resumes && is_repeated(l, time, text))
+		return 0;
+	line = &l->speaker->lines[err];
+	if (line->len == 0)
+		put_head(l, time, details, line);
+	buf_put(line, text.p, text.len);
+	if (text.len < LOG_PART_MIN || text.p[text.len - 1] == '\n' ||
+	    line->len >= LINE_MAX_BYTES)
+		print_line(l, line, err);
+	return 0;
+}
+
+static void
+print_rest(struct logs *l, struct speaker *s)
+{
+	print_line(l, &s->lines[0], false);
+	print_line(l, &s->lines[1], true);
+}
+
+static int
+put_frame(struct logs *l, unsigned stream, const char *payload, size_t len)
+{
 	if (stream == OUTPUT_ERROR) {
 		l->cut = l->resumes && len >= strlen(AGAIN) &&
 			 memcmp(payload + len - strlen(AGAIN), AGAIN,
@@ -294,11 +365,8 @@ put_frame(struct logs *l, unsigned stream, const char *payload, size_t len)
 		return err_set(l->e, -EPROTO, "Error grabbing logs: %.*s",
 			       (int)min_u64(len, 300), payload);
 	}
-	if (l->raw) {
-		fwrite(payload, 1, len, to);
-		return 0;
-	}
-	return put_line(l, to, payload, len);
+	return put_line(l, stream == OUTPUT_STDERR,
+			(struct span){ payload, len });
 }
 
 /* Handles all complete frames. */
@@ -332,8 +400,14 @@ on_piece(void *ctx, const void *p, size_t len)
 {
 	struct logs *l = ctx;
 
+	/* Release 0.2.0 ignores "frames", so this is the digit of a time. */
+	if (l->tty && l->resumes && !l->got && len > 0 &&
+	    *(const uint8_t *)p > OUTPUT_ERROR) {
+		l->unframed = true;
+		return false;
+	}
 	l->got |= len > 0;
-	if (l->tty) { /* a TTY's output has no frames */
+	if (l->unframed) {
 		fwrite(p, 1, len, l->cli->out);
 	} else {
 		buf_put(&l->in, p, len);
@@ -400,16 +474,15 @@ stream(struct logs *l, const struct parsed *p, const char *path)
 				   .piece = on_piece,
 				   .ctx = l,
 				   .reader = fileno(l->cli->out) };
-	bool details = l->details || !l->raw;
 	int rc;
 
 	x.path = cli_path(l->cli, path, "stdout", "1", "stderr", "1", "since",
 			  l->since, "until", l->until, "timestamps",
-			  l->timestamps || l->resumes ? "1" : NULL, "follow",
+			  has_times(l) ? "1" : NULL, "follow",
 			  flag_bool(p, "follow") ? "1" : NULL, "tail", l->tail,
-			  "details", details ? "1" : NULL, "removed",
+			  "details", has_details(l) ? "1" : NULL, "removed",
 			  l->of_service ? "1" : NULL, "services", l->services,
-			  NULL);
+			  "frames", l->tty && l->resumes ? "1" : NULL, NULL);
 	rc = cli_exchange(l->cli, &x, &body, l->e);
 	buf_fini(&body);
 	return l->rc != 0 ? l->rc : rc;
@@ -462,9 +535,12 @@ stream_on(struct logs *l, const struct parsed *p, const char *path)
 	if (rc != 0)
 		return rc;
 	l->tail = flag_str(p, "tail");
-	l->resumes = flag_bool(p, "follow") && !l->raw && !l->tty;
 	for (;;) {
 		rc = stream(l, p, path);
+		if (l->unframed && l->resumes) {
+			l->resumes = false;
+			continue;
+		}
 		left = l->answered ? AGAIN_MAX : left - 1;
 		if (rc == 0 || rc == -ENOENT || !l->cut || left == 0 ||
 		    l->cli->out_errno != 0)
@@ -495,8 +571,13 @@ stream_removed(struct logs *l, const struct parsed *p, const char *name)
 static int
 end(struct logs *l, int rc)
 {
+	for (size_t i = 0; i < l->speaker_count; i++)
+		print_rest(l, &l->speakers[i]);
+	print_rest(l, &l->anybody);
 	names_fini(&l->names);
 	mem_free(l->speakers);
+	buf_fini(&l->heard);
+	buf_fini(&l->others);
 	buf_fini(&l->in);
 	return rc == 0 ? CLI_OK : cli_fail_err(l->cli, l->e);
 }
@@ -510,6 +591,7 @@ logs_of_tasks(struct cli *cli, const struct parsed *p, struct err *e)
 			  .details = flag_bool(p, "details"),
 			  .no_trunc = flag_bool(p, "no-trunc"),
 			  .no_task_ids = flag_bool(p, "no-task-ids"),
+			  .resumes = true,
 			  .e = e };
 
 	if (!l.raw && !flag_bool(p, "no-resolve"))
@@ -632,7 +714,8 @@ find_container(struct logs *l, const char *ref, const char **ret_path)
 	if (rc != 0)
 		return rc;
 	l->raw = true;
-	l->tty = tree_bool(tree, "Config.Tty");
+	l->resumes = false;
+	l->unframed = tree_bool(tree, "Config.Tty");
 	json_decref(tree);
 	*ret_path = arena_printf(&l->cli->arena, "%s/logs", path);
 	return 0;
@@ -647,6 +730,7 @@ cmd_logs(struct cli *cli, const struct parsed *p)
 			  .names = { .cli = cli },
 			  .timestamps = flag_bool(p, "timestamps"),
 			  .details = flag_bool(p, "details"),
+			  .resumes = true,
 			  .e = &e };
 	int rc = find_container(&l, ref, &path);
 

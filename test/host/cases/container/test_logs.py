@@ -9,8 +9,9 @@ import time
 
 import archives
 from cluster import Cluster
+from data import IMAGE, load
 from node import (SANITIZED, SWARM, Background, Failed, Node, check, check_in,
-                  wait_for)
+                  long, wait_for)
 
 
 def box(n):
@@ -288,3 +289,36 @@ def test_following_goes_on_when_the_leader_dies():
             got = [int(line.rsplit(" ", 1)[1]) for line in
                    f.text().splitlines() if "line " in line]
         check(got[:450] == list(range(1, 451)), got)
+
+
+@long
+def test_a_large_log_is_complete_after_a_change_of_leader():
+    """For a slow reader, and for a terminal's output. $LOG_MB is its size."""
+    count = int(os.environ.get("LOG_MB", 20)) * 1000
+    with Cluster(managers=3, workers=1) as c:
+        load(c)
+        for name, lines, *flags in ("loud", count), ("tty", 20000, "--tty"):
+            c.hosts[0].create(
+                "--name", name, "--no-resolve-image", "--stop-grace-period=0s",
+                "--constraint", "node.role==worker", "--log-opt", "max-size=-1",
+                "--env", "PAD=" + "x" * 990, *flags, IMAGE, "sh", "-c",
+                f"busybox seq {lines} | busybox sed \"s/$/ $PAD/\"; sleep 1000")
+            wait_for("all is written", lambda: c.hosts[0].swarm(
+                "service", "logs", "--raw", "-n1", name).startswith(f"{lines} "),
+                600)
+            leader = c.leader()
+            with subprocess.Popen(
+                    [SWARM, "-H", c.followers()[0].host, "service", "logs",
+                     "--raw", name], stdout=subprocess.PIPE) as reader:
+                i = 0
+                for i, line in enumerate(reader.stdout, 1):
+                    if line.split() != [b"%d" % i, b"x" * 990]:
+                        reader.kill()
+                        check(False, (i, line))
+                    if i % 500 == 0:
+                        time.sleep(0.005)
+                    if i == lines // 3:
+                        leader.kill()
+            check((i, reader.returncode) == (lines, 0), (i, reader.returncode))
+            leader.start()
+            c.wait_ready()

@@ -180,6 +180,7 @@ T(an_unavailable_node_is_named_at_the_end)
 	pass(1000);
 	a = logs(0, false);
 	driver_says(0, "text", true);
+	pass(12000);
 	OK(a->ended);
 	OK(strstr(text_of(a), "text!warning") != NULL);
 	buf_drop(&a->body, 8 + 4 + 8);
@@ -219,7 +220,7 @@ T(a_node_that_fails_during_a_read_is_named_too)
 	driver_says(0, "text", true);
 	OK(!a->ended);
 	down(1);
-	pass(2000);
+	pass(12000);
 	OK(a->ended);
 	buf_drop(&a->body, 8 + 4 + 8);
 	OK(says(a, "disconnected unexpectedly"));
@@ -256,6 +257,35 @@ T(a_followed_log_gains_tasks_on_other_nodes_and_ends_with_the_service)
 	hosts_end();
 }
 
+static void
+cut_wires_of(size_t i)
+{
+	for (size_t w = 0; w < wire_count; w++)
+		if (wires[w].up &&
+		    (wires[w].a == &hosts[i] || wires[w].b == &hosts[i]))
+			wire_cut(&wires[w]);
+}
+
+T(a_node_goes_on_after_its_last_line_in_a_new_session)
+{
+	struct answer *a;
+
+	cluster(2);
+	a = logs(0, false);
+	driver_says_at(0, 9, "e", true);
+	driver_says_at(1, 1, "a", false);
+	driver_says_at(1, 2, "b", false);
+	cut_wires_of(1);
+	pass(10000);
+	EQ_STR(text_of(a), "ab");
+	driver_says_at(1, 2, "b", false);
+	driver_says_at(1, 2, "c", false);
+	driver_says_at(1, 3, "d", true);
+	OK(a->ended);
+	EQ_STR(text_of(a), "abcde");
+	hosts_end();
+}
+
 T(a_followed_node_that_returns_is_read_again)
 {
 	struct answer *a;
@@ -264,10 +294,7 @@ T(a_followed_node_that_returns_is_read_again)
 	cluster(2);
 	a = logs(0, true);
 	before = hosts[1].log_id;
-	for (size_t w = 0; w < wire_count; w++)
-		if (wires[w].up &&
-		    (wires[w].a == &hosts[1] || wires[w].b == &hosts[1]))
-			wire_cut(&wires[w]);
+	cut_wires_of(1);
 	pass(10000);
 	OK(!a->ended);
 	EQ(hosts[1].log_stops, 1);
@@ -466,7 +493,7 @@ T(the_last_lines_of_a_failed_task_outlive_its_host)
 	give(&hosts[1], &(struct event){ EVENT_RUNNER, .report = &r });
 	pass(1000);
 	down(1);
-	pass(1000);
+	pass(60000);
 	a = ask(0, OP_TASK_LOGS, id, NULL, "stdout=1");
 	OK(strstr(text_of(a), "no such table\ngiving up\n!warning") != NULL);
 	a = ask(0, OP_TASK_LOGS, id, NULL, "stdout=1&tail=1");

@@ -6,12 +6,13 @@
 #include "test/unit/net/cli/objects.h"
 
 #define DETAILS                                                                \
-	"com.docker.swarm.node.id=" NODE_ID                                    \
+	"1970-01-01T00:00:01.000000000Z com.docker.swarm.node.id=" NODE_ID     \
 	",com.docker.swarm.service.id=" SERVICE_ID                             \
 	",com.docker.swarm.task.id=task2222222222222222222222"
 #define LOG_PATH                                                               \
 	"GET "                                                                 \
-	"/services/web/logs?stdout=1&stderr=1&tail=all&details=1&removed=1"
+	"/services/web/logs?stdout=1&stderr=1&timestamps=1&tail=all&details=1" \
+	"&removed=1"
 
 static void
 frame(struct buf *b, char stream, const char *text)
@@ -64,10 +65,10 @@ T(logs_of_both_streams_keep_their_order_in_one_pipe)
 	char said[64] = "";
 	int pipes[2];
 
-	frame(&stream, 2, "1\n");
-	frame(&stream, 1, "2\n");
-	frame(&stream, 2, "3\n");
-	frame(&stream, 1, "4\n");
+	frame(&stream, 2, DETAILS " 1\n");
+	frame(&stream, 1, DETAILS " 2\n");
+	frame(&stream, 2, DETAILS " 3\n");
+	frame(&stream, 1, DETAILS " 4\n");
 	OK(pipe(pipes) == 0);
 	cli.test = &stream;
 	cli.out = fdopen(dup(pipes[1]), "w");
@@ -102,6 +103,25 @@ T(log_lines_are_prefixed_with_their_task)
 	EQ_STR(f.err, "web.1@box    | z=1,2 oops\n");
 	fake_fini(&f);
 	buf_fini(&stream);
+}
+
+T(the_parts_of_a_long_line_are_joined)
+{
+	owned(buf_fini) struct buf stream = { 0 };
+	owned(buf_fini) struct buf part = { 0 };
+	struct fake f;
+
+	buf_printf(&part, DETAILS " %0*d", LOG_PART_MAX, 0);
+	frame(&stream, 1, buf_cstr(&part));
+	frame(&stream, 1, DETAILS "x," LOG_DETAIL_SLOT "=web.2 no newline");
+	frame(&stream, 1, DETAILS " 1\n");
+	EQ(run_logs(&f, "service logs --no-task-ids web", LOG_PATH, &stream),
+	   0);
+	buf_clear(&part);
+	buf_printf(&part, "web.2@box    | no newline\nweb.1@box    | %0*d\n",
+		   LOG_PART_MAX + 1, 1);
+	OK(strcmp(f.out, buf_cstr(&part)) == 0);
+	fake_fini(&f);
 }
 
 T(a_removed_service_has_its_lines_or_is_unknown)
@@ -150,7 +170,7 @@ T(invalid_log_streams_are_refused)
 	buf_fini(&stream);
 }
 
-/* ---- a followed log whose leader changes --------------------------------- */
+/* ---- a log whose leader changes ------------------------------------------ */
 
 #define FOLLOW(since, tail)                                                    \
 	"GET /services/web/logs?stdout=1&stderr=1" since                       \
@@ -189,6 +209,12 @@ static const struct resumed {
 	{ "lines of one time", "service logs -f web", FOLLOW("", "all"),
 	  "a1p a2q a2q", FOLLOW("&since=115", "all"), "a2q a2q a2q a2r a3s a3t",
 	  "pqqqrst" },
+	{ "raw", "service logs -f --raw web", FOLLOW("", "all"), "a1p",
+	  FOLLOW("&since=55", "all"), "a1p a2q", "pq" },
+	{ "not followed", "service logs web", LOG_PATH, "a1p",
+	  "GET /services/web/logs?stdout=1&stderr=1&since=55&timestamps=1"
+	  "&tail=all&details=1&removed=1",
+	  "a1p a2q", "pq" },
 	{ "a task that is behind", "service logs -f web", FOLLOW("", "all"),
 	  "a1p b1q a9r", FOLLOW("&since=55", "all"), "a1p b1q b2s a9r c3t",
 	  "pqrst" },

@@ -66,6 +66,8 @@ T(a_stream_pauses_until_the_client_reads)
 		ssize_t n = recv(fd, piece, sizeof(piece), 0);
 
 		heard += n > 0 ? (size_t)n : 0;
+		/* A piece that was on its way must not cancel the call. */
+		OK(!http_stream(w.server, w.last_id, NULL, piece, 1));
 		turn();
 	}
 	EQ(w.drained, 1);
