@@ -11,6 +11,10 @@
 #include "core/base/err.h"
 #include "exec/os/spawn.h"
 
+/* A program that has changed its user must still be able to open /dev/stdout.
+ * Only processes that may trace it can reach its pipes. */
+#define OUTPUT_PIPE_MODE 0622
+
 struct runtime {
 	const char *program;
 	const char *run; /* directory RUN; the runtime's state is in RUN/runc */

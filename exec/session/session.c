@@ -16,6 +16,7 @@
 #include "core/base/buf.h"
 #include "core/base/mem.h"
 #include "exec/session/detach_keys.h"
+#include "exec/os/clock.h"
 #include "exec/os/fs.h"
 #include "exec/session/session_impl.h"
 #include "exec/runner/attach_barrier.h"
@@ -30,8 +31,10 @@
 #define CLIENT_BUFFER (1 << 20) /* so that it is woken up less often */
 #define MARGIN 16 /* for a frame's head, or keys that were held back */
 _Static_assert(MARGIN >= OUTPUT_HEAD && MARGIN >= DETACH_KEYS_MAX, "margin");
-/* After its end, for output of processes that it left behind. */
+/* After its end, for output of processes that it left behind. A slow client
+ * then still gets what the two pipes can hold. */
 #define DRAIN_MS 2000
+#define DRAIN_BYTES (2 << 20)
 #define HEARD_MS 5000 /* for the daemon to take the exit code */
 
 struct piece { /* data on their way, from offset at */
@@ -47,8 +50,10 @@ struct session {
 	int control; /* -1: the daemon is gone */
 	int pid_fd;  /* -1: the command has ended */
 	int code;
-	bool typed_all; /* the client sends nothing more */
-	bool accepted;	/* attach: it has its answer */
+	uint64_t ended_ms;
+	size_t late_bytes; /* of output that was read after the end */
+	bool typed_all;	   /* the client sends nothing more */
+	bool accepted;	   /* attach: it has its answer */
 	struct detach_keys keys;
 	struct piece up, down; /* to the command, to the client */
 };
@@ -175,6 +180,8 @@ read_command(struct session *s, int stream)
 		fs_closep(fd);
 		return;
 	}
+	if (s->pid_fd < 0)
+		s->late_bytes += (size_t)n;
 	if (s->client < 0 || !wants(s, stream))
 		return;
 	output_head_write(s->down.p, OUTPUT_STDOUT + stream, (size_t)n);
@@ -269,6 +276,7 @@ handle(struct session *s, const struct pollfd v[FDS])
 		(void)read_control(s);
 	if (v[PID].revents != 0) {
 		s->code = spawn_wait(s->command.pid);
+		s->ended_ms = clock_mono_ms();
 		fs_closep(&s->pid_fd);
 	}
 	if (v[INPUT].revents != 0)
@@ -297,22 +305,50 @@ has_output(const struct session *s)
 				  s->command.out[1] >= 0 || s->down.len > 0);
 }
 
+/* Returns the time for which more output is awaited; -1: without limit. */
+static int
+patience_ms(const struct session *s)
+{
+	if (s->pid_fd >= 0 || s->down.len > 0 || s->order.attach)
+		return -1;
+	return DRAIN_MS - (int)min_u64(clock_mono_ms() - s->ended_ms, DRAIN_MS);
+}
+
 static void
 pass_data(struct session *s)
 {
 	struct pollfd v[FDS];
 
 	while (s->pid_fd >= 0 || has_output(s)) {
-		bool waits =
-			s->pid_fd >= 0 || s->down.len > 0 || s->order.attach;
-		int n;
+		int ms = patience_ms(s), n;
 
+		if (ms == 0 && s->late_bytes > DRAIN_BYTES)
+			return;
 		watch(s, v);
-		n = poll(v, FDS, waits ? -1 : DRAIN_MS);
+		n = poll(v, FDS, ms);
 		if (n == 0)
-			return; /* something that it left behind is silent */
+			return;
 		if (n > 0)
 			handle(s, v);
+	}
+}
+
+/* Processes that the command left behind would die of SIGPIPE. They end with
+ * their container at the latest. */
+static void
+discard_output(struct session *s)
+{
+	int *out = s->command.out;
+
+	close_input(s);
+	while (out[0] >= 0 || out[1] >= 0) {
+		struct pollfd v[] = { { out[0], POLLIN, 0 },
+				      { out[1], POLLIN, 0 } };
+
+		(void)poll(v, ARRAY_LEN(v), -1);
+		for (int i = 0; i < 2; i++)
+			if (v[i].revents != 0)
+				read_command(s, i);
 	}
 }
 
@@ -441,6 +477,8 @@ exec_session_main(int argc, char **argv)
 		explain(s, &e);
 	}
 	end(s, why);
+	if (why == NULL && !s->order.attach)
+		discard_output(s);
 	arena_fini(&s->arena);
 	mem_free(s);
 	return 0;

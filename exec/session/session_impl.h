@@ -33,10 +33,15 @@ void exec_session_end_input(const struct exec_order *o);
 /* Returns the exit code for a command that could not be started. */
 int exec_session_code_of(const struct err *e);
 
+struct exec_container {
+	const char *probe;     /* describes the process of its health checks */
+	int root_fd;	       /* users are looked up in the files below it */
+	struct strings groups; /* that it adds to those of any user */
+};
 /* session_process.c: writes the description of the process for the runtime:
- * that of the container's health checks (probe), changed by config. The user is
- * looked up in the container's own files, below root_fd. */
-int exec_session_process(const char *probe, const struct exec_config *c,
-			 int root_fd, struct buf *ret, struct err *e);
+ * that of the container's health checks, changed by c. */
+int exec_session_process(const struct exec_container *in,
+			 const struct exec_config *c, struct buf *ret,
+			 struct err *e);
 
 #endif

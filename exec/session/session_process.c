@@ -98,20 +98,19 @@ drop_caps(json_t *process, const struct user_ids *u)
 }
 
 static int
-change_user(json_t *process, json_t *env, const char *spec, int root_fd,
-	    struct err *e)
+change_user(json_t *process, json_t *env, const char *spec,
+	    const struct exec_container *in, struct err *e)
 {
 	owned(arena_fini) struct arena a = { 0 };
-	const struct strings none = { 0 };
 	struct user_ids u;
 	int r;
 
 	if (str_empty(spec))
 		return 0;
-	r = passwd_resolve_in(root_fd, spec, &none, &a, &u, e);
+	r = passwd_resolve_in(in->root_fd, spec, &in->groups, &a, &u, e);
 	if (r == 0)
 		r = change_home(env, json_object_get(process, "user"), u.home,
-				root_fd, &a, e);
+				in->root_fd, &a, e);
 	if (r < 0)
 		return r;
 	(void)json_object_set_new(process, "user", user_json(&u));
@@ -151,11 +150,12 @@ strings_json(const struct strings *s)
 }
 
 static int
-change(json_t *process, const struct exec_config *c, int root_fd, struct err *e)
+change(json_t *process, const struct exec_config *c,
+       const struct exec_container *in, struct err *e)
 {
 	json_t *env = json_object_get(process, "env");
 
-	if (c->tty)
+	if (c->tty && index_of(env, "TERM") == json_array_size(env))
 		put_env(env, "TERM=xterm");
 	for (uint32_t i = 0; i < c->env.count; i++)
 		put_env(env, c->env.v[i]);
@@ -166,12 +166,13 @@ change(json_t *process, const struct exec_config *c, int root_fd, struct err *e)
 					  json_string(c->working_dir));
 	if (c->privileged)
 		give_all_caps(process);
-	return change_user(process, env, c->user, root_fd, e);
+	return change_user(process, env, c->user, in, e);
 }
 
 int
-exec_session_process(const char *probe, const struct exec_config *c,
-		     int root_fd, struct buf *ret, struct err *e)
+exec_session_process(const struct exec_container *in,
+		     const struct exec_config *c, struct buf *ret,
+		     struct err *e)
 {
 	owned(buf_fini) struct buf text = { 0 };
 	json_t *process;
@@ -179,13 +180,13 @@ exec_session_process(const char *probe, const struct exec_config *c,
 	int r;
 
 	/* It ends where the arguments belong. */
-	buf_printf(&text, "%s[]}", probe);
+	buf_printf(&text, "%s[]}", in->probe);
 	process = json_loadb(text.p, text.len, 0, NULL);
 	if (process == NULL)
 		return err_set(e, -EINVAL,
 			       "the description of the container's processes "
 			       "is damaged");
-	r = change(process, c, root_fd, e);
+	r = change(process, c, in, e);
 	out = r == 0 ? json_dumps(process, JSON_COMPACT) : NULL;
 	if (out != NULL)
 		buf_puts(ret, out);

@@ -14,6 +14,7 @@
 #include "exec/session/session.h"
 #include "exec/session/session_impl.h"
 #include "exec/os/pass_fd.h"
+#include "exec/oci/order.h"
 #include "exec/oci/runtime.h"
 #include "exec/runner/shim_proto.h"
 #include "exec/os/spawn.h"
@@ -42,6 +43,8 @@ make_pipe(int *ret_ours, int *ret_theirs, bool we_write, struct err *e)
 			       strerror(errno));
 	*ret_ours = ends[we_write];
 	*ret_theirs = ends[!we_write];
+	if (!we_write)
+		(void)fchmod(*ret_theirs, OUTPUT_PIPE_MODE);
 	(void)fcntl(*ret_ours, F_SETFL, O_NONBLOCK);
 	(void)fcntl(*ret_ours, F_SETPIPE_SZ, PIPE_SIZE);
 	return 0;
@@ -67,11 +70,25 @@ make_stdio(struct start *s, struct exec_session_command *c, struct err *e)
 /* ---- the runtime --------------------------------------------------------- */
 
 static int
+read_groups(const struct start *s, struct arena *a, struct strings *ret,
+	    struct err *e)
+{
+	struct order o;
+	int r = order_read(arena_printf(a, "%s/order", s->task), a, &o, e);
+
+	if (r == 0)
+		*ret = o.spec.container->groups;
+	return r;
+}
+
+static int
 write_process(const struct start *s, int64_t pid, const char *path,
 	      struct err *e)
 {
 	owned(buf_fini) struct buf probe = { 0 };
 	owned(buf_fini) struct buf text = { 0 };
+	owned(arena_fini) struct arena a = { 0 };
+	struct strings groups = { 0 };
 	char from[PATH_MAX], root[64];
 	own_fd int root_fd = -1;
 	int r = fs_path(from, sizeof(from), e, "%s/probe.json", s->task);
@@ -82,9 +99,13 @@ write_process(const struct start *s, int64_t pid, const char *path,
 		r = err_set(e, -errno, "the container has just ended");
 	if (r == 0)
 		r = fs_read(from, PROBE_JSON_MAX, &probe, e);
+	if (r == 0 && !str_empty(s->order->config.user))
+		r = read_groups(s, &a, &groups, e);
 	if (r == 0)
-		r = exec_session_process(buf_cstr(&probe), &s->order->config,
-					 root_fd, &text, e);
+		r = exec_session_process(
+			&(struct exec_container){ buf_cstr(&probe), root_fd,
+						  groups },
+			&s->order->config, &text, e);
 	return r < 0 ? r : fs_write(path, text.p, text.len, 0600, e);
 }
 

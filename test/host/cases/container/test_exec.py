@@ -319,6 +319,29 @@ def test_streams_between_hosts_lose_nothing():
                 client.kill()
 
 
+@long
+def test_a_lost_host_is_noticed_while_it_does_not_read():
+    """But one that merely does not read is awaited."""
+    with Cluster(managers=1, workers=1) as c:
+        m, worker = c.hosts
+        worker.swarm("image", "load", "-i", images.busybox(c.dir))
+        m.create("--name", "box", "--constraint", "node.role==worker",
+                 "--no-resolve-image", "busybox", "sleep", "1000")
+        with open("/dev/zero") as zeros:
+            client = subprocess.Popen(
+                [SWARM, "-H", m.host, "exec", "-i", "box", "sleep", "1000"],
+                stdin=zeros, stderr=subprocess.PIPE)
+        try:
+            time.sleep(30)  # the kernel's probes have become rare
+            check(client.poll() is None, "the stream has ended")
+            worker.drop_from(m)
+            m.drop_from(worker)
+            check_in(b"the connection to the container broke",
+                     client.communicate(timeout=60)[1])
+        finally:
+            client.kill()
+
+
 def test_dockers_client_watches_and_stops_a_container():
     """The service replaces a container that was stopped."""
     with Node() as n:

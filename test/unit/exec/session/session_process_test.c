@@ -55,7 +55,7 @@ T(a_command_is_the_containers_process_with_changes)
 		  "A=1" },
 		{ "another user",
 		  { .user = "ann" },
-		  { "\"uid\":7,\"gid\":8", "HOME=/home/ann",
+		  { "\"uid\":7,\"gid\":8", "[8,12]", "HOME=/home/ann",
 		    "{\"bounding\":[\"CAP_KILL\"]}" },
 		  "effective" },
 		{ "privileged",
@@ -64,6 +64,9 @@ T(a_command_is_the_containers_process_with_changes)
 		  "apparmor" },
 	};
 	char dir[] = "/tmp/inside-test-XXXXXX", etc[40];
+	struct exec_container in = { PROBE,
+				     -1,
+				     { (const char *[]){ "12" }, 1 } };
 	own_fd int root_fd = -1;
 	struct err e;
 
@@ -73,21 +76,21 @@ T(a_command_is_the_containers_process_with_changes)
 	write_file(dir, "passwd",
 		   "root:x:0:0::/root:/bin/sh\nann:x:7:8::/home/ann:/bin/sh\n");
 	write_file(dir, "group", "root:x:0:\n");
-	root_fd = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	in.root_fd = root_fd = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		struct exec_config c = rows[i].c;
 		struct buf out = { 0 };
 
 		T_ROW(rows[i].name);
 		c.cmd = (struct strings){ words, ARRAY_LEN(words) };
-		EQ(exec_session_process(PROBE, &c, root_fd, &out, &e), 0);
+		EQ(exec_session_process(&in, &c, &out, &e), 0);
 		for (int k = 0; k < 4 && rows[i].has[k] != NULL; k++)
 			OK(strstr(buf_cstr(&out), rows[i].has[k]) != NULL);
 		OK(strstr(buf_cstr(&out), rows[i].lacks) == NULL);
 		buf_fini(&out);
 	}
-	EQ(exec_session_process(PROBE, &(struct exec_config){ .user = "bob" },
-				root_fd, &(struct buf){ 0 }, &e),
+	EQ(exec_session_process(&in, &(struct exec_config){ .user = "bob" },
+				&(struct buf){ 0 }, &e),
 	   -EINVAL);
 	EQ(fs_remove_tree(dir, &e), 0);
 }
