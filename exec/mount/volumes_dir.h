@@ -25,14 +25,22 @@ int volume_dir_describe(const char *dir, const struct volume *v, struct err *e);
 struct volume volume_dir_read(const char *dir, const char *name,
 			      struct arena *a);
 
-/*
- * Mounts what the options name on DIR/_data, unless that was done. resolve
- * finds the address of a file server.
+/* Finds the address of a file server. */
+typedef int resolve_fn(const char *host, struct arena *a, const char **ret,
+		       struct err *e);
+/* The arguments of mount(2). */
+struct volume_mount_call {
+	const char *device, *type;
+	unsigned long flags;
+	struct buf data;
+};
+/* Fills w, which is all zero. The caller frees its data, also after an error.
  */
+int volume_mount_read(const struct kvs *options, resolve_fn *resolve,
+		      struct volume_mount_call *w, struct err *e);
+/* Mounts what the options name on DIR/_data, unless that was done. */
 int volume_mount(const char *dir, const struct kvs *options,
-		 int (*resolve)(const char *host, struct arena *a,
-				const char **ret, struct err *e),
-		 struct err *e);
+		 resolve_fn *resolve, struct err *e);
 /* Unmounts it, if it is mounted. */
 void volume_unmount(const char *dir);
 /* Returns whether volume_mount() would make a bind mount. */

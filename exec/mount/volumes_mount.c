@@ -19,6 +19,8 @@ static const struct {
 	unsigned long set, clear;
 } flags[] = {
 	{ "defaults", 0, 0 },
+	{ "_netdev", 0, 0 }, /* these two are for fstab(5) */
+	{ "nofail", 0, 0 },
 	{ "ro", MS_RDONLY, 0 },
 	{ "rw", 0, MS_RDONLY },
 	{ "nosuid", MS_NOSUID, 0 },
@@ -48,12 +50,6 @@ static const struct {
 	{ "rslave", MS_SLAVE, 0 },
 };
 
-struct wanted {
-	const char *device, *type;
-	unsigned long flags;
-	struct buf data;
-};
-
 static bool
 read_flag(const char *word, unsigned long *to)
 {
@@ -66,13 +62,10 @@ read_flag(const char *word, unsigned long *to)
 	return false;
 }
 
-typedef int resolve_fn(const char *host, struct arena *a, const char **ret,
-		       struct err *e);
-
 /* The kernel resolves no names; mount.nfs(8) and mount.cifs(8) do it for
  * mount(8). */
 static int
-add_address(struct wanted *w, const char *host, resolve_fn *resolve,
+add_address(struct volume_mount_call *w, const char *host, resolve_fn *resolve,
 	    struct arena *a, struct err *e)
 {
 	struct ip ip;
@@ -83,40 +76,82 @@ add_address(struct wanted *w, const char *host, resolve_fn *resolve,
 	return r;
 }
 
-static int
-read_words(struct wanted *w, const char *words, resolve_fn *resolve,
-	   struct arena *a, struct err *e)
+static bool
+is_smb(const char *type)
 {
-	bool remote = str_eq(w->type, "cifs") || str_starts(w->type, "nfs");
-	bool known = !str_eq(w->type, "cifs");
+	return str_eq(type, "cifs") || str_eq(type, "smb3");
+}
+
+/* In the password of SMB, two commas stand for one (the kernel's
+ * fs/smb/client/fs_context.c). */
+static size_t
+word_len(const char *type, const char *words)
+{
+	size_t len = strcspn(words, ",");
+
+	while (is_smb(type) && str_starts(words, "pass") &&
+	       str_starts(words + len, ",,"))
+		len += 2 + strcspn(words + len + 2, ",");
+	return len;
+}
+
+/* Returns the host of "//HOST/SHARE" or "HOST:/PATH"; "" if there is none. */
+static const char *
+server_of(const struct volume_mount_call *w, struct arena *a)
+{
+	const char *device = str_or(w->device, "");
+	const char *end = strstr(device, ":/");
+
+	if (is_smb(w->type) && str_starts(device, "//"))
+		return arena_strndup(a, device + 2, strcspn(device + 2, "/"));
+	if (end == NULL || is_smb(w->type))
+		return "";
+	if (device[0] == '[')
+		return arena_strndup(a, device + 1, strcspn(device + 1, "]"));
+	return arena_strndup(a, device, (size_t)(end - device));
+}
+
+int
+volume_mount_read(const struct kvs *options, resolve_fn *resolve,
+		  struct volume_mount_call *w, struct err *e)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const char *words = str_or(kvs_get(options, "o"), "");
+	bool remote, known = false;
 	int r = 0;
 
+	w->device = kvs_get(options, "device");
+	w->type = str_or(kvs_get(options, "type"), "");
+	remote = is_smb(w->type) || str_starts(w->type, "nfs");
 	while (r == 0 && *words != '\0') {
-		size_t len = strcspn(words, ",");
-		const char *word = arena_strndup(a, words, len);
+		size_t len = word_len(w->type, words);
+		const char *word = arena_strndup(&a, words, len);
 
 		words += len + (words[len] == ',');
 		if (remote && str_starts(word, "addr=")) {
-			r = add_address(w, word + 5, resolve, a, e);
+			r = add_address(w, word + 5, resolve, &a, e);
 			known = true;
+		} else if (is_smb(w->type) &&
+			   str_starts(word, "credentials=")) {
+			r = err_set(
+				e, -EINVAL,
+				"cannot mount %s: the kernel reads no file of "
+				"credentials: give username= and password=",
+				w->device);
 		} else if (len > 0 && !read_flag(word, &w->flags)) {
 			buf_printf(&w->data, "%s%s", w->data.len ? "," : "",
 				   word);
 		}
 	}
-	if (r == 0 && !known && str_starts(w->device, "//")) {
-		const char *host = w->device + 2;
-
-		host = arena_strndup(a, host, strcspn(host, "/"));
-		r = add_address(w, host, resolve, a, e);
-	}
+	if (r == 0 && remote && !known && !str_empty(server_of(w, &a)))
+		r = add_address(w, server_of(w, &a), resolve, &a, e);
 	return r;
 }
 
 /* A bind mount gets its flags only with a second call. The options may have a
  * password, so the message leaves them out. */
 static int
-mount_it(struct wanted *w, const char *at, struct err *e)
+mount_it(struct volume_mount_call *w, const char *at, struct err *e)
 {
 	unsigned long plain = w->flags & ~(unsigned long)SPREAD;
 	unsigned long spread = w->flags & SPREAD;
@@ -152,22 +187,18 @@ int
 volume_mount(const char *dir, const struct kvs *options, resolve_fn *resolve,
 	     struct err *e)
 {
-	struct wanted w = { .device = kvs_get(options, "device"),
-			    .type = kvs_get(options, "type") };
+	struct volume_mount_call w = { 0 };
 	char at[PATH_MAX];
-	struct arena a;
 	int r = fs_path(at, sizeof(at), e, "%s/_data", dir);
 
 	if (r < 0 || is_mounted(at))
 		return r;
-	arena_init(&a);
-	r = read_words(&w, str_or(kvs_get(options, "o"), ""), resolve, &a, e);
+	r = volume_mount_read(options, resolve, &w, e);
 	if (r == 0)
 		r = mount_it(&w, at, e);
 	if (r < 0)
 		volume_unmount(dir); /* it may lack its flags */
 	buf_fini(&w.data);
-	arena_fini(&a);
 	return r;
 }
 

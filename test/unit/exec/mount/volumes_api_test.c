@@ -1,6 +1,7 @@
 /* volumes_api_test.c - /volumes with a directory that the test creates. */
 #include "exec/mount/volumes_api.h"
 
+#include <errno.h>
 #include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,6 +9,7 @@
 #include <time.h>
 
 #include "exec/os/fs.h"
+#include "exec/mount/volumes_dir.h"
 #include "test/t.h"
 #include "core/base/str.h"
 
@@ -265,4 +267,45 @@ T(prune_takes_unused_volumes)
 		arena_fini(&a);
 	}
 	EQ(fs_remove_tree(root, &e), 0);
+}
+
+static int
+resolve_nas(const char *host, struct arena *a, const char **ret, struct err *e)
+{
+	(void)a, (void)e;
+	EQ_STR(host, "nas");
+	*ret = "10.0.0.9";
+	return 0;
+}
+
+T(options_of_file_servers_reach_the_kernel)
+{
+	static const struct {
+		const char *type, *device, *o, *data; /* data NULL: refused */
+	} mounts[] = {
+		{ "cifs", "//nas/s", "password=x,,ro,ro,,vers=3",
+		  "password=x,,ro,vers=3,addr=10.0.0.9" },
+		{ "cifs", "//nas/s", "password=%x,,,addr=nas",
+		  "password=%x,,,addr=10.0.0.9" },
+		{ "cifs", "//nas/s", "credentials=/root/c", NULL },
+		{ "nfs", ":/p", "addr=nas,_netdev,soft", "addr=10.0.0.9,soft" },
+		{ "nfs4", "nas:/p", "rw", "addr=10.0.0.9" },
+		{ "nfs", "[fd00::1]:/p", "", "addr=fd00::1" },
+	};
+	struct err e;
+
+	for (size_t i = 0; i < ARRAY_LEN(mounts); i++) {
+		struct kv v[] = { { "device", mounts[i].device },
+				  { "o", mounts[i].o },
+				  { "type", mounts[i].type } };
+		struct volume_mount_call w = { 0 };
+
+		T_ROW(mounts[i].o);
+		EQ(volume_mount_read(&(struct kvs){ v, 3 }, resolve_nas, &w,
+				     &e),
+		   mounts[i].data != NULL ? 0 : -EINVAL);
+		EQ_STR(buf_cstr(&w.data),
+		       mounts[i].data != NULL ? mounts[i].data : "");
+		buf_fini(&w.data);
+	}
 }
