@@ -298,7 +298,6 @@ add_member(struct names *n, struct names_member *m, const struct names_task *t)
 {
 	m->task_id = arena_strdup(&n->arena, t->task_id);
 	m->forward = t->forward;
-	m->no_single_label = t->no_single_label;
 	m->guest = t->guest;
 	m->nameservers = strings_copy(&t->nameservers, &n->arena);
 	for (uint32_t i = 0; i < t->links.count; i++)

@@ -35,7 +35,6 @@ struct names_task {
 	 */
 	struct strings nameservers;
 	bool forward;
-	bool no_single_label; /* ndots is set: names without a dot are local */
 	/*
 	 * The task's namespace was not created by this program (FACT_GUEST). A
 	 * DNS server that already uses 127.0.0.11 there is asked before the

@@ -139,12 +139,8 @@ static enum names_answer
 unknown(const struct names_member *m, const struct dns_question *q,
 	const void *query, struct names_reply *reply)
 {
-	bool address = q->type == DNS_TYPE_A || q->type == DNS_TYPE_AAAA;
-
 	if (q->type == DNS_TYPE_AXFR || q->type == DNS_TYPE_IXFR)
 		return refuse(q, query, DNS_REFUSED, reply);
-	if (m->no_single_label && address && strchr(q->name, '.') == NULL)
-		return refuse(q, query, DNS_NOERROR, reply);
 	if (m->nameservers.count == 0 && !m->forward)
 		return refuse(q, query, DNS_SERVFAIL, reply);
 	reply->nameservers = m->nameservers;

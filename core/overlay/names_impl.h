@@ -36,7 +36,7 @@ struct names_member { /* a task of this node */
 	const char *task_id;
 	const struct names_zone **zones;
 	size_t zone_count;
-	bool forward, no_single_label, guest;
+	bool forward, guest;
 	struct strings nameservers;
 	struct kvs links; /* in lower case, and not sorted */
 	LIST_OF(struct names_own) own;

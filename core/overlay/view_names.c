@@ -7,18 +7,6 @@
 #include "core/overlay/names.h"
 #include "core/overlay/view_impl.h"
 
-/* The options may have "ndots:N". The last one counts. */
-static bool
-has_ndots(const struct dns_config *c)
-{
-	bool has = false;
-
-	for (uint32_t i = 0; i < c->options.count; i++)
-		if (str_starts(c->options.v[i], "ndots:"))
-			has = !str_eq(c->options.v[i], "ndots:0");
-	return has;
-}
-
 /* Skips the ingress network, which has no names. */
 static void
 add_named(const struct view *v, const struct task *t, struct arena *a,
@@ -66,10 +54,8 @@ task_of(const struct view *v, const struct view_local *l, struct arena *a)
 	for (uint32_t i = 0; i < t->spec.networks.count && ret.links.count == 0;
 	     i++)
 		ret.links = t->spec.networks.v[i].links;
-	if (c != NULL && c->dns != NULL) {
+	if (c != NULL && c->dns != NULL)
 		ret.nameservers = c->dns->nameservers;
-		ret.no_single_label = has_ndots(c->dns);
-	}
 	return ret;
 }
 

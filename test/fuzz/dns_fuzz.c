@@ -60,7 +60,6 @@ make(void)
 		t[i].task_id = askers[i];
 		t[i].networks = (struct strings){ nets, 1 };
 		t[i].forward = i != 1;
-		t[i].no_single_label = i == 3;
 	}
 	t[2].nameservers = (struct strings){ servers, 1 };
 	return names_new(all, ARRAY_LEN(all), NULL, t, ARRAY_LEN(t));

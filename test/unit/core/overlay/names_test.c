@@ -137,9 +137,6 @@ world(void)
 	asker("both", "n1 n2")->forward = true;
 	asker("turned", "n2 n1")->forward = true;
 	asker("nowhere", "unknown");
-	asker("local", "n1");
-	w.tasks[w.task_count - 1].forward = true;
-	w.tasks[w.task_count - 1].no_single_label = true;
 	asker("own", "n1")->nameservers = words("9.9.9.9 8.8.8.8");
 }
 
@@ -468,12 +465,8 @@ T(unknown_names_are_forwarded)
 		{ "one", "single", "SERVFAIL", 28 },
 		/* its own servers are asked even there */
 		{ "own", "example.com", "forward 9.9.9.9 8.8.8.8", 1 },
-		/* ndots was set */
-		{ "local", "single", "-", 1 },
-		{ "local", "single", "-", 28 },
-		{ "local", "single", "forward", 15 },
-		{ "local", "example.com", "forward", 1 },
-		{ "local", "web", "10.1.0.2", 1 },
+		/* the LAN may know a name of one word */
+		{ "both", "printer", "forward", 1 },
 		/* zone transfers have several messages */
 		{ "both", "example.com", "REFUSED", DNS_TYPE_AXFR },
 		{ "both", "example.com", "REFUSED", DNS_TYPE_IXFR },
