@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/vfs.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "core/base/str.h"
@@ -177,6 +178,24 @@ has_controller(const char *name, const char *v2)
 	return statfs(path, &fs) == 0 && fs.f_type == CGROUP_SUPER_MAGIC;
 }
 
+/* With v1, the top directory is a tmpfs, and usually read-only. */
+static void
+check_writable(struct doctor_run *run)
+{
+	static const char *const paths[] = {
+		CGROUP,		CGROUP "/cpu",	   CGROUP "/memory",
+		CGROUP "/pids", CGROUP "/devices", CGROUP "/freezer",
+	};
+	struct statfs fs;
+
+	for (size_t i = 0; i < ARRAY_LEN(paths); i++)
+		if (statfs(paths[i], &fs) == 0 && (fs.f_flags & ST_RDONLY) &&
+		    (fs.f_type == CGROUP_SUPER_MAGIC ||
+		     fs.f_type == CGROUP2_SUPER_MAGIC))
+			doctor_found(run, FINDING_CGROUPS_READ_ONLY, paths[i],
+				     NULL);
+}
+
 static void
 check_cgroups(struct doctor_run *run)
 {
@@ -187,6 +206,7 @@ check_cgroups(struct doctor_run *run)
 	for (size_t i = 0; i < ARRAY_LEN(names); i++)
 		if (!has_controller(names[i], v2 ? text : NULL))
 			doctor_found(run, FINDING_NO_CGROUP, names[i], NULL);
+	check_writable(run);
 }
 
 void

@@ -340,10 +340,11 @@ enum finding_kind {
 	FINDING_MANAGER_PORT_HELD,
 	/* As FORWARD_DROPS, but a final rule rejects. */
 	FINDING_FORWARD_REJECTS,
-	FINDING_NO_LAYERS,	  /* what: the directory; why */
-	FINDING_BRIDGE_FILTERED,  /* what: the namespace of a network */
-	FINDING_DISK_FULL,	  /* what: the directory; why: what is free */
-	FINDING_DISK_NEARLY_FULL, /* the same */
+	FINDING_NO_LAYERS,	   /* what: the directory; why */
+	FINDING_BRIDGE_FILTERED,   /* what: the namespace of a network */
+	FINDING_DISK_FULL,	   /* what: the directory; why: what is free */
+	FINDING_DISK_NEARLY_FULL,  /* the same */
+	FINDING_CGROUPS_READ_ONLY, /* what: the mount point */
 	FINDING_KIND_COUNT,
 };
 

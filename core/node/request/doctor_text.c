@@ -170,6 +170,10 @@ static const struct sentence sentences[FINDING_KIND_COUNT] = {
 		"{0} cannot mount the layers of images in {1}: {2}",
 		"Put --root on a file system that overlayfs supports: "
 		"ext4, btrfs, or xfs made with ftype=1; not NFS" },
+	[FINDING_CGROUPS_READ_ONLY] = { DOCTOR_PROBLEM, "cgroups",
+		"{1} is read-only on {0}: no task can start there",
+		"mount -o remount,rw {1}; a container that runs the daemon "
+		"must be privileged" },
 	[FINDING_DISK_FULL] = { DOCTOR_PROBLEM, "storage",
 		"the disk that holds {1} on {0} is full ({2}): it gets no new "
 		"tasks",

@@ -351,3 +351,21 @@ T(invalid_addresses_are_reported)
 		   NULL);
 	}
 }
+
+T(read_only_cgroups_are_found)
+{
+	const char *path =
+		access("/sys/fs/cgroup/cgroup.controllers", F_OK) == 0
+			? "/sys/fs/cgroup"
+			: "/sys/fs/cgroup/pids";
+
+	if (!own_namespace() || unshare(CLONE_NEWNS) < 0 ||
+	    mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
+		return;
+	/* With MS_BIND, only the mount of this namespace changes. */
+	OK(mount(NULL, path, NULL, MS_REMOUNT | MS_BIND | MS_RDONLY, NULL) ==
+	   0);
+	EQ(diagnose(NULL).kinds[FINDING_CGROUPS_READ_ONLY], 1);
+	OK(mount(NULL, path, NULL, MS_REMOUNT | MS_BIND, NULL) == 0);
+	EQ(diagnose(NULL).kinds[FINDING_CGROUPS_READ_ONLY], 0);
+}
