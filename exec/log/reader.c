@@ -478,8 +478,13 @@ log_reader_next(struct log_reader *r, struct log_line *ret)
 	const char *p;
 	size_t len;
 
-	while ((p = take_line(r, &len)) != NULL)
-		if (log_line_read(p, len, &r->scratch, ret))
+	while ((p = take_line(r, &len)) != NULL) {
+		/* A crash of the host can leave zeros before a line. */
+		const char *zero = memrchr(p, '\0', len);
+		size_t skip = zero != NULL ? (size_t)(zero + 1 - p) : 0;
+
+		if (log_line_read(p + skip, len - skip, &r->scratch, ret))
 			return true;
+	}
 	return false;
 }

@@ -51,13 +51,35 @@ static struct {
 	struct said v[SAID_MAX];
 } said = { .mutex = PTHREAD_MUTEX_INITIALIZER };
 
+/* Messages quote names from other hosts, which must neither control a terminal
+ * nor forge a line. U+0080 to U+009F are control characters, too. */
+static void
+escape(const char *s, char ret[2 * LINE_MAX_BYTES])
+{
+	size_t len = 0;
+
+	for (; *s != '\0' && len + 5 < 2 * LINE_MAX_BYTES; s++) {
+		unsigned char c = (unsigned char)*s;
+		bool c1 = c == 0xc2 && ((unsigned char)s[1] & 0xe0) == 0x80;
+
+		if (c1)
+			c = (unsigned char)*++s;
+		if (c1 || c == 0x7f || (c < ' ' && c != '\t'))
+			len += (size_t)snprintf(ret + len, 5, "\\x%02x", c);
+		else
+			ret[len++] = *s;
+	}
+	ret[len] = '\0';
+}
+
 static void
 write_line(enum log_level level, const char *line, const char *more)
 {
-	char when[TIME_TEXT_MAX];
+	char when[TIME_TEXT_MAX], text[2 * LINE_MAX_BYTES];
 
+	escape(line, text);
 	time_format_fixed(clock_wall_ns(), when);
-	fprintf(stderr, "%s %s: %s%s\n", when, names[level], line, more);
+	fprintf(stderr, "%s %s: %s%s\n", when, names[level], text, more);
 }
 
 static void

@@ -82,7 +82,9 @@ api_reply(struct daemon *d, const struct effect *f)
 		log_print(LOG_INFO, "this node is in a swarm");
 	else
 		log_print(LOG_WARN, "not in a swarm yet, trying again: %.*s",
-			  (int)f->body_len, f->body);
+			  (int)f->body_len - (f->body_len > 0 &&
+					      f->body[f->body_len - 1] == '\n'),
+			  f->body);
 }
 
 void

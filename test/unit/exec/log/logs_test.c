@@ -604,3 +604,25 @@ T(a_long_line_is_split_between_two_characters)
 	log_reader_close(r);
 	remove_dir(&d);
 }
+
+T(zeros_in_a_log_lose_no_line)
+{
+	owned(buf_fini) struct buf got = { 0 };
+	struct dir d = make_dir(only_a);
+	struct log_reader *r;
+	struct log_writer *w;
+	char path[256];
+	struct err e;
+
+	log_path(&d, "a", path);
+	w = open_writer(path, 0, 1, false);
+	put(w, "stdout", "a\n", 1);
+	EQ(truncate(path, 5000), 0);
+	put(w, "stdout", "b\n", 2);
+	log_writer_close(w);
+	EQ(log_reader_open(path, -1, &r, &e), 0);
+	read_all(r, &got);
+	EQ_STR(got.p, "1:a\n1:b\n");
+	log_reader_close(r);
+	remove_dir(&d);
+}

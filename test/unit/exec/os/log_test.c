@@ -86,3 +86,14 @@ T(information_is_never_counted)
 	let_go();
 	EQ(lines, 2);
 }
+
+T(control_characters_are_escaped)
+{
+	size_t count;
+
+	catch ();
+	log_print(LOG_INFO, "node a\033]0;\nb\xc2\x9b\xc2\xa7 is up");
+	count = lines_with("node a\\x1b]0;\\x0ab\\x9b\xc2\xa7 is up\n");
+	let_go();
+	EQ(count, 1);
+}
