@@ -9,6 +9,7 @@
  * it is answered after the next change (core/node/request/overview.c).
  */
 #include <errno.h>
+#include <string.h>
 
 #include "core/base/json.h"
 #include "core/base/signal_name.h"
@@ -33,6 +34,24 @@ put_text(struct json *w, const char *key, const char *s)
 {
 	if (!str_empty(s))
 		json_put_str(w, key, s);
+}
+
+/* Leaves out the output of a health check, which may have a password. */
+static void
+put_reason(struct overview *o, const char *key, const char *s)
+{
+	static const char *const before[] = { "unhealthy: ",
+					      "not healthy yet: " };
+
+	for (size_t i = 0; s != NULL && i < ARRAY_LEN(before); i++) {
+		const char *at = strstr(s, before[i]);
+
+		if (at != NULL)
+			s = arena_strndup(o->c->a, s,
+					  (size_t)(at - s) + strlen(before[i]) -
+						  2);
+	}
+	put_text(&o->w, key, s);
 }
 
 static void
@@ -123,12 +142,14 @@ put_port(struct json *w, const struct port_config *p)
 }
 
 static void
-put_update(struct json *w, const struct update_status *u)
+put_update(struct overview *o, const struct update_status *u)
 {
+	struct json *w = &o->w;
+
 	json_key(w, "Update");
 	json_open(w, '{');
 	put_name(w, "State", &update_state_names, u->state);
-	put_text(w, "Message", u->message);
+	put_reason(o, "Message", u->message);
 	json_close(w, '}');
 }
 
@@ -168,7 +189,7 @@ put_service(struct overview *o, const void *object)
 		put_port(w, &s->endpoint.ports.v[i]);
 	json_close(w, ']');
 	if (s->update_status != NULL)
-		put_update(w, s->update_status);
+		put_update(o, s->update_status);
 	json_close(w, '}');
 }
 
@@ -228,8 +249,8 @@ put_task(struct overview *o, const void *object)
 	json_put_bool(w, "Wanted", task_is_wanted(t));
 	json_put_bool(w, "Current", s == NULL || task_is_current(s, t));
 	put_text(w, "Health", t->status.health);
-	put_text(w, "Message", t->status.message);
-	put_text(w, "Err", t->status.err);
+	put_reason(o, "Message", t->status.message);
+	put_reason(o, "Err", t->status.err);
 	put_text(w, "Image", t->spec.container->image);
 	json_put_u64(w, "Made", t->head.made);
 	/* JavaScript's numbers have 53 bits. */

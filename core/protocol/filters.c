@@ -8,6 +8,7 @@
 
 #include "core/base/check.h"
 #include "core/base/str.h"
+#include "core/base/time_text.h"
 #include "core/protocol/request.h"
 
 static bool
@@ -182,4 +183,23 @@ filters_prune_labels(const struct filters *f, const struct kvs *labels)
 	return filters_match_labels(f, "label", labels) &&
 	       (!filters_get(f, "label!") ||
 		!filters_match_labels(f, "label!", labels));
+}
+
+int
+filters_until(const struct filters *f, int64_t now_ns, int64_t *ret_ns,
+	      struct err *e)
+{
+	const struct strings *v = filters_get(f, "until");
+
+	*ret_ns = INT64_MAX;
+	if (v == NULL || v->count == 0)
+		return 0;
+	if (v->count > 1)
+		return err_set(e, -EINVAL,
+			       "more than one until filter specified");
+	if (!time_parse_moment(v->v[0], now_ns, ret_ns))
+		return err_set(e, -EINVAL,
+			       "invalid filter: until is neither a time nor a "
+			       "duration");
+	return 0;
 }

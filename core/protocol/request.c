@@ -234,7 +234,7 @@ request_route(const char *method, const char *path_and_query, struct arena *a,
 	size_t len;
 	int rc;
 
-	if (strlen(path) > REQUEST_PATH_MAX)
+	if (strcspn(path, "?") > REQUEST_PATH_MAX)
 		return err_set(e, -EINVAL, "the path is longer than %d bytes",
 			       REQUEST_PATH_MAX);
 	if (path[0] != '/')

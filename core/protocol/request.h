@@ -9,8 +9,10 @@
 #include "core/protocol/op.h"
 #include "core/codec/type.h"
 
-#define REQUEST_QUERY_MAX 32	 /* parameters */
-#define REQUEST_PATH_MAX 16384	 /* bytes, including the query */
+#define REQUEST_QUERY_MAX 32   /* parameters */
+#define REQUEST_PATH_MAX 16384 /* bytes, without the query */
+/* Bytes of the header, as in Go: dockerode repeats a body in the query. */
+#define REQUEST_HEAD_MAX 1048576
 #define REQUEST_FILTERS_MAX 1000 /* values in the filters parameter */
 #define REQUEST_BODY_MAX 4194304 /* bytes; image load streams instead */
 #define REQUEST_CHUNKED UINT64_MAX
@@ -105,5 +107,8 @@ bool filters_match_labels(const struct filters *f, const char *key,
 /* For pruning: returns whether all of "label" match and, if "label!" is given,
  * not all of those. */
 bool filters_prune_labels(const struct filters *f, const struct kvs *labels);
+/* For pruning: reads "until". Without it, *ret_ns is INT64_MAX. */
+int filters_until(const struct filters *f, int64_t now_ns, int64_t *ret_ns,
+		  struct err *e);
 
 #endif

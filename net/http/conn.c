@@ -633,6 +633,7 @@ conn_new(struct http_server *s, int fd, uint32_t slot)
 	c->phase = CONN_HEAD;
 	c->minor = 1;
 	c->parser = http_parser_new(HTTP_READS_REQUESTS);
+	http_parser_limit(c->parser, REQUEST_HEAD_MAX);
 	c->heard = ev_now(s->config.loop);
 	arena_init(&c->arena);
 	list_init(&c->answered);

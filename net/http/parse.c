@@ -27,6 +27,7 @@ static const struct kept {
 	{ "upgrade", offsetof(struct http_head, upgrade) },
 	{ "host", offsetof(struct http_head, host) },
 	{ "origin", offsetof(struct http_head, origin) },
+	{ "accept-encoding", offsetof(struct http_head, encodings) },
 	{ "sec-websocket-key", offsetof(struct http_head, websocket_key) },
 	{ "x-docker-container-path-stat",
 	  offsetof(struct http_head, path_stat) },
@@ -41,6 +42,7 @@ struct http_parser {
 	struct buf target, field, value, content_type, key;
 	struct buf kept[ARRAY_LEN(kept)];
 	unsigned fields, content_types, keys;
+	size_t head_max;
 	size_t fruitless_bytes; /* since the last event */
 	bool midway, fresh, in_head, no_body;
 	char why[WHY_MAX];
@@ -225,6 +227,7 @@ http_parser_new(enum http_role role)
 	struct http_parser *ps = mem_new(sizeof(*ps));
 
 	ps->role = role;
+	ps->head_max = HTTP_HEAD_MAX;
 	llhttp_settings_init(&ps->settings);
 	ps->settings.on_url = on_url;
 	ps->settings.on_header_field = on_field;
@@ -235,6 +238,12 @@ http_parser_new(enum http_role role)
 	ps->settings.on_message_complete = on_message_complete;
 	begin_message(ps);
 	return ps;
+}
+
+void
+http_parser_limit(struct http_parser *ps, size_t head_max)
+{
+	ps->head_max = head_max;
 }
 
 void
@@ -319,6 +328,15 @@ after_pause(struct http_parser *ps, const char *p, size_t len)
 	return ps->got;
 }
 
+static struct http_parsed
+too_long(struct http_parser *ps)
+{
+	char limit[32];
+
+	snprintf(limit, sizeof(limit), "%zu bytes", ps->head_max);
+	return bad(ps, 431, "the header is longer than its limit", limit);
+}
+
 struct http_parsed
 http_parse(struct http_parser *ps, const char *p, size_t len)
 {
@@ -331,10 +349,10 @@ http_parse(struct http_parser *ps, const char *p, size_t len)
 		p = "";
 	/*
 	 * Limit the bytes parsed without an event. Pieces of a body are events,
-	 * so for a large piece only the last HTTP_HEAD_MAX bytes are deferred
+	 * so for a large piece only the last head_max bytes are deferred
 	 * to the next call.
 	 */
-	room = HTTP_HEAD_MAX - ps->fruitless_bytes;
+	room = ps->head_max - ps->fruitless_bytes;
 	take = len < room ? len : room;
 	ps->got = (struct http_parsed){ .event = HTTP_MORE };
 	code = llhttp_execute(&ps->ll, p, take);
@@ -344,9 +362,8 @@ http_parse(struct http_parser *ps, const char *p, size_t len)
 		return bad_syntax(ps);
 	ps->fruitless_bytes += take;
 	ps->midway = ps->midway || take > 0;
-	if (ps->fruitless_bytes >= HTTP_HEAD_MAX)
-		return bad(ps, 431, "the header is longer than 65536 bytes",
-			   "");
+	if (ps->fruitless_bytes >= ps->head_max)
+		return too_long(ps);
 	ps->got.used = take;
 	return ps->got;
 }

@@ -55,6 +55,7 @@ struct http_head {
 	const char *authorization; /* requests */
 	const char *upgrade;	   /* requests: the protocol wanted */
 	const char *host, *origin; /* requests; repeated ones are joined */
+	const char *encodings;	   /* requests: Accept-Encoding */
 	const char *websocket_key; /* requests: Sec-WebSocket-Key */
 	/* Responses. Repeated challenges are joined by commas. */
 	const char *location;
@@ -64,6 +65,8 @@ struct http_head {
 };
 
 struct http_parser *http_parser_new(enum http_role role);
+/* Replaces the limit HTTP_HEAD_MAX. */
+void http_parser_limit(struct http_parser *ps, size_t head_max);
 void http_parser_free(struct http_parser *ps); /* ps may be NULL */
 
 /*

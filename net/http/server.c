@@ -21,8 +21,6 @@
 #define ACCEPT_MAX 64
 #define GROUP_LINE_MAX 4096
 
-_Static_assert(HTTP_HEADER_MAX == HTTP_HEAD_MAX, "one limit, two headers");
-
 static int
 socket_address(const char *path, struct sockaddr_un *ret, struct err *e)
 {

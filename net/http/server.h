@@ -22,7 +22,6 @@ struct http_server;
 #define HTTP_BODIES_MIB 16
 /* Of all requests together. */
 #define HTTP_BODIES_MAX (HTTP_BODIES_MIB * 1048576)
-#define HTTP_HEADER_MAX 65536
 #define HTTP_QUEUE_MAX 4194304 /* bytes of a response queued for sending */
 
 struct http_server_config {

@@ -63,8 +63,22 @@ is_own_origin(const struct http_head *h)
 	return str_empty(h->origin) || (at != NULL && str_eq(at + 3, h->host));
 }
 
+/* "gzip;q=0" is a refusal (RFC 9110, 12.5.3). Any client takes plain text, so
+ * other weights below 1 need not be told from it. */
+static bool
+takes_gzip(const struct http_head *h)
+{
+	const char *at = strstr(str_or(h->encodings, ""), "gzip");
+
+	if (at == NULL)
+		return false;
+	at += strlen("gzip");
+	return !str_starts(at + strspn(at, "; "), "q=0");
+}
+
 static int
-ask_file(const char *name, struct ui_asked *ret, const char **ret_why)
+ask_file(const struct http_head *h, const char *name, struct ui_asked *ret,
+	 const char **ret_why)
 {
 	size_t len = strcspn(name, "?");
 
@@ -72,7 +86,8 @@ ask_file(const char *name, struct ui_asked *ret, const char **ret_why)
 		if (strlen(ui_files[i].name) == len &&
 		    memcmp(ui_files[i].name, name, len) == 0) {
 			*ret = (struct ui_asked){ .wants = UI_FILE,
-						  .file = &ui_files[i] };
+						  .file = &ui_files[i],
+						  .takes_gzip = takes_gzip(h) };
 			return 200;
 		}
 	return refuse(404, "The page has no such file.", ret_why);
@@ -150,5 +165,5 @@ ui_route(const char *token, const struct http_head *h, struct arena *a,
 			       ret_why);
 	if (str_starts(path, SHELL) && token != NULL)
 		return ask_shell(h, path + strlen(SHELL), ret, ret_why);
-	return ask_file(path, ret, ret_why);
+	return ask_file(h, path, ret, ret_why);
 }

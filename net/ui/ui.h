@@ -29,6 +29,7 @@ enum ui_wants {
 struct ui_asked {
 	enum ui_wants wants;
 	const struct ui_file *file;
+	bool takes_gzip;
 	const char *path;      /* UI_API: for the daemon, with its query */
 	const char *container; /* UI_SHELL */
 };

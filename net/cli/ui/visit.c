@@ -4,13 +4,16 @@
 #include <pthread.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include <zlib.h>
 
+#include "core/base/check.h"
 #include "net/cli/ui/ui.h"
 #include "net/ui/ui.h"
 
 /* Without a request. The page of everybody has many visitors. */
 #define IDLE_S 75
 #define PUBLIC_IDLE_S 10
+#define GZIP_BITS 31
 
 /* The page loads nothing from elsewhere, and no other page can frame it. */
 #define HEAD_SAFETY                                                            \
@@ -33,14 +36,38 @@ send_error(struct ui_visit *v, int status, const char *why)
 	return http_io_refuse(&v->io, status, HEAD_SAFETY, why) == 0;
 }
 
-static bool
-send_file(struct ui_visit *v, const struct ui_file *f)
+/* The last four bytes of gzip are the length of the text. */
+static void
+unpack(struct arena *a, struct http_answer *answer)
 {
-	const struct http_answer a = { 200,
-				       HEAD_SAFETY "Content-Encoding: gzip\r\n",
-				       f->type, (size_t)(f->end - f->start),
-				       f->start };
+	const unsigned char *packed = answer->body;
+	z_stream z = { .next_in = (Bytef *)(uintptr_t)packed,
+		       .avail_in = (uInt)answer->len };
+	int r = inflateInit2(&z, GZIP_BITS);
 
+	check(r == Z_OK);
+	for (size_t i = 1; i <= 4; i++)
+		z.avail_out = z.avail_out << 8 | packed[answer->len - i];
+	answer->len = z.avail_out;
+	answer->body = z.next_out = arena_alloc(a, answer->len + 1);
+	r = inflate(&z, Z_FINISH);
+	check(r == Z_STREAM_END);
+	(void)inflateEnd(&z); /* cannot fail now */
+}
+
+static bool
+send_file(struct ui_visit *v, const struct ui_asked *asked)
+{
+	const struct ui_file *f = asked->file;
+	struct http_answer a = { 200,
+				 asked->takes_gzip ? HEAD_SAFETY
+					 "Content-Encoding: gzip\r\n"
+						   : HEAD_SAFETY,
+				 f->type, (size_t)(f->end - f->start),
+				 f->start };
+
+	if (!asked->takes_gzip)
+		unpack(&v->cli->arena, &a);
 	return http_io_answer(&v->io, &a) == 0;
 }
 
@@ -117,7 +144,7 @@ answer(struct ui_visit *v, const struct http_head *h)
 		ui_shell(v, asked.container, h->websocket_key);
 		return false;
 	}
-	return (asked.wants == UI_FILE ? send_file(v, asked.file)
+	return (asked.wants == UI_FILE ? send_file(v, &asked)
 				       : relay(v, asked.path)) &&
 	       h->keep_alive;
 }

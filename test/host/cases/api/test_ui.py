@@ -1,4 +1,5 @@
 """The page that shows the cluster, in a real browser."""
+import gzip
 import http.client
 import http.server
 import json
@@ -247,6 +248,16 @@ def test_others_get_no_answer():
                 got = ui.ask(path, **headers)
                 check(got[0] == status, (path, headers, got))
             check(ui.ask(own, "POST")[0] == 405, "only GET")
+
+
+@long
+def test_only_clients_that_ask_get_gzip():
+    with Node() as n, Ui(n.host, "--no-open") as ui:
+        own = f"/{ui.token}/"
+        packed = ui.ask(own, **{"Accept-Encoding": "gzip, br"})[1]
+        for refusal in "identity", "gzip;q=0":
+            check(ui.ask(own, **{"Accept-Encoding": refusal})[1] ==
+                  gzip.decompress(packed), refusal)
 
 
 def test_a_browser_opens_where_there_is_a_desktop():
