@@ -133,6 +133,8 @@ struct container_look {
 };
 struct ended_container {
 	const char *task_id, *id;
+	int64_t created_at;
+	struct kvs labels; /* until the agent's next step */
 };
 struct ended_containers {
 	struct ended_container *v;

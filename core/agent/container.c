@@ -614,6 +614,8 @@ agent_ended(const struct agent *a, struct arena *arena)
 				arena_strdup(arena, lt->id),
 				arena_strdup(arena,
 					     str_or(lt->r.container_id, "")),
+				container_created_at(lt),
+				addresses_labels(a, lt, arena),
 			};
 	}
 	return ret;

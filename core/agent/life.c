@@ -639,6 +639,7 @@ life_report(struct agent *a, struct local_task *lt,
 		if (!local_task_is_live(lt))
 			break;
 		event_emit(a, lt, "start");
+		lt->oom_told = false;
 		life_runs(a, lt, r->pid, r->started_at);
 		break;
 	case RUNNER_EXITED:
@@ -660,6 +661,10 @@ life_report(struct agent *a, struct local_task *lt,
 		break;
 	case RUNNER_PROBED:
 		probed(a, lt, r);
+		break;
+	case RUNNER_OOM:
+		event_emit(a, lt, "oom");
+		lt->oom_told = true;
 		break;
 	case RUNNER_FROZEN:
 		freeze_report(a, lt, r);

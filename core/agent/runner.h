@@ -135,6 +135,7 @@ enum runner_event {
 	RUNNER_WAITS,
 	RUNNER_FROZEN,
 	RUNNER_LACKS,
+	RUNNER_OOM, /* a process of the container was killed for memory */
 };
 
 enum runner_phase {

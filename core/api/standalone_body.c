@@ -12,6 +12,7 @@
 #include "core/api/standalone.h"
 #include "core/codec/fields.h"
 #include "core/model/host/gpus.h"
+#include "core/model/host/security.h"
 #include "core/model/port.h"
 #include "core/model/short_mount.h"
 #include "core/model/text.h"
@@ -262,33 +263,26 @@ read_mounts(const struct create_body *b, struct arena *a,
 
 /* ---- the container ------------------------------------------------------ */
 
+/* Docker's client sends the content of a seccomp profile. */
 static int
 read_security(const struct strings *opts, struct arena *a,
 	      struct container_spec *c, struct err *e)
 {
 	for (uint32_t i = 0; i < opts->count; i++) {
-		const char *o = str_or(opts->v[i], "");
+		const char *o = str_or(opts->v[i], ""), *profile;
 
 		if (c->privileges == NULL)
 			c->privileges = arena_alloc(a, sizeof(*c->privileges));
-		if (str_eq(o, "no-new-privileges") ||
-		    str_eq(o, "no-new-privileges:true") ||
-		    str_eq(o, "no-new-privileges=true")) {
-			c->privileges->no_new_privileges = true;
-		} else if (str_eq(o, "seccomp=unconfined")) {
-			c->privileges->seccomp =
-				arena_alloc(a, sizeof(*c->privileges->seccomp));
-			c->privileges->seccomp->mode = "unconfined";
-		} else if (str_eq(o, "apparmor=unconfined")) {
-			c->privileges->apparmor = arena_alloc(
-				a, sizeof(*c->privileges->apparmor));
-			c->privileges->apparmor->mode = "disabled";
-		} else {
+		if (!security_option_apply(o, a, c->privileges, &profile) ||
+		    (profile != NULL && *profile != '{'))
 			return err_set(e, -EOPNOTSUPP,
 				       "--security-opt %.80s is not supported "
 				       "yet",
 				       o);
-		}
+		if (profile != NULL)
+			c->privileges->seccomp->profile =
+				(struct bytes){ (const uint8_t *)profile,
+						strlen(profile) };
 	}
 	return 0;
 }

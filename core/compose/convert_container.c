@@ -8,6 +8,7 @@
 #include "core/compose/convert_impl.h"
 #include "core/codec/strings.h"
 #include "core/base/buf.h"
+#include "core/model/host/security.h"
 #include "core/model/naming.h"
 #include "core/model/text.h"
 
@@ -114,69 +115,23 @@ set_capabilities(const struct convert *c, const struct cursor *p,
 	return 0;
 }
 
-/* The client reads the profile, as Docker's does. */
-static int
-set_seccomp(const struct convert *c, const struct cursor *p, const char *value,
-	    struct privileges *ret)
-{
-	struct seccomp_opts *s = arena_alloc(c->a, sizeof(*s));
-
-	if (str_eq(value, "builtin"))
-		return 0;
-	ret->seccomp = s;
-	s->mode = str_eq(value, "unconfined") ? "unconfined" : "custom";
-	return str_eq(value, "unconfined")
-		       ? 0
-		       : convert_read_file(c, p, value, &s->profile);
-}
-
-/* Reads "disable" or "type:container_t". Returns false for anything else. */
-static bool
-set_selinux(const struct convert *c, const char *value, struct privileges *p)
-{
-	struct selinux_context *s;
-	const char **part;
-
-	if (p->selinux == NULL)
-		p->selinux = arena_alloc(c->a, sizeof(*p->selinux));
-	s = p->selinux;
-	s->disable |= str_eq(value, "disable");
-	part = str_starts(value, "user:")    ? &s->user
-	       : str_starts(value, "role:")  ? &s->role
-	       : str_starts(value, "type:")  ? &s->type
-	       : str_starts(value, "level:") ? &s->level
-					     : NULL;
-	if (part != NULL)
-		*part = strchr(value, ':') + 1;
-	return part != NULL || str_eq(value, "disable");
-}
-
+/* The client reads a seccomp profile, as Docker's does. */
 static int
 set_security_option(const struct convert *c, const struct cursor *p,
 		    const char *text, struct privileges *ret)
 {
-	size_t len = strcspn(text, ":=");
-	const char *name = arena_strndup(c->a, text, len);
-	const char *value = text + len + (text[len] != '\0');
+	const char *file;
 
-	if (str_eq(name, "seccomp") && *value != '\0')
-		return set_seccomp(c, p, value, ret);
-	if (str_eq(name, "no-new-privileges")) {
-		ret->no_new_privileges = !str_eq(value, "false");
-	} else if (str_eq(name, "apparmor") && str_eq(value, "unconfined")) {
-		ret->apparmor = arena_alloc(c->a, sizeof(*ret->apparmor));
-		ret->apparmor->mode = "disabled";
-	} else if (!(str_eq(name, "apparmor") &&
-		     str_eq(value, "docker-default")) &&
-		   !(str_eq(name, "label") && set_selinux(c, value, ret))) {
+	if (!security_option_apply(text, c->a, ret, &file))
 		return cursor_fail(p, c->e,
 				   "\"%.80s\" is not supported: remove it, or "
 				   "write no-new-privileges, seccomp=FILE, "
 				   "seccomp=unconfined, apparmor=unconfined or "
 				   "label=disable",
 				   text);
-	}
-	return 0;
+	return file == NULL
+		       ? 0
+		       : convert_read_file(c, p, file, &ret->seccomp->profile);
 }
 
 static int

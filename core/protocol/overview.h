@@ -16,11 +16,16 @@
 /* Where the program looks for its daemon. */
 #define OVERVIEW_TARGET "/run/swarm/swarm.sock"
 
-/* Returns whether a bind mount of this path gets a socket of the daemon. */
+/* Portainer's agent mounts it. Without Docker, it gets ROOT/volumes. */
+#define DOCKER_VOLUMES "/var/lib/docker/volumes"
+
+/* Returns whether a bind mount of this path gets something of the daemon's if
+ * the host lacks the path. */
 static inline bool
 path_is_given(const char *path)
 {
-	return path_is_docker_socket(path) || str_eq(path, OVERVIEW_SOURCE);
+	return path_is_docker_socket(path) || str_eq(path, OVERVIEW_SOURCE) ||
+	       str_eq(path, DOCKER_VOLUMES);
 }
 
 #endif

@@ -37,6 +37,8 @@ static const char rules[] =
 	"  signal (receive) peer=runc,\n"
 	"  signal (receive) peer=crun,\n"
 	"\n"
+	/* seccomp cannot see the arguments of socketcall(2) */
+	"  deny network alg,\n"
 	"  deny mount,\n"
 	"  deny /proc/* w,\n"
 	"  deny /proc/[^0-9s]*/** w,\n"

@@ -99,6 +99,22 @@ read_cpu(const char *task_dir)
 }
 
 static void
+read_throttling(const char *task_dir, struct usage_cpu *c)
+{
+	static const struct cgroup_file stat = { "cpu.stat", "cpu",
+						 "cpu.stat" };
+	owned(buf_fini) struct buf text = { 0 };
+
+	if (!cgroup_read(task_dir, &stat, &text))
+		return;
+	c->periods = number(&text, "nr_periods ");
+	c->throttled_periods = number(&text, "nr_throttled ");
+	/* v2 has the first, v1 the second. */
+	c->throttled_ns = number(&text, "throttled_usec ") * NS_PER_US +
+			  number(&text, "throttled_time ");
+}
+
+static void
 put_cpu(struct json *w, const char *key, const struct usage_cpu *c)
 {
 	json_key(w, key);
@@ -115,9 +131,9 @@ put_cpu(struct json *w, const char *key, const struct usage_cpu *c)
 	}
 	json_key(w, "throttling_data");
 	json_open(w, '{');
-	json_put_u64(w, "periods", 0);
-	json_put_u64(w, "throttled_periods", 0);
-	json_put_u64(w, "throttled_time", 0);
+	json_put_u64(w, "periods", c->periods);
+	json_put_u64(w, "throttled_periods", c->throttled_periods);
+	json_put_u64(w, "throttled_time", c->throttled_ns);
 	json_close(w, '}');
 	json_close(w, '}');
 }
@@ -131,6 +147,9 @@ host_memory(void)
 	       (uint64_t)sysconf(_SC_PAGESIZE);
 }
 
+static const struct cgroup_file memory_stat = { "memory.stat", "memory",
+						"memory.stat" };
+
 struct memory {
 	uint64_t used, cache, limit;
 };
@@ -142,11 +161,9 @@ read_memory(const char *task_dir)
 						  "memory.usage_in_bytes" };
 	static const struct cgroup_file max = { "memory.max", "memory",
 						"memory.limit_in_bytes" };
-	static const struct cgroup_file stat = { "memory.stat", "memory",
-						 "memory.stat" };
 	struct memory m = {
 		.used = read_number(task_dir, &usage, ""),
-		.cache = read_number(task_dir, &stat,
+		.cache = read_number(task_dir, &memory_stat,
 				     cgroup_is_v2() ? "inactive_file "
 						    : "total_inactive_file "),
 		.limit = read_number(task_dir, &max, ""),
@@ -157,21 +174,42 @@ read_memory(const char *task_dir)
 	return m;
 }
 
+/* Each line is "key number". */
+static void
+put_memory_stat(struct json *w, const char *task_dir)
+{
+	owned(buf_fini) struct buf text = { 0 };
+	char *rest = NULL, *line;
+
+	json_key(w, "stats");
+	json_open(w, '{');
+	if (cgroup_read(task_dir, &memory_stat, &text)) {
+		buf_putc(&text, '\0');
+		rest = text.p;
+	}
+	while ((line = strsep(&rest, "\n")) != NULL) {
+		const char *key = strsep(&line, " ");
+
+		if (line != NULL)
+			json_put_u64(w, key, strtoull(line, NULL, 10));
+	}
+	json_close(w, '}');
+}
+
 static void
 put_memory(struct json *w, const char *task_dir)
 {
+	static const struct cgroup_file peak = { "memory.peak", "memory",
+						 "memory.max_usage_in_bytes" };
 	struct memory m = read_memory(task_dir);
+	uint64_t most = read_number(task_dir, &peak, "");
 
 	json_key(w, "memory_stats");
 	json_open(w, '{');
 	json_put_u64(w, "usage", m.used);
-	/* Clients subtract this cache, by the name of the version. */
-	json_key(w, "stats");
-	json_open(w, '{');
-	json_put_u64(w,
-		     cgroup_is_v2() ? "inactive_file" : "total_inactive_file",
-		     m.cache);
-	json_close(w, '}');
+	if (most > 0)
+		json_put_u64(w, "max_usage", most);
+	put_memory_stat(w, task_dir);
 	json_put_u64(w, "limit", m.limit);
 	json_close(w, '}');
 }
@@ -334,6 +372,7 @@ usage_put(const char *task_dir, int64_t pid, struct usage_cpu *last,
 {
 	struct usage_cpu cpu = read_cpu(task_dir);
 
+	read_throttling(task_dir, &cpu);
 	put_pids(w, task_dir);
 	put_disk(w, task_dir);
 	json_put_u64(w, "num_procs", 0);

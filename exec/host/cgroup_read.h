@@ -19,6 +19,7 @@ bool cgroup_read(const char *task_dir, const struct cgroup_file *f,
 struct usage_cpu {
 	uint64_t total_ns, user_ns, kernel_ns;
 	uint64_t host_ns; /* of all processors */
+	uint64_t periods, throttled_periods, throttled_ns;
 };
 
 /* Writes the members of Docker's statistics, without the braces. pid is the

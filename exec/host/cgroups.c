@@ -5,10 +5,12 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/eventfd.h>
 #include <sys/statfs.h>
 #include <unistd.h>
 
@@ -247,6 +249,62 @@ write_word(const char *dir, const char *name, const char *word)
 	done = fd >= 0 && write(fd, word, strlen(word)) > 0;
 	fs_closep(&fd);
 	return done;
+}
+
+/* v1 signals an eventfd; see "OOM Control" in the kernel's
+ * cgroup-v1/memory.rst. */
+static int
+watch_v1(const char *id)
+{
+	char dir[PATH_MAX], path[PATH_MAX], word[32];
+	own_fd int control = -1;
+	own_fd int event = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	struct err e;
+
+	if (fs_path(dir, sizeof(dir), &e, CGROUP_TOP "/memory" NAME "/%s", id) <
+		    0 ||
+	    fs_path(path, sizeof(path), &e, "%s/memory.oom_control", dir) < 0)
+		return -1;
+	control = open(path, O_RDONLY | O_CLOEXEC);
+	snprintf(word, sizeof(word), "%d %d", event, control);
+	return write_word(dir, "cgroup.event_control", word) ? fs_take(&event)
+							     : -1;
+}
+
+struct oom_watch
+cgroup_oom_watch(const char *task_dir)
+{
+	char path[PATH_MAX];
+	struct err e;
+	int fd = -1;
+
+	if (fs_path(path, sizeof(path), &e, "%s/" NOTE "/memory.events",
+		    task_dir) == 0)
+		fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd >= 0)
+		return (struct oom_watch){ fd, POLLPRI, 0 };
+	return (struct oom_watch){ watch_v1(strrchr(task_dir, '/') + 1), POLLIN,
+				   0 };
+}
+
+/* v2 reports each change of the file, until it is read. */
+bool
+cgroup_oom_heard(struct oom_watch *w)
+{
+	unsigned before = w->kills;
+	char text[512] = "";
+	eventfd_t count;
+	const char *at;
+
+	if (w->events == POLLIN)
+		return eventfd_read(w->fd, &count) == 0;
+	if (pread(w->fd, text, sizeof(text) - 1, 0) < 0)
+		fs_closep(&w->fd); /* the cgroup was removed */
+	at = strstr(text, "oom_kill ");
+	if (at != NULL)
+		w->kills =
+			(unsigned)strtoul(at + strlen("oom_kill "), NULL, 10);
+	return w->kills > before;
 }
 
 /* of v2, and of v1 */

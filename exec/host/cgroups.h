@@ -41,6 +41,15 @@ bool cgroup_limits_swap(const char *top);
 /* Returns true if the kernel has killed a process in it because of its memory
  * limit. */
 bool cgroup_oom_killed(const char *task_dir);
+/* Tells of such kills while the container runs. */
+struct oom_watch {
+	int fd;	      /* -1: none */
+	short events; /* to poll it for */
+	unsigned kills;
+};
+struct oom_watch cgroup_oom_watch(const char *task_dir);
+/* Call when poll() reports the events. Returns true if there was a kill. */
+bool cgroup_oom_heard(struct oom_watch *w);
 /* Halts all processes in it, or lets them go on. */
 int cgroup_freeze(const char *task_dir, bool frozen, struct err *e);
 /* Sends SIGKILL to all processes in it. Returns their number. */

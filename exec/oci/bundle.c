@@ -78,6 +78,17 @@ put_env(struct strings *env, const char *entry)
 	env->count--;
 }
 
+/* The runtime then takes a missing HOME from that file. */
+static bool
+mounts_passwd(const struct plan *plan)
+{
+	for (uint32_t i = 0; i < plan->count; i++)
+		if (str_eq(plan->v[i].destination, "/etc/passwd") ||
+		    str_eq(plan->v[i].destination, "/etc"))
+			return true;
+	return false;
+}
+
 struct strings
 bundle_env(const struct bundle *b, struct arena *a)
 {
@@ -99,7 +110,7 @@ bundle_env(const struct bundle *b, struct arena *a)
 			put_env(&env, image->v[i]);
 	for (uint32_t i = 0; i < cdi->count; i++)
 		put_env(&env, cdi->v[i]);
-	if (find_key(&env, "HOME=") == NULL)
+	if (find_key(&env, "HOME=") == NULL && !mounts_passwd(&b->plan))
 		put_env(&env, arena_printf(a, "HOME=%s", b->user.home));
 	return env;
 }

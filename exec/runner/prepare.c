@@ -296,13 +296,19 @@ check_bind(const struct work *w, const struct mount *m, struct err *e)
 static int
 use_bind(struct work *w, uint32_t at, struct err *e)
 {
-	const struct mount *m = &w->order.spec.container->mounts.v[at];
-	int r = check_bind(w, m, e);
+	struct mount m = w->order.spec.container->mounts.v[at];
+	int r;
 
+	if (str_eq(m.source, DOCKER_VOLUMES) && !fs_exists(m.source)) {
+		m.source = arena_printf(&w->arena, "%s/volumes", w->order.root);
+		w->sources[at] = m.source;
+		(void)fs_mkdirs(m.source, 0700, e); /* checked next */
+	}
+	r = check_bind(w, &m, e);
 	if (r < 0 || !allowed_is_limited(w->order.policy))
 		return r;
 	w->sources[at] = arena_printf(&w->arena, "%s/bind.%u", w->p->dir, at);
-	return allowed_pin(w->order.policy, m->source, w->sources[at], e);
+	return allowed_pin(w->order.policy, m.source, w->sources[at], e);
 }
 
 static int
@@ -521,6 +527,8 @@ make_pipes(struct work *w, struct err *e)
 		if (pipe2(p, O_CLOEXEC) < 0)
 			return err_set(e, -errno, "cannot make a pipe: %s",
 				       strerror(errno));
+		if (!in)
+			(void)fchmod(p[1], OUTPUT_PIPE_MODE);
 		w->child[i] = in ? p[0] : p[1];
 		w->fds[in ? 2 : i - 1] = in ? p[1] : p[0];
 	}
@@ -620,8 +628,11 @@ run_create(struct work *w, struct err *e)
 static int
 create(struct work *w, struct err *e)
 {
+	const struct resource_requirements *q = w->order.spec.resources;
 	int r;
 
+	w->out->limits_memory =
+		q != NULL && q->limits != NULL && q->limits->memory_bytes > 0;
 	w->out->tty = w->order.spec.container->tty;
 	w->out->stop_signal = order_stop_signal(&w->order);
 	/* the runtime inherits the lock, so that the cleanup also waits for

@@ -21,6 +21,7 @@ struct prepared {
 	int32_t stop_signal;
 	/* fds are the terminal, otherwise stdout, stderr and stdin */
 	bool tty;
+	bool limits_memory;
 	bool keep_logs; /* false for the log driver "none" */
 	struct log_limits limits;
 	/* the last of fds is the API socket, see api_socket.h */

@@ -160,6 +160,8 @@ on_readable(struct ev_loop *loop, ev_io *io, int revents)
 			continue;
 		if (v.type == SHIM_STATE)
 			on_state(t, &v.state);
+		else if (v.type == SHIM_OOM)
+			report_state(t, RUNNER_OOM, &v.state);
 		else
 			on_probed(t, &v);
 	}

@@ -103,6 +103,16 @@ shim_report_state(struct shim *s)
 }
 
 static void
+report_oom(struct shim *s)
+{
+	static struct shim_event v;
+
+	state_event(s, &v);
+	v.type = SHIM_OOM;
+	shim_send(s, &v);
+}
+
+static void
 fail(struct shim *s, const char *why)
 {
 	s->state.phase = SHIM_FAILED;
@@ -202,6 +212,8 @@ take_container(struct shim *s, const struct prepared *p, int fds[3])
 			 "was started");
 		return;
 	}
+	if (p->limits_memory)
+		s->oom = cgroup_oom_watch(s->dir);
 	s->state.pid = p->pid;
 	s->state.pid_born = process_born(p->pid);
 }
@@ -515,6 +527,7 @@ enum {
 	AT_PREPARE,
 	AT_FIFO,
 	AT_COPY,
+	AT_OOM,
 	AT_CONN,
 	AT_STREAM = AT_CONN + SHIM_CONNS_MAX,
 	AT_PROBE = AT_STREAM + 2,
@@ -562,6 +575,7 @@ fill(const struct shim *s, struct pollfd *p)
 		p[AT_PROBE + i].fd = s->probes[i].used ? s->probes[i].fd : -1;
 	for (int i = 0; i < AT_COUNT; i++)
 		p[i].events = POLLIN;
+	p[AT_OOM] = (struct pollfd){ s->oom.fd, s->oom.events, 0 };
 	if (log_copy_wants_room(&s->copy))
 		p[AT_COPY].events |= POLLOUT;
 	for (int i = 0; i < 2 * SHIM_CLIENTS_MAX; i++) {
@@ -598,6 +612,8 @@ dispatch(struct shim *s, const struct pollfd *p)
 	for (int i = 0; i < SHIM_PROBES_MAX; i++)
 		if (p[AT_PROBE + i].revents && s->probes[i].fd >= 0)
 			shim_probe_read(&s->probes[i]);
+	if (p[AT_OOM].revents && cgroup_oom_heard(&s->oom))
+		report_oom(s);
 	if (p[AT_PREPARE].revents)
 		on_prepared(s);
 	if (p[AT_FIFO].revents)
@@ -733,6 +749,7 @@ tear_down(struct shim *s)
 	shim_output_close(s);
 	fs_closep(&s->fifo);
 	fs_closep(&s->api_fd);
+	fs_closep(&s->oom.fd);
 	mem_free(s->run);
 	mem_free(s->root);
 	mem_free(s->program);
@@ -745,7 +762,7 @@ supervise(const char *dir, const struct net_hooks *net)
 	int r;
 
 	s.prepare_fd = s.init_pidfd = s.stdin_fd = s.fifo = s.api_fd = -1;
-	s.copy.fd = -1;
+	s.copy.fd = s.oom.fd = -1;
 	s.streams[0] = s.streams[1] = -1;
 	for (int i = 0; i < SHIM_CONNS_MAX; i++)
 		s.conns[i] = -1;

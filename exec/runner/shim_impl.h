@@ -5,6 +5,7 @@
 #include <poll.h>
 #include <sys/types.h>
 
+#include "exec/host/cgroups.h"
 #include "exec/log/sender.h"
 #include "exec/runner/prepare.h"
 #include "exec/oci/runtime.h"
@@ -57,6 +58,7 @@ struct shim {
 	int stop_signal;
 	/* while running */
 	int init_pidfd;
+	struct oom_watch oom;
 	pid_t starter;	  /* the runtime's start command; 0: none */
 	int fifo;	  /* or the FIFO that the created process waits for */
 	uint64_t kill_ms; /* when to send SIGKILL; 0: never */

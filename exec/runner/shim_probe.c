@@ -194,8 +194,8 @@ shim_probe_exited(struct shim *s, pid_t pid, int code)
 	return false;
 }
 
-/* Kills the probe's own process if possible: if only the runtime died, that
- * would continue. */
+/* Kills the probe's own processes if possible: if only the runtime died, they
+ * would continue. The runtime has made them a process group. */
 static void
 kill_probe(struct shim *s, struct shim_probe *p)
 {
@@ -206,10 +206,12 @@ kill_probe(struct shim *s, struct shim_probe *p)
 
 	paths_of(s, p, process, pid_file);
 	if (fs_read(pid_file, 32, &text, &e) == 0 &&
-	    str_to_u64(buf_cstr(&text), &pid) && pid > 1 && pid <= INT_MAX)
+	    str_to_u64(buf_cstr(&text), &pid) && pid > 1 && pid <= INT_MAX) {
+		(void)kill(-(pid_t)pid, SIGKILL);
 		(void)kill((pid_t)pid, SIGKILL);
-	else
+	} else {
 		(void)kill(p->pid, SIGKILL);
+	}
 	buf_fini(&text);
 }
 

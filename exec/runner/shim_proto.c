@@ -38,8 +38,7 @@ shim_event_valid(const struct shim_event *v, size_t len)
 	if (len < SHIM_EVENT_HEAD || v->magic != SHIM_MAGIC ||
 	    v->text_len > SHIM_TEXT_MAX || len != SHIM_EVENT_HEAD + v->text_len)
 		return false;
-	if (v->type != SHIM_STATE && v->type != SHIM_PROBED &&
-	    v->type != SHIM_ATTACHED)
+	if (v->type < SHIM_STATE || v->type > SHIM_OOM)
 		return false;
 	return state_valid(&v->state);
 }

@@ -67,7 +67,12 @@ struct shim_request {
 	char text[SHIM_TEXT_MAX];
 };
 
-enum shim_event_type { SHIM_STATE = 1, SHIM_PROBED, SHIM_ATTACHED };
+enum shim_event_type {
+	SHIM_STATE = 1,
+	SHIM_PROBED,
+	SHIM_ATTACHED,
+	SHIM_OOM, /* a process was killed for memory; older daemons skip it */
+};
 
 struct shim_event {
 	uint32_t magic;

@@ -236,18 +236,10 @@ control_network_remove(struct control *c)
 static bool
 read_until(struct control *c, const struct filters *f, int64_t *ret_ns)
 {
-	const struct strings *v = filters_get(f, "until");
+	struct err e;
 
-	*ret_ns = INT64_MAX;
-	if (!v || v->count == 0)
-		return true;
-	if (v->count > 1)
-		return refuse(c, 400, "more than one until filter specified");
-	if (!time_parse_moment(v->v[0], c->env->now.wall_ns, ret_ns))
-		return refuse(c, 400,
-			      "invalid filter: until is neither a time nor a "
-			      "duration");
-	return true;
+	return filters_until(f, c->env->now.wall_ns, ret_ns, &e) == 0 ||
+	       refuse(c, 400, e.msg);
 }
 
 static bool

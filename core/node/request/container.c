@@ -96,6 +96,18 @@ answer_pause(struct node *n, const struct container_wait *w, bool is_there)
 	return done;
 }
 
+/* As in Docker, the event follows those of the stop and the start. */
+static void
+tell_restart(struct node *n, const struct container_wait *w)
+{
+	struct api_event e = { .type = "container", .action = "restart" };
+
+	if ((!w->first.standalone ||
+	     w->last.started_at != w->first.started_at) &&
+	    agent_container(n->agent, w->task_id, &e.actor.id) != NULL)
+		watch_api_event(n, &e);
+}
+
 static void
 look(struct node *n, struct container_wait *w)
 {
@@ -127,6 +139,8 @@ look(struct node *n, struct container_wait *w)
 	} else {
 		done = answer_start(n, w, is_there);
 	}
+	if (done && w->op == OP_CONTAINER_RESTART && is_there)
+		tell_restart(n, w);
 	if (done)
 		wait_free(n, w);
 }
@@ -505,16 +519,11 @@ container_edit(struct node *n, const struct request *r)
 void
 container_prune(struct node *n, const struct request *r)
 {
-	const char *filters = request_query(r, "filters");
-	struct container_wait *w;
+	struct container_prune *p = container_prune_new(n, r);
+	struct container_wait *w = p != NULL ? wait_new(n, r) : NULL;
 
-	if (!str_empty(filters) && !str_eq(filters, "{}")) {
-		effect_error(n, r->id, 501,
-			     "pruning containers by filters is not supported "
-			     "yet");
-		return;
-	}
-	w = wait_new(n, r);
 	if (w != NULL)
-		w->prune = container_prune_new(n);
+		w->prune = p;
+	else
+		container_prune_free(p);
 }

@@ -15,14 +15,39 @@ struct container_prune {
 	bool local[AT_ONCE_MAX]; /* results of begin() for those between */
 };
 
-struct container_prune *
-container_prune_new(struct node *n)
+static void
+choose(struct ended_containers *all, const struct filters *f, int64_t until_ns)
 {
-	struct container_prune *p = mem_new(sizeof(*p));
+	uint32_t count = 0;
 
+	for (uint32_t i = 0; i < all->count; i++)
+		if (all->v[i].created_at <= until_ns &&
+		    filters_prune_labels(f, &all->v[i].labels))
+			all->v[count++] = all->v[i];
+	all->count = count;
+}
+
+struct container_prune *
+container_prune_new(struct node *n, const struct request *r)
+{
+	static const char *const allowed[] = { "until", "label", "label!",
+					       NULL };
+	struct container_prune *p;
+	struct filters f;
+	int64_t until_ns;
+	struct err e;
+
+	if (filters_read(request_query(r, "filters"), allowed, &n->step.arena,
+			 &f, &e) < 0 ||
+	    filters_until(&f, n->now.wall_ns, &until_ns, &e) < 0) {
+		effect_error(n, r->id, 400, "%s", e.msg);
+		return NULL;
+	}
+	p = mem_new(sizeof(*p));
 	arena_init(&p->arena);
 	if (n->agent != NULL)
 		p->ended = agent_ended(n->agent, &p->arena);
+	choose(&p->ended, &f, until_ns);
 	return p;
 }
 

@@ -11,9 +11,11 @@
 
 struct container_prune;
 struct node;
+struct request;
 
-/* Chooses the containers. */
-struct container_prune *container_prune_new(struct node *n);
+/* Chooses the containers by r's filters. Returns NULL after a refusal. */
+struct container_prune *container_prune_new(struct node *n,
+					    const struct request *r);
 /* Removals that have begun go on. */
 void container_prune_free(struct container_prune *p);
 /* Returns true once it has answered the request. */

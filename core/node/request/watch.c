@@ -1,6 +1,7 @@
 /* watch.c - requests with an open end: event streams, and logs, which
  * the driver sends and to which a followed service may add tasks. */
 #include <errno.h>
+#include <string.h>
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
@@ -10,7 +11,10 @@
 #include "core/node/node_impl.h"
 #include "core/protocol/socket_scope.h"
 
-/* An empty string gives 0. */
+#define GO_ZERO_TIME "-62135596800" /* the year 1 */
+
+/* An empty string gives 0. Seconds before 1970 give the earliest time, but Go's
+ * clients mean no end by their zero time. */
 static int
 read_time(const struct node *n, const struct request *r, const char *key,
 	  int64_t *ret, struct err *e)
@@ -18,6 +22,11 @@ read_time(const struct node *n, const struct request *r, const char *key,
 	const char *s = request_query(r, key);
 
 	*ret = 0;
+	if (s[0] == '-' && s[1] != '\0' &&
+	    s[1 + strspn(s + 1, "0123456789.")] == '\0') {
+		*ret = str_eq(key, "since") || !str_starts(s, GO_ZERO_TIME);
+		return 0;
+	}
 	if (*s == '\0' || time_parse_moment(s, n->now.wall_ns, ret))
 		return 0;
 	return err_set(e, -EINVAL, "invalid value for %s: '%s' is not a time",

@@ -171,13 +171,25 @@ cmd_container_prune(struct cli *cli, const struct parsed *p)
 	owned(buf_fini) struct buf answer = { 0 };
 	const json_t *ids;
 	json_t *tree;
+	const char *filters = NULL;
 	struct err e;
 
+	if (cli_filters(cli, flag_list(p, "filter"), &filters, &e) != 0)
+		return cli_fail_err(cli, &e);
 	if (!flag_bool(p, "force") &&
-	    !cli_confirm(cli, "All containers of this host that do not run "
-			      "will be deleted, with their files."))
+	    !cli_confirm(
+		    cli,
+		    arena_printf(&cli->arena,
+				 "All containers of this host that do not run "
+				 "%swill be deleted, with their files.",
+				 flag_given(p, "filter")
+					 ? "and match the filters "
+					 : "")))
 		return CLI_OK; /* declining is no error, as in Docker */
-	if (cli_ask(cli, "POST", "/containers/prune", NULL, &answer, &e) != 0)
+	if (cli_ask(cli, "POST",
+		    cli_path(cli, "/containers/prune", "filters", filters,
+			     NULL),
+		    NULL, &answer, &e) != 0)
 		return cli_fail_err(cli, &e);
 	tree = json_loadb(answer.p, answer.len, 0, NULL);
 	ids = tree_get(tree, "ContainersDeleted");

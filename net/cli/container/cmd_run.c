@@ -402,8 +402,10 @@ run_attached(struct run *r, int *ret_code, struct err *e)
 	struct container_stream s;
 	int rc = attach(r, &s, e);
 
-	if (rc == 0)
+	if (rc == 0) {
+		container_stream_resize(r->cli, &s);
 		rc = post(r, "start", &ignored, e);
+	}
 	r->started = rc == 0;
 	if (rc == 0)
 		rc = container_stream_run(r->cli, &s, e);

@@ -39,6 +39,8 @@ struct container_stream {
 	const char *kill;
 };
 
+/* Gives the container's terminal the size of the user's, if both have one. */
+void container_stream_resize(struct cli *cli, const struct container_stream *s);
 /* Passes data on until the container's side ends the stream, which must have
  * been requested with exec_config.marks_end. Fails with -ECONNRESET if the
  * connection ends before that. */

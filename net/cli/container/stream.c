@@ -35,20 +35,20 @@ struct talk {
 
 /* ---- the user's terminal --------------------------------------------- */
 
-static void
-tell_size(struct talk *t)
+void
+container_stream_resize(struct cli *cli, const struct container_stream *s)
 {
 	struct winsize size = { 0 };
 	struct buf ignored = { 0 };
 	const char *path;
 	struct err e;
 
-	if (t->s->resize == NULL || ioctl(t->cli->in_fd, TIOCGWINSZ, &size) < 0)
+	if (s->resize == NULL || ioctl(cli->in_fd, TIOCGWINSZ, &size) < 0)
 		return;
-	path = arena_printf(&t->cli->arena, "%s?h=%u&w=%u", t->s->resize,
-			    size.ws_row, size.ws_col);
+	path = arena_printf(&cli->arena, "%s?h=%u&w=%u", s->resize, size.ws_row,
+			    size.ws_col);
 	/* The command may have ended just now. */
-	(void)cli_ask(t->cli, "POST", path, NULL, &ignored, &e);
+	(void)cli_ask(cli, "POST", path, NULL, &ignored, &e);
 	buf_fini(&ignored);
 }
 
@@ -64,7 +64,7 @@ take_terminal(struct talk *t)
 	cfmakeraw(&raw);
 	t->raw = tcsetattr(t->cli->in_fd, TCSADRAIN, &raw) == 0;
 	signal_queue_begin(SIGWINCH);
-	tell_size(t);
+	container_stream_resize(t->cli, t->s);
 }
 
 static void
@@ -113,7 +113,7 @@ static int
 take_signal(struct talk *t, int number, struct err *e)
 {
 	if (number == SIGWINCH) {
-		tell_size(t);
+		container_stream_resize(t->cli, t->s);
 		return 0;
 	}
 	if (t->s->kill != NULL)

@@ -100,7 +100,10 @@ static const struct flag rm_flags[] = {
 	FLAG("volumes", 'v', FLAG_BOOL, "Also delete their unnamed volumes"),
 };
 
-static const struct flag prune_flags[] = { DO_NOT_ASK };
+static const struct flag prune_flags[] = {
+	FILTER(0, "until, label and label!"),
+	DO_NOT_ASK,
+};
 
 static const struct command rows[] = {
 	{ "run", "container run", "[OPTIONS] IMAGE [COMMAND] [ARG...]",

@@ -4,8 +4,10 @@
  */
 #include <arpa/inet.h>
 #include <errno.h>
+#include <net/if.h>
 #include <sched.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #include "core/protocol/exec.h"
@@ -15,6 +17,31 @@
 #include "net/daemon/child/child.h"
 #include "exec/os/child.h"
 #include "exec/os/message.h"
+
+#define ADDRESSES_MAX 128
+
+/* Some programs listen only on the address of their host name. Returns -1 if
+ * none does. */
+static int
+connect_to_own(uint16_t port)
+{
+	struct ifreq v[ADDRESSES_MAX];
+	struct ifconf all = { .ifc_len = sizeof(v), .ifc_req = v };
+	own_fd int asker = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+
+	if (ioctl(asker, SIOCGIFCONF, &all) < 0)
+		return -1;
+	for (size_t i = 0; i < (size_t)all.ifc_len / sizeof(*v); i++) {
+		own_fd int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+		struct sockaddr_in sa;
+
+		memcpy(&sa, &v[i].ifr_addr, sizeof(sa));
+		sa.sin_port = htons(port);
+		if (connect(fd, (const struct sockaddr *)&sa, sizeof(sa)) == 0)
+			return fs_take(&fd);
+	}
+	return -1;
+}
 
 static int
 connect_to(uint16_t port, struct err *e)
@@ -31,13 +58,16 @@ connect_to(uint16_t port, struct err *e)
 	};
 	own_fd int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	own_fd int fd6 = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	int why;
+	int why, own;
 
 	if (connect(fd, (const struct sockaddr *)&v4, sizeof(v4)) == 0)
 		return fs_take(&fd);
 	why = errno; /* that of IPv6 is often that there is none */
 	if (connect(fd6, (const struct sockaddr *)&v6, sizeof(v6)) == 0)
 		return fs_take(&fd6);
+	own = connect_to_own(port);
+	if (own >= 0)
+		return own;
 	return err_set(e, -why,
 		       "nothing listens on port %u of the container: %s", port,
 		       strerror(why));
