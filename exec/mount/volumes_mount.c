@@ -82,8 +82,7 @@ is_smb(const char *type)
 	return str_eq(type, "cifs") || str_eq(type, "smb3");
 }
 
-/* In the password of SMB, two commas stand for one (the kernel's
- * fs/smb/client/fs_context.c). */
+/* In the password of SMB, the kernel takes two commas for one. */
 static size_t
 word_len(const char *type, const char *words)
 {

@@ -52,65 +52,7 @@ shim_runtime(const struct shim *s)
 	};
 }
 
-/* ---- sending the state --------------------------------------------------- */
-
-static void
-close_conn(struct shim *s, int *fd)
-{
-	for (int i = 0; i < SHIM_CLIENTS_MAX; i++)
-		if (s->clients[i].asked == *fd)
-			s->clients[i].asked = -1;
-	fs_closep(fd);
-}
-
-/* The daemon gets the API socket with each state and keeps the first one. */
-static int
-send_to(const struct shim *s, int conn, const struct shim_event *v)
-{
-	return fd_send(conn, v, SHIM_EVENT_HEAD + v->text_len, &s->api_fd,
-		       v->type == SHIM_STATE && s->api_fd >= 0);
-}
-
-void
-shim_send(struct shim *s, const struct shim_event *v)
-{
-	for (int i = 0; i < SHIM_CONNS_MAX; i++)
-		if (s->conns[i] >= 0 && send_to(s, s->conns[i], v) < 0)
-			/* the daemon will connect again */
-			close_conn(s, &s->conns[i]);
-}
-
-static void
-state_event(const struct shim *s, struct shim_event *v)
-{
-	memset(v, 0, SHIM_EVENT_HEAD);
-	v->magic = SHIM_MAGIC;
-	v->type = SHIM_STATE;
-	v->state = s->state;
-}
-
-static void
-shim_report_state(struct shim *s)
-{
-	static struct shim_event v;
-	struct err e;
-
-	/* write the file first: the next daemon must find what was reported */
-	if (shim_state_write(s->dir, &s->state, &e) < 0)
-		fprintf(stderr, "task %s: %s\n", s->id, e.msg);
-	state_event(s, &v);
-	shim_send(s, &v);
-}
-
-static void
-report_oom(struct shim *s)
-{
-	static struct shim_event v;
-
-	state_event(s, &v);
-	v.type = SHIM_OOM;
-	shim_send(s, &v);
-}
+/* ---- ending -------------------------------------------------------------- */
 
 static void
 fail(struct shim *s, const char *why)
@@ -448,7 +390,6 @@ accept_conn(struct shim *s)
 		accept4(s->listen_fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 	struct ucred peer;
 	socklen_t len = sizeof(peer);
-	static struct shim_event v;
 	int slot = 0;
 
 	if (fd < 0)
@@ -462,12 +403,11 @@ accept_conn(struct shim *s)
 		slot++;
 	/* all in use: replace the oldest connection */
 	if (slot == SHIM_CONNS_MAX) {
-		close_conn(s, &s->conns[0]);
+		shim_close_conn(s, &s->conns[0]);
 		slot = 0;
 	}
 	s->conns[slot] = fd;
-	state_event(s, &v);
-	(void)send_to(s, fd, &v);
+	shim_greet(s, fd);
 }
 
 static void
@@ -512,7 +452,7 @@ read_conn(struct shim *s, int *fd)
 	if (n == -EAGAIN || n == -EINTR)
 		return;
 	if (n <= 0 || !shim_request_valid(&q, (size_t)n))
-		close_conn(s, fd);
+		shim_close_conn(s, fd);
 	else
 		serve(s, *fd, &q, fds);
 	fs_closep(&fds[0]);
@@ -613,7 +553,7 @@ dispatch(struct shim *s, const struct pollfd *p)
 		if (p[AT_PROBE + i].revents && s->probes[i].fd >= 0)
 			shim_probe_read(&s->probes[i]);
 	if (p[AT_OOM].revents && cgroup_oom_heard(&s->oom))
-		report_oom(s);
+		shim_report_oom(s);
 	if (p[AT_PREPARE].revents)
 		on_prepared(s);
 	if (p[AT_FIFO].revents)

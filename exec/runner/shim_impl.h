@@ -78,8 +78,14 @@ struct shim {
 };
 
 struct runtime shim_runtime(const struct shim *s);
-/* Writes the current state to its file and sends it to all connections. */
+
+/* shim_report.c: events for the daemon. */
 void shim_send(struct shim *s, const struct shim_event *v);
+/* Writes the current state to its file and sends it to all connections. */
+void shim_report_state(struct shim *s);
+void shim_report_oom(struct shim *s);
+void shim_greet(const struct shim *s, int conn); /* sends it to a new one */
+void shim_close_conn(struct shim *s, int *fd);
 
 /*
  * shim_start.c: lets the created process continue. "runc start" reads a byte

@@ -271,7 +271,8 @@ is_repeated(struct logs *l, struct span time, struct span message)
 	char text[TIME_TEXT_MAX] = "";
 	int64_t ns;
 
-	memcpy(text, time.p, min_u64(time.len, sizeof(text)) - 1);
+	memcpy(text, time.p, min_u64(time.len, sizeof(text) - 1));
+	text[strcspn(text, " ")] = '\0';
 	return l->speaker != &l->anybody && time_parse(text, &ns) &&
 	       !log_mark_advance(&l->speaker->mark, ns, message.p, message.len);
 }

@@ -2,18 +2,20 @@
 #include <errno.h>
 #include <poll.h>
 #include <pthread.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include <zlib.h>
 
 #include "core/base/check.h"
+#include "exec/archive/decompress.h"
 #include "net/cli/ui/ui.h"
 #include "net/ui/ui.h"
 
 /* Without a request. The page of everybody has many visitors. */
 #define IDLE_S 75
 #define PUBLIC_IDLE_S 10
-#define GZIP_BITS 31
+#define FILE_MAX (4 << 20) /* bytes of a file of the page, unpacked */
+#define FILE_PIECE 65536
 
 /* The page loads nothing from elsewhere, and no other page can frame it. */
 #define HEAD_SAFETY                                                            \
@@ -36,38 +38,52 @@ send_error(struct ui_visit *v, int status, const char *why)
 	return http_io_refuse(&v->io, status, HEAD_SAFETY, why) == 0;
 }
 
-/* The last four bytes of gzip are the length of the text. */
-static void
-unpack(struct arena *a, struct http_answer *answer)
+/* ctx is a copy of a file, whose start advances. */
+static int
+read_file(void *ctx, void *p, size_t cap, size_t *ret_len, struct err *e)
 {
-	const unsigned char *packed = answer->body;
-	z_stream z = { .next_in = (Bytef *)(uintptr_t)packed,
-		       .avail_in = (uInt)answer->len };
-	int r = inflateInit2(&z, GZIP_BITS);
+	struct ui_file *f = ctx;
 
-	check(r == Z_OK);
-	for (size_t i = 1; i <= 4; i++)
-		z.avail_out = z.avail_out << 8 | packed[answer->len - i];
-	answer->len = z.avail_out;
-	answer->body = z.next_out = arena_alloc(a, answer->len + 1);
-	r = inflate(&z, Z_FINISH);
-	check(r == Z_STREAM_END);
-	(void)inflateEnd(&z); /* cannot fail now */
+	(void)e;
+	*ret_len = min_u64(cap, (uint64_t)(f->end - f->start));
+	memcpy(p, f->start, *ret_len);
+	f->start += *ret_len;
+	return 0;
+}
+
+static void
+unpack(struct ui_file f, struct buf *ret)
+{
+	static const struct decompress_limits limits = { FILE_MAX, 1,
+							 FILE_MAX };
+	struct decompress *u = decompress_new(read_file, &f, f.name, &limits);
+	struct err e;
+	size_t len;
+
+	do {
+		int r = decompress_read(u, buf_room(ret, FILE_PIECE),
+					FILE_PIECE, &len, &e);
+
+		check(r == 0); /* it is part of this program */
+		ret->len += len;
+	} while (len > 0);
+	decompress_free(u);
 }
 
 static bool
 send_file(struct ui_visit *v, const struct ui_asked *asked)
 {
 	const struct ui_file *f = asked->file;
-	struct http_answer a = { 200,
-				 asked->takes_gzip ? HEAD_SAFETY
-					 "Content-Encoding: gzip\r\n"
-						   : HEAD_SAFETY,
+	owned(buf_fini) struct buf text = { 0 };
+	struct http_answer a = { 200, HEAD_SAFETY "Content-Encoding: gzip\r\n",
 				 f->type, (size_t)(f->end - f->start),
 				 f->start };
 
-	if (!asked->takes_gzip)
-		unpack(&v->cli->arena, &a);
+	if (!asked->takes_gzip) {
+		unpack(*f, &text);
+		a = (struct http_answer){ 200, HEAD_SAFETY, f->type, text.len,
+					  text.p };
+	}
 	return http_io_answer(&v->io, &a) == 0;
 }
 

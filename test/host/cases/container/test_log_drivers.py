@@ -179,6 +179,17 @@ def test_no_line_is_lost_when_the_receiver_closes_the_connection():
         wait_for("the second line", lambda: messages(r) == [b"one", b"two"])
 
 
+@long
+def test_a_long_line_is_one_message_by_udp():
+    with Box() as n, Receiver(socket.SOCK_DGRAM, ("127.0.0.1", 0)) as r:
+        line = os.urandom(20000).hex()
+        n.sh("job", f"echo; echo {line}", "--log-driver", "gelf", "--log-opt",
+             f"gelf-address=udp://127.0.0.1:{r.port}", "--restart-condition", "none")
+        wait_for("all pieces", lambda: r.got and len(r.got) == r.got[0][11])
+        message = json.loads(gzip.decompress(b"".join(p[12:] for p in r.got)))
+        check(message["short_message"] == line, "another text")
+
+
 def test_mistakes_are_refused_when_the_service_is_created():
     with Box() as n:
         for flags, want in (
