@@ -10,7 +10,7 @@
 #include "core/agent/kept_logs.h"
 #include "core/base/check.h"
 #include "core/protocol/log_frame.h"
-#include "exec/log/line.h"
+#include "exec/log/split.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -49,12 +49,36 @@ read_others(const uint8_t *data, size_t size)
 		check(strchr(buf_cstr(&name), '/') == NULL);
 }
 
+/* The messages for a log driver have all bytes of the output but newlines. */
+static void
+check_split(const char *p, size_t size)
+{
+	struct log_split s = { .max = 8 };
+	struct log_message m;
+	size_t left = 0;
+
+	for (size_t at = 0; at < size; at++)
+		left += p[at] != '\n';
+	for (size_t at = 0; at < size; at += 5) {
+		log_split_put(&s, p + at, min_u64(size - at, 5));
+		if (at + 5 >= size)
+			log_split_end(&s);
+		while (log_split_next(&s, &m)) {
+			check(m.line.len <= s.max);
+			left -= m.line.len;
+		}
+	}
+	check(left == 0);
+	buf_fini(&s.text);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct buf scratch = { 0 };
 	struct log_line line;
 
+	check_split((const char *)data, size);
 	if (size <= LOG_PART_MAX) {
 		line = (struct log_line){ .log = (const char *)data,
 					  .len = size,
