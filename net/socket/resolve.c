@@ -8,7 +8,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "core/base/buf.h"
 #include "core/base/str.h"
+#include "exec/os/clock.h"
+#include "exec/os/fs.h"
 #include "net/socket/address.h"
 #include "core/overlay/resolv_conf.h"
 #include "exec/os/random.h"
@@ -19,17 +22,21 @@
 #define CONF_MAX 16384
 #define LINES_MAX 100000
 #define DNS_PORT 53
-#define TRIES 2
-#define TRY_MS 800
-#define STRAY_MAX 16 /* unrelated answers accepted per try */
+#define PATIENCE_MS 5000 /* for one question, with all servers */
+/* For IPv6 addresses, if there is an IPv4 address with a route: some servers
+ * never answer that question. */
+#define SECOND_MS 500
+#define AGAIN_MS 800   /* until the question is sent to the next server */
+#define STRAY_MAX 64   /* unrelated answers accepted per question */
+#define TRUNCATED 0x02 /* in the third byte of an answer */
+#define ANY_PORT 9
 
 /* The lookup of one name. */
 struct resolve {
 	const struct resolve_files *files;
 	const char *host;
 	int stop_fd;
-	struct ip ips[DNS_ADDRESSES_MAX];
-	size_t count;
+	struct resolved found;
 };
 
 struct servers {
@@ -111,30 +118,29 @@ look_in_hosts(struct resolve *r)
 
 	begin(r->files->hosts);
 	while (next_line(r->files->hosts, line, &count) != NULL)
-		if (r->count < DNS_ADDRESSES_MAX &&
-		    hosts_line(line, r->host, &r->ips[r->count]))
-			r->count++;
+		if (r->found.count < DNS_ADDRESSES_MAX &&
+		    hosts_line(line, r->host, &r->found.ips[r->found.count]))
+			r->found.count++;
 	end(r->files->hosts);
-	if (r->count == 0 && str_cmp_nocase(r->host, "localhost") == 0 &&
-	    ip_parse("127.0.0.1", &r->ips[0]))
-		r->count = 1;
+	if (r->found.count == 0 && str_cmp_nocase(r->host, "localhost") == 0 &&
+	    ip_parse("127.0.0.1", &r->found.ips[0]))
+		r->found.count = 1;
 }
 
-/* ---- servers -------------------------------------------------------- */
+/* ---- routes --------------------------------------------------------- */
 
-/* Connected, so that only answers from this server arrive. The kernel chooses
- * the port. */
+/* Returns a socket, or -errno. A TCP connection is still being made. */
 static int
-server_socket(const struct ip *server)
+connected(const struct ip *ip, uint16_t port, int type)
 {
 	struct sockaddr_storage sa;
-	socklen_t len = ip_to_socket(server, DNS_PORT, false, &sa);
-	int fd = socket(sa.ss_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK,
-			0);
+	socklen_t len = ip_to_socket(ip, port, false, &sa);
+	int fd = socket(sa.ss_family, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
 	if (fd < 0)
 		return -errno;
-	if (connect(fd, (struct sockaddr *)&sa, len) < 0) {
+	if (connect(fd, (struct sockaddr *)&sa, len) < 0 &&
+	    errno != EINPROGRESS) {
 		int code = -errno;
 
 		close(fd);
@@ -143,89 +149,228 @@ server_socket(const struct ip *server)
 	return fd;
 }
 
-/* Returns 0, an error of dns_answer(), -ETIMEDOUT, or -ECANCELED if the
- * resolver is stopping. */
-static int
-hear(struct resolve *r, int fd, const uint8_t *query, size_t len)
+/* Connecting a UDP socket looks up the route, and sends nothing. */
+static bool
+has_route(const struct ip *ip)
 {
-	struct pollfd pfd[] = {
-		{ .fd = fd, .events = POLLIN },
-		{ .fd = r->stop_fd, .events = POLLIN },
-	};
-	uint8_t answer[DNS_ANSWER_MAX];
+	own_fd int fd = connected(ip, ANY_PORT, SOCK_DGRAM);
 
-	for (int i = 0; i < STRAY_MAX; i++) {
-		ssize_t n;
-		int code;
-
-		if (poll(pfd, ARRAY_LEN(pfd), TRY_MS) == 0)
-			return -ETIMEDOUT;
-		if (pfd[1].revents)
-			return -ECANCELED;
-		n = recv(fd, answer, sizeof(answer), 0);
-		if (n < 0)
-			return errno == EAGAIN || errno == EINTR ? -ETIMEDOUT
-								 : -errno;
-		code = dns_answer(answer, (size_t)n, query, len, r->ips,
-				  &r->count);
-		if (code != -EINVAL)
-			return code;
-	}
-	return -EINVAL;
+	return fd >= 0;
 }
 
-static int
-ask(struct resolve *r, const struct ip *server, const char *name,
-    enum dns_type type)
+/* Removes the addresses without a route, unless that leaves none. Returns
+ * whether those that are left have one. */
+static bool
+keep_routed(struct resolved *r)
 {
-	uint8_t query[DNS_QUERY_MAX];
-	size_t len = dns_query_write(query, (uint16_t)random_u64(), name, type);
-	int fd, code;
+	size_t kept = 0;
 
-	if (len == 0)
-		return -ENOENT;
-	fd = server_socket(server);
-	if (fd < 0)
-		return fd;
-	if (send(fd, query, len, MSG_NOSIGNAL) < 0)
+	for (size_t i = 0; i < r->count; i++)
+		if (has_route(&r->ips[i]))
+			r->ips[kept++] = r->ips[i];
+	if (kept > 0)
+		r->count = kept;
+	return kept > 0;
+}
+
+/* ---- one question --------------------------------------------------- */
+
+struct question {
+	const struct servers *rc;
+	int stop_fd;
+	uint64_t until_ms;
+	uint8_t query[DNS_QUERY_MAX];
+	size_t len;
+	/* A socket stays open, so that a late answer counts. It is connected,
+	 * so that only its server's arrive. -1: not asked yet, or failed. */
+	int fds[SERVERS_MAX];
+	bool failed[SERVERS_MAX];
+	struct resolved found;
+};
+
+/* The last of v is stop_fd. Returns 0, -ETIMEDOUT or -ECANCELED. */
+static int
+wait_until(struct pollfd *v, size_t count, uint64_t until_ms)
+{
+	int n;
+
+	do {
+		uint64_t now = clock_mono_ms();
+
+		n = now < until_ms ? poll(v, count, (int)(until_ms - now)) : 0;
+	} while (n < 0 && errno == EINTR);
+	return n <= 0 ? -ETIMEDOUT : v[count - 1].revents ? -ECANCELED : 0;
+}
+
+/* Returns the length of a whole answer over TCP, or 0 if more is to come. */
+static size_t
+whole_len(const struct buf *in)
+{
+	const uint8_t *p = (const uint8_t *)in->p;
+	size_t len = in->len >= 2 ? (size_t)(p[0] << 8 | p[1]) : 0;
+
+	return in->len >= len + 2 ? len : 0;
+}
+
+/* For an answer that does not fit in a packet (RFC 7766). */
+static int
+ask_by_tcp(struct question *q, const struct ip *server)
+{
+	own_fd int fd = connected(server, DNS_PORT, SOCK_STREAM);
+	struct pollfd v[] = { { fd, POLLOUT, 0 }, { q->stop_fd, POLLIN, 0 } };
+	uint8_t out[2 + DNS_QUERY_MAX] = { (uint8_t)(q->len >> 8),
+					   (uint8_t)q->len };
+	owned(buf_fini) struct buf in = { 0 };
+	int code = fd < 0 ? fd : wait_until(v, ARRAY_LEN(v), q->until_ms);
+
+	memcpy(out + 2, q->query, q->len);
+	if (code == 0 && send(fd, out, 2 + q->len, MSG_NOSIGNAL) < 0)
 		code = -errno;
-	else
-		code = hear(r, fd, query, len);
-	close(fd);
+	v[0].events = POLLIN;
+	while (code == 0 && whole_len(&in) == 0) {
+		ssize_t n;
+
+		code = wait_until(v, ARRAY_LEN(v), q->until_ms);
+		n = recv(fd, buf_room(&in, DNS_ANSWER_MAX), DNS_ANSWER_MAX, 0);
+		if (code == 0 && (n <= 0 || in.len > UINT16_MAX))
+			code = -EPIPE;
+		in.len += n > 0 ? (size_t)n : 0;
+	}
+	return code < 0 ? code
+			: dns_answer((const uint8_t *)in.p + 2, whole_len(&in),
+				     q->query, q->len, q->found.ips,
+				     &q->found.count);
+}
+
+static void
+give_up(struct question *q, size_t server)
+{
+	fs_closep(&q->fds[server]);
+	q->failed[server] = true;
+}
+
+/* Returns the result of dns_answer(), or that the server is of no help. */
+static int
+receive(struct question *q, size_t server)
+{
+	uint8_t answer[DNS_ANSWER_MAX];
+	ssize_t n = recv(q->fds[server], answer, sizeof(answer), 0);
+	int code;
+
+	if (n < 0)
+		return errno == EAGAIN ? -EINVAL : -EAGAIN;
+	code = dns_answer(answer, (size_t)n, q->query, q->len, q->found.ips,
+			  &q->found.count);
+	if (code != 0 || q->found.count > 0 || !(answer[2] & TRUNCATED))
+		return code;
+	code = ask_by_tcp(q, &q->rc->servers[server]);
+	return code == 0 || code == -ENOENT || code == -ECANCELED ? code
+								  : -EAGAIN;
+}
+
+/* Listens to all servers that were asked. Fails with -ETIMEDOUT, or with
+ * -EAGAIN as soon as one of them has failed. */
+static int
+hear(struct question *q, uint64_t until_ms)
+{
+	size_t count = q->rc->server_count;
+	struct pollfd v[SERVERS_MAX + 1];
+	int code = -EINVAL;
+
+	for (size_t i = 0; i <= count; i++)
+		v[i] = (struct pollfd){ i < count ? q->fds[i] : q->stop_fd,
+					POLLIN, 0 };
+	for (int strays = 0; code == -EINVAL && strays < STRAY_MAX; strays++) {
+		size_t from = 0;
+
+		code = wait_until(v, count + 1, until_ms);
+		if (code < 0)
+			return code;
+		while (v[from].revents == 0)
+			from++;
+		code = receive(q, from);
+		if (code == -EAGAIN)
+			give_up(q, from);
+	}
 	return code;
 }
 
-/* Returns the first useful answer of any server, or -ENOENT if the name does
- * not exist. */
+/* Sends the question to the first server from *next on that has not failed.
+ * Returns false if all have. */
+static bool
+send_next(struct question *q, size_t *next)
+{
+	for (size_t n = 0; n < q->rc->server_count; n++) {
+		size_t i = (*next)++ % q->rc->server_count;
+
+		if (q->failed[i])
+			continue;
+		if (q->fds[i] < 0)
+			q->fds[i] = connected(&q->rc->servers[i], DNS_PORT,
+					      SOCK_DGRAM);
+		if (q->fds[i] >= 0 &&
+		    send(q->fds[i], q->query, q->len, MSG_NOSIGNAL) >= 0)
+			return true;
+		give_up(q, i);
+	}
+	return false;
+}
+
+/* Takes the first useful answer of any server. Fails with -ENOENT if the name
+ * does not exist. */
 static int
-ask_servers(struct resolve *r, const struct servers *rc, const char *name,
-	    enum dns_type type)
+ask(struct question *q, const char *name, enum dns_type type, uint64_t ms)
 {
 	int code = -ETIMEDOUT;
+	size_t next = 0;
 
-	for (int try = 0; try < TRIES; try++) {
-		for (size_t i = 0; i < rc->server_count; i++) {
-			code = ask(r, &rc->servers[i], name, type);
-			if (code == 0 || code == -ENOENT || code == -ECANCELED)
-				return code;
-		}
-	}
+	q->until_ms = clock_mono_ms() + ms;
+	q->len = dns_query_write(q->query, (uint16_t)random_u64(), name, type);
+	if (q->len == 0)
+		return -ENOENT;
+	for (size_t i = 0; i < SERVERS_MAX; i++)
+		q->fds[i] = -1;
+	while ((code == -ETIMEDOUT || code == -EAGAIN) &&
+	       clock_mono_ms() < q->until_ms && send_next(q, &next))
+		code = hear(q,
+			    min_u64(clock_mono_ms() + AGAIN_MS, q->until_ms));
+	for (size_t i = 0; i < SERVERS_MAX; i++)
+		give_up(q, i);
 	return code;
+}
+
+/* ---- one name ------------------------------------------------------- */
+
+/* Takes from both in turn, so that a family that does not work delays a caller
+ * by one address only. */
+static void
+interleave(const struct resolved *a, const struct resolved *b,
+	   struct resolved *ret)
+{
+	for (size_t i = 0; i < 2 * DNS_ADDRESSES_MAX; i++) {
+		const struct resolved *from = i % 2 == 0 ? a : b;
+
+		if (i / 2 < from->count && ret->count < DNS_ADDRESSES_MAX)
+			ret->ips[ret->count++] = from->ips[i / 2];
+	}
 }
 
 static int
 ask_name(struct resolve *r, const struct servers *rc, const char *name)
 {
-	int code = ask_servers(r, rc, name, DNS_TYPE_A);
+	struct question four = { .rc = rc, .stop_fd = r->stop_fd }, six = four;
+	int code = ask(&four, name, DNS_TYPE_A, PATIENCE_MS), second;
 
-	if (code == -ECANCELED || code == -ENOENT)
+	if (code == -ECANCELED || code == -ENOENT || code == -ETIMEDOUT)
 		return code;
-	/* most names have IPv4 addresses: skip the second query */
-	if (r->count == 0)
-		code = ask_servers(r, rc, name, DNS_TYPE_AAAA);
-	if (code == 0 && r->count == 0)
-		code = -ENOENT;
-	return code;
+	second = ask(&six, name, DNS_TYPE_AAAA,
+		     keep_routed(&four.found) ? SECOND_MS : PATIENCE_MS);
+	if (second == -ECANCELED)
+		return second;
+	interleave(&four.found, &six.found, &r->found);
+	if (r->found.count > 0)
+		return 0;
+	return code < 0 ? code : second < 0 ? second : -ENOENT;
 }
 
 /* Tries a name with a dot as it is first, one without a dot with the search
@@ -276,18 +421,18 @@ resolve_host(const struct resolve_files *f, const char *host, int stop_fd,
 	int code = 0;
 
 	look_in_hosts(&r);
-	if (r.count == 0) {
+	if (r.found.count == 0) {
 		read_conf(f->conf, &rc);
 		code = ask_all(&r, &rc);
 	}
-	if (r.count == 0)
+	if (r.found.count == 0)
 		return err_set(e, code,
 			       code == -ENOENT
 				       ? "the name %s is not known"
 				       : "the name %s was not resolved: no "
 					 "server of /etc/resolv.conf answers",
 			       host);
-	memcpy(ret->ips, r.ips, sizeof(ret->ips));
-	ret->count = r.count;
+	(void)keep_routed(&r.found); /* or the caller says that there is none */
+	*ret = r.found;
 	return 0;
 }

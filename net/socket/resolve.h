@@ -1,6 +1,6 @@
 /*
  * resolve.h - resolves host names: first by /etc/hosts, then by the servers of
- * /etc/resolv.conf over UDP. Blocks. The C library's resolver is unusable in a
+ * /etc/resolv.conf. Blocks. The C library's resolver is unusable in a
  * static binary, because it loads the host's NSS modules.
  */
 #ifndef NET_SOCKET_RESOLVE_H
@@ -24,8 +24,9 @@ struct resolved {
 	size_t count;
 };
 
-/* Gives up with -ECANCELED when stop_fd becomes readable or is hung up. Fails
- * with -ENOENT if the name does not exist. */
+/* Returns addresses of both families, IPv4 first, and if this host has a route
+ * to any of them, only such. Gives up with -ECANCELED when stop_fd becomes
+ * readable or is hung up. Fails with -ENOENT if the name does not exist. */
 int resolve_host(const struct resolve_files *f, const char *host, int stop_fd,
 		 struct resolved *ret, struct err *e);
 
