@@ -14,15 +14,18 @@
 #include "exec/archive/decompress.h"
 
 #define TAR_BLOCK 65536
+#define TAR_RECORD 512
 
 struct tar {
 	struct decompress *u;
 	struct tar_split_writer *record; /* may be NULL */
 	struct archive *a;
 	struct archive_entry *at;
-	bool opened;
-	struct err why; /* error of the underlying stream */
-	int why_code;	/* 0: no error in the underlying stream */
+	bool opened, filled;
+	uint64_t read_bytes;  /* of the stream so far */
+	uint64_t content_end; /* in the stream, of the last entry */
+	struct err why;	      /* error of the underlying stream */
+	int why_code;	      /* 0: no error in the underlying stream */
 	char block[TAR_BLOCK];
 };
 
@@ -46,6 +49,25 @@ read_block(struct tar *t, uint64_t parsed, size_t *ret_len, struct err *e)
 	return r;
 }
 
+/*
+ * Returns how many zeros libarchive needs after the end of a layer. Go reads an
+ * empty stream, and one that lacks the padding of its last file, so builders
+ * write them. Nothing is added to a file's content.
+ */
+static size_t
+missing_zeros(const struct tar *t)
+{
+	uint64_t padded_end = t->content_end + -t->content_end % TAR_RECORD;
+
+	if (t->record == NULL || t->filled)
+		return 0;
+	if (t->read_bytes == 0)
+		return 2 * TAR_RECORD;
+	return t->read_bytes >= t->content_end && t->read_bytes < padded_end
+		       ? (size_t)(padded_end - t->read_bytes)
+		       : 0;
+}
+
 static la_ssize_t
 on_read(struct archive *a, void *ctx, const void **ret)
 {
@@ -57,6 +79,12 @@ on_read(struct archive *a, void *ctx, const void **ret)
 		t->why_code = r;
 		archive_set_error(a, EIO, "see below");
 		return -1;
+	}
+	t->read_bytes += len;
+	if (len == 0) {
+		len = missing_zeros(t);
+		memset(t->block, 0, len);
+		t->filled = true;
 	}
 	*ret = t->block;
 	return (la_ssize_t)len;
@@ -137,6 +165,7 @@ tar_next(struct tar *t, struct tar_entry *ret, struct err *e)
 	if (r != ARCHIVE_OK && r != ARCHIVE_WARN)
 		return failed(t, e);
 	describe(t->at, ret);
+	t->content_end = tar_position(t) + ret->size;
 	if (ret->name == NULL || *ret->name == '\0')
 		return err_set(e, -EPROTO,
 			       "the tar archive has an entry "

@@ -27,7 +27,9 @@ struct tar_entry {
 	struct timespec mtime;
 };
 
-/* Borrows u, and record, which gets the bytes of the stream and may be NULL. */
+/* Borrows u, and record, which gets the bytes of the stream and may be NULL.
+ * With a record, the stream is a layer, whose digest proves that it is whole:
+ * it may be empty, or end right after the content of a file. */
 struct tar *tar_new(struct decompress *u, struct tar_split_writer *record);
 void tar_free(struct tar *t); /* t may be NULL */
 
