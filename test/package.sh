@@ -71,7 +71,7 @@ for tool in sh cat rm rmdir; do
 		install -D "$f" "$root$f"
 	done
 done
-for name in deb-systemd-helper deb-systemd-invoke systemctl; do
+for name in deb-systemd-helper deb-systemd-invoke systemctl groupadd; do
 	fake $name
 done
 dpkg_does() {
@@ -83,6 +83,7 @@ dpkg_does() {
 ok 'it is installed' dpkg_does -i "$deb"
 ok 'the daemon is started' has 'invoke start swarm.service' "$root/asked"
 ok 'and at boot' has 'helper enable swarm.service' "$root/asked"
+ok 'its group is made' has 'groupadd --force --system swarm' "$root/asked"
 ok 'nothing is said of earlier files' hasnt earlier "$tmp/said"
 
 touch "$root/usr/local/bin/swarm"
