@@ -508,6 +508,7 @@ static void (*const handlers[OP_END])(struct control *c) = {
 	[OP_TASK_REMOVE] = control_task_remove,
 	[OP_REGISTRY_LIST] = control_registry_list,
 	[OP_REGISTRY_ADD] = control_registry_add,
+	[OP_REGISTRY_TRUST] = control_registry_trust,
 	[OP_REGISTRY_REMOVE] = control_registry_remove,
 	[OP_SECRET_LIST] = control_secret_list,
 	[OP_CONFIG_LIST] = control_secret_list,

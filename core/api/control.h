@@ -50,6 +50,7 @@ struct control_env {
 	const char *kernel_version;
 	const char *load_balancer; /* "ipvs", "nftables" */
 	const struct registry_ways *registries;
+	const struct registry_hosts *cluster_registries; /* may be NULL */
 	const char *operating_system; /* PRETTY_NAME of os-release */
 	const char *default_addr;     /* for swarm init without an address */
 	/* Index of the last change of a node, service or task. */

@@ -134,6 +134,7 @@ void control_task_create(struct control *c);
 void control_task_remove(struct control *c);
 void control_registry_list(struct control *c);
 void control_registry_add(struct control *c);
+void control_registry_trust(struct control *c);
 void control_registry_remove(struct control *c);
 void control_volume_list(struct control *c);
 void control_volume_move(struct control *c);

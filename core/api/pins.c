@@ -55,6 +55,7 @@ find_in_service(const struct state *state, const struct request *r,
 	const struct service *s = NULL;
 	struct service_spec spec;
 	struct err ignored;
+	const char *own;
 
 	if (str_eq(request_query(r, "rollback"), "previous") ||
 	    model_json_read(&service_spec_type, str_or(r->body, ""),
@@ -68,10 +69,12 @@ find_in_service(const struct state *state, const struct request *r,
 	if (s != NULL && !starts_tasks(state, s, &spec, a))
 		ret->images.count = 0;
 	ret->asks_registry = true;
-	ret->registry_auth = str_or(
-		r->registry_auth,
-		str_or(s != NULL ? s->registry_auth : NULL,
-		       pull_auth_for(state, spec.task.container->image)));
+	own = r->registry_auth;
+	if (own == NULL && s != NULL && s->spec.task.container != NULL)
+		own = registry_auth_bind(s->registry_auth,
+					 s->spec.task.container->image, a);
+	ret->registry_auth =
+		pull_auth_for(state, spec.task.container->image, own, a);
 }
 
 void

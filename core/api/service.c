@@ -156,6 +156,16 @@ created_body(struct control *c, const char *id)
 	return arena_printf(c->a, "{\"ID\":\"%s\"}\n", id);
 }
 
+/* Ties credentials that name no registry to that of the spec's image. */
+static const char *
+bound(struct control *c, const char *auth, const struct service_spec *spec)
+{
+	const struct container_spec *container = spec->task.container;
+
+	return registry_auth_bind(
+		auth, container != NULL ? container->image : NULL, c->a);
+}
+
 /*
  * Returns the credentials for the image that the request brings: NULL if it
  * brings none, "" if it says that there are none, as "{}" does. They are kept
@@ -213,7 +223,7 @@ control_service_add(struct control *c, struct service_spec *spec)
 	s = object_new(OBJECT_SERVICE);
 	s->head.id = arena_strdup(object_arena(s), id);
 	spec_change_put(s, spec, 0);
-	s->registry_auth = arena_strdup(object_arena(s), auth);
+	s->registry_auth = arena_strdup(object_arena(s), bound(c, auth, spec));
 	s->pin = image_pin_copy(pin_for(c, spec), object_arena(s));
 	tx_put(&c->ret->tx, s, TX_ABSENT);
 	control_propose(c, 201, created_body(c, id));
@@ -274,7 +284,7 @@ resume(struct control *c, const struct service *from, const char *auth)
 	struct service *s;
 
 	if (!again && !update_was_undone(from) &&
-	    str_eq(str_or(auth, ""), str_or(from->registry_auth, ""))) {
+	    str_eq(auth, bound(c, from->registry_auth, &from->spec))) {
 		control_reply_text(c, UPDATED);
 		return;
 	}
@@ -340,9 +350,12 @@ choose_auth(struct control *c, const struct service *s, const char **ret)
 			      "unsupported registryAuthFrom value: %s", from);
 		return false;
 	}
-	if (*ret == NULL)
-		*ret = str_eq(from, "previous-spec") ? s->previous_registry_auth
-						     : s->registry_auth;
+	if (*ret != NULL)
+		return true;
+	if (!str_eq(from, "previous-spec"))
+		*ret = bound(c, s->registry_auth, &s->spec);
+	else if (s->previous_spec != NULL)
+		*ret = bound(c, s->previous_registry_auth, s->previous_spec);
 	return true;
 }
 
@@ -354,6 +367,7 @@ control_service_change(struct control *c, const struct service *s,
 
 	if (!choose_auth(c, s, &auth))
 		return;
+	auth = bound(c, auth, spec);
 	control_keep_image(c, &s->spec, spec);
 	/* Any update runs a job again. */
 	if (s->job == NULL && model_equal(&service_spec_type, &s->spec, spec))

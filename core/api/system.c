@@ -299,11 +299,15 @@ put_index(struct json *w, const char *name, const struct strings *mirrors)
 
 /* As Docker does, lists CIDR blocks and names of insecure registries apart. */
 static void
-put_registries(const struct registry_ways *ways, struct json *w)
+put_registries(struct control *c, const struct registry_hosts *own,
+	       struct json *w)
 {
 	static const struct registry_hosts none;
-	const struct registry_hosts *h =
-		ways->hosts != NULL ? ways->hosts : &none;
+	const struct registry_hosts *cluster = c->env->cluster_registries;
+	const struct registry_hosts all =
+		registry_hosts_join(own != NULL ? own : &none,
+				    cluster != NULL ? cluster : &none, c->a);
+	const struct registry_hosts *h = &all;
 	struct ip_net net;
 
 	json_open(w, '{');
@@ -348,7 +352,7 @@ put_host(struct control *c, struct json *w)
 	json_put_str(w, "Architecture", d->platform.architecture);
 	json_put_str(w, "IndexServerAddress", "https://index.docker.io/v1/");
 	json_key(w, "RegistryConfig");
-	put_registries(&ways, w);
+	put_registries(c, ways.hosts, w);
 	json_put_i64(w, "NCPU", d->resources.nano_cpus / NS_PER_S);
 	json_put_i64(w, "MemTotal", d->resources.memory_bytes);
 	json_key(w, "GenericResources");

@@ -19,6 +19,7 @@
 struct reader {
 	struct arena *a;
 	struct err *e;
+	bool loose; /* see model_json_read_loose() */
 };
 
 static int read_object(const struct reader *r, const struct where *w,
@@ -199,6 +200,11 @@ read_strings(const struct reader *r, const struct where *w, const json_t *v,
 {
 	size_t count = json_array_size(v);
 
+	if (r->loose && json_is_string(v)) {
+		ret->v = arena_array(r->a, 1, sizeof(*ret->v));
+		ret->count = 1;
+		return read_string(r, w, v, ret->v);
+	}
 	if (!json_is_array(v))
 		return unwanted(r, w, "an array of strings", v);
 	if (count > MODEL_COUNT_MAX)
@@ -565,18 +571,17 @@ parse(const char *text, size_t len, struct err *e)
 	return v;
 }
 
-int
-model_json_read(const struct type *t, const char *text, size_t len,
-		struct arena *a, void *ret, struct err *e)
+static int
+read_text(const struct reader *r, const struct type *t, const char *text,
+	  size_t len, void *ret)
 {
-	const struct reader r = { a, e };
-	json_t *v = parse(text, len, e);
+	json_t *v = parse(text, len, r->e);
 	int code;
 
 	type_clear(t, ret);
 	if (v == NULL)
 		return -EINVAL;
-	code = read_object(&r, NULL, t, v, ret);
+	code = read_object(r, NULL, t, v, ret);
 	json_decref(v);
 	if (code < 0)
 		type_clear(t, ret);
@@ -584,10 +589,51 @@ model_json_read(const struct type *t, const char *text, size_t len,
 }
 
 int
+model_json_read(const struct type *t, const char *text, size_t len,
+		struct arena *a, void *ret, struct err *e)
+{
+	return read_text(&(struct reader){ a, e, false }, t, text, len, ret);
+}
+
+/* Appends the text without the characters that jansson refuses. */
+static void
+put_readable(const char *text, size_t len, struct buf *out)
+{
+	static const char nul[] = "\\u0000";
+
+	for (size_t at = 0, n; at < len; at += max_u64(n, 1)) {
+		const char *s = text + at;
+		size_t left = len - at;
+		bool is_nul =
+			left >= strlen(nul) && memcmp(s, nul, strlen(nul)) == 0;
+
+		n = is_nul		     ? strlen(nul)
+		    : *s == '\\' && left > 1 ? 2
+					     : str_utf8_len(s, left);
+		if (is_nul || n == 0)
+			buf_puts(out, "\\ufffd");
+		else
+			buf_put(out, s, n);
+	}
+}
+
+int
+model_json_read_loose(const struct type *t, const char *text, size_t len,
+		      struct arena *a, void *ret, struct err *e)
+{
+	owned(buf_fini) struct buf readable = { 0 };
+
+	put_readable(text, len, &readable);
+	text = buf_cstr(&readable);
+	return read_text(&(struct reader){ a, e, true }, t, text, readable.len,
+			 ret);
+}
+
+int
 model_json_read_list(const struct type *t, const char *text, size_t len,
 		     struct arena *a, void *ret, struct err *e)
 {
-	const struct reader r = { a, e };
+	const struct reader r = { a, e, false };
 	struct any_list *list = ret;
 	json_t *v = parse(text, len, e);
 	int code;

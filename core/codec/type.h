@@ -152,6 +152,11 @@ int model_json_read(const struct type *t, const char *text, size_t len,
  * Messages name an element as "[3].Name". */
 int model_json_read_list(const struct type *t, const char *text, size_t len,
 			 struct arena *a, void *ret, struct err *e);
+/* As model_json_read(), for the texts of images, which Docker reads with less
+ * care: one string may stand for a list of strings, and NUL and bytes that are
+ * not UTF-8 become U+FFFD. */
+int model_json_read_loose(const struct type *t, const char *text, size_t len,
+			  struct arena *a, void *ret, struct err *e);
 
 /* Writes obj as compact JSON in the table's order, like Go's encoder. */
 void model_json_write(const struct type *t, const void *obj, struct buf *out);

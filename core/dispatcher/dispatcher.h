@@ -150,6 +150,7 @@ struct dispatcher_settings {
 	const struct dispatcher_peer *managers, *gossip;
 	size_t manager_count, gossip_count;
 	bool gossip_full;
+	bool registries; /* the recipient needs the trust in them anew */
 	const struct cluster *cluster;	/* keys, roots, data path port */
 	const struct node_object *node; /* the recipient */
 };

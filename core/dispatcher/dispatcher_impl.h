@@ -104,7 +104,7 @@ struct worker {
 	struct assignment_sum sum;
 	size_t full_at;
 	bool has_tables, down, doubted, dead;
-	bool want_settings, want_begin, want_full, in_full;
+	bool want_settings, want_registries, want_begin, want_full, in_full;
 	bool ack_due;	/* the next complete ASSIGN asks for a confirmation */
 	uint64_t waits; /* one bit for each drain that waits for this worker */
 	char **drained; /* IDs of drained tasks, to be sent */
@@ -183,6 +183,10 @@ void dispatcher_out_peer_changed(struct dispatcher *d,
 				 const struct node_object *before,
 				 const struct node_object *after);
 void dispatcher_out_tick(struct dispatcher *d, struct now now);
+/* The entry of a registry has changed; either may be NULL. */
+void dispatcher_out_trust(struct dispatcher *d,
+			  const struct registry_login *before,
+			  const struct registry_login *after);
 
 /* net.c */
 void dispatcher_net_init(struct dispatcher *d);

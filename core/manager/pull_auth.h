@@ -1,21 +1,28 @@
 /*
- * pull_auth.h - finds the credentials with which a node pulls a task's image.
- * They are sent beside the task and never become part of it, so that no node
- * stores them and no answer of the API shows them.
+ * pull_auth.h - finds the trust and the credentials with which a node pulls a
+ * task's image. The credentials are sent beside the task and never become part
+ * of it, so that no node stores them and no answer of the API shows them.
  */
 #ifndef CORE_MANAGER_PULL_AUTH_H
 #define CORE_MANAGER_PULL_AUTH_H
 
+#include "core/protocol/registry.h"
 #include "core/state/state.h"
 
-/* Returns the X-Registry-Auth of the task's service, or else the cluster's for
- * the registry of its image; it belongs to the tables. NULL: there is none, or
- * the task has its image already. */
-const char *pull_auth_of(const struct state *s, const struct task *t);
-/* The same for the next task of a service. */
-const char *pull_auth_of_service(const struct state *s,
-				 const struct service *of);
-/* Returns the cluster's for the registry of an image, or NULL. */
-const char *pull_auth_for(const struct state *s, const char *image);
+/*
+ * Returns one X-Registry-Auth with the logins to try for an image, or NULL:
+ * own, unless it is NULL or for another registry; the cluster's for the image's
+ * registry; and those of its mirrors. All but the first are in its others,
+ * which earlier releases skip. The result is in a, which is to be wiped.
+ */
+const char *pull_auth_for(const struct state *s, const char *image,
+			  const char *own, struct arena *a);
+/* The same with the login of the task's service. NULL also if the task has its
+ * image already. */
+const char *pull_auth_of(const struct state *s, const struct task *t,
+			 struct arena *a);
+
+/* Returns the cluster's trust in registries. Points into the tables and a. */
+struct registry_hosts pull_auth_hosts(const struct state *s, struct arena *a);
 
 #endif

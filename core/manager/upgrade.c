@@ -63,6 +63,12 @@ upgrade_check_fields(const struct state *s, struct err *e)
 	return check_nodes(s, FIELDS_SINCE, is_there, "nodes", e);
 }
 
+int
+upgrade_check_newer(const struct state *s, struct err *e)
+{
+	return check_nodes(s, NEWER_SINCE, is_there, "nodes", e);
+}
+
 static bool
 is_newer(const struct type *t, const void *obj)
 {
@@ -74,7 +80,7 @@ upgrade_check_spec(const struct state *s, const struct service_spec *spec,
 		   struct err *e)
 {
 	if (is_newer(&service_spec_type, spec))
-		return check_nodes(s, NEWER_SINCE, is_there, "nodes", e);
+		return upgrade_check_newer(s, e);
 	if (model_flagged_field(&service_spec_type, spec, FIELD_NEW) == NULL)
 		return 0;
 	return upgrade_check_fields(s, e);
@@ -142,12 +148,12 @@ has_host_networks(const struct state *s)
 }
 
 static bool
-has_newer_services(const struct state *s)
+has_newer(const struct state *s, enum object_type type)
 {
-	struct object_span all = state_all(s, OBJECT_SERVICE);
+	struct object_span all = state_all(s, type);
 
 	for (size_t i = 0; i < all.count; i++)
-		if (is_newer(&service_type, all.v[i]))
+		if (is_newer(object_table(type), all.v[i]))
 			return true;
 	return false;
 }
@@ -171,7 +177,8 @@ int
 upgrade_check_version(const struct state *s, const char *version,
 		      const char *name, struct err *e)
 {
-	if (!knows(version, NEWER_SINCE) && has_newer_services(s))
+	if (!knows(version, NEWER_SINCE) &&
+	    (has_newer(s, OBJECT_SERVICE) || has_newer(s, OBJECT_REGISTRY)))
 		return refuse_manager(NEWER_SINCE, name, e);
 	if (!knows(version, FIELDS_SINCE) && has_host_networks(s))
 		return refuse_manager(FIELDS_SINCE, name, e);

@@ -23,6 +23,7 @@ bool upgrade_is_needed(const struct task *t);
 bool upgrade_is_done(const struct node_object *n);
 /* Fails as upgrade_check_spec() does for FIELD_NEW. */
 int upgrade_check_fields(const struct state *s, struct err *e);
+int upgrade_check_newer(const struct state *s, struct err *e); /* FIELD_NEWER */
 /* Returns whether the node has a release that does not know the homes of
  * volumes. */
 bool upgrade_is_due(const struct node_object *n);

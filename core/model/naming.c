@@ -277,9 +277,10 @@ const char *
 arch_name(const char *machine)
 {
 	static const char *const words[][2] = {
-		{ "x86_64", "amd64" },	  { "aarch64", "arm64" },
-		{ "armv7l", "arm" },	  { "i686", "386" },
-		{ "riscv64", "riscv64" },
+		{ "x86_64", "amd64" }, { "aarch64", "arm64" },
+		{ "armv7l", "arm" },   { "i686", "386" },
+		{ "i386", "386" },     { "x86-64", "amd64" },
+		{ "armhf", "arm" },
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(words); i++)

@@ -757,7 +757,10 @@ TYPE(registry_login, "Registry",
 	EMBED(head, "head", 1, object, object_head_type),
 	STRING(host, "Host", 2, 0),
 	STRING(username, "Username", 3, 0),
-	STRING(registry_auth, "RegistryAuth", 4, INTERNAL));
+	STRING(registry_auth, "RegistryAuth", 4, INTERNAL),
+	BOOL(insecure, "Insecure", 5, OMIT | NEWER),
+	BOOL(mirror, "Mirror", 6, OMIT | NEWER),
+	STRING(ca, "CA", 7, OMIT | NEWER));
 #undef THIS
 
 /* ---- secrets and configs ----------------------------------------------- */

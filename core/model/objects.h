@@ -581,12 +581,15 @@ struct network {
 	struct strings replaces;
 };
 
-/* The cluster's login for a registry. */
+/* The cluster's login for a registry, and its trust in it. */
 struct registry_login {
 	struct object head;
 	const char *host;	   /* as registry_host() returns it */
 	const char *username;	   /* "" for a token */
-	const char *registry_auth; /* internal: X-Registry-Auth */
+	const char *registry_auth; /* internal: X-Registry-Auth; "": none */
+	bool insecure;		   /* it may have any certificate, or none */
+	bool mirror;		   /* of Docker Hub */
+	const char *ca;		   /* PEM; trusted for this registry only */
 };
 
 /* ---- secrets and configs ------------------------------------------------- */

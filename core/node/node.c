@@ -361,11 +361,24 @@ node_swarm_state(const struct node *n)
 }
 
 const char *
-node_registry_auth(const struct node *n, const char *image)
+node_registry_auth(const struct node *n, const char *image, const char *own,
+		   struct arena *a)
 {
 	return n->phase != NODE_OUTSIDE && n->state != NULL
-		       ? pull_auth_for(n->state, image)
-		       : NULL;
+		       ? str_or(pull_auth_for(n->state, image, own, a), own)
+		       : own;
+}
+
+/* A manager has its tables before it has a session. */
+struct registry_hosts
+node_registry_hosts(const struct node *n, struct arena *a)
+{
+	const struct registry_hosts cluster =
+		n->phase == NODE_MANAGER && n->state != NULL
+			? pull_auth_hosts(n->state, a)
+			: *session_registries(n);
+
+	return registry_hosts_join(n->host.registries->hosts, &cluster, a);
 }
 
 void

@@ -13,6 +13,7 @@
 #include "core/base/base.h"
 #include "core/model/objects.h"
 #include "core/model/naming.h"
+#include "core/protocol/registry.h"
 #include "core/protocol/request.h"
 #include "core/node/disk_batch.h"
 #include "core/node/member/identity_trust.h"
@@ -322,10 +323,15 @@ bool node_is_leader(const struct node *n);
 /* The swarm state that the API's _ping reports: "inactive", "pending",
  * "active/manager", "active/worker" or "locked". */
 const char *node_swarm_state(const struct node *n);
-/* Returns the X-Registry-Auth that the cluster has for the registry of an
- * image, or NULL: there is none, or this node is not a manager. Valid until the
+/* Returns own, an X-Registry-Auth or NULL, and on a manager with it the
+ * cluster's logins for the image. The result may be in a, which is to be wiped.
+ */
+const char *node_registry_auth(const struct node *n, const char *image,
+			       const char *own, struct arena *a);
+/* Returns the daemon's trust in registries, and the cluster's. Valid until the
  * next step. */
-const char *node_registry_auth(const struct node *n, const char *image);
+struct registry_hosts node_registry_hosts(const struct node *n,
+					  struct arena *a);
 /* The images that tasks on this host use, by name and by ID; allocated in a. */
 void node_images_used(const struct node *n, struct arena *a,
 		      struct strings *ret);

@@ -5,6 +5,7 @@
 
 #include "core/base/str.h"
 #include "core/codec/fields.h"
+#include "core/model/naming.h"
 
 #define ANNOTATION_REFERENCE "vnd.docker.reference.type"
 
@@ -91,7 +92,8 @@ TYPE(oci_image, "image",
 	STRING(author, "author", 4, OMIT),
 	TIME(created, "created", 5, OMIT),
 	STRUCT(config, "config", 6, 0, oci_config),
-	STRUCT(rootfs, "rootfs", 7, 0, oci_rootfs));
+	STRUCT(rootfs, "rootfs", 7, 0, oci_rootfs),
+	STRING(comment, "comment", 8, OMIT));
 #undef THIS
 
 #define THIS struct oci_step
@@ -120,6 +122,50 @@ oci_architecture(void)
 #else
 	return "unknown";
 #endif
+}
+
+/* What a host runs besides its own architecture without a variant, the best
+ * first, as in containerd. Higher variants of its own, such as amd64/v3, need
+ * instructions that it may lack. */
+static const struct {
+	const char *host, *architecture, *variant;
+} also_runs[] = {
+	{ "amd64", "amd64", "v1" },   { "amd64", "386", "" },
+	{ "arm64", "arm64", "v8" },   { "arm64", "arm64", "8" },
+	{ "arm64", "arm64", "v8.0" }, { "arm64", "arm", "v8" },
+	{ "arm64", "arm", "v7" },     { "arm64", "arm", "" },
+	{ "arm64", "arm", "v6" },     { "arm64", "arm", "v5" },
+};
+
+unsigned
+oci_platform_rank(const struct oci_platform *p, const char *architecture)
+{
+	const unsigned best = ARRAY_LEN(also_runs) + 2;
+	const char *its;
+
+	if (p == NULL)
+		return 1;
+	if (!str_eq(p->os, "linux"))
+		return 0;
+	its = arch_name(str_or(p->architecture, ""));
+	if (str_eq(its, architecture) && str_empty(p->variant))
+		return best;
+	for (unsigned i = 0; i < ARRAY_LEN(also_runs); i++)
+		if (str_eq(also_runs[i].host, architecture) &&
+		    str_eq(also_runs[i].architecture, its) &&
+		    str_eq(also_runs[i].variant, p->variant))
+			return str_eq(its, architecture) ? best : best - 1 - i;
+	return 0;
+}
+
+/* Old clients of Docker pushed configurations as octet-stream. */
+bool
+oci_is_config(const struct oci_descriptor *d)
+{
+	return str_empty(d->media_type) ||
+	       str_eq(d->media_type, OCI_MEDIA_CONFIG) ||
+	       str_eq(d->media_type, DOCKER_MEDIA_CONFIG) ||
+	       str_eq(d->media_type, "application/octet-stream");
 }
 
 bool

@@ -2,9 +2,9 @@
  * oci.h - the records in image archives made by docker save, and in OCI
  * layouts. Only field tables; exec/image checks the contents.
  *
- * Read a record with model_json_read(&oci_manifest_type, ...), a manifest.json
- * with model_json_read_list(&docker_manifest_type, ...) into a struct
- * docker_manifests.
+ * Read a record with model_json_read_loose(&oci_manifest_type, ...), a
+ * manifest.json with model_json_read_list(&docker_manifest_type, ...) into a
+ * struct docker_manifests.
  */
 #ifndef CORE_PROTOCOL_OCI_H
 #define CORE_PROTOCOL_OCI_H
@@ -100,7 +100,7 @@ struct oci_image { /* the config blob, without its history */
 	const char *architecture;
 	const char *variant;
 	const char *os;
-	const char *author;
+	const char *author, *comment;
 	int64_t created;
 	struct oci_config config;
 	struct oci_rootfs rootfs;
@@ -108,6 +108,15 @@ struct oci_image { /* the config blob, without its history */
 
 /* Returns the architecture of this host as OCI names it. */
 const char *oci_architecture(void);
+/* Returns how well an image for p suits a host with this architecture: more is
+ * better, and 0 means that it does not run there. p may be NULL: unknown. */
+unsigned oci_platform_rank(const struct oci_platform *p,
+			   const char *architecture);
+/* Indexes may name further indexes. At most this many are read for an image. */
+#define OCI_INDEXES_MAX 8
+/* Whether a manifest with this configuration is that of a container image, and
+ * not of another artifact. */
+bool oci_is_config(const struct oci_descriptor *d);
 /* Whether a descriptor is that of an index or manifest list. */
 bool oci_is_index(const struct oci_descriptor *d);
 /* Whether it may be an image: an index may also list build records and

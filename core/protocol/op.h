@@ -140,6 +140,7 @@ enum op {
 	OP_VOLUME_IMPORT = 115,
 	OP_STACK_LOGS = 116,
 	OP_STACK_ROLLBACK = 117,
+	OP_REGISTRY_TRUST = 118,
 	OP_END /* one more than the last operation */
 };
 

@@ -6,13 +6,21 @@
 #ifndef CORE_PROTOCOL_REGISTRY_H
 #define CORE_PROTOCOL_REGISTRY_H
 
+#include "core/codec/strings.h"
 #include "core/protocol/sharing.h"
 
-/* Hosts that a user of the daemon listed. */
+/* Hosts that a user listed, for the daemon or for the cluster. */
 struct registry_hosts {
-	struct strings mirrors;	 /* of Docker Hub: "https://host:5000" */
+	/* Of Docker Hub: "https://host:5000", or "host:5000", which is reached
+	 * like a registry with that name. */
+	struct strings mirrors;
 	struct strings insecure; /* "host:5000", "10.0.0.0/8" */
+	struct kvs authorities;	 /* by registry: PEM */
 };
+/* Returns the hosts of both, those of first first. Points into both and a. */
+struct registry_hosts registry_hosts_join(const struct registry_hosts *first,
+					  const struct registry_hosts *second,
+					  struct arena *a);
 
 /* How this host reaches registries, for `info`. The proxies have no
  * passwords. */
@@ -32,6 +40,9 @@ struct pull_order {
 	/* To check auth there, instead of an image; see registry_host(). */
 	const char *server;
 	struct registry_hosts hosts;
+	/* Manifests and configurations that this host has under that name. */
+	struct strings known;
+	bool probes; /* of server: only find out whether it answers */
 };
 
 /* The daemon's order to the process that saves or pushes images. */
@@ -65,7 +76,21 @@ struct registry_auth {
 	const char *identity_token, *registry_token;
 	const char
 		*server; /* as users write it, or a URL; see registry_host() */
+	/* Between managers and the nodes that pull; see pull_auth.h. */
+	bool of_cluster;       /* "registry add" stored it */
+	struct strings others; /* further logins, each a whole header */
 };
+
+/* The body of POST /registries/trust, and of POST /auth, which tries it out.
+ * What is absent stays as it is. */
+struct registry_change {
+	struct registry_auth login;
+	int insecure, mirror; /* enum tristate */
+	const char *ca;	      /* PEM */
+	bool no_ca;
+	bool probe; /* for /auth: no login is checked */
+};
+#define REGISTRY_CA_MAX 32768 /* bytes */
 
 struct registry_token {
 	const char *token, *access_token; /* the same; one may be absent */
@@ -77,6 +102,8 @@ struct registry_error {
 };
 struct registry_errors {
 	LIST_OF(struct registry_error) errors;
+	/* Token servers and proxies have one of these instead. */
+	const char *details, *message, *description;
 };
 
 /* Returns the registry as in the names of images: "docker.io" for "",
@@ -92,8 +119,29 @@ bool registry_auth_read(const char *header, struct arena *a,
 			struct registry_auth *ret);
 const char *registry_auth_write(const struct registry_auth *auth,
 				struct arena *a);
+bool registry_auth_has_login(const struct registry_auth *auth);
 
-extern const struct type pull_order_type, send_order_type, load_order_type,
-	registry_auth_type, registry_token_type, registry_errors_type;
+/* Returns whether two names of registry_host() mean the same registry. */
+bool registry_is_same(const char *a, const char *b);
+/* Returns whether the login may be sent to this registry: it names that one,
+ * or none. */
+bool registry_auth_is_for(const struct registry_auth *auth, const char *host);
+/* Returns the header with the registry of the image, if it names none; so the
+ * login goes to no other one later. header may be NULL. */
+const char *registry_auth_bind(const char *header, const char *image,
+			       struct arena *a);
+
+#define REGISTRY_LOGINS_MAX 10
+struct registry_logins {
+	struct registry_auth v[REGISTRY_LOGINS_MAX];
+	size_t count;
+};
+/* Decodes a header and the others in it. */
+void registry_logins_read(const char *header, struct arena *a,
+			  struct registry_logins *ret);
+
+extern const struct type registry_hosts_type, registry_change_type,
+	pull_order_type, send_order_type, load_order_type, registry_auth_type,
+	registry_token_type, registry_errors_type;
 
 #endif

@@ -316,14 +316,14 @@ put_image(struct json *w, const struct image_record *r,
 	put_names(w, "RepoTags", &r->tags, a);
 	put_names(w, "RepoDigests", &r->digests, a);
 	json_put_str(w, "Parent", "");
-	json_put_str(w, "Comment", "");
+	json_put_str(w, "Comment", image->comment);
 	put_time(w, "Created", r->created);
 	json_put_str(w, "DockerVersion", "");
 	json_put_str(w, "Author", image->author);
 	put_config(w, &image->config);
 	if (api_minor < 45)
 		put_container_config(w, &image->config);
-	json_put_str(w, "Architecture", image->architecture);
+	json_put_str(w, "Architecture", r->architecture);
 	if (!str_empty(image->variant))
 		json_put_str(w, "Variant", image->variant);
 	json_put_str(w, "Os", r->os);

@@ -73,8 +73,8 @@ read_past(struct images *im, const struct image_record *r, struct arena *a,
 
 	if (code < 0)
 		return code;
-	code = model_json_read(&oci_past_type, buf_cstr(&text), text.len, a,
-			       ret, e);
+	code = model_json_read_loose(&oci_past_type, buf_cstr(&text), text.len,
+				     a, ret, e);
 	return code < 0 ? err_wrap(e, -EIO, "image %.19s", r->id) : 0;
 }
 

@@ -179,8 +179,8 @@ read_manifest(struct remote_blobs *f, const char *digest, struct push_text *ret,
 	ret->len = text.len;
 	ret->digest = digest;
 	return ret_manifest != NULL
-		       ? model_json_read(&oci_manifest_type, ret->p, ret->len,
-					 &f->a, ret_manifest, e)
+		       ? model_json_read_loose(&oci_manifest_type, ret->p,
+					       ret->len, &f->a, ret_manifest, e)
 		       : 0;
 }
 

@@ -73,8 +73,8 @@ read_config(struct saver *s, struct saved *it, struct err *e)
 		 str_or(digest_hex_part(it->order->id), "-"));
 	r = fs_read_at(s->dir, name, SPOOL_TEXT_MAX, &text, e);
 	if (r == 0)
-		r = model_json_read(&oci_image_type, buf_cstr(&text), text.len,
-				    &s->a, &image, e);
+		r = model_json_read_loose(&oci_image_type, buf_cstr(&text),
+					  text.len, &s->a, &image, e);
 	if (r < 0)
 		return r;
 	set_text(s, &text, &it->config);

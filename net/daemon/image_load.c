@@ -159,7 +159,7 @@ announce(struct image_load *l)
 		log_print(LOG_ERROR, "image %s: %s", l->action, e.msg);
 	local_images_report(d);
 	if (l->config.order.pulls)
-		event_emit_pull(d, l->config.pull.image);
+		event_emit_transfer(d, l->action, l->config.pull.image);
 	else
 		event_emit_load(d, l->action, &l->loaded);
 }
@@ -215,7 +215,7 @@ image_load_start(struct daemon *d, const struct image_load_config *config,
 		return r;
 	}
 	pull.node = image_share_identity(d);
-	pull.hosts = d->options.hosts;
+	pull.hosts = node_registry_hosts(d->node, &l->arena);
 	if (config->order.pulls)
 		child_send(l->child, &pull_order_type, &pull);
 	*ret = l;

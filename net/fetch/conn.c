@@ -12,7 +12,7 @@
 #include "net/socket/pump.h"
 #include "net/tls/cert_files.h"
 #include "net/fetch/insecure.h"
-#include "net/tls/ip_cert.h"
+#include "net/fetch/server_cert.h"
 #include "net/socket/address.h"
 #include "net/socket/listen.h"
 #include "net/tls/chain.h"
@@ -24,15 +24,14 @@
 #define LINE_MS 10
 #define ALERT_HANDSHAKE_FAILURE 40
 #define ALERT_PROTOCOL_VERSION 70
+#define BY_PROXY "put a reverse proxy with TLS 1.2 in front of it"
 
 struct fetch_conn {
 	struct http_io io;
 	const struct proxy *proxy;
-	const char *advice; /* or NULL */
 	br_ssl_client_context client;
-	br_x509_minimal_context x509;
-	struct any_cert any;
-	struct ip_cert by_ip;
+	br_x509_minimal_context x509; /* for nodes */
+	struct server_cert cert;      /* for all others */
 };
 
 /* ---- waiting --------------------------------------------------------- */
@@ -99,7 +98,11 @@ connect_any(const struct dial_config *s, const struct url *u, struct err *e)
 	if (code < 0)
 		return code;
 	for (size_t i = 0; i < found.count; i++) {
-		code = connect_one(s, &found.ips[i], u->port);
+		int fd = connect_one(s, &found.ips[i], u->port);
+
+		/* The first address is the best, and its error says most. */
+		if (i == 0 || fd >= 0 || fd == -ECANCELED)
+			code = fd;
 		if (code >= 0 || code == -ECANCELED)
 			break;
 	}
@@ -167,45 +170,110 @@ is_alert(int code)
 	       code < BR_ERR_SEND_FATAL_ALERT;
 }
 
+/* The engine's buffer still has the five bytes that it took for the header of
+ * a record. The second is 3 in all versions of TLS. */
 static bool
-speaks_other_tls(int code)
+is_not_tls(const br_ssl_engine_context *eng)
 {
-	return code == BR_ERR_RECV_FATAL_ALERT + ALERT_PROTOCOL_VERSION ||
-	       code == BR_ERR_RECV_FATAL_ALERT + ALERT_HANDSHAKE_FAILURE ||
-	       code == BR_ERR_UNSUPPORTED_VERSION;
+	return br_ssl_engine_last_error(eng) == BR_ERR_UNSUPPORTED_VERSION &&
+	       eng->ibuf[1] != 3;
 }
 
+/* host is the server, which need not be the registry itself. */
 static int
-say_tls(struct fetch_conn *w, const struct url *u, struct err *e)
+say_cert(const struct fetch_conn *w, const struct dial_config *s,
+	 const char *host, struct err *e)
+{
+	const char *why = w->cert.why.msg,
+		   *registry = str_or(s->registry, host);
+
+	if (w->cert.code == -ENOTSUP && s->advice == NULL)
+		return err_set(
+			e, -EACCES,
+			"%s; use ECDSA or RSA with PKCS 1, or accept any "
+			"certificate: \"swarm registry add --insecure "
+			"%s\"",
+			why, host);
+	if (w->cert.code != -ENOKEY)
+		return err_set(e, -EACCES, "%s", why);
+	if (s->advice != NULL)
+		return err_set(e, -EACCES, "%s; %s", why, s->advice);
+	if (s->authorities.count == 0)
+		return err_set(
+			e, -EACCES,
+			"its certificate cannot be checked, because this "
+			"host trusts no CA: install the package "
+			"ca-certificates");
+	return err_set(e, -EACCES,
+		       "%s; name its CA with \"swarm registry add --ca FILE "
+		       "%s\", or in " CERTS_DIR "/%s/ca.crt",
+		       why, registry, registry);
+}
+
+/* The server has ended the handshake. When it did tells more than its alert. */
+static int
+say_alert(const struct fetch_conn *w, const struct dial_config *s,
+	  struct err *e)
 {
 	int code = br_ssl_engine_last_error(&w->client.eng);
+	int alert = code - BR_ERR_RECV_FATAL_ALERT;
 
-	if (code >= BR_ERR_X509_OK && code <= BR_ERR_X509_NOT_TRUSTED) {
-		if (code == BR_ERR_X509_BAD_SERVER_NAME)
-			return err_set(e, -EACCES,
-				       "its certificate is for another name "
-				       "than %s",
-				       u->host);
-		return err_set(e, -EACCES,
-			       "its certificate is not accepted: %s; %s",
-			       tls_error(code),
-			       str_or(w->advice,
-				      "put the registry's CA into " CERTS_DIR
-				      "/REGISTRY/ca.crt"));
-	}
-	if (is_alert(code) && br_ssl_engine_get_version(&w->client.eng) != 0)
+	/* Only a request for a certificate names hashes. */
+	if (br_ssl_client_get_server_hashes(&w->client) != 0)
 		return err_set(e, -EACCES,
 			       "it refuses this host's client certificate, or "
 			       "needs one: %s (%s)",
-			       str_or(w->advice,
+			       str_or(s->advice,
 				      CERTS_DIR "/REGISTRY/client.cert and "
 						"client.key"),
 			       tls_error(code));
-	if (speaks_other_tls(code))
+	if (w->cert.seen > 0)
+		return err_set(
+			e, -EPROTO,
+			"it ends TLS 1.2 after the exchange of keys, as "
+			"servers in FIPS mode do without the extended "
+			"master secret, which is not supported; " BY_PROXY);
+	if (alert == ALERT_PROTOCOL_VERSION)
 		return err_set(e, -EPROTO,
-			       "it refuses TLS 1.2; registries that speak only "
-			       "TLS 1.3 are not supported");
+			       "it refuses TLS 1.2, and servers that speak "
+			       "only TLS 1.3 are not supported; allow TLS 1.2 "
+			       "there, or " BY_PROXY);
+	if (alert == ALERT_HANDSHAKE_FAILURE)
+		return err_set(
+			e, -EPROTO,
+			"it accepts none of the ciphers and signatures of "
+			"this program: it needs TLS 1.2 and a certificate "
+			"with an RSA or ECDSA key; Ed25519 and RSA-PSS "
+			"keys are not supported");
 	return err_set(e, -EPROTO, "TLS failed: %s", tls_error(code));
+}
+
+static int
+say_tls(const struct fetch_conn *w, const struct dial_config *s,
+	const struct url *u, struct err *e)
+{
+	int code = br_ssl_engine_last_error(&w->client.eng);
+	owned(buf_fini) struct buf host = { 0 };
+
+	url_put_host(u, &host);
+	if (w->cert.code < 0)
+		return say_cert(w, s, buf_cstr(&host), e);
+	if (code >= BR_ERR_X509_OK && code <= BR_ERR_X509_NOT_TRUSTED)
+		return err_set(e, -EACCES,
+			       "its certificate is not accepted: %s",
+			       tls_error(code));
+	if (is_alert(code))
+		return say_alert(w, s, e);
+	if (is_not_tls(&w->client.eng) && s->registry != NULL)
+		return err_set(
+			e, -EPROTO,
+			"it does not speak TLS; to allow plain HTTP, run "
+			"\"swarm registry add --insecure %s\", or start "
+			"the daemon with --insecure-registry",
+			buf_cstr(&host));
+	return err_set(e, -EPROTO, "TLS failed: %s",
+		       is_not_tls(&w->client.eng) ? "what it sent is not TLS"
+						  : tls_error(code));
 }
 
 static int
@@ -213,8 +281,10 @@ start_tls(struct fetch_conn *w, const struct dial_config *s,
 	  const struct url *u, struct err *e)
 {
 	br_ssl_engine_context *eng = &w->client.eng;
-	const char *name = s->any_name ? NULL : u->host;
 	struct ip ip;
+	/* An address is no name for SNI. */
+	const char *name =
+		s->any_name || ip_parse(u->host, &ip) ? NULL : u->host;
 	int r;
 
 	br_ssl_client_init_full(&w->client, &w->x509, s->authorities.v,
@@ -222,23 +292,19 @@ start_tls(struct fetch_conn *w, const struct dial_config *s,
 	br_ssl_engine_set_versions(eng, BR_TLS12, BR_TLS12);
 	br_ssl_engine_add_flags(eng, BR_OPT_NO_RENEGOTIATION);
 	stream_use_tls(&w->io.stream, eng);
-	if (insecure_has(s, u)) {
-		any_cert_init(&w->any);
-		br_ssl_engine_set_x509(eng, &w->any.vtable);
-	} else if (name != NULL && ip_parse(name, &ip)) {
-		ip_cert_init(&w->by_ip, &w->x509.vtable, &ip);
-		br_ssl_engine_set_x509(eng, &w->by_ip.vtable);
+	if (!s->any_name) {
+		server_cert_init(&w->cert,
+				 insecure_has(s, u) ? NULL : &s->authorities,
+				 u->host);
+		br_ssl_engine_set_x509(eng, &w->cert.vtable);
 	}
-	/* An address is no name for SNI. */
-	if (name != NULL && ip_parse(name, &ip))
-		name = NULL;
 	if (s->identity != NULL)
 		client_cert_to_client(s->identity, &w->client);
 	if (br_ssl_client_reset(&w->client, name, 0) == 0)
-		return say_tls(w, u, e);
+		return say_tls(w, s, u, e);
 	r = stream_handshake(&w->io.stream);
 	if (r == -EPROTO)
-		return say_tls(w, u, e);
+		return say_tls(w, s, u, e);
 	return r < 0 ? stream_explain(&w->io.stream, r, e) : 0;
 }
 
@@ -250,9 +316,12 @@ fetch_conn_open(const struct dial_config *s, const struct url *u,
 {
 	const struct proxy *proxy =
 		s->proxies != NULL ? proxies_for(s->proxies, u) : NULL;
-	int fd = connect_any(s, proxy != NULL ? &proxy->url : u, e), r = 0;
 	struct fetch_conn *w;
+	int fd, r = 0;
 
+	if (proxy != NULL && proxy->unusable != NULL)
+		return err_set(e, -EPROTO, "%s", proxy->unusable);
+	fd = connect_any(s, proxy != NULL ? &proxy->url : u, e);
 	if (fd < 0)
 		return proxy != NULL ? err_wrap(e, fd, "the proxy") : fd;
 	w = mem_new(sizeof(*w));
@@ -260,7 +329,6 @@ fetch_conn_open(const struct dial_config *s, const struct url *u,
 		     (struct stream){ fd, s->stop_fd, SILENCE_MS, NULL },
 		     HTTP_READS_ANSWERS);
 	w->proxy = proxy;
-	w->advice = s->advice;
 	if (proxy != NULL && u->tls)
 		r = pass_proxy(w, u, e);
 	if (r == 0 && u->tls)
@@ -279,7 +347,7 @@ fetch_conn_close(struct fetch_conn *w)
 		return;
 	(void)close(w->io.stream.fd);
 	http_io_fini(&w->io);
-	ip_cert_fini(&w->by_ip);
+	server_cert_fini(&w->cert);
 	mem_wipe(w, sizeof(*w));
 	mem_free(w);
 }

@@ -30,6 +30,7 @@ struct dial_config {
 	int stop_fd; /* hung up: the pull is cancelled; -1: never */
 	/* What to do if a certificate is refused; NULL: for a registry. */
 	const char *advice;
+	const char *registry; /* for that advice: "host:5000"; NULL: none */
 };
 
 struct fetch_conn;

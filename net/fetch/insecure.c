@@ -6,8 +6,6 @@
 
 #include "core/base/str.h"
 
-/* ---- the list -------------------------------------------------------- */
-
 static bool
 has_any(const struct ip_net *net, const struct ip *ips, size_t count)
 {
@@ -21,15 +19,18 @@ bool
 insecure_lists(const struct strings *list, const struct url *u,
 	       const struct ip *ips, size_t ip_count)
 {
-	owned(buf_fini) struct buf name = { 0 };
+	owned(buf_fini) struct buf name = { 0 }, with_port = { 0 };
 
 	url_put_host(u, &name);
+	buf_printf(&with_port, "%s:%u", buf_cstr(&name), u->port);
 	for (uint32_t i = 0; i < list->count; i++) {
 		struct ip_net net;
 
 		if (ip_net_parse(list->v[i], &net)
 			    ? has_any(&net, ips, ip_count)
 			    : str_cmp_nocase(list->v[i], buf_cstr(&name)) == 0)
+			return true;
+		if (str_cmp_nocase(list->v[i], buf_cstr(&with_port)) == 0)
 			return true;
 	}
 	return false;
@@ -87,74 +88,4 @@ insecure_check(const struct strings *list, struct err *e)
 	}
 	arena_fini(&a);
 	return r;
-}
-
-/* ---- certificates ---------------------------------------------------- */
-
-static void
-on_start_chain(const br_x509_class **ctx, const char *server_name)
-{
-	(void)server_name;
-	container_of(ctx, struct any_cert, vtable)->count = 0;
-}
-
-static void
-on_start_cert(const br_x509_class **ctx, uint32_t length)
-{
-	struct any_cert *c = container_of(ctx, struct any_cert, vtable);
-
-	(void)length;
-	if (c->count == 0)
-		br_x509_decoder_init(&c->leaf, NULL, NULL);
-}
-
-static void
-on_append(const br_x509_class **ctx, const unsigned char *p, size_t len)
-{
-	struct any_cert *c = container_of(ctx, struct any_cert, vtable);
-
-	if (c->count == 0)
-		br_x509_decoder_push(&c->leaf, p, len);
-}
-
-static void
-on_end_cert(const br_x509_class **ctx)
-{
-	container_of(ctx, struct any_cert, vtable)->count++;
-}
-
-static unsigned
-on_end_chain(const br_x509_class **ctx)
-{
-	struct any_cert *c = container_of(ctx, struct any_cert, vtable);
-
-	if (c->count == 0)
-		return BR_ERR_X509_EMPTY_CHAIN;
-	return (unsigned)br_x509_decoder_last_error(&c->leaf);
-}
-
-static const br_x509_pkey *
-on_get_pkey(const br_x509_class *const *ctx, unsigned *usages)
-{
-	struct any_cert *c = container_of(ctx, struct any_cert, vtable);
-
-	if (usages != NULL)
-		*usages = BR_KEYTYPE_KEYX | BR_KEYTYPE_SIGN;
-	return br_x509_decoder_get_pkey(&c->leaf);
-}
-
-static const br_x509_class any_class = {
-	.context_size = sizeof(struct any_cert),
-	.start_chain = on_start_chain,
-	.start_cert = on_start_cert,
-	.append = on_append,
-	.end_cert = on_end_cert,
-	.end_chain = on_end_chain,
-	.get_pkey = on_get_pkey,
-};
-
-void
-any_cert_init(struct any_cert *c)
-{
-	*c = (struct any_cert){ .vtable = &any_class };
 }

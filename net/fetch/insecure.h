@@ -3,8 +3,6 @@
 #ifndef NET_FETCH_INSECURE_H
 #define NET_FETCH_INSECURE_H
 
-#include <bearssl.h>
-
 #include "net/fetch/conn.h"
 
 /*
@@ -18,13 +16,5 @@ bool insecure_lists(const struct strings *list, const struct url *u,
 bool insecure_has(const struct dial_config *s, const struct url *u);
 /* Fails with -EINVAL if an element of the list is no host or CIDR block. */
 int insecure_check(const struct strings *list, struct err *e);
-
-/* Accepts all certificates that BearSSL can read. */
-struct any_cert {
-	const br_x509_class *vtable; /* must be first: called through it */
-	br_x509_decoder_context leaf;
-	unsigned count;
-};
-void any_cert_init(struct any_cert *c);
 
 #endif

@@ -71,16 +71,19 @@ read_one(const char *name, const char *text, struct arena *a,
 
 	if (str_empty(text))
 		return 0;
-	if (at != NULL && !str_starts(text, SCHEME))
-		return err_set(e, -EINVAL,
-			       "%s: proxies of the kind %.*s are not "
-			       "supported, only http",
-			       name, (int)strnlen(text, min_u64(at - text, 16)),
-			       text);
+	p = arena_alloc(a, sizeof(*p));
+	if (at != NULL && !str_starts(text, SCHEME)) {
+		p->unusable = arena_printf(
+			a,
+			"%s names a proxy of the kind %.*s, but only http is "
+			"supported: change it, or add the host to NO_PROXY",
+			name, (int)min_u64((uint64_t)(at - text), 16), text);
+		*ret = p;
+		return 0;
+	}
 	at = at != NULL ? text + strlen(SCHEME) : text;
 	len = strcspn(at, "/?#");
 	host = memrchr(at, '@', len);
-	p = arena_alloc(a, sizeof(*p));
 	if (host != NULL)
 		p->authorization = basic(at, (size_t)(host - at), a);
 	host = host != NULL ? host + 1 : at;

@@ -8,6 +8,8 @@
 struct proxy {
 	struct url url;
 	const char *authorization; /* the header's value; NULL: none */
+	/* Why a connection that needs this proxy fails; NULL: it is usable. */
+	const char *unusable;
 };
 
 /* The values of HTTP_PROXY, HTTPS_PROXY and NO_PROXY; NULL or "": not set. */

@@ -49,13 +49,39 @@ read_host(const char *s, size_t len, struct url *u)
 	return true;
 }
 
+/* Returns whether s begins with a scheme, such as "ftp:". */
+static bool
+has_scheme(const char *s)
+{
+	return s[strcspn(s, ":/?#")] == ':';
+}
+
+/* Returns the target of a reference that is relative to the path of base (RFC
+ * 3986, 5.2). Dot segments count at its start only. */
+static const char *
+merge(const char *base, const char *s, struct arena *a)
+{
+	size_t len = strcspn(base, "?");
+
+	while (*s != '?' && base[len - 1] != '/')
+		len--;
+	while (str_starts(s, "./") || str_starts(s, "../")) {
+		if (s[1] == '.' && len > 1)
+			do
+				len--;
+			while (base[len - 1] != '/');
+		s = strchr(s, '/') + 1;
+	}
+	return arena_printf(a, "%.*s%s", (int)len, base, s);
+}
+
 int
 url_parse(const char *s, const struct url *base, struct arena *a,
 	  struct url *ret, struct err *e)
 {
 	struct url u = { .tls = base != NULL && base->tls };
 	const char *at = s;
-	size_t len;
+	bool valid;
 
 	if (!is_plain(s))
 		return err_set(e, -EINVAL,
@@ -66,24 +92,24 @@ url_parse(const char *s, const struct url *base, struct arena *a,
 		at = strchr(s, '/');
 	}
 	if (str_starts(at, "//") && (at != s || base != NULL)) {
-		at += 2;
-		len = strcspn(at, "/?#");
-		if (!read_host(at, len, &u))
-			len = 0;
-		at += len;
+		size_t len = strcspn(at + 2, "/?#");
+
+		valid = read_host(at + 2, len, &u);
+		at += 2 + len;
 	} else {
-		len = base != NULL && *s == '/' ? 1 : 0;
-		if (len > 0)
+		valid = base != NULL && *s != '\0' && !has_scheme(s);
+		if (valid)
 			u = *base;
+		if (valid && *s != '/')
+			at = merge(base->target, s, a);
 	}
-	if (len == 0)
+	if (!valid)
 		return err_set(e, -EINVAL,
 			       "\"%.100s\" is not the address of an HTTP "
 			       "server",
 			       s);
-	len = strcspn(at, "#");
-	u.target =
-		arena_printf(a, "%s%.*s", *at == '/' ? "" : "/", (int)len, at);
+	u.target = arena_printf(a, "%s%.*s", *at == '/' ? "" : "/",
+				(int)strcspn(at, "#"), at);
 	*ret = u;
 	return 0;
 }

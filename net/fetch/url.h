@@ -16,7 +16,7 @@ struct url {
 };
 
 /*
- * Reads an http or https URL. One that begins with "/" or "//" is relative to
+ * Reads an http or https URL. One without a scheme is relative to
  * base, which may be NULL. The target is in a. Fails with -EINVAL, also for
  * characters that cannot be in a request line, and for user names.
  */

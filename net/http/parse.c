@@ -22,6 +22,7 @@ static const struct kept {
 	{ "location", offsetof(struct http_head, location) },
 	{ "www-authenticate", offsetof(struct http_head, challenge) },
 	{ "retry-after", offsetof(struct http_head, retry_after) },
+	{ "docker-content-digest", offsetof(struct http_head, digest) },
 	{ "range", offsetof(struct http_head, range) },
 	{ "authorization", offsetof(struct http_head, authorization) },
 	{ "upgrade", offsetof(struct http_head, upgrade) },
@@ -200,6 +201,7 @@ begin_message(struct http_parser *ps)
 		.location = "",
 		.challenge = "",
 		.retry_after = "",
+		.digest = "",
 		.range = "",
 		.authorization = "",
 		.upgrade = "",
@@ -294,7 +296,7 @@ judge_head(struct http_parser *ps, struct http_parsed got)
 	if (ps->ll.http_major != 1 || ps->ll.http_minor > 1)
 		return bad(ps, 505, "only HTTP/1.0 and HTTP/1.1 are supported",
 			   "");
-	if (ps->content_types > 1)
+	if (ps->role == HTTP_READS_REQUESTS && ps->content_types > 1)
 		return bad(ps, 400, "Content-Type is given more than once", "");
 	if (ps->keys > 1)
 		return bad(ps, 400, "Idempotency-Key is given more than once",

@@ -135,25 +135,45 @@ answer_identity(const char *text, size_t len, struct arena *a)
 }
 
 const char *
+answer_printable(const char *s, struct arena *a)
+{
+	char *clean = arena_strndup(a, s, strnlen(s, MESSAGE_MAX));
+
+	for (char *c = clean; *c != '\0'; c++)
+		if (*c < ' ' || *c >= 0x7f)
+			*c = '?';
+	return clean;
+}
+
+/* Returns the first line of an answer in plain text, or "" for HTML, XML and
+ * JSON of an unknown form. */
+static const char *
+plain_line(const char *text, size_t len, struct arena *a)
+{
+	char *s = arena_strndup(a, text, min_u64(len, MESSAGE_MAX));
+
+	s += strspn(s, " \t\r\n");
+	s[strcspn(s, "\r\n")] = '\0';
+	return strchr("<{[", *s) != NULL ? "" : s;
+}
+
+const char *
 answer_message(const char *text, size_t len, struct arena *a)
 {
 	struct registry_errors list;
 	struct err ignored;
 	const char *message;
-	char *clean;
 
 	if (model_json_read(&registry_errors_type, text, len, a, &list,
-			    &ignored) < 0 ||
-	    list.errors.count == 0)
-		return NULL;
-	message = str_or(list.errors.v[0].message, list.errors.v[0].code);
-	if (str_empty(message))
-		return NULL;
-	clean = arena_strndup(a, message, strnlen(message, MESSAGE_MAX));
-	for (char *s = clean; *s != '\0'; s++)
-		if (*s < ' ' || *s >= 0x7f)
-			*s = '?';
-	return clean;
+			    &ignored) < 0)
+		message = plain_line(text, len, a);
+	else if (list.errors.count > 0)
+		message =
+			str_or(list.errors.v[0].message, list.errors.v[0].code);
+	else
+		message = str_or(list.details,
+				 str_or(list.message, list.description));
+	return str_empty(message) ? NULL : answer_printable(message, a);
 }
 
 /* ---- times ----------------------------------------------------------- */
@@ -197,28 +217,24 @@ answer_wait(const char *header, int64_t now_ns, int64_t *ret_ns)
 
 /* ---- indexes --------------------------------------------------------- */
 
-/* The variants that are the same as none: images for them run on every
- * processor of the architecture. */
-static bool
-is_base_variant(const char *architecture, const char *variant)
-{
-	return str_empty(variant) ||
-	       (str_eq(architecture, "amd64") && str_eq(variant, "v1")) ||
-	       (str_eq(architecture, "arm64") && str_eq(variant, "v8"));
-}
-
 const struct oci_descriptor *
 platform_choose(const struct oci_index *index, const char *architecture)
 {
+	const struct oci_descriptor *best = NULL;
+	unsigned best_rank = 0;
+
 	for (uint32_t i = 0; i < index->manifests.count; i++) {
 		const struct oci_descriptor *d = &index->manifests.v[i];
+		unsigned rank = oci_platform_rank(d->platform, architecture);
 
 		if (oci_is_image(d) && d->platform != NULL &&
-		    str_eq(d->platform->os, "linux") &&
-		    str_eq(d->platform->architecture, architecture) &&
-		    is_base_variant(architecture, d->platform->variant))
-			return d;
+		    rank > best_rank) {
+			best = d;
+			best_rank = rank;
+		}
 	}
+	if (best != NULL)
+		return best;
 	/* A single image without a platform may be for any: its configuration
 	 * says it. */
 	if (index->manifests.count == 1 && oci_is_image(index->manifests.v) &&
@@ -237,7 +253,8 @@ platform_list(const struct oci_index *index, struct arena *a)
 		const struct oci_descriptor *d = &index->manifests.v[i];
 		const struct oci_platform *p = d->platform;
 
-		if (!oci_is_image(d) || p == NULL || ++count > PLATFORMS_MAX)
+		if (!(oci_is_image(d) || oci_is_index(d)) || p == NULL ||
+		    ++count > PLATFORMS_MAX)
 			continue;
 		buf_printf(&out, "%s%.20s/%.20s%s%.20s",
 			   out.len > 0 ? ", " : "", str_or(p->os, ""),

@@ -33,11 +33,14 @@ const char *answer_identity(const char *text, size_t len, struct arena *a);
  * long for a message, or NULL. */
 const char *answer_message(const char *text, size_t len, struct arena *a);
 
+/* Returns any text of a registry in that form. */
+const char *answer_printable(const char *s, struct arena *a);
+
 /* Reads Retry-After, which is a number of seconds or a date (RFC 9110, 10.2.3).
  * Returns false if it is neither. A time that has passed is 0. */
 bool answer_wait(const char *header, int64_t now_ns, int64_t *ret_ns);
 
-/* Returns the image for linux on this architecture, or NULL. */
+/* Returns the best image for linux on this architecture, or NULL. */
 const struct oci_descriptor *platform_choose(const struct oci_index *index,
 					     const char *architecture);
 /* Lists the platforms of an index: "linux/arm64, linux/s390x". */

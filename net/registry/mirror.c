@@ -2,9 +2,9 @@
 #include "net/registry/mirror.h"
 
 #include <errno.h>
+#include <string.h>
 
 #include "core/base/str.h"
-#include "net/tls/cert_files.h"
 
 static int
 read_url(const char *text, struct arena *a, struct url *ret, struct err *e)
@@ -33,6 +33,7 @@ mirrors_check(const struct strings *list, struct err *e)
 	return r;
 }
 
+/* Without a scheme, the first request finds out what the mirror speaks. */
 static int
 open_one(struct registry *r, const char *text, struct err *e)
 {
@@ -49,25 +50,31 @@ open_one(struct registry *r, const char *text, struct err *e)
 	m->is_mirror = true;
 	m->mirror = r->mirror;
 	r->mirror = m;
+	m->host = text;
+	if (strstr(text, "://") == NULL)
+		return 0;
 	code = read_url(text, &m->a, &m->origin, e);
 	if (code < 0)
 		return code;
 	url_put_host(&m->origin, &host);
 	m->host = arena_strdup(&m->a, buf_cstr(&host));
-	code = cert_files_open(m->host, &m->dial.authorities, &m->identity, e);
-	if (m->identity.count > 0)
-		m->dial.identity = &m->identity;
-	return code;
+	return 0;
 }
 
 int
-mirrors_open(struct registry *r, const struct strings *list, struct err *e)
+mirrors_open(struct registry *r, const struct registry_hosts *hosts,
+	     const struct registry_logins *logins, struct err *e)
 {
 	int code = 0;
 
 	/* The last one added is asked last. */
-	for (uint32_t i = 0; code == 0 && i < list->count; i++)
-		code = open_one(r, list->v[i], e);
+	for (uint32_t i = 0; code == 0 && i < hosts->mirrors.count; i++) {
+		code = open_one(r, hosts->mirrors.v[i], e);
+		if (code == 0)
+			code = registry_read_certs(r->mirror, hosts, e);
+		if (code == 0)
+			auth_take(r->mirror, logins);
+	}
 	return code;
 }
 
@@ -81,6 +88,16 @@ mirrors_close(struct registry *r)
 		arena_wipe(&m->a);
 	}
 	r->mirror = NULL;
+}
+
+struct registry *
+mirrors_first(const struct registry *r)
+{
+	struct registry *m = r->mirror;
+
+	while (m != NULL && m->mirror != NULL)
+		m = m->mirror;
+	return m;
 }
 
 /* Those before it in the list have failed, and are gone. */
@@ -100,12 +117,10 @@ mirrors_drop(struct registry *r)
 int
 mirrors_blame(const struct registry *r, int code, struct err *e)
 {
-	const struct registry *m = r->mirror;
+	const struct registry *m = mirrors_first(r);
 
 	if (code >= 0 || code == -ECANCELED || m == NULL)
 		return code;
-	while (m->mirror != NULL)
-		m = m->mirror;
 	return err_wrap(e, code, "the mirror %s", m->host);
 }
 

@@ -1,5 +1,5 @@
 /* mirror.h - the mirrors of Docker Hub that the user listed. A mirror is asked
- * like a registry, without credentials. */
+ * like a registry, with the cluster's login for it and no other. */
 #ifndef NET_REGISTRY_MIRROR_H
 #define NET_REGISTRY_MIRROR_H
 
@@ -7,8 +7,11 @@
 
 /* Sets r->mirror, so that the first of the list is asked first. Fails if the
  * files of a mirror in CERTS_DIR cannot be read. */
-int mirrors_open(struct registry *r, const struct strings *list, struct err *e);
+int mirrors_open(struct registry *r, const struct registry_hosts *hosts,
+		 const struct registry_logins *logins, struct err *e);
 void mirrors_close(struct registry *r);
+/* Returns the mirror that is asked next, or NULL. */
+struct registry *mirrors_first(const struct registry *r);
 /* Leaves out the mirror that answered last. Returns false if there is none. */
 bool mirrors_drop(struct registry *r);
 /* Adds to the message of a failure that a mirror answered last. */

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/base/base64.h"
 #include "core/base/json.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
@@ -23,28 +22,67 @@
 
 /* ---- manifests and configurations ------------------------------------ */
 
-/* Reads the manifest for this host from an index. */
+/* The indexes of an image that are still to be read. */
+struct nested {
+	const struct oci_descriptor *v[OCI_INDEXES_MAX - 1];
+	size_t count;
+};
+
+static void
+add_nested(const struct oci_index *index, struct nested *n)
+{
+	for (uint32_t i = 0; i < index->manifests.count; i++) {
+		const struct oci_descriptor *d = &index->manifests.v[i];
+
+		if (oci_is_index(d) && n->count < ARRAY_LEN(n->v) &&
+		    oci_platform_rank(d->platform, oci_architecture()) > 0)
+			n->v[n->count++] = d;
+	}
+}
+
 static int
-read_chosen(struct registry *from, const struct oci_index *index,
-	    struct text *ret, struct err *e)
+read_described(struct registry *from, const struct oci_descriptor *d,
+	       struct text *ret, struct oci_index *ret_index, struct err *e)
+{
+	int r = descriptor_check(d, e);
+
+	return r < 0 ? r
+		     : manifest_read(from, d->digest, d->digest, ret, ret_index,
+				     e);
+}
+
+/* Reads the manifest for this host from an index, or from the indexes that it
+ * names. */
+static int
+read_chosen(struct registry *from, struct oci_index index, struct parts *it,
+	    struct err *e)
 {
 	const char *here = oci_architecture();
-	const struct oci_descriptor *d = platform_choose(index, here);
-	struct oci_index own;
+	const struct oci_descriptor *d;
+	struct nested n = { 0 };
 	int r;
 
-	if (d == NULL)
-		return err_set(e, -ENOENT,
-			       "the image is not made for linux/%s, only for: "
-			       "%s",
-			       here, platform_list(index, &from->a));
-	r = descriptor_check(d, e);
-	if (r == 0)
-		r = manifest_read(from, d->digest, d->digest, ret, &own, e);
-	if (r == 0 && own.manifests.count > 0)
-		return err_set(e, -EPROTO,
-			       "an index refers to another index, which is not "
-			       "supported");
+	while ((d = platform_choose(&index, here)) == NULL) {
+		add_nested(&index, &n);
+		if (it->index_count == n.count)
+			return err_set(e, -ENOENT,
+				       "the image is not made for linux/%s, "
+				       "only for: %s",
+				       here, platform_list(&index, &from->a));
+		r = read_described(from, n.v[it->index_count],
+				   &it->indexes[it->index_count], &index, e);
+		if (r < 0)
+			return r;
+		it->index_count++;
+	}
+	it->chosen = d->platform != NULL;
+	r = read_described(from, d, &it->manifest, &index, e);
+	if (r == 0 && index.manifests.count > 0)
+		return err_set(
+			e, -EPROTO,
+			"its index calls %s an image, but that is another "
+			"index",
+			d->digest);
 	return r;
 }
 
@@ -98,6 +136,18 @@ put_index(struct pull *p, const struct text *root, struct err *e)
 
 /* ---- the image ------------------------------------------------------- */
 
+/* An index is believed more than the configuration, in which cross-built images
+ * often have the architecture of the builder. */
+static bool
+is_for_here(const struct parts *it)
+{
+	const struct oci_platform its = { it->image.architecture,
+					  .os = "linux" };
+
+	return it->chosen || str_empty(its.architecture) ||
+	       oci_platform_rank(&its, oci_architecture()) > 0;
+}
+
 static int
 read_config(struct registry *from, struct parts *it, struct err *e)
 {
@@ -116,16 +166,19 @@ read_config(struct registry *from, struct parts *it, struct err *e)
 	r = text_read(from, &ask, d->digest, &it->config, e);
 	if (r < 0)
 		return err_wrap(e, r, "the image's configuration");
-	r = model_json_read(&oci_image_type, it->config.p, it->config.len,
-			    &from->a, &it->image, e);
+	r = model_json_read_loose(&oci_image_type, it->config.p, it->config.len,
+				  &from->a, &it->image, e);
 	if (r < 0)
 		return err_wrap(e, -EPROTO, "the image's configuration");
-	if (!str_empty(it->image.architecture) &&
-	    !str_eq(it->image.architecture, oci_architecture()))
+	/* Another node may have the image for its own architecture. A registry
+	 * has only this one, which may be marked wrongly, or run emulated. */
+	if (!str_eq(str_or(it->image.os, "linux"), "linux") ||
+	    (from->is_node && !is_for_here(it)))
 		return err_set(e, -ENOENT,
 			       "the image is for %.20s/%.20s, not for linux/%s",
 			       str_or(it->image.os, "linux"),
-			       it->image.architecture, oci_architecture());
+			       str_or(it->image.architecture, ""),
+			       oci_architecture());
 	return 0;
 }
 
@@ -160,12 +213,19 @@ parts_read(struct registry *from, struct parts *it, struct err *e)
 
 	it->manifest = it->root;
 	if (r == 0 && index.manifests.count > 0)
-		r = read_chosen(from, &index, &it->manifest, e);
+		r = read_chosen(from, index, it, e);
 	if (r == 0)
-		r = model_json_read(&oci_manifest_type, it->manifest.p,
-				    it->manifest.len, &from->a, &it->m, e);
+		r = model_json_read_loose(&oci_manifest_type, it->manifest.p,
+					  it->manifest.len, &from->a, &it->m,
+					  e);
 	if (r < 0)
 		return r;
+	if (!oci_is_config(&it->m.config))
+		return err_set(
+			e, -EPROTO,
+			"it is no container image, but an artifact of "
+			"the type %s",
+			answer_printable(it->m.config.media_type, &from->a));
 	if (it->m.layers.count > LAYERS_MAX)
 		return err_set(e, -EFBIG,
 			       "the image has more than the %d layers that are "
@@ -184,6 +244,9 @@ put_parts(struct pull *p, const struct parts *it, struct err *e)
 	if (r == 0)
 		r = put_text(p, pull_blob_name(p, it->root.digest), it->root.p,
 			     it->root.len, e);
+	for (size_t i = 0; r == 0 && i < it->index_count; i++)
+		r = put_text(p, pull_blob_name(p, it->indexes[i].digest),
+			     it->indexes[i].p, it->indexes[i].len, e);
 	if (r == 0 && !str_eq(it->root.digest, it->manifest.digest))
 		r = put_text(p, pull_blob_name(p, it->manifest.digest),
 			     it->manifest.p, it->manifest.len, e);
@@ -229,36 +292,20 @@ pull(struct pull *p, struct err *e)
 				   str_starts(r->ref.path, "library/")
 					   ? r->ref.path + strlen("library/")
 					   : r->ref.path));
+	if (!is_for_here(&it))
+		output_status(
+			&p->out, NULL,
+			arena_printf(
+				&r->a,
+				"WARNING: the image is marked as for "
+				"linux/%s, and may not run on linux/%s",
+				answer_printable(it.image.architecture, &r->a),
+				oci_architecture()));
 	code = put_parts(p, &it, e);
 	return code < 0 ? code : pull_layers(p, &it, e);
 }
 
 /* ---- the interface --------------------------------------------------- */
-
-/* As Docker does, credentials that cannot be read count as none. */
-static void
-read_auth(struct registry *r, const char *header)
-{
-	owned(buf_fini) struct buf pair = { 0 };
-	struct registry_auth auth;
-
-	if (!registry_auth_read(header, &r->a, &auth))
-		return;
-	if (!str_empty(auth.username))
-		r->password = arena_printf(&r->a, "%s:%s", auth.username,
-					   str_or(auth.password, ""));
-	else if (!str_empty(auth.auth) &&
-		 base64_read(auth.auth, strlen(auth.auth), &pair))
-		r->password = arena_strdup(&r->a, buf_cstr(&pair));
-	if (!str_empty(auth.identity_token))
-		r->identity_token = auth.identity_token;
-	if (!str_empty(auth.registry_token) &&
-	    strpbrk(auth.registry_token, "\r\n") == NULL)
-		r->authorization =
-			arena_printf(&r->a, "Bearer %s", auth.registry_token);
-	if (pair.len > 0)
-		mem_wipe(pair.p, pair.len);
-}
 
 static int
 read_order(struct registry *r, const struct pull_order *o, struct err *e)
@@ -268,7 +315,7 @@ read_order(struct registry *r, const struct pull_order *o, struct err *e)
 	if (!str_empty(o->server)) {
 		r->is_login = true;
 		r->host = r->image = registry_host(o->server, &r->a);
-		read_auth(r, o->auth);
+		r->probes = o->probes;
 		return 0;
 	}
 	code = image_ref_parse(str_or(o->image, ""), &r->a, &r->ref, e);
@@ -281,18 +328,24 @@ read_order(struct registry *r, const struct pull_order *o, struct err *e)
 	r->host = r->ref.domain;
 	r->image = image_ref_familiar(&r->ref, &r->a, true);
 	r->for_task = o->for_task;
-	read_auth(r, o->auth);
+	text_know(r, &o->known);
 	return o->node != NULL ? peer_source_open(o->node, r, &r->peers, e) : 0;
 }
 
-static int
-read_certs(struct registry *r, struct err *e)
+int
+registry_read_certs(struct registry *r, const struct registry_hosts *hosts,
+		    struct err *e)
 {
-	int code =
-		cert_files_open(r->host, &r->dial.authorities, &r->identity, e);
+	struct authorities *t = &r->dial.authorities;
+	const char *pem = kvs_get(&hosts->authorities, r->host);
+	int code = authorities_add(t, str_or(pem, ""), e);
 
+	if (code < 0)
+		return err_wrap(e, code, "the cluster's CA for %s", r->host);
+	code = cert_files_open(r->host, t, &r->identity, e);
 	if (r->identity.count > 0)
 		r->dial.identity = &r->identity;
+	r->dial.registry = r->host;
 	return code;
 }
 
@@ -360,6 +413,7 @@ registry_open(const struct pull_order *order, int stop_fd,
 	      struct registry **ret, struct err *e)
 {
 	struct registry *r = mem_new(sizeof(*r));
+	struct registry_logins logins;
 	struct pull_order o;
 	int code;
 
@@ -369,14 +423,17 @@ registry_open(const struct pull_order *order, int stop_fd,
 	model_copy(&pull_order_type, order, &r->a, &o);
 	code = read_order(r, &o, e);
 	if (code == 0)
-		code = read_certs(r, e);
+		code = registry_read_certs(r, &o.hosts, e);
 	if (code == 0)
 		code = read_proxies(r, e);
 	if (code == 0) {
+		/* As with Docker, logins that cannot be read count as none. */
+		registry_logins_read(o.auth, &r->a, &logins);
+		auth_take(r, &logins);
 		r->insecure = o.hosts.insecure;
 		r->dial.insecure = &r->insecure;
 		if (str_eq(r->host, "docker.io") && !r->is_login)
-			code = mirrors_open(r, &o.hosts.mirrors, e);
+			code = mirrors_open(r, &o.hosts, &logins, e);
 	}
 	if (code < 0) {
 		registry_free(r);

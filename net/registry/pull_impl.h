@@ -20,6 +20,9 @@ struct pull {
 /* What an image consists of, except for the layers' contents. */
 struct parts {
 	struct text root, manifest, config;
+	struct text indexes[OCI_INDEXES_MAX - 1]; /* below the root */
+	size_t index_count;
+	bool chosen;		   /* an index says that it is for this host */
 	const char *config_wanted; /* its digest; NULL: any */
 	struct oci_manifest m;
 	struct oci_image image;

@@ -174,8 +174,10 @@ registry_push(struct registry *r, const struct push_image *image,
 		.source = source,
 		.out = { .archive_fd = -1, .report_fd = report_fd },
 	};
-	int code = push(&p, image, e);
+	int code;
 
+	r->pushes = true;
+	code = push(&p, image, e);
 	return code < 0 ? err_wrap(e, code, "cannot push %s/%s:%s",
 				   r->ref.domain, r->ref.path, image->tag)
 			: 0;

@@ -53,7 +53,11 @@ blob_exists(struct push *p, const char *digest, struct err *e)
 
 	if (code == 0)
 		fetch_close(f);
-	return code == 0 ? 1 : code == -ENOENT ? 0 : code;
+	/* The answer to HEAD has no reason, and some registries refuse the
+	 * method. The upload finds out more. */
+	if (code == -ENOENT || code == -EACCES || code == -EPROTO)
+		return 0;
+	return code == 0 ? 1 : code;
 }
 
 int
@@ -87,10 +91,19 @@ next_url(struct push *p, struct fetch *f, struct url *url, struct err *e)
 {
 	const char *location = fetch_head(f)->location;
 	struct url to = { 0 };
-	int code = *location == '\0'
-			   ? err_set(e, -EPROTO, "its answer has no Location")
-			   : url_parse(location, url, &p->r->a, &to, e);
+	int code;
 
+	/* Some leave out the first slash of a whole path. */
+	if (str_starts(location, "v2/"))
+		location = arena_printf(&p->r->a, "/%s", location);
+	code = *location == '\0'
+		       ? err_set(e, -EPROTO, "its answer has no Location")
+		       : url_parse(location, url, &p->r->a, &to, e);
+	/* A registry behind a proxy may not know that it is reached by TLS. */
+	if (code == 0 && url->tls && !to.tls && str_eq(to.host, url->host)) {
+		to.tls = true;
+		to.port = url->port;
+	}
 	if (code == 0 && url->tls && !to.tls)
 		code = err_set(e, -EPROTO, "it wants the data over plain HTTP");
 	if (code == 0)
@@ -109,6 +122,8 @@ begin_upload(struct push *p, struct url *ret, struct err *e)
 	int code = ask(p, &what, &f, e);
 
 	*ret = p->r->origin;
+	ret->target =
+		arena_printf(&p->r->a, "/v2/%s/%s", p->r->ref.path, what.path);
 	return code < 0 ? code : next_url(p, f, ret, e);
 }
 

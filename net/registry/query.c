@@ -39,8 +39,8 @@ read_platform(struct registry *r, const struct text *manifest,
 	struct oci_image image = { 0 };
 	struct oci_manifest m;
 	struct text config;
-	int code = model_json_read(&oci_manifest_type, manifest->p,
-				   manifest->len, &r->a, &m, e);
+	int code = model_json_read_loose(&oci_manifest_type, manifest->p,
+					 manifest->len, &r->a, &m, e);
 
 	if (code == 0)
 		code = descriptor_check(&m.config, e);
@@ -49,8 +49,8 @@ read_platform(struct registry *r, const struct text *manifest,
 	ask.path = arena_printf(&r->a, "blobs/%s", m.config.digest);
 	code = text_read(r, &ask, m.config.digest, &config, e);
 	if (code == 0)
-		code = model_json_read(&oci_image_type, config.p, config.len,
-				       &r->a, &image, e);
+		code = model_json_read_loose(&oci_image_type, config.p,
+					     config.len, &r->a, &image, e);
 	if (code < 0)
 		return err_wrap(e, code, "the image's configuration");
 	*ret = (struct oci_platform){

@@ -1,27 +1,23 @@
 /*
- * session.c - requests to a registry: logging in by token or password,
- * redirects to storage hosts, and errors as sentences. Credentials and the
- * client certificate are for the registry and the token server that it names,
- * and for no other host.
+ * session.c - requests to a registry: where its API is, redirects to storage
+ * hosts, rate limits, and which login to try. auth.c answers its challenges,
+ * and refusal.c describes its errors.
  */
 #include <errno.h>
-#include <string.h>
 
-#include "core/base/base64.h"
-#include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
-#include "net/registry/answers.h"
-#include "net/fetch/insecure.h"
-#include "net/registry/registry_impl.h"
 #include "exec/os/clock.h"
+#include "net/fetch/insecure.h"
+#include "net/registry/answers.h"
+#include "net/registry/mirror.h"
+#include "net/registry/registry_impl.h"
 
-#define REDIRECTS_MAX 5
-#define LOGINS_MAX 2 /* a token may expire while the image is pulled */
-#define WAITS_MAX 3
+#define CHALLENGES_MAX 2  /* of one host: a token may expire meanwhile */
+#define WAIT_MS 1000	  /* if the registry names no time */
 #define WAIT_MAX_MS 30000 /* longer ones are for the user to decide */
-#define TURNS_MAX (REDIRECTS_MAX + LOGINS_MAX + WAITS_MAX)
-#define ANSWER_MAX 65536
+#define TURNS_MAX                                                              \
+	(SESSION_REDIRECTS_MAX + 2 * CHALLENGES_MAX + SESSION_WAITS_MAX)
 #define PAUSE_MS 250
 #define HUB "docker.io"
 #define HUB_HOST "registry-1.docker.io"
@@ -48,46 +44,28 @@ session_pause(struct registry *r, int n, struct err *e)
 	return fetch_conn_pause(&r->dial, PAUSE_MS << n, e);
 }
 
-/* ---- limits ----------------------------------------------------------- */
-
-/* The limit of some registries counts hours: trying again at once makes it
- * worse. */
-static int
-say_limit(const struct http_head *h, struct err *e)
+/* Others may answer at once instead of a mirror or node. Registries that limit
+ * by the second, such as GHCR, name no time. */
+bool
+session_wait(struct registry *r, const struct fetch *f, int *waits)
 {
-	char text[TIME_TEXT_MAX];
-	int64_t ns;
-
-	if (!answer_wait(h->retry_after, clock_wall_ns(), &ns))
-		return err_set(e, -EDQUOT,
-			       "its rate limit is reached: try again later, or "
-			       "log in");
-	duration_format((ns + NS_PER_S - 1) / NS_PER_S * NS_PER_S, text);
-	return err_set(e, -EDQUOT,
-		       "its rate limit is reached: try again in %s, or log in",
-		       text);
-}
-
-/* Returns whether the registry says that it will answer soon, after waiting for
- * that. Others may answer at once instead of a mirror or node. */
-static bool
-wait_for_it(struct registry *r, const struct http_head *h, int *waits)
-{
+	const struct http_head *h = fetch_head(f);
+	int64_t ns = WAIT_MS * NS_PER_MS;
 	struct err ignored;
-	int64_t ns;
+	bool named = answer_wait(h->retry_after, clock_wall_ns(), &ns);
 
-	return (h->status == 429 || h->status == 503) && !r->is_mirror &&
-	       !r->is_node && *waits < WAITS_MAX &&
-	       answer_wait(h->retry_after, clock_wall_ns(), &ns) &&
-	       ns <= WAIT_MAX_MS * NS_PER_MS && ++*waits > 0 &&
-	       fetch_conn_pause(&r->dial, (int)(ns / NS_PER_MS) + 1,
+	if (!(h->status == 429 || (h->status == 503 && named)) ||
+	    r->is_mirror || r->is_node || *waits >= SESSION_WAITS_MAX ||
+	    ns > WAIT_MAX_MS * NS_PER_MS)
+		return false;
+	++*waits;
+	return fetch_conn_pause(&r->dial, (int)(ns / NS_PER_MS) + 1,
 				&ignored) == 0;
 }
 
 /* ---- where the API is ------------------------------------------------ */
 
-/* Returns 1 if a registry answers there, 0 if something else does, or the error
- * of the connection. */
+/* Returns the status of the answer to /v2/, or the error of the connection. */
 static int
 find_registry(struct registry *r, const struct url *origin)
 {
@@ -103,13 +81,19 @@ find_registry(struct registry *r, const struct url *origin)
 		return code;
 	status = fetch_head(f)->status;
 	fetch_close(f);
+	return status;
+}
+
+static bool
+is_registry(int status)
+{
 	return status == 200 || status == 401;
 }
 
 /* One lost connection must not decide what a registry speaks. Where nothing
  * listens, there is none to lose. */
-static bool
-speaks_plain(struct registry *r, const struct url *origin)
+static int
+find_plain(struct registry *r, const struct url *origin)
 {
 	struct err ignored;
 	int code = find_registry(r, origin);
@@ -119,7 +103,7 @@ speaks_plain(struct registry *r, const struct url *origin)
 	     session_may_retry(code) && session_pause(r, i, &ignored) == 0;
 	     i++)
 		code = find_registry(r, origin);
-	return code == 1;
+	return code;
 }
 
 /*
@@ -132,263 +116,128 @@ session_start(struct registry *r, struct err *e)
 {
 	const char *host = str_eq(r->host, HUB) ? HUB_HOST : r->host;
 	struct url plain;
-	int code;
+	int code, by_tls, by_plain;
 
 	code = url_parse(arena_printf(&r->a, "https://%s/", host), NULL, &r->a,
 			 &r->origin, e);
-	if (code < 0 || !insecure_has(&r->dial, &r->origin) ||
-	    find_registry(r, &r->origin) == 1)
+	if (code < 0 || !insecure_has(&r->dial, &r->origin))
 		return code;
+	by_tls = find_registry(r, &r->origin);
+	if (is_registry(by_tls))
+		return 0;
 	code = url_parse(arena_printf(&r->a, "http://%s/", host), NULL, &r->a,
 			 &plain, e);
-	if (code == 0 && speaks_plain(r, &plain))
+	if (code < 0)
+		return code;
+	by_plain = find_plain(r, &plain);
+	/* Without TLS there, any answer counts; but not 400, with which a port
+	 * for TLS answers plain HTTP. */
+	if (is_registry(by_plain) ||
+	    ((by_tls == -EPROTO || by_tls == -ECONNREFUSED) && by_plain > 0 &&
+	     by_plain != 400))
 		r->origin = plain;
-	return code;
+	return 0;
 }
 
-/* Returns whether plain HTTP to that host is allowed. */
-static bool
-may_be_plain(struct registry *r, const struct url *u)
+bool
+session_may_be_plain(struct registry *r, const struct url *u)
 {
 	return insecure_has(&r->dial, u) ||
 	       (!r->origin.tls && str_cmp_nocase(u->host, r->origin.host) == 0);
 }
 
-/* ---- logging in ------------------------------------------------------ */
+/* ---- redirects ------------------------------------------------------- */
 
-static const char *
-basic(struct registry *r)
+bool
+session_is_redirect(const struct fetch *f)
 {
-	owned(buf_fini) struct buf text = { 0 };
-	const char *value;
-
-	if (r->password == NULL)
-		return NULL;
-	buf_puts(&text, "Basic ");
-	base64_put(&text, r->password, strlen(r->password));
-	value = arena_strdup(&r->a, buf_cstr(&text));
-	mem_wipe(text.p, text.len);
-	return value;
-}
-
-static void
-put_parameter(struct buf *out, const char *name, const char *value)
-{
-	if (str_empty(value))
-		return;
-	buf_putc(out, strchr(buf_cstr(out), '?') == NULL ? '?' : '&');
-	buf_printf(out, "%s=", name);
-	url_put_escaped(value, out);
-}
-
-/* Appends the scopes that the token is for. */
-static void
-put_scope(struct registry *r, const struct challenge *c, struct buf *out)
-{
-	const char *scope = str_or(c->scope, "");
-
-	if (*scope == '\0' && !r->is_login)
-		scope = arena_printf(&r->a, "repository:%s:pull", r->ref.path);
-	put_parameter(out, "service", c->service);
-	/* Several are separated by spaces, and sent one by one. */
-	for (const char *at = scope; *at != '\0'; at += strspn(at, " ")) {
-		size_t len = strcspn(at, " ");
-
-		put_parameter(out, "scope", arena_strndup(&r->a, at, len));
-		at += len;
-	}
-	if (r->is_login) {
-		put_parameter(out, "client_id", "swarm");
-		put_parameter(out, "offline_token", "true");
-	}
-}
-
-static int
-token_url(struct registry *r, const char *text, struct url *ret, struct err *e)
-{
-	int code = url_parse(text, NULL, &r->a, ret, e);
-
-	if (code == 0 && !ret->tls && (r->origin.tls || !may_be_plain(r, ret)))
-		code = err_set(e, -EACCES,
-			       "its token server %s does not use HTTPS",
-			       ret->host);
-	return code;
-}
-
-static int
-read_token(struct registry *r, struct fetch *f, struct err *e)
-{
-	owned(buf_fini) struct buf text = { 0 };
 	int status = fetch_head(f)->status;
-	const char *token;
-	int code;
 
-	if (status == 401 || status == 403)
-		return err_set(e, -EACCES,
-			       "the user name or password is "
-			       "wrong");
-	if (status == 429)
-		return say_limit(fetch_head(f), e);
-	if (status >= 500)
-		return err_set(e, -EAGAIN, "it answers with status %d", status);
-	if (status != 200)
-		return err_set(e, -EPROTO, "it answers with status %d", status);
-	code = fetch_all(f, ANSWER_MAX, &text, e);
-	if (code < 0)
-		return code;
-	token = answer_token(buf_cstr(&text), text.len, &r->a);
-	r->granted = answer_identity(buf_cstr(&text), text.len, &r->a);
-	if (text.len > 0)
-		mem_wipe(text.p, text.len);
-	if (token == NULL)
-		return err_set(e, -EPROTO, "its answer has no token");
-	r->authorization = arena_printf(&r->a, "Bearer %s", token);
-	return 0;
-}
-
-static int
-ask_for_token(struct registry *r, const struct fetch_ask *ask, struct err *e)
-{
-	struct fetch *f;
-	int code = fetch_open(&r->dial, ask, &f, e);
-
-	if (code == 0) {
-		code = read_token(r, f, e);
-		fetch_close(f);
-	}
-	return code < 0 ? err_wrap(e, code, "the token server %s",
-				   ask->url->host)
-			: 0;
-}
-
-/* With a password, by the token specification of Docker's registry. */
-static int
-get_token(struct registry *r, const struct challenge *c, struct err *e)
-{
-	owned(buf_fini) struct buf text = { 0 };
-	struct url url;
-	struct fetch_ask ask = { .url = &url, .authorization = basic(r) };
-	int code;
-
-	buf_puts(&text, c->realm);
-	put_scope(r, c, &text);
-	code = token_url(r, buf_cstr(&text), &url, e);
-	return code < 0 ? code : ask_for_token(r, &ask, e);
-}
-
-/* With an identity token, by OAuth 2. */
-static int
-refresh_token(struct registry *r, const struct challenge *c, struct err *e)
-{
-	owned(buf_fini) struct buf form = { 0 };
-	struct http_body body = {
-		.type = "application/x-www-form-urlencoded",
-	};
-	struct url url;
-	struct fetch_ask ask = { .url = &url, .method = "POST", .body = &body };
-	int code = token_url(r, c->realm, &url, e);
-
-	put_parameter(&form, "grant_type", "refresh_token");
-	if (!r->is_login)
-		put_parameter(&form, "client_id", "swarm");
-	put_scope(r, c, &form);
-	put_parameter(&form, "refresh_token", r->identity_token);
-	body.p = form.p + 1; /* without the question mark */
-	body.len = form.len - 1;
-	if (code == 0)
-		code = ask_for_token(r, &ask, e);
-	mem_wipe(form.p, form.len);
-	return code;
-}
-
-static int
-denied(struct registry *r, struct err *e)
-{
-	if (r->is_login)
-		return err_set(e, -EACCES,
-			       "the user name or password is wrong");
-	return err_set(e, -EACCES,
-		       "access denied: the repository does not exist, or it "
-		       "needs a login: \"swarm %s %s\"%s",
-		       r->for_task ? "registry add" : "login", r->host,
-		       r->for_task ? ", or create the service with "
-				     "--with-registry-auth"
-				   : "");
-}
-
-static int
-log_in(struct registry *r, const char *header, struct err *e)
-{
-	struct challenge c;
-
-	challenge_read(header, &r->a, &c);
-	switch (c.scheme) {
-	case CHALLENGE_BEARER:
-		return r->identity_token != NULL ? refresh_token(r, &c, e)
-						 : get_token(r, &c, e);
-	case CHALLENGE_BASIC:
-		/* Sent once. If it is refused, it is wrong. */
-		if (r->authorization != NULL || r->password == NULL)
-			return denied(r, e);
-		r->authorization = basic(r);
-		return 0;
-	case CHALLENGE_NONE:
-		break;
-	}
-	return denied(r, e);
-}
-
-/* ---- answers --------------------------------------------------------- */
-
-static int
-redirect(struct registry *r, const char *location, struct url *url,
-	 struct err *e)
-{
-	struct url to;
-	int code = url_parse(location, url, &r->a, &to, e);
-
-	if (code < 0)
-		return err_wrap(e, -EPROTO, "it redirects badly");
-	if (!to.tls && (url->tls || !may_be_plain(r, &to)))
-		return err_set(e, -EPROTO, "it redirects to plain HTTP on %s",
-			       to.host);
-	*url = to;
-	return 0;
-}
-
-/* url is what was asked: the registry may have redirected the request. */
-static int
-say_status(struct registry *r, const struct session_ask *ask,
-	   const struct url *url, struct fetch *f, struct err *e)
-{
-	owned(buf_fini) struct buf text = { 0 };
-	const struct http_head *h = fetch_head(f);
-	const char *why = NULL;
-	struct err ignored;
-
-	if (h->status == 404)
-		return err_set(e, -ENOENT, "it has no such %s", ask->what);
-	if (!url_same_origin(url, &r->origin) && h->status != 429)
-		return err_set(e, h->status >= 500 ? -EAGAIN : -EACCES,
-			       "it redirects to %s, which answers with status "
-			       "%d",
-			       url->host, h->status);
-	if (h->status == 401 || h->status == 403)
-		return denied(r, e);
-	if (h->status == 429)
-		return say_limit(h, e);
-	if (fetch_all(f, ANSWER_MAX, &text, &ignored) == 0)
-		why = answer_message(buf_cstr(&text), text.len, &r->a);
-	return err_set(e, h->status >= 500 ? -EAGAIN : -EPROTO,
-		       "it answers with status %d%s%s", h->status,
-		       why != NULL ? ": " : "", str_or(why, ""));
-}
-
-static bool
-is_redirect(int status)
-{
 	return status == 301 || status == 302 || status == 303 ||
 	       status == 307 || status == 308;
+}
+
+int
+session_location(struct registry *r, const struct fetch *f,
+		 const struct url *from, struct url *ret, struct err *e)
+{
+	if (url_parse(fetch_head(f)->location, from, &r->a, ret, e) < 0)
+		return err_wrap(e, -EPROTO, "it redirects badly");
+	return 0;
+}
+
+/* One request, on its way through redirects and challenges. */
+struct request_state {
+	const struct session_ask *ask;
+	struct url url;
+	int challenges, guest_challenges, waits;
+};
+
+/* A blob may come from a store without TLS: its digest protects it, and no
+ * login goes there. */
+static int
+redirect(struct registry *r, const struct fetch *f, struct request_state *s,
+	 struct err *e)
+{
+	bool is_blob = s->ask->method == NULL && s->ask->url == NULL &&
+		       !r->is_node && str_starts(s->ask->path, "blobs/");
+	struct url to;
+	int code = session_location(r, f, &s->url, &to, e);
+
+	if (code < 0)
+		return code;
+	if (!to.tls && !is_blob &&
+	    (s->url.tls || !session_may_be_plain(r, &to)))
+		return err_set(e, -EPROTO, "it redirects to plain HTTP on %s",
+			       to.host);
+	s->url = to;
+	return 1;
+}
+
+/* ---- requests -------------------------------------------------------- */
+
+/* Some registries challenge only at /v2/, which Docker always asks first, and
+ * tell strangers elsewhere that nothing exists. Returns as auth_answer(). */
+static int
+ask_root(struct registry *r, struct err *e)
+{
+	struct url url = r->origin;
+	struct fetch *f;
+	int code;
+
+	r->asked_root = true;
+	url.target = "/v2/";
+	if (fetch_open(&r->dial, &(struct fetch_ask){ .url = &url }, &f, e) < 0)
+		return 0;
+	code = fetch_head(f)->status == 401
+		       ? auth_answer(r, &url, fetch_head(f)->challenge, e)
+		       : 0;
+	fetch_close(f);
+	return code;
+}
+
+/* Returns 1 if something can be done about an answer that is not the wanted
+ * one, so that the request is to be sent again, or 0. */
+static int
+react(struct registry *r, const struct fetch *f, struct request_state *s,
+      struct err *e)
+{
+	const struct http_head *h = fetch_head(f);
+	bool own = url_same_origin(&s->url, &r->origin);
+	int *challenges = own ? &s->challenges : &s->guest_challenges;
+
+	if (session_is_redirect(f))
+		return redirect(r, f, s, e);
+	if (r->is_node)
+		return 0;
+	if (h->status == 401 && *h->challenge != '\0')
+		return ++*challenges <= CHALLENGES_MAX
+			       ? auth_answer(r, &s->url, h->challenge, e)
+			       : 0;
+	if ((h->status == 401 || h->status == 403 || h->status == 404) && own &&
+	    r->authorization == NULL && !r->asked_root && r->logins.count > 0)
+		return ask_root(r, e);
+	return session_wait(r, f, &s->waits);
 }
 
 static bool
@@ -398,26 +247,22 @@ is_wanted(const struct session_ask *ask, int status)
 	       (ask->method != NULL && status >= 200 && status < 300);
 }
 
-struct tries {
-	int logins, waits;
-};
-
-/* Sends one request. Returns 1 if the answer says to send another, to *url. */
+/* Sends one request. Returns 1 if the answer says to send another. */
 static int
-turn(struct registry *r, const struct session_ask *ask, struct url *url,
-     struct tries *tries, struct fetch **ret, struct err *e)
+turn(struct registry *r, struct request_state *s, struct fetch **ret,
+     struct err *e)
 {
-	bool own = url_same_origin(url, &r->origin);
+	const struct session_ask *ask = s->ask;
 	struct fetch_ask send = {
-		.url = url,
+		.url = &s->url,
 		.accept = ask->accept,
-		.authorization = own ? r->authorization : NULL,
+		.authorization = auth_for(r, &s->url),
 		.method = ask->method,
 		.body = ask->body,
 		.from = ask->from,
 	};
+	bool own = url_same_origin(&s->url, &r->origin);
 	struct dial_config dial = r->dial;
-	const struct http_head *h;
 	struct fetch *f;
 	int code;
 
@@ -425,43 +270,84 @@ turn(struct registry *r, const struct session_ask *ask, struct url *url,
 		dial.identity = NULL;
 	code = fetch_open(&dial, &send, &f, e);
 	if (code < 0)
-		return code;
-	h = fetch_head(f);
-	if (is_wanted(ask, h->status)) {
+		return own ? code
+			   : err_wrap(e, code == -ENOENT ? -EHOSTUNREACH : code,
+				      "it redirects to %s", s->url.host);
+	if (is_wanted(ask, fetch_head(f)->status)) {
 		*ret = f;
 		return 0;
 	}
-	if (is_redirect(h->status))
-		code = redirect(r, h->location, url, e);
-	else if (h->status == 401 && own && ++tries->logins <= LOGINS_MAX)
-		code = log_in(r, h->challenge, e);
-	else if (!wait_for_it(r, h, &tries->waits))
-		code = say_status(r, ask, url, f, e);
+	code = react(r, f, s, e);
+	if (code == 0)
+		code = refusal_of_request(r, ask, &s->url, f, e);
 	fetch_close(f);
-	if (code == 0 && ask->body != NULL && ask->body->next != NULL)
+	if (code == 1 && ask->body != NULL && ask->body->next != NULL)
 		return err_set(e, -EAGAIN, "it wants the data sent again");
-	return code < 0 ? code : 1;
+	return code;
 }
 
 static int
 get(struct registry *r, const struct session_ask *ask, struct fetch **ret,
     struct err *e)
 {
-	struct url url = r->origin;
-	struct tries tries = { 0 };
+	struct request_state s = { .ask = ask, .url = r->origin };
 	int code = 1;
 
 	if (ask->url != NULL)
-		url = *ask->url;
+		s.url = *ask->url;
 	else
-		url.target = arena_printf(&r->a, "/v2/%s/%s", r->ref.path,
-					  ask->path);
+		s.url.target = arena_printf(&r->a, "/v2/%s/%s", r->ref.path,
+					    ask->path);
 	for (int i = 0; code == 1 && i < TURNS_MAX; i++)
-		code = turn(r, ask, &url, &tries, ret, e);
+		code = turn(r, &s, ret, e);
 	if (code == 1)
 		return err_set(e, -EPROTO, "it redirects more than %d times",
-			       REDIRECTS_MAX);
+			       SESSION_REDIRECTS_MAX);
 	return code;
+}
+
+/* A service's login may have expired while the cluster's is good. A registry
+ * may also answer such a login with "not found". Only reading has several. */
+static int
+get_with_any_login(struct registry *r, const struct session_ask *ask,
+		   struct fetch **ret, struct err *e)
+{
+	size_t count = ask->body == NULL ? r->logins.count : 0;
+	int code = get(r, ask, ret, e);
+
+	for (size_t n = 1; n < count && (code == -EACCES || code == -ENOENT);
+	     n++) {
+		struct err why = { "" };
+		int next;
+
+		auth_use(r, (r->login_at + 1) % count);
+		next = get(r, ask, ret, &why);
+		/* That a login got in says more than that another did not. */
+		if (next != -EACCES || code != -ENOENT) {
+			code = next;
+			*e = why;
+		}
+	}
+	return code;
+}
+
+/* Asks the mirrors, and forgets those that fail. Returns 1 if none is left. */
+static int
+ask_mirrors(struct registry *r, const struct session_ask *ask,
+	    struct fetch **ret, struct err *e)
+{
+	struct registry *m;
+
+	while ((m = mirrors_first(r)) != NULL) {
+		int code = m->origin.port == 0 ? session_start(m, e) : 0;
+
+		if (code == 0)
+			code = get_with_any_login(m, ask, ret, e);
+		if (code == 0 || code == -ECANCELED)
+			return code;
+		(void)mirrors_drop(r); /* there is one */
+	}
+	return 1;
 }
 
 int
@@ -469,13 +355,7 @@ session_get(struct registry *r, const struct session_ask *ask,
 	    struct fetch **ret, struct err *e)
 {
 	bool reads = ask->method == NULL && ask->url == NULL;
-	int code;
+	int code = reads ? ask_mirrors(r, ask, ret, e) : 1;
 
-	if (r->mirror != NULL && reads) {
-		code = session_get(r->mirror, ask, ret, e);
-		if (code == 0 || code == -ECANCELED)
-			return code;
-		r->mirror = NULL;
-	}
-	return get(r, ask, ret, e);
+	return code == 1 ? get_with_any_login(r, ask, ret, e) : code;
 }

@@ -71,6 +71,36 @@ descriptor_check(const struct oci_descriptor *d, struct err *e)
 
 /* ---- manifests and configurations ------------------------------------ */
 
+static const char *
+digest_of_text(const char *p, size_t len, struct arena *a)
+{
+	struct sha256 sha;
+
+	sha256_init(&sha);
+	sha256_put(&sha, p, len);
+	return sha256_text(&sha, a);
+}
+
+void
+text_know(struct registry *r, const struct strings *texts)
+{
+	for (uint32_t i = 0; i < texts->count; i++)
+		r->known = kvs_with(
+			&r->known, &r->a,
+			digest_of_text(texts->v[i], strlen(texts->v[i]), &r->a),
+			texts->v[i]);
+}
+
+static bool
+find_known(const struct registry *r, const char *digest, struct text *ret)
+{
+	const char *p = digest != NULL ? kvs_get(&r->known, digest) : NULL;
+
+	if (p != NULL)
+		*ret = (struct text){ p, strlen(p), digest, NULL };
+	return p != NULL;
+}
+
 static int
 read_once(struct registry *r, const struct session_ask *ask, struct buf *ret,
 	  struct err *e)
@@ -91,7 +121,6 @@ read_checked(struct registry *r, const struct session_ask *ask,
 	     const char *digest, struct text *ret, struct err *e)
 {
 	owned(buf_fini) struct buf text = { 0 };
-	struct sha256 sha;
 	int code = read_once(r, ask, &text, e);
 
 	for (int n = 1; session_may_retry(code) && n < TRIES; n++) {
@@ -101,9 +130,7 @@ read_checked(struct registry *r, const struct session_ask *ask,
 	}
 	if (code < 0)
 		return code;
-	sha256_init(&sha);
-	sha256_put(&sha, text.p, text.len);
-	ret->digest = sha256_text(&sha, &r->a);
+	ret->digest = digest_of_text(text.p, text.len, &r->a);
 	ret->p = arena_strndup(&r->a, buf_cstr(&text), text.len);
 	ret->len = text.len;
 	return digest != NULL ? sha256_check(digest, ret->digest, e) : 0;
@@ -122,6 +149,8 @@ text_read(struct registry *r, const struct session_ask *ask, const char *digest,
 {
 	int code;
 
+	if (find_known(r, digest, ret))
+		return 0;
 	do
 		code = read_checked(r, ask, digest, ret, e);
 	while (leave_mirror(r, code));
@@ -140,13 +169,36 @@ is_ambiguous(struct registry *r, const struct text *t,
 	struct err ignored;
 
 	/* The reader of that part will report what is wrong with it. */
-	if (model_json_read(&oci_manifest_type, t->p, t->len, &r->a, &m,
-			    &ignored) < 0)
+	if (model_json_read_loose(&oci_manifest_type, t->p, t->len, &r->a, &m,
+				  &ignored) < 0)
 		return false;
 	has_layers = m.layers.count > 0 || !str_empty(m.config.digest);
 	if (str_empty(index->media_type))
 		return has_images && has_layers;
 	return oci_is_index(&type) ? has_layers : has_images;
+}
+
+/*
+ * Docker Hub counts each GET of a manifest against its limit, but no HEAD.
+ * Returns 1 if the tag means a text that this host has, and 0 if GET is needed,
+ * which also tells why a request is refused.
+ */
+static int
+is_unchanged(struct registry *r, struct session_ask ask, struct text *ret,
+	     struct err *e)
+{
+	struct fetch *f;
+	int code;
+
+	if (r->known.count == 0 || r->mirror != NULL)
+		return 0;
+	ask.method = "HEAD";
+	code = session_get(r, &ask, &f, e);
+	if (code < 0)
+		return code == -ECANCELED || code == -ETIMEDOUT ? code : 0;
+	code = find_known(r, arena_strdup(&r->a, fetch_head(f)->digest), ret);
+	fetch_close(f);
+	return code;
 }
 
 static int
@@ -158,12 +210,14 @@ read_manifest(struct registry *r, const char *reference, const char *digest,
 		.path = arena_printf(&r->a, "manifests/%s", reference),
 		.accept = ACCEPT,
 	};
-	int code = text_read(r, &ask, digest, ret, e);
+	int code = digest == NULL ? is_unchanged(r, ask, ret, e) : 0;
 
+	if (code == 0)
+		code = text_read(r, &ask, digest, ret, e);
 	if (code < 0)
 		return code;
-	if (model_json_read(&oci_index_type, ret->p, ret->len, &r->a, ret_index,
-			    e) < 0)
+	if (model_json_read_loose(&oci_index_type, ret->p, ret->len, &r->a,
+				  ret_index, e) < 0)
 		return err_wrap(e, -EPROTO,
 				"the registry's answer is not a manifest");
 	if (ret_index->schema_version != 2)

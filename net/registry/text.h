@@ -15,6 +15,8 @@ struct text {
 	const char *media_type;
 };
 
+/* These texts need not be read from r again. */
+void text_know(struct registry *r, const struct strings *texts);
 /* Reads a text, whose media type stays unset. Fails with -EBADMSG if digest is
  * given and the text has another one. */
 int text_read(struct registry *r, const struct session_ask *ask,

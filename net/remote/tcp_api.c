@@ -11,7 +11,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "net/tls/cert_files.h"
-#include "net/tls/ip_cert.h"
+#include "net/tls/client_use.h"
 #include "net/fetch/conn.h"
 #include "net/socket/listen.h"
 #include "net/tls/chain.h"
@@ -29,7 +29,7 @@ struct tls_client {
 	struct client_cert identity;
 	br_ssl_server_context tls;
 	br_x509_minimal_context x509;
-	struct ip_cert for_clients;
+	struct client_use for_clients;
 };
 
 int
@@ -94,7 +94,7 @@ want_certificate(struct tls_client *d)
 	br_x509_minimal_set_rsa(&d->x509, br_ssl_engine_get_rsavrfy(eng));
 	br_x509_minimal_set_ecdsa(&d->x509, br_ssl_engine_get_ec(eng),
 				  br_ssl_engine_get_ecdsa(eng));
-	ip_cert_init(&d->for_clients, &d->x509.vtable, NULL);
+	client_use_init(&d->for_clients, &d->x509.vtable);
 	br_ssl_engine_set_x509(eng, &d->for_clients.vtable);
 	br_ssl_server_set_trust_anchor_names_alt(&d->tls, t->v, t->count);
 }
@@ -150,7 +150,7 @@ tcp_api_answer(const struct tls_files *f, int client, int api, struct err *e)
 	if (r == 0) /* it says only how the client left */
 		(void)duplex_plain(&d->tls.eng, client, api, &end);
 	stream_fini(&d->client);
-	ip_cert_fini(&d->for_clients);
+	client_use_fini(&d->for_clients);
 	authorities_close(&d->authorities);
 	client_cert_close(&d->identity);
 	mem_wipe(d, sizeof(*d));

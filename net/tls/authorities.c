@@ -7,6 +7,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "net/tls/cert.h"
+#include "net/tls/der_cert.h"
 #include "net/tls/pem.h"
 
 #define ANCHORS_MAX 2048
@@ -21,6 +22,18 @@ static unsigned char *
 keep(struct authorities *t, const void *p, size_t len)
 {
 	return arena_dup(&t->a, p, len);
+}
+
+static struct bytes
+limits_of(struct authorities *t, const void *der, size_t len)
+{
+	struct bytes value;
+	struct der_cert c;
+
+	if (!der_cert_read_any((struct bytes){ der, len }, &c) ||
+	    !der_cert_extension(&c, DER_NAME_CONSTRAINTS, &value))
+		return (struct bytes){ 0 };
+	return (struct bytes){ keep(t, value.p, value.len), value.len };
 }
 
 /* Adds a certificate. One that is not a CA certifies only itself. One with an
@@ -49,6 +62,9 @@ add_anchor(struct authorities *t, const void *der, size_t len)
 		ta.pkey.key.ec.q = keep(t, key->key.ec.q, key->key.ec.qlen);
 	}
 	t->v = mem_grow(t->v, t->count, &t->cap, sizeof(*t->v));
+	t->limits = mem_grow(t->limits, t->count, &t->limits_cap,
+			     sizeof(*t->limits));
+	t->limits[t->count] = limits_of(t, der, len);
 	t->v[t->count++] = ta;
 }
 
@@ -72,5 +88,6 @@ authorities_close(struct authorities *t)
 {
 	arena_fini(&t->a);
 	mem_free(t->v);
+	mem_free(t->limits);
 	*t = (struct authorities){ 0 };
 }

@@ -7,10 +7,12 @@
 
 #include "core/base/arena.h"
 #include "core/base/err.h"
+#include "core/codec/type.h"
 
 struct authorities {
 	br_x509_trust_anchor *v;
-	size_t count, cap;
+	struct bytes *limits; /* of each: its name constraints, or empty */
+	size_t count, cap, limits_cap;
 	struct arena a;
 };
 

@@ -21,6 +21,7 @@
 static const char *const bundles[] = {
 	"/etc/ssl/certs/ca-certificates.crt",
 	"/etc/pki/tls/certs/ca-bundle.crt",
+	"/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
 	"/etc/ssl/ca-bundle.pem",
 	"/etc/ssl/cert.pem",
 };
@@ -56,16 +57,23 @@ add_file(struct authorities *t, const char *path, struct err *e)
 	return r < 0 ? err_wrap(e, r, "the certificates of %s", path) : 0;
 }
 
-/* Adds the authorities that this host trusts. Without any, handshakes fail with
- * a message that says so. */
+/* Adds the authorities that this host trusts. Those of SSL_CERT_FILE count
+ * besides the bundle, as with Go, which also reads /etc/ssl/certs. */
 static void
 add_host(struct authorities *t)
 {
-	size_t before = t->count;
+	const char *own = getenv("SSL_CERT_FILE");
+	size_t before;
 	struct err ignored;
 
-	for (size_t i = 0; i < ARRAY_LEN(bundles) && t->count == before; i++)
+	if (!str_empty(own))
+		(void)add_file(t, own, &ignored);
+	before = t->count;
+	for (size_t i = 0; i < ARRAY_LEN(bundles); i++) {
 		(void)add_file(t, bundles[i], &ignored);
+		if (t->count > before)
+			return;
+	}
 }
 
 /* ---- one registry ---------------------------------------------------- */

@@ -191,7 +191,6 @@ static bool
 read_basic(struct bytes v, struct der_cert *ret)
 {
 	struct bytes seq, yes;
-	int64_t path_len;
 
 	if (!der_get(&v, DER_SEQ, &seq) || v.len != 0)
 		return false;
@@ -200,7 +199,7 @@ read_basic(struct bytes v, struct der_cert *ret)
 			return false;
 		ret->ca = yes.p[0] != 0;
 	}
-	if (seq.len > 0 && !der_get_small(&seq, &path_len))
+	if (seq.len > 0 && !der_get_small(&seq, &ret->path_len))
 		return false;
 	return seq.len == 0;
 }
@@ -233,24 +232,66 @@ static const struct {
 	{ { (const uint8_t *)"\x55\x1d\x0e", 3 }, read_key_id },
 };
 
+bool
+der_extension_next(struct bytes *list, struct der_extension *ret)
+{
+	struct bytes seq, critical = { 0 };
+
+	if (!der_get(list, DER_SEQ, &seq) ||
+	    !der_get(&seq, DER_OID, &ret->id) ||
+	    (der_is(&seq, DER_BOOL) && !der_get(&seq, DER_BOOL, &critical)) ||
+	    !der_get(&seq, DER_OCTETS, &ret->value) || seq.len != 0)
+		return false;
+	ret->critical = critical.len > 0 && critical.p[0] != 0;
+	return true;
+}
+
+bool
+der_cert_extension(const struct der_cert *c, struct bytes id, struct bytes *ret)
+{
+	struct bytes list = c->extensions;
+	struct der_extension x;
+
+	while (der_extension_next(&list, &x))
+		if (der_same(x.id, id)) {
+			*ret = x.value;
+			return true;
+		}
+	return false;
+}
+
+bool
+der_cert_is_for(const struct der_cert *c, struct bytes usage)
+{
+	struct bytes value, usages, id;
+
+	if (!der_cert_extension(c, DER_ID("\x55\x1d\x25"), &value))
+		return true;
+	if (!der_get(&value, DER_SEQ, &usages))
+		return false;
+	while (der_get(&usages, DER_OID, &id))
+		if (der_same(id, usage) ||
+		    der_same(id, DER_ID("\x55\x1d\x25\x00"))) /* any */
+			return true;
+	return false;
+}
+
 /* seen has a bit for each known extension read so far; none may occur twice
  * (RFC 5280, 4.2). */
 static bool
 read_extension(struct bytes *list, uint32_t *seen, struct der_cert *ret)
 {
-	struct bytes seq, id, critical, value;
+	struct der_extension x;
 
-	if (!der_get(list, DER_SEQ, &seq) || !der_get(&seq, DER_OID, &id) ||
-	    (der_is(&seq, DER_BOOL) && !der_get(&seq, DER_BOOL, &critical)) ||
-	    !der_get(&seq, DER_OCTETS, &value) || seq.len != 0)
+	if (!der_extension_next(list, &x))
 		return false;
 	for (uint32_t i = 0; i < ARRAY_LEN(known); i++) {
-		if (!der_same(id, known[i].id))
+		if (!der_same(x.id, known[i].id))
 			continue;
 		if (*seen & BIT(i))
 			return false;
 		*seen |= BIT(i);
-		return known[i].read(value, ret);
+		return known[i].read(x.value, ret);
 	}
 	return true;
 }
@@ -266,6 +307,7 @@ read_extensions(struct bytes *from, struct der_cert *ret)
 	if (!der_get(from, DER_CONTEXT_IN + 3, &outer) || from->len != 0 ||
 	    !der_get(&outer, DER_SEQ, &list) || outer.len != 0)
 		return false;
+	ret->extensions = list;
 	for (int count = 0; list.len > 0; count++)
 		if (count >= EXTENSIONS_MAX ||
 		    !read_extension(&list, &seen, ret))
@@ -275,24 +317,26 @@ read_extensions(struct bytes *from, struct der_cert *ret)
 
 /* ---- certificates ---------------------------------------------------- */
 
+/* Version 1 has no such field. */
 static bool
-read_version(struct bytes *from)
+read_version(struct bytes *from, int64_t *ret)
 {
 	struct bytes outer;
-	int64_t version;
 
-	return der_get(from, DER_CONTEXT_IN, &outer) &&
-	       der_get_small(&outer, &version) && version == 2 &&
-	       outer.len == 0;
+	return !der_get(from, DER_CONTEXT_IN, &outer) ||
+	       (der_get_small(&outer, ret) && outer.len == 0);
 }
 
+/* ret_algorithm is the content of the AlgorithmIdentifier. */
 static bool
-read_signed_part(struct bytes from, bool *ret_ecdsa, struct der_cert *ret)
+read_signed_part(struct bytes from, struct bytes *ret_algorithm,
+		 struct der_cert *ret)
 {
 	struct bytes serial, validity, name;
 
-	return read_version(&from) && der_get(&from, DER_INT, &serial) &&
-	       der_get_ecdsa_sha256(&from, ret_ecdsa) &&
+	return read_version(&from, &ret->version) &&
+	       der_get(&from, DER_INT, &serial) &&
+	       der_get(&from, DER_SEQ, ret_algorithm) &&
 	       der_get_whole(&from, DER_SEQ, &name, &ret->issuer) &&
 	       der_get(&from, DER_SEQ, &validity) &&
 	       der_get_time(&validity, &ret->not_before) &&
@@ -302,23 +346,39 @@ read_signed_part(struct bytes from, bool *ret_ecdsa, struct der_cert *ret)
 	       read_extensions(&from, ret);
 }
 
-int
-der_cert_read(struct bytes from, struct der_cert *ret, struct err *e)
+bool
+der_cert_read_any(struct bytes from, struct der_cert *ret)
 {
-	struct der_cert c = { 0 };
-	struct bytes outer, inner, signature;
-	bool inside = false, outside = false;
+	struct der_cert c = { .path_len = INT64_MAX };
+	struct bytes outer, inner, inside, outside;
+	bool same;
 
 	if (!der_get(&from, DER_SEQ, &outer) || from.len != 0 ||
 	    !der_get_whole(&outer, DER_SEQ, &inner, &c.signed_part) ||
 	    !read_signed_part(inner, &inside, &c) ||
-	    !der_get_ecdsa_sha256(&outer, &outside) ||
-	    !der_get_bits(&outer, &signature) || outer.len != 0)
+	    !der_get(&outer, DER_SEQ, &outside) ||
+	    !der_get_bits(&outer, &c.any_signature) || outer.len != 0)
+		return false;
+	same = der_same(inside, outside);
+	if (!der_get(&inside, DER_OID, &c.algorithm))
+		return false;
+	if (!same)
+		c.any_signature.len = 0;
+	if (inside.len == 0 && der_same(c.algorithm, ecdsa_sha256))
+		c.signature = c.any_signature;
+	*ret = c;
+	return true;
+}
+
+int
+der_cert_read(struct bytes from, struct der_cert *ret, struct err *e)
+{
+	struct der_cert c;
+
+	if (!der_cert_read_any(from, &c) || c.version != 2)
 		return err_set(e, -EINVAL,
 			       "the certificate is not an X.509 v3 certificate "
 			       "in DER");
-	if (inside && outside)
-		c.signature = signature;
 	*ret = c;
 	return 0;
 }

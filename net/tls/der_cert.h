@@ -26,13 +26,38 @@ struct der_cert {
 	struct bytes key_id; /* subjectKeyIdentifier, or empty */
 	/* Empty unless it is ECDSA with SHA-256. */
 	struct bytes signature;
+	/* The same for any algorithm, and the OID of that. */
+	struct bytes any_signature, algorithm;
+	struct bytes extensions; /* for der_extension_next() */
+	int64_t version;	 /* 2 means v3 */
 	int64_t not_before, not_after;
 	bool ca;
+	int64_t path_len; /* CAs that may follow; INT64_MAX: any number */
 	bool has_key_usage;
 	uint8_t key_usage; /* the first byte */
 };
 
 int der_cert_read(struct bytes from, struct der_cert *ret, struct err *e);
+/* The same for certificates that others made: also of older versions. */
+bool der_cert_read_any(struct bytes from, struct der_cert *ret);
+
+#define DER_ALT_NAMES DER_ID("\x55\x1d\x11")
+#define DER_NAME_CONSTRAINTS DER_ID("\x55\x1d\x1e")
+struct der_extension {
+	struct bytes id, value;
+	bool critical;
+};
+bool der_extension_next(struct bytes *list, struct der_extension *ret);
+/* Returns false if c has no extension with this OID. */
+bool der_cert_extension(const struct der_cert *c, struct bytes id,
+			struct bytes *ret);
+
+/* Extended key usages (RFC 5280, 4.2.1.12). */
+#define DER_FOR_SERVERS DER_ID("\x2b\x06\x01\x05\x05\x07\x03\x01")
+#define DER_FOR_CLIENTS DER_ID("\x2b\x06\x01\x05\x05\x07\x03\x02")
+/* Returns whether c names this usage, or is for all. */
+bool der_cert_is_for(const struct der_cert *c, struct bytes usage);
+
 /* Returns whether the key with this point signed c. */
 bool der_cert_signed_by(const struct der_cert *c, struct bytes point);
 

@@ -12,7 +12,8 @@
 #include "net/registry/answers.h"
 #include "net/tls/authorities.h"
 #include "net/tls/client_cert.h"
-#include "net/tls/ip_cert.h"
+#include "net/fetch/cert_names.h"
+#include "net/fetch/cert_path.h"
 #include "net/remote/peer_server.h"
 #include "net/fetch/url.h"
 
@@ -44,6 +45,7 @@ static void
 read_json(const char *text, size_t len, struct arena *a)
 {
 	const char *token = answer_token(text, len, a);
+	struct registry_logins logins;
 	struct registry_auth auth;
 	struct oci_index index;
 	struct err e;
@@ -54,7 +56,9 @@ read_json(const char *text, size_t len, struct arena *a)
 	if (registry_auth_read(text, a, &auth))
 		(void)registry_auth_write(&auth, a);
 	(void)answer_message(text, len, a);
-	if (model_json_read(&oci_index_type, text, len, a, &index, &e) < 0)
+	registry_logins_read(text, a, &logins);
+	if (model_json_read_loose(&oci_index_type, text, len, a, &index, &e) <
+	    0)
 		return;
 	(void)platform_choose(&index, "amd64");
 	(void)platform_list(&index, a);
@@ -88,15 +92,9 @@ read_request(const char *text, size_t len, struct arena *a)
 static void
 read_pem(const char *text)
 {
-	struct bytes der = { (const uint8_t *)text, strlen(text) };
 	struct authorities t = { 0 };
 	struct client_cert i;
 	struct err e;
-	struct ip ip;
-
-	if (ip_parse("10.0.0.1", &ip))
-		(void)cert_names_ip(der, &ip);
-	(void)cert_is_for_clients(der);
 
 	if (authorities_add(&t, text, &e) == 0)
 		check(t.count <= strlen(text));
@@ -105,6 +103,25 @@ read_pem(const char *text)
 		return;
 	check(i.count > 0);
 	client_cert_close(&i);
+}
+
+/* Certificates in DER, one after the other; or name constraints. */
+static void
+read_chain(struct bytes all)
+{
+	static const struct authorities none;
+	struct cert_path p = { .trusted = &none,
+			       .host = "a.test",
+			       .now_ns = INT64_C(1800000000) * NS_PER_S };
+	struct bytes content;
+	struct err e;
+
+	(void)cert_names_allow(all, "a.test");
+	(void)cert_names_allow(all, "10.0.0.1");
+	while (p.count < CERT_PATH_SENT_MAX &&
+	       der_get_whole(&all, DER_SEQ, &content, &p.sent[p.count]))
+		p.count++;
+	check(cert_path_check(&p, &e) < 0);
 }
 
 int
@@ -133,6 +150,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		break;
 	case 3:
 		read_request(text, strlen(text), &a);
+		break;
+	case 7:
+		read_chain((struct bytes){ data + 1, size - 1 });
 		break;
 	default:
 		read_pem(text);

@@ -246,8 +246,9 @@ order_images(struct writer *w, const struct volume_move *m)
 			order(w, m->to,
 			      (struct volume_order){
 				      VOLUME_PULL, image, .move = m->head.id,
-				      .text = pull_auth_of_service(v->state,
-								   x->s) });
+				      .text = pull_auth_for(v->state, image,
+							    x->s->registry_auth,
+							    &v->arena) });
 	}
 }
 

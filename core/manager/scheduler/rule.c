@@ -12,6 +12,7 @@
 #include "core/manager/scheduler/constraint.h"
 #include "core/manager/scheduler/node.h"
 #include "core/model/naming.h"
+#include "core/protocol/oci.h"
 
 /* Prefixes of the texts of other rules; no valid constraint starts with
  * them. */
@@ -33,10 +34,11 @@ struct rule {
 static bool
 is_platform(const struct platform *want, const struct platform *have)
 {
+	const struct oci_platform image = { want->architecture, .os = "linux" };
+
 	return (str_empty(want->os) || str_eq(want->os, have->os)) &&
 	       (str_empty(want->architecture) ||
-		str_eq(arch_name(want->architecture),
-		       arch_name(have->architecture)));
+		oci_platform_rank(&image, arch_name(have->architecture)) > 0);
 }
 
 static bool

@@ -7,6 +7,7 @@
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/codec/fields.h"
+#include "core/protocol/registry.h"
 
 /* clang-format off */
 
@@ -231,7 +232,8 @@ LOCAL_TYPE(settings_body, "Settings",
 	BOOL(gossip_full, "GossipFull", 10, 0),
 	U64(data_path_port, "DataPathPort", 11, 0),
 	LIST(esp_keys, "ESPKeys", 12, 0, esp_key),
-	U64(forces, "Forces", 13, 0));
+	U64(forces, "Forces", 13, 0),
+	PTR(registries, "Registries", 14, 0, registry_hosts));
 #undef THIS
 
 #define THIS struct packed_task

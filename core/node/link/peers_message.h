@@ -236,6 +236,8 @@ struct settings_body {
 	uint64_t data_path_port;
 	LIST_OF(struct esp_key) esp_keys;
 	uint64_t forces; /* see force_new_cluster.c */
+	/* NULL: as before. */
+	struct registry_hosts *registries;
 };
 struct packed_task {
 	struct bytes object;	   /* object_pack() */

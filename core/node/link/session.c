@@ -72,6 +72,7 @@ session_fini(struct node *n)
 	if (s == NULL)
 		return;
 	assigned_fini(s);
+	arena_fini(&s->registries_arena);
 	mem_free(s->peers);
 	mem_free(s);
 	n->session = NULL;
@@ -201,6 +202,23 @@ set_view(struct node *n, const struct settings_body *b)
 }
 
 static void
+take_registries(struct session *s, const struct registry_hosts *h)
+{
+	arena_fini(&s->registries_arena);
+	arena_init(&s->registries_arena);
+	model_copy(&registry_hosts_type, h, &s->registries_arena,
+		   &s->registries);
+}
+
+const struct registry_hosts *
+session_registries(const struct node *n)
+{
+	static const struct registry_hosts none;
+
+	return n->session != NULL ? &n->session->registries : &none;
+}
+
+static void
 take_settings(struct node *n, const struct settings_body *b)
 {
 	struct session *s = n->session;
@@ -208,6 +226,8 @@ take_settings(struct node *n, const struct settings_body *b)
 	if (b->heartbeat_ns >= NS_PER_MS)
 		s->period_ms = (uint64_t)(b->heartbeat_ns / NS_PER_MS);
 	s->beat_ms = min_u64(s->beat_ms, n->now.mono_ms + s->period_ms);
+	if (b->registries != NULL)
+		take_registries(s, b->registries);
 	identity_settings(n, b);
 	alive_settings(n, b);
 	set_view(n, b);

@@ -30,6 +30,8 @@ void session_disk_used(struct node *n); /* n->host.disk_used was measured */
 void session_try(struct node *n, const char *node_id);
 void session_fini(struct node *n);
 bool session_is_open(const struct node *n);
+/* Returns the cluster's trust in registries; never NULL. */
+const struct registry_hosts *session_registries(const struct node *n);
 uint64_t session_id(const struct node *n); /* 0: no session is open */
 /*
  * Returns true if the view has been complete at least once since the program

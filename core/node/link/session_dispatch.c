@@ -320,7 +320,12 @@ send_settings(struct node *n, const struct route *to,
 		.spec = s->node->spec,
 		.forces = force_new_cluster_known(n),
 	};
+	struct registry_hosts registries;
 
+	if (s->registries) {
+		registries = pull_auth_hosts(n->state, &n->step.arena);
+		b.registries = &registries;
+	}
 	copy_peers(n, s->managers, s->manager_count, &b.managers.v,
 		   &b.managers.count);
 	copy_peers(n, s->gossip, s->gossip_count, &b.gossip.v, &b.gossip.count);
@@ -339,6 +344,18 @@ send_settings(struct node *n, const struct route *to,
 				    .settings = &b });
 }
 
+static const char *
+auth_of(struct node *n, const struct task *t)
+{
+	owned(arena_wipe) struct arena a = { 0 };
+	const char *auth = pull_auth_of(n->state, t, &a);
+
+	if (auth == NULL)
+		return NULL;
+	n->step.secret = true;
+	return arena_strdup(&n->step.arena, auth);
+}
+
 static void
 pack_tasks(struct node *n, const struct dispatcher_assign *a,
 	   struct arena *arena, struct assign_body *b)
@@ -352,8 +369,7 @@ pack_tasks(struct node *n, const struct dispatcher_assign *a,
 		v[i].object.p = arena_dup(arena, packed.p, packed.len);
 		v[i].object.len = packed.len;
 		buf_fini(&packed);
-		v[i].registry_auth = pull_auth_of(n->state, a->tasks[i]);
-		n->step.secret |= v[i].registry_auth != NULL;
+		v[i].registry_auth = auth_of(n, a->tasks[i]);
 	}
 	b->tasks.v = v;
 	b->tasks.count = (uint32_t)a->task_count;
@@ -401,7 +417,7 @@ send_assign(struct node *n, const struct route *to,
 	if (to->link == 0) {
 		for (size_t i = 0; i < a->task_count; i++)
 			work_auth_put(n, a->tasks[i]->head.id,
-				      pull_auth_of(n->state, a->tasks[i]));
+				      auth_of(n, a->tasks[i]));
 		session_assign(n, o->session, a);
 		return;
 	}

@@ -4,6 +4,7 @@
 
 #include "core/model/net_item.h"
 #include "core/node/link/session.h"
+#include "core/protocol/registry.h"
 
 #define ACKS_MAX 64 /* waiting for the kernel */
 
@@ -47,6 +48,9 @@ struct session {
 	uint64_t id;		  /* assigned by the leader; OPEN */
 	uint64_t orders_term;	  /* of the latest orders for volumes */
 	uint64_t period_ms;
+	/* The cluster's trust, as the leader last sent it. */
+	struct registry_hosts registries;
+	struct arena registries_arena;
 	/* NONE: time of the next attempt, current backoff. */
 	uint64_t at_ms, wait_ms;
 	uint64_t until_ms; /* DIALLING */

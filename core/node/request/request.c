@@ -88,6 +88,7 @@ request_env(struct node *n)
 				   .kernel_version = n->host.kernel_version,
 				   .load_balancer = n->host.load_balancer,
 				   .registries = n->host.registries,
+				   .cluster_registries = session_registries(n),
 				   .operating_system = n->host.operating_system,
 				   .default_addr = n->host.default_addr,
 				   .description = &n->host.description };

@@ -13,6 +13,7 @@
 #include "core/base/check.h"
 #include "core/base/json.h"
 #include "core/base/str.h"
+#include "core/model/naming.h"
 #include "exec/image/index.h"
 #include "exec/image/name.h"
 #include "exec/image/load/spool.h"
@@ -77,7 +78,7 @@ read_json(struct planner *p, const struct member *m, const struct type *t,
 	int r = text_of(p, m, &text, &len, e);
 
 	if (r == 0)
-		r = model_json_read(t, text, len, p->a, ret, e);
+		r = model_json_read_loose(t, text, len, p->a, ret, e);
 	return r < 0 ? err_wrap(e, r, "\"%.100s\" of the archive", m->name) : 0;
 }
 
@@ -129,12 +130,14 @@ need_blob(struct planner *p, const struct oci_descriptor *d, const char *what,
 
 /* ---- index.json ------------------------------------------------------ */
 
-static bool
-is_for_here(const struct oci_descriptor *d)
+/* An image without a platform counts as one for this host. */
+static unsigned
+rank_of(const struct oci_descriptor *d)
 {
-	return d->platform == NULL ||
-	       (str_eq(d->platform->os, "linux") &&
-		str_eq(d->platform->architecture, oci_architecture()));
+	const struct oci_platform here = { oci_architecture(), .os = "linux" };
+
+	return oci_platform_rank(d->platform != NULL ? d->platform : &here,
+				 here.architecture);
 }
 
 /* Returns the full name, or NULL if name is invalid or has no tag. */
@@ -213,43 +216,54 @@ add_candidate(struct planner *p, const struct oci_descriptor *d,
 	return r;
 }
 
+/* The search for one image in an index, and in the indexes that it names. */
+struct nest {
+	const struct member *indexes[OCI_INDEXES_MAX];
+	size_t count;
+	const struct oci_descriptor *best;
+};
+
+static int
+search_index(struct planner *p, const struct member *from, struct nest *n,
+	     struct err *e)
+{
+	struct oci_index index;
+	int r = read_json(p, from, &oci_index_type, &index, e);
+
+	for (uint32_t i = 0; r == 0 && i < index.manifests.count; i++) {
+		const struct oci_descriptor *it = &index.manifests.v[i];
+		const struct member *m = NULL;
+
+		if (oci_is_image(it) || oci_is_index(it))
+			r = find_blob(p, it, &m, e);
+		if (m == NULL)
+			continue;
+		if (oci_is_index(it) && n->count < OCI_INDEXES_MAX)
+			n->indexes[n->count++] = m;
+		if (oci_is_image(it) &&
+		    (n->best == NULL || rank_of(it) > rank_of(n->best)))
+			n->best = it;
+	}
+	return r;
+}
+
 /* Of an index of one image for several platforms, adds the one for this
  * host. */
 static int
 add_nested(struct planner *p, const struct oci_descriptor *d, const char *name,
 	   struct err *e)
 {
-	const struct oci_descriptor *best = NULL;
-	size_t len, count = p->candidate_count;
-	struct oci_index index;
-	const struct member *m;
-	const char *text;
-	int r = find_blob(p, d, &m, e);
+	struct candidate *c = &p->candidates[p->candidate_count];
+	struct nest n = { .count = 1 };
+	int r = find_blob(p, d, &n.indexes[0], e);
 
-	if (r < 0 || m == NULL)
+	for (size_t i = 0; r == 0 && i < n.count && n.indexes[i] != NULL; i++)
+		r = search_index(p, n.indexes[i], &n, e);
+	if (r < 0 || n.best == NULL)
 		return r;
-	r = text_of(p, m, &text, &len, e);
-	if (r == 0)
-		r = model_json_read(&oci_index_type, text, len, p->a, &index,
-				    e);
-	for (uint32_t i = 0; r == 0 && i < index.manifests.count; i++) {
-		const struct oci_descriptor *it = &index.manifests.v[i];
-
-		if (!oci_is_image(it))
-			continue;
-		r = find_blob(p, it, &m, e);
-		if (r == 0 && m != NULL &&
-		    (best == NULL || (!is_for_here(best) && is_for_here(it))))
-			best = it;
-	}
-	if (r < 0 || best == NULL)
-		return r;
-	r = add_candidate(p, arena_dup(p->a, best, sizeof(*best)), name, e);
-	if (p->candidate_count > count) {
-		p->candidates[count].index = text;
-		p->candidates[count].index_len = len;
-	}
-	return r;
+	r = add_candidate(p, n.best, name, e);
+	return r < 0 ? r
+		     : text_of(p, n.indexes[0], &c->index, &c->index_len, e);
 }
 
 /* Gives the candidates from number begin on the NAME@DIGEST that they have in
@@ -401,10 +415,8 @@ plan_candidate(struct planner *p, const struct candidate *c, struct err *e)
 	struct image_plan *it = NULL;
 	int r;
 
-	if (!str_empty(man->config.media_type) &&
-	    !str_eq(man->config.media_type, OCI_MEDIA_CONFIG) &&
-	    !str_eq(man->config.media_type, DOCKER_MEDIA_CONFIG))
-		return 0; /* an artifact that is not a container image */
+	if (!oci_is_config(&man->config))
+		return 0;
 	r = need_blob(p, &man->config, "configuration", &m, e);
 	if (r == 0)
 		r = start_plan(p, m, man->layers.count, &it, e);
@@ -417,6 +429,10 @@ plan_candidate(struct planner *p, const struct candidate *c, struct err *e)
 	if (r < 0)
 		return r;
 	check(it != NULL);
+	/* Cross-built images often have the builder's in the configuration. */
+	if (c->d->platform != NULL && !str_empty(c->d->platform->architecture))
+		it->image.architecture =
+			arch_name(c->d->platform->architecture);
 	if (c->name != NULL)
 		strings_add(&it->names, p->a, c->name);
 	it->repo_digest = c->repo_digest;
@@ -432,16 +448,13 @@ plan_candidate(struct planner *p, const struct candidate *c, struct err *e)
 	return 0;
 }
 
-/* Returns whether another image with the same name is for this host and c is
- * not. */
+/* Returns whether another image with the same name suits this host better. */
 static bool
 has_better(const struct planner *p, const struct candidate *c)
 {
-	if (is_for_here(c->d))
-		return false;
 	for (size_t i = 0; i < p->candidate_count; i++)
 		if (str_eq(p->candidates[i].name, c->name) &&
-		    is_for_here(p->candidates[i].d))
+		    rank_of(p->candidates[i].d) > rank_of(c->d))
 			return true;
 	return false;
 }

@@ -11,7 +11,6 @@
 #include "exec/archive/decompress.h"
 
 #define LAYER_DIR "import"
-#define COMMENT "Imported from -" /* as Docker says it */
 
 static int
 unpack(struct loader *l, struct arrival *a, struct member *m, struct err *e)
@@ -39,7 +38,7 @@ write_config(struct loader *l, struct image_plan *it)
 {
 	owned(buf_fini) struct buf text = { 0 }, past = { 0 };
 	struct oci_step step = { .created = it->image.created,
-				 .comment = COMMENT };
+				 .comment = it->image.comment };
 	struct oci_past history = { .steps = { &step, 1 } };
 
 	model_json_write(&oci_image_type, &it->image, &text);

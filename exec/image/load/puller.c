@@ -16,6 +16,11 @@
 #include <unistd.h>
 
 #include "core/base/buf.h"
+#include "core/base/str.h"
+#include "core/model/naming.h"
+#include "exec/archive/digest.h"
+#include "exec/image/load/spool.h"
+#include "exec/image/name.h"
 #include "exec/os/confine.h"
 #include "exec/image/index.h"
 #include "exec/image/load/loader_impl.h"
@@ -26,20 +31,58 @@
 #define PIPE_SIZE (1 << 20)
 #define NOWHERE_TRIES 10
 
-static int
-read_layers(int dir, struct arena *a, struct strings *ret, struct err *e)
+static void
+list_layers(int dir, const struct image_index *index, struct arena *a,
+	    struct strings *ret)
 {
-	struct image_index index;
-	int r = index_read(dir, a, &index, e);
-
-	if (r < 0)
-		return r;
-	ret->v = arena_array(a, index.layers.count, sizeof(*ret->v));
+	ret->v = arena_array(a, index->layers.count, sizeof(*ret->v));
 	/* Without its record, a layer is needed again; see loader.c. */
-	for (uint32_t i = 0; i < index.layers.count; i++)
-		if (tar_split_files_exist(dir, index.layers.v[i].id))
-			ret->v[ret->count++] = index.layers.v[i].id;
-	return 0;
+	for (uint32_t i = 0; i < index->layers.count; i++)
+		if (tar_split_files_exist(dir, index->layers.v[i].id))
+			ret->v[ret->count++] = index->layers.v[i].id;
+}
+
+/* What cannot be read comes from the registry. */
+static void
+add_text(int dir, const char *digest, struct arena *a, struct strings *ret)
+{
+	const char *hex = digest_hex_part(digest);
+	owned(buf_fini) struct buf text = { 0 };
+	struct err ignored;
+
+	if (hex != NULL &&
+	    fs_read_at(dir, arena_printf(a, "blobs/sha256/%s", hex),
+		       SPOOL_TEXT_MAX, &text, &ignored) == 0)
+		strings_add(ret, a, arena_strdup(a, buf_cstr(&text)));
+}
+
+/* Finds the texts of the image that has the order's name on this host. */
+static void
+list_known(int dir, const struct image_index *index, struct arena *a,
+	   struct pull_order *o)
+{
+	struct image_ref ref;
+	struct err ignored;
+	const char *name;
+
+	if (image_ref_parse(str_or(o->image, ""), a, &ref, &ignored) < 0)
+		return;
+	name = ref.digest != NULL ? name_digested(&ref, ref.digest, a)
+				  : name_tagged(&ref, a);
+	for (uint32_t i = 0; i < index->images.count; i++) {
+		const struct image_record *r = &index->images.v[i];
+
+		if (!strings_has(&r->tags, name) &&
+		    !strings_has(&r->meant, name) &&
+		    !strings_has(&r->digests, name))
+			continue;
+		add_text(dir, r->id, a, &o->known);
+		add_text(dir, r->manifest_digest, a, &o->known);
+		for (uint32_t k = 0; k < r->digests.count; k++)
+			add_text(dir,
+				 str_or(strchr(r->digests.v[k], '@'), "@") + 1,
+				 a, &o->known);
+	}
 }
 
 /* Opens a directory that is deleted, so nothing can ever be in it. A sweep of
@@ -81,14 +124,18 @@ static int
 prepare(const struct puller *s, int dir, struct prepared *ret, struct err *e)
 {
 	own_fd int nowhere = -1;
+	struct image_index index;
 	struct pull_order order;
 	int r = message_receive(MESSAGE_FD, &pull_order_type, &ret->a, &order,
 				e);
 
 	if (r == 0)
+		r = index_read(dir, &ret->a, &index, e);
+	if (r == 0) {
+		list_layers(dir, &index, &ret->a, &ret->have);
+		list_known(dir, &index, &ret->a, &order);
 		r = s->open(&order, MESSAGE_FD, &ret->source, e);
-	if (r == 0)
-		r = read_layers(dir, &ret->a, &ret->have, e);
+	}
 	if (r == 0)
 		r = open_nowhere(dir, &nowhere, e);
 	(void)close(dir);

@@ -5,6 +5,7 @@
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "exec/os/fs.h"
 #include "net/cli/prompt.h"
 #include "net/cli/image/credentials.h"
 #include "net/cli/image/login.h"
@@ -44,6 +45,28 @@ ask_text(struct cli *cli, const struct prompt *l, const char **ret,
 		       : r;
 }
 
+/* As with Docker, it may have several lines, as the key files of Google do. */
+static int
+read_password(struct cli *cli, const char **ret, struct err *e)
+{
+	owned(buf_fini) struct buf text = { .secret = true };
+	int r = fs_read_fd(cli->in_fd, PASSWORD_CAP, &text, e);
+
+	if (r == -EFBIG)
+		return err_set(e, r, "the password is longer than %d bytes",
+			       PASSWORD_CAP);
+	if (r < 0)
+		return err_wrap(e, r, "cannot read the password");
+	if (text.len > 0 && text.p[text.len - 1] == '\n')
+		text.len--;
+	if (text.len > 0 && text.p[text.len - 1] == '\r')
+		text.len--;
+	if (text.len == 0)
+		return err_set(e, -EINVAL, "the password is empty");
+	*ret = arena_strndup(&cli->arena, text.p, text.len);
+	return 0;
+}
+
 int
 login_read(struct cli *cli, const struct parsed *p, struct registry_auth *ret,
 	   struct err *e)
@@ -70,6 +93,8 @@ login_read(struct cli *cli, const struct parsed *p, struct registry_auth *ret,
 			       "from a non TTY device");
 	if (str_empty(ret->username))
 		r = ask_text(cli, &name, &ret->username, e);
+	if (r == 0 && piped && !cli->in_tty)
+		return read_password(cli, &ret->password, e);
 	if (r == 0 && str_empty(ret->password))
 		r = ask_text(cli, &password, &ret->password, e);
 	return r;

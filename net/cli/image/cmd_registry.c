@@ -1,33 +1,134 @@
-/* cmd_registry.c - swarm registry add, ls, rm: logins for the whole swarm. */
-#include "core/base/mem.h"
+/* cmd_registry.c - swarm registry add, ls, rm: the logins of the whole cluster,
+ * and its trust in registries. */
+#include <errno.h>
+
 #include "core/base/str.h"
+#include "exec/os/fs.h"
 #include "net/cli/format.h"
 #include "net/cli/image/login.h"
+#include "net/cli/service/image.h"
 #include "net/cli/tree.h"
+#include "net/tls/authorities.h"
+#include "net/tls/cert.h"
+#include "net/tls/pem.h"
 
-/* The login is checked first, so that tasks do not find out much later. */
+#define FILE_MAX (UINT32_C(4) << 20)
+
+/* Copies the certificates only: a key beside them stays on this host. */
+static int
+copy_certificates(const char *pem, struct buf *out, struct err *e)
+{
+	owned(buf_fini) struct buf der = { .secret = true };
+	struct authorities usable = { 0 };
+	char label[PEM_LABEL_MAX];
+	int r;
+
+	while ((r = pem_next(&pem, CERT_BYTES_MAX, label, &der, e)) == 1) {
+		if (str_eq(label, PEM_CERT))
+			pem_put(PEM_CERT, der.p, der.len, out);
+		buf_clear(&der);
+	}
+	if (r == 0 && out->len == 0)
+		return err_set(e, -EINVAL,
+			       "it has no certificate in PEM; convert DER with "
+			       "\"openssl x509 -inform der\"");
+	if (r == 0 && out->len > REGISTRY_CA_MAX)
+		return err_set(e, -EFBIG,
+			       "its certificates have more than %d bytes: keep "
+			       "only the registry's CA",
+			       REGISTRY_CA_MAX);
+	if (r == 0)
+		r = authorities_add(&usable, buf_cstr(out), e);
+	if (r == 0 && usable.count == 0)
+		r = err_set(e, -EINVAL,
+			    "it has no valid certificate with an RSA or ECDSA "
+			    "key; other keys are not supported");
+	authorities_close(&usable);
+	return r;
+}
+
+static int
+read_ca(struct cli *cli, const char *path, const char **ret, struct err *e)
+{
+	owned(buf_fini) struct buf file = { .secret = true };
+	owned(buf_fini) struct buf pem = { 0 };
+	int r = fs_read(path, FILE_MAX, &file, e);
+
+	if (r < 0)
+		return err_wrap(e, r, "--ca");
+	r = copy_certificates(buf_cstr(&file), &pem, e);
+	if (r < 0)
+		return err_wrap(e, r, "--ca %s", path);
+	*ret = arena_strdup(&cli->arena, buf_cstr(&pem));
+	return 0;
+}
+
+static int
+tristate_of(const struct parsed *p, const char *flag)
+{
+	return !flag_given(p, flag) ? UNSET : flag_bool(p, flag) ? YES : NO;
+}
+
+static bool
+changes_trust(const struct parsed *p)
+{
+	return flag_given(p, "insecure") || flag_given(p, "mirror") ||
+	       flag_given(p, "ca");
+}
+
+static int
+read_change(struct cli *cli, const struct parsed *p, struct registry_change *c,
+	    struct err *e)
+{
+	const char *ca = flag_str(p, "ca");
+	int r = str_empty(ca) ? 0 : read_ca(cli, ca, &c->ca, e);
+
+	c->login.server = registry_host(p->args.v[0], &cli->arena);
+	c->insecure = tristate_of(p, "insecure");
+	c->mirror = tristate_of(p, "mirror");
+	c->no_ca = flag_given(p, "ca") && str_empty(ca);
+	c->probe = changes_trust(p) && !flag_given(p, "username") &&
+		   !flag_given(p, "password") &&
+		   !flag_bool(p, "password-stdin");
+	return r < 0 || c->probe ? r : login_read(cli, p, &c->login, e);
+}
+
+static int
+post(struct cli *cli, const char *path, const struct registry_change *c,
+     struct err *e)
+{
+	owned(buf_fini) struct buf body = { .secret = true };
+	owned(buf_fini) struct buf answer = { .secret = true };
+
+	model_json_write(&registry_change_type, c, &body);
+	return cli_ask(cli, "POST", path, buf_cstr(&body), &answer, e);
+}
+
+/* The change is tried first, so that tasks do not find out much later. Trust
+ * alone is stored in any case: the registry may be a service that comes next.
+ */
 int
 cmd_registry_add(struct cli *cli, const struct parsed *p)
 {
-	struct registry_auth login = { 0 };
-	struct buf body = { 0 }, answer = { 0 };
-	struct err e = { 0 };
-	int r = login_read(cli, p, &login, &e);
+	struct registry_change c = { 0 };
+	struct err e = { 0 }, doubt = { 0 };
+	int r = read_change(cli, p, &c, &e), tried = 0;
 
-	login.server = registry_host(p->args.v[0], &cli->arena);
-	model_json_write(&registry_auth_type, &login, &body);
+	if (r == 0 && c.probe)
+		tried = post(cli, "/auth", &c, &doubt);
+	else if (r == 0)
+		r = post(cli, "/auth", &c, &e);
 	if (r == 0)
-		r = cli_ask(cli, "POST", "/auth", buf_cstr(&body), &answer, &e);
-	buf_clear(&answer);
-	if (r == 0)
-		r = cli_ask(cli, "POST", "/registries/create", buf_cstr(&body),
-			    &answer, &e);
-	mem_wipe(body.p, body.len);
-	buf_fini(&body);
-	buf_fini(&answer);
+		r = post(cli,
+			 changes_trust(p) ? "/registries/trust"
+					  : "/registries/create",
+			 &c, &e);
 	if (r != 0)
 		return cli_fail_err(cli, &e);
-	fprintf(cli->out, "%s\n", cli_clean(&cli->arena, login.server));
+	if (tried != 0)
+		fprintf(cli->err, "WARNING: it is stored, but this host %s\n",
+			cli_clean(&cli->arena, image_pin_error(&doubt)));
+	fprintf(cli->out, "%s\n", cli_clean(&cli->arena, c.login.server));
 	return CLI_OK;
 }
 
@@ -35,7 +136,17 @@ static const struct column columns[] = {
 	{ "", "REGISTRY", NULL, COLUMN_EXTRA | COLUMN_SHOWN }, /* for -q */
 	{ "Registry", "REGISTRY", "host", 0 },
 	{ "Username", "USERNAME", NULL, 0 },
+	{ "Trust", "TRUST", NULL, 0 },
+	{ "Mirror", "MIRROR OF", NULL, 0 },
 };
+
+static const char *
+trust_of(const json_t *row)
+{
+	if (json_is_true(json_object_get(row, "Insecure")))
+		return "insecure";
+	return *tree_str(row, "CA") != '\0' ? "own CA" : "default";
+}
 
 int
 cmd_registry_ls(struct cli *cli, const struct parsed *p)
@@ -44,8 +155,14 @@ cmd_registry_ls(struct cli *cli, const struct parsed *p)
 	struct err e = { 0 };
 	struct table t;
 	size_t i;
-	int rc = cli_get(cli, "/registries", &list, &e);
+	const char *filters = NULL;
+	int rc = cli_filters(cli, flag_list(p, "filter"), &filters, &e);
 
+	if (rc == 0)
+		rc = cli_get(
+			cli,
+			cli_path(cli, "/registries", "filters", filters, NULL),
+			&list, &e);
 	if (rc != 0)
 		return cli_fail_err(cli, &e);
 	table_init(&t, cli, columns, ARRAY_LEN(columns));
@@ -55,7 +172,12 @@ cmd_registry_ls(struct cli *cli, const struct parsed *p)
 
 		cell[0] = cell[1] = tree_str(row, "Host");
 		cell[2] = tree_str(row, "Username");
+		cell[3] = trust_of(row);
+		cell[4] = json_is_true(json_object_get(row, "Mirror"))
+				  ? "docker.io"
+				  : "";
 	}
+	table_sort(&t, 1);
 	rc = table_print(&t, flag_str(p, "format"), flag_bool(p, "quiet"));
 	table_fini(&t);
 	json_decref(list);

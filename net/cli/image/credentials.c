@@ -219,6 +219,7 @@ credentials_for(const char *registry, struct arena *a)
 	if (r < 0 && r != -ENOENT)
 		fprintf(stderr, "WARNING: no login for %s: %s\n", registry,
 			e.msg);
+	login.server = registry;
 	return r > 0 ? registry_auth_write(&login, a) : NULL;
 }
 

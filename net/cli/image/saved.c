@@ -120,8 +120,9 @@ read_image(struct saved *s, struct piece *ret_config, struct err *e)
 	s->manifest = all.v[0];
 	r = read_text(s, s->manifest.config, ret_config, e);
 	if (r == 0)
-		r = model_json_read(&oci_image_type, ret_config->p,
-				    ret_config->size, &s->a, &s->image, e);
+		r = model_json_read_loose(&oci_image_type, ret_config->p,
+					  ret_config->size, &s->a, &s->image,
+					  e);
 	if (r == 0 &&
 	    s->image.rootfs.diff_ids.count != s->manifest.layers.count)
 		return err_set(e, -EPROTO,

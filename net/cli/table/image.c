@@ -82,17 +82,33 @@ static const struct flag save_flags[] = {
 	LATER("platform", 0, FLAG_STRING),
 };
 
-static const struct flag login_flags[] = {
-	SECRET("password", 'p',
-	       "Password or token; other users may see it here, so prefer "
-	       "--password-stdin"),
-	FLAG("password-stdin", 0, FLAG_BOOL,
-	     "Read the password or token from standard input"),
-	FLAG("username", 'u', FLAG_STRING,
-	     "Your name at the registry (default: ask at the terminal)"),
+#define LOGIN_FLAGS                                                            \
+	SECRET("password", 'p',                                                \
+	       "Password or token; other users may see it here, so prefer "    \
+	       "--password-stdin"),                                            \
+		FLAG("password-stdin", 0, FLAG_BOOL,                           \
+		     "Read the password or token from standard input"),        \
+		FLAG("username", 'u', FLAG_STRING,                             \
+		     "Your name at the registry (default: ask at the "         \
+		     "terminal)")
+
+static const struct flag login_flags[] = { LOGIN_FLAGS };
+
+static const struct flag registry_add_flags[] = {
+	TYPED("ca", 0, FLAG_STRING, "file",
+	      "Trust the certificates in this PEM file for the registry; \"\" "
+	      "removes them",
+	      NULL),
+	FLAG("insecure", 0, FLAG_BOOL,
+	     "Accept any certificate of the registry, and plain HTTP"),
+	FLAG("mirror", 0, FLAG_BOOL,
+	     "Ask this registry first for images of Docker Hub"),
+	LOGIN_FLAGS,
 };
 
 static const struct flag registry_ls_flags[] = {
+	TYPED("filter", 'f', FLAG_LIST, "filter", "Select by name=PREFIX",
+	      filter_check),
 	LIST_FORMAT,
 	FLAG("quiet", 'q', FLAG_BOOL, "Print only the names of the registries"),
 };
@@ -146,19 +162,19 @@ static const struct command rows[] = {
 	  cmd_image_tag },
 
 	GROUP("registry",
-	      "Store logins with which all nodes pull private images",
+	      "Store logins, CAs and mirrors with which all nodes pull",
 	      "swarm registry add -u ann registry.example.com"),
 	{ "registry add", NULL, "[OPTIONS] HOST",
-	  "Check a login and store it for the whole cluster",
+	  "Store a login, a CA or a mirror for the whole cluster",
 	  "swarm registry add -u ann --password-stdin registry.example.com "
 	  "<token.txt",
-	  FLAGS(login_flags), 1, 1, 0, cmd_registry_add },
+	  FLAGS(registry_add_flags), 1, 1, 0, cmd_registry_add },
 	{ "registry ls", "registry list", "[OPTIONS]",
-	  "List the cluster's logins, without their passwords",
+	  "List the cluster's registries, without their passwords",
 	  "swarm registry ls", FLAGS(registry_ls_flags), 0, 0, 0,
 	  cmd_registry_ls },
 	{ "registry rm", "registry remove", "HOST [HOST...]",
-	  "Delete the cluster's logins for registries",
+	  "Delete the cluster's logins and trust for registries",
 	  "swarm registry rm registry.example.com", NO_FLAGS, 1, ARGS_MANY, 0,
 	  cmd_registry_rm },
 

@@ -85,7 +85,7 @@ without_tag(const char *name, struct arena *a)
 }
 
 void
-event_emit_pull(struct daemon *d, const char *image)
+event_emit_transfer(struct daemon *d, const char *action, const char *image)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	struct image_ref ref;
@@ -95,7 +95,7 @@ event_emit_pull(struct daemon *d, const char *image)
 	if (image_ref_parse(image, &a, &ref, &ignored) < 0)
 		return;
 	name = name_familiar(image, &a);
-	event_emit_image(d, "pull", name, without_tag(name, &a), image);
+	event_emit_image(d, action, name, without_tag(name, &a), image);
 }
 
 void

@@ -15,7 +15,9 @@ void event_emit_open(struct daemon *d); /* the images are open */
 void event_emit_container(struct daemon *d, const char *container_id,
 			  const char *action, const struct kvs *attributes);
 void event_emit_tag(struct daemon *d, const struct request *r);
-void event_emit_pull(struct daemon *d, const char *image);
+/* action: "pull" or "push". */
+void event_emit_transfer(struct daemon *d, const char *action,
+			 const char *image);
 void event_emit_load(struct daemon *d, const char *action,
 		     const struct strings *images);
 

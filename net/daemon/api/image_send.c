@@ -11,6 +11,7 @@
 #include "core/protocol/registry.h"
 #include "exec/image/image.h"
 #include "net/daemon/api/api.h"
+#include "net/daemon/api/event_emit.h"
 #include "net/daemon/api/pending.h"
 
 #define QUEUE_MAX 262144 /* bytes for a client that reads slowly */
@@ -18,8 +19,8 @@
 struct sending {
 	struct pending request;
 	struct child *child;
-	bool pushes;
-	struct err why; /* a save has failed before its first byte */
+	char *repository; /* of a push; NULL: a save */
+	struct err why;	  /* a save has failed before its first byte */
 };
 
 static bool
@@ -32,12 +33,30 @@ on_piece(void *ctx, const void *p, size_t len)
 }
 
 static void
+sending_free(struct sending *s)
+{
+	mem_free(s->repository);
+	mem_free(s);
+}
+
+static void
+announce(const struct sending *s, const char *tag)
+{
+	owned(buf_fini) struct buf name = { 0 };
+
+	buf_printf(&name, "%s:%s", s->repository, tag);
+	event_emit_transfer(s->request.d, "push", buf_cstr(&name));
+}
+
+static void
 on_report(void *ctx, const void *report)
 {
 	const struct image_report *r = report;
 	struct sending *s = ctx;
 
-	if (s->pushes)
+	if (s->repository != NULL && r->news == NEWS_PUSHED)
+		announce(s, str_or(r->id, ""));
+	if (s->repository != NULL)
 		api_progress(s->request.d, s->request.id, r);
 	else
 		(void)err_set(&s->why, -EIO, "%s", str_or(r->text, ""));
@@ -62,7 +81,7 @@ on_ended(void *ctx, int code)
 
 	if (code == 0)
 		http_stream_end(d->http, s->request.id);
-	else if (s->pushes)
+	else if (s->repository != NULL)
 		fail_push(d, s->request.id,
 			  "the process that pushes images was killed");
 	else
@@ -70,7 +89,7 @@ on_ended(void *ctx, int code)
 			   str_or(s->why.msg,
 				  "the process that saves images was killed"));
 	pending_remove(&s->request);
-	mem_free(s);
+	sending_free(s);
 }
 
 static void
@@ -85,11 +104,12 @@ on_gone(struct pending *p)
 	struct sending *s = container_of(p, struct sending, request);
 
 	child_kill(s->child);
-	mem_free(s);
+	sending_free(s);
 }
 
 static void
-start(struct daemon *d, uint64_t request_id, const struct send_order *order)
+start(struct daemon *d, uint64_t request_id, const struct send_order *order,
+      const char *repository)
 {
 	static const struct pending_ops ops = { .drained = on_drained,
 						.gone = on_gone };
@@ -107,13 +127,13 @@ start(struct daemon *d, uint64_t request_id, const struct send_order *order)
 	};
 	struct err e;
 
-	s->pushes = order->push != NULL;
+	s->repository = repository != NULL ? mem_strdup(repository) : NULL;
 	if (child_start(&d->children, &config, &s->child, &e) == 0) {
 		pending_add(d, &s->request, request_id, &ops);
 		return;
 	}
 	api_refuse(d, request_id, 500, "%s", e.msg);
-	mem_free(s);
+	sending_free(s);
 }
 
 /* GET /images/NAME/get, or /images/get?names=NAME&names=NAME */
@@ -147,7 +167,7 @@ start_push(struct daemon *d, const struct request *r)
 				   : arena_printf(&a, "%s:%s", r->target, tag);
 	struct pull_order to = { .image = name,
 				 .auth = r->registry_auth,
-				 .hosts = d->options.hosts };
+				 .hosts = node_registry_hosts(d->node, &a) };
 	struct send_order order = { .push = &to };
 	struct image_ref ref = { 0 };
 	struct err e;
@@ -167,7 +187,8 @@ start_push(struct daemon *d, const struct request *r)
 				ref.domain, ref.path) });
 	if (images_to_send(d->images, name, &a, &order, &e) == 0 &&
 	    order.images.v[0].names.count > 0) {
-		start(d, r->id, &order);
+		start(d, r->id, &order,
+		      arena_printf(&a, "%s/%s", ref.domain, ref.path));
 		return;
 	}
 	fail_push(d, r->id,
@@ -193,5 +214,5 @@ api_image_send(struct daemon *d, const struct request *r)
 	if (code < 0)
 		api_refuse(d, r->id, code == -ENOENT ? 404 : 400, "%s", e.msg);
 	else
-		start(d, r->id, &order);
+		start(d, r->id, &order, NULL);
 }

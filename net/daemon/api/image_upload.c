@@ -11,6 +11,8 @@
 #include "net/daemon/api/pending.h"
 #include "net/daemon/image_load.h"
 
+#define IMPORTED "Imported from -" /* as Docker says it */
+
 struct upload {
 	struct pending request;
 	struct image_load *load;
@@ -146,9 +148,12 @@ import_order(const struct request *r, struct arena *a, struct load_order *ret,
 {
 	const char *repo = request_query(r, "repo");
 	const char *tag = request_query(r, "tag");
-	struct oci_image image = { .architecture = oci_architecture(),
-				   .os = "linux",
-				   .created = clock_wall_ns() };
+	struct oci_image image = {
+		.architecture = oci_architecture(),
+		.os = "linux",
+		.comment = str_or(request_query(r, "message"), IMPORTED),
+		.created = clock_wall_ns()
+	};
 	owned(buf_fini) struct buf text = { 0 };
 	struct image_ref ref;
 	int code = check_source(r, e);
@@ -200,17 +205,17 @@ pull_name(const struct request *r, struct arena *a)
 void
 api_image_pull(struct daemon *d, const struct request *r)
 {
-	owned(arena_fini) struct arena a = { 0 };
+	owned(arena_wipe) struct arena a = { 0 };
 	const char *platform = request_query(r, "platform");
 	struct image_load_config c = {
 		.order = { .pulls = true },
-		.pull = { .image = pull_name(r, &a), .auth = r->registry_auth },
+		.pull = { .image = pull_name(r, &a) },
 	};
 	struct image_ref ref;
 	struct err e;
 
-	if (c.pull.auth == NULL)
-		c.pull.auth = node_registry_auth(d->node, c.pull.image);
+	c.pull.auth =
+		node_registry_auth(d->node, c.pull.image, r->registry_auth, &a);
 	if (*request_query(r, "fromImage") == '\0')
 		api_refuse(d, r->id, 400,
 			   "no image was given: want fromImage, or fromSrc");

@@ -180,7 +180,8 @@ ask(struct daemon *d, const struct request *r, struct pull_order *order,
 	pending_add(d, &q->request, r->id, &ops);
 	ev_timer_init(&q->timer, on_timeout, here ? HERE_S : ELSEWHERE_S, 0);
 	ev_timer_start(d->loop, &q->timer);
-	order->hosts = d->options.hosts;
+	if (order->server == NULL)
+		order->hosts = node_registry_hosts(d->node, &q->arena);
 	if (child_start(&d->children, &config, &q->child, &e) == 0)
 		child_send(q->child, &pull_order_type, order);
 	else
@@ -199,10 +200,11 @@ is_name(const char *image, struct err *e)
 static void
 find_digest(struct daemon *d, const struct request *r)
 {
+	owned(arena_wipe) struct arena a = { 0 };
 	struct pull_order order = {
 		.image = r->target,
-		.auth = str_or(r->registry_auth,
-			       node_registry_auth(d->node, r->target)),
+		.auth = node_registry_auth(d->node, r->target, r->registry_auth,
+					   &a),
 	};
 	enum image_origin origin = images_origin(d->images, r->target);
 	struct err e;
@@ -216,24 +218,38 @@ find_digest(struct daemon *d, const struct request *r)
 		ask(d, r, &order, origin == IMAGE_PULLED);
 }
 
+/* "registry add" tries out the trust that it is going to store. */
+static void
+try_out(const struct registry_change *c, const char *host, struct arena *a,
+	struct registry_hosts *h)
+{
+	if (c->insecure == YES)
+		strings_add(&h->insecure, a, host);
+	if (c->insecure == NO)
+		(void)strings_remove(&h->insecure, host); /* if it is there */
+	if (c->no_ca || !str_empty(c->ca))
+		h->authorities =
+			kvs_with(&h->authorities, a, host, str_or(c->ca, ""));
+}
+
 static void
 log_in(struct daemon *d, const struct request *r)
 {
-	struct pull_order order = { 0 };
-	struct registry_auth auth;
-	struct arena a;
+	owned(arena_wipe) struct arena a = { 0 };
+	struct pull_order order = { .hosts = node_registry_hosts(d->node, &a) };
+	struct registry_change c;
 	struct err e;
 
-	arena_init(&a);
-	if (model_json_read(&registry_auth_type, str_or(r->body, ""),
-			    r->body_len, &a, &auth, &e) < 0) {
+	if (model_json_read(&registry_change_type, str_or(r->body, ""),
+			    r->body_len, &a, &c, &e) < 0) {
 		api_refuse(d, r->id, 400, "%s", e.msg);
-	} else {
-		order.server = registry_host(auth.server, &a);
-		order.auth = registry_auth_write(&auth, &a);
-		ask(d, r, &order, false);
+		return;
 	}
-	arena_wipe(&a);
+	order.server = registry_host(c.login.server, &a);
+	order.auth = registry_auth_write(&c.login, &a);
+	order.probes = c.probe;
+	try_out(&c, order.server, &a, &order.hosts);
+	ask(d, r, &order, false);
 }
 
 void

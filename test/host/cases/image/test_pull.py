@@ -82,7 +82,7 @@ def test_tokens_and_redirects():
         store.blobs = m.blobs
         m.auth, m.redirect = "Bearer", f"http://{store.host}"
         ref = f"{m.host}/box:1"
-        fails(n, ref, "user name or password")
+        fails(n, ref, "no login was sent")
         n.swarm("pull", ref, env=login(n, f"https://{m.host}/v2/"))
         check(len(store.asked) == 2, store.asked)
         for path, headers in store.asked:
@@ -367,7 +367,7 @@ def test_registries_that_lie():
             (f"blobs/{blob}", (200, {}, image.blob + b"x"), "more than its"),
             (f"blobs/{blob}", (200, {}, image.blob[:-1]), "only"),
             (f"blobs/{blob}", (404, {}, b""), "no such layer"),
-            (f"blobs/{blob}", (302, {"Location": far}, b""), "plain HTTP"),
+            ("manifests/1", (302, {"Location": far}, b""), "plain HTTP"),
             (f"blobs/{blob}", (302, {"Location": f"{base}blobs/{blob}"}, b""),
              "redirects more than"),
             (f"blobs/{config}", (200, {}, html), "other data"),
@@ -385,7 +385,7 @@ def test_registries_that_lie():
              "no token"),
             ("manifests/1", (429, {"Retry_After": "77"}, b""), "in 1m17s"),
             ("manifests/1", (400, {}, b'{"errors":[{"message":"no\\u001b"}]}'),
-             "status 400: no?"),
+             'status 400 (it says "no?")'),
         ]
         with Mock(address="10.99.1.1", port=5087) as trap:
             for path, answer, part in rows:
@@ -472,7 +472,7 @@ def test_https_needs_a_certificate_for_the_name():
                 trust(ca, "other.test:5443")
                 n.swarm("pull", "registry.test:5443/box:1")
                 fails(n, "other.test:5443/box:1", "another name")
-                fails(n, "registry.test:5080/box:1", "TLS")
+                fails(n, "registry.test:5080/box:1", "not speak TLS")
                 fails(n, "registry.test:5444/box:1", "Connection refused")
                 trust(ca, "10.99.0.1:5443")
                 fails(n, "10.99.0.1:5443/box:1", "another name")
@@ -627,7 +627,8 @@ def test_listed_registries_need_no_certificate():
                 n.swarm("pull", f"{ref}/box:1")
                 n.swarm("rmi", f"{ref}/box:1")
             fails(n, "10.99.1.1:5086/box:1", "TLS")
-            plain.redirect = f"http://{far.host}"
+            plain.answers = {"/v2/box/manifests/1": (
+                307, {"Location": f"http://{far.host}/"}, b"")}
             fails(n, "registry.test:5084/box:1", "plain HTTP on 10.99.1.1")
             check(not far.asked, far.asked)
         said = n.docker("info")

@@ -234,7 +234,8 @@ T(a_platform_matches_under_both_of_its_names)
 	} rows[] = {
 		{ "amd64", "linux", true },  { "x86_64", "linux", true },
 		{ "", "linux", true },	     { "amd64", "", true },
-		{ "arm64", "linux", false }, { "amd64", "windows", false }
+		{ "arm64", "linux", false }, { "amd64", "windows", false },
+		{ "386", "linux", true },
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {

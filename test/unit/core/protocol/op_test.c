@@ -132,6 +132,7 @@ T(numbers_never_change)
 		"PUT /volumes/{id}/import",
 		"GET /stacks/{id}/logs",
 		"POST /stacks/{id}/rollback",
+		"POST /registries/trust",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(routes); i++)

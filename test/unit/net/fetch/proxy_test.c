@@ -74,8 +74,8 @@ T(each_scheme_has_its_proxy)
 		{ "ann:s%40cret%@p:1", "p 1 Basic YW5uOnNAY3JldCU=" },
 		{ "http://ann@p", "p 80 Basic YW5uOg==" },
 		{ "", "none" },
-		{ "https://p", NULL },
-		{ "socks5://ann:secret@p", NULL },
+		{ "https://p", "unusable" },
+		{ "socks5://ann:secret@p", "unusable" },
 		{ "http://ann:secret@", NULL },
 		{ "http://ann:secret@a b", NULL },
 		{ "http://ann:secret@p:0", NULL },
@@ -101,7 +101,10 @@ T(each_scheme_has_its_proxy)
 		}
 		OK(proxies_for(&p, &plain) == NULL);
 		it = proxies_for(&p, &secure);
-		if (it != NULL)
+		if (it != NULL && it->unusable != NULL) {
+			OK(strstr(it->unusable, "secret") == NULL);
+			snprintf(got, sizeof(got), "unusable");
+		} else if (it != NULL)
 			snprintf(got, sizeof(got), "%s %u %s", it->url.host,
 				 it->url.port,
 				 it->authorization ? it->authorization : "-");

@@ -68,13 +68,18 @@ T(addresses_are_read)
 		{ "https://", NULL },
 		{ "https:///x", NULL },
 		{ "ftp://a/", NULL },
-		{ "x/y", NULL },
+		{ "x/y", "1 base 77 /a/b/x/y" },
+		{ "./x?y=/:", "1 base 77 /a/b/x?y=/:" },
+		{ "./sha256:1", "1 base 77 /a/b/sha256:1" },
+		{ "../x", "1 base 77 /a/x" },
+		{ "../../../../x", "1 base 77 /x" },
+		{ "?x", "1 base 77 /a/b/old?x" },
 		{ "", NULL },
 		{ "https://a/\r\nX: y", NULL },
 		{ "https://a/ b", NULL },
 		{ "/a\tb", NULL },
 	};
-	static const struct url base = { true, "base", 77, "/old" };
+	static const struct url base = { true, "base", 77, "/a/b/old?c/d" };
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		struct arena a = { 0 };
@@ -185,7 +190,19 @@ T(an_index_gives_the_image_of_this_platform)
 		      "v7") "," FOR("b", "linux", "arm",
 				    "v8") "," FOR("c", "linux", "arm64", "v8"),
 		  "arm64", "c" },
-		{ FOR("a", "linux", "arm", "v7"), "arm64", NULL },
+		{ FOR("a", "linux", "arm", "v7"), "arm64", "a" },
+		{ FOR("a", "linux", "arm", "v7"), "amd64", NULL },
+		{ FOR("a", "linux", "arm", "v6") "," FOR("b", "linux", "arm",
+							 "v7"),
+		  "arm64", "b" },
+		{ FOR("a", "linux", "arm", "v7") "," FOR("b", "linux", "arm",
+							 "v6"),
+		  "arm64", "a" },
+		{ FOR("a", "linux", "386", "") "," FOR("b", "linux", "x86_64",
+						       ""),
+		  "amd64", "b" },
+		{ FOR("a", "linux", "386", ""), "amd64", "a" },
+		{ FOR("a", "linux", "aarch64", ""), "arm64", "a" },
 		{ FOR("a", "windows", "amd64", ""), "amd64", NULL },
 		{ FOR("a", "unknown", "unknown", ""), "amd64", NULL },
 		{ ONE("a\""), "amd64", "a" },

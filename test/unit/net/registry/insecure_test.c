@@ -94,8 +94,9 @@ T(flags_are_checked)
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		const char *mirror = rows[i].mirror;
 		const char *insecure = rows[i].insecure;
-		const struct registry_hosts h = { { &mirror, 1 },
-						  { &insecure, 1 } };
+		const struct registry_hosts h = {
+			.mirrors = { &mirror, 1 }, .insecure = { &insecure, 1 }
+		};
 		struct err e = { "" };
 
 		T_ROW(rows[i].why);

@@ -146,7 +146,7 @@ T(a_door_opens_for_certificates_of_its_authority)
 		{ "server", "ca", "it refuses this host's client certificate" },
 		{ "stranger", "ca",
 		  "it refuses this host's client certificate" },
-		{ "client", "other", "its certificate is not accepted" },
+		{ "client", "other", "its certificate is not from a CA" },
 	};
 	char dir[] = "/tmp/door-XXXXXX", line[64], host[64];
 

@@ -7,7 +7,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "net/tls/ip_cert.h"
 #include "test/t.h"
 
 /* Runs a shell command in dir. */
@@ -104,42 +103,4 @@ T(a_directory_has_authorities_and_a_client_certificate)
 		snprintf(line, sizeof(line), "rm -rf %s", dir);
 		EQ(run("/", line), 0);
 	}
-}
-
-T(a_certificate_may_be_for_an_address)
-{
-	static const struct {
-		const char *ip;
-		bool named;
-	} rows[] = {
-		{ "10.0.0.1", true },	  { "2001:db8::1", true },
-		{ "10.0.0.2", false },	  { "10.0.0.3", false },
-		{ "2001:db8::2", false }, { "::ffff:10.0.0.1", true },
-	};
-	char dir[] = "/tmp/certs-XXXXXX", line[64];
-	struct authorities t = { 0 };
-	struct client_cert own = { 0 };
-	struct err e = { "" };
-
-	if (!has_openssl())
-		return;
-	OK(mkdtemp(dir) != NULL);
-	EQ(run(dir, CERT(EC("prime256v1", "a"), "a") " -addext subjectAltName="
-						     "DNS:10.0.0.2,IP:10.0.0.1,"
-						     "IP:2001:db8::1"),
-	   0);
-	EQ(cert_files_read(dir, &t, &own, &e), 0);
-	EQ(own.count, 1);
-	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-		struct bytes der = { own.chain[0].data, own.chain[0].data_len };
-		struct ip ip;
-
-		T_ROW(rows[i].ip);
-		OK(ip_parse(rows[i].ip, &ip));
-		EQ(cert_names_ip(der, &ip), rows[i].named);
-	}
-	authorities_close(&t);
-	client_cert_close(&own);
-	snprintf(line, sizeof(line), "rm -rf %s", dir);
-	EQ(run("/", line), 0);
 }
