@@ -129,7 +129,9 @@ session_start(struct registry *r, struct err *e)
 			 &plain, e);
 	if (code < 0)
 		return code;
-	by_plain = find_plain(r, &plain);
+	/* A port for TLS drops plain HTTP, however often it is asked. */
+	by_plain =
+		by_tls > 0 ? find_registry(r, &plain) : find_plain(r, &plain);
 	/* Without TLS there, any answer counts; but not 400, with which a port
 	 * for TLS answers plain HTTP. */
 	if (is_registry(by_plain) ||
