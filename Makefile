@@ -278,17 +278,12 @@ demo: deps
 
 bench: deps-test
 	@etc/deps.sh bench
-	@$(MAKE) --no-print-directory swarm bench-sched bench-tools
-	@test/bench/run
-	@B=$(B) test/bench/cluster
-	@B=$(B) test/bench/networks
-	@test/bench/images
-	@test/bench/stacks
-	@test/bench/exec
-	@B=$(B) test/bench/volumes
-	@test/bench/move
-	@$(MAKE) --no-print-directory bench-dns bench-yaml
-bench-tools: $(patsubst %,$(B)/test/bench/%,load workers wire balance copier)
+	@$(MAKE) --no-print-directory swarm bench-tools
+	@B=$(B) test/bench/goals.py $(BENCH_PARTS)
+BENCH_PARTS = $(patsubst %,$(B)/test/bench/%,sched dns yaml) $(patsubst \
+	%,test/bench/%,run cluster networks images stacks exec volumes move)
+bench-tools: $(patsubst %,$(B)/test/bench/%,load workers wire balance \
+	copier sched dns yaml)
 
 # The scheduler, the DNS of the tasks (as root), compose files of 1 MB.
 bench-sched bench-dns bench-yaml: bench-%: $(B)/test/bench/%

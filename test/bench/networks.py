@@ -394,7 +394,7 @@ def programming():
         kib.append(got["kib"])
     for what, took, goal in (
             ("1,000 services of 5 backends, a fresh node", all_, ""),
-            ("... one change of them", changes, "1 ms")):
+            ("... one change of them", changes, "at most 1")):
         say(f"{what}: in the kernel after",
             f"{statistics.median(v + k for v, k, _ in took) * 1e3:.2f} ms",
             goal)

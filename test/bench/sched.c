@@ -294,7 +294,7 @@ main(int argc, char **argv)
 	less = decide(&few);
 	printf("%zu nodes, %zu tasks of %zu services, 2 constraints each\n",
 	       b.nodes, b.tasks, b.services);
-	say("decide: placements per second", 1 / one, "(goal 500000)");
+	say("decide: placements per second", 1 / one, " at least 500000");
 	printf("%-50s %12.2f\n", "decide: time with all nodes / with a tenth",
 	       one / less);
 	work(&b);
