@@ -1,4 +1,4 @@
-/* tcp_api.c - the field table of tcp_api.h. */
+/* tcp_api.c - the field tables of tcp_api.h. */
 #include "core/protocol/tcp_api.h"
 
 #include "core/codec/fields.h"
@@ -9,5 +9,10 @@ TYPE(tls_files, "TLS files",
 	STRING(ca, "ca", 1, 0),
 	STRING(cert, "cert", 2, 0),
 	STRING(key, "key", 3, 0));
+#undef THIS
+
+#define THIS struct tcp_api_verdict
+TYPE(tcp_api_verdict, "TLS verdict",
+	STRING(refusal, "refusal", 1, 0));
 #undef THIS
 /* clang-format on */

@@ -142,7 +142,7 @@ take_task(struct dns *d, const char *id, int udp, int tcp)
 	memcpy(p->id, id, strlen(id) + 1);
 	p->udp = udp;
 	p->tcp = tcp;
-	list_init(&p->conns);
+	dns_tcp_init(p);
 	list_init(&p->forwards);
 	ev_io_init(&p->on_udp, on_udp, udp, EV_READ);
 	ev_io_init(&p->on_tcp, on_tcp, tcp, EV_READ);

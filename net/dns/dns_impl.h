@@ -11,6 +11,7 @@
 #include "core/base/id.h"
 #include "core/base/list.h"
 #include "net/dns/dns.h"
+#include "net/socket/door.h"
 
 #define DNS_QUERY_MOST 4096 /* bytes of a task's query */
 
@@ -24,10 +25,9 @@ struct dns_peer {
 	char id[ID_LEN + 1];
 	int udp, tcp;
 	ev_io on_udp, on_tcp;
-	ev_timer pause; /* both sockets are served when it expires */
-	/* TCP connections (tcp.c), the most recently active one last. */
-	struct list conns;
-	size_t conn_count;
+	ev_timer pause;	      /* both sockets are served when it expires */
+	struct list conns;    /* TCP connections (tcp.c) */
+	struct door door;     /* for those */
 	struct list forwards; /* pending queries (forward.c) */
 	size_t forward_count;
 };
@@ -87,6 +87,7 @@ void dns_udp_serve(struct dns_peer *peer);
 void dns_udp_say(const struct dns_asker *to, const void *p, size_t len);
 
 /* tcp.c */
+void dns_tcp_init(struct dns_peer *peer);
 void dns_tcp_accept(struct dns_peer *peer);
 void dns_tcp_close_all(struct dns_peer *peer);
 void dns_tcp_say(struct dns_conn *c, const void *p, size_t len);

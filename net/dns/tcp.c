@@ -3,7 +3,7 @@
  * connection may carry several queries, which are answered in any order. A
  * client that has closed its sending side still gets its answers.
  *
- * A connection is freed by its own callback or with its peer.
+ * A connection is freed by its own callback, by the door or with its peer.
  */
 #include <errno.h>
 #include <unistd.h>
@@ -25,7 +25,7 @@ struct dns_conn {
 	struct dns_peer *peer;
 	int fd;
 	ev_io io;
-	ev_timer idle;
+	struct door_caller caller;
 	struct buf in, out;
 	size_t waits; /* number of pending forwarded queries */
 	bool eof;     /* reading has ended */
@@ -40,13 +40,41 @@ drop(struct dns_conn *c)
 	dns_forward_drop(c->peer, c);
 	check(c->waits == 0);
 	ev_io_stop(loop, &c->io);
-	ev_timer_stop(loop, &c->idle);
+	door_leave(&c->caller);
 	close(c->fd);
 	list_remove(&c->link);
-	c->peer->conn_count--;
 	buf_fini(&c->in);
 	buf_fini(&c->out);
 	mem_free(c);
+}
+
+static void
+turn_out(struct door_caller *caller)
+{
+	drop(container_of(caller, struct dns_conn, caller));
+}
+
+void
+dns_tcp_init(struct dns_peer *peer)
+{
+	const struct door_rule rule = {
+		.name = "the DNS server of a container",
+		.places = DNS_TCP_EACH,
+		.share = DNS_TCP_EACH,
+		.deadline_ms = (uint32_t)(peer->d->tcp_idle_s * 1000),
+		.end = turn_out,
+	};
+
+	list_init(&peer->conns);
+	door_init(&peer->door, peer->d->loop, &rule);
+}
+
+/* A query is complete, or the client has read answers. */
+static void
+progress(struct dns_conn *c)
+{
+	if (c->waits == 0)
+		door_wait(&c->caller);
 }
 
 void
@@ -54,6 +82,7 @@ dns_tcp_close_all(struct dns_peer *peer)
 {
 	list_each_safe (it, tmp, &peer->conns)
 		drop(container_of(it, struct dns_conn, link));
+	door_fini(&peer->door);
 }
 
 /* ---- sending --------------------------------------------------------- */
@@ -75,6 +104,7 @@ void
 dns_tcp_hold(struct dns_conn *c)
 {
 	c->waits++;
+	door_busy(&c->caller);
 }
 
 void
@@ -82,6 +112,7 @@ dns_tcp_release(struct dns_conn *c)
 {
 	check(c->waits > 0);
 	c->waits--;
+	progress(c);
 	ev_feed_event(c->peer->d->loop, &c->io, EV_WRITE);
 }
 
@@ -95,7 +126,7 @@ flush(struct dns_conn *c)
 			c->dying = errno != EAGAIN && errno != EINTR;
 			return;
 		}
-		ev_timer_again(c->peer->d->loop, &c->idle);
+		progress(c);
 		buf_drop(&c->out, (size_t)n);
 	}
 }
@@ -140,6 +171,7 @@ take_messages(struct dns_conn *c)
 		if (c->in.len - at - 2 < len)
 			break;
 		answer(c, c->in.p + at + 2, len);
+		progress(c);
 		at += 2 + len;
 		if (c->out.len >= OUT_FULL)
 			flush(c);
@@ -159,9 +191,6 @@ read_some(struct dns_conn *c)
 	}
 	c->eof = n == 0;
 	c->in.len += (size_t)n;
-	ev_timer_again(c->peer->d->loop, &c->idle);
-	list_remove(&c->link);
-	list_append(&c->peer->conns, &c->link);
 }
 
 /* ---- connections ----------------------------------------------------- */
@@ -208,33 +237,6 @@ on_io(struct ev_loop *loop, ev_io *io, int revents)
 		watch(c);
 }
 
-static void
-on_idle(struct ev_loop *loop, ev_timer *t, int revents)
-{
-	struct dns_conn *c = container_of(t, struct dns_conn, idle);
-
-	(void)loop, (void)revents;
-	if (c->waits == 0)
-		drop(c);
-}
-
-/* Closes the connection that has been silent for longest. */
-static bool
-make_room(struct dns_peer *peer)
-{
-	if (peer->conn_count < DNS_TCP_EACH)
-		return true;
-	list_each (it, &peer->conns) {
-		struct dns_conn *c = container_of(it, struct dns_conn, link);
-
-		if (c->waits > 0)
-			continue;
-		drop(c);
-		return true;
-	}
-	return false;
-}
-
 void
 dns_tcp_accept(struct dns_peer *peer)
 {
@@ -249,20 +251,15 @@ dns_tcp_accept(struct dns_peer *peer)
 			dns_pause_tcp(peer, ACCEPT_PAUSE_S);
 		return;
 	}
-	if (!make_room(peer)) {
+	c = mem_new(sizeof(*c));
+	if (!door_enter(&peer->door, &c->caller, fd)) {
 		close(fd);
+		mem_free(c);
 		return;
 	}
-	c = mem_new(sizeof(*c));
 	c->peer = peer;
 	c->fd = fd;
 	list_append(&peer->conns, &c->link);
-	peer->conn_count++;
 	ev_io_init(&c->io, on_io, fd, EV_READ);
 	ev_io_start(loop, &c->io);
-	ev_init(&c->idle, on_idle);
-	/* If both are due together, the received data counts. */
-	ev_set_priority(&c->idle, EV_MINPRI);
-	c->idle.repeat = peer->d->tcp_idle_s;
-	ev_timer_again(loop, &c->idle);
 }

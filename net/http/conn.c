@@ -118,6 +118,7 @@ next_request(struct conn *c)
 	c->refusal = 0;
 	c->phase = CONN_HEAD;
 	c->served = true;
+	door_wait(&c->caller);
 	arm(c, http_parser_midway(c->parser) ? HEAD_S : IDLE_S);
 }
 
@@ -266,6 +267,8 @@ got_head(struct conn *c, const struct http_head *h)
 
 	c->minor = h->minor;
 	c->keep_alive = h->keep_alive;
+	if (c->only == 0)
+		door_leave(&c->caller);
 	if (!route(c, h))
 		return;
 	if (op_row(c->request.op)->raw_body && c->refusal == 0) {
@@ -649,6 +652,7 @@ conn_free(struct conn *c)
 {
 	ev_io_stop(c->server->config.loop, &c->io);
 	ev_timer_stop(c->server->config.loop, &c->timer);
+	door_leave(&c->caller);
 	close(c->fd);
 	http_parser_free(c->parser);
 	arena_fini(&c->arena);

@@ -219,7 +219,8 @@ server_conn_gone(struct http_server *s, struct conn *c)
 	check(s->slots[c->slot] == c && s->conn_count > 0);
 	s->slots[c->slot] = NULL;
 	s->conn_count--;
-	s->guest_count -= c->only != 0;
+	s->guest_count -= c->guest;
+	door_leave(&c->caller);
 	list_remove(&c->node);
 	list_append(&s->dead, &c->node);
 	ev_io_start(s->config.loop, &s->accept);
@@ -243,12 +244,33 @@ http_server_take(struct http_server *s, int fd)
 void
 http_server_take_guest(struct http_server *s, int fd, enum op only)
 {
+	struct conn *c;
+
 	if (s->guest_count >= HTTP_GUESTS_MAX || !room_for_conn(s)) {
 		close(fd);
 		return;
 	}
-	add_conn(s, fd)->only = only;
+	c = add_conn(s, fd);
+	c->only = only;
+	c->guest = true;
 	s->guest_count++;
+}
+
+void
+http_server_take_at(struct http_server *s, struct door *door, int fd,
+		    enum op only)
+{
+	struct conn *c;
+
+	if (!room_for_conn(s)) {
+		door_refuse(door, fd, "the daemon has too many connections");
+		close(fd);
+		return;
+	}
+	c = add_conn(s, fd);
+	c->only = only;
+	if (!door_enter(door, &c->caller, fd))
+		conn_kill(c);
 }
 
 static void

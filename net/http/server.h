@@ -12,6 +12,7 @@
 #include "core/base/err.h"
 #include "core/protocol/request.h"
 
+struct door;
 struct ev_loop;
 struct http_server;
 
@@ -65,6 +66,10 @@ void http_server_take(struct http_server *s, int fd);
  * as the others for it. Closes fd if HTTP_GUESTS_MAX such clients are
  * connected. */
 void http_server_take_guest(struct http_server *s, int fd, enum op only);
+/* The same for a client that needs a place at a door. If only is 0, it may ask
+ * for everything, and leaves the door with its first complete header. */
+void http_server_take_at(struct http_server *s, struct door *door, int fd,
+			 enum op only);
 /* As http_server_take(), and each request gets the parameters of form ("a=1"),
  * which is borrowed for ever. */
 void http_server_take_with(struct http_server *s, int fd, const char *form);

@@ -11,6 +11,7 @@
 #include "core/base/list.h"
 #include "net/http/parse.h"
 #include "net/http/server.h"
+#include "net/socket/door.h"
 
 #define READ_MAX 65536	/* unparsed bytes per connection */
 #define STAGE_MAX 65536 /* bytes per read */
@@ -51,8 +52,10 @@ struct conn {
 	ev_io io;
 	ev_timer timer;
 	enum conn_phase phase;
-	enum op only;	  /* 0: all operations */
-	const char *form; /* parameters of each request; or NULL */
+	enum op only;		   /* 0: all operations */
+	bool guest;		   /* counted in server->guest_count */
+	struct door_caller caller; /* if it came by TCP */
+	const char *form;	   /* parameters of each request; or NULL */
 	struct http_parser *parser;
 	struct buf in;	/* received, not yet parsed .. */
 	size_t in_used; /* .. but for these bytes, of a request being asked */

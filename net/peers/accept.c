@@ -1,8 +1,7 @@
 /*
  * accept.c - links that other nodes open. A peer that has not proved its
- * identity may hold only few connections, and only for a short time.
- * Connections beyond the limits are closed at once; established links are not
- * affected.
+ * identity has a place at the door (net/socket/door.h). Established links are
+ * not affected by its limits.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -17,29 +16,8 @@
 #include "net/peers/peers_impl.h"
 #include "net/socket/listen.h"
 
-#define BACKLOG 1024
 #define ACCEPT_MAX 64 /* per readiness event */
 #define HELD_TRIES 60
-
-static bool
-same_host(const struct ip *a, const struct ip *b)
-{
-	/* A single IPv6 host usually owns a whole /64. */
-	size_t len = ip_is_v4(a) ? sizeof(a->b) : sizeof(a->b) / 2;
-
-	return memcmp(a->b, b->b, len) == 0;
-}
-
-static size_t
-unknown_from(const struct peers *p, const struct ip *ip)
-{
-	size_t count = 0;
-
-	list_each (it, &p->unknown)
-		count += same_host(
-			ip, &container_of(it, struct link, unknown_node)->ip);
-	return count;
-}
 
 static void
 accept_one(struct peers *p, int fd, const struct sockaddr_storage *sa)
@@ -49,9 +27,7 @@ accept_one(struct peers *p, int fd, const struct sockaddr_storage *sa)
 	struct ip ip;
 
 	if (!ip_from_socket(sa, &ip) || p->identity == NULL ||
-	    p->inbound_count >= INBOUND_MAX ||
-	    p->unknown_count >= UNKNOWN_MAX ||
-	    unknown_from(p, &ip) >= UNKNOWN_PER_ADDRESS_MAX) {
+	    p->inbound_count >= INBOUND_MAX) {
 		close(fd);
 		return;
 	}
@@ -60,7 +36,12 @@ accept_one(struct peers *p, int fd, const struct sockaddr_storage *sa)
 	l = link_new(p, LINK_INBOUND | ++p->inbound_last, who);
 	l->ip = ip;
 	link_move(l, STATE_SHAKES);
-	handshake_start(l, fd, NULL);
+	if (door_enter(&p->door, &l->caller, fd)) {
+		handshake_start(l, fd, NULL);
+		return;
+	}
+	close(fd);
+	link_discard(l);
 }
 
 static void
@@ -103,8 +84,16 @@ on_retry(struct ev_loop *loop, ev_timer *w, int revents)
 void
 listener_init(struct peers *p)
 {
+	/* The link has the deadlines, SHAKE_S and ANONYMOUS_S. */
+	static const struct door_rule rule = {
+		.name = "the port for nodes",
+		.places = UNKNOWN_MAX,
+		.share = UNKNOWN_PER_ADDRESS_MAX,
+		.yield_ms = (uint32_t)SHAKE_S * 1000,
+	};
 	struct listener *ls = &p->listener;
 
+	door_init(&p->door, p->config.loop, &rule);
 	ls->fd = -1;
 	ev_init(&ls->io, on_accept);
 	ev_init(&ls->retry, on_retry);
@@ -130,6 +119,7 @@ void
 listener_close(struct peers *p)
 {
 	stop(p);
+	door_fini(&p->door);
 	mem_free(p->listener.listens);
 	mem_free(p->listener.failed);
 	p->listener.listens = p->listener.failed = NULL;
@@ -204,10 +194,10 @@ listen_on(struct peers *p, const char *addr)
 		failed(p, &a, addr, -EINVAL);
 		return;
 	}
-	fd = listen_at(&ip, a.port, BACKLOG);
+	fd = listen_at(&ip, a.port, DOOR_BACKLOG);
 	if (fd == -EADDRINUSE && ls->fd >= 0) {
 		stop(p); /* our own listener may overlap the new address */
-		fd = listen_at(&ip, a.port, BACKLOG);
+		fd = listen_at(&ip, a.port, DOOR_BACKLOG);
 	}
 	if (fd < 0) {
 		failed(p, &a, addr, fd);

@@ -109,7 +109,6 @@ link_new(struct peers *p, uint64_t id, const char *who)
 	l->inbound = id & LINK_INBOUND;
 	l->who = mem_strdup(who);
 	list_init(&l->dirty);
-	list_init(&l->unknown_node);
 	list_append(&p->links, &l->node);
 	l->next = *bucket(p, id);
 	*bucket(p, id) = l;
@@ -119,9 +118,7 @@ link_new(struct peers *p, uint64_t id, const char *who)
 	/* If data and timeout are due together, the data counts. */
 	ev_set_priority(&l->timer, EV_MINPRI);
 	if (l->inbound) {
-		list_append(&p->unknown, &l->unknown_node);
 		p->inbound_count++;
-		p->unknown_count++;
 		p->untrimmed++;
 	}
 	return l;
@@ -139,7 +136,7 @@ on_trim(struct ev_loop *loop, ev_timer *w, int revents)
 
 	(void)revents;
 	ev_timer_stop(loop, w);
-	if (p->unknown_count > 0)
+	if (p->door.count > 0)
 		return; /* link_known() restarts the timer */
 	p->untrimmed = 0;
 	(void)malloc_trim(0);
@@ -150,12 +147,10 @@ link_known(struct link *l)
 {
 	struct peers *p = l->peers;
 
-	if (list_empty(&l->unknown_node))
+	if (l->caller.source == NULL)
 		return;
-	check(p->unknown_count > 0);
-	p->unknown_count--;
-	list_remove(&l->unknown_node);
-	if (p->unknown_count > 0 || p->untrimmed < TRIM_MIN)
+	door_leave(&l->caller);
+	if (p->door.count > 0 || p->untrimmed < TRIM_MIN)
 		return;
 	p->trim.repeat = TRIM_S;
 	ev_timer_again(p->config.loop, &p->trim);
@@ -200,6 +195,13 @@ link_free(struct link *l)
 	mem_free(l->who);
 	mem_free(l->err);
 	mem_free(l);
+}
+
+void
+link_discard(struct link *l)
+{
+	link_strip(l);
+	link_free(l);
 }
 
 void
@@ -538,7 +540,6 @@ peers_open(const struct peers_config *config, struct peers **ret, struct err *e)
 	list_init(&p->dead);
 	list_init(&p->mark);
 	list_init(&p->dirty);
-	list_init(&p->unknown);
 	list_init(&p->finished);
 	pthread_mutex_init(&p->mutex, NULL);
 	listener_init(p);

@@ -20,6 +20,7 @@
 #include "core/base/list.h"
 #include "net/socket/port_owner.h"
 #include "net/socket/address.h"
+#include "net/socket/door.h"
 #include "net/socket/resolve.h"
 #include "net/peers/frames.h"
 #include "net/peers/peers.h"
@@ -80,8 +81,8 @@ struct out {
 struct link {
 	struct list node;  /* in peers.links or peers.dead */
 	struct list dirty; /* in peers.dirty: has data to write this turn */
-	struct list unknown_node; /* in peers.unknown */
-	struct link *next;	  /* in the same hash bucket */
+	struct door_caller caller; /* at peers.door */
+	struct link *next;	   /* in the same hash bucket */
 	struct peers *peers;
 	uint64_t id;
 	enum link_state state;
@@ -199,10 +200,10 @@ struct peers {
 	struct list links, dead;
 	/* in dead: links behind it are reported next turn */
 	struct list mark;
-	struct list dirty;   /* links to write at the end of the turn */
-	struct list unknown; /* inbound links without a verified peer */
+	struct list dirty; /* links to write at the end of the turn */
+	struct door door;  /* inbound links without a verified peer */
 	struct link *buckets[BUCKETS];
-	size_t inbound_count, unknown_count;
+	size_t inbound_count;
 	uint32_t reported; /* messages reported in this turn */
 	size_t untrimmed;  /* inbound links since memory was last trimmed */
 	ev_timer trim;	   /* expires when no handshakes happen any more */
@@ -227,8 +228,8 @@ void link_move(struct link *l, enum link_state to);
 void link_fail(struct link *l, const char *fmt, ...) printf_like(2, 3);
 /* Takes the socket and the engine of a completed handshake. */
 void link_established(struct link *l, struct shake *s);
-/* The peer is verified, or the link has ended: it no longer counts as
- * unknown. */
+/* Frees a new link without a report. */
+void link_discard(struct link *l);
 void peers_later(struct peers *p);
 /* Called from any thread. */
 void peers_finished(struct work *work);

@@ -46,6 +46,8 @@ finish_shake(struct work *work)
 	if (l != NULL && s->code == 0) {
 		link_established(l, s);
 	} else if (l != NULL) {
+		if (l->inbound && s->code == -ETIMEDOUT)
+			door_refuse(&l->peers->door, s->fd, s->err.msg);
 		l->shake = NULL;
 		link_fail(l, "%s", s->err.msg);
 	}

@@ -10,6 +10,7 @@
 #include "core/base/buf.h"
 #include "core/base/list.h"
 #include "net/relay/relay.h"
+#include "net/socket/door.h"
 
 #define RELAY_STAGE 65536
 #define RELAY_DIR "%s/relay" /* of the run directory */
@@ -87,7 +88,8 @@ struct relay_server {
 	ev_timer retry;
 	ev_prepare turn;
 	struct list ports, conns;
-	size_t conn_count, flow_count;
+	struct door door; /* for conns */
+	size_t flow_count;
 	uint64_t turns; /* counter for the round robin of relay_choose() */
 	char *stage;	/* RELAY_STAGE bytes: one read, or one datagram */
 };
@@ -147,6 +149,7 @@ void relay_no_answer(struct relay_server *r, const struct relay_task *t);
 /* tcp.c and udp.c. The _end_gone functions handle tasks that were removed: a
  * TCP connection is reset, and a UDP client's next datagram goes to another
  * task. */
+void relay_tcp_init(struct relay_server *r);
 void relay_tcp_accept(struct relay_port *p);
 void relay_tcp_end_gone(struct relay_server *r);
 void relay_udp_receive(struct relay_port *p);

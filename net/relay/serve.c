@@ -270,7 +270,7 @@ on_change(struct ev_loop *loop, ev_io *io, int revents)
 static bool
 is_idle(const struct relay_server *r)
 {
-	return r->settings.goal_count == 0 && r->conn_count == 0 &&
+	return r->settings.goal_count == 0 && list_empty(&r->conns) &&
 	       r->flow_count == 0 && !ev_is_active(&r->retry);
 }
 
@@ -296,7 +296,7 @@ open_all(struct relay_server *r, const char *dir)
 		return false;
 	r->stage = mem_new(RELAY_STAGE);
 	list_init(&r->ports);
-	list_init(&r->conns);
+	relay_tcp_init(r);
 	ev_io_init(&r->changes, on_change, fd, EV_READ);
 	ev_io_start(r->loop, &r->changes);
 	ev_init(&r->retry, on_retry);

@@ -29,6 +29,7 @@ struct conn {
 	struct list link;
 	struct relay_server *r;
 	struct side client, task;
+	struct door_caller caller;
 	struct relay_goal goal;
 	/* with the client's address; zeros if connected over IPv4 */
 	struct relay_task called;
@@ -47,7 +48,7 @@ drop(struct conn *c)
 	}
 	ev_timer_stop(c->r->loop, &c->patience);
 	list_remove(&c->link);
-	c->r->conn_count--;
+	door_leave(&c->caller);
 	mem_free(c);
 }
 
@@ -245,16 +246,17 @@ relay_tcp_accept(struct relay_port *p)
 	c = mem_new(sizeof(*c));
 	c->r = p->r;
 	c->goal = p->goal;
-	if (p->r->conn_count >= RELAY_TCP_MAX ||
-	    !relay_allows(p, &client.sin6_addr) ||
+	if (!relay_allows(p, &client.sin6_addr) ||
+	    !door_enter(&p->r->door, &c->caller, fd) ||
 	    !call_task(c, &client.sin6_addr)) {
+		door_leave(&c->caller);
 		close(fd);
 		mem_free(c);
 		return;
 	}
 	init_side(c, &c->client, fd);
 	list_append(&p->r->conns, &c->link);
-	p->r->conn_count++;
+	door_busy(&c->caller);
 	arm(&c->client);
 	arm(&c->task);
 }
@@ -267,6 +269,28 @@ reset(struct conn *c)
 	(void)setsockopt(c->client.fd, SOL_SOCKET, SO_LINGER, &none,
 			 sizeof(none));
 	drop(c);
+}
+
+static void
+turn_out(struct door_caller *caller)
+{
+	reset(container_of(caller, struct conn, caller));
+}
+
+/* Deadlines are the task's business. One address, such as a proxy, may have all
+ * places until others need them. */
+void
+relay_tcp_init(struct relay_server *r)
+{
+	static const struct door_rule rule = {
+		.name = "the published ports of IPv6",
+		.places = RELAY_TCP_MAX,
+		.share = RELAY_TCP_MAX,
+		.end = turn_out,
+	};
+
+	list_init(&r->conns);
+	door_init(&r->door, r->loop, &rule);
 }
 
 /* Resets connections to removed tasks. If the task has sent its last byte, the

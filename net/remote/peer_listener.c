@@ -9,11 +9,11 @@
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
+#include "net/socket/door.h"
 #include "net/socket/listen.h"
 #include "exec/os/child.h"
 #include "exec/os/log.h"
 
-#define BACKLOG 64
 #define AGAIN_S 10. /* until the port is tried again */
 #define PAUSE_S 1.  /* between two processes */
 
@@ -113,7 +113,7 @@ try_port(struct peer_listener *s)
 	struct ip any;
 
 	check(ip_parse("::", &any));
-	s->fd = listen_at(&any, s->port, BACKLOG);
+	s->fd = listen_at(&any, s->port, DOOR_BACKLOG);
 	if (s->fd >= 0) {
 		ev_io_set(&s->accept, s->fd, EV_READ);
 		forget_trouble(s);

@@ -19,7 +19,6 @@
 #include "exec/os/clock.h"
 #include "exec/os/fs.h"
 
-#define HANDSHAKE_S 5
 #define SILENCE_S 30
 #define PIECE_LEN 65536
 #define NAME_MAX_LEN 512
@@ -273,14 +272,14 @@ peer_server_run(struct peer_server_config *config, struct err *e)
 	int r;
 
 	s->config = config;
-	http_io_init(
-		&s->io,
-		(struct stream){ config->fd, -1, HANDSHAKE_S * 1000, NULL },
-		HTTP_READS_REQUESTS);
+	http_io_init(&s->io,
+		     (struct stream){ config->fd, -1, SILENCE_S * 1000, NULL },
+		     HTTP_READS_REQUESTS);
 	/* Without TCP_NODELAY, a handshake waits twice for 40 ms. */
 	socket_options_patient(config->fd);
 	r = handshake(s, e);
-	s->io.stream.silence_ms = SILENCE_S * 1000;
+	if (r == 0 && config->known != NULL)
+		config->known(config);
 	if (r == 0)
 		r = wants_volume(s) ? give_volume(s, e) : answer_all(s, e);
 	http_io_fini(&s->io);

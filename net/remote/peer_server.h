@@ -46,6 +46,8 @@ struct peer_server_config {
 	 * and -1. Both are closed if the peer may not have it. */
 	int api_fd, api_end_fd;
 	int daemon_fd; /* takes it */
+	/* Called when the peer has proved to be a node; may be NULL. */
+	void (*known)(struct peer_server_config *c);
 };
 
 #define PEER_SERVER_TOKEN "Bearer " /* begins the header Authorization */

@@ -17,7 +17,6 @@
 #include "net/tls/chain.h"
 #include "net/tls/duplex.h"
 
-#define HANDSHAKE_S 15 /* for the whole handshake */
 #define PORT_TLS 2376
 #define PORT_PLAIN 2375
 
@@ -134,7 +133,8 @@ handshake(struct tls_client *d, struct err *e)
 }
 
 int
-tcp_api_answer(const struct tls_files *f, int client, int api, struct err *e)
+tcp_api_answer(const struct tls_files *f, int client, int api,
+	       void (*accepted)(void), struct err *e)
 {
 	struct tls_client *d = mem_new(sizeof(*d));
 	struct err end;
@@ -143,10 +143,10 @@ tcp_api_answer(const struct tls_files *f, int client, int api, struct err *e)
 
 	d->client = (struct stream){ client, -1, -1, NULL };
 	socket_options_patient(client);
-	(void)alarm(HANDSHAKE_S);
 	if (r == 0)
 		r = handshake(d, e);
-	(void)alarm(0);
+	if (r == 0 && accepted != NULL)
+		accepted();
 	if (r == 0) /* it says only how the client left */
 		(void)duplex_plain(&d->tls.eng, client, api, &end);
 	stream_fini(&d->client);

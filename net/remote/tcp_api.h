@@ -14,10 +14,13 @@
 /* Reads the files, so that mistakes are found early. */
 int tcp_api_check(const struct tls_files *f, struct err *e);
 
-/* Lets a client with a good certificate reach the socket api. Returns when one
- * of them has gone away, or fails if the client is refused. */
+/*
+ * Lets a client with a good certificate reach the socket api. Returns when one
+ * of them has gone away, or fails if the client is refused. accepted is called
+ * after the handshake, and may be NULL.
+ */
 int tcp_api_answer(const struct tls_files *f, int client, int api,
-		   struct err *e);
+		   void (*accepted)(void), struct err *e);
 
 /* Connects to "tcp://HOST[:PORT]"; f is NULL for a connection without TLS,
  * which is only allowed on this host. Returns a socket. A process of its own

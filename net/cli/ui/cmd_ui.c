@@ -1,18 +1,17 @@
 /* cmd_ui.c - swarm ui: listens for the user's browser; see ui.h. */
 #include <arpa/inet.h>
-#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "net/cli/ui/ui.h"
+#include "net/socket/forking.h"
 #include "net/socket/listen.h"
 #include "exec/os/random.h"
 #include "exec/os/spawn.h"
@@ -28,7 +27,6 @@ struct ui {
 	bool is_public; /* everybody may read */
 	uint16_t port;
 	char token[2 * TOKEN_BYTES + 1];
-	int visits; /* processes */
 	/* Every user of this computer can read the address in the arguments of
 	 * the browser that we started, so only our user may come. */
 	bool only_own;
@@ -42,11 +40,10 @@ listen_here(struct ui *ui, struct err *e)
 	struct ip ip;
 
 	check(ip_parse(ui->is_public ? "::" : "127.0.0.1", &ip));
-	ui->fd = listen_at(&ip, ui->port, VISITS_MAX);
+	ui->fd = listen_at(&ip, ui->port, DOOR_BACKLOG);
 	if (ui->fd < 0)
 		return err_set(e, ui->fd, "Cannot listen on port %u: %s.",
 			       ui->port, strerror(-ui->fd));
-	(void)fcntl(ui->fd, F_SETFL, 0); /* accept4() waits */
 	if (!ui->is_public &&
 	    getsockname(ui->fd, (struct sockaddr *)&sa, &len) == 0)
 		ui->port = ntohs(sa.sin_port);
@@ -71,23 +68,25 @@ open_browser(struct ui *ui, const char *address)
 	/* It must not write into the terminal. */
 	const struct spawn how = { .fds = { -1, -1, -1 }, .keeps_env = true };
 	struct err ignored;
-	pid_t pid = spawn(argv, &how, &ignored);
 
+	(void)spawn(argv, &how, &ignored); /* the address is printed, too */
 	ui->only_own = true;
-	ui->visits += pid > 0;
 }
 
 /* Returns whether another user's program has the other end, by the kernel's
  * table of connections. */
 static bool
-is_foreign(const struct ui *ui, const struct sockaddr_in *from)
+is_foreign(const struct ui *ui, int fd)
 {
+	struct sockaddr_in from = { 0 };
+	socklen_t len = sizeof(from);
 	char line[256], ends[64];
 	unsigned uid = (unsigned)-1;
 	FILE *f = fopen("/proc/net/tcp", "re");
 
+	(void)getpeername(fd, (struct sockaddr *)&from, &len); /* or no match */
 	(void)snprintf(ends, sizeof(ends), " %08X:%04X %08X:%04X ",
-		       from->sin_addr.s_addr, ntohs(from->sin_port),
+		       from.sin_addr.s_addr, ntohs(from.sin_port),
 		       htonl(INADDR_LOOPBACK), ui->port);
 	while (f != NULL && fgets(line, sizeof(line), f) != NULL) {
 		const char *at = strstr(line, ends);
@@ -104,18 +103,21 @@ is_foreign(const struct ui *ui, const struct sockaddr_in *from)
 /* ---- connections --------------------------------------------------------- */
 
 /* In the process of a connection. */
-static void
-visit(const struct ui *ui, int fd)
+static int
+visit(void *ctx, int fd, int door_fd)
 {
+	const struct ui *ui = ctx;
 	const struct timeval linger = { .tv_sec = LINGER_S };
 	struct cli own = *ui->cli;
 	struct ui_visit v = { .cli = &own,
 			      .fd = fd,
+			      .door_fd = door_fd,
 			      .token = ui->is_public ? NULL : ui->token };
 	char rest[4096];
 
 	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-	(void)close(ui->fd);
+	if (ui->only_own && is_foreign(ui, fd))
+		return 0;
 	own.http = NULL;
 	arena_init(&own.arena);
 	ui_visit(&v);
@@ -124,35 +126,24 @@ visit(const struct ui *ui, int fd)
 	(void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &linger, sizeof(linger));
 	while (recv(fd, rest, sizeof(rest), 0) > 0)
 		;
+	return 0;
 }
 
 static void
-count_visits(struct ui *ui)
+accept_all(struct ui *ui)
 {
-	while (ui->visits > 0 &&
-	       waitpid(-1, NULL, ui->visits < VISITS_MAX ? WNOHANG : 0) > 0)
-		ui->visits--;
-}
-
-static void
-accept_one(struct ui *ui)
-{
-	struct sockaddr_in from = { 0 };
-	socklen_t len = sizeof(from);
-	int fd = accept4(ui->fd, (struct sockaddr *)&from, &len, SOCK_CLOEXEC);
-	pid_t pid = -1;
-
-	if (fd < 0)
-		return;
-	count_visits(ui);
-	if (!ui->only_own || !is_foreign(ui, &from))
-		pid = fork();
-	if (pid == 0) {
-		visit(ui, fd);
-		_exit(0);
-	}
-	ui->visits += pid > 0;
-	(void)close(fd);
+	forking_run(&(struct forking){
+		.listen_fd = ui->fd,
+		.stop_fd = -1,
+		.rule = { .name = "the page",
+			  .places = 2 * VISITS_MAX,
+			  .share = VISITS_MAX,
+			  .deadline_ms = 10000,
+			  .yield_ms = 1000 },
+		.known_max = VISITS_MAX,
+		.serve = visit,
+		.ctx = ui,
+	});
 }
 
 static void
@@ -200,6 +191,6 @@ cmd_ui(struct cli *cli, const struct parsed *p)
 	(void)sigaction(SIGTERM, &(struct sigaction){ .sa_handler = on_stop },
 			NULL);
 	invite(&ui, !flag_bool(p, "no-open"));
-	for (;;)
-		accept_one(&ui);
+	accept_all(&ui);
+	return CLI_OK;
 }

@@ -9,6 +9,7 @@
 #include "core/base/check.h"
 #include "exec/archive/decompress.h"
 #include "net/cli/ui/ui.h"
+#include "net/socket/forking.h"
 #include "net/ui/ui.h"
 
 /* Without a request. The page of everybody has many visitors. */
@@ -156,6 +157,8 @@ answer(struct ui_visit *v, const struct http_head *h)
 	if (status != 200)
 		return send_error(v, status, why) && !h->has_body &&
 		       h->keep_alive;
+	forking_tell(v->door_fd,
+		     v->token != NULL ? FORKING_KNOWN : FORKING_BUSY);
 	if (asked.wants == UI_SHELL) {
 		ui_shell(v, asked.container, h->websocket_key);
 		return false;
@@ -191,6 +194,7 @@ take_event(struct ui_visit *v)
 	if (r < 0 || got.event != HTTP_GOT_HEAD)
 		return r == 0;
 	stays = answer(v, http_parser_head(v->io.parser));
+	forking_tell(v->door_fd, FORKING_WAITS);
 	arena_fini(&v->cli->arena);
 	arena_init(&v->cli->arena);
 	return stays;

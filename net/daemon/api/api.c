@@ -217,8 +217,6 @@ api_open(struct daemon *d, struct err *e)
 	int r = http_server_open(&config, &d->http, e);
 
 	if (r == 0)
-		r = api_metrics_open(d, e);
-	if (r == 0)
 		r = tcp_listener_open(d, e);
 	if (r == 0)
 		docker_socket_open(d);

@@ -63,8 +63,6 @@ bool api_volume_archive(struct daemon *d, const struct request *r,
 			struct arena *a, struct volume_import *ret);
 /* Returns what the requests about volumes need to know, in a. */
 struct volumes_host api_volumes_host(struct daemon *d, struct arena *a);
-/* Listens at --metrics-addr, if there is one. */
-int api_metrics_open(struct daemon *d, struct err *e);
 void api_exec_close(struct daemon *d);
 
 #endif

@@ -7,10 +7,8 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "core/base/str.h"
@@ -20,14 +18,20 @@
 #include "exec/os/lingering_close.h"
 #include "exec/os/log.h"
 #include "net/remote/peer_server.h"
+#include "net/socket/forking.h"
 #include "exec/os/clock.h"
 #include "exec/os/child.h"
 #include "exec/os/message.h"
 #include "net/daemon/child/child.h"
 
 #define IDLE_MS 10000
-#define LOOK_MS 500 /* for processes that have ended */
 #define LISTEN_FD CHILD_OUT
+
+struct server {
+	struct peer_server_config config;
+	int dir;
+	int door_fd; /* in the process of a connection */
+};
 
 /* ---- a connection ---------------------------------------------------- */
 
@@ -111,63 +115,51 @@ make_api(struct peer_server_config *c)
 }
 
 static void
-run_child(struct peer_server_config *c, int dir)
+on_known(struct peer_server_config *c)
 {
+	forking_tell(container_of(c, struct server, config)->door_fd,
+		     FORKING_KNOWN);
+}
+
+static int
+serve(void *ctx, int fd, int door_fd)
+{
+	struct server *s = ctx;
+	struct peer_server_config *c = &s->config;
 	struct err e;
 	int r;
 
-	(void)close(LISTEN_FD);
+	s->door_fd = door_fd;
+	c->fd = fd;
+	c->known = on_known;
 	make_api(c);
-	r = answer(c, dir, &e);
+	r = answer(c, s->dir, &e);
 	if (r < 0)
 		log_print(LOG_DEBUG, "images for another node: %s", e.msg);
 	if (c->api_fd >= 0 && c->api_end_fd < 0) /* a manager has the API */
 		lingering_close(c->fd);
-	_exit(r < 0 ? 1 : 0);
+	return r < 0 ? 1 : 0;
 }
 
-/* ---- all connections ------------------------------------------------- */
-
+/* The daemon hangs up when it ends, or has a new identity. */
 static void
-accept_one(struct peer_server_config *c, int dir, unsigned *running)
+accept_all(const struct peer_server_config *c, int dir)
 {
-	int fd = accept4(LISTEN_FD, NULL, NULL, SOCK_CLOEXEC);
-	pid_t pid;
+	struct server s = { .config = *c, .dir = dir };
 
-	if (fd < 0)
-		return;
-	if (*running < PEER_SERVER_CONNECTIONS_MAX) {
-		c->fd = fd;
-		pid = fork();
-		if (pid == 0)
-			run_child(c, dir);
-		*running += pid > 0;
-	}
-	(void)close(fd);
-}
-
-static void
-accept_all(struct peer_server_config *c, int dir)
-{
-	unsigned running = 0;
-	int idle_ms = 0;
-
-	while (idle_ms < IDLE_MS) {
-		struct pollfd pfd[] = {
-			{ .fd = LISTEN_FD, .events = POLLIN },
-			{ .fd = MESSAGE_FD },
-		};
-		int n = poll(pfd, ARRAY_LEN(pfd), LOOK_MS);
-
-		while (running > 0 && waitpid(-1, NULL, WNOHANG) > 0)
-			running--;
-		/* The daemon has ended, or has a new identity. */
-		if (pfd[1].revents != 0)
-			return;
-		if (n > 0)
-			accept_one(c, dir, &running);
-		idle_ms = n > 0 || running > 0 ? 0 : idle_ms + LOOK_MS;
-	}
+	forking_run(&(struct forking){
+		.listen_fd = LISTEN_FD,
+		.stop_fd = MESSAGE_FD,
+		.idle_ms = IDLE_MS,
+		.rule = { .name = "the port for images and exec",
+			  .places = 256,
+			  .share = 128,
+			  .deadline_ms = 5000,
+			  .yield_ms = 2000 },
+		.known_max = PEER_SERVER_CONNECTIONS_MAX,
+		.serve = serve,
+		.ctx = &s,
+	});
 }
 
 /* ---- start ----------------------------------------------------------- */

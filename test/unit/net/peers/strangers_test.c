@@ -282,7 +282,7 @@ T(unfinished_handshakes_time_out_and_block_nobody)
 	}
 	EQ(open, 0);
 	EQ(p.a.downs + p.b.downs, 0);
-	EQ(p.b.peers->unknown_count, 0);
+	EQ(p.b.peers->door.count, 0);
 	EQ(p.b.peers->inbound_count, 2);
 	pair_close(&p);
 }
@@ -296,9 +296,9 @@ T(unknown_connections_per_address_are_limited)
 	pair_link(&p);
 	for (size_t i = 0; i < ARRAY_LEN(fds); i++)
 		fds[i] = connect_to(p.b.addr);
-	UNTIL(p.b.peers->unknown_count == UNKNOWN_PER_ADDRESS_MAX);
+	UNTIL(p.b.peers->door.count == UNKNOWN_PER_ADDRESS_MAX);
 	run_for(100);
-	EQ(p.b.peers->unknown_count, UNKNOWN_PER_ADDRESS_MAX);
+	EQ(p.b.peers->door.count, UNKNOWN_PER_ADDRESS_MAX);
 	for (size_t i = 0; i < ARRAY_LEN(fds); i++)
 		closed += is_closed(fds[i]);
 	EQ(closed, 10);
@@ -306,7 +306,7 @@ T(unknown_connections_per_address_are_limited)
 	UNTIL(p.b.messages == 1); /* established links are not affected */
 	for (size_t i = 0; i < ARRAY_LEN(fds); i++)
 		close(fds[i]);
-	UNTIL(p.b.peers->unknown_count == 0);
+	UNTIL(p.b.peers->door.count == 0);
 	pair_link(&p);
 	pair_close(&p);
 }

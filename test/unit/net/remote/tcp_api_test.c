@@ -66,7 +66,7 @@ echo(int listener)
 		_exit(1);
 	if (fork() == 0) {
 		close(ends[1]);
-		_exit(tcp_api_answer(&f, client, ends[0], &e) < 0);
+		_exit(tcp_api_answer(&f, client, ends[0], NULL, &e) < 0);
 	}
 	close(ends[0]);
 	close(client);
