@@ -12,6 +12,7 @@
 #include "core/api/control_impl.h"
 #include "core/manager/scheduler/image_gc.h"
 #include "core/codec/fields.h"
+#include "core/codec/strings.h"
 #include "core/model/log_limits.h"
 #include "core/model/naming.h"
 
@@ -23,12 +24,19 @@
 #define HEARTBEAT_PERIOD_NS (5 * NS_PER_S)
 #define CERT_EXPIRY_NS (2160 * 3600 * NS_PER_S)
 #define CERT_EXPIRY_MIN_NS (3600 * NS_PER_S)
-#define DEFAULT_POOL "10.0.0.0/8"
 #define SUBNET_SIZE 24
 #define SUBNET_SIZE_MAX 29
 #define DATA_PATH_PORT_MIN 1024
 #define DATA_PATH_PORT_MAX 49151
 #define POOLS_MAX 64
+
+/*
+ * Compose files, providers and other cluster software rarely use the first
+ * range. The second is for hosts that have a route to all of 10.0.0.0/8. The
+ * last is used only when the others are full.
+ */
+static const char *const default_pools[] = { "10.56.0.0/14", "172.27.0.0/16",
+					     "10.0.0.0/8" };
 
 /* ---- the cluster's settings --------------------------------------------- */
 
@@ -316,12 +324,10 @@ put_cluster(struct control *c, const struct init *i,
 	o->subnet_size = i->subnet_size ? i->subnet_size : SUBNET_SIZE;
 	o->data_path_port =
 		i->data_path_port ? i->data_path_port : DATA_PATH_PORT;
-	o->default_addr_pool.count = i->pools.count ? i->pools.count : 1;
-	o->default_addr_pool.v =
-		arena_array(a, o->default_addr_pool.count, sizeof(char *));
-	o->default_addr_pool.v[0] = DEFAULT_POOL;
-	for (uint32_t k = 0; k < i->pools.count; k++)
-		o->default_addr_pool.v[k] = arena_strdup(a, i->pools.v[k]);
+	o->default_addr_pool = strings_copy(&i->pools, a);
+	for (size_t k = 0; i->pools.count == 0 && k < ARRAY_LEN(default_pools);
+	     k++)
+		strings_add(&o->default_addr_pool, a, default_pools[k]);
 	put_keys(o, i, start);
 	tx_put(&c->ret->tx, o, TX_ABSENT);
 }

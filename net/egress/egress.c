@@ -127,8 +127,8 @@ use_route(void *ctx, const struct route *r)
 	struct used *u = ctx;
 	struct subnet s;
 
-	if (!subnet_from_net(&r->to, &s) || r->table || r->type)
-		return true; /* only unicast routes of the main table */
+	if (!route_takes_addresses(r) || !subnet_from_net(&r->to, &s))
+		return true;
 	/* Ignore the default route and its halves (used by VPNs): they overlap
 	 * everything. */
 	if (s.bits <= 1 || r->link == u->own_link)

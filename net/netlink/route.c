@@ -235,6 +235,16 @@ put_question(struct nl_request *q, const struct ip *to, unsigned flags)
 	nl_put_ip(q, RTA_DST, to);
 }
 
+/* VPNs keep their routes in tables of their own. Tailscale has one there for
+ * each peer, which would crowd out the subnets. */
+bool
+route_takes_addresses(const struct route *r)
+{
+	return r->type == 0 && ip_is_v4(&r->to.ip) &&
+	       r->to.bits >= NL_V4_BITS &&
+	       (r->table == 0 || r->to.bits < NL_V4_BITS + 32);
+}
+
 void
 route_get_request(struct nl_request *q, const struct ip *to)
 {

@@ -41,6 +41,9 @@ int route_delete(struct nl *nl, const struct route *r, struct err *e);
  */
 int route_each(struct nl *nl, bool (*each)(void *ctx, const struct route *r),
 	       void *ctx, struct err *e);
+/* Returns whether the route leads to IPv4 addresses that containers must not
+ * have. Pure. */
+bool route_takes_addresses(const struct route *r);
 /* Parses a kernel message. Returns false if it is not an IP route. Pure. */
 bool route_from_message(const struct nlmsghdr *h, struct route *ret);
 

@@ -119,8 +119,7 @@ keep_route(void *ctx, const struct route *r)
 	struct listing *k = ctx;
 	const struct link_brief *l = link_of(k, r->link);
 
-	if (r->table == 0 && r->type == 0 && ip_is_v4(&r->to.ip) &&
-	    r->to.bits >= NL_V4_BITS && (l == NULL || !l->loopback))
+	if (route_takes_addresses(r) && (l == NULL || !l->loopback))
 		keep_used(k, &r->to);
 	return true;
 }

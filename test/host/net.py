@@ -24,7 +24,7 @@ CLONE_NEWNET = 0x40000000
 CLIENT = NET + "254"  # address of this namespace, as the hosts see it
 SCTP = 132
 # prefixes that a client's address must not have
-MIXED = ("10.0.", "10.207.", "172.", "127.")
+MIXED = ("10.0.", "10.56.", "10.207.", "172.", "127.")
 TICK = 0.01
 
 

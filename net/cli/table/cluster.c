@@ -72,7 +72,7 @@ static const struct flag init_flags[] = {
 	SETTING_FLAGS,
 	TYPED("default-addr-pool", 0, FLAG_LIST, "ipNetSlice",
 	      "Address range from which networks get their subnets (default "
-	      "10.0.0.0/8)",
+	      "10.56.0.0/14, 172.27.0.0/16, 10.0.0.0/8)",
 	      pools_check),
 	{ "default-addr-pool-mask-length", 0, FLAG_U64, "uint32", "24",
 	  "Prefix length of these subnets, in bits", 0, u32_check },

@@ -452,10 +452,10 @@ def only_published(c):
     asked = [(net.ns_of(h), t) for h in c.hosts for t in who] + \
         [(s.ns, t) for s in spy for t in who]
     for h in c.hosts:
-        run("ip", "route", "add", "10.0.0.0/24", "via", h.ip)
+        run("ip", "route", "add", "10.56.0.0/18", "via", h.ip)
         wrong = unpublished([(None, t) for t in who] +
                             (asked if h is m else []))
-        run("ip", "route", "del", "10.0.0.0/24")
+        run("ip", "route", "del", "10.56.0.0/18")
         check(not wrong, f"port 80 is reached: {wrong}")
     for t in who:
         check(not forged.is_heard_raw(t, "ingress", *spy),

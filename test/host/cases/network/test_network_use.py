@@ -282,7 +282,8 @@ def hosts_own_links(c):
     m, h = c.hosts[0], c.hosts[2]
     h.inside("sh", "-c", "ip link add own type bridge && ip link set own up &&"
              # reported before the next one
-             " ip addr add 10.0.2.1/24 dev own &&"
+             " ip addr add 10.56.65.1/24 dev own &&"
+             " ip route add 10.56.66.0/24 dev own table 52 &&"
              " ip addr add 10.99.5.1/24 dev own")
 
     def refused():
@@ -298,7 +299,7 @@ def hosts_own_links(c):
     for i in range(4):
         overlay(m, f"n{i}")
         subnet = subnet_of(m, f"n{i}")
-        check(not subnet.startswith("10.0.2."), subnet)
+        check(not subnet.startswith(("10.56.65.", "10.56.66.")), subnet)
     for i in range(4):
         m.swarm("network", "rm", f"n{i}")
     h.inside("ip", "link", "del", "own")

@@ -94,7 +94,8 @@ T(init_makes_a_cluster_with_dockers_defaults)
 		  "\"TaskDefaults\":{},"
 		  "\"EncryptionConfig\":{\"AutoLockManagers\":false}}" },
 		{ "GET", "/swarm", NULL, 200,
-		  "\"DefaultAddrPool\":[\"10.0.0.0/8\"],\"SubnetSize\":24,"
+		  "\"DefaultAddrPool\":[\"10.56.0.0/14\",\"172.27.0.0/16\","
+		  "\"10.0.0.0/8\"],\"SubnetSize\":24,"
 		  "\"DataPathPort\":4789,\"JoinTokens\":" },
 		{ "GET", "/info", NULL, 200,
 		  "\"NodeAddr\":\"10.0.0.1\",\"LocalNodeState\":\"active\","
