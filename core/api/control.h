@@ -71,6 +71,7 @@ struct control_env {
 	const char *local_state; /* "pending", "locked", ...; NULL: inactive */
 	const char *node_addr;
 	const char *trouble; /* one sentence, or NULL */
+	bool path_untested;  /* it is behind NAT, and trouble may follow */
 	const struct control_manager *managers;
 	size_t manager_count;
 	const struct control_secrets *secrets;

@@ -92,6 +92,14 @@ write_cluster_info(const struct cluster *cluster, struct arena *a,
 }
 
 static void
+put_trouble(const struct control_env *env, struct json *w)
+{
+	json_put_str(w, "Error", str_or(env->trouble, ""));
+	if (env->path_untested)
+		json_put_bool(w, "DataPathUntested", true);
+}
+
+static void
 put_managers(struct control *c, struct json *w)
 {
 	const struct state *s = c->env->state;
@@ -183,7 +191,7 @@ put_member(struct control *c, struct json *w)
 	json_put_str(w, "LocalNodeState",
 		     self ? str_or(c->env->local_state, "active") : "pending");
 	json_put_bool(w, "ControlAvailable", self != NULL);
-	json_put_str(w, "Error", str_or(c->env->trouble, ""));
+	put_trouble(c->env, w);
 	put_managers(c, w);
 	json_put_u64(w, "Nodes", state_count(s, OBJECT_NODE));
 	json_put_u64(w, "Managers", count_managers(s));
@@ -231,7 +239,7 @@ put_swarm(struct control *c, struct json *w)
 		json_put_str(w, "LocalNodeState",
 			     str_or(env->local_state, "inactive"));
 		json_put_bool(w, "ControlAvailable", false);
-		json_put_str(w, "Error", str_or(env->trouble, ""));
+		put_trouble(env, w);
 		put_known_managers(env, w);
 	}
 	json_close(w, '}');

@@ -248,6 +248,10 @@ inbox_add_network(struct inbox *in, const struct network_progress *progress)
 					progress->failed_count *
 						sizeof(*progress->codes));
 	}
+	if (progress->cut_count > 0)
+		copy->cut =
+			arena_dup(&w->arena, progress->cut,
+				  progress->cut_count * sizeof(*progress->cut));
 	w->ev.network = copy;
 }
 

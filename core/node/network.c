@@ -133,6 +133,8 @@ network_report(struct node *n, const struct network_progress *progress)
 	of_view.generation -= n->network.base;
 	check(of_view.generation <= view_generation(n->network.view));
 	n->network.kernel_generation = of_view.generation;
+	n->network.paths_tested = progress->tested;
+	view_cut(n->network.view, progress->cut, progress->cut_count);
 	agent_plugged(n->agent, &of_view, n->now);
 	work_drain(n);
 	session_applied(n, of_view.generation);
@@ -149,7 +151,7 @@ network_end(struct node *n)
 					 : 0) +
 		1;
 	w->generation = n->network.base;
-	n->network.names_owed = false;
+	n->network.names_owed = n->network.paths_tested = false;
 	effect_add(n, EFFECT_NAMES)->names = names_new(NULL, 0, NULL, NULL, 0);
 	effect_add(n, EFFECT_NETWORK)->network = w;
 }

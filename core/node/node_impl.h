@@ -539,6 +539,12 @@ struct strings describe_used_subnets(struct node *n); /* valid for this step */
 /* The node's addresses changed: reports the consequences to the managers. */
 void describe_addresses(struct node *n);
 
+/* data_path.c */
+/* Returns true while a host behind NAT has not tested its data path. */
+bool data_path_is_untested(const struct node *n);
+/* Returns why overlay networks do not reach other nodes, or NULL. */
+const char *data_path_trouble(const struct node *n, struct arena *a);
+
 /* network.c */
 /* Returns the generation that includes all changes to the view so far. */
 uint64_t network_generation(const struct node *n);

@@ -119,6 +119,7 @@ struct node_network {
 	uint64_t base;	   /* sum of the generations of earlier views */
 	/* Generation of this view that the kernel has. */
 	uint64_t kernel_generation;
+	bool paths_tested;  /* see struct network_progress */
 	bool names_owed;    /* DNS names follow in the next step */
 	uint64_t esp_order; /* pending order for IPsec keys; 0: none */
 };

@@ -11,6 +11,7 @@
 #include "core/base/mem.h"
 #include "core/base/sorted.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/model/naming.h"
 #include "core/overlay/view_impl.h"
 
@@ -308,8 +309,10 @@ view_doubts(const struct view *v, const char *node_id)
 {
 	size_t at = doubt_place(v, node_id);
 
-	return is_doubted_at(v, at, node_id) ? v->doubted[at].doubt
-					     : DOUBT_NONE;
+	if (!is_doubted_at(v, at, node_id))
+		return DOUBT_NONE;
+	return v->doubted[at].doubt != DOUBT_NONE ? v->doubted[at].doubt
+						  : DOUBT_SILENT;
 }
 
 static void
@@ -319,7 +322,8 @@ doubt_insert(struct view *v, size_t at, const char *node_id)
 			      sizeof(*v->doubted));
 	memmove(v->doubted + at + 1, v->doubted + at,
 		(v->doubted_count - at) * sizeof(*v->doubted));
-	v->doubted[at].node_id = mem_strdup(node_id);
+	v->doubted[at] =
+		(struct view_doubted){ .node_id = mem_strdup(node_id) };
 	v->doubted_count++;
 }
 
@@ -344,24 +348,85 @@ has_task_of(const struct view *v, const char *node_id)
 
 /* Doubts concern the tasks of a node. Of nodes without any, there may be many
  * that come and go at once. */
+static void
+doubt_set(struct view *v, const char *node_id, enum doubt d, bool cut)
+{
+	size_t at = doubt_place(v, node_id);
+	enum doubt before = view_doubts(v, node_id), after;
+
+	if (before == DOUBT_NONE)
+		doubt_insert(v, at, node_id);
+	v->doubted[at].doubt = d;
+	v->doubted[at].cut = cut;
+	if (d == DOUBT_NONE && !cut)
+		doubt_drop(v, at);
+	after = view_doubts(v, node_id);
+	if (before == after || !has_task_of(v, node_id))
+		return;
+	view_change_all(v);
+	v->renamed = v->renamed || before == DOUBT_NONE || after == DOUBT_NONE;
+}
+
+static struct view_doubted
+doubt_get(const struct view *v, const char *node_id)
+{
+	size_t at = doubt_place(v, node_id);
+
+	return is_doubted_at(v, at, node_id) ? v->doubted[at]
+					     : (struct view_doubted){ 0 };
+}
+
 void
 view_doubt(struct view *v, const char *node_id, enum doubt d)
 {
-	size_t at = doubt_place(v, node_id);
-	enum doubt before = view_doubts(v, node_id);
+	doubt_set(v, node_id, d, doubt_get(v, node_id).cut);
+}
 
-	if (before == d)
-		return;
-	if (before == DOUBT_NONE)
-		doubt_insert(v, at, node_id);
-	if (d == DOUBT_NONE)
-		doubt_drop(v, at);
-	else
-		v->doubted[at].doubt = d;
-	if (!has_task_of(v, node_id))
-		return;
-	view_change_all(v);
-	v->renamed = v->renamed || before == DOUBT_NONE || d == DOUBT_NONE;
+/* Returns the ID of the node that has this load balancer, or NULL. */
+static const char *
+node_with(const struct view *v, const struct ip *balancer)
+{
+	for (size_t i = 0; i < v->count; i++) {
+		const struct view_item *x = v->items[i];
+
+		if (!x->gone && x->i.type == OBJECT_NODE && x->has_addr &&
+		    memcmp(&x->addr.ip, balancer, sizeof(*balancer)) == 0)
+			return x->i.id;
+	}
+	return NULL;
+}
+
+void
+view_cut(struct view *v, const struct ip *balancers, size_t count)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct strings cut = { 0 };
+
+	for (size_t i = 0; i < count; i++) {
+		const char *id = node_with(v, &balancers[i]);
+
+		if (id == NULL)
+			continue;
+		strings_add(&cut, &a, id);
+		doubt_set(v, id, doubt_get(v, id).doubt, true);
+	}
+	for (size_t i = v->doubted_count; i > 0; i--) {
+		const struct view_doubted *x = &v->doubted[i - 1];
+
+		if (x->cut && !strings_has(&cut, x->node_id))
+			doubt_set(v, arena_strdup(&a, x->node_id), x->doubt,
+				  false);
+	}
+}
+
+size_t
+view_cut_count(const struct view *v)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < v->doubted_count; i++)
+		count += v->doubted[i].doubt == DOUBT_NONE;
+	return count;
 }
 
 static bool

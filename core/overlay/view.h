@@ -46,6 +46,12 @@ void view_set(struct view *v, const struct view_settings *s);
  */
 enum doubt { DOUBT_NONE, DOUBT_SILENT, DOUBT_DEAD };
 void view_doubt(struct view *v, const char *node_id, enum doubt d);
+/* The data path does not work to the nodes whose load balancers have these
+ * addresses on the ingress network. They count as SILENT until the next call.
+ */
+void view_cut(struct view *v, const struct ip *balancers, size_t count);
+/* Returns how many of those nodes respond according to gossip. */
+size_t view_cut_count(const struct view *v);
 /* Returns true if the managers have sent an item about the node or a task on
  * it. */
 bool view_has_node(const struct view *v, const char *node_id);
@@ -118,6 +124,9 @@ struct network_progress {
 	uint32_t esp_epoch; /* see fact.h; 0: none yet */
 	/* lowest MTU of the routes to other nodes; 0: none yet */
 	uint32_t path_mtu;
+	const struct ip *cut; /* see view_cut() */
+	size_t cut_count;
+	bool tested; /* cut is known for all other nodes, and there are some */
 };
 
 /* A port of the routing mesh: this host answers, and forwards to the ingress

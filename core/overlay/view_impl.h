@@ -33,7 +33,8 @@ struct view_key {
 
 struct view_doubted {
 	char *node_id;
-	enum doubt doubt; /* never NONE */
+	enum doubt doubt; /* of gossip; NONE only if cut */
+	bool cut;
 };
 
 #define SWAPS_MAX 16

@@ -45,6 +45,9 @@ on_overlay_report(void *ctx, const struct overlay_report *r)
 		.failed_count = r->failed_count,
 		.esp_epoch = r->esp_epoch,
 		.path_mtu = r->path_mtu,
+		.cut = r->cut,
+		.cut_count = r->cut_count,
+		.tested = r->tested,
 	};
 	struct daemon *d = ctx;
 

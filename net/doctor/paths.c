@@ -32,6 +32,7 @@
 #include "net/netlink/batch.h"
 #include "net/netlink/neigh.h"
 #include "net/netlink/netns.h"
+#include "net/netlink/route.h"
 #include "exec/os/clock.h"
 
 #define ROUNDS 14 /* other nodes may start later */
@@ -89,6 +90,33 @@ inner_mac(uint64_t index, uint8_t ret[MAC_LEN])
 
 /* ---- the device ------------------------------------------------------ */
 
+/* Behind NAT the kernel chooses the source address, as for the overlay
+ * networks. Returns the device of the route to a peer, or -1. */
+static int
+find_behind_nat(struct paths *p)
+{
+	struct doctor_run *run = p->run;
+
+	for (uint32_t i = 0; i < run->order.peers.count; i++) {
+		char own[IP_TEXT_MAX];
+		struct route_way way;
+		struct err ignored;
+		struct ip to;
+
+		if (!ip_parse(str_or(run->order.peers.v[i].data_addr, ""),
+			      &to) ||
+		    !ip_is_v4(&to) ||
+		    route_get(run->host, &to, &way, &ignored) < 0)
+			continue;
+		ip_v4_format(ip_v4(&way.source), own);
+		doctor_found(run, FINDING_BEHIND_NAT, run->order.data_addr,
+			     own);
+		p->local = (struct ip){ 0 };
+		return way.link;
+	}
+	return -1;
+}
+
 /* Finds the largest packet that the underlay takes. Returns false after adding
  * a finding that says why it cannot. */
 static bool
@@ -105,12 +133,14 @@ find_underlay(struct paths *p)
 		doctor_found(run, FINDING_NO_DATA_ADDR, addr, NULL);
 		return false;
 	}
+	p->overhead = ip_is_v4(&p->local) ? OVERHEAD_V4 : OVERHEAD_V6;
 	link = addr_find(run->host, &p->local, &e);
+	if (link == -EADDRNOTAVAIL && ip_is_v4(&p->local))
+		link = find_behind_nat(p);
 	if (link < 0 || link_get_index(run->host, link, &l, &e) < 0) {
 		doctor_found(run, FINDING_NO_DATA_ADDR, addr, NULL);
 		return false;
 	}
-	p->overhead = ip_is_v4(&p->local) ? OVERHEAD_V4 : OVERHEAD_V6;
 	p->full = (uint32_t)min_u64(l.mtu, UNDERLAY_MAX);
 	if (p->full >= UNDERLAY_MIN)
 		return true;

@@ -53,6 +53,8 @@ let_go(struct space *x)
 	monitor_close(x->rules);
 	nl_close(x->nl);
 	nl_close(x->nf);
+	if (x->echo_fd >= 0)
+		close(x->echo_fd);
 	if (x->netns_fd >= 0)
 		close(x->netns_fd);
 	mem_free(x);
@@ -132,6 +134,7 @@ space_open(struct spaces *s, uint32_t vni, struct space **ret, struct err *e)
 			       SPACES_MAX);
 	x = mem_new(sizeof(*x));
 	x->vni = vni;
+	x->echo_fd = -1;
 	x->netns_fd = -1;
 	r = open_all(s, x, e);
 	if (r < 0) {

@@ -55,6 +55,7 @@ struct overlay {
 	struct spaces spaces;
 	struct resolvers resolvers;
 	struct underlay underlay;
+	struct echo echo;
 	uint64_t keep_ms; /* when lb_keep() is due */
 	struct rest rest;
 	/* doubt_ms: when to read again; 0: not planned */
@@ -345,7 +346,8 @@ report(struct overlay *o)
 	codes = mem_new_array(count + 1, sizeof(*codes));
 	reconciler_failures(o->r, failed, codes, count);
 	sum = sum_of(failed, codes, count);
-	if (generation != o->reported || sum != o->reported_failures ||
+	if (echo_conclude(&o->echo) || generation != o->reported ||
+	    sum != o->reported_failures ||
 	    o->spaces.esp.epoch != o->reported_epoch ||
 	    o->underlay.mtu != o->reported_mtu)
 		o->c.report(o->c.ctx, &(struct overlay_report){
@@ -355,6 +357,9 @@ report(struct overlay *o)
 					      .failed_count = count,
 					      .esp_epoch = o->spaces.esp.epoch,
 					      .path_mtu = o->underlay.mtu,
+					      .cut = o->echo.cut,
+					      .cut_count = o->echo.cut_count,
+					      .tested = o->echo.tested,
 				      });
 	o->reported = generation;
 	o->reported_failures = sum;
@@ -379,6 +384,8 @@ follow(struct overlay *o, const struct wanted *w)
 	const struct fact_changes changes = { w->put, w->put_count, w->gone,
 					      w->gone_count };
 
+	underlay_adapt(o->spaces.host, w->put, w->put_count);
+	echo_want(&o->echo, &changes, w->whole);
 	underlay_want(&o->underlay, w->put, w->put_count, w->whole);
 	if (w->whole)
 		reconciler_want(o->r, w->put, w->put_count, w->generation);
@@ -420,6 +427,7 @@ work(struct overlay *o)
 		else
 			carry_out(o, &step);
 	}
+	echo_step(&o->echo, &o->spaces, clock_mono_ms());
 	report(o);
 	pthread_mutex_lock(&o->mutex);
 	o->empty = o->spaces.count == 0 && !o->has_wanted;
@@ -505,6 +513,7 @@ wait_ms(const struct overlay *o)
 {
 	uint64_t at = reconciler_deadline(o->r), now = clock_mono_ms();
 
+	at = min_u64(at, o->echo.due_ms);
 	if (o->doubt_ms != 0 && o->doubt_ms < at)
 		at = o->doubt_ms;
 	if (o->c.lb == LB_IPVS && o->spaces.count > 0)
@@ -744,6 +753,7 @@ overlay_close(struct overlay *o)
 		spaces_fini(&o->spaces);
 		resolvers_fini(&o->resolvers);
 		underlay_fini(&o->underlay);
+		echo_fini(&o->echo);
 	}
 	esp_close(&o->spaces.esp);
 	wanted_free(&o->wanted);

@@ -34,6 +34,11 @@ struct overlay_report {
 	uint32_t esp_epoch; /* see overlay_esp_epoch() */
 	/* smallest MTU of the routes to other nodes; 0: unknown */
 	uint32_t path_mtu;
+	/* load balancers on the ingress network that do not answer */
+	const struct ip *cut;
+	size_t cut_count;
+	bool tested; /* there are other nodes, and each has answered or is cut
+		      */
 };
 
 struct overlay_config {

@@ -40,6 +40,7 @@ struct space_bridge {
 struct space {
 	uint32_t vni;
 	int netns_fd;
+	int echo_fd;	      /* socket of echo.c; negative: none */
 	struct nl *nl, *nf;   /* sockets in it: rtnetlink, netfilter */
 	int bridge, vxlan;    /* device indices in it; 0: does not exist */
 	uint8_t mac[MAC_LEN]; /* the bridge's */
@@ -88,6 +89,17 @@ struct underlay {
 	uint32_t mtu; /* smallest MTU of the routes there; 0: no nodes yet */
 	/* when a larger MTU takes effect; 0: none is pending */
 	uint64_t raise_ms;
+};
+
+/* The load balancers of the other nodes, and which of them answer. */
+struct echo {
+	struct echo_peer *v;
+	size_t count, cap;
+	uint64_t due_ms; /* of the next echo_step() */
+	/* set by echo_conclude(); see struct overlay_report */
+	struct ip *cut;
+	size_t cut_count;
+	bool tested;
 };
 
 struct spaces {
@@ -164,6 +176,20 @@ void underlay_want(struct underlay *u, const struct fact *facts, size_t count,
 		   bool whole);
 void underlay_measure(struct underlay *u, struct nl *host, uint64_t now_ms);
 void underlay_fini(struct underlay *u);
+/* Lets the kernel choose the source address of the SPACE facts among these if
+ * the host is behind NAT. */
+void underlay_adapt(struct nl *host, struct fact *facts, size_t count);
+
+/* ---- echo.c: tests the data path to other nodes ------------------------- */
+
+struct fact_changes;
+/* whole: c->put has all facts. */
+void echo_want(struct echo *p, const struct fact_changes *c, bool whole);
+/* Reads answers, and sends the requests that are due. */
+void echo_step(struct echo *p, struct spaces *s, uint64_t now_ms);
+/* Returns true if the result has changed. */
+bool echo_conclude(struct echo *p);
+void echo_fini(struct echo *p);
 
 /* ---- esp.c: the host's part of encrypted networks ------------------------ */
 

@@ -5,10 +5,12 @@
  * the same reason a larger MTU takes effect only after RAISE_MS: a route may be
  * missing for a moment.
  */
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/base/mem.h"
+#include "net/netlink/addr.h"
 #include "net/netlink/route.h"
 #include "net/overlay/overlay_impl.h"
 
@@ -70,6 +72,30 @@ underlay_measure(struct underlay *u, struct nl *host, uint64_t now_ms)
 	} else if (now_ms >= u->raise_ms) {
 		u->mtu = mtu;
 		u->raise_ms = 0;
+	}
+}
+
+/* The kernel sends nothing from an address that the host lacks. Encrypted
+ * networks keep it: their policies would not match packets from another one. */
+void
+underlay_adapt(struct nl *host, struct fact *facts, size_t count)
+{
+	struct ip asked = { 0 };
+	bool lacks = false;
+	struct err ignored;
+
+	for (size_t i = 0; i < count; i++) {
+		struct fact_value *v = &facts[i].value;
+
+		if (facts[i].key.kind != FACT_SPACE || !ip_is_v4(&v->vtep) ||
+		    (v->flags & FACT_ENCRYPTED) != 0)
+			continue;
+		if (by_bytes(&asked, &v->vtep) != 0)
+			lacks = addr_find(host, &v->vtep, &ignored) ==
+				-EADDRNOTAVAIL;
+		asked = v->vtep;
+		if (lacks)
+			v->vtep = (struct ip){ 0 };
 	}
 }
 

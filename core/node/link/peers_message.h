@@ -347,6 +347,7 @@ enum finding_kind {
 	FINDING_DISK_FULL,	   /* what: the directory; why: what is free */
 	FINDING_DISK_NEARLY_FULL,  /* the same */
 	FINDING_CGROUPS_READ_ONLY, /* what: the mount point */
+	FINDING_BEHIND_NAT, /* what: the outer address; why: the own one */
 	FINDING_KIND_COUNT,
 };
 

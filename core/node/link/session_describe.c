@@ -66,15 +66,16 @@ mtu_at(const struct node *n, const char *ip)
 	return 0;
 }
 
+/* Behind NAT no device has the address, and packets take the default route. */
 static uint64_t
 device_mtu(const struct node *n, const char *advertised)
 {
+	uint64_t mtu;
+
 	if (n->reach.data_addr[0] != '\0')
 		return mtu_at(n, n->reach.data_addr);
-	if (!str_empty(advertised))
-		return mtu_at(n, advertised);
-	return mtu_at(
-		n, str_or(n->reach.seen_ip, str_or(n->host.default_addr, "")));
+	mtu = mtu_at(n, str_or(advertised, n->reach.seen_ip));
+	return mtu != 0 ? mtu : mtu_at(n, str_or(n->host.default_addr, ""));
 }
 
 /* The route to another node may have a smaller MTU than the device. */

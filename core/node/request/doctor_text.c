@@ -201,6 +201,11 @@ static const struct sentence sentences[FINDING_KIND_COUNT] = {
 		"the data path address {1} of {0} is on none of its devices",
 		"Let it leave, and join again with --data-path-addr and one "
 		"of its addresses" },
+	[FINDING_BEHIND_NAT] = { DOCTOR_NOTE, "nat",
+		"{0} is behind NAT, with {1} outside and {2} inside: it cannot "
+		"take part in encrypted networks",
+		"To encrypt its traffic, connect the hosts by a tunnel such as "
+		"WireGuard" },
 	[FINDING_NO_PROBES] = { DOCTOR_PROBLEM, "vxlan",
 		"{0} cannot send and receive VXLAN packets: {2}",
 		"" },
@@ -259,7 +264,8 @@ say_finding(struct tell *t, const struct doctor_node *node,
 
 	if (repeats_a_problem(t->v, node, f))
 		return;
-	if (f->kind == FINDING_NO_ESP && any_encrypted(t->v))
+	if ((f->kind == FINDING_NO_ESP || f->kind == FINDING_BEHIND_NAT) &&
+	    any_encrypted(t->v))
 		level = DOCTOR_PROBLEM;
 	say(t, level, s->check, node, s->text, s->advice, f->what, f->why);
 }
@@ -530,7 +536,8 @@ static const struct sentence causes[CAUSE_COUNT] = {
 		"work between them",
 		"Allow UDP port {2} to {0} (with firewalld, there: "
 		"firewall-cmd --permanent --add-port={2}/udp && firewall-cmd "
-		"--reload); where the network between "
+		"--reload); forward it to a host behind NAT; where the "
+		"network between "
 		"them uses that port itself (as some hypervisors do), choose "
 		"another: swarm update --data-path-port" },
 	[CAUSE_CHECKSUM] = { DOCTOR_PROBLEM, "offload",
@@ -693,13 +700,14 @@ tell_pairs(struct tell *t)
 	};
 	const struct doctor_node *one = only_one(t->v);
 	bool seen[CAUSE_COUNT] = { false };
-	size_t examined = 0;
+	size_t examined = 0, unprobed = 0;
 	struct buf port = { 0 };
 
 	for (size_t i = 0; i < t->v->count; i++)
 		if (took_part(&t->v->nodes[i])) {
 			tell_peers(t, &t->v->nodes[i], seen);
 			examined++;
+			unprobed += !probed(&t->v->nodes[i]);
 		}
 	buf_printf(&port, "%llu", (unsigned long long)t->v->data_path_port);
 	if (one != NULL && !took_part(one))
@@ -713,6 +721,9 @@ tell_pairs(struct tell *t)
 		/* If no packet arrives, their maximum size is unknown. */
 		if (strcmp(fine[i].check, "mtu") == 0)
 			bad |= seen[CAUSE_NOTHING];
+		if (str_eq(fine[i].check, "mtu") ||
+		    str_eq(fine[i].check, "vxlan"))
+			bad |= unprobed > 0;
 		if (!bad)
 			say(t, DOCTOR_OK, fine[i].check, one,
 			    one != NULL ? fine[i].one : fine[i].all, "", NULL,

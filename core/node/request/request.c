@@ -99,6 +99,9 @@ request_env(struct node *n)
 	env.images = n->host.image_count;
 	env.node_addr = identity_host(n);
 	env.trouble = identity_trouble(n);
+	if (env.trouble == NULL)
+		env.trouble = data_path_trouble(n, &n->step.arena);
+	env.path_untested = data_path_is_untested(n);
 	if (n->phase == NODE_WORKER)
 		known_managers(n, &env);
 	if (n->phase == NODE_MANAGER && !n->member.joining &&

@@ -1,6 +1,7 @@
 /* cmd_swarm.c - swarm init, join, leave, update. */
 #include <errno.h>
 #include <string.h>
+#include <time.h>
 
 #include "core/base/str.h"
 #include "net/cli/cluster/cluster.h"
@@ -210,6 +211,23 @@ join_body(struct cli *cli, const struct parsed *p, const char **ret,
 	return rc;
 }
 
+/* A host behind NAT tests its data path first, which takes some seconds. */
+static int
+get_tested_info(struct cli *cli, json_t **ret, struct err *e)
+{
+	const int looks_max = 400;
+
+	for (int looks = 1;; looks++) {
+		int rc = cli_get(cli, "/info", ret, e);
+
+		if (rc != 0 || looks == looks_max ||
+		    !tree_bool(*ret, "Swarm.DataPathUntested"))
+			return rc;
+		json_decref(*ret);
+		(void)nanosleep(&(struct timespec){ 0, 25 * NS_PER_MS }, NULL);
+	}
+}
+
 int
 cmd_join(struct cli *cli, const struct parsed *p)
 {
@@ -227,7 +245,7 @@ cmd_join(struct cli *cli, const struct parsed *p)
 				 &answer, &e);
 	buf_fini(&answer);
 	if (rc == 0)
-		rc = cli_get(cli, "/info", &info, &e);
+		rc = get_tested_info(cli, &info, &e);
 	if (rc != 0)
 		return cli_fail_err(cli, &e);
 	fprintf(cli->out, "This node joined a swarm as a %s.\n",

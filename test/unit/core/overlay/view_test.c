@@ -302,6 +302,29 @@ T(silent_nodes_get_no_new_connections_and_dead_ones_none)
 	}
 }
 
+T(a_node_without_a_data_path_is_avoided_whatever_gossip_says)
+{
+	struct view *v = start();
+	struct ip balancer;
+
+	one_network(v);
+	node(v, "net", "node2", "10.0.1.3/24", "192.168.50.2");
+	node(v, "net", "node3", "10.0.1.4/24", "192.168.50.3");
+	service(v, "net", "web", "10.0.1.100", 0);
+	task(v, "net", "b", "node2", "web", "10.0.1.11/24", NET_TASK_UP);
+	task(v, "net", "c", "node3", "web", "10.0.1.12/24", NET_TASK_UP);
+	OK(ip_parse("10.0.1.3", &balancer));
+	view_cut(v, &balancer, 1);
+	view_doubt(v, "node2", DOUBT_DEAD);
+	EQ(view_cut_count(v), 0);
+	view_doubt(v, "node2", DOUBT_NONE);
+	EQ(view_cut_count(v), 1);
+	EQ_STR(weight(v, "10.0.1.11"), "w0");
+	view_cut(v, NULL, 0);
+	EQ_STR(weight(v, "10.0.1.11"), "w1");
+	view_free(v);
+}
+
 /* ---- the ingress network ------------------------------------------------ */
 
 T(published_ports_lead_to_the_ingress_namespace)
