@@ -318,6 +318,7 @@ on_init_exited(struct shim *s, int code)
 	(void)cgroup_kill(s->dir);
 	s->kill_ms = 0;
 	fs_closep(&s->init_pidfd);
+	shim_keep_dns(s, (int[]){ -1, -1 }); /* they keep the namespace */
 	shim_output_make_room(s);
 	s->drain_ms = clock_mono_ms() + DRAIN_MS;
 }
@@ -436,6 +437,12 @@ serve(struct shim *s, int conn, const struct shim_request *q, int *fds)
 	case SHIM_CLOSE_INPUT:
 		fs_closep(&s->stdin_fd);
 		shim_attach_answer(s, conn, "");
+		return;
+	case SHIM_KEEP_DNS:
+		shim_keep_dns(s, fds);
+		return;
+	case SHIM_GIVE_DNS:
+		shim_give_dns(s, conn);
 		return;
 	}
 	unreachable();
@@ -702,7 +709,7 @@ supervise(const char *dir, const struct net_hooks *net)
 	int r;
 
 	s.prepare_fd = s.init_pidfd = s.stdin_fd = s.fifo = s.api_fd = -1;
-	s.copy.fd = s.oom.fd = -1;
+	s.copy.fd = s.oom.fd = s.dns_fds[0] = s.dns_fds[1] = -1;
 	s.streams[0] = s.streams[1] = -1;
 	for (int i = 0; i < SHIM_CONNS_MAX; i++)
 		s.conns[i] = -1;

@@ -49,7 +49,8 @@ struct shim {
 	int signal_fd;
 	int lock_fd;
 	int conns[SHIM_CONNS_MAX];
-	int api_fd; /* see api_socket.h; -1: none */
+	int api_fd;	/* see api_socket.h; -1: none */
+	int dns_fds[2]; /* see kept_dns.h; -1: none */
 	struct shim_state state;
 	/* while preparing */
 	pid_t preparer;
@@ -85,6 +86,9 @@ void shim_send(struct shim *s, const struct shim_event *v);
 void shim_report_state(struct shim *s);
 void shim_report_oom(struct shim *s);
 void shim_greet(const struct shim *s, int conn); /* sends it to a new one */
+/* Takes fds in place of the previous DNS sockets. */
+void shim_keep_dns(struct shim *s, int fds[2]);
+void shim_give_dns(const struct shim *s, int conn);
 void shim_close_conn(struct shim *s, int *fd);
 
 /*

@@ -55,6 +55,8 @@ enum shim_verb {
 	/* The container reads the end of its input. The answer is
 	 * SHIM_ATTACHED: a request whose sender is gone may be lost. */
 	SHIM_CLOSE_INPUT,
+	SHIM_KEEP_DNS, /* with two descriptors; see kept_dns.h */
+	SHIM_GIVE_DNS, /* the answer is SHIM_DNS, with those or with none */
 };
 
 struct shim_request {
@@ -72,6 +74,7 @@ enum shim_event_type {
 	SHIM_PROBED,
 	SHIM_ATTACHED,
 	SHIM_OOM, /* a process was killed for memory; older daemons skip it */
+	SHIM_DNS,
 };
 
 struct shim_event {

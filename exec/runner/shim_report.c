@@ -72,3 +72,24 @@ shim_greet(const struct shim *s, int conn)
 	state_event(s, &v);
 	(void)send_to(s, conn, &v); /* reading finds a closed connection */
 }
+
+void
+shim_keep_dns(struct shim *s, int fds[2])
+{
+	for (int i = 0; i < 2; i++) {
+		fs_closep(&s->dns_fds[i]);
+		s->dns_fds[i] = fs_take(&fds[i]);
+	}
+}
+
+void
+shim_give_dns(const struct shim *s, int conn)
+{
+	struct shim_event v;
+
+	state_event(s, &v);
+	v.type = SHIM_DNS;
+	/* Without an answer, the daemon opens new sockets. */
+	(void)fd_send(conn, &v, SHIM_EVENT_HEAD, s->dns_fds,
+		      s->dns_fds[1] >= 0 ? 2 : 0);
+}

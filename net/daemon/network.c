@@ -10,6 +10,7 @@
 #include "core/codec/strings.h"
 #include "exec/os/fs.h"
 #include "exec/os/log.h"
+#include "exec/runner/kept_dns.h"
 #include "net/netlink/ethtool.h"
 #include "net/daemon/daemon.h"
 #include "exec/os/spawn.h"
@@ -69,6 +70,32 @@ on_resolver(void *ctx, const char *task_id, int udp, int tcp)
 	struct daemon *d = ctx;
 
 	dns_task(d->network->dns, task_id, udp, tcp);
+}
+
+static bool
+task_dir(const struct daemon *d, const char *task_id, char ret[PATH_MAX])
+{
+	struct err ignored;
+
+	return fs_path(ret, PATH_MAX, &ignored, "%s/tasks/%s", d->options.run,
+		       task_id) == 0;
+}
+
+static void
+keep_dns(void *ctx, const char *task_id, const int fds[2])
+{
+	char dir[PATH_MAX];
+
+	if (task_dir(ctx, task_id, dir))
+		kept_dns_put(dir, fds);
+}
+
+static bool
+kept_dns(void *ctx, const char *task_id, int ret_fds[2])
+{
+	char dir[PATH_MAX];
+
+	return task_dir(ctx, task_id, dir) && kept_dns_get(dir, ret_fds);
 }
 
 const struct strings *
@@ -237,6 +264,8 @@ network_open(struct daemon *d, struct err *e)
 		.bad_drivers = ethtool_bad_drivers,
 		.report = on_overlay_report,
 		.resolver = on_resolver,
+		.keep_dns = keep_dns,
+		.kept_dns = kept_dns,
 		.ctx = d,
 	};
 	const struct egress_watching watching = { .loop = d->loop,

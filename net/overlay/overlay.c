@@ -635,6 +635,8 @@ set_up(struct overlay *o)
 	snprintf(o->spaces.senders.table, sizeof(o->spaces.senders.table),
 		 "swarm_senders_%.13s", own + strspn(own, "-"));
 	o->resolvers.put = o->c.resolver;
+	o->resolvers.keep = o->c.keep_dns;
+	o->resolvers.kept = o->c.kept_dns;
 	o->resolvers.ctx = o->c.ctx;
 }
 

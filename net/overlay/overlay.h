@@ -56,6 +56,10 @@ struct overlay_config {
 	 * removed. Called from the overlay's thread.
 	 */
 	void (*resolver)(void *ctx, const char *task_id, int udp, int tcp);
+	/* Let those sockets outlive the daemon, and get them back from an
+	 * earlier one. Both may be NULL. */
+	void (*keep_dns)(void *ctx, const char *task_id, const int fds[2]);
+	bool (*kept_dns)(void *ctx, const char *task_id, int ret_fds[2]);
 	void *ctx;
 };
 

@@ -258,6 +258,8 @@ struct resolvers {
 	struct resolver *v;
 	size_t count, cap;
 	void (*put)(void *ctx, const char *task_id, int udp, int tcp);
+	void (*keep)(void *ctx, const char *task_id, const int fds[2]);
+	bool (*kept)(void *ctx, const char *task_id, int ret_fds[2]);
 	void *ctx;
 };
 struct nft;

@@ -4,7 +4,8 @@
  *
  * The DNS sockets use a port that is found at run time, so that the task can
  * use port 53 itself. Packets to 127.0.0.11:53 are translated to that port.
- * While no daemon is running, rejections are suppressed: a client without an
+ * While no daemon is running, queries wait in the sockets, which the shim
+ * keeps. Where no shim does, rejections are suppressed: a client without an
  * answer retries, and then reaches the next daemon.
  */
 #include <arpa/inet.h>
@@ -18,6 +19,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/sorted.h"
 #include "core/overlay/names.h"
@@ -45,6 +47,7 @@ struct sockets {
 	int udp, tcp;
 	uint16_t port;
 	uint64_t salt;
+	bool met_other; /* a port was in use */
 };
 
 static int
@@ -78,6 +81,7 @@ open_sockets(void *ctx, struct err *e)
 	int code = -EADDRINUSE;
 
 	for (unsigned i = 0; i < TRIES; i++) {
+		s->met_other = i > 0;
 		s->port =
 			(uint16_t)(PORT_FIRST +
 				   (s->salt + i * UINT64_C(1013)) % PORT_COUNT);
@@ -300,6 +304,29 @@ set_sysctls(int netns_fd, struct err *e)
 	return sysctl_set_in(netns_fd, "net/ipv4/ip_early_demux", "0", e);
 }
 
+/* The port that was in use may be that of the previous sockets, in which
+ * queries wait. */
+static void
+prefer_kept(const struct resolvers *r, const struct fact *f, struct sockets *s)
+{
+	struct sockaddr_in sa = { 0 };
+	socklen_t len = sizeof(sa);
+	int fds[2];
+
+	if (is_guest(f) || r->kept == NULL)
+		return;
+	if (!s->met_other || !r->kept(r->ctx, f->key.task, fds)) {
+		r->keep(r->ctx, f->key.task, (const int[]){ s->udp, s->tcp });
+		return;
+	}
+	close(s->udp);
+	close(s->tcp);
+	s->udp = fds[0];
+	s->tcp = fds[1];
+	check(getsockname(s->udp, (struct sockaddr *)&sa, &len) == 0);
+	s->port = ntohs(sa.sin_port);
+}
+
 int
 resolver_add(struct resolvers *r, const struct fact *f, struct err *e)
 {
@@ -313,6 +340,7 @@ resolver_add(struct resolvers *r, const struct fact *f, struct err *e)
 	if (code == 0)
 		code = netns_do(fd, open_sockets, &s, e);
 	if (code == 0) {
+		prefer_kept(r, f, &s);
 		if (!is_guest(f))
 			client_ports_make(fd);
 		code = put_rules(fd, s.port, is_guest(f), e);

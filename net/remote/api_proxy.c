@@ -2,14 +2,20 @@
 #include "net/remote/api_proxy.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <unistd.h>
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "exec/os/fs.h"
 #include "net/remote/peer_server.h"
 #include "net/tls/duplex.h"
 #include "net/http/blocking.h"
 #include "net/remote/peer_client.h"
+
+/* A daemon that restarts refuses connections for a moment. */
+#define AGAIN_MS 100
+#define AGAIN_MAX 30
 
 struct reached {
 	struct http_io io;
@@ -39,17 +45,33 @@ ask(struct reached *s, const struct api_proxy_order *o, struct err *e)
 				       status);
 }
 
+static int
+reach(struct reached *s, const struct api_proxy_order *o, struct err *e)
+{
+	const struct peer_address to = { o->node_id, o->addr, NULL };
+
+	for (int i = 0;; i++) {
+		int r = peer_client_open(&s->peer, &o->identity, &to,
+					 &s->io.stream, e);
+
+		if (r != -ECONNREFUSED || i == AGAIN_MAX)
+			return r;
+		fs_closep(&s->io.stream.fd);
+		peer_client_fini(&s->peer);
+		(void)poll(NULL, 0, AGAIN_MS);
+	}
+}
+
 int
 api_proxy(const struct api_proxy_order *o, int client_fd, struct err *e)
 {
-	const struct peer_address to = { o->node_id, o->addr, NULL };
 	struct reached *s = mem_new(sizeof(*s));
 	struct err ignored;
 	int r;
 
 	http_io_init(&s->io, (struct stream){ -1, -1, PEER_CONNECT_MS, NULL },
 		     HTTP_READS_ANSWERS);
-	r = peer_client_open(&s->peer, &o->identity, &to, &s->io.stream, e);
+	r = reach(s, o, e);
 	if (r == 0)
 		r = ask(s, o, e);
 	if (r == 0) {

@@ -32,13 +32,14 @@ connect_to(struct stream *s, const char *addr, struct err *e)
 	if (s->fd < 0 ||
 	    setsockopt(s->fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit)) ||
 	    connect(s->fd, (struct sockaddr *)&sa, len) < 0)
-		return err_set(e, -errno,
-			       "cannot connect to %s: %s: is TCP port %u open "
-			       "between the nodes?",
-			       addr,
-			       errno == EINPROGRESS ? "it does not answer"
-						    : strerror(errno),
-			       to.port);
+		return err_set(
+			e, -errno,
+			"cannot connect to %s: %s: does its daemon run, and "
+			"is TCP port %u open between the nodes?",
+			addr,
+			errno == EINPROGRESS ? "it does not answer"
+					     : strerror(errno),
+			to.port);
 	socket_options_patient(s->fd);
 	return 0;
 }

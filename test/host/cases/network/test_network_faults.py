@@ -215,8 +215,8 @@ def again(ns, name, tries=10):
 
 
 def names_meanwhile(c):
-    """DNS queries while the daemon is away are not refused, and the next
-    daemon answers them, by UDP and TCP."""
+    """DNS queries while the daemon is away wait, and the next daemon answers
+    them, by UDP and TCP. No client has to ask again."""
     m, _, h = c.hosts
     overlay(m, "web")
     m.create("--name", "cli", "--network", "web", "--constraint",
@@ -227,14 +227,30 @@ def names_meanwhile(c):
             net.socket_in(ns, seconds=40) as s:
         with c.unseen(h):
             h.kill()
-            asked = pool.submit(again, ns, "cli", 40)
-            opened = pool.submit(s.connect, ("127.0.0.11", 53))
+            asked = pool.submit(resolve, ns, "cli", 1, 40)
+            s.connect(("127.0.0.11", 53))
+            query = net.question("cli")
+            s.sendall(len(query).to_bytes(2, "big") + query)
             time.sleep(0.5)
-            check(not asked.done() and not opened.done(), "nobody is there")
+            check(not asked.done(), "nobody is there")
             h.start()
-        print(f"#      answered at try {asked.result()}")
-        opened.result()
+        check(asked.result(), "no answer by UDP")
+        check(s.recv(512), "no answer by TCP")
     c.wait_ready()
+
+
+@long
+def test_a_request_for_a_container_waits_for_its_daemon():
+    with Cluster(1, 1) as c, concurrent.futures.ThreadPoolExecutor() as pool:
+        m, w = c.hosts
+        m.create("--name", "who", "--constraint", f"node.hostname=={w.name}",
+                 "swarm/whoami")
+        task = net.tasks(c, "who", 1)[0]
+        w.stop()
+        copied = pool.submit(m.swarm, "cp", task.id + ":/etc/hostname", c.dir)
+        time.sleep(0.3)
+        w.start()
+        copied.result()
 
 
 # ---- a host dies ----
