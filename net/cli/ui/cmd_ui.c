@@ -13,6 +13,7 @@
 #include "net/cli/ui/ui.h"
 #include "net/socket/forking.h"
 #include "net/socket/listen.h"
+#include "exec/os/log.h"
 #include "exec/os/random.h"
 #include "exec/os/spawn.h"
 
@@ -132,6 +133,9 @@ visit(void *ctx, int fd, int door_fd)
 static void
 accept_all(struct ui *ui)
 {
+	/* Browsers open connections in advance, and leave some unused. */
+	if (!ui->is_public)
+		log_up_to(LOG_ERROR);
 	forking_run(&(struct forking){
 		.listen_fd = ui->fd,
 		.stop_fd = -1,
