@@ -33,7 +33,7 @@ TaskTemplate.LogDriver {"Name": "gelf", "Options": {
 TaskTemplate.LogDriver {"Name": "fluentd", "Options": {
     "fluentd-address": "127.0.0.1:5", "fluentd-async": "true",
     "fluentd-buffer-limit": "5", "fluentd-retry-wait": "1s",
-    "fluentd-max-retries": "1"}}
+    "fluentd-max-retries": "1", "fluentd-sub-second-precision": "true"}}
 TaskTemplate.Networks [{"Target": "NETWORK", "Aliases": ["a"],
     "DriverOpts": {"a": "b"}}]
 TaskTemplate.Placement {"Constraints": ["node.role==worker"], "MaxReplicas": 2,
@@ -121,8 +121,6 @@ syslog-tls- TaskTemplate.LogDriver {"Name": "syslog",
     "Options": {"syslog-tls-skip-verify": "true"}}
 fluentd-request-ack TaskTemplate.LogDriver {"Name": "fluentd",
     "Options": {"fluentd-request-ack": "true"}}
-fluentd-sub-second-precision TaskTemplate.LogDriver {"Name": "fluentd",
-    "Options": {"fluentd-sub-second-precision": "true"}}
 unknown TaskTemplate.Placement {"Constraints": ["node.nothing==1"]}
 10,000 Mode {"Replicated": {"Replicas": 10001}}
 """

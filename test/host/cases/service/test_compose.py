@@ -111,7 +111,7 @@ secrets: {key: {external: true}}
         lines = stack(n, n.dir, "config", ok=False).splitlines()
         check(len(lines) == 2 and "--" not in "".join(lines), lines)
         check_in("stack.yml:4: networks.lan: ", lines[0])
-        check_in("stack.yml:3: services.b: logging.driver: splunk", lines[1])
+        check_in("stack.yml:3: services.b: the log driver splunk", lines[1])
     finally:
         shutil.rmtree(n.dir)
 
