@@ -95,14 +95,17 @@ api_stream(struct daemon *d, const struct effect *f)
 		[STREAM_FRAMES] = HTTP_FRAME_STREAM,
 		[STREAM_RAW] = HTTP_RAW_STREAM,
 	};
+	bool fits = http_stream(d->http, f->request_id, types[f->stream],
+				f->body, f->body_len);
 
-	if (http_stream(d->http, f->request_id, types[f->stream], f->body,
-			f->body_len))
-		return;
 	if (f->stream != STREAM_JSON) {
-		inbox_add_id(&d->inbox, EVENT_STREAM_FULL, f->request_id);
+		if (http_is_behind(d->http, f->request_id, LOG_QUEUE_MAX))
+			inbox_add_id(&d->inbox, EVENT_STREAM_FULL,
+				     f->request_id);
 		return;
 	}
+	if (fits)
+		return;
 	/* A client that does not read events is disconnected. */
 	http_stream_end(d->http, f->request_id);
 	inbox_add_id(&d->inbox, EVENT_REQUEST_GONE, f->request_id);

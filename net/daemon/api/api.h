@@ -11,6 +11,9 @@
 #include "net/http/server.h"
 #include "exec/mount/volumes_api.h"
 
+/* Bytes of a log that are queued for a client that reads slowly. */
+#define LOG_QUEUE_MAX 524288
+
 int api_open(struct daemon *d, struct err *e);
 /* Ends the requests that are pending. Call it before children_fini(). */
 void api_stop(struct daemon *d);

@@ -77,14 +77,16 @@ static bool
 on_log_piece(void *ctx, const void *p, size_t len, bool ended)
 {
 	struct reader *s = ctx;
-	bool room = true;
+	bool room;
 
 	if ((s->request.id & REQUEST_REMOTE) != 0)
 		return remote_piece(s, p, len, ended);
 
 	if (len > 0)
-		room = http_stream(s->request.d->http, s->request.id, NULL, p,
-				   len);
+		(void)http_stream(s->request.d->http, s->request.id, NULL, p,
+				  len);
+	room = !http_is_behind(s->request.d->http, s->request.id,
+			       LOG_QUEUE_MAX);
 	if (ended) {
 		http_stream_end(s->request.d->http, s->request.id);
 		inbox_add_id(&s->request.d->inbox, EVENT_REQUEST_GONE,
