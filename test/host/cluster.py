@@ -382,6 +382,11 @@ class Cluster:
         for h in self.hosts:
             if os.path.exists(h.log_path):
                 print(f"---- {h.name} {h.ip} {h.id}\n{h.log()[-2500:]}")
+        print("---- processes")
+        for line in subprocess.getoutput(
+                "ps -eww -o pid,ppid,stat,etimes,wchan:24,args").splitlines():
+            if self.dir in line or "<defunct>" in line or "zap_pid" in line:
+                print(line[:200])
         keep = os.environ.get("KEEP_LOGS")
         if keep:
             os.makedirs(keep, exist_ok=True)
