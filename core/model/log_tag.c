@@ -17,7 +17,7 @@ short_id(const char *id, struct arena *a)
 {
 	const char *colon = strchr(id, ':'); /* sha256:... */
 
-	return arena_strndup(a, colon != NULL ? colon + 1 : id, 12);
+	return arena_printf(a, "%.12s", colon != NULL ? colon + 1 : id);
 }
 
 static void
