@@ -96,6 +96,14 @@ change_contents(const struct rebase *r, struct doc *d)
 		change(r, doc_get(&d->v[i], "file"));
 }
 
+static bool
+binds(const char *options, struct arena *a)
+{
+	const char *all = arena_printf(a, ",%s,", options);
+
+	return strstr(all, ",bind,") != NULL || strstr(all, ",rbind,") != NULL;
+}
+
 /* A volume with the mount option "bind" has a folder as its device. */
 static void
 change_devices(const struct rebase *r, struct doc *d)
@@ -106,7 +114,7 @@ change_devices(const struct rebase *r, struct doc *d)
 		struct doc *device = doc_get(options, "device");
 
 		if (o != NULL && o->kind == DOC_STRING &&
-		    strstr(o->text, "bind") != NULL && device != NULL &&
+		    binds(o->text, r->a) && device != NULL &&
 		    device->kind == DOC_STRING &&
 		    strstr(device->text, "{{") == NULL)
 			change(r, device);

@@ -237,10 +237,11 @@ T(files_are_included)
 		  { { "a.yml", "include: [d/b.yml]\n" },
 		    { "d/b.yml", "services: {b: {image: b}}\nvolumes:\n"
 				 "  v: {driver_opts: {o: bind, device: ./x}}\n"
-				 "  w: {driver_opts: {device: tmpfs}}\n" } },
+				 "  w: {driver_opts: {o: addr=bind9, "
+				 "device: \":/x\"}}\n" } },
 		  "{services:{b:{image:\"b\"}} volumes:{v:{driver_opts:"
 		  "{o:\"bind\" device:\"/home/x/d/x\"}} "
-		  "w:{driver_opts:{device:\"tmpfs\"}}}}",
+		  "w:{driver_opts:{o:\"addr=bind9\" device:\":/x\"}}}}",
 		  NULL },
 		{ "a map",
 		  { { "a.yml", "include:\n- path: [d/b.yml, c.yml]\n"
