@@ -59,7 +59,7 @@ struct log_mode log_driver_mode(const struct driver *d);
 
 /* ---- log_tag.c ----------------------------------------------------------- */
 
-/* What the template in the option tag can show. No string is NULL. */
+/* The values for the template in the option tag. No string is NULL. */
 struct log_tag_facts {
 	const char *id, *name, *image, *image_id, *hostname, *command;
 	const char *log_path;

@@ -124,9 +124,9 @@ oci_architecture(void)
 #endif
 }
 
-/* What a host runs besides its own architecture without a variant, the best
- * first, as in containerd. Higher variants of its own, such as amd64/v3, need
- * instructions that it may lack. */
+/* Platforms a host runs besides its own architecture without a variant, the
+ * best first, as in containerd. Higher variants of its own, such as amd64/v3,
+ * need instructions that it may lack. */
 static const struct {
 	const char *host, *architecture, *variant;
 } also_runs[] = {

@@ -82,7 +82,7 @@ struct registry_auth {
 };
 
 /* The body of POST /registries/trust, and of POST /auth, which tries it out.
- * What is absent stays as it is. */
+ * An absent field stays as it is. */
 struct registry_change {
 	struct registry_auth login;
 	int insecure, mirror; /* enum tristate */

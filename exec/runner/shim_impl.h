@@ -109,7 +109,7 @@ void shim_output_retry(struct shim *s);
 bool shim_output_is_late(const struct shim *s);
 /* The container has ended: lets the rest of its output wait in sockets. */
 void shim_output_make_room(struct shim *s);
-/* Passes on what needs no waiting, and closes. */
+/* Passes on the remaining output without waiting, and closes. */
 void shim_output_finish(struct shim *s);
 bool shim_output_ended(const struct shim *s);
 void shim_output_close(struct shim *s);

@@ -1,4 +1,4 @@
-/* shim_report.c - tells the daemons that are connected what has happened. */
+/* shim_report.c - sends the shim's events to the connected daemons. */
 #include <stdio.h>
 #include <string.h>
 

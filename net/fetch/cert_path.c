@@ -113,7 +113,7 @@ same_key(const br_x509_pkey *a, const br_x509_pkey *b)
 
 /* ---- one certificate ------------------------------------------------- */
 
-/* Those that are checked here, and those that limit nothing: key identifiers,
+/* Extensions that are checked here, or that limit nothing: key identifiers,
  * where to find revocations, and policies. All are 2.5.29.N. */
 static bool
 is_understood(struct bytes id)
@@ -126,7 +126,7 @@ is_understood(struct bytes id)
 	       memchr(known, id.p[2], sizeof(known)) != NULL;
 }
 
-/* What holds for all certificates of a path; what names c in a message. */
+/* The checks for every certificate of a path. Messages call c "what". */
 static int
 check_common(const struct cert_path *p, const struct der_cert *c,
 	     const char *what, struct err *e)

@@ -313,7 +313,8 @@ slot_start(struct work *k, struct slot *slot, const struct task *old,
 	k->busy += takes_turn;
 }
 
-/* A task of the fallback that has replaced the old one may be newer. */
+/* Returns the task that keeps the slot's turn, or NULL. It need not be the
+ * newest: a task of the fallback may have been added since. */
 static const struct task *
 turn_keeper(const struct work *k, const struct slot *slot)
 {

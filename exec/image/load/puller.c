@@ -42,7 +42,7 @@ list_layers(int dir, const struct image_index *index, struct arena *a,
 			ret->v[ret->count++] = index->layers.v[i].id;
 }
 
-/* What cannot be read comes from the registry. */
+/* A text that cannot be read comes from the registry. */
 static void
 add_text(int dir, const char *digest, struct arena *a, struct strings *ret)
 {
