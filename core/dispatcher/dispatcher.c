@@ -178,6 +178,7 @@ load_networks(struct dispatcher *d)
 		for (size_t i = 0; i < all.count; i++)
 			dispatcher_net_changed(d, t, NULL, all.v[i]);
 	}
+	d->sending = true; /* to no session */
 	dispatcher_net_sent(d);
 }
 

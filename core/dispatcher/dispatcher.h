@@ -45,9 +45,14 @@
 #define DISPATCHER_WORD_MAX 16
 #define DISPATCHER_DRAIN_MS 500	 /* a task drains no longer */
 #define DISPATCHER_DRAINS_MAX 64 /* at the same time */
-/* In clusters with more than PEERS_FEW nodes, lists of gossip peers are sent at
- * most once per PEERS_MS. */
+/*
+ * All workers learn of a node that joins: as a gossip peer, and as an item of
+ * the ingress network. With more than PEERS_FEW sessions, such changes are
+ * collected for PEERS_MS, or for PEERS_EACH_MS per session if that is longer.
+ * So the rate of these messages does not grow with the cluster.
+ */
 #define DISPATCHER_PEERS_MS 2000
+#define DISPATCHER_PEERS_EACH_MS 5
 #define DISPATCHER_PEERS_FEW 50
 
 struct dispatcher;

@@ -159,7 +159,9 @@ struct dispatcher {
 	struct arena out_arena;
 	struct map net_index; /* id -> net */
 	struct list nets, dirty;
-	bool sending; /* changes of networks are being sent */
+	uint64_t item_changes; /* counts them */
+	bool nets_due; /* the changes of networks may not wait any longer */
+	bool sending;  /* changes of networks are being sent */
 	struct drain drains[DISPATCHER_DRAINS_MAX];
 	uint64_t drain_next; /* number of the latest drain */
 	size_t drain_count;
@@ -182,6 +184,8 @@ void dispatcher_out_forget(struct worker *w); /* for a session that ended */
 void dispatcher_out_peer_changed(struct dispatcher *d,
 				 const struct node_object *before,
 				 const struct node_object *after);
+/* Plans the next messages about other nodes; see DISPATCHER_PEERS_MS. */
+void dispatcher_out_later(struct dispatcher *d);
 void dispatcher_out_tick(struct dispatcher *d, struct now now);
 /* The entry of a registry has changed; either may be NULL. */
 void dispatcher_out_trust(struct dispatcher *d,
@@ -203,7 +207,8 @@ void dispatcher_net_detach(struct dispatcher *d,
 void dispatcher_net_begin(struct dispatcher *d, struct worker *w);
 void dispatcher_net_begin_full(struct dispatcher *d, struct worker *w);
 void dispatcher_net_sum(const struct worker *w, struct assignment_sum *s);
-/* From the first call until the second one the changes are being sent. */
+/* From the first call until the second one the changes are being sent, if they
+ * are due. */
 void dispatcher_net_send(struct dispatcher *d, struct now now);
 void dispatcher_net_sent(struct dispatcher *d);
 bool dispatcher_net_pending(const struct worker *w);

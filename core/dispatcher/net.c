@@ -6,6 +6,8 @@
  *
  * The two versions differ only from a change of the tables until all messages
  * about it are made: see dispatcher_net_send() and dispatcher_net_sent().
+ * Changes of nodes without tasks may wait for that. A worker that needs all
+ * items meanwhile gets the ones that the others have.
  */
 #include <string.h>
 
@@ -164,6 +166,7 @@ slot_set(struct dispatcher *d, struct net *n, size_t at,
 		assignment_add(&n->now, now->hash);
 	if (s->was == NULL && now == NULL)
 		slot_remove(n, at);
+	d->item_changes++;
 	if (list_empty(&n->dirty))
 		list_append(&d->dirty, &n->dirty);
 }
@@ -215,11 +218,22 @@ has(const struct strings *s, const char *id)
 	return false;
 }
 
+/* No task depends on a node without tasks. A removed node is shut out at once.
+ */
+static bool
+may_wait(const struct dispatcher *d, enum object_type type,
+	 const struct object *after)
+{
+	return type == OBJECT_NODE && after != NULL &&
+	       state_tasks_of_node(d->state, after->id).count == 0;
+}
+
 void
 dispatcher_net_changed(struct dispatcher *d, enum object_type type,
 		       const void *before, const void *after)
 {
 	const struct object *o = after != NULL ? after : before;
+	uint64_t changes = d->item_changes;
 	struct strings was, is;
 	struct arena a;
 
@@ -233,6 +247,12 @@ dispatcher_net_changed(struct dispatcher *d, enum object_type type,
 		if (!has(&is, was.v[i]))
 			update_item(d, type, was.v[i], o, after, &a);
 	arena_fini(&a);
+	if (d->item_changes == changes)
+		return;
+	if (may_wait(d, type, after))
+		dispatcher_out_later(d);
+	else
+		d->nets_due = true;
 }
 
 /* ---- attachments of workers ---------------------------------------------- */
@@ -384,7 +404,10 @@ wake(struct dispatcher *d, struct net *n)
 void
 dispatcher_net_send(struct dispatcher *d, struct now now)
 {
-	if (d->sending || list_empty(&d->dirty))
+	if (d->sending || !d->nets_due)
+		return;
+	d->nets_due = false;
+	if (list_empty(&d->dirty))
 		return;
 	d->sending = true;
 	list_each (it, &d->dirty) {
@@ -420,6 +443,8 @@ mark_sent(struct net *n)
 void
 dispatcher_net_sent(struct dispatcher *d)
 {
+	if (!d->sending)
+		return;
 	list_each_safe (it, tmp, &d->dirty) {
 		struct net *n = container_of(it, struct net, dirty);
 
@@ -492,7 +517,9 @@ put_whole(struct part *p, struct worker_net *s)
 	const struct net *n = s->net;
 
 	for (; s->at < n->count && !is_full(p); s->at++)
-		put_step(p, NULL, n->slots[s->at].now);
+		put_step(p, NULL,
+			 p->d->sending ? n->slots[s->at].now
+				       : n->slots[s->at].was);
 	if (s->at < n->count)
 		return;
 	s->sent = true;

@@ -196,11 +196,20 @@ dispatcher_out_peer_changed(struct dispatcher *d,
 	memcpy(p->addr, is, sizeof(is));
 	p->seq = ++d->peers_seq;
 	drop_gone_peers(d);
-	if (d->peers_due_ms == NEVER)
-		d->peers_due_ms =
-			d->session_count <= DISPATCHER_PEERS_FEW
-				? 0
-				: d->peers_sent_ms + DISPATCHER_PEERS_MS;
+	dispatcher_out_later(d);
+}
+
+void
+dispatcher_out_later(struct dispatcher *d)
+{
+	uint64_t pause_ms =
+		max_u64(DISPATCHER_PEERS_MS,
+			DISPATCHER_PEERS_EACH_MS * d->session_count);
+
+	if (d->session_count <= DISPATCHER_PEERS_FEW)
+		d->peers_due_ms = 0;
+	else if (d->peers_due_ms == NEVER)
+		d->peers_due_ms = d->peers_sent_ms + pause_ms;
 }
 
 /* Managers read their peers from the tables; all other nodes get messages. */
@@ -211,6 +220,7 @@ dispatcher_out_tick(struct dispatcher *d, struct now now)
 		return;
 	d->peers_due_ms = NEVER;
 	d->peers_sent_ms = now.mono_ms;
+	d->nets_due = true;
 	for (size_t i = 0; i < d->count; i++) {
 		struct worker *w = d->heap[i];
 

@@ -75,6 +75,67 @@ T(attaching_sends_all_items_and_detaching_removes_them)
 	end();
 }
 
+static void
+add_crowd(size_t count)
+{
+	struct dispatcher_hello h = { .description = &description };
+
+	attach(1, 0); /* a pause begins with a message */
+	attach(1, 1);
+	tell();
+	for (size_t i = 0; i < count; i++) {
+		struct dispatcher_from f = { .node_id = text("x%d", i),
+					     .route = { CROWD_LINK + i },
+					     .call = 7 };
+
+		put(edit(OBJECT_NODE, f.node_id));
+		dispatcher_session(w.d, &f, &h, w.now);
+	}
+	tell();
+	reset();
+}
+
+T(with_many_sessions_nodes_without_tasks_are_sent_together)
+{
+	start_small();
+	add_crowd(1000 - WORKERS);
+	attach(1, 3);
+	attach(2, 2);
+	tell();
+	EQ(w.workers[1].items, 5); /* what worker 3 has of that network */
+	EQ(w.workers[2].gone, 1);
+	hang_up(&w.workers[3]);
+	w.workers[3].has_set = false;
+	pass(1000 * DISPATCHER_PEERS_EACH_MS - 1);
+	ask(&w.workers[3]);
+	tell();
+	EQ(w.workers[3].items, 5);
+	EQ(w.workers[0].assigns, 0);
+	EQ(dispatcher_deadline(w.d), w.now.mono_ms + 1);
+	pass(1);
+	tell();
+	EQ(w.workers[0].assigns, 1);
+	check_all();
+	end();
+}
+
+T(with_many_sessions_nothing_waits_that_concerns_a_task)
+{
+	start_small();
+	add_crowd(DISPATCHER_PEERS_FEW);
+	attach(1, 3);
+	put_task(2, 1, TASK_ASSIGNED, TASK_RUNNING, 2);
+	tell();
+	check_all();
+	attach(0, 3); /* it has a task */
+	tell();
+	check_all();
+	drop(OBJECT_NODE, w.workers[2].id);
+	tell();
+	check_all();
+	end();
+}
+
 T(a_session_with_all_items_gets_none_again)
 {
 	start_small();

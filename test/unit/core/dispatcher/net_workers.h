@@ -13,6 +13,7 @@
 
 #define WALL_START (INT64_C(1700000000) * NS_PER_S)
 #define WORKERS 4
+#define CROWD_LINK 1000000 /* and later ones: their messages are dropped */
 #define NETWORKS 3
 #define SET_MAX 40000
 
@@ -334,7 +335,8 @@ tell(void)
 	size_t count = 0;
 
 	while (dispatcher_next(w.d, w.now, &o)) {
-		take_out(&o);
+		if (o.route.link < CROWD_LINK)
+			take_out(&o);
 		OK(++count < 100000);
 	}
 	return count;
