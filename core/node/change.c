@@ -282,8 +282,10 @@ spread_changes(struct node *n, const struct changes *changes)
 		controllers_changed(n->controllers, changes, n->now);
 	n->changes.dirty = true;
 	for (size_t i = 0; i < changes->count; i++)
-		if (changes->v[i].type == OBJECT_NODE)
+		if (changes->v[i].type == OBJECT_NODE) {
 			n->roles.dirty = n->roles.replace_dirty = true;
+			n->peers.listed = false;
+		}
 	dispatch_changes(n, changes);
 	alive_changes(n, changes);
 	watch_changes(n, changes);

@@ -310,6 +310,7 @@ install(struct node *n, const struct raft_piece *piece)
 	store_state(n, &piece->members);
 	watch_reset(n);
 	alive_reset(n);
+	n->peers.listed = false;
 	n->changes.dirty = true;
 }
 

@@ -265,6 +265,11 @@ struct node_peers {
 	uint64_t next;
 	struct list managers; /* established links to managers */
 	struct list dials;
+	/* IDs of the nodes that are or were managers. A change of the table of
+	 * nodes clears listed. */
+	struct strings dialable;
+	struct arena dialable_arena;
+	bool listed;
 };
 
 /* Calls that wait for an answer: peers_rpc.c. */

@@ -336,13 +336,31 @@ doubt_drop(struct view *v, size_t at)
 		(v->doubted_count - at) * sizeof(*v->doubted));
 }
 
+/* Returns the index after the nodes that begin at that index. v is swept. */
+static size_t
+after_nodes(const struct view *v, size_t at)
+{
+	const char *network_id = v->items[at]->i.network_id;
+	struct view_item *const *rest = v->items + at;
+
+	return at +
+	       sorted_place(v->count - at, i,
+			    rest[i]->i.type == OBJECT_NODE &&
+				    str_eq(rest[i]->i.network_id, network_id));
+}
+
+/* Skips the items of nodes: the ingress network has the whole cluster. */
 static bool
 has_task_of(const struct view *v, const char *node_id)
 {
-	for (size_t i = 0; i < v->count; i++)
-		if (v->items[i]->i.type == OBJECT_TASK &&
-		    str_eq(v->items[i]->i.task->node_id, node_id))
+	for (size_t at = 0; at < v->count;) {
+		const struct net_item *i = &v->items[at]->i;
+
+		if (i->type == OBJECT_TASK && str_eq(i->task->node_id, node_id))
 			return true;
+		at = i->type == OBJECT_NODE && !v->unswept ? after_nodes(v, at)
+							   : at + 1;
+	}
 	return false;
 }
 

@@ -6,6 +6,7 @@
 #include "core/base/mem.h"
 #include "core/base/rand.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/node/node_impl.h"
 
 #define DIAL_FIRST_MS 50
@@ -110,25 +111,61 @@ hears_nobody(const struct node *n)
 	return list_empty(&n->peers.managers) && consensus_leader(n) == NULL;
 }
 
-void
-dial_tick(struct node *n)
+/* Each step looks at these nodes, and a cluster may have thousands of others.
+ */
+static void
+list_dialable(struct node *n)
 {
-	list_each (it, &n->peers.dials)
-		container_of(it, struct dial, link)->wanted = false;
-	if (n->phase != NODE_MANAGER || n->state == NULL)
-		return;
-	if (n->member.joining || hears_nobody(n))
-		dial_known(n);
+	struct node_peers *p = &n->peers;
+
+	arena_fini(&p->dialable_arena);
+	p->dialable = (struct strings){ 0 };
 	for (size_t i = 0; i < state_count(n->state, OBJECT_NODE); i++) {
 		const struct node_object *o =
 			state_at(n->state, OBJECT_NODE, i);
 
-		if ((is_other_manager(n, o) || is_lost_manager(n, o)) &&
-		    !peers_to(n, o->head.id))
-			dial(n, o->head.id, o->manager_addr);
-		else if (hears_nobody(n))
-			dial_anybody(n, o);
+		if (o->raft_id != 0 || !str_empty(o->manager_addr))
+			strings_add(&p->dialable, &p->dialable_arena,
+				    o->head.id);
 	}
+	p->listed = true;
+}
+
+/* o may be NULL. */
+static void
+dial_node(struct node *n, const struct node_object *o)
+{
+	if (o == NULL)
+		return;
+	if ((is_other_manager(n, o) || is_lost_manager(n, o)) &&
+	    !peers_to(n, o->head.id))
+		dial(n, o->head.id, o->manager_addr);
+	else if (hears_nobody(n))
+		dial_anybody(n, o);
+}
+
+void
+dial_tick(struct node *n)
+{
+	const struct strings *ids = &n->peers.dialable;
+
+	list_each (it, &n->peers.dials)
+		container_of(it, struct dial, link)->wanted = false;
+	if (n->phase != NODE_MANAGER || n->state == NULL) {
+		n->peers.listed = false;
+		return;
+	}
+	if (n->member.joining || hears_nobody(n))
+		dial_known(n);
+	if (hears_nobody(n)) {
+		for (size_t i = 0; i < state_count(n->state, OBJECT_NODE); i++)
+			dial_node(n, state_at(n->state, OBJECT_NODE, i));
+		return;
+	}
+	if (!n->peers.listed)
+		list_dialable(n);
+	for (uint32_t i = 0; i < ids->count; i++)
+		dial_node(n, state_get(n->state, OBJECT_NODE, ids->v[i]));
 }
 
 uint64_t
@@ -154,6 +191,7 @@ dial_init(struct node *n)
 void
 dial_fini(struct node *n)
 {
+	arena_fini(&n->peers.dialable_arena);
 	list_each_safe (it, tmp, &n->peers.dials) {
 		list_remove(it);
 		mem_free(container_of(it, struct dial, link));
