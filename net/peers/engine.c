@@ -1,5 +1,5 @@
 /*
- * engine.c - an established link: messages pass through the TLS engine, records
+ * engine.c - an established link: messages pass through the cipher, records
  * through the socket. Messages sent in one turn of the loop leave together, in
  * as few records and writes as possible. Each link may use a limited share of a
  * turn.
@@ -71,19 +71,15 @@ drop_first(struct link *l)
 	mem_free(o);
 }
 
-/* Fills the engine's next record with messages. Returns false if nothing was
- * written to it. */
-static bool
-fill_record(struct link *l)
+/* Moves messages to the data of a record, and returns its length. */
+static size_t
+fill_record(struct link *l, uint8_t *to)
 {
-	size_t room, n = 0;
-	uint8_t *to = br_ssl_engine_sendapp_buf(l->engine, &room);
+	size_t n = 0;
 
-	if (to == NULL || l->first == NULL)
-		return false;
-	while (n < room && l->first != NULL) {
+	while (n < CIPHER_DATA_MAX && l->first != NULL) {
 		struct out *o = l->first;
-		size_t some = min_u64(room - n, o->len - o->sent);
+		size_t some = min_u64(CIPHER_DATA_MAX - n, o->len - o->sent);
 
 		memcpy(to + n, o->bytes + o->sent, some);
 		n += some;
@@ -91,9 +87,7 @@ fill_record(struct link *l)
 		if (o->sent == o->len)
 			drop_first(l);
 	}
-	br_ssl_engine_sendapp_ack(l->engine, n);
-	br_ssl_engine_flush(l->engine, 0);
-	return true;
+	return n;
 }
 
 /* Writes encrypted records into the staging buffer and returns their length. */
@@ -101,21 +95,11 @@ static size_t
 seal(struct link *l)
 {
 	uint8_t *to = l->peers->out_stage;
-	size_t n = 0, len;
+	size_t n = 0, at = cipher_data_at(&l->cipher);
 
-	while (n + RECORD_OUT_LEN <= STAGE_LEN) {
-		const uint8_t *record =
-			br_ssl_engine_sendrec_buf(l->engine, &len);
-
-		if (record == NULL) {
-			if (!fill_record(l))
-				break;
-			continue;
-		}
-		memcpy(to + n, record, len);
-		br_ssl_engine_sendrec_ack(l->engine, len);
-		n += len;
-	}
+	while (l->first != NULL && n + CIPHER_RECORD_MAX <= STAGE_LEN)
+		n += cipher_seal(&l->cipher, to + n,
+				 fill_record(l, to + n + at));
 	return n;
 }
 
@@ -182,8 +166,7 @@ write_stage(struct link *l, size_t *written)
 static bool
 has_output(const struct link *l)
 {
-	return l->wire.len > 0 || l->first != NULL ||
-	       (br_ssl_engine_current_state(l->engine) & BR_SSL_SENDREC);
+	return l->wire.len > 0 || l->first != NULL;
 }
 
 static void
@@ -213,8 +196,10 @@ write_some(struct link *l)
 static void
 say_bye(struct link *l)
 {
+	uint8_t *record = l->peers->out_stage;
+
 	l->said_bye = true;
-	br_ssl_engine_close(l->engine);
+	buf_put(&l->wire, record, cipher_seal_end(&l->cipher, record));
 	write_some(l);
 	if (l->state != STATE_DEAD && !has_output(l))
 		/* the following read reports errors */
@@ -276,63 +261,28 @@ take_bytes(struct link *l, const uint8_t *p, size_t len)
 	}
 }
 
-void
-link_take(struct link *l)
-{
-	uint8_t *p;
-	size_t len;
-
-	while (l->state != STATE_DEAD &&
-	       (p = br_ssl_engine_recvapp_buf(l->engine, &len)) != NULL) {
-		take_bytes(l, p, len);
-		mem_wipe(p, len);
-		br_ssl_engine_recvapp_ack(l->engine, len);
-	}
-	if (l->in.body.len > 0 && l->in.body.len == l->in.len)
-		frames_fini(&l->in);
-}
-
+/* Decrypts until all input is consumed or the link is not up any more. */
 static void
-engine_closed(struct link *l)
-{
-	int code = br_ssl_engine_last_error(l->engine);
-
-	if (code == BR_ERR_OK)
-		link_fail(l, "the other end closed it");
-	else
-		link_fail(l, "TLS: %s", tls_error(code));
-}
-
-/* Passes records from the socket to the engine until all are consumed or the
- * link fails. */
-static void
-take_records(struct link *l, const uint8_t *p, size_t len)
+take_records(struct link *l, uint8_t *p, size_t len)
 {
 	while (len > 0 && l->state == STATE_UP) {
-		size_t room;
-		uint8_t *to = br_ssl_engine_recvrec_buf(l->engine, &room);
+		struct cipher_read r = cipher_read(&l->cipher, p, len);
 
-		if (to == NULL) {
-			/* An alert from our side must be sent first. */
-			write_some(l);
-			to = br_ssl_engine_recvrec_buf(l->engine, &room);
+		p += r.used;
+		len -= r.used;
+		if (r.len > 0) {
+			take_bytes(l, r.data, r.len);
+			mem_wipe(r.data, r.len);
 		}
-		if (l->state == STATE_DEAD)
-			return;
-		if (to == NULL) {
-			engine_closed(l);
-			return;
-		}
-		room = min_u64(room, len);
-		memcpy(to, p, room);
-		p += room;
-		len -= room;
-		br_ssl_engine_recvrec_ack(l->engine, room);
-		link_take(l);
+		if (r.ended && r.error == BR_ERR_OK)
+			link_fail(l, "the other end closed it");
+		else if (r.ended)
+			link_fail(l, "TLS: %s", tls_error(r.error));
 	}
-	if (l->state == STATE_UP &&
-	    br_ssl_engine_current_state(l->engine) == BR_SSL_CLOSED)
-		engine_closed(l);
+	/* An idle link keeps no buffers. */
+	(void)cipher_read(&l->cipher, p, 0);
+	if (l->in.body.len > 0 && l->in.body.len == l->in.len)
+		frames_fini(&l->in);
 }
 
 /* Reads once. Returns true if there may be more. */

@@ -40,8 +40,7 @@ br_ssl_engine_context *
 handshake_engine_new(struct shake *s)
 {
 	size_t len = context_size(s->client);
-	size_t out = s->client ? RECORD_OUT_LEN : RECORD_OUT_INBOUND_LEN;
-	uint8_t *p = mem_new(len + RECORD_IN_LEN + out);
+	uint8_t *p = mem_new(len + RECORD_IN_LEN + RECORD_OUT_LEN);
 	br_ssl_engine_context *e = (br_ssl_engine_context *)p;
 	bool started;
 
@@ -51,7 +50,7 @@ handshake_engine_new(struct shake *s)
 		br_ssl_server_zero((br_ssl_server_context *)e);
 	suites_set(e);
 	br_ssl_engine_set_buffers_bidi(e, p + len, RECORD_IN_LEN,
-				       p + len + RECORD_IN_LEN, out);
+				       p + len + RECORD_IN_LEN, RECORD_OUT_LEN);
 	suites_seed(e);
 	if (s->client)
 		started = start_client(s, (br_ssl_client_context *)e);
@@ -62,26 +61,10 @@ handshake_engine_new(struct shake *s)
 }
 
 void
-handshake_engine_settle(struct shake *s)
-{
-	br_ssl_engine_set_x509(s->engine, NULL);
-	if (s->client) {
-		br_ssl_client_context *cc = (br_ssl_client_context *)s->engine;
-
-		br_ssl_client_set_client_certificate(cc, NULL);
-	} else {
-		br_ssl_server_context *sc = (br_ssl_server_context *)s->engine;
-
-		br_ssl_server_set_policy(sc, NULL);
-		br_ssl_server_set_trust_anchor_names(sc, NULL, 0);
-	}
-}
-
-void
 engine_free(br_ssl_engine_context *e)
 {
 	/* Wipe the session's keys. The buffers behind them held only
-	 * messages. */
+	 * the handshake. */
 	if (e != NULL)
 		explicit_bzero(e, sizeof(*e));
 	mem_free(e);

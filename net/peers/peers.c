@@ -191,7 +191,7 @@ link_free(struct link *l)
 	/* Not earlier: the receiver of a message may still be reading from
 	 * it. */
 	frames_fini(&l->in);
-	engine_free(l->engine);
+	cipher_fini(&l->cipher);
 	mem_free(l->who);
 	mem_free(l->err);
 	mem_free(l);
@@ -295,14 +295,13 @@ link_established(struct link *l, struct shake *s)
 {
 	struct peers *p = l->peers;
 
-	check(s->code == 0 && l->fd < 0 && l->engine == NULL);
+	check(s->code == 0 && l->fd < 0);
 	link_move(l, STATE_UP);
 	make_stages(p);
 	l->shake = NULL;
 	l->fd = s->fd;
-	l->engine = s->engine;
+	cipher_init(&l->cipher, s->engine);
 	s->fd = -1;
-	s->engine = NULL;
 	l->anonymous = s->peer.trust == TLS_ANONYMOUS;
 	if (l->anonymous) {
 		l->in.max = ANONYMOUS_MESSAGE_MAX;
@@ -312,8 +311,6 @@ link_established(struct link *l, struct shake *s)
 		link_known(l);
 	}
 	report_up(l, &s->peer);
-	if (l->state == STATE_UP)
-		link_take(l);
 	if (l->state == STATE_DEAD)
 		return;
 	ev_io_set(&l->io, l->fd, EV_READ);

@@ -22,6 +22,7 @@
 #include "net/socket/address.h"
 #include "net/socket/door.h"
 #include "net/socket/resolve.h"
+#include "net/peers/cipher.h"
 #include "net/peers/frames.h"
 #include "net/peers/peers.h"
 #include "net/tls/chain.h"
@@ -53,14 +54,9 @@
  * in the node, and a message may be a single byte. */
 #define TURN_MESSAGES_MAX 32768
 
-/*
- * TLS records between nodes hold at most 2 KiB. A client can announce its
- * smaller input buffer, a server cannot, so both use the same size. Inbound
- * links mostly belong to idle workers and get an even smaller output buffer.
- */
-#define RECORD_IN_LEN (2048 + 325)
-#define RECORD_OUT_LEN (2048 + 85)
-#define RECORD_OUT_INBOUND_LEN (1024 + 85)
+/* The buffers of a handshake. A client announces the size of its records. */
+#define RECORD_IN_LEN (CIPHER_DATA_MAX + 325)
+#define RECORD_OUT_LEN CIPHER_RECORD_MAX
 
 enum link_state {
 	STATE_RESOLVES = 1,
@@ -87,17 +83,17 @@ struct link {
 	uint64_t id;
 	enum link_state state;
 	bool inbound, reported, refused, anonymous;
-	bool said_bye; /* in CLOSES: everything is sent, close_notify too */
+	bool said_bye; /* in CLOSES: all messages and close_notify are sealed */
 	int fd;
 	ev_io io;
 	ev_timer timer;
 	ev_tstamp closes_until;
 	struct ip ip;
-	char *who;	     /* address or node, for error messages */
-	char *err;	     /* why the link died */
-	struct dial *dial;   /* until the handshake starts */
-	struct shake *shake; /* in SHAKES */
-	br_ssl_engine_context *engine;
+	char *who;	      /* address or node, for error messages */
+	char *err;	      /* why the link died */
+	struct dial *dial;    /* until the handshake starts */
+	struct shake *shake;  /* in SHAKES */
+	struct cipher cipher; /* from UP on */
 	struct frames in;
 	uint32_t messages; /* received on an anonymous link */
 	struct out *first, *last;
@@ -141,6 +137,8 @@ struct shake {
 	struct link *link;
 	int fd;
 	bool client;
+	struct list queue; /* in the thread's hellos or late */
+	ev_tstamp queued_at;
 	bool lingers; /* has failed; waits for the peer to close */
 	ev_io io;
 	ev_timer timer;
@@ -149,8 +147,8 @@ struct shake {
 	struct tls_roots *roots;
 	char *pin;
 	struct chain *chain;
-	br_ssl_engine_context *engine;
-	int code; /* 0: peer is set; otherwise err is */
+	br_ssl_engine_context *engine; /* a server's: NULL until its turn */
+	int code;		       /* 0: peer is set; otherwise err is */
 	struct tls_peer peer;
 	struct err err;
 };
@@ -161,9 +159,12 @@ struct pool_thread {
 	struct ev_loop *loop; /* NULL: not started yet */
 	ev_async wake;
 	pthread_mutex_t mutex;
-	struct list inbox;  /* under mutex */
-	bool stop;	    /* under mutex */
-	struct list shakes; /* this thread only */
+	struct list inbox; /* under mutex */
+	bool stop;	   /* under mutex */
+	/* This thread only: */
+	struct list shakes;
+	struct list hellos, late; /* wait for their turn; the oldest first */
+	ev_idle turn;		  /* active while any does */
 };
 
 struct resolver {
@@ -226,7 +227,7 @@ void link_move(struct link *l, enum link_state to);
 /* Marks the link dead. Its end is reported later, with l->who and the formatted
  * reason. */
 void link_fail(struct link *l, const char *fmt, ...) printf_like(2, 3);
-/* Takes the socket and the engine of a completed handshake. */
+/* Takes the socket and the ciphers of a completed handshake. */
 void link_established(struct link *l, struct shake *s);
 /* Frees a new link without a report. */
 void link_discard(struct link *l);
@@ -263,15 +264,11 @@ struct resolve *resolve_start(struct link *l, const char *host);
 /* handshake.c */
 /* Allocates the engine's context and its buffers as one block. */
 br_ssl_engine_context *handshake_engine_new(struct shake *s);
-/* Drops the engine's references to data that lives only during the
- * handshake. */
-void handshake_engine_settle(struct shake *s);
 void engine_free(br_ssl_engine_context *e); /* wipes the keys; e may be NULL */
 
 /* engine.c */
 void link_send(struct link *l, const void *message, size_t len);
 void link_read(struct link *l);
-void link_take(struct link *l); /* messages that are already decrypted */
 void link_write(struct link *l);
 void link_out_free(struct link *l);
 

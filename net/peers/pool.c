@@ -4,8 +4,13 @@
  * A connection belongs to its thread until the handshake succeeds, fails or
  * times out. Each thread starts with its first connection, so a single-node
  * cluster has none.
+ *
+ * A thousand nodes may call at once. If all their handshakes advanced together,
+ * all would miss their deadlines, and the work would be lost. So handshakes
+ * that were begun go first, and each turn of the loop begins only one more.
  */
 #include <errno.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -18,6 +23,9 @@
 #include "exec/os/clock.h"
 
 #define LINGER_S 1.
+/* A caller that has waited longer may give up before its handshake is done. It
+ * yields to those that came later. */
+#define LATE_S .5
 #define POOL_NICE 5
 
 /* s may be NULL */
@@ -62,9 +70,8 @@ give_back(struct shake *s, int code)
 	ev_io_stop(s->thread->loop, &s->io);
 	ev_timer_stop(s->thread->loop, &s->timer);
 	list_remove(&s->work.node);
+	list_remove(&s->queue);
 	s->code = code;
-	if (code == 0)
-		handshake_engine_settle(s);
 	peers_finished(&s->work);
 }
 
@@ -209,6 +216,73 @@ go_on(struct shake *s)
 }
 
 static void
+start_engine(struct shake *s)
+{
+	struct chain_config config = { .roots = s->roots,
+				       .pin = s->pin,
+				       .now_ns = clock_wall_ns() };
+
+	s->chain = chain_new(&config);
+	s->engine = handshake_engine_new(s);
+}
+
+/* Spends no cryptography on a caller that has given up. */
+static void
+answer(struct shake *s)
+{
+	struct pollfd p = { .fd = s->fd, .events = POLLRDHUP };
+
+	if (poll(&p, 1, 0) > 0)
+		give_back(s, after(0, &s->err));
+	else
+		go_on(s);
+}
+
+static void
+enqueue(struct shake *s)
+{
+	struct pool_thread *t = s->thread;
+
+	ev_io_stop(t->loop, &s->io);
+	s->queued_at = ev_now(t->loop);
+	list_append(&t->hellos, &s->queue);
+	ev_idle_start(t->loop, &t->turn);
+}
+
+/* Returns the oldest caller that is not late, or else the newest, or NULL. */
+static struct shake *
+next_in_turn(struct pool_thread *t)
+{
+	list_each_safe (it, tmp, &t->hellos) {
+		struct shake *s = container_of(it, struct shake, queue);
+
+		if (ev_now(t->loop) - s->queued_at < LATE_S)
+			return s;
+		list_remove(it);
+		list_append(&t->late, it);
+	}
+	return list_empty(&t->late)
+		       ? NULL
+		       : container_of(t->late.prev, struct shake, queue);
+}
+
+static void
+on_turn(struct ev_loop *loop, ev_idle *w, int revents)
+{
+	struct shake *s =
+		next_in_turn(container_of(w, struct pool_thread, turn));
+
+	(void)revents;
+	if (s == NULL) {
+		ev_idle_stop(loop, w);
+		return;
+	}
+	list_remove(&s->queue);
+	start_engine(s);
+	answer(s);
+}
+
+static void
 on_io(struct ev_loop *loop, ev_io *w, int revents)
 {
 	struct shake *s = container_of(w, struct shake, io);
@@ -216,8 +290,12 @@ on_io(struct ev_loop *loop, ev_io *w, int revents)
 	(void)loop, (void)revents;
 	if (s->lingers)
 		discard(s);
-	else
+	else if (s->client)
 		go_on(s);
+	else if (s->engine == NULL)
+		enqueue(s);
+	else
+		answer(s);
 }
 
 static void
@@ -239,17 +317,18 @@ static void
 begin(struct shake *s)
 {
 	struct pool_thread *t = s->thread;
-	struct chain_config config = { .roots = s->roots,
-				       .pin = s->pin,
-				       .now_ns = clock_wall_ns() };
 
 	list_append(&t->shakes, &s->work.node);
-	s->chain = chain_new(&config);
-	s->engine = handshake_engine_new(s);
+	list_init(&s->queue);
 	ev_init(&s->io, on_io);
 	ev_timer_init(&s->timer, on_timer, SHAKE_S, 0.);
 	ev_set_priority(&s->timer, EV_MINPRI); /* as in link_new() */
 	ev_timer_start(t->loop, &s->timer);
+	if (!s->client) {
+		wait_for(s, EV_READ);
+		return;
+	}
+	start_engine(s);
 	go_on(s);
 }
 
@@ -320,6 +399,8 @@ start_thread(struct pool_thread *t)
 	t->loop = ev_loop_new(EVFLAG_NOENV | EVBACKEND_POLL);
 	if (t->loop == NULL)
 		fatal("cannot create an event loop for links to other nodes");
+	ev_idle_init(&t->turn, on_turn);
+	ev_set_priority(&t->turn, EV_MAXPRI); /* also while others are busy */
 	ev_async_init(&t->wake, on_wake);
 	ev_async_start(t->loop, &t->wake);
 	peers_thread(&t->thread, run, t);
@@ -362,6 +443,8 @@ pool_init(struct peers *p)
 		pthread_mutex_init(&t->mutex, NULL);
 		list_init(&t->inbox);
 		list_init(&t->shakes);
+		list_init(&t->hellos);
+		list_init(&t->late);
 	}
 }
 

@@ -1,7 +1,7 @@
 /*
  * peer_fuzz.c - data from peers and name servers. The first byte selects a
- * stream of messages, a DNS answer, a line of /etc/hosts, or an address. A
- * stream must give the same result whole and split.
+ * stream of messages, a DNS answer, a line of /etc/hosts or an address, or TLS
+ * records. A stream must give the same result whole and split.
  */
 #include <stdint.h>
 #include <stdlib.h>
@@ -11,6 +11,7 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "net/peers/peers_impl.h"
+#include "test/unit/net/peers/ciphers.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -63,6 +64,27 @@ stream(const uint8_t *p, size_t len, size_t cut)
 	buf_fini(&b);
 }
 
+/* Without the keys, no input is data. */
+static void
+records(const uint8_t *p, size_t len, size_t piece_max)
+{
+	struct cipher c = test_cipher(piece_max % SUITES);
+	struct cipher_read r = { 0 };
+
+	for (size_t at = 0; at < len && !r.ended; at += r.used) {
+		size_t n = min_u64(len - at, piece_max);
+		uint8_t *piece = mem_dup(p + at, n);
+
+		r = cipher_read(&c, piece, n);
+		check(r.used > 0 && r.used <= n);
+		check(r.len == 0);
+		check(r.ended == (r.error != BR_ERR_OK));
+		check(c.part.len <= CIPHER_RECORD_MAX);
+		mem_free(piece);
+	}
+	cipher_fini(&c);
+}
+
 static void
 answer(const uint8_t *p, size_t len, size_t had)
 {
@@ -109,12 +131,15 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	if (size < 2)
 		return 0;
-	switch (data[0] % 3) {
+	switch (data[0] % 4) {
 	case 0:
 		stream(data + 2, size - 2, (size - 2) * data[1] / 255);
 		break;
 	case 1:
 		answer(data + 2, size - 2, data[1]);
+		break;
+	case 3:
+		records(data + 2, size - 2, 1 + (size_t)data[1]);
 		break;
 	default:
 		text(data + 2, size - 2);

@@ -9,6 +9,7 @@
 #include "net/peers/frames.h"
 #include "net/peers/peers_impl.h"
 #include "test/t.h"
+#include "test/unit/net/peers/ciphers.h"
 
 /* ---- frames ---------------------------------------------------------- */
 
@@ -50,6 +51,85 @@ T(a_frame_that_is_too_long_is_refused_by_its_length)
 }
 
 /* ---- DNS ------------------------------------------------------------- */
+
+#define SEALED_MAX (4 * CIPHER_RECORD_MAX)
+
+/* Three records with CIPHER_DATA_MAX + 1 bytes in all, and the end. */
+static size_t
+seal_records(enum suite suite, uint8_t ret[SEALED_MAX])
+{
+	static const size_t lens[] = { 1, 0, CIPHER_DATA_MAX };
+	struct cipher c = test_cipher(suite);
+	size_t n = 0;
+
+	for (size_t i = 0; i < ARRAY_LEN(lens); i++) {
+		memset(ret + n + cipher_data_at(&c), 'x', lens[i]);
+		n += cipher_seal(&c, ret + n, lens[i]);
+	}
+	return n + cipher_seal_end(&c, ret + n);
+}
+
+/* Returns the last result, with the length of all data. */
+static struct cipher_read
+open_records(enum suite suite, uint8_t *p, size_t len, size_t piece)
+{
+	struct cipher c = test_cipher(suite);
+	struct cipher_read r = { 0 };
+	size_t data = 0;
+
+	for (size_t at = 0; at < len && !r.ended; at += r.used) {
+		r = cipher_read(&c, p + at, min_u64(piece, len - at));
+		for (size_t i = 0; i < r.len; i++)
+			data += r.data[i] == 'x';
+	}
+	cipher_fini(&c);
+	r.len = data;
+	return r;
+}
+
+T(records_are_read_the_same_however_they_are_split)
+{
+	uint8_t p[SEALED_MAX];
+
+	for (enum suite s = 0; s < SUITES; s++)
+		for (size_t piece = 1; piece < SEALED_MAX;
+		     piece += 1 + piece / 8) {
+			struct cipher_read r =
+				open_records(s, p, seal_records(s, p), piece);
+
+			EQ(r.len, CIPHER_DATA_MAX + 1);
+			OK(r.ended);
+			EQ(r.error, BR_ERR_OK);
+		}
+}
+
+T(a_record_with_any_changed_byte_gives_no_data)
+{
+	uint8_t p[SEALED_MAX];
+
+	for (enum suite s = 0; s < SUITES; s++)
+		for (size_t at = 0; at < (s == SUITE_GCM ? 30 : 22); at++) {
+			size_t len = seal_records(s, p);
+			struct cipher_read r;
+
+			p[at] ^=
+				2; /* the type of data becomes that of alerts */
+			r = open_records(s, p, len, len);
+			EQ(r.len, 0);
+			OK(r.error != BR_ERR_OK);
+		}
+}
+
+T(a_record_that_is_left_out_or_too_long_ends_the_link)
+{
+	uint8_t p[SEALED_MAX], head[] = { 23, 3, 3, 0x40, 0 };
+	size_t len = seal_records(SUITE_CHAPOL, p), first = 5 + p[4];
+
+	EQ(open_records(SUITE_CHAPOL, p + first, len - first, len).error,
+	   BR_ERR_BAD_MAC);
+	EQ(open_records(SUITE_CHAPOL, head, sizeof(head), 1).error,
+	   BR_ERR_TOO_LARGE);
+}
 
 T(addresses_behind_aliases_are_found)
 {

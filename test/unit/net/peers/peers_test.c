@@ -394,7 +394,7 @@ resident_bytes(void)
 }
 
 /* Both ends are in this process, so each link counts twice. */
-T(an_idle_link_costs_less_than_14_KB)
+T(an_idle_link_costs_less_than_4_KB)
 {
 	struct rlimit files = { 4096, 4096 };
 	uint64_t id = 100, last = 600;
@@ -416,7 +416,7 @@ T(an_idle_link_costs_less_than_14_KB)
 		EQ(p.a.downs, 0);
 	}
 	UNTIL(p.b.ups == 504);
-	OK((resident_bytes() - before) / 1000 < 14 * 1024);
+	OK((resident_bytes() - before) / 1000 < 4 * 1024);
 	pair_close(&p);
 }
 
