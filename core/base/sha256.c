@@ -7,6 +7,12 @@
 
 #define ROUNDS 64
 
+struct way {
+	/* NULL: not on this architecture */
+	void (*put)(uint32_t state[8], const uint8_t *p, size_t blocks);
+	bool (*is_possible)(void); /* NULL: always */
+};
+
 _Alignas(16) static const uint32_t k[ROUNDS] = {
 	0x428a2f98, 0x71374491, 0xb5c0fbcf, 0xe9b5dba5, 0x3956c25b, 0x59f111f1,
 	0x923f82a4, 0xab1c5ed5, 0xd807aa98, 0x12835b01, 0x243185be, 0x550c7dc3,
@@ -21,66 +27,132 @@ _Alignas(16) static const uint32_t k[ROUNDS] = {
 	0x90befffa, 0xa4506ceb, 0xbef9a3f7, 0xc67178f2,
 };
 
-/* ---- in plain C ------------------------------------------------------ */
+/* ---- with vector instructions ---------------------------------------- */
 
-static inline uint32_t
-turn(uint32_t x, int bits)
+/*
+ * The rounds of a block depend on the block before it, but its message schedule
+ * does not. So the schedules of LANES blocks are computed at once, one in each
+ * lane of a vector (Gueron and Krasnov, "Parallelizing message schedules",
+ * 2012). The compiler makes SSE2, AVX2 or NEON of this code.
+ */
+#define LANES 8
+#define ROTATE(x, bits) ((x) >> (bits) | (x) << (32 - (bits)))
+/* Each caller gets a copy, with the instructions that the caller may use. */
+#define INLINED static inline __attribute__((always_inline))
+
+union lanes {
+	uint32_t all __attribute__((vector_size(4 * LANES)));
+	uint32_t of[LANES];
+};
+
+INLINED void
+load(union lanes w[16], const uint8_t *p, size_t blocks)
 {
-	return x >> bits | x << (32 - bits);
+	if (blocks < LANES)
+		memset(w, 0, 16 * sizeof(*w));
+	for (size_t lane = 0; lane < blocks; lane++)
+#pragma GCC unroll 16
+		for (int i = 0; i < 16; i++, p += 4)
+			w[i].of[lane] = (uint32_t)p[0] << 24 |
+					(uint32_t)p[1] << 16 |
+					(uint32_t)p[2] << 8 | p[3];
 }
 
-static void
-expand(uint32_t w[ROUNDS], const uint8_t *p)
+/* Completes the schedules, and adds the constants of the rounds. */
+INLINED void
+expand(union lanes w[ROUNDS])
 {
-	for (int i = 0; i < 16; i++, p += 4)
-		w[i] = (uint32_t)p[0] << 24 | (uint32_t)p[1] << 16 |
-		       (uint32_t)p[2] << 8 | p[3];
 	for (int i = 16; i < ROUNDS; i++) {
-		uint32_t a = w[i - 15], b = w[i - 2];
+		__auto_type a = w[i - 15].all;
+		__auto_type b = w[i - 2].all;
 
-		w[i] = w[i - 16] + w[i - 7] +
-		       (turn(a, 7) ^ turn(a, 18) ^ a >> 3) +
-		       (turn(b, 17) ^ turn(b, 19) ^ b >> 10);
+		w[i].all = w[i - 16].all + w[i - 7].all +
+			   (ROTATE(a, 7) ^ ROTATE(a, 18) ^ a >> 3) +
+			   (ROTATE(b, 17) ^ ROTATE(b, 19) ^ b >> 10);
+		w[i - 16].all += k[i - 16];
 	}
+	for (int i = ROUNDS - 16; i < ROUNDS; i++)
+		w[i].all += k[i];
 }
 
-static void
-plain(uint32_t state[8], const uint8_t *p, size_t blocks)
+INLINED void
+compress(uint32_t state[8], const union lanes w[ROUNDS], size_t lane)
 {
-	for (; blocks > 0; blocks--, p += SHA256_BLOCK) {
-		uint32_t w[ROUNDS], s[8];
+	uint32_t s[8], b_xor_c = state[1] ^ state[2];
 
-		expand(w, p);
-		memcpy(s, state, sizeof(s));
+#pragma GCC unroll 8
+	for (int i = 0; i < 8; i++)
+		s[i] = state[i];
 		/* Each round renames the words instead of moving them. */
 #pragma GCC unroll 64
-		for (unsigned i = 0; i < ROUNDS; i++) {
-			uint32_t a = s[-i % 8], b = s[(1 - i) % 8];
-			uint32_t c = s[(2 - i) % 8], e = s[(4 - i) % 8];
-			uint32_t f = s[(5 - i) % 8], g = s[(6 - i) % 8];
-			uint32_t t = s[(7 - i) % 8] + k[i] + w[i] +
-				     (turn(e, 6) ^ turn(e, 11) ^ turn(e, 25)) +
-				     ((e & f) ^ (~e & g));
+	for (unsigned i = 0; i < ROUNDS; i++) {
+		uint32_t a = s[-i % 8], b = s[(1 - i) % 8], e = s[(4 - i) % 8];
+		uint32_t f = s[(5 - i) % 8], g = s[(6 - i) % 8];
+		uint32_t t = s[(7 - i) % 8] + w[i].of[lane] +
+			     (g ^ (e & (f ^ g))) +
+			     (ROTATE(e, 6) ^ ROTATE(e, 11) ^ ROTATE(e, 25));
 
-			s[(3 - i) % 8] += t;
-			s[(7 - i) % 8] =
-				t + (turn(a, 2) ^ turn(a, 13) ^ turn(a, 22)) +
-				((a & b) ^ (a & c) ^ (b & c));
-		}
-		for (int i = 0; i < 8; i++)
-			state[i] += s[i];
+		s[(3 - i) % 8] += t;
+		s[(7 - i) % 8] = t + (b ^ ((a ^ b) & b_xor_c)) +
+				 (ROTATE(a, 2) ^ ROTATE(a, 13) ^ ROTATE(a, 22));
+		b_xor_c = a ^ b;
+	}
+#pragma GCC unroll 8
+	for (int i = 0; i < 8; i++)
+		state[i] += s[i];
+}
+
+INLINED void
+by_lanes(uint32_t state[8], const uint8_t *p, size_t blocks)
+{
+	for (size_t at = 0; at < blocks; at += LANES) {
+		size_t count = min_u64(LANES, blocks - at);
+		union lanes w[ROUNDS];
+
+		load(w, p + at * SHA256_BLOCK, count);
+		expand(w);
+		for (size_t lane = 0; lane < count; lane++)
+			compress(state, w, lane);
 	}
 }
 
-/* ---- by the processor ------------------------------------------------ */
+static void
+by_vectors(uint32_t state[8], const uint8_t *p, size_t blocks)
+{
+	by_lanes(state, p, blocks);
+}
+
+/* ---- with instructions that only some processors have ---------------- */
 
 #if defined(__x86_64__)
 #include <cpuid.h>
 #include <immintrin.h>
 
+#define XCR0_AVX 6 /* the kernel saves the registers of SSE and AVX */
+
+__attribute__((target("avx2,bmi,bmi2"))) static void
+by_avx2(uint32_t state[8], const uint8_t *p, size_t blocks)
+{
+	by_lanes(state, p, blocks);
+}
+
+static bool
+has_avx2(void)
+{
+	const unsigned needed = bit_AVX2 | bit_BMI | bit_BMI2;
+	unsigned a, b, c, d;
+
+	if (!__get_cpuid(1, &a, &b, &c, &d) || (c & bit_OSXSAVE) == 0)
+		return false;
+	__asm__ volatile("xgetbv" : "=a"(a), "=d"(d) : "c"(0));
+	return (a & XCR0_AVX) == XCR0_AVX &&
+	       __get_cpuid_count(7, 0, &a, &b, &c, &d) &&
+	       (b & needed) == needed;
+}
+
 /* The instructions want the state as ABEF and CDGH. */
 __attribute__((target("sha,sse4.1"))) static void
-by_processor(uint32_t state[8], const uint8_t *p, size_t blocks)
+by_instructions(uint32_t state[8], const uint8_t *p, size_t blocks)
 {
 	const __m128i swap =
 		_mm_set_epi64x(0x0c0d0e0f08090a0b, 0x0405060700010203);
@@ -132,11 +204,17 @@ has_instructions(void)
 	return __get_cpuid_count(7, 0, &a, &b, &c, &d) && (b & bit_SHA) != 0;
 }
 
+static const struct way ways[SHA256_WAYS] = {
+	[SHA256_VECTORS] = { by_vectors },
+	[SHA256_AVX2] = { by_avx2, has_avx2 },
+	[SHA256_INSTRUCTIONS] = { by_instructions, has_instructions },
+};
+
 #elif defined(__aarch64__)
 #include <arm_neon.h>
 
 __attribute__((target("+crypto"))) static void
-by_processor(uint32_t state[8], const uint8_t *p, size_t blocks)
+by_instructions(uint32_t state[8], const uint8_t *p, size_t blocks)
 {
 	uint32x4_t abcd = vld1q_u32(state), efgh = vld1q_u32(state + 4);
 
@@ -175,41 +253,39 @@ has_instructions(void)
 	return (features >> 12 & 15) != 0;
 }
 
-#else
-#define by_processor plain
+static const struct way ways[SHA256_WAYS] = {
+	[SHA256_VECTORS] = { by_vectors },
+	[SHA256_INSTRUCTIONS] = { by_instructions, has_instructions },
+};
 
-static bool
-has_instructions(void)
-{
-	return false;
-}
+#else
+static const struct way ways[SHA256_WAYS] = {
+	[SHA256_VECTORS] = { by_vectors },
+};
 #endif
 
-struct sha256_ways
-sha256_ways(void)
-{
-	return (struct sha256_ways){
-		.plain = plain,
-		.fast = has_instructions() ? by_processor : NULL,
-	};
-}
-
 /* ---- the interface --------------------------------------------------- */
+
+/* Kept, because asking the processor is slow in a virtual machine. */
+static const struct way *_Atomic chosen;
+
+enum sha256_way
+sha256_choose(enum sha256_way most)
+{
+	const struct way *w = &ways[most];
+
+	while (w->put == NULL || (w->is_possible != NULL && !w->is_possible()))
+		w--;
+	chosen = w;
+	return (enum sha256_way)(w - ways);
+}
 
 static void
 put_blocks(uint32_t state[8], const uint8_t *p, size_t blocks)
 {
-	/* Asking the processor is slow in a virtual machine. */
-	static sha256_fn *_Atomic chosen;
-	sha256_fn *fn = chosen;
-
-	if (fn == NULL) {
-		struct sha256_ways ways = sha256_ways();
-
-		fn = ways.fast != NULL ? ways.fast : ways.plain;
-		chosen = fn;
-	}
-	fn(state, p, blocks);
+	if (chosen == NULL)
+		(void)sha256_choose(SHA256_INSTRUCTIONS);
+	chosen->put(state, p, blocks);
 }
 
 void

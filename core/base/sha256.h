@@ -1,6 +1,6 @@
 /*
  * sha256.h - SHA-256 (FIPS 180-4) for large data: uses the processor's SHA
- * instructions where it has them, about six times as fast as without. Not
+ * instructions where it has them, and otherwise vector instructions. Not
  * written for secrets.
  */
 #ifndef CORE_SHA256_H
@@ -23,12 +23,16 @@ void sha256_put(struct sha256 *s, const void *p, size_t len);
 /* Returns the digest of the data so far. More may follow afterwards. */
 void sha256_get(const struct sha256 *s, uint8_t ret[SHA256_LEN]);
 
-/* Ways to process whole blocks, for tests. A way that this processor lacks is
- * NULL. */
-typedef void sha256_fn(uint32_t state[8], const uint8_t *p, size_t blocks);
-struct sha256_ways {
-	sha256_fn *plain, *fast;
+/* From the slowest to the fastest. */
+enum sha256_way {
+	SHA256_VECTORS, /* those that all processors have: SSE2, NEON */
+	SHA256_AVX2,
+	SHA256_INSTRUCTIONS,
+	SHA256_WAYS,
 };
-struct sha256_ways sha256_ways(void);
+
+/* For tests and benchmarks: makes this process use the fastest way up to most
+ * that the processor has. Returns that way. */
+enum sha256_way sha256_choose(enum sha256_way most);
 
 #endif

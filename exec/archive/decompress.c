@@ -17,7 +17,7 @@
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
-#include "exec/archive/digest.h"
+#include "exec/archive/hasher.h"
 #include "exec/archive/inflate.h"
 
 #define UNZIP_IN_SIZE 65536
@@ -43,7 +43,7 @@ struct decompress {
 	void *ctx;
 	const char *what;
 	struct decompress_limits limits;
-	struct digest *hash;	   /* may be NULL */
+	struct hasher *hash;	   /* may be NULL */
 	const struct codec *codec; /* NULL before the first read */
 	union {
 		struct {
@@ -85,9 +85,9 @@ decompress_free(struct decompress *u)
 }
 
 void
-decompress_hash(struct decompress *u, struct digest *d)
+decompress_hash(struct decompress *u, struct hasher *h)
 {
-	u->hash = d;
+	u->hash = h;
 }
 
 int
@@ -505,7 +505,7 @@ count_out(struct decompress *u, const void *p, size_t len, struct err *e)
 			       "%s unpacks to more than %llu times its size",
 			       u->what, (unsigned long long)u->limits.ratio);
 	if (u->hash != NULL)
-		digest_put(u->hash, p, len);
+		hasher_put(u->hash, p, len);
 	return 0;
 }
 

@@ -9,8 +9,8 @@
 #include "core/base/base.h"
 #include "core/base/err.h"
 
-struct digest;
 struct decompress;
+struct hasher;
 
 struct decompress_limits {
 	uint64_t bytes;	     /* maximum output */
@@ -32,8 +32,8 @@ int decompress_read_fd(void *fd, void *p, size_t cap, size_t *ret_len,
 		       struct err *e);
 void decompress_free(struct decompress *u); /* u may be NULL */
 
-/* Hashes the output from now on into d, which is borrowed. NULL stops it. */
-void decompress_hash(struct decompress *u, struct digest *d);
+/* Hashes the output from now on into h, which is borrowed. NULL stops it. */
+void decompress_hash(struct decompress *u, struct hasher *h);
 
 /*
  * Returns at most cap bytes; *ret_len is 0 only at the end. Fails with -EPROTO

@@ -27,7 +27,7 @@ struct layer_target {
 
 /*
  * Unpacks all of u into target, both borrowed. Reads u to its end, so that a
- * digest set on it covers the whole stream. Converts whiteouts to those of
+ * hasher set on it covers the whole stream. Converts whiteouts to those of
  * overlayfs. Keeps owners, modes, times, hard links, FIFOs, user.* attributes
  * and security.capability. *ret_bytes is the sum of the file sizes. Fails with
  * -EPERM if an entry is rejected; e names it and gives the reason. Fails with

@@ -9,6 +9,7 @@
 #include "exec/image/name.h"
 #include "exec/image/load/spool.h"
 #include "exec/archive/decompress.h"
+#include "exec/archive/hasher.h"
 
 #define LAYER_DIR "import"
 
@@ -18,13 +19,12 @@ unpack(struct loader *l, struct arrival *a, struct member *m, struct err *e)
 	int fd = l->config->in_fd;
 	struct decompress *u = decompress_new(decompress_read_fd, &fd,
 					      "the archive", &l->config->layer);
-	struct digest d;
+	struct hasher *h = hasher_new();
 	int r;
 
-	digest_init(&d);
-	decompress_hash(u, &d);
+	decompress_hash(u, h);
 	r = loader_unpack(l, LAYER_DIR, u, &a->bytes, e);
-	digest_hex(&d, m->hex);
+	hasher_end(h, m->hex);
 	m->size = decompress_bytes(u);
 	decompress_free(u);
 	a->dir = LAYER_DIR;

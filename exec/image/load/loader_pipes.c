@@ -13,6 +13,7 @@
 #include "core/base/check.h"
 #include "exec/image/load/member_reader.h"
 #include "exec/image/load/loader_impl.h"
+#include "exec/archive/hasher.h"
 #include "exec/archive/tar_split_files.h"
 #include "exec/archive/tar_split_writer.h"
 #include "exec/archive/tar.h"
@@ -93,14 +94,14 @@ static int
 unpack_stream(struct lane *lane, struct decompress *u, struct arrival *a,
 	      struct err *e)
 {
-	struct digest d;
+	/* The member's own digest is that of an uncompressed layer. */
+	struct hasher *h = a->packed ? hasher_new() : NULL;
 	int r;
 
-	digest_init(&d);
-	if (a->packed)
-		decompress_hash(u, &d);
+	decompress_hash(u, h);
 	r = loader_unpack(lane->l, a->dir, u, &a->bytes, e);
-	digest_hex(&d, a->hex);
+	if (h != NULL)
+		hasher_end(h, a->hex);
 	decompress_free(u);
 	return r;
 }

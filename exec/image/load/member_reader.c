@@ -29,7 +29,7 @@ next_piece(struct member_reader *in, struct err *e)
 			       "\"%.100s\" in the archive is refused: it is a "
 			       "sparse file",
 			       in->entry->name);
-	digest_put(&in->hash, p, len);
+	hasher_put(in->hash, p, len);
 	in->size += len;
 	in->piece = p;
 	in->piece_len = len;
@@ -62,12 +62,11 @@ take(struct member_reader *in, void *p, size_t cap)
 
 int
 member_reader_begin(struct member_reader *in, struct tar *t,
-		    const struct tar_entry *en, struct err *e)
+		    const struct tar_entry *en, struct hasher *h, struct err *e)
 {
 	int r;
 
-	*in = (struct member_reader){ .tar = t, .entry = en };
-	digest_init(&in->hash);
+	*in = (struct member_reader){ .tar = t, .entry = en, .hash = h };
 	do {
 		r = fill(in, e);
 		if (r == 0)
@@ -125,8 +124,7 @@ member_reader_read(void *ctx, void *p, size_t cap, size_t *ret_len,
 }
 
 int
-member_reader_end(struct member_reader *in, char ret_hex[DIGEST_HEX_LEN + 1],
-		  struct err *e)
+member_reader_end(struct member_reader *in, struct err *e)
 {
 	int r;
 
@@ -134,7 +132,5 @@ member_reader_end(struct member_reader *in, char ret_hex[DIGEST_HEX_LEN + 1],
 		in->piece_len = 0;
 		r = fill(in, e);
 	} while (r == 0 && !in->ended);
-	if (r == 0)
-		digest_hex(&in->hash, ret_hex);
 	return r;
 }

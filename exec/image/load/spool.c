@@ -90,16 +90,17 @@ static int
 keep_file(struct spool *s, struct tar *t, const struct tar_entry *en,
 	  struct member *m, struct err *e)
 {
+	struct hasher *h = hasher_new();
 	struct member_reader in;
-	int r = member_reader_begin(&in, t, en, e);
+	int r = member_reader_begin(&in, t, en, h, e);
 
-	if (r < 0)
-		return r;
-	r = member_reader_kind(&in) == MEMBER_READER_OTHER
-		    ? store(s, &in, m, e)
-		    : s->unpack(s->ctx, &in, m, e);
 	if (r == 0)
-		r = member_reader_end(&in, m->hex, e);
+		r = member_reader_kind(&in) == MEMBER_READER_OTHER
+			    ? store(s, &in, m, e)
+			    : s->unpack(s->ctx, &in, m, e);
+	if (r == 0)
+		r = member_reader_end(&in, e);
+	hasher_end(h, m->hex);
 	m->size = in.size;
 	return r;
 }

@@ -1,11 +1,14 @@
-/* sha256_test.c - the examples of FIPS 180-4, in pieces of all lengths, and the
- * processor's instructions against plain C. */
+/* sha256_test.c - the examples of FIPS 180-4, and each way that this processor
+ * has against BearSSL. */
 #include "core/base/sha256.h"
 
+#include <bearssl.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "core/base/base.h"
+#include "core/base/mem.h"
+#include "core/base/rand.h"
 #include "test/t.h"
 
 static void
@@ -65,18 +68,53 @@ T(a_million_letters_in_pieces_of_any_length)
 	}
 }
 
-T(the_processor_computes_what_plain_c_computes)
-{
-	struct sha256_ways ways = sha256_ways();
-	uint32_t one[8] = { 1, 2, 3, 4, 5, 6, 7, 8 }, other[8];
-	uint8_t data[17 * SHA256_BLOCK];
+/* More than twice the blocks that the vectors take at once. */
+#define LEN_MAX (18 * SHA256_BLOCK)
 
-	if (ways.fast == NULL)
-		return;
-	for (size_t i = 0; i < sizeof(data); i++)
-		data[i] = (uint8_t)(i * i >> 3 ^ i);
-	memcpy(other, one, sizeof(one));
-	ways.plain(one, data, 17);
-	ways.fast(other, data, 17);
-	EQ(memcmp(one, other, sizeof(one)), 0);
+/* The data ends with its allocation, and has every alignment in turn. */
+static bool
+agrees_with_bearssl(size_t len, size_t split)
+{
+	size_t size = len + 1 + split % 32;
+	uint8_t *block = mem_new(size), *p = block + size - len;
+	uint8_t ours[SHA256_LEN], theirs[SHA256_LEN];
+	uint64_t seed = len;
+	br_sha256_context b;
+	struct sha256 s;
+
+	for (size_t i = 0; i < len; i++)
+		p[i] = (uint8_t)rand_next(&seed);
+	br_sha256_init(&b);
+	br_sha256_update(&b, p, len);
+	br_sha256_out(&b, theirs);
+	sha256_init(&s);
+	sha256_put(&s, p, split);
+	sha256_put(&s, p + split, len - split);
+	sha256_get(&s, ours);
+	mem_free(block);
+	return memcmp(ours, theirs, SHA256_LEN) == 0;
+}
+
+T(each_way_agrees_with_bearssl_at_all_lengths_and_splits)
+{
+	for (enum sha256_way way = 0; way < SHA256_WAYS; way++) {
+		size_t wrong = 0;
+
+		if (sha256_choose(way) != way)
+			continue;
+		for (size_t n = 0; n <= LEN_MAX; n++) {
+			wrong += !agrees_with_bearssl(n, 0);
+			wrong += !agrees_with_bearssl(LEN_MAX, n);
+		}
+		for (size_t len = 0; len <= 2 * SHA256_BLOCK + 1; len++)
+			for (size_t split = 1; split <= len; split++)
+				wrong += !agrees_with_bearssl(len, split);
+		EQ(wrong, 0);
+	}
+}
+
+T(the_instructions_can_be_switched_off)
+{
+	EQ(sha256_choose(SHA256_VECTORS), SHA256_VECTORS);
+	EQ(sha256_choose(SHA256_AVX2) == SHA256_INSTRUCTIONS, false);
 }
