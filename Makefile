@@ -281,7 +281,8 @@ bench: deps-test
 	@$(MAKE) --no-print-directory swarm bench-tools
 	@B=$(B) test/bench/goals.py $(BENCH_PARTS)
 BENCH_PARTS = $(patsubst %,$(B)/test/bench/%,sched dns yaml) $(patsubst \
-	%,test/bench/%,run cluster networks images stacks exec volumes move)
+	%,test/bench/%,run cluster networks images stacks exec volumes move) \
+	'SWARM_NO_SHA=1 test/bench/images'
 bench-tools: $(patsubst %,$(B)/test/bench/%,load workers wire balance \
 	copier sched dns yaml)
 

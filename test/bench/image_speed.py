@@ -1,7 +1,9 @@
 """image_speed.py - how long swarm and Debian's dockerd need to pull and to load
 the same images. The images are made of this machine's own files. Each daemon is
 asked in turn over its API, by the same client, and the disk is synced before,
-so that nobody pays for what the other has written."""
+so that nobody pays for what the other has written.
+
+With SWARM_NO_SHA, both daemons hash without the processor's SHA instructions."""
 import base64
 import contextlib
 import gzip
@@ -35,6 +37,19 @@ OCI = "application/vnd.oci.image."
 AUTH = base64.urlsafe_b64encode(json.dumps({
     "username": mock_registry.USER,
     "password": mock_registry.PASSWORD}).encode()).decode()
+
+
+def uses_sha_instructions():
+    with open("/proc/cpuinfo") as f:
+        has = {"sha_ni", "sha2"} & set(f.read().split())
+    return has and not os.environ.get("SWARM_NO_SHA")
+
+
+def switch_off_sha_of_go():
+    """Go uses the instructions on arm64, and since its release 1.21 on amd64.
+    An earlier one warns of the unknown name."""
+    name = "sha2" if os.uname().machine == "aarch64" else "sha"
+    os.environ["GODEBUG"] = f"cpu.{name}=off"
 
 
 def files():
@@ -159,6 +174,8 @@ class Both:
 
     def __enter__(self):
         self.stack = contextlib.ExitStack()
+        if os.environ.get("SWARM_NO_SHA"):
+            switch_off_sha_of_go()
         try:
             self.swarm = self.stack.enter_context(node.Node())
             self.docker = self.stack.enter_context(dockerd.Dockerd())
@@ -183,8 +200,12 @@ class Both:
         memory.done.set()
         memory.join()
         ours, theirs = (statistics.median(t[1:]) for t in times)
+        goal = 0.2
+        if not uses_sha_instructions():
+            what, goal = what + ", no SHA", 0.33
         say(f"{what}: ours", f"{ours * 1000:.0f} ms")
-        say(f"{what}: ours / dockerd", f"{ours / theirs:.2f}", "at most 0.33")
+        say(f"{what}: ours / dockerd", f"{ours / theirs:.2f}",
+            f"at most {goal}")
         say(f"{what}: memory of the loader",
             f"{memory.peak / 1000:.1f} MB", "at most 24")
 

@@ -67,7 +67,8 @@ def measure():
             wait_for(f"{COUNT} workers", lambda: all_ready(manager, workers),
                      180)
             took = time.monotonic() - began
-            say(f"{COUNT} workers join, until all are ready", f"{took:.1f} s")
+            say(f"{COUNT} workers join, until all are ready", f"{took:.1f} s",
+                "at most 60")
             say("CPU of the manager for each that joins",
                 f"{(cpu_s(pid) - spent) / COUNT * 1000:.1f} ms")
             time.sleep(10)
@@ -76,12 +77,12 @@ def measure():
             used = (cpu_s(pid) - spent) / IDLE_S
             grown = memory_kib(pid) - before
             say(f"{COUNT} idle workers: CPU of the manager",
-                f"{used * 100:.1f} %")
+                f"{used * 100:.1f} %", "at most 3")
             say("memory of the manager for each session",
-                f"{grown / COUNT:.1f} KiB", "at most 16")
+                f"{grown / COUNT:.1f} KiB", "at most 14")
             if ready(manager) != COUNT:
                 say("idle workers that are not ready any more",
-                    f"{COUNT - ready(manager)}", "0")
+                    f"{COUNT - ready(manager)}", "at most 0")
         finally:
             workers.kill()
             workers.wait()

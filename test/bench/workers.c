@@ -248,8 +248,6 @@ carry_out(struct worker *w, const struct effect *f)
 	case EFFECT_UNLOCK:
 	case EFFECT_STOPPED:
 	case EFFECT_DOCTOR_CHECK:
-	case EFFECT_SUPPLY:
-	case EFFECT_JOURNAL:
 		fatal("a worker without a task wants what it should not");
 	case EFFECT_NAMES:
 		names_unref(f->names);
@@ -263,6 +261,8 @@ carry_out(struct worker *w, const struct effect *f)
 	case EFFECT_PORTS: /* there are none */
 	case EFFECT_VOLUMES:
 	case EFFECT_WIPE:
+	case EFFECT_SUPPLY: /* only to tidy up */
+	case EFFECT_JOURNAL:
 		break;
 	}
 }
