@@ -24,13 +24,14 @@ pack_string(msgpack_packer *pk, const char *s)
 	size_t len = strlen(str_or(s, "")), from = 0, n;
 
 	msgpack_pack_str(pk, len);
-	for (size_t i = 0; i<len; i += n> 0 ? n : 1) {
-		n = str_utf8_len(s + i, len - i);
+	for (size_t i = 0; i < len; i += n) {
+		n = (uint8_t)s[i] < 0x80 ? 1 : str_utf8_len(s + i, len - i);
 		if (n > 0)
 			continue;
 		msgpack_pack_str_body(pk, s + from, i - from);
 		msgpack_pack_str_body(pk, "?", 1);
 		from = i + 1;
+		n = 1;
 	}
 	msgpack_pack_str_body(pk, str_or(s, "") + from, len - from);
 }

@@ -151,7 +151,8 @@ check_growth(struct host *h, const struct task *t)
 	s->state = t->status.state;
 	s->desired = t->desired_state;
 	s->there = true;
-	snprintf(s->node_id, sizeof(s->node_id), "%s", str_or(t->node_id, ""));
+	if (s->node_id[0] == '\0' && !str_empty(t->node_id))
+		snprintf(s->node_id, sizeof(s->node_id), "%s", t->node_id);
 }
 
 /* A failed task has an error message. */

@@ -16,6 +16,7 @@
 #define TERMS_MAX 4096
 #define IDS_MAX 512
 #define READS_MAX 256 /* unconfirmed reads of a leader */
+#define HASHED_BITS 12
 
 /* An index of the log. */
 struct slot {
@@ -37,7 +38,14 @@ struct raft_identity {
 	uint64_t vote_term, vote; /* the newest vote that it sent */
 };
 
+/* An object that was hashed before. The reference keeps its address unique. */
+struct hashed {
+	const void *object;
+	uint64_t hash;
+};
+
 struct raft_log_view {
+	struct hashed hashed[1 << HASHED_BITS];
 	struct slot *v; /* v[index - 1] */
 	size_t count, cap;
 	uint64_t committed; /* the highest commit index of any member */
@@ -82,6 +90,8 @@ raft_view_fini(struct world *w)
 {
 	for (int i = 0; i < w->host_count; i++)
 		mem_free(w->hosts[i].view);
+	for (size_t i = 0; i < ARRAY_LEN(w->raft_view->hashed); i++)
+		object_unref(w->raft_view->hashed[i].object);
 	mem_free(w->raft_view->v);
 	mem_free(w->raft_view);
 }
@@ -286,25 +296,47 @@ check_commit(struct host *h)
 	view->committed = commit;
 }
 
-/* The same log gives the same tables on all members, also after a snapshot.
- * Checked only now and then, because it is slow. */
 static uint64_t
-tables_hash(const struct state *s)
+object_hash(const void *object)
 {
-	uint64_t h = UINT64_C(0xcbf29ce484222325);
+	owned(buf_fini) struct buf b = { 0 };
 
-	for (int t = OBJECT_CLUSTER; t < OBJECT_TYPE_COUNT; t++)
-		for (size_t i = 0; i < state_count(s, (enum object_type)t);
-		     i++) {
-			struct buf b = { 0 };
+	object_pack(object, &b);
+	return hash(UINT64_C(0xcbf29ce484222325), b.p, b.len);
+}
 
-			object_pack(state_at(s, (enum object_type)t, i), &b);
-			h = hash(h, b.p, b.len);
-			buf_fini(&b);
-		}
+static uint64_t
+recall_hash(struct raft_log_view *view, const void *object)
+{
+	uint64_t mixed = (uintptr_t)object * UINT64_C(0x9e3779b97f4a7c15);
+	struct hashed *x = &view->hashed[mixed >> (64 - HASHED_BITS)];
+
+	if (x->object != object) {
+		object_unref(x->object);
+		*x = (struct hashed){ object_ref(object), object_hash(object) };
+	}
+	return x->hash;
+}
+
+/* The same log gives the same tables on all members, also after a snapshot.
+ * Without a view, all objects are hashed again, which reveals a change of a
+ * committed one. */
+static uint64_t
+tables_hash(const struct state *s, struct raft_log_view *view)
+{
+	uint64_t h = 0;
+
+	for (int t = OBJECT_CLUSTER; t < OBJECT_TYPE_COUNT; t++) {
+		struct object_span all = state_all(s, (enum object_type)t);
+
+		for (size_t i = 0; i < all.count; i++)
+			h = h * 31 + (view != NULL ? recall_hash(view, all.v[i])
+						   : object_hash(all.v[i]));
+	}
 	return h | 1;
 }
 
+/* It is slow, so it skips most entries. */
 static void
 check_applied(struct host *h, bool in_any_case)
 {
@@ -317,7 +349,7 @@ check_applied(struct host *h, bool in_any_case)
 	    (!in_any_case && applied * UINT64_C(0x9e3779b97f4a7c15) >> 61))
 		return;
 	s = slot(h->w->raft_view, applied);
-	sum = tables_hash(n->state);
+	sum = tables_hash(n->state, in_any_case ? NULL : h->w->raft_view);
 	if (s->tables == 0)
 		s->tables = sum;
 	else if (s->tables != sum)
