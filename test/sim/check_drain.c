@@ -109,13 +109,20 @@ find_network(struct world *w, uint32_t vni)
 	return NULL;
 }
 
+/* A task that has failed has left its networks, even while its container is
+ * still being stopped. */
 static bool
 runs(const struct host *h, int64_t pid)
 {
-	for (size_t i = 0; i < h->container_count; i++)
-		if (h->containers[i].pid == pid &&
-		    h->containers[i].phase == RUNNER_PHASE_RUNNING)
-			return true;
+	const struct state *s = node_state(admin_leader(h->w)->node);
+
+	for (size_t i = 0; i < h->container_count; i++) {
+		const struct container *c = &h->containers[i];
+		const struct task *t = state_get(s, OBJECT_TASK, c->task_id);
+
+		if (c->pid == pid && c->phase == RUNNER_PHASE_RUNNING)
+			return t == NULL || t->status.state <= TASK_RUNNING;
+	}
 	return false;
 }
 
