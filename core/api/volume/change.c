@@ -520,7 +520,20 @@ promote_former(struct asked *q, struct former f)
 	to->news.as_of = f.copy->left_at;
 }
 
-/* A live volume that no service uses goes before a former copy. */
+/* Returns whether a task waits for a volume of this name without a home. Its
+ * error advises to promote a live one. */
+static bool
+is_awaited(struct asked *q)
+{
+	for (uint32_t i = 0; i < q->all.count; i++)
+		if (str_empty(q->all.v[i]->node_id) &&
+		    claims_current(&q->v, q->all.v[i]) != NULL)
+			return true;
+	return false;
+}
+
+/* A live volume goes before a former copy, unless all services that want it use
+ * it already. */
 static void
 promote(struct asked *q)
 {
@@ -534,7 +547,7 @@ promote(struct asked *q)
 		if (!str_empty(o->node_id) &&
 		    is_on(q, o->node_id, o->hostname) &&
 		    !homes_is_missing(&q->v, o) &&
-		    (f.count == 0 || o->claims.count == 0))
+		    (f.count == 0 || o->claims.count == 0 || is_awaited(q)))
 			live = o;
 	}
 	if (str_empty(q->on))

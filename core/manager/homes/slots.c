@@ -28,11 +28,14 @@ is_global(const struct work *k)
 
 /* ---- tasks that were placed without claims ------------------------------- */
 
+/* A task that is prepared may run before the leader hears of it. */
 static bool
 had_container(const struct task *t)
 {
-	return t->status.container != NULL &&
-	       !str_empty(t->status.container->container_id);
+	return (t->status.state >= TASK_READY &&
+		t->status.state <= TASK_RUNNING) ||
+	       (t->status.container != NULL &&
+		!str_empty(t->status.container->container_id));
 }
 
 /* Returns the volume that t uses by src, or NULL if it has none. */

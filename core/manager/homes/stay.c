@@ -407,12 +407,13 @@ choose(const struct pick *p, const struct volume_object *x,
 	return x;
 }
 
+/* A task that goes on without its data waits for no other volume. */
 static const struct volume_object *
 pick_free(const struct pick *p)
 {
 	const struct volume_object *used = NULL, *unused = NULL;
 
-	if (p->all.count == 0 || p->src->per_node ||
+	if (p->all.count == 0 || p->src->per_node || p->st->lost != NULL ||
 	    (stay_replicas(p->s) > 1 && !p->src->per_slot &&
 	     !is_together(p->v, p->s, p->src)))
 		return NULL;

@@ -261,7 +261,8 @@ check_drain(const struct entry *e, const struct task *t)
 			   t->head.id, s->spec.name);
 }
 
-/* The leader has found the volumes of a task from before the upgrade. */
+/* The leader has found the volumes of a task from before the upgrade. It cannot
+ * know that a task has run if its host was lost before it reported. */
 static void
 note_adopted(const struct entry *e, const struct task *t)
 {
@@ -272,6 +273,7 @@ note_adopted(const struct entry *e, const struct task *t)
 			struct trail *l = d->trails.v[k];
 
 			l->known |= !str_empty(t->holds.v[i].id) &&
+				    t->status.state >= TASK_READY &&
 				    str_eq(l->name, t->holds.v[i].name) &&
 				    str_eq(l->task_id, t->head.id);
 		}
