@@ -10,6 +10,7 @@
 #include <sys/ioctl.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
 #include <termios.h>
 #include <unistd.h>
 
@@ -352,6 +353,15 @@ discard_output(struct session *s)
 	}
 }
 
+/* A start that failed may have left a process in the container, which cannot
+ * end before that one is reaped. Not every init would do it. */
+static void
+reap_all(void)
+{
+	while (wait(NULL) > 0 || errno == EINTR)
+		;
+}
+
 /* ---- start ----------------------------------------------------------- */
 
 static int
@@ -479,6 +489,7 @@ exec_session_main(int argc, char **argv)
 	end(s, why);
 	if (why == NULL && !s->order.attach)
 		discard_output(s);
+	reap_all();
 	arena_fini(&s->arena);
 	mem_free(s);
 	return 0;

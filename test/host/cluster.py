@@ -28,9 +28,10 @@ NET = "10.9.0."
 DIE = ctypes.CDLL(None).prctl  # loaded before any fork
 SLOW = 3 if SANITIZED or EMULATED else 1   # factor for time limits
 
+# A host's first process. It ignores SIGCHLD, so that orphans are reaped.
 HOLD = """
 hostname "$1" && mount -t tmpfs -o mode=755 none /run && ip link set lo up &&
-trap '' CHLD && echo up && exec sleep infinity
+echo up && exec env --ignore-signal=CHLD sleep infinity
 """
 
 

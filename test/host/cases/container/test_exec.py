@@ -1,9 +1,11 @@
 """Commands that a user runs in a container, by our client and by Docker's."""
 import contextlib
+import ctypes
 import os
 import pty
 import re
 import select
+import shutil
 import signal
 import socket
 import subprocess
@@ -15,6 +17,11 @@ from node import (SWARM, Node, check, check_in, curl, in_time, long, processes,
                   wait_for)
 
 CLIENTS = (SWARM, "docker")
+PR_SET_CHILD_SUBREAPER = 36
+FAILS_LATE = """#!/bin/sh
+%s "$@" || exit
+case " $* " in *" exec "*) exit 1 ;; esac
+"""
 
 
 def container(n, *flags):
@@ -93,6 +100,24 @@ class Terminal:
         code = self.process.wait(20)
         os.close(self.fd)
         return code
+
+
+def test_a_start_that_fails_late_keeps_no_container_from_ending():
+    """This process gets the orphans, and like some inits it reaps none."""
+    ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1)
+    n = Node()
+    path = os.path.join(n.dir, "runc")
+    with open(path, "w") as f:
+        f.write(FAILS_LATE % shutil.which("runc"))
+    os.chmod(path, 0o755)
+    n.args += ["--runtime", path]
+    with n:
+        n.init()
+        c = container(n, "--stop-signal", "KILL")
+        check(run(n, SWARM, c, "sleep", "1000")[0] != 0, "it fails")
+        n.swarm("service", "scale", "-d", "box=0")
+        wait_for("the task has ended", lambda: all(
+            t["Status"]["State"] != "running" for t in n.tasks("box")))
 
 
 def terminal(n, client, c):
