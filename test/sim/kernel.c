@@ -146,7 +146,8 @@ has(const struct kernel *k, enum fact_kind kind, const struct container *c)
 	return false;
 }
 
-/* While a task is running for the leader, no other task may get its address. */
+/* While a task is running for the leader, no other task may get its address. A
+ * cluster that was forced may have lost the entry that created a task. */
 static void
 check_twice(const struct host *h, const struct container *c,
 	    const struct container *other)
@@ -156,6 +157,9 @@ check_twice(const struct host *h, const struct container *c,
 
 	if (other == c || other->phase != RUNNER_PHASE_RUNNING ||
 	    !str_eq(other->overlay, c->overlay) || leader == NULL)
+		return;
+	t = state_get(node_state(leader->node), OBJECT_TASK, c->task_id);
+	if (t == NULL && h->w->forces > 0)
 		return;
 	t = state_get(node_state(leader->node), OBJECT_TASK, other->task_id);
 	if (t != NULL && t->status.state <= TASK_RUNNING)

@@ -18,7 +18,10 @@
 struct dial {
 	struct list link;
 	char node_id[ID_LEN + 1];
-	uint64_t at_ms, wait_ms;
+	/* From its last HELLO. The tables lack a new address if the majority
+	 * was lost before this node applied it. */
+	char said[LINK_ADDR_MAX];
+	uint64_t at_ms, wait_ms, tries;
 	uint64_t link_id; /* the current link; 0: none */
 	bool wanted;	  /* still a manager, and not connected */
 };
@@ -47,6 +50,8 @@ dial(struct node *n, const char *node_id, const char *addr)
 	d->wanted = !str_empty(addr);
 	if (d->link_id != 0 || d->at_ms > n->now.mono_ms || str_empty(addr))
 		return;
+	if (++d->tries % 2 == 0 && d->said[0] != '\0')
+		addr = d->said;
 	d->link_id = peers_dial(n, USE_PEER, addr, NULL)->id;
 	d->wait_ms = d->wait_ms == 0 ? DIAL_FIRST_MS
 				     : min_u64(2 * d->wait_ms, DIAL_MAX_MS);
@@ -220,7 +225,7 @@ dial_ended(struct node *n, uint64_t link_id, bool up, bool refused)
 		if (d->link_id != link_id)
 			continue;
 		if (up)
-			d->wait_ms = 0;
+			d->wait_ms = d->tries = 0;
 		else
 			d->link_id = 0;
 		if (refused)
@@ -270,11 +275,23 @@ tell_gone(struct node *n, struct peer_link *l)
 		force_new_cluster_say_gone(n, &(struct route){ .link = l->id });
 }
 
+static void
+note_address(struct node *n, const struct peer_link *l)
+{
+	const char *addr =
+		roles_addr(l->manager_addr, l->peer.ip, &n->step.arena);
+
+	if (n->phase == NODE_MANAGER && l->is_manager)
+		snprintf(dial_of(n, l->peer.node_id)->said, LINK_ADDR_MAX, "%s",
+			 str_or(addr, ""));
+}
+
 void
 peers_hello(struct node *n, struct peer_link *l)
 {
 	if (n->phase == NODE_MANAGER && force_new_cluster_on_hello(n, l))
 		return;
+	note_address(n, l);
 	roles_seen(n, l);
 	tell_gone(n, l);
 }

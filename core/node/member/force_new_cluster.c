@@ -112,12 +112,16 @@ force_new_cluster_give_in(struct node *n, const struct peer_link *teller,
 /*
  * A manager that joins and has no entries yet only stores the count. So a
  * higher count later on means that its entries are from before that force.
+ *
+ * A peer without a raft ID may have just given in itself. It still has a
+ * manager's certificate, but no longer listens.
  */
 bool
 force_new_cluster_on_hello(struct node *n, const struct peer_link *l)
 {
 	if (!n->member.joining || raft_last_index(n->raft) > 0)
-		return force_new_cluster_give_in(n, l, l->forces);
+		return l->raft_id != 0 &&
+		       force_new_cluster_give_in(n, l, l->forces);
 	if (is_believed(n, l))
 		force_new_cluster_heard(n, l->forces);
 	return false;
