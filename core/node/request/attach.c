@@ -32,6 +32,7 @@ struct attach {
 	bool begun;		  /* connect: the agent has the task */
 	/* Connect: the container was on the network before. */
 	bool was_on;
+	bool undoes; /* a request that took too long */
 	struct buf body; /* of a long answer, so far */
 	/* The first generation of the view without the process, or with the
 	 * container's new networks. */
@@ -332,7 +333,7 @@ give_up(struct node *n, struct attach *x)
 		back.key = NULL;
 		if (undo == OP_CONTAINER_REMOVE)
 			back.target = x->task_id;
-		(void)attach_new(n, &back, x->subject);
+		attach_new(n, &back, x->subject)->undoes = true;
 	}
 	attach_free(n, x);
 }
@@ -351,6 +352,18 @@ is_next(const struct node *n, const struct attach *x)
 	return true;
 }
 
+/* Another client may have found the container, and started it. Then it has
+ * files, and its creation stands. */
+static bool
+is_too_late_to_undo(const struct node *n, const struct attach *x)
+{
+	struct container_look l;
+
+	return x->undoes && x->request.op == OP_CONTAINER_REMOVE &&
+	       agent_look(n->agent, x->request.target, &l) &&
+	       (l.runs || l.started_at != 0);
+}
+
 static void
 step(struct node *n, struct attach *x)
 {
@@ -361,6 +374,8 @@ step(struct node *n, struct attach *x)
 		give_up(n, x);
 	} else if (x->task_id[0] != '\0') {
 		kind_of(x)->step(n, x);
+	} else if (is_too_late_to_undo(n, x)) {
+		attach_free(n, x);
 	} else if (x->call == 0 && n->now.mono_ms >= x->retry_ms &&
 		   is_next(n, x)) {
 		ask(n, x);
