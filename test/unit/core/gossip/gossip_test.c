@@ -492,6 +492,35 @@ forge(struct net *n, int to, const struct packet_entry *entry)
 	net_drain(n, to);
 }
 
+T(a_lost_answer_does_not_accuse_a_member_that_has_refuted)
+{
+	struct packet_entry entry = { .incarnation = 1, .accuser_count = 1 };
+	struct gossip_out o;
+	struct member *m;
+	struct gossip *g;
+	struct net n;
+
+	net_start(&n, 3, 1);
+	g = n.hosts[0].g;
+	entry.ref = member_ref(n.hosts[1].id);
+	m = member_find(g, entry.ref);
+	forge(&n, 0, &entry);
+	EQ(m->state, GOSSIP_SUSPECT);
+	g->slot_ms = UINT64_MAX; /* no regular probes, and no packet arrives */
+	for (int ms = 0; ms < ASK_SPREAD_MS + 2 * GOSSIP_PERIOD_MS; ms++) {
+		gossip_tick(g, ++n.now);
+		while (gossip_next(g, &o))
+			;
+		if (ms != ASK_SPREAD_MS)
+			continue;
+		EQ(m->phase, PHASE_DIRECT);
+		forge(&n, 0,
+		      &(struct packet_entry){ entry.ref, .incarnation = 2 });
+	}
+	EQ(m->state, GOSSIP_ALIVE);
+	net_end(&n);
+}
+
 T(all_forged_accusations_are_refuted)
 {
 	struct packet_entry entry = { .accuser_count = 3,
