@@ -20,7 +20,7 @@ struct idle_trim {
 	struct daemon *d;
 	ev_timer timer;
 	uint64_t persisted; /* the store's last batch at the last look */
-	bool worked;	    /* since the heap was trimmed */
+	bool worked;	    /* before the last look */
 };
 
 static void
@@ -35,10 +35,12 @@ on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 		(void)mallopt(M_MMAP_THRESHOLD, batches >= BUSY_BATCHES
 							? LARGE_BUSY_BYTES
 							: LARGE_BYTES);
-	if (t->worked && batches == 0)
+	/* Also without writes before: a long answer or a reading of the
+	 * kernel's networks uses free pages again. */
+	if (batches == 0) {
 		(void)malloc_trim(0);
-	if (batches == 0)
 		mem_trim_code();
+	}
 	t->worked = batches > 0;
 }
 
