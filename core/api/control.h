@@ -232,6 +232,9 @@ struct log_selection {
 	/* With ?removed=1: the names of the services, whose removed tasks are
 	 * wanted, too. The services themselves may be gone. */
 	struct strings past;
+	/* Unless ?earlier=1: only those of the service with this ID, and not of
+	 * removed services that had its name. May be NULL. */
+	const char *past_id;
 	bool tty; /* the tasks write to a terminal: the log has no frames */
 };
 int control_logs(const struct control_env *env, const struct request *r,

@@ -214,6 +214,8 @@ select_named(struct control *c, struct arena *a, struct log_selection *ret)
 			       ret);
 		if (wants_removed(c))
 			strings_add(&ret->past, a, s->spec.name);
+		if (!request_query_bool(c->r, "earlier"))
+			ret->past_id = s->head.id;
 		return 0;
 	}
 	if (c->ret->status != 404 || !wants_removed(c) ||

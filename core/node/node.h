@@ -220,6 +220,7 @@ struct log_source {
 struct log_past {
 	struct strings services; /* their names */
 	const char *node_id;	 /* of this node, for the details */
+	const char *service_id;	 /* the only one that counts; or empty */
 };
 struct log_options {
 	bool out, err, follow, timestamps, details;

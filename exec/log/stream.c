@@ -440,12 +440,14 @@ add_kept(struct log_stream *s, uint32_t service, const struct map *open)
 {
 	const struct kept_wish wish = { s->options.since_ns,
 					s->options.until_ns, s->options.tail };
+	const char *id = s->past.service_id;
 	size_t first = s->kept.count, count = first;
 
 	kept_list(s->root, s->past.services.v[service], &s->kept);
 	for (size_t i = first; i < s->kept.count; i++) {
 		s->kept.v[i].service = service;
-		if (map_get(open, s->kept.v[i].task_id) == NULL)
+		if (map_get(open, s->kept.v[i].task_id) == NULL &&
+		    (str_empty(id) || str_eq(id, s->kept.v[i].service_id)))
 			s->kept.v[count++] = s->kept.v[i];
 	}
 	s->kept.count = first;
@@ -464,6 +466,7 @@ find_kept(struct log_stream *s, const struct log_past *past)
 
 	s->past.services = strings_copy(&past->services, &s->arena);
 	s->past.node_id = arena_strdup(&s->arena, past->node_id);
+	s->past.service_id = arena_strdup(&s->arena, past->service_id);
 	map_init(&open, 0); /* no random seed: managers create the IDs */
 	list_each (it, &s->sources) {
 		struct source *one = container_of(it, struct source, link);

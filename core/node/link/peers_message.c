@@ -298,7 +298,8 @@ LOCAL_TYPE(logs_body, "Logs",
 	U64(credit, "Credit", 15, 0),
 	STRING(past, "Past", 16, 0),
 	BOOL(caught_up, "CaughtUp", 17, 0),
-	STRINGS(more_past, "MorePast", 18, 0));
+	STRINGS(more_past, "MorePast", 18, 0),
+	STRING(past_id, "PastID", 19, 0));
 #undef THIS
 
 #define THIS struct relay_body

@@ -279,6 +279,7 @@ struct logs_body {
 	 * this name. Empty: do not. */
 	const char *past;
 	struct strings more_past; /* and those of these services */
+	const char *past_id;	  /* see struct log_selection */
 	/* LOG_PIECE */
 	struct bytes piece;
 	bool last;

@@ -197,6 +197,7 @@ send_requests(struct node *n, const struct log_read *r,
 	}
 	if (p->with_past) {
 		body.past = r->past.v[0];
+		body.past_id = r->past_id;
 		body.more_past =
 			(struct strings){ r->past.v + 1, r->past.count - 1 };
 	}
@@ -498,6 +499,7 @@ read_new(struct node *n, const struct request *q,
 		*array_push(&r->task_ids, &r->arena) =
 			arena_strdup(&r->arena, sel->tasks[i]->head.id);
 	r->past = strings_copy(&sel->past, &r->arena);
+	r->past_id = arena_strdup(&r->arena, sel->past_id);
 	if (options->follow) {
 		r->service_id = mem_strdup(sel->service_id);
 		r->stack.name = arena_strdup(&r->arena, sel->stack.name);

@@ -61,9 +61,10 @@ void feed_on_stop(struct node *n, const struct sender *from,
 		  const struct message *m);
 /* MESSAGE_MORE without a call. */
 void feed_on_more(struct node *n, const struct message *m);
-/* Adds the removed tasks of the services to an EFFECT_LOGS. */
+/* Adds the removed tasks of the services to an EFFECT_LOGS; if id is not empty,
+ * only of the service with that ID. */
 void feed_add_past(struct node *n, const struct strings *services,
-		   struct effect *e);
+		   const char *id, struct effect *e);
 void feed_piece(struct node *n, const struct log_piece *p);
 void feed_step(struct node *n); /* ends feeds whose session has ended */
 void feed_fini(struct node *n);

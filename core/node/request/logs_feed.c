@@ -111,7 +111,8 @@ is_source(const struct effect *e, size_t count, const char *task_id)
 /* A task that has left the tables may still be stopping, and its log is not a
  * kept one before it is removed. */
 static void
-add_unwanted(struct node *n, const char *service, struct effect *e)
+add_unwanted(struct node *n, const char *service, const char *id,
+	     struct effect *e)
 {
 	struct arena *a = &n->step.arena;
 	struct agent_tasks old = agent_unwanted(n->agent, service, a);
@@ -124,7 +125,8 @@ add_unwanted(struct node *n, const char *service, struct effect *e)
 	for (size_t i = 0; i < given; i++)
 		v[i] = e->logs[i];
 	for (size_t i = 0; i < old.count && e->log_count < LOG_SOURCES_MAX; i++)
-		if (!is_source(e, given, old.v[i]->head.id))
+		if (!is_source(e, given, old.v[i]->head.id) &&
+		    (str_empty(id) || str_eq(id, old.v[i]->service_id)))
 			v[e->log_count++] = (struct log_source){
 				.task_id = arena_strdup(a, old.v[i]->head.id),
 				.details = logs_details(n, old.v[i], service),
@@ -134,10 +136,12 @@ add_unwanted(struct node *n, const char *service, struct effect *e)
 }
 
 void
-feed_add_past(struct node *n, const struct strings *services, struct effect *e)
+feed_add_past(struct node *n, const struct strings *services, const char *id,
+	      struct effect *e)
 {
 	struct arena *a = &n->step.arena;
-	struct log_past past = { .node_id = arena_strdup(a, n->node_id) };
+	struct log_past past = { .node_id = arena_strdup(a, n->node_id),
+				 .service_id = arena_strdup(a, id) };
 
 	for (uint32_t i = 0; i < services->count; i++) {
 		if (!kept_logs_is_service(services->v[i]))
@@ -145,7 +149,7 @@ feed_add_past(struct node *n, const struct strings *services, struct effect *e)
 		*array_push(&past.services, a) =
 			arena_strdup(a, services->v[i]);
 		if (n->agent != NULL)
-			add_unwanted(n, services->v[i], e);
+			add_unwanted(n, services->v[i], id, e);
 	}
 	if (past.services.count > 0)
 		e->log_past = arena_dup(a, &past, sizeof(past));
@@ -193,7 +197,7 @@ read_logs(struct node *n, struct log_feed *f, const struct logs_body *b)
 	};
 	*array_add(&services, &n->step.arena) = b->past;
 	if (past)
-		feed_add_past(n, &services, e);
+		feed_add_past(n, &services, b->past_id, e);
 	f->begun = true;
 }
 

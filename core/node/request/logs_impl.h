@@ -38,10 +38,11 @@ struct log_read {
 	uint64_t request_id;
 	/* With follow: the service or task whose containers are added. */
 	char *service_id, *task_id;
-	struct log_stack stack;	 /* with follow: likewise */
-	struct strings past;	 /* see struct log_selection */
+	struct log_stack stack; /* with follow: likewise */
+	struct strings past;	/* see struct log_selection */
+	const char *past_id;
 	struct strings task_ids; /* without follow */
-	struct arena arena;	 /* has these three */
+	struct arena arena;	 /* has these four */
 	int64_t began_ns;
 	struct log_options options;
 	bool full; /* the client reads too slowly */

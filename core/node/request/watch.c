@@ -348,7 +348,7 @@ send_logs(struct node *n, const struct request *r,
 		struct effect *e = effect_logs(n, r->id, v, count, options);
 
 		e->log_endless = options->follow && sel->service_id != NULL;
-		feed_add_past(n, &sel->past, e);
+		feed_add_past(n, &sel->past, sel->past_id, e);
 		if (w != NULL)
 			w->begun = true;
 		return;

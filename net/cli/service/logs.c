@@ -64,6 +64,7 @@ struct logs {
 	bool cut;      /* the leader changed, and no line has arrived since */
 	bool answered; /* the current stream has had a line */
 	bool of_service; /* its removed tasks are asked for, too */
+	bool earlier;	 /* and removed services of its name */
 	bool got;	 /* any piece of the log has arrived */
 	struct err *e;
 	int rc;
@@ -482,7 +483,8 @@ stream(struct logs *l, const struct parsed *p, const char *path)
 			  has_times(l) ? "1" : NULL, "follow",
 			  flag_bool(p, "follow") ? "1" : NULL, "tail", l->tail,
 			  "details", has_details(l) ? "1" : NULL, "removed",
-			  l->of_service ? "1" : NULL, "services", l->services,
+			  l->of_service ? "1" : NULL, "earlier",
+			  l->earlier ? "1" : NULL, "services", l->services,
 			  "frames", l->tty && l->resumes ? "1" : NULL, NULL);
 	rc = cli_exchange(l->cli, &x, &body, l->e);
 	buf_fini(&body);
@@ -608,6 +610,7 @@ cmd_service_logs(struct cli *cli, const struct parsed *p)
 	const char *path = NULL;
 	int rc;
 
+	l.earlier = flag_bool(p, "earlier");
 	rc = find_target(&l, p->args.v[0], &path);
 	if (rc == 0)
 		rc = stream_on(&l, p, path);

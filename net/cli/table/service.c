@@ -259,7 +259,12 @@ static const struct flag update_flags[] = {
 
 static const struct flag inspect_flags[] = { INSPECT_FORMAT, PRETTY };
 
-static const struct flag logs_flags[] = { LOG_FLAGS, LOG_PREFIX_FLAGS };
+static const struct flag logs_flags[] = {
+	FLAG("earlier", 0, FLAG_BOOL,
+	     "Include removed services that had the same name"),
+	LOG_FLAGS,
+	LOG_PREFIX_FLAGS,
+};
 
 static const struct flag ls_flags[] = {
 	FILTER('f', SERVICE_KEYS),

@@ -106,6 +106,10 @@ def test_earlier_runs_are_found_on_any_host_in_order():
         check(words(other, "-f", "nightly") == all_words, "without the service")
         check_in("no such task or service: never",
                  other.swarm("service", "logs", "never", ok=False))
+        run_job(boss, "f")
+        check(words(other, "nightly") == ["f1", "f2"], "a new one has its own")
+        check(words(other, "--earlier", "nightly") == all_words + ["f1", "f2"],
+              "with those of its name")
         worker.swarm("leave")
         wait_for("they leave with the node", lambda: not kept(worker))
 
