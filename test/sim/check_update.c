@@ -15,6 +15,9 @@ struct slot_view {
 	const struct task *now; /* the newest one with the current spec */
 	bool has_run;
 	bool displaces; /* it takes the place of a task that was to go on */
+	/* The update has gone on after a failure here, and the container's spec
+	 * has stayed the same since. */
+	bool passed_over;
 	size_t count;
 };
 
@@ -33,8 +36,13 @@ look_at(const struct service *s, const struct task_span *span, uint64_t slot)
 				       ? t->stands_by
 				       : t->status.state == TASK_RUNNING &&
 						 task_is_wanted(t);
-		if (t->spec_version != s->spec_version)
+		if (t->spec_version != s->spec_version) {
+			v.passed_over |= t->update_failed &&
+					 model_equal(&container_spec_type,
+						     t->spec.container,
+						     s->spec.task.container);
 			continue;
+		}
 		v.has_run |= t->running_at != 0;
 		if (v.now == NULL || t->head.made >= v.now->head.made)
 			v.now = t;
@@ -48,7 +56,7 @@ static bool
 is_in_turn(const struct slot_view *v)
 {
 	return v->now != NULL && v->now->took_turn && v->displaces &&
-	       !v->now->update_failed && !v->has_run &&
+	       !v->now->update_failed && !v->passed_over && !v->has_run &&
 	       v->count < HISTORY_MIN &&
 	       v->now->desired_state <= TASK_RUNNING &&
 	       v->now->status.state >= TASK_ASSIGNED &&
