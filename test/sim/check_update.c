@@ -21,6 +21,15 @@ struct slot_view {
 	size_t count;
 };
 
+/* An old task may begin to run after the new one was made. */
+static bool
+ran_before(const struct task *t, const struct task *next)
+{
+	return t->slot == next->slot && t->spec_version != next->spec_version &&
+	       t->status.state == TASK_RUNNING && task_is_wanted(t) &&
+	       t->head.version.index <= next->head.made;
+}
+
 static struct slot_view
 look_at(const struct service *s, const struct task_span *span, uint64_t slot)
 {
@@ -32,10 +41,8 @@ look_at(const struct service *s, const struct task_span *span, uint64_t slot)
 		if (t->slot != slot)
 			continue;
 		v.count++;
-		v.displaces |= t->spec_version == s->spec_version
-				       ? t->stands_by
-				       : t->status.state == TASK_RUNNING &&
-						 task_is_wanted(t);
+		v.displaces |=
+			t->spec_version == s->spec_version && t->stands_by;
 		if (t->spec_version != s->spec_version) {
 			v.passed_over |= t->update_failed &&
 					 model_equal(&container_spec_type,
@@ -47,6 +54,8 @@ look_at(const struct service *s, const struct task_span *span, uint64_t slot)
 		if (v.now == NULL || t->head.made >= v.now->head.made)
 			v.now = t;
 	}
+	for (size_t i = 0; v.now != NULL && i < span->count; i++)
+		v.displaces |= ran_before(span->v[i], v.now);
 	return v;
 }
 

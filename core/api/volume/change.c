@@ -213,6 +213,26 @@ begin_move(struct asked *q, const struct volume_object *o,
 	q->move = m->head.id;
 }
 
+/* A host that was installed anew has the name of its former node, which stays
+ * while it has volumes. Returns NULL after a reply. */
+static const struct node_object *
+find_target(struct asked *q, const char *ref)
+{
+	struct object_span all = state_all(q->v.state, OBJECT_NODE);
+	const struct node_object *found = NULL;
+	unsigned count = 0;
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct node_object *n = all.v[i];
+
+		if (n->status.state == NODE_DOWN || !str_eq(node_name(n), ref))
+			continue;
+		found = n;
+		count++;
+	}
+	return count == 1 ? found : control_find(q->c, OBJECT_NODE, ref);
+}
+
 /* A repeated request gets the ID of the move that is under way. */
 static void
 move(struct asked *q)
@@ -227,7 +247,7 @@ move(struct asked *q)
 		cancel(q, o);
 		return;
 	}
-	to = control_find(q->c, OBJECT_NODE, request_query(q->c->r, "to"));
+	to = find_target(q, request_query(q->c->r, "to"));
 	m = homes_move_of(&q->v, o->head.id);
 	if (to == NULL)
 		return;
