@@ -17,6 +17,7 @@
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
+#include "exec/archive/crc.h"
 #include "exec/archive/hasher.h"
 #include "exec/archive/inflate.h"
 
@@ -297,7 +298,7 @@ gzip_read(struct decompress *u, void *p, size_t cap, size_t *ret_len,
 	if (why != NULL)
 		return damaged(u, why, e);
 	u->in_pos = (size_t)(in.p - u->in);
-	u->state.gzip.crc = (uint32_t)crc32_z(u->state.gzip.crc, p, *ret_len);
+	u->state.gzip.crc = crc_add(u->state.gzip.crc, p, *ret_len);
 	u->state.gzip.size += (uint32_t)*ret_len;
 	return ended ? gzip_finish(u, e) : 0;
 }

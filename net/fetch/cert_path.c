@@ -217,26 +217,35 @@ is_anchor_name(const br_x509_trust_anchor *a, struct bytes name)
 	return same_bytes(a->dn.data, a->dn.len, name.p, name.len);
 }
 
-/* A user may trust the server's certificate itself. */
 static bool
-is_anchor(const struct cert_path *p, const struct der_cert *leaf)
+is_among(const struct cert_path *p, const struct der_cert *leaf,
+	 const struct authorities *t)
 {
 	br_x509_decoder_context dc;
 	const br_x509_pkey *key = key_of(p->sent[0], &dc);
 
-	for (size_t i = 0; key != NULL && i < p->trusted->count; i++)
-		if (is_anchor_name(&p->trusted->v[i], leaf->subject) &&
-		    same_key(&p->trusted->v[i].pkey, key) &&
-		    cert_names_allow(p->trusted->limits[i], p->host))
+	for (size_t i = 0; key != NULL && i < t->count; i++)
+		if (is_anchor_name(&t->v[i], leaf->subject) &&
+		    same_key(&t->v[i].pkey, key) &&
+		    cert_names_allow(t->limits[i], p->host))
 			return true;
 	return false;
 }
 
+/* A user may trust the server's certificate itself. */
 static bool
-is_by_anchor(struct search *s, const struct der_cert *c)
+is_anchor(const struct cert_path *p, const struct der_cert *leaf)
 {
-	const struct authorities *t = s->p->trusted;
+	owned(authorities_close) struct authorities named = { 0 };
 
+	authorities_named(p->trusted, leaf->subject, &named);
+	return is_among(p, leaf, p->trusted) || is_among(p, leaf, &named);
+}
+
+static bool
+is_by_one_of(struct search *s, const struct der_cert *c,
+	     const struct authorities *t)
+{
 	for (size_t i = 0; i < t->count; i++) {
 		if (!(t->v[i].flags & BR_X509_TA_CA) ||
 		    !is_anchor_name(&t->v[i], c->issuer) ||
@@ -247,6 +256,15 @@ is_by_anchor(struct search *s, const struct der_cert *c)
 			return true;
 	}
 	return false;
+}
+
+static bool
+is_by_anchor(struct search *s, const struct der_cert *c)
+{
+	owned(authorities_close) struct authorities named = { 0 };
+
+	authorities_named(s->p->trusted, c->issuer, &named);
+	return is_by_one_of(s, c, s->p->trusted) || is_by_one_of(s, c, &named);
 }
 
 static void

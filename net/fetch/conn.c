@@ -198,7 +198,7 @@ say_cert(const struct fetch_conn *w, const struct dial_config *s,
 		return err_set(e, -EACCES, "%s", why);
 	if (s->advice != NULL)
 		return err_set(e, -EACCES, "%s; %s", why, s->advice);
-	if (s->authorities.count == 0)
+	if (s->authorities.count + s->authorities.spare_count == 0)
 		return err_set(
 			e, -EACCES,
 			"its certificate cannot be checked, because this "

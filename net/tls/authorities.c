@@ -7,6 +7,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "net/tls/cert.h"
+#include "net/tls/der.h"
 #include "net/tls/der_cert.h"
 #include "net/tls/pem.h"
 
@@ -68,8 +69,28 @@ add_anchor(struct authorities *t, const void *der, size_t len)
 	t->v[t->count++] = ta;
 }
 
-int
-authorities_add(struct authorities *t, const char *pem, struct err *e)
+static void
+add_spare(struct authorities *t, const void *der, size_t len)
+{
+	struct bytes own;
+	struct der_cert c;
+
+	if (t->spare_count == ANCHORS_MAX)
+		return;
+	own = (struct bytes){ keep(t, der, len), len };
+	if (!der_cert_read_any(own, &c)) {
+		add_anchor(t, der, len); /* BearSSL may still read it */
+		return;
+	}
+	t->spare = mem_grow(t->spare, t->spare_count, &t->spare_cap,
+			    sizeof(*t->spare));
+	t->spare[t->spare_count++] = (struct spare_authority){ own, c.subject };
+}
+
+static int
+add_each(struct authorities *t, const char *pem,
+	 void (*add)(struct authorities *t, const void *der, size_t len),
+	 struct err *e)
 {
 	owned(buf_fini) struct buf der = { 0 };
 	char label[PEM_LABEL_MAX];
@@ -77,10 +98,31 @@ authorities_add(struct authorities *t, const char *pem, struct err *e)
 
 	while ((r = pem_next(&pem, CERT_BYTES_MAX, label, &der, e)) == 1) {
 		if (str_eq(label, PEM_CERT))
-			add_anchor(t, der.p, der.len);
+			add(t, der.p, der.len);
 		buf_clear(&der);
 	}
 	return r;
+}
+
+int
+authorities_add(struct authorities *t, const char *pem, struct err *e)
+{
+	return add_each(t, pem, add_anchor, e);
+}
+
+int
+authorities_add_spare(struct authorities *t, const char *pem, struct err *e)
+{
+	return add_each(t, pem, add_spare, e);
+}
+
+void
+authorities_named(const struct authorities *t, struct bytes subject,
+		  struct authorities *ret)
+{
+	for (size_t i = 0; i < t->spare_count; i++)
+		if (der_same(t->spare[i].subject, subject))
+			add_anchor(ret, t->spare[i].der.p, t->spare[i].der.len);
 }
 
 void
@@ -89,5 +131,6 @@ authorities_close(struct authorities *t)
 	arena_fini(&t->a);
 	mem_free(t->v);
 	mem_free(t->limits);
+	mem_free(t->spare);
 	*t = (struct authorities){ 0 };
 }

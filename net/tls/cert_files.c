@@ -63,16 +63,16 @@ static void
 add_host(struct authorities *t)
 {
 	const char *own = getenv("SSL_CERT_FILE");
-	size_t before;
 	struct err ignored;
 
 	if (!str_empty(own))
 		(void)add_file(t, own, &ignored);
-	before = t->count;
-	for (size_t i = 0; i < ARRAY_LEN(bundles); i++) {
-		(void)add_file(t, bundles[i], &ignored);
-		if (t->count > before)
-			return;
+	for (size_t i = 0; i < ARRAY_LEN(bundles) && t->spare_count == 0; i++) {
+		owned(buf_fini) struct buf pem = { 0 };
+
+		if (read_file(bundles[i], &pem, &ignored) == 0)
+			(void)authorities_add_spare(t, buf_cstr(&pem),
+						    &ignored);
 	}
 }
 

@@ -125,6 +125,12 @@ try_row(const char *dir, const struct row *row, struct arena *a)
 	EQ(cert_path_check(&p, &e) == 0, row->why == NULL);
 	OK(strstr(e.msg, str_or(row->why, "")) != NULL);
 	authorities_close(&trusted);
+	/* The same in a host's bundle. */
+	EQ(authorities_add_spare(&trusted, read_pem(dir, row->trusted, a), &e),
+	   0);
+	EQ(cert_path_check(&p, &e) == 0, row->why == NULL);
+	OK(strstr(e.msg, str_or(row->why, "")) != NULL);
+	authorities_close(&trusted);
 }
 
 T(a_chain_is_accepted_if_it_has_a_valid_path)
