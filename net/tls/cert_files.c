@@ -57,23 +57,31 @@ add_file(struct authorities *t, const char *path, struct err *e)
 	return r < 0 ? err_wrap(e, r, "the certificates of %s", path) : 0;
 }
 
+/* Returns whether the file had any authority. */
+static bool
+add_bundle(struct authorities *t, const char *path)
+{
+	owned(buf_fini) struct buf pem = { 0 };
+	size_t before = t->spare_count;
+	struct err ignored;
+
+	if (read_file(path, &pem, &ignored) == 0)
+		(void)authorities_add_spare(t, buf_cstr(&pem), &ignored);
+	return t->spare_count > before;
+}
+
 /* Adds the authorities that this host trusts. Those of SSL_CERT_FILE count
  * besides the bundle, as with Go, which also reads /etc/ssl/certs. */
 static void
 add_host(struct authorities *t)
 {
 	const char *own = getenv("SSL_CERT_FILE");
-	struct err ignored;
 
 	if (!str_empty(own))
-		(void)add_file(t, own, &ignored);
-	for (size_t i = 0; i < ARRAY_LEN(bundles) && t->spare_count == 0; i++) {
-		owned(buf_fini) struct buf pem = { 0 };
-
-		if (read_file(bundles[i], &pem, &ignored) == 0)
-			(void)authorities_add_spare(t, buf_cstr(&pem),
-						    &ignored);
-	}
+		(void)add_bundle(t, own);
+	for (size_t i = 0; i < ARRAY_LEN(bundles); i++)
+		if (add_bundle(t, bundles[i]))
+			return;
 }
 
 /* ---- one registry ---------------------------------------------------- */
