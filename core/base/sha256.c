@@ -205,7 +205,7 @@ has_instructions(void)
 }
 
 static const struct way ways[SHA256_WAYS] = {
-	[SHA256_VECTORS] = { by_vectors },
+	[SHA256_VECTORS] = { by_vectors, NULL },
 	[SHA256_AVX2] = { by_avx2, has_avx2 },
 	[SHA256_INSTRUCTIONS] = { by_instructions, has_instructions },
 };
@@ -254,13 +254,13 @@ has_instructions(void)
 }
 
 static const struct way ways[SHA256_WAYS] = {
-	[SHA256_VECTORS] = { by_vectors },
+	[SHA256_VECTORS] = { by_vectors, NULL },
 	[SHA256_INSTRUCTIONS] = { by_instructions, has_instructions },
 };
 
 #else
 static const struct way ways[SHA256_WAYS] = {
-	[SHA256_VECTORS] = { by_vectors },
+	[SHA256_VECTORS] = { by_vectors, NULL },
 };
 #endif
 

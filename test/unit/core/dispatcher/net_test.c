@@ -85,7 +85,7 @@ add_crowd(size_t count)
 	tell();
 	for (size_t i = 0; i < count; i++) {
 		struct dispatcher_from f = { .node_id = text("x%d", i),
-					     .route = { CROWD_LINK + i },
+					     .route.link = CROWD_LINK + i,
 					     .call = 7 };
 
 		put(edit(OBJECT_NODE, f.node_id));

@@ -515,7 +515,8 @@ T(a_lost_answer_does_not_accuse_a_member_that_has_refuted)
 			continue;
 		EQ(m->phase, PHASE_DIRECT);
 		forge(&n, 0,
-		      &(struct packet_entry){ entry.ref, .incarnation = 2 });
+		      &(struct packet_entry){ .ref = entry.ref,
+					      .incarnation = 2 });
 	}
 	EQ(m->state, GOSSIP_ALIVE);
 	net_end(&n);
