@@ -43,6 +43,7 @@ struct control_env {
 	uint64_t *rand_state; /* for ids */
 	const char *node_id;  /* NULL: not in a cluster */
 	const char *version;
+	unsigned needs; /* enum swarm_release that managers need; 0: any */
 	const char *root_dir;
 	const char *runtime;
 	const struct node_description *description;

@@ -174,9 +174,9 @@ uint64_t control_count_failing(const struct state *state,
 			       const struct service *s);
 /* Keeps the old spelling of the image if an update means the same one: Docker's
  * client adds ":latest" to an image without a tag, and that would replace every
- * task. */
-void control_keep_image(struct control *c, const struct service_spec *from,
-			struct service_spec *to);
+ * task. The same goes for empty privileges and none. */
+void control_keep_spelling(struct control *c, const struct service_spec *from,
+			   struct service_spec *to);
 
 /* Copies a node as the API shows it, with its status as a manager. */
 void control_node_shown(struct control *c, const struct node_object *n,

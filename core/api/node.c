@@ -175,7 +175,9 @@ may_promote(struct control *c, const struct node_object *n)
 	struct err e;
 
 	if (control_manager_room(c->env->state, 0, &e) == 0 &&
-	    upgrade_check_manager(c->env->state, n, &e) == 0)
+	    upgrade_check_manager(c->env->needs, n->description.engine.version,
+				  str_or(n->description.hostname, n->head.id),
+				  &e) == 0)
 		return true;
 	control_rpc_error(c->ret, RPC_FAILED_PRECONDITION, "%s", e.msg);
 	return false;

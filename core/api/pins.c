@@ -1,6 +1,8 @@
 /* pins.c - see pins.h. */
 #include "core/api/pins.h"
 
+#include <string.h>
+
 #include "core/api/control_impl.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
@@ -86,4 +88,20 @@ pins_find(const struct state *state, const struct request *r, struct arena *a,
 		find_in_stack(r, a, ret);
 	else if (r->op == OP_SERVICE_CREATE || r->op == OP_SERVICE_UPDATE)
 		find_in_service(state, r, a, ret);
+}
+
+struct strings
+pins_in_use(const struct state *state, struct arena *a)
+{
+	struct strings all = { 0 };
+
+	for (size_t i = 0; i < state_count(state, OBJECT_SERVICE); i++) {
+		const struct service *s = state_at(state, OBJECT_SERVICE, i);
+		const struct container_spec *c = s->spec.task.container;
+		const char *at = strchr(c ? str_or(c->image, "") : "", '@');
+
+		if (at != NULL)
+			*array_push(&all, a) = at + 1;
+	}
+	return all;
 }

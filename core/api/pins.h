@@ -21,4 +21,7 @@ struct pins_wanted {
 void pins_find(const struct state *state, const struct request *r,
 	       struct arena *a, struct pins_wanted *ret);
 
+/* Returns the digests in the specs of all services; they point into state. */
+struct strings pins_in_use(const struct state *state, struct arena *a);
+
 #endif

@@ -116,7 +116,8 @@ may_put(struct control *c, const struct registry_login *r)
 	}
 	if (check_room(s, r, &e) == 0 &&
 	    upgrade_check(s, OBJECT_REGISTRY, &e) == 0 &&
-	    (c->r->op != OP_REGISTRY_TRUST || upgrade_check_newer(s, &e) == 0))
+	    (c->r->op != OP_REGISTRY_TRUST ||
+	     upgrade_check_nodes(s, RELEASE_0_3, &e) == 0))
 		return true;
 	control_error(c->ret, 409, "%s", e.msg);
 	return false;

@@ -137,14 +137,16 @@ control_service_inspect(struct control *c)
 
 /* ---- writing ------------------------------------------------------------- */
 
+/* from is NULL for a new service. */
 static bool
-spec_is_valid(struct control *c, const struct service_spec *spec)
+spec_is_valid(struct control *c, const struct service_spec *from,
+	      const struct service_spec *spec)
 {
 	struct err e;
 	int r = validate_service_spec(c->env->state, spec, &e);
 
 	if (r == 0)
-		r = upgrade_check_spec(c->env->state, spec, &e);
+		r = upgrade_check_spec(c->env->state, from, spec, &e);
 	if (r < 0)
 		control_spec_error(c->ret, r, e.msg);
 	return r == 0;
@@ -177,6 +179,8 @@ read_auth(struct control *c, const char **ret)
 {
 	const char *header = c->r->registry_auth;
 	struct registry_auth auth;
+	struct err e;
+	int r;
 
 	*ret = NULL;
 	if (str_empty(header))
@@ -188,7 +192,12 @@ read_auth(struct control *c, const char **ret)
 		return false;
 	}
 	*ret = registry_auth_read(header, c->a, &auth) ? header : "";
-	return true;
+	/* A manager that knows no logins would lose them. */
+	r = **ret ? upgrade_check(c->env->state, OBJECT_REGISTRY, &e) : 0;
+	if (r < 0)
+		control_spec_error(
+			c->ret, err_wrap(&e, r, "--with-registry-auth"), e.msg);
+	return r == 0;
 }
 
 static struct image_pin *
@@ -210,7 +219,8 @@ control_service_add(struct control *c, struct service_spec *spec)
 	if (str_empty(spec->name))
 		spec->name =
 			control_random_name(state, c->env->rand_state, c->a);
-	if (!spec_is_valid(c, spec) || !control_options_fit(c, NULL, spec))
+	if (!spec_is_valid(c, NULL, spec) ||
+	    !control_options_fit(c, NULL, spec))
 		return;
 	if (state_named(state, OBJECT_SERVICE, spec->name)) {
 		control_rpc_error(c->ret, RPC_ALREADY_EXISTS,
@@ -368,11 +378,12 @@ control_service_change(struct control *c, const struct service *s,
 	if (!choose_auth(c, s, &auth))
 		return;
 	auth = bound(c, auth, spec);
-	control_keep_image(c, &s->spec, spec);
+	control_keep_spelling(c, &s->spec, spec);
 	/* Any update runs a job again. */
 	if (s->job == NULL && model_equal(&service_spec_type, &s->spec, spec))
 		resume(c, s, auth);
-	else if (spec_is_valid(c, spec) && may_become(c, &s->spec, spec) &&
+	else if (spec_is_valid(c, &s->spec, spec) &&
+		 may_become(c, &s->spec, spec) &&
 		 control_options_fit(c, &s->spec, spec))
 		propose(c, s,
 			spec_change_next(

@@ -10,6 +10,7 @@
 #include "core/model/naming.h"
 #include "core/protocol/overview.h"
 #include "core/codec/strings.h"
+#include "core/manager/upgrade.h"
 
 /* Sets the defaults that Docker stores; other fields stay unset. */
 static void
@@ -31,6 +32,16 @@ complete_host(const struct service_spec *current, struct container_spec *c)
 		host_config_tidy(c);
 	else if (current != NULL && current->task.container != NULL)
 		c->host = current->task.container->host;
+}
+
+/* A manager of 0.1.0 would keep an empty block in some objects and lose it in
+ * others. After its upgrade, it would take that for a change. */
+static void
+complete_privileges(const struct state *s, struct container_spec *c)
+{
+	if (c->privileges != NULL && upgrade_is_unprivileged(c->privileges) &&
+	    upgrade_has_older_node(s, RELEASE_0_2))
+		c->privileges = NULL;
 }
 
 static bool
@@ -207,6 +218,7 @@ control_service_complete(struct control *c, const struct service_spec *current,
 	drop_newer(ret, c->r->api_minor);
 	complete(ret, c->a);
 	complete_host(current, ret->task.container);
+	complete_privileges(c->env->state, ret->task.container);
 	complete_ui(ret, c->a);
 	take_old_networks(ret);
 	return resolve_networks(c, ret) && complete_secrets(c, current, ret);
@@ -229,12 +241,18 @@ same_image(const char *x, const char *y, struct arena *a)
 }
 
 void
-control_keep_image(struct control *c, const struct service_spec *from,
-		   struct service_spec *to)
+control_keep_spelling(struct control *c, const struct service_spec *from,
+		      struct service_spec *to)
 {
-	check(to->task.container != NULL);
-	if (from->task.container != NULL &&
-	    same_image(from->task.container->image, to->task.container->image,
-		       c->a))
-		to->task.container->image = from->task.container->image;
+	const struct container_spec *was = from->task.container;
+	struct container_spec *is = to->task.container;
+
+	check(is != NULL);
+	if (was == NULL)
+		return;
+	if (same_image(was->image, is->image, c->a))
+		is->image = was->image;
+	if (upgrade_is_unprivileged(was->privileges) &&
+	    upgrade_is_unprivileged(is->privileges))
+		is->privileges = was->privileges;
 }

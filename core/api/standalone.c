@@ -253,9 +253,9 @@ is_fine(struct control *c, const struct service_spec *spec)
 	     i++)
 		r = port_check_limits(&spec->endpoint->ports.v[i], &e);
 	if (r == 0)
-		r = upgrade_check_fields(c->env->state, &e);
+		r = upgrade_check_nodes(c->env->state, RELEASE_0_2, &e);
 	if (r == 0)
-		r = upgrade_check_spec(c->env->state, &checked, &e);
+		r = upgrade_check_spec(c->env->state, NULL, &checked, &e);
 	if (r < 0)
 		control_spec_error(c->ret, r, e.msg);
 	return r == 0;

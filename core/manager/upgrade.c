@@ -4,13 +4,174 @@
 #include <errno.h>
 
 #include "core/base/str.h"
+#include "core/model/log_driver.h"
+#include "core/protocol/registry.h"
+#include "core/protocol/stack.h"
 
-/* A node that has not reported its version yet counts as old. */
-static bool
-knows(const char *version, const char *since)
+static const struct {
+	const char *name;
+	enum op last_op;
+} releases[] = {
+	[RELEASE_0_1] = { "0.1.0", OP_NETWORK_DISCONNECT },
+	[RELEASE_0_2] = { FIELDS_SINCE, OP_CONTAINER_UPDATE },
+	[RELEASE_0_3] = { NEWER_SINCE, OP_END - 1 },
+};
+
+enum swarm_release
+upgrade_release_of(const char *version)
 {
-	return !str_empty(version) && str_cmp_natural(version, since) >= 0;
+	enum swarm_release r = RELEASE_THIS;
+
+	while (r > RELEASE_0_1 &&
+	       str_cmp_natural(str_or(version, ""), releases[r].name) < 0)
+		r--;
+	return r;
 }
+
+const char *
+upgrade_release_name(enum swarm_release r)
+{
+	return releases[r].name;
+}
+
+static enum swarm_release
+later(enum swarm_release x, enum swarm_release y)
+{
+	return x > y ? x : y;
+}
+
+/* ---- what objects need --------------------------------------------------- */
+
+/* obj may be NULL. */
+static enum swarm_release
+fields_need(const struct type *t, const void *obj)
+{
+	if (obj != NULL && model_flagged_field(t, obj, FIELD_NEWER) != NULL)
+		return RELEASE_0_3;
+	if (obj != NULL && model_flagged_field(t, obj, FIELD_NEW) != NULL)
+		return RELEASE_0_2;
+	return RELEASE_0_1;
+}
+
+bool
+upgrade_is_unprivileged(const struct privileges *p)
+{
+	return p == NULL || (p->credential_spec == NULL && p->selinux == NULL &&
+			     p->seccomp == NULL && p->apparmor == NULL &&
+			     !p->no_new_privileges);
+}
+
+/* Release 0.1.0 would mount the whole volume, or an empty local one. */
+static bool
+has_new_mount(const struct container_spec *c)
+{
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		const struct volume_options *o = c->mounts.v[i].volume;
+
+		if (o != NULL &&
+		    (!str_empty(o->subpath) ||
+		     (o->driver != NULL && o->driver->options.count > 0)))
+			return true;
+	}
+	return false;
+}
+
+static enum swarm_release
+logs_need(const struct driver *d)
+{
+	return log_driver_kind(d) > LOG_NONE ? RELEASE_0_2 : RELEASE_0_1;
+}
+
+static enum swarm_release
+template_needs(const struct task_spec *spec)
+{
+	struct task_spec t = *spec;
+	struct container_spec c = { 0 };
+
+	if (t.container != NULL)
+		c = *t.container;
+	if (upgrade_is_unprivileged(c.privileges))
+		c.privileges = NULL;
+	t.container = &c;
+	return later(fields_need(&task_spec_type, &t),
+		     has_new_mount(&c) ? RELEASE_0_2 : logs_need(t.log_driver));
+}
+
+/* Release 0.1.0 pauses at the first failure, whatever the spec says. */
+static bool
+handles_failures(const struct update_config *u)
+{
+	return u != NULL &&
+	       (u->max_failure_ratio > 0 || u->failure_action > FAILURE_PAUSE);
+}
+
+/* spec may be NULL. */
+static enum swarm_release
+spec_needs(const struct service_spec *spec)
+{
+	struct service_spec rest;
+	enum swarm_release r;
+
+	if (spec == NULL)
+		return RELEASE_0_1;
+	rest = *spec;
+	rest.task = (struct task_spec){ 0 };
+	r = later(template_needs(&spec->task),
+		  fields_need(&service_spec_type, &rest));
+	if (handles_failures(spec->update) || handles_failures(spec->rollback))
+		r = later(r, RELEASE_0_2);
+	return r;
+}
+
+static enum swarm_release
+service_needs(const struct service *s)
+{
+	enum swarm_release r =
+		later(spec_needs(&s->spec), spec_needs(s->previous_spec));
+
+	return str_empty(s->registry_auth) ? r : later(r, RELEASE_0_2);
+}
+
+enum swarm_release
+upgrade_task_needs(const struct task *t)
+{
+	enum swarm_release r =
+		later(template_needs(&t->spec), logs_need(t->log_driver));
+
+	/* The node of such a container has read its ports itself. */
+	if (t->standalone == NULL || str_empty(t->node_id))
+		r = later(r, fields_need(&endpoint_spec_type, t->endpoint));
+	if (t->standalone != NULL || t->job_iteration != NULL)
+		r = later(r, RELEASE_0_2);
+	return r;
+}
+
+/* Release 0.1.0 would take two hosts' networks with the same name for one, go
+ * on using one that is leaving, and allocate excluded addresses. */
+static enum swarm_release
+network_needs(const struct network *n)
+{
+	return n->node_id != NULL || n->leaving || n->excluded.count > 0
+		       ? RELEASE_0_2
+		       : RELEASE_0_1;
+}
+
+enum swarm_release
+upgrade_needs(const void *object)
+{
+	enum object_type type = ((const struct object *)object)->type;
+
+	if (type == OBJECT_TASK)
+		return upgrade_task_needs(object);
+	if (type == OBJECT_SERVICE)
+		return service_needs(object);
+	if (type == OBJECT_NETWORK)
+		return network_needs(object);
+	return later(upgrade_release_of(object_traits(type)->since),
+		     fields_need(object_table(type), object));
+}
+
+/* ---- what nodes have ----------------------------------------------------- */
 
 static bool
 is_manager(const struct node_object *n)
@@ -25,107 +186,157 @@ is_there(const struct node_object *n)
 	return is_manager(n) || n->status.state != NODE_DOWN;
 }
 
-/* Fails with the names of the nodes that count and are older than since. */
-static int
-check_nodes(const struct state *s, const char *since,
-	    bool (*counts)(const struct node_object *n), const char *which,
-	    struct err *e)
+static enum swarm_release
+release_of_node(const struct node_object *n)
 {
-	owned(buf_fini) struct buf old = { 0 };
-
-	for (size_t i = 0; i < state_count(s, OBJECT_NODE); i++) {
-		const struct node_object *n = state_at(s, OBJECT_NODE, i);
-
-		if (counts(n) && !knows(n->description.engine.version, since))
-			buf_printf(&old, "%s%s", old.len > 0 ? ", " : "",
-				   str_or(n->description.hostname, n->head.id));
-	}
-	if (old.len == 0)
-		return 0;
-	return err_set(e, -EAGAIN,
-		       "this needs swarm %s on all %s: first upgrade %s", since,
-		       which, buf_cstr(&old));
+	return upgrade_release_of(n->description.engine.version);
 }
 
-int
-upgrade_check(const struct state *s, enum object_type type, struct err *e)
+bool
+upgrade_is_older(const struct node_object *n, enum swarm_release r)
 {
-	const char *since = object_traits(type)->since;
-
-	if (since == NULL)
-		return 0;
-	return check_nodes(s, since, is_manager, "managers", e);
-}
-
-int
-upgrade_check_fields(const struct state *s, struct err *e)
-{
-	return check_nodes(s, FIELDS_SINCE, is_there, "nodes", e);
-}
-
-int
-upgrade_check_newer(const struct state *s, struct err *e)
-{
-	return check_nodes(s, NEWER_SINCE, is_there, "nodes", e);
+	return !str_empty(n->description.engine.version) &&
+	       release_of_node(n) < r;
 }
 
 static bool
-is_newer(const struct type *t, const void *obj)
-{
-	return obj != NULL && model_flagged_field(t, obj, FIELD_NEWER) != NULL;
-}
-
-int
-upgrade_check_spec(const struct state *s, const struct service_spec *spec,
-		   struct err *e)
-{
-	if (is_newer(&service_spec_type, spec))
-		return upgrade_check_newer(s, e);
-	if (model_flagged_field(&service_spec_type, spec, FIELD_NEW) == NULL)
-		return 0;
-	return upgrade_check_fields(s, e);
-}
-
-bool
-upgrade_is_needed(const struct task *t)
-{
-	bool is_local = t->standalone != NULL && !str_empty(t->node_id);
-
-	return is_newer(&task_spec_type, &t->spec) ||
-	       (!is_local && is_newer(&endpoint_spec_type, t->endpoint));
-}
-
-bool
-upgrade_is_done(const struct node_object *n)
-{
-	return knows(n->description.engine.version, NEWER_SINCE);
-}
-
-bool
-upgrade_is_due(const struct node_object *n)
-{
-	const char *version = n->description.engine.version;
-
-	return !str_empty(version) &&
-	       !knows(version, object_traits(OBJECT_VOLUME)->since);
-}
-
-bool
-upgrade_has_old_manager(const struct state *s)
+has_older(const struct state *s, enum swarm_release r, bool managers_only)
 {
 	for (size_t i = 0; i < state_count(s, OBJECT_NODE); i++) {
 		const struct node_object *n = state_at(s, OBJECT_NODE, i);
 
-		if (is_manager(n) && upgrade_is_due(n))
+		if ((!managers_only || is_manager(n)) && upgrade_is_older(n, r))
 			return true;
 	}
 	return false;
 }
 
 bool
+upgrade_has_older_node(const struct state *s, enum swarm_release r)
+{
+	return has_older(s, r, false);
+}
+
+bool
+upgrade_has_older_manager(const struct state *s, enum swarm_release r)
+{
+	return has_older(s, r, true);
+}
+
+bool
+upgrade_is_due(const struct node_object *n)
+{
+	return upgrade_is_older(n, RELEASE_0_3);
+}
+
+bool
+upgrade_has_old_manager(const struct state *s)
+{
+	return has_older(s, RELEASE_0_3, true);
+}
+
+bool
 upgrade_lists_volumes(const char *version)
 {
-	return knows(version, FIELDS_SINCE);
+	return upgrade_release_of(version) >= RELEASE_0_2;
+}
+
+bool
+upgrade_keeps_containers(const struct node_object *n)
+{
+	return release_of_node(n) >= RELEASE_0_3;
+}
+
+static void
+put_again(const void *object, struct tx *tx)
+{
+	tx_put(tx, object_clone(object),
+	       ((const struct object *)object)->version.index);
+}
+
+/* The tables have this node's former release until it has reported. */
+static bool
+has_first_manager(const struct state *s, const char *self_id)
+{
+	for (size_t i = 0; i < state_count(s, OBJECT_NODE); i++) {
+		const struct node_object *n = state_at(s, OBJECT_NODE, i);
+
+		if (is_manager(n) && upgrade_is_older(n, RELEASE_0_2) &&
+		    !str_eq(n->head.id, self_id))
+			return true;
+	}
+	return false;
+}
+
+void
+upgrade_rewrite(const struct state *s, const char *self_id, struct tx *tx)
+{
+	if (!has_first_manager(s, self_id))
+		return;
+	for (size_t i = 0; i < state_count(s, OBJECT_SERVICE); i++) {
+		const struct service *v = state_at(s, OBJECT_SERVICE, i);
+		struct task_span tasks = state_tasks_of_service(s, v->head.id);
+
+		put_again(v, tx);
+		for (size_t k = 0; k < tasks.count; k++)
+			put_again(tasks.v[k], tx);
+	}
+}
+
+/* ---- requests ------------------------------------------------------------ */
+
+static int
+refuse(enum swarm_release r, const char *which, const char *names,
+       struct err *e)
+{
+	return err_set(e, -EAGAIN,
+		       "this needs swarm %s on all %s: first upgrade %s",
+		       releases[r].name, which, names);
+}
+
+/* Fails with the names of the nodes that count and are older than r. A node
+ * that has not reported its version yet counts as old. */
+static int
+check_nodes(const struct state *s, enum swarm_release r,
+	    bool (*counts)(const struct node_object *n), const char *which,
+	    struct err *e)
+{
+	owned(buf_fini) struct buf old = { 0 };
+
+	if (r == RELEASE_0_1)
+		return 0;
+	for (size_t i = 0; i < state_count(s, OBJECT_NODE); i++) {
+		const struct node_object *n = state_at(s, OBJECT_NODE, i);
+
+		if (counts(n) && release_of_node(n) < r)
+			buf_printf(&old, "%s%s", old.len > 0 ? ", " : "",
+				   str_or(n->description.hostname, n->head.id));
+	}
+	return old.len == 0 ? 0 : refuse(r, which, buf_cstr(&old), e);
+}
+
+int
+upgrade_check(const struct state *s, enum object_type type, struct err *e)
+{
+	return check_nodes(s, upgrade_release_of(object_traits(type)->since),
+			   is_manager, "managers", e);
+}
+
+int
+upgrade_check_nodes(const struct state *s, enum swarm_release r, struct err *e)
+{
+	return check_nodes(s, r, is_there, "nodes", e);
+}
+
+/* An older worker that joins later must not keep a service from being scaled or
+ * updated. The scheduler passes it over. */
+int
+upgrade_check_spec(const struct state *s, const struct service_spec *from,
+		   const struct service_spec *spec, struct err *e)
+{
+	enum swarm_release r = spec_needs(spec);
+
+	return r > spec_needs(from) ? upgrade_check_nodes(s, r, e) : 0;
 }
 
 bool
@@ -133,70 +344,63 @@ upgrade_knows_leaving(const struct state *s)
 {
 	struct err e;
 
-	return check_nodes(s, FIELDS_SINCE, is_manager, "managers", &e) == 0;
+	return check_nodes(s, RELEASE_0_2, is_manager, "managers", &e) == 0;
 }
 
-/* Older managers would take two hosts' networks with the same name for one. */
+/* The leader refuses a body that is invalid. */
 static bool
-has_host_networks(const struct state *s)
+has_newer_field(const struct request *r, const struct type *t, struct arena *a)
 {
-	for (size_t i = 0; i < state_count(s, OBJECT_NETWORK); i++)
-		if (((const struct network *)state_at(s, OBJECT_NETWORK, i))
-			    ->node_id != NULL)
-			return true;
-	return false;
+	void *body = arena_alloc(a, t->size);
+	struct err ignored;
+
+	return model_json_read(t, str_or(r->body, ""), r->body_len, a, body,
+			       &ignored) == 0 &&
+	       fields_need(t, body) == RELEASE_0_3;
 }
 
-static bool
-has_newer(const struct state *s, enum object_type type)
+/* Release 0.1.0 itself refuses the settings that came with 0.2.0. */
+static enum swarm_release
+request_needs(const struct request *r)
 {
-	struct object_span all = state_all(s, type);
+	owned(arena_wipe) struct arena a = { 0 };
+	bool has_spec =
+		r->op == OP_SERVICE_CREATE || r->op == OP_SERVICE_UPDATE;
+	enum swarm_release release = RELEASE_0_1;
+	struct registry_auth auth;
 
-	for (size_t i = 0; i < all.count; i++)
-		if (is_newer(object_table(type), all.v[i]))
-			return true;
-	return false;
+	if ((has_spec && has_newer_field(r, &service_spec_type, &a)) ||
+	    (r->op == OP_STACK_DEPLOY && has_newer_field(r, &stack_type, &a)))
+		return RELEASE_0_3;
+	if (request_query_bool(r, "keepVolumes") ||
+	    request_query_bool(r, "bringBack"))
+		return RELEASE_0_3;
+	if ((has_spec && registry_auth_read(r->registry_auth, &a, &auth)) ||
+	    request_query_bool(r, "dry-run"))
+		release = RELEASE_0_2;
+	while (r->op > releases[release].last_op)
+		release++;
+	return release;
 }
 
-static int
-refuse_manager(const char *since, const char *name, struct err *e)
+int
+upgrade_check_leader(const struct request *r, enum swarm_release release,
+		     const char *name, struct err *e)
 {
+	enum swarm_release needs =
+		release < RELEASE_THIS ? request_needs(r) : RELEASE_THIS;
+
+	return needs > release ? refuse(needs, "managers", name, e) : 0;
+}
+
+int
+upgrade_check_manager(enum swarm_release needs, const char *version,
+		      const char *name, struct err *e)
+{
+	if (upgrade_release_of(version) >= needs)
+		return 0;
 	return err_set(e, -EPERM,
 		       "a manager of this swarm needs swarm %s or later: first "
 		       "upgrade %s",
-		       since, name);
-}
-
-bool
-upgrade_keeps_containers(const struct node_object *n)
-{
-	return knows(n->description.engine.version, "0.3.0");
-}
-
-int
-upgrade_check_version(const struct state *s, const char *version,
-		      const char *name, struct err *e)
-{
-	if (!knows(version, NEWER_SINCE) &&
-	    (has_newer(s, OBJECT_SERVICE) || has_newer(s, OBJECT_REGISTRY)))
-		return refuse_manager(NEWER_SINCE, name, e);
-	if (!knows(version, FIELDS_SINCE) && has_host_networks(s))
-		return refuse_manager(FIELDS_SINCE, name, e);
-	for (int t = OBJECT_CLUSTER; t < OBJECT_TYPE_COUNT; t++) {
-		const char *since = object_traits((enum object_type)t)->since;
-
-		if (since != NULL && state_count(s, (enum object_type)t) > 0 &&
-		    !knows(version, since))
-			return refuse_manager(since, name, e);
-	}
-	return 0;
-}
-
-int
-upgrade_check_manager(const struct state *s, const struct node_object *n,
-		      struct err *e)
-{
-	return upgrade_check_version(
-		s, n->description.engine.version,
-		str_or(n->description.hostname, n->head.id), e);
+		       releases[needs].name, name);
 }

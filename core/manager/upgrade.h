@@ -1,46 +1,80 @@
 /*
- * upgrade.h - object types that managers of older releases do not know. Such a
- * manager stops at the first log entry with one, so none is created before all
- * managers are upgraded.
+ * upgrade.h - keeps earlier releases from what they would damage. They skip
+ * fields that they do not know, and lose them when they write the object. So:
+ *
+ * - A request for something new is refused until the nodes are upgraded.
+ * - An older node that joins later gets no such task, and is not made manager.
+ * - An older program refuses such a store or log (core/node/needs.h).
+ *
+ * test/unit/core/node/releases_test.c has the decision for each field.
  */
 #ifndef CORE_MANAGER_UPGRADE_H
 #define CORE_MANAGER_UPGRADE_H
 
+#include "core/protocol/request.h"
 #include "core/state/state.h"
 
-/* Fails with -EAGAIN, and names the managers to upgrade. */
+#define FIELDS_SINCE "0.2.0" /* FIELD_NEW */
+#define NEWER_SINCE "0.3.0"  /* FIELD_NEWER */
+
+enum swarm_release { RELEASE_0_1 = 1, RELEASE_0_2, RELEASE_0_3 };
+#define RELEASE_THIS RELEASE_0_3
+
+/* An empty version counts as the first release, a later one as this. */
+enum swarm_release upgrade_release_of(const char *version);
+const char *upgrade_release_name(enum swarm_release r);
+
+/* Returns the first release that keeps the object intact. */
+enum swarm_release upgrade_needs(const void *object);
+/* Returns the first release that runs the task as it is meant. */
+enum swarm_release upgrade_task_needs(const struct task *t);
+
+/* These fail with -EAGAIN, and name the nodes to upgrade. For a new object, all
+ * managers must know its type. */
 int upgrade_check(const struct state *s, enum object_type type, struct err *e);
-/* The same if the spec has fields that an earlier release would lose
- * (FIELD_NEW, FIELD_NEWER). Then workers count as well, because they run the
- * tasks; but not those that are down. */
-#define FIELDS_SINCE "0.2.0"
-#define NEWER_SINCE "0.3.0"
-int upgrade_check_spec(const struct state *s, const struct service_spec *spec,
-		       struct err *e);
-/* An older node may come back or join later. These return whether the task has
- * such a field of FIELD_NEWER, and whether the node may get it. */
-bool upgrade_is_needed(const struct task *t);
-bool upgrade_is_done(const struct node_object *n);
-/* Fails as upgrade_check_spec() does for FIELD_NEW. */
-int upgrade_check_fields(const struct state *s, struct err *e);
-int upgrade_check_newer(const struct state *s, struct err *e); /* FIELD_NEWER */
+/* For a spec that needs a later release than from, which may be NULL, workers
+ * count as well, because they run the tasks; but not those that are down. */
+int upgrade_check_spec(const struct state *s, const struct service_spec *from,
+		       const struct service_spec *spec, struct err *e);
+int upgrade_check_nodes(const struct state *s, enum swarm_release r,
+			struct err *e);
+/* For a request that is to go to a leader of this release and name. */
+int upgrade_check_leader(const struct request *r, enum swarm_release release,
+			 const char *name, struct err *e);
+
+/* Fails with -EPERM if a node of this version cannot become a manager of a
+ * cluster that needs this release. */
+int upgrade_check_manager(enum swarm_release needs, const char *version,
+			  const char *name, struct err *e);
+
+/*
+ * For a new leader. Later releases fill in defaults when they read an object
+ * (FIELD_FILL), and 0.1.0 does not. If it leads again, it would find them in
+ * the tasks that were written since and not in their service, and replace those
+ * tasks. So while a manager other than self_id has 0.1.0, this puts all
+ * services and tasks.
+ */
+#define UPGRADE_REWRITES_MAX 5 /* other changes may come between */
+void upgrade_rewrite(const struct state *s, const char *self_id, struct tx *tx);
+
+/* These return false for nodes that have not reported their version yet. */
+bool upgrade_is_older(const struct node_object *n, enum swarm_release r);
+bool upgrade_has_older_node(const struct state *s, enum swarm_release r);
+bool upgrade_has_older_manager(const struct state *s, enum swarm_release r);
 /* Returns whether the node has a release that does not know the homes of
  * volumes. */
 bool upgrade_is_due(const struct node_object *n);
 /* Returns whether a manager is known to have such a release. */
 bool upgrade_has_old_manager(const struct state *s);
+
 /* Returns whether its release lists its volumes, as 0.1.0 does not. */
 bool upgrade_lists_volumes(const char *version);
 /* Returns whether all managers know networks that are leaving. */
 bool upgrade_knows_leaving(const struct state *s);
 /* Returns whether n keeps the files of containers that the managers forget. */
 bool upgrade_keeps_containers(const struct node_object *n);
-/* Fails with -EPERM if this node, which is to become a manager, does not know a
- * type that exists. */
-int upgrade_check_manager(const struct state *s, const struct node_object *n,
-			  struct err *e);
-/* The same for a new node, which has not described itself yet. */
-int upgrade_check_version(const struct state *s, const char *version,
-			  const char *name, struct err *e);
+/* Returns whether p, which may be NULL, sets nothing. Clients send such a block
+ * with each service of a stack, and 0.1.0 stores none. */
+bool upgrade_is_unprivileged(const struct privileges *p);
 
 #endif

@@ -37,6 +37,9 @@ const char *network_name_on(const char *node_id, const char *name,
 /* The folder of the compose file, and the ID of the node that has it. */
 #define LABEL_PROJECT_FOLDER "swarm.project.folder"
 #define LABEL_PROJECT_NODE "swarm.project.node"
+/* Of a node's engine: the first digits of the program's build ID. Unlike a new
+ * field, a label passes through managers of all releases. */
+#define LABEL_BUILD "swarm.build"
 
 /* The sysctl with a container's domain, which /etc/hosts gets too. */
 #define SYSCTL_DOMAIN "kernel.domainname"

@@ -8,6 +8,7 @@
 #include "core/manager/ca.h"
 #include "core/api/receipt.h"
 #include "core/node/node_impl.h"
+#include "core/node/needs.h"
 
 #define RETRY_FREE 3 /* consecutive failures before a delay */
 #define RETRY_MS 500
@@ -57,7 +58,10 @@ change_propose(struct node *n, const struct tx *tx, struct proposal *p,
 	size_t len;
 	int r;
 
-	tx_pack(tx, &packed);
+	if (p->kind == PROPOSAL_REQUEST)
+		needs_pack(n, tx, &packed);
+	else
+		tx_pack(tx, &packed);
 	len = packed.len;
 	r = raft_propose(n->raft, packed.p, len, &p->index, &p->term);
 	buf_fini(&packed);
@@ -78,6 +82,8 @@ own_done(struct node *n, bool applied)
 {
 	bool statuses = n->changes.own.statuses;
 
+	if (n->changes.own.is_rewrite && applied)
+		n->changes.rewrites = 0;
 	tx_fini(&n->changes.own.tx);
 	n->changes.own = (struct own_change){ 0 };
 	if (statuses)
@@ -267,6 +273,7 @@ remember_change(struct node *n, const struct change *c)
 		batch_row_delete(disk_batch_later(n), (int)c->type, o->id);
 		return;
 	}
+	needs_note(n, o);
 	object_pack(o, &packed);
 	batch_row_put(disk_batch_later(n), (int)c->type, o->id, packed.p,
 		      packed.len);
@@ -443,7 +450,13 @@ static void
 next_change(struct node *n, struct own_change *ret)
 {
 	*ret = (struct own_change){ .most = CHUNK_OPS_MAX };
-	if (dispatch_has_tx(n)) {
+	if (n->changes.rewrites > 0) {
+		upgrade_rewrite(n->state, n->node_id, &ret->tx);
+		ret->is_rewrite = ret->tx.count > 0;
+		n->changes.rewrites =
+			ret->is_rewrite ? n->changes.rewrites - 1 : 0;
+	}
+	if (ret->tx.count == 0 && dispatch_has_tx(n)) {
 		dispatch_tx(n, &ret->tx);
 		ret->statuses = ret->tx.count > 0;
 		if (!ret->statuses)

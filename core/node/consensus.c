@@ -9,6 +9,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/node/node_impl.h"
+#include "core/manager/upgrade.h"
 
 /* ---- raft IDs ----------------------------------------------------------- */
 
@@ -152,6 +153,27 @@ send_msg(struct node *n, struct peer_link *l, const struct raft_msg *m)
 	arena_fini(&a);
 }
 
+/* Returns whether the manager was downgraded too far for the tables. Unlike a
+ * log entry, a snapshot cannot be marked so that it would say why it fails. */
+static bool
+is_too_old(struct node *n, struct peer_link *l)
+{
+	const struct node_object *o = node_of_raft(n, l->raft_id);
+
+	if (l->release == 0 || l->release >= n->disk.needs)
+		return false;
+	if (!l->is_too_old)
+		journal_say(
+			n, true,
+			"manager %s gets no tables, because they need swarm %s "
+			"or later: upgrade it",
+			o != NULL ? str_or(o->description.hostname, o->head.id)
+				  : l->peer.node_id,
+			upgrade_release_name(n->disk.needs));
+	l->is_too_old = true;
+	return true;
+}
+
 /* A message that cannot be sent is dropped, and raft repeats it. */
 void
 consensus_send(struct node *n)
@@ -165,7 +187,8 @@ consensus_send(struct node *n)
 
 		if (l == NULL)
 			continue;
-		if (m.type == RAFT_SNAPSHOT && !snapshot_fill(n, &m))
+		if (m.type == RAFT_SNAPSHOT &&
+		    (is_too_old(n, l) || !snapshot_fill(n, &m)))
 			continue;
 		send_msg(n, l, &m);
 	}
@@ -294,6 +317,9 @@ consensus_on_raft(struct node *n, const struct sender *from,
 			raft_step(n->raft, &ev);
 		if (msg.type == RAFT_SNAPSHOT)
 			snapshot_take(n);
+		if (msg.type == RAFT_APPEND)
+			take_over_on_append(n, peers_find(n, from->route.link),
+					    &msg);
 	}
 	arena_fini(&a);
 }

@@ -16,6 +16,7 @@
 #include "core/base/str.h"
 #include "core/node/consensus.h"
 #include "core/node/node_impl.h"
+#include "core/node/needs.h"
 
 #define PIECE_BYTES 262144
 #define RECORD_HEAD 5
@@ -280,6 +281,7 @@ store_state(struct node *n, const struct raft_members *members)
 				state_at(n->state, (enum object_type)t, i);
 			struct buf row = { 0 };
 
+			needs_note(n, o);
 			object_pack(o, &row);
 			batch_row_put(b, t, o->id, row.p, row.len);
 			buf_fini(&row);

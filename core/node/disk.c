@@ -180,6 +180,7 @@ disk_forget(struct node *n)
 	n->disk.filling = NULL;
 	n->disk.urgent = false;
 	n->disk.due_ms = 0;
+	n->disk.needs = 0;
 	n->work.row_seq = 0; /* the rows of that batch are gone */
 	n->disk.wiped_seq = n->disk.seq - 1;
 	n->disk.applied = n->disk.applied_sent = n->disk.trimmed = 0;

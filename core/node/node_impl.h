@@ -219,6 +219,10 @@ void effect_release_orders(struct node *n);
 void effect_step_begin(struct node *n);
 void effect_fini(struct node *n);
 
+/* member/take_over.c: after raft got m over l, which may be NULL. */
+void take_over_on_append(struct node *n, const struct peer_link *l,
+			 const struct raft_msg *m);
+
 /* disk.c */
 /* The current batch, to be written at once. */
 struct batch *disk_batch(struct node *n);

@@ -163,6 +163,7 @@ struct node_disk {
 	bool full;
 	uint64_t wiped_seq; /* batches up to this one precede a wipe */
 	uint64_t applied, applied_sent, trimmed; /* raft indexes */
+	unsigned needs; /* enum swarm_release: the mark of needs.h; 0: none */
 };
 
 /* How full the disk is: space.c. */
@@ -180,7 +181,7 @@ struct own_change {
 	struct tx tx; /* empty: there is none */
 	size_t at;    /* operations before this one are proposed or applied */
 	size_t most;  /* operations that fit into one entry */
-	bool statuses;
+	bool statuses, is_rewrite;
 };
 
 /* Changes that are proposed but not committed yet: change.c. */
@@ -193,6 +194,7 @@ struct node_changes {
 	struct own_change own;
 	bool dirty;	     /* the controllers have work to do */
 	uint64_t ca_next_ms; /* see ca_step() */
+	unsigned rewrites;   /* attempts of upgrade_rewrite() that are left */
 };
 
 /* Receipts of answered writes, and when to delete old ones: change.c. */
@@ -291,6 +293,8 @@ struct node_snapshots {
 struct node_roles {
 	bool dirty, replace_dirty;
 	uint64_t at_ms;
+	uint64_t take_over_ms; /* the next attempt; 0: none is planned */
+	unsigned take_overs;   /* attempts since this node last led */
 };
 
 /* Shutdown of the daemon: consensus.c. */

@@ -23,7 +23,8 @@ TYPE(share_answer, "sources of an image",
 	LIST(keys, "keys", 1, 0, share_sources),
 	I64(wait_ms, "wait", 2, OMIT),
 	BOOL(loaded, "loaded", 3, OMIT),
-	BYTES(needed, "needed", 4, OMIT));
+	BYTES(needed, "needed", 4, OMIT),
+	STRING(keeper, "keeper", 5, OMIT));
 #undef THIS
 
 #define THIS struct share_identity

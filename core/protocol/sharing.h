@@ -35,8 +35,11 @@ struct share_answer {
 	/* One for each key. If none has an address, and wait_ms is 0, the
 	 * registry is to be asked. */
 	LIST_OF(struct share_sources) keys;
-	int64_t wait_ms;     /* ask again after this time */
-	bool loaded;	     /* one key: it is that of a loaded image */
+	int64_t wait_ms; /* ask again after this time */
+	bool loaded;	 /* one key: it is that of a loaded image */
+	/* One key: the name of a node that has the image and cannot give it,
+	 * because 0.1.0 loaded it; or NULL. */
+	const char *keeper;
 	struct bytes needed; /* as in struct spare_rule */
 };
 

@@ -361,6 +361,26 @@ images_api_inspect(struct images *im, const char *ref, unsigned api_minor,
 
 /* ---- distribution ---------------------------------------------------- */
 
+/* Returns the digest of a manifest that is to pin the image, or NULL. An image
+ * that was loaded again may have had another manifest before. */
+static const char *
+former_pin(const struct image_record *r, const struct former_pins *former)
+{
+	if (former == NULL)
+		return NULL;
+	if (strings_has(&former->in_use, r->manifest_digest))
+		return r->manifest_digest;
+	for (uint32_t i = 0; !r->pulled && i < r->digests.count; i++) {
+		const char *at = strchr(r->digests.v[i], '@');
+
+		if (at != NULL && strings_has(&former->in_use, at + 1))
+			return at + 1;
+	}
+	if (former->always && !strings_has(&former->in_use, r->id))
+		return r->manifest_digest;
+	return NULL;
+}
+
 /*
  * Writes the digest that pins the image: that of its configuration, because it
  * does not depend on the form of the archive that the image was loaded from.
@@ -368,13 +388,17 @@ images_api_inspect(struct images *im, const char *ref, unsigned api_minor,
  * built-in image is pinned by its manifest, which all releases know.
  */
 static void
-put_pin(struct images *im, struct json *w, const struct image_record *r)
+put_pin(struct images *im, struct json *w, const struct image_record *r,
+	const struct former_pins *former)
 {
 	char path[sizeof("blobs/sha256/") + DIGEST_HEX_LEN];
+	struct image_record by_manifest = *r;
 	struct stat st = { 0 };
 
-	if (builtin_is(im, r)) {
-		put_descriptor(w, r);
+	if (!builtin_is(im, r))
+		by_manifest.manifest_digest = former_pin(r, former);
+	if (by_manifest.manifest_digest != NULL) {
+		put_descriptor(w, &by_manifest);
 		return;
 	}
 	snprintf(path, sizeof(path), "blobs/sha256/%s", digest_hex_part(r->id));
@@ -402,7 +426,8 @@ images_origin(struct images *im, const char *ref)
 /* Answers like a registry: with the digest that the name currently stands
  * for. */
 int
-images_api_distribution(struct images *im, const char *ref, struct buf *body)
+images_api_distribution(struct images *im, const char *ref,
+			const struct former_pins *former, struct buf *body)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	const struct image_record *r;
@@ -413,7 +438,7 @@ images_api_distribution(struct images *im, const char *ref, struct buf *body)
 	if (code < 0)
 		return image_reply_error(body, code, e.msg);
 	json_open(&w, '{');
-	put_pin(im, &w, r);
+	put_pin(im, &w, r, former);
 	json_key(&w, "Platforms");
 	json_open(&w, '[');
 	json_open(&w, '{');

@@ -116,6 +116,8 @@ peer_pull_parts(struct pull *p, enum share_about about, struct parts *ret,
 				       &answer, e);
 		if (code < 0)
 			return code;
+		if (about == SHARE_IMAGE)
+			p->keeper = arena_strdup(&r->a, answer.keeper);
 		if (answer.keys.count == 1 &&
 		    answer.keys.v[0].addrs.count > 0) {
 			code = try_nodes(p, &answer.keys.v[0], ret, e);

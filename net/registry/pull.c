@@ -271,6 +271,12 @@ find_parts(struct pull *p, struct parts *ret, struct err *e)
 		r = parts_read(p->r, ret, e);
 	if (r == 0)
 		return peer_pull_find_layers(p, ret, e);
+	if (r != -ECANCELED && !str_empty(p->keeper))
+		return err_wrap(e, r,
+				"node %.64s cannot pass this image on, because "
+				"release 0.1.0 loaded it: load it there again. "
+				"Its registry does not give it either",
+				answer_printable(p->keeper, &p->r->a));
 	return r != -ECANCELED && !p->r->for_task &&
 			       peer_pull_parts(p, SHARE_HOLDERS, ret,
 					       &ignored) == 0

@@ -13,6 +13,7 @@ struct pull {
 	struct output out;	/* the first of them */
 	bool started;		/* session_start() was called for r */
 	bool loaded; /* a node gives it, and no registry is known to have it */
+	const char *keeper; /* as in struct share_answer */
 	/* The nodes that can give each layer, or nothing. */
 	struct share_answer givers;
 };

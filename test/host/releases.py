@@ -1,7 +1,9 @@
 """releases.py - the programs of earlier releases, for tests of mixed clusters."""
 import os
 
-from node import REPO, Skipped
+from node import REPO, SWARM, Skipped, wait_for
+
+OLDEST, OLD, NOW = "0.1.0", "0.2.0", None
 
 
 def program(version):
@@ -11,3 +13,35 @@ def program(version):
         raise Skipped(f"release {version} is not built: test/host/released/"
                       "build does that, from the git history")
     return path
+
+
+def boot(c, version):
+    """Adds a host with this release; None is the program under test."""
+    h = c.host(boot=False)
+    h.program = program(version) if version else SWARM
+    return h.boot()
+
+
+def change(c, host, version=None):
+    """Restarts the daemon with another release, or the program under test."""
+    host.stop()
+    host.program = program(version) if version else SWARM
+    host.start()
+
+    def is_known():
+        engine = c.leader().node(host)["Description"]["Engine"]
+        shown = engine["EngineVersion"]
+        return shown == version if version else shown not in (OLDEST, OLD)
+    wait_for(f"the leader knows the release of {host.name}", is_known)
+    c.wait_ready()
+
+
+def cluster(c, managers, workers=()):
+    """Starts a cluster with a host for each version. The first one leads."""
+    for version in (*managers, *workers):
+        boot(c, version)
+    m = c.hosts[0].init()
+    for i, h in enumerate(c.hosts[1:], 1):
+        h.join(m, "manager" if i < len(managers) else "worker")
+    c.wait_ready()
+    return m

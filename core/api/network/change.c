@@ -107,7 +107,7 @@ keep_on_host(struct control *c, struct network *ret)
 			      HOST_NETWORKS_MAX);
 		return false;
 	}
-	if (upgrade_check_fields(s, &e) == 0)
+	if (upgrade_check_nodes(s, RELEASE_0_2, &e) == 0)
 		return true;
 	control_spec_error(c->ret, -EAGAIN, e.msg);
 	return false;

@@ -210,7 +210,7 @@ prepare(struct stack_work *w, struct stack_service *x,
 	*from = found;
 	if (*from == NULL)
 		return true;
-	control_keep_image(w->c, &(*from)->spec, &x->spec);
+	control_keep_spelling(w->c, &(*from)->spec, &x->spec);
 	keep_digest(w, &(*from)->spec, &x->spec);
 	keep_order((*from)->spec.endpoint, x->spec.endpoint);
 	x->spec.task.force_update = (*from)->spec.task.force_update;

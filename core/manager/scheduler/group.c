@@ -140,13 +140,18 @@ needs_address(struct group *g, const struct port_config *p)
 static void
 needs_release(struct group *g)
 {
-	if (!upgrade_is_needed(g->like))
+	enum swarm_release r = upgrade_task_needs(g->like);
+	const char *why;
+
+	if (r == RELEASE_0_1)
 		return;
+	why = arena_printf(&g->arena, "swarm is older than %s",
+			   upgrade_release_name(r));
 	for (size_t i = 0; i < g->nodes->count; i++) {
 		const struct sched_node *n = g->nodes->v[i];
 
-		if (n->object != NULL && !upgrade_is_done(n->object))
-			group_bar(g, n, "swarm is older than " NEWER_SINCE);
+		if (n->object != NULL && upgrade_is_older(n->object, r))
+			group_bar(g, n, why);
 	}
 }
 

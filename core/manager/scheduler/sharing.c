@@ -254,6 +254,24 @@ ask_image(struct sharing *s, const struct sched_nodes *nodes,
 	add(s, &l);
 }
 
+/* Returns NULL if any node gives the image, or if none has it. */
+static const char *
+keeper_of(const struct sched_nodes *nodes, uint64_t key)
+{
+	const char *name = NULL;
+
+	for (size_t i = 0; i < nodes->count; i++) {
+		const struct sched_node *n = nodes->v[i];
+
+		if (sched_node_gives(n, key))
+			return NULL;
+		if (n->object != NULL && n->shares &&
+		    sched_node_has_image(n, key))
+			name = n->object->description.hostname;
+	}
+	return name;
+}
+
 void
 sharing_ask(struct sharing *s, const struct sched_nodes *nodes,
 	    const char *node_id, const struct share_ask *ask, struct now now,
@@ -279,6 +297,7 @@ sharing_ask(struct sharing *s, const struct sched_nodes *nodes,
 		ret->keys.v = arena_array(a, 1, sizeof(*ret->keys.v));
 		ret->keys.count = 1;
 		ask_image(s, nodes, node_id, ask, keys[0], now, a, ret);
+		ret->keeper = keeper_of(nodes, keys[0]);
 		return;
 	case SHARE_HOLDERS:
 		ret->keys.v = arena_array(a, count, sizeof(*ret->keys.v));

@@ -35,6 +35,8 @@ struct peer_link {
 	/* from its HELLO */
 	uint64_t raft_id, gossip_port, forces;
 	char *manager_addr; /* or NULL */
+	unsigned release;   /* enum swarm_release; 0: unknown */
+	bool is_too_old;    /* for a snapshot, and that was logged */
 };
 
 void peers_init(struct node *n);

@@ -41,6 +41,7 @@
 	ROW(MORE, "more", logs)						\
 	ROW(APPLIED, "applied", applied)				\
 	ROW(DOCTOR_CHECK, "doctor-check", doctor_check)			\
+	ROW(EXAMINE, "examine", doctor_check)				\
 	ROW(FINDINGS, "findings", findings)				\
 	ROW(ATTACH, "attach", request)
 

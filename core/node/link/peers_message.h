@@ -68,6 +68,7 @@ enum message_kind {
 	/* swarm doctor: see core/node/request/doctor.h */
 	/* manager: check the host and the paths to these peers */
 	MESSAGE_DOCTOR_CHECK,
+	MESSAGE_EXAMINE,  /* the same, as release 0.1.0 calls it */
 	MESSAGE_FINDINGS, /* node: first its clock, then its findings */
 
 	/* Any node, for a process on it: a REQUEST to connect it to a network

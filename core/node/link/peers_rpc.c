@@ -13,6 +13,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/node/node_impl.h"
+#include "core/manager/upgrade.h"
 
 /* A relayed message also carries its sender, so it must be smaller. */
 #define RELAY_MAX (LINK_MESSAGE_MAX - 4096)
@@ -53,6 +54,7 @@ static const struct rpc_rule rules[MESSAGE_KIND_COUNT] = {
 	[MESSAGE_STATUSES] = { FROM_NODE, AT_LEADER, dispatch_on_statuses },
 	[MESSAGE_APPLIED] = { FROM_NODE, AT_LEADER, dispatch_on_applied },
 	[MESSAGE_DOCTOR_CHECK] = { FROM_MANAGER, AT_ANY, doctor_on_check },
+	[MESSAGE_EXAMINE] = { FROM_MANAGER, AT_ANY, doctor_on_check },
 	[MESSAGE_FINDINGS] = { FROM_NODE, AT_LEADER, doctor_on_findings },
 	[MESSAGE_SETTINGS] = { FROM_MANAGER, AT_ANY, session_on_settings },
 	[MESSAGE_ASSIGN] = { FROM_MANAGER, AT_ANY, session_on_assign },
@@ -370,6 +372,7 @@ on_hello(struct node *n, const struct sender *from, const struct message *m)
 	l->raft_id = h->raft_id;
 	l->gossip_port = h->gossip_port;
 	l->forces = h->forces;
+	l->release = str_empty(h->version) ? 0 : upgrade_release_of(h->version);
 	/* Only managers are believed about this node's address, since it is
 	 * passed on to all nodes. */
 	if (from->manager && h->seen != NULL &&

@@ -16,6 +16,7 @@
 #include "core/base/str.h"
 #include "core/node/node_impl.h"
 #include "core/node/link/session_impl.h"
+#include "core/node/needs.h"
 
 /* Limits of one full set. */
 #define PARTS_MAX 65536 /* tasks */
@@ -412,6 +413,8 @@ session_assign(struct node *n, uint64_t session,
 		return;
 	}
 	s->number = a->number;
+	for (size_t i = 0; i < a->task_count; i++)
+		needs_note(n, a->tasks[i]);
 	if (a->full && a->more)
 		return;
 	if (a->full) {

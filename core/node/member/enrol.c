@@ -13,6 +13,7 @@
 #include "core/manager/ca.h"
 #include "core/api/receipt.h"
 #include "core/node/node_impl.h"
+#include "core/manager/upgrade.h"
 
 #define ENROLMENTS_MAX 256 /* enrolments to be signed or stored */
 #define CSR_MAX 4096
@@ -374,7 +375,10 @@ enrol_on_enroll(struct node *n, const struct sender *from,
 	else if (is_on_its_way(n, b->key))
 		rpc_done(n, from, m->call, -EAGAIN,
 			 "the node is being enrolled already");
-	else if (!has_room(n, from, b, role, &e))
+	else if (!has_room(n, from, b, role, &e) ||
+		 (role == ROLE_MANAGER &&
+		  upgrade_check_manager(n->disk.needs, b->version, "this node",
+					&e) < 0))
 		rpc_done(n, from, m->call, -EPERM, e.msg);
 	else
 		enrol_new(n, from, m, &asked, role);

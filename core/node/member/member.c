@@ -13,6 +13,7 @@
 #include "core/base/rand.h"
 #include "core/base/str.h"
 #include "core/node/node_impl.h"
+#include "core/node/needs.h"
 
 /* A log's first entries: members and initial objects. */
 #define BEGIN_ENTRIES 2
@@ -76,6 +77,7 @@ load_object(struct node *n, const struct batch_row *row)
 			      object_type_name(type), head->id, row->key);
 		store_is_bad(n, e.msg);
 	}
+	needs_note(n, object); /* 0.2.0 wrote no mark */
 	state_load(n->state, object);
 }
 
@@ -85,13 +87,14 @@ load_rows(struct node *n, const struct stored *stored)
 	const struct batch_row *networks;
 	struct err e;
 
+	needs_load(n, stored);
 	for (size_t i = 0; i < stored->row_count; i++) {
 		const struct batch_row *row = &stored->rows[i];
 
 		if (row->table >= TABLE_OBJECT_FIRST &&
 		    row->table <= TABLE_OBJECT_LAST)
 			load_object(n, row);
-		if (row->table == TABLE_WORKER &&
+		if (row->table == TABLE_WORKER && !needs_is_mark(row) &&
 		    agent_load(n->agent, row->key, row->value, row->len, &e) <
 			    0)
 			store_is_bad(n, e.msg);
@@ -486,6 +489,8 @@ member_update_leadership(struct node *n)
 			true;
 		n->force.demote_others = was_forced(n);
 		n->changes.ca_next_ms = 0;
+		n->changes.rewrites = UPGRADE_REWRITES_MAX;
+		n->roles.take_overs = 0;
 		n->receipts.old = 0;
 		n->receipts.mark = n->disk.applied;
 		n->receipts.mark_ms = n->now.mono_ms;

@@ -339,7 +339,8 @@ roles_on_join(struct node *n, const struct sender *from,
 			 "this node does not have the manager role");
 		return;
 	}
-	if (upgrade_check_version(n->state, j->version, "this node", &e) < 0) {
+	if (upgrade_check_manager(n->disk.needs, j->version, "this node", &e) <
+	    0) {
 		rpc_done(n, from, m->call, -EPERM, e.msg);
 		return;
 	}

@@ -11,6 +11,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/node/node_impl.h"
+#include "core/manager/upgrade.h"
 
 #define A_WORKER                                                               \
 	"this node is a worker, so only its host was examined: run this on a " \
@@ -27,6 +28,7 @@ struct part {
 	const char *hostname, *data_addr, *manager_addr, *image_addr, *down;
 	uint64_t data_mtu;
 	struct strings used;
+	enum message_kind asks; /* the name that its release knows */
 	bool shown, done;
 	uint64_t asked_ms;
 	bool has_clock;
@@ -309,6 +311,8 @@ add_part(struct node *n, struct doctor *d, const struct node_object *o)
 	p->data_mtu = o->data_mtu;
 	for (uint32_t i = 0; i < o->used_subnets.count; i++)
 		strings_add(&p->used, &p->arena, o->used_subnets.v[i]);
+	p->asks = upgrade_is_older(o, RELEASE_0_2) ? MESSAGE_EXAMINE
+						   : MESSAGE_DOCTOR_CHECK;
 	p->down = why_not(n, o);
 	p->done = p->down != NULL;
 }
@@ -350,8 +354,7 @@ ask(struct node *n, struct doctor *d, struct part *p)
 		return; /* reported as a node that does not answer */
 	p->asked_ms = n->now.mono_ms;
 	rpc_send(n, &route,
-		 &(struct message){ .kind = MESSAGE_DOCTOR_CHECK,
-				    .doctor_check = &b });
+		 &(struct message){ .kind = (int)p->asks, .doctor_check = &b });
 }
 
 /* This node may answer synchronously and so end the examination, which frees

@@ -13,6 +13,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/node/node_impl.h"
+#include "core/manager/upgrade.h"
 
 #define NO_LEADER                                                              \
 	"rpc error: code = Unknown desc = The swarm does not have a leader. "  \
@@ -225,6 +226,25 @@ on_answer(struct node *n, void *ctx, const struct message *m, const char *why)
 	}
 }
 
+/* Answers a request that the leader's release would refuse without saying what
+ * to do, or would carry out in part. Returns true if it has freed w. */
+static bool
+refuse_if_too_new(struct node *n, struct waiter *w, const struct peer_link *l)
+{
+	const struct node_object *o =
+		state_get(n->state, OBJECT_NODE, l->peer.node_id);
+	const char *name = o != NULL ? o->description.hostname : NULL;
+	struct err e;
+
+	if (l->release == 0 ||
+	    upgrade_check_leader(&w->request, l->release,
+				 str_or(name, "the leader"), &e) == 0)
+		return false;
+	effect_error(n, w->request.id, 503, "%s", e.msg);
+	waiter_free(n, w);
+	return true;
+}
+
 static void
 send_request(struct node *n, struct waiter *w)
 {
@@ -244,7 +264,8 @@ send_request(struct node *n, struct waiter *w)
 	struct message m = { .kind = MESSAGE_REQUEST, .request = &body };
 
 	if (l == NULL ||
-	    (n->now.mono_ms < w->retry_ms && strcmp(leader, w->leader) == 0))
+	    (n->now.mono_ms < w->retry_ms && strcmp(leader, w->leader) == 0) ||
+	    refuse_if_too_new(n, w, l))
 		return;
 	w->asked = true;
 	w->link_id = l->id;

@@ -83,6 +83,7 @@ request_env(struct node *n)
 				   .now = n->now,
 				   .rand_state = &n->rand_state,
 				   .version = n->host.version,
+				   .needs = n->disk.needs,
 				   .root_dir = n->host.root_dir,
 				   .runtime = n->host.runtime,
 				   .kernel_version = n->host.kernel_version,

@@ -7,6 +7,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/node/node_impl.h"
+#include "core/node/needs.h"
 
 #define SETTLE_MS 20 /* after a change of the disk: others may follow */
 #define SCAN_MS 60000
@@ -322,12 +323,23 @@ same_paths(const struct volume_orders *x, const struct volume_orders *y)
 	return model_equal(&volume_orders_type, &a, &b);
 }
 
+/* Earlier releases would start a task on a copy that is sealed or outdated. */
+static void
+mark_store(struct node *n, const struct volume_orders *orders)
+{
+	for (uint32_t i = 0; i < orders->all.count; i++)
+		if (orders->all.v[i].verb != VOLUME_KEEP &&
+		    orders->all.v[i].verb != VOLUME_PULL)
+			needs_raise(n, RELEASE_0_3);
+}
+
 void
 volumes_take_orders(struct node *n, const struct volume_orders *orders)
 {
 	struct node_volumes *v = &n->volumes;
 	struct arena old = v->orders_arena;
 
+	mark_store(n, orders);
 	if (!same_paths(&v->gate.orders, orders))
 		due_in(n, &v->paths, 0);
 	arena_init(&v->orders_arena);

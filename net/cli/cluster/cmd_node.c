@@ -10,6 +10,7 @@
 #include "net/cli/pretty.h"
 #include "net/cli/service/task.h"
 #include "net/cli/tree.h"
+#include "core/model/naming.h"
 
 static const struct column columns[] = {
 	{ "ID", "ID", "node_id", COLUMN_EXTRA },
@@ -21,6 +22,7 @@ static const struct column columns[] = {
 	{ "EngineVersion", "ENGINE VERSION", NULL, 0 },
 	{ "TLSStatus", "TLS STATUS", NULL, COLUMN_EXTRA },
 	{ "Self", "SELF", NULL, COLUMN_EXTRA | COLUMN_BOOL },
+	{ "Build", "BUILD", NULL, COLUMN_EXTRA },
 };
 
 static const char *
@@ -43,8 +45,44 @@ tls_status(const json_t *node, const json_t *info)
 	return json_equal(mine, cluster) ? "Ready" : "Needs Rotation";
 }
 
+static const char *
+build_of(const json_t *node)
+{
+	const json_t *labels = tree_get(node, "Description.Engine.Labels");
+
+	return str_or(json_string_value(json_object_get(labels, LABEL_BUILD)),
+		      "");
+}
+
+static bool
+agree(const json_t *x, const json_t *y, const char *path)
+{
+	return str_eq(tree_str(x, path), tree_str(y, path));
+}
+
+/* Adds the build if a node has another one of this release, for the same kind
+ * of processor. */
+static const char *
+version_of(struct arena *a, const json_t *node, const json_t *nodes)
+{
+	const char *path = "Description.Engine.EngineVersion";
+	const char *build = build_of(node);
+
+	for (size_t i = 0; *build != '\0' && i < json_array_size(nodes); i++) {
+		const json_t *other = json_array_get(nodes, i);
+
+		if (!str_eq(build, build_of(other)) &&
+		    agree(node, other, path) &&
+		    agree(node, other, "Description.Platform.Architecture"))
+			return arena_printf(a, "%s+%s", tree_str(node, path),
+					    build);
+	}
+	return tree_str(node, path);
+}
+
 static void
-add_node(struct table *t, const json_t *node, const json_t *info)
+add_node(struct table *t, const json_t *node, const json_t *nodes,
+	 const json_t *info)
 {
 	struct arena *a = &t->cli->arena;
 	const char **cell = table_row(t);
@@ -57,9 +95,10 @@ add_node(struct table *t, const json_t *node, const json_t *info)
 	cell[3] = text_title(a, tree_str(node, "Status.State"));
 	cell[4] = text_title(a, tree_str(node, "Spec.Availability"));
 	cell[5] = manager_status(a, node);
-	cell[6] = tree_str(node, "Description.Engine.EngineVersion");
+	cell[6] = version_of(a, node, nodes);
 	cell[7] = tls_status(node, info);
 	cell[8] = self ? "true" : "false";
+	cell[9] = build_of(node);
 }
 
 /* Prints to stderr the messages of nodes that stopped responding and whose
@@ -129,7 +168,7 @@ cmd_node_ls(struct cli *cli, const struct parsed *p)
 	table_init(&t, cli, columns, ARRAY_LEN(columns));
 	sorted = tree_sorted(nodes, &count, cmp_nodes);
 	for (size_t i = 0; i < count; i++)
-		add_node(&t, sorted[i], info);
+		add_node(&t, sorted[i], nodes, info);
 	rc = table_print(&t, flag_str(p, "format"), flag_bool(p, "quiet"));
 	if (!flag_given(p, "format") && !flag_bool(p, "quiet")) {
 		note_silent(cli, sorted, count);

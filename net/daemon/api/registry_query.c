@@ -18,6 +18,7 @@
 #include "core/api/pins.h"
 #include "core/model/image/pin.h"
 #include "core/protocol/oci.h"
+#include "core/manager/upgrade.h"
 
 #define QUESTIONS_MAX 16 /* at once */
 /* Clients ask before they create a service, and should not wait long for a
@@ -56,11 +57,26 @@ add_pin(struct request *r, const char *image, const char *answer,
 	r->query = image_pin_write(&r->query, image, &pin, a);
 }
 
+/* Answers GET /distribution from this host's images. */
+static int
+describe(struct daemon *d, const char *image, struct buf *body)
+{
+	const struct state *state = node_state(d->node);
+	owned(arena_fini) struct arena a = { 0 };
+	struct former_pins former = { 0 };
+
+	if (state != NULL) {
+		former.always = upgrade_has_older_node(state, RELEASE_0_2);
+		former.in_use = pins_in_use(state, &a);
+	}
+	return images_api_distribution(d->images, image, &former, body);
+}
+
 static void
 answer_from_here(struct daemon *d, uint64_t request_id, const char *image)
 {
 	owned(buf_fini) struct buf body = { 0 };
-	int status = images_api_distribution(d->images, image, &body);
+	int status = describe(d, image, &body);
 
 	http_reply(d->http, request_id, status, HTTP_JSON, body.p, body.len);
 }
@@ -284,8 +300,7 @@ api_pin_first(struct daemon *d, const struct request *r)
 			return;
 		}
 		if (origin == IMAGE_MADE &&
-		    images_api_distribution(d->images, order.image, &answer) ==
-			    200)
+		    describe(d, order.image, &answer) == 200)
 			add_pin(&next, order.image, buf_cstr(&answer), &a);
 	}
 	inbox_add_request(&d->inbox, &next);

@@ -90,6 +90,8 @@ static const struct {
 	  "-hh-------" },
 	{ MESSAGE_DOCTOR_CHECK, "--h---h-h-", "--h-------", "--h-------",
 	  "--h-------" },
+	{ MESSAGE_EXAMINE, "--h---h-h-", "--h-------", "--h-------",
+	  "--h-------" },
 	{ MESSAGE_ATTACH, "----------", "----------", "-rr-------",
 	  "-hh-------" },
 	{ MESSAGE_FINDINGS, "----------", "----------", "-rr-------",

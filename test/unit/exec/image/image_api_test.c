@@ -147,7 +147,7 @@ T(an_image_is_shown_with_its_configuration_and_layers)
 	EQ_STR(buf_cstr(&body),
 	       "{\"message\":\"No such image: nothing:latest\"}\n");
 	buf_clear(&body);
-	EQ(images_api_distribution(s.images, "web:1", &body), 200);
+	EQ(images_api_distribution(s.images, "web:1", NULL, &body), 200);
 	has((buf_cstr(&body), &body),
 	    "{\"Descriptor\":{\"mediaType\":\"application/"
 	    "vnd.oci.image.config.v1+json\",\"digest\":\"sha256:");

@@ -338,7 +338,7 @@ pin_of(struct scratch *s, const char *ref, struct arena *a)
 	struct buf body = { 0 };
 	const char *digest;
 
-	EQ(images_api_distribution(s->images, ref, &body), 200);
+	EQ(images_api_distribution(s->images, ref, NULL, &body), 200);
 	digest = strstr(buf_cstr(&body), "sha256:");
 	OK(digest != NULL);
 	digest = arena_strndup(a, digest, DIGEST_TEXT_LEN);

@@ -1,0 +1,248 @@
+"""Clusters of all three releases are upgraded while they are in use."""
+import os
+import re
+
+import data
+import net
+import releases
+from cluster import Cluster
+from node import SWARM, Meanwhile, check, check_in, long, wait_for
+from releases import NOW, OLD, OLDEST
+
+STACK = f"""
+version: "3.8"
+services:
+  app:
+    image: swarm/whoami
+    environment: {{A: b}}
+    deploy: {{replicas: 2, labels: {{c: d}}}}
+  box:
+    image: {data.IMAGE}
+    command: [sleep, "1000"]
+    stop_signal: SIGKILL
+    deploy: {{mode: global}}
+"""
+STEADY = ("s_app", "s_box", "loaded", "db")
+
+
+class Writer(Meanwhile):
+    """Creates services through a manager. Each request is sent once."""
+
+    def __init__(self, m, prefix):
+        super().__init__()
+        self.m, self.prefix, self.answers = m, prefix, {}
+
+    def run(self):
+        while not self.done.wait(0.1):
+            name = f"{self.prefix}-{len(self.answers)}"
+            self.answers[name] = self.m.ask("POST", "/services/create", {
+                "Name": name, "Mode": {"Replicated": {"Replicas": 0}},
+                "TaskTemplate": {"ContainerSpec": {"Image": "swarm/whoami"}}})
+
+    def check(self):
+        for name, a in self.answers.items():
+            check(a.status == 201, (name, a.status, a.body))
+            check(self.m.ask("DELETE", f"/services/{name}").status == 200,
+                  f"{name} was lost")
+
+
+def lead(c, h):
+    """Makes h the leader, until one of a later release takes over. A leader
+    that stops hands over to the only follower that is left."""
+    leader = c.leader()
+    if leader is not h:
+        others = [m for m in c.hosts[:3] if m not in (h, leader)] + [leader]
+        for m in others:
+            m.stop()
+        for m in others:
+            m.start()
+    if any(m.program == SWARM for m in c.hosts[:3]):
+        wait_for("the latest release leads",
+                 lambda: c.leader().program == SWARM)
+    c.wait_ready()
+
+
+def deploy(c, m):
+    path = os.path.join(c.dir, "stack.yml")
+    data.put(path, STACK.encode())
+    m.docker("stack", "deploy", "--detach", "-c", path, "s")
+
+
+def steady(m):
+    """Returns the specs and tasks of the services that never change."""
+    return {name: (m.ask("GET", f"/services/{name}").json()["Spec"],
+                   sorted(t["ID"] for t in m.tasks(name)))
+            for name in STEADY}
+
+
+def contains(whole, part):
+    """Later releases may show more fields."""
+    if isinstance(part, dict):
+        return all(k in whole and contains(whole[k], v)
+                   for k, v in part.items())
+    if isinstance(part, (list, tuple)):
+        return len(whole) == len(part) and all(map(contains, whole, part))
+    return whole == part
+
+
+def begin(c, m):
+    for h in c.hosts:
+        data.load(c, h)
+    m.create("--name", "front", "-p", "8080:80", "--replicas", "2",
+             "--update-order", "start-first", "--update-monitor", "100ms",
+             "swarm/whoami")
+    m.create("--name", "loaded", "--mode", "global", "--stop-signal", "KILL",
+             data.IMAGE, "sleep", "1000", wait=False)
+    data.keeper(c, "db", "--constraint", "node.hostname==h2")
+    deploy(c, m)
+    m.wait_running("s_app")
+    deploy(c, m)  # the tasks are now of an earlier version of the spec
+    for name in ("loaded", "s_box"):
+        m.wait_running(name, len(c.hosts))
+    for h in c.hosts:
+        wait_for(f"{h.name} leads to a task",
+                 lambda h=h: net.reaches(None, h.ip, 8080))
+
+
+def work(c, m, step):
+    """Creates, updates and deploys through m."""
+    deploy(c, m)
+    if m.program == SWARM:
+        m.swarm("stack", "deploy", "-c", os.path.join(c.dir, "stack.yml"), "s")
+    m.swarm("service", "update", "-d", "--image", data.IMAGE, "loaded")
+    m.create("--name", "passing", "--mode", "global", "--stop-signal", "KILL",
+             data.IMAGE, "sleep", "1000", wait=False)
+    m.swarm("service", "update", "-q", "--env-add", f"STEP={step}", "front")
+    m.wait_running("passing", len(c.hosts))
+    m.swarm("service", "rm", "passing")
+
+
+def upgrade(managers, workers, steps):
+    """A step has the number of a host, its next release, and the number of the
+    manager that leads afterwards."""
+    with Cluster() as c:
+        first = releases.cluster(c, managers, workers)
+        begin(c, first)
+        before = steady(first)
+        with net.Caller(None, c.hosts[3].ip, 8080, 20, timeout=10) as caller:
+            for i, (number, version, leads) in enumerate(steps):
+                h = c.hosts[number]
+                other = next(m for m in c.hosts[:3] if m is not h)
+                with Writer(other, f"w{i}") as writer:
+                    releases.change(c, h, version)
+                    lead(c, c.leader())
+                writer.check()
+                lead(c, c.hosts[leads])
+                # 0.2.0 pins loaded images so that 0.1.0 cannot find them.
+                asked = [m for m in (h, *c.hosts) if m in c.hosts[:3] and (
+                    OLDEST not in managers or
+                    m.program != releases.program(OLD))]
+                work(c, asked[0], i)
+                now = steady(other)
+                check(contains(now, before), (i, before, now))
+        check(caller.good and not caller.bad, caller.bad)
+
+
+@long
+def test_the_leader_first():
+    upgrade([OLDEST] * 3, [OLDEST],
+            [(0, NOW, 0), (1, OLD, 2), (2, NOW, 1), (1, NOW, 2), (3, NOW, 1)])
+
+
+@long
+def test_the_workers_first():
+    upgrade([OLDEST, OLD, OLDEST], [OLD],
+            [(3, NOW, 0), (2, NOW, 0), (1, NOW, 2), (0, NOW, 0)])
+
+
+@long
+def test_with_a_step_back():
+    upgrade([OLD] * 3, [OLD],
+            [(1, NOW, 1), (3, NOW, 0), (1, OLD, 1), (0, NOW, 0), (2, NOW, 1),
+             (1, NOW, 1)])
+
+
+def examines_all(m):
+    wait_for("the doctor examines all hosts", lambda:
+             "4 of 4 hosts examined" in m.swarm("doctor", ok=None))
+
+
+@long
+def test_what_an_old_leader_cannot_do_is_refused():
+    with Cluster() as c:
+        old = releases.cluster(c, [OLDEST, NOW, OLDEST], [OLD])
+        new = c.hosts[1]
+        spec = {"Name": "a",
+                "TaskTemplate": {"ContainerSpec": {"Image": "swarm/whoami"}}}
+        private = {"Ports": [{"TargetPort": 80, "HostIP": "127.0.0.1"}]}
+        login = {"X-Registry-Auth": "eyJ1c2VybmFtZSI6ImEifQ=="}
+        lead(c, new)
+        examines_all(new)
+        for hands_over in (False, True):
+            if hands_over:
+                new.swarm("node", "update", "--availability", "drain", new.name)
+                wait_for("it hands over", lambda: c.leader() is not new)
+                old = c.leader()
+            for body, headers, needs in (
+                    ({**spec, "EndpointSpec": private}, None, "0.3.0"),
+                    (spec, login, OLD)):
+                said = new.ask("POST", "/services/create", body, headers).json()
+                check_in(f"needs swarm {needs} on all", said["message"])
+                check_in(old.name, said["message"])
+            check_in(old.name, new.swarm("secret", "create", "s", "-",
+                                         stdin=b"x", ok=False))
+        releases.change(c, c.hosts[3])
+        examines_all(new)
+        check(c.leader() is old, "a drained manager has taken over")
+
+
+@long
+def test_a_worker_that_joins_later_gets_only_what_it_can_run():
+    with Cluster() as c:
+        m = releases.cluster(c, [NOW])
+        m.swarm("secret", "create", "s", "-", stdin=b"x")
+        m.create("--name", "a", "--mode", "global", "--secret", "s",
+                 "swarm/whoami")
+        releases.boot(c, OLDEST).join(m)
+        wait_for("its task says why it waits", lambda:
+                 "older than 0.2.0" in m.swarm("service", "ps", "--no-trunc", "a"))
+        m.swarm("service", "update", "-d", "--label-add", "b=c", "a")
+        releases.change(c, c.hosts[1])
+        m.wait_running("a", 2)
+
+
+@long
+def test_an_image_that_the_first_release_loaded():
+    with Cluster() as c:
+        m = releases.cluster(c, [OLDEST], [NOW])
+        data.load(c)
+        releases.change(c, m)
+        m.create("--name", "a", "--constraint", "node.role==worker",
+                 "--stop-signal", "KILL", data.IMAGE, "sleep", "1000",
+                 wait=False)
+        wait_for("the task names the cause", lambda: "0.1.0 loaded it" in
+                 m.swarm("service", "ps", "--no-trunc", "a"))
+        saved = os.path.join(c.dir, "saved.tar")
+        check_in("load the image again",
+                 m.swarm("image", "save", "-o", saved, data.IMAGE, ok=False))
+        data.load(c)
+        m.wait_running("a")
+        m.swarm("image", "save", "-o", saved, data.IMAGE)
+
+
+@long
+def test_node_ls_tells_builds_apart():
+    with Cluster() as c:
+        m = releases.cluster(c, [NOW], [OLD])
+        check("+" not in m.swarm("node", "ls"), "there is one build of each")
+        build = m.swarm("node", "ls", "--format", "{{.Build}}").split()[0]
+        other = c.host(boot=False)
+        other.program = os.path.join(c.dir, "swarm")
+        with open(SWARM, "rb") as f:
+            data.put(other.program,
+                     f.read().replace(bytes.fromhex(build), b"1234", 1))
+        os.chmod(other.program, 0o755)
+        other.boot().join(m)
+        c.wait_ready()
+        shown = re.findall(r"\+(\w+)", m.swarm("node", "ls"))
+        check(shown == [build, b"1234".hex()], shown)

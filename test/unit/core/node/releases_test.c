@@ -1,0 +1,257 @@
+/*
+ * releases_test.c - each field, word and type that is stored or sent between
+ * nodes is either known to all releases, or has a decision on what an earlier
+ * release does with it. If this test names a field, mark it as NEWER (see
+ * core/manager/upgrade.h), or say below why that is not needed.
+ */
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/model/net_item.h"
+#include "core/node/link/peers_message.h"
+#include "test/t.h"
+
+/* clang-format off */
+
+/* The field with the highest tag of each table, in the release that brought the
+ * table. These lists never change. */
+static const char *const last_fields[] = {
+	/* 0.1.0 */
+	"Applied.Ack", "Assign.Ack", "AssignedItem.Item",
+	"BindOptions.ReadOnlyForceRecursive", "CAConfig.SigningCAKey",
+	"Cluster.Forces", "ClusterSpec.EncryptionConfig",
+	"ContainerSpec.OomScoreAdj", "ContainerStatus.ExitCode",
+	"DNSConfig.Options", "Dispatcher.HeartbeatPeriod", "Done.Err",
+	"Driver.Options", "EncryptionConfig.AutoLockManagers",
+	"Endpoint.VirtualIPs", "EndpointSpec.Ports", "Engine.Plugins",
+	"Enroll.Key", "Enrolled.Managers", "EspKey.MadeAt", "Examine.Peers",
+	"ExaminePeer.DataAddr", "Finding.Why", "Findings.Peers", "Gone.Forces",
+	"GossipKey.MadeAt", "Healthcheck.Retries", "Heartbeat.Period",
+	"Hello.Forces", "IPAMConfig.AuxiliaryAddresses", "IPAMOptions.Configs",
+	"IPAMRange.Gateway", "JoinTokens.Manager", "Limits.Pids",
+	"LogWish.Ended", "Logs.Credit", "ManagerStatus.Addr", "Message.Gone",
+	"Mode.GlobalJob", "Mount.TmpfsOptions", "NetItem.Task",
+	"Network.Encrypted", "Network.IPAMOptions", "Network.Why",
+	"NetworkAttachment.Aliases", "NetworkAttachmentConfig.Address",
+	"NetworkAttachmentSpec.ContainerID", "NetworkSpec.Scope",
+	"Node.ESPEpoch", "Node.SpecVersion", "NodeAttachment.Addr",
+	"NodeDescription.TLSInfo", "NodeSpec.Availability", "NodeStatus.Addr",
+	"Object.Made", "Orchestration.TaskHistoryRetentionLimit",
+	"PackedTask.Object", "PeerAddr.Addr", "PeerFinding.Broken",
+	"Placement.Platforms", "Platform.OS", "Plugin.Name",
+	"PortConfig.PublishMode", "PortStatus.Ports", "Preference.Spread",
+	"Raft.Data", "Raft.HeartbeatTick", "RaftEntry.Data",
+	"RaftJoin.ManagerAddr", "Receipt.Request", "Relay.Gone",
+	"RemovedNode.Until", "Replicated.Replicas",
+	"ReplicatedJob.TotalCompletions", "Reply.JSON", "Request.Head",
+	"Reservations.MemoryBytes", "Resources.MemoryBytes",
+	"Resources.Reservations", "RestartPolicy.Window", "RootCA.PublicKey",
+	"RootRotation.CrossSigned", "Service.Moving", "Service.Ports",
+	"ServiceSpec.EndpointSpec", "ServiceStatus.CompletedTasks",
+	"Session.ESPEpoch", "Settings.Forces", "Spread.SpreadDescriptor",
+	"StatusItem.Status", "Statuses.Items", "TLSInfo.CertIssuerPublicKey",
+	"Task.IsRestart", "Task.Ports", "TaskDefaults.LogDriver",
+	"TaskSpec.NetworkAttachmentSpec", "TaskStatus.Health",
+	"TmpfsOptions.Mode", "Ulimit.Soft", "UpdateConfig.Order",
+	"UpdateStatus.Message", "Version.Index", "VirtualIP.Addr",
+	"VolumeAttachment.Target", "VolumeOptions.DriverConfig",
+	/* 0.2.0 */
+	"AppArmorOpts.Mode", "Config.Content", "ConfigReference.Runtime",
+	"ConfigSpec.Templating", "Content.Data", "CredentialSpec.Registry",
+	"DiscreteResourceSpec.Value", "File.Mode",
+	"GenericResource.DiscreteResourceSpec", "JobStatus.LastExecution",
+	"NamedResourceSpec.Value", "NodeUsage.Tasks",
+	"Privileges.NoNewPrivileges", "Registry.RegistryAuth",
+	"SELinuxContext.Level", "SeccompOpts.Profile", "Secret.Content",
+	"SecretReference.Runtime", "SecretSpec.Templating", "Single.Network",
+};
+
+/* Added by 0.2.0, which reads what is within them. */
+static const char *const of_0_2[] = {
+	/* upgrade_needs() counts them. */
+	"Service.RegistryAuth", "Service.JobStatus", "Task.JobIteration",
+	"Task.GenericResources", "Task.Single", "Network.Leaving",
+	"Network.NodeID", "Network.UniqueName", "Network.Excluded",
+	/* Only for a rollback, which then pulls without a login. */
+	"Service.PreviousRegistryAuth",
+	/* Never stored: requests are converted. */
+	"ServiceSpec.Networks",
+	/* A leader does without these notes on delays and failures. */
+	"Task.RunningAt", "Task.RestartDelay", "Task.TookTurn",
+	"Task.UpdateFailed", "NodeStatus.ReplacedAt",
+	/* Nodes report these again to each leader. */
+	"Resources.GenericResources", "Node.Usage", "Session.HasImages",
+	"Session.Images", "Session.Shares", "Session.Given", "Session.Volumes",
+	"Heartbeat.HasImages", "Heartbeat.Images", "Heartbeat.Shares",
+	"Heartbeat.Given", "Heartbeat.Volumes", "Heartbeat.Usage",
+	/* Without a version, a node counts as 0.1.0. */
+	"Enroll.Version", "RaftJoin.Version",
+	/* upgrade_check_leader() keeps it from 0.1.0. */
+	"Request.RegistryAuth",
+	/* 0.1.0 neither pulls, shares nor collects images. */
+	"PackedTask.RegistryAuth", "Heartbeat.DiskUsed", "Heartbeat.DiskGoal",
+	"Heartbeat.Needed", "ExaminePeer.ImageAddr", "PeerFinding.Images",
+};
+
+/* Added by 0.3.0. */
+static const char *const of_0_3[] = {
+	/* Without a pin, tasks run their tag, and none is replaced for it. */
+	"Service.Pin", "Service.PreviousPin", "Task.Pin", "TaskStatus.Pin",
+	/* Without them, updates and restarts are those of 0.2.0. */
+	"Service.Fallback", "Service.RetryAt", "Task.IsAhead",
+	/* Set only when all managers know it: standby_is_possible(). */
+	"Task.StandsBy",
+	/* They name volumes only when those are in the tables. Before, each
+	 * leader of this release works them out again. */
+	"Task.Holds", "Task.FollowsData",
+	/* Without them, a drain is that of 0.2.0. */
+	"Task.Relieved", "Task.Relieves", "Node.KeepsVolumes", "Node.Left",
+	"Node.BringsBack",
+	/* Only with NetworkAttachmentConfig.Service, which is NEWER. */
+	"Task.OwnerID",
+	/* Only for "stack rollback", which needs an object of 0.3.0. */
+	"Network.Replaces",
+	/* Only explanations are lost, or a container is removed later. */
+	"TaskStatus.Lost", "TaskStatus.LastLines", "Single.LingersIfRejected",
+	"Single.ForRun",
+	/* Nodes report these again to each leader. */
+	"NodeDescription.Allowed", "NodeDescription.CDIDevices",
+	"NodeStatus.Disk", "NodeUsage.Disk", "Session.Usage", "Session.Disk",
+	"Heartbeat.Disk",
+	/* Marks tells the leader whether a node takes part. */
+	"Session.Marks", "Session.VolumeReport", "Heartbeat.Marks",
+	"Heartbeat.VolumeReport", "Heartbeat.VolumeOrders", "Heartbeat.Term",
+	/* An earlier release collects images as it always did. */
+	"Heartbeat.Elsewhere",
+	/* Its pulls fail, and say that the registry is not trusted. */
+	"Settings.Registries",
+	/* It keeps no logs of removed tasks, and is not waited for. */
+	"Logs.Past", "Logs.CaughtUp", "Logs.MorePast", "Logs.PastID",
+	/* It leaves these ports closed. */
+	"Service.LimitedPorts",
+};
+
+/* Earlier releases refuse an object or message with a word that they lack. */
+static const char *const words[] = {
+	"bind volume tmpfs npipe cluster image",
+	"none on-failure any",
+	"pause continue rollback",
+	"stop-first start-first",
+	"vip dnsrr",
+	"tcp udp sctp",
+	"ingress host",
+	"no on-failure always unless-stopped",
+	"worker manager",
+	"there up draining",
+	/* Only the types of 0.1.0 have items. */
+	("cluster node service task network receipt registry secret config "
+	 "content volume move stack"),
+	"active pause drain",
+	"unknown down ready disconnected",
+	"unknown unreachable reachable",
+	("updating paused completed rollback_started rollback_paused "
+	 "rollback_completed"),
+	("new allocated pending assigned accepted preparing ready starting "
+	 "running complete shutdown failed rejected remove orphaned"),
+	/* 0.1.0 lacks doctor-check and 0.2.0 examine: each gets its own. */
+	("hello done enroll renew enrolled raft raft-join raft-gone leave "
+	 "request reply request-gone session heartbeat statuses settings assign "
+	 "session-lost logs log-piece logs-stop relay heard more applied "
+	 "doctor-check examine findings attach"),
+};
+
+/* clang-format on */
+
+static bool
+is_in(const char *const *list, size_t count, const char *text)
+{
+	for (size_t i = 0; i < count; i++)
+		if (str_eq(list[i], text))
+			return true;
+	return false;
+}
+#define IS_IN(list, text) is_in(list, ARRAY_LEN(list), text)
+
+static const char *
+name_of(const struct type *t, const struct field *f, struct arena *a)
+{
+	return arena_printf(a, "%s.%s", t->name, f->name);
+}
+
+static uint32_t
+last_tag(const struct type *t, struct arena *a)
+{
+	uint32_t last = 0;
+
+	for (uint32_t i = 0; i < t->field_count; i++)
+		if (t->fields[i].tag > last &&
+		    IS_IN(last_fields, name_of(t, &t->fields[i], a)))
+			last = t->fields[i].tag;
+	return last;
+}
+
+static const char *
+words_of(const struct enum_names *names, struct arena *a)
+{
+	const char *all = names->names[1];
+
+	for (uint32_t i = 2; i < names->count; i++)
+		all = arena_printf(a, "%s %s", all, names->names[i]);
+	return all;
+}
+
+/* Appends what lacks a decision in t and the tables below it. */
+static void
+find_undecided(const struct type *t, struct buf *out)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	uint32_t last = last_tag(t, &a);
+
+	for (uint32_t i = 0; i < t->field_count; i++) {
+		const struct field *f = &t->fields[i];
+		const char *name = name_of(t, f, &a);
+
+		if ((f->flags & FIELD_NEWER) != 0 || IS_IN(of_0_3, name))
+			continue;
+		if (f->tag > last && (f->flags & FIELD_NEW) == 0 &&
+		    !IS_IN(of_0_2, name))
+			buf_printf(out, "%s ", name);
+		else if (f->kind == FIELD_ENUM &&
+			 !IS_IN(words, words_of(f->names, &a)))
+			buf_printf(out, "the words of %s ", name);
+		else if (f->type != NULL)
+			find_undecided(f->type, out);
+	}
+}
+
+T(each_field_has_a_decision)
+{
+	owned(buf_fini) struct buf undecided = { 0 };
+
+	for (enum object_type t = OBJECT_CLUSTER; t <= OBJECT_CONTENT; t++)
+		find_undecided(object_table(t), &undecided);
+	find_undecided(&message_type, &undecided);
+	find_undecided(&net_item_type, &undecided);
+	EQ_STR(buf_cstr(&undecided), "");
+}
+
+T(each_type_names_the_release_that_brought_it)
+{
+	for (enum object_type t = OBJECT_REGISTRY; t < OBJECT_TYPE_COUNT; t++)
+		EQ_STR(str_or(object_traits(t)->since, ""),
+		       t <= OBJECT_CONTENT ? "0.2.0" : "0.3.0");
+}
+
+T(a_field_without_a_decision_is_found)
+{
+	static const struct field fields[] = {
+		{ .name = "Options", .tag = 2 },
+		{ .name = "Marked", .tag = 3, .flags = FIELD_NEWER },
+		{ .name = "Added", .tag = 4 },
+	};
+	owned(buf_fini) struct buf undecided = { 0 };
+
+	find_undecided(&(struct type){ "Driver", 0, fields, ARRAY_LEN(fields) },
+		       &undecided);
+	EQ_STR(buf_cstr(&undecided), "Driver.Added ");
+}
