@@ -36,7 +36,8 @@ $(call folder,core/codec,core/base)
 $(call folder,core/gossip,core/base)
 $(call folder,core/raft,core/base)
 $(call folder,core/template,core/base)
-$(call folder,core/model,core/codec core/template)
+$(call folder,core/calendar,core/codec)
+$(call folder,core/model,core/calendar core/template)
 $(call folder,core/overlay,core/model)
 $(call folder,core/protocol,core/model)
 $(call folder,core/state,core/model)
@@ -212,7 +213,7 @@ SIM_WRAP += state_apply gate_lets_prepare gate_lets_start agent_uses_volume \
 	cargo_of_move drain_displaces node_grace_holds_job node_grace_is_endless
 SIM_WRAP += controllers_step standby_is_possible slot_newest_wanted \
 	fallback_is_due revision_earlier revision_needs_network \
-	controllers_is_current spec_change_next
+	controllers_is_current spec_change_next history_take
 SIM_OBJS = $(patsubst %.c,$(B)/%.o,$(wildcard test/sim/*.c test/sim/*/*.c))
 $(B)/test/sim/sim: $(SIM_OBJS) $(call libs,$(USES_core/node))
 	$(call say,ld $@)

@@ -43,6 +43,8 @@
 #include "net/daemon/supply.h"
 #include "net/daemon/start.h"
 #include "net/daemon/volume_jobs.h"
+#include "core/manager/runs/zones.h"
+#include "exec/host/zone_files.h"
 
 struct loop {
 	struct daemon d;
@@ -67,6 +69,20 @@ fatal(const char *why)
 }
 
 /* ---- the turn of the loop ------------------------------------------------ */
+
+/* The file is small and local, so this does not hold up the loop. */
+static void
+read_zone(struct daemon *d, const char *name)
+{
+	owned(buf_fini) struct buf data = { 0 };
+	struct zone_file f = { .name = name };
+	struct err e;
+
+	if (zone_files_read(name, &data, &e) < 0)
+		f.why = e.msg;
+	f.data = (struct bytes){ (const uint8_t *)data.p, data.len };
+	inbox_add_zone(&d->inbox, &f);
+}
 
 static void
 carry_out(struct daemon *d, const struct effect *f)
@@ -128,6 +144,9 @@ carry_out(struct daemon *d, const struct effect *f)
 		break;
 	case EFFECT_VOLUMES:
 		volume_jobs_start(d, f->volume_job);
+		break;
+	case EFFECT_ZONE:
+		read_zone(d, f->body);
 		break;
 	case EFFECT_JOURNAL:
 		log_event(f->warns ? LOG_WARN : LOG_INFO, f->body);

@@ -11,6 +11,7 @@
 #include "core/protocol/api_event.h"
 #include "core/protocol/request.h"
 #include "core/state/state.h"
+#include "core/calendar/zone.h"
 
 /* Additional input of an OP_SWARM_UPDATE that creates keys. */
 struct control_secrets {
@@ -98,6 +99,8 @@ void control_page_fini(struct control_page *p);
 struct control_reply {
 	bool propose; /* apply tx first, then send status and body */
 	bool later;   /* refused for a moment only: decide it again */
+	/* Not empty: decide it again when the host has read this time zone. */
+	char zone[ZONE_NAME_MAX + 1];
 	struct tx tx;
 	int status;
 	struct buf body;

@@ -114,6 +114,16 @@ void control_service_create(struct control *c);
 void control_service_update(struct control *c);
 void control_service_remove(struct control *c);
 void control_service_rebalance(struct control *c);
+void control_service_run(struct control *c);
+void control_service_runs(struct control *c);
+/* Returns false after a reply if the spec's schedule has an unknown time zone.
+ * from may be NULL. */
+bool control_zone_exists(struct control *c, const struct service *from,
+			 const struct service_spec *spec);
+/* Converts the labels of swarm-cronjob, if that applies (cronjob.h). Returns
+ * false after a reply. */
+bool control_take_cronjob(struct control *c, const struct service *from,
+			  struct service_spec *spec);
 void control_task_list(struct control *c);
 void control_task_inspect(struct control *c);
 void control_network_list(struct control *c);

@@ -17,6 +17,7 @@
 #include "core/model/image/pin.h"
 #include "core/manager/update/fallback.h"
 #include "core/manager/update/standby.h"
+#include "core/api/cronjob.h"
 
 #define UPDATED "{\"Warnings\":null}\n"
 
@@ -152,6 +153,19 @@ spec_is_valid(struct control *c, const struct service_spec *from,
 	return r == 0;
 }
 
+bool
+control_take_cronjob(struct control *c, const struct service *from,
+		     struct service_spec *spec)
+{
+	struct err e;
+
+	if (!cronjob_applies(c->env->state, from, spec) ||
+	    cronjob_convert(spec, c->a, &e) == 0)
+		return true;
+	control_error(c->ret, 400, "%s", e.msg);
+	return false;
+}
+
 static const char *
 created_body(struct control *c, const char *id)
 {
@@ -220,7 +234,8 @@ control_service_add(struct control *c, struct service_spec *spec)
 		spec->name =
 			control_random_name(state, c->env->rand_state, c->a);
 	if (!spec_is_valid(c, NULL, spec) ||
-	    !control_options_fit(c, NULL, spec))
+	    !control_options_fit(c, NULL, spec) ||
+	    !control_zone_exists(c, NULL, spec))
 		return;
 	if (state_named(state, OBJECT_SERVICE, spec->name)) {
 		control_rpc_error(c->ret, RPC_ALREADY_EXISTS,
@@ -244,7 +259,8 @@ control_service_create(struct control *c)
 {
 	struct service_spec spec;
 
-	if (control_service_spec(c, NULL, &spec))
+	if (control_service_spec(c, NULL, &spec) &&
+	    control_take_cronjob(c, NULL, &spec))
 		control_service_add(c, &spec);
 }
 
@@ -338,7 +354,7 @@ may_become(struct control *c, const struct service_spec *from,
 				  "renaming services is not supported");
 		return false;
 	}
-	if (mode_of(from) != mode_of(to)) {
+	if (mode_of(from) != mode_of(to) && !cronjob_was_converted(from, to)) {
 		control_rpc_error(c->ret, RPC_UNIMPLEMENTED,
 				  "service mode change is not allowed");
 		return false;
@@ -384,7 +400,8 @@ control_service_change(struct control *c, const struct service *s,
 		resume(c, s, auth);
 	else if (spec_is_valid(c, &s->spec, spec) &&
 		 may_become(c, &s->spec, spec) &&
-		 control_options_fit(c, &s->spec, spec))
+		 control_options_fit(c, &s->spec, spec) &&
+		 control_zone_exists(c, s, spec))
 		propose(c, s,
 			spec_change_next(
 				c->env->state, s,
@@ -438,7 +455,8 @@ control_service_update(struct control *c)
 			      rollback);
 		return;
 	}
-	if (!control_service_spec(c, &s->spec, &spec))
+	if (!control_service_spec(c, &s->spec, &spec) ||
+	    !control_take_cronjob(c, s, &spec))
 		return;
 	if (!request_query_bool(c->r, "complete")) {
 		keep_network_fields(&s->spec, &spec, c->a);

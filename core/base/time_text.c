@@ -5,53 +5,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/date.h"
 #include "core/base/str.h"
 
-#define S_PER_DAY 86400
 #define ZERO_TEXT "0001-01-01T00:00:00Z"
-
-/* Converts between days and dates in eras of 400 years that begin on 1 March,
- * so that a leap day is the last day of its year. Only for years >= 0. */
-static int64_t
-days_of_date(int64_t year, int64_t month, int64_t day)
-{
-	int64_t y = month <= 2 ? year - 1 : year;
-	int64_t era = y / 400, of_era = y % 400;
-	int64_t of_year = (153 * (month + (month > 2 ? -3 : 9)) + 2) / 5;
-
-	of_year += day - 1;
-	return era * 146097 + of_era * 365 + of_era / 4 - of_era / 100 +
-	       of_year - 719468;
-}
-
-static void
-date_of_days(int64_t days, int64_t ret[3])
-{
-	int64_t z = days + 719468;
-	int64_t era = z / 146097, doe = z % 146097;
-	int64_t yoe = (doe - doe / 1460 + doe / 36524 - doe / 146096) / 365;
-	int64_t doy = doe - (365 * yoe + yoe / 4 - yoe / 100);
-	int64_t mp = (5 * doy + 2) / 153;
-
-	ret[2] = doy - (153 * mp + 2) / 5 + 1;
-	ret[1] = mp < 10 ? mp + 3 : mp - 9;
-	ret[0] = yoe + era * 400 + (ret[1] <= 2);
-}
-
-static int64_t
-days_in_month(int64_t year, int64_t month)
-{
-	static const uint8_t days[] = { 31, 28, 31, 30, 31, 30,
-					31, 31, 30, 31, 30, 31 };
-	bool leap = (year % 4 == 0 && year % 100 != 0) || year % 400 == 0;
-
-	return days[month - 1] + (month == 2 && leap);
-}
 
 void
 time_format_fixed(int64_t ns, char ret[TIME_TEXT_MAX])
 {
-	int64_t s = ns / NS_PER_S, frac = ns % NS_PER_S, days, date[3];
+	int64_t s = ns / NS_PER_S, frac = ns % NS_PER_S, days;
+	struct date date;
 
 	if (ns == TIME_ZERO) {
 		snprintf(ret, TIME_TEXT_MAX, "0001-01-01T00:00:00.000000000Z");
@@ -67,10 +30,10 @@ time_format_fixed(int64_t ns, char ret[TIME_TEXT_MAX])
 		s += S_PER_DAY;
 		days--;
 	}
-	date_of_days(days, date);
+	date = date_of_days(days);
 	snprintf(ret, TIME_TEXT_MAX, "%04d-%02d-%02dT%02d:%02d:%02d.%09dZ",
-		 (int)date[0], (int)date[1], (int)date[2], (int)(s / 3600),
-		 (int)(s / 60 % 60), (int)(s % 60), (int)frac);
+		 (int)date.year, (int)date.month, (int)date.day,
+		 (int)(s / 3600), (int)(s / 60 % 60), (int)(s % 60), (int)frac);
 }
 
 void
@@ -151,7 +114,8 @@ offset(const char **s, int64_t *ret_s)
 bool
 time_parse(const char *s, int64_t *ret_ns)
 {
-	int64_t date[3], clock[3], frac, off, v;
+	int64_t clock[3], frac, off, v;
+	struct date date;
 
 	if (s == NULL)
 		return false;
@@ -159,9 +123,9 @@ time_parse(const char *s, int64_t *ret_ns)
 		*ret_ns = TIME_ZERO;
 		return true;
 	}
-	if (!number(&s, 4, 1, 9999, &date[0]) || !literal(&s, '-') ||
-	    !number(&s, 2, 1, 12, &date[1]) || !literal(&s, '-') ||
-	    !number(&s, 2, 1, days_in_month(date[0], date[1]), &date[2]))
+	if (!number(&s, 4, 1, 9999, &date.year) || !literal(&s, '-') ||
+	    !number(&s, 2, 1, 12, &date.month) || !literal(&s, '-') ||
+	    !number(&s, 2, 1, date_month_len(date.year, date.month), &date.day))
 		return false;
 	if (!literal(&s, 'T') && !literal(&s, 't'))
 		return false;
@@ -171,8 +135,8 @@ time_parse(const char *s, int64_t *ret_ns)
 		return false;
 	if (!fraction(&s, &frac) || !offset(&s, &off) || *s != '\0')
 		return false;
-	v = days_of_date(date[0], date[1], date[2]) * S_PER_DAY +
-	    clock[0] * 3600 + clock[1] * 60 + clock[2] - off;
+	v = date_to_days(date) * S_PER_DAY + clock[0] * 3600 + clock[1] * 60 +
+	    clock[2] - off;
 	if (__builtin_mul_overflow(v, NS_PER_S, &v) ||
 	    __builtin_add_overflow(v, frac, &v))
 		return false;

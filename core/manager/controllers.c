@@ -18,6 +18,7 @@
 #include "core/model/naming.h"
 #include "core/manager/drain.h"
 #include "core/manager/update/standby.h"
+#include "core/manager/runs/runs.h"
 
 /* ---- watched services ------------------------------------------------- */
 
@@ -299,6 +300,7 @@ controllers_new(const struct state *state, uint64_t *rand_state,
 	ledger_load(&m->ledger);
 	m->nodes.ledger = &m->ledger;
 	homes_init(m);
+	zones_init(&m->zones);
 	for (size_t i = 0; i < nodes; i++) {
 		const struct node_object *n = state_at(state, OBJECT_NODE, i);
 
@@ -328,6 +330,7 @@ controllers_free(struct controllers *m)
 	mem_free(m->v);
 	map_fini(&m->index);
 	homes_fini(m);
+	zones_fini(&m->zones);
 	sharing_fini(&m->sharing);
 	sched_nodes_fini(&m->nodes);
 	ledger_fini(&m->ledger);
@@ -361,6 +364,19 @@ slots_step(struct work *k)
 		update_slots(k);
 	restart_start_ready(k);
 	reaper_slots(k);
+	if (k->s->job != NULL && job_has_ended(k))
+		runs_finish(k);
+}
+
+/* Returns whether the job's slots are to be handled. */
+static bool
+job_step(struct work *k, struct task_span tasks)
+{
+	enum runs_verdict verdict = runs_step(k);
+
+	if (verdict == RUNS_REST)
+		job_rest(k, tasks);
+	return verdict == RUNS_GO_ON && job_begin(k, tasks);
 }
 
 static void
@@ -384,7 +400,7 @@ service_step(struct controllers *m, struct plan *p, struct watched *w)
 		orchestrator_remove(&k, tasks);
 		return;
 	}
-	if (k.s->job != NULL && !job_begin(&k, tasks))
+	if (k.s->job != NULL && !job_step(&k, tasks))
 		return;
 	if (k.s->job != NULL)
 		tasks = job_skip_done(&k, tasks);
@@ -466,6 +482,8 @@ controllers_step(struct controllers *m, struct now now, struct tx *tx)
 		m->schedule = true;
 		m->schedule_ms = MONO_NEVER;
 	}
+	if (runs_clock_was_set(m, now))
+		runs_mark(m);
 	allocator_begin(m, m->tx_on_its_way);
 	remark(m);
 	unwatch_gone(m);
@@ -548,6 +566,33 @@ controllers_image_addr(const struct controllers *m, const char *node_id,
 	return n != NULL && n->shares && sched_node_addr(n, addr)
 		       ? arena_strdup(a, addr)
 		       : "";
+}
+
+void
+controllers_want_zone(struct controllers *m, const char *name)
+{
+	zones_want(&m->zones, name);
+}
+
+const char *
+controllers_next_zone(struct controllers *m)
+{
+	return zones_next_wanted(&m->zones);
+}
+
+void
+controllers_zone(struct controllers *m, const struct zone_file *f,
+		 struct now now)
+{
+	zones_take(&m->zones, f, now);
+	runs_mark(m);
+}
+
+bool
+controllers_are_due_at(const struct controllers *m, struct now now)
+{
+	return controllers_deadline(m) <= now.mono_ms ||
+	       runs_clock_was_set(m, now);
 }
 
 void

@@ -97,6 +97,16 @@ bool controllers_has_encrypted(const struct controllers *m);
 /* Returns when to call controllers_step(), in mono ms; 0: now; UINT64_MAX: only
  * after a change. */
 uint64_t controllers_deadline(const struct controllers *m);
+/* Returns whether that has come, or the wall clock was set. */
+bool controllers_are_due_at(const struct controllers *m, struct now now);
+
+/* Time zones: see runs/zones.h. The host is to be asked for each name that
+ * controllers_next_zone() returns; NULL: none is left. */
+struct zone_file;
+void controllers_want_zone(struct controllers *m, const char *name);
+const char *controllers_next_zone(struct controllers *m);
+void controllers_zone(struct controllers *m, const struct zone_file *f,
+		      struct now now);
 
 /* Returns how many tasks an update replaces, and the names of the first
  * OUTDATED_NAMES_MAX, as "web.1" or "web on HOST"; none if the service also

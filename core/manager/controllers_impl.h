@@ -19,6 +19,7 @@
 #include "core/model/objects.h"
 #include "core/model/status.h"
 #include "core/manager/homes/homes.h"
+#include "core/manager/runs/zones.h"
 
 /* Limits of one step, so that it takes a few ms; the next step does the rest.
  * They count operations, and tasks read (a step always reads at least one
@@ -178,6 +179,9 @@ struct controllers {
 	struct sharing sharing;
 	struct ledger ledger;
 	struct homes homes;
+	struct zones zones;
+	/* The wall clock minus the monotonic one, while a schedule waits. */
+	struct opt_i64 wall_lead_ms;
 	bool networks_due; /* some may need a subnet */
 	bool networks_in_flight;
 	bool ingress_is_stuck; /* it cannot grow, or is growing */
@@ -252,6 +256,10 @@ struct draft *orchestrator_replace(struct work *k, struct slot *slot,
 /* Removes tasks of earlier runs. Returns false while some of them have not
  * stopped, so the current run cannot begin. */
 bool job_begin(struct work *k, struct task_span tasks);
+/* Between the runs of a schedule: stops whatever is left of them. */
+void job_rest(struct work *k, struct task_span tasks);
+/* After the slots were handled: returns whether no task runs, or will. */
+bool job_has_ended(const struct work *k);
 /* Sets k->done and returns the tasks of the other slots, so that a step does
  * not take longer with each completion. */
 struct task_span job_skip_done(struct work *k, struct task_span tasks);

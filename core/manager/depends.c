@@ -13,6 +13,7 @@
 #include "core/manager/validate/validate.h"
 #include "core/model/naming.h"
 #include "core/manager/update/revision.h"
+#include "core/model/schedule/schedule.h"
 
 enum condition { STARTED = 1, HEALTHY, COMPLETED };
 
@@ -159,6 +160,8 @@ holds(const struct state *state, const struct service *s, enum condition c)
 		    !state_task_is_lost(state, tasks.v[i]) &&
 		    controllers_is_current(state, s, tasks.v[i]))
 			return true;
+	if (c != COMPLETED && schedule_of(&s->spec, NULL))
+		return true; /* it rests most of the time */
 	/* A job may complete before anything looks at it. */
 	return (c == COMPLETED || s->job != NULL) && has_completed(state, s);
 }

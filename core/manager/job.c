@@ -11,6 +11,7 @@
 #include "core/manager/controllers_impl.h"
 #include "core/manager/homes/source.h"
 #include "core/model/naming.h"
+#include "core/model/schedule/schedule.h"
 
 bool
 job_has_completed(const struct task *t)
@@ -48,10 +49,32 @@ retire(struct work *k, const struct task *t, uint64_t runs_kept)
 		plan_desire(k->p, plan_track(k->p, t), TASK_SHUTDOWN);
 }
 
+static uint64_t
+count_kept(const struct work *k)
+{
+	struct schedule schedule;
+
+	return schedule_of(&k->s->spec, &schedule)
+		       ? schedule.keep
+		       : reaper_history_limit(k->m->state);
+}
+
+void
+job_rest(struct work *k, struct task_span tasks)
+{
+	uint64_t runs_kept = count_kept(k);
+
+	for (size_t i = 0; i < tasks.count && !plan_is_full(k->p); i++)
+		if (!task_is_current(k->s, tasks.v[i]) ||
+		    (task_is_wanted(tasks.v[i]) &&
+		     !job_has_completed(tasks.v[i])))
+			retire(k, tasks.v[i], runs_kept);
+}
+
 bool
 job_begin(struct work *k, struct task_span tasks)
 {
-	uint64_t runs_kept = reaper_history_limit(k->m->state);
+	uint64_t runs_kept = count_kept(k);
 	bool free = true;
 
 	for (size_t i = 0; i < tasks.count && !plan_is_full(k->p); i++) {
@@ -117,6 +140,15 @@ is_busy(const struct work *k, const struct slot *slot)
 			return true;
 	}
 	return false;
+}
+
+bool
+job_has_ended(const struct work *k)
+{
+	for (size_t i = 0; i < k->slots.count; i++)
+		if (is_busy(k, k->slots.v[i]))
+			return false;
+	return !plan_is_full(k->p);
 }
 
 /* A node that was down may report that its task completed before the task was

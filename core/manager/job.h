@@ -20,5 +20,8 @@ enum job_run {
 
 /* Returns how far the job's current run is. */
 enum job_run job_run_of(const struct state *state, const struct service *s);
+/* Returns the newest task of the current run that has an error, or NULL. */
+const struct task *job_trouble(const struct state *state,
+			       const struct service *s);
 
 #endif

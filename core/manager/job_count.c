@@ -70,6 +70,20 @@ job_run_of(const struct state *state, const struct service *s)
 	return failed ? JOB_GIVEN_UP : JOB_AT_REST;
 }
 
+const struct task *
+job_trouble(const struct state *state, const struct service *s)
+{
+	size_t count;
+	const struct task **v = counting(state, s, &count), *found = NULL;
+
+	for (size_t i = 0; i < count; i++)
+		if (!is_complete(v[i]) && !str_empty(v[i]->status.err) &&
+		    (found == NULL || v[i]->head.made > found->head.made))
+			found = v[i];
+	mem_free(v);
+	return found;
+}
+
 void
 job_count(const struct state *state, const struct service *s,
 	  struct service_status *ret)

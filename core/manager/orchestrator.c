@@ -19,6 +19,7 @@
 #include "core/manager/update/fallback.h"
 #include "core/manager/update/revision.h"
 #include "core/model/image/pin.h"
+#include "core/model/schedule/schedule.h"
 
 /* The stopped tasks of a deleted service can be seen for so long. "docker stack
  * rm --detach=false" counts how often it has seen any, and never ends if they
@@ -77,6 +78,7 @@ static struct draft *
 make_task(struct work *k, struct slot *slot, const struct revision *of,
 	  enum task_state desired)
 {
+	static const struct restart_policy once = { .condition = RESTART_NONE };
 	struct task *t = object_new(OBJECT_TASK);
 	struct arena *a = object_arena(t);
 	char id[ID_LEN + 1];
@@ -95,6 +97,8 @@ make_task(struct work *k, struct slot *slot, const struct revision *of,
 		desired == TASK_RUNNING ? orchestrator_goal(k->s) : desired;
 	t->is_ahead = fallback_is_overtaken(k->s, slot);
 	model_copy(&task_spec_type, &of->spec.task, a, &t->spec);
+	if (t->spec.restart == NULL && schedule_of(&of->spec, NULL))
+		t->spec.restart = arena_dup(a, &once, sizeof(once));
 	copy_endpoint(t, &of->spec, a);
 	copy_log_driver(k, t, a);
 	if (k->s->job != NULL)

@@ -6,17 +6,26 @@
 #include "core/manager/update/fallback.h"
 #include "core/manager/update/revision.h"
 #include "core/model/image/pin.h"
+#include "core/model/schedule/schedule.h"
 
-/* A job runs again after each change. The orchestrator sets the time. */
-static void
-begin_run(struct service *s)
+/* The orchestrator sets the time. */
+void
+spec_change_run_again(struct service *s)
 {
 	uint64_t next = s->job != NULL ? s->job->iteration.index + 1 : 0;
 
-	if (!mode_is_job(mode_of(&s->spec)))
-		return;
 	s->job = arena_alloc(object_arena(s), sizeof(*s->job));
 	s->job->iteration.index = next;
+}
+
+/* A job runs again after each change, unless it has a schedule. */
+static void
+begin_run(struct service *s)
+{
+	if (!mode_is_job(mode_of(&s->spec)))
+		s->job = NULL;
+	else if (s->job == NULL || !schedule_of(&s->spec, NULL))
+		spec_change_run_again(s);
 }
 
 void
@@ -74,6 +83,8 @@ next_of(const struct state *state, const struct service *from,
 	s->update_status = NULL;
 	s->moving = (struct strings){ 0 }; /* the update replaces a rebalance */
 	fallback_choose(state, from, s);
+	if (s->job != NULL)
+		s->fallback = NULL; /* it may have had another mode */
 	return s;
 }
 
@@ -132,6 +143,8 @@ spec_change_undo(struct service *s, const struct service *from,
 void
 spec_change_keep_run(struct service *s, const struct service *from)
 {
-	if (from->job != NULL)
-		*s->job = *from->job;
+	if (from->job == NULL || s->job == NULL)
+		return;
+	s->job->iteration = from->job->iteration;
+	s->job->last_execution = from->job->last_execution;
 }

@@ -30,5 +30,7 @@ void spec_change_undo(struct service *s, const struct service *from,
 
 /* Undoes that a change of from, which gave s, runs a job again. */
 void spec_change_keep_run(struct service *s, const struct service *from);
+/* Begins the next run of a job without a schedule. */
+void spec_change_run_again(struct service *s);
 
 #endif

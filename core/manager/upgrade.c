@@ -7,6 +7,7 @@
 #include "core/model/log_driver.h"
 #include "core/protocol/registry.h"
 #include "core/protocol/stack.h"
+#include "core/model/schedule/schedule.h"
 
 static const struct {
 	const char *name;
@@ -114,6 +115,8 @@ spec_needs(const struct service_spec *spec)
 
 	if (spec == NULL)
 		return RELEASE_0_1;
+	if (schedule_of(spec, NULL))
+		return RELEASE_0_3; /* 0.2.0 would run it at each update */
 	rest = *spec;
 	rest.task = (struct task_spec){ 0 };
 	r = later(template_needs(&spec->task),

@@ -13,7 +13,7 @@
 
 /* clang-format off */
 #define THIS struct version
-LOCAL_TYPE(version, "Version",
+TYPE(version, "Version",
 	U64(index, "Index", 1, OMIT));
 #undef THIS
 

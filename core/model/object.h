@@ -54,6 +54,7 @@ struct object {
 			  and differ between leaders. */
 };
 
+extern const struct type version_type;
 extern const struct type object_head_type;
 
 /* The properties of an object type: a row of the table in object.c. Code that

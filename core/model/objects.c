@@ -8,6 +8,7 @@
 #include "core/model/objects.h"
 
 #include "core/codec/fields.h"
+#include "core/model/schedule/run.h"
 
 /* clang-format off */
 
@@ -406,17 +407,6 @@ LOCAL_TYPE(service_status, "ServiceStatus",
 	U64(running_tasks, "RunningTasks", 1, 0),
 	U64(desired_tasks, "DesiredTasks", 2, 0),
 	U64(completed_tasks, "CompletedTasks", 3, 0));
-#undef THIS
-
-#define THIS struct version
-LOCAL_TYPE(version, "Version",
-	U64(index, "Index", 1, OMIT));
-#undef THIS
-
-#define THIS struct job_status
-LOCAL_TYPE(job_status, "JobStatus",
-	STRUCT(iteration, "JobIteration", 1, 0, version),
-	TIME(last_execution, "LastExecution", 2, OMIT));
 #undef THIS
 
 #define THIS struct image_pin

@@ -117,6 +117,8 @@ struct service_status { /* computed for ?status=true, never stored */
 struct job_status {
 	struct version iteration; /* increases with each update */
 	int64_t last_execution;
+	struct runs
+		*runs; /* internal: schedule/run.h; NULL without a schedule */
 };
 
 /* What the tag of an image meant when a spec without a digest was made. */

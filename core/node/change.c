@@ -424,7 +424,7 @@ static bool
 controllers_are_due(const struct node *n)
 {
 	return n->changes.dirty || n->changes.ca_next_ms <= n->now.mono_ms ||
-	       controllers_deadline(n->controllers) <= n->now.mono_ms;
+	       controllers_are_due_at(n->controllers, n->now);
 }
 
 /* One kind of change at a time. */
@@ -466,6 +466,24 @@ next_change(struct node *n, struct own_change *ret)
 		controllers_tx(n, &ret->tx);
 	if (ret->tx.count == 0)
 		prune_receipts(n, &ret->tx);
+}
+
+void
+change_ask_for_zones(struct node *n)
+{
+	const char *name;
+
+	while (n->controllers != NULL &&
+	       (name = controllers_next_zone(n->controllers)) != NULL)
+		effect_add(n, EFFECT_ZONE)->body =
+			arena_strdup(&n->step.arena, name);
+}
+
+void
+change_take_zone(struct node *n, const struct zone_file *f)
+{
+	if (n->controllers != NULL)
+		controllers_zone(n->controllers, f, n->now);
 }
 
 void

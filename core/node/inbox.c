@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "core/protocol/api_event.h"
 #include "core/node/link/peers_message.h"
+#include "core/manager/runs/zones.h"
 
 struct waiting {
 	struct event ev;
@@ -261,6 +262,19 @@ inbox_add_port(struct inbox *in, const char *trouble)
 	struct waiting *w = add(in, EVENT_PORT);
 
 	w->ev.trouble = arena_strdup(&w->arena, trouble);
+}
+
+void
+inbox_add_zone(struct inbox *in, const struct zone_file *f)
+{
+	struct waiting *w = add(in, EVENT_ZONE);
+	struct zone_file *copy = arena_dup(&w->arena, f, sizeof(*f));
+
+	copy->name = arena_strdup(&w->arena, f->name);
+	copy->why = arena_strdup(&w->arena, f->why);
+	if (f->data.len > 0)
+		copy->data.p = arena_dup(&w->arena, f->data.p, f->data.len);
+	w->ev.zone = copy;
 }
 
 void

@@ -225,6 +225,8 @@ on_host(struct node *n, const struct event *ev)
 		on_addresses(n, ev);
 	else if (ev->type == EVENT_PORT)
 		identity_port(n, ev->trouble);
+	else if (ev->type == EVENT_ZONE)
+		change_take_zone(n, ev->zone);
 	else
 		on_measured(n, ev);
 }
@@ -260,6 +262,7 @@ take_event(struct node *n, const struct event *ev)
 	case EVENT_VOLUMES:
 	case EVENT_ADDRESSES:
 	case EVENT_PORT:
+	case EVENT_ZONE:
 		on_host(n, ev);
 		return;
 	case EVENT_DISK_FULL:

@@ -27,6 +27,7 @@ struct findings_body;
 struct api_event;
 struct names;
 struct node;
+struct zone_file;
 
 /* The addresses of this host's interfaces, including loopback. */
 struct host_addr {
@@ -80,6 +81,7 @@ enum event_type {
 	EVENT_NETWORK,	      /* progress of the kernel's networks */
 	EVENT_DOCTOR_CHECKED, /* exactly one per EFFECT_DOCTOR_CHECK */
 	EVENT_PORT, /* a port that this node needs was lost or regained */
+	EVENT_ZONE, /* exactly one per EFFECT_ZONE */
 	EVENT_STOP, /* the program is to exit; answered by EFFECT_STOPPED */
 	EVENT_HOST_DOWN, /* as EVENT_STOP, but the host shuts down, too */
 };
@@ -132,6 +134,7 @@ struct event {
 	const char *default_addr;		/* ADDRESSES; NULL: none */
 	const struct network_progress *network; /* NETWORK */
 	const struct findings_body *findings;	/* DOCTOR_CHECKED */
+	const struct zone_file *zone;		/* ZONE */
 	const char *trouble; /* PORT: what is wrong; NULL: the port is usable */
 };
 
@@ -167,6 +170,7 @@ enum effect_type {
 	EFFECT_JOURNAL, /* write body to the daemon's log */
 	EFFECT_SUPPLY,	/* order for secrets, configs and images */
 	EFFECT_VOLUMES, /* a job on volumes or paths */
+	EFFECT_ZONE,	/* read the time zone whose name is in body */
 };
 
 struct network_wanted {
@@ -235,7 +239,7 @@ struct effect {
 	uint64_t request_id;
 	int status;		 /* REPLY: HTTP status */
 	enum stream_kind stream; /* STREAM */
-	const char *body;	 /* REPLY, STREAM, JOURNAL */
+	const char *body;	 /* REPLY, STREAM, JOURNAL, ZONE */
 	bool warns;		 /* JOURNAL: log it as a warning */
 	size_t body_len;
 	const struct log_source *logs; /* LOGS */

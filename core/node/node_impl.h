@@ -266,6 +266,9 @@ uint64_t change_deadline(const struct node *n);
 void change_apply_committed(struct node *n);
 /* Proposes the next change of the dispatcher or the controllers. */
 void change_internal(struct node *n);
+/* The time zones that the controllers need. */
+void change_ask_for_zones(struct node *n);
+void change_take_zone(struct node *n, const struct zone_file *f);
 /* The client disconnected. Its change is made nevertheless. */
 void change_forget(struct node *n, uint64_t request_id);
 /* This node is no longer the leader: ends all pending changes. */

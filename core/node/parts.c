@@ -52,6 +52,7 @@ static const struct part {
 	{ "overview", overview_init, overview_step, overview_deadline,
 	  overview_fini },
 	{ NULL, NULL, change_internal, NULL, NULL },
+	{ NULL, NULL, change_ask_for_zones, NULL, NULL },
 	{ NULL, NULL, dispatch_step, NULL, NULL },
 	{ NULL, NULL, member_force_step, NULL, NULL },
 	{ "leave", NULL, member_leave_step, leave_deadline, NULL },

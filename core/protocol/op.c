@@ -102,6 +102,10 @@ static const struct op_row rows[] = {
 		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED) },
 	[OP_SERVICE_REBALANCE] = { ROUTES("POST /services/{id}/rebalance"),
 		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED) },
+	[OP_SERVICE_RUN] = { ROUTES("POST /services/{id}/run"),
+		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED) },
+	[OP_SERVICE_RUNS] = { ROUTES("GET /services/{id}/runs"),
+		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED) },
 	[OP_SERVICE_LOGS] = { ROUTES("GET /services/{id}/logs"),
 		ROW(NODE, LEADER, NOTHING, REQUEST, REFUSED), STREAMS },
 

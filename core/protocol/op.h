@@ -141,6 +141,8 @@ enum op {
 	OP_STACK_LOGS = 116,
 	OP_STACK_ROLLBACK = 117,
 	OP_REGISTRY_TRUST = 118,
+	OP_SERVICE_RUN = 119,
+	OP_SERVICE_RUNS = 120,
 	OP_END /* one more than the last operation */
 };
 

@@ -404,6 +404,8 @@ int cmd_service_logs(struct cli *cli, const struct parsed *p);
 int cmd_logs(struct cli *cli, const struct parsed *p);
 /* service/rebalance.c */
 int cmd_service_rebalance(struct cli *cli, const struct parsed *p);
+int cmd_service_run(struct cli *cli, const struct parsed *p);
+int cmd_service_runs(struct cli *cli, const struct parsed *p);
 /* create.c, update.c */
 int cmd_service_create(struct cli *cli, const struct parsed *p);
 int cmd_service_update(struct cli *cli, const struct parsed *p);

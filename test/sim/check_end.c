@@ -297,6 +297,8 @@ check_rest(struct world *w)
 	if (bad == NULL)
 		bad = deploy_rest(w, st, why, sizeof(why));
 	if (bad == NULL)
+		bad = schedule_rest(w);
+	if (bad == NULL)
 		bad = check_services(leader, why, sizeof(why));
 	if (bad == NULL)
 		bad = attach_rest(w, st, why, sizeof(why));

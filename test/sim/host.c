@@ -447,7 +447,8 @@ carry_out(struct host *h, const struct effect *e)
 	case EFFECT_VOLUMES:
 		data_take_job(h, e->volume_job);
 		return;
-	case EFFECT_DOCTOR_CHECK: /* never requested here */
+	case EFFECT_DOCTOR_CHECK: /* these are never requested here */
+	case EFFECT_ZONE:
 		return;
 	}
 }

@@ -71,6 +71,7 @@ static const struct {
 	[FAULT_STACK] = { 1500, 0, false },
 	[FAULT_SECRET] = { 400, 0, false },
 	[FAULT_SINGLE] = { 700, 0, false },
+	[FAULT_SCHEDULE] = { 1500, 0, false },
 };
 
 static void
@@ -81,6 +82,8 @@ choose_faults(struct world *w, struct scenario *p)
 	if (dice(w, 20) == 0)
 		return; /* some seeds have no faults */
 	/* By the seed's number, so that other seeds keep their histories. */
+	if (w->seed >= SCHEDULE_SEEDS && w->seed < DEPLOY_SEEDS)
+		p->every_ms[FAULT_SCHEDULE] = faults[FAULT_SCHEDULE].every_ms;
 	if (w->seed % 4 == 1)
 		p->every_ms[FAULT_STACK] = faults[FAULT_STACK].every_ms;
 	if (w->seed % 4 == 2)
@@ -106,7 +109,7 @@ plan_history(struct world *w, struct scenario *p)
 					     FAULT_STACK, FAULT_SECRET,
 					     FAULT_SINGLE };
 
-	for (int i = 0; i < FAULTS; i++)
+	for (int i = 0; i <= FAULT_DEPLOY; i++)
 		p->every_ms[i] *= 1 + dice(w, 4);
 	for (size_t i = 0; i < ARRAY_LEN(others); i++)
 		p->every_ms[others[i]] = 0;
@@ -429,6 +432,7 @@ static void (*const cause[FAULTS])(struct world *w) = {
 	[FAULT_SINGLE] = single_some,
 	[FAULT_DATA] = data_command,
 	[FAULT_DEPLOY] = deploy_command,
+	[FAULT_SCHEDULE] = schedule_some,
 };
 
 static void on_fault(struct world *w, void *ctx, uint64_t fault);

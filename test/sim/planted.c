@@ -66,6 +66,7 @@ static const char *const names[BUGS] = {
 	[BUG_TWO_WRITERS] = "one writer: a task does not wait for the old one",
 	[BUG_STOP_FIRST] = "drain: all tasks of the node are stopped at once",
 	[BUG_JOB_TWICE] = "job: a task of a silent node is replaced",
+	[BUG_DUE_TWICE] = "schedule: a due time is not taken with its run",
 };
 
 const char *

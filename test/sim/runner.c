@@ -293,6 +293,7 @@ runner_take(struct host *h, const struct runner_order *o)
 	if (o->verb == RUNNER_PREPARE) {
 		data_note_task(h, c, o->task);
 		deploy_note_task(h, c, o->task);
+		schedule_note_task(c, o->task);
 	}
 	if (c->todo_count == 0)
 		c->due_us = duration(h, o->verb);

@@ -343,9 +343,10 @@ find_bug(enum bug b)
 	child = fork();
 	if (child == 0) {
 		struct sums unused = { 0 };
-		uint64_t base = b < BUG_NO_STANDBY ? 0
-				: b < BUG_OLD_COPY ? DEPLOY_SEEDS
-						   : DATA_SEEDS;
+		uint64_t base = b < BUG_NO_STANDBY  ? 0
+				: b < BUG_OLD_COPY  ? DEPLOY_SEEDS
+				: b < BUG_DUE_TWICE ? DATA_SEEDS
+						    : SCHEDULE_SEEDS;
 		bool fine = true;
 
 		planted_bug = b;

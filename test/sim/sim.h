@@ -24,6 +24,8 @@
 #define CONTENTS_MAX 64		/* on a host */
 #define HISTORY_MAX 5
 #define MOUNTS_MAX 2 /* of a container */
+/* The seeds from this one up to the next have a job with a schedule. */
+#define SCHEDULE_SEEDS UINT64_C(4000000000)
 /* The seeds from this one on deploy good and bad versions: deploy/deploy.h. */
 #define DEPLOY_SEEDS UINT64_C(5000000000)
 /* The seeds from this one on are clusters with data; see data/data.h. */
@@ -254,12 +256,13 @@ enum fault {
 	FAULT_ROOT,
 	FAULT_LOCK,
 	FAULT_IMAGE,
-	FAULT_ATTACH, /* attaches a process to a network, or detaches it */
-	FAULT_STACK,  /* deploys or removes a stack */
-	FAULT_SECRET, /* changes a secret, or a service that uses it */
-	FAULT_SINGLE, /* creates or changes a container without a service */
-	FAULT_DATA,   /* a command of the user with data */
-	FAULT_DEPLOY, /* a command of the user who deploys versions */
+	FAULT_ATTACH,	/* attaches a process to a network, or detaches it */
+	FAULT_STACK,	/* deploys or removes a stack */
+	FAULT_SECRET,	/* changes a secret, or a service that uses it */
+	FAULT_SINGLE,	/* creates or changes a container without a service */
+	FAULT_DATA,	/* a command of the user with data */
+	FAULT_DEPLOY,	/* a command of the user who deploys versions */
+	FAULT_SCHEDULE, /* a command about the job with a schedule */
 	FAULTS,
 };
 
@@ -284,6 +287,12 @@ struct scenario {
 void plan_make(struct world *w, struct scenario *p);
 
 /* ---- the simulation ----------------------------------------------------- */
+
+/* A run of the job with a schedule. */
+struct started {
+	uint64_t job, forces;
+	int64_t due_s;
+};
 
 struct world {
 	uint64_t seed, rnd;
@@ -322,6 +331,8 @@ struct world {
 	struct raft_log_view *raft_view;
 	struct seen_task *seen;
 	size_t seen_count, seen_cap;
+	struct started *started;
+	size_t started_count, started_cap;
 	uint64_t seen_applied; /* the tables were checked up to this index */
 	uint64_t leader_us;    /* since when the current leader leads */
 	/* number of force-new-cluster runs; clusters with fewer are obsolete */
@@ -519,6 +530,11 @@ const char *stack_rest(const struct state *st, char *why, size_t size);
 void secret_some(struct world *w);
 void secret_check(struct host *h);
 const char *secret_rest(const struct state *s, char *why, size_t size);
+/* schedule.c: a job with a schedule, and its rules */
+void schedule_some(struct world *w);
+void schedule_note_task(struct container *c, const struct task *t);
+void schedule_check_change(struct host *h, const struct change *c);
+const char *schedule_rest(struct world *w);
 bool admin_may_lose(struct world *w, const struct host *h);
 bool admin_has_formed(struct world *w);
 bool admin_is_manager(const struct host *h); /* according to its disk */
@@ -660,6 +676,8 @@ enum bug {
 	BUG_TWO_WRITERS,
 	BUG_STOP_FIRST,
 	BUG_JOB_TWICE,
+	/* in clusters with a schedule */
+	BUG_DUE_TWICE,
 	BUGS,
 };
 /* Declares the original, and begins the function that replaces it. */

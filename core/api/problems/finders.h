@@ -26,6 +26,10 @@ find_fn find_no_leader, find_majority_at_risk, find_host_down;
 find_fn find_disk_full, find_disk_nearly_full;
 /* replicas.c */
 find_fn find_too_few_replicas, find_job_failed, find_update_stuck;
+/* runs.c; the second is a part of find_job_failed(), for jobs with runs */
+find_fn find_job_missed;
+bool find_run_failed(const struct search *s, const struct service *service,
+		     struct problem *ret);
 /* data.c */
 find_fn find_data_away, find_data_missing, find_data_emptied, find_data_split,
 	find_data_stuck;

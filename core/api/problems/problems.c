@@ -41,6 +41,7 @@ static const struct finder {
 	{ PROBLEM_DISK_FULL, OBJECT_NODE, find_disk_full },
 	{ "too-few-replicas", OBJECT_SERVICE, find_too_few_replicas },
 	{ "job-failed", OBJECT_SERVICE, find_job_failed },
+	{ "job-missed", OBJECT_SERVICE, find_job_missed },
 	{ "data-cannot-move", OBJECT_VOLUME, find_data_stuck },
 	{ "update-paused", OBJECT_SERVICE, find_update_paused },
 	{ "update-stuck", OBJECT_SERVICE, find_update_stuck },

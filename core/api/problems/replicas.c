@@ -13,6 +13,7 @@
 #include "core/manager/controllers_impl.h"
 #include "core/model/naming.h"
 #include "core/model/status.h"
+#include "core/model/schedule/run.h"
 
 /* How long a slot may be without a running task: if no node takes the task, or
  * its restart is delayed; while the task starts; and while something else has
@@ -371,7 +372,12 @@ find_job_failed(const struct search *s, const void *object, struct problem *ret)
 {
 	const struct service *service = object;
 
-	return service->job != NULL &&
+	if (service->job == NULL)
+		return false;
+	if (service->job->runs != NULL && find_run_failed(s, service, ret))
+		return true;
+	return (service->job->runs == NULL ||
+		runs_current(service->job->runs) != NULL) &&
 	       describe(s, service,
 			count_lacking(s, service, LACK_FAILS, LACK_GIVEN_UP),
 			ret);

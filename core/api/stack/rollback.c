@@ -14,6 +14,7 @@
 #include "core/model/image/pin.h"
 #include "core/model/naming.h"
 #include "core/model/stack/undo.h"
+#include "core/model/schedule/schedule.h"
 
 /* ---- networks, secrets and configs --------------------------------------- */
 
@@ -160,7 +161,7 @@ create_again(struct stack_work *w, struct revision *r)
 		return;
 	made->pin = image_pin_copy(r->pin, object_arena(made));
 	stack_note(w, STACK_CREATE, &made->head, NULL)->runs =
-		made->job != NULL;
+		made->job != NULL && !schedule_of(&made->spec, NULL);
 	stack_foresee(w, object_ref(made));
 }
 
@@ -171,7 +172,8 @@ return_to(struct stack_work *w, const struct service *from,
 	  const struct revision *to)
 {
 	const struct state *state = w->c->env->state;
-	bool runs = from->job != NULL && !job_is_complete(state, from);
+	bool runs = from->job != NULL && !job_is_complete(state, from) &&
+		    !schedule_of(&to->spec, NULL);
 	struct stack_change *noted;
 	struct service *next;
 	struct err e;

@@ -10,6 +10,8 @@
 #include "core/model/naming.h"
 #include "core/model/status.h"
 #include "core/manager/job.h"
+#include "core/api/cronjob.h"
+#include "core/model/schedule/schedule.h"
 
 /* ---- specs --------------------------------------------------------------- */
 
@@ -85,7 +87,7 @@ static bool
 runs_again(const struct stack_work *w, const struct service *from,
 	   const struct service_spec *to)
 {
-	return from->job != NULL &&
+	return from->job != NULL && !schedule_of(to, NULL) &&
 	       (!model_equal(&task_spec_type, &from->spec.task, &to->task) ||
 		job_completions(&from->spec) != job_completions(to) ||
 		job_run_of(w->c->env->state, from) == JOB_GIVEN_UP);
@@ -190,6 +192,25 @@ lacks_network(const struct stack_work *w, const struct task_spec *t)
 	return false;
 }
 
+/* Returns false if the service was refused. The stack may be about to start
+ * swarm-cronjob itself. */
+static bool
+take_cronjob(struct stack_work *w, const struct service *from,
+	     struct service_spec *spec)
+{
+	struct stack_part p;
+
+	if (!cronjob_applies(w->branch, from, spec))
+		return true;
+	for (uint32_t i = 0; i < w->want->services.count; i++)
+		if (cronjob_is_program(&w->want->services.v[i].spec.task) &&
+		    (from == NULL || from->job == NULL))
+			return true;
+	stack_part_begin(w, &p);
+	(void)control_take_cronjob(&p.c, from, spec); /* the reply says so */
+	return stack_part_end(w, &p, OBJECT_SERVICE, spec->name);
+}
+
 /* Returns false if the service was refused. */
 static bool
 prepare(struct stack_work *w, struct stack_service *x,
@@ -205,7 +226,8 @@ prepare(struct stack_work *w, struct stack_service *x,
 	(void)control_service_complete(&p.c, NULL,
 				       &x->spec); /* the reply says so */
 	if (!stack_part_end(w, &p, OBJECT_SERVICE, name) ||
-	    !stack_find(w, OBJECT_SERVICE, name, &found))
+	    !stack_find(w, OBJECT_SERVICE, name, &found) ||
+	    !take_cronjob(w, found, &x->spec))
 		return false;
 	*from = found;
 	if (*from == NULL)
@@ -278,7 +300,7 @@ decide(struct stack_work *w, struct stack_service *x,
 	}
 	check(made != NULL);
 	stack_note(w, STACK_CREATE, &made->head, NULL)->runs =
-		made->job != NULL;
+		made->job != NULL && !schedule_of(&made->spec, NULL);
 	stack_foresee(w, made);
 }
 

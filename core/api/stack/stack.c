@@ -4,6 +4,7 @@
  */
 #include <errno.h>
 #include <stdarg.h>
+#include <string.h>
 #include <stdio.h>
 
 #include "core/base/check.h"
@@ -84,6 +85,8 @@ stack_part_end(struct stack_work *w, struct stack_part *p,
 	if (refused)
 		stack_problem(w, type, name, p->reply.status, "%s",
 			      p->reply.why);
+	if (p->reply.zone[0] != '\0')
+		memcpy(w->c->ret->zone, p->reply.zone, sizeof(p->reply.zone));
 	for (size_t i = 0; i < tx->count; i++)
 		tx_put(&w->c->ret->tx, object_ref(tx->ops[i].object),
 		       tx->ops[i].expect);

@@ -13,6 +13,7 @@
 #include "core/manager/update/revision.h"
 #include "core/manager/upgrade.h"
 #include "core/model/image/pin.h"
+#include "core/model/schedule/schedule.h"
 
 /* Of a transaction; the rest is for the answer, which is stored with it. */
 #define NOTED_BYTES_MAX (TX_BYTES_MAX / 4 * 3)
@@ -77,7 +78,7 @@ is_unsettled(const struct state *state, const char *service)
 {
 	const struct service *s = state_named(state, OBJECT_SERVICE, service);
 
-	return s != NULL &&
+	return s != NULL && !schedule_of(&s->spec, NULL) &&
 	       (revision_returns_to_fallback(s) ||
 		(s->update_status != NULL && s->previous_spec == NULL) ||
 		(s->job != NULL ? job_run_of(state, s) != JOB_AT_REST

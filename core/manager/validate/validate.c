@@ -12,6 +12,7 @@
 #include "core/model/naming.h"
 #include "core/protocol/stack.h"
 #include "core/manager/homes/source.h"
+#include "core/model/schedule/schedule.h"
 
 int
 validate_later(struct err *e, const char *what)
@@ -140,6 +141,8 @@ validate_service_spec(const struct state *state,
 		r = source_check_labels(spec, e);
 	if (r == 0)
 		r = check_mode(spec, e);
+	if (r == 0)
+		r = schedule_check(spec, e);
 	if (r == 0)
 		r = validate_task_spec(state, &spec->task, &spec->labels, e);
 	if (r == 0)

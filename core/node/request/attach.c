@@ -32,7 +32,7 @@ struct attach {
 	bool begun;		  /* connect: the agent has the task */
 	/* Connect: the container was on the network before. */
 	bool was_on;
-	bool undoes; /* a request that took too long */
+	bool undoes;	 /* a request that took too long */
 	struct buf body; /* of a long answer, so far */
 	/* The first generation of the view without the process, or with the
 	 * container's new networks. */

@@ -353,9 +353,11 @@ request_decide(struct node *n, const struct request *r,
 		return;
 	}
 	request_control(n, r, secrets, &page, &reply);
+	if (reply.zone[0] != '\0')
+		controllers_want_zone(n->controllers, reply.zone);
 	if (control_page_is_open(&page))
 		lists_add(n, r, &page, &reply.body);
-	else if (reply.later)
+	else if (reply.later || reply.zone[0] != '\0')
 		decide_later(n, r);
 	else if (reply.propose)
 		propose_for(n, r, &reply);

@@ -36,6 +36,8 @@ create_mode(const struct parsed *p, struct service_spec *s, struct arena *a,
 	const char *word = flag_str(p, "mode");
 	int mode = MODE_REPLICATED;
 
+	if (flag_given(p, "schedule") && !flag_given(p, "mode"))
+		word = enum_name(&mode_names, MODE_REPLICATED_JOB);
 	while (mode <= MODE_GLOBAL_JOB &&
 	       !str_eq(word, enum_name(&mode_names, mode)))
 		mode++;

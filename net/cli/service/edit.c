@@ -10,6 +10,7 @@
 #include "core/model/naming.h"
 #include "net/cli/service/host_flags.h"
 #include "net/cli/service/text.h"
+#include "net/cli/service/runs.h"
 
 /* ---- optional parts of a spec ---------------------------------------- */
 
@@ -483,6 +484,7 @@ edit_common(const struct parsed *p, struct service_spec *s, struct arena *a,
 	struct container_spec *c = container_of_spec(s, a);
 	int r = edit_container(p, s, a, e);
 
+	runs_edit(p, s, a);
 	if (r == 0)
 		r = edit_health(p, c, a, e);
 	if (r == 0)

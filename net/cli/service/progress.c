@@ -15,6 +15,7 @@
 #include "core/model/objects.h"
 #include "net/cli/service/progress_view.h"
 #include "net/cli/screen.h"
+#include "net/cli/service/runs.h"
 
 #define POLL_MS 100
 #define READ_BYTES_PER_MS 300 /* about one task in 5 ms */
@@ -176,6 +177,12 @@ watch_step(void *ctx, struct arena *a)
 
 	if (poll_once(w, a, &v, &e) < 0) {
 		w->exit_code = cli_fail_err(w->cli, &e);
+		return true;
+	}
+	if (v.has_schedule) {
+		if (w->show)
+			fprintf(w->cli->out, "%s\n",
+				runs_next_text(w->cli, w->id));
 		return true;
 	}
 	state = progress_judge(&w->clock, &v, now, a, &text, &why);

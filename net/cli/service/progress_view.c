@@ -7,6 +7,7 @@
 #include "core/base/str.h"
 #include "core/model/naming.h"
 #include "core/model/status.h"
+#include "core/model/schedule/schedule.h"
 
 /* Time for a node to get room, in addition to the time old tasks have to
  * stop. */
@@ -98,6 +99,11 @@ progress_look(const struct service *s, struct task_list *tasks, struct arena *a,
 {
 	const struct update_config *u = s->spec.update;
 
+	if (schedule_of(&s->spec, NULL)) {
+		*v = (struct progress_view){ s->spec.name, .is_job = true,
+					     .has_schedule = true };
+		return;
+	}
 	*v = (struct progress_view){ .name = s->spec.name,
 				     .is_per_node = mode_is_per_node(
 					     mode_of(&s->spec)),

@@ -14,6 +14,7 @@
 #include "net/cli/service/progress.h"
 #include "net/cli/service/progress_view.h"
 #include "net/cli/stack/stack.h"
+#include "net/cli/service/runs.h"
 
 /* How long an error may last, such as a network without a subnet, before it is
  * shown. */
@@ -24,8 +25,9 @@
 
 struct member {
 	const char *id, *name;
-	bool changed; /* by this deployment */
-	bool undone;  /* an earlier update was rolled back: no failure */
+	const char *next; /* the times of a job with a schedule; else NULL */
+	bool changed;	  /* by this deployment */
+	bool undone;	  /* an earlier update was rolled back: no failure */
 	struct progress_clock clock;
 	enum progress_state state;
 	uint64_t wanted, running;
@@ -192,6 +194,8 @@ judge(struct stack_watch *w, struct member *m, const struct service *s,
 	    others_wait(w, m))
 		v.outcome.waiting = NULL;
 	m->state = progress_judge(&m->clock, &v, now, a, &text, &why);
+	if (v.has_schedule && m->next == NULL)
+		m->next = runs_next_text(w->cli, s->head.id);
 	m->wanted = v.wanted;
 	m->running = v.running;
 	m->err = cli_clean(a, first_error(&v));
@@ -211,6 +215,8 @@ line_of(const struct member *m, struct arena *a)
 				   ? "waiting for tasks to run"
 				   : "waiting for the update to end";
 
+	if (m->next != NULL)
+		return arena_printf(a, "%s: %s", m->name, m->next);
 	if (m->state == PROGRESS_DONE)
 		what = "converged";
 	else if (!str_empty(m->err))

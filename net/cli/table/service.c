@@ -63,6 +63,25 @@
 	     "Volumes and folders, separated by commas, that do not hold the " \
 	     "service on a node")
 
+#define SCHEDULE_FLAGS \
+	FLAG("schedule", 0, FLAG_STRING, \
+	     "Run the job at these times: \"30 2 * * *\", @daily, " \
+	     "\"@every 90s\"; or none"), \
+	TYPED("schedule-keep", 0, FLAG_STRING, "uint", \
+	      "How many runs to remember (default 10)", NULL), \
+	TYPED("schedule-late", 0, FLAG_STRING, "duration", \
+	      "How long after its time a run may still start (default 1h)", \
+	      NULL), \
+	FLAG("schedule-overlap", 0, FLAG_STRING, \
+	     "If the run before has not ended: \"skip\", \"queue\" or " \
+	     "\"replace\" (default skip)"), \
+	FLAG("schedule-paused", 0, FLAG_BOOL, \
+	     "Start runs only by 'swarm service run'"), \
+	TYPED("schedule-timeout", 0, FLAG_STRING, "duration", \
+	      "Stop a run that takes longer (default unlimited)", NULL), \
+	FLAG("schedule-zone", 0, FLAG_STRING, \
+	     "Time zone of the schedule, such as Europe/Berlin (default UTC)")
+
 #define RESTART_FLAGS \
 	PRESET("restart-condition", 0, FLAG_STRING, "any", \
 	       "Which ended tasks to replace: \"any\", \"on-failure\" or " \
@@ -100,6 +119,7 @@
 	HEALTH_FLAGS, \
 	RESOURCE_FLAGS, \
 	REPLICA_FLAGS, \
+	SCHEDULE_FLAGS, \
 	RESTART_FLAGS, \
 	PACE_FLAGS("update", "an update", \
 		   "\"pause\", \"continue\" or \"rollback\""), \
@@ -285,6 +305,15 @@ static const struct flag rebalance_flags[] = {
 
 static const struct flag rollback_flags[] = { SERVICE_DETACH, NO_PROGRESS };
 
+static const struct flag run_flags[] = { DETACH("the run has ended"),
+					 NO_PROGRESS };
+
+static const struct flag runs_flags[] = {
+	FILTER('f', "result"),
+	LIST_FORMAT,
+	FLAG("quiet", 'q', FLAG_BOOL, "Print only the numbers of the runs"),
+};
+
 static const struct flag scale_flags[] = { SERVICE_DETACH };
 
 static const struct command rows[] = {
@@ -323,6 +352,13 @@ static const struct command rows[] = {
 	{ "service rollback", NULL, "[OPTIONS] SERVICE",
 	  "Undo the last update of a service", "swarm service rollback web",
 	  FLAGS(rollback_flags), 1, 1, 0, cmd_service_rollback },
+	{ "service run", NULL, "[OPTIONS] SERVICE",
+	  "Run a job now, and wait for its result", "swarm service run backup",
+	  FLAGS(run_flags), 1, 1, 0, cmd_service_run },
+	{ "service runs", NULL, "[OPTIONS] SERVICE",
+	  "List the past and next runs of a job with a schedule",
+	  "swarm service runs --filter result=failed backup", FLAGS(runs_flags),
+	  1, 1, 0, cmd_service_runs },
 	{ "service scale", NULL, "SERVICE=REPLICAS [SERVICE=REPLICAS...]",
 	  "Set how many tasks services have", "swarm service scale web=5",
 	  FLAGS(scale_flags), 1, ARGS_MANY, 0, cmd_service_scale },

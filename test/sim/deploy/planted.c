@@ -67,3 +67,11 @@ WRAP(struct service *, spec_change_next, const struct state *state,
 		next.pin = from->pin;
 	return __real_spec_change_next(state, from, &next);
 }
+
+/* For schedule.c. */
+WRAP(void, history_take, struct service *s, int64_t from_s, int64_t to_s)
+{
+	__real_history_take(
+		s, from_s,
+		to_s - (planted_bug == BUG_DUE_TWICE && from_s < to_s));
+}

@@ -132,6 +132,7 @@ deploy_check_entry(struct host *h, uint64_t index, const struct changes *all)
 		const struct task *t = c->after;
 		struct record *r;
 
+		schedule_check_change(h, c);
 		if (c->type == OBJECT_SERVICE && c->after != NULL)
 			service_changed(h, c->before, c->after);
 		if (c->type != OBJECT_TASK || t == NULL || t->running_at == 0)

@@ -565,6 +565,7 @@ take_effect(struct host *h, const struct effect *e)
 		take_supply(h, e->supply);
 		return;
 	case EFFECT_VOLUMES:
+	case EFFECT_ZONE:
 	case EFFECT_STOPPED:
 		return;
 	}

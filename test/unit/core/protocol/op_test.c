@@ -37,6 +37,8 @@ T(numbers_never_change)
 		"POST /services/{id}/update",
 		"DELETE /services/{id}",
 		"POST /services/{id}/rebalance",
+		"POST /services/{id}/run",
+		"GET /services/{id}/runs",
 		"GET /services/{id}/logs",
 		"GET /tasks",
 		"GET /tasks/{id}",

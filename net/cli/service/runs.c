@@ -1,0 +1,297 @@
+/* runs.c - "service run" and "service runs", and the flags for schedules.
+ * Docker has none of these. */
+#include "net/cli/service/runs.h"
+
+#include <errno.h>
+
+#include "core/base/str.h"
+#include "core/model/schedule/schedule.h"
+#include "net/cli/format.h"
+#include "net/cli/service/progress.h"
+#include "net/cli/tree.h"
+
+#define EXIT_CODE_MAX 255
+
+/* ---- flags --------------------------------------------------------------- */
+
+void
+runs_edit(const struct parsed *p, struct service_spec *s, struct arena *a)
+{
+	static const struct kv texts[] = {
+		{ "schedule", LABEL_SCHEDULE },
+		{ "schedule-keep", LABEL_SCHEDULE_KEEP },
+		{ "schedule-late", LABEL_SCHEDULE_LATE },
+		{ "schedule-overlap", LABEL_SCHEDULE_OVERLAP },
+		{ "schedule-timeout", LABEL_SCHEDULE_TIMEOUT },
+		{ "schedule-zone", LABEL_SCHEDULE_ZONE },
+	};
+
+	if (flag_given(p, "schedule") &&
+	    str_eq(flag_str(p, "schedule"), "none")) {
+		s->labels = schedule_remove(&s->labels, a);
+		return;
+	}
+	for (size_t i = 0; i < ARRAY_LEN(texts); i++)
+		if (flag_given(p, texts[i].key))
+			s->labels = kvs_with(&s->labels, a, texts[i].value,
+					     flag_str(p, texts[i].key));
+	if (flag_given(p, "schedule-paused"))
+		s->labels = kvs_with(&s->labels, a, LABEL_SCHEDULE_PAUSED,
+				     flag_bool(p, "schedule-paused") ? "true"
+								     : "false");
+}
+
+/* ---- the list ------------------------------------------------------------ */
+
+enum { NUMBER, DUE, STARTED, AGO, DURATION, RESULT, TIMES, CODE, REASON };
+
+static const struct column columns[] = {
+	[NUMBER] = { "Number", "RUN", NULL, 0 },
+	[DUE] = { "Due", "DUE", NULL, 0 },
+	[STARTED] = { "Started", "STARTED", NULL, COLUMN_EXTRA },
+	[AGO] = { "", "STARTED", NULL, COLUMN_SHOWN },
+	[DURATION] = { "Duration", "DURATION", NULL, 0 },
+	[RESULT] = { "Result", "RESULT", NULL, 0 },
+	[TIMES] = { "Times", "TIMES", NULL, COLUMN_EXTRA },
+	[CODE] = { "ExitCode", "EXIT CODE", NULL, COLUMN_EXTRA },
+	[REASON] = { "Reason", "REASON", NULL, 0 },
+};
+
+static const char *
+runs_path(struct cli *cli, struct arena *a, const char *service)
+{
+	return arena_printf(a, "/services/%s/runs", cli_escape(cli, service));
+}
+
+static const char *
+number_text(struct arena *a, const json_t *run, const char *key)
+{
+	return arena_printf(a, "%lld", (long long)tree_i64(run, key));
+}
+
+/* In tenths of a second. */
+static const char *
+duration_text(struct arena *a, const json_t *run)
+{
+	const int64_t unit_ns = NS_PER_S / 10;
+	char text[TIME_TEXT_MAX];
+
+	if (tree_get(run, "Duration") == NULL)
+		return "";
+	duration_format(tree_i64(run, "Duration") / unit_ns * unit_ns, text);
+	return arena_strdup(a, text);
+}
+
+static const char *
+next_text(struct arena *a, const json_t *answer)
+{
+	const json_t *next = tree_get(answer, "Next");
+	const char *text = "next runs at";
+
+	if (json_is_true(tree_get(answer, "Paused")))
+		return "the schedule is paused";
+	if (json_array_size(next) == 0)
+		return "no run is due; see: swarm problems";
+	for (size_t i = 0; i < json_array_size(next); i++)
+		text = arena_printf(
+			a, "%s%s %s", text, i > 0 ? "," : "",
+			str_or(json_string_value(json_array_get(next, i)), ""));
+	return cli_clean(a, text);
+}
+
+const char *
+runs_next_text(struct cli *cli, const char *service_id)
+{
+	struct arena *a = &cli->arena;
+	json_t *answer = NULL;
+	const char *text;
+	struct err e;
+
+	if (cli_get(cli, runs_path(cli, a, service_id), &answer, &e) < 0)
+		return cli_clean(a, arena_printf(a,
+						 "its next runs are not "
+						 "known: %s",
+						 e.msg));
+	text = next_text(a, answer);
+	json_decref(answer);
+	return text;
+}
+
+static void
+add_run(struct table *t, const json_t *run)
+{
+	struct arena *a = &t->cli->arena;
+	const char **cell = table_row(t);
+	int64_t started = tree_time(run, "Started");
+
+	cell[NUMBER] = started != 0 ? number_text(a, run, "Number") : "";
+	cell[DUE] = tree_str(run, "Due");
+	cell[STARTED] = tree_str(run, "Started");
+	cell[AGO] = started != 0 ? text_ago(t->cli, started) : "";
+	cell[DURATION] = duration_text(a, run);
+	cell[RESULT] = tree_str(run, "Result");
+	cell[TIMES] = number_text(a, run, "Times");
+	cell[CODE] = number_text(a, run, "ExitCode");
+	cell[REASON] = tree_str(run, "Reason");
+	if (tree_i64(run, "Times") > 1)
+		cell[REASON] = arena_printf(a, "%s times: %s", cell[TIMES],
+					    cell[REASON]);
+}
+
+int
+cmd_service_runs(struct cli *cli, const struct parsed *p)
+{
+	const char *format = flag_str(p, "format"), *filters = NULL;
+	const char *path = runs_path(cli, &cli->arena, p->args.v[0]);
+	bool quiet = flag_bool(p, "quiet");
+	json_t *answer = NULL, *run;
+	struct err e = { 0 };
+	struct table t;
+	size_t i;
+	int rc = cli_filters(cli, flag_list(p, "filter"), &filters, &e);
+
+	if (rc == 0)
+		rc = cli_get(cli, cli_path(cli, path, "filters", filters, NULL),
+			     &answer, &e);
+	if (rc != 0)
+		return cli_fail_err(cli, &e);
+	table_init(&t, cli, columns, ARRAY_LEN(columns));
+	json_array_foreach(tree_get(answer, "Runs"), i, run)
+	{
+		if (!quiet || tree_i64(run, "Number") != 0)
+			add_run(&t, run);
+	}
+	rc = table_print(&t, format, quiet);
+	if (*format == '\0' && !quiet)
+		fprintf(cli->out, "\n%s: %s\n",
+			cli_clean(&cli->arena, p->args.v[0]),
+			next_text(&cli->arena, answer));
+	table_fini(&t);
+	json_decref(answer);
+	return rc;
+}
+
+/* ---- a run --------------------------------------------------------------- */
+
+struct waiting {
+	struct cli *cli;
+	const char *service, *path;
+	int64_t number;
+	bool quiet;
+	struct buf said; /* why the run is held up */
+	int exit_code;
+};
+
+static const json_t *
+find_run(const json_t *answer, int64_t number)
+{
+	const json_t *all = tree_get(answer, "Runs");
+
+	for (size_t i = 0; i < json_array_size(all); i++)
+		if (tree_i64(json_array_get(all, i), "Number") == number)
+			return json_array_get(all, i);
+	return NULL;
+}
+
+static void
+say_once(struct waiting *w, const char *text)
+{
+	if (w->quiet || str_empty(text) || str_eq(text, buf_cstr(&w->said)))
+		return;
+	buf_clear(&w->said);
+	buf_puts(&w->said, text);
+	fprintf(w->cli->out, "%s\n", text);
+	(void)fflush(w->cli->out);
+}
+
+/* Returns whether the run has ended. */
+static bool
+judge(struct waiting *w, const json_t *run, struct arena *a)
+{
+	const char *result = tree_str(run, "Result");
+	const char *reason = cli_clean(a, tree_str(run, "Reason"));
+	const char *it = arena_printf(a, "run %lld of %s", (long long)w->number,
+				      w->service);
+	int64_t code = tree_i64(run, "ExitCode");
+
+	if (str_eq(result, "running")) {
+		say_once(w, str_empty(reason)
+				    ? arena_printf(a, "%s is under way", it)
+				    : reason);
+		return false;
+	}
+	if (str_eq(result, "succeeded")) {
+		say_once(w, arena_printf(a, "%s succeeded after %s", it,
+					 duration_text(a, run)));
+		return true;
+	}
+	w->exit_code =
+		cli_fail(w->cli, "%s %s: %s; see: swarm service logs %s", it,
+			 run == NULL ? "has ended" : "did not succeed",
+			 run == NULL ? "its result is no longer kept" : reason,
+			 w->service);
+	if (code > 0 && code <= EXIT_CODE_MAX)
+		w->exit_code = (int)code;
+	return true;
+}
+
+static bool
+poll_run(void *ctx, struct arena *a)
+{
+	struct waiting *w = ctx;
+	json_t *answer = NULL;
+	struct err e;
+	bool ended = true;
+
+	if (cli_get(w->cli, w->path, &answer, &e) < 0)
+		w->exit_code = cli_fail_err(w->cli, &e);
+	else
+		ended = judge(w, find_run(answer, w->number), a);
+	json_decref(answer);
+	return ended;
+}
+
+/* The result is not known after an interrupt, so that is no success. */
+static int
+wait_for_run(struct cli *cli, const char *service, int64_t number, bool quiet)
+{
+	struct waiting w = { cli, cli_clean(&cli->arena, service),
+			     runs_path(cli, &cli->arena, service), number,
+			     .quiet = quiet };
+
+	if (!progress_poll(poll_run, &w))
+		w.exit_code = cli_fail(cli,
+				       "stopped waiting, but the run goes on; "
+				       "see: swarm service runs %s",
+				       w.service);
+	buf_fini(&w.said);
+	return w.exit_code;
+}
+
+int
+cmd_service_run(struct cli *cli, const struct parsed *p)
+{
+	const char *service = p->args.v[0], *ref = cli_escape(cli, service);
+	const bool quiet = flag_bool(p, "quiet");
+	owned(buf_fini) struct buf body = { 0 };
+	bool has_schedule;
+	int64_t number;
+	json_t *answer;
+	struct err e;
+
+	if (cli_ask(cli, "POST",
+		    arena_printf(&cli->arena, "/services/%s/run", ref), NULL,
+		    &body, &e) < 0)
+		return cli_fail_err(cli, &e);
+	answer = json_loads(buf_cstr(&body), 0, NULL);
+	number = tree_i64(answer, "Number");
+	has_schedule = json_is_true(tree_get(answer, "HasSchedule"));
+	json_decref(answer);
+	if (flag_bool(p, "detach")) {
+		fprintf(cli->out, "%lld\n", (long long)number);
+		return CLI_OK;
+	}
+	if (has_schedule)
+		return wait_for_run(cli, service, number, quiet);
+	return progress_wait(cli, ref, quiet ? PROGRESS_QUIET : PROGRESS_SHOW);
+}
