@@ -384,7 +384,8 @@ do_remove(struct host *h, struct container *c)
 	struct container gone = *c;
 
 	gone.record = (struct buf){ 0 };
-	if (c->keep_files[0]) {
+	/* A second removal finds no files to keep. */
+	if (c->keep_files[0] && (c->phase != 0 || c->single)) {
 		c->phase = RUNNER_PHASE_FILES;
 		c->exit_us = UINT64_MAX;
 		c->pid = c->started_at = c->finished_at = 0;

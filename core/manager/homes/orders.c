@@ -71,7 +71,7 @@ find_named(struct writer *w)
 }
 
 static void
-order_keep(struct writer *w, const struct volume_object *o)
+order_keep(struct writer *w, const struct volume_object *o, const char *node_id)
 {
 	const struct service *s = claims_waiting(&w->view, o);
 	bool waits = s != NULL;
@@ -82,7 +82,7 @@ order_keep(struct writer *w, const struct volume_object *o)
 	if (s == NULL && o->kind != VOLUME_FOLDER)
 		s = map_get(&w->named, o->name);
 	if (s != NULL)
-		order(w, o->node_id,
+		order(w, node_id,
 		      (struct volume_order){ VOLUME_KEEP, o->name,
 					     .last = waits,
 					     .text = s->spec.name });
@@ -138,7 +138,7 @@ order_live(struct writer *w, const struct volume_object *o)
 static void
 order_volume(struct writer *w, const struct volume_object *o)
 {
-	order_keep(w, o);
+	order_keep(w, o, o->node_id);
 	if (o->kind == VOLUME_FOLDER || w->view.volumes != w->view.state)
 		return;
 	for (uint32_t i = 0; i < o->copies.count; i++) {
@@ -178,15 +178,35 @@ order_fact(struct writer *w, const char *node_id, const struct volume_fact *f)
 	}
 }
 
+/* A host that has joined again becomes the home of its volumes only when its
+ * former node is down. They must not be pruned meanwhile. */
+static void
+keep_unadopted(struct writer *w, const char *node_id,
+	       const struct volume_fact *f)
+{
+	struct volumes all = homes_named(&w->view, f->name);
+
+	if (homes_at(&w->view, f->name, node_id) != NULL)
+		return;
+	for (uint32_t i = 0; i < all.count; i++)
+		if (str_empty(f->id) ||
+		    volume_fact_is(f, all.v[i]->head.id, all.v[i]->epoch))
+			order_keep(w, all.v[i], node_id);
+}
+
 static void
 order_facts(struct writer *w, const char *node_id)
 {
 	const struct volume_report *r = homes_report(&w->view, node_id);
 
-	for (uint32_t i = 0; r != NULL && i < r->facts.count; i++)
-		if (r->facts.v[i].role == COPY_DELETED ||
-		    !str_empty(r->facts.v[i].move))
-			order_fact(w, node_id, &r->facts.v[i]);
+	for (uint32_t i = 0; r != NULL && i < r->facts.count; i++) {
+		const struct volume_fact *f = &r->facts.v[i];
+
+		if (f->role == COPY_DELETED || !str_empty(f->move))
+			order_fact(w, node_id, f);
+		if (f->role == COPY_LIVE)
+			keep_unadopted(w, node_id, f);
+	}
 }
 
 /* ---- moves --------------------------------------------------------------- */

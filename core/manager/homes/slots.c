@@ -62,7 +62,8 @@ used_by(struct work *k, const struct task *t, const struct source *src,
 	return made;
 }
 
-/* The volume in use wins over one that the slot has claimed. */
+/* The volume of a task that is to go on wins over one that the slot has
+ * claimed. */
 static void
 adopt_source(struct work *k, struct draft *d, const struct source *src,
 	     const char *name)
@@ -71,9 +72,10 @@ adopt_source(struct work *k, struct draft *d, const struct source *src,
 	const struct task *t = draft_task(d);
 	uint64_t slot = claim_slot(k->s, src, t->slot);
 	struct volumes all = homes_named(v, name);
+	bool goes_on = task_occupies_node(t) && task_is_wanted(t);
 	const struct volume_object *o;
 
-	for (uint32_t i = 0; i < all.count && !task_occupies_node(t); i++)
+	for (uint32_t i = 0; i < all.count && !goes_on; i++)
 		if (claim_exists(all.v[i], k->s->spec.name, slot))
 			return;
 	o = used_by(k, t, src, name);

@@ -274,6 +274,7 @@ note_adopted(const struct entry *e, const struct task *t)
 
 			l->known |= !str_empty(t->holds.v[i].id) &&
 				    t->status.state >= TASK_READY &&
+				    t->status.state != TASK_ORPHANED &&
 				    str_eq(l->name, t->holds.v[i].name) &&
 				    str_eq(l->task_id, t->head.id);
 		}
