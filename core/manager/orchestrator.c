@@ -78,7 +78,6 @@ static struct draft *
 make_task(struct work *k, struct slot *slot, const struct revision *of,
 	  enum task_state desired)
 {
-	static const struct restart_policy once = { .condition = RESTART_NONE };
 	struct task *t = object_new(OBJECT_TASK);
 	struct arena *a = object_arena(t);
 	char id[ID_LEN + 1];
@@ -97,8 +96,8 @@ make_task(struct work *k, struct slot *slot, const struct revision *of,
 		desired == TASK_RUNNING ? orchestrator_goal(k->s) : desired;
 	t->is_ahead = fallback_is_overtaken(k->s, slot);
 	model_copy(&task_spec_type, &of->spec.task, a, &t->spec);
-	if (t->spec.restart == NULL && schedule_of(&of->spec, NULL))
-		t->spec.restart = arena_dup(a, &once, sizeof(once));
+	if (t->spec.restart == NULL)
+		t->spec.restart = schedule_restart(&of->spec, a);
 	copy_endpoint(t, &of->spec, a);
 	copy_log_driver(k, t, a);
 	if (k->s->job != NULL)

@@ -8,6 +8,7 @@
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/model/image/pin.h"
+#include "core/model/schedule/schedule.h"
 
 #define RESTART_DELAY_NS (5 * NS_PER_S)
 #define STOP_GRACE_NS (10 * NS_PER_S)
@@ -249,6 +250,7 @@ service_spec_with_defaults(const struct service_spec *s, struct arena *a,
 	if (ret->task.placement == NULL)
 		ret->task.placement =
 			arena_alloc(a, sizeof(*ret->task.placement));
+	ret->task.restart = schedule_restart(ret, a);
 	default_restart(&ret->task, a);
 	mode_complete(&ret->mode, a);
 	default_update(&ret->update, a);

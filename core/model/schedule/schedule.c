@@ -138,6 +138,16 @@ schedule_of(const struct service_spec *spec, struct schedule *ret)
 	return true;
 }
 
+struct restart_policy *
+schedule_restart(const struct service_spec *spec, struct arena *a)
+{
+	const struct restart_policy once = { .condition = RESTART_NONE };
+
+	if (spec->task.restart != NULL || !schedule_of(spec, NULL))
+		return spec->task.restart;
+	return arena_dup(a, &once, sizeof(once));
+}
+
 struct kvs
 schedule_remove(const struct kvs *labels, struct arena *a)
 {

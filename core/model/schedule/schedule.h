@@ -33,6 +33,10 @@ struct schedule {
 int schedule_check(const struct service_spec *spec, struct err *e);
 /* Returns false unless the spec has a valid schedule. ret may be NULL. */
 bool schedule_of(const struct service_spec *spec, struct schedule *ret);
+/* Returns the spec's restart policy, which may be NULL. A job with a schedule
+ * and without a policy gets one, in a, that repeats no task. */
+struct restart_policy *schedule_restart(const struct service_spec *spec,
+					struct arena *a);
 /* Returns the labels without those of the schedule. */
 struct kvs schedule_remove(const struct kvs *labels, struct arena *a);
 

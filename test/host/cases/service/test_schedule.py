@@ -81,6 +81,7 @@ def test_a_job_runs_at_its_times_and_on_request():
         check(len(times) == 3 and all(t == datetime.datetime(
             t.year, 7, 1, 12, tzinfo=zoneinfo.ZoneInfo("Europe/Berlin"))
             for t in times), said)
+        check_in('"Condition": "none"', n.swarm("service", "inspect", "yearly"))
         check(not n.tasks("yearly"), "it waits for its time")
         done = subprocess.run([SWARM, "-H", n.host, "service", "run", "yearly"],
                               capture_output=True, text=True, check=False)
