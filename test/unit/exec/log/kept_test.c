@@ -96,7 +96,7 @@ reads(struct log_options options, int first, int last)
 		.piece = on_piece,
 		.ctx = &got,
 		.past = &(struct log_past){ { (const char *[]){ "web" }, 1 },
-					    "node" },
+					    .node_id = "node" },
 	};
 	struct log_stream *s;
 
