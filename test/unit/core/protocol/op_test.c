@@ -37,8 +37,6 @@ T(numbers_never_change)
 		"POST /services/{id}/update",
 		"DELETE /services/{id}",
 		"POST /services/{id}/rebalance",
-		"POST /services/{id}/run",
-		"GET /services/{id}/runs",
 		"GET /services/{id}/logs",
 		"GET /tasks",
 		"GET /tasks/{id}",
@@ -135,6 +133,8 @@ T(numbers_never_change)
 		"GET /stacks/{id}/logs",
 		"POST /stacks/{id}/rollback",
 		"POST /registries/trust",
+		"POST /services/{id}/run",
+		"GET /services/{id}/runs",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(routes); i++)
