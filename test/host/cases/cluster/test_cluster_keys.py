@@ -319,6 +319,8 @@ def test_the_port_refuses_what_is_not_tls():
             with socket.create_connection((m.ip, 2377), 5) as s:
                 s.sendall(noise)
                 s.shutdown(socket.SHUT_WR)
-                while s.recv(4096):
-                    pass
+                # The port may close before it has read everything.
+                with contextlib.suppress(ConnectionResetError):
+                    while s.recv(4096):
+                        pass
         c.write(m, "alive")

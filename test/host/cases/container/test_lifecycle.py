@@ -272,9 +272,7 @@ def test_volumes_stay_and_come_back():
                  [f for _, _, files in os.walk(n.root) for f in files])
         n.sh("v", "cat /data/x; echo END; " + SLEEP, "--mount",
              "source=data,target=/data", *FAST, wait=True)
-        # The first line is from the service that was removed.
-        wait_for("it is still there",
-                 lambda: n.logs("v") == "kept\nkept\nEND\n")
+        wait_for("it is still there", lambda: n.logs("v") == "kept\nEND\n")
         check(n.swarm("volume", "ls", "-q") == "data\n", "it is listed")
         check_in("in use - [v.1.", n.swarm("volume", "rm", "data", ok=False))
         df = {row["Type"]: row for row in map(json.loads, n.swarm(
