@@ -4,7 +4,7 @@
  * 1970.
  *
  * Where clocks change, a time that does not exist is due at the end of the gap,
- * and one that exists twice is due the first time. A schedule for all hours
+ * and a repeated time is due only the first time. A schedule for all hours
  * follows real time instead.
  */
 #ifndef CORE_CALENDAR_CRON_H

@@ -42,7 +42,7 @@ static const struct {
 	{ "@annually", "0 0 1 1 *" },
 };
 
-/* Ends text at the first c. Returns what follows it, or NULL without one. */
+/* Ends text at the first c. Returns the rest, or NULL if there is no c. */
 static char *
 split(char *text, char c)
 {

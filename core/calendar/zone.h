@@ -27,7 +27,7 @@ extern const struct type zone_type;
 
 /* Returns whether name is safe as a path below the database's folder. */
 bool zone_is_name(const char *name);
-/* Reads what holds from since_s on; most zones then need only their rule. Sets
+/* Reads the offsets from since_s on; most zones then need only their rule. Sets
  * all but ret->name, in a. Fails with -EINVAL. */
 int zone_read(struct bytes file, int64_t since_s, struct arena *a,
 	      struct zone *ret, struct err *e);

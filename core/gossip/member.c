@@ -167,8 +167,8 @@ member_alive(struct gossip *g, struct member *m, uint64_t incarnation)
 		move(g, m, GOSSIP_ALIVE);
 		m->accuser_count = m->refused_by = 0;
 		m->asked = ASKED_NOT;
-		/* All members probe a suspect. If one that loses its answer
-		 * accused the new incarnation, they would all begin again. */
+		/* All members probe a suspect. If a lost answer led to accusing
+		 * the new incarnation, they would all begin again. */
 		m->phase = PHASE_IDLE;
 		member_deactivate(m);
 	}

@@ -41,7 +41,7 @@ later(enum swarm_release x, enum swarm_release y)
 	return x > y ? x : y;
 }
 
-/* ---- what objects need --------------------------------------------------- */
+/* ---- the releases that objects need -------------------------------------- */
 
 /* obj may be NULL. */
 static enum swarm_release
@@ -174,7 +174,7 @@ upgrade_needs(const void *object)
 		     fields_need(object_table(type), object));
 }
 
-/* ---- what nodes have ----------------------------------------------------- */
+/* ---- the releases of nodes ----------------------------------------------- */
 
 static bool
 is_manager(const struct node_object *n)

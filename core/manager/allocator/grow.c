@@ -97,7 +97,7 @@ allocator_grow(struct controllers *m, struct plan *p)
 	if (n == NULL || !str_empty(n->ipam.subnet))
 		return; /* an administrator chose it */
 	if (upgrade_has_older_manager(m->state, RELEASE_0_2))
-		return; /* it would lose what is excluded */
+		return; /* it would lose the excluded range */
 	for (unsigned bits = INGRESS_BITS; bits < has->bits; bits++) {
 		uint32_t base = has->base & (UINT32_MAX << (32 - bits));
 		struct network *to;

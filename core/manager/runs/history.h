@@ -1,6 +1,6 @@
 /*
  * history.h - changes the runs of a job with a schedule. The service is one
- * that is not committed. Whatever these functions change is one transaction, so
+ * that is not committed. All changes to it are one transaction, so
  * a due time is taken together with the start of its run, or not at all.
  */
 #ifndef CORE_MANAGER_RUNS_HISTORY_H
@@ -12,7 +12,7 @@
 /* Returns the job's runs, which it gets if it has none yet. */
 struct runs *history_of(struct service *s);
 
-/* Begins a run, in place of one that is under way. due_s is 0 if a user asks
+/* Begins a run, and ends the current run as replaced. due_s is 0 if a user asks
  * for it. */
 void history_start(struct service *s, int64_t due_s, int64_t now_ns);
 /* Notes that the job's current iteration is under way. */

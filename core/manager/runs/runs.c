@@ -158,7 +158,7 @@ note_missed(const struct turn *t, int64_t first_s, int64_t until_s)
 		history_pass(edit(t), RUN_MISSED, first_s, times);
 }
 
-/* The latest due time takes the place of one that is queued. */
+/* The latest due time replaces a queued due time. */
 static void
 arrive(const struct turn *t, int64_t due_s)
 {

@@ -14,7 +14,7 @@
 #define LABEL_SCHEDULE_PAUSED LABEL_SCHEDULE ".paused"
 #define SCHEDULE_KEEP_MAX 100
 
-/* What a due time does while a run is under way. */
+/* The choices for a due time that comes during a run. */
 enum overlap { OVERLAP_SKIP = 1, OVERLAP_QUEUE, OVERLAP_REPLACE };
 
 /* Its strings are borrowed from the spec. */

@@ -38,7 +38,7 @@ take_over_on_append(struct node *n, const struct peer_link *l,
 		    const struct raft_msg *m)
 {
 	struct node_roles *r = &n->roles;
-	/* What a leader sends when it hands over. */
+	/* A leader sends this message when it hands over. */
 	struct raft_msg now = { .type = RAFT_TIMEOUT_NOW,
 				.from = m->from,
 				.to = m->to,
