@@ -73,6 +73,26 @@ held_up(const struct search *s, const struct runs *r, const struct schedule *is)
 		       : NULL;
 }
 
+/* A job that always takes too long would neither fail nor ever succeed. */
+static bool
+find_cut_short(const struct search *s, const struct service *service,
+	       struct problem *ret)
+{
+	const struct runs *r = service->job->runs;
+	const struct run *current = runs_current(r);
+
+	if (current == NULL || current->due_s == 0 || current == r->all.v ||
+	    current[-1].result != RUN_REPLACED)
+		return false;
+	ret->since = current[-1].ended_at;
+	ret->cause = "its last run was stopped, because the next was due";
+	ret->remedy = arena_printf(s->a,
+				   "leave more time between runs, or: swarm "
+				   "service update --schedule-overlap queue %s",
+				   service->spec.name);
+	return true;
+}
+
 bool
 find_job_missed(const struct search *s, const void *object, struct problem *ret)
 {
@@ -85,6 +105,8 @@ find_job_missed(const struct search *s, const void *object, struct problem *ret)
 		return find_unconverted(s, service, ret);
 	if (is.paused || find_no_zone(s, service, &is, ret))
 		return !is.paused;
+	if (find_cut_short(s, service, ret))
+		return true;
 	run = held_up(s, service->job->runs, &is);
 	if (run != NULL) {
 		ret->since = run->due_s * NS_PER_S;

@@ -61,6 +61,21 @@ def deploy(n, text, *flags):
     return n.swarm("stack", "deploy", "--detach=false", *flags, "-c", path, "s")
 
 
+def test_a_job_that_is_always_replaced_is_a_problem():
+    with Node() as n:
+        load(n.init())
+        create(n, "slow", "--schedule", "@every 2s", "--schedule-overlap",
+               "replace", "--stop-grace-period", "100ms", "-e", "TAKES=600",
+               script="sleep $TAKES")
+        wait_for("a run is replaced", lambda: runs(n, "slow", "replaced"))
+        check_in("stopped, because the next was due",
+                 n.swarm("problems", ok=False))
+        n.swarm("service", "update", "--env-add", "TAKES=0", "slow")
+        wait_for("a run succeeds", lambda: runs(n, "slow", "succeeded"))
+        n.swarm("service", "update", "--schedule-overlap", "queue", "slow")
+        n.swarm("problems")
+
+
 def test_a_job_runs_at_its_times_and_on_request():
     with Node() as n:
         load(n.init())
