@@ -101,6 +101,10 @@ inventory_begin(struct inventory *v, int64_t booted_ms)
 	v->rows.fd = create(v->dir, INDEX);
 	if (v->rows.fd < 0)
 		return v->rows.fd;
+	/* Read-ahead would cache the file in folios of megabytes, and ext4
+	 * visits all blocks of a folio for each write to it. Advice may be
+	 * ignored. */
+	(void)posix_fadvise(v->rows.fd, 0, 0, POSIX_FADV_RANDOM);
 	v->pieces.fd = create(v->dir, PIECES);
 	if (v->pieces.fd < 0)
 		return v->pieces.fd;
