@@ -178,9 +178,8 @@ is_rolled_back(const struct service *s)
 static bool
 update_has_failed(const struct service *s)
 {
-	if (update_is_paused(s))
-		return s->fallback != NULL;
-	return is_rolled_back(s) && s->previous_spec == NULL;
+	return (update_is_paused(s) && s->fallback != NULL) ||
+	       (is_rolled_back(s) && s->previous_spec == NULL);
 }
 
 static bool

@@ -210,3 +210,21 @@ T(an_update_waits_before_it_stops_anything)
 	EQ(ct_count(&c, "shop_web", TASK_RUNNING, TASK_RUNNING), 0);
 	ct_fini(&c);
 }
+
+/* No version of the database has worked yet, so it has no fallback. */
+T(a_rollback_that_is_paused_is_still_a_failed_update)
+{
+	struct service *db = member("shop_db", NULL);
+	struct cluster_test c;
+
+	ct_init(&c, 1);
+	db->update_status =
+		arena_alloc(object_arena(db), sizeof(*db->update_status));
+	db->update_status->state = UPDATE_ROLLBACK_PAUSED;
+	ct_service_put(&c, db);
+	ct_reports(&c, ct_task(&c, "shop_db", 1), TASK_RUNNING);
+	ct_service_put(&c, member("shop_web", "db:service_started"));
+	EQ_STR(reason(&c, "shop_web"),
+	       "waiting for service shop_db, whose update has failed");
+	ct_fini(&c);
+}
