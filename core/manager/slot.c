@@ -27,6 +27,9 @@ by_slot(const void *x, const void *y)
 		return strcmp(str_or(a->node_id, ""), str_or(b->node_id, ""));
 	if (born(a) != born(b))
 		return born(a) < born(b) ? -1 : 1;
+	/* In one step, the fallback's task is created before the update's. */
+	if (a->spec_version != b->spec_version)
+		return a->spec_version < b->spec_version ? -1 : 1;
 	return strcmp(a->head.id, b->head.id);
 }
 

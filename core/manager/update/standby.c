@@ -137,6 +137,16 @@ standby_cancel(struct work *k, const struct slot *slot)
 			plan_desire(k->p, slot->v[i], TASK_SHUTDOWN);
 }
 
+/* A relieved task runs until the next one does. If it is up to date, as after a
+ * rollback, no update stops it first. */
+static bool
+waits_in_vain(const struct work *k, const struct task *t,
+	      const struct task *old)
+{
+	return update_is_dirty(k, t) ||
+	       (old->relieved != 0 && !update_is_dirty(k, old));
+}
+
 void
 standby_sweep(struct work *k)
 {
@@ -147,9 +157,10 @@ standby_sweep(struct work *k)
 
 		for (size_t j = 0; j < slot->count; j++) {
 			const struct task *t = draft_task(slot->v[j]);
+			const struct task *old = awaited_by(slot, t);
 
-			if (!slot->v[j]->deleted && standby_waits(slot, t) &&
-			    (paused || update_is_dirty(k, t)))
+			if (!slot->v[j]->deleted && old != NULL &&
+			    (paused || waits_in_vain(k, t, old)))
 				plan_desire(k->p, slot->v[j], TASK_SHUTDOWN);
 		}
 	}

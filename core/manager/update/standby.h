@@ -26,7 +26,7 @@ bool standby_is_ready(const struct work *k, const struct slot *slot,
 		      const struct task *t);
 /* Stops the tasks of the slot that wait for another one. */
 void standby_cancel(struct work *k, const struct slot *slot);
-/* Stops those of all slots whose update is paused or outdated. */
+/* Stops those of all slots whose update is paused, outdated or needless. */
 void standby_sweep(struct work *k);
 
 /* For the scheduler: takes the tasks that t replaces off their nodes (sign -1),

@@ -651,3 +651,25 @@ T(an_update_continues_when_its_current_node_is_paused)
 		ct_fini(&c);
 	}
 }
+
+/* A rollback can leave both: the one waits until the other runs, which waits
+ * until the first has stopped. */
+T(no_task_stands_by_for_a_relieved_one_that_is_up_to_date)
+{
+	struct cluster_test c;
+	struct task *old, *next;
+
+	start(&c, 1, &(struct update_config){ .parallelism = 1 });
+	old = object_clone(ct_task(&c, "web", 1));
+	next = object_clone(old);
+	old->relieved = 1;
+	ct_put(&c, old, old->head.version.index);
+	next->head.id = "next";
+	next->head.made = 0;
+	next->stands_by = true;
+	next->desired_state = next->status.state = TASK_READY;
+	ct_put(&c, next, 0);
+	work(&c);
+	EQ(live(&c, "whoami"), 1);
+	ct_fini(&c);
+}
