@@ -122,11 +122,13 @@ mounts(const struct task *t, const char *name)
 	return false;
 }
 
+/* A task that holds another volume of that name waits for its arrival. */
 static bool
-holds(const struct task *t, const struct volume_object *o)
+holds_by_id(const struct task *t, const char *name)
 {
 	for (uint32_t i = 0; i < t->holds.count; i++)
-		if (str_eq(t->holds.v[i].id, o->head.id))
+		if (!str_empty(t->holds.v[i].id) &&
+		    str_eq(t->holds.v[i].name, name))
 			return true;
 	return false;
 }
@@ -142,7 +144,7 @@ left_behind(const struct homes_view *v, const struct volume_object *o)
 		const struct task *t = all.v[i];
 
 		if (task_is_wanted(t) && !task_state_ended(t->status.state) &&
-		    mounts(t, o->name) && !holds(t, o))
+		    mounts(t, o->name) && !holds_by_id(t, o->name))
 			return t;
 	}
 	return NULL;
