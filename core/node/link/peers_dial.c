@@ -21,7 +21,7 @@ struct dial {
 	/* From its last HELLO. The tables lack a new address if the majority
 	 * was lost before this node applied it. */
 	char said[LINK_ADDR_MAX];
-	uint64_t at_ms, wait_ms, tries;
+	uint64_t at_ms, wait_ms, tries, up_ms;
 	uint64_t link_id; /* the current link; 0: none */
 	bool wanted;	  /* still a manager, and not connected */
 };
@@ -224,10 +224,15 @@ dial_ended(struct node *n, uint64_t link_id, bool up, bool refused)
 
 		if (d->link_id != link_id)
 			continue;
-		if (up)
-			d->wait_ms = d->tries = 0;
-		else
-			d->link_id = 0;
+		if (up) {
+			d->tries = 0;
+			d->up_ms = n->now.mono_ms;
+			continue;
+		}
+		/* A peer that hangs up at once is not dialled in a loop. */
+		if (d->tries == 0 && n->now.mono_ms - d->up_ms >= DIAL_MAX_MS)
+			d->wait_ms = 0;
+		d->link_id = 0;
 		if (refused)
 			dial_refused(n, d);
 	}
