@@ -401,6 +401,12 @@ agent_leave(struct agent *a, struct now now)
 }
 
 void
+agent_stay(struct agent *a)
+{
+	a->leaving = false;
+}
+
+void
 agent_images(const struct agent *a, struct arena *arena, struct strings *ret)
 {
 	*ret = (struct strings){ 0 };

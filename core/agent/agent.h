@@ -284,6 +284,8 @@ struct agent_tasks agent_unwanted(const struct agent *a, const char *service,
 /* Stops and removes all tasks, for "swarm leave". agent_is_empty() returns true
  * when none is left but those that are kept. */
 void agent_leave(struct agent *a, struct now now);
+/* Undoes that for the tasks that are assigned from now on. */
+void agent_stay(struct agent *a);
 bool agent_is_empty(const struct agent *a);
 
 #endif

@@ -333,8 +333,8 @@ consensus_on_gone(struct node *n, const struct sender *from,
 	if (n->raft == NULL || n->phase != NODE_MANAGER || l == NULL ||
 	    from->route.relayed)
 		return;
-	if (!force_new_cluster_give_in(n, l,
-				       m->gone != NULL ? m->gone->forces : 0))
+	if (!force_new_cluster_give_in(
+		    n, l, m->gone != NULL ? *m->gone : (struct gone_body){ 0 }))
 		member_gone(n);
 }
 

@@ -482,6 +482,9 @@ bool leave_removed(struct node *n);
  * the tasks now. The node stays refused, and reports why, until `swarm
  * leave`. */
 void member_removed(struct node *n);
+/* A leader has opened a session. If its cluster was forced, a removal that it
+ * does not know is void. */
+void member_accepted(struct node *n, uint64_t forces);
 /* Leaves without a client's request: stops the containers and then forgets the
  * cluster. */
 void leave_at_once(struct node *n);
@@ -577,7 +580,7 @@ force_new_cluster_tell(struct node *n); /* this node's count has increased */
 /* Another manager reported its count of forced clusters. Returns true if that
  * is newer, in which case this node has become a worker of that cluster. */
 bool force_new_cluster_give_in(struct node *n, const struct peer_link *teller,
-			       uint64_t forces);
+			       struct gone_body news);
 /* The same for the count in a HELLO. */
 bool force_new_cluster_on_hello(struct node *n, const struct peer_link *l);
 

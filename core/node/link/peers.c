@@ -124,6 +124,21 @@ peers_close_all(struct node *n)
 }
 
 void
+peers_close_others(struct node *n, uint64_t link_id)
+{
+	const struct peer_link *keep = peers_find(n, link_id);
+
+	list_each_safe (it, tmp, &n->peers.managers) {
+		struct peer_link *l =
+			container_of(it, struct peer_link, managers);
+
+		if (keep != NULL && l != keep &&
+		    str_eq(l->peer.node_id, keep->peer.node_id))
+			peers_hang_up(n, l);
+	}
+}
+
+void
 peers_close_expired(struct node *n)
 {
 	for (size_t i = 0; i < n->peers.count; i++)

@@ -43,6 +43,8 @@ void peers_init(struct node *n);
 void peers_fini(struct node *n);
 /* Closes all links, because this node gets another identity or none. */
 void peers_close_all(struct node *n);
+/* Closes the other links to the manager that this link leads to. */
+void peers_close_others(struct node *n, uint64_t link_id);
 
 /* Closes links that were opened while this node's certificate had expired, and
  * those that are not up yet. */

@@ -131,7 +131,8 @@ LOCAL_TYPE(raft_body, "Raft",
 
 #define THIS struct gone_body
 LOCAL_TYPE(gone_body, "Gone",
-	U64(forces, "Forces", 1, 0));
+	U64(forces, "Forces", 1, 0),
+	PTR(manager, "Manager", 2, 0, peer_addr));
 #undef THIS
 
 #define THIS struct raft_join_body
@@ -150,7 +151,8 @@ LOCAL_TYPE(request_body, "Request",
 	BYTES(body, "Body", 5, 0),
 	U64(api_minor, "ApiMinor", 6, 0),
 	BOOL(head, "Head", 7, 0),
-	STRING(registry_auth, "RegistryAuth", 8, 0));
+	STRING(registry_auth, "RegistryAuth", 8, 0),
+	BOOL(resent, "Resent", 9, 0));
 #undef THIS
 
 #define THIS struct reply_body

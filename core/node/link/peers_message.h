@@ -132,6 +132,8 @@ struct raft_body { /* all fields of struct raft_msg */
 
 struct gone_body { /* the count known to the sender: see force_new_cluster.c */
 	uint64_t forces;
+	/* A manager with that count, if the sender is none; else NULL. */
+	struct peer_addr *manager;
 };
 
 struct raft_join_body {
@@ -149,6 +151,7 @@ struct request_body {
 	uint64_t api_minor;
 	bool head;
 	const char *registry_auth;
+	bool resent; /* a link broke while it carried this change */
 };
 struct reply_body {
 	uint64_t status; /* 0: part of a stream */

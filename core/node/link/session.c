@@ -245,6 +245,7 @@ open_session(struct node *n, struct session *s, const struct settings_body *b)
 	if (n->phase == NODE_WORKER)
 		choice_worked(s);
 	force_new_cluster_heard(n, b->forces);
+	member_accepted(n, b->forces);
 	take_settings(n, b);
 	agent_alone(n->agent, false, n->now);
 	work_drain(n);

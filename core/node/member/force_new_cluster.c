@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/manager/upgrade.h"
 #include "core/node/node_impl.h"
 
 uint64_t
@@ -79,31 +80,45 @@ is_believed(const struct node *n, const struct peer_link *teller)
 				      teller->peer.not_after > o->cert_expiry);
 }
 
-/* Stores the peer's address as the only manager. The known managers were lost
- * together with this node, or have moved. */
+/* The managers that were lost together with this node may know no address of
+ * the newer cluster. An earlier release would turn to this node. */
 static void
-turn_to(struct node *n, const struct peer_link *teller)
+pass_on(struct node *n, struct gone_body news)
 {
-	struct peer_addr at = { teller->peer.node_id, NULL };
-	struct arena a;
+	list_each (it, &n->peers.managers) {
+		struct peer_link *l =
+			container_of(it, struct peer_link, managers);
 
-	arena_init(&a);
-	at.addr = roles_addr(teller->manager_addr, teller->peer.ip, &a);
-	if (!str_empty(at.addr))
-		identity_take_managers(n, &at, 1);
-	arena_fini(&a);
+		if (l->raft_id != 0 && l->forces < news.forces &&
+		    l->release >= RELEASE_0_3 &&
+		    !str_eq(l->peer.node_id, news.manager->node_id))
+			peers_send(n, l,
+				   &(struct message){ .kind = MESSAGE_RAFT_GONE,
+						      .gone = &news });
+	}
 }
 
 /* Becomes a worker of the newer cluster. This node's state is void: it is
- * deleted, and the new cluster's state is used. */
+ * deleted, and the new cluster's state is used. The known managers were lost
+ * together with this node, or have moved, so it keeps only the new one. */
 bool
 force_new_cluster_give_in(struct node *n, const struct peer_link *teller,
-			  uint64_t forces)
+			  struct gone_body news)
 {
-	if (forces <= force_new_cluster_known(n) || !is_believed(n, teller))
+	struct peer_addr at = { teller->peer.node_id,
+				roles_addr(teller->manager_addr,
+					   teller->peer.ip, &n->step.arena) };
+
+	if (news.forces <= force_new_cluster_known(n) ||
+	    !is_believed(n, teller))
 		return false;
-	force_new_cluster_heard(n, forces);
-	turn_to(n, teller);
+	force_new_cluster_heard(n, news.forces);
+	if (news.manager == NULL)
+		news.manager = &at;
+	if (!str_empty(news.manager->addr)) {
+		identity_take_managers(n, news.manager, 1);
+		pass_on(n, news);
+	}
 	member_become_worker(n);
 	identity_renew(n); /* with the role that the new cluster decides */
 	return true;
@@ -121,7 +136,8 @@ force_new_cluster_on_hello(struct node *n, const struct peer_link *l)
 {
 	if (!n->member.joining || raft_last_index(n->raft) > 0)
 		return l->raft_id != 0 &&
-		       force_new_cluster_give_in(n, l, l->forces);
+		       force_new_cluster_give_in(
+			       n, l, (struct gone_body){ .forces = l->forces });
 	if (is_believed(n, l))
 		force_new_cluster_heard(n, l->forces);
 	return false;

@@ -260,6 +260,15 @@ member_removed(struct node *n)
 		agent_leave(n->agent, n->now);
 }
 
+void
+member_accepted(struct node *n, uint64_t forces)
+{
+	if (!n->member.removed || forces == 0 || !work_is_in_cluster(n))
+		return;
+	n->member.removed = false;
+	agent_stay(n->agent);
+}
+
 static bool
 waits_for_managers(const struct node *n)
 {

@@ -149,6 +149,10 @@ forward_on_request(struct node *n, const struct sender *from,
 			 "this manager is not the leader");
 		return;
 	}
+	/* The first copy may still arrive, on a link that only its sender knows
+	 * to be broken. If this one is refused, no receipt would stop it. */
+	if (m->request->resent)
+		peers_close_others(n, from->route.link);
 	read_request(n, from, m->request, foreign_new(n, from, m->call)->id,
 		     &r);
 	request_answer(n, &r);

@@ -215,6 +215,7 @@ on_answer(struct node *n, void *ctx, const struct message *m, const char *why)
 		take_reply(n, w, m->reply);
 	} else if (m == NULL || m->kind != MESSAGE_DONE ||
 		   m->done->code == -EAGAIN) {
+		w->cut |= m == NULL;
 		if (m != NULL)
 			w->retry_ms = n->now.mono_ms + RETRY_MS;
 		waits_again(n, w);
@@ -260,6 +261,7 @@ send_request(struct node *n, struct waiter *w)
 		.api_minor = r->api_minor,
 		.head = r->head,
 		.registry_auth = r->registry_auth,
+		.resent = w->cut && op_has_receipt(r->op),
 	};
 	struct message m = { .kind = MESSAGE_REQUEST, .request = &body };
 

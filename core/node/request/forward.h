@@ -40,6 +40,7 @@ struct waiter {
 	uint64_t link_id; /* the link of that call */
 	char leader[ID_LEN + 1];
 	bool asked; /* a leader received it and may have executed it */
+	bool cut;   /* a link broke while the leader was asked */
 	/* streaming: the answer is a stream. full: the client reads too
 	 * slowly. */
 	bool streaming, full;

@@ -198,3 +198,29 @@ T(lost_managers_that_start_with_the_forced_one_give_in)
 		OK(!hosts[0].node->peers.links[i]->is_manager);
 	hosts_end();
 }
+
+T(a_removal_by_the_lost_managers_is_void)
+{
+	char worker[ID_LEN + 1];
+
+	hosts_begin(4);
+	init(0);
+	for (size_t i = 1; i < 4; i++) {
+		join(i, 0, i < 3);
+		pass(3000);
+	}
+	strcpy(worker, hosts[3].node->node_id);
+	down(0);
+	pass(10000);
+	EQ(ask(1, OP_NODE_REMOVE, worker, NULL, "force=true")->status, 200);
+	pass(10000);
+	OK(hosts[3].node->member.removed);
+	down(1);
+	down(2);
+	up(0);
+	ask(0, OP_SWARM_INIT, NULL, "{\"ForceNewCluster\":true}", NULL);
+	pass(60000);
+	EQ(node_at(0, 3)->status.state, NODE_READY);
+	OK(!hosts[3].node->member.removed);
+	hosts_end();
+}

@@ -436,3 +436,35 @@ T(the_same_holds_with_a_single_manager)
 {
 	remove_two(true);
 }
+
+/* What the leader still gets on that link was sent before the retry. */
+T(a_retry_closes_the_link_that_broke_at_one_end_only)
+{
+	uint64_t stale[WIRES_MAX];
+	size_t count = 0;
+	struct answer *a;
+
+	managers(3);
+	a = begin(1, OP_SERVICE_REMOVE, "web", NULL, NULL);
+	for (size_t i = 0; i < wire_count; i++) {
+		struct wire *w = &wires[i];
+		bool ours = w->a == &hosts[1] && w->b == &hosts[0];
+
+		if (!w->up ||
+		    !(ours || (w->a == &hosts[0] && w->b == &hosts[1])))
+			continue;
+		w->up = false;
+		link_fails(&hosts[1], ours ? w->a_link : w->b_link, "reset");
+		stale[count++] = ours ? w->b_link : w->a_link;
+	}
+	pass(3000);
+	EQ(a->status, 404);
+	OK(count > 0);
+	while (count > 0) {
+		const struct peer_link *l =
+			peers_find(hosts[0].node, stale[--count]);
+
+		OK(l == NULL || l->closing);
+	}
+	hosts_end();
+}

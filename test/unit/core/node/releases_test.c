@@ -127,6 +127,10 @@ static const char *const of_0_3[] = {
 	"Settings.Registries",
 	/* It keeps no logs of removed tasks, and is not waited for. */
 	"Logs.Past", "Logs.CaughtUp", "Logs.MorePast", "Logs.PastID",
+	/* A refused change may then be made by a copy that arrives late. */
+	"Request.Resent",
+	/* Sent only to this release. */
+	"Gone.Manager",
 	/* It leaves these ports closed. */
 	"Service.LimitedPorts",
 };
