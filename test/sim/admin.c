@@ -115,7 +115,18 @@ is_intact(const struct world *w, uint64_t raft_id, const struct host *but)
 	return false;
 }
 
-/* Returns true if no role change and no leave is in progress: several at once
+/* Returns whether o is a manager that has another address than in the tables.
+ */
+static bool
+has_moved(struct world *w, const struct node_object *o)
+{
+	unsigned port;
+
+	return o->raft_id != 0 && !str_empty(o->manager_addr) &&
+	       net_host_at(w, o->manager_addr, &port) == NULL;
+}
+
+/* Returns true if no role change, move or leave is in progress: several at once
  * may cost the majority, even if each alone would not. Until the others have a
  * change of the members, the earlier majority decides. */
 static bool
@@ -131,7 +142,7 @@ is_settled(struct world *w, const struct host *leader)
 	for (size_t i = 0; i < state_count(s, OBJECT_NODE); i++) {
 		const struct node_object *o = state_at(s, OBJECT_NODE, i);
 
-		if (o->role != o->spec.role)
+		if (o->role != o->spec.role || has_moved(w, o))
 			return false;
 		managers += o->role == ROLE_MANAGER;
 	}

@@ -120,6 +120,17 @@ check_patience(struct host *h, const struct task *t)
 			   t->head.id);
 }
 
+static void
+trace_task(struct world *w, const struct task *t)
+{
+	world_trace(
+		w, "task %.5s, %s.%d of %d on %.5s: %d, wanted %d%s%s%s",
+		t->head.id, t->service_name, (int)t->slot, (int)t->spec_version,
+		str_or(t->node_id, "-"), t->status.state, t->desired_state,
+		t->took_turn ? ", turn" : "", t->stands_by ? ", stands by" : "",
+		t->update_failed ? ", failed" : "");
+}
+
 /* A task's state and desired state never go back. */
 static void
 check_growth(struct host *h, const struct task *t)
@@ -136,12 +147,12 @@ check_growth(struct host *h, const struct task *t)
 	if (s->node_id[0] != '\0' && !str_eq(s->node_id, t->node_id))
 		world_fail(w, "task %s moved to another node", t->head.id);
 	if (t->status.state != s->state || t->desired_state != s->desired)
-		world_trace(w, "task %.5s, %s.%d of %d on %.5s: %d, wanted %d",
-			    t->head.id, t->service_name, (int)t->slot,
-			    (int)t->spec_version, str_or(t->node_id, "-"),
-			    t->status.state, t->desired_state);
+		trace_task(w, t);
+	/* A forced cluster may have a task again that the former one deleted.
+	 */
 	if (s->state < TASK_ASSIGNED && t->status.state >= TASK_ASSIGNED &&
-	    t->status.state <= TASK_RUNNING)
+	    t->status.state <= TASK_RUNNING &&
+	    (s->state != 0 || w->forces == 0))
 		check_placed(h, t);
 	if (s->desired <= TASK_RUNNING && t->desired_state > TASK_RUNNING)
 		s->unwanted_us = w->us;

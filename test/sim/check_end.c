@@ -62,6 +62,14 @@ is_lost(const struct state *s, const struct task *t)
 	       (n == NULL || n->status.state != NODE_READY);
 }
 
+/* One transaction may create a task of the fallback and one of the update. */
+static bool
+is_newer(const struct task *a, const struct task *b)
+{
+	return a->head.made != b->head.made ? a->head.made > b->head.made
+					    : a->spec_version > b->spec_version;
+}
+
 /* Returns true if the newest task in t's slot has ended and is not to be
  * restarted. */
 static bool
@@ -73,8 +81,7 @@ is_done(const struct state *s, const struct task_span *span,
 
 	for (size_t i = 0; i < span->count; i++)
 		if (span->v[i] != t && same_place(span->v[i], t) &&
-		    (span->v[i]->head.made > t->head.made ||
-		     is_live(span->v[i])))
+		    (is_newer(span->v[i], t) || is_live(span->v[i])))
 			return false;
 	if (r == NULL || t->desired_state == TASK_REMOVE ||
 	    (t->status.state <= TASK_RUNNING && !is_lost(s, t)))
@@ -410,13 +417,15 @@ check_dump(struct world *w)
 	for (size_t i = 0; i < state_count(st, OBJECT_TASK); i++) {
 		const struct task *t = state_at(st, OBJECT_TASK, i);
 
-		world_trace(w,
-			    "task %s: %s.%d of %d on %.5s, %d, wanted %d, "
-			    "since %d: %s",
-			    t->head.id, t->service_name, (int)t->slot,
-			    (int)t->spec_version, str_or(t->node_id, "-"),
-			    t->status.state, t->desired_state,
-			    (int)t->head.version.index,
-			    str_or(t->status.err, ""));
+		world_trace(
+			w,
+			"task %s: %s.%d of %d on %.5s, %d, wanted %d, "
+			"since %d, holds %.5s: %s",
+			t->head.id, t->service_name, (int)t->slot,
+			(int)t->spec_version, str_or(t->node_id, "-"),
+			t->status.state, t->desired_state,
+			(int)t->head.version.index,
+			t->holds.count > 0 ? str_or(t->holds.v[0].id, "") : "",
+			str_or(t->status.err, str_or(t->status.message, "")));
 	}
 }

@@ -21,13 +21,17 @@ struct slot_view {
 	size_t count;
 };
 
-/* An old task may begin to run after the new one was made. */
+/* An old task may begin to run after the new one was made. One that is like the
+ * new one leaves its node because of a drain. */
 static bool
 ran_before(const struct task *t, const struct task *next)
 {
 	return t->slot == next->slot && t->spec_version != next->spec_version &&
 	       t->status.state == TASK_RUNNING && task_is_wanted(t) &&
-	       t->head.version.index <= next->head.made;
+	       t->head.version.index <= next->head.made &&
+	       !(t->relieved != 0 &&
+		 model_equal(&container_spec_type, t->spec.container,
+			     next->spec.container));
 }
 
 static struct slot_view

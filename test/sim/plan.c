@@ -322,7 +322,7 @@ may_move(struct world *w, const struct host *moving)
 		if (o == NULL || o->raft_id == 0)
 			continue;
 		managers++;
-		if (o->status.state != NODE_READY ||
+		if (o->status.state != NODE_READY || h->told_to_leave ||
 		    strncmp(str_or(o->manager_addr, ""), h->ip,
 			    strlen(h->ip)) != 0)
 			return false;

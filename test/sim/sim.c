@@ -117,6 +117,23 @@ idle(struct world *w)
 
 /* ---- a permanently lost majority ---------------------------------------- */
 
+/* The others never accept a node that they have removed. */
+static bool
+was_removed(const struct world *w, const struct host *h)
+{
+	for (int i = 0; i < w->host_count; i++) {
+		const struct node *n = w->hosts[i].node;
+		const struct cluster *c = n != NULL && n->state != NULL
+						  ? state_cluster(n->state)
+						  : NULL;
+
+		for (uint32_t k = 0; c != NULL && k < c->removed.count; k++)
+			if (str_eq(c->removed.v[k].node_id, node_id(h->node)))
+				return true;
+	}
+	return false;
+}
+
 static struct host *
 some_member(struct world *w)
 {
@@ -124,7 +141,8 @@ some_member(struct world *w)
 		struct host *h = &w->hosts[i];
 
 		if (h->node != NULL &&
-		    strcmp(node_swarm_state(h->node), "active/manager") == 0)
+		    strcmp(node_swarm_state(h->node), "active/manager") == 0 &&
+		    !was_removed(w, h))
 			return h;
 	}
 	return NULL;

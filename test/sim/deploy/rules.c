@@ -103,8 +103,20 @@ service_changed(struct host *h, const struct service *from,
 	struct record *r = record_of(h->w, to->spec.name);
 	bool back = state_of(to) == UPDATE_ROLLBACK_STARTED;
 
+	world_trace(h->w,
+		    "service %s of %d (V=%d): update %d, %d at a time, "
+		    "fallback %d",
+		    to->spec.name, (int)to->spec_version,
+		    (int)version_of(&to->spec.task), state_of(to),
+		    (int)update_config_of(to)->parallelism,
+		    to->fallback != NULL ? (int)to->fallback->spec_version
+					 : -1);
 	if (r != NULL && from == NULL)
 		*r = (struct record){ 0 };
+	/* A version may prove itself while a paused node keeps the old one. */
+	if (r != NULL && from != NULL && from->fallback != NULL &&
+	    to->fallback == NULL && r->last_run >= version_of(&to->spec.task))
+		r->worked = 0;
 	if (from == NULL || from->spec_version == to->spec_version)
 		return;
 	if (back)
@@ -193,6 +205,22 @@ check_image_first(const struct decision *d)
 		   d->t->head.id);
 }
 
+/* Returns whether the slot's last task of that version found no node. */
+static bool
+had_no_node(const struct decision *d, uint64_t slot, uint64_t version)
+{
+	const struct task *last = NULL;
+
+	for (size_t i = 0; i < d->tasks.count; i++) {
+		const struct task *o = d->tasks.v[i];
+
+		if (o->slot == slot && version_of(&o->spec) == version &&
+		    (last == NULL || o->head.made > last->head.made))
+			last = o;
+	}
+	return last != NULL && str_empty(last->node_id);
+}
+
 /* Returns whether the slot has only tasks of a version that cannot work. */
 static bool
 is_lost(const struct decision *d, uint64_t slot)
@@ -220,7 +248,7 @@ check_cost(const struct decision *d, const struct record *r)
 	    d->w->deploys->starts_first)
 		return;
 	for (uint64_t slot = 1; slot <= service_replicas(&d->s->spec); slot++)
-		lost += is_lost(d, slot);
+		lost += is_lost(d, slot) && !had_no_node(d, slot, r->worked);
 	if (lost >= d->w->deploys->parallelism)
 		world_fail(d->w, "cost: %s is given up, and %d slots are lost",
 			   d->t->head.id, lost);
