@@ -13,6 +13,10 @@ find_run_failed(const struct search *s, const struct service *service,
 	const struct run *run = history_outcome(service->job->runs);
 	const char *name = service->spec.name;
 
+	/* A time may have been missed during the run, or after it. */
+	if (run != NULL && run->result == RUN_MISSED &&
+	    run > service->job->runs->all.v)
+		run--;
 	if (run == NULL ||
 	    (run->result != RUN_FAILED && run->result != RUN_TIMED_OUT))
 		return false;

@@ -152,6 +152,17 @@ flight_is_over(struct work *k, struct flight *f, const struct slot *slot)
 	return true;
 }
 
+/* The step's transaction may be refused, and its flight must not be lost then.
+ * Another step follows in either case. */
+static bool
+is_changing(const struct slot *slot)
+{
+	for (size_t i = 0; i < slot->count; i++)
+		if (slot->v[i]->next != NULL)
+			return true;
+	return false;
+}
+
 void
 flights_land(struct work *k)
 {
@@ -162,7 +173,8 @@ flights_land(struct work *k)
 		struct flight *f = flight_of(w, k->slots.v[i]);
 
 		if (f != NULL)
-			f->goes_on = !flight_is_over(k, f, k->slots.v[i]);
+			f->goes_on = is_changing(k->slots.v[i]) ||
+				     !flight_is_over(k, f, k->slots.v[i]);
 	}
 	for (size_t i = 0; i < w->flight_count; i++) {
 		if (w->flights[i].goes_on)
