@@ -189,7 +189,8 @@ make_commands() {
 
 make_lan() {
 	ip link set lo up
-	ip link add lan type bridge
+	# Without an address of its own, it would change it as hosts come and go.
+	ip link add lan address 02:09:00:00:00:fe type bridge
 	ip addr add $net.254/24 dev lan
 	ip link set lan up
 }

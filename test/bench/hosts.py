@@ -180,7 +180,8 @@ class Net:
         self.count, self.bits, self.hosts = count, bits, []
 
     def __enter__(self):
-        command("ip", "link", "add", self.bridge, "type", "bridge")
+        command("ip", "link", "add", self.bridge, "address",
+                "02:09:00:00:00:fe", "type", "bridge")
         command("ip", "addr", "add", f"{NET}254/{self.bits}", "dev", self.bridge)
         command("ip", "link", "set", self.bridge, "up")
         for i in range(self.count):

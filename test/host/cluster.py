@@ -361,7 +361,10 @@ class Cluster:
 
     def __enter__(self):
         try:
-            run("ip", "link", "add", BRIDGE, "type", "bridge")
+            # Otherwise it takes the lowest address of its ports, and hosts
+            # lose it for half a minute when another one boots.
+            run("ip", "link", "add", BRIDGE, "address", "02:09:00:00:00:fe",
+                "type", "bridge")
             run("ip", "addr", "add", NET + "254/24", "dev", BRIDGE)
             run("ip", "link", "set", BRIDGE, "up")
             self.build(*self.want)
