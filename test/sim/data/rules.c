@@ -169,7 +169,10 @@ rules_start(struct host *h, const struct container *c, const struct mounted *m)
 	if (!counts)
 		return;
 	l->lineage = copy->files.lineage;
-	l->known = m->id != NULL;
+	/* A replica that was removed before its start may have lost its claim,
+	 * and the next one begins anew without an event. */
+	l->known = m->id != NULL && (habit != HABIT_SPREAD ||
+				     check_unwanted_us(h->w, c->task_id) == 0);
 	l->assigned = assigned;
 	l->task_id = data_keep(h->w, c->task_id);
 	l->volume_id = m->id;
