@@ -30,6 +30,7 @@
 #include "net/cli/command.h"
 #include "net/daemon/child/child.h"
 #include "net/daemon/daemon.h"
+#include "net/daemon/deliver.h"
 #include "net/relay/relay.h"
 #include "net/remote/tcp_api.h"
 #include "net/whoami/whoami.h"
@@ -85,6 +86,17 @@ read_zone(struct daemon *d, const char *name)
 }
 
 static void
+give_to_cluster(struct daemon *d, const struct effect *f)
+{
+	if (f->type == EFFECT_LINK)
+		cluster_link(d, f->link_order);
+	else if (f->type == EFFECT_TRUST)
+		cluster_trust(d, f->trust_order);
+	else
+		cluster_gossip(d, f->gossip_order);
+}
+
+static void
 carry_out(struct daemon *d, const struct effect *f)
 {
 	switch (f->type) {
@@ -113,13 +125,9 @@ carry_out(struct daemon *d, const struct effect *f)
 		start_wipe(d);
 		break;
 	case EFFECT_LINK:
-		cluster_link(d, f->link_order);
-		break;
 	case EFFECT_TRUST:
-		cluster_trust(d, f->trust_order);
-		break;
 	case EFFECT_GOSSIP:
-		cluster_gossip(d, f->gossip_order);
+		give_to_cluster(d, f);
 		break;
 	case EFFECT_LOGS_MORE:
 		logs_add_credit(d, f);
@@ -147,6 +155,9 @@ carry_out(struct daemon *d, const struct effect *f)
 		break;
 	case EFFECT_ZONE:
 		read_zone(d, f->body);
+		break;
+	case EFFECT_DELIVER:
+		deliver_start(d, f->delivery);
 		break;
 	case EFFECT_JOURNAL:
 		log_event(f->warns ? LOG_WARN : LOG_INFO, f->body);
@@ -261,6 +272,7 @@ static const struct {
 	{ "api-proxy", child_api_proxy },
 	{ "container-files", child_files },
 	{ "container-port", child_port },
+	{ "deliver", child_deliver },
 	{ "exec-session", exec_session_main },
 	{ "image-loader", child_image_loader },
 	{ "image-sender", child_image_sender },

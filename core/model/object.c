@@ -7,6 +7,7 @@
 #include "core/codec/fields.h"
 #include "core/model/naming.h"
 #include "core/model/net_item.h"
+#include "core/model/notify/receiver.h"
 #include "core/model/objects.h"
 #include "core/model/stack/undo.h"
 #include "core/model/volumes.h"
@@ -95,6 +96,13 @@ name_of_stack(const void *object, struct arena *a)
 	return ((const struct stack_undo *)object)->name;
 }
 
+static const char *
+name_of_receiver(const void *object, struct arena *a)
+{
+	(void)a;
+	return ((const struct receiver *)object)->spec.name;
+}
+
 /* clang-format off */
 /* One row per type: the suffix of its enum object_type, its name in messages,
  * its field table, and then further members of struct object_traits. */
@@ -123,7 +131,9 @@ name_of_stack(const void *object, struct arena *a)
 	ROW(MOVE, "move", &volume_move_type, .events = true,		\
 	    .name = name_of_move, .since = "0.3.0")			\
 	ROW(STACK, "stack", &stack_undo_type, .unique = true,		\
-	    .name = name_of_stack, .since = "0.3.0")
+	    .name = name_of_stack, .since = "0.3.0")			\
+	ROW(RECEIVER, "receiver", &receiver_type, .unique = true,	\
+	    .name = name_of_receiver, .since = "0.3.0")
 
 #define TRAITS(type, ...) [OBJECT_##type] = { __VA_ARGS__ },
 #define WORD(type, word, ...) [OBJECT_##type] = word,

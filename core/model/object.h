@@ -32,6 +32,7 @@ enum object_type {
 	OBJECT_VOLUME = 11,
 	OBJECT_MOVE = 12,
 	OBJECT_STACK = 13, /* struct stack_undo */
+	OBJECT_RECEIVER = 14,
 	OBJECT_TYPE_COUNT, /* greater than all types */
 };
 

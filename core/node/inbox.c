@@ -1,6 +1,7 @@
 /* inbox.c - see inbox.h. */
 #include "core/node/inbox.h"
 
+#include "core/api/notify/delivery.h"
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/protocol/api_event.h"
@@ -275,6 +276,16 @@ inbox_add_zone(struct inbox *in, const struct zone_file *f)
 	if (f->data.len > 0)
 		copy->data.p = arena_dup(&w->arena, f->data.p, f->data.len);
 	w->ev.zone = copy;
+}
+
+void
+inbox_add_delivered(struct inbox *in, const struct delivery_result *r)
+{
+	struct waiting *w = add(in, EVENT_DELIVERED);
+	struct delivery_result *copy = arena_alloc(&w->arena, sizeof(*copy));
+
+	model_copy(&delivery_result_type, r, &w->arena, copy);
+	w->ev.delivered = copy;
 }
 
 void

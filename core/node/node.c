@@ -211,7 +211,7 @@ on_stop(struct node *n, bool host_down)
 	consensus_stop(n);
 }
 
-/* Something about this host has changed, or was measured. */
+/* Something about this host has changed, was measured, or was done. */
 static void
 on_host(struct node *n, const struct event *ev)
 {
@@ -227,6 +227,8 @@ on_host(struct node *n, const struct event *ev)
 		identity_port(n, ev->trouble);
 	else if (ev->type == EVENT_ZONE)
 		change_take_zone(n, ev->zone);
+	else if (ev->type == EVENT_DELIVERED)
+		notify_delivered(n, ev->delivered);
 	else
 		on_measured(n, ev);
 }
@@ -263,6 +265,7 @@ take_event(struct node *n, const struct event *ev)
 	case EVENT_ADDRESSES:
 	case EVENT_PORT:
 	case EVENT_ZONE:
+	case EVENT_DELIVERED:
 		on_host(n, ev);
 		return;
 	case EVENT_DISK_FULL:

@@ -22,6 +22,8 @@
 #include "core/node/supply/order.h"
 #include "core/protocol/volume/volume_job.h"
 
+struct delivery;
+struct delivery_result;
 struct doctor_check_body;
 struct findings_body;
 struct api_event;
@@ -80,8 +82,9 @@ enum event_type {
 	EVENT_ADDRESSES,      /* the host's IP addresses changed */
 	EVENT_NETWORK,	      /* progress of the kernel's networks */
 	EVENT_DOCTOR_CHECKED, /* exactly one per EFFECT_DOCTOR_CHECK */
-	EVENT_PORT, /* a port that this node needs was lost or regained */
-	EVENT_ZONE, /* exactly one per EFFECT_ZONE */
+	EVENT_PORT,	 /* a port that this node needs was lost or regained */
+	EVENT_ZONE,	 /* exactly one per EFFECT_ZONE */
+	EVENT_DELIVERED, /* exactly one per EFFECT_DELIVER */
 	EVENT_STOP, /* the program is to exit; answered by EFFECT_STOPPED */
 	EVENT_HOST_DOWN, /* as EVENT_STOP, but the host shuts down, too */
 };
@@ -124,17 +127,18 @@ struct event {
 	/* API_EVENT: the type, the action, the ID, and the attributes that
 	 * belong to the action */
 	const struct api_event *api_event;
-	const struct node_usage *usage;		/* USAGE */
-	const struct disk_space *disk;		/* DISK_USED */
-	const struct link_report *link;		/* LINK */
-	const struct trust_report *trust;	/* TRUST */
-	const struct gossip_packet *gossip;	/* GOSSIP */
-	const struct log_piece *log_piece;	/* LOG_PIECE */
-	const struct host_addrs *addrs;		/* ADDRESSES */
-	const char *default_addr;		/* ADDRESSES; NULL: none */
-	const struct network_progress *network; /* NETWORK */
-	const struct findings_body *findings;	/* DOCTOR_CHECKED */
-	const struct zone_file *zone;		/* ZONE */
+	const struct node_usage *usage;		 /* USAGE */
+	const struct disk_space *disk;		 /* DISK_USED */
+	const struct link_report *link;		 /* LINK */
+	const struct trust_report *trust;	 /* TRUST */
+	const struct gossip_packet *gossip;	 /* GOSSIP */
+	const struct log_piece *log_piece;	 /* LOG_PIECE */
+	const struct host_addrs *addrs;		 /* ADDRESSES */
+	const char *default_addr;		 /* ADDRESSES; NULL: none */
+	const struct network_progress *network;	 /* NETWORK */
+	const struct findings_body *findings;	 /* DOCTOR_CHECKED */
+	const struct zone_file *zone;		 /* ZONE */
+	const struct delivery_result *delivered; /* DELIVERED */
 	const char *trouble; /* PORT: what is wrong; NULL: the port is usable */
 };
 
@@ -171,6 +175,7 @@ enum effect_type {
 	EFFECT_SUPPLY,	/* order for secrets, configs and images */
 	EFFECT_VOLUMES, /* a job on volumes or paths */
 	EFFECT_ZONE,	/* read the time zone whose name is in body */
+	EFFECT_DELIVER, /* send a message to a receiver of notifications */
 };
 
 struct network_wanted {
@@ -260,6 +265,7 @@ struct effect {
 	const struct doctor_check_body *doctor_check; /* DOCTOR_CHECK */
 	const struct supply_order *supply;	      /* SUPPLY */
 	const struct volume_job *volume_job;	      /* VOLUMES */
+	const struct delivery *delivery;	      /* DELIVER */
 };
 
 /* Configuration and stored state at start; see store/store.h. */

@@ -13,6 +13,7 @@
 #include "core/node/member/identity.h"
 #include "core/node/request/logs.h"
 #include "core/node/node.h"
+#include "core/node/notify.h"
 #include "core/node/parts.h"
 #include "core/node/link/peers.h"
 #include "core/node/link/peers_rpc.h"
@@ -167,6 +168,7 @@ struct node {
 	struct node_attach attach;
 	struct node_containers containers;
 	struct node_doctor doctor;
+	struct node_notify notify;
 	struct node_watch watch;
 	struct journal journal;
 	struct node_peers peers;

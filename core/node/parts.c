@@ -70,6 +70,7 @@ static const struct part {
 	{ NULL, NULL, space_step, NULL, NULL },
 	{ NULL, NULL, consensus_stop_step, NULL, NULL },
 	{ "journal", NULL, journal_step, journal_deadline, NULL },
+	{ "notify", notify_init, notify_step, notify_deadline, notify_fini },
 	{ NULL, NULL, consensus_send, NULL, NULL },
 	{ "disk", disk_init, disk_flush, disk_deadline, disk_fini },
 	/* used by the parts above until they are finished */

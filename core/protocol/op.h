@@ -143,6 +143,10 @@ enum op {
 	OP_REGISTRY_TRUST = 118,
 	OP_SERVICE_RUN = 119,
 	OP_SERVICE_RUNS = 120,
+	OP_RECEIVER_LIST = 121,
+	OP_RECEIVER_ADD = 122,
+	OP_RECEIVER_REMOVE = 123,
+	OP_RECEIVER_TEST = 124,
 	OP_END /* one more than the last operation */
 };
 

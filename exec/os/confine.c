@@ -15,6 +15,7 @@
 
 #include "exec/os/fs.h"
 
+#define NOWHERE_TRIES 10
 #define CAP_BIT(cap) (UINT64_C(1) << (cap))
 
 /* For owners and modes, whiteouts, file capabilities, and trusted.overlay.*. */
@@ -148,6 +149,32 @@ confine_volume_receiver(int dir, struct err *e)
 	int r = confine(dir, KEPT, INERT | MS_REC, e);
 
 	return r < 0 ? r : confine_calls_but_devices(e);
+}
+
+/* A sweep of parent may delete it before it is opened. */
+int
+confine_open_nowhere(int dir, const char *parent, int *ret, struct err *e)
+{
+	char name[40];
+	int r = fs_mkdir_at(dir, parent, 0700, e);
+
+	snprintf(name, sizeof(name), "%s/nowhere-%d", parent, (int)getpid());
+	*ret = -1;
+	for (int i = 0; r == 0 && *ret < 0 && i < NOWHERE_TRIES; i++) {
+		r = fs_mkdir_at(dir, name, 0700, e);
+		if (r == 0)
+			*ret = openat(dir, name,
+				      O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+		if (r == 0 && *ret < 0 && errno != ENOENT)
+			break;
+	}
+	if (r < 0)
+		return r;
+	if (*ret < 0 ||
+	    (unlinkat(dir, name, AT_REMOVEDIR) < 0 && errno != ENOENT))
+		return err_set(e, -errno, "cannot use the directory %s: %s",
+			       name, strerror(errno));
+	return 0;
 }
 
 int

@@ -12,8 +12,11 @@
  */
 int confine_to(int dir, struct err *e);
 
-/* For the process that pulls: keeps no capability and no file but those that
- * are open, and allows internet sockets. dir becomes its root. */
+/* Opens a directory that is deleted, so nothing can ever be in it. It is made
+ * in parent, which is a short name in dir. */
+int confine_open_nowhere(int dir, const char *parent, int *ret, struct err *e);
+/* For processes that pull or notify: keeps no capability and no file but those
+ * that are open, and allows internet sockets. dir becomes its root. */
 int confine_source(int dir, struct err *e);
 
 /* For processes that save images, push them, or give them to other nodes: they

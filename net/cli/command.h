@@ -337,6 +337,11 @@ int cmd_secret_inspect(struct cli *cli, const struct parsed *p);
 int cmd_secret_ls(struct cli *cli, const struct parsed *p);
 int cmd_secret_rm(struct cli *cli, const struct parsed *p);
 int cmd_secret_update(struct cli *cli, const struct parsed *p);
+/* cmd_notify.c */
+int cmd_notify_add(struct cli *cli, const struct parsed *p);
+int cmd_notify_ls(struct cli *cli, const struct parsed *p);
+int cmd_notify_rm(struct cli *cli, const struct parsed *p);
+int cmd_notify_test(struct cli *cli, const struct parsed *p);
 /* cmd_problems.c */
 int cmd_problems(struct cli *cli, const struct parsed *p);
 

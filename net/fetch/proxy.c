@@ -6,8 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/base/base64.h"
-#include "core/base/mem.h"
 #include "core/base/str.h"
 
 #define SCHEME "http://"
@@ -15,58 +13,11 @@
 /* ---- reading --------------------------------------------------------- */
 
 static int
-hex_digit(char c)
-{
-	const char *digits = "0123456789abcdef";
-	const char *at = c == '\0' ? NULL : strchr(digits, c | 0x20);
-
-	return at == NULL ? -1 : (int)(at - digits);
-}
-
-/* Appends s with its %XX decoded. */
-static void
-put_decoded(const char *s, size_t len, struct buf *out)
-{
-	for (size_t i = 0; i < len; i++) {
-		int high = i + 2 < len ? hex_digit(s[i + 1]) : -1;
-		int low = high < 0 ? -1 : hex_digit(s[i + 2]);
-
-		if (s[i] == '%' && low >= 0) {
-			buf_putc(out, (char)(high << 4 | low));
-			i += 2;
-		} else {
-			buf_putc(out, s[i]);
-		}
-	}
-}
-
-/* user is USER or USER:PASSWORD, of a URL. */
-static const char *
-basic(const char *user, size_t len, struct arena *a)
-{
-	struct buf plain = { 0 }, header = { 0 };
-	const char *ret;
-
-	put_decoded(user, len, &plain);
-	if (memchr(user, ':', len) == NULL)
-		buf_putc(&plain, ':');
-	buf_puts(&header, "Basic ");
-	base64_put(&header, plain.p, plain.len);
-	ret = arena_strdup(a, buf_cstr(&header));
-	mem_wipe(plain.p, plain.len);
-	mem_wipe(header.p, header.len);
-	buf_fini(&plain);
-	buf_fini(&header);
-	return ret;
-}
-
-static int
 read_one(const char *name, const char *text, struct arena *a,
 	 const struct proxy **ret, struct err *e)
 {
 	const char *at = strstr(text, "://"), *host;
 	struct proxy *p;
-	size_t len;
 	int r;
 
 	if (str_empty(text))
@@ -82,18 +33,23 @@ read_one(const char *name, const char *text, struct arena *a,
 		return 0;
 	}
 	at = at != NULL ? text + strlen(SCHEME) : text;
-	len = strcspn(at, "/?#");
-	host = memrchr(at, '@', len);
-	if (host != NULL)
-		p->authorization = basic(at, (size_t)(host - at), a);
-	host = host != NULL ? host + 1 : at;
-	r = url_parse(
-		arena_printf(a, SCHEME "%.*s/", (int)(at + len - host), host),
-		NULL, a, &p->url, e);
+	host = url_without_login(arena_strndup(a, at, strcspn(at, "/?#")), a,
+				 &p->authorization);
+	r = url_parse(arena_printf(a, SCHEME "%s/", host), NULL, a, &p->url, e);
 	if (r < 0)
 		return err_wrap(e, r, "%s", name);
 	*ret = p;
 	return 0;
+}
+
+struct proxy_variables
+proxy_environment(void)
+{
+	return (struct proxy_variables){
+		.http = str_or(getenv("HTTP_PROXY"), getenv("http_proxy")),
+		.https = str_or(getenv("HTTPS_PROXY"), getenv("https_proxy")),
+		.none = str_or(getenv("NO_PROXY"), getenv("no_proxy")),
+	};
 }
 
 int

@@ -1,5 +1,5 @@
 /* proxy.h - the HTTP proxies that an environment names, as Docker reads them.
- * Pure. */
+ */
 #ifndef NET_FETCH_PROXY_H
 #define NET_FETCH_PROXY_H
 
@@ -16,6 +16,9 @@ struct proxy {
 struct proxy_variables {
 	const char *http, *https, *none;
 };
+/* Reads them from the environment, which the daemon's children share. */
+struct proxy_variables proxy_environment(void);
+
 struct proxies {
 	const struct proxy *http,
 		*https; /* by the scheme of the URL; or NULL */

@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/base64.h"
+#include "core/base/mem.h"
 #include "core/base/str.h"
 #include "net/socket/address.h"
 
@@ -112,6 +114,67 @@ url_parse(const char *s, const struct url *base, struct arena *a,
 				(int)strcspn(at, "#"), at);
 	*ret = u;
 	return 0;
+}
+
+static int
+hex_digit(char c)
+{
+	const char *digits = "0123456789abcdef";
+	const char *at = c == '\0' ? NULL : strchr(digits, c | 0x20);
+
+	return at == NULL ? -1 : (int)(at - digits);
+}
+
+/* Appends s with its %XX decoded. */
+static void
+put_decoded(const char *s, size_t len, struct buf *out)
+{
+	for (size_t i = 0; i < len; i++) {
+		int high = i + 2 < len ? hex_digit(s[i + 1]) : -1;
+		int low = high < 0 ? -1 : hex_digit(s[i + 2]);
+
+		if (s[i] == '%' && low >= 0) {
+			buf_putc(out, (char)(high << 4 | low));
+			i += 2;
+		} else {
+			buf_putc(out, s[i]);
+		}
+	}
+}
+
+/* user is USER or USER:PASSWORD, of a URL. */
+static const char *
+basic(const char *user, size_t len, struct arena *a)
+{
+	struct buf plain = { 0 }, header = { 0 };
+	const char *ret;
+
+	put_decoded(user, len, &plain);
+	if (memchr(user, ':', len) == NULL)
+		buf_putc(&plain, ':');
+	buf_puts(&header, "Basic ");
+	base64_put(&header, plain.p, plain.len);
+	ret = arena_strdup(a, buf_cstr(&header));
+	mem_wipe(plain.p, plain.len);
+	mem_wipe(header.p, header.len);
+	buf_fini(&plain);
+	buf_fini(&header);
+	return ret;
+}
+
+const char *
+url_without_login(const char *s, struct arena *a,
+		  const char **ret_authorization)
+{
+	const char *scheme_end = strstr(s, "://");
+	const char *login = scheme_end != NULL ? scheme_end + 3 : s;
+	const char *end = memrchr(login, '@', strcspn(login, "/?#"));
+
+	*ret_authorization = NULL;
+	if (end == NULL)
+		return s;
+	*ret_authorization = basic(login, (size_t)(end - login), a);
+	return arena_printf(a, "%.*s%s", (int)(login - s), s, end + 1);
 }
 
 bool

@@ -23,6 +23,11 @@ struct url {
 int url_parse(const char *s, const struct url *base, struct arena *a,
 	      struct url *ret, struct err *e);
 
+/* Returns s without "USER[:PASSWORD]@", and that as the value of the header
+ * Authorization, or NULL. Both may be in a. */
+const char *url_without_login(const char *s, struct arena *a,
+			      const char **ret_authorization);
+
 /* Returns whether both have the same scheme, host and port. */
 bool url_same_origin(const struct url *a, const struct url *b);
 /* Returns whether the host is localhost, in 127.0.0.0/8, or ::1. */

@@ -277,11 +277,18 @@ find_parts(struct pull *p, struct parts *ret, struct err *e)
 				"release 0.1.0 loaded it: load it there again. "
 				"Its registry does not give it either",
 				answer_printable(p->keeper, &p->r->a));
-	return r != -ECANCELED && !p->r->for_task &&
-			       peer_pull_parts(p, SHARE_HOLDERS, ret,
-					       &ignored) == 0
-		       ? 0
-		       : r;
+	if (r == -ECANCELED || p->r->for_task ||
+	    peer_pull_parts(p, SHARE_HOLDERS, ret, &ignored) != 0)
+		return r;
+	if (!p->loaded && p->r->ref.digest == NULL)
+		output_status(
+			&p->out, NULL,
+			arena_printf(&p->r->a,
+				     "WARNING: taking another node's copy, "
+				     "which may be outdated, because the "
+				     "registry fails: %s",
+				     e->msg));
+	return 0;
 }
 
 static int
@@ -367,21 +374,10 @@ registry_free(struct registry *r)
 	mem_free(r);
 }
 
-/* The daemon's environment is that of the pulling process, too. */
-static struct proxy_variables
-environment(void)
-{
-	return (struct proxy_variables){
-		.http = str_or(getenv("HTTP_PROXY"), getenv("http_proxy")),
-		.https = str_or(getenv("HTTPS_PROXY"), getenv("https_proxy")),
-		.none = str_or(getenv("NO_PROXY"), getenv("no_proxy")),
-	};
-}
-
 struct registry_ways
 registry_ways_of(const struct registry_hosts *hosts, struct arena *a)
 {
-	const struct proxy_variables v = environment();
+	const struct proxy_variables v = proxy_environment();
 
 	return (struct registry_ways){
 		.hosts = hosts,
@@ -394,7 +390,7 @@ registry_ways_of(const struct registry_hosts *hosts, struct arena *a)
 static int
 read_proxies(struct registry *r, struct err *e)
 {
-	const struct proxy_variables v = environment();
+	const struct proxy_variables v = proxy_environment();
 
 	r->dial.proxies = &r->proxies;
 	return proxies_read(&v, &r->a, &r->proxies, e);

@@ -70,10 +70,8 @@ add_bundle(struct authorities *t, const char *path)
 	return t->spare_count > before;
 }
 
-/* Adds the authorities that this host trusts. Those of SSL_CERT_FILE count
- * besides the bundle, as with Go, which also reads /etc/ssl/certs. */
-static void
-add_host(struct authorities *t)
+void
+cert_files_add_host(struct authorities *t)
 {
 	const char *own = getenv("SSL_CERT_FILE");
 
@@ -177,6 +175,6 @@ cert_files_open(const char *host, struct authorities *t,
 	char dir[PATH_MAX];
 
 	snprintf(dir, sizeof(dir), CERTS_DIR "/%s", host);
-	add_host(t);
+	cert_files_add_host(t);
 	return cert_files_read(dir, t, ret, e);
 }

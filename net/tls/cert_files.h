@@ -23,7 +23,10 @@ int cert_files_load(const char *ca, const char *cert, const char *key,
 		    struct authorities *t, struct client_cert *ret,
 		    struct err *e);
 
-/* Does both for the registry host. */
+/* Adds the authorities that this host trusts. Those of SSL_CERT_FILE count
+ * besides the bundle, as with Go, which also reads /etc/ssl/certs. */
+void cert_files_add_host(struct authorities *t);
+/* Adds those, and reads the directory of the registry host. */
 int cert_files_open(const char *host, struct authorities *t,
 		    struct client_cert *ret, struct err *e);
 

@@ -33,7 +33,8 @@ read_address(const char *text, struct arena *a)
 	struct err e;
 	struct url u;
 
-	if (url_parse(text, &base, a, &u, &e) < 0)
+	if (url_parse(url_without_login(text, a, &(const char *){ NULL }),
+		      &base, a, &u, &e) < 0)
 		return;
 	check(u.port > 0 && u.host[0] != '\0' && u.target[0] == '/');
 	check_line(u.host);

@@ -33,6 +33,8 @@ bool find_run_failed(const struct search *s, const struct service *service,
 /* data.c */
 find_fn find_data_away, find_data_missing, find_data_emptied, find_data_split,
 	find_data_stuck;
+/* receivers.c */
+find_fn find_notify_failing;
 /* updates.c */
 find_fn find_update_paused, find_update_rolled_back;
 

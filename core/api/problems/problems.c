@@ -46,6 +46,7 @@ static const struct finder {
 	{ "update-paused", OBJECT_SERVICE, find_update_paused },
 	{ "update-stuck", OBJECT_SERVICE, find_update_stuck },
 	{ "update-rolled-back", OBJECT_SERVICE, find_update_rolled_back },
+	{ "notify-failing", OBJECT_RECEIVER, find_notify_failing },
 	{ PROBLEM_DISK_NEARLY_FULL, OBJECT_NODE, find_disk_nearly_full },
 };
 

@@ -1,8 +1,8 @@
 /*
  * problems.h - what is wrong in the cluster now, each with its cause and its
  * remedy. The list is a pure function of the tables and of what the leader
- * knows in addition. "swarm problems", top, the page, the doctor and the
- * metrics all show it.
+ * knows in addition. "swarm problems", top, the page, the doctor, the
+ * metrics and the notifications all show it.
  *
  * A problem is a condition, not an event: it is in the list for as long as it
  * lasts, and keeps its key.

@@ -480,6 +480,7 @@ static void (*const handlers[OP_END])(struct node *n,
 	[OP_NETWORK_CONNECT] = attach_take,
 	[OP_NETWORK_DISCONNECT] = attach_take,
 	[OP_IMAGE_SOURCES] = share_take,
+	[OP_RECEIVER_TEST] = notify_test,
 };
 
 void

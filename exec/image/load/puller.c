@@ -29,7 +29,6 @@
 #include "exec/os/message.h"
 
 #define PIPE_SIZE (1 << 20)
-#define NOWHERE_TRIES 10
 
 static void
 list_layers(int dir, const struct image_index *index, struct arena *a,
@@ -85,33 +84,6 @@ list_known(int dir, const struct image_index *index, struct arena *a,
 	}
 }
 
-/* Opens a directory that is deleted, so nothing can ever be in it. A sweep of
- * tmp/ may delete it first: before it was opened, it is made again. */
-static int
-open_nowhere(int dir, int *ret, struct err *e)
-{
-	char name[40];
-	int r = fs_mkdir_at(dir, "tmp", 0700, e);
-
-	snprintf(name, sizeof(name), "tmp/pull-%d", (int)getpid());
-	*ret = -1;
-	for (int i = 0; r == 0 && *ret < 0 && i < NOWHERE_TRIES; i++) {
-		r = fs_mkdir_at(dir, name, 0700, e);
-		if (r == 0)
-			*ret = openat(dir, name,
-				      O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-		if (r == 0 && *ret < 0 && errno != ENOENT)
-			break;
-	}
-	if (r < 0)
-		return r;
-	if (*ret < 0 ||
-	    (unlinkat(dir, name, AT_REMOVEDIR) < 0 && errno != ENOENT))
-		return err_set(e, -errno, "cannot use the directory %s: %s",
-			       name, strerror(errno));
-	return 0;
-}
-
 /* The data that is read before the process is confined. It is freed when the
  * process ends. */
 struct prepared {
@@ -137,7 +109,7 @@ prepare(const struct puller *s, int dir, struct prepared *ret, struct err *e)
 		r = s->open(&order, MESSAGE_FD, &ret->source, e);
 	}
 	if (r == 0)
-		r = open_nowhere(dir, &nowhere, e);
+		r = confine_open_nowhere(dir, "tmp", &nowhere, e);
 	(void)close(dir);
 	return r < 0 ? r : confine_source(nowhere, e);
 }

@@ -72,6 +72,28 @@ static const struct flag problems_flags[] = {
 	FLAG("quiet", 'q', FLAG_BOOL, "Print only the keys"),
 };
 
+static const struct flag notify_add_flags[] = {
+	FLAG("after", 0, FLAG_DURATION,
+	     "Send a problem when it has lasted so long, and its end when it "
+	     "has been gone as long (default 2m)"),
+	FLAG("format", 0, FLAG_STRING,
+	     "Kind of receiver: \"json\" (the default), \"slack\" or "
+	     "\"ntfy\""),
+	FLAG("heartbeat", 0, FLAG_DURATION,
+	     "Send no problems, but get the URL this often while the cluster "
+	     "has a leader"),
+	TYPED("url-file", 0, FLAG_STRING, "file",
+	      "File with the URL, which is kept secret; - is standard input",
+	      NULL),
+};
+
+static const struct flag notify_ls_flags[] = {
+	TYPED("filter", 'f', FLAG_LIST, "filter", "Select by name=PREFIX",
+	      filter_check),
+	LIST_FORMAT,
+	FLAG("quiet", 'q', FLAG_BOOL, "Print only the names of the receivers"),
+};
+
 static const struct flag doctor_flags[] = {
 	FLAG("format", 0, FLAG_STRING,
 	     "With json, print one object per line (default text)"),
@@ -118,6 +140,21 @@ static const struct command rows[] = {
 	  "List what is wrong in the cluster now, with causes and remedies",
 	  "swarm problems --filter type=node", FLAGS(problems_flags), 0, 0, 0,
 	  cmd_problems },
+	GROUP("notify", "Send the problems to a webhook, Slack or ntfy",
+	      "swarm notify add --format slack --url-file url.txt ops"),
+	{ "notify add", NULL, "[OPTIONS] --url-file FILE NAME",
+	  "Add a receiver of the problems, or of a heartbeat",
+	  "swarm notify add --format slack --url-file url.txt ops",
+	  FLAGS(notify_add_flags), 1, 1, 0, cmd_notify_add },
+	{ "notify ls", "notify list", "[OPTIONS]",
+	  "List the receivers, without their URLs", "swarm notify ls",
+	  FLAGS(notify_ls_flags), 0, 0, 0, cmd_notify_ls },
+	{ "notify rm", "notify remove", "NAME [NAME...]",
+	  "Remove receivers, with the messages that wait for them",
+	  "swarm notify rm ops", NO_FLAGS, 1, ARGS_MANY, 0, cmd_notify_rm },
+	{ "notify test", NULL, "NAME",
+	  "Send a test message now, and show why it fails",
+	  "swarm notify test ops", NO_FLAGS, 1, 1, 0, cmd_notify_test },
 	{ "doctor", NULL, "[OPTIONS] [HOST[:PORT]]",
 	  "Test the hosts and the network between them", "swarm doctor --quiet",
 	  FLAGS(doctor_flags), 0, 1, 0, cmd_doctor },

@@ -111,6 +111,19 @@ def test_trust_is_set_once_for_the_cluster():
 
 
 @long
+def test_a_pull_says_when_it_takes_another_nodes_copy():
+    with registries(), cluster.Cluster(managers=1, workers=1) as c, \
+            Odd(5080, "0.0.0.0", "b.test") as r:
+        leader, worker = c.hosts
+        leader.swarm("registry", "add", "--insecure", r.host)
+        pulls(leader, r)
+        r.first = lambda q: q.refuse(403, "closed today")
+        said = wait_for("the copy", lambda: worker.swarm("pull", r.ref, ok=None))
+        check_in("may be outdated", said)
+        check_in("closed today", said)
+
+
+@long
 def test_a_mirror_of_the_cluster_gets_its_own_login():
     with registries(), cluster.Cluster(managers=1, workers=1) as c, \
             Odd(5080, "0.0.0.0", "b.test") as mirror:

@@ -100,6 +100,7 @@ T(types_keep_their_numbers_and_names)
 		{ 11, OBJECT_VOLUME, "volume" },
 		{ 12, OBJECT_MOVE, "move" },
 		{ 13, OBJECT_STACK, "stack" },
+		{ 14, OBJECT_RECEIVER, "receiver" },
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {

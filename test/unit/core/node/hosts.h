@@ -6,6 +6,7 @@
 #ifndef TEST_UNIT_CORE_NODE_HOSTS_H
 #define TEST_UNIT_CORE_NODE_HOSTS_H
 
+#include "core/api/notify/delivery.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/model/token.h"
@@ -65,7 +66,9 @@ struct host {
 	size_t pull_count, cancels;
 	struct buf kept;
 	const char *keep_error;
-	struct buf said; /* the daemon's log */
+	struct buf said;	      /* the daemon's log */
+	const char *delivery_failure; /* NULL: receivers take its messages */
+	bool mute_delivery;	      /* they do, but it does not learn that */
 };
 
 struct wire {
@@ -87,6 +90,7 @@ struct thing { /* an event to be delivered to a host */
 	struct supply_report supply;
 	struct network_progress network;
 	struct gossip_packet gossip;
+	struct delivery_result delivery;
 	const struct batch *batch;
 };
 
@@ -100,9 +104,11 @@ static struct fake_trust hosts_trust;
 static struct answer answers[ANSWERS_MAX];
 static uint64_t asked;
 static size_t effects_seen;
+static struct buf delivered; /* the bodies, or URLs, that receivers took */
+static size_t delivered_count;
 static bool hosts_gossip; /* deliver gossip packets; false: drop them all */
 
-static const struct node_description hosts_description = {
+static struct node_description hosts_description = {
 	.hostname = "host",
 	.platform = { "x86_64", "linux" },
 	.resources = { INT64_C(8000000000), INT64_C(8) << 30 },
@@ -128,6 +134,22 @@ thing_free(struct thing *t)
 	batch_free(t->batch);
 	arena_fini(&t->arena);
 	mem_free(t);
+}
+
+static void
+take_delivery(struct host *h, const struct delivery *d)
+{
+	struct thing *t;
+
+	if (h->delivery_failure == NULL) {
+		buf_printf(&delivered, "%s\n", str_or(d->body, d->url));
+		delivered_count++;
+	}
+	if (h->mute_delivery)
+		return;
+	t = thing_new(h, EVENT_DELIVERED);
+	t->delivery = (struct delivery_result){ d->id, h->delivery_failure };
+	t->ev.delivered = &t->delivery;
 }
 
 /* ---- links -------------------------------------------------------------- */
@@ -564,6 +586,9 @@ take_effect(struct host *h, const struct effect *e)
 	case EFFECT_SUPPLY:
 		take_supply(h, e->supply);
 		return;
+	case EFFECT_DELIVER:
+		take_delivery(h, e->delivery);
+		return;
 	case EFFECT_VOLUMES:
 	case EFFECT_ZONE:
 	case EFFECT_STOPPED:
@@ -738,6 +763,8 @@ hosts_begin(size_t count)
 static void
 hosts_end(void)
 {
+	buf_fini(&delivered);
+	delivered_count = 0;
 	for (size_t i = 0; i < HOSTS_MAX; i++) {
 		if (hosts[i].node != NULL)
 			down(i);

@@ -135,6 +135,10 @@ T(numbers_never_change)
 		"POST /registries/trust",
 		"POST /services/{id}/run",
 		"GET /services/{id}/runs",
+		"GET /receivers",
+		"POST /receivers/create",
+		"DELETE /receivers/{id}",
+		"POST /receivers/{id}/test",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(routes); i++)
@@ -180,8 +184,8 @@ check_change(enum op op, const struct op_row *row)
 {
 	const char *route = row->routes[0];
 
-	/* Logging in only checks the credentials. */
-	if (op != OP_AUTH)
+	/* These only try out a registry or a receiver. */
+	if (op != OP_AUTH && op != OP_RECEIVER_TEST)
 		EQ(row->changes == OP_CHANGES_NOTHING, begins(route, "GET "));
 	if (row->changes == OP_CHANGES_SWARM) {
 		OK(row->forward != OP_FORWARD_NEVER);

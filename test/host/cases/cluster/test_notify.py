@@ -1,0 +1,103 @@
+"""swarm notify, with receivers of the test's own."""
+import base64
+import json
+import time
+
+import mock_registry
+from cluster import NET, Cluster
+from node import Node, check, check_in, long, wait_for
+from odd_registry import Odd
+
+PATH = "/hooks/T0/s3cr3t"
+
+
+def receiver(*args, **kw):
+    r = Odd(*args, **kw)
+    r.first = lambda q: q.send(200, b"ok")
+    return r
+
+
+def add(n, name, url, *flags):
+    n.swarm("notify", "add", *flags, "--url-file", "-", name,
+            stdin=url.encode() + b"\r\n")
+
+
+def told(r):
+    return [(p["Kind"], p["State"]) for q in r.asked if q.command == "POST"
+            for p in json.loads(q.body)["Problems"]]
+
+
+def test_a_problem_and_its_end_arrive_by_https():
+    with Node() as n:
+        ca, pair = mock_registry.certificates(n.dir, "127.0.0.1")
+        n.stop()
+        n.env["SSL_CERT_FILE"] = ca
+        n.start()
+        n.init()
+        with receiver(tls=pair) as r:
+            add(n, "ops", f"https://ann:p%40ss@{r.host}{PATH}", "--after", "0s")
+            n.swarm("notify", "test", "ops")
+            q = r.asked[0]
+            check((q.path, q.auth, json.loads(q.body)["Test"]) ==
+                  (PATH, "Basic " + base64.b64encode(b"ann:p@ss").decode(),
+                   True), vars(q))
+            n.create("--name", "web", "--restart-condition", "none",
+                     "--entrypoint", "/nosuch", "swarm/whoami", wait=False)
+            wait_for("the problem", lambda: told(r))
+            check_in("/nosuch", json.loads(r.asked[-1].body)["Text"])
+            n.swarm("service", "rm", "web")
+            wait_for("its end", lambda: len(told(r)) > 1)
+            check(told(r) == [("too-few-replicas", "new"),
+                              ("too-few-replicas", "over")], told(r))
+
+
+def test_a_refusal_is_shown_without_the_url():
+    with Node() as n, receiver() as r:
+        n.init()
+        add(n, "ops", r.url + PATH, "--format", "slack")
+        for answer, said in [
+                ((403, b"invalid_token"), "status 403: invalid_token"),
+                ((404, b"Cannot POST " + PATH.encode()), "status 404\n"),
+                ((500, b"<html>" * 9000), "status 500\n"),
+                ((302,), "redirects")]:
+            r.first = lambda q, answer=answer: q.send(*answer, Location="/x")
+            check_in(said, n.swarm("notify", "test", "ops", ok=False))
+        check(len(r.asked) == 4, "no redirect is followed")
+        check_in("is a secret", n.swarm("notify", "add", "--url-file",
+                                        r.url + PATH, "x", ok=False))
+        shown = (n.swarm("notify", "ls", "--format", "json") + n.log() +
+                 n.ask("GET", "/receivers").body.decode())
+        check(r.host in shown and "s3cr3t" not in shown, shown)
+
+
+@long
+def test_a_silent_receiver_holds_up_no_other():
+    with Node() as n, receiver() as silent, receiver(5001) as r:
+        silent.first = lambda q: time.sleep(60)
+        n.init()
+        add(n, "silent", silent.url + PATH, "--heartbeat", "1s")
+        add(n, "ops", r.url + PATH, "--after", "0s")
+        wait_for("the other is told", lambda: told(r), 90)
+        check(told(r) == [("notify-failing", "new")], told(r))
+        check_in("does not answer within 15 s", n.swarm("problems", ok=False))
+
+
+@long
+def test_the_loss_of_the_leader_is_told_by_the_next_one():
+    with Cluster(managers=3) as c, receiver(address=f"{NET}254") as r:
+        lost = c.leader()
+        add(lost, "ops", r.url + PATH, "--after", "5s")
+        add(lost, "alive", r.url + "/ping", "--heartbeat", "1s")
+        left = c.followers()
+        lost.power_off()
+        wait_for("the host", lambda: ("host-down", "new") in told(r), 60)
+        left[0].power_off()
+        wait_for("no leader", lambda: ("no-leader", "new") in told(r), 60)
+        beats = sum(q.command == "GET" for q in r.asked)
+        time.sleep(3)
+        check(sum(q.command == "GET" for q in r.asked) == beats > 0, beats)
+        for h in (lost, left[0]):
+            h.boot()
+        kinds = ("host-down", "majority-at-risk", "no-leader")
+        wait_for("their ends", lambda: all(
+            (kind, "over") in told(r) for kind in kinds), 90)
