@@ -51,11 +51,10 @@ entry_of(enum huffman_kind kind, int symbol, unsigned len)
 static unsigned
 reversed(unsigned code, unsigned len)
 {
-	unsigned r = 0;
-
-	for (; len > 0; len--, code >>= 1)
-		r = r << 1 | (code & 1);
-	return r;
+	code = (code & 0x5555) << 1 | (code >> 1 & 0x5555);
+	code = (code & 0x3333) << 2 | (code >> 2 & 0x3333);
+	code = (code & 0x0f0f) << 4 | (code >> 4 & 0x0f0f);
+	return (unsigned)__builtin_bswap16((uint16_t)code) >> (16 - len);
 }
 
 /* Returns the first code of each length, and the longest length; -1 if the

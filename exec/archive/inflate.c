@@ -299,70 +299,88 @@ number(uint32_t entry, uint64_t bits)
 	       ((bits & MASK(entry & 255)) >> (entry >> 8 & 15));
 }
 
+static inline uint32_t
+literal_entry(const struct inflate *f, uint64_t bits)
+{
+	return f->literals[bits & MASK(HUFFMAN_LITERAL_BITS)];
+}
+
+#define PUT_LITERAL(f, to, bits, count, entry)                                 \
+	do {                                                                   \
+		DROP(bits, count, entry);                                      \
+		*(to)++ = (uint8_t)((entry) >> 16);                            \
+		(entry) = literal_entry(f, bits);                              \
+	} while (0)
+
+static const char *
+end_block(struct inflate *f, uint32_t entry)
+{
+	if ((entry & ENTRY_END) == 0)
+		return "invalid literal/length code";
+	f->state = f->last_block ? AT_END : AT_BLOCK;
+	return NULL;
+}
+
 /*
  * Decodes symbols until the block ends, the window is full, or the input is
  * behind limit. Needs TURN_BYTES readable bytes there.
+ *
+ * Three literals or one match take at most 48 of the 64 bits. So the next entry
+ * is looked up before the refill, and while the processor still copies.
  */
 static const char *
 decode(struct inflate *f, struct inflate_input *in, const uint8_t *limit)
 {
-	const uint32_t *literals = f->literals, *distances = f->distances;
 	uint8_t *to = f->window + f->at, *full = f->window + WINDOW;
 	const uint8_t *begin = f->window + f->begin, *p = in->p;
 	uint64_t bits = f->bits;
 	unsigned count = f->bit_count;
+	uint32_t entry = literal_entry(f, bits | load(p) << count);
 	const char *why = NULL;
 
 	while (p <= limit && to < full) {
-		uint32_t entry;
 		size_t len, distance;
 
 		REFILL(bits, count, p);
-		entry = literals[bits & MASK(HUFFMAN_LITERAL_BITS)];
-		/* After two literals, enough bits for a length are left. */
 		if (entry & ENTRY_LITERAL) {
-			DROP(bits, count, entry);
-			*to++ = (uint8_t)(entry >> 16);
-			entry = literals[bits & MASK(HUFFMAN_LITERAL_BITS)];
+			PUT_LITERAL(f, to, bits, count, entry);
 			if (entry & ENTRY_LITERAL) {
-				DROP(bits, count, entry);
-				*to++ = (uint8_t)(entry >> 16);
-				entry = literals[bits &
-						 MASK(HUFFMAN_LITERAL_BITS)];
+				PUT_LITERAL(f, to, bits, count, entry);
+				if (entry & ENTRY_LITERAL) {
+					PUT_LITERAL(f, to, bits, count, entry);
+					continue;
+				}
 			}
+			REFILL(bits, count, p);
 		}
-		if (entry & ENTRY_SUBTABLE)
-			entry = sub_entry(literals, HUFFMAN_LITERAL_BITS, entry,
-					  bits);
-		if (entry & ENTRY_LITERAL) {
-			DROP(bits, count, entry);
-			*to++ = (uint8_t)(entry >> 16);
-			continue;
-		}
-		if (entry & ENTRY_SPECIAL) {
-			DROP(bits, count, entry);
-			if (entry & ENTRY_END)
-				f->state = f->last_block ? AT_END : AT_BLOCK;
-			else
-				why = "invalid literal/length code";
-			break;
+		if (__builtin_expect(entry & ENTRY_SPECIAL, 0)) {
+			if (entry & ENTRY_SUBTABLE)
+				entry = sub_entry(f->literals,
+						  HUFFMAN_LITERAL_BITS, entry,
+						  bits);
+			if (entry & ENTRY_LITERAL)
+				continue;
+			if (entry & ENTRY_SPECIAL) {
+				DROP(bits, count, entry);
+				why = end_block(f, entry);
+				break;
+			}
 		}
 		len = number(entry, bits);
 		DROP(bits, count, entry);
-		REFILL(bits, count, p);
-		entry = distances[bits & MASK(HUFFMAN_DISTANCE_BITS)];
-		if (entry & ENTRY_SUBTABLE)
-			entry = sub_entry(distances, HUFFMAN_DISTANCE_BITS,
+		entry = f->distances[bits & MASK(HUFFMAN_DISTANCE_BITS)];
+		if (__builtin_expect(entry & ENTRY_SUBTABLE, 0))
+			entry = sub_entry(f->distances, HUFFMAN_DISTANCE_BITS,
 					  entry, bits);
 		distance = number(entry, bits);
 		DROP(bits, count, entry);
-		if ((entry & ENTRY_SPECIAL) ||
-		    distance > (size_t)(to - begin)) {
-			why = entry & ENTRY_SPECIAL
-				      ? "invalid distance code"
-				      : "invalid distance too far back";
+		/* An invalid code has the distance 0. */
+		if (distance - 1 >= (size_t)(to - begin)) {
+			why = distance == 0 ? "invalid distance code"
+					    : "invalid distance too far back";
 			break;
 		}
+		entry = literal_entry(f, bits);
 		copy_match(to, distance, len);
 		to += len;
 	}
