@@ -310,7 +310,8 @@ struct pending_status {
 	char *task_id;
 	struct task_status status;
 	struct arena arena;
-	uint64_t batch; /* the message that contains it; 0: none */
+	uint64_t batch;	  /* the message that contains it; 0: none */
+	uint64_t row_seq; /* the batch with the task's row, or a later one */
 };
 
 /* The worker's side: work.c. */

@@ -104,6 +104,7 @@ keep_status(struct node *n, const char *task_id,
 	}
 	arena_init(&x->arena);
 	x->task_id = mem_strdup(task_id);
+	x->row_seq = n->work.row_seq;
 	model_copy(&task_status_type, status, &x->arena, &x->status);
 	if (at < n->work.status_count &&
 	    strcmp(n->work.statuses[at]->task_id, task_id) == 0) {
@@ -120,11 +121,21 @@ keep_status(struct node *n, const char *task_id,
 	n->work.status_count++;
 }
 
+/* The managers replace a task that has ended. After a crash, the node must know
+ * of that end, too, or it would start the task beside its successor. */
+static bool
+is_to_send(const struct node *n, const struct pending_status *x)
+{
+	return x->batch == 0 &&
+	       (!task_state_ended(x->status.state) ||
+		x->row_seq <= n->disk.durable_seq || n->disk.full);
+}
+
 bool
 work_has_statuses(const struct node *n)
 {
 	for (size_t i = 0; i < n->work.status_count; i++)
-		if (n->work.statuses[i]->batch == 0)
+		if (is_to_send(n, n->work.statuses[i]))
 			return true;
 	return false;
 }
@@ -139,7 +150,7 @@ work_statuses_take(struct node *n, uint64_t batch, struct status_item *ret,
 	for (size_t i = 0; i < n->work.status_count && count < max; i++) {
 		struct pending_status *x = n->work.statuses[i];
 
-		if (x->batch != 0)
+		if (!is_to_send(n, x))
 			continue;
 		x->batch = batch;
 		ret[count++] = (struct status_item){ x->task_id, x->status };

@@ -222,3 +222,22 @@ T(a_manager_that_returns_in_time_restarts_ended_tasks)
 	EQ(orders[RUNNER_REMOVE], 0);
 	end();
 }
+
+T(the_end_of_a_task_is_reported_once_it_is_on_the_disk)
+{
+	begin();
+	assign(&(struct assignment){ .session = 1,
+				     .number = 2,
+				     .tasks = { "a" },
+				     .after = sum_of("a", NULL) });
+	run("a");
+	know_all();
+	disk_stalls = true;
+	runner(RUNNER_EXITED, "a");
+	pass(100);
+	EQ(last(MESSAGE_STATUSES)->state, TASK_RUNNING);
+	disk_stalls = false;
+	tick();
+	EQ(last(MESSAGE_STATUSES)->state, TASK_COMPLETE);
+	end();
+}

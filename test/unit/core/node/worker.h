@@ -36,6 +36,8 @@ static size_t gossip_keys;
 static char last_prepared[ID_LEN + 1];
 static size_t keys_asked, closed_count;
 static uint64_t key_order;
+static uint64_t unsynced; /* the latest batch, or 0 */
+static bool disk_stalls;
 
 static const struct node_description description = {
 	.hostname = "host", .platform = { "x86_64", "linux" }
@@ -135,7 +137,7 @@ take_effect(const struct effect *e)
 static inline void
 drain(void)
 {
-	uint64_t written = 0;
+	struct event synced = { .type = EVENT_PERSISTED };
 	struct effect e;
 
 	while (node_next(node, &e)) {
@@ -143,12 +145,14 @@ drain(void)
 		names_unref(e.names);
 		if (e.type != EFFECT_PERSIST)
 			continue;
-		written = e.batch->seq;
+		unsynced = e.batch->seq;
 		batch_free(e.batch);
 	}
-	if (written != 0)
-		give(&(struct event){ .type = EVENT_PERSISTED,
-				      .batch_seq = written });
+	if (unsynced == 0 || disk_stalls)
+		return;
+	synced.batch_seq = unsynced;
+	unsynced = 0;
+	give(&synced);
 }
 
 static inline void
