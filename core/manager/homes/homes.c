@@ -191,6 +191,14 @@ service_changed(struct controllers *m, const struct service *x,
 		mark_named(m, follower_owner(&x->spec.task)); /* for its hold */
 }
 
+/* An update may wait for a node on which its service has no task. */
+static bool
+comes_or_goes(const struct node_object *x, const struct node_object *y)
+{
+	return x != NULL && (y == NULL || x->status.state != y->status.state ||
+			     x->spec_version != y->spec_version);
+}
+
 void
 homes_changed(struct controllers *m, const struct change *c)
 {
@@ -207,6 +215,7 @@ homes_changed(struct controllers *m, const struct change *c)
 		m->homes.users_changed = true;
 	} else if (c->type == OBJECT_NODE) {
 		m->homes.due = true;
+		m->homes.users_changed |= comes_or_goes(c->before, c->after);
 	}
 }
 
