@@ -132,6 +132,18 @@ taker_of(struct survey *s, const struct volume_fact *f)
 	return NULL;
 }
 
+/* A user has put another copy in the place of a missing one. That one may
+ * return, and must not pass for its successor. */
+static void
+replace_missing(struct homes_view *v, const struct volume_object *o)
+{
+	struct volume_object *to = homes_edit(v, o);
+
+	volume_keep_copies(to);
+	to->epoch = volume_next_epoch(to);
+	to->state = VOLUME_FOUND;
+}
+
 /* f has no ID, or that of another node's volume. */
 static void
 adopt_unmarked(struct survey *s, const struct volume_fact *f)
@@ -144,6 +156,9 @@ adopt_unmarked(struct survey *s, const struct volume_fact *f)
 	else if (o->state == VOLUME_NEW)
 		((struct volume_object *)homes_edit(s->v, o))->state =
 			VOLUME_FOUND;
+	else if (o->state == VOLUME_THERE && homes_marks(s->v, o->node_id) &&
+		 homes_move_of(s->v, o->head.id) == NULL)
+		replace_missing(s->v, o);
 }
 
 static void

@@ -127,7 +127,8 @@ order_live(struct writer *w, const struct volume_object *o)
 	x.verb = VOLUME_MAKE;
 	if (o->state == VOLUME_NEW)
 		order(w, o->node_id, x);
-	if (f == NULL || str_eq(f->id, o->head.id) || !may_take(w, o, f))
+	if (f == NULL || o->state == VOLUME_THERE ||
+	    str_eq(f->id, o->head.id) || !may_take(w, o, f))
 		return;
 	x.verb = VOLUME_MARK;
 	x.was_id = f->id;

@@ -56,6 +56,28 @@ def test_a_task_waits_for_its_data_until_a_user_gives_it_up():
             for name in files if name == "log"])
 
 
+@long
+def test_a_missing_volume_that_returns_is_not_taken_for_its_successor():
+    """The source of a move is deleted after a day, and this copy must not be."""
+    with Cluster(managers=1, workers=1) as c:
+        m, other = c.hosts
+        load(c)
+        keeper(c, "db", on=m)
+        m.swarm("service", "scale", "db=0")
+        log(m, "db", "start stop")
+        place, aside = m.root + "/volumes/db", m.root + "/aside"
+        os.rename(place, aside)
+        says(m, "missing", "volume", "ls")
+        os.makedirs(path(m, "db"))
+        says(m, "moved", "volume", "move", "db", other.name)
+        wait_for("the source is renamed", lambda: not os.path.exists(place))
+        os.rename(aside, place)
+        says(m, "former copy of epoch 1", "volume", "ls")
+        wait_for("both copies are kept", lambda: len(
+            [name for name in os.listdir(m.root + "/volumes")
+             if name.startswith("~former")]) == 2)
+
+
 def test_a_volume_has_one_writer():
     """Start-first, and a service that is created again, wait for the old task.
     A volume that has vanished is not created anew, but can be restored."""
