@@ -4,24 +4,20 @@
  * of one applied index and packs them piece by piece, while writes continue.
  * The receiver puts them together.
  *
- * The stream consists of records: one byte of kind (the object's type, or ENTRY
- * for the log entry at the snapshot's index, which comes first), four bytes of
- * length (big-endian), and the packed object or entry.
+ * The stream (core/state/records.h) begins with the log entry at the snapshot's
+ * index.
  */
 #include <string.h>
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/rand.h"
-#include "core/base/str.h"
 #include "core/node/consensus.h"
 #include "core/node/node_impl.h"
 #include "core/node/needs.h"
+#include "core/state/records.h"
 
 #define PIECE_BYTES 262144
-#define RECORD_HEAD 5
-#define RECORD_BYTES_MAX 16777216
-#define ENTRY 255    /* kind of record */
 #define ENTRY_HEAD 9 /* term and kind */
 
 /* ---- sending ------------------------------------------------------------ */
@@ -60,32 +56,13 @@ source_find(struct node *n, uint64_t to)
 }
 
 static void
-put_head(struct buf *out, int kind, size_t len)
-{
-	buf_putc(out, (char)kind);
-	for (int shift = 24; shift >= 0; shift -= 8)
-		buf_putc(out, (char)(len >> shift));
-}
-
-static void
 put_entry(struct buf *out, const struct raft_entry *e)
 {
-	put_head(out, ENTRY, ENTRY_HEAD + e->len);
+	records_put_head(out, RECORDS_ENTRY, ENTRY_HEAD + e->len);
 	for (int shift = 56; shift >= 0; shift -= 8)
 		buf_putc(out, (char)(e->term >> shift));
 	buf_putc(out, (char)e->kind);
 	buf_put(out, e->data, e->len);
-}
-
-static void
-put_object(struct buf *out, const void *object)
-{
-	struct buf packed = { 0 };
-
-	object_pack(object, &packed);
-	put_head(out, ((const struct object *)object)->type, packed.len);
-	buf_put(out, packed.p, packed.len);
-	buf_fini(&packed);
 }
 
 static void
@@ -141,7 +118,7 @@ snapshot_fill(struct node *n, struct raft_msg *m)
 	buf_drop(&s->out, (size_t)(m->offset - s->offset));
 	s->offset = m->offset;
 	while (s->out.len < PIECE_BYTES && s->next < s->object_count)
-		put_object(&s->out, s->objects[s->next++]);
+		records_put_object(&s->out, s->objects[s->next++]);
 	m->len = min_u64(s->out.len, PIECE_BYTES);
 	m->data = s->out.p;
 	m->done = s->next == s->object_count && m->len == s->out.len;
@@ -220,50 +197,21 @@ take_entry(struct snapshot_sink *k, const struct raft_piece *piece,
 	return true;
 }
 
-static bool
-take_object(struct snapshot_sink *k, int kind, const uint8_t *p, size_t len)
-{
-	enum object_type type = (enum object_type)kind;
-	const struct object *head;
-	void *object;
-	struct err e;
-
-	if (object_unpack(type, p, len, &object, &e) < 0)
-		return false;
-	head = object;
-	if (str_empty(head->id) || state_get(k->state, type, head->id)) {
-		object_unref(object);
-		return false;
-	}
-	state_load(k->state, object);
-	return true;
-}
-
 /* Unpacks all complete records. Returns false if the data is malformed. */
 static bool
 take_records(struct snapshot_sink *k, const struct raft_piece *piece)
 {
-	size_t at = 0;
+	struct bytes rest = { (const uint8_t *)k->in.p, k->in.len };
+	struct state_record r;
+	int code;
 
-	while (k->in.len - at >= RECORD_HEAD) {
-		const uint8_t *p = (const uint8_t *)k->in.p + at;
-		size_t len = (size_t)p[1] << 24 | (size_t)p[2] << 16 |
-			     (size_t)p[3] << 8 | p[4];
-		bool fine;
-
-		if (len > RECORD_BYTES_MAX)
+	while ((code = records_next(&rest, &r)) > 0)
+		if (r.kind == RECORDS_ENTRY
+			    ? !take_entry(k, piece, r.body.p, r.body.len)
+			    : !records_load(k->state, &r))
 			return false;
-		if (k->in.len - at - RECORD_HEAD < len)
-			break;
-		fine = p[0] == ENTRY
-			       ? take_entry(k, piece, p + RECORD_HEAD, len)
-			       : take_object(k, p[0], p + RECORD_HEAD, len);
-		if (!fine)
-			return false;
-		at += RECORD_HEAD + len;
-	}
-	buf_drop(&k->in, at);
-	return true;
+	buf_drop(&k->in, k->in.len - rest.len);
+	return code == 0;
 }
 
 static void
