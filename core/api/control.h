@@ -137,6 +137,9 @@ struct init_params {
 	/* as in the request */
 	const char *listen_addr, *advertise_addr, *data_path_addr;
 	bool force_new_cluster;
+	/* The SHA-256 of the uploaded backup, in hex; empty: a new cluster. */
+	const char *restore;
+	bool new_identity;
 	int64_t cert_expiry_ns;
 };
 bool control_init_read(const struct control_env *env, const struct request *r,

@@ -225,6 +225,8 @@ struct init {
 	struct cluster_spec cluster_spec;
 	bool auto_lock;
 	int availability;
+	const char *restore;
+	bool new_identity;
 };
 
 /* clang-format off */
@@ -239,7 +241,9 @@ LOCAL_TYPE(init, "InitRequest",
 	BOOL(force_new_cluster, "ForceNewCluster", 7, 0),
 	STRUCT(cluster_spec, "Spec", 8, 0, cluster_spec),
 	BOOL(auto_lock, "AutoLockManagers", 9, 0),
-	ENUM(availability, "Availability", 10, 0, node_availability));
+	ENUM(availability, "Availability", 10, 0, node_availability),
+	STRING(restore, "Restore", 11, 0),
+	BOOL(new_identity, "NewIdentity", 12, 0));
 #undef THIS
 /* clang-format on */
 
@@ -423,6 +427,8 @@ control_init_read(const struct control_env *env, const struct request *r,
 		.advertise_addr = i.advertise_addr,
 		.data_path_addr = i.data_path_addr,
 		.force_new_cluster = i.force_new_cluster,
+		.restore = i.restore,
+		.new_identity = i.new_identity,
 		.cert_expiry_ns = spec.ca.node_cert_expiry_ns,
 	};
 	return true;

@@ -534,6 +534,10 @@ struct cluster {
 	LIST_OF(struct esp_key) esp_keys;
 	uint64_t forces; /* increases when a manager continues without a quorum
 			    by force: core/node/member/force_new_cluster.c */
+	struct bytes recovery_key; /* seals backups; empty: none yet */
+	/* Not 0: it was restored then, from a backup of backup_at, and is on
+	 * hold (core/api/backup/backup.h). */
+	int64_t held_since, backup_at;
 };
 
 /* The reply to an API request that changed something, kept for a while. A

@@ -110,6 +110,9 @@ TYPE(cluster, "Cluster",
 	BYTES(unlock_key, "UnlockKey", 12, INTERNAL),
 	LIST(gossip_keys, "GossipKeys", 13, INTERNAL, gossip_key),
 	LIST(esp_keys, "EspKeys", 14, INTERNAL, esp_key),
-	U64(forces, "Forces", 15, INTERNAL));
+	U64(forces, "Forces", 15, INTERNAL),
+	BYTES(recovery_key, "RecoveryKey", 16, INTERNAL | NEWER),
+	TIME(held_since, "HeldSince", 17, INTERNAL | NEWER),
+	TIME(backup_at, "BackupAt", 18, INTERNAL | NEWER));
 #undef THIS
 /* clang-format on */

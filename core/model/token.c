@@ -12,6 +12,7 @@
 #define TOKEN_PREFIX "SWMTKN-1-"
 #define FIPS_PREFIX "SWMTKN-2-"
 #define KEY_PREFIX "SWMKEY-1-"
+_Static_assert(sizeof(RECOVERY_KEY_PREFIX) == sizeof(KEY_PREFIX), "one length");
 #define DIGITS "0123456789abcdefghijklmnopqrstuvwxyz"
 
 /* Writes the big-endian number at p in base 36 with exactly count digits and a
@@ -137,20 +138,21 @@ digit64(char c)
 	return c == '+' ? 62 : c == '/' ? 63 : -1;
 }
 
-int
-unlock_key_read(const char *s, uint8_t ret[UNLOCK_KEY_BYTES], struct err *e)
+static int
+key_read(const char *what, const char *prefix, const char *s,
+	 uint8_t ret[UNLOCK_KEY_BYTES], struct err *e)
 {
 	uint8_t key[UNLOCK_KEY_BYTES + 1];
 	uint32_t bits = 0;
 	size_t len = 0;
 	int have = 0;
 
-	if (s == NULL || !str_starts(s, KEY_PREFIX) ||
+	if (s == NULL || !str_starts(s, prefix) ||
 	    strnlen(s, UNLOCK_KEY_LEN + 1) != UNLOCK_KEY_LEN)
 		return err_set(e, -EINVAL,
-			       "invalid key string: an unlock key begins "
-			       "with " KEY_PREFIX " and is %d characters long",
-			       UNLOCK_KEY_LEN);
+			       "invalid key string: %s begins with %s and is "
+			       "%d characters long",
+			       what, prefix, UNLOCK_KEY_LEN);
 	for (const char *c = s + strlen(KEY_PREFIX); *c != '\0'; c++) {
 		int v = digit64(*c);
 
@@ -175,9 +177,9 @@ unlock_key_read(const char *s, uint8_t ret[UNLOCK_KEY_BYTES], struct err *e)
 	return 0;
 }
 
-void
-unlock_key_write(const uint8_t key[UNLOCK_KEY_BYTES],
-		 char ret[UNLOCK_KEY_LEN + 1])
+static void
+key_write(const char *prefix, const uint8_t key[UNLOCK_KEY_BYTES],
+	  char ret[UNLOCK_KEY_LEN + 1])
 {
 	static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdef"
 				     "ghijklmnopqrstuvwxyz0123456789+/";
@@ -185,7 +187,7 @@ unlock_key_write(const uint8_t key[UNLOCK_KEY_BYTES],
 	uint32_t bits = 0;
 	int have = 0;
 
-	memcpy(ret, KEY_PREFIX, at);
+	memcpy(ret, prefix, at);
 	for (size_t i = 0; i < UNLOCK_KEY_BYTES; i++) {
 		bits = bits << 8 | key[i];
 		for (have += 8; have >= 6;) {
@@ -196,4 +198,30 @@ unlock_key_write(const uint8_t key[UNLOCK_KEY_BYTES],
 	ret[at++] = digits[bits << (6 - have) & 63];
 	check(at == UNLOCK_KEY_LEN);
 	ret[at] = '\0';
+}
+
+int
+unlock_key_read(const char *s, uint8_t ret[UNLOCK_KEY_BYTES], struct err *e)
+{
+	return key_read("an unlock key", KEY_PREFIX, s, ret, e);
+}
+
+void
+unlock_key_write(const uint8_t key[UNLOCK_KEY_BYTES],
+		 char ret[UNLOCK_KEY_LEN + 1])
+{
+	key_write(KEY_PREFIX, key, ret);
+}
+
+int
+recovery_key_read(const char *s, uint8_t ret[UNLOCK_KEY_BYTES], struct err *e)
+{
+	return key_read("a recovery key", RECOVERY_KEY_PREFIX, s, ret, e);
+}
+
+void
+recovery_key_write(const uint8_t key[UNLOCK_KEY_BYTES],
+		   char ret[UNLOCK_KEY_LEN + 1])
+{
+	key_write(RECOVERY_KEY_PREFIX, key, ret);
 }

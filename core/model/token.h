@@ -36,4 +36,11 @@ int unlock_key_read(const char *s, uint8_t ret[UNLOCK_KEY_BYTES],
 void unlock_key_write(const uint8_t key[UNLOCK_KEY_BYTES],
 		      char ret[UNLOCK_KEY_LEN + 1]);
 
+/* The key of backups has the same form, with another prefix. */
+#define RECOVERY_KEY_PREFIX "SWMREC-1-"
+int recovery_key_read(const char *s, uint8_t ret[UNLOCK_KEY_BYTES],
+		      struct err *e);
+void recovery_key_write(const uint8_t key[UNLOCK_KEY_BYTES],
+			char ret[UNLOCK_KEY_LEN + 1]);
+
 #endif

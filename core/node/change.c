@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "core/api/backup/backup.h"
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/manager/ca.h"
@@ -196,8 +197,9 @@ change_deadline(const struct node *n)
 
 	if (n->controllers == NULL || n->changes.open != 0)
 		return UINT64_MAX;
-	at = min_u64(controllers_deadline(n->controllers),
-		     n->changes.ca_next_ms);
+	at = n->changes.ca_next_ms;
+	if (!hold_is_on(n->state))
+		at = min_u64(at, controllers_deadline(n->controllers));
 	if (n->changes.dirty)
 		at = 0;
 	if (state_count(n->state, OBJECT_RECEIPT) > 0)
@@ -424,7 +426,8 @@ static bool
 controllers_are_due(const struct node *n)
 {
 	return n->changes.dirty || n->changes.ca_next_ms <= n->now.mono_ms ||
-	       controllers_are_due_at(n->controllers, n->now);
+	       (!hold_is_on(n->state) &&
+		controllers_are_due_at(n->controllers, n->now));
 }
 
 /* One kind of change at a time. */
@@ -439,10 +442,10 @@ controllers_tx(struct node *n, struct tx *tx)
 		identity_self_tx(n, tx);
 	if (tx->count == 0)
 		ca_step(n->state, n->now, &n->changes.ca_next_ms, tx);
-	if (tx->count == 0)
-		controllers_step(n->controllers, n->now, tx);
-	else
+	if (tx->count > 0)
 		n->changes.dirty = true;
+	else if (!hold_is_on(n->state))
+		controllers_step(n->controllers, n->now, tx);
 }
 
 /* Task statuses come first, because the controllers react to them. */

@@ -53,6 +53,8 @@ void consensus_fini(struct node *n);
 bool snapshot_fill(struct node *n, struct raft_msg *m);
 /* Receives parts of a snapshot. The last one replaces this node's state. */
 void snapshot_take(struct node *n);
+/* Replaces the objects on the disk by those of n->state. */
+void snapshot_store(struct node *n, const struct raft_members *members);
 /* Frees snapshots that no member fetches any more. */
 void snapshot_tick(struct node *n);
 void snapshot_fini(struct node *n);

@@ -214,8 +214,8 @@ take_records(struct snapshot_sink *k, const struct raft_piece *piece)
 	return code == 0;
 }
 
-static void
-store_state(struct node *n, const struct raft_members *members)
+void
+snapshot_store(struct node *n, const struct raft_members *members)
 {
 	struct batch *b = disk_batch(n);
 	uint8_t packed[RAFT_MEMBERS_PACKED_MAX];
@@ -257,7 +257,7 @@ install(struct node *n, const struct raft_piece *piece)
 	n->state = k->state;
 	k->state = NULL;
 	n->disk.applied = piece->index;
-	store_state(n, &piece->members);
+	snapshot_store(n, &piece->members);
 	watch_reset(n);
 	alive_reset(n);
 	n->peers.listed = false;

@@ -121,6 +121,7 @@ inbox_add_trust(struct inbox *in, const struct trust_report *r)
 
 	copy->err = arena_strdup(&w->arena, r->err);
 	copy->key = copy_bytes(r->key, &w->arena);
+	copy->data = copy_bytes(r->data, &w->arena);
 	copy->csr = copy_bytes(r->csr, &w->arena);
 	copy->cert = arena_strdup(&w->arena, r->cert);
 	copy->digest = arena_strdup(&w->arena, r->digest);

@@ -143,6 +143,7 @@ struct node {
 	/* The link to the leader that workers connected to this manager were
 	 * last notified about; see tell_workers(). */
 	uint64_t notified_leader_link;
+	bool has_held_sessions; /* some began while the cluster was on hold */
 
 	struct node_host host;
 	struct node_reach reach;
@@ -350,6 +351,8 @@ void member_force_waits(struct node *n);
 /* member/init.c: swarm init */
 void init_start(struct node *n, const struct request *r);
 void init_listens(struct node *n, const struct link_report *r);
+/* For restore.c. why is NULL if no manager of the old cluster answers. */
+void init_probed(struct node *n, const char *why);
 void init_gone(struct node *n, uint64_t request_id);
 void init_fini(struct node *n);
 
@@ -494,6 +497,7 @@ uint64_t leave_deadline(const struct node *n);
 
 /* swarm_update.c */
 void swarm_update(struct node *n, const struct request *r);
+void swarm_backup(struct node *n, const struct request *r);
 void swarm_update_gone(struct node *n, uint64_t request_id);
 void swarm_update_init(struct node *n);
 void swarm_update_fini(struct node *n);

@@ -6,6 +6,7 @@
  * earlier one can only be enabled through the disk or the runner, which answer
  * with an event. If a step must run again in between, it has a second row.
  */
+#include "core/node/member/restore.h"
 #include "core/node/node_impl.h"
 
 static const struct part {
@@ -23,6 +24,7 @@ static const struct part {
 	{ "rpc", rpc_init, rpc_tick, rpc_deadline, rpc_fini },
 	{ "first", NULL, first_tick, first_deadline, first_fini },
 	{ NULL, NULL, NULL, NULL, init_fini },
+	{ "restore", NULL, restore_step, restore_deadline, restore_fini },
 	{ "join", NULL, join_tick, join_deadline, join_fini },
 	{ "rejoin", NULL, rejoin_tick, rejoin_deadline, rejoin_fini },
 	{ "identity", NULL, identity_tick, identity_deadline, NULL },

@@ -63,6 +63,7 @@ struct node_entry {
 	struct join *join;	    /* swarm join: join.c */
 	struct join_papers *papers; /* key and request of the last join */
 	struct rejoin *rejoin;	    /* join --rejoin: rejoin.c */
+	struct restore *restore;    /* init --restore: restore.h */
 	struct first *first;	    /* the daemon's --init or --join: first.c */
 };
 

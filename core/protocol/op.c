@@ -158,6 +158,20 @@ static const struct op_row rows[] = {
 	[OP_RECEIVER_TEST] = { ROUTES("POST /receivers/{id}/test"),
 		ROW(NODE, LEADER, NOTHING, REQUEST, REFUSED) },
 
+	[OP_BACKUP_KEY] = { ROUTES("GET /backups/key"),
+		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED) },
+	[OP_BACKUP_KEY_SET] = { ROUTES("POST /backups/key"),
+		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED), JSON },
+	/* No GET, which a read-only proxy would let through. */
+	[OP_BACKUP_CREATE] = { ROUTES("POST /backups/create"),
+		ROW(NODE, LEADER, NOTHING, REQUEST, REFUSED) },
+	[OP_BACKUP_UPLOAD] = { ROUTES("POST /backups/upload"),
+		ROW(NODE, ASKED, HOST, NEVER, REFUSED), JSON },
+	[OP_HOLD_INSPECT] = { ROUTES("GET /swarm/hold"),
+		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED) },
+	[OP_HOLD_END] = { ROUTES("DELETE /swarm/hold"),
+		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED) },
+
 	[OP_SECRET_LIST] = { ROUTES("GET /secrets"),
 		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED) },
 	[OP_CONFIG_LIST] = { ROUTES("GET /configs"),

@@ -147,6 +147,13 @@ enum op {
 	OP_RECEIVER_ADD = 122,
 	OP_RECEIVER_REMOVE = 123,
 	OP_RECEIVER_TEST = 124,
+	/* core/api/backup */
+	OP_BACKUP_KEY = 125,
+	OP_BACKUP_KEY_SET = 126,
+	OP_BACKUP_CREATE = 127,
+	OP_BACKUP_UPLOAD = 128,
+	OP_HOLD_INSPECT = 129,
+	OP_HOLD_END = 130,
 	OP_END /* one more than the last operation */
 };
 

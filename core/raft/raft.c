@@ -137,6 +137,27 @@ raft_bootstrap(struct raft *r, const void *data, size_t len, uint64_t now_ms)
 }
 
 void
+raft_bootstrap_at(struct raft *r, uint64_t index, uint64_t term,
+		  uint64_t now_ms)
+{
+	uint8_t packed[RAFT_MEMBERS_PACKED_MAX];
+	const struct raft_entry at = { .index = index,
+				       .term = term,
+				       .kind = RAFT_CONFIG,
+				       .data = packed,
+				       .len = raft_members_pack(&r->members,
+								packed) };
+
+	check(r->log.count == 0 && r->hard.term == 0);
+	check(r->members.count == 1 && r->members.id[0] == r->id);
+	raft_restart_log(r, &at);
+	raft_set_hard(r, term, 0);
+	raft_use_members(r);
+	r->commit = r->snapshot_index = index;
+	campaign_now(r, now_ms);
+}
+
+void
 raft_force_alone(struct raft *r, uint64_t now_ms)
 {
 	struct raft_members alone = { .id = { r->id }, .count = 1 };

@@ -169,6 +169,10 @@ void raft_free(struct raft *r); /* r may be NULL */
  */
 void raft_bootstrap(struct raft *r, const void *data, size_t len,
 		    uint64_t now_ms);
+/* The same for a state that exists already, as if it had come as a snapshot at
+ * this index and term. The caller stores the state with the next write. */
+void raft_bootstrap_at(struct raft *r, uint64_t index, uint64_t term,
+		       uint64_t now_ms);
 
 /*
  * Continues alone after the majority was lost, with all that the log holds.

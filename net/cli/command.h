@@ -324,6 +324,11 @@ int cmd_join_token(struct cli *cli, const struct parsed *p);
 int cmd_unlock(struct cli *cli, const struct parsed *p);
 int cmd_unlock_key(struct cli *cli, const struct parsed *p);
 int cmd_ca(struct cli *cli, const struct parsed *p);
+/* cmd_backup.c */
+int cmd_backup_key(struct cli *cli, const struct parsed *p);
+int cmd_backup_create(struct cli *cli, const struct parsed *p);
+int cmd_backup_verify(struct cli *cli, const struct parsed *p);
+int cmd_backup_show(struct cli *cli, const struct parsed *p);
 /* cmd_login.c */
 int cmd_login(struct cli *cli, const struct parsed *p);
 int cmd_logout(struct cli *cli, const struct parsed *p);

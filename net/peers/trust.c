@@ -13,6 +13,7 @@
 #include "core/base/check.h"
 #include "core/base/list.h"
 #include "core/base/mem.h"
+#include "net/tls/backup_file.h"
 #include "net/tls/cert.h"
 #include "exec/os/clock.h"
 #include "exec/os/random.h"
@@ -58,6 +59,7 @@ queued_new(const struct trust_order *o)
 	arena_init(&q->arena);
 	q->order = *o;
 	q->order.key = keep_bytes(q, o->key.p, o->key.len);
+	q->order.data = keep_bytes(q, o->data.p, o->data.len);
 	q->order.csr = keep_bytes(q, o->csr.p, o->csr.len);
 	q->order.cert = arena_strdup(&q->arena, o->cert);
 	q->order.chain = arena_strdup(&q->arena, o->chain);
@@ -72,14 +74,11 @@ queued_new(const struct trust_order *o)
 static void
 queued_free(struct queued *q)
 {
-	if (q->order.key.len > 0)
-		explicit_bzero((void *)(uintptr_t)q->order.key.p,
-			       q->order.key.len);
 	if (q->key.p != NULL)
 		explicit_bzero(q->key.p, q->key.cap);
 	explicit_bzero(q->report.random, sizeof(q->report.random));
 	buf_fini(&q->key);
-	arena_fini(&q->arena);
+	arena_wipe(&q->arena);
 	mem_free(q);
 }
 
@@ -240,6 +239,15 @@ look_at(struct queued *q)
 }
 
 static int
+seal(struct queued *q)
+{
+	check(q->order.key.len == SEAL_KEY_LEN);
+	q->report.data =
+		backup_file_seal(q->order.key.p, q->order.data, &q->arena);
+	return 0;
+}
+
+static int
 carry_out(struct queued *q)
 {
 	switch (q->order.verb) {
@@ -253,6 +261,8 @@ carry_out(struct queued *q)
 		return cross_sign(q);
 	case TRUST_INSPECT:
 		return look_at(q);
+	case TRUST_SEAL:
+		return seal(q);
 	case TRUST_USE:
 	case TRUST_FORGET:
 	case TRUST_LOCK:
@@ -375,7 +385,7 @@ trust_order(struct trust *t, const struct trust_order *o)
 {
 	struct queued *q = queued_new(o);
 
-	check(o->verb >= TRUST_MAKE_ROOT && o->verb <= TRUST_INSPECT);
+	check(o->verb >= TRUST_MAKE_ROOT && o->verb <= TRUST_SEAL);
 	if (!t->running)
 		start_thread(t);
 	pthread_mutex_lock(&t->mutex);

@@ -394,6 +394,10 @@ answer(struct host *h, const struct trust_order *o)
 		cross_sign(p, o);
 	else if (o->verb == TRUST_INSPECT)
 		look_at(p, o);
+	else if (o->verb == TRUST_SEAL)
+		p->r.data = (struct bytes){ arena_dup(&p->arena, o->data.p,
+						      o->data.len),
+					    o->data.len };
 	else if (o->secret.len == sizeof(p->lock)) {
 		memcpy(p->lock, o->secret.p, sizeof(p->lock));
 		p->lock_len = sizeof(p->lock);
@@ -452,6 +456,7 @@ trust_take_order(struct host *h, const struct trust_order *o)
 	case TRUST_SIGN:
 	case TRUST_CROSS_SIGN:
 	case TRUST_INSPECT:
+	case TRUST_SEAL:
 	case TRUST_LOCK:
 		answer(h, o);
 		return;

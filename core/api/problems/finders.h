@@ -22,7 +22,7 @@ typedef bool find_fn(const struct search *s, const void *object,
 		     struct problem *ret);
 
 /* hosts.c */
-find_fn find_no_leader, find_majority_at_risk, find_host_down;
+find_fn find_no_leader, find_on_hold, find_majority_at_risk, find_host_down;
 find_fn find_disk_full, find_disk_nearly_full;
 /* replicas.c */
 find_fn find_too_few_replicas, find_job_failed, find_update_stuck;

@@ -1,4 +1,5 @@
 /* hosts.c - problems of hosts, their disks, and the managers' majority. */
+#include "core/api/backup/backup.h"
 #include "core/api/problems/finders.h"
 #include "core/base/str.h"
 #include "core/manager/node_grace.h"
@@ -191,4 +192,14 @@ find_disk_nearly_full(const struct search *s, const void *object,
 		      struct problem *ret)
 {
 	return find_disk(s, object, DISK_NEARLY_FULL, ret);
+}
+
+bool
+find_on_hold(const struct search *s, const void *object, struct problem *ret)
+{
+	ret->since = ((const struct cluster *)object)->held_since;
+	ret->cause =
+		"it was restored from a backup, and starts or stops no task";
+	ret->remedy = "join the hosts, then: " HOLD_REMEDY;
+	return hold_is_on(s->env->state);
 }

@@ -32,6 +32,7 @@ static const struct finder {
 	find_fn *find;
 } finders[] = {
 	{ "no-leader", OBJECT_CLUSTER, find_no_leader },
+	{ "on-hold", OBJECT_CLUSTER, find_on_hold },
 	{ "majority-at-risk", OBJECT_CLUSTER, find_majority_at_risk },
 	{ "data-emptied", OBJECT_VOLUME, find_data_emptied },
 	{ "data-missing", OBJECT_VOLUME, find_data_missing },

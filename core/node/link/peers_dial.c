@@ -7,6 +7,7 @@
 #include "core/base/rand.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/node/member/restore.h"
 #include "core/node/node_impl.h"
 
 #define DIAL_FIRST_MS 50
@@ -245,6 +246,7 @@ peers_link_up(struct node *n, struct peer_link *l)
 		dial_ended(n, l->id, true, false);
 	if (l->use == USE_JOIN)
 		join_link_up(n, l);
+	restore_link_up(n, l);
 	if (l->use == USE_REJOIN)
 		rejoin_link_up(n, l);
 }

@@ -236,7 +236,8 @@ LOCAL_TYPE(settings_body, "Settings",
 	U64(data_path_port, "DataPathPort", 11, 0),
 	LIST(esp_keys, "ESPKeys", 12, 0, esp_key),
 	U64(forces, "Forces", 13, 0),
-	PTR(registries, "Registries", 14, 0, registry_hosts));
+	PTR(registries, "Registries", 14, 0, registry_hosts),
+	BOOL(on_hold, "OnHold", 15, 0));
 #undef THIS
 
 #define THIS struct packed_task

@@ -242,6 +242,7 @@ struct settings_body {
 	uint64_t forces; /* see force_new_cluster.c */
 	/* NULL: as before. */
 	struct registry_hosts *registries;
+	bool on_hold; /* no assignments follow: the node goes on alone */
 };
 struct packed_task {
 	struct bytes object;	   /* object_pack() */

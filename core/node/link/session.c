@@ -230,7 +230,8 @@ take_settings(struct node *n, const struct settings_body *b)
 		take_registries(s, b->registries);
 	identity_settings(n, b);
 	alive_settings(n, b);
-	set_view(n, b);
+	if (!b->on_hold)
+		set_view(n, b);
 }
 
 static void
@@ -247,7 +248,7 @@ open_session(struct node *n, struct session *s, const struct settings_body *b)
 	force_new_cluster_heard(n, b->forces);
 	member_accepted(n, b->forces);
 	take_settings(n, b);
-	agent_alone(n->agent, false, n->now);
+	agent_alone(n->agent, b->on_hold, n->now);
 	work_drain(n);
 	agent_report_all(n->agent, n->now);
 	work_drain(n);

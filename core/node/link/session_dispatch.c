@@ -5,6 +5,7 @@
  */
 #include <errno.h>
 
+#include "core/api/backup/backup.h"
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
@@ -158,7 +159,7 @@ dispatch_image_gc(struct node *n, const char *node_id, uint64_t disk_used,
 	unsigned goal = 0;
 	struct buf keys = { 0 };
 
-	if (n->controllers != NULL)
+	if (n->controllers != NULL && !hold_is_on(n->state))
 		goal = image_gc_goal(node_state(n), disk_used);
 	if (goal == 0)
 		return false;
@@ -319,9 +320,11 @@ send_settings(struct node *n, const struct route *to,
 		.renew = s->node->renew,
 		.spec = s->node->spec,
 		.forces = force_new_cluster_known(n),
+		.on_hold = hold_is_on(n->state),
 	};
 	struct registry_hosts registries;
 
+	n->has_held_sessions |= b.on_hold;
 	if (s->registries) {
 		registries = pull_auth_hosts(n->state, &n->step.arena);
 		b.registries = &registries;
@@ -459,7 +462,8 @@ send_out(struct node *n, const struct dispatcher_out *o)
 		send_settings(n, &to, o);
 		return;
 	case DISPATCH_ASSIGN:
-		send_assign(n, &to, o);
+		if (!hold_is_on(n->state))
+			send_assign(n, &to, o);
 		return;
 	case DISPATCH_HEARTBEAT:
 		send_heartbeat(n, &to, o);
@@ -560,6 +564,22 @@ send_volume_orders(struct node *n)
 	}
 }
 
+/* Their nodes got no assignments. A new session brings all of them. */
+static void
+end_held_sessions(struct node *n)
+{
+	struct object_span all = state_all(n->state, OBJECT_NODE);
+	struct route to;
+
+	for (size_t i = 0; n->has_held_sessions && i < all.count; i++)
+		if (dispatch_route(n, ((const struct object *)all.v[i])->id,
+				   &to))
+			rpc_send(n, &to,
+				 &(struct message){
+					 .kind = MESSAGE_SESSION_LOST });
+	n->has_held_sessions = false;
+}
+
 void
 dispatch_step(struct node *n)
 {
@@ -569,7 +589,10 @@ dispatch_step(struct node *n)
 	if (n->dispatcher == NULL)
 		return;
 	dispatcher_tick(n->dispatcher, n->now);
-	send_volume_orders(n);
+	if (!hold_is_on(n->state)) {
+		end_held_sessions(n);
+		send_volume_orders(n);
+	}
 	while (dispatcher_next(n->dispatcher, n->now, &o))
 		send_out(n, &o);
 	work_drain(n);

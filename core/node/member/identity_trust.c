@@ -36,6 +36,7 @@ order(struct node *n, const struct trust_order *o, uint64_t id)
 	copy->id = id;
 	copy->key = copy_bytes(a, &o->key);
 	copy->csr = copy_bytes(a, &o->csr);
+	copy->data = copy_bytes(a, &o->data);
 	copy->secret = copy_bytes(a, &o->secret);
 	copy->cert = arena_strdup(a, o->cert);
 	copy->chain = arena_strdup(a, o->chain);

@@ -32,6 +32,8 @@ enum trust_verb {
 	 * the DER form of key if one is given in any format. Fails with -EINVAL
 	 * if cert is not a root, or key does not belong to it. */
 	TRUST_INSPECT,
+	/* Seal data with key, as the file of a backup. Returns data. */
+	TRUST_SEAL,
 	/* Use this certificate, key and set of trusted roots from now on. Not
 	 * reported. */
 	TRUST_USE,
@@ -57,6 +59,7 @@ struct trust_order {
 	/* SIGN: validity from now. One hour is added before and after, so that
 	 * clocks may differ. */
 	int64_t expiry_ns;
+	struct bytes data; /* SEAL */
 	/* USE */
 	const char *own_chain;
 	const char *roots; /* all trusted roots, concatenated */
@@ -69,7 +72,7 @@ struct trust_report {
 	uint64_t id;
 	enum trust_verb verb;
 	const char *err; /* NULL: success */
-	struct bytes key, csr;
+	struct bytes key, csr, data;
 	const char *cert;
 	/* MAKE_ROOT, INSPECT: digest of the root, 50 digits. */
 	const char *digest;

@@ -3,6 +3,8 @@
  * by it, and opens the port. Then one batch stores the identity, the log's
  * first entries and the initial objects. So a crash leaves either a complete
  * cluster or none, and an earlier failure leaves nothing.
+ *
+ * A restore takes the root and the objects from its backup instead.
  */
 #include <string.h>
 
@@ -12,6 +14,7 @@
 #include "core/base/str.h"
 #include "core/manager/ca.h"
 #include "core/node/member/identity_addr.h"
+#include "core/node/member/restore.h"
 #include "core/node/node_impl.h"
 
 struct begin {
@@ -21,7 +24,9 @@ struct begin {
 	struct addr addr;
 	struct cluster_start start;
 	struct certificate certificate;
-	struct bytes csr;
+	struct backup backup; /* without a state: a new cluster */
+	struct ca_signer signer;
+	const char *roots;
 	uint64_t order; /* in progress; 0: none */
 	bool listens;	/* the port was requested */
 };
@@ -32,6 +37,7 @@ begin_free(struct node *n)
 	struct begin *b = n->entry.begin;
 
 	trust_forget(n, b->order);
+	backup_fini(&b->backup);
 	arena_wipe(&b->arena);
 	mem_wipe(b, sizeof(*b));
 	mem_free(b);
@@ -43,12 +49,17 @@ static void
 give_up(struct node *n, const char *why)
 {
 	uint64_t id = n->entry.begin->request.id;
+	bool restores = !str_empty(n->entry.begin->params.restore);
 
 	begin_free(n);
 	n->phase = NODE_OUTSIDE;
 	if (n->identity != NULL)
 		identity_forget(n);
-	effect_error(n, id, 500, "the cluster could not be created: %s", why);
+	n->node_id[0] = n->cluster_id[0] = '\0';
+	effect_error(n, id, 500, "%s: %s",
+		     restores ? "nothing was restored"
+			      : "the cluster could not be created",
+		     why);
 }
 
 /* ---- creation of the cluster -------------------------------------------- */
@@ -66,34 +77,31 @@ store_identity(struct node *n)
 }
 
 static void
-start_raft(struct node *n, struct tx *tx)
+become_manager(struct node *n, struct state *state)
 {
 	struct raft_start config = { .id = n->raft_id,
-				     .seed = rand_next(&n->rand_state),
 				     .election_ms = n->member.election_ms,
 				     .heartbeat_ms = n->member.heartbeat_ms,
 				     .members = { .id = { n->raft_id },
 						  .count = 1 } };
-	struct buf packed = { 0 };
 
-	tx->wall_ns = n->now.wall_ns;
-	tx_pack(tx, &packed);
+	n->phase = NODE_MANAGER;
+	n->state = state;
+	work_start(n);
+	store_identity(n);
+	config.seed = rand_next(&n->rand_state);
 	n->raft = raft_new(&config, n->now.mono_ms);
-	raft_bootstrap(n->raft, packed.p, packed.len, n->now.mono_ms);
-	mem_wipe(packed.p, packed.len);
-	buf_fini(&packed);
 }
 
 static void
 start_cluster(struct node *n, struct control_reply *reply)
 {
 	struct proposal *p = proposal_new(PROPOSAL_REQUEST);
+	owned(buf_fini) struct buf packed = { .secret = true };
 
-	n->phase = NODE_MANAGER;
-	n->state = state_new(rand_next(&n->rand_state));
-	work_start(n);
-	store_identity(n);
-	start_raft(n, &reply->tx);
+	become_manager(n, state_new(rand_next(&n->rand_state)));
+	tx_pack(&reply->tx, &packed);
+	raft_bootstrap(n->raft, packed.p, packed.len, n->now.mono_ms);
 	p->request_id = n->entry.begin->request.id;
 	p->status = reply->status;
 	p->body = reply->body;
@@ -104,6 +112,30 @@ start_cluster(struct node *n, struct control_reply *reply)
 	n->changes.count++;
 }
 
+/* The client is answered as after a forced cluster. */
+static int
+start_restored(struct node *n, const struct tx *fresh, struct err *e)
+{
+	struct begin *b = n->entry.begin;
+	const struct backup_head *at = &b->backup.head;
+	int r = backup_revive(&b->backup, fresh,
+			      b->params.new_identity ? BACKUP_REHEARSAL
+						     : BACKUP_SAME_CLUSTER,
+			      e);
+
+	if (r < 0)
+		return r;
+	become_manager(n, b->backup.state);
+	b->backup.state = NULL;
+	raft_bootstrap_at(n->raft, at->index, at->term, n->now.mono_ms);
+	n->disk.applied = at->index;
+	snapshot_store(n, raft_members(n->raft));
+	n->force.asked = true;
+	n->force.request_id = b->request.id;
+	n->force.seq = n->disk.seq;
+	return 0;
+}
+
 static void
 finish(struct node *n)
 {
@@ -111,6 +143,8 @@ finish(struct node *n)
 	struct control_env env = request_env(n);
 	struct control_reply reply = { 0 };
 	struct peer_addr self = { n->node_id, b->addr.advertise };
+	struct err e;
+	int r = 0;
 
 	n->raft_id = rand_next(&n->rand_state) | 1;
 	b->start.raft_id = n->raft_id;
@@ -121,9 +155,16 @@ finish(struct node *n)
 	control_init(&env, &b->request, &b->start, &reply);
 	check(reply.propose); /* the request was checked at the start */
 	identity_take_managers(n, &self, 1);
-	start_cluster(n, &reply);
+	reply.tx.wall_ns = n->now.wall_ns;
+	if (b->backup.state != NULL)
+		r = start_restored(n, &reply.tx, &e);
+	else
+		start_cluster(n, &reply);
 	control_reply_fini(&reply);
-	begin_free(n);
+	if (r < 0)
+		give_up(n, e.msg);
+	else
+		begin_free(n);
 }
 
 void
@@ -165,7 +206,7 @@ on_signed(struct node *n, void *ctx, const struct trust_report *r)
 	}
 	memcpy(b->start.unlock_key, r->random, CLUSTER_KEY_BYTES);
 	c->chain = r->cert;
-	c->roots = b->start.root.cert;
+	c->roots = b->roots;
 	c->manager = true;
 	c->not_before = r->not_before;
 	c->not_after = r->not_after;
@@ -192,14 +233,22 @@ on_key(struct node *n, void *ctx, const struct trust_report *r)
 	b->order = trust_ask(
 		n,
 		&(struct trust_order){ .verb = TRUST_SIGN,
-				       .key = b->start.root.key,
-				       .cert = b->start.root.cert,
+				       .key = b->signer.key,
+				       .cert = b->signer.cert,
+				       .chain = b->signer.chain,
 				       .csr = r->csr,
 				       .node_id = n->node_id,
 				       .cluster_id = n->cluster_id,
 				       .manager = true,
 				       .expiry_ns = b->params.cert_expiry_ns },
 		on_signed, b);
+}
+
+static void
+make_key(struct node *n, struct begin *b)
+{
+	b->order = trust_ask(n, &(struct trust_order){ .verb = TRUST_MAKE_KEY },
+			     on_key, b);
 }
 
 static void
@@ -220,8 +269,26 @@ on_root(struct node *n, void *ctx, const struct trust_report *r)
 	root->digest = arena_strdup(&b->arena, r->digest);
 	root->subject = keep(&b->arena, &r->issuer_subject);
 	root->public_key = keep(&b->arena, &r->issuer_public_key);
-	b->order = trust_ask(n, &(struct trust_order){ .verb = TRUST_MAKE_KEY },
-			     on_key, b);
+	b->signer = (struct ca_signer){ root->key, root->cert, NULL };
+	b->roots = root->cert;
+	make_key(n, b);
+}
+
+void
+init_probed(struct node *n, const char *why)
+{
+	struct begin *b = n->entry.begin;
+	const struct cluster *c = state_cluster(b->backup.state);
+
+	if (why != NULL || b->request.id == 0) {
+		give_up(n, str_or(why, "the client is gone"));
+		return;
+	}
+	b->start.root = c->root;
+	b->signer = ca_signer(c);
+	b->roots = ca_roots(c, &b->arena);
+	b->params.cert_expiry_ns = ca_expiry_ns(c);
+	make_key(n, b);
 }
 
 /* ---- requests ----------------------------------------------------------- */
@@ -237,6 +304,12 @@ start(struct node *n, struct begin *b)
 	b->start.cluster_id = n->cluster_id;
 	b->start.addr = b->addr.host;
 	b->start.manager_addr = b->addr.advertise;
+	if (b->backup.state != NULL && !b->params.new_identity) {
+		memcpy(n->cluster_id, state_cluster(b->backup.state)->head.id,
+		       ID_LEN);
+		restore_probe(n, b->backup.state);
+		return;
+	}
 	b->order =
 		trust_ask(n, &(struct trust_order){ .verb = TRUST_MAKE_ROOT },
 			  on_root, b);
@@ -275,7 +348,9 @@ init_start(struct node *n, const struct request *r)
 	request_copy(r, &b->arena, &b->request);
 	if (control_init_read(&env, &b->request, &b->arena, &b->params,
 			      &reply) &&
-	    choose_addr(n, b, &e) < 0)
+	    (choose_addr(n, b, &e) < 0 ||
+	     (!str_empty(b->params.restore) &&
+	      restore_take(n, b->params.restore, &b->backup, &e) < 0)))
 		control_error(&reply, 400, "%s", e.msg);
 	if (reply.status == 0) {
 		start(n, b);

@@ -6,6 +6,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/api/receipt.h"
+#include "core/node/member/restore.h"
 #include "core/node/node_impl.h"
 #include "core/protocol/socket_scope.h"
 
@@ -331,6 +332,7 @@ request_control(struct node *n, const struct request *r,
 	if (op_row(r->op)->sees_managers && n->controllers != NULL)
 		view_members(n, &env);
 	control_request(&env, r, ret);
+	hold_check(n->state, ret);
 }
 
 static void
@@ -439,6 +441,8 @@ enter(struct node *n, const struct request *r)
 		effect_error(n, r->id, 503, ALREADY_MEMBER);
 	else if (r->op == OP_SWARM_INIT)
 		init_start(n, r);
+	else if (r->op == OP_BACKUP_UPLOAD)
+		restore_upload(n, r);
 	else
 		join_start(n, r);
 }
@@ -455,6 +459,8 @@ static void (*const handlers[OP_END])(struct node *n,
 	[OP_EVENTS] = watch_events,
 	[OP_SWARM_INIT] = enter,
 	[OP_SWARM_JOIN] = enter,
+	[OP_BACKUP_UPLOAD] = enter,
+	[OP_BACKUP_CREATE] = swarm_backup,
 	[OP_SWARM_LEAVE] = member_leave,
 	[OP_SWARM_UPDATE] = swarm_update,
 	[OP_SWARM_UNLOCK] = refuse_unlock,

@@ -1,11 +1,12 @@
 /*
- * swarm_update.c - `swarm update` and key rotation. Before such a
- * request can be decided, it may need random bytes, a new root certificate, or
- * a check and a cross-signature of a root certificate that the user provides.
- * core/api/ca.c decides what changes.
+ * swarm_update.c - requests that wait for cryptography: `swarm update`, key
+ * rotation and backups. Before an update can be decided, it may need random
+ * bytes, a new root certificate, or a check and a cross-signature of a root
+ * certificate that the user provides. core/api/ca.c decides what changes.
  */
 #include <string.h>
 
+#include "core/api/backup/backup.h"
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
@@ -23,6 +24,7 @@ struct swarm_update {
 	struct control_secrets secrets;
 	struct root_ca root;
 	uint64_t order;
+	uint64_t term; /* in which a backup was packed */
 };
 
 static void
@@ -162,25 +164,36 @@ start(struct node *n, struct swarm_update *u)
 	u->order = trust_ask(n, &o, on_made, u);
 }
 
-void
-swarm_update(struct node *n, const struct request *r)
+/* Returns NULL after a refusal. */
+static struct swarm_update *
+update_new(struct node *n, const struct request *r)
 {
-	struct control_env env = request_env(n);
-	struct control_reply reply = { 0 };
 	struct swarm_update *u;
 
 	if (n->swarm_updates.count >= UPDATES_MAX) {
 		effect_error(n, r->id, 503,
-			     "%d updates of the cluster are at work already: "
-			     "try again later",
+			     "%d updates or backups of the cluster are at work "
+			     "already: try again later",
 			     UPDATES_MAX);
-		return;
+		return NULL;
 	}
 	u = mem_new(sizeof(*u));
 	arena_init(&u->arena);
 	list_append(&n->swarm_updates.list, &u->link);
 	n->swarm_updates.count++;
 	request_copy(r, &u->arena, &u->request);
+	return u;
+}
+
+void
+swarm_update(struct node *n, const struct request *r)
+{
+	struct control_env env = request_env(n);
+	struct control_reply reply = { 0 };
+	struct swarm_update *u = update_new(n, r);
+
+	if (u == NULL)
+		return;
 	if (control_update_read(&env, &u->request, &u->arena, &u->params,
 				&reply)) {
 		start(n, u);
@@ -189,6 +202,58 @@ swarm_update(struct node *n, const struct request *r)
 		update_free(n, u);
 	}
 	control_reply_fini(&reply);
+}
+
+/* The reply waits until the majority has confirmed this leader, so a backup
+ * has all changes that were acknowledged before the request. */
+static void
+on_sealed(struct node *n, void *ctx, const struct trust_report *r)
+{
+	owned(buf_fini) struct buf body = { 0 };
+	struct swarm_update *u = ctx;
+
+	u->order = 0;
+	if (!is_still_leader(n, u))
+		return;
+	if (r->err != NULL || u->term != raft_term(n->raft)) {
+		refuse(n, u, 503,
+		       str_or(r->err, "the leader changed during the backup: "
+				      "try again"));
+		return;
+	}
+	model_json_write(&backup_data_type,
+			 &(struct backup_data){ .data = r->data }, &body);
+	if (u->request.id != 0)
+		consensus_reply(n, &u->request, 200, &body);
+	update_free(n, u);
+}
+
+void
+swarm_backup(struct node *n, const struct request *r)
+{
+	const struct backup_head head = { n->now.wall_ns, n->host.version,
+					  n->disk.needs, n->disk.applied,
+					  raft_term(n->raft) };
+	struct trust_order o = { .verb = TRUST_SEAL,
+				 .key = state_cluster(n->state)->recovery_key };
+	owned(buf_fini) struct buf content = { .secret = true };
+	struct swarm_update *u = update_new(n, r);
+	struct err e;
+
+	if (u == NULL)
+		return;
+	if (o.key.len != CLUSTER_KEY_BYTES) {
+		refuse(n, u, 409,
+		       "backups need a recovery key: run \"swarm backup key\", "
+		       "and keep the key outside the cluster");
+	} else if (backup_pack(&head, n->state, &content, &e) < 0) {
+		refuse(n, u, 500, e.msg);
+	} else {
+		o.data = (struct bytes){ (const uint8_t *)content.p,
+					 content.len };
+		u->term = head.term;
+		u->order = trust_ask(n, &o, on_sealed, u);
+	}
 }
 
 void

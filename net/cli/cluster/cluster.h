@@ -14,6 +14,9 @@
 
 /* ---- requests -------------------------------------------------------- */
 
+/* Sends a POST. Starts a daemon first if none is running. */
+int cluster_ask_started(struct cli *cli, const char *path, const char *body,
+			struct buf *answer, struct err *e);
 /* Changes a cluster's spec according to the given flags of init and update. */
 void cluster_edit(const struct parsed *p, json_t *spec);
 /*

@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "core/base/str.h"
+#include "net/cli/cluster/backup.h"
 #include "net/cli/cluster/cluster.h"
 #include "net/cli/tree.h"
 
@@ -34,8 +35,8 @@ read_pools(const struct parsed *p, struct arena *a)
 }
 
 static int
-init_body(const struct parsed *p, struct arena *a, const char **ret,
-	  struct err *e)
+init_body(const struct parsed *p, const char *backup, struct arena *a,
+	  const char **ret, struct err *e)
 {
 	struct join_options options;
 	int r = read_options(p, &options, e);
@@ -54,14 +55,18 @@ init_body(const struct parsed *p, struct arena *a, const char **ret,
 	tree_set(t, "SubnetSize",
 		 json_integer((json_int_t)flag_u64(
 			 p, "default-addr-pool-mask-length")));
+	if (backup != NULL) {
+		tree_set(t, "Restore", json_string(backup));
+		tree_set(t, "NewIdentity",
+			 json_boolean(flag_bool(p, "new-identity")));
+	}
 	*ret = cluster_dump(t, a);
 	return 0;
 }
 
-/* Starts a daemon if none is running, then repeats the request. */
-static int
-ask_started(struct cli *cli, const char *path, const char *body,
-	    struct buf *answer, struct err *e)
+int
+cluster_ask_started(struct cli *cli, const char *path, const char *body,
+		    struct buf *answer, struct err *e)
 {
 	int rc = cli_ask(cli, "POST", path, body, answer, e);
 
@@ -130,7 +135,7 @@ tell_how_to_join(struct cli *cli, const struct parsed *p, const char *id)
 		fputs("To add a manager to this swarm, run 'swarm join-token "
 		      "manager' and follow the instructions.\n",
 		      cli->out);
-	if (rc == 0 && flag_bool(p, "autolock"))
+	if (rc == 0 && (flag_bool(p, "autolock") || flag_given(p, "restore")))
 		rc = cluster_get_unlock_key(cli, &key, &e);
 	if (rc != 0)
 		return cli_fail_err(cli, &e);
@@ -138,7 +143,7 @@ tell_how_to_join(struct cli *cli, const struct parsed *p, const char *id)
 	if (cli_get(cli, "/info", &info, &e) == 0)
 		warn_of_trouble(cli, info);
 	json_decref(info);
-	return CLI_OK;
+	return flag_given(p, "restore") ? backup_tell_hold(cli, p, id) : CLI_OK;
 }
 
 int
@@ -147,14 +152,16 @@ cmd_init(struct cli *cli, const struct parsed *p)
 	struct arena *a = &cli->arena;
 	struct buf answer = { 0 };
 	struct err e = { 0 };
-	const char *body, *id = NULL;
+	const char *body, *backup, *id = NULL;
 	json_t *tree;
-	int rc = init_body(p, a, &body, &e);
+	int rc = backup_upload(cli, p, &backup, &e);
 
+	if (rc == 0)
+		rc = init_body(p, backup, a, &body, &e);
 	if (rc != 0)
 		return cli_fail_err(cli, &e);
-	rc = ask_started(cli, with_docker(cli, p, "/swarm/init"), body, &answer,
-			 &e);
+	rc = cluster_ask_started(cli, with_docker(cli, p, "/swarm/init"), body,
+				 &answer, &e);
 	if (rc == 0) {
 		tree = json_loadb(answer.len ? answer.p : "", answer.len,
 				  JSON_DECODE_ANY, NULL);
@@ -241,8 +248,9 @@ cmd_join(struct cli *cli, const struct parsed *p)
 		return rejoin(cli, p);
 	rc = join_body(cli, p, &body, &e);
 	if (rc == 0)
-		rc = ask_started(cli, with_docker(cli, p, "/swarm/join"), body,
-				 &answer, &e);
+		rc = cluster_ask_started(cli,
+					 with_docker(cli, p, "/swarm/join"),
+					 body, &answer, &e);
 	buf_fini(&answer);
 	if (rc == 0)
 		rc = get_tested_info(cli, &info, &e);
@@ -329,6 +337,8 @@ cmd_update(struct cli *cli, const struct parsed *p)
 		help_print(cli->out, p->command, cli->width);
 		return CLI_OK;
 	}
+	if (flag_bool(p, "resume") || flag_bool(p, "dry-run"))
+		return backup_resume(cli, p);
 	rc = cli_get(cli, "/swarm", &swarm, &e);
 	if (rc == 0) {
 		newly = !tree_bool(swarm, autolock);

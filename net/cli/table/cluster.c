@@ -79,6 +79,17 @@ static const struct flag init_flags[] = {
 	FLAG("force-new-cluster", 0, FLAG_BOOL,
 	     "After the majority of managers is lost: continue as the only "
 	     "manager, with the state stored here"),
+	TYPED("restore", 0, FLAG_STRING, "file",
+	      "After all managers are lost: bring back the cluster of this "
+	      "backup, on hold",
+	      NULL),
+	TYPED("key-file", 0, FLAG_STRING, "file",
+	      "With --restore: file with the recovery key, or - for standard "
+	      "input",
+	      NULL),
+	FLAG("new-identity", 0, FLAG_BOOL,
+	     "With --restore: make a copy for a rehearsal, which no old node "
+	     "accepts"),
 };
 
 static const struct flag join_flags[] = {
@@ -103,7 +114,13 @@ static const struct flag leave_flags[] = {
 	     "service"),
 };
 
-static const struct flag update_flags[] = { SETTING_FLAGS };
+static const struct flag update_flags[] = {
+	SETTING_FLAGS,
+	FLAG("resume", 0, FLAG_BOOL,
+	     "End the hold of a restored cluster, after showing what will "
+	     "happen"),
+	FLAG("dry-run", 0, FLAG_BOOL, "With --resume: only show it"),
+};
 
 static const struct flag daemon_flags[] = {
 	PRESET("root", 0, FLAG_STRING, "/var/lib/swarm",

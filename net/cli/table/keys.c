@@ -1,4 +1,5 @@
-/* keys.c - the commands for the cluster's root certificate and unlock key. */
+/* keys.c - the commands for the cluster's root certificate, unlock key and
+ * backups. */
 #include "net/cli/table/rows.h"
 
 static const struct flag ca_flags[] = {
@@ -24,7 +25,52 @@ static const struct flag unlock_key_flags[] = {
 	     "old one"),
 };
 
+#define KEY_FILE                                                               \
+	TYPED("key-file", 0, FLAG_STRING, "file",                              \
+	      "File with the recovery key, or - (default the cluster's key)",  \
+	      NULL)
+
+static const struct flag backup_create_flags[] = {
+	FLAG("output", 'o', FLAG_STRING,
+	     "File to write (default standard output)"),
+	FLAG("quiet", 'q', FLAG_BOOL, "Print nothing but errors"),
+};
+
+static const struct flag backup_key_flags[] = {
+	FLAG("quiet", 'q', FLAG_BOOL, "Print only the key"),
+	FLAG("rotate", 0, FLAG_BOOL,
+	     "Replace the key first; earlier backups still need the old one"),
+};
+
+static const struct flag backup_show_flags[] = {
+	TYPED("filter", 'f', FLAG_LIST, "filter",
+	      "Select by type=PREFIX or name=PREFIX", NULL),
+	LIST_FORMAT,
+	KEY_FILE,
+	FLAG("quiet", 'q', FLAG_BOOL, "Print only the IDs of the objects"),
+};
+
+static const struct flag backup_verify_flags[] = { KEY_FILE };
+
 static const struct command rows[] = {
+	GROUP("backup", "Save the cluster's state while it runs",
+	      "swarm backup create -o cluster.backup"),
+	{ "backup create", NULL, "[OPTIONS]",
+	  "Write the cluster's state, sealed with the recovery key",
+	  "swarm backup create -o cluster.backup", FLAGS(backup_create_flags),
+	  0, 0, 0, cmd_backup_create },
+	{ "backup key", NULL, "[OPTIONS]",
+	  "Print the recovery key, which is made at the first call",
+	  "swarm backup key", FLAGS(backup_key_flags), 0, 0, 0,
+	  cmd_backup_key },
+	{ "backup show", NULL, "[OPTIONS] FILE",
+	  "List the objects in a backup, without their secrets",
+	  "swarm backup show --filter type=service cluster.backup",
+	  FLAGS(backup_show_flags), 1, 1, 0, cmd_backup_show },
+	{ "backup verify", NULL, "[OPTIONS] FILE",
+	  "Check that a backup is whole, and that the key opens it",
+	  "swarm backup verify --key-file key.txt cluster.backup",
+	  FLAGS(backup_verify_flags), 1, 1, 0, cmd_backup_verify },
 	{ "ca", NULL, "[OPTIONS]",
 	  "Print or replace the cluster's root certificate",
 	  "swarm ca --rotate", FLAGS(ca_flags), 0, 0, 0, cmd_ca },

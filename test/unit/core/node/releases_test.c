@@ -129,6 +129,8 @@ static const char *const of_0_3[] = {
 	"Logs.Past", "Logs.CaughtUp", "Logs.MorePast", "Logs.PastID",
 	/* A refused change may then be made by a copy that arrives late. */
 	"Request.Resent",
+	/* It restarts no task until the hold ends. */
+	"Settings.OnHold",
 	/* Sent only to this release. */
 	"Gone.Manager",
 	/* It leaves these ports closed. */

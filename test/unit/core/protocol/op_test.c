@@ -139,6 +139,12 @@ T(numbers_never_change)
 		"POST /receivers/create",
 		"DELETE /receivers/{id}",
 		"POST /receivers/{id}/test",
+		"GET /backups/key",
+		"POST /backups/key",
+		"POST /backups/create",
+		"POST /backups/upload",
+		"GET /swarm/hold",
+		"DELETE /swarm/hold",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(routes); i++)
@@ -184,8 +190,8 @@ check_change(enum op op, const struct op_row *row)
 {
 	const char *route = row->routes[0];
 
-	/* These only try out a registry or a receiver. */
-	if (op != OP_AUTH && op != OP_RECEIVER_TEST)
+	/* These only try out a registry or a receiver, or read all secrets. */
+	if (op != OP_AUTH && op != OP_RECEIVER_TEST && op != OP_BACKUP_CREATE)
 		EQ(row->changes == OP_CHANGES_NOTHING, begins(route, "GET "));
 	if (row->changes == OP_CHANGES_SWARM) {
 		OK(row->forward != OP_FORWARD_NEVER);

@@ -1,0 +1,297 @@
+/* cmd_backup.c - swarm backup key, create, verify and show. */
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+
+#include "core/api/backup/backup.h"
+#include "core/base/str.h"
+#include "core/base/time_text.h"
+#include "core/model/naming.h"
+#include "core/model/token.h"
+#include "core/model/volumes.h"
+#include "exec/os/fs.h"
+#include "exec/os/random.h"
+#include "net/cli/cluster/backup.h"
+#include "net/cli/cluster/cluster.h"
+#include "net/cli/format.h"
+#include "net/cli/output.h"
+#include "net/cli/text_file.h"
+#include "net/cli/tree.h"
+#include "net/tls/backup_file.h"
+
+/* ---- the key ------------------------------------------------------------- */
+
+/* The key is "" if the cluster has none. */
+static int
+get_key(struct cli *cli, const char **ret, struct err *e)
+{
+	json_t *answer = NULL;
+	int r = cli_get(cli, "/backups/key", &answer, e);
+
+	if (r == 0)
+		*ret = arena_strdup(&cli->arena, tree_str(answer, "Key"));
+	json_decref(answer);
+	return r;
+}
+
+static int
+offer_key(struct cli *cli, const struct parsed *p, struct err *e)
+{
+	owned(buf_fini) struct buf body = { .secret = true }, answer = { 0 };
+	uint8_t key[UNLOCK_KEY_BYTES];
+	char text[UNLOCK_KEY_LEN + 1];
+
+	random_fill(key, sizeof(key));
+	recovery_key_write(key, text);
+	model_json_write(&backup_key_type,
+			 &(struct backup_key){ text, flag_bool(p, "rotate") },
+			 &body);
+	return cli_ask(cli, "POST", "/backups/key", buf_cstr(&body), &answer,
+		       e);
+}
+
+int
+cmd_backup_key(struct cli *cli, const struct parsed *p)
+{
+	struct err e = { 0 };
+	const char *key = "";
+
+	if (offer_key(cli, p, &e) != 0 || get_key(cli, &key, &e) != 0)
+		return cli_fail_err(cli, &e);
+	fprintf(cli->out, "%s\n", cli_clean(&cli->arena, key));
+	if (cli_flush(cli, &e) < 0)
+		return cli_fail_err(cli, &e);
+	if (!flag_bool(p, "quiet"))
+		fprintf(cli->err,
+			"Keep this key outside the cluster: no backup can be "
+			"read without it.\n%s",
+			flag_bool(p, "rotate")
+				? "Earlier backups still need the old key.\n"
+				: "");
+	return CLI_OK;
+}
+
+/* The file may have other text around the key. */
+static int
+read_key(struct cli *cli, const char *path, const char **ret, struct err *e)
+{
+	bool is_stdin = str_eq(path, "-");
+	char *text;
+	int r;
+
+	if (str_starts(path, RECOVERY_KEY_PREFIX))
+		return err_set(e, -EINVAL,
+			       "the key is a secret, so it is no argument: put "
+			       "it into a file, or pipe it to --key-file -");
+	r = text_file_read(is_stdin ? "STDIN" : path,
+			   is_stdin ? cli->in_fd : -1, TOKEN_TEXT_MAX,
+			   &cli->arena, &text, e);
+	if (r < 0)
+		return err_wrap(e, r, "--key-file");
+	text = strstr(text, RECOVERY_KEY_PREFIX);
+	if (text == NULL)
+		return err_set(e, -EINVAL,
+			       "--key-file %s has no recovery key, which "
+			       "begins with " RECOVERY_KEY_PREFIX,
+			       path);
+	text[strnlen(text, UNLOCK_KEY_LEN)] = '\0';
+	*ret = text;
+	return 0;
+}
+
+static int
+find_key(struct cli *cli, const struct parsed *p, uint8_t ret[UNLOCK_KEY_BYTES],
+	 struct err *e)
+{
+	const char *text = "";
+	int r = 0;
+
+	if (flag_given(p, "key-file"))
+		r = read_key(cli, flag_str(p, "key-file"), &text, e);
+	else if (get_key(cli, &text, e) != 0 || str_empty(text))
+		r = err_set(
+			e, -EINVAL,
+			"the recovery key is needed: give it by --key-file");
+	return r < 0 ? r : recovery_key_read(text, ret, e);
+}
+
+/* ---- files --------------------------------------------------------------- */
+
+int
+backup_read(struct cli *cli, const struct parsed *p, const char *path,
+	    struct buf *ret, struct err *e)
+{
+	bool is_stdin = str_eq(path, "-");
+	own_fd int fd = is_stdin ? -1 : open(path, O_RDONLY | O_CLOEXEC);
+	uint8_t key[UNLOCK_KEY_BYTES];
+	int r;
+
+	if (!is_stdin && fd < 0)
+		return err_set(e, -errno, "open %s: %s", path, strerror(errno));
+	if (is_stdin && str_eq(flag_str(p, "key-file"), "-"))
+		return err_set(e, -EINVAL,
+			       "the backup and the key cannot both come from "
+			       "standard input");
+	r = find_key(cli, p, key, e);
+	if (r < 0)
+		return r;
+	ret->secret = true;
+	r = fs_read_fd(is_stdin ? cli->in_fd : fd,
+		       BACKUP_BYTES_MAX + BACKUP_FILE_OVERHEAD, ret, e);
+	if (r == 0)
+		r = backup_file_open(key, ret, e);
+	return r < 0 ? err_wrap(e, r, "%s", is_stdin ? "STDIN" : path) : 0;
+}
+
+int
+cmd_backup_create(struct cli *cli, const struct parsed *p)
+{
+	struct output o = { .cli = cli,
+			    .path = flag_str(p, "output"),
+			    .fd = -1 };
+	owned(buf_fini) struct buf answer = { 0 };
+	struct backup_data file = { 0 };
+	int r = output_open(&o);
+
+	if (r == 0)
+		r = cli_ask(cli, "POST", "/backups/create", NULL, &answer,
+			    &o.e);
+	if (r == 0)
+		r = model_json_read(&backup_data_type, answer.p, answer.len,
+				    &cli->arena, &file, &o.e);
+	if (r == 0 && !output_write(&o, file.data.p, file.data.len))
+		r = o.rc;
+	if (output_close_synced(&o, r) != 0)
+		return cli_fail_err(cli, &o.e);
+	if (!flag_bool(p, "quiet"))
+		fprintf(cli->err,
+			"Wrote the cluster's state (%s). The contents of "
+			"volumes and images are not in it.\n",
+			text_size(&cli->arena, (int64_t)file.data.len));
+	return CLI_OK;
+}
+
+static int
+load(struct cli *cli, const struct parsed *p, struct backup *ret, struct err *e)
+{
+	owned(buf_fini) struct buf content = { 0 };
+	int r = backup_read(cli, p, p->args.v[0], &content, e);
+
+	return r < 0 ? r : backup_unpack(&content, random_u64(), ret, e);
+}
+
+int
+cmd_backup_verify(struct cli *cli, const struct parsed *p)
+{
+	owned(backup_fini) struct backup b = { 0 };
+	char when[TIME_TEXT_MAX];
+	struct err e = { 0 };
+
+	if (load(cli, p, &b, &e) < 0)
+		return cli_fail_err(cli, &e);
+	time_format(b.head.created_at / NS_PER_S * NS_PER_S, when);
+	cli_put(cli->out,
+		arena_printf(
+			&cli->arena,
+			"The backup is whole: cluster %s at %s, by swarm %s.\n",
+			state_cluster(b.state)->head.id, when,
+			str_or(b.head.version, "")));
+	return CLI_OK;
+}
+
+/* ---- show ---------------------------------------------------------------- */
+
+enum { ID, TYPE, NAME, DETAIL, ORDER };
+
+static const struct column columns[] = {
+	[ID] = { "ID", "ID", NULL, COLUMN_EXTRA },
+	[TYPE] = { "Type", "TYPE", NULL, 0 },
+	[NAME] = { "Name", "NAME", NULL, 0 },
+	[DETAIL] = { "Detail", "DETAIL", NULL, 0 },
+	[ORDER] = { "", "", NULL, COLUMN_EXTRA | COLUMN_SHOWN },
+};
+
+static const enum object_type shown[] = { OBJECT_NODE,	   OBJECT_SERVICE,
+					  OBJECT_NETWORK,  OBJECT_VOLUME,
+					  OBJECT_SECRET,   OBJECT_CONFIG,
+					  OBJECT_REGISTRY, OBJECT_RECEIVER };
+
+static const char *
+detail_of(enum object_type type, const void *object)
+{
+	const struct service *s = object;
+
+	if (type == OBJECT_NODE)
+		return ((const struct node_object *)object)->status.addr;
+	if (type == OBJECT_NETWORK)
+		return ((const struct network *)object)->subnet;
+	if (type == OBJECT_VOLUME)
+		return ((const struct volume_object *)object)->hostname;
+	return type == OBJECT_SERVICE && s->spec.task.container != NULL
+		       ? s->spec.task.container->image
+		       : NULL;
+}
+
+/* Returns whether no filter has this key, or the value of one begins text. */
+static bool
+passes(const struct strings *filters, const char *key, const char *text)
+{
+	bool named = false;
+
+	for (uint32_t i = 0; i < filters->count; i++) {
+		if (!str_starts(filters->v[i], key))
+			continue;
+		if (str_starts(text, filters->v[i] + strlen(key)))
+			return true;
+		named = true;
+	}
+	return !named;
+}
+
+static void
+add_row(struct table *t, const struct strings *filters, const struct object *o)
+{
+	struct arena *a = &t->cli->arena;
+	const char *type = object_type_name(o->type);
+	const char *name = o->type == OBJECT_NODE
+				   ? node_name((const void *)o)
+				   : str_or(object_name(o, a), o->id);
+	const char **cell;
+
+	if (!passes(filters, "type=", type) || !passes(filters, "name=", name))
+		return;
+	cell = table_row(t);
+	cell[ID] = o->id;
+	cell[TYPE] = type;
+	cell[NAME] = name;
+	cell[DETAIL] = str_or(detail_of(o->type, o), "");
+	cell[ORDER] = arena_printf(a, "%s %s", type, name);
+}
+
+int
+cmd_backup_show(struct cli *cli, const struct parsed *p)
+{
+	const struct strings *filters = flag_list(p, "filter");
+	owned(backup_fini) struct backup b = { 0 };
+	struct err e = { 0 };
+	struct table t;
+	int rc;
+
+	for (uint32_t i = 0; i < filters->count; i++)
+		if (!str_starts(filters->v[i], "type=") &&
+		    !str_starts(filters->v[i], "name="))
+			return cli_fail(
+				cli,
+				"invalid filter %s: expected type= or name=",
+				filters->v[i]);
+	if (load(cli, p, &b, &e) < 0)
+		return cli_fail_err(cli, &e);
+	table_init(&t, cli, columns, ARRAY_LEN(columns));
+	for (size_t k = 0; k < ARRAY_LEN(shown); k++)
+		for (size_t i = 0; i < state_count(b.state, shown[k]); i++)
+			add_row(&t, filters, state_at(b.state, shown[k], i));
+	table_sort(&t, ORDER);
+	rc = table_print(&t, flag_str(p, "format"), flag_bool(p, "quiet"));
+	table_fini(&t);
+	return rc;
+}
