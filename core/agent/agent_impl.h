@@ -67,6 +67,7 @@ struct local_task_row {
 	LIST_OF(struct port_config) ports;
 	int64_t started_at, finished_at;
 	bool oom_killed;
+	bool ended_unready; /* it ended before it was RUNNING */
 	bool unhealthy; /* it is being stopped for failing its health check */
 	/* the runner has had orders for it, so it needs a REMOVE */
 	bool ordered;

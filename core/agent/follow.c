@@ -170,8 +170,7 @@ follow_take_back(struct agent *a, struct local_task *lt)
 	    lt->r.phase != PHASE_ENDED || lt->r.status.state != TASK_SHUTDOWN ||
 	    !str_eq(lt->r.status.message, TASK_RESTARTED))
 		return false;
-	lt->r.status.state =
-		lt->r.started_at != 0 ? TASK_RUNNING : TASK_STARTING;
+	lt->r.status.state = lt->r.ended_unready ? TASK_STARTING : TASK_RUNNING;
 	lt->r.status.message = "started";
 	lt->status_dirty = false;
 	await_owner(a, lt);

@@ -256,7 +256,7 @@ life_take_back(struct agent *a, struct local_task *lt)
 	int state = lt->r.status.state;
 
 	if (standalone_is(lt) || lt->r.phase != PHASE_ENDED ||
-	    lt->r.started_at == 0 ||
+	    lt->r.started_at == 0 || lt->r.ended_unready ||
 	    (state != TASK_COMPLETE && state != TASK_FAILED))
 		return false;
 	lt->r.status.state = TASK_RUNNING;

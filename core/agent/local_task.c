@@ -44,7 +44,8 @@ LOCAL_TYPE(local_task_row, "LocalTaskRow",
 	BOOL(again, "Again", 20, OMIT),
 	BOOL(frozen, "Frozen", 21, OMIT),
 	BOOL(kept, "Kept", 22, OMIT),
-	BOOL(unclaimed, "Unclaimed", 23, OMIT));
+	BOOL(unclaimed, "Unclaimed", 23, OMIT),
+	BOOL(ended_unready, "EndedUnready", 24, OMIT));
 #undef THIS
 /* clang-format on */
 

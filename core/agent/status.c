@@ -19,6 +19,8 @@ status_set(struct agent *a, struct local_task *lt, enum task_state state,
 
 	if (s->state > (int)state)
 		return;
+	if (state > TASK_RUNNING && s->state <= TASK_RUNNING)
+		lt->r.ended_unready = s->state < TASK_RUNNING;
 	s->state = state;
 	s->timestamp = a->now.wall_ns;
 	if (message != NULL)

@@ -612,6 +612,21 @@ T(an_unhealthy_task_that_exits_with_0_has_failed)
 	fini(&h);
 }
 
+/* It would count as running, and an update would go on. */
+T(the_end_of_a_task_that_was_never_healthy_is_not_undone)
+{
+	struct host h;
+
+	init(&h);
+	h.task = checked_task();
+	run(&h, h.task);
+	exits(&h, "t1", 1);
+	agent_alone(h.a, true, h.now);
+	drain(&h);
+	OK(!agent_restart_unreported(h.a, "t1", h.now));
+	fini(&h);
+}
+
 T(the_images_health_check_is_the_default)
 {
 	struct healthcheck image = { .test = { check_cmd, 2 } };
