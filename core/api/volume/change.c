@@ -206,6 +206,8 @@ begin_move(struct asked *q, const struct volume_object *o,
 	if (why != NULL) {
 		refuse(q, 409, "cannot move %s to %s: %s",
 		       stay_word(o->name, q->c->a), node_name(to), why);
+		q->c->ret->later = homes_awaits_report(&q->v, o->node_id) ||
+				   homes_awaits_report(&q->v, to->head.id);
 		return;
 	}
 	m = cargo_send(&q->v, &c, to, q->c->env->rand_state);

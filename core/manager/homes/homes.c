@@ -16,12 +16,15 @@
 #include "core/model/follower.h"
 
 #define SLOT_PATHS_MAX 256  /* of one path with a template */
+#define REPORTS_MS 5000	    /* for all nodes to find a new leader */
 #define WAKE_MAX_MS 3600000 /* the wall clock may jump */
 
 void
 homes_init(struct controllers *m)
 {
-	m->homes = (struct homes){ .due = true, .at_ms = MONO_NEVER };
+	m->homes = (struct homes){ .due = true,
+				   .at_ms = MONO_NEVER,
+				   .since_ms = m->now_ms };
 	map_init(&m->homes.verdicts, m->index.seed);
 	map_init(&m->homes.asked, m->index.seed);
 }
@@ -51,6 +54,16 @@ const struct verdict *
 homes_verdict(const struct controllers *m, const char *volume_id)
 {
 	return m != NULL ? map_get(&m->homes.verdicts, volume_id) : NULL;
+}
+
+bool
+homes_awaits_report(const struct homes_view *v, const char *node_id)
+{
+	const struct node_object *n = homes_node(v, node_id);
+
+	return v->m != NULL && n != NULL && n->status.state == NODE_READY &&
+	       homes_report(v, node_id) == NULL &&
+	       v->now.mono_ms < v->m->homes.since_ms + REPORTS_MS;
 }
 
 bool

@@ -54,6 +54,7 @@ struct homes {
 	bool users_changed; /* the services with sources need a step */
 	bool put_off;	    /* a task was not placed because of due */
 	uint64_t at_ms;	    /* due at this time, too */
+	uint64_t since_ms;  /* this leader's start */
 	/* From the last step: */
 	struct arena arena;
 	struct map verdicts; /* by the volume's ID */
@@ -73,6 +74,9 @@ void homes_changed(struct controllers *m, const struct change *c);
 void homes_step(struct controllers *m, struct plan *p);
 void homes_finish(struct controllers *m, struct plan *p, struct tx *tx);
 uint64_t homes_deadline(const struct controllers *m);
+
+/* Returns whether the leader is new, and expects the node's first report. */
+bool homes_awaits_report(const struct homes_view *v, const char *node_id);
 
 /* m may be NULL for these two. */
 const struct verdict *homes_verdict(const struct controllers *m,
