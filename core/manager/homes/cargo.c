@@ -361,7 +361,9 @@ cargo_refusal(struct homes_view *v, const struct cargo *c,
 							   : "it is paused";
 	name = cargo_namesake(v, c, to->head.id);
 	if (name != NULL)
-		return arena_printf(&v->arena, "it has another volume %s",
+		return arena_printf(&v->arena,
+				    "it has another volume %s, which has to be "
+				    "moved or removed first",
 				    name);
 	return no_room(v, c, to);
 }

@@ -286,6 +286,18 @@ homes_marks(const struct homes_view *v, const char *node_id)
 	return h != NULL && h->marks;
 }
 
+/* Returns whether f is the live copy of another volume of o's home. */
+static bool
+is_neighbour(const struct homes_view *v, const struct volume_object *o,
+	     const struct volume_fact *f)
+{
+	const struct volume_object *owner = homes_get(v, OBJECT_VOLUME, f->id);
+
+	return owner != NULL && !str_eq(f->id, o->head.id) &&
+	       owner->epoch == f->epoch && str_eq(owner->name, o->name) &&
+	       str_eq(owner->node_id, o->node_id);
+}
+
 const struct volume_fact *
 homes_fact(const struct homes_view *v, const struct volume_object *o)
 {
@@ -293,8 +305,10 @@ homes_fact(const struct homes_view *v, const struct volume_object *o)
 	const struct volume_fact *f =
 		r != NULL ? volume_report_live(r, o->name) : NULL;
 
-	if (f == NULL || o->state == VOLUME_NEW || o->state == VOLUME_FOUND)
+	if (f == NULL || o->state == VOLUME_NEW)
 		return f;
+	if (o->state == VOLUME_FOUND)
+		return is_neighbour(v, o, f) ? NULL : f;
 	if (o->state == VOLUME_THERE && str_empty(f->id))
 		return f;
 	return volume_fact_is(f, o->head.id, o->epoch) ? f : NULL;

@@ -418,9 +418,8 @@ host_with(struct world *w, const char *name)
 
 /* A refusal of the move would name the volume that is in the way. */
 static void
-remove_namesake(struct command *c)
+remove_namesake(struct command *c, const struct volume_object *o)
 {
-	const struct volume_object *o = some_volume(c);
 	struct host *h = tables_host(c->w, c->st, o->node_id);
 
 	if (h != NULL && o->claims.count == 0 &&
@@ -439,8 +438,10 @@ move_to(struct command *c, const char *name, const char *to)
 
 	if (o == NULL)
 		return;
-	if (way == 0) {
-		remove_namesake(c);
+	if (o->claims.count == 0 && str_eq(o->hostname, to)) {
+		remove_namesake(c, o);
+	} else if (way == 0) {
+		remove_namesake(c, some_volume(c));
 	} else if (way == 1) {
 		move(c);
 	} else {
