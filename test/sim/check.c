@@ -399,4 +399,5 @@ check_fini(struct world *w)
 	raft_view_fini(w);
 	mem_free(w->seen);
 	mem_free(w->started);
+	buf_fini(&w->removals);
 }

@@ -129,8 +129,8 @@ struct container {
 	bool networks;	    /* it is on overlay networks, and has .. */
 	bool plugs;	    /* .. to be connected to them before it starts */
 	bool keep_files[8]; /* of the orders in todo */
-	/* It has no service; has had its user's files; is to go. */
-	bool single, precious, removal_asked;
+	/* It has no service; has had its user's files. */
+	bool single, precious;
 	struct buf record;
 	const struct data_service *service; /* NULL: it is none of them */
 	const char *service_id;
@@ -331,6 +331,7 @@ struct world {
 	struct raft_log_view *raft_view;
 	struct seen_task *seen;
 	size_t seen_count, seen_cap;
+	struct buf removals; /* the IDs of single containers that are to go */
 	struct started *started;
 	size_t started_count, started_cap;
 	uint64_t seen_applied; /* the tables were checked up to this index */

@@ -46,7 +46,8 @@ change(struct host *h, struct container *c)
 	if (c->todo_count > 0)
 		return;
 	memcpy(id, c->task_id, sizeof(id));
-	c->removal_asked |= q.op == OP_CONTAINER_REMOVE;
+	if (q.op == OP_CONTAINER_REMOVE)
+		buf_printf(&h->w->removals, "%s ", id);
 	(void)ask(h, &q);
 }
 
@@ -75,7 +76,7 @@ single_check_order(struct host *h, struct container *c,
 {
 	c->precious |= o->verb == RUNNER_START && c->single;
 	if (o->verb == RUNNER_REMOVE && !o->keep_files && c->precious &&
-	    !c->removal_asked)
+	    strstr(buf_cstr(&h->w->removals), c->task_id) == NULL)
 		world_fail(h->w,
 			   "%s deletes the files of %s, and nobody has asked",
 			   h->name, c->task_id);
