@@ -8,6 +8,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/node/node_impl.h"
+#include "core/node/request/logs_resume.h"
 #include "core/overlay/names.h"
 #include "core/protocol/http_text.h"
 
@@ -53,6 +54,8 @@ effect_reply(struct node *n, uint64_t request_id, int status, struct buf *body)
 		foreign_reply(n, request_id, status, body);
 		return;
 	}
+	if (resume_on_reply(n, request_id, status))
+		return;
 	if (request_id == REQUEST_FIRST)
 		first_answered(n, status);
 	e = effect_add(n, EFFECT_REPLY);
@@ -107,13 +110,19 @@ void
 effect_stream(struct node *n, uint64_t request_id, enum stream_kind kind,
 	      const void *p, size_t len)
 {
-	struct effect *e;
-
-	if ((request_id & REQUEST_FOREIGN) != 0) {
+	if ((request_id & REQUEST_FOREIGN) != 0)
 		foreign_stream(n, request_id, kind, p, len);
-		return;
-	}
-	e = effect_add(n, EFFECT_STREAM);
+	else if (!resume_on_piece(n, request_id, kind,
+				  (struct bytes){ p, len }))
+		effect_stream_local(n, request_id, kind, p, len);
+}
+
+void
+effect_stream_local(struct node *n, uint64_t request_id, enum stream_kind kind,
+		    const void *p, size_t len)
+{
+	struct effect *e = effect_add(n, EFFECT_STREAM);
+
 	e->request_id = request_id;
 	e->stream = kind;
 	e->body = len > 0 ? arena_dup(&n->step.arena, p, len) : "";
@@ -138,7 +147,7 @@ effect_stream_end(struct node *n, uint64_t request_id)
 {
 	if ((request_id & REQUEST_FOREIGN) != 0)
 		foreign_stream_end(n, request_id);
-	else
+	else if (!resume_on_end(n, request_id))
 		effect_add(n, EFFECT_STREAM_END)->request_id = request_id;
 }
 

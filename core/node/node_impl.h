@@ -212,6 +212,9 @@ void effect_disk_full(struct node *n, uint64_t request_id);
 void effect_disk_waits(struct node *n, uint64_t request_id);
 void effect_stream(struct node *n, uint64_t request_id, enum stream_kind kind,
 		   const void *p, size_t len);
+/* Sends a piece to a local client as it is. */
+void effect_stream_local(struct node *n, uint64_t request_id,
+			 enum stream_kind kind, const void *p, size_t len);
 /* Sends a log frame that says why the stream is incomplete. */
 void effect_stream_error(struct node *n, uint64_t request_id, const char *why);
 void effect_stream_end(struct node *n, uint64_t request_id);

@@ -8,6 +8,7 @@
  */
 #include "core/node/member/restore.h"
 #include "core/node/node_impl.h"
+#include "core/node/request/logs_resume.h"
 
 static const struct part {
 	const char *name; /* for parts_soonest() */
@@ -45,6 +46,7 @@ static const struct part {
 	{ NULL, NULL, session_report, NULL, NULL },
 	{ NULL, NULL, feed_step, NULL, NULL },
 	{ "logs", logs_init, logs_tick, logs_deadline, logs_fini },
+	{ NULL, resume_init, resume_step, NULL, resume_fini },
 	{ "doctor", doctor_init, doctor_tick, doctor_deadline, doctor_fini },
 	{ "forward", forward_init, forward_step, forward_deadline,
 	  forward_fini },

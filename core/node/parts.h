@@ -218,7 +218,7 @@ struct node_forward {
 /* Logs that this node reads from others (request/logs.c) and sends to the
  * leader (logs_feed.c). */
 struct node_logs {
-	struct list reads, feeds;
+	struct list reads, feeds, resumes;
 	size_t read_count, feed_count;
 	uint64_t feed_next, at_ms;
 };

@@ -170,10 +170,10 @@ class Background:
     """A swarm command that runs within a with statement. Its output can be
     read at any time."""
 
-    def __init__(self, n, *words):
+    def __init__(self, n, *words, program=SWARM):
         self.out = tempfile.TemporaryFile()
         self.process = subprocess.Popen(
-            [SWARM, "-H", n.host, *words], stdout=self.out,
+            [program, "-H", n.host, *words], stdout=self.out,
             stderr=subprocess.STDOUT)
 
     def __enter__(self):

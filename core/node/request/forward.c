@@ -13,6 +13,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/node/node_impl.h"
+#include "core/node/request/logs_resume.h"
 #include "core/manager/upgrade.h"
 
 #define NO_LEADER                                                              \
@@ -24,8 +25,6 @@
 	"the outcome is unknown: the leader was lost while it processed the "  \
 	"change, which may or may not have been made; repeat the request "     \
 	"with the same Idempotency-Key (%s), or check the result"
-#define CUT_STREAM                                                             \
-	"the manager that sent this is no longer the leader: try again"
 
 #define KEY_TIME_LEN 12 /* base-36 digits for any time in ns */
 #define RETRY_MS 20	/* when the manager that was asked does not lead yet */
@@ -128,6 +127,16 @@ until_ms(const struct waiter *w)
 	return w->request.came_ms + (w->asked ? ASKED_MS : WAITING_MS);
 }
 
+static void
+cut_stream(struct node *n, const struct waiter *w)
+{
+	if (resume_on_cut(n, w->request.id))
+		return;
+	if (!w->json)
+		effect_stream_error(n, w->request.id, RESUME_CUT);
+	effect_stream_end(n, w->request.id);
+}
+
 /* Answers a request that has timed out or cannot be served. */
 static void
 give_up(struct node *n, struct waiter *w)
@@ -135,9 +144,7 @@ give_up(struct node *n, struct waiter *w)
 	uint64_t id = w->request.id;
 
 	if (w->streaming) {
-		if (!w->json)
-			effect_stream_error(n, id, CUT_STREAM);
-		effect_stream_end(n, id);
+		cut_stream(n, w);
 	} else if (w->asked && op_has_receipt(w->request.op)) {
 		effect_error(n, id, 503, UNKNOWN_OUTCOME, w->request.key);
 	} else if (n->phase != NODE_MANAGER) {

@@ -11,11 +11,11 @@
 #include "core/codec/strings.h"
 #include "core/model/naming.h"
 #include "core/node/request/logs_impl.h"
+#include "core/node/request/logs_resume.h"
 
 #define INCOMPLETE                                                             \
 	"warning: incomplete log stream. some logs could not be retrieved "    \
 	"for the following reasons: "
-#define CUT "the manager that sent this is no longer the leader: try again"
 #define REASONS_MAX 4096 /* bytes */
 /* A node may send a piece that it has begun, even without credit. */
 #define ROOM_SLACK 1048576
@@ -247,7 +247,7 @@ miss(struct node *n, struct log_read *r, struct log_part *p,
 
 	if (p->behind && !down && n->now.mono_ms < p->heard_ms + SESSION_MS)
 		return;
-	if (p->behind && !p->was_lost && !p->only_past)
+	if (p->behind && !p->was_lost && !p->only_past && !r->resumed)
 		merge_put_last_lines(n, r, p, tasks);
 	p->behind = false;
 	/* Nothing follows, unless the host returns. */
@@ -493,6 +493,7 @@ read_new(struct node *n, const struct request *q,
 
 	r->request_id = q->id;
 	r->options = *options;
+	r->resumed = request_query_bool(q, "resumed");
 	r->began_ns = options->since_ns > n->now.wall_ns ? options->since_ns
 							 : n->now.wall_ns;
 	for (size_t i = 0; !options->follow && i < sel->count; i++)
@@ -545,9 +546,9 @@ logs_read(struct node *n, const struct request *q,
 		return;
 	}
 	r = read_new(n, q, sel, options);
-	/* Send the headers first: a followed log may not have a line yet. */
-	effect_stream(n, q->id, r->options.raw ? STREAM_RAW : STREAM_FRAMES,
-		      NULL, 0);
+	/* Send the headers first: a followed log may not have a line yet. They
+	 * tell logs_resume.c of a terminal, even though frames follow. */
+	effect_stream(n, q->id, sel->tty ? STREAM_RAW : STREAM_FRAMES, NULL, 0);
 	make_parts(n, r, sel);
 	r->busy = true;
 	list_each (it, &r->parts) {
@@ -765,7 +766,7 @@ logs_lost(struct node *n)
 
 		stop_parts(n, r);
 		if (!r->options.raw)
-			effect_stream_error(n, r->request_id, CUT);
+			effect_stream_error(n, r->request_id, RESUME_CUT);
 		effect_stream_end(n, r->request_id);
 		read_free(n, r);
 	}

@@ -6,7 +6,7 @@
  * client reads. So a long log fills neither memory nor the link that also
  * carries the session. The leader puts the lines of all nodes into the order of
  * their times (logs_merge.c). If a node loses its session, it goes on after its
- * last line; if the leader changes, the client asks again.
+ * last line; for a change of leader, see logs_resume.h.
  *
  * A cluster of one node needs this only for a stack: see watch.c.
  */

@@ -45,6 +45,9 @@ struct log_read {
 	struct arena arena;	 /* has these four */
 	int64_t began_ns;
 	struct log_options options;
+	/* The client has lines from an earlier leader. The last lines in the
+	 * statuses of tasks would repeat them with other times. */
+	bool resumed;
 	bool full; /* the client reads too slowly */
 	bool last; /* with follow: all nodes know that no task will be added */
 	/* Set while nodes are asked: this node may answer synchronously, which

@@ -8,6 +8,7 @@
 #include "core/api/receipt.h"
 #include "core/node/member/restore.h"
 #include "core/node/node_impl.h"
+#include "core/node/request/logs_resume.h"
 #include "core/protocol/socket_scope.h"
 
 #define NOT_IN_SWARM                                                           \
@@ -564,6 +565,7 @@ request_take(struct node *n, const struct request *r)
 	check(r->id != 0 && (r->id & REQUEST_FOREIGN) == 0);
 	if (n->phase == NODE_LOCKED && locked_takes(n, r))
 		return;
+	r = resume_begin(n, r);
 	if (by == OP_BY_ASKED)
 		request_answer(n, r);
 	else if (is_about_bridge(r))
@@ -592,6 +594,7 @@ request_gone(struct node *n, uint64_t request_id)
 	swarm_update_gone(n, request_id);
 	forward_gone(n, request_id);
 	logs_gone(n, request_id);
+	resume_gone(n, request_id);
 	doctor_gone(n, request_id);
 	attach_gone(n, request_id);
 	container_gone(n, request_id);

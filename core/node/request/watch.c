@@ -9,6 +9,7 @@
 #include "core/model/log_driver.h"
 #include "core/model/naming.h"
 #include "core/node/node_impl.h"
+#include "core/node/request/logs_resume.h"
 #include "core/protocol/socket_scope.h"
 
 #define GO_ZERO_TIME "-62135596800" /* the year 1 */
@@ -367,7 +368,7 @@ static bool
 is_alone(const struct node *n, const struct request *r)
 {
 	return state_count(n->state, OBJECT_NODE) == 1 &&
-	       (r->id & REQUEST_FOREIGN) == 0;
+	       (r->id & REQUEST_FOREIGN) == 0 && !resume_has(n, r->id);
 }
 
 static void

@@ -5,16 +5,12 @@
  * control characters.
  */
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/base/time_text.h"
 #include "net/cli/container/container.h"
 #include "net/cli/format.h"
-#include "net/cli/service/log_mark.h"
 #include "net/cli/service/task.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/tree.h"
@@ -26,17 +22,9 @@
 #define LINE_MAX_BYTES 16777216 /* of a line whose parts are joined */
 #define DETAILS_MAX 256		/* k=v pairs of a line */
 
-/* A stream is asked for again when the leader changes. The new
- * one begins earlier, and the lines that were printed are left out. */
-#define AGAIN "try again"
-#define AGAIN_MAX 60 /* attempts without a line */
-#define AGAIN_NS (500 * NS_PER_MS)
-#define OVERLAP_S 5 /* for hosts whose clocks are behind */
-
 /* A task whose lines have appeared. */
 struct speaker {
 	const char *task_id, *node_id, *prefix;
-	struct log_mark mark;
 	/* Of stdout and stderr: the parts of a long line, as it is printed. */
 	struct buf lines[2];
 };
@@ -58,14 +46,11 @@ struct logs {
 	/* Parameters of the request; the first two may be NULL. */
 	const char *since, *until, *tail;
 	const char *services; /* of a stack, with commas; NULL: all */
-	bool resumes;  /* under a new leader; lines then need times and details
-			*/
-	bool unframed; /* the output of a terminal comes as it is */
-	bool cut;      /* the leader changed, and no line has arrived since */
-	bool answered; /* the current stream has had a line */
-	bool of_service; /* its removed tasks are asked for, too */
-	bool earlier;	 /* and removed services of its name */
-	bool got;	 /* any piece of the log has arrived */
+	bool by_task;	      /* lines need details, which name their task */
+	bool unframed;	      /* the output of a terminal comes as it is */
+	bool of_service;      /* its removed tasks are asked for, too */
+	bool earlier;	      /* and removed services of its name */
+	bool got;	      /* any piece of the log has arrived */
 	struct err *e;
 	int rc;
 };
@@ -266,18 +251,6 @@ hear(struct logs *l, struct span details)
 	l->others = d.others;
 }
 
-static bool
-is_repeated(struct logs *l, struct span time, struct span message)
-{
-	char text[TIME_TEXT_MAX] = "";
-	int64_t ns;
-
-	memcpy(text, time.p, min_u64(time.len, sizeof(text) - 1));
-	text[strcspn(text, " ")] = '\0';
-	return l->speaker != &l->anybody && time_parse(text, &ns) &&
-	       !log_mark_advance(&l->speaker->mark, ns, message.p, message.len);
-}
-
 static void
 put_head(struct logs *l, struct span time, struct span details, struct buf *out)
 {
@@ -313,15 +286,9 @@ print_line(struct logs *l, struct buf *line, bool err)
 }
 
 static bool
-has_times(const struct logs *l)
-{
-	return l->timestamps || l->resumes;
-}
-
-static bool
 has_details(const struct logs *l)
 {
-	return l->details || l->resumes;
+	return l->details || l->by_task;
 }
 
 /* The parts of a long line wait for the last one: lines of other tasks may come
@@ -332,14 +299,10 @@ put_line(struct logs *l, bool err, struct span text)
 	struct span time = { "", 0 }, details = { "", 0 };
 	struct buf *line;
 
-	if ((has_times(l) && !take_word(&text, &time)) ||
+	if ((l->timestamps && !take_word(&text, &time)) ||
 	    (has_details(l) && !take_word(&text, &details)))
 		return err_set(l->e, -EPROTO, "invalid context in log message");
 	hear(l, details);
-	l->cut = false;
-	l->answered = true;
-	if (l->resumes && is_repeated(l, time, text))
-		return 0;
 	line = &l->speaker->lines[err];
 	if (line->len == 0)
 		put_head(l, time, details, line);
@@ -360,13 +323,9 @@ print_rest(struct logs *l, struct speaker *s)
 static int
 put_frame(struct logs *l, unsigned stream, const char *payload, size_t len)
 {
-	if (stream == OUTPUT_ERROR) {
-		l->cut = l->resumes && len >= strlen(AGAIN) &&
-			 memcmp(payload + len - strlen(AGAIN), AGAIN,
-				strlen(AGAIN)) == 0;
+	if (stream == OUTPUT_ERROR)
 		return err_set(l->e, -EPROTO, "Error grabbing logs: %.*s",
 			       (int)min_u64(len, 300), payload);
-	}
 	return put_line(l, stream == OUTPUT_STDERR,
 			(struct span){ payload, len });
 }
@@ -402,8 +361,8 @@ on_piece(void *ctx, const void *p, size_t len)
 {
 	struct logs *l = ctx;
 
-	/* Release 0.2.0 ignores "frames", so this is the digit of a time. */
-	if (l->tty && l->resumes && !l->got && len > 0 &&
+	/* Release 0.2.0 ignores "frames", so this is text. */
+	if (l->tty && l->by_task && !l->got && len > 0 &&
 	    *(const uint8_t *)p > OUTPUT_ERROR) {
 		l->unframed = true;
 		return false;
@@ -480,55 +439,20 @@ stream(struct logs *l, const struct parsed *p, const char *path)
 
 	x.path = cli_path(l->cli, path, "stdout", "1", "stderr", "1", "since",
 			  l->since, "until", l->until, "timestamps",
-			  has_times(l) ? "1" : NULL, "follow",
+			  l->timestamps ? "1" : NULL, "follow",
 			  flag_bool(p, "follow") ? "1" : NULL, "tail", l->tail,
 			  "details", has_details(l) ? "1" : NULL, "removed",
 			  l->of_service ? "1" : NULL, "earlier",
 			  l->earlier ? "1" : NULL, "services", l->services,
-			  "frames", l->tty && l->resumes ? "1" : NULL, NULL);
+			  "frames", l->tty && l->by_task ? "1" : NULL, NULL);
 	rc = cli_exchange(l->cli, &x, &body, l->e);
 	buf_fini(&body);
 	return l->rc != 0 ? l->rc : rc;
 }
 
-/* Lets the next stream begin at this second, unless it begins later anyway. */
-static void
-begin_at(struct logs *l, int64_t second)
-{
-	if (second > strtoll(str_or(l->since, "0"), NULL, 10))
-		l->since =
-			arena_printf(&l->cli->arena, "%lld", (long long)second);
-	l->tail = "all";
-}
-
-/* Lets the next stream begin before the mark that is furthest behind: tasks are
- * sent side by side, each at its own pace. */
-static void
-rewind_all(struct logs *l, int64_t began_ns)
-{
-	int64_t oldest = INT64_MAX;
-
-	if (str_eq(l->tail, "0"))
-		begin_at(l, began_ns / NS_PER_S);
-	for (size_t i = 0; i < l->speaker_count; i++) {
-		struct log_mark *m = &l->speakers[i].mark;
-
-		log_mark_rewind(m);
-		oldest = m->time_ns < oldest ? m->time_ns : oldest;
-	}
-	if (l->speaker_count > 0)
-		begin_at(l, oldest / NS_PER_S - OVERLAP_S);
-	l->rc = 0;
-	l->answered = false;
-	buf_clear(&l->in);
-}
-
 static int
 stream_on(struct logs *l, const struct parsed *p, const char *path)
 {
-	const struct timespec pause = { 0, AGAIN_NS };
-	const int64_t began_ns = l->cli->clock_ns(l->cli);
-	int left = AGAIN_MAX;
 	int rc = time_flag_param(l->cli, "since", flag_str(p, "since"),
 				 &l->since, l->e);
 
@@ -538,19 +462,11 @@ stream_on(struct logs *l, const struct parsed *p, const char *path)
 	if (rc != 0)
 		return rc;
 	l->tail = flag_str(p, "tail");
-	for (;;) {
-		rc = stream(l, p, path);
-		if (l->unframed && l->resumes) {
-			l->resumes = false;
-			continue;
-		}
-		left = l->answered ? AGAIN_MAX : left - 1;
-		if (rc == 0 || rc == -ENOENT || !l->cut || left == 0 ||
-		    l->cli->out_errno != 0)
-			return rc;
-		(void)nanosleep(&pause, NULL);
-		rewind_all(l, began_ns);
-	}
+	rc = stream(l, p, path);
+	if (!l->unframed || !l->by_task)
+		return rc;
+	l->by_task = false;
+	return stream(l, p, path);
 }
 
 /* No service has this name now, but the nodes may have kept logs of one. If
@@ -594,7 +510,7 @@ logs_of_tasks(struct cli *cli, const struct parsed *p, struct err *e)
 			  .details = flag_bool(p, "details"),
 			  .no_trunc = flag_bool(p, "no-trunc"),
 			  .no_task_ids = flag_bool(p, "no-task-ids"),
-			  .resumes = true,
+			  .by_task = true,
 			  .e = e };
 
 	if (!l.raw && !flag_bool(p, "no-resolve"))
@@ -718,7 +634,7 @@ find_container(struct logs *l, const char *ref, const char **ret_path)
 	if (rc != 0)
 		return rc;
 	l->raw = true;
-	l->resumes = false;
+	l->by_task = false;
 	l->unframed = tree_bool(tree, "Config.Tty");
 	json_decref(tree);
 	*ret_path = arena_printf(&l->cli->arena, "%s/logs", path);
@@ -734,7 +650,7 @@ cmd_logs(struct cli *cli, const struct parsed *p)
 			  .names = { .cli = cli },
 			  .timestamps = flag_bool(p, "timestamps"),
 			  .details = flag_bool(p, "details"),
-			  .resumes = true,
+			  .by_task = true,
 			  .e = &e };
 	int rc = find_container(&l, ref, &path);
 

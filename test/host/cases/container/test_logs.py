@@ -1,8 +1,10 @@
 """Container logs: rotation, following, filters, long lines, high rates,
 several tasks."""
 import calendar
+import contextlib
 import os
 import re
+import signal
 import subprocess
 import tempfile
 import time
@@ -289,6 +291,41 @@ def test_following_goes_on_when_the_leader_dies():
             got = [int(line.rsplit(" ", 1)[1]) for line in
                    f.text().splitlines() if "line " in line]
         check(got[:450] == list(range(1, 451)), got)
+
+
+def test_dockers_client_follows_over_changes_of_leader():
+    """On each manager, also for a terminal. First the leader is replaced while
+    it is stopped, and returns; then the next one is killed."""
+    def go_on(readers):
+        for f in readers:
+            goal = len(f.text().split()) + 90
+            wait_for("it goes on", lambda: f.has_ended() or
+                     len(f.text().split()) > goal)
+            check(f.text().split()[:goal] == [str(i + 1) for i in range(goal)],
+                  f.text())
+
+    with Cluster(managers=3, workers=1) as c, contextlib.ExitStack() as stack:
+        load(c)
+        leader, others = c.leader(), c.followers()
+        for name, *flags in ("plain",), ("tty", "--tty"):
+            script(leader, name, "i=0; while :; do busybox seq $((i+1)) "
+                   "$((i+3)); i=$((i+3)); busybox usleep 50000; done", *flags,
+                   "--no-resolve-image", "--constraint", "node.role==worker",
+                   image=IMAGE)
+        readers = {stack.enter_context(Background(
+            h, "service", "logs", "-f", "--raw", name, program="docker")): h
+            for h in (leader, *others) for name in ("plain", "tty")}
+        go_on(readers)
+        leader.process.send_signal(signal.SIGSTOP)
+        try:
+            go_on(f for f, h in readers.items() if h is not leader)
+        finally:
+            leader.process.send_signal(signal.SIGCONT)
+        go_on(readers)
+        leader = c.leader()
+        leader.kill()
+        go_on(f for f, h in readers.items() if h is not leader)
+        leader.start()
 
 
 @long

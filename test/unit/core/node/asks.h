@@ -11,7 +11,7 @@ static inline struct answer *
 begin_ask(size_t i, enum op op, const char *target, const char *body,
 	  const char *query)
 {
-	struct kv q[2] = { { 0 } };
+	struct kv q[4] = { { 0 } };
 	struct request r = { .id = ++asked,
 			     .op = op,
 			     .target = target,
@@ -23,20 +23,12 @@ begin_ask(size_t i, enum op op, const char *target, const char *body,
 	OK(asked < ANSWERS_MAX);
 	if (query != NULL) {
 		snprintf(text, sizeof(text), "%s", query);
-		q[0].key = text;
-		q[0].value = strchr(text, '=') + 1;
-		*strchr(text, '=') = '\0';
-		if (strchr(q[0].value, '&') != NULL) {
-			char *more = strchr(q[0].value, '&');
-
-			*more++ = '\0';
-			q[1].key = more;
-			q[1].value = strchr(more, '=') + 1;
-			*strchr(more, '=') = '\0';
-			r.query.count = 1;
-		}
 		r.query.v = q;
-		r.query.count++;
+		for (char *rest = text; rest != NULL; r.query.count++) {
+			OK(r.query.count < ARRAY_LEN(q));
+			q[r.query.count].key = strsep(&rest, "=");
+			q[r.query.count].value = strsep(&rest, "&");
+		}
 	}
 	give(&hosts[i],
 	     &(struct event){ .type = EVENT_REQUEST, .request = &r });

@@ -42,6 +42,7 @@ struct host {
 	int64_t skew_ns; /* offset of its wall clock */
 	char ip[16];
 	uint64_t log_id; /* of the last log order to its driver */
+	struct log_options log_options;
 	int64_t log_credit;
 	/* number of orders for its kernel since the daemon started */
 	int network_orders, port_sets;
@@ -470,6 +471,8 @@ static void
 take_logs(struct host *h, const struct effect *e)
 {
 	h->log_id = e->request_id;
+	if (e->type == EFFECT_LOGS)
+		h->log_options = e->log_options;
 	h->log_credit += (int64_t)e->log_credit;
 	h->log_sources += e->type == EFFECT_LOGS ? e->log_count : 0;
 	h->log_stops += e->type == EFFECT_LOGS_STOP;
@@ -780,6 +783,10 @@ hosts_end(void)
 		thing_free(container_of(it, struct thing, link));
 	for (size_t i = 0; i < ANSWERS_MAX; i++)
 		buf_fini(&answers[i].body);
+	/* A test with rows begins again. */
+	memset(hosts, 0, sizeof(hosts));
+	memset(answers, 0, sizeof(answers));
+	wire_count = asked = 0;
 }
 
 #endif

@@ -1,6 +1,7 @@
 /* logs_test.c - logs of tasks on several nodes are merged, limited by credit,
  * and ended correctly. The test acts as the drivers. */
 #include "core/base/time_text.h"
+#include "core/node/request/logs_resume.h"
 #include "core/protocol/http_text.h"
 #include "test/unit/core/node/asks.h"
 
@@ -42,7 +43,7 @@ driver_gives(size_t i, struct log_piece p)
 	settle();
 }
 
-#define FRAMING 39 /* bytes of a frame's head and time */
+#define FRAMING 43 /* bytes of a frame's head, time and details */
 
 /* Sends text as a line with this time; "" sends none. */
 static void
@@ -52,7 +53,7 @@ driver_says_at(size_t i, int64_t time_ns, const char *text, bool ended)
 	char time[TIME_TEXT_MAX];
 
 	time_format_fixed(time_ns, time);
-	buf_printf(&frame, "12345678%s %s", time, text);
+	buf_printf(&frame, "12345678%s t=%zu %s", time, i, text);
 	output_head_write(frame.p, OUTPUT_STDOUT, frame.len - OUTPUT_HEAD);
 	driver_gives(i, (struct log_piece){ .p = frame.p,
 					    .len = *text ? frame.len : 0,
@@ -354,17 +355,105 @@ T(a_disconnected_client_stops_all_nodes)
 	hosts_end();
 }
 
-T(a_lost_leader_ends_the_stream_with_an_error)
+/* Each word is a line: its host, its minute, and its text, as "31x". */
+static void
+drivers_say(const char *words)
+{
+	for (size_t i = 1; i < 4; i++)
+		driver_gives(i, (struct log_piece){ .caught_up = true });
+	for (; *words != '\0'; words += words[3] == ' ' ? 4 : 3)
+		driver_says_at((size_t)(words[0] - '0'),
+			       (words[1] - '0') * 60 * NS_PER_S,
+			       (char[]){ words[2], '\0' }, false);
+	pass(12000);
+}
+
+#define FOLLOW "stdout=1&follow=1"
+
+static const struct resumed {
+	const char *name, *query, *first, *second, *sent;
+	int64_t since_s; /* of the second stream; -1: the time of the request */
+} resumed[] = {
+	{ "lines of one time", FOLLOW, "31p 32q 32q", "32q 32q 32q 32r 33s",
+	  "pqqqrs", 115 },
+	{ "a task that is behind", FOLLOW, "21p 32q 29r", "32q 33s 29r 19t",
+	  "pqrst", 115 },
+	{ "a tail within one time", FOLLOW "&tail=1", "31r", "31p 31q 31r 31s",
+	  "rs", 55 },
+	{ "no line yet", FOLLOW "&tail=1", "", "31p 32q", "pq", 0 },
+	{ "no tail", FOLLOW "&tail=0", "", "", "", -1 },
+	{ "not before since", FOLLOW "&since=59", "31p", "31p 32q", "pq", 59 },
+	{ "details", FOLLOW "&details=1", "31p", "31p 32q", "t=3 pt=3 q", 55 },
+};
+
+static void
+resume(const struct resumed *row, size_t manager)
+{
+	struct answer *a;
+	int64_t began_ns;
+
+	cluster(4);
+	a = ask(manager, OP_SERVICE_LOGS, "web", NULL, row->query);
+	began_ns = hosts[manager].node->now.wall_ns;
+	drivers_say(row->first);
+	down(0);
+	pass(8000);
+	EQ(hosts[3].log_options.tail, -1);
+	EQ(hosts[3].log_options.since_ns,
+	   row->since_s < 0 ? began_ns : row->since_s * NS_PER_S);
+	drivers_say(row->second);
+	EQ_STR(text_of(a), row->sent);
+	OK(!a->ended);
+	hosts_end();
+}
+
+/* One of the two managers becomes the leader. */
+T(each_line_is_sent_once_if_the_leader_changes)
+{
+	for (size_t i = 0; i < ARRAY_LEN(resumed); i++) {
+		T_ROW(resumed[i].name);
+		resume(&resumed[i], 1);
+		resume(&resumed[i], 2);
+	}
+}
+
+/* Release 0.2.0 sends times and details, but no frames. */
+T(a_leader_without_frames_for_terminals_gets_the_clients_request)
+{
+	static const uint8_t text[] = "1970-01-01T00:00:01Z t=2 hello\r\n";
+	struct answer *a;
+
+	cluster(3);
+	ask(0, OP_SERVICE_CREATE, NULL,
+	    "{\"Name\":\"tty\",\"TaskTemplate\":{\"ContainerSpec\":{\"Image\":"
+	    "\"img\",\"TTY\":true}},\"Mode\":{\"Global\":{}}}",
+	    NULL);
+	pass(3000);
+	a = ask(1, OP_SERVICE_LOGS, "tty", NULL, FOLLOW);
+	OK(hosts[2].log_options.details);
+	OK(resume_on_piece(hosts[1].node, asked, STREAM_RAW,
+			   (struct bytes){ text, sizeof(text) - 1 }));
+	pass(6000);
+	OK(!hosts[2].log_options.details);
+	EQ(hosts[0].node->logs.read_count, 1);
+	driver_says(2, "hello", false);
+	EQ_STR(buf_cstr(&a->body), "t=2 hello");
+	hosts_end();
+}
+
+T(without_a_new_leader_the_stream_ends_with_an_error)
 {
 	struct answer *a;
 
-	cluster(4);
+	cluster(3);
 	a = logs(1, true);
 	down(0);
-	pass(8000);
+	pass(50000);
+	OK(!a->ended);
+	pass(30000);
 	OK(a->ended);
-	buf_drop(&a->body, 8);
-	OK(says(a, "is no longer the leader: try again"));
+	EQ_STR(text_of(a), "!" RESUME_CUT);
+	OK(list_empty(&hosts[1].node->logs.resumes));
 	hosts_end();
 }
 

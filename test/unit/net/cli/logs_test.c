@@ -6,12 +6,12 @@
 #include "test/unit/net/cli/objects.h"
 
 #define DETAILS                                                                \
-	"1970-01-01T00:00:01.000000000Z com.docker.swarm.node.id=" NODE_ID     \
+	"com.docker.swarm.node.id=" NODE_ID                                    \
 	",com.docker.swarm.service.id=" SERVICE_ID                             \
 	",com.docker.swarm.task.id=task2222222222222222222222"
 #define LOG_PATH                                                               \
 	"GET "                                                                 \
-	"/services/web/logs?stdout=1&stderr=1&timestamps=1&tail=all&details=1" \
+	"/services/web/logs?stdout=1&stderr=1&tail=all&details=1"              \
 	"&removed=1"
 
 static void
@@ -168,96 +168,6 @@ T(invalid_log_streams_are_refused)
 	EQ_STR(f.err, "Error grabbing logs: it broke\n");
 	fake_fini(&f);
 	buf_fini(&stream);
-}
-
-/* ---- a log whose leader changes ------------------------------------------ */
-
-#define FOLLOW(since, tail)                                                    \
-	"GET /services/web/logs?stdout=1&stderr=1" since                       \
-	"&timestamps=1&follow=1&tail=" tail "&details=1&removed=1"
-
-/* Each word is a line: its task, its minute, and its text, as "a1x". */
-static void
-lines(struct buf *b, const char *words)
-{
-	char text[256];
-
-	for (; *words != '\0'; words += words[3] == ' ' ? 4 : 3) {
-		snprintf(text, sizeof(text),
-			 "1970-01-01T00:0%c:00.000000000Z com.docker.swarm."
-			 "node.id=n,com.docker.swarm.service.id=s,com.docker."
-			 "swarm.task.id=%c %c\n",
-			 words[1], words[0], words[2]);
-		frame(b, 1, text);
-	}
-}
-
-/* Returns the last letter of each line. */
-static const char *
-texts(const char *out, struct buf *ret)
-{
-	for (; *out != '\0'; out++)
-		if (out[1] == '\n')
-			buf_putc(ret, *out);
-	return buf_cstr(ret);
-}
-
-static const struct resumed {
-	const char *name, *command;
-	const char *first_path, *first, *second_path, *second, *printed;
-} resumed[] = {
-	{ "lines of one time", "service logs -f web", FOLLOW("", "all"),
-	  "a1p a2q a2q", FOLLOW("&since=115", "all"), "a2q a2q a2q a2r a3s a3t",
-	  "pqqqrst" },
-	{ "raw", "service logs -f --raw web", FOLLOW("", "all"), "a1p",
-	  FOLLOW("&since=55", "all"), "a1p a2q", "pq" },
-	{ "not followed", "service logs web", LOG_PATH, "a1p",
-	  "GET /services/web/logs?stdout=1&stderr=1&since=55&timestamps=1"
-	  "&tail=all&details=1&removed=1",
-	  "a1p a2q", "pq" },
-	{ "a task that is behind", "service logs -f web", FOLLOW("", "all"),
-	  "a1p b1q a9r", FOLLOW("&since=55", "all"), "a1p b1q b2s a9r c3t",
-	  "pqrst" },
-	{ "a tail within one time", "service logs -f -n 1 web", FOLLOW("", "1"),
-	  "a1r", FOLLOW("&since=55", "all"), "a1p a1q a1r a1s", "rs" },
-	{ "no tail, and no line yet", "service logs -f -n 0 web",
-	  FOLLOW("", "0"), "", FOLLOW("&since=1700000000", "all"), "a1p", "p" },
-	{ "not before --since", "service logs -f --since 59 web",
-	  FOLLOW("&since=59", "all"), "a1p", FOLLOW("&since=59", "all"),
-	  "a1p a2q", "pq" },
-};
-
-static void
-resume(const struct resumed *row, struct buf *first, struct buf *second)
-{
-	const struct fake_answer few[] = {
-		{ "GET /services/web", 200, SERVICE, 0 },
-		{ row->first_path, 200, first->p, first->len },
-		{ row->second_path, 200, second->p, second->len },
-		{ NULL, 0, NULL, 0 },
-	};
-	struct buf got = { 0 };
-	struct fake f;
-
-	EQ(fake_run(&f, few, row->command), 0);
-	EQ_STR(texts(f.out, &got), row->printed);
-	fake_fini(&f);
-	buf_fini(&got);
-}
-
-T(each_line_is_printed_once_if_the_leader_changes)
-{
-	for (size_t i = 0; i < ARRAY_LEN(resumed); i++) {
-		struct buf first = { 0 }, second = { 0 };
-
-		T_ROW(resumed[i].name);
-		lines(&first, resumed[i].first);
-		frame(&first, 3, "no longer the leader: try again");
-		lines(&second, resumed[i].second);
-		resume(&resumed[i], &first, &second);
-		buf_fini(&first);
-		buf_fini(&second);
-	}
 }
 
 T(a_leader_without_frames_for_terminals_is_asked_the_old_way)

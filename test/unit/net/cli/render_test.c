@@ -50,9 +50,7 @@ static const struct fake_answer answers[] = {
 	  "{\"message\":\"service nope not found\"}", 0 },
 	{ "GET /services/nope", 404, "{\"message\":\"service nope not found\"}",
 	  0 },
-	{ "GET "
-	  "/services/nope/"
-	  "logs?stdout=1&stderr=1&timestamps=1&tail=all&details=1"
+	{ "GET /services/nope/logs?stdout=1&stderr=1&tail=all&details=1"
 	  "&removed=1",
 	  404, "{\"message\":\"service nope not found\"}", 0 },
 	{ "GET /tasks/nope", 404, "{\"message\":\"no\"}", 0 },

@@ -1,25 +1,25 @@
 /*
- * log_mark.h - how far the log of one task was printed. When a log is asked for
+ * log_mark.h - how far the log of one task was sent. When a log is asked for
  * again, the new stream begins earlier, and the mark tells which of its lines
  * are new. The time alone does not: lines that a container writes together
  * have the same.
  */
-#ifndef NET_CLI_SERVICE_LOG_MARK_H
-#define NET_CLI_SERVICE_LOG_MARK_H
+#ifndef CORE_NODE_REQUEST_LOG_MARK_H
+#define CORE_NODE_REQUEST_LOG_MARK_H
 
 #include "core/base/base.h"
 
 /* All zero before the first line. */
 struct log_mark {
-	int64_t time_ns; /* of the last line that was printed */
+	int64_t time_ns; /* of the last line that was sent */
 	uint64_t hash;	 /* of that line */
-	uint64_t count;	 /* of the printed lines with that time */
+	uint64_t count;	 /* of the sent lines with that time */
 	/* How many of these the new stream has yet to repeat. 0: it has reached
 	 * the mark. */
 	uint64_t left;
 };
 
-/* Returns false if the line was printed before; otherwise moves the mark. */
+/* Returns false if the line was sent before; otherwise moves the mark. */
 bool log_mark_advance(struct log_mark *m, int64_t time_ns, const char *line,
 		      size_t len);
 /* A new stream begins, at or before the mark. */

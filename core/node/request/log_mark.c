@@ -1,5 +1,5 @@
 /* log_mark.c - finds the new lines of a repeated log; see log_mark.h. */
-#include "net/cli/service/log_mark.h"
+#include "core/node/request/log_mark.h"
 
 #include "core/base/hash.h"
 
