@@ -150,6 +150,27 @@ put_own(const struct state *s, const struct change *c, struct arena *a,
 	return control_event_task(s, c, a, ret);
 }
 
+/* Returns true if the leader has only dropped the service's fallback, or has
+ * noted what its update waits for. Docker has no such changes. */
+static bool
+is_bookkeeping(const struct service *before, const struct service *after)
+{
+	struct service rest = *after;
+	struct update_status status;
+	bool noted = before->fallback != NULL && after->fallback == NULL;
+
+	rest.head = before->head;
+	rest.fallback = before->fallback;
+	if (before->update_status != NULL && after->update_status != NULL) {
+		status = *after->update_status;
+		noted |=
+			!str_eq(status.message, before->update_status->message);
+		status.message = before->update_status->message;
+		rest.update_status = &status;
+	}
+	return noted && model_equal(&service_type, before, &rest);
+}
+
 bool
 control_event(const struct state *s, const struct change *c, struct now now,
 	      struct arena *a, struct api_event *ret)
@@ -163,6 +184,9 @@ control_event(const struct state *s, const struct change *c, struct now now,
 		return true;
 	}
 	if (!object_traits(c->type)->events || is_leaving(c, c->before))
+		return false;
+	if (c->before && c->after && c->type == OBJECT_SERVICE &&
+	    is_bookkeeping(c->before, c->after))
 		return false;
 	ret->type = object_type_name(c->type);
 	ret->action = event_action(c);

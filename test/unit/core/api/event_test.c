@@ -57,6 +57,39 @@ T(changes_are_reported_as_dockers_events)
 	world_close(&w);
 }
 
+static bool
+is_event(struct service before, struct service after)
+{
+	const struct change c = { .type = OBJECT_SERVICE,
+				  .before = &before,
+				  .after = &after };
+	owned(arena_fini) struct arena a = { 0 };
+	struct api_event e;
+
+	before.head.type = after.head.type = OBJECT_SERVICE;
+	before.spec.name = after.spec.name = "web";
+	after.head.version.index++;
+	return control_event(NULL, &c, (struct now){ 0 }, &a, &e);
+}
+
+T(the_leaders_notes_in_a_service_are_no_events)
+{
+	struct update_status goes = { .state = UPDATE_UPDATING,
+				      .message = "a" };
+	struct update_status waits = { .state = UPDATE_UPDATING,
+				       .message = "b" };
+	struct update_status done = { .state = UPDATE_COMPLETED,
+				      .message = "c" };
+	struct revision old = { 0 };
+	const struct service s = { .update_status = &goes, .fallback = &old };
+
+	OK(!is_event(s, (struct service){ .update_status = &goes }));
+	OK(!is_event(s, (struct service){ .update_status = &waits,
+					  .fallback = &old }));
+	OK(is_event(s, (struct service){ .update_status = &done }));
+	OK(is_event(s, s)); /* a user's update that changes nothing */
+}
+
 static struct api_event_filter *
 event_filter(const char *text)
 {
