@@ -33,6 +33,10 @@ struct log_reader {
 	/* text of a compressed file; -1 if it is not compressed */
 	int unpacked;
 	gzFile packed; /* of log_reader_open_packed(), instead of the above */
+	/* Reading ends in this file, at its st.st_size; fd is -1 if it goes on.
+	 */
+	struct log_file last;
+	bool in_last;
 	uint64_t pos;
 	struct buf buf; /* bytes read; those from at on are not used yet */
 	size_t at;
@@ -165,6 +169,20 @@ find_older(const char *path, const struct log_file *was, struct log_file *ret)
 	return false;
 }
 
+static bool
+is_deleted(const char *path, const struct log_file *was)
+{
+	struct log_file file;
+	uint32_t number = 0;
+	bool met = false;
+
+	while (!met && open_next(path, &number, &file)) {
+		met = is_same(&file, was);
+		fs_closep(&file.fd);
+	}
+	return !met;
+}
+
 static int
 gunzip(int from, int to)
 {
@@ -244,6 +262,7 @@ enter(struct log_reader *r, struct log_file *file)
 	leave(r);
 	r->file = *file;
 	r->unpacked = unpacked;
+	r->in_last = r->last.fd >= 0 && is_same(file, &r->last);
 	rewind_file(r);
 	return true;
 }
@@ -257,19 +276,21 @@ text_of(const struct log_reader *r)
 /* ---- finding the start --------------------------------------------------- */
 
 static uint64_t
-size_of(int fd)
+size_of(const struct log_reader *r)
 {
 	struct stat st;
 
-	return fstat(fd, &st) == 0 ? (uint64_t)st.st_size : 0;
+	if (r->in_last && !r->last.packed)
+		return (uint64_t)r->last.st.st_size;
+	return fstat(text_of(r), &st) == 0 ? (uint64_t)st.st_size : 0;
 }
 
-/* Returns the offset of the last *want lines of fd. Sets *want to the number of
+/* Returns the offset of the last *want lines. Sets *want to the number of
  * lines still missing, which are in older files. */
 static uint64_t
-tail_offset(int fd, uint64_t *want)
+tail_offset(const struct log_reader *r, uint64_t *want)
 {
-	uint64_t end = size_of(fd), seen = 0;
+	uint64_t end = size_of(r), seen = 0;
 	char *piece = mem_new(SCAN_PIECE);
 	uint64_t offset = 0;
 
@@ -277,7 +298,7 @@ tail_offset(int fd, uint64_t *want)
 		size_t n = min_u64(at, SCAN_PIECE);
 
 		at -= n;
-		if (pread(fd, piece, n, (off_t)at) != (ssize_t)n)
+		if (pread(text_of(r), piece, n, (off_t)at) != (ssize_t)n)
 			break;
 		for (size_t i = n; i > 0 && offset == 0; i--)
 			if (piece[i - 1] == '\n' && seen++ == *want)
@@ -294,10 +315,10 @@ seek_tail(struct log_reader *r, uint64_t lines)
 {
 	struct log_file older;
 
-	r->pos = tail_offset(text_of(r), &lines);
+	r->pos = tail_offset(r, &lines);
 	while (lines > 0 && find_older(r->path, &r->file, &older) &&
 	       enter(r, &older))
-		r->pos = tail_offset(text_of(r), &lines);
+		r->pos = tail_offset(r, &lines);
 }
 
 static struct log_reader *
@@ -306,34 +327,67 @@ reader_new(const char *path)
 	struct log_reader *r = mem_new(sizeof(*r));
 
 	r->path = mem_strdup(path);
+	r->last.fd = -1;
 	r->file.fd = -1;
 	r->unpacked = -1;
 	return r;
+}
+
+static bool
+find_first(const struct log_reader *r, int64_t tail, struct log_file *ret)
+{
+	uint32_t number = 0;
+
+	if (tail < 0)
+		return find_newer(r->path, NULL, ret);
+	if (r->last.fd < 0)
+		return open_next(r->path, &number, ret);
+	*ret = r->last;
+	ret->fd = fcntl(r->last.fd, F_DUPFD_CLOEXEC, 0);
+	return ret->fd >= 0;
+}
+
+/* Moves r to *ret, or closes it. */
+static int
+begin(struct log_reader *r, int64_t tail, struct log_reader **ret,
+      struct err *e)
+{
+	struct log_file first;
+	int code = 0;
+
+	if (!find_first(r, tail, &first))
+		code = err_set(e, -errno, "cannot open the log %s: %s", r->path,
+			       strerror(errno));
+	else if (!enter(r, &first))
+		code = err_set(e, -EIO, "cannot unpack the log %s", r->path);
+	if (code < 0) {
+		log_reader_close(r);
+		return code;
+	}
+	if (tail == 0)
+		r->pos = size_of(r);
+	else if (tail > 0)
+		seek_tail(r, (uint64_t)tail);
+	*ret = r;
+	return 0;
 }
 
 int
 log_reader_open(const char *path, int64_t tail, struct log_reader **ret,
 		struct err *e)
 {
-	struct log_file first;
-	struct log_reader *r;
+	return begin(reader_new(path), tail, ret, e);
+}
+
+int
+log_reader_open_written(const char *path, int64_t tail, struct log_reader **ret,
+			struct err *e)
+{
+	struct log_reader *r = reader_new(path);
 	uint32_t number = 0;
 
-	if (tail < 0 ? !find_newer(path, NULL, &first)
-		     : !open_next(path, &number, &first))
-		return err_set(e, -errno, "cannot open the log %s: %s", path,
-			       strerror(errno));
-	r = reader_new(path);
-	if (!enter(r, &first)) {
-		log_reader_close(r);
-		return err_set(e, -EIO, "cannot unpack the log %s", path);
-	}
-	if (tail == 0)
-		r->pos = size_of(text_of(r));
-	else if (tail > 0)
-		seek_tail(r, (uint64_t)tail);
-	*ret = r;
-	return 0;
+	(void)open_next(path, &number, &r->last); /* begin() fails, too */
+	return begin(r, tail, ret, e);
 }
 
 int
@@ -352,7 +406,7 @@ log_reader_open_last(const char *path, uint64_t bytes, struct log_reader **ret,
 		if (!enter(r, &older))
 			break;
 		bytes -= newer;
-		r->pos = size_of(text_of(r));
+		r->pos = size_of(r);
 	}
 	r->pos -= min_u64(r->pos, bytes);
 	r->skipping = r->pos > 0;
@@ -380,6 +434,7 @@ log_reader_close(struct log_reader *r)
 	if (r == NULL)
 		return;
 	leave(r);
+	fs_closep(&r->last.fd);
 	if (r->packed != NULL)
 		(void)gzclose_r(r->packed); /* cannot fail after reading */
 	buf_fini(&r->buf);
@@ -393,12 +448,15 @@ log_reader_close(struct log_reader *r)
 static ssize_t
 read_piece(struct log_reader *r, char *ret)
 {
+	uint64_t len = READ_PIECE;
 	ssize_t n;
 
 	if (r->packed != NULL)
 		return gzread(r->packed, ret, READ_PIECE);
+	if (r->in_last)
+		len = min_u64(len, max_u64(size_of(r), r->pos) - r->pos);
 	do
-		n = pread(text_of(r), ret, READ_PIECE, (off_t)r->pos);
+		n = pread(text_of(r), ret, len, (off_t)r->pos);
 	while (n < 0 && errno == EINTR);
 	return n;
 }
@@ -434,6 +492,8 @@ next_file(struct log_reader *r)
 	struct log_file newer;
 
 	if (r->packed != NULL || fstat(r->file.fd, &r->file.st) < 0)
+		return false;
+	if (r->in_last || (r->last.fd >= 0 && is_deleted(r->path, &r->last)))
 		return false;
 	if (find_newer(r->path, &r->file, &newer)) {
 		if (!fill(r))

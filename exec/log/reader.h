@@ -12,7 +12,11 @@ struct log_reader;
  * with the last tail lines, or with the first line if tail is -1. */
 int log_reader_open(const char *path, int64_t tail, struct log_reader **ret,
 		    struct err *e);
-/* The same, but starts with the lines in the last bytes of the log. */
+/* The same, but leaves out the lines that are written from now on. */
+int log_reader_open_written(const char *path, int64_t tail,
+			    struct log_reader **ret, struct err *e);
+/* As log_reader_open(), but starts with the lines in the last bytes of the log.
+ */
 int log_reader_open_last(const char *path, uint64_t bytes,
 			 struct log_reader **ret, struct err *e);
 /* Opens one compressed file that nobody writes to. */

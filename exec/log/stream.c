@@ -136,8 +136,12 @@ open_reader(struct log_stream *s, struct source *it)
 	watch(s, it); /* first, to not miss a line in between */
 	log_files_path(s->root, it->task_id, path);
 	/* Fails if the task has no log yet, or the log driver "none". */
-	(void)log_reader_open(path, it->late ? -1 : s->options.tail,
-			      &it->reader, &ignored);
+	if (!s->options.follow)
+		(void)log_reader_open_written(path, s->options.tail,
+					      &it->reader, &ignored);
+	else
+		(void)log_reader_open(path, it->late ? -1 : s->options.tail,
+				      &it->reader, &ignored);
 }
 
 static bool

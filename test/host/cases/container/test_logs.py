@@ -148,6 +148,16 @@ def test_tail_since_until_timestamps_and_details():
               "none")
 
 
+def test_the_tail_of_a_growing_log_has_its_length():
+    with Node() as n:
+        box(n.init())
+        script(n, "g", "while :; do seq 200; busybox usleep 2000; done")
+        wait_for("it is long", lambda: n.logs("g").count("\n") > 20000)
+        got = [n.swarm("service", "logs", "-n20000", "g").count("\n")
+               for _ in range(5)]
+        check(got == [20000] * 5, got)
+
+
 def seconds(stamp):
     whole = stamp[:19]
     return calendar.timegm(time.strptime(whole, "%Y-%m-%dT%H:%M:%S")) + \

@@ -626,3 +626,45 @@ T(zeros_in_a_log_lose_no_line)
 	log_reader_close(r);
 	remove_dir(&d);
 }
+
+/* A file has room for two lines. */
+T(a_reader_that_does_not_follow_ends_where_the_log_ended)
+{
+	static const struct {
+		const char *name;
+		int64_t tail;
+		int later;
+		bool compress;
+		const char *read;
+	} rows[] = {
+		{ "tail", 2, 1, false, "1:b\n1:c\n" },
+		{ "no tail", 0, 1, false, "" },
+		{ "rotated", -1, 4, false, "1:a\n1:b\n1:c\n" },
+		{ "compressed", -1, 4, true, "1:a\n1:b\n1:c\n" },
+		{ "deleted", -1, 20, false, "1:a\n1:b\n" },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		owned(buf_fini) struct buf got = { 0 };
+		struct dir d = make_dir(only_a);
+		struct log_reader *r;
+		struct log_writer *w;
+		char path[256];
+		struct err e;
+
+		T_ROW(rows[i].name);
+		log_path(&d, "a", path);
+		w = open_writer(path, 144, 5, rows[i].compress);
+		put(w, "stdout", "a\n", 1);
+		put(w, "stdout", "b\n", 2);
+		put(w, "stdout", "c\n", 3);
+		EQ(log_reader_open_written(path, rows[i].tail, &r, &e), 0);
+		for (int k = 0; k < rows[i].later; k++)
+			put(w, "stdout", "x\n", 4 + k);
+		log_writer_close(w);
+		read_all(r, &got);
+		EQ_STR(buf_cstr(&got), rows[i].read);
+		log_reader_close(r);
+		remove_dir(&d);
+	}
+}
