@@ -85,7 +85,8 @@ read_json(struct planner *p, const struct member *m, const struct type *t,
 /*
  * Finds the blob of a descriptor; *ret is NULL if the archive lacks it.
  * Compares the hash again, because a link with the blob's name was not checked
- * yet.
+ * yet. That proves the content, so the size is not compared: some tools wrote
+ * wrong sizes into indexes.
  */
 static int
 find_blob(struct planner *p, const struct oci_descriptor *d,
@@ -104,12 +105,6 @@ find_blob(struct planner *p, const struct oci_descriptor *d,
 			       "the blob sha256:%s is damaged: its content is "
 			       "sha256:%s",
 			       hex, m->hex);
-	if (m != NULL && d->size > 0 && m->size != (uint64_t)d->size)
-		return err_set(e, -EPROTO,
-			       "the blob sha256:%s has %llu bytes, its "
-			       "descriptor says %lld",
-			       hex, (unsigned long long)m->size,
-			       (long long)d->size);
 	*ret = m;
 	return 0;
 }

@@ -347,3 +347,11 @@ def test_names_are_found_with_odd_name_servers():
             fails(n, "none.test:5444/box:1", "is not known")
         finally:
             images.sh("umount", "/etc/resolv.conf")
+
+
+def test_an_index_may_have_a_wrong_size_of_its_manifest():
+    with Node() as n, Odd() as r:
+        for off in (-200, 200):
+            image = r.image([new()])
+            r.index(({**image, "size": image["size"] + off}, "amd64"))
+            n.swarm("pull", r.ref)
