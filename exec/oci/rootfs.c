@@ -201,6 +201,41 @@ rootfs_open(int root_fd, const char *path, int flags)
 }
 
 int
+rootfs_chmod(int root_fd, const char *path, unsigned mode)
+{
+	own_fd int fd = rootfs_open(root_fd, path, O_RDONLY | O_DIRECTORY);
+
+	if (fd < 0)
+		return fd;
+	return fchmod(fd, mode) < 0 ? -errno : 0;
+}
+
+int
+rootfs_mkdirs(int root_fd, const char *path, unsigned mode)
+{
+	char done[PATH_MAX] = "/";
+	int r = -EEXIST;
+
+	if (strlen(path) >= sizeof(done))
+		return -ENAMETOOLONG;
+	for (size_t at = 0; path[at] == '/' && (r == 0 || r == -EEXIST);) {
+		own_fd int parent =
+			rootfs_open(root_fd, done, O_PATH | O_DIRECTORY);
+		const char *name = done + at + 1;
+
+		if (parent < 0)
+			return parent;
+		at += 1 + strcspn(path + at + 1, "/");
+		memcpy(done, path, at);
+		r = mkdirat(parent, name, 0700) < 0 ? -errno : 0;
+		if (r == 0)
+			r = rootfs_chmod(root_fd, done,
+					 path[at] == '\0' ? mode : 0755);
+	}
+	return r;
+}
+
+int
 rootfs_read(int root_fd, const char *path, size_t max, struct buf *ret,
 	    struct err *e)
 {

@@ -31,6 +31,12 @@ int rootfs_mount(const char *dir, const char *container,
  * -errno. */
 int rootfs_open(int root_fd, const char *path, int flags);
 
+/* Creates the directory at an absolute, clean path with this mode, and its
+ * parents with 0755. Returns 0 or -errno; -EEXIST if it exists. */
+int rootfs_mkdirs(int root_fd, const char *path, unsigned mode);
+/* Sets the mode of a directory. Returns 0 or -errno. */
+int rootfs_chmod(int root_fd, const char *path, unsigned mode);
+
 /* Appends the file's content to ret, or nothing if the file does not exist.
  * Fails if it has more than max bytes. */
 int rootfs_read(int root_fd, const char *path, size_t max, struct buf *ret,

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <linux/capability.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <sys/utsname.h>
@@ -11,9 +12,11 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/model/host/seccomp.h"
+#include "core/model/text.h"
 #include "exec/host/apparmor.h"
 #include "exec/host/cgroups.h"
 #include "exec/oci/caps.h"
+#include "exec/oci/rootfs.h"
 #include "exec/os/fs.h"
 #include "exec/runner/prepare_impl.h"
 
@@ -68,6 +71,41 @@ plan_mounts(struct work *w, struct plan *ret, struct err *e)
 	};
 
 	return mount_plan(&q, &w->arena, ret, e);
+}
+
+static bool
+is_inside_a_mount(const struct plan *p, const char *path)
+{
+	for (uint32_t i = 0; i < p->count; i++)
+		if (str_starts(path, p->v[i].destination) &&
+		    path[strlen(p->v[i].destination)] == '/')
+			return true;
+	return false;
+}
+
+/*
+ * runc gives a tmpfs the mode of its mount point if that exists, and version
+ * 1.1.5 does so in spite of "mode=". It creates a missing one with 0755, which
+ * the next start would find. So the mount points get the wanted modes. Errors
+ * are left to the runtime, which reports a path that it cannot use.
+ */
+static void
+make_tmpfs_points(struct work *w)
+{
+	const struct container_spec *c = w->order.spec.container;
+
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		const struct mount *m = &c->mounts.v[i];
+		const char *path = path_clean(str_or(m->target, ""), &w->arena);
+
+		if (m->type != MOUNT_TMPFS || path == NULL ||
+		    is_inside_a_mount(&w->bundle.plan, path))
+			continue;
+		(void)rootfs_mkdirs(w->root_fd, path, 01777);
+		if (m->tmpfs != NULL && m->tmpfs->mode != 0)
+			(void)rootfs_chmod(w->root_fd, path,
+					   m->tmpfs->mode & 07777);
+	}
 }
 
 static void
@@ -205,6 +243,7 @@ prepare_bundle(struct work *w, const char *hostname, struct err *e)
 		r = apply_privileges(w, b, e);
 	if (r < 0)
 		return r;
+	make_tmpfs_points(w);
 	b->apparmor = find_profile(w, b->caps);
 	prepend_init(w, &b->argv);
 	return prepare_write_bundle(w, e);

@@ -600,3 +600,15 @@ def test_docker_removes_a_container_of_a_service():
         check_in(new, n.docker("system", "prune", "-f"))
         wait_for("it is removed as well",
                  lambda: new not in n.docker("ps", "-aq"))
+
+
+def test_a_tmpfs_has_its_mode_at_each_start():
+    with Node() as n:
+        n.init()
+        n.swarm("image", "load", "-i", images.busybox(n.dir))
+        n.docker("create", "--name", "modes", "--read-only", "--tmpfs", "/a/b/",
+                 "--mount", "type=tmpfs,dst=/etc,tmpfs-mode=1770", "busybox",
+                 "busybox", "stat", "-c", "%a", "/a", "/a/b", "/etc")
+        for _ in range(2):
+            got = n.docker("start", "-a", "modes").split()
+            check(got == ["755", "1777", "1770"], got)
