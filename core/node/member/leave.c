@@ -310,6 +310,8 @@ leave_deadline(const struct node *n)
 	bool waits = n->leave.removing ||
 		     (n->phase == NODE_LEAVING && waits_for_managers(n));
 
+	if (has_left(n))
+		return 0; /* its last order was released after its step */
 	return waits && n->leave.until_ms > n->now.mono_ms ? n->leave.until_ms
 							   : UINT64_MAX;
 }
