@@ -370,7 +370,9 @@ on_shake(struct world *w, void *ctx, uint64_t arg)
 
 	(void)arg;
 	if (x->side[0].closed || !side_is_alive(&x->side[0]) ||
-	    !both_ways(w, x->side[0].host, in->host)) {
+	    !both_ways(w, x->side[0].host, in->host) ||
+	    !str_eq(x->ip[0], x->side[0].host->ip) ||
+	    !str_eq(x->ip[1], in->host->ip)) {
 		/* the dialling side will time out */
 		in->closed = in->told = true;
 	} else if (!side_is_alive(in) || !in->host->identity.is_set) {
