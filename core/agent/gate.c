@@ -168,6 +168,23 @@ is_unsettled(const struct volume_gate *g, const struct volume_fact *f)
 	return !str_empty(f->move);
 }
 
+/* A task from before the upgrade has no holds, and its restart would make a
+ * missing volume anew. */
+static struct wait
+check_restart(const struct agent *a, const struct local_task *lt,
+	      const char *name, struct arena *arena)
+{
+	if (lt->task->slot == 0 || lt->r.status.state < TASK_STARTING ||
+	    volume_report_live(&a->gate->report, name) != NULL)
+		return (struct wait){ 0 };
+	if (a->gate->known)
+		return wrong_copy(a, &(struct hold){ .name = name }, NULL,
+				  arena);
+	return (struct wait){
+		arena_printf(arena, "waiting for volume %s", name), false
+	};
+}
+
 static struct wait
 check_volumes(const struct agent *a, const struct local_task *lt,
 	      struct arena *arena)
@@ -195,6 +212,10 @@ check_volumes(const struct agent *a, const struct local_task *lt,
 		if (!str_empty(h->id) && !str_starts(str_or(h->name, "/"), "/"))
 			w = check_hold(a, lt, h, arena);
 	}
+	for (uint32_t i = 0; i < all.count && w.text == NULL; i++)
+		if (all.v[i].type == MOUNT_VOLUME &&
+		    !str_empty(all.v[i].source))
+			w = check_restart(a, lt, all.v[i].source, arena);
 	return w;
 }
 

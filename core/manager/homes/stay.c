@@ -390,13 +390,17 @@ is_used_everywhere(const struct pick *p)
 	return false;
 }
 
-/* Of two that no service has used, the constraints may choose one. */
+/* Of two that no service has used, the constraints may choose one; but not one
+ * that may turn out to be empty. */
 static const struct volume_object *
 choose(const struct pick *p, const struct volume_object *x,
        const struct volume_object *y)
 {
-	if (home_suits(p, x) != home_suits(p, y))
-		return home_suits(p, x) ? x : y;
+	const struct volume_object *suited = home_suits(p, x) ? x : y;
+
+	if (home_suits(p, x) != home_suits(p, y) &&
+	    (suited->kind != VOLUME_PLAIN || homes_fact(p->v, suited) != NULL))
+		return suited;
 	if (p->s != NULL && x->kind == VOLUME_PLAIN)
 		p->st->why = arena_printf(
 			&p->v->arena,
