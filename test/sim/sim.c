@@ -117,7 +117,7 @@ idle(struct world *w)
 
 /* ---- a permanently lost majority ---------------------------------------- */
 
-/* The others never accept a node that they have removed. */
+/* The others never accept a node that they have removed or demoted. */
 static bool
 was_removed(const struct world *w, const struct host *h)
 {
@@ -126,7 +126,14 @@ was_removed(const struct world *w, const struct host *h)
 		const struct cluster *c = n != NULL && n->state != NULL
 						  ? state_cluster(n->state)
 						  : NULL;
+		const struct node_object *o =
+			c != NULL ? state_get(n->state, OBJECT_NODE,
+					      node_id(h->node))
+				  : NULL;
 
+		if (o != NULL &&
+		    (o->role != ROLE_MANAGER || o->spec.role != ROLE_MANAGER))
+			return true;
 		for (uint32_t k = 0; c != NULL && k < c->removed.count; k++)
 			if (str_eq(c->removed.v[k].node_id, node_id(h->node)))
 				return true;
