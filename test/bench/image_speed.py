@@ -191,14 +191,15 @@ class Both:
         """ref is the image that each round removes again."""
         times = ([], [])
         memory = Memory(self.swarm)
-        for i in range(ROUNDS + 1):  # the first one fills the caches
-            if i == ROUNDS:
-                memory.start()
+        # The first round fills the caches and does not count. Memory is
+        # sampled in that one, because sampling takes processor time.
+        memory.start()
+        for _ in range(ROUNDS + 1):
             for daemon, took in zip((self.swarm, self.docker), times):
                 took.append(ask(daemon, method, path, body))
                 ask(daemon, "DELETE", f"/images/{ref}?force=1")
-        memory.done.set()
-        memory.join()
+            memory.done.set()
+            memory.join()
         ours, theirs = (statistics.median(t[1:]) for t in times)
         goal = 0.2
         if not uses_sha_instructions():
