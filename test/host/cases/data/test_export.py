@@ -98,7 +98,8 @@ def test_a_failed_import_changes_nothing():
         check(os.listdir(m.root + "/volumes") == ["old"], "no new volume")
         check(sorted(os.listdir(there)) == had and not os.listdir(path(m, "old")),
               "the old one is as it was")
-        put(there + "/sealed." + "a" * 25, b"")
+        # The leader lifts the seal of an unknown move; a directory stays.
+        os.mkdir(there + "/sealed." + "a" * 25)
         check_in("is moving", m.swarm("volume", "import", "old", ok=False,
                                       stdin=whole + bytes(8 * MIB)))
 
