@@ -151,7 +151,7 @@ put_own(const struct state *s, const struct change *c, struct arena *a,
 }
 
 /* Returns true if the leader has only dropped the service's fallback, or has
- * noted what its update waits for. Docker has no such changes. */
+ * noted why its update waits. Docker has no such changes. */
 static bool
 is_bookkeeping(const struct service *before, const struct service *after)
 {

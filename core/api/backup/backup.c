@@ -164,7 +164,7 @@ control_backup_key_set(struct control *c)
 		control_reply_text(c, "");
 		return;
 	}
-	/* The key came with the same release as that type. */
+	/* Recovery keys need the same release as receivers. */
 	r = upgrade_check(c->env->state, OBJECT_RECEIVER, &e);
 	if (r == 0)
 		r = recovery_key_read(want.key, key, &e);

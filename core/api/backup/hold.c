@@ -1,4 +1,4 @@
-/* hold.c - what a restored cluster will do when its hold ends; see backup.h. */
+/* hold.c - the hold of a restored cluster, and its plan; see backup.h. */
 #include "core/api/backup/backup.h"
 #include "core/api/control_impl.h"
 #include "core/base/str.h"

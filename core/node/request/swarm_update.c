@@ -2,7 +2,7 @@
  * swarm_update.c - requests that wait for cryptography: `swarm update`, key
  * rotation and backups. Before an update can be decided, it may need random
  * bytes, a new root certificate, or a check and a cross-signature of a root
- * certificate that the user provides. core/api/ca.c decides what changes.
+ * certificate that the user provides. core/api/ca.c decides the change.
  */
 #include <string.h>
 
