@@ -7,6 +7,7 @@
 
 NAMES(volume_kind, "plain", "device", "shared", "folder");
 NAMES(volume_turn, "move", "empty", "abandon", "promote");
+NAMES(move_way, "copy", "standby", "takeover");
 NAMES(move_phase, "copying", "stopping", "committed", "done", "failed");
 
 static const char *const state_words[] = { NULL, "new", "found", "arriving",
@@ -33,12 +34,23 @@ LOCAL_TYPE(volume_copy, "VolumeCopy",
 	BOOL(given_up, "GivenUp", 7, OMIT));
 #undef THIS
 
+#define THIS struct volume_standby
+LOCAL_TYPE(volume_standby, "VolumeStandby",
+	STRING(node_id, "NodeID", 1, 0),
+	U64(epoch, "Epoch", 2, 0),
+	BOOL(expired, "Expired", 3, OMIT),
+	U64(guard, "Guard", 4, OMIT),
+	BOOL(armed, "Armed", 5, OMIT),
+	TIME(failed_as_of, "FailedAsOf", 6, OMIT));
+#undef THIS
+
 #define THIS struct volume_news
 LOCAL_TYPE(volume_news, "VolumeNews",
 	ENUM(turn, "Turn", 1, 0, volume_turn),
 	TIME(at, "At", 2, 0),
 	STRING(from, "From", 3, 0),
-	TIME(as_of, "AsOf", 4, 0));
+	TIME(as_of, "AsOf", 4, 0),
+	I64(lost_ns, "Lost", 5, OMIT));
 #undef THIS
 
 #define THIS struct volume_object
@@ -55,7 +67,10 @@ TYPE(volume_object, "Volume",
 	LIST(claims, "Claims", 11, 0, volume_claim),
 	TIME(claimed_at, "ClaimedAt", 12, OMIT),
 	LIST(copies, "Copies", 13, 0, volume_copy),
-	STRUCT(news, "News", 14, INTERNAL, volume_news));
+	STRUCT(news, "News", 14, INTERNAL, volume_news),
+	KVS(labels, "Labels", 15, OMIT),
+	LIST(standbys, "Standbys", 16, OMIT, volume_standby),
+	U64(last_guard, "LastGuard", 17, INTERNAL));
 #undef THIS
 
 #define THIS struct move_item
@@ -73,6 +88,9 @@ TYPE(volume_move, "Move",
 	STRING(to, "To", 3, 0),
 	LIST(items, "Volumes", 4, 0, move_item),
 	ENUM(phase, "Phase", 5, 0, move_phase),
+	ENUM(way, "Way", 11, OMIT, move_way),
+	TIME(as_of, "AsOf", 12, OMIT),
+	I64(lost_ns, "Lost", 13, OMIT),
 	BOOL(asked, "Asked", 6, 0),
 	U64(failures, "Failures", 7, 0),
 	STRING(why, "Why", 8, OMIT),
@@ -99,6 +117,15 @@ volume_copy_on(const struct volume_object *v, const char *node_id,
 		if (v->copies.v[i].epoch == epoch &&
 		    str_eq(v->copies.v[i].node_id, node_id))
 			return &v->copies.v[i];
+	return NULL;
+}
+
+struct volume_standby *
+volume_standby_on(const struct volume_object *v, const char *node_id)
+{
+	for (uint32_t i = 0; i < v->standbys.count; i++)
+		if (str_eq(v->standbys.v[i].node_id, node_id))
+			return &v->standbys.v[i];
 	return NULL;
 }
 

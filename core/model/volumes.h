@@ -46,6 +46,22 @@ struct volume_copy {
 	bool given_up;
 };
 
+/* A node that keeps a recent copy; see core/manager/homes/standbys.h. */
+struct volume_standby {
+	const char *node_id;
+	/* That of the volume, as long as the live copy continues the data that
+	 * this one follows. Otherwise it is to become a former copy. */
+	uint64_t epoch;
+	bool expired; /* its node is to delete it */
+	/* The home is to write only while this node promises not to take over.
+	 * Each such demand has a new number; 0: there is none. */
+	uint64_t guard;
+	bool armed; /* the home obeys, so this node may take over */
+	/* The time of the copy when its last guard ended. The next guard waits
+	 * for another round. */
+	int64_t failed_as_of;
+};
+
 /* What last happened to the data; each is an event. */
 enum volume_turn {
 	VOLUME_MOVED = 1,
@@ -58,6 +74,7 @@ struct volume_news {
 	int64_t at;
 	const char *from; /* hostname */
 	int64_t as_of;	  /* PROMOTED: when that copy was left; or 0 */
+	int64_t lost_ns;  /* a standby was promoted: the span that it lacks */
 };
 
 struct volume_object {
@@ -75,6 +92,9 @@ struct volume_object {
 	int64_t claimed_at; /* 0: no service has used it */
 	LIST_OF(struct volume_copy) copies;
 	struct volume_news news;
+	struct kvs labels; /* see core/protocol/volume/protection.h */
+	LIST_OF(struct volume_standby) standbys;
+	uint64_t last_guard;
 };
 
 /*
@@ -91,6 +111,11 @@ enum move_phase {
 	MOVE_DONE,
 	MOVE_FAILED,
 };
+enum move_way {
+	MOVE_BY_COPY = 1,
+	MOVE_BY_STANDBY, /* the target's standby gets one last round */
+	MOVE_TAKEOVER,	 /* it is used as it is, because the source is lost */
+};
 #define MOVE_CANCELLED "a user cancelled it"
 struct move_item {
 	const char *id, *name;
@@ -100,7 +125,9 @@ struct volume_move {
 	struct object head;
 	const char *from, *to; /* nodes */
 	LIST_OF(struct move_item) items;
-	int phase; /* enum move_phase */
+	int phase;		/* enum move_phase */
+	int way;		/* enum move_way */
+	int64_t as_of, lost_ns; /* of a takeover, as in struct volume_news */
 	/* By a user's command; otherwise because the tasks have to leave. */
 	bool asked;
 	uint64_t failures; /* of the attempts before it */
@@ -111,13 +138,15 @@ struct volume_move {
 
 extern const struct type volume_object_type, volume_move_type;
 extern const struct enum_names volume_kind_names, volume_turn_names,
-	move_phase_names;
+	move_phase_names, move_way_names;
 
 /* Returns a number above the epochs of all its copies. */
 uint64_t volume_next_epoch(const struct volume_object *v);
 /* Returns NULL if there is none. */
 struct volume_copy *volume_copy_on(const struct volume_object *v,
 				   const char *node_id, uint64_t epoch);
+struct volume_standby *volume_standby_on(const struct volume_object *v,
+					 const char *node_id);
 const struct move_item *move_item_of(const struct volume_move *m,
 				     const char *volume_id);
 
@@ -135,6 +164,14 @@ void volume_keep_copies(struct volume_object *v);
 struct volume_copy *volume_leave_home(struct volume_object *v,
 				      enum volume_turn turn, int64_t now_ns);
 void move_end(struct volume_move *m, const char *why, int64_t now_ns);
+
+/* Returns whether s gets rounds from the live copy. s may be NULL. */
+static inline bool
+volume_standby_follows(const struct volume_object *v,
+		       const struct volume_standby *s)
+{
+	return s != NULL && s->epoch == v->epoch && !s->expired;
+}
 
 static inline bool
 move_is_active(const struct volume_move *m)

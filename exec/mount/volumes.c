@@ -13,6 +13,7 @@
 
 #include "core/base/id.h"
 #include "core/base/str.h"
+#include "core/protocol/volume/protection.h"
 #include "exec/mount/allowed.h"
 #include "exec/mount/copy.h"
 #include "exec/os/fs.h"
@@ -224,11 +225,13 @@ volume_open(const struct volume_request *q, struct err *e)
 	struct arena a;
 	int r;
 
+	arena_init(&a);
+	/* The file never changes, and would keep a setting that the service
+	 * has dropped. */
 	if (o != NULL)
-		v.labels = o->labels;
+		v.labels = protection_remove(&o->labels, &a);
 	if (o != NULL && o->driver != NULL)
 		v.options = o->driver->options;
-	arena_init(&a);
 	r = check_spec(q->spec, &v.options, e);
 	if (r == 0)
 		r = open_dir(q, dir_of(q, &a), &v, &a, e);

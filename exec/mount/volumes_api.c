@@ -11,6 +11,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/protocol/volume.h"
+#include "core/protocol/volume/protection.h"
 #include "exec/os/fs.h"
 #include "exec/image/image_reply.h"
 #include "exec/mount/volumes_dir.h"
@@ -271,6 +272,8 @@ create_volume(const struct volumes_host *h, struct volume_body *b,
 		r = volume_check_driver(b->driver, e);
 	if (r == 0)
 		r = volume_check_options(&v.options, e);
+	if (r == 0)
+		r = protection_check(&v.labels, &v.options, e);
 	if (r < 0)
 		return err_wrap(e, r, "create %.255s", v.name);
 	r = volume_dir_make(dir_of(h->root, v.name, a), &v, e);

@@ -9,6 +9,7 @@
 
 #include "core/base/id.h"
 #include "core/base/str.h"
+#include "core/protocol/volume/protection.h"
 #include "exec/mount/volumes_dir.h"
 #include "exec/mount/volumes_import.h"
 #include "exec/mount/volumes_remove.h"
@@ -141,6 +142,7 @@ copies_read(const char *dir, const char *entry, struct arena *a,
 	if (ret->role != COPY_LIVE)
 		return true;
 	read_marks(path, a, ret);
+	ret->labels = protection_merge(ret->labels, &v.labels, a);
 	ret->kind = volume_kind_of(&v.options);
 	ret->options = volume_options_hash(&v.options);
 	/* In this order, since an import may end between the two. */

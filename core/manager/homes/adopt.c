@@ -7,6 +7,8 @@
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/stay.h"
 #include "core/model/naming.h"
+#include "core/protocol/volume.h"
+#include "core/protocol/volume/protection.h"
 
 /* After the first task has run on the new copy. */
 #define SUPERSEDED_KEPT_NS (24 * 3600 * NS_PER_S)
@@ -301,7 +303,7 @@ adopt_facts(struct survey *s, struct plan *p)
 			adopt_live(s, f);
 		if (f->role == COPY_FORMER)
 			adopt_former(s, f);
-		if (!str_empty(f->move))
+		if (!str_empty(f->move) && f->role != COPY_STILL)
 			adopt_move(s, f->move);
 	}
 	return true;
@@ -499,6 +501,32 @@ check_copies(struct controllers *m, struct homes_view *v, const char *id)
 		homes_delete(v, o);
 }
 
+/* The labels of the mounts go before those of "volume create". A volume keeps
+ * them after its services were removed, and loses none while it is away. */
+static void
+update_labels(struct homes_view *v, const struct volume_object *o)
+{
+	const struct volume_fact *f = homes_fact(v, o);
+	struct kvs all = { 0 };
+	struct volume_object *to;
+
+	if (f != NULL)
+		all = protection_merge(all, &f->labels, &v->arena);
+	if (f == NULL || !is_named(v, o))
+		all = protection_merge(all, &o->labels, &v->arena);
+	for (uint32_t i = 0; i < o->claims.count; i++) {
+		const struct source *src = claim_source(v, o, &o->claims.v[i]);
+
+		if (src != NULL)
+			all = protection_merge(all, &src->labels, &v->arena);
+	}
+	if (volume_options_equal(&all, &o->labels))
+		return;
+	to = homes_edit(v, o);
+	to->labels =
+		protection_merge((struct kvs){ 0 }, &all, object_arena(to));
+}
+
 bool
 homes_adopt(struct controllers *m, struct plan *p)
 {
@@ -519,6 +547,8 @@ homes_adopt(struct controllers *m, struct plan *p)
 			return false;
 		check_home(&p->homes, homes_get(&p->homes, OBJECT_VOLUME,
 						all.v[i]->head.id));
+		update_labels(&p->homes, homes_get(&p->homes, OBJECT_VOLUME,
+						   all.v[i]->head.id));
 		check_copies(m, &p->homes, all.v[i]->head.id);
 	}
 	return true;

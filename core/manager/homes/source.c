@@ -10,6 +10,7 @@
 #include "core/model/text.h"
 #include "core/protocol/volume.h"
 #include "core/protocol/overview.h"
+#include "core/protocol/volume/protection.h"
 #include "core/protocol/volume/untie.h"
 
 /* What belongs to a host's system, with everything below it. Each host has its
@@ -116,6 +117,9 @@ read_volume(const struct mount *m, struct arena *a, struct source *ret)
 	const char *path;
 
 	ret->text = m->source;
+	if (m->volume != NULL)
+		ret->labels =
+			protection_merge(ret->labels, &m->volume->labels, a);
 	if (d == NULL || d->options.count == 0)
 		return;
 	ret->options = &d->options;
@@ -167,6 +171,7 @@ add(struct sources *all, const struct source *src, struct arena *a)
 		had->device |= src->device;
 		had->may_tie |= src->may_tie;
 		had->in_project |= src->in_project;
+		had->labels = protection_merge(had->labels, &src->labels, a);
 		return;
 	}
 	*array_push(all, a) = *src;

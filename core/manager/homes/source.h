@@ -22,6 +22,7 @@ struct source {
 	bool in_project;	   /* it lies beside the compose file */
 	bool per_slot, per_node;   /* its name depends on these */
 	const struct kvs *options; /* of a volume; or NULL */
+	struct kvs labels;	   /* core/protocol/volume/protection.h */
 };
 struct sources {
 	struct source *v;

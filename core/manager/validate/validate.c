@@ -13,6 +13,7 @@
 #include "core/protocol/stack.h"
 #include "core/manager/homes/source.h"
 #include "core/model/schedule/schedule.h"
+#include "core/protocol/volume/protection.h"
 
 int
 validate_later(struct err *e, const char *what)
@@ -143,6 +144,8 @@ validate_service_spec(const struct state *state,
 		r = check_mode(spec, e);
 	if (r == 0)
 		r = schedule_check(spec, e);
+	if (r == 0)
+		r = protection_check_service(spec, e);
 	if (r == 0)
 		r = validate_task_spec(state, &spec->task, &spec->labels, e);
 	if (r == 0)

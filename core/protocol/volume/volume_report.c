@@ -10,18 +10,28 @@
 #include "core/codec/fields.h"
 #include "core/protocol/volume.h"
 
-static const char *const role_words[] = { NULL, "live", "incoming", "former",
-					  "deleted" };
+static const char *const role_words[] = { NULL,	    "live",    "incoming",
+					  "former", "deleted", "standby",
+					  "still" };
 static const struct enum_names copy_role_names = { role_words,
 						   ARRAY_LEN(role_words), 0 };
 static const char *const verb_words[] = {
-	NULL,	"make",	  "mark",  "retire",  "revive", "drop",
-	"seal", "unseal", "offer", "receive", "pull",	"keep",
+	NULL,	 "make",    "mark",    "retire", "revive", "drop",
+	"guard", "unguard", "seal",    "unseal", "offer",  "receive",
+	"pull",	 "keep",    "standby", "still",
 };
 static const struct enum_names volume_verb_names = { verb_words,
 						     ARRAY_LEN(verb_words), 0 };
 
 /* clang-format off */
+#define THIS struct volume_guard
+LOCAL_TYPE(volume_guard, "VolumeGuard",
+	STRING(peer, "Peer", 1, 0),
+	U64(number, "Number", 2, 0),
+	BOOL(enforced, "Enforced", 3, 0),
+	BOOL(unanswered, "Unanswered", 4, 0));
+#undef THIS
+
 #define THIS struct volume_fact
 TYPE(volume_fact, "VolumeFact",
 	ENUM(role, "Role", 1, 0, copy_role),
@@ -33,7 +43,10 @@ TYPE(volume_fact, "VolumeFact",
 	ENUM(kind, "Kind", 7, 0, volume_kind),
 	U64(options, "Options", 8, 0),
 	BOOL(empty, "Empty", 9, 0),
-	OPT_U64(size_bytes, "Size", 10, 0));
+	OPT_U64(size_bytes, "Size", 10, 0),
+	TIME(as_of, "AsOf", 11, 0),
+	KVS(labels, "Labels", 12, 0),
+	LIST(guards, "Guards", 13, 0, volume_guard));
 #undef THIS
 
 #define THIS struct path_fact
@@ -54,12 +67,23 @@ LOCAL_TYPE(volume_work, "VolumeWork",
 	STRING(err, "Err", 7, 0));
 #undef THIS
 
+#define THIS struct standby_status
+LOCAL_TYPE(standby_status, "StandbyStatus",
+	STRING(id, "ID", 1, 0),
+	STRING(err, "Err", 2, 0),
+	U64(pause_ms, "PauseMs", 3, 0),
+	U64(done_bytes, "Done", 4, 0),
+	BOOL(lapsed, "Lapsed", 5, 0),
+	U64(loss_ms, "LossMs", 6, 0));
+#undef THIS
+
 #define THIS struct volume_report
 TYPE(volume_report, "VolumeReport",
 	LIST(facts, "Facts", 1, 0, volume_fact),
 	BOOL(cut, "Cut", 2, 0),
 	LIST(paths, "Paths", 3, 0, path_fact),
-	LIST(work, "Work", 4, 0, volume_work));
+	LIST(work, "Work", 4, 0, volume_work),
+	LIST(standbys, "Standbys", 5, 0, standby_status));
 #undef THIS
 
 #define THIS struct volume_order
@@ -75,7 +99,12 @@ TYPE(volume_order, "VolumeOrder",
 	STRING(peer, "Peer", 9, 0),
 	STRING(addr, "Addr", 10, 0),
 	BOOL(last, "Last", 11, 0),
-	STRING(text, "Text", 12, 0));
+	STRING(text, "Text", 12, 0),
+	STRING(group, "Group", 13, 0),
+	U64(every_ms, "EveryMs", 14, 0),
+	TIME(as_of, "AsOf", 15, 0),
+	U64(pause_ms, "PauseMs", 16, 0),
+	U64(guard, "Guard", 17, 0));
 #undef THIS
 
 #define THIS struct volume_orders
@@ -116,7 +145,8 @@ is_valid(const struct volume_fact *f)
 {
 	bool live = f->role == COPY_LIVE;
 
-	if (f->role == 0 || f->kind == 0 || f->kind == VOLUME_FOLDER ||
+	if (f->role == 0 || f->as_of < 0 || f->kind == 0 ||
+	    f->kind == VOLUME_FOLDER ||
 	    (!str_empty(f->move) && !id_valid(f->move)) ||
 	    (f->role == COPY_INCOMING && str_empty(f->move)))
 		return false;
@@ -188,6 +218,26 @@ volume_report_work(const struct volume_report *r, const char *move,
 	return NULL;
 }
 
+const struct standby_status *
+volume_report_standby(const struct volume_report *r, const char *id)
+{
+	for (uint32_t i = 0; i < r->standbys.count; i++)
+		if (str_eq(r->standbys.v[i].id, id))
+			return &r->standbys.v[i];
+	return NULL;
+}
+
+const struct volume_guard *
+volume_fact_guard(const struct volume_fact *f, const char *peer,
+		  uint64_t number)
+{
+	for (uint32_t i = 0; f != NULL && i < f->guards.count; i++)
+		if (f->guards.v[i].number == number &&
+		    str_eq(f->guards.v[i].peer, peer))
+			return &f->guards.v[i];
+	return NULL;
+}
+
 bool
 volume_fact_is(const struct volume_fact *f, const char *id, uint64_t epoch)
 {
@@ -213,5 +263,10 @@ volume_order_applies(const struct volume_order *o,
 		return str_empty(f->move);
 	if (o->verb == VOLUME_REVIVE)
 		return live == NULL;
+	if (o->verb == VOLUME_GUARD || o->verb == VOLUME_UNGUARD)
+		return (volume_fact_guard(f, o->peer, o->guard) == NULL) ==
+		       (o->verb == VOLUME_GUARD);
+	if (o->role == COPY_STANDBY) /* a sealed one may be the next home */
+		return str_eq(str_or(f->move, ""), str_or(o->move, ""));
 	return str_empty(o->move) || str_eq(f->move, o->move);
 }

@@ -20,6 +20,17 @@ enum copy_role {
 	COPY_INCOMING, /* a move fills it */
 	COPY_FORMER,
 	COPY_DELETED, /* only a note that a user removed it */
+	COPY_STANDBY, /* a recent state of another node's live copy */
+	COPY_STILL,   /* a state of this node's live copy, for a backup */
+};
+
+/* Containers write to a live copy only while peer promises not to take over. */
+struct volume_guard {
+	const char *peer;
+	uint64_t number;
+	/* The node adds these to what the disk says: */
+	bool enforced;	 /* all supervisors obey */
+	bool unanswered; /* the containers will soon be halted */
 };
 
 /* A copy of a volume on a node. */
@@ -29,13 +40,19 @@ struct volume_fact {
 	const char *id;	  /* empty: an earlier release or a user made it */
 	uint64_t epoch;
 	/* Incoming: its move. Live: the move that sealed it; no container
-	 * starts on it then. */
+	 * starts on it then. Standby: the same; it gets no more rounds, and
+	 * promises nothing. Still: as in its order. */
 	const char *move;
-	bool complete; /* incoming: it has the sealed copy's data, synced */
-	int kind;      /* enum volume_kind */
+	/* Incoming: it has the sealed copy's data, synced. Standby, still: it
+	 * has the state of the time as_of. */
+	bool complete;
+	int kind; /* enum volume_kind */
 	uint64_t options;
 	bool empty;
 	struct opt_u64 size_bytes;
+	int64_t as_of;	   /* also of a former standby */
+	struct kvs labels; /* see protection.h */
+	LIST_OF(struct volume_guard) guards;
 };
 
 struct path_fact {
@@ -55,11 +72,24 @@ struct volume_work {
 	const char *err;
 };
 
+/* How a standby on this node is doing. */
+struct standby_status {
+	const char *id;
+	const char *err;     /* of the last round */
+	uint64_t pause_ms;   /* of the last good round */
+	uint64_t done_bytes; /* of the first round, while it runs */
+	/* All promises to the home have run out. loss_ms is the time from the
+	 * copy's state to the last request for one. */
+	bool lapsed;
+	uint64_t loss_ms;
+};
+
 struct volume_report {
 	LIST_OF(struct volume_fact) facts;
 	bool cut; /* there are more than VOLUME_FACTS_MAX */
 	LIST_OF(struct path_fact) paths;
 	LIST_OF(struct volume_work) work;
+	LIST_OF(struct standby_status) standbys;
 };
 
 enum volume_verb {
@@ -69,6 +99,8 @@ enum volume_verb {
 	VOLUME_RETIRE,	 /* make a live or complete copy a former one */
 	VOLUME_REVIVE,	 /* make a former copy the live one, and mark it */
 	VOLUME_DROP,	 /* delete a copy that is not live */
+	VOLUME_GUARD,
+	VOLUME_UNGUARD,
 	VOLUME_SEAL,
 	VOLUME_UNSEAL,
 	/* For a move: */
@@ -76,6 +108,9 @@ enum volume_verb {
 	VOLUME_RECEIVE, /* get it from peer */
 	VOLUME_PULL,	/* get an image */
 	VOLUME_KEEP,	/* a service needs the volume: do not prune it */
+	/* All orders of one group are copied at one instant: */
+	VOLUME_STANDBY, /* keep a standby of peer's live copy */
+	VOLUME_STILL,	/* make a still copy, once; move is the group */
 };
 
 struct volume_order {
@@ -94,6 +129,12 @@ struct volume_order {
 	/* RECEIVE: the source is sealed. KEEP: its tasks would wait for it. */
 	bool last;
 	const char *text; /* KEEP: the service; PULL: X-Registry-Auth */
+	/* STANDBY: */
+	const char *group;
+	uint64_t every_ms;
+	int64_t as_of;	   /* of the former copy to begin with */
+	uint64_t pause_ms; /* OFFER, STILL: the longest pause of the tasks */
+	uint64_t guard;	   /* GUARD, UNGUARD: its number */
 };
 
 struct volume_orders {
@@ -119,6 +160,11 @@ const struct path_fact *volume_report_path(const struct volume_report *r,
 const struct volume_work *volume_report_work(const struct volume_report *r,
 					     const char *move,
 					     const char *what);
+const struct standby_status *
+volume_report_standby(const struct volume_report *r, const char *id);
+/* f may be NULL. */
+const struct volume_guard *volume_fact_guard(const struct volume_fact *f,
+					     const char *peer, uint64_t number);
 
 /* Returns whether f is a copy with this ID and epoch. f may be NULL. */
 bool volume_fact_is(const struct volume_fact *f, const char *id,

@@ -1,0 +1,40 @@
+/*
+ * protection.h - the labels of a volume that protect it against the loss of its
+ * host. They come from the mounts of services, or from "volume create".
+ */
+#ifndef CORE_PROTOCOL_VOLUME_PROTECTION_H
+#define CORE_PROTOCOL_VOLUME_PROTECTION_H
+
+#include "core/model/objects.h"
+
+#define LABEL_STANDBY "swarm.standby"
+#define LABEL_STANDBY_EVERY LABEL_STANDBY ".every"
+#define LABEL_ON_LOSS "swarm.on-loss"
+#define LABEL_MAX_LOSS "swarm.max-loss"
+#define LABEL_MAX_PAUSE "swarm.max-pause"
+
+#define STANDBYS_MAX 4 /* of one volume */
+
+struct protection {
+	uint64_t standbys;
+	int64_t every_ns;
+	bool fails_over; /* to a standby that has lost at most max_loss_ns */
+	int64_t max_loss_ns;
+	int64_t max_pause_ns; /* of the tasks, for one consistent copy */
+};
+
+/* Fills in the defaults, also for labels that are invalid. */
+struct protection protection_of(const struct kvs *labels);
+/* Returns onto, with those of labels that begin with "swarm."; in a. */
+struct kvs protection_merge(struct kvs onto, const struct kvs *labels,
+			    struct arena *a);
+/* Returns all other labels. */
+struct kvs protection_remove(const struct kvs *labels, struct arena *a);
+
+/* These fail with -EINVAL, also for a label that is unknown, or would have no
+ * effect. options are those of the volume's driver. */
+int protection_check(const struct kvs *labels, const struct kvs *options,
+		     struct err *e);
+int protection_check_service(const struct service_spec *spec, struct err *e);
+
+#endif

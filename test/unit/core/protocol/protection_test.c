@@ -1,0 +1,64 @@
+/* protection_test.c - the labels that protect a volume. */
+#include "core/protocol/volume/protection.h"
+
+#include <string.h>
+
+#include "test/t.h"
+
+static struct kvs
+labels_of(const char *const *words, struct arena *a)
+{
+	struct kvs all = { 0 };
+
+	for (; words[0] != NULL; words += 2)
+		all = kvs_with(&all, a, words[0], words[1]);
+	return all;
+}
+
+T(wrong_labels_are_refused_by_name)
+{
+	static const struct {
+		const char *says;
+		const char *words[7];
+	} rows[] = {
+		{ "unknown label swarm.stanby", { "swarm.stanby", "1" } },
+		{ "from 0 to 4", { LABEL_STANDBY, "true" } },
+		{ "from 0 to 4", { LABEL_STANDBY, "5" } },
+		{ "from 10s",
+		  { LABEL_STANDBY, "1", LABEL_STANDBY_EVERY, "9s" } },
+		{ "set swarm.standby, too", { LABEL_STANDBY_EVERY, "1m" } },
+		{ "wait or standby", { LABEL_ON_LOSS, "" } },
+		{ "needs a standby", { LABEL_ON_LOSS, "standby" } },
+		{ "gets older than swarm.max-loss (5m0s)",
+		  { LABEL_STANDBY, "1", LABEL_ON_LOSS, "standby",
+		    LABEL_STANDBY_EVERY, "5m" } },
+	};
+	owned(arena_fini) struct arena a = { 0 };
+	struct err e;
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		struct kvs labels = labels_of(rows[i].words, &a);
+
+		T_ROW(rows[i].says);
+		OK(protection_check(&labels, &(struct kvs){ 0 }, &e) < 0);
+		OK(strstr(e.msg, rows[i].says) != NULL);
+	}
+}
+
+T(settings_have_defaults_and_other_labels_pass)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct kvs labels = labels_of(
+		(const char *[]){ "team", "shop", LABEL_STANDBY, "2", NULL },
+		&a);
+	struct protection p = protection_of(&labels);
+	struct err e;
+
+	EQ(protection_check(&labels, &(struct kvs){ 0 }, &e), 0);
+	OK(protection_check(&labels, &labels, &e) < 0); /* with options */
+	EQ(p.standbys, 2);
+	EQ(p.every_ns, 60 * NS_PER_S);
+	OK(!p.fails_over);
+	EQ_STR(protection_remove(&labels, &a).v[0].key, "team");
+	EQ(protection_merge((struct kvs){ 0 }, &labels, &a).count, 1);
+}
