@@ -384,3 +384,22 @@ inode_apply(const char *name, const char *path, const struct inode *want,
 	*ret_stamp = p.have.stamp;
 	return p.changed;
 }
+
+bool
+inode_has_name(const char *name, const struct inode *file)
+{
+	struct inode n = { 0 };
+
+	return inode_stat(AT_FDCWD, name, &n) == 0 &&
+	       n.device == file->device && n.number == file->number;
+}
+
+int
+inode_create(const char *name, const struct inode *n)
+{
+	int r = S_ISLNK(n->mode)
+			? symlinkat(bytes_string(n->target), AT_FDCWD, name)
+			: mknodat(AT_FDCWD, name, n->mode & S_IFMT, n->rdev);
+
+	return r < 0 ? -errno : 0;
+}

@@ -72,5 +72,8 @@ bool inode_looks_same(const struct inode *x, const struct inode *y);
  */
 int inode_apply(const char *name, const char *path, const struct inode *want,
 		uint64_t *ret_stamp, struct err *e);
+/* Creates a link or a special file. Returns 0 or -errno. */
+int inode_create(const char *name, const struct inode *n);
+bool inode_has_name(const char *name, const struct inode *file);
 
 #endif

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "exec/copier/origin.h"
 #include "exec/os/fs.h"
 #include "exec/os/random.h"
 
@@ -14,7 +15,6 @@
 #define SCRATCH "copier.scratch"
 #define FORMAT 1
 #define HEAD_ROOM 4096
-#define CLOCK_SLACK_MS 250 /* well below the time in which files settle */
 
 /* The beginning of the index. It is written last. */
 struct head {
@@ -83,18 +83,11 @@ create(int dir, const char *name)
 	return fd < 0 ? -errno : fd;
 }
 
-/*
- * booted_ms changes if the sender's clock is set, after which a ctime may occur
- * a second time, and if its host restarts, which may lose data under an
- * unchanged ctime.
- */
 int
 inventory_begin(struct inventory *v, int64_t booted_ms)
 {
-	uint64_t shift = (uint64_t)booted_ms - (uint64_t)v->booted_ms;
-
 	v->trusts_stamps =
-		v->has_old && min_u64(shift, -shift) <= CLOCK_SLACK_MS;
+		v->has_old && origin_same_boot(booted_ms, v->booted_ms);
 	if (!v->trusts_stamps)
 		v->booted_ms = booted_ms;
 	v->unfinished = true;

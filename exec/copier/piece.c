@@ -2,6 +2,7 @@
 #include "exec/copier/piece.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <unistd.h>
 #include <xxhash.h>
 
@@ -65,5 +66,22 @@ piece_read(struct piece_reader *r, struct piece_span *ret)
 		return n == 0 ? hole_until(r, r->to, ret) : -errno;
 	*ret = (struct piece_span){ r->at, (uint64_t)n, r->buffer };
 	r->at += ret->len;
+	return 0;
+}
+
+/* The last block of a file is freed only if the hole covers all of it. */
+int
+piece_punch(int fd, uint64_t at, uint64_t len, uint64_t size)
+{
+	const off_t data = lseek(fd, (off_t)at, SEEK_DATA);
+	const uint64_t end = at + len;
+
+	if (data < 0 ? errno == ENXIO : (uint64_t)data >= end)
+		return 0;
+	if (end == size && end < INT64_MAX - PIECE_LEN_MAX)
+		len += -end % PIECE_LEN_MAX;
+	if (fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)at,
+		      (off_t)len) < 0)
+		return -errno;
 	return 0;
 }

@@ -4,17 +4,15 @@
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 
-#include "core/base/time_text.h"
 #include "core/codec/fields.h"
 #include "exec/copier/receive_impl.h"
+#include "exec/copier/room.h"
 #include "exec/os/clock.h"
 #include "exec/os/fs.h"
 
 #define DATA "_data"
 #define REPORT_EVERY_MS 250
-#define SPARE_BYTES_MAX (UINT64_C(1) << 30)
 
 /* clang-format off */
 #define THIS struct copier_job
@@ -165,42 +163,11 @@ greet_and_list(struct receiver *r)
 }
 
 static int
-lacks_room(struct receiver *r, uint64_t free_bytes, uint64_t spare_bytes)
-{
-	char needed[TIME_TEXT_MAX], left[TIME_TEXT_MAX], spare[TIME_TEXT_MAX];
-
-	size_human(r->needed_bytes, needed);
-	size_human(free_bytes, left);
-	size_human(spare_bytes, spare);
-	return err_set(r->e, -ENOSPC,
-		       "the copy needs %s more, but its disk has %s free, of "
-		       "which %s must stay free; make room there",
-		       needed, left, spare);
-}
-
-/* A file system without a limit reports a total of 0. */
-static int
 check_room(struct receiver *r)
 {
-	uint64_t free_bytes, spare_bytes;
-	struct statvfs fs;
-
 	r->progress.listed = true;
 	report_now(r);
-	if (fstatvfs(r->root, &fs) < 0)
-		return receive_fail(r, "find the free space for", "", -errno);
-	free_bytes = fs.f_bavail * fs.f_frsize;
-	spare_bytes = min_u64(fs.f_blocks * fs.f_frsize / 20, SPARE_BYTES_MAX);
-	if (fs.f_blocks > 0 &&
-	    r->needed_bytes > free_bytes - min_u64(spare_bytes, free_bytes))
-		return lacks_room(r, free_bytes, spare_bytes);
-	if (fs.f_files > 0 && r->needed_inodes > fs.f_favail)
-		return err_set(r->e, -ENOSPC,
-			       "the copy needs %llu more files, but its disk "
-			       "has only %llu free inodes; make room there",
-			       (unsigned long long)r->needed_inodes,
-			       (unsigned long long)fs.f_favail);
-	return 0;
+	return room_check(r->root, r->needed_bytes, r->needed_inodes, r->e);
 }
 
 static void

@@ -243,26 +243,15 @@ take_data(struct fetch *f, struct bytes data, const char *path)
 	return code;
 }
 
-/* The last block of a file is freed only if the hole covers all of it. */
 static int
 take_hole(struct fetch *f, const struct range *g, uint64_t len)
 {
 	const struct patch *p = &f->patch;
-	uint64_t end = p->at + len;
-	off_t data;
 
 	if (p->at >= p->old_size)
 		return 0;
-	data = lseek(p->fd, (off_t)p->at, SEEK_DATA);
-	if (data < 0 ? errno == ENXIO : (uint64_t)data >= end)
-		return 0;
-	if (end == g->job.inode.size && end < INODE_SIZE_MAX - PIECE_LEN_MAX)
-		len += -end % PIECE_LEN_MAX;
-	if (fallocate(p->fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
-		      (off_t)p->at, (off_t)len) == 0)
-		return 0;
 	return receive_fail(f->r, "make a hole in", bytes_string(g->job.path),
-			    -errno);
+			    piece_punch(p->fd, p->at, len, g->job.inode.size));
 }
 
 static void

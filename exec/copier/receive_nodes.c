@@ -76,15 +76,6 @@ receive_dir_attributes(struct receiver *r)
 
 /* ---- hard links ---------------------------------------------------------- */
 
-static bool
-is_name_of(int dir, const char *name, const struct inode *file)
-{
-	struct inode n;
-
-	return inode_stat(dir, name, &n) == 0 && n.device == file->device &&
-	       n.number == file->number;
-}
-
 static int
 link_to(struct receiver *r, const char *first, const char *path)
 {
@@ -97,7 +88,7 @@ link_to(struct receiver *r, const char *first, const char *path)
 		return code == -ENOENT
 			       ? 0
 			       : receive_fail(r, "look at", first, code);
-	if (is_name_of(r->workdir.fd, name, &file))
+	if (inode_has_name(name, &file))
 		return 0;
 	r->unsynced.all = true;
 	code = receive_remove(r, path);
@@ -153,11 +144,7 @@ replace(struct receiver *r, const struct copier_job *job, const char *path)
 	if (code < 0)
 		return code;
 	r->unsynced.all = true;
-	if (S_ISLNK(n->mode))
-		code = symlinkat(bytes_string(n->target), r->workdir.fd, name);
-	else
-		code = mknodat(r->workdir.fd, name, n->mode & S_IFMT, n->rdev);
-	return code < 0 ? receive_fail(r, "create", path, -errno) : 0;
+	return receive_fail(r, "create", path, inode_create(name, n));
 }
 
 /* A regular file is here only for its access time. */
