@@ -2,10 +2,12 @@
 #include "exec/copier/backlog.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "core/base/mem.h"
+#include "exec/copier/copier.h"
 #include "exec/os/fs.h"
 
 #define TAIL_MAX 32768
@@ -104,4 +106,51 @@ backlog_get(struct backlog *b, const struct type *t, uint64_t *at,
 		return r;
 	*at += sizeof(len) + len;
 	return model_unpack(t, packed, len, a, ret, &e) < 0 ? -EIO : 0;
+}
+
+int
+backlog_put_text(struct backlog *b, const char *text)
+{
+	const uint32_t len = (uint32_t)strlen(text);
+
+	buf_put(&b->tail, &len, sizeof(len));
+	return backlog_append(b, text, len);
+}
+
+int
+backlog_get_text(struct backlog *b, uint64_t *at, struct buf *ret)
+{
+	uint32_t len;
+	int r = backlog_read(b, *at, &len, sizeof(len));
+
+	if (r < 0 || len > COPIER_PATH_MAX)
+		return r < 0 ? r : -EIO;
+	buf_clear(ret);
+	r = backlog_read(b, *at + sizeof(len), buf_room(ret, len), len);
+	ret->len = r < 0 ? 0 : len;
+	*at += sizeof(len) + len;
+	return r;
+}
+
+int
+backlog_scratch(int dir)
+{
+	int fd = openat(dir, ".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+
+	return fd < 0 ? -errno : fd;
+}
+
+int
+backlog_copy(struct backlog *b, struct backlog *from, uint64_t at, uint64_t len)
+{
+	char part[WINDOW_LEN];
+	int r = 0;
+
+	for (size_t n; r == 0 && len > 0; at += n, len -= n) {
+		n = min_u64(len, sizeof(part));
+		r = backlog_read(from, at, part, n);
+		if (r == 0)
+			r = backlog_append(b, part, n);
+	}
+	return r;
 }

@@ -227,17 +227,10 @@ int
 inventory_keep_pieces(struct inventory *v, struct inventory_row *row)
 {
 	const uint64_t from = row->pieces_at;
-	struct piece piece;
-	int r = 0;
 
 	row->pieces_at = backlog_len(&v->pieces);
-	for (uint64_t i = 0; r == 0 && i < row->pieces_count; i++) {
-		r = backlog_read(&v->old_pieces, from + i * sizeof(piece),
-				 &piece, sizeof(piece));
-		if (r == 0)
-			r = backlog_append(&v->pieces, &piece, sizeof(piece));
-	}
-	return r;
+	return backlog_copy(&v->pieces, &v->old_pieces, from,
+			    row->pieces_count * sizeof(struct piece));
 }
 
 /* The key has NUL bytes, so it is no path. It has the type, because an inode's

@@ -1,6 +1,8 @@
 /* record.c - see record.h. */
 #include "exec/copier/record.h"
 
+#include <sys/stat.h>
+
 #include "core/codec/fields.h"
 #include "exec/copier/piece.h"
 #include "exec/copier/subpath.h"
@@ -16,6 +18,8 @@ TYPE(copier_record, "CopierRecord",
 	BOOL(flush, "Flush", 6, 0),
 	U64(len, "Len", 7, 0),
 	U64(stamp, "Stamp", 8, 0),
+	BOOL(fresh, "Fresh", 12, 0),
+	U64(pass, "Pass", 13, 0),
 	U64(version, "Version", 9, 0),
 	I64(booted_ms, "BootedMs", 10, 0),
 	STRING(reason, "Reason", 11, 0));
@@ -27,6 +31,13 @@ has_path(const struct copier_record *r)
 {
 	return bytes_are_string(r->path) &&
 	       subpath_is_valid(bytes_string(r->path));
+}
+
+static bool
+is_below_top(struct bytes path)
+{
+	return has_path(&(struct copier_record){ .path = path }) &&
+	       path.len > 1;
 }
 
 bool
@@ -44,11 +55,19 @@ copier_record_is_valid(const struct copier_record *r)
 	case COPIER_ENTRY:
 		return has_path(r) && subpath_is_name(bytes_string(r->path)) &&
 		       r->inode != NULL;
+	case COPIER_FILE:
+		return r->inode != NULL && has_path(r) &&
+		       (S_ISDIR(r->inode->mode) || is_below_top(r->path));
+	case COPIER_MKDIR:
+	case COPIER_REMOVE:
+		return is_below_top(r->path);
+	case COPIER_LINK:
+		return is_below_top(r->path) && is_below_top(r->payload);
 	case COPIER_SAME:
 	case COPIER_HOLE:
 		return r->len > 0;
 	case COPIER_DATA:
 		return r->payload.len > 0;
 	}
-	return r->kind >= COPIER_HELLO && r->kind <= COPIER_FAILED;
+	return r->kind >= COPIER_HELLO && r->kind <= COPIER_PASS;
 }

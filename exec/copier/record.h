@@ -29,6 +29,13 @@ enum copier_kind {
 	COPIER_HOLE,
 	COPIER_END,
 	COPIER_FAILED,
+	/* See mirror/mirror_impl.h. */
+	COPIER_STATE,
+	COPIER_PASS,
+	COPIER_FILE,
+	COPIER_MKDIR,
+	COPIER_LINK,
+	COPIER_REMOVE,
 };
 
 struct copier_record {
@@ -41,6 +48,8 @@ struct copier_record {
 	/* END: the stamp after reading; 0 if it is gone, or cannot be
 	 * flushed. */
 	uint64_t stamp;
+	bool fresh;    /* FILE: it does not build on the copy's file */
+	uint64_t pass; /* enum mirror_pass */
 	uint64_t version;
 	int64_t booted_ms; /* the wall clock minus the time since the boot */
 	const char *reason;

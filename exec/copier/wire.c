@@ -3,12 +3,14 @@
 
 #include <errno.h>
 #include <string.h>
+#include <unistd.h>
 #include <zstd.h>
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "exec/os/clock.h"
+#include "exec/os/fs.h"
 
 #define HEAD_LEN sizeof(uint32_t)
 #define COMPRESSED BIT(31)
@@ -34,6 +36,7 @@ struct wire {
 
 	ZSTD_CCtx *packer;
 	ZSTD_DCtx *unpacker;
+	enum wire_packing packing;
 	struct costs costs;
 };
 
@@ -79,10 +82,40 @@ wire_bytes(const struct wire *w)
 	return w->bytes;
 }
 
+void
+wire_pack(struct wire *w, enum wire_packing packing)
+{
+	w->packing = packing;
+}
+
+static ssize_t
+read_file(void *fd, void *p, size_t cap)
+{
+	ssize_t n = read(*(int *)fd, p, cap);
+
+	return n < 0 ? -errno : n;
+}
+
+static int
+write_file(void *fd, const void *p, size_t len)
+{
+	return fs_write_all(*(int *)fd, p, len);
+}
+
+struct copier_stream
+wire_file(int *fd)
+{
+	return (struct copier_stream){ read_file, write_file, fd };
+}
+
 static int
 lost(struct wire *w, int code, struct err *e)
 {
 	w->broken = true;
+	if (w->stream.read == read_file)
+		return err_set(e, code, "cannot use the %s: %s", w->peer,
+			       code == -EPIPE ? "it ends too early"
+					      : strerror(-code));
 	if (code == -EPIPE)
 		return err_set(e, code, "the %s closed the connection",
 			       w->peer);
@@ -123,8 +156,12 @@ fade_in(double *sum, double value, double keep)
 /* Compression pays if it takes less time than the stream would take for the
  * bytes that it saves. Now and then it is tried anyway: the data changes. */
 static bool
-should_pack(struct costs *c)
+should_pack(struct wire *w)
 {
+	struct costs *c = &w->costs;
+
+	if (w->packing != WIRE_PACK_IF_FASTER)
+		return w->packing == WIRE_PACK_ALWAYS;
 	if (c->plain == 0 || ++c->unpacked_frames >= PROBE_EVERY)
 		return true;
 	return c->pack_ns * c->written < (c->plain - c->packed) * c->write_ns;
@@ -173,9 +210,15 @@ wire_flush(struct wire *w, struct err *e)
 {
 	if (w->out.len == HEAD_LEN)
 		return 0;
-	if (w->out.len >= COMPRESS_MIN && should_pack(&w->costs) && pack(w))
+	if (w->out.len >= COMPRESS_MIN && should_pack(w) && pack(w))
 		return write_frame(w, &w->packed, COMPRESSED, e);
 	return write_frame(w, &w->out, 0, e);
+}
+
+int
+wire_send(struct wire *w, const struct copier_record *record, struct err *e)
+{
+	return wire_put(w, record) < WIRE_FRAME_FULL ? 0 : wire_flush(w, e);
 }
 
 void
@@ -298,6 +341,21 @@ wire_next(struct wire *w, struct copier_record *ret, struct err *e)
 	if (r == 0 && ret->kind == COPIER_FAILED)
 		return peer_failed(w, ret->reason, e);
 	return r;
+}
+
+int
+wire_expect(struct wire *w, enum copier_kind kind, struct copier_record *ret,
+	    struct err *e)
+{
+	int r = wire_next(w, ret, e);
+
+	return r == 0 && ret->kind != kind ? wire_unexpected(w, e) : r;
+}
+
+bool
+wire_is_drained(const struct wire *w)
+{
+	return w->in_at == w->in.len;
 }
 
 int

@@ -23,14 +23,27 @@ struct wire;
 struct wire *wire_new(const struct copier_stream *stream, const char *peer);
 void wire_free(struct wire *w);
 
+enum wire_packing { WIRE_PACK_IF_FASTER, WIRE_PACK_ALWAYS, WIRE_PACK_NEVER };
+void wire_pack(struct wire *w, enum wire_packing packing);
+/* Returns a stream that reads and writes the file *fd, which is borrowed. */
+struct copier_stream wire_file(int *fd);
+
 /* Adds a record to the frame, and returns the frame's length. */
 size_t wire_put(struct wire *w, const struct copier_record *record);
 /* Sends the frame, unless it is empty. */
 int wire_flush(struct wire *w, struct err *e);
+/* Adds a record, and sends the frame if it is full. */
+int wire_send(struct wire *w, const struct copier_record *record,
+	      struct err *e);
 
 /* Reads a valid record, which lives until the next call. Flushes before it
  * waits. Fails with -EREMOTE if the record is FAILED. */
 int wire_next(struct wire *w, struct copier_record *ret, struct err *e);
+/* The same, and fails unless it is of this kind. */
+int wire_expect(struct wire *w, enum copier_kind kind,
+		struct copier_record *ret, struct err *e);
+/* Returns whether the last record was the last of its frame. */
+bool wire_is_drained(const struct wire *w);
 /* Fails with -EPROTO, for a record that is valid but out of place. */
 int wire_unexpected(struct wire *w, struct err *e);
 /* Fails with -EPROTO unless hello is a HELLO of our version. */

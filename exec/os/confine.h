@@ -32,13 +32,19 @@ int confine_server(int dir, struct err *e);
  */
 int confine_volume_sender(int dir, struct err *e);
 int confine_volume_receiver(int dir, struct err *e);
+/* The same for several directories. The sender may write to those in own. */
+int confine_mirror_sender(const int *data, const int *own, size_t count,
+			  struct err *e);
+int confine_mirror_receiver(const int *dirs, size_t count, struct err *e);
+/* After a fork: closes all directories but kept, which may be -1. */
+int confine_close_dirs(int kept, struct err *e);
 
 /* The last step of confine_to(): forbids creating devices, mounting, starting
  * programs, and using sockets. */
 int confine_calls(struct err *e);
 /* The same, but allows internet sockets. */
 int confine_calls_but_network(struct err *e);
-/* The same, but allows creating devices, and forbids ioctl(2). */
+/* The same, but allows creating devices, and no ioctl(2) but FICLONE. */
 int confine_calls_but_devices(struct err *e);
 
 #endif

@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <linux/audit.h>
 #include <linux/filter.h>
+#include <linux/fs.h>
 #include <linux/seccomp.h>
 #include <sched.h>
 #include <stddef.h>
@@ -182,6 +183,15 @@ refuse_devices(struct program *p)
 }
 
 static void
+refuse_ioctls(struct program *p)
+{
+	if_equal(p, SYS_ioctl, 0, 3);
+	load(p, offsetof(struct seccomp_data, args) + sizeof(uint64_t));
+	if_equal(p, FICLONE, 1, 0);
+	give(p, REFUSED);
+}
+
+static void
 write_program(struct program *p, enum allowed allowed)
 {
 	load(p, offsetof(struct seccomp_data, arch));
@@ -201,7 +211,7 @@ write_program(struct program *p, enum allowed allowed)
 		refuse(p, SYS_socket);
 	}
 	if (allowed == DEVICES)
-		refuse(p, SYS_ioctl);
+		refuse_ioctls(p);
 	else
 		refuse_devices(p);
 	give(p, SECCOMP_RET_ALLOW);

@@ -11,6 +11,7 @@
 
 #include "core/base/check.h"
 #include "exec/copier/copier.h"
+#include "exec/copier/mirror/mirror.h"
 #include "exec/os/fs.h"
 
 #define SECRET "outside-only"
@@ -123,6 +124,50 @@ run_both(const uint8_t *data, size_t size)
 	}
 }
 
+static int
+resume(void *ctx, struct err *e)
+{
+	(void)ctx, (void)e;
+	return 0;
+}
+
+static int
+pause_nothing(void *ctx, uint64_t *ret_until_ms, struct err *e)
+{
+	*ret_until_ms = UINT64_MAX;
+	return resume(ctx, e);
+}
+
+/* The receiver's second round goes through the journal. */
+static void
+run_mirrors(const uint8_t *data, size_t size)
+{
+	own_fd int volume = openat(dir, "v", O_RDONLY | O_CLOEXEC);
+	own_fd int files = openat(dir, "v/_data", O_RDONLY | O_CLOEXEC);
+	struct input in = { data, size };
+	const struct copier_stream stream = { give, take, &in };
+	const struct mirror_receiver to = {
+		1, { volume }, stream, .label = ""
+	};
+	struct mirror_result result;
+	struct err e;
+
+	(void)mirror_send(&(struct mirror_sender){ 1,
+						   { files },
+						   { volume },
+						   stream,
+						   .is_local = true,
+						   .pause = pause_nothing,
+						   .resume = resume },
+			  &e);
+	for (int round = 0; round < 2; round++) {
+		in = (struct input){ data, size };
+		if (mirror_prepare(&to, &e) < 0 ||
+		    mirror_receive(&to, &result, &e) < 0)
+			break;
+	}
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -136,6 +181,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	make_volume();
 	before = outside_stamp();
 	run_both(data, size);
+	run_mirrors(data, size);
 	check(fchdir(start) == 0);
 	check(outside_stamp() == before);
 	check(fs_remove_at(dir, "v", NULL) == 0);

@@ -151,6 +151,8 @@ struct round {
 	bool unconfined; /* also lets the sanitizer find leaks */
 	uint64_t settle_ms;
 	uint64_t link_bytes_per_s; /* 0: no limit */
+	/* Takes the place of the copier on both sides; may be NULL. */
+	int (*play)(struct round *r, struct side *s);
 	struct side sender, receiver;
 
 	struct copier_result result;
@@ -215,6 +217,8 @@ play(struct round *r, struct side *s, int dir)
 {
 	const struct copier_stream stream = { side_read, side_write, s };
 
+	if (r->play != NULL)
+		return r->play(r, s);
 	if (s == &r->sender) {
 		if (!r->unconfined && confine_volume_sender(dir, &s->e) < 0)
 			return -EPERM;

@@ -1,0 +1,258 @@
+/*
+ * journal.c - takes copies from one state to the next.
+ *
+ * The file "next" is one inode with a name in each copy of the round. It is
+ * empty until all journals are on the disk. So one write commits all copies. It
+ * becomes the file "state" when the journals are applied.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/file.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "core/base/str.h"
+#include "exec/copier/mirror/mirror_impl.h"
+#include "exec/copier/subpath.h"
+#include "exec/os/confine.h"
+#include "exec/os/fs.h"
+#include "exec/os/spawn.h"
+
+#define STATE "state"
+#define NEXT "next"
+#define LOCK "lock"
+#define STATE_MAX 4096
+#define LOCK_TRIES 500
+#define LOCK_AGAIN_US 10000
+
+struct name {
+	char text[24];
+};
+
+static struct name
+name_of(unsigned pass)
+{
+	struct name n;
+
+	snprintf(n.text, sizeof(n.text), "journal.%u", pass);
+	return n;
+}
+
+static int
+failed(const char *verb, const char *name, struct err *e)
+{
+	return err_set(e, -errno, "cannot %s the copy's file %s: %s", verb,
+		       name, strerror(errno));
+}
+
+static int
+remove_synced(int dir, const char *name, struct err *e)
+{
+	if (unlinkat(dir, name, 0) < 0 ? errno != ENOENT : fsync(dir) < 0)
+		return failed("remove", name, e);
+	return 0;
+}
+
+/* ---- states: "TIME LABEL\n" ---------------------------------------------- */
+
+static struct mirror_state
+read_state(int dir, const char *name, struct arena *a)
+{
+	owned(buf_fini) struct buf text = { 0 };
+	struct err ignored;
+	uint64_t as_of;
+	size_t len;
+
+	if (fs_read_at(dir, name, STATE_MAX, &text, &ignored) < 0 ||
+	    !str_ends(buf_cstr(&text), "\n"))
+		return (struct mirror_state){ 0 };
+	len = strcspn(text.p, " ");
+	if (!str_to_u64(arena_strndup(a, text.p, len), &as_of) ||
+	    as_of > INT64_MAX)
+		return (struct mirror_state){ 0 };
+	return (struct mirror_state){ (int64_t)as_of,
+				      arena_strndup(a, text.p + len + 1,
+						    text.len - len - 2) };
+}
+
+static int
+write_state(int dir, const char *name, struct mirror_state s, struct err *e)
+{
+	owned(buf_fini) struct buf text = { 0 };
+
+	buf_printf(&text, "%lld %s\n", (long long)s.as_of, s.label);
+	return fs_write_synced_at(dir, name, text.p, text.len, e);
+}
+
+struct mirror_state
+mirror_state_of(int dir, struct arena *a)
+{
+	const struct mirror_state next = read_state(dir, NEXT, a);
+
+	return next.as_of != 0 ? next : read_state(dir, STATE, a);
+}
+
+/* The old file may have names in other copies. */
+int
+mirror_set_state(int dir, struct mirror_state state, struct err *e)
+{
+	return mirror_forget(dir, e) ?: write_state(dir, STATE, state, e);
+}
+
+int
+mirror_forget(int dir, struct err *e)
+{
+	return remove_synced(dir, STATE, e);
+}
+
+/* A confined process must not keep a directory open, so this locks a file. */
+int
+mirror_lock(int dir, struct err *e)
+{
+	own_fd int fd = subpath_open_name(dir, LOCK, O_RDONLY | O_CREAT);
+
+	if (fd < 0)
+		return failed("open", LOCK, e);
+	for (int i = 0; i < LOCK_TRIES; i++) {
+		if (flock(fd, LOCK_EX | LOCK_NB) == 0)
+			return fs_take(&fd);
+		usleep(LOCK_AGAIN_US);
+	}
+	return err_set(e, -EBUSY, "another process still writes to the copy");
+}
+
+/* ---- a round ------------------------------------------------------------- */
+
+int
+mirror_prepare(const struct mirror_receiver *config, struct err *e)
+{
+	own_fd int next = subpath_open_name(config->dirs[0], NEXT,
+					    O_WRONLY | O_CREAT | O_EXCL);
+	int r = next < 0 ? failed("create", NEXT, e) : 0;
+
+	for (size_t i = 0; r == 0 && i < config->count; i++) {
+		const int dir = config->dirs[i];
+
+		if (i > 0 && linkat(config->dirs[0], NEXT, dir, NEXT, 0) < 0)
+			return failed("create", NEXT, e);
+		if (faccessat(dir, MIRROR_DATA, F_OK, 0) < 0)
+			r = mirror_forget(dir, e)
+				    ?: fs_mkdir_at(dir, MIRROR_DATA, 0700, e);
+	}
+	return r;
+}
+
+int
+journal_create(int dir, unsigned pass, struct err *e)
+{
+	const struct name n = name_of(pass);
+	int fd = subpath_open_name(dir, n.text, O_WRONLY | O_CREAT | O_EXCL);
+
+	return fd < 0 ? failed("create", n.text, e) : fd;
+}
+
+int
+journal_commit(const struct mirror_receiver *config, int64_t as_of,
+	       struct err *e)
+{
+	for (size_t i = 0; i < config->count; i++)
+		if (fsync(config->dirs[i]) < 0)
+			return failed("sync", NEXT, e);
+	return write_state(config->dirs[0], NEXT,
+			   (struct mirror_state){ as_of, config->label }, e);
+}
+
+static int
+next_record(void *wire, struct copier_record *ret, struct err *e)
+{
+	return wire_next(wire, ret, e);
+}
+
+static int
+apply(int dir, const char *name, struct err *e)
+{
+	own_fd int fd = subpath_open_name(dir, name, O_RDONLY);
+	const struct copier_stream file = wire_file(&fd);
+	struct wire *w;
+	int r;
+
+	if (fd < 0)
+		return fd == -ENOENT ? 0 : failed("open", name, e);
+	w = wire_new(&file, "journal");
+	r = patch_apply(dir, next_record, w, e);
+	wire_free(w);
+	return r ?: remove_synced(dir, name, e);
+}
+
+static int
+undo(int dir, struct err *e)
+{
+	int r = remove_synced(dir, NEXT, e);
+
+	for (unsigned i = 0; r == 0 && i < MIRROR_PASSES_MAX; i++)
+		r = remove_synced(dir, name_of(i).text, e);
+	return r;
+}
+
+static bool
+is_committed(int dir)
+{
+	owned(arena_fini) struct arena a = { 0 };
+
+	return read_state(dir, NEXT, &a).as_of != 0;
+}
+
+/* A full disk can be mended. After other failures the copy has no state, and
+ * the next round compares all of it. */
+int
+journal_settle(int dir, struct err *e)
+{
+	struct err ignored;
+	int r = 0;
+
+	if (!is_committed(dir))
+		return undo(dir, e);
+	for (unsigned i = 0; r == 0 && i < MIRROR_PASSES_MAX; i++)
+		r = apply(dir, name_of(i).text, e);
+	if (r < 0 && !fs_is_full(r) && mirror_forget(dir, &ignored) == 0)
+		(void)undo(dir, &ignored);
+	if (r == 0 && (renameat(dir, NEXT, dir, STATE) < 0 || fsync(dir) < 0))
+		r = failed("rename", NEXT, e);
+	return r;
+}
+
+/* The process before may have been killed before it synced, even its commit. */
+static int
+settle_confined(int dir, struct err *e)
+{
+	if (syncfs(dir) < 0)
+		return failed("sync", NEXT, e);
+	return confine_close_dirs(dir, e)
+		       ?: confine_volume_receiver(dir, e) ?: journal_settle(dir, e);
+}
+
+int
+mirror_settle(int dir, struct err *e)
+{
+	struct err *said;
+	pid_t pid;
+	int r = 0;
+
+	if (!is_committed(dir))
+		return undo(dir, e);
+	said = mmap(NULL, sizeof(*said), PROT_READ | PROT_WRITE,
+		    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (said == MAP_FAILED)
+		return failed("apply", NEXT, e);
+	pid = fork();
+	if (pid == 0)
+		_exit(settle_confined(dir, said) < 0);
+	if (pid < 0)
+		r = failed("apply", NEXT, e);
+	else if (spawn_wait(pid) != 0)
+		r = err_set(e, -EIO, "cannot complete the last round: %.400s",
+			    str_or(said->msg, "its process was killed"));
+	(void)munmap(said, sizeof(*said));
+	return r;
+}

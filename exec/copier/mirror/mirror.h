@@ -1,0 +1,81 @@
+/*
+ * mirror.h - keeps copies of volumes that are in use. After a round, the copies
+ * have what the volumes had at one instant, as copier.h describes it, except
+ * for access times. After a failure or a power cut, they all have the state of
+ * the round before, or all that of this one.
+ *
+ * The sender knows from its ledger what the copy has. So it can find the last
+ * differences while the writers pause, without waiting for the network. The
+ * receiver collects the differences in journals, commits, and applies them.
+ *
+ *   the directory of a copy     _data, state; next and journal.N in a round
+ *   the sender's directory      the ledger; it may be deleted at any time
+ *
+ * Both sides should be confined: see exec/os/confine.h.
+ */
+#ifndef EXEC_COPIER_MIRROR_MIRROR_H
+#define EXEC_COPIER_MIRROR_MIRROR_H
+
+#include "core/base/arena.h"
+#include "exec/copier/copier.h"
+
+#define MIRROR_VOLUMES_MAX 64 /* of one round */
+
+/* All descriptors are borrowed. */
+struct mirror_sender {
+	size_t count;
+	int data[MIRROR_VOLUMES_MAX], ledgers[MIRROR_VOLUMES_MAX];
+	struct copier_stream stream;
+	bool is_local;	    /* compressing would be in vain */
+	uint64_t settle_ms; /* as in struct copier_sender */
+	/* Halts all writers, and returns when they go on by themselves
+	 * (clock_mono_ms()). Not called if nothing has changed. */
+	int (*pause)(void *ctx, uint64_t *ret_until_ms, struct err *e);
+	/* Fails if a writer has run since. */
+	int (*resume)(void *ctx, struct err *e);
+	void *ctx;
+};
+int mirror_send(const struct mirror_sender *config, struct err *e);
+
+struct mirror_receiver {
+	size_t count;
+	int dirs[MIRROR_VOLUMES_MAX];
+	struct copier_stream stream;
+	const char *label; /* one line, for the state */
+	/* Without journals: a failure leaves the copies without a state. */
+	bool in_place;
+	/* Much may have changed, so busy files are also sent before the pause.
+	 */
+	bool is_behind;
+	void (*progress)(void *ctx, uint64_t bytes); /* may be NULL */
+	void *ctx;
+};
+struct mirror_result {
+	uint64_t bytes_differed, bytes_on_wire;
+	uint64_t pause_ms;
+};
+/* Call this first, before the process is confined. Each copy must be locked and
+ * settled. */
+int mirror_prepare(const struct mirror_receiver *config, struct err *e);
+int mirror_receive(const struct mirror_receiver *config,
+		   struct mirror_result *ret, struct err *e);
+
+/* ---- the state of a copy ------------------------------------------------- */
+
+struct mirror_state {
+	int64_t as_of; /* by the receiver's clock; 0: the copy is incomplete */
+	const char *label;
+};
+/* _data has that state only when the copy is settled. */
+struct mirror_state mirror_state_of(int dir, struct arena *a);
+/* For a copy that no round has made. */
+int mirror_set_state(int dir, struct mirror_state state, struct err *e);
+/* Returns a descriptor that holds the lock. Waits for a few seconds, then fails
+ * with -EBUSY. */
+int mirror_lock(int dir, struct err *e);
+/* Completes or undoes a round that was interrupted, in a confined process. */
+int mirror_settle(int dir, struct err *e);
+/* Call this before anything else changes _data. */
+int mirror_forget(int dir, struct err *e);
+
+#endif

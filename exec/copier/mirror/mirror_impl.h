@@ -1,0 +1,78 @@
+/*
+ * mirror_impl.h - the protocol of a round, and its parts. The receiver speaks
+ * first (left). A star means: once for each volume.
+ *
+ *   HELLO version            HELLO version
+ * * STATE stamp              STATE; with a secret if the ledger is not of it
+ *     survey, END              (only after a secret)
+ *   PASS, at least once    * patch, END len: the number of changes
+ *   PASS paused            * patch, END len: the pause in ms
+ *   DONE stamp               DONE
+ *
+ * A survey has MKDIR, LINK or FILE for each name; the pieces of a regular file
+ * follow as DATA. A patch has these and REMOVE; the differences of a regular
+ * file follow as DATA and HOLE. It changes each name once, and ends with a FILE
+ * for each directory whose attributes may differ. So it can be applied again
+ * after a crash.
+ */
+#ifndef EXEC_COPIER_MIRROR_MIRROR_IMPL_H
+#define EXEC_COPIER_MIRROR_MIRROR_IMPL_H
+
+#include "exec/copier/mirror/ledger.h"
+#include "exec/copier/mirror/mirror.h"
+#include "exec/copier/wire.h"
+
+#define MIRROR_DATA "_data"
+#define MIRROR_PASSES_MAX 6
+#define MIRROR_ROOM_BYTES (16U << 20) /* between two checks of the room */
+
+enum mirror_pass {
+	PASS_QUICK = 1, /* leaves out files that are being changed */
+	PASS_THOROUGH,
+	PASS_PAUSED,
+};
+
+/* ---- capture.c: one pass over one volume --------------------------------- */
+
+struct capture_config {
+	int data;
+	struct ledger *ledger;
+	struct wire *wire;
+	enum mirror_pass pass;
+	uint64_t settle_ms, until_ms;
+};
+struct capture;
+
+struct capture *capture_new(const struct capture_config *config, struct err *e);
+/* Reads the volume. In a pause, it uses only the disk, and fails with
+ * -ETIMEDOUT after until_ms. */
+int capture_read(struct capture *c);
+/* Sends the rest of the patch, without END, and brings the ledger up to date.
+ */
+int capture_finish(struct capture *c, uint64_t *ret_changes);
+void capture_free(struct capture *c);
+
+/* ---- survey.c ------------------------------------------------------------ */
+
+/* dir is that of the copy. */
+int survey_send(int dir, const struct piece_secret *secret, struct wire *w,
+		struct err *e);
+int survey_receive(struct ledger *l, struct wire *w, struct err *e);
+
+/* ---- patch.c ------------------------------------------------------------- */
+
+/* Returns the next record of a patch. */
+typedef int patch_next_fn(void *ctx, struct copier_record *ret, struct err *e);
+/* Changes the copy's _data, up to END, and syncs. */
+int patch_apply(int dir, patch_next_fn *next, void *ctx, struct err *e);
+
+/* ---- journal.c ----------------------------------------------------------- */
+
+int journal_create(int dir, unsigned pass, struct err *e);
+/* Commits the round for all its copies, whose journals must be synced. */
+int journal_commit(const struct mirror_receiver *config, int64_t as_of,
+		   struct err *e);
+/* As mirror_settle(), in this process. */
+int journal_settle(int dir, struct err *e);
+
+#endif

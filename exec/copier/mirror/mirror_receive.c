@@ -1,0 +1,224 @@
+/* mirror_receive.c - the receiver's side of a round; see mirror_impl.h. */
+#include <errno.h>
+#include <unistd.h>
+
+#include "exec/copier/mirror/mirror_impl.h"
+#include "exec/copier/room.h"
+#include "exec/os/clock.h"
+#include "exec/os/fs.h"
+
+/* After a longer pass, so much may have changed that another one comes before
+ * the pause. */
+#define QUICK_MS 5000
+#define BLOCK_BYTES 4096 /* assumed for the room that a name needs */
+
+struct receiver {
+	const struct mirror_receiver *config;
+	struct wire *wire;
+	bool in_place[MIRROR_VOLUMES_MAX];
+	bool surveyed;
+	bool was_torn; /* an interrupted round may have left anything unsynced
+			*/
+	int journal;   /* gets all that is read; -1: none */
+	int journal_code;
+	unsigned passes;
+	uint64_t end_len; /* the largest of this pass */
+	uint64_t bytes_differed, unchecked_bytes, needed_bytes;
+	struct err *e;
+};
+
+static ssize_t
+read_some(void *ctx, void *p, size_t cap)
+{
+	struct receiver *r = ctx;
+	ssize_t n = r->config->stream.read(r->config->stream.ctx, p, cap);
+
+	if (n > 0 && r->journal >= 0 && r->journal_code == 0)
+		r->journal_code = fs_write_all(r->journal, p, (size_t)n);
+	return n;
+}
+
+static int
+write_all(void *ctx, const void *p, size_t len)
+{
+	const struct receiver *r = ctx;
+
+	return r->config->stream.write(r->config->stream.ctx, p, len);
+}
+
+static int
+ask(struct receiver *r, struct copier_record *record)
+{
+	wire_put(r->wire, record);
+	return wire_expect(r->wire, (enum copier_kind)record->kind, record,
+			   r->e);
+}
+
+static int
+agree_on_state(struct receiver *r, size_t i)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const int dir = r->config->dirs[i];
+	const int64_t as_of = mirror_state_of(dir, &a).as_of;
+	struct copier_record state = { COPIER_STATE, .stamp = (uint64_t)as_of };
+	struct piece_secret secret;
+	int code = ask(r, &state);
+
+	r->in_place[i] = r->config->in_place || as_of == 0;
+	r->was_torn |= as_of == 0;
+	if (code == 0 && r->in_place[i])
+		code = mirror_forget(dir, r->e);
+	if (code < 0 || state.payload.len == 0)
+		return code;
+	if (state.payload.len != sizeof(secret))
+		return wire_unexpected(r->wire, r->e);
+	memcpy(&secret, state.payload.p, sizeof(secret));
+	r->surveyed = true;
+	return survey_send(dir, &secret, r->wire, r->e);
+}
+
+/* ---- passes -------------------------------------------------------------- */
+
+static int
+next_record(void *ctx, struct copier_record *ret, struct err *e)
+{
+	struct receiver *r = ctx;
+	int code = wire_next(r->wire, ret, e);
+	uint64_t bytes;
+
+	if (code < 0)
+		return code;
+	if (ret->kind == COPIER_END) {
+		r->end_len = max_u64(r->end_len, ret->len);
+		return wire_is_drained(r->wire) ? 0
+						: wire_unexpected(r->wire, e);
+	}
+	bytes = ret->kind == COPIER_DATA ? ret->payload.len : 0;
+	r->bytes_differed += bytes;
+	bytes += ret->fresh || ret->kind == COPIER_MKDIR ? BLOCK_BYTES : 0;
+	r->needed_bytes += r->journal >= 0 ? bytes : 0;
+	r->unchecked_bytes += bytes;
+	if (r->unchecked_bytes < MIRROR_ROOM_BYTES)
+		return 0;
+	r->unchecked_bytes = 0;
+	if (r->config->progress != NULL)
+		r->config->progress(r->config->ctx, r->bytes_differed);
+	return room_check(r->config->dirs[0], MIRROR_ROOM_BYTES, 0, e);
+}
+
+static int
+fill_journal(struct receiver *r, int dir)
+{
+	struct copier_record record = { 0 };
+	int code = r->journal = journal_create(dir, r->passes, r->e);
+
+	while (code >= 0 && r->journal_code == 0 && record.kind != COPIER_END)
+		code = next_record(r, &record, r->e);
+	if (code == 0 && r->journal_code == 0 && fsync(r->journal) < 0)
+		r->journal_code = -errno;
+	fs_closep(&r->journal);
+	if (r->journal_code == 0)
+		return code;
+	return err_set(r->e, r->journal_code,
+		       "cannot write the changes to the copy's disk: %s",
+		       strerror(-r->journal_code));
+}
+
+static int
+take_pass(struct receiver *r, enum mirror_pass pass)
+{
+	int code =
+		wire_is_drained(r->wire) ? 0 : wire_unexpected(r->wire, r->e);
+
+	wire_put(r->wire, &(struct copier_record){ COPIER_PASS, .pass = pass });
+	r->end_len = 0;
+	for (size_t i = 0; code == 0 && i < r->config->count; i++) {
+		const int dir = r->config->dirs[i];
+
+		code = r->in_place[i] ? patch_apply(dir, next_record, r, r->e)
+				      : fill_journal(r, dir);
+	}
+	r->passes++;
+	return code;
+}
+
+/* A pass without changes shows that the copies have the state of its start, so
+ * no pause is needed. */
+static int
+take_passes(struct receiver *r, int64_t *ret_as_of)
+{
+	enum mirror_pass pass = r->surveyed || r->config->is_behind
+					? PASS_THOROUGH
+					: PASS_QUICK;
+
+	for (uint64_t before_ms = UINT64_MAX;;) {
+		const struct now began = clock_now();
+		const uint64_t had = r->bytes_differed;
+		int code = take_pass(r, pass);
+		uint64_t took_ms = clock_mono_ms() - began.mono_ms;
+
+		*ret_as_of = began.wall_ns;
+		if (code < 0 || pass == PASS_PAUSED || r->end_len == 0)
+			return code;
+		pass = PASS_PAUSED;
+		if (took_ms > QUICK_MS && took_ms < before_ms / 4 * 3 &&
+		    r->bytes_differed - had > MIRROR_ROOM_BYTES &&
+		    r->passes + 1 < MIRROR_PASSES_MAX)
+			pass = PASS_THOROUGH;
+		before_ms = took_ms;
+	}
+}
+
+static int
+commit(struct receiver *r, int64_t as_of)
+{
+	struct copier_record done = { COPIER_DONE, .stamp = (uint64_t)as_of };
+	const int dir = r->config->dirs[0];
+	int code = room_check(dir, r->needed_bytes, 0, r->e);
+
+	if (code == 0 && r->was_torn && syncfs(dir) < 0)
+		code = err_set(r->e, -errno,
+			       "cannot write the copy to its disk: %s",
+			       strerror(errno));
+	if (code == 0)
+		code = journal_commit(r->config, as_of, r->e);
+	if (code == 0) /* if the sender misses this, it asks for a survey */
+		(void)ask(r, &done);
+	return code;
+}
+
+static int
+run(struct receiver *r)
+{
+	struct copier_record hello = { COPIER_HELLO,
+				       .version = COPIER_VERSION };
+	int code = ask(r, &hello) ?: wire_check_hello(r->wire, &hello, r->e);
+	int64_t as_of = 0;
+
+	for (size_t i = 0; code == 0 && i < r->config->count; i++)
+		code = agree_on_state(r, i);
+	return code ?: take_passes(r, &as_of) ?: commit(r, as_of);
+}
+
+int
+mirror_receive(const struct mirror_receiver *config, struct mirror_result *ret,
+	       struct err *e)
+{
+	struct receiver r = { config, .journal = -1, .e = e };
+	const struct copier_stream stream = { read_some, write_all, &r };
+	struct err later;
+	int code;
+
+	r.wire = wire_new(&stream, "sender");
+	code = run(&r);
+	for (size_t i = 0; i < config->count; i++) {
+		int own =
+			journal_settle(config->dirs[i], code < 0 ? &later : e);
+
+		code = code ?: own;
+	}
+	*ret = (struct mirror_result){ r.bytes_differed, wire_bytes(r.wire),
+				       .pause_ms = r.end_len };
+	wire_free(r.wire);
+	return code;
+}

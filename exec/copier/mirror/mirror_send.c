@@ -1,0 +1,166 @@
+/* mirror_send.c - the sender's side of a round; see mirror_impl.h. */
+#include <errno.h>
+#include <sys/file.h>
+
+#include "core/base/mem.h"
+#include "exec/copier/mirror/mirror_impl.h"
+#include "exec/os/clock.h"
+
+struct sender {
+	const struct mirror_sender *config;
+	struct wire *wire;
+	struct ledger ledgers[MIRROR_VOLUMES_MAX];
+	size_t opened;
+	bool is_first; /* a copy is still empty */
+	struct err *e;
+};
+
+static int
+answer(struct sender *s, struct copier_record record)
+{
+	wire_put(s->wire, &record);
+	return wire_flush(s->wire, s->e);
+}
+
+static int
+open_ledger(struct sender *s)
+{
+	const int dir = s->config->ledgers[s->opened];
+	struct ledger *l = &s->ledgers[s->opened];
+	struct copier_record state;
+	int r = wire_expect(s->wire, COPIER_STATE, &state, s->e);
+
+	if (r < 0)
+		return r;
+	if (flock(dir, LOCK_EX | LOCK_NB) < 0)
+		return err_set(s->e, -EBUSY,
+			       "its last round has not ended yet");
+	s->opened++;
+	s->is_first |= state.stamp == 0;
+	r = ledger_open(l, dir, state.stamp);
+	state = (struct copier_record){ .kind = COPIER_STATE };
+	if (r != 0)
+		return ledger_fail(r, s->e) ?: answer(s, state);
+	state.payload = (struct bytes){ l->secret.bytes, sizeof(l->secret) };
+	return answer(s, state) ?: survey_receive(l, s->wire, s->e);
+}
+
+static struct capture *
+begin(struct sender *s, size_t i, enum mirror_pass pass, uint64_t until_ms)
+{
+	return capture_new(&(struct capture_config){ s->config->data[i],
+						     &s->ledgers[i], s->wire,
+						     pass, s->config->settle_ms,
+						     until_ms },
+			   s->e);
+}
+
+static int
+live_pass(struct sender *s, enum mirror_pass pass)
+{
+	struct copier_record end = { .kind = COPIER_END };
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < s->config->count; i++) {
+		struct capture *c = begin(s, i, pass, UINT64_MAX);
+
+		r = capture_read(c) ?: capture_finish(c, &end.len) ?: answer(s, end);
+		capture_free(c);
+	}
+	return r;
+}
+
+/* If the pause has ended too early, that is the cause of any other failure. */
+static int
+paused_pass(struct sender *s)
+{
+	const struct mirror_sender *config = s->config;
+	struct copier_record end = { .kind = COPIER_END };
+	struct capture *all[MIRROR_VOLUMES_MAX];
+	uint64_t began_ms = clock_mono_ms(), until_ms, changes;
+	size_t count = 0;
+	int r = config->pause(config->ctx, &until_ms, s->e);
+
+	if (r < 0)
+		return r;
+	for (; r == 0 && count < config->count; count++) {
+		all[count] = begin(s, count, PASS_PAUSED, until_ms);
+		r = capture_read(all[count]);
+	}
+	r = config->resume(config->ctx, s->e) ?: r;
+	end.len = clock_mono_ms() - began_ms;
+	for (size_t i = 0; i < count; i++) {
+		r = r ?: capture_finish(all[i], &changes) ?: answer(s, end);
+		capture_free(all[i]);
+	}
+	return r;
+}
+
+static int
+commit(struct sender *s, uint64_t stamp)
+{
+	/* A ledger that is lost only costs a survey. */
+	for (size_t i = 0; i < s->opened; i++)
+		(void)ledger_commit(&s->ledgers[i], stamp);
+	return answer(s, (struct copier_record){ .kind = COPIER_DONE });
+}
+
+/* The receiver gets one pause. */
+static int
+serve_passes(struct sender *s)
+{
+	struct copier_record q;
+	int r = wire_next(s->wire, &q, s->e);
+
+	for (int i = 0; r == 0 && q.kind == COPIER_PASS &&
+			q.pass != PASS_PAUSED && i < MIRROR_PASSES_MAX;
+	     i++)
+		r = live_pass(s,
+			      q.pass == PASS_QUICK ? PASS_QUICK : PASS_THOROUGH)
+			    ?: wire_next(s->wire, &q, s->e);
+	if (r == 0 && q.kind == COPIER_PASS)
+		r = paused_pass(s) ?: wire_next(s->wire, &q, s->e);
+	if (r < 0)
+		return r;
+	return q.kind == COPIER_DONE ? commit(s, q.stamp)
+				     : wire_unexpected(s->wire, s->e);
+}
+
+static int
+serve(struct sender *s)
+{
+	struct copier_record hello;
+	int r = wire_next(s->wire, &hello, s->e)
+			?: wire_check_hello(s->wire, &hello, s->e);
+
+	if (r == 0)
+		r = answer(s,
+			   (struct copier_record){ COPIER_HELLO,
+						   .version = COPIER_VERSION });
+	while (r == 0 && s->opened < s->config->count)
+		r = open_ledger(s);
+	if (s->config->is_local)
+		wire_pack(s->wire, WIRE_PACK_NEVER);
+	else if (!s->is_first)
+		wire_pack(s->wire, WIRE_PACK_ALWAYS);
+	return r ?: serve_passes(s);
+}
+
+int
+mirror_send(const struct mirror_sender *config, struct err *e)
+{
+	struct sender *s = mem_new(sizeof(*s));
+	int r;
+
+	s->config = config;
+	s->wire = wire_new(&config->stream, "receiver");
+	s->e = e;
+	r = serve(s);
+	if (r < 0)
+		wire_fail(s->wire, e->msg);
+	while (s->opened > 0)
+		ledger_fini(&s->ledgers[--s->opened]);
+	wire_free(s->wire);
+	mem_free(s);
+	return r;
+}

@@ -1,0 +1,134 @@
+/* survey.c - the receiver reads its whole copy, and the sender makes a ledger
+ * of that. */
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include "exec/copier/mirror/mirror_impl.h"
+#include "exec/copier/mirror/walk.h"
+#include "exec/os/fs.h"
+
+struct survey {
+	struct walk walk;
+	struct wire *wire;
+	uint8_t buffer[PIECE_SPAN_MAX];
+};
+
+static int
+send_span(struct survey *s, struct piece_span span)
+{
+	struct piece all[PIECE_SPAN_MAX / PIECE_LEN_MAX];
+	struct copier_record record = { COPIER_DATA,
+					.payload.p = (const uint8_t *)all };
+
+	for (size_t i = 0; span.len > 0; i++) {
+		all[i] = piece_take(s->walk.secret, &span);
+		record.payload.len += sizeof(*all);
+	}
+	return wire_send(s->wire, &record, s->walk.origin.e);
+}
+
+static int
+send_pieces(struct survey *s, const struct walk_entry *n)
+{
+	own_fd int fd = origin_open(&s->walk.origin, n->path);
+	struct piece_reader reader = { fd, 0, n->inode.size,
+				       .buffer = s->buffer };
+	int r = 0;
+
+	while (r == 0 && reader.at < reader.to) {
+		struct piece_span span;
+
+		r = fd < 0 ? fd : piece_read(&reader, &span);
+		if (r < 0)
+			return walk_fail(&s->walk, n->path, r);
+		if (span.p != NULL)
+			r = send_span(s, span);
+	}
+	return r;
+}
+
+/* A special file is made anew like a link, so it passes for one. */
+static int
+send_entry(struct walk *w, const struct walk_entry *n)
+{
+	struct survey *s = container_of(w, struct survey, walk);
+	struct copier_record record = { COPIER_LINK,
+					.path = bytes_of_string(n->path) };
+	struct inode inode = n->inode;
+	int r;
+
+	if (S_ISDIR(inode.mode))
+		record.kind = COPIER_MKDIR;
+	else if (S_ISREG(inode.mode) && n->first == NULL)
+		record = (struct copier_record){ COPIER_FILE, record.path,
+						 .inode = &inode };
+	else
+		record.payload = record.path;
+	r = wire_send(s->wire, &record, w->origin.e);
+	if (r == 0 && record.kind == COPIER_FILE)
+		r = send_pieces(s, n);
+	return r < 0 ? r : 1;
+}
+
+int
+survey_send(int dir, const struct piece_secret *secret, struct wire *w,
+	    struct err *e)
+{
+	own_fd int data =
+		subpath_open_name(dir, MIRROR_DATA, O_RDONLY | O_DIRECTORY);
+	struct survey s = { .walk = { .secret = secret,
+				      .entry = send_entry,
+				      .is_strict = true },
+			    .wire = w };
+	int r;
+
+	if (data < 0)
+		return subpath_fail("open", "", data, NULL, e);
+	origin_init(&s.walk.origin, data, 0, e);
+	r = walk_run(&s.walk, dir);
+	workdir_fini(&s.walk.origin.workdir);
+	return r < 0 ? r
+		     : wire_send(w,
+				 &(struct copier_record){ .kind = COPIER_END },
+				 e);
+}
+
+/* Takes the name in *record and its pieces, and reads the record after them. */
+static int
+receive_entry(struct ledger *l, struct wire *w, struct copier_record *record,
+	      struct err *e)
+{
+	static const uint8_t kinds[COPIER_REMOVE + 1] = {
+		[COPIER_MKDIR] = LEDGER_DIR,
+		[COPIER_FILE] = LEDGER_FILE,
+		[COPIER_LINK] = LEDGER_LINK,
+	};
+	struct ledger_row row = { kinds[record->kind],
+				  .pieces_at = backlog_len(&l->pieces) };
+	owned(buf_fini) struct buf path = { 0 };
+	int r;
+
+	if (row.kind == 0)
+		return wire_unexpected(w, e);
+	buf_puts(&path, bytes_string(record->path));
+	while ((r = wire_next(w, record, e)) == 0 &&
+	       record->kind == COPIER_DATA) {
+		row.pieces_count += record->payload.len / sizeof(struct piece);
+		r = backlog_append(&l->pieces, record->payload.p,
+				   record->payload.len);
+		if (r < 0)
+			return ledger_fail(r, e);
+	}
+	return r < 0 ? r : ledger_fail(ledger_put(l, buf_cstr(&path), row), e);
+}
+
+int
+survey_receive(struct ledger *l, struct wire *w, struct err *e)
+{
+	struct copier_record record;
+	int r = wire_next(w, &record, e);
+
+	while (r == 0 && record.kind != COPIER_END)
+		r = receive_entry(l, w, &record, e);
+	return r;
+}

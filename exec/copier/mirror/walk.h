@@ -1,0 +1,36 @@
+/* walk.h - visits all names of a volume, breadth first, in constant memory. The
+ * functions describe their failures in origin.e. */
+#ifndef EXEC_COPIER_MIRROR_WALK_H
+#define EXEC_COPIER_MIRROR_WALK_H
+
+#include "exec/copier/backlog.h"
+#include "exec/copier/disk_map.h"
+#include "exec/copier/origin.h"
+
+struct walk_entry {
+	const char *path;
+	struct inode inode; /* as from inode_stat() */
+	const char *first;  /* an earlier name of the same file; or NULL */
+};
+
+struct walk {
+	struct origin origin; /* the caller's */
+	const struct piece_secret *secret;
+	/* In the directory of the entry. Returns 1, or 0 if the entry is to
+	 * count as absent, or -errno. */
+	int (*entry)(struct walk *w, const struct walk_entry *n);
+	/* After the entries of a directory, with what it was before them. May
+	 * be NULL. */
+	int (*listed)(struct walk *w, const char *path, struct inode *dir);
+	bool is_strict; /* fail if a name vanishes */
+
+	struct backlog dirs, firsts;
+	struct disk_map inodes;
+};
+
+/* scratch is a directory for files without names. */
+int walk_run(struct walk *w, int scratch);
+/* Returns 0 if code means that path has vanished, and that is allowed. */
+int walk_fail(const struct walk *w, const char *path, int code);
+
+#endif

@@ -1,0 +1,378 @@
+/* mirror_test.c - rounds that copy two volumes at one instant. */
+#include "exec/copier/mirror/mirror.h"
+
+#include <poll.h>
+#include <sys/ioctl.h>
+#include <sys/time.h>
+#include <time.h>
+
+#include "exec/os/spawn.h"
+#include "test/unit/exec/copier/random_change.h"
+
+#define SOURCE2 "a/two"
+#define COPY2 "b/two/_data"
+#define FS_SHUTDOWN _IOR('X', 125, uint32_t)
+#define NO_LOG_FLUSH 2
+
+/* For the next rounds. */
+static void (*at_pause)(void), (*at_resume)(void);
+static uint64_t until_ms = UINT64_MAX;
+
+static uint64_t bytes_at_pause;
+
+static void
+call_at_top(void (*fn)(void))
+{
+	if (fn == NULL)
+		return;
+	EQ(chdir(top), 0);
+	fn();
+}
+
+static int
+pause_writers(void *ctx, uint64_t *ret_until_ms, struct err *e)
+{
+	(void)e;
+	call_at_top(at_pause);
+	bytes_at_pause = ((struct side *)ctx)->bytes;
+	shared->progress.listed = true; /* here: there was a pause */
+	*ret_until_ms = until_ms;
+	return 0;
+}
+
+static int
+resume_writers(void *ctx, struct err *e)
+{
+	(void)e;
+	EQ(((struct side *)ctx)->bytes, bytes_at_pause);
+	call_at_top(at_resume);
+	return 0;
+}
+
+static int
+dir_of(const char *path)
+{
+	(void)mkdir(path, 0700);
+	return open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+}
+
+static int
+send_both(struct round *r, struct side *s)
+{
+	const struct mirror_sender config = {
+		.count = 2,
+		.data = { dir_of(SOURCE), dir_of(SOURCE2) },
+		.ledgers = { dir_of("a/ledger"), dir_of("a/ledger2") },
+		.stream = { side_read, side_write, s },
+		.settle_ms = r->settle_ms ?: SETTLE_MS,
+		.pause = pause_writers,
+		.resume = resume_writers,
+		.ctx = s,
+	};
+
+	if (!r->unconfined)
+		EQ(confine_mirror_sender(config.data, config.ledgers, 2, &s->e),
+		   0);
+	return mirror_send(&config, &s->e);
+}
+
+/* Returns the time of their state. */
+static int64_t
+settle_both(void)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	own_fd int one = dir_of("b"), two = dir_of("b/two");
+	const int64_t as_of = mirror_state_of(one, &a).as_of;
+	struct err e;
+
+	EQ_STR(mirror_settle(one, &e) < 0 ? e.msg : "", "");
+	EQ_STR(mirror_settle(two, &e) < 0 ? e.msg : "", "");
+	EQ(mirror_state_of(one, &a).as_of, as_of);
+	EQ(mirror_state_of(two, &a).as_of, as_of);
+	return as_of;
+}
+
+static int
+receive_both(struct round *r, struct side *s)
+{
+	const struct mirror_receiver config = {
+		.count = 2,
+		.dirs = { dir_of("b"), dir_of("b/two") },
+		.stream = { side_read, side_write, s },
+		.label = "both",
+	};
+	struct mirror_result result = { 0 };
+	int code = mirror_prepare(&config, &s->e);
+
+	if (!r->unconfined)
+		EQ(confine_mirror_receiver(config.dirs, 2, &s->e), 0);
+	if (code == 0)
+		code = mirror_receive(&config, &result, &s->e);
+	r->result.bytes_differed = result.bytes_differed;
+	return code;
+}
+
+static int
+play_mirror(struct round *r, struct side *s)
+{
+	return s == &r->sender ? send_both(r, s) : receive_both(r, s);
+}
+
+static struct round
+try_mirror(struct round r)
+{
+	(void)settle_both();
+	r.play = play_mirror;
+	r.unconfined |= at_pause != NULL || at_resume != NULL;
+	return try_round(r);
+}
+
+static struct round
+exact_mirror(void)
+{
+	struct round r = try_mirror((struct round){ 0 });
+
+	EQ_STR(r.receiver.code == 0 ? "" : r.receiver.e.msg, "");
+	EQ(r.sender.code, 0);
+	same_tree(SOURCE, COPY);
+	same_tree(SOURCE2, COPY2);
+	return r;
+}
+
+/* ---- random histories ---------------------------------------------------- */
+
+static pid_t writer;
+
+static void
+change_some(void)
+{
+	for (unsigned i = 1 + pick(2) * pick(60); i > 0; i--)
+		(void)change();
+}
+
+static void
+end_writer(void)
+{
+	own_fd int fd = spawn_pidfd(writer);
+
+	kill(writer, SIGKILL);
+	EQ(poll(&(struct pollfd){ fd, POLLIN, 0 }, 1, -1), 1);
+}
+
+static void
+mirror_while_it_changes(void)
+{
+	write_at(SOURCE "/changed", 0, 1, seed); /* so that there is a pause */
+	writer = fork();
+	if (writer == 0) {
+		alarm(60);
+		for (;;)
+			(void)change();
+	}
+	at_pause = end_writer;
+	exact_mirror();
+	EQ(waitpid(writer, NULL, 0), writer);
+}
+
+static void
+step(bool is_long)
+{
+	struct round r = { 0 };
+
+	change_some();
+	if (pick(2))
+		settle();
+	if (pick(12) == 0)
+		(void)unlink("a/ledger/head");
+	at_pause = pick(2) ? change_some : NULL;
+	if (pick(6) == 0) {
+		(pick(2) ? &r.sender : &r.receiver)->after_bytes =
+			1 + pick(1U << (8 + pick(6)));
+		try_mirror(r);
+	} else if (is_long && pick(4) == 0) {
+		mirror_while_it_changes();
+	} else {
+		exact_mirror();
+	}
+	seed += pick(1000); /* the sender has used the next numbers */
+}
+
+static void
+history(void)
+{
+	const bool is_long = getenv("TEST_LONG") != NULL;
+
+	seed = is_long ? (uint64_t)time(NULL) : 1;
+	fprintf(stderr, "seed %llu\n", (unsigned long long)seed);
+	for (int i = 0; i < (is_long ? 500 : 80); i++)
+		step(is_long);
+}
+
+T(each_round_of_a_random_history_is_exact)
+{
+	on_file_systems("ext4", "ext4", history);
+	on_file_systems("tmpfs", "tmpfs", history);
+}
+
+T_LONG(random_histories_cross_file_systems)
+{
+	on_file_systems("xfs", "btrfs", history);
+	on_file_systems("btrfs", "xfs", history);
+}
+
+/* ---- costs --------------------------------------------------------------- */
+
+T(only_differences_are_sent_and_a_quiet_volume_is_not_paused)
+{
+	struct round r;
+
+	two_hosts();
+	write_at(SOURCE "/big", 0, 8 * MIB, 1);
+	exact_mirror();
+	write_at(SOURCE "/big", MIB, 1, 2);
+	r = exact_mirror();
+	EQ(r.result.bytes_differed, 16 * KIB);
+	OK(r.progress.listed);
+	sh("rm -r a/ledger");
+	settle();
+	EQ(exact_mirror().result.bytes_differed, 0);
+	r = exact_mirror();
+	OK(!r.progress.listed);
+	OK(r.sender.disk_read_bytes < MIB);
+}
+
+T(writes_to_a_dirty_mapped_page_are_found)
+{
+	own_fd int fd = -1;
+	char *p;
+
+	two_hosts();
+	write_at(SOURCE "/f", 0, MIB, 1);
+	fd = open(SOURCE "/f", O_RDWR | O_CLOEXEC);
+	p = mmap(NULL, MIB, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	for (int i = 0; i < 6; i++) {
+		p[5]++;
+		if (i % 3 != 0)
+			settle();
+		exact_mirror();
+	}
+}
+
+static void
+write_later(void)
+{
+	write_at(SOURCE "/big", 0, MIB, 3);
+}
+
+static void
+clone_round(void)
+{
+	sh("truncate -s 1G " SOURCE "/big");
+	exact_mirror();
+	write_at(SOURCE "/big", 0, MIB, 2);
+	sh("cp " SOURCE "/big paused");
+	at_resume = write_later;
+	EQ(try_mirror((struct round){ .settle_ms = 60000 }).receiver.code, 0);
+	sh("cmp -n 2000000 paused " COPY "/big");
+	at_resume = NULL;
+	exact_mirror();
+}
+
+T(a_cloned_file_arrives_as_it_was_in_the_pause)
+{
+	on_file_systems("xfs", "ext4", clone_round);
+}
+
+/* ---- failures ------------------------------------------------------------ */
+
+static void
+write_version(const char *one, const char *two, unsigned version)
+{
+	char path[64];
+
+	for (unsigned i = 0; i < 8; i++) {
+		snprintf(path, sizeof(path), "%s/%u", i % 2 ? one : two, i);
+		if (i == version % 8)
+			(void)unlink(path);
+		else
+			write_at(path, 0, 100 * KIB, 100 * version + i);
+	}
+}
+
+static void
+copies_have(unsigned version)
+{
+	sh("mkdir -p one two");
+	write_version("one", "two", version);
+	sh("diff -r one " COPY " && diff -r two " COPY2);
+}
+
+static void
+begin_with_version(unsigned version)
+{
+	two_hosts();
+	EQ(mkdir(SOURCE2, 0755), 0);
+	write_version(SOURCE, SOURCE2, version);
+	exact_mirror();
+}
+
+static int disk;
+static unsigned cut_after_us;
+
+static void
+cut_power(int number)
+{
+	(void)number;
+	_exit(ioctl(disk, FS_SHUTDOWN, &(uint32_t){ NO_LOG_FLUSH }) < 0);
+}
+
+static void
+cut_power_soon(void)
+{
+	const struct itimerval at = { .it_value = { cut_after_us / 1000000,
+						    cut_after_us % 1000000 } };
+
+	disk = dir_of("b");
+	sigaction(SIGALRM, &(struct sigaction){ .sa_handler = cut_power },
+		  NULL);
+	EQ(setitimer(ITIMER_REAL, &at, NULL), 0);
+}
+
+/* The time of the cut wanders about the commit. */
+T(after_a_power_cut_all_copies_have_the_old_state_or_the_new)
+{
+	const unsigned cuts = getenv("TEST_LONG") != NULL ? 300 : 20;
+	unsigned has = 1;
+
+	begin_with_version(has);
+	cut_after_us = 10000;
+	for (unsigned version = 2; version < cuts; version++) {
+		const int64_t before = settle_both();
+
+		write_version(SOURCE, SOURCE2, version);
+		try_mirror((struct round){ .unconfined = true,
+					   .receiver.before = cut_power_soon });
+		sh("umount b && mount -o loop,noatime b.disk b");
+		has = settle_both() != before ? version : has;
+		copies_have(has);
+		cut_after_us =
+			cut_after_us * (has == version ? 9 : 13) / 10 + 1;
+	}
+	exact_mirror();
+}
+
+T(a_pause_that_is_over_and_a_full_disk_leave_the_old_state)
+{
+	begin_with_version(1);
+	write_version(SOURCE, SOURCE2, 2);
+	settle();
+	until_ms = 0;
+	EQ(try_mirror((struct round){ 0 }).sender.code, -ETIMEDOUT);
+	copies_have(1);
+	until_ms = UINT64_MAX;
+	sh("fallocate -l $(($(stat -fc '%%a * %%S' b) - 9000000)) b/ballast");
+	EQ(try_mirror((struct round){ 0 }).receiver.code, -ENOSPC);
+	copies_have(1);
+	sh("rm b/ballast && sync -f b");
+	exact_mirror();
+}
