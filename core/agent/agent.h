@@ -22,6 +22,13 @@
 
 struct agent;
 
+/* Containers may use the live copy until then; see core/node/volumes/lease.h.
+ */
+struct volume_lease {
+	const char *name;
+	uint64_t until_ms; /* 0: there is none since the daemon started */
+};
+
 /* The copies and orders against which gate.c checks the volumes of a task. */
 struct volume_gate {
 	bool known; /* the disk was read */
@@ -29,6 +36,7 @@ struct volume_gate {
 	bool has_orders; /* since the daemon started */
 	struct volume_orders orders;
 	struct strings busy; /* volumes that are being changed */
+	LIST_OF(struct volume_lease) leases; /* one for each guard */
 };
 
 struct agent_config {
@@ -252,7 +260,13 @@ void agent_container_files(const struct agent *a, const char *task_id,
 /* Returns whether a container may write to the volume, now or without a
  * further check of the gate. */
 bool agent_uses_volume(const struct agent *a, const char *name);
-/* Lets the tasks that wait at the gate try again. */
+/* Adds the IDs of the tasks that may be writing to the volume or folder.
+ * Returns a number that changes when one starts. */
+uint64_t agent_writers(const struct agent *a, const char *name,
+		       struct arena *arena, struct strings *to);
+/* Returns whether the supervisors of all its writers have confirmed a lease. */
+bool agent_enforces_lease(const struct agent *a, const char *name);
+/* Lets the tasks that wait at the gate try again, and passes the leases on. */
 void agent_gate_changed(struct agent *a, struct now now);
 /* Sets whether the next removal of this container also removes its volumes
  * without a name, as "docker rm -v" does. */

@@ -113,7 +113,11 @@ struct local_task {
 	/* The runner's answers to FREEZE: their number, and the last error. */
 	uint64_t freezes;
 	const char *freeze_err;
-	bool lacks; /* PREPARING: see agent_lacking() */
+	/* See writers.c: the last lease that was ordered, and confirmed; or 0.
+	 */
+	uint64_t lease_ms, leased_ms;
+	bool has_lease; /* or may have */
+	bool lacks;	/* PREPARING: see agent_lacking() */
 	/* See agent_supplied(); until the runner has answered again. */
 	char *pull_error;
 	/* PREPARING to READY: it gets no way out of the cluster */
@@ -296,6 +300,14 @@ bool gate_lets_prepare(struct agent *a, struct local_task *lt);
 bool gate_lets_start(struct agent *a, struct local_task *lt);
 /* Lets the tasks that wait try again. */
 void gate_retry(struct agent *a);
+
+/* ---- writers.c ----------------------------------------------------------- */
+
+/* Returns the volume for which the task lacks a lease, or NULL. */
+const char *writers_lacks_lease(const struct agent *a,
+				const struct local_task *lt);
+/* Tells the supervisor of a task that has started if its lease has changed. */
+void writers_pass_lease(struct agent *a, struct local_task *lt);
 
 /* ---- follow.c: tasks in another task's network namespace ----------------- */
 

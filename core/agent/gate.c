@@ -258,8 +258,16 @@ bool
 gate_lets_start(struct agent *a, struct local_task *lt)
 {
 	owned(arena_fini) struct arena arena = { 0 };
+	const char *unleased = writers_lacks_lease(a, lt);
 	const struct task *t = lt->task;
 
+	if (unleased != NULL)
+		return say(a, lt, TASK_READY,
+			   (struct wait){
+				   .text = arena_printf(
+					   &arena,
+					   "waiting for the lease of volume %s",
+					   unleased) });
 	for (uint32_t i = 0; i < t->holds.count; i++) {
 		const struct hold *h = &t->holds.v[i];
 
@@ -296,5 +304,7 @@ void
 agent_gate_changed(struct agent *a, struct now now)
 {
 	out_begin(a, now);
+	for (size_t i = 0; i < a->count; i++)
+		writers_pass_lease(a, a->tasks[i]);
 	gate_retry(a);
 }

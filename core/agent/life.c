@@ -112,6 +112,8 @@ order_start(struct agent *a, struct local_task *lt)
 	life_enter(a, lt, PHASE_STARTING);
 	if (lt->task->stands_by && lt->r.ports.count > 0)
 		out_ports(a);
+	lt->lease_ms = lt->leased_ms = LEASE_ENDLESS;
+	writers_pass_lease(a, lt);
 	out_order(a, lt, RUNNER_START, NULL);
 }
 
@@ -569,6 +571,11 @@ probed(struct agent *a, struct local_task *lt, const struct runner_report *r)
 	if (lt->r.phase != PHASE_RUNNING || life_is_unwanted(a, lt) ||
 	    lt->health.probe_id == 0 || r->probe_id != lt->health.probe_id)
 		return;
+	if (r->frozen) {
+		health_hold(&lt->health);
+		health_go_on(&lt->health, a->now.mono_ms);
+		return;
+	}
 	probe_keep(a, lt, r);
 	health_result(&lt->health, a->now.mono_ms,
 		      !r->timed_out && r->exit_code == 0);
@@ -618,6 +625,7 @@ found(struct local_task *lt, const struct runner_report *r)
 		kept_found(lt, &r->record);
 	keep_image(lt, r);
 	lt->found = r->phase;
+	lt->has_lease |= r->has_lease;
 	lt->found_pid = r->pid;
 	lt->found_born = r->pid_born;
 	lt->found_started_at = r->started_at;
@@ -665,6 +673,9 @@ life_report(struct agent *a, struct local_task *lt,
 	case RUNNER_OOM:
 		event_emit(a, lt, "oom");
 		lt->oom_told = true;
+		break;
+	case RUNNER_LEASED:
+		lt->leased_ms = r->lease_ms;
 		break;
 	case RUNNER_FROZEN:
 		freeze_report(a, lt, r);

@@ -8,6 +8,8 @@
  *   PROBE   -> PROBED                     (health check, while it runs)
  *   FREEZE  -> FROZEN                     (halts its processes while it runs,
  *                                          or lets them go on)
+ *   LEASE   -> LEASED                     (its supervisor halts it at that
+ *                                          time; an old one does not answer)
  *   STOP    -> EXITED                     (signal, grace, SIGKILL; at once if
  *                                          the task is not running)
  *   REMOVE  -> REMOVED | FAILED           (stops it if necessary; frees mounts,
@@ -51,7 +53,10 @@ enum runner_verb {
 	RUNNER_FREEZE,
 	RUNNER_DROP,
 	RUNNER_RECORD,
+	RUNNER_LEASE,
 };
+
+#define LEASE_ENDLESS UINT64_MAX
 
 struct runner_order {
 	/* PREPARE: the task with its templates expanded. Not in the field
@@ -105,6 +110,8 @@ struct runner_order {
 	struct strings volumes;
 	/* RECORD */
 	struct bytes record;
+	/* LEASE: mono_ms, or LEASE_ENDLESS */
+	uint64_t lease_ms;
 };
 extern const struct type runner_order_type;
 extern const struct enum_names runner_verb_names;
@@ -136,6 +143,7 @@ enum runner_event {
 	RUNNER_FROZEN,
 	RUNNER_LACKS,
 	RUNNER_OOM, /* a process of the container was killed for memory */
+	RUNNER_LEASED,
 };
 
 enum runner_phase {
@@ -165,8 +173,10 @@ struct runner_report {
 	int64_t finished_at;
 	bool oom_killed;
 	struct strings last_lines; /* of its log, if exit_code is not 0 */
-	/* FROZEN: whether the processes are halted now */
+	/* FROZEN: whether the processes are halted now. PROBED: they were, so
+	 * the result is void. */
 	bool frozen;
+	uint64_t lease_ms; /* LEASED */
 	/* FAILED, PORT_LOST, WAITS: one sentence. FROZEN: why nothing changed,
 	 * or NULL. PROBED: the probe's output, truncated. */
 	const char *err;
@@ -177,7 +187,7 @@ struct runner_report {
 	struct strings contents;
 	/* FOUND */
 	enum runner_phase phase;
-	bool has_record;
+	bool has_lease, has_record;
 	struct bytes record; /* may be empty or damaged after a power failure */
 };
 void runner_report_copy(const struct runner_report *r, struct arena *a,

@@ -118,6 +118,10 @@ put_volume(const struct volume_object *before, const struct volume_object *o,
 		time_format(o->news.as_of, since);
 		api_event_put(ret, a, "lost.since", since);
 	}
+	if (o->news.lost_ns != 0) {
+		duration_format(o->news.lost_ns, since);
+		api_event_put(ret, a, "lost", since);
+	}
 	for (uint32_t i = 0; i < o->claims.count; i++)
 		api_event_about(ret, a, "service", o->claims.v[i].service);
 	return true;

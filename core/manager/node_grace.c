@@ -146,6 +146,21 @@ time_text(int64_t ns, char ret[TIME_TEXT_MAX])
 
 /* The short error fits in a column of "service ps"; the message has the
  * rest. */
+/* The tables may not have volumes yet. */
+static const char *
+away_text(const struct state *state, const struct hold *h,
+	  const struct node_object *n, struct arena *a)
+{
+	const struct volume_object *o =
+		state_get(state, OBJECT_VOLUME, str_or(h->id, ""));
+	const struct volume_object unknown = { .name = h->name,
+					       .hostname = node_name(n) };
+
+	return homes_away_text(
+		o != NULL && str_eq(o->node_id, n->head.id) ? o : &unknown, n,
+		a);
+}
+
 void
 node_grace_show_task(const struct state *state, struct now now, struct arena *a,
 		     struct task *t)
@@ -157,8 +172,7 @@ node_grace_show_task(const struct state *state, struct now now, struct arena *a,
 
 	if (task_occupies_node(t) && task_is_wanted(t) &&
 	    waits_for_data(state, t))
-		t->status.err =
-			homes_away_text(t->holds.v[0].name, node_name(n), n, a);
+		t->status.err = away_text(state, &t->holds.v[0], n, a);
 	else if (node_grace_holds_job(state, t))
 		t->status.err = arena_printf(
 			a,

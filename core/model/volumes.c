@@ -6,7 +6,7 @@
 #include "core/model/naming.h"
 
 NAMES(volume_kind, "plain", "device", "shared", "folder");
-NAMES(volume_turn, "move", "empty", "abandon", "promote");
+NAMES(volume_turn, "move", "empty", "abandon", "promote", "failover");
 NAMES(move_way, "copy", "standby", "takeover");
 NAMES(move_phase, "copying", "stopping", "committed", "done", "failed");
 
@@ -152,6 +152,25 @@ volume_add_copy(struct volume_object *v, const char *node_id, uint64_t epoch,
 		.left_at = now_ns,
 	};
 	return c;
+}
+
+void
+volume_add_standby(struct volume_object *v, const char *node_id, uint64_t epoch)
+{
+	if (volume_standby_on(v, node_id) == NULL)
+		*array_add(&v->standbys, object_arena(v)) =
+			(struct volume_standby){ arena_strdup(object_arena(v),
+							      node_id),
+						 .epoch = epoch };
+}
+
+bool
+volume_has_standby(const struct volume_object *v)
+{
+	for (uint32_t i = 0; v != NULL && i < v->standbys.count; i++)
+		if (volume_standby_follows(v, &v->standbys.v[i]))
+			return true;
+	return false;
 }
 
 void

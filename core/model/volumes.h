@@ -65,9 +65,10 @@ struct volume_standby {
 /* What last happened to the data; each is an event. */
 enum volume_turn {
 	VOLUME_MOVED = 1,
-	VOLUME_EMPTIED,	  /* tasks go on without the data that from has */
-	VOLUME_ABANDONED, /* the same, by a user's command */
-	VOLUME_PROMOTED,  /* another copy became the live one */
+	VOLUME_EMPTIED,	    /* tasks go on without the data that from has */
+	VOLUME_ABANDONED,   /* the same, by a user's command */
+	VOLUME_PROMOTED,    /* another copy became the live one */
+	VOLUME_FAILED_OVER, /* a standby did, without a user */
 };
 struct volume_news {
 	int turn; /* enum volume_turn */
@@ -154,6 +155,9 @@ const struct move_item *move_item_of(const struct volume_move *m,
 struct volume_copy *volume_add_copy(struct volume_object *v,
 				    const char *node_id, uint64_t epoch,
 				    int64_t now_ns);
+/* Does nothing if the node has one. */
+void volume_add_standby(struct volume_object *v, const char *node_id,
+			uint64_t epoch);
 void volume_set_home(struct volume_object *v, const struct node_object *n,
 		     enum volume_state state);
 /* Keeps the sources of finished moves until a user removes them, because the
@@ -172,6 +176,9 @@ volume_standby_follows(const struct volume_object *v,
 {
 	return s != NULL && s->epoch == v->epoch && !s->expired;
 }
+
+/* Returns whether any standby follows. v may be NULL. */
+bool volume_has_standby(const struct volume_object *v);
 
 static inline bool
 move_is_active(const struct volume_move *m)

@@ -354,6 +354,11 @@ void node_volumes_used(const struct node *n, struct arena *a, struct kvs *ret);
 bool node_volume_is_needed(const struct node *n, const char *name);
 /* Returns whether a container has it that runs, or is ready to. */
 bool node_volume_is_mounted(const struct node *n, const char *name);
+/* Returns the tasks that have to pause for a copy of the volumes that the facts
+ * name; in a. */
+struct volume_pause node_volume_pause(const struct node *n,
+				      const struct volume_report *names,
+				      struct arena *a);
 /* The orders that let this peer read volumes; valid until the next step. */
 struct volume_orders node_volume_offers(const struct node *n, const char *peer,
 					struct arena *a);

@@ -332,6 +332,32 @@ cgroup_freeze(const char *task_dir, bool frozen, struct err *e)
 		       "no working freezer");
 }
 
+static bool
+says(const char *dir, const char *name, const char *words)
+{
+	owned(buf_fini) struct buf text = { 0 };
+	char path[PATH_MAX];
+	struct err e;
+
+	return fs_path(path, sizeof(path), &e, "%s/%s", dir, name) == 0 &&
+	       fs_read(path, OWN_BYTES_MAX, &text, &e) == 0 &&
+	       strstr(buf_cstr(&text), words) != NULL;
+}
+
+static unsigned
+is_frozen(const char *dir)
+{
+	return says(dir, "freezer.state", "FROZEN") ||
+	       (says(dir, "cgroup.events", "frozen 1") &&
+		says(dir, "cgroup.events", "populated 1"));
+}
+
+bool
+cgroup_is_frozen(const char *task_dir)
+{
+	return each(task_dir, is_frozen) > 0;
+}
+
 /* v1 keeps the signal until the processes go on. */
 unsigned
 cgroup_kill(const char *task_dir)

@@ -50,8 +50,10 @@ struct oom_watch {
 struct oom_watch cgroup_oom_watch(const char *task_dir);
 /* Call when poll() reports the events. Returns true if there was a kill. */
 bool cgroup_oom_heard(struct oom_watch *w);
-/* Halts all processes in it, or lets them go on. */
+/* Begins to halt all processes in it, or lets them go on. Use halt.h. */
 int cgroup_freeze(const char *task_dir, bool frozen, struct err *e);
+/* Returns whether the kernel has halted them all. */
+bool cgroup_is_frozen(const char *task_dir);
 /* Sends SIGKILL to all processes in it. Returns their number. */
 unsigned cgroup_kill(const char *task_dir);
 /* Removes the cgroup if it is empty. */

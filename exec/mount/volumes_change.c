@@ -12,6 +12,7 @@
 
 #include "core/base/id.h"
 #include "core/base/str.h"
+#include "exec/copier/mirror/mirror.h"
 #include "exec/mount/volumes_copies.h"
 #include "exec/mount/volumes_dir.h"
 #include "exec/mount/volumes_remove.h"
@@ -55,10 +56,23 @@ remove_marks(int fd, const char *path, const char *prefix, const char *kept,
 
 	while (dir != NULL && r == 0 && (d = readdir(dir)) != NULL)
 		if (str_starts(d->d_name, prefix) && !str_eq(d->d_name, kept) &&
-		    unlinkat(fd, d->d_name, 0) < 0)
+		    fs_remove_at(fd, d->d_name, NULL) < 0)
 			r = failed(e, "change", path);
 	if (dir != NULL)
 		closedir(dir);
+	return r;
+}
+
+/* Removes what was true of the copy in its last role. */
+static int
+remove_past(struct change *c, struct err *e)
+{
+	static const char *const all[] = { COPY_COMPLETE, COPY_SEAL, COPY_GUARD,
+					   COPY_CATALOG };
+	int r = mirror_forget(c->fd, e);
+
+	for (size_t i = 0; r == 0 && i < ARRAY_LEN(all); i++)
+		r = remove_marks(c->fd, c->path, all[i], NULL, e);
 	return r;
 }
 
@@ -87,7 +101,7 @@ mark(struct change *c, struct err *e)
 		r = errno == ENOENT ? fs_write_synced_at(c->fd, next, "", 0, e)
 				    : failed(e, "mark", c->path);
 	if (r == 0)
-		r = remove_marks(c->fd, c->path, COPY_SEAL, NULL, e);
+		r = remove_past(c, e);
 	return r < 0 ? r : fs_sync_dir(c->path, e);
 }
 
@@ -108,11 +122,13 @@ retire(struct change *c, struct err *e)
 	struct err ignored;
 
 	former.role = COPY_FORMER;
+	if (c->copy.role == COPY_STANDBY && c->o->epoch != 0)
+		former.epoch = c->o->epoch;
 	to = copies_path(c->dir, &former, &c->arena);
 	/* A volume that was out of reach before its first use is made twice. */
 	if (c->copy.empty && fs_exists(to))
 		return volume_set_aside(c->path, &c->arena, &gone, e);
-	if (c->copy.role == COPY_INCOMING && !c->copy.complete)
+	if (c->copy.role != COPY_LIVE && !c->copy.complete)
 		return err_set(e, -EIO, "%s is incomplete", c->path);
 	if (c->copy.role == COPY_LIVE) {
 		volume_unmount(c->path);
@@ -127,10 +143,8 @@ retire(struct change *c, struct err *e)
 static int
 revive(struct change *c, struct err *e)
 {
-	int r = remove_marks(c->fd, c->path, COPY_COMPLETE, NULL, e);
+	int r = mark(c, e);
 
-	if (r == 0)
-		r = mark(c, e);
 	if (r < 0)
 		return r;
 	return rename_synced(
@@ -148,15 +162,38 @@ drop(struct change *c, struct err *e)
 	return volume_set_aside(c->path, &c->arena, &gone, e);
 }
 
+/* A link needs no space. */
+static int
+guard(struct change *c, struct err *e)
+{
+	const char *own =
+		copies_mark(str_or(c->copy.id, ""), c->copy.epoch, &c->arena);
+	const char *name = arena_printf(&c->arena, COPY_GUARD "%s.%llu",
+					str_or(c->o->peer, ""),
+					(unsigned long long)c->o->guard);
+	int r = c->o->verb == VOLUME_GUARD ? linkat(c->fd, own, c->fd, name, 0)
+					   : unlinkat(c->fd, name, 0);
+
+	return r < 0 ? failed(e, "change", c->path) : fs_sync_dir(c->path, e);
+}
+
+int
+copies_seal(int fd, const char *move, struct err *e)
+{
+	char name[sizeof(COPY_SEAL) + ID_LEN];
+	int r;
+
+	snprintf(name, sizeof(name), COPY_SEAL "%s", move);
+	r = fs_write_synced_at(fd, name, "", 0, e);
+	return r == 0 && fsync(fd) < 0 ? failed(e, "sync", name) : r;
+}
+
 static int
 seal(struct change *c, struct err *e)
 {
-	const char *name = arena_printf(&c->arena, COPY_SEAL "%s", c->o->move);
 	int r = lock(c, e);
 
-	if (r == 0)
-		r = fs_write_synced_at(c->fd, name, "", 0, e);
-	return r < 0 ? r : fs_sync_dir(c->path, e);
+	return r < 0 ? r : copies_seal(c->fd, c->o->move, e);
 }
 
 static int
@@ -172,7 +209,8 @@ static int (*const verbs[VOLUME_UNSEAL + 1])(struct change *c,
 	[VOLUME_MAKE] = make,	  [VOLUME_MARK] = mark,
 	[VOLUME_RETIRE] = retire, [VOLUME_REVIVE] = revive,
 	[VOLUME_DROP] = drop,	  [VOLUME_SEAL] = seal,
-	[VOLUME_UNSEAL] = unseal,
+	[VOLUME_UNSEAL] = unseal, [VOLUME_GUARD] = guard,
+	[VOLUME_UNGUARD] = guard,
 };
 
 /* ---- orders -------------------------------------------------------------- */
@@ -187,14 +225,17 @@ is_id_or_empty(const char *id)
 static int
 check_order(const struct volume_order *o, struct err *e)
 {
-	bool names = o->role == COPY_LIVE || o->verb == VOLUME_REVIVE;
+	bool names = (o->role == COPY_LIVE && o->verb != VOLUME_STILL) ||
+		     o->verb == VOLUME_REVIVE;
 	bool marks = o->verb == VOLUME_MAKE || o->verb == VOLUME_MARK ||
-		     o->verb == VOLUME_REVIVE || o->verb == VOLUME_RECEIVE;
+		     o->verb == VOLUME_REVIVE || o->verb == VOLUME_RECEIVE ||
+		     o->verb >= VOLUME_STANDBY;
 
-	if (o->verb < VOLUME_MAKE || o->role < COPY_LIVE ||
+	if (o->verb < VOLUME_MAKE ||
+	    (o->role < COPY_LIVE && o->verb < VOLUME_STANDBY) ||
 	    (names && !volume_name_valid(str_or(o->name, ""))) ||
 	    !is_id_or_empty(o->id) || !is_id_or_empty(o->was_id) ||
-	    !is_id_or_empty(o->move) ||
+	    !is_id_or_empty(o->move) || !is_id_or_empty(o->peer) ||
 	    (marks && (str_empty(o->id) || o->epoch == 0)) ||
 	    ((o->verb == VOLUME_SEAL || o->verb == VOLUME_RECEIVE) &&
 	     str_empty(o->move)))
@@ -234,6 +275,23 @@ applies(struct change *c)
 	return volume_order_applies(o, &now);
 }
 
+/* A standby is used only when no round writes to it, and its journal is
+ * applied. */
+static int
+apply(struct change *c, struct err *e)
+{
+	own_fd int held = -1;
+
+	if (c->copy.role == COPY_STANDBY && c->o->verb != VOLUME_DROP) {
+		held = mirror_lock(c->fd, e);
+		if (held < 0 || mirror_settle(c->fd, e) < 0)
+			return -EIO;
+		if (!applies(c))
+			return 0;
+	}
+	return verbs[c->o->verb](c, e);
+}
+
 static int
 carry_out(const char *dir, const struct volume_order *o, struct err *e)
 {
@@ -244,7 +302,7 @@ carry_out(const char *dir, const struct volume_order *o, struct err *e)
 		c.fd = open(c.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 		r = c.fd < 0 && o->verb != VOLUME_MAKE && o->verb != VOLUME_DROP
 			    ? failed(e, "open", c.path)
-			    : verbs[o->verb](&c, e);
+			    : apply(&c, e);
 	}
 	fs_closep(&c.fd);
 	arena_fini(&c.arena);
@@ -290,22 +348,30 @@ begin_with_former(struct change *c, const char *to, struct err *e)
 	c->fd = open(c->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (c->fd < 0)
 		return fs_mkdirs(to, 0755, e);
-	r = remove_marks(c->fd, c->path, COPY_COMPLETE, NULL, e);
+	r = remove_past(c, e);
+	if (r == 0 && c->o->as_of > 0)
+		r = mirror_set_state(
+			c->fd,
+			(struct mirror_state){ c->o->as_of,
+					       copies_label("", c->o->id,
+							    c->o->was_epoch,
+							    &c->arena) },
+			e);
 	if (r == 0)
 		r = fs_sync_dir(c->path, e);
 	return r < 0 ? r : rename_synced(c->dir, c->path, to, e);
 }
 
-int
-copies_open_incoming(const char *dir, const struct volume_order *o,
-		     struct err *e)
+static int
+open_target(const char *dir, const struct volume_order *o, enum copy_role role,
+	    struct err *e)
 {
-	const struct volume_fact incoming = { COPY_INCOMING, .id = o->id,
-					      .epoch = o->epoch,
-					      .move = str_or(o->move, "") };
+	const struct volume_fact target = { role, .id = o->id,
+					    .epoch = o->epoch,
+					    .move = str_or(o->move, "") };
 	struct change c = { dir, o, .fd = -1 };
 	int r = check_order(o, e);
-	const char *path = r < 0 ? NULL : copies_path(dir, &incoming, &c.arena);
+	const char *path = r < 0 ? NULL : copies_path(dir, &target, &c.arena);
 
 	if (r == 0 && !fs_exists(path))
 		r = begin_with_former(&c, path, e);
@@ -318,6 +384,45 @@ copies_open_incoming(const char *dir, const struct volume_order *o,
 	fs_closep(&c.fd);
 	arena_fini(&c.arena);
 	return r;
+}
+
+int
+copies_open_incoming(const char *dir, const struct volume_order *o,
+		     struct err *e)
+{
+	return open_target(dir, o, COPY_INCOMING, e);
+}
+
+/* It may have been sealed or renamed until it was locked. */
+static int
+check_unsealed(struct change *c, struct err *e)
+{
+	c->path = copies_path(c->dir, &c->copy, &c->arena);
+	if (c->copy.role == COPY_STILL)
+		return unseal(c, e);
+	if (copies_read(c->dir, strrchr(c->path, '/') + 1, &c->arena,
+			&c->copy) &&
+	    (str_empty(c->copy.move) ||
+	     (c->o->last && str_eq(c->copy.move, c->o->move))))
+		return 0;
+	return err_set(e, -EBUSY, "the standby is becoming the live copy");
+}
+
+int
+copies_open_mirror(const char *dir, const struct volume_order *o, struct err *e)
+{
+	const enum copy_role role =
+		o->verb == VOLUME_STILL ? COPY_STILL : COPY_STANDBY;
+	own_fd int fd = open_target(dir, o, role, e);
+	struct change c = { dir, o, { role, .id = o->id }, .fd = fd };
+	int r = fd < 0 ? fd : mirror_lock(fd, e);
+
+	if (r >= 0)
+		r = check_unsealed(&c, e);
+	if (r == 0)
+		r = mirror_settle(fd, e);
+	arena_fini(&c.arena);
+	return r < 0 ? r : fs_take(&fd);
 }
 
 /* A link needs no space. Without the note, the volume counts as missing. */

@@ -10,15 +10,16 @@
 #include "core/base/id.h"
 #include "core/base/str.h"
 #include "core/protocol/volume/protection.h"
+#include "exec/copier/mirror/mirror.h"
 #include "exec/mount/volumes_dir.h"
 #include "exec/mount/volumes_import.h"
 #include "exec/mount/volumes_remove.h"
 #include "exec/os/fs.h"
 
 static const char *const prefixes[] = {
-	[COPY_INCOMING] = "~incoming.",
-	[COPY_FORMER] = "~former.",
-	[COPY_DELETED] = "~deleted.",
+	[COPY_INCOMING] = "~incoming.", [COPY_FORMER] = "~former.",
+	[COPY_DELETED] = "~deleted.",	[COPY_STANDBY] = "~standby.",
+	[COPY_STILL] = "~still.",
 };
 
 const char *
@@ -28,6 +29,9 @@ copies_path(const char *dir, const struct volume_fact *f, struct arena *a)
 
 	if (f->role == COPY_LIVE)
 		return arena_printf(a, "%s/%s", dir, f->name);
+	if (f->role >= COPY_STANDBY)
+		return arena_printf(a, "%s/%s%s", dir, prefixes[f->role],
+				    f->id);
 	return arena_printf(a, "%s/%s%s.%llu%s%s", dir, prefixes[f->role],
 			    f->id, (unsigned long long)f->epoch,
 			    moves ? "." : "", moves ? f->move : "");
@@ -37,6 +41,13 @@ const char *
 copies_mark(const char *id, uint64_t epoch, struct arena *a)
 {
 	return arena_printf(a, COPY_MARK "%s.%llu", id,
+			    (unsigned long long)epoch);
+}
+
+const char *
+copies_label(const char *label, const char *id, uint64_t epoch, struct arena *a)
+{
+	return arena_printf(a, "%s%s.%llu.", label, id,
 			    (unsigned long long)epoch);
 }
 
@@ -85,10 +96,18 @@ read_marks(const char *path, struct arena *a, struct volume_fact *to)
 
 	while (dir != NULL && (d = readdir(dir)) != NULL) {
 		const char *name = d->d_name;
+		struct volume_fact guard;
 
 		if (str_starts(name, COPY_SEAL) &&
 		    id_valid(name + strlen(COPY_SEAL)))
 			to->move = arena_strdup(a, name + strlen(COPY_SEAL));
+		else if (to->role != COPY_LIVE)
+			continue;
+		else if (str_starts(name, COPY_GUARD) &&
+			 read_id(name + strlen(COPY_GUARD), a, &guard) != NULL)
+			*array_push(&to->guards, a) =
+				(struct volume_guard){ guard.id,
+						       .number = guard.epoch };
 		else if (str_starts(name, COPY_MARK) &&
 			 changed_ns(dir, name) < oldest &&
 			 read_id(name + strlen(COPY_MARK), a, to) != NULL)
@@ -98,13 +117,37 @@ read_marks(const char *path, struct arena *a, struct volume_fact *to)
 		closedir(dir);
 }
 
+/* A former copy has its epoch in its name. */
+static void
+read_state(const char *path, struct volume_fact *to)
+{
+	own_fd int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	owned(arena_fini) struct arena a = { 0 };
+	const struct mirror_state s = mirror_state_of(fd, &a);
+	const char *own = strstr(str_or(s.label, ""), to->id);
+	struct volume_fact said;
+
+	if (own == NULL || read_id(own, &a, &said) == NULL)
+		return;
+	to->as_of = s.as_of;
+	to->complete = to->role != COPY_FORMER;
+	if (to->complete)
+		to->epoch = said.epoch;
+}
+
 static bool
 read_name(const char *entry, struct arena *a, struct volume_fact *to)
 {
-	for (int role = COPY_INCOMING; role <= COPY_DELETED; role++) {
+	for (int role = COPY_INCOMING; role <= COPY_STILL; role++) {
 		if (!str_starts(entry, prefixes[role]))
 			continue;
 		to->role = role;
+		if (role >= COPY_STANDBY) {
+			to->id =
+				arena_strdup(a, entry + strlen(prefixes[role]));
+			to->epoch = 1; /* until it has a state */
+			return id_valid(to->id);
+		}
 		to->move = read_id(entry + strlen(prefixes[role]), a, to);
 		return to->move != NULL &&
 		       (role == COPY_INCOMING ? id_valid(to->move)
@@ -139,9 +182,12 @@ copies_read(const char *dir, const char *entry, struct arena *a,
 	if (ret->role == COPY_INCOMING)
 		ret->complete = fs_exists(
 			arena_printf(&own, "%s/" COPY_COMPLETE, path));
+	if (ret->role == COPY_LIVE || ret->role >= COPY_STANDBY)
+		read_marks(path, a, ret);
+	if (ret->role >= COPY_FORMER)
+		read_state(path, ret);
 	if (ret->role != COPY_LIVE)
 		return true;
-	read_marks(path, a, ret);
 	ret->labels = protection_merge(ret->labels, &v.labels, a);
 	ret->kind = volume_kind_of(&v.options);
 	ret->options = volume_options_hash(&v.options);

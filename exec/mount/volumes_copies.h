@@ -5,9 +5,14 @@
  *   NAME/                     the live copy, with _data and volume.json
  *     copy.ID.EPOCH           its mark; none: it is not adopted yet
  *     sealed.MOVE             no container starts on it
+ *     guard.PEER.NUMBER       containers run on that node's promise
+ *     catalog.PEER/            what the standby on that node has
  *   ~incoming.ID.EPOCH.MOVE/  a move fills it
  *     complete                it has all data of the sealed copy, synced
  *   ~former.ID.EPOCH/
+ *   ~standby.ID/, ~still.ID/  see exec/copier/mirror/mirror.h; the label of the
+ *                             state has "ID.EPOCH" of each volume of its round
+ *     sealed.MOVE
  *   ~deleted.ID.EPOCH         a file: a user has removed the live copy
  */
 #ifndef EXEC_MOUNT_VOLUMES_COPIES_H
@@ -17,6 +22,8 @@
 
 #define COPY_MARK "copy."
 #define COPY_SEAL "sealed."
+#define COPY_GUARD "guard."
+#define COPY_CATALOG "catalog."
 #define COPY_COMPLETE "complete"
 
 /* All results are in a. dir is ROOT/volumes. */
@@ -25,6 +32,9 @@
 const char *copies_path(const char *dir, const struct volume_fact *f,
 			struct arena *a);
 const char *copies_mark(const char *id, uint64_t epoch, struct arena *a);
+/* Returns label, with one more volume. */
+const char *copies_label(const char *label, const char *id, uint64_t epoch,
+			 struct arena *a);
 
 /* Returns false if the entry of dir is no copy. */
 bool copies_read(const char *dir, const char *entry, struct arena *a,
@@ -43,6 +53,12 @@ int copies_change(const char *dir, const struct volume_orders *orders,
  * the order's former copy, or empty. */
 int copies_open_incoming(const char *dir, const struct volume_order *o,
 			 struct err *e);
+/* Opens the copy of a VOLUME_STANDBY or VOLUME_STILL, settles it, and locks it
+ * until this process ends. */
+int copies_open_mirror(const char *dir, const struct volume_order *o,
+		       struct err *e);
+/* Seals the copy that fd refers to. */
+int copies_seal(int fd, const char *move, struct err *e);
 /* Leaves the note that a user removes this live copy. */
 void copies_note_deleted(const char *dir, const struct volume_fact *live);
 

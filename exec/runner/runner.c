@@ -14,8 +14,10 @@
 #include "core/base/str.h"
 #include "exec/host/apparmor.h"
 #include "exec/host/cgroups.h"
+#include "exec/host/halt.h"
 #include "exec/os/fs.h"
 #include "exec/oci/order.h"
+#include "exec/os/pass_fd.h"
 #include "exec/runner/prepare.h"
 #include "exec/runner/runner_impl.h"
 #include "exec/mount/volumes_remove.h"
@@ -234,9 +236,34 @@ static void
 freeze(struct runner_task *t, const struct runner_order *o)
 {
 	struct err e;
-	int r = cgroup_freeze(t->dir, o->frozen, &e);
+	int r = (o->frozen ? halt_begin : halt_end)(t->dir, HALT_USER, &e);
 
 	report_frozen(t->r, o, r < 0 ? e.msg : NULL);
+}
+
+int
+runner_hold(struct runner *r, const char *task_id, int fd, uint64_t limit_ms)
+{
+	const struct runner_task *t = runner_task_find(r, task_id);
+	struct shim_request q = request(SHIM_HOLD);
+
+	if (t == NULL || t->fd < 0)
+		return -EAGAIN;
+	if (!t->can_halt)
+		return -ENOTSUP;
+	q.time_ns = (int64_t)limit_ms * NS_PER_MS;
+	return fd_send(t->fd, &q, SHIM_REQUEST_HEAD, &fd, 1) < 0 ? -EAGAIN : 0;
+}
+
+void
+runner_send_lease(struct runner_task *t)
+{
+	struct shim_request q = request(SHIM_LEASE);
+
+	if (t->lease_ms != LEASE_ENDLESS)
+		q.time_ns = (int64_t)t->lease_ms * NS_PER_MS;
+	if (t->fd >= 0 && t->can_halt && t->lease_ms != 0)
+		runner_send(t, &q);
 }
 
 static void
@@ -320,6 +347,7 @@ order_unknown(struct runner *r, const struct runner_order *o)
 {
 	switch ((enum runner_verb)o->verb) {
 	case RUNNER_PREPARE:
+	case RUNNER_LEASE:
 		return;
 	case RUNNER_START:
 		report_failed(r, o->task_id, "the task was not prepared");
@@ -383,6 +411,10 @@ runner_order(struct runner *r, const struct runner_order *o)
 		return;
 	case RUNNER_FREEZE:
 		freeze(t, o);
+		return;
+	case RUNNER_LEASE:
+		t->lease_ms = o->lease_ms;
+		runner_send_lease(t);
 		return;
 	case RUNNER_DROP:
 	case RUNNER_RECORD:

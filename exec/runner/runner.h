@@ -46,6 +46,10 @@ void runner_scan(struct runner *r);
 void runner_order(struct runner *r, const struct runner_order *order);
 /* Sets the size of a container's terminal: "HEIGHT WIDTH". */
 void runner_resize(struct runner *r, const char *task_id, const char *size);
+/* Sends SHIM_HOLD with fd, which is borrowed. Fails with -ENOTSUP if the shim
+ * is too old, and with -EAGAIN if it is gone. */
+int runner_hold(struct runner *r, const char *task_id, int fd,
+		uint64_t limit_ms);
 /* Frees r. Containers and shims continue. */
 void runner_close(struct runner *r);
 

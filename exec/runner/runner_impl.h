@@ -58,6 +58,8 @@ struct runner_task {
 	ev_io io;
 	struct api_socket api; /* while connected to its shim */
 	uint32_t reported;     /* enum shim_phase */
+	bool can_halt;	       /* see SHIM_CAN_HALT */
+	uint64_t lease_ms;     /* of the last order; 0: there was none */
 	bool finding;
 	bool holds_turn;       /* is counted in preparing */
 	struct child *cleaner; /* NULL: none runs */
@@ -115,6 +117,7 @@ void record_read(const struct runner *r, struct arena *a,
 int runner_connect(struct runner_task *t, struct err *e);
 void runner_disconnect(struct runner_task *t);
 void runner_send(struct runner_task *t, const struct shim_request *q);
+void runner_send_lease(struct runner_task *t);
 /* the shim has ended or does not exist */
 void runner_settle(struct runner_task *t);
 void runner_find_silent(struct runner_task *t); /* it did not send its state */

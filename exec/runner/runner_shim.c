@@ -80,6 +80,7 @@ found(struct runner_task *t)
 static void
 on_state(struct runner_task *t, const struct shim_state *s)
 {
+	t->can_halt = (s->flags & SHIM_CAN_HALT) != 0;
 	if (s->phase == SHIM_PREPARING)
 		return;
 	runner_turn_done(t);
@@ -102,11 +103,26 @@ on_probed(struct runner_task *t, const struct shim_event *v)
 		.probe_id = v->probe_id,
 		.exit_code = v->probe_code,
 		.timed_out = v->probe_timed_out != 0,
+		.frozen = v->type == SHIM_PROBE_VOID,
 		.err = text,
 	};
 
 	memcpy(text, v->text, v->text_len);
 	text[v->text_len] = '\0';
+	t->r->c.report(t->r->c.ctx, &report);
+}
+
+static void
+on_leased(struct runner_task *t, const struct shim_event *v)
+{
+	const struct runner_report report = {
+		.event = RUNNER_LEASED,
+		.task_id = t->id,
+		.lease_ms = v->probe_code != 0
+				    ? (uint64_t)(v->probe_code / NS_PER_MS)
+				    : LEASE_ENDLESS,
+	};
+
 	t->r->c.report(t->r->c.ctx, &report);
 }
 
@@ -132,6 +148,8 @@ on_end(struct runner_task *t)
 	 * slowly */
 	if (runner_connect(t, &e) < 0)
 		runner_settle(t);
+	else
+		runner_send_lease(t); /* the last one may be lost */
 }
 
 static void
@@ -162,6 +180,8 @@ on_readable(struct ev_loop *loop, ev_io *io, int revents)
 			on_state(t, &v.state);
 		else if (v.type == SHIM_OOM)
 			report_state(t, RUNNER_OOM, &v.state);
+		else if (v.type == SHIM_LEASED)
+			on_leased(t, &v);
 		else
 			on_probed(t, &v);
 	}

@@ -62,16 +62,13 @@ fail(struct shim *s, const char *why)
 	s->state.finished_at = clock_wall_ns();
 }
 
-/* A paused container could not handle the signal. */
 static void
 signal_init(struct shim *s, int number)
 {
-	struct err e;
-
 	if (s->init_pidfd < 0)
 		return;
 	(void)syscall(SYS_pidfd_send_signal, s->init_pidfd, number, NULL, 0);
-	(void)cgroup_freeze(s->dir, false, &e);
+	shim_halt_signalled(s, number);
 }
 
 static void
@@ -415,7 +412,14 @@ static void
 serve(struct shim *s, int conn, const struct shim_request *q, int *fds)
 {
 	switch ((enum shim_verb)q->verb) {
+	case SHIM_HOLD:
+		shim_halt_hold(s, &fds[0], q->time_ns);
+		return;
+	case SHIM_LEASE:
+		shim_halt_lease(s, q->time_ns);
+		return;
 	case SHIM_START:
+		shim_halt_tick(s); /* the lease may have run out */
 		start_container(s);
 		return;
 	case SHIM_STOP:
@@ -478,7 +482,8 @@ enum {
 	AT_CONN,
 	AT_STREAM = AT_CONN + SHIM_CONNS_MAX,
 	AT_PROBE = AT_STREAM + 2,
-	AT_CLIENT = AT_PROBE + SHIM_PROBES_MAX,
+	AT_HOLD = AT_PROBE + SHIM_PROBES_MAX,
+	AT_CLIENT = AT_HOLD + SHIM_HOLDS_MAX,
 	AT_COUNT = AT_CLIENT + 2 * SHIM_CLIENTS_MAX,
 };
 
@@ -493,7 +498,7 @@ static int
 timeout_ms(const struct shim *s)
 {
 	uint64_t now = clock_mono_ms();
-	uint64_t first = shim_probe_deadline(s);
+	uint64_t first = min_u64(shim_probe_deadline(s), shim_halt_deadline(s));
 
 	if (s->kill_ms != 0)
 		first = min_u64(first, s->kill_ms);
@@ -520,6 +525,8 @@ fill(const struct shim *s, struct pollfd *p)
 		p[AT_STREAM + i].fd = s->held[i] == 0 ? s->streams[i] : -1;
 	for (int i = 0; i < SHIM_PROBES_MAX; i++)
 		p[AT_PROBE + i].fd = s->probes[i].used ? s->probes[i].fd : -1;
+	for (int i = 0; i < SHIM_HOLDS_MAX; i++)
+		p[AT_HOLD + i].fd = s->halt.holds[i].fd;
 	for (int i = 0; i < AT_COUNT; i++)
 		p[i].events = POLLIN;
 	p[AT_OOM] = (struct pollfd){ s->oom.fd, s->oom.events, 0 };
@@ -554,13 +561,16 @@ dispatch(struct shim *s, const struct pollfd *p)
 		if (p[AT_STREAM + i].revents)
 			shim_output_read(s, i);
 	retry_clients(s, p);
+	for (int i = 0; i < SHIM_HOLDS_MAX; i++)
+		if (p[AT_HOLD + i].revents)
+			shim_halt_release(&s->halt.holds[i], HOLD_KEPT);
 	if (p[AT_COPY].revents)
 		log_copy_ready(&s->copy);
 	for (int i = 0; i < SHIM_PROBES_MAX; i++)
 		if (p[AT_PROBE + i].revents && s->probes[i].fd >= 0)
 			shim_probe_read(&s->probes[i]);
 	if (p[AT_OOM].revents && cgroup_oom_heard(&s->oom))
-		shim_report_oom(s);
+		shim_report_event(s, SHIM_OOM, 0, 0);
 	if (p[AT_PREPARE].revents)
 		on_prepared(s);
 	if (p[AT_FIFO].revents)
@@ -579,6 +589,7 @@ tick(struct shim *s)
 {
 	uint64_t now = clock_mono_ms();
 
+	shim_halt_tick(s);
 	shim_probe_tick(s, now);
 	if (log_copy_is_late(&s->copy))
 		shim_output_retry(s);
@@ -717,6 +728,7 @@ supervise(const char *dir, const struct net_hooks *net)
 		s.clients[i] = (struct shim_client){ { -1, -1 }, -1, { 0 } };
 	s.state = (struct shim_state){ .magic = SHIM_MAGIC,
 				       .phase = SHIM_PREPARING };
+	shim_halt_init(&s);
 	r = set_up(&s);
 	if (r == 0)
 		r = prepare_start(&s, net);

@@ -21,6 +21,8 @@ struct shim_probe {
 	bool used;
 	bool begun; /* its command is running, not only the runtime */
 	bool timed_out;
+	bool met_halt;
+	uint64_t halted_ms; /* not yet added to until_ms */
 	uint64_t id;
 	pid_t pid; /* of the runtime's exec command */
 	int fd;	   /* reads its output */
@@ -36,6 +38,21 @@ struct shim_client {
 	int out[2];   /* for its output and errors; -1: no client */
 	int asked;    /* the connection that waits for an answer; -1: none */
 	bool late[2]; /* it has to read before there is more of the stream */
+};
+
+#define SHIM_HOLDS_MAX 8
+struct shim_hold {
+	int fd; /* -1: none */
+	uint64_t began_ms, until_ms;
+	bool halted;
+};
+struct shim_halt {
+	struct shim_hold holds[SHIM_HOLDS_MAX];
+	int turn; /* see exec/host/halt.h; -1: none */
+	bool for_copy, for_lease;
+	uint64_t lease_ms; /* 0: it needs none */
+	uint64_t tick_ms;  /* of the last shim_halt_tick() */
+	bool was_killed;
 };
 
 struct shim {
@@ -65,6 +82,7 @@ struct shim {
 	uint64_t kill_ms; /* when to send SIGKILL; 0: never */
 	/* when to stop waiting for output after the end; 0: not ended */
 	uint64_t drain_ms;
+	struct shim_halt halt;
 	bool stopping;
 	bool done;
 	/* output */
@@ -84,7 +102,8 @@ struct runtime shim_runtime(const struct shim *s);
 void shim_send(struct shim *s, const struct shim_event *v);
 /* Writes the current state to its file and sends it to all connections. */
 void shim_report_state(struct shim *s);
-void shim_report_oom(struct shim *s);
+void shim_report_event(struct shim *s, enum shim_event_type type,
+		       uint64_t probe_id, int64_t code);
 void shim_greet(const struct shim *s, int conn); /* sends it to a new one */
 /* Takes fds in place of the previous DNS sockets. */
 void shim_keep_dns(struct shim *s, int fds[2]);
@@ -129,6 +148,22 @@ void shim_attach_make_room(struct shim *s);
 bool shim_attach_is_late(const struct shim *s);
 void shim_attach_drop(struct shim *s, bool only_late);
 void shim_attach_size(struct shim *s, const char *size);
+
+/* shim_halt.c: SHIM_HOLD and SHIM_LEASE. */
+void shim_halt_init(struct shim *s);
+void shim_halt_hold(struct shim *s, int *fd, int64_t limit_ns); /* takes fd */
+void shim_halt_release(struct shim_hold *h, enum shim_hold_word word);
+void shim_halt_lease(struct shim *s, int64_t until_ns);
+/* Lets the container handle a signal that was just sent, if it may run. */
+void shim_halt_signalled(struct shim *s, int number);
+void shim_halt_tick(struct shim *s);
+uint64_t shim_halt_deadline(const struct shim *s);
+
+static inline bool
+shim_is_halted(const struct shim *s)
+{
+	return s->halt.for_copy || s->halt.for_lease;
+}
 
 /* shim_probe.c: health checks. */
 void shim_probe_start(struct shim *s, const struct shim_request *q);

@@ -123,6 +123,10 @@ shim_probe_start(struct shim *s, const struct shim_request *q)
 		refuse(s, q->probe_id, "the container is not running");
 		return;
 	}
+	if (shim_is_halted(s)) {
+		shim_report_event(s, SHIM_PROBE_VOID, q->probe_id, 0);
+		return;
+	}
 	for (int i = 0; i < SHIM_PROBES_MAX; i++)
 		if (!s->probes[i].used)
 			p = &s->probes[i];
@@ -186,7 +190,10 @@ shim_probe_exited(struct shim *s, pid_t pid, int code)
 		if (!p->used || p->pid != pid)
 			continue;
 		drain(p);
-		report(s, p->id, code, p->timed_out, p->output, p->len);
+		if (p->met_halt && code != 0 && !p->timed_out)
+			shim_report_event(s, SHIM_PROBE_VOID, p->id, 0);
+		else
+			report(s, p->id, code, p->timed_out, p->output, p->len);
 		mem_free(p->output);
 		p->used = false;
 		return true;
@@ -253,6 +260,12 @@ shim_probe_tick(struct shim *s, uint64_t now_ms)
 		if (!p->used || now_ms < p->until_ms ||
 		    has_time_left(s, p, now_ms))
 			continue;
+		if (p->halted_ms > 0 || shim_is_halted(s)) {
+			p->until_ms =
+				now_ms + max_u64(p->halted_ms, BEGIN_POLL_MS);
+			p->halted_ms = 0;
+			continue;
+		}
 		kill_probe(s, p);
 		if (p->timed_out) /* still running a second later */
 			(void)kill(p->pid, SIGKILL);

@@ -23,7 +23,7 @@ bool
 shim_request_valid(const struct shim_request *q, size_t len)
 {
 	if (len < SHIM_REQUEST_HEAD || q->magic != SHIM_MAGIC ||
-	    q->verb < SHIM_START || q->verb > SHIM_GIVE_DNS ||
+	    q->verb < SHIM_START || q->verb > SHIM_LEASE ||
 	    q->text_len > SHIM_TEXT_MAX || q->time_ns < 0 || q->signal < 0 ||
 	    q->signal > 64)
 		return false;
@@ -38,7 +38,7 @@ shim_event_valid(const struct shim_event *v, size_t len)
 	if (len < SHIM_EVENT_HEAD || v->magic != SHIM_MAGIC ||
 	    v->text_len > SHIM_TEXT_MAX || len != SHIM_EVENT_HEAD + v->text_len)
 		return false;
-	if (v->type < SHIM_STATE || v->type > SHIM_DNS)
+	if (v->type < SHIM_STATE || v->type > SHIM_PROBE_VOID)
 		return false;
 	return state_valid(&v->state);
 }

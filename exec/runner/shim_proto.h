@@ -27,6 +27,9 @@ enum shim_phase {
 	SHIM_FAILED, /* err has the reason */
 };
 
+#define SHIM_CAN_HALT 1U /* it knows SHIM_HOLD and SHIM_LEASE */
+#define SHIM_HAS_LEASE 2U
+
 struct shim_state {
 	uint32_t magic;
 	uint32_t phase; /* enum shim_phase */
@@ -37,7 +40,7 @@ struct shim_state {
 	int64_t finished_at;
 	int64_t exit_code;
 	uint32_t oom_killed;
-	uint32_t reserved;
+	uint32_t flags; /* SHIM_CAN_HALT, SHIM_HAS_LEASE */
 	char err[ERR_MSG_MAX];
 };
 
@@ -57,6 +60,20 @@ enum shim_verb {
 	SHIM_CLOSE_INPUT,
 	SHIM_KEEP_DNS, /* with two descriptors; see kept_dns.h */
 	SHIM_GIVE_DNS, /* the answer is SHIM_DNS, with those or with none */
+	/* With a stream socket. Halts the container until the other end shuts
+	 * it down, for time_ns at most. */
+	SHIM_HOLD,
+	/* The container is halted from time_ns of CLOCK_BOOTTIME on; 0: never.
+	 * The answer is SHIM_LEASED, with that time in probe_code. */
+	SHIM_LEASE,
+};
+
+/* The bytes that a shim writes to the socket of SHIM_HOLD. */
+enum shim_hold_word {
+	HOLD_HALTED = 'h',
+	HOLD_KEPT = 'k',   /* until the other end has shut it down */
+	HOLD_BROKEN = 'b', /* the container starts or stops */
+	HOLD_EXPIRED = 'e',
 };
 
 struct shim_request {
@@ -75,6 +92,8 @@ enum shim_event_type {
 	SHIM_ATTACHED,
 	SHIM_OOM, /* a process was killed for memory; older daemons skip it */
 	SHIM_DNS,
+	SHIM_LEASED,
+	SHIM_PROBE_VOID, /* it failed while the container was halted */
 };
 
 struct shim_event {

@@ -55,12 +55,15 @@ shim_report_state(struct shim *s)
 }
 
 void
-shim_report_oom(struct shim *s)
+shim_report_event(struct shim *s, enum shim_event_type type, uint64_t probe_id,
+		  int64_t code)
 {
 	static struct shim_event v;
 
 	state_event(s, &v);
-	v.type = SHIM_OOM;
+	v.type = type;
+	v.probe_id = probe_id;
+	v.probe_code = code;
 	shim_send(s, &v);
 }
 

@@ -10,6 +10,7 @@
 
 #include "core/base/buf.h"
 #include "core/base/str.h"
+#include "exec/host/halt.h"
 #include "exec/os/fs.h"
 #include "exec/session/session.h"
 #include "exec/session/session_impl.h"
@@ -124,6 +125,15 @@ read_pid(const char *path, pid_t *ret, struct err *e)
 	return 0;
 }
 
+static int
+await_turn(const struct exec_order *o)
+{
+	owned(buf_fini) struct buf dir = { 0 };
+
+	buf_printf(&dir, "%s/tasks/%s", o->run, o->task_id);
+	return halt_turn_of_command(buf_cstr(&dir));
+}
+
 /* Its working directory is that of this command, since the path of a socket
  * must be short. */
 static int
@@ -137,9 +147,10 @@ run(struct start *s, struct exec_session_command *c, struct err *e)
 			       NULL };
 	const struct spawn io = { .fds = { s->stdio[0], s->stdio[1],
 					   s->stdio[2] } };
-	own_fd int console = -1;
+	own_fd int console = -1, turn = await_turn(o);
 	pid_t runtime;
 
+	(void)turn; /* without it, the command fails only during a pause */
 	if (o->config.tty) {
 		args[6] = "--console-socket";
 		args[7] = "console.sock";

@@ -307,13 +307,24 @@ put_cell(const struct table *t, const char *s, struct buf *b)
 		buf_putc(b, *s == '\t' || *s == '\n' ? ' ' : *s);
 }
 
+static bool
+is_hidden(const struct table *t, unsigned column)
+{
+	const unsigned marks = t->columns[column].marks;
+
+	for (size_t i = 0; i < t->count && (marks & COLUMN_IF_USED); i++)
+		if (!str_empty(t->rows[i][column]))
+			return false;
+	return (marks & (COLUMN_EXTRA | COLUMN_IF_USED)) != 0;
+}
+
 static void
 default_line(const struct table *t, const char *const *row, struct buf *b)
 {
 	bool first = true;
 
 	for (unsigned i = 0; i < t->column_count; i++) {
-		if (t->columns[i].marks & COLUMN_EXTRA)
+		if (is_hidden(t, i))
 			continue;
 		if (!first)
 			buf_putc(b, '\t');

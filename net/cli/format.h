@@ -14,9 +14,10 @@
 #define ELLIPSIS "\xe2\x80\xa6" /* U+2026, one column wide */
 
 enum column_mark {
-	COLUMN_EXTRA = 1, /* only for templates and JSON */
-	COLUMN_BOOL = 2,  /* "true" or "false": a boolean in JSON */
-	COLUMN_SHOWN = 4, /* only in the table; has no field name */
+	COLUMN_EXTRA = 1,   /* only for templates and JSON */
+	COLUMN_BOOL = 2,    /* "true" or "false": a boolean in JSON */
+	COLUMN_SHOWN = 4,   /* only in the table; has no field name */
+	COLUMN_IF_USED = 8, /* not in the table while all its cells are empty */
 };
 
 struct column {

@@ -3,7 +3,9 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <string.h>
 #include <sys/inotify.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "core/base/mem.h"
@@ -11,6 +13,7 @@
 #include "exec/mount/volumes_remove.h"
 #include "exec/os/fs.h"
 #include "exec/os/log.h"
+#include "exec/runner/runner.h"
 #include "net/daemon/daemon.h"
 #include "net/daemon/image_share.h"
 
@@ -29,8 +32,9 @@ struct volume_jobs {
 struct job {
 	struct list link;
 	struct daemon *d;
-	uint64_t id;
+	uint64_t id; /* 0: it is a sender, for another node */
 	bool drops, done;
+	int pause_fd; /* for the shims, until its one pause; or -1 */
 	struct child *child;
 };
 
@@ -67,10 +71,23 @@ on_changes(struct ev_loop *loop, ev_io *w, int revents)
 
 /* ---- jobs ---------------------------------------------------------------- */
 
+static struct job *
+job_new(struct daemon *d, uint64_t id)
+{
+	struct job *j = mem_new(sizeof(*j));
+
+	*j = (struct job){ .d = d, .id = id, .done = id == 0, .pause_fd = -1 };
+	list_append(&d->volume_jobs->running, &j->link);
+	d->volume_jobs->senders += id == 0;
+	return j;
+}
+
 static void
 job_free(struct job *j)
 {
+	j->d->volume_jobs->senders -= j->id == 0;
 	list_remove(&j->link);
+	fs_closep(&j->pause_fd);
 	mem_free(j);
 }
 
@@ -86,6 +103,32 @@ end(struct job *j, const char *why)
 	job_free(j);
 }
 
+/* The second request only asks whether the writers are still the same. */
+static void
+pause_writers(struct job *j, const struct volume_report *names)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct volume_pause p = node_volume_pause(j->d->node, names, &a);
+
+	for (uint32_t i = 0;
+	     j->pause_fd >= 0 && p.err == NULL && i < p.tasks.count; i++) {
+		int r = runner_hold(j->d->runner, p.tasks.v[i], j->pause_fd,
+				    p.limit_ms);
+
+		if (r == -ENOTSUP)
+			p.err = arena_printf(
+				&a,
+				"task %s was started by an earlier release, "
+				"and cannot be paused: replace it with \"swarm "
+				"service update --force\"",
+				p.tasks.v[i]);
+		else if (r < 0)
+			p.err = VOLUME_PAUSE_BROKEN;
+	}
+	fs_closep(&j->pause_fd);
+	child_send(j->child, &volume_pause_type, &p);
+}
+
 /* The process of a transfer reads foreign bytes, so it speaks only for its own
  * job. */
 static void
@@ -94,6 +137,8 @@ on_report(void *ctx, const void *report)
 	struct volume_result r = *(const struct volume_result *)report;
 	struct job *j = ctx;
 
+	if (r.kind == RESULT_PAUSE)
+		pause_writers(j, &r.report);
 	if (j->done || (r.kind != RESULT_DONE && r.kind != RESULT_PROGRESS))
 		return;
 	r.job = j->id;
@@ -128,32 +173,47 @@ has_work(const struct volume_jobs *v, const struct volume_job *job)
 	       !fs_is_empty(AT_FDCWD, v->dir);
 }
 
+static int
+start_child(struct job *j, struct child_config config, bool may_pause,
+	    struct err *e)
+{
+	int ends[2] = { -1, -1 };
+	own_fd int theirs = -1;
+
+	if (may_pause &&
+	    socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
+		return err_set(e, -errno, "cannot make a socket: %s",
+			       strerror(errno));
+	j->pause_fd = ends[0];
+	theirs = ends[1];
+	config.extra_fd = may_pause ? theirs : 0;
+	config.argument = j->d->volume_jobs->dir;
+	config.report_type = &volume_result_type;
+	config.report = on_report;
+	config.ended = on_ended;
+	config.ctx = j;
+	return child_start(&j->d->children, &config, &j->child, e);
+}
+
 static void
 start(struct daemon *d, struct volume_job job)
 {
 	const struct share_identity *id = image_share_identity(d);
-	struct job *j = mem_new(sizeof(*j));
+	struct job *j = job_new(d, job.id);
 	const struct child_config config = {
 		.command = "volume-job",
-		.argument = d->volume_jobs->dir,
 		.order_type = &volume_job_type,
 		.order = &job,
-		.report_type = &volume_result_type,
-		.report = on_report,
-		.ended = on_ended,
-		.ctx = j,
 	};
 	struct err e;
 
-	*j = (struct job){ .d = d, .id = job.id };
-	list_append(&d->volume_jobs->running, &j->link);
 	for (uint32_t i = 0; i < job.orders.all.count; i++)
 		j->drops |= job.orders.all.v[i].verb == VOLUME_DROP;
-	if (job.kind == JOB_RECEIVE && id != NULL)
+	if ((job.kind == JOB_RECEIVE || job.kind == JOB_STANDBY) && id != NULL)
 		job.identity = *id;
 	if (!has_work(d->volume_jobs, &job))
 		end(j, NULL);
-	else if (child_start(&d->children, &config, &j->child, &e) < 0)
+	else if (start_child(j, config, job.kind == JOB_STILL, &e) < 0)
 		end(j, e.msg);
 }
 
@@ -170,46 +230,28 @@ volume_jobs_start(struct daemon *d, const struct volume_job *job)
 
 /* ---- other nodes --------------------------------------------------------- */
 
-static void
-on_sender_ended(void *ctx, int code)
-{
-	(void)code;
-	((struct volume_jobs *)ctx)->senders--;
-}
-
-/* The sender reports nothing, but ends when its socket is closed. */
-static void
-on_sender_report(void *ctx, const void *report)
-{
-	(void)ctx, (void)report;
-}
-
 void
 volume_jobs_send(struct daemon *d, int fd, const char *node_id)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	struct volume_orders offers = node_volume_offers(d->node, node_id, &a);
-	struct volume_jobs *v = d->volume_jobs;
+	struct job *j = job_new(d, 0);
 	const struct child_config config = {
 		.command = "volume-sender",
-		.argument = v->dir,
 		.order_type = &volume_orders_type,
 		.order = &offers,
 		.out_fd = fd,
-		.report_type = &volume_result_type,
-		.report = on_sender_report,
-		.ended = on_sender_ended,
-		.ctx = v,
 	};
 	struct err e;
-	int r = v->senders < SENDERS_MAX
-			? child_start(&d->children, &config, NULL, &e)
+	int r = d->volume_jobs->senders <= SENDERS_MAX
+			? start_child(j, config, true, &e)
 			: err_set(&e, -EBUSY, "%d are being sent already",
 				  SENDERS_MAX);
 
-	if (r < 0)
+	if (r < 0) {
 		log_print(LOG_WARN, "cannot send a volume: %s", e.msg);
-	v->senders += r == 0;
+		job_free(j);
+	}
 	(void)close(fd);
 }
 

@@ -1,10 +1,12 @@
 """data.py - services that keep data, and hosts whose disks lose what was not
 synced."""
 import fcntl
+import glob
 import hashlib
 import os
 import stat
 import struct
+from datetime import datetime
 
 import archives
 import registry
@@ -157,3 +159,30 @@ class DiskHost(Host):
 
 class DiskCluster(Cluster):
     host_type = DiskHost
+
+
+def with_standby(name, *labels):
+    """Returns the source of a mount whose volume has a standby."""
+    return name + "".join(f",volume-label=swarm.{label}" for label in (
+        "standby=1", "standby.every=10s", *labels))
+
+
+def standbys(m, name):
+    return [s for v in m.ask("GET", f"/swarm/volumes?name={name}").json().get(
+        "Volumes", []) for s in v.get("Standbys", [])]
+
+
+def standby(c, name, since=0.0, armed=False, by=None):
+    """Waits for a standby with a state from after since. Returns its host."""
+    def find():
+        for s in standbys(by or c.hosts[0], name):
+            if "AsOf" in s and not s["Down"] and s["Armed"] >= armed and \
+                    datetime.fromisoformat(s["AsOf"]).timestamp() > since:
+                return next(h for h in c.hosts if h.id == s["NodeID"])
+        return None
+    return wait_for(f"{name} has a standby", find, 90)
+
+
+def copies(host, role):
+    """Returns the data of the host's standbys, or former copies."""
+    return glob.glob(f"{host.root}/volumes/~{role}.*/_data")

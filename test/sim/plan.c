@@ -134,6 +134,27 @@ plan_history(struct world *w, struct scenario *p)
 	p->lose_majority = false;
 }
 
+/* Faults have to outlast a lease. */
+static uint64_t
+stretch(const struct world *w)
+{
+	return w->seed >= STANDBY_SEEDS ? 4 : 1;
+}
+
+static void
+plan_standbys(struct world *w, struct scenario *p)
+{
+	p->workers = p->workers < 2 ? 2 : p->workers;
+	p->chaos_ms *= stretch(w);
+	for (int i = 0; i < FAULTS; i++)
+		p->every_ms[i] *= stretch(w);
+	if (dice(w, 2) == 0)
+		p->every_ms[FAULT_PARTITION] = 20000 + dice(w, 40000);
+	if (dice(w, 2) == 0)
+		p->every_ms[FAULT_STOP] = 10000 + dice(w, 20000);
+	p->drift |= dice(w, 2) == 0;
+}
+
 void
 plan_make(struct world *w, struct scenario *p)
 {
@@ -169,6 +190,8 @@ plan_make(struct world *w, struct scenario *p)
 	p->lose_majority = p->managers > 1 && dice(w, 25) == 0;
 	if (w->seed >= DEPLOY_SEEDS)
 		plan_history(w, p);
+	if (w->seed >= STANDBY_SEEDS)
+		plan_standbys(w, p);
 }
 
 /* ---- faults ------------------------------------------------------------- */
@@ -213,7 +236,7 @@ on_power(struct world *w, void *ctx, uint64_t arg)
 static void
 death(struct world *w)
 {
-	uint64_t most_s = w->data != NULL ? 20 : 8;
+	uint64_t most_s = w->data != NULL ? 20 * stretch(w) : 8;
 	struct host *h = some_victim(w);
 
 	if (h->off)
@@ -227,7 +250,8 @@ stop(struct world *w)
 {
 	static const uint64_t most_ms[] = { 100, 1500, 5000, 15000 };
 
-	host_stop(some_victim(w), 1 + dice(w, most_ms[dice(w, 4)]));
+	host_stop(some_victim(w),
+		  1 + dice(w, stretch(w) * most_ms[dice(w, 4)]));
 }
 
 static void
@@ -387,7 +411,7 @@ static void
 partition(struct world *w)
 {
 	const struct host *h = some_victim(w);
-	uint64_t kind = dice(w, 6), lasts_ms = 10 + dice(w, 12000);
+	uint64_t kind = dice(w, 6), lasts_ms = 10 + dice(w, 12000 * stretch(w));
 
 	heal(w);
 	if (dice(w, 4) == 0)

@@ -66,6 +66,12 @@ static const char *const names[BUGS] = {
 	[BUG_TWO_WRITERS] = "one writer: a task does not wait for the old one",
 	[BUG_STOP_FIRST] = "drain: all tasks of the node are stopped at once",
 	[BUG_JOB_TWICE] = "job: a task of a silent node is replaced",
+	[BUG_NO_LEASE] = "two hosts: a task starts without a lease",
+	[BUG_NO_WAIT] = "two hosts: a takeover does not wait for the promise",
+	[BUG_UNARMED] = "two hosts: a standby without a guard takes over",
+	[BUG_ANY_AGE] = "max-loss: a standby of any age takes over",
+	[BUG_NO_PAUSE] = "rule 6: a standby is made without a pause",
+	[BUG_LEADER_ONLY] = "outage: a lease is renewed only under a leader",
 	[BUG_DUE_TWICE] = "schedule: a due time is not taken with its run",
 };
 

@@ -52,6 +52,8 @@ report(struct host *h, const struct container *c, enum runner_event event,
 				   .exit_code = c->exit_code,
 				   .phase = c->phase,
 				   .has_record = c->record.len > 0,
+				   .has_lease = c->lease_ms != 0,
+				   .lease_ms = c->lease_ms ?: LEASE_ENDLESS,
 				   .err = err };
 	owned(buf_fini) struct buf record = { 0 };
 	struct event ev = { .type = EVENT_RUNNER, .report = &r };
@@ -239,16 +241,40 @@ note_task(struct container *c, const struct runner_order *o)
 		 str_or(o->overlay_address, ""));
 }
 
+static void
+on_leased(struct world *w, void *ctx, uint64_t pid)
+{
+	struct host *h = ctx;
+
+	(void)w;
+	for (size_t i = 0; i < h->container_count; i++)
+		if (h->containers[i].pid == (int64_t)pid && h->node != NULL &&
+		    h->scan_us == 0) {
+			report(h, &h->containers[i], RUNNER_LEASED, NULL);
+			return;
+		}
+}
+
+static void
+take_at_once(struct host *h, struct container *c, const struct runner_order *o)
+{
+	if (o->verb == RUNNER_RECORD) {
+		buf_clear(&c->record);
+		buf_put(&c->record, o->record.p, o->record.len);
+		return;
+	}
+	c->lease_ms = o->lease_ms == LEASE_ENDLESS ? 0 : o->lease_ms;
+	world_at(h->w, h, h->w->us + 1000, on_leased, h, (uint64_t)c->pid);
+}
+
 void
 runner_take(struct host *h, const struct runner_order *o)
 {
 	struct container *c = find(h, o->task_id);
 
-	if (o->verb == RUNNER_RECORD) {
-		if (c != NULL) {
-			buf_clear(&c->record);
-			buf_put(&c->record, o->record.p, o->record.len);
-		}
+	if (o->verb == RUNNER_RECORD || o->verb == RUNNER_LEASE) {
+		if (c != NULL)
+			take_at_once(h, c, o);
 		return;
 	}
 	check_remembered(h, o);
@@ -314,6 +340,7 @@ static void
 create(struct host *h, struct container *c)
 {
 	c->phase = RUNNER_PHASE_CREATED;
+	c->lease_ms = 0;
 	c->pid = c->guest != 0 ? c->guest : (int64_t)++h->next_pid;
 }
 
@@ -429,7 +456,8 @@ carry_out(struct host *h, struct container *c)
 		break;
 	case RUNNER_FREEZE: /* the simulated clients pause none */
 	case RUNNER_DROP:   /* and have no volumes without a name */
-	case RUNNER_RECORD: /* is done at once */
+	case RUNNER_RECORD: /* these are done at once */
+	case RUNNER_LEASE:
 		break;
 	}
 	/* The report may have caused new orders, or removed the container. */
@@ -588,6 +616,7 @@ half_done(struct host *h, struct container *c)
 	case RUNNER_FREEZE:
 	case RUNNER_DROP:
 	case RUNNER_RECORD:
+	case RUNNER_LEASE:
 		break;
 	case RUNNER_STOP:
 		if (c->phase == RUNNER_PHASE_RUNNING && is_done)

@@ -219,6 +219,10 @@ live(struct world *w)
 		force(w);
 	faults_stop(w);
 	wait_for_rest(w);
+	if (!w->failed && w->seed >= STANDBY_SEEDS && data_try_outage(w)) {
+		faults_stop(w);
+		wait_for_rest(w);
+	}
 	if (!w->failed && w->seed % 4 == 0)
 		idle(w);
 	if (!w->failed)
@@ -370,7 +374,8 @@ find_bug(enum bug b)
 		struct sums unused = { 0 };
 		uint64_t base = b < BUG_NO_STANDBY  ? 0
 				: b < BUG_OLD_COPY  ? DEPLOY_SEEDS
-				: b < BUG_DUE_TWICE ? DATA_SEEDS
+				: b < BUG_NO_LEASE  ? DATA_SEEDS
+				: b < BUG_DUE_TWICE ? STANDBY_SEEDS
 						    : SCHEDULE_SEEDS;
 		bool fine = true;
 

@@ -32,6 +32,8 @@
 #define DATA_SEEDS UINT64_C(10000000000)
 /* Those from here on also have followers (core/model/follower.h). */
 #define FOLLOWER_SEEDS UINT64_C(15000000000)
+/* Those from here on have standbys instead, and longer faults. */
+#define STANDBY_SEEDS UINT64_C(20000000000)
 #define US_PER_MS UINT64_C(1000)
 #define US_PER_S UINT64_C(1000000)
 
@@ -137,6 +139,8 @@ struct container {
 	uint64_t slot;
 	struct mounted mounts[MOUNTS_MAX];
 	size_t mount_count;
+	uint64_t
+		lease_ms; /* it writes nothing from then on; 0: it needs none */
 };
 
 /* A pull, or a content on its way to the host's memory. */
@@ -557,6 +561,9 @@ void data_note_task(struct host *h, struct container *c, const struct task *t);
 const char *data_mount(struct host *h, struct container *c);
 void data_begin_run(struct host *h, struct container *c);
 void data_write(struct host *h, const struct container *c);
+/* After the faults: switches off all managers, a standby, or a home. Returns
+ * whether the cluster has to come to rest again. */
+bool data_try_outage(struct world *w);
 bool data_is_job(const struct container *c);
 /* Returns whether data_rest() checks the service of this name. */
 bool data_has_service(const struct world *w, const char *name);
@@ -677,6 +684,13 @@ enum bug {
 	BUG_TWO_WRITERS,
 	BUG_STOP_FIRST,
 	BUG_JOB_TWICE,
+	/* in clusters with standbys */
+	BUG_NO_LEASE,
+	BUG_NO_WAIT,
+	BUG_UNARMED,
+	BUG_ANY_AGE,
+	BUG_NO_PAUSE,
+	BUG_LEADER_ONLY,
 	/* in clusters with a schedule */
 	BUG_DUE_TWICE,
 	BUGS,

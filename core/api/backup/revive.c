@@ -3,6 +3,7 @@
 #include "core/base/check.h"
 #include "core/codec/strings.h"
 #include "core/manager/node_grace.h"
+#include "core/model/volumes.h"
 
 /* No cluster averages as many entries in a second, or more than one term. So
  * numbers that are taken from the clock are above all that nodes and clients
@@ -67,6 +68,24 @@ delete_all(const struct state *s, enum object_type type, struct tx *tx)
 			  TX_ANY);
 }
 
+/* The homes may have dropped these guards since. */
+static void
+disarm_standbys(const struct state *s, struct tx *tx)
+{
+	struct object_span all = state_all(s, OBJECT_VOLUME);
+
+	for (size_t i = 0; i < all.count; i++) {
+		struct volume_object *o;
+
+		if (!volume_has_standby(all.v[i]))
+			continue;
+		o = object_clone(all.v[i]);
+		for (uint32_t k = 0; k < o->standbys.count; k++)
+			o->standbys.v[k].armed = false;
+		tx_put(tx, o, TX_ANY);
+	}
+}
+
 int
 backup_revive(struct backup *b, const struct tx *fresh,
 	      enum backup_identity identity, struct err *e)
@@ -91,6 +110,7 @@ backup_revive(struct backup *b, const struct tx *fresh,
 	c->held_since = tx.wall_ns;
 	c->backup_at = b->head.created_at;
 	tx_put(&tx, c, TX_ANY);
+	disarm_standbys(b->state, &tx);
 	for (size_t i = 0; i < nodes.count; i++)
 		put_lost(nodes.v[i], identity, &tx);
 	tx_put(&tx, object_clone(find_put(fresh, OBJECT_NODE)), TX_ABSENT);

@@ -21,6 +21,12 @@ abandoning(const struct search *s, const struct volume_object *o)
 		o->name, o->hostname);
 }
 
+static const char *
+going_on(const struct search *s, const struct volume_object *o)
+{
+	return str_or(problem_standby_advice(s, o), abandoning(s, o));
+}
+
 bool
 find_data_away(const struct search *s, const void *object, struct problem *ret)
 {
@@ -40,7 +46,7 @@ find_data_away(const struct search *s, const void *object, struct problem *ret)
 		user->spec.name, o->hostname,
 		n != NULL ? "is down" : "was removed");
 	ret->remedy = arena_printf(s->a, "start %s, or let it join again; %s",
-				   o->hostname, abandoning(s, o));
+				   o->hostname, going_on(s, o));
 	return true;
 }
 
@@ -60,7 +66,7 @@ find_data_missing(const struct search *s, const void *object,
 			     user->spec.name, o->hostname);
 	ret->remedy =
 		arena_printf(s->a, "mount its disk, or restore it there; %s",
-			     abandoning(s, o));
+			     going_on(s, o));
 	return true;
 }
 

@@ -33,6 +33,12 @@ bool find_run_failed(const struct search *s, const struct service *service,
 /* data.c */
 find_fn find_data_away, find_data_missing, find_data_emptied, find_data_split,
 	find_data_stuck;
+/* standbys.c */
+find_fn find_standby_missing, find_standby_old, find_no_failover,
+	find_failed_over;
+/* Returns how to go on with a standby of o, or NULL. */
+const char *problem_standby_advice(const struct search *s,
+				   const struct volume_object *o);
 /* receivers.c */
 find_fn find_notify_failing;
 /* updates.c */

@@ -9,6 +9,7 @@
 #include "core/base/str.h"
 #include "core/manager/homes/cargo.h"
 #include "core/manager/homes/homes.h"
+#include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/upgrade.h"
 #include "core/model/naming.h"
@@ -542,6 +543,137 @@ promote_former(struct asked *q, struct former f)
 	to->news.as_of = f.copy->left_at;
 }
 
+/* Leaves out the volumes of which the newest standby of o has no state. Their
+ * tasks then say what they still wait for. */
+static void
+keep_copied(struct asked *q, const struct volume_object *o,
+	    struct standby_group *g, const struct node_object *n)
+{
+	struct volumes kept = { 0 };
+
+	for (uint32_t i = 0; i < g->volumes.count; i++)
+		if (g->volumes.v[i] == o ||
+		    standbys_look(&q->v,
+				  &(struct volumes){ &g->volumes.v[i], 1 }, n)
+				    .as_of != 0)
+			*array_push(&kept, q->c->a) = g->volumes.v[i];
+	g->volumes = kept;
+}
+
+static struct standby_look
+choose_standby(struct asked *q, const struct volume_object *o,
+	       struct standby_group *g, const char **ret_why)
+{
+	const struct node_object *on = NULL;
+	struct standby_group alone = *g;
+	struct standby_look l;
+
+	for (uint32_t i = 0; i < o->standbys.count && !str_empty(q->on); i++)
+		if (is_on(q, o->standbys.v[i].node_id, NULL))
+			on = homes_node(&q->v, o->standbys.v[i].node_id);
+	l = takeover_choose(&q->v, g, TAKEOVER_BY_USER, on, ret_why);
+	if (l.n != NULL)
+		return l;
+	alone.volumes = (struct volumes){ &o, 1 };
+	l = takeover_choose(&q->v, &alone, TAKEOVER_BY_USER, on, ret_why);
+	if (l.n == NULL)
+		return l;
+	keep_copied(q, o, g, l.n);
+	return takeover_choose(&q->v, g, TAKEOVER_BY_USER, l.n, ret_why);
+}
+
+static void
+take_over(struct asked *q, const struct volume_object *o,
+	  struct standby_group *g)
+{
+	char loss[TIME_TEXT_MAX];
+	struct volume_move *m;
+	const char *why;
+	const struct standby_look l = choose_standby(q, o, g, &why);
+
+	for (uint32_t i = 0; i < g->volumes.count; i++)
+		if (!is_at_rest(q, g->volumes.v[i]))
+			return;
+	if (l.n == NULL) {
+		refuse(q, 409,
+		       "cannot promote volume %s: %s; to go on without its "
+		       "data: \"swarm volume abandon %s --on %s\"",
+		       o->name, why, o->name, o->hostname);
+		for (uint32_t i = 0; i < o->standbys.count; i++)
+			q->c->ret->later |= homes_awaits_report(
+				&q->v, o->standbys.v[i].node_id);
+		return;
+	}
+	duration_format(takeover_loss_ns(&q->v, g, &l), loss);
+	q->text = arena_printf(q->c->a,
+			       "the standby on %s lacks the last %s of volume "
+			       "%s; what %s has stays there, as a former copy",
+			       node_name(l.n), loss, o->name, o->hostname);
+	if (request_query_bool(q->c->r, "dry"))
+		return;
+	m = takeover_begin(&q->v, g, l.n, q->c->env->rand_state);
+	m->asked = true;
+	q->move = m->head.id;
+}
+
+static bool
+names_standby(const struct asked *q, const struct volume_object *o)
+{
+	for (uint32_t i = 0; i < o->standbys.count; i++)
+		if (volume_standby_follows(o, &o->standbys.v[i]) &&
+		    is_on(q, o->standbys.v[i].node_id, NULL))
+			return true;
+	return false;
+}
+
+/* Returns false if the request is about no standby whose home is lost. A
+ * repeated one gets the ID of the takeover that is under way. */
+static bool
+promote_standby(struct asked *q)
+{
+	for (uint32_t i = 0; i < q->all.count; i++) {
+		const struct volume_object *o = q->all.v[i];
+		const struct volume_move *m = homes_move_of(&q->v, o->head.id);
+		struct standby_group g;
+
+		if (!names_standby(q, o) || !standbys_group(&q->v, o, &g) ||
+		    !takeover_is_due(&q->v, &g))
+			continue;
+		if (m != NULL && m->way == MOVE_TAKEOVER &&
+		    is_on(q, m->to, NULL))
+			q->move = m->head.id;
+		else
+			take_over(q, o, &g);
+		return true;
+	}
+	return false;
+}
+
+static void
+refuse_promotion(struct asked *q)
+{
+	for (uint32_t i = 0; i < q->all.count; i++) {
+		if (!names_standby(q, q->all.v[i]))
+			continue;
+		refuse(q, 409,
+		       "volume %s is on %s, which is up: to go on elsewhere "
+		       "without any loss, use \"swarm volume move %s NODE\"",
+		       q->name, q->all.v[i]->hostname, q->name);
+		return;
+	}
+	if (request_query_bool(q->c->r, "dry"))
+		refuse(q, 400,
+		       "--dry-run is only for a standby, and this is none");
+	else if (str_empty(q->on))
+		refuse(q, 400,
+		       "%s has no standby: name the node whose copy is to be "
+		       "used, with --on",
+		       stay_word(q->name, q->c->a));
+	else
+		refuse(q, 404, "node %.255s has no copy of %s", q->on,
+		       stay_word(q->name, q->c->a));
+}
+
 /* Returns whether a task waits for a volume of this name without a home. Its
  * error advises to promote a live one. */
 static bool
@@ -563,6 +695,8 @@ promote(struct asked *q)
 	const struct volume_object *live = NULL;
 	struct former f = find_former(q);
 
+	if (!names_epoch && promote_standby(q))
+		return;
 	for (uint32_t i = 0; i < q->all.count && !names_epoch; i++) {
 		const struct volume_object *o = q->all.v[i];
 
@@ -572,14 +706,11 @@ promote(struct asked *q)
 		    (f.count == 0 || o->claims.count == 0 || is_awaited(q)))
 			live = o;
 	}
-	if (str_empty(q->on))
-		refuse(q, 400,
-		       "name the node whose copy is to be used, with --on");
+	if (str_empty(q->on) || request_query_bool(q->c->r, "dry") ||
+	    (live == NULL && f.count == 0 && !names_epoch))
+		refuse_promotion(q);
 	else if (live != NULL)
 		promote_live(q, live);
-	else if (f.count == 0 && !names_epoch)
-		refuse(q, 404, "node %.255s has no copy of %s", q->on,
-		       stay_word(q->name, q->c->a));
 	else if (is_one(q, f))
 		promote_former(q, f);
 }

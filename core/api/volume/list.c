@@ -7,9 +7,18 @@
 #include "core/codec/fields.h"
 #include "core/codec/strings.h"
 #include "core/manager/homes/homes.h"
+#include "core/manager/homes/standbys.h"
 #include "core/model/naming.h"
 #include "core/manager/scheduler/node.h"
 
+struct standby_row {
+	const char *node_id, *node;
+	int64_t as_of;
+	bool is_down, is_armed;
+	int64_t pause_ns;
+	uint64_t done_bytes;
+	const char *err;
+};
 struct row {
 	const char *id, *name, *driver, *scope;
 	const char *node_id, *node;
@@ -19,6 +28,7 @@ struct row {
 	const char *state;
 	struct strings services;
 	struct move_shown *move;
+	LIST_OF(struct standby_row) standbys;
 	int64_t left_at, until; /* of a former copy */
 };
 struct rows {
@@ -30,6 +40,18 @@ struct answer {
 };
 
 /* clang-format off */
+#define THIS struct standby_row
+LOCAL_TYPE(standby_row, "Standby",
+	STRING(node_id, "NodeID", 1, 0),
+	STRING(node, "Node", 2, 0),
+	TIME(as_of, "AsOf", 3, OMIT),
+	BOOL(is_down, "Down", 4, 0),
+	BOOL(is_armed, "Armed", 5, 0),
+	I64(pause_ns, "Pause", 6, 0),
+	U64(done_bytes, "Done", 7, OMIT),
+	STRING(err, "Err", 8, OMIT));
+#undef THIS
+
 #define THIS struct row
 LOCAL_TYPE(row, "Volume",
 	STRING(name, "Name", 1, 0),
@@ -44,6 +66,7 @@ LOCAL_TYPE(row, "Volume",
 	STRING(state, "State", 10, 0),
 	STRINGS(services, "Services", 11, OMIT),
 	PTR(move, "Move", 12, OMIT, move_shown),
+	LIST(standbys, "Standbys", 15, OMIT, standby_row),
 	TIME(left_at, "LeftAt", 13, OMIT),
 	TIME(until, "Until", 14, OMIT));
 #undef THIS
@@ -125,6 +148,27 @@ state_of(struct homes_view *v, const struct volume_object *o,
 }
 
 static void
+add_standby(struct homes_view *v, const struct volume_object *o,
+	    const struct node_object *n, struct row *to)
+{
+	const struct standby_look l =
+		standbys_look(v, &(struct volumes){ &o, 1 }, n);
+
+	if (l.follows)
+		*array_push(&to->standbys, &v->arena) = (struct standby_row){
+			n->head.id,
+			node_name(n),
+			l.as_of,
+			n->status.state == NODE_DOWN,
+			l.is_armed,
+			(int64_t)min_u64(l.status.pause_ms, UINT32_MAX) *
+				NS_PER_MS,
+			l.status.done_bytes,
+			l.status.err
+		};
+}
+
+static void
 add_live(struct homes_view *v, const struct volume_object *o, struct answer *to)
 {
 	const struct volume_move *m = homes_move_of(v, o->head.id);
@@ -133,6 +177,10 @@ add_live(struct homes_view *v, const struct volume_object *o, struct answer *to)
 		v, o->kind == VOLUME_FOLDER ? &to->folders : &to->volumes, o,
 		o->node_id);
 
+	for (uint32_t i = 0; i < o->standbys.count; i++)
+		if (homes_node(v, o->standbys.v[i].node_id) != NULL)
+			add_standby(v, o,
+				    homes_node(v, o->standbys.v[i].node_id), r);
 	r->node = o->hostname;
 	r->epoch = o->epoch;
 	r->services = users_of(v, o);

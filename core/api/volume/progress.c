@@ -44,7 +44,8 @@ TYPE(move_shown, "Move",
 	U64(round, "Round", 6, 0),
 	U64(done_bytes, "Done", 7, 0),
 	U64(total_bytes, "Total", 8, 0),
-	STRING(err, "Err", 9, OMIT));
+	STRING(err, "Err", 9, OMIT),
+	ENUM(way, "Way", 10, OMIT, move_way));
 #undef THIS
 
 #define THIS struct step
@@ -175,9 +176,12 @@ control_move_shown(struct homes_view *v, const struct volume_move *m)
 	const struct volume_report *r = homes_report(v, m->to);
 	struct move_shown *ret = arena_alloc(&v->arena, sizeof(*ret));
 
-	*ret = (struct move_shown){ m->head.id, m->phase,
+	*ret = (struct move_shown){ m->head.id,
+				    m->phase,
 				    control_host(v, m->from),
-				    control_host(v, m->to), .err = m->why };
+				    control_host(v, m->to),
+				    .err = m->why,
+				    .way = m->way };
 	for (uint32_t i = 0; i < m->items.count; i++) {
 		const struct volume_work *x =
 			r != NULL ? volume_report_work(r, m->head.id,
@@ -204,8 +208,7 @@ add_arrival(struct watch *w, const struct volume_object *o)
 	const char *name = stay_word(o->name, &w->v.arena);
 
 	if (n == NULL || n->status.state == NODE_DOWN)
-		add(w, name, STEP_STUCK,
-		    homes_away_text(o->name, o->hostname, n, &w->v.arena));
+		add(w, name, STEP_STUCK, homes_away_text(o, n, &w->v.arena));
 	else if (o->state == VOLUME_ARRIVING)
 		add(w, name, x != NULL ? STEP_STUCK : STEP_BUSY,
 		    x != NULL ? x->err

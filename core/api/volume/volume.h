@@ -23,6 +23,7 @@ struct move_shown {
 	struct strings volumes;
 	uint64_t round, done_bytes, total_bytes;
 	const char *err;
+	int way; /* enum move_way */
 };
 extern const struct type move_shown_type;
 struct move_shown *control_move_shown(struct homes_view *v,

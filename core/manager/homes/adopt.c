@@ -5,6 +5,7 @@
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/homes/homes.h"
+#include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
 #include "core/model/naming.h"
 #include "core/protocol/volume.h"
@@ -101,11 +102,17 @@ static void
 describe(struct homes_view *v, const struct volume_object *o,
 	 const struct volume_fact *f)
 {
+	uint64_t last_guard = o->last_guard;
 	struct volume_object *to;
 
-	if (o->kind == f->kind && o->options == f->options)
+	/* Tables from a backup, or of another cluster, did not give these. */
+	for (uint32_t i = 0; i < f->guards.count; i++)
+		last_guard = max_u64(last_guard, f->guards.v[i].number);
+	if (o->kind == f->kind && o->options == f->options &&
+	    o->last_guard == last_guard)
 		return;
 	to = homes_edit(v, o);
+	to->last_guard = last_guard;
 	to->kind = f->kind;
 	to->options = f->options;
 }
@@ -164,14 +171,16 @@ adopt_unmarked(struct survey *s, const struct volume_fact *f)
 }
 
 static void
-note_copy(struct survey *s, const struct volume_object *o, uint64_t epoch)
+note_copy(struct survey *s, const struct volume_object *o,
+	  const struct volume_fact *f)
 {
+	const uint64_t epoch = f->epoch;
 	bool awaited = o->state == VOLUME_ARRIVING && o->was_epoch == epoch &&
 		       str_eq(o->node_id, s->n->head.id);
 
 	if (!awaited && volume_copy_on(o, s->n->head.id, epoch) == NULL)
 		(void)volume_add_copy(homes_edit(s->v, o), s->n->head.id, epoch,
-				      s->v->now.wall_ns);
+				      f->as_of ?: s->v->now.wall_ns);
 }
 
 /* Returns whether the node has the name of o's home, and has joined later. */
@@ -228,7 +237,7 @@ adopt_known(struct survey *s, const struct volume_object *o,
 		  homes_at(s->v, o->name, s->n->head.id) == NULL))
 		take_as_home(s, o, f);
 	else if (f->epoch < o->epoch)
-		note_copy(s, o, f->epoch);
+		note_copy(s, o, f);
 	else
 		adopt_unmarked(s, f); /* a user has copied it */
 }
@@ -265,18 +274,29 @@ adopt_live(struct survey *s, const struct volume_fact *f)
 		adopt_as(s, f, f->id, VOLUME_THERE)->epoch = f->epoch;
 }
 
-static void
-adopt_former(struct survey *s, const struct volume_fact *f)
+static const struct volume_object *
+find_or_add(struct survey *s, const struct volume_fact *f)
 {
 	const struct volume_object *o = homes_get(s->v, OBJECT_VOLUME, f->id);
 	struct volume_object *made;
 
-	if (o == NULL) {
-		o = made = homes_new_volume(s->v, f->id, str_or(f->name, f->id),
-					    VOLUME_PLAIN);
-		made->epoch = f->epoch + 1;
-	}
-	note_copy(s, o, f->epoch);
+	if (o != NULL)
+		return o;
+	made = homes_new_volume(s->v, f->id, str_or(f->name, f->id),
+				VOLUME_PLAIN);
+	made->epoch = f->epoch + 1;
+	return made;
+}
+
+/* One of another epoch than the volume's is kept as a former copy. */
+static void
+adopt_standby(struct survey *s, const struct volume_fact *f)
+{
+	const struct volume_object *o = find_or_add(s, f);
+
+	if (volume_standby_on(o, s->n->head.id) == NULL)
+		volume_add_standby(homes_edit(s->v, o), s->n->head.id,
+				   f->epoch == o->epoch ? f->epoch : 0);
 }
 
 /* Only the tables may say that a move is over: a leader that was replaced does
@@ -302,7 +322,9 @@ adopt_facts(struct survey *s, struct plan *p)
 		if (f->role == COPY_LIVE && !may_have_rejoined(s, f))
 			adopt_live(s, f);
 		if (f->role == COPY_FORMER)
-			adopt_former(s, f);
+			note_copy(s, find_or_add(s, f), f);
+		if (f->role == COPY_STANDBY && str_empty(f->move))
+			adopt_standby(s, f);
 		if (!str_empty(f->move) && f->role != COPY_STILL)
 			adopt_move(s, f->move);
 	}
@@ -328,6 +350,9 @@ forget_home(struct homes_view *v, const struct volume_object *o)
 
 	if (!was_deleted(v, o))
 		volume_keep_copies(to);
+	for (uint32_t i = 0; i < to->standbys.count; i++)
+		if (volume_standby_follows(to, &to->standbys.v[i]))
+			to->standbys.v[i].expired = was_deleted(v, o);
 	to->node_id = to->hostname = NULL;
 	to->claims.count = 0;
 	to->state = VOLUME_NEW;
@@ -481,6 +506,32 @@ age_copy(struct controllers *m, struct homes_view *v,
 		to->copies.v[at].expired = true;
 }
 
+/* A standby stops following if no home is left, or if it is ahead of tables
+ * that were restored. */
+static void
+check_standbys(struct homes_view *v, const struct volume_object *o)
+{
+	for (uint32_t i = o->standbys.count; i > 0; i--) {
+		const struct volume_standby *s = &o->standbys.v[i - 1];
+		const struct volume_report *r = homes_report(v, s->node_id);
+		const struct node_object *n = homes_node(v, s->node_id);
+		const struct volume_fact *f = standbys_fact(v, o, s->node_id);
+		const bool follows = volume_standby_follows(o, s);
+		struct volume_object *to;
+
+		if (n == NULL || (!follows && f == NULL && r != NULL &&
+				  !r->cut && n->status.state == NODE_READY)) {
+			o = to = homes_edit(v, o);
+			to->standbys.v[i - 1] =
+				to->standbys.v[--to->standbys.count];
+		} else if (follows && (homes_node(v, o->node_id) == NULL ||
+				       (f != NULL && f->epoch > o->epoch))) {
+			o = to = homes_edit(v, o);
+			to->standbys.v[i - 1].epoch = 0;
+		}
+	}
+}
+
 static void
 check_copies(struct controllers *m, struct homes_view *v, const char *id)
 {
@@ -497,7 +548,8 @@ check_copies(struct controllers *m, struct homes_view *v, const char *id)
 		o = to = homes_edit(v, o);
 		to->copies.v[i - 1] = to->copies.v[--to->copies.count];
 	}
-	if (str_empty(o->node_id) && o->copies.count == 0 && !is_named(v, o))
+	if (str_empty(o->node_id) && o->copies.count == 0 &&
+	    o->standbys.count == 0 && !is_named(v, o))
 		homes_delete(v, o);
 }
 
@@ -549,6 +601,8 @@ homes_adopt(struct controllers *m, struct plan *p)
 						all.v[i]->head.id));
 		update_labels(&p->homes, homes_get(&p->homes, OBJECT_VOLUME,
 						   all.v[i]->head.id));
+		check_standbys(&p->homes, homes_get(&p->homes, OBJECT_VOLUME,
+						    all.v[i]->head.id));
 		check_copies(m, &p->homes, all.v[i]->head.id);
 	}
 	return true;

@@ -4,6 +4,7 @@
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/homes/follow.h"
+#include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/scheduler/group.h"
 #include "core/model/naming.h"
@@ -163,18 +164,37 @@ is_named_by_node(struct homes_view *v, const struct volume_object *o)
 }
 
 static const char *
+fixture_of(struct homes_view *v, const struct volume_object *o)
+{
+	if (o->kind == VOLUME_FOLDER)
+		return "belongs to the host, and swarm moves only volumes";
+	if (o->kind != VOLUME_PLAIN)
+		return "is a mount, by its options";
+	return is_named_by_node(v, o) ? "is named after its node" : NULL;
+}
+
+const char *
+cargo_fixture(struct homes_view *v, const struct cargo *c)
+{
+	for (uint32_t i = 0; i < c->volumes.count; i++) {
+		const char *why = fixture_of(v, c->volumes.v[i]);
+
+		if (why != NULL)
+			return arena_printf(
+				&v->arena, "%s %s",
+				stay_word(c->volumes.v[i]->name, &v->arena),
+				why);
+	}
+	return NULL;
+}
+
+static const char *
 obstacle_of(struct homes_view *v, const struct volume_object *o)
 {
 	const struct task *t = left_behind(v, o);
 	const char *it = stay_word(o->name, &v->arena), *why = NULL;
 
-	if (o->kind == VOLUME_FOLDER)
-		why = "belongs to the host, and swarm moves only volumes";
-	else if (o->kind != VOLUME_PLAIN)
-		why = "is a mount, by its options";
-	else if (is_named_by_node(v, o))
-		why = "is named after its node";
-	else if (homes_is_missing(v, o))
+	if (homes_is_missing(v, o))
 		why = "is missing";
 	else if (o->state != VOLUME_THERE)
 		why = "is not ready yet";
@@ -205,6 +225,7 @@ cargo_obstacle(struct homes_view *v, const struct cargo *c)
 	if (why != NULL)
 		return arena_printf(&v->arena, "node %s %s", node_name(c->from),
 				    why);
+	why = cargo_fixture(v, c);
 	for (uint32_t i = 0; i < c->volumes.count && why == NULL; i++)
 		why = obstacle_of(v, c->volumes.v[i]);
 	return why;
@@ -386,22 +407,53 @@ seems_too_small(const struct homes_view *v, const struct cargo *c,
 	       bytes + d->total_bytes / 10 > d->free_bytes;
 }
 
-/* The lowest is the best: a node with an earlier copy needs only the
- * difference. */
-static uint64_t
-rank_of(const struct homes_view *v, const struct cargo *c,
-	const struct node_object *n, const char *last_choice)
+static uint32_t
+count_standbys(const struct cargo *c, const struct node_object *n)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < c->volumes.count; i++)
+		count += volume_standby_follows(
+			c->volumes.v[i],
+			volume_standby_on(c->volumes.v[i], n->head.id));
+	return count;
+}
+
+/* A node with a standby or an earlier copy needs only the difference. */
+uint64_t
+cargo_rank(const struct homes_view *v, const struct cargo *c,
+	   const struct node_object *n)
 {
 	const struct volume_object *o = c->volumes.v[0];
-	bool has_copy = false;
+	const bool has_standby = count_standbys(c, n) > 0;
+	bool has_copy = has_standby;
 
 	for (uint32_t i = 0; i < o->copies.count; i++)
 		has_copy |= o->copies.v[i].superseded &&
 			    str_eq(o->copies.v[i].node_id, n->head.id);
-	return (uint64_t)str_eq(n->head.id, last_choice) << 34 |
+	return (uint64_t)!has_standby << 34 |
 	       (uint64_t)(!has_copy && seems_too_small(v, c, n)) << 33 |
 	       (uint64_t)!has_copy << 32 |
 	       sched_nodes_get(&v->m->nodes, n->head.id)->tasks;
+}
+
+static uint64_t
+rank_of(const struct homes_view *v, const struct cargo *c,
+	const struct node_object *n, const char *last_choice)
+{
+	return (uint64_t)str_eq(n->head.id, last_choice) << 35 |
+	       cargo_rank(v, c, n);
+}
+
+/* Rounds of a standby may fail for their pause, which a move can do without. */
+static enum move_way
+way_to(const struct homes_view *v, const struct cargo *c,
+       const struct node_object *to)
+{
+	const struct standby_look l = standbys_look(v, &c->volumes, to);
+
+	return l.follows && l.status.err == NULL ? MOVE_BY_STANDBY
+						 : MOVE_BY_COPY;
 }
 
 const struct node_object *
@@ -443,6 +495,7 @@ cargo_send(struct homes_view *v, const struct cargo *c,
 	m->from = arena_strdup(a, c->from->head.id);
 	m->to = arena_strdup(a, to->head.id);
 	m->phase = MOVE_COPYING;
+	m->way = way_to(v, c, to);
 	for (uint32_t i = 0; i < c->volumes.count; i++) {
 		const struct volume_object *o = c->volumes.v[i];
 

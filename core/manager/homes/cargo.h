@@ -29,12 +29,17 @@ bool cargo_of_move(struct homes_view *v, const struct volume_move *m,
 const char *cargo_obstacle(struct homes_view *v, const struct cargo *c);
 const char *cargo_refusal(struct homes_view *v, const struct cargo *c,
 			  const struct node_object *to);
+/* Returns why one of its volumes can never leave its node, or NULL. */
+const char *cargo_fixture(struct homes_view *v, const struct cargo *c);
 /* Returns the name of one of its volumes that the node has, too; or NULL. The
  * node must have reported. */
 const char *cargo_namesake(struct homes_view *v, const struct cargo *c,
 			   const char *node_id);
 /* Returns whether the node satisfies the constraints of all its services. */
 bool cargo_suits(const struct cargo *c, const struct node_object *n);
+/* The lowest is the best. Bit 31 is free for the caller. */
+uint64_t cargo_rank(const struct homes_view *v, const struct cargo *c,
+		    const struct node_object *n);
 /* Returns the best node for it, or NULL and the reason in *ret_why. The node
  * with the ID last_choice is taken only if there is no other. */
 const struct node_object *cargo_target(struct homes_view *v,

@@ -11,6 +11,7 @@
 #include "core/codec/strings.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/drain.h"
+#include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/upgrade.h"
 #include "core/model/follower.h"
@@ -438,6 +439,7 @@ homes_step(struct controllers *m, struct plan *p)
 		return;
 	h->watches_tasks = drain_returns(m, p);
 	homes_move(m, p);
+	standbys_step(m, p);
 	if (h->users_changed || h->verdicts.count > 0 || h->put_off)
 		mark_users(m);
 	h->users_changed = h->put_off = false;

@@ -1,14 +1,16 @@
 /*
  * homes.h - the leader's controller of volumes. It keeps the tables in line
  * with what the nodes have (adopt.c), places tasks with their data (place.c),
- * moves volumes (move.c), and tells the nodes what to do (orders.c).
+ * moves volumes (move.c), keeps standbys (standbys.h), and tells the nodes what
+ * to do (orders.c).
  *
  * Its rules:
  *
  *  1. A task mounts only the live copy of the current epoch.
  *  2. A volume begins empty only at its first use, or by a user's word.
  *     Replicas that share a name go on without a lost host's volume.
- *  3. Data goes back in time only by a user's word.
+ *  3. Data goes back in time only by a user's word, or to a standby within
+ *     swarm.max-loss, after the home's containers were halted.
  *  4. The epoch rises, in one transaction, when another copy becomes live.
  *  5. A copy that lost is renamed, and stays until a user removes it.
  *  6. All volumes of a task move together, and arrive complete.
@@ -92,7 +94,7 @@ bool homes_may_hold(struct controllers *m, struct plan *p,
 /* Assigns such a task to a node, or says why it waits. */
 void homes_place(struct controllers *m, struct plan *p, struct draft *d);
 /* Returns the error of a task whose volume is on a node that is away. */
-const char *homes_away_text(const char *name, const char *hostname,
+const char *homes_away_text(const struct volume_object *o,
 			    const struct node_object *n, struct arena *a);
 
 /* ---- slots.c ------------------------------------------------------------- */
@@ -117,6 +119,10 @@ const struct verdict *homes_verdict_of(struct homes_view *v,
 /* For a move that is not committed. */
 void move_fail(struct homes_view *v, const struct volume_move *m,
 	       const char *why);
+/* Returns whether the target has all that m is to commit. */
+bool move_has_arrived(const struct homes_view *v, const struct volume_move *m);
+/* Returns whether m has failed, and no other move is to begin by itself yet. */
+bool move_is_too_early(const struct homes_view *v, const struct volume_move *m);
 /* Returns the volume's latest move, or NULL. */
 const struct volume_move *move_last_of(const struct homes_view *v,
 				       const char *volume_id);

@@ -7,6 +7,7 @@
 #include "core/manager/drain.h"
 #include "core/manager/homes/cargo.h"
 #include "core/manager/homes/homes.h"
+#include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
 #include "core/model/naming.h"
 #include "core/manager/depends.h"
@@ -55,7 +56,8 @@ trouble_on(struct homes_view *v, const struct volume_move *m,
 static const char *
 trouble_of(struct homes_view *v, const struct volume_move *m, struct cargo *ret)
 {
-	const char *why = trouble_on(v, m, m->from);
+	const char *why =
+		m->way == MOVE_TAKEOVER ? NULL : trouble_on(v, m, m->from);
 
 	if (why == NULL)
 		why = trouble_on(v, m, m->to);
@@ -69,8 +71,11 @@ trouble_of(struct homes_view *v, const struct volume_move *m, struct cargo *ret)
 			return arena_printf(&v->arena,
 					    "volume %s was removed or replaced",
 					    item->name);
+		if (m->way > MOVE_BY_COPY &&
+		    !volume_standby_follows(o, volume_standby_on(o, m->to)))
+			why = "its standby is gone";
 	}
-	if (why == NULL)
+	if (why == NULL && m->way != MOVE_TAKEOVER)
 		(void)cargo_of_move(v, m, ret); /* all its volumes are there */
 	for (uint32_t i = 0; why == NULL && i < ret->volumes.count; i++)
 		if (move_item_of(m, ret->volumes.v[i]->head.id) == NULL)
@@ -111,19 +116,58 @@ may_stop(const struct homes_view *v, const struct volume_move *m,
 	return true;
 }
 
-static bool
-has_arrived(const struct homes_view *v, const struct volume_move *m)
+bool
+move_has_arrived(const struct homes_view *v, const struct volume_move *m)
 {
+	const bool by_copy = m->way <= MOVE_BY_COPY;
+
 	for (uint32_t i = 0; i < m->items.count; i++) {
 		const struct move_item *item = &m->items.v[i];
 		const struct volume_fact *f = volume_report_copy(
-			homes_report(v, m->to), COPY_INCOMING, item->id,
-			item->next_epoch);
+			homes_report(v, m->to),
+			by_copy ? COPY_INCOMING : COPY_STANDBY, item->id,
+			by_copy ? item->next_epoch : 0);
 
 		if (f == NULL || !f->complete || !str_eq(f->move, m->head.id))
 			return false;
 	}
 	return true;
+}
+
+static void
+leave_source(const struct homes_view *v, const struct volume_move *m,
+	     struct volume_object *o)
+{
+	volume_add_copy(o, m->from, o->epoch, v->now.wall_ns)->superseded =
+		true;
+	o->news = (struct volume_news){ VOLUME_MOVED, v->now.wall_ns,
+					o->hostname, m->as_of, m->lost_ns };
+	if (m->way != MOVE_TAKEOVER)
+		return;
+	o->news.turn = m->asked ? VOLUME_PROMOTED : VOLUME_FAILED_OVER;
+	volume_keep_copies(o);
+}
+
+/* A standby that may be newer than the one that takes over stays behind. */
+static void
+take_standbys_along(const struct homes_view *v, const struct volume_move *m,
+		    struct volume_object *o, uint64_t epoch)
+{
+	for (uint32_t i = o->standbys.count; i > 0; i--) {
+		struct volume_standby *s = &o->standbys.v[i - 1];
+		const struct volume_fact *f = standbys_fact(v, o, s->node_id);
+		const struct node_object *n = homes_node(v, s->node_id);
+		const bool is_older =
+			m->way != MOVE_TAKEOVER ||
+			(f != NULL && f->as_of <= m->as_of && n != NULL &&
+			 n->status.state == NODE_READY);
+
+		if (m->way > MOVE_BY_COPY && str_eq(s->node_id, m->to))
+			*s = o->standbys.v[--o->standbys.count];
+		else if (volume_standby_follows(o, s) && is_older)
+			*s = (struct volume_standby){ s->node_id,
+						      .epoch = epoch };
+	}
 }
 
 /* Returns false if all volumes have their new home already. */
@@ -142,10 +186,8 @@ follow_commit(struct homes_view *v, const struct volume_move *m)
 		if (o == NULL || o->epoch != item->epoch)
 			continue;
 		to = homes_edit(v, o);
-		volume_add_copy(to, m->from, to->epoch, v->now.wall_ns)
-			->superseded = true;
-		to->news = (struct volume_news){ VOLUME_MOVED, v->now.wall_ns,
-						 .from = to->hostname };
+		leave_source(v, m, to);
+		take_standbys_along(v, m, to, item->next_epoch);
 		to->node_id = arena_strdup(object_arena(to), m->to);
 		to->hostname = arena_strdup(object_arena(to),
 					    n != NULL ? node_name(n) : m->to);
@@ -178,6 +220,13 @@ in_vain(struct homes_view *v, const struct volume_move *m,
 	return "its tasks no longer have to leave";
 }
 
+static void
+commit(struct homes_view *v, const struct volume_move *m)
+{
+	set_phase(v, m, MOVE_COMMITTED);
+	(void)follow_commit(v, homes_get(v, OBJECT_MOVE, m->head.id));
+}
+
 /* The target is checked again before each step. It receives nothing while it
  * has another volume of the same name. */
 static void
@@ -187,6 +236,11 @@ advance(struct homes_view *v, const struct volume_move *m)
 	const char *why = trouble_of(v, m, &c);
 	bool goes_on;
 
+	if (why == NULL && m->way == MOVE_TAKEOVER) {
+		if (takeover_advance(v, m))
+			commit(v, m);
+		return;
+	}
 	if (why == NULL && m->phase == MOVE_COPYING)
 		why = in_vain(v, m, &c);
 	if (why != NULL) {
@@ -196,7 +250,7 @@ advance(struct homes_view *v, const struct volume_move *m)
 	if (homes_report(v, m->from) == NULL || homes_report(v, m->to) == NULL)
 		return;
 	goes_on = m->phase == MOVE_COPYING ? may_stop(v, m, &c)
-					   : has_arrived(v, m);
+					   : move_has_arrived(v, m);
 	why = cargo_obstacle(v, &c);
 	if (why == NULL && (goes_on || cargo_namesake(v, &c, m->to) != NULL)) {
 		why = cargo_refusal(v, &c, homes_node(v, m->to));
@@ -210,8 +264,7 @@ advance(struct homes_view *v, const struct volume_move *m)
 	} else if (goes_on && m->phase == MOVE_COPYING) {
 		set_phase(v, m, MOVE_STOPPING);
 	} else if (goes_on) {
-		set_phase(v, m, MOVE_COMMITTED);
-		(void)follow_commit(v, m);
+		commit(v, m);
 	}
 }
 
@@ -372,11 +425,10 @@ is_settling(const struct homes_view *v, const struct cargo *c)
 }
 
 /* A clock that was set back does not prolong the wait. */
-static bool
-is_too_early(const struct homes_view *v, const struct volume_move *failed)
+bool
+move_is_too_early(const struct homes_view *v, const struct volume_move *m)
 {
-	return failed->ended_at <= v->now.wall_ns &&
-	       v->now.wall_ns < failed->retry_at;
+	return m->ended_at <= v->now.wall_ns && v->now.wall_ns < m->retry_at;
 }
 
 static void
@@ -398,7 +450,7 @@ evacuate(struct mover *w, const struct cargo *c)
 	if (to == NULL) {
 		judge(w, c, is_spread(v, c) ? VERDICT_LEAVES : VERDICT_STAYS,
 		      why);
-	} else if (failed && is_too_early(v, last)) {
+	} else if (failed && move_is_too_early(v, last)) {
 		judge(w, c, VERDICT_STAYS,
 		      arena_printf(&v->arena, "its move failed: %s",
 				   last->why));

@@ -9,6 +9,7 @@
 #include "core/manager/controllers_impl.h"
 #include "core/manager/homes/cargo.h"
 #include "core/manager/homes/homes.h"
+#include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/pull_auth.h"
 #include "core/model/naming.h"
@@ -171,11 +172,15 @@ order_fact(struct writer *w, const char *node_id, const struct volume_fact *f)
 			order(w, node_id, about(VOLUME_DROP, f));
 	} else if (m != NULL && m->phase == MOVE_FAILED) {
 		order(w, node_id,
-		      about(f->role == COPY_LIVE ? VOLUME_UNSEAL : VOLUME_DROP,
+		      about(f->role == COPY_INCOMING ? VOLUME_DROP
+						     : VOLUME_UNSEAL,
 			    f));
 	} else if (m != NULL && m->phase >= MOVE_COMMITTED &&
-		   f->role == COPY_INCOMING) {
-		order(w, node_id, about(VOLUME_RETIRE, f));
+		   f->role != COPY_LIVE && move_item_of(m, f->id) != NULL) {
+		struct volume_order x = about(VOLUME_RETIRE, f);
+
+		x.epoch = move_item_of(m, f->id)->next_epoch;
+		order(w, node_id, x);
 	}
 }
 
@@ -224,21 +229,32 @@ base_epoch(const struct volume_object *o, const char *node_id)
 	return epoch;
 }
 
-static void
-order_item(struct writer *w, const struct volume_move *m,
-	   const struct move_item *item, const char *addr)
+static bool
+is_sealed(const struct writer *w, const struct volume_move *m,
+	  const struct move_item *item)
 {
 	const struct volume_report *r = homes_report(&w->view, m->from);
 	const struct volume_fact *f =
 		r != NULL ? volume_report_live(r, item->name) : NULL;
+
+	return f != NULL && str_eq(f->move, m->head.id);
+}
+
+static void
+order_item(struct writer *w, const struct volume_move *m,
+	   const struct move_item *item, const char *addr)
+{
 	struct volume_order x = { VOLUME_OFFER, item->name,  COPY_LIVE,
 				  item->id,	item->epoch, .move = m->head.id,
 				  .peer = m->to };
 
-	order(w, m->from, x);
+	if (m->way != MOVE_BY_STANDBY)
+		order(w, m->from, x);
 	x.verb = VOLUME_SEAL;
 	if (m->phase == MOVE_STOPPING)
 		order(w, m->from, x);
+	if (m->way == MOVE_BY_STANDBY)
+		return;
 	x.verb = VOLUME_RECEIVE;
 	x.role = COPY_FORMER;
 	x.was_epoch =
@@ -247,26 +263,24 @@ order_item(struct writer *w, const struct volume_move *m,
 	x.epoch = item->next_epoch;
 	x.peer = m->from;
 	x.addr = addr;
-	x.last = f != NULL && str_eq(f->move, m->head.id);
+	x.last = is_sealed(w, m, item);
 	order(w, m->to, x);
 }
 
 static void
-order_images(struct writer *w, const struct volume_move *m)
+order_images(struct writer *w, const struct cargo *c, const char *node_id,
+	     const char *move)
 {
 	struct homes_view *v = &w->view;
-	struct cargo c;
 
-	if (!cargo_of_move(v, m, &c))
-		return;
-	for (uint32_t i = 0; i < c.passengers.count; i++) {
-		const struct passenger *x = &c.passengers.v[i];
-		const char *image = cargo_image_for(v, x, m->to);
+	for (uint32_t i = 0; i < c->passengers.count; i++) {
+		const struct passenger *x = &c->passengers.v[i];
+		const char *image = cargo_image_for(v, x, node_id);
 
 		if (image != NULL)
-			order(w, m->to,
+			order(w, node_id,
 			      (struct volume_order){
-				      VOLUME_PULL, image, .move = m->head.id,
+				      VOLUME_PULL, image, .move = move,
 				      .text = pull_auth_for(v->state, image,
 							    x->s->registry_auth,
 							    &v->arena) });
@@ -278,14 +292,116 @@ order_move(struct writer *w, const struct volume_move *m)
 {
 	const struct node_object *from = homes_node(&w->view, m->from);
 	char addr[NODE_ADDR_MAX] = "";
+	struct cargo c;
 
-	if (m->phase >= MOVE_COMMITTED || from == NULL)
+	if (m->phase >= MOVE_COMMITTED || m->way == MOVE_TAKEOVER ||
+	    from == NULL)
 		return;
 	(void)node_gossip_addr(from, addr);
 	for (uint32_t i = 0; i < m->items.count; i++)
 		order_item(w, m, &m->items.v[i], addr);
-	if (m->phase == MOVE_COPYING)
-		order_images(w, m);
+	if (m->phase == MOVE_COPYING && cargo_of_move(&w->view, m, &c))
+		order_images(w, &c, m->to, m->head.id);
+}
+
+/* ---- standbys ------------------------------------------------------------ */
+
+/* m is a move to the standby, or NULL. */
+static void
+order_rounds(struct writer *w, const struct volume_object *o,
+	     const char *node_id, const struct volume_move *m)
+{
+	const struct volume_copy *base =
+		volume_copy_on(o, node_id, base_epoch(o, node_id));
+	struct volume_order x = {
+		VOLUME_OFFER,	o->name,  COPY_LIVE,
+		o->head.id,	o->epoch, .move = m != NULL ? m->head.id : NULL,
+		.peer = node_id
+	};
+	char addr[NODE_ADDR_MAX] = "";
+	struct standby_group g;
+
+	if (!standbys_group(&w->view, o, &g))
+		return;
+	x.pause_ms = (uint64_t)(g.wants.max_pause_ns / NS_PER_MS);
+	order(w, o->node_id, x);
+	(void)node_gossip_addr(g.cargo.from, addr);
+	x = (struct volume_order){
+		VOLUME_STANDBY,
+		o->name,
+		.id = o->head.id,
+		.epoch = o->epoch,
+		.move = x.move,
+		.peer = o->node_id,
+		.addr = addr,
+		.last = m != NULL,
+		.group = g.id,
+		.every_ms = (uint64_t)(g.wants.every_ns / NS_PER_MS)
+	};
+	for (uint32_t i = 0; m != NULL && i < m->items.count; i++)
+		x.last &= is_sealed(w, m, &m->items.v[i]);
+	if (base != NULL) {
+		x.was_epoch = base->epoch;
+		x.as_of = base->left_at;
+	}
+	order(w, node_id, x);
+	if (str_eq(g.id, o->head.id))
+		order_images(w, &g.cargo, node_id, NULL);
+}
+
+static void
+order_standby(struct writer *w, const struct volume_object *o,
+	      const struct volume_standby *s)
+{
+	const struct volume_fact *f = standbys_fact(&w->view, o, s->node_id);
+	const struct volume_move *m = homes_move_of(&w->view, o->head.id);
+	const bool is_target = m != NULL && str_eq(m->to, s->node_id);
+	const bool follows = volume_standby_follows(o, s);
+	struct volume_order x;
+
+	if (follows &&
+	    (is_target ? m->way == MOVE_BY_STANDBY : o->state == VOLUME_THERE))
+		order_rounds(w, o, s->node_id, is_target ? m : NULL);
+	if (f == NULL || !str_empty(f->move))
+		return;
+	x = about(s->expired || !f->complete ? VOLUME_DROP : VOLUME_RETIRE, f);
+	if (follows && (!is_target || m->way != MOVE_TAKEOVER))
+		return;
+	if (follows) {
+		x.verb = VOLUME_SEAL;
+		x.move = m->head.id;
+	}
+	order(w, s->node_id, x);
+}
+
+/* A guard that these tables do not know may be from a later leader. */
+static void
+order_standbys(struct writer *w, const struct volume_object *o)
+{
+	const struct volume_fact *f = homes_fact(&w->view, o);
+	struct volume_order x = { VOLUME_GUARD, o->name, COPY_LIVE, o->head.id,
+				  .was_epoch = o->epoch };
+
+	for (uint32_t i = 0; i < o->standbys.count; i++) {
+		const struct volume_standby *s = &o->standbys.v[i];
+
+		order_standby(w, o, s);
+		x.peer = s->node_id;
+		x.guard = s->guard;
+		if (s->guard != 0 && volume_standby_follows(o, s))
+			order(w, o->node_id, x);
+	}
+	x.verb = VOLUME_UNGUARD;
+	for (uint32_t i = 0; f != NULL && i < f->guards.count; i++) {
+		const struct volume_standby *s =
+			volume_standby_on(o, f->guards.v[i].peer);
+
+		x.peer = f->guards.v[i].peer;
+		x.guard = f->guards.v[i].number;
+		if (x.guard <= o->last_guard &&
+		    (s == NULL || s->guard != x.guard))
+			order(w, o->node_id, x);
+	}
 }
 
 /* ---- all nodes ----------------------------------------------------------- */
@@ -302,8 +418,11 @@ write_all(struct writer *w)
 	find_named(w);
 	for (size_t i = 0; i < v->m->nodes.count; i++)
 		order_facts(w, v->m->nodes.v[i]->id);
-	for (uint32_t i = 0; i < all.count; i++)
+	for (uint32_t i = 0; i < all.count; i++) {
 		order_volume(w, all.v[i]);
+		if (v->volumes == v->state)
+			order_standbys(w, all.v[i]);
+	}
 	for (size_t i = 0; i < moves.count; i++)
 		order_move(w, moves.v[i]);
 }

@@ -230,19 +230,24 @@ assign(struct placing *w, struct sched_node *n, const char *message)
 /* ---- a task whose node is decided ---------------------------------------- */
 
 const char *
-homes_away_text(const char *name, const char *hostname,
-		const struct node_object *n, struct arena *a)
+homes_away_text(const struct volume_object *o, const struct node_object *n,
+		struct arena *a)
 {
+	const char *otherwise = arena_printf(
+		a, "without its data by \"swarm volume abandon %s --on %s\"",
+		o->name, o->hostname);
+
+	if (volume_has_standby(o))
+		otherwise = arena_printf(
+			a, "with its standby by \"swarm volume promote %s\"",
+			o->name);
 	return arena_printf(
-		a,
-		"waiting for node %s, which has %s: %s, or go on "
-		"without its data by \"swarm volume abandon %s --on "
-		"%s\"",
-		hostname, stay_word(name, a),
+		a, "waiting for node %s, which has %s: %s, or go on %s",
+		o->hostname, stay_word(o->name, a),
 		n == NULL || !node_grace_is_silent(n)
 			? "it has left; let it join again"
 			: "it is down; start it",
-		name, hostname);
+		otherwise);
 }
 
 /* Returns whether a follower's data is not where its owner is. */
@@ -428,11 +433,10 @@ place_at_home(struct placing *w)
 	if (until == 0)
 		return false;
 	wake_at(w, until);
-	scheduler_wait(
-		w->p, w->d,
-		n == NULL || n->status.state == NODE_DOWN
-			? homes_away_text(o->name, o->hostname, n, &w->v->arena)
-			: refusal_text(w, r, sn));
+	scheduler_wait(w->p, w->d,
+		       n == NULL || n->status.state == NODE_DOWN
+			       ? homes_away_text(o, n, &w->v->arena)
+			       : refusal_text(w, r, sn));
 	return true;
 }
 

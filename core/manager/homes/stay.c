@@ -502,8 +502,7 @@ apart_text(struct homes_view *v, const struct volume_object *x,
 	struct arena *a = &v->arena;
 
 	if (is_away(v, away))
-		return homes_away_text(away->name, away->hostname,
-				       homes_node(v, away->node_id), a);
+		return homes_away_text(away, homes_node(v, away->node_id), a);
 	if (homes_is_missing(v, missing))
 		return arena_printf(
 			a,

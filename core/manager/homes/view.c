@@ -319,7 +319,13 @@ homes_has_copy(const struct volume_report *r, const struct volume_object *o,
 	       uint64_t epoch)
 {
 	const char *id = o->head.id;
+	const struct volume_fact *standby =
+		volume_report_copy(r, COPY_STANDBY, id, 0);
 
+	/* It gets its new epoch when it is renamed. */
+	if (standby != NULL && !str_empty(standby->move) && standby->complete &&
+	    standby->epoch < epoch)
+		return true;
 	return volume_fact_is(volume_report_live(r, o->name), id, epoch) ||
 	       volume_report_copy(r, COPY_FORMER, id, epoch) != NULL ||
 	       volume_report_copy(r, COPY_INCOMING, id, epoch) != NULL;

@@ -123,6 +123,10 @@ bool alive_host(const struct node *n, const char *node_id,
 		char ret[LINK_ADDR_MAX]);
 /* Reports gossip's current verdicts to a new dispatcher. */
 void alive_tell(struct node *n);
+/* For other packets on the socket of gossip. The address is NULL for an unknown
+ * node; nothing is sent then. */
+const char *alive_addr(const struct node *n, const char *node_id);
+void alive_send(struct node *n, const char *addr, const void *p, size_t len);
 /* Pings the node directly. alive_ping_unanswered() returns whether the answer
  * is still missing. It returns false if gossip is off or does not know the
  * node. */

@@ -175,10 +175,7 @@ drain(struct node *n)
 	while (gossip_next(n->alive->gossip, &out)) {
 		switch (out.type) {
 		case GOSSIP_SEND:
-			order(n, &(struct gossip_order){ .verb = GOSSIP_PACKET,
-							 .addr = out.addr,
-							 .p = out.packet,
-							 .len = out.len });
+			alive_send(n, out.addr, out.packet, out.len);
 			break;
 		case GOSSIP_VERDICT:
 			verdict(n, out.id, out.state);
@@ -187,11 +184,28 @@ drain(struct node *n)
 	}
 }
 
+const char *
+alive_addr(const struct node *n, const char *node_id)
+{
+	const struct gossip *g = n->alive != NULL ? n->alive->gossip : NULL;
+
+	return g != NULL ? gossip_member_addr(g, node_id) : NULL;
+}
+
+void
+alive_send(struct node *n, const char *addr, const void *p, size_t len)
+{
+	if (addr != NULL)
+		order(n, &(struct gossip_order){ .verb = GOSSIP_PACKET,
+						 .addr = addr,
+						 .p = p,
+						 .len = len });
+}
+
 bool
 alive_host(const struct node *n, const char *node_id, char ret[LINK_ADDR_MAX])
 {
-	const struct gossip *g = n->alive != NULL ? n->alive->gossip : NULL;
-	const char *addr = g != NULL ? gossip_member_addr(g, node_id) : NULL;
+	const char *addr = alive_addr(n, node_id);
 	const char *port = addr != NULL ? strrchr(addr, ':') : NULL;
 
 	if (port == NULL)
@@ -531,7 +545,7 @@ alive_packet(struct node *n, const struct gossip_packet *p)
 {
 	struct gossip *g = n->alive != NULL ? n->alive->gossip : NULL;
 
-	if (g == NULL)
+	if (g == NULL || lease_take_packet(n, p))
 		return;
 	if (p->p == NULL)
 		gossip_refused(g, p->addr, n->now.mono_ms);

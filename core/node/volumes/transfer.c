@@ -16,6 +16,7 @@
 /* The source may not have its order yet, or its daemon restarts. */
 #define AGAIN_MS 200
 #define FAILING_MS 10000
+#define PULL_AGAIN_MS 300000
 
 struct transfer {
 	struct list link;
@@ -108,6 +109,14 @@ receive(struct node *n, struct transfer *t, const struct volume_order *o)
 	t->began_ms = n->now.mono_ms;
 }
 
+static void
+pull(struct node *n, struct transfer *t, const struct volume_order *o)
+{
+	t->pulls = true;
+	t->due_ms = UINT64_MAX;
+	supply_prefetch(n, t->work.what, o->text);
+}
+
 void
 transfers_step(struct node *n)
 {
@@ -123,9 +132,8 @@ transfers_step(struct node *n)
 		t->wanted = true;
 		if (o->verb == VOLUME_RECEIVE)
 			receive(n, t, o);
-		else if (!t->pulls)
-			supply_prefetch(n, t->work.what, o->text);
-		t->pulls = o->verb == VOLUME_PULL;
+		else if (t->due_ms <= n->now.mono_ms)
+			pull(n, t, o);
 	}
 	list_each_safe (it, tmp, &n->volumes.transfers) {
 		struct transfer *t = container_of(it, struct transfer, link);
@@ -220,7 +228,10 @@ transfers_pulled(struct node *n, const char *image, const char *error)
 		if (!t->pulls || !str_eq(t->work.what, image))
 			continue;
 		t->work.ready = str_empty(error);
-		if (!t->work.ready)
+		/* A move fails. A standby needs the image some day. */
+		if (!t->work.ready && str_empty(t->work.move))
+			t->due_ms = n->now.mono_ms + PULL_AGAIN_MS;
+		else if (!t->work.ready)
 			t->work.err = arena_printf(&t->arena,
 						   "cannot get image %s: %s",
 						   image, error);

@@ -101,6 +101,8 @@ volumes_report(struct node *n)
 	for (uint32_t i = 0; i < r->facts.count; i++)
 		add_size(&n->volumes, &r->facts.v[i]);
 	transfers_report(n, r);
+	lease_report(n, r);
+	mirrors_report(n, r);
 	return r;
 }
 
@@ -182,6 +184,7 @@ take_facts(struct node *n, struct volume_report r)
 	r.paths.count = 0;
 	v->gate.report = keep(&v->change, &r);
 	v->gate.report.paths = had.paths;
+	lease_take_facts(n);
 	if (lacks_size(v))
 		due_in(n, &v->measure, MEASURE_MS / 10);
 }
@@ -299,7 +302,7 @@ volumes_take_result(struct node *n, const struct volume_result *r)
 		looked(n, r);
 	else if (ends(&v->measure, r))
 		measured(n, r);
-	else
+	else if (!mirrors_result(n, r))
 		transfers_result(n, r);
 	gate_changed(n);
 }
@@ -348,6 +351,7 @@ volumes_take_orders(struct node *n, const struct volume_orders *orders)
 	arena_wipe(&old);
 	v->gate.has_orders = true;
 	v->retry_ms = 0;
+	mirrors_take_orders(n);
 	gate_changed(n);
 }
 
@@ -431,6 +435,8 @@ volumes_step(struct node *n)
 		look(n);
 	if (due_of(&v->measure) <= n->now.mono_ms)
 		(void)begin(n, &v->measure, JOB_MEASURE);
+	mirrors_step(n);
+	lease_step(n);
 	if (v->dirty)
 		tell(n);
 }
@@ -446,6 +452,7 @@ volumes_deadline(const struct node *n)
 	if (v->dirty)
 		return 0;
 	at = min_u64(at, min_u64(due_of(&v->change), due_of(&v->paths)));
+	at = min_u64(at, min_u64(mirrors_deadline(n), lease_deadline(n)));
 	return min_u64(at, min_u64(due_of(&v->measure), transfers_deadline(n)));
 }
 
@@ -455,6 +462,7 @@ volumes_init(struct node *n)
 	struct node_volumes *v = &n->volumes;
 
 	list_init(&v->transfers);
+	list_init(&v->mirrors);
 	v->change.due_ms = v->paths.due_ms = v->measure.due_ms = UINT64_MAX;
 }
 
@@ -464,6 +472,8 @@ volumes_fini(struct node *n)
 	struct node_volumes *v = &n->volumes;
 
 	transfers_fini(n);
+	mirrors_fini(n);
+	arena_fini(&v->leases.arena);
 	arena_wipe(&v->orders_arena);
 	arena_fini(&v->busy_arena);
 	arena_fini(&v->change.arena);
@@ -486,6 +496,42 @@ node_volume_offers(const struct node *n, const char *peer, struct arena *a)
 	return ret;
 }
 
+/* Returns 0 if the leader has ordered no copy that needs a pause. */
+static uint64_t
+pause_limit_ms(const struct volume_orders *all, const char *name)
+{
+	uint64_t ms = 0;
+
+	for (uint32_t i = 0; i < all->all.count; i++)
+		if (str_eq(all->all.v[i].name, name))
+			ms = max_u64(ms, all->all.v[i].pause_ms);
+	return ms;
+}
+
+struct volume_pause
+node_volume_pause(const struct node *n, const struct volume_report *names,
+		  struct arena *a)
+{
+	struct volume_pause p = { 0 };
+
+	for (uint32_t i = 0; i < names->facts.count; i++) {
+		const char *name = str_or(names->facts.v[i].name, "");
+		uint64_t ms = pause_limit_ms(&n->volumes.gate.orders, name);
+
+		if (ms == 0)
+			return (struct volume_pause){
+				.err = "the leader no longer asks for this copy"
+			};
+		if (n->agent == NULL || !n->work.scanned)
+			return (struct volume_pause){
+				.err = VOLUME_PAUSE_BROKEN
+			};
+		p.limit_ms = max_u64(p.limit_ms, ms);
+		p.hash += agent_writers(n->agent, name, a, &p.tasks);
+	}
+	return p;
+}
+
 void
 node_volumes_used(const struct node *n, struct arena *a, struct kvs *ret)
 {
@@ -498,6 +544,7 @@ node_volumes_used(const struct node *n, struct arena *a, struct kvs *ret)
 		const char *name = str_or(all->all.v[i].name, "");
 
 		if (all->all.v[i].verb == VOLUME_OFFER &&
+		    !str_empty(all->all.v[i].move) &&
 		    kvs_get(ret, name) == NULL)
 			*ret = kvs_with(ret, a, name, "a move to another node");
 	}

@@ -9,6 +9,7 @@
 
 #include "core/agent/agent.h"
 #include "core/base/list.h"
+#include "core/node/volumes/lease.h"
 #include "core/protocol/volume/volume_job.h"
 
 struct node;
@@ -30,6 +31,8 @@ struct node_volumes {
 	struct volume_report sizes;
 	uint64_t retry_ms;     /* for orders that failed */
 	struct list transfers; /* transfer.c */
+	struct list mirrors;   /* mirrors.c */
+	struct node_leases leases;
 	uint64_t last_job;
 	bool dirty;    /* hash is out of date */
 	uint64_t hash; /* of the report; 0: there is none yet */
@@ -63,5 +66,15 @@ void transfers_result(struct node *n, const struct volume_result *r);
 void transfers_pulled(struct node *n, const char *image, const char *error);
 void transfers_report(struct node *n, struct volume_report *to);
 void transfers_fini(struct node *n);
+
+/* ---- mirrors.c: the rounds of standbys and still copies ------------------ */
+
+void mirrors_take_orders(struct node *n);
+void mirrors_step(struct node *n);
+uint64_t mirrors_deadline(const struct node *n);
+/* Returns false if the result is of another job. */
+bool mirrors_result(struct node *n, const struct volume_result *r);
+void mirrors_report(struct node *n, struct volume_report *to);
+void mirrors_fini(struct node *n);
 
 #endif

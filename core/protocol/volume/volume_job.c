@@ -9,7 +9,8 @@ TYPE(volume_job, "VolumeJob",
 	U64(kind, "Kind", 1, 0),
 	U64(id, "ID", 2, 0),
 	STRUCT(orders, "Orders", 3, 0, volume_orders),
-	STRUCT(identity, "Identity", 4, 0, share_identity));
+	STRUCT(identity, "Identity", 4, 0, share_identity),
+	BOOL(is_behind, "IsBehind", 5, 0));
 #undef THIS
 
 #define THIS struct volume_result
@@ -20,7 +21,16 @@ TYPE(volume_result, "VolumeResult",
 	U64(done_bytes, "Done", 4, 0),
 	U64(total_bytes, "Total", 5, 0),
 	U64(differed_bytes, "Differed", 6, 0),
+	U64(pause_ms, "PauseMs", 9, 0),
 	STRING(err, "Err", 7, 0),
 	BOOL(again, "Again", 8, 0));
+#undef THIS
+
+#define THIS struct volume_pause
+TYPE(volume_pause, "VolumePause",
+	STRINGS(tasks, "Tasks", 1, 0),
+	U64(hash, "Hash", 2, 0),
+	U64(limit_ms, "LimitMs", 3, 0),
+	STRING(err, "Err", 4, 0));
 #undef THIS
 /* clang-format on */

@@ -6,6 +6,7 @@
  *    PATHS    -> DONE       looks at the paths
  *    MEASURE  -> DONE       lists all copies with their sizes
  *    RECEIVE  -> PROGRESS, any number; then DONE       one round of the order
+ *    STANDBY, STILL         the same, for the orders of one group
  *    CANCEL                 the job reports nothing more
  */
 #ifndef CORE_PROTOCOL_VOLUME_VOLUME_JOB_H
@@ -19,13 +20,16 @@ enum volume_job_kind {
 	JOB_PATHS,
 	JOB_MEASURE,
 	JOB_RECEIVE,
+	JOB_STANDBY,
+	JOB_STILL,
 	JOB_CANCEL,
 };
 struct volume_job {
 	uint64_t kind; /* enum volume_job_kind */
 	uint64_t id;
 	struct volume_orders orders;
-	struct share_identity identity; /* RECEIVE; the driver adds it */
+	struct share_identity identity; /* the driver adds it, for a peer */
+	bool is_behind; /* STANDBY: the last round has failed, or is long ago */
 };
 
 enum volume_result_kind {
@@ -35,18 +39,31 @@ enum volume_result_kind {
 	RESULT_STALE,	/* the copies may have changed */
 	RESULT_CREATED, /* a client created or fills the live copy in facts */
 	RESULT_REMOVED, /* a client has removed it */
+	/* From a sender to the driver, which answers with a volume_pause. facts
+	 * has the names. */
+	RESULT_PAUSE,
 };
 struct volume_result {
 	uint64_t kind; /* enum volume_result_kind */
 	uint64_t job;
 	/* work has the orders of a CHANGE that failed. */
 	struct volume_report report;
-	/* RECEIVE */
-	uint64_t done_bytes, total_bytes, differed_bytes;
+	/* Of a round: */
+	uint64_t done_bytes, total_bytes, differed_bytes, pause_ms;
 	const char *err; /* the whole job failed; or empty */
 	bool again;	 /* it was the connection that failed */
 };
 
-extern const struct type volume_job_type, volume_result_type;
+#define VOLUME_PAUSE_BROKEN "a task started or stopped during the pause"
+
+/* The tasks that write to some volumes. */
+struct volume_pause {
+	struct strings tasks;
+	uint64_t hash;	   /* changes when one starts */
+	uint64_t limit_ms; /* of their pause */
+	const char *err;
+};
+
+extern const struct type volume_job_type, volume_result_type, volume_pause_type;
 
 #endif

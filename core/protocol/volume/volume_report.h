@@ -121,7 +121,8 @@ struct volume_order {
 	int role;
 	const char *was_id;
 	uint64_t was_epoch;
-	/* MAKE, MARK, REVIVE, RECEIVE: what the copy is afterwards. */
+	/* MAKE, MARK, REVIVE, RECEIVE: what the copy is afterwards. So also for
+	 * STANDBY and STILL, and the RETIRE of a sealed standby. */
 	const char *id;
 	uint64_t epoch;
 	const char *move;

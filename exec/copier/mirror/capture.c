@@ -1,5 +1,5 @@
 /*
- * capture.c - compares a volume with its ledger, and makes the patch. In a
+ * capture.c - compares a volume with its catalog, and makes the patch. In a
  * pause the patch goes to a file, and large files are cloned if the file system
  * can, and compared afterwards.
  */
@@ -29,14 +29,14 @@ struct file {
 	const char *path;
 	int fd;
 	struct inode inode;
-	struct ledger_row old; /* its pieces are consumed */
-	struct ledger_row row;
+	struct catalog_row old; /* its pieces are consumed */
+	struct catalog_row row;
 };
 
 struct capture {
 	struct capture_config c;
 	struct walk walk;
-	struct ledger next;
+	struct catalog next;
 	bool has_next;
 	struct wire *out, *spool;
 	int spool_fd;
@@ -72,15 +72,16 @@ put(struct capture *c, struct copier_record record)
 
 /* These two return 1, for the walk. */
 static int
-note(struct capture *c, const char *path, struct ledger_row row)
+note(struct capture *c, const char *path, struct catalog_row row)
 {
-	return ledger_fail(ledger_put(&c->next, path, row), c->e) ?: 1;
+	return catalog_fail(catalog_put(&c->next, path, row), c->e) ?: 1;
 }
 
 static int
-keep(struct capture *c, const char *path, struct ledger_row old)
+keep(struct capture *c, const char *path, struct catalog_row old)
 {
-	return ledger_fail(ledger_keep(&c->next, c->c.ledger, path, old), c->e)
+	return catalog_fail(catalog_keep(&c->next, c->c.catalog, path, old),
+			    c->e)
 		       ?: 1;
 }
 
@@ -101,13 +102,13 @@ note_piece(struct capture *c, struct file *f, struct piece ours)
 
 	f->row.pieces_count++;
 	for (; r == 0 && f->old.pieces_count > 0; f->old.pieces_count--) {
-		r = backlog_read(&c->c.ledger->pieces, f->old.pieces_at,
+		r = backlog_read(&c->c.catalog->pieces, f->old.pieces_at,
 				 &theirs, sizeof(theirs));
 		if (r == 0 && theirs.offset >= ours.offset)
 			return memcmp(&theirs, &ours, sizeof(ours)) == 0;
 		f->old.pieces_at += sizeof(theirs);
 	}
-	return ledger_fail(r, c->e);
+	return catalog_fail(r, c->e);
 }
 
 static int
@@ -144,7 +145,7 @@ put_content(struct capture *c, struct file *f)
 				       .buffer = c->buffer };
 	int r = put(c, (struct copier_record){
 			       COPIER_FILE, bytes_of_string(f->path), &f->inode,
-			       .fresh = f->old.kind != LEDGER_FILE });
+			       .fresh = f->old.kind != CATALOG_FILE });
 
 	f->row.pieces_at = backlog_len(&c->next.pieces);
 	while (r == 0 && reader.at < reader.to) {
@@ -201,7 +202,7 @@ take_live(struct capture *c, struct file *f)
 {
 	bool sure = f->inode.settled && origin_flush(f->fd);
 	bool skips =
-		!sure && c->c.pass == PASS_QUICK && f->old.kind == LEDGER_FILE;
+		!sure && c->c.pass == PASS_QUICK && f->old.kind == CATALOG_FILE;
 	int r = skips ? 0 : put_content(c, f);
 
 	if (!sure && is_for_cloning(c, f))
@@ -223,8 +224,8 @@ take_regular(struct capture *c, struct file *f)
 	if (fd < 0)
 		return walk_fail(&c->walk, f->path, fd);
 	f->fd = fd;
-	f->row.kind = LEDGER_FILE;
-	if (f->old.kind != LEDGER_FILE) {
+	f->row.kind = CATALOG_FILE;
+	if (f->old.kind != CATALOG_FILE) {
 		f->old.pieces_count = 0;
 		c->touched = true;
 	}
@@ -238,15 +239,15 @@ take_link(struct capture *c, const struct walk_entry *n, uint64_t stamp)
 			?: backlog_put_text(&c->links, n->first);
 
 	c->touched = true;
-	return ledger_fail(r, c->e)
+	return catalog_fail(r, c->e)
 		       ?: note(c, n->path,
-			       (struct ledger_row){ LEDGER_LINK,
-						    .stamp = stamp });
+			       (struct catalog_row){ CATALOG_LINK,
+						     .stamp = stamp });
 }
 
 static int
 take_changed(struct capture *c, const struct walk_entry *n,
-	     struct ledger_row old)
+	     struct catalog_row old)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	struct file f = { n->path, .old = old };
@@ -264,8 +265,8 @@ take_changed(struct capture *c, const struct walk_entry *n,
 	if (S_ISREG(f.inode.mode))
 		return take_regular(c, &f);
 	c->touched = true;
-	f.row = (struct ledger_row){ LEDGER_SPECIAL,
-				     .stamp = sure_stamp(&f.inode) };
+	f.row = (struct catalog_row){ CATALOG_SPECIAL,
+				      .stamp = sure_stamp(&f.inode) };
 	r = put(c,
 		(struct copier_record){ COPIER_FILE, bytes_of_string(n->path),
 					&f.inode, .fresh = true });
@@ -274,27 +275,28 @@ take_changed(struct capture *c, const struct walk_entry *n,
 
 /* It gets its stamp when it is listed. */
 static int
-take_dir(struct capture *c, const char *path, struct ledger_row old)
+take_dir(struct capture *c, const char *path, struct catalog_row old)
 {
 	int r = 0;
 
-	if (old.kind != LEDGER_DIR) {
+	if (old.kind != CATALOG_DIR) {
 		c->touched = true;
 		r = put(c,
 			(struct copier_record){
 				COPIER_MKDIR, .path = bytes_of_string(path) });
 	}
-	return r ?: note(c, path, (struct ledger_row){ .kind = LEDGER_DIR });
+	return r ?: note(c, path, (struct catalog_row){ .kind = CATALOG_DIR });
 }
 
 /* Each patch has all hard links, since their first name may get a new file. */
 static int
-take_entry(struct capture *c, const struct walk_entry *n, struct ledger_row old)
+take_entry(struct capture *c, const struct walk_entry *n,
+	   struct catalog_row old)
 {
 	if (S_ISDIR(n->inode.mode))
 		return take_dir(c, n->path, old);
 	if (old.stamp != n->inode.stamp ||
-	    (old.kind == LEDGER_LINK) != (n->first != NULL))
+	    (old.kind == CATALOG_LINK) != (n->first != NULL))
 		return take_changed(c, n, old);
 	return n->first != NULL ? take_link(c, n, old.stamp)
 				: keep(c, n->path, old);
@@ -305,12 +307,12 @@ static int
 on_entry(struct walk *w, const struct walk_entry *n)
 {
 	struct capture *c = container_of(w, struct capture, walk);
-	struct ledger_row old = { 0 }, twice;
-	int r = ledger_get(&c->next, n->path, &twice)
-			?: ledger_get(c->c.ledger, n->path, &old);
+	struct catalog_row old = { 0 }, twice;
+	int r = catalog_get(&c->next, n->path, &twice)
+			?: catalog_get(c->c.catalog, n->path, &old);
 
 	if (r < 0 || twice.kind != 0)
-		return ledger_fail(r, c->e);
+		return catalog_fail(r, c->e);
 	r = check_pause(c) ?: take_entry(c, n, old);
 	c->found_again += r > 0 && old.kind != 0;
 	return r;
@@ -323,16 +325,17 @@ on_listed(struct walk *w, const char *path, struct inode *dir)
 	const struct copier_record record = { COPIER_FILE,
 					      bytes_of_string(path),
 					      .inode = dir };
-	const struct ledger_row row = { LEDGER_DIR, .stamp = sure_stamp(dir) };
-	struct ledger_row old;
-	int r = ledger_get(c->c.ledger, path, &old);
+	const struct catalog_row row = { CATALOG_DIR,
+					 .stamp = sure_stamp(dir) };
+	struct catalog_row old;
+	int r = catalog_get(c->c.catalog, path, &old);
 
 	c->found_again += *path == '\0' && old.kind != 0;
 	c->changes += old.stamp != dir->stamp;
 	if (r == 0 && (c->touched || old.stamp != dir->stamp))
 		r = backlog_put(&c->dirs, &copier_record_type, &record);
 	c->touched = false;
-	return ledger_fail(r ?: ledger_put(&c->next, path, row), c->e);
+	return catalog_fail(r ?: catalog_put(&c->next, path, row), c->e);
 }
 
 int
@@ -341,13 +344,13 @@ capture_read(struct capture *c)
 	const bool paused = c->c.pass == PASS_PAUSED;
 	int *const fds[] = { &c->links.fd, &c->dirs.fd, &c->spool_fd };
 	const struct copier_stream file = wire_file(&c->spool_fd);
-	int r = ledger_follow(&c->next, c->c.ledger, !paused);
+	int r = catalog_follow(&c->next, c->c.catalog, !paused);
 
 	c->has_next = true;
 	for (size_t i = 0; r >= 0 && i < ARRAY_LEN(fds); i++)
 		r = *fds[i] = backlog_scratch(c->next.dir);
 	if (r < 0)
-		return ledger_fail(r, c->e);
+		return catalog_fail(r, c->e);
 	if (paused) {
 		c->out = c->spool = wire_new(&file, "file of the last changes");
 		wire_pack(c->spool, WIRE_PACK_NEVER);
@@ -401,7 +404,7 @@ put_links(struct capture *c)
 			    ?: backlog_get_text(&c->links, &at, &first);
 		record.path = bytes_of_string(buf_cstr(&path));
 		record.payload = bytes_of_string(buf_cstr(&first));
-		r = ledger_fail(r, c->e) ?: put(c, record);
+		r = catalog_fail(r, c->e) ?: put(c, record);
 	}
 	return r;
 }
@@ -411,17 +414,17 @@ put_removals(struct capture *c)
 {
 	struct copier_record record = { .kind = COPIER_REMOVE };
 	owned(buf_fini) struct buf path = { 0 };
-	struct ledger *old = c->c.ledger;
+	struct catalog *old = c->c.catalog;
 	int r = 0;
 
 	for (uint64_t at = 0; r == 0 && c->found_again < old->rows.count &&
 			      at < backlog_len(&old->names);) {
-		struct ledger_row now;
+		struct catalog_row now;
 
 		r = backlog_get_text(&old->names, &at, &path)
-			    ?: ledger_get(&c->next, buf_cstr(&path), &now);
+			    ?: catalog_get(&c->next, buf_cstr(&path), &now);
 		if (r != 0)
-			return ledger_fail(r, c->e);
+			return catalog_fail(r, c->e);
 		record.path = bytes_of_string(path.p);
 		c->changes += now.kind == 0;
 		if (now.kind == 0)
@@ -441,12 +444,12 @@ put_dirs(struct capture *c)
 
 		r = backlog_get(&c->dirs, &copier_record_type, &at, &a,
 				&record);
-		r = ledger_fail(r, c->e) ?: put(c, record);
+		r = catalog_fail(r, c->e) ?: put(c, record);
 	}
 	return r;
 }
 
-/* Without changes the old ledger stays, and the disk has nothing to write. */
+/* Without changes the old catalog stays, and the disk has nothing to write. */
 int
 capture_finish(struct capture *c, uint64_t *ret_changes)
 {
@@ -455,8 +458,8 @@ capture_finish(struct capture *c, uint64_t *ret_changes)
 	*ret_changes = c->changes;
 	if (r < 0 || c->changes == 0)
 		return r;
-	ledger_fini(c->c.ledger);
-	*c->c.ledger = c->next;
+	catalog_fini(c->c.catalog);
+	*c->c.catalog = c->next;
 	c->has_next = false;
 	return put_links(c) ?: put_dirs(c);
 }
@@ -489,7 +492,7 @@ capture_free(struct capture *c)
 	for (uint32_t i = 0; i < c->clones.count; i++)
 		fs_closep(&c->clones.v[i].fd);
 	if (c->has_next)
-		ledger_fini(&c->next);
+		catalog_fini(&c->next);
 	wire_free(c->spool);
 	fs_closep(&c->spool_fd);
 	backlog_fini(&c->links);

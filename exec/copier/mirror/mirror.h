@@ -4,12 +4,12 @@
  * for access times. After a failure or a power cut, they all have the state of
  * the round before, or all that of this one.
  *
- * The sender knows from its ledger what the copy has. So it can find the last
+ * The sender knows from its catalog what the copy has. So it can find the last
  * differences while the writers pause, without waiting for the network. The
  * receiver collects the differences in journals, commits, and applies them.
  *
  *   the directory of a copy     _data, state; next and journal.N in a round
- *   the sender's directory      the ledger; it may be deleted at any time
+ *   the sender's directory      the catalog; it may be deleted at any time
  *
  * Both sides should be confined: see exec/os/confine.h.
  */
@@ -24,7 +24,7 @@
 /* All descriptors are borrowed. */
 struct mirror_sender {
 	size_t count;
-	int data[MIRROR_VOLUMES_MAX], ledgers[MIRROR_VOLUMES_MAX];
+	int data[MIRROR_VOLUMES_MAX], catalogs[MIRROR_VOLUMES_MAX];
 	struct copier_stream stream;
 	bool is_local;	    /* compressing would be in vain */
 	uint64_t settle_ms; /* as in struct copier_sender */

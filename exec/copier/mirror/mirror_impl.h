@@ -3,7 +3,7 @@
  * first (left). A star means: once for each volume.
  *
  *   HELLO version            HELLO version
- * * STATE stamp              STATE; with a secret if the ledger is not of it
+ * * STATE stamp              STATE; with a secret if the catalog is not of it
  *     survey, END              (only after a secret)
  *   PASS, at least once    * patch, END len: the number of changes
  *   PASS paused            * patch, END len: the pause in ms
@@ -18,7 +18,7 @@
 #ifndef EXEC_COPIER_MIRROR_MIRROR_IMPL_H
 #define EXEC_COPIER_MIRROR_MIRROR_IMPL_H
 
-#include "exec/copier/mirror/ledger.h"
+#include "exec/copier/mirror/catalog.h"
 #include "exec/copier/mirror/mirror.h"
 #include "exec/copier/wire.h"
 
@@ -36,7 +36,7 @@ enum mirror_pass {
 
 struct capture_config {
 	int data;
-	struct ledger *ledger;
+	struct catalog *catalog;
 	struct wire *wire;
 	enum mirror_pass pass;
 	uint64_t settle_ms, until_ms;
@@ -47,7 +47,7 @@ struct capture *capture_new(const struct capture_config *config, struct err *e);
 /* Reads the volume. In a pause, it uses only the disk, and fails with
  * -ETIMEDOUT after until_ms. */
 int capture_read(struct capture *c);
-/* Sends the rest of the patch, without END, and brings the ledger up to date.
+/* Sends the rest of the patch, without END, and brings the catalog up to date.
  */
 int capture_finish(struct capture *c, uint64_t *ret_changes);
 void capture_free(struct capture *c);
@@ -57,7 +57,7 @@ void capture_free(struct capture *c);
 /* dir is that of the copy. */
 int survey_send(int dir, const struct piece_secret *secret, struct wire *w,
 		struct err *e);
-int survey_receive(struct ledger *l, struct wire *w, struct err *e);
+int survey_receive(struct catalog *l, struct wire *w, struct err *e);
 
 /* ---- patch.c ------------------------------------------------------------- */
 

@@ -9,7 +9,7 @@
 struct sender {
 	const struct mirror_sender *config;
 	struct wire *wire;
-	struct ledger ledgers[MIRROR_VOLUMES_MAX];
+	struct catalog catalogs[MIRROR_VOLUMES_MAX];
 	size_t opened;
 	bool is_first; /* a copy is still empty */
 	struct err *e;
@@ -23,10 +23,10 @@ answer(struct sender *s, struct copier_record record)
 }
 
 static int
-open_ledger(struct sender *s)
+open_catalog(struct sender *s)
 {
-	const int dir = s->config->ledgers[s->opened];
-	struct ledger *l = &s->ledgers[s->opened];
+	const int dir = s->config->catalogs[s->opened];
+	struct catalog *l = &s->catalogs[s->opened];
 	struct copier_record state;
 	int r = wire_expect(s->wire, COPIER_STATE, &state, s->e);
 
@@ -37,10 +37,10 @@ open_ledger(struct sender *s)
 			       "its last round has not ended yet");
 	s->opened++;
 	s->is_first |= state.stamp == 0;
-	r = ledger_open(l, dir, state.stamp);
+	r = catalog_open(l, dir, state.stamp);
 	state = (struct copier_record){ .kind = COPIER_STATE };
 	if (r != 0)
-		return ledger_fail(r, s->e) ?: answer(s, state);
+		return catalog_fail(r, s->e) ?: answer(s, state);
 	state.payload = (struct bytes){ l->secret.bytes, sizeof(l->secret) };
 	return answer(s, state) ?: survey_receive(l, s->wire, s->e);
 }
@@ -49,7 +49,7 @@ static struct capture *
 begin(struct sender *s, size_t i, enum mirror_pass pass, uint64_t until_ms)
 {
 	return capture_new(&(struct capture_config){ s->config->data[i],
-						     &s->ledgers[i], s->wire,
+						     &s->catalogs[i], s->wire,
 						     pass, s->config->settle_ms,
 						     until_ms },
 			   s->e);
@@ -99,9 +99,9 @@ paused_pass(struct sender *s)
 static int
 commit(struct sender *s, uint64_t stamp)
 {
-	/* A ledger that is lost only costs a survey. */
+	/* A catalog that is lost only costs a survey. */
 	for (size_t i = 0; i < s->opened; i++)
-		(void)ledger_commit(&s->ledgers[i], stamp);
+		(void)catalog_commit(&s->catalogs[i], stamp);
 	return answer(s, (struct copier_record){ .kind = COPIER_DONE });
 }
 
@@ -138,7 +138,7 @@ serve(struct sender *s)
 			   (struct copier_record){ COPIER_HELLO,
 						   .version = COPIER_VERSION });
 	while (r == 0 && s->opened < s->config->count)
-		r = open_ledger(s);
+		r = open_catalog(s);
 	if (s->config->is_local)
 		wire_pack(s->wire, WIRE_PACK_NEVER);
 	else if (!s->is_first)
@@ -159,7 +159,7 @@ mirror_send(const struct mirror_sender *config, struct err *e)
 	if (r < 0)
 		wire_fail(s->wire, e->msg);
 	while (s->opened > 0)
-		ledger_fini(&s->ledgers[--s->opened]);
+		catalog_fini(&s->catalogs[--s->opened]);
 	wire_free(s->wire);
 	mem_free(s);
 	return r;

@@ -1,4 +1,4 @@
-/* survey.c - the receiver reads its whole copy, and the sender makes a ledger
+/* survey.c - the receiver reads its whole copy, and the sender makes a catalog
  * of that. */
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -95,16 +95,16 @@ survey_send(int dir, const struct piece_secret *secret, struct wire *w,
 
 /* Takes the name in *record and its pieces, and reads the record after them. */
 static int
-receive_entry(struct ledger *l, struct wire *w, struct copier_record *record,
+receive_entry(struct catalog *l, struct wire *w, struct copier_record *record,
 	      struct err *e)
 {
 	static const uint8_t kinds[COPIER_REMOVE + 1] = {
-		[COPIER_MKDIR] = LEDGER_DIR,
-		[COPIER_FILE] = LEDGER_FILE,
-		[COPIER_LINK] = LEDGER_LINK,
+		[COPIER_MKDIR] = CATALOG_DIR,
+		[COPIER_FILE] = CATALOG_FILE,
+		[COPIER_LINK] = CATALOG_LINK,
 	};
-	struct ledger_row row = { kinds[record->kind],
-				  .pieces_at = backlog_len(&l->pieces) };
+	struct catalog_row row = { kinds[record->kind],
+				   .pieces_at = backlog_len(&l->pieces) };
 	owned(buf_fini) struct buf path = { 0 };
 	int r;
 
@@ -117,13 +117,14 @@ receive_entry(struct ledger *l, struct wire *w, struct copier_record *record,
 		r = backlog_append(&l->pieces, record->payload.p,
 				   record->payload.len);
 		if (r < 0)
-			return ledger_fail(r, e);
+			return catalog_fail(r, e);
 	}
-	return r < 0 ? r : ledger_fail(ledger_put(l, buf_cstr(&path), row), e);
+	return r < 0 ? r
+		     : catalog_fail(catalog_put(l, buf_cstr(&path), row), e);
 }
 
 int
-survey_receive(struct ledger *l, struct wire *w, struct err *e)
+survey_receive(struct catalog *l, struct wire *w, struct err *e)
 {
 	struct copier_record record;
 	int r = wire_next(w, &record, e);

@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <sys/stat.h>
 
-#include "exec/copier/mirror/ledger.h"
+#include "exec/copier/mirror/catalog.h"
 #include "exec/os/fs.h"
 
 int
@@ -36,14 +36,14 @@ visit_linked(struct walk *w, struct walk_entry n)
 		r = backlog_get_text(&w->firsts, &place.v[0], &first);
 		n.first = buf_cstr(&first);
 	}
-	r = r < 0 ? ledger_fail(r, w->origin.e) : w->entry(w, &n);
+	r = r < 0 ? catalog_fail(r, w->origin.e) : w->entry(w, &n);
 	if (r <= 0 || n.first != NULL)
 		return r;
 	place.v[0] = backlog_len(&w->firsts);
 	r = backlog_put_text(&w->firsts, n.path);
 	if (r == 0)
 		r = disk_map_put(&w->inodes, key, &place);
-	return ledger_fail(r, w->origin.e);
+	return catalog_fail(r, w->origin.e);
 }
 
 static int
@@ -58,8 +58,8 @@ visit(struct walk *w, const char *name, const char *path)
 		return n.inode.links > 1 ? visit_linked(w, n) : w->entry(w, &n);
 	r = w->entry(w, &n);
 	return r <= 0 ? r
-		      : ledger_fail(backlog_put_text(&w->dirs, path),
-				    w->origin.e);
+		      : catalog_fail(backlog_put_text(&w->dirs, path),
+				     w->origin.e);
 }
 
 static int
@@ -97,13 +97,13 @@ walk_run(struct walk *w, int scratch)
 
 	for (size_t i = 0; i < ARRAY_LEN(fds); i++) {
 		*fds[i] = r < 0 ? r : backlog_scratch(scratch);
-		r = ledger_fail(*fds[i], w->origin.e);
+		r = catalog_fail(*fds[i], w->origin.e);
 	}
 	if (r == 0)
 		r = list(w, "");
 	for (uint64_t at = 0; r == 0 && at < backlog_len(&w->dirs);) {
 		r = backlog_get_text(&w->dirs, &at, &dir);
-		r = r < 0 ? ledger_fail(r, w->origin.e)
+		r = r < 0 ? catalog_fail(r, w->origin.e)
 			  : list(w, buf_cstr(&dir));
 	}
 	backlog_fini(&w->dirs);

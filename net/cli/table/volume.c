@@ -52,8 +52,9 @@ static const struct flag move_flags[] = {
 };
 
 static const struct flag promote_flags[] = {
+	FLAG("dry-run", 0, FLAG_BOOL, "Only say how much the standby lacks"),
 	EPOCH,
-	ON("The node whose copy is to be used"),
+	ON("The node whose copy is to be used (default: the newest standby)"),
 };
 
 static const struct flag ls_flags[] = {
@@ -117,8 +118,8 @@ static const struct command rows[] = {
 	  "Move a volume to another node, with the tasks that use it",
 	  "swarm volume move shop_db host2", FLAGS(move_flags), 1, 2, 0,
 	  cmd_volume_move },
-	{ "volume promote", NULL, "--on NODE [OPTIONS] VOLUME",
-	  "Let services use another copy of a volume",
+	{ "volume promote", NULL, "[OPTIONS] VOLUME",
+	  "Let services use a standby or another copy of a volume",
 	  "swarm volume promote shop_db --on host3", FLAGS(promote_flags), 1, 1,
 	  0, cmd_volume_promote },
 	{ "volume prune", NULL, "[OPTIONS]",

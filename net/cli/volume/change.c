@@ -3,6 +3,7 @@
  * find their data.
  */
 
+#include "core/base/str.h"
 #include "net/cli/tree.h"
 #include "net/cli/volume/steps.h"
 
@@ -14,6 +15,7 @@ change(struct cli *cli, const struct parsed *p, const char *verb,
 {
 	struct arena *a = &cli->arena;
 	const char *name = p->args.v[0], *move;
+	const bool promotes = str_eq(verb, "promote");
 	owned(buf_fini) struct buf body = { 0 };
 	json_t *answer;
 	struct err e;
@@ -21,29 +23,37 @@ change(struct cli *cli, const struct parsed *p, const char *verb,
 	if (cli_ask(cli, "POST",
 		    cli_path(cli, arena_printf(a, "/swarm/volumes/%s", verb),
 			     "name", name, "on", flag_str(p, "on"), key, value,
+			     "dry",
+			     promotes && flag_bool(p, "dry-run") ? "true" : "",
 			     NULL),
 		    NULL, &body, &e) < 0)
 		return cli_fail_err(cli, &e);
 	answer = json_loadb(buf_cstr(&body), body.len, 0, NULL);
 	move = arena_strdup(a, tree_str(answer, "Move"));
-	if (*move == '\0')
+	if (*tree_str(answer, "Message") != '\0')
 		fprintf(cli->out, "%s\n",
 			cli_clean(a, tree_str(answer, "Message")));
 	json_decref(answer);
 	if (*move == '\0')
 		return CLI_OK;
-	if (flag_bool(p, "detach")) {
+	if (!promotes && flag_bool(p, "detach")) {
 		fprintf(cli->out, "%s\n", cli_clean(a, name));
 		return CLI_OK;
 	}
 	return steps_wait(
-		cli, &(struct steps){
-			     .path = arena_printf(a, "/swarm/moves/%s",
-						  cli_escape(cli, move)),
-			     .failed = "not all tasks run",
-			     .again = arena_printf(a, "swarm volume move %s %s",
+		cli,
+		&(struct steps){
+			.path = arena_printf(a, "/swarm/moves/%s",
+					     cli_escape(cli, move)),
+			.failed = "not all tasks run",
+			.again = promotes
+					 ? arena_printf(
+						   a, "swarm volume promote %s",
+						   name)
+					 : arena_printf(
+						   a, "swarm volume move %s %s",
 						   name, value),
-		     });
+		});
 }
 
 int

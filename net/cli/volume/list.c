@@ -3,6 +3,7 @@
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/base/time_text.h"
 #include "net/cli/format.h"
 #include "net/cli/tree.h"
 #include "net/cli/volume/place.h"
@@ -22,6 +23,7 @@ static const struct column columns[] = {
 	{ "Status", "STATUS", NULL, 0 },
 	{ "State", "STATE", NULL, COLUMN_EXTRA },
 	{ "Epoch", "EPOCH", NULL, COLUMN_EXTRA },
+	{ "Standby", "STANDBY", NULL, COLUMN_IF_USED },
 };
 #define LOCAL_COLUMNS 8
 
@@ -46,6 +48,41 @@ status_of(struct cli *cli, const json_t *v)
 	return str_empty(state) || str_eq(tree_str(v, "Kind"), "plain")
 		       ? state
 		       : arena_printf(a, "%s; not protected", state);
+}
+
+static const char *
+standby_state(struct cli *cli, const json_t *s)
+{
+	const int64_t age_ns = cli->clock_ns(cli) - tree_time(s, "AsOf");
+	const bool fails = *tree_str(s, "Err") != '\0';
+	struct arena *a = &cli->arena;
+	char age[TIME_TEXT_MAX];
+
+	if (tree_bool(s, "Down"))
+		return "down";
+	if (tree_get(s, "AsOf") == NULL)
+		return fails ? "incomplete, failing"
+			     : arena_printf(a, "%s copied",
+					    text_size(a, tree_i64(s, "Done")));
+	duration_format(age_ns > 0 ? age_ns / NS_PER_S * NS_PER_S : 0, age);
+	return arena_printf(a, "%s old%s%s", age,
+			    tree_bool(s, "Armed") ? ", armed" : "",
+			    fails ? ", failing" : "");
+}
+
+static const char *
+standbys_of(struct cli *cli, const json_t *all)
+{
+	const char *text = "";
+
+	for (size_t i = 0; i < json_array_size(all); i++) {
+		const json_t *s = json_array_get(all, i);
+
+		text = arena_printf(&cli->arena, "%s%s%s (%s)", text,
+				    i > 0 ? ", " : "", tree_str(s, "Node"),
+				    standby_state(cli, s));
+	}
+	return text;
 }
 
 static void
@@ -76,6 +113,7 @@ add_volume(struct table *t, const json_t *volume)
 	cell[9] = cell[6];
 	cell[10] = status_of(t->cli, volume);
 	cell[11] = tree_str(volume, "State");
+	cell[13] = standbys_of(t->cli, tree_get(volume, "Standbys"));
 	cell[12] =
 		arena_printf(a, "%lld", (long long)tree_i64(volume, "Epoch"));
 }
@@ -102,7 +140,7 @@ cmp_volumes(const void *x, const void *y)
 static bool
 wants_all_nodes(const struct parsed *p)
 {
-	static const char *const fields[] = { ".Node", ".Stat", ".Epoch" };
+	static const char *const fields[] = { ".Node", ".Sta", ".Epoch" };
 	const char *format = flag_str(p, "format");
 	bool asks = str_empty(format) || flag_bool(p, "all");
 

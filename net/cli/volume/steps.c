@@ -47,6 +47,11 @@ put_move(const json_t *move, struct arena *a, struct buf *to)
 		buf_printf(to, "tasks stop, and the rest goes to %s\n", host);
 	else if (!str_eq(phase, "copying"))
 		buf_printf(to, "arriving on %s\n", host);
+	else if (str_eq(tree_str(move, "Way"), "takeover"))
+		buf_printf(to, "the standby on %s takes over\n", host);
+	else if (total == 0 && tree_i64(move, "Done") > 0)
+		buf_printf(to, "copying to %s: %s\n", host,
+			   text_size(a, tree_i64(move, "Done")));
 	else if (total == 0)
 		buf_printf(to, "copying to %s\n", host);
 	else
@@ -55,7 +60,7 @@ put_move(const json_t *move, struct arena *a, struct buf *to)
 				   (tree_i64(move, "Done") < total),
 			   text_size(a, tree_i64(move, "Done")),
 			   text_size(a, total));
-	return total > 0 && str_eq(phase, "copying");
+	return total + tree_i64(move, "Done") > 0 && str_eq(phase, "copying");
 }
 
 /* Appends the steps in this state. Returns whether a line has an amount. */

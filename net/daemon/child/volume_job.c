@@ -28,6 +28,8 @@ work(const char *dir, const struct volume_job *job, struct arena *a,
 		(void)setpriority(PRIO_PROCESS, 0, NICE);
 		return copies_list(dir, true, a, &ret->report, e);
 	case JOB_RECEIVE:
+	case JOB_STANDBY:
+	case JOB_STILL:
 		return volume_receive(dir, job, ret, e);
 	default:
 		return err_set(e, -EINVAL, "unknown job");

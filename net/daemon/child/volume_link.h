@@ -2,10 +2,10 @@
  * volume_link.h - what two nodes say before a round of the copier
  * (exec/copier/copier.h).
  *
- *   the target   the IDs of the move and of the volume; 'l' for the last round,
- *                otherwise '-'
- *   the source   a verdict; four bytes with a length, most significant first; a
- *                text: the volume's description, or the reason of a refusal
+ *   the target   a volume_ask for each volume
+ *   the source   for each: a verdict; four bytes with a length, most
+ *                significant first; a text: the volume's description, or the
+ *                reason of a refusal
  */
 #ifndef NET_DAEMON_CHILD_VOLUME_LINK_H
 #define NET_DAEMON_CHILD_VOLUME_LINK_H
@@ -13,10 +13,15 @@
 #include "core/base/id.h"
 #include "core/protocol/volume/volume_job.h"
 
+struct stream;
+
 struct volume_ask {
-	char move[ID_LEN], id[ID_LEN], round;
+	char move[ID_LEN], id[ID_LEN]; /* move may be all zero */
+	uint8_t epoch[8];	       /* of a standby; little-endian */
+	uint8_t is_last; /* the move must have sealed the volume */
+	uint8_t is_standby;
+	uint8_t has_next; /* another one follows */
 };
-#define VOLUME_LAST_ROUND 'l'
 
 enum volume_verdict {
 	VOLUME_GRANTED = 'y',
@@ -24,8 +29,24 @@ enum volume_verdict {
 	VOLUME_REFUSED = 'n',
 };
 
-/* volume_receiver.c: does a JOB_RECEIVE, and confines this process. */
+/* volume_receiver.c: does a job that is a round, and confines this process. */
 int volume_receive(const char *dir, const struct volume_job *job,
 		   struct volume_result *ret, struct err *e);
+
+/* volume_sender.c: serves one round of the orders of a JOB_STILL, and confines
+ * this process. */
+int volume_send_still(const char *dir, const struct volume_orders *orders,
+		      struct stream *s);
+
+/* volume_pause.c: the callbacks of struct mirror_sender. The shims have the
+ * other end of CHILD_EXTRA. */
+struct pausing {
+	struct volume_report names;
+	struct arena arena;
+	struct volume_pause pause;
+	uint64_t until_ms;
+};
+int volume_pause(void *pausing, uint64_t *ret_until_ms, struct err *e);
+int volume_resume(void *pausing, struct err *e);
 
 #endif

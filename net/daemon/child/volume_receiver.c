@@ -1,12 +1,16 @@
-/* volume_receiver.c - fetches one round of a move from the source. */
+/* volume_receiver.c - fetches one round: of a move or a standby from another
+ * node, or of a still copy from a process on this one. */
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <signal.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "core/base/str.h"
+#include "exec/copier/mirror/mirror.h"
 #include "exec/mount/volumes_copies.h"
 #include "exec/mount/volumes_dir.h"
 #include "exec/os/confine.h"
@@ -77,22 +81,38 @@ connect_to_source(struct round *w, struct err *e)
 	return r;
 }
 
+static int
+ask(struct round *w, struct err *e)
+{
+	const uint32_t count = w->job->orders.all.count;
+	int r = 0;
+
+	for (uint32_t i = 0; r == 0 && i < count; i++) {
+		const struct volume_order *o = &w->o[i];
+		struct volume_ask q = { .is_last = o->last,
+					.is_standby = o->verb == VOLUME_STANDBY,
+					.has_next = i + 1 < count };
+
+		if (!str_empty(o->move))
+			memcpy(q.move, o->move, ID_LEN);
+		memcpy(q.id, o->id, ID_LEN);
+		memcpy(q.epoch, &o->epoch, sizeof(q.epoch));
+		r = write_all(w, &q, sizeof(q));
+	}
+	return r < 0 ? stream_explain(&w->stream, r, e) : 0;
+}
+
 /* Returns the volume's description in *ret. */
 static int
-ask(struct round *w, const char **ret, struct err *e)
+hear(struct round *w, const char **ret, struct err *e)
 {
-	struct volume_ask q = { .round = w->o->last ? VOLUME_LAST_ROUND : '-' };
 	uint8_t head[5] = { 0 };
 	size_t len;
 	char *text;
 	int r;
 
-	memcpy(q.move, w->o->move, ID_LEN);
-	memcpy(q.id, w->o->id, ID_LEN);
 	w->stream.silence_ms = ANSWER_MS;
-	r = stream_write(&w->stream, &q, sizeof(q));
-	if (r == 0)
-		r = stream_read_all(&w->stream, head, sizeof(head));
+	r = stream_read_all(&w->stream, head, sizeof(head));
 	len = (size_t)head[2] << 16 | (size_t)head[3] << 8 | head[4];
 	if (head[1] != 0 || len > VOLUME_DESCRIPTION_MAX)
 		return err_set(e, -EPROTO, "the source's answer is too long");
@@ -110,22 +130,29 @@ ask(struct round *w, const char **ret, struct err *e)
 
 /* Options would mount something on this host, so they are not taken. */
 static int
-describe(struct round *w, const char *text, struct err *e)
+describe(struct round *w, const struct volume_order *o, int dir, struct err *e)
 {
-	owned(buf_fini) struct buf out = { 0 };
+	owned(buf_fini) struct buf out = { 0 }, had = { 0 };
+	const char *text = "";
 	struct volume v;
-	int r = model_json_read(&volume_type, text, strlen(text), &w->arena, &v,
-				e);
+	int r = hear(w, &text, e);
 
+	if (r < 0 || str_empty(text)) /* a folder has none */
+		return r;
+	r = model_json_read(&volume_type, text, strlen(text), &w->arena, &v, e);
 	if (r < 0)
 		return err_wrap(e, r, "the source's description");
 	model_json_write(&volume_type,
 			 &(struct volume){ v.created_at, "local", v.labels,
-					   .name = w->o->name },
+					   .name = o->name },
 			 &out);
-	return fs_write_synced_at(w->dir, VOLUME_DESCRIPTION, out.p, out.len,
-				  e);
+	if (fs_read_at(dir, VOLUME_DESCRIPTION, out.len, &had, e) == 0 &&
+	    str_eq(buf_cstr(&had), buf_cstr(&out)))
+		return 0;
+	return fs_write_synced_at(dir, VOLUME_DESCRIPTION, out.p, out.len, e);
 }
+
+/* ---- a move -------------------------------------------------------------- */
 
 static int
 complete(struct round *w, struct err *e)
@@ -138,13 +165,14 @@ complete(struct round *w, struct err *e)
 }
 
 static int
-run(struct round *w, const char *dir, struct copier_result *ret, struct err *e)
+run_move(struct round *w, const char *dir, struct volume_result *ret,
+	 struct err *e)
 {
 	struct copier_receiver config = { .stream = { read_some, write_all, w },
 					  .final = w->o->last,
 					  .progress = on_progress,
 					  .ctx = w };
-	const char *description = NULL;
+	struct copier_result result = { 0 };
 	int r = connect_to_source(w, e);
 
 	if (r < 0)
@@ -152,12 +180,97 @@ run(struct round *w, const char *dir, struct copier_result *ret, struct err *e)
 	config.dir = w->dir = copies_open_incoming(dir, w->o, e);
 	r = w->dir < 0 ? w->dir : confine_volume_receiver(w->dir, e);
 	if (r == 0)
-		r = ask(w, &description, e);
+		r = ask(w, e);
 	if (r == 0)
-		r = describe(w, description, e);
+		r = describe(w, w->o, w->dir, e);
 	if (r == 0)
-		r = copier_receive(&config, ret, e);
+		r = copier_receive(&config, &result, e);
+	ret->total_bytes = result.bytes_total;
+	ret->differed_bytes = result.bytes_differed;
 	return r == 0 && w->o->last ? complete(w, e) : r;
+}
+
+/* ---- standbys and still copies ------------------------------------------- */
+
+static void
+on_bytes(void *ctx, uint64_t bytes)
+{
+	on_progress(ctx, &(struct copier_progress){ .bytes_done = bytes });
+}
+
+/* The sender ends when this process does. */
+static int
+fork_sender(struct round *w, const char *dir, struct err *e)
+{
+	int ends[2];
+	pid_t pid = socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0
+			    ? -1
+			    : fork();
+
+	if (pid < 0)
+		return err_set(e, -errno, "cannot start a process: %s",
+			       strerror(errno));
+	w->stream.fd = ends[pid == 0];
+	(void)close(ends[pid != 0]);
+	if (pid == 0) {
+		(void)prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
+		_exit(volume_send_still(dir, &w->job->orders, &w->stream) < 0);
+	}
+	return 0;
+}
+
+static int
+open_mirrors(struct round *w, const char *dir, struct mirror_receiver *c,
+	     struct err *e)
+{
+	int r = 0;
+
+	if (c->count > MIRROR_VOLUMES_MAX)
+		return err_set(
+			e, -E2BIG,
+			"at most " TEXT_OF(
+				MIRROR_VOLUMES_MAX) " volumes can be copied at "
+						    "one instant");
+	for (size_t i = 0; r >= 0 && i < c->count; i++) {
+		r = c->dirs[i] = copies_open_mirror(dir, &w->o[i], e);
+		c->label = copies_label(c->label, str_or(w->o[i].id, ""),
+					w->o[i].epoch, &w->arena);
+	}
+	if (r >= 0)
+		r = c->in_place ? fork_sender(w, dir, e)
+				: connect_to_source(w, e);
+	if (r == 0)
+		r = mirror_prepare(c, e);
+	return r < 0 ? r : confine_mirror_receiver(c->dirs, c->count, e);
+}
+
+static int
+run_mirror(struct round *w, const char *dir, struct volume_result *ret,
+	   struct err *e)
+{
+	const bool is_still = w->job->kind == JOB_STILL;
+	struct mirror_receiver c = { .count = w->job->orders.all.count,
+				     .stream = { read_some, write_all, w },
+				     .label = "",
+				     .in_place = is_still,
+				     .is_behind = is_still || w->job->is_behind,
+				     .progress = on_bytes,
+				     .ctx = w };
+	struct mirror_result result = { 0 };
+	int r = open_mirrors(w, dir, &c, e);
+
+	if (r == 0 && !is_still)
+		r = ask(w, e);
+	for (size_t i = 0; r == 0 && i < c.count; i++)
+		r = describe(w, &w->o[i], c.dirs[i], e);
+	if (r == 0)
+		r = mirror_receive(&c, &result, e);
+	for (size_t i = 0; r == 0 && i < c.count; i++)
+		if (is_still || w->o[i].last)
+			r = copies_seal(c.dirs[i], str_or(w->o[i].move, ""), e);
+	ret->differed_bytes = result.bytes_differed;
+	ret->pause_ms = result.pause_ms;
+	return r;
 }
 
 int
@@ -165,15 +278,15 @@ volume_receive(const char *dir, const struct volume_job *job,
 	       struct volume_result *ret, struct err *e)
 {
 	static struct round w; /* the process ends after it */
-	struct copier_result result = { 0 };
 	int r;
 
 	w.job = job;
 	w.o = &job->orders.all.v[0];
 	w.stream = (struct stream){ -1, MESSAGE_FD, PEER_CONNECT_MS, NULL };
-	r = run(&w, dir, &result, e);
-	ret->total_bytes = result.bytes_total;
-	ret->differed_bytes = result.bytes_differed;
-	ret->again = w.broke || r == -EBUSY;
-	return r < 0 ? err_wrap(e, r, "volume %s", str_or(w.o->name, "")) : 0;
+	r = (job->kind == JOB_RECEIVE ? run_move : run_mirror)(&w, dir, ret, e);
+	ret->again = w.broke || r == -EBUSY ||
+		     (r == -EREMOTE && str_ends(e->msg, VOLUME_PAUSE_BROKEN));
+	if (r < 0 && job->kind == JOB_RECEIVE)
+		return err_wrap(e, r, "volume %s", str_or(w.o->name, ""));
+	return r;
 }

@@ -1,6 +1,7 @@
 /*
- * volume_sender.c - "swarm volume-sender DIR" serves one round of a move to the
- * node at CHILD_OUT. Its order lists what the leader offers to that node.
+ * volume_sender.c - "swarm volume-sender DIR" serves one round of a move or a
+ * standby to the node at CHILD_OUT. Its order lists what the leader offers to
+ * that node.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -8,7 +9,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "core/base/mem.h"
 #include "core/base/str.h"
+#include "exec/copier/mirror/mirror.h"
 #include "exec/mount/volumes_copies.h"
 #include "exec/mount/volumes_dir.h"
 #include "exec/os/child.h"
@@ -46,19 +49,40 @@ answer(struct stream *s, enum volume_verdict verdict, const char *text)
 	return r < 0 ? r : stream_write(s, text, len);
 }
 
+static bool
+is_id(const char *id, const char asked[ID_LEN])
+{
+	return id_valid(str_or(id, "")) && memcmp(id, asked, ID_LEN) == 0;
+}
+
+/* An offer for a standby has a limit for the pause. */
 static const struct volume_order *
 offer_for(const struct volume_orders *offers, const struct volume_ask *ask)
 {
 	for (uint32_t i = 0; i < offers->all.count; i++) {
 		const struct volume_order *o = &offers->all.v[i];
 
-		if (id_valid(str_or(o->move, "")) &&
-		    id_valid(str_or(o->was_id, "")) &&
-		    memcmp(o->move, ask->move, ID_LEN) == 0 &&
-		    memcmp(o->was_id, ask->id, ID_LEN) == 0)
+		if (!is_id(o->was_id, ask->id) ||
+		    !id_valid(str_or(o->peer, "")) ||
+		    ((ask->is_last || !ask->is_standby) &&
+		     !is_id(o->move, ask->move)))
+			continue;
+		if (!ask->is_standby ||
+		    (o->pause_ms > 0 && memcmp(ask->epoch, &o->was_epoch,
+					       sizeof(ask->epoch)) == 0))
 			return o;
 	}
 	return NULL;
+}
+
+static int
+open_dir(const char *path, struct err *e)
+{
+	int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	return fd >= 0 ? fd
+		       : err_set(e, -errno, "cannot open %s: %s", path,
+				 strerror(errno));
 }
 
 /* Returns a descriptor of the data. */
@@ -70,7 +94,6 @@ open_offer(const char *dir, const struct volume_order *o, bool last,
 	const char *path = arena_printf(&a, "%s/%s", dir, str_or(o->name, ""));
 	struct volume_fact f;
 	struct volume v;
-	int fd;
 
 	if (!copies_read(dir, str_or(o->name, ""), &a, &f) ||
 	    !volume_fact_is(&f, o->was_id, o->was_epoch) ||
@@ -80,39 +103,140 @@ open_offer(const char *dir, const struct volume_order *o, bool last,
 		return err_set(e, -EBUSY, "the volume may still be in use");
 	v = volume_dir_read(path, o->name, &a);
 	model_json_write(&volume_type, &v, ret_description);
-	path = arena_printf(&a, "%s/_data", path);
-	fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	return fd >= 0 ? fd
-		       : err_set(e, -errno, "cannot open %s: %s", path,
-				 strerror(errno));
+	return open_dir(arena_printf(&a, "%s/_data", path), e);
+}
+
+/* ---- a round ------------------------------------------------------------- */
+
+struct round {
+	const char *dir;
+	struct stream *stream;
+	struct mirror_sender config;
+	struct pausing pausing;
+	struct buf descriptions[MIRROR_VOLUMES_MAX];
+	struct err e;
+};
+
+/* The process ends after it. */
+static struct round *
+round_new(const char *dir, struct stream *s)
+{
+	struct round *w = mem_new(sizeof(*w));
+
+	w->dir = dir;
+	w->stream = s;
+	w->config =
+		(struct mirror_sender){ .stream = { read_some, write_all, s },
+					.pause = volume_pause,
+					.resume = volume_resume,
+					.ctx = &w->pausing };
+	return w;
+}
+
+/* The catalog is in the directory of a copy. NULL: it needs none. */
+static int
+add_volume(struct round *w, const struct volume_order *o, bool last,
+	   const struct volume_fact *copy)
+{
+	const size_t i = w->config.count++;
+	struct arena *a = &w->pausing.arena;
+	const char *path;
+
+	array_push(&w->pausing.names.facts, a)->name = o->name;
+	w->config.data[i] =
+		o->verb == VOLUME_STILL && str_starts(str_or(o->name, ""), "/")
+			? open_dir(o->name, &w->e)
+			: open_offer(w->dir, o, last, &w->descriptions[i],
+				     &w->e);
+	if (w->config.data[i] < 0 || copy == NULL)
+		return w->config.data[i];
+	path = arena_printf(a, "%s/" COPY_CATALOG "%s",
+			    copies_path(w->dir, copy, a), o->peer);
+	if (fs_mkdir_at(AT_FDCWD, path, 0700, &w->e) < 0)
+		return -EIO;
+	w->config.catalogs[i] = open_dir(path, &w->e);
+	return w->config.catalogs[i];
 }
 
 static int
-serve(const char *dir, const struct volume_orders *offers, struct stream *s)
+run(struct round *w, bool mirrors)
 {
-	owned(buf_fini) struct buf description = { 0 };
-	struct copier_sender config = { .stream = { read_some, write_all, s } };
-	const struct volume_order *o;
-	struct volume_ask ask;
-	struct err e;
-	int r = stream_read_all(s, &ask, sizeof(ask));
+	const struct mirror_sender *c = &w->config;
+	int r = mirrors ? confine_mirror_sender(c->data, c->catalogs, c->count,
+						&w->e)
+			: confine_volume_sender(c->data[0], &w->e);
 
 	if (r < 0)
-		return r;
-	o = offer_for(offers, &ask);
-	if (o == NULL)
-		return answer(s, VOLUME_NOT_YET,
-			      "the leader has not offered this volume to the "
-			      "node that asks");
-	config.data = open_offer(dir, o, ask.round == VOLUME_LAST_ROUND,
-				 &description, &e);
-	r = config.data < 0 ? config.data
-			    : confine_volume_sender(config.data, &e);
+		return answer(w->stream, VOLUME_REFUSED, w->e.msg);
+	w->stream->silence_ms = -1;
+	for (size_t i = 0; r == 0 && i < c->count; i++)
+		r = answer(w->stream, VOLUME_GRANTED,
+			   buf_cstr(&w->descriptions[i]));
 	if (r < 0)
-		return answer(s, VOLUME_REFUSED, e.msg);
-	s->silence_ms = -1;
-	r = answer(s, VOLUME_GRANTED, buf_cstr(&description));
-	return r < 0 ? r : copier_send(&config, &e);
+		return r;
+	if (mirrors)
+		return mirror_send(c, &w->e);
+	return copier_send(
+		&(struct copier_sender){ c->data[0], .stream = c->stream },
+		&w->e);
+}
+
+/* Returns their number. Only standbys have several volumes in a round. */
+static int
+read_asks(struct stream *s, struct volume_ask ret[MIRROR_VOLUMES_MAX])
+{
+	for (int i = 0; i < MIRROR_VOLUMES_MAX; i++) {
+		int r = stream_read_all(s, &ret[i], sizeof(*ret));
+
+		if (r < 0 || (!ret[i].is_standby && (i > 0 || ret[i].has_next)))
+			return r < 0 ? r : -EPROTO;
+		if (!ret[i].has_next)
+			return i + 1;
+	}
+	return -E2BIG;
+}
+
+static int
+serve(struct round *w, const struct volume_orders *offers)
+{
+	struct volume_ask asks[MIRROR_VOLUMES_MAX];
+	const int count = read_asks(w->stream, asks);
+
+	for (int i = 0; i < count; i++) {
+		const struct volume_order *o = offer_for(offers, &asks[i]);
+		struct volume_fact live = { .role = COPY_LIVE };
+
+		if (o == NULL)
+			return answer(
+				w->stream, VOLUME_NOT_YET,
+				"the leader has not offered this volume to the "
+				"node that asks");
+		live.name = o->name;
+		if (add_volume(w, o, asks[i].is_last,
+			       asks[i].is_standby ? &live : NULL) < 0)
+			return answer(w->stream, VOLUME_REFUSED, w->e.msg);
+	}
+	return count < 0 ? count : run(w, asks[0].is_standby);
+}
+
+int
+volume_send_still(const char *dir, const struct volume_orders *orders,
+		  struct stream *s)
+{
+	struct round *w = round_new(dir, s);
+	int r = confine_close_dirs(-1, &w->e);
+
+	w->config.is_local = true;
+	for (uint32_t i = 0; r >= 0 && i < orders->all.count; i++) {
+		struct volume_order o = orders->all.v[i];
+
+		o.was_id = o.id;
+		o.was_epoch = o.epoch;
+		o.peer = "here";
+		r = add_volume(w, &o, false,
+			       &(struct volume_fact){ COPY_STILL, .id = o.id });
+	}
+	return r < 0 ? answer(s, VOLUME_REFUSED, w->e.msg) : run(w, true);
 }
 
 /* The receiver reports what fails. */
@@ -130,5 +254,5 @@ child_volume_sender(int argc, char **argv)
 	(void)setsockopt(CHILD_OUT, SOL_SOCKET, SO_SNDBUFFORCE,
 			 &(int){ SOCKET_BYTES }, sizeof(int));
 	/* The files that exit handlers need are out of reach. */
-	_exit(serve(argv[1], &offers, &s) < 0);
+	_exit(serve(round_new(argv[1], &s), &offers) < 0);
 }

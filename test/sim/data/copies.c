@@ -37,7 +37,7 @@ find(struct host *h, const struct volume_fact *like)
 		const struct volume_fact *f = &d->copies.v[i].fact;
 
 		if (f->role == like->role &&
-		    volume_fact_is(f, like->id, like->epoch) &&
+		    volume_fact_is(f, like->id, like->epoch ?: f->epoch) &&
 		    (like->move == NULL || str_eq(f->move, like->move)))
 			return &d->copies.v[i];
 	}
@@ -119,6 +119,7 @@ copies_write(struct world *w, struct copy *c)
 			(struct lineage){ f->writes, f->lineage, f->writes };
 		f->lineage = d->lineages.count - 1;
 	}
+	c->state_us = w->us;
 	f->writes = ++d->lineages.v[f->lineage].writes;
 }
 
@@ -142,16 +143,39 @@ mark(struct host *h, struct copy *c, const struct volume_order *o)
 	c->fact = (struct volume_fact){ COPY_LIVE, data_keep(h->w, o->name),
 					data_keep(h->w, o->id), o->epoch,
 					.kind = VOLUME_PLAIN };
+	c->has_lost = false;
+}
+
+/* Reports that are on their way keep the old list. */
+static void
+guard(struct host *h, struct copy *c, const struct volume_order *o)
+{
+	const struct volume_fact had = c->fact;
+	struct arena *a = &h->w->data->arena;
+
+	c->fact.guards.count = 0;
+	for (uint32_t i = 0; i < had.guards.count; i++)
+		if (&had.guards.v[i] !=
+		    volume_fact_guard(&had, o->peer, o->guard))
+			*array_add(&c->fact.guards, a) = had.guards.v[i];
+	if (o->verb == VOLUME_GUARD)
+		*array_add(&c->fact.guards, a) =
+			(struct volume_guard){ data_keep(h->w, o->peer),
+					       .number = o->guard };
+	world_trace(h->w, "%s: disk: %s has %d guards", h->name, had.name,
+		    (int)c->fact.guards.count);
 }
 
 static const char *
-retire(struct host *h, struct copy *c)
+retire(struct host *h, struct copy *c, uint64_t epoch)
 {
-	if (c->fact.role == COPY_INCOMING && !c->fact.complete)
+	if (c->fact.role != COPY_LIVE && !c->fact.complete)
 		return "it is incomplete";
-	if (copies_find(h, COPY_FORMER, c->fact.id, c->fact.epoch) != NULL)
+	if (copies_find(h, COPY_FORMER, c->fact.id, epoch) != NULL)
 		return "cannot rename it: Directory not empty";
 	c->fact.role = COPY_FORMER;
+	c->fact.epoch = epoch;
+	c->fact.guards.count = 0;
 	c->fact.move = NULL;
 	c->fact.complete = false;
 	jobs_notify(h);
@@ -203,7 +227,9 @@ copies_change(struct host *h, const struct volume_order *o)
 		return NULL;
 	}
 	if (o->verb == VOLUME_RETIRE)
-		why = retire(h, c);
+		why = retire(h, c, o->epoch ?: c->fact.epoch);
+	else if (o->verb == VOLUME_GUARD || o->verb == VOLUME_UNGUARD)
+		guard(h, c, o);
 	else if (o->verb == VOLUME_MARK || o->verb == VOLUME_REVIVE)
 		mark(h, c, o);
 	else
@@ -226,12 +252,33 @@ copies_incoming(struct host *h, const struct volume_order *o)
 	if (c != NULL)
 		return c;
 	c = copies_find(h, COPY_FORMER, o->id, o->was_epoch);
-	if (c != NULL) {
+	if (c != NULL && o->was_epoch != 0) {
 		files = c->files;
 		(void)drop(h, c);
 	}
 	c = copies_add(h, f);
 	c->files = files;
+	return c;
+}
+
+struct copy *
+copies_standby(struct host *h, const struct volume_order *o)
+{
+	struct copy *c = copies_find(h, COPY_STANDBY, o->id, 0);
+
+	if (c != NULL)
+		return c;
+	c = o->was_epoch != 0 ? copies_find(h, COPY_FORMER, o->id, o->was_epoch)
+			      : NULL;
+	if (c == NULL)
+		return copies_add(h,
+				  (struct volume_fact){ COPY_STANDBY, o->name,
+							o->id, .epoch = 1 });
+	c->fact.role = COPY_STANDBY;
+	c->fact.complete = true;
+	c->fact.as_of = o->as_of;
+	trace(h, "changed", c);
+	jobs_notify(h);
 	return c;
 }
 

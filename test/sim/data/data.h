@@ -13,6 +13,7 @@
 #include "test/sim/sim.h"
 
 #define SLOTS_MAX 3 /* of a service */
+#define MAX_LOSS_S 25
 #define DATA_FOLDER "/srv/data"
 
 /* ---- services.c: what the user may deploy -------------------------------- */
@@ -72,7 +73,9 @@ struct copy {
 	uint64_t inode;
 	struct volume_fact fact;
 	struct files files;
-	bool discarded; /* a user has asked for that */
+	bool discarded;	   /* a user has asked for that */
+	uint64_t state_us; /* of its last write, or of a standby's pause */
+	bool has_lost;	   /* a standby has taken over by itself */
 };
 
 /* The copies are valid until the next one is added or removed. These return
@@ -89,8 +92,9 @@ bool copies_contain(const struct world *w, struct files x, struct files y);
 struct volume_report copies_list(struct host *h, struct arena *a);
 /* As exec/mount/volumes_change.c. Returns NULL, or why it fails. */
 const char *copies_change(struct host *h, const struct volume_order *o);
-/* Returns the copy that a round fills. */
+/* These return the copy that a round fills. */
 struct copy *copies_incoming(struct host *h, const struct volume_order *o);
+struct copy *copies_standby(struct host *h, const struct volume_order *o);
 /* "swarm volume rm". Returns false if it is refused. */
 bool copies_delete(struct host *h, const char *name);
 
@@ -103,6 +107,12 @@ void jobs_fini(struct host *h);
 void mounts_write(struct host *h);
 void user_follow_advice(struct world *w, const struct service *s,
 			const char *error);
+
+/* ---- standbys.c: the rules of core/manager/homes/standbys.h -------------- */
+
+bool standbys_is_halted(const struct host *h, const struct container *c);
+void standbys_check_takeover(struct world *w, const struct state *st,
+			     const struct volume_move *m);
 
 /* ---- rules.c, tables.c --------------------------------------------------- */
 
@@ -160,7 +170,8 @@ struct assignment {
 struct data_host {
 	LIST_OF(struct copy) copies;
 	struct list jobs;
-	bool notified; /* the daemon is about to be told */
+	uint64_t no_rounds_us; /* those of its standbys fail until then */
+	bool notified;	       /* the daemon is about to be told */
 };
 struct data {
 	struct arena arena; /* has the lists and all strings */

@@ -5,9 +5,11 @@
  */
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/node/node_impl.h"
 #include "test/sim/data/data.h"
 
+#define NO_ROUNDS_S 100
 #define ROUND_STEPS 3 /* on average, each with a report */
 
 struct job {
@@ -23,6 +25,7 @@ struct job {
 	struct host *source;
 	uint64_t source_daemon, from, to; /* the inodes */
 	struct files began;		  /* those of the source */
+	struct copy *next;		  /* STANDBY: what each copy becomes */
 };
 
 static void
@@ -228,12 +231,137 @@ ask_source(struct job *j)
 	}
 }
 
+/* ---- a round of standbys ------------------------------------------------- */
+
+/* Returns the live copy if the source would serve it, or NULL. */
+static const struct copy *
+served(struct job *j, const struct volume_order *o)
+{
+	const struct volume_orders all = node_volume_offers(
+		j->source->node, node_id(j->h->node), &j->arena);
+	const struct copy *from =
+		copies_find(j->source, COPY_LIVE, o->id, o->epoch);
+
+	if (from == NULL || (o->last && !str_eq(from->fact.move, o->move)))
+		return NULL;
+	for (uint32_t i = 0; i < all.all.count; i++)
+		if (all.all.v[i].pause_ms > 0 &&
+		    volume_fact_is(&from->fact, all.all.v[i].was_id,
+				   all.all.v[i].was_epoch))
+			return from;
+	return NULL;
+}
+
+static bool
+pauses_all(struct job *j, const struct copy *from)
+{
+	struct volume_fact name = { .name = from->fact.name };
+	const struct volume_pause p = node_volume_pause(
+		j->source->node,
+		&(struct volume_report){ .facts = { &name, 1 } }, &j->arena);
+
+	for (size_t i = 0; i < j->source->container_count; i++) {
+		const struct container *c = &j->source->containers[i];
+
+		for (size_t k = 0; k < c->mount_count; k++)
+			if (c->phase == RUNNER_PHASE_RUNNING &&
+			    c->mounts[k].inode == from->inode &&
+			    !strings_has(&p.tasks, c->task_id))
+				return false;
+	}
+	return true;
+}
+
+static void
+seal_standby(struct job *j)
+{
+	const struct volume_order *o = &j->job.orders.all.v[j->done++];
+	struct copy *to = copies_find(j->h, COPY_STANDBY, o->id, o->epoch);
+
+	if (to != NULL && o->last && str_empty(to->fact.move))
+		to->fact.move = data_keep(j->h->w, o->move);
+	then(j, j->done < j->job.orders.all.count ? seal_standby : report);
+}
+
+/* The real process has the locks of its copies. This one fails instead. */
+static void
+commit_standbys(struct job *j)
+{
+	for (uint32_t i = 0; i < j->job.orders.all.count; i++) {
+		const struct volume_order *o = &j->job.orders.all.v[i];
+		const struct copy *to = copies_get(j->h, j->next[i].inode);
+
+		if (to == NULL || to->fact.role != COPY_STANDBY ||
+		    (!str_empty(to->fact.move) &&
+		     !(o->last && str_eq(to->fact.move, o->move)))) {
+			fail(j, "the standby is in use", true);
+			return;
+		}
+	}
+	for (uint32_t i = 0; i < j->job.orders.all.count; i++) {
+		struct copy *to = copies_get(j->h, j->next[i].inode);
+
+		if (!copies_contain(j->h->w, j->next[i].files, to->files))
+			rules_destroy(j->h, to);
+		to->files = j->next[i].files;
+		to->state_us = j->next[i].state_us;
+		to->fact.as_of = j->next[i].fact.as_of;
+		to->fact.epoch = j->job.orders.all.v[i].epoch;
+		to->fact.complete = true;
+		world_trace(j->h->w, "%s: disk: standby of %s: files %d+%d",
+			    j->h->name, to->fact.name, (int)to->files.lineage,
+			    (int)to->files.writes);
+	}
+	then(j, seal_standby);
+}
+
+static void
+capture(struct job *j)
+{
+	struct world *w = j->h->w;
+
+	if (chance(w, 20))
+		data_of(j->h)->no_rounds_us =
+			w->us + dice(w, NO_ROUNDS_S * US_PER_S);
+	for (uint32_t i = 0; i < j->job.orders.all.count; i++) {
+		const struct copy *from =
+			is_connected(j) && j->source->node->work.scanned
+				? served(j, &j->job.orders.all.v[i])
+				: NULL;
+
+		if (from == NULL ||
+		    (!w->calm && w->us < data_of(j->h)->no_rounds_us)) {
+			fail(j, "the source does not serve it", true);
+			return;
+		}
+		j->next[i].files = from->files;
+		j->next[i].files.torn |= !pauses_all(j, from);
+		j->next[i].state_us = w->us;
+		j->next[i].fact.as_of = host_now(j->h).wall_ns;
+	}
+	then(j, commit_standbys);
+}
+
+static void
+open_standbys(struct job *j)
+{
+	j->next = arena_array(&j->arena, j->job.orders.all.count,
+			      sizeof(*j->next));
+	for (uint32_t i = 0; i < j->job.orders.all.count; i++)
+		j->next[i].inode =
+			copies_standby(j->h, &j->job.orders.all.v[i])->inode;
+}
+
+/* ---- the daemon's side --------------------------------------------------- */
+
 static void
 connect_to_source(struct job *j)
 {
 	const struct volume_order *o = &j->job.orders.all.v[0];
 	unsigned port = 0;
 
+	if (j->job.kind == JOB_STANDBY)
+		open_standbys(j);
 	j->source = net_host_at(j->h->w, str_or(o->addr, ""), &port);
 	if (j->source != NULL)
 		j->source_daemon = j->source->daemon;
@@ -242,11 +370,10 @@ connect_to_source(struct job *j)
 		fail(j, "cannot connect", true);
 		return;
 	}
-	j->to = copies_incoming(j->h, o)->inode;
-	then(j, ask_source);
+	if (j->job.kind == JOB_RECEIVE)
+		j->to = copies_incoming(j->h, o)->inode;
+	then(j, j->job.kind == JOB_RECEIVE ? ask_source : capture);
 }
-
-/* ---- the daemon's side --------------------------------------------------- */
 
 /* 0: all. */
 static void
@@ -277,7 +404,7 @@ data_take_job(struct host *h, const struct volume_job *job)
 	list_append(&data_of(h)->jobs, &j->link);
 	if (job->kind == JOB_PATHS)
 		then(j, look);
-	else if (job->kind == JOB_RECEIVE)
+	else if (job->kind == JOB_RECEIVE || job->kind == JOB_STANDBY)
 		then(j, connect_to_source);
 	else
 		then(j, job->orders.all.count > 0 ? change : list);

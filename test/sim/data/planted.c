@@ -7,6 +7,7 @@
 #include "core/base/str.h"
 #include "core/manager/homes/cargo.h"
 #include "core/manager/homes/homes.h"
+#include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
 #include "core/node/node_impl.h"
 #include "test/sim/data/data.h"
@@ -162,4 +163,40 @@ WRAP(bool, node_grace_is_endless, const struct state *state,
 {
 	return (planted_bug != BUG_JOB_TWICE || t->holds.count > 0) &&
 	       __real_node_grace_is_endless(state, t);
+}
+
+/* ---- standbys ------------------------------------------------------------ */
+
+WRAP(const char *, writers_lacks_lease, const struct agent *a,
+     const struct local_task *lt)
+{
+	return planted_bug == BUG_NO_LEASE ? NULL
+					   : __real_writers_lacks_lease(a, lt);
+}
+
+WRAP(uint64_t, agent_writers, const struct agent *a, const char *name,
+     struct arena *arena, struct strings *to)
+{
+	return planted_bug == BUG_NO_PAUSE
+		       ? 0
+		       : __real_agent_writers(a, name, arena, to);
+}
+
+WRAP(bool, lease_take_packet, struct node *n, const struct gossip_packet *p)
+{
+	return (planted_bug != BUG_LEADER_ONLY ||
+		admin_leader(planted_stepped()->w) != NULL) &&
+	       __real_lease_take_packet(n, p);
+}
+
+WRAP(struct standby_look, standbys_look, const struct homes_view *v,
+     const struct volumes *all, const struct node_object *n)
+{
+	struct standby_look l = __real_standbys_look(v, all, n);
+
+	l.status.lapsed |= planted_bug == BUG_NO_WAIT;
+	l.is_armed |= planted_bug == BUG_UNARMED && l.follows;
+	if (planted_bug == BUG_ANY_AGE)
+		l.status.loss_ms = 0;
+	return l;
 }

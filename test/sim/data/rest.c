@@ -285,6 +285,10 @@ copy_rest(const struct rest *r, const struct host *h,
 		 (int)f->epoch, str_or(f->move, "-"));
 	if (o == NULL || !str_empty(f->move) || f->role == COPY_DELETED)
 		return r->why;
+	if (f->role == COPY_STANDBY)
+		return volume_standby_follows(o, volume_standby_on(o, node))
+			       ? NULL
+			       : r->why;
 	if (f->role == COPY_LIVE)
 		return o->epoch == f->epoch && str_eq(o->node_id, node)
 			       ? NULL

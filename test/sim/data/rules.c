@@ -81,8 +81,14 @@ rules_write(struct host *h, const struct container *c, const struct mounted *m)
 {
 	struct copy *copy = check_live(h, c, m);
 
-	if (copy != NULL)
-		copies_write(h->w, copy);
+	if (copy == NULL || standbys_is_halted(h, c))
+		return;
+	if (copy->has_lost)
+		world_fail(h->w,
+			   "two hosts: %s: task %.5s writes to %s after its "
+			   "standby has taken over",
+			   h->name, c->task_id, m->name);
+	copies_write(h->w, copy);
 }
 
 /* The user has asked that other services, and replicas with one name, share
@@ -165,8 +171,8 @@ rules_start(struct host *h, const struct container *c, const struct mounted *m)
 	check_one_writer(h, c, m);
 	if (counts)
 		check_files(h, c, m, l);
-	copies_write(h->w, copy);
-	if (!counts)
+	rules_write(h, c, m);
+	if (!counts || standbys_is_halted(h, c))
 		return;
 	l->lineage = copy->files.lineage;
 	/* A replica that was removed before its start may have lost its claim,
@@ -232,7 +238,9 @@ rules_destroy(struct host *h, const struct copy *c)
 
 	if (c->discarded)
 		*array_push(&d->lost, &d->arena) = c->files;
-	else if (c->fact.role == COPY_FORMER && !is_kept(h->w, c))
+	else if ((c->fact.role == COPY_FORMER ||
+		  (c->fact.role == COPY_STANDBY && c->files.lineage != 0)) &&
+		 !is_kept(h->w, c))
 		world_fail(h->w,
 			   "rule 5: %s: the former copy of %s is deleted "
 			   "unasked, and no other has its files",

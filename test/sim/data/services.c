@@ -3,6 +3,7 @@
 
 #include "core/base/str.h"
 #include "core/model/naming.h"
+#include "core/protocol/volume/protection.h"
 #include "test/sim/data/data.h"
 
 #define SLOT_TEMPLATE "{{.Task.Slot}}"
@@ -50,7 +51,8 @@ services_any(struct world *w)
 {
 	size_t plain = data_service_count - RELATED;
 
-	if (w->seed >= FOLLOWER_SEEDS && dice(w, 4) != 0)
+	if (w->seed >= FOLLOWER_SEEDS && w->seed < STANDBY_SEEDS &&
+	    dice(w, 4) != 0)
 		return &data_services[plain + dice(w, RELATED)];
 	return &data_services[dice(w, plain)];
 }
@@ -100,23 +102,43 @@ services_mounts(const struct service *s, uint64_t slot, const char *name)
 /* ---- specs --------------------------------------------------------------- */
 
 static const char *
-mount_text(const char *source, int number, struct arena *a)
+labels_text(struct world *w, struct arena *a)
 {
+	const int count = dice(w, 4) == 0 ? 2 : 1;
+
+	if (dice(w, 10) == 0)
+		return "";
 	return arena_printf(
-		a, "{\"Type\":\"%s\",\"Source\":\"%s\",\"Target\":\"/%d\"}",
-		source[0] == '/' ? "bind" : "volume", source, number);
+		a,
+		",\"VolumeOptions\":{\"Labels\":{\"" LABEL_STANDBY
+		"\":\"%d\",\"" LABEL_STANDBY_EVERY "\":\"10s\",\"" LABEL_ON_LOSS
+		"\":\"%s\",\"" LABEL_MAX_LOSS "\":\"%ds\"}}",
+		count, dice(w, 8) == 0 ? "wait" : "standby", MAX_LOSS_S);
+}
+
+static const char *
+mount_text(struct world *w, const struct data_service *d, int number,
+	   struct arena *a)
+{
+	const char *source = d->sources[number];
+	const bool protects = w->seed >= STANDBY_SEEDS && source[0] != '/' &&
+			      d->habit != HABIT_GLOBAL;
+
+	return arena_printf(
+		a, "{\"Type\":\"%s\",\"Source\":\"%s\",\"Target\":\"/%d\"%s}",
+		source[0] == '/' ? "bind" : "volume", source, number,
+		protects ? labels_text(w, a) : "");
 }
 
 /* The second source comes and goes. */
 static const char *
 mounts_text(struct world *w, const struct data_service *d, struct arena *a)
 {
-	if (d->sources[0] == NULL)
-		return "";
+	const char *first = d->sources[0] != NULL ? mount_text(w, d, 0, a) : "";
+
 	if (d->sources[1] == NULL || dice(w, 6) == 0)
-		return mount_text(d->sources[0], 0, a);
-	return arena_printf(a, "%s,%s", mount_text(d->sources[0], 0, a),
-			    mount_text(d->sources[1], 1, a));
+		return first;
+	return arena_printf(a, "%s,%s", first, mount_text(w, d, 1, a));
 }
 
 static const char *

@@ -66,6 +66,8 @@ check_news(const struct entry *e, const struct volume_object *o)
 
 	if (o->news.turn == VOLUME_EMPTIED)
 		t->by_event = e->index;
+	else if (o->news.lost_ns != 0) /* see standbys_check_takeover() */
+		t->by_user = e->index;
 	else if (o->news.turn == VOLUME_ABANDONED)
 		use_word(e, o, t->abandons > 0);
 	else if (o->news.turn == VOLUME_PROMOTED)
@@ -97,6 +99,14 @@ trace_parts(const struct entry *e, const struct volume_object *o)
 		world_trace(e->w, "  its copy %d on %.5s:%s%s", (int)c->epoch,
 			    c->node_id, c->superseded ? " superseded" : "",
 			    c->expired ? " expired" : "");
+	}
+	for (uint32_t i = 0; i < o->standbys.count; i++) {
+		const struct volume_standby *s = &o->standbys.v[i];
+
+		world_trace(e->w, "  its standby %d on %.5s: guard %d%s%s",
+			    (int)s->epoch, s->node_id, (int)s->guard,
+			    s->armed ? " armed" : "",
+			    s->expired ? " expired" : "");
 	}
 	for (uint32_t i = 0; i < o->claims.count; i++)
 		world_trace(e->w, "  its claim %s.%d", o->claims.v[i].service,
@@ -158,8 +168,10 @@ check_arrival(const struct entry *e, const struct volume_move *m,
 
 	if (source != NULL && target != NULL) {
 		from = copies_find(source, COPY_LIVE, item->id, item->epoch);
-		to = copies_find(target, COPY_INCOMING, item->id,
-				 item->next_epoch);
+		to = m->way == MOVE_BY_STANDBY
+			     ? copies_find(target, COPY_STANDBY, item->id, 0)
+			     : copies_find(target, COPY_INCOMING, item->id,
+					   item->next_epoch);
 	}
 	if (from != NULL && to != NULL &&
 	    (to->files.torn || !copies_contain(e->w, to->files, from->files)))
@@ -221,9 +233,12 @@ move_changed(const struct entry *e, const struct volume_move *x,
 		    str_or(y->why, ""));
 	if (y->phase != MOVE_COMMITTED || x->phase == MOVE_COMMITTED)
 		return;
-	for (uint32_t i = 0; i < y->items.count; i++)
+	if (y->way == MOVE_TAKEOVER)
+		standbys_check_takeover(e->w, e->st, y);
+	for (uint32_t i = 0; i < y->items.count && y->way != MOVE_TAKEOVER; i++)
 		check_arrival(e, y, &y->items.v[i]);
-	check_together(e, y);
+	if (y->way != MOVE_TAKEOVER || !y->asked)
+		check_together(e, y);
 }
 
 /* ---- tasks and nodes ----------------------------------------------------- */

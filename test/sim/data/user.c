@@ -209,7 +209,9 @@ promote(struct command *c)
 
 	if (o != NULL)
 		send_about(c, OP_VOLUME_PROMOTE, o->name,
-			   copy != NULL ? copy->node_id : o->hostname);
+			   copy != NULL		   ? copy->node_id
+			   : volume_has_standby(o) ? NULL
+						   : o->hostname);
 }
 
 /* The request names no ID, so it may hit the copy of a namesake. */
@@ -450,6 +452,19 @@ move_to(struct command *c, const char *name, const char *to)
 	}
 }
 
+/* A refusal advises to abandon the volume. */
+static void
+go_on_with_standby(struct command *c, const char *name)
+{
+	struct object_span all = state_all_named(c->st, OBJECT_VOLUME, name);
+	const struct volume_object *o = all.v[dice(c->w, all.count)];
+
+	if (dice(c->w, 4) != 0)
+		send_about(c, OP_VOLUME_PROMOTE, name, NULL);
+	else if (!str_empty(o->node_id) && is_lost(c, o))
+		send_about(c, OP_VOLUME_ABANDON, name, o->hostname);
+}
+
 /* After the faults, a node that is still down is gone for good. */
 static void
 give_node_up(struct command *c)
@@ -487,6 +502,8 @@ user_follow_advice(struct world *w, const struct service *s, const char *error)
 	if (str_eq(verb, "abandon") &&
 	    (has_lost(&c, name, on) || strstr(error, "constraints") != NULL)) {
 		send_about(&c, OP_VOLUME_ABANDON, name, on);
+	} else if (str_eq(verb, "promote") && str_empty(on)) {
+		go_on_with_standby(&c, name);
 	} else if (str_eq(verb, "promote") && str_eq(on, "HOST")) {
 		send_about(&c, OP_VOLUME_PROMOTE, name, host_with(w, name));
 	} else if (str_eq(verb, "promote") &&

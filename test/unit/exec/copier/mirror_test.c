@@ -62,7 +62,7 @@ send_both(struct round *r, struct side *s)
 	const struct mirror_sender config = {
 		.count = 2,
 		.data = { dir_of(SOURCE), dir_of(SOURCE2) },
-		.ledgers = { dir_of("a/ledger"), dir_of("a/ledger2") },
+		.catalogs = { dir_of("a/catalog"), dir_of("a/catalog2") },
 		.stream = { side_read, side_write, s },
 		.settle_ms = r->settle_ms ?: SETTLE_MS,
 		.pause = pause_writers,
@@ -71,7 +71,8 @@ send_both(struct round *r, struct side *s)
 	};
 
 	if (!r->unconfined)
-		EQ(confine_mirror_sender(config.data, config.ledgers, 2, &s->e),
+		EQ(confine_mirror_sender(config.data, config.catalogs, 2,
+					 &s->e),
 		   0);
 	return mirror_send(&config, &s->e);
 }
@@ -183,7 +184,7 @@ step(bool is_long)
 	if (pick(2))
 		settle();
 	if (pick(12) == 0)
-		(void)unlink("a/ledger/head");
+		(void)unlink("a/catalog/head");
 	at_pause = pick(2) ? change_some : NULL;
 	if (pick(6) == 0) {
 		(pick(2) ? &r.sender : &r.receiver)->after_bytes =
@@ -233,7 +234,7 @@ T(only_differences_are_sent_and_a_quiet_volume_is_not_paused)
 	r = exact_mirror();
 	EQ(r.result.bytes_differed, 16 * KIB);
 	OK(r.progress.listed);
-	sh("rm -r a/ledger");
+	sh("rm -r a/catalog");
 	settle();
 	EQ(exact_mirror().result.bytes_differed, 0);
 	r = exact_mirror();

@@ -1,5 +1,5 @@
-/* ledger.c - see ledger.h. */
-#include "exec/copier/mirror/ledger.h"
+/* catalog.c - see catalog.h. */
+#include "exec/copier/mirror/catalog.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -36,7 +36,7 @@ checksum(const struct head *h)
 }
 
 int
-ledger_fail(int code, struct err *e)
+catalog_fail(int code, struct err *e)
 {
 	if (code >= 0)
 		return 0;
@@ -51,7 +51,7 @@ open_part(int dir, const char *name)
 }
 
 static int
-first_error(const struct ledger *l)
+first_error(const struct catalog *l)
 {
 	const int fds[] = { l->rows.fd, l->names.fd, l->pieces.fd };
 
@@ -75,7 +75,7 @@ read_head(int dir, uint64_t stamp, struct head *h)
 
 /* See inventory_begin() for the advice. */
 static int
-begin_files(struct ledger *l, int pieces_fd)
+begin_files(struct catalog *l, int pieces_fd)
 {
 	l->rows.fd = backlog_scratch(l->dir);
 	l->names.fd = backlog_scratch(l->dir);
@@ -85,12 +85,12 @@ begin_files(struct ledger *l, int pieces_fd)
 }
 
 int
-ledger_open(struct ledger *l, int dir, uint64_t stamp)
+catalog_open(struct catalog *l, int dir, uint64_t stamp)
 {
 	struct head h;
 
 	if (stamp != 0 && read_head(dir, stamp, &h)) {
-		*l = (struct ledger){
+		*l = (struct catalog){
 			dir,
 			h.secret,
 			h.booted_ms,
@@ -105,22 +105,22 @@ ledger_open(struct ledger *l, int dir, uint64_t stamp)
 		};
 		if (first_error(l) == 0)
 			return 1;
-		ledger_fini(l);
+		catalog_fini(l);
 	}
-	*l = (struct ledger){ dir, .booted_ms = origin_booted_ms(),
-			      .surveyed_ms = clock_mono_ms() };
+	*l = (struct catalog){ dir, .booted_ms = origin_booted_ms(),
+			       .surveyed_ms = clock_mono_ms() };
 	random_fill(&l->secret, sizeof(l->secret));
 	return begin_files(l, backlog_scratch(dir));
 }
 
 int
-ledger_follow(struct ledger *l, struct ledger *old, bool tidies)
+catalog_follow(struct catalog *l, struct catalog *old, bool tidies)
 {
 	const uint64_t len = backlog_len(&old->pieces);
 	int r;
 
-	*l = (struct ledger){ old->dir, old->secret, old->booted_ms,
-			      .surveyed_ms = old->surveyed_ms };
+	*l = (struct catalog){ old->dir, old->secret, old->booted_ms,
+			       .surveyed_ms = old->surveyed_ms };
 	l->shares_pieces =
 		!tidies || len <= 3 * old->pieces_used * sizeof(struct piece);
 	l->pieces.written = l->shares_pieces ? len : 0;
@@ -146,7 +146,7 @@ store(int dir, const char *name, int fd)
 }
 
 static int
-store_all(struct ledger *l)
+store_all(struct catalog *l)
 {
 	int r = backlog_flush(&l->names);
 
@@ -162,7 +162,7 @@ store_all(struct ledger *l)
 }
 
 int
-ledger_commit(struct ledger *l, uint64_t stamp)
+catalog_commit(struct catalog *l, uint64_t stamp)
 {
 	struct head h = {
 		.format = FORMAT,
@@ -191,7 +191,7 @@ ledger_commit(struct ledger *l, uint64_t stamp)
 }
 
 void
-ledger_fini(struct ledger *l)
+catalog_fini(struct catalog *l)
 {
 	fs_closep(&l->rows.fd);
 	backlog_fini(&l->names);
@@ -201,23 +201,23 @@ ledger_fini(struct ledger *l)
 /* ---- rows ---------------------------------------------------------------- */
 
 static struct piece_hash
-key_of(const struct ledger *l, const char *path)
+key_of(const struct catalog *l, const char *path)
 {
 	return piece_hash(&l->secret, path, strlen(path));
 }
 
 int
-ledger_get(struct ledger *l, const char *path, struct ledger_row *ret)
+catalog_get(struct catalog *l, const char *path, struct catalog_row *ret)
 {
 	struct disk_map_value x;
 	int r = disk_map_get(&l->rows, key_of(l, path), &x);
 
-	*ret = (struct ledger_row){ x.v[0], x.v[1], x.v[2], x.v[3] };
+	*ret = (struct catalog_row){ x.v[0], x.v[1], x.v[2], x.v[3] };
 	return r < 0 ? r : 0;
 }
 
 int
-ledger_put(struct ledger *l, const char *path, struct ledger_row row)
+catalog_put(struct catalog *l, const char *path, struct catalog_row row)
 {
 	const struct disk_map_value x = { { row.kind, row.stamp, row.pieces_at,
 					    row.pieces_count } };
@@ -231,8 +231,8 @@ ledger_put(struct ledger *l, const char *path, struct ledger_row row)
 }
 
 int
-ledger_keep(struct ledger *l, struct ledger *old, const char *path,
-	    struct ledger_row row)
+catalog_keep(struct catalog *l, struct catalog *old, const char *path,
+	     struct catalog_row row)
 {
 	const uint64_t from = row.pieces_at;
 	int r = 0;
@@ -242,5 +242,5 @@ ledger_keep(struct ledger *l, struct ledger *old, const char *path,
 		r = backlog_copy(&l->pieces, &old->pieces, from,
 				 row.pieces_count * sizeof(struct piece));
 	}
-	return r < 0 ? r : ledger_put(l, path, row);
+	return r < 0 ? r : catalog_put(l, path, row);
 }

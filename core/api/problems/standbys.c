@@ -1,0 +1,231 @@
+/* standbys.c - volumes that are less protected than their labels say, or have
+ * gone on with a standby. */
+#include "core/api/problems/finders.h"
+#include "core/base/str.h"
+#include "core/base/time_text.h"
+#include "core/manager/homes/homes.h"
+#include "core/manager/homes/standbys.h"
+#include "core/model/naming.h"
+
+/* A standby is too old after two intervals and this. */
+#define SLACK_NS (30 * NS_PER_S)
+#define FAILED_OVER_NS (24 * 3600 * NS_PER_S)
+
+static const char *
+seconds(const struct search *s, int64_t ns)
+{
+	char text[TIME_TEXT_MAX];
+
+	duration_format(ns / NS_PER_S * NS_PER_S, text);
+	return arena_strdup(s->a, text);
+}
+
+const char *
+problem_standby_advice(const struct search *s, const struct volume_object *o)
+{
+	const char *why, *advice;
+	struct standby_group g;
+	struct standby_look l;
+
+	if (!standbys_group(s->homes, o, &g))
+		return NULL;
+	l = takeover_choose(s->homes, &g, TAKEOVER_BY_USER, NULL, &why);
+	if (l.n == NULL)
+		return NULL;
+	advice = arena_printf(s->a,
+			      "to go on with the standby on %s, which lacks "
+			      "the last %s: swarm volume promote %s",
+			      node_name(l.n),
+			      seconds(s, takeover_loss_ns(s->homes, &g, &l)),
+			      o->name);
+	if (!g.wants.fails_over)
+		return advice;
+	if (takeover_choose(s->homes, &g, TAKEOVER_BY_LABEL, NULL, &why).n !=
+	    NULL)
+		why = "the standby takes over by itself when the lease has run "
+		      "out";
+	return arena_printf(s->a, "%s; %s", why, advice);
+}
+
+/* The volumes with the label speak for their group. A lost home is a problem of
+ * its own. */
+static bool
+is_protected(const struct search *s, const struct volume_object *o,
+	     struct standby_group *ret)
+{
+	return protection_of(&o->labels).standbys > 0 &&
+	       standbys_group(s->homes, o, ret) &&
+	       !takeover_is_due(s->homes, ret);
+}
+
+/* Returns NULL if the standby is recent. */
+static const char *
+fault_of(const struct search *s, const struct standby_group *g,
+	 const struct standby_look *l)
+{
+	const int64_t age_ns = s->env->now.wall_ns - l->as_of;
+	const char *fault = "has no complete state yet";
+
+	if (l->n->status.state == NODE_DOWN)
+		return "is down with its host";
+	if (homes_awaits_report(s->homes, l->n->head.id) ||
+	    (age_ns <= 2 * g->wants.every_ns + SLACK_NS &&
+	     (!g->wants.fails_over || age_ns <= g->wants.max_loss_ns)))
+		return NULL;
+	if (l->as_of != 0)
+		fault = arena_printf(s->a, "is %s old", seconds(s, age_ns));
+	return l->status.err == NULL
+		       ? fault
+		       : arena_printf(s->a, "%s: %.400s", fault, l->status.err);
+}
+
+struct census {
+	uint64_t count, recent;
+	const struct node_object *faulty;
+	const char *fault;
+};
+
+static struct census
+count_standbys(const struct search *s, const struct standby_group *g)
+{
+	struct object_span all = state_all(s->homes->state, OBJECT_NODE);
+	struct census c = { 0 };
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct standby_look l =
+			standbys_look(s->homes, &g->volumes, all.v[i]);
+		const char *fault = l.follows ? fault_of(s, g, &l) : NULL;
+
+		c.count += l.follows;
+		c.recent += l.follows && fault == NULL;
+		if (fault != NULL) {
+			c.faulty = l.n;
+			c.fault = fault;
+		}
+	}
+	return c;
+}
+
+bool
+find_standby_missing(const struct search *s, const void *object,
+		     struct problem *ret)
+{
+	struct standby_group g;
+	const char *why;
+	struct census c;
+
+	if (!is_protected(s, object, &g))
+		return false;
+	c = count_standbys(s, &g);
+	if (c.count >= g.wants.standbys)
+		return false;
+	if (standbys_choose(s->homes, &g, &why) != NULL)
+		why = str_or(
+			cargo_obstacle(s->homes,
+				       &(struct cargo){ g.cargo.from,
+							.volumes = g.volumes }),
+			"the next one is about to be made");
+	ret->cause = arena_printf(s->a, "it has %llu of %llu standbys: %s",
+				  (unsigned long long)c.count,
+				  (unsigned long long)g.wants.standbys, why);
+	ret->remedy = "add a node on which its services can run, or lower the "
+		      "label " LABEL_STANDBY;
+	return true;
+}
+
+bool
+find_standby_old(const struct search *s, const void *object,
+		 struct problem *ret)
+{
+	struct standby_group g;
+	struct census c;
+
+	if (!is_protected(s, object, &g))
+		return false;
+	c = count_standbys(s, &g);
+	if (c.recent >= g.wants.standbys || c.faulty == NULL)
+		return false;
+	ret->cause = arena_printf(s->a, "its standby on %s %s",
+				  node_name(c.faulty), c.fault);
+	ret->remedy =
+		arena_printf(s->a,
+			     "remove that cause, and wait for the next round; "
+			     "for a standby elsewhere: swarm node drain %s",
+			     node_name(c.faulty));
+	return true;
+}
+
+/* Returns NULL if one of them could take over. */
+static const char *
+why_unarmed(const struct search *s, const struct standby_group *g)
+{
+	struct object_span all = state_all(s->homes->state, OBJECT_NODE);
+	const char *why = "no standby is armed: the two hosts must reach each "
+			  "other by UDP on the port of gossip, and tasks from "
+			  "an earlier release must be replaced";
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct standby_look l =
+			standbys_look(s->homes, &g->volumes, all.v[i]);
+
+		if (!l.is_armed)
+			continue;
+		why = cargo_refusal(s->homes, &g->cargo, l.n);
+		if (why == NULL || homes_awaits_report(s->homes, l.n->head.id))
+			return NULL;
+		why = arena_printf(s->a, "%s has the standby, but %s",
+				   node_name(l.n), why);
+	}
+	if (!g->wants.fails_over)
+		return "another volume of its tasks has a standby without that "
+		       "label";
+	return str_or(standbys_no_failover(s->homes, g), why);
+}
+
+bool
+find_no_failover(const struct search *s, const void *object,
+		 struct problem *ret)
+{
+	const struct volume_object *o = object;
+	struct standby_group g;
+	const char *why;
+
+	if (!protection_of(&o->labels).fails_over || !is_protected(s, o, &g) ||
+	    g.cargo.passengers.count == 0 || count_standbys(s, &g).recent == 0)
+		return false;
+	why = why_unarmed(s, &g);
+	ret->cause = arena_printf(s->a,
+				  "in spite of " LABEL_ON_LOSS
+				  ", its tasks would wait if %s were lost: %s",
+				  o->hostname, str_or(why, ""));
+	ret->remedy = "remove that cause, or the label";
+	return why != NULL;
+}
+
+bool
+find_failed_over(const struct search *s, const void *object,
+		 struct problem *ret)
+{
+	const struct volume_object *o = object;
+	const struct volume_copy *loser = NULL;
+
+	for (uint32_t i = 0; i < o->copies.count; i++)
+		if (o->copies.v[i].left_at == o->news.at &&
+		    !o->copies.v[i].expired)
+			loser = &o->copies.v[i];
+	if (o->news.turn != VOLUME_FAILED_OVER || loser == NULL ||
+	    o->news.at + FAILED_OVER_NS <= s->env->now.wall_ns)
+		return false;
+	ret->since = o->news.at;
+	ret->cause = arena_printf(
+		s->a,
+		"its tasks went on with the standby on %s, without the last %s "
+		"of what they wrote on %s",
+		o->hostname, seconds(s, o->news.lost_ns), o->news.from);
+	ret->remedy = arena_printf(
+		s->a,
+		"take what you need from the former copy, and then delete it: "
+		"swarm volume rm --former %s --on %s --epoch %llu",
+		o->name, o->news.from, (unsigned long long)loser->epoch);
+	return true;
+}

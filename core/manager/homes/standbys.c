@@ -1,0 +1,352 @@
+/* standbys.c - see standbys.h. */
+#include "core/manager/homes/standbys.h"
+
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/manager/controllers_impl.h"
+#include "core/manager/homes/homes.h"
+#include "core/model/naming.h"
+
+/* A standby whose node is down for longer is replaced. */
+#define AWAY_NS (300 * NS_PER_S)
+#define LOOK_MS 30000 /* for a node, while there is none */
+
+/* ---- groups -------------------------------------------------------------- */
+
+static int64_t
+shorter(int64_t x_ns, int64_t y_ns)
+{
+	return x_ns < y_ns ? x_ns : y_ns;
+}
+
+/* The pause has to be long enough for each volume. */
+static void
+add_wishes(struct protection *to, struct protection p)
+{
+	if (to->standbys == 0)
+		*to = p;
+	if (p.standbys == 0)
+		return;
+	to->standbys = max_u64(to->standbys, p.standbys);
+	to->every_ns = shorter(to->every_ns, p.every_ns);
+	to->fails_over &= p.fails_over;
+	to->max_loss_ns = shorter(to->max_loss_ns, p.max_loss_ns);
+	if (p.max_pause_ns > to->max_pause_ns)
+		to->max_pause_ns = p.max_pause_ns;
+}
+
+bool
+standbys_group(struct homes_view *v, const struct volume_object *o,
+	       struct standby_group *ret)
+{
+	if ((o->standbys.count == 0 &&
+	     protection_of(&o->labels).standbys == 0) ||
+	    o->kind != VOLUME_PLAIN || homes_node(v, o->node_id) == NULL)
+		return false;
+	*ret = (struct standby_group){ .id = o->head.id };
+	cargo_find(v, o, &ret->cargo);
+	for (uint32_t i = 0; i < ret->cargo.volumes.count; i++) {
+		o = ret->cargo.volumes.v[i];
+		if (o->kind != VOLUME_PLAIN)
+			continue;
+		*array_push(&ret->volumes, &v->arena) = o;
+		add_wishes(&ret->wants, protection_of(&o->labels));
+		if (strcmp(o->head.id, ret->id) < 0)
+			ret->id = o->head.id;
+	}
+	return true;
+}
+
+const struct volume_fact *
+standbys_fact(const struct homes_view *v, const struct volume_object *o,
+	      const char *node_id)
+{
+	const struct volume_report *r = homes_report(v, node_id);
+
+	return r != NULL ? volume_report_copy(r, COPY_STANDBY, o->head.id, 0)
+			 : NULL;
+}
+
+static void
+add_status(struct standby_look *l, const struct standby_status *s)
+{
+	struct standby_status *to = &l->status;
+
+	to->lapsed &= s != NULL && s->lapsed;
+	if (s == NULL)
+		return;
+	l->misses_request |= s->lapsed;
+	to->err = str_or(s->err, to->err);
+	to->pause_ms = s->pause_ms;
+	to->done_bytes = s->done_bytes;
+	to->loss_ms = max_u64(to->loss_ms, s->loss_ms);
+}
+
+struct standby_look
+standbys_look(const struct homes_view *v, const struct volumes *all,
+	      const struct node_object *n)
+{
+	const struct volume_report *r = homes_report(v, n->head.id);
+	struct standby_look l = { n, .follows = true, .is_one_state = true,
+				  .is_armed = true, .status.lapsed = true };
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		const struct volume_object *o =
+			homes_get(v, OBJECT_VOLUME, all->v[i]->head.id);
+		const struct volume_standby *s =
+			volume_standby_on(o, n->head.id);
+		const struct volume_fact *f = standbys_fact(v, o, n->head.id);
+		const int64_t as_of = f != NULL && f->complete ? f->as_of : 0;
+
+		if (!volume_standby_follows(o, s))
+			return (struct standby_look){ .n = n };
+		l.is_one_state &= i == 0 || as_of == l.as_of;
+		l.as_of = i == 0 ? as_of : shorter(l.as_of, as_of);
+		l.is_sealed |= f != NULL && !str_empty(f->move);
+		l.is_guarded |= s->guard != 0;
+		l.is_armed &= s->armed;
+		add_status(&l, r != NULL ? volume_report_standby(r, o->head.id)
+					 : NULL);
+	}
+	return l;
+}
+
+/* ---- which nodes --------------------------------------------------------- */
+
+static bool
+is_of_use(struct homes_view *v, const struct standby_group *g,
+	  const struct node_object *n)
+{
+	if (n == g->cargo.from || n->spec.availability == NODE_DRAIN ||
+	    !cargo_suits(&g->cargo, n))
+		return false;
+	if (n->status.state == NODE_DOWN)
+		return v->now.wall_ns < n->down_since + AWAY_NS;
+	return homes_report(v, n->head.id) == NULL ||
+	       cargo_namesake(v, &g->cargo, n->head.id) == NULL;
+}
+
+static const char *
+refusal_of(struct homes_view *v, const struct standby_group *g,
+	   const struct node_object *n)
+{
+	for (uint32_t i = 0; i < g->volumes.count; i++) {
+		const struct volume_object *o = g->volumes.v[i];
+		const struct volume_standby *s =
+			volume_standby_on(o, n->head.id);
+
+		if (!volume_standby_follows(o, s) &&
+		    (s != NULL || standbys_fact(v, o, n->head.id) != NULL))
+			return "it still has an earlier standby";
+	}
+	return cargo_refusal(v, &g->cargo, n);
+}
+
+/* Without the managers, the tasks go on only while the standby is up. So it had
+ * better not be one of them. */
+static uint64_t
+rank_of(const struct homes_view *v, const struct standby_group *g,
+	const struct node_object *n)
+{
+	const bool is_risky = g->wants.fails_over && n->role == ROLE_MANAGER;
+
+	return cargo_rank(v, &g->cargo, n) + ((uint64_t)is_risky << 31);
+}
+
+const struct node_object *
+standbys_choose(struct homes_view *v, const struct standby_group *g,
+		const char **ret_why)
+{
+	struct object_span all = state_all(v->state, OBJECT_NODE);
+	const struct node_object *best = NULL;
+
+	*ret_why = "no other node satisfies the constraints of its services";
+	if (all.count <= g->wants.standbys)
+		*ret_why = "the cluster has too few nodes";
+	for (size_t i = 0; i < all.count; i++) {
+		const struct node_object *n = all.v[i];
+		const char *why;
+
+		if (n == g->cargo.from || !cargo_suits(&g->cargo, n))
+			continue;
+		why = refusal_of(v, g, n);
+		if (why != NULL)
+			*ret_why = arena_printf(&v->arena,
+						"%s cannot take one: %s",
+						node_name(n), why);
+		else if (!standbys_look(v, &g->volumes, n).follows &&
+			 (best == NULL ||
+			  rank_of(v, g, n) < rank_of(v, g, best)))
+			best = n;
+	}
+	return best;
+}
+
+static void
+add_on(struct homes_view *v, const struct standby_group *g, const char *node_id)
+{
+	for (uint32_t i = 0; i < g->volumes.count; i++)
+		volume_add_standby(homes_edit(v, g->volumes.v[i]), node_id,
+				   g->volumes.v[i]->epoch);
+}
+
+static void
+expire_on(struct homes_view *v, const struct standby_group *g,
+	  const char *node_id)
+{
+	for (uint32_t i = 0; i < g->volumes.count; i++) {
+		const struct volume_object *o = g->volumes.v[i];
+
+		if (volume_standby_follows(o, volume_standby_on(o, node_id)))
+			volume_standby_on(homes_edit(v, o), node_id)->expired =
+				true;
+	}
+}
+
+/* A standby is deleted only when enough others have a state. */
+static void
+place(struct controllers *m, struct homes_view *v,
+      const struct standby_group *g)
+{
+	struct object_span all = state_all(v->state, OBJECT_NODE);
+	bool *stays = arena_array(&v->arena, all.count, sizeof(*stays));
+	uint64_t useful = 0, complete = 0;
+	const struct node_object *n;
+	const char *why;
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct standby_look l =
+			standbys_look(v, &g->volumes, all.v[i]);
+
+		if (!l.follows || !is_of_use(v, g, l.n))
+			continue;
+		useful++;
+		stays[i] = l.as_of != 0 && l.status.err == NULL &&
+			   l.n->status.state == NODE_READY &&
+			   complete < g->wants.standbys;
+		complete += stays[i];
+		if (l.n->status.state == NODE_DOWN)
+			homes_wake_at(m, v->now, l.n->down_since + AWAY_NS);
+	}
+	for (size_t i = 0; i < all.count && complete == g->wants.standbys; i++)
+		if (!stays[i])
+			expire_on(v, g, ((const struct object *)all.v[i])->id);
+	if (useful >= g->wants.standbys)
+		return;
+	n = standbys_choose(v, g, &why);
+	if (n != NULL)
+		add_on(v, g, n->head.id);
+	homes_wake_in(m, LOOK_MS);
+}
+
+/* ---- guards -------------------------------------------------------------- */
+
+const char *
+standbys_no_failover(struct homes_view *v, const struct standby_group *g)
+{
+	const struct node_object *home = g->cargo.from;
+
+	if (!g->wants.fails_over)
+		return "its label " LABEL_ON_LOSS " is not \"standby\"";
+	if (g->cargo.passengers.count == 0)
+		return "no service uses it";
+	if (home->spec.availability == NODE_DRAIN && home->keeps_volumes)
+		return "its node was drained with --keep-volumes";
+	return cargo_fixture(v, &g->cargo);
+}
+
+/* Returns what the standby s of o is to be. */
+static struct volume_standby
+next_guard(const struct homes_view *v, const struct volume_object *o,
+	   struct volume_standby s, bool wanted)
+{
+	const struct volume_fact *f = standbys_fact(v, o, s.node_id);
+	const struct node_object *n = homes_node(v, s.node_id);
+	const struct volume_guard *g =
+		volume_fact_guard(homes_fact(v, o), s.node_id, s.guard);
+
+	if (!wanted || (g != NULL ? g->unanswered : s.armed)) {
+		if (s.guard != 0 && wanted && f != NULL)
+			s.failed_as_of = f->as_of;
+		s.guard = 0;
+		s.armed = false;
+	} else if (s.guard != 0) {
+		s.armed |= g != NULL && g->enforced;
+	} else if (volume_fact_is(f, o->head.id, o->epoch) && f->complete &&
+		   f->as_of != s.failed_as_of && str_empty(f->move) &&
+		   n != NULL && n->status.state == NODE_READY) {
+		s.guard = o->last_guard + 1;
+	}
+	return s;
+}
+
+static void
+guard(struct homes_view *v, const struct volume_object *o, bool wanted)
+{
+	for (uint32_t i = 0; i < o->standbys.count; i++) {
+		const struct volume_standby *had = &o->standbys.v[i];
+		const struct volume_standby s = next_guard(
+			v, o, *had, wanted && volume_standby_follows(o, had));
+		struct volume_object *to;
+
+		if (s.guard == had->guard && s.armed == had->armed)
+			continue;
+		o = to = homes_edit(v, o);
+		to->standbys.v[i].guard = s.guard;
+		to->standbys.v[i].armed = s.armed;
+		to->standbys.v[i].failed_as_of = s.failed_as_of;
+		to->last_guard = max_u64(to->last_guard, s.guard);
+	}
+}
+
+/* ---- a step -------------------------------------------------------------- */
+
+static void
+step_group(struct controllers *m, struct homes_view *v,
+	   const struct standby_group *g)
+{
+	const bool guarded = standbys_no_failover(v, g) == NULL;
+	bool is_settled = true, moves = false;
+
+	for (uint32_t i = 0; i < g->volumes.count; i++) {
+		const struct volume_object *o = g->volumes.v[i];
+
+		moves |= homes_move_of(v, o->head.id) != NULL;
+		is_settled &=
+			o->state == VOLUME_THERE && homes_fact(v, o) != NULL;
+	}
+	if (takeover_is_due(v, g)) {
+		if (guarded && !moves)
+			takeover_consider(m, v, g);
+		return;
+	}
+	if (!homes_marks(v, g->cargo.from->head.id))
+		return;
+	if (is_settled && !moves)
+		place(m, v, g);
+	for (uint32_t i = 0; i < g->volumes.count; i++)
+		guard(v, homes_get(v, OBJECT_VOLUME, g->volumes.v[i]->head.id),
+		      guarded);
+}
+
+void
+standbys_step(struct controllers *m, struct plan *p)
+{
+	struct homes_view *v = &p->homes;
+	struct volumes all = homes_all(v);
+	struct standby_group g;
+	struct map seen;
+
+	map_init(&seen, m->index.seed);
+	for (uint32_t i = 0;
+	     i < all.count && v->volumes == v->state && !plan_is_full(p); i++) {
+		if (map_get(&seen, all.v[i]->head.id) != NULL ||
+		    !standbys_group(v, all.v[i], &g))
+			continue;
+		for (uint32_t k = 0; k < g.volumes.count; k++)
+			(void)map_put(&seen, g.volumes.v[k]->head.id, v);
+		step_group(m, v, &g);
+	}
+	map_fini(&seen);
+}

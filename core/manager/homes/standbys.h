@@ -1,0 +1,90 @@
+/*
+ * standbys.h - the leader chooses the nodes that keep standbys (standbys.c),
+ * and lets one take over when the home is lost (takeover.c). Volumes that move
+ * together have their standbys together, by the strictest of their labels.
+ *
+ * A takeover needs no word from the home:
+ *
+ *  1. The home gets a guard for the standby, and then runs its containers only
+ * on that node's promise (core/node/volumes/lease.h).
+ *  2. When it has confirmed that, the tables say that the standby is armed.
+ *  3. An armed standby whose home is lost is sealed, so it promises no more.
+ *  4. When its last promise has run out, the takeover is committed like a move.
+ *
+ * If the home gets no promise, the tables first disarm the standby, and then
+ * the home drops the guard. So it goes on while it reaches a leader, or all
+ * standbys.
+ */
+#ifndef CORE_MANAGER_HOMES_STANDBYS_H
+#define CORE_MANAGER_HOMES_STANDBYS_H
+
+#include "core/manager/homes/cargo.h"
+#include "core/protocol/volume/protection.h"
+
+struct plan;
+
+struct standby_group {
+	struct cargo cargo;
+	struct volumes volumes; /* those of the cargo that can be copied */
+	const char *id;		/* the lowest of theirs */
+	struct protection wants;
+};
+/* Returns false if o has no standbys and wants none, or has no home. */
+bool standbys_group(struct homes_view *v, const struct volume_object *o,
+		    struct standby_group *ret);
+
+/* What a node has of a whole group. */
+struct standby_look {
+	const struct node_object *n;
+	bool follows; /* all volumes have a standby there */
+	/* The oldest of their states; 0: one has none, or it is not known. */
+	int64_t as_of;
+	bool is_one_state, is_sealed, is_guarded, is_armed;
+	bool misses_request; /* a promise has run out; status.lapsed: all have
+			      */
+	struct standby_status status;
+};
+struct standby_look standbys_look(const struct homes_view *v,
+				  const struct volumes *all,
+				  const struct node_object *n);
+/* Returns the best node for one more standby, or NULL and a reason. */
+const struct node_object *standbys_choose(struct homes_view *v,
+					  const struct standby_group *g,
+					  const char **ret_why);
+/* Returns why the group's standbys are not armed, or NULL. */
+const char *standbys_no_failover(struct homes_view *v,
+				 const struct standby_group *g);
+void standbys_step(struct controllers *m, struct plan *p);
+/* Returns the node's standby of o, or NULL. */
+const struct volume_fact *standbys_fact(const struct homes_view *v,
+					const struct volume_object *o,
+					const char *node_id);
+
+/* ---- takeover.c ---------------------------------------------------------- */
+
+/* Returns whether the home is down, or lacks one of the volumes. */
+bool takeover_is_due(const struct homes_view *v, const struct standby_group *g);
+/* Returns the newest standby that can be used, by a user's word or else
+ * without. If there is none, n is NULL, and *ret_why says why. on may be NULL.
+ */
+enum takeover_by { TAKEOVER_BY_USER = 1, TAKEOVER_BY_LABEL };
+struct standby_look takeover_choose(struct homes_view *v,
+				    const struct standby_group *g,
+				    enum takeover_by by,
+				    const struct node_object *on,
+				    const char **ret_why);
+/* Returns the span of writes that the standby lacks, in whole seconds. */
+int64_t takeover_loss_ns(const struct homes_view *v,
+			 const struct standby_group *g,
+			 const struct standby_look *l);
+struct volume_move *takeover_begin(struct homes_view *v,
+				   const struct standby_group *g,
+				   const struct node_object *to,
+				   uint64_t *rand_state);
+/* Begins a takeover if the labels ask for it, and all is safe. */
+void takeover_consider(struct controllers *m, struct homes_view *v,
+		       const struct standby_group *g);
+/* Returns whether m can be committed; or fails it. */
+bool takeover_advance(struct homes_view *v, const struct volume_move *m);
+
+#endif

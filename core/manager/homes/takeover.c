@@ -1,0 +1,195 @@
+/* takeover.c - a standby becomes the live copy; see standbys.h. */
+#include "core/base/str.h"
+#include "core/base/time_text.h"
+#include "core/manager/controllers_impl.h"
+#include "core/manager/homes/homes.h"
+#include "core/manager/homes/standbys.h"
+#include "core/model/naming.h"
+
+#define HOME_IS_BACK "its host is back"
+#define LOOK_MS 5000		/* while no standby can be used */
+#define DOWN_NS (20 * NS_PER_S) /* longer than a lease */
+#define LOSS_MAX_MS (UINT64_C(1) << 41)
+
+bool
+takeover_is_due(const struct homes_view *v, const struct standby_group *g)
+{
+	for (uint32_t i = 0; i < g->volumes.count; i++)
+		if (homes_is_missing(v, g->volumes.v[i]))
+			return true;
+	return g->cargo.from->status.state == NODE_DOWN;
+}
+
+/* The home asks an armed standby for promises as long as its tasks run. */
+int64_t
+takeover_loss_ns(const struct homes_view *v, const struct standby_group *g,
+		 const struct standby_look *l)
+{
+	const struct node_object *home = g->cargo.from;
+	int64_t ns = v->now.wall_ns - l->as_of;
+
+	if (l->is_armed && l->status.lapsed)
+		ns = (int64_t)min_u64(l->status.loss_ms, LOSS_MAX_MS) *
+		     NS_PER_MS;
+	else if (home->status.state == NODE_DOWN && home->down_since > l->as_of)
+		ns = home->down_since - l->as_of;
+	return ns < 0 ? NS_PER_S : (ns / NS_PER_S + 1) * NS_PER_S;
+}
+
+static const char *
+why_only_by_user(struct homes_view *v, const struct standby_group *g,
+		 const struct standby_look *l)
+{
+	char loss[TIME_TEXT_MAX];
+
+	if (!l->is_armed)
+		return "nothing makes sure that the tasks have stopped";
+	if (!l->is_one_state)
+		return "its volumes are not of one instant";
+	if (!l->status.lapsed ||
+	    takeover_loss_ns(v, g, l) <= g->wants.max_loss_ns)
+		return standbys_no_failover(v, g);
+	duration_format(takeover_loss_ns(v, g, l), loss);
+	return arena_printf(
+		&v->arena, "it may lack %s, which is more than " LABEL_MAX_LOSS,
+		loss);
+}
+
+/* A user may make room for the tasks afterwards. */
+static const char *
+refusal_of(struct homes_view *v, const struct standby_group *g,
+	   const struct standby_look *l, enum takeover_by by)
+{
+	struct cargo c = g->cargo;
+	const char *why;
+
+	if (by == TAKEOVER_BY_USER)
+		c = (struct cargo){ c.from, .volumes = g->volumes };
+	why = cargo_refusal(v, &c, l->n);
+	if (why == NULL && l->as_of == 0)
+		why = "it has no complete state";
+	if (why == NULL && by == TAKEOVER_BY_LABEL)
+		why = why_only_by_user(v, g, l);
+	return why == NULL ? NULL
+			   : arena_printf(&v->arena,
+					  "the standby on %s is not used: %s",
+					  node_name(l->n), why);
+}
+
+struct standby_look
+takeover_choose(struct homes_view *v, const struct standby_group *g,
+		enum takeover_by by, const struct node_object *on,
+		const char **ret_why)
+{
+	struct object_span all = state_all(v->state, OBJECT_NODE);
+	struct standby_look best = { 0 };
+
+	*ret_why = "no node has standbys of all volumes of its tasks";
+	for (size_t i = 0; i < all.count; i++) {
+		const struct standby_look l =
+			standbys_look(v, &g->volumes, all.v[i]);
+		const char *why;
+
+		if (!l.follows || (on != NULL && on != l.n))
+			continue;
+		why = refusal_of(v, g, &l, by);
+		if (why != NULL)
+			*ret_why = why;
+		else if (l.as_of > best.as_of)
+			best = l;
+	}
+	return best;
+}
+
+struct volume_move *
+takeover_begin(struct homes_view *v, const struct standby_group *g,
+	       const struct node_object *to, uint64_t *rand_state)
+{
+	const struct cargo c = { g->cargo.from, .volumes = g->volumes };
+	struct volume_move *m = cargo_send(v, &c, to, rand_state);
+
+	m->way = MOVE_TAKEOVER;
+	return m;
+}
+
+/* One promise that is missing halts the tasks. */
+static bool
+is_halted(const struct homes_view *v, const struct standby_group *g)
+{
+	struct object_span all = state_all(v->state, OBJECT_NODE);
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct standby_look l =
+			standbys_look(v, &g->volumes, all.v[i]);
+
+		if (l.is_armed &&
+		    (l.misses_request ||
+		     (l.n->status.state == NODE_DOWN &&
+		      v->now.wall_ns > l.n->down_since + DOWN_NS)))
+			return true;
+	}
+	return false;
+}
+
+void
+takeover_consider(struct controllers *m, struct homes_view *v,
+		  const struct standby_group *g)
+{
+	const struct volume_move *last = move_last_of(v, g->id);
+	const char *why;
+	const struct standby_look l =
+		takeover_choose(v, g, TAKEOVER_BY_LABEL, NULL, &why);
+
+	homes_wake_in(m, LOOK_MS);
+	if (last != NULL && last->way == MOVE_TAKEOVER &&
+	    move_is_too_early(v, last) && !str_eq(last->why, HOME_IS_BACK))
+		return;
+	if (l.n != NULL && !l.is_sealed && is_halted(v, g))
+		(void)takeover_begin(v, g, l.n, m->rand_state);
+}
+
+/* A user's takeover may leave out volumes that have no standby. */
+static const char *
+find_group(struct homes_view *v, const struct volume_move *m,
+	   struct standby_group *ret)
+{
+	struct volumes own = { 0 };
+
+	for (uint32_t i = 0; i < m->items.count; i++)
+		*array_push(&own, &v->arena) =
+			homes_get(v, OBJECT_VOLUME, m->items.v[i].id);
+	if (own.count == 0 || !standbys_group(v, own.v[0], ret))
+		return "its standby is gone";
+	if (!takeover_is_due(v, ret) && homes_report(v, m->from) != NULL)
+		return HOME_IS_BACK;
+	if (!m->asked && own.count != ret->volumes.count)
+		return "its tasks now use other volumes";
+	ret->volumes = own;
+	return NULL;
+}
+
+bool
+takeover_advance(struct homes_view *v, const struct volume_move *m)
+{
+	struct standby_look l = { 0 };
+	struct volume_move *to;
+	struct standby_group g;
+	const char *why = find_group(v, m, &g);
+
+	if (why == NULL && homes_report(v, m->to) == NULL)
+		return false;
+	if (why == NULL)
+		l = takeover_choose(
+			v, &g, m->asked ? TAKEOVER_BY_USER : TAKEOVER_BY_LABEL,
+			homes_node(v, m->to), &why);
+	if (l.n == NULL) {
+		move_fail(v, m, why);
+		return false;
+	}
+	if (!move_has_arrived(v, m) || (l.is_guarded && !l.status.lapsed))
+		return false;
+	to = homes_edit(v, m);
+	to->as_of = l.as_of;
+	to->lost_ns = takeover_loss_ns(v, &g, &l);
+	return true;
+}

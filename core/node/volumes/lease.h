@@ -1,0 +1,46 @@
+/*
+ * lease.h - keeps a volume from having writers on two nodes.
+ *
+ * A live copy has a guard for each standby that may take over. Its node asks
+ * each of them every second for a promise not to do so. The containers run
+ * until LEASE_MS after the last request that all have answered; then their
+ * supervisors halt them. A standby counts its promise from the arrival of the
+ * request, and a little longer, so the two clocks need not agree.
+ *
+ * Both sides decide from their disks alone, so this goes on without managers.
+ * The leader removes the guard of a standby that does not answer, and seals a
+ * standby before it takes over: core/manager/homes/standbys.h.
+ */
+#ifndef CORE_NODE_VOLUMES_LEASE_H
+#define CORE_NODE_VOLUMES_LEASE_H
+
+#include "core/protocol/volume/volume_report.h"
+
+#define LEASE_MS 15000
+/* Each clock may run fast or slow by a tenth: chrony slews by a twelfth. */
+#define LEASE_PROMISE_MS 18500
+
+struct gossip_packet;
+struct lease;
+struct node;
+struct promise;
+
+struct node_leases {
+	struct arena arena;
+	LIST_OF(struct lease) leases;
+	LIST_OF(struct promise) promises;
+	uint64_t nonce; /* tells this daemon's requests from earlier ones */
+	uint64_t ask_ms;
+	bool is_renewed; /* and the agent has yet to hear of it */
+};
+
+/* Call it whenever the gate has new facts, before the agent sees them. */
+void lease_take_facts(struct node *n);
+void lease_step(struct node *n);
+uint64_t lease_deadline(const struct node *n);
+/* Returns false if the packet is not about a lease. */
+bool lease_take_packet(struct node *n, const struct gossip_packet *p);
+/* Adds the state of the guards to the facts, and a status for each standby. */
+void lease_report(struct node *n, struct volume_report *to);
+
+#endif

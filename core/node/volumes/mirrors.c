@@ -1,0 +1,323 @@
+/*
+ * mirrors.c - runs the rounds for the standbys and still copies on this node:
+ * one job for all volumes of a group.
+ */
+#include "core/base/mem.h"
+#include "core/base/str.h"
+#include "core/node/node_impl.h"
+
+#define RUNNING_MAX 8 /* rounds at once; half of them may be first ones */
+#define PROGRESS_MS 1000
+#define GAP_MS 1000 /* between two rounds, at least */
+/* The source may not have its order yet, or a task is starting. */
+#define AGAIN_MS 500
+#define AGAINS_MAX 20
+/* Other failures may have paused the tasks in vain, so the wait doubles. */
+#define RETRY_MS UINT64_C(10000)
+#define RETRY_DOUBLINGS_MAX 5
+#define BEHIND_MS 300000
+
+struct mirror {
+	struct list link;
+	struct arena arena;
+	struct volume_orders orders; /* never empty */
+	bool wanted;
+	uint64_t job;  /* 0: none runs */
+	bool is_stale; /* its orders have changed since it began */
+	bool is_ready; /* a round has ended since */
+	uint64_t began_ms, due_ms, shown_ms;
+	uint64_t good_ms; /* when the last good round began; 0: none has */
+	unsigned failures, doublings;
+	char *err;
+	uint64_t done_bytes, pause_ms;
+};
+
+#define MIRROR(it) container_of(it, struct mirror, link)
+
+static bool
+same_group(const struct volume_order *x, const struct volume_order *y)
+{
+	return x->verb == y->verb &&
+	       (x->verb == VOLUME_STILL ? str_eq(x->move, y->move)
+					: str_eq(x->group, y->group));
+}
+
+static void
+mirror_free(struct mirror *m)
+{
+	list_remove(&m->link);
+	arena_fini(&m->arena);
+	mem_free(m->err);
+	mem_free(m);
+}
+
+/* ---- orders -------------------------------------------------------------- */
+
+static bool
+same_source(const struct volume_orders *x, const struct volume_orders *y)
+{
+	for (uint32_t i = 0; i < x->all.count && x->all.count == y->all.count;
+	     i++)
+		if (x->all.v[i].epoch != y->all.v[i].epoch ||
+		    !str_eq(x->all.v[i].id, y->all.v[i].id) ||
+		    !str_eq(x->all.v[i].addr, y->all.v[i].addr))
+			return false;
+	return x->all.count == y->all.count;
+}
+
+/* A round that is of use goes on. The next one follows at once. */
+static void
+take_group(struct node *n, struct mirror *m, const struct volume_orders *group)
+{
+	m->wanted = true;
+	if (model_equal(&volume_orders_type, &m->orders, group))
+		return;
+	if (!same_source(&m->orders, group)) {
+		volumes_cancel(n, m->job);
+		m->job = m->good_ms = 0;
+	}
+	arena_fini(&m->arena);
+	model_copy(&volume_orders_type, group, &m->arena, &m->orders);
+	m->is_stale = m->job != 0;
+	m->is_ready = false;
+	m->due_ms = m->failures = 0;
+	mem_free(m->err);
+	m->err = NULL;
+}
+
+static struct mirror *
+find_or_add(struct node *n, const struct volume_order *o)
+{
+	struct mirror *m;
+
+	list_each (it, &n->volumes.mirrors)
+		if (same_group(MIRROR(it)->orders.all.v, o))
+			return MIRROR(it);
+	m = mem_new(sizeof(*m));
+	list_append(&n->volumes.mirrors, &m->link);
+	return m;
+}
+
+void
+mirrors_take_orders(struct node *n)
+{
+	const struct volume_orders *all = &n->volumes.gate.orders;
+
+	for (uint32_t i = 0; i < all->all.count; i++) {
+		const struct volume_order *o = &all->all.v[i];
+		struct mirror *m =
+			o->verb == VOLUME_STANDBY || o->verb == VOLUME_STILL
+				? find_or_add(n, o)
+				: NULL;
+		struct volume_orders group = { 0 };
+
+		if (m == NULL || m->wanted)
+			continue;
+		for (uint32_t k = i; k < all->all.count; k++)
+			if (same_group(o, &all->all.v[k]))
+				*array_push(&group.all, &n->step.arena) =
+					all->all.v[k];
+		take_group(n, m, &group);
+	}
+	list_each_safe (it, tmp, &n->volumes.mirrors) {
+		if (MIRROR(it)->wanted) {
+			MIRROR(it)->wanted = false;
+			continue;
+		}
+		volumes_cancel(n, MIRROR(it)->job);
+		mirror_free(MIRROR(it));
+	}
+}
+
+/* ---- rounds -------------------------------------------------------------- */
+
+/* Returns whether the disk has what the orders ask for, or is not ready. */
+static bool
+is_in_the_way(const struct node *n, const struct mirror *m)
+{
+	const struct volume_report *r = &n->volumes.gate.report;
+	bool done = true;
+
+	for (uint32_t i = 0; i < m->orders.all.count; i++) {
+		const struct volume_order *o = &m->orders.all.v[i];
+		const bool is_still = o->verb == VOLUME_STILL;
+		const struct volume_fact *live = volume_report_live(r, o->name);
+		const struct volume_fact *f = volume_report_copy(
+			r, is_still ? COPY_STILL : COPY_STANDBY, o->id, 0);
+		const bool sealed = f != NULL && !str_empty(f->move);
+
+		if (!is_still && ((live != NULL && str_eq(live->id, o->id)) ||
+				  (f != NULL && f->epoch > o->epoch) ||
+				  (sealed && !str_eq(f->move, o->move))))
+			return true;
+		done &= sealed && str_eq(f->move, o->move);
+	}
+	return done || !n->volumes.gate.known;
+}
+
+static bool
+has_turn(const struct node *n, const struct mirror *m)
+{
+	unsigned all = 0, firsts = 0;
+
+	list_each (it, &n->volumes.mirrors) {
+		all += MIRROR(it)->job != 0;
+		firsts += MIRROR(it)->job != 0 && MIRROR(it)->good_ms == 0;
+	}
+	return all < RUNNING_MAX &&
+	       (m->good_ms != 0 || firsts < RUNNING_MAX / 2);
+}
+
+static void
+begin(struct node *n, struct mirror *m)
+{
+	struct volume_job *j = volumes_job(
+		n, m->orders.all.v[0].verb == VOLUME_STILL ? JOB_STILL
+							   : JOB_STANDBY);
+
+	model_copy(&volume_orders_type, &m->orders, &n->step.arena, &j->orders);
+	j->is_behind = m->good_ms == 0 || m->err != NULL ||
+		       n->now.mono_ms - m->good_ms > BEHIND_MS;
+	m->job = j->id;
+	m->began_ms = m->shown_ms = n->now.mono_ms;
+	m->is_stale = false;
+}
+
+void
+mirrors_step(struct node *n)
+{
+	list_each (it, &n->volumes.mirrors) {
+		struct mirror *m = MIRROR(it);
+
+		if (m->job != 0 || m->due_ms > n->now.mono_ms)
+			continue;
+		m->due_ms = 0;
+		if (has_turn(n, m) && !is_in_the_way(n, m))
+			begin(n, m);
+	}
+}
+
+uint64_t
+mirrors_deadline(const struct node *n)
+{
+	uint64_t at = UINT64_MAX;
+
+	list_each (it, &n->volumes.mirrors)
+		if (MIRROR(it)->job == 0 && MIRROR(it)->due_ms != 0)
+			at = min_u64(at, MIRROR(it)->due_ms);
+	return at;
+}
+
+static void
+failed(struct node *n, struct mirror *m, const struct volume_result *r)
+{
+	const unsigned before = m->failures++;
+
+	m->due_ms = n->now.mono_ms + AGAIN_MS;
+	if (r->again && before < AGAINS_MAX)
+		return;
+	if (m->err == NULL)
+		journal_say(n, true, "cannot copy %s: %s",
+			    m->orders.all.v[0].name, r->err);
+	mem_free(m->err);
+	m->err = mem_strdup(r->err);
+	m->due_ms = n->now.mono_ms +
+		    (RETRY_MS << (r->again ? 0
+					   : min_u64(m->doublings++,
+						     RETRY_DOUBLINGS_MAX)));
+	if (m->orders.all.v[0].verb == VOLUME_STILL)
+		m->due_ms = UINT64_MAX;
+}
+
+static void
+succeeded(struct node *n, struct mirror *m, const struct volume_result *r)
+{
+	const struct volume_order *o = m->orders.all.v;
+
+	mem_free(m->err);
+	m->err = NULL;
+	m->failures = m->doublings = 0;
+	m->good_ms = m->began_ms;
+	m->pause_ms = r->pause_ms;
+	m->is_ready = true;
+	m->due_ms = o->last || o->verb == VOLUME_STILL
+			    ? UINT64_MAX
+			    : max_u64(m->began_ms + o->every_ms,
+				      n->now.mono_ms + GAP_MS);
+}
+
+/* It goes to the end of the list, so that all get their turn. */
+static void
+ended(struct node *n, struct mirror *m, const struct volume_result *r)
+{
+	m->job = m->done_bytes = 0;
+	n->volumes.change.due_ms = 0; /* to find the new state */
+	list_remove(&m->link);
+	list_append(&n->volumes.mirrors, &m->link);
+	if (m->is_stale)
+		return;
+	if (str_empty(r->err))
+		succeeded(n, m, r);
+	else
+		failed(n, m, r);
+}
+
+bool
+mirrors_result(struct node *n, const struct volume_result *r)
+{
+	list_each (it, &n->volumes.mirrors) {
+		struct mirror *m = MIRROR(it);
+
+		if (m->job != r->job || m->job == 0)
+			continue;
+		if (r->kind == RESULT_DONE) {
+			ended(n, m, r);
+		} else if (n->now.mono_ms >= m->shown_ms + PROGRESS_MS) {
+			m->shown_ms = n->now.mono_ms;
+			m->done_bytes = r->done_bytes;
+		}
+		return true;
+	}
+	return false;
+}
+
+static void
+report(struct node *n, const struct mirror *m, const struct volume_order *o,
+       struct volume_report *to)
+{
+	const struct standby_status *had = volume_report_standby(to, o->id);
+	struct standby_status *s;
+
+	if (!str_empty(o->move))
+		*array_add(&to->work, &n->step.arena) = (struct volume_work){
+			o->move,
+			o->id,
+			m->is_ready,
+			m->is_ready,
+			o == m->orders.all.v ? m->done_bytes : 0,
+			.err = m->err
+		};
+	if (o->verb != VOLUME_STANDBY)
+		return;
+	s = had != NULL ? &to->standbys.v[had - to->standbys.v]
+			: array_add(&to->standbys, &n->step.arena);
+	s->id = o->id;
+	s->err = m->err;
+	s->pause_ms = m->pause_ms;
+	s->done_bytes = m->done_bytes;
+}
+
+void
+mirrors_report(struct node *n, struct volume_report *to)
+{
+	list_each (it, &n->volumes.mirrors)
+		for (uint32_t i = 0; i < MIRROR(it)->orders.all.count; i++)
+			report(n, MIRROR(it), &MIRROR(it)->orders.all.v[i], to);
+}
+
+void
+mirrors_fini(struct node *n)
+{
+	list_each_safe (it, tmp, &n->volumes.mirrors)
+		mirror_free(MIRROR(it));
+}

@@ -1,0 +1,59 @@
+/*
+ * catalog.h - what the sender knows about one copy: a row for each name, and
+ * the pieces of each file. Each pass makes a new catalog in files without
+ * names. The one on the disk is replaced when the receiver has committed.
+ *
+ * The functions return -errno on failure.
+ */
+#ifndef EXEC_COPIER_MIRROR_CATALOG_H
+#define EXEC_COPIER_MIRROR_CATALOG_H
+
+#include "exec/copier/backlog.h"
+#include "exec/copier/disk_map.h"
+
+enum catalog_kind {
+	CATALOG_DIR = 1,
+	CATALOG_FILE, /* the first name of a regular file */
+	CATALOG_SPECIAL,
+	CATALOG_LINK, /* a further name */
+};
+struct catalog_row {
+	uint64_t kind;	/* enum catalog_kind; 0: there is no such name */
+	uint64_t stamp; /* of the source that the copy equals; 0: unknown */
+	uint64_t pieces_at, pieces_count;
+};
+
+struct catalog {
+	int dir; /* borrowed */
+	struct piece_secret secret;
+	int64_t booted_ms;
+	uint64_t surveyed_ms;
+	struct disk_map rows;
+	struct backlog names;
+	/* A catalog appends to the pieces of the one before it, until most of
+	 * them are out of use. */
+	struct backlog pieces;
+	uint64_t pieces_used;
+	bool shares_pieces;
+};
+
+/* Returns 1 if dir has a catalog of the copy with that stamp. Otherwise it
+ * begins an empty one, for a survey. That also happens once a week, so that all
+ * contents are compared. */
+int catalog_open(struct catalog *l, int dir, uint64_t stamp);
+/* Begins the next one. With tidies, it may get a new file of pieces. */
+int catalog_follow(struct catalog *l, struct catalog *old, bool tidies);
+int catalog_commit(struct catalog *l, uint64_t stamp);
+void catalog_fini(struct catalog *l); /* also after the first two have failed */
+
+int catalog_get(struct catalog *l, const char *path, struct catalog_row *ret);
+/* A row with pieces must not be replaced. */
+int catalog_put(struct catalog *l, const char *path, struct catalog_row row);
+/* The same for a row of old. */
+int catalog_keep(struct catalog *l, struct catalog *old, const char *path,
+		 struct catalog_row row);
+
+/* Returns 0, or code if that is negative, and describes it. */
+int catalog_fail(int code, struct err *e);
+
+#endif

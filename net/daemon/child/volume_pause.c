@@ -1,0 +1,102 @@
+/* volume_pause.c - a sender has the writers of its volumes halted. The daemon
+ * chooses them, and the sender then talks to their shims (SHIM_HOLD). */
+#include <errno.h>
+#include <poll.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "core/base/str.h"
+#include "core/base/time_text.h"
+#include "core/protocol/volume/protection.h"
+#include "exec/os/child.h"
+#include "exec/os/clock.h"
+#include "exec/os/message.h"
+#include "exec/runner/shim_proto.h"
+#include "net/daemon/child/volume_link.h"
+
+#define ANSWER_MS 1000 /* for a shim, after the pause is over */
+
+static int
+ask_daemon(struct pausing *p, struct volume_pause *ret, struct err *e)
+{
+	const struct volume_result q = { RESULT_PAUSE, .report = p->names };
+
+	if (message_send(MESSAGE_FD, &volume_result_type, &q) < 0 ||
+	    message_receive(MESSAGE_FD, &volume_pause_type, &p->arena, ret, e) <
+		    0)
+		return err_set(e, -EAGAIN, "the daemon has ended");
+	return str_empty(ret->err) ? 0 : err_set(e, -EAGAIN, "%s", ret->err);
+}
+
+static int
+expired(const struct pausing *p, enum shim_hold_word wanted, struct err *e)
+{
+	char limit[TIME_TEXT_MAX];
+
+	duration_format((int64_t)p->pause.limit_ms * NS_PER_MS, limit);
+	if (wanted == HOLD_HALTED)
+		return err_set(e, -ETIMEDOUT,
+			       "the kernel did not pause the tasks within %s, "
+			       "perhaps because they wait for a slow disk: "
+			       "raise the label " LABEL_MAX_PAUSE,
+			       limit);
+	return err_set(e, -ETIMEDOUT,
+		       "the changed files could not be read in a pause of %s: "
+		       "raise the label " LABEL_MAX_PAUSE ", or keep large "
+		       "files on XFS or btrfs",
+		       limit);
+}
+
+static int
+hear_all(const struct pausing *p, enum shim_hold_word wanted, struct err *e)
+{
+	for (uint32_t i = 0; i < p->pause.tasks.count; i++) {
+		const uint64_t left_ms =
+			p->until_ms - min_u64(clock_mono_ms(), p->until_ms);
+		struct pollfd f = { CHILD_EXTRA, POLLIN, 0 };
+		char word = HOLD_BROKEN;
+
+		if (poll(&f, 1, (int)min_u64(left_ms + ANSWER_MS, INT32_MAX)) !=
+			    1 ||
+		    (read(f.fd, &word, 1) == 1 && word == HOLD_EXPIRED))
+			return expired(p, wanted, e);
+		if (word != (char)wanted)
+			return err_set(e, -EAGAIN, VOLUME_PAUSE_BROKEN);
+	}
+	return 0;
+}
+
+int
+volume_pause(void *pausing, uint64_t *ret_until_ms, struct err *e)
+{
+	struct pausing *p = pausing;
+	int r = ask_daemon(p, &p->pause, e);
+
+	p->until_ms = p->pause.tasks.count > 0
+			      ? clock_mono_ms() + p->pause.limit_ms
+			      : UINT64_MAX;
+	*ret_until_ms = p->until_ms;
+	if (r == 0)
+		r = hear_all(p, HOLD_HALTED, e);
+	if (r < 0)
+		(void)shutdown(CHILD_EXTRA, SHUT_WR);
+	return r;
+}
+
+int
+volume_resume(void *pausing, struct err *e)
+{
+	struct pausing *p = pausing;
+	struct volume_pause now = { 0 };
+	int r;
+
+	(void)shutdown(CHILD_EXTRA, SHUT_WR); /* else the pause expires */
+	if (clock_mono_ms() > p->until_ms)
+		return expired(p, HOLD_KEPT, e);
+	r = hear_all(p, HOLD_KEPT, e);
+	if (r == 0)
+		r = ask_daemon(p, &now, e);
+	if (r == 0 && now.hash != p->pause.hash)
+		r = err_set(e, -EAGAIN, VOLUME_PAUSE_BROKEN);
+	return r;
+}

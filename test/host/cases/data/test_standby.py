@@ -1,0 +1,266 @@
+"""Standbys, "volume promote", and swarm.on-loss."""
+import glob
+import os
+import shutil
+import signal
+import time
+
+from cluster import Cluster
+from data import (IMAGE, copies, describe, home, keeper, load, log, only_on,
+                  path, put, says, standby, standbys, with_standby)
+from node import check, check_in, long, processes, wait_for
+
+MB = 1 << 20
+WORKERS = ["--constraint", "node.role==worker"]
+LEASE_S = 15
+# Volume db is never behind volume wal, and at most one line ahead.
+TICKS = "while :; do echo >>/a/n; echo >>/b/n; usleep 2000; done"
+
+
+def ticker(c, on, *labels, flags=WORKERS):
+    only_on(c, on, lambda: c.hosts[0].create(
+        "--name", "db", "--no-resolve-image", "--restart-delay", "100ms",
+        "--stop-signal", "KILL", "--update-monitor", "100ms", *flags,
+        "--mount", f"target=/a,source={with_standby('db', *labels)}", "--mount",
+        "target=/b,source=wal", "--entrypoint", "sh", IMAGE, "-c", TICKS))
+
+
+def ticks(host):
+    return os.path.getsize(path(host, "db", "n"))
+
+
+def writes(host):
+    before = ticks(host)
+    time.sleep(0.5)
+    return ticks(host) > before
+
+
+def keeps_writing(host, seconds):
+    end = time.monotonic() + seconds
+    while time.monotonic() < end:
+        wait_for(f"{host} writes", lambda: writes(host), 3)
+
+
+def sent(host):
+    line = next(x for x in host.inside("cat", "/proc/net/dev").splitlines()
+                if "eth0:" in x)
+    return int(line.split()[9])
+
+
+def test_a_drain_sends_the_difference_and_a_lost_host_is_replaced():
+    with Cluster(managers=1, workers=2) as c:
+        m, one, two = c.hosts
+        load(c)
+        m.swarm("node", "pause", two.name)
+        keeper(c, "db", *WORKERS, volume=with_standby("db"))
+        log(one, "db", "start")
+        put(path(one, "db", "big"), os.urandom(40 * MB))
+        says(m, f"{two.name} cannot take one: it is paused", "problems")
+        m.swarm("node", "activate", two.name)
+        check(standby(c, "db") is two, "the other worker has the standby")
+        check(describe(copies(two, "standby")[0]) == describe(path(one, "db")),
+              "it is exact")
+        check_in("s old)", m.swarm("volume", "ls"))
+        m.swarm("problems")
+        check_in("volume move", m.swarm("volume", "promote", "db", ok=False))
+
+        before = sent(one) + sent(two)
+        m.swarm("node", "drain", one.name)
+        log(two, "db", "start stop start")
+        now = time.time()
+        m.swarm("node", "activate", one.name)
+        check(standby(c, "db", now) is one, "the source becomes the standby")
+        check(sent(one) + sent(two) - before < 10 * MB, "only differences")
+
+        two.power_off()
+        put(path(two, "db", "late"), b"x")
+        says(m, "swarm volume promote db", "service", "ps", "--no-trunc", "db")
+        says(m, "which lacks the last", "problems")
+        check_in("lacks", m.swarm("volume", "promote", "--dry-run", "db"))
+        check_in("away", m.swarm("volume", "ls"))
+        check_in("lacks the last", m.swarm("volume", "promote", "db"))
+        log(one, "db", "start stop start start")
+        two.boot()
+        check(standby(c, "db", time.time()) is two, "a new standby")
+        check("late" in os.listdir(copies(two, "former")[0]), "the loser stays")
+
+        m.swarm("service", "rm", "db")
+        wait_for("it is removed", lambda: m.swarm(
+            "volume", "rm", "db", "--on", one.name, ok=None) == "db\n")
+        wait_for("its standby is deleted", lambda: not copies(two, "standby"))
+
+
+def test_a_host_that_is_cut_off_halts_before_its_standby_takes_over():
+    """Its daemon is stopped, too, so the supervisor has to do that."""
+    with Cluster(managers=1, workers=2) as c:
+        m, one, two = c.hosts
+        load(c)
+        ticker(c, one, "on-loss=standby")
+        standby(c, "db", armed=True)
+        standby(c, "wal", armed=True)
+        one.pause()
+        sizes = [os.path.getsize(d + "/n") for d in copies(two, "standby")]
+        check(abs(sizes[0] - sizes[1]) <= 1, f"one instant: {sizes}")
+        wait_for("it takes over", lambda: os.path.exists(path(two, "db")), 60)
+        last = ticks(one)
+        wait_for("the new task writes", lambda: writes(two))
+        says(m, "without the last", "problems")
+        one.go_on()
+        wait_for("the losers are kept", lambda: len(copies(one, "former")) == 2)
+        check(max(os.path.getsize(d + "/n") for d in copies(one, "former"))
+              == last, "the old task never ran again")
+        check(standby(c, "db", armed=True) is one, "it is protected again")
+
+
+@long
+def test_the_task_goes_on_without_managers_or_without_its_standby():
+    with Cluster(managers=1, workers=2) as c:
+        m, one, two = c.hosts
+        load(c)
+        ticker(c, one, "on-loss=standby")
+        standby(c, "db", armed=True)
+        task = m.wait_running("db", 1)[0]["ID"]
+        keeps_writing(one, 6)
+        m.power_off()
+        for h in (one, two):
+            h.kill()
+            h.start()
+        keeps_writing(one, LEASE_S + 6)
+        two.power_off()
+        wait_for("alone, it is halted", lambda: not writes(one), LEASE_S + 3)
+        two.boot()
+        wait_for("the standby lets it go on", lambda: writes(one))
+        m.boot()
+        standby(c, "db", time.time(), armed=True)
+        two.power_off()
+        keeps_writing(one, LEASE_S + 6)
+        says(m, "is down with its host", "problems")
+        check(m.wait_running("db", 1)[0]["ID"] == task, "the same task")
+
+
+@long
+def test_an_old_standby_waits_for_a_user():
+    """Its disk is full, so its rounds fail."""
+    with Cluster(managers=1, workers=1) as c:
+        m, one = c.hosts
+        two = c.host(size="200m")
+        two.join(m)
+        c.wait_ready()
+        load(c)
+        ticker(c, one, "on-loss=standby", "max-loss=15s")
+        standby(c, "db", armed=True)
+        put(path(one, "db", "big"), os.urandom(220 * MB))
+        wait_for("it is told", lambda: "make room there" in m.swarm(
+            "problems", ok=None), 60)
+        time.sleep(2)
+        one.power_off()
+        wait_for("it is refused", lambda: "more than swarm.max-loss" in m.swarm(
+            "problems", ok=None), 60)
+        m.swarm("volume", "promote", "db")
+        check(home(c, "db") is two, "by a user's word")
+        check(os.listdir(path(two, "db")) == ["n"], "no half of a round")
+
+
+@long
+def test_a_pause_is_bounded_and_harms_no_check_or_command():
+    with Cluster(managers=1, workers=2) as c:
+        m, one, _ = c.hosts
+        load(c)
+        ticker(c, one, "max-pause=100ms", flags=[
+            *WORKERS, "--health-cmd", "true", "--health-interval", "20ms",
+            "--health-retries", "1"])
+        task = m.wait_running("db", 1)[0]["ID"]
+        with open(path(one, "db", "big"), "wb", 0) as f:
+            for _ in range(1500):
+                f.write(b"x" * MB)
+
+            def fails():
+                f.write(b"x")
+                m.swarm("exec", "db", "true")
+                return "raise the label swarm.max-pause" in str(standbys(m, "db"))
+            wait_for("the round fails", fails, 120)
+        check(writes(one), "the task goes on")
+        os.remove(path(one, "db", "big"))
+        m.swarm("pause", "db")
+        standby(c, "db", time.time())
+        check(not writes(one), "a user's pause outlasts a round")
+        m.swarm("unpause", "db")
+        check(writes(one), "and ends")
+        check(m.wait_running("db", 1)[0]["ID"] == task, "it stayed healthy")
+
+
+@long
+def test_the_supervisor_ends_a_pause_whose_copier_hangs():
+    with Cluster(managers=1, workers=2) as c:
+        m, one, _ = c.hosts
+        load(c)
+        ticker(c, one, "max-pause=3s")
+        for i in range(40000):
+            put(path(one, "db", str(i)), b"")
+        standby(c, "db", time.time())
+        mark = glob.glob(f"/proc/{one.inner}/root{one.run}/tasks/*")[0]
+        end = time.monotonic() + 60
+        while not os.path.exists(mark + "/halt.copy"):
+            check(time.monotonic() < end, "there is a pause")
+            time.sleep(0.002)
+        sender = [p for p in processes("volume-sender")
+                  if p in processes(one.root)][0]
+        os.kill(sender, signal.SIGSTOP)
+        one.kill()
+        check(not writes(one), "it is paused")
+        wait_for("it goes on", lambda: writes(one), 5)
+        os.kill(sender, signal.SIGCONT)
+        one.start()
+        standby(c, "db", time.time(), by=m)
+
+
+@long
+def test_a_lost_disk_fails_over_and_abandon_keeps_the_standby():
+    with Cluster(managers=1, workers=2) as c:
+        m, one, two = c.hosts
+        load(c)
+        ticker(c, one, "on-loss=standby")
+        standby(c, "wal", armed=True)
+        shutil.move(os.path.dirname(path(one, "db")), one.root + "/gone")
+        wait_for("it takes over", lambda: os.path.exists(path(two, "db")), 60)
+        wait_for("the new task writes", lambda: writes(two))
+        m.swarm("service", "rm", "db")
+
+        keeper(c, "kept", *WORKERS, volume=with_standby("kept"), on=one)
+        log(one, "kept", "start")
+        standby(c, "kept", time.time())
+        one.power_off()
+        says(m, "away", "volume", "ls")
+        m.swarm("volume", "abandon", "kept")
+        log(two, "kept", "start")
+        says(m, f"kept {two.name} former", "volume", "ls", "--all", "--format",
+             "{{.Name}} {{.Node}} {{.State}}")
+        m.swarm("volume", "promote", "kept", "--on", two.name)
+        log(two, "kept", "start start")
+
+
+@long
+def test_labels_come_and_go():
+    with Cluster(managers=1, workers=2) as c:
+        m = c.hosts[0]
+        load(c)
+        check_in("unknown label swarm.stanby", m.swarm(
+            "volume", "create", "--label", "swarm.stanby=1", "db", ok=False))
+        check_in("label of a volume", m.swarm(
+            "service", "create", "--no-resolve-image", "--label",
+            "swarm.standby=1", IMAGE, ok=False))
+        m.swarm("volume", "create", "--label", "swarm.standby=2", "db")
+
+        def count(want):
+            wait_for(f"there are {want} standbys", lambda: want == len(
+                standbys(m, "db")) == sum(len(copies(h, "standby"))
+                                          for h in c.hosts))
+        count(2)
+        keeper(c, "db", volume=with_standby("db", "on-loss=standby"))
+        count(1)
+        standby(c, "db", armed=True)
+        m.swarm("service", "update", "--mount-add",
+                "target=/d,source=db,volume-label=swarm.standby=0", "db")
+        count(0)
+        wait_for("no guard is left", lambda: not glob.glob(
+            f"{m.root}/volumes/db/guard.*"))

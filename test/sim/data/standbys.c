@@ -1,0 +1,198 @@
+/* standbys.c - what has to hold when a standby takes over, and when the
+ * managers, a standby or a home are lost. */
+#include "core/base/str.h"
+#include "core/manager/homes/standbys.h"
+#include "core/node/node_impl.h"
+#include "test/sim/data/data.h"
+
+#define SETTLE_S 25 /* for two rounds */
+#define OUTAGE_S 25
+
+bool
+standbys_is_halted(const struct host *h, const struct container *c)
+{
+	return c->lease_ms != 0 && c->lease_ms <= host_now(h).mono_ms;
+}
+
+/* The loss is counted up to the home's last sign of life, by a clock that may
+ * be slow. After that, the tasks run for one more lease. */
+static void
+check_loss(struct world *w, const struct volume_move *m,
+	   const struct copy *from, const struct copy *to)
+{
+	const uint64_t said_us = (uint64_t)m->lost_ns / 1000;
+
+	if (from->state_us >
+	    to->state_us + (min_u64(said_us, MAX_LOSS_S * US_PER_S) +
+			    LEASE_MS * US_PER_MS) *
+				   10 / 9)
+		world_fail(w,
+			   "max-loss: %s loses %d ms, and is said to lose %d",
+			   from->fact.name,
+			   (int)((from->state_us - to->state_us) / US_PER_MS),
+			   (int)(said_us / US_PER_MS));
+}
+
+void
+standbys_check_takeover(struct world *w, const struct state *st,
+			const struct volume_move *m)
+{
+	struct host *source = tables_host(w, st, m->from),
+		    *target = tables_host(w, st, m->to);
+	uint64_t state_us = 0;
+
+	world_trace(w, "takeover %s", m->asked ? "by a user" : "by itself");
+	for (uint32_t i = 0; i < m->items.count && !m->asked &&
+			     source != NULL && target != NULL;
+	     i++) {
+		const struct move_item *item = &m->items.v[i];
+		struct copy *from =
+			copies_find(source, COPY_LIVE, item->id, item->epoch);
+		const struct copy *to =
+			copies_find(target, COPY_STANDBY, item->id, 0);
+
+		if (from == NULL || to == NULL)
+			continue; /* a disk was lost */
+		if (state_us != 0 && to->state_us != state_us)
+			world_fail(w, "rule 6: %s is of another instant",
+				   item->name);
+		state_us = to->state_us;
+		check_loss(w, m, from, to);
+		from->has_lost = true;
+		mounts_write(source);
+	}
+}
+
+/* ---- outages ------------------------------------------------------------- */
+
+/* Returns a volume whose standby could take over, or NULL. */
+static const struct volume_object *
+find_protected(struct world *w, const struct host *leader)
+{
+	const struct volume_object *found = NULL;
+	struct standby_group g;
+	struct homes_view v;
+	struct volumes all;
+	const char *why;
+
+	homes_view_init(&v, leader->node->state, leader->node->controllers,
+			host_now(leader));
+	all = homes_all(&v);
+	for (uint32_t i = 0; i < all.count; i++) {
+		if (!standbys_group(&v, all.v[i], &g) ||
+		    standbys_no_failover(&v, &g) != NULL ||
+		    takeover_is_due(&v, &g) ||
+		    takeover_choose(&v, &g, TAKEOVER_BY_USER, NULL, &why).n ==
+			    NULL)
+			continue;
+		if (takeover_choose(&v, &g, TAKEOVER_BY_LABEL, NULL, &why).n !=
+		    NULL)
+			found = all.v[i];
+		else if (str_ends(why, "have stopped") &&
+			 homes_move_of(&v, g.id) == NULL &&
+			 all.v[i]->news.at + 15 * NS_PER_S < v.now.wall_ns)
+			world_fail(w, "outage: %s is not armed",
+				   all.v[i]->name);
+	}
+	homes_view_end(&v, NULL);
+	return found;
+}
+
+static bool
+reaches_guards(const struct host *h)
+{
+	for (uint32_t i = 0; i < data_of(h)->copies.count; i++) {
+		const struct volume_fact *f = &data_of(h)->copies.v[i].fact;
+		uint32_t up = 0;
+
+		for (int k = 0; k < h->w->host_count; k++)
+			for (uint32_t g = 0; g < f->guards.count; g++)
+				up += h->w->hosts[k].node != NULL &&
+				      str_eq(node_id(h->w->hosts[k].node),
+					     f->guards.v[g].peer);
+		if (up < f->guards.count)
+			return false;
+	}
+	return true;
+}
+
+static void
+check_none_halted(struct world *w, bool has_leader)
+{
+	for (int i = 0; i < w->host_count; i++) {
+		const struct host *h = &w->hosts[i];
+
+		for (size_t k = 0; k < h->container_count; k++)
+			if (h->containers[k].phase == RUNNER_PHASE_RUNNING &&
+			    standbys_is_halted(h, &h->containers[k]) &&
+			    (has_leader || reaches_guards(h)))
+				world_fail(w, "outage: %s halts task %.5s",
+					   h->name, h->containers[k].task_id);
+	}
+}
+
+static void
+check_taken_over(struct world *w, const char *id, uint64_t epoch)
+{
+	for (int i = 0; i < w->host_count; i++) {
+		const struct copy *c =
+			copies_find(&w->hosts[i], COPY_LIVE, id, 0);
+
+		if (c != NULL && c->fact.epoch > epoch)
+			return;
+	}
+	world_fail(w, "outage: no standby has taken over %.5s", id);
+}
+
+static int
+count_managers(const struct world *w)
+{
+	int count = 0;
+
+	for (int i = 0; i < w->host_count; i++)
+		count += admin_is_manager(&w->hosts[i]);
+	return count;
+}
+
+/* victim NULL: all managers. */
+static void
+run_without(struct world *w, const struct host *victim)
+{
+	world_trace(w, "outage of %s",
+		    victim != NULL ? victim->name : "the managers");
+	for (int i = 0; i < w->host_count; i++)
+		if (victim != NULL ? &w->hosts[i] == victim
+				   : admin_is_manager(&w->hosts[i]))
+			host_die(&w->hosts[i]);
+	for (int i = 0; i < OUTAGE_S && !w->failed; i++) {
+		world_run(w, w->us + US_PER_S);
+		check_none_halted(w, victim != NULL);
+	}
+}
+
+bool
+data_try_outage(struct world *w)
+{
+	const uint64_t kind = dice(w, 3);
+	const struct volume_object *o = NULL;
+	const struct host *leader, *victim;
+	const char *id;
+	uint64_t epoch;
+
+	world_run(w, w->us + SETTLE_S * US_PER_S);
+	leader = admin_leader(w);
+	if (leader != NULL)
+		o = find_protected(w, leader);
+	if (o == NULL || w->failed)
+		return !w->failed;
+	id = data_keep(w, o->head.id);
+	epoch = o->epoch;
+	victim = tables_host(w, leader->node->state,
+			     kind == 0 ? o->node_id : o->standbys.v[0].node_id);
+	if (kind == 2 || (admin_is_manager(victim) && count_managers(w) < 3))
+		victim = NULL;
+	run_without(w, victim);
+	if (kind == 0 && victim != NULL)
+		check_taken_over(w, id, epoch);
+	return !w->failed;
+}
