@@ -4,6 +4,7 @@
  * those on the wire, and the peak memory of each side in KiB.
  *
  *   copier round|final SOURCE/_data COPY   a round of the copier
+ *   copier standby SOURCE/_data COPY       the same for a standby
  *   copier link BYTES -                    bytes from memory, to nowhere
  *   copier file SOURCE COPY                one file, written and synced
  */
@@ -19,6 +20,7 @@
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "exec/copier/copier.h"
+#include "exec/copier/mirror/mirror.h"
 #include "exec/os/clock.h"
 #include "exec/os/confine.h"
 #include "exec/os/fs.h"
@@ -106,6 +108,48 @@ write_tls(void *ctx, const void *p, size_t len)
 
 static const struct copier_stream tls = { read_tls, write_tls, &stream };
 
+static int
+resume(void *ctx, struct err *why)
+{
+	(void)ctx, (void)why;
+	return 0;
+}
+
+static int
+pause_nothing(void *ctx, uint64_t *ret_until_ms, struct err *why)
+{
+	*ret_until_ms = UINT64_MAX;
+	return resume(ctx, why);
+}
+
+/* Its catalog is in the working directory. */
+static void
+send_standby(int fd)
+{
+	const struct mirror_sender c = { 1,
+					 { fd },
+					 { open(".", O_RDONLY | O_CLOEXEC) },
+					 tls,
+					 .pause = pause_nothing,
+					 .resume = resume };
+
+	check(confine_mirror_sender(c.data, c.catalogs, 1, &e) == 0);
+	check(mirror_send(&c, &e) == 0);
+}
+
+static void
+receive_standby(int dir, struct copier_result *ret)
+{
+	const struct mirror_receiver c = { 1, { dir }, tls, .label = "" };
+	struct mirror_result result;
+
+	check(mirror_prepare(&c, &e) == 0);
+	check(confine_mirror_receiver(c.dirs, 1, &e) == 0);
+	check(mirror_receive(&c, &result, &e) == 0);
+	ret->bytes_differed = result.bytes_differed;
+	ret->bytes_on_wire = result.bytes_on_wire;
+}
+
 static void
 send_side(const char *mode, const char *source)
 {
@@ -117,6 +161,8 @@ send_side(const char *mode, const char *source)
 	} else if (str_eq(mode, "file")) {
 		for (ssize_t n; (n = read(fd, part, sizeof(part))) > 0;)
 			check(stream_write(&stream, part, (size_t)n) == 0);
+	} else if (str_eq(mode, "standby")) {
+		send_standby(fd);
 	} else {
 		check(confine_volume_sender(fd, &e) == 0);
 		check(copier_send(&(struct copier_sender){ fd, tls, 0 }, &e) ==
@@ -155,6 +201,8 @@ receive_side(const char *mode, const char *copy, struct copier_result *ret)
 		receive_plain(-1);
 	} else if (str_eq(mode, "file")) {
 		receive_plain(open(copy, O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+	} else if (str_eq(mode, "standby")) {
+		receive_standby(open(copy, O_RDONLY | O_CLOEXEC), ret);
 	} else {
 		config.dir = open(copy, O_RDONLY | O_CLOEXEC);
 		check(confine_volume_receiver(config.dir, &e) == 0);

@@ -135,7 +135,8 @@ claims_waiting(struct homes_view *v, const struct volume_object *o)
 		const struct volume_claim *c = &o->claims.v[i];
 		const struct service *s = claim_current(v, o, c);
 
-		if (s != NULL && !stay_is_spread(v, s, claim_source(v, o, c)))
+		if (s != NULL && (homes_fails_over(o) ||
+				  !stay_is_spread(v, s, claim_source(v, o, c))))
 			return s;
 	}
 	return NULL;

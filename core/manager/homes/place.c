@@ -356,6 +356,9 @@ may_give_up(struct placing *w)
 {
 	bool any = false;
 
+	for (uint32_t i = 0; i < w->stay.ties.count; i++)
+		if (homes_fails_over(w->stay.ties.v[i].volume))
+			return false;
 	for (uint32_t i = 0; i < w->stay.ties.count && w->stay.s != NULL; i++) {
 		const struct tie *t = &w->stay.ties.v[i];
 

@@ -7,6 +7,7 @@
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 #include "core/model/follower.h"
+#include "core/protocol/volume/protection.h"
 
 struct view_draft {
 	enum object_type type;
@@ -345,6 +346,12 @@ homes_is_missing(const struct homes_view *v, const struct volume_object *o)
 		return !r->cut && homes_fact(v, o) == NULL;
 	path = volume_report_path(r, o->name);
 	return path != NULL && !path->exists;
+}
+
+bool
+homes_fails_over(const struct volume_object *o)
+{
+	return volume_has_standby(o) && protection_of(&o->labels).fails_over;
 }
 
 /* ---- services ------------------------------------------------------------ */

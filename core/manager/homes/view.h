@@ -84,6 +84,9 @@ bool homes_has_copy(const struct volume_report *r,
 /* Returns whether its home says that it lacks a volume that it should have. */
 bool homes_is_missing(const struct homes_view *v,
 		      const struct volume_object *o);
+/* Returns whether its tasks go on with a standby, and so never without data. o
+ * may be NULL. */
+bool homes_fails_over(const struct volume_object *o);
 
 /* Fills in v->users. */
 void homes_find_users(struct homes_view *v);

@@ -7,6 +7,7 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <stdio.h>
 #include <sys/file.h>
 #include <sys/mman.h>
@@ -24,7 +25,7 @@
 #define LOCK "lock"
 #define STATE_MAX 4096
 #define LOCK_TRIES 500
-#define LOCK_AGAIN_US 10000
+#define LOCK_AGAIN_MS 10
 
 struct name {
 	char text[24];
@@ -117,7 +118,7 @@ mirror_lock(int dir, struct err *e)
 	for (int i = 0; i < LOCK_TRIES; i++) {
 		if (flock(fd, LOCK_EX | LOCK_NB) == 0)
 			return fs_take(&fd);
-		usleep(LOCK_AGAIN_US);
+		(void)poll(NULL, 0, LOCK_AGAIN_MS);
 	}
 	return err_set(e, -EBUSY, "another process still writes to the copy");
 }
@@ -226,10 +227,12 @@ journal_settle(int dir, struct err *e)
 static int
 settle_confined(int dir, struct err *e)
 {
-	if (syncfs(dir) < 0)
-		return failed("sync", NEXT, e);
-	return confine_close_dirs(dir, e)
-		       ?: confine_volume_receiver(dir, e) ?: journal_settle(dir, e);
+	int r = syncfs(dir) < 0 ? failed("sync", NEXT, e)
+				: confine_close_dirs(dir, e);
+
+	if (r == 0)
+		r = confine_volume_receiver(dir, e);
+	return r < 0 ? r : journal_settle(dir, e);
 }
 
 int

@@ -64,7 +64,9 @@ live_pass(struct sender *s, enum mirror_pass pass)
 	for (size_t i = 0; r == 0 && i < s->config->count; i++) {
 		struct capture *c = begin(s, i, pass, UINT64_MAX);
 
-		r = capture_read(c) ?: capture_finish(c, &end.len) ?: answer(s, end);
+		r = capture_read(c) ?: capture_finish(c, &end.len);
+		if (r == 0)
+			r = answer(s, end);
 		capture_free(c);
 	}
 	return r;

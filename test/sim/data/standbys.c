@@ -160,14 +160,19 @@ run_without(struct world *w, const struct host *victim)
 {
 	world_trace(w, "outage of %s",
 		    victim != NULL ? victim->name : "the managers");
-	for (int i = 0; i < w->host_count; i++)
-		if (victim != NULL ? &w->hosts[i] == victim
-				   : admin_is_manager(&w->hosts[i]))
-			host_die(&w->hosts[i]);
+	for (int i = 0; i < w->host_count; i++) {
+		struct host *h = &w->hosts[i];
+
+		h->gone = victim != NULL ? h == victim : admin_is_manager(h);
+		if (h->gone)
+			host_die(h);
+	}
 	for (int i = 0; i < OUTAGE_S && !w->failed; i++) {
 		world_run(w, w->us + US_PER_S);
 		check_none_halted(w, victim != NULL);
 	}
+	for (int i = 0; i < w->host_count; i++)
+		w->hosts[i].gone = false;
 }
 
 bool

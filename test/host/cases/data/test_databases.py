@@ -1,29 +1,35 @@
-"""Real databases under load lose no committed row, whatever happens."""
+"""Real databases under load lose no committed row; with their host, only the
+last ones."""
+import contextlib
 import os
 import random
+import shutil
 import socket
 import subprocess
 import time
 
 import images
-from cluster import run
-from data import DiskCluster
-from node import (Background, Failed, Meanwhile, check, long, seed, wait_for)
+from cluster import Cluster, run
+from data import DiskCluster, home, path, standby, with_standby
+from node import (Background, Failed, Meanwhile, check, in_time, long, seed,
+                  timed, wait_for)
 
 ROUNDS = int(os.environ.get("ROUNDS", "50"))
+CUTS = int(os.environ.get("CUTS", "30"))
 PATIENCE_S = 120
+INTERVAL_S, ROUND_S = 10, 3
 BALANCED = """select (select sum(abalance) from pgbench_accounts) = all (values
  ((select sum(bbalance) from pgbench_branches)),
  ((select coalesce(sum(delta), 0) from pgbench_history)))"""
 
 
 class Database(Meanwhile):
-    """Inserts numbers, and remembers those whose commit was confirmed."""
+    """Inserts numbers, and remembers when each commit was confirmed."""
     name = ""
 
     def __init__(self, ip):
         super().__init__()
-        self.ip, self.committed = ip, set()
+        self.ip, self.committed = ip, {}
 
     def sql(self, text):
         """Returns the output, or None after a failure."""
@@ -38,7 +44,7 @@ class Database(Meanwhile):
         while not self.done.wait(0.02):
             number += 1
             if self.sql(f"insert into t values ({number}); select 'ok'"):
-                self.committed.add(str(number))
+                self.committed[str(number)] = time.monotonic()
 
     def verify(self):
         count = len(self.committed)
@@ -185,3 +191,112 @@ def test_no_committed_row_is_lost():
                 pg.verify()
                 lite.verify()
         print(f"# {len(pg.committed)} and {len(lite.committed)} rows")
+
+
+def deploy_postgres(c, volume, *flags):
+    m = c.hosts[0]
+    m.swarm("image", "load", "-i", images.postgres(c.dir))
+    m.create("--name", "pg", "--no-resolve-image", "-p", "5432:5432", *flags,
+             "--mount", f"target=/data,source={volume}", "postgres")
+    pg = Postgres(m.ip)
+    pg.insist("create table if not exists t (n int primary key)")
+    return pg
+
+
+class Checkpoints(Meanwhile):
+    """They make the database write to all of its files."""
+
+    def __init__(self, pg):
+        super().__init__()
+        self.pg = pg
+
+    def run(self):
+        while not self.done.wait(0.5):
+            self.pg.sql("checkpoint")
+
+
+def fail_over(c, pg):
+    """Returns the seconds without an answer, and those that were lost."""
+    victim = home(c, "pg")
+    cut = time.monotonic()
+    victim.power_off()
+    before = dict(pg.committed)
+    pg.insist("select 1")
+    away = time.monotonic() - cut
+    lost = set(before) - set(pg.insist("select n from t"))
+    since = min((pg.committed.pop(n) for n in lost), default=cut)
+    check(all(n in lost for n, at in before.items() if at > since),
+          "only the last rows are lost")
+    pg.verify()
+    check(home(c, "pg") is not victim, "it runs elsewhere")
+    victim.boot()
+    c.wait_ready()
+    c.hosts[0].swarm("volume", "rm", "--former", "pg", "--on", victim.name)
+    return away, cut - since
+
+
+@long
+@timed
+def test_a_standby_takes_over_after_each_power_cut():
+    dice = random.Random(seed())
+    with DiskCluster(managers=1, workers=3) as c:
+        pg = deploy_postgres(c, with_standby("pg", "on-loss=standby"),
+                             "--constraint", "node.role==worker")
+        with pg, Pgbench(pg.ip), Checkpoints(pg):
+            standby(c, "pg", time.time())
+            for _ in range(CUTS):
+                standby(c, "pg", armed=True)
+                time.sleep(dice.uniform(0, 1.5 * INTERVAL_S))
+                away, lost = fail_over(c, pg)
+                print(f"# no answer for {away:.1f} s, lost {lost:.1f} s",
+                      flush=True)
+                check(in_time(away, 25), "it answers in time")
+                check(in_time(lost, INTERVAL_S + ROUND_S), "it has lost little")
+
+
+def copy_slowly(source, to):
+    """In the order of the names, and as slowly as a large volume."""
+    for where, _, files in sorted(os.walk(source)):
+        there = os.path.join(to, os.path.relpath(where, source))
+        os.makedirs(there, exist_ok=True)
+        for name in (os.path.join(where, name) for name in files):
+            with contextlib.suppress(FileNotFoundError):
+                shutil.copy(name, there)
+                if os.path.getsize(name) > 1 << 20:
+                    time.sleep(1)
+        shutil.copymode(where, there)
+        owner = os.stat(where)
+        for name in [".", *os.listdir(there)]:
+            os.chown(os.path.join(there, name), owner.st_uid, owner.st_gid)
+
+
+def is_sound(m, name):
+    m.create("--name", name, "--no-resolve-image", "-p", "5432:5432",
+             "--restart-condition", "none", "--mount",
+             f"target=/data,source={name}", "postgres", wait=False)
+    said = wait_for("it answers or ends", lambda: Postgres(m.ip).sql(BALANCED)
+                    or any(t["Status"]["State"] == "failed"
+                           for t in m.tasks(name)), PATIENCE_S)
+    m.swarm("service", "rm", name)
+    wait_for("it has stopped", lambda: not m.swarm("ps", "-q"))
+    return said == "t\n"
+
+
+@long
+def test_a_copy_without_a_pause_fails_that_check():
+    """The control: the same slow copy is sound only with the pause."""
+    with Cluster(managers=1) as c:
+        m = c.hosts[0]
+        pg = deploy_postgres(c, "pg")
+        names = ["live1", "live2", "live3", "paused"]
+        with Pgbench(pg.ip), Checkpoints(pg):
+            for name in names:
+                m.swarm("volume", "create", name)
+                if name == "paused":
+                    m.swarm("pause", "pg")
+                copy_slowly(path(m, "pg"), path(m, name))
+        m.swarm("service", "rm", "pg")
+        wait_for("it has stopped", lambda: not m.swarm("ps", "-q"))
+        *live, paused = [is_sound(m, name) for name in names]
+        print(f"# sound without a pause: {sum(live)} of {len(live)}")
+        check(paused and not all(live), "only the pause makes it sound")
