@@ -8,8 +8,8 @@
 
 #include "core/base/base.h"
 
-#define PIECE_LEN_MAX 16384U /* the size of a block */
-#define PIECE_SPAN_MAX (8 * PIECE_LEN_MAX)
+#define PIECE_LEN_MAX 8192U /* a block; the page of most databases */
+#define PIECE_SPAN_MAX (16 * PIECE_LEN_MAX)
 
 /* Random, so that a program cannot prepare two blocks with one hash. */
 struct piece_secret {
@@ -42,13 +42,19 @@ struct piece piece_take(const struct piece_secret *s, struct piece_span *span);
 struct piece_reader {
 	int fd;
 	uint64_t at, to;
-	uint8_t *buffer;   /* of PIECE_SPAN_MAX bytes; borrowed */
-	uint64_t data_end; /* starts as 0 */
+	uint8_t *buffer; /* of PIECE_SPAN_MAX bytes; borrowed */
+	/* No program changes the file, so it can be mapped instead of read.
+	 * Call piece_reader_fini() then. */
+	bool is_still;
+	/* These start as 0. */
+	uint64_t data_end;
+	struct piece_span mapped;
 };
 
 /* Reads the next span; at must be below to. Whatever is beyond the file's end
  * is a hole. Returns 0 or -errno. */
 int piece_read(struct piece_reader *r, struct piece_span *ret);
+void piece_reader_fini(struct piece_reader *r);
 /* Makes a hole in a file of that size. Returns 0 or -errno. */
 int piece_punch(int fd, uint64_t at, uint64_t len, uint64_t size);
 

@@ -20,7 +20,6 @@
 #include "exec/os/fs.h"
 #include "exec/os/spawn.h"
 
-#define STATE "state"
 #define NEXT "next"
 #define LOCK "lock"
 #define STATE_MAX 4096
@@ -91,20 +90,21 @@ mirror_state_of(int dir, struct arena *a)
 {
 	const struct mirror_state next = read_state(dir, NEXT, a);
 
-	return next.as_of != 0 ? next : read_state(dir, STATE, a);
+	return next.as_of != 0 ? next : read_state(dir, MIRROR_STATE, a);
 }
 
 /* The old file may have names in other copies. */
 int
 mirror_set_state(int dir, struct mirror_state state, struct err *e)
 {
-	return mirror_forget(dir, e) ?: write_state(dir, STATE, state, e);
+	return mirror_forget(dir, e)
+		       ?: write_state(dir, MIRROR_STATE, state, e);
 }
 
 int
 mirror_forget(int dir, struct err *e)
 {
-	return remove_synced(dir, STATE, e);
+	return remove_synced(dir, MIRROR_STATE, e);
 }
 
 /* A confined process must not keep a directory open, so this locks a file. */
@@ -218,7 +218,8 @@ journal_settle(int dir, struct err *e)
 		r = apply(dir, name_of(i).text, e);
 	if (r < 0 && !fs_is_full(r) && mirror_forget(dir, &ignored) == 0)
 		(void)undo(dir, &ignored);
-	if (r == 0 && (renameat(dir, NEXT, dir, STATE) < 0 || fsync(dir) < 0))
+	if (r == 0 &&
+	    (renameat(dir, NEXT, dir, MIRROR_STATE) < 0 || fsync(dir) < 0))
 		r = failed("rename", NEXT, e);
 	return r;
 }

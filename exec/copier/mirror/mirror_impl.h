@@ -23,6 +23,7 @@
 #include "exec/copier/wire.h"
 
 #define MIRROR_DATA "_data"
+#define MIRROR_STATE "state"
 #define MIRROR_PASSES_MAX 6
 #define MIRROR_ROOM_BYTES (16U << 20) /* between two checks of the room */
 
@@ -57,6 +58,8 @@ void capture_free(struct capture *c);
 /* dir is that of the copy. */
 int survey_send(int dir, const struct piece_secret *secret, struct wire *w,
 		struct err *e);
+/* Returns whether anything has changed the copy since its last round. */
+bool survey_is_due(int dir);
 int survey_receive(struct catalog *l, struct wire *w, struct err *e);
 
 /* ---- patch.c ------------------------------------------------------------- */

@@ -60,7 +60,10 @@ agree_on_state(struct receiver *r, size_t i)
 	owned(arena_fini) struct arena a = { 0 };
 	const int dir = r->config->dirs[i];
 	const int64_t as_of = mirror_state_of(dir, &a).as_of;
-	struct copier_record state = { COPIER_STATE, .stamp = (uint64_t)as_of };
+	struct copier_record state = { COPIER_STATE,
+				       .stamp = as_of == 0 || survey_is_due(dir)
+							? 0
+							: (uint64_t)as_of };
 	struct piece_secret secret;
 	int code = ask(r, &state);
 

@@ -1,10 +1,12 @@
 /* survey.c - the receiver reads its whole copy, and the sender makes a catalog
  * of that. */
+#include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 
 #include "exec/copier/mirror/mirror_impl.h"
 #include "exec/copier/mirror/walk.h"
+#include "exec/os/clock.h"
 #include "exec/os/fs.h"
 
 struct survey {
@@ -132,4 +134,57 @@ survey_receive(struct catalog *l, struct wire *w, struct err *e)
 	while (r == 0 && record.kind != COPIER_END)
 		r = receive_entry(l, w, &record, e);
 	return r;
+}
+
+/* ---- copies that a user has changed -------------------------------------- */
+
+struct search {
+	struct walk walk;
+	int64_t since_ns, until_ns;
+};
+
+static int64_t
+changed_ns(int dir, const char *name)
+{
+	struct stat st;
+
+	if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) < 0)
+		return 0;
+	return st.st_ctim.tv_sec * NS_PER_S + st.st_ctim.tv_nsec;
+}
+
+/* A time in the future means that the clock was set back. */
+static bool
+is_touched(const struct search *s, int dir, const char *name)
+{
+	const int64_t ns = changed_ns(dir, name);
+
+	return ns > s->since_ns && ns <= s->until_ns;
+}
+
+static int
+check_entry(struct walk *w, const struct walk_entry *n)
+{
+	return is_touched(container_of(w, struct search, walk),
+			  w->origin.workdir.fd, subpath_name(n->path))
+		       ? -ESTALE
+		       : 1;
+}
+
+/* The state gets its name after the last change of a round. */
+bool
+survey_is_due(int dir)
+{
+	own_fd int data =
+		subpath_open_name(dir, MIRROR_DATA, O_RDONLY | O_DIRECTORY);
+	struct search s = { { .entry = check_entry, .is_strict = true },
+			    changed_ns(dir, MIRROR_STATE),
+			    clock_wall_ns() };
+	struct err ignored; /* the survey will fail, too */
+	bool due;
+
+	origin_init(&s.walk.origin, data, 0, &ignored);
+	due = is_touched(&s, dir, MIRROR_DATA) || walk_run(&s.walk, dir) < 0;
+	workdir_fini(&s.walk.origin.workdir);
+	return due;
 }

@@ -55,7 +55,9 @@ visit(struct walk *w, const char *name, const char *path)
 	if (r < 0)
 		return walk_fail(w, path, r);
 	if (!S_ISDIR(n.inode.mode))
-		return n.inode.links > 1 ? visit_linked(w, n) : w->entry(w, &n);
+		return n.inode.links > 1 && w->secret != NULL
+			       ? visit_linked(w, n)
+			       : w->entry(w, &n);
 	r = w->entry(w, &n);
 	return r <= 0 ? r
 		      : catalog_fail(backlog_put_text(&w->dirs, path),

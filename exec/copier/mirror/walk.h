@@ -14,8 +14,8 @@ struct walk_entry {
 };
 
 struct walk {
-	struct origin origin; /* the caller's */
-	const struct piece_secret *secret;
+	struct origin origin;		   /* the caller's */
+	const struct piece_secret *secret; /* NULL: first is not needed */
 	/* In the directory of the entry. Returns 1, or 0 if the entry is to
 	 * count as absent, or -errno. */
 	int (*entry)(struct walk *w, const struct walk_entry *n);

@@ -264,3 +264,60 @@ def test_labels_come_and_go():
         count(0)
         wait_for("no guard is left", lambda: not glob.glob(
             f"{m.root}/volumes/db/guard.*"))
+
+
+@long
+def test_splits_and_returns_with_two_standbys():
+    """The home is the leader, too."""
+    with Cluster(managers=3, workers=1) as c:
+        m, one, two, three = c.hosts
+        load(c)
+        ticker(c, m, "standby=2", "on-loss=standby",
+               flags=["--constraint", f"node.hostname!={one.name}"])
+
+        def both_are_armed():
+            wait_for("both are armed", lambda: all(
+                [s["Armed"] for s in standbys(one, name)] == [True, True]
+                for name in ("db", "wal")), 90)
+        both_are_armed()
+        c.cut([m], [three])
+        keeps_writing(m, LEASE_S + 6)
+        c.cut([m, one, two], [three])
+        keeps_writing(m, LEASE_S + 6)
+        check(not os.path.exists(path(three, "db")), "a lone standby waits")
+        c.heal()
+        both_are_armed()
+
+        c.cut([m], [one, two, three])
+        new = wait_for("one takes over", lambda: [
+            h for h in (two, three) if os.path.exists(path(h, "db"))], 60)[0]
+        check(not writes(m), "the old task is halted")
+        wait_for("the new task writes", lambda: writes(new))
+        put(path(new, "db", "since"), b"")
+        c.heal()
+        both_are_armed()
+        check([h for h in c.hosts if os.path.exists(path(h, "db"))] == [new],
+              "there is one live copy")
+        one.swarm("volume", "move", "db", m.name)
+        check(os.path.exists(path(m, "db", "since")), "the way back is current")
+
+
+@long
+def test_twenty_databases_fail_over_at_once():
+    with Cluster(managers=1, workers=2) as c:
+        m, one, two = c.hosts
+        names = [f"db{i}" for i in range(20)]
+        load(c)
+        only_on(c, one, lambda: [
+            keeper(c, name, *WORKERS,
+                   volume=with_standby(name, "on-loss=standby"))
+            for name in names])
+        now = time.time()
+        for name in names:
+            standby(c, name, now, armed=True)
+        wait_for("all is well", lambda: "standby" not in m.swarm(
+            "problems", ok=None))
+        one.power_off()
+        wait_for("they take over", lambda: not copies(two, "standby"), 60)
+        for name in names:
+            log(two, name, "start start")

@@ -279,7 +279,7 @@ T(only_changed_blocks_travel_and_only_changed_files_are_read)
 	for (int i = 0; i < 3; i++) {
 		write_at(SOURCE "/changes", i * MIB + 100, 1, 3);
 		r = i < 2 ? exact_round() : final_round();
-		EQ(r.result.bytes_differed, 16 * KIB);
+		EQ(r.result.bytes_differed, 8 * KIB);
 		OK(r.result.bytes_on_wire < 32 * KIB);
 		OK(r.sender.disk_read_bytes < 5 * MIB);
 		OK(r.receiver.disk_read_bytes + 32 * KIB < MIB);
@@ -309,7 +309,7 @@ T(an_older_copy_needs_only_differences)
 	sh("cp -a " SOURCE " b && echo x >" COPY "/extra");
 	write_at(COPY "/large", MIB, 1, 2);
 	sh("touch -r " SOURCE "/large " COPY "/large");
-	EQ(final_round().result.bytes_differed, 16 * KIB);
+	EQ(final_round().result.bytes_differed, 8 * KIB);
 }
 
 T(a_change_of_the_copy_is_undone)

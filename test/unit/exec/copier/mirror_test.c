@@ -232,13 +232,14 @@ T(only_differences_are_sent_and_a_quiet_volume_is_not_paused)
 	exact_mirror();
 	write_at(SOURCE "/big", MIB, 1, 2);
 	r = exact_mirror();
-	EQ(r.result.bytes_differed, 16 * KIB);
+	EQ(r.result.bytes_differed, 8 * KIB);
 	OK(r.progress.listed);
 	sh("rm -r a/catalog");
 	settle();
 	EQ(exact_mirror().result.bytes_differed, 0);
 	r = exact_mirror();
 	OK(!r.progress.listed);
+	OK(r.receiver.bytes < KIB);
 	OK(r.sender.disk_read_bytes < MIB);
 }
 
@@ -315,6 +316,22 @@ begin_with_version(unsigned version)
 	EQ(mkdir(SOURCE2, 0755), 0);
 	write_version(SOURCE, SOURCE2, version);
 	exact_mirror();
+}
+
+T(a_copy_that_a_user_has_changed_is_mended)
+{
+	static const char *const changes[] = { "rm " COPY "/3",
+					       "echo >>" COPY2 "/2",
+					       "rm -r " COPY };
+
+	begin_with_version(1);
+	for (size_t i = 0; i < ARRAY_LEN(changes); i++) {
+		settle();
+		exact_mirror();
+		settle();
+		sh("%s", changes[i]);
+		exact_mirror();
+	}
 }
 
 static int disk;

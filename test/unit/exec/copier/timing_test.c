@@ -33,7 +33,7 @@ write_by_mmap(void)
 	}
 	p[70000]++;
 	munmap(p, MIB);
-	EQ(final_round().result.bytes_differed, 16 * KIB);
+	EQ(final_round().result.bytes_differed, 8 * KIB);
 }
 
 T(a_write_by_mmap_is_not_missed)
