@@ -103,6 +103,14 @@ refuse_removal(struct control *c, const struct node_object *n,
 {
 	const char *host = node_name(n);
 
+	if (volume_has_standby(o) && n->status.state != NODE_READY) {
+		control_rpc_error(c->ret, RPC_FAILED_PRECONDITION,
+				  "node %s has volume %s, which service %s "
+				  "needs: first go on with its standby, by "
+				  "\"swarm volume promote %s\"",
+				  host, o->name, s->spec.name, o->name);
+		return;
+	}
 	control_rpc_error(
 		c->ret, RPC_FAILED_PRECONDITION,
 		"node %s has the only copy of %s, which service %s needs: %s, "

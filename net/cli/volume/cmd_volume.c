@@ -5,8 +5,11 @@
 #include "core/base/str.h"
 #include "net/cli/cluster/cluster.h"
 #include "net/cli/format.h"
+#include "net/cli/service/progress.h"
 #include "net/cli/tree.h"
 #include "net/cli/volume/place.h"
+
+#define ADOPTION_LOOKS_MAX 10
 
 /* ---- inspect ------------------------------------------------------------- */
 
@@ -90,6 +93,31 @@ warn_of_options(struct cli *cli, const json_t *volume, const json_t *wanted)
 		cli_clean(&cli->arena, tree_str(volume, "Name")));
 }
 
+struct adoption {
+	struct cli *cli;
+	const char *name;
+	unsigned looks;
+};
+
+/* The next command may ask the managers, who hear of the volume a moment later.
+ * A worker cannot ask them. */
+static bool
+is_adopted(void *ctx, struct arena *a)
+{
+	struct adoption *w = ctx;
+	json_t *all = NULL;
+	struct err e;
+	bool over = cli_get(w->cli,
+			    cli_path(w->cli, "/swarm/volumes", "name", w->name,
+				     NULL),
+			    &all, &e) < 0 ||
+		    json_array_size(tree_get(all, "Volumes")) > 0;
+
+	(void)a;
+	json_decref(all);
+	return over || ++w->looks == ADOPTION_LOOKS_MAX;
+}
+
 int
 cmd_volume_create(struct cli *cli, const struct parsed *p)
 {
@@ -112,6 +140,10 @@ cmd_volume_create(struct cli *cli, const struct parsed *p)
 		warn_of_options(cli, volume, options);
 		fprintf(cli->out, "%s\n",
 			cli_clean(a, tree_str(volume, "Name")));
+		(void)progress_poll(
+			is_adopted,
+			&(struct adoption){ cli,
+					    .name = tree_str(volume, "Name") });
 	}
 	json_decref(volume);
 	json_decref(options);

@@ -143,8 +143,8 @@ find_unlisted(struct usage *u)
 	}
 	(void)copies_list(dir, false, a, &r, &ignored);
 	for (uint32_t i = 0; i < r.facts.count; i++)
-		if (r.facts.v[i].role == COPY_FORMER ||
-		    r.facts.v[i].role == COPY_INCOMING)
+		if (r.facts.v[i].role != COPY_LIVE &&
+		    r.facts.v[i].role != COPY_DELETED)
 			*array_push(&u->unlisted, a) =
 				copies_path(dir, &r.facts.v[i], a);
 }

@@ -76,6 +76,7 @@ def test_a_drain_sends_the_difference_and_a_lost_host_is_replaced():
         put(path(two, "db", "late"), b"x")
         says(m, "swarm volume promote db", "service", "ps", "--no-trunc", "db")
         says(m, "which lacks the last", "problems")
+        check_in("its standby", m.swarm("node", "rm", two.name, ok=False))
         check_in("lacks", m.swarm("volume", "promote", "--dry-run", "db"))
         check_in("away", m.swarm("volume", "ls"))
         check_in("lacks the last", m.swarm("volume", "promote", "db"))
@@ -250,6 +251,7 @@ def test_labels_come_and_go():
             "service", "create", "--no-resolve-image", "--label",
             "swarm.standby=1", IMAGE, ok=False))
         m.swarm("volume", "create", "--label", "swarm.standby=2", "db")
+        check_in("unused", m.swarm("volume", "ls"))
 
         def count(want):
             wait_for(f"there are {want} standbys", lambda: want == len(
