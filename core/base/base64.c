@@ -29,12 +29,15 @@ base64_put(struct buf *out, const void *p, size_t len)
 	}
 }
 
+/* Returns -1 if c is no digit. Has no branches, which random digits would make
+ * slow: each pull decodes the host's certificates. */
 static int
 digit_value(char c)
 {
-	const char *at = c == '\0' ? NULL : strchr(digits, c);
-
-	return at ? (int)(at - digits) : -1;
+	return -1 + ((uint8_t)(c - 'A') < 26) * (c - 'A' + 1) +
+	       ((uint8_t)(c - 'a') < 26) * (c - 'a' + 27) +
+	       ((uint8_t)(c - '0') < 10) * (c - '0' + 53) + (c == '+') * 63 +
+	       (c == '/') * 64;
 }
 
 /* Decodes four characters, of which the last pad are '='. Returns false if they

@@ -70,7 +70,7 @@ read_body(const char **at, size_t max, struct buf *out, struct err *e)
 	(void)buf_room(out, digits_max / 4 * 3 + 3);
 	for (; **at != '-' && **at != '\0' && text.len < digits_max; ++*at)
 		if (**at > ' ' || strchr(" \t\r\n", **at) == NULL)
-			buf_putc(&text, **at);
+			text.p[text.len++] = **at;
 	ok = **at == '-' && base64_read(text.p, text.len, out);
 	explicit_bzero(text.p, text.cap);
 	buf_fini(&text);

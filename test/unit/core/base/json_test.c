@@ -116,6 +116,16 @@ T(invalid_base64_is_rejected)
 	buf_fini(&b);
 }
 
+T(base64_has_no_other_digits_than_its_64)
+{
+	owned(buf_fini) struct buf b = { 0 };
+	int count = 0;
+
+	for (int c = 0; c < 256; c++)
+		count += base64_read((char[]){ (char)c, 'A', 'A', 'A' }, 4, &b);
+	EQ(count, 64);
+}
+
 T(base64_decodes_what_it_has_encoded)
 {
 	struct buf text = { 0 }, back = { 0 };
