@@ -328,7 +328,7 @@ end_block(struct inflate *f, uint32_t entry)
  * Three literals or one match take at most 48 of the 64 bits. So the next entry
  * is looked up before the refill, and while the processor still copies.
  */
-static const char *
+__attribute__((always_inline)) static inline const char *
 decode(struct inflate *f, struct inflate_input *in, const uint8_t *limit)
 {
 	uint8_t *to = f->window + f->at, *full = f->window + WINDOW;
@@ -391,6 +391,24 @@ decode(struct inflate *f, struct inflate_input *in, const uint8_t *limit)
 	return return_bytes(f, in) ? why : "it is truncated";
 }
 
+#if defined(__x86_64__)
+/* The same code, with faster instructions for its shifts and masks. */
+__attribute__((target("bmi2"))) static const char *
+decode_bmi2(struct inflate *f, struct inflate_input *in, const uint8_t *limit)
+{
+	return decode(f, in, limit);
+}
+
+static const char *
+decode_best(struct inflate *f, struct inflate_input *in, const uint8_t *limit)
+{
+	return __builtin_cpu_supports("bmi2") ? decode_bmi2(f, in, limit)
+					      : decode(f, in, limit);
+}
+#else
+#define decode_best decode
+#endif
+
 /* ---- the interface --------------------------------------------------- */
 
 /* Keeps the history, and makes room for more. */
@@ -425,7 +443,7 @@ fill(struct inflate *f, struct inflate_input *in)
 		else if (f->state == IN_STORED)
 			copy_stored(f, in);
 		else
-			why = decode(f, in, limit);
+			why = decode_best(f, in, limit);
 	}
 	return why;
 }
