@@ -106,6 +106,20 @@ decompress_read_fd(void *fd, void *p, size_t cap, size_t *ret_len,
 	return 0;
 }
 
+static int
+read_input(struct decompress *u, void *p, size_t cap, size_t *ret_len,
+	   struct err *e)
+{
+	int r = u->read(u->ctx, p, cap, ret_len, e);
+
+	if (r < 0)
+		return err_wrap(e, r, "cannot read %s", u->what);
+	if (*ret_len == 0)
+		u->in_eof = true;
+	u->in_bytes += *ret_len;
+	return 0;
+}
+
 /* Reads once more, behind the buffered input. */
 static int
 fill_more(struct decompress *u, struct err *e)
@@ -119,15 +133,10 @@ fill_more(struct decompress *u, struct err *e)
 		u->in_pos = 0;
 	}
 	check(u->in_len < UNZIP_IN_SIZE);
-	r = u->read(u->ctx, u->in + u->in_len, UNZIP_IN_SIZE - u->in_len, &n,
-		    e);
-	if (r < 0)
-		return err_wrap(e, r, "cannot read %s", u->what);
-	if (n == 0)
-		u->in_eof = true;
-	u->in_len += n;
-	u->in_bytes += n;
-	return 0;
+	r = read_input(u, u->in + u->in_len, UNZIP_IN_SIZE - u->in_len, &n, e);
+	if (r == 0)
+		u->in_len += n;
+	return r;
 }
 
 /* Makes sure that at least one byte is buffered, unless the input has ended. */
@@ -164,6 +173,14 @@ plain_read(struct decompress *u, void *p, size_t cap, size_t *ret_len,
 	u->in_pos += n;
 	*ret_len = n;
 	return 0;
+}
+
+/* Returns whether the next bytes need not pass through the input buffer. */
+static bool
+may_read_directly(const struct decompress *u)
+{
+	return u->codec->read == plain_read && u->in_pos == u->in_len &&
+	       !u->in_eof;
 }
 
 /* ---- gzip (RFC 1952) ------------------------------------------------- */
@@ -522,6 +539,8 @@ decompress_read(struct decompress *u, void *p, size_t cap, size_t *ret_len,
 	int r = u->codec == NULL ? start(u, e) : 0;
 
 	check(cap > 0);
+	if (r == 0 && may_read_directly(u))
+		r = read_input(u, p, cap, &len, e);
 	while (r == 0 && len == 0) {
 		r = fill(u, e);
 		if (r < 0)

@@ -326,7 +326,7 @@ static int
 copy_content(struct layer *l, int fd, const char *path,
 	     const struct tar_entry *en, struct err *e)
 {
-	uint64_t offset;
+	uint64_t offset, end = 0;
 	const void *p;
 	size_t len;
 	int r;
@@ -339,11 +339,13 @@ copy_content(struct layer *l, int fd, const char *path,
 			return cannot(en, "write", e);
 		if (l->record != NULL)
 			record_content(l, path, p, len, offset);
+		if (len > 0)
+			end = offset + len;
 	}
 	if (r < 0)
 		return r;
 	/* The file may end with a hole. */
-	if (ftruncate(fd, (off_t)en->size) < 0)
+	if (end < en->size && ftruncate(fd, (off_t)en->size) < 0)
 		return cannot(en, "write", e);
 	/* Begins to write it to the disk, so that the commit waits less. It may
 	 * fail: the commit syncs everything. */

@@ -13,7 +13,7 @@
 #include "exec/archive/tar_split_writer.h"
 #include "exec/archive/decompress.h"
 
-#define TAR_BLOCK 65536
+#define TAR_BLOCK 262144 /* large writes cost the kernel less per byte */
 #define TAR_RECORD 512
 
 struct tar {

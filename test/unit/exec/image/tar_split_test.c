@@ -19,6 +19,13 @@ struct store {
 	char hex[DIGEST_HEX_LEN + 1];
 };
 
+/* Reads short pieces, so that many entries span two of them. */
+static int
+read_piece(void *fd, void *p, size_t cap, size_t *ret_len, struct err *e)
+{
+	return decompress_read_fd(fd, p, min_u64(cap, 65536), ret_len, e);
+}
+
 /* Unpacks a layer as the loader does. Returns the message of an error, or "".
  */
 static const char *
@@ -35,7 +42,7 @@ unpack(struct store *t, const struct buf *tar, struct err *e)
 	digest_of(tar->p, tar->len, t->hex);
 	EQ(write(fd, tar->p, tar->len), tar->len);
 	lseek(fd, 0, SEEK_SET);
-	u = decompress_new(decompress_read_fd, &fd, "it", &limits);
+	u = decompress_new(read_piece, &fd, "it", &limits);
 	snprintf(name, sizeof(name), "layers/%s", t->hex);
 	EQ(fs_remove_at(t->dir, name, NULL), 0);
 	EQ(mkdirat(t->dir, name, 0755), 0);
