@@ -17,7 +17,7 @@
 #include "exec/os/pass_fd.h"
 #include "exec/os/spawn.h"
 
-#define PIPE_BYTES (1 << 20)
+#define BUFFER_BYTES (1 << 20)
 #define PIECE_MAX 65536
 
 struct child {
@@ -27,7 +27,7 @@ struct child {
 	pid_t pid; /* 0: it has ended */
 	int code;
 	ev_io exit, socket, in, out; /* fd -1: closed */
-	struct buf unwritten;	     /* input that the pipe has not taken */
+	struct buf unwritten;	     /* input that the child has not taken */
 	bool paused;		     /* child_put() returned false */
 	bool input_ends;
 };
@@ -302,21 +302,47 @@ child_watch(struct children *all, pid_t pid, const struct child_config *config,
 	return watch(child_new(all, config), pid, ret, e);
 }
 
+/* These open our end and the child's. They return 0, or -1 and errno. If the
+ * larger buffer is refused, the transfer is only slower. */
+static int
+open_messages(int ends[2])
+{
+	return socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends);
+}
+
+static int
+open_output(int ends[2])
+{
+	if (pipe2(ends, O_CLOEXEC) < 0)
+		return -1;
+	(void)fcntl(ends[0], F_SETPIPE_SZ, BUFFER_BYTES);
+	return 0;
+}
+
+/* A full pipe would wake the loop after each read of the child. A socket does
+ * that only when most of its buffer is free. */
+static int
+open_input(int ends[2])
+{
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
+		return -1;
+	(void)shutdown(ends[0], SHUT_RD); /* cannot fail */
+	(void)setsockopt(ends[0], SOL_SOCKET, SO_SNDBUFFORCE,
+			 &(int){ BUFFER_BYTES }, sizeof(int));
+	return 0;
+}
+
 /* Gives one end to w. Returns the child's end, or -1 and errno. */
 static int
-connect_to(ev_io *w, bool is_pipe, int events)
+connect_to(ev_io *w, int (*open_ends)(int ends[2]), int events)
 {
-	int ends[2], ours = events == EV_WRITE;
+	int ends[2];
 
-	if (is_pipe ? pipe2(ends, O_CLOEXEC)
-		    : socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0,
-				 ends))
+	if (open_ends(ends) < 0)
 		return -1;
-	/* Above the user's limit a pipe keeps its size, and is only slower. */
-	(void)fcntl(ends[0], F_SETPIPE_SZ, PIPE_BYTES);
-	(void)fcntl(ends[ours], F_SETFL, O_NONBLOCK);
-	ev_io_set(w, ends[ours], events);
-	return ends[!ours];
+	(void)fcntl(ends[0], F_SETFL, O_NONBLOCK);
+	ev_io_set(w, ends[0], events);
+	return ends[1];
 }
 
 int
@@ -326,7 +352,7 @@ child_start(struct children *all, const struct child_config *config,
 	const char *argv[] = { "swarm", config->command, config->argument,
 			       NULL };
 	struct child *c = child_new(all, config);
-	own_fd int socket = connect_to(&c->socket, false, EV_READ);
+	own_fd int socket = connect_to(&c->socket, open_messages, EV_READ);
 	own_fd int out = -1, in = -1;
 	struct spawn how = {
 		.program = SPAWN_SELF,
@@ -341,11 +367,12 @@ child_start(struct children *all, const struct child_config *config,
 					  config->order);
 
 	if (r == 0 && config->output != NULL) {
-		how.fds[CHILD_OUT] = out = connect_to(&c->out, true, EV_READ);
+		how.fds[CHILD_OUT] = out =
+			connect_to(&c->out, open_output, EV_READ);
 		r = out < 0 ? -errno : 0;
 	}
 	if (r == 0 && config->has_room != NULL) {
-		how.fourth_fd = in = connect_to(&c->in, true, EV_WRITE);
+		how.fourth_fd = in = connect_to(&c->in, open_input, EV_WRITE);
 		r = in < 0 ? -errno : 0;
 	}
 	if (r < 0)

@@ -48,7 +48,7 @@ struct child_config {
 	void (*descriptor)(void *ctx, int fd, const char *text);
 	/* Makes CHILD_OUT a pipe. false: pause until child_resume(). */
 	bool (*output)(void *ctx, const void *p, size_t len);
-	/* Makes CHILD_EXTRA a pipe, for child_put(). */
+	/* Makes CHILD_EXTRA a stream, for child_put(). */
 	void (*has_room)(void *ctx);
 	/* After all reports and output. Then the child is freed. */
 	void (*ended)(void *ctx, int code);
@@ -70,7 +70,7 @@ void child_send(struct child *c, const struct type *t, const void *record);
  * has_room(). */
 bool child_put(struct child *c, const void *p, size_t len);
 void child_resume(struct child *c);
-/* Closes the socket and the pipes. Only ended() is called from now on. */
+/* Closes the socket and the streams. Only ended() is called from now on. */
 void child_hang_up(struct child *c);
 /* The same, and ended() is not called either. */
 void child_forget(struct child *c);
