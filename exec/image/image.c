@@ -31,6 +31,7 @@ make_dirs(int dir, struct err *e)
 
 	for (size_t i = 0; r == 0 && i < ARRAY_LEN(names); i++)
 		r = fs_mkdir_at(dir, names[i], 0700, e);
+	fs_spread_at(dir, "tmp");
 	return r;
 }
 

@@ -5,9 +5,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/fs.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -55,6 +57,8 @@ fs_mkdirs(const char *path, mode_t mode, struct err *e)
 	if (len == 0 || len >= sizeof(part))
 		return err_set(e, -ENAMETOOLONG, "cannot make directory %.60s",
 			       path);
+	if (mkdir(path, mode) == 0 || errno == EEXIST)
+		return 0;
 	memcpy(part, path, len + 1);
 	for (size_t i = 1; i < len; i++) {
 		if (part[i] != '/')
@@ -70,6 +74,18 @@ fs_mkdirs(const char *path, mode_t mode, struct err *e)
 		return err_set(e, -errno, "cannot make directory %s: %s", path,
 			       strerror(errno));
 	return 0;
+}
+
+void
+fs_spread_at(int dir, const char *name)
+{
+	own_fd int fd = openat(dir, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	int flags = 0;
+
+	if (fd < 0 || ioctl(fd, FS_IOC_GETFLAGS, &flags) < 0)
+		return;
+	flags |= FS_TOPDIR_FL;
+	(void)ioctl(fd, FS_IOC_SETFLAGS, &flags); /* it is only a hint */
 }
 
 int

@@ -24,6 +24,13 @@ int fs_path(char *ret, size_t size, struct err *e, const char *fmt, ...)
 
 /* Like mkdir -p. Missing parents get mode 0755. */
 int fs_mkdirs(const char *path, mode_t mode, struct err *e);
+/*
+ * Tells the file system that the subdirectories of name are unrelated, like
+ * chattr +T. ext4 then spreads them over its block groups. Without a journal,
+ * it checks each recently deleted inode of a group for every new file there
+ * (recently_deleted() in Linux). Does nothing on other file systems.
+ */
+void fs_spread_at(int dir, const char *name);
 
 /* Appends the file's content to ret. Fails with -EFBIG if it has more than max
  * bytes. */

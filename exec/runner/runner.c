@@ -586,6 +586,7 @@ make_dirs(const struct runner_config *c, struct err *e)
 			r = fs_mkdirs(path, dirs[i].mode, e);
 		if (r < 0)
 			return r;
+		fs_spread_at(AT_FDCWD, path);
 	}
 	return 0;
 }
