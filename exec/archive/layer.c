@@ -21,6 +21,7 @@
 #include "exec/archive/tar.h"
 #include "exec/archive/tree.h"
 #include "exec/archive/decompress.h"
+#include "exec/archive/writeback.h"
 #include "exec/os/fs.h"
 
 #define WHITEOUT ".wh."
@@ -55,6 +56,7 @@ struct layer {
 	char dir_path[PATH_MAX];
 	char dir_real[PATH_MAX]; /* the same without links */
 	struct tar_split_writer *record;
+	struct writeback *writeback; /* may be NULL */
 	struct dir_time *times;
 	size_t time_count, time_cap;
 	uint64_t time_bytes;
@@ -347,10 +349,6 @@ copy_content(struct layer *l, int fd, const char *path,
 	/* The file may end with a hole. */
 	if (end < en->size && ftruncate(fd, (off_t)en->size) < 0)
 		return cannot(en, "write", e);
-	/* Begins to write it to the disk, so that the commit waits less. It may
-	 * fail: the commit syncs everything. */
-	if (en->size >= EARLY_MIN)
-		(void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
 	return 0;
 }
 
@@ -368,7 +366,11 @@ make_file(struct layer *l, const char *name, const struct tar_entry *en,
 		return cannot(en, "create", e);
 	real_name(l, name, path);
 	r = copy_content(l, fd, path, en, e);
-	return r < 0 ? r : set_meta(l, fd, en, e);
+	if (r == 0)
+		r = set_meta(l, fd, en, e);
+	if (r == 0 && en->size >= EARLY_MIN)
+		writeback_put(l->writeback, fs_take(&fd));
+	return r;
 }
 
 static int
@@ -707,6 +709,7 @@ run(struct layer *l, struct decompress *u, uint64_t *ret_bytes, struct err *e)
 	r = unpack(l, e);
 	if (r == 0 && l->record != NULL)
 		r = tar_split_writer_finish(l->record, e);
+	writeback_free(l->writeback);
 	tar_free(l->tar);
 	fs_closep(&l->dir);
 	for (size_t i = 0; i < l->time_count; i++)
@@ -728,6 +731,7 @@ layer_unpack(const struct layer_target *target, struct decompress *u,
 		.root = target->root,
 		.record = target->record,
 		.budget = budget,
+		.writeback = writeback_new(),
 	};
 
 	return run(&l, u, ret_bytes, e);
