@@ -3,20 +3,20 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <sys/mman.h>
 #include <unistd.h>
 #include <xxhash.h>
 
 #include "core/base/check.h"
 
-#define MAP_BYTES (4U << 20)
-
 struct piece_hash
 piece_hash(const struct piece_secret *s, const void *p, size_t len)
 {
-	XXH128_hash_t h =
-		XXH3_128bits_withSecret(p, len, s->bytes, sizeof(s->bytes));
+	struct piece_hash wide;
+	XXH128_hash_t h;
 
+	if (piece_hash_wide(s, p, len, &wide))
+		return wide;
+	h = XXH3_128bits_withSecret(p, len, s->bytes, sizeof(s->bytes));
 	return (struct piece_hash){ h.low64, h.high64 };
 }
 
@@ -42,39 +42,6 @@ hole_until(struct piece_reader *r, uint64_t end, struct piece_span *ret)
 	return 0;
 }
 
-void
-piece_reader_fini(struct piece_reader *r)
-{
-	if (r->mapped.p != NULL)
-		(void)munmap((void *)(uintptr_t)r->mapped.p, r->mapped.len);
-	r->mapped = (struct piece_span){ 0 };
-}
-
-/* Returns whether the next byte is mapped. The advice turns a disk's error into
- * a failure here instead of a signal later; Linux has it since 5.14. */
-static bool
-is_mapped(struct piece_reader *r)
-{
-	const uint64_t from = r->at - r->at % MAP_BYTES;
-	const uint64_t end =
-		min_u64(min_u64(r->data_end, r->to), from + MAP_BYTES);
-	void *p;
-
-	if (r->at < r->mapped.offset + r->mapped.len)
-		return true;
-	piece_reader_fini(r);
-	if (!r->is_still || from != r->at || end - from <= PIECE_SPAN_MAX)
-		return false;
-	p = mmap(NULL, end - from, PROT_READ, MAP_SHARED, r->fd, (off_t)from);
-	if (p != MAP_FAILED)
-		r->mapped = (struct piece_span){ from, end - from, p };
-	r->is_still = p != MAP_FAILED &&
-		      madvise(p, end - from, MADV_POPULATE_READ) == 0;
-	if (!r->is_still)
-		piece_reader_fini(r);
-	return r->is_still;
-}
-
 /* The file may change between any two calls. */
 int
 piece_read(struct piece_reader *r, struct piece_span *ret)
@@ -97,15 +64,6 @@ piece_read(struct piece_reader *r, struct piece_span *ret)
 		r->data_end = max_u64((uint64_t)next, r->at + 1);
 	}
 	len = min_u64(len, min_u64(r->data_end, r->to) - r->at);
-	if (is_mapped(r)) {
-		const uint64_t skip = r->at - r->mapped.offset;
-
-		*ret = (struct piece_span){ r->at,
-					    min_u64(len, r->mapped.len - skip),
-					    r->mapped.p + skip };
-		r->at += ret->len;
-		return 0;
-	}
 	n = pread(r->fd, r->buffer, len, (off_t)r->at);
 	if (n <= 0)
 		return n == 0 ? hole_until(r, r->to, ret) : -errno;

@@ -36,25 +36,23 @@ struct piece_span {
 
 struct piece_hash piece_hash(const struct piece_secret *s, const void *p,
 			     size_t len);
+/* piece_wide.c: the same result, by AVX2. Returns false if the processor lacks
+ * that. */
+bool piece_hash_wide(const struct piece_secret *s, const void *p, size_t len,
+		     struct piece_hash *ret);
 /* Removes the first piece from a span of data, and returns it. */
 struct piece piece_take(const struct piece_secret *s, struct piece_span *span);
 
 struct piece_reader {
 	int fd;
 	uint64_t at, to;
-	uint8_t *buffer; /* of PIECE_SPAN_MAX bytes; borrowed */
-	/* No program changes the file, so it can be mapped instead of read.
-	 * Call piece_reader_fini() then. */
-	bool is_still;
-	/* These start as 0. */
-	uint64_t data_end;
-	struct piece_span mapped;
+	uint8_t *buffer;   /* of PIECE_SPAN_MAX bytes; borrowed */
+	uint64_t data_end; /* starts as 0 */
 };
 
 /* Reads the next span; at must be below to. Whatever is beyond the file's end
  * is a hole. Returns 0 or -errno. */
 int piece_read(struct piece_reader *r, struct piece_span *ret);
-void piece_reader_fini(struct piece_reader *r);
 /* Makes a hole in a file of that size. Returns 0 or -errno. */
 int piece_punch(int fd, uint64_t at, uint64_t len, uint64_t size);
 

@@ -141,10 +141,8 @@ put_span(struct capture *c, struct file *f, struct piece_span span)
 static int
 put_content(struct capture *c, struct file *f)
 {
-	owned(piece_reader_fini) struct piece_reader reader = {
-		f->fd, 0, f->inode.size, .buffer = c->buffer,
-		.is_still = c->out == c->spool
-	};
+	struct piece_reader reader = { f->fd, 0, f->inode.size,
+				       .buffer = c->buffer };
 	int r = put(c, (struct copier_record){
 			       COPIER_FILE, bytes_of_string(f->path), &f->inode,
 			       .fresh = f->old.kind != CATALOG_FILE });

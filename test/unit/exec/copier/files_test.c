@@ -1,5 +1,8 @@
 /* files_test.c - each kind of file and of change arrives, and no more travels
  * than differs. */
+#include <xxhash.h>
+
+#include "exec/copier/piece.h"
 #include "test/unit/exec/copier/two_hosts.h"
 
 #define IN_SOURCE "cd " SOURCE " && "
@@ -371,4 +374,22 @@ T(a_slow_link_gets_compressed_data)
 	r = good_round((struct round){ .link_bytes_per_s = 32 * KIB });
 	OK(r.result.bytes_on_wire < r.result.bytes_differed / 2);
 	same_tree(SOURCE, COPY);
+}
+
+T(all_processors_get_the_same_hashes)
+{
+	static uint64_t words[PIECE_LEN_MAX / 8];
+	struct piece_secret s;
+	uint64_t seed = 1;
+
+	for (size_t i = 0; i < ARRAY_LEN(words); i++)
+		words[i] = rand_next(&seed);
+	memcpy(&s, words + 7, sizeof(s));
+	for (size_t len = 0; len <= sizeof(words); len++) {
+		XXH128_hash_t want =
+			XXH3_128bits_withSecret(words, len, &s, sizeof(s));
+
+		EQ(piece_hash(&s, words, len).low, want.low64);
+		EQ(piece_hash(&s, words, len).high, want.high64);
+	}
 }
