@@ -24,7 +24,8 @@ change(struct cli *cli, const struct parsed *p, const char *verb,
 		    cli_path(cli, arena_printf(a, "/swarm/volumes/%s", verb),
 			     "name", name, "on", flag_str(p, "on"), key, value,
 			     "dry",
-			     promotes && flag_bool(p, "dry-run") ? "true" : "",
+			     promotes && flag_bool(p, "dry-run") ? "true"
+								 : NULL,
 			     NULL),
 		    NULL, &body, &e) < 0)
 		return cli_fail_err(cli, &e);

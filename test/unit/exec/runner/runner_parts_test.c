@@ -110,7 +110,7 @@ T(invalid_messages_are_rejected)
 	q.text_len = SHIM_TEXT_MAX + 1;
 	OK(!shim_request_valid(&q, SHIM_REQUEST_HEAD + q.text_len));
 	q.text_len = 0;
-	q.verb = SHIM_GIVE_DNS + 1;
+	q.verb = SHIM_LEASE + 1;
 	OK(!shim_request_valid(&q, SHIM_REQUEST_HEAD));
 	q.verb = SHIM_STOP;
 	q.signal = 65;
