@@ -67,6 +67,7 @@ $(call folder,net/dns,net/socket)
 $(call folder,net/http,net/socket net/tls)
 $(call folder,net/overlay,core/overlay exec/os net/netlink)
 $(call folder,net/relay,net/socket)
+$(call folder,net/restic,net/http)
 $(call folder,net/ui,net/http)
 $(call folder,net/doctor,net/socket)
 $(call folder,net/egress,net/socket)
@@ -76,7 +77,8 @@ $(call folder,net/remote,net/fetch)
 $(call folder,net/registry,net/remote)
 $(call folder,net/cli,core/compose exec/archive net/ui)
 $(call folder,net/daemon,exec/copier exec/session net/cli net/dns net/doctor \
-	net/egress net/overlay net/peers net/registry net/relay store)
+	net/egress net/overlay net/peers net/registry net/relay net/restic \
+	store)
 
 DEPS = build/deps$(CROSS:%=-%)
 CPPFLAGS += -I. -isystem $(DEPS)/include -D_GNU_SOURCE
@@ -284,7 +286,7 @@ bench: deps-test
 	@B=$(B) test/bench/goals.py $(BENCH_PARTS)
 BENCH_PARTS = $(patsubst %,$(B)/test/bench/%,sched dns yaml) $(patsubst \
 	%,test/bench/%,run cluster networks images stacks exec volumes move) \
-	test/bench/standby 'SWARM_NO_SHA=1 test/bench/images'
+	test/bench/standby test/bench/backup 'SWARM_NO_SHA=1 test/bench/images'
 bench-tools: $(patsubst %,$(B)/test/bench/%,load workers wire balance \
 	copier sched dns yaml)
 

@@ -33,6 +33,7 @@
 #include "net/daemon/deliver.h"
 #include "net/relay/relay.h"
 #include "net/remote/tcp_api.h"
+#include "net/restic/run.h"
 #include "net/whoami/whoami.h"
 #include "store/store.h"
 #include "net/daemon/api/api.h"
@@ -257,8 +258,8 @@ relay(int argc, char **argv)
 }
 
 /* The commands that are not for users; net/cli/table has the others. Each gets
- * its name as argv[0]. Shims and relays outlive upgrades, and images and units
- * have the names of the next four: these must stay. */
+ * its name as argv[0]. Shims and relays outlive upgrades, and images, units and
+ * tasks have the names of the next five: these must stay. */
 static const struct {
 	const char *name;
 	int (*main)(int argc, char **argv);
@@ -269,6 +270,7 @@ static const struct {
 	{ "whoami", whoami_main },
 	{ "host-down", host_down_main },
 	{ "host-clean", child_host_clean },
+	{ "backup-job", restic_main },
 	{ "api-proxy", child_api_proxy },
 	{ "container-files", child_files },
 	{ "container-port", child_port },

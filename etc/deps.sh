@@ -45,7 +45,7 @@ tests='clang:clang clang-format:clang-format binutils:readelf
 	btrfs-progs:mkfs.btrfs clang-tidy:clang-tidy cppcheck:cppcheck
 	sqlite3:sqlite3 shellcheck:shellcheck pyflakes3:pyflakes3 nodejs:node npm:npm
 	php-fpm php-pgsql php-redis python3-rq python3-psycopg2 openvpn:openvpn
-	libnghttp2-dev libssl-dev tzdata'
+	libnghttp2-dev libssl-dev tzdata restic:restic'
 bench='etcd-server:etcd etcd-client:etcdctl libnghttp2-dev libssl-dev
 	openssl:openssl qemu-system-x86:qemu-system-x86_64
 	busybox-static:busybox kmod:modprobe cpio:cpio rsync:rsync'
@@ -250,6 +250,12 @@ case " $* " in
 		again npm ci --prefix $npm --ignore-scripts --no-audit \
 			--no-fund --silent
 		touch $npm/ready
+	fi
+	# Debian's rclone serves no S3. This restic is that of the default image.
+	if [ ! -x $deps/conda/bin/rclone ] && there micromamba; then
+		again micromamba create -q -y -p "$PWD/$deps/conda" \
+			--override-channels -c conda-forge 'rclone>=1.65' \
+			restic=0.18.1
 	fi
 	;;
 esac

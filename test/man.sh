@@ -49,6 +49,7 @@ page() {
 	/^\.Ss / {
 		section = substr($0, 5)
 		sub(/:.*/, "", section)
+		sub(/^target /, "target_", section)
 		gsub(/[, ]+/, ",", section)
 	}
 	/^\.[A-Z][a-z] / {
@@ -131,7 +132,7 @@ told() { # PATH KIND
 		;;
 	service_* | node_* | image_* | network_* | registry_* | secret_* | config_* | \
 		stack_* | volume_* | notify_* | backup_* | login-* | logout-*)
-		pattern="^\\.Ss .*\\<$4\\>"
+		pattern="^\\.Ss .*\\<$(echo "$4" | tr _ ' ')\\>"
 		;;
 	*)
 		pattern="^\\.Ss .*\\<$4\\>"
@@ -151,7 +152,8 @@ told() { # PATH KIND
 synopsis() { # GROUP
 	is_read "swarm-$1" || return
 	for name in $(sed -n "s/^command $1_\(.*\) here\$/\1/p" "$rows"); do
-		grep -q "^\.Nm swarm $1 \(.* \)\?$name\$" "$man/swarm-$1.8" &&
+		grep -q "^\.Nm swarm $1 \(.* \)\?$(echo "$name" | tr _ ' ')\$" \
+			"$man/swarm-$1.8" &&
 			ok || not_ok "swarm-$1(8), SYNOPSIS: $name is missing"
 	done
 }
@@ -159,12 +161,13 @@ synopsis() { # GROUP
 # No section but of a command that is there, and no word that is no flag.
 strays() { # PAGE PREFIX
 	is_read "$1" || return
-	grep '^\.Ss ' "$man/$1.8" | sed 's/^\.Ss //; s/:.*//; s/, */ /g' |
+	grep '^\.Ss ' "$man/$1.8" |
+		sed 's/^\.Ss //; s/^target /target_/; s/:.*//; s/, */ /g' |
 		tr ' ' '\n' | sort -u | while read -r name; do
 		grep -q "^command $2$name here" "$rows" ||
 			case $1:$name in
 			swarm:Commands | swarm:Options) ;;
-			swarm-container:prune) ;;
+			swarm-container:prune | swarm-backup:target) ;;
 			swarm-registry:login | swarm-registry:logout) ;;
 			*) echo "$1(8): there is no command $name" ;;
 			esac

@@ -18,6 +18,7 @@ struct query {
 	const struct local_task *before, *since; /* NULL: no such filter */
 	uint64_t limit;				 /* 0: no limit */
 	bool stopped;				 /* stopped containers too */
+	bool system; /* system tasks instead of the others */
 };
 
 /* Newest first, as in docker ps. */
@@ -275,6 +276,7 @@ passes(const struct query *q, const struct local_task *lt)
 				     : health_name(lt->health.state);
 
 	return container_is_shown(lt) &&
+	       q->system != str_empty(lt->task->system) &&
 	       (q->stopped || container_is_listed(lt)) &&
 	       (q->before == NULL || by_age(&lt, &q->before) > 0) &&
 	       (q->since == NULL || by_age(&lt, &q->since) < 0) &&
@@ -360,6 +362,7 @@ agent_containers_with(const struct agent *a, const struct request *r,
 	if (code == 0) {
 		q.stopped = request_query_bool(r, "all") || q.limit > 0 ||
 			    filters_get(&q.f, "status") != NULL;
+		q.system = request_query_bool(r, "system");
 		q.names = patterns_new(filters_get(&q.f, "name"));
 		q.ids = patterns_new(filters_get(&q.f, "id"));
 		put_list(&q, r, now, body);

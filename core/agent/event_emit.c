@@ -63,7 +63,8 @@ agent_remote_event(const struct agent *a, const struct task *before,
 static void
 tell(struct agent *a, const struct local_task *lt, struct api_event *n)
 {
-	if (!container_is_shown(lt) || lt->task->spec.attachment != NULL)
+	if (!container_is_shown(lt) || lt->task->spec.attachment != NULL ||
+	    !str_empty(lt->task->system))
 		return;
 	n->type = "container";
 	describe(a, lt, &a->out_arena, n);

@@ -172,7 +172,8 @@ struct runner_report {
 	int64_t exit_code; /* 128 + n after signal n */
 	int64_t finished_at;
 	bool oom_killed;
-	struct strings last_lines; /* of its log, if exit_code is not 0 */
+	/* Of its log, if exit_code is not 0 or it is a system task. */
+	struct strings last_lines;
 	/* FROZEN: whether the processes are halted now. PROBED: they were, so
 	 * the result is void. */
 	bool frozen;

@@ -136,6 +136,6 @@ status_end(struct agent *a, struct local_task *lt)
 void
 status_last_lines(struct local_task *lt, const struct strings *lines)
 {
-	if (lt->r.status.state == TASK_FAILED)
+	if (lt->r.status.state == TASK_FAILED || !str_empty(lt->task->system))
 		lt->r.status.last_lines = strings_copy(lines, &lt->arena);
 }

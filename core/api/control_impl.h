@@ -148,6 +148,14 @@ void control_registry_trust(struct control *c);
 void control_registry_remove(struct control *c);
 void control_backup_key(struct control *c);
 void control_backup_key_set(struct control *c);
+void control_target_inspect(struct control *c);
+void control_target_set(struct control *c);
+void control_target_remove(struct control *c);
+void control_backup_job_list(struct control *c);
+void control_backup_job_new(struct control *c);
+void control_backup_job_cancel(struct control *c);
+/* Returns NULL after a reply if the cluster has none. */
+const struct backup_target *control_backup_target(struct control *c);
 void control_hold_inspect(struct control *c);
 void control_hold_end(struct control *c);
 void control_receiver_list(struct control *c);

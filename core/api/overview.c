@@ -267,8 +267,10 @@ put_task(struct overview *o, const void *object)
 static bool
 is_shown(const struct object *o)
 {
+	const struct task *t = (const void *)o;
+
 	return o->type != OBJECT_TASK ||
-	       ((const struct task *)o)->spec.container != NULL;
+	       (t->spec.container != NULL && str_empty(t->system));
 }
 
 /* An update makes tasks outdated without changing them. */

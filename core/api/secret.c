@@ -7,6 +7,7 @@
 #include "core/base/json.h"
 #include "core/base/str.h"
 #include "core/api/control_impl.h"
+#include "core/manager/backups/backups.h"
 
 static enum object_type
 type_of(const struct control *c)
@@ -179,11 +180,20 @@ control_secret_remove(struct control *c)
 {
 	const struct content_owner *o =
 		control_find(c, type_of(c), c->r->target);
+	const struct backup_target *target = backups_target(c->env->state);
 	const char *users;
 	size_t count;
 
 	if (o == NULL)
 		return;
+	if (target != NULL && o == state_named(c->env->state, OBJECT_SECRET,
+					       str_or(target->secret, ""))) {
+		control_rpc_error(
+			c->ret, RPC_INVALID_ARGUMENT,
+			"secret '%s' is in use by the target of backups",
+			o->spec.name);
+		return;
+	}
 	users = control_secret_users(c->env->state, o, c->a, &count);
 	if (count > 0) {
 		control_rpc_error(c->ret, RPC_INVALID_ARGUMENT,

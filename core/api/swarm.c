@@ -13,6 +13,7 @@
 #include "core/manager/scheduler/image_gc.h"
 #include "core/codec/fields.h"
 #include "core/codec/strings.h"
+#include "core/model/backup/policy.h"
 #include "core/model/log_limits.h"
 #include "core/model/naming.h"
 
@@ -99,6 +100,8 @@ control_cluster_check(const struct cluster_spec *spec, struct err *e)
 			       "key is provided, the signing CA cert must also "
 			       "be provided");
 	r = node_grace_check(&spec->labels, LABEL_NODE_GRACE, e);
+	if (r == 0)
+		r = backup_check_cluster(&spec->labels, e);
 	return r < 0 ? r : image_limits_check(&spec->labels, e);
 }
 

@@ -76,6 +76,9 @@ desired_is_known(struct control *c, const struct filters *f)
 static bool
 runtime_matches(const struct filters *f, const struct task *t)
 {
+	if (!str_empty(t->system))
+		return filters_get(f, "runtime") &&
+		       filters_match(f, "runtime", "system");
 	if (!filters_get(f, "runtime"))
 		return !t->spec.attachment && !t->standalone;
 	return filters_match(f, "runtime",

@@ -13,6 +13,7 @@
 #include "core/base/mem.h"
 #include "core/base/rand.h"
 #include "core/base/str.h"
+#include "core/manager/backups/backups.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/depends.h"
 #include "core/model/naming.h"
@@ -122,6 +123,8 @@ controllers_hold(struct controllers *m, const char *service_id, struct arena *a)
 	struct watched *w = map_get(&m->index, service_id);
 	const char *why = s != NULL ? depends_wait(m->state, s, a) : NULL;
 
+	if (why == NULL && s != NULL)
+		why = backups_hold_image(m->state, s, a);
 	if (why != NULL && w != NULL)
 		m->held = w->held = true;
 	return why;
@@ -255,6 +258,7 @@ one_changed(struct controllers *m, const struct change *c, struct now now)
 	allocator_changed(m, c);
 	content_changed(m, c);
 	homes_changed(m, c);
+	backups_changed(m, c);
 	if (c->type == OBJECT_TASK) {
 		task_changed(m, c->before, c->after, now);
 	} else if (c->type == OBJECT_SERVICE) {
@@ -263,6 +267,8 @@ one_changed(struct controllers *m, const struct change *c, struct now now)
 		m->services_may_go |= c->after == NULL;
 	} else if (c->type == OBJECT_NODE) {
 		node_changed(m, c->before, c->after, now);
+	} else if (c->type == OBJECT_SERIES) {
+		release_held(m);
 	} else if (c->type == OBJECT_CLUSTER) {
 		mark_all(m);
 	}
@@ -522,6 +528,7 @@ controllers_given(struct controllers *m, const char *node_id,
 	n = sched_nodes_get(&m->nodes, node_id);
 	if (n != NULL)
 		sharing_given(&m->sharing, n);
+	m->homes.due |= backups_target(m->state) != NULL;
 	m->schedule = true;
 }
 

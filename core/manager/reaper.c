@@ -107,6 +107,8 @@ lingers(struct work *k, const struct task *t)
 {
 	const struct standalone *s = t->standalone;
 
+	if (!str_empty(t->system))
+		return t->desired_state != TASK_REMOVE;
 	if (s == NULL || t->desired_state > TASK_RUNNING ||
 	    t->status.state == TASK_SHUTDOWN)
 		return false;

@@ -141,6 +141,8 @@ upgrade_task_needs(const struct task *t)
 	enum swarm_release r =
 		later(template_needs(&t->spec), logs_need(t->log_driver));
 
+	if (!str_empty(t->system))
+		return RELEASE_0_3;
 	/* The node of such a container has read its ports itself. */
 	if (t->standalone == NULL || str_empty(t->node_id))
 		r = later(r, fields_need(&endpoint_spec_type, t->endpoint));

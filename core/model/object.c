@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/codec/fields.h"
+#include "core/model/backup/job.h"
 #include "core/model/naming.h"
 #include "core/model/net_item.h"
 #include "core/model/notify/receiver.h"
@@ -103,6 +104,20 @@ name_of_receiver(const void *object, struct arena *a)
 	return ((const struct receiver *)object)->spec.name;
 }
 
+static const char *
+name_of_series(const void *object, struct arena *a)
+{
+	(void)a;
+	return ((const struct backup_series *)object)->of.name;
+}
+
+static const char *
+name_of_backup_job(const void *object, struct arena *a)
+{
+	(void)a;
+	return ((const struct backup_job *)object)->of.name;
+}
+
 /* clang-format off */
 /* One row per type: the suffix of its enum object_type, its name in messages,
  * its field table, and then further members of struct object_traits. */
@@ -133,7 +148,11 @@ name_of_receiver(const void *object, struct arena *a)
 	ROW(STACK, "stack", &stack_undo_type, .unique = true,		\
 	    .name = name_of_stack, .since = "0.3.0")			\
 	ROW(RECEIVER, "receiver", &receiver_type, .unique = true,	\
-	    .name = name_of_receiver, .since = "0.3.0")
+	    .name = name_of_receiver, .since = "0.3.0")			\
+	ROW(SERIES, "backup", &backup_series_type, .indexed = true,	\
+	    .name = name_of_series, .since = "0.3.0")			\
+	ROW(BACKUP_JOB, "job", &backup_job_type,			\
+	    .name = name_of_backup_job, .since = "0.3.0")
 
 #define TRAITS(type, ...) [OBJECT_##type] = { __VA_ARGS__ },
 #define WORD(type, word, ...) [OBJECT_##type] = word,

@@ -33,6 +33,8 @@ enum object_type {
 	OBJECT_MOVE = 12,
 	OBJECT_STACK = 13, /* struct stack_undo */
 	OBJECT_RECEIVER = 14,
+	OBJECT_SERIES = 15, /* struct backup_series */
+	OBJECT_BACKUP_JOB = 16,
 	OBJECT_TYPE_COUNT, /* greater than all types */
 };
 

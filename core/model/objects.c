@@ -575,6 +575,7 @@ TYPE(task, "Task",
 	BOOL(follows_data, "FollowsData", 31, INTERNAL),
 	U64(relieved, "Relieved", 32, INTERNAL),
 	BOOL(relieves, "Relieves", 33, INTERNAL),
+	STRING(system, "System", 60, OMIT),
 	STRING(owner_id, "OwnerID", 40, INTERNAL));
 #undef THIS
 

@@ -334,6 +334,8 @@ struct task {
 	/* The ID of the task whose network namespace it shares: see
 	 * core/manager/homes/follow.h. */
 	const char *owner_id;
+	/* The feature whose system task it is: core/manager/system. */
+	const char *system;
 };
 
 /* ---- node -------------------------------------------------------------- */
@@ -538,6 +540,8 @@ struct cluster {
 	/* Not 0: it was restored then, from a backup of backup_at, and is on
 	 * hold (core/api/backup/backup.h). */
 	int64_t held_since, backup_at;
+	struct backup_target *backup_target; /* backup/job.h; or NULL */
+	struct kvs system_pins; /* of system tasks, by image_pin_write() */
 };
 
 /* The reply to an API request that changed something, kept for a while. A

@@ -1,5 +1,6 @@
 /* objects_cluster.c - the field tables of the cluster itself; see objects.c. */
 #include "core/codec/fields.h"
+#include "core/model/backup/job.h"
 #include "core/model/objects.h"
 
 /* clang-format off */
@@ -113,6 +114,8 @@ TYPE(cluster, "Cluster",
 	U64(forces, "Forces", 15, INTERNAL),
 	BYTES(recovery_key, "RecoveryKey", 16, INTERNAL | NEWER),
 	TIME(held_since, "HeldSince", 17, INTERNAL | NEWER),
-	TIME(backup_at, "BackupAt", 18, INTERNAL | NEWER));
+	TIME(backup_at, "BackupAt", 18, INTERNAL | NEWER),
+	PTR(backup_target, "BackupTarget", 40, INTERNAL | NEWER, backup_target),
+	KVS(system_pins, "SystemPins", 41, INTERNAL | NEWER));
 #undef THIS
 /* clang-format on */

@@ -6,7 +6,8 @@
 #include "core/model/naming.h"
 
 NAMES(volume_kind, "plain", "device", "shared", "folder");
-NAMES(volume_turn, "move", "empty", "abandon", "promote", "failover");
+NAMES(volume_turn, "move", "empty", "abandon", "promote", "failover",
+      "restore");
 NAMES(move_way, "copy", "standby", "takeover");
 NAMES(move_phase, "copying", "stopping", "committed", "done", "failed");
 

@@ -69,6 +69,7 @@ enum volume_turn {
 	VOLUME_ABANDONED,   /* the same, by a user's command */
 	VOLUME_PROMOTED,    /* another copy became the live one */
 	VOLUME_FAILED_OVER, /* a standby did, without a user */
+	VOLUME_RESTORED,    /* from a backup */
 };
 struct volume_news {
 	int turn; /* enum volume_turn */

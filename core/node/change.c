@@ -130,6 +130,15 @@ request_lost(struct node *n, struct proposal *p, bool made)
 	request_again(n, p->request_id, again, made);
 }
 
+/* The controllers may have made a volume's series of backups just before. */
+static bool
+has_lost_race(const struct proposal *p, int result)
+{
+	return result == -ECANCELED || result == -ESTALE ||
+	       (result == -EEXIST && p->again != NULL &&
+		p->again->request.op == OP_BACKUP_JOB_NEW);
+}
+
 static void
 request_done(struct node *n, struct proposal *p, int result, const char *why)
 {
@@ -141,7 +150,7 @@ request_done(struct node *n, struct proposal *p, int result, const char *why)
 	}
 	/* The object changed, so decide again. A request that names an old
 	 * version is refused then if the spec has changed since. */
-	if (result == -ECANCELED || result == -ESTALE) {
+	if (has_lost_race(p, result)) {
 		request_lost(n, p, false);
 		return;
 	}

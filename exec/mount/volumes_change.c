@@ -128,7 +128,8 @@ retire(struct change *c, struct err *e)
 	/* A volume that was out of reach before its first use is made twice. */
 	if (c->copy.empty && fs_exists(to))
 		return volume_set_aside(c->path, &c->arena, &gone, e);
-	if (c->copy.role != COPY_LIVE && !c->copy.complete)
+	if (c->copy.role != COPY_LIVE && !c->copy.complete &&
+	    !(c->copy.role == COPY_INCOMING && c->o->last))
 		return err_set(e, -EIO, "%s is incomplete", c->path);
 	if (c->copy.role == COPY_LIVE) {
 		volume_unmount(c->path);

@@ -71,14 +71,32 @@ api_socket_make(const char *dir, const char *name, const char *run,
 }
 
 /* The kernel gives a connection the name of the socket that accepted it. */
+static const char *
+name_of(int fd, struct sockaddr_un *sa)
+{
+	socklen_t len = sizeof(*sa) - 1;
+
+	if (getsockname(fd, (struct sockaddr *)sa, &len) < 0)
+		return "";
+	return str_or(strrchr(sa->sun_path, '/'), "/") + 1;
+}
+
 bool
 api_socket_is(int fd, const char *name)
 {
-	struct sockaddr_un sa = { 0 };
-	socklen_t len = sizeof(sa) - 1;
+	return str_eq(name_of(fd, &(struct sockaddr_un){ 0 }), name);
+}
 
-	return getsockname(fd, (struct sockaddr *)&sa, &len) == 0 &&
-	       str_eq(str_or(strrchr(sa.sun_path, '/'), "/") + 1, name);
+enum op
+api_socket_op(int fd)
+{
+	struct sockaddr_un sa = { 0 };
+	const char *name = name_of(fd, &sa);
+	uint64_t op = 0;
+
+	if (str_starts(name, API_ONLY_PREFIX))
+		(void)str_to_u64(name + strlen(API_ONLY_PREFIX), &op);
+	return op > 0 && op < OP_END ? (enum op)op : OP_SWARM_OVERVIEW;
 }
 
 static void

@@ -15,6 +15,7 @@
 
 #include "core/base/err.h"
 #include "core/model/objects.h"
+#include "core/protocol/op.h"
 
 #define API_SOCKET_NAME "docker.sock"
 /* The same with LABEL_SOCKET_SCOPE (core/protocol/socket_scope.h). */
@@ -22,6 +23,8 @@
 /* The same for mounts of OVERVIEW_SOURCE (core/protocol/overview.h), on which
  * the daemon answers one request only. */
 #define API_OVERVIEW_NAME "overview.sock"
+/* The same for system tasks. The number of the operation follows. */
+#define API_ONLY_PREFIX "only."
 
 /* Returns true for a bind mount of Docker's socket on a host without it, or
  * where that leads to RUN/swarm.sock. */
@@ -33,6 +36,8 @@ int api_socket_make(const char *dir, const char *name, const char *run,
 		    struct err *e);
 /* Returns whether a connection came through the socket of this name. */
 bool api_socket_is(int fd, const char *name);
+/* Returns the operation of a socket that answers only one. */
+enum op api_socket_op(int fd);
 
 struct api_socket {
 	struct ev_loop *loop;

@@ -318,7 +318,9 @@ check_binds(struct work *w, struct err *e)
 	int r = 0;
 
 	for (uint32_t i = 0; r == 0 && i < c->mounts.count; i++)
-		if (api_socket_wanted(&c->mounts.v[i], w->p->run))
+		if (prepare_is_system_mount(w, i))
+			r = prepare_system_mount(w, i, e);
+		else if (api_socket_wanted(&c->mounts.v[i], w->p->run))
 			r = give_api(w, &w->sources[i], e);
 		else if (c->mounts.v[i].type == MOUNT_BIND &&
 			 str_eq(c->mounts.v[i].source, OVERVIEW_SOURCE))

@@ -32,4 +32,8 @@ struct work {
 int prepare_bundle(struct work *w, const char *hostname, struct err *e);
 int prepare_write_bundle(struct work *w, struct err *e);
 
+/* prepare_system.c: at is the index of a mount. */
+bool prepare_is_system_mount(const struct work *w, uint32_t at);
+int prepare_system_mount(struct work *w, uint32_t at, struct err *e);
+
 #endif

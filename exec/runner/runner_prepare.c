@@ -125,6 +125,7 @@ write_order(struct runner_task *t, const struct runner_order *o,
 		.names = o->names,
 		.keeps_volumes = o->task->standalone != NULL,
 		.holds = o->task->holds,
+		.system = o->task->system,
 		.policy = c->policy,
 		.cdi_folders = c->cdi_folders,
 	};

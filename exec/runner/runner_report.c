@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "core/base/mem.h"
+#include "core/base/str.h"
 #include "exec/log/files.h"
 #include "exec/os/fs.h"
 #include "exec/oci/order.h"
@@ -53,11 +54,22 @@ add_image(const struct runner_task *t, struct arena *a,
 	ret->image_healthcheck = o.image.healthcheck;
 }
 
+static bool
+is_system(const struct runner_task *t, struct arena *a)
+{
+	struct err ignored;
+	struct order o;
+
+	return order_read(arena_printf(a, "%s/order", t->dir), a, &o,
+			  &ignored) == 0 &&
+	       !str_empty(o.system);
+}
+
 static void
 add_last_lines(const struct runner_task *t, const struct shim_state *s,
 	       struct arena *a, struct runner_report *ret)
 {
-	if (s->phase == SHIM_EXITED && s->exit_code != 0)
+	if (s->phase == SHIM_EXITED && (s->exit_code != 0 || is_system(t, a)))
 		ret->last_lines = log_files_last_lines(t->r->c.root, t->id, a);
 }
 

@@ -329,6 +329,16 @@ int cmd_backup_key(struct cli *cli, const struct parsed *p);
 int cmd_backup_create(struct cli *cli, const struct parsed *p);
 int cmd_backup_verify(struct cli *cli, const struct parsed *p);
 int cmd_backup_show(struct cli *cli, const struct parsed *p);
+/* The folder backup */
+int cmd_backup_cancel(struct cli *cli, const struct parsed *p);
+int cmd_backup_jobs(struct cli *cli, const struct parsed *p);
+int cmd_backup_ls(struct cli *cli, const struct parsed *p);
+int cmd_backup_target_rm(struct cli *cli, const struct parsed *p);
+int cmd_backup_target_set(struct cli *cli, const struct parsed *p);
+int cmd_backup_target_show(struct cli *cli, const struct parsed *p);
+int cmd_volume_backup(struct cli *cli, const struct parsed *p);
+int cmd_volume_backups(struct cli *cli, const struct parsed *p);
+int cmd_volume_restore(struct cli *cli, const struct parsed *p);
 /* cmd_login.c */
 int cmd_login(struct cli *cli, const struct parsed *p);
 int cmd_logout(struct cli *cli, const struct parsed *p);

@@ -29,7 +29,7 @@ put_commands(FILE *out, const char *group)
 		if (len > 0 &&
 		    (strncmp(path, group, len) != 0 || path[len] != ' '))
 			continue;
-		if (len == 0 && strchr(path, ' ') != NULL)
+		if (strchr(path + len + 1, ' ') != NULL)
 			continue;
 		fprintf(out, " %s", len > 0 ? path + len + 1 : path);
 	}
@@ -104,6 +104,7 @@ value_query(const struct flag *f)
 		{ "compose-file", FILES },
 		{ "image", IMAGES },
 		{ "node", NODES },
+		{ "credentials", FILES },
 		{ "env-file", FILES },
 		{ "token-file", FILES },
 		{ "input", FILES },
@@ -246,8 +247,8 @@ put_cases(FILE *out, const struct command *c)
 	}
 }
 
-/* Prints the groups as a pattern, "image|node|service": their commands consist
- * of two words. */
+/* Prints the groups as a pattern, "'image'|'node'": their commands have one
+ * more word. */
 static void
 put_group_pattern(FILE *out)
 {
@@ -256,7 +257,7 @@ put_group_pattern(FILE *out)
 
 	for (size_t i = 0; (c = command_at(i)) != NULL; i++)
 		if (c->marks & COMMAND_GROUP) {
-			fprintf(out, "%s%s", joint, c->path);
+			fprintf(out, "%s'%s'", joint, c->path);
 			joint = "|";
 		}
 }

@@ -276,9 +276,10 @@ group_page(FILE *out, const struct command *group)
 		if (!listed(c))
 			continue;
 		else if (str_starts(c->path, group->path) &&
-			 c->path[len] == ' ')
+			 strrchr(c->path, ' ') == c->path + len)
 			put_command(out, c);
-		else
+		else if (!str_starts(c->path, group->path) ||
+			 c->path[len] != ' ')
 			put_alias(out, c, group->path);
 	fprintf(out, "\n'swarm %s COMMAND --help' shows a command's options.\n",
 		group->path);

@@ -355,6 +355,18 @@ read_group(struct reader *r)
 	return 0;
 }
 
+/* A group may have groups, as "backup target". */
+static int
+read_groups(struct reader *r)
+{
+	int rc = read_group(r);
+
+	while (rc == 0 && !r->parsed->help &&
+	       (r->command->marks & COMMAND_GROUP))
+		rc = read_group(r);
+	return rc;
+}
+
 /*
  * "docker swarm init" is "swarm init" here. Also accept "swarm swarm init",
  * from users who replace only the first word.
@@ -393,12 +405,12 @@ read_command(struct reader *r)
 	/* "help service ls" names a command, too. */
 	if (r->parsed->help && r->at < r->argc) {
 		r->parsed->help = false;
-		int rc = read_group(r);
+		int rc = read_groups(r);
 
 		r->parsed->help = true;
 		return rc;
 	}
-	return read_group(r);
+	return read_groups(r);
 }
 
 /* ---- arguments ------------------------------------------------------- */

@@ -107,7 +107,7 @@ on_client(void *ctx, int fd)
 	else if (api_socket_is(fd, API_CLUSTER_NAME))
 		http_server_take_with(d->http, fd, SOCKET_SCOPE_CLUSTER "=1");
 	else
-		http_server_take_guest(d->http, fd, OP_SWARM_OVERVIEW);
+		http_server_take_guest(d->http, fd, api_socket_op(fd));
 }
 
 static void

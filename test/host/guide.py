@@ -10,6 +10,7 @@ of the form <!-- test: WORD ARGUMENTS -->:
   on NAME            type on this host from now on; at first, on the first one
   off NAME           cut the host's power
   boot NAME          restore it
+  restic             load the image localhost/restic:1 on this host
   do COMMAND         run a command that the page does not show
   until COMMAND      the same, repeated until it succeeds
   replace A with B   from now on, type B where a command has A
@@ -29,6 +30,7 @@ import shutil
 import subprocess
 
 import archives
+import backups
 from cluster import Cluster, Host
 from node import DEADLINE, REPO, SWARM, Failed, Gone, check, wait_for
 
@@ -157,6 +159,9 @@ class Reader:
 
     def boot(self, name):
         self.named(name).boot()
+
+    def restic(self, _):
+        backups.load(self.c, self.host)
 
     def replace(self, text):
         old, new = text.split(" with ", 1)

@@ -164,6 +164,13 @@ control_backup_key_set(struct control *c)
 		control_reply_text(c, "");
 		return;
 	}
+	if (from->recovery_key.len > 0 && from->backup_target != NULL) {
+		control_error(c->ret, 409,
+			      "the backups in the target need the present key: "
+			      "first \"swarm backup target rm\", and "
+			      "afterwards set an empty target");
+		return;
+	}
 	/* Recovery keys need the same release as receivers. */
 	r = upgrade_check(c->env->state, OBJECT_RECEIVER, &e);
 	if (r == 0)

@@ -1,9 +1,13 @@
 /* hold.c - the hold of a restored cluster, and its plan; see backup.h. */
+#include <string.h>
+
 #include "core/api/backup/backup.h"
 #include "core/api/control_impl.h"
+#include "core/api/volume/volume.h"
 #include "core/base/str.h"
 #include "core/codec/fields.h"
 #include "core/codec/strings.h"
+#include "core/manager/backups/backups.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/node_grace.h"
@@ -53,7 +57,7 @@ hold_check(const struct state *s, struct control_reply *reply)
 
 		if (op->object == NULL ||
 		    (op->type != OBJECT_SERVICE && op->type != OBJECT_TASK &&
-		     op->type != OBJECT_MOVE))
+		     op->type != OBJECT_MOVE && op->type != OBJECT_BACKUP_JOB))
 			continue;
 		control_reply_fini(reply);
 		*reply = (struct control_reply){ 0 };
@@ -96,6 +100,35 @@ has_node(const struct state *s, const struct task *t)
 	return false;
 }
 
+/* s may be NULL. */
+static bool
+is_restored(const struct control *c, const struct backup_series *s)
+{
+	struct homes_view v;
+	bool ret;
+
+	control_view(c->env, &v);
+	ret = s != NULL && series_is_gone(&v, s);
+	homes_view_end(&v, NULL);
+	return ret;
+}
+
+/* Returns the first volume of t that no backup brings back, or NULL. */
+static const char *
+lost_data(const struct control *c, const struct task *t)
+{
+	for (uint32_t i = 0; i < t->holds.count; i++) {
+		const struct volume_object *o =
+			state_get(c->env->state, OBJECT_VOLUME,
+				  str_or(t->holds.v[i].id, ""));
+
+		if (o == NULL ||
+		    !is_restored(c, series_of_volume(c->env->state, o)))
+			return stay_word(t->holds.v[i].name, c->a);
+	}
+	return NULL;
+}
+
 static const char *
 task_outlook(const struct control *c, const struct service *s,
 	     const struct task *t)
@@ -104,12 +137,11 @@ task_outlook(const struct control *c, const struct service *s,
 	const struct node_object *n =
 		state_get(state, OBJECT_NODE, str_or(t->node_id, ""));
 	const char *host = n != NULL ? node_name(n) : "a removed node";
-	const char *data =
-		t->holds.count > 0 ? stay_word(t->holds.v[0].name, c->a) : NULL;
+	const char *data = lost_data(c, t);
 
 	if (n != NULL && n->status.state == NODE_READY)
 		return arena_printf(c->a, "stays on %s", host);
-	if (homes_waits_for_host(s, t))
+	if (data != NULL && homes_waits_for_host(s, t))
 		return arena_printf(c->a, "waits for %s of %s", data, host);
 	if (node_grace_holds_job(state, t))
 		return arena_printf(
@@ -119,6 +151,8 @@ task_outlook(const struct control *c, const struct service *s,
 	if (data != NULL)
 		return arena_printf(c->a, "starts WITHOUT %s of %s", data,
 				    host);
+	if (t->holds.count > 0)
+		return "starts when its data is restored";
 	return str_empty(t->node_id) ? "is still to be placed"
 				     : "starts on another node";
 }
@@ -168,6 +202,44 @@ add_all(struct control *c, enum object_type type,
 					  outlook_of(c, all.v[i]) };
 }
 
+static void
+add_restores(struct control *c, struct hold_report *to)
+{
+	struct object_span all = state_all(c->env->state, OBJECT_SERIES);
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct backup_series *s = all.v[i];
+
+		if (is_restored(c, s))
+			*array_push(&to->plan, c->a) = (struct outlook){
+				s->of.name[0] == '/'
+					? "folder"
+					: enum_name(&backup_kind_names,
+						    s->of.kind),
+				strchr(series_word(&s->of, c->a), ' ') + 1,
+				"is restored from its latest backup"
+			};
+	}
+}
+
+static void
+mark_lost(struct control *c)
+{
+	struct object_span all = state_all(c->env->state, OBJECT_SERIES);
+
+	for (size_t i = 0; i < all.count; i++) {
+		struct backup_series *s;
+
+		if (!is_restored(c, all.v[i]))
+			continue;
+		s = object_clone(all.v[i]);
+		s->is_lost = true;
+		s->new_home = NULL;
+		s->failures = 0;
+		tx_put(&c->ret->tx, s, s->head.version.index);
+	}
+}
+
 /* Returns NULL after a reply. */
 static const struct cluster *
 held_cluster(struct control *c)
@@ -190,6 +262,7 @@ control_hold_inspect(struct control *c)
 	r.backup_at = cluster->backup_at;
 	add_all(c, OBJECT_NODE, node_outlook, &r);
 	add_all(c, OBJECT_SERVICE, service_outlook, &r);
+	add_restores(c, &r);
 	control_reply_object(c, &hold_report_type, &r);
 }
 
@@ -204,5 +277,6 @@ control_hold_end(struct control *c)
 	to = object_clone(from);
 	to->held_since = to->backup_at = 0;
 	tx_put(&c->ret->tx, to, from->head.version.index);
+	mark_lost(c);
 	control_propose(c, 200, "");
 }

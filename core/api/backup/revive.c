@@ -3,6 +3,7 @@
 #include "core/base/check.h"
 #include "core/codec/strings.h"
 #include "core/manager/node_grace.h"
+#include "core/model/backup/job.h"
 #include "core/model/volumes.h"
 
 /* No cluster averages as many entries in a second, or more than one term. So
@@ -33,6 +34,12 @@ rehearsal_of(const struct cluster *old, const struct cluster *fresh)
 	c->unlock_key = (struct bytes){ arena_dup(a, old->unlock_key.p,
 						  old->unlock_key.len),
 					old->unlock_key.len };
+	if (old->backup_target != NULL) {
+		c->backup_target = arena_alloc(a, sizeof(*c->backup_target));
+		model_copy(&backup_target_type, old->backup_target, a,
+			   c->backup_target);
+		c->backup_target->read_only = true;
+	}
 	return c;
 }
 
@@ -107,6 +114,8 @@ backup_revive(struct backup *b, const struct tx *fresh,
 		c = object_clone(old);
 		c->forces = max_u64(old->forces + 1, now_s);
 	}
+	delete_all(b->state, OBJECT_BACKUP_JOB, &tx);
+	c->system_pins = (struct kvs){ 0 };
 	c->held_since = tx.wall_ns;
 	c->backup_at = b->head.created_at;
 	tx_put(&tx, c, TX_ANY);

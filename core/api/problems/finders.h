@@ -39,6 +39,8 @@ find_fn find_standby_missing, find_standby_old, find_no_failover,
 /* Returns how to go on with a standby of o, or NULL. */
 const char *problem_standby_advice(const struct search *s,
 				   const struct volume_object *o);
+/* backups.c */
+find_fn find_backup_too_old, find_backup_failed, find_restore_pending;
 /* receivers.c */
 find_fn find_notify_failing;
 /* updates.c */

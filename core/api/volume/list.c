@@ -6,6 +6,7 @@
 #include "core/base/str.h"
 #include "core/codec/fields.h"
 #include "core/codec/strings.h"
+#include "core/manager/backups/backups.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/standbys.h"
 #include "core/model/naming.h"
@@ -27,6 +28,7 @@ struct row {
 	struct opt_u64 size_bytes;
 	const char *state;
 	struct strings services;
+	struct backup_series *backup;
 	struct move_shown *move;
 	LIST_OF(struct standby_row) standbys;
 	int64_t left_at, until; /* of a former copy */
@@ -63,6 +65,7 @@ LOCAL_TYPE(row, "Volume",
 	ENUM(kind, "Kind", 7, 0, volume_kind),
 	U64(epoch, "Epoch", 8, 0),
 	OPT_U64(size_bytes, "Size", 9, OMIT),
+	PTR(backup, "Backup", 25, OMIT, backup_series),
 	STRING(state, "State", 10, 0),
 	STRINGS(services, "Services", 11, OMIT),
 	PTR(move, "Move", 12, OMIT, move_shown),
@@ -182,6 +185,7 @@ add_live(struct homes_view *v, const struct volume_object *o, struct answer *to)
 			add_standby(v, o,
 				    homes_node(v, o->standbys.v[i].node_id), r);
 	r->node = o->hostname;
+	r->backup = (struct backup_series *)series_of_volume(v->state, o);
 	r->epoch = o->epoch;
 	r->services = users_of(v, o);
 	r->move = m != NULL ? control_move_shown(v, m) : NULL;

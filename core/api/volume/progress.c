@@ -338,6 +338,8 @@ add_task(struct watch *w, const struct node_object *n, const struct task *t)
 	if (t->standalone != NULL) {
 		add(w, task_name(t, &w->v.arena), STEP_STAYS,
 		    "stays: it belongs to no service");
+	} else if (!str_empty(t->system)) {
+		add(w, t->name, STEP_BUSY, "runs to its end");
 	} else if (s == NULL || t->slot == 0 || !task_is_wanted(t) ||
 		   (x != NULL && x->kind == VERDICT_STOPS)) {
 		add(w,

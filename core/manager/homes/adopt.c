@@ -3,6 +3,7 @@
  * adopts what is new, and forgets what is gone.
  */
 #include "core/base/str.h"
+#include "core/manager/backups/backups.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/standbys.h"
@@ -304,7 +305,8 @@ adopt_standby(struct survey *s, const struct volume_fact *f)
 static void
 adopt_move(struct survey *s, const char *id)
 {
-	if (homes_get(s->v, OBJECT_MOVE, id) == NULL)
+	if (homes_get(s->v, OBJECT_MOVE, id) == NULL &&
+	    !backups_fill(s->v->state, id))
 		move_end(homes_new_move(s->v, id),
 			 "the managers did not know it", s->v->now.wall_ns);
 }

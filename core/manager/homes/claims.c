@@ -170,3 +170,13 @@ claims_drop_apart(struct homes_view *v, const struct volume_object *o,
 		o = homes_get(v, OBJECT_VOLUME, o->head.id);
 	}
 }
+
+bool
+claims_overlap(const struct volume_object *x, const struct volume_object *y)
+{
+	for (uint32_t i = 0; i < x->claims.count; i++)
+		if (claim_exists(y, x->claims.v[i].service,
+				 x->claims.v[i].slot))
+			return true;
+	return false;
+}

@@ -9,6 +9,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/manager/backups/backups.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/drain.h"
 #include "core/manager/homes/standbys.h"
@@ -440,6 +441,7 @@ homes_step(struct controllers *m, struct plan *p)
 	h->watches_tasks = drain_returns(m, p);
 	homes_move(m, p);
 	standbys_step(m, p);
+	backups_step(m, p);
 	if (h->users_changed || h->verdicts.count > 0 || h->put_off)
 		mark_users(m);
 	h->users_changed = h->put_off = false;

@@ -6,6 +6,7 @@
 
 #include "core/base/hash.h"
 #include "core/base/str.h"
+#include "core/manager/backups/backups.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/homes/cargo.h"
 #include "core/manager/homes/homes.h"
@@ -414,8 +415,11 @@ write_all(struct writer *w)
 	struct homes_view *v = &w->view;
 	struct object_span moves = state_all(v->volumes, OBJECT_MOVE);
 	struct volumes all = homes_all(v);
+	struct backup_orders backups = backups_orders(v);
 
 	find_named(w);
+	for (uint32_t i = 0; i < backups.all.count; i++)
+		order(w, backups.all.v[i].node_id, backups.all.v[i].order);
 	for (size_t i = 0; i < v->m->nodes.count; i++)
 		order_facts(w, v->m->nodes.v[i]->id);
 	for (uint32_t i = 0; i < all.count; i++) {
@@ -445,7 +449,7 @@ controllers_volume_orders(struct controllers *m, struct now now,
 	struct node_orders_list ret = { 0 };
 	struct writer w = { .a = a };
 
-	if (!m->homes.orders_due)
+	if (!m->homes.orders_due || backups_only_fetch(m->state))
 		return ret;
 	m->homes.orders_due = false;
 	homes_view_init(&w.view, m->state, m, now);

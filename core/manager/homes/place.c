@@ -4,6 +4,7 @@
  * without.
  */
 #include "core/base/str.h"
+#include "core/manager/backups/backups.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/drain.h"
 #include "core/manager/homes/follow.h"
@@ -333,6 +334,8 @@ moving_text(struct placing *w)
 		const struct node_object *n =
 			o != NULL ? homes_node(w->v, o->node_id) : NULL;
 
+		if (o != NULL && backups_hold_volume(w->v, o) != NULL)
+			return backups_hold_volume(w->v, o);
 		if ((m != NULL && m->phase != MOVE_COPYING &&
 		     o->epoch != move_item_of(m, o->head.id)->next_epoch) ||
 		    (x != NULL && x->kind == VERDICT_MOVES && n != NULL &&

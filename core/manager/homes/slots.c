@@ -3,6 +3,7 @@
  * they have to stop for them, and when an update has to wait.
  */
 #include "core/base/str.h"
+#include "core/manager/backups/backups.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/homes/follow.h"
 #include "core/manager/homes/homes.h"
@@ -183,7 +184,8 @@ is_outdated(struct homes_view *v, const struct task *t, const struct hold *h)
 	if (str_empty(h->id))
 		return false;
 	if (o == NULL || o->epoch != h->epoch ||
-	    !str_eq(o->node_id, t->node_id))
+	    !str_eq(o->node_id, t->node_id) ||
+	    backups_stop_users(v->state, h->id))
 		return true;
 	m = homes_move_of(v, h->id);
 	return m != NULL && m->phase == MOVE_STOPPING;

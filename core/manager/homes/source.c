@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/model/backup/policy.h"
 #include "core/model/expand.h"
 #include "core/model/naming.h"
 #include "core/model/text.h"
@@ -216,6 +217,7 @@ sources_of(const struct task_spec *spec, const struct kvs *labels,
 			src.may_tie = src.is_made = false;
 		src.in_project = src.may_tie && !str_empty(project) &&
 				 path_is_within(src.text, project);
+		src.labels = backup_inherit(src.labels, labels, a);
 		add(&all, &src, a);
 	}
 	add_devices(&all, host_config_of(c), a);

@@ -64,7 +64,7 @@ homes_view_end(struct homes_view *v, struct tx *tx)
 static const char *
 key_of(enum object_type type, const char *id, char ret[KEY_MAX])
 {
-	ret[0] = type == OBJECT_VOLUME ? 'v' : 'm';
+	ret[0] = (char)('a' + type);
 	ret[1] = '\0';
 	return strncat(ret, id, KEY_MAX - 2);
 }
@@ -126,8 +126,8 @@ homes_delete(struct homes_view *v, const void *object)
 	track(v, o->type, o->id)->deleted = true;
 }
 
-static void *
-create(struct homes_view *v, enum object_type type, const char *id)
+void *
+homes_new(struct homes_view *v, enum object_type type, const char *id)
 {
 	struct view_draft *d = track(v, type, id);
 
@@ -140,14 +140,14 @@ create(struct homes_view *v, enum object_type type, const char *id)
 struct volume_move *
 homes_new_move(struct homes_view *v, const char *id)
 {
-	return create(v, OBJECT_MOVE, id);
+	return homes_new(v, OBJECT_MOVE, id);
 }
 
 struct volume_object *
 homes_new_volume(struct homes_view *v, const char *id, const char *name,
 		 enum volume_kind kind)
 {
-	struct volume_object *o = create(v, OBJECT_VOLUME, id);
+	struct volume_object *o = homes_new(v, OBJECT_VOLUME, id);
 	struct volumes *same = map_get(&v->created, name);
 
 	o->name = arena_strdup(object_arena(o), name);

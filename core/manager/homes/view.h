@@ -46,13 +46,15 @@ void homes_view_init(struct homes_view *v, const struct state *state,
  * which drops them. */
 void homes_view_end(struct homes_view *v, struct tx *tx);
 
-/* The type is OBJECT_VOLUME or OBJECT_MOVE. Returns NULL if there is none. */
+/* For volumes, moves, and what backups change. Returns NULL if there is none.
+ */
 const void *homes_get(const struct homes_view *v, enum object_type type,
 		      const char *id);
 /* Returns the version of an object that may be changed. It takes the place of
  * the earlier one. */
 void *homes_edit(struct homes_view *v, const void *object);
 void homes_delete(struct homes_view *v, const void *object);
+void *homes_new(struct homes_view *v, enum object_type type, const char *id);
 struct volume_move *homes_new_move(struct homes_view *v, const char *id);
 /* It has epoch 1, and no home yet. */
 struct volume_object *homes_new_volume(struct homes_view *v, const char *id,
@@ -101,6 +103,9 @@ uint64_t claim_slot(const struct service *s, const struct source *src,
 		    uint64_t slot);
 bool claim_exists(const struct volume_object *o, const char *service,
 		  uint64_t slot);
+/* Returns whether a slot has claimed both. */
+bool claims_overlap(const struct volume_object *x,
+		    const struct volume_object *y);
 void claim_add(struct homes_view *v, const struct volume_object *o,
 	       const char *service, uint64_t slot);
 void claim_drop(struct homes_view *v, const struct volume_object *o,

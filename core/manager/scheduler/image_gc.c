@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/manager/backups/backups.h"
 #include "core/manager/controllers_impl.h"
 #include "core/model/naming.h"
 #include "core/model/image/pin.h"
@@ -107,6 +108,16 @@ add(const struct task_spec *spec, const struct image_pin *pin, struct buf *ret)
 	buf_put(ret, &key, sizeof(key));
 }
 
+static void
+add_backup_image(const struct cluster *c, struct buf *ret)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct container_spec spec = { .image = backup_image_of(c) };
+
+	add(&(struct task_spec){ .container = &spec },
+	    image_pin_read(&c->system_pins, spec.image, &a), ret);
+}
+
 static int
 by_value(const void *x, const void *y)
 {
@@ -155,6 +166,8 @@ image_gc_needed(const struct state *state, struct buf *ret)
 		if (task_is_wanted(t))
 			add(&t->spec, image_pin_of(t), ret);
 	}
+	if (backups_target(state) != NULL)
+		add_backup_image(state_cluster(state), ret);
 	sort_unique(ret);
 }
 

@@ -5,6 +5,7 @@
 
 #include "core/base/str.h"
 #include "core/base/time_text.h"
+#include "core/model/backup/policy.h"
 #include "core/model/naming.h"
 #include "core/protocol/volume/untie.h"
 
@@ -146,6 +147,8 @@ check_label(const struct kv *label, const struct kvs *all, struct err *e)
 	const struct setting *s = setting_of(label->key);
 	const char *value = str_or(label->value, "");
 
+	if (backup_is_label(label->key))
+		return backup_check_label(label, e);
 	if (s == NULL)
 		return err_set(e, -EINVAL,
 			       "unknown label %.80s: swarm-volume(8) lists "
@@ -257,5 +260,5 @@ protection_check_service(const struct service_spec *spec, struct err *e)
 				e, -EINVAL, "volume %.255s",
 				str_or(m->source, str_or(m->target, "")));
 	}
-	return 0;
+	return backup_check_service(spec, e);
 }

@@ -53,6 +53,7 @@ TYPE(volume_fact, "VolumeFact",
 LOCAL_TYPE(path_fact, "PathFact",
 	STRING(path, "Path", 1, 0),
 	BOOL(exists, "Exists", 2, 0),
+	BOOL(is_file, "File", 25, OMIT),
 	BOOL(shared, "Shared", 3, 0));
 #undef THIS
 

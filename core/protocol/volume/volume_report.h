@@ -58,7 +58,8 @@ struct volume_fact {
 struct path_fact {
 	const char *path;
 	bool exists;
-	bool shared; /* it is on a file system that hosts share */
+	bool shared;  /* it is on a file system that hosts share */
+	bool is_file; /* it is no directory */
 };
 
 /* The transfer of a volume for a move, a pull for a move, or an order that
@@ -127,7 +128,8 @@ struct volume_order {
 	uint64_t epoch;
 	const char *move;
 	const char *peer, *addr; /* a node's ID; RECEIVE: its "ip:port" */
-	/* RECEIVE: the source is sealed. KEEP: its tasks would wait for it. */
+	/* RECEIVE: the source is sealed. KEEP: its tasks would wait for it.
+	 * RETIRE: a restore has filled the incoming copy, and synced it. */
 	bool last;
 	const char *text; /* KEEP: the service; PULL: X-Registry-Auth */
 	/* STANDBY: */

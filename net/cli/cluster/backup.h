@@ -3,19 +3,33 @@
 #ifndef NET_CLI_CLUSTER_BACKUP_H
 #define NET_CLI_CLUSTER_BACKUP_H
 
+#include "core/api/backup/backup.h"
+#include "core/model/backup/job.h"
+#include "core/model/token.h"
 #include "net/cli/command.h"
 
-/* Opens the file of --restore and sends its content to the daemon. Returns the
- * digest that names it, in the cli's arena; or NULL without that flag. */
-int backup_upload(struct cli *cli, const struct parsed *p, const char **ret,
-		  struct err *e);
-/* These return enum cli_exit. The first says how to go on after a restore. */
-int backup_tell_hold(struct cli *cli, const struct parsed *p,
-		     const char *node_id);
+/* What "swarm init --restore" keeps until the cluster exists. */
+struct backup_source {
+	const char *digest;	     /* names the upload; NULL: no restore */
+	struct backup_target target; /* without a repository for a file */
+};
+
+/* Opens the backup of --restore and sends its content to the daemon. */
+int backup_upload(struct cli *cli, const struct parsed *p,
+		  struct backup_source *ret, struct err *e);
+/* These return enum cli_exit. The first is for the restored cluster. */
+int backup_finish(struct cli *cli, const struct parsed *p,
+		  const struct backup_source *from, const char *node_id);
 int backup_resume(struct cli *cli, const struct parsed *p);
 
-/* Reads the file, "-" for stdin, and returns its content. The key is that of
- * --key-file, or else the cluster's. */
+/* Returns the key of --key-file, or else the cluster's. */
+int backup_find_key(struct cli *cli, const struct parsed *p,
+		    uint8_t ret[UNLOCK_KEY_BYTES], struct err *e);
+int backup_offer_key(struct cli *cli, const struct backup_key *key,
+		     struct err *e);
+/* Makes the cluster's key and prints it, unless there is one. */
+int backup_need_key(struct cli *cli, struct err *e);
+/* Reads the file, "-" for stdin, and returns its content. */
 int backup_read(struct cli *cli, const struct parsed *p, const char *path,
 		struct buf *ret, struct err *e);
 

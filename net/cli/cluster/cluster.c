@@ -10,6 +10,7 @@
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
+#include "core/model/backup/policy.h"
 #include "core/model/naming.h"
 #include "net/cli/text_file.h"
 #include "net/cli/tree.h"
@@ -95,6 +96,13 @@ cluster_edit(const struct parsed *p, json_t *spec)
 		{ "cert-expiry", "CAConfig.NodeCertExpiry", FLAG_DURATION },
 		{ "autolock", "EncryptionConfig.AutoLockManagers", FLAG_BOOL },
 	};
+	static const struct kv labels[] = {
+		{ "backup-image", LABEL_BACKUP_IMAGE },
+		{ "backup-keep", LABEL_BACKUP_KEEP },
+		{ "backup-mode", LABEL_BACKUP_MODE },
+		{ "backup-volumes", LABEL_BACKUP },
+		{ "image-gc", LABEL_IMAGE_GC },
+	};
 	const struct strings *log_opts = flag_list(p, "log-opt");
 	char grace[TIME_TEXT_MAX];
 
@@ -104,8 +112,10 @@ cluster_edit(const struct parsed *p, json_t *spec)
 				 value_of(p, rows[i].flag, rows[i].kind));
 	for (uint32_t i = 0; i < log_opts->count; i++)
 		set_log_option(spec, log_opts->v[i]);
-	if (flag_given(p, "image-gc"))
-		set_label(spec, LABEL_IMAGE_GC, flag_str(p, "image-gc"));
+	for (size_t i = 0; i < ARRAY_LEN(labels); i++)
+		if (flag_given(p, labels[i].key))
+			set_label(spec, labels[i].value,
+				  flag_str(p, labels[i].key));
 	if (flag_given(p, "node-grace")) {
 		duration_format(flag_ns(p, "node-grace"), grace);
 		set_label(spec, LABEL_NODE_GRACE, grace);

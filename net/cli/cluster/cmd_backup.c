@@ -11,6 +11,7 @@
 #include "core/model/volumes.h"
 #include "exec/os/fs.h"
 #include "exec/os/random.h"
+#include "net/cli/backup/jobs.h"
 #include "net/cli/cluster/backup.h"
 #include "net/cli/cluster/cluster.h"
 #include "net/cli/format.h"
@@ -18,6 +19,10 @@
 #include "net/cli/text_file.h"
 #include "net/cli/tree.h"
 #include "net/tls/backup_file.h"
+
+#define KEY_ADVICE                                                             \
+	"Keep this key outside the cluster: no backup can be read without "    \
+	"it.\n"
 
 /* ---- the key ------------------------------------------------------------- */
 
@@ -34,20 +39,43 @@ get_key(struct cli *cli, const char **ret, struct err *e)
 	return r;
 }
 
-static int
-offer_key(struct cli *cli, const struct parsed *p, struct err *e)
+int
+backup_offer_key(struct cli *cli, const struct backup_key *key, struct err *e)
 {
 	owned(buf_fini) struct buf body = { .secret = true }, answer = { 0 };
+
+	model_json_write(&backup_key_type, key, &body);
+	return cli_ask(cli, "POST", "/backups/key", buf_cstr(&body), &answer,
+		       e);
+}
+
+static int
+offer_key(struct cli *cli, struct backup_key offer, struct err *e)
+{
 	uint8_t key[UNLOCK_KEY_BYTES];
 	char text[UNLOCK_KEY_LEN + 1];
 
 	random_fill(key, sizeof(key));
 	recovery_key_write(key, text);
-	model_json_write(&backup_key_type,
-			 &(struct backup_key){ text, flag_bool(p, "rotate") },
-			 &body);
-	return cli_ask(cli, "POST", "/backups/key", buf_cstr(&body), &answer,
-		       e);
+	offer.key = text;
+	return backup_offer_key(cli, &offer, e);
+}
+
+int
+backup_need_key(struct cli *cli, struct err *e)
+{
+	const char *key = "";
+	int r = get_key(cli, &key, e);
+
+	if (r < 0 || *key != '\0')
+		return r;
+	r = offer_key(cli, (struct backup_key){ 0 }, e);
+	if (r == 0)
+		r = get_key(cli, &key, e);
+	if (r == 0)
+		fprintf(cli->out, "Recovery key: %s\n" KEY_ADVICE,
+			cli_clean(&cli->arena, key));
+	return r;
 }
 
 int
@@ -56,15 +84,16 @@ cmd_backup_key(struct cli *cli, const struct parsed *p)
 	struct err e = { 0 };
 	const char *key = "";
 
-	if (offer_key(cli, p, &e) != 0 || get_key(cli, &key, &e) != 0)
+	if (offer_key(cli,
+		      (struct backup_key){ .replace = flag_bool(p, "rotate") },
+		      &e) != 0 ||
+	    get_key(cli, &key, &e) != 0)
 		return cli_fail_err(cli, &e);
 	fprintf(cli->out, "%s\n", cli_clean(&cli->arena, key));
 	if (cli_flush(cli, &e) < 0)
 		return cli_fail_err(cli, &e);
 	if (!flag_bool(p, "quiet"))
-		fprintf(cli->err,
-			"Keep this key outside the cluster: no backup can be "
-			"read without it.\n%s",
+		fprintf(cli->err, KEY_ADVICE "%s",
 			flag_bool(p, "rotate")
 				? "Earlier backups still need the old key.\n"
 				: "");
@@ -99,9 +128,9 @@ read_key(struct cli *cli, const char *path, const char **ret, struct err *e)
 	return 0;
 }
 
-static int
-find_key(struct cli *cli, const struct parsed *p, uint8_t ret[UNLOCK_KEY_BYTES],
-	 struct err *e)
+int
+backup_find_key(struct cli *cli, const struct parsed *p,
+		uint8_t ret[UNLOCK_KEY_BYTES], struct err *e)
 {
 	const char *text = "";
 	int r = 0;
@@ -132,7 +161,7 @@ backup_read(struct cli *cli, const struct parsed *p, const char *path,
 		return err_set(e, -EINVAL,
 			       "the backup and the key cannot both come from "
 			       "standard input");
-	r = find_key(cli, p, key, e);
+	r = backup_find_key(cli, p, key, e);
 	if (r < 0)
 		return r;
 	ret->secret = true;
@@ -143,11 +172,11 @@ backup_read(struct cli *cli, const struct parsed *p, const char *path,
 	return r < 0 ? err_wrap(e, r, "%s", is_stdin ? "STDIN" : path) : 0;
 }
 
-int
-cmd_backup_create(struct cli *cli, const struct parsed *p)
+static int
+write_file(struct cli *cli, const struct parsed *p, const char *path)
 {
 	struct output o = { .cli = cli,
-			    .path = flag_str(p, "output"),
+			    .path = str_eq(path, "-") ? "" : path,
 			    .fd = -1 };
 	owned(buf_fini) struct buf answer = { 0 };
 	struct backup_data file = { 0 };
@@ -171,11 +200,39 @@ cmd_backup_create(struct cli *cli, const struct parsed *p)
 	return CLI_OK;
 }
 
+int
+cmd_backup_create(struct cli *cli, const struct parsed *p)
+{
+	if (flag_given(p, "output"))
+		return write_file(cli, p, flag_str(p, "output"));
+	return backup_do(cli, p,
+			 &(struct backup_request){ .verb = BACKUP_SAVE });
+}
+
+static int
+read_either(struct cli *cli, const struct parsed *p, struct buf *ret,
+	    struct err *e)
+{
+	uint8_t key[UNLOCK_KEY_BYTES];
+	int r;
+
+	if (p->args.count > 0 && flag_given(p, "at"))
+		return err_set(e, -EINVAL,
+			       "--at selects a backup in the target: give it "
+			       "or a file, not both");
+	if (p->args.count > 0)
+		return backup_read(cli, p, p->args.v[0], ret, e);
+	r = backup_fetch(cli, p, ret, e);
+	if (r == 0)
+		r = backup_find_key(cli, p, key, e);
+	return r < 0 ? r : backup_file_open(key, ret, e);
+}
+
 static int
 load(struct cli *cli, const struct parsed *p, struct backup *ret, struct err *e)
 {
-	owned(buf_fini) struct buf content = { 0 };
-	int r = backup_read(cli, p, p->args.v[0], &content, e);
+	owned(buf_fini) struct buf content = { .secret = true };
+	int r = read_either(cli, p, &content, e);
 
 	return r < 0 ? r : backup_unpack(&content, random_u64(), ret, e);
 }
@@ -211,6 +268,8 @@ static const struct column columns[] = {
 	[ORDER] = { "", "", NULL, COLUMN_EXTRA | COLUMN_SHOWN },
 };
 
+#define SHOWN_TYPES                                                            \
+	"node, service, network, volume, secret, config, registry, receiver"
 static const enum object_type shown[] = { OBJECT_NODE,	   OBJECT_SERVICE,
 					  OBJECT_NETWORK,  OBJECT_VOLUME,
 					  OBJECT_SECRET,   OBJECT_CONFIG,
@@ -232,24 +291,8 @@ detail_of(enum object_type type, const void *object)
 		       : NULL;
 }
 
-/* Returns whether no filter has this key, or the value of one begins text. */
-static bool
-passes(const struct strings *filters, const char *key, const char *text)
-{
-	bool named = false;
-
-	for (uint32_t i = 0; i < filters->count; i++) {
-		if (!str_starts(filters->v[i], key))
-			continue;
-		if (str_starts(text, filters->v[i] + strlen(key)))
-			return true;
-		named = true;
-	}
-	return !named;
-}
-
 static void
-add_row(struct table *t, const struct strings *filters, const struct object *o)
+add_row(struct table *t, const struct parsed *p, const struct object *o)
 {
 	struct arena *a = &t->cli->arena;
 	const char *type = object_type_name(o->type);
@@ -258,7 +301,8 @@ add_row(struct table *t, const struct strings *filters, const struct object *o)
 				   : str_or(object_name(o, a), o->id);
 	const char **cell;
 
-	if (!passes(filters, "type=", type) || !passes(filters, "name=", name))
+	if (!backup_passes(p, "type=", type) ||
+	    !backup_passes(p, "name=", name))
 		return;
 	cell = table_row(t);
 	cell[ID] = o->id;
@@ -271,25 +315,19 @@ add_row(struct table *t, const struct strings *filters, const struct object *o)
 int
 cmd_backup_show(struct cli *cli, const struct parsed *p)
 {
-	const struct strings *filters = flag_list(p, "filter");
 	owned(backup_fini) struct backup b = { 0 };
 	struct err e = { 0 };
 	struct table t;
 	int rc;
 
-	for (uint32_t i = 0; i < filters->count; i++)
-		if (!str_starts(filters->v[i], "type=") &&
-		    !str_starts(filters->v[i], "name="))
-			return cli_fail(
-				cli,
-				"invalid filter %s: expected type= or name=",
-				filters->v[i]);
-	if (load(cli, p, &b, &e) < 0)
+	if (backup_check_keys(p, "type=, name=", &e) < 0 ||
+	    backup_check_values(p, "type=", SHOWN_TYPES, &e) < 0 ||
+	    load(cli, p, &b, &e) < 0)
 		return cli_fail_err(cli, &e);
 	table_init(&t, cli, columns, ARRAY_LEN(columns));
 	for (size_t k = 0; k < ARRAY_LEN(shown); k++)
 		for (size_t i = 0; i < state_count(b.state, shown[k]); i++)
-			add_row(&t, filters, state_at(b.state, shown[k], i));
+			add_row(&t, p, state_at(b.state, shown[k], i));
 	table_sort(&t, ORDER);
 	rc = table_print(&t, flag_str(p, "format"), flag_bool(p, "quiet"));
 	table_fini(&t);

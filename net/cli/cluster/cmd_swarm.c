@@ -143,7 +143,7 @@ tell_how_to_join(struct cli *cli, const struct parsed *p, const char *id)
 	if (cli_get(cli, "/info", &info, &e) == 0)
 		warn_of_trouble(cli, info);
 	json_decref(info);
-	return flag_given(p, "restore") ? backup_tell_hold(cli, p, id) : CLI_OK;
+	return CLI_OK;
 }
 
 int
@@ -152,14 +152,15 @@ cmd_init(struct cli *cli, const struct parsed *p)
 	struct arena *a = &cli->arena;
 	struct buf answer = { 0 };
 	struct err e = { 0 };
-	const char *body, *backup, *id = NULL;
+	const char *body, *id = NULL;
+	struct backup_source backup;
 	json_t *tree;
 	int rc = backup_upload(cli, p, &backup, &e);
 
 	if (rc == 0)
-		rc = init_body(p, backup, a, &body, &e);
+		rc = init_body(p, backup.digest, a, &body, &e);
 	if (rc != 0)
-		return cli_fail_err(cli, &e);
+		return fail_init(cli, &e);
 	rc = cluster_ask_started(cli, with_docker(cli, p, "/swarm/init"), body,
 				 &answer, &e);
 	if (rc == 0) {
@@ -169,7 +170,10 @@ cmd_init(struct cli *cli, const struct parsed *p)
 		json_decref(tree);
 	}
 	buf_fini(&answer);
-	return rc == 0 ? tell_how_to_join(cli, p, id) : fail_init(cli, &e);
+	rc = rc == 0 ? tell_how_to_join(cli, p, id) : fail_init(cli, &e);
+	return rc == CLI_OK && backup.digest != NULL
+		       ? backup_finish(cli, p, &backup, id)
+		       : rc;
 }
 
 /* ---- join ------------------------------------------------------------ */

@@ -5,10 +5,12 @@
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/codec/strings.h"
+#include "net/cli/backup/jobs.h"
 #include "net/cli/cluster/backup.h"
 #include "net/cli/cluster/cluster.h"
 #include "net/cli/format.h"
 #include "net/cli/tree.h"
+#include "net/tls/backup_file.h"
 
 #define PIECE_BYTES (1U << 20)
 
@@ -31,7 +33,9 @@ check_flags(const struct parsed *p, struct err *e)
 	const char *allowed[] = { "restore",	    "key-file",
 				  "new-identity",   "advertise-addr",
 				  "data-path-addr", "listen-addr",
-				  "availability",   "docker-socket" };
+				  "availability",   "docker-socket",
+				  "credentials",    "at",
+				  "backup-image",   "resume" };
 	const char *other = other_flag(p, allowed, ARRAY_LEN(allowed));
 
 	if (flag_given(p, "restore") && other != NULL)
@@ -40,10 +44,21 @@ check_flags(const struct parsed *p, struct err *e)
 			       "takes the cluster's settings from the backup",
 			       other);
 	if (!flag_given(p, "restore") &&
-	    (flag_given(p, "key-file") || flag_given(p, "new-identity")))
+	    (flag_given(p, "key-file") || flag_given(p, "new-identity") ||
+	     flag_given(p, "resume")))
+		return err_set(e, -EINVAL,
+			       "--key-file, --new-identity and --resume need "
+			       "--restore");
+	if (!backup_is_target(flag_str(p, "restore")) &&
+	    (flag_given(p, "credentials") || flag_given(p, "at")))
 		return err_set(
 			e, -EINVAL,
-			"--key-file and --new-identity need --restore FILE");
+			"--credentials and --at need --restore REPOSITORY");
+	if (str_eq(flag_str(p, "credentials"), "-") &&
+	    str_eq(flag_str(p, "key-file"), "-"))
+		return err_set(e, -EINVAL,
+			       "the credentials and the key cannot both come "
+			       "from standard input");
 	return 0;
 }
 
@@ -61,24 +76,44 @@ send_piece(struct cli *cli, const struct buf *content, size_t at, struct err *e)
 				   &answer, e);
 }
 
-int
-backup_upload(struct cli *cli, const struct parsed *p, const char **ret,
-	      struct err *e)
+static int
+read_target(struct cli *cli, const struct parsed *p, struct backup_target *t,
+	    struct buf *ret, struct err *e)
 {
-	owned(buf_fini) struct buf content = { 0 };
+	char *text = arena_alloc(&cli->arena, UNLOCK_KEY_LEN + 1);
+	uint8_t key[UNLOCK_KEY_BYTES];
+	int r = backup_find_key(cli, p, key, e);
+
+	if (r < 0)
+		return r;
+	recovery_key_write(key, text);
+	*t = (struct backup_target){ flag_str(p, "restore"), .key = text };
+	r = backup_read_target(cli, p, t, e);
+	if (r == 0)
+		r = backup_fetch_alone(cli, p, t, ret, e);
+	return r < 0 ? r : backup_file_open(key, ret, e);
+}
+
+int
+backup_upload(struct cli *cli, const struct parsed *p,
+	      struct backup_source *ret, struct err *e)
+{
+	owned(buf_fini) struct buf content = { .secret = true };
 	char digest[BACKUP_DIGEST_LEN + 1];
 	int r = check_flags(p, e);
 
-	*ret = NULL;
+	*ret = (struct backup_source){ 0 };
 	if (r < 0 || !flag_given(p, "restore"))
 		return r;
-	r = backup_read(cli, p, flag_str(p, "restore"), &content, e);
+	r = backup_is_target(flag_str(p, "restore"))
+		    ? read_target(cli, p, &ret->target, &content, e)
+		    : backup_read(cli, p, flag_str(p, "restore"), &content, e);
 	for (size_t at = 0; r == 0 && at < content.len; at += PIECE_BYTES)
 		r = send_piece(cli, &content, at, e);
 	if (r != 0)
 		return r;
 	backup_digest(&content, digest);
-	*ret = arena_strdup(&cli->arena, digest);
+	ret->digest = arena_strdup(&cli->arena, digest);
 	if (!flag_bool(p, "new-identity"))
 		fputs("Looking for managers of the old cluster...\n", cli->err);
 	return 0;
@@ -122,14 +157,52 @@ put_plan(struct cli *cli, struct err *e)
 	return 0;
 }
 
+static int
+end_hold(struct cli *cli)
+{
+	owned(buf_fini) struct buf answer = { 0 };
+	struct err e;
+
+	if (cli_ask(cli, "DELETE", "/swarm/hold", NULL, &answer, &e) != 0)
+		return cli_fail_err(cli, &e);
+	fputs("The hold has ended. \"swarm problems\" shows what still "
+	      "waits.\n",
+	      cli->out);
+	return backup_await_recovery(cli);
+}
+
+/* The address, the credentials and the image that have just worked take the
+ * place of those in the backup. */
+static int
+keep_source(struct cli *cli, const struct parsed *p,
+	    const struct backup_source *from, struct err *e)
+{
+	json_t *swarm = NULL;
+	const char *none;
+	int r = from->target.repository != NULL
+			? backup_set_target(cli, &from->target, &none, e)
+			: 0;
+
+	if (r < 0 || !flag_given(p, "backup-image"))
+		return r;
+	r = cli_get(cli, "/swarm", &swarm, e);
+	if (r == 0) {
+		cluster_edit(p, tree_get(swarm, "Spec"));
+		r = cluster_update(cli, swarm, NULL, e);
+	}
+	json_decref(swarm);
+	return r;
+}
+
 int
-backup_tell_hold(struct cli *cli, const struct parsed *p, const char *node_id)
+backup_finish(struct cli *cli, const struct parsed *p,
+	      const struct backup_source *from, const char *node_id)
 {
 	struct err e = { 0 };
 	json_t *node = NULL;
 
 	fputc('\n', cli->out);
-	if (put_plan(cli, &e) != 0 ||
+	if (keep_source(cli, p, from, &e) != 0 || put_plan(cli, &e) != 0 ||
 	    cli_get(cli, arena_printf(&cli->arena, "/nodes/%s", node_id), &node,
 		    &e) != 0)
 		return cli_fail_err(cli, &e);
@@ -139,8 +212,10 @@ backup_tell_hold(struct cli *cli, const struct parsed *p, const char *node_id)
 			"--rejoin %s\n",
 			cli_clean(&cli->arena,
 				  tree_str(node, "ManagerStatus.Addr")));
-	fputs("When all hosts have joined: " HOLD_REMEDY "\n", cli->out);
 	json_decref(node);
+	if (flag_bool(p, "resume"))
+		return end_hold(cli);
+	fputs("When all hosts have joined: " HOLD_REMEDY "\n", cli->out);
 	return CLI_OK;
 }
 
@@ -149,7 +224,6 @@ backup_resume(struct cli *cli, const struct parsed *p)
 {
 	const char *allowed[] = { "resume", "dry-run" };
 	const char *other = other_flag(p, allowed, ARRAY_LEN(allowed));
-	owned(buf_fini) struct buf answer = { 0 };
 	struct err e = { 0 };
 
 	if (!flag_bool(p, "resume"))
@@ -165,10 +239,5 @@ backup_resume(struct cli *cli, const struct parsed *p)
 		return CLI_OK;
 	if (cli->in_tty && !cli_confirm(cli, "This ends the hold."))
 		return cli_fail(cli, "The cluster stays on hold.");
-	if (cli_ask(cli, "DELETE", "/swarm/hold", NULL, &answer, &e) != 0)
-		return cli_fail_err(cli, &e);
-	fputs("The hold has ended. \"swarm problems\" shows what still "
-	      "waits.\n",
-	      cli->out);
-	return CLI_OK;
+	return end_hold(cli);
 }

@@ -253,7 +253,9 @@ cmd_ps(struct cli *cli, const struct parsed *p)
 			     cli_path(cli, "/containers/json", "all",
 				      flag_bool(p, "all") ? "1" : NULL, "limit",
 				      limit, "filters", filters, "size",
-				      size ? "1" : NULL, NULL),
+				      size ? "1" : NULL, "system",
+				      flag_bool(p, "system") ? "1" : NULL,
+				      NULL),
 			     &list, &e);
 	if (rc != 0)
 		return cli_fail_err(cli, &e);

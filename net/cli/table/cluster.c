@@ -1,4 +1,5 @@
 /* cluster.c - the commands that create, join, change and leave a cluster. */
+#include "core/model/backup/policy.h"
 #include "core/model/log_limits.h"
 #include "net/cli/cluster/cluster.h"
 #include "core/model/naming.h"
@@ -31,6 +32,17 @@
 	FLAG("autolock", 0, FLAG_BOOL, \
 	     "Make a restarted manager wait for the unlock key before it " \
 	     "reads its state; =false turns this off"), \
+	PRESET("backup-image", 0, FLAG_STRING, BACKUP_IMAGE_DEFAULT, \
+	       "Image with restic, for backups"), \
+	FLAG("backup-keep", 0, FLAG_STRING, \
+	     "Which backups of a volume are kept, or all (default last=3, " \
+	     "daily=7, weekly=4, monthly=6)"), \
+	PRESET("backup-mode", 0, FLAG_STRING, "pause", \
+	       "What a backup does with a volume's tasks: \"pause\", " \
+	       "\"stop\", or leave them \"live\""), \
+	PRESET("backup-volumes", 0, FLAG_STRING, "off", \
+	       "Back up all volumes and tied folders on this schedule, " \
+	       "such as @daily"), \
 	CERT_EXPIRY, \
 	TYPED("data-path-port", 0, FLAG_U64, "uint32", \
 	      "UDP port for VXLAN traffic between nodes, from 1024 to 49151 " \
@@ -79,14 +91,19 @@ static const struct flag init_flags[] = {
 	FLAG("force-new-cluster", 0, FLAG_BOOL,
 	     "After the majority of managers is lost: continue as the only "
 	     "manager, with the state stored here"),
-	TYPED("restore", 0, FLAG_STRING, "file",
+	TYPED("restore", 0, FLAG_STRING, "source",
 	      "After all managers are lost: bring back the cluster of this "
-	      "backup, on hold",
+	      "file or target of backups, on hold",
 	      NULL),
 	TYPED("key-file", 0, FLAG_STRING, "file",
 	      "With --restore: file with the recovery key, or - for standard "
 	      "input",
 	      NULL),
+	BACKUP_AT,
+	BACKUP_CREDENTIALS,
+	FLAG("resume", 0, FLAG_BOOL,
+	     "With --restore: end the hold at once, and restore the volumes on "
+	     "this host"),
 	FLAG("new-identity", 0, FLAG_BOOL,
 	     "With --restore: make a copy for a rehearsal, which no old node "
 	     "accepts"),

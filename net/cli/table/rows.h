@@ -94,6 +94,16 @@ int filter_check(const char *value, struct err *e);
 	FLAG("output", 'o', FLAG_STRING,                                       \
 	     "File for the archive (default standard output)")
 
+#define BACKUP_AT                                                              \
+	FLAG("at", 0, FLAG_STRING,                                             \
+	     "Take the target's backup with this ID, or the last one until a " \
+	     "time or an age, such as 36h (default the latest)")
+#define BACKUP_CREDENTIALS                                                     \
+	TYPED("credentials", 0, FLAG_STRING, "file",                           \
+	      "File with restic's variables for the target, as NAME=VALUE; "   \
+	      "or - for standard input",                                       \
+	      NULL)
+
 #define TIME_FORMS                                                             \
 	": a date (RFC 3339), seconds since 1970, or a duration before now, "  \
 	"such as 10m"

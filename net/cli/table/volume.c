@@ -86,6 +86,31 @@ static const struct flag rm_flags[] = {
 	ON_WHICH,
 };
 
+static const struct flag backup_flags[] = {
+	DETACH("it is in the target"),
+	ON_WHICH,
+	NO_PROGRESS,
+};
+
+static const struct flag backups_flags[] = {
+	FILTER('f', "id and time"),
+	LIST_FORMAT,
+	ON_WHICH,
+	IDS_ONLY,
+};
+
+static const struct flag restore_flags[] = {
+	FLAG("as", 0, FLAG_STRING,
+	     "Make a new volume or folder, and leave the present one alone"),
+	BACKUP_AT,
+	DETACH("it is restored"),
+	FLAG("force", 'f', FLAG_BOOL, "Do not ask on a terminal"),
+	ON_WHICH,
+	NO_PROGRESS,
+	FLAG("to", 0, FLAG_STRING,
+	     "Node for a new volume, or for one whose node is down"),
+};
+
 static const struct command rows[] = {
 	GROUP("volume", "Keep data that outlives containers",
 	      "swarm volume ls"),
@@ -93,6 +118,13 @@ static const struct command rows[] = {
 	  "Let services go on without the data of a node that is lost",
 	  "swarm volume abandon shop_db --on host3", FLAGS(abandon_flags), 1, 1,
 	  0, cmd_volume_abandon },
+	{ "volume backup", NULL, "[OPTIONS] VOLUME|FOLDER",
+	  "Store a consistent copy in the target of backups now",
+	  "swarm volume backup shop_db", FLAGS(backup_flags), 1, 1, 0,
+	  cmd_volume_backup },
+	{ "volume backups", NULL, "[OPTIONS] VOLUME|FOLDER",
+	  "List the backups of a volume", "swarm volume backups shop_db",
+	  FLAGS(backups_flags), 1, 1, 0, cmd_volume_backups },
 	{ "volume create", NULL, "[OPTIONS] [VOLUME]",
 	  "Create a volume on this node",
 	  "swarm volume create -o type=nfs -o device=:/srv -o o=addr=10.0.0.9 "
@@ -126,6 +158,10 @@ static const struct command rows[] = {
 	  "Delete this node's unnamed volumes that no container uses",
 	  "swarm volume prune --filter 'label!=keep'", FLAGS(prune_flags), 0, 0,
 	  0, cmd_volume_prune },
+	{ "volume restore", NULL, "[OPTIONS] VOLUME|FOLDER",
+	  "Bring back a volume from a backup, and keep its present data",
+	  "swarm volume restore --at 24h --as yesterday shop_db",
+	  FLAGS(restore_flags), 1, 1, 0, cmd_volume_restore },
 	{ "volume rm", "volume remove", "[OPTIONS] VOLUME [VOLUME...]",
 	  "Delete volumes with their data, unless in use",
 	  "swarm volume rm data", FLAGS(rm_flags), 1, ARGS_MANY, 0,

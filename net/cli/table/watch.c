@@ -14,6 +14,9 @@ static const struct flag ui_flags[] = {
 
 static const struct flag ps_flags[] = {
 	FLAG("all", 'a', FLAG_BOOL, "Include containers that do not run"),
+	FLAG("system", 0, FLAG_BOOL,
+	     "List the cluster's own containers instead, such as those of "
+	     "backups"),
 	FILTER('f',
 	       "id, name, label, status, health, exited, ancestor, before, "
 	       "since, network, volume, publish, expose and is-task"),

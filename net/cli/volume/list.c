@@ -4,6 +4,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
+#include "net/cli/backup/jobs.h"
 #include "net/cli/format.h"
 #include "net/cli/tree.h"
 #include "net/cli/volume/place.h"
@@ -24,6 +25,7 @@ static const struct column columns[] = {
 	{ "State", "STATE", NULL, COLUMN_EXTRA },
 	{ "Epoch", "EPOCH", NULL, COLUMN_EXTRA },
 	{ "Standby", "STANDBY", NULL, COLUMN_IF_USED },
+	{ "Backup", "BACKUP", NULL, COLUMN_IF_USED },
 };
 #define LOCAL_COLUMNS 8
 
@@ -45,7 +47,8 @@ status_of(struct cli *cli, const json_t *v)
 		state = arena_printf(a, "used by %s", users);
 	else if (*users != '\0')
 		state = arena_printf(a, "%s, needed by %s", state, users);
-	return str_empty(state) || str_eq(tree_str(v, "Kind"), "plain")
+	return str_empty(state) || tree_get(v, "Backup.GoodAt") != NULL ||
+			       str_eq(tree_str(v, "Kind"), "plain")
 		       ? state
 		       : arena_printf(a, "%s; not protected", state);
 }
@@ -109,6 +112,8 @@ add_volume(struct table *t, const json_t *volume)
 		cell[6] = text_size(a, tree_i64(volume, "Size"));
 	if (str_eq(tree_str(volume, "Kind"), "folder"))
 		cell[1] = "folder";
+	cell[ARRAY_LEN(columns) - 1] =
+		backup_age(t->cli, tree_get(volume, "Backup"));
 	cell[8] = tree_str(volume, "Node");
 	cell[9] = cell[6];
 	cell[10] = status_of(t->cli, volume);
@@ -140,7 +145,8 @@ cmp_volumes(const void *x, const void *y)
 static bool
 wants_all_nodes(const struct parsed *p)
 {
-	static const char *const fields[] = { ".Node", ".Sta", ".Epoch" };
+	static const char *const fields[] = { ".Node", ".Sta", ".Epoch",
+					      ".Backup" };
 	const char *format = flag_str(p, "format");
 	bool asks = str_empty(format) || flag_bool(p, "all");
 

@@ -38,7 +38,7 @@ def test_a_burnt_cluster_comes_back_on_a_new_host():
         keeper(c, "db", "--secret", "password", on=second)
         m.create("--name", "web", "-p", "8080:80", "swarm/whoami")
         log(second, "db", "start")
-        check_in("swarm backup key", m.swarm("backup", "create", ok=False))
+        check_in("swarm backup key", m.swarm("backup", "create", "-o", "-", ok=False))
         flags = back_up(c, c.followers()[0])
         m.swarm("volume", "export", "-o", c.dir + "/db.tar", "db")
         whole = read(flags[1])
@@ -49,6 +49,8 @@ def test_a_burnt_cluster_comes_back_on_a_new_host():
         init = "init", "--advertise-addr", "eth0"
         check(new.swarm("backup", "show", *flags[1:], "-f", "type=service",
                         "--format", "{{.Name}}") == "db\nweb\n", "two services")
+        check_in("invalid filter", new.swarm("backup", "show", *flags[1:], "-f",
+                                             "type=servcie", ok=False))
         check_in("still lives", new.swarm(*init, *flags, ok=False))
         other = m.swarm("backup", "key", "--rotate").encode()
         check_in("wrong key", new.swarm(*init, *flags[:3], "-", stdin=other, ok=False))

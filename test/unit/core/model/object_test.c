@@ -101,6 +101,8 @@ T(types_keep_their_numbers_and_names)
 		{ 12, OBJECT_MOVE, "move" },
 		{ 13, OBJECT_STACK, "stack" },
 		{ 14, OBJECT_RECEIVER, "receiver" },
+		{ 15, OBJECT_SERIES, "backup" },
+		{ 16, OBJECT_BACKUP_JOB, "job" },
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {

@@ -109,6 +109,8 @@ static const char *const of_0_3[] = {
 	"Node.BringsBack",
 	/* Only with NetworkAttachmentConfig.Service, which is NEWER. */
 	"Task.OwnerID",
+	/* upgrade_task_needs() knows it. */
+	"Task.System",
 	/* Only for "stack rollback", which needs an object of 0.3.0. */
 	"Network.Replaces",
 	/* Only explanations are lost, or a container is removed later. */

@@ -145,6 +145,12 @@ T(numbers_never_change)
 		"POST /backups/upload",
 		"GET /swarm/hold",
 		"DELETE /swarm/hold",
+		"GET /backups/target",
+		"POST /backups/target",
+		"DELETE /backups/target",
+		"GET /backups/jobs",
+		"POST /backups/jobs",
+		"DELETE /backups/jobs/{id}",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(routes); i++)

@@ -137,7 +137,8 @@ T(every_example_is_a_valid_line_for_its_command)
 		EQ_STR(str_or(message, ""), "");
 		OK(p.command != NULL && !p.help);
 		if (c->marks & COMMAND_GROUP)
-			EQ_STR(words.v[1], c->path);
+			OK(str_starts(p.command->path, c->path) ||
+			   str_eq(words.v[1], c->path));
 		else
 			EQ_STR(p.command->path, c->path);
 	}

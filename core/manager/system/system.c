@@ -1,0 +1,108 @@
+/* system.c - see system.h. */
+#include "core/manager/system/system.h"
+
+#include "core/base/check.h"
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/manager/controllers_impl.h"
+#include "core/model/image/pin.h"
+
+#define LOG_SIZE_MAX "256m" /* holds the largest state, in base64 */
+
+struct mount *
+system_mount(struct system_task *s, const char *source, const char *target,
+	     struct arena *a)
+{
+	struct mount *m = array_add(&s->container.mounts, a);
+
+	*m = (struct mount){ MOUNT_BIND, source, target,
+			     .bind = arena_alloc(a, sizeof(*m->bind)) };
+	return m;
+}
+
+void
+system_mount_api(struct system_task *s, enum op only, struct arena *a)
+{
+	(void)system_mount(s,
+			   arena_printf(a, SYSTEM_SOURCE_API "%d", (int)only),
+			   SYSTEM_SOCKET, a);
+}
+
+/* No secret owns the content, so it is deleted when the task has ended. */
+static void
+add_order(struct plan *p, struct bytes order, struct container_spec *to)
+{
+	const struct content_file file = { SYSTEM_ORDER, "0", "0", 0400 };
+	const char *id = homes_new_id(&p->homes, p->m->rand_state);
+	struct content *c = homes_new(&p->homes, OBJECT_CONTENT, id);
+
+	c->data =
+		(struct bytes){ arena_dup(object_arena(c), order.p, order.len),
+				order.len };
+	*array_add(&to->secrets, &p->arena) =
+		(struct content_ref){ arena_dup(&p->arena, &file, sizeof(file)),
+				      .id = id, .name = "order",
+				      .content = id };
+}
+
+const char *
+system_start(struct plan *p, const struct system_task *s)
+{
+	const char *id = homes_new_id(&p->homes, p->m->rand_state);
+	struct container_spec c = s->container;
+	struct resource_limits limits = { .memory_bytes = s->memory_bytes };
+	struct network_attachment_config host = { .target = "host" };
+	struct kv size = { "max-size", LOG_SIZE_MAX };
+	const struct task from = {
+		.head.id = id,
+		.name = arena_printf(&p->arena, "swarm-%s.%s", s->feature, id),
+		.system = s->feature,
+		.spec = { &c,
+			  &(struct resource_requirements){ .limits = &limits },
+			  .networks = { &host, 1 } },
+		.node_id = s->node_id,
+		.desired_state = TASK_COMPLETE,
+		.log_driver = &(struct driver){ "json-file", { &size, 1 } },
+		.pin = image_pin_read(&state_cluster(p->m->state)->system_pins,
+				      c.image, &p->arena),
+	};
+	struct task *t = object_new(OBJECT_TASK);
+
+	check(!str_empty(s->node_id));
+	c.init = YES; /* which mounts SYSTEM_PROGRAM */
+	c.privileges = &(struct privileges){ .no_new_privileges = true };
+	c.healthcheck =
+		&(struct healthcheck){ .test = { (const char *[]){ "NONE" },
+						 1 } };
+	if (s->order.len > 0)
+		add_order(p, s->order, &c);
+	model_copy(&task_type, &from, object_arena(t), t);
+	plan_status(p, plan_add(p, t), TASK_ASSIGNED, "assigned", "");
+	return t->head.id;
+}
+
+void
+system_pin(struct plan *p, const struct task *t)
+{
+	const struct cluster *c = state_cluster(p->m->state);
+	const char *image = t->spec.container->image;
+	struct cluster *to;
+
+	if (t->status.pin == NULL ||
+	    image_pin_read(&c->system_pins, image, &p->arena) != NULL)
+		return;
+	to = homes_edit(&p->homes, c);
+	to->system_pins = image_pin_write(&to->system_pins, image,
+					  t->status.pin, object_arena(to));
+}
+
+void
+system_sweep(struct plan *p, const char *feature, const struct strings *kept)
+{
+	struct task_span all = state_tasks_of_service(p->m->state, "");
+
+	for (size_t i = 0; i < all.count; i++)
+		if (str_eq(all.v[i]->system, feature) &&
+		    !strings_has(kept, all.v[i]->head.id))
+			plan_desire(p, plan_track(p, all.v[i]), TASK_REMOVE);
+}

@@ -1,0 +1,44 @@
+/*
+ * system.h - system tasks: containers in which the cluster runs a program for a
+ * feature of its own, such as restic for backups.
+ *
+ * Such a task belongs to no service, and is not listed unless a client asks for
+ * it. It runs once, in the network of the node that its feature has chosen,
+ * even if that node is paused or drained. Its status has the last lines of its
+ * log, also after a success. It stays until its feature removes it.
+ */
+#ifndef CORE_MANAGER_SYSTEM_SYSTEM_H
+#define CORE_MANAGER_SYSTEM_SYSTEM_H
+
+#include "core/protocol/op.h"
+#include "core/protocol/system/task.h"
+#include "core/state/state.h"
+
+#define SYSTEM_OWN_IMAGE "swarm/whoami" /* has this program only */
+
+struct plan;
+
+struct system_task {
+	const char *feature; /* "backup" */
+	const char *node_id;
+	struct container_spec container;
+	int64_t memory_bytes; /* 0: no limit */
+	/* Becomes the file SYSTEM_ORDER, by the same way as a secret. */
+	struct bytes order;
+};
+
+/* The result is valid until the next mount is added. */
+struct mount *system_mount(struct system_task *s, const char *source,
+			   const char *target, struct arena *a);
+/* Adds SYSTEM_SOCKET. only is 0 for all operations. */
+void system_mount_api(struct system_task *s, enum op only, struct arena *a);
+/* Returns the new task's ID. */
+const char *system_start(struct plan *p, const struct system_task *s);
+
+/* Has later system tasks run the very image that t has run. */
+void system_pin(struct plan *p, const struct task *t);
+/* Removes the tasks of the feature, except those with these IDs. */
+void system_sweep(struct plan *p, const char *feature,
+		  const struct strings *kept);
+
+#endif

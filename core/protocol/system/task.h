@@ -1,0 +1,21 @@
+/*
+ * task.h - what a node gives to a system task, and to no other: see
+ * core/manager/system/system.h.
+ */
+#ifndef CORE_PROTOCOL_SYSTEM_TASK_H
+#define CORE_PROTOCOL_SYSTEM_TASK_H
+
+/* Sources of bind mounts: */
+#define SYSTEM_SOURCE_CACHE "cache:" /* ROOT/cache/FEATURE */
+/* The data of a copy of a volume. Its struct volume_fact follows, in JSON. */
+#define SYSTEM_SOURCE_COPY "copy:"
+/* A socket of the API. The number of the only operation that it answers
+ * follows, or 0 for all. */
+#define SYSTEM_SOURCE_API "api:"
+
+/* Paths in the container. */
+#define SYSTEM_PROGRAM "/sbin/docker-init" /* this program */
+#define SYSTEM_SOCKET "/run/swarm/swarm.sock"
+#define SYSTEM_ORDER "/run/secrets/order"
+
+#endif

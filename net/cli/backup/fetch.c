@@ -1,0 +1,121 @@
+/*
+ * fetch.c - gets a backup of the state from the target.
+ *
+ * Only a cluster runs system tasks. So a host that is in none makes one for
+ * that moment, and leaves it again.
+ */
+#include <errno.h>
+#include <signal.h>
+#include <string.h>
+
+#include "core/api/backup/backup.h"
+#include "core/base/base64.h"
+#include "core/base/str.h"
+#include "net/cli/backup/jobs.h"
+#include "net/cli/cluster/backup.h"
+#include "net/cli/cluster/cluster.h"
+#include "net/cli/tree.h"
+
+int
+backup_fetch(struct cli *cli, const struct parsed *p, struct buf *ret,
+	     struct err *e)
+{
+	struct backup_request request = { .verb = BACKUP_RESTORE };
+	int r = backup_read_at(cli, p, &request, e);
+	struct strings lines = { 0 };
+
+	if (r == 0)
+		r = backup_query(cli, &request, BACKUP_SAYS_DATA, &lines, e);
+	for (uint32_t i = 0; r == 0 && i < lines.count; i++)
+		if (!base64_read(lines.v[i], strlen(lines.v[i]), ret))
+			r = err_set(
+				e, -EIO,
+				"the output of restic is damaged: try again");
+	return r;
+}
+
+static bool
+is_empty(struct cli *cli, const char *path)
+{
+	json_t *list = NULL;
+	struct err ignored;
+	bool ret = cli_get(cli, path, &list, &ignored) == 0 &&
+		   json_array_size(list) == 0;
+
+	json_decref(list);
+	return ret;
+}
+
+/* Also for the cluster of a command that was killed, unless it is in use. */
+static int
+leave_temporary(struct cli *cli, struct err *e)
+{
+	owned(buf_fini) struct buf answer = { 0 };
+	json_t *swarm = NULL;
+	struct err ignored;
+	bool is_temporary = cli_get(cli, "/swarm", &swarm, &ignored) == 0 &&
+			    json_object_get(tree_get(swarm, "Spec.Labels"),
+					    LABEL_BACKUP_FETCH) != NULL;
+
+	json_decref(swarm);
+	if (!is_temporary || !is_empty(cli, "/services") ||
+	    !is_empty(cli, "/secrets"))
+		return 0;
+	return cli_ask(cli, "POST", "/swarm/leave?force=true", NULL, &answer,
+		       e);
+}
+
+static int
+enter_temporary(struct cli *cli, const struct parsed *p, struct err *e)
+{
+	const struct join_options options = { flag_str(p, "listen-addr"),
+					      flag_str(p, "advertise-addr"),
+					      flag_str(p, "data-path-addr"),
+					      "" };
+	json_t *body = cluster_init_body(&options, &cli->arena);
+	owned(buf_fini) struct buf answer = { 0 };
+
+	tree_set(body, "Spec.Labels",
+		 json_pack("{ss}", LABEL_BACKUP_FETCH, "true"));
+	cluster_edit(p, tree_get(body, "Spec"));
+	return cluster_ask_started(cli, "/swarm/init",
+				   cluster_dump(body, &cli->arena), &answer, e);
+}
+
+static int
+fetch_from(struct cli *cli, const struct parsed *p, struct backup_target t,
+	   struct buf *ret, struct err *e)
+{
+	int r = backup_offer_key(cli, &(struct backup_key){ .key = t.key }, e);
+	const char *none;
+
+	fputs("Reading the cluster's state from the target...\n", cli->err);
+	t.read_only = true;
+	if (r == 0)
+		r = backup_set_target(cli, &t, &none, e);
+	return r < 0 ? r : backup_fetch(cli, p, ret, e);
+}
+
+/* A signal ends the command only after the host has left. */
+int
+backup_fetch_alone(struct cli *cli, const struct parsed *p,
+		   const struct backup_target *t, struct buf *ret,
+		   struct err *e)
+{
+	int r = leave_temporary(cli, e), left;
+	sigset_t ends, before;
+	struct err later;
+
+	if (r == 0)
+		r = enter_temporary(cli, p, e);
+	if (r < 0)
+		return r;
+	sigemptyset(&ends);
+	sigaddset(&ends, SIGINT);
+	sigaddset(&ends, SIGTERM);
+	(void)sigprocmask(SIG_BLOCK, &ends, &before);
+	r = fetch_from(cli, p, *t, ret, e);
+	left = leave_temporary(cli, r == 0 ? e : &later);
+	(void)sigprocmask(SIG_SETMASK, &before, NULL);
+	return r < 0 ? r : left;
+}

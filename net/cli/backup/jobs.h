@@ -1,0 +1,71 @@
+/* jobs.h - starts the jobs of backups, waits for them, and reads their output.
+ */
+#ifndef NET_CLI_BACKUP_JOBS_H
+#define NET_CLI_BACKUP_JOBS_H
+
+#include <jansson.h>
+
+#include "core/protocol/backup/order.h"
+#include "net/cli/command.h"
+
+/* Without a name, a request would be about the state. */
+#define BACKUP_NO_NAME "the name of the volume is empty"
+
+/* Sends a POST, and returns the ID of the run that this has started. */
+int backup_post(struct cli *cli, const char *path, const char *body,
+		const char **ret_run, struct err *e);
+/* Sets the snapshot or the time of r, by --at. */
+int backup_read_at(struct cli *cli, const struct parsed *p,
+		   struct backup_request *r, struct err *e);
+
+/* These obey --quiet and --detach, and return enum cli_exit. */
+int backup_do(struct cli *cli, const struct parsed *p,
+	      const struct backup_request *r);
+int backup_await(struct cli *cli, const struct parsed *p, const char *run);
+/* Waits until a resumed cluster has its volumes and images back. */
+int backup_await_recovery(struct cli *cli);
+
+/* Runs a job, and returns the lines of its output that have the prefix, without
+ * it. Fails with -EINTR when a blocked signal is pending. */
+int backup_query(struct cli *cli, const struct backup_request *r,
+		 const char *prefix, struct strings *ret, struct err *e);
+
+/* "volume data"; of a job or a series in JSON. */
+const char *backup_word(struct cli *cli, const json_t *of);
+/* Returns what the job does now, or how it has ended. */
+const char *backup_status(struct cli *cli, const json_t *job);
+/* Returns the age of the last good backup. series may be NULL. */
+const char *backup_age(struct cli *cli, const json_t *series);
+
+/* ---- list.c -------------------------------------------------------------- */
+
+/* Returns whether no filter has this key ("name="), or the value of one begins
+ * text. */
+bool backup_passes(const struct parsed *p, const char *key, const char *text);
+/* Checks that each filter has one of the keys, which are separated by ", ". */
+int backup_check_keys(const struct parsed *p, const char *keys, struct err *e);
+/* Checks that the values of a key begin one of the words, which are, too. */
+int backup_check_values(const struct parsed *p, const char *key,
+			const char *words, struct err *e);
+
+/* ---- target.c ------------------------------------------------------------ */
+
+/* Returns whether the value of --restore names a target, and not a file. */
+bool backup_is_target(const char *text);
+/* Reads --credentials into t. */
+int backup_read_target(struct cli *cli, const struct parsed *p,
+		       struct backup_target *t, struct err *e);
+int backup_set_target(struct cli *cli, const struct backup_target *t,
+		      const char **ret_run, struct err *e);
+
+/* ---- fetch.c ------------------------------------------------------------- */
+
+/* Gets the sealed state of --at from the cluster's target. */
+int backup_fetch(struct cli *cli, const struct parsed *p, struct buf *ret,
+		 struct err *e);
+/* The same on a host that is in no cluster. t has the key. */
+int backup_fetch_alone(struct cli *cli, const struct parsed *p,
+		       const struct backup_target *t, struct buf *ret,
+		       struct err *e);
+
+#endif

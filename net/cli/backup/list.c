@@ -1,0 +1,199 @@
+/* list.c - swarm backup ls, backup jobs, and volume backups. */
+#include <errno.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/base/time_text.h"
+#include "net/cli/backup/jobs.h"
+#include "net/cli/format.h"
+#include "net/cli/tree.h"
+
+/* ---- filters ------------------------------------------------------------- */
+
+bool
+backup_passes(const struct parsed *p, const char *key, const char *text)
+{
+	const struct strings *filters = flag_list(p, "filter");
+	bool named = false;
+
+	for (uint32_t i = 0; i < filters->count; i++) {
+		if (!str_starts(filters->v[i], key))
+			continue;
+		if (str_starts(text, filters->v[i] + strlen(key)))
+			return true;
+		named = true;
+	}
+	return !named;
+}
+
+static bool
+begins_one(const char *text, size_t len, const char *words)
+{
+	for (; *words != '\0'; words += strspn(words, ", ")) {
+		if (len <= strcspn(words, ",") &&
+		    strncmp(words, text, len) == 0)
+			return true;
+		words += strcspn(words, ",");
+	}
+	return false;
+}
+
+int
+backup_check_keys(const struct parsed *p, const char *keys, struct err *e)
+{
+	const struct strings *all = flag_list(p, "filter");
+
+	for (uint32_t i = 0; i < all->count; i++)
+		if (!begins_one(all->v[i], strcspn(all->v[i], "=") + 1, keys))
+			return err_set(e, -EINVAL,
+				       "invalid filter %.80s: want one of %s",
+				       all->v[i], keys);
+	return 0;
+}
+
+int
+backup_check_values(const struct parsed *p, const char *key, const char *words,
+		    struct err *e)
+{
+	const struct strings *all = flag_list(p, "filter");
+
+	for (uint32_t i = 0; i < all->count; i++)
+		if (str_starts(all->v[i], key) &&
+		    !begins_one(all->v[i] + strlen(key),
+				strlen(all->v[i]) - strlen(key), words))
+			return err_set(e, -EINVAL,
+				       "invalid filter %.80s: want one of %s",
+				       all->v[i], words);
+	return 0;
+}
+
+static int
+print(struct table *t, const struct parsed *p)
+{
+	int rc = table_print(t, flag_str(p, "format"), flag_bool(p, "quiet"));
+
+	table_fini(t);
+	return rc;
+}
+
+/* ---- backups ------------------------------------------------------------- */
+
+/* line is "ID TIME". */
+static void
+add_backup(struct table *t, const struct parsed *p, const char *line)
+{
+	struct arena *a = &t->cli->arena;
+	char *when = arena_alloc(a, TIME_TEXT_MAX);
+	const char **cell;
+	int64_t ns = 0;
+
+	(void)time_parse(str_or(strchr(line, ' '), " ") + 1, &ns);
+	time_format(ns / NS_PER_S * NS_PER_S, when);
+	if (!backup_passes(p, "id=", line) || !backup_passes(p, "time=", when))
+		return;
+	cell = table_row(t);
+	cell[0] = arena_printf(a, "%.8s", line);
+	cell[1] = when;
+	cell[2] = text_ago(t->cli, ns);
+}
+
+static int
+list(struct cli *cli, const struct parsed *p, const struct backup_request *r)
+{
+	static const struct column columns[] = {
+		{ "ID", "ID", NULL, 0 },
+		{ "Time", "TIME", NULL, 0 },
+		{ "Age", "AGE", NULL, 0 },
+	};
+	struct strings lines = { 0 };
+	struct table t;
+	struct err e;
+
+	if (backup_check_keys(p, "id=, time=", &e) < 0 ||
+	    backup_query(cli, r, BACKUP_SAYS_SNAPSHOT, &lines, &e) < 0)
+		return cli_fail_err(cli, &e);
+	table_init(&t, cli, columns, ARRAY_LEN(columns));
+	for (uint32_t i = lines.count; i > 0; i--)
+		add_backup(&t, p, lines.v[i - 1]);
+	return print(&t, p);
+}
+
+int
+cmd_backup_ls(struct cli *cli, const struct parsed *p)
+{
+	return list(cli, p, &(struct backup_request){ .verb = BACKUP_LIST });
+}
+
+int
+cmd_volume_backups(struct cli *cli, const struct parsed *p)
+{
+	if (str_empty(p->args.v[0]))
+		return cli_fail(cli, BACKUP_NO_NAME);
+	return list(cli, p,
+		    &(struct backup_request){ BACKUP_LIST, p->args.v[0],
+					      .on = flag_str(p, "on") });
+}
+
+/* ---- jobs ---------------------------------------------------------------- */
+
+enum { ID, VERB, NAME, CREATED, STATE, STATUS, TASK, CREATED_AT };
+
+static void
+add_job(struct table *t, const struct parsed *p, const json_t *j)
+{
+	const char *state = str_empty(tree_str(j, "Err")) ? "done" : "failed";
+	const char **cell;
+
+	if (!str_eq(tree_str(j, "Phase"), "ended"))
+		state = "running";
+	if (!backup_passes(p, "name=", tree_str(j, "Of.Name")) ||
+	    !backup_passes(p, "state=", state))
+		return;
+	cell = table_row(t);
+	cell[ID] = short_id(&t->cli->arena, tree_str(j, "ID"));
+	cell[VERB] = tree_str(j, "Verb");
+	cell[NAME] = backup_word(t->cli, j);
+	cell[CREATED] = text_ago(t->cli, tree_time(j, "CreatedAt"));
+	cell[STATE] = state;
+	cell[STATUS] = backup_status(t->cli, j);
+	cell[TASK] = tree_str(j, "TaskID");
+	cell[CREATED_AT] = tree_str(j, "CreatedAt");
+}
+
+int
+cmd_backup_jobs(struct cli *cli, const struct parsed *p)
+{
+	static const struct column columns[] = {
+		[ID] = { "ID", "ID", NULL, 0 },
+		[VERB] = { "Verb", "JOB", NULL, 0 },
+		[NAME] = { "Name", "OF", NULL, 0 },
+		[CREATED] = { "Created", "CREATED", NULL, 0 },
+		[STATE] = { "State", "STATE", NULL, 0 },
+		[STATUS] = { "Status", "STATUS", NULL, 0 },
+		[TASK] = { "Task", "TASK", NULL, COLUMN_EXTRA },
+		[CREATED_AT] = { "CreatedAt", "CREATED AT", NULL,
+				 COLUMN_EXTRA },
+	};
+	json_t *jobs = NULL;
+	struct table t;
+	struct err e;
+	int rc;
+
+	if (backup_check_keys(p, "name=, state=", &e) < 0 ||
+	    backup_check_values(p, "state=", "running, done, failed", &e) < 0 ||
+	    cli_get(cli, "/backups/jobs", &jobs, &e) < 0)
+		return cli_fail_err(cli, &e);
+	table_init(&t, cli, columns, ARRAY_LEN(columns));
+	for (size_t i = 0; i < json_array_size(jobs); i++)
+		add_job(&t, p, json_array_get(jobs, i));
+	table_sort(&t, CREATED_AT);
+	rc = print(&t, p);
+	json_decref(jobs);
+	return rc;
+}
+
+int
+cmd_backup_cancel(struct cli *cli, const struct parsed *p)
+{
+	return cli_remove_each(cli, &p->args, "/backups/jobs");
+}

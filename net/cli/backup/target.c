@@ -1,0 +1,140 @@
+/* target.c - swarm backup target set, show and rm. */
+#include <sys/stat.h>
+
+#include "core/base/str.h"
+#include "net/cli/backup/jobs.h"
+#include "net/cli/cluster/backup.h"
+#include "net/cli/format.h"
+#include "net/cli/text_file.h"
+#include "net/cli/tree.h"
+
+bool
+backup_is_target(const char *text)
+{
+	struct stat st;
+
+	return stat(text, &st) == 0 ? S_ISDIR(st.st_mode)
+				    : backup_is_remote(text);
+}
+
+int
+backup_read_target(struct cli *cli, const struct parsed *p,
+		   struct backup_target *t, struct err *e)
+{
+	const char *path = flag_str(p, "credentials");
+	bool is_stdin = str_eq(path, "-");
+	int r = backup_check_repository(t->repository, e);
+	char *text;
+
+	if (r < 0 || !flag_given(p, "credentials"))
+		return r;
+	r = text_file_read(is_stdin ? "STDIN" : path,
+			   is_stdin ? cli->in_fd : -1, SECRET_BYTES_MAX,
+			   &cli->arena, &text, e);
+	if (r < 0)
+		return err_wrap(e, r, "--credentials");
+	t->credentials = text;
+	return 0;
+}
+
+int
+backup_set_target(struct cli *cli, const struct backup_target *t,
+		  const char **ret_run, struct err *e)
+{
+	owned(buf_fini) struct buf body = { .secret = true };
+
+	model_json_write(&backup_target_type, t, &body);
+	return backup_post(cli, "/backups/target", buf_cstr(&body), ret_run, e);
+}
+
+int
+cmd_backup_target_set(struct cli *cli, const struct parsed *p)
+{
+	struct backup_target t = { p->args.v[0], flag_str(p, "secret"),
+				   .no_prune = flag_bool(p, "no-prune") };
+	const char *run = NULL;
+	struct err e;
+
+	if (backup_read_target(cli, p, &t, &e) < 0 ||
+	    backup_need_key(cli, &e) < 0 ||
+	    backup_set_target(cli, &t, &run, &e) < 0)
+		return cli_fail_err(cli, &e);
+	if (str_empty(run) || backup_await(cli, p, run) == CLI_OK)
+		return CLI_OK;
+	return cli_fail(cli, "The target is set, but does not work yet. The "
+			     "cluster keeps trying.");
+}
+
+int
+cmd_backup_target_rm(struct cli *cli, const struct parsed *p)
+{
+	owned(buf_fini) struct buf answer = { 0 };
+	struct err e;
+
+	(void)p;
+	if (cli_ask(cli, "DELETE", "/backups/target", NULL, &answer, &e) < 0)
+		return cli_fail_err(cli, &e);
+	fputs("The cluster makes no more backups. Those in the target stay "
+	      "there.\n",
+	      cli->out);
+	return CLI_OK;
+}
+
+static void
+put_series(struct cli *cli, const json_t *all)
+{
+	static const struct column columns[] = {
+		{ "Repository", "REPOSITORY", NULL, 0 },
+		{ "Name", "HAS", NULL, 0 },
+		{ "Node", "FROM NODE", NULL, 0 },
+		{ "Backup", "LAST BACKUP", NULL, 0 },
+	};
+	struct table t;
+
+	table_init(&t, cli, columns, ARRAY_LEN(columns));
+	for (size_t i = 0; i < json_array_size(all); i++) {
+		const json_t *s = json_array_get(all, i);
+		const char **cell = table_row(&t);
+
+		cell[0] = tree_str(s, "Of.Repository");
+		cell[1] = backup_word(cli, s);
+		cell[2] = tree_str(s, "Node");
+		cell[3] = backup_age(cli, s);
+	}
+	table_sort(&t, 0);
+	(void)table_print(&t, "", false); /* only a template can fail */
+	table_fini(&t);
+}
+
+static int
+put_target(struct cli *cli, const json_t *it)
+{
+	const char *use = "old backups are deleted";
+
+	if (tree_bool(it, "Target.NoPrune"))
+		use = "no backup is deleted";
+	if (tree_bool(it, "Target.ReadOnly"))
+		use = "only read, in a rehearsal";
+	cli_put(cli->out,
+		arena_printf(&cli->arena, "Target: %s (%s)\nSecret: %s\n\n",
+			     tree_str(it, "Target.Repository"), use,
+			     str_or(tree_str(it, "Target.Secret"), "none")));
+	put_series(cli, tree_get(it, "Series"));
+	return CLI_OK;
+}
+
+int
+cmd_backup_target_show(struct cli *cli, const struct parsed *p)
+{
+	const char *format = flag_str(p, "format");
+	json_t *it = NULL;
+	struct err e;
+	int rc;
+
+	if (cli_get(cli, "/backups/target", &it, &e) < 0)
+		return cli_fail_err(cli, &e);
+	rc = str_empty(format) ? put_target(cli, it)
+			       : format_value(cli, format, it);
+	json_decref(it);
+	return rc;
+}

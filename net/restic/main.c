@@ -1,0 +1,119 @@
+/* main.c - swarm backup-job: the program of a system task that runs restic. It
+ * needs nothing of the image but restic. */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/protocol/system/task.h"
+#include "exec/os/fs.h"
+#include "net/restic/run.h"
+
+#define VERSION_MIN 14
+#define PIECE_MAX 180 /* a task's status has 200 bytes of a line */
+
+static int
+write_file(const struct kv *file, struct arena *a, struct err *e)
+{
+	const char *path = arena_printf(a, BACKUP_HOME "/%s", file->key);
+	int r = fs_mkdirs(
+		arena_strndup(a, path, (size_t)(strrchr(path, '/') - path)),
+		0700, e);
+
+	return r < 0 ? r
+		     : fs_write(path, file->value, strlen(file->value), 0600,
+				e);
+}
+
+static int
+set_all(const struct kv *v, size_t count, struct err *e)
+{
+	for (size_t i = 0; i < count; i++)
+		if (setenv(v[i].key, str_or(v[i].value, ""), 1) < 0)
+			return err_set(e, -errno, "cannot set a variable: %s",
+				       strerror(errno));
+	return 0;
+}
+
+static int
+make_environment(struct restic *r, struct err *e)
+{
+	const struct kv own[] = { { "HOME", BACKUP_HOME },
+				  { "RESTIC_CACHE_DIR", BACKUP_CACHE },
+				  { "RESTIC_PASSWORD", r->order.password },
+				  { "RESTIC_PROGRESS_FPS", "1" },
+				  { "RESTIC_REPOSITORY",
+				    r->order.repository } };
+	struct backup_credentials *c = &r->credentials;
+	int code = backup_credentials_read(str_or(r->order.credentials, ""),
+					   &r->arena, c, e);
+
+	for (uint32_t i = 0; code == 0 && i < c->files.count; i++)
+		code = write_file(&c->files.v[i], &r->arena, e);
+	if (code == 0)
+		code = set_all(c->variables.v, c->variables.count, e);
+	if (code == 0)
+		code = set_all(own, ARRAY_LEN(own), e);
+	return code < 0 ? code : fs_mkdirs("/tmp", 0700, e);
+}
+
+static int
+prepare(struct restic *r, struct err *e)
+{
+	const struct restic_call version = { "starting",
+					     .args = { "version" } };
+	owned(buf_fini) struct buf packed = { .secret = true };
+	int code = fs_read(SYSTEM_ORDER, FS_FILE_MAX, &packed, e);
+
+	if (code == 0)
+		code = model_unpack(&backup_order_type, packed.p, packed.len,
+				    &r->arena, &r->order, e);
+	if (code == 0)
+		code = make_environment(r, e);
+	if (code == 0)
+		code = restic_run(r, &version, e);
+	if (code == 0 && r->said.version < VERSION_MIN)
+		return err_set(
+			e, -ENOTSUP,
+			"the image for backups needs restic 0.%d or later: "
+			"name another by \"swarm update --backup-image\"",
+			VERSION_MIN);
+	r->version = r->said.version;
+	return code;
+}
+
+static void
+say_error(const char *text)
+{
+	while (*text != '\0') {
+		size_t len = max_u64(
+			str_utf8_whole(text, strnlen(text, PIECE_MAX)), 1);
+
+		printf(BACKUP_SAYS_ERROR "%.*s\n", (int)len, text);
+		text += len;
+	}
+}
+
+int
+restic_main(int argc, char **argv)
+{
+	struct restic r = { 0 };
+	struct err e;
+	int code;
+
+	(void)argc, (void)argv;
+	setlinebuf(stdout);
+	code = prepare(&r, &e);
+	if (code == 0 && r.order.verb == BACKUP_SAVE)
+		code = restic_save(&r, &e);
+	else if (code == 0 && r.order.verb == BACKUP_RESTORE)
+		code = restic_restore(&r, &e);
+	else if (code == 0)
+		code = restic_list(&r, &e);
+	if (code < 0)
+		say_error(e.msg);
+	restic_output_fini(&r.said);
+	arena_wipe(&r.arena);
+	return code < 0;
+}

@@ -1,0 +1,272 @@
+/* output.c - see output.h. */
+#include "net/restic/output.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/base/time_text.h"
+#include "core/codec/fields.h"
+
+#define SHORT_ID_LEN 8
+#define OPEN_DELAY_MAX_NS (8 * NS_PER_S)
+#define DELAY_MAX_NS (45 * NS_PER_S)
+
+struct cause {
+	const char *message;
+};
+struct message {
+	const char *type, *text, *item, *snapshot_id;
+	struct cause error;
+	uint64_t total, done, restored, processed, added;
+};
+
+/* clang-format off */
+#define THIS struct cause
+LOCAL_TYPE(cause, "Error",
+	STRING(message, "message", 1, 0));
+#undef THIS
+
+#define THIS struct message
+LOCAL_TYPE(message, "Message",
+	STRING(type, "message_type", 1, 0),
+	STRING(text, "message", 2, 0),
+	STRING(item, "item", 3, 0),
+	STRING(snapshot_id, "snapshot_id", 4, 0),
+	STRUCT(error, "error", 5, 0, cause),
+	U64(total, "total_bytes", 6, 0),
+	U64(done, "bytes_done", 7, 0),
+	U64(restored, "bytes_restored", 8, 0),
+	U64(processed, "total_bytes_processed", 9, 0),
+	U64(added, "data_added", 10, 0));
+#undef THIS
+
+#define THIS struct restic_snapshot
+LOCAL_TYPE(restic_snapshot, "Snapshot",
+	STRING(id, "id", 1, 0),
+	TIME(time, "time", 2, 0));
+#undef THIS
+/* clang-format on */
+
+/* An ID becomes an argument of restic. */
+static bool
+is_id(const char *id, size_t len_min)
+{
+	size_t len = strspn(str_or(id, ""), "0123456789abcdef");
+
+	return len >= len_min && len <= RESTIC_ID_LEN && id[len] == '\0';
+}
+
+static int
+by_time(const void *x, const void *y)
+{
+	const struct restic_snapshot *a = x, *b = y;
+
+	return a->time != b->time ? (a->time < b->time ? -1 : 1)
+				  : strcmp(a->id, b->id);
+}
+
+static void
+read_list(struct restic_output *o, const char *line)
+{
+	struct err ignored;
+
+	arena_fini(&o->arena);
+	o->has_list =
+		model_json_read_list(&restic_snapshot_type, line, strlen(line),
+				     &o->arena, &o->snapshots, &ignored) == 0;
+	for (uint32_t i = 0; o->has_list && i < o->snapshots.count; i++)
+		o->has_list = is_id(o->snapshots.v[i].id, RESTIC_ID_LEN) &&
+			      o->snapshots.v[i].time > 0;
+	if (!o->has_list)
+		o->snapshots.count = 0;
+	if (o->snapshots.count > 1)
+		qsort(o->snapshots.v, o->snapshots.count,
+		      sizeof(*o->snapshots.v), by_time);
+}
+
+/* Keeps the first line, without characters that control a terminal. */
+static void
+keep(struct err *to, const char *text)
+{
+	if (str_starts(text, "Fatal: "))
+		text += strlen("Fatal: ");
+	(void)err_set(to, -EIO, "%.*s",
+		      (int)min_u64(strcspn(text, "\n"), ERR_MSG_MAX), text);
+	for (char *c = to->msg; *c != '\0'; c++)
+		if ((unsigned char)*c < ' ')
+			*c = ' ';
+}
+
+static void
+read_message(struct restic_output *o, const char *line)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct err ignored;
+	struct message m;
+
+	if (model_json_read_loose(&message_type, line, strlen(line), &a, &m,
+				  &ignored) < 0)
+		return;
+	if (str_eq(m.type, "status")) {
+		o->done_bytes = max_u64(m.done, m.restored);
+		o->total_bytes = m.total;
+	} else if (str_eq(m.type, "summary") &&
+		   is_id(m.snapshot_id, SHORT_ID_LEN)) {
+		memcpy(o->snapshot_id, m.snapshot_id,
+		       strlen(m.snapshot_id) + 1);
+		o->done_bytes = o->total_bytes = m.processed;
+		o->added_bytes = m.added;
+	} else if (str_eq(m.type, "exit_error")) {
+		keep(&o->fatal, str_or(m.text, ""));
+	} else if (str_eq(m.type, "error") && o->other.msg[0] == '\0') {
+		keep(&o->other, str_or(m.error.message, str_or(m.item, "")));
+	}
+}
+
+/* Before 0.15, a line of progress begins with a code that clears it. */
+void
+restic_output_read(struct restic_output *o, const char *line)
+{
+	if (str_starts(line, "[{") || str_eq(line, "[]"))
+		read_list(o, line);
+	else if (str_eq(line, "null"))
+		read_list(o, "[]");
+	else if (str_starts(line, "restic 0."))
+		o->version = (unsigned)min_u64(
+			strtoul(line + strlen("restic 0."), NULL, 10), 99);
+	else if (str_starts(line, "restic "))
+		o->version = 100;
+	else if (strchr(line, '{') != NULL)
+		read_message(o, strchr(line, '{'));
+}
+
+/* The delay doubles with each failure of one request. Each command first reads
+ * the repository's config, and nothing is lost by giving up there. */
+static void
+read_retry(struct restic_output *o, const char *line)
+{
+	const char *delay =
+		strstr(line, RESTIC_RETRIES) + strlen(RESTIC_RETRIES);
+	owned(arena_fini) struct arena a = { 0 };
+	int64_t ns;
+
+	keep(&o->retry, line);
+	o->is_hopeless |=
+		duration_parse(arena_strndup(&a, delay, strcspn(delay, ":")),
+			       &ns) &&
+		ns >= (strstr(line, "<config/") != NULL ? OPEN_DELAY_MAX_NS
+							: DELAY_MAX_NS);
+}
+
+void
+restic_output_read_error(struct restic_output *o, const char *line)
+{
+	o->cannot_forget |= str_starts(line, "unable to remove ");
+	if (*line == '{')
+		read_message(o, line);
+	else if (str_starts(line, "Fatal: ") ||
+		 str_starts(line, "unable to create lock"))
+		keep(&o->fatal, line);
+	else if (strstr(line, RESTIC_RETRIES) != NULL)
+		read_retry(o, line);
+	else if (o->other.msg[0] == '\0' && o->fatal.msg[0] == '\0')
+		keep(&o->other, line);
+}
+
+void
+restic_output_fini(struct restic_output *o)
+{
+	arena_fini(&o->arena);
+	*o = (struct restic_output){ 0 };
+}
+
+/* Users see whole seconds. */
+const struct restic_snapshot *
+restic_output_find(const struct restic_output *o, const char *id, int64_t at)
+{
+	for (uint32_t i = o->snapshots.count; i > 0; i--) {
+		const struct restic_snapshot *s = &o->snapshots.v[i - 1];
+
+		if (str_starts(s->id, id) &&
+		    (at == 0 || s->time / NS_PER_S <= at / NS_PER_S))
+			return s;
+	}
+	return NULL;
+}
+
+/* ---- failures ------------------------------------------------------------ */
+
+/* restic has exit codes for some of these only since 0.17. */
+static const struct reason {
+	enum restic_failure failure;
+	const char *signs[8];
+	const char *what, *remedy;
+} reasons[] = {
+	{ RESTIC_LOCKED,
+	  { "already locked" },
+	  "another program has locked the repository",
+	  "wait for it, or run \"restic unlock\"" },
+	{ RESTIC_EXISTS,
+	  { "already exists", "already initialized" },
+	  "the repository exists",
+	  "try again" },
+	{ RESTIC_WRONG_KEY,
+	  { "wrong password" },
+	  "wrong key: the target has backups of another recovery key",
+	  "use that key, or another target" },
+	{ RESTIC_FULL,
+	  { "no space left", "quota", "insufficient storage", "storage full" },
+	  "the target or the node's disk is full",
+	  "make room there" },
+	{ RESTIC_REFUSED,
+	  { "access denied", "signature", "access key", "forbidden",
+	    "unauthorized", "no credentials", "permission denied (" },
+	  "the target refuses the credentials",
+	  "correct them" },
+	{ RESTIC_UNREACHABLE,
+	  { "dial tcp", "connection re", "timeout", "x509", "ssh: " },
+	  "the target cannot be reached",
+	  "check its address, and that it is up" },
+	{ RESTIC_FULL,
+	  { "Save(<" },
+	  "the target takes no data",
+	  "check whether it is full or read-only" },
+	{ RESTIC_MISSING,
+	  { "unable to open config file", "repository does not exist" },
+	  "the target has no such repository",
+	  "check the name, and that its disk is mounted; \"swarm backup target "
+	  "set\" lets backups begin anew" },
+};
+
+static const struct reason *
+reason_of(const char *text)
+{
+	for (size_t i = 0; i < ARRAY_LEN(reasons); i++)
+		for (const char *const *s = reasons[i].signs; *s != NULL; s++)
+			if (strcasestr(text, *s) != NULL)
+				return &reasons[i];
+	return NULL;
+}
+
+enum restic_failure
+restic_output_explain(const struct restic_output *o, struct err *e)
+{
+	const char *texts[] = { o->fatal.msg, o->retry.msg, o->other.msg };
+	const char *last = str_or(o->fatal.msg, o->retry.msg);
+
+	for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
+		const struct reason *r = reason_of(texts[i]);
+
+		if (r == NULL)
+			continue;
+		(void)err_set(e, -EIO, "%s: %s (restic: %.280s)", r->what,
+			      r->remedy, texts[i]);
+		return r->failure;
+	}
+	(void)err_set(e, -EIO, "restic failed: %.220s%s%.220s", last,
+		      *last != '\0' && o->other.msg[0] != '\0' ? ": " : "",
+		      o->other.msg);
+	return RESTIC_OTHER;
+}

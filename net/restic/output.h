@@ -1,0 +1,56 @@
+/* output.h - reads what restic prints, of version 0.14 and later. No I/O. */
+#ifndef NET_RESTIC_OUTPUT_H
+#define NET_RESTIC_OUTPUT_H
+
+#include "core/codec/type.h"
+
+#define RESTIC_LINE_MAX (32U << 20) /* the list of snapshots is one line */
+#define RESTIC_ID_LEN 64
+#define RESTIC_RETRIES "retrying after "
+
+struct restic_snapshot {
+	const char *id; /* RESTIC_ID_LEN hex digits */
+	int64_t time;
+};
+
+/* What one run has said so far. Zero it, and end it by restic_output_fini(). */
+struct restic_output {
+	struct arena arena;
+	unsigned version; /* 0.18.1: 18 */
+	bool has_list;
+	LIST_OF(struct restic_snapshot) snapshots; /* the oldest first */
+	uint64_t done_bytes, total_bytes, added_bytes;
+	char snapshot_id[RESTIC_ID_LEN + 1]; /* of a new one; may be short */
+	/* The message with which it has ended, the last about a request that it
+	 * repeats, and the first other one on its standard error. */
+	struct err fatal, retry, other;
+	/* One request keeps failing. restic would go on for 15 minutes. */
+	bool is_hopeless;
+	bool cannot_forget; /* restic 0.18 exits with 0 nevertheless */
+};
+
+/* line has no newline. Lines that cannot be read are skipped. */
+void restic_output_read(struct restic_output *o, const char *line);
+void restic_output_read_error(struct restic_output *o, const char *line);
+void restic_output_fini(struct restic_output *o);
+
+/* Returns the last snapshot whose ID begins with id, until at unless that is 0;
+ * or NULL. */
+const struct restic_snapshot *restic_output_find(const struct restic_output *o,
+						 const char *id, int64_t at);
+
+enum restic_failure {
+	RESTIC_OTHER = 1,
+	RESTIC_LOCKED,
+	RESTIC_EXISTS,
+	RESTIC_WRONG_KEY,
+	RESTIC_REFUSED,
+	RESTIC_FULL,
+	RESTIC_UNREACHABLE,
+	RESTIC_MISSING,
+};
+/* For a run that has failed. e says why, and what to do. */
+enum restic_failure restic_output_explain(const struct restic_output *o,
+					  struct err *e);
+
+#endif

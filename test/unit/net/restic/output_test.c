@@ -1,0 +1,105 @@
+/* output_test.c - what restic prints, and what it is given. */
+#include "net/restic/output.h"
+
+#include <string.h>
+
+#include "core/protocol/backup/order.h"
+#include "test/t.h"
+
+#define REST "00000000000000000000000000000000000000000000000000000000"
+
+T(a_snapshot_is_found_by_id_or_by_time)
+{
+	owned(restic_output_fini) struct restic_output o = { 0 };
+
+	restic_output_read(&o, "[{\"id\":\"bbbbbbbb" REST
+			       "\",\"time\":\"1970-01-01T01:00:20+01:00\"},"
+			       "{\"id\":\"aaaaaaaa" REST
+			       "\",\"time\":\"1970-01-01T00:00:10.5Z\"}]");
+	EQ(restic_output_find(&o, "", 0)->id[0], 'b');
+	EQ(restic_output_find(&o, "aaaaaaaa", 0)->id[0], 'a');
+	EQ(restic_output_find(&o, "", 10 * NS_PER_S)->id[0], 'a');
+	OK(restic_output_find(&o, "", 9 * NS_PER_S) == NULL);
+	restic_output_read(&o, "[{\"id\":\"--flag\"}]");
+	OK(!o.has_list);
+	restic_output_read(&o, "null");
+	OK(o.has_list);
+}
+
+T(a_failure_is_told_by_its_cause)
+{
+	static const struct {
+		const char *line;
+		enum restic_failure want;
+	} rows[] = {
+		{ "Fatal: unable to open config file: Stat: Access Denied.",
+		  RESTIC_REFUSED },
+		{ "Fatal: unable to open config file: dial tcp: refused",
+		  RESTIC_UNREACHABLE },
+		{ "Fatal: unable to open config file: no such file",
+		  RESTIC_MISSING },
+		{ "{\"message_type\":\"exit_error\",\"message\":\"Fatal: wrong "
+		  "password\"}",
+		  RESTIC_WRONG_KEY },
+		{ "Save(<data/1>) returned error, retrying after 1s: no space "
+		  "left on device",
+		  RESTIC_FULL },
+		{ "unable to create lock in backend: repository is already "
+		  "locked",
+		  RESTIC_LOCKED },
+		{ "panic", RESTIC_OTHER },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		owned(restic_output_fini) struct restic_output o = { 0 };
+		struct err e;
+
+		T_ROW(rows[i].line);
+		restic_output_read_error(&o, rows[i].line);
+		EQ(restic_output_explain(&o, &e), rows[i].want);
+	}
+}
+
+T(only_a_request_that_keeps_failing_ends_a_run)
+{
+	owned(restic_output_fini) struct restic_output o = { 0 };
+
+	restic_output_read_error(&o,
+				 "Save(<data/1>), retrying after 9.5s: 503");
+	OK(!o.is_hopeless);
+	restic_output_read_error(&o,
+				 "Save(<data/1>), retrying after 1m2s: 503");
+	OK(o.is_hopeless);
+}
+
+T(credentials_have_variables_and_files)
+{
+	static const char *const wrong[] = { "hunter2",
+					     "RESTIC_PASSWORD=hunter2",
+					     "[~/../hunter2]\n" };
+	owned(arena_fini) struct arena a = { 0 };
+	struct backup_credentials c;
+	struct err e;
+
+	EQ(backup_credentials_read(
+		   "# keys\r\nexport A=\"b=c\"\r\n[~/x]\n[remote]\n[~/y]\n", &a,
+		   &c, &e),
+	   0);
+	EQ_STR(c.variables.v[0].value, "b=c");
+	EQ(c.files.count, 2);
+	EQ_STR(c.files.v[0].value, "[remote]\n");
+	for (size_t i = 0; i < ARRAY_LEN(wrong); i++) {
+		OK(backup_credentials_read(wrong[i], &a, &c, &e) < 0);
+		OK(strstr(e.msg, "hunter2") == NULL);
+	}
+}
+
+T(a_repository_has_a_back_end_and_no_password)
+{
+	struct err e;
+
+	EQ(backup_check_repository("sftp://me@nas:22//srv", &e), 0);
+	EQ(backup_check_repository("s3:http://nas:9000/bucket", &e), 0);
+	OK(backup_check_repository("https://nas/bucket", &e) < 0);
+	OK(backup_check_repository("rest:https://me:pw@nas/", &e) < 0);
+}
