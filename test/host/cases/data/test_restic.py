@@ -212,8 +212,10 @@ def test_a_backup_outlives_daemons_and_the_next_one_a_kill():
             slow(worker, "10mbit")
             with Background(m, "volume", "backup", "db") as command:
                 command.says("storing, ")
-                fault()
+                s3.process.send_signal(signal.SIGSTOP)  # so it cannot end first
                 slow(worker, "10gbit")
+                fault()
+                s3.process.send_signal(signal.SIGCONT)
                 return command.process.wait(120), command.text()
 
         def restart():
