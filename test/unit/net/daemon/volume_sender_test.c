@@ -17,15 +17,16 @@
 
 #define OFFERED "vvvvvvvvvvvvvvvvvvvvvvvvv"
 #define PRIVATE "wwwwwwwwwwwwwwwwwwwwwwwww"
+#define TARGET "ttttttttttttttttttttttttt"
 #define MOVE "mmmmmmmmmmmmmmmmmmmmmmmmm"
 #define OTHER_MOVE "nnnnnnnnnnnnnnnnnnnnnnnnn"
 
 static struct volume_order orders[] = {
 	{ VOLUME_MAKE, "offered", COPY_LIVE, .id = OFFERED, .epoch = 1 },
 	{ VOLUME_MAKE, "private", COPY_LIVE, PRIVATE, 1, PRIVATE, 1, MOVE,
-	  .peer = "target" },
+	  .peer = TARGET },
 	{ VOLUME_OFFER, "offered", COPY_LIVE, OFFERED, 1, .move = MOVE,
-	  .peer = "target" },
+	  .peer = TARGET },
 };
 
 /* Returns the sender's verdict. */
@@ -62,17 +63,18 @@ T(the_leader_names_the_volume_and_who_may_read_it)
 {
 	static const struct {
 		const char *name, *node, *move, *id;
-		char round;
+		bool is_last;
 		int verdict;
 	} rows[] = {
-		{ "the target", "target", MOVE, OFFERED, '-', VOLUME_GRANTED },
-		{ "another node", "other", MOVE, OFFERED, '-', VOLUME_NOT_YET },
-		{ "another volume", "target", MOVE, PRIVATE, '-',
+		{ "the target", TARGET, MOVE, OFFERED, false, VOLUME_GRANTED },
+		{ "another node", "other", MOVE, OFFERED, false,
 		  VOLUME_NOT_YET },
-		{ "another move", "target", OTHER_MOVE, OFFERED, '-',
+		{ "another volume", TARGET, MOVE, PRIVATE, false,
 		  VOLUME_NOT_YET },
-		{ "the last round before the seal", "target", MOVE, OFFERED,
-		  VOLUME_LAST_ROUND, VOLUME_REFUSED },
+		{ "another move", TARGET, OTHER_MOVE, OFFERED, false,
+		  VOLUME_NOT_YET },
+		{ "the last round before the seal", TARGET, MOVE, OFFERED, true,
+		  VOLUME_REFUSED },
 	};
 	static struct node n;
 	struct volume_orders *all = &n.volumes.gate.orders;
@@ -88,7 +90,7 @@ T(the_leader_names_the_volume_and_who_may_read_it)
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		struct volume_orders offers =
 			node_volume_offers(&n, rows[i].node, &a);
-		struct volume_ask ask = { .round = rows[i].round };
+		struct volume_ask ask = { .is_last = rows[i].is_last };
 
 		T_ROW(rows[i].name);
 		memcpy(ask.move, rows[i].move, ID_LEN);
