@@ -1,6 +1,7 @@
 """swarm notify, with receivers of the test's own."""
 import base64
 import json
+import re
 import time
 
 import mock_registry
@@ -101,3 +102,28 @@ def test_the_loss_of_the_leader_is_told_by_the_next_one():
         kinds = ("host-down", "majority-at-risk", "no-leader")
         wait_for("their ends", lambda: all(
             (kind, "over") in told(r) for kind in kinds), 90)
+
+
+@long
+def test_many_problems_pass_a_limit_of_rate_and_size():
+    names, taken = [f"web{i:02}" for i in range(50)], []
+
+    def slack(q):
+        text = json.loads(q.body)["text"]
+        if len(r.asked) <= 2:
+            return q.send(429, b"rate_limited")
+        if len(text) > 2000:
+            return q.send(400, b"msg_too_long")
+        taken.append(text.count("PROBLEM: web") +
+                     sum(map(int, re.findall(r"And (\d+) more", text))))
+        return q.send(200, b"ok")
+
+    with Node() as n, receiver() as r:
+        r.first = slack
+        n.init()
+        for name in names:
+            n.create("--name", name, "--restart-condition", "none",
+                     "--entrypoint", "/nosuch", "swarm/whoami", wait=False)
+        add(n, "ops", r.url + PATH, "--format", "slack", "--after", "0s")
+        wait_for("each is named or counted",
+                 lambda: sum(taken) == len(names), 60)

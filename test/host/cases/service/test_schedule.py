@@ -4,6 +4,7 @@ import json
 import os
 import re
 import subprocess
+import time
 import zoneinfo
 
 import archives
@@ -156,3 +157,23 @@ def test_a_schedule_goes_on_over_changes_of_leader():
             c.wait_ready()
         due = [r["Due"] for r in runs(c.leader(), "tick", "succeeded")]
         check(len(due) == len(set(due)), due)
+
+
+@long
+def test_a_deployment_leaves_a_run_alone_and_changes_the_next():
+    slow = STACK.replace("echo old", "echo begins; sleep 8; echo ends") % "one"
+    with Node() as n:
+        def log():
+            return n.swarm("service", "logs", "--raw", "s_old").split()
+        load(n.init())
+        deploy(n, slow)
+        wait_for("a run begins", log)
+        failing = STACK.replace("echo old", "echo new; exit 3") % "one"
+        deploy(n, failing)
+        wait_for("the next run", lambda: "new" in log())
+        check(log()[:3] == ["begins", "ends", "new"], log())
+        deploy(n, failing.replace("* * * * * *", "0 0 0 29 2 *"))
+        wait_for("the last run ends", lambda: not runs(n, "s_old", "running"))
+        before = {t["ID"] for t in n.tasks("s_old")}
+        time.sleep(7)  # longer than the delay of a restart
+        check({t["ID"] for t in n.tasks("s_old")} <= before, "no more runs")
