@@ -425,3 +425,32 @@ def test_a_standby_follows_a_restore_and_goes_before_a_backup():
         log(worker, "db", "start start start")
         new.swarm("volume", "backup", "db")
         check_in("/data/newer", run(*plain(c, target, "volume-db"), "ls", "latest"))
+
+
+@long
+def test_a_host_that_has_survived_restores_and_keeps_its_newer_data():
+    with Cluster(managers=1, workers=1) as c:
+        m, worker = c.hosts
+        target = to_directory(c)
+        load(c)
+        keeper(c, "own", on=worker, volume=labels("own"))
+        keeper(c, "db", on=m, volume=labels("db") + "".join(
+            ",volume-label=swarm." + x for x in ("standby=1", "standby.every=10s")))
+        for host, name in (worker, "own"), (m, "db"):
+            log(host, name, "start")
+            m.swarm("volume", "backup", name)
+            put(path(host, name, "newer"), b"")
+        wait_for("the standby has it",
+                 lambda: glob.glob(worker.root + "/volumes/~standby*/_data/newer"))
+        m.swarm("backup", "create")
+        m.power_off()
+
+        worker.swarm("leave", "--force")
+        worker.init(*backups.restore_flags(c, target), "--resume")
+        log(worker, "own", "start stop start")
+        says(worker, "volume promote", "problems")
+        worker.swarm("volume", "promote", "db", "--on", worker.name)
+        log(worker, "db", "start start")
+        for name in "own", "db":
+            check(os.path.exists(path(worker, name, "newer")), worker.swarm(
+                "volume", "ls"))
