@@ -20,3 +20,17 @@ SECTIONS
 	}
 }
 INSERT BEFORE .data.rel.ro;
+
+/*
+ * The kernel maps code in pieces of 64 KiB. Each turn of an idle daemon asks all
+ * parts for their deadlines, so those functions stand together.
+ */
+SECTIONS
+{
+	.text.idle :
+	{
+		*(.text.*_deadline .text.*_is_due .text.on_turn .text.on_timer)
+		*(.text.inbox_* .text.mailbox_* .text.mem_* .text.buf_*)
+	}
+}
+INSERT BEFORE .text;
