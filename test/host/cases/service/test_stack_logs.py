@@ -4,7 +4,7 @@ import os
 
 from cluster import Cluster
 from data import IMAGE, load, says
-from node import Background, check, check_in, long
+from node import Background, check, check_in, long, wait_for
 
 # Prints the next number whenever it is this service's turn.
 TURNS = """for i in {0}; do until test -e /t/$$i; do sleep 0.05; done
@@ -52,6 +52,7 @@ def test_a_stacks_lines_come_in_the_order_of_time():
             deploy(c, {**numbers, "late": "7"})
             follower.says("line 7")
         m.swarm("stack", "rm", "--detach=false", "s")
+        wait_for("the ended tasks are deleted", lambda: not m.tasks())
         deploy(c, {"a": "7", "b": "8"})
         out = says(m, "line 8", "stack", "logs", "s")
         check(lines("s") == "124578", ("with the removed tasks", out))
