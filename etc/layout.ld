@@ -13,6 +13,7 @@ SECTIONS
 		*libnet_cli.a:*(.data.rel.ro .data.rel.ro.*)
 		*libcore_agent.a:*(.data.rel.ro .data.rel.ro.*)
 		*libcore_api.a:*(.data.rel.ro .data.rel.ro.*)
+		*libcore_compose.a:*(.data.rel.ro .data.rel.ro.*)
 		*libcore_manager.a:*(.data.rel.ro .data.rel.ro.*)
 		*libcore_node.a:*(.data.rel.ro .data.rel.ro.*)
 		. = ALIGN(4096);
