@@ -11,14 +11,14 @@ static bool
 reaches(const struct mount *m, const char *name, struct arena *arena)
 {
 	const struct driver *d = m->volume != NULL ? m->volume->driver : NULL;
-	const char *path =
+	const char *source =
 		d != NULL ? kvs_get(&d->options, "device") : m->source;
 
 	if (name[0] != '/')
 		return m->type == MOUNT_VOLUME && str_eq(m->source, name);
-	path = path_clean(str_or(path, ""), arena);
-	return path != NULL &&
-	       (path_is_within(path, name) || path_is_within(name, path));
+	source = path_clean(str_or(source, ""), arena);
+	return source != NULL &&
+	       (path_is_within(source, name) || path_is_within(name, source));
 }
 
 static bool

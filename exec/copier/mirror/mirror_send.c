@@ -81,7 +81,7 @@ paused_pass(struct sender *s)
 	struct capture *all[MIRROR_VOLUMES_MAX];
 	uint64_t began_ms = clock_mono_ms(), until_ms, changes;
 	size_t count = 0;
-	int r = config->pause(config->ctx, &until_ms, s->e);
+	int r = config->pause(config->ctx, &until_ms, s->e), resumed;
 
 	if (r < 0)
 		return r;
@@ -89,7 +89,9 @@ paused_pass(struct sender *s)
 		all[count] = begin(s, count, PASS_PAUSED, until_ms);
 		r = capture_read(all[count]);
 	}
-	r = config->resume(config->ctx, s->e) ?: r;
+	resumed = config->resume(config->ctx, s->e);
+	if (resumed != 0)
+		r = resumed;
 	end.len = clock_mono_ms() - began_ms;
 	for (size_t i = 0; i < count; i++) {
 		r = r ?: capture_finish(all[i], &changes) ?: answer(s, end);

@@ -31,7 +31,7 @@ T(wrong_labels_are_refused_by_name)
 		{ "needs a standby", { LABEL_ON_LOSS, "standby" } },
 		{ "gets older than swarm.max-loss (5m0s)",
 		  { LABEL_STANDBY, "1", LABEL_ON_LOSS, "standby",
-		    LABEL_STANDBY_EVERY, "5m" } },
+		    (LABEL_STANDBY_EVERY), "5m" } },
 	};
 	owned(arena_fini) struct arena a = { 0 };
 	struct err e;
