@@ -60,7 +60,7 @@ agent_writers(const struct agent *a, const char *name, struct arena *arena,
 
 /* ---- leases -------------------------------------------------------------- */
 
-/* Returns the one that ends first. */
+/* Returns the task's lease that ends first. */
 static struct volume_lease
 lease_of(const struct agent *a, const struct local_task *lt)
 {

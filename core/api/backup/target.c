@@ -63,7 +63,7 @@ end_backups(struct control *c)
 	}
 }
 
-/* What another target has protects nothing here. */
+/* Backups in another target do not count for this one. */
 static void
 forget_backups(struct control *c)
 {

@@ -10,7 +10,7 @@
 
 #define GRACE_MAX_NS (6 * HOUR_NS)
 #define DOUBLINGS_MAX 6
-#define RESTORES_MAX 4 /* at once, of what is lost */
+#define RESTORES_MAX 4 /* lost volumes and images restored at once */
 
 static int64_t
 next_after(const char *schedule, int64_t after_ns)
@@ -60,7 +60,7 @@ due_too_old_at(const struct homes_view *v, const struct backup_series *s)
 	return due + (int64_t)min_u64(max_u64(grace, MINUTE_NS), GRACE_MAX_NS);
 }
 
-/* Only the schedule may stop a service, and take up what a user has ended. */
+/* Only the schedule may stop a service, and repeat a cancelled backup. */
 static int64_t
 due_at(const struct homes_view *v, const struct backup_series *s)
 {
@@ -178,8 +178,8 @@ has_to_wait(const struct homes_view *v, const struct backup_series *s)
 	return s->is_lost && restores >= RESTORES_MAX;
 }
 
-/* What is away, or is not made yet, cannot be read. It only grows too old.
- * So does all while the target has not taken the state: it may be that of
+/* A volume or image that is away or not made yet gets no backup.
+ * Nor does any before the state is stored: the target may be that of
  * another cluster. */
 static bool
 is_in_reach(const struct homes_view *v, const struct backup_series *s)
@@ -215,7 +215,7 @@ start(struct controllers *m, struct homes_view *v,
 		due_add_run(v, m->rand_state, &s->of, recovery.run);
 }
 
-/* Starts the one that has been due longest. Its job causes the next step. */
+/* Starts the series that has been due longest. Its job causes the next step. */
 void
 due_step(struct controllers *m, struct plan *p)
 {

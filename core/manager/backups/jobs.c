@@ -268,7 +268,7 @@ begin(struct job_turn *t)
 		begin_on(t, n);
 }
 
-/* ---- what ends a job early ----------------------------------------------- */
+/* ---- reasons to end a job early ------------------------------------------ */
 
 static bool
 has_lost_node(struct job_turn *t)

@@ -332,7 +332,7 @@ series_step(struct plan *p)
 	}
 }
 
-/* A restored cluster brings back only what its state knows of. So the state
+/* A restored cluster brings back only the series in its state. So the state
  * follows each first backup. */
 static void
 note_good(struct job_turn *t, struct backup_series *s)

@@ -148,7 +148,7 @@ leave_source(const struct homes_view *v, const struct volume_move *m,
 	volume_keep_copies(o);
 }
 
-/* A standby that may be newer than the one that takes over stays behind. */
+/* A standby that may be newer than the promoted standby stays behind. */
 static void
 take_standbys_along(const struct homes_view *v, const struct volume_move *m,
 		    struct volume_object *o, uint64_t epoch)

@@ -138,7 +138,7 @@ backup_status(struct cli *cli, const json_t *job)
 /* ---- waiting ------------------------------------------------------------- */
 
 struct waiting {
-	const char *path; /* what is looked at */
+	const char *path; /* the route that is polled */
 	bool (*is_over)(const json_t *answer);
 	const char *shown; /* the path of the jobs to show; or NULL */
 };
