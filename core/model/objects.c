@@ -346,7 +346,8 @@ TYPE(port_config, "PortConfig",
 #define THIS struct endpoint_spec
 TYPE(endpoint_spec, "EndpointSpec",
 	ENUM(mode, "Mode", 1, OMIT | FILL, endpoint_mode),
-	LIST(ports, "Ports", 2, OMIT, port_config));
+	LIST(ports, "Ports", 2, OMIT, port_config),
+	LIST(routes, "Routes", 10, OMIT | NEWER, route_spec));
 #undef THIS
 
 #define THIS struct replicated_mode

@@ -13,6 +13,7 @@
 #include "core/model/host/policy.h"
 #include "core/model/object.h"
 #include "core/codec/type.h"
+#include "core/model/proxy/route.h"
 #include "core/model/task_spec.h"
 
 /* ---- service ----------------------------------------------------------- */
@@ -47,6 +48,7 @@ struct port_config {
 struct endpoint_spec {
 	int mode; /* enum endpoint_mode */
 	LIST_OF(struct port_config) ports;
+	struct route_specs routes;
 };
 
 struct replicated_mode {
