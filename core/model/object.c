@@ -6,6 +6,7 @@
 #include "core/base/check.h"
 #include "core/codec/fields.h"
 #include "core/model/backup/job.h"
+#include "core/model/cert/cert.h"
 #include "core/model/naming.h"
 #include "core/model/net_item.h"
 #include "core/model/notify/receiver.h"
@@ -118,6 +119,20 @@ name_of_backup_job(const void *object, struct arena *a)
 	return ((const struct backup_job *)object)->of.name;
 }
 
+static const char *
+name_of_cert(const void *object, struct arena *a)
+{
+	(void)a;
+	return ((const struct site_cert *)object)->name;
+}
+
+static const char *
+name_of_issuer(const void *object, struct arena *a)
+{
+	(void)a;
+	return ((const struct issuer *)object)->name;
+}
+
 /* clang-format off */
 /* One row per type: the suffix of its enum object_type, its name in messages,
  * its field table, and then further members of struct object_traits. */
@@ -152,7 +167,11 @@ name_of_backup_job(const void *object, struct arena *a)
 	ROW(SERIES, "backup", &backup_series_type, .indexed = true,	\
 	    .name = name_of_series, .since = "0.3.0")			\
 	ROW(BACKUP_JOB, "job", &backup_job_type,			\
-	    .name = name_of_backup_job, .since = "0.3.0")
+	    .name = name_of_backup_job, .since = "0.3.0")		\
+	ROW(CERT, "certificate", &site_cert_type, .unique = true,	\
+	    .name = name_of_cert, .since = "0.3.0")			\
+	ROW(ISSUER, "issuer", &issuer_type, .unique = true,		\
+	    .name = name_of_issuer, .since = "0.3.0")
 
 #define TRAITS(type, ...) [OBJECT_##type] = { __VA_ARGS__ },
 #define WORD(type, word, ...) [OBJECT_##type] = word,

@@ -35,6 +35,8 @@ enum object_type {
 	OBJECT_RECEIVER = 14,
 	OBJECT_SERIES = 15, /* struct backup_series */
 	OBJECT_BACKUP_JOB = 16,
+	OBJECT_CERT = 17, /* struct site_cert */
+	OBJECT_ISSUER = 18,
 	OBJECT_TYPE_COUNT, /* greater than all types */
 };
 

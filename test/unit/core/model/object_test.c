@@ -103,6 +103,8 @@ T(types_keep_their_numbers_and_names)
 		{ 14, OBJECT_RECEIVER, "receiver" },
 		{ 15, OBJECT_SERIES, "backup" },
 		{ 16, OBJECT_BACKUP_JOB, "job" },
+		{ 17, OBJECT_CERT, "certificate" },
+		{ 18, OBJECT_ISSUER, "issuer" },
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {

@@ -153,7 +153,7 @@ static const char *const words[] = {
 	"there up draining",
 	/* Only the types of 0.1.0 have items. */
 	("cluster node service task network receipt registry secret config "
-	 "content volume move stack receiver backup job"),
+	 "content volume move stack receiver backup job certificate issuer"),
 	"active pause drain",
 	"unknown down ready disconnected",
 	"unknown unreachable reachable",

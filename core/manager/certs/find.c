@@ -1,0 +1,55 @@
+/* find.c - see find.h. */
+#include "core/manager/certs/find.h"
+
+#include <string.h>
+
+#include "core/base/str.h"
+
+struct cert_finder
+cert_finder(const struct state *s, struct arena *a)
+{
+	struct cert_finder f = { s, .a = a };
+
+	for (size_t i = 0; i < state_count(s, OBJECT_CERT); i++) {
+		const struct site_cert *c = state_at(s, OBJECT_CERT, i);
+
+		if (c->source == CERT_USER)
+			*array_push(&f.of_users, a) = c;
+	}
+	return f;
+}
+
+static const struct site_cert *
+of_user(const struct cert_finder *f, const char *host)
+{
+	const struct site_cert *best = NULL;
+
+	for (uint32_t i = 0; i < f->of_users.count; i++) {
+		const struct site_cert *c = f->of_users.v[i];
+
+		if (best != NULL && best->pair.not_after >= c->pair.not_after)
+			continue;
+		for (uint32_t k = 0; k < c->pair.hosts.count; k++)
+			if (cert_name_covers(c->pair.hosts.v[k], host))
+				best = c;
+	}
+	return best;
+}
+
+const struct site_cert *
+cert_find(const struct cert_finder *f, const char *host,
+	  enum cert_source source)
+{
+	const char *domain = str_or(strchr(host, '.'), "");
+	const struct site_cert *c = of_user(f, host), *wildcard;
+
+	if (c != NULL)
+		return c;
+	c = state_named(f->state, OBJECT_CERT, host);
+	wildcard = state_named(f->state, OBJECT_CERT,
+			       arena_printf(f->a, "*%s", domain));
+	if (wildcard == NULL || wildcard->source != (int)source ||
+	    str_empty(wildcard->pair.chain))
+		return c;
+	return wildcard;
+}

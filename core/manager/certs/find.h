@@ -1,0 +1,25 @@
+/* find.h - which certificate serves a host name. */
+#ifndef CORE_MANAGER_CERTS_FIND_H
+#define CORE_MANAGER_CERTS_FIND_H
+
+#include "core/model/cert/cert.h"
+#include "core/state/state.h"
+
+/* For any number of look-ups, until the tables change. */
+struct cert_finder {
+	const struct state *state;
+	struct arena *a;
+	LIST_OF(const void *) of_users;
+};
+struct cert_finder cert_finder(const struct state *s, struct arena *a);
+
+/*
+ * Returns the first of these, or NULL. host is in lower case.
+ * - The user's certificate for the host; of several, the last to expire.
+ * - A wildcard certificate that source has issued.
+ * - The certificate that is named like the host. It may have no pair yet.
+ */
+const struct site_cert *cert_find(const struct cert_finder *f, const char *host,
+				  enum cert_source source);
+
+#endif
