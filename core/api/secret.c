@@ -175,23 +175,38 @@ control_secret_update(struct control *c)
 		control_reply_text(c, followers(c));
 }
 
+static bool
+has_name(const struct state *s, const struct content_owner *o, const char *name)
+{
+	return o == state_named(s, OBJECT_SECRET, str_or(name, ""));
+}
+
+/* Returns the part of the cluster that needs the secret, or NULL. */
+static const char *
+feature_using(const struct state *s, const struct content_owner *o)
+{
+	const struct backup_target *target = backups_target(s);
+
+	if (target != NULL && has_name(s, o, target->secret))
+		return "the target of backups";
+	return NULL;
+}
+
 void
 control_secret_remove(struct control *c)
 {
 	const struct content_owner *o =
 		control_find(c, type_of(c), c->r->target);
-	const struct backup_target *target = backups_target(c->env->state);
 	const char *users;
 	size_t count;
 
 	if (o == NULL)
 		return;
-	if (target != NULL && o == state_named(c->env->state, OBJECT_SECRET,
-					       str_or(target->secret, ""))) {
-		control_rpc_error(
-			c->ret, RPC_INVALID_ARGUMENT,
-			"secret '%s' is in use by the target of backups",
-			o->spec.name);
+	users = feature_using(c->env->state, o);
+	if (users != NULL) {
+		control_rpc_error(c->ret, RPC_INVALID_ARGUMENT,
+				  "secret '%s' is in use by %s", o->spec.name,
+				  users);
 		return;
 	}
 	users = control_secret_users(c->env->state, o, c->a, &count);
