@@ -86,3 +86,25 @@ base64_read(const char *s, size_t len, struct buf *out)
 		}
 	return true;
 }
+
+void
+base64_put_url(struct buf *out, const void *p, size_t len)
+{
+	owned(buf_fini) struct buf plain = { .secret = true };
+
+	base64_put(&plain, p, len);
+	for (const char *s = buf_cstr(&plain); *s != '\0' && *s != '='; s++)
+		buf_putc(out, *s == '+' ? '-' : *s == '/' ? '_' : *s);
+}
+
+bool
+base64_read_url(const char *s, struct buf *out)
+{
+	owned(buf_fini) struct buf plain = { .secret = true };
+
+	for (; *s != '\0' && *s != '='; s++)
+		buf_putc(&plain, *s == '-' ? '+' : *s == '_' ? '/' : *s);
+	while (plain.len % 4 != 0)
+		buf_putc(&plain, '=');
+	return base64_read(buf_cstr(&plain), plain.len, out);
+}

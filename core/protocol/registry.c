@@ -130,29 +130,12 @@ registry_host(const char *server, struct arena *a)
 	return host;
 }
 
-/* base64url, with or without padding. */
-static bool
-read_base64url(const char *s, struct buf *ret)
-{
-	owned(buf_fini) struct buf plain = { 0 };
-	bool ok;
-
-	for (; *s != '\0' && *s != '='; s++)
-		buf_putc(&plain, *s == '-' ? '+' : *s == '_' ? '/' : *s);
-	while (plain.len % 4 != 0)
-		buf_putc(&plain, '=');
-	ok = base64_read(buf_cstr(&plain), plain.len, ret);
-	if (plain.len > 0)
-		mem_wipe(plain.p, plain.len);
-	return ok;
-}
-
 static bool
 decode(const char *header, struct arena *a, struct registry_auth *ret)
 {
 	owned(buf_fini) struct buf json = { 0 };
 	struct err ignored;
-	bool ok = !str_empty(header) && read_base64url(header, &json) &&
+	bool ok = !str_empty(header) && base64_read_url(header, &json) &&
 		  model_json_read(&registry_auth_type, buf_cstr(&json),
 				  json.len, a, ret, &ignored) == 0;
 
