@@ -443,6 +443,53 @@ dns_addresses_read(const void *packet, size_t len, const struct dns_question *q,
 	return true;
 }
 
+/* Returns a name that may be compressed, or NULL if it is malformed. */
+static const char *
+name_at(const uint8_t *p, size_t len, size_t at, struct arena *a)
+{
+	owned(buf_fini) struct buf text = { 0 };
+
+	if (skip_name(p, len, at) == 0)
+		return NULL;
+	while (p[at] != 0) {
+		if ((p[at] & POINTER) == POINTER) {
+			at = get16(p + at) & 0x3fff;
+			continue;
+		}
+		if (text.len > 0)
+			buf_putc(&text, '.');
+		for (size_t left = p[at++]; left > 0; left--)
+			buf_putc(&text, letter(p[at++]));
+	}
+	return arena_strdup(a, buf_cstr(&text));
+}
+
+struct strings
+dns_texts_read(const void *packet, size_t len, const struct dns_question *q,
+	       struct arena *a)
+{
+	const uint8_t *p = packet;
+	size_t at = q->end, left = min_u64(get16(p + 6), ANSWERS_MAX);
+	struct strings texts = { 0 };
+	struct record r;
+
+	while (left-- > 0 && next_record(p, len, &at, &r)) {
+		const char *text = NULL;
+
+		if (r.type != q->type || r.data_len == 0 ||
+		    !str_eq(name_at(p, len, r.name, a), q->name))
+			continue;
+		if (r.type != DNS_TYPE_TXT)
+			text = name_at(p, at, (size_t)(r.data - p), a);
+		else if (r.data[0] < r.data_len)
+			text = arena_strndup(a, (const char *)r.data + 1,
+					     r.data[0]);
+		if (text != NULL)
+			*array_push(&texts, a) = text;
+	}
+	return texts;
+}
+
 size_t
 dns_reply_fit(void *packet, size_t len, const void *query,
 	      const struct dns_question *q, size_t most)

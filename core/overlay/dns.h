@@ -9,6 +9,7 @@
 
 #include "core/base/base.h"
 #include "core/base/ip.h"
+#include "core/codec/type.h"
 
 #define DNS_HEADER 12
 #define DNS_NAME_BYTES 255 /* encoded */
@@ -21,7 +22,10 @@
 
 enum dns_type {
 	DNS_TYPE_A = 1,
+	DNS_TYPE_NS = 2,
+	DNS_TYPE_CNAME = 5,
 	DNS_TYPE_PTR = 12,
+	DNS_TYPE_TXT = 16,
 	DNS_TYPE_AAAA = 28,
 	DNS_TYPE_OPT = 41,
 	DNS_TYPE_IXFR = 251,
@@ -99,6 +103,11 @@ enum dns_reply dns_reply_read(const void *p, size_t len, const void *query,
  */
 bool dns_addresses_read(const void *p, size_t len, const struct dns_question *q,
 			struct ip ret[DNS_ADDRESSES_MAX], size_t *count);
+/* Returns the NS, CNAME or TXT records of a DNS_REPLY_ANSWER that have the name
+ * and type of q, up to the first malformed record. Of a TXT record, only the
+ * first string is read. */
+struct strings dns_texts_read(const void *p, size_t len,
+			      const struct dns_question *q, struct arena *a);
 /*
  * Turns another server's answer into the answer to query: restores its ID and
  * the case of its name. If it is longer than most (at least DNS_UDP_MIN), it is

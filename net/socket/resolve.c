@@ -186,7 +186,22 @@ struct question {
 	int fds[SERVERS_MAX];
 	bool failed[SERVERS_MAX];
 	struct resolved found;
+	struct arena *a; /* for texts; NULL: they are not wanted */
+	struct strings texts;
 };
+
+static int
+take_answer(struct question *q, const uint8_t *p, size_t len)
+{
+	int code = dns_answer(p, len, q->query, q->len, q->found.ips,
+			      &q->found.count);
+	struct dns_question asked;
+
+	if (code == 0 && q->a != NULL &&
+	    dns_question_read(q->query, q->len, &asked))
+		q->texts = dns_texts_read(p, len, &asked, q->a);
+	return code;
+}
 
 /* The last of v is stop_fd. Returns 0, -ETIMEDOUT or -ECANCELED. */
 static int
@@ -237,9 +252,8 @@ ask_by_tcp(struct question *q, const struct ip *server)
 		in.len += n > 0 ? (size_t)n : 0;
 	}
 	return code < 0 ? code
-			: dns_answer((const uint8_t *)in.p + 2, whole_len(&in),
-				     q->query, q->len, q->found.ips,
-				     &q->found.count);
+			: take_answer(q, (const uint8_t *)in.p + 2,
+				      whole_len(&in));
 }
 
 static void
@@ -259,8 +273,7 @@ receive(struct question *q, size_t server)
 
 	if (n < 0)
 		return errno == EAGAIN ? -EINVAL : -EAGAIN;
-	code = dns_answer(answer, (size_t)n, q->query, q->len, q->found.ips,
-			  &q->found.count);
+	code = take_answer(q, answer, (size_t)n);
 	if (code != 0 || q->found.count > 0 || !(answer[2] & TRUNCATED))
 		return code;
 	code = ask_by_tcp(q, &q->rc->servers[server]);
@@ -435,4 +448,23 @@ resolve_host(const struct resolve_files *f, const char *host, int stop_fd,
 	(void)keep_routed(&r.found); /* or the caller says that there is none */
 	*ret = r.found;
 	return 0;
+}
+
+bool
+resolve_records(const struct resolve_files *f, const struct resolve_ask *what,
+		struct arena *a, struct resolve_answer *ret)
+{
+	struct servers rc = { .server_count = 1 };
+	struct question q = { .rc = &rc, .stop_fd = what->stop_fd, .a = a };
+	int code;
+
+	if (what->server != NULL)
+		rc.servers[0] = *what->server;
+	else
+		read_conf(f->conf, &rc);
+	code = ask(&q, what->name, what->type, PATIENCE_MS);
+	if (code < 0 && code != -ENOENT)
+		return false;
+	*ret = (struct resolve_answer){ q.found, q.texts };
+	return true;
 }

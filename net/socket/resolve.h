@@ -30,4 +30,20 @@ struct resolved {
 int resolve_host(const struct resolve_files *f, const char *host, int stop_fd,
 		 struct resolved *ret, struct err *e);
 
+/* One question to DNS, without /etc/hosts and search domains. */
+struct resolve_ask {
+	const char *name;
+	enum dns_type type;
+	const struct ip *server; /* NULL: those of /etc/resolv.conf */
+	int stop_fd;
+};
+struct resolve_answer {
+	struct resolved addresses;
+	struct strings texts; /* see dns_texts_read() */
+};
+/* Returns false if no server answers. An unknown name has no records. */
+bool resolve_records(const struct resolve_files *f,
+		     const struct resolve_ask *what, struct arena *a,
+		     struct resolve_answer *ret);
+
 #endif
