@@ -6,15 +6,13 @@
 
 #include "core/base/ip.h"
 
-#define NAME_DNS (DER_CONTEXT + 2)
-#define NAME_IP (DER_CONTEXT + 7)
 #define PERMITTED (DER_CONTEXT_IN + 0)
 #define EXCLUDED (DER_CONTEXT_IN + 1)
 #define V4_LEN 4
 
 /* A host in the form that certificates have for it. */
 struct host {
-	int tag; /* NAME_DNS or NAME_IP */
+	int tag; /* DER_NAME_DNS or DER_NAME_IP */
 	struct bytes name;
 	struct ip ip; /* name may point into it */
 };
@@ -26,14 +24,14 @@ read_host(const char *text, struct host *ret)
 
 	if (ip_parse(text, &ret->ip)) {
 		len = ip_is_v4(&ret->ip) ? V4_LEN : sizeof(ret->ip.b);
-		ret->tag = NAME_IP;
+		ret->tag = DER_NAME_IP;
 		ret->name = (struct bytes){ ret->ip.b + sizeof(ret->ip.b) - len,
 					    len };
 		return;
 	}
 	if (len > 0 && text[len - 1] == '.')
 		len--;
-	ret->tag = NAME_DNS;
+	ret->tag = DER_NAME_DNS;
 	ret->name = (struct bytes){ (const uint8_t *)text, len };
 }
 
@@ -71,14 +69,15 @@ cert_names_have(const struct der_cert *c, const char *host)
 
 	read_host(host, &h);
 	if (!der_cert_extension(c, DER_ALT_NAMES, &value))
-		return h.tag == NAME_DNS &&
+		return h.tag == DER_NAME_DNS &&
 		       der_name_find(c->subject, DER_CN, &name) > 0 &&
 		       is_named(h.name, name);
 	if (!der_get(&value, DER_SEQ, &names))
 		return false;
 	while (der_any(&names, &tag, &name, &whole))
-		if (tag == h.tag && (tag == NAME_IP ? der_same(h.name, name)
-						    : is_named(h.name, name)))
+		if (tag == h.tag &&
+		    (tag == DER_NAME_IP ? der_same(h.name, name)
+					: is_named(h.name, name)))
 			return true;
 	return false;
 }
@@ -122,8 +121,8 @@ search(struct bytes subtrees, const struct host *h)
 			return MALFORMED;
 		if (tag != h->tag)
 			continue;
-		if (tag == NAME_IP ? is_in_block(h->name, base)
-				   : is_in_domain(h->name, base))
+		if (tag == DER_NAME_IP ? is_in_block(h->name, base)
+				       : is_in_domain(h->name, base))
 			return INSIDE;
 		v = OUTSIDE;
 	}

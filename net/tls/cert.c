@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "core/base/id.h"
+#include "core/base/ip.h"
 #include "net/tls/cert_impl.h"
 #include "net/tls/pem.h"
 #include "exec/os/random.h"
@@ -15,6 +16,7 @@
 #define YEAR_NS (365 * 86400 * NS_PER_S)
 #define SERIAL_LEN 16
 #define REQUEST_MAX 4096
+#define COMMON_NAME_MAX 64
 #define CA_NAME "swarm-ca"
 
 /* A certificate before it has a serial number and a signature. */
@@ -23,7 +25,8 @@ struct draft {
 	struct bytes public_key;      /* encoded SubjectPublicKeyInfo */
 	uint8_t key_id[br_sha1_SIZE], issuer_key_id[br_sha1_SIZE];
 	int64_t not_before, not_after;
-	const struct cert_subject *leaf; /* NULL for a CA */
+	const struct cert_subject *leaf; /* of a node; or NULL */
+	const char *host;		 /* of a web server; a CA has neither */
 };
 
 static struct bytes
@@ -109,7 +112,24 @@ put_dns_names(struct buf *out, const struct cert_subject *s)
 	size_t seq = der_open(out, DER_SEQ);
 
 	for (size_t i = 0; i < count; i++)
-		der_put(out, DER_CONTEXT + 2, names[i], strlen(names[i]));
+		der_put(out, DER_NAME_DNS, names[i], strlen(names[i]));
+	der_close(out, seq);
+	close_extension(out, x);
+}
+
+static void
+put_host(struct buf *out, const char *host)
+{
+	struct extension x = open_extension(out, DER_ALT_NAMES, false);
+	size_t seq = der_open(out, DER_SEQ);
+	struct ip ip;
+
+	if (!ip_parse(host, &ip))
+		der_put(out, DER_NAME_DNS, host, strlen(host));
+	else if (ip_is_v4(&ip))
+		der_put(out, DER_NAME_IP, ip.b + 12, 4);
+	else
+		der_put(out, DER_NAME_IP, ip.b, sizeof(ip.b));
 	der_close(out, seq);
 	close_extension(out, x);
 }
@@ -134,15 +154,17 @@ put_extensions(struct buf *out, const struct draft *d)
 {
 	size_t outer = der_open(out, DER_CONTEXT_IN + 3);
 	size_t list = der_open(out, DER_SEQ);
+	bool ca = d->leaf == NULL && d->host == NULL;
 
-	put_basic(out, d->leaf == NULL);
-	put_key_usage(out, d->leaf == NULL
-				   ? DER_USE_CERT_SIGN | DER_USE_CRL_SIGN
-				   : DER_USE_SIGN);
-	if (d->leaf != NULL) {
+	put_basic(out, ca);
+	put_key_usage(out,
+		      ca ? DER_USE_CERT_SIGN | DER_USE_CRL_SIGN : DER_USE_SIGN);
+	if (!ca)
 		put_extended_usage(out);
+	if (d->leaf != NULL)
 		put_dns_names(out, d->leaf);
-	}
+	if (d->host != NULL)
+		put_host(out, d->host);
 	put_key_ids(out, d);
 	der_close(out, list);
 	der_close(out, outer);
@@ -227,6 +249,13 @@ key_id_of_ca(const struct der_cert *c, uint8_t ret[br_sha1_SIZE])
 void
 cert_make_root(const struct cert_key *k, int64_t now_ns, struct buf *out)
 {
+	cert_make_site_root(k, CA_NAME, now_ns, out);
+}
+
+void
+cert_make_site_root(const struct cert_key *k, const char *title, int64_t now_ns,
+		    struct buf *out)
+{
 	uint8_t point[DER_POINT_LEN];
 	struct buf name = { 0 }, key = { 0 };
 	struct draft d = {
@@ -235,7 +264,7 @@ cert_make_root(const struct cert_key *k, int64_t now_ns, struct buf *out)
 	};
 	size_t seq = der_open(&name, DER_SEQ);
 
-	der_put_name(&name, DER_CN, CA_NAME);
+	der_put_name(&name, DER_CN, title);
 	der_close(&name, seq);
 	cert_key_point(k, point);
 	der_put_key(&key, point);
@@ -250,8 +279,30 @@ cert_make_root(const struct cert_key *k, int64_t now_ns, struct buf *out)
 
 /* ---- requests -------------------------------------------------------- */
 
+/* The attribute extensionRequest (RFC 2985, 5.4.2). */
+static void
+put_wanted_host(struct buf *out, const char *host)
+{
+	size_t attribute = der_open(out, DER_SEQ), set, list;
+
+	der_put_oid(out, DER_ID("\x2a\x86\x48\x86\xf7\x0d\x01\x09\x0e"));
+	set = der_open(out, DER_SET);
+	list = der_open(out, DER_SEQ);
+	put_host(out, host);
+	der_close(out, list);
+	der_close(out, set);
+	der_close(out, attribute);
+}
+
 void
 cert_make_request(const struct cert_key *k, struct buf *out)
+{
+	cert_make_site_request(k, NULL, out);
+}
+
+void
+cert_make_site_request(const struct cert_key *k, const char *host,
+		       struct buf *out)
 {
 	static const char v1 = 0;
 	uint8_t point[DER_POINT_LEN];
@@ -263,7 +314,9 @@ cert_make_request(const struct cert_key *k, struct buf *out)
 	at = der_open(&part, DER_SEQ); /* no subject: the signer sets it */
 	der_close(&part, at);
 	der_put_key(&part, point);
-	at = der_open(&part, DER_CONTEXT_IN); /* no attributes */
+	at = der_open(&part, DER_CONTEXT_IN);
+	if (host != NULL)
+		put_wanted_host(&part, host);
 	der_close(&part, at);
 	der_close(&part, seq);
 	put_signed(out, &part, k);
@@ -380,6 +433,36 @@ cert_sign(const struct cert_key *ca, const char *ca_pem, const void *csr,
 	buf_fini(&name);
 	buf_fini(&ca_der);
 	return r;
+}
+
+int
+cert_sign_site(const struct cert_key *ca, const char *ca_pem,
+	       const struct cert_site *s, struct buf *out, struct err *e)
+{
+	owned(buf_fini) struct buf ca_der = { 0 }, name = { 0 }, key = { 0 };
+	struct draft d = { .host = s->host,
+			   .not_before = s->now_ns - BACKDATE_NS,
+			   .not_after = s->now_ns + YEAR_NS };
+	size_t seq = der_open(&name, DER_SEQ);
+	uint8_t point[DER_POINT_LEN];
+	struct der_cert signer;
+	int r = read_signer(ca, ca_pem, &ca_der, &signer, e);
+
+	if (r < 0)
+		return r;
+	der_put_name(&name, DER_O, "swarm");
+	if (strlen(s->host) <= COMMON_NAME_MAX)
+		der_put_name(&name, DER_CN, s->host);
+	der_close(&name, seq);
+	cert_key_point(s->key, point);
+	der_put_key(&key, point);
+	d.subject = bytes_of(&name);
+	d.issuer = signer.subject;
+	d.public_key = bytes_of(&key);
+	key_id_of((struct bytes){ point, sizeof(point) }, d.key_id);
+	key_id_of_ca(&signer, d.issuer_key_id);
+	issue(&d, ca, out);
+	return 0;
 }
 
 int

@@ -57,6 +57,20 @@ int cert_sign(const struct cert_key *ca, const char *ca_pem, const void *csr,
 int cert_cross_sign(const struct cert_key *ca, const char *ca_pem,
 		    const char *root_pem, struct buf *out, struct err *e);
 
+/* The same three for web servers. host is a DNS name or an address. */
+void cert_make_site_root(const struct cert_key *k, const char *title,
+			 int64_t now_ns, struct buf *out);
+void cert_make_site_request(const struct cert_key *k, const char *host,
+			    struct buf *out);
+struct cert_site {
+	const struct cert_key *key;
+	const char *host;
+	int64_t now_ns;
+};
+/* The certificate is valid for a year. */
+int cert_sign_site(const struct cert_key *ca, const char *ca_pem,
+		   const struct cert_site *s, struct buf *out, struct err *e);
+
 /* Reads the first certificate of pem. *ret points to data in a. */
 int cert_look(const char *pem, struct arena *a, struct cert_facts *ret,
 	      struct err *e);

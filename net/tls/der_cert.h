@@ -42,6 +42,8 @@ int der_cert_read(struct bytes from, struct der_cert *ret, struct err *e);
 bool der_cert_read_any(struct bytes from, struct der_cert *ret);
 
 #define DER_ALT_NAMES DER_ID("\x55\x1d\x11")
+#define DER_NAME_DNS (DER_CONTEXT + 2) /* tags of alternative names */
+#define DER_NAME_IP (DER_CONTEXT + 7)
 #define DER_NAME_CONSTRAINTS DER_ID("\x55\x1d\x1e")
 struct der_extension {
 	struct bytes id, value;

@@ -27,11 +27,9 @@ of_user(const struct cert_finder *f, const char *host)
 	for (uint32_t i = 0; i < f->of_users.count; i++) {
 		const struct site_cert *c = f->of_users.v[i];
 
-		if (best != NULL && best->pair.not_after >= c->pair.not_after)
-			continue;
-		for (uint32_t k = 0; k < c->pair.hosts.count; k++)
-			if (cert_name_covers(c->pair.hosts.v[k], host))
-				best = c;
+		if (key_pair_covers(&c->pair, host) &&
+		    (best == NULL || c->pair.not_after > best->pair.not_after))
+			best = c;
 	}
 	return best;
 }

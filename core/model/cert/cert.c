@@ -7,6 +7,9 @@
 #include "core/base/str.h"
 #include "core/codec/fields.h"
 
+#define HOST_MAX 253
+#define LABEL_MAX 63
+
 NAMES(cert_source, "acme", "internal", "user");
 NAMES(record_state, "adding", "added", "removing");
 
@@ -34,7 +37,9 @@ LOCAL_TYPE(dns_challenge, "DNSChallenge",
 	ENUM(state, "State", 1, 0, record_state),
 	STRING(name, "Name", 2, 0),
 	STRING(value, "Value", 3, 0),
-	STRING(task_id, "TaskID", 4, 0));
+	STRING(task_id, "TaskID", 4, 0),
+	STRING(failure, "Failure", 5, 0),
+	BOOL(is_spent, "Spent", 6, 0));
 #undef THIS
 
 #define THIS struct cert_order
@@ -63,7 +68,20 @@ TYPE(site_cert, "Cert",
 	TIME(retry_at, "RetryAt", 14, OMIT),
 	U64(failures, "Failures", 15, OMIT),
 	STRING(state, "State", 16, OMIT),
-	STRINGS(services, "Services", 17, OMIT));
+	STRINGS(services, "Services", 17, OMIT),
+	TIME(issued_at, "IssuedAt", 18, OMIT),
+	TIME(ask_at, "AskAt", 19, INTERNAL),
+	U64(refusals, "Refusals", 20, INTERNAL),
+	U64(failed_with, "FailedWith", 21, INTERNAL),
+	BOOL(is_unused, "Unused", 22, INTERNAL));
+#undef THIS
+
+#define THIS struct cert_create
+TYPE(cert_create, "CertCreate",
+	STRING(name, "Name", 1, 0),
+	STRING(chain, "Chain", 2, OMIT),
+	STRING(key, "Key", 3, OMIT),
+	BOOL(internal, "Internal", 4, OMIT));
 #undef THIS
 
 #define THIS struct issuer
@@ -78,6 +96,47 @@ TYPE(issuer, "Issuer",
 	TIME(paced_until, "PacedUntil", 8, INTERNAL));
 #undef THIS
 /* clang-format on */
+
+void
+cert_drop_order(struct site_cert *c)
+{
+	c->order = (struct cert_order){ 0 };
+	c->http = (struct http_challenge){ 0 };
+	c->dns.is_spent = c->dns.state != 0;
+}
+
+void
+cert_drop_failure(struct site_cert *c)
+{
+	c->failure = NULL;
+	c->failing_since = c->retry_at = 0;
+	c->failures = c->refusals = c->failed_with = 0;
+}
+
+bool
+cert_name_is_valid(const char *name)
+{
+	const char *at = str_starts(name, "*.") ? name + 2 : name;
+
+	do {
+		size_t len =
+			strspn(at, "abcdefghijklmnopqrstuvwxyz0123456789-_");
+
+		if (len == 0 || len > LABEL_MAX || at[0] == '-')
+			return false;
+		at += len;
+	} while (*at++ == '.');
+	return at[-1] == '\0' && strlen(name) <= HOST_MAX;
+}
+
+bool
+key_pair_covers(const struct key_pair *p, const char *host)
+{
+	for (uint32_t i = 0; i < p->hosts.count; i++)
+		if (cert_name_covers(p->hosts.v[i], host))
+			return true;
+	return false;
+}
 
 bool
 cert_name_covers(const char *name, const char *host)

@@ -37,6 +37,8 @@ struct dns_challenge {
 	int state; /* enum record_state; 0: there is no record */
 	const char *name, *value;
 	const char *task_id; /* of the hook that runs; or empty */
+	const char *failure; /* of the hook that was to add it; or empty */
+	bool is_spent;	     /* it is to be removed */
 };
 
 /* What a new leader needs to go on with an order. */
@@ -48,19 +50,23 @@ struct cert_order {
 
 struct site_cert {
 	struct object head;
-	const char *name; /* the host; for CERT_USER, any name */
+	const char *name; /* the host; for CERT_USER, one of its hosts */
 	int source;	  /* enum cert_source */
-	bool kept;	  /* it is renewed even if nothing uses it */
+	bool kept; /* a user has added it, so it stays if nothing uses it */
+	bool is_unused; /* and not kept: it is not renewed */
 	struct key_pair pair;
-	const char *directory; /* of the ACME server that issued the pair */
-	int64_t renew_at;
-	bool forced; /* by "swarm cert renew" */
+	const char *directory; /* the name of the pair's struct issuer */
+	int64_t issued_at, renew_at;
+	int64_t ask_at; /* when to ask the CA about the time of renewal */
+	bool forced;	/* by "swarm cert renew" */
 	struct cert_order order;
 	struct http_challenge http;
 	struct dns_challenge dns;
 	const char *failure; /* of the last attempt; or empty */
 	int64_t failing_since, retry_at;
 	uint64_t failures; /* in a row */
+	uint64_t refusals; /* those of them that count against a CA's limits */
+	uint64_t failed_with; /* the fingerprint of the settings */
 	/* Only in answers of the API: */
 	const char *state;
 	struct strings services;
@@ -78,10 +84,25 @@ struct issuer {
 	const char *thumbprint;	 /* of key; RFC 7638 */
 	const char *account_url; /* empty: the server may not know the key */
 	const char *email;	 /* that the account has */
-	int64_t paced_until;	 /* wall ns; see pace.h */
+	int64_t paced_until;	 /* wall ns; each order moves it ahead */
 };
 extern const struct type issuer_type;
 
+/* The body of the request that adds a certificate. */
+struct cert_create {
+	const char *name;
+	const char *chain, *key; /* empty: the cluster gets them */
+	bool internal;
+};
+extern const struct type cert_create_type;
+
+/* Forget the order with its challenges, and the failed attempts. */
+void cert_drop_order(struct site_cert *c);
+void cert_drop_failure(struct site_cert *c);
+
+/* Returns whether name is a host name in lower case, perhaps after "*.". */
+bool cert_name_is_valid(const char *name);
+bool key_pair_covers(const struct key_pair *p, const char *host);
 /* Returns whether name, which may be "*.DOMAIN", stands for host. */
 bool cert_name_covers(const char *name, const char *host);
 /* Returns CERT_INTERNAL for addresses and for names that exist only in local
