@@ -75,9 +75,10 @@ $(call folder,net/peers,net/socket net/tls)
 $(call folder,net/fetch,net/http)
 $(call folder,net/remote,net/fetch)
 $(call folder,net/registry,net/remote)
+$(call folder,net/acme,net/registry)
 $(call folder,net/cli,core/compose exec/archive net/ui)
 $(call folder,net/daemon,exec/copier exec/session net/cli net/dns net/doctor \
-	net/egress net/overlay net/peers net/registry net/relay net/restic \
+	net/egress net/overlay net/peers net/acme net/relay net/restic \
 	store)
 
 DEPS = build/deps$(CROSS:%=-%)

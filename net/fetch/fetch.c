@@ -25,7 +25,10 @@ put_request(struct fetch *f, const struct fetch_ask *ask)
 	}
 	buf_puts(&target, ask->url->target);
 	buf_puts(&head, "Host: ");
-	url_put_host(ask->url, &head);
+	if (ask->host != NULL)
+		buf_puts(&head, ask->host);
+	else
+		url_put_host(ask->url, &head);
 	if (proxy != NULL && proxy->authorization != NULL)
 		buf_printf(&head, "\r\nProxy-Authorization: %s",
 			   proxy->authorization);

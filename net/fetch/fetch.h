@@ -14,6 +14,7 @@ struct fetch_ask {
 	const char *accept;	      /* NULL: anything */
 	const char *authorization;    /* NULL: none */
 	uint64_t from;		      /* byte to begin with */
+	const char *host; /* for the header Host; NULL: that of url */
 };
 
 /* Sends the request and reads the header of the answer. Fails like

@@ -61,6 +61,7 @@ struct http_head {
 	const char *location;
 	const char *challenge; /* WWW-Authenticate */
 	const char *retry_after;
+	const char *nonce;     /* Replay-Nonce */
 	const char *digest;    /* Docker-Content-Digest */
 	const char *path_stat; /* X-Docker-Container-Path-Stat */
 };

@@ -1,0 +1,23 @@
+/* errands.h - carries out the errands of core/protocol/cert/errand.h. Blocks,
+ * and decides nothing. */
+#ifndef NET_ACME_ERRANDS_H
+#define NET_ACME_ERRANDS_H
+
+#include "core/protocol/cert/errand.h"
+#include "net/fetch/conn.h"
+
+struct errand_run {
+	const struct errand *order;
+	const struct dial_config *dial;
+	struct arena *a; /* for the result */
+	struct errand_result result;
+};
+
+/* One for each verb. */
+typedef int errand_fn(struct errand_run *x, struct err *e);
+errand_fn errand_key, errand_root, errand_issue; /* keys.c */
+errand_fn errand_get, errand_post;		 /* request.c */
+errand_fn errand_resolve, errand_probe, errand_alias,
+	errand_record; /* look.c */
+
+#endif
