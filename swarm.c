@@ -28,6 +28,7 @@
 #include "exec/session/session.h"
 #include "net/cli/cluster/start.h"
 #include "net/cli/command.h"
+#include "net/daemon/certs/errand.h"
 #include "net/daemon/child/child.h"
 #include "net/daemon/daemon.h"
 #include "net/daemon/deliver.h"
@@ -157,6 +158,9 @@ carry_out(struct daemon *d, const struct effect *f)
 	case EFFECT_ZONE:
 		read_zone(d, f->body);
 		break;
+	case EFFECT_ERRAND:
+		errand_start(d, f->errand);
+		break;
 	case EFFECT_DELIVER:
 		deliver_start(d, f->delivery);
 		break;
@@ -275,6 +279,7 @@ static const struct {
 	{ "container-files", child_files },
 	{ "container-port", child_port },
 	{ "deliver", child_deliver },
+	{ "errand", child_errand },
 	{ "exec-session", exec_session_main },
 	{ "image-loader", child_image_loader },
 	{ "image-sender", child_image_sender },

@@ -14,6 +14,8 @@
 #include "core/base/rand.h"
 #include "core/base/str.h"
 #include "core/manager/backups/backups.h"
+#include "core/manager/certs/certs.h"
+#include "core/manager/certs/mounts.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/depends.h"
 #include "core/model/naming.h"
@@ -125,6 +127,8 @@ controllers_hold(struct controllers *m, const char *service_id, struct arena *a)
 
 	if (why == NULL && s != NULL)
 		why = backups_hold_image(m->state, s, a);
+	if (why == NULL && s != NULL)
+		why = cert_mounts_hold(m->state, s, a);
 	if (why != NULL && w != NULL)
 		m->held = w->held = true;
 	return why;
@@ -257,6 +261,7 @@ one_changed(struct controllers *m, const struct change *c, struct now now)
 
 	allocator_changed(m, c);
 	content_changed(m, c);
+	certs_changed(m, c);
 	homes_changed(m, c);
 	backups_changed(m, c);
 	if (c->type == OBJECT_TASK) {
@@ -267,7 +272,7 @@ one_changed(struct controllers *m, const struct change *c, struct now now)
 		m->services_may_go |= c->after == NULL;
 	} else if (c->type == OBJECT_NODE) {
 		node_changed(m, c->before, c->after, now);
-	} else if (c->type == OBJECT_SERIES) {
+	} else if (c->type == OBJECT_SERIES || c->type == OBJECT_CONTENT) {
 		release_held(m);
 	} else if (c->type == OBJECT_CLUSTER) {
 		mark_all(m);
@@ -300,6 +305,7 @@ controllers_new(const struct state *state, uint64_t *rand_state,
 	m->now_ms = now.mono_ms;
 	m->schedule_ms = m->wake_ms = MONO_NEVER;
 	list_init(&m->todo);
+	list_init(&m->cert_attempts);
 	map_init(&m->index, rand_next(rand_state));
 	sched_nodes_init(&m->nodes, rand_next(rand_state));
 	ledger_init(&m->ledger, state, m->nodes.index.seed);
@@ -336,6 +342,7 @@ controllers_free(struct controllers *m)
 	mem_free(m->v);
 	map_fini(&m->index);
 	homes_fini(m);
+	certs_fini(m);
 	zones_fini(&m->zones);
 	sharing_fini(&m->sharing);
 	sched_nodes_fini(&m->nodes);

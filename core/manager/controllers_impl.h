@@ -180,6 +180,7 @@ struct controllers {
 	struct ledger ledger;
 	struct homes homes;
 	struct zones zones;
+	struct list cert_attempts; /* certs/attempt.h */
 	/* The wall clock minus the monotonic one, while a schedule waits. */
 	struct opt_i64 wall_lead_ms;
 	bool networks_due; /* some may need a subnet */

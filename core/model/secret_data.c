@@ -4,21 +4,29 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 
+/* Returns NULL after the last one. */
+static const struct content_ref *
+any_at(const struct container_spec *c, uint32_t i)
+{
+	if (i < c->secrets.count)
+		return &c->secrets.v[i];
+	i -= c->secrets.count;
+	if (i < c->certs.count)
+		return &c->certs.v[i];
+	i -= c->certs.count;
+	return i < c->configs.count ? &c->configs.v[i] : NULL;
+}
+
 const struct content_ref *
 secret_data_at(const struct container_spec *c, uint32_t i, bool *ret_secret)
 {
-	for (int secret = 1; c != NULL && secret >= 0; secret--) {
-		const struct content_ref *v =
-			secret ? c->secrets.v : c->configs.v;
-		uint32_t count = secret ? c->secrets.count : c->configs.count;
+	const struct content_ref *r;
 
-		for (uint32_t k = 0; k < count; k++) {
-			if (v[k].file == NULL || str_empty(v[k].content) ||
-			    i-- > 0)
-				continue;
-			*ret_secret = secret;
-			return &v[k];
-		}
+	for (uint32_t k = 0; c != NULL && (r = any_at(c, k)) != NULL; k++) {
+		if (r->file == NULL || str_empty(r->content) || i-- > 0)
+			continue;
+		*ret_secret = k < c->secrets.count + c->certs.count;
+		return r;
 	}
 	return NULL;
 }

@@ -135,6 +135,8 @@ struct container_spec {
 	const char *isolation;
 	struct privileges *privileges;
 	LIST_OF(struct content_ref) secrets, configs;
+	/* Internal: see core/manager/certs/mounts.h. */
+	LIST_OF(struct content_ref) certs;
 	struct host_config *host; /* see host_config_of() */
 };
 

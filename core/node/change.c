@@ -8,6 +8,7 @@
 #include "core/base/mem.h"
 #include "core/manager/ca.h"
 #include "core/api/receipt.h"
+#include "core/manager/certs/certs.h"
 #include "core/node/node_impl.h"
 #include "core/node/needs.h"
 
@@ -496,6 +497,26 @@ change_take_zone(struct node *n, const struct zone_file *f)
 {
 	if (n->controllers != NULL)
 		controllers_zone(n->controllers, f, n->now);
+}
+
+void
+change_send_errands(struct node *n)
+{
+	const struct errand *o;
+
+	while (n->controllers != NULL &&
+	       (o = certs_next_errand(n->controllers, &n->step.arena)) !=
+		       NULL) {
+		n->step.secret = true;
+		effect_add(n, EFFECT_ERRAND)->errand = o;
+	}
+}
+
+void
+change_take_errand(struct node *n, const struct errand_result *r)
+{
+	if (n->controllers != NULL)
+		certs_take_result(n->controllers, r);
 }
 
 void

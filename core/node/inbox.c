@@ -7,6 +7,7 @@
 #include "core/protocol/api_event.h"
 #include "core/node/link/peers_message.h"
 #include "core/manager/runs/zones.h"
+#include "core/protocol/cert/errand.h"
 
 struct waiting {
 	struct event ev;
@@ -280,6 +281,16 @@ inbox_add_zone(struct inbox *in, const struct zone_file *f)
 }
 
 void
+inbox_add_errand(struct inbox *in, const struct errand_result *r)
+{
+	struct waiting *w = add(in, EVENT_ERRAND);
+	struct errand_result *copy = arena_alloc(&w->arena, sizeof(*copy));
+
+	model_copy(&errand_result_type, r, &w->arena, copy);
+	w->ev.errand = copy;
+}
+
+void
 inbox_add_delivered(struct inbox *in, const struct delivery_result *r)
 {
 	struct waiting *w = add(in, EVENT_DELIVERED);
@@ -327,7 +338,7 @@ inbox_free(const struct event *ev)
 {
 	struct waiting *w = container_of(ev, struct waiting, ev);
 
-	if (ev->type == EVENT_LINK ||
+	if (ev->type == EVENT_LINK || ev->type == EVENT_ERRAND ||
 	    (ev->type == EVENT_REQUEST && ev->request->registry_auth != NULL))
 		arena_wipe(&w->arena);
 	arena_fini(&w->arena);

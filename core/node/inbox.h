@@ -44,6 +44,7 @@ void inbox_add_network(struct inbox *in,
 		       const struct network_progress *progress);
 void inbox_add_port(struct inbox *in, const char *trouble);
 void inbox_add_zone(struct inbox *in, const struct zone_file *f);
+void inbox_add_errand(struct inbox *in, const struct errand_result *r);
 void inbox_add_delivered(struct inbox *in, const struct delivery_result *r);
 void inbox_add_findings(struct inbox *in, const struct findings_body *f);
 

@@ -227,6 +227,8 @@ on_host(struct node *n, const struct event *ev)
 		identity_port(n, ev->trouble);
 	else if (ev->type == EVENT_ZONE)
 		change_take_zone(n, ev->zone);
+	else if (ev->type == EVENT_ERRAND)
+		change_take_errand(n, ev->errand);
 	else if (ev->type == EVENT_DELIVERED)
 		notify_delivered(n, ev->delivered);
 	else
@@ -265,6 +267,7 @@ take_event(struct node *n, const struct event *ev)
 	case EVENT_ADDRESSES:
 	case EVENT_PORT:
 	case EVENT_ZONE:
+	case EVENT_ERRAND:
 	case EVENT_DELIVERED:
 		on_host(n, ev);
 		return;

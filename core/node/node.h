@@ -84,6 +84,7 @@ enum event_type {
 	EVENT_DOCTOR_CHECKED, /* exactly one per EFFECT_DOCTOR_CHECK */
 	EVENT_PORT,	 /* a port that this node needs was lost or regained */
 	EVENT_ZONE,	 /* exactly one per EFFECT_ZONE */
+	EVENT_ERRAND,	 /* exactly one per EFFECT_ERRAND */
 	EVENT_DELIVERED, /* exactly one per EFFECT_DELIVER */
 	EVENT_STOP, /* the program is to exit; answered by EFFECT_STOPPED */
 	EVENT_HOST_DOWN, /* as EVENT_STOP, but the host shuts down, too */
@@ -138,6 +139,7 @@ struct event {
 	const struct network_progress *network;	 /* NETWORK */
 	const struct findings_body *findings;	 /* DOCTOR_CHECKED */
 	const struct zone_file *zone;		 /* ZONE */
+	const struct errand_result *errand;	 /* ERRAND */
 	const struct delivery_result *delivered; /* DELIVERED */
 	const char *trouble; /* PORT: what is wrong; NULL: the port is usable */
 };
@@ -175,6 +177,7 @@ enum effect_type {
 	EFFECT_SUPPLY,	/* order for secrets, configs and images */
 	EFFECT_VOLUMES, /* a job on volumes or paths */
 	EFFECT_ZONE,	/* read the time zone whose name is in body */
+	EFFECT_ERRAND,	/* core/protocol/cert/errand.h */
 	EFFECT_DELIVER, /* send a message to a receiver of notifications */
 };
 
@@ -265,6 +268,7 @@ struct effect {
 	const struct doctor_check_body *doctor_check; /* DOCTOR_CHECK */
 	const struct supply_order *supply;	      /* SUPPLY */
 	const struct volume_job *volume_job;	      /* VOLUMES */
+	const struct errand *errand;		      /* ERRAND */
 	const struct delivery *delivery;	      /* DELIVER */
 };
 

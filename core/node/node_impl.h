@@ -275,6 +275,9 @@ void change_internal(struct node *n);
 /* The time zones that the controllers need. */
 void change_ask_for_zones(struct node *n);
 void change_take_zone(struct node *n, const struct zone_file *f);
+/* Their errands for certificates. */
+void change_send_errands(struct node *n);
+void change_take_errand(struct node *n, const struct errand_result *r);
 /* The client disconnected. Its change is made nevertheless. */
 void change_forget(struct node *n, uint64_t request_id);
 /* This node is no longer the leader: ends all pending changes. */
@@ -500,6 +503,7 @@ uint64_t leave_deadline(const struct node *n);
 
 /* swarm_update.c */
 void swarm_update(struct node *n, const struct request *r);
+void swarm_cert_add(struct node *n, const struct request *r);
 void swarm_backup(struct node *n, const struct request *r);
 void swarm_update_gone(struct node *n, uint64_t request_id);
 void swarm_update_init(struct node *n);

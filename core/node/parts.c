@@ -56,6 +56,7 @@ static const struct part {
 	{ "overview", overview_init, overview_step, overview_deadline,
 	  overview_fini },
 	{ NULL, NULL, change_internal, NULL, NULL },
+	{ NULL, NULL, change_send_errands, NULL, NULL },
 	{ NULL, NULL, change_ask_for_zones, NULL, NULL },
 	{ NULL, NULL, dispatch_step, NULL, NULL },
 	{ NULL, NULL, member_force_step, NULL, NULL },

@@ -184,8 +184,9 @@ secret_files_place(const struct order *o, const char *dir, const char *label,
 	if (secret_data_at(c, 0, &secret) == NULL)
 		return 0;
 	r = mount_tmpfs(base, MS_NOEXEC, label, a, e);
-	ret->v = arena_array(a, c->secrets.count + c->configs.count,
-			     sizeof(*ret->v));
+	ret->v = arena_array(
+		a, c->secrets.count + c->certs.count + c->configs.count,
+		sizeof(*ret->v));
 	for (uint32_t i = 0;
 	     r == 0 && (ref = secret_data_at(c, i, &secret)) != NULL; i++) {
 		struct plan_volume *f = &ret->v[ret->count++];

@@ -249,6 +249,7 @@ carry_out(struct worker *w, const struct effect *f)
 	case EFFECT_STOPPED:
 	case EFFECT_DOCTOR_CHECK:
 	case EFFECT_ZONE:
+	case EFFECT_ERRAND:
 	case EFFECT_DELIVER:
 		fatal("a worker without a task wants what it should not");
 	case EFFECT_NAMES:

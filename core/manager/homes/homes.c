@@ -10,6 +10,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/backups/backups.h"
+#include "core/manager/certs/certs.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/drain.h"
 #include "core/manager/homes/standbys.h"
@@ -441,6 +442,7 @@ homes_step(struct controllers *m, struct plan *p)
 	h->watches_tasks = drain_returns(m, p);
 	homes_move(m, p);
 	standbys_step(m, p);
+	certs_step(m, p);
 	backups_step(m, p);
 	if (h->users_changed || h->verdicts.count > 0 || h->put_off)
 		mark_users(m);

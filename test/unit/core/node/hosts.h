@@ -107,6 +107,7 @@ static uint64_t asked;
 static size_t effects_seen;
 static struct buf delivered; /* the bodies, or URLs, that receivers took */
 static size_t delivered_count;
+static void (*hosts_errand)(struct host *h, const struct errand *o);
 static bool hosts_gossip; /* deliver gossip packets; false: drop them all */
 
 static struct node_description hosts_description = {
@@ -588,6 +589,10 @@ take_effect(struct host *h, const struct effect *e)
 		return;
 	case EFFECT_SUPPLY:
 		take_supply(h, e->supply);
+		return;
+	case EFFECT_ERRAND:
+		if (hosts_errand != NULL)
+			hosts_errand(h, e->errand);
 		return;
 	case EFFECT_DELIVER:
 		take_delivery(h, e->delivery);
