@@ -109,6 +109,7 @@ fake_trust(struct fake_trust *t, const struct trust_order *o, struct arena *a,
 		r->not_after = t->now_ns + 20 * 365 * 24 * FAKE_HOUR_NS;
 		fake_issuer(o->cert, a, r);
 		return true;
+	case TRUST_READ_PAIR:
 	case TRUST_SEAL:
 		r->data = (struct bytes){ arena_dup(a, o->data.p, o->data.len),
 					  o->data.len };

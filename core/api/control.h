@@ -13,11 +13,12 @@
 #include "core/state/state.h"
 #include "core/calendar/zone.h"
 
-/* Additional input of an OP_SWARM_UPDATE that creates keys. */
+/* Additional input of a request that needed work with keys. */
 struct control_secrets {
 	uint8_t random[64];	    /* from a secure generator */
 	const struct root_ca *root; /* NULL: the current root stays */
 	const char *cross_signed;   /* root, signed by the current root */
+	struct bytes pair;	    /* OP_CERT_ADD: a packed struct key_pair */
 };
 
 #define CONTROL_MANAGERS_MAX 7

@@ -8,6 +8,7 @@
 #include "core/base/str.h"
 #include "core/api/control_impl.h"
 #include "core/manager/backups/backups.h"
+#include "core/manager/certs/settings.h"
 
 static enum object_type
 type_of(const struct control *c)
@@ -187,6 +188,8 @@ feature_using(const struct state *s, const struct content_owner *o)
 {
 	const struct backup_target *target = backups_target(s);
 
+	if (acme_settings_use(s, o))
+		return "an --acme flag of \"swarm update\"";
 	if (target != NULL && has_name(s, o, target->secret))
 		return "the target of backups";
 	return NULL;
@@ -204,9 +207,9 @@ control_secret_remove(struct control *c)
 		return;
 	users = feature_using(c->env->state, o);
 	if (users != NULL) {
-		control_rpc_error(c->ret, RPC_INVALID_ARGUMENT,
-				  "secret '%s' is in use by %s", o->spec.name,
-				  users);
+		control_rpc_error(
+			c->ret, RPC_INVALID_ARGUMENT, "%s '%s' is in use by %s",
+			object_type_name(o->head.type), o->spec.name, users);
 		return;
 	}
 	users = control_secret_users(c->env->state, o, c->a, &count);

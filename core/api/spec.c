@@ -7,6 +7,7 @@
 #include "core/base/str.h"
 #include "core/api/control_impl.h"
 #include "core/api/secret.h"
+#include "core/manager/certs/mounts.h"
 #include "core/model/naming.h"
 #include "core/protocol/overview.h"
 #include "core/codec/strings.h"
@@ -193,6 +194,9 @@ complete_secrets(struct control *c, const struct service_spec *current,
 	struct err e;
 	int r = control_secret_refs(c->env->state, current, spec, &e);
 
+	if (r == 0)
+		r = cert_mounts_complete(c->env->state, spec,
+					 c->env->rand_state, c->a, &e);
 	if (r < 0)
 		control_spec_error(c->ret, r, e.msg);
 	return r == 0;

@@ -7,6 +7,7 @@
 #include "core/base/ip.h"
 #include "core/base/json.h"
 #include "core/base/str.h"
+#include "core/manager/certs/settings.h"
 #include "core/manager/node_grace.h"
 #include "core/manager/ca.h"
 #include "core/api/control_impl.h"
@@ -101,6 +102,8 @@ control_cluster_check(const struct cluster_spec *spec, struct err *e)
 			       "be provided");
 	r = node_grace_check(&spec->labels, LABEL_NODE_GRACE, e);
 	if (r == 0)
+		r = cert_labels_check(&spec->labels, e);
+	if (r == 0)
 		r = backup_check_cluster(&spec->labels, e);
 	return r < 0 ? r : image_limits_check(&spec->labels, e);
 }
@@ -124,6 +127,19 @@ check_new_logs(const struct driver *was, const struct driver *now,
 	return log_limits_check(now, e);
 }
 
+/* "swarm init" may have named secrets that do not exist yet. */
+static int
+check_new_acme(const struct state *s, const struct kvs *labels, struct err *e)
+{
+	owned(arena_wipe) struct arena a = { 0 };
+	const char *was =
+		acme_settings(s, &state_cluster(s)->spec.labels, &a).trouble;
+	const char *now = acme_settings(s, labels, &a).trouble;
+
+	return now == NULL || str_eq(was, now) ? 0
+					       : err_set(e, -EINVAL, "%s", now);
+}
+
 /* Reads and checks the spec of an update. On failure sets the reply. */
 bool
 control_read_update(struct control *c, struct cluster_spec *ret)
@@ -137,6 +153,8 @@ control_read_update(struct control *c, struct cluster_spec *ret)
 	    !control_body(c, &cluster_spec_type, ret))
 		return false;
 	r = control_cluster_check(ret, &e);
+	if (r == 0)
+		r = check_new_acme(c->env->state, &ret->labels, &e);
 	if (r == 0)
 		r = check_new_logs(from->spec.task_defaults.log_driver,
 				   ret->task_defaults.log_driver, &e);

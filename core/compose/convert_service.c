@@ -9,6 +9,7 @@
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/compose/convert_impl.h"
+#include "core/model/cert/labels.h"
 #include "core/model/naming.h"
 
 /* ---- image --------------------------------------------------------------- */
@@ -338,6 +339,30 @@ make_records(const struct convert *c, const struct cursor *p,
 	}
 }
 
+static int
+set_certs(const struct convert *c, const struct cursor *p,
+	  struct service_spec *s)
+{
+	owned(buf_fini) struct buf b = { 0 };
+	struct strings hosts;
+	struct cursor all;
+	struct err why;
+
+	if (!fill_get(p, "x-certs", &all))
+		return 0;
+	for (uint32_t i = 0; i < cursor_count(&all); i++) {
+		const char *host = scalar_text(cursor_at(&all, i).d);
+
+		if (str_empty(host))
+			return cursor_fail(&all, c->e, "a host name is empty");
+		buf_printf(&b, "%s%s", i > 0 ? "," : "", host);
+	}
+	s->labels = kvs_with(&s->labels, c->a, LABEL_CERTS, buf_cstr(&b));
+	if (cert_label_hosts(&s->labels, LABEL_CERTS, c->a, &hosts, &why) < 0)
+		return cursor_fail(&all, c->e, "%s", why.msg);
+	return 0;
+}
+
 int
 convert_service(struct convert *c, const struct cursor *p,
 		struct service_spec *ret)
@@ -357,6 +382,7 @@ convert_service(struct convert *c, const struct cursor *p,
 	if (set_image(c, p, ret) < 0 || convert_restart(c, p, t) < 0 ||
 	    set_mode(c, p, ret) < 0 || set_depends(c, p, ret) < 0 ||
 	    check_constraints(c, p, t->placement) < 0 ||
+	    set_certs(c, p, ret) < 0 ||
 	    set_preferences(c, p, t->placement) < 0 ||
 	    set_generic(c, p, t->resources) < 0)
 		return -EINVAL;

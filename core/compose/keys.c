@@ -150,6 +150,8 @@ static const struct key keys[] = {
 	SILENT(ANY, "services.build.provenance"),
 	SILENT(ANY, "services.build.sbom"),
 
+	READ(TEXTS, "services.x-certs"),
+
 	READ(LIMITS, "services.ulimits"),
 	USED(INTEGER, "services.ulimits.soft", "Soft"),
 	USED(INTEGER, "services.ulimits.hard", "Hard"),

@@ -160,6 +160,13 @@ enum op {
 	OP_BACKUP_JOB_LIST = 134,
 	OP_BACKUP_JOB_NEW = 135,
 	OP_BACKUP_JOB_CANCEL = 136,
+	/* core/api/certs */
+	OP_CERT_LIST = 137,
+	OP_CERT_ROOT = 138,
+	OP_CERT_INSPECT = 139,
+	OP_CERT_ADD = 140,
+	OP_CERT_RENEW = 141,
+	OP_CERT_REMOVE = 142,
 	OP_END /* one more than the last operation */
 };
 

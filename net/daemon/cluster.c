@@ -141,6 +141,7 @@ cluster_trust(struct daemon *d, const struct trust_order *o)
 	case TRUST_SIGN:
 	case TRUST_CROSS_SIGN:
 	case TRUST_INSPECT:
+	case TRUST_READ_PAIR:
 	case TRUST_SEAL:
 		trust_order(d->cluster->trust, o);
 		return;

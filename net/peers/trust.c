@@ -17,6 +17,7 @@
 #include "net/tls/cert.h"
 #include "exec/os/clock.h"
 #include "exec/os/random.h"
+#include "net/tls/site/pair.h"
 
 /* A thousand nodes joining at once cause a thousand orders. More than this
  * indicates a bug, and further orders fail. */
@@ -239,6 +240,22 @@ look_at(struct queued *q)
 }
 
 static int
+read_pair(struct queued *q)
+{
+	const char *key = arena_strndup(&q->arena, (const char *)q->order.key.p,
+					q->order.key.len);
+	owned(buf_fini) struct buf packed = { .secret = true };
+	struct key_pair pair;
+	int r = pair_read(q->order.chain, key, &q->arena, &pair, &q->err);
+
+	if (r < 0)
+		return r;
+	model_pack(&key_pair_type, &pair, &packed);
+	q->report.data = keep_bytes(q, packed.p, packed.len);
+	return 0;
+}
+
+static int
 seal(struct queued *q)
 {
 	check(q->order.key.len == SEAL_KEY_LEN);
@@ -261,6 +278,8 @@ carry_out(struct queued *q)
 		return cross_sign(q);
 	case TRUST_INSPECT:
 		return look_at(q);
+	case TRUST_READ_PAIR:
+		return read_pair(q);
 	case TRUST_SEAL:
 		return seal(q);
 	case TRUST_USE:

@@ -456,6 +456,7 @@ trust_take_order(struct host *h, const struct trust_order *o)
 	case TRUST_SIGN:
 	case TRUST_CROSS_SIGN:
 	case TRUST_INSPECT:
+	case TRUST_READ_PAIR:
 	case TRUST_SEAL:
 	case TRUST_LOCK:
 		answer(h, o);

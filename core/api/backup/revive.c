@@ -4,6 +4,7 @@
 #include "core/codec/strings.h"
 #include "core/manager/node_grace.h"
 #include "core/model/backup/job.h"
+#include "core/model/cert/labels.h"
 #include "core/model/volumes.h"
 
 /* No cluster averages as many entries in a second, or more than one term. So
@@ -28,6 +29,9 @@ rehearsal_of(const struct cluster *old, const struct cluster *fresh)
 	struct arena *a = object_arena(c);
 
 	model_copy(&cluster_spec_type, &old->spec, a, &c->spec);
+	/* Its orders would use up the real cluster's limits, or change DNS. */
+	c->spec.labels =
+		kvs_with(&c->spec.labels, a, LABEL_ACME_URL, ACME_URL_OFF);
 	c->default_addr_pool = strings_copy(&old->default_addr_pool, a);
 	c->subnet_size = old->subnet_size;
 	c->data_path_port = old->data_path_port;

@@ -41,6 +41,8 @@ const char *problem_standby_advice(const struct search *s,
 				   const struct volume_object *o);
 /* backups.c */
 find_fn find_backup_too_old, find_backup_failed, find_restore_pending;
+/* certs.c */
+find_fn find_cert_missing, find_cert_expired, find_cert_not_renewed;
 /* receivers.c */
 find_fn find_notify_failing;
 /* updates.c */

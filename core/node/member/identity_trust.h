@@ -32,6 +32,9 @@ enum trust_verb {
 	 * the DER form of key if one is given in any format. Fails with -EINVAL
 	 * if cert is not a root, or key does not belong to it. */
 	TRUST_INSPECT,
+	/* Read a web server's chain and key, both PEM. Returns data: a packed
+	 * struct key_pair. */
+	TRUST_READ_PAIR,
 	/* Seal data with key, as the file of a backup. Returns data. */
 	TRUST_SEAL,
 	/* Use this certificate, key and set of trusted roots from now on. Not

@@ -9,6 +9,7 @@
 #include "core/api/control.h"
 #include "core/api/problems/problems.h"
 #include "core/manager/controllers.h"
+#include "core/model/cert/cert.h"
 #include "core/node/node_impl.h"
 
 #define LABELS_MAX 3
@@ -124,6 +125,19 @@ static double
 containers(const struct scrape *s)
 {
 	return (double)s->host->container_count;
+}
+
+static void
+site_certs(struct scrape *s)
+{
+	for (size_t i = 0; i < state_count(s->n->state, OBJECT_CERT); i++) {
+		const struct site_cert *c =
+			state_at(s->n->state, OBJECT_CERT, i);
+		int64_t until_s = c->pair.not_after / NS_PER_S;
+
+		if (until_s > 0 && !c->is_unused)
+			PUT(s, until_s, { "name", c->name });
+	}
 }
 
 static void
@@ -442,6 +456,9 @@ static const struct metric metrics[] = {
 	  "Problems of the cluster. Only the leader reports it, or a manager "
 	  "that finds no leader.",
 	  .several = problem_count },
+	{ "swarm_site_certificate_expiry_timestamp_seconds", "gauge", OF_LEADER,
+	  "When the certificate of a host name expires.",
+	  .several = site_certs },
 	{ "swarm_problem", "gauge", OF_MANAGERS,
 	  "1 for each of those problems.",
 	  .several = each_problem },

@@ -487,6 +487,7 @@ static void (*const handlers[OP_END])(struct node *n,
 	[OP_NETWORK_CONNECT] = attach_take,
 	[OP_NETWORK_DISCONNECT] = attach_take,
 	[OP_IMAGE_SOURCES] = share_take,
+	[OP_CERT_ADD] = swarm_cert_add,
 	[OP_RECEIVER_TEST] = notify_test,
 };
 

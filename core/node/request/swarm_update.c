@@ -1,8 +1,9 @@
 /*
  * swarm_update.c - requests that wait for cryptography: `swarm update`, key
- * rotation and backups. Before an update can be decided, it may need random
- * bytes, a new root certificate, or a check and a cross-signature of a root
- * certificate that the user provides. core/api/ca.c decides the change.
+ * rotation, backups and `swarm cert add`. Before an update can be decided, it
+ * may need random bytes, a new root certificate, or a check and a
+ * cross-signature of a root certificate that the user provides. core/api/ca.c
+ * decides the change.
  */
 #include <string.h>
 
@@ -10,6 +11,7 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/model/cert/cert.h"
 #include "core/node/node_impl.h"
 
 #define UPDATES_MAX 16 /* updates in progress */
@@ -254,6 +256,42 @@ swarm_backup(struct node *n, const struct request *r)
 		u->term = head.term;
 		u->order = trust_ask(n, &o, on_sealed, u);
 	}
+}
+
+static void
+on_pair_read(struct node *n, void *ctx, const struct trust_report *r)
+{
+	struct swarm_update *u = ctx;
+
+	u->order = 0;
+	if (!is_still_leader(n, u))
+		return;
+	u->secrets.pair = r->data;
+	if (r->err != NULL)
+		refuse(n, u, 400, r->err);
+	else
+		finish(n, u);
+}
+
+void
+swarm_cert_add(struct node *n, const struct request *r)
+{
+	struct trust_order o = { .verb = TRUST_READ_PAIR };
+	struct swarm_update *u = update_new(n, r);
+	struct cert_create want;
+	struct err e;
+
+	if (u == NULL)
+		return;
+	if (model_json_read(&cert_create_type, r->body, r->body_len, &u->arena,
+			    &want, &e) < 0 ||
+	    str_empty(want.chain) || str_empty(want.key)) {
+		finish(n, u);
+		return;
+	}
+	o.chain = want.chain;
+	o.key = (struct bytes){ (const uint8_t *)want.key, strlen(want.key) };
+	u->order = trust_ask(n, &o, on_pair_read, u);
 }
 
 void

@@ -96,7 +96,9 @@ T(a_given_signing_key_is_never_shown)
 {
 	static const char body[] = "{\"CAConfig\":{\"SigningCACert\":\"root "
 				   "next\\n\",\"SigningCAKey\":\"secretkey\"}}";
-	struct control_secrets secrets = { { 1 }, &next_root, "crossed\n" };
+	struct control_secrets secrets = { { 1 },
+					   &next_root,
+					   .cross_signed = "crossed\n" };
 	struct update_params params;
 	struct request r = { 0 };
 	struct err e;
@@ -138,7 +140,9 @@ put_node(struct world *w, unsigned number, int state)
 static void
 begin(struct world *w)
 {
-	struct control_secrets secrets = { { 1 }, &next_root, "crossed\n" };
+	struct control_secrets secrets = { { 1 },
+					   &next_root,
+					   .cross_signed = "crossed\n" };
 
 	w->env.secrets = &secrets;
 	EQ(update_swarm(w, "", "{\"CAConfig\":{\"ForceRotate\":1}}"), 200);

@@ -151,6 +151,12 @@ T(numbers_never_change)
 		"GET /backups/jobs",
 		"POST /backups/jobs",
 		"DELETE /backups/jobs/{id}",
+		"GET /certs",
+		"GET /swarm/local-ca",
+		"GET /certs/{id}",
+		"POST /certs/create",
+		"POST /certs/{id}/renew",
+		"DELETE /certs/{id}",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(routes); i++)
