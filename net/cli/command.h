@@ -241,7 +241,7 @@ int cli_get_each(struct cli *cli, const char *path,
 int cli_get(struct cli *cli, const char *path, struct json_t **ret,
 	    struct err *e);
 /* Deletes path/REF for each argument and prints those that are gone, then all
- * errors. Returns enum cli_exit. */
+ * errors. path may end with a query. Returns enum cli_exit. */
 int cli_remove_each(struct cli *cli, const struct strings *refs,
 		    const char *path);
 
@@ -352,6 +352,14 @@ int cmd_secret_inspect(struct cli *cli, const struct parsed *p);
 int cmd_secret_ls(struct cli *cli, const struct parsed *p);
 int cmd_secret_rm(struct cli *cli, const struct parsed *p);
 int cmd_secret_update(struct cli *cli, const struct parsed *p);
+/* cmd_cert.c */
+int cmd_cert_add(struct cli *cli, const struct parsed *p);
+int cmd_cert_inspect(struct cli *cli, const struct parsed *p);
+int cmd_cert_ls(struct cli *cli, const struct parsed *p);
+int cmd_cert_renew(struct cli *cli, const struct parsed *p);
+int cmd_cert_rm(struct cli *cli, const struct parsed *p);
+int cmd_cert_root(struct cli *cli, const struct parsed *p);
+
 /* cmd_notify.c */
 int cmd_notify_add(struct cli *cli, const struct parsed *p);
 int cmd_notify_ls(struct cli *cli, const struct parsed *p);

@@ -1,4 +1,6 @@
 /* remove_each.c - "rm" of objects that need no further parameters. */
+#include <string.h>
+
 #include "core/base/buf.h"
 #include "net/cli/command.h"
 
@@ -6,6 +8,7 @@ int
 cli_remove_each(struct cli *cli, const struct strings *refs, const char *path)
 {
 	owned(buf_fini) struct buf errors = { 0 };
+	int len = (int)strcspn(path, "?");
 
 	for (uint32_t i = 0; i < refs->count; i++) {
 		const char *ref = refs->v[i];
@@ -13,8 +16,8 @@ cli_remove_each(struct cli *cli, const struct strings *refs, const char *path)
 		struct err e = { 0 };
 
 		if (cli_ask(cli, "DELETE",
-			    arena_printf(&cli->arena, "%s/%s", path,
-					 cli_escape(cli, ref)),
+			    arena_printf(&cli->arena, "%.*s/%s%s", len, path,
+					 cli_escape(cli, ref), path + len),
 			    NULL, &body, &e) == 0)
 			fprintf(cli->out, "%s\n", cli_clean(&cli->arena, ref));
 		else

@@ -11,6 +11,7 @@
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/model/backup/policy.h"
+#include "core/model/cert/labels.h"
 #include "core/model/naming.h"
 #include "net/cli/text_file.h"
 #include "net/cli/tree.h"
@@ -97,6 +98,14 @@ cluster_edit(const struct parsed *p, json_t *spec)
 		{ "autolock", "EncryptionConfig.AutoLockManagers", FLAG_BOOL },
 	};
 	static const struct kv labels[] = {
+		{ "acme-ca", LABEL_ACME_CA },
+		{ "acme-eab-secret", LABEL_ACME_EAB },
+		{ "acme-email", LABEL_ACME_EMAIL },
+		{ "acme-hook-image", LABEL_ACME_HOOK_IMAGE },
+		{ "acme-hook-secret", LABEL_ACME_HOOK_SECRET },
+		{ "acme-hook-zones", LABEL_ACME_HOOK_ZONES },
+		{ "acme-profile", LABEL_ACME_PROFILE },
+		{ "acme-url", LABEL_ACME_URL },
 		{ "backup-image", LABEL_BACKUP_IMAGE },
 		{ "backup-keep", LABEL_BACKUP_KEEP },
 		{ "backup-mode", LABEL_BACKUP_MODE },

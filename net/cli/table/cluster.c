@@ -29,6 +29,22 @@
 	  0, node_addr_check }
 
 #define SETTING_FLAGS \
+	FLAG("acme-ca", 0, FLAG_STRING, \
+	     "Config with the root of a private ACME server's HTTPS"), \
+	FLAG("acme-eab-secret", 0, FLAG_STRING, \
+	     "Secret with the key ID and HMAC key of an external account"), \
+	FLAG("acme-email", 0, FLAG_STRING, \
+	     "Address at which the CA may contact you"), \
+	FLAG("acme-hook-image", 0, FLAG_STRING, \
+	     "Image that sets TXT records, for DNS-01"), \
+	FLAG("acme-hook-secret", 0, FLAG_STRING, \
+	     "Secret for that image"), \
+	FLAG("acme-hook-zones", 0, FLAG_STRING, \
+	     "Domains that use the hook, between commas (default all)"), \
+	FLAG("acme-profile", 0, FLAG_STRING, \
+	     "Kind of certificate to order (default the CA's choice)"), \
+	FLAG("acme-url", 0, FLAG_STRING, \
+	     "Directory of the ACME server, or off (default Let's Encrypt)"), \
 	FLAG("autolock", 0, FLAG_BOOL, \
 	     "Make a restarted manager wait for the unlock key before it " \
 	     "reads its state; =false turns this off"), \

@@ -81,7 +81,7 @@ const struct command_topic command_topics[] = {
 	{ "Work inside a container", { &container_table } },
 	{ "Run single containers", { &run_table } },
 	{ "Get and publish images", { &image_table } },
-	{ "Protect the cluster", { &keys_table } },
+	{ "Protect the cluster", { &keys_table, &cert_table } },
 	{ NULL, { &unlisted_table } },
 };
 

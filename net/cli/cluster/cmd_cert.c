@@ -1,0 +1,210 @@
+/* cmd_cert.c - swarm cert add, inspect, ls, renew, rm, root. Docker has no such
+ * command. */
+#include <errno.h>
+#include <poll.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/model/cert/cert.h"
+#include "net/cli/command.h"
+#include "net/cli/format.h"
+#include "net/cli/text_file.h"
+#include "net/cli/tree.h"
+
+#define FILE_MAX 65536
+#define POLL_MS 100
+
+static const char *
+path_of(struct cli *cli, const char *name, const char *rest)
+{
+	return arena_printf(&cli->arena, "/certs/%s%s",
+			    cli_escape(cli, text_lower(name, &cli->arena)),
+			    rest);
+}
+
+/* Returns 1 while the cluster is at work. A failure without a time for the next
+ * attempt is an earlier one. */
+static int
+look(struct cli *cli, const char *path, struct err *e)
+{
+	json_t *c = NULL;
+	int r = cli_get(cli, path, &c, e);
+	const char *state;
+
+	if (r < 0)
+		return r == -EAGAIN ? 1 : r;
+	state = tree_str(c, "State");
+	if (tree_time(c, "RetryAt") != 0)
+		r = err_set(e, -EIO, "no new certificate for %s yet: %s",
+			    tree_str(c, "Name"), tree_str(c, "Failure"));
+	else
+		r = !str_eq(state, "valid") && !str_eq(state, "unused");
+	json_decref(c);
+	return r;
+}
+
+static int
+post_and_wait(struct cli *cli, const struct parsed *p, const char *path,
+	      const char *body)
+{
+	const char *cert = path_of(cli, p->args.v[0], "");
+	owned(buf_fini) struct buf answer = { 0 };
+	struct err e = { 0 };
+	int r = cli_ask(cli, "POST", path, body, &answer, &e);
+
+	if (r == 0 && !flag_bool(p, "detach"))
+		while ((r = look(cli, cert, &e)) == 1)
+			(void)poll(NULL, 0, POLL_MS);
+	if (r != 0)
+		return cli_fail_err(cli, &e);
+	fprintf(cli->out, "%s\n", cli_clean(&cli->arena, p->args.v[0]));
+	return CLI_OK;
+}
+
+static int
+read_pem(struct cli *cli, const char *path, struct arena *a, const char **ret,
+	 struct err *e)
+{
+	bool is_stdin = str_eq(path, "-");
+	char *text;
+	int r;
+
+	if (strstr(path, "-----BEGIN") != NULL)
+		return err_set(e, -EINVAL,
+			       "--cert and --key take the names of files, not "
+			       "their contents");
+	r = text_file_read(is_stdin ? "STDIN" : path,
+			   is_stdin ? cli->in_fd : -1, FILE_MAX, a, &text, e);
+	if (r < 0)
+		return r;
+	if (strstr(text, "-----BEGIN") == NULL)
+		return err_set(e, -EINVAL,
+			       "%s is not PEM: it has no line -----BEGIN",
+			       path);
+	*ret = text;
+	return 0;
+}
+
+int
+cmd_cert_add(struct cli *cli, const struct parsed *p)
+{
+	owned(buf_fini) struct buf body = { .secret = true };
+	owned(arena_wipe) struct arena a = { 0 };
+	struct cert_create want = { text_lower(p->args.v[0], &a),
+				    .internal = flag_bool(p, "internal") };
+	struct err e = { 0 };
+	int r = 0;
+
+	if (flag_given(p, "cert"))
+		r = read_pem(cli, flag_str(p, "cert"), &a, &want.chain, &e);
+	if (r == 0 && flag_given(p, "key"))
+		r = read_pem(cli, flag_str(p, "key"), &a, &want.key, &e);
+	if (r < 0)
+		return cli_fail_err(cli, &e);
+	model_json_write(&cert_create_type, &want, &body);
+	return post_and_wait(cli, p, "/certs/create", buf_cstr(&body));
+}
+
+int
+cmd_cert_renew(struct cli *cli, const struct parsed *p)
+{
+	return post_and_wait(cli, p, path_of(cli, p->args.v[0], "/renew"),
+			     NULL);
+}
+
+static int
+get_cert(struct cli *cli, const char *ref, struct buf *ret, struct err *e)
+{
+	return cli_ask(cli, "GET", path_of(cli, ref, ""), NULL, ret, e);
+}
+
+int
+cmd_cert_inspect(struct cli *cli, const struct parsed *p)
+{
+	return inspect_print(cli, &p->args, flag_str(p, "format"), NULL,
+			     get_cert);
+}
+
+int
+cmd_cert_root(struct cli *cli, const struct parsed *p)
+{
+	struct err e = { 0 };
+	json_t *ca = NULL;
+
+	(void)p;
+	if (cli_get(cli, "/swarm/local-ca", &ca, &e) != 0)
+		return cli_fail_err(cli, &e);
+	cli_put(cli->out, tree_str(ca, "Root"));
+	json_decref(ca);
+	return CLI_OK;
+}
+
+enum { QUIET, NAME, SOURCE, ISSUER, STATE, EXPIRES, RENEWS, SERVICES, FAILURE };
+
+static const struct column columns[] = {
+	[QUIET] = { "", "NAME", NULL, COLUMN_EXTRA | COLUMN_SHOWN },
+	[NAME] = { "Name", "NAME", NULL, 0 },
+	[SOURCE] = { "Source", "SOURCE", NULL, 0 },
+	[ISSUER] = { "Issuer", "ISSUER", NULL, COLUMN_EXTRA },
+	[STATE] = { "State", "STATE", NULL, 0 },
+	[EXPIRES] = { "Expires", "EXPIRES", NULL, 0 },
+	[RENEWS] = { "Renews", "RENEWS", NULL, 0 },
+	[SERVICES] = { "Services", "SERVICES", NULL, 0 },
+	[FAILURE] = { "Error", "ERROR", NULL, 0 },
+};
+
+static void
+add_cert(struct table *t, const json_t *row)
+{
+	const json_t *services = tree_get(row, "Services");
+	owned(buf_fini) struct buf names = { 0 };
+	struct arena *a = &t->cli->arena;
+	const char **cell = table_row(t);
+
+	for (size_t i = 0; i < json_array_size(services); i++)
+		buf_printf(
+			&names, "%s%s", i > 0 ? "," : "",
+			str_or(json_string_value(json_array_get(services, i)),
+			       ""));
+	cell[QUIET] = cell[NAME] = tree_str(row, "Name");
+	cell[SOURCE] = tree_str(row, "Source");
+	cell[ISSUER] = tree_str(row, "Issuer");
+	cell[STATE] = tree_str(row, "State");
+	cell[EXPIRES] = arena_printf(a, "%.10s", tree_str(row, "NotAfter"));
+	cell[RENEWS] = arena_printf(a, "%.10s", tree_str(row, "RenewAt"));
+	cell[SERVICES] = arena_strdup(a, buf_cstr(&names));
+	cell[FAILURE] = tree_str(row, "Failure");
+}
+
+int
+cmd_cert_ls(struct cli *cli, const struct parsed *p)
+{
+	const char *filters = NULL;
+	struct err e = { 0 };
+	json_t *list = NULL;
+	struct table t;
+	int rc = cli_filters(cli, flag_list(p, "filter"), &filters, &e);
+
+	if (rc == 0)
+		rc = cli_get(cli,
+			     cli_path(cli, "/certs", "filters", filters, NULL),
+			     &list, &e);
+	if (rc != 0)
+		return cli_fail_err(cli, &e);
+	table_init(&t, cli, columns, ARRAY_LEN(columns));
+	for (size_t i = 0; i < json_array_size(list); i++)
+		add_cert(&t, json_array_get(list, i));
+	table_sort(&t, NAME);
+	rc = table_print(&t, flag_str(p, "format"), flag_bool(p, "quiet"));
+	table_fini(&t);
+	json_decref(list);
+	return rc;
+}
+
+int
+cmd_cert_rm(struct cli *cli, const struct parsed *p)
+{
+	return cli_remove_each(cli, &p->args,
+			       flag_bool(p, "force") ? "/certs?force=true"
+						     : "/certs");
+}

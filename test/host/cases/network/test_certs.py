@@ -1,0 +1,157 @@
+"""swarm cert: the cluster's own CA, users' certificates, and pebble."""
+import base64
+
+import images
+import mock_registry
+from acme import CNAME, TOKEN, cert, cluster_with_ca, use_hook, verify
+from cluster import run
+from node import Failed, Node, check, check_in, long, wait_for
+
+HOST = "shop.example.com"
+
+
+def test_local_names_get_certificates_of_the_clusters_ca():
+    with Node() as n:
+        n.init()
+        check_in("no CA for local", n.swarm("cert", "root", ok=False))
+        for name in ("Shop.test", "*.apps.internal", "wiki", "10.1.2.3",
+                     "x" * 63 + ".y.localhost"):
+            n.swarm("cert", "add", name)
+            verify(n, name, n.swarm("cert", "root"), name.replace("*", "a"))
+        root, old = n.swarm("cert", "root"), cert(n, "wiki")["Serial"]
+        check(root.strip() != n.swarm("ca").strip(), "it is the nodes' CA")
+        n.kill()
+        n.start()
+        n.swarm("cert", "renew", "wiki")
+        verify(n, "wiki", root)
+        check(cert(n, "wiki")["Serial"] != old, "the same certificate")
+        n.swarm("cert", "rm", *n.swarm("cert", "ls", "-q").split())
+        check(not n.swarm("cert", "ls", "-q"), "some are left")
+        for name in ("a b.test", "a..test", "a.*.test", "bücher.test", ""):
+            check_in("named by a host", n.swarm("cert", "add", name, ok=False))
+
+
+def test_a_users_certificate_is_checked_and_its_key_stays_secret():
+    with Node() as n:
+        n.init()
+        ca, (crt, key) = mock_registry.certificates(n.dir, HOST)
+        for files, name, said in [
+                ((crt, f"{n.dir}/ca.key"), HOST, "does not belong"),
+                ((key, crt), HOST, "no certificate"),
+                ((ca, f"{n.dir}/ca.key"), HOST, "subjectAltName"),
+                ((crt, key), "www.example.com", "such as x.test"),
+                ((crt, "/dev/null"), HOST, "is not PEM")]:
+            check_in(said, n.swarm("cert", "add", "--cert", files[0], "--key",
+                                   files[1], name, ok=False))
+        check_in("both", n.swarm("cert", "add", "--cert", crt, HOST, ok=False))
+        with open(f"{n.dir}/all.pem", "w", newline="\r\n") as f:
+            f.write("\ufeffBag Attributes\n" +
+                    "\n".join(open(p).read() for p in (key, crt, ca)))
+        for _ in range(2):
+            n.swarm("cert", "add", "--cert", f.name, "--key", f.name, HOST)
+        check(cert(n, HOST)["Chain"] == open(crt).read() + open(ca).read(),
+              "another chain")
+        check_in("replace it", n.swarm("cert", "renew", HOST, ok=False))
+        line = open(key).read().split("\n")[12]
+        check(line not in n.swarm("cert", "inspect", HOST) + n.log(), "shown")
+        check(not run("grep", "-rlF", "--", line, n.root, ok=False), "stored")
+
+
+def test_a_wildcard_and_its_domain_are_proved_by_the_hook():
+    with cluster_with_ca() as (c, ca, zone):
+        m = c.hosts[0]
+        zone.records["*.example.com", CNAME] = "lb.example.net"
+        check_in("needs a hook",
+                 m.swarm("cert", "add", "*.example.com", ok=False))
+        use_hook(c, zone)
+        m.swarm("cert", "add", "example.com")
+        wait_for("the records are gone", lambda: len(zone.calls) == 4)
+        verify(m, "*.example.com", ca.root(), HOST)
+        check(zone.calls == [(verb, "_acme-challenge.example.com")
+                             for verb in ("present", "cleanup")] * 2, zone.calls)
+        check_in("in use", m.swarm("secret", "rm", "dns", ok=False))
+
+
+@long
+def test_a_failing_hook_is_a_problem_and_a_slow_alias_is_none():
+    with cluster_with_ca() as (c, ca, zone):
+        m, zone.lag = c.hosts[0], 5
+        zone.records[f"_acme-challenge.{HOST}", CNAME] = "proof.example.com"
+        use_hook(c, zone, "an-old-token")
+        check_in("403", m.swarm("cert", "add", HOST, ok=False))
+        check_in("the hook failed", m.swarm("problems", ok=False))
+        m.swarm("secret", "update", "dns", "-", stdin=TOKEN.encode())
+        wait_for("it is valid", lambda: cert(m, HOST)["State"] == "valid", 60)
+        m.swarm("cert", "renew", "-d", HOST)
+        wait_for("a second record", lambda: zone.calls.count(
+            ("present", "proof.example.com")) == 2)
+        m.swarm("cert", "rm", HOST)
+        wait_for("it is gone", lambda: not m.swarm("cert", "ls", "-q"))
+        check(zone.calls[-1][0] == "cleanup" and ca.issued() == 1, zone.calls)
+
+
+@long
+def test_an_account_is_bound_changed_and_made_again():
+    key = base64.urlsafe_b64encode(bytes(range(220, 252))).decode().rstrip("=")
+    with cluster_with_ca(externalAccountBindingRequired=True,
+                         externalAccountMACKeys={"ann": key}) as (c, ca, zone):
+        m = c.hosts[0]
+        use_hook(c, zone)
+        m.swarm("update", "--acme-ca", "")
+        check_in("--acme-ca", m.swarm("cert", "add", HOST, ok=False))
+        m.swarm("update", "--acme-ca", "ca")
+        check_in("--acme-eab-secret", m.swarm("cert", "renew", HOST, ok=False))
+        m.swarm("secret", "create", "eab", "-", stdin=f"ann\r\n{key}\n".encode())
+        for flags in (("--acme-eab-secret", "eab"),
+                      ("--acme-email", "ann@example.com")):
+            m.swarm("update", *flags)
+            m.swarm("cert", "renew", HOST)
+        check("2 accounts" not in ca.log(), "a second account")
+        ca.__exit__(None)
+        check_in("cannot connect", m.swarm("cert", "renew", HOST, ok=False))
+        check_in("cert-not-renewed", m.swarm("problems", "-q", ok=False))
+        with ca:
+            check_in("not found", m.swarm("cert", "renew", HOST, ok=False))
+            m.swarm("cert", "renew", HOST)
+            verify(m, HOST, ca.root())
+
+
+STACK = """services:
+  mail:
+    image: busybox
+    command: sleep 999
+    user: "25"
+    init: true
+    environment: [VERSION=%d]
+    x-certs: [mail.test, "*.mail.test"]
+    deploy: {update_config: {monitor: 100ms}, rollback_config: {monitor: 100ms}}
+"""
+
+
+def test_a_service_mounts_its_certificate_through_renewals_and_rollbacks():
+    def deploy(version):
+        n.swarm("stack", "deploy", "-c", "-", "s", "--resolve-image", "never",
+                stdin=(STACK % version).encode())
+
+    def runs(version):
+        want = f"{version}\n" + cert(n, "mail.test")["Chain"]
+        try:
+            return want == n.swarm(
+                "exec", "s_mail.1", "sh", "-c", "echo $VERSION; cd /run/secrets;"
+                "grep -q KEY _.mail.test.key && cat mail.test.crt")
+        except Failed:
+            return False
+
+    with Node() as n:
+        n.init()
+        n.swarm("image", "load", "-i", images.busybox(n.dir))
+        deploy(1)
+        deploy(2)
+        n.swarm("cert", "renew", "mail.test")
+        wait_for("the new certificate", lambda: runs(2))
+        task = n.live("s_mail")[0]["ID"]
+        deploy(2)
+        check(n.live("s_mail")[0]["ID"] == task, "the task was replaced")
+        n.swarm("stack", "rollback", "s")
+        wait_for("the old version with the new certificate", lambda: runs(1))
+        check(not run("grep", "-rl", "BEGIN EC PRIV", n.root, ok=False), "a key")
