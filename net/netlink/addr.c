@@ -11,6 +11,9 @@
 #include "core/base/check.h"
 
 #define BITS_MAX 32 /* of an IPv4 address */
+/* Marks a floating address. It is the metric of a route that does not exist:
+ * IPv6 has no labels, and IFA_PROTO needs Linux 5.18. */
+#define FLOAT_METRIC 7946
 
 uint32_t
 subnet_mask(unsigned bits)
@@ -92,6 +95,26 @@ addr_add(struct nl *nl, const struct addr *a, struct err *e)
 }
 
 int
+addr_float(struct nl *nl, int link, const struct ip *ip, uint32_t lifetime_s,
+	   struct err *e)
+{
+	const uint32_t valid_s = lifetime_s != 0 ? lifetime_s : UINT32_MAX;
+	const struct ifa_cacheinfo life = { .ifa_prefered =
+						    ip_is_v4(ip) ? valid_s : 0,
+					    .ifa_valid = valid_s };
+	struct nl_room room;
+	struct nl_request *q = nl_room_begin(&room);
+
+	nl_type(q, RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE);
+	put_head(q, &(struct addr){ link, .net = { *ip, 8 * sizeof(*ip) } });
+	nl_put_u32(q, IFA_FLAGS,
+		   IFA_F_NOPREFIXROUTE | (ip_is_v4(ip) ? 0 : IFA_F_NODAD));
+	nl_put_u32(q, IFA_RT_PRIORITY, FLOAT_METRIC);
+	nl_put(q, IFA_CACHEINFO, &life, sizeof(life));
+	return nl_ask(nl, q, e);
+}
+
+int
 addr_delete(struct nl *nl, const struct addr *a, struct err *e)
 {
 	struct nl_room room;
@@ -111,6 +134,7 @@ addr_from_message(const struct nlmsghdr *h, struct addr *ret)
 {
 	const struct ifaddrmsg *ifa = mnl_nlmsg_get_payload(h);
 	const size_t extra = sizeof(*ifa);
+	uint32_t metric;
 	struct ip ip;
 
 	if (h->nlmsg_type != RTM_NEWADDR ||
@@ -125,6 +149,8 @@ addr_from_message(const struct nlmsghdr *h, struct addr *ret)
 	    !nl_net_set(&ret->net, &ip, ifa->ifa_prefixlen))
 		return false;
 	ret->link = (int)ifa->ifa_index;
+	ret->floats = nl_get_u32(nl_attr(h, extra, IFA_RT_PRIORITY), &metric) &&
+		      metric == FLOAT_METRIC;
 	return true;
 }
 

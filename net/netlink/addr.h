@@ -10,6 +10,7 @@
 struct addr {
 	int link;
 	struct ip_net net; /* address with prefix length; host bits are set */
+	bool floats;	   /* when read: addr_float() has added it */
 };
 
 /*
@@ -19,6 +20,10 @@ struct addr {
  */
 void addr_request(struct nl_request *q, const struct addr *a);
 int addr_add(struct nl *nl, const struct addr *a, struct err *e);
+/* Adds or renews a single address that has no route and is no preferred source.
+ * The kernel removes it after lifetime_s, unless that is 0. */
+int addr_float(struct nl *nl, int link, const struct ip *ip,
+	       uint32_t lifetime_s, struct err *e);
 /* Fails with -EADDRNOTAVAIL if the device does not have the address. */
 void addr_delete_request(struct nl_request *q, const struct addr *a);
 int addr_delete(struct nl *nl, const struct addr *a, struct err *e);

@@ -7,6 +7,7 @@
 #include <linux/if_link.h>
 #include <linux/rtnetlink.h>
 #include <net/if.h>
+#include <net/if_arp.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -131,6 +132,9 @@ link_from_message(const struct nlmsghdr *h, struct link *ret)
 			      .up = (ifi->ifi_flags & IFF_UP) != 0,
 			      .loopback =
 				      (ifi->ifi_flags & IFF_LOOPBACK) != 0 };
+	ret->running = (ifi->ifi_flags & IFF_RUNNING) != 0;
+	ret->has_arp =
+		ifi->ifi_type == ARPHRD_ETHER && !(ifi->ifi_flags & IFF_NOARP);
 	memcpy(ret->name, name, strlen(name));
 	read_alias(h, ret);
 	read_rest(h, ret);

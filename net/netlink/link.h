@@ -38,6 +38,8 @@ struct link {
 	int master; /* 0: none */
 	/* set up by the administrator; says nothing about the carrier */
 	bool up;
+	bool running; /* up, and with a carrier */
+	bool has_arp; /* Ethernet that resolves its neighbours */
 	bool loopback;
 	bool isolated; /* as a bridge port; see port.h */
 	char name[LINK_NAME_MAX];

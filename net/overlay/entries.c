@@ -54,7 +54,7 @@ put_ipv6(struct nl_batch *b, struct sending *s, const struct space *x,
 {
 	const struct ip *ip = &op->fact.key.ip;
 	struct neigh n = ipv6_neigh(x->bridge, ip);
-	struct addr a = { x->bridge, ipv6_net(ip) };
+	struct addr a = { x->bridge, .net = ipv6_net(ip) };
 	bool gone = op->verb == RECONCILE_REMOVE;
 
 	if (!x->ingress)
@@ -96,7 +96,7 @@ put_address(struct nl_batch *b, struct sending *s, struct space *x,
 	    struct reconcile_op *op)
 {
 	const struct fact *f = &op->fact;
-	struct addr a = { x->bridge, { f->key.ip, f->value.bits } };
+	struct addr a = { x->bridge, .net = { f->key.ip, f->value.bits } };
 	struct link_change c = { .index = x->bridge, .what = LINK_SET_MAC };
 
 	note(s, op);

@@ -517,7 +517,7 @@ make_leg(struct spaces *s, struct space *x, const struct fact *f, struct err *e)
 		r = link_change(s->host, &host, e);
 	if (r < 0)
 		return r;
-	a = (struct addr){ link_find(x->nl, SPACE_LEG, e), net };
+	a = (struct addr){ link_find(x->nl, SPACE_LEG, e), .net = net };
 	if (a.link < 0)
 		return a.link;
 	r = link_up(x->nl, a.link, e);

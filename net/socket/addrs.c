@@ -100,7 +100,7 @@ keep_addr(void *ctx, const struct addr *a)
 	const struct link_brief *l = link_of(k, a->link);
 	char ip[INET6_ADDRSTRLEN];
 
-	if (l == NULL || !l->up || is_link_local(&a->net.ip))
+	if (l == NULL || !l->up || a->floats || is_link_local(&a->net.ip))
 		return true;
 	if (ip_is_v4(&a->net.ip) && !l->loopback)
 		keep_used(k, &a->net);

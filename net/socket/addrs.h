@@ -11,9 +11,9 @@
 #include "core/base/err.h"
 #include "core/node/node.h"
 
-/* Fills in ret, allocated from a. Addresses exclude link-local IPv6. Used
- * subnets are IPv4 only and exclude loopback, the default route and halves of
- * it, as VPNs set them. */
+/* Fills in ret, allocated from a. Addresses exclude floating ones and
+ * link-local IPv6. Used subnets are IPv4 only and exclude loopback, the default
+ * route and halves of it, as VPNs set them. */
 int addrs_list(struct arena *a, struct host_addrs *ret, struct err *e);
 
 struct addrs_watch;

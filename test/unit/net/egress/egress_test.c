@@ -90,7 +90,8 @@ drop_loopback(struct nl *nl)
 {
 	const struct subnet own = { 0x7f000001, 8 };
 	struct err e;
-	const struct addr a = { link_find(nl, "lo", &e), subnet_net(&own) };
+	const struct addr a = { link_find(nl, "lo", &e),
+				.net = subnet_net(&own) };
 
 	must(addr_delete(nl, &a, &e), &e);
 }

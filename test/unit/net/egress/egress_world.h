@@ -252,7 +252,8 @@ give_address(struct nl *nl, const char *name, uint32_t address)
 {
 	const struct subnet s = { address, 24 };
 	struct err e;
-	const struct addr a = { link_find(nl, name, &e), subnet_net(&s) };
+	const struct addr a = { link_find(nl, name, &e),
+				.net = subnet_net(&s) };
 
 	must(addr_add(nl, &a, &e), &e);
 }

@@ -134,7 +134,7 @@ static const char *const addresses[] = { "10.0.1.2/24", "fd00:1::2/64" };
 static void
 address4(struct nl_request *q)
 {
-	const struct addr a = { 7, net(addresses[0]) };
+	const struct addr a = { 7, .net = net(addresses[0]) };
 
 	addr_request(q, &a);
 }
@@ -142,7 +142,7 @@ address4(struct nl_request *q)
 static void
 address6(struct nl_request *q)
 {
-	const struct addr a = { 7, net(addresses[1]) };
+	const struct addr a = { 7, .net = net(addresses[1]) };
 
 	addr_request(q, &a);
 }
@@ -150,7 +150,7 @@ address6(struct nl_request *q)
 static void
 delete_address(struct nl_request *q)
 {
-	const struct addr a = { 7, net(addresses[0]) };
+	const struct addr a = { 7, .net = net(addresses[0]) };
 
 	addr_delete_request(q, &a);
 }

@@ -55,7 +55,8 @@ T(addresses_of_both_families_are_added_and_removed)
 	wire(LINK_HERE, "a", LINK_HERE, "b");
 	nl = ns_socket(-1, NETLINK_ROUTE);
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-		const struct addr a = { link_find(nl, "a", &e), net(rows[i]) };
+		const struct addr a = { link_find(nl, "a", &e),
+					.net = net(rows[i]) };
 
 		T_ROW(rows[i]);
 		EQ(has_addr(nl, a.link, rows[i]), 0);
@@ -71,7 +72,8 @@ T(addresses_of_both_families_are_added_and_removed)
 	EQ(bind(fd, (struct sockaddr *)&sa, sizeof(sa)), 0);
 	close(fd);
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-		const struct addr a = { link_find(nl, "a", &e), net(rows[i]) };
+		const struct addr a = { link_find(nl, "a", &e),
+					.net = net(rows[i]) };
 
 		T_ROW(rows[i]);
 		must(addr_delete(nl, &a, &e), &e);

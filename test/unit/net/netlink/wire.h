@@ -39,7 +39,7 @@ dress(struct nl *nl, const char *name, const char *address)
 {
 	struct err e;
 	int index = link_find(nl, name, &e);
-	const struct addr a = { index, net(address) };
+	const struct addr a = { index, .net = net(address) };
 
 	must(index, &e);
 	must(addr_add(nl, &a, &e), &e);
