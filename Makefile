@@ -72,6 +72,7 @@ $(call folder,net/restic,net/http)
 $(call folder,net/ui,net/http)
 $(call folder,net/doctor,net/socket)
 $(call folder,net/egress,net/socket)
+$(call folder,net/floating,net/socket)
 $(call folder,net/peers,net/socket net/tls)
 $(call folder,net/fetch,net/http)
 $(call folder,net/remote,net/fetch)
@@ -80,7 +81,7 @@ $(call folder,net/acme,net/registry)
 $(call folder,net/cli,core/compose exec/archive net/ui)
 $(call folder,net/daemon,exec/copier exec/session net/cli net/dns net/doctor \
 	net/egress net/overlay net/peers net/acme net/relay net/restic \
-	store)
+	net/floating store)
 
 DEPS = build/deps$(CROSS:%=-%)
 CPPFLAGS += -I. -isystem $(DEPS)/include -D_GNU_SOURCE

@@ -32,6 +32,7 @@
 #include "net/daemon/child/child.h"
 #include "net/daemon/daemon.h"
 #include "net/daemon/deliver.h"
+#include "net/floating/floating.h"
 #include "net/relay/relay.h"
 #include "net/remote/tcp_api.h"
 #include "net/restic/run.h"
@@ -88,6 +89,20 @@ read_zone(struct daemon *d, const char *name)
 }
 
 static void
+give_to_network(struct daemon *d, const struct effect *f)
+{
+	if (f->type == EFFECT_PORTS)
+		network_ports(d, f);
+	else if (f->type == EFFECT_NETWORK)
+		network_want(d, f->network);
+	else if (f->type == EFFECT_NAMES)
+		network_names(d, f->names);
+	else
+		floating_carry_out(&d->floating, d->loop, &d->inbox,
+				   f->floating);
+}
+
+static void
 give_to_cluster(struct daemon *d, const struct effect *f)
 {
 	if (f->type == EFFECT_LINK)
@@ -120,9 +135,6 @@ carry_out(struct daemon *d, const struct effect *f)
 	case EFFECT_RUNNER:
 		runner_order(d->runner, f->order);
 		break;
-	case EFFECT_PORTS:
-		network_ports(d, f);
-		break;
 	case EFFECT_WIPE:
 		start_wipe(d);
 		break;
@@ -137,11 +149,11 @@ carry_out(struct daemon *d, const struct effect *f)
 	case EFFECT_LOGS_STOP:
 		pending_gone(pending_find(d, f->request_id));
 		break;
+	case EFFECT_PORTS:
 	case EFFECT_NETWORK:
-		network_want(d, f->network);
-		break;
 	case EFFECT_NAMES:
-		network_names(d, f->names);
+	case EFFECT_FLOATING:
+		give_to_network(d, f);
 		break;
 	case EFFECT_UNLOCK:
 		start_unlock(d, f);

@@ -80,7 +80,7 @@ only() { # REGEX FOLDER...
 	only 'xxhash' exec/copier
 	only 'ev\.h' . exec/image exec/log exec/os exec/runner net/daemon net/dns \
 		net/doctor net/egress net/http net/overlay net/peers net/relay \
-		net/remote net/socket
+		net/floating net/remote net/socket
 	grep -HnE '^#include <(sys/|linux/|arpa/|net/|netinet/|unistd|fcntl|time\.h|pthread|signal|stdio_ext|dirent|poll)' \
 		$(echo "$sources" | grep '^core/') /dev/null |
 		sed 's/^/lint: core is pure: /'

@@ -9,6 +9,7 @@
 #include "core/api/control_impl.h"
 #include "core/manager/backups/backups.h"
 #include "core/manager/certs/settings.h"
+#include "core/model/floating/floating.h"
 
 static enum object_type
 type_of(const struct control *c)
@@ -190,6 +191,13 @@ feature_using(const struct state *s, const struct content_owner *o)
 
 	if (acme_settings_use(s, o))
 		return "an --acme flag of \"swarm update\"";
+	for (size_t i = 0; i < state_count(s, OBJECT_ADDRESS); i++) {
+		const struct floating *f = state_at(s, OBJECT_ADDRESS, i);
+
+		if (f->spec.hook != NULL &&
+		    has_name(s, o, f->spec.hook->secret))
+			return "the hook of a floating address";
+	}
 	if (target != NULL && has_name(s, o, target->secret))
 		return "the target of backups";
 	return NULL;

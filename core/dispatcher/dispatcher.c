@@ -779,6 +779,8 @@ one_changed(struct dispatcher *d, const struct change *c, struct now now)
 		node_changed(d, c->before, c->after, now);
 	else if (c->type == OBJECT_CLUSTER)
 		cluster_changed(d, c->before, c->after, now);
+	else if (c->type == OBJECT_ADDRESS)
+		dispatcher_want_all(d);
 	else if (c->type == OBJECT_REGISTRY)
 		dispatcher_out_trust(d, c->before, c->after);
 	dispatcher_net_changed(d, c->type, c->before, c->after);

@@ -7,6 +7,7 @@
 #include "core/codec/fields.h"
 #include "core/model/backup/job.h"
 #include "core/model/cert/cert.h"
+#include "core/model/floating/floating.h"
 #include "core/model/naming.h"
 #include "core/model/net_item.h"
 #include "core/model/notify/receiver.h"
@@ -99,6 +100,13 @@ name_of_stack(const void *object, struct arena *a)
 }
 
 static const char *
+name_of_address(const void *object, struct arena *a)
+{
+	(void)a;
+	return ((const struct floating *)object)->spec.name;
+}
+
+static const char *
 name_of_receiver(const void *object, struct arena *a)
 {
 	(void)a;
@@ -162,6 +170,8 @@ name_of_issuer(const void *object, struct arena *a)
 	    .name = name_of_move, .since = "0.3.0")			\
 	ROW(STACK, "stack", &stack_undo_type, .unique = true,		\
 	    .name = name_of_stack, .since = "0.3.0")			\
+	ROW(ADDRESS, "address", &floating_type, .unique = true,		\
+	    .name = name_of_address, .since = "0.3.0")			\
 	ROW(RECEIVER, "receiver", &receiver_type, .unique = true,	\
 	    .name = name_of_receiver, .since = "0.3.0")			\
 	ROW(SERIES, "backup", &backup_series_type, .indexed = true,	\

@@ -4,6 +4,7 @@
 #include "core/api/notify/delivery.h"
 #include "core/base/check.h"
 #include "core/base/mem.h"
+#include "core/floating/link.h"
 #include "core/protocol/api_event.h"
 #include "core/node/link/peers_message.h"
 #include "core/manager/runs/zones.h"
@@ -265,6 +266,14 @@ inbox_add_port(struct inbox *in, const char *trouble)
 	struct waiting *w = add(in, EVENT_PORT);
 
 	w->ev.trouble = arena_strdup(&w->arena, trouble);
+}
+
+void
+inbox_add_floating(struct inbox *in, const struct floating_news *news)
+{
+	struct waiting *w = add(in, EVENT_FLOATING);
+
+	w->ev.floating = arena_dup(&w->arena, news, sizeof(*news));
 }
 
 void

@@ -223,6 +223,8 @@ on_host(struct node *n, const struct event *ev)
 		volumes_take_result(n, ev->volumes);
 	else if (ev->type == EVENT_ADDRESSES)
 		on_addresses(n, ev);
+	else if (ev->type == EVENT_FLOATING)
+		candidate_take_news(n, ev->floating);
 	else if (ev->type == EVENT_PORT)
 		identity_port(n, ev->trouble);
 	else if (ev->type == EVENT_ZONE)
@@ -264,6 +266,7 @@ take_event(struct node *n, const struct event *ev)
 	case EVENT_DESCRIPTION:
 	case EVENT_IMAGES:
 	case EVENT_VOLUMES:
+	case EVENT_FLOATING:
 	case EVENT_ADDRESSES:
 	case EVENT_PORT:
 	case EVENT_ZONE:

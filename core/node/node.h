@@ -26,6 +26,8 @@ struct delivery;
 struct delivery_result;
 struct doctor_check_body;
 struct findings_body;
+struct floating_news;
+struct floating_order;
 struct api_event;
 struct names;
 struct node;
@@ -80,6 +82,7 @@ enum event_type {
 	EVENT_STREAM_FULL, /* the client of request_id reads too slowly */
 	EVENT_STREAM_DRAINED, /* that client has caught up */
 	EVENT_ADDRESSES,      /* the host's IP addresses changed */
+	EVENT_FLOATING,	      /* news from the link of a floating address */
 	EVENT_NETWORK,	      /* progress of the kernel's networks */
 	EVENT_DOCTOR_CHECKED, /* exactly one per EFFECT_DOCTOR_CHECK */
 	EVENT_PORT,	 /* a port that this node needs was lost or regained */
@@ -136,6 +139,7 @@ struct event {
 	const struct log_piece *log_piece;	 /* LOG_PIECE */
 	const struct host_addrs *addrs;		 /* ADDRESSES */
 	const char *default_addr;		 /* ADDRESSES; NULL: none */
+	const struct floating_news *floating;	 /* FLOATING */
 	const struct network_progress *network;	 /* NETWORK */
 	const struct findings_body *findings;	 /* DOCTOR_CHECKED */
 	const struct zone_file *zone;		 /* ZONE */
@@ -169,7 +173,8 @@ enum effect_type {
 	/* The DNS names for this node's tasks from now on. The driver owns the
 	 * reference; see names_unref(). */
 	EFFECT_NAMES,
-	EFFECT_STOPPED, /* the program may exit */
+	EFFECT_FLOATING, /* order for a floating address */
+	EFFECT_STOPPED,	 /* the program may exit */
 	/* Check this host and the paths to other nodes. One check runs at a
 	 * time; answered by EVENT_DOCTOR_CHECKED. */
 	EFFECT_DOCTOR_CHECK,
@@ -264,6 +269,7 @@ struct effect {
 	const struct gossip_order *gossip_order;      /* GOSSIP */
 	const uint8_t *unlock_key;		      /* UNLOCK: 32 bytes */
 	const struct network_wanted *network;	      /* NETWORK */
+	const struct floating_order *floating;	      /* FLOATING */
 	struct names *names;			      /* NAMES */
 	const struct doctor_check_body *doctor_check; /* DOCTOR_CHECK */
 	const struct supply_order *supply;	      /* SUPPLY */

@@ -9,6 +9,7 @@
 #include "core/api/control.h"
 #include "core/manager/controllers.h"
 #include "core/node/consensus.h"
+#include "core/node/floating/candidate.h"
 #include "core/node/request/doctor.h"
 #include "core/node/member/identity.h"
 #include "core/node/request/logs.h"
@@ -37,6 +38,7 @@
 #define ROW_CERTIFICATE "certificate" /* struct certificate, packed */
 #define ROW_ADDRESSES "addresses"     /* struct addresses */
 #define ROW_NETWORKS "networks"	      /* network_cache.c */
+#define ROW_FLOATING "floating"	      /* floating/candidate.c */
 #define ROW_FORCES "forces"	      /* decimal; force_new_cluster.c */
 #define ROW_GOSSIP "gossip"	      /* session_alive.c */
 #define ROW_PATH_MTU "path-mtu"	      /* decimal; network.c */
@@ -168,6 +170,7 @@ struct node {
 	struct node_logs logs;
 	struct node_attach attach;
 	struct node_containers containers;
+	struct node_floating floating;
 	struct node_doctor doctor;
 	struct node_notify notify;
 	struct node_watch watch;

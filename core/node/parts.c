@@ -71,6 +71,8 @@ static const struct part {
 	{ NULL, NULL, work_send_ports, NULL, work_fini },
 	{ NULL, NULL, effect_release_orders, NULL, NULL },
 	{ NULL, NULL, snapshot_tick, NULL, NULL },
+	{ "floating", NULL, candidate_step, candidate_deadline,
+	  candidate_fini },
 	{ NULL, NULL, consensus_full_step, NULL, NULL },
 	{ NULL, NULL, space_step, NULL, NULL },
 	{ NULL, NULL, consensus_stop_step, NULL, NULL },

@@ -167,6 +167,12 @@ enum op {
 	OP_CERT_ADD = 140,
 	OP_CERT_RENEW = 141,
 	OP_CERT_REMOVE = 142,
+	/* core/api/floating */
+	OP_ADDRESS_LIST = 143,
+	OP_ADDRESS_CREATE = 144,
+	OP_ADDRESS_INSPECT = 145,
+	OP_ADDRESS_MOVE = 146,
+	OP_ADDRESS_REMOVE = 147,
 	OP_END /* one more than the last operation */
 };
 

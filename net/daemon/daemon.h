@@ -30,6 +30,7 @@ struct daemon {
 	struct store *store;
 	struct images *images;
 	struct egress *egress;
+	struct floating_io *floating;
 	struct runner *runner;
 	struct http_server *http;
 

@@ -23,6 +23,7 @@
 #include "exec/runner/api_socket.h"
 #include "exec/runner/runner.h"
 #include "net/daemon/cdi_watch.h"
+#include "net/floating/floating.h"
 #include "net/registry/registry.h"
 #include "store/store.h"
 #include "net/daemon/daemon.h"
@@ -424,6 +425,7 @@ start_close(struct daemon *d)
 	image_share_close(d);
 	cluster_close(d);
 	network_close(d);
+	floating_close(d->floating);
 	egress_close(d->egress);
 	images_close(d->images);
 	node_free(d->node);

@@ -248,6 +248,7 @@ carry_out(struct worker *w, const struct effect *f)
 	case EFFECT_UNLOCK:
 	case EFFECT_STOPPED:
 	case EFFECT_DOCTOR_CHECK:
+	case EFFECT_FLOATING:
 	case EFFECT_ZONE:
 	case EFFECT_ERRAND:
 	case EFFECT_DELIVER:

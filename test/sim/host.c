@@ -448,6 +448,7 @@ carry_out(struct host *h, const struct effect *e)
 		data_take_job(h, e->volume_job);
 		return;
 	case EFFECT_DOCTOR_CHECK: /* these are never requested here */
+	case EFFECT_FLOATING:
 	case EFFECT_ZONE:
 	case EFFECT_ERRAND:
 	case EFFECT_DELIVER:

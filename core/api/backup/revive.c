@@ -112,6 +112,8 @@ backup_revive(struct backup *b, const struct tx *fresh,
 	if (identity == BACKUP_REHEARSAL) {
 		c = rehearsal_of(old, find_put(fresh, OBJECT_CLUSTER));
 		delete_all(b->state, OBJECT_CLUSTER, &tx);
+		/* It must not take them from the real cluster. */
+		delete_all(b->state, OBJECT_ADDRESS, &tx);
 		/* Its heartbeat would hide the death of the real cluster. */
 		delete_all(b->state, OBJECT_RECEIVER, &tx);
 	} else {

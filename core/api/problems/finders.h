@@ -24,6 +24,9 @@ typedef bool find_fn(const struct search *s, const void *object,
 /* hosts.c */
 find_fn find_no_leader, find_on_hold, find_majority_at_risk, find_host_down;
 find_fn find_disk_full, find_disk_nearly_full;
+/* floating.c */
+find_fn find_address_down, find_address_conflict, find_address_hook_failed,
+	find_address_at_risk;
 /* replicas.c */
 find_fn find_too_few_replicas, find_job_failed, find_update_stuck;
 /* runs.c; the second is a part of find_job_failed(), for jobs with runs */

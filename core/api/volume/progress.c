@@ -9,6 +9,7 @@
 #include "core/manager/homes/cargo.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/stay.h"
+#include "core/model/floating/floating.h"
 #include "core/model/naming.h"
 #include "core/model/status.h"
 #include "core/protocol/volume.h"
@@ -363,11 +364,37 @@ add_task(struct watch *w, const struct node_object *n, const struct task *t)
 }
 
 static void
+add_address(struct watch *w, const struct node_object *n,
+	    const struct floating *f)
+{
+	const struct floating_candidate *c = floating_candidate(f, n->head.id);
+	const char *name =
+		arena_printf(&w->v.arena, "address %s", f->spec.name);
+
+	if (c == NULL || !str_eq(f->holder, n->head.id))
+		return;
+	if (!str_empty(f->failure))
+		add(w, name, STEP_STUCK, f->failure);
+	else if (floating_count_ready(f) == 0)
+		add(w, name, STEP_STAYS,
+		    "stays: no other node is ready for it");
+	else if (f->spec.hook == NULL && c->is_drained &&
+		 w->v.now.wall_ns - f->head.updated_at >
+			 FLOATING_MOVE_MS * NS_PER_MS)
+		add(w, name, STEP_STUCK,
+		    "stays: its node reaches no other candidate");
+	else
+		add(w, name, STEP_BUSY, "moves");
+}
+
+static void
 watch_drain(struct watch *w, const struct node_object *n)
 {
 	struct task_span tasks = state_tasks_of_node(w->v.state, n->head.id);
 	struct volumes all = homes_all(&w->v);
 
+	for (size_t i = 0; i < state_count(w->v.state, OBJECT_ADDRESS); i++)
+		add_address(w, n, state_at(w->v.state, OBJECT_ADDRESS, i));
 	for (uint32_t i = 0; i < all.count; i++)
 		if (str_eq(all.v[i]->node_id, n->head.id))
 			add_volume(w, n, all.v[i]);

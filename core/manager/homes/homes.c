@@ -13,6 +13,7 @@
 #include "core/manager/certs/certs.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/drain.h"
+#include "core/manager/floating/floating.h"
 #include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/upgrade.h"
@@ -226,6 +227,8 @@ homes_changed(struct controllers *m, const struct change *c)
 		mark_claimers(m, c->before);
 		mark_claimers(m, c->after);
 		m->homes.due = m->homes.orders_due = true;
+	} else if (c->type == OBJECT_ADDRESS) {
+		m->homes.due = true;
 	} else if (c->type == OBJECT_MOVE) {
 		m->homes.due = m->homes.orders_due = true;
 		m->homes.users_changed = true;
@@ -432,6 +435,7 @@ homes_step(struct controllers *m, struct plan *p)
 	if (!h->due)
 		return;
 	h->at_ms = MONO_NEVER;
+	floating_control(m, p);
 	forget_step(m);
 	ask_paths(m, &p->homes);
 	mark_relatives(m, &p->homes);

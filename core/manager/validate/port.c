@@ -5,6 +5,7 @@
 #include <errno.h>
 
 #include "core/base/str.h"
+#include "core/manager/floating/floating.h"
 #include "core/manager/validate/validate.h"
 #include "core/model/net_item.h"
 #include "core/model/port.h"
@@ -188,6 +189,22 @@ check_reachable(const struct state *state, const struct task_spec *t,
 	return 0;
 }
 
+/* A floating address does not follow tasks, nor do tasks follow it. */
+static int
+check_floating(const struct state *state, const struct endpoint_spec *s,
+	       struct err *e)
+{
+	for (uint32_t i = 0; i < s->ports.count; i++)
+		if (!is_mesh(&s->ports.v[i]) &&
+		    floating_by_ip(state, s->ports.v[i].host_ip) != NULL)
+			return err_set(e, -EINVAL,
+				       "a port in host mode cannot be opened "
+				       "at the floating address %s: publish it "
+				       "in ingress mode, with --balance local",
+				       s->ports.v[i].host_ip);
+	return 0;
+}
+
 int
 validate_ports(const struct state *state, const char *name,
 	       const struct service_spec *spec, struct err *e)
@@ -198,6 +215,8 @@ validate_ports(const struct state *state, const char *name,
 	if (!s)
 		return 0;
 	r = check_ports(s, e);
+	if (r == 0)
+		r = check_floating(state, s, e);
 	if (r == 0 && endpoint_uses_ingress(s))
 		r = check_reachable(state, &spec->task, e);
 	if (r == 0 && s->ports.count > 0)

@@ -7,6 +7,7 @@
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/codec/fields.h"
+#include "core/model/floating/floating.h"
 #include "core/protocol/registry.h"
 
 /* clang-format off */
@@ -184,6 +185,7 @@ LOCAL_TYPE(session_body, "Session",
 	BYTES(volumes, "Volumes", 15, 0),
 	PTR(usage, "Usage", 16, 0, node_usage),
 	ENUM(disk, "Disk", 17, 0, disk_level),
+	PTR(floating, "Floating", 40, 0, floating_report),
 	BOOL(marks, "Marks", 30, 0),
 	PTR(volume_report, "VolumeReport", 31, 0, volume_report));
 #undef THIS
@@ -203,6 +205,7 @@ LOCAL_TYPE(heartbeat_body, "Heartbeat",
 	BYTES(volumes, "Volumes", 10, 0),
 	PTR(usage, "Usage", 11, 0, node_usage),
 	ENUM(disk, "Disk", 12, 0, disk_level),
+	PTR(floating, "Floating", 40, 0, floating_report),
 	BOOL(marks, "Marks", 30, 0),
 	PTR(volume_report, "VolumeReport", 31, 0, volume_report),
 	PTR(volume_orders, "VolumeOrders", 32, 0, volume_orders),
@@ -237,6 +240,7 @@ LOCAL_TYPE(settings_body, "Settings",
 	LIST(esp_keys, "ESPKeys", 12, 0, esp_key),
 	U64(forces, "Forces", 13, 0),
 	PTR(registries, "Registries", 14, 0, registry_hosts),
+	PTR(floating, "Floating", 40, 0, floating_list),
 	BOOL(on_hold, "OnHold", 15, 0));
 #undef THIS
 

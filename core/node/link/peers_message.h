@@ -188,6 +188,7 @@ struct session_body {
 	int disk;		  /* the same */
 	bool marks; /* it takes orders for volumes, and reports them: */
 	struct volume_report *volume_report; /* NULL: not yet */
+	struct floating_report *floating;
 };
 struct heartbeat_body {
 	uint64_t session; /* from SETTINGS */
@@ -201,6 +202,7 @@ struct heartbeat_body {
 	struct bytes volumes;
 	bool marks;
 	struct volume_report *volume_report;
+	struct floating_report *floating;
 	struct volume_orders *volume_orders; /* HEARD without a call */
 	uint64_t term;			     /* of the leader that gives them */
 	/* HEARTBEAT: how full the disk with the images is, in per cent; 0: not
@@ -242,6 +244,7 @@ struct settings_body {
 	uint64_t forces; /* see force_new_cluster.c */
 	/* NULL: as before. */
 	struct registry_hosts *registries;
+	struct floating_list *floating; /* NULL: none */
 	bool on_hold; /* no assignments follow: the node goes on alone */
 };
 struct packed_task {

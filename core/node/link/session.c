@@ -16,6 +16,7 @@
 #include "core/base/mem.h"
 #include "core/base/rand.h"
 #include "core/base/str.h"
+#include "core/manager/floating/floating.h"
 #include "core/node/node_impl.h"
 #include "core/node/link/session_impl.h"
 
@@ -230,8 +231,10 @@ take_settings(struct node *n, const struct settings_body *b)
 		take_registries(s, b->registries);
 	identity_settings(n, b);
 	alive_settings(n, b);
-	if (!b->on_hold)
-		set_view(n, b);
+	if (b->on_hold)
+		return;
+	set_view(n, b);
+	candidate_take_list(n, b->floating);
 }
 
 static void
@@ -281,11 +284,11 @@ bytes_of(const struct buf *b)
 	return (struct bytes){ (const uint8_t *)b->p, b->len };
 }
 
-/* Returns a hash of what the host holds: images and volumes. */
+/* Returns a hash of what the host holds: images, volumes and addresses. */
 static uint64_t
 held_hash(const struct node *n)
 {
-	return 31 * n->host.images_hash + n->volumes.hash;
+	return 31 * n->host.images_hash + n->volumes.hash + n->floating.version;
 }
 
 /* Returns NULL if the host was not measured yet. */
@@ -317,6 +320,7 @@ ask(struct node *n, struct session *s, const struct session_path *path)
 	b.volumes = volumes_as_names(n);
 	b.marks = true;
 	b.volume_report = volumes_report(n);
+	b.floating = candidate_report(n);
 	s->images_known = s->images_sent = held_hash(n);
 	b.usage = usage_of(n);
 	b.disk = s->disk_sent = space_level(n);
@@ -407,6 +411,7 @@ beat(struct node *n, struct session *s)
 		b.volumes = volumes_as_names(n);
 		b.marks = true;
 		b.volume_report = volumes_report(n);
+		b.floating = candidate_report(n);
 	}
 	b.usage = usage_of(n);
 	b.disk = s->disk_sent = space_level(n);
@@ -562,7 +567,7 @@ session_deadline(const struct node *n)
 	return at;
 }
 
-/* Reports changed images or volumes with the next heartbeat, and sends that
+/* Reports a change of held_hash() with the next heartbeat, and sends that
  * now. The leader reports its own without a heartbeat. */
 void
 session_images(struct node *n)
@@ -581,6 +586,9 @@ session_images(struct node *n)
 	given = bytes_of(&n->host.given);
 	dispatch_images(n, n->node_id, &images, n->host.shares ? &given : NULL);
 	dispatch_volumes(n, n->node_id, volumes_report(n));
+	if (n->controllers != NULL)
+		floating_reported(n->controllers, n->node_id,
+				  candidate_report(n));
 }
 
 static void

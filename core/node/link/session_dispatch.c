@@ -10,6 +10,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/manager/ca.h"
+#include "core/manager/floating/floating.h"
 #include "core/manager/scheduler/image_gc.h"
 #include "core/manager/pull_auth.h"
 #include "core/node/node_impl.h"
@@ -136,6 +137,7 @@ dispatch_on_session(struct node *n, const struct sender *from,
 	else
 		take_names(n, from->node_id, b->description.engine.version,
 			   b->has_images ? &b->volumes : NULL);
+	floating_reported(n->controllers, from->node_id, b->floating);
 	controllers_volume_session(n->controllers, from->node_id);
 	take_measured(n, from->node_id, b->usage, b->disk);
 	own_address(n, from, h.addr);
@@ -186,7 +188,7 @@ send_room(struct node *n, const struct sender *from,
 
 /* A heartbeat of an earlier session may be late, and its report old. */
 static void
-take_volumes(struct node *n, const struct sender *from,
+take_reports(struct node *n, const struct sender *from,
 	     const struct heartbeat_body *b)
 {
 	const struct node_object *o =
@@ -195,6 +197,7 @@ take_volumes(struct node *n, const struct sender *from,
 	if (o == NULL ||
 	    !dispatcher_has_session(n->dispatcher, from->node_id, b->session))
 		return;
+	floating_reported(n->controllers, from->node_id, b->floating);
 	if (b->marks)
 		dispatch_volumes(n, from->node_id, b->volume_report);
 	else
@@ -215,7 +218,7 @@ dispatch_on_heartbeat(struct node *n, const struct sender *from,
 		dispatch_images(n, from->node_id, &m->heartbeat->images,
 				m->heartbeat->shares ? &m->heartbeat->given
 						     : NULL);
-		take_volumes(n, from, m->heartbeat);
+		take_reports(n, from, m->heartbeat);
 	}
 	take_measured(n, from->node_id, m->heartbeat->usage,
 		      m->heartbeat->disk);
@@ -321,6 +324,8 @@ send_settings(struct node *n, const struct route *to,
 		.spec = s->node->spec,
 		.forces = force_new_cluster_known(n),
 		.on_hold = hold_is_on(n->state),
+		.floating = floating_list_for(n->state, s->node->head.id,
+					      &n->step.arena),
 	};
 	struct registry_hosts registries;
 

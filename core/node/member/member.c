@@ -84,7 +84,7 @@ load_object(struct node *n, const struct batch_row *row)
 static void
 load_rows(struct node *n, const struct stored *stored)
 {
-	const struct batch_row *networks;
+	const struct batch_row *networks, *floating;
 	struct err e;
 
 	needs_load(n, stored);
@@ -99,6 +99,9 @@ load_rows(struct node *n, const struct stored *stored)
 			    0)
 			store_is_bad(n, e.msg);
 	}
+	floating = find_row(stored, TABLE_IDENTITY, ROW_FLOATING);
+	if (floating != NULL)
+		candidate_load(n, floating->value, floating->len);
 	networks = find_row(stored, TABLE_IDENTITY, ROW_NETWORKS);
 	if (networks != NULL)
 		network_cache_load(n, networks->value, networks->len);

@@ -11,6 +11,7 @@
 #include "exec/os/fs.h"
 #include "exec/host/host.h"
 #include "exec/runner/host_down.h"
+#include "net/floating/floating.h"
 #include "net/netlink/ethtool.h"
 #include "net/egress/egress.h"
 #include "net/overlay/overlay.h"
@@ -80,6 +81,8 @@ clean(const char *run, struct err *e)
 		r = remove_overlay(run, bridge, e);
 	if (r == 0)
 		r = egress_wipe(bridge, e);
+	if (r == 0)
+		r = floating_wipe(e);
 	return r < 0 ? r : fs_remove_tree(run, e);
 }
 

@@ -105,6 +105,7 @@ T(types_keep_their_numbers_and_names)
 		{ 16, OBJECT_BACKUP_JOB, "job" },
 		{ 17, OBJECT_CERT, "certificate" },
 		{ 18, OBJECT_ISSUER, "issuer" },
+		{ 19, OBJECT_ADDRESS, "address" },
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {

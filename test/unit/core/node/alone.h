@@ -211,6 +211,7 @@ drain(void)
 		case EFFECT_JOURNAL:
 		case EFFECT_STOPPED:
 		case EFFECT_DOCTOR_CHECK:
+		case EFFECT_FLOATING:
 		case EFFECT_ZONE:
 		case EFFECT_ERRAND:
 		case EFFECT_DELIVER:

@@ -598,6 +598,7 @@ take_effect(struct host *h, const struct effect *e)
 		take_delivery(h, e->delivery);
 		return;
 	case EFFECT_VOLUMES:
+	case EFFECT_FLOATING:
 	case EFFECT_ZONE:
 	case EFFECT_STOPPED:
 		return;

@@ -131,6 +131,8 @@ static const char *const of_0_3[] = {
 	"Logs.Past", "Logs.CaughtUp", "Logs.MorePast", "Logs.PastID",
 	/* A refused change may then be made by a copy that arrives late. */
 	"Request.Resent",
+	/* It is listed as unable to have a floating address. */
+	"Settings.Floating", "Session.Floating", "Heartbeat.Floating",
 	/* It restarts no task until the hold ends. */
 	"Settings.OnHold",
 	/* Sent only to this release. */
@@ -153,7 +155,8 @@ static const char *const words[] = {
 	"there up draining",
 	/* Only the types of 0.1.0 have items. */
 	("cluster node service task network receipt registry secret config "
-	 "content volume move stack receiver backup job certificate issuer"),
+	 "content volume move stack receiver backup job certificate issuer "
+	 "address"),
 	"active pause drain",
 	"unknown down ready disconnected",
 	"unknown unreachable reachable",

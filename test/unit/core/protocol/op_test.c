@@ -157,6 +157,11 @@ T(numbers_never_change)
 		"POST /certs/create",
 		"POST /certs/{id}/renew",
 		"DELETE /certs/{id}",
+		"GET /addresses",
+		"POST /addresses/create",
+		"GET /addresses/{id}",
+		"POST /addresses/{id}/move",
+		"DELETE /addresses/{id}",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(routes); i++)
