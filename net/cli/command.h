@@ -324,6 +324,12 @@ int cmd_join_token(struct cli *cli, const struct parsed *p);
 int cmd_unlock(struct cli *cli, const struct parsed *p);
 int cmd_unlock_key(struct cli *cli, const struct parsed *p);
 int cmd_ca(struct cli *cli, const struct parsed *p);
+/* cmd_address.c */
+int cmd_address_create(struct cli *cli, const struct parsed *p);
+int cmd_address_inspect(struct cli *cli, const struct parsed *p);
+int cmd_address_ls(struct cli *cli, const struct parsed *p);
+int cmd_address_move(struct cli *cli, const struct parsed *p);
+int cmd_address_rm(struct cli *cli, const struct parsed *p);
 /* cmd_backup.c */
 int cmd_backup_key(struct cli *cli, const struct parsed *p);
 int cmd_backup_create(struct cli *cli, const struct parsed *p);

@@ -73,7 +73,7 @@ static const struct command unlisted[] = {
 static const struct command_table unlisted_table = TABLE(unlisted);
 
 const struct command_topic command_topics[] = {
-	{ "Set up a cluster", { &cluster_table, &node_table } },
+	{ "Set up a cluster", { &cluster_table, &node_table, &address_table } },
 	{ "Deploy applications",
 	  { &stack_table, &service_table, &secret_table, &network_table,
 	    &volume_table } },

@@ -1,0 +1,213 @@
+/* cmd_address.c - swarm address create, inspect, ls, move, rm: addresses that
+ * float among the nodes. Docker has no such command. */
+#include <time.h>
+
+#include "core/base/str.h"
+#include "core/model/floating/floating.h"
+#include "net/cli/command.h"
+#include "net/cli/format.h"
+#include "net/cli/tree.h"
+
+#define LOOK_MS 50
+#define LOOKS_MAX 100 /* while nothing is under way */
+
+static int
+get_one(struct cli *cli, const char *ref, struct buf *ret, struct err *e)
+{
+	return cli_ask(cli, "GET",
+		       arena_printf(&cli->arena, "/addresses/%s",
+				    cli_escape(cli, ref)),
+		       NULL, ret, e);
+}
+
+static int
+read_one(struct cli *cli, const char *ref, struct arena *a,
+	 struct floating *ret, struct err *e)
+{
+	owned(buf_fini) struct buf text = { 0 };
+	int r = get_one(cli, ref, &text, e);
+
+	return r != 0 ? r
+		      : model_json_read(&floating_type, text.p, text.len, a,
+					ret, e);
+}
+
+/* Waits until a node has the address; that one, if node_id is set. */
+static int
+await_holder(struct cli *cli, const char *name, const char *node_id)
+{
+	for (unsigned looks = 0;;) {
+		owned(arena_fini) struct arena a = { 0 };
+		struct err e = { 0 };
+		struct floating f;
+		bool is_busy;
+
+		if (read_one(cli, name, &a, &f, &e) != 0)
+			return cli_fail_err(cli, &e);
+		is_busy = !str_empty(f.move_to) || !str_empty(f.assigns_to);
+		if (!is_busy && !str_empty(f.holder) && str_empty(f.failure) &&
+		    str_eq(f.holder, str_or(node_id, f.holder)))
+			return CLI_OK;
+		if (!is_busy && node_id != NULL)
+			return cli_fail(cli, "address %s did not move: %s",
+					name,
+					str_or(f.trouble,
+					       "its holder does not reach that "
+					       "node: run \"swarm doctor\""));
+		if (!is_busy && (++looks > LOOKS_MAX || !str_empty(f.failure)))
+			return cli_fail(cli,
+					"address %s was created, but %s; the "
+					"cluster keeps trying until \"swarm "
+					"address rm %s\"",
+					name, str_or(f.trouble, ""), name);
+		(void)nanosleep(&(struct timespec){ 0, LOOK_MS * NS_PER_MS },
+				NULL);
+	}
+}
+
+static int
+finish(struct cli *cli, const struct parsed *p, const char *node_id)
+{
+	const char *name = p->args.v[0];
+	int rc = flag_bool(p, "detach") ? CLI_OK
+					: await_holder(cli, name, node_id);
+
+	if (rc == CLI_OK)
+		fprintf(cli->out, "%s\n", name);
+	return rc;
+}
+
+int
+cmd_address_create(struct cli *cli, const struct parsed *p)
+{
+	owned(buf_fini) struct buf body = { 0 }, answer = { 0 };
+	struct hook hook = { flag_str(p, "hook-image"),
+			     flag_str(p, "hook-secret") };
+	const struct floating_spec spec = {
+		.name = p->args.v[0],
+		.ips = { p->args.v + 1, p->args.count - 1 },
+		.constraints = *flag_list(p, "constraint"),
+		.interface = flag_str(p, "interface"),
+		.hook = flag_given(p, "hook-image") ? &hook : NULL,
+	};
+	struct err e = { 0 };
+
+	if (spec.hook == NULL && flag_given(p, "hook-secret"))
+		return cli_fail(cli, "--hook-secret needs --hook-image");
+	model_json_write(&floating_spec_type, &spec, &body);
+	if (cli_ask(cli, "POST", "/addresses/create", buf_cstr(&body), &answer,
+		    &e) != 0)
+		return cli_fail_err(cli, &e);
+	return finish(cli, p, NULL);
+}
+
+int
+cmd_address_move(struct cli *cli, const struct parsed *p)
+{
+	const char *path = arena_printf(&cli->arena, "/addresses/%s/move",
+					cli_escape(cli, p->args.v[0]));
+	owned(buf_fini) struct buf answer = { 0 };
+	struct err e = { 0 };
+	json_t *tree;
+	int rc;
+
+	if (cli_ask(cli, "POST",
+		    cli_path(cli, path, "node", p->args.v[1], NULL), NULL,
+		    &answer, &e) != 0)
+		return cli_fail_err(cli, &e);
+	tree = json_loads(buf_cstr(&answer), 0, NULL);
+	rc = finish(cli, p, tree_str(tree, "NodeID"));
+	json_decref(tree);
+	return rc;
+}
+
+int
+cmd_address_inspect(struct cli *cli, const struct parsed *p)
+{
+	return inspect_print(cli, &p->args, flag_str(p, "format"),
+			     &floating_type, get_one);
+}
+
+enum { QUIET, NAME, IPS, HOLDER, SINCE, SINCE_AGO, CANDIDATES, TROUBLE };
+
+static const struct column columns[] = {
+	[QUIET] = { "", "NAME", NULL, COLUMN_EXTRA | COLUMN_SHOWN },
+	[NAME] = { "Name", "NAME", NULL, 0 },
+	[IPS] = { "IPs", "IPS", NULL, 0 },
+	[HOLDER] = { "Holder", "HOLDER", NULL, 0 },
+	[SINCE] = { "Since", "SINCE", NULL, COLUMN_EXTRA },
+	[SINCE_AGO] = { "", "SINCE", NULL, COLUMN_SHOWN },
+	[CANDIDATES] = { "Candidates", "CANDIDATES", NULL, 0 },
+	[TROUBLE] = { "Reason", "REASON", NULL, 0 },
+};
+
+static void
+add_candidates(const json_t *row, struct arena *a, const char **cell)
+{
+	const json_t *all = tree_get(row, "Candidates");
+	size_t ready = 0;
+
+	cell[HOLDER] = "";
+	for (size_t i = 0; i < json_array_size(all); i++) {
+		const json_t *c = json_array_get(all, i);
+
+		if (str_eq(tree_str(c, "NodeID"), tree_str(row, "Holder")))
+			cell[HOLDER] = tree_str(c, "Hostname");
+		if (str_eq(tree_str(c, "Status.State"), "ready"))
+			ready++;
+		else if (str_empty(cell[TROUBLE]))
+			cell[TROUBLE] = arena_printf(
+				a, "%s %s", tree_str(c, "Hostname"),
+				tree_str(c, "Status.Reason"));
+	}
+	cell[CANDIDATES] =
+		arena_printf(a, "%zu/%zu", ready, json_array_size(all));
+}
+
+static void
+add_address(struct table *t, const json_t *row)
+{
+	const json_t *ips = tree_get(row, "Spec.IPs");
+	const char **cell = table_row(t);
+	struct arena *a = &t->cli->arena;
+
+	cell[QUIET] = cell[NAME] = tree_str(row, "Spec.Name");
+	cell[IPS] = "";
+	for (size_t i = 0; i < json_array_size(ips); i++)
+		cell[IPS] = arena_printf(
+			a, "%s%s%s", cell[IPS], i > 0 ? ", " : "",
+			str_or(json_string_value(json_array_get(ips, i)), ""));
+	cell[SINCE] = tree_str(row, "Since");
+	cell[SINCE_AGO] = text_ago(t->cli, tree_time(row, "Since"));
+	cell[TROUBLE] = tree_str(row, "Error");
+	add_candidates(row, a, cell);
+}
+
+int
+cmd_address_ls(struct cli *cli, const struct parsed *p)
+{
+	const char *filters = NULL;
+	struct err e = { 0 };
+	json_t *list = NULL;
+	struct table t;
+	int rc;
+
+	if (cli_filters(cli, flag_list(p, "filter"), &filters, &e) != 0 ||
+	    cli_get(cli, cli_path(cli, "/addresses", "filters", filters, NULL),
+		    &list, &e) != 0)
+		return cli_fail_err(cli, &e);
+	table_init(&t, cli, columns, ARRAY_LEN(columns));
+	for (size_t i = 0; i < json_array_size(list); i++)
+		add_address(&t, json_array_get(list, i));
+	table_sort(&t, NAME);
+	rc = table_print(&t, flag_str(p, "format"), flag_bool(p, "quiet"));
+	table_fini(&t);
+	json_decref(list);
+	return rc;
+}
+
+int
+cmd_address_rm(struct cli *cli, const struct parsed *p)
+{
+	return cli_remove_each(cli, &p->args, "/addresses");
+}

@@ -1,0 +1,337 @@
+"""Floating addresses. The test's own namespace is the router and the client.
+test/bench/address has the times."""
+import http.server
+import os
+import signal
+import threading
+import time
+
+import images
+import net
+from cluster import BRIDGE, NET, Cluster, run
+from node import check, check_in, long, wait_for
+
+IP, IP6 = NET + "50", "fd00:9::50"
+
+
+def holders(c, ip=IP):
+    return [h for h in c.hosts if h.holder and
+            f" {ip}/" in h.inside("ip", "-o", "addr")]
+
+
+def holder(c, but=None, ip=IP, seconds=None):
+    def one():
+        found = holders(c, ip)
+        return len(found) == 1 and found[0] is not but and found[0]
+    return wait_for("one host has the address", one, seconds)
+
+
+def listed(m, column, text):
+    wait_for(f"{column} is {text}", lambda: text in m.swarm(
+        "address", "ls", "--format", "{{.%s}}" % column))
+
+
+def has_problem(m, kind, text=""):
+    return any(p["Kind"] == kind and text in p["Cause"]
+               for p in m.ask("GET", "/swarm/problems").json())
+
+
+def create(c, *args, to=None):
+    m = c.hosts[0]
+    m.swarm("address", "create", "web", *args)
+    listed(m, "Candidates", f"{len(c.hosts)}/")
+    if to:
+        m.swarm("address", "move", "web", to.name)
+    return m
+
+
+def is_announced(h, *ips):
+    """The client's cache follows without any traffic of the client."""
+    for ip in ips:
+        wait_for(f"{ip} is at {h}", lambda ip=ip: f":00:{h.number:02x} " in
+                 run("ip", "neigh", "show", ip), 3)
+
+
+def stays(c, h, seconds, ip=IP):
+    end = time.monotonic() + seconds
+    while time.monotonic() < end:
+        check(holders(c, ip) == [h], f"{h} no longer has it alone")
+
+
+def answers(*ips):
+    for ip in ips:
+        wait_for(f"{ip} answers", lambda ip=ip: net.reaches(None, ip, 8080))
+
+
+def add_ipv6(c):
+    run("ip", "addr", "add", "fd00:9::fe/64", "dev", BRIDGE, "nodad")
+    for h in c.hosts:
+        h.inside("ip", "addr", "add", f"fd00:9::{h.number}/64", "dev", "eth0",
+                 "nodad")
+
+
+def cut_off(h):
+    """The host keeps its carrier. Its port must not answer for the router."""
+    run("ip", "link", "set", f"sw-{h}", "arp", "off", "nomaster")
+
+
+def test_it_floats():
+    """It carries published ports, moves on request and in a drain, stays
+    through a restart, and survives the only manager of two hosts."""
+    with Cluster(1, 1) as c:
+        add_ipv6(c)
+        w = c.hosts[1]
+        m = create(c, IP, IP6, to=w)
+        m.swarm("service", "create", "-d", "--name", "who", "--constraint",
+                "node.role==worker", "-p", f"{IP}:8080:80", "-p",
+                f"[{IP6}]:8080:80", "swarm/whoami")
+        answers(IP, IP6)
+        check(not net.reaches(None, w.ip, 8080), "open at the host's address")
+        m.swarm("address", "move", "web", m.name)
+        is_announced(m, IP, IP6)
+        answers(IP, IP6)
+        m.swarm("node", "drain", m.name)
+        check(holders(c) == [w], "the drain has left it")
+        check_in("is drained", m.swarm("address", "move", "web", m.name,
+                                       ok=False))
+        m.swarm("node", "activate", m.name)
+        listed(m, "Candidates", "2/2")
+        m.swarm("address", "move", "web", m.name)
+        m.kill()
+        stays(c, m, 0.7)
+        m.start()
+        stays(c, m, 0.5)
+        m.power_off()
+        is_announced(holder(c), IP, IP6)
+        answers(IP, IP6)
+        m.boot()
+        listed(m, "Holder", w.name)
+        m.swarm("address", "rm", "web")
+        wait_for("it is gone", lambda: not holders(c) + holders(c, IP6))
+
+
+@long
+def test_it_needs_no_manager():
+    """Also after a boot of all candidates, and at their shutdown."""
+    with Cluster(1, 2) as c:
+        m, a, b = c.hosts
+        create(c, IP, to=a)
+        stays(c, a, 6)  # nodes store their networks and peers after 5 s
+        for h in c.hosts:
+            h.power_off()
+        a.boot()
+        check(holder(c) is a, "the first host has it")
+        b.boot()
+        wait_for("it may expire", lambda: "dynamic" in a.inside("ip", "addr"))
+        os.kill(a.pid, signal.SIGPWR)
+        holder(c, but=a, seconds=5)
+        m.boot()
+        listed(m, "Holder", b.name)
+        b.swarm("leave")
+        check(holder(c, but=b, seconds=5) is m, "it has left with the node")
+
+
+def survives_faults(c, ip):
+    a = c.hosts[1]
+    m = create(c, ip, to=a)
+    a.pause()
+    stays(c, a, 5, ip)
+    a.go_on()
+    a.stop()
+    a.start()
+    stays(c, a, 1, ip)
+    a.inside("ip", "addr", "flush", "to", ip)
+    check(holder(c, ip=ip, seconds=2) is a, "it is restored")
+    cut_off(c.hosts[2])
+    stays(c, a, 2, ip)
+    run("ip", "link", "set", "sw-h3", "master", BRIDGE)
+    for seconds in (1, 8):
+        cut_off(a)
+        wait_for("another takes it", lambda: len(holders(c, ip)) == 2)
+        time.sleep(seconds)
+        run("ip", "link", "set", f"sw-{a}", "master", BRIDGE)
+        a = holder(c, but=a, ip=ip, seconds=1)
+        stays(c, a, 1, ip)
+        listed(m, "Holder", a.name)
+    run("ip", "link", "set", f"sw-{a}", "down")
+    holder(c, but=a, ip=ip, seconds=5)
+
+
+@long
+def test_stalls_and_splits():
+    with Cluster(1, 2) as c:
+        survives_faults(c, IP)
+
+
+@long
+def test_stalls_and_splits_by_ipv6():
+    with net.cluster_by_ipv6(3) as (c, router):
+        for h in c.hosts:
+            h.inside("ip", "route", "replace", "default", "via", router)
+        survives_faults(c, IP6)
+
+
+@long
+def test_a_daemon_that_stays_away():
+    """Blocked heartbeats move nothing. Without its daemon, a host loses the
+    address; and it learns of a removal when the daemon is back."""
+    with Cluster(1, 1) as c:
+        w = c.hosts[1]
+        m = create(c, IP, to=w)
+        c.cut([m], [w])
+        stays(c, w, 4)
+        w.kill()
+        m.swarm("address", "rm", "web")
+        c.heal()
+        w.start()
+        wait_for("it is gone", lambda: not holders(c))
+        create(c, IP, to=w)
+        w.kill()
+        holder(c, but=w, seconds=40)
+        wait_for("the risk", lambda: has_problem(m, "address-at-risk", "h2"))
+
+
+@long
+def test_it_says_why_it_does_not_work():
+    with Cluster(1) as c:
+        m = c.hosts[0]
+        m.inside("ip", "addr", "add", NET + "60/32", "dev", "eth0")
+        m.inside("sysctl", "net.ipv6.conf.eth0.disable_ipv6=1")
+        for why, *args in (
+                ("no interface whose subnets", "10.77.0.1"),
+                ("no interface whose subnets", NET + "255"),
+                ("has no interface eth7", IP, "--interface", "eth7"),
+                ("has no ARP", IP, "--interface", "lo"),
+                ("IPv6 is disabled", IP6, "--interface", "eth0"),
+                ("no node matches", IP, "--constraint", "node.role==worker"),
+                ("has the IP already", NET + "60")):
+            m.swarm("address", "create", "-d", "web", *args)
+            listed(m, "Reason", why)
+            wait_for(why, lambda why=why: has_problem(m, "address-down", why))
+            m.swarm("address", "rm", "web")
+        stays(c, m, 0.5, NET + "60")
+        run("ip", "addr", "add", IP + "/32", "dev", BRIDGE)
+        check_in("02:09:00:00:00:fe",
+                 m.swarm("address", "create", "web", IP, ok=False))
+        check(has_problem(m, "address-conflict") and not holders(c), "taken")
+        run("ip", "addr", "del", IP + "/32", "dev", BRIDGE)
+        listed(m, "Holder", m.name)
+        check(not has_problem(m, "address-conflict"), "the problem stays")
+
+
+@long
+def test_its_interface_changes():
+    """It follows a restart of the network, a new MAC address and a move to a
+    bridge, and never becomes the host's own address or a source."""
+    with Cluster(1) as c:
+        add_ipv6(c)
+        m = create(c, IP, IP6)
+        for device, change in (
+                ("eth0", "ip link set eth0 down; ip addr flush eth0"),
+                ("br0", f"ip addr del {m.ip}/24 dev eth0; ip -6 addr flush eth0;"
+                 "ip link add br0 type bridge; ip link set eth0 master br0")):
+            m.inside("sh", "-ec", f"{change}; ip link set {device} up; "
+                     f"ip addr add {m.ip}/24 dev {device}; "
+                     f"ip addr add fd00:9::1/64 dev {device} nodad")
+            wait_for(f"it is on {device}", lambda device=device: [
+                line.split()[1] for line in m.inside("ip", "-o", "addr")
+                .splitlines() if "50/" in line] == [device] * 2)
+            check_in("src fd00:9::1 ", m.inside("ip", "route", "get",
+                                                "fd00:9::51"))
+            check(m.info()["NodeAddr"] == m.ip, m.info()["NodeAddr"])
+        wait_for("it answers", lambda: net.ping(None, IP))
+        m.inside("ip", "link", "set", "br0", "address", "02:09:00:00:07:77")
+        wait_for("the client follows",
+                 lambda: ":07:77" in run("ip", "neigh", "show", IP), 2)
+        check_in("--balance local", m.swarm(
+            "service", "create", "-p", f"target=80,mode=host,host_ip={IP}",
+            "swarm/whoami", ok=False))
+        m.kill()
+        m.inside(m.program, "host-clean", "--run", m.run)
+        check(not holders(c), "it outlives the program")
+
+
+@long
+def test_many_addresses():
+    with Cluster(1, 2) as c:
+        m = c.hosts[0]
+        for i in range(32):
+            m.swarm("address", "create", "-d", f"a{i}", NET + str(100 + i))
+
+        def all_are_held():
+            return sum(h.inside("ip", "addr").count("metric 7946")
+                       for h in c.hosts if h.holder) == 32
+        wait_for("all are held", all_are_held)
+        holder(c, ip=NET + "100").power_off()
+        wait_for("all have moved", all_are_held, 2)
+
+
+ROUTED = "10.77.0.7"
+HOOK = f"""#!/bin/sh
+wget -qO- --header "Authorization: $(cat /run/secrets/hook)" \\
+    --post-data "$1 $SWARM_NODE_ADDR $SWARM_LABEL_SERVER_ID" \\
+    http://{NET}254:8099/
+"""
+
+
+class Provider(http.server.BaseHTTPRequestHandler):
+    """Routes an address to a host."""
+
+    def do_POST(self):
+        ip, to, label = self.rfile.read(
+            int(self.headers["Content-Length"])).decode().split()
+        good = self.headers["Authorization"] == "good-token" and \
+            label == "{{.x}}"
+        if good:
+            run("ip", "route", "replace", ip, "via", to)
+        self.send_response(200 if good else 403)
+        self.end_headers()
+
+
+def load_hook(c):
+    def fill(rootfs):
+        with open(rootfs + "/hook", "w") as f:
+            f.write(HOOK)
+        os.chmod(rootfs + "/hook", 0o755)
+    image = images.layout(c.dir, "hook", fill, [
+        "--config.entrypoint", "/hook", "--config.user", "1000"])
+    for h in c.hosts:
+        h.swarm("image", "load", "-i", image)
+        h.swarm("image", "tag", "hook", "localhost/hook")
+        h.swarm("node", "update", "--label-add", "server-id={{.x}}", h.name)
+
+
+def set_token(m, verb, token):
+    path = os.path.join(m.dir, "token")
+    with open(path, "w") as f:
+        f.write(token)
+    m.swarm("secret", verb, "token", path)
+
+
+@long
+def test_a_providers_address():
+    """A hook moves it, also when the leader dies with it."""
+    with Cluster(3) as c, http.server.HTTPServer((NET + "254", 8099),
+                                                 Provider) as provider:
+        threading.Thread(target=provider.serve_forever, daemon=True).start()
+        m, other = c.leader(), c.followers()[0]
+        load_hook(c)
+        set_token(m, "create", "wrong-token")
+        m.swarm("service", "create", "-d", "--mode", "global", "-p",
+                f"{ROUTED}:8080:80", "swarm/whoami")
+        check_in("403 Forbidden", m.swarm(
+            "address", "create", "web", ROUTED, "--hook-image",
+            "localhost/hook", "--hook-secret", "token", ok=False))
+        check(has_problem(m, "address-hook-failed"), "no problem")
+        check_in("in use by the hook", m.swarm("secret", "rm", "token",
+                                               ok=False))
+        set_token(m, "update", "good-token")
+        listed(m, "Holder", "h")
+        m.swarm("address", "move", "web", m.name)
+        check_in(m.ip, run("ip", "route", "show", ROUTED))
+        answers(ROUTED)
+        m.power_off()
+        answers(ROUTED)
+        other.swarm("address", "rm", "web")
+        wait_for("it is gone", lambda: not holders(c, ROUTED))
+        provider.shutdown()
