@@ -148,7 +148,7 @@ endpoint_spec_same(const struct endpoint_spec *a, const struct endpoint_spec *b)
 	if (model_equal(&endpoint_spec_type, a, b))
 		return true;
 	return a->mode == b->mode && a->ports.count == b->ports.count &&
-	       has_ports(a, b) && has_ports(b, a);
+	       has_ports(a, b) && has_ports(b, a) && routes_same_ports(a, b);
 }
 
 bool

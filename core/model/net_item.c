@@ -9,9 +9,11 @@
 #include "core/base/rand.h"
 #include "core/base/str.h"
 #include "core/codec/fields.h"
+#include "core/model/cert/cert.h"
 #include "core/model/compose_names.h"
 #include "core/model/naming.h"
 #include "core/model/port.h"
+#include "core/model/proxy/proxy.h"
 
 #define OPTION_MTU "com.docker.network.driver.mtu"
 #define OPTION_ENCRYPTED "encrypted"
@@ -51,6 +53,7 @@ LOCAL_TYPE(net_service, "Service",
 	STRING(name, "Name", 1, 0),
 	STRING(vip, "VIP", 2, 0),
 	STRINGS(aliases, "Aliases", 3, 0),
+	PTR(routed, "Routed", 10, OMIT | NEWER, proxy_service),
 	LIST(ports, "Ports", 4, 0, port_config),
 	LIST(limited_ports, "LimitedPorts", 5, OMIT, port_config));
 #undef THIS
@@ -63,7 +66,8 @@ LOCAL_TYPE(net_task, "Task",
 	ENUM(state, "State", 4, 0, net_task_state),
 	STRING(name, "Name", 5, 0),
 	STRINGS(names, "Names", 6, 0),
-	LIST(ports, "Ports", 7, 0, port_config));
+	LIST(ports, "Ports", 7, 0, port_config),
+	LIST(routes, "Routes", 10, OMIT | NEWER, route_spec));
 #undef THIS
 
 #define THIS struct net_item
@@ -74,7 +78,9 @@ TYPE(net_item, "NetItem",
 	PTR(network, "Network", 4, 0, net_network),
 	PTR(node, "Node", 5, 0, net_node),
 	PTR(service, "Service", 6, 0, net_service),
-	PTR(task, "Task", 7, 0, net_task));
+	PTR(task, "Task", 7, 0, net_task),
+	PTR(proxy, "Proxy", 10, OMIT | NEWER, proxy_settings),
+	PTR(cert, "Cert", 11, OMIT | NEWER, site_cert));
 #undef THIS
 
 /* clang-format on */
@@ -85,7 +91,7 @@ endpoint_uses_ingress(const struct endpoint_spec *e)
 	for (uint32_t i = 0; e != NULL && i < e->ports.count; i++)
 		if (e->ports.v[i].publish_mode != PUBLISH_HOST)
 			return true;
-	return false;
+	return !routes_same_ports(e, NULL);
 }
 
 /* Adds an ID if it is not in the list, which must have room. */
@@ -201,13 +207,15 @@ networks_of_service(const void *object, struct arena *a)
 {
 	const struct service *s = object;
 	uint32_t most =
-		s->spec.task.networks.count + s->endpoint.virtual_ips.count;
+		s->spec.task.networks.count + s->endpoint.virtual_ips.count + 1;
 	struct strings ret = { .v = arena_array(a, most, sizeof(*ret.v)) };
 
 	for (uint32_t i = 0; i < s->spec.task.networks.count; i++)
 		add(&ret, s->spec.task.networks.v[i].target);
 	for (uint32_t i = 0; i < s->endpoint.virtual_ips.count; i++)
 		add(&ret, s->endpoint.virtual_ips.v[i].network_id);
+	if (routes_of(s->spec.endpoint).count > 0)
+		add(&ret, PROXY_NETWORK);
 	return ret;
 }
 
@@ -251,6 +259,11 @@ make_service(const void *object, const char *network_id, struct arena *a,
 		spec_of_network(&s->spec.task, network_id);
 	struct net_service *x = NULL;
 
+	if (str_eq(network_id, PROXY_NETWORK)) {
+		ret->service = arena_alloc(a, sizeof(*x));
+		ret->service->routed = proxy_service_of(s, a);
+		return ret->service->routed != NULL;
+	}
 	for (uint32_t i = 0; i < s->endpoint.virtual_ips.count; i++) {
 		const struct virtual_ip *v = &s->endpoint.virtual_ips.v[i];
 
@@ -370,6 +383,7 @@ make_task(const void *object, const char *network_id, struct arena *a,
 		    spec_of_network(&t->spec, network_id) == NULL) {
 			x->ports.v = t->endpoint->ports.v;
 			x->ports.count = t->endpoint->ports.count;
+			x->routes = t->endpoint->routes;
 		}
 		ret->task = x;
 		return true;

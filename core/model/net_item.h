@@ -32,6 +32,7 @@ struct net_service {
 	/* Only on the ingress network: the published ports. Those with limits
 	 * (port.h) are apart: a release before 0.3.0 would open them to all. */
 	LIST_OF(struct port_config) ports, limited_ports;
+	struct proxy_service *routed; /* only on PROXY_NETWORK */
 };
 enum net_task_state {
 	NET_TASK_THERE = 1, /* has an address, gets no connections */
@@ -52,6 +53,7 @@ struct net_task {
 	 * created. An update may map a published port to another target
 	 * port. */
 	LIST_OF(struct port_config) ports;
+	struct route_specs routes; /* likewise; see routes_ports() */
 };
 
 struct net_item {
@@ -63,6 +65,13 @@ struct net_item {
 	struct net_node *node;
 	struct net_service *service;
 	struct net_task *task;
+	/* The same on PROXY_NETWORK: see proxy/proxy.h. */
+	struct proxy_settings *proxy;
+	struct site_cert *cert;
+};
+struct net_items {
+	struct net_item *v;
+	uint32_t count;
 };
 
 extern const struct type net_item_type;
@@ -104,8 +113,8 @@ uint64_t net_item_hash(const void *packed, size_t len);
 #define NET_ITEM_KEY_MAX 64
 void net_item_key(const struct net_item *i, char ret[NET_ITEM_KEY_MAX]);
 
-/* Returns whether the endpoint has an ingress port, so that its tasks join the
- * routing mesh. */
+/* Returns whether the endpoint has an ingress port or a route, so that its
+ * tasks join the routing mesh. */
 bool endpoint_uses_ingress(const struct endpoint_spec *e);
 
 #endif

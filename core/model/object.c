@@ -12,6 +12,7 @@
 #include "core/model/net_item.h"
 #include "core/model/notify/receiver.h"
 #include "core/model/objects.h"
+#include "core/model/proxy/proxy.h"
 #include "core/model/stack/undo.h"
 #include "core/model/volumes.h"
 
@@ -145,7 +146,7 @@ name_of_issuer(const void *object, struct arena *a)
 /* One row per type: the suffix of its enum object_type, its name in messages,
  * its field table, and then further members of struct object_traits. */
 #define TYPES(ROW)							\
-	ROW(CLUSTER, "cluster", &cluster_type, .name = NULL)		\
+	ROW(CLUSTER, "cluster", &cluster_type, .items = &cluster_items)	\
 	ROW(NODE, "node", &node_type, .name = name_of_node,		\
 	    .events = true, .items = &node_items)			\
 	ROW(SERVICE, "service", &service_type, .name = name_of_service,	\
@@ -179,7 +180,8 @@ name_of_issuer(const void *object, struct arena *a)
 	ROW(BACKUP_JOB, "job", &backup_job_type,			\
 	    .name = name_of_backup_job, .since = "0.3.0")		\
 	ROW(CERT, "certificate", &site_cert_type, .unique = true,	\
-	    .name = name_of_cert, .since = "0.3.0")			\
+	    .name = name_of_cert, .items = &cert_items,			\
+	    .since = "0.3.0")						\
 	ROW(ISSUER, "issuer", &issuer_type, .unique = true,		\
 	    .name = name_of_issuer, .since = "0.3.0")
 

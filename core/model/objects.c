@@ -8,6 +8,7 @@
 #include "core/model/objects.h"
 
 #include "core/codec/fields.h"
+#include "core/model/proxy/proxy.h"
 #include "core/model/schedule/run.h"
 
 /* clang-format off */
@@ -472,6 +473,7 @@ TYPE(task_status, "TaskStatus",
 	STRING(address, "Address", 9, INTERNAL),
 	STRING(health, "Health", 10, INTERNAL),
 	PTR(pin, "Pin", 20, INTERNAL, image_pin),
+	PTR(proxy, "Proxy", 30, INTERNAL | NEWER, proxy_status),
 	BOOL(lost, "Lost", 11, OMIT),
 	STRINGS(last_lines, "LastLines", 12, OMIT));
 #undef THIS

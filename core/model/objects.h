@@ -210,6 +210,7 @@ struct task_status {
 	const char *address;	/* of the task, on the egress network */
 	const char *health;	/* "", starting, healthy, unhealthy */
 	struct image_pin *pin;	/* what its node took for a task without one */
+	struct proxy_status *proxy; /* proxy/proxy.h; or NULL */
 };
 
 /* A task's attachment to a network. They have the order of the spec, with the
@@ -543,7 +544,8 @@ struct cluster {
 	 * hold (core/api/backup/backup.h). */
 	int64_t held_since, backup_at;
 	struct backup_target *backup_target; /* backup/job.h; or NULL */
-	struct kvs system_pins; /* of system tasks, by image_pin_write() */
+	struct kvs system_pins;	    /* of system tasks, by image_pin_write() */
+	struct proxy_shared *proxy; /* proxy/proxy.h; or NULL */
 };
 
 /* The reply to an API request that changed something, kept for a while. A

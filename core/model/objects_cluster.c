@@ -2,6 +2,7 @@
 #include "core/codec/fields.h"
 #include "core/model/backup/job.h"
 #include "core/model/objects.h"
+#include "core/model/proxy/proxy.h"
 
 /* clang-format off */
 #define THIS struct orchestration_config
@@ -116,6 +117,7 @@ TYPE(cluster, "Cluster",
 	TIME(held_since, "HeldSince", 17, INTERNAL | NEWER),
 	TIME(backup_at, "BackupAt", 18, INTERNAL | NEWER),
 	PTR(backup_target, "BackupTarget", 40, INTERNAL | NEWER, backup_target),
+	PTR(proxy, "Proxy", 50, INTERNAL | NEWER, proxy_shared),
 	KVS(system_pins, "SystemPins", 41, INTERNAL | NEWER));
 #undef THIS
 /* clang-format on */

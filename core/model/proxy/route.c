@@ -1,6 +1,7 @@
 /* route.c - see route.h. */
 #include "core/model/proxy/route.h"
 
+#include "core/base/str.h"
 #include "core/codec/fields.h"
 #include "core/model/objects.h"
 
@@ -40,4 +41,69 @@ bool
 route_needs_cert(const struct route_spec *r)
 {
 	return r->tls <= ROUTE_TLS_INTERNAL;
+}
+
+const char *
+route_name(const struct route_spec *r, struct arena *a)
+{
+	return arena_printf(a, "%s%s", str_or(r->host, ""),
+			    str_or(r->path, ""));
+}
+
+const char *
+route_url(const struct route_spec *r, struct arena *a)
+{
+	return arena_printf(a, "%s://%s",
+			    r->tls == ROUTE_TLS_OFF ? "http" : "https",
+			    route_name(r, a));
+}
+
+bool
+route_has_name_of(const struct route_spec *x, const struct route_spec *y)
+{
+	return str_eq(x->host, y->host) && str_eq(x->path, y->path);
+}
+
+int
+routes_find_port(struct route_specs all, uint64_t port)
+{
+	for (uint32_t i = 0; i < all.count; i++)
+		if (all.v[i].port == port)
+			return (int)i;
+	return -1;
+}
+
+/* Returns the lowest port above after, or 0. */
+static uint64_t
+next_port(const struct endpoint_spec *e, uint64_t after)
+{
+	struct route_specs all = routes_of(e);
+	uint64_t next = 0;
+
+	for (uint32_t i = 0; i < all.count; i++)
+		if (all.v[i].port > after &&
+		    (next == 0 || all.v[i].port < next))
+			next = all.v[i].port;
+	return next;
+}
+
+struct route_specs
+routes_ports(const struct endpoint_spec *e, struct arena *a)
+{
+	struct route_specs ret = { 0 };
+
+	for (uint64_t p = next_port(e, 0); p != 0; p = next_port(e, p))
+		array_push(&ret, a)->port = p;
+	return ret;
+}
+
+bool
+routes_same_ports(const struct endpoint_spec *x, const struct endpoint_spec *y)
+{
+	for (uint64_t p = 0; next_port(x, p) == next_port(y, p);) {
+		p = next_port(x, p);
+		if (p == 0)
+			return true;
+	}
+	return false;
 }

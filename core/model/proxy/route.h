@@ -51,5 +51,40 @@ struct endpoint_spec;
 struct route_specs routes_of(const struct endpoint_spec *e);
 /* Returns whether the proxies need a certificate for its host. */
 bool route_needs_cert(const struct route_spec *r);
+/* Returns "shop.example.com/admin", which no other route has. */
+const char *route_name(const struct route_spec *r, struct arena *a);
+const char *route_url(const struct route_spec *r, struct arena *a);
+bool route_has_name_of(const struct route_spec *x, const struct route_spec *y);
+
+/* The ports of e's routes, each once and in order, as routes that have nothing
+ * else. A task keeps only these: other changes do not replace it. */
+struct route_specs routes_ports(const struct endpoint_spec *e, struct arena *a);
+bool routes_same_ports(const struct endpoint_spec *x,
+		       const struct endpoint_spec *y);
+/* Returns the index of the first route with this port, or -1. */
+int routes_find_port(struct route_specs all, uint64_t port);
+
+/* ---- route_text.c: all of these fail with -EINVAL ------------------------ */
+
+/* Reads HOST[/PATH][:PORT] into r. */
+int route_read(const char *text, struct arena *a, struct route_spec *r,
+	       struct err *e);
+/* Puts names into lower case, and removes last dots and slashes. */
+void route_normalize(struct route_spec *r, struct arena *a);
+/* Apart from the values of headers, no text of an accepted route has a blank,
+ * or a character with a meaning in HAProxy's files and commands. */
+int route_check(const struct route_spec *r, struct err *e);
+
+struct route_forward {
+	const char *service, *path;
+	uint64_t port;
+};
+int route_forward_read(const char *url, struct arena *a,
+		       struct route_forward *ret, struct err *e);
+
+#define ROUTE_USERS_BYTES_MAX 65536
+/* Reads a file of htpasswd as USER -> HASH. No message quotes it. */
+int route_users_read(struct bytes file, struct arena *a, struct kvs *ret,
+		     struct err *e);
 
 #endif

@@ -153,7 +153,7 @@ static const char *const words[] = {
 	"no on-failure always unless-stopped",
 	"worker manager",
 	"there up draining",
-	/* Only the types of 0.1.0 have items. */
+	/* Items of later types go only to nodes with a proxy. */
 	("cluster node service task network receipt registry secret config "
 	 "content volume move stack receiver backup job certificate issuer "
 	 "address"),

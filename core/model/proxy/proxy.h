@@ -1,0 +1,74 @@
+/*
+ * proxy.h - what the managers and the proxy of a node tell each other.
+ *
+ * A node with a proxy's task gets the items (net_item.h) of PROXY_NETWORK,
+ * which is no real network: the settings, the routes of each service, and the
+ * certificates. It answers in the status of that task.
+ */
+#ifndef CORE_MODEL_PROXY_PROXY_H
+#define CORE_MODEL_PROXY_PROXY_H
+
+#include "core/model/objects.h"
+
+#define PROXY_FEATURE "proxy"
+#define PROXY_NETWORK "proxy"
+#define PROXY_DIR "/proxy"    /* a tmpfs in its container */
+#define PROXY_MASTER "master" /* the socket of HAProxy's master, in there */
+#define PROXY_HTTP_PORT 80
+#define PROXY_HTTPS_PORT 443
+#define PROXY_IMAGE_DEFAULT "haproxy:3.0-alpine"
+
+/* Labels of the cluster. Lists have commas. */
+#define LABEL_PROXY_IMAGE "swarm.proxy-image"
+#define LABEL_PROXY_CONSTRAINT "swarm.proxy-constraint"
+#define LABEL_PROXY_LOG "swarm.proxy-log"
+#define LABEL_PROXY_METRICS "swarm.proxy-metrics"
+#define LABEL_PROXY_PROTOCOL "swarm.proxy-protocol"
+#define LABEL_TRUSTED_PROXY "swarm.trusted-proxy"
+
+/* The cluster has it while there are proxies. */
+struct proxy_shared {
+	struct kvs users; /* name of a secret -> its lines USER:HASH */
+};
+
+#define PROXY_TICKET_KEYS 3 /* the previous, the current, the next */
+#define PROXY_TICKET_KEY_BYTES 48
+
+struct proxy_settings {
+	struct proxy_shared shared;
+	struct strings trusted; /* subnets */
+	bool expects_proxy_protocol, logs_all;
+	uint64_t metrics_port; /* 0: none */
+	struct bytes ticket_keys, cookie_key;
+};
+
+struct proxy_service {
+	const char *name, *stack;
+	struct route_specs routes;
+	bool is_stopped; /* it is scaled to 0 */
+};
+
+struct proxy_status {
+	bool serves;
+	const char *failure;   /* why the last change is not in effect */
+	uint64_t cert_version; /* the highest among its certificates */
+	struct kvs refused;    /* host -> why HAProxy refused its certificate */
+	struct strings closed; /* "TASK:PORT" that accept no connection */
+	struct strings released; /* draining tasks without open requests */
+};
+
+extern const struct type proxy_shared_type, proxy_settings_type,
+	proxy_service_type, proxy_status_type;
+extern const struct item_source cluster_items, cert_items;
+
+bool proxy_is_task(const struct task *t); /* t may be NULL */
+/* Returns the status of a proxy that runs and is to go on, or else NULL. */
+const struct proxy_status *proxy_status_of(const struct task *t);
+const char *proxy_image_of(const struct cluster *c);
+struct strings proxy_label_list(const struct kvs *labels, const char *key,
+				struct arena *a);
+/* Returns NULL if s has no routes. */
+struct proxy_service *proxy_service_of(const struct service *s,
+				       struct arena *a);
+
+#endif
