@@ -14,6 +14,7 @@
 #include "core/codec/strings.h"
 #include "core/model/naming.h"
 #include "core/model/port.h"
+#include "core/overlay/gate.h"
 
 enum net_kind
 addresses_net_kind(const struct task *t)
@@ -29,11 +30,12 @@ addresses_net_kind(const struct task *t)
 	return NET_EGRESS;
 }
 
-/* Next come the address of the ingress namespace and the broadcast address. */
+/* Next come the gates of the proxy, unless the subnet is tiny, the address of
+ * the ingress namespace and the broadcast address. */
 static uint32_t
 last_host(const struct agent *a)
 {
-	return a->subnet_size - 3;
+	return a->subnet_size - 3 - (a->subnet_size > 16 ? GATE_BELOW_LEG : 0);
 }
 
 /* Returns true if the task's previous address is valid and still free. */

@@ -147,4 +147,10 @@ struct view_mesh {
 /* As of the last view_facts(). Valid until the next one. */
 struct view_mesh view_mesh(const struct view *v);
 
+/* Returns the items of PROXY_NETWORK and of the running tasks with routes, and
+ * the IDs of the nodes in doubt; all borrowed. None: this node has no proxy. */
+struct net_items view_proxy_items(struct view *v, struct arena *a,
+				  struct strings *ret_silent);
+uint32_t view_first_gate(const struct view *v); /* an address: see gate.h */
+
 #endif

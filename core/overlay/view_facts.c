@@ -227,6 +227,7 @@ add_space(struct work *w, const struct net *n)
 	f->value.flags |= FACT_INGRESS;
 	f->value.leg = v->leg;
 	f->value.leg_bits = v->leg_bits;
+	view_gate_addresses(v, n->vni, w->to);
 }
 
 static void
@@ -475,6 +476,7 @@ add_member(struct work *w, const struct net *n, const struct member *m)
 	const struct net_task *t = m->task->i.task;
 
 	add_peer(w, n, m->task, by_id(n->nodes, str_or(t->node_id, "")));
+	view_gates(w->v, n->vni, m->task, w->to);
 	if (m->task->has_addr && m->service != NULL &&
 	    t->state >= NET_TASK_UP && !is_lost(w, m))
 		add_backends(w, n, m);

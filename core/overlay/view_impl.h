@@ -123,6 +123,11 @@ void view_leaving_clear(struct view *v);
 void view_task_facts(struct view *v, const struct view_item *task,
 		     struct facts *ret);
 
+/* view_proxy.c: facts of the ingress network; none without a proxy. */
+void view_gate_addresses(const struct view *v, uint32_t vni, struct facts *to);
+void view_gates(const struct view *v, uint32_t vni,
+		const struct view_item *task, struct facts *to);
+
 /* ---- view_swap.c: incremental updates ----------------------------------- */
 
 /* Replaces the item was with is; either may be NULL. Takes both and returns

@@ -57,7 +57,7 @@ put_ipv6(struct nl_batch *b, struct sending *s, const struct space *x,
 	struct addr a = { x->bridge, .net = ipv6_net(ip) };
 	bool gone = op->verb == RECONCILE_REMOVE;
 
-	if (!x->ingress)
+	if (!x->ingress || op->fact.value.bits == WHOLE)
 		return;
 	note(s, NULL);
 	if (op->fact.key.kind == FACT_PEER)
@@ -122,6 +122,16 @@ fail_all(struct reconcile_op **ops, size_t count, int code)
 		ops[i]->code = code;
 }
 
+static bool
+adds_gate(const struct space *x, struct reconcile_op **ops, size_t count)
+{
+	for (size_t i = 0; x->ingress && i < count; i++)
+		if (ops[i]->verb != RECONCILE_REMOVE &&
+		    ops[i]->fact.value.bits == WHOLE)
+			return true;
+	return false;
+}
+
 /* All operations are for the same network. */
 void
 entries_apply(struct spaces *s, struct reconcile_op **ops, size_t count)
@@ -134,6 +144,10 @@ entries_apply(struct spaces *s, struct reconcile_op **ops, size_t count)
 
 	if (x == NULL || x->bridge == 0 || x->vxlan == 0) {
 		fail_all(ops, count, -ENODEV);
+		return;
+	}
+	if (adds_gate(x, ops, count) && rules_guard_gates(x, &e) < 0) {
+		fail_all(ops, count, -EIO);
 		return;
 	}
 	b = nl_batch_new(x->nl);

@@ -314,6 +314,8 @@ space_read(struct spaces *s, struct space *x, struct fact *ret, struct err *e)
 		r = read_leg(s, &k, e);
 	if (r < 0)
 		return r;
+	x->leg = ret->value.leg;
+	x->leg_bits = ret->value.leg_bits;
 	if (x->bridge == 0 || !x->vxlan_good || !k.enslaved || !k.up ||
 	    k.bridge_mtu != ret->value.mtu)
 		ret->value.flags |= FACT_BROKEN;
@@ -594,6 +596,8 @@ space_make(struct spaces *s, const struct fact *f, struct err *e)
 		return r;
 	turn_off_checksums(s, &f->value.vtep);
 	x->ingress = (f->value.flags & FACT_INGRESS) != 0;
+	x->leg = f->value.leg;
+	x->leg_bits = f->value.leg_bits;
 	if (x->ingress)
 		ipv6_make(x);
 	return 0;

@@ -47,6 +47,7 @@ struct space {
 	bool vxlan_good;      /* set by space_read() */
 	/* set by space_read(): it has a link to the host */
 	bool ingress;
+	uint32_t leg, leg_bits; /* of that link, as in its FACT_SPACE */
 	struct space_bridge bridges[SPACE_BRIDGES_MAX]; /* see annex.c */
 	struct lb *lb;
 	struct monitor *links, *rules; /* notify of changes by others */
@@ -152,6 +153,8 @@ int entries_read(struct space *x, struct facts *ret, struct err *e);
 
 int rules_make(struct space *x, struct err *e);
 /* Reads the SELF facts. Returns -ENOENT if the table is incomplete. */
+/* Lets only the host use the gates of its proxy (core/overlay/gate.h). */
+int rules_guard_gates(struct space *x, struct err *e);
 int rules_read(const struct space *x, struct facts *ret, struct err *e);
 void rules_apply(struct spaces *s, struct reconcile_op **ops, size_t count);
 

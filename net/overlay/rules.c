@@ -16,6 +16,7 @@
 #include <linux/netfilter_ipv4.h>
 #include <string.h>
 
+#include "core/overlay/gate.h"
 #include "net/netlink/inet.h"
 #include "net/netlink/nft/nft.h"
 #include "net/netlink/nft/mark.h"
@@ -70,6 +71,29 @@ rules_make(struct space *x, struct err *e)
 			   .name = SET,
 			   .key = { NFT_FIELD_ADDRESS, NFT_FIELD_ADDRESS } });
 	put_chains(n);
+	return space_commit(x, n, e);
+}
+
+int
+rules_guard_gates(struct space *x, struct err *e)
+{
+	owned(nft_freep) struct nft *n = nft_new("swarm_gates", NFT_BASE_BYTES);
+
+	if (x->leg_bits == 0)
+		return err_set(e, -ENODEV, "the link to the host is missing");
+	nft_table_renew(n);
+	nft_chain(n, "raw",
+		  &(struct nft_hook){ "filter", NF_INET_PRE_ROUTING,
+				      NF_IP_PRI_RAW });
+	nft_rule(n, "raw");
+	nft_in_link(n, SPACE_LEG);
+	nft_source(n, (x->leg & UINT32_MAX << (32 - x->leg_bits)) + 1, 32);
+	nft_accept(n);
+	nft_rule_end(n);
+	nft_rule(n, "raw");
+	nft_destination(n, x->leg - GATE_BELOW_LEG, GATE_BITS);
+	nft_drop(n);
+	nft_rule_end(n);
 	return space_commit(x, n, e);
 }
 

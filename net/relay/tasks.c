@@ -37,18 +37,32 @@ keep_task(struct relay_task *t, const struct fact *f)
 	t->ip = fact_ipv6(&k->to);
 }
 
+/* Returns the address of the published ports. The proxy's gates have others. */
+static uint32_t
+leg_of(const struct fact *facts, size_t count)
+{
+	size_t at = first_of(facts, count, FACT_SPACE, 0);
+	uint32_t leg = 0;
+
+	for (; at < count && facts[at].key.kind == FACT_SPACE; at++)
+		leg |= facts[at].value.leg;
+	return leg;
+}
+
 /* Starts at protocol 1: the backends of virtual IPs have protocol 0. */
 static void
 keep_tasks(struct relay_settings *w, const struct fact *facts, size_t count)
 {
 	size_t at = first_of(facts, count, FACT_BACKEND, 1);
 	size_t end = first_of(facts, count, FACT_BACKEND + 1, 0);
+	uint32_t leg = leg_of(facts, count);
 
 	mem_free(w->tasks);
 	w->tasks = mem_new_array(end - at + 1, sizeof(*w->tasks));
 	w->task_count = 0;
 	for (; at < end; at++)
-		keep_task(&w->tasks[w->task_count++], &facts[at]);
+		if (leg == 0 || ip_v4(&facts[at].key.ip) == leg)
+			keep_task(&w->tasks[w->task_count++], &facts[at]);
 }
 
 static uint32_t

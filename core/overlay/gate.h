@@ -1,0 +1,25 @@
+/*
+ * gate.h - how a node's proxy, in the host's namespace, reaches tasks: through
+ * the load balancer of the ingress network. Each port of a task that has a
+ * route gets a gate there, an address and port with this one backend.
+ *
+ * The address tells which of the task's ports it is, and the port which task.
+ * So nothing is allocated, and a gate never changes while its task lives.
+ */
+#ifndef CORE_OVERLAY_GATE_H
+#define CORE_OVERLAY_GATE_H
+
+#include "core/base/ip.h"
+
+/* The addresses are the last /29 but one of the egress network. */
+#define GATE_BITS 29
+#define GATE_BELOW_LEG 14
+
+/* Takes the task's address on the ingress network. Returns 0 for no gate. */
+static inline uint16_t
+gate_port(const struct ip *task)
+{
+	return ip_is_v4(task) ? (uint16_t)ip_v4(task) : 0;
+}
+
+#endif

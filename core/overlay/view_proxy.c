@@ -1,0 +1,103 @@
+/* view_proxy.c - the items for this node's proxy, and the facts of its gates.
+ */
+#include <string.h>
+
+#include "core/base/sorted.h"
+#include "core/base/str.h"
+#include "core/model/proxy/proxy.h"
+#include "core/overlay/gate.h"
+#include "core/overlay/view_impl.h"
+
+#define IP_TCP 6
+_Static_assert(ROUTE_PORTS_MAX == 1 << (32 - GATE_BITS), "an address a port");
+
+/* The settings are the first item of their network. v is swept. */
+static bool
+has_proxy(const struct view *v)
+{
+	size_t at = sorted_place(
+		v->count, i,
+		strcmp(v->items[i]->i.network_id, PROXY_NETWORK) < 0);
+
+	return at < v->count && v->items[at]->i.type == OBJECT_CLUSTER;
+}
+
+uint32_t
+view_first_gate(const struct view *v)
+{
+	return v->leg - GATE_BELOW_LEG;
+}
+
+static struct ip
+gate_ip(const struct view *v, uint32_t nth)
+{
+	struct ip ip = v->leg_ip;
+
+	ip.b[sizeof(ip.b) - 1] = (uint8_t)(view_first_gate(v) + nth);
+	return ip;
+}
+
+void
+view_gate_addresses(const struct view *v, uint32_t vni, struct facts *to)
+{
+	struct fact f;
+
+	for (uint32_t i = 0; has_proxy(v) && i < ROUTE_PORTS_MAX; i++) {
+		fact_init(&f, FACT_ADDRESS, vni);
+		f.key.ip = gate_ip(v, i);
+		f.value.bits = sizeof(struct ip) * 8;
+		facts_add(to, &f);
+	}
+}
+
+/* A task that was given up with its node loses its gates, which ends the
+ * requests that wait for it. */
+void
+view_gates(const struct view *v, uint32_t vni, const struct view_item *task,
+	   struct facts *to)
+{
+	const struct net_task *t = task->i.task;
+	struct fact f;
+
+	if (t->routes.count == 0 || !task->has_addr ||
+	    gate_port(&task->addr.ip) == 0 || !has_proxy(v))
+		return;
+	if (t->state != NET_TASK_UP &&
+	    view_doubts(v, str_or(t->node_id, "")) == DOUBT_DEAD)
+		return;
+	for (uint32_t i = 0; i < t->routes.count && i < ROUTE_PORTS_MAX; i++) {
+		fact_init(&f, FACT_SERVICE, vni);
+		f.key.ip = gate_ip(v, i);
+		f.key.proto = IP_TCP;
+		f.key.port = gate_port(&task->addr.ip);
+		facts_add(to, &f);
+		f.key.kind = FACT_BACKEND;
+		f.key.to = task->addr.ip;
+		f.key.to_port = (uint16_t)t->routes.v[i].port;
+		f.value.weight = 1;
+		facts_add(to, &f);
+	}
+}
+
+struct net_items
+view_proxy_items(struct view *v, struct arena *a, struct strings *ret_silent)
+{
+	struct net_items ret = { 0 };
+
+	*ret_silent = (struct strings){ 0 };
+	view_sweep(v);
+	if (!has_proxy(v))
+		return ret;
+	for (size_t i = 0; i < v->count; i++) {
+		const struct net_item *x = &v->items[i]->i;
+
+		if (x->type == OBJECT_TASK
+			    ? x->task->routes.count > 0 &&
+				      x->task->state >= NET_TASK_UP
+			    : str_eq(x->network_id, PROXY_NETWORK))
+			*array_push(&ret, a) = *x;
+	}
+	for (size_t i = 0; i < v->doubted_count; i++)
+		*array_push(ret_silent, a) = v->doubted[i].node_id;
+	return ret;
+}
