@@ -302,4 +302,14 @@ void agent_leave(struct agent *a, struct now now);
 void agent_stay(struct agent *a);
 bool agent_is_empty(const struct agent *a);
 
+/* The container of this node's proxy; all zero unless it runs, and is to. */
+struct agent_proxy {
+	const char *task_id;
+	int64_t pid;
+	bool serves; /* as last reported, also to an earlier daemon */
+};
+struct agent_proxy agent_proxy(const struct agent *a);
+void agent_proxy_status(struct agent *a, const char *task_id,
+			const struct proxy_status *s, struct now now);
+
 #endif

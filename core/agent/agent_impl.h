@@ -144,6 +144,7 @@ struct local_task {
 	int64_t found_pid, found_started_at, found_finished_at, found_code;
 	bool found_oom;
 	struct strings found_lines; /* in its arena, until it is adopted */
+	struct arena proxy_arena;   /* for r.status.proxy */
 };
 
 struct out_item {
@@ -353,6 +354,7 @@ bool plug_is_done(const struct agent *a, struct local_task *lt,
 /* Returns true if peers must stop connecting to the task before it is
  * stopped. */
 bool plug_drains(const struct agent *a, const struct local_task *lt);
+uint64_t plug_drain_ms(const struct local_task *lt); /* at most */
 
 /* ---- local_restart.c: restarts without a manager ------------------------- */
 

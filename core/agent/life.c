@@ -187,7 +187,7 @@ step_new(struct agent *a, struct local_task *lt)
 }
 
 /* A task that peers still connect to keeps running until they stop, or for
- * AGENT_DRAIN_MS. */
+ * plug_drain_ms(). */
 static void
 step_running(struct agent *a, struct local_task *lt)
 {
@@ -197,7 +197,7 @@ step_running(struct agent *a, struct local_task *lt)
 		if (!follow_delays_stop(a, lt))
 			life_order_stop(a, lt);
 	} else if (lt->drain_ms == UINT64_MAX) {
-		lt->drain_ms = a->now.mono_ms + AGENT_DRAIN_MS;
+		lt->drain_ms = a->now.mono_ms + plug_drain_ms(lt);
 	}
 }
 

@@ -62,6 +62,7 @@ local_restart_is_due(struct agent *a, struct local_task *lt)
 			 max_u64(delay > 0 ? (uint64_t)(delay / NS_PER_MS) : 0,
 				 RESTART_MIN_MS);
 	lt->r.phase = PHASE_WAITING;
+	lt->r.status.proxy = NULL;
 	lt->row_dirty = true;
 	return true;
 }

@@ -99,6 +99,7 @@ local_task_free(struct local_task *lt)
 	object_unref(lt->task);
 	health_log_clear(&lt->health_log);
 	arena_fini(&lt->arena);
+	arena_fini(&lt->proxy_arena);
 	mem_free(lt->id);
 	mem_free(lt);
 }

@@ -7,6 +7,7 @@
 
 #include "core/agent/agent_impl.h"
 #include "core/base/str.h"
+#include "core/model/naming.h"
 
 #define RESOLVER_ADDRESS "127.0.0.11"
 
@@ -197,4 +198,15 @@ plug_drains(const struct agent *a, const struct local_task *lt)
 	       lt->r.phase == PHASE_RUNNING &&
 	       lt->r.status.state == TASK_RUNNING && !lt->r.unhealthy &&
 	       first_address(lt) != NULL;
+}
+
+/* Proxies confirm only when their open requests have ended. */
+uint64_t
+plug_drain_ms(const struct local_task *lt)
+{
+	int64_t grace_ns = stop_grace_ns(&lt->task->spec);
+
+	if (routes_of(lt->task->endpoint).count == 0 || grace_ns < 0)
+		return AGENT_DRAIN_MS;
+	return max_u64(AGENT_DRAIN_MS, (uint64_t)(grace_ns / NS_PER_MS));
 }

@@ -7,6 +7,7 @@
 #include "core/codec/strings.h"
 #include "core/model/image/pin.h"
 #include "core/model/naming.h"
+#include "core/model/proxy/proxy.h"
 
 /* Exit status of a shell, and of our init, for a missing command (POSIX). */
 #define EXIT_NOT_FOUND 127
@@ -138,4 +139,41 @@ status_last_lines(struct local_task *lt, const struct strings *lines)
 {
 	if (lt->r.status.state == TASK_FAILED || !str_empty(lt->task->system))
 		lt->r.status.last_lines = strings_copy(lines, &lt->arena);
+}
+
+struct agent_proxy
+agent_proxy(const struct agent *a)
+{
+	for (size_t i = 0; i < a->count; i++) {
+		const struct local_task *lt = a->tasks[i];
+		const struct proxy_status *s = lt->r.status.proxy;
+
+		if (proxy_is_task(lt->task) && lt->r.phase == PHASE_RUNNING &&
+		    !life_is_unwanted(a, lt))
+			return (struct agent_proxy){ lt->id,
+						     lt->r.container.pid,
+						     s != NULL && s->serves };
+	}
+	return (struct agent_proxy){ 0 };
+}
+
+void
+agent_proxy_status(struct agent *a, const char *task_id,
+		   const struct proxy_status *s, struct now now)
+{
+	struct local_task *lt = local_task_find(a, task_id);
+	struct proxy_status **own;
+
+	out_begin(a, now);
+	if (lt == NULL || lt->r.phase != PHASE_RUNNING)
+		return;
+	own = &lt->r.status.proxy;
+	if (*own != NULL && model_equal(&proxy_status_type, *own, s))
+		return;
+	lt->row_dirty |= *own == NULL || (*own)->serves != s->serves;
+	lt->status_dirty = true;
+	arena_fini(&lt->proxy_arena);
+	*own = arena_alloc(&lt->proxy_arena, sizeof(*s));
+	model_copy(&proxy_status_type, s, &lt->proxy_arena, *own);
+	life_step(a, lt);
 }

@@ -660,6 +660,7 @@ static void
 task_changed(struct dispatcher *d, const struct task *before,
 	     const struct task *after)
 {
+	dispatcher_proxy_changed(d, before, after);
 	if (is_status_only(before, after))
 		return;
 	touch(d, after, before);

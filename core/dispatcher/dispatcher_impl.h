@@ -228,6 +228,9 @@ void dispatcher_drain_applied(struct dispatcher *d, struct worker *w,
 			      uint64_t ack);
 /* Removes the worker from all drains that wait for it. */
 void dispatcher_drain_forget(struct dispatcher *d, struct worker *w);
+/* A task has changed, which may be that of a proxy. Either may be NULL. */
+void dispatcher_proxy_changed(struct dispatcher *d, const struct task *before,
+			      const struct task *after);
 void dispatcher_drain_tick(struct dispatcher *d, struct now now);
 uint64_t dispatcher_drain_deadline(const struct dispatcher *d);
 

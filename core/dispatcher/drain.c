@@ -8,13 +8,19 @@
  * All tasks that start to drain at the same time form one drain. Its number
  * (the mark) comes back in the confirmations. Each worker has a bit for each
  * drain that waits for it.
+ *
+ * A task with routes also waits until each proxy has released it, in the status
+ * of its own task.
  */
 #include <string.h>
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/dispatcher/dispatcher_impl.h"
+#include "core/model/naming.h"
+#include "core/model/proxy/proxy.h"
 
 static struct drain *
 drain_of(struct dispatcher *d, uint64_t mark)
@@ -48,6 +54,29 @@ dispatcher_drain_fini(struct dispatcher *d)
 
 /* ---- notifying the task's node ------------------------------------------- */
 
+static bool
+is_heard(const struct worker *w)
+{
+	return w != NULL && w->session != 0 && !w->doubted && !w->dead;
+}
+
+static bool
+waits_for_proxy(const struct dispatcher *d, const struct task *t)
+{
+	struct task_span all = state_tasks_of_service(d->state, "");
+
+	for (size_t i = 0; routes_of(t->endpoint).count > 0 && i < all.count;
+	     i++) {
+		const struct proxy_status *s = proxy_status_of(all.v[i]);
+
+		if (s != NULL && s->serves &&
+		    is_heard(dispatcher_worker(d, all.v[i]->node_id)) &&
+		    !strings_has(&s->released, t->head.id))
+			return true;
+	}
+	return false;
+}
+
 static void
 tell(struct dispatcher *d, const char *task_id)
 {
@@ -55,7 +84,7 @@ tell(struct dispatcher *d, const char *task_id)
 	struct worker *w =
 		t != NULL ? dispatcher_worker(d, str_or(t->node_id, "")) : NULL;
 
-	if (w == NULL || w->session == 0)
+	if (w == NULL || w->session == 0 || waits_for_proxy(d, t))
 		return;
 	w->drained = mem_grow(w->drained, w->drained_count, &w->drained_cap,
 			      sizeof(*w->drained));
@@ -113,8 +142,7 @@ ask_all(struct drain *x, const struct net *n)
 	for (size_t i = 0; i < n->worker_count; i++) {
 		struct worker *w = n->workers[i];
 
-		if (w->session == 0 || w->doubted || w->dead ||
-		    (w->waits & bit_of(x->mark)) != 0)
+		if (!is_heard(w) || (w->waits & bit_of(x->mark)) != 0)
 			continue;
 		w->waits |= bit_of(x->mark);
 		w->ack_due = true;
@@ -178,13 +206,55 @@ dispatcher_drain_applied(struct dispatcher *d, struct worker *w, uint64_t ack)
 	}
 }
 
-/* The tasks have reached their maximum delay, so their nodes need no
+static bool
+is_in_drain(const struct dispatcher *d, const char *task_id)
+{
+	for (size_t i = 0; i < DISPATCHER_DRAINS_MAX; i++)
+		for (size_t k = 0; k < d->drains[i].task_count; k++)
+			if (str_eq(d->drains[i].tasks[k], task_id))
+				return true;
+	return false;
+}
+
+/* A proxy can name any ID. */
+static bool
+drains_routes(const struct dispatcher *d, const char *task_id)
+{
+	const struct task *t =
+		state_get(d->state, OBJECT_TASK, str_or(task_id, ""));
+
+	return t != NULL && !task_is_wanted(t) &&
+	       routes_of(t->endpoint).count > 0;
+}
+
+void
+dispatcher_proxy_changed(struct dispatcher *d, const struct task *before,
+			 const struct task *after)
+{
+	const struct task *t = after != NULL ? after : before;
+	const struct proxy_status *s = proxy_status_of(after);
+	struct worker *w =
+		proxy_is_task(t) ? dispatcher_worker(d, t->node_id) : NULL;
+
+	if (w != NULL && (before == NULL || after == NULL))
+		dispatcher_net_attach(d, w,
+				      state_get(d->state, OBJECT_NODE, w->id));
+	for (uint32_t i = 0; s != NULL && i < s->released.count; i++)
+		if (drains_routes(d, s->released.v[i]) &&
+		    !is_in_drain(d, s->released.v[i]))
+			tell(d, s->released.v[i]);
+}
+
+/* Tasks without routes have reached their maximum delay, so their nodes need no
  * message. */
 static void
 give_up(struct dispatcher *d, struct drain *x)
 {
 	for (size_t i = 0; i < d->count; i++)
 		d->heap[i]->waits &= ~bit_of(x->mark);
+	for (size_t i = 0; i < x->task_count; i++)
+		if (drains_routes(d, x->tasks[i]))
+			tell(d, x->tasks[i]);
 	drain_end(d, x);
 }
 

@@ -17,6 +17,7 @@
 #include "core/base/sorted.h"
 #include "core/base/str.h"
 #include "core/dispatcher/dispatcher_impl.h"
+#include "core/manager/proxy/proxy.h"
 
 #define PART_ITEMS 10000 /* per message */
 
@@ -314,6 +315,8 @@ dispatcher_net_attach(struct dispatcher *d, struct worker *w,
 
 	arena_init(&a);
 	wanted = net_item_networks(OBJECT_NODE, o, &a);
+	if (proxy_task_on(d->state, w->id) != NULL)
+		*array_add(&wanted, &a) = PROXY_NETWORK;
 	for (uint32_t i = 0; i < wanted.count; i++) {
 		struct net *n = net_of(d, wanted.v[i]);
 

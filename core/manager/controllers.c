@@ -18,6 +18,7 @@
 #include "core/manager/certs/mounts.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/depends.h"
+#include "core/manager/proxy/proxy.h"
 #include "core/model/naming.h"
 #include "core/manager/drain.h"
 #include "core/manager/update/standby.h"
@@ -262,6 +263,7 @@ one_changed(struct controllers *m, const struct change *c, struct now now)
 	allocator_changed(m, c);
 	content_changed(m, c);
 	certs_changed(m, c);
+	proxies_changed(m, c);
 	homes_changed(m, c);
 	backups_changed(m, c);
 	if (c->type == OBJECT_TASK) {

@@ -29,10 +29,14 @@
 static void
 copy_endpoint(struct task *t, const struct service_spec *s, struct arena *a)
 {
+	struct endpoint_spec own;
+
 	if (s->endpoint == NULL)
 		return;
+	own = *s->endpoint;
+	own.routes = routes_ports(s->endpoint, a);
 	t->endpoint = arena_alloc(a, sizeof(*t->endpoint));
-	model_copy(&endpoint_spec_type, s->endpoint, a, t->endpoint);
+	model_copy(&endpoint_spec_type, &own, a, t->endpoint);
 }
 
 static void

@@ -53,6 +53,18 @@ give_cache(struct work *w, const char **ret, struct err *e)
 	return r < 0 ? r : selinux_label_dir(*ret, w->selinux.shared, e);
 }
 
+static int
+give_text(struct work *w, const char *text, const char **ret, struct err *e)
+{
+	const char *dir = arena_printf(&w->arena, "%s/text", w->p->dir);
+	int r = fs_mkdirs(dir, 0700, e);
+
+	*ret = arena_printf(&w->arena, "%s/file", dir);
+	if (r == 0)
+		r = selinux_label_dir(dir, w->selinux.shared, e);
+	return r < 0 ? r : fs_write(*ret, text, strlen(text), 0444, e);
+}
+
 /* An incoming copy is made. Any other must be the one that the leader means. */
 static int
 give_copy(struct work *w, const char *json, const char **ret, struct err *e)
@@ -91,6 +103,9 @@ prepare_system_mount(struct work *w, uint32_t at, struct err *e)
 	if (str_starts(source, SYSTEM_SOURCE_API))
 		return give_api(w, source + strlen(SYSTEM_SOURCE_API),
 				&w->sources[at], e);
+	if (str_starts(source, SYSTEM_SOURCE_TEXT))
+		return give_text(w, source + strlen(SYSTEM_SOURCE_TEXT),
+				 &w->sources[at], e);
 	if (str_starts(source, SYSTEM_SOURCE_COPY))
 		return give_copy(w, source + strlen(SYSTEM_SOURCE_COPY),
 				 &w->sources[at], e);

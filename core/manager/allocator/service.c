@@ -385,6 +385,7 @@ allocator_endpoint(struct controllers *m, struct plan *p, struct watched *w)
 	if (s->spec.endpoint != NULL &&
 	    (f.want.virtual_ips.count > 0 || s->spec.endpoint->ports.count > 0))
 		f.want.spec = *s->spec.endpoint;
+	f.want.spec.routes = (struct route_specs){ 0 };
 	if (f.lacks) {
 		w->endpoint_why = mem_strdup(f.why.msg);
 		m->lacking = true;

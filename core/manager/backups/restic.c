@@ -199,6 +199,7 @@ start(struct job_turn *t, const struct buf *order)
 		(int64_t)max_u64(n->description.resources.memory_bytes / 2,
 				 MEMORY_MIN),
 		{ (const uint8_t *)order->p, order->len },
+		.lasts = false,
 	};
 	struct backup_job *j = jobs_edit(t);
 

@@ -34,6 +34,13 @@ of_user(const struct cert_finder *f, const char *host)
 	return best;
 }
 
+static const struct site_cert *
+named(const struct cert_finder *f, const char *name)
+{
+	return f->state != NULL ? state_named(f->state, OBJECT_CERT, name)
+				: map_get(f->by_name, name);
+}
+
 const struct site_cert *
 cert_find(const struct cert_finder *f, const char *host,
 	  enum cert_source source)
@@ -43,11 +50,19 @@ cert_find(const struct cert_finder *f, const char *host,
 
 	if (c != NULL)
 		return c;
-	c = state_named(f->state, OBJECT_CERT, host);
-	wildcard = state_named(f->state, OBJECT_CERT,
-			       arena_printf(f->a, "*%s", domain));
+	c = named(f, host);
+	wildcard = named(f, arena_printf(f->a, "*%s", domain));
 	if (wildcard == NULL || wildcard->source != (int)source ||
 	    str_empty(wildcard->pair.chain))
 		return c;
 	return wildcard;
+}
+
+const struct site_cert *
+cert_of_route(const struct cert_finder *f, const struct route_spec *r)
+{
+	return cert_find(f, r->host,
+			 r->tls == ROUTE_TLS_INTERNAL
+				 ? CERT_INTERNAL
+				 : cert_source_of(r->host));
 }

@@ -2,6 +2,7 @@
 #ifndef CORE_MANAGER_CERTS_FIND_H
 #define CORE_MANAGER_CERTS_FIND_H
 
+#include "core/base/map.h"
 #include "core/model/cert/cert.h"
 #include "core/state/state.h"
 
@@ -10,6 +11,7 @@ struct cert_finder {
 	const struct state *state;
 	struct arena *a;
 	LIST_OF(const void *) of_users;
+	const struct map *by_name; /* instead of state, on a proxy's node */
 };
 struct cert_finder cert_finder(const struct state *s, struct arena *a);
 
@@ -21,5 +23,7 @@ struct cert_finder cert_finder(const struct state *s, struct arena *a);
  */
 const struct site_cert *cert_find(const struct cert_finder *f, const char *host,
 				  enum cert_source source);
+const struct site_cert *cert_of_route(const struct cert_finder *f,
+				      const struct route_spec *r);
 
 #endif

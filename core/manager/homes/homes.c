@@ -16,6 +16,7 @@
 #include "core/manager/floating/floating.h"
 #include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
+#include "core/manager/proxy/proxy.h"
 #include "core/manager/upgrade.h"
 #include "core/model/follower.h"
 
@@ -445,6 +446,7 @@ homes_step(struct controllers *m, struct plan *p)
 		return;
 	h->watches_tasks = drain_returns(m, p);
 	homes_move(m, p);
+	proxies_step(m, p);
 	standbys_step(m, p);
 	certs_step(m, p);
 	backups_step(m, p);

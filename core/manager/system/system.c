@@ -6,6 +6,7 @@
 #include "core/codec/strings.h"
 #include "core/manager/controllers_impl.h"
 #include "core/model/image/pin.h"
+#include "core/model/log_limits.h"
 
 #define LOG_SIZE_MAX "256m" /* holds the largest state, in base64 */
 
@@ -52,16 +53,19 @@ system_start(struct plan *p, const struct system_task *s)
 	struct container_spec c = s->container;
 	struct resource_limits limits = { .memory_bytes = s->memory_bytes };
 	struct network_attachment_config host = { .target = "host" };
-	struct kv size = { "max-size", LOG_SIZE_MAX };
+	struct kv size = { "max-size",
+			   s->lasts ? LOG_MAX_SIZE_DEFAULT : LOG_SIZE_MAX };
+	struct restart_policy soon = { RESTART_ANY,
+				       .delay_ns = { true, NS_PER_S } };
 	const struct task from = {
 		.head.id = id,
 		.name = arena_printf(&p->arena, "swarm-%s.%s", s->feature, id),
 		.system = s->feature,
 		.spec = { &c,
 			  &(struct resource_requirements){ .limits = &limits },
-			  .networks = { &host, 1 } },
+			  s->lasts ? &soon : NULL, .networks = { &host, 1 } },
 		.node_id = s->node_id,
-		.desired_state = TASK_COMPLETE,
+		.desired_state = s->lasts ? TASK_RUNNING : TASK_COMPLETE,
 		.log_driver = &(struct driver){ "json-file", { &size, 1 } },
 		.pin = image_pin_read(&state_cluster(p->m->state)->system_pins,
 				      c.image, &p->arena),

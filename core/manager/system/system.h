@@ -3,9 +3,10 @@
  * feature of its own, such as restic for backups.
  *
  * Such a task belongs to no service, and is not listed unless a client asks for
- * it. It runs once, in the network of the node that its feature has chosen,
- * even if that node is paused or drained. Its status has the last lines of its
- * log, also after a success. It stays until its feature removes it.
+ * it. It runs once, unless it lasts, in the network of the node that its
+ * feature has chosen, even if that node is paused or drained. Its status has
+ * the last lines of its log, also after a success. It stays until its feature
+ * removes it.
  */
 #ifndef CORE_MANAGER_SYSTEM_SYSTEM_H
 #define CORE_MANAGER_SYSTEM_SYSTEM_H
@@ -25,6 +26,8 @@ struct system_task {
 	int64_t memory_bytes; /* 0: no limit */
 	/* Becomes the file SYSTEM_ORDER, by the same way as a secret. */
 	struct bytes order;
+	/* It is a server, which its node restarts while no manager is there. */
+	bool lasts;
 };
 
 /* The result is valid until the next mount is added. */

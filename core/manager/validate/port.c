@@ -6,6 +6,7 @@
 
 #include "core/base/str.h"
 #include "core/manager/floating/floating.h"
+#include "core/manager/proxy/proxy.h"
 #include "core/manager/validate/validate.h"
 #include "core/model/net_item.h"
 #include "core/model/port.h"
@@ -168,10 +169,11 @@ has_ingress(const struct state *state)
 
 /* A task in the network host or none cannot be reached from the mesh. */
 static int
-check_reachable(const struct state *state, const struct task_spec *t,
+check_reachable(const struct state *state, const struct service_spec *spec,
 		struct err *e)
 {
 	static const char *const apart[] = { "host", "none" };
+	const struct task_spec *t = &spec->task;
 
 	if (!has_ingress(state))
 		return err_set(e, -ENETDOWN,
@@ -184,8 +186,11 @@ check_reachable(const struct state *state, const struct task_spec *t,
 					       "EndpointSpec: a service in "
 					       "the network %s cannot publish "
 					       "a port through the routing "
-					       "mesh (mode=ingress)",
-					       apart[k]);
+					       "mesh (mode=ingress)%s",
+					       apart[k],
+					       spec->endpoint->routes.count > 0
+						       ? ", or have routes"
+						       : "");
 	return 0;
 }
 
@@ -217,8 +222,10 @@ validate_ports(const struct state *state, const char *name,
 	r = check_ports(s, e);
 	if (r == 0)
 		r = check_floating(state, s, e);
+	if (r == 0)
+		r = proxy_check_service(state, str_or(name, ""), s, e);
 	if (r == 0 && endpoint_uses_ingress(s))
-		r = check_reachable(state, &spec->task, e);
+		r = check_reachable(state, spec, e);
 	if (r == 0 && s->ports.count > 0)
 		r = check_others(state, name, s, e);
 	return r;

@@ -12,6 +12,7 @@
 /* A socket of the API. The number of the only operation that it answers
  * follows, or 0 for all. */
 #define SYSTEM_SOURCE_API "api:"
+#define SYSTEM_SOURCE_TEXT "text:" /* a file, whose content follows */
 
 /* Paths in the container. */
 #define SYSTEM_PROGRAM "/sbin/docker-init" /* this program */
