@@ -45,10 +45,11 @@ $(call folder,core/state,core/model)
 $(call folder,core/compose,core/protocol)
 $(call folder,core/agent,core/overlay core/protocol)
 $(call folder,core/manager,core/protocol core/state)
+$(call folder,core/proxy,core/manager core/overlay)
 $(call folder,core/api,core/manager)
 $(call folder,core/dispatcher,core/manager)
 $(call folder,core/node,core/agent core/api core/dispatcher core/gossip \
-	core/floating core/raft)
+	core/floating core/proxy core/raft)
 $(call folder,exec/os,core/codec)
 $(call folder,exec/archive,exec/os)
 $(call folder,exec/copier,exec/os)
@@ -67,6 +68,7 @@ $(call folder,net/tls,core/model exec/os)
 $(call folder,net/dns,net/socket)
 $(call folder,net/http,net/socket net/tls)
 $(call folder,net/overlay,core/overlay exec/os net/netlink)
+$(call folder,net/proxy,net/socket)
 $(call folder,net/relay,net/socket)
 $(call folder,net/restic,net/http)
 $(call folder,net/ui,net/http)
@@ -81,7 +83,7 @@ $(call folder,net/acme,net/registry)
 $(call folder,net/cli,core/compose exec/archive net/ui)
 $(call folder,net/daemon,exec/copier exec/session net/cli net/dns net/doctor \
 	net/egress net/overlay net/peers net/acme net/relay net/restic \
-	net/floating store)
+	net/floating net/proxy store)
 
 DEPS = build/deps$(CROSS:%=-%)
 CPPFLAGS += -I. -isystem $(DEPS)/include -D_GNU_SOURCE
@@ -159,6 +161,7 @@ $(PAGE): $(B)/%.gz: %
 	$(Q)gzip -9nc $< >$@
 $(B)/net/ui/files.o: CPPFLAGS += -Wa,-I$(B)/net/ui/page
 $(B)/net/ui/files.o: $(PAGE)
+$(B)/core/proxy/config.o: core/proxy/haproxy.cfg core/proxy/haproxy.lua
 
 define folder_rules
 $(call lib,$(1)): $(call objs,$(1))
@@ -289,6 +292,7 @@ bench: deps-test
 	@B=$(B) test/bench/goals.py $(BENCH_PARTS)
 BENCH_PARTS = $(patsubst %,$(B)/test/bench/%,sched dns yaml) $(patsubst \
 	%,test/bench/%,run cluster networks images stacks exec volumes move) \
+	test/bench/routes \
 	test/bench/standby test/bench/backup 'SWARM_NO_SHA=1 test/bench/images'
 bench-tools: $(patsubst %,$(B)/test/bench/%,load workers wire balance \
 	copier sched dns yaml)

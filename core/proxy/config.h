@@ -1,0 +1,55 @@
+/*
+ * config.h - a table as HAProxy's files, and the difference of two tables as
+ * commands for its running worker. Pure.
+ *
+ * HAProxy cannot add a backend while it runs, so each worker has spare ones.
+ * Only new rules, other settings and a lack of spares need a reload.
+ */
+#ifndef CORE_PROXY_CONFIG_H
+#define CORE_PROXY_CONFIG_H
+
+#include "core/proxy/table.h"
+
+#define PROXY_SPARES 128
+#define PROXY_MAP "routes.map"
+#define PROXY_CERTS "certs.list"
+#define PROXY_TICKETS "tickets"
+
+struct proxy_host {
+	bool has_ipv6;
+	bool only_loaded; /* leave out certificates that HAProxy may refuse */
+	const char
+		*mark; /* a word, which the new worker shows in "show info" */
+};
+/* Returns name -> content for PROXY_DIR, without the certificates' own files.
+ */
+struct kvs proxy_files(const struct proxy_table *t, const struct proxy_host *h,
+		       struct arena *a);
+/* Notes in t that a worker runs with those files. */
+void proxy_reloaded(struct proxy_table *t, const struct proxy_host *h);
+
+const char *proxy_server_text(const struct proxy_backend *b,
+			      const struct proxy_gate *g, struct arena *a);
+const char *proxy_ticket_key(const struct proxy_table *t, unsigned nth,
+			     struct arena *a);
+
+/* ---- change.c ------------------------------------------------------------ */
+
+struct proxy_change {
+	struct strings commands;
+	struct strings retired; /* servers to delete, once they are idle */
+};
+/* Gives t what is known about the gates and certificates of from. */
+void proxy_inherit(struct proxy_table *t, const struct proxy_table *from);
+/* Returns whether the worker that runs from cannot serve all of t. */
+bool proxy_needs_reload(const struct proxy_table *t,
+			const struct proxy_table *from);
+/* Changes that worker as far as possible: routes whose backend it lacks are
+ * closed. from may be t, when gates have opened. Certificates are left to the
+ * caller. */
+void proxy_change(struct proxy_table *t, const struct proxy_table *from,
+		  struct arena *a, struct proxy_change *ret);
+/* Returns whether this is an answer to such a command that had its effect. */
+bool proxy_is_done(const char *answer);
+
+#endif

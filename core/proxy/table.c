@@ -1,0 +1,418 @@
+/* table.c - see table.h. */
+#include "core/proxy/table.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/base/mem.h"
+#include "core/base/sha256.h"
+#include "core/base/str.h"
+#include "core/codec/fields.h"
+#include "core/codec/strings.h"
+#include "core/manager/certs/find.h"
+#include "core/overlay/gate.h"
+
+#define NAME_BYTES 12
+#define WORD "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
+
+/* clang-format off */
+#define THIS struct proxy_order
+TYPE(proxy_order, "ProxyOrder",
+	STRING(task_id, "TaskID", 1, 0),
+	I64(pid, "PID", 2, 0),
+	U64(first_gate, "FirstGate", 3, 0),
+	LIST(items, "Items", 4, 0, net_item),
+	STRINGS(silent, "Silent", 5, 0));
+#undef THIS
+
+#define THIS struct proxy_report
+TYPE(proxy_report, "ProxyReport",
+	STRING(task_id, "TaskID", 1, 0),
+	STRUCT(status, "Status", 2, 0, proxy_status));
+#undef THIS
+/* clang-format on */
+
+struct routed {
+	const struct proxy_service *s;
+	struct route_specs ports;
+	const char *dropped;
+	LIST_OF(const struct net_item *) tasks; /* that are up */
+	bool has_heard_task;			/* on a node that responds */
+};
+
+struct build {
+	struct proxy_table *t;
+	struct arena *a;
+	LIST_OF(struct routed *) services;
+	struct map by_id, by_name, certs;
+	struct cert_finder finder;
+};
+
+static bool
+is_word(const char *s)
+{
+	return !str_empty(s) && s[strspn(s, WORD)] == '\0';
+}
+
+static const char *
+keyed_name(const struct build *b, const void *p, size_t len)
+{
+	const struct bytes *key = &b->t->settings->cookie_key;
+	char *name = arena_alloc(b->a, 2 * NAME_BYTES + 1);
+	uint8_t digest[SHA256_LEN];
+	struct sha256 h;
+
+	sha256_init(&h);
+	sha256_put(&h, key->p, key->len);
+	sha256_put(&h, p, len);
+	sha256_get(&h, digest);
+	str_hex(digest, NAME_BYTES, name);
+	return name;
+}
+
+static void
+add_entry(struct build *b, const char *key, const struct proxy_backend *to,
+	  const char *text)
+{
+	struct proxy_entry *e;
+
+	if (map_get(&b->t->entry_index, key) != NULL)
+		return;
+	e = arena_dup(b->a, &(struct proxy_entry){ key, to, text }, sizeof(*e));
+	(void)map_put(&b->t->entry_index, key, e);
+	*array_push(&b->t->entries, b->a) = e;
+}
+
+/* ---- items --------------------------------------------------------------- */
+
+/* Tasks cannot tell by which route a request came. So all routes of a service
+ * drop the headers that one of them gets from forward auth; but not the
+ * credentials that clients send themselves. */
+static const char *
+identity_headers(struct route_specs all, struct arena *a)
+{
+	struct strings names = { 0 };
+	const char *list = NULL;
+
+	for (uint32_t i = 0; i < all.count; i++)
+		for (uint32_t k = 0; k < all.v[i].forward_headers.count; k++)
+			if (is_word(all.v[i].forward_headers.v[k]))
+				strings_add(&names, a,
+					    all.v[i].forward_headers.v[k]);
+	for (uint32_t i = 0; i < names.count; i++)
+		if (str_cmp_nocase(names.v[i], "authorization") != 0 &&
+		    str_cmp_nocase(names.v[i], "cookie") != 0)
+			list = arena_printf(a, "%s%s,", str_or(list, ","),
+					    names.v[i]);
+	return list;
+}
+
+static void
+take_service(struct build *b, const char *id, const struct proxy_service *s)
+{
+	struct routed *x;
+
+	if (s == NULL || !is_word(s->name))
+		return;
+	x = arena_alloc(b->a, sizeof(*x));
+	x->s = s;
+	x->ports = routes_ports(&(struct endpoint_spec){ .routes = s->routes },
+				b->a);
+	x->dropped = identity_headers(s->routes, b->a);
+	*array_push(&b->services, b->a) = x;
+	(void)map_put(&b->by_id, id, x);
+	(void)map_put(&b->by_name, s->name, x);
+}
+
+static void
+take_cert(struct build *b, struct site_cert *c)
+{
+	b->t->cert_version = max_u64(b->t->cert_version, c->head.version.index);
+	(void)map_put(&b->certs, c->name, c);
+	if (c->source == CERT_USER)
+		*array_push(&b->finder.of_users, b->a) = c;
+	if (is_word(c->http.token) && is_word(c->http.answer))
+		add_entry(b, arena_printf(b->a, "acme:%s/", c->http.token),
+			  NULL, c->http.answer);
+}
+
+static bool
+is_heard(const struct build *b, const struct net_item *task)
+{
+	return !strings_has(&b->t->order.silent, task->task->node_id);
+}
+
+static void
+take_task(struct build *b, const struct net_item *i)
+{
+	struct routed *x = map_get(&b->by_id, str_or(i->task->service_id, ""));
+
+	if (i->task->state == NET_TASK_DRAINING) {
+		*array_push(&b->t->draining, b->a) =
+			(struct kv){ i->id,
+				     keyed_name(b, i->id, strlen(i->id)) };
+	} else if (x != NULL) {
+		*array_push(&x->tasks, b->a) = i;
+		x->has_heard_task |= is_heard(b, i);
+	}
+}
+
+static bool
+take_items(struct build *b)
+{
+	const struct net_items all = b->t->order.items;
+	struct err ignored;
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		if (net_item_check(&all.v[i], &ignored) < 0)
+			return false;
+		if (all.v[i].type == OBJECT_CLUSTER)
+			b->t->settings = all.v[i].proxy;
+		else if (all.v[i].type == OBJECT_SERVICE)
+			take_service(b, all.v[i].id, all.v[i].service->routed);
+		else if (all.v[i].type == OBJECT_CERT)
+			take_cert(b, all.v[i].cert);
+	}
+	for (uint32_t i = 0; b->t->settings != NULL && i < all.count; i++)
+		if (all.v[i].type == OBJECT_TASK)
+			take_task(b, &all.v[i]);
+	return b->t->settings != NULL;
+}
+
+/* ---- backends ------------------------------------------------------------ */
+
+/* Returns NULL if the task lacks the port. While an update changes the only
+ * port of a service, the old tasks go on with theirs. */
+static struct proxy_gate *
+gate_of(struct build *b, const struct routed *x, const struct net_item *task,
+	uint64_t port)
+{
+	struct route_specs own = task->task->routes;
+	int nth = own.count == 1 && x->ports.count == 1
+			  ? 0
+			  : routes_find_port(own, port);
+	struct proxy_gate *g;
+	struct ip_net addr;
+	const char *key;
+
+	if (nth < 0 || nth >= ROUTE_PORTS_MAX ||
+	    !ip_net_parse(str_or(task->task->addr, ""), &addr))
+		return NULL;
+	key = arena_printf(b->a, "%s:%d", task->id, (int)own.v[nth].port);
+	g = map_get(&b->t->gate_index, key);
+	if (g != NULL)
+		return g;
+	g = arena_alloc(b->a, sizeof(*g));
+	*g = (struct proxy_gate){ key,
+				  keyed_name(b, task->id, strlen(task->id)),
+				  (uint32_t)b->t->order.first_gate +
+					  (uint32_t)nth,
+				  .port = gate_port(&addr.ip) };
+	(void)map_put(&b->t->gate_index, key, g);
+	*array_push(&b->t->gates, b->a) = g;
+	return g;
+}
+
+/* Tasks on a silent node get requests only if no others can. */
+static void
+add_gates(struct build *b, const struct routed *x, struct proxy_backend *to)
+{
+	for (uint32_t i = 0; to->route.port != 0 && i < x->tasks.count; i++) {
+		struct proxy_gate *g = NULL;
+
+		if (!x->has_heard_task || is_heard(b, x->tasks.v[i]))
+			g = gate_of(b, x, x->tasks.v[i], to->route.port);
+		if (g != NULL)
+			*array_push(&to->gates, b->a) = g;
+	}
+}
+
+static const char *
+name_of(const struct build *b, const struct routed *x,
+	const struct proxy_backend *of)
+{
+	owned(buf_fini) struct buf all = { .secret = true };
+
+	model_pack(&route_spec_type, &of->route, &all);
+	buf_printf(&all, "%s %s", str_or(of->ask, ""), str_or(of->dropped, ""));
+	for (uint32_t i = 0; i < of->users.count; i++)
+		buf_printf(&all, " %s:%s", of->users.v[i].key,
+			   of->users.v[i].value);
+	return arena_printf(b->a, "%s.%d.%s", x->s->name, (int)of->route.port,
+			    keyed_name(b, all.p, all.len));
+}
+
+/* Routes of a service that differ only in their names share a backend. */
+static const struct proxy_backend *
+add_backend(struct build *b, const struct routed *x, struct proxy_backend want)
+{
+	const struct route_spec plain = { .port = want.route.port,
+					  .protocol = want.route.protocol };
+	struct proxy_backend *to;
+
+	want.route.host = NULL;
+	if (!want.route.strip)
+		want.route.path = NULL;
+	if (want.route.tls != ROUTE_TLS_PASSTHROUGH)
+		want.route.tls = 0;
+	want.is_plain = want.dropped == NULL &&
+			model_equal(&route_spec_type, &want.route, &plain);
+	want.section = want.name = name_of(b, x, &want);
+	to = map_get(&b->t->backend_index, want.name);
+	if (to != NULL)
+		return to;
+	to = arena_dup(b->a, &want, sizeof(want));
+	add_gates(b, x, to);
+	(void)map_put(&b->t->backend_index, to->name, to);
+	*array_push(&b->t->backends, b->a) = to;
+	return to;
+}
+
+/* Returns the key of the service that url names, or NULL. */
+static const char *
+add_asked(struct build *b, const struct routed *by, const char *url)
+{
+	const struct routed *x;
+	struct route_forward f;
+	struct err ignored;
+	const char *key;
+
+	if (route_forward_read(url, b->a, &f, &ignored) < 0)
+		return NULL;
+	x = map_get(&b->by_name,
+		    arena_printf(b->a, "%s_%s", str_or(by->s->stack, ""),
+				 f.service));
+	if (x == NULL)
+		x = map_get(&b->by_name, f.service);
+	if (x == NULL || routes_find_port(x->ports, f.port) < 0)
+		return NULL;
+	key = arena_printf(b->a, "ask:%s:%d/", x->s->name, (int)f.port);
+	add_entry(b, key,
+		  add_backend(b, x,
+			      (struct proxy_backend){ .route.port = f.port }),
+		  "");
+	return key;
+}
+
+/* Returns NULL if the route must stay closed. */
+static const struct proxy_backend *
+backend_of(struct build *b, const struct routed *x, const struct route_spec *r)
+{
+	const char *users = str_or(
+		kvs_get(&b->t->settings->shared.users, str_or(r->users, "")),
+		"");
+	struct proxy_backend want = { .route = *r, .dropped = x->dropped };
+	struct err ignored;
+
+	if (route_check(r, &ignored) < 0)
+		return NULL;
+	if (!str_empty(r->users) &&
+	    route_users_read(
+		    (struct bytes){ (const uint8_t *)users, strlen(users) },
+		    b->a, &want.users, &ignored) < 0)
+		return NULL;
+	if (!str_empty(r->forward) &&
+	    (want.ask = add_asked(b, x, r->forward)) == NULL)
+		return NULL;
+	return add_backend(b, x, want);
+}
+
+/* ---- routes -------------------------------------------------------------- */
+
+static void
+add_cert(struct build *b, const struct route_spec *r)
+{
+	const struct site_cert *from = cert_of_route(&b->finder, r);
+	struct proxy_cert *c;
+
+	if (from == NULL || str_empty(from->pair.chain) ||
+	    str_empty(from->pair.key))
+		return;
+	c = arena_alloc(b->a, sizeof(*c));
+	c->host = r->host;
+	c->pem = arena_printf(b->a, "%s%s", from->pair.chain, from->pair.key);
+	c->file = arena_printf(
+		b->a, "%s-%llx.pem", keyed_name(b, r->host, strlen(r->host)),
+		(unsigned long long)net_item_hash(from->pair.chain,
+						  strlen(from->pair.chain)));
+	if (map_get(&b->t->cert_index, c->file) != NULL)
+		return;
+	(void)map_put(&b->t->cert_index, c->file, c);
+	*array_push(&b->t->certs, b->a) = c;
+}
+
+static void
+add_route(struct build *b, const struct routed *x, const struct route_spec *r)
+{
+	const struct route_spec name = { r->host, r->path, 1,
+					 .tls = ROUTE_TLS_OFF };
+	const struct proxy_backend *to;
+	const char *tls_key, *text;
+	struct err ignored;
+
+	if (route_check(&name, &ignored) < 0)
+		return;
+	to = backend_of(b, x, r);
+	tls_key = arena_printf(b->a, "tls:%s/", r->host);
+	if (r->tls == ROUTE_TLS_PASSTHROUGH && to != NULL) {
+		add_entry(b, tls_key, to, "");
+		b->t->has_passthrough = true;
+		to = NULL;
+	} else if (route_needs_cert(r)) {
+		add_entry(b, tls_key, NULL, "decrypt");
+		add_cert(b, r);
+	}
+	text = arena_printf(
+		b->a, "%s:%s%s", to == NULL ? "closed" : "",
+		r->tls == ROUTE_TLS_OFF ? "" : "s",
+		to == NULL || r->port == 0 || x->s->is_stopped ? "" : "w");
+	add_entry(b, arena_printf(b->a, "%s/", route_name(r, b->a)), to, text);
+}
+
+static int
+by_key(const void *x, const void *y)
+{
+	const struct proxy_entry *const *a = x, *const *b = y;
+
+	return strcmp((*a)->key, (*b)->key);
+}
+
+struct proxy_table *
+proxy_table_new(struct bytes order)
+{
+	struct proxy_table *t = mem_new(sizeof(*t));
+	struct build b = { t, &t->arena,
+			   .finder = { .a = &t->arena, .by_name = &b.certs } };
+	struct err ignored;
+	bool valid = model_unpack(&proxy_order_type, order.p, order.len, b.a,
+				  &t->order, &ignored) == 0 &&
+		     take_items(&b);
+
+	for (uint32_t i = 0; valid && i < b.services.count; i++)
+		for (uint32_t k = 0; k < b.services.v[i]->s->routes.count; k++)
+			add_route(&b, b.services.v[i],
+				  &b.services.v[i]->s->routes.v[k]);
+	if (t->entries.count > 0)
+		qsort(t->entries.v, t->entries.count,
+		      sizeof(struct proxy_entry *), by_key);
+	map_fini(&b.by_id);
+	map_fini(&b.by_name);
+	map_fini(&b.certs);
+	if (valid)
+		return t;
+	proxy_table_free(t);
+	return NULL;
+}
+
+void
+proxy_table_free(struct proxy_table *t)
+{
+	if (t == NULL)
+		return;
+	map_fini(&t->entry_index);
+	map_fini(&t->backend_index);
+	map_fini(&t->gate_index);
+	map_fini(&t->cert_index);
+	arena_wipe(&t->arena);
+	mem_free(t);
+}

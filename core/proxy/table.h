@@ -1,0 +1,87 @@
+/*
+ * table.h - what one node's HAProxy is to serve, as a pure function of the
+ * node's items. config.h makes files and commands of it.
+ *
+ * Everything has a name that is a hash of its content, so nothing changes in
+ * place: it is added, or removed. Each route is checked again here. An invalid
+ * one, or one whose guard lacks something, answers 503 and affects no other.
+ */
+#ifndef CORE_PROXY_TABLE_H
+#define CORE_PROXY_TABLE_H
+
+#include "core/base/map.h"
+#include "core/model/net_item.h"
+#include "core/model/proxy/proxy.h"
+
+/* From the node to the thread that talks to HAProxy, and back. */
+struct proxy_order {
+	const char *task_id;
+	int64_t pid; /* of its container */
+	uint64_t first_gate;
+	struct net_items items; /* these two: see view_proxy_items() */
+	struct strings silent;
+};
+struct proxy_report {
+	const char *task_id;
+	struct proxy_status status;
+};
+extern const struct type proxy_order_type, proxy_report_type;
+
+/* A port of a task that may get requests. */
+struct proxy_gate {
+	const char *key;    /* "TASK:PORT" */
+	const char *server; /* the task's name in HAProxy, and in cookies */
+	uint32_t address;
+	uint16_t port;
+	/* Set by the caller: it has accepted a connection, and the running
+	 * worker has it. */
+	bool is_open, is_added;
+	uint64_t since_ms, probe_ms; /* for the caller */
+};
+
+struct proxy_backend {
+	const char *name;
+	const char *section; /* in the running worker: name, a spare, NULL */
+	struct route_spec route; /* without what only the map needs */
+	bool is_plain;		 /* it has no rules */
+	struct kvs users;
+	const char *ask;     /* the key of its service for forward auth */
+	const char *dropped; /* ",NAME,NAME,": identity headers; or NULL */
+	LIST_OF(struct proxy_gate *) gates;
+};
+
+/* A line of routes.map; see haproxy.cfg. */
+struct proxy_entry {
+	const char *key;
+	const struct proxy_backend *backend; /* or NULL */
+	const char *text;		     /* follows its section */
+};
+
+struct proxy_cert {
+	const char *file, *host, *pem;
+	/* Set by the caller: the running worker has it, or why it has not. */
+	bool is_loaded;
+	const char *refusal;
+};
+
+struct proxy_table {
+	struct arena arena;
+	struct proxy_order order;
+	const struct proxy_settings *settings;
+	bool has_passthrough;
+	uint64_t cert_version;
+	LIST_OF(struct proxy_entry *) entries; /* sorted by key */
+	LIST_OF(struct proxy_backend *) backends;
+	LIST_OF(struct proxy_gate *) gates;
+	LIST_OF(struct proxy_cert *) certs;
+	LIST_OF(struct kv) draining; /* a task's ID, and its server */
+	/* By key, name, key and file. */
+	struct map entry_index, backend_index, gate_index, cert_index;
+	uint32_t spares_used; /* of the running worker */
+};
+
+/* Takes a packed struct proxy_order. Returns NULL if it is invalid. */
+struct proxy_table *proxy_table_new(struct bytes order);
+void proxy_table_free(struct proxy_table *t); /* t may be NULL */
+
+#endif

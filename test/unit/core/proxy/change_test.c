@@ -1,0 +1,197 @@
+/* change_test.c - what HAProxy is told when routes and tasks change. */
+#include <string.h>
+
+#include "core/model/cert/cert.h"
+#include "test/t.h"
+#include "test/unit/core/proxy/world.h"
+
+#define MAP " map /proxy/routes.map "
+
+static struct route_spec *
+route(struct world *w, const char *text)
+{
+	struct route_spec *r = array_add(&w->web.routes, &w->a);
+	struct err e;
+
+	EQ(route_read(text, &w->a, r, &e), 0);
+	return r;
+}
+
+/* It has the ports that the service has now. */
+static struct net_task *
+task(struct world *w, const char *number)
+{
+	struct net_task *t = arena_alloc(&w->a, sizeof(*t));
+
+	*t = (struct net_task){
+		number, "s", arena_printf(&w->a, "10.0.0.%s/24", number),
+		NET_TASK_UP,
+		.routes = routes_ports(
+			&(struct endpoint_spec){ .routes = w->web.routes },
+			&w->a)
+	};
+	*array_add(&w->order.items, &w->a) =
+		(struct net_item){ OBJECT_TASK, "ingress", number, .task = t };
+	return t;
+}
+
+/* Returns the commands, or "reload". */
+static const char *
+step(struct world *w)
+{
+	struct proxy_table *t = world_table(w);
+	struct proxy_change c = { 0 };
+	const char *all = "";
+
+	for (uint32_t i = 0; i < t->gates.count; i++)
+		t->gates.v[i]->is_open = true;
+	if (w->t == NULL || proxy_needs_reload(t, w->t)) {
+		proxy_reloaded(t, &world_host);
+		all = "reload";
+	} else {
+		proxy_change(t, w->t, &w->a, &c);
+	}
+	for (uint32_t i = 0; i < c.commands.count; i++)
+		all = arena_printf(&w->a, "%s%s\n", all, c.commands.v[i]);
+	proxy_table_free(w->t);
+	w->t = t;
+	return all;
+}
+
+static void
+begin(struct world *w)
+{
+	world_init(w);
+	EQ_STR(step(w), "reload");
+}
+
+static bool
+has_in_order(const char *text, const char *first, const char *second)
+{
+	const char *at = strstr(text, first);
+
+	return at != NULL && strstr(at, second) != NULL;
+}
+
+T(a_path_comes_before_its_parent_and_goes_after_it)
+{
+	owned(world_fini) struct world w;
+
+	begin(&w);
+	route(&w, "a.test:80")->tls = ROUTE_TLS_OFF;
+	route(&w, "a.test/x:81")->tls = ROUTE_TLS_OFF;
+	EQ_STR(step(&w),
+	       "add" MAP "a.test/x/ spare1:w\nadd" MAP "a.test/ spare0:w\n");
+	EQ_STR(step(&w), "");
+	w.web.routes.count = 0;
+	EQ_STR(step(&w), "del" MAP "a.test/\ndel" MAP "a.test/x/\n");
+}
+
+T(a_new_task_comes_before_the_old_one_goes)
+{
+	owned(world_fini) struct world w;
+	struct net_task *old;
+
+	begin(&w);
+	route(&w, "a.test:80");
+	old = task(&w, "5");
+	OK(has_in_order(step(&w), " 172.20.15.240:5 ", "add map"));
+	old->state = NET_TASK_DRAINING;
+	task(&w, "6");
+	OK(has_in_order(step(&w), ".240:6 ", "disable server"));
+	EQ(w.t->draining.count, 1);
+}
+
+T(old_tasks_get_no_requests_for_a_second_port)
+{
+	owned(world_fini) struct world w;
+
+	begin(&w);
+	route(&w, "admin.test:90");
+	task(&w, "5");
+	step(&w);
+	route(&w, "a.test:80");
+	OK(strstr(step(&w), "server") == NULL);
+	task(&w, "6");
+	OK(has_in_order(step(&w), ".241:6 ", "add server spare1/"));
+}
+
+T(a_silent_node_gets_requests_only_if_no_other_can)
+{
+	owned(world_fini) struct world w;
+
+	begin(&w);
+	route(&w, "a.test:80");
+	task(&w, "5");
+	step(&w);
+	*array_add(&w.order.silent, &w.a) = "5";
+	EQ_STR(step(&w), "");
+	task(&w, "6");
+	OK(strstr(step(&w), "disable server") != NULL);
+}
+
+T(new_rules_and_a_lack_of_spares_need_a_reload)
+{
+	owned(world_fini) struct world w;
+	struct route_spec *r;
+
+	begin(&w);
+	r = route(&w, "a.test:1");
+	for (; r->port <= PROXY_SPARES; r->port++)
+		OK(strstr(step(&w), "spare") != NULL);
+	EQ_STR(step(&w), "reload");
+	r->sticky = true;
+	EQ_STR(step(&w), "reload");
+	w.settings.ticket_keys.p = memset(arena_alloc(&w.a, 144), 1, 144);
+	OK(strstr(step(&w), "set ssl tls-key") != NULL);
+}
+
+T(a_route_is_closed_while_the_reload_for_its_guard_fails)
+{
+	owned(world_fini) struct world w;
+	struct proxy_change c;
+	struct proxy_table *t;
+
+	begin(&w);
+	route(&w, "a.test:80");
+	step(&w);
+	*array_add(&w.web.routes.v[0].allow, &w.a) = "10.0.0.0/8";
+	t = world_table(&w);
+	proxy_change(t, w.t, &w.a, &c);
+	EQ_STR(c.commands.v[0], "set" MAP "a.test/ closed:sw");
+	proxy_table_free(t);
+}
+
+T(a_bad_route_is_closed_and_harms_no_other)
+{
+	owned(world_fini) struct world w;
+	const char *said;
+
+	begin(&w);
+	route(&w, "a.test:80");
+	route(&w, "a.test/1:80")->users = "missing";
+	route(&w, "a.test/2:80")->forward = "http://missing/";
+	*array_add(&route(&w, "a.test/3:80")->allow, &w.a) = "x\n\tbind :1";
+	route(&w, "a.test;reload:80");
+	said = step(&w);
+	EQ_STR(said, "add" MAP "tls:a.test/ decrypt\n"
+		     "add" MAP "a.test/3/ closed:s\n"
+		     "add" MAP "a.test/2/ closed:s\n"
+		     "add" MAP "a.test/1/ closed:s\n"
+		     "add" MAP "a.test/ spare0:sw\n");
+}
+
+T(a_challenge_is_answered_before_there_is_a_certificate)
+{
+	struct site_cert c = { .head.version = { 7 },
+			       .name = "a.test",
+			       .http = { "t", "t.k" } };
+	owned(world_fini) struct world w;
+
+	begin(&w);
+	*array_add(&w.order.items, &w.a) =
+		(struct net_item){ OBJECT_CERT, PROXY_NETWORK, "x",
+				   .cert = &c };
+	EQ_STR(step(&w), "add" MAP "acme:t/ t.k\n");
+	EQ(w.t->cert_version, 7);
+}
