@@ -33,6 +33,7 @@
 #include "net/daemon/daemon.h"
 #include "net/daemon/deliver.h"
 #include "net/floating/floating.h"
+#include "net/daemon/proxy_thread.h"
 #include "net/relay/relay.h"
 #include "net/remote/tcp_api.h"
 #include "net/restic/run.h"
@@ -166,6 +167,9 @@ carry_out(struct daemon *d, const struct effect *f)
 		break;
 	case EFFECT_VOLUMES:
 		volume_jobs_start(d, f->volume_job);
+		break;
+	case EFFECT_PROXY:
+		proxy_thread_order(d, f->body, f->body_len);
 		break;
 	case EFFECT_ZONE:
 		read_zone(d, f->body);

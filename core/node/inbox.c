@@ -9,6 +9,7 @@
 #include "core/node/link/peers_message.h"
 #include "core/manager/runs/zones.h"
 #include "core/protocol/cert/errand.h"
+#include "core/proxy/table.h"
 
 struct waiting {
 	struct event ev;
@@ -274,6 +275,16 @@ inbox_add_floating(struct inbox *in, const struct floating_news *news)
 	struct waiting *w = add(in, EVENT_FLOATING);
 
 	w->ev.floating = arena_dup(&w->arena, news, sizeof(*news));
+}
+
+void
+inbox_add_proxy(struct inbox *in, const struct proxy_report *r)
+{
+	struct waiting *w = add(in, EVENT_PROXY);
+	struct proxy_report *copy = arena_alloc(&w->arena, sizeof(*copy));
+
+	model_copy(&proxy_report_type, r, &w->arena, copy);
+	w->ev.proxy = copy;
 }
 
 void

@@ -44,6 +44,7 @@ void inbox_add_network(struct inbox *in,
 		       const struct network_progress *progress);
 void inbox_add_port(struct inbox *in, const char *trouble);
 void inbox_add_floating(struct inbox *in, const struct floating_news *news);
+void inbox_add_proxy(struct inbox *in, const struct proxy_report *r);
 void inbox_add_zone(struct inbox *in, const struct zone_file *f);
 void inbox_add_errand(struct inbox *in, const struct errand_result *r);
 void inbox_add_delivered(struct inbox *in, const struct delivery_result *r);

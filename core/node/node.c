@@ -227,6 +227,8 @@ on_host(struct node *n, const struct event *ev)
 		candidate_take_news(n, ev->floating);
 	else if (ev->type == EVENT_PORT)
 		identity_port(n, ev->trouble);
+	else if (ev->type == EVENT_PROXY)
+		proxy_take_report(n, ev->proxy);
 	else if (ev->type == EVENT_ZONE)
 		change_take_zone(n, ev->zone);
 	else if (ev->type == EVENT_ERRAND)
@@ -269,6 +271,7 @@ take_event(struct node *n, const struct event *ev)
 	case EVENT_FLOATING:
 	case EVENT_ADDRESSES:
 	case EVENT_PORT:
+	case EVENT_PROXY:
 	case EVENT_ZONE:
 	case EVENT_ERRAND:
 	case EVENT_DELIVERED:

@@ -88,6 +88,7 @@ enum event_type {
 	EVENT_PORT,	 /* a port that this node needs was lost or regained */
 	EVENT_ZONE,	 /* exactly one per EFFECT_ZONE */
 	EVENT_ERRAND,	 /* exactly one per EFFECT_ERRAND */
+	EVENT_PROXY,	 /* how far the proxy is */
 	EVENT_DELIVERED, /* exactly one per EFFECT_DELIVER */
 	EVENT_STOP, /* the program is to exit; answered by EFFECT_STOPPED */
 	EVENT_HOST_DOWN, /* as EVENT_STOP, but the host shuts down, too */
@@ -142,6 +143,7 @@ struct event {
 	const struct floating_news *floating;	 /* FLOATING */
 	const struct network_progress *network;	 /* NETWORK */
 	const struct findings_body *findings;	 /* DOCTOR_CHECKED */
+	const struct proxy_report *proxy;	 /* PROXY */
 	const struct zone_file *zone;		 /* ZONE */
 	const struct errand_result *errand;	 /* ERRAND */
 	const struct delivery_result *delivered; /* DELIVERED */
@@ -183,6 +185,7 @@ enum effect_type {
 	EFFECT_VOLUMES, /* a job on volumes or paths */
 	EFFECT_ZONE,	/* read the time zone whose name is in body */
 	EFFECT_ERRAND,	/* core/protocol/cert/errand.h */
+	EFFECT_PROXY,	/* body: a packed struct proxy_order */
 	EFFECT_DELIVER, /* send a message to a receiver of notifications */
 };
 

@@ -10,6 +10,7 @@
 #include "core/manager/controllers.h"
 #include "core/node/consensus.h"
 #include "core/node/floating/candidate.h"
+#include "core/node/proxy.h"
 #include "core/node/request/doctor.h"
 #include "core/node/member/identity.h"
 #include "core/node/request/logs.h"
@@ -171,6 +172,7 @@ struct node {
 	struct node_attach attach;
 	struct node_containers containers;
 	struct node_floating floating;
+	struct node_proxy proxy;
 	struct node_doctor doctor;
 	struct node_notify notify;
 	struct node_watch watch;

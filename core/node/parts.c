@@ -68,6 +68,7 @@ static const struct part {
 	{ "network cache", network_cache_init, network_cache_step,
 	  network_cache_deadline, NULL },
 	{ "network", NULL, network_step, network_deadline, NULL },
+	{ NULL, NULL, proxy_step, NULL, NULL },
 	{ NULL, NULL, work_send_ports, NULL, work_fini },
 	{ NULL, NULL, effect_release_orders, NULL, NULL },
 	{ NULL, NULL, snapshot_tick, NULL, NULL },

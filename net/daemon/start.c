@@ -24,6 +24,7 @@
 #include "exec/runner/runner.h"
 #include "net/daemon/cdi_watch.h"
 #include "net/floating/floating.h"
+#include "net/daemon/proxy_thread.h"
 #include "net/registry/registry.h"
 #include "store/store.h"
 #include "net/daemon/daemon.h"
@@ -418,6 +419,7 @@ start_close(struct daemon *d)
 	api_stop(d);
 	volume_jobs_close(d);
 	children_fini(&d->children);
+	proxy_thread_close(d);
 	doctor_close(d);
 	api_close(d);
 	runner_close(d->runner);

@@ -251,6 +251,7 @@ carry_out(struct worker *w, const struct effect *f)
 	case EFFECT_FLOATING:
 	case EFFECT_ZONE:
 	case EFFECT_ERRAND:
+	case EFFECT_PROXY:
 	case EFFECT_DELIVER:
 		fatal("a worker without a task wants what it should not");
 	case EFFECT_NAMES:

@@ -451,6 +451,7 @@ carry_out(struct host *h, const struct effect *e)
 	case EFFECT_FLOATING:
 	case EFFECT_ZONE:
 	case EFFECT_ERRAND:
+	case EFFECT_PROXY:
 	case EFFECT_DELIVER:
 		return;
 	}

@@ -1,0 +1,13 @@
+/* proxy_thread.h - runs net/proxy/driver.h, from the node's first order on. */
+#ifndef NET_DAEMON_PROXY_THREAD_H
+#define NET_DAEMON_PROXY_THREAD_H
+
+#include <stddef.h>
+
+struct daemon;
+
+/* Copies the order. It replaces one that the thread has not begun. */
+void proxy_thread_order(struct daemon *d, const void *order, size_t len);
+void proxy_thread_close(struct daemon *d);
+
+#endif

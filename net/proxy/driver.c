@@ -1,0 +1,389 @@
+/*
+ * driver.c - see driver.h. Whenever the state of the worker is in doubt, as
+ * after a start of the daemon or a command that failed, a reload replaces it.
+ */
+#include "net/proxy/driver.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "core/base/mem.h"
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/proxy/config.h"
+#include "exec/os/clock.h"
+#include "exec/os/fs.h"
+#include "net/proxy/master.h"
+#include "net/proxy/probe.h"
+#include "net/socket/port_owner.h"
+
+#define CERTS PROXY_DIR "/" PROXY_CERTS
+#define POLL_MS 25
+#define RETRY_MS 3000
+#define PATIENCE_MS 2000 /* before a closed port or socket is reported */
+#define RETIRED_MAX 4096 /* more stay until the next reload */
+#define REPORTED_MAX 256
+#define REFUSAL_MAX 200
+#define PEM_MAX 24000 /* a command must fit HAProxy's buffer */
+
+struct proxy_driver {
+	struct proxy_table *wanted;
+	struct proxy_table *running; /* may be wanted; NULL: unknown */
+	int dir;
+	bool is_met, serves;
+	bool owes_reload;
+	uint64_t began_ms, reload_ms, sweep_ms, next_ms;
+	struct err failure;
+	struct arena retired_arena;
+	struct strings retired;
+};
+
+struct proxy_driver *
+proxy_driver_new(void)
+{
+	struct proxy_driver *d = mem_new(sizeof(*d));
+
+	d->dir = -1;
+	return d;
+}
+
+static void
+set_running(struct proxy_driver *d, struct proxy_table *t)
+{
+	if (d->running != d->wanted)
+		proxy_table_free(d->running);
+	d->running = t;
+}
+
+static void
+forget(struct proxy_driver *d)
+{
+	set_running(d, NULL);
+	proxy_table_free(d->wanted);
+	fs_closep(&d->dir);
+	arena_fini(&d->retired_arena);
+	*d = (struct proxy_driver){ .dir = -1, .began_ms = clock_mono_ms() };
+}
+
+void
+proxy_driver_free(struct proxy_driver *d)
+{
+	forget(d);
+	mem_free(d);
+}
+
+void
+proxy_driver_order(struct proxy_driver *d, struct bytes order)
+{
+	struct proxy_table *t = proxy_table_new(order);
+
+	if (t == NULL || d->wanted == NULL ||
+	    t->order.pid != d->wanted->order.pid ||
+	    !str_eq(t->order.task_id, d->wanted->order.task_id))
+		forget(d);
+	else
+		proxy_inherit(t, d->wanted);
+	if (d->wanted != d->running)
+		proxy_table_free(d->wanted);
+	d->wanted = t;
+}
+
+static void
+wake_at(struct proxy_driver *d, uint64_t at_ms)
+{
+	d->next_ms = min_u64(d->next_ms, at_ms);
+}
+
+/* Asks what an earlier daemon has left. Returns false if HAProxy is not up. */
+static bool
+meet(struct proxy_driver *d, struct arena *a)
+{
+	const struct proxy_table *t = d->wanted;
+	const char *info, *certs;
+
+	if (d->dir < 0)
+		d->dir = master_open(t->order.task_id, t->order.pid,
+				     &d->failure);
+	if (d->dir < 0)
+		return false;
+	info = master_ask(d->dir, a, "@1 show info");
+	if (strstr(info, "\nPid: ") == NULL)
+		return err_set(&d->failure, -EIO, MASTER_SILENT) == 0;
+	d->serves = strstr(info, "description: ") != NULL;
+	certs = master_ask(d->dir, a, "@1 show ssl crt-list " CERTS);
+	for (uint32_t i = 0; i < t->certs.count; i++)
+		t->certs.v[i]->is_loaded =
+			strstr(certs, t->certs.v[i]->file) != NULL;
+	d->is_met = d->owes_reload = true;
+	return true;
+}
+
+/* ---- certificates -------------------------------------------------------- */
+
+/* Returns HAProxy's last answer. */
+static const char *
+send_cert(int dir, const struct proxy_cert *c, struct arena *a)
+{
+	const char *path = arena_printf(a, PROXY_DIR "/%s", c->file), *answer;
+
+	if (strlen(c->pem) > PEM_MAX || strstr(c->pem, "\n\n") != NULL)
+		return "its chain is too long, or has an empty line";
+	(void)master_ask(dir, a, "@1 new ssl cert %s", path);
+	answer = master_ask(dir, a, "@1 set ssl cert %s <<\n%s", path, c->pem);
+	if (strstr(answer, "Transaction ") != NULL)
+		answer = master_ask(dir, a, "@1 commit ssl cert %s", path);
+	if (strstr(answer, "Success!") != NULL)
+		return master_ask(dir, a,
+				  "@1 add ssl crt-list " CERTS " <<\n%s %s\n",
+				  path, c->host);
+	(void)master_ask(dir, a, "@1 abort ssl cert %s", path);
+	return answer;
+}
+
+static const char *
+as_line(const char *answer, struct arena *a)
+{
+	char *line = arena_printf(a, "%.*s", REFUSAL_MAX, answer);
+
+	for (char *p = line; *p != '\0'; p++)
+		if (*p < ' ' || *p > '~')
+			*p = ' ';
+	return line;
+}
+
+/* Returns false if HAProxy does not answer. */
+static bool
+add_certs(struct proxy_driver *d, struct arena *a)
+{
+	for (uint32_t i = 0; i < d->wanted->certs.count; i++) {
+		struct proxy_cert *c = d->wanted->certs.v[i];
+		const char *answer;
+
+		if (c->is_loaded || c->refusal != NULL)
+			continue;
+		answer = send_cert(d->dir, c, a);
+		if (*answer == '\0' || str_eq(answer, MASTER_SILENT))
+			return false;
+		c->is_loaded = strstr(answer, "Success!") != NULL;
+		if (!c->is_loaded)
+			c->refusal = as_line(answer, &d->wanted->arena);
+	}
+	return true;
+}
+
+/* Returns false if one stays in use. */
+static bool
+remove_certs(struct proxy_driver *d, struct arena *a)
+{
+	for (uint32_t i = 0; i < d->running->certs.count; i++) {
+		const struct proxy_cert *c = d->running->certs.v[i];
+
+		if (!c->is_loaded ||
+		    map_get(&d->wanted->cert_index, c->file) != NULL)
+			continue;
+		if (strstr(master_ask(d->dir, a,
+				      "@1 del ssl crt-list " CERTS " " PROXY_DIR
+				      "/%s",
+				      c->file),
+			   "deleted in") == NULL)
+			return false;
+		(void)master_ask(d->dir, a, "@1 del ssl cert " PROXY_DIR "/%s",
+				 c->file);
+	}
+	return true;
+}
+
+/* ---- reloads ------------------------------------------------------------- */
+
+/* Returns whether another program listens on a port that HAProxy needs. */
+static bool
+lacks_port(struct proxy_driver *d)
+{
+	const uint16_t ports[] = {
+		PROXY_HTTP_PORT, PROXY_HTTPS_PORT,
+		(uint16_t)d->wanted->settings->metrics_port
+	};
+	char owner[PORT_OWNER_TEXT_MAX];
+
+	for (size_t i = 0; i < ARRAY_LEN(ports) && ports[i] != 0; i++)
+		if (port_owner_find(false, ports[i], owner) &&
+		    !(d->serves && str_starts(owner, "haproxy")))
+			return err_set(&d->failure, -EADDRINUSE,
+				       "port %u is in use by %s", ports[i],
+				       owner) < 0;
+	return false;
+}
+
+static bool
+try_reload(struct proxy_driver *d, const struct proxy_host *h, struct arena *a)
+{
+	struct proxy_table *t = d->wanted;
+	struct kvs files = proxy_files(t, h, a);
+	int r = 0;
+
+	for (uint32_t i = 0; r == 0 && i < t->certs.count; i++)
+		r = master_write(d->dir, t->certs.v[i]->file,
+				 t->certs.v[i]->pem, &d->failure);
+	for (uint32_t i = 0; r == 0 && i < files.count; i++)
+		r = master_write(d->dir, files.v[i].key, files.v[i].value,
+				 &d->failure);
+	if (r == 0 && !master_reload(d->dir, h->mark))
+		r = err_set(&d->failure, -EINVAL,
+			    "HAProxy refuses its configuration; it must be 2.6 "
+			    "or later, with Lua, OpenSSL and PCRE");
+	for (uint32_t i = 0; i < t->certs.count; i++)
+		(void)unlinkat(d->dir, t->certs.v[i]->file, 0);
+	return r == 0;
+}
+
+/* One bad certificate fails a reload. The second attempt leaves out the new
+ * ones, which are then added one by one. */
+static void
+reload(struct proxy_driver *d, struct arena *a)
+{
+	own_fd int six = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	struct proxy_host h = { six >= 0, .mark = arena_printf(
+						  a, "swarm-%lld",
+						  (long long)clock_wall_ns()) };
+	/* A master that cannot bind would pause the worker that serves. */
+	bool may = (d->serves && d->wanted->settings->metrics_port == 0) ||
+		   !lacks_port(d);
+	bool done = may && try_reload(d, &h, a);
+
+	h.only_loaded = !done;
+	if (!done && !(may && try_reload(d, &h, a))) {
+		d->reload_ms = clock_mono_ms() + RETRY_MS;
+		return;
+	}
+	proxy_reloaded(d->wanted, &h);
+	set_running(d, d->wanted);
+	d->serves = true;
+	d->owes_reload = false;
+	d->retired = (struct strings){ 0 };
+}
+
+/* ---- changes of the running worker --------------------------------------- */
+
+static void
+change(struct proxy_driver *d, struct arena *a)
+{
+	struct proxy_change c;
+	bool fine = true;
+
+	proxy_change(d->wanted, d->running, a, &c);
+	for (uint32_t i = 0; fine && i < c.commands.count; i++)
+		fine = proxy_is_done(
+			master_ask(d->dir, a, "@1 %s", c.commands.v[i]));
+	for (uint32_t i = 0;
+	     i < c.retired.count && d->retired.count < RETIRED_MAX; i++)
+		*array_push(&d->retired, &d->retired_arena) =
+			arena_strdup(&d->retired_arena, c.retired.v[i]);
+	fine = fine && add_certs(d, a) && remove_certs(d, a);
+	set_running(d, fine ? d->wanted : NULL);
+	if (fine)
+		return;
+	d->owes_reload = true;
+	(void)err_set(&d->failure, -EIO, "HAProxy did not take a change");
+}
+
+/* HAProxy deletes only servers that are disabled and have no connections. */
+static void
+sweep(struct proxy_driver *d, struct arena *a)
+{
+	struct strings all = strings_copy(&d->retired, a);
+
+	arena_fini(&d->retired_arena);
+	d->retired = (struct strings){ 0 };
+	for (uint32_t i = 0; i < all.count; i++)
+		if (strstr(master_ask(d->dir, a, "@1 del server %s", all.v[i]),
+			   "connections") != NULL)
+			*array_push(&d->retired, &d->retired_arena) =
+				arena_strdup(&d->retired_arena, all.v[i]);
+	d->sweep_ms = clock_mono_ms() + RETRY_MS;
+}
+
+/* While a reload fails, the old worker still gets all that it can take. */
+static void
+apply(struct proxy_driver *d, struct arena *a)
+{
+	wake_at(d, probe_gates(d->wanted));
+	d->owes_reload |=
+		d->running != NULL && proxy_needs_reload(d->wanted, d->running);
+	if (d->owes_reload && d->reload_ms <= clock_mono_ms())
+		reload(d, a);
+	if (d->running != NULL && d->sweep_ms <= clock_mono_ms())
+		sweep(d, a);
+	if (d->running != NULL)
+		change(d, a);
+	if (d->owes_reload)
+		wake_at(d, max_u64(d->reload_ms, clock_mono_ms() + POLL_MS));
+	else if (d->retired.count > 0)
+		wake_at(d, d->sweep_ms);
+}
+
+/* ---- the report ---------------------------------------------------------- */
+
+/* With many open requests, listing them takes long, and is done less often. */
+static struct strings
+find_released(struct proxy_driver *d, struct arena *a)
+{
+	owned(buf_fini) struct buf requests = { 0 };
+	const struct proxy_table *t = d->running;
+	uint64_t began_ms = clock_mono_ms();
+	struct strings ret = { 0 };
+	bool known =
+		t->draining.count > 0 && master_requests(d->dir, &requests);
+
+	for (uint32_t i = 0; known && i < t->draining.count; i++)
+		if (strstr(buf_cstr(&requests), t->draining.v[i].value) == NULL)
+			*array_push(&ret, a) = t->draining.v[i].key;
+	if (ret.count < t->draining.count)
+		wake_at(d,
+			began_ms + POLL_MS + 10 * (clock_mono_ms() - began_ms));
+	return ret;
+}
+
+static void
+describe(struct proxy_driver *d, struct arena *a, struct proxy_status *s)
+{
+	const struct proxy_table *t = d->running;
+
+	s->cert_version = t->cert_version;
+	s->released = find_released(d, a);
+	for (uint32_t i = 0;
+	     i < t->certs.count && s->refused.count < REPORTED_MAX; i++)
+		if (t->certs.v[i]->refusal != NULL)
+			s->refused =
+				kvs_with(&s->refused, a, t->certs.v[i]->host,
+					 t->certs.v[i]->refusal);
+	for (uint32_t i = 0;
+	     i < t->gates.count && s->closed.count < REPORTED_MAX; i++)
+		if (!t->gates.v[i]->is_open &&
+		    t->gates.v[i]->since_ms + PATIENCE_MS <= clock_mono_ms())
+			*array_push(&s->closed, a) = t->gates.v[i]->key;
+}
+
+uint64_t
+proxy_driver_step(struct proxy_driver *d, struct arena *a,
+		  struct proxy_report *ret)
+{
+	*ret = (struct proxy_report){ 0 };
+	d->next_ms = UINT64_MAX;
+	if (d->wanted == NULL)
+		return UINT64_MAX;
+	if (d->is_met || meet(d, a))
+		apply(d, a);
+	else if (clock_mono_ms() < d->began_ms + PATIENCE_MS)
+		return clock_mono_ms() + POLL_MS;
+	else
+		wake_at(d, clock_mono_ms() + RETRY_MS);
+	ret->task_id = d->wanted->order.task_id;
+	ret->status.serves = d->serves;
+	if (!d->is_met || d->owes_reload)
+		ret->status.failure = d->failure.msg;
+	if (d->running != NULL)
+		describe(d, a, &ret->status);
+	return d->next_ms;
+}

@@ -1,0 +1,142 @@
+/* master.c - see master.h. No link in the container is followed. */
+#include "net/proxy/master.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "core/base/str.h"
+#include "core/model/proxy/proxy.h"
+#include "exec/os/clock.h"
+#include "exec/os/fs.h"
+
+#define ANSWER_MAX (32U << 20)
+#define ANSWER_S 5
+#define RELOAD_MS 60000
+#define RELOAD_STEP_MS 10
+
+/* The PID may belong to another process by now. */
+int
+master_open(const char *task_id, int64_t pid, struct err *e)
+{
+	owned(buf_fini) struct buf cgroups = { 0 };
+	own_fd int process = -1;
+	char path[32];
+	int dir = -1;
+
+	snprintf(path, sizeof(path), "/proc/%lld", (long long)pid);
+	process = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (process >= 0 &&
+	    fs_read_at(process, "cgroup", FS_FILE_MAX, &cgroups, e) == 0 &&
+	    strstr(buf_cstr(&cgroups), task_id) != NULL)
+		dir = openat(process, "root" PROXY_DIR,
+			     O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	return dir >= 0 ? dir : err_set(e, -ESRCH, "its container has ended");
+}
+
+/* A master that is just starting must not find half a file. */
+int
+master_write(int dir, const char *name, const char *text, struct err *e)
+{
+	own_fd int fd = -1;
+	int r;
+
+	(void)unlinkat(dir, "new", 0); /* left by a failure, if at all */
+	fd = openat(dir, "new", O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	r = fd < 0 ? -errno : fs_write_all(fd, text, strlen(text));
+	if (r == 0 && renameat(dir, "new", dir, name) < 0)
+		r = -errno;
+	return r < 0 ? err_set(e, r, "cannot write %s: %s", name, strerror(-r))
+		     : 0;
+}
+
+static int
+dial(int dir)
+{
+	const struct timeval limit = { .tv_sec = ANSWER_S };
+	own_fd int file =
+		openat(dir, PROXY_MASTER, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+	own_fd int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	struct sockaddr_un to = { .sun_family = AF_UNIX };
+
+	snprintf(to.sun_path, sizeof(to.sun_path), "/proc/self/fd/%d", file);
+	if (file < 0 || fd < 0 ||
+	    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit)) <
+		    0 ||
+	    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit)) <
+		    0 ||
+	    connect(fd, (struct sockaddr *)&to, sizeof(to)) < 0)
+		return -1;
+	return fs_take(&fd);
+}
+
+const char *
+master_ask(int dir, struct arena *a, const char *fmt, ...)
+{
+	owned(buf_fini) struct buf answer = { 0 };
+	own_fd int fd = dial(dir);
+	struct err ignored;
+	const char *line;
+	va_list ap;
+
+	va_start(ap, fmt);
+	line = arena_printf(a, "%s\n", arena_vprintf(a, fmt, ap));
+	va_end(ap);
+	if (fd < 0 ||
+	    send(fd, line, strlen(line), MSG_NOSIGNAL) !=
+		    (ssize_t)strlen(line) ||
+	    shutdown(fd, SHUT_WR) < 0 ||
+	    fs_read_fd(fd, ANSWER_MAX, &answer, &ignored) < 0)
+		return MASTER_SILENT;
+	return arena_strdup(a, buf_cstr(&answer));
+}
+
+/* Before 2.7, "reload" has no answer, and the socket is closed meanwhile. */
+bool
+master_reload(int dir, const char *mark)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	uint64_t until_ms = clock_mono_ms() + RELOAD_MS;
+
+	(void)master_ask(dir, &a, "reload");
+	while (clock_mono_ms() < until_ms) {
+		const char *info = master_ask(dir, &a, "@1 show info");
+
+		if (strstr(info, "\nPid: ") != NULL)
+			return strstr(info, mark) != NULL;
+		if (faccessat(dir, "../proc/1", F_OK, 0) < 0)
+			break; /* the container has ended */
+		(void)poll(NULL, 0, RELOAD_STEP_MS);
+	}
+	return false;
+}
+
+/* A line of "show proc" begins with a PID and the kind of the process. */
+bool
+master_requests(int dir, struct buf *ret)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const char *at = master_ask(dir, &a, "show proc");
+	bool any = false;
+
+	ret->max = ANSWER_MAX;
+	while (!ret->full && (at = strchr(at, '\n')) != NULL) {
+		size_t len = strspn(++at, "0123456789");
+		const char *list;
+
+		if (len == 0 ||
+		    !str_starts(at + len + strspn(at + len, " "), "worker"))
+			continue;
+		list = master_ask(dir, &a, "@!%.*s show sess", (int)len, at);
+		if (str_eq(list, MASTER_SILENT))
+			return false;
+		buf_puts(ret, list);
+		any = true;
+	}
+	return any && !ret->full;
+}

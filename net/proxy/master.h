@@ -1,0 +1,25 @@
+/*
+ * master.h - the files and the master process of the HAProxy in a container.
+ * All calls block, for a limited time. Answers are only searched for words.
+ */
+#ifndef NET_PROXY_MASTER_H
+#define NET_PROXY_MASTER_H
+
+#include "core/codec/type.h"
+
+/* Returns a descriptor of PROXY_DIR in the task's container. */
+int master_open(const char *task_id, int64_t pid, struct err *e);
+int master_write(int dir, const char *name, const char *text, struct err *e);
+
+#define MASTER_SILENT "HAProxy does not answer"
+/* Returns the answer, or else MASTER_SILENT. The current worker gets commands
+ * that begin with "@1 ". */
+const char *master_ask(int dir, struct arena *a, const char *fmt, ...)
+	printf_like(3, 4);
+/* Has the master check its files and start a worker with them. Returns false,
+ * and the old worker stays, if none with this description runs then. */
+bool master_reload(int dir, const char *mark);
+/* Appends the open requests of all workers. Returns false if one is silent. */
+bool master_requests(int dir, struct buf *ret);
+
+#endif
