@@ -514,6 +514,7 @@ static void (*const handlers[OP_END])(struct control *c) = {
 	[OP_CERT_ADD] = control_cert_add,
 	[OP_CERT_RENEW] = control_cert_renew,
 	[OP_CERT_REMOVE] = control_cert_remove,
+	[OP_ROUTE_LIST] = control_route_list,
 	[OP_RECEIVER_LIST] = control_receiver_list,
 	[OP_RECEIVER_ADD] = control_receiver_add,
 	[OP_RECEIVER_REMOVE] = control_receiver_remove,

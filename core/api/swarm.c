@@ -11,6 +11,7 @@
 #include "core/manager/node_grace.h"
 #include "core/manager/ca.h"
 #include "core/api/control_impl.h"
+#include "core/manager/proxy/proxy.h"
 #include "core/manager/scheduler/image_gc.h"
 #include "core/codec/fields.h"
 #include "core/codec/strings.h"
@@ -105,6 +106,8 @@ control_cluster_check(const struct cluster_spec *spec, struct err *e)
 		r = cert_labels_check(&spec->labels, e);
 	if (r == 0)
 		r = backup_check_cluster(&spec->labels, e);
+	if (r == 0)
+		r = proxy_check_labels(&spec->labels, e);
 	return r < 0 ? r : image_limits_check(&spec->labels, e);
 }
 

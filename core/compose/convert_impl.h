@@ -64,6 +64,8 @@ int convert_host(const struct convert *c, const struct cursor *p,
 		 struct task_spec *t);
 int convert_ports(const struct convert *c, const struct cursor *p,
 		  struct endpoint_spec *ret);
+int convert_routes(const struct convert *c, const struct cursor *p,
+		   struct endpoint_spec *ret);
 int convert_mounts(const struct convert *c, const struct cursor *p,
 		   struct container_spec *ret);
 struct mount *convert_add_mount(const struct convert *c,

@@ -387,7 +387,9 @@ convert_service(struct convert *c, const struct cursor *p,
 	    set_generic(c, p, t->resources) < 0)
 		return -EINVAL;
 	if (convert_container(c, p, t->container) < 0 ||
-	    convert_host(c, p, t) < 0 || convert_ports(c, p, ret->endpoint) < 0)
+	    convert_host(c, p, t) < 0 ||
+	    convert_ports(c, p, ret->endpoint) < 0 ||
+	    convert_routes(c, p, ret->endpoint) < 0)
 		return -EINVAL;
 	return convert_network_mode(c, p, ret);
 }

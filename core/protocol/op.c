@@ -173,6 +173,8 @@ static const struct op_row rows[] = {
 	[OP_ADDRESS_REMOVE] = { ROUTES("DELETE /addresses/{id}"),
 		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED) },
 
+	[OP_ROUTE_LIST] = { ROUTES("GET /routes"),
+		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED) },
 	[OP_RECEIVER_LIST] = { ROUTES("GET /receivers"),
 		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED) },
 	[OP_RECEIVER_ADD] = { ROUTES("POST /receivers/create"),

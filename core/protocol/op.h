@@ -173,6 +173,8 @@ enum op {
 	OP_ADDRESS_INSPECT = 145,
 	OP_ADDRESS_MOVE = 146,
 	OP_ADDRESS_REMOVE = 147,
+	/* core/api/problems/routes.c */
+	OP_ROUTE_LIST = 148,
 	OP_END /* one more than the last operation */
 };
 

@@ -458,6 +458,7 @@ int cmd_network_connect(struct cli *cli, const struct parsed *p);
 int cmd_network_create(struct cli *cli, const struct parsed *p);
 int cmd_network_disconnect(struct cli *cli, const struct parsed *p);
 int cmd_network_inspect(struct cli *cli, const struct parsed *p);
+int cmd_route_ls(struct cli *cli, const struct parsed *p);
 int cmd_network_ls(struct cli *cli, const struct parsed *p);
 int cmd_network_prune(struct cli *cli, const struct parsed *p);
 int cmd_network_rm(struct cli *cli, const struct parsed *p);

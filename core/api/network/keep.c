@@ -37,6 +37,19 @@ keep_ports(const struct endpoint_spec *from, struct endpoint_spec *to,
 }
 
 static void
+keep_routes(const struct endpoint_spec *from, struct service_spec *to,
+	    struct arena *a)
+{
+	if (routes_of(from).count == 0 || routes_of(to->endpoint).count > 0)
+		return;
+	if (to->endpoint == NULL) {
+		to->endpoint = arena_alloc(a, sizeof(*to->endpoint));
+		to->endpoint->mode = ENDPOINT_VIP;
+	}
+	to->endpoint->routes = from->routes;
+}
+
+static void
 keep_attachment(const struct task_spec *from,
 		struct network_attachment_config *to)
 {
@@ -61,6 +74,7 @@ keep_network_fields(const struct service_spec *from, struct service_spec *to,
 {
 	if (from->endpoint != NULL && to->endpoint != NULL)
 		keep_ports(from->endpoint, to->endpoint, a);
+	keep_routes(from->endpoint, to, a);
 	for (uint32_t i = 0; i < to->task.networks.count; i++)
 		keep_attachment(&from->task, &to->task.networks.v[i]);
 }

@@ -1,8 +1,8 @@
 /*
  * keep.h - Docker's API has no addresses and callers of ports, and no fixed
- * addresses, links or shared namespaces of services. So Docker's clients drop
- * them from a spec that they read and send back, which would open a private
- * port to all. An update by such a client keeps them.
+ * addresses, routes, links or shared namespaces of services. So Docker's
+ * clients drop them from a spec that they read and send back, which would open
+ * a private port to all. An update by such a client keeps them.
  */
 #ifndef CORE_API_NETWORK_KEEP_H
 #define CORE_API_NETWORK_KEEP_H

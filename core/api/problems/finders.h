@@ -33,6 +33,8 @@ find_fn find_too_few_replicas, find_job_failed, find_update_stuck;
 find_fn find_job_missed;
 bool find_run_failed(const struct search *s, const struct service *service,
 		     struct problem *ret);
+/* routes.c */
+find_fn find_proxy_failing, find_route_broken;
 /* data.c */
 find_fn find_data_away, find_data_missing, find_data_emptied, find_data_split,
 	find_data_stuck;

@@ -47,6 +47,8 @@ static const struct finder {
 	{ "too-few-replicas", OBJECT_SERVICE, find_too_few_replicas },
 	{ "cert-expired", OBJECT_CERT, find_cert_expired },
 	{ "cert-missing", OBJECT_CERT, find_cert_missing },
+	{ "proxy-failing", OBJECT_NODE, find_proxy_failing },
+	{ "route-broken", OBJECT_SERVICE, find_route_broken },
 	{ "restore-pending", OBJECT_SERIES, find_restore_pending },
 	{ "backup-too-old", OBJECT_SERIES, find_backup_too_old },
 	{ "backup-failed", OBJECT_SERIES, find_backup_failed },

@@ -62,6 +62,15 @@ keep_defined(struct content_ref *refs, uint32_t count,
 	return kept;
 }
 
+static void
+drop_external_users(const struct stack *s, struct route_specs routes)
+{
+	for (uint32_t i = 0; i < routes.count; i++)
+		if (!is_defined(s->secrets.v, s->secrets.count,
+				routes.v[i].users))
+			routes.v[i].users = NULL;
+}
+
 /* Only the real cluster knows the external objects. */
 static void
 drop_external(struct stack *s)
@@ -70,6 +79,8 @@ drop_external(struct stack *s)
 		struct task_spec *t = &s->services.v[i].spec.task;
 		struct container_spec *c = t->container;
 
+		drop_external_users(s,
+				    routes_of(s->services.v[i].spec.endpoint));
 		stack_detach(t, &s->external_networks);
 		c->secrets.count = keep_defined(c->secrets.v, c->secrets.count,
 						s->secrets.v, s->secrets.count);

@@ -8,6 +8,7 @@
 #include "core/base/str.h"
 #include "core/compose/convert_impl.h"
 #include "core/compose/value.h"
+#include "core/model/proxy/route.h"
 #include "core/model/text.h"
 
 struct merger {
@@ -158,6 +159,20 @@ content_target(const struct key *key, const struct doc *d, struct arena *a)
 		str_eq(key->path, "services.secrets") ? "/run/secrets" : "", s);
 }
 
+static const char *
+route_identity(const struct doc *d, struct arena *a)
+{
+	struct route_spec r = { scalar_text(doc_get(d, "host")),
+				.path = scalar_text(doc_get(d, "path")) };
+	struct err ignored;
+
+	if (scalar_text(d) != NULL &&
+	    route_read(scalar_text(d), a, &r, &ignored) < 0)
+		return NULL;
+	route_normalize(&r, a);
+	return route_name(&r, a);
+}
+
 /* Returns NULL if the member is never the same as another. */
 static const char *
 part_identity(const struct key *key, const struct doc *d, enum meaning m,
@@ -169,6 +184,8 @@ part_identity(const struct key *key, const struct doc *d, enum meaning m,
 		return arena_printf(a, "%s %s",
 				    is_compose ? port_address(d, a) : "",
 				    port_identity(d, a));
+	if (str_eq(key->path, "services.x-routes"))
+		return route_identity(d, a);
 	if (str_eq(key->path, "services.volumes"))
 		return merge_volume_target(d, a);
 	if (key->type == KEY_NAMES)

@@ -13,6 +13,7 @@
 #include "core/model/backup/policy.h"
 #include "core/model/cert/labels.h"
 #include "core/model/naming.h"
+#include "core/model/proxy/proxy.h"
 #include "net/cli/text_file.h"
 #include "net/cli/tree.h"
 
@@ -111,6 +112,12 @@ cluster_edit(const struct parsed *p, json_t *spec)
 		{ "backup-mode", LABEL_BACKUP_MODE },
 		{ "backup-volumes", LABEL_BACKUP },
 		{ "image-gc", LABEL_IMAGE_GC },
+		{ "proxy-constraint", LABEL_PROXY_CONSTRAINT },
+		{ "proxy-image", LABEL_PROXY_IMAGE },
+		{ "proxy-log", LABEL_PROXY_LOG },
+		{ "proxy-metrics", LABEL_PROXY_METRICS },
+		{ "proxy-protocol", LABEL_PROXY_PROTOCOL },
+		{ "trusted-proxy", LABEL_TRUSTED_PROXY },
 	};
 	const struct strings *log_opts = flag_list(p, "log-opt");
 	char grace[TIME_TEXT_MAX];

@@ -7,6 +7,7 @@
 #include "core/base/str.h"
 #include "core/model/naming.h"
 #include "net/cli/service/host_flags.h"
+#include "net/cli/service/routes.h"
 #include "net/cli/service/secrets.h"
 #include "net/cli/service/progress.h"
 #include "net/cli/service/edit.h"
@@ -202,6 +203,8 @@ edit_create(const struct parsed *p, struct service_spec *s, struct arena *a,
 	c->groups = *flag_list(p, "group");
 	if (create_mode(p, s, a, e) < 0 || edit_new(p, s, a, e) < 0 ||
 	    edit_hosts(c, flag_list(p, "host"), a, e) < 0 ||
+	    routes_edit(s, &(struct strings){ 0 }, flag_list(p, "route"), a,
+			e) < 0 ||
 	    create_preferences(p, &s->task, a, e) < 0 ||
 	    create_generic(p, &s->task, a, e) < 0)
 		return -EINVAL;

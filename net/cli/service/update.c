@@ -8,6 +8,7 @@
 #include "core/base/str.h"
 #include "core/model/port.h"
 #include "net/cli/service/host_flags.h"
+#include "net/cli/service/routes.h"
 #include "net/cli/service/secrets.h"
 #include "net/cli/service/progress.h"
 #include "net/cli/service/edit.h"
@@ -405,6 +406,8 @@ edit_update(const struct parsed *p, struct service_spec *s, struct arena *a,
 	if (update_env(p, &c->env, a, e) < 0 || update_mounts(p, c, a, e) < 0 ||
 	    update_ulimits(p, c, a, e) < 0 || update_hosts(p, c, a, e) < 0 ||
 	    update_ports(p, s, a, e) < 0 ||
+	    routes_edit(s, flag_list(p, "route-rm"), flag_list(p, "route-add"),
+			a, e) < 0 ||
 	    update_placement(p, &s->task, a, e) < 0 ||
 	    update_generic(p, &s->task, a, e) < 0 ||
 	    host_flags_update(p, c, a, e) < 0)

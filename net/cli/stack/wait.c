@@ -13,6 +13,7 @@
 #include "net/cli/format.h"
 #include "net/cli/service/progress.h"
 #include "net/cli/service/progress_view.h"
+#include "net/cli/service/routes.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/service/runs.h"
 
@@ -380,7 +381,12 @@ step(void *ctx, struct arena *a)
 		}
 	}
 	show(w, a);
-	return is_over(w, failed, first, a);
+	if (!is_over(w, failed, first, a))
+		return false;
+	for (uint32_t i = 0; w->show && w->exit_code == 0 && i < w->count; i++)
+		routes_print(w->cli,
+			     &find_service(&services, w->v[i].id)->spec);
+	return true;
 }
 
 static void

@@ -1,6 +1,7 @@
 /* cluster.c - the commands that create, join, change and leave a cluster. */
 #include "core/model/backup/policy.h"
 #include "core/model/log_limits.h"
+#include "core/model/proxy/proxy.h"
 #include "net/cli/cluster/cluster.h"
 #include "core/model/naming.h"
 #include "net/cli/service/text.h"
@@ -79,11 +80,25 @@
 	PRESET("node-grace", 0, FLAG_DURATION, "2s", \
 	       "How long a node may be silent before its tasks are replaced; " \
 	       "at least 2s"), \
+	FLAG("proxy-constraint", 0, FLAG_STRING, \
+	     "Serve routes only on nodes that match these constraints, " \
+	     "separated by commas (default all nodes)"), \
+	PRESET("proxy-image", 0, FLAG_STRING, PROXY_IMAGE_DEFAULT, \
+	       "Image with HAProxy, for routes"), \
+	PRESET("proxy-log", 0, FLAG_STRING, "errors", \
+	       "Which requests the proxies log: \"errors\" or \"all\""), \
+	PRESET("proxy-metrics", 0, FLAG_STRING, "off", \
+	       "Port at which each proxy answers Prometheus"), \
+	PRESET("proxy-protocol", 0, FLAG_STRING, "off", \
+	       "With \"on\", trusted proxies must send the PROXY protocol"), \
 	PRESET("snapshot-interval", 0, FLAG_U64, "10000", \
 	       "No effect; stored for compatibility"), \
 	PRESET("task-history-limit", 0, FLAG_I64, "5", \
 	       "Tasks to keep per replica, including the current one; -1 " \
-	       "keeps all")
+	       "keeps all"), \
+	FLAG("trusted-proxy", 0, FLAG_STRING, \
+	     "Subnets of load balancers that may name the client of a " \
+	     "route, separated by commas")
 /* clang-format on */
 #define AVAILABILITY                                                           \
 	PRESET("availability", 0, FLAG_STRING, "active",                       \

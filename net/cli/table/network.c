@@ -81,6 +81,15 @@ static const struct flag rm_flags[] = {
 	FLAG("force", 'f', FLAG_BOOL, "Ignore networks that do not exist"),
 };
 
+static const struct flag route_ls_flags[] = {
+	TYPED("filter", 'f', FLAG_LIST, "filter",
+	      "Select by host=PREFIX, service=PREFIX or "
+	      "state=ready|partial|down",
+	      filter_check),
+	LIST_FORMAT,
+	FLAG("quiet", 'q', FLAG_BOOL, "Print only the URLs"),
+};
+
 static const struct command rows[] = {
 	GROUP("network", "Connect services across nodes",
 	      "swarm network create backend"),
@@ -111,6 +120,12 @@ static const struct command rows[] = {
 	{ "network rm", "network remove", "NETWORK [NETWORK...]",
 	  "Remove networks, unless they are in use", "swarm network rm backend",
 	  FLAGS(rm_flags), 1, ARGS_MANY, 0, cmd_network_rm },
+	GROUP("route", "See the host names at which services are served",
+	      "swarm route ls"),
+	{ "route ls", "route list", "[OPTIONS]",
+	  "List the routes, whether each works, and why not",
+	  "swarm route ls --filter state=down", FLAGS(route_ls_flags), 0, 0, 0,
+	  cmd_route_ls },
 };
 
 const struct command_table network_table = TABLE(rows);

@@ -155,6 +155,9 @@
 #define HELP_PREF                                                              \
 	"Spread tasks evenly over the values of a label, such as "             \
 	"spread=node.labels.zone"
+#define HELP_ROUTE                                                             \
+	"Serve a port of the tasks by HTTPS, as "                              \
+	"HOST[/PATH]:PORT[,KEY=VALUE...]; see swarm-route(8)"
 #define HELP_PUBLISH                                                           \
 	"Open a port on all nodes: [IP:]PUBLISHED:TARGET[/udp] or "            \
 	"published=N,target=N; add to the latter host_ip=ADDRESS, "            \
@@ -195,6 +198,7 @@ static const struct flag create_flags[] = {
 	      network_check),
 	TYPED("placement-pref", 0, FLAG_LIST, "pref", HELP_PREF, pref_check),
 	TYPED("publish", 'p', FLAG_LIST, "port", HELP_PUBLISH, port_check),
+	TYPED("route", 0, FLAG_LIST, "route", HELP_ROUTE, NULL),
 	TYPED("secret", 0, FLAG_LIST, "secret", HELP_SECRET, secret_ref_check),
 	TYPED("sysctl", 0, FLAG_LIST, NULL, HELP_SYSCTL, sysctl_check),
 	TYPED("ulimit", 0, FLAG_LIST, "ulimit", HELP_ULIMIT, ulimit_check),
@@ -267,6 +271,9 @@ static const struct flag update_flags[] = {
 	      port_check),
 	FLAG("rollback", 0, FLAG_BOOL,
 	     "Undo the last update, as 'swarm service rollback' does"),
+	TYPED("route-add", 0, FLAG_LIST, "route", HELP_ROUTE, NULL),
+	TYPED("route-rm", 0, FLAG_LIST, "route", "Stop serving HOST[/PATH]",
+	      NULL),
 	TYPED("secret-add", 0, FLAG_LIST, "secret", HELP_SECRET,
 	      secret_ref_check),
 	FLAG("secret-rm", 0, FLAG_LIST, "Withdraw the secret with this name"),

@@ -162,6 +162,7 @@ T(numbers_never_change)
 		"GET /addresses/{id}",
 		"POST /addresses/{id}/move",
 		"DELETE /addresses/{id}",
+		"GET /routes",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(routes); i++)

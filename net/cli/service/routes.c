@@ -1,0 +1,219 @@
+/* routes.c - see routes.h; and swarm route ls. Docker has neither. */
+#include "net/cli/service/routes.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "net/cli/command.h"
+#include "net/cli/format.h"
+#include "net/cli/tree.h"
+
+/* ---- flags --------------------------------------------------------------- */
+
+#define AT(member) offsetof(struct route_spec, member)
+static const struct route_key {
+	const char *name;
+	enum { TEXT, TEXTS, BOOL, WORD, HEADER, BYTES, DURATION } kind;
+	size_t offset;
+	const struct enum_names *words;
+} keys[] = {
+	{ "allow", TEXTS, AT(allow), NULL },
+	{ "forward", TEXT, AT(forward), NULL },
+	{ "forward-header", TEXTS, AT(forward_headers), NULL },
+	{ "header", HEADER, AT(headers), NULL },
+	{ "max-body", BYTES, AT(max_body_bytes), NULL },
+	{ "protocol", WORD, AT(protocol), &route_protocol_names },
+	{ "proxy-protocol", BOOL, AT(proxy_protocol), NULL },
+	{ "redirect", TEXT, AT(redirect), NULL },
+	{ "request-header", HEADER, AT(request_headers), NULL },
+	{ "sticky", BOOL, AT(sticky), NULL },
+	{ "strip", BOOL, AT(strip), NULL },
+	{ "timeout", DURATION, AT(timeout_ns), NULL },
+	{ "tls", WORD, AT(tls), &route_tls_names },
+	{ "users", TEXT, AT(users), NULL },
+};
+
+static int
+set_header(const char *text, struct arena *a, struct kvs *to, struct err *e)
+{
+	const char *colon = strchr(text, ':');
+
+	if (colon == NULL)
+		return err_set(e, -EINVAL, "want NAME:VALUE");
+	*to = kvs_with(to, a, arena_strndup(a, text, (size_t)(colon - text)),
+		       colon + 1 + strspn(colon + 1, " "));
+	return 0;
+}
+
+static int
+set_value(const struct route_key *k, const char *text, struct arena *a,
+	  void *to, struct err *e)
+{
+	if (str_empty(text) && k->kind != BOOL)
+		return err_set(e, -EINVAL, "the value is missing");
+	switch (k->kind) {
+	case TEXT:
+		*(const char **)to = text;
+		break;
+	case TEXTS:
+		strings_add(to, a, text);
+		break;
+	case BOOL:
+		return text_to_bool(str_or(text, "true"), to, e);
+	case WORD:
+		*(int *)to = enum_from_name(k->words, text);
+		return *(int *)to > 0
+			       ? 0
+			       : err_set(e, -EINVAL,
+					 "unknown value: see swarm-route(8)");
+	case HEADER:
+		return set_header(text, a, to, e);
+	case BYTES:
+		return text_to_bytes(text, to, e);
+	case DURATION:
+		return text_to_duration(text, to, e);
+	}
+	return 0;
+}
+
+static int
+set_field(const char *field, struct arena *a, struct route_spec *r,
+	  struct err *e)
+{
+	const char *value, *name = field_key(field, a, &value);
+
+	for (size_t i = 0; i < ARRAY_LEN(keys); i++)
+		if (str_eq(name, keys[i].name))
+			return set_value(&keys[i], value, a,
+					 (char *)r + keys[i].offset, e) < 0
+				       ? err_wrap(e, -EINVAL, "%s", name)
+				       : 0;
+	return err_set(e, -EINVAL, "unknown key %s: see swarm-route(8)", name);
+}
+
+/* Reads HOST[/PATH][:PORT][,KEY[=VALUE]...]. */
+static int
+read_route(const char *text, struct arena *a, struct route_spec *ret,
+	   struct err *e)
+{
+	struct strings fields = { 0 };
+	int r = text_to_fields(text, a, &fields, e);
+
+	*ret = (struct route_spec){ 0 };
+	for (uint32_t i = 0; r == 0 && i < fields.count; i++)
+		r = (i == 0 ? route_read : set_field)(fields.v[i], a, ret, e);
+	route_normalize(ret, a);
+	return r < 0 ? err_wrap(e, -EINVAL, "route %.100s", text) : 0;
+}
+
+static struct route_spec *
+find(const struct route_specs *all, const struct route_spec *r)
+{
+	for (uint32_t i = 0; i < all->count; i++)
+		if (route_has_name_of(&all->v[i], r))
+			return &all->v[i];
+	return NULL;
+}
+
+int
+routes_edit(struct service_spec *s, const struct strings *rm,
+	    const struct strings *add, struct arena *a, struct err *e)
+{
+	struct route_specs had = routes_of(s->endpoint), all = { 0 };
+	struct route_spec r, *at;
+
+	for (uint32_t i = 0; i < rm->count; i++) {
+		if (read_route(rm->v[i], a, &r, e) < 0)
+			return -EINVAL;
+		if ((at = find(&had, &r)) == NULL)
+			return err_set(e, -EINVAL,
+				       "the service has no route %.100s",
+				       route_name(&r, a));
+		at->host = NULL;
+	}
+	for (uint32_t i = 0; i < had.count; i++)
+		if (had.v[i].host != NULL)
+			*array_push(&all, a) = had.v[i];
+	for (uint32_t i = 0; i < add->count; i++) {
+		if (read_route(add->v[i], a, &r, e) < 0)
+			return -EINVAL;
+		at = find(&all, &r);
+		*(at != NULL ? at : array_push(&all, a)) = r;
+	}
+	if (s->endpoint == NULL && all.count > 0)
+		s->endpoint = arena_alloc(a, sizeof(*s->endpoint));
+	if (s->endpoint != NULL)
+		s->endpoint->routes = all;
+	return 0;
+}
+
+/* ---- output -------------------------------------------------------------- */
+
+void
+routes_print(struct cli *cli, const struct service_spec *s)
+{
+	struct route_specs all = routes_of(s->endpoint);
+
+	for (uint32_t i = 0; i < all.count; i++)
+		cli_put(cli->out,
+			arena_printf(&cli->arena, "%s: %s\n", s->name,
+				     route_url(&all.v[i], &cli->arena)));
+}
+
+enum { URL, SERVICE, TARGET, TASKS, PROXIES, CERT, STATE, REASON };
+
+static const struct column columns[] = {
+	[URL] = { "URL", "URL", NULL, 0 },
+	[SERVICE] = { "Service", "SERVICE", NULL, 0 },
+	[TARGET] = { "Target", "TARGET", NULL, 0 },
+	[TASKS] = { "Tasks", "TASKS", NULL, 0 },
+	[PROXIES] = { "Proxies", "PROXIES", NULL, 0 },
+	[CERT] = { "Certificate", "CERTIFICATE", NULL, 0 },
+	[STATE] = { "State", "STATE", NULL, 0 },
+	[REASON] = { "Reason", "REASON", NULL, 0 },
+};
+
+static const char *
+number_of(struct table *t, const json_t *row, const char *path)
+{
+	return arena_printf(&t->cli->arena, "%lld",
+			    (long long)tree_i64(row, path));
+}
+
+static void
+add_route(struct table *t, const json_t *row)
+{
+	const char **cell = table_row(t);
+
+	for (size_t i = 0; i < ARRAY_LEN(columns); i++)
+		cell[i] = i == TASKS || i == PROXIES
+				  ? number_of(t, row, columns[i].field)
+				  : tree_str(row, columns[i].field);
+	cell[TARGET] = str_or(tree_str(row, "Spec.Redirect"),
+			      number_of(t, row, "Spec.Port"));
+}
+
+int
+cmd_route_ls(struct cli *cli, const struct parsed *p)
+{
+	const char *filters = NULL;
+	json_t *list = NULL;
+	struct err e = { 0 };
+	struct table t;
+	int rc;
+
+	if (cli_filters(cli, flag_list(p, "filter"), &filters, &e) != 0 ||
+	    cli_get(cli, cli_path(cli, "/routes", "filters", filters, NULL),
+		    &list, &e) != 0)
+		return cli_fail_err(cli, &e);
+	table_init(&t, cli, columns, ARRAY_LEN(columns));
+	for (size_t i = 0; i < json_array_size(list); i++)
+		add_route(&t, json_array_get(list, i));
+	table_sort(&t, URL);
+	rc = table_print(&t, flag_str(p, "format"), flag_bool(p, "quiet"));
+	table_fini(&t);
+	json_decref(list);
+	return rc;
+}
