@@ -192,6 +192,22 @@ libraries_of_13() { # ARCH PACKAGE...
 	)
 }
 
+# Debian 13's HAProxy is of the default image's branch. With its libraries, it
+# is the root of an image for the tests.
+haproxy_of_13() {
+	(
+		other_apt "$(dpkg --print-architecture)" trixie "$(mirror)"
+		for package in haproxy libc6 libcrypt1 libgcc-s1 libjemalloc2 \
+			liblua5.4-0 libopentracing-c-wrapper0t64 \
+			libopentracing1 libpcre2-8-0 libssl3t64 libstdc++6 \
+			libzstd1 zlib1g; do
+			download $package
+		done
+		rm -rf "$tmp/root/usr/share" "$tmp"/root/usr/lib/*/gconv
+		mv "$tmp/root" $deps/haproxy13
+	)
+}
+
 # The other libraries are those that this host's release has.
 libraries_of() { # ARCH
 	(
@@ -253,11 +269,20 @@ case " $* " in
 			--no-fund --silent
 		touch $npm/ready
 	fi
+	[ -d $deps/haproxy13 ] || [ ! -e $keyring ] || haproxy_of_13
 	# Debian's rclone serves no S3. This restic is that of the default image.
 	if [ ! -x $deps/conda/bin/rclone ] && there micromamba; then
 		again micromamba create -q -y -p "$PWD/$deps/conda" \
 			--override-channels -c conda-forge 'rclone>=1.65' \
 			restic=0.18.1
+	fi
+	;;
+esac
+case " $* " in
+*' bench '*)
+	if [ ! -x $deps/traefik/bin/traefik ] && there micromamba; then
+		again micromamba create -q -y -p "$PWD/$deps/traefik" \
+			--override-channels -c conda-forge traefik
 	fi
 	;;
 esac

@@ -20,11 +20,12 @@ FLAGS = ["--headless=new", "--no-sandbox", "--disable-gpu", "--no-first-run",
 class Browser:
     """A browser with one page. Use it as a context manager."""
 
-    def __init__(self, width=1280, height=800, dark=False):
+    def __init__(self, width=1280, height=800, dark=False, flags=()):
         if not PROGRAM:
             raise Failed("there is no chromium: on Debian, make deps-test installs it")
         self.width, self.height, self.dark = width, height, dark
         self.dir = tempfile.mkdtemp(prefix="swarm-browser-")
+        self.flags = [*FLAGS, *flags]
         self.count, self.rest, self.events = 0, b"", []
 
     def __enter__(self):
@@ -36,7 +37,7 @@ class Browser:
             os.dup2(a, 3)
             os.dup2(b, 4)
         self.process = subprocess.Popen(
-            [PROGRAM, *FLAGS, f"--user-data-dir={self.dir}", "about:blank"],
+            [PROGRAM, *self.flags, f"--user-data-dir={self.dir}", "about:blank"],
             preexec_fn=pipes, close_fds=False, start_new_session=True,
             stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL)

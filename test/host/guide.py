@@ -11,6 +11,7 @@ of the form <!-- test: WORD ARGUMENTS -->:
   off NAME           cut the host's power
   boot NAME          restore it
   restic             load the image localhost/restic:1 on this host
+  haproxy            load an image with HAProxy, and have the proxies use it
   do COMMAND         run a command that the page does not show
   until COMMAND      the same, repeated until it succeeds
   replace A with B   from now on, type B where a command has A
@@ -31,6 +32,7 @@ import subprocess
 
 import archives
 import backups
+import routes
 from cluster import Cluster, Host
 from node import DEADLINE, REPO, SWARM, Failed, Gone, check, wait_for
 
@@ -162,6 +164,9 @@ class Reader:
 
     def restic(self, _):
         backups.load(self.c, self.host)
+
+    def haproxy(self, _):
+        routes.prepare(self.c)
 
     def replace(self, text):
         old, new = text.split(" with ", 1)

@@ -1,0 +1,155 @@
+"""No request of a route is lost while tasks, routes and hosts change."""
+import concurrent.futures
+import os
+import time
+
+from cluster import Cluster, port_open, run
+from node import check, check_in, long, wait_for
+from routes import (Client, Load, WebSocket, app, fill_newer, get, load,
+                    prepare, proxy_of, seen, wait_ready, wait_status)
+
+URL = "https://a.test"
+QUICK = ("--update-monitor", "100ms")
+
+
+def workers(host):
+    return host.inside("pgrep", "-u", "99", "haproxy").split()
+
+
+def update(m, *flags):
+    m.swarm("service", "update", "-q", *flags)
+
+
+def wait_everywhere(c, url, status=200):
+    for h in c.hosts:
+        wait_status(h, url, status)
+
+
+@long
+def test_no_request_is_lost():
+    with Cluster(1, 1) as c:
+        m, w = prepare(c), c.hosts[1]
+        app(m, "web", "a.test:8000", flags=(*QUICK, "--replicas", "2"))
+        app(m, "chat", "chat.test:8000",
+            flags=("--constraint", "node.role==manager"))
+        wait_everywhere(c, URL)
+        wait_everywhere(c, "https://chat.test")
+        tunnel, idle, first = (WebSocket(w, "https://chat.test"),
+                               Client(w.ip, URL), workers(w))
+        idle.ask()
+        with Load(c.hosts, URL) as fast, Load([w], URL + "/sleep/0.7") as slow:
+            def after(what):
+                fast.check(what)
+                check(not slow.failures, f"{what}: {slow.failures}")
+                tunnel.check()
+            update(m, "--force", "web")
+            after("an update")
+            update(m, "--route-add", "b.test:8000", "web")
+            wait_everywhere(c, "https://b.test")
+            update(m, "--route-rm", "b.test", "web")
+            wait_everywhere(c, "http://b.test", 404)
+            after("another route")
+
+            def served():
+                client = Client(w.ip, URL)
+                client.connect()
+                return client.sock.getpeercert(True)
+            old = served()
+            m.swarm("cert", "renew", "a.test")
+            wait_for("the new certificate is served", lambda: served() != old)
+            after("a renewal")
+            check(workers(w) == first, "one of these needed a reload")
+            for i in range(5):
+                update(m, "--route-add", f"a.test:8000,header=X-N:{i}", "web")
+                after("a reload")
+            update(m, "--route-add", "a.test:9000", "--update-order",
+                   "start-first", "web")
+            after("another port")
+            check(idle.ask(body=b"x").json()["port"] == 9000, "an old worker")
+            for h in c.hosts:
+                h.stop()
+                after("no daemon")
+                h.start()
+                c.wait_ready()
+            m.swarm("node", "update", "--availability", "drain", w.id)
+            wait_for("the node is empty", lambda: not w.swarm("ps", "-q"))
+            after("a drain")
+
+
+@long
+def test_requests_wait_for_the_only_task():
+    with Cluster(1) as c, concurrent.futures.ThreadPoolExecutor() as pool:
+        m = prepare(c)
+        app(m, "web", "a.test:8000", flags=(
+            *QUICK, "--env", "DELAY=3", "--stop-grace-period", "5m"))
+        wait_status(m, URL)
+        with Load([m], URL) as requests:
+            update(m, "--force", "web")
+            requests.check("an update")
+            update(m, "--force", "web")
+            update(m, "--route-add", "a.test:8000,sticky", "web")
+            requests.check("a reload while requests wait")
+        last = pool.submit(seen, m, URL + "/sleep/3")
+        time.sleep(1)
+        m.swarm("service", "rm", "web")
+        last.result()
+        wait_for("the proxy is gone", lambda: not port_open(m.ip, 443) and
+                 not m.swarm("ps", "--system", "-aq"))
+        app(m, "web", "a.test:8000")
+        wait_status(m, URL)
+
+
+@long
+def test_sessions_are_valid_on_all_hosts():
+    with Cluster(1, 1) as c:
+        m, w = prepare(c), c.hosts[1]
+        app(m, "web", "a.test:8000,sticky", flags=(*QUICK, "--replicas", "2"))
+        for h in c.hosts:
+            wait_status(h, URL)
+            wait_for("both tasks answer", lambda: len(
+                {seen(h, URL)["task"] for _ in range(4)}) == 2)
+        client = Client(m.ip, URL)
+        a = client.ask()
+        check_in("; HttpOnly; SameSite=Lax; Secure", a.headers["Set-Cookie"])
+        cookie = {"Cookie": a.headers["Set-Cookie"].split(";")[0]}
+        for h in c.hosts * 4:
+            b = get(h, URL, cookie)
+            check(b.json()["task"] == a.json()["task"] and
+                  not b.headers["Set-Cookie"], "the cookie is ignored")
+        check(client.resumes_at(w.ip), "the ticket is refused")
+        update(m, "--force", "web")
+        check(get(w, URL, cookie).headers["Set-Cookie"], "no new cookie")
+
+
+@long
+def test_proxies_outlast_crashes_and_boots():
+    with Cluster(1, 1) as c:
+        m, w = prepare(c), c.hosts[1]
+        app(m, "web", "a.test:8000", flags=("--mode", "global"))
+        wait_everywhere(c, URL)
+        old = proxy_of(w)
+        w.inside("kill", "-9", *workers(w))
+        wait_for("another proxy runs", lambda: proxy_of(w) not in ("", old))
+        wait_status(w, URL)
+
+        old = {proxy_of(h) for h in c.hosts} | {""}
+        load(c, "localhost/haproxy:2", fill_newer)
+        m.swarm("update", "--proxy-image", "localhost/haproxy:2")
+        wait_for("both are replaced",
+                 lambda: not old & {proxy_of(h) for h in c.hosts}, 60)
+        wait_ready(m)
+
+        time.sleep(6)  # until the node has stored its items
+        check(not run("grep", "-rlE", "-D", "skip", "--exclude-dir=images",
+                      "--exclude-dir=rootfs", "--", "-BEGIN (EC )?PRIVATE KEY-",
+                      *(os.path.join(h.dir, d) for h in c.hosts
+                        for d in ("root/state", "root/containers", "daemon.log")),
+                      ok=False), "a key is on a disk")
+        m.power_off()
+        for _ in range(10):
+            seen(w, URL, body=b"x")
+        w.power_off()
+        w.boot()
+        wait_status(w, URL)
+        m.boot()
+        wait_everywhere(c, URL)

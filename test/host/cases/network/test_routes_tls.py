@@ -1,0 +1,179 @@
+"""Routes by HTTPS, from a stack file, and with other programs at both ends."""
+import json
+import ssl
+import subprocess
+
+import browser
+from cluster import NET, Cluster, run
+from node import check, check_in, long, wait_for
+from routes import (HOST_IMAGE, WITH_USR, Client, WebSocket, app, get, prepare,
+                    seen, wait_ready, wait_status)
+
+STACK = """
+services:
+  web:
+    image: swarm/whoami
+    deploy: {update_config: {monitor: 100ms}}
+    x-routes:
+      - Shop.test:80
+      - {host: admin.test, port: 80, auth: {users: users}}
+secrets:
+  users: {file: users}
+"""
+NGINX = """daemon off; master_process off; user root; pid /tmp/pid; events {}
+http { access_log off; server {
+    listen 443 ssl; listen 444 ssl proxy_protocol;
+    ssl_certificate /own/cert; ssl_certificate_key /own/key;
+    return 200 "$ssl_server_name $proxy_protocol_addr"; } }
+"""
+
+
+def write(path, text):
+    with open(path, "w") as f:
+        f.write(text)
+
+
+def self_signed(c, name, *flags):
+    run("openssl", "req", "-x509", "-nodes", "-subj", "/CN=" + name, "-addext",
+        "subjectAltName=DNS:" + name, "-keyout", c.dir + "/key", "-out",
+        c.dir + "/cert", *flags)
+    return run("cat", c.dir + "/cert")
+
+
+def test_a_stack_is_served_on_all_hosts():
+    with Cluster(1, 1) as c:
+        m = prepare(c)
+        write(c.dir + "/stack.yml", STACK)
+        write(c.dir + "/users", "ann:" + run("openssl", "passwd", "-5", "x"))
+        write(c.dir + "/again.yml",
+              m.swarm("stack", "config", "-c", c.dir + "/stack.yml"))
+        check_in("shop_web: https://shop.test\n", m.swarm(
+            "stack", "deploy", "-c", c.dir + "/stack.yml", "shop"))
+        m.swarm("stack", "diff", "-c", c.dir + "/again.yml", "shop")
+        wait_ready(m)
+        for h in c.hosts:
+            wait_status(h, "https://shop.test")
+            client = Client(h.ip, "https://shop.test", m.swarm("cert", "root"))
+            check_in(f"x-real-ip: {NET}254", client.ask().body.decode().lower())
+            check(client.sock.version() == "TLSv1.3", client.sock.version())
+        check(client.ask({"Host": "admin.test"}).status == 401, "SNI decides")
+        check_in("https://shop.test/a?b",
+                 get(m, "http://shop.test/a?b").headers["Location"])
+        try:
+            check(not get(m, "https://other.test"), "an unknown name is served")
+        except ssl.SSLError:
+            pass
+        m.swarm("stack", "rm", "shop")
+
+
+@long
+def test_tls_reaches_tasks():
+    with Cluster(1) as c:
+        m = prepare(c)
+        app(m, "web", "a.own.test:8000")
+        wait_status(m, "https://a.own.test")
+        tunnel = WebSocket(m, "https://a.own.test")
+        root = self_signed(c, "*.own.test")
+        write(c.dir + "/nginx.conf", NGINX)
+        m.create("--name", "own", *WITH_USR, *(
+            f"--mount=type={x}" for x in (
+                f"bind,src={c.dir},dst=/own,ro", "tmpfs,dst=/tmp",
+                "tmpfs,dst=/var/lib/nginx", "bind,src=/etc/passwd,dst=/etc/passwd,ro",
+                "bind,src=/etc/group,dst=/etc/group,ro")),
+            "--route=*.own.test:444,tls=passthrough,proxy-protocol",
+            "--route=no.own.test:443,tls=passthrough,allow=10.8.0.0/16",
+            "--route=again.test:443,protocol=https", "--entrypoint", "nginx",
+            HOST_IMAGE, "-e", "stderr", "-c", "/own/nginx.conf")
+        wait_status(m, "https://b.own.test")
+        check_in(f"b.own.test {NET}254",
+                 get(m, "https://b.own.test", root=root).body.decode())
+        try:
+            check(not get(m, "https://no.own.test"), "allow is ignored")
+        except OSError:
+            pass
+        m.swarm("service", "update", "-q", "--force", "--update-monitor=1ms", "own")
+        check_in("again.test", get(m, "https://again.test").body.decode())
+        check_in(NET + "254", seen(m, "https://a.own.test")["x-real-ip"])
+        tunnel.check()
+
+
+@long
+def test_a_refused_certificate_harms_no_other():
+    with Cluster(1) as c:
+        m = prepare(c, newer=True)
+        self_signed(c, "weak.test")
+        write(c.dir + "/weak", run(
+            "openssl", "x509", "-in", c.dir + "/cert", "-sha1", "-CA",
+            c.dir + "/cert", "-CAkey", c.dir + "/key", "-subj", "/CN=weak"))
+        m.swarm("cert", "add", "weak", "--cert", c.dir + "/weak", "--key",
+                c.dir + "/key")
+        app(m, "web", "a.test:8000", "weak.test:8000")
+        wait_status(m, "https://a.test")
+        wait_for("the refusal is listed", lambda: "HAProxy refuses the cert" in
+                 m.swarm("route", "ls", "-f", "host=weak"))
+        m.stop()
+        m.start()
+        m.swarm("service", "update", "-d", "--route-add=b.test:8000,sticky", "web")
+        wait_status(m, "https://b.test")
+        seen(m, "https://a.test")
+
+
+@long
+def test_grpc_and_http2():
+    with Cluster(1) as c:
+        m = prepare(c)
+        m.create("--name", "etcd", *WITH_USR, "--route=localhost:2379,protocol=h2c",
+                 "--entrypoint", "/usr/bin/etcd", HOST_IMAGE,
+                 "--listen-client-urls", "http://0.0.0.0:2379",
+                 "--advertise-client-urls", "http://127.0.0.1:2379")
+        app(m, "web", "a.test:8000", "b.test:8000,max-body=1k",
+            flags=("--replicas", "2", "--update-monitor", "100ms"))
+        wait_ready(m)
+        wait_status(m, "https://b.test")
+        write(c.dir + "/root", m.swarm("cert", "root"))
+        etcdctl = ("env -i /usr/bin/etcdctl --endpoints https://localhost:443 "
+                   f"--command-timeout 30s --cacert {c.dir}/root ")
+        check_in("PUT\nkey\nvalue", m.inside(
+            "sh", "-c", f"{etcdctl} put key value && "
+            f"timeout 3 {etcdctl} watch --rev 1 key", ok=False))
+        curl = (f"curl -sk --noproxy '*' --resolve b.test:443:{m.ip} "
+                "-w '%{http_version} %{http_code}' https://b.test/x")
+        check_in("2 200", run("sh", "-c", curl))
+        check_in("2 411", run("sh", "-c", f"echo x | {curl} -T - -X POST"))
+        m.swarm("service", "update", "-d", "--force", "web")
+        said = run("h2load", "-D", "8", "-c", "4", "-m", "4", "--connect-to",
+                   m.ip, "https://a.test")
+        for part in ("protocol: h2", " 0 failed, 0 errored", " 0 4xx, 0 5xx"):
+            check_in(part, said)
+
+
+@long
+def test_a_browser_gets_events_and_a_websocket():
+    flags = ("--no-proxy-server", "--ignore-certificate-errors",
+             f"--host-resolver-rules=MAP a.test {NET}1, MAP * ~NOTFOUND")
+    with Cluster(1) as c, browser.Browser(flags=flags) as page:
+        m = prepare(c)
+        app(m, "web", "a.test:8000,max-body=1m")
+        wait_status(m, "https://a.test")
+        page.open("http://a.test/page")
+        for word in ("h2", "event", "echo"):
+            page.see(word, f"document.body?.innerText.includes('{word}')")
+
+
+@long
+def test_testssl_finds_nothing():
+    with Cluster(1) as c:
+        m = prepare(c)
+        m.create("--name", "web", "--route=a.test:80", "swarm/whoami")
+        wait_status(m, "https://a.test")
+        write(c.dir + "/root.pem", m.swarm("cert", "root"))
+        subprocess.run(
+            ["testssl", "--quiet", "--nodns", "none", "--ip", m.ip, "--add-ca",
+             c.dir + "/root.pem", "--jsonfile", c.dir + "/found", "--warnings",
+             "off", "-p", "-s", "-P", "-S", "-h", "-U", "a.test"],
+            check=False, stdin=subprocess.DEVNULL)
+        found = json.loads(run("cat", c.dir + "/found"))
+        check(len(found) > 50, found)
+        grave = [f for f in found
+                 if f["severity"] in ("MEDIUM", "HIGH", "CRITICAL", "FATAL")]
+        check(not grave, grave)

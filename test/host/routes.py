@@ -1,0 +1,186 @@
+"""routes.py - images with HAProxy, services behind it, and their clients."""
+import http.client
+import io
+import json
+import os
+import socket
+import ssl
+import tarfile
+import tempfile
+
+import archives
+import images
+from node import REPO, Answer, Meanwhile, Skipped, check, wait_for
+
+IMAGE = "localhost/haproxy:1"
+HOST_IMAGE = "localhost/host:1"  # runs this host's programs, from its /usr
+NEWER = os.path.join(REPO, "build/deps/haproxy13")  # see etc/deps.sh
+WITH_USR = ("--mount", "type=bind,src=/usr,dst=/usr,ro")
+
+
+def load(c, name, fill):
+    layer, archive = io.BytesIO(), c.dir + "/image.tar"
+    with tempfile.TemporaryDirectory() as top:
+        os.chmod(top, 0o755)
+        for link in ("lib", "lib64"):
+            os.makedirs(f"{top}/usr/{link}")
+            os.symlink("usr/" + link, f"{top}/{link}")
+        os.symlink("usr/sbin", top + "/bin")
+        fill(top)
+        with tarfile.open(fileobj=layer, mode="w") as tar:
+            tar.add(top, ".")
+    archives.write(archive, archives.old_save([([name], [layer.getvalue()])]))
+    c.hosts[0].swarm("image", "load", "-i", archive)
+
+
+def fill_newer(top):
+    if not os.path.isdir(NEWER):
+        raise Skipped('it needs the HAProxy that "make deps-test" unpacks')
+    images.sh("cp", "-a", NEWER + "/usr", top)
+
+
+def prepare(c, newer=False):
+    """With newer or HAPROXY=13, the proxies are those of Debian 13."""
+    load(c, IMAGE, fill_newer if newer or os.environ.get("HAPROXY") == "13"
+         else images.fill_package([], ["/usr/sbin/haproxy"]))
+    load(c, HOST_IMAGE, lambda top: images.sh(
+        "cp", REPO + "/test/host/apps/routed.py", top))
+    c.hosts[0].swarm("update", "--proxy-image", IMAGE)
+    return c.hosts[0]
+
+
+def app(m, name, *routes, flags=()):
+    """Creates a service of apps/routed.py."""
+    m.create("--name", name, "--env", "NAME=" + name, "--init", *WITH_USR,
+             *flags, *(f"--route={r}" for r in routes), "--entrypoint",
+             "/usr/bin/python3", HOST_IMAGE, "/routed.py")
+
+
+def wait_ready(m):
+    def ready():
+        rows = m.ask("GET", "/routes").json()
+        return rows and all(r["State"] == "ready" for r in rows)
+    try:
+        wait_for("all routes are ready", ready, 40)
+    finally:
+        if not ready():
+            print(m.swarm("route", "ls"), log(m))
+
+
+def proxy_of(host):
+    return host.swarm("ps", "--system", "-q").strip()
+
+
+def gate_of(host):
+    """Returns ADDRESS:PORT by which the proxy has reached the only task."""
+    return next(word for word in host.inside("ss", "-Htan").split()
+                if ".240:" in word)
+
+
+def log(host):
+    return host.swarm("logs", proxy_of(host), stderr=True)
+
+
+class Client(http.client.HTTPConnection):
+    """Connects to an address, and asks for the host of the URL."""
+
+    def __init__(self, ip, url, root=None):
+        self.scheme, _, rest = url.partition("://")
+        name, _, path = rest.partition("/")
+        super().__init__(name)
+        self.ip, self.path = ip, "/" + path
+        self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        if root:
+            self.tls.load_verify_locations(cadata=root)
+        else:
+            self.tls.check_hostname, self.tls.verify_mode = False, ssl.CERT_NONE
+
+    def connect(self):
+        secure = self.scheme == "https"
+        sock = socket.create_connection((self.ip, 443 if secure else 80), 90)
+        sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        self.sock = self.tls.wrap_socket(
+            sock, server_hostname=self.host) if secure else sock
+
+    def resumes_at(self, ip):
+        with self.tls.wrap_socket(
+                socket.create_connection((ip, 443)), server_hostname=self.host,
+                session=self.sock.session) as sock:
+            return sock.session_reused
+
+    def ask(self, headers=None, body=None, method=None):
+        self.request(method or ("GET" if body is None else "POST"), self.path,
+                     body, headers or {})
+        r = self.getresponse()
+        return Answer(r.status, r.headers, r.read())
+
+
+def get(host, url, headers=None, body=None, root=None):
+    client = Client(getattr(host, "ip", host), url, root)
+    try:
+        return client.ask(headers, body)
+    finally:
+        client.close()
+
+
+def wait_status(host, url, status=200, headers=None):
+    last = [None]
+
+    def answer():
+        try:
+            last[0] = get(host, url, headers).status
+        except (OSError, http.client.HTTPException) as e:
+            last[0] = e
+        return last[0] == status
+    try:
+        wait_for(f"{url} answers {status} on {host}", answer, 60)
+    finally:
+        if last[0] != status:
+            print(f"# {url}: {last[0]!r}", log(host))
+
+
+def seen(host, url, headers=None, body=None):
+    """Returns the request as apps/routed.py has seen it."""
+    a = get(host, url, headers, body)
+    check(a.status == 200, f"{url}: {a.status} {a.body[:200]}")
+    return json.loads(a.body)
+
+
+class WebSocket:
+    def __init__(self, host, url, headers=None):
+        self.client = Client(host.ip, url)
+        a = self.client.ask({"Connection": "Upgrade", "Upgrade": "websocket",
+                             "Sec-WebSocket-Key": "A" * 22 + "==",
+                             "Sec-WebSocket-Version": "13", **(headers or {})})
+        check(a.status == 101, f"{url}: {a.status}")
+
+    def check(self):
+        self.client.sock.sendall(b"\x81\x81\0\0\0\0x")
+        check(self.client.sock.recv(3) == b"\x81\x01x", "the WebSocket ended")
+
+
+class Load(Meanwhile):
+    """Sends POSTs, which nothing may repeat, on kept connections to the hosts.
+    Each must succeed."""
+
+    def __init__(self, hosts, url):
+        super().__init__()
+        self.clients = [Client(h.ip, url) for h in hosts]
+        self.failures, self.count = [], 0
+
+    def run(self):
+        while not self.done.wait(0.005):
+            for client in self.clients:
+                try:
+                    outcome = client.ask(body=b"x").status
+                except (OSError, http.client.HTTPException) as e:
+                    outcome = e
+                    client.close()
+                self.count += 1
+                if outcome != 200:
+                    self.failures.append((client.ip, outcome))
+
+    def check(self, what):
+        count = self.count
+        wait_for("requests go on", lambda: self.count > count + 6, 40)
+        check(not self.failures, f"{what}: {self.failures[:5]}")
