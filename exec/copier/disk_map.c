@@ -3,14 +3,17 @@
 #include "exec/copier/disk_map.h"
 
 #include <errno.h>
+#include <string.h>
 #include <unistd.h>
 
+#include "core/base/mem.h"
 #include "exec/os/fs.h"
 
 #define BITS_MIN 6
-#define SLOTS_READ 8 /* at once; divides the number of slots */
+#define BITS_HELD_MAX 13 /* 384 KiB */
+#define SLOTS_READ 8	 /* at once; divides the number of slots */
 
-struct slot {
+struct disk_map_slot {
 	struct piece_hash key; /* low is odd, or 0 in a free slot */
 	struct disk_map_value value;
 };
@@ -24,18 +27,30 @@ slot_count(const struct disk_map *m)
 static uint64_t
 slot_at(const struct disk_map *m, uint64_t i)
 {
-	return m->at + i * sizeof(struct slot);
+	return m->at + i * sizeof(struct disk_map_slot);
+}
+
+static int
+read_slots(const struct disk_map *m, uint64_t first, uint64_t count,
+	   struct disk_map_slot *ret)
+{
+	const size_t len = count * sizeof(*ret);
+	ssize_t n;
+
+	if (m->held != NULL) {
+		memcpy(ret, m->held + first, len);
+		return 0;
+	}
+	n = pread(m->fd, ret, len, (off_t)slot_at(m, first));
+	return n == (ssize_t)len ? 0 : n < 0 ? -errno : -EIO;
 }
 
 /* Reads the group of slots that has slot i. */
 static int
-read_group(const struct disk_map *m, uint64_t i, struct slot ret[SLOTS_READ])
+read_group(const struct disk_map *m, uint64_t i,
+	   struct disk_map_slot ret[SLOTS_READ])
 {
-	const size_t len = SLOTS_READ * sizeof(*ret);
-	ssize_t n =
-		pread(m->fd, ret, len, (off_t)slot_at(m, i - i % SLOTS_READ));
-
-	return n == (ssize_t)len ? 0 : n < 0 ? -errno : -EIO;
+	return read_slots(m, i - i % SLOTS_READ, SLOTS_READ, ret);
 }
 
 static bool
@@ -48,13 +63,13 @@ int
 disk_map_get(struct disk_map *m, struct piece_hash key,
 	     struct disk_map_value *ret)
 {
-	struct slot group[SLOTS_READ];
+	struct disk_map_slot group[SLOTS_READ];
 
 	*ret = (struct disk_map_value){ 0 };
 	key.low |= 1;
 	for (uint64_t n = 0; n < slot_count(m); n++) {
 		uint64_t i = ((key.high >> (64 - m->bits)) + n) % slot_count(m);
-		const struct slot *s = &group[i % SLOTS_READ];
+		const struct disk_map_slot *s = &group[i % SLOTS_READ];
 		int r = n == 0 || s == group ? read_group(m, i, group) : 0;
 
 		if (r < 0)
@@ -72,7 +87,7 @@ disk_map_get(struct disk_map *m, struct piece_hash key,
 }
 
 static int
-store(struct disk_map *m, const struct slot *s)
+store(struct disk_map *m, const struct disk_map_slot *s)
 {
 	struct disk_map_value old;
 	int r = same_key(m->last_key, s->key) ? 0
@@ -82,6 +97,11 @@ store(struct disk_map *m, const struct slot *s)
 		return r;
 	m->count += !m->last_found;
 	m->last_found = true;
+	if (m->held != NULL) {
+		m->held[m->last_slot] = *s;
+		m->is_dirty = true;
+		return 0;
+	}
 	return fs_write_all_at(m->fd, s, sizeof(*s), slot_at(m, m->last_slot));
 }
 
@@ -94,7 +114,7 @@ disk_map_reserve(struct disk_map *m, uint64_t count)
 		.at = slot_at(m, slot_count(m)),
 		.bits = max_u64(m->bits + 2, BITS_MIN),
 	};
-	struct slot group[SLOTS_READ];
+	struct disk_map_slot group[SLOTS_READ];
 	int r = 0;
 
 	if (count <= slot_count(m) / 2)
@@ -109,9 +129,11 @@ disk_map_reserve(struct disk_map *m, uint64_t count)
 		if (r == 0 && group[i % SLOTS_READ].key.low != 0)
 			r = store(&larger, &group[i % SLOTS_READ]);
 	}
-	if (r == 0)
-		*m = larger;
-	return r;
+	if (r < 0)
+		return r;
+	mem_free(m->held);
+	*m = larger;
+	return 0;
 }
 
 int
@@ -121,5 +143,42 @@ disk_map_put(struct disk_map *m, struct piece_hash key,
 	int r = disk_map_reserve(m, m->count + 1);
 
 	key.low |= 1;
-	return r < 0 ? r : store(m, &(struct slot){ key, *value });
+	return r < 0 ? r : store(m, &(struct disk_map_slot){ key, *value });
+}
+
+int
+disk_map_hold(struct disk_map *m)
+{
+	struct disk_map_slot *all;
+	int r;
+
+	if (m->held != NULL || m->bits == 0 || m->bits > BITS_HELD_MAX)
+		return 0;
+	all = mem_new_array(slot_count(m), sizeof(*all));
+	r = m->count == 0 ? 0 : read_slots(m, 0, slot_count(m), all);
+	if (r < 0)
+		mem_free(all);
+	else
+		m->held = all;
+	return r;
+}
+
+int
+disk_map_flush(struct disk_map *m)
+{
+	int r = 0;
+
+	if (m->is_dirty)
+		r = fs_write_all_at(m->fd, m->held,
+				    slot_count(m) * sizeof(*m->held), m->at);
+	m->is_dirty = r < 0;
+	return r;
+}
+
+void
+disk_map_close(struct disk_map *m)
+{
+	fs_closep(&m->fd);
+	mem_free(m->held);
+	*m = (struct disk_map){ .fd = -1 };
 }

@@ -139,8 +139,8 @@ inventory_fini(struct inventory *v)
 		(void)unlinkat(v->dir, PIECES, 0);
 	}
 	v->unfinished = false;
-	fs_closep(&v->old_rows.fd);
-	fs_closep(&v->rows.fd);
+	disk_map_close(&v->old_rows);
+	disk_map_close(&v->rows);
 	backlog_fini(&v->old_pieces);
 	backlog_fini(&v->pieces);
 }

@@ -9,7 +9,7 @@
 #include "core/base/base.h"
 
 #define PIECE_LEN_MAX 8192U /* a block; the page of most databases */
-#define PIECE_SPAN_MAX (16 * PIECE_LEN_MAX)
+#define PIECE_SPAN_MAX (32 * PIECE_LEN_MAX)
 
 /* Random, so that a program cannot prepare two blocks with one hash. */
 struct piece_secret {

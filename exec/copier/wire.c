@@ -16,6 +16,9 @@
 #define COMPRESSED BIT(31)
 #define COMPRESS_MIN 1024 /* bytes of a frame */
 #define PROBE_EVERY 128	  /* frames */
+#define LEVEL 1
+/* For the pages of a database: 0.6 of the time, and a quarter more bytes. */
+#define LEVEL_CHEAP (-1)
 
 /* Sums in which old frames fade. */
 struct costs {
@@ -176,7 +179,9 @@ pack(struct wire *w)
 
 	begin_frame(&w->packed);
 	len = ZSTD_compressCCtx(w->packer, buf_room(&w->packed, plain), plain,
-				w->out.p + HEAD_LEN, plain, 1);
+				w->out.p + HEAD_LEN, plain,
+				w->packing == WIRE_PACK_ALWAYS ? LEVEL_CHEAP
+							       : LEVEL);
 	if (ZSTD_isError(len))
 		len = plain;
 	w->packed.len += len;
@@ -249,6 +254,28 @@ read_exactly(struct wire *w, void *p, size_t len, struct err *e)
 	}
 	w->bytes += len;
 	return 0;
+}
+
+int
+wire_forward(struct wire *w, struct wire *file, struct err *e)
+{
+	const uint64_t written = file->bytes;
+	int r = wire_flush(w, e);
+
+	while (r == 0 && file->bytes - written < written) {
+		uint32_t len;
+
+		r = read_exactly(file, &len, HEAD_LEN, e);
+		if (r == 0 && len > WIRE_FRAME_MAX)
+			r = lost(file, -EIO, e);
+		if (r == 0)
+			r = read_exactly(file, buf_room(&w->out, len), len, e);
+		if (r != 0)
+			return r;
+		w->out.len += len;
+		r = wire_flush(w, e);
+	}
+	return r;
 }
 
 /* Accepts one frame of zstd's current format, and none of its old decoders. */

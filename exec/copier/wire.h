@@ -35,6 +35,9 @@ int wire_flush(struct wire *w, struct err *e);
 /* Adds a record, and sends the frame if it is full. */
 int wire_send(struct wire *w, const struct copier_record *record,
 	      struct err *e);
+/* Sends all frames that were written to a file with WIRE_PACK_NEVER. The file's
+ * offset must be 0. */
+int wire_forward(struct wire *w, struct wire *file, struct err *e);
 
 /* Reads a valid record, which lives until the next call. Flushes before it
  * waits. Fails with -EREMOTE if the record is FAILED. */

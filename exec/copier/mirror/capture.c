@@ -363,17 +363,15 @@ capture_read(struct capture *c)
 static int
 put_spool(struct capture *c)
 {
-	struct copier_record record = { .kind = COPIER_END };
 	int r;
 
 	if (c->spool == NULL)
 		return 0;
-	r = put(c, record) ?: wire_flush(c->spool, c->e);
+	r = wire_flush(c->spool, c->e);
 	c->out = c->c.wire;
 	(void)lseek(c->spool_fd, 0, SEEK_SET); /* cannot fail */
-	while (r == 0 && (r = wire_next(c->spool, &record, c->e)) == 0 &&
-	       record.kind != COPIER_END)
-		r = put(c, record);
+	if (r == 0)
+		r = wire_forward(c->out, c->spool, c->e);
 	fs_closep(&c->spool_fd);
 	return r;
 }

@@ -129,7 +129,9 @@ catalog_follow(struct catalog *l, struct catalog *old, bool tidies)
 				   : backlog_scratch(l->dir));
 	if (r == 0)
 		r = backlog_flush(&old->pieces);
-	return r < 0 ? r : disk_map_reserve(&l->rows, old->rows.count + 1);
+	if (r == 0)
+		r = disk_map_reserve(&l->rows, old->rows.count + 1);
+	return r ?: disk_map_hold(&old->rows) ?: disk_map_hold(&l->rows);
 }
 
 static int
@@ -148,7 +150,7 @@ store(int dir, const char *name, int fd)
 static int
 store_all(struct catalog *l)
 {
-	int r = backlog_flush(&l->names);
+	int r = backlog_flush(&l->names) ?: disk_map_flush(&l->rows);
 
 	if (r == 0)
 		r = backlog_flush(&l->pieces);
@@ -193,7 +195,7 @@ catalog_commit(struct catalog *l, uint64_t stamp)
 void
 catalog_fini(struct catalog *l)
 {
-	fs_closep(&l->rows.fd);
+	disk_map_close(&l->rows);
 	backlog_fini(&l->names);
 	backlog_fini(&l->pieces);
 }

@@ -5,7 +5,6 @@
 #include <sys/stat.h>
 
 #include "exec/copier/mirror/catalog.h"
-#include "exec/os/fs.h"
 
 int
 walk_fail(const struct walk *w, const char *path, int code)
@@ -110,6 +109,6 @@ walk_run(struct walk *w, int scratch)
 	}
 	backlog_fini(&w->dirs);
 	backlog_fini(&w->firsts);
-	fs_closep(&w->inodes.fd);
+	disk_map_close(&w->inodes);
 	return r;
 }
