@@ -13,6 +13,7 @@
 
 #include "core/base/mem.h"
 #include "exec/copier/mirror/mirror_impl.h"
+#include "exec/copier/mirror/scout.h"
 #include "exec/copier/mirror/walk.h"
 #include "exec/copier/room.h"
 #include "exec/os/clock.h"
@@ -48,6 +49,7 @@ struct capture {
 	uint64_t changes, found_again;
 	uint64_t busy_bytes, room_until;
 	struct err *e;
+	struct scout scout;
 	uint8_t buffer[PIECE_SPAN_MAX];
 };
 
@@ -95,20 +97,29 @@ sure_stamp(const struct inode *n)
 
 /* Returns 1 if the copy has the piece, 0, or -errno. */
 static int
-note_piece(struct capture *c, struct file *f, struct piece ours)
+find_piece(struct capture *c, struct catalog_row *old, struct piece ours)
 {
 	struct piece theirs;
+	int r = 0;
+
+	for (; r == 0 && old->pieces_count > 0; old->pieces_count--) {
+		r = backlog_read(&c->c.catalog->pieces, old->pieces_at, &theirs,
+				 sizeof(theirs));
+		if (r == 0 && theirs.offset >= ours.offset)
+			return memcmp(&theirs, &ours, sizeof(ours)) == 0;
+		old->pieces_at += sizeof(theirs);
+	}
+	return catalog_fail(r, c->e);
+}
+
+/* The same, and the next catalog gets the piece. */
+static int
+note_piece(struct capture *c, struct file *f, struct piece ours)
+{
 	int r = backlog_append(&c->next.pieces, &ours, sizeof(ours));
 
 	f->row.pieces_count++;
-	for (; r == 0 && f->old.pieces_count > 0; f->old.pieces_count--) {
-		r = backlog_read(&c->c.catalog->pieces, f->old.pieces_at,
-				 &theirs, sizeof(theirs));
-		if (r == 0 && theirs.offset >= ours.offset)
-			return memcmp(&theirs, &ours, sizeof(ours)) == 0;
-		f->old.pieces_at += sizeof(theirs);
-	}
-	return catalog_fail(r, c->e);
+	return catalog_fail(r, c->e) ?: find_piece(c, &f->old, ours);
 }
 
 static int
@@ -139,23 +150,79 @@ put_span(struct capture *c, struct file *f, struct piece_span span)
 }
 
 static int
+put_next(struct capture *c, struct file *f, struct piece_reader *reader,
+	 uint64_t to)
+{
+	struct piece_span span;
+	int r;
+
+	reader->to = to;
+	r = piece_read(reader, &span);
+	if (r < 0)
+		return subpath_fail("read", f->path, r, NULL, c->e);
+	return put_span(c, f, span) ?: check_pause(c);
+}
+
+static int
+put_until(struct capture *c, struct file *f, struct piece_reader *reader,
+	  uint64_t to)
+{
+	int r = 0;
+
+	while (r == 0 && reader->at < to)
+		r = put_next(c, f, reader, to);
+	return r;
+}
+
+/* Of the scout's stretch, only the pieces that differ are read again. */
+static int
+put_two_stretches(struct capture *c, struct file *f,
+		  struct piece_reader *reader)
+{
+	const uint64_t middle = reader->at + SCOUT_BYTES;
+	struct catalog_row old;
+	int r;
+
+	scout_start(&c->scout, &c->next.secret, reader, middle);
+	r = put_until(c, f, reader, middle);
+	scout_wait(&c->scout);
+	old = f->old;
+	for (size_t i = 0; r >= 0 && i < c->scout.count; i++) {
+		const struct piece piece = c->scout.pieces[i];
+
+		r = find_piece(c, &old, piece);
+		if (r <= 0)
+			continue;
+		r = put_until(c, f, reader, piece.offset)
+			    ?: note_piece(c, f, piece);
+		reader->at += PIECE_LEN_MAX;
+	}
+	return r < 0 ? r : put_until(c, f, reader, middle + SCOUT_BYTES);
+}
+
+static bool
+is_for_scout(const struct capture *c, const struct file *f,
+	     const struct piece_reader *reader)
+{
+	return c->out == c->spool && reader->at % PIECE_LEN_MAX == 0 &&
+	       f->old.pieces_count >= 2 * SCOUT_BYTES / PIECE_LEN_MAX &&
+	       reader->at + 2 * SCOUT_BYTES <=
+		       min_u64(reader->data_end, f->inode.size);
+}
+
+static int
 put_content(struct capture *c, struct file *f)
 {
-	struct piece_reader reader = { f->fd, 0, f->inode.size,
-				       .buffer = c->buffer };
+	struct piece_reader reader = { f->fd, .buffer = c->buffer };
 	int r = put(c, (struct copier_record){
 			       COPIER_FILE, bytes_of_string(f->path), &f->inode,
 			       .fresh = f->old.kind != CATALOG_FILE });
 
 	f->row.pieces_at = backlog_len(&c->next.pieces);
-	while (r == 0 && reader.at < reader.to) {
-		struct piece_span span;
-
-		r = piece_read(&reader, &span);
-		if (r < 0)
-			return subpath_fail("read", f->path, r, NULL, c->e);
-		r = put_span(c, f, span) ?: check_pause(c);
-	}
+	while (r == 0 && reader.at < f->inode.size)
+		r = is_for_scout(c, f, &reader)
+			    ? put_two_stretches(c, f, &reader)
+			    : put_next(c, f, &reader, f->inode.size);
 	return r;
 }
 

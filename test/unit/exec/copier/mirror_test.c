@@ -6,6 +6,7 @@
 #include <sys/time.h>
 #include <time.h>
 
+#include "exec/copier/piece.h"
 #include "exec/os/spawn.h"
 #include "test/unit/exec/copier/random_change.h"
 
@@ -241,6 +242,35 @@ T(only_differences_are_sent_and_a_quiet_volume_is_not_paused)
 	OK(!r.progress.listed);
 	OK(r.receiver.bytes < KIB);
 	OK(r.sender.disk_read_bytes < MIB);
+}
+
+/* Single blocks, a run across two stretches, a hole, and a longer end. */
+static void
+change_large(void)
+{
+	own_fd int fd = open(SOURCE "/large", O_WRONLY | O_CLOEXEC);
+
+	for (unsigned i = 0; i < 40; i++)
+		write_at(SOURCE "/large", i * MIB + 100, 50, 2);
+	write_at(SOURCE "/large", 16 * MIB + PIECE_LEN_MAX, 64 * PIECE_LEN_MAX,
+		 3);
+	EQ(fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
+		     20 * MIB + PIECE_LEN_MAX, PIECE_LEN_MAX),
+	   0);
+	write_at(SOURCE "/large", 40 * MIB, 10, 4);
+}
+
+T(two_threads_find_the_differences_of_a_large_file)
+{
+	two_hosts();
+	write_at(SOURCE "/large", 0, 40 * MIB, 1);
+	exact_mirror();
+	write_at(SOURCE "/empty", 0, 0, 1); /* so that there is a pause */
+	at_pause = change_large;
+	EQ(exact_mirror().result.bytes_differed,
+	   (40 + 64) * PIECE_LEN_MAX + 10);
+	write_at(SOURCE "/empty2", 0, 0, 1);
+	EQ(exact_mirror().result.bytes_differed, 0);
 }
 
 T(writes_to_a_dirty_mapped_page_are_found)
