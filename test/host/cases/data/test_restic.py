@@ -281,6 +281,44 @@ def test_schedules_hooks_and_modes():
 
 
 @long
+def test_a_backup_leaves_a_service_as_it_found_it():
+    with Cluster(managers=1) as c:
+        m = c.hosts[0]
+        target = to_directory(c)
+        one_volume(c, mode="stop")
+        os.rename(target + "/volume-db", target + "/aside")
+        m.swarm("volume", "backup", "db", ok=False)
+        log(m, "db", "start stop start stop start")
+        m.wait_running("db", 1)
+        os.rename(target + "/aside", target + "/volume-db")
+        m.swarm("service", "scale", "db=0")
+        m.swarm("volume", "backup", "db")
+
+        keeper(c, "held", volume=labels("held"))
+        m.swarm("pause", "held")
+        m.swarm("volume", "backup", "held")
+        check_in("held", m.docker("ps", "-f", "status=paused"))
+        log(m, "db", "start stop start stop start stop")
+
+
+@long
+def test_files_that_come_and_go_fail_no_backup():
+    churn = ("while :; do mkdir /d/tmp; for i in $(seq 300); do echo x >/d/tmp/$i; "
+             "done; rm -r /d/tmp; done")
+    with Cluster(managers=1) as c:
+        m = c.hosts[0]
+        to_directory(c, newer("restic"))
+        load(c)
+        for mode in "pause", "live":
+            m.create("--name", mode, "--no-resolve-image", "--mount",
+                     "target=/d,source=" + labels(mode, mode=mode),
+                     "--entrypoint", "sh", IMAGE, "-c", churn)
+            for _ in range(4):
+                m.swarm("volume", "backup", mode)
+            m.swarm("service", "rm", mode)
+
+
+@long
 def test_restores_by_time_by_name_and_after_a_removal():
     with Cluster(managers=1) as c:
         small = c.host(size="400m")
