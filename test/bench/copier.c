@@ -1,7 +1,8 @@
 /*
  * copier.c - for test/bench/volumes: one transfer between two processes, over
  * the nodes' TLS on loopback. Prints the seconds, the bytes that differed,
- * those on the wire, and the peak memory of each side in KiB.
+ * those on the wire, the peak memory of each side in KiB, and the processor
+ * seconds for making a CA and a certificate, which a node has already.
  *
  *   copier round|final SOURCE/_data COPY   a round of the copier
  *   copier standby SOURCE/_data COPY       the same for a standby
@@ -15,6 +16,7 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "core/base/check.h"
@@ -231,9 +233,12 @@ main(int argc, char **argv)
 	struct copier_result result = { 0 };
 	struct rusage sender;
 	int64_t began;
+	clock_t setup;
 
 	check(argc == 4);
+	setup = clock();
 	make_identity();
+	setup = clock() - setup;
 	check(bind(listener, &at, sizeof(at)) == 0 && listen(listener, 1) == 0);
 	check(getsockname(listener, &at, &(socklen_t){ sizeof(at) }) == 0);
 	if (fork() == 0) {
@@ -248,10 +253,10 @@ main(int argc, char **argv)
 	began = clock_wall_ns();
 	receive_side(argv[1], argv[3], &result);
 	check(wait3(&status, 0, &sender) > 0 && status == 0);
-	printf("%.4f %llu %llu %ld %ld\n",
+	printf("%.4f %llu %llu %ld %ld %.4f\n",
 	       (double)(clock_wall_ns() - began) / 1e9,
 	       (unsigned long long)result.bytes_differed,
 	       (unsigned long long)result.bytes_on_wire, sender.ru_maxrss,
-	       peak_kib(own_status));
+	       peak_kib(own_status), (double)setup / CLOCKS_PER_SEC);
 	return 0;
 }
