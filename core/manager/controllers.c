@@ -124,7 +124,7 @@ controllers_hold(struct controllers *m, const char *service_id, struct arena *a)
 	const char *why = s != NULL ? depends_wait(m->state, s, a) : NULL;
 
 	if (why == NULL && s != NULL)
-		why = backups_hold_image(m->state, s, a);
+		why = backups_hold_service(m->state, s, a);
 	if (why != NULL && w != NULL)
 		m->held = w->held = true;
 	return why;
@@ -267,7 +267,7 @@ one_changed(struct controllers *m, const struct change *c, struct now now)
 		m->services_may_go |= c->after == NULL;
 	} else if (c->type == OBJECT_NODE) {
 		node_changed(m, c->before, c->after, now);
-	} else if (c->type == OBJECT_SERIES) {
+	} else if (c->type == OBJECT_SERIES || c->type == OBJECT_BACKUP_JOB) {
 		release_held(m);
 	} else if (c->type == OBJECT_CLUSTER) {
 		mark_all(m);

@@ -202,6 +202,25 @@ add_all(struct control *c, enum object_type type,
 					  outlook_of(c, all.v[i]) };
 }
 
+static const char *
+series_outlook(const struct control *c, const struct backup_series *s)
+{
+	const char *text = NULL;
+	struct homes_view v;
+
+	control_view(c->env, &v);
+	if (series_is_gone(&v, s))
+		text = "is restored from its latest backup";
+	else if (series_is_left(&v, s))
+		text = arena_printf(
+			c->a,
+			"that of %s is NOT restored, since several hosts had "
+			"one: see \"swarm volume restore --help\"",
+			str_or(s->hostname, "a lost node"));
+	homes_view_end(&v, NULL);
+	return text;
+}
+
 static void
 add_restores(struct control *c, struct hold_report *to)
 {
@@ -209,15 +228,15 @@ add_restores(struct control *c, struct hold_report *to)
 
 	for (size_t i = 0; i < all.count; i++) {
 		const struct backup_series *s = all.v[i];
+		const char *text = series_outlook(c, s);
 
-		if (is_restored(c, s))
+		if (text != NULL)
 			*array_push(&to->plan, c->a) = (struct outlook){
 				s->of.name[0] == '/'
 					? "folder"
 					: enum_name(&backup_kind_names,
 						    s->of.kind),
-				strchr(series_word(&s->of, c->a), ' ') + 1,
-				"is restored from its latest backup"
+				strchr(series_word(&s->of, c->a), ' ') + 1, text
 			};
 	}
 }

@@ -82,9 +82,44 @@ backups_hold_volume(struct homes_view *v, const struct volume_object *o)
 			    stay_word(o->name, &v->arena));
 }
 
+/* A series is no longer lost while its new copy takes the volume's name. */
+static bool
+is_recovering(const struct state *state, const struct backup_series *s)
+{
+	struct object_span all = state_all(state, OBJECT_BACKUP_JOB);
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct backup_job *j = all.v[i];
+
+		if (j->recovers && j->phase == BACKUP_ARRIVE &&
+		    str_eq(j->of.volume_id, s->of.volume_id))
+			return true;
+	}
+	return s->is_lost;
+}
+
+/* Its tasks are tied to nothing, and would begin with an empty volume. */
+static const char *
+hold_global(const struct state *state, const struct service *s, struct arena *a)
+{
+	struct object_span all = state_all(state, OBJECT_SERIES);
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct backup_series *x = all.v[i];
+		const struct volume_object *o = state_get(
+			state, OBJECT_VOLUME, str_or(x->of.volume_id, ""));
+
+		if (o != NULL && is_recovering(state, x) &&
+		    series_is_of_global(state, s, o, a))
+			return arena_printf(a, "waiting for the restore of %s",
+					    stay_word(o->name, a));
+	}
+	return NULL;
+}
+
 const char *
-backups_hold_image(const struct state *state, const struct service *s,
-		   struct arena *a)
+backups_hold_service(const struct state *state, const struct service *s,
+		     struct arena *a)
 {
 	struct object_span all;
 
@@ -97,7 +132,8 @@ backups_hold_image(const struct state *state, const struct service *s,
 		if (x->of.kind == BACKUP_OF_IMAGE && x->is_lost)
 			return "waiting for the restore of its image";
 	}
-	return NULL;
+	return mode_is_per_node(mode_of(&s->spec)) ? hold_global(state, s, a)
+						   : NULL;
 }
 
 bool

@@ -32,12 +32,12 @@ void backups_changed(struct controllers *m, const struct change *c);
 const struct backup_target *backups_target(const struct state *s);
 /* Returns whether the cluster has LABEL_BACKUP_FETCH. */
 bool backups_only_fetch(const struct state *s);
-/* These return why no task may run on the volume, or with the service's image,
- * for now; or NULL. */
+/* These return why no task may run on the volume, or of the service, for now;
+ * or NULL. */
 const char *backups_hold_volume(struct homes_view *v,
 				const struct volume_object *o);
-const char *backups_hold_image(const struct state *state,
-			       const struct service *s, struct arena *a);
+const char *backups_hold_service(const struct state *state,
+				 const struct service *s, struct arena *a);
 bool backups_stop_users(const struct state *s, const char *volume_id);
 /* Returns whether the ID in an incoming copy's name is that of a restore. */
 bool backups_fill(const struct state *s, const char *id);
@@ -72,6 +72,15 @@ const char *series_word(const struct backup_subject *of, struct arena *a);
 /* Returns whether a restored cluster is to bring it back: it has a backup, and
  * no node that is up has it. */
 bool series_is_gone(struct homes_view *v, const struct backup_series *s);
+/* Returns whether that is left to a user, because several volumes have its
+ * name. */
+bool series_is_left(struct homes_view *v, const struct backup_series *s);
+/* Returns whether s is global, and mounts o on o's home. */
+bool series_is_of_global(const struct state *state, const struct service *s,
+			 const struct volume_object *o, struct arena *a);
+/* Returns such a service, or NULL. */
+const struct service *series_global_user(struct homes_view *v,
+					 const struct volume_object *o);
 
 /* ---- due.c --------------------------------------------------------------- */
 

@@ -55,10 +55,28 @@ cost_of(struct homes_view *v, const struct volume_object *o,
 }
 
 static struct cargo
-cargo_of(struct homes_view *v, const struct volume_object *o)
+cargo_of_global(struct homes_view *v, const struct service *s,
+		const char *node_id)
 {
+	struct volumes all = homes_all(v);
 	struct cargo c = { 0 };
 
+	array_add(&c.passengers, &v->arena)->s = s;
+	for (uint32_t i = 0; i < all.count; i++)
+		if (str_eq(all.v[i]->node_id, node_id) &&
+		    series_is_of_global(v->state, s, all.v[i], &v->arena))
+			*array_push(&c.volumes, &v->arena) = all.v[i];
+	return c;
+}
+
+static struct cargo
+cargo_of(struct homes_view *v, const struct volume_object *o)
+{
+	const struct service *global = series_global_user(v, o);
+	struct cargo c = { 0 };
+
+	if (global != NULL && claims_current(v, o) == NULL)
+		return cargo_of_global(v, global, o->node_id);
 	if (homes_node(v, o->node_id) != NULL) {
 		cargo_find(v, o, &c);
 		return c;

@@ -233,13 +233,59 @@ add_images(struct homes_view *v)
 
 /* ---- all series ---------------------------------------------------------- */
 
-/* Such a volume would compete for its name with one that tasks need: those of a
- * global service make their own on each host. */
+bool
+series_is_of_global(const struct state *state, const struct service *s,
+		    const struct volume_object *o, struct arena *a)
+{
+	const struct node_object *home =
+		state_get(state, OBJECT_NODE, str_or(o->node_id, ""));
+	struct sources all;
+
+	if (!mode_is_per_node(mode_of(&s->spec)) || o->kind != VOLUME_PLAIN)
+		return false;
+	all = sources_of(&s->spec.task, &s->spec.labels, a);
+	for (uint32_t i = 0; i < all.count; i++)
+		if (str_eq(source_name(&all.v[i], s, 0, home, a), o->name))
+			return true;
+	return false;
+}
+
+const struct service *
+series_global_user(struct homes_view *v, const struct volume_object *o)
+{
+	homes_find_users(v);
+	for (uint32_t i = 0; i < v->users.count; i++)
+		if (series_is_of_global(v->state, v->users.v[i]->s, o,
+					&v->arena))
+			return v->users.v[i]->s;
+	return NULL;
+}
+
+/* Returns whether a node without such a volume has the name of its home. */
+static bool
+has_heir(struct homes_view *v, const struct volume_object *o)
+{
+	struct object_span all = state_all(v->state, OBJECT_NODE);
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct node_object *n = all.v[i];
+
+		if (str_eq(node_name(n), o->hostname) &&
+		    n->head.created_at > o->head.created_at &&
+		    homes_at(v, o->name, n->head.id) == NULL)
+			return true;
+	}
+	return false;
+}
+
+/* Such a volume would compete for its name with one that tasks need. */
 static bool
 is_spare(struct homes_view *v, const struct volume_object *o)
 {
 	if (claims_current(v, o) != NULL)
 		return false;
+	if (series_global_user(v, o) != NULL)
+		return homes_named(v, o->name).count > 1 && !has_heir(v, o);
 	homes_find_users(v);
 	for (uint32_t i = 0; i < v->users.count; i++)
 		for (uint32_t k = 0; k < v->users.v[i]->sources.count; k++)
@@ -259,6 +305,22 @@ has_standby(const struct homes_view *v, const struct volume_object *o)
 	return false;
 }
 
+static bool
+is_away(struct homes_view *v, const struct volume_object *o)
+{
+	return o != NULL && !str_empty(o->node_id) &&
+	       !jobs_node_is_up(v, o->node_id);
+}
+
+bool
+series_is_left(struct homes_view *v, const struct backup_series *s)
+{
+	const struct volume_object *o =
+		homes_get(v, OBJECT_VOLUME, s->of.volume_id);
+
+	return s->good_at != 0 && is_away(v, o) && is_spare(v, o);
+}
+
 bool
 series_is_gone(struct homes_view *v, const struct backup_series *s)
 {
@@ -269,9 +331,7 @@ series_is_gone(struct homes_view *v, const struct backup_series *s)
 		return false;
 	if (s->of.kind == BACKUP_OF_IMAGE)
 		return series_image_node(v, s->of.name) == NULL;
-	return o != NULL && !str_empty(o->node_id) &&
-	       !jobs_node_is_up(v, o->node_id) && !is_spare(v, o) &&
-	       !has_standby(v, o);
+	return is_away(v, o) && !is_spare(v, o) && !has_standby(v, o);
 }
 
 static void

@@ -420,6 +420,41 @@ def test_folders_and_replicas_come_back_in_a_rehearsal():
 
 
 @long
+def test_global_services_wait_for_their_volumes():
+    with Cluster(managers=1, workers=1) as c:
+        m, worker = c.hosts
+        load(c)
+        m.swarm("node", "update", "--label-add", "db=yes", worker.name)
+        keeper(c, "db", "--mode", "global", "--constraint", "node.labels.db==yes",
+               "--mount", "source=wal,target=/wal")
+        keeper(c, "agent", "--mode", "global")
+        put(path(worker, "wal", "segment"), b"")
+        put(path(worker, "agent", "own"), b"")
+        target = to_directory(c)
+        for name in "db", "wal", "agent":
+            m.swarm("volume", "backup", name)
+        m.swarm("backup", "create")
+        settle(m)
+        for h in c.hosts:
+            h.power_off()
+
+        new, heir = c.host(), c.host(boot=False)
+        heir.name = worker.name
+        backups.load(c, new)
+        new.init(*backups.restore_flags(c, target))
+        heir.boot().join(new)
+        new.swarm("node", "update", "--label-add", "db=yes", new.name)
+        check_in(f"that of {m.name} is NOT restored", new.swarm("update", "--resume"))
+        log(new, "db", "start start")
+        log(new, "agent", "start")
+        log(heir, "agent", "start start")
+        check(os.listdir(path(new, "wal")) == ["segment"] and
+              os.path.exists(path(heir, "agent", "own")), "they are the same volumes")
+        check(not any(glob.glob(h.root + "/volumes/~former*") for h in (new, heir)),
+              "none began empty")
+
+
+@long
 def test_a_disk_without_room_for_the_copy_is_told():
     with Cluster(managers=1) as c:
         m, small = c.hosts[0], c.host(size="600m")
