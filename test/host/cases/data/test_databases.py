@@ -274,9 +274,11 @@ def is_sound(m, name):
     m.create("--name", name, "--no-resolve-image", "-p", "5432:5432",
              "--restart-condition", "none", "--mount",
              f"target=/data,source={name}", "postgres", wait=False)
-    said = wait_for("it answers or ends", lambda: Postgres(m.ip).sql(BALANCED)
-                    or any(t["Status"]["State"] == "failed"
-                           for t in m.tasks(name)), PATIENCE_S)
+    wait_for("it answers or ends", lambda: client(["pg_isready", "-h", m.ip], 5)
+             or any(t["Status"]["State"] == "failed" for t in m.tasks(name)),
+             PATIENCE_S)
+    said = client(["psql", "-h", m.ip, "-U", "postgres", "-qAtc", BALANCED],
+                  PATIENCE_S)  # a damaged table makes it fail
     m.swarm("service", "rm", name)
     wait_for("it has stopped", lambda: not m.swarm("ps", "-q"))
     return said == "t\n"
@@ -288,7 +290,7 @@ def test_a_copy_without_a_pause_fails_that_check():
     with Cluster(managers=1) as c:
         m = c.hosts[0]
         pg = deploy_postgres(c, "pg")
-        names = ["live1", "live2", "live3", "paused"]
+        names = [*(f"live{i}" for i in range(8)), "paused"]
         with Pgbench(pg.ip), Checkpoints(pg):
             for name in names:
                 m.swarm("volume", "create", name)
