@@ -10,6 +10,7 @@
 #include "core/codec/fields.h"
 
 #define SHORT_ID_LEN 8
+#define GONE ": no such file or directory"
 #define OPEN_DELAY_MAX_NS (8 * NS_PER_S)
 #define DELAY_MAX_NS (45 * NS_PER_S)
 
@@ -99,6 +100,19 @@ keep(struct err *to, const char *text)
 			*c = ' ';
 }
 
+/* Any other error says more than one about a file that is gone. */
+static void
+read_file_error(struct restic_output *o, const struct message *m)
+{
+	const char *text = str_or(m->error.message, str_or(m->item, ""));
+	const bool is_gone = str_ends(str_or(m->error.message, ""), GONE);
+
+	o->vanished += is_gone;
+	if (o->other.msg[0] == '\0' ||
+	    (!is_gone && str_ends(o->other.msg, GONE)))
+		keep(&o->other, text);
+}
+
 static void
 read_message(struct restic_output *o, const char *line)
 {
@@ -120,8 +134,8 @@ read_message(struct restic_output *o, const char *line)
 		o->added_bytes = m.added;
 	} else if (str_eq(m.type, "exit_error")) {
 		keep(&o->fatal, str_or(m.text, ""));
-	} else if (str_eq(m.type, "error") && o->other.msg[0] == '\0') {
-		keep(&o->other, str_or(m.error.message, str_or(m.item, "")));
+	} else if (str_eq(m.type, "error")) {
+		read_file_error(o, &m);
 	}
 }
 
@@ -164,6 +178,7 @@ void
 restic_output_read_error(struct restic_output *o, const char *line)
 {
 	o->cannot_forget |= str_starts(line, "unable to remove ");
+	o->file_errors += strstr(line, "\"message_type\":\"error\"") != NULL;
 	if (*line == '{')
 		read_message(o, line);
 	else if (str_starts(line, "Fatal: ") ||

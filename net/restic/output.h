@@ -24,6 +24,8 @@ struct restic_output {
 	/* The message with which it has ended, the last about a request that it
 	 * repeats, and the first other one on its standard error. */
 	struct err fatal, retry, other;
+	/* Errors about single files, and those of them that say it is gone. */
+	uint64_t file_errors, vanished;
 	/* One request keeps failing. restic would go on for 15 minutes. */
 	bool is_hopeless;
 	bool cannot_forget; /* restic 0.18 exits with 0 nevertheless */

@@ -20,9 +20,8 @@
 #define READ_BYTES 65536
 #define TICK_MS 1000
 #define LOOK_MS 50
-#define STALL_MS                                                               \
-	1800000 /* restic would wait for a dead file server for ever           \
-		 */
+/* restic would wait for a dead file server for ever. */
+#define STALL_MS 1800000
 #define ROOM_MIN (UINT64_C(128) << 20) /* or a tenth of a small disk */
 #define ERRORS_MAX 1000		       /* lines in the log */
 #define SECRET_LEN_MIN 8

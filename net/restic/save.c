@@ -37,6 +37,13 @@ withdraw(struct restic *r, struct err *e)
 	return err_set(e, -EIO, "some files could not be read: %s", why.msg);
 }
 
+static bool
+lacks_only_deleted_files(const struct restic *r)
+{
+	return r->order.is_live && r->said.vanished > 0 &&
+	       r->said.vanished == r->said.file_errors;
+}
+
 static int
 store(struct restic *r, struct err *e)
 {
@@ -60,7 +67,8 @@ store(struct restic *r, struct err *e)
 	}
 	code = restic_run(r, &c, e);
 	if (!str_empty(r->said.snapshot_id))
-		return code < 0 ? withdraw(r, e) : 0;
+		return code < 0 && !lacks_only_deleted_files(r) ? withdraw(r, e)
+								: 0;
 	return code < 0 ? code
 			: err_set(e, -EPROTO, "restic has named no snapshot");
 }

@@ -99,6 +99,7 @@ pack_order(struct job_turn *t, const char *credentials, struct buf *out)
 		.snapshot = j->snapshot,
 		.at = j->at,
 		.may_replace = !j->recovers && t->o != NULL,
+		.is_live = j->policy.mode == BACKUP_LIVE,
 	};
 
 	series_digest(target->key, j->of.repository, password);

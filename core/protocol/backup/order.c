@@ -38,7 +38,8 @@ TYPE(backup_order, "BackupOrder",
 	STRING(snapshot, "Snapshot", 10, 0),
 	TIME(at, "At", 11, 0),
 	STRING(folder, "Folder", 12, 0),
-	BOOL(may_replace, "MayReplace", 13, 0));
+	BOOL(may_replace, "MayReplace", 13, 0),
+	BOOL(is_live, "Live", 14, 0));
 #undef THIS
 /* clang-format on */
 

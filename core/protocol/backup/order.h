@@ -44,6 +44,7 @@ struct backup_order {
 	 * may_replace is set. */
 	const char *folder;
 	bool may_replace;
+	bool is_live; /* tasks may delete files while restic reads */
 };
 extern const struct type backup_request_type, backup_order_type;
 

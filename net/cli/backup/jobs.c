@@ -15,9 +15,8 @@
 
 #define LOOK_MS 50
 #define LOOKS_PER_SHOW 10
-#define MISSES_MAX                                                             \
-	600 /* in a row: a daemon restarts, or a leader is elected             \
-	     */
+/* In a row: a daemon restarts, or a leader is elected. */
+#define MISSES_MAX 600
 
 /* ---- words --------------------------------------------------------------- */
 

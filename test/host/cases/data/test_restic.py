@@ -303,7 +303,7 @@ def test_a_backup_leaves_a_service_as_it_found_it():
 
 @long
 def test_files_that_come_and_go_fail_no_backup():
-    churn = ("while :; do mkdir /d/tmp; for i in $(seq 300); do echo x >/d/tmp/$i; "
+    churn = ("while :; do mkdir /d/tmp; for i in $(seq 300); do echo $i >/d/tmp/$i; "
              "done; rm -r /d/tmp; done")
     with Cluster(managers=1) as c:
         m = c.hosts[0]

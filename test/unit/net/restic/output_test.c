@@ -26,6 +26,22 @@ T(a_snapshot_is_found_by_id_or_by_time)
 	OK(o.has_list);
 }
 
+#define FILE_ERROR(why)                                                        \
+	"{\"message_type\":\"error\",\"error\":{\"message\":" why "}}"
+
+T(a_deleted_file_hides_no_other_error)
+{
+	owned(restic_output_fini) struct restic_output o = { 0 };
+
+	restic_output_read_error(
+		&o, FILE_ERROR("\"lstat a: no such file or directory\""));
+	restic_output_read_error(&o, FILE_ERROR("\"read b: I/O error\""));
+	restic_output_read_error(&o, FILE_ERROR("no JSON"));
+	EQ(o.file_errors, 3);
+	EQ(o.vanished, 1);
+	EQ_STR(o.other.msg, "read b: I/O error");
+}
+
 T(a_failure_is_told_by_its_cause)
 {
 	static const struct {
