@@ -18,7 +18,7 @@
 #include "core/protocol/volume/volume_report.h"
 
 /* longest wait for peers to stop connecting before a task is stopped */
-#define AGENT_DRAIN_MS 500
+#define AGENT_DRAIN_MS 2000
 
 struct agent;
 

@@ -128,7 +128,7 @@ session_end(struct dispatcher *d, struct worker *w)
 	w->session = 0;
 	d->session_count--;
 	dispatcher_out_forget(w);
-	dispatcher_drain_forget(d, w);
+	w->ack_due = w->waits != 0; /* the next session is asked again */
 }
 
 static void
@@ -146,6 +146,7 @@ worker_drop(struct dispatcher *d, struct worker *w)
 	if (w->session != 0)
 		lost(d, &w->route);
 	session_end(d, w);
+	dispatcher_drain_forget(d, w);
 	dispatcher_net_detach(d, w);
 	check(map_del(&d->index, w->id) == w);
 	d->count--;
@@ -507,6 +508,7 @@ go_down(struct dispatcher *d, struct worker *w, const char *message,
 		lost(d, &w->route); /* if this reaches the node, it starts a new
 				       session */
 	session_end(d, w);
+	dispatcher_drain_forget(d, w);
 	w->down = true;
 	edit->state = NODE_DOWN;
 	edit->message = message;
@@ -684,6 +686,7 @@ see_down(struct dispatcher *d, struct worker *w, const struct node_object *o,
 	if (o->status.state != NODE_DOWN || w->down || w->edit != NULL)
 		return;
 	session_end(d, w);
+	dispatcher_drain_forget(d, w);
 	w->down = true;
 	set_due(d, w, orphan_ms(o, now));
 }

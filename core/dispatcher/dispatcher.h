@@ -43,7 +43,7 @@
 #define DISPATCHER_SUBNETS_MAX 512
 #define DISPATCHER_SUBNET_MAX 48 /* bytes */
 #define DISPATCHER_WORD_MAX 16
-#define DISPATCHER_DRAIN_MS 500	 /* a task drains no longer */
+#define DISPATCHER_DRAIN_MS 2000 /* a task drains no longer */
 #define DISPATCHER_DRAINS_MAX 64 /* at the same time */
 /*
  * All workers learn of a node that joins: as a gossip peer, and as an item of

@@ -3,7 +3,8 @@
  * All nodes that share a network with the task are told that it takes no new
  * connections, and confirm once their kernel has the change. When all have, the
  * task's node is told. Silent nodes delay this for a short time only; nodes
- * that are gone or suspected to be dead, not at all.
+ * that are gone or suspected to be dead, not at all. A node between two
+ * sessions, as after a change of leader, is waited for: its kernel still sends.
  *
  * All tasks that start to drain at the same time form one drain. Its number
  * (the mark) comes back in the confirmations. Each worker has a bit for each
@@ -113,7 +114,7 @@ ask_all(struct drain *x, const struct net *n)
 	for (size_t i = 0; i < n->worker_count; i++) {
 		struct worker *w = n->workers[i];
 
-		if (w->session == 0 || w->doubted || w->dead ||
+		if (w->down || w->doubted || w->dead ||
 		    (w->waits & bit_of(x->mark)) != 0)
 			continue;
 		w->waits |= bit_of(x->mark);

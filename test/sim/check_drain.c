@@ -1,7 +1,7 @@
 /*
  * check_drain.c - checks that a task is not stopped while the kernel of another
  * node still sends it new connections, if the leader waits for that node. After
- * half a second, the task is stopped in any case, so the check applies before
+ * AGENT_DRAIN_MS, the task is stopped in any case, so the check applies before
  * that.
  */
 #include <string.h>

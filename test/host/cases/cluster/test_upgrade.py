@@ -88,9 +88,15 @@ def contains(whole, part):
 def begin(c, m):
     for h in c.hosts:
         data.load(c, h)
-    m.create("--name", "front", "-p", "8080:80", "--replicas", "2",
-             "--update-order", "start-first", "--update-monitor", "100ms",
-             "swarm/whoami")
+    # Without a health check, a task gets connections before it listens.
+    a = m.ask("POST", "/services/create", {
+        "Name": "front", "Mode": {"Replicated": {"Replicas": 2}},
+        "TaskTemplate": {"ContainerSpec": {"Image": "swarm/whoami", "Healthcheck": {
+            "Test": ["CMD", "/swarm", "whoami", "--health"], "Interval": 500000000}}},
+        "UpdateConfig": {"Order": "start-first", "Parallelism": 1, "Monitor": 100000000},
+        "EndpointSpec": {"Ports": [{"TargetPort": 80, "PublishedPort": 8080}]}})
+    check(a.status == 201, a.body)
+    m.wait_running("front", 2)
     m.create("--name", "loaded", "--mode", "global", "--stop-signal", "KILL",
              data.IMAGE, "sleep", "1000", wait=False)
     data.keeper(c, "db", "--constraint", "node.hostname==h2")

@@ -45,6 +45,7 @@ T(a_drain_does_not_wait_for_suspected_or_lost_workers)
 	tell();
 	EQ(w.workers[0].drained, 0);
 	hang_up(&w.workers[2]);
+	dispatcher_liveness(w.d, "w2", LIVENESS_DEAD, w.now);
 	tell();
 	EQ(w.workers[0].drained, 1);
 	/* Nor is it asked to confirm. */
@@ -58,6 +59,24 @@ T(a_drain_does_not_wait_for_suspected_or_lost_workers)
 	EQ(w.workers[0].drained, 1);
 	dispatcher_liveness(w.d, "w1", LIVENESS_ALIVE, w.now);
 	check_all();
+	end();
+}
+
+T(a_drain_waits_for_workers_between_two_sessions)
+{
+	start_small();
+	hang_up(&w.workers[1]);
+	drain_task0();
+	hang_up(&w.workers[2]);
+	say_applied(&w.workers[0], w.workers[0].ack);
+	for (size_t i = 1; i < 3; i++) {
+		EQ(w.workers[0].drained, 0);
+		w.workers[i].ack = 0;
+		ask(&w.workers[i]);
+		tell();
+		say_applied(&w.workers[i], w.workers[i].ack);
+	}
+	EQ(w.workers[0].drained, 1);
 	end();
 }
 
