@@ -3,7 +3,8 @@
  * All nodes that share a network with the task are told that it takes no new
  * connections, and confirm once their kernel has the change. When all have, the
  * task's node is told. Silent nodes delay this for a short time only; nodes
- * that are gone or suspected to be dead, not at all.
+ * that are gone or suspected to be dead, not at all. A node between two
+ * sessions, as after a change of leader, is waited for: its kernel still sends.
  *
  * All tasks that start to drain at the same time form one drain. Its number
  * (the mark) comes back in the confirmations. Each worker has a bit for each
@@ -55,9 +56,9 @@ dispatcher_drain_fini(struct dispatcher *d)
 /* ---- notifying the task's node ------------------------------------------- */
 
 static bool
-is_heard(const struct worker *w)
+may_send(const struct worker *w)
 {
-	return w != NULL && w->session != 0 && !w->doubted && !w->dead;
+	return w != NULL && !w->down && !w->doubted && !w->dead;
 }
 
 static bool
@@ -70,7 +71,7 @@ waits_for_proxy(const struct dispatcher *d, const struct task *t)
 		const struct proxy_status *s = proxy_status_of(all.v[i]);
 
 		if (s != NULL && s->serves &&
-		    is_heard(dispatcher_worker(d, all.v[i]->node_id)) &&
+		    may_send(dispatcher_worker(d, all.v[i]->node_id)) &&
 		    !strings_has(&s->released, t->head.id))
 			return true;
 	}
@@ -142,7 +143,7 @@ ask_all(struct drain *x, const struct net *n)
 	for (size_t i = 0; i < n->worker_count; i++) {
 		struct worker *w = n->workers[i];
 
-		if (!is_heard(w) || (w->waits & bit_of(x->mark)) != 0)
+		if (!may_send(w) || (w->waits & bit_of(x->mark)) != 0)
 			continue;
 		w->waits |= bit_of(x->mark);
 		w->ack_due = true;

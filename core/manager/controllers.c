@@ -127,7 +127,7 @@ controllers_hold(struct controllers *m, const char *service_id, struct arena *a)
 	const char *why = s != NULL ? depends_wait(m->state, s, a) : NULL;
 
 	if (why == NULL && s != NULL)
-		why = backups_hold_image(m->state, s, a);
+		why = backups_hold_service(m->state, s, a);
 	if (why == NULL && s != NULL)
 		why = cert_mounts_hold(m->state, s, a);
 	if (why != NULL && w != NULL)
@@ -274,7 +274,8 @@ one_changed(struct controllers *m, const struct change *c, struct now now)
 		m->services_may_go |= c->after == NULL;
 	} else if (c->type == OBJECT_NODE) {
 		node_changed(m, c->before, c->after, now);
-	} else if (c->type == OBJECT_SERIES || c->type == OBJECT_CONTENT) {
+	} else if (c->type == OBJECT_SERIES || c->type == OBJECT_BACKUP_JOB ||
+		   c->type == OBJECT_CONTENT) {
 		release_held(m);
 	} else if (c->type == OBJECT_CLUSTER) {
 		mark_all(m);

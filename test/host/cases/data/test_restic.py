@@ -281,6 +281,44 @@ def test_schedules_hooks_and_modes():
 
 
 @long
+def test_a_backup_leaves_a_service_as_it_found_it():
+    with Cluster(managers=1) as c:
+        m = c.hosts[0]
+        target = to_directory(c)
+        one_volume(c, mode="stop")
+        os.rename(target + "/volume-db", target + "/aside")
+        m.swarm("volume", "backup", "db", ok=False)
+        log(m, "db", "start stop start stop start")
+        m.wait_running("db", 1)
+        os.rename(target + "/aside", target + "/volume-db")
+        m.swarm("service", "scale", "db=0")
+        m.swarm("volume", "backup", "db")
+
+        keeper(c, "held", volume=labels("held"))
+        m.swarm("pause", "held")
+        m.swarm("volume", "backup", "held")
+        check_in("held", m.docker("ps", "-f", "status=paused"))
+        log(m, "db", "start stop start stop start stop")
+
+
+@long
+def test_files_that_come_and_go_fail_no_backup():
+    churn = ("while :; do mkdir /d/tmp; for i in $(seq 300); do echo $i >/d/tmp/$i; "
+             "done; rm -r /d/tmp; done")
+    with Cluster(managers=1) as c:
+        m = c.hosts[0]
+        to_directory(c, newer("restic"))
+        load(c)
+        for mode in "pause", "live":
+            m.create("--name", mode, "--no-resolve-image", "--mount",
+                     "target=/d,source=" + labels(mode, mode=mode),
+                     "--entrypoint", "sh", IMAGE, "-c", churn)
+            for _ in range(4):
+                m.swarm("volume", "backup", mode)
+            m.swarm("service", "rm", mode)
+
+
+@long
 def test_restores_by_time_by_name_and_after_a_removal():
     with Cluster(managers=1) as c:
         small = c.host(size="400m")
@@ -379,6 +417,41 @@ def test_folders_and_replicas_come_back_in_a_rehearsal():
         check_in(IMAGE, new.swarm("image", "ls", "--format", "{{.Repository}}:{{.Tag}}"))
         check_in("rehearsal", new.swarm("backup", "create", ok=False))
         check(describe(target) == had, "a rehearsal writes nothing")
+
+
+@long
+def test_global_services_wait_for_their_volumes():
+    with Cluster(managers=1, workers=1) as c:
+        m, worker = c.hosts
+        load(c)
+        m.swarm("node", "update", "--label-add", "db=yes", worker.name)
+        keeper(c, "db", "--mode", "global", "--constraint", "node.labels.db==yes",
+               "--mount", "source=wal,target=/wal")
+        keeper(c, "agent", "--mode", "global")
+        put(path(worker, "wal", "segment"), b"")
+        put(path(worker, "agent", "own"), b"")
+        target = to_directory(c)
+        for name in "db", "wal", "agent":
+            m.swarm("volume", "backup", name)
+        m.swarm("backup", "create")
+        settle(m)
+        for h in c.hosts:
+            h.power_off()
+
+        new, heir = c.host(), c.host(boot=False)
+        heir.name = worker.name
+        backups.load(c, new)
+        new.init(*backups.restore_flags(c, target))
+        heir.boot().join(new)
+        new.swarm("node", "update", "--label-add", "db=yes", new.name)
+        check_in(f"that of {m.name} is NOT restored", new.swarm("update", "--resume"))
+        log(new, "db", "start start")
+        log(new, "agent", "start")
+        log(heir, "agent", "start start")
+        check(os.listdir(path(new, "wal")) == ["segment"] and
+              os.path.exists(path(heir, "agent", "own")), "they are the same volumes")
+        check(not any(glob.glob(h.root + "/volumes/~former*") for h in (new, heir)),
+              "none began empty")
 
 
 @long
