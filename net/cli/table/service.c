@@ -157,7 +157,7 @@
 	"spread=node.labels.zone"
 #define HELP_ROUTE                                                             \
 	"Serve a port of the tasks by HTTPS, as "                              \
-	"HOST[/PATH]:PORT[,KEY=VALUE...]; see swarm-route(8)"
+	"HOST[/PATH]:PORT; see swarm-route(8)"
 #define HELP_PUBLISH                                                           \
 	"Open a port on all nodes: [IP:]PUBLISHED:TARGET[/udp] or "            \
 	"published=N,target=N; add to the latter host_ip=ADDRESS, "            \

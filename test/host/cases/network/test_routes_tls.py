@@ -102,9 +102,9 @@ def test_a_refused_certificate_harms_no_other():
     with Cluster(1) as c:
         m = prepare(c, newer=True)
         self_signed(c, "weak.test")
-        write(c.dir + "/weak", run(
-            "openssl", "x509", "-in", c.dir + "/cert", "-sha1", "-CA",
-            c.dir + "/cert", "-CAkey", c.dir + "/key", "-subj", "/CN=weak"))
+        run("openssl", "req", "-x509", "-sha1", "-subj", "/CN=weak", "-addext",
+            "subjectAltName=DNS:weak.test", "-key", c.dir + "/key", "-CA",
+            c.dir + "/cert", "-CAkey", c.dir + "/key", "-out", c.dir + "/weak")
         m.swarm("cert", "add", "weak", "--cert", c.dir + "/weak", "--key",
                 c.dir + "/key")
         app(m, "web", "a.test:8000", "weak.test:8000")

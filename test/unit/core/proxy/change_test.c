@@ -171,7 +171,8 @@ T(a_bad_route_is_closed_and_harms_no_other)
 	route(&w, "a.test:80");
 	route(&w, "a.test/1:80")->users = "missing";
 	route(&w, "a.test/2:80")->forward = "http://missing/";
-	*array_add(&route(&w, "a.test/3:80")->allow, &w.a) = "x\n\tbind :1";
+	route(&w, "a.test/3:80");
+	*array_add(&w.web.routes.v[3].allow, &w.a) = "x\n\tbind :1";
 	route(&w, "a.test;reload:80");
 	said = step(&w);
 	EQ_STR(said, "add" MAP "tls:a.test/ decrypt\n"
