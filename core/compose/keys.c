@@ -229,6 +229,7 @@ static const struct key keys[] = {
 	CONTENT_FILE("services.secrets"),
 	CONTENT_FILE("services.configs"),
 
+	REFUSED("services.x-balance", "set swarm.balance in deploy.labels"),
 	REFUSED("services.x-allow", "write it in the long form of each port"),
 	READ(TEXT, "services.network_mode"),
 	READ(TEXT, "services.container_name"),

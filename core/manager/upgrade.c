@@ -5,6 +5,7 @@
 
 #include "core/base/str.h"
 #include "core/model/log_driver.h"
+#include "core/model/port.h"
 #include "core/protocol/registry.h"
 #include "core/protocol/stack.h"
 #include "core/model/schedule/schedule.h"
@@ -117,6 +118,8 @@ spec_needs(const struct service_spec *spec)
 		return RELEASE_0_1;
 	if (schedule_of(spec, NULL))
 		return RELEASE_0_3; /* 0.2.0 would run it at each update */
+	if (port_balance(spec) > BALANCE_ROUND_ROBIN)
+		return RELEASE_0_3;
 	rest = *spec;
 	rest.task = (struct task_spec){ 0 };
 	r = later(template_needs(&spec->task),

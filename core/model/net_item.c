@@ -55,6 +55,7 @@ LOCAL_TYPE(net_service, "Service",
 	STRINGS(aliases, "Aliases", 3, 0),
 	PTR(routed, "Routed", 10, OMIT | NEWER, proxy_service),
 	LIST(ports, "Ports", 4, 0, port_config),
+	ENUM(balance, "Balance", 20, OMIT, balance),
 	LIST(limited_ports, "LimitedPorts", 5, OMIT, port_config));
 #undef THIS
 
@@ -283,6 +284,8 @@ make_service(const void *object, const char *network_id, struct arena *a,
 		x->aliases = c->aliases;
 	else
 		put_ports(x, &s->endpoint, a);
+	if (c == NULL && port_balance(&s->spec) > BALANCE_ROUND_ROBIN)
+		x->balance = port_balance(&s->spec);
 	ret->service = x;
 	return true;
 }

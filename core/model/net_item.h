@@ -33,6 +33,7 @@ struct net_service {
 	 * (port.h) are apart: a release before 0.3.0 would open them to all. */
 	LIST_OF(struct port_config) ports, limited_ports;
 	struct proxy_service *routed; /* only on PROXY_NETWORK */
+	int balance; /* of these: enum balance; 0: round robin */
 };
 enum net_task_state {
 	NET_TASK_THERE = 1, /* has an address, gets no connections */

@@ -5,8 +5,20 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/codec/fields.h"
 
 #define ALL_BITS 128
+
+NAMES(balance, "round-robin", "source-hash", "local");
+
+int
+port_balance(const struct service_spec *s)
+{
+	const char *word = kvs_get(&s->labels, LABEL_BALANCE);
+
+	return word != NULL ? enum_from_name(&balance_names, word)
+			    : BALANCE_ROUND_ROBIN;
+}
 
 bool
 port_subnet(const char *text, struct ip_net *ret)

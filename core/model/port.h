@@ -14,6 +14,15 @@
 
 #define PORT_ALLOW_MAX 64 /* subnets of one port */
 
+/* How the routing mesh chooses a task. It is a label of the service, so
+ * Docker's clients keep it, and a change replaces no task. */
+#define LABEL_BALANCE "swarm.balance"
+enum balance { BALANCE_ROUND_ROBIN = 1, BALANCE_SOURCE_HASH, BALANCE_LOCAL };
+extern const struct enum_names balance_names;
+#define BALANCE_HASHED_MAX 32 /* ports of a service: each has a large table */
+/* Returns enum balance, or less than 1 for an invalid label. */
+int port_balance(const struct service_spec *s);
+
 /* Returns the port's enum port_protocol; TCP if it is unset. */
 static inline int
 port_protocol(const struct port_config *p)

@@ -8,6 +8,7 @@
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
+#include "core/base/rand.h"
 
 #define VALUE_LEN                                                              \
 	(offsetof(struct fact_value, leg_bits) +                               \
@@ -26,6 +27,14 @@ fact_ipv6(const struct ip *v4)
 
 	memcpy(ip.b + 12, v4->b + 12, 4);
 	return ip;
+}
+
+uint64_t
+fact_score(uint64_t client, uint32_t backend)
+{
+	uint64_t state = rand_next(&client) ^ backend;
+
+	return rand_next(&state);
 }
 
 void

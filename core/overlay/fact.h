@@ -58,6 +58,7 @@ enum fact_flag {
 	FACT_ENCRYPTED = 2, /* SPACE */
 	/* any kind, only as found in the kernel: incomplete */
 	FACT_BROKEN = 4,
+	FACT_HASHED = 8, /* SERVICE of one port: by the source address */
 };
 
 /*
@@ -142,6 +143,10 @@ struct fact {
  * fixed prefix, and the four bytes. */
 #define FACT_IPV6_BITS 96
 struct ip fact_ipv6(const struct ip *v4);
+
+/* Rendezvous hashing for FACT_HASHED: a client goes to the backend with the
+ * highest score. So only the clients of a backend that comes or goes move. */
+uint64_t fact_score(uint64_t client, uint32_t backend);
 
 void fact_init(struct fact *f, enum fact_kind kind, uint32_t vni);
 int fact_compare_keys(const struct fact_key *a, const struct fact_key *b);

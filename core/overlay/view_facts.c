@@ -16,6 +16,7 @@
 #include "core/base/sorted.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/model/port.h"
 #include "core/overlay/view_impl.h"
 
 #define UNDERLAY_MTU 1500 /* of a node that has not reported its MTU */
@@ -42,6 +43,8 @@ struct net {
 	size_t *service_of;
 	/* for each service, its backends on responsive nodes */
 	uint32_t *fresh;
+	/* for each service, see struct member */
+	const struct net_task **near;
 };
 
 /* The state of the computation. */
@@ -133,6 +136,12 @@ doubt_of(const struct work *w, const struct net_task *t)
 	return view_doubts(w->v, str_or(t->node_id, ""));
 }
 
+static bool
+prefers_local(const struct view_item *service)
+{
+	return service != NULL && service->i.service->balance == BALANCE_LOCAL;
+}
+
 /* Counts the running backends of each service on nodes that respond. */
 static void
 count_fresh(struct work *w, struct net *n)
@@ -140,6 +149,7 @@ count_fresh(struct work *w, struct net *n)
 	n->service_of =
 		arena_array(&w->arena, n->tasks.count, sizeof(*n->service_of));
 	n->fresh = arena_array(&w->arena, n->services.count, sizeof(*n->fresh));
+	n->near = arena_array(&w->arena, n->services.count, sizeof(*n->near));
 	for (size_t i = 0; i < n->tasks.count; i++) {
 		const struct net_task *t = n->tasks.v[i]->i.task;
 		size_t s = index_of(n->services, str_or(t->service_id, ""));
@@ -148,6 +158,10 @@ count_fresh(struct work *w, struct net *n)
 		if (s != NONE && t->state == NET_TASK_UP &&
 		    doubt_of(w, t) == DOUBT_NONE)
 			n->fresh[s]++;
+		if (s != NONE && t->state == NET_TASK_UP &&
+		    prefers_local(n->services.v[s]) &&
+		    str_eq(t->node_id, w->v->node_id))
+			n->near[s] = t;
 	}
 }
 
@@ -360,6 +374,9 @@ add_balanced(struct work *w, enum fact_kind kind, const struct net *n,
 	f->key.ip = w->v->leg_ip;
 	f->key.proto = ip_protocol(p->protocol);
 	f->key.port = (uint16_t)p->published_port;
+	if (kind == FACT_SERVICE &&
+	    s->i.service->balance == BALANCE_SOURCE_HASH)
+		f->value.flags = FACT_HASHED;
 	return f;
 }
 
@@ -391,6 +408,8 @@ struct member {
 	const struct view_item *task;
 	const struct view_item *service; /* NULL: it has none */
 	bool fresh; /* the service has backends on responsive nodes */
+	/* A running task on this node, if the service prefers those. */
+	const struct net_task *near;
 };
 
 static uint16_t
@@ -441,6 +460,9 @@ add_backend(struct work *w, const struct net *n, const struct member *m,
 	f->key.to = m->task->addr.ip;
 	f->key.to_port = to_port;
 	f->value.weight = weight_of(w, m);
+	if (p != NULL && m->near != NULL && target_of(m->near, p) != 0 &&
+	    !str_eq(m->task->i.task->node_id, w->v->node_id))
+		f->value.weight = 0;
 }
 
 static void
@@ -492,6 +514,7 @@ add_members(struct work *w, const struct net *n)
 		if (s != NONE) {
 			m.service = n->services.v[s];
 			m.fresh = n->fresh[s] > 0;
+			m.near = n->near[s];
 		}
 		add_member(w, n, &m);
 	}
@@ -776,7 +799,7 @@ view_facts(struct view *v, size_t *ret_count)
 	return v->facts.v;
 }
 
-void
+bool
 view_task_facts(struct view *v, const struct view_item *task, struct facts *ret)
 {
 	struct work w = { .v = v, .to = ret };
@@ -784,7 +807,8 @@ view_task_facts(struct view *v, const struct view_item *task, struct facts *ret)
 	struct net n;
 
 	if (!net_read(v, task->i.network_id, &n))
-		return;
+		return true;
 	m.service = by_id(n.services, str_or(task->i.task->service_id, ""));
 	add_member(&w, &n, &m);
+	return !prefers_local(m.service);
 }

@@ -119,8 +119,8 @@ void view_drop_leaving(struct view *v, const struct net_item *network);
 void view_leaving_clear(struct view *v);
 
 /* view_facts.c: the facts that follow from this task alone, if no node is in
- * doubt. */
-void view_task_facts(struct view *v, const struct view_item *task,
+ * doubt. Returns false if they also depend on other tasks. */
+bool view_task_facts(struct view *v, const struct view_item *task,
 		     struct facts *ret);
 
 /* view_proxy.c: facts of the ingress network; none without a proxy. */

@@ -182,16 +182,16 @@ bool
 view_patch(struct view *v)
 {
 	struct facts was = { 0 }, is = { 0 };
-	bool good;
+	bool good = true;
 
 	v->swaps.put.count = v->swaps.gone.count = 0;
 	for (size_t i = 0; i < v->swaps.count; i++) {
 		if (v->swaps.v[i].was != NULL)
-			view_task_facts(v, v->swaps.v[i].was, &was);
+			good &= view_task_facts(v, v->swaps.v[i].was, &was);
 		if (v->swaps.v[i].is != NULL)
-			view_task_facts(v, v->swaps.v[i].is, &is);
+			good &= view_task_facts(v, v->swaps.v[i].is, &is);
 	}
-	good = sort(&was) && sort(&is) && replace_facts(v, &was, &is);
+	good = good && sort(&was) && sort(&is) && replace_facts(v, &was, &is);
 	mem_free(was.v);
 	mem_free(is.v);
 	return good;

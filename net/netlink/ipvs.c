@@ -12,9 +12,15 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "core/base/str.h"
 #include "net/netlink/genl.h"
 
-#define SCHEDULER "rr"
+/* By the member hashed. Without its flag, "mh" refuses the clients of a
+ * destination with weight 0 (net/netfilter/ipvs/ip_vs_mh.c). */
+static const struct {
+	const char *name;
+	uint32_t flags;
+} schedulers[] = { { "rr", 0 }, { "mh", IP_VS_SVC_F_SCHED1 } };
 
 /*
  * Up to Linux 5.10, looking up IPVS's netlink family does not load the ip_vs
@@ -63,7 +69,8 @@ put_address(struct nl_request *q, uint16_t type, uint32_t address)
 static void
 put_service(struct nl_request *q, const struct ipvs_service *s, bool whole)
 {
-	const struct ip_vs_flags flags = { .flags = 0, .mask = UINT32_MAX };
+	const struct ip_vs_flags flags = { .flags = schedulers[s->hashed].flags,
+					   .mask = UINT32_MAX };
 	struct nlattr *a = nl_nest(q, IPVS_CMD_ATTR_SERVICE);
 
 	nl_put_u16(q, IPVS_SVC_ATTR_AF, AF_INET);
@@ -75,7 +82,8 @@ put_service(struct nl_request *q, const struct ipvs_service *s, bool whole)
 		nl_put_be16(q, IPVS_SVC_ATTR_PORT, s->port);
 	}
 	if (whole) {
-		nl_put_str(q, IPVS_SVC_ATTR_SCHED_NAME, SCHEDULER);
+		nl_put_str(q, IPVS_SVC_ATTR_SCHED_NAME,
+			   schedulers[s->hashed].name);
 		nl_put(q, IPVS_SVC_ATTR_FLAGS, &flags, sizeof(flags));
 		nl_put_u32(q, IPVS_SVC_ATTR_TIMEOUT, 0);
 		nl_put_be32(q, IPVS_SVC_ATTR_NETMASK, UINT32_MAX);
@@ -213,7 +221,7 @@ get_address(const struct nlattr *a, uint32_t *ret)
 }
 
 static bool
-made_like_ours(const struct nlattr *nest)
+read_scheduler(const struct nlattr *nest, struct ipvs_service *s)
 {
 	const struct nlattr *a = nl_attr_in(nest, IPVS_SVC_ATTR_FLAGS);
 	const char *scheduler =
@@ -223,8 +231,10 @@ made_like_ours(const struct nlattr *nest)
 	if (a == NULL || mnl_attr_get_payload_len(a) != sizeof(flags))
 		return false;
 	memcpy(&flags, mnl_attr_get_payload(a), sizeof(flags));
-	return scheduler && strcmp(scheduler, SCHEDULER) == 0 &&
-	       (flags.flags & ~(uint32_t)IP_VS_SVC_F_HASHED) == 0;
+	s->hashed = str_eq(scheduler, schedulers[true].name);
+	return str_eq(scheduler, schedulers[s->hashed].name) &&
+	       (flags.flags & ~(uint32_t)IP_VS_SVC_F_HASHED) ==
+		       schedulers[s->hashed].flags;
 }
 
 bool
@@ -249,8 +259,8 @@ ipvs_read_service(const struct nlmsghdr *h, struct ipvs_service *ret,
 			return false;
 		s.protocol = (uint8_t)protocol;
 	}
+	*ret_like_ours = read_scheduler(nest, &s);
 	*ret = s;
-	*ret_like_ours = made_like_ours(nest);
 	return true;
 }
 

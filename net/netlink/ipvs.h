@@ -1,7 +1,7 @@
 /*
  * ipvs.h - the kernel's load balancer (IPVS): virtual services, identified by a
  * firewall mark or by protocol, address and port, and their destinations. IPv4
- * only, round robin, NAT mode. Addresses and ports are in host byte order.
+ * only, NAT mode. Addresses and ports are in host byte order.
  *
  * The x_request() functions fill an empty request (build.h), which may belong
  * to a batch.
@@ -18,6 +18,7 @@ struct ipvs_service {
 	uint8_t protocol;
 	uint16_t port;
 	uint32_t address;
+	bool hashed; /* Maglev hashing of the source, instead of round robin */
 };
 struct ipvs_dest {
 	uint32_t address;

@@ -1,5 +1,5 @@
 /*
- * lb_ipvs.c - the IPVS load balancer: NAT mode, round robin. A service for one
+ * lb_ipvs.c - the IPVS load balancer, in NAT mode. A service for one
  * port is an ordinary IPVS service. A service for all ports is one with a
  * firewall mark, whose value is the service's address in network byte order, so
  * that it can be read back from the kernel. An nftables table marks the
@@ -437,12 +437,12 @@ remove_foreign(const struct reading *r, const struct ipvs_service *s,
 }
 
 static void
-say_service(const struct reading *r, const struct lb_key *k, bool broken)
+say_service(const struct reading *r, const struct lb_key *k, uint32_t flags)
 {
 	struct fact f;
 
 	lb_to_fact(&f, r->vni, k, NULL);
-	f.value.flags = broken ? FACT_BROKEN : 0;
+	f.value.flags = flags;
 	r->each(r->ctx, &f);
 }
 
@@ -450,13 +450,16 @@ static int
 read_service(struct reading *r, const struct seen *seen, bool whole,
 	     struct err *e)
 {
+	uint32_t flags = seen->service.hashed ? FACT_HASHED : 0;
 	int code;
 
 	if (seen->foreign) {
 		remove_foreign(r, &seen->service, NULL);
 		return 0;
 	}
-	say_service(r, &seen->key, !whole || !has_mark(r, &seen->key));
+	if (!whole || !has_mark(r, &seen->key))
+		flags |= FACT_BROKEN;
+	say_service(r, &seen->key, flags);
 	r->key = &seen->key;
 	r->foreign_count = 0;
 	code = ipvs_each_dest(&r->lb->ipvs, &seen->service, got_dest, r, e);
@@ -485,7 +488,7 @@ say_lone_marks(const struct reading *r)
 			seen = bsearch(&key, r->services, r->service_count,
 				       sizeof(key), by_seen_key);
 		if (seen == NULL || seen->foreign)
-			say_service(r, &r->marks[i], true);
+			say_service(r, &r->marks[i], FACT_BROKEN);
 	}
 }
 
@@ -544,6 +547,7 @@ put_op(struct nl_request *q, const struct ipvs *v,
 
 	(void)lb_from_fact(&op->fact, &k, &b);
 	s = lb_ipvs_service(&k);
+	s.hashed = (op->fact.value.flags & FACT_HASHED) != 0;
 	if (op->fact.key.kind == FACT_SERVICE)
 		ipvs_service_request(q, v, verb, &s);
 	else
@@ -553,8 +557,7 @@ put_op(struct nl_request *q, const struct ipvs *v,
 						       .weight = b.weight });
 }
 
-/* Adding an existing service is harmless, and a service has nothing to
- * change. */
+/* A broken service may lack its IPVS service, so a change adds it first. */
 static enum ipvs_verb
 first_verb(const struct reconcile_op *op)
 {
@@ -595,12 +598,11 @@ send_round(struct lb *lb, struct round *r,
 static bool
 is_as_wanted(const struct reconcile_op *op)
 {
-	if (op->verb == RECONCILE_REMOVE)
-		return op->code == -ENOENT || op->code == -ESRCH;
-	return op->fact.key.kind == FACT_SERVICE && op->code == -EEXIST;
+	return op->verb == RECONCILE_REMOVE &&
+	       (op->code == -ENOENT || op->code == -ESRCH);
 }
 
-/* Sets a backend that could not be added because it exists, and adds one that
+/* Sets an object that could not be added because it exists, and adds one that
  * could not be set because it is missing. */
 static enum ipvs_verb
 second_verb(const struct reconcile_op *op)
@@ -611,8 +613,7 @@ second_verb(const struct reconcile_op *op)
 static bool
 is_for_another_round(const struct reconcile_op *op)
 {
-	return op->fact.key.kind == FACT_BACKEND &&
-	       op->verb != RECONCILE_REMOVE &&
+	return op->verb != RECONCILE_REMOVE &&
 	       (op->code == -EEXIST || op->code == -ENOENT);
 }
 

@@ -154,6 +154,8 @@ lb_nft_read(struct lb *lb, uint32_t vni,
 		lb_to_fact(&f, vni, &s->key, NULL);
 		if (s->broken)
 			f.value.flags = FACT_BROKEN;
+		if (s->hashed)
+			f.value.flags |= FACT_HASHED;
 		each(ctx, &f);
 		for (int j = 0; j < LB_SLOTS; j++)
 			for (size_t k = 0; k < s->now[j].count; k++) {

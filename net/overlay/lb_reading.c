@@ -81,6 +81,8 @@ read_chain(const char *name, struct lb_chain *ret)
 
 	if (str_starts(name, "vip-"))
 		c.all = true;
+	else if (str_starts(name, "hash-"))
+		c.hashed = true;
 	else if (!str_starts(name, "port-"))
 		return false;
 	if (!read_numbers(strchr(name, '-') + 1, &c))
@@ -215,6 +217,25 @@ put_slot(struct lb_service *s, const struct entry *entry)
 	slots->v[slots->count++] = entry->to;
 }
 
+static bool
+is_bucket(const struct entry *entry)
+{
+	return entry->slot >= LB_BUCKET_FIRST &&
+	       entry->slot < LB_BUCKET_FIRST + LB_BUCKETS;
+}
+
+/* The live slots sort before the buckets, so s has them all. */
+static void
+check_bucket(struct lb_service *s, const struct entry *entry)
+{
+	const struct lb_backend *b = lb_bucket(&s->now[LB_LIVE_SLOTS],
+					       entry->slot - LB_BUCKET_FIRST);
+
+	s->broken |= !s->hashed || b == NULL ||
+		     b->address != entry->to.address ||
+		     b->port != entry->to.port;
+}
+
 /* While the kernel resizes a set, a dump may contain an element twice. */
 static bool
 is_twin(const struct entry *a, const struct entry *b)
@@ -230,7 +251,7 @@ build_service(const struct lb_reading *r, size_t i, struct lb_table *t)
 {
 	struct lb_service s = { .key = r->v[i].key, .wanted = true };
 	struct lb_chain leads = { 0 };
-	size_t first = i;
+	size_t first = i, buckets = 0;
 
 	for (; i < r->count && lb_compare_keys(&r->v[i].key, &s.key) == 0;
 	     i++) {
@@ -239,10 +260,16 @@ build_service(const struct lb_reading *r, size_t i, struct lb_table *t)
 		if (r->v[i].kind == ENTRY_SERVICE) {
 			s.there = true;
 			leads = r->v[i].chain;
+			s.hashed = leads.hashed && !lb_is_all(&s.key);
+		} else if (is_bucket(&r->v[i])) {
+			check_bucket(&s, &r->v[i]);
+			buckets++;
 		} else {
 			put_slot(&s, &r->v[i]);
 		}
 	}
+	if (s.hashed && s.now[LB_LIVE_SLOTS].count > 0)
+		s.broken |= buckets != LB_BUCKETS;
 	s.broken = s.broken || !s.there || !lb_table_leads(t, &s, &leads);
 	t->v = mem_grow(t->v, t->count, &t->cap, sizeof(*t->v));
 	t->v[t->count++] = s;

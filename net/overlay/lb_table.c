@@ -73,6 +73,23 @@ lb_table_free(struct lb_table *t)
 	mem_free(t);
 }
 
+const struct lb_backend *
+lb_bucket(const struct lb_slots *live, uint32_t bucket)
+{
+	const struct lb_backend *best = NULL;
+	uint64_t most = 0;
+
+	for (size_t i = 0; i < live->count; i++) {
+		uint64_t score = fact_score(bucket, live->v[i].address);
+
+		if (score >= most) {
+			most = score;
+			best = &live->v[i];
+		}
+	}
+	return best;
+}
+
 /* ---- chains -------------------------------------------------------------- */
 
 static int
@@ -85,6 +102,8 @@ compare_chains(const void *a, const void *b)
 		c = (x->count > y->count) - (x->count < y->count);
 	if (c == 0)
 		c = (x->lane > y->lane) - (x->lane < y->lane);
+	if (c == 0)
+		c = x->hashed - y->hashed;
 	return c;
 }
 
@@ -122,6 +141,8 @@ add_chain(struct lb_table *t, const struct lb_chain *c)
 static struct lb_chain
 chain_of(const struct lb_service *s)
 {
+	if (s->hashed)
+		return (struct lb_chain){ .count = LB_BUCKETS, .hashed = true };
 	return (struct lb_chain){
 		.all = lb_is_all(&s->key),
 		.count = (uint32_t)s->now[LB_LIVE_SLOTS].count,
@@ -132,10 +153,12 @@ chain_of(const struct lb_service *s)
 static const char *
 chain_name(const struct lb_chain *c, char room[CHAIN_NAME_MAX])
 {
+	const char *kind = c->all ? "vip" : "port";
+
 	if (c->count == 0)
 		return "none";
 	(void)snprintf(room, CHAIN_NAME_MAX, "%s-%u-%u",
-		       c->all ? "vip" : "port", c->count, c->lane);
+		       c->hashed ? "hash" : kind, c->count, c->lane);
 	return room;
 }
 
@@ -176,6 +199,7 @@ touch(struct lb_service *s)
 	if (s->changed)
 		return;
 	s->changed = true;
+	s->was_hashed = s->hashed;
 	for (int i = 0; s->there && i < LB_SLOTS; i++) {
 		const struct lb_slots *now = &s->now[i];
 
@@ -188,12 +212,13 @@ touch(struct lb_service *s)
 }
 
 static void
-add_service(struct lb_table *t, const struct lb_key *k)
+add_service(struct lb_table *t, const struct lb_key *k, uint32_t flags)
 {
+	const bool hashed = (flags & FACT_HASHED) && !lb_is_all(k);
 	struct lb_service *s = lb_table_find(t, k);
 	size_t i;
 
-	if (s && s->wanted)
+	if (s && s->wanted && s->hashed == hashed)
 		return;
 	if (s == NULL) {
 		i = position(t, k);
@@ -205,6 +230,7 @@ add_service(struct lb_table *t, const struct lb_key *k)
 	}
 	touch(s);
 	s->wanted = true;
+	s->hashed = hashed;
 }
 
 static void
@@ -329,7 +355,7 @@ lb_table_change(struct lb_table *t, const struct reconcile_op *op)
 	if (op->verb == RECONCILE_REMOVE)
 		remove_service(t, &k);
 	else
-		add_service(t, &k);
+		add_service(t, &k, op->fact.value.flags);
 	return 0;
 }
 
@@ -367,6 +393,8 @@ lb_table_cost(const struct lb_table *t)
 		if (!is_to_write(t, &t->v[i]))
 			continue;
 		services++;
+		elements += (size_t)LB_BUCKETS *
+			    (t->v[i].hashed + t->v[i].was_hashed);
 		for (int j = 0; j < LB_SLOTS; j++)
 			elements += before(t, &t->v[i], j)->count +
 				    t->v[i].now[j].count;
@@ -416,7 +444,9 @@ write_service(struct lb_table *t, const struct lb_service *s,
 	struct lb_chain c = chain_of(s);
 	char room[CHAIN_NAME_MAX];
 	size_t was = before(t, s, LB_LIVE_SLOTS)->count;
-	bool moves = !s->wanted || !is_there(t, s) || was != c.count;
+	bool moves = !s->wanted || !is_there(t, s) ||
+		     s->hashed != s->was_hashed ||
+		     (!s->hashed && was != c.count);
 
 	if (!moves || (change == NFT_ADD ? !s->wanted : !is_there(t, s)))
 		return;
@@ -445,11 +475,32 @@ write_slot(const struct lb_service *s, uint32_t slot,
 						   : sizeof(data) });
 }
 
+static void
+write_buckets(const struct lb_table *t, const struct lb_service *s,
+	      enum nft_change change, struct nft *n)
+{
+	const struct lb_slots *had = before(t, s, LB_LIVE_SLOTS);
+
+	for (uint32_t i = 0; i < LB_BUCKETS; i++) {
+		const struct lb_backend *was =
+			s->was_hashed ? lb_bucket(had, i) : NULL;
+		const struct lb_backend *now =
+			s->hashed ? lb_bucket(&s->now[LB_LIVE_SLOTS], i) : NULL;
+		const struct lb_backend *b = change == NFT_ADD ? now : was;
+
+		if (b != NULL &&
+		    (was == NULL || now == NULL || by_address(was, now) != 0))
+			write_slot(s, LB_BUCKET_FIRST + i, b, n);
+	}
+}
+
 /* Writes the slots that have changed. */
 static void
 write_slots(struct lb_table *t, const struct lb_service *s,
 	    enum nft_change change, struct nft *n)
 {
+	if (s->hashed || s->was_hashed)
+		write_buckets(t, s, change, n);
 	for (int j = 0; j < LB_SLOTS; j++) {
 		const struct lb_slots *was = before(t, s, j), *now = &s->now[j];
 		const struct lb_slots *from = change == NFT_ADD ? now : was;
@@ -549,7 +600,10 @@ write_chain(const struct lb_chain *c, struct nft *n)
 		nft_load_protocol(n, 0);
 		nft_load_destination(n, 1);
 		nft_load_port(n, 2);
-		nft_load_turn(n, 3, c->count);
+		if (c->hashed)
+			nft_load_source_hash(n, 3, c->count, LB_BUCKET_FIRST);
+		else
+			nft_load_turn(n, 3, c->count);
 		nft_load_by(n, "port_backends");
 		nft_dnat(n, NFT_PORT_TOO);
 	}

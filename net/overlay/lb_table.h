@@ -20,6 +20,10 @@
  * A service without backends for new connections goes to the chain "none".
  * Slots from LB_IDLE on are never looked up: they record the backends with
  * weight 0.
+ *
+ * A service with FACT_HASHED always goes to the chain "hash-1024-0", which
+ * hashes the source address to one of LB_BUCKETS further slots. Their backends
+ * follow from those that take new connections: see lb_bucket().
  */
 #ifndef NET_OVERLAY_LB_TABLE_H
 #define NET_OVERLAY_LB_TABLE_H
@@ -29,6 +33,8 @@
 
 #define LB_IDLE UINT32_C(0x80000000)
 #define LB_LANES 64
+#define LB_BUCKET_FIRST UINT32_C(0x40000000)
+#define LB_BUCKETS 1024
 
 struct lb_slots {
 	struct lb_backend *v;
@@ -40,6 +46,7 @@ struct lb_service {
 	struct lb_key key;
 	struct lb_slots now[LB_SLOTS]; /* as wanted */
 	struct lb_slots was[LB_SLOTS]; /* as in the kernel; valid if changed */
+	bool hashed, was_hashed;       /* as now and was */
 	bool there;		       /* exists in the kernel */
 	bool wanted;		       /* should exist */
 	bool changed;		       /* since it was last read or written */
@@ -49,6 +56,7 @@ struct lb_service {
 struct lb_chain {
 	bool all; /* "vip-N-L", otherwise "port-N-L" */
 	uint32_t count, lane;
+	bool hashed;
 };
 
 struct lb_table {
@@ -67,6 +75,9 @@ struct lb_table {
 struct lb_table *lb_table_new(void);
 void lb_table_free(struct lb_table *t); /* t may be NULL */
 void lb_table_clear(struct lb_table *t);
+/* Returns the backend of a bucket; NULL if live is empty. */
+const struct lb_backend *lb_bucket(const struct lb_slots *live,
+				   uint32_t bucket);
 
 /* ---- reading ------------------------------------------------------------- */
 

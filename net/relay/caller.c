@@ -191,7 +191,7 @@ relay_dial_as(struct relay_server *r, const struct relay_goal *g,
 		return -1;
 	if (g->task[0] != '\0')
 		return dial_own(r, g, caller, ret);
-	if (!relay_choose(r, g, ret))
+	if (!relay_choose(r, g, caller, ret))
 		return -1;
 	return dial(netns_of_mesh(r, ret->vni), ret,
 		    g->udp ? SOCK_DGRAM : SOCK_STREAM, ret->target, caller);

@@ -41,7 +41,8 @@ struct relay_task {
 	uint8_t proto; /* IPPROTO_*; 0: the port is not published by the mesh */
 	bool drains;   /* draining: it takes no new connections */
 	uint16_t port, target;
-	struct ip ip; /* its IPv6 address on the ingress network */
+	struct ip ip;	/* its IPv6 address on the ingress network */
+	uint8_t hashed; /* its service has FACT_HASHED */
 	/* The task does not answer on IPv6 (yet). Until when that is assumed,
 	 * and for how long it was assumed the last time. */
 	ev_tstamp ipv4_until, ipv4_s;
@@ -133,10 +134,10 @@ int relay_dial_as(struct relay_server *r, const struct relay_goal *g,
  * has IPv6. Returns -1 if that is impossible, so the task probably has none. */
 int relay_probe(struct relay_server *r, const struct relay_task *t,
 		const struct in6_addr *caller);
-/* Chooses the next task of the mesh in turn. Returns false if there is none, or
+/* Chooses a task of the mesh. Returns false if there is none, or
  * if the chosen one does not answer on IPv6. */
 bool relay_choose(struct relay_server *r, const struct relay_goal *g,
-		  struct relay_task *ret);
+		  const struct in6_addr *caller, struct relay_task *ret);
 /* Finds a task of this node. */
 bool relay_find(struct relay_server *r, const char *task,
 		struct relay_local *ret);

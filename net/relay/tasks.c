@@ -1,5 +1,5 @@
 /*
- * tasks.c - finds the task behind a port: the tasks of the mesh in turn, and
+ * tasks.c - finds the task behind a port: the tasks of the mesh, and
  * those of this node. Both lists come from the facts that this node wants.
  */
 #include <stdio.h>
@@ -7,6 +7,7 @@
 
 #include "core/base/mem.h"
 #include "core/base/sorted.h"
+#include "core/model/net_item.h"
 #include "net/relay/relay_impl.h"
 
 #define IPV4_MIN_S 1.
@@ -49,6 +50,19 @@ leg_of(const struct fact *facts, size_t count)
 	return leg;
 }
 
+static bool
+is_hashed(const struct fact *facts, size_t count, const struct fact *backend)
+{
+	struct fact_key k = backend->key;
+	size_t at;
+
+	k.kind = FACT_SERVICE;
+	k.to = (struct ip){ 0 };
+	k.to_port = 0;
+	at = sorted_place(count, i, fact_compare_keys(&facts[i].key, &k) < 0);
+	return at < count && (facts[at].value.flags & FACT_HASHED);
+}
+
 /* Starts at protocol 1: the backends of virtual IPs have protocol 0. */
 static void
 keep_tasks(struct relay_settings *w, const struct fact *facts, size_t count)
@@ -60,9 +74,15 @@ keep_tasks(struct relay_settings *w, const struct fact *facts, size_t count)
 	mem_free(w->tasks);
 	w->tasks = mem_new_array(end - at + 1, sizeof(*w->tasks));
 	w->task_count = 0;
-	for (; at < end; at++)
-		if (leg == 0 || ip_v4(&facts[at].key.ip) == leg)
-			keep_task(&w->tasks[w->task_count++], &facts[at]);
+	for (; at < end; at++) {
+		struct relay_task *t = &w->tasks[w->task_count];
+
+		if (leg != 0 && ip_v4(&facts[at].key.ip) != leg)
+			continue;
+		w->task_count++;
+		keep_task(t, &facts[at]);
+		t->hashed = is_hashed(facts, count, &facts[at]);
+	}
 }
 
 static uint32_t
@@ -134,9 +154,18 @@ takes(const struct relay_task *t, const struct relay_goal *g)
 	       t->proto == (g->udp ? IPPROTO_UDP : IPPROTO_TCP);
 }
 
+static uint64_t
+score(const struct relay_task *t, const struct in6_addr *caller)
+{
+	uint32_t backend;
+
+	memcpy(&backend, t->ip.b + FACT_IPV6_BITS / 8, sizeof(backend));
+	return fact_score(net_item_hash(caller, sizeof(*caller)), backend);
+}
+
 bool
 relay_choose(struct relay_server *r, const struct relay_goal *g,
-	     struct relay_task *ret)
+	     const struct in6_addr *caller, struct relay_task *ret)
 {
 	const struct relay_task *t = r->settings.tasks;
 	size_t count = 0, before;
@@ -148,6 +177,10 @@ relay_choose(struct relay_server *r, const struct relay_goal *g,
 	before = r->turns++ % count;
 	while (!takes(t, g) || before-- > 0)
 		t++;
+	for (size_t i = 0; t->hashed && i < r->settings.task_count; i++)
+		if (takes(&r->settings.tasks[i], g) &&
+		    score(&r->settings.tasks[i], caller) > score(t, caller))
+			t = &r->settings.tasks[i];
 	*ret = *t;
 	return t->ipv4_until <= ev_now(r->loop);
 }

@@ -194,6 +194,26 @@ check_reachable(const struct state *state, const struct service_spec *spec,
 	return 0;
 }
 
+static int
+check_balance(const struct service_spec *spec, struct err *e)
+{
+	if (port_balance(spec) < 1)
+		return err_set(e, -EINVAL,
+			       "invalid value \"%.60s\" of --balance (the "
+			       "label " LABEL_BALANCE
+			       "): want round-robin, source-hash or local",
+			       kvs_get(&spec->labels, LABEL_BALANCE));
+	if (port_balance(spec) == BALANCE_SOURCE_HASH &&
+	    spec->endpoint != NULL &&
+	    spec->endpoint->ports.count > BALANCE_HASHED_MAX)
+		return err_set(
+			e, -EINVAL,
+			"a service with --balance source-hash can have %d "
+			"ports: publish fewer, or use --balance local",
+			BALANCE_HASHED_MAX);
+	return 0;
+}
+
 /* A floating address does not follow tasks, nor do tasks follow it. */
 static int
 check_floating(const struct state *state, const struct endpoint_spec *s,
@@ -215,10 +235,10 @@ validate_ports(const struct state *state, const char *name,
 	       const struct service_spec *spec, struct err *e)
 {
 	const struct endpoint_spec *s = spec->endpoint;
-	int r;
+	int r = check_balance(spec, e);
 
-	if (!s)
-		return 0;
+	if (r < 0 || !s)
+		return r;
 	r = check_ports(s, e);
 	if (r == 0)
 		r = check_floating(state, s, e);

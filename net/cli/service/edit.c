@@ -8,6 +8,7 @@
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/model/naming.h"
+#include "core/model/port.h"
 #include "net/cli/service/host_flags.h"
 #include "net/cli/service/text.h"
 #include "net/cli/service/runs.h"
@@ -459,10 +460,13 @@ edit_endpoint_mode(const struct parsed *p, struct service_spec *s,
 
 /* Stored as labels, which Docker's clients preserve. */
 static void
-edit_data(const struct parsed *p, struct service_spec *s, struct arena *a)
+edit_own_labels(const struct parsed *p, struct service_spec *s, struct arena *a)
 {
 	char text[TIME_TEXT_MAX];
 
+	if (flag_given(p, "balance"))
+		s->labels = kvs_with(&s->labels, a, LABEL_BALANCE,
+				     flag_str(p, "balance"));
 	if (flag_given(p, "untie"))
 		s->labels = kvs_with(&s->labels, a, LABEL_UNTIE,
 				     flag_str(p, "untie"));
@@ -504,7 +508,7 @@ edit_common(const struct parsed *p, struct service_spec *s, struct arena *a,
 			(struct opt_i64){ true,
 					  flag_ns(p, "stop-grace-period") };
 	edit_resources(p, &s->task, a);
-	edit_data(p, s, a);
+	edit_own_labels(p, s, a);
 	return 0;
 }
 

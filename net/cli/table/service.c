@@ -56,6 +56,9 @@
 	     "How long a node may be silent before the service's tasks are " \
 	     "replaced, also on empty volumes (default the cluster's " \
 	     "--node-grace; a task with data waits without limit)"), \
+	FLAG("balance", 0, FLAG_STRING, \
+	     "How published ports choose a task: \"round-robin\" (the " \
+	     "default), \"source-hash\" or \"local\""), \
 	FLAG("shared-writes", 0, FLAG_BOOL, \
 	     "Let a new task write to a volume while the task that it " \
 	     "replaces still does"), \

@@ -259,6 +259,24 @@ nft_load_turn(struct nft *n, unsigned word, uint32_t modulus)
 	expression_end(n, x);
 }
 
+void
+nft_load_source_hash(struct nft *n, unsigned word, uint32_t modulus,
+		     uint32_t first)
+{
+	struct expression x;
+
+	payload(n, word, NFT_PAYLOAD_NETWORK_HEADER,
+		offsetof(struct iphdr, saddr), sizeof(uint32_t));
+	x = expression(n, "hash");
+	nl_put_be32(&n->q, NFTA_HASH_SREG, word_register(word));
+	nl_put_be32(&n->q, NFTA_HASH_DREG, word_register(word));
+	nl_put_be32(&n->q, NFTA_HASH_LEN, sizeof(uint32_t));
+	nl_put_be32(&n->q, NFTA_HASH_MODULUS, modulus);
+	nl_put_be32(&n->q, NFTA_HASH_SEED, 1); /* the default is random */
+	nl_put_be32(&n->q, NFTA_HASH_OFFSET, first);
+	expression_end(n, x);
+}
+
 /* dreg may be NULL: look up only. */
 static void
 lookup(struct nft *n, const char *set, const uint32_t *dreg, uint32_t flags)

@@ -168,6 +168,10 @@ void nft_load_port(struct nft *n, unsigned word);
 /* Loads a counter that runs from 0 to modulus - 1 and advances with each
  * packet. */
 void nft_load_turn(struct nft *n, unsigned word, uint32_t modulus);
+/* Loads first plus a hash of the source address, below modulus. It is the same
+ * on all hosts. */
+void nft_load_source_hash(struct nft *n, unsigned word, uint32_t modulus,
+			  uint32_t first);
 /* Look up the register, starting with its first word. They do not match if the
  * lookup fails. */
 void nft_in_set(struct nft *n, const char *set);
@@ -202,7 +206,7 @@ int nft_each_element(struct nl *nl, const char *table, const char *set,
 
 struct nft_found_rule {
 	const char *table, *chain; /* borrowed */
-	/* of nft_load_turn(); 0: the rule has none */
+	/* of nft_load_turn() or nft_load_source_hash(); 0: neither */
 	uint32_t modulus;
 };
 /* Calls each() for every rule of a table, until it returns false. */

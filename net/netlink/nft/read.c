@@ -166,6 +166,8 @@ note_modulus(const struct nlattr *a, void *ctx)
 
 	if (name && strcmp(name, "numgen") == 0)
 		(void)nl_get_be32(nl_attr_in(data, NFTA_NG_MODULUS), ctx);
+	if (name && strcmp(name, "hash") == 0)
+		(void)nl_get_be32(nl_attr_in(data, NFTA_HASH_MODULUS), ctx);
 	return MNL_CB_OK;
 }
 

@@ -137,6 +137,8 @@ static const char *const of_0_3[] = {
 	"Settings.OnHold",
 	/* Sent only to this release. */
 	"Gone.Manager",
+	/* upgrade_needs() knows the label. Else it balances in turn. */
+	"Service.Balance",
 	/* It leaves these ports closed. */
 	"Service.LimitedPorts",
 };

@@ -67,6 +67,24 @@ BOTH(is_read_back_unchanged)
 	must_all(RECONCILE_REMOVE, &want);
 }
 
+BOTH(hashing_is_read_back_and_can_be_changed)
+{
+	struct kept_facts want = some_facts(), got;
+
+	for (int round = 0; round < 3; round++) {
+		for (size_t i = 0; i < want.count; i++)
+			if (want.v[i].key.kind == FACT_SERVICE &&
+			    want.v[i].key.port != 0)
+				want.v[i].value.flags ^= FACT_HASHED;
+		must_all(round == 0 ? RECONCILE_ADD : RECONCILE_CHANGE, &want);
+		got = there();
+		same_facts(&got, &want);
+		EQ_STR(call(TCP, LEG, 8080), "b2 " CLIENT);
+	}
+	must_all(RECONCILE_REMOVE, &want);
+	EQ(there().count, 0);
+}
+
 BOTH(reports_invalid_operations)
 {
 	struct fact good = service(VIP, 0, 0), none = service(OTHER_VIP, 0, 0),
