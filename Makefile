@@ -292,7 +292,7 @@ bench: deps-test
 	@B=$(B) test/bench/goals.py $(BENCH_PARTS)
 BENCH_PARTS = $(patsubst %,$(B)/test/bench/%,sched dns yaml) $(patsubst \
 	%,test/bench/%,run cluster networks images stacks exec volumes move) \
-	test/bench/routes \
+	test/bench/routes test/bench/address \
 	test/bench/standby test/bench/backup 'SWARM_NO_SHA=1 test/bench/images'
 bench-tools: $(patsubst %,$(B)/test/bench/%,load workers wire balance \
 	copier sched dns yaml)

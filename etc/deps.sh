@@ -50,7 +50,8 @@ tests='clang:clang clang-format:clang-format binutils:readelf
 	etcd-client:etcdctl'
 bench='etcd-server:etcd etcd-client:etcdctl libnghttp2-dev libssl-dev
 	openssl:openssl qemu-system-x86:qemu-system-x86_64
-	busybox-static:busybox kmod:modprobe cpio:cpio rsync:rsync'
+	busybox-static:busybox kmod:modprobe cpio:cpio rsync:rsync
+	keepalived:keepalived'
 arm64='make:make gcc-aarch64-linux-gnu:aarch64-linux-gnu-gcc
 	libc6-dev-arm64-cross qemu-user:qemu-aarch64'
 
