@@ -219,8 +219,8 @@ net_of(const struct work *w, const char *network_id)
 
 /* ---- the facts of a network --------------------------------------------- */
 
-static uint16_t
-port_of(const struct view *v)
+uint16_t
+view_vxlan_port(const struct view *v)
 {
 	return v->data_path_port != 0 ? v->data_path_port : DATA_PATH_PORT;
 }
@@ -232,7 +232,7 @@ add_space(struct work *w, const struct net *n)
 	struct fact *f = add(w, FACT_SPACE, n->vni);
 
 	f->value.mtu = n->mtu;
-	f->value.port = port_of(v);
+	f->value.port = view_vxlan_port(v);
 	f->value.vtep = n->own->vtep;
 	if (n->encrypted)
 		f->value.flags |= FACT_ENCRYPTED;
@@ -249,7 +249,7 @@ add_sender(struct work *w, const struct net *n, struct ip from)
 {
 	struct fact *f = add(w, FACT_SENDER, n->vni);
 
-	f->key.port = port_of(w->v);
+	f->key.port = view_vxlan_port(w->v);
 	f->key.ip = from;
 }
 
@@ -580,113 +580,16 @@ add_task(struct work *w, const struct view_local *l)
 
 /* ---- encryption --------------------------------------------------------- */
 
-static uint32_t
-fnv(uint32_t h, const uint8_t *p, size_t len)
-{
-	for (size_t i = 0; i < len; i++)
-		h = (h ^ p[i]) * UINT32_C(0x01000193);
-	return h;
-}
-
-static uint32_t
-fnv_number(uint32_t h, uint32_t number)
-{
-	const uint8_t big_endian[4] = { (uint8_t)(number >> 24),
-					(uint8_t)(number >> 16),
-					(uint8_t)(number >> 8),
-					(uint8_t)number };
-
-	return fnv(h, big_endian, sizeof(big_endian));
-}
-
-/* One end of a pair of nodes. */
-struct end {
-	const struct ip *ip;
-	uint32_t epoch;
-};
-
-static struct end
-end_of(const struct view_item *node)
-{
-	return (struct end){ &node->vtep, (uint32_t)node->i.node->esp_epoch };
-}
-
-/* FNV-1a over both addresses and the key's tag, as in Docker, and over both
- * epochs. SPIs below 256 are reserved (RFC 4303, section 2.1). */
-static uint32_t
-spi_of(const struct end *from, uint32_t tag, const struct end *to)
-{
-	uint32_t h = UINT32_C(0x811c9dc5);
-
-	h = fnv(h, from->ip->b, sizeof(from->ip->b));
-	h = fnv_number(h, tag);
-	h = fnv(h, to->ip->b, sizeof(to->ip->b));
-	h = fnv_number(h, from->epoch);
-	h = fnv_number(h, to->epoch);
-	return h < 256 ? h + 256 : h;
-}
-
-/* All pairs use the same key, so each gets its own salt (RFC 4106, section
- * 4). */
-static uint32_t
-add_state(struct work *w, const struct view_key *k, const struct end *from,
-	  const struct end *to)
-{
-	struct fact *f = add(w, FACT_STATE, 0);
-	uint32_t spi = spi_of(from, k->tag, to);
-	uint8_t *salt = f->value.secret + FACT_KEY_BYTES - 4;
-
-	f->key.ip = *from->ip;
-	f->key.to = *to->ip;
-	f->key.spi = spi;
-	memcpy(f->value.secret, k->secret, FACT_KEY_BYTES);
-	for (unsigned i = 0; i < 4; i++)
-		salt[i] ^= (uint8_t)(spi >> (24 - 8 * i));
-	return spi;
-}
-
-/* Packets are accepted with any of the keys. The second key is used for
- * sending, because all nodes have it by then. */
-static void
-add_pair(struct work *w, const struct end *own, const struct end *peer)
-{
-	const struct view *v = w->v;
-	const struct view_key *sends =
-		v->key_count > 1 ? &v->keys[1] : &v->keys[0];
-	struct fact *f;
-	uint32_t spi;
-
-	for (size_t i = 0; i < v->key_count; i++)
-		add_state(w, &v->keys[i], peer, own);
-	spi = add_state(w, sends, own, peer);
-	f = add(w, FACT_POLICY, 0);
-	f->key.to = *peer->ip;
-	f->key.port = port_of(v);
-	f->key.ip = *own->ip;
-	f->value.spi = spi;
-}
-
-/*
- * Pairs that share several encrypted networks are added several times; sorting
- * removes the duplicates. A node without an epoch is not ready: nothing is sent
- * to it, because nothing may be sent unencrypted.
- */
+/* Pairs that share several encrypted networks are added several times; sorting
+ * removes the duplicates. */
 static void
 add_pairs(struct work *w, const struct net *n)
 {
-	const struct end own = end_of(n->own);
-
 	if (!n->encrypted || w->v->key_count == 0)
 		return;
-	for (size_t i = 0; i < n->nodes.count; i++) {
-		const struct view_item *x = n->nodes.v[i];
-		const struct end peer = end_of(x);
-
-		if (x != n->own && is_reached(n, x) && own.epoch != 0 &&
-		    peer.epoch != 0 &&
-		    memcmp(peer.ip, own.ip, sizeof(*peer.ip)) != 0)
-			add_pair(w, &own, &peer);
-	}
+	for (size_t i = 0; i < n->nodes.count; i++)
+		if (is_reached(n, n->nodes.v[i]))
+			view_esp_pair(w->v, n->own, n->nodes.v[i], w->to);
 }
 
 /* ---- everything --------------------------------------------------------- */
@@ -695,7 +598,7 @@ static void
 add_net(struct work *w, const struct net *n)
 {
 	if (n->encrypted)
-		add(w, FACT_GUARD, n->vni)->key.port = port_of(w->v);
+		add(w, FACT_GUARD, n->vni)->key.port = view_vxlan_port(w->v);
 	add_senders(w, n);
 	add_space(w, n);
 	add_address(w, n, &n->own->addr.ip, n->own->addr.bits);

@@ -122,6 +122,11 @@ void view_leaving_clear(struct view *v);
  * doubt. Returns false if they also depend on other tasks. */
 bool view_task_facts(struct view *v, const struct view_item *task,
 		     struct facts *ret);
+uint16_t view_vxlan_port(const struct view *v);
+
+/* view_esp.c: own and peer are nodes. v must have a key. */
+void view_esp_pair(const struct view *v, const struct view_item *own,
+		   const struct view_item *peer, struct facts *to);
 
 /* view_proxy.c: facts of the ingress network; none without a proxy. */
 void view_gate_addresses(const struct view *v, uint32_t vni, struct facts *to);
