@@ -40,6 +40,7 @@ static const struct part {
 	{ "roles", roles_init, roles_step, roles_deadline, NULL },
 	{ NULL, NULL, dispatch_update_leadership, NULL, NULL },
 	{ "session", NULL, session_step, session_deadline, session_fini },
+	{ NULL, NULL, candidate_leave_step, NULL, NULL },
 	{ "alive", NULL, alive_step, alive_deadline, alive_fini },
 	{ "esp", NULL, esp_step, esp_deadline, esp_fini },
 	{ "dispatch", NULL, dispatch_step, dispatch_deadline, dispatch_fini },

@@ -6,6 +6,7 @@
 
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
+#include "core/manager/proxy/proxy.h"
 #include "core/manager/scheduler/constraint.h"
 #include "core/manager/system/system.h"
 #include "core/manager/upgrade.h"
@@ -18,13 +19,15 @@
 enum tier { TIER_HOLDER, TIER_ACTIVE, TIER_REST, TIER_NONE };
 
 static enum tier
-tier_of(const struct floating *f, const struct node_object *n)
+tier_of(const struct state *s, const struct floating *f,
+	const struct node_object *n)
 {
 	if (!constraints_match(&f->spec.constraints, n))
 		return TIER_NONE;
 	if (str_eq(n->head.id, f->holder))
 		return TIER_HOLDER;
 	return n->status.state == NODE_READY && !upgrade_is_due(n) &&
+			       proxy_runs_on(s, n) &&
 			       n->spec.availability != NODE_DRAIN
 		       ? TIER_ACTIVE
 		       : TIER_REST;
@@ -64,7 +67,7 @@ candidate_of(const struct controllers *m, const struct floating *f,
 	s.address_id = NULL;
 	return (struct floating_candidate){ n->head.id, node_name(n),
 					    n->spec.availability == NODE_DRAIN,
-					    s };
+					    s, !proxy_runs_on(m->state, n) };
 }
 
 static int
@@ -85,7 +88,7 @@ list_candidates(struct plan *p, const struct floating *f)
 		for (size_t i = 0;
 		     i < nodes.count && ret.count < FLOATING_CANDIDATES_MAX;
 		     i++)
-			if (tier_of(f, nodes.v[i]) == t)
+			if (tier_of(p->m->state, f, nodes.v[i]) == t)
 				*array_push(&ret, &p->arena) =
 					candidate_of(p->m, f, nodes.v[i]);
 	if (ret.count > 1)
@@ -209,6 +212,7 @@ for_nodes(const struct floating *f, struct arena *a)
 
 		*array_push(&ret.candidates, a) = (struct floating_candidate){
 			c->node_id, .is_drained = c->is_drained,
+			.gets_no_proxy = c->gets_no_proxy,
 			.status.mac = c->status.mac
 		};
 	}

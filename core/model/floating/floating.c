@@ -39,6 +39,7 @@ LOCAL_TYPE(floating_candidate, "AddressCandidate",
 	STRING(node_id, "NodeID", 1, 0),
 	STRING(hostname, "Hostname", 2, 0),
 	BOOL(is_drained, "IsDrained", 3, INTERNAL),
+	BOOL(gets_no_proxy, "GetsNoProxy", 5, INTERNAL),
 	STRUCT(status, "Status", 4, 0, floating_status));
 #undef THIS
 

@@ -49,6 +49,7 @@ struct floating_candidate {
 	const char *node_id, *hostname;
 	bool is_drained;
 	struct floating_status status;
+	bool gets_no_proxy; /* although there are routes */
 };
 struct floating_candidates { /* sorted by ID */
 	struct floating_candidate *v;

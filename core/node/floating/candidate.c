@@ -7,12 +7,16 @@
 #include "core/node/node_impl.h"
 
 #define FIRST_BYTE 'A' /* of a packet; that of gossip is its version */
+/* The first route must not move an address to the node whose proxy starts
+ * first: that would end the connections to published ports. */
+#define FIRST_PROXY_MS 30000
 
 struct candidacy {
 	const struct floating *of;
 	struct election election;    /* idle if the address has a hook */
 	struct floating_news device; /* kind 0: unknown so far */
 	bool is_watched;
+	uint64_t proxy_due_ms;
 	struct floating_status status; /* as reported, without its strings */
 	char reason[FLOATING_TROUBLE_MAX];
 };
@@ -220,6 +224,14 @@ judge(const struct node *n, const struct candidacy *c)
 		return judged(FITNESS_STARTING, "sets up its networks");
 	if (self == NULL || self->is_drained)
 		return judged(FITNESS_LAST_RESORT, "is drained");
+	if (self->gets_no_proxy)
+		return judged(FITNESS_LAST_RESORT,
+			      "does not match --proxy-constraint");
+	if (proxy_is_missing(n) && n->now.mono_ms < c->proxy_due_ms &&
+	    (c->status.holds || c->of->spec.hook != NULL))
+		return judged(FITNESS_STARTING, "starts its proxy");
+	if (proxy_is_missing(n))
+		return judged(FITNESS_LAST_RESORT, "has no running proxy");
 	return judged(FITNESS_READY, "");
 }
 
@@ -255,8 +267,23 @@ step(struct node *n, struct candidacy *c)
 	c->is_watched = true;
 	if (c->device.kind == 0)
 		return;
+	if (s.fitness == FITNESS_READY)
+		c->proxy_due_ms = n->proxy.is_wanted
+					  ? 0
+					  : n->now.mono_ms + FIRST_PROXY_MS;
 	elect(n, c, (enum fitness)s.fitness);
 	note(n, c, s);
+}
+
+void
+candidate_leave_step(struct node *n)
+{
+	if (n->floating.list.all.count == 0)
+		return;
+	if (n->phase != NODE_MANAGER && n->phase != NODE_WORKER)
+		replace(n, &(struct floating_list){ 0 });
+	else if (n->member.removed)
+		candidate_take_list(n, NULL);
 }
 
 void
@@ -264,12 +291,7 @@ candidate_step(struct node *n)
 {
 	const uint64_t version = n->floating.version;
 
-	if (n->floating.list.all.count == 0)
-		return;
-	if (n->phase != NODE_MANAGER && n->phase != NODE_WORKER)
-		replace(n, &(struct floating_list){ 0 });
-	else if (n->member.removed)
-		candidate_take_list(n, NULL);
+	candidate_leave_step(n);
 	for (uint32_t i = 0; i < n->floating.list.all.count; i++)
 		step(n, &n->floating.v[i]);
 	if (n->floating.version != version)

@@ -28,6 +28,8 @@ bool candidate_take_packet(struct node *n, const struct gossip_packet *p);
 /* Returns NULL if the list is empty. Valid for this step. */
 struct floating_report *candidate_report(struct node *n);
 
+/* Hands the addresses over before a node that leaves closes its socket. */
+void candidate_leave_step(struct node *n);
 void candidate_step(struct node *n);
 uint64_t candidate_deadline(const struct node *n);
 void candidate_fini(struct node *n);

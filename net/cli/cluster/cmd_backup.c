@@ -270,12 +270,12 @@ static const struct column columns[] = {
 
 #define SHOWN_TYPES                                                            \
 	"node, service, network, volume, secret, config, registry, "           \
-	"certificate, receiver"
+	"address, certificate, receiver"
 static const enum object_type shown[] = { OBJECT_NODE,	   OBJECT_SERVICE,
 					  OBJECT_NETWORK,  OBJECT_VOLUME,
 					  OBJECT_SECRET,   OBJECT_CONFIG,
-					  OBJECT_REGISTRY, OBJECT_CERT,
-					  OBJECT_RECEIVER };
+					  OBJECT_REGISTRY, OBJECT_ADDRESS,
+					  OBJECT_CERT,	   OBJECT_RECEIVER };
 
 static const char *
 detail_of(enum object_type type, const void *object)

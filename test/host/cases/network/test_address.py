@@ -8,8 +8,11 @@ import time
 
 import images
 import net
+import releases
+import routes
 from cluster import BRIDGE, NET, Cluster, run
 from node import check, check_in, long, wait_for
+from test_backup import back_up
 
 IP, IP6 = NET + "50", "fd00:9::50"
 
@@ -249,6 +252,64 @@ def test_its_interface_changes():
         m.kill()
         m.inside(m.program, "host-clean", "--run", m.run)
         check(not holders(c), "it outlives the program")
+
+
+@long
+def test_it_follows_the_proxies():
+    """The first route and a restart of the daemon move nothing."""
+    with Cluster(1, 1) as c:
+        w = c.hosts[1]
+        routes.prepare(c)
+        m = create(c, IP, to=w)
+        m.create("--name", "who", "--route", "who.test:80", "swarm/whoami")
+        routes.wait_ready(m)
+        routes.wait_status(IP, "https://who.test/")
+        w.stop()
+        w.start()
+        stays(c, w, 3)
+        listed(m, "Candidates", "2/2")
+        w.kill_container(w.ask("GET", f"/containers/{routes.proxy_of(w)}/json")
+                         .json()["State"]["Pid"])
+        holder(c, but=w, seconds=5)
+        listed(m, "Candidates", "2/2")
+        m.swarm("update", "--proxy-constraint", "node.role==worker")
+        holder(c, but=m)
+        listed(m, "Reason", "--proxy-constraint")
+        m.swarm("service", "rm", "who")
+        listed(m, "Candidates", "2/2")
+
+
+@long
+def test_the_cluster_changes_around_it():
+    """Roles, labels, a full disk, an earlier release, and a restore."""
+    with Cluster(1) as c:
+        w = c.host(size="48m")
+        w.join(c.hosts[0])
+        m = create(c, IP, "--constraint", "node.labels.inner!=true", to=w)
+        for verb in ("promote", "demote"):
+            m.swarm("node", verb, w.name)
+            stays(c, w, 3)
+        run("cp", "/dev/zero", w.root + "/full", ok=False)
+        m.swarm("node", "update", "--label-add", "inner=true", w.name)
+        holder(c, but=w)
+        m.swarm("node", "update", "--label-rm", "inner", w.name)
+        listed(m, "Candidates", "2/2")
+        m.swarm("address", "move", "web", w.name)
+        old = c.host(boot=False)
+        old.program = releases.program("0.2.0")
+        old.boot().join(m)
+        listed(m, "Reason", "h3 has an earlier release")
+        check_in("first upgrade h3", m.swarm(
+            "service", "create", "--balance", "local", "swarm/whoami", ok=False))
+        m.swarm("node", "rm", "--force", w.name)
+        holder(c, but=w)
+        flags = back_up(c, m)
+        m.power_off()
+        new = c.host()
+        new.init(*flags)
+        check(not holders(c), "it is taken during the hold")
+        new.swarm("update", "--resume")
+        check(holder(c) is new, "it is not restored")
 
 
 @long
