@@ -14,6 +14,8 @@ set -eu
 here=$(cd "$(dirname "$0")/.." && pwd)
 hosts='manager1 manager2 manager3 worker1 worker2'
 net=10.77.0
+floating=$net.50
+haproxy=$(PATH=$PATH:/usr/sbin command -v haproxy || true)
 swarm=${SWARM:-$here/swarm}
 slow=${DEMO_SLOW:-1} # how much longer to wait for a build that checks itself
 
@@ -292,11 +294,26 @@ running() {
 }
 
 call() { # HOST - from outside of the cluster
-	curl -sS --max-time 2 "http://$(address "$1")/"
+	curl -sS --max-time 2 "http://$(address "$1"):8080/"
 }
 
 answers() { # HOST - and whoever it is that answers sees who called
 	call "$1" | grep -q "^RemoteAddr: $net.254:"
+}
+
+call_site() { # SECONDS
+	curl -fsS --max-time "$1" --noproxy '*' --cacert "$dir/root.pem" \
+		--resolve "web.test:443:$floating" https://web.test/
+}
+
+listed() { # address|route FIELD VALUE
+	[ "$(on "$asked" swarm "$1" ls --format "{{.$2}}")" = "$3" ]
+}
+
+# A host that refuses a connection has the address.
+floating_answers() {
+	curl -sv --noproxy '*' --connect-timeout 0.05 "http://$floating:1/" 2>&1 |
+		grep -q refused
 }
 
 # ---- the demo ---------------------------------------------------------------
@@ -330,16 +347,15 @@ form() {
 	show manager1 swarm node ls
 }
 
-# An image archive, as docker save writes it, with this program as a web server.
-make_image() { # NAME
+# Makes $dir/rootfs into an image archive, as docker save writes it.
+make_image() { # NAME CONFIG
 	mkdir "$dir/image"
-	cp -L "$swarm" "$dir/image/swarm"
-	tar -C "$dir/image" -cf "$dir/image/layer.tar" swarm
+	tar -C "$dir/rootfs" --mode a+rX -cf "$dir/image/layer.tar" .
 	id=$(sha256sum "$dir/image/layer.tar" | cut -d ' ' -f 1)
 	arch=$(uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/')
 	cat >"$dir/image/config.json" <<-END
 		{"architecture":"$arch","os":"linux",
-		"config":{"Entrypoint":["/swarm","whoami"]},
+		"config":$2,
 		"rootfs":{"type":"layers","diff_ids":["sha256:$id"]}}
 	END
 	cat >"$dir/image/manifest.json" <<-END
@@ -348,7 +364,7 @@ make_image() { # NAME
 	END
 	tar -C "$dir/image" -cf "$dir/image.tar" manifest.json config.json \
 		layer.tar
-	rm -r "$dir/image"
+	rm -r "$dir/image" "$dir/rootfs"
 }
 
 # A registry that only manager1 can reach: the others get the image from it, and
@@ -363,7 +379,8 @@ start_registry() {
 		>>"$log" 2>&1 &
 	wait_for 10 "the registry answers" \
 		on manager1 curl -sS http://127.0.0.1:5000/v2/
-	make_image $image
+	install -D "$swarm" "$dir/rootfs/swarm"
+	make_image $image '{"Entrypoint":["/swarm","whoami"]}'
 	step "manager1 has a registry for itself. An image goes there, and leaves the host."
 	on manager1 swarm image load --quiet <"$dir/image.tar" >>"$log"
 	show manager1 swarm image push --quiet $image
@@ -376,17 +393,45 @@ serve() {
 	! command -v docker-registry >/dev/null || start_registry
 	step "Any manager takes orders: five copies of a web server."
 	show $asked swarm service create --detach --quiet --name web \
-		--replicas 5 --publish 80:80 $image
+		--replicas 5 --publish 8080:80 $image
 	asked=manager1
 	since "$began" 20 "five run, one on each host" running web 5
 	show manager1 swarm service ps web
 
-	step "Port 80 of every host leads to them, and they see who calls: $net.254."
+	step "Port 8080 of every host leads to them, and they see who calls: $net.254."
 	for h in $hosts; do
 		wait_for 5 "$h answers" answers "$h"
-		echo "$bold curl http://$(address "$h")/$plain    ($h)"
+		echo "$bold curl http://$(address "$h"):8080/$plain    ($h)"
 		call "$h" | grep -E '^(Hostname|RemoteAddr):' | sed 's/^/    /'
 	done
+}
+
+float() {
+	step "One address for DNS, which any host can take. It begins on the leader."
+	show $asked swarm address create web $floating
+	wait_for 10 "all are candidates" listed address Candidates 5/5
+	show $asked swarm address move web "$leader"
+	show $asked swarm address ls
+}
+
+# The hosts have no internet, so the proxy's image is made of this machine's.
+route() {
+	install -D "$haproxy" "$dir/rootfs/bin/haproxy"
+	for library in $(ldd "$haproxy" | grep -o '/[^ ]*'); do
+		install -D "$library" "$dir/rootfs$library"
+	done
+	make_image localhost/haproxy '{}'
+	on $asked swarm image load --quiet <"$dir/image.tar" >>"$log"
+	step "A name and HTTPS on every host, with a certificate from the cluster."
+	show $asked swarm update --proxy-image localhost/haproxy
+	show $asked swarm service update --detach --update-parallelism 0 \
+		--route-add web.test:80 web
+	since "$began" 30 "the route is ready" listed route State ready
+	wait_for 20 "all proxies run" listed address Candidates 5/5
+	on $asked swarm cert root >"$dir/root.pem"
+	wait_for 10 "HTTPS answers" call_site 2
+	echo "$bold curl https://web.test/$plain    (at $floating)"
+	call_site 2 | grep -iE '^(Hostname|X-Forwarded-For):' | sed 's/^/    /'
 }
 
 lose_the_leader() {
@@ -397,11 +442,15 @@ lose_the_leader() {
 	step "The power of $lost, the leader, goes: kill -9 to all of it."
 	dead=$(now_ms)
 	power_off "$lost"
+	since "$dead" 5 "another host has $floating" floating_answers
+	[ -z "$haproxy" ] || since "$dead" 10 "https://web.test/ answers there" \
+		call_site "0.$((slow + 2))"
 	since "$dead" 10 "another manager leads" leader_but "$lost"
 	since "$dead" 10 "$lost is known to be down" \
 		is_node "$lost" Down Unreachable
 	since "$dead" 20 "five of five run, none there" running web 5 "$lost"
 	show $asked swarm node ls
+	show $asked swarm address ls
 	show $asked swarm service ps web --filter desired-state=running
 }
 
@@ -412,7 +461,7 @@ go_on() {
 	for h in $hosts; do
 		[ "$h" = "$lost" ] || wait_for 5 "$h answers" answers "$h"
 	done
-	happened $(($(now_ms) - began)) "each of the four answers at port 80"
+	happened $(($(now_ms) - began)) "each of the four answers at port 8080"
 }
 
 heal() {
@@ -422,7 +471,7 @@ heal() {
 	say "$lost" "swarm daemon    (systemd types that at boot)"
 	on "$lost" swarm daemon </dev/null >"$dir/$lost/run/daemon.log" 2>&1 &
 	since "$born" 20 "it is a manager again" is_node "$lost" Ready Reachable
-	since "$born" 10 "it answers at port 80, with the others' copies" \
+	since "$born" 10 "it answers at port 8080, with the others' copies" \
 		answers "$lost"
 	show "$lost" swarm node ls
 	show "$lost" swarm service ls
@@ -477,6 +526,8 @@ form
 leader=
 wait_for 5 "somebody leads" leader_but nobody
 serve
+float
+[ -z "$haproxy" ] || route
 lose_the_leader
 go_on
 heal

@@ -99,7 +99,8 @@ def test_the_demo_shows_what_it_says_and_leaves_nothing():
         out = d.out()
         for words in ("another manager leads", "is known to be down",
                       "five of five run, none there", "nine run",
-                      "Port 80 of every host leads to them", "each of the four answers", "it is a manager again"):
+                      "another host has 10.77.0.50", "https://web.test/ answers there",
+                      "Port 8080 of every host leads to them", "each of the four answers", "it is a manager again"):
             check_in(words, out)
         check(len(d.tasks) >= 9, f"tasks seen: {d.tasks}")
         check("\033" not in out, "colours are in a file")
