@@ -74,6 +74,12 @@ int compose_name(const struct compose_input *in, struct arena *a,
 int compose_load(const struct compose_input *in, struct arena *a,
 		 struct doc **ret, struct strings *notices, struct err *e);
 
+/* Gives each service without x-routes those that its labels for Traefik or
+ * Caddy describe. Fails for a label that it cannot carry over: without its
+ * route, the requests might take another one that lacks the guard. */
+int compose_routes_from_labels(struct doc *d, struct arena *a,
+			       struct strings *notices, struct err *e);
+
 /* Makes the stack's objects from what compose_load() returned. */
 int compose_convert(const struct compose_input *in, const struct doc *d,
 		    struct arena *a, struct stack *ret, struct strings *notices,

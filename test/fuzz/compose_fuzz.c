@@ -47,7 +47,11 @@ convert(struct doc *d, struct arena *a)
 	struct buf json = { 0 };
 	struct err e = { 0 };
 	struct stack stack, again;
+	struct doc routed;
 
+	doc_copy(d, a, &routed);
+	if (compose_routes_from_labels(&routed, a, &notices, &e) == 0)
+		d = &routed;
 	if (compose_convert(&in, d, a, &stack, &notices, &e) < 0) {
 		check(e.msg[0] != '\0');
 		return;

@@ -226,6 +226,8 @@ stack_read(struct cli *cli, const struct parsed *p, struct arena *a,
 	r = read_flags(p, a, in, &notices, e);
 	if (r == 0)
 		r = compose_load(in, a, &ret->doc, &notices, e);
+	if (r == 0 && flag_bool(p, "routes-from-labels"))
+		r = compose_routes_from_labels(ret->doc, a, &notices, e);
 	if (r == 0 && !in->keep_variables)
 		r = compose_convert(in, ret->doc, a, &ret->stack, &notices, e);
 	meaning = meaning_notice(&in->project->reading, a);

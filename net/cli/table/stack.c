@@ -15,7 +15,9 @@
 	     "first compose file)"), \
 	FLAG("profile", 0, FLAG_LIST, \
 	     "Include the services of this profile (default " \
-	     "$COMPOSE_PROFILES)")
+	     "$COMPOSE_PROFILES)"), \
+	FLAG("routes-from-labels", 0, FLAG_BOOL, \
+	     "Make routes of the labels for Traefik or Caddy")
 
 #define CHANGE_FORMAT \
 	FLAG("format", 0, FLAG_STRING, \

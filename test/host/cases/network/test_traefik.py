@@ -1,0 +1,73 @@
+"""The stacks of the guide for users of Traefik."""
+import base64
+import os
+import re
+
+import routes
+from cluster import Cluster, run
+from node import REPO, Skipped, check, check_in, long, wait_for
+
+TRAEFIK = os.path.realpath(REPO + "/build/deps/traefik/bin/traefik")
+URL = "https://shop.test/"
+with open(REPO + "/man/guide/traefik.md") as page:
+    LABELS, KEPT = re.findall(r"```yaml\n(.*?)```", page.read(), re.S)
+
+
+def deploy(m, text, *flags, **kw):
+    return m.swarm("stack", "deploy", "--resolve-image", "never", *flags, "-c",
+                   "-", "s", stdin=text.encode(), **kw)
+
+
+@long
+def test_routes_from_labels_keep_their_guards():
+    hashed = run("openssl", "passwd", "-5", "pw").strip().replace("$", "$$")
+    login = {"Authorization": "Basic " + base64.b64encode(b"ann:pw").decode()}
+    unknown = LABELS.replace("=office", "=office,login")
+    text = (unknown + "        - traefik.http.middlewares.login.basicauth."
+            f"users=ann:{hashed}\n")
+    with Cluster(managers=1) as c:
+        m = routes.prepare(c)
+        check_in("may be a guard",
+                 deploy(m, unknown, "--routes-from-labels", ok=False))
+        deploy(m, text, "--routes-from-labels")
+        routes.wait_status(m, URL, 200, login)
+        check(routes.get(m, URL).status == 401, "no password is needed")
+        deploy(m, m.swarm("stack", "config", "--routes-from-labels", "-c", "-",
+                          stdin=text.encode()), "--dry-run")
+        deploy(m, text.replace("10.0.0.0", "11.0.0.0"), "--routes-from-labels")
+        routes.wait_status(m, URL, 403, login)
+
+
+@long
+def test_traefik_loses_no_request_in_an_update_or_a_renewal():
+    def answers():
+        try:
+            return routes.get(m, URL, root=root).status == 200
+        except OSError:
+            return False
+
+    def proxies():
+        return {t["ID"] for t in m.tasks("s_traefik")
+                if t["Status"]["State"] == "running"}
+
+    def are_replaced():
+        check(answers(), "a request has failed during the renewal")
+        return not old & proxies()
+
+    if not os.path.exists(TRAEFIK):
+        raise Skipped('it needs the Traefik that "make deps-test" installs')
+    with Cluster(managers=2) as c:
+        m = c.hosts[0]
+        routes.load(c, "localhost/traefik:1", lambda top: None)
+        deploy(m, KEPT.replace(
+            "traefik:v3", "localhost/traefik:1\n    entrypoint: "
+            "[traefik, --global.checknewversion=false]").replace(
+                "volumes: [", f"volumes: [{TRAEFIK}:/usr/bin/traefik:ro, "))
+        root = m.swarm("cert", "root")
+        wait_for("both answer", lambda: all(answers() for _ in range(4)), 60)
+        with routes.Load(c.hosts, URL) as load:
+            m.swarm("service", "update", "--force", "s_web")
+            load.check("an update")
+        old = proxies()
+        m.swarm("cert", "renew", "shop.test")
+        wait_for("both are replaced", are_replaced, 90)
