@@ -6,6 +6,7 @@
 #include "core/base/id.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
+#include "core/manager/certs/settings.h"
 #include "core/manager/certs/uses.h"
 #include "core/manager/upgrade.h"
 
@@ -26,6 +27,32 @@ state_of(const struct site_cert *o, int64_t now_ns)
 		       : "valid";
 }
 
+static const char *
+progress_of(const struct site_cert *o, struct arena *a)
+{
+	if (str_empty(o->order.url))
+		return NULL;
+	if (o->dns.state == RECORD_ADDING)
+		return "waiting for the hook";
+	if (o->dns.state == RECORD_ADDED && str_empty(o->dns.failure))
+		return arena_printf(
+			a, "waiting until the CA finds the TXT record of %s",
+			o->dns.name);
+	return str_empty(o->http.token)
+		       ? "ordered"
+		       : "waiting until the CA reaches the proxies on port 80";
+}
+
+/* Returns whether the settings have changed since the last failure. */
+static bool
+is_retried_now(const struct state *s, const struct site_cert *o)
+{
+	owned(arena_wipe) struct arena a = { 0 };
+	const struct kvs *labels = &state_cluster(s)->spec.labels;
+
+	return o->failed_with != acme_settings(s, labels, &a).fingerprint;
+}
+
 static struct site_cert
 shown(struct control *c, const struct cert_uses *uses,
       const struct site_cert *o)
@@ -34,6 +61,11 @@ shown(struct control *c, const struct cert_uses *uses,
 	struct site_cert copy = *o;
 
 	copy.state = state_of(o, c->env->now.wall_ns);
+	copy.progress = progress_of(o, c->a);
+	if (o->retry_at != 0 && is_retried_now(c->env->state, o))
+		copy.retry_at = 0;
+	if (o->is_unused)
+		copy.renew_at = copy.retry_at = 0;
 	if (use != NULL)
 		copy.services = use->services;
 	return copy;

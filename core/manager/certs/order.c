@@ -6,7 +6,7 @@
 #define POLLS_MAX 40
 #define POLL_FIRST_MS 250
 #define POLL_MAX_MS 10000
-#define POLL_WAIT_MAX_NS MINUTE_NS /* for more, the attempt makes room */
+#define PAUSE_MAX_NS MINUTE_NS /* for more, the attempt makes room */
 
 void
 ask_key(struct turn *t)
@@ -94,7 +94,7 @@ order_poll_later(struct turn *t)
 		attempt_fail(t, SETBACK_REFUSAL,
 			     "the CA does not finish its validation: %s",
 			     str_or(at->finding, "it gives no reason"));
-	} else if (is_late || asked_ns > POLL_WAIT_MAX_NS) {
+	} else if (is_late || asked_ns > PAUSE_MAX_NS) {
 		attempt_fail(t, SETBACK_OUTAGE,
 			     "the CA is still working on the order");
 	} else {

@@ -11,6 +11,7 @@
 
 #define FEATURE "dns"
 #define PROPAGATION_WAIT_MS 600000
+#define SPREAD_MS 60000
 #define PROPAGATION_PAUSE_MS 2000
 
 void
@@ -120,12 +121,17 @@ ask_propagation(struct turn *t)
 					 .text = t->at->answer });
 }
 
+/* After repeated refusals it waits longer, even if it sees the record: one
+ * address of a server may stand for many machines. */
 void
 take_propagation(struct turn *t)
 {
 	bool found = t->at->result->found;
+	uint64_t more = min_u64(t->cert->refusals / 2, 2);
+	uint64_t ms =
+		found ? more * SPREAD_MS : (more + 1) * PROPAGATION_WAIT_MS;
 
-	if (!found && attempt_waited_ms(t) < PROPAGATION_WAIT_MS) {
+	if (attempt_waited_ms(t) < ms) {
 		attempt_pause(t, PROPAGATION_PAUSE_MS);
 		return;
 	}

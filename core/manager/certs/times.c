@@ -10,6 +10,7 @@
 
 #define DAY_NS (24 * HOUR_NS)
 #define WAIT_MAX_NS (7 * DAY_NS) /* the longest limit of Let's Encrypt */
+#define POLL_WAIT_MAX_NS (5 * MINUTE_NS)
 #define ASK_NS (6 * HOUR_NS)
 #define FAILURE_MAX 600
 /* Let's Encrypt allows 300 orders at once, and one more each 36 seconds. */
@@ -69,7 +70,12 @@ wait_after(const struct turn *t, enum setback kind)
 		return HOUR_NS;
 	if (kind == SETBACK_OUTAGE)
 		least = NTH(outage_waits_s, t->cert->failures) * NS_PER_S;
-	return within(r != NULL ? r->retry_after_ns : 0, least, WAIT_MAX_NS);
+	if (r == NULL)
+		return least;
+	/* Some CAs ask for a day while an order takes them a minute. */
+	return later(least, within(r->retry_after_ns, 0,
+				   r->status / 100 == 2 ? POLL_WAIT_MAX_NS
+							: WAIT_MAX_NS));
 }
 
 void

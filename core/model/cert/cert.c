@@ -73,7 +73,8 @@ TYPE(site_cert, "Cert",
 	TIME(ask_at, "AskAt", 19, INTERNAL),
 	U64(refusals, "Refusals", 20, INTERNAL),
 	U64(failed_with, "FailedWith", 21, INTERNAL),
-	BOOL(is_unused, "Unused", 22, INTERNAL));
+	BOOL(is_unused, "Unused", 22, INTERNAL),
+	STRING(progress, "Progress", 23, OMIT));
 #undef THIS
 
 #define THIS struct cert_create

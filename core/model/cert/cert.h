@@ -68,7 +68,7 @@ struct site_cert {
 	uint64_t refusals; /* those of them that count against a CA's limits */
 	uint64_t failed_with; /* the fingerprint of the settings */
 	/* Only in answers of the API: */
-	const char *state;
+	const char *state, *progress;
 	struct strings services;
 };
 extern const struct type site_cert_type;

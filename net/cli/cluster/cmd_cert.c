@@ -25,15 +25,20 @@ path_of(struct cli *cli, const char *name, const char *rest)
 /* Returns 1 while the cluster is at work. A failure without a time for the next
  * attempt is an earlier one. */
 static int
-look(struct cli *cli, const char *path, struct err *e)
+look(struct cli *cli, const char *path, const char **said, struct err *e)
 {
 	json_t *c = NULL;
 	int r = cli_get(cli, path, &c, e);
-	const char *state;
+	const char *state, *progress;
 
 	if (r < 0)
 		return r == -EAGAIN ? 1 : r;
 	state = tree_str(c, "State");
+	progress = tree_str(c, "Progress");
+	if (!str_empty(progress) && !str_eq(progress, *said)) {
+		*said = arena_strdup(&cli->arena, progress);
+		fprintf(cli->err, "%s\n", cli_clean(&cli->arena, progress));
+	}
 	if (tree_time(c, "RetryAt") != 0)
 		r = err_set(e, -EIO, "no new certificate for %s yet: %s",
 			    tree_str(c, "Name"), tree_str(c, "Failure"));
@@ -47,13 +52,13 @@ static int
 post_and_wait(struct cli *cli, const struct parsed *p, const char *path,
 	      const char *body)
 {
-	const char *cert = path_of(cli, p->args.v[0], "");
+	const char *cert = path_of(cli, p->args.v[0], ""), *said = NULL;
 	owned(buf_fini) struct buf answer = { 0 };
 	struct err e = { 0 };
 	int r = cli_ask(cli, "POST", path, body, &answer, &e);
 
 	if (r == 0 && !flag_bool(p, "detach"))
-		while ((r = look(cli, cert, &e)) == 1)
+		while ((r = look(cli, cert, &said, &e)) == 1)
 			(void)poll(NULL, 0, POLL_MS);
 	if (r != 0)
 		return cli_fail_err(cli, &e);

@@ -64,7 +64,8 @@ def test_a_wildcard_and_its_domain_are_proved_by_the_hook():
         check_in("needs a hook",
                  m.swarm("cert", "add", "*.example.com", ok=False))
         use_hook(c, zone)
-        m.swarm("cert", "add", "example.com")
+        m.swarm("cert", "add", "-d", "example.com")
+        m.swarm("cert", "add", "*.example.com")
         wait_for("the records are gone", lambda: len(zone.calls) == 4)
         verify(m, "*.example.com", ca.root(), HOST)
         check(zone.calls == [(verb, "_acme-challenge.example.com")
@@ -155,3 +156,40 @@ def test_a_service_mounts_its_certificate_through_renewals_and_rollbacks():
         n.swarm("stack", "rollback", "s")
         wait_for("the old version with the new certificate", lambda: runs(1))
         check(not run("grep", "-rl", "BEGIN EC PRIV", n.root, ok=False), "a key")
+
+
+@long
+def test_a_restore_has_the_keys_and_a_rehearsal_orders_nothing():
+    with cluster_with_ca() as (c, ca, zone):
+        m, file, key = c.hosts[0], f"{c.dir}/backup", f"{c.dir}/key"
+        use_hook(c, zone)
+        for name in (HOST, "a.test"):
+            m.swarm("cert", "add", name)
+        root = m.swarm("cert", "root")
+        with open(key, "w") as f:
+            f.write(m.swarm("backup", "key", "-q"))
+        m.swarm("backup", "create", "-o", file)
+        m.power_off()
+        for flags in (["--new-identity"], []):
+            h = c.host().init("--restore", file, "--key-file", key, "--resume",
+                              *flags)
+            verify(h, HOST, ca.root())
+            h.swarm("cert", "renew", "a.test")
+            verify(h, "a.test", root)
+            h.swarm("image", "load", "-i", f"{c.dir}/hook")
+            h.swarm("image", "tag", "hook", "localhost/hook")
+            h.swarm("cert", "renew", HOST, ok=not flags)
+        check(ca.issued() == 2 and "2 accounts" not in ca.log(), ca.issued())
+
+
+@long
+def test_a_thousand_local_names():
+    with Node() as n:
+        n.init()
+        for s in range(10):
+            n.create("--name", f"s{s}", "--label", "swarm.certs=" + ",".join(
+                f"n{s}-{i}.test" for i in range(100)), "swarm/whoami", wait=False)
+        for s in range(10):
+            n.wait_running(f"s{s}")
+        names = n.swarm("cert", "ls", "-q", "-f", "state=valid").split()
+        check(len(names) == 1000, len(names))

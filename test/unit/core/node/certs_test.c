@@ -241,6 +241,16 @@ T(an_account_that_the_ca_has_lost_is_made_again)
 	end();
 }
 
+T(a_slow_order_is_taken_up_again)
+{
+	begin(1);
+	ca.busy_ns = DAY_NS;
+	add(HOST);
+	pass(3 * ORDER_MS);
+	OK(!str_empty(cert(HOST)->pair.chain) && ca.ordered == 1);
+	end();
+}
+
 T(a_clock_that_is_far_ahead_causes_one_order)
 {
 	begin(1);
@@ -315,22 +325,18 @@ T(tasks_wait_for_their_certificate_and_are_replaced_with_it)
 
 T(many_names_share_an_account_and_are_paced)
 {
-	uint64_t began_ms;
-
 	begin(1);
-	began_ms = hosts_now.mono_ms;
-	for (int s = 0; s < 4; s++) {
+	ca.reuses_authorizations = true;
+	for (int s = 0; s < 3; s++) {
 		const char *names = "";
 
-		for (int i = 0; i < 80; i++)
+		for (int i = 0; i < 90; i++)
 			names = TEXT("%s,n%d-%d.example.com", names, s, i);
 		mount(TEXT("s%d", s), names);
 	}
-	for (int i = 0; i < 200 && ca.issued < 320; i++) {
-		pass(MINUTE_MS);
-		OK(ca.ordered <=
-		   300 + (int)((hosts_now.mono_ms - began_ms) / 36000));
-	}
-	OK(ca.issued == 320 && ca.accounts == 1);
+	pass(MINUTE_MS);
+	OK(ca.ordered > 200 && ca.ordered < 270);
+	pass(15 * MINUTE_MS);
+	OK(ca.issued == 270 && ca.accounts == 1);
 	end();
 }

@@ -19,13 +19,15 @@ static struct mock_ca {
 	struct mock_order orders[ORDERS_MAX];
 	int errands, keys, accounts, ordered, validations, issued, replaces;
 	const char *account_key, *last_order;
+	bool reuses_authorizations;
 	/* Faults. The result of the errand with this number is lost. */
 	int loses;
 	bool has_no_address, fails_validation, refuses_replaces, spoils_nonces;
 	const char *refused_url, *refusal;
 	int64_t status, retry_after_ns;
-	int64_t window; /* its start; 0: there is no ARI */
-	int64_t lag_ns; /* of its clock */
+	int64_t busy_ns; /* Retry-After of an order that is processed */
+	int64_t window;	 /* its start; 0: there is no ARI */
+	int64_t lag_ns;	 /* of its clock */
 } ca;
 
 #define TEXT(...) arena_printf(&ca.a, __VA_ARGS__)
@@ -72,7 +74,8 @@ mock_new_order(const struct errand *o, struct errand_result *r)
 	ca.replaces += replaces;
 	ca.last_order = TEXT("%s", o->text);
 	ca.orders[ca.ordered] = (struct mock_order){
-		"pending", .host = TEXT("%.*s", (int)strcspn(host, "\""), host)
+		ca.reuses_authorizations ? "ready" : "pending",
+		.host = TEXT("%.*s", (int)strcspn(host, "\""), host)
 	};
 	r->location = TEXT("order/%d", ca.ordered);
 	return mock_order_text(ca.ordered++);
@@ -103,6 +106,7 @@ mock_order_step(struct host *h, const struct errand *o, struct errand_result *r)
 		EQ_STR(o->text, TEXT("{\"csr\":\"%s\"}", c->order.key));
 		*x = (struct mock_order){ "processing", x->host,
 					  TEXT("%s", c->order.key) };
+		r->retry_after_ns = ca.busy_ns;
 		ca.issued++;
 	} else if (str_starts(o->url, "chain")) {
 		EQ_STR(o->pair_key, x->key);
