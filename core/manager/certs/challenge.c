@@ -2,6 +2,7 @@
  * 8555, 7.5 and 8.3). */
 #include "core/base/str.h"
 #include "core/manager/certs/attempt.h"
+#include "core/manager/proxy/proxy.h"
 
 /* The leader's DNS may differ from the CA's, so each so many attempts ignore
  * it. */
@@ -11,6 +12,29 @@
 #define PROBE_WAIT_MS 3000
 #define PROBE_PAUSE_MS 500
 
+static bool
+would_lose_trust(const struct turn *t)
+{
+	const struct site_cert *c = t->cert;
+
+	return cert_is_staging(t->settings.url) &&
+	       !cert_is_staging(c->directory) &&
+	       c->pair.not_after > t->p->now.wall_ns;
+}
+
+/* Returns a service because of which no proxy can run, or NULL. */
+static const struct service *
+rival_of_proxies(const struct state *state)
+{
+	for (size_t i = 0; i < state_count(state, OBJECT_SERVICE); i++) {
+		const struct service *s = state_at(state, OBJECT_SERVICE, i);
+
+		if (proxy_port_taken(s->spec.endpoint) != 0)
+			return s;
+	}
+	return NULL;
+}
+
 void
 ask_resolve(struct turn *t)
 {
@@ -19,6 +43,10 @@ ask_resolve(struct turn *t)
 
 	if (obstacle != NULL)
 		attempt_fail(t, SETBACK_OBSTACLE, "%s", obstacle);
+	else if (would_lose_trust(t))
+		attempt_fail(t, SETBACK_OBSTACLE,
+			     "a staging server may not replace a valid "
+			     "certificate: set --acme-url back");
 	else if (acme_uses_hook(&t->settings, c->name) || c->forced ||
 		 !str_empty(c->order.url) ||
 		 (c->failures + 1) % RESOLVES_MAX == 0)
@@ -116,13 +144,25 @@ take_authorization(struct turn *t)
 void
 ask_publish(struct turn *t)
 {
+	const struct service *rival = rival_of_proxies(t->m->state);
 	struct site_cert *c;
 
-	if (!str_eq(t->cert->http.answer, t->at->answer)) {
+	if (rival != NULL) {
+		attempt_fail(t, SETBACK_OUTAGE,
+			     "service %s publishes port %d, so no proxy can "
+			     "answer the CA: use --acme-hook-image",
+			     rival->spec.name,
+			     (int)proxy_port_taken(rival->spec.endpoint));
+	} else if (!str_eq(t->cert->http.answer, t->at->answer)) {
 		c = homes_edit(&t->p->homes, t->cert);
 		c->http.token = arena_strdup(object_arena(c), t->at->token);
 		c->http.answer = arena_strdup(object_arena(c), t->at->answer);
+	} else if (proxy_all_have(t->m->state, t->cert->head.version.index)) {
+		attempt_move(t, STAGE_PROBE);
+	} else if (attempt_waited_ms(t) < PROXIES_WAIT_MS) {
+		homes_wake_in(t->m, PROXIES_WAIT_MS - attempt_waited_ms(t));
 	} else {
+		t->at->finding = "not all proxies are ready";
 		attempt_move(t, STAGE_PROBE);
 	}
 }
@@ -148,7 +188,9 @@ take_probe(struct turn *t)
 		attempt_pause(t, PROBE_PAUSE_MS);
 		return;
 	}
-	if (!str_empty(failure) && t->at->finding == NULL)
+	if (!str_empty(failure) && t->at->finding != NULL)
+		failure = arena_printf(t->a, "%s; %s", t->at->finding, failure);
+	if (!str_empty(failure))
 		t->at->finding = attempt_keep(t, failure);
 	attempt_move(t, STAGE_RESPOND);
 }

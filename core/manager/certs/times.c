@@ -212,14 +212,25 @@ times_count_order(struct turn *t)
 		ORDER_NS;
 }
 
+/* A pair from one real CA is as good as that of another. */
 static bool
-needs_pair_now(const struct turn *t, const struct site_cert *c)
+is_from_wrong_ca(const struct turn *t, const struct site_cert *c)
 {
 	const char *issuer = issuer_for(t, c);
 
+	if (str_eq(c->directory, issuer) || str_eq(issuer, ACME_URL_OFF))
+		return false;
+	return c->source == CERT_INTERNAL ||
+	       str_eq(c->directory, ISSUER_INTERNAL) ||
+	       cert_is_staging(c->directory);
+}
+
+static bool
+needs_pair_now(const struct turn *t, const struct site_cert *c)
+{
 	return c->forced || str_empty(c->pair.chain) ||
 	       !str_empty(c->order.url) || if_sane(t, c->issued_at) == 0 ||
-	       (!str_eq(c->directory, issuer) && !str_eq(issuer, ACME_URL_OFF));
+	       is_from_wrong_ca(t, c);
 }
 
 bool

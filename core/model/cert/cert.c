@@ -115,6 +115,12 @@ cert_drop_failure(struct site_cert *c)
 }
 
 bool
+cert_is_staging(const char *directory)
+{
+	return strstr(str_or(directory, ""), "staging") != NULL;
+}
+
+bool
 cert_name_is_valid(const char *name)
 {
 	const char *at = str_starts(name, "*.") ? name + 2 : name;

@@ -100,6 +100,9 @@ extern const struct type cert_create_type;
 void cert_drop_order(struct site_cert *c);
 void cert_drop_failure(struct site_cert *c);
 
+/* Returns whether the URL, which may be NULL, is that of a CA for tests, whose
+ * certificates no browser accepts. */
+bool cert_is_staging(const char *directory);
 /* Returns whether name is a host name in lower case, perhaps after "*.". */
 bool cert_name_is_valid(const char *name);
 bool key_pair_covers(const struct key_pair *p, const char *host);

@@ -262,17 +262,23 @@ T(a_clock_that_is_far_ahead_causes_one_order)
 	end();
 }
 
-T(another_ca_replaces_the_certificates_and_off_does_not)
+T(a_new_ca_replaces_only_the_certificates_of_a_staging_server)
 {
+	static const char *const urls[] = { "off", "https://ca.test",
+					    "https://other.test",
+					    "https://staging.test" };
+
 	begin(1);
+	use_ca("https://staging.test");
 	add(HOST);
-	pass(ORDER_MS);
-	use_ca("off");
-	pass(ORDER_MS);
-	OK(!has_problem("cert-"));
-	use_ca("https://production.test");
-	pass(ORDER_MS);
-	EQ(ca.issued, 2);
+	for (size_t i = 0; i < ARRAY_LEN(urls); i++) {
+		pass(ORDER_MS);
+		use_ca(urls[i]);
+		OK(!has_problem("cert-"));
+	}
+	skip_days(6);
+	EQ_STR(cert(HOST)->directory, "https://ca.test");
+	OK(ca.issued == 2 && has_problem("set --acme-url back"));
 	end();
 }
 

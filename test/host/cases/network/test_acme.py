@@ -1,0 +1,146 @@
+"""Certificates for routes, from pebble by HTTP-01."""
+import http.client
+import ssl
+
+import mock_registry
+import routes
+from acme import HERE, A, cert, cluster_with_ca, use_hook
+from cluster import NET, run
+from node import check, check_in, long, wait_for
+from odd_registry import Odd
+
+HOST = "shop.example.com"
+URL = f"https://{HOST}/"
+
+
+def serial_at(h, root, name=HOST):
+    client = routes.Client(h.ip, f"https://{name}/", root)
+    try:
+        client.connect()
+        return int(client.sock.getpeercert()["serialNumber"], 16)
+    except OSError:
+        return None
+    finally:
+        client.close()
+
+
+def wait_served(m, hosts, root, name=HOST):
+    wait_for(f"{name} is valid", lambda: name in m.swarm(
+        "cert", "ls", "-q", "-f", "state=valid").split(), 90)
+    want = int(cert(m, name)["Serial"], 16)
+    wait_for("all hosts serve it",
+             lambda: all(serial_at(h, root, name) == want for h in hosts), 40)
+
+
+def shop(m, *names):
+    m.create("--name", "web", *(f"--route={n}:80" for n in names),
+             "swarm/whoami")
+
+
+def test_a_route_gets_one_certificate_for_all_hosts():
+    with cluster_with_ca(workers=1) as (c, ca, zone):
+        m = routes.prepare(c)
+        zone.records[HOST, A] = c.hosts[1].ip
+        shop(m, HOST)
+        wait_served(m, c.hosts, ca.root())
+        check(ca.issued() == 1, ca.issued())
+
+
+@long
+def test_it_renews_itself_under_load_and_outlasts_the_managers():
+    with cluster_with_ca(workers=1, certificateValidityPeriod=30) as (c, ca, zone):
+        m, w = routes.prepare(c), c.hosts[1]
+        zone.records[HOST, A] = w.ip
+        shop(m, HOST)
+        wait_served(m, c.hosts, ca.root())
+        with routes.Load(c.hosts, URL) as load:
+            wait_for("two renewals", lambda: ca.issued() == 3, 90)
+            wait_served(m, c.hosts, ca.root())
+            load.check("renewals")
+        for h in c.hosts:
+            h.power_off()
+        check(not run("grep", "-rl", "BEGIN EC PRIVATE", m.root, w.root,
+                      "--exclude-dir=images", ok=False), "a key is on a disk")
+        w.boot()
+        wait_for("it serves alone", lambda: serial_at(w, ca.root()), 30)
+
+
+@long
+def test_each_failure_has_its_cause_and_no_route_is_needed():
+    def fails(*said):
+        m.swarm("cert", "renew", HOST, ok=False)
+        for text in said:
+            check_in(text, m.swarm("problems", ok=False))
+
+    with cluster_with_ca() as (c, ca, zone):
+        m = routes.prepare(c)
+        check_in("no address in DNS", m.swarm("cert", "add", HOST, ok=False))
+        zone.records[HOST, A] = HERE
+        fails(f"points to {HERE}, where port 80 is closed", "the CA says")
+        with Odd(80, address=HERE) as other:
+            other.first = lambda q: q.send(404, b"parked")
+            fails("another server", "404")
+        zone.records[HOST, A] = m.ip
+        m.swarm("cert", "renew", HOST)
+        m.swarm("problems")
+        wait_for("the proxy has gone", lambda: not routes.proxy_of(m))
+        m.create("--name", "own", "-p", "80:80", "swarm/whoami")
+        fails("service own publishes port 80", "it expires at")
+        check(ca.issued() == 1, ca.issued())
+
+
+@long
+def test_a_wildcard_and_your_own_take_over_and_give_back():
+    with cluster_with_ca() as (c, ca, zone):
+        m = routes.prepare(c)
+        zone.records[HOST, A] = m.ip
+        shop(m, HOST)
+        wait_served(m, [m], ca.root())
+        own, (crt, key) = mock_registry.certificates(m.dir, HOST)
+        m.swarm("cert", "add", "--cert", crt, "--key", key, "x.test")
+        wait_for("it is served", lambda: serial_at(m, open(own).read()))
+        check(cert(m, HOST)["State"] == "unused", "both are in use")
+        m.swarm("cert", "rm", "--force", "x.test")
+        wait_served(m, [m], ca.root())
+        use_hook(c, zone)
+        m.swarm("cert", "add", "*.example.com")
+        m.swarm("service", "update", "--route-add", "b.example.com:80", "web")
+        want = int(cert(m, "*.example.com")["Serial"], 16)
+        wait_for("both have the wildcard", lambda: all(
+            serial_at(m, ca.root(), n) == want for n in (HOST, "b.example.com")))
+        check(ca.issued() == 2, ca.issued())
+
+
+@long
+def test_the_leader_is_killed_after_each_kind_of_request():
+    steps = ["/dir", "/nonce", "/sign-me-up", "/order-plz", "/authZ", "/chalZ",
+             "/my-order", "/finalize-order", "/certZ"]
+    killed = []
+
+    def relay(q):
+        """Pebble has acted, but the leader never gets the answer."""
+        to = http.client.HTTPSConnection(
+            HERE, 14000, context=ssl.create_default_context(cafile=ca.ca))
+        to.request(q.command, q.path, q.body or None, dict(q.headers))
+        a = to.getresponse()
+        if steps and q.path.startswith(steps[0]) and a.status < 300:
+            del steps[0]
+            h = c.hosts[int(q.client_address[0][len(NET):]) - 1]
+            h.kill()
+            killed.append(h)
+        return q.send(a.status, a.read(), **{
+            k: v for k, v in a.headers.items()
+            if k in ("Location", "Replay-Nonce")})
+
+    with cluster_with_ca(managers=3) as (c, ca, zone), \
+            Odd(14001, address=HERE, tls=ca.pair) as front:
+        m, front.first = routes.prepare(c), relay
+        zone.records[HOST, A] = m.ip
+        m.swarm("update", "--acme-url", "off")
+        shop(m, HOST)
+        m.swarm("update", "--acme-url", f"https://{HERE}:14001/dir", ok=None)
+        for _ in range(9):
+            wait_for(f"one of {steps}", lambda: killed, 60)
+            killed.pop(0).start()
+        wait_served(c.leader(), c.hosts, ca.root())
+        check(ca.issued() == 1 and "2 accounts" not in ca.log(), ca.issued())
