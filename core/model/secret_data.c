@@ -35,10 +35,10 @@ bool
 secret_data_is_used(const struct container_spec *c, const char *content_id)
 {
 	const struct content_ref *ref;
-	bool secret;
 
-	for (uint32_t i = 0; (ref = secret_data_at(c, i, &secret)) != NULL; i++)
-		if (str_eq(ref->content, content_id))
+	for (uint32_t i = 0; c != NULL && (ref = any_at(c, i)) != NULL; i++)
+		if (ref->file != NULL && !str_empty(ref->content) &&
+		    str_eq(ref->content, content_id))
 			return true;
 	return false;
 }

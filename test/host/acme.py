@@ -11,6 +11,7 @@ import urllib.request
 
 import images
 import mock_registry
+import routes
 from cluster import NET, Cluster, die_with_parent, port_open, run
 from net import Ear
 from node import wait_for
@@ -38,6 +39,7 @@ class Zone(Ear):
         self.records = {("example.com", NS): "ns.example.com",
                         ("ns.example.com", A): HERE}
         self.calls, self.lag, self.visible_at = [], 0, 0
+        self.on_call = lambda: None
         super().__init__(s)
 
     def get(self, name, kind):
@@ -76,6 +78,7 @@ class Zone(Ear):
         if verb == "present":
             self.visible_at = time.monotonic() + self.lag
             self.records[name, TXT] = value
+        self.on_call()
         return q.send(200, b"")
 
 
@@ -134,7 +137,8 @@ def cluster_with_ca(managers=1, workers=0, **config):
         # Each test has a mount namespace of its own, which its hosts copy.
         run("mount", "--bind", f.name, "/etc/resolv.conf")
         c.mounts.append("/etc/resolv.conf")
-        c.build(managers, workers, ("--acme-url", URL))
+        c.build(managers, workers, ("--acme-url", URL,
+                                    "--proxy-image", routes.IMAGE))
         with Pebble(c.dir, **config) as ca:
             c.hosts[0].swarm("config", "create", "ca", ca.ca)
             c.hosts[0].swarm("update", "--acme-ca", "ca")

@@ -53,15 +53,15 @@ is_wanted(const struct cert_uses *uses, const struct site_cert *c)
 	       (c->kept || (use != NULL && c->source == (int)use->source));
 }
 
-/* An unused object stays for its pair, or for its waiting time: a stack may be
+/* An unused object stays for its pair, or for its refusals: a stack may be
  * removed and deployed many times in an hour. */
 static void
 retire(struct turn *t, const struct site_cert *c)
 {
-	int64_t until = c->refusals > 0 && c->retry_at > c->pair.not_after
-				? c->retry_at
-				: c->pair.not_after;
+	int64_t until = c->pair.not_after;
 
+	if (c->refusals > 0 && c->retry_at + HOUR_NS > until)
+		until = c->retry_at + HOUR_NS;
 	if (!str_empty(c->order.url))
 		cert_drop_order(homes_edit(&t->p->homes, c));
 	else if (c->source == CERT_ACME && until > t->p->now.wall_ns)

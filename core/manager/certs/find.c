@@ -55,6 +55,9 @@ cert_find(const struct cert_finder *f, const char *host,
 	if (wildcard == NULL || wildcard->source != (int)source ||
 	    str_empty(wildcard->pair.chain))
 		return c;
+	if (cert_is_staging(wildcard->directory) && c != NULL &&
+	    !str_empty(c->pair.chain))
+		return c;
 	return wildcard;
 }
 

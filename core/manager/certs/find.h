@@ -18,7 +18,8 @@ struct cert_finder cert_finder(const struct state *s, struct arena *a);
 /*
  * Returns the first of these, or NULL. host is in lower case.
  * - The user's certificate for the host; of several, the last to expire.
- * - A wildcard certificate that source has issued.
+ * - A wildcard certificate that source has issued. One from a staging server
+ *   hides no other pair.
  * - The certificate that is named like the host. It may have no pair yet.
  */
 const struct site_cert *cert_find(const struct cert_finder *f, const char *host,

@@ -201,6 +201,7 @@ make_cert(const void *object, const char *network_id, struct arena *a,
 					.name = c->name,
 					.source = c->source,
 					.pair = c->pair,
+					.directory = c->directory,
 					.http = c->http };
 
 	ret->cert = arena_dup(a, &part, sizeof(part));

@@ -1,6 +1,9 @@
 """Certificates for routes, from pebble by HTTP-01."""
+import base64
 import http.client
+import json
 import ssl
+import time
 
 import mock_registry
 import routes
@@ -111,6 +114,59 @@ def test_a_wildcard_and_your_own_take_over_and_give_back():
         check(ca.issued() == 2, ca.issued())
 
 
+def pass_on(q, ca):
+    to = http.client.HTTPSConnection(
+        HERE, 14000, context=ssl.create_default_context(cafile=ca.ca))
+    to.request(q.command, q.path, q.body or None, dict(q.headers))
+    return to.getresponse()
+
+
+def pass_back(q, a, body):
+    return q.send(a.status, body, **{k: v for k, v in a.headers.items()
+                                     if k in ("Location", "Replay-Nonce")})
+
+
+@long
+def test_ari_and_a_rate_limit_set_the_times():
+    """Debian 12's pebble has neither, so a server in front of it adds them."""
+    def relay(q):
+        if q.path.startswith("/ari/"):
+            asked.append(q.path[5:])
+            return q.send(200, json.dumps({"suggestedWindow": {
+                "start": day + "T03:00:00Z", "end": day + "T04:00:00Z"}}).encode())
+        if asked and q.path == "/order-plz":
+            asked.append(json.loads(decoded(json.loads(q.body)["payload"])))
+            return q.send(429, b"<html>", **{"Retry-After": time.strftime(
+                "%a, %d %b %Y 12:00:00 GMT", soon)})
+        a = pass_on(q, ca)
+        if q.path != "/dir":
+            return pass_back(q, a, a.read())
+        return pass_back(q, a, json.dumps({
+            **json.load(a), "renewalInfo": f"https://{HERE}:14001/ari"}).encode())
+
+    def decoded(text):
+        return base64.urlsafe_b64decode(text + "==")
+
+    asked, soon = [], time.gmtime(time.time() + 3 * 86400)
+    day = time.strftime("%Y-%m-%d", soon)
+    with cluster_with_ca() as (c, ca, zone), \
+            Odd(14001, address=HERE, tls=ca.pair) as front:
+        m, front.first = c.hosts[0], relay
+        use_hook(c, zone)
+        m.swarm("update", "--acme-url", f"https://{HERE}:14001/dir")
+        m.swarm("cert", "add", HOST)
+        wait_for("the window", lambda: day + "T03" in cert(m, HOST)["RenewAt"])
+        key_id, serial = map(decoded, asked[0].split("."))
+        facts = m.command(["openssl", "x509", "-noout", "-serial", "-ext",
+                           "authorityKeyIdentifier"],
+                          stdin=cert(m, HOST)["Chain"].encode()).lower()
+        check_in(key_id.hex(":"), facts)
+        check_in("=" + serial.lstrip(b"\0").hex(), facts)
+        check_in("status 429", m.swarm("cert", "renew", HOST, ok=False))
+        check(asked[1]["replaces"] == asked[0], asked)
+        check_in(day, cert(m, HOST)["RetryAt"])
+
+
 @long
 def test_the_leader_is_killed_after_each_kind_of_request():
     steps = ["/dir", "/nonce", "/sign-me-up", "/order-plz", "/authZ", "/chalZ",
@@ -119,18 +175,13 @@ def test_the_leader_is_killed_after_each_kind_of_request():
 
     def relay(q):
         """Pebble has acted, but the leader never gets the answer."""
-        to = http.client.HTTPSConnection(
-            HERE, 14000, context=ssl.create_default_context(cafile=ca.ca))
-        to.request(q.command, q.path, q.body or None, dict(q.headers))
-        a = to.getresponse()
+        a = pass_on(q, ca)
         if steps and q.path.startswith(steps[0]) and a.status < 300:
             del steps[0]
             h = c.hosts[int(q.client_address[0][len(NET):]) - 1]
             h.kill()
             killed.append(h)
-        return q.send(a.status, a.read(), **{
-            k: v for k, v in a.headers.items()
-            if k in ("Location", "Replay-Nonce")})
+        return pass_back(q, a, a.read())
 
     with cluster_with_ca(managers=3) as (c, ca, zone), \
             Odd(14001, address=HERE, tls=ca.pair) as front:

@@ -193,3 +193,16 @@ def test_a_thousand_local_names():
             n.wait_running(f"s{s}")
         names = n.swarm("cert", "ls", "-q", "-f", "state=valid").split()
         check(len(names) == 1000, len(names))
+
+
+@long
+def test_the_next_leader_takes_over_a_hook_whose_host_is_lost():
+    with cluster_with_ca(managers=3) as (c, ca, zone):
+        use_hook(c, zone)
+        lost, m = c.leader(), c.followers()[0]
+        zone.on_call = lambda: len(zone.calls) == 1 and lost.power_off()
+        m.swarm("cert", "add", "-d", HOST)
+        wait_for("it is issued, and the record is gone",
+                 lambda: ca.issued() and zone.calls[-1][0] == "cleanup", 120)
+        verify(m, HOST, ca.root())
+        check(ca.issued() == 1, ca.issued())

@@ -3,6 +3,7 @@ import base64
 import os
 import re
 
+import images
 import routes
 from cluster import Cluster, run
 from node import REPO, Skipped, check, check_in, long, wait_for
@@ -33,7 +34,7 @@ def test_routes_from_labels_keep_their_guards():
         routes.wait_status(m, URL, 200, login)
         check(routes.get(m, URL).status == 401, "no password is needed")
         deploy(m, m.swarm("stack", "config", "--routes-from-labels", "-c", "-",
-                          stdin=text.encode()), "--dry-run")
+                          stdin=text.encode()).replace("$", "$$"), "--dry-run")
         deploy(m, text.replace("10.0.0.0", "11.0.0.0"), "--routes-from-labels")
         routes.wait_status(m, URL, 403, login)
 
@@ -58,11 +59,12 @@ def test_traefik_loses_no_request_in_an_update_or_a_renewal():
         raise Skipped('it needs the Traefik that "make deps-test" installs')
     with Cluster(managers=2) as c:
         m = c.hosts[0]
-        routes.load(c, "localhost/traefik:1", lambda top: None)
+        routes.load(c, "localhost/traefik:1",
+                    lambda top: images.libraries("/bin/true", top))
         deploy(m, KEPT.replace(
             "traefik:v3", "localhost/traefik:1\n    entrypoint: "
             "[traefik, --global.checknewversion=false]").replace(
-                "volumes: [", f"volumes: [{TRAEFIK}:/usr/bin/traefik:ro, "))
+                "volumes: [", f"volumes: [{TRAEFIK}:/usr/sbin/traefik:ro, "))
         root = m.swarm("cert", "root")
         wait_for("both answer", lambda: all(answers() for _ in range(4)), 60)
         with routes.Load(c.hosts, URL) as load:

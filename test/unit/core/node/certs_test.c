@@ -59,16 +59,21 @@ add(const char *host)
 	   201);
 }
 
+static int
+try_mount(const char *service, const char *names)
+{
+	const char *spec =
+		TEXT("{\"Name\":\"%s\",\"Labels\":{\"swarm.certs\":\"%s\"},"
+		     "\"TaskTemplate\":{\"ContainerSpec\":{\"Image\":\"a\"}}}",
+		     service, names);
+
+	return ask(leader(), OP_SERVICE_CREATE, NULL, spec, NULL)->status;
+}
+
 static void
 mount(const char *service, const char *names)
 {
-	EQ(ask(leader(), OP_SERVICE_CREATE, NULL,
-	       TEXT("{\"Name\":\"%s\",\"Labels\":{\"swarm.certs\":\"%s\"},"
-		    "\"TaskTemplate\":{\"ContainerSpec\":{\"Image\":\"a\"}}}",
-		    service, names),
-	       NULL)
-		   ->status,
-	   201);
+	EQ(try_mount(service, names), 201);
 }
 
 static const struct site_cert *
@@ -176,7 +181,7 @@ T(failed_validations_stay_below_five_an_hour)
 		ask(0, OP_SERVICE_REMOVE, "mail", NULL, NULL);
 		OK(!has_problem("cert-missing"));
 	}
-	OK(ca.validations >= 3 && ca.validations < 5);
+	EQ(ca.validations, 4);
 	end();
 }
 
@@ -282,6 +287,19 @@ T(a_new_ca_replaces_only_the_certificates_of_a_staging_server)
 	end();
 }
 
+T(an_older_manager_keeps_certificates_out)
+{
+	begin(1);
+	hosts_description.engine.version = "0.2.0";
+	snprintf(hosts[1].ip, sizeof(hosts[1].ip), "10.0.0.2");
+	up(1);
+	join(1, 0, true);
+	pass(3000);
+	EQ(ask(0, OP_CERT_ADD, NULL, "{\"Name\":\"a\"}", NULL)->status, 409);
+	EQ(try_mount("mail", "a"), 409);
+	end();
+}
+
 T(hopeless_names_reach_no_ca)
 {
 	begin(1);
@@ -320,8 +338,8 @@ T(tasks_wait_for_their_certificate_and_are_replaced_with_it)
 	EQ(hosts[0].orders[RUNNER_START], 0);
 	use_ca("https://ca.test");
 	pass(ORDER_MS);
-	EQ(hosts[0].orders[RUNNER_START], 1);
-	for (int i = 2; i < 5; i++) {
+	EQ(hosts[0].orders[RUNNER_START], 2); /* and a proxy */
+	for (int i = 3; i < 6; i++) {
 		ask(0, OP_CERT_RENEW, "mail.test", NULL, NULL);
 		pass(MINUTE_MS);
 		EQ(hosts[0].orders[RUNNER_START], i);
