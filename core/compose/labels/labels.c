@@ -50,9 +50,11 @@ labels_below(struct translation *t, struct labels of, const char *fmt, ...)
 const struct label *
 labels_find(struct labels of, const char *option)
 {
-	for (uint32_t i = 0; i < of.count; i++)
-		if (str_eq(of.v[i].option, option))
-			return &of.v[i];
+	const struct label *l = of.v;
+
+	for (uint32_t i = 0; i < of.count; i++, l++)
+		if (str_eq(l->option, option))
+			return l;
 	return NULL;
 }
 

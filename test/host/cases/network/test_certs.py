@@ -57,6 +57,7 @@ def test_a_users_certificate_is_checked_and_its_key_stays_secret():
         check(not run("grep", "-rlF", "--", line, n.root, ok=False), "stored")
 
 
+@long
 def test_a_wildcard_and_its_domain_are_proved_by_the_hook():
     with cluster_with_ca() as (c, ca, zone):
         m = c.hosts[0]
