@@ -172,8 +172,8 @@ def test_the_holder_of_the_port_is_named():
             got = problems(doctor(w, ok=None)[0])
             check([t for k, t in got if k == "ports" and
                    "TCP port 7946 of h2" in t], got)
+        wait_for("the warning is gone", lambda: not w.info()["Error"])
         create(m, "a", "--constraint", f"node.id=={m.id}", image.ref)
         m.wait_running("a")
-        wait_for("the warning is gone", lambda: not w.info()["Error"])
         lines, _ = doctor(m, ok=True)
         check(not problems(lines), lines)
