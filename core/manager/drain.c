@@ -7,6 +7,7 @@
 #include "core/model/follower.h"
 #include "core/model/naming.h"
 #include "core/manager/update/standby.h"
+#include "core/model/status.h"
 
 bool
 drain_displaces(const struct controllers *m, const struct task *t)
@@ -165,7 +166,8 @@ drain_is_busy(const struct state *state, const struct service *s,
 
 		if (task_is_wanted(t) && task_occupies_node(t) &&
 		    t->status.state < TASK_RUNNING && !t->is_restart &&
-		    !standby_is(t) && str_empty(t->status.err) &&
+		    !standby_is(t) &&
+		    (str_empty(t->status.err) || task_is_pulling(t)) &&
 		    !str_eq(t->node_id, node_id) && n != NULL &&
 		    n->status.state == NODE_READY)
 			return true;

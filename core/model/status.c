@@ -74,6 +74,12 @@ task_waits_for_move(const struct task *t)
 }
 
 bool
+task_is_pulling(const struct task *t)
+{
+	return str_starts(str_or(t->status.err, ""), TASK_PULLS);
+}
+
+bool
 task_outlasts_absence(const struct task *t)
 {
 	return t->standalone != NULL && t->desired_state <= TASK_RUNNING;

@@ -31,6 +31,9 @@ bool task_waits_for_service(const struct task *t);
 bool text_waits_for_service(const char *err); /* the same by its error */
 /* The same for a volume that is on its way to another node. */
 bool task_waits_for_move(const struct task *t);
+/* Its error is then the progress of the pull, and begins like this. */
+#define TASK_PULLS "pulling "
+bool task_is_pulling(const struct task *t);
 /* Returns whether t stays however long its node is down. Nothing replaces a
  * container without a service. */
 bool task_outlasts_absence(const struct task *t);

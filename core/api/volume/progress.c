@@ -144,7 +144,8 @@ add_unstarted(struct watch *w, const struct task *t)
 				 task_reason(old->status.err)));
 	else if (*err != '\0')
 		add(w, name,
-		    task_waits_for_service(t) || task_waits_for_move(t)
+		    task_waits_for_service(t) || task_waits_for_move(t) ||
+				    task_is_pulling(t)
 			    ? STEP_BUSY
 			    : STEP_STUCK,
 		    err);

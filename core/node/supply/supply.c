@@ -10,6 +10,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/model/secret_data.h"
+#include "core/model/status.h"
 #include "core/node/node_impl.h"
 
 #define TIDY_MS 500 /* after a task has ended: others may end at once */
@@ -118,7 +119,7 @@ show(struct node *n, const struct wait *w)
 	if (t == NULL || (j->auth == NULL && j->text == NULL))
 		return;
 	if (j->auth != NULL) {
-		r.err = arena_printf(&n->step.arena, "pulling %s",
+		r.err = arena_printf(&n->step.arena, TASK_PULLS "%s",
 				     str_or(j->text, j->name));
 	} else {
 		r.err = why_content(n, t, j);

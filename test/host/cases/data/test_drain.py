@@ -75,6 +75,19 @@ def test_one_replica_with_start_first_loses_no_request():
 
 
 @long
+def test_a_drain_waits_for_a_slow_pull():
+    with Cluster(managers=1, workers=1) as c:
+        m, host = c.hosts
+        load(c, host)
+        only_on(c, host, lambda: m.create(
+            "--name", "web", "--no-resolve-image", "--stop-signal", "KILL", IMAGE,
+            "sleep", "1000"))
+        slow(host, "1mbit")
+        check_in("web.1: pulling", m.swarm("node", "drain", host.name))
+        check(home(c, "web") is m, "it has moved")
+
+
+@long
 def test_many_drains_lose_no_request():
     no_request_is_lost(1, "start-first", 10)
     no_request_is_lost(4, "stop-first", 10)
