@@ -395,12 +395,12 @@ T(a_task_stops_once_all_kernels_have_removed_it)
 	hosts_end();
 }
 
-T(a_hanging_kernel_delays_a_stop_by_half_a_second)
+T(a_hanging_kernel_delays_a_stop_by_two_seconds)
 {
 	start(WEB("4"));
 	hosts[3].network_holds = true;
 	remove_web();
-	pass(460);
+	pass(1960);
 	EQ(running(), 4);
 	pass(100);
 	EQ(running(), 0);
@@ -421,7 +421,8 @@ T(a_stop_waits_for_the_leaders_kernel_too)
 	hosts_end();
 }
 
-T(a_stop_does_not_wait_for_a_lost_node)
+/* Its kernel may still send, until gossip suspects it. */
+T(a_stop_waits_briefly_for_a_lost_node)
 {
 	start(WEB("4"));
 	hosts[3].network_holds = true;
@@ -429,6 +430,8 @@ T(a_stop_does_not_wait_for_a_lost_node)
 	EQ(running(), 4);
 	down(3);
 	pass(20);
+	EQ(running(), 4);
+	pass(2040);
 	EQ(running(), 1);
 	hosts_end();
 }
