@@ -1,5 +1,6 @@
 """acme.py - a CA (pebble) and a DNS zone, on the bridge of a cluster."""
 import contextlib
+import functools
 import json
 import os
 import socket
@@ -128,7 +129,7 @@ class Pebble:
 
 
 @contextlib.contextmanager
-def cluster_with_ca(managers=1, workers=0, **config):
+def cluster_with_ca(managers=1, workers=0, size=None, **config):
     """Yields the cluster, the CA and the zone."""
     with Cluster() as c, Zone() as zone, Odd(address=HERE) as api:
         api.first, zone.url = zone.api, api.url
@@ -137,6 +138,7 @@ def cluster_with_ca(managers=1, workers=0, **config):
         # Each test has a mount namespace of its own, which its hosts copy.
         run("mount", "--bind", f.name, "/etc/resolv.conf")
         c.mounts.append("/etc/resolv.conf")
+        c.host = functools.partial(c.host, size)
         c.build(managers, workers, ("--acme-url", URL,
                                     "--proxy-image", routes.IMAGE))
         with Pebble(c.dir, **config) as ca:

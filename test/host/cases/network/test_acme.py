@@ -69,6 +69,22 @@ def test_it_renews_itself_under_load_and_outlasts_the_managers():
 
 
 @long
+def test_a_full_disk_does_not_stop_a_renewal():
+    with cluster_with_ca(size="200m",
+                         certificateValidityPeriod=30) as (c, ca, zone):
+        m = routes.prepare(c)
+        zone.records[HOST, A] = m.ip
+        shop(m, HOST)
+        wait_served(m, [m], ca.root())
+        run("cp", "/dev/zero", m.root + "/filler", ok=False)
+        wait_for("it is full", lambda: "disk-full" in m.swarm(
+            "problems", "-q", ok=None), 60)
+        before = ca.issued()
+        wait_for("a renewal", lambda: ca.issued() > before, 60)
+        wait_served(m, [m], ca.root())
+
+
+@long
 def test_each_failure_has_its_cause_and_no_route_is_needed():
     def fails(*said):
         m.swarm("cert", "renew", HOST, ok=False)
