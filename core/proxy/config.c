@@ -23,36 +23,39 @@ EMBED(proxy_lua_text, "core/proxy/haproxy.lua")
 
 /* ---- backends ------------------------------------------------------------ */
 
+/* HAProxy would match IPv4 subnets against 6to4 addresses, too. */
 static void
 put_allow(const struct route_spec *r, struct buf *out)
 {
-	bool is_tcp = r->tls == ROUTE_TLS_PASSTHROUGH;
-
-	/* HAProxy would match IPv4 subnets against 6to4 addresses, too. */
 	for (uint32_t i = 0; i < r->allow.count; i++)
-		buf_printf(out, "\tacl allowed %s -m ip -n %s\n",
-			   is_tcp ? "src" : "var(txn.client)", r->allow.v[i]);
+		buf_printf(out, "\tacl allowed src -n %s\n", r->allow.v[i]);
 	if (r->allow.count > 0)
-		buf_printf(out, "\t%s if !allowed || { %s -m ip 2002::/16 }\n",
-			   is_tcp ? "tcp-request content reject"
-				  : "http-request deny",
-			   is_tcp ? "src" : "var(txn.client)");
+		buf_printf(out, "\t%s if !allowed || { src 2002::/16 }\n",
+			   r->tls == ROUTE_TLS_PASSTHROUGH
+				   ? "tcp-request content reject"
+				   : "http-request deny");
 }
 
+/* clang-format off */
 static void
 put_login(const struct proxy_backend *b, struct buf *out)
 {
 	buf_printf(out,
-		   REQUEST "set-var(txn.login) "
-			   "req.fhdr(authorization),concat(@%s),sha2\n" REQUEST
-			   "auth realm restricted unless { "
-			   "req.fhdr_cnt(authorization) eq 1 }\n" REQUEST
-			   "auth realm restricted unless { "
-			   "var(txn.login),in_table(logins) } || { "
-			   "http_auth(%s) }\n" REQUEST
-			   "track-sc1 var(txn.login) table logins\n",
-		   b->name, b->name);
+		"\tacl known var(txn.login),in_table(logins)\n"
+		REQUEST "auth realm restricted "
+			"unless { req.fhdr_cnt(authorization) eq 1 }\n"
+		REQUEST "deny status 429 if { src,ipmask(32,64),"
+			"table_http_req_rate(failures) ge 10 }\n"
+		REQUEST "set-var(txn.login) "
+			"req.fhdr(authorization),concat(@%s),sha2\n"
+		REQUEST "track-sc1 var(txn.login) table logins "
+			"if known || { http_auth(%s) }\n"
+		REQUEST "track-sc2 src,ipmask(32,64) table failures "
+			"unless known\n"
+		REQUEST "auth realm restricted unless known\n",
+		b->name, b->name);
 }
+/* clang-format on */
 
 static void
 put_ask(const struct proxy_backend *b, struct arena *a, struct buf *out)
@@ -117,7 +120,7 @@ put_sticky(const struct proxy_backend *b, struct arena *a, struct buf *out)
 		"set-var(txn.task) req.cook(%s)\n"
 		"\tuse-server %%[var(txn.task)] if { var(txn.task) -m found }\n"
 		"\thttp-response set-var(txn.secure) 'str(; Secure)' if { "
-		"var(txn.scheme) -m str https }\n"
+		"var(txn.scheme,https) -m str https }\n"
 		"\thttp-response add-header set-cookie '%s=%%s; Path=/; "
 		"HttpOnly; SameSite=Lax%%[var(txn.secure)]' unless { "
 		"srv_name,strcmp(txn.task) eq 0 }\n",
@@ -192,7 +195,9 @@ put_backend(const struct proxy_backend *b, struct arena *a, struct buf *out)
 		buf_printf(out, "\tuser %s password '%s'\n", b->users.v[i].key,
 			   b->users.v[i].value);
 	buf_printf(out, "backend %s from %s\n", b->name,
-		   is_tcp ? "tcp" : "http");
+		   is_tcp	 ? "tcp"
+		   : b->is_asked ? "http"
+				 : "routed");
 	put_allow(&b->route, out);
 	if (!is_tcp)
 		put_rules(b, a, out);
@@ -232,7 +237,7 @@ put_config(const struct source *s, struct buf *out)
 	for (uint32_t i = 0; i < s->t->backends.count; i++)
 		put_backend(s->t->backends.v[i], s->a, out);
 	for (unsigned i = 0; set->metrics_port == 0 && i < PROXY_SPARES; i++)
-		buf_printf(out, "backend spare%u from http\n", i);
+		buf_printf(out, "backend spare%u from routed\n", i);
 }
 
 static void

@@ -234,7 +234,8 @@ name_of(const struct build *b, const struct routed *x,
 	owned(buf_fini) struct buf all = { .secret = true };
 
 	model_pack(&route_spec_type, &of->route, &all);
-	buf_printf(&all, "%s %s", str_or(of->ask, ""), str_or(of->dropped, ""));
+	buf_printf(&all, "%d %s %s", of->is_asked, str_or(of->ask, ""),
+		   str_or(of->dropped, ""));
 	for (uint32_t i = 0; i < of->users.count; i++)
 		buf_printf(&all, " %s:%s", of->users.v[i].key,
 			   of->users.v[i].value);
@@ -255,7 +256,7 @@ add_backend(struct build *b, const struct routed *x, struct proxy_backend want)
 		want.route.path = NULL;
 	if (want.route.tls != ROUTE_TLS_PASSTHROUGH)
 		want.route.tls = 0;
-	want.is_plain = want.dropped == NULL &&
+	want.is_plain = !want.is_asked && want.dropped == NULL &&
 			model_equal(&route_spec_type, &want.route, &plain);
 	want.section = want.name = name_of(b, x, &want);
 	to = map_get(&b->t->backend_index, want.name);
@@ -289,7 +290,8 @@ add_asked(struct build *b, const struct routed *by, const char *url)
 	key = arena_printf(b->a, "ask:%s:%d/", x->s->name, (int)f.port);
 	add_entry(b, key,
 		  add_backend(b, x,
-			      (struct proxy_backend){ .route.port = f.port }),
+			      (struct proxy_backend){ .route.port = f.port,
+						      .is_asked = true }),
 		  "");
 	return key;
 }
@@ -347,7 +349,7 @@ add_route(struct build *b, const struct routed *x, const struct route_spec *r)
 	const struct route_spec name = { r->host, r->path, 1,
 					 .tls = ROUTE_TLS_OFF };
 	const struct proxy_backend *to;
-	const char *tls_key, *text;
+	const char *tls_key, *text, *instead = "closed";
 	struct err ignored;
 
 	if (route_check(&name, &ignored) < 0)
@@ -358,12 +360,13 @@ add_route(struct build *b, const struct routed *x, const struct route_spec *r)
 		add_entry(b, tls_key, to, "");
 		b->t->has_passthrough = true;
 		to = NULL;
+		instead = "misdirected";
 	} else if (route_needs_cert(r)) {
 		add_entry(b, tls_key, NULL, "decrypt");
 		add_cert(b, r);
 	}
 	text = arena_printf(
-		b->a, "%s:%s%s", to == NULL ? "closed" : "",
+		b->a, "%s:%s%s", to == NULL ? instead : "",
 		r->tls == ROUTE_TLS_OFF ? "" : "s",
 		to == NULL || r->port == 0 || x->s->is_stopped ? "" : "w");
 	add_entry(b, arena_printf(b->a, "%s/", route_name(r, b->a)), to, text);

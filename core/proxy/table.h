@@ -44,6 +44,7 @@ struct proxy_backend {
 	const char *section; /* in the running worker: name, a spare, NULL */
 	struct route_spec route; /* without what only the map needs */
 	bool is_plain;		 /* it has no rules */
+	bool is_asked;		 /* by forward auth, not by clients */
 	struct kvs users;
 	const char *ask;     /* the key of its service for forward auth */
 	const char *dropped; /* ",NAME,NAME,": identity headers; or NULL */

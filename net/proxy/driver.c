@@ -253,10 +253,8 @@ reload(struct proxy_driver *d, struct arena *a)
 	bool done = may && try_reload(d, &h, a);
 
 	h.only_loaded = !done;
-	if (!done && !(may && try_reload(d, &h, a))) {
-		d->reload_ms = clock_mono_ms() + RETRY_MS;
+	if (!done && !(may && try_reload(d, &h, a)))
 		return;
-	}
 	proxy_reloaded(d->wanted, &h);
 	set_running(d, d->wanted);
 	d->serves = true;
@@ -308,15 +306,20 @@ sweep(struct proxy_driver *d, struct arena *a)
 static void
 apply(struct proxy_driver *d, struct arena *a)
 {
+	bool reloads;
+
 	wake_at(d, probe_gates(d->wanted));
 	d->owes_reload |=
 		d->running != NULL && proxy_needs_reload(d->wanted, d->running);
-	if (d->owes_reload && d->reload_ms <= clock_mono_ms())
+	reloads = d->owes_reload && d->reload_ms <= clock_mono_ms();
+	if (reloads)
 		reload(d, a);
 	if (d->running != NULL && d->sweep_ms <= clock_mono_ms())
 		sweep(d, a);
 	if (d->running != NULL)
 		change(d, a);
+	if (reloads && d->owes_reload)
+		d->reload_ms = clock_mono_ms() + RETRY_MS;
 	if (d->owes_reload)
 		wake_at(d, max_u64(d->reload_ms, clock_mono_ms() + POLL_MS));
 	else if (d->retired.count > 0)

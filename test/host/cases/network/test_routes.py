@@ -30,78 +30,92 @@ def check_matching(m):
             ("/api", 9000, "/"), ("/api/x?a=%41", 9000, "/x?a=%41"),
             ("/apiary", 8000, "/apiary"), ("//api//x", 9000, "/x"),
             ("/x/../api/./y", 9000, "/y"), ("/%61pi/x", 9000, "/x"),
+            ("/api/a;b", 9000, "/a;b"),
             ("/../api", 9000, "/"), ("/a%2Fb%20?q=%", 8000, "/a%2Fb%20?q=%"),
             ("/.well-known/acme-challenge/x", 8000,
              "/.well-known/acme-challenge/x")):
-        got = seen(m, "http://a.test" + path)
+        got = seen(m, "https://a.test" + path)
         equal((got["port"], got["path"]), (port, sees))
-    for path in ("/%2e%2E/api", "/x/..%2fapi", "/x/..;/api", "/%%32e%%32e/"):
-        equal((path, get(m, "http://a.test" + path).status), (path, 400))
+    for path in ("/%2e%2E/api", "/x/..%2fapi", "/x/..;/api", "/%%32e%%32e/",
+                 "/users%2Fx", "/%2fusers", "/users;a/x", "/users\\x",
+                 "/;a%2fb/users"):
+        equal((path, get(m, "https://a.test" + path).status), (path, 400))
     equal(seen(m, "http://A.Test.:81/")["host"], "A.Test.:81")
-    equal(seen(m, "http://x.any.test/")["port"], 9000)
+    equal(seen(m, "https://x.any.test/")["port"], 9000)
     for host in ("b.test", "any.test", "x.y.any.test", "a.test/api", "a.testx",
                  "x.test, a.test", "ask:web:8000"):
-        check(get(m, "http://a.test", {"Host": host}).status in (400, 404), host)
-    equal(get(m, "http://www.test/x?y").headers["Location"], "https://a.test/x?y")
+        check(get(m, "https://a.test", {"Host": host}).status in (400, 404), host)
+    equal(get(m, "https://www.test/x?y").headers["Location"], "https://a.test/x?y")
 
 
 def check_client(m):
-    got = seen(m, "http://a.test", {name: "forged" for name in (
+    got = seen(m, "https://a.test", {name: "forged" for name in (
         "Forwarded", "X-Forwarded-For", "X_Forwarded_For", "X-Forwarded_Ssl",
         "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP", "X_Real_IP",
         "Remote-User", "Remote_User")})
     check("forged" not in str(got), got)
-    equal((got["x-forwarded-for"], got["x-forwarded-proto"]), (CLIENT, "http"))
+    equal((got["x-forwarded-for"], got["x-forwarded-proto"]), (CLIENT, "https"))
+    equal(seen(m, "http://a.test")["x-forwarded-proto"], "http")
+    check("upgrade" not in seen(m, "https://a.test", {
+        "Connection": "Upgrade", "Upgrade": "h2c"}), "h2c is passed on")
     run("ip", "addr", "add", "fd09::fe/64", "dev", BRIDGE, "nodad")
     m.inside("ip", "addr", "add", "fd09::1/64", "dev", "eth0", "nodad")
-    equal(seen("fd09::1", "http://a.test")["x-real-ip"], "fd09::fe")
+    equal(seen("fd09::1", "https://a.test")["x-real-ip"], "fd09::fe")
     for ip, path, status in ((m.ip, "four", 200), (m.ip, "six", 403),
                              ("fd09::1", "four", 403), ("fd09::1", "six", 200)):
-        equal(get(ip, "http://a.test/" + path,
+        equal(get(ip, "https://a.test/" + path,
                   {"X-Forwarded-For": "fd09::7"}).status, status)
 
 
 def check_guards(m):
     for headers, status in (({}, 401), (login("no"), 401), (login("one"), 200),
                             (login("no"), 401), (login("one"), 200)):
-        equal(get(m, "http://a.test/users", headers).status, status)
-    a = get(m, "http://a.test/asks?x", body=b"x")
+        equal(get(m, "https://a.test/users", headers).status, status)
+    equal([get("fd09::1", "https://a.test/users", login(i)).status
+           for i in range(11)][-2:], [401, 429])
+    kept = Client(m.ip, "https://a.test/asks")
+    equal([kept.ask({"Cookie": "x" * 20000}, method=method).status
+           for method in ("HEAD", "GET")], [302, 302])
+    a = get(m, "https://a.test/asks?x", body=b"x")
     equal((a.status, a.headers["Location"], a.body),
           (302, "/login?to=POSTa.test/asks?x", b"log in"))
-    got = seen(m, "http://a.test/asks", {"Cookie": "good", "Remote-User": "x"},
+    got = seen(m, "https://a.test/asks", {"Cookie": "good", "Remote-User": "x"},
                b"body")
     equal((got["remote-user"], got.get("other"), got["size"]), ("alice", None, 4))
-    WebSocket(m, "http://a.test/asks", {"Cookie": "good"}).check()
+    WebSocket(m, "https://a.test/asks", {"Cookie": "good"}).check()
     for body, status in ((None, 200), (b"x" * 1024, 200), (b"x" * 1025, 413)):
-        equal(get(m, "http://a.test/small", body=body).status, status)
-    equal(get(m, "http://a.test/small", {"Transfer-Encoding": "chunked"},
+        equal(get(m, "https://a.test/small", body=body).status, status)
+    equal(get(m, "https://a.test/small", {"Transfer-Encoding": "chunked"},
               b"1\r\nx\r\n0\r\n\r\n").status, 411)
-    a = get(m, "http://a.test/headers")
+    a = get(m, "https://a.test/headers")
     equal((a.headers["X-Odd"], a.headers["Server"], a.json()["x-in"]),
           (ODD, None, "1"))
 
 
 def check_streams(m):
-    events = Client(m.ip, "http://a.test")
+    events = Client(m.ip, "https://a.test")
     events.request("GET", "/events")
     equal(events.getresponse().readline(), b"data: event\n")
-    equal(seen(m, "http://a.test", body=bytes(20 << 20))["size"], 20 << 20)
+    equal(seen(m, "https://a.test", body=bytes(20 << 20))["size"], 20 << 20)
     # The task closes the connection: only a GET is sent again.
-    equal(get(m, "http://a.test/fail/1").status, 200)
-    equal(get(m, "http://a.test/fail/2", body=b"x").status, 502)
+    equal(get(m, "https://a.test/fail/1").status, 200)
+    equal(get(m, "https://a.test/fail/2", body=b"x").status, 502)
 
 
 def check_changes(m):
     check_in("in use", m.swarm("secret", "rm", "users", ok=False))
     m.swarm("secret", "update", "users", "-", stdin=users("two").encode())
-    wait_status(m, "http://a.test/users", 200, login("two"))
-    equal(get(m, "http://a.test/users", login("one")).status, 401)
+    wait_status(m, "https://a.test/users", 200, login("two"))
+    equal(get(m, "https://a.test/users", login("one")).status, 401)
     m.swarm("secret", "update", "users", "-", stdin=b"ann:plain\n  user x")
-    wait_status(m, "http://a.test/users", 503, login("two"))
+    wait_status(m, "https://a.test/users", 503, login("two"))
     check_in("secret users: line 1", m.swarm("problems", ok=False))
     m.swarm("update", "--trusted-proxy", CLIENT, "--proxy-log", "all",
             "--proxy-metrics", "9101")
-    wait_status(m, "http://a.test/six", 200, {"X-Forwarded-For": "::1, fd09::7"})
+    wait_status(m, "https://a.test/six", 200, {"X-Forwarded-For": "::1, fd09::7"})
+    kept = Client(m.ip, "https://a.test/six")
+    equal([kept.ask(h).status for h in ({"X-Forwarded-For": "fd09::7"}, {})],
+          [200, 403])
     wait_for("the log has it", lambda: 'a.test GET "/six" 200' in log(m))
     check_in('requests_total{proxy="web.8000.', run(
         "curl", "-s", "--noproxy", "*", f"http://{m.ip}:9101/metrics"))
@@ -119,15 +133,18 @@ def check_rules(newer):
     with Cluster(1) as c:
         m = prepare(c, newer)
         m.swarm("secret", "create", "users", "-", stdin=users("one").encode())
-        app(m, "web", *(r + ",tls=off" for r in (
-            "a.test:8000", "a.test/api:9000,strip", "*.any.test:9000",
+        app(m, "web", *(
+            "a.test:8000,tls=off", "a.test/api:9000,strip", "*.any.test:9000",
             "www.test,redirect=a.test", f"a.test/four:8000,allow={NET}0/24",
-            "a.test/six:8000,allow=fd09::/64", "a.test/users:8000,users=users",
+            "a.test/six:8000,allow=fd09::/64,tls=off",
+            "a.test/users:8000,users=users",
             "a.test/asks:8000,forward=http://web:9000/verify,"
             "forward-header=Remote-User", "a.test/small:8000,max-body=1k",
             'a.test/headers:8000,header=Server:,request-header=X-In:1,'
-            '"header=X-Odd:' + ODD.replace('"', '""') + '"')))
+            '"header=X-Odd:' + ODD.replace('"', '""') + '"'))
         wait_ready(m)
+        for host in ("a", "www", "x.any"):
+            wait_status(m, f"https://{host}.test/%", 400)
         for part in (check_matching, check_client, check_guards, check_streams,
                      check_changes):
             part(m)

@@ -94,6 +94,8 @@ def test_tls_reaches_tasks():
         m.swarm("service", "update", "-q", "--force", "--update-monitor=1ms", "own")
         check_in("again.test", get(m, "https://again.test").body.decode())
         check_in(NET + "254", seen(m, "https://a.own.test")["x-real-ip"])
+        check(get(m, "https://a.own.test", {"Host": "b.own.test"}).status == 421,
+              "a reused connection is not sent away")
         tunnel.check()
 
 
@@ -101,12 +103,13 @@ def test_tls_reaches_tasks():
 def test_a_refused_certificate_harms_no_other():
     with Cluster(1) as c:
         m = prepare(c, newer=True)
-        self_signed(c, "weak.test")
-        run("openssl", "req", "-x509", "-sha1", "-subj", "/CN=weak", "-addext",
-            "subjectAltName=DNS:weak.test", "-key", c.dir + "/key", "-CA",
+        issuer = self_signed(c, "issuer", "-newkey", "rsa:768")
+        run("openssl", "req", "-x509", "-nodes", "-subj", "/CN=weak", "-addext",
+            "subjectAltName=DNS:weak.test", "-keyout", c.dir + "/own", "-CA",
             c.dir + "/cert", "-CAkey", c.dir + "/key", "-out", c.dir + "/weak")
-        m.swarm("cert", "add", "weak", "--cert", c.dir + "/weak", "--key",
-                c.dir + "/key")
+        write(c.dir + "/weak", run("cat", c.dir + "/weak") + issuer)
+        m.swarm("cert", "add", "weak.test", "--cert", c.dir + "/weak", "--key",
+                c.dir + "/own")
         app(m, "web", "a.test:8000", "weak.test:8000")
         wait_status(m, "https://a.test")
         wait_for("the refusal is listed", lambda: "HAProxy refuses the cert" in
@@ -140,6 +143,11 @@ def test_grpc_and_http2():
                 "-w '%{http_version} %{http_code}' https://b.test/x")
         check_in("2 200", run("sh", "-c", curl))
         check_in("2 411", run("sh", "-c", f"echo x | {curl} -T - -X POST"))
+        run("truncate", "-s", "100M", c.dir + "/large")
+        for version in ("--http1.1", "--http2"):
+            check_in('"size": 104857600', run(
+                "sh", "-c", f"{curl.replace('b.test', 'a.test')} {version} -X POST "
+                f"-T {c.dir}/large -H 'Expect: 100-continue'"))
         m.swarm("service", "update", "-d", "--force", "web")
         said = run("h2load", "-D", "8", "-c", "4", "-m", "4", "--connect-to",
                    m.ip, "https://a.test")
@@ -164,7 +172,8 @@ def test_a_browser_gets_events_and_a_websocket():
 def test_testssl_finds_nothing():
     with Cluster(1) as c:
         m = prepare(c)
-        m.create("--name", "web", "--route=a.test:80", "swarm/whoami")
+        m.create("--name", "web", "--route=a.test:80,header=X-Frame-Options:DENY",
+                 "swarm/whoami")
         wait_status(m, "https://a.test")
         write(c.dir + "/root.pem", m.swarm("cert", "root"))
         subprocess.run(
@@ -174,6 +183,7 @@ def test_testssl_finds_nothing():
             check=False, stdin=subprocess.DEVNULL)
         found = json.loads(run("cat", c.dir + "/found"))
         check(len(found) > 50, found)
-        grave = [f for f in found
-                 if f["severity"] in ("MEDIUM", "HIGH", "CRITICAL", "FATAL")]
+        # The cluster's own CA publishes no list of revoked certificates.
+        grave = [f for f in found if f["id"] != "cert_revocation"
+                 and f["severity"] in ("MEDIUM", "HIGH", "CRITICAL", "FATAL")]
         check(not grave, grave)
