@@ -153,9 +153,9 @@ int entries_read(struct space *x, struct facts *ret, struct err *e);
 
 int rules_make(struct space *x, struct err *e);
 /* Reads the SELF facts. Returns -ENOENT if the table is incomplete. */
+int rules_read(const struct space *x, struct facts *ret, struct err *e);
 /* Lets only the host use the gates of its proxy (core/overlay/gate.h). */
 int rules_guard_gates(struct space *x, struct err *e);
-int rules_read(const struct space *x, struct facts *ret, struct err *e);
 void rules_apply(struct spaces *s, struct reconcile_op **ops, size_t count);
 
 /* ---- callers.c: permitted destinations of tasks on the ingress network --- */

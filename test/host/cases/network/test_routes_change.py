@@ -77,6 +77,22 @@ def test_no_request_is_lost():
 
 
 @long
+def test_an_update_outlasts_its_leader():
+    with Cluster(3) as c:
+        m = prepare(c)
+        app(m, "web", "a.test:8000", flags=(*QUICK, "--replicas", "3"))
+        wait_everywhere(c, URL)
+        leader, other = c.leader(), c.followers()[0]
+        with Load(c.hosts, URL + "/sleep/0.2") as requests:
+            update(m, "-d", "--force", "web")
+            leader.kill()
+            leader.start()
+            wait_for("the update ends", lambda: other.ask("GET", "/services/web")
+                     .json().get("UpdateStatus", {}).get("State") == "completed", 120)
+            requests.check("a change of the leader")
+
+
+@long
 def test_requests_wait_for_the_only_task():
     with Cluster(1) as c, concurrent.futures.ThreadPoolExecutor() as pool:
         m = prepare(c)
