@@ -38,8 +38,8 @@ def leads_to(h, *hosts):
 
 
 def create(c, ports):
-    run("sh", "-ec", f'for ip; do ip addr add "$ip" dev {BRIDGE} nodad; done',
-        "sh", *CLIENTS, *CLIENTS6)
+    run("sh", "-c", f'printf "addr add %s dev {BRIDGE} nodad\\n" "$@" | '
+        "ip -batch -", "sh", *CLIENTS, *CLIENTS6)
     c.hosts[0].swarm(
         "service", "create", "-d", "--name", "who", "--replicas", "3",
         "--hostname", "{{.Node.Hostname}}-{{.Task.ID}}", "--update-monitor",
