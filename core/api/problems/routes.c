@@ -49,9 +49,23 @@ failure_of(const struct task *t, struct arena *a)
 		return str_or(t->status.proxy->failure, NULL);
 	if (!task_is_wanted(t) || !task_state_ended(t->status.state))
 		return NULL;
-	return arena_printf(a, "%s%s%s", str_or(t->status.err, "it has ended"),
+	return arena_printf(a, "%s%s%s%s",
+			    proxy_is_task(t) ? ""
+					     : "the new image does not work: ",
+			    str_or(t->status.err, "it has ended"),
 			    lines->count > 0 ? ": " : "",
 			    lines->count > 0 ? lines->v[lines->count - 1] : "");
+}
+
+/* Returns the failed trial of a new image on the proxy's node, or else t. */
+static const struct task *
+or_failed_trial(const struct state *s, const struct task *t)
+{
+	const struct task *trial = t != NULL && proxy_is_outdated(s, t)
+					   ? proxy_trial_on(s, t->node_id)
+					   : NULL;
+
+	return trial != NULL && trial->status.state > TASK_COMPLETE ? trial : t;
 }
 
 static struct survey
@@ -70,7 +84,7 @@ survey_of(const struct state *state, struct arena *a)
 		if (!proxy_is_task(t) || t->desired_state == TASK_REMOVE ||
 		    n == NULL || n->status.state != NODE_READY)
 			continue;
-		why = failure_of(t, a);
+		why = failure_of(or_failed_trial(state, t), a);
 		if (s != NULL && s->serves)
 			*array_push(&v.serving, a) = s;
 		else if (why == NULL)
@@ -193,7 +207,8 @@ find_proxy_failing(const struct search *s, const void *object,
 		   struct problem *ret)
 {
 	const struct node_object *n = object;
-	const struct task *t = proxy_task_on(s->env->state, n->head.id);
+	const struct task *t = or_failed_trial(
+		s->env->state, proxy_task_on(s->env->state, n->head.id));
 
 	if (t == NULL || n->status.state != NODE_READY ||
 	    failure_of(t, s->a) == NULL)

@@ -82,7 +82,7 @@ proxy_all_have(const struct state *s, uint64_t version_index)
 
 /* The master stays root to bind the ports; its workers do not. */
 static void
-start(struct plan *p, const struct node_object *n)
+start(struct plan *p, const struct node_object *n, const char *image)
 {
 	const char *command[] = { "haproxy",
 				  "-W",
@@ -100,8 +100,7 @@ start(struct plan *p, const struct node_object *n)
 		.feature = PROXY_FEATURE,
 		.node_id = n->head.id,
 		.lasts = true,
-		.container = { .image = proxy_image_of(
-				       state_cluster(p->m->state)),
+		.container = { .image = image,
 			       .command = { command, ARRAY_LEN(command) },
 			       .user = "0:0",
 			       .dir = "/",
@@ -121,8 +120,8 @@ start(struct plan *p, const struct node_object *n)
 	(void)system_start(p, &s);
 }
 
-static bool
-is_outdated(const struct state *s, const struct task *t)
+bool
+proxy_is_outdated(const struct state *s, const struct task *t)
 {
 	return !str_eq(t->spec.container->image,
 		       proxy_image_of(state_cluster(s)));
@@ -147,16 +146,23 @@ static void
 replace_ended(struct controllers *m, struct plan *p,
 	      const struct node_object *n, const struct task *t)
 {
+	const char *image = proxy_image_of(state_cluster(m->state));
 	int64_t at = t->status.applied_at + RETRY_NS;
-	bool has_served = t->status.proxy != NULL && t->status.proxy->serves;
+	/* A reboot loses the proxy's own status. */
+	bool has_served =
+		(t->status.proxy != NULL && t->status.proxy->serves) ||
+		restart_ran_ns(t) >= RETRY_NS;
 
-	if (!has_served && !is_outdated(m->state, t) && at > p->now.wall_ns &&
-	    at <= p->now.wall_ns + RETRY_NS) {
+	if (t->running_at != 0 && proxy_is_outdated(m->state, t) &&
+	    !proxy_trial_step(m, p, n->head.id))
+		image = t->spec.container->image;
+	if (!has_served && str_eq(image, t->spec.container->image) &&
+	    at > p->now.wall_ns && at <= p->now.wall_ns + RETRY_NS) {
 		homes_wake_at(m, p->now, at);
 		return;
 	}
 	plan_delete(p, plan_track(p, t));
-	start(p, n);
+	start(p, n, image);
 }
 
 static void
@@ -166,12 +172,14 @@ keep_running(struct controllers *m, struct plan *p, const struct node_object *n,
 	const struct task *t = proxy_task_on(m->state, n->head.id);
 
 	if (t == NULL) {
-		start(p, n);
+		start(p, n, proxy_image_of(state_cluster(m->state)));
 	} else if (t->desired_state == TASK_REMOVE) {
 		return;
 	} else if (task_state_ended(t->status.state)) {
 		replace_ended(m, p, n, t);
-	} else if (is_outdated(m->state, t) && (!*replacing || !serves(t))) {
+	} else if (proxy_is_outdated(m->state, t) &&
+		   proxy_trial_step(m, p, n->head.id) &&
+		   (!*replacing || !serves(t))) {
 		plan_desire(p, plan_track(p, t), TASK_SHUTDOWN);
 		*replacing = true;
 	} else if (serves(t)) {
@@ -200,6 +208,7 @@ step_tasks(struct controllers *m, struct plan *p, bool wanted)
 		else if (!needs && t != NULL)
 			plan_desire(p, plan_track(p, t), TASK_REMOVE);
 	}
+	proxy_trials_sweep(p);
 	m->homes.due |= p->ops > ops; /* the transaction may be refused */
 	return any;
 }

@@ -22,6 +22,17 @@ const struct task *proxy_task_on(const struct state *s, const char *node_id);
 /* Returns whether a proxy serves, and those of all ready nodes have the
  * certificates up to this version. */
 bool proxy_all_have(const struct state *s, uint64_t version_index);
+/* Returns whether t has another image than the one set for the proxies. */
+bool proxy_is_outdated(const struct state *s, const struct task *t);
+
+/* ---- trial.c ------------------------------------------------------------- */
+
+/* Returns whether the image has passed on the node; tries it until it has. */
+bool proxy_trial_step(struct controllers *m, struct plan *p,
+		      const char *node_id);
+void proxy_trials_sweep(struct plan *p);
+/* Returns NULL if the node does not try the image. */
+const struct task *proxy_trial_on(const struct state *s, const char *node_id);
 
 /* ---- check.c: these fail with -EINVAL ------------------------------------ */
 

@@ -193,7 +193,7 @@ def test_a_route_says_why_it_does_not_work():
         says("not found")
         m.swarm("update", "--proxy-constraint", "node.labels.edge==true")
         says("no ready node matches")
-        equal(proxy_of(m), "")
+        wait_for("the proxy ends", lambda: not proxy_of(m))
 
 
 @long

@@ -1,0 +1,105 @@
+"""Routes with a bad proxy image, between services, of unusual services, and after
+a restore."""
+from cluster import Cluster
+from data import put
+from node import check, check_in, long, wait_for
+from routes import (HOST_IMAGE, IMAGE, Load, get, prepare, proxy_of, wait_ready,
+                    wait_status)
+from test_backup import back_up
+
+URL = "https://a.test/"
+
+
+def create(m, name, *flags):
+    m.create("--name", name, "--route", name + ".test:80", *flags,
+             "swarm/whoami")
+
+
+@long
+def test_a_bad_image_stops_no_proxy():
+    """Also after a reboot, the proxy has the image that worked."""
+    with Cluster(1) as c:
+        m = prepare(c)
+        create(m, "a")
+        wait_ready(m)
+        with Load([m], URL) as load:
+            for image, why in (("localhost/typo", "typo"),
+                               (HOST_IMAGE, "not found")):
+                m.swarm("update", "--proxy-image", image)
+                wait_for(why, lambda why=why: why in m.swarm("route", "ls"))
+                check_in("the new image", m.swarm("problems", ok=False))
+                load.check(image)
+        m.power_off()
+        m.boot()
+        wait_status(m, URL)
+        m.swarm("update", "--proxy-image", IMAGE)
+        wait_ready(m)
+        wait_for("the trials are gone", lambda: proxy_of(m) == m.swarm(
+            "ps", "--system", "-aq").strip())
+
+
+def deploy(c, *flags, ok=True, **hosts):
+    put(c.dir + "/s.yml", ("services:\n" + "".join(
+        f"  {name}: {{image: swarm/whoami, hostname: {name}, "
+        f"x-routes: [{host and host + '.test:80'}]}}\n"
+        for name, host in hosts.items())).encode())
+    return c.hosts[0].swarm("stack", "deploy", *flags, "-c", c.dir + "/s.yml",
+                            "s", ok=ok)
+
+
+@long
+def test_a_route_moves_between_services():
+    """By an exchange, to a service that had none, and by a new name."""
+    with Cluster(1, 1) as c:
+        m = prepare(c)
+        deploy(c, one="a", two="b", three="")
+        wait_ready(m)
+        with Load(c.hosts, URL) as load:
+            def reaches(name):
+                wait_for(name, lambda: all(
+                    f"Hostname: {name}".encode() in get(h, URL).body
+                    for h in c.hosts))
+                load.check(name)
+            deploy(c, one="b", two="a", three="")
+            reaches("two")
+            deploy(c, one="", two="", three="a")
+            reaches("three")
+            check_in("s_three has it already", deploy(c, four="a", ok=False))
+            deploy(c, "--prune", four="a")
+            reaches("four")
+            m.swarm("stack", "rollback", "s")
+            reaches("three")
+
+
+@long
+def test_unusual_services():
+    with Cluster(1, 1) as c:
+        m = prepare(c)
+        create(m, "everywhere", "--mode", "global")
+        create(m, "named", "--endpoint-mode", "dnsrr")
+        create(m, "near", "--balance", "local", "-p", "8080:80")
+        for h in c.hosts:
+            for name in ("everywhere", "named", "near"):
+                wait_status(h, f"https://{name}.test/")
+        for network in ("host", "none"):
+            check_in("route", m.swarm(
+                "service", "create", "-d", "--route", "a.test:80", "--network",
+                network, "swarm/whoami", ok=False))
+
+
+@long
+def test_routes_are_restored():
+    """A loaded proxy image is missing on the new host, which is said."""
+    with Cluster(1) as c:
+        m = prepare(c)
+        create(m, "a")
+        wait_ready(m)
+        root, flags = m.swarm("cert", "root"), back_up(c, m)
+        m.swarm("image", "save", "-o", c.dir + "/proxy.tar", IMAGE)
+        m.power_off()
+        new = c.host().init(*flags)
+        new.swarm("update", "--resume")
+        wait_for("it names the image", lambda: IMAGE in new.swarm("route", "ls"))
+        new.swarm("image", "load", "-i", c.dir + "/proxy.tar")
+        wait_ready(new)
+        check(get(new, URL, root=root).status == 200, "it does not answer")
