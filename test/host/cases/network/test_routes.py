@@ -1,5 +1,6 @@
 """Routes with the real HAProxy: what a request may do, and what a task sees."""
 import base64
+import resource
 import socket
 import time
 
@@ -211,6 +212,26 @@ def test_no_task_gets_past_the_proxy():
             "run", "--rm", "--cap-add", "NET_ADMIN", *WITH_USR, "--entrypoint",
             "/usr/bin/dash", HOST_IMAGE, "-c", f"/usr/bin/ip route add {ip} dev eth0 && "
             f"/usr/bin/curl -sS -m 1 {ip}:{port}", ok=False))
+
+
+@long
+def test_an_address_has_a_limit_of_connections():
+    resource.setrlimit(resource.RLIMIT_NOFILE,
+                       [resource.getrlimit(resource.RLIMIT_NOFILE)[1]] * 2)
+    with Cluster(1) as c:
+        m = prepare(c)
+        m.create("--name", "web", "--route=a.test,redirect=b.test", "swarm/whoami")
+        wait_ready(m)
+        kept = []
+        try:
+            while len(kept) < 2100:
+                kept.append(Client(m.ip, "http://a.test"))
+                kept[-1].ask()
+        except ConnectionError:
+            pass
+        equal(len(kept), 2001)
+        check_in(" 308 ", m.inside("curl", "-si", "--noproxy", "*", "-H",
+                                   "Host: a.test", "127.0.0.1"))
 
 
 @long

@@ -48,20 +48,27 @@ def test_no_request_is_lost():
             wait_everywhere(c, "https://b.test")
             update(m, "--route-rm", "b.test", "web")
             wait_everywhere(c, "http://b.test", 404)
+            m.swarm("service", "rollback", "-q", "web")
+            wait_everywhere(c, "https://b.test")
             after("another route")
+            check(workers(w) == first, "one of these needed a reload")
 
-            def served():
-                client = Client(w.ip, URL)
+            def served(host):
+                client = Client(w.ip, "https://" + host)
                 client.connect()
                 return client.sock.getpeercert(True)
-            old = served()
-            m.swarm("cert", "renew", "a.test")
-            wait_for("the new certificate is served", lambda: served() != old)
-            after("a renewal")
-            check(workers(w) == first, "one of these needed a reload")
+
+            def renew(host):
+                old = served(host)
+                m.swarm("cert", "renew", host)
+                wait_for("the new one is served", lambda: served(host) != old)
+                after("a renewal")
+            renew("a.test")
             for i in range(5):
                 update(m, "--route-add", f"a.test:8000,header=X-N:{i}", "web")
                 after("a reload")
+            for host in "a.test", "chat.test":  # one is HAProxy's default now
+                renew(host)
             update(m, "--route-add", "a.test:9000", "--update-order",
                    "start-first", "web")
             after("another port")

@@ -148,6 +148,15 @@ def test_grpc_and_http2():
             check_in('"size": 104857600', run(
                 "sh", "-c", f"{curl.replace('b.test', 'a.test')} {version} -X POST "
                 f"-T {c.dir}/large -H 'Expect: 100-continue'"))
+        with subprocess.Popen(  # one connection, until HAProxy sends GOAWAY
+                ["sh", "-c", curl.replace("/x", "/sleep/0.00[100-999] -d x")],
+                stdout=open(c.dir + "/said", "w")):
+            for i in range(4):
+                m.swarm("service", "update", "-d",
+                        f"--route-add=c{i}.test:8000,timeout={i + 1}s", "web")
+                wait_status(m, f"https://c{i}.test")
+        count = run("cat", c.dir + "/said").count("}2 200")
+        check(count == 900, f"{count} of 900 requests outlast the reloads")
         m.swarm("service", "update", "-d", "--force", "web")
         said = run("h2load", "-D", "8", "-c", "4", "-m", "4", "--connect-to",
                    m.ip, "https://a.test")
