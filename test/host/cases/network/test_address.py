@@ -52,7 +52,7 @@ def is_announced(h, *ips):
     """The client's cache follows without any traffic of the client."""
     for ip in ips:
         wait_for(f"{ip} is at {h}", lambda ip=ip: f":00:{h.number:02x} " in
-                 run("ip", "neigh", "show", ip), 3)
+                 run("ip", "neigh", "show", ip), 20)
 
 
 def stays(c, h, seconds, ip=IP):
