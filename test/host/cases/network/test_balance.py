@@ -45,7 +45,8 @@ def create(c, ports):
     c.hosts[0].swarm(
         "service", "create", "-d", "--name", "who", "--replicas", "3",
         "--hostname", "{{.Node.Hostname}}-{{.Task.ID}}", "--update-monitor",
-        "100ms", "-p", ports, "--balance", "source-hash", "swarm/whoami")
+        "100ms", "-p", ports, "--balance", "source-hash", "--reschedule-after",
+        "10m", "swarm/whoami")
 
 
 def update(c, *flags):
