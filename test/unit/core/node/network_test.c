@@ -143,13 +143,13 @@ T(a_task_is_stopped_once_no_node_sends_it_connections)
 	hosts_end();
 }
 
-T(a_slow_kernel_delays_a_stop_by_half_a_second)
+T(a_slow_kernel_delays_a_stop_by_two_seconds)
 {
 	cluster(2);
 	create();
 	hosts[1 - at()].network_holds = true;
 	remove_web();
-	pass(300);
+	pass(1800);
 	EQ(stops(), 0);
 	pass(400);
 	EQ(stops(), 1);
