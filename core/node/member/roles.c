@@ -432,9 +432,14 @@ is_left_behind(const struct node *n)
 	       raft_is_removed(n->raft);
 }
 
+/* A new member's log may end before the entry that adds it. It looks left
+ * behind until it gets the rest, and must not drop its vote for that later. */
 void
 consensus_gone_step(struct node *n)
 {
+	if (n->member.gone && n->raft != NULL && raft_leader(n->raft) != 0 &&
+	    raft_is_member(n->raft, n->raft_id))
+		n->member.gone = false;
 	if (!is_left_behind(n) || n->now.mono_ms < n->member.gone_at_ms)
 		return;
 	n->member.gone_at_ms = n->now.mono_ms + GONE_AGAIN_MS;

@@ -507,6 +507,22 @@ T(a_manager_demoted_and_promoted_while_down_is_told_to_join)
 	hosts_end();
 }
 
+T(a_doubt_about_its_membership_ends_when_the_leader_is_heard)
+{
+	uint64_t raft_id;
+
+	hosts_begin(2);
+	init(0);
+	join(1, 0, true);
+	pass(3000);
+	raft_id = hosts[1].node->raft_id;
+	hosts[1].node->member.gone = true;
+	pass(1000);
+	OK(!hosts[1].node->member.gone);
+	OK(raft_is_voter(hosts[0].node->raft, raft_id));
+	hosts_end();
+}
+
 /* People wait for "Reachable" before they stop another manager. */
 T(a_promoted_node_is_reachable_only_once_it_votes)
 {
