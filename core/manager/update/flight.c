@@ -187,6 +187,18 @@ flights_land(struct work *k)
 		w->flights[i].goes_on = false;
 }
 
+/* Returns whether the new task has lost its node before it ran. Its replacement
+ * inherits the turn. */
+static bool
+awaits_replacement(const struct work *k, const struct slot *slot)
+{
+	const struct draft *d = slot_newest(slot);
+	const struct task *t = d != NULL ? draft_task(d) : NULL;
+
+	return t != NULL && t->spec_version == k->s->spec_version &&
+	       t->took_turn && t->running_at == 0 && !t->update_failed;
+}
+
 void
 flights_rebuild(struct work *k)
 {
@@ -198,6 +210,8 @@ flights_rebuild(struct work *k)
 		const struct task *t;
 		int64_t passed;
 
+		if (f.clean == NULL && awaits_replacement(k, slot))
+			flight_add(k->w, slot, 0);
 		if (f.clean == NULL)
 			continue;
 		t = draft_task(f.clean);
