@@ -93,6 +93,22 @@ check_placed(struct host *h, const struct task *t)
 			   t->head.id);
 }
 
+/* After a rollback, an older task of the slot may make t needless. */
+static bool
+is_spare(const struct state *s, const struct task *t)
+{
+	struct task_span all = state_tasks_of_slot(s, t->service_id, t->slot);
+
+	for (size_t i = 0; t->slot != 0 && i < all.count; i++) {
+		const struct task *o = all.v[i];
+
+		if (o->head.made < t->head.made && task_is_wanted(o) &&
+		    o->status.state == TASK_RUNNING)
+			return true;
+	}
+	return false;
+}
+
 /*
  * A task that runs on a silent node, and that no update replaces, stays wanted
  * for as long as its service specifies. Checked only with accurate clocks,
@@ -115,7 +131,8 @@ check_patience(struct host *h, const struct task *t)
 	     n->spec_version + IN_FLIGHT_MAX > t->head.version.index))
 		return;
 	wanted.desired_state = TASK_RUNNING;
-	if (node_grace_end_ns(s, &wanted, now) > now.wall_ns + NS_PER_S)
+	if (node_grace_end_ns(s, &wanted, now) > now.wall_ns + NS_PER_S &&
+	    !is_spare(s, t))
 		world_fail(h->w, "task %s was given up before its time",
 			   t->head.id);
 }

@@ -189,6 +189,8 @@ force(struct world *w)
 	host_continue(left);
 	w->forces = force_new_cluster_known(left->node) + 1;
 	host_crash(left);
+	clients_forget(
+		w); /* or a repeated request would belong to no history */
 	raft_view_reset(w);
 	left->force_new = true;
 	host_start_later(left, 100);
