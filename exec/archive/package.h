@@ -1,0 +1,29 @@
+/*
+ * package.h - the files in which swarm is released: the program itself, a
+ * Debian package, or an archive for /usr/local.
+ */
+#ifndef EXEC_ARCHIVE_PACKAGE_H
+#define EXEC_ARCHIVE_PACKAGE_H
+
+#include "core/base/buf.h"
+#include "core/base/err.h"
+
+#define PACKAGE_BYTES_MAX (256U << 20) /* of a file, and of its content */
+
+enum package_kind { PACKAGE_PROGRAM = 1, PACKAGE_DEB, PACKAGE_TAR };
+
+struct package {
+	enum package_kind kind;
+	const char *arch;    /* of the program, as Debian says it: "amd64" */
+	const char *machine; /* the same as "uname -m" says it: "x86_64" */
+	struct buf file, program;
+};
+
+/* ret must be zeroed, and needs package_fini() even after a failure. The
+ * message names the path. */
+int package_read(const char *path, struct package *ret, struct err *e);
+/* Fills in the rest from p->file. */
+int package_parse(struct package *p, struct err *e);
+void package_fini(struct package *p);
+
+#endif
