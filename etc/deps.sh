@@ -209,6 +209,24 @@ haproxy_of_13() {
 	)
 }
 
+# The source of apt for the empty hosts of test/host/machine.py.
+debs_for_hosts() {
+	(
+		rm -rf $deps/debs
+		mkdir $deps/debs
+		cd $deps/debs
+		apt-get -qq download sudo runc || {
+			again apt-get -qq update
+			again apt-get -qq download sudo runc
+		}
+		for deb in *.deb; do
+			dpkg-deb -f "$deb"
+			printf 'Filename: ./%s\nSize: %s\nSHA256: %.64s\n\n' "$deb" \
+				"$(wc -c <"$deb")" "$(sha256sum "$deb")"
+		done >Packages
+	)
+}
+
 # The other libraries are those that this host's release has.
 libraries_of() { # ARCH
 	(
@@ -271,6 +289,7 @@ case " $* " in
 		touch $npm/ready
 	fi
 	[ -d $deps/haproxy13 ] || [ ! -e $keyring ] || haproxy_of_13
+	[ -s $deps/debs/Packages ] || debs_for_hosts
 	# Debian's rclone serves no S3. This restic is that of the default image.
 	if [ ! -x $deps/conda/bin/rclone ] && there micromamba; then
 		again micromamba create -q -y -p "$PWD/$deps/conda" \
