@@ -13,8 +13,11 @@
 #include "core/manager/ca.h"
 #include "core/api/control_impl.h"
 #include "core/codec/fields.h"
+#include "core/manager/grants.h"
+#include "core/manager/upgrade.h"
 
 #define REMOTES_MAX 16
+#define LIFETIME_MAX_NS (3650 * 24 * 3600 * NS_PER_S)
 #define INVALID_UNLOCK_KEY "swarm could not be unlocked: invalid key provided"
 
 /* clang-format off */
@@ -28,6 +31,20 @@ LOCAL_TYPE(join_params, "JoinRequest",
 	STRING(join_token, "JoinToken", 5, 0),
 	ENUM(availability, "Availability", 6, 0, node_availability),
 	BOOL(rejoin, "Rejoin", 7, 0));
+#undef THIS
+
+struct token_params {
+	const char *token;
+	int role;
+	int64_t lifetime_ns;
+	uint64_t uses;
+};
+#define THIS struct token_params
+LOCAL_TYPE(token_params, "TokenRequest",
+	STRING(token, "Token", 1, 0),
+	ENUM(role, "Role", 2, 0, node_role),
+	I64(lifetime_ns, "Lifetime", 3, 0),
+	U64(uses, "Uses", 4, 0));
 #undef THIS
 
 struct unlock {
@@ -75,6 +92,69 @@ control_join_read(const struct control_env *env, const struct request *r,
 	if (code < 0)
 		control_spec_error(reply, code, e.msg);
 	return code == 0;
+}
+
+static int
+check_token(const struct state *s, const struct token_params *w, struct err *e)
+{
+	const struct cluster *cluster = state_cluster(s);
+	char digest[TOKEN_DIGEST_TEXT + 1];
+	int r = token_read(w->token, digest, e);
+
+	if (r < 0)
+		return r;
+	if (!str_eq(digest, cluster->root.digest) ||
+	    ca_role_of(cluster, w->token) != 0 ||
+	    grants_find(cluster, w->token) != NULL)
+		return err_set(e, -EINVAL,
+			       "invalid Token: expected the digest of this "
+			       "cluster's root and a new secret");
+	if (w->role == 0)
+		return err_set(e, -EINVAL,
+			       "invalid Role: expected worker or manager");
+	if (w->lifetime_ns < 0 || w->lifetime_ns > LIFETIME_MAX_NS ||
+	    (w->lifetime_ns == 0 && w->uses == 0))
+		return err_set(e, -EINVAL,
+			       "invalid limits: expected a lifetime of up to "
+			       "ten years, or a number of uses");
+	/* Grants need the same release as receivers. */
+	return upgrade_check(s, OBJECT_RECEIVER, e);
+}
+
+/* The client makes the token, so that no answer and no receipt contains it. */
+void
+control_token_create(struct control *c)
+{
+	const struct cluster *from = state_cluster(c->env->state);
+	const int64_t now_ns = c->env->now.wall_ns;
+	struct token_params w;
+	struct grant limits;
+	struct cluster *to;
+	struct err e;
+	int r;
+
+	if (!control_body(c, &token_params_type, &w))
+		return;
+	r = check_token(c->env->state, &w, &e);
+	if (r < 0) {
+		control_spec_error(c->ret, r, e.msg);
+		return;
+	}
+	limits = (struct grant){ .role = w.role, .uses_max = w.uses };
+	if (w.lifetime_ns > 0)
+		limits.expires_at = now_ns + w.lifetime_ns;
+	to = object_clone(from);
+	if (!grants_add(to, w.token, &limits, now_ns)) {
+		object_unref(to);
+		control_error(
+			c->ret, 409,
+			"%d limited join tokens are in force: \"docker swarm "
+			"join-token --rotate\" ends those of a role",
+			GRANTS_MAX);
+		return;
+	}
+	tx_put(&c->ret->tx, to, from->head.version.index);
+	control_propose(c, 200, "");
 }
 
 /* ---- unlock ------------------------------------------------------------- */

@@ -479,6 +479,7 @@ static void (*const handlers[OP_END])(struct control *c) = {
 	[OP_SWARM_INSPECT] = control_swarm_inspect,
 	[OP_SWARM_UPDATE] = control_swarm_update,
 	[OP_SWARM_UNLOCK_KEY] = control_unlock_key,
+	[OP_TOKEN_CREATE] = control_token_create,
 	[OP_BACKUP_KEY] = control_backup_key,
 	[OP_BACKUP_KEY_SET] = control_backup_key_set,
 	[OP_HOLD_INSPECT] = control_hold_inspect,

@@ -236,6 +236,7 @@ const char *control_random_name(const struct state *state, uint64_t *rand_state,
 bool control_read_update(struct control *c, struct cluster_spec *ret);
 void control_ca_update(struct control *c, const struct cluster *from,
 		       const struct cluster_spec *spec, struct cluster *to);
+void control_token_create(struct control *c);
 void control_unlock_key(struct control *c);
 
 #endif

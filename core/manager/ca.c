@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/base/str.h"
+#include "core/manager/grants.h"
 #include "core/model/object.h"
 
 #define EXPIRY_NS (2160 * 3600 * NS_PER_S) /* if the spec has none */
@@ -76,6 +77,7 @@ ca_make_worker_token(struct cluster *c,
 		     const uint8_t secret[TOKEN_SECRET_BYTES])
 {
 	c->join_tokens.worker = make_token(c, secret);
+	grants_revoke(c, ROLE_WORKER);
 }
 
 void
@@ -83,6 +85,7 @@ ca_make_manager_token(struct cluster *c,
 		      const uint8_t secret[TOKEN_SECRET_BYTES])
 {
 	c->join_tokens.manager = make_token(c, secret);
+	grants_revoke(c, ROLE_MANAGER);
 }
 
 void
@@ -143,6 +146,7 @@ ca_end_rotation(struct cluster *c)
 	c->root_rotation_in_progress = false;
 	c->join_tokens.worker = renew_token(c, c->join_tokens.worker);
 	c->join_tokens.manager = renew_token(c, c->join_tokens.manager);
+	c->grants.count = 0; /* their tokens name the former root */
 	show_issuer(c, &c->root);
 }
 

@@ -491,6 +491,12 @@ struct join_tokens {
 	const char *worker;
 	const char *manager;
 };
+struct grant {		    /* a limited join token: core/manager/grants.h */
+	const char *hash;   /* SHA-256 of the token, in hex */
+	int role;	    /* enum node_role */
+	int64_t expires_at; /* wall ns; 0: never */
+	uint64_t uses, uses_max; /* uses_max 0: no limit, and not counted */
+};
 struct root_ca { /* keys are DER, certificates PEM
 		  * (core/node/member/identity_trust.h)
 		  */
@@ -546,6 +552,7 @@ struct cluster {
 	struct backup_target *backup_target; /* backup/job.h; or NULL */
 	struct kvs system_pins;	    /* of system tasks, by image_pin_write() */
 	struct proxy_shared *proxy; /* proxy/proxy.h; or NULL */
+	LIST_OF(struct grant) grants; /* oldest first */
 };
 
 /* The reply to an API request that changed something, kept for a while. A

@@ -62,6 +62,15 @@ LOCAL_TYPE(join_tokens, "JoinTokens",
 	STRING(manager, "Manager", 2, 0));
 #undef THIS
 
+#define THIS struct grant
+LOCAL_TYPE(grant, "Grant",
+	STRING(hash, "Hash", 1, INTERNAL),
+	ENUM(role, "Role", 2, INTERNAL, node_role),
+	TIME(expires_at, "ExpiresAt", 3, INTERNAL),
+	U64(uses, "Uses", 4, INTERNAL),
+	U64(uses_max, "UsesMax", 5, INTERNAL));
+#undef THIS
+
 #define THIS struct root_ca
 TYPE(root_ca, "RootCA",
 	STRING(cert, "Cert", 1, INTERNAL),
@@ -116,6 +125,7 @@ TYPE(cluster, "Cluster",
 	BYTES(recovery_key, "RecoveryKey", 16, INTERNAL | NEWER),
 	TIME(held_since, "HeldSince", 17, INTERNAL | NEWER),
 	TIME(backup_at, "BackupAt", 18, INTERNAL | NEWER),
+	LIST(grants, "Grants", 60, INTERNAL | NEWER, grant),
 	PTR(backup_target, "BackupTarget", 40, INTERNAL | NEWER, backup_target),
 	PTR(proxy, "Proxy", 50, INTERNAL | NEWER, proxy_shared),
 	KVS(system_pins, "SystemPins", 41, INTERNAL | NEWER));

@@ -184,6 +184,9 @@ static const struct op_row rows[] = {
 	[OP_RECEIVER_TEST] = { ROUTES("POST /receivers/{id}/test"),
 		ROW(NODE, LEADER, NOTHING, REQUEST, REFUSED) },
 
+	[OP_TOKEN_CREATE] = { ROUTES("POST /swarm/tokens"),
+		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED), JSON },
+
 	[OP_BACKUP_KEY] = { ROUTES("GET /backups/key"),
 		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED) },
 	[OP_BACKUP_KEY_SET] = { ROUTES("POST /backups/key"),

@@ -175,6 +175,8 @@ enum op {
 	OP_ADDRESS_REMOVE = 147,
 	/* core/api/problems/routes.c */
 	OP_ROUTE_LIST = 148,
+	/* core/api/ca.c */
+	OP_TOKEN_CREATE = 149,
 	OP_END /* one more than the last operation */
 };
 

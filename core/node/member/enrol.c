@@ -12,6 +12,7 @@
 #include "core/base/str.h"
 #include "core/manager/ca.h"
 #include "core/api/receipt.h"
+#include "core/manager/grants.h"
 #include "core/node/node_impl.h"
 #include "core/manager/upgrade.h"
 
@@ -41,6 +42,7 @@ struct enrolment {
 	struct request asked;
 	char node_id[ID_LEN + 1];
 	const char *hostname, *version;
+	const char *grant; /* the hash of its limited token, or NULL */
 	int role, availability;
 	uint64_t order;
 	struct enrolled_body answer;
@@ -151,7 +153,10 @@ store(struct node *n, struct enrolment *x)
 
 	p->done = on_stored;
 	p->ctx = x;
-	if (x->is_new)
+	if (x->grant != NULL &&
+	    !grants_use(state_cluster(n->state), x->grant, &tx))
+		(void)err_set(&e, -EAGAIN, "the join token has just ended");
+	else if (x->is_new)
 		put_new(x, &tx);
 	else if (!put_renewed(n, x, &tx))
 		(void)err_set(
@@ -307,8 +312,10 @@ enrol_new(struct node *n, const struct sender *from, const struct message *m,
 {
 	const struct enroll_body *b = m->enroll;
 	struct enrolment *x = enrolment_new(n, from, m->call);
+	const struct grant *g = grants_find(state_cluster(n->state), b->token);
 
 	x->is_new = true;
+	x->grant = g != NULL ? arena_strdup(&x->arena, g->hash) : NULL;
 	request_copy(asked, &x->arena, &x->asked);
 	x->role = role;
 	x->availability = b->availability;
@@ -350,7 +357,11 @@ enrol_on_enroll(struct node *n, const struct sender *from,
 		const struct message *m)
 {
 	const struct enroll_body *b = m->enroll;
-	int role = ca_role_of(state_cluster(n->state), b->token);
+	const struct cluster *c = state_cluster(n->state);
+	const struct grant *g = grants_find(c, b->token);
+	const char *ended =
+		g != NULL ? grants_refusal(g, n->now.wall_ns) : NULL;
+	int role = g != NULL ? g->role : ca_role_of(c, b->token);
 	struct request asked = { .op = OP_SWARM_JOIN,
 				 .body = (const char *)b->csr.p,
 				 .body_len = b->csr.len,
@@ -375,6 +386,8 @@ enrol_on_enroll(struct node *n, const struct sender *from,
 	else if (is_on_its_way(n, b->key))
 		rpc_done(n, from, m->call, -EAGAIN,
 			 "the node is being enrolled already");
+	else if (ended != NULL)
+		rpc_done(n, from, m->call, -EPERM, ended);
 	else if (!has_room(n, from, b, role, &e) ||
 		 (role == ROLE_MANAGER &&
 		  upgrade_check_manager(n->disk.needs, b->version, "this node",

@@ -3,6 +3,7 @@
  */
 #include "core/manager/ca.h"
 
+#include "core/manager/grants.h"
 #include "test/unit/core/api/world.h"
 
 static const struct root_ca next_root = {
@@ -64,6 +65,84 @@ T(rotating_a_token_invalidates_only_that_token)
 	EQ(update_swarm(&w, "&rotateManagerToken=true", "{}"), 200);
 	EQ(ca_role_of(cluster(&w), manager), 0);
 	OK(strstr(answer(&w), "SWMTKN") == NULL);
+	world_close(&w);
+}
+
+static const char *
+token_number(struct world *w, uint8_t number)
+{
+	char *text = arena_alloc(&w->arena, TOKEN_LEN + 1);
+
+	token_write(cluster(w)->root.digest,
+		    (uint8_t[TOKEN_SECRET_BYTES]){ 77, number }, text);
+	return text;
+}
+
+static int
+grant(struct world *w, uint8_t number, const char *limits)
+{
+	return ask(w, "POST", "/swarm/tokens",
+		   arena_printf(&w->arena,
+				"{\"Token\":\"%s\",\"Role\":\"worker\",%s}",
+				token_number(w, number), limits));
+}
+
+static void
+init_upgraded(struct world *w)
+{
+	world_open(w);
+	w->description.engine.version = "0.3.0";
+	(void)ask(w, "POST", "/swarm/init", "{\"AdvertiseAddr\":\"10.0.0.1\"}");
+}
+
+T(an_older_manager_prevents_limited_tokens)
+{
+	struct world w;
+
+	world_init(&w);
+	EQ(grant(&w, 1, "\"Uses\":1"), 409);
+	OK(strstr(answer(&w), "first upgrade host-a") != NULL);
+	world_close(&w);
+}
+
+T(a_limited_token_ends_with_its_time_or_the_rotation_of_its_role)
+{
+	const struct grant *g;
+	struct world w;
+
+	init_upgraded(&w);
+	EQ(grant(&w, 1, "\"Uses\":0"), 400);
+	EQ(grant(&w, 1, "\"Lifetime\":-1"), 400);
+	EQ(grant(&w, 1, "\"Lifetime\":9223372036854775807"), 400);
+	EQ(grant(&w, 1, "\"Lifetime\":5"), 200);
+	EQ(grant(&w, 1, "\"Lifetime\":9"), 400);
+	EQ(update_swarm(&w, "&rotateManagerToken=true", "{}"), 200);
+	g = grants_find(cluster(&w), token_number(&w, 1));
+	OK(grants_refusal(g, g->expires_at - 1) == NULL);
+	OK(grants_refusal(g, g->expires_at) != NULL);
+	OK(grants_find(cluster(&w), g->hash) == NULL);
+	OK(grants_find(cluster(&w), NULL) == NULL);
+	EQ(update_swarm(&w, "&rotateWorkerToken=true", "{}"), 200);
+	OK(grants_find(cluster(&w), token_number(&w, 1)) == NULL);
+	world_close(&w);
+}
+
+T(only_a_limited_token_that_has_ended_makes_room_for_another)
+{
+	struct cluster *c;
+	struct world w;
+
+	init_upgraded(&w);
+	for (uint8_t i = 0; i < GRANTS_MAX; i++)
+		EQ(grant(&w, i, "\"Uses\":1"), 200);
+	EQ(grant(&w, GRANTS_MAX, "\"Uses\":1"), 409);
+	c = object_clone(cluster(&w));
+	c->grants.v[7].uses = 1;
+	OK(grants_add(c, "new", &(struct grant){ .uses_max = 1 }, 0));
+	EQ(c->grants.count, GRANTS_MAX);
+	OK(grants_find(c, token_number(&w, 7)) == NULL);
+	OK(grants_find(c, "new") != NULL);
+	object_unref(c);
 	world_close(&w);
 }
 

@@ -163,6 +163,7 @@ T(numbers_never_change)
 		"POST /addresses/{id}/move",
 		"DELETE /addresses/{id}",
 		"GET /routes",
+		"POST /swarm/tokens",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(routes); i++)
