@@ -13,12 +13,14 @@
 
 #include "core/base/buf.h"
 #include "core/base/str.h"
+#include "exec/os/fs.h"
 #include "exec/os/spawn.h"
+#include "net/cli/machine/transcript.h"
 
 #define SAID_MAX 16384	 /* bytes that are kept of what ssh says */
 #define ANSWER_MAX 65536 /* header of the daemon's first answer */
-#define ARGS_MAX 16
-#define SSH_FAILED 255
+#define ARGS_MAX 24	 /* without the command */
+#define GREETING_S 30	 /* for a login, perhaps with a passphrase to type */
 #define NO_PROGRAM 127
 #define PING "HEAD /_ping HTTP/1.1\r\nHost: swarm\r\n\r\n"
 
@@ -70,11 +72,25 @@ split_port(char *s, struct ssh_address *ret)
 	}
 }
 
+const char *
+ssh_url(const char *text, struct arena *a)
+{
+	const char *at = strrchr(text, '@'), *host = at != NULL ? at + 1 : text;
+
+	if (strstr(text, "://") != NULL)
+		return text;
+	if (*host != '[' && strchr(host, ':') != strrchr(host, ':')) /* IPv6 */
+		return arena_printf(a, SSH_SCHEME "%.*s[%s]",
+				    (int)(host - text), text, host);
+	return arena_printf(a, SSH_SCHEME "%s", text);
+}
+
 int
 ssh_address_read(const char *text, struct arena *a, struct ssh_address *ret,
 		 struct err *e)
 {
-	const char *rest = text + strlen(SSH_SCHEME);
+	const char *rest =
+		str_starts(text, SSH_SCHEME) ? text + strlen(SSH_SCHEME) : "";
 	char *host = arena_strndup(a, rest, strcspn(rest, "/"));
 	char *at = strrchr(host, '@');
 
@@ -103,46 +119,47 @@ ssh_address_read(const char *text, struct arena *a, struct ssh_address *ret,
 
 /* ---- the process ------------------------------------------------------ */
 
-struct ssh {
-	const char *text; /* the host, as given */
-	struct ssh_address to;
-	int fd;	  /* its stdin and stdout */
-	int said; /* a file in memory with its stderr */
-	pid_t pid;
-};
-
-static void
-put_args(const struct ssh *s, struct arena *a, const char **v)
+static pid_t
+launch(const struct ssh_address *to, const char *const *options,
+       const struct strings *command, const struct spawn *how, struct err *e)
 {
+	owned(arena_fini) struct arena a = { 0 };
+	const char **args =
+		arena_array(&a, ARGS_MAX + command->count, sizeof(*args));
+	const char **v = args;
+	pid_t pid;
+
 	*v++ = "ssh";
-	*v++ = "-T";
-	if (s->to.user != NULL) {
+	while (options != NULL && *options != NULL)
+		*v++ = *options++;
+	if (to->user != NULL) {
 		*v++ = "-l";
-		*v++ = s->to.user;
+		*v++ = to->user;
 	}
-	if (s->to.port != NULL) {
+	if (to->port != NULL) {
 		*v++ = "-p";
-		*v++ = s->to.port;
+		*v++ = to->port;
 	}
 	*v++ = "--";
-	*v++ = s->to.host;
-	*v++ = "swarm";
-	if (s->to.path != NULL)
-		*v++ = arena_printf(a, "--host=unix://%s", s->to.path);
-	*v++ = "system";
-	*v++ = "dial-stdio";
-	*v = NULL;
+	*v++ = to->host;
+	for (uint32_t i = 0; i < command->count; i++)
+		*v++ = command->v[i];
+	pid = spawn(args, how, e);
+	if (pid > 0)
+		return pid;
+	return err_set(e, -ENOEXEC, "Cannot start ssh: %s.",
+		       pid == -ENOENT ? "the program ssh is not installed here"
+				      : strerror(-pid));
 }
 
 /* It keeps the terminal, to ask for a password. A key such as Ctrl-C is for the
  * command that runs here, and ssh ends with it. */
-static int
-start(struct ssh *s, struct arena *a, struct err *e)
+int
+ssh_start(struct ssh *s, const char *const *options,
+	  const struct strings *command, struct err *e)
 {
-	const char *args[ARGS_MAX];
 	int ends[2];
 
-	put_args(s, a, args);
 	s->said = memfd_create("ssh", MFD_CLOEXEC | MFD_ALLOW_SEALING);
 	if (s->said < 0 || ftruncate(s->said, SAID_MAX) < 0 ||
 	    fcntl(s->said, F_ADD_SEALS, F_SEAL_GROW) < 0 ||
@@ -150,52 +167,110 @@ start(struct ssh *s, struct arena *a, struct err *e)
 		return err_set(e, -errno, "Cannot start ssh: %s.",
 			       strerror(errno));
 	s->fd = ends[0];
-	s->pid = spawn(args,
-		       &(struct spawn){ .fds = { ends[1], ends[1], s->said },
-					.death_signal = SIGTERM,
-					.keeps_env = true,
-					.ignores_keys = true },
-		       e);
+	s->pid = launch(&s->to, options, command,
+			&(struct spawn){ .fds = { ends[1], ends[1], s->said },
+					 .death_signal = SIGTERM,
+					 .keeps_env = true,
+					 .ignores_keys = true },
+			e);
 	(void)close(ends[1]);
-	return s->pid > 0 ? 0
-			  : err_set(e, -ENOEXEC, "Cannot start ssh: %s.",
-				    s->pid == -ENOENT ? "the program ssh is "
-							"not installed here"
-						      : strerror(-s->pid));
+	return s->pid > 0 ? 0 : s->pid;
 }
 
-/* ---- the first answer ------------------------------------------------ */
-
-/* The last line has the cause; before it, there may be warnings. */
-static void
-read_last_line(const struct ssh *s, char ret[SAID_MAX + 1])
+void
+ssh_set_timeout(const struct ssh *s, int seconds)
 {
-	ssize_t n = pread(s->said, ret, SAID_MAX, 0);
-	char *line;
+	const struct timeval t = { .tv_sec = seconds };
 
-	ret[n > 0 ? n : 0] = '\0'; /* behind the text are zeros */
-	n = (ssize_t)strlen(ret);
-	while (n > 0 && strchr("\r\n. ", ret[n - 1]) != NULL)
-		ret[--n] = '\0';
-	line = strrchr(ret, '\n');
-	line = line != NULL ? line + 1 : ret;
+	/* These cannot fail on a socket. */
+	(void)setsockopt(s->fd, SOL_SOCKET, SO_RCVTIMEO, &t, sizeof(t));
+	(void)setsockopt(s->fd, SOL_SOCKET, SO_SNDTIMEO, &t, sizeof(t));
+}
+
+/* The last line has the cause; before it, there may be warnings. After the
+ * error of a jump host come only lines about its consequences. */
+static const char *
+find_cause(struct buf *text)
+{
+	for (;;) {
+		const char *line = transcript_last_line(text);
+
+		if (line == text->p ||
+		    !(str_starts(line, "Connection closed by UNKNOWN") ||
+		      str_starts(line, "kex_exchange_identification") ||
+		      str_starts(line, "stdio forwarding failed")))
+			return line;
+		text->len = (size_t)(line - text->p);
+	}
+}
+
+int
+ssh_wait(struct ssh *s, struct err *ret_said)
+{
+	owned(buf_fini) struct buf text = { 0 };
+	int status = 0, code = SSH_FAILED;
+	const char *line;
+
+	(void)shutdown(s->fd, SHUT_RDWR);
+	if (s->pid > 0 && waitpid(s->pid, &status, 0) == s->pid &&
+	    WIFEXITED(status))
+		code = WEXITSTATUS(status);
+	s->pid = 0;
+	if (pread(s->said, buf_room(&text, SAID_MAX), SAID_MAX, 0) == SAID_MAX)
+		text.len = strnlen(text.p, SAID_MAX);
+	line = find_cause(&text);
 	if (str_starts(line, "ssh: "))
 		line += strlen("ssh: ");
-	memmove(ret, line, strlen(line) + 1);
+	(void)err_set(ret_said, -ECHILD, "%s", line);
+	return code;
 }
+
+void
+ssh_close(struct ssh *s)
+{
+	if (s->fd > 0)
+		(void)close(s->fd);
+	if (s->said > 0)
+		(void)close(s->said);
+	if (s->pid > 0 && kill(s->pid, SIGTERM) == 0)
+		(void)spawn_wait(s->pid);
+	s->fd = s->said = s->pid = 0;
+}
+
+void
+ssh_stop_sharing(const struct ssh *s)
+{
+	const char *const options[] = { "-O", "stop", NULL };
+	const struct spawn how = { .fds = { -1, -1, -1 }, .keeps_env = true };
+	struct err e;
+	pid_t pid = launch(&s->to, options, &(struct strings){ 0 }, &how, &e);
+
+	if (pid > 0)
+		(void)spawn_wait(pid); /* it fails if no login is shared */
+}
+
+int
+ssh_run(const struct ssh_address *to, const char *const *options,
+	const struct strings *command, struct err *e)
+{
+	const struct spawn how = { .fds = { 0, 1, 2 },
+				   .death_signal = SIGTERM,
+				   .keeps_env = true };
+	pid_t pid = launch(to, options, command, &how, e);
+
+	return pid < 0 ? pid : spawn_wait(pid);
+}
+
+/* ---- the daemon's first answer ----------------------------------------- */
 
 /* After ssh has closed its end. */
 static int
 explain(struct ssh *s, struct err *e)
 {
-	char why[SAID_MAX + 1];
-	int status = 0, code;
+	struct err said;
+	const int code = ssh_wait(s, &said);
+	const char *why = said.msg;
 
-	(void)shutdown(s->fd, SHUT_RDWR);
-	code = waitpid(s->pid, &status, 0) == s->pid && WIFEXITED(status)
-		       ? WEXITSTATUS(status)
-		       : SSH_FAILED;
-	read_last_line(s, why);
 	if (code == NO_PROGRAM)
 		return err_set(
 			e, -EHOSTUNREACH,
@@ -224,6 +299,10 @@ ask_first(struct ssh *s, struct err *e)
 
 		if (n < 0 && errno == EINTR)
 			continue;
+		if (n < 0 && errno == EAGAIN)
+			return err_set(e, -ETIMEDOUT,
+				       "%s did not answer within %d s.",
+				       s->text, GREETING_S);
 		if (n <= 0)
 			return explain(s, e);
 		in.len += (size_t)n;
@@ -239,23 +318,48 @@ ask_first(struct ssh *s, struct err *e)
 	return 0;
 }
 
+static int
+connect_with(const char *text, const char *const *options, int seconds,
+	     struct err *e)
+{
+	owned(ssh_close) struct ssh s = { .text = text };
+	owned(arena_fini) struct arena a = { 0 };
+	const char *words[4] = { "swarm" };
+	struct strings command = { words, 1 };
+	int r = ssh_address_read(text, &a, &s.to, e);
+
+	if (r < 0)
+		return r;
+	if (s.to.path != NULL)
+		words[command.count++] =
+			arena_printf(&a, "--host=unix://%s", s.to.path);
+	words[command.count++] = "system";
+	words[command.count++] = "dial-stdio";
+	r = ssh_start(&s, options, &command, e);
+	if (r < 0)
+		return r;
+	ssh_set_timeout(&s, seconds);
+	r = ask_first(&s, e);
+	if (r < 0)
+		return r;
+	ssh_set_timeout(&s, 0);
+	s.pid = 0; /* it ends when the socket is closed */
+	return fs_take(&s.fd);
+}
+
 int
 ssh_connect(const char *text, struct err *e)
 {
-	struct ssh s = { .text = text, .fd = -1, .said = -1 };
-	struct arena a;
-	int r;
+	const char *const options[] = { "-T", SSH_PLAIN, NULL };
 
-	arena_init(&a);
-	r = ssh_address_read(text, &a, &s.to, e);
-	if (r == 0)
-		r = start(&s, &a, e);
-	if (r == 0)
-		r = ask_first(&s, e);
-	if (s.said >= 0)
-		(void)close(s.said);
-	if (r < 0 && s.fd >= 0)
-		(void)close(s.fd);
-	arena_fini(&a);
-	return r < 0 ? r : s.fd;
+	return connect_with(text, options, 0, e);
+}
+
+int
+ssh_connect_soon(const char *text, struct err *e)
+{
+	const char *const options[] = { "-T", SSH_PLAIN, "-oConnectTimeout=5",
+					"-oServerAliveInterval=5", NULL };
+
+	return connect_with(text, options, GREETING_S, e);
 }

@@ -1,11 +1,17 @@
-/* ssh.h - connects to the daemon of another host with that host's ssh. */
+/* ssh.h - reaches other hosts and their daemons by the system's ssh. */
 #ifndef NET_CLI_SSH_H
 #define NET_CLI_SSH_H
 
+#include <sys/types.h>
+
 #include "core/base/arena.h"
 #include "core/base/err.h"
+#include "core/codec/type.h"
 
 #define SSH_SCHEME "ssh://"
+#define SSH_FAILED 255 /* ssh's status after an error of its own */
+/* Options against settings that users have for their interactive logins. */
+#define SSH_PLAIN "-oRemoteCommand=none", "-oClearAllForwardings=yes"
 
 /* "ssh://[USER@]HOST[:PORT][/SOCKET]", where users have aliases for hosts in
  * ssh's configuration. */
@@ -16,6 +22,8 @@ struct ssh_address {
 	const char *path; /* the daemon's socket there; NULL: the usual one */
 };
 
+/* Returns "[USER@]HOST[:PORT]" as an address; other text with :// as it is. */
+const char *ssh_url(const char *text, struct arena *a);
 /* Fails with -EINVAL. The result is in a. */
 int ssh_address_read(const char *text, struct arena *a, struct ssh_address *ret,
 		     struct err *e);
@@ -26,5 +34,34 @@ int ssh_address_read(const char *text, struct arena *a, struct ssh_address *ret,
  * says, or that there is no swarm, or no daemon.
  */
 int ssh_connect(const char *text, struct err *e);
+/* The same with short timeouts, for a caller that has other hosts to try. */
+int ssh_connect_soon(const char *text, struct err *e);
+
+/* A process of ssh. The caller sets the first two members. */
+struct ssh {
+	const char *text; /* the host, as given */
+	struct ssh_address to;
+	int fd;	  /* its stdin and stdout; 0: none */
+	int said; /* a file in memory with its stderr */
+	pid_t pid;
+};
+
+/* options is NULL or ends with NULL. The process ends with the calling thread.
+ */
+int ssh_start(struct ssh *s, const char *const *options,
+	      const struct strings *command, struct err *e);
+/* Makes reading and writing fd fail with EAGAIN after this time; 0: never. */
+void ssh_set_timeout(const struct ssh *s, int seconds);
+/* After fd has ended: returns the exit status, and the last line of stderr. */
+int ssh_wait(struct ssh *s, struct err *ret_said);
+/* Ends the process, if there is one. */
+void ssh_close(struct ssh *s);
+/* Makes the next ssh to this host log in anew, even with ControlMaster. Open
+ * sessions continue. */
+void ssh_stop_sharing(const struct ssh *s);
+
+/* Runs ssh on this terminal. Returns its exit status, or -errno. */
+int ssh_run(const struct ssh_address *to, const char *const *options,
+	    const struct strings *command, struct err *e);
 
 #endif
