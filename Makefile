@@ -162,6 +162,8 @@ $(PAGE): $(B)/%.gz: %
 $(B)/net/ui/files.o: CPPFLAGS += -Wa,-I$(B)/net/ui/page
 $(B)/net/ui/files.o: $(PAGE)
 $(B)/core/proxy/config.o: core/proxy/haproxy.cfg core/proxy/haproxy.lua
+$(B)/net/cli/machine/root_shell.o: net/cli/machine/install.sh \
+	etc/swarm.service etc/swarm.openrc
 
 define folder_rules
 $(call lib,$(1)): $(call objs,$(1))

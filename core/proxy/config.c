@@ -8,16 +8,12 @@
 
 #include "core/base/base64.h"
 #include "core/base/check.h"
+#include "core/base/embed.h"
 #include "core/base/str.h"
 #include "core/model/port.h"
 
-#define EMBED(name, file)                                                      \
-	__asm__(".pushsection .rodata." #name ",\"a\"\n" #name ":\n"           \
-		".incbin \"" file "\"\n.byte 0\n.popsection\n");               \
-	extern const char name[];
-
-EMBED(proxy_cfg_text, "core/proxy/haproxy.cfg")
-EMBED(proxy_lua_text, "core/proxy/haproxy.lua")
+EMBED_TEXT(proxy_cfg_text, "core/proxy/haproxy.cfg")
+EMBED_TEXT(proxy_lua_text, "core/proxy/haproxy.lua")
 
 #define REQUEST "\thttp-request "
 
