@@ -18,6 +18,7 @@
 #include "core/base/json.h"
 #include "core/base/str.h"
 #include "core/protocol/request.h"
+#include "net/cli/machine/contexts.h"
 #include "net/cli/tls_flags.h"
 #include "exec/os/clock.h"
 #include "exec/os/random.h"
@@ -541,20 +542,39 @@ run_hook(struct cli *cli, int argc, char **argv)
 
 /* Do not use flag_str() here, because a command may have its own --host. */
 static const char *
-global_host(const struct parsed *p)
+global_value(const struct parsed *p, const char *name)
 {
 	for (size_t i = 0; i < global_flag_count; i++) {
 		const struct strings *v = &p->global[i].values;
 
-		if (str_eq(global_flags[i].name, "host") && v->count > 0)
+		if (str_eq(global_flags[i].name, name) && v->count > 0)
 			return v->v[v->count - 1];
 	}
 	return NULL;
 }
 
 static int
+choose_host(struct cli *cli, const struct parsed *p, struct err *e)
+{
+	const char *host = global_value(p, "host");
+	const char *context = global_value(p, "context");
+	int r;
+
+	if (host != NULL && context != NULL)
+		return err_set(e, -EINVAL,
+			       "--host and --context cannot be used together");
+	cli->host = str_or(host, str_or(cli->host, NULL));
+	cli->host_is_named = cli->host != NULL;
+	r = contexts_choose(cli, p->command, context, e);
+	cli->host = str_or(cli->host, DEFAULT_HOST);
+	return r;
+}
+
+static int
 run_parsed(struct cli *cli, const struct parsed *p, int argc, char **argv)
 {
+	struct err e;
+
 	if (p->command == NULL && !p->help && flag_bool(p, "version"))
 		return print_version(cli);
 	if (p->help || p->command == NULL) {
@@ -563,7 +583,8 @@ run_parsed(struct cli *cli, const struct parsed *p, int argc, char **argv)
 	}
 	if (p->command->marks & COMMAND_HOOK)
 		return run_hook(cli, argc, argv);
-	cli->host = str_or(global_host(p), cli->host);
+	if (choose_host(cli, p, &e) < 0)
+		return cli_fail_err(cli, &e);
 	cli->tls = tls_flags(p, &cli->arena);
 	return p->command->run(cli, p);
 }
@@ -599,7 +620,8 @@ cli_run(struct cli *cli, int argc, char **argv)
 }
 
 /* Called as "docker", for tools that look for it, the program obeys Docker's
- * variable. Otherwise that may name a dockerd on this host. */
+ * variable. Otherwise that may name a dockerd on this host. Returns NULL if no
+ * variable is set. */
 static const char *
 usual_host(const char *name)
 {
@@ -607,7 +629,7 @@ usual_host(const char *name)
 	bool docker = str_eq(slash != NULL ? slash + 1 : name, "docker");
 
 	return str_or(docker ? getenv("DOCKER_HOST") : NULL,
-		      str_or(getenv("SWARM_HOST"), DEFAULT_HOST));
+		      getenv("SWARM_HOST"));
 }
 
 int

@@ -77,6 +77,9 @@ enum command_mark {
 	COMMAND_GROUP = 8, /* "service": prints the group's help */
 	/* Run by swarm.c instead of a client function (see cli_hooks). */
 	COMMAND_HOOK = 16,
+	/* About this computer, or one host: never sent to some manager of the
+	   current context. */
+	COMMAND_NO_CONTEXT = 32,
 };
 
 struct cli;
@@ -199,8 +202,12 @@ struct cli {
 	struct http_client *http; /* used by the real exchange() */
 	/* A request is in progress, so another needs its own connection. */
 	bool busy;
-	void *test;	  /* for a test's exchange() */
-	const char *host; /* unix:///run/swarm/swarm.sock, ssh://HOST */
+	void *test;	    /* for a test's exchange() */
+	const char *host;   /* unix:///run/swarm/swarm.sock, ssh://HOST */
+	bool host_is_named; /* by -H or the environment */
+	/* Not NULL: requests go to a manager of this context, and host is only
+	 * for messages. */
+	const char *context;
 	const struct tls_files *tls; /* for tcp://HOST; NULL: without TLS */
 	FILE *out, *err;
 	int in_fd;
@@ -324,6 +331,16 @@ int cmd_join_token(struct cli *cli, const struct parsed *p);
 int cmd_unlock(struct cli *cli, const struct parsed *p);
 int cmd_unlock_key(struct cli *cli, const struct parsed *p);
 int cmd_ca(struct cli *cli, const struct parsed *p);
+/* The folder machine */
+int cmd_context_create(struct cli *cli, const struct parsed *p);
+int cmd_context_ls(struct cli *cli, const struct parsed *p);
+int cmd_context_rm(struct cli *cli, const struct parsed *p);
+int cmd_context_show(struct cli *cli, const struct parsed *p);
+int cmd_context_use(struct cli *cli, const struct parsed *p);
+int cmd_init_install(struct cli *cli, const struct parsed *p);
+int cmd_join_token_limited(struct cli *cli, const struct parsed *p);
+int cmd_node_add(struct cli *cli, const struct parsed *p);
+int cmd_ssh(struct cli *cli, const struct parsed *p);
 /* cmd_address.c */
 int cmd_address_create(struct cli *cli, const struct parsed *p);
 int cmd_address_inspect(struct cli *cli, const struct parsed *p);

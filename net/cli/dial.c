@@ -3,6 +3,7 @@
 
 #include "core/base/str.h"
 #include "net/cli/command.h"
+#include "net/cli/machine/contexts.h"
 #include "net/cli/ssh.h"
 
 static int
@@ -10,6 +11,8 @@ dial(void *ctx, const char *host, struct err *e)
 {
 	const struct cli *cli = ctx;
 
+	if (cli->context != NULL)
+		return contexts_connect(cli, e);
 	if (str_starts(host, SSH_SCHEME))
 		return ssh_connect(host, e);
 	if (str_starts(host, "tcp://") && cli->hooks != NULL &&

@@ -170,6 +170,18 @@ cluster_update(struct cli *cli, const json_t *swarm, const char *query,
 	return r;
 }
 
+int
+cluster_get_self(struct cli *cli, json_t **ret, struct err *e)
+{
+	json_auto_t *info = NULL;
+	int r = cli_get(cli, "/info", &info, e);
+	const char *id = cli_escape(cli, tree_str(info, "Swarm.NodeID"));
+
+	if (r < 0)
+		return r;
+	return cli_get(cli, arena_printf(&cli->arena, "/nodes/%s", id), ret, e);
+}
+
 /* ---- bodies ---------------------------------------------------------- */
 
 static json_t *
@@ -307,6 +319,19 @@ cluster_token(const struct parsed *p, int in_fd, struct arena *a,
 
 /* ---- output ---------------------------------------------------------- */
 
+void
+cluster_put_command(struct cli *cli, const char *role, const char *token,
+		    const json_t *manager)
+{
+	const char *addr = tree_str(manager, "ManagerStatus.Addr");
+
+	fprintf(cli->out,
+		"To add a %s to this swarm, run the following "
+		"command:\n\n    swarm join --token %s %s\n\n",
+		role, cli_clean(&cli->arena, token),
+		cli_clean(&cli->arena, str_or(addr, "HOST:" CLUSTER_PORT)));
+}
+
 int
 cluster_put_join(struct cli *cli, const char *node_id, const char *role,
 		 struct err *e)
@@ -321,19 +346,12 @@ cluster_put_join(struct cli *cli, const char *node_id, const char *role,
 			    arena_printf(&cli->arena, "/nodes/%s",
 					 cli_escape(cli, node_id)),
 			    &node, e);
-	if (r == 0) {
-		const char *addr = tree_str(node, "ManagerStatus.Addr");
-		const char *token =
+	if (r == 0)
+		cluster_put_command(
+			cli, role,
 			tree_str(swarm, manager ? "JoinTokens.Manager"
-						: "JoinTokens.Worker");
-
-		fprintf(cli->out,
-			"To add a %s to this swarm, run the following "
-			"command:\n\n    swarm join --token %s %s\n\n",
-			role, cli_clean(&cli->arena, token),
-			cli_clean(&cli->arena,
-				  str_or(addr, "HOST:" CLUSTER_PORT)));
-	}
+						: "JoinTokens.Worker"),
+			node);
 	json_decref(node);
 	json_decref(swarm);
 	return r;

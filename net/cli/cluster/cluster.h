@@ -17,6 +17,10 @@
 /* Sends a POST. Starts a daemon first if none is running. */
 int cluster_ask_started(struct cli *cli, const char *path, const char *body,
 			struct buf *answer, struct err *e);
+/* Runs "swarm init" on the daemon of cli->host. Returns enum cli_exit. */
+int cluster_create(struct cli *cli, const struct parsed *p);
+/* Gets the node object of the manager that answers. */
+int cluster_get_self(struct cli *cli, json_t **ret, struct err *e);
 /* Changes a cluster's spec according to the given flags of init and update. */
 void cluster_edit(const struct parsed *p, json_t *spec);
 /*
@@ -60,6 +64,9 @@ int cluster_token(const struct parsed *p, int in_fd, struct arena *a,
  * a manager. */
 int cluster_put_join(struct cli *cli, const char *node_id, const char *role,
 		     struct err *e);
+/* The same with a given token, and a manager's node object. */
+void cluster_put_command(struct cli *cli, const char *role, const char *token,
+			 const json_t *manager);
 /* Prints the unlock key with an explanation, or nothing if key is "". */
 void cluster_put_unlock_key(struct cli *cli, const char *key);
 /* Returns the key in the cli's arena, or "" if autolock is off. */

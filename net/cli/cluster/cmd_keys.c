@@ -63,6 +63,10 @@ cmd_join_token(struct cli *cli, const struct parsed *p)
 
 	if (!manager && !str_eq(role, "worker"))
 		return cli_fail(cli, "unknown role %s", role);
+	if (flag_given(p, "expires") || flag_given(p, "uses") ||
+	    flag_bool(p, "cloud-init") || flag_given(p, "url") ||
+	    flag_given(p, "package"))
+		return cmd_join_token_limited(cli, p);
 	if (flag_bool(p, "rotate")) {
 		rc = rotate_token(cli, manager, &e);
 		if (rc == 0 && !quiet)

@@ -122,6 +122,7 @@ warn_of_trouble(struct cli *cli, const json_t *info)
 static int
 tell_how_to_join(struct cli *cli, const struct parsed *p, const char *id)
 {
+	const bool by_hand = !flag_given(p, "install");
 	const char *key = "";
 	json_t *info = NULL;
 	struct err e = { 0 };
@@ -130,8 +131,8 @@ tell_how_to_join(struct cli *cli, const struct parsed *p, const char *id)
 	fprintf(cli->out,
 		"Swarm initialized: current node (%s) is now a manager.\n\n",
 		id);
-	rc = cluster_put_join(cli, id, "worker", &e);
-	if (rc == 0)
+	rc = by_hand ? cluster_put_join(cli, id, "worker", &e) : 0;
+	if (rc == 0 && by_hand)
 		fputs("To add a manager to this swarm, run 'swarm join-token "
 		      "manager' and follow the instructions.\n",
 		      cli->out);
@@ -147,7 +148,7 @@ tell_how_to_join(struct cli *cli, const struct parsed *p, const char *id)
 }
 
 int
-cmd_init(struct cli *cli, const struct parsed *p)
+cluster_create(struct cli *cli, const struct parsed *p)
 {
 	struct arena *a = &cli->arena;
 	struct buf answer = { 0 };
@@ -174,6 +175,17 @@ cmd_init(struct cli *cli, const struct parsed *p)
 	return rc == CLI_OK && backup.digest != NULL
 		       ? backup_finish(cli, p, &backup, id)
 		       : rc;
+}
+
+int
+cmd_init(struct cli *cli, const struct parsed *p)
+{
+	if (flag_given(p, "install"))
+		return cmd_init_install(cli, p);
+	if (flag_given(p, "package") || flag_given(p, "skip-checks"))
+		return cli_fail(cli,
+				"--package and --skip-checks need --install");
+	return cluster_create(cli, p);
 }
 
 /* ---- join ------------------------------------------------------------ */

@@ -6,6 +6,7 @@
 
 #include "core/base/str.h"
 #include "net/cli/cluster/cluster.h"
+#include "net/cli/machine/contexts.h"
 #include "net/cli/tree.h"
 #include "net/cli/service/edit.h"
 #include "net/cli/volume/steps.h"
@@ -291,5 +292,6 @@ cmd_node_rm(struct cli *cli, const struct parsed *p)
 	if (errors.len > 0)
 		rc = cli_fail(cli, "%s", buf_cstr(&errors));
 	buf_fini(&errors);
+	contexts_refresh(cli);
 	return rc;
 }

@@ -35,7 +35,9 @@ check_flags(const struct parsed *p, struct err *e)
 				  "data-path-addr", "listen-addr",
 				  "availability",   "docker-socket",
 				  "credentials",    "at",
-				  "backup-image",   "resume" };
+				  "backup-image",   "resume",
+				  "install",	    "package",
+				  "skip-checks" };
 	const char *other = other_flag(p, allowed, ARRAY_LEN(allowed));
 
 	if (flag_given(p, "restore") && other != NULL)

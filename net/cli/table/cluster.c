@@ -122,6 +122,12 @@ static const struct flag init_flags[] = {
 	FLAG("force-new-cluster", 0, FLAG_BOOL,
 	     "After the majority of managers is lost: continue as the only "
 	     "manager, with the state stored here"),
+	TYPED("install", 0, FLAG_STRING, "host",
+	      "Install swarm on [USER@]HOST over ssh, create the cluster "
+	      "there, and make it the current context",
+	      NULL),
+	PACKAGE_FLAG,
+	SKIP_CHECKS,
 	TYPED("restore", 0, FLAG_STRING, "source",
 	      "After all managers are lost: bring back the cluster of this "
 	      "file or target of backups, on hold",
@@ -151,6 +157,17 @@ static const struct flag join_flags[] = {
 };
 
 static const struct flag join_token_flags[] = {
+	FLAG("cloud-init", 0, FLAG_BOOL,
+	     "Print user data with which a new host installs swarm and joins"),
+	FLAG("expires", 0, FLAG_DURATION,
+	     "Make an additional token that ends after this time (with "
+	     "--cloud-init, default 1h)"),
+	PACKAGE_FLAG,
+	FLAG("url", 0, FLAG_STRING,
+	     "With --cloud-init: web folder that has the files of --package"),
+	TYPED("uses", 0, FLAG_U64, "uint32",
+	      "Make an additional token that admits this many nodes",
+	      u32_check),
 	FLAG("quiet", 'q', FLAG_BOOL, "Print only the token"),
 	FLAG("rotate", 0, FLAG_BOOL,
 	     "Replace the token first; nodes that have joined stay"),
@@ -242,19 +259,19 @@ static const struct flag daemon_flags[] = {
 static const struct command rows[] = {
 	{ "init", NULL, "[OPTIONS]",
 	  "Create a cluster with this host as its first manager",
-	  "swarm init --advertise-addr eth0", FLAGS(init_flags), 0, 0, 0,
-	  cmd_init },
+	  "swarm init --advertise-addr eth0", FLAGS(init_flags), 0, 0,
+	  COMMAND_NO_CONTEXT, cmd_init },
 	{ "join", NULL, "[OPTIONS] HOST:PORT",
 	  "Add this host to the cluster of a manager",
 	  "swarm join --token-file token.txt 10.0.0.1:2377", FLAGS(join_flags),
-	  1, 1, 0, cmd_join },
+	  1, 1, COMMAND_NO_CONTEXT, cmd_join },
 	{ "join-token", NULL, "[OPTIONS] (worker|manager)",
 	  "Print the command that adds a worker or a manager",
 	  "swarm join-token worker", FLAGS(join_token_flags), 1, 1, 0,
 	  cmd_join_token },
 	{ "leave", NULL, "[OPTIONS]",
 	  "Take this host out of its cluster and stop its tasks", "swarm leave",
-	  FLAGS(leave_flags), 0, 0, 0, cmd_leave },
+	  FLAGS(leave_flags), 0, 0, COMMAND_NO_CONTEXT, cmd_leave },
 	{ "update", NULL, "[OPTIONS]",
 	  "Change the given settings of the cluster",
 	  "swarm update --node-grace 30s", FLAGS(update_flags), 0, 0, 0,
@@ -266,7 +283,7 @@ static const struct command rows[] = {
 	{ "completion", NULL, "bash",
 	  "Print a script that lets bash complete these commands",
 	  "swarm completion bash >/usr/share/bash-completion/completions/swarm",
-	  NO_FLAGS, 1, 1, 0, cmd_completion },
+	  NO_FLAGS, 1, 1, COMMAND_NO_CONTEXT, cmd_completion },
 };
 
 const struct command_table cluster_table = TABLE(rows);

@@ -13,6 +13,23 @@ static const struct flag activate_flags[] = {
 	TIMEOUT,
 };
 
+static const struct flag add_flags[] = {
+	FLAG("advertise-addr", 0, FLAG_STRING,
+	     "Interface at which other nodes reach each host, or the address "
+	     "of a single host"),
+	PRESET("availability", 0, FLAG_STRING, "active",
+	       "Whether new nodes get tasks: \"active\" does, \"pause\" and "
+	       "\"drain\" do not"),
+	FLAG("data-path-addr", 0, FLAG_STRING,
+	     "Interface for traffic between containers (default "
+	     "--advertise-addr)"),
+	TYPED("label", 0, FLAG_LIST, NULL, "Give the nodes the label KEY=VALUE",
+	      label_check),
+	FLAG("manager", 0, FLAG_BOOL, "Make the hosts managers"),
+	PACKAGE_FLAG,
+	SKIP_CHECKS,
+};
+
 static const struct flag drain_flags[] = {
 	FLAG("keep-volumes", 0, FLAG_BOOL,
 	     "For a reboot: tasks with data stop and wait, and their volumes "
@@ -51,13 +68,16 @@ static const struct flag update_flags[] = {
 };
 
 static const struct command rows[] = {
-	GROUP("node",
-	      "List, drain, promote and remove the hosts of the cluster",
+	GROUP("node", "Add, list, drain and remove the hosts of the cluster",
 	      "swarm node ls"),
 	{ "node activate", NULL, "[OPTIONS] NODE",
 	  "Let a drained or paused node get tasks again",
 	  "swarm node activate --bring-back host2", FLAGS(activate_flags), 1, 1,
 	  0, cmd_node_activate },
+	{ "node add", NULL, "[OPTIONS] [USER@]HOST [[USER@]HOST...]",
+	  "Install swarm on hosts over ssh, and join them",
+	  "swarm node add --manager me@host2 me@host3", FLAGS(add_flags), 1,
+	  ARGS_MANY, 0, cmd_node_add },
 	{ "node demote", NULL, "NODE [NODE...]", "Turn managers into workers",
 	  "swarm node demote host3", NO_FLAGS, 1, ARGS_MANY, 0,
 	  cmd_node_demote },

@@ -14,7 +14,7 @@
 extern const struct command_table cluster_table, container_table, image_table,
 	keys_table, cert_table, address_table, network_table, node_table,
 	run_table, secret_table, service_table, stack_table, volume_table,
-	watch_table;
+	watch_table, context_table;
 
 /* ---- commands -------------------------------------------------------- */
 
@@ -311,5 +311,14 @@ int filter_check(const char *value, struct err *e);
 	FLAG("hostname", letter, FLAG_STRING,                                  \
 	     "Host name that the process sees (default the short container "   \
 	     "ID)")
+
+#define PACKAGE_FLAG                                                           \
+	TYPED("package", 0, FLAG_LIST, "file",                                 \
+	      "A .deb, .tar.gz or binary of swarm for new hosts; each gets "   \
+	      "the first that fits (default this program)",                    \
+	      NULL)
+#define SKIP_CHECKS                                                            \
+	FLAG("skip-checks", 0, FLAG_BOOL,                                      \
+	     "Do not examine a new host as 'swarm doctor' does")
 
 #endif

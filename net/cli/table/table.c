@@ -19,13 +19,15 @@ filter_check(const char *value, struct err *e)
 const struct flag global_flags[] = {
 	TYPED("host", 'H', FLAG_STRING, "list",
 	      "Daemon to connect to: unix://PATH, ssh://HOST or "
-	      "tcp://HOST:PORT (default $SWARM_HOST, else "
+	      "tcp://HOST:PORT (default $SWARM_HOST, the context, or "
 	      "unix:///run/swarm/swarm.sock)",
 	      NULL),
 	FLAG("debug", 'D', FLAG_BOOL, "No effect; accepted for compatibility"),
 	FLAG("version", 'v', FLAG_BOOL, "Print the version of this program"),
 	LATER("config", 0, FLAG_STRING),
-	LATER("context", 'c', FLAG_STRING),
+	FLAG("context", 'c', FLAG_STRING,
+	     "Remembered cluster to connect to (default $SWARM_CONTEXT, else "
+	     "that of 'swarm context use')"),
 	LATER("log-level", 'l', FLAG_STRING),
 	LATER("tls", 0, FLAG_BOOL),
 	TLS_FLAGS("daemon"),
@@ -55,15 +57,14 @@ static const struct command unlisted[] = {
 		    "swarm system df"),
 	{ "system dial-stdio", NULL, "",
 	  "Connect stdin and stdout to the daemon, for clients that use ssh",
-	  "swarm system dial-stdio", NO_FLAGS, 0, 0, COMMAND_HIDDEN,
-	  cmd_dial_stdio },
+	  "swarm system dial-stdio", NO_FLAGS, 0, 0,
+	  COMMAND_HIDDEN | COMMAND_NO_CONTEXT, cmd_dial_stdio },
 	NOT_YET("build", NULL),
 	NOT_YET("builder", NULL),
 	NOT_YET("buildx", NULL),
 	NOT_YET("commit", "container commit"),
 	NOT_YET("compose", NULL),
 	NOT_YET("container update", NULL),
-	NOT_YET("context", NULL),
 	NOT_YET("image build", NULL),
 	NOT_YET("plugin", NULL),
 	NOT_YET("search", NULL),
@@ -73,7 +74,8 @@ static const struct command unlisted[] = {
 static const struct command_table unlisted_table = TABLE(unlisted);
 
 const struct command_topic command_topics[] = {
-	{ "Set up a cluster", { &cluster_table, &node_table, &address_table } },
+	{ "Set up a cluster",
+	  { &cluster_table, &node_table, &context_table, &address_table } },
 	{ "Deploy applications",
 	  { &stack_table, &service_table, &secret_table, &network_table,
 	    &volume_table } },

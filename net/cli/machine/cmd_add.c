@@ -1,0 +1,260 @@
+/* cmd_add.c - swarm node add: installs swarm on hosts over ssh, and joins them.
+ */
+#include <errno.h>
+#include <string.h>
+#include <time.h>
+
+#include "core/base/str.h"
+#include "exec/os/clock.h"
+#include "net/cli/cluster/cluster.h"
+#include "net/cli/machine/contexts.h"
+#include "net/cli/machine/install.h"
+#include "net/cli/machine/root_shell.h"
+#include "net/cli/tree.h"
+
+#define READY_S 60
+#define LOOK_MS 100
+#define VERSION "Description.Engine.EngineVersion"
+
+/* The same for all hosts. */
+struct plan {
+	const struct parsed *p;
+	struct payloads payloads;
+	const char *context; /* or NULL */
+	const char *token, *manager_addr, *version;
+	const char *join_flags;
+};
+
+static int
+get_node(struct machine *m, const char *id, json_t **ret)
+{
+	struct cli *cli = fleet_lock(m);
+	int r = cli_get(
+		cli, arena_printf(&m->arena, "/nodes/%s", cli_escape(cli, id)),
+		ret, &m->e);
+
+	fleet_unlock(m);
+	return r;
+}
+
+static int
+check_ours(struct machine *m, const json_t *info)
+{
+	const char *id = tree_str(info, "Swarm.NodeID");
+	json_auto_t *node = NULL;
+	int r = str_empty(id) ? -ENOENT : get_node(m, id, &node);
+
+	if (r != -ENOENT)
+		return r;
+	return err_set(&m->e, -EEXIST,
+		       "the host belongs to another cluster, or was removed "
+		       "from this one: run \"swarm leave\" there first");
+}
+
+static int
+join(struct machine *m, const struct plan *plan, json_t **info)
+{
+	int r = flag_bool(plan->p, "skip-checks")
+			? 0
+			: install_examine(m, plan->manager_addr);
+
+	if (r < 0)
+		return r;
+	fleet_show(m, "joining");
+	r = root_shell_run(m, "join %s%s %s",
+			   root_shell_quote(&m->arena, plan->token),
+			   plan->join_flags,
+			   root_shell_quote(&m->arena, plan->manager_addr));
+	if (r < 0)
+		return err_wrap(&m->e, r, "cannot join");
+	fleet_note(m, flag_bool(plan->p, "manager") ? "joined as a manager"
+						    : "joined as a worker");
+	return install_get_info(m, info);
+}
+
+/* Gives the node the labels and the role of the flags. Fails with -EAGAIN after
+ * a change, because the node must be read again. */
+static int
+apply_flags(struct machine *m, const struct parsed *p, const json_t *node)
+{
+	json_auto_t *labels = tree_of_pairs(flag_list(p, "label"), &m->arena);
+	json_auto_t *spec = json_deep_copy(tree_get(node, "Spec"));
+	const bool promotes = flag_bool(p, "manager") &&
+			      !str_eq(tree_str(spec, "Role"), "manager");
+	owned(buf_fini) struct buf answer = { 0 };
+	const char *path;
+	int r;
+
+	json_object_update_missing(labels, tree_get(spec, "Labels"));
+	if (flag_given(p, "label"))
+		tree_set(spec, "Labels", json_incref(labels));
+	if (promotes)
+		tree_set(spec, "Role", json_string("manager"));
+	if (json_equal(spec, tree_get(node, "Spec")))
+		return 0;
+	path = arena_printf(&m->arena, "/nodes/%s/update?version=%lld",
+			    tree_str(node, "ID"),
+			    (long long)tree_i64(node, "Version.Index"));
+	r = cli_ask(fleet_lock(m), "POST", path,
+		    cluster_dump(json_incref(spec), &m->arena), &answer, &m->e);
+	fleet_unlock(m);
+	if (r < 0)
+		return strstr(m->e.msg, "out of sequence") != NULL ? -EAGAIN
+								   : r;
+	fleet_note(m, promotes ? "promoted" : "set labels");
+	return err_set(&m->e, -EAGAIN, "the node was just updated");
+}
+
+/* Fails with -EAGAIN while the node is not ready. */
+static int
+look_at_node(struct machine *m, const struct parsed *p, const char *id)
+{
+	json_auto_t *node = NULL;
+	int r = get_node(m, id, &node);
+
+	if (r == 0)
+		r = apply_flags(m, p, node);
+	if (r < 0)
+		return r;
+	if (!str_eq(tree_str(node, "Status.State"), "ready"))
+		return err_set(&m->e, -EAGAIN, "%s",
+			       tree_str(node, "Status.Message"));
+	if (str_eq(tree_str(node, "Spec.Role"), "manager") &&
+	    !str_eq(tree_str(node, "ManagerStatus.Reachability"), "reachable"))
+		return err_set(&m->e, -EAGAIN,
+			       "the leader does not reach this manager");
+	return 0;
+}
+
+static int
+await_ready(struct machine *m, const struct parsed *p, const char *id)
+{
+	const uint64_t end_ms = clock_mono_ms() + READY_S * 1000;
+	int r;
+
+	while ((r = look_at_node(m, p, id)) == -EAGAIN) {
+		if (clock_mono_ms() > end_ms)
+			return err_wrap(
+				&m->e, r,
+				"not ready after %d s, see \"swarm doctor\"",
+				READY_S);
+		fleet_show(m, "waiting until the node is ready");
+		(void)nanosleep(&(struct timespec){ 0, LOOK_MS * NS_PER_MS },
+				NULL);
+	}
+	return r;
+}
+
+static int
+remember(struct machine *m, const char *name, const json_t *info)
+{
+	owned(contexts_fini) struct contexts c = { 0 };
+	int r = contexts_edit(&c, &m->e);
+
+	if (r < 0)
+		return r;
+	contexts_put_host(json_object_get(c.all, name), m->ssh.text, info);
+	return contexts_save(&c, &m->e);
+}
+
+static int
+warn(struct machine *m, const struct plan *plan, const json_t *info)
+{
+	const char *trouble = tree_str(info, "Swarm.Error");
+	json_auto_t *node = NULL;
+	int r = get_node(m, tree_str(info, "Swarm.NodeID"), &node);
+	const char *version = cli_clean(&m->arena, tree_str(node, VERSION));
+	FILE *err = fleet_lock(m)->err;
+
+	if (r == 0 && !str_eq(version, plan->version))
+		fprintf(err,
+			"warning: %s has swarm %s, and the manager %s: upgrade "
+			"the older one\n",
+			m->name, version, plan->version);
+	if (!str_empty(trouble))
+		fprintf(err, "warning: %s: %s\n", m->name,
+			cli_clean(&m->arena, trouble));
+	fleet_unlock(m);
+	return r;
+}
+
+static int
+add_host(struct machine *m, void *ctx)
+{
+	const struct plan *plan = ctx;
+	json_auto_t *info = NULL;
+	int r = install_daemon(m, &plan->payloads);
+
+	if (r == 0)
+		r = install_get_info(m, &info);
+	if (r == 0)
+		r = install_is_member(info) ? check_ours(m, info)
+					    : join(m, plan, &info);
+	if (r == 0 && plan->context != NULL)
+		r = install_admit_user(m);
+	if (r == 0 && plan->context != NULL)
+		r = remember(m, plan->context, info);
+	if (r == 0)
+		r = await_ready(m, plan->p, tree_str(info, "Swarm.NodeID"));
+	if (r == 0)
+		r = install_get_info(m, &info);
+	return r < 0 ? r : warn(m, plan, info);
+}
+
+static const char *
+join_flags(const struct parsed *p, struct arena *a)
+{
+	static const char *const names[] = { "advertise-addr", "availability",
+					     "data-path-addr" };
+	const char *words = "";
+
+	for (size_t i = 0; i < ARRAY_LEN(names); i++)
+		if (flag_given(p, names[i]))
+			words = arena_printf(
+				a, "%s --%s=%s", words, names[i],
+				root_shell_quote(a, flag_str(p, names[i])));
+	return words;
+}
+
+static int
+ask_cluster(struct cli *cli, struct plan *plan, struct err *e)
+{
+	json_auto_t *swarm = NULL, *self = NULL;
+	struct arena *a = &cli->arena;
+	int r = cli_get(cli, "/swarm", &swarm, e);
+
+	if (r == 0)
+		r = cluster_get_self(cli, &self, e);
+	if (r < 0)
+		return r;
+	plan->token =
+		cli_clean(a, tree_str(swarm, flag_bool(plan->p, "manager")
+						     ? "JoinTokens.Manager"
+						     : "JoinTokens.Worker"));
+	plan->manager_addr = cli_clean(a, tree_str(self, "ManagerStatus.Addr"));
+	plan->version = cli_clean(a, tree_str(self, VERSION));
+	return 0;
+}
+
+int
+cmd_node_add(struct cli *cli, const struct parsed *p)
+{
+	struct plan plan = { .p = p,
+			     .context = cli->context,
+			     .join_flags = join_flags(p, &cli->arena) };
+	const char *availability;
+	struct err e;
+	int rc = text_to_availability(flag_str(p, "availability"),
+				      &availability, &e);
+
+	if (rc == 0)
+		rc = payloads_read(cli, p, &plan.payloads, &e);
+	if (rc == 0)
+		rc = ask_cluster(cli, &plan, &e);
+	if (rc == 0) {
+		rc = fleet_run(cli, &p->args, add_host, &plan);
+		contexts_refresh(cli);
+	}
+	payloads_fini(&plan.payloads);
+	return rc < 0 ? cli_fail_err(cli, &e) : rc;
+}
