@@ -7,6 +7,8 @@ of the form <!-- test: WORD ARGUMENTS -->:
 
   hosts NAME...      boot these hosts, as they are after the installation
   cluster NAME...    the same, in a cluster; the role is the start of the name
+  machines NAME...   boot empty hosts (machine.py), and type on a laptop
+  package VERSION    with machines: make swarm_VERSION_amd64.deb
   on NAME            type on this host from now on; at first, on the first one
   off NAME           cut the host's power
   boot NAME          restore it
@@ -20,6 +22,7 @@ of the form <!-- test: WORD ARGUMENTS -->:
   interrupt          they run until interrupted: wait for a line of output
   skip REASON        the next block cannot run here
   long               only make test-long runs this page
+  own FILE           the test in this file runs the page, with further words
 
 Hosts have the addresses 10.9.0.1, 10.9.0.2 and so on, and no route to the
 outside. They share a working directory, where app.tar holds busybox as the
@@ -32,6 +35,7 @@ import subprocess
 
 import archives
 import backups
+import machine
 import routes
 from cluster import Cluster, Host
 from node import DEADLINE, REPO, SWARM, Failed, Gone, check, wait_for
@@ -99,7 +103,7 @@ class Reader:
     def __init__(self, cluster):
         self.c, self.host, self.replaced, self.next = cluster, None, {}, {}
         self.home = os.path.join(cluster.dir, "home")
-        os.mkdir(self.home)
+        os.makedirs(self.home, exist_ok=True)
         self.write("app.tar", archives.old_save(
             [(["localhost/app:1"], [archives.shell()])]))
         self.write(".curlrc", b"fail\nmax-time = 30\n")
@@ -175,6 +179,8 @@ class Reader:
     def long(self, _):
         pass
 
+    own = long
+
     def block(self, language, text):
         how, self.next = self.next, {}
         if "save" in how:
@@ -205,6 +211,27 @@ class Reader:
                 raise Failed(f"{name}:{line}: {e}") from None
 
 
+class LaptopReader(Reader):
+    """Types as an ordinary user, and answers with the password for sudo."""
+
+    def machines(self, names):
+        for name in names.split():
+            self.c.named(name)
+        self.host = self.c.laptop()
+        self.do("cp .curlrc ~")
+
+    def package(self, version):
+        machine.deb(self.home, version=version)
+
+    def shell(self, command):
+        return self.host.shell(command)
+
+    def do(self, command, status=0):
+        self.host.type(command, status)
+        return True
+
+
 def follow(name, text):
-    with Cluster() as c:
-        Reader(c).follow(name, text)
+    remote = "<!-- test: machines " in text
+    with machine.Machines() if remote else Cluster() as c:
+        (LaptopReader if remote else Reader)(c).follow(name, text)

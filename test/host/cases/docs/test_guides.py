@@ -37,7 +37,7 @@ def page_test(name):
     return long(test) if "<!-- test: long -->" in read(name) else test
 
 
-for page in PAGES:
+for page in (p for p in PAGES if "<!-- test: own " not in read(p)):
     words = re.findall(r"\w+", page.removeprefix("man/guide/")[:-3].lower())
     globals()["_".join(["test", *words])] = page_test(page)
 
