@@ -10,6 +10,7 @@
 #include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
 #include "core/model/naming.h"
+#include "core/model/proxy/proxy.h"
 
 #define REPOSITORY_CHARS                                                       \
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-"
@@ -211,20 +212,23 @@ series_image_node(const struct homes_view *v, const char *image)
 	return NULL;
 }
 
-/* Returns the images of all services. */
+/* Returns the images of all services, and that of the proxies. */
 static struct strings
 add_images(struct homes_view *v)
 {
 	struct object_span all = state_all(v->state, OBJECT_SERVICE);
+	const struct cluster *c = state_cluster(v->state);
 	struct strings used = { 0 };
 
-	for (size_t i = 0; i < all.count; i++) {
-		const struct backup_subject of = {
-			BACKUP_OF_IMAGE, series_image(all.v[i], &v->arena),
-			"images", NULL
-		};
+	for (size_t i = 0; i < all.count; i++)
+		*array_push(&used, &v->arena) =
+			series_image(all.v[i], &v->arena);
+	if (c->proxy != NULL)
+		*array_push(&used, &v->arena) = proxy_image_of(c);
+	for (uint32_t i = 0; i < used.count; i++) {
+		const struct backup_subject of = { BACKUP_OF_IMAGE, used.v[i],
+						   "images", NULL };
 
-		*array_push(&used, &v->arena) = of.name;
 		if (series_image_node(v, of.name) != NULL)
 			(void)find_or_add(v, &of);
 	}
