@@ -16,6 +16,10 @@ SECTIONS
 		*libcore_compose.a:*(.data.rel.ro .data.rel.ro.*)
 		*libcore_manager.a:*(.data.rel.ro .data.rel.ro.*)
 		*libcore_node.a:*(.data.rel.ro .data.rel.ro.*)
+		*libcore_protocol.a:op.o(.data.rel.ro .data.rel.ro.*)
+		*libexec_copier.a:*(.data.rel.ro .data.rel.ro.*)
+		*libexec_image.a:*(.data.rel.ro .data.rel.ro.*)
+		*libnet_restic.a:*(.data.rel.ro .data.rel.ro.*)
 		. = ALIGN(4096);
 		slim_end = .;
 	}
