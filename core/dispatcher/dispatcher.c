@@ -783,7 +783,7 @@ one_changed(struct dispatcher *d, const struct change *c, struct now now)
 		node_changed(d, c->before, c->after, now);
 	else if (c->type == OBJECT_CLUSTER)
 		cluster_changed(d, c->before, c->after, now);
-	else if (c->type == OBJECT_ADDRESS)
+	else if (c->type == OBJECT_ADDRESS || c->type == OBJECT_ROLLOUT)
 		dispatcher_want_all(d);
 	else if (c->type == OBJECT_REGISTRY)
 		dispatcher_out_trust(d, c->before, c->after);

@@ -6,6 +6,7 @@
 #include "core/base/str.h"
 #include "core/model/log_driver.h"
 #include "core/model/port.h"
+#include "core/model/rollout/rollout.h"
 #include "core/protocol/registry.h"
 #include "core/protocol/stack.h"
 #include "core/model/schedule/schedule.h"
@@ -207,9 +208,24 @@ upgrade_is_older(const struct node_object *n, enum swarm_release r)
 	       release_of_node(n) < r;
 }
 
+/* Returns whether a rollback may bring back a release before r. */
+static bool
+may_go_below(const struct state *s, enum swarm_release r)
+{
+	for (size_t i = 0; i < state_count(s, OBJECT_ROLLOUT); i++) {
+		const struct rollout *u = state_at(s, OBJECT_ROLLOUT, i);
+
+		if (u->kind == ROLLOUT_UPGRADE && !u->is_finished)
+			return upgrade_release_of(u->from) < r;
+	}
+	return false;
+}
+
 static bool
 has_older(const struct state *s, enum swarm_release r, bool managers_only)
 {
+	if (may_go_below(s, r))
+		return true;
 	for (size_t i = 0; i < state_count(s, OBJECT_NODE); i++) {
 		const struct node_object *n = state_at(s, OBJECT_NODE, i);
 
@@ -320,6 +336,12 @@ check_nodes(const struct state *s, enum swarm_release r,
 			buf_printf(&old, "%s%s", old.len > 0 ? ", " : "",
 				   str_or(n->description.hostname, n->head.id));
 	}
+	if (old.len == 0 && may_go_below(s, r))
+		return err_set(
+			e, -EAGAIN,
+			"this needs swarm %s, whose upgrade can still be "
+			"rolled back: first run \"swarm upgrade finish\"",
+			releases[r].name);
 	return old.len == 0 ? 0 : refuse(r, which, buf_cstr(&old), e);
 }
 

@@ -2,7 +2,8 @@
  * upgrade.h - keeps earlier releases from what they would damage. They skip
  * fields that they do not know, and lose them when they write the object. So:
  *
- * - A request for something new is refused until the nodes are upgraded.
+ * - A request for something new is refused until the nodes are upgraded, and
+ *   "swarm upgrade finish" has closed the way back.
  * - An older node that joins later gets no such task, and is not made manager.
  * - An older program refuses such a store or log (core/node/needs.h).
  *

@@ -13,6 +13,7 @@
 #include "core/model/notify/receiver.h"
 #include "core/model/objects.h"
 #include "core/model/proxy/proxy.h"
+#include "core/model/rollout/rollout.h"
 #include "core/model/stack/undo.h"
 #include "core/model/volumes.h"
 
@@ -136,6 +137,14 @@ name_of_cert(const void *object, struct arena *a)
 }
 
 static const char *
+name_of_rollout(const void *object, struct arena *a)
+{
+	(void)a;
+	return enum_name(&rollout_kind_names,
+			 ((const struct rollout *)object)->kind);
+}
+
+static const char *
 name_of_issuer(const void *object, struct arena *a)
 {
 	(void)a;
@@ -182,6 +191,8 @@ name_of_issuer(const void *object, struct arena *a)
 	ROW(CERT, "certificate", &site_cert_type, .unique = true,	\
 	    .name = name_of_cert, .items = &cert_items,			\
 	    .since = "0.3.0")						\
+	ROW(ROLLOUT, "rollout", &rollout_type, .unique = true,		\
+	    .name = name_of_rollout, .since = "0.3.0")			\
 	ROW(ISSUER, "issuer", &issuer_type, .unique = true,		\
 	    .name = name_of_issuer, .since = "0.3.0")
 

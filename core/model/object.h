@@ -38,7 +38,8 @@ enum object_type {
 	OBJECT_CERT = 17, /* struct site_cert */
 	OBJECT_ISSUER = 18,
 	OBJECT_ADDRESS = 19, /* struct floating */
-	OBJECT_TYPE_COUNT,   /* greater than all types */
+	OBJECT_ROLLOUT = 20,
+	OBJECT_TYPE_COUNT, /* greater than all types */
 };
 
 struct version {

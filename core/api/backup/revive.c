@@ -121,6 +121,8 @@ backup_revive(struct backup *b, const struct tx *fresh,
 		c->forces = max_u64(old->forces + 1, now_s);
 	}
 	delete_all(b->state, OBJECT_BACKUP_JOB, &tx);
+	/* No host restarts for a command from before the backup. */
+	delete_all(b->state, OBJECT_ROLLOUT, &tx);
 	c->system_pins = (struct kvs){ 0 };
 	c->held_since = tx.wall_ns;
 	c->backup_at = b->head.created_at;

@@ -10,6 +10,7 @@
 #include "core/manager/controllers_impl.h"
 #include "core/model/naming.h"
 #include "core/model/image/pin.h"
+#include "core/model/rollout/rollout.h"
 #include "core/model/stack/undo.h"
 
 /* ---- the limits ------------------------------------------------------ */
@@ -141,6 +142,22 @@ sort_unique(struct buf *keys)
 	keys->len = kept * sizeof(*v);
 }
 
+static void
+add_release(const struct rollout *r, struct buf *ret)
+{
+	owned(arena_fini) struct arena a = { 0 };
+
+	for (uint32_t i = 0; i < r->spec.files.count && rollout_is_open(r);
+	     i++) {
+		struct container_spec spec = {
+			.image = arena_printf(&a, ROLLOUT_IMAGE "%s",
+					      r->spec.files.v[i].digest)
+		};
+
+		add(&(struct task_spec){ .container = &spec }, NULL, ret);
+	}
+}
+
 void
 image_gc_needed(const struct state *state, struct buf *ret)
 {
@@ -166,6 +183,8 @@ image_gc_needed(const struct state *state, struct buf *ret)
 		if (task_is_wanted(t))
 			add(&t->spec, image_pin_of(t), ret);
 	}
+	for (size_t i = 0; i < state_count(state, OBJECT_ROLLOUT); i++)
+		add_release(state_at(state, OBJECT_ROLLOUT, i), ret);
 	if (backups_target(state) != NULL)
 		add_backup_image(state_cluster(state), ret);
 	sort_unique(ret);

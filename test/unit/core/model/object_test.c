@@ -106,6 +106,7 @@ T(types_keep_their_numbers_and_names)
 		{ 17, OBJECT_CERT, "certificate" },
 		{ 18, OBJECT_ISSUER, "issuer" },
 		{ 19, OBJECT_ADDRESS, "address" },
+		{ 20, OBJECT_ROLLOUT, "rollout" },
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {

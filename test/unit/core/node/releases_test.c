@@ -86,6 +86,8 @@ static const char *const of_0_2[] = {
 	"Heartbeat.Given", "Heartbeat.Volumes", "Heartbeat.Usage",
 	/* Without a version, a node counts as 0.1.0. */
 	"Enroll.Version", "RaftJoin.Version",
+	/* The node becomes a drained manager without the label. */
+	"Enroll.Witness",
 	/* upgrade_check_leader() keeps it from 0.1.0. */
 	"Request.RegistryAuth",
 	/* 0.1.0 neither pulls, shares nor collects images. */
@@ -133,6 +135,8 @@ static const char *const of_0_3[] = {
 	"Request.Resent",
 	/* It is listed as unable to have a floating address. */
 	"Settings.Floating", "Session.Floating", "Heartbeat.Floating",
+	/* Upgrades and reboots are refused while there is such a node. */
+	"Settings.Upkeep", "Session.Upkeep", "Heartbeat.Upkeep",
 	/* It restarts no task until the hold ends. */
 	"Settings.OnHold",
 	/* Sent only to this release. */
@@ -158,7 +162,7 @@ static const char *const words[] = {
 	/* Items of later types go only to nodes with a proxy. */
 	("cluster node service task network receipt registry secret config "
 	 "content volume move stack receiver backup job certificate issuer "
-	 "address"),
+	 "address rollout"),
 	"active pause drain",
 	"unknown down ready disconnected",
 	"unknown unreachable reachable",
