@@ -11,6 +11,7 @@
 #include "core/manager/homes/stay.h"
 #include "core/model/floating/floating.h"
 #include "core/model/naming.h"
+#include "core/model/proxy/proxy.h"
 #include "core/model/status.h"
 #include "core/protocol/volume.h"
 
@@ -401,7 +402,8 @@ watch_drain(struct watch *w, const struct node_object *n)
 			add_volume(w, n, all.v[i]);
 	for (size_t i = 0; i < tasks.count && n->status.state != NODE_DOWN; i++)
 		if (tasks.v[i]->spec.container != NULL &&
-		    task_occupies_node(tasks.v[i]))
+		    task_occupies_node(tasks.v[i]) &&
+		    !proxy_is_task(tasks.v[i]))
 			add_task(w, n, tasks.v[i]);
 	for (uint32_t i = 0; i < n->left.count; i++)
 		add_slot(w,
@@ -440,6 +442,29 @@ watch_return(struct watch *w, const struct node_object *n)
 			add_unstarted(w, tasks.v[i]);
 	if (n->brings_back)
 		add(w, node_name(n), STEP_BUSY, "gets its tasks back");
+}
+
+const char *
+control_drain_awaits(struct control *c, const struct node_object *n)
+{
+	const char *text = NULL;
+	struct watch w;
+
+	begin(c, &w);
+	if (n->spec.availability == NODE_DRAIN)
+		watch_drain(&w, n);
+	else
+		watch_return(&w, n);
+	end_waits(&w);
+	for (uint32_t i = 0; i < w.progress.steps.count && text == NULL; i++) {
+		const struct step *s = &w.progress.steps.v[i];
+
+		if (s->state == STEP_BUSY)
+			text = arena_printf(c->a, "%s %s", s->name, s->text);
+	}
+	map_fini(&w.seen);
+	homes_view_end(&w.v, NULL);
+	return text;
 }
 
 void

@@ -47,6 +47,10 @@ bool control_node_may_go(struct control *c, const struct node_object *n);
 bool control_volume_may_exist(const struct control_env *env, const char *name);
 
 /* Notes in the node's next version what its new availability means. */
+/* Returns what the drain of n, or the return from it, is still busy with; or
+ * NULL. The text is in c->a. */
+const char *control_drain_awaits(struct control *c,
+				 const struct node_object *n);
 void control_node_availability(struct control *c,
 			       const struct node_object *from,
 			       struct node_object *to);

@@ -78,7 +78,7 @@ def test_no_request_is_lost():
                 after("no daemon")
                 h.start()
                 c.wait_ready()
-            m.swarm("node", "update", "--availability", "drain", w.id)
+            m.swarm("node", "drain", w.id)
             wait_for("the node is empty", lambda: not w.swarm("ps", "-q"))
             after("a drain")
 
