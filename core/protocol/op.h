@@ -177,6 +177,12 @@ enum op {
 	OP_ROUTE_LIST = 148,
 	/* core/api/ca.c */
 	OP_TOKEN_CREATE = 149,
+	/* core/api/rollout */
+	OP_ROLLOUT_INSPECT = 150,
+	OP_ROLLOUT_UPGRADE = 151,
+	OP_ROLLOUT_BACK = 152,
+	OP_ROLLOUT_REBOOT = 153,
+	OP_ROLLOUT_FINISH = 154,
 	OP_END /* one more than the last operation */
 };
 

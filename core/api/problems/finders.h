@@ -50,6 +50,8 @@ find_fn find_backup_too_old, find_backup_failed, find_restore_pending;
 find_fn find_cert_missing, find_cert_expired, find_cert_not_renewed;
 /* receivers.c */
 find_fn find_notify_failing;
+/* rollouts.c */
+find_fn find_rollout_stopped;
 /* updates.c */
 find_fn find_update_paused, find_update_rolled_back;
 

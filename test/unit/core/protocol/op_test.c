@@ -164,6 +164,11 @@ T(numbers_never_change)
 		"DELETE /addresses/{id}",
 		"GET /routes",
 		"POST /swarm/tokens",
+		"GET /rollouts/{id}",
+		"POST /rollouts/upgrade",
+		"POST /rollouts/upgrade/rollback",
+		"POST /rollouts/reboot",
+		"POST /rollouts/{id}/finish",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(routes); i++)
