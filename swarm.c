@@ -32,6 +32,8 @@
 #include "net/daemon/child/child.h"
 #include "net/daemon/daemon.h"
 #include "net/daemon/deliver.h"
+#include "net/daemon/upkeep/driver.h"
+#include "net/daemon/upkeep/job.h"
 #include "net/floating/floating.h"
 #include "net/daemon/proxy_thread.h"
 #include "net/relay/relay.h"
@@ -115,6 +117,17 @@ give_to_cluster(struct daemon *d, const struct effect *f)
 }
 
 static void
+give_to_child(struct daemon *d, const struct effect *f)
+{
+	if (f->type == EFFECT_ERRAND)
+		errand_start(d, f->errand);
+	else if (f->type == EFFECT_DELIVER)
+		deliver_start(d, f->delivery);
+	else
+		upkeep_driver_start(d, f->upkeep);
+}
+
+static void
 carry_out(struct daemon *d, const struct effect *f)
 {
 	switch (f->type) {
@@ -175,10 +188,9 @@ carry_out(struct daemon *d, const struct effect *f)
 		read_zone(d, f->body);
 		break;
 	case EFFECT_ERRAND:
-		errand_start(d, f->errand);
-		break;
 	case EFFECT_DELIVER:
-		deliver_start(d, f->delivery);
+	case EFFECT_UPKEEP:
+		give_to_child(d, f);
 		break;
 	case EFFECT_JOURNAL:
 		log_event(f->warns ? LOG_WARN : LOG_INFO, f->body);
@@ -302,6 +314,7 @@ static const struct {
 	{ "image-server", child_image_server },
 	{ "log-tidy", child_log_tidy },
 	{ "tcp-api", child_tcp_api },
+	{ "upkeep-job", upkeep_job_main },
 	{ "volume-job", child_volume_job },
 	{ "volume-sender", child_volume_sender },
 };

@@ -5,6 +5,7 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/floating/link.h"
+#include "core/model/rollout/rollout.h"
 #include "core/protocol/api_event.h"
 #include "core/node/link/peers_message.h"
 #include "core/manager/runs/zones.h"
@@ -318,6 +319,16 @@ inbox_add_delivered(struct inbox *in, const struct delivery_result *r)
 
 	model_copy(&delivery_result_type, r, &w->arena, copy);
 	w->ev.delivered = copy;
+}
+
+void
+inbox_add_upkeep(struct inbox *in, const struct upkeep_reports *r)
+{
+	struct waiting *w = add(in, EVENT_UPKEEP);
+	struct upkeep_reports *copy = arena_alloc(&w->arena, sizeof(*copy));
+
+	model_copy(&upkeep_reports_type, r, &w->arena, copy);
+	w->ev.upkeep = copy;
 }
 
 void

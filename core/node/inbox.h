@@ -43,6 +43,7 @@ void inbox_add_disk_used(struct inbox *in, const struct disk_space *disk);
 void inbox_add_network(struct inbox *in,
 		       const struct network_progress *progress);
 void inbox_add_port(struct inbox *in, const char *trouble);
+void inbox_add_upkeep(struct inbox *in, const struct upkeep_reports *r);
 void inbox_add_floating(struct inbox *in, const struct floating_news *news);
 void inbox_add_proxy(struct inbox *in, const struct proxy_report *r);
 void inbox_add_zone(struct inbox *in, const struct zone_file *f);

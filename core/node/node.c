@@ -104,6 +104,7 @@ node_new(const struct node_config *config, struct now now)
 	n->reach.gossip_port = NODE_GOSSIP_PORT;
 	take_description(n, config->description);
 	take_images(n, config->images, config->given, config->image_count);
+	upkeep_take_reports(n, config->upkeep);
 	if (config->addrs != NULL)
 		take_addresses(n, config->addrs, config->default_addr);
 	if (config->locked)
@@ -233,6 +234,8 @@ on_host(struct node *n, const struct event *ev)
 		change_take_zone(n, ev->zone);
 	else if (ev->type == EVENT_ERRAND)
 		change_take_errand(n, ev->errand);
+	else if (ev->type == EVENT_UPKEEP)
+		upkeep_take_reports(n, ev->upkeep);
 	else if (ev->type == EVENT_DELIVERED)
 		notify_delivered(n, ev->delivered);
 	else
@@ -275,6 +278,7 @@ take_event(struct node *n, const struct event *ev)
 	case EVENT_ZONE:
 	case EVENT_ERRAND:
 	case EVENT_DELIVERED:
+	case EVENT_UPKEEP:
 		on_host(n, ev);
 		return;
 	case EVENT_DISK_FULL:

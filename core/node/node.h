@@ -90,6 +90,7 @@ enum event_type {
 	EVENT_ERRAND,	 /* exactly one per EFFECT_ERRAND */
 	EVENT_PROXY,	 /* how far the proxy is */
 	EVENT_DELIVERED, /* exactly one per EFFECT_DELIVER */
+	EVENT_UPKEEP,	 /* ends an EFFECT_UPKEEP, unless the program exits */
 	EVENT_STOP, /* the program is to exit; answered by EFFECT_STOPPED */
 	EVENT_HOST_DOWN, /* as EVENT_STOP, but the host shuts down, too */
 };
@@ -147,6 +148,7 @@ struct event {
 	const struct zone_file *zone;		 /* ZONE */
 	const struct errand_result *errand;	 /* ERRAND */
 	const struct delivery_result *delivered; /* DELIVERED */
+	const struct upkeep_reports *upkeep;	 /* UPKEEP */
 	const char *trouble; /* PORT: what is wrong; NULL: the port is usable */
 };
 
@@ -187,6 +189,7 @@ enum effect_type {
 	EFFECT_ERRAND,	/* core/protocol/cert/errand.h */
 	EFFECT_PROXY,	/* body: a packed struct proxy_order */
 	EFFECT_DELIVER, /* send a message to a receiver of notifications */
+	EFFECT_UPKEEP,	/* a job of an upgrade or a reboot */
 };
 
 struct network_wanted {
@@ -279,6 +282,7 @@ struct effect {
 	const struct volume_job *volume_job;	      /* VOLUMES */
 	const struct errand *errand;		      /* ERRAND */
 	const struct delivery *delivery;	      /* DELIVER */
+	const struct upkeep_order *upkeep;	      /* UPKEEP */
 };
 
 /* Configuration and stored state at start; see store/store.h. */
@@ -299,6 +303,7 @@ struct node_config {
 	/* Raft timeouts for tests; 0: the defaults in raft.h. */
 	uint64_t election_ms, heartbeat_ms;
 	bool force_new_cluster; /* continue with this manager as the only one */
+	const struct upkeep_reports *upkeep; /* may be NULL */
 	const struct stored *stored;
 	bool locked; /* the store is encrypted (autolock), stored is NULL */
 	/* The keys of all local images (core/model/naming.h) as a sorted array

@@ -21,6 +21,8 @@
 #include "core/node/link/peers_rpc.h"
 #include "core/node/request/forward.h"
 #include "core/node/link/session.h"
+#include "core/node/rollout/rollouts.h"
+#include "core/node/rollout/upkeep.h"
 #include "core/overlay/view.h"
 #include "core/node/supply/supply.h"
 #include "core/node/volumes/volumes.h"
@@ -175,6 +177,8 @@ struct node {
 	struct node_proxy proxy;
 	struct node_doctor doctor;
 	struct node_notify notify;
+	struct node_rollouts rollouts;
+	struct node_upkeep upkeep;
 	struct node_watch watch;
 	struct journal journal;
 	struct node_peers peers;

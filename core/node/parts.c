@@ -80,6 +80,9 @@ static const struct part {
 	{ NULL, NULL, consensus_stop_step, NULL, NULL },
 	{ "journal", NULL, journal_step, journal_deadline, NULL },
 	{ "notify", notify_init, notify_step, notify_deadline, notify_fini },
+	{ "rollouts", rollouts_init, rollouts_step, rollouts_deadline,
+	  rollouts_fini },
+	{ NULL, NULL, upkeep_step, NULL, upkeep_fini },
 	{ NULL, NULL, consensus_send, NULL, NULL },
 	{ "disk", disk_init, disk_flush, disk_deadline, disk_fini },
 	/* used by the parts above until they are finished */

@@ -118,6 +118,14 @@ spawn(const char *const argv[], const struct spawn *how, struct err *e)
 		       strerror(code));
 }
 
+int
+spawn_replace(const char *path, const char *const argv[], struct err *e)
+{
+	(void)execv(path, (char *const *)argv);
+	return err_set(e, -errno, "cannot execute %s: %s", path,
+		       strerror(errno));
+}
+
 void
 spawn_name_self(void)
 {

@@ -146,6 +146,15 @@ allowed_namespace(const char *value, struct arena *a)
 		       : NULL;
 }
 
+/* By default, managers may do what a privileged container could. */
+static bool
+allows(const struct parsed *p, const char *flag,
+       const struct host_policy *policy)
+{
+	return flag_given(p, flag) ? flag_bool(p, flag)
+				   : !policy->no_privileged;
+}
+
 /* A privileged container gets around all other limits, so each of them forbids
  * it by default. */
 static int
@@ -187,6 +196,8 @@ read_policy(const struct parsed *p, struct arena *a, struct daemon_options *ret)
 	policy.no_privileged = flag_given(p, "allow-privileged")
 				       ? !flag_bool(p, "allow-privileged")
 				       : limited;
+	ret->allows_upgrade = allows(p, "allow-upgrade", &policy);
+	ret->allows_reboot = allows(p, "allow-reboot", &policy);
 	if (limited || policy.no_privileged)
 		ret->policy = arena_dup(a, &policy, sizeof(policy));
 	return -1;
@@ -245,6 +256,7 @@ daemon_flags_read(int argc, char **argv, struct arena *a,
 	ret->run = flag_str(&p, "run");
 	ret->hostname = flag_str(&p, "hostname");
 	ret->runtime = flag_str(&p, "runtime");
+	ret->reboot_command = flag_str(&p, "reboot-command");
 	ret->log_level = flag_str(&p, "log-level");
 	ret->load_balancer = flag_str(&p, "load-balancer");
 	ret->metrics_addr = flag_str(&p, "metrics-addr");

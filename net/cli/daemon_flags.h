@@ -24,6 +24,8 @@ struct daemon_options {
 	struct registry_hosts hosts;
 	LIST_OF(struct generic_resource) generic; /* of this node */
 	struct host_policy *policy; /* NULL: everything is allowed */
+	bool allows_upgrade, allows_reboot;
+	const char *reboot_command; /* "": the default */
 	struct strings cdi_folders;
 	/* Request for --init or --join, to be handled first; or NULL. */
 	const struct request *first;

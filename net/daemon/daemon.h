@@ -44,6 +44,7 @@ struct daemon {
 	struct host_usage *host_usage;
 	struct cdi_watch *cdi_watch;
 	struct log_tidy *log_tidy;
+	struct upkeep_driver *upkeep;
 	struct volume_jobs *volume_jobs;
 	struct list supply, pending, exec, tcp_listener;
 };

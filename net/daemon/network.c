@@ -193,7 +193,10 @@ start_relay(void *ctx, const char *dir)
 	const struct daemon *d = ctx;
 	const char *const argv[] = { d->self, "relay", dir, NULL };
 	struct err e = { "it failed" };
-	pid_t pid = spawn(argv, &(struct spawn){ .fds = { 0, 1, 2 } }, &e);
+	pid_t pid = spawn(
+		argv,
+		&(struct spawn){ .fds = { 0, 1, 2 }, .program = SPAWN_SELF },
+		&e);
 
 	if (pid < 0 || spawn_wait(pid) != 0)
 		log_print(LOG_WARN,

@@ -23,6 +23,7 @@
 #include "exec/runner/api_socket.h"
 #include "exec/runner/runner.h"
 #include "net/daemon/cdi_watch.h"
+#include "net/daemon/upkeep/driver.h"
 #include "net/floating/floating.h"
 #include "net/daemon/proxy_thread.h"
 #include "net/registry/registry.h"
@@ -167,6 +168,7 @@ make_node(struct daemon *d, const struct stored *stored)
 	config.kernel_version = facts.kernel_version;
 	config.operating_system = facts.operating_system;
 	config.default_addr = facts.default_addr;
+	config.upkeep = upkeep_driver_reports(d, &a);
 	config.seed = random_u64();
 	images_keys(d->images, &keys);
 	images = (struct bytes){ (uint8_t *)keys.p, keys.len };
@@ -269,6 +271,7 @@ open_base(struct daemon *d, struct err *e)
 		return err_set(e, -errno, "read /proc/self/exe: %s",
 			       strerror(errno));
 	d->self = arena_strndup(&d->arena, self, (size_t)len);
+	upkeep_driver_open(d);
 	for (size_t i = 0; i < ARRAY_LEN(signals); i++) {
 		ev_signal *w = &d->start->signals[i];
 
@@ -382,9 +385,11 @@ take_options(const struct daemon_options *o, struct err *e)
 int
 start_open(struct daemon *d, int argc, char **argv)
 {
-	int code = daemon_flags_read(argc, argv, &d->arena, &d->options);
 	struct err e;
+	int code;
 
+	upkeep_driver_init(d, argc, argv);
+	code = daemon_flags_read(argc, argv, &d->arena, &d->options);
 	/* Keep the keys out of core dumps, and prevent other processes from
 	 * tracing this one. */
 	(void)prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);
@@ -434,6 +439,7 @@ start_close(struct daemon *d)
 	cdi_watch_close(d);
 	mailbox_fini(&d->mailbox);
 	inbox_fini(&d->inbox);
+	upkeep_driver_close(d, d->start->stopping);
 	ev_loop_destroy(d->loop);
 	arena_fini(&d->arena);
 }

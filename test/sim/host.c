@@ -449,6 +449,7 @@ carry_out(struct host *h, const struct effect *e)
 		return;
 	case EFFECT_DOCTOR_CHECK: /* these are never requested here */
 	case EFFECT_FLOATING:
+	case EFFECT_UPKEEP:
 	case EFFECT_ZONE:
 	case EFFECT_ERRAND:
 	case EFFECT_PROXY:

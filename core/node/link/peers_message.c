@@ -8,6 +8,7 @@
 #include "core/base/str.h"
 #include "core/codec/fields.h"
 #include "core/model/floating/floating.h"
+#include "core/model/rollout/rollout.h"
 #include "core/protocol/registry.h"
 
 /* clang-format off */
@@ -78,7 +79,8 @@ LOCAL_TYPE(enroll_body, "Enroll",
 	ENUM(availability, "Availability", 3, 0, node_availability),
 	STRING(hostname, "Hostname", 4, 0),
 	STRING(key, "Key", 5, 0),
-	STRING(version, "Version", 6, 0));
+	STRING(version, "Version", 6, 0),
+	BOOL(witness, "Witness", 50, 0));
 #undef THIS
 
 #define THIS struct peer_addr
@@ -186,6 +188,7 @@ LOCAL_TYPE(session_body, "Session",
 	PTR(usage, "Usage", 16, 0, node_usage),
 	ENUM(disk, "Disk", 17, 0, disk_level),
 	PTR(floating, "Floating", 40, 0, floating_report),
+	PTR(upkeep, "Upkeep", 50, 0, upkeep_reports),
 	BOOL(marks, "Marks", 30, 0),
 	PTR(volume_report, "VolumeReport", 31, 0, volume_report));
 #undef THIS
@@ -206,6 +209,7 @@ LOCAL_TYPE(heartbeat_body, "Heartbeat",
 	PTR(usage, "Usage", 11, 0, node_usage),
 	ENUM(disk, "Disk", 12, 0, disk_level),
 	PTR(floating, "Floating", 40, 0, floating_report),
+	PTR(upkeep, "Upkeep", 50, 0, upkeep_reports),
 	BOOL(marks, "Marks", 30, 0),
 	PTR(volume_report, "VolumeReport", 31, 0, volume_report),
 	PTR(volume_orders, "VolumeOrders", 32, 0, volume_orders),
@@ -241,6 +245,7 @@ LOCAL_TYPE(settings_body, "Settings",
 	U64(forces, "Forces", 13, 0),
 	PTR(registries, "Registries", 14, 0, registry_hosts),
 	PTR(floating, "Floating", 40, 0, floating_list),
+	PTR(upkeep, "Upkeep", 50, 0, upkeep_orders),
 	BOOL(on_hold, "OnHold", 15, 0));
 #undef THIS
 

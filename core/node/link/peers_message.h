@@ -103,6 +103,7 @@ struct enroll_body {
 	/* ENROLL: the same in each retry, so that only one node is created. */
 	const char *key;
 	const char *version; /* ENROLL: as in raft_join_body */
+	bool witness;
 };
 struct peer_addr { /* last known address of a node */
 	const char *node_id;
@@ -189,6 +190,7 @@ struct session_body {
 	bool marks; /* it takes orders for volumes, and reports them: */
 	struct volume_report *volume_report; /* NULL: not yet */
 	struct floating_report *floating;
+	struct upkeep_reports *upkeep;
 };
 struct heartbeat_body {
 	uint64_t session; /* from SETTINGS */
@@ -203,6 +205,7 @@ struct heartbeat_body {
 	bool marks;
 	struct volume_report *volume_report;
 	struct floating_report *floating;
+	struct upkeep_reports *upkeep;
 	struct volume_orders *volume_orders; /* HEARD without a call */
 	uint64_t term;			     /* of the leader that gives them */
 	/* HEARTBEAT: how full the disk with the images is, in per cent; 0: not
@@ -245,6 +248,7 @@ struct settings_body {
 	/* NULL: as before. */
 	struct registry_hosts *registries;
 	struct floating_list *floating; /* NULL: none */
+	struct upkeep_orders *upkeep;	/* NULL: none */
 	bool on_hold; /* no assignments follow: the node goes on alone */
 };
 struct packed_task {

@@ -231,6 +231,7 @@ take_settings(struct node *n, const struct settings_body *b)
 		take_registries(s, b->registries);
 	identity_settings(n, b);
 	alive_settings(n, b);
+	upkeep_take_orders(n, b->upkeep);
 	if (b->on_hold)
 		return;
 	set_view(n, b);
@@ -288,7 +289,8 @@ bytes_of(const struct buf *b)
 static uint64_t
 held_hash(const struct node *n)
 {
-	return 31 * n->host.images_hash + n->volumes.hash + n->floating.version;
+	return 31 * n->host.images_hash + n->volumes.hash +
+	       n->floating.version + n->upkeep.version;
 }
 
 /* Returns NULL if the host was not measured yet. */
@@ -321,6 +323,7 @@ ask(struct node *n, struct session *s, const struct session_path *path)
 	b.marks = true;
 	b.volume_report = volumes_report(n);
 	b.floating = candidate_report(n);
+	b.upkeep = upkeep_reports(n);
 	s->images_known = s->images_sent = held_hash(n);
 	b.usage = usage_of(n);
 	b.disk = s->disk_sent = space_level(n);
@@ -412,6 +415,7 @@ beat(struct node *n, struct session *s)
 		b.marks = true;
 		b.volume_report = volumes_report(n);
 		b.floating = candidate_report(n);
+		b.upkeep = upkeep_reports(n);
 	}
 	b.usage = usage_of(n);
 	b.disk = s->disk_sent = space_level(n);
@@ -586,6 +590,7 @@ session_images(struct node *n)
 	given = bytes_of(&n->host.given);
 	dispatch_images(n, n->node_id, &images, n->host.shares ? &given : NULL);
 	dispatch_volumes(n, n->node_id, volumes_report(n));
+	rollouts_reported(n, n->node_id, upkeep_reports(n));
 	if (n->controllers != NULL)
 		floating_reported(n->controllers, n->node_id,
 				  candidate_report(n));

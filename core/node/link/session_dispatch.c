@@ -138,6 +138,7 @@ dispatch_on_session(struct node *n, const struct sender *from,
 		take_names(n, from->node_id, b->description.engine.version,
 			   b->has_images ? &b->volumes : NULL);
 	floating_reported(n->controllers, from->node_id, b->floating);
+	rollouts_reported(n, from->node_id, b->upkeep);
 	controllers_volume_session(n->controllers, from->node_id);
 	take_measured(n, from->node_id, b->usage, b->disk);
 	own_address(n, from, h.addr);
@@ -198,6 +199,7 @@ take_reports(struct node *n, const struct sender *from,
 	    !dispatcher_has_session(n->dispatcher, from->node_id, b->session))
 		return;
 	floating_reported(n->controllers, from->node_id, b->floating);
+	rollouts_reported(n, from->node_id, b->upkeep);
 	if (b->marks)
 		dispatch_volumes(n, from->node_id, b->volume_report);
 	else
@@ -324,6 +326,7 @@ send_settings(struct node *n, const struct route *to,
 		.spec = s->node->spec,
 		.forces = force_new_cluster_known(n),
 		.on_hold = hold_is_on(n->state),
+		.upkeep = rollouts_orders(n, s->node->head.id),
 		.floating = floating_list_for(n->state, s->node->head.id,
 					      &n->step.arena),
 	};

@@ -154,6 +154,9 @@ static const struct flag join_flags[] = {
 	     "Reconnect to this node's cluster at a manager's new address; "
 	     "needs no token"),
 	TOKEN_FLAGS,
+	FLAG("witness", 0, FLAG_BOOL,
+	     "Be a manager that only votes, and runs nothing; needs the "
+	     "managers' token"),
 };
 
 static const struct flag join_token_flags[] = {
@@ -228,6 +231,13 @@ static const struct flag daemon_flags[] = {
 	FLAG("allow-privileged", 0, FLAG_BOOL,
 	     "With =false, run no privileged or unconfined container (default "
 	     "true, unless another --allow flag is given)"),
+	FLAG("allow-upgrade", 0, FLAG_BOOL,
+	     "Let managers replace this program (default as "
+	     "--allow-privileged)"),
+	FLAG("allow-reboot", 0, FLAG_BOOL,
+	     "Let managers reboot this host (default as --allow-privileged)"),
+	TYPED("reboot-command", 0, FLAG_STRING, "program",
+	      "Program that reboots this host (default reboot)", NULL),
 	TYPED("allow-device", 0, FLAG_LIST, "glob",
 	      "Give containers only these devices, such as '/dev/ttyUSB*', or "
 	      "none (default all)",

@@ -212,6 +212,7 @@ drain(void)
 		case EFFECT_STOPPED:
 		case EFFECT_DOCTOR_CHECK:
 		case EFFECT_FLOATING:
+		case EFFECT_UPKEEP:
 		case EFFECT_PROXY:
 		case EFFECT_ZONE:
 		case EFFECT_ERRAND:

@@ -108,6 +108,7 @@ static size_t effects_seen;
 static struct buf delivered; /* the bodies, or URLs, that receivers took */
 static size_t delivered_count;
 static void (*hosts_errand)(struct host *h, const struct errand *o);
+static void (*hosts_upkeep)(struct host *h, const struct upkeep_order *o);
 static bool hosts_gossip; /* deliver gossip packets; false: drop them all */
 
 static struct node_description hosts_description = {
@@ -531,6 +532,17 @@ take_gossip(struct host *h, const struct gossip_order *o)
 }
 
 static void
+take_job(struct host *h, const struct effect *e)
+{
+	if (e->type == EFFECT_DELIVER)
+		take_delivery(h, e->delivery);
+	if (e->type == EFFECT_ERRAND && hosts_errand != NULL)
+		hosts_errand(h, e->errand);
+	if (e->type == EFFECT_UPKEEP && hosts_upkeep != NULL)
+		hosts_upkeep(h, e->upkeep);
+}
+
+static void
 take_effect(struct host *h, const struct effect *e)
 {
 	switch (e->type) {
@@ -591,11 +603,9 @@ take_effect(struct host *h, const struct effect *e)
 		take_supply(h, e->supply);
 		return;
 	case EFFECT_ERRAND:
-		if (hosts_errand != NULL)
-			hosts_errand(h, e->errand);
-		return;
 	case EFFECT_DELIVER:
-		take_delivery(h, e->delivery);
+	case EFFECT_UPKEEP:
+		take_job(h, e);
 		return;
 	case EFFECT_VOLUMES:
 	case EFFECT_FLOATING:

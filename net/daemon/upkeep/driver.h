@@ -1,0 +1,23 @@
+/*
+ * driver.h - carries out EFFECT_UPKEEP: gets the release from other nodes, runs
+ * the job (job.h), and replaces the daemon by the program on trial.
+ */
+#ifndef NET_DAEMON_UPKEEP_DRIVER_H
+#define NET_DAEMON_UPKEEP_DRIVER_H
+
+#include "core/model/rollout/rollout.h"
+
+struct daemon;
+
+/* Call it before the flags are read, which overwrites secrets in argv. */
+void upkeep_driver_init(struct daemon *d, int argc, char **argv);
+/* Call it before any child is started. During a trial, it changes d->self to
+ * the path at which this program is going to be installed. */
+void upkeep_driver_open(struct daemon *d);
+struct upkeep_reports *upkeep_driver_reports(struct daemon *d, struct arena *a);
+void upkeep_driver_start(struct daemon *d, const struct upkeep_order *o);
+/* Call it when all but the loop is closed. It does not return if the daemon has
+ * stopped for a trial, and no signal has asked it to. */
+void upkeep_driver_close(struct daemon *d, bool was_signalled);
+
+#endif

@@ -1,0 +1,186 @@
+/* job.c - see job.h. */
+#include "net/daemon/upkeep/job.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include "core/base/str.h"
+#include "core/codec/fields.h"
+#include "core/codec/strings.h"
+#include "exec/os/fs.h"
+#include "exec/os/message.h"
+#include "exec/os/spawn.h"
+
+#define OUTPUT_MAX 300 /* the last bytes */
+
+/* clang-format off */
+#define THIS struct upkeep_job
+TYPE(upkeep_job, "UpkeepJob",
+	STRUCT(order, "Order", 1, 0, upkeep_order),
+	STRING(dir, "Dir", 2, 0),
+	STRING(run, "Run", 3, 0),
+	STRING(socket, "Socket", 4, 0),
+	STRING(node_id, "NodeID", 5, 0),
+	STRING(installed, "Installed", 6, 0),
+	STRING(file, "File", 7, 0),
+	STRING(digest, "Digest", 8, 0),
+	STRING(failure, "Failure", 9, 0),
+	BOOL(is_allowed, "Allowed", 10, 0),
+	STRING(reboot_command, "RebootCommand", 11, 0),
+	STRINGS(args, "Args", 12, 0),
+	BYTES(unlock_key, "UnlockKey", 13, 0));
+#undef THIS
+/* clang-format on */
+
+static void
+read_tail(int fd, struct buf *ret)
+{
+	const off_t end = lseek(fd, 0, SEEK_END);
+	char text[OUTPUT_MAX];
+	ssize_t len = pread(fd, text, sizeof(text),
+			    end > OUTPUT_MAX ? end - OUTPUT_MAX : 0);
+
+	while (len > 0 && text[len - 1] == '\n')
+		len--;
+	for (ssize_t i = 0; i < len; i++)
+		buf_putc(ret, (char)(text[i] >= ' ' && text[i] <= '~' ? text[i]
+								      : ' '));
+}
+
+int
+upkeep_run(const char *const argv[], int limit_ms, struct buf *ret,
+	   struct err *e)
+{
+	own_fd int out = memfd_create("output", MFD_CLOEXEC);
+	const struct spawn how = { { -1, out, out },
+				   .keeps_env = true,
+				   .detached = true };
+	const pid_t pid = spawn(argv, &how, e);
+	own_fd int fd = pid > 0 ? spawn_pidfd(pid) : -1;
+	bool is_late;
+	int code;
+
+	if (pid < 0)
+		return pid;
+	is_late = poll(&(struct pollfd){ fd, POLLIN, 0 }, 1, limit_ms) == 0;
+	if (is_late)
+		(void)kill(-pid, SIGKILL); /* it may just have ended */
+	code = spawn_wait(pid);
+	read_tail(out, ret);
+	if (is_late)
+		return err_set(e, -ETIMEDOUT, "it did not end within %d s",
+			       limit_ms / 1000);
+	if (code != 0)
+		return err_set(e, code > 128 ? -EINTR : -EIO,
+			       "exit status %d%s%s", code,
+			       ret->len > 0 ? ": " : "", buf_cstr(ret));
+	return 0;
+}
+
+int
+upkeep_conclude(struct upkeep_work *w, enum upkeep_state state,
+		const char *note)
+{
+	w->record.report.state = state;
+	w->record.report.note = arena_strdup(w->a, note);
+	return 0;
+}
+
+static int
+forget(struct upkeep_work *w)
+{
+	const int kind = w->job.order.kind;
+
+	if (kind == ROLLOUT_UPGRADE)
+		program_forget(w);
+	w->record = (struct upkeep_record){ .report.kind = kind };
+	(void)unlink(arena_printf(w->a, "%s/%s", w->job.dir,
+				  enum_name(&rollout_kind_names, kind)));
+	return 0;
+}
+
+static int
+prepare(struct upkeep_work *w, struct err *e)
+{
+	const struct upkeep_order *o = &w->job.order;
+
+	w->record.report = (struct upkeep_report){ o->kind, .id = o->id,
+						   .attempt = o->attempt };
+	w->record.trial = w->record.trial_count = 0;
+	for (uint32_t i = 0; i < o->spec.files.count; i++)
+		strings_add(&w->record.images, w->a,
+			    arena_printf(w->a, ROLLOUT_IMAGE "%s",
+					 o->spec.files.v[i].digest));
+	if (!w->job.is_allowed)
+		return upkeep_conclude(
+			w, UPKEEP_SKIPPED,
+			arena_printf(w->a,
+				     "its owner forbids it: see \"swarm daemon "
+				     "--allow-%s\"",
+				     enum_name(&rollout_kind_names, o->kind)));
+	return o->kind == ROLLOUT_UPGRADE ? program_prepare(w, e)
+					  : boot_prepare(w, e);
+}
+
+/* The guard of an earlier trial may have written what the daemon has not read.
+ * Then the record is the answer. */
+static int
+carry_out(struct upkeep_work *w, struct err *e)
+{
+	const struct upkeep_order *o = &w->job.order;
+
+	if (o->verb == UPKEEP_FORGET)
+		return forget(w);
+	if (o->verb == UPKEEP_PREPARE || !w->job.is_allowed)
+		return prepare(w, e);
+	if (w->record.report.state == 0 ||
+	    w->record.report.state >= UPKEEP_DONE)
+		return 0;
+	if (o->verb == UPKEEP_INSTALL)
+		return program_install(w, e);
+	return o->kind == ROLLOUT_UPGRADE ? guard_start(w, e)
+					  : boot_restart(w, e);
+}
+
+static int
+work(struct upkeep_work *w, struct err *e)
+{
+	int r = fs_mkdirs(w->job.dir, 0700, e);
+
+	if (r == 0)
+		r = w->lock_fd = upkeep_lock(w->job.dir, e);
+	if (r < 0)
+		return r;
+	upkeep_record_load(w->job.dir, w->job.order.kind, w->a, &w->record);
+	if (carry_out(w, e) < 0)
+		(void)upkeep_conclude(w, UPKEEP_FAILED, e->msg);
+	if (w->record.report.state == 0)
+		return 0;
+	return upkeep_record_save(w->job.dir, &w->record, e);
+}
+
+int
+upkeep_job_main(int argc, char **argv)
+{
+	owned(arena_wipe) struct arena a = { 0 };
+	struct upkeep_work w = { .a = &a };
+	const struct upkeep_order *o = &w.job.order;
+	struct err e;
+
+	(void)argc, (void)argv;
+	(void)prctl(PR_SET_DUMPABLE, 0, 0, 0,
+		    0); /* it may get the unlock key */
+	if (message_receive(MESSAGE_FD, &upkeep_job_type, &a, &w.job, &e) < 0)
+		return 2;
+	if (work(&w, &e) < 0)
+		w.record.report =
+			(struct upkeep_report){ o->kind, UPKEEP_FAILED, o->id,
+						o->attempt, e.msg };
+	return message_send(MESSAGE_FD, &upkeep_report_type, &w.record.report) <
+	       0;
+}

@@ -1,0 +1,63 @@
+/*
+ * job.h - the process "swarm upkeep-job", which does one step of an upgrade or
+ * a reboot, and answers with a struct upkeep_report.
+ *
+ * The daemon executes a new program in its own process, from a file beside the
+ * installed one. That is replaced only after the trial. So whatever starts the
+ * daemon after a crash or a power cut starts a program that has worked here.
+ */
+#ifndef NET_DAEMON_UPKEEP_JOB_H
+#define NET_DAEMON_UPKEEP_JOB_H
+
+#include "net/daemon/upkeep/record.h"
+
+struct upkeep_job {
+	struct upkeep_order order;
+	const char *dir, *run, *socket, *node_id;
+	const char *installed;	    /* the path of the program */
+	const char *file, *digest;  /* of the release */
+	const char *failure;	    /* why there is no such file */
+	bool is_allowed;	    /* by the daemon's flags */
+	const char *reboot_command; /* empty: the default */
+	struct strings args;	    /* that start the daemon again */
+	struct bytes unlock_key;    /* of a manager with autolock */
+};
+extern const struct type upkeep_job_type;
+
+int upkeep_job_main(int argc, char **argv);
+
+/* ---- within that process ------------------------------------------------- */
+
+struct upkeep_work {
+	struct upkeep_job job;
+	struct upkeep_record record;
+	struct arena *a;
+	int lock_fd;
+};
+
+/* Each of these changes the record, which is saved afterwards. */
+typedef int upkeep_fn(struct upkeep_work *w, struct err *e);
+upkeep_fn program_prepare, program_install; /* program.c */
+upkeep_fn guard_start;			    /* guard.c */
+upkeep_fn boot_prepare, boot_restart;	    /* boot.c */
+
+void program_forget(const struct upkeep_work *w);
+
+/* Sets the report, and returns 0. */
+int upkeep_conclude(struct upkeep_work *w, enum upkeep_state state,
+		    const char *note);
+/* Runs a program, and kills it after limit_ms. ret gets its output as one line.
+ * Fails unless it exits with 0: with -ETIMEDOUT, or with -EINTR after a signal.
+ */
+int upkeep_run(const char *const argv[], int limit_ms, struct buf *ret,
+	       struct err *e);
+
+/* dpkg.c */
+bool dpkg_owns(const char *path);
+/* Returns whether this version of the package is completely installed. */
+bool dpkg_has(const char *deb);
+/* Makes a package of the installed files. */
+int dpkg_repack(const char *deb, struct err *e);
+int dpkg_install(const char *deb, struct err *e);
+
+#endif

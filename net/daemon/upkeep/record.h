@@ -1,0 +1,40 @@
+/*
+ * record.h - how far this host is in an upgrade or a reboot, in the files
+ * ROOT/upkeep/upgrade and ROOT/upkeep/reboot. Two releases read and write them.
+ * Writers hold flock(2) on the directory.
+ */
+#ifndef NET_DAEMON_UPKEEP_RECORD_H
+#define NET_DAEMON_UPKEEP_RECORD_H
+
+#include "core/model/rollout/rollout.h"
+
+struct upkeep_record {
+	struct upkeep_report report;
+	const char *installed; /* the path of the program */
+	const char *candidate; /* the path of the other one, beside it */
+	bool is_packaged;      /* dpkg has installed it */
+	const char
+		*old_of; /* the upgrade for which ROOT/upkeep/old was saved */
+	uint64_t trial;	 /* random; 0: no program is on trial */
+	uint64_t trial_count;  /* of this attempt */
+	struct strings images; /* to be removed at the end */
+};
+
+/* A record that is missing or damaged is an empty one. */
+void upkeep_record_load(const char *dir, int kind, struct arena *a,
+			struct upkeep_record *ret);
+int upkeep_record_save(const char *dir, const struct upkeep_record *r,
+		       struct err *e);
+/* Waits for the lock. Returns a descriptor that holds it, or -errno. */
+int upkeep_lock(const char *dir, struct err *e);
+
+/* These two leave the old file or the whole new one after a power cut. */
+int upkeep_write(const char *path, const struct buf *data, unsigned mode,
+		 struct err *e);
+int upkeep_rename(const char *from, const char *to, struct err *e);
+
+/* Returns the path of a file that exists from the order to reboot until the
+ * next boot. */
+const char *upkeep_boot_mark(const char *run, struct arena *a);
+
+#endif
