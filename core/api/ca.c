@@ -30,7 +30,8 @@ LOCAL_TYPE(join_params, "JoinRequest",
 	STRINGS(remote_addrs, "RemoteAddrs", 4, 0),
 	STRING(join_token, "JoinToken", 5, 0),
 	ENUM(availability, "Availability", 6, 0, node_availability),
-	BOOL(rejoin, "Rejoin", 7, 0));
+	BOOL(rejoin, "Rejoin", 7, 0),
+	BOOL(witness, "Witness", 50, 0));
 #undef THIS
 
 struct token_params {

@@ -169,6 +169,7 @@ struct join_params {
 	struct strings remote_addrs;
 	const char *join_token;
 	int availability;
+	bool witness;
 	bool rejoin; /* no token: the node is a member already, and its
 			managers' addresses changed */
 };

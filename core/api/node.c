@@ -9,6 +9,7 @@
 #include "core/manager/controllers.h"
 #include "core/manager/upgrade.h"
 #include "core/api/volume/volume.h"
+#include "core/model/host/witness.h"
 
 #define MANAGER_PORT 2377
 
@@ -193,6 +194,12 @@ spec_is_fine(struct control *c, const struct node_object *n,
 	}
 	if (spec->role == 0) {
 		control_error(c->ret, 400, "invalid Role: \"\"");
+		return false;
+	}
+	if (witness_is(spec) && spec->availability != NODE_DRAIN) {
+		control_error(c->ret, 400,
+			      "a witness stays drained: to give it tasks, "
+			      "first remove its label " LABEL_WITNESS);
 		return false;
 	}
 	if (spec->role == n->spec.role)

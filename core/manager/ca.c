@@ -6,6 +6,7 @@
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/manager/grants.h"
+#include "core/model/host/witness.h"
 #include "core/model/object.h"
 
 #define EXPIRY_NS (2160 * 3600 * NS_PER_S) /* if the spec has none */
@@ -189,6 +190,9 @@ ca_put_node(struct tx *tx, const struct ca_newcomer *who)
 	o->spec.role = o->role = who->role;
 	o->spec.availability =
 		who->availability != 0 ? who->availability : NODE_ACTIVE;
+	if (who->witness)
+		o->spec.labels =
+			kvs_with(&o->spec.labels, a, LABEL_WITNESS, "true");
 	o->description.hostname = arena_strdup(a, who->hostname);
 	o->description.engine.version = arena_strdup(a, who->version);
 	o->status.state = NODE_UNKNOWN;

@@ -58,6 +58,7 @@ void ca_begin_rotation(struct cluster *c, const struct root_ca *next,
 struct ca_newcomer {
 	const char *node_id, *hostname, *addr, *version;
 	int role, availability;
+	bool witness;
 	int64_t cert_expiry;
 };
 void ca_put_node(struct tx *tx, const struct ca_newcomer *who);

@@ -10,6 +10,7 @@
 #include "core/manager/scheduler/constraint.h"
 #include "core/manager/system/system.h"
 #include "core/manager/upgrade.h"
+#include "core/model/host/witness.h"
 #include "core/model/naming.h"
 
 #define REASON_MAX 200
@@ -22,7 +23,7 @@ static enum tier
 tier_of(const struct state *s, const struct floating *f,
 	const struct node_object *n)
 {
-	if (!constraints_match(&f->spec.constraints, n))
+	if (witness_is(&n->spec) || !constraints_match(&f->spec.constraints, n))
 		return TIER_NONE;
 	if (str_eq(n->head.id, f->holder))
 		return TIER_HOLDER;

@@ -8,6 +8,7 @@
 #include "core/manager/system/system.h"
 #include "core/manager/upgrade.h"
 #include "core/model/cert/cert.h"
+#include "core/model/host/witness.h"
 #include "core/model/naming.h"
 
 #define RETRY_NS (10 * NS_PER_S) /* after a task that never served */
@@ -32,7 +33,7 @@ suits(const struct state *s, const struct node_object *n)
 
 	return upgrade_release_of(n->description.engine.version) >=
 		       RELEASE_0_3 &&
-	       constraints_match(&all, n);
+	       !witness_is(&n->spec) && constraints_match(&all, n);
 }
 
 bool

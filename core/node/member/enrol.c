@@ -44,6 +44,7 @@ struct enrolment {
 	const char *hostname, *version;
 	const char *grant; /* the hash of its limited token, or NULL */
 	int role, availability;
+	bool witness;
 	uint64_t order;
 	struct enrolled_body answer;
 };
@@ -139,6 +140,7 @@ put_new(const struct enrolment *x, struct tx *tx)
 					       .addr = x->from.ip,
 					       .role = x->role,
 					       .availability = x->availability,
+					       .witness = x->witness,
 					       .cert_expiry =
 						       x->answer.not_after });
 	receipt_put(tx, &x->asked, 201, x->node_id, ID_LEN);
@@ -319,6 +321,7 @@ enrol_new(struct node *n, const struct sender *from, const struct message *m,
 	request_copy(asked, &x->arena, &x->asked);
 	x->role = role;
 	x->availability = b->availability;
+	x->witness = b->witness;
 	x->hostname = keep_word(&x->arena, b->hostname);
 	x->version = keep_word(&x->arena, b->version);
 	id_make(&n->rand_state, x->node_id);
@@ -388,6 +391,10 @@ enrol_on_enroll(struct node *n, const struct sender *from,
 			 "the node is being enrolled already");
 	else if (ended != NULL)
 		rpc_done(n, from, m->call, -EPERM, ended);
+	else if (b->witness && role != ROLE_MANAGER)
+		rpc_done(n, from, m->call, -EPERM,
+			 "a witness needs the managers' token: \"swarm "
+			 "join-token manager\" shows it");
 	else if (!has_room(n, from, b, role, &e) ||
 		 (role == ROLE_MANAGER &&
 		  upgrade_check_manager(n->disk.needs, b->version, "this node",

@@ -228,7 +228,9 @@ join_link_up(struct node *n, struct peer_link *l)
 	body = (struct enroll_body){
 		.token = j->params.join_token,
 		.csr = n->entry.papers->csr,
-		.availability = j->params.availability,
+		.availability =
+			j->params.witness ? NODE_DRAIN : j->params.availability,
+		.witness = j->params.witness,
 		.hostname = n->host.description.hostname,
 		.key = n->entry.papers->once,
 		.version = n->host.version,

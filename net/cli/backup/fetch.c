@@ -70,8 +70,8 @@ enter_temporary(struct cli *cli, const struct parsed *p, struct err *e)
 {
 	const struct join_options options = { flag_str(p, "listen-addr"),
 					      flag_str(p, "advertise-addr"),
-					      flag_str(p, "data-path-addr"),
-					      "" };
+					      flag_str(p, "data-path-addr"), "",
+					      false };
 	json_t *body = cluster_init_body(&options, &cli->arena);
 	owned(buf_fini) struct buf answer = { 0 };
 

@@ -197,6 +197,8 @@ options_body(const struct join_options *options, struct arena *a)
 		 json_string(str_or(options->data_path_addr, "")));
 	tree_set(t, "Availability",
 		 json_string(str_or(options->availability, "active")));
+	if (options->witness)
+		tree_set(t, "Witness", json_true());
 	return t;
 }
 

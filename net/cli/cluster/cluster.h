@@ -37,6 +37,7 @@ struct join_options {
 	const char *listen_addr;
 	const char *advertise_addr, *data_path_addr;
 	const char *availability;
+	bool witness;
 };
 /* Create the bodies of POST /swarm/init and /swarm/join. The caller owns the
  * tree that the first function returns and may add to it. */

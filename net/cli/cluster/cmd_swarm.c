@@ -221,6 +221,11 @@ join_body(struct cli *cli, const struct parsed *p, const char **ret,
 	const char *token;
 	int rc = read_options(p, &options, e);
 
+	options.witness = flag_bool(p, "witness");
+	if (options.witness && flag_given(p, "availability"))
+		rc = err_set(e, -EINVAL,
+			     "a witness is always drained: leave "
+			     "--availability out");
 	if (rc == 0)
 		rc = cluster_token(p, cli->in_fd, &cli->arena, &token, e);
 	if (rc == 0 && *token == '\0')
@@ -251,6 +256,14 @@ get_tested_info(struct cli *cli, json_t **ret, struct err *e)
 	}
 }
 
+static const char *
+role_of(const struct parsed *p, const json_t *info)
+{
+	if (!tree_bool(info, "Swarm.ControlAvailable"))
+		return "worker";
+	return flag_bool(p, "witness") ? "witness" : "manager";
+}
+
 int
 cmd_join(struct cli *cli, const struct parsed *p)
 {
@@ -273,8 +286,7 @@ cmd_join(struct cli *cli, const struct parsed *p)
 	if (rc != 0)
 		return cli_fail_err(cli, &e);
 	fprintf(cli->out, "This node joined a swarm as a %s.\n",
-		tree_bool(info, "Swarm.ControlAvailable") ? "manager"
-							  : "worker");
+		role_of(p, info));
 	warn_of_trouble(cli, info);
 	json_decref(info);
 	return CLI_OK;
