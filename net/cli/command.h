@@ -80,6 +80,8 @@ enum command_mark {
 	/* About this computer, or one host: never sent to some manager of the
 	   current context. */
 	COMMAND_NO_CONTEXT = 32,
+	/* Of a group: a word that names none of its commands is for "start". */
+	COMMAND_STARTS = 64,
 };
 
 struct cli;
@@ -347,6 +349,12 @@ int cmd_address_inspect(struct cli *cli, const struct parsed *p);
 int cmd_address_ls(struct cli *cli, const struct parsed *p);
 int cmd_address_move(struct cli *cli, const struct parsed *p);
 int cmd_address_rm(struct cli *cli, const struct parsed *p);
+/* The folder rollout */
+int cmd_upgrade_start(struct cli *cli, const struct parsed *p);
+int cmd_upgrade_status(struct cli *cli, const struct parsed *p);
+int cmd_upgrade_rollback(struct cli *cli, const struct parsed *p);
+int cmd_upgrade_finish(struct cli *cli, const struct parsed *p);
+int cmd_node_reboot(struct cli *cli, const struct parsed *p);
 /* cmd_backup.c */
 int cmd_backup_key(struct cli *cli, const struct parsed *p);
 int cmd_backup_create(struct cli *cli, const struct parsed *p);

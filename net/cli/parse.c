@@ -329,6 +329,23 @@ unknown_command(struct reader *r, const char *word)
 	return CLI_FAILED;
 }
 
+static const struct command *
+find_in_group(const struct reader *r, const char *word)
+{
+	return command_find(
+		arena_printf(r->arena, "%s %s", command_path(r), word));
+}
+
+static bool
+means_start(const struct reader *r)
+{
+	const char *word = r->at < r->argc ? r->argv[r->at] : "--help";
+
+	return (r->command->marks & COMMAND_STARTS) &&
+	       !str_eq(word, "--help") && !str_eq(word, "-h") &&
+	       find_in_group(r, word) == NULL;
+}
+
 /* Parses a group and the name of its command. A group has no flags except
  * --help. */
 static int
@@ -338,6 +355,10 @@ read_group(struct reader *r)
 	const char *word;
 	int rc = 0;
 
+	if (means_start(r)) {
+		r->command = find_in_group(r, "start");
+		return 0;
+	}
 	while (rc == 0 && r->at < r->argc && is_flag(r->argv[r->at]))
 		rc = read_flag(r);
 	if (rc != 0)
@@ -347,8 +368,7 @@ read_group(struct reader *r)
 		return 0;
 	}
 	word = r->argv[r->at++];
-	c = command_find(
-		arena_printf(r->arena, "%s %s", command_path(r), word));
+	c = find_in_group(r, word);
 	if (c == NULL)
 		return unknown_command(r, word);
 	r->command = c;

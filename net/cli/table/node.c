@@ -50,6 +50,23 @@ static const struct flag ps_flags[] = {
 	TASK_LIST_FLAGS("id, name, label, service and desired-state"),
 };
 
+static const struct flag reboot_flags[] = {
+	FLAG("all", 'a', FLAG_BOOL, "Reboot all nodes that are up"),
+	FLAG("cancel", 0, FLAG_BOOL,
+	     "Reboot no further node, and end the current drain"),
+	DETACH("the nodes are back"),
+	FLAG("force", 'f', FLAG_BOOL,
+	     "Also reboot one of only one or two managers, and a node with a "
+	     "service's last working task"),
+	FLAG("if-required", 0, FLAG_BOOL,
+	     "Only nodes that have the file /run/reboot-required"),
+	NO_PROGRESS,
+	FLAG("status", 0, FLAG_BOOL, "Show how far the last reboot is"),
+	FLAG("timeout", 0, FLAG_DURATION,
+	     "Stop if a node's drain, boot or return takes longer (default "
+	     "15m)"),
+};
+
 static const struct flag rm_flags[] = {
 	FLAG("force", 'f', FLAG_BOOL, "Remove the node even if it is up"),
 };
@@ -103,6 +120,10 @@ static const struct command rows[] = {
 	  "List the tasks of the given nodes, or of this one",
 	  "swarm node ps --filter desired-state=running host2", FLAGS(ps_flags),
 	  0, ARGS_MANY, 0, cmd_node_ps },
+	{ "node reboot", NULL, "[OPTIONS] [NODE...]",
+	  "Drain and reboot one node after the other",
+	  "swarm node reboot --all", FLAGS(reboot_flags), 0, ARGS_MANY, 0,
+	  cmd_node_reboot },
 	{ "node rm", "node remove", "[OPTIONS] NODE [NODE...]",
 	  "Remove workers that have left or are lost", "swarm node rm host3",
 	  FLAGS(rm_flags), 1, ARGS_MANY, 0, cmd_node_rm },

@@ -14,7 +14,7 @@
 extern const struct command_table cluster_table, container_table, image_table,
 	keys_table, cert_table, address_table, network_table, node_table,
 	run_table, secret_table, service_table, stack_table, volume_table,
-	watch_table, context_table;
+	watch_table, context_table, upgrade_table;
 
 /* ---- commands -------------------------------------------------------- */
 

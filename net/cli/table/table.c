@@ -75,7 +75,8 @@ static const struct command_table unlisted_table = TABLE(unlisted);
 
 const struct command_topic command_topics[] = {
 	{ "Set up a cluster",
-	  { &cluster_table, &node_table, &context_table, &address_table } },
+	  { &cluster_table, &node_table, &context_table, &address_table,
+	    &upgrade_table } },
 	{ "Deploy applications",
 	  { &stack_table, &service_table, &secret_table, &network_table,
 	    &volume_table } },

@@ -1,0 +1,224 @@
+/* watch.c - shows how far an upgrade or a reboot is. */
+#include <errno.h>
+#include <poll.h>
+
+#include "core/base/str.h"
+#include "core/protocol/request.h"
+#include "net/cli/format.h"
+#include "net/cli/rollout/rollout.h"
+
+#define LOOK_MS 100
+#define RETRY_MS 250
+#define SILENCE_NS (5 * NS_PER_S) /* before a missing daemon is mentioned */
+
+int
+rollout_post(struct cli *cli, const char *path, const struct rollout_spec *spec)
+{
+	owned(buf_fini) struct buf body = { 0 }, answer = { 0 };
+	struct err e;
+
+	if (spec != NULL)
+		model_json_write(&rollout_spec_type, spec, &body);
+	if (cli_ask(cli, "POST", path, spec != NULL ? buf_cstr(&body) : NULL,
+		    &answer, &e) < 0)
+		return cli_fail_err(cli, &e);
+	return CLI_OK;
+}
+
+static int
+get(struct cli *cli, const char *kind, struct arena *a, struct rollout *ret,
+    struct err *e)
+{
+	owned(buf_fini) struct buf text = { 0 };
+	const int r = cli_ask(cli, "GET", arena_printf(a, "/rollouts/%s", kind),
+			      NULL, &text, e);
+
+	return r < 0 ? r
+		     : model_json_read(&rollout_type, text.p, text.len, a, ret,
+				       e);
+}
+
+static const char *
+summary_of(const struct rollout *r, struct arena *a)
+{
+	const char *what = r->goes_back
+				   ? "rollback"
+				   : enum_name(&rollout_kind_names, r->kind);
+	const char *next = "";
+	uint32_t done = 0;
+
+	for (uint32_t i = 0; i < r->hosts.count; i++)
+		done += r->hosts.v[i].step == HOST_DONE;
+	if (r->kind == ROLLOUT_UPGRADE && !r->is_finished)
+		next = "\nKeep it so with \"swarm upgrade finish\", or go back "
+		       "with \"swarm upgrade rollback\".";
+	if (r->state == ROLLOUT_RUNNING)
+		return arena_printf(a, "The %s is under way.", what);
+	if (!str_empty(r->failure))
+		return arena_printf(a, "The %s stopped at %s.%s", what,
+				    cli_clean(a, r->failure), next);
+	return arena_printf(a, "The %s %s %u of %u nodes.%s", what,
+			    r->state == ROLLOUT_DONE ? "is done on"
+						     : "was given up after",
+			    done, r->hosts.count, next);
+}
+
+/* ---- waiting ------------------------------------------------------------- */
+
+/* The daemon that answers has its turn, too. */
+static int
+get_patiently(struct cli *cli, const char *kind, struct arena *a,
+	      struct rollout *ret, struct err *e)
+{
+	const int64_t begin_ns = cli->clock_ns(cli);
+	bool has_said = false;
+	int r;
+
+	while ((r = get(cli, kind, a, ret, e)) < 0 && r != -ENOENT) {
+		const int64_t waited_ns = cli->clock_ns(cli) - begin_ns;
+
+		if (waited_ns > ROLLOUT_PATIENCE_NS)
+			break;
+		if (waited_ns > SILENCE_NS && !has_said) {
+			(void)cli_fail(
+				cli,
+				"The %s goes on; waiting for a manager: %s",
+				kind, e->msg);
+			has_said = true;
+		}
+		(void)poll(NULL, 0, has_said ? 10 * RETRY_MS : RETRY_MS);
+	}
+	return r;
+}
+
+/* shown has the last line of each host. */
+static void
+print_news(struct cli *cli, const struct rollout *r, struct strings *shown,
+	   struct arena *a)
+{
+	for (uint32_t i = 0; i < r->hosts.count; i++) {
+		const struct rollout_host *h = &r->hosts.v[i];
+		const char *line = arena_printf(
+			a, "%s: %s%s%s\n", h->hostname,
+			enum_name(&host_step_names, h->step),
+			str_empty(h->note) ? "" : ": ", str_or(h->note, ""));
+
+		if (i == shown->count)
+			*array_push(shown, &cli->arena) = "";
+		if (str_eq(line, shown->v[i]) || h->step == HOST_FAILED ||
+		    (h->step == HOST_PREPARING && str_empty(h->note)))
+			continue;
+		shown->v[i] = arena_strdup(&cli->arena, line);
+		cli_put(cli->out, line);
+	}
+	(void)fflush(cli->out); /* the work does not depend on a reader */
+}
+
+/* A node that was asked for by name must not be skipped. */
+static bool
+has_failed(const struct rollout *r)
+{
+	for (uint32_t i = 0; i < r->hosts.count && r->state == ROLLOUT_DONE;
+	     i++)
+		if (r->hosts.v[i].step == HOST_SKIPPED &&
+		    r->spec.nodes.count > 0)
+			return true;
+	return r->state == ROLLOUT_STOPPED;
+}
+
+int
+rollout_watch(struct cli *cli, const struct parsed *p, const char *kind)
+{
+	struct strings shown = { 0 };
+	uint64_t attempt = 0;
+
+	while (!flag_bool(p, "detach")) {
+		owned(arena_fini) struct arena a = { 0 };
+		struct rollout r;
+		struct err e;
+
+		if (get_patiently(cli, kind, &a, &r, &e) < 0)
+			return cli_fail_err(cli, &e);
+		if (attempt != 0 && attempt != r.attempt)
+			return cli_fail(cli,
+					"Another command has taken over. %s",
+					summary_of(&r, &a));
+		attempt = r.attempt;
+		if (!flag_bool(p, "quiet"))
+			print_news(cli, &r, &shown, &a);
+		if (has_failed(&r))
+			return cli_fail(cli, "%s", summary_of(&r, &a));
+		if (r.state == ROLLOUT_DONE) {
+			fprintf(cli->out, "%s\n", summary_of(&r, &a));
+			break;
+		}
+		(void)poll(NULL, 0, LOOK_MS);
+	}
+	return CLI_OK;
+}
+
+/* ---- the list ------------------------------------------------------------ */
+
+enum { ID, HOSTNAME, STEP, NOTE };
+
+static const struct column columns[] = {
+	[ID] = { "ID", "ID", NULL, COLUMN_EXTRA },
+	[HOSTNAME] = { "Hostname", "HOSTNAME", NULL, 0 },
+	[STEP] = { "Step", "STEP", NULL, 0 },
+	[NOTE] = { "Note", "NOTE", NULL, 0 },
+};
+
+static int
+read_filters(struct cli *cli, const struct parsed *p, struct filters *ret,
+	     struct err *e)
+{
+	static const char *const allowed[] = { "name", "step", NULL };
+	const char *text = NULL;
+	const int r =
+		p != NULL ? cli_filters(cli, flag_list(p, "filter"), &text, e)
+			  : 0;
+
+	return r < 0 ? r
+		     : filters_read(str_or(text, ""), allowed, &cli->arena, ret,
+				    e);
+}
+
+static void
+add_host(struct table *t, const struct rollout_host *h, const struct filters *f)
+{
+	const char *step = enum_name(&host_step_names, h->step);
+	const char **cell;
+
+	if (!filters_match(f, "name", h->hostname) ||
+	    !filters_match(f, "step", step))
+		return;
+	cell = table_row(t);
+	cell[ID] = h->node_id;
+	cell[HOSTNAME] = h->hostname;
+	cell[STEP] = step;
+	cell[NOTE] = str_or(h->note, "");
+}
+
+int
+rollout_print(struct cli *cli, const struct parsed *p, const char *kind)
+{
+	const char *format = p != NULL ? flag_str(p, "format") : "";
+	const bool is_quiet = p != NULL && flag_bool(p, "quiet");
+	struct filters f;
+	struct rollout r;
+	struct table t;
+	struct err e;
+	int rc;
+
+	if (read_filters(cli, p, &f, &e) < 0 ||
+	    get(cli, kind, &cli->arena, &r, &e) < 0)
+		return cli_fail_err(cli, &e);
+	table_init(&t, cli, columns, ARRAY_LEN(columns));
+	for (uint32_t i = 0; i < r.hosts.count; i++)
+		add_host(&t, &r.hosts.v[i], &f);
+	rc = table_print(&t, format, is_quiet);
+	table_fini(&t);
+	if (*format == '\0' && !is_quiet)
+		fprintf(cli->out, "\n%s\n", summary_of(&r, &cli->arena));
+	return rc;
+}

@@ -1,0 +1,136 @@
+"""swarm node reboot, and swarm join --witness."""
+import os
+
+import routes
+from cluster import NET
+from node import Meanwhile, check, check_in, long, wait_for
+from rollouts import OwnCluster, wait_end, write
+
+URL = "https://shop.test"
+
+
+def next_off(c):
+    """Cuts the power of the host that asks for it."""
+    asking = wait_for("a host reboots", lambda: [
+        h for h in c.hosts if os.path.exists(h.run + "/off")], 90)
+    check(len(asking) == 1, f"{asking} reboot together")
+    asking[0].power_off()
+    return asking[0]
+
+
+def shop(c, *flags):
+    m = routes.prepare(c)
+    routes.app(m, "web", "shop.test:8000", flags=("--replicas", "2", *flags))
+    routes.wait_ready(m)
+    m.swarm("address", "create", "web", NET + "50")
+    wait_for("the shop answers", lambda: answer() == 200, 40)
+    return m
+
+
+def answer():
+    try:
+        return routes.get(NET + "50", URL, body=b"x").status
+    except OSError as e:
+        return e
+
+
+class Visitors(Meanwhile):
+    """Each request has a connection of its own."""
+
+    def __init__(self):
+        super().__init__()
+        self.answers = []
+
+    def run(self):
+        while not self.done.wait(0.02):
+            self.answers.append(answer())
+
+
+def reboot_all(c, m):
+    """Returns the hosts in their order."""
+    order, places = [], sorted(t["NodeID"] for t in m.live("web"))
+    with Visitors() as visitors:
+        m.swarm("node", "reboot", "--all", "--detach")
+        for _ in c.hosts:
+            order.append(next_off(c).boot())
+        wait_end(m, "reboot")
+    lost = [a for a in visitors.answers if a != 200]
+    check(visitors.answers and not lost, f"of {len(visitors.answers)}: {lost}")
+    check(set(order) == set(c.hosts), order)
+    check(sorted(t["NodeID"] for t in m.live("web")) == places, "tasks moved")
+    return order
+
+
+def with_witness(c):
+    m, witness = c.hosts[0], c.host()
+    check_in("managers' token", witness.join(m, args=("--witness",), ok=False))
+    check_in("as a witness", witness.join(m, "manager", args=("--witness",)))
+    c.wait_ready()
+    return witness
+
+
+@long
+def test_five_hosts_lose_no_request():
+    with OwnCluster(3, 2) as c:
+        m, leader = shop(c), c.leader()
+        m.swarm("service", "create", "--mode", "global", "swarm/whoami")
+        m.create("--name", "db", "--mount", "src=data,dst=/d", "swarm/whoami")
+        home = m.live("db")[0]["NodeID"]
+        order = reboot_all(c, m)
+        check(order[:2] == c.hosts[3:] and order[4] is leader, order)
+        check(m.live("db")[0]["NodeID"] == home, "the volume has moved")
+        check("Drain" not in m.swarm("node", "ls"), "a host stays drained")
+
+
+@long
+def test_two_servers_without_room_for_a_third_task():
+    with OwnCluster(2) as c:
+        witness = with_witness(c)
+        reboot_all(c, shop(c, "--replicas-max-per-node", "1",
+                           "--update-order", "start-first"))
+        check(not witness.supervisors(), "the witness runs something")
+
+
+@long
+def test_failures_stop_it():
+    with OwnCluster(1, 2) as c:
+        m, first, second = c.hosts
+        check_in("--force", m.swarm("node", "reboot", "--all", ok=False))
+        check_in("no reboot was required",
+                 m.swarm("node", "reboot", "--if-required", "h2"))
+        m.swarm("node", "pause", "h3")
+        write(second.dir + "/reboot", b"#!/bin/sh\necho inhibited; exit 1")
+        check_in("inhibited", m.swarm("node", "reboot", "h3", ok=False))
+        check(m.node(second)["Spec"]["Availability"] == "pause", "not restored")
+        m.swarm("node", "reboot", "-d", "--timeout", "5s", "h2", "h3")
+        wait_for("it asks", lambda: os.path.exists(first.run + "/off"))
+        first.stop()
+        first.start()  # that is no reboot
+        check_in("h2: timed out", wait_end(m, "reboot", "stopped")["Error"])
+        check_in("rollout-stopped", m.swarm("problems", ok=False))
+        check_in("failed", m.swarm("node", "reboot", "--status"))
+        m.swarm("node", "reboot", "--cancel")
+        m.swarm("problems")
+        first.power_off()
+        first.boot()
+        c.wait_ready()
+        m.swarm("node", "reboot", "-d", "h2")
+        m.swarm("node", "rm", "--force", next_off(c).name)
+        check_in("it was removed", str(wait_end(m, "reboot")))
+
+
+@long
+def test_a_witness_lets_either_server_fail():
+    with OwnCluster(2) as c:
+        witness = with_witness(c)
+        witness.create("--name", "web", "--replicas", "2", "--reschedule-after",
+                       "3s", "swarm/whoami")
+        check_in("stays drained",
+                 witness.swarm("node", "activate", "h3", ok=False))
+        for lost, left in (c.hosts[:2], c.hosts[1::-1]):
+            lost.power_off()
+            wait_for("one has both", lambda: len(left.supervisors()) == 2, 60)
+            wait_for("the server leads", lambda: c.leader() is left)
+            check_in("majority", left.swarm("node", "reboot", "h3", ok=False))
+            lost.boot()
+            c.wait_ready()
