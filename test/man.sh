@@ -82,7 +82,7 @@ place() { # PATH -> PAGE SECTION
 		;;
 	config_*) echo "swarm-secret ${1#*_}" ;;
 	service_* | node_* | image_* | network_* | registry_* | secret_* | stack_* | \
-		volume_* | notify_* | cert_* | route_* | address_* | context_* | backup_*)
+		volume_* | notify_* | cert_* | route_* | address_* | upgrade_* | context_* | backup_*)
 		echo "swarm-${1%%_*} ${1#*_}"
 		;;
 	*) echo "swarm $1" ;;
@@ -131,7 +131,7 @@ told() { # PATH KIND
 		return
 		;;
 	service_* | node_* | image_* | network_* | registry_* | secret_* | config_* | \
-		stack_* | volume_* | notify_* | cert_* | route_* | address_* | context_* | backup_* | login-* | logout-*)
+		stack_* | volume_* | notify_* | cert_* | route_* | address_* | upgrade_* | context_* | backup_* | login-* | logout-*)
 		pattern="^\\.Ss .*\\<$(echo "$4" | tr _ ' ')\\>"
 		;;
 	*)
@@ -262,7 +262,7 @@ all() {
 	done <"$rows"
 	strays swarm '' >"$tmp/strays"
 	strays swarm-container '' >>"$tmp/strays"
-	for group in address backup cert context route notify service node image network registry secret stack volume; do
+	for group in address backup cert context route notify service node image network registry secret stack upgrade volume; do
 		strays swarm-$group ${group}_ >>"$tmp/strays"
 		refused swarm-$group ${group}_
 		synopsis $group
