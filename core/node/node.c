@@ -101,7 +101,8 @@ node_new(const struct node_config *config, struct now now)
 		arena_strdup(&n->host.config_arena, config->load_balancer);
 	n->member.election_ms = config->election_ms;
 	n->member.heartbeat_ms = config->heartbeat_ms;
-	n->reach.gossip_port = NODE_GOSSIP_PORT;
+	n->reach.gossip_port = config->gossip_port != 0 ? config->gossip_port
+							: NODE_GOSSIP_PORT;
 	take_description(n, config->description);
 	take_images(n, config->images, config->given, config->image_count);
 	upkeep_take_reports(n, config->upkeep);

@@ -303,6 +303,7 @@ struct node_config {
 	/* Raft timeouts for tests; 0: the defaults in raft.h. */
 	uint64_t election_ms, heartbeat_ms;
 	bool force_new_cluster; /* continue with this manager as the only one */
+	uint16_t gossip_port;	/* 0: NODE_GOSSIP_PORT */
 	const struct upkeep_reports *upkeep; /* may be NULL */
 	const struct stored *stored;
 	bool locked; /* the store is encrypted (autolock), stored is NULL */

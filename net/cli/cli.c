@@ -623,13 +623,17 @@ cli_run(struct cli *cli, int argc, char **argv)
  * variable. Otherwise that may name a dockerd on this host. Returns NULL if no
  * variable is set. */
 static const char *
-usual_host(const char *name)
+usual_host(const char *name, struct arena *a)
 {
+	const char *socket = getenv("SWARM_SOCKET");
 	const char *slash = strrchr(str_or(name, ""), '/');
 	bool docker = str_eq(slash != NULL ? slash + 1 : name, "docker");
 
 	return str_or(docker ? getenv("DOCKER_HOST") : NULL,
-		      getenv("SWARM_HOST"));
+		      str_or(getenv("SWARM_HOST"),
+			     str_empty(socket)
+				     ? NULL
+				     : arena_printf(a, "unix://%s", socket)));
 }
 
 int
@@ -637,7 +641,6 @@ cli_main(int argc, char **argv, const struct cli_hooks *hooks)
 {
 	struct cli cli = {
 		.exchange = real_exchange,
-		.host = usual_host(argv[0]),
 		.out = stdout,
 		.err = stderr,
 		.in_fd = STDIN_FILENO,
@@ -651,6 +654,7 @@ cli_main(int argc, char **argv, const struct cli_hooks *hooks)
 
 	find_size(&cli);
 	arena_init(&cli.arena);
+	cli.host = usual_host(argv[0], &cli.arena);
 	rc = cli_run(&cli, argc, argv);
 	http_client_free(cli.http);
 	arena_fini(&cli.arena);

@@ -80,6 +80,7 @@ enum command_mark {
 	/* About this computer, or one host: never sent to some manager of the
 	   current context. */
 	COMMAND_NO_CONTEXT = 32,
+	COMMAND_IMAGE_FLAG = 64, /* --image stands for the first argument */
 	/* Of a group: a word that names none of its commands is for "start". */
 	COMMAND_STARTS = 64,
 };
@@ -126,6 +127,14 @@ extern const struct command_topic command_topics[];
 extern const size_t command_topic_count;
 extern const struct flag global_flags[];
 extern const size_t global_flag_count;
+
+struct other_name {
+	const char *command; /* the beginning of its path */
+	const char *theirs, *ours;
+	bool is_same; /* it takes the same values, and is accepted */
+};
+/* Returns NULL if SwarmKit has no flag of this name. */
+const struct other_name *other_name_find(const char *command, const char *name);
 
 /* ---- parsed arguments ------------------------------------------------ */
 
@@ -440,6 +449,11 @@ int cmd_ui(struct cli *cli, const struct parsed *p);
 /* cmd_top.c */
 int cmd_top(struct cli *cli, const struct parsed *p);
 int cmd_stats(struct cli *cli, const struct parsed *p);
+/* cmd_task.c, cluster/inspect.c */
+int cmd_task_inspect(struct cli *cli, const struct parsed *p);
+int cmd_task_ls(struct cli *cli, const struct parsed *p);
+int cmd_task_rm(struct cli *cli, const struct parsed *p);
+int cmd_cluster_inspect(struct cli *cli, const struct parsed *p);
 /* cmd_node.c */
 int cmd_node_ls(struct cli *cli, const struct parsed *p);
 int cmd_node_inspect(struct cli *cli, const struct parsed *p);

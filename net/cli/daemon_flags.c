@@ -1,6 +1,7 @@
 /* daemon_flags.c - parses the flags of "swarm daemon"; see daemon_flags.h. */
 #include "net/cli/daemon_flags.h"
 
+#include <limits.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -8,11 +9,13 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/model/generic.h"
+#include "core/model/net_item.h"
 #include "core/model/text.h"
 #include "net/cli/cluster/cluster.h"
 #include "net/cli/tls_flags.h"
 
 #define HELP_WIDTH 80
+#define SWARMD_LISTEN_ADDR "0.0.0.0:4242"
 
 /* Inserts a program name before "daemon", because the parser skips argv[0]. */
 static int
@@ -82,9 +85,13 @@ read_first(const struct parsed *p, struct arena *a, struct daemon_options *ret)
 		.advertise_addr = flag_str(p, "advertise-addr"),
 		.data_path_addr = flag_str(p, "data-path-addr"),
 	};
-	bool init = flag_bool(p, "init");
+	bool init = flag_given(p, "init")
+			    ? flag_bool(p, "init")
+			    : ret->shares_machine && join->count == 0;
 	const char *body;
 
+	if (ret->shares_machine && !flag_given(p, "listen-addr"))
+		options.listen_addr = SWARMD_LISTEN_ADDR;
 	ret->force_new_cluster = flag_bool(p, "force-new-cluster");
 	if (flag_given(p, "token") && flag_given(p, "token-file"))
 		return usage("--token and --token-file cannot be used "
@@ -215,6 +222,33 @@ read_cdi(const struct parsed *p, struct arena *a, struct daemon_options *ret)
 
 /* ---- the rest -------------------------------------------------------- */
 
+/* RUN must be empty after a boot, so it cannot be in the state's directory. */
+static int
+read_dirs(const struct parsed *p, struct arena *a, struct daemon_options *ret)
+{
+	const char *dir = flag_str(p, "state-dir");
+	char here[PATH_MAX];
+
+	ret->root = flag_str(p, "root");
+	ret->run = flag_str(p, "run");
+	ret->shares_machine = flag_given(p, "state-dir");
+	if (!ret->shares_machine)
+		return -1;
+	if (flag_given(p, "root"))
+		return usage("--state-dir and --root cannot be used together");
+	if (dir[0] != '/' && dir[0] != '\0' &&
+	    getcwd(here, sizeof(here)) != NULL)
+		dir = arena_printf(a, "%s/%s", here, dir);
+	ret->root = path_clean(dir, a);
+	if (ret->root == NULL)
+		return usage("--state-dir: want the path of a directory");
+	if (!flag_given(p, "run"))
+		ret->run = arena_printf(
+			a, "%s-%08x", ret->run,
+			(uint32_t)net_item_hash(ret->root, strlen(ret->root)));
+	return -1;
+}
+
 /* A unix socket takes the place of the usual one; the others are in addition to
  * it. */
 static int
@@ -222,7 +256,8 @@ read_hosts(const struct parsed *p, struct arena *a, struct daemon_options *ret)
 {
 	const struct strings *list = flag_list(p, "host");
 
-	ret->socket = arena_printf(a, "%s/swarm.sock", ret->run);
+	ret->socket = str_or(flag_str(p, "listen-control-api"),
+			     arena_printf(a, "%s/swarm.sock", ret->run));
 	ret->tls = tls_flags(p, a);
 	ret->tcp.v = arena_array(a, list->count, sizeof(*ret->tcp.v));
 	for (uint32_t i = 0; i < list->count; i++) {
@@ -250,10 +285,10 @@ daemon_flags_read(int argc, char **argv, struct arena *a,
 	struct parsed p;
 	int code = parse(argc, argv, a, &p);
 
+	if (code < 0)
+		code = read_dirs(&p, a, ret);
 	if (code >= 0)
 		return code;
-	ret->root = flag_str(&p, "root");
-	ret->run = flag_str(&p, "run");
 	ret->hostname = flag_str(&p, "hostname");
 	ret->runtime = flag_str(&p, "runtime");
 	ret->reboot_command = flag_str(&p, "reboot-command");

@@ -30,6 +30,7 @@ struct daemon_options {
 	/* Request for --init or --join, to be handled first; or NULL. */
 	const struct request *first;
 	bool force_new_cluster;
+	bool shares_machine; /* with other nodes, which need ports, too */
 };
 
 /*

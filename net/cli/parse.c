@@ -196,7 +196,16 @@ read_long(struct reader *r, const char *word)
 	const char *name = word + 2, *equals = strchr(name, '=');
 	size_t len = equals ? (size_t)(equals - name) : strlen(name);
 	const struct flag *f = flag_by_name(r, name, len);
+	const struct other_name *other = other_name_find(
+		command_path(r), arena_strndup(r->arena, name, len));
 
+	if (f == NULL && other != NULL && !other->is_same)
+		return usage_error(r,
+				   arena_printf(r->arena,
+						"unknown flag: --%s; use --%s",
+						other->theirs, other->ours));
+	if (f == NULL && other != NULL)
+		f = flag_by_name(r, other->ours, strlen(other->ours));
 	if (len == 0)
 		return usage_error(
 			r, arena_printf(r->arena, "bad flag syntax: %s", word));
@@ -461,6 +470,9 @@ args_fit(struct reader *r)
 	int min = r->command->args_min, max = r->command->args_max;
 	struct arena *a = r->arena;
 
+	if ((r->command->marks & COMMAND_IMAGE_FLAG) &&
+	    flag_given(r->parsed, "image"))
+		n++;
 	if (n >= min && n <= max)
 		return 0;
 	if (max == 0)

@@ -4,6 +4,8 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
@@ -23,7 +25,7 @@
 #define GOSSIP_AGAIN_S 1.
 /* Attempts between two log messages about the port. */
 #define GOSSIP_TELL_TRIES 60
-#define GOSSIP_ANYWHERE "[::]:7946"
+#define NODES_PER_MACHINE_MAX 50
 
 struct cluster_io {
 	struct peers *peers;
@@ -34,6 +36,7 @@ struct cluster_io {
 	char *addr; /* NULL: closed */
 	uint8_t keys[GOSSIP_KEYS_MAX * GOSSIP_KEY_LEN];
 	size_t key_count;
+	const char *anywhere; /* "[::]:7946" */
 	ev_timer again;
 	unsigned tries; /* consecutive failures */
 	bool warned;	/* of another port, until the next try */
@@ -192,13 +195,13 @@ tell_trouble(struct daemon *d, int code, struct err *e)
 	if (c->tries++ % GOSSIP_TELL_TRIES != 0)
 		return;
 	if (code == -EADDRINUSE) {
-		(void)port_owner_find(true, NODE_GOSSIP_PORT, holder);
+		(void)port_owner_find(true, d->gossip_port, holder);
 		(void)err_set(
 			e, code,
 			"UDP port %d, by which nodes notice that another "
 			"one is down, is in use by %s; stop it, and swarm "
 			"takes the port",
-			NODE_GOSSIP_PORT, holder);
+			d->gossip_port, holder);
 	}
 	log_print(LOG_ERROR, "gossip: %s", e->msg);
 	inbox_add_port(&d->inbox, e->msg);
@@ -227,7 +230,7 @@ try_gossip(struct daemon *d)
 	if (c->tries > 0)
 		log_print(LOG_INFO,
 			  "gossip: UDP port %d is free again, and used",
-			  NODE_GOSSIP_PORT);
+			  d->gossip_port);
 	c->tries = 0;
 }
 
@@ -301,9 +304,9 @@ warn_of_ports(struct daemon *d)
 			 "unless the swarm has another --data-path-port, is in "
 			 "use by %s; stop it, and swarm takes the port",
 			 DATA_PATH_PORT, holder);
-	else if (port_owner_find(false, NODE_GOSSIP_PORT, holder))
+	else if (port_owner_find(false, d->gossip_port, holder))
 		snprintf(text, sizeof(text), IMAGE_SHARE_PORT_HELD,
-			 NODE_GOSSIP_PORT, holder);
+			 d->gossip_port, holder);
 	else
 		return;
 	log_print(LOG_ERROR, "%s", text);
@@ -318,7 +321,7 @@ void
 cluster_check_ports(struct daemon *d)
 {
 	struct gossip_socket_config config = { .loop = d->loop,
-					       .addr = GOSSIP_ANYWHERE,
+					       .addr = d->cluster->anywhere,
 					       .packet = on_packet,
 					       .ctx = d };
 	struct gossip_socket *s;
@@ -367,6 +370,28 @@ cluster_read_gossip(struct daemon *d)
 
 /* ---- start and end ------------------------------------------------------ */
 
+/* The port is opened only later. So nodes of one machine claim theirs by the
+ * name of an abstract socket, which stays open until the daemon exits. */
+static uint16_t
+claim_gossip_port(void)
+{
+	const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	char holder[PORT_OWNER_TEXT_MAX];
+
+	for (uint16_t port = NODE_GOSSIP_PORT;
+	     fd >= 0 && port < NODE_GOSSIP_PORT + NODES_PER_MACHINE_MAX;
+	     port++) {
+		struct sockaddr_un name = { .sun_family = AF_UNIX };
+
+		snprintf(name.sun_path + 1, sizeof(name.sun_path) - 1,
+			 "swarm-port-%u", port);
+		if (!port_owner_find(true, port, holder) &&
+		    bind(fd, (struct sockaddr *)&name, sizeof(name)) == 0)
+			return port;
+	}
+	return NODE_GOSSIP_PORT;
+}
+
 int
 cluster_open(struct daemon *d, struct err *e)
 {
@@ -375,6 +400,10 @@ cluster_open(struct daemon *d, struct err *e)
 	int r;
 
 	d->cluster = arena_alloc(&d->arena, sizeof(*d->cluster));
+	d->gossip_port = d->options.shares_machine ? claim_gossip_port()
+						   : NODE_GOSSIP_PORT;
+	d->cluster->anywhere =
+		arena_printf(&d->arena, "[::]:%u", d->gossip_port);
 	r = peers_open(&peers, &d->cluster->peers, e);
 	d->cluster->again.data = d;
 	ev_init(&d->cluster->again, on_gossip_again);

@@ -119,18 +119,18 @@ on_trouble(void *ctx, const char *why)
 
 	if (why == NULL) {
 		log_print(LOG_INFO, "TCP port %d is free again, and used",
-			  NODE_GOSSIP_PORT);
+			  d->gossip_port);
 		inbox_add_port(&d->inbox, NULL);
 		return;
 	}
-	if (port_owner_find(false, NODE_GOSSIP_PORT, holder))
+	if (port_owner_find(false, d->gossip_port, holder))
 		snprintf(text, sizeof(text), IMAGE_SHARE_PORT_HELD,
-			 NODE_GOSSIP_PORT, holder);
+			 d->gossip_port, holder);
 	else
 		snprintf(text, sizeof(text),
 			 "cannot listen on TCP port %d, to give images to "
 			 "other nodes: %s",
-			 NODE_GOSSIP_PORT, why);
+			 d->gossip_port, why);
 	log_print(LOG_ERROR, "%s", text);
 	inbox_add_port(&d->inbox, text);
 }

@@ -157,6 +157,7 @@ make_node(struct daemon *d, const struct stored *stored)
 		.images = &images,
 		.given = &given,
 		.first = d->options.first,
+		.gossip_port = d->gossip_port,
 		.force_new_cluster = d->options.force_new_cluster,
 	};
 

@@ -17,7 +17,8 @@
 
 #define CONTEXT_DEFAULT "default" /* the daemon of this computer */
 #define CONTEXT_OVERRIDDEN                                                     \
-	"warning: SWARM_HOST or SWARM_CONTEXT overrides this context\n"
+	"warning: SWARM_SOCKET, SWARM_HOST or SWARM_CONTEXT overrides this "   \
+	"context\n"
 
 struct contexts {
 	struct arena arena;

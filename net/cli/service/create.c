@@ -167,14 +167,25 @@ create_preferences(const struct parsed *p, struct task_spec *t, struct arena *a,
 	return 0;
 }
 
+static void
+read_image(const struct parsed *p, struct container_spec *c, struct arena *a)
+{
+	const bool by_flag = flag_given(p, "image");
+
+	c->image = image_with_tag(by_flag ? flag_str(p, "image") : p->args.v[0],
+				  a);
+	c->args =
+		by_flag ? p->args
+			: (struct strings){ p->args.v + 1, p->args.count - 1 };
+}
+
 int
 edit_new(const struct parsed *p, struct service_spec *s, struct arena *a,
 	 struct err *e)
 {
 	struct container_spec *c = container_of_spec(s, a);
 
-	c->image = image_with_tag(p->args.v[0], a);
-	c->args = (struct strings){ p->args.v + 1, p->args.count - 1 };
+	read_image(p, c, a);
 	c->init = flag_bool(p, "init") ? YES : NO;
 	s->name = flag_str(p, "name");
 	c->sysctls = edit_pairs(flag_list(p, "sysctl"), a);

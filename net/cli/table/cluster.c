@@ -190,7 +190,19 @@ static const struct flag update_flags[] = {
 	FLAG("dry-run", 0, FLAG_BOOL, "With --resume: only show it"),
 };
 
+static const struct flag inspect_flags[] = {
+	FLAG("format", 'f', FLAG_STRING,
+	     "Print as json or by a Go template (default a summary)"),
+};
+
 static const struct flag daemon_flags[] = {
+	TYPED("state-dir", 'd', FLAG_STRING, "dir",
+	      "Act as SwarmKit's swarmd: use this --root and port 4242, share "
+	      "the machine with other nodes, and create a cluster unless told "
+	      "to join",
+	      NULL),
+	TYPED("listen-control-api", 0, FLAG_STRING, "path",
+	      "Listen at this socket, as with --host unix://PATH", NULL),
 	PRESET("root", 0, FLAG_STRING, "/var/lib/swarm",
 	       "Directory for state, images, volumes and logs"),
 	PRESET("run", 0, FLAG_STRING, "/run/swarm",
@@ -286,6 +298,12 @@ static const struct command rows[] = {
 	  "Change the given settings of the cluster",
 	  "swarm update --node-grace 30s", FLAGS(update_flags), 0, 0, 0,
 	  cmd_update },
+	GROUP("cluster", "Show the cluster's settings and join tokens",
+	      "swarm cluster inspect"),
+	{ "cluster inspect", NULL, "[OPTIONS] [default]",
+	  "Print the settings and the join tokens",
+	  "swarm cluster inspect --format json", FLAGS(inspect_flags), 0, 1, 0,
+	  cmd_cluster_inspect },
 	{ "daemon", NULL, "[OPTIONS]",
 	  "Run the daemon of this node in the foreground",
 	  "swarm daemon --join 10.0.0.1 --token-file /etc/swarm/token",

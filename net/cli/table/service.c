@@ -172,6 +172,8 @@
 
 static const struct flag create_flags[] = {
 	SHARED_FLAGS,
+	FLAG("image", 0, FLAG_STRING,
+	     "Image to run, in place of the first argument"),
 	TYPED("config", 0, FLAG_LIST, "config", HELP_CONFIG, config_ref_check),
 	FLAG("constraint", 0, FLAG_LIST, HELP_CONSTRAINT),
 	TYPED("container-label", 0, FLAG_LIST, NULL, HELP_CONTAINER_LABEL,
@@ -326,6 +328,14 @@ static const struct flag runs_flags[] = {
 
 static const struct flag scale_flags[] = { SERVICE_DETACH };
 
+static const struct flag task_ls_flags[] = {
+	FLAG("all", 'a', FLAG_BOOL,
+	     "Include tasks that have ended or were replaced"),
+	TASK_LIST_FLAGS("id, name, label, node, service and desired-state"),
+};
+
+static const struct flag task_inspect_flags[] = { INSPECT_FORMAT };
+
 static const struct command rows[] = {
 	GROUP("service",
 	      "Keep replicas of a container running, and update them",
@@ -334,8 +344,8 @@ static const struct command rows[] = {
 	  "Start a service and wait until its tasks run",
 	  "swarm service create --name web --replicas 3 -p 8080:80 "
 	  "swarm/whoami",
-	  FLAGS(create_flags), 1, ARGS_MANY, COMMAND_FLAGS_FIRST,
-	  cmd_service_create },
+	  FLAGS(create_flags), 1, ARGS_MANY,
+	  COMMAND_FLAGS_FIRST | COMMAND_IMAGE_FLAG, cmd_service_create },
 	{ "service inspect", NULL, "[OPTIONS] SERVICE [SERVICE...]",
 	  "Print the settings of services and the state of their update",
 	  "swarm service inspect --pretty web", FLAGS(inspect_flags), 1,
@@ -377,6 +387,19 @@ static const struct command rows[] = {
 	  "swarm service update --image nginx:1.27 --update-order start-first "
 	  "web",
 	  FLAGS(update_flags), 1, 1, 0, cmd_service_update },
+	GROUP("task", "List and replace the tasks of all services",
+	      "swarm task ls"),
+	{ "task inspect", NULL, "[OPTIONS] TASK [TASK...]",
+	  "Print the settings and state of tasks",
+	  "swarm task inspect --format '{{.Status.State}}' k3x7",
+	  FLAGS(task_inspect_flags), 1, ARGS_MANY, 0, cmd_task_inspect },
+	{ "task ls", "task list", "[OPTIONS]",
+	  "List the tasks that are meant to run",
+	  "swarm task ls --filter node=host2", FLAGS(task_ls_flags), 0, 0, 0,
+	  cmd_task_ls },
+	{ "task rm", "task remove", "TASK [TASK...]",
+	  "Stop running tasks; their services start new ones",
+	  "swarm task rm k3x7", NO_FLAGS, 1, ARGS_MANY, 0, cmd_task_rm },
 };
 
 const struct command_table service_table = TABLE(rows);
