@@ -101,6 +101,7 @@ struct watcher {
 	uint64_t request_id;
 	/* for events */
 	struct api_event_filter *filter;
+	bool has_objects;  /* core/api/object_events.h */
 	bool of_cluster;   /* core/protocol/socket_scope.h */
 	uint64_t until_ms; /* UINT64_MAX: none */
 	/* for the logs of one service or one task */
@@ -660,6 +661,7 @@ void work_auth_fini(struct node *n);
 
 /* watch.c */
 void watch_events(struct node *n, const struct request *r);
+void watch_objects(struct node *n, const struct request *r);
 void watch_logs(struct node *n, const struct request *r);
 void watch_container_logs(struct node *n, const struct request *r);
 void watch_changes(struct node *n, const struct changes *changes);

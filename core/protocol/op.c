@@ -41,6 +41,8 @@ static const struct op_row rows[] = {
 		ROW(CONTROL, ASKED, NOTHING, NEVER, WORKS) },
 	[OP_EVENTS] = { ROUTES("GET /events"),
 		ROW(NODE, ASKED, NOTHING, NEVER, WORKS), STREAMS },
+	[OP_WATCH] = { ROUTES("GET /watch"),
+		ROW(NODE, ASKED, NOTHING, NEVER, REFUSED), STREAMS },
 	[OP_METRICS] = { ROUTES("GET /metrics"),
 		ROW(METRICS, ASKED, NOTHING, NEVER, WORKS) },
 	[OP_SYSTEM_DF] = { ROUTES("GET /system/df"),

@@ -183,6 +183,8 @@ enum op {
 	OP_ROLLOUT_BACK = 152,
 	OP_ROLLOUT_REBOOT = 153,
 	OP_ROLLOUT_FINISH = 154,
+	/* core/node/request/watch.c */
+	OP_WATCH = 155,
 	OP_END /* one more than the last operation */
 };
 

@@ -458,6 +458,7 @@ refuse_unlock(struct node *n, const struct request *r)
 static void (*const handlers[OP_END])(struct node *n,
 				      const struct request *r) = {
 	[OP_EVENTS] = watch_events,
+	[OP_WATCH] = watch_objects,
 	[OP_SWARM_INIT] = enter,
 	[OP_SWARM_JOIN] = enter,
 	[OP_BACKUP_UPLOAD] = enter,

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "core/api/object_events.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
@@ -72,7 +73,7 @@ send_event(struct node *n, const struct watcher *w, const struct api_event *e)
 {
 	struct buf line = { 0 };
 
-	if (!api_event_passes(w->filter, e))
+	if (w->has_objects || !api_event_passes(w->filter, e))
 		return;
 	api_event_write(e, &line);
 	effect_stream(n, w->request_id, STREAM_JSON, line.p, line.len);
@@ -111,8 +112,9 @@ read_span(const struct node *n, const struct request *r, int64_t *ret_since,
 	return 0;
 }
 
-void
-watch_events(struct node *n, const struct request *r)
+/* Returns NULL after a refusal. */
+static struct watcher *
+begin_events(struct node *n, const struct request *r)
 {
 	struct api_event_filter *filter = NULL;
 	int64_t since, until;
@@ -122,24 +124,76 @@ watch_events(struct node *n, const struct request *r)
 	if (read_span(n, r, &since, &until, &e) < 0 ||
 	    api_event_filter_new(r, &filter, &e) < 0) {
 		effect_error(n, r->id, 400, "%s", e.msg);
-		return;
+		return NULL;
 	}
 	w = watcher_add(n, r);
 	if (w == NULL) {
 		api_event_filter_free(filter);
-		return;
+		return NULL;
 	}
 	w->filter = filter;
+	w->has_objects = r->op == OP_WATCH;
 	w->of_cluster = request_query_bool(r, SOCKET_SCOPE_CLUSTER);
 	/* Send the headers first: the client shows nothing before them. */
 	effect_stream(n, r->id, STREAM_JSON, NULL, 0);
 	if (since != 0)
 		send_past(n, w, since, until);
-	if (until == 0)
-		return;
-	w->until_ms = n->now.mono_ms;
+	if (until != 0)
+		w->until_ms = n->now.mono_ms;
 	if (until > n->now.wall_ns)
 		w->until_ms += (uint64_t)((until - n->now.wall_ns) / NS_PER_MS);
+	return w;
+}
+
+void
+watch_events(struct node *n, const struct request *r)
+{
+	(void)begin_events(n, r);
+}
+
+void
+watch_objects(struct node *n, const struct request *r)
+{
+	const char *text = request_query(r, "sinceVersion");
+	owned(buf_fini) struct buf lines = { 0 };
+	const struct watcher *w = NULL;
+	uint64_t since = UINT64_MAX;
+
+	if (n->state == NULL || state_cluster(n->state) == NULL)
+		request_refuse(n, r->id);
+	else if (*text != '\0' && !str_to_u64(text, &since))
+		effect_error(n, r->id, 400,
+			     "invalid value for sinceVersion: '%.40s' is not a "
+			     "number",
+			     text);
+	else if (*text != '\0' && since > n->disk.applied)
+		effect_error(n, r->id, 503,
+			     "this manager is only at version %llu: try again, "
+			     "or begin with version 0",
+			     (unsigned long long)n->disk.applied);
+	else
+		w = begin_events(n, r);
+	if (w == NULL)
+		return;
+	object_events_catch_up(
+		&(struct object_events){ w->filter, n->disk.applied,
+					 n->now.wall_ns, &lines },
+		n->state, since);
+	effect_stream(n, r->id, STREAM_JSON, lines.p, lines.len);
+}
+
+/* The change belongs to the entry that is being applied. */
+static void
+tell_object(struct node *n, const struct watcher *w, const struct change *c)
+{
+	owned(buf_fini) struct buf line = { 0 };
+
+	object_events_change(&(struct object_events){ w->filter,
+						      n->disk.applied + 1,
+						      n->now.wall_ns, &line },
+			     c);
+	if (line.len > 0)
+		effect_stream(n, w->request_id, STREAM_JSON, line.p, line.len);
 }
 
 static void
@@ -317,9 +371,10 @@ is_last(const struct node *n, const struct watcher *w)
 
 /* Ends a stream to which nothing more will be added. */
 static void
-end_logs(struct node *n, struct watcher *w)
+end_if_over(struct node *n, struct watcher *w)
 {
-	if (w->filter != NULL || !is_last(n, w))
+	if (w->filter != NULL ? !w->has_objects || n->state != NULL
+			      : !is_last(n, w))
 		return;
 	if (!w->begun)
 		effect_stream_end(n, w->request_id);
@@ -329,8 +384,8 @@ end_logs(struct node *n, struct watcher *w)
 }
 
 static void
-send_logs(struct node *n, const struct request *r,
-	  const struct log_selection *sel, const struct log_options *options)
+send_if_over(struct node *n, const struct request *r,
+	     const struct log_selection *sel, const struct log_options *options)
 {
 	struct log_source *v =
 		arena_array(&n->step.arena, sel->count, sizeof(*v));
@@ -357,7 +412,7 @@ send_logs(struct node *n, const struct request *r,
 	effect_stream(n, r->id, options->raw ? STREAM_RAW : STREAM_FRAMES, NULL,
 		      0);
 	if (w != NULL)
-		end_logs(n, w);
+		end_if_over(n, w);
 	else
 		effect_stream_end(n, r->id);
 }
@@ -381,7 +436,7 @@ begin_logs(struct node *n, const struct request *r,
 	    sel->count == 0)
 		options->follow = false; /* the service is gone */
 	if (is_alone(n, r) && sel->stack.name == NULL)
-		send_logs(n, r, sel, options);
+		send_if_over(n, r, sel, options);
 	else
 		logs_read(n, r, sel, options);
 }
@@ -489,9 +544,11 @@ watch_changes(struct node *n, const struct changes *changes)
 
 			if (w->filter == NULL)
 				join_logs(n, w, c);
+			else if (w->has_objects)
+				tell_object(n, w, c);
 			else if (w->of_cluster)
 				tell_remote(n, w, c);
-			end_logs(n, w);
+			end_if_over(n, w);
 		}
 	}
 }
@@ -500,7 +557,7 @@ void
 watch_leave(struct node *n)
 {
 	list_each_safe (it, tmp, &n->watch.list)
-		end_logs(n, container_of(it, struct watcher, link));
+		end_if_over(n, container_of(it, struct watcher, link));
 }
 
 /* Ends event streams, because the changes in between are unknown. The clients

@@ -16,6 +16,8 @@ struct events {
 	struct cli *cli;
 	struct template *tmpl; /* NULL: Docker's default format */
 	struct lines lines;
+	bool has_objects;
+	char version[24]; /* to resume from; or empty */
 	int rc;
 	struct err e;
 };
@@ -83,6 +85,9 @@ on_object(void *ctx, json_t *event, struct err *e)
 	struct buf text = { 0 };
 	int rc = 0;
 
+	if (ev->has_objects)
+		snprintf(ev->version, sizeof(ev->version), "%lld",
+			 (long long)tree_i64(event, "Version"));
 	if (ev->tmpl == NULL) {
 		put_event(ev->cli->out, event);
 	} else {
@@ -124,8 +129,9 @@ stream(struct events *ev, const struct parsed *p)
 				 &ev->e);
 	if (rc != 0)
 		return rc;
-	x.path = cli_path(ev->cli, "/events", "since", since, "until", until,
-			  "filters", filters, NULL);
+	x.path = cli_path(ev->cli, ev->has_objects ? "/watch" : "/events",
+			  "sinceVersion", str_or(ev->version, NULL), "since",
+			  since, "until", until, "filters", filters, NULL);
 	ev->lines.object = on_object;
 	ev->lines.ctx = ev;
 	rc = cli_exchange(ev->cli, &x, &body, &ev->e);
@@ -142,11 +148,24 @@ cmd_events(struct cli *cli, const struct parsed *p)
 	const char *format = flag_str(p, "format");
 	int rc;
 
+	ev.has_objects =
+		flag_bool(p, "objects") || flag_given(p, "since-version");
+	if (ev.has_objects && flag_given(p, "since"))
+		return cli_fail(
+			cli, "--since is not for objects: use --since-version");
+	if (flag_given(p, "since-version"))
+		snprintf(ev.version, sizeof(ev.version), "%llu",
+			 (unsigned long long)flag_u64(p, "since-version"));
+	if (ev.has_objects)
+		format = str_or(format, "json");
 	if (*format != '\0' && format_compile(format, &ev.tmpl, &ev.e) != 0) {
 		(void)cli_fail_err(cli, &ev.e);
 		return CLI_TEMPLATE;
 	}
 	rc = stream(&ev, p);
+	/* The daemon ends the stream of a client that falls behind. */
+	while (rc == 0 && ev.has_objects && !flag_given(p, "until"))
+		rc = stream(&ev, p);
 	template_free(ev.tmpl);
 	lines_fini(&ev.lines);
 	return rc == 0 ? CLI_OK : cli_fail_err(cli, &ev.e);

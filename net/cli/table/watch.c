@@ -60,6 +60,12 @@ static const struct flag events_flags[] = {
 	FLAG("format", 0, FLAG_STRING,
 	     "Print each event as json or by a Go template (default a line of "
 	     "text)"),
+	FLAG("objects", 0, FLAG_BOOL,
+	     "Print each change of the cluster's objects as JSON, with the "
+	     "whole object"),
+	FLAG("since-version", 0, FLAG_U64,
+	     "Like --objects, but begin with the objects that have changed "
+	     "since this version; 0 gives all"),
 	FLAG("since", 0, FLAG_STRING,
 	     "Begin with past events from this time on" TIME_FORMS),
 	FLAG("until", 0, FLAG_STRING,
