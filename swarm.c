@@ -309,6 +309,7 @@ static const struct {
 	{ "deliver", child_deliver },
 	{ "errand", child_errand },
 	{ "exec-session", exec_session_main },
+	{ "external-ca", child_external_ca },
 	{ "image-loader", child_image_loader },
 	{ "image-sender", child_image_sender },
 	{ "image-server", child_image_server },

@@ -49,7 +49,8 @@ page() {
 	/^\.Ss / {
 		section = substr($0, 5)
 		sub(/:.*/, "", section)
-		sub(/^target /, "target_", section)
+		if (section ~ /^(target|task|cluster) /)
+			sub(/ /, "_", section)
 		gsub(/[, ]+/, ",", section)
 	}
 	/^\.[A-Z][a-z] / {
@@ -80,6 +81,7 @@ place() { # PATH -> PAGE SECTION
 		start | stats | stop | top | unpause | wait)
 		echo "swarm-container $1"
 		;;
+	task_* | cluster_*) echo "swarm-swarmkit $1" ;;
 	config_*) echo "swarm-secret ${1#*_}" ;;
 	service_* | node_* | image_* | network_* | registry_* | secret_* | stack_* | \
 		volume_* | notify_* | cert_* | route_* | address_* | upgrade_* | context_* | backup_*)
@@ -131,6 +133,7 @@ told() { # PATH KIND
 		return
 		;;
 	service_* | node_* | image_* | network_* | registry_* | secret_* | config_* | \
+		task_* | cluster_* | \
 		stack_* | volume_* | notify_* | cert_* | route_* | address_* | upgrade_* | context_* | backup_* | login-* | logout-*)
 		pattern="^\\.Ss .*\\<$(echo "$4" | tr _ ' ')\\>"
 		;;

@@ -15,6 +15,7 @@
 #include "core/codec/fields.h"
 #include "core/manager/grants.h"
 #include "core/manager/upgrade.h"
+#include "core/manager/validate/external_ca.h"
 
 #define REMOTES_MAX 16
 #define LIFETIME_MAX_NS (3650 * 24 * 3600 * NS_PER_S)
@@ -205,12 +206,36 @@ control_unlock_key(struct control *c)
 static enum control_root
 wanted_root(const struct cluster *from, const struct cluster_spec *spec)
 {
+	if (from->root.key.len == 0 && !str_empty(spec->ca.signing_ca_key))
+		return ROOT_GIVEN; /* perhaps the same, with its key */
 	if (!str_empty(spec->ca.signing_ca_cert))
 		return str_eq(spec->ca.signing_ca_cert, from->root.cert)
 			       ? ROOT_AS_IS
 			       : ROOT_GIVEN;
 	return spec->ca.force_rotate != from->spec.ca.force_rotate ? ROOT_NEW
 								   : ROOT_AS_IS;
+}
+
+static bool
+will_have_key(const struct cluster *from, const struct update_params *p)
+{
+	if (p->root != ROOT_AS_IS)
+		return p->root == ROOT_NEW || !str_empty(p->key);
+	return (str_empty(p->cert) ? ca_signer(from).key : from->root.key).len >
+	       0;
+}
+
+/* Other settings can be changed while the CAs are down. */
+static bool
+has_new_external(const struct cluster *from, const struct ca_config *to,
+		 enum control_root root)
+{
+	return to->external.count > 0 &&
+	       (root != ROOT_AS_IS ||
+		!model_equal(&ca_config_type,
+			     &(struct ca_config){ .external = to->external },
+			     &(struct ca_config){
+				     .external = from->spec.ca.external }));
 }
 
 bool
@@ -221,19 +246,22 @@ control_update_read(const struct control_env *env, const struct request *r,
 	const struct cluster *from = state_cluster(env->state);
 	struct control c = { env, r, reply, a };
 	struct cluster_spec spec;
+	struct err e;
+	int code;
 
 	if (!control_read_update(&c, &spec))
 		return false;
 	*ret = (struct update_params){ .root = wanted_root(from, &spec),
 				       .cert = spec.ca.signing_ca_cert,
 				       .key = spec.ca.signing_ca_key };
-	if (ret->root != ROOT_GIVEN || !str_empty(ret->key))
-		return true;
-	control_spec_error(reply, -EINVAL,
-			   "invalid cluster specification: a signing CA cert "
-			   "needs its signing CA key: external CAs are not "
-			   "supported");
-	return false;
+	code = external_ca_check_use(&spec.ca, will_have_key(from, ret), &e);
+	if (code == 0 && has_new_external(from, &spec.ca, ret->root)) {
+		ret->untried = arena_dup(a, &spec.ca, sizeof(spec.ca));
+		code = upgrade_check_nodes(env->state, RELEASE_0_3, &e);
+	}
+	if (code < 0)
+		control_spec_error(reply, code, e.msg);
+	return code == 0;
 }
 
 /* Giving the current root again cancels a rotation, as in Docker. */
@@ -272,7 +300,9 @@ control_ca_update(struct control *c, const struct cluster *from,
 	check(s);
 	_Static_assert(sizeof(s->random) == CA_SECRETS_BYTES + UNLOCK_KEY_BYTES,
 		       "enough for all of it");
-	if (s->root)
+	if (s->root && from->root.key.len == 0)
+		ca_set_root(to, s->root); /* the same one, with its key */
+	else if (s->root)
 		ca_begin_rotation(to, s->root, s->cross_signed);
 	else if (!str_empty(spec->ca.signing_ca_cert) && from->rotation)
 		stop_rotation(to);

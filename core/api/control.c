@@ -241,7 +241,6 @@ static const struct {
 	{ "Links: is not supported yet", "--link" },
 	{ "DriverOpts: is not supported yet", "--driver-opt" },
 	{ "GwPriority: is not supported yet", "--gw-priority" },
-	{ "ExternalCAs: is not supported yet", "--external-ca" },
 	{ "SigningCACert: is not supported yet", "--ca-cert" },
 	{ "SigningCAKey: is not supported yet", "--ca-key" },
 };

@@ -142,6 +142,8 @@ struct init_params {
 	const char *restore;
 	bool new_identity;
 	int64_t cert_expiry_ns;
+	struct ca_config ca;
+	const char *root; /* PEM, of its external CAs; NULL: make one */
 };
 bool control_init_read(const struct control_env *env, const struct request *r,
 		       struct arena *a, struct init_params *ret,
@@ -189,6 +191,8 @@ enum control_root { ROOT_AS_IS = 1, ROOT_NEW, ROOT_GIVEN };
 struct update_params {
 	enum control_root root;
 	const char *cert, *key; /* ROOT_GIVEN: PEM or NULL, allocated in a */
+	/* External CAs that must first sign a certificate on trial; or NULL. */
+	const struct ca_config *untried;
 };
 bool control_update_read(const struct control_env *env, const struct request *r,
 			 struct arena *a, struct update_params *ret,

@@ -15,6 +15,7 @@
 #include "core/manager/scheduler/image_gc.h"
 #include "core/codec/fields.h"
 #include "core/codec/strings.h"
+#include "core/manager/validate/external_ca.h"
 #include "core/model/backup/policy.h"
 #include "core/model/log_limits.h"
 #include "core/model/naming.h"
@@ -104,6 +105,8 @@ control_cluster_check(const struct cluster_spec *spec, struct err *e)
 	r = node_grace_check(&spec->labels, LABEL_NODE_GRACE, e);
 	if (r == 0)
 		r = cert_labels_check(&spec->labels, e);
+	if (r == 0)
+		r = external_ca_check(&spec->ca, e);
 	if (r == 0)
 		r = backup_check_cluster(&spec->labels, e);
 	if (r == 0)
@@ -312,6 +315,11 @@ check_init(const struct init *i, struct err *e)
 				     e);
 	if (r < 0)
 		return r;
+	if (str_empty(i->restore) && i->cluster_spec.ca.external.count > 0 &&
+	    str_empty(i->cluster_spec.ca.external.v[0].ca_cert))
+		return err_set(e, -EINVAL,
+			       "a new cluster needs the root of its external "
+			       "CA: add cacert=FILE to --external-ca");
 	if (i->data_path_port != 0)
 		r = check_data_port(i->data_path_port, e);
 	return r < 0 ? r : check_pools(i, e);
@@ -454,6 +462,10 @@ control_init_read(const struct control_env *env, const struct request *r,
 		.restore = i.restore,
 		.new_identity = i.new_identity,
 		.cert_expiry_ns = spec.ca.node_cert_expiry_ns,
+		.ca = spec.ca,
+		.root = spec.ca.external.count > 0
+				? spec.ca.external.v[0].ca_cert
+				: NULL,
 	};
 	return true;
 }

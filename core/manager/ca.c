@@ -20,8 +20,10 @@ ca_signer(const struct cluster *c)
 	const struct root_rotation *r = c->rotation;
 
 	if (r == NULL)
-		return (struct ca_signer){ c->root.key, c->root.cert, NULL };
-	return (struct ca_signer){ r->next.key, r->next.cert, r->cross_signed };
+		return (struct ca_signer){ c->root.key, c->root.cert, NULL,
+					   &c->spec.ca };
+	return (struct ca_signer){ r->next.key, r->next.cert, r->cross_signed,
+				   &c->spec.ca };
 }
 
 int64_t

@@ -27,7 +27,8 @@
 struct ca_signer {
 	struct bytes key;
 	const char *cert;
-	const char *chain; /* sent after each leaf; or NULL */
+	const char *chain;		/* sent after each leaf; or NULL */
+	const struct ca_config *config; /* has those who sign if key is empty */
 };
 struct ca_signer ca_signer(const struct cluster *c);
 int64_t ca_expiry_ns(const struct cluster *c);

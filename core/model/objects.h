@@ -463,7 +463,14 @@ struct raft_config {
 struct dispatcher_config {
 	int64_t heartbeat_period_ns;
 };
+struct external_ca {
+	const char *protocol, *url;
+	struct kvs options;
+	const char *ca_cert; /* PEM: its root; or empty */
+};
 struct ca_config {
+	LIST_OF(struct external_ca)
+	external; /* they sign for a root without a key */
 	int64_t node_cert_expiry_ns;
 	uint64_t force_rotate;
 	/* A root certificate and its key that the cluster shall use, PEM.
@@ -501,7 +508,7 @@ struct root_ca { /* keys are DER, certificates PEM
 		  * (core/node/member/identity_trust.h)
 		  */
 	const char *cert;
-	struct bytes key;
+	struct bytes key;   /* empty: an external CA has it */
 	const char *digest; /* as in join tokens */
 	/* the issuer in the certificates that it signed, DER */
 	struct bytes subject, public_key;
@@ -645,7 +652,7 @@ extern const struct type service_type, task_type, node_type, cluster_type,
 	config_type, content_type;
 extern const struct type tls_info_type, gossip_key_type, esp_key_type,
 	driver_type, healthcheck_type, platform_type, root_ca_type,
-	ipam_config_type;
+	ca_config_type, ipam_config_type;
 extern const struct type service_spec_type, task_spec_type, node_spec_type,
 	cluster_spec_type, task_status_type, container_spec_type,
 	update_config_type, endpoint_spec_type, node_description_type,

@@ -25,13 +25,21 @@ LOCAL_TYPE(dispatcher_config, "Dispatcher",
 	I64(heartbeat_period_ns, "HeartbeatPeriod", 1, OMIT));
 #undef THIS
 
+#define THIS struct external_ca
+LOCAL_TYPE(external_ca, "ExternalCA",
+	STRING(protocol, "Protocol", 1, 0),
+	STRING(url, "URL", 2, 0),
+	KVS(options, "Options", 3, OMIT),
+	STRING(ca_cert, "CACert", 4, 0));
+#undef THIS
+
 #define THIS struct ca_config
-LOCAL_TYPE(ca_config, "CAConfig",
+TYPE(ca_config, "CAConfig",
 	I64(node_cert_expiry_ns, "NodeCertExpiry", 1, OMIT),
 	U64(force_rotate, "ForceRotate", 2, OMIT),
 	STRING(signing_ca_cert, "SigningCACert", 3, OMIT),
 	STRING(signing_ca_key, "SigningCAKey", 4, OMIT),
-	LATER("ExternalCAs"));
+	LIST(external, "ExternalCAs", 5, OMIT | NEWER, external_ca));
 #undef THIS
 
 #define THIS struct task_defaults

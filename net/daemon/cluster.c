@@ -12,6 +12,7 @@
 #include "core/base/str.h"
 #include "exec/host/host.h"
 #include "exec/os/log.h"
+#include "net/daemon/certs/external.h"
 #include "net/socket/port_owner.h"
 #include "exec/os/random.h"
 #include "net/daemon/daemon.h"
@@ -146,7 +147,10 @@ cluster_trust(struct daemon *d, const struct trust_order *o)
 	case TRUST_INSPECT:
 	case TRUST_READ_PAIR:
 	case TRUST_SEAL:
-		trust_order(d->cluster->trust, o);
+		if (o->external != NULL)
+			external_ca_start(d, o);
+		else
+			trust_order(d->cluster->trust, o);
 		return;
 	}
 }

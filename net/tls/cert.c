@@ -17,7 +17,6 @@
 #define SERIAL_LEN 16
 #define REQUEST_MAX 4096
 #define COMMON_NAME_MAX 64
-#define CA_NAME "swarm-ca"
 
 /* A certificate before it has a serial number and a signature. */
 struct draft {
@@ -97,8 +96,8 @@ put_extended_usage(struct buf *out)
 	close_extension(out, x);
 }
 
-static const char *
-role_name(const struct cert_subject *s)
+const char *
+cert_role_name(const struct cert_subject *s)
 {
 	return s->manager ? "swarm-manager" : "swarm-worker";
 }
@@ -106,7 +105,7 @@ role_name(const struct cert_subject *s)
 static void
 put_dns_names(struct buf *out, const struct cert_subject *s)
 {
-	const char *names[] = { role_name(s), s->node_id, CA_NAME };
+	const char *names[] = { cert_role_name(s), s->node_id, CERT_CA_NAME };
 	size_t count = s->manager ? 3 : 2;
 	struct extension x = open_extension(out, DER_ID("\x55\x1d\x11"), false);
 	size_t seq = der_open(out, DER_SEQ);
@@ -249,7 +248,7 @@ key_id_of_ca(const struct der_cert *c, uint8_t ret[br_sha1_SIZE])
 void
 cert_make_root(const struct cert_key *k, int64_t now_ns, struct buf *out)
 {
-	cert_make_site_root(k, CA_NAME, now_ns, out);
+	cert_make_site_root(k, CERT_CA_NAME, now_ns, out);
 }
 
 void
@@ -395,7 +394,7 @@ put_leaf_name(struct buf *out, const struct cert_subject *s)
 	size_t seq = der_open(out, DER_SEQ);
 
 	der_put_name(out, DER_O, s->cluster_id);
-	der_put_name(out, DER_OU, role_name(s));
+	der_put_name(out, DER_OU, cert_role_name(s));
 	der_put_name(out, DER_CN, s->node_id);
 	der_close(out, seq);
 }

@@ -17,6 +17,7 @@
 #define CERT_PEM_MAX 65536   /* of a whole chain or bundle */
 #define CERT_CHAIN_MAX 6     /* certificates in a chain */
 #define CERT_ROOT_YEARS 20
+#define CERT_CA_NAME "swarm-ca"
 
 struct cert_key {
 	uint8_t x[CERT_KEY_LEN];
@@ -26,6 +27,7 @@ struct cert_subject {
 	const char *node_id, *cluster_id;
 	bool manager;
 };
+const char *cert_role_name(const struct cert_subject *s);
 
 /* The fields of a certificate that callers need. */
 struct cert_facts {

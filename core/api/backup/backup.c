@@ -66,7 +66,8 @@ is_whole(const struct backup *b)
 
 	return state_count(b->state, OBJECT_CLUSTER) == 1 &&
 	       id_valid(c->head.id) && strlen(c->head.id) == ID_LEN &&
-	       c->root.key.len > 0 && !str_empty(c->root.cert) &&
+	       (c->root.key.len > 0 || c->spec.ca.external.count > 0) &&
+	       !str_empty(c->root.cert) &&
 	       strlen(str_or(c->root.digest, "")) == TOKEN_DIGEST_TEXT &&
 	       b->head.index < INDEX_MAX && b->head.term < INDEX_MAX;
 }

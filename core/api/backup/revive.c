@@ -29,6 +29,8 @@ rehearsal_of(const struct cluster *old, const struct cluster *fresh)
 	struct arena *a = object_arena(c);
 
 	model_copy(&cluster_spec_type, &old->spec, a, &c->spec);
+	model_copy(&ca_config_type, &fresh->spec.ca, a,
+		   &c->spec.ca); /* as its root */
 	/* Its orders would use up the real cluster's limits, or change DNS. */
 	c->spec.labels =
 		kvs_with(&c->spec.labels, a, LABEL_ACME_URL, ACME_URL_OFF);

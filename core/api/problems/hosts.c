@@ -2,6 +2,7 @@
 #include "core/api/backup/backup.h"
 #include "core/api/problems/finders.h"
 #include "core/base/str.h"
+#include "core/manager/ca.h"
 #include "core/manager/node_grace.h"
 #include "core/model/naming.h"
 
@@ -202,4 +203,23 @@ find_on_hold(const struct search *s, const void *object, struct problem *ret)
 		"it was restored from a backup, and starts or stops no task";
 	ret->remedy = "join the hosts, then: " HOLD_REMEDY;
 	return hold_is_on(s->env->state);
+}
+
+/* A node renews before the last fifth of its certificate's life. */
+bool
+find_node_not_renewed(const struct search *s, const void *object,
+		      struct problem *ret)
+{
+	const struct cluster *c = state_cluster(s->env->state);
+	const struct node_object *n = object;
+
+	if (c == NULL || c->spec.ca.external.count == 0 ||
+	    n->status.state != NODE_READY)
+		return false;
+	ret->since = n->cert_expiry - ca_expiry_ns(c) / 10;
+	ret->cause = "its certificate ends soon, and the external CA has not "
+		     "signed another";
+	ret->remedy = "see the leader's log, and check that --cert-expiry is "
+		      "the CA's own expiry";
+	return ret->since < s->env->now.wall_ns;
 }

@@ -53,6 +53,7 @@ static const struct finder {
 	{ "backup-too-old", OBJECT_SERIES, find_backup_too_old },
 	{ "backup-failed", OBJECT_SERIES, find_backup_failed },
 	{ "cert-not-renewed", OBJECT_CERT, find_cert_not_renewed },
+	{ "node-not-renewed", OBJECT_NODE, find_node_not_renewed },
 	{ "job-failed", OBJECT_SERVICE, find_job_failed },
 	{ "job-missed", OBJECT_SERVICE, find_job_missed },
 	{ "standby-missing", OBJECT_VOLUME, find_standby_missing },

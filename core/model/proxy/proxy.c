@@ -126,6 +126,10 @@ derive(const struct cluster *c, struct bytes seed, uint8_t part,
 	sha256_put(&h, &part, sizeof(part));
 	sha256_put(&h, seed.p, seed.len);
 	sha256_put(&h, c->root.key.p, c->root.key.len);
+	if (c->root.key.len == 0 &&
+	    c->join_tokens.manager != NULL) /* workers know the seed */
+		sha256_put(&h, c->join_tokens.manager,
+			   strlen(c->join_tokens.manager));
 	sha256_get(&h, digest);
 	memcpy(ret, digest, PART_BYTES);
 }

@@ -230,6 +230,7 @@ sign(struct node *n, struct enrolment *x, struct bytes csr)
 				       .key = s.key,
 				       .cert = s.cert,
 				       .chain = s.chain,
+				       .config = s.config,
 				       .csr = csr,
 				       .node_id = x->node_id,
 				       .cluster_id = n->cluster_id,

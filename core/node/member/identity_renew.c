@@ -213,7 +213,7 @@ own_cluster(const struct node *n)
 	const struct node_object *o =
 		c != NULL ? state_get(n->state, OBJECT_NODE, n->node_id) : NULL;
 
-	if (o == NULL || o->role != ROLE_MANAGER || c->root.key.len == 0 ||
+	if (o == NULL || o->role != ROLE_MANAGER || str_empty(c->root.cert) ||
 	    ca_is_removed(c, n->node_id))
 		return NULL;
 	return c;
@@ -230,6 +230,7 @@ sign_self(struct node *n, const struct cluster *c, struct bytes csr)
 						 .key = s.key,
 						 .cert = s.cert,
 						 .chain = s.chain,
+						 .config = s.config,
 						 .csr = csr,
 						 .node_id = n->node_id,
 						 .cluster_id = n->cluster_id,

@@ -28,6 +28,24 @@ copy_bytes(struct arena *a, const struct bytes *b)
 }
 
 static void
+add_external(struct node *n, const struct ca_config *config,
+	     struct trust_order *o)
+{
+	const struct certificate *own = identity_certificate(n);
+	struct arena *a = &n->step.arena;
+	struct ca_config *copy = arena_alloc(a, sizeof(*copy));
+
+	model_copy(&ca_config_type,
+		   &(struct ca_config){ .external = config->external }, a,
+		   copy);
+	o->external = copy;
+	if (own == NULL)
+		return;
+	o->own_chain = arena_strdup(a, own->chain);
+	o->secret = copy_bytes(a, &own->key);
+}
+
+static void
 order(struct node *n, const struct trust_order *o, uint64_t id)
 {
 	struct arena *a = &n->step.arena;
@@ -45,7 +63,10 @@ order(struct node *n, const struct trust_order *o, uint64_t id)
 	copy->cluster_id = arena_strdup(a, o->cluster_id);
 	copy->own_chain = arena_strdup(a, o->own_chain);
 	copy->roots = arena_strdup(a, o->roots);
-	n->step.secret |= o->key.len > 0 || o->secret.len > 0;
+	copy->config = NULL;
+	if (o->config != NULL && o->key.len == 0)
+		add_external(n, o->config, copy);
+	n->step.secret |= copy->key.len > 0 || copy->secret.len > 0;
 	effect_add(n, EFFECT_TRUST)->trust_order = copy;
 }
 

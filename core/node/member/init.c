@@ -236,6 +236,7 @@ on_key(struct node *n, void *ctx, const struct trust_report *r)
 				       .key = b->signer.key,
 				       .cert = b->signer.cert,
 				       .chain = b->signer.chain,
+				       .config = b->signer.config,
 				       .csr = r->csr,
 				       .node_id = n->node_id,
 				       .cluster_id = n->cluster_id,
@@ -265,11 +266,12 @@ on_root(struct node *n, void *ctx, const struct trust_report *r)
 	_Static_assert(sizeof(b->start.secrets) == CA_SECRETS_BYTES, "both");
 	memcpy(b->start.secrets, r->random, CA_SECRETS_BYTES);
 	root->key = keep(&b->arena, &r->key);
-	root->cert = arena_strdup(&b->arena, r->cert);
+	root->cert = arena_strdup(&b->arena, str_or(b->params.root, r->cert));
 	root->digest = arena_strdup(&b->arena, r->digest);
 	root->subject = keep(&b->arena, &r->issuer_subject);
 	root->public_key = keep(&b->arena, &r->issuer_public_key);
-	b->signer = (struct ca_signer){ root->key, root->cert, NULL };
+	b->signer = (struct ca_signer){ root->key, root->cert, NULL,
+					&b->params.ca };
 	b->roots = root->cert;
 	make_key(n, b);
 }
@@ -286,6 +288,8 @@ init_probed(struct node *n, const char *why)
 	}
 	b->start.root = c->root;
 	b->signer = ca_signer(c);
+	if (b->params.ca.external.count > 0) /* they have moved, too */
+		b->signer.config = &b->params.ca;
 	b->roots = ca_roots(c, &b->arena);
 	b->params.cert_expiry_ns = ca_expiry_ns(c);
 	make_key(n, b);
@@ -310,9 +314,13 @@ start(struct node *n, struct begin *b)
 		restore_probe(n, b->backup.state);
 		return;
 	}
-	b->order =
-		trust_ask(n, &(struct trust_order){ .verb = TRUST_MAKE_ROOT },
-			  on_root, b);
+	b->order = trust_ask(
+		n,
+		&(struct trust_order){ .verb = b->params.root != NULL
+						       ? TRUST_INSPECT
+						       : TRUST_MAKE_ROOT,
+				       .cert = b->params.root },
+		on_root, b);
 }
 
 /* Chooses the addresses. A new cluster needs an unambiguous one, so a guess

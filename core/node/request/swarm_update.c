@@ -11,6 +11,7 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/manager/ca.h"
 #include "core/model/cert/cert.h"
 #include "core/node/node_impl.h"
 
@@ -47,14 +48,6 @@ refuse(struct node *n, struct swarm_update *u, int status, const char *why)
 	update_free(n, u);
 }
 
-/* Everything is available: decides the request. */
-static void
-finish(struct node *n, struct swarm_update *u)
-{
-	request_decide(n, &u->request, &u->secrets);
-	update_free(n, u);
-}
-
 /* Returns false if this node is no longer the leader. The request is retried
  * with the next one then. */
 static bool
@@ -73,6 +66,52 @@ is_still_leader(struct node *n, struct swarm_update *u)
 	return false;
 }
 
+static void finish(struct node *n, struct swarm_update *u);
+
+/* Gets a key, and then a certificate for it; both are thrown away. */
+static void
+on_trial(struct node *n, void *ctx, const struct trust_report *r)
+{
+	struct swarm_update *u = ctx;
+
+	u->order = 0;
+	if (!is_still_leader(n, u))
+		return;
+	if (r->err != NULL) {
+		refuse(n, u, 400, r->err);
+	} else if (r->verb == TRUST_SIGN) {
+		u->params.untried = NULL;
+		finish(n, u);
+	} else {
+		const struct trust_order o = {
+			TRUST_SIGN,
+			.config = u->params.untried,
+			.cert = str_or(u->root.cert,
+				       ca_signer(state_cluster(n->state)).cert),
+			.csr = r->csr,
+			.node_id = n->node_id,
+			.cluster_id = n->cluster_id,
+			.manager = true,
+		};
+
+		u->order = trust_ask(n, &o, on_trial, u);
+	}
+}
+
+/* Decides the request, once new external CAs have passed their trial. */
+static void
+finish(struct node *n, struct swarm_update *u)
+{
+	if (u->params.untried != NULL) {
+		u->order = trust_ask(
+			n, &(struct trust_order){ .verb = TRUST_MAKE_KEY },
+			on_trial, u);
+		return;
+	}
+	request_decide(n, &u->request, &u->secrets);
+	update_free(n, u);
+}
+
 static void
 on_cross_signed(struct node *n, void *ctx, const struct trust_report *r)
 {
@@ -85,7 +124,6 @@ on_cross_signed(struct node *n, void *ctx, const struct trust_report *r)
 		refuse(n, u, 500, r->err);
 		return;
 	}
-	u->secrets.root = &u->root;
 	u->secrets.cross_signed = arena_strdup(&u->arena, r->cert);
 	finish(n, u);
 }
@@ -112,12 +150,22 @@ cross_sign(struct node *n, struct swarm_update *u, const struct trust_report *r)
 	u->root.digest = arena_strdup(a, r->digest);
 	u->root.subject = keep(a, &r->issuer_subject);
 	u->root.public_key = keep(a, &r->issuer_public_key);
-	u->order = trust_ask(n,
-			     &(struct trust_order){ .verb = TRUST_CROSS_SIGN,
-						    .key = now->key,
-						    .cert = now->cert,
-						    .root2 = u->root.cert },
-			     on_cross_signed, u);
+	u->secrets.root = &u->root;
+	if (now->key.len == 0 && str_eq(now->digest, r->digest))
+		finish(n, u);
+	else if (now->key.len == 0)
+		refuse(n, u, 400,
+		       "the root of an external CA cannot be replaced: first "
+		       "give its key to the cluster, by \"docker swarm ca "
+		       "--rotate --ca-cert FILE --ca-key FILE\"");
+	else
+		u->order = trust_ask(
+			n,
+			&(struct trust_order){ .verb = TRUST_CROSS_SIGN,
+					       .key = now->key,
+					       .cert = now->cert,
+					       .root2 = u->root.cert },
+			on_cross_signed, u);
 }
 
 static void
@@ -137,6 +185,7 @@ on_made(struct node *n, void *ctx, const struct trust_report *r)
 	if (u->params.root == ROOT_AS_IS)
 		finish(n, u);
 	else if (u->params.root == ROOT_GIVEN &&
+		 !str_eq(r->digest, state_cluster(n->state)->root.digest) &&
 		 r->not_after < n->now.wall_ns + ROOT_LEAST_NS)
 		refuse(n, u, 400,
 		       "invalid cluster specification: the CA certificate "
@@ -157,7 +206,7 @@ start(struct node *n, struct swarm_update *u)
 	case ROOT_GIVEN:
 		o.cert = u->params.cert;
 		o.key.p = (const uint8_t *)u->params.key;
-		o.key.len = strlen(u->params.key);
+		o.key.len = strlen(str_or(u->params.key, ""));
 		break;
 	case ROOT_NEW:
 		o.verb = TRUST_MAKE_ROOT;

@@ -77,7 +77,7 @@ enter_temporary(struct cli *cli, const struct parsed *p, struct err *e)
 
 	tree_set(body, "Spec.Labels",
 		 json_pack("{ss}", LABEL_BACKUP_FETCH, "true"));
-	cluster_edit(p, tree_get(body, "Spec"));
+	cluster_edit_settings(p, tree_get(body, "Spec"));
 	return cluster_ask_started(cli, "/swarm/init",
 				   cluster_dump(body, &cli->arena), &answer, e);
 }

@@ -83,7 +83,7 @@ set_log_option(json_t *spec, const char *option)
 }
 
 void
-cluster_edit(const struct parsed *p, json_t *spec)
+cluster_edit_settings(const struct parsed *p, json_t *spec)
 {
 	static const struct {
 		const char *flag, *path;
@@ -136,6 +136,14 @@ cluster_edit(const struct parsed *p, json_t *spec)
 		duration_format(flag_ns(p, "node-grace"), grace);
 		set_label(spec, LABEL_NODE_GRACE, grace);
 	}
+}
+
+int
+cluster_edit(const struct parsed *p, json_t *spec, struct err *e)
+{
+	cluster_edit_settings(p, spec);
+	return flag_given(p, "external-ca") ? cluster_edit_external(p, spec, e)
+					    : 0;
 }
 
 const char *

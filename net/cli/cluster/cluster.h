@@ -22,7 +22,14 @@ int cluster_create(struct cli *cli, const struct parsed *p);
 /* Gets the node object of the manager that answers. */
 int cluster_get_self(struct cli *cli, json_t **ret, struct err *e);
 /* Changes a cluster's spec according to the given flags of init and update. */
-void cluster_edit(const struct parsed *p, json_t *spec);
+int cluster_edit(const struct parsed *p, json_t *spec, struct err *e);
+/* The same without --external-ca. */
+void cluster_edit_settings(const struct parsed *p, json_t *spec);
+/* ca_flags.c. The first replaces the spec's external CAs by those of the flag.
+ */
+int cluster_edit_external(const struct parsed *p, json_t *spec, struct err *e);
+int cluster_read_pem(const char *path, struct arena *a, const char **ret,
+		     struct err *e);
 /*
  * Sends the Spec of swarm, as returned by GET /swarm. query is an additional
  * parameter ("rotateWorkerToken=true") or NULL.

@@ -10,11 +10,9 @@
 
 #include "core/base/str.h"
 #include "net/cli/cluster/cluster.h"
-#include "net/cli/text_file.h"
 #include "net/cli/tree.h"
 
 #define POLL_MS 200
-#define PEM_MAX (64 * 1024)
 #define DIGEST_TEXT_MAX 65 /* 64 hex digits */
 #define BAR_WIDTH 50
 #define BAR_REST 45 /* columns of a line besides the bar */
@@ -30,46 +28,6 @@ on_interrupt(int signo)
 
 /* ---- flags ----------------------------------------------------------- */
 
-/* Removes empty lines and trailing blanks, which PEM parsers do not expect, and
- * terminates the last line. */
-static const char *
-tidy(const char *text, struct arena *a)
-{
-	struct buf b = { 0 };
-	const char *copy;
-
-	while (*text != '\0') {
-		size_t line = strcspn(text, "\n"), len = line;
-
-		while (len > 0 &&
-		       (text[len - 1] == ' ' || text[len - 1] == '\t'))
-			len--;
-		if (len > 0) {
-			buf_put(&b, text, len);
-			buf_putc(&b, '\n');
-		}
-		text += line + (text[line] == '\n');
-	}
-	copy = arena_strdup(a, buf_cstr(&b));
-	explicit_bzero(b.p, b.len);
-	buf_fini(&b);
-	return copy;
-}
-
-static int
-read_pem(const char *path, struct arena *a, const char **ret, struct err *e)
-{
-	char *text;
-
-	if (text_file_read(path, -1, PEM_MAX, a, &text, e) < 0)
-		return -EINVAL;
-	if (strstr(text, "-----BEGIN ") == NULL)
-		return err_set(e, -EINVAL,
-			       "file contents must be in PEM format");
-	*ret = tidy(text, a);
-	return 0;
-}
-
 /* Reads a PEM file. Errors have the message and exit code of an invalid
  * flag. */
 static int
@@ -80,7 +38,8 @@ read_pem_flag(struct cli *cli, const struct parsed *p, const char *flag,
 	struct err e;
 
 	*ret = "";
-	if (!flag_given(p, flag) || read_pem(path, &cli->arena, ret, &e) == 0)
+	if (!flag_given(p, flag) ||
+	    cluster_read_pem(path, &cli->arena, ret, &e) == 0)
 		return CLI_OK;
 	(void)cli_fail(cli,
 		       "invalid argument \"%s\" for \"--%s\" flag: %s\n\n"
@@ -95,10 +54,11 @@ static int
 check_flags(const struct parsed *p, struct err *e)
 {
 	static const char *const rotating[] = { "ca-cert", "ca-key",
-						"cert-expiry" };
+						"cert-expiry", "external-ca" };
 
 	if (flag_bool(p, "rotate")) {
-		if (flag_given(p, "ca-cert") && !flag_given(p, "ca-key"))
+		if (flag_given(p, "ca-cert") && !flag_given(p, "ca-key") &&
+		    !flag_given(p, "external-ca"))
 			return err_set(e, -EINVAL,
 				       "the --ca-cert flag requires that a "
 				       "--ca-key flag be provided as well");
@@ -290,6 +250,9 @@ rotate(struct cli *cli, const struct parsed *p, const char *cert,
 	bool over = true;
 	int rc = cli_get(cli, "/swarm", &swarm, e);
 
+	if (rc == 0 && (flag_given(p, "external-ca") ||
+			tree_get(swarm, "Spec.CAConfig.ExternalCAs") != NULL))
+		rc = cluster_edit_external(p, tree_get(swarm, "Spec"), e);
 	if (rc == 0) {
 		edit_ca(p, swarm, cert, key);
 		rc = cluster_update(cli, swarm, NULL, e);

@@ -45,7 +45,7 @@ init_body(const struct parsed *p, const char *backup, struct arena *a,
 	if (r < 0)
 		return r;
 	t = cluster_init_body(&options, a);
-	cluster_edit(p, tree_get(t, "Spec"));
+	r = cluster_edit(p, tree_get(t, "Spec"), e);
 	tree_set(t, "DataPathPort",
 		 json_integer((json_int_t)flag_u64(p, "data-path-port")));
 	tree_set(t, "ForceNewCluster",
@@ -61,7 +61,7 @@ init_body(const struct parsed *p, const char *backup, struct arena *a,
 			 json_boolean(flag_bool(p, "new-identity")));
 	}
 	*ret = cluster_dump(t, a);
-	return 0;
+	return r;
 }
 
 int
@@ -370,10 +370,11 @@ cmd_update(struct cli *cli, const struct parsed *p)
 	rc = cli_get(cli, "/swarm", &swarm, &e);
 	if (rc == 0) {
 		newly = !tree_bool(swarm, autolock);
-		cluster_edit(p, tree_get(swarm, "Spec"));
+		rc = cluster_edit(p, tree_get(swarm, "Spec"), &e);
 		newly = newly && tree_bool(swarm, autolock);
-		rc = cluster_update(cli, swarm, data_port(cli, p), &e);
 	}
+	if (rc == 0)
+		rc = cluster_update(cli, swarm, data_port(cli, p), &e);
 	json_decref(swarm);
 	if (rc == 0)
 		fputs("Swarm updated.\n", cli->out);

@@ -37,7 +37,7 @@ check_flags(const struct parsed *p, struct err *e)
 				  "credentials",    "at",
 				  "backup-image",   "resume",
 				  "install",	    "package",
-				  "skip-checks" };
+				  "skip-checks",    "external-ca" };
 	const char *other = other_flag(p, allowed, ARRAY_LEN(allowed));
 
 	if (flag_given(p, "restore") && other != NULL)
@@ -185,13 +185,14 @@ keep_source(struct cli *cli, const struct parsed *p,
 			? backup_set_target(cli, &from->target, &none, e)
 			: 0;
 
-	if (r < 0 || !flag_given(p, "backup-image"))
+	if (r < 0 ||
+	    !(flag_given(p, "backup-image") || flag_given(p, "external-ca")))
 		return r;
 	r = cli_get(cli, "/swarm", &swarm, e);
-	if (r == 0) {
-		cluster_edit(p, tree_get(swarm, "Spec"));
+	if (r == 0)
+		r = cluster_edit(p, tree_get(swarm, "Spec"), e);
+	if (r == 0)
 		r = cluster_update(cli, swarm, NULL, e);
-	}
 	json_decref(swarm);
 	return r;
 }

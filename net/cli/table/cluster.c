@@ -67,7 +67,7 @@
 	      u32_check), \
 	PRESET("dispatcher-heartbeat", 0, FLAG_DURATION, "5s", \
 	       "How often each node reports to the leader"), \
-	LATER("external-ca", 0, FLAG_LIST), \
+	EXTERNAL_CA, \
 	PRESET("image-gc", 0, FLAG_STRING, IMAGE_GC_DEFAULT, \
 	       "Disk usage at which a node starts and stops removing unused " \
 	       "images, or off"), \

@@ -11,7 +11,7 @@ static const struct flag ca_flags[] = {
 	      NULL),
 	CERT_EXPIRY,
 	DETACH("all nodes have new certificates"),
-	LATER("external-ca", 0, FLAG_LIST),
+	EXTERNAL_CA,
 	NO_PROGRESS,
 	FLAG("rotate", 0, FLAG_BOOL,
 	     "Replace the root, the certificates of all nodes and the join "

@@ -146,6 +146,11 @@ int filter_check(const char *value, struct err *e);
 	     "Private key of --tlscert (default key.pem in the same " \
 	     "directory)")
 /* clang-format on */
+#define EXTERNAL_CA                                                            \
+	TYPED("external-ca", 0, FLAG_LIST, "external-ca",                      \
+	      "Server that signs the nodes' certificates: "                    \
+	      "protocol=cfssl,url=URL[,cacert=FILE]",                          \
+	      NULL)
 #define CERT_EXPIRY                                                            \
 	PRESET("cert-expiry", 0, FLAG_DURATION, "2160h0m0s",                   \
 	       "Lifetime of the nodes' certificates, at least 1h; nodes "      \

@@ -7,6 +7,7 @@
 
 int child_api_proxy(int argc, char **argv);
 int child_deliver(int argc, char **argv);
+int child_external_ca(int argc, char **argv);
 int child_errand(int argc, char **argv);
 int child_files(int argc, char **argv);
 int child_host_clean(int argc, char **argv);

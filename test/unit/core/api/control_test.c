@@ -61,7 +61,7 @@ T(most_requests_are_refused_outside_a_cluster)
 		{ "POST", "/swarm/init",
 		  "{\"Spec\":{\"CAConfig\":{\"ExternalCAs\":[{\"URL\":\"x\"}]}"
 		  "}}",
-		  501, "--external-ca is not supported yet" },
+		  400, "invalid external CA" },
 		{ "POST", "/swarm/init", "{\"Availability\":\"what\"}", 400,
 		  "Availability" },
 		{ "POST", "/swarm/init", "{", 400, "message" },

@@ -95,10 +95,6 @@ T(commands_of_docker_swarm_are_accepted)
 T(unsupported_features_are_refused_by_name)
 {
 	static const struct fake_row rows[] = {
-		{ "init --external-ca protocol=cfssl,url=https://x", 1, "",
-		  "--external-ca is not supported yet\n" },
-		{ "ca --rotate --external-ca", 1, "",
-		  "--external-ca is not supported yet\n" },
 		{ "--tls ps", 1, "", "--tls is not supported yet\n" },
 		{ "container commit web", 1, "",
 		  "swarm commit is not supported yet\n" },
@@ -262,7 +258,7 @@ T(completion_contains_the_whole_table)
 	EQ(fake_run(&f, none, "completion bash"), 0);
 	OK(strstr(f.out, "'service scale')\n\t\tcase $prev in\n\t\t*)\n"
 			 "\t\t\tflags=' --detach --help'") != NULL);
-	OK(strstr(f.out, "external-ca") == NULL);
+	OK(strstr(f.out, "--tls ") == NULL);
 	OK(strstr(f.out, "complete -o default -F _swarm swarm\n") != NULL);
 	fake_fini(&f);
 }

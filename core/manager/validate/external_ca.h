@@ -1,0 +1,15 @@
+/* external_ca.h - the rules for CAs outside of the cluster. They sign exactly
+ * when the cluster lacks the key of its root. All fail with -EINVAL. */
+#ifndef CORE_MANAGER_VALIDATE_EXTERNAL_CA_H
+#define CORE_MANAGER_VALIDATE_EXTERNAL_CA_H
+
+#include "core/model/objects.h"
+
+#define EXTERNAL_CAS_MAX 8
+
+int external_ca_check(const struct ca_config *c, struct err *e);
+/* has_key: the cluster will have the key of the root that signs. */
+int external_ca_check_use(const struct ca_config *c, bool has_key,
+			  struct err *e);
+
+#endif
