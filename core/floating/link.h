@@ -12,6 +12,7 @@ struct floating_order {
 	const struct floating_spec *spec;
 	unsigned actions; /* enum election_action */
 	bool is_last;
+	bool is_closing; /* ignore new TCP connections; see candidate.c */
 };
 
 enum floating_news_kind {

@@ -13,6 +13,7 @@
 #include "core/base/str.h"
 #include "core/node/inbox.h"
 #include "exec/os/log.h"
+#include "net/floating/closing.h"
 #include "net/floating/device.h"
 #include "net/floating/packet.h"
 #include "net/netlink/monitor.h"
@@ -27,6 +28,7 @@ struct watch {
 	struct floating_device device;
 	struct floating_news told; /* the last NEWS_DEVICE */
 	bool is_configured, asks_router;
+	struct nl *closing; /* or NULL */
 	ev_tstamp retry_at; /* after the kernel has refused the address */
 };
 
@@ -335,6 +337,17 @@ act(struct floating_io *io, struct watch *w, unsigned actions)
 		send_frames(io, w, actions);
 }
 
+static void
+set_closing(struct watch *w, const struct floating_order *o)
+{
+	if (!o->is_closing) {
+		nl_close(w->closing);
+		w->closing = NULL;
+	} else if (w->closing == NULL) {
+		w->closing = closing_begin(o->id, &w->wish);
+	}
+}
+
 static struct floating_io *
 io_new(struct ev_loop *loop, struct inbox *inbox)
 {
@@ -359,6 +372,7 @@ floating_carry_out(struct floating_io **io, struct ev_loop *loop,
 		*io = io_new(loop, inbox);
 	w = watch_of(*io, o);
 	act(*io, w, o->actions);
+	set_closing(w, o);
 	if (!o->is_last)
 		return;
 	list_remove(&w->link);
@@ -374,8 +388,10 @@ floating_close(struct floating_io *io)
 {
 	if (io == NULL)
 		return;
-	list_each_safe (it, tmp, &io->watches)
+	list_each_safe (it, tmp, &io->watches) {
+		nl_close(container_of(it, struct watch, link)->closing);
 		mem_free(container_of(it, struct watch, link));
+	}
 	close_packets(io, &io->arp);
 	close_packets(io, &io->discovery);
 	ev_io_stop(io->loop, &io->changed);

@@ -10,6 +10,11 @@
 /* The first route must not move an address to the node whose proxy starts
  * first: that would end the connections to published ports. */
 #define FIRST_PROXY_MS 30000
+/* Before a drained holder gives up, it ignores new connections while requests
+ * finish. Their clients try again after a second (RFC 6298, 2.1), and then
+ * reach the next holder. */
+#define CLOSING_MS 700
+#define HAND_OVER_MS 1000 /* after which it accepts them again */
 
 struct candidacy {
 	const struct floating *of;
@@ -17,6 +22,7 @@ struct candidacy {
 	struct floating_news device; /* kind 0: unknown so far */
 	bool is_watched;
 	uint64_t proxy_due_ms;
+	uint64_t closed_ms; /* when CLOSING_MS end; 0: it is not closing */
 	struct floating_status status; /* as reported, without its strings */
 	char reason[FLOATING_TROUBLE_MAX];
 };
@@ -41,7 +47,8 @@ order(struct node *n, const struct candidacy *c, unsigned actions)
 
 	model_copy(&floating_spec_type, &c->of->spec, a, spec);
 	*o = (struct floating_order){ arena_strdup(a, c->of->head.id), spec,
-				      .actions = actions };
+				      .actions = actions,
+				      .is_closing = c->closed_ms != 0 };
 	effect_add(n, EFFECT_FLOATING)->floating = o;
 	return o;
 }
@@ -80,6 +87,7 @@ elect(struct node *n, struct candidacy *c, enum fitness fitness)
 static void
 withdraw(struct node *n, struct candidacy *c)
 {
+	c->closed_ms = 0;
 	elect(n, c, FITNESS_UNABLE);
 	order(n, c, ELECTION_RELEASE)->is_last = true;
 }
@@ -257,10 +265,41 @@ note(struct node *n, struct candidacy *c, struct floating_status s)
 	n->floating.version++;
 }
 
+static bool
+has_successor(const struct election *e, uint64_t now_ms)
+{
+	for (uint32_t i = 0; i < e->peer_count; i++)
+		if (e->peers[i].fitness == FITNESS_READY &&
+		    e->peers[i].live_until_ms > now_ms)
+			return true;
+	return false;
+}
+
+/* Returns s, or that the node is still ready. */
+static struct floating_status
+close_first(struct node *n, struct candidacy *c, struct floating_status s)
+{
+	const struct floating_candidate *self =
+		floating_candidate(c->of, n->node_id);
+	const bool leaves = c->status.holds &&
+			    s.fitness == FITNESS_LAST_RESORT && self != NULL &&
+			    (self->is_drained || self->gets_no_proxy);
+	const uint64_t was_ms = c->closed_ms, now_ms = n->now.mono_ms;
+
+	if (!leaves || (was_ms != 0 && now_ms >= was_ms + HAND_OVER_MS))
+		c->closed_ms = 0;
+	else if (was_ms == 0 && c->status.fitness == FITNESS_READY &&
+		 has_successor(&c->election, now_ms))
+		c->closed_ms = now_ms + CLOSING_MS;
+	if (c->closed_ms != was_ms)
+		(void)order(n, c, 0);
+	return now_ms < c->closed_ms ? judged(FITNESS_READY, "") : s;
+}
+
 static void
 step(struct node *n, struct candidacy *c)
 {
-	const struct floating_status s = judge(n, c);
+	const struct floating_status s = close_first(n, c, judge(n, c));
 
 	if (!c->is_watched)
 		(void)order(n, c, 0);
@@ -308,6 +347,11 @@ candidate_deadline(const struct node *n)
 
 		if (!c->is_watched)
 			return 0;
+		if (c->closed_ms != 0)
+			at = min_u64(at, c->closed_ms +
+						 (n->now.mono_ms < c->closed_ms
+							  ? 0
+							  : HAND_OVER_MS));
 		if (c->device.kind != 0 && c->of->spec.hook == NULL)
 			at = min_u64(at, election_deadline(&c->election,
 							   n->now.mono_ms));

@@ -2,12 +2,14 @@
 #include "net/netlink/nft/nft_impl.h"
 
 #include <arpa/inet.h>
+#include <linux/ip.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_nat.h>
 #include <linux/netfilter/nf_tables.h>
 #include <linux/rtnetlink.h>
 #include <net/if.h>
-#include <netinet/ip.h>
+#include <netinet/in.h>
+#include <netinet/ip6.h>
 #include <netinet/tcp.h>
 #include <string.h>
 
@@ -159,6 +161,22 @@ nft_destination(struct nft *n, uint32_t address, unsigned bits)
 }
 
 void
+nft_destination_ip(struct nft *n, const struct ip *ip)
+{
+	const uint8_t family = ip_is_v4(ip) ? NFPROTO_IPV4 : NFPROTO_IPV6;
+
+	meta(n, 0, NFT_META_NFPROTO);
+	compare(n, NFT_CMP_EQ, &family, sizeof(family));
+	if (ip_is_v4(ip)) {
+		nft_destination(n, ip_v4(ip), 32);
+		return;
+	}
+	payload(n, 0, NFT_PAYLOAD_NETWORK_HEADER,
+		offsetof(struct ip6_hdr, ip6_dst), sizeof(ip->b));
+	compare(n, NFT_CMP_EQ, ip->b, sizeof(ip->b));
+}
+
+void
 nft_protocol(struct nft *n, uint8_t protocol)
 {
 	meta(n, 0, NFT_META_L4PROTO);
@@ -210,8 +228,8 @@ nft_conntrack_status(struct nft *n, uint32_t any_of)
 	conntrack(n, NFT_CT_STATUS, any_of);
 }
 
-void
-nft_tcp_midway(struct nft *n)
+static void
+compare_with_opening(struct nft *n, uint32_t op)
 {
 	const uint8_t bits[sizeof(uint32_t)] = { TH_SYN | TH_ACK | TH_FIN |
 						 TH_RST };
@@ -223,7 +241,19 @@ nft_tcp_midway(struct nft *n)
 	payload(n, 0, NFT_PAYLOAD_TRANSPORT_HEADER, FLAGS_OFFSET,
 		sizeof(opening));
 	mask(n, m);
-	compare(n, NFT_CMP_NEQ, &opening, sizeof(opening));
+	compare(n, op, &opening, sizeof(opening));
+}
+
+void
+nft_tcp_midway(struct nft *n)
+{
+	compare_with_opening(n, NFT_CMP_NEQ);
+}
+
+void
+nft_tcp_opening(struct nft *n)
+{
+	compare_with_opening(n, NFT_CMP_EQ);
 }
 
 void

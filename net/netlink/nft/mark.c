@@ -2,12 +2,12 @@
 #include "net/netlink/nft/mark.h"
 
 #include <arpa/inet.h>
+#include <linux/ip.h>
 #include <linux/netfilter/nf_conntrack_tuple_common.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink_cttimeout.h>
 #include <netinet/in.h>
-#include <netinet/ip.h>
 #include <netinet/ip6.h>
 #include <netinet/tcp.h>
 #include <string.h>

@@ -13,6 +13,7 @@
 #define NET_NETLINK_NFT_NFT_H
 
 #include "core/base/err.h"
+#include "core/base/ip.h"
 #include "net/netlink/nl.h"
 
 #define NFT_ELEMENT_BYTES 160 /* upper limit of an element in a request */
@@ -143,6 +144,7 @@ void nft_out_link(struct nft *n, const char *name);
 void nft_not_out_link(struct nft *n, const char *name);
 void nft_source(struct nft *n, uint32_t address, unsigned bits);
 void nft_destination(struct nft *n, uint32_t address, unsigned bits);
+void nft_destination_ip(struct nft *n, const struct ip *ip); /* for NFT_INET */
 void nft_protocol(struct nft *n, uint8_t protocol);
 /* matches if the packet's mark is equal */
 void nft_has_mark(struct nft *n, uint32_t mark);
@@ -151,6 +153,7 @@ void nft_conntrack_state(struct nft *n, uint32_t any_of);  /* NF_CT_STATE_BIT */
 void nft_conntrack_status(struct nft *n, uint32_t any_of); /* IPS_* */
 /* Matches TCP packets other than the first one of a connection. */
 void nft_tcp_midway(struct nft *n);
+void nft_tcp_opening(struct nft *n); /* matches that first one */
 /* Translates the destination to the map's entry for the destination port. Does
  * not match if there is none. */
 void nft_dnat_by_port(struct nft *n, const char *map);
