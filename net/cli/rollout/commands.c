@@ -24,28 +24,42 @@ add_file(struct cli *cli, const char *path, struct package *p,
 	return CLI_OK;
 }
 
+static int
+start(struct cli *cli, const struct parsed *p, struct package *all)
+{
+	struct rollout_spec spec = { .timeout_ns = flag_ns(p, "timeout") };
+	struct err e;
+
+	for (uint32_t i = 0; i < p->args.count; i++)
+		if (add_file(cli, p->args.v[i], &all[i], &spec) != CLI_OK)
+			return CLI_FAILED;
+	if (rollout_post(cli, "/rollouts/upgrade?dry-run=1", &spec) != CLI_OK)
+		return CLI_FAILED;
+	if (flag_bool(p, "dry-run")) {
+		fputs("There is a file for each node, and the upgrade can "
+		      "begin.\n",
+		      cli->out);
+		return CLI_OK;
+	}
+	for (uint32_t i = 0; i < spec.files.count; i++)
+		if (rollout_send(cli, &all[i].file, spec.files.v[i].digest,
+				 &e) < 0)
+			return cli_fail_err(cli, &e);
+	if (rollout_post(cli, "/rollouts/upgrade", &spec) != CLI_OK)
+		return CLI_FAILED;
+	return rollout_watch(cli, p, "upgrade");
+}
+
 int
 cmd_upgrade_start(struct cli *cli, const struct parsed *p)
 {
 	struct package *all =
 		arena_array(&cli->arena, p->args.count, sizeof(*all));
-	struct rollout_spec spec = { .timeout_ns = flag_ns(p, "timeout") };
-	int rc = CLI_OK;
-	struct err e;
+	const int rc = start(cli, p, all);
 
-	for (uint32_t i = 0; i < p->args.count && rc == CLI_OK; i++)
-		rc = add_file(cli, p->args.v[i], &all[i], &spec);
-	if (rc == CLI_OK)
-		rc = rollout_post(cli, "/rollouts/upgrade?dry-run=1", &spec);
-	for (uint32_t i = 0; i < spec.files.count && rc == CLI_OK; i++)
-		if (rollout_send(cli, &all[i].file, spec.files.v[i].digest,
-				 &e) < 0)
-			rc = cli_fail_err(cli, &e);
 	for (uint32_t i = 0; i < p->args.count; i++)
 		package_fini(&all[i]);
-	if (rc == CLI_OK)
-		rc = rollout_post(cli, "/rollouts/upgrade", &spec);
-	return rc != CLI_OK ? rc : rollout_watch(cli, p, "upgrade");
+	return rc;
 }
 
 int

@@ -114,16 +114,27 @@ print_news(struct cli *cli, const struct rollout *r, struct strings *shown,
 	(void)fflush(cli->out); /* the work does not depend on a reader */
 }
 
-/* A node that was asked for by name must not be skipped. */
-static bool
-has_failed(const struct rollout *r)
+/* A node that follows later is no failure, but one that was skipped is. */
+static int
+conclude(struct cli *cli, const struct rollout *r, struct arena *a)
 {
-	for (uint32_t i = 0; i < r->hosts.count && r->state == ROLLOUT_DONE;
-	     i++)
-		if (r->hosts.v[i].step == HOST_SKIPPED &&
-		    r->spec.nodes.count > 0)
-			return true;
-	return r->state == ROLLOUT_STOPPED;
+	int rc = CLI_OK;
+
+	if (r->state == ROLLOUT_STOPPED)
+		return cli_fail(cli, "%s", summary_of(r, a));
+	fprintf(cli->out, "%s\n", summary_of(r, a));
+	for (uint32_t i = 0; i < r->hosts.count; i++) {
+		const struct rollout_host *h = &r->hosts.v[i];
+
+		if (h->step == HOST_SKIPPED)
+			rc = cli_fail(cli, "%s was skipped: %s", h->hostname,
+				      str_or(h->note, ""));
+		else if (h->step != HOST_DONE)
+			(void)cli_fail(cli,
+				       "Warning: %s follows when it is back.",
+				       h->hostname);
+	}
+	return rc;
 }
 
 int
@@ -146,12 +157,8 @@ rollout_watch(struct cli *cli, const struct parsed *p, const char *kind)
 		attempt = r.attempt;
 		if (!flag_bool(p, "quiet"))
 			print_news(cli, &r, &shown, &a);
-		if (has_failed(&r))
-			return cli_fail(cli, "%s", summary_of(&r, &a));
-		if (r.state == ROLLOUT_DONE) {
-			fprintf(cli->out, "%s\n", summary_of(&r, &a));
-			break;
-		}
+		if (r.state != ROLLOUT_RUNNING)
+			return conclude(cli, &r, &a);
 		(void)poll(NULL, 0, LOOK_MS);
 	}
 	return CLI_OK;

@@ -14,6 +14,9 @@ static const struct flag rollback_flags[] = {
 
 static const struct flag start_flags[] = {
 	DETACH("all nodes are upgraded"),
+	FLAG("dry-run", 0, FLAG_BOOL,
+	     "Only check that there is a file for each node, and that an "
+	     "upgrade can begin"),
 	NO_PROGRESS,
 	FLAG("timeout", 0, FLAG_DURATION,
 	     "A node goes back if its new daemon is not in the cluster after "

@@ -116,6 +116,8 @@ prepare(struct upkeep_work *w, struct err *e)
 		strings_add(&w->record.images, w->a,
 			    arena_printf(w->a, ROLLOUT_IMAGE "%s",
 					 o->spec.files.v[i].digest));
+	if (o->goes_back && !str_eq(w->record.old_of, o->id))
+		return upkeep_conclude(w, UPKEEP_DONE, "unchanged");
 	if (!w->job.is_allowed)
 		return upkeep_conclude(
 			w, UPKEEP_SKIPPED,

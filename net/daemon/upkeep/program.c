@@ -127,8 +127,6 @@ program_prepare(struct upkeep_work *w, struct err *e)
 	owned(package_fini) struct package p = { 0 };
 	int r;
 
-	if (goes_back && !str_eq(rec->old_of, w->job.order.id))
-		return upkeep_conclude(w, UPKEEP_DONE, "unchanged");
 	r = goes_back ? package_read(file, &p, e)
 		      : read_release(&w->job, &p, e);
 	if (r < 0)

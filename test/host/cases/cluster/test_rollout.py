@@ -21,6 +21,8 @@ def everywhere(c):
 def test_there_and_back():
     with OwnCluster(1, 1) as c:
         m, new, before = c.hosts[0], other_build(c), everywhere(c)
+        m.swarm("upgrade", "--dry-run", new)
+        check_in("no upgrade", m.swarm("upgrade", "status", ok=False))
         check_in("done on 2 of 2", m.swarm("upgrade", new))
         c.wait_running(new)
         check_in("h2: done: unchanged", m.swarm("upgrade", new))
@@ -123,8 +125,8 @@ def test_hosts_that_are_off_limited_or_full():
         check_in("stopped at h4", m.swarm("upgrade", new, ok=False))
         check(m.has(SWARM), "it went on")
         os.remove(full.root + "/ballast")
-        said = m.swarm("upgrade", new)
-        check_in("h3: skipped: its owner forbids it", said)
+        said = m.swarm("upgrade", new, ok=False)
+        check_in("h3 was skipped: its owner forbids it", said)
         check_in("follows when it is back", said)
         m.swarm("upgrade", "finish")
         m.swarm("image", "prune", "-af")
