@@ -117,7 +117,7 @@ is '--task-history-limit' swarm init --task
 has join swarm ''
 is '--task-history-limit' init --task
 is '--placement-pref-add --placement-pref-rm' service update --placement-pref-
-is '' init --external
+is '' image ls --tre
 is '--secret' service create --secr
 is '' service lo-nothing
 has join ''

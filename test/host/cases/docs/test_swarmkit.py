@@ -96,8 +96,11 @@ def make_cert(path, *flags):
     return path + ".pem"
 
 
-def make_root(c):
-    root = make_cert(c.dir + "/root")
+def make_root(c, algorithm="ecdsa", bits=256):
+    root = c.dir + "/root.pem"
+    wish = json.dumps({"CN": "Test", "key": {"algo": algorithm, "size": bits}})
+    run("sh", "-ec", f"cd {c.dir}; echo '{wish}' | cfssl gencert -initca - | "
+        "cfssljson -bare root; mv root-key.pem root.key")
     make_cert(c.dir + "/server", "-CA", root, "-CAkey", c.dir + "/root.key", "-addext",
               "basicConstraints=CA:false", "-addext", f"subjectAltName=IP:{NET}254")
     with open(c.dir + "/cfssl.json", "w") as f:
@@ -120,7 +123,9 @@ def cfssl(c, port, *flags):
 @long
 def test_a_cluster_begins_with_cfssl_and_is_restored():
     with Cluster(0, 4) as c:
-        (a, b, d, new), root = c.hosts, make_root(c)
+        (a, b, d, new), root = c.hosts, make_root(c, "rsa", 2048)
+        check_in("P-256", a.swarm("init", "--external-ca", f"{CA % 1},cacert={root}", ok=False))
+        make_root(c)
         with cfssl(c, 8888) as ca:
             check_in("cacert=FILE", a.swarm("init", "--external-ca", ca, ok=False))
             a.init("--external-ca", f"{ca},cacert={root}")
@@ -157,6 +162,8 @@ def test_a_cluster_moves_to_cfssl_and_back():
                               (ca[:-4], "no certificate"), ("url=http://x", "https://")):
                 check_in(why, a.swarm(*rotate, "--external-ca", spec, ok=False))
             check_in("would not be used", a.swarm("update", "--external-ca", ca, ok=False))
+            check_in("--ca-cert", a.swarm("ca", "--rotate", "--external-ca", ca, ok=False))
+            a.docker("swarm", *rotate, "--external-ca", ca)
             for _ in range(2):
                 a.swarm(*rotate, "--external-ca", ca)
             a.docker("swarm", "update", "--task-history-limit=3")
