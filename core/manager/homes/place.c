@@ -396,6 +396,8 @@ wait_ms(struct placing *w, const struct node_object *n, enum refusal r)
 		return MONO_NEVER;
 	if (n == NULL || (x != NULL && x->kind == VERDICT_LEAVES))
 		return 0;
+	if (n->spec.availability == NODE_DRAIN && n->keeps_volumes)
+		return MONO_NEVER;
 	if (n->status.state == NODE_DOWN)
 		return node_grace_wait_ms(w->m, w->stay.s->head.id, n->head.id);
 	if (x != NULL || n->spec.availability == NODE_DRAIN ||
