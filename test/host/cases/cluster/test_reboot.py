@@ -1,9 +1,12 @@
 """swarm node reboot, and swarm join --witness."""
 import os
+import time
 
+import backups
+import data
 import routes
 from cluster import NET
-from node import Meanwhile, check, check_in, long, wait_for
+from node import Background, Meanwhile, check, check_in, long, wait_for
 from rollouts import OwnCluster, wait_end, write
 
 URL = "https://shop.test"
@@ -28,10 +31,11 @@ def shop(c, *flags):
 
 
 def answer():
+    begin = time.time()
     try:
         return routes.get(NET + "50", URL, body=b"x").status
     except OSError as e:
-        return e
+        return f"{e!r} from second {begin % 60:.2f} to {time.time() % 60:.2f}"
 
 
 class Visitors(Meanwhile):
@@ -89,6 +93,77 @@ def test_two_servers_without_room_for_a_third_task():
         reboot_all(c, shop(c, "--replicas-max-per-node", "1",
                            "--update-order", "start-first"))
         check(not witness.supervisors(), "the witness runs something")
+
+
+@long
+def test_both_replicas_on_one_host():
+    with OwnCluster(2) as c:
+        with_witness(c)
+        c.hosts[0].swarm("node", "pause", "h1")
+        m = shop(c)
+        m.swarm("node", "activate", "h1")
+        reboot_all(c, m)
+
+
+@long
+def test_data_waits_for_a_slow_boot():
+    with OwnCluster(1, 2) as c:
+        m, home, other = c.hosts
+        workers = ("--constraint", "node.role==worker")
+        data.load(c)
+        data.keeper(c, "db", *workers, on=home,
+                    volume=data.with_standby("db", "on-loss=standby"))
+        data.keeper(c, "soon", *workers, "--reschedule-after", "5s", on=home)
+        data.standby(c, "db", armed=True)
+        m.swarm("node", "reboot", "--detach", "h2", "h3")
+        for away, seconds in ((home, 70), (other, 25)):
+            check(next_off(c) is away, "the order")
+            end = time.monotonic() + seconds
+            while time.monotonic() < end:
+                check(not other.supervisors(), "a task has left its data")
+                time.sleep(1)
+            check("Paused" not in (home if away is other else m).swarm("ps"),
+                  "the task pauses without its standby")
+            away.boot()
+        wait_end(m, "reboot")
+        for name in ("db", "soon"):
+            data.log(home, name, "start stop start")
+        data.standby(c, "db", armed=True)
+
+
+@long
+def test_during_a_move():
+    with OwnCluster(1, 2) as c:
+        m, home, rows = *c.hosts[:2], os.urandom(8 << 20)
+        data.load(c)
+        data.keeper(c, "db", on=home)
+        data.put(data.path(home, "db", "rows"), rows)
+        data.slow(home, "8mbit")
+        m.swarm("volume", "move", "--detach", "db", "h3")
+        m.swarm("node", "reboot", "--detach", "h2", "h3")
+        for _ in range(2):
+            next_off(c).boot()
+        wait_end(m, "reboot")
+        with open(data.path(data.home(c, "db"), "db", "rows"), "rb") as f:
+            check(f.read() == rows, "the data have changed")
+
+
+@long
+def test_during_a_backup():
+    with OwnCluster(1, 1) as c:
+        m, home = c.hosts
+        data.load(c)
+        data.keeper(c, "db", on=home)
+        backups.to_directory(c)
+        with Background(m, "volume", "backup", "db") as backup:
+            wait_for("restic runs", lambda: "swarm-backup" in
+                     home.swarm("ps", "--system"))
+            m.swarm("node", "reboot", "--detach", "h2")
+            next_off(c).boot()
+            wait_end(m, "reboot")
+            wait_for("the backup ends", backup.has_ended)
+        check_in(" ago", m.swarm("volume", "ls", "--format", "{{.Backup}}"))
+        data.log(home, "db", "start stop start")
 
 
 @long

@@ -4,6 +4,7 @@ import os
 import re
 import time
 
+import data
 import routes
 from cluster import NET, run
 from machine import Machines, deb
@@ -174,11 +175,10 @@ def test_a_task_with_a_lease_does_not_pause():
         for h in (m, c.hosts[2]):
             m.swarm("node", "pause", h.name)
         m.create("--name", "db", "--publish", "mode=host,published=81,target=80",
-                 "--mount", "src=data,dst=/data,volume-label=swarm.standby=1,"
+                 "--mount", "src=db,dst=/data,volume-label=swarm.standby=1,"
                  "volume-label=swarm.on-loss=standby", "swarm/whoami")
         m.swarm("node", "activate", "h3")
-        wait_for("a standby", lambda: re.search(r"h\d.*(old|ago)", m.swarm(
-            "volume", "ls")), 60)
+        data.standby(c, "db", armed=True)
         before = c.containers()
         for program, state in ((fake(c, "pause()"), "stopped"),
                                (other_build(c), "done")):

@@ -1,0 +1,74 @@
+"""An upgrade and a reboot under the real systemd, which is the first process of
+a PID namespace in the guest."""
+import os
+import shutil
+import subprocess
+import tempfile
+import types
+
+from cluster import run
+from node import REPO, SWARM, Skipped, check, check_in, wait_for
+from rollouts import fake, other_build, write
+
+SYSTEMD = "/lib/systemd/systemd"
+UNITS = ("reboot.target", "systemd-reboot.service", "shutdown.target",
+         "umount.target", "final.target")
+BOOT = f"""mount -t tmpfs -o mode=755 none /run && ip link set lo up &&
+ip link add eth0 up type dummy && ip addr add 10.9.0.1/24 dev eth0 &&
+exec env container=test SYSTEMD_UNIT_PATH="$0" {SYSTEMD}"""
+
+
+class System:
+    def __init__(self, units):
+        self.process = subprocess.Popen(
+            ["unshare", "-nmp", "--fork", "--mount-proc", "sh", "-c", BOOT, units])
+        pid = self.process.pid
+        self.init = wait_for("unshare forks", lambda: open(
+            f"/proc/{pid}/task/{pid}/children").read().strip())
+        wait_for("the unit is active", lambda: self.sh(
+            "systemctl is-active swarm", ok=False) == "active\n", 300)
+
+    def sh(self, command, ok=True):
+        return run("nsenter", "-t", self.init, "-n", "-m", "-p", "sh", "-c",
+                   command, ok=ok)
+
+    def outcome(self, command):
+        return wait_for("it ends", lambda: (s := self.sh(command, ok=False)) and
+                        ("is done" in s or "stopped" in s) and s, 300)
+
+
+def install(units):
+    shutil.copy(SWARM, "/usr/local/bin/swarm")
+    os.makedirs("/var/lib/swarm", exist_ok=True)
+    run("mount", "-t", "tmpfs", "none", "/var/lib/swarm")
+    shutil.copy(REPO + "/etc/swarm.service", units)
+    for name in UNITS:
+        shutil.copy("/lib/systemd/system/" + name, units)
+    for name in ("default", "sysinit", "basic"):
+        write(f"{units}/{name}.target",
+              b"[Unit]\nDefaultDependencies=no\nWants=swarm.service\n")
+
+
+def test_an_upgrade_and_a_reboot():
+    """The unit's process stays through a trial, systemd brings the former
+    program back after a failed one, and the host reboots once."""
+    check(os.environ.get("VM_GUEST"), "this installs into the machine")
+    if not os.path.exists(SYSTEMD):
+        raise Skipped("there is no systemd")
+    c = types.SimpleNamespace(dir=tempfile.mkdtemp())
+    install(c.dir)
+    s, new = System(c.dir), other_build(c)
+    s.sh("swarm init --advertise-addr eth0")
+    s.sh("swarm service create -d --name web swarm/whoami")
+    before = wait_for("the task runs", lambda: s.sh("swarm ps -q"), 300)
+    for program, said in ((fake(c, "return 1"), "exited"), (new, "1 of 1")):
+        s.sh(f"swarm upgrade --detach --timeout 2m {program}")
+        check_in(said, s.outcome("swarm upgrade status"))
+        check_in("=1\n", s.sh("systemctl show -p NRestarts swarm"))
+        check(s.sh("swarm ps -q") == before, "the container was restarted")
+    s.sh(f"cmp {new} /usr/local/bin/swarm && systemctl is-active swarm")
+    s.sh("swarm node reboot --all --force --detach")
+    s.process.wait(300)
+    s = System(c.dir)
+    check_in("1 of 1", s.outcome("swarm node reboot --status"))
+    check(s.sh("swarm ps -q"), "the task is not back")
