@@ -386,11 +386,9 @@ take_options(const struct daemon_options *o, struct err *e)
 int
 start_open(struct daemon *d, int argc, char **argv)
 {
+	int code = daemon_flags_read(argc, argv, &d->arena, &d->options);
 	struct err e;
-	int code;
 
-	upkeep_driver_init(d, argc, argv);
-	code = daemon_flags_read(argc, argv, &d->arena, &d->options);
 	/* Keep the keys out of core dumps, and prevent other processes from
 	 * tracing this one. */
 	(void)prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);
@@ -399,6 +397,7 @@ start_open(struct daemon *d, int argc, char **argv)
 		fatal("the kernel has no epoll");
 	d->start = arena_alloc(&d->arena, sizeof(*d->start));
 	children_init(&d->children, d->loop);
+	upkeep_driver_init(d, argc, argv);
 	inbox_init(&d->inbox);
 	mailbox_init(&d->mailbox, d->loop);
 	list_init(&d->supply);

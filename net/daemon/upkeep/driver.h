@@ -9,7 +9,7 @@
 
 struct daemon;
 
-/* Call it before the flags are read, which overwrites secrets in argv. */
+/* Call it after the flags were read, which overwrites a token in argv. */
 void upkeep_driver_init(struct daemon *d, int argc, char **argv);
 /* Call it before any child is started. During a trial, it changes d->self to
  * the path at which this program is going to be installed. */

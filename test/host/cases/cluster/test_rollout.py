@@ -141,6 +141,7 @@ def test_hosts_that_are_off_limited_or_full():
 def test_an_archive_a_link_and_a_read_only_folder():
     with OwnCluster(1) as c:
         m, new, archive = c.hosts[0], other_build(c), c.dir + "/new.tar.gz"
+        m.args += ["--join", m.ip, "--token", m.token("worker")]
         run("tar", "-czPf", archive, "--transform", "s,.*,bin/swarm,", new)
         m.stop()
         os.rename(m.program, m.program + "-1")
