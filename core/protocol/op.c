@@ -108,6 +108,8 @@ static const struct op_row rows[] = {
 		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED) },
 	[OP_SERVICE_RUNS] = { ROUTES("GET /services/{id}/runs"),
 		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED) },
+	[OP_SERVICE_USAGE] = { ROUTES("GET /services/{id}/usage"),
+		ROW(METRICS, ASKED, NOTHING, NEVER, WORKS), ABOUT(NODE) },
 	[OP_SERVICE_LOGS] = { ROUTES("GET /services/{id}/logs"),
 		ROW(NODE, LEADER, NOTHING, REQUEST, REFUSED), STREAMS },
 
@@ -306,15 +308,15 @@ static const struct op_row rows[] = {
 	/* Releases that would ignore the node do not know the second routes. */
 	[OP_VOLUME_INSPECT] = {
 		ROUTES("GET /volumes/{id}", "GET /swarm/volumes/{id}"),
-		ROW(VOLUMES, ASKED, NOTHING, NEVER, WORKS), ABOUT(VOLUME) },
+		ROW(VOLUMES, ASKED, NOTHING, NEVER, WORKS), ABOUT(NODE) },
 	[OP_VOLUME_REMOVE] = {
 		ROUTES("DELETE /volumes/{id}", "DELETE /swarm/volumes/{id}"),
-		ROW(VOLUMES, ASKED, HOST, NEVER, WORKS), ABOUT(VOLUME) },
+		ROW(VOLUMES, ASKED, HOST, NEVER, WORKS), ABOUT(NODE) },
 	[OP_VOLUME_EXPORT] = { ROUTES("GET /volumes/{id}/export"),
-		ROW(FILES, ASKED, NOTHING, NEVER, WORKS), ABOUT(VOLUME) },
+		ROW(FILES, ASKED, NOTHING, NEVER, WORKS), ABOUT(NODE) },
 	[OP_VOLUME_IMPORT] = { ROUTES("PUT /volumes/{id}/import"),
 		ROW(FILES, ASKED, HOST, NEVER, WORKS), RAW_BODY,
-		ABOUT(VOLUME) },
+		ABOUT(NODE) },
 	[OP_VOLUME_CREATE] = { ROUTES("POST /volumes/create"),
 		ROW(VOLUMES, ASKED, HOST, NEVER, WORKS), JSON },
 	[OP_VOLUME_PRUNE] = { ROUTES("POST /volumes/prune"),

@@ -185,6 +185,8 @@ enum op {
 	OP_ROLLOUT_FINISH = 154,
 	/* core/node/request/watch.c */
 	OP_WATCH = 155,
+	/* net/daemon/host_usage.c */
+	OP_SERVICE_USAGE = 156,
 	OP_END /* one more than the last operation */
 };
 
@@ -243,8 +245,8 @@ enum op_parts {
 /* The kind of the target, if the API of the container's node must answer. */
 enum op_about {
 	OP_ABOUT_CONTAINER = 1,
-	OP_ABOUT_EXEC,	 /* a command in a container */
-	OP_ABOUT_VOLUME, /* of the node whose ID the parameter "node" has */
+	OP_ABOUT_EXEC, /* a command in a container */
+	OP_ABOUT_NODE, /* something on the node in the parameter "node" */
 };
 
 #define OP_ROUTES_MAX 3

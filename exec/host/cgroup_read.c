@@ -363,7 +363,8 @@ usage_read(const char *task_dir, int64_t pid, struct usage_sum *ret)
 		.memory_bytes = m.used > m.cache ? m.used - m.cache : 0,
 		.memory_max_bytes = m.limit,
 	};
-	each_device(pid, add_device, ret);
+	if (pid != 0)
+		each_device(pid, add_device, ret);
 }
 
 void

@@ -35,6 +35,7 @@ struct usage_sum {
 	uint64_t memory_max_bytes;
 	uint64_t received_bytes, sent_bytes; /* but for the device lo */
 };
+/* With pid 0, the network is left out. */
 void usage_read(const char *task_dir, int64_t pid, struct usage_sum *ret);
 
 /* Writes the processes as Docker's answer to "top": {"Titles": .. }. */

@@ -325,6 +325,10 @@ struct cli_hooks {
 int cli_main(int argc, char **argv, const struct cli_hooks *hooks);
 /* Runs a command in an existing context, for tests. */
 int cli_run(struct cli *cli, int argc, char **argv);
+/* Runs another command with the daemon and the connection of cli, without input
+ * or a terminal. words lack the program's name and end with NULL. Output and
+ * errors go to out. Returns enum cli_exit. */
+int cli_run_into(struct cli *cli, const char *const *words, FILE *out);
 
 /* help.c: prints the help of a command, or of the program if c is NULL. */
 void help_print(FILE *out, const struct command *c, int width);
@@ -479,6 +483,8 @@ int cmd_logs(struct cli *cli, const struct parsed *p);
 int cmd_service_rebalance(struct cli *cli, const struct parsed *p);
 int cmd_service_run(struct cli *cli, const struct parsed *p);
 int cmd_service_runs(struct cli *cli, const struct parsed *p);
+/* service/usage.c */
+int cmd_service_usage(struct cli *cli, const struct parsed *p);
 /* create.c, update.c */
 int cmd_service_create(struct cli *cli, const struct parsed *p);
 int cmd_service_update(struct cli *cli, const struct parsed *p);

@@ -4,7 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/agent/agent.h"
+#include "core/agent/usage_history.h"
+#include "core/base/str.h"
+#include "exec/host/cgroup_read.h"
 #include "exec/host/host.h"
+#include "exec/os/clock.h"
 #include "exec/os/fs.h"
 #include "net/daemon/cdi_watch.h"
 #include "net/daemon/daemon.h"
@@ -27,6 +32,7 @@ struct host_usage {
 	ev_timer timer;
 	ev_timer tight; /* runs while the disk has less than TIGHT_BYTES */
 	struct ticks last;
+	struct usage_history *history;
 };
 
 /* The first line of /proc/stat: "cpu user nice system idle iowait irq softirq
@@ -94,6 +100,48 @@ measure_load(struct host_usage *u)
 	inbox_add_usage(&u->d->inbox, &usage);
 }
 
+static struct usage_sample
+measure_task(const struct daemon *d, const struct container_use *c,
+	     struct arena *a)
+{
+	struct usage_sum sum;
+
+	usage_read(arena_printf(a, "%s/tasks/%s", d->options.run, c->task_id),
+		   0, &sum);
+	return (struct usage_sample){
+		.service = c->service,
+		.task_id = c->task_id,
+		.age_ms = (clock_wall_ns() - c->created_at) / NS_PER_MS,
+		.cpu_ns = sum.cpu_ns,
+		.memory_bytes = sum.memory_bytes,
+	};
+}
+
+static void
+measure_services(struct host_usage *u)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct container_uses all;
+	struct usage_sample *v;
+	size_t count = 0;
+
+	node_container_uses(u->d->node, &a, &all);
+	v = arena_array(&a, all.count + 1, sizeof(*v));
+	for (uint32_t i = 0; i < all.count; i++)
+		if (all.v[i].pid != 0 && !str_empty(all.v[i].service))
+			v[count++] = measure_task(u->d, &all.v[i], &a);
+	usage_history_add(u->history, clock_mono_ms(), v, count);
+}
+
+void
+host_usage_of_service(struct daemon *d, const char *name, struct buf *out)
+{
+	measure_services(d->host_usage);
+	usage_history_put(d->host_usage->history, name,
+			  &(struct json){ .out = out });
+	buf_putc(out, '\n');
+}
+
 void
 host_usage_disk(struct daemon *d)
 {
@@ -124,6 +172,9 @@ on_measure(struct ev_loop *loop, ev_timer *w, int revents)
 
 	(void)loop, (void)revents;
 	measure_load(u);
+	if (u->d->node != NULL &&
+	    usage_history_is_due(u->history, clock_mono_ms()))
+		measure_services(u);
 	cdi_watch_check(u->d);
 	host_usage_disk(u->d);
 }
@@ -134,6 +185,7 @@ host_usage_open(struct daemon *d)
 	struct host_usage *u = arena_alloc(&d->arena, sizeof(*u));
 
 	u->d = d;
+	u->history = usage_history_new(clock_mono_ms());
 	d->host_usage = u;
 	ev_timer_init(&u->tight, on_tight, 0, TIGHT_S);
 	ev_timer_init(&u->timer, on_measure, MEASURE_S, MEASURE_S);

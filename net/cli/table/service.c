@@ -336,6 +336,11 @@ static const struct flag task_ls_flags[] = {
 
 static const struct flag task_inspect_flags[] = { INSPECT_FORMAT };
 
+static const struct flag usage_flags[] = {
+	FLAG("format", 0, FLAG_STRING,
+	     "Print the numbers as json (default graphs)"),
+};
+
 static const struct command rows[] = {
 	GROUP("service",
 	      "Keep replicas of a container running, and update them",
@@ -387,6 +392,10 @@ static const struct command rows[] = {
 	  "swarm service update --image nginx:1.27 --update-order start-first "
 	  "web",
 	  FLAGS(update_flags), 1, 1, 0, cmd_service_update },
+	{ "service usage", NULL, "[OPTIONS] SERVICE",
+	  "Draw a service's CPU and memory use of the last hour",
+	  "swarm service usage web", FLAGS(usage_flags), 1, 1, 0,
+	  cmd_service_usage },
 	GROUP("task", "List and replace the tasks of all services",
 	      "swarm task ls"),
 	{ "task inspect", NULL, "[OPTIONS] TASK [TASK...]",

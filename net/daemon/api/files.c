@@ -70,7 +70,7 @@ api_files(struct daemon *d, const struct request *r)
 	int client;
 
 	_Static_assert(REQUEST_CHUNKED == HTTP_CHUNKED, "the same length");
-	if (op_row(r->op)->about == OP_ABOUT_VOLUME
+	if (op_row(r->op)->about == OP_ABOUT_NODE
 		    ? !api_volume_archive(d, r, &a, &volume)
 		    : !api_find_container(d, r, &c))
 		return;

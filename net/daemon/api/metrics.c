@@ -1,5 +1,6 @@
 /* metrics.c - GET /metrics, on the API's socket and at --metrics-addr:
- * measures this host, and lets the node write its metrics. */
+ * measures this host, and lets the node write its metrics. Also
+ * GET /services/NAME/usage. */
 #include <limits.h>
 
 #include "core/agent/agent.h"
@@ -9,6 +10,7 @@
 #include "exec/host/cgroup_read.h"
 #include "exec/os/fs.h"
 #include "net/daemon/api/api.h"
+#include "net/daemon/host_usage.h"
 
 static void
 measure(const struct daemon *d, const struct container_use *c,
@@ -32,8 +34,8 @@ measure(const struct daemon *d, const struct container_use *c,
 	};
 }
 
-void
-api_metrics(struct daemon *d, const struct request *r)
+static void
+reply_metrics(struct daemon *d, const struct request *r)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	owned(buf_fini) struct buf body = { 0 };
@@ -54,4 +56,22 @@ api_metrics(struct daemon *d, const struct request *r)
 	}
 	node_metrics(d->node, &host, &body);
 	http_reply(d->http, r->id, 200, METRICS_TYPE, body.p, body.len);
+}
+
+static void
+reply_usage(struct daemon *d, const struct request *r)
+{
+	owned(buf_fini) struct buf body = { 0 };
+
+	host_usage_of_service(d, r->target, &body);
+	http_reply(d->http, r->id, 200, HTTP_JSON, body.p, body.len);
+}
+
+void
+api_metrics(struct daemon *d, const struct request *r)
+{
+	if (r->op == OP_SERVICE_USAGE)
+		reply_usage(d, r);
+	else
+		reply_metrics(d, r);
 }

@@ -169,6 +169,8 @@ T(numbers_never_change)
 		"POST /rollouts/upgrade/rollback",
 		"POST /rollouts/reboot",
 		"POST /rollouts/{id}/finish",
+		"GET /watch",
+		"GET /services/{id}/usage",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(routes); i++)
