@@ -619,6 +619,44 @@ cli_run(struct cli *cli, int argc, char **argv)
 	return rc;
 }
 
+static int
+run_words(struct cli *cli, const char *const *words)
+{
+	const char *message = NULL;
+	struct parsed p;
+	size_t count = 0;
+	char **argv;
+
+	while (words[count] != NULL)
+		count++;
+	argv = arena_array(&cli->arena, count + 2, sizeof(*argv));
+	for (size_t i = 0; i <= count; i++)
+		argv[i] = arena_strdup(&cli->arena,
+				       i > 0 ? words[i - 1] : "swarm");
+	if (command_parse((int)count + 1, argv, &cli->arena, &p, &message) != 0)
+		return cli_fail(cli, "%s", message);
+	check(p.command != NULL);
+	return p.command->run(cli, &p);
+}
+
+/* cli is changed in place, because its client keeps a pointer to it. */
+int
+cli_run_into(struct cli *cli, const char *const *words, FILE *out)
+{
+	struct cli outer = *cli;
+	int rc;
+
+	cli->out = cli->err = out;
+	cli->in_fd = -1;
+	cli->in_tty = cli->out_tty = cli->err_tty = false;
+	arena_init(&cli->arena);
+	rc = run_words(cli, words);
+	arena_fini(&cli->arena);
+	outer.http = cli->http;
+	*cli = outer;
+	return rc;
+}
+
 /* Called as "docker", for tools that look for it, the program obeys Docker's
  * variable. Otherwise that may name a dockerd on this host. Returns NULL if no
  * variable is set. */

@@ -9,6 +9,7 @@
 
 #define API "api/"
 #define SHELL "shell?container="
+#define COMMAND "command?"
 #define ID_MAX 100
 
 /* All requests that the page may send to the daemon. */
@@ -16,10 +17,9 @@ static const struct {
 	enum op op;
 	bool everybody;
 } requests[] = {
-	{ OP_SWARM_OVERVIEW, true },
-	{ OP_SWARM_DOCTOR, false },
-	{ OP_SWARM_PROBLEMS, false },
-	{ OP_TASK_LOGS, false },
+	{ OP_SWARM_OVERVIEW, true },  { OP_SWARM_DOCTOR, false },
+	{ OP_SWARM_PROBLEMS, false }, { OP_TASK_LOGS, false },
+	{ OP_SERVICE_LOGS, false },   { OP_EVENTS, false },
 };
 
 static int
@@ -134,6 +134,29 @@ ask_shell(const struct http_head *h, const char *container,
 	return 200;
 }
 
+/* Links, images and prefetching send GET, and a browser names the origin of
+ * every POST. So even a site that knows the token cannot run a command. */
+static int
+ask_command(const struct http_head *h, const char *line, struct arena *a,
+	    struct ui_asked *ret, const char **ret_why)
+{
+	const char *const *words = ui_command_words(line, a);
+
+	if (!str_eq(h->method, "POST") || h->has_body)
+		return refuse(405, "A command needs a POST without a body.",
+			      ret_why);
+	if (str_empty(h->origin))
+		return refuse(403, "A command needs the page's origin.",
+			      ret_why);
+	if (words == NULL)
+		return refuse(403,
+			      "This page may not run that command; type it in "
+			      "a terminal.",
+			      ret_why);
+	*ret = (struct ui_asked){ .wants = UI_COMMAND, .words = words };
+	return 200;
+}
+
 int
 ui_route(const char *token, const struct http_head *h, struct arena *a,
 	 struct ui_asked *ret, const char **ret_why)
@@ -147,8 +170,6 @@ ui_route(const char *token, const struct http_head *h, struct arena *a,
 	if (!is_own_origin(h))
 		return refuse(403, "Another web site sent this request.",
 			      ret_why);
-	if (!str_eq(h->method, "GET") || h->has_body)
-		return refuse(405, "This page can only be read.", ret_why);
 	if (path[0] != '/')
 		return refuse(400, "The path does not begin with a slash.",
 			      ret_why);
@@ -160,6 +181,10 @@ ui_route(const char *token, const struct http_head *h, struct arena *a,
 			      "printed: its token is missing or old.",
 			      ret_why);
 	path += token != NULL ? len + 2 : 1;
+	if (str_starts(path, COMMAND) && token != NULL)
+		return ask_command(h, path + strlen(COMMAND), a, ret, ret_why);
+	if (!str_eq(h->method, "GET") || h->has_body)
+		return refuse(405, "This page can only be read.", ret_why);
 	if (str_starts(path, API))
 		return ask_api(path + strlen(API) - 1, token == NULL, a, ret,
 			       ret_why);

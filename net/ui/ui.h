@@ -24,19 +24,25 @@ enum ui_wants {
 	UI_FILE = 1, /* a part of the page */
 	UI_API,	     /* an answer of the daemon */
 	UI_SHELL,    /* a shell in a container, as a WebSocket */
+	UI_COMMAND,  /* the output of a command line */
 };
 
 struct ui_asked {
 	enum ui_wants wants;
 	const struct ui_file *file;
 	bool takes_gzip;
-	const char *path;      /* UI_API: for the daemon, with its query */
-	const char *container; /* UI_SHELL */
+	const char *path;	  /* UI_API: for the daemon, with its query */
+	const char *container;	  /* UI_SHELL */
+	const char *const *words; /* UI_COMMAND */
 };
 
 /* Decides about a request. token is NULL for everybody's page. Returns 200, or
  * the status of a refusal and its reason in *ret_why. */
 int ui_route(const char *token, const struct http_head *h, struct arena *a,
 	     struct ui_asked *ret, const char **ret_why);
+
+/* Splits "service+scale+web=3" into words that end with NULL, in a. Returns
+ * NULL if the page may not run that line. */
+const char *const *ui_command_words(const char *line, struct arena *a);
 
 #endif

@@ -25,7 +25,9 @@ ask(const char *token, const struct http_head *h)
 	else if (token != NULL)
 		check(strncmp(h->target, "/" TOKEN "/", 7) == 0);
 	else
-		check(asked.wants != UI_SHELL);
+		check(asked.wants == UI_FILE || asked.wants == UI_API);
+	if (asked.wants == UI_COMMAND)
+		check(strcmp(h->method, "POST") == 0 && h->origin[0] != '\0');
 	arena_fini(&a);
 }
 

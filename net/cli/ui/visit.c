@@ -144,6 +144,31 @@ relay(struct ui_visit *v, const char *path)
 	return rc == 0 && send_piece(&r, "", 0);
 }
 
+/* ---- commands ------------------------------------------------------------ */
+
+static ssize_t
+write_output(void *ctx, const char *p, size_t len)
+{
+	return len > 0 && send_piece(ctx, p, len) ? (ssize_t)len : 0;
+}
+
+/* Sends the output as it is written, then a NUL and the exit code. */
+static bool
+run_command(struct ui_visit *v, const char *const *words)
+{
+	struct relayed r = { .v = v };
+	FILE *out = fopencookie(
+		&r, "w", (cookie_io_functions_t){ .write = write_output });
+	int code;
+
+	if (out == NULL)
+		return send_error(v, 500, strerror(errno));
+	setlinebuf(out);
+	code = cli_run_into(v->cli, words, out);
+	fprintf(out, "%c%d", '\0', code);
+	return fclose(out) == 0 && send_piece(&r, "", 0);
+}
+
 /* ---- requests ------------------------------------------------------------ */
 
 /* Returns false if the connection must end. */
@@ -163,6 +188,8 @@ answer(struct ui_visit *v, const struct http_head *h)
 		ui_shell(v, asked.container, h->websocket_key);
 		return false;
 	}
+	if (asked.wants == UI_COMMAND)
+		return run_command(v, asked.words) && h->keep_alive;
 	return (asked.wants == UI_FILE ? send_file(v, &asked)
 				       : relay(v, asked.path)) &&
 	       h->keep_alive;

@@ -22,6 +22,8 @@ asked_for(const struct ui_asked *asked)
 		return asked->path;
 	case UI_SHELL:
 		return asked->container;
+	case UI_COMMAND:
+		return asked->words[2];
 	}
 	return NULL;
 }
@@ -159,5 +161,55 @@ T(the_page_is_small_and_compressed)
 		EQ(f->start[1], 0x8b);
 		size += (size_t)(f->end - f->start);
 	}
-	OK(size < 30000);
+	OK(size < 40000);
+}
+
+#define SELF "http://" HERE
+#define RUN "/" TOKEN "/command?"
+T(only_the_owners_page_runs_commands)
+{
+	static const struct row rows[] = {
+		{ TOKEN, "POST", RUN "node+drain+a", HERE, SELF, 200, "a" },
+		{ TOKEN, "GET", RUN "node+drain+a", HERE, SELF, 405, NULL },
+		{ TOKEN, "POST", RUN "node+drain+a", HERE, "", 403, NULL },
+		{ TOKEN, "POST", RUN "node+drain+a", HERE, "null", 403, NULL },
+		{ TOKEN, "POST", RUN "node+drain+a", HERE, SELF "1", 403,
+		  NULL },
+		{ TOKEN, "POST", RUN "node+drain+a", "a.test", "http://a.test",
+		  403, NULL },
+		{ TOKEN, "POST", "/command?node+drain+a", HERE, SELF, 403,
+		  NULL },
+		{ NULL, "POST", "/command?node+drain+a", HERE, SELF, 405,
+		  NULL },
+		{ NULL, "GET", "/command?node+drain+a", HERE, SELF, 404, NULL },
+		{ NULL, "GET", "/api/events", HERE, "", 403, NULL },
+		{ NULL, "GET", "/api/services/a/logs", HERE, "", 403, NULL },
+		{ NULL, "GET", "/api/services/a/usage", HERE, "", 403, NULL },
+	};
+
+	check_rows(rows, ARRAY_LEN(rows));
+}
+
+T(other_commands_and_flags_are_refused)
+{
+	static const char *const lines[] = {
+		"",
+		"backup+key",
+		"backup+create+-o+x",
+		"node+drain",
+		"node+drain+",
+		"node+drain+--help",
+		"node+drain+a+b",
+		"node+drain+%2Dh",
+		"service+scale+a=",
+		"service+scale+a=-1",
+		"service+scale+a=1+b=1",
+	};
+	owned(arena_fini) struct arena a = { 0 };
+
+	for (size_t i = 0; i < ARRAY_LEN(lines); i++) {
+		T_ROW(lines[i]);
+		OK(ui_command_words(lines[i], &a) == NULL);
+	}
+	EQ_STR(ui_command_words("service+scale+a-b=10", &a)[2], "a-b=10");
 }
