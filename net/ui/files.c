@@ -11,6 +11,11 @@
 EMBED(page_html, "index.html")
 EMBED(page_css, "page.css")
 EMBED(page_js, "page.js")
+EMBED(commands_js, "commands.js")
+EMBED(log_js, "log.js")
+EMBED(parts_js, "parts.js")
+EMBED(problems_js, "problems.js")
+EMBED(views_js, "views.js")
 EMBED(terminal_js, "terminal.js")
 EMBED(icon_svg, "icon.svg")
 
@@ -23,6 +28,11 @@ const struct ui_file ui_files[] = {
 	ROW("", "text/html; charset=utf-8", page_html),
 	ROW("page.css", "text/css; charset=utf-8", page_css),
 	ROW("page.js", "text/javascript; charset=utf-8", page_js),
+	ROW("commands.js", "text/javascript; charset=utf-8", commands_js),
+	ROW("log.js", "text/javascript; charset=utf-8", log_js),
+	ROW("parts.js", "text/javascript; charset=utf-8", parts_js),
+	ROW("problems.js", "text/javascript; charset=utf-8", problems_js),
+	ROW("views.js", "text/javascript; charset=utf-8", views_js),
 	ROW("terminal.js", "text/javascript; charset=utf-8", terminal_js),
 	ROW("icon.svg", "image/svg+xml", icon_svg),
 };

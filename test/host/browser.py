@@ -125,8 +125,10 @@ class Browser:
                 self.send("Input.insertText", text=c)
 
     def key(self, name, code=0, modifiers=0):
-        for kind in ("rawKeyDown", "keyUp"):
-            self.send("Input.dispatchKeyEvent", type=kind, key=name,
+        """Enter also presses the button that has the focus."""
+        text = "\r" if name == "Enter" else ""
+        for kind in ("keyDown" if text else "rawKeyDown", "keyUp"):
+            self.send("Input.dispatchKeyEvent", type=kind, key=name, text=text,
                       windowsVirtualKeyCode=code, modifiers=modifiers)
 
     def complaints(self):

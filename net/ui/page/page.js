@@ -1,5 +1,6 @@
-// page.js - shows the cluster. It asks for what has changed since its last
-// question (core/api/overview.c), and touches only those elements.
+// page.js - the cluster's state, the overview and the panel of a task. It asks
+// for what has changed since its last question (core/api/overview.c), and
+// touches only those elements. views.js has the other views.
 // Names, errors and logs come from users: they are only ever put into
 // textContent.
 'use strict';
@@ -10,7 +11,6 @@ const HIDDEN_MS = 5000; // the page is in the background
 const ASK_MS = 15000;   // the daemon waits 10 s for a leader
 const MANY = 150;       // tasks, from which on they are drawn smaller
 const MOVES = 60;       // tasks that move at once; more only appear
-const LOG_LINES = 3000;
 
 const $ = (id) => document.getElementById(id);
 const board = $('hosts');
@@ -19,9 +19,10 @@ const services = new Map(); // ID -> { data, row, hue, ... }
 const tasks = new Map();    // ID -> { data, box }
 const slots = new Map();    // service and slot -> IDs of its tasks
 let index = 0;
-let mayAll = false; // logs, shells and checks: not on everybody's page
+// The owner's page is below its token. The server enforces the difference.
+const mayAll = /^\/[0-9a-f]{32}\/$/.test(location.pathname);
 let only = '';      // ID of the service whose tasks are highlighted
-let open = null;    // what the panel shows: { kind, id, tab }
+let open = null;    // the task in the panel: { id, tab }
 let checked = false; // the hosts, as they are
 
 const FINAL = new Set(['complete', 'shutdown', 'failed', 'rejected', 'orphaned', 'remove']);
@@ -32,7 +33,7 @@ const SIGNS = { // of states that are not just running
 };
 const UPDATES = {
 	updating: ['Updating', ''],
-	paused: ['The update is paused', 'warn'],
+	paused: ['The update is paused', 'bad'],
 	rollback_started: ['Rolling back', 'warn'],
 	rollback_paused: ['The rollback is paused', 'bad'],
 	rollback_completed: ['Rolled back', 'warn'],
@@ -40,7 +41,7 @@ const UPDATES = {
 
 function make(tag, props, ...children) {
 	const e = Object.assign(document.createElement(tag), props);
-	e.append(...children.filter((c) => c != null));
+	e.append(...children.filter((c) => c != null && c !== false));
 	return e;
 }
 
@@ -126,7 +127,7 @@ function makeCard(id) {
 	n.list = make('div', { className: 'tasks' });
 	n.none = make('p', { className: 'none', textContent: 'no tasks' });
 	n.list.append(n.none);
-	n.head = make('button', { type: 'button', onclick: () => show('node', id) },
+	n.head = make('button', { type: 'button', onclick: () => go('hosts', hostKey(n.data)) },
 		make('h3', {}, n.name, n.role), n.about);
 	n.card = make('article', { className: 'host' }, n.head, n.list);
 	return n;
@@ -157,6 +158,7 @@ function takeNodes(list) {
 		say(n.role, d.Leader ? 'leader' : d.Role === 'manager' ? 'manager' : '');
 		say(n.about, nodeState(d) || power(d));
 		flag(n.about, 'bad', isAway(d));
+		flag(n.card, 'down', isAway(d));
 		flag(n.card, 'away', isAway(d) || d.Availability === 'drain');
 		if (!nodes.has(d.ID))
 			board.insertBefore(n.card, [...nodes.values()]
@@ -193,7 +195,9 @@ function makeRow(d) {
 	s.count = make('span', { className: 'count' });
 	s.more = make('span', { className: 'more' });
 	s.bar = make('progress', { hidden: true, max: 1 });
-	s.button = make('button', { type: 'button', ariaPressed: 'false', onclick: () => choose(d.ID) },
+	s.button = make('button', { type: 'button', onclick: () => go('services', d.Name),
+		onpointerenter: () => choose(d.ID), onfocus: () => choose(d.ID),
+		onpointerleave: () => choose(''), onblur: () => choose('') },
 		make('span', { className: 'mark' }), s.name, s.count, s.bar, s.more);
 	s.button.style.setProperty('--hue', s.hue);
 	s.row = make('li', {}, s.button);
@@ -223,6 +227,8 @@ function drawService(s) {
 	say(s.count, `${isJob(d) ? s.done : s.running}/${isJob(d) ? all : d.Mode === 'replicated' ? d.Replicas : all}`);
 	flag(s.count, 'bad', !isJob(d) && s.running === 0 && all > 0);
 	flag(s.count, 'warn', !isJob(d) && s.running > 0 && s.running < all && !moves);
+	s.moves = moves;
+	s.lacks = !isJob(d) && s.running < all;
 	s.bar.hidden = !moves;
 	if (moves)
 		s.bar.value = all ? s.current / all : 1;
@@ -385,7 +391,7 @@ function takeTasks(list, first) {
 
 function isDim(t, host) {
 	const text = $('find').value.trim().toLowerCase();
-	return Boolean(only && t.Service !== only ||
+	return Boolean(services.has(only) && t.Service !== only ||
 		text && !`${taskName(t, true)} ${host.data.Name} ${t.Image || ''} ${t.ID}`.toLowerCase().includes(text));
 }
 
@@ -393,17 +399,11 @@ function highlight() {
 	for (const { data, box, card } of tasks.values())
 		if (card)
 			flag(box, 'dim', isDim(data, card));
-	for (const [id, s] of services)
-		s.button.ariaPressed = String(id === only);
 }
 
 function choose(id) {
-	only = only === id ? '' : id;
+	only = id;
 	highlight();
-	if (only)
-		show('service', id);
-	else
-		hide();
 }
 
 // ---- the panel ----------------------------------------------------------
@@ -416,7 +416,7 @@ const rows = (list) => make('dl', {}, ...list.filter(([, v]) => v)
 
 // Each entry leads to its task's log.
 const earlier = (list, name) => make('ul', { className: 'past' }, ...list.map((t) => make('li', {},
-	make('button', { type: 'button', onclick: () => show('task', t.ID),
+	make('button', { type: 'button', onclick: () => show(t.ID),
 		textContent: `${name(t)} on ${hostName(t.Node)}, ${ago(t.SinceMs)}` }),
 	make('span', { className: 'quiet', textContent: t.Err || '' }))));
 
@@ -428,7 +428,8 @@ function aboutTask(t) {
 			['State', `${taskState(t)}, ${ago(t.SinceMs)}`],
 			['Reason', t.Err || (t.State === 'running' ? '' : t.Message)],
 			['Exit code', t.ExitCode && String(t.ExitCode)],
-			['Host', cardOf(t) === waiting ? 'none yet' : hostName(t.Node)],
+			['Host', cardOf(t) === waiting ? 'none yet' : hostLink(t.Node)],
+			['Service', services.has(t.Service) && link('services', services.get(t.Service).data.Name)],
 			['Image', image(t)],
 			['Version', t.Current ? '' : 'of before the last update'],
 			['Task', t.ID],
@@ -439,47 +440,9 @@ function aboutTask(t) {
 	];
 }
 
-function aboutService(d) {
-	const s = services.get(d.ID);
-	const bad = [...tasks.values()].map((t) => t.data)
-		.filter((t) => t.Service === d.ID && t.Err).sort((a, b) => b.SinceMs - a.SinceMs).slice(0, 10);
-	return [
-		rows([
-			['Tasks', `${s.running} of ${d.Mode === 'replicated' ? d.Replicas : s.wanted} running`],
-			['Mode', d.Mode],
-			['Image', image(d)],
-			['Stack', d.Stack],
-			['Ports', d.Ports.map((p) => `${portText(p)}${p.Mode === 'host' ? ' (host)' : ''}`).join(', ')],
-			['Update', d.Update && d.Update.State.replace('_', ' ')],
-			['', d.Update && d.Update.Message],
-		]),
-		bad.length > 0 && make('h3', { textContent: 'Errors' }),
-		bad.length > 0 && earlier(bad, (t) => taskName(t, true)),
-	];
-}
-
-function aboutNode(d) {
-	return [rows([
-		['State', `${d.State}${d.Message ? `: ${d.Message}` : ''}`],
-		['Role', `${d.Role}${d.Leader ? ', leader' : d.Reachability ? `, ${d.Reachability}` : ''}`],
-		['Availability', d.Availability],
-		['Address', d.Addr],
-		['Size', power(d)],
-		['Labels', Object.entries(d.Labels || {}).map(([k, v]) => v ? `${k}=${v}` : k).join(', ')],
-		['swarm', d.Version],
-		['Tasks', String(nodes.get(d.ID).boxes)],
-	])];
-}
-
-const KINDS = {
-	task: { all: tasks, about: aboutTask, name: (t) => taskName(t, true), service: (t) => t.Service },
-	service: { all: services, about: aboutService, name: (s) => s.Name, service: (s) => s.ID },
-	node: { all: nodes, about: aboutNode, name: (n) => n.Name },
-};
-
 let drawn = '';
 function drawAbout() {
-	const item = open && KINDS[open.kind].all.get(open.id);
+	const item = open && tasks.get(open.id);
 	if (open)
 		drawTabs();
 	if (!open || open.tab !== 'About')
@@ -490,7 +453,7 @@ function drawAbout() {
 		drawn = 'gone';
 		return;
 	}
-	const fresh = make('div', {}, ...KINDS[open.kind].about(item.data).filter(Boolean));
+	const fresh = make('div', {}, ...aboutTask(item.data).filter(Boolean));
 	if (fresh.textContent !== drawn) { // a selected text stays selected
 		const at = [...$('view').querySelectorAll('button')].indexOf(document.activeElement);
 		$('view').replaceChildren(fresh);
@@ -502,9 +465,9 @@ function drawAbout() {
 
 // A task gets its container while it is shown, and keeps the tab that is open.
 function drawTabs() {
-	const item = KINDS[open.kind].all.get(open.id);
+	const item = tasks.get(open.id);
 	const d = item ? item.data : {};
-	const names = open.kind === 'task' && mayAll && d.Container ?
+	const names = mayAll && d.Container ?
 		['About', 'Log', ...(d.State === 'running' ? ['Shell'] : [])] : ['About'];
 	const old = [...$('tabs').children].map((b) => b.textContent);
 	if (!item || names.join() === old.join() || !names.includes(open.tab))
@@ -517,7 +480,7 @@ function drawTabs() {
 }
 
 function tab(name) {
-	const t = open.kind === 'task' && tasks.has(open.id) ? tasks.get(open.id).data : null;
+	const t = tasks.has(open.id) ? tasks.get(open.id).data : null;
 	leave();
 	leave = () => {};
 	open.tab = name;
@@ -529,23 +492,22 @@ function tab(name) {
 	$('view').className = name === 'About' ? '' : name.toLowerCase();
 	flag($('panel'), 'wide', name !== 'About');
 	if (name === 'Log' && t)
-		leave = followLog(t);
+		leave = followLog(`tasks/${t.ID}`, $('view'));
 	else if (name === 'Shell' && t)
 		leave = openShell(t);
 	else
 		drawAbout();
 }
 
-function show(kind, id) {
-	const { all, name, service } = KINDS[kind];
-	const d = all.get(id).data;
+function show(id) {
+	const t = tasks.get(id).data;
 	if (!open)
 		opener = document.activeElement;
 	mark(false);
-	open = { kind, id };
+	open = { id };
 	mark(true);
-	$('panel-title').replaceChildren(...(service ? [make('span', { className: 'mark' })] : []), name(d));
-	colour($('panel-title'), service && service(d));
+	$('panel-title').replaceChildren(make('span', { className: 'mark' }), taskName(t, true));
+	colour($('panel-title'), t.Service);
 	$('panel').hidden = false;
 	flag(document.body, 'open', true);
 	tab('About');
@@ -553,7 +515,7 @@ function show(kind, id) {
 }
 
 function mark(on) {
-	if (open && open.kind === 'task' && tasks.has(open.id))
+	if (open && tasks.has(open.id))
 		tasks.get(open.id).box.ariaCurrent = on ? 'true' : null;
 }
 
@@ -566,91 +528,8 @@ function hide() {
 	open = null;
 	$('panel').hidden = true;
 	flag(document.body, 'open', false);
-	if (only) {
-		only = '';
-		highlight();
-	}
 	if (opener && opener.isConnected)
 		opener.focus({ preventScroll: true });
-}
-
-// ---- logs ---------------------------------------------------------------
-
-// Docker's frames: the stream (1: output, 2: errors, 3: the daemon), three zeros,
-// a length. The log of a terminal has none.
-function unframe(put) {
-	let rest = new Uint8Array(0), framed = null;
-	return (piece) => {
-		const all = new Uint8Array(rest.length + piece.length);
-		all.set(rest);
-		all.set(piece, rest.length);
-		let at = 0;
-		if (framed === null && all.length >= 4)
-			framed = all[0] < 4 && !all[1] && !all[2] && !all[3];
-		if (framed === false)
-			put(all, 1), at = all.length;
-		while (framed && all.length - at >= 8) {
-			const len = new DataView(all.buffer, at + 4).getUint32(0);
-			if (all.length - at - 8 < len)
-				break;
-			put(all.subarray(at + 8, at + 8 + len), all[at]);
-			at += 8 + len;
-		}
-		rest = all.slice(at);
-	};
-}
-
-// Colours of terminals, and other orders to them, are left out.
-const plain = (s) => s.replace(/\x1b(\[[0-9;?]*[A-Za-z]|\][^\x07]*\x07)|[\x00-\x08\x0b-\x1f\x7f]/g, '');
-
-// Returns what the daemon has to say at the end.
-async function readLog(t, pre, note, signal) {
-	const view = $('view'), texts = [0, 1, 2, 3].map(() => new TextDecoder());
-	let why = '';
-	const add = unframe((bytes, from) => {
-		const text = plain(texts[from].decode(bytes, { stream: true }));
-		if (from === 3)
-			why += text;
-		else
-			pre.append(make('span', { className: from === 2 ? 'err' : '', textContent: text }));
-		while (pre.childElementCount > LOG_LINES)
-			pre.firstChild.remove();
-	});
-	const answer = await ask(`tasks/${t.ID}/logs?stdout=1&stderr=1&tail=500&follow=1`, signal);
-	const reader = answer.body.getReader();
-	pre.replaceChildren(); // after a lost connection it is read again
-	say(note, 'Nothing was written yet.');
-	for (;;) {
-		const { done, value } = await reader.read();
-		if (done)
-			return why;
-		const atEnd = view.scrollHeight - view.scrollTop - view.clientHeight < 40;
-		add(value);
-		note.hidden = pre.childElementCount > 0;
-		if (atEnd)
-			view.scrollTop = view.scrollHeight;
-	}
-}
-
-function followLog(t) {
-	const pre = make('pre'), stop = new AbortController();
-	const note = make('p', { className: 'note-dark', role: 'status', textContent: 'Reading the log …' });
-	const read = async () => {
-		let again = false;
-		try {
-			const why = await readLog(t, pre, note, stop.signal);
-			say(note, why || (pre.childElementCount > 0 ? 'The task has ended.' : 'The log is empty.'));
-		} catch (e) {
-			again = !stop.signal.aborted && !(e.status < 500);
-			say(note, e instanceof TypeError ? 'The connection is lost. Trying again …' : e.message);
-		}
-		note.hidden = false;
-		if (again)
-			setTimeout(read, POLL_MS);
-	};
-	$('view').append(pre, note);
-	read();
-	return () => stop.abort();
 }
 
 // ---- shells -------------------------------------------------------------
@@ -681,31 +560,6 @@ function openShell(t) {
 	};
 }
 
-// ---- problems -----------------------------------------------------------
-
-function drawProblems(list) {
-	const items = list.map((p) => {
-		const since = p.SinceMs || Date.parse(p.Since);
-		return make('li', {},
-			make('b', { className: 'bad', textContent: [p.Name, p.Kind.replaceAll('-', ' ')].filter(Boolean).join(': ') }),
-			since ? make('span', { className: 'quiet', textContent: `began ${ago(since)}` }) : null,
-			p.Cause && make('span', { textContent: p.Cause }),
-			p.Remedy && make('span', { className: 'quiet', textContent: p.Remedy }));
-	});
-	if (items.map((e) => e.textContent).join('') !== $('problems').textContent) // a selected text stays selected
-		$('problems').replaceChildren(...items);
-	$('wrong').hidden = list.length === 0;
-}
-
-// The overview, which everybody may see, has no causes and remedies. If it
-// fails, the manager may still know why: it has no leader.
-async function takeProblems(list) {
-	if (mayAll && (!list || list.length > 0))
-		list = await ask('swarm/problems', AbortSignal.timeout(ASK_MS)).then((a) => a.json(), () => list);
-	if (list)
-		drawProblems(list);
-}
-
 // ---- the doctor's checks ------------------------------------------------
 
 // The worst come first.
@@ -732,28 +586,15 @@ function takeFinding(line) {
 }
 
 async function examine() {
+	$('doctor').hidden = false;
 	$('again').disabled = true;
 	checked = false;
 	$('findings').replaceChildren();
 	say($('progress'), 'Checking the hosts …');
 	try {
-		const answer = await ask('swarm/doctor');
-		const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
-		let rest = '';
-		mayAll = true;
-		$('doctor').hidden = false;
-		for (;;) {
-			const { done, value } = await reader.read();
-			if (done)
-				break;
-			const lines = (rest + value).split('\n');
-			rest = lines.pop();
-			lines.filter(Boolean).forEach((l) => takeFinding(JSON.parse(l)));
-		}
+		await readLines(await ask('swarm/doctor'), (list) => list.forEach(takeFinding));
 		checked = true;
 	} catch (e) {
-		mayAll = mayAll || e.status !== 403;
-		$('doctor').hidden = !mayAll;
 		say($('progress'), e.message);
 	}
 	$('again').disabled = false;
@@ -761,10 +602,12 @@ async function examine() {
 
 // ---- asking -------------------------------------------------------------
 
-async function ask(path, signal) {
+const ask = (path, signal) => send(`api/${path}`, { signal });
+
+async function send(address, options) {
 	let answer;
 	try {
-		answer = await fetch(`api/${path}`, { signal });
+		answer = await fetch(address, options);
 	} catch (e) {
 		throw new Error(e.name === 'TimeoutError' ? 'The cluster does not answer. Trying again …' :
 			'The connection to "swarm ui" is lost. Trying again …');
@@ -773,6 +616,19 @@ async function ask(path, signal) {
 		return answer;
 	const why = await answer.json().catch(() => ({}));
 	throw Object.assign(new Error(why.message || `HTTP status ${answer.status}`), { status: answer.status });
+}
+
+// Passes the objects of a stream of JSON lines to put, as they come.
+async function readLines(answer, put) {
+	const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
+	for (let rest = ''; ;) {
+		const { done, value } = await reader.read();
+		if (done)
+			return;
+		const lines = (rest + value).split('\n');
+		rest = lines.pop();
+		put(lines.filter(Boolean).map((l) => JSON.parse(l)));
+	}
 }
 
 function take(answer, whole) {
@@ -818,11 +674,11 @@ async function poll() {
 	const whole = trouble || index === 0;
 	const query = whole ? '' : `?since=${index}&known=${services.size + tasks.size}&wait=${+!document.hidden}`;
 	const before = index;
-	let problems = null;
+	let found = null;
 	try {
 		const answer = await (await ask(`swarm/overview${query}`, AbortSignal.timeout(ASK_MS))).json();
 		take(answer, whole);
-		problems = answer.Problems || []; // an older leader has none
+		found = answer.Problems || []; // an older leader has none
 		trouble = false;
 	} catch (e) {
 		trouble = true;
@@ -830,9 +686,10 @@ async function poll() {
 	}
 	$('trouble').hidden = !trouble;
 	flag(document.body, 'stale', trouble);
-	await takeProblems(problems).catch(() => {}); // the next round asks again
+	await takeProblems(found).catch(() => {}); // the next round asks again
 	const pause = document.hidden ? HIDDEN_MS : trouble || index === before ? POLL_MS : 0;
 	setTimeout(poll, Math.max(PAUSE_MS, pause - (Date.now() - began)));
+	drawView();
 }
 
 // ---- keys ---------------------------------------------------------------
@@ -860,7 +717,7 @@ function step(box, key) {
 board.addEventListener('click', (e) => {
 	const box = e.target.closest('.task');
 	if (box)
-		show('task', box.dataset.id);
+		show(box.dataset.id);
 });
 board.addEventListener('keydown', (e) => {
 	const box = e.target.closest('.task');
@@ -870,6 +727,8 @@ board.addEventListener('keydown', (e) => {
 	step(box, e.key);
 });
 document.addEventListener('keydown', (e) => {
+	if ($('action').open)
+		return;
 	const types = e.target.closest('input, textarea');
 	if (e.key === 'Escape' && !(types && types.closest('.shell')))
 		hide();
@@ -881,5 +740,9 @@ document.addEventListener('keydown', (e) => {
 $('find').addEventListener('input', highlight);
 $('close').addEventListener('click', hide);
 $('again').addEventListener('click', examine);
-poll();
-examine();
+document.addEventListener('DOMContentLoaded', () => {
+	openView();
+	poll();
+	if (mayAll)
+		examine();
+});

@@ -70,7 +70,8 @@ def logs_and_shell(b):
     b.see("what it is", "$('view').innerText.includes('busybox')")
     click(b, "the log", "#tabs button", "Log")
     b.see("its log", f"$('view').innerText.includes({json.dumps(EVIL)})")
-    check(b.run("document.title") == "swarm", "a log stays text")
+    check(b.run("document.title").endswith("swarm") and
+          not b.run("$('view').querySelectorAll('img').length"), "a log stays text")
     click(b, "the shell", "#tabs button", "Shell")
     b.see("its prompt", "$('view').innerText.includes('#')")
     b.type("echo $((6*7))@$TERM\n")
@@ -308,12 +309,17 @@ def test_everybodys_page_only_shows():
             check_in('"Name":"secretive"', got)
             check("secret\"" not in got, got)
         for path in ("/api/swarm/doctor", "/api/swarm/problems",
-                     "/api/tasks/x/logs", "/api/nodes"):
+                     "/api/tasks/x/logs", "/api/nodes", "/api/events",
+                     "/api/services/secretive/logs"):
             check(get(path).endswith("403"), path)
         with Browser() as b:
             b.open(host)
             click(b, "a task", ".task", "secretive.1")
             check(b.run("$('tabs').hidden && $('doctor').hidden"), "read only")
+            b.open(host + "/#/services/secretive")
+            b.see("its view", "$('page').innerText.includes('secretive.1')")
+            check(b.run("$('page-log').hidden && $('menu').children.length === 4"
+                        " && !$('page').querySelector('.act, figure')"), "no more")
             check(b.complaints() == [], b.complaints())
         n.swarm("service", "rm", "page", "secretive")
 

@@ -1,0 +1,97 @@
+// parts.js - what the views are made of: links, tables and graphs.
+'use strict';
+
+const ROWS_MAX = 200; // of a table; the search finds the others
+
+const contains = (text, wanted) => text.toLowerCase().includes(wanted.trim().toLowerCase());
+const dataOf = (map) => [...map.values()].map((o) => o.data);
+const natural = new Intl.Collator('en', { numeric: true }).compare;
+const byName = (a, b) => natural(a.Name, b.Name);
+const toned = (className, text) => make('span', { className: className || '' }, text);
+const remark = (text) => make('p', { className: 'quiet' }, text);
+
+// Local time, with the date unless it is today.
+function clock(ms) {
+	const d = new Date(ms), time = d.toTimeString().slice(0, 8);
+	return d.toDateString() === new Date().toDateString() ? time : `${d.toDateString().slice(4, 10)} ${time}`;
+}
+
+// Gives parent these children, but keeps the elements that it has where it can:
+// the focus and a selected text survive a change nearby.
+function patch(parent, children) {
+	children.forEach((fresh, i) => {
+		const old = parent.childNodes[i];
+		if (!old) {
+			parent.append(fresh);
+		} else if (!old.cloneNode().isEqualNode(fresh.cloneNode())) {
+			old.replaceWith(fresh);
+		} else {
+			old.onclick = fresh.onclick;
+			patch(old, [...fresh.childNodes]);
+		}
+	});
+	while (parent.childNodes.length > children.length)
+		parent.lastChild.remove();
+}
+
+// ---- links --------------------------------------------------------------
+
+const addressOf = (view, name) => `#/${view}${name ? '/' + encodeURIComponent(name) : ''}`;
+const go = (view, name) => location.hash = addressOf(view, name);
+const link = (view, name, text = name) => make('a', { href: addressOf(view, name) }, text);
+
+// A host that has joined twice has two nodes of one name.
+const hostKey = (d) => dataOf(nodes).some((o) => o !== d && o.Name === d.Name) ? d.ID : d.Name;
+const hostLink = (id) => nodes.has(id) ? link('hosts', hostKey(nodes.get(id).data), hostName(id)) : hostName(id);
+
+// ---- tables -------------------------------------------------------------
+
+const heading = (title, ...buttons) => make('header', {}, make('h2', {}, title), ...buttons);
+const section = (title, ...children) => make('section', {}, make('h3', {}, title), ...children);
+
+// columns maps each title to a function that returns the cell of an item.
+function table(list, columns, ifEmpty) {
+	const lines = [], wanted = $('find').value;
+	if (list.length === 0)
+		return remark(ifEmpty);
+	for (const item of list) {
+		const cells = Object.entries(columns).map(([title, cell]) => {
+			const td = make('td', {}, cell(item) || null);
+			td.dataset.title = title; // shown on a phone
+			return td;
+		});
+		if (cells.some((td) => contains(td.textContent, wanted)) && lines.push(make('tr', {}, ...cells)) > ROWS_MAX)
+			break;
+	}
+	if (lines.length === 0)
+		return remark(`No row contains "${wanted}".`);
+	return make('table', {},
+		make('thead', {}, make('tr', {}, ...Object.keys(columns).map((title) => make('th', {}, title)))),
+		make('tbody', {}, ...lines.slice(0, ROWS_MAX)),
+		lines.length > ROWS_MAX && make('caption', {}, `The first ${ROWS_MAX} rows. The search finds the others.`));
+}
+
+// ---- graphs -------------------------------------------------------------
+
+function svg(tag, attributes, ...children) {
+	const e = document.createElementNS('http://www.w3.org/2000/svg', tag);
+	for (const [name, value] of Object.entries(attributes))
+		e.setAttribute(name, value);
+	e.append(...children);
+	return e;
+}
+
+// A bar for each minute that is not null. least keeps an idle service flat.
+function graph(title, points, text, least) {
+	const peak = Math.max(...points), last = points.length - 1;
+	const bars = points.flatMap((v, x) => {
+		const height = Math.max(2, 100 * v / Math.max(peak, least));
+		return v === null ? [] : svg('rect', { x, y: 100 - height, width: 0.8, height },
+			svg('title', {}, `${text(v)}, ${count(last - x, 'minute')} ago`));
+	});
+	return make('figure', {},
+		make('figcaption', {}, make('span', {}, `${title} `, make('b', {}, points[last] === null ? '–' : text(points[last]))),
+			toned('quiet', bars.length > 0 ? `at most ${text(peak)}` : 'no task was measured')),
+		svg('svg', { viewBox: `0 0 ${points.length} 100`, preserveAspectRatio: 'none', 'aria-hidden': true }, ...bars),
+		make('footer', {}, toned('', '1 hour ago'), toned('', 'now')));
+}

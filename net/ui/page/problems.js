@@ -1,0 +1,95 @@
+// problems.js - what is wrong, above every view.
+'use strict';
+
+const FOLDED = 3; // problems that the overview shows at first
+const HEADLINES = { // other kinds are shown by their names
+	'host-down': 'is down',
+	'too-few-replicas': 'lacks tasks',
+	'update-paused': 'failed to update',
+	'update-failing': 'is failing to update',
+	'update-stuck': 'is stuck in an update',
+	'update-rolled-back': 'failed to update, and was rolled back',
+	'job-failed': 'failed',
+	'no-leader': 'has no leader',
+};
+const VIEW_OF = { node: 'hosts', service: 'services', volume: 'volumes', series: 'volumes', cert: 'routes' };
+
+let problems = [];
+let unfolded = false;
+
+const serviceNamed = (name) => [...services.values()].find((s) => s.data.Name === name);
+const kindText = (p) => p.Kind.replaceAll('-', ' ');
+const problemOf = (type, name) => problems.find((p) => p.Type === type && p.Name === name);
+
+// The managers wait for a second failure before they report a problem. A person
+// who watches a deploy should see the first.
+function failingUpdates(known) {
+	const found = new Map();
+	for (const t of dataOf(tasks)) {
+		const s = services.get(t.Service);
+		if (s?.moves && t.Current && isBad(t) && !known.some((p) => p.Name === s.data.Name) &&
+		    ![...slots.get(slotOf(t))].map((id) => tasks.get(id).data).some((o) => o.Made > t.Made && o.State === 'running') &&
+		    s.data.Update.State === 'updating')
+			found.set(s, { Kind: 'update-failing', Type: 'service', Name: s.data.Name, SinceMs: t.SinceMs,
+				Cause: mayAll && `${taskName(t, true)} failed: ${t.Err || taskState(t)}`,
+				Remedy: mayAll && `read its log, or go back: swarm service rollback ${s.data.Name}` });
+	}
+	return [...found.values()];
+}
+
+// The overview, which everybody may see, has no types, causes and remedies. If
+// it fails, the manager may still know why: it has no leader.
+async function takeProblems(list) {
+	if (mayAll && (!list || list.length > 0))
+		list = await ask('swarm/problems', AbortSignal.timeout(ASK_MS)).then((a) => a.json(), () => list);
+	if (list)
+		problems = [...list, ...failingUpdates(list)]
+			.map((p) => ({ Type: p.Name && (serviceNamed(p.Name) ? 'service' : 'node'), ...p }));
+}
+
+// Commands stand in quotes, or after a colon.
+const withCommands = (text) => text.split(/((?<="|: |^)swarm [^";,]+)/).map((part, i) => i % 2 ? make('code', {}, part) : part);
+
+function problemItem(p) {
+	const since = p.SinceMs || Date.parse(p.Since), view = VIEW_OF[p.Type];
+	const name = view ? link(view, ['series', 'cert'].includes(p.Type) ? '' : p.Name, p.Name) : p.Name;
+	const s = p.Remedy && p.Remedy.includes('swarm service rollback') && serviceNamed(p.Name);
+	return make('li', {},
+		make('div', {}, make('b', { className: 'bad' }, name,
+			!name ? kindText(p) : HEADLINES[p.Kind] ? ` ${HEADLINES[p.Kind]}` : `: ${kindText(p)}`),
+		since > 0 && remark(`began ${ago(since)}`)),
+		make('div', {}, p.Cause && make('p', {}, p.Cause),
+			p.Remedy && make('p', { className: 'quiet' }, 'To do: ', ...withCommands(p.Remedy))),
+		s && actionButton(ACTIONS.rollBack, s.data));
+}
+
+function drawVerdict() {
+	const busy = [...services.values()].filter((s) => s.moves || s.lacks);
+	const said = busy.slice(0, FOLDED).map((s) => s.moves ?
+		`${s.data.Name}: ${s.more.textContent.split(' · ')[0].toLowerCase()}` : `${s.data.Name}: ${s.count.textContent} running`);
+	$('verdict').hidden = problems.length > 0 || trouble || nodes.size === 0;
+	flag($('verdict'), 'busy', busy.length > 0);
+	say($('verdict'), busy.length === 0 ? '✓ No problems' :
+		said.join(' · ') + (busy.length > FOLDED ? ` · ${busy.length - FOLDED} more` : ''));
+}
+
+// A view shows its own problems in full, and names the others.
+function drawProblems(here) {
+	const isOwn = (p) => !here.view || VIEW_OF[p.Type] === here.view && (!here.name || p.Name === here.name) ||
+		here.view === 'stacks' && here.name && serviceNamed(p.Name)?.data.Stack === here.name;
+	const first = problems.filter(isOwn).slice(0, FOLDED);
+	const names = [...new Set(problems.map((p) => p.Name || kindText(p)))];
+	$('wrong').hidden = problems.length === 0;
+	say($('wrong-title'), problems.length === 0 ? '' : `${count(problems.length, 'problem')}: ${names.join(', ')}`);
+	patch($('problems'), (unfolded ? problems : first).map(problemItem));
+	$('unfold').hidden = first.length === problems.length;
+	say($('unfold'), unfolded ? 'Show fewer' : `Show ${problems.length - first.length} more`);
+	for (const s of services.values())
+		flag(s.row, 'bad', problemOf('service', s.data.Name));
+	drawVerdict();
+}
+
+$('unfold').addEventListener('click', () => {
+	unfolded = !unfolded;
+	drawView();
+});

@@ -1,0 +1,314 @@
+// views.js - the views and their addresses, #/VIEW and #/VIEW/NAME. A view is a
+// function of the state in page.js and of the lists in commands.js.
+'use strict';
+
+const USAGE_MS = 15000; // asks every host
+const EVENTS_MAX = 1000;
+
+let here = { view: '', name: '' };
+let following = { key: '', end() {} }; // the stream of this view
+
+const missing = (what, name) => [heading(name), remark(`There is no ${what} of this name.`)];
+const alarming = (text) => text && toned(/fail|down|lost|missed|missing|expired|timed/.test(text) && 'bad', text);
+const where = (list, test) => dataOf(list).filter(test);
+
+// ---- tasks and services -------------------------------------------------
+
+function taskTable(list) {
+	const rank = (t) => isShown(t) ? (taskState(t) === 'running' ? 1 : 0) : 2;
+	const newest = list.filter((t) => !isShown(t) && isBad(t)).sort((a, b) => b.Made - a.Made).slice(0, 5);
+	return table([...list.filter(isShown).sort((a, b) => rank(a) - rank(b) || (isBefore(a, b) ? -1 : 1)), ...newest], {
+		Task: (t) => make('button', { type: 'button', className: 'link', onclick: () => show(t.ID) },
+			taskName(t, true), !isShown(t) && toned('quiet', ' (earlier)')),
+		State: (t) => toned(isBad(t) ? 'bad' : ['running', 'complete'].includes(taskState(t)) ? 'good' : 'warn', taskState(t)),
+		Host: (t) => hostLink(t.Node),
+		Since: (t) => ago(t.SinceMs),
+		Image: (t) => image(t) + (t.Current ? '' : ' (old version)'),
+		Reason: (t) => t.Err,
+	}, 'No tasks.');
+}
+
+function serviceState(d) {
+	const s = services.get(d.ID), p = problemOf('service', d.Name);
+	if (p)
+		return toned('bad', HEADLINES[p.Kind] || kindText(p));
+	if (s.moves || s.lacks)
+		return toned('warn', s.moves ? UPDATES[d.Update.State][0].toLowerCase() : 'incomplete');
+	return s.running > 0 ? toned('good', 'running') : toned('quiet', isJob(d) ? 'idle' : 'stopped');
+}
+
+const serviceTable = (list) => table(list.sort(byName), {
+	Service: (d) => link('services', d.Name),
+	State: serviceState,
+	Tasks: (d) => services.get(d.ID).count.textContent,
+	Mode: (d) => d.Mode,
+	Image: image,
+	Ports: (d) => d.Ports.map(portText).join(', '),
+}, 'No services. "swarm service create" starts one.');
+
+function bytesText(n) {
+	const power = Math.min(4, Math.floor(Math.log2(n || 1) / 10));
+	return `${+(n / 1024 ** power).toFixed(1)} ${['B', 'KiB', 'MiB', 'GiB', 'TiB'][power]}`;
+}
+
+const graphs = (d) => listed(`service usage --format json ${d.ID}`, ([u]) => make('div', { className: 'graphs' },
+	graph('Processor', u.MilliCPUs, (v) => `${(v / 10).toFixed(1)}%`, 50),
+	graph('Memory', u.MemoryBytes, bytesText, 1),
+	u.Missing.length > 0 && remark(`Without ${u.Missing.join(', ')}: no answer.`)), USAGE_MS);
+
+const runTable = (d) => listed(`service runs --format json ${d.Name}`, (list) => table(list, {
+	Run: (r) => r.Number,
+	Result: (r) => alarming(r.Result),
+	Due: (r) => Date.parse(r.Due) ? clock(Date.parse(r.Due)) : r.Due,
+	Started: (r) => r.Started && ago(Date.parse(r.Started)),
+	Duration: (r) => r.Duration,
+	Reason: (r) => r.Reason,
+}, 'No runs yet.'));
+
+function serviceView(name) {
+	const s = serviceNamed(name), d = s?.data;
+	if (!s)
+		return missing('service', name);
+	const actions = isJob(d) ? [ACTIONS.run] : [d.Mode === 'replicated' && ACTIONS.scale, ACTIONS.restart, ACTIONS.rollBack];
+	return [
+		heading(name, ...actions.map((a) => a && actionButton(a, d))),
+		make('div', { className: 'summary' }, rows([
+			['State', serviceState(d)],
+			['Tasks', `${s.count.textContent}, ${d.Mode}`],
+			['Image', image(d)],
+			['Stack', d.Stack && link('stacks', d.Stack)],
+			['Ports', d.Ports.map((p) => `${portText(p)}${p.Mode === 'host' ? ' (host)' : ''}`).join(', ')],
+			['Update', d.Update && d.Update.State.replace('_', ' ')],
+		]), mayAll && graphs(d)),
+		mayAll && isJob(d) && section('Runs', runTable(d)),
+		section('Tasks', taskTable(where(tasks, (t) => t.Service === d.ID))),
+	];
+}
+
+function followService(id) {
+	const box = make('div', { className: 'log' });
+	$('page-log').replaceChildren(make('h3', {}, 'Log'), box);
+	$('page-log').hidden = false;
+	return followLog(`services/${id}`, box, where(tasks, (t) => t.Service === id).length);
+}
+
+function jobsView() {
+	const jobs = where(services, isJob).sort(byName);
+	return [heading('Jobs'), jobs.length === 0 && remark('No jobs. "swarm service create --schedule" makes one.'),
+		...jobs.map((d) => make('section', {},
+			make('header', {}, make('h3', {}, link('services', d.Name), ' ', serviceState(d)), actionButton(ACTIONS.run, d)),
+			runTable(d)))];
+}
+
+// ---- stacks and hosts ---------------------------------------------------
+
+const membersOf = (stack) => where(services, (d) => d.Stack === stack);
+
+function stackState(name) {
+	const states = membersOf(name).map((d) => [d.Name, serviceState(d)]);
+	for (const tone of ['bad', 'warn']) {
+		const worst = states.filter(([, e]) => e.className === tone);
+		if (worst.length > 0)
+			return toned(tone, worst.map(([service, e]) => `${service}: ${e.textContent}`).join('; '));
+	}
+	return toned('good', 'no problems');
+}
+
+const stacksView = () => [heading('Stacks'),
+	table([...new Set(dataOf(services).map((d) => d.Stack))].filter(Boolean).sort(natural), {
+		Stack: (name) => link('stacks', name),
+		State: stackState,
+		Services: (name) => membersOf(name).map(shortName).sort(natural).join(', '),
+	}, 'No stacks. "swarm stack deploy" makes one from a compose file.')];
+
+const stackView = (name) => membersOf(name).length === 0 ? missing('stack', name) : [
+	heading(name, actionButton(ACTIONS.rollBackStack, { Name: name })),
+	serviceTable(membersOf(name)),
+	section('Tasks', taskTable(where(tasks, (t) => services.get(t.Service)?.data.Stack === name)))];
+
+const hostRole = (d) => d.Leader ? 'manager, leader' : d.Role;
+
+function hostState(d) {
+	const p = problemOf('node', d.Name);
+	return toned(p || isAway(d) ? 'bad' : nodeState(d) ? 'warn' : 'good', nodeState(d) || (p ? kindText(p) : 'ready'));
+}
+
+const hostsView = () => [heading('Hosts'), table(dataOf(nodes).sort(byName), {
+	Host: (d) => hostLink(d.ID),
+	State: hostState,
+	Role: hostRole,
+	Tasks: (d) => String(nodes.get(d.ID).boxes),
+	Size: power,
+	Address: (d) => d.Addr,
+	Version: (d) => d.Version,
+})];
+
+function hostView(name) {
+	const found = where(nodes, (o) => o.ID === name || o.Name === name), [d] = found;
+	if (found.length !== 1)
+		return d ? hostsView() : missing('host', name);
+	return [
+		heading(d.Name, d.Availability !== 'active' && actionButton(ACTIONS.activate, d),
+			d.Availability !== 'drain' && actionButton(ACTIONS.drain, d)),
+		rows([
+			['State', hostState(d)],
+			['Reason', d.Message],
+			['Role', hostRole(d)],
+			['Availability', d.Availability],
+			['Address', d.Addr],
+			['Size', power(d)],
+			['Labels', Object.entries(d.Labels || {}).map(([k, v]) => v ? `${k}=${v}` : k).join(', ')],
+			['Version', d.Version],
+		]),
+		section('Tasks', taskTable(where(tasks, (t) => t.Node === d.ID))),
+	];
+}
+
+// ---- volumes and routes -------------------------------------------------
+
+const isFormer = (v) => v.Status.includes(' copy of epoch ');
+
+const volumesView = (name) => [
+	heading(name || 'Volumes', !name && actionButton(ACTIONS.backUpCluster)),
+	listed('volume ls --all --format json', (list) => table(list.filter((v) => !name || v.Name === name), {
+		Volume: (v) => link('volumes', v.Name),
+		Host: (v) => link('hosts', v.Node),
+		Size: (v) => v.Size.replace('N/A', ''),
+		Status: (v) => toned(isFormer(v) ? 'quiet' : problemOf('volume', v.Name) && 'bad', v.Status),
+		Standbys: (v) => alarming(v.Standby) || toned('quiet', 'none'),
+		'Last backup': (v) => alarming(v.Backup) || toned('quiet', 'none'),
+		'': (v) => !isFormer(v) && make('div', { className: 'acts' },
+			v.Backup && actionButton(ACTIONS.backups, v), actionButton(ACTIONS.backUp, v)),
+	}, name ? 'There is no volume of this name.' : 'No volumes.')),
+	section('Backups and restores', listed('backup jobs --format json', (list) => table(list.filter((j) => j.Name.includes(name)), {
+		Job: (j) => j.Verb,
+		Of: (j) => j.Name,
+		Began: (j) => j.Created,
+		State: (j) => alarming(j.State),
+		Status: (j) => j.Status,
+	}, 'None runs or has just ended.'))),
+];
+
+const routesView = () => [
+	heading('Routes'),
+	listed('route ls --format json', (list) => table(list, {
+		URL: (r) => r.URL,
+		State: (r) => toned({ ready: 'good', partial: 'warn' }[r.State] || 'bad', r.State),
+		Service: (r) => link('services', r.Service),
+		Target: (r) => r.Target,
+		Tasks: (r) => r.Tasks,
+		Proxies: (r) => r.Proxies,
+		Certificate: (r) => alarming(r.Certificate),
+		Reason: (r) => r.Reason,
+	}, 'No routes. "swarm service update --route-add" gives a service a host name.')),
+	section('Certificates', listed('cert ls --format json', (list) => table(list, {
+		Name: (c) => c.Name,
+		State: (c) => alarming(c.State),
+		Source: (c) => c.Source,
+		Expires: (c) => c.Expires,
+		Renews: (c) => c.Renews,
+		Error: (c) => c.Error,
+	}, 'No certificates.'))),
+];
+
+// ---- events -------------------------------------------------------------
+
+let events = []; // the newest first
+
+const eventDetails = (e) => Object.entries(e.Actor.Attributes || {})
+	.filter(([k]) => !['name', 'node', 'service', 'replaced'].includes(k)).map(([k, v]) => `${k}=${v}`).join(', ');
+
+async function readEvents(signal) {
+	const answer = await ask(`events?since=1&filters=${encodeURIComponent('{"scope":{"swarm":true}}')}`, signal);
+	events = [];
+	await readLines(answer, (list) => {
+		// Most updates of nodes only store their address or networks.
+		events = [...list.filter((e) => e.Action !== 'update' || eventDetails(e)).reverse(), ...events].slice(0, EVENTS_MAX);
+		drawSoon();
+	});
+}
+
+function followEvents() {
+	const stop = new AbortController();
+	// poll() reports a lost connection.
+	const read = () => readEvents(stop.signal).catch(() => {}).then(() => stop.signal.aborted || setTimeout(read, POLL_MS));
+	read();
+	return () => stop.abort();
+}
+
+const eventsView = () => [heading('Events'), table(events, {
+	Time: (e) => clock(e.time * 1000),
+	Event: (e) => alarming(`${e.Type} ${e.Action}`),
+	Of: ({ Type, Actor }) => ['service', 'node'].includes(Type) && Actor.Attributes?.name ?
+		link(VIEW_OF[Type], Actor.Attributes.name) : Actor.Attributes?.name,
+	Details: eventDetails,
+}, 'No events since this manager started.')];
+
+// ---- addresses ----------------------------------------------------------
+
+// all draws #/VIEW, and one #/VIEW/NAME. follow(key(name)) starts its stream.
+const VIEWS = new Map(Object.entries({
+	'': { title: 'Overview', isPublic: true },
+	stacks: { title: 'Stacks', all: stacksView, one: stackView, isPublic: true },
+	services: { title: 'Services', all: () => [heading('Services'), serviceTable(dataOf(services))], one: serviceView,
+		key: (name) => serviceNamed(name)?.data.ID, follow: followService, isPublic: true },
+	hosts: { title: 'Hosts', all: hostsView, one: hostView, isPublic: true },
+	volumes: { title: 'Volumes', all: volumesView },
+	routes: { title: 'Routes', all: routesView },
+	jobs: { title: 'Jobs', all: jobsView },
+	events: { title: 'Events', all: eventsView, key: () => 'events', follow: followEvents },
+}).filter(([, v]) => mayAll || v.isPublic));
+
+// A browser has six connections for all its tabs, so hidden tabs follow nothing.
+function follow(view) {
+	const key = mayAll && !document.hidden && view.key?.(here.name) || '';
+	if (key === following.key)
+		return;
+	following.end();
+	$('page-log').hidden = true;
+	following = { key, end: key ? view.follow(key) : () => {} };
+}
+
+function drawView() {
+	const view = VIEWS.get(here.view), draw = here.name && view.one || view.all;
+	say(document.querySelector('title'), (problems.length > 0 ? `(${count(problems.length, 'problem')}) ` : '') +
+		(here.view ? `${here.name || view.title} · swarm` : 'swarm'));
+	drawProblems(here);
+	patch($('page'), draw && nodes.size > 0 ? draw(here.name).filter(Boolean) : []);
+	follow(view);
+}
+
+let frame = 0;
+function drawSoon() {
+	cancelAnimationFrame(frame);
+	frame = requestAnimationFrame(drawView);
+}
+
+function openView() {
+	const [, view = '', name = ''] = location.hash.split('/');
+	// Unlike decodeURIComponent(), this accepts an address that was cut off.
+	here = VIEWS.has(view) ? { view, name: new URLSearchParams(`n=${name}`).get('n') } : { view: '', name: '' };
+	unfolded = false;
+	$('find').value = '';
+	$('overview').hidden = Boolean(here.view);
+	$('page').hidden = !here.view;
+	$('page').replaceChildren();
+	for (const a of $('menu').children)
+		a.ariaCurrent = a.hash === addressOf(here.view) ? 'page' : null;
+	choose('');
+	hide();
+	forgetLists();
+	drawView();
+	scrollTo(0, 0);
+	if (!$('menu').contains(document.activeElement))
+		$('page').focus({ preventScroll: true });
+}
+
+$('menu').append(...[...VIEWS].map(([view, { title }], i) => Object.assign(link(view, '', title), { title: `Key ${i + 1}` })));
+$('find').addEventListener('input', drawView);
+window.addEventListener('hashchange', openView);
+document.addEventListener('visibilitychange', drawView);
+document.addEventListener('keydown', (e) => {
+	if (/^[1-9]$/.test(e.key) && !e.ctrlKey && !e.altKey && !e.metaKey && !e.target.closest('input, textarea, dialog'))
+		$('menu').children[e.key - 1]?.click();
+});

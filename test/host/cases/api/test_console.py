@@ -1,0 +1,240 @@
+"""The views and actions of the page, in a real browser. With SHOTS=FOLDER, the
+tests leave screenshots there."""
+import glob
+import http.server
+import json
+import os
+import threading
+
+import backups
+import images
+import routes
+from browser import Browser
+from cluster import Cluster
+from node import REPO, Node, check, check_in, long, wait_for
+from test_ui import EVIL, Ui, click, start, text
+
+IMAGE = "localhost/app:1"
+SHOP = """
+x-app: &app {image: "localhost/app:1", init: true, stop_grace_period: 1s}
+services:
+  web: {image: swarm/whoami, deploy: {replicas: 4}}
+  api:
+    <<: *app
+    command: [sh, -c, 'while :; do echo "GET /cart/$$RANDOM 200"; sleep 2; done']
+    deploy: {replicas: 3}
+  db:
+    <<: *app
+    command: sleep 1000
+    volumes: ["data:/data"]
+    deploy: {placement: {constraints: [node.hostname!=h3]}}
+volumes: {data: {labels: {swarm.standby: "1"}}}
+"""
+
+
+def shot(b, name):
+    if "SHOTS" in os.environ:
+        b.shot(os.path.join(os.environ["SHOTS"], name + ".png"))
+
+
+def shows(b, selector, *words):
+    try:
+        wait_for(f"{words} in {selector}",
+                 lambda: all(w in text(b, selector) for w in words), 60)
+    except Exception:
+        print(text(b, "body"), b.complaints())
+        raise
+
+
+def visit(b, address, *words):
+    b.run(f"location.hash = '#/{address}'")
+    shows(b, "#page", *words)
+    shot(b, address.replace("/", "-"))
+
+
+def act(b, button, command, result="Done", within="#page"):
+    """Returns the command's output."""
+    click(b, button, within + " .act", button.replace(" ", "") + "…")
+    check(text(b, "#action-command") == command, text(b, "#action-command"))
+    shot(b, "ask-" + "-".join(command.split()[1:3]))
+    click(b, "the confirmation", "#confirm")
+    shows(b, "#action-result", result)
+    output = text(b, "#action-output")
+    click(b, "the end", "#cancel")
+    return output
+
+
+def press(b, words):
+    """Goes to a link or a button with Tab, and presses Enter."""
+    for _ in range(40):
+        b.key("Tab", 9)
+        if b.run("document.activeElement.innerText") == words:
+            return b.key("Enter", 13)
+    return check(False, f"Tab does not reach {words}")
+
+
+def spec_of(n, name):
+    return n.ask("GET", "/services/" + name).json()["Spec"]
+
+
+def test_a_service_by_keyboard():
+    size = sum(map(os.path.getsize, glob.glob(REPO + "/net/ui/page/*")))
+    check(size < 200000, size)
+    with Node() as n:
+        start(n)
+        with Ui(n.host, "--no-open") as ui, Browser() as b:
+            b.open(ui.address)
+            b.see("the task", "document.querySelectorAll('.task').length")
+            b.key("3")
+            shows(b, "#page", "box")
+            press(b, "box")
+            shows(b, "#page", "box.1", "Processor", "Memory")
+            shows(b, "#page-log", EVIL, "box.1@")
+            check(text(b, "#page-log time").count(":") == 2, "a time")
+            press(b, "Restart …")
+            b.key("Enter", 13)
+            b.see("Enter cancels", "!$('action').open")
+            press(b, "Scale …")
+            b.type("2\n")
+            shows(b, "#action", "swarm service scale box=2", "Done")
+            b.key("Escape", 27)
+            check(not spec_of(n, "box")["TaskTemplate"].get("ForceUpdate"),
+                  "no restart")
+            shows(b, "#page-log", "box.2@")
+            b.run("document.querySelector('#page-log input').focus()")
+            b.type("BOX.2")
+            shows(b, "#page-log", "1 of 2 lines")
+            check("box.1" not in text(b, "#page-log"), "the search")
+            check(b.complaints() == [], b.complaints())
+
+
+@long
+def test_another_site_cannot_act():
+    """The test's own site, at another port, even knows the token."""
+    with Node() as n, http.server.ThreadingHTTPServer(
+            ("127.0.0.1", 0), http.server.BaseHTTPRequestHandler) as site:
+        start(n)
+        threading.Thread(target=site.serve_forever, daemon=True).start()
+        with Ui(n.host, "--no-open") as ui, Browser() as b:
+            url = json.dumps(ui.address + "command?service+scale+box=0")
+            for method, why in ("post", "Another web site"), ("get", "needs a POST"):
+                b.open(f"http://127.0.0.1:{site.server_port}/")
+                b.see("the site", "document.title === 'Error response'")
+                b.run(f"""fetch({url}, {{method: '{method}', mode: 'no-cors',
+                    referrerPolicy: 'no-referrer'}}).catch(() => 0)""")
+                b.run(f"""document.body.appendChild(Object.assign(
+                    document.createElement('form'),
+                    {{method: '{method}', action: {url}}})).submit()""")
+                b.see("the refusal", f"document.body?.innerText.includes('{why}')")
+        site.shutdown()
+        check(spec_of(n, "box")["Mode"]["Replicated"]["Replicas"] == 1, "unchanged")
+
+
+def load(c):
+    m = c.hosts[0]
+    m.swarm("image", "load", "-i", images.busybox(c.dir))
+    m.swarm("image", "tag", "busybox", IMAGE)
+    return m
+
+
+def open_shop(c):
+    m = load(c)
+    routes.prepare(c)
+    backups.to_directory(c)
+    with open(c.dir + "/shop.yml", "w") as f:
+        f.write(SHOP)
+    m.swarm("stack", "deploy", "-c", f.name, "shop")
+    m.swarm("service", "update", "--route-add", "shop.localhost:80", "shop_web")
+    m.swarm("service", "create", "--detach", "--name", "report", "--schedule",
+            "0 3 1 1 *", IMAGE, "sh", "-c", "echo sent")
+    m.swarm("service", "create", "--name", "migrate", "--mode", "replicated-job",
+            "--tty", IMAGE, "sh", "-c", "echo migrated")
+    routes.wait_ready(m)
+    return m
+
+
+def healthy(b):
+    shows(b, "#verdict", "No problems")
+    shot(b, "healthy")
+    visit(b, "stacks", "api, db, web")
+    visit(b, "stacks/shop", "shop_web.4")
+    visit(b, "hosts", "h3", "leader")
+    visit(b, "routes", "https://shop.localhost", "ready", "Expires")
+    visit(b, "services/migrate", "migrate.", "complete")
+    shows(b, "#page-log", "migrated")
+    visit(b, "services/report", "No runs yet")
+    act(b, "Run", "swarm service run report")
+    visit(b, "jobs", "migrate", "succeeded")
+    visit(b, "volumes/shop_data", "used by shop_db", " old")
+    host = text(b, "[data-title=Host]")
+    act(b, "Back up", f"swarm volume backup --on {host} shop_data")
+    check_in("ago", act(b, "List backups",
+                        f"swarm volume backups --on {host} shop_data"))
+    visit(b, "volumes", "Volumes", "shop_data", "ago")
+    act(b, "Back up the cluster", "swarm backup create")
+    visit(b, "hosts/h3", "Drain")
+    act(b, "Drain", "swarm node drain h3")
+    shows(b, "#page", "drained", "No tasks")
+    act(b, "Activate", "swarm node activate h3")
+    visit(b, "services/shop_db", "shop_db.1")
+    act(b, "Roll back", "swarm service rollback shop_db", "failed")
+    visit(b, "services/shop_api", "shop_api.3", "at most")
+    act(b, "Restart", "swarm service update --force shop_api")
+    visit(b, "events", "service create")
+    visit(b, "services/%3Cb%3E%", "<b>%", "There is no service")
+
+
+def on_a_phone(b):
+    b.resize(390, 800)
+    b.paint(dark=True)
+    for address, word in (("services/shop_api", "Processor"), ("routes", "https"),
+                          ("volumes", "shop_data"), ("", "")):
+        b.run(f"location.hash = '#/{address}'")
+        shows(b, "#page", word)
+        check(b.run("document.documentElement.scrollWidth") <= 390, address)
+        shot(b, "phone-" + (address.split("/")[0] or "broken"))
+
+
+@long
+def test_a_shop_that_works_and_breaks():
+    with Cluster(managers=1, workers=2) as c, Browser(1280, 900) as b:
+        m = open_shop(c)
+        with Ui(m.host, "--no-open") as ui:
+            b.open(ui.address)
+            b.see("the hosts", "document.querySelectorAll('.host').length")
+            healthy(b)
+            c.hosts[2].power_off()
+            shows(b, "#wrong", "h3")
+            m.swarm("service", "update", "--detach", "--update-failure-action",
+                    "pause", "--args", "sh -c 'echo no DB_URL >&2; exit 1'",
+                    "shop_api")
+            b.run("location.hash = '#/services/shop_api'")
+            shows(b, "#wrong", "failed to update", "non-zero exit (1)")
+            shows(b, "#page-log", "no DB_URL")
+            shows(b, "#page", "Without h3")
+            shot(b, "broken-service")
+            b.run("location.hash = ''")
+            shows(b, "#wrong", "h3 is down", "swarm node rm h3")
+            shot(b, "broken")
+            on_a_phone(b)
+            act(b, "Roll back", "swarm service rollback shop_api", within="#wrong")
+            b.see("the repair", "!$('wrong').innerText.includes('shop_api')")
+            check(b.complaints() == [], b.complaints())
+
+
+@long
+def test_usage_is_recorded_while_nobody_looks():
+    """On a worker, and it outlasts the task."""
+    with Cluster(managers=1, workers=1) as c:
+        m = load(c)
+        m.create("--name", "busy", "--constraint", "node.role==worker", "--init",
+                 "--limit-cpu", "0.1", IMAGE, "sh", "-c",
+                 "(sleep 70; echo over) & while :; do :; done")
+        wait_for("a minute", lambda: "over" in m.swarm("logs", "busy"), 100)
+        m.swarm("service", "scale", "busy=0")
+        wait_for("no task", lambda: "busy" not in c.hosts[1].swarm("ps"))
+        usage = json.loads(m.swarm("service", "usage", "--format", "json", "busy"))
+        check(any(usage["MemoryBytes"]) and not usage["Missing"], usage)
+        check(max(v or 0 for v in usage["MilliCPUs"]) < 150, usage)
+        check_in("█", m.swarm("service", "usage", "busy"))
+        check_in("not found", m.swarm("service", "usage", "none", ok=False))
