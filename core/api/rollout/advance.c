@@ -92,7 +92,7 @@ turn_move(const struct turn *t, enum host_step step, const char *note)
 	t->h->step = step;
 	t->h->note = arena_printf(t->x->a, "%.*s", NOTE_MAX, str_or(note, ""));
 	t->x->r->moves++;
-	if (step >= HOST_RETURNING && t->n != NULL)
+	if (step >= HOST_DONE && t->n != NULL)
 		reboot_undrain(t);
 }
 

@@ -3,9 +3,12 @@
 #include "core/api/rollout/advance_impl.h"
 #include "core/api/volume/volume.h"
 #include "core/base/str.h"
+#include "core/manager/controllers_impl.h"
 #include "core/manager/proxy/proxy.h"
 #include "core/model/naming.h"
 #include "core/model/proxy/proxy.h"
+
+#define REPORT_MS 20000 /* a path may be on a file server that hangs */
 
 /* ---- services ------------------------------------------------------------ */
 
@@ -210,6 +213,35 @@ continue_restarting(const struct turn *t)
 				       : NULL);
 }
 
+static bool
+has_reported_data(const struct turn *t)
+{
+	const struct homes *h = &t->x->f->env->controllers->homes;
+	const struct volume_report *r;
+	struct homes_view v;
+
+	control_view(t->x->f->env, &v);
+	r = homes_report(&v, t->h->node_id);
+	homes_view_end(&v, NULL);
+	for (uint32_t i = 0; r != NULL && i < h->paths.count; i++)
+		if (volume_report_path(r, h->paths.v[i]) == NULL)
+			return false;
+	return r != NULL;
+}
+
+/* Each task tries once to return. By then the node must have reported its
+ * volumes and paths, which follow its session. */
+static void
+continue_settling(const struct turn *t)
+{
+	if (!turn_is_back(t)) {
+		turn_wait(t, NULL);
+	} else if (has_reported_data(t) || t->x->f->still_ms >= REPORT_MS) {
+		reboot_undrain(t);
+		turn_move(t, HOST_RETURNING, NULL);
+	}
+}
+
 static void
 continue_returning(const struct turn *t)
 {
@@ -230,6 +262,8 @@ reboot_continue(const struct turn *t)
 		continue_draining(t);
 	else if (t->h->step == HOST_RESTARTING)
 		continue_restarting(t);
+	else if (t->h->availability != 0)
+		continue_settling(t);
 	else
 		continue_returning(t);
 }
