@@ -1,19 +1,19 @@
 /*
  * top.c - swarm top without a container: the cluster, live. A child
  * process asks the daemon, which may wait for a leader, so that keys always
- * work. Each of its answers is a line of JSON.
+ * work. Each of its answers is a line of JSON; in the other direction, it gets
+ * the struct top_subject whose details are open.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <termios.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "core/base/mem.h"
@@ -24,7 +24,8 @@
 #include "net/cli/cluster/top_view.h"
 #include "net/cli/tree.h"
 
-#define REFRESH_S 2
+#define REFRESH_MS 2000
+#define DETAILS_MS 5000 /* they ask every host */
 #define EVENTS_MAX 100
 #define EVENTS_AGE_NS (3600 * NS_PER_S) /* of those before the start */
 #define PIPE_WIDTH 1000			/* if the output is no terminal */
@@ -36,6 +37,8 @@ struct source {
 	struct cli *cli;
 	json_t *nodes, *services, *events;
 	json_t *problems; /* NULL: unknown */
+	struct top_subject open;
+	json_t *details;  /* of open, or NULL */
 	int64_t since_ns; /* events up to here are known */
 	int64_t ahead_ns; /* of the daemon's clock */
 	bool asked;	  /* ahead_ns is known */
@@ -147,6 +150,14 @@ read_all(struct source *s, struct err *e)
 			       &s->services, e);
 	if (rc == 0)
 		rc = read_events(s, &cli, e);
+	if (rc == 0) {
+		json_decref(s->details);
+		s->details = str_empty(s->open.type)
+				     ? NULL
+				     : top_details(&cli, &s->open, s->problems);
+	}
+	if (cli.http != s->cli->http)
+		http_client_free(cli.http);
 	arena_fini(&cli.arena);
 	return rc;
 }
@@ -154,9 +165,10 @@ read_all(struct source *s, struct err *e)
 static json_t *
 as_data(const struct source *s, const char *error)
 {
-	return json_pack("{s:O?, s:O, s:O, s:O, s:s}", "problems", s->problems,
-			 "nodes", s->nodes, "services", s->services, "events",
-			 s->events, "error", error);
+	return json_pack("{s:O?, s:O, s:O, s:O, s:s, s:O?}", "problems",
+			 s->problems, "nodes", s->nodes, "services",
+			 s->services, "events", s->events, "error", error,
+			 "details", s->details);
 }
 
 static void
@@ -172,6 +184,7 @@ static void
 source_fini(struct source *s)
 {
 	json_decref(s->problems);
+	json_decref(s->details);
 	json_decref(s->nodes);
 	json_decref(s->services);
 	json_decref(s->events);
@@ -195,10 +208,22 @@ write_line(int fd, json_t *data)
 	return n > 0;
 }
 
+/* Another subject ends the pause. */
+static void
+await_round(struct source *s, int fd)
+{
+	struct pollfd p = { .fd = fd, .events = POLLIN };
+	int ms = str_empty(s->open.type) ? REFRESH_MS : DETAILS_MS;
+
+	for (; poll(&p, 1, ms) > 0; ms = 0)
+		if (recv(fd, &s->open, sizeof(s->open), MSG_WAITALL) !=
+		    sizeof(s->open))
+			_exit(0);
+}
+
 static _Noreturn void
 ask_for_ever(struct source *s, int fd)
 {
-	const struct timespec pause = { .tv_sec = REFRESH_S };
 	bool goes_on = true;
 
 	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -207,7 +232,7 @@ ask_for_ever(struct source *s, int fd)
 		json_t *data;
 		int rc;
 
-		(void)nanosleep(&pause, NULL);
+		await_round(s, fd);
 		rc = read_all(s, &e);
 		data = as_data(s, rc == 0 ? "" : e.msg);
 		goes_on = write_line(fd, data);
@@ -293,7 +318,8 @@ struct screen {
 	struct cli *cli;
 	struct top_view view;
 	struct lines lines;
-	int answers; /* from the child */
+	int answers;		 /* from the child */
+	struct top_subject told; /* to the child */
 };
 
 static void
@@ -352,6 +378,18 @@ take_keys(struct screen *s)
 	return true;
 }
 
+/* If the socket is full, the next turn tries again. */
+static void
+tell_subject(struct screen *s)
+{
+	const struct top_subject *open = &s->view.open;
+
+	if (memcmp(open, &s->told, sizeof(*open)) != 0 &&
+	    send(s->answers, open, sizeof(*open), MSG_DONTWAIT | MSG_NOSIGNAL) >
+		    0)
+		s->told = *open;
+}
+
 /* Returns 1 to go on, 0 to quit, or -errno. */
 static int
 turn(struct screen *s, struct err *e)
@@ -361,6 +399,7 @@ turn(struct screen *s, struct err *e)
 	char piece[65536];
 	ssize_t n;
 
+	tell_subject(s);
 	if (is_stale)
 		draw(s);
 	if (ferror(s->cli->out))
@@ -393,7 +432,7 @@ show_live(struct cli *cli, struct source *source, struct err *e)
 
 	terminal.fd = cli->in_fd;
 	if (tcgetattr(terminal.fd, &terminal.before) < 0 ||
-	    pipe2(ends, O_CLOEXEC) < 0)
+	    socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
 		return err_set(e, -errno, "prepare the terminal: %s",
 			       strerror(errno));
 	s.view.data = as_data(source, "");

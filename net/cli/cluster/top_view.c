@@ -15,11 +15,13 @@
 #define SMALL 10      /* lines: a lower terminal shows one pane only */
 #define CELL_MIN 3    /* columns that a narrow terminal leaves */
 #define FRAME_LINES 2 /* the first and the last one */
-#define KEYS "q quit  / filter  tab next list  s sort  r reverse  arrows scroll"
+#define KEYS "q quit  enter details  / filter  tab next list  s sort  r reverse"
+#define DETAIL_KEYS "q quit  esc back  arrows scroll"
 
 struct row {
 	const char *cell[COLUMNS_MAX];
 	double key[COLUMNS_MAX]; /* sorts before the text; larger ones first */
+	const char *type, *id;	 /* of its subject */
 	bool alarm;
 	bool hidden; /* says nothing */
 };
@@ -121,6 +123,8 @@ static void
 fill_problem(struct arena *a, const json_t *problem, struct row *r)
 {
 	(void)a;
+	r->type = tree_str(problem, "Type");
+	r->id = tree_str(problem, "ID");
 	r->cell[0] = tree_str(problem, "Kind");
 	r->cell[1] = tree_str(problem, "Name");
 	r->cell[2] = tree_str(problem, "Cause");
@@ -145,6 +149,8 @@ fill_host(struct arena *a, const json_t *node, struct row *r)
 	int64_t used = tree_i64(node, "Usage.MemoryBytes");
 	char left[TIME_TEXT_MAX], all[TIME_TEXT_MAX];
 
+	r->type = "node";
+	r->id = tree_str(node, "ID");
 	r->cell[0] = tree_str(node, "Description.Hostname");
 	r->cell[1] = tree_bool(node, "ManagerStatus.Leader")
 			     ? "leader"
@@ -188,6 +194,8 @@ fill_service(struct arena *a, const json_t *service, struct row *r)
 {
 	int64_t missing = missing_tasks(service);
 
+	r->type = "service";
+	r->id = tree_str(service, "ID");
 	r->cell[0] = tree_str(service, "Spec.Name");
 	r->cell[1] = text_replicas(a, service);
 	r->cell[2] = tree_str(service, "UpdateStatus.State");
@@ -205,6 +213,8 @@ fill_event(struct arena *a, const json_t *event, struct row *r)
 	struct buf text = { 0 };
 	const char *key;
 
+	r->type = tree_str(event, "Type");
+	r->id = tree_str(event, "Actor.ID");
 	time_format_fixed(tree_i64(event, "timeNano"), when);
 	r->cell[0] = arena_strndup(a, when + strlen("2026-01-01T"),
 				   strlen("00:00:00"));
@@ -394,13 +404,21 @@ static void
 put_pane(struct top_view *v, enum top_pane pane, struct rows *rows,
 	 size_t lines, struct arena *a, struct buf *out)
 {
-	size_t *first = &v->order[pane].first;
+	size_t *first = &v->order[pane].first, *cursor = &v->order[pane].cursor;
 
+	*cursor = min_u64(*cursor, rows->count > 0 ? rows->count - 1 : 0);
+	*first = min_u64(*first, *cursor);
+	if (*cursor >= *first + lines)
+		*first = *cursor + 1 - lines;
 	*first = min_u64(*first, rows->count > lines ? rows->count - lines : 0);
 	fit_columns(v, pane, rows);
 	put_titles(v, pane, rows, a, out);
 	for (size_t i = *first; i < rows->count && i < *first + lines; i++)
-		put_cells(v, out, rows->v[i].alarm ? TOP_ALARM : "",
+		put_cells(v, out,
+			  arena_printf(
+				  a, "%s%s", rows->v[i].alarm ? TOP_ALARM : "",
+				  pane == v->pane && i == *cursor ? TOP_CURSOR
+								  : ""),
 			  rows->v[i].cell, rows, column_count(pane));
 }
 
@@ -451,6 +469,66 @@ put_panes(struct top_view *v, struct arena *a, struct buf *out)
 			buf_putc(out, '\n');
 		put_pane(v, (enum top_pane)i, &rows[i], lines[i], a, out);
 	}
+}
+
+static bool
+is_open(const struct top_view *v)
+{
+	return v->open.type[0] != '\0';
+}
+
+/* Returns what follows the part of s that fits on a line. */
+static const char *
+after_line(const struct top_view *v, const char *s)
+{
+	size_t sum = 0, width;
+
+	for (size_t len; *s != '\0'; s += len, sum += width) {
+		len = take_char(s, &width);
+		if (sum > 0 && sum + width > (size_t)v->width)
+			break;
+	}
+	return s;
+}
+
+/* Wraps the details, and writes up to room lines. Returns how many there are.
+ */
+static size_t
+put_wrapped(const struct top_view *v, size_t room, struct arena *a,
+	    struct buf *out)
+{
+	const json_t *lines = tree_get(v->data, "details.lines");
+	size_t count = 0;
+
+	for (size_t i = 0; i < json_array_size(lines); i++) {
+		const json_t *line = json_array_get(lines, i);
+		const char *s = plain(a, tree_str(line, "text"));
+		const char *mark = tree_bool(line, "title") ? TOP_TITLE : "";
+
+		if (tree_bool(line, "alarm"))
+			mark = TOP_ALARM;
+		do {
+			if (count >= v->open_first &&
+			    count < v->open_first + room)
+				put_line(v, out, mark, s);
+			count++;
+			s = after_line(v, s);
+		} while (*s != '\0');
+	}
+	return count;
+}
+
+static void
+put_details(struct top_view *v, struct arena *a, struct buf *out)
+{
+	const size_t room = (size_t)v->height - FRAME_LINES;
+	const size_t count = put_wrapped(v, 0, a, out);
+
+	v->open_first = min_u64(v->open_first, count > room ? count - room : 0);
+	if (str_eq(tree_str(v->data, "details.id"), v->open.id))
+		put_wrapped(v, room, a, out);
+	else
+		put_line(v, out, "", "Loading ...");
 }
 
 static size_t
@@ -510,6 +588,8 @@ put_last_line(const struct top_view *v, struct arena *a, struct buf *out)
 		put_line(v, out, "", arena_printf(a, "filter: %s_", v->filter));
 	else if (*error != '\0')
 		put_line(v, out, TOP_ALARM, plain(a, error));
+	else if (is_open(v))
+		put_line(v, out, "", DETAIL_KEYS);
 	else if (v->filter[0] != '\0')
 		put_line(v, out, "",
 			 arena_printf(a, "only \"%s\" (esc: all)  " KEYS,
@@ -538,7 +618,9 @@ top_view_draw(struct top_view *v, struct buf *out)
 		put_summary(v, &a, &body);
 	if (v->height == 0)
 		buf_putc(&body, '\n');
-	if (v->height == 0 || v->height > FRAME_LINES)
+	if (is_open(v) && v->height > FRAME_LINES)
+		put_details(v, &a, &body);
+	else if (v->height == 0 || v->height > FRAME_LINES)
 		put_panes(v, &a, &body);
 	if (v->height > 0) {
 		for (size_t n = count_lines(&body); n + 1 < (size_t)v->height;
@@ -611,38 +693,49 @@ type(struct top_view *v, int key)
 	}
 }
 
+/* Ignores keys that do not move. */
 static void
-scroll(struct top_view *v, int key)
+scroll(size_t *at, size_t page, int key)
 {
-	size_t *first = &v->order[v->pane].first;
-	size_t page = (size_t)(v->height / TOP_PANES + 1);
-	size_t step = key == TOP_KEY_UP || key == TOP_KEY_DOWN || key == 'j' ||
-				      key == 'k'
-			      ? 1
-			      : page;
-
-	if (key == TOP_KEY_UP || key == TOP_KEY_PAGE_UP || key == 'k')
-		*first -= min_u64(*first, step);
+	if (key == TOP_KEY_UP || key == 'k')
+		*at -= *at > 0;
+	else if (key == TOP_KEY_DOWN || key == 'j')
+		*at += 1;
+	else if (key == TOP_KEY_PAGE_UP)
+		*at -= min_u64(*at, page);
+	else if (key == TOP_KEY_PAGE_DOWN)
+		*at += page;
 	else if (key == TOP_KEY_HOME)
-		*first = 0;
+		*at = 0;
 	else if (key == TOP_KEY_END)
-		*first = INT32_MAX; /* corrected when it is drawn */
-	else
-		*first += step;
+		*at = INT32_MAX; /* corrected when it is drawn */
 }
 
-bool
-top_view_key(struct top_view *v, int key)
+static void
+open_row(struct top_view *v)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const struct rows rows = make_rows(v, v->pane, &a);
+	const struct row *r;
+
+	if (rows.count == 0)
+		return;
+	r = &rows.v[min_u64(v->order[v->pane].cursor, rows.count - 1)];
+	(void)snprintf(v->open.type, sizeof(v->open.type), "%s", r->type);
+	(void)snprintf(v->open.id, sizeof(v->open.id), "%s", r->id);
+	v->open_first = 0;
+}
+
+static void
+pane_key(struct top_view *v, int key)
 {
 	struct top_order *o = &v->order[v->pane];
 
-	if (v->typing) {
-		type(v, key);
-		return true;
-	}
 	switch (key) {
-	case 'q':
-		return false;
+	case '\n':
+	case '\r':
+		open_row(v);
+		break;
 	case '/':
 		v->typing = true;
 		break;
@@ -658,16 +751,24 @@ top_view_key(struct top_view *v, int key)
 	case 'r':
 		o->reverse = !o->reverse;
 		break;
-	case 'j':
-	case 'k':
-	case TOP_KEY_UP:
-	case TOP_KEY_DOWN:
-	case TOP_KEY_PAGE_UP:
-	case TOP_KEY_PAGE_DOWN:
-	case TOP_KEY_HOME:
-	case TOP_KEY_END:
-		scroll(v, key);
+	default:
+		scroll(&o->cursor, (size_t)(v->height / TOP_PANES + 1), key);
 		break;
 	}
+}
+
+bool
+top_view_key(struct top_view *v, int key)
+{
+	if (v->typing)
+		type(v, key);
+	else if (key == 'q')
+		return false;
+	else if (!is_open(v))
+		pane_key(v, key);
+	else if (key == TOP_KEY_ESCAPE || key == '\n' || key == '\r')
+		v->open = (struct top_subject){ 0 };
+	else
+		scroll(&v->open_first, (size_t)v->height / 2 + 1, key);
 	return true;
 }

@@ -15,19 +15,29 @@ enum top_pane { TOP_PROBLEMS, TOP_HOSTS, TOP_SERVICES, TOP_EVENTS, TOP_PANES };
 
 #define TOP_FILTER_MAX 64
 
+/* The object that a row is about. */
+struct top_subject {
+	char type[16]; /* "service"; "": none */
+	char id[72];
+};
+
 struct top_view {
 	int width, height;  /* of the terminal; height 0: as long as needed */
 	enum top_pane pane; /* that the keys are for */
 	struct top_order {
 		size_t column;
 		bool reverse;
-		size_t first; /* row on top; corrected when it is drawn */
+		/* Both are corrected when they are drawn. */
+		size_t first;  /* row on top */
+		size_t cursor; /* row that Enter opens */
 	} order[TOP_PANES];
-	bool typing; /* the filter */
+	struct top_subject open; /* its details replace the panes */
+	size_t open_first;	 /* their line on top */
+	bool typing;		 /* the filter */
 	char filter[TOP_FILTER_MAX];
 	/* {"problems":[..],"nodes":[..],"services":[..],"events":[..],
-	 * "error":".."}; the lists as the API gives them. Or NULL: nothing was
-	 * received yet. */
+	 * "error":"..","details":{..}}; the lists as the API gives them. Or
+	 * NULL: nothing was received yet. */
 	json_t *data;
 };
 
@@ -49,7 +59,8 @@ size_t top_key_read(const char *p, size_t len, int *ret);
 /* Appends the lines, each with its newline. With a height, there are exactly as
  * many, and some are marked. */
 #define TOP_TITLE "\x1b[1m"
-#define TOP_CHOSEN "\x1b[1;7m" /* the title of the active pane */
+#define TOP_CHOSEN "\x1b[1;4m" /* the title of the active pane */
+#define TOP_CURSOR "\x1b[7m"
 #define TOP_ALARM "\x1b[31m"
 #define TOP_PLAIN "\x1b[m"
 void top_view_draw(struct top_view *v, struct buf *out);
@@ -58,5 +69,9 @@ void top_view_draw(struct top_view *v, struct buf *out);
  * terminal. Returns enum cli_exit. */
 struct cli;
 int cluster_top(struct cli *cli);
+/* top_details.c: asks the daemon, and returns {"id":..,"lines":[..]}. Each line
+ * has a "text", and may be a "title" or an "alarm". problems may be NULL. */
+json_t *top_details(struct cli *cli, const struct top_subject *of,
+		    const json_t *problems);
 
 #endif

@@ -10,8 +10,9 @@ import struct
 import subprocess
 import termios
 
+import images
 from cluster import Cluster
-from node import SWARM, Node, check, check_in, wait_for
+from node import SWARM, Node, check, check_in, long, wait_for
 
 ENTER, LEAVE = b"\x1b[?1049h\x1b[?25l", b"\x1b[?25h\x1b[?1049l"
 
@@ -121,6 +122,33 @@ def test_the_cluster_live():
                         lines := top.screen()) == top.rows and lines, 20))
             n.swarm("service", "scale", "--detach", "web=3")
             top.shows(r"^web +3/3")
+            top.types("q")
+            check(top.ends() == 0, "exit code")
+
+
+@long
+def test_enter_opens_details():
+    with Node() as n:
+        n.init()
+        n.swarm("image", "load", "-i", images.busybox(n.dir))
+        n.create("--name", "api", "swarm/whoami")
+        n.create("--name", "bad", "--restart-condition", "none", "busybox", "sh",
+                 "-c", r"busybox printf '\377\0the reason\n'; exit 3", wait=False)
+        with Top(n) as top:
+            top.shows("^too-few-replicas")
+            top.types("j\r")
+            for line in "^To do: ", r"^bad\.1 .*Failed", r"^20.*the reason":
+                fits(top, top.shows(line))
+            top.types("\rk\r")
+            top.shows("^-1h .*█ now")
+            n.swarm("service", "rm", "api")
+            top.shows("not found")
+            top.types("\x1b")
+            top.shows("^HOST")
+            top.types("\t\t\r")
+            top.shows("^bad: too-few-replicas")
+            top.types("\r\t\r")
+            top.shows("^Hostname")
             top.types("q")
             check(top.ends() == 0, "exit code")
 

@@ -145,23 +145,47 @@ T(keys_scroll_filter_sort_and_quit)
 			      .data = cluster("a") };
 	struct buf out = { 0 };
 
-	OK(strstr(drawn(&v, &out), "\na ") != NULL);
+	OK(strstr(drawn(&v, &out), TOP_CURSOR "a ") != NULL);
 	press(&v, "\x1b[B");
-	OK(strstr(drawn(&v, &out), "\na ") == NULL);
+	OK(strstr(drawn(&v, &out), TOP_CURSOR "web ") != NULL);
 	press(&v, "\x1b[F\x1b[1;5C");
 	(void)drawn(&v, &out);
 	OK(v.order[TOP_SERVICES].first > 1 && v.order[TOP_SERVICES].first < 30);
 	press(&v, "\x1bOHr");
-	OK(strstr(drawn(&v, &out), "\na ") == NULL);
+	OK(strstr(drawn(&v, &out), TOP_CURSOR "web ") != NULL);
 	press(&v, "/qA\x7f\x7f"
 		  "A\r"); /* q is text here */
-	OK(strstr(drawn(&v, &out), "\na ") != NULL);
+	OK(strstr(drawn(&v, &out), TOP_CURSOR "a ") != NULL);
 	OK(strstr(buf_cstr(&out), "\nweb ") == NULL);
 	press(&v, "\x1b\ts");
 	EQ(v.filter[0], '\0');
 	EQ(v.pane, TOP_EVENTS);
 	EQ(v.order[TOP_EVENTS].column, 1);
 	OK(!top_view_key(&v, 'q'));
+	json_decref(v.data);
+	buf_fini(&out);
+}
+
+T(enter_opens_details_that_fit_any_terminal)
+{
+	struct top_view v = { .width = 80, .height = 24, .data = cluster("a") };
+	struct buf out = { 0 };
+
+	press(&v, "\r"); /* on an empty list */
+	EQ_STR(v.open.type, "");
+	press(&v, "\t\t\r");
+	EQ_STR(v.open.type, "service");
+	json_object_set_new(v.data, "details",
+			    json_pack("{s:[{s:s}]}", "lines", "text",
+				      "\x1b[2J\xe6\xbc\xa2 a line"));
+	OK(strstr(drawn(&v, &out), "\n[2J") != NULL);
+	for (v.height = 1; v.height < 20; v.height++)
+		for (v.width = 1; v.width < 20; v.width++) {
+			press(&v, "j");
+			EQ(lines_of(drawn(&v, &out)), (size_t)v.height);
+		}
+	press(&v, "\x1b");
+	EQ_STR(v.open.type, "");
 	json_decref(v.data);
 	buf_fini(&out);
 }
