@@ -33,7 +33,7 @@ def take(c):
     with subprocess.Popen([SWARM, "-H", r.host.host, "ui", "--no-open"],
                           stdout=subprocess.PIPE, text=True) as ui:
         try:
-            with Browser(1080, 386) as b:
+            with Browser(1120, 430) as b:
                 b.send("Emulation.setScrollbarsHidden", hidden=True)
                 b.open(ui.stdout.readline().strip())
                 b.see("all tasks", "document.querySelectorAll('.task').length == 15")

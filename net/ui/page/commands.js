@@ -48,12 +48,15 @@ async function readList(l, line, everyMs) {
 }
 
 // Returns draw(rows) for the command's last output, and runs it again when due.
-function listed(line, draw, everyMs = LIST_MS) {
+// explain(error) may return what is shown instead of an error.
+function listed(line, draw, { everyMs = LIST_MS, explain } = {}) {
 	const l = lists.get(line) || { due: 0 };
 	lists.set(line, l);
 	if (l.due <= Date.now() && !document.hidden)
 		readList(l, line, everyMs);
-	return make('div', {}, l.error ? make('p', { className: 'warn' }, l.error) : l.rows ? draw(l.rows) : remark('Loading …'));
+	if (l.error)
+		return explain?.(l.error) || make('p', { className: 'warn' }, l.error);
+	return make('div', {}, l.rows ? draw(l.rows) : remark('Loading …'));
 }
 
 // ---- actions ------------------------------------------------------------

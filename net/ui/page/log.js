@@ -3,7 +3,7 @@
 
 const LOG_LINES = 3000;
 const LOG_TAIL = 500; // lines of each task at first, if there are few tasks
-const LINE_MAX = 65536; // characters; a longer line is split
+const LINE_MAX = 4000; // characters of a line that are shown
 
 // Docker's frames: the stream (1: output, 2: errors, 3: the daemon), three zeros,
 // a length. The log of a terminal has none.
@@ -40,7 +40,8 @@ function logLine(line, from, named) {
 	const name = task ? taskName(task.data, true) : said.get('swarm.slot') || '';
 	return make('div', { className: from === 2 ? 'err' : '', time },
 		time && make('time', { title: time }, `${clock(Date.parse(time))} `),
-		named && time && make('b', {}, `${name}@${hostName(said.get('com.docker.swarm.node.id'))} `), text);
+		named && time && make('b', {}, `${name}@${hostName(said.get('com.docker.swarm.node.id'))} `),
+		text.length > LINE_MAX ? `${text.slice(0, LINE_MAX)} …` : text);
 }
 
 const sift = (log, e) => e.hidden = !contains(e.textContent, log.search.value);
@@ -52,8 +53,6 @@ function addLine(log, e) {
 		before = before.previousSibling;
 	sift(log, e);
 	log.lines.insertBefore(e, before ? before.nextSibling : log.lines.firstChild);
-	if (log.lines.childNodes.length > LOG_LINES)
-		log.lines.firstChild.remove();
 }
 
 function countLines(log) {
@@ -61,35 +60,46 @@ function countLines(log) {
 	say(log.found, (log.search.value ? `${all.filter((e) => !e.hidden).length} of ` : '') + count(all.length, 'line'));
 }
 
-// Returns what the daemon has to say at the end.
+// Draws many lines at once, so a flood leaves the page time for its user.
+function drawLines(log) {
+	const { lines } = log, atEnd = lines.scrollHeight - lines.scrollTop - lines.clientHeight < 40;
+	clearTimeout(log.timer);
+	log.timer = 0;
+	log.fresh.splice(0).map(([line, from]) => logLine(plain(line), from, log.named))
+		.sort((a, b) => (a.time > b.time) - (a.time < b.time)).forEach((e) => addLine(log, e));
+	for (let n = lines.childElementCount; n > LOG_LINES; n--)
+		lines.firstChild.remove();
+	countLines(log);
+	if (atEnd)
+		lines.scrollTop = lines.scrollHeight;
+}
+
+// Returns what the daemon has to say at the end. A frame ends its line, because
+// the next may be of another task.
 async function readLog(log, signal) {
-	const { lines, note } = log, texts = [0, 1, 2, 3].map(() => new TextDecoder());
-	const rest = ['', '', '', ''];
+	const decoder = new TextDecoder();
+	let why = '';
 	const add = unframe((bytes, from) => {
-		rest[from] += texts[from].decode(bytes, { stream: true });
+		const text = decoder.decode(bytes);
 		if (from === 3)
-			return;
-		const whole = rest[from].split('\n');
-		rest[from] = whole.at(-1).length > LINE_MAX ? '' : whole.pop();
-		whole.forEach((line) => addLine(log, logLine(plain(line), from, log.named)));
+			why = text;
+		else
+			text.split('\n').filter(Boolean).forEach((line) => log.fresh.push([line, from]));
 	});
 	const answer = await ask(`${log.path}/logs?stdout=1&stderr=1&timestamps=1&details=1&frames=1&follow=1&tail=${log.tail}`, signal);
 	const reader = answer.body.getReader();
-	lines.replaceChildren(); // after a lost connection it is read again
+	log.lines.replaceChildren(); // after a lost connection it is read again
 	for (;;) {
 		const { done, value } = await reader.read();
 		if (done)
 			break;
-		const atEnd = lines.scrollHeight - lines.scrollTop - lines.clientHeight < 40;
 		add(value);
-		countLines(log);
-		say(note, rest[3]);
-		if (atEnd)
-			lines.scrollTop = lines.scrollHeight;
+		log.fresh.splice(0, log.fresh.length - LOG_LINES);
+		log.timer ||= setTimeout(drawLines, PAUSE_MS, log);
+		say(log.note, why);
 	}
-	for (const from of [1, 2].filter((i) => rest[i]))
-		addLine(log, logLine(plain(rest[from]), from, log.named));
-	return rest[3];
+	drawLines(log);
+	return why;
 }
 
 // path is "tasks/ID" or "services/ID". Returns a function that ends it.
@@ -100,6 +110,7 @@ function followLog(path, parent, taskCount = 1) {
 		named: path.startsWith('services'),
 		tail: Math.min(LOG_TAIL, Math.ceil(LOG_LINES / taskCount)),
 		lines: make('pre', { tabIndex: 0 }),
+		fresh: [], // lines that are not drawn yet, each with its stream
 		found: make('span'),
 		note: make('p', { className: 'note-dark', role: 'status' }, 'No lines yet.'),
 		search: make('input', { type: 'search', placeholder: 'Search the log', ariaLabel: 'Search the log' }),

@@ -562,10 +562,10 @@ function openShell(t) {
 
 // ---- the doctor's checks ------------------------------------------------
 
-// The worst come first.
+// The worst come first, and notes are folded away.
 function addFinding(line) {
-	const list = $('findings');
 	const className = { problem: 'bad', warning: 'warn' }[line.Level] || '';
+	const list = $(className ? 'findings' : 'notes');
 	const rank = (name) => ['bad', 'warn', ''].indexOf(name);
 	const milder = [...list.children].find((li) => rank(li.firstChild.className) > rank(className));
 	list.insertBefore(make('li', {},
@@ -590,6 +590,7 @@ async function examine() {
 	$('again').disabled = true;
 	checked = false;
 	$('findings').replaceChildren();
+	$('notes').replaceChildren();
 	say($('progress'), 'Checking the hosts …');
 	try {
 		await readLines(await ask('swarm/doctor'), (list) => list.forEach(takeFinding));

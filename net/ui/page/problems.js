@@ -12,6 +12,7 @@ const HEADLINES = { // other kinds are shown by their names
 	'job-failed': 'failed',
 	'no-leader': 'has no leader',
 };
+const NOUNS = { node: 'Host ', service: 'Service ', volume: 'Volume ', cert: 'Certificate ', address: 'Address ' };
 const VIEW_OF = { node: 'hosts', service: 'services', volume: 'volumes', series: 'volumes', cert: 'routes' };
 
 let problems = [];
@@ -28,7 +29,7 @@ function failingUpdates(known) {
 	for (const t of dataOf(tasks)) {
 		const s = services.get(t.Service);
 		if (s?.moves && t.Current && isBad(t) && !known.some((p) => p.Name === s.data.Name) &&
-		    ![...slots.get(slotOf(t))].map((id) => tasks.get(id).data).some((o) => o.Made > t.Made && o.State === 'running') &&
+		    ![...slots.get(slotOf(t))].map((id) => tasks.get(id).data).some((o) => o.Made > t.Made && o.Current && o.State === 'running') &&
 		    s.data.Update.State === 'updating')
 			found.set(s, { Kind: 'update-failing', Type: 'service', Name: s.data.Name, SinceMs: t.SinceMs,
 				Cause: mayAll && `${taskName(t, true)} failed: ${t.Err || taskState(t)}`,
@@ -48,14 +49,14 @@ async function takeProblems(list) {
 }
 
 // Commands stand in quotes, or after a colon.
-const withCommands = (text) => text.split(/((?<="|: |^)swarm [^";,]+)/).map((part, i) => i % 2 ? make('code', {}, part) : part);
+const withCommands = (text) => text.split(/(?:"|(?<=: |^))(swarm [^";,]+)"?/).map((part, i) => i % 2 ? make('code', {}, part) : part);
 
 function problemItem(p) {
 	const since = p.SinceMs || Date.parse(p.Since), view = VIEW_OF[p.Type];
 	const name = view ? link(view, ['series', 'cert'].includes(p.Type) ? '' : p.Name, p.Name) : p.Name;
 	const s = p.Remedy && p.Remedy.includes('swarm service rollback') && serviceNamed(p.Name);
 	return make('li', {},
-		make('div', {}, make('b', { className: 'bad' }, name,
+		make('div', {}, make('b', { className: 'bad' }, NOUNS[p.Type], name,
 			!name ? kindText(p) : HEADLINES[p.Kind] ? ` ${HEADLINES[p.Kind]}` : `: ${kindText(p)}`),
 		since > 0 && remark(`began ${ago(since)}`)),
 		make('div', {}, p.Cause && make('p', {}, p.Cause),
@@ -67,9 +68,12 @@ function drawVerdict() {
 	const busy = [...services.values()].filter((s) => s.moves || s.lacks);
 	const said = busy.slice(0, FOLDED).map((s) => s.moves ?
 		`${s.data.Name}: ${s.more.textContent.split(' · ')[0].toLowerCase()}` : `${s.data.Name}: ${s.count.textContent} running`);
+	const found = $('findings').querySelectorAll('.bad').length;
+	if (found > 0)
+		said.unshift(`The checks found ${count(found, 'problem')}; see the overview`);
 	$('verdict').hidden = problems.length > 0 || trouble || nodes.size === 0;
-	flag($('verdict'), 'busy', busy.length > 0);
-	say($('verdict'), busy.length === 0 ? '✓ No problems' :
+	flag($('verdict'), 'busy', said.length > 0);
+	say($('verdict'), said.length === 0 ? '✓ No problems' :
 		said.join(' · ') + (busy.length > FOLDED ? ` · ${busy.length - FOLDED} more` : ''));
 }
 

@@ -9,7 +9,7 @@ let here = { view: '', name: '' };
 let following = { key: '', end() {} }; // the stream of this view
 
 const missing = (what, name) => [heading(name), remark(`There is no ${what} of this name.`)];
-const alarming = (text) => text && toned(/fail|down|lost|missed|missing|expired|timed/.test(text) && 'bad', text);
+const alarming = (text) => text && toned(/fail|\(down|lost|missed|missing|expired|timed/.test(text) && 'bad', text);
 const where = (list, test) => dataOf(list).filter(test);
 
 // ---- tasks and services -------------------------------------------------
@@ -54,7 +54,7 @@ function bytesText(n) {
 const graphs = (d) => listed(`service usage --format json ${d.ID}`, ([u]) => make('div', { className: 'graphs' },
 	graph('Processor', u.MilliCPUs, (v) => `${(v / 10).toFixed(1)}%`, 50),
 	graph('Memory', u.MemoryBytes, bytesText, 1),
-	u.Missing.length > 0 && remark(`Without ${u.Missing.join(', ')}: no answer.`)), USAGE_MS);
+	u.Missing.length > 0 && remark(`Without ${u.Missing.join(', ')}: no answer.`)), { everyMs: USAGE_MS });
 
 const runTable = (d) => listed(`service runs --format json ${d.Name}`, (list) => table(list, {
 	Run: (r) => r.Number,
@@ -63,7 +63,10 @@ const runTable = (d) => listed(`service runs --format json ${d.Name}`, (list) =>
 	Started: (r) => r.Started && ago(Date.parse(r.Started)),
 	Duration: (r) => r.Duration,
 	Reason: (r) => r.Reason,
-}, 'No runs yet.'));
+}, 'No runs yet.'), {
+	explain: (error) => error.includes('has no schedule') &&
+		remark(`No schedule. Tasks of the last run that are complete: ${services.get(d.ID).count.textContent}.`),
+});
 
 function serviceView(name) {
 	const s = serviceNamed(name), d = s?.data;
@@ -180,7 +183,7 @@ const volumesView = (name) => [
 		'': (v) => !isFormer(v) && make('div', { className: 'acts' },
 			v.Backup && actionButton(ACTIONS.backups, v), actionButton(ACTIONS.backUp, v)),
 	}, name ? 'There is no volume of this name.' : 'No volumes.')),
-	section('Backups and restores', listed('backup jobs --format json', (list) => table(list.filter((j) => j.Name.includes(name)), {
+	section('Backups and restores', listed('backup jobs --format json', (list) => table(list.filter((j) => !name || j.Name.split(' ').includes(name)).reverse(), {
 		Job: (j) => j.Verb,
 		Of: (j) => j.Name,
 		Began: (j) => j.Created,
@@ -198,7 +201,7 @@ const routesView = () => [
 		Target: (r) => r.Target,
 		Tasks: (r) => r.Tasks,
 		Proxies: (r) => r.Proxies,
-		Certificate: (r) => alarming(r.Certificate),
+		Certificate: (r) => r.Certificate,
 		Reason: (r) => r.Reason,
 	}, 'No routes. "swarm service update --route-add" gives a service a host name.')),
 	section('Certificates', listed('cert ls --format json', (list) => table(list, {
@@ -215,8 +218,14 @@ const routesView = () => [
 
 let events = []; // the newest first
 
-const eventDetails = (e) => Object.entries(e.Actor.Attributes || {})
-	.filter(([k]) => !['name', 'node', 'service', 'replaced'].includes(k)).map(([k, v]) => `${k}=${v}`).join(', ');
+// "host.old" and "host.new" become "host: a → b".
+function eventDetails(e) {
+	const said = e.Actor.Attributes || {};
+	return Object.entries(said).filter(([k]) => !/^(name|node|service|replaced)$|\.old$/.test(k)).map(([k, v]) => {
+		const key = k.replace(/\.new$/, ''), old = said[`${key}.old`];
+		return `${key}: ${old && old !== v ? `${old} → ` : ''}${v}`;
+	}).join(', ');
+}
 
 async function readEvents(signal) {
 	const answer = await ask(`events?since=1&filters=${encodeURIComponent('{"scope":{"swarm":true}}')}`, signal);

@@ -130,6 +130,49 @@ def test_another_site_cannot_act():
         check(spec_of(n, "box")["Mode"]["Replicated"]["Replicas"] == 1, "unchanged")
 
 
+@long
+def test_a_view_outlasts_a_flood_a_restart_and_its_service():
+    with Node() as n, Ui(n.host, "--no-open") as ui, Browser() as b:
+        start(n)
+        b.open(ui.address + "#/services/box")
+        b.see("the log", "document.querySelectorAll('#page-log time').length")
+        n.stop()
+        act(b, "Restart", "swarm service update --force box", "failed")
+        n.start()
+        act(b, "Restart", "swarm service update --force box")
+        n.swarm("service", "update", "--detach", "--update-failure-action",
+                "continue", "--restart-delay", "1h", "--replicas", "2",
+                "--update-delay", "1h", "--args", "sh -c 'exit 4'", "box")
+        shows(b, "#wrong", "box is failing to update", "exit (4)")
+        n.swarm("service", "rm", "box")
+        shows(b, "#page", "There is no service")
+        n.create("--name", "box", "--tty", "--init", "busybox", "sh", "-c",
+                 r"sleep 3; busybox seq 200000; busybox printf '%099999d\n' 1; "
+                 r"busybox printf '\377\033[31mred\n'; "
+                 "while sleep 1; do echo tick; done")
+        shows(b, "#page-log", "3000 lines", " 200000", "0 …", "\ufffdred")
+        pre = "document.querySelector('#page-log pre')"
+        b.run(pre + ".scrollTop = 0")
+        ticks = text(b, "#page-log").count("tick")
+        wait_for("more", lambda: text(b, "#page-log").count("tick") > ticks)
+        check(b.run(pre + ".scrollTop") == 0, "the reader keeps the place")
+        check(b.complaints() == [], b.complaints())
+
+
+@long
+def test_a_stack_goes_back():
+    with Node() as n, Ui(n.host, "--no-open") as ui, Browser() as b:
+        n.init()
+        for version in "old", "new":
+            with open(n.dir + "/s.yml", "w") as f:
+                json.dump({"services": {"web": {
+                    "image": "swarm/whoami", "hostname": version}}}, f)
+            n.swarm("stack", "deploy", "-c", f.name, "s")
+        b.open(ui.address + "#/stacks/s")
+        act(b, "Roll back", "swarm stack rollback s")
+        check_in("'Hostname': 'old'", str(spec_of(n, "s_web")))
+
+
 def load(c):
     m = c.hosts[0]
     m.swarm("image", "load", "-i", images.busybox(c.dir))
@@ -164,7 +207,7 @@ def healthy(b):
     shows(b, "#page-log", "migrated")
     visit(b, "services/report", "No runs yet")
     act(b, "Run", "swarm service run report")
-    visit(b, "jobs", "migrate", "succeeded")
+    visit(b, "jobs", "No schedule", "succeeded")
     visit(b, "volumes/shop_data", "used by shop_db", " old")
     host = text(b, "[data-title=Host]")
     act(b, "Back up", f"swarm volume backup --on {host} shop_data")
@@ -180,8 +223,9 @@ def healthy(b):
     act(b, "Roll back", "swarm service rollback shop_db", "failed")
     visit(b, "services/shop_api", "shop_api.3", "at most")
     act(b, "Restart", "swarm service update --force shop_api")
-    visit(b, "events", "service create")
-    visit(b, "services/%3Cb%3E%", "<b>%", "There is no service")
+    visit(b, "events", "service create", "active → drain")
+    b.run("location.hash = '#/services/%3Cb%3E%'")
+    shows(b, "#page", "<b>%", "There is no service")
 
 
 def on_a_phone(b):

@@ -114,6 +114,8 @@ def test_page_of_another_host():
         with Ui("ssh://box", "--no-open") as ui, Browser() as b:
             b.open(ui.address)
             logs_and_shell(b)
+            b.open(ui.address + "#/services/box")
+            b.see("a command's result", "$('page').innerText.includes('Memory')")
             check(b.complaints() == [], b.complaints())
 
 
@@ -204,7 +206,7 @@ def test_tasks_leave_a_lost_host():
             click(b, "another check", "#again:enabled")
             b.see("the lost host, and its remedy", f"""$('problems').innerText
                 .includes('swarm node rm {lost.name}')""")
-            b.see("the check says it once", f"""$('findings').innerText
+            b.see("the check says it once", f"""$('doctor').textContent
                 .includes('{lost.name} is down') &&
                 !$('findings').innerText.includes('problem')""")
             if "SHOTS" in os.environ:
