@@ -105,3 +105,10 @@ grants_revoke(struct cluster *c, enum node_role role)
 		if (c->grants.v[i - 1].role == (int)role)
 			drop(c, i - 1);
 }
+
+void
+grants_end_counted(struct cluster *c)
+{
+	for (uint32_t i = 0; i < c->grants.count; i++)
+		c->grants.v[i].uses = c->grants.v[i].uses_max;
+}

@@ -26,5 +26,7 @@ bool grants_use(const struct cluster *c, const char *hash, struct tx *tx);
 bool grants_add(struct cluster *c, const char *token,
 		const struct grant *limits, int64_t wall_ns);
 void grants_revoke(struct cluster *c, enum node_role role);
+/* For a state that has gone back in time, whose counts may be too low. */
+void grants_end_counted(struct cluster *c);
 
 #endif

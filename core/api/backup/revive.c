@@ -2,6 +2,7 @@
 #include "core/api/backup/backup.h"
 #include "core/base/check.h"
 #include "core/codec/strings.h"
+#include "core/manager/grants.h"
 #include "core/manager/node_grace.h"
 #include "core/model/backup/job.h"
 #include "core/model/cert/labels.h"
@@ -125,6 +126,7 @@ backup_revive(struct backup *b, const struct tx *fresh,
 	delete_all(b->state, OBJECT_BACKUP_JOB, &tx);
 	/* No host restarts for a command from before the backup. */
 	delete_all(b->state, OBJECT_ROLLOUT, &tx);
+	grants_end_counted(c);
 	c->system_pins = (struct kvs){ 0 };
 	c->held_since = tx.wall_ns;
 	c->backup_at = b->head.created_at;

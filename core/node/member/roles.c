@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/manager/grants.h"
 #include "core/manager/upgrade.h"
 #include "core/node/consensus.h"
 #include "core/node/node_impl.h"
@@ -166,6 +167,7 @@ count_force(struct node *n, struct tx *tx)
 	if (n->now.wall_ns > 0)
 		to->forces = max_u64(to->forces,
 				     (uint64_t)n->now.wall_ns / NS_PER_S);
+	grants_end_counted(to);
 	tx_put(tx, to, c->head.version.index);
 }
 

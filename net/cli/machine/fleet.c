@@ -120,9 +120,10 @@ ask_password(struct fleet *f, struct machine *m)
 	const struct prompt line = {
 		.what = "password",
 		.prompt = arena_printf(
-			&m->arena, "%s for sudo on %s: ",
+			&m->arena, "%s for sudo on %s%s: ",
 			m->password_tries > 1 ? "Another password" : "Password",
-			m->name),
+			m->name,
+			f->count > 1 ? " (also tried on the other hosts)" : ""),
 		.echo = PROMPT_HIDDEN,
 	};
 	char *typed = arena_alloc(&m->arena, FLEET_PASSWORD_MAX);

@@ -104,7 +104,7 @@ start_by_systemd() {
 start_by_openrc() {
 	[ -e /etc/init.d/swarm ] ||
 		write_service "${openrc_script:?}" 755 /etc/init.d/swarm || return
-	rc-update add swarm default && rc-service swarm start
+	rc-update add swarm default && env -i PATH=$PATH rc-service swarm start
 }
 
 add_group() {

@@ -43,6 +43,7 @@ def check_reason(said, host, why):
     check(re.search(f"^{host}: .*{why}", said, re.M), f"{host}, {why}:\n{said}")
 
 
+@long
 @timed
 def test_two_commands_make_a_cluster():
     """A second time changes nothing, and a host comes back after a reboot."""
@@ -277,7 +278,7 @@ def test_questions_come_one_at_a_time():
         t = Terminal(laptop, "swarm node add b c")
         ready = set()
         while len(ready) < 2:
-            m = t.expect(r"\[fingerprint\]\)\? |sudo on (.): |(.)  ready")
+            m = t.expect(r"\[fingerprint\]\)\? |sudo on (.) \(also tried.*?: |(.)  ready")
             if m[2]:
                 ready.add(m[2])
             elif m[1]:
@@ -311,8 +312,8 @@ def test_user_data_installs_and_joins_once():
 
 @long
 def test_limited_tokens():
-    """The count holds for nodes that join at once, and across a restart and a
-    restore."""
+    """The count holds for nodes that join at once, and across a restart. A
+    state that may lack a use ends the token."""
     with Cluster(1, init=("--node-grace", "1m")) as c:
         m, hosts = c.hosts[0], [c.host() for _ in range(5)]
 
@@ -332,9 +333,15 @@ def test_limited_tokens():
         late[0].join(m, token=hour)
         token("--rotate", "worker")
         check_in("rotated", late[1].join(m, token=hour, ok=False))
+        day = token("--expires", "24h", "manager")
         key = m.swarm("backup", "key", "-q").encode()
         m.swarm("backup", "create", "-o", c.dir + "/backup")
         m.power_off()
         late[1].swarm("init", "--restore", c.dir + "/backup", "--key-file", "-",
                       stdin=key)
-        check_in("as a manager", late[2].join(late[1], token=once))
+        m = late[1]
+        check_in("used up", late[2].join(m, token=once, ok=False))
+        once = token("--uses", "1", "worker")
+        m.swarm("init", "--force-new-cluster")
+        check_in("used up", late[2].join(m, token=once, ok=False))
+        check_in("as a manager", late[2].join(m, token=day))
