@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "core/base/str.h"
+#include "core/model/host/witness.h"
 #include "exec/os/clock.h"
 #include "net/cli/cluster/cluster.h"
 #include "net/cli/machine/contexts.h"
@@ -25,6 +26,14 @@ struct plan {
 	const char *join_flags;
 };
 
+static const char *
+role_of(const struct parsed *p)
+{
+	if (flag_bool(p, "witness"))
+		return "witness";
+	return flag_bool(p, "manager") ? "manager" : "worker";
+}
+
 static int
 get_node(struct machine *m, const char *id, json_t **ret)
 {
@@ -38,12 +47,18 @@ get_node(struct machine *m, const char *id, json_t **ret)
 }
 
 static int
-check_ours(struct machine *m, const json_t *info)
+check_ours(struct machine *m, const struct parsed *p, const json_t *info)
 {
 	const char *id = tree_str(info, "Swarm.NodeID");
 	json_auto_t *node = NULL;
 	int r = str_empty(id) ? -ENOENT : get_node(m, id, &node);
 
+	if (r == 0 && flag_bool(p, "witness") &&
+	    json_object_get(tree_get(node, "Spec.Labels"), LABEL_WITNESS) ==
+		    NULL)
+		return err_set(&m->e, -EEXIST,
+			       "the host is a node already, and no witness: "
+			       "remove it from the cluster first");
 	if (r != -ENOENT)
 		return r;
 	return err_set(&m->e, -EEXIST,
@@ -67,8 +82,8 @@ join(struct machine *m, const struct plan *plan, json_t **info)
 			   root_shell_quote(&m->arena, plan->manager_addr));
 	if (r < 0)
 		return err_wrap(&m->e, r, "cannot join");
-	fleet_note(m, flag_bool(plan->p, "manager") ? "joined as a manager"
-						    : "joined as a worker");
+	fleet_note(m,
+		   arena_printf(&m->arena, "joined as a %s", role_of(plan->p)));
 	return install_get_info(m, info);
 }
 
@@ -188,7 +203,7 @@ add_host(struct machine *m, void *ctx)
 	if (r == 0)
 		r = install_get_info(m, &info);
 	if (r == 0)
-		r = install_is_member(info) ? check_ours(m, info)
+		r = install_is_member(info) ? check_ours(m, plan->p, info)
 					    : join(m, plan, &info);
 	if (r == 0 && plan->context != NULL)
 		r = install_admit_user(m);
@@ -206,7 +221,7 @@ join_flags(const struct parsed *p, struct arena *a)
 {
 	static const char *const names[] = { "advertise-addr", "availability",
 					     "data-path-addr" };
-	const char *words = "";
+	const char *words = flag_bool(p, "witness") ? " --witness" : "";
 
 	for (size_t i = 0; i < ARRAY_LEN(names); i++)
 		if (flag_given(p, names[i]))
@@ -228,9 +243,9 @@ ask_cluster(struct cli *cli, struct plan *plan, struct err *e)
 	if (r < 0)
 		return r;
 	plan->token =
-		cli_clean(a, tree_str(swarm, flag_bool(plan->p, "manager")
-						     ? "JoinTokens.Manager"
-						     : "JoinTokens.Worker"));
+		cli_clean(a, tree_str(swarm, str_eq(role_of(plan->p), "worker")
+						     ? "JoinTokens.Worker"
+						     : "JoinTokens.Manager"));
 	plan->manager_addr = cli_clean(a, tree_str(self, "ManagerStatus.Addr"));
 	plan->version = cli_clean(a, tree_str(self, VERSION));
 	return 0;

@@ -28,6 +28,8 @@ static const struct flag add_flags[] = {
 	FLAG("manager", 0, FLAG_BOOL, "Make the hosts managers"),
 	PACKAGE_FLAG,
 	SKIP_CHECKS,
+	FLAG("witness", 0, FLAG_BOOL,
+	     "Make the hosts managers that only vote, and run nothing"),
 };
 
 static const struct flag drain_flags[] = {

@@ -111,7 +111,11 @@ def test_bad_hosts_are_named_and_the_others_go_on():
         wait_for("the host learns of its removal", lambda: h["good"].info()["Error"])
         check_reason(laptop.type("swarm node add good", 1), "good", "removed")
         laptop.type("swarm ssh good -- true", 1)
-        laptop.type("swarm -H ssh://good leave && swarm node add good")
+        laptop.type("swarm -H ssh://good leave && swarm node add --witness good")
+        check_in("swarm.witness", laptop.type("swarm node inspect good"))
+        said = laptop.type("swarm node add --witness good off", 1)
+        check_in("good  ready (nothing changed)", said)
+        check_reason(said, "off", "no witness")
 
 
 LOCK_APT = """import fcntl, os, time
