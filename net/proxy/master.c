@@ -103,6 +103,11 @@ master_reload(int dir, const char *mark)
 	owned(arena_fini) struct arena a = { 0 };
 	uint64_t until_ms = clock_mono_ms() + RELOAD_MS;
 
+	/* Tells the worker that its stop is a reload; see haproxy.cfg. The
+	 * command is experimental in 2.6. */
+	(void)master_ask(
+		dir, &a,
+		"experimental-mode on; @1 set var proc.replaced bool(1)");
 	(void)master_ask(dir, &a, "reload");
 	while (clock_mono_ms() < until_ms) {
 		const char *info = master_ask(dir, &a, "@1 show info");

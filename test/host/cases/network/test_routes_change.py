@@ -176,3 +176,23 @@ def test_proxies_outlast_crashes_and_boots():
         wait_status(w, URL)
         m.boot()
         wait_everywhere(c, URL)
+
+
+@long
+def test_a_kept_connection_outlasts_its_worker():
+    """After a reload it gets the new routes, and in a stop still the old ones."""
+    for newer in False, True:
+        with Cluster(1) as c:
+            m = prepare(c, newer)
+            app(m, "web", "shop.test:8000")
+            wait_ready(m)
+            kept = Client(m.ip, "https://shop.test")
+            check(kept.ask().status == 200, "no answer")
+            update(m, "--route-add", "shop.test:8000,header=X-New:1", "web")
+            wait_for("the reload", lambda: get(m, "https://shop.test").headers["X-New"])
+            check(kept.ask().headers["X-New"], "the old route")
+            kept.close()
+            check(kept.ask().status == 200, "no answer")
+            m.swarm("kill", "-s", "USR1", proxy_of(m))
+            wait_for("the proxy stops", lambda: not port_open(m.ip, 443))
+            check(kept.ask().status == 200, "the last request is lost")
