@@ -132,15 +132,34 @@ drain_awaits(const struct turn *t)
 	return control_drain_awaits(&c, t->n);
 }
 
-void
-reboot_begin(const struct turn *t)
+static void
+begin_drain(const struct turn *t)
 {
-	note_services(t);
 	turn_move(t, HOST_DRAINING, NULL);
 	if (t->n->spec.availability == NODE_DRAIN)
 		return;
 	t->h->availability = t->n->spec.availability;
 	set_availability(t, NODE_DRAIN);
+}
+
+static bool
+has_live_proxy(const struct turn *t)
+{
+	const struct task *proxy = proxy_task_on(t->x->state, t->h->node_id);
+
+	return proxy != NULL && !task_state_ended(proxy->status.state);
+}
+
+/* The proxy ends before the drain. Otherwise it would accept requests that wait
+ * for a database of this host, and lose them in the reboot. */
+void
+reboot_begin(const struct turn *t)
+{
+	note_services(t);
+	if (has_live_proxy(t))
+		turn_move(t, HOST_CLOSING, NULL);
+	else
+		begin_drain(t);
 }
 
 void
@@ -180,6 +199,20 @@ majority_needs(const struct turn *t)
 {
 	return rollout_majority_needs(t->x->f->env, t->x->r, t->h->node_id,
 				      t->x->a);
+}
+
+static void
+continue_closing(const struct turn *t)
+{
+	const char *why =
+		has_live_proxy(t)
+			? "its proxy has requests or a floating address"
+			: reboot_obstacle(t);
+
+	if (why != NULL)
+		turn_wait(t, why);
+	else
+		begin_drain(t);
 }
 
 static void
@@ -258,6 +291,8 @@ reboot_continue(const struct turn *t)
 {
 	if (t->x->r->state == ROLLOUT_STOPPED)
 		turn_move(t, HOST_SKIPPED, "the reboot was cancelled");
+	else if (t->h->step == HOST_CLOSING)
+		continue_closing(t);
 	else if (t->h->step == HOST_DRAINING)
 		continue_draining(t);
 	else if (t->h->step == HOST_RESTARTING)

@@ -66,9 +66,12 @@ candidate_of(const struct controllers *m, const struct floating *f,
 			.mac = s.mac,
 		};
 	s.address_id = NULL;
-	return (struct floating_candidate){ n->head.id, node_name(n),
-					    n->spec.availability == NODE_DRAIN,
-					    s, !proxy_runs_on(m->state, n) };
+	return (struct floating_candidate){
+		n->head.id, node_name(n),
+		n->spec.availability == NODE_DRAIN ||
+			proxy_is_closed(m->state, n->head.id),
+		s, !proxy_runs_on(m->state, n)
+	};
 }
 
 static int

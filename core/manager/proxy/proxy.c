@@ -8,8 +8,10 @@
 #include "core/manager/system/system.h"
 #include "core/manager/upgrade.h"
 #include "core/model/cert/cert.h"
+#include "core/model/floating/floating.h"
 #include "core/model/host/witness.h"
 #include "core/model/naming.h"
+#include "core/model/rollout/rollout.h"
 
 #define RETRY_NS (10 * NS_PER_S) /* after a task that never served */
 #define BOOT_PATH "/boot.cfg"
@@ -40,6 +42,15 @@ bool
 proxy_runs_on(const struct state *s, const struct node_object *n)
 {
 	return !has_proxies(s) || suits(s, n);
+}
+
+bool
+proxy_is_closed(const struct state *s, const char *node_id)
+{
+	for (size_t i = 0; i < state_count(s, OBJECT_ROLLOUT); i++)
+		if (rollout_closes(state_at(s, OBJECT_ROLLOUT, i), node_id))
+			return true;
+	return false;
 }
 
 const struct task *
@@ -188,6 +199,31 @@ keep_running(struct controllers *m, struct plan *p, const struct node_object *n,
 	}
 }
 
+/* Returns whether the node holds an address that another node is ready for. */
+static bool
+has_address_to_pass(const struct state *s, const char *node_id)
+{
+	for (size_t i = 0; i < state_count(s, OBJECT_ADDRESS); i++) {
+		const struct floating *f = state_at(s, OBJECT_ADDRESS, i);
+
+		if (!str_eq(f->holder, node_id))
+			continue;
+		for (uint32_t k = 0; k < f->candidates.count; k++)
+			if (f->candidates.v[k].status.fitness == FITNESS_READY)
+				return true;
+	}
+	return false;
+}
+
+/* t may be NULL. The task stays in the tables, so the node keeps its items. */
+static void
+keep_closed(struct plan *p, const struct task *t)
+{
+	if (t != NULL && task_is_wanted(t) &&
+	    !has_address_to_pass(p->m->state, t->node_id))
+		plan_desire(p, plan_track(p, t), TASK_SHUTDOWN);
+}
+
 /* Returns whether a node has a proxy's task. */
 static bool
 step_tasks(struct controllers *m, struct plan *p, bool wanted)
@@ -204,6 +240,8 @@ step_tasks(struct controllers *m, struct plan *p, bool wanted)
 		any |= t != NULL;
 		if (plan_is_full(p))
 			m->homes.due = true;
+		else if (needs && proxy_is_closed(m->state, n->head.id))
+			keep_closed(p, t);
 		else if (needs && n->status.state == NODE_READY)
 			keep_running(m, p, n, &replacing);
 		else if (!needs && t != NULL)
@@ -313,7 +351,7 @@ proxies_changed(struct controllers *m, const struct change *c)
 	const struct service *s = c->type == OBJECT_SERVICE ? c->after : NULL;
 	const struct task *t = c->type == OBJECT_TASK ? c->before : NULL;
 
-	if (c->type == OBJECT_CERT ||
+	if (c->type == OBJECT_CERT || c->type == OBJECT_ROLLOUT ||
 	    (s != NULL && routes_of(s->spec.endpoint).count > 0))
 		m->homes.due = true;
 	else if (t != NULL)

@@ -17,6 +17,8 @@ void proxies_changed(struct controllers *m, const struct change *c);
 
 /* Returns false if there are proxies, and n is to have none. */
 bool proxy_runs_on(const struct state *s, const struct node_object *n);
+/* Returns whether the node's proxy is to end, or stay ended, for a reboot. */
+bool proxy_is_closed(const struct state *s, const char *node_id);
 /* Returns the task of the node's proxy, which may have ended; or NULL. */
 const struct task *proxy_task_on(const struct state *s, const char *node_id);
 /* Returns whether a proxy serves, and those of all ready nodes have the

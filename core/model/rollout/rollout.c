@@ -7,8 +7,8 @@
 
 NAMES(rollout_kind, "upgrade", "reboot");
 NAMES(rollout_state, "running", "done", "stopped");
-NAMES(host_step, "preparing", "ready", "draining", "restarting", "on-trial",
-      "installing", "returning", "done", "skipped", "failed");
+NAMES(host_step, "preparing", "ready", "closing", "draining", "restarting",
+      "on-trial", "installing", "returning", "done", "skipped", "failed");
 NAMES(upkeep_verb, "wait", "prepare", "restart", "install", "forget");
 NAMES(upkeep_state, "ready", "under-way", "done", "skipped", "failed");
 
@@ -102,6 +102,19 @@ bool
 rollout_host_is_busy(const struct rollout_host *h)
 {
 	return h->step > HOST_READY && h->step < HOST_DONE;
+}
+
+bool
+rollout_closes(const struct rollout *r, const char *node_id)
+{
+	for (uint32_t i = 0; r->kind == ROLLOUT_REBOOT && i < r->hosts.count;
+	     i++) {
+		const struct rollout_host *h = &r->hosts.v[i];
+
+		if (h->step >= HOST_CLOSING && h->step <= HOST_RESTARTING)
+			return str_eq(h->node_id, node_id);
+	}
+	return false;
 }
 
 bool

@@ -28,11 +28,13 @@ enum rollout_state { ROLLOUT_RUNNING = 1, ROLLOUT_DONE, ROLLOUT_STOPPED };
 
 /*
  * upgrade: PREPARING - READY - RESTARTING - ON_TRIAL - INSTALLING - DONE
- * reboot:  PREPARING - READY - DRAINING - RESTARTING - RETURNING - DONE
+ * reboot:  PREPARING - READY - CLOSING - DRAINING - RESTARTING - RETURNING -
+ *          DONE
  */
 enum host_step {
 	HOST_PREPARING = 1,
 	HOST_READY,
+	HOST_CLOSING, /* its proxy finishes its requests */
 	HOST_DRAINING,
 	HOST_RESTARTING,
 	HOST_ON_TRIAL,
@@ -126,6 +128,8 @@ const char *rollout_digest_for(const struct rollout_spec *s,
 			       const char *machine);
 /* Returns whether it is the host's turn. */
 bool rollout_host_is_busy(const struct rollout_host *h);
+/* Returns whether the node is to take no requests, because it reboots. */
+bool rollout_closes(const struct rollout *r, const char *node_id);
 /* Returns whether any host has a step left. r may be NULL. */
 bool rollout_has_work(const struct rollout *r);
 /* Returns whether the hosts must keep their files for it. */
