@@ -12,8 +12,9 @@ import time
 import backups
 import guide
 import images
+import rollouts
 import routes
-from machine import Machines
+from machine import Machines, deb
 from node import REPO, check, long, wait_for
 
 PAGE = "man/guide/year.md"
@@ -85,7 +86,7 @@ class Customers:
 class Year(guide.LaptopReader):
     """A standby and a backup lack what was written after them. So the host dies
     and the fire breaks out when no order has come since the last copy."""
-    customers = None
+    customers = program = containers = None
 
     def swarm(self, words):
         return self.host.type("swarm " + words)
@@ -155,6 +156,24 @@ class Year(guide.LaptopReader):
         host.power_off()
         self.customers.ips.remove(host.ip)
         self.customers.come()
+
+    def members(self):
+        return [h for h in self.c.hosts if h.ip in self.customers.ips]
+
+    def running(self):
+        return sorted(self.swarm("stack ps -q -f desired-state=running shop").split())
+
+    def release(self, _):
+        self.program, self.containers = rollouts.other_build(self.c), self.running()
+        deb(self.home, self.program)
+
+    def upgraded(self, _):
+        check(self.running() == self.containers, "containers have restarted")
+        for host in self.members():
+            host.sh('cmp /proc/$(cat /run/systemd/pid)/exe "$1"', self.program)
+
+    def rebooted(self, _):
+        check([h.boots for h in self.members()] == [2] * 3, "not one reboot each")
 
     def fire(self, _):
         self.customers.leave()
