@@ -7,6 +7,7 @@
 #include "core/model/follower.h"
 #include "core/model/naming.h"
 #include "core/manager/update/standby.h"
+#include "core/model/proxy/route.h"
 #include "core/model/status.h"
 
 bool
@@ -170,6 +171,39 @@ drain_is_busy(const struct state *state, const struct service *s,
 		    (str_empty(t->status.err) || task_is_pulling(t)) &&
 		    !str_eq(t->node_id, node_id) && n != NULL &&
 		    n->status.state == NODE_READY)
+			return true;
+	}
+	return false;
+}
+
+/* A task whose successor fails, or finds no node, is not leaving. */
+static bool
+is_leaving(const struct state *state, const struct service *s,
+	   const struct node_object *n, const struct task *t)
+{
+	const struct task *next = claim_task(state, s, t->slot);
+
+	if (!task_is_wanted(t) || t->relieved != n->spec_version + 1)
+		return true;
+	return next != NULL && next != t && !next->is_restart &&
+	       (str_empty(next->status.err) || task_is_pulling(next));
+}
+
+bool
+drain_has_requests(struct homes_view *v, const struct node_object *n)
+{
+	struct task_span all = state_tasks_of_node(v->state, n->head.id);
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct task *t = all.v[i];
+		const struct service *s = state_get(v->state, OBJECT_SERVICE,
+						    str_or(t->service_id, ""));
+
+		if (s != NULL && t->status.state == TASK_RUNNING &&
+		    routes_of(t->endpoint).count > 0 && t->holds.count == 0 &&
+		    str_empty(t->owner_id) &&
+		    !follow_is_tied(v, s->spec.name) &&
+		    is_leaving(v->state, s, n, t))
 			return true;
 	}
 	return false;

@@ -17,6 +17,9 @@ bool drain_is_relieved(const struct slot *slot, const struct task *t);
 /* Returns whether a task of s is starting on another node than this one. */
 bool drain_is_busy(const struct state *state, const struct service *s,
 		   const char *node_id);
+/* Returns whether a task with routes and without data is still leaving n. Its
+ * last requests may need a database there. */
+bool drain_has_requests(struct homes_view *v, const struct node_object *n);
 
 /* Returns the node that wants the slot back, or NULL. */
 const struct node_object *

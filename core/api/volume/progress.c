@@ -269,7 +269,7 @@ add_judged(struct watch *w, const struct node_object *n,
 	struct arena *a = &w->v.arena;
 
 	w->holds_back |= n->keeps_volumes;
-	if (n->keeps_volumes)
+	if (n->keeps_volumes && (x == NULL || x->kind != VERDICT_MOVES))
 		add(w, name, STEP_STAYS,
 		    arena_printf(a, "stays, and %s waits for it",
 				 s->spec.name));

@@ -338,7 +338,8 @@ judge(struct mover *w, const struct cargo *c, enum verdict_kind kind,
 			      arena_strdup(&h->arena, c->volumes.v[i]->head.id),
 			      x);
 	h->watches_tasks = true;
-	if (kind == VERDICT_STAYS)
+	if (kind == VERDICT_STAYS ||
+	    (kind == VERDICT_MOVES && c->from->keeps_volumes))
 		homes_wake_in(w->m, LOOK_MS);
 }
 
@@ -466,7 +467,10 @@ leave(struct mover *w, const struct cargo *c)
 {
 	bool drained = c->from->spec.availability == NODE_DRAIN;
 
-	if (drained && c->from->keeps_volumes)
+	if (drained && c->from->keeps_volumes &&
+	    drain_has_requests(w->v, c->from))
+		judge(w, c, VERDICT_MOVES, NULL); /* waits for its turn */
+	else if (drained && c->from->keeps_volumes)
 		judge(w, c, VERDICT_STOPS, "the node keeps its volumes");
 	else if (drained && w->m->homes.scratch != NULL)
 		judge(w, c, VERDICT_STOPS, cargo_obstacle(w->v, c));

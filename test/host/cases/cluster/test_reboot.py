@@ -90,6 +90,7 @@ def test_five_hosts_lose_no_request():
 def test_two_servers_without_room_for_a_third_task():
     with OwnCluster(2) as c:
         witness = with_witness(c)
+        c.hosts[0].create("--mount", "src=data,dst=/d", "swarm/whoami")
         reboot_all(c, shop(c, "--replicas-max-per-node", "1",
                            "--update-order", "start-first"))
         check(not witness.supervisors(), "the witness runs something")

@@ -140,11 +140,14 @@ class Year(guide.LaptopReader):
         print(f"# {time.strftime('%T')}: all {len(all_.confirmed)} orders")
         all_.come()
 
+    def move_data(self, name):
+        if not re.search(f"shop_data +{name} ", self.swarm("volume ls")):
+            self.swarm("volume move shop_data " + name)
+
     def dies(self, name):
         """The host has the database, and is the first of the context."""
         host = self.named(name)
-        if not re.search(f"shop_data +{name} ", self.swarm("volume ls")):
-            self.swarm("volume move shop_data " + name)
+        self.move_data(name)
         self.customers.leave()
         since = time.monotonic()
 
@@ -171,6 +174,11 @@ class Year(guide.LaptopReader):
         check(self.running() == self.containers, "containers have restarted")
         for host in self.members():
             host.sh('cmp /proc/$(cat /run/systemd/pid)/exe "$1"', self.program)
+
+    def crowd(self, _):
+        """The worst case: a web server shares its host with the database."""
+        self.move_data(self.swarm("service ps -f desired-state=running "
+                                  "--format {{.Node}} shop_web").split()[-1])
 
     def rebooted(self, _):
         check([h.boots for h in self.members()] == [2] * 3, "not one reboot each")
