@@ -3,9 +3,12 @@
 #include "core/api/rollout/advance_impl.h"
 #include "core/api/volume/volume.h"
 #include "core/base/str.h"
+#include "core/manager/controllers_impl.h"
 #include "core/manager/proxy/proxy.h"
 #include "core/model/naming.h"
 #include "core/model/proxy/proxy.h"
+
+#define REPORT_MS 20000 /* a path may be on a file server that hangs */
 
 /* ---- services ------------------------------------------------------------ */
 
@@ -129,15 +132,34 @@ drain_awaits(const struct turn *t)
 	return control_drain_awaits(&c, t->n);
 }
 
-void
-reboot_begin(const struct turn *t)
+static void
+begin_drain(const struct turn *t)
 {
-	note_services(t);
 	turn_move(t, HOST_DRAINING, NULL);
 	if (t->n->spec.availability == NODE_DRAIN)
 		return;
 	t->h->availability = t->n->spec.availability;
 	set_availability(t, NODE_DRAIN);
+}
+
+static bool
+has_live_proxy(const struct turn *t)
+{
+	const struct task *proxy = proxy_task_on(t->x->state, t->h->node_id);
+
+	return proxy != NULL && !task_state_ended(proxy->status.state);
+}
+
+/* The proxy ends before the drain. Otherwise it would accept requests that wait
+ * for a database of this host, and lose them in the reboot. */
+void
+reboot_begin(const struct turn *t)
+{
+	note_services(t);
+	if (has_live_proxy(t))
+		turn_move(t, HOST_CLOSING, NULL);
+	else
+		begin_drain(t);
 }
 
 void
@@ -180,6 +202,20 @@ majority_needs(const struct turn *t)
 }
 
 static void
+continue_closing(const struct turn *t)
+{
+	const char *why =
+		has_live_proxy(t)
+			? "its proxy has requests or a floating address"
+			: reboot_obstacle(t);
+
+	if (why != NULL)
+		turn_wait(t, why);
+	else
+		begin_drain(t);
+}
+
+static void
 continue_draining(const struct turn *t)
 {
 	const char *why = str_or(drain_awaits(t),
@@ -210,6 +246,35 @@ continue_restarting(const struct turn *t)
 				       : NULL);
 }
 
+static bool
+has_reported_data(const struct turn *t)
+{
+	const struct homes *h = &t->x->f->env->controllers->homes;
+	const struct volume_report *r;
+	struct homes_view v;
+
+	control_view(t->x->f->env, &v);
+	r = homes_report(&v, t->h->node_id);
+	homes_view_end(&v, NULL);
+	for (uint32_t i = 0; r != NULL && i < h->paths.count; i++)
+		if (volume_report_path(r, h->paths.v[i]) == NULL)
+			return false;
+	return r != NULL;
+}
+
+/* Each task tries once to return. By then the node must have reported its
+ * volumes and paths, which follow its session. */
+static void
+continue_settling(const struct turn *t)
+{
+	if (!turn_is_back(t)) {
+		turn_wait(t, NULL);
+	} else if (has_reported_data(t) || t->x->f->still_ms >= REPORT_MS) {
+		reboot_undrain(t);
+		turn_move(t, HOST_RETURNING, NULL);
+	}
+}
+
 static void
 continue_returning(const struct turn *t)
 {
@@ -226,10 +291,14 @@ reboot_continue(const struct turn *t)
 {
 	if (t->x->r->state == ROLLOUT_STOPPED)
 		turn_move(t, HOST_SKIPPED, "the reboot was cancelled");
+	else if (t->h->step == HOST_CLOSING)
+		continue_closing(t);
 	else if (t->h->step == HOST_DRAINING)
 		continue_draining(t);
 	else if (t->h->step == HOST_RESTARTING)
 		continue_restarting(t);
+	else if (t->h->availability != 0)
+		continue_settling(t);
 	else
 		continue_returning(t);
 }

@@ -43,6 +43,7 @@ def check_reason(said, host, why):
     check(re.search(f"^{host}: .*{why}", said, re.M), f"{host}, {why}:\n{said}")
 
 
+@long
 @timed
 def test_two_commands_make_a_cluster():
     """A second time changes nothing, and a host comes back after a reboot."""
@@ -110,7 +111,11 @@ def test_bad_hosts_are_named_and_the_others_go_on():
         wait_for("the host learns of its removal", lambda: h["good"].info()["Error"])
         check_reason(laptop.type("swarm node add good", 1), "good", "removed")
         laptop.type("swarm ssh good -- true", 1)
-        laptop.type("swarm -H ssh://good leave && swarm node add good")
+        laptop.type("swarm -H ssh://good leave && swarm node add --witness good")
+        check_in("swarm.witness", laptop.type("swarm node inspect good"))
+        said = laptop.type("swarm node add --witness good off", 1)
+        check_in("good  ready (nothing changed)", said)
+        check_reason(said, "off", "no witness")
 
 
 LOCK_APT = """import fcntl, os, time
@@ -277,7 +282,7 @@ def test_questions_come_one_at_a_time():
         t = Terminal(laptop, "swarm node add b c")
         ready = set()
         while len(ready) < 2:
-            m = t.expect(r"\[fingerprint\]\)\? |sudo on (.): |(.)  ready")
+            m = t.expect(r"\[fingerprint\]\)\? |sudo on (.) \(also tried.*?: |(.)  ready")
             if m[2]:
                 ready.add(m[2])
             elif m[1]:
@@ -311,8 +316,8 @@ def test_user_data_installs_and_joins_once():
 
 @long
 def test_limited_tokens():
-    """The count holds for nodes that join at once, and across a restart and a
-    restore."""
+    """The count holds for nodes that join at once, and across a restart. A
+    state that may lack a use ends the token."""
     with Cluster(1, init=("--node-grace", "1m")) as c:
         m, hosts = c.hosts[0], [c.host() for _ in range(5)]
 
@@ -332,9 +337,15 @@ def test_limited_tokens():
         late[0].join(m, token=hour)
         token("--rotate", "worker")
         check_in("rotated", late[1].join(m, token=hour, ok=False))
+        day = token("--expires", "24h", "manager")
         key = m.swarm("backup", "key", "-q").encode()
         m.swarm("backup", "create", "-o", c.dir + "/backup")
         m.power_off()
         late[1].swarm("init", "--restore", c.dir + "/backup", "--key-file", "-",
                       stdin=key)
-        check_in("as a manager", late[2].join(late[1], token=once))
+        m = late[1]
+        check_in("used up", late[2].join(m, token=once, ok=False))
+        once = token("--uses", "1", "worker")
+        m.swarm("init", "--force-new-cluster")
+        check_in("used up", late[2].join(m, token=once, ok=False))
+        check_in("as a manager", late[2].join(m, token=day))

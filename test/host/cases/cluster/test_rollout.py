@@ -4,6 +4,7 @@ import os
 import re
 import time
 
+import data
 import routes
 from cluster import NET, run
 from machine import Machines, deb
@@ -140,6 +141,7 @@ def test_hosts_that_are_off_limited_or_full():
 def test_an_archive_a_link_and_a_read_only_folder():
     with OwnCluster(1) as c:
         m, new, archive = c.hosts[0], other_build(c), c.dir + "/new.tar.gz"
+        m.args += ["--join", m.ip, "--token", m.token("worker")]
         run("tar", "-czPf", archive, "--transform", "s,.*,bin/swarm,", new)
         m.stop()
         os.rename(m.program, m.program + "-1")
@@ -174,11 +176,10 @@ def test_a_task_with_a_lease_does_not_pause():
         for h in (m, c.hosts[2]):
             m.swarm("node", "pause", h.name)
         m.create("--name", "db", "--publish", "mode=host,published=81,target=80",
-                 "--mount", "src=data,dst=/data,volume-label=swarm.standby=1,"
+                 "--mount", "src=db,dst=/data,volume-label=swarm.standby=1,"
                  "volume-label=swarm.on-loss=standby", "swarm/whoami")
         m.swarm("node", "activate", "h3")
-        wait_for("a standby", lambda: re.search(r"h\d.*(old|ago)", m.swarm(
-            "volume", "ls")), 60)
+        data.standby(c, "db", armed=True)
         before = c.containers()
         for program, state in ((fake(c, "pause()"), "stopped"),
                                (other_build(c), "done")):
