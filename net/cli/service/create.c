@@ -170,7 +170,8 @@ create_preferences(const struct parsed *p, struct task_spec *t, struct arena *a,
 static void
 read_image(const struct parsed *p, struct container_spec *c, struct arena *a)
 {
-	const bool by_flag = flag_given(p, "image");
+	const bool by_flag = (p->command->marks & COMMAND_IMAGE_FLAG) &&
+			     flag_given(p, "image");
 
 	c->image = image_with_tag(by_flag ? flag_str(p, "image") : p->args.v[0],
 				  a);

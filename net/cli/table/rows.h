@@ -147,9 +147,9 @@ int filter_check(const char *value, struct err *e);
 	     "directory)")
 /* clang-format on */
 #define EXTERNAL_CA                                                            \
-	TYPED("external-ca", 0, FLAG_LIST, "external-ca",                      \
+	TYPED("external-ca", 0, FLAG_LIST, "server",                           \
 	      "Server that signs the nodes' certificates: "                    \
-	      "protocol=cfssl,url=URL[,cacert=FILE]",                          \
+	      "protocol=cfssl,url=URL; init also needs cacert=FILE",           \
 	      NULL)
 #define CERT_EXPIRY                                                            \
 	PRESET("cert-expiry", 0, FLAG_DURATION, "2160h0m0s",                   \
