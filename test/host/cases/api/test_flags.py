@@ -349,6 +349,7 @@ swarm init --data-path-addr lo --data-path-port 7777
 swarm init --default-addr-pool 10.5.0.0/16,10.6.0.0/16
 swarm init --default-addr-pool '"10.5.0.0/16", 10.6.0.0/16'
 swarm init --default-addr-pool-mask-length 26
+swarm init --external-ca protocol=cfssl,url=https://ca.test,profile=a
 swarm init --force-new-cluster
 swarm init --max-snapshots 3 --snapshot-interval 3 --task-history-limit 3
 swarm join --token T 1.2.3.4
@@ -358,10 +359,12 @@ swarm leave --force
 swarm update --autolock=true
 swarm update --cert-expiry 9h --dispatcher-heartbeat 9s
 swarm update --max-snapshots 0 --snapshot-interval 2 --task-history-limit 0
+swarm update --external-ca protocol=cfssl,url=https://ca.test
 swarm join-token --rotate worker
 swarm join-token --rotate manager
 swarm unlock-key --rotate
 swarm ca --rotate -d --cert-expiry 9h
+swarm ca --external-ca protocol=cfssl,url=https://ca.test
 """
 SHORT = {"create": "service create -d --no-resolve-image",
          "update": "service update -d --no-resolve-image"}
