@@ -224,6 +224,7 @@ def flags(where, name, ca="ca"):
             f"--tlskey={where}/{name}-key.pem"]
 
 
+@long
 def test_tcp_with_certificates():
     images.sh("mount", "-t", "tmpfs", "none", "/mnt")
     where = "/mnt"

@@ -78,6 +78,7 @@ def corrupt(host):
                 f.write(b"?")
 
 
+@long
 def test_many_hosts_share_one_copy():
     """All hosts start an image at once, and the registry sends it about once.
     Then it goes down: hosts that lost the image get it from one that has it."""

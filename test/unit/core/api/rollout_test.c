@@ -333,7 +333,7 @@ T(upgrades_outlive_leaders_and_power_cuts)
 	}
 }
 
-T(each_host_reboots_once_whoever_leads)
+T_LONG(each_host_reboots_once_whoever_leads)
 {
 	for (uint64_t seed = 0; seed < SEEDS; seed++) {
 		begin();

@@ -137,7 +137,7 @@ T(lists_over_the_limit_are_refused_with_their_path)
 	arena_fini(&arena);
 }
 
-T(truncated_records_are_refused)
+T_LONG(truncated_records_are_refused)
 {
 	struct filler r = { &arena, 3 };
 	struct service *s = object_new(OBJECT_SERVICE);

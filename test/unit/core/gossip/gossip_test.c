@@ -197,7 +197,7 @@ T(one_broken_link_makes_no_member_dead_with_packet_loss)
 	}
 }
 
-T(packet_loss_makes_no_member_dead)
+T_LONG(packet_loss_makes_no_member_dead)
 {
 	static const int counts[] = { 2, 3, 5, 20, 20, 20, 50 };
 

@@ -347,7 +347,7 @@ T(tasks_wait_for_their_certificate_and_are_replaced_with_it)
 	end();
 }
 
-T(many_names_share_an_account_and_are_paced)
+T_LONG(many_names_share_an_account_and_are_paced)
 {
 	begin(1);
 	ca.reuses_authorizations = true;
