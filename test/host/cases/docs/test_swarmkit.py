@@ -1,5 +1,6 @@
 """The guide swarmkit.md: daemons on one machine, objects as events, and cfssl."""
 import contextlib
+import itertools
 import json
 import os
 import re
@@ -87,6 +88,22 @@ def test_events_have_objects_and_resume():
         check_in("A=b", json.dumps(catch_up(b, 0, "-f", "service=web", "-f", "type=task")))
         check_in("only at version", a.swarm("events", "--since-version=99999", ok=False))
         check_in("not a swarm manager", worker.swarm("events", "--objects", ok=False))
+
+
+@long
+def test_events_go_on_after_more_than_the_daemon_queues():
+    with Cluster(1) as c:
+        m = c.hosts[0]
+        m.create("--replicas=200", "--constraint=node.id==none", "-e", "A=" + "b" * 30000,
+                 "swarm/whoami", wait=False)
+        wait_for("the tasks exist", lambda: len(m.tasks()) == 200)
+        with subprocess.Popen(["timeout", "20", SWARM, "-H", m.host, "events", "--since-version=0",
+                               "--format={{.Type}}"], stdout=subprocess.PIPE, text=True) as live:
+            first = list(itertools.takewhile(lambda line: line != "cluster\n", live.stdout))
+            check(first.count("task\n") == 200, first)
+            m.swarm("config", "create", "later", "/etc/passwd")
+            check("config\n" in live.stdout, "the stream goes on")
+            live.terminate()
 
 
 def make_cert(path, *flags):
