@@ -12,6 +12,7 @@
 #define IDLE_BEAT_MS 1000
 #define SILENCE_MS (3 * BEAT_MS)
 #define LIVE_MS 2500
+#define LINGER_MS 10000 /* a stalled daemon's kernel keeps its connections */
 #define TURN_MS UINT64_C(100) /* from one candidate to the next */
 #define PROBES 3
 #define PROBES_MAX 5
@@ -42,7 +43,9 @@ TYPE(election_beat, "ElectionBeat",
 	ENUM(fitness, "Fitness", 4, 0, fitness),
 	BOOL(holds, "Holds", 5, 0),
 	BOOL(asks, "Asks", 6, 0),
-	STRING(heir, "Heir", 7, 0));
+	STRING(heir, "Heir", 7, 0),
+	U64(lingers, "Lingers", 8, 0),
+	BYTES(own, "Own", 9, 0));
 #undef THIS
 /* clang-format on */
 
@@ -154,7 +157,7 @@ hold(struct election *e, uint64_t term, uint64_t now_ms)
 	e->term = term;
 	e->is_leased = e->is_cut_off = false;
 	e->has_contact = true;
-	e->stranger = e->yields_until_ms = 0;
+	e->stranger = e->yields_until_ms = e->lingers = 0;
 	e->announcements = 0;
 	e->probe_ms = now_ms;
 	e->actions |= ELECTION_KEEP | ELECTION_ANNOUNCE | ELECTION_BEAT;
@@ -171,6 +174,8 @@ hand_over(struct election *e, struct election_peer *to, uint64_t now_ms)
 		return;
 	copy_id(e->heir, to->id);
 	to->live_until_ms = 0;
+	e->lingers = e->highest_term + 1;
+	e->handed_ms = now_ms;
 }
 
 /* ---- steps --------------------------------------------------------------- */
@@ -333,7 +338,30 @@ election_beat(const struct election *e)
 		.holds = holds,
 		.asks = e->state == ELECTION_PROBING && !e->has_contact,
 		.heir = e->heir,
+		.lingers = e->lingers,
+		.own = { (const uint8_t *)&e->own,
+			 e->lingers != 0 ? sizeof(e->own) : 0 },
 	};
+}
+
+struct link_ips
+election_predecessor(const struct election *e, uint64_t now_ms)
+{
+	const uint64_t below =
+		e->state == ELECTION_HOLDING ? UINT64_MAX : e->lingers;
+	struct link_ips found = { 0 };
+	uint64_t highest = 0;
+
+	for (uint32_t i = 0; i < e->peer_count; i++) {
+		const struct election_peer *p = &e->peers[i];
+
+		if (p->lingers_until_ms <= now_ms || p->lingers <= highest ||
+		    p->lingers >= below)
+			continue;
+		highest = p->lingers;
+		found = p->own;
+	}
+	return found;
 }
 
 /* ---- this host ----------------------------------------------------------- */
@@ -381,13 +409,23 @@ election_set_fitness(struct election *e, enum fitness f, uint64_t now_ms)
 }
 
 void
-election_set_link(struct election *e, uint64_t mac, bool has_router)
+election_set_link(struct election *e, uint64_t mac, const struct link_ips *own,
+		  bool has_router)
 {
+	e->own = *own;
 	e->mac = mac;
 	e->has_router = has_router;
 	e->announcements = 0;
 	if (e->state == ELECTION_HOLDING)
 		e->actions |= ELECTION_KEEP;
+}
+
+void
+election_end_lingering(struct election *e)
+{
+	if (e->lingers != 0)
+		e->actions |= ELECTION_BEAT;
+	e->lingers = 0;
 }
 
 /* Its term is lost, so any rival is newer. */
@@ -439,6 +477,10 @@ election_on_beat(struct election *e, const struct election_beat *b,
 	p->term = b->term;
 	p->fitness = b->fitness;
 	p->holds = b->holds;
+	p->lingers = b->own.len == sizeof(p->own) ? b->lingers : 0;
+	p->lingers_until_ms = now_ms + LINGER_MS;
+	if (p->lingers != 0)
+		memcpy(&p->own, b->own.p, sizeof(p->own));
 	e->highest_term = max_u64(e->highest_term, b->term);
 	e->has_contact = true;
 	e->is_cut_off = false;

@@ -12,11 +12,16 @@
  *   STANDBY ---------------------------> PROBING ---------> HOLDING
  *      ^---------- an answer ---------------'                  |
  *      '------ hands over, loses its link, or meets a rival ---'
+ *
+ * After a handover, the former holder lingers: it keeps its connections, and
+ * its successor passes their packets on. Several hosts may linger. Each passes
+ * unknown packets to the one that held the address before it.
  */
 #ifndef CORE_FLOATING_ELECTION_H
 #define CORE_FLOATING_ELECTION_H
 
 #include "core/base/id.h"
+#include "core/base/ip.h"
 #include "core/model/floating/floating.h"
 
 #define ELECTION_LIFETIME_S 30
@@ -34,6 +39,11 @@ enum election_action {
 	ELECTION_BEAT = 64, /* send election_beat() to all peers */
 };
 
+/* A host's own addresses on the link; all zero where it has none. */
+struct link_ips {
+	struct ip v4, v6;
+};
+
 struct election_beat {
 	const char *address_id; /* set by the caller */
 	const char *from;
@@ -42,6 +52,8 @@ struct election_beat {
 	bool holds;
 	bool asks;	  /* for a beat in return */
 	const char *heir; /* the sender has just released the address for it */
+	uint64_t lingers; /* see struct election */
+	struct bytes own; /* a struct link_ips, if it lingers */
 };
 extern const struct type election_beat_type;
 
@@ -53,6 +65,8 @@ struct election_peer {
 	uint64_t live_until_ms;
 	uint64_t probes_until_ms;	   /* its daemon was seen on the link */
 	uint64_t rival_ms, rival_until_ms; /* it has the address, too */
+	uint64_t lingers, lingers_until_ms;
+	struct link_ips own;
 };
 
 /* Callers only read it. */
@@ -63,6 +77,7 @@ struct election {
 	enum election_state state;
 	enum fitness fitness;
 	uint64_t mac;
+	struct link_ips own;
 	bool has_router;
 	unsigned actions; /* that the next step returns */
 	uint64_t term, highest_term;
@@ -77,6 +92,8 @@ struct election {
 	unsigned announcements; /* since the last reason for one */
 	/* The MAC of a host that has the address and is no candidate; or 0. */
 	uint64_t stranger, stranger_until_ms;
+	uint64_t lingers; /* the term of its heir; 0: it does not linger */
+	uint64_t handed_ms;
 };
 
 void election_init(struct election *e, const char *self);
@@ -86,12 +103,16 @@ unsigned election_step(struct election *e, uint64_t now_ms);
 uint64_t election_deadline(const struct election *e, uint64_t now_ms);
 /* The result points into e. */
 struct election_beat election_beat(const struct election *e);
+/* Returns the host that gets the packets of unknown connections, or zeros. */
+struct link_ips election_predecessor(const struct election *e, uint64_t now_ms);
 
 void election_set_peers(struct election *e,
 			const struct floating_candidates *all);
 void election_set_fitness(struct election *e, enum fitness f, uint64_t now_ms);
 /* The device has changed, or has lost the address. */
-void election_set_link(struct election *e, uint64_t mac, bool has_router);
+void election_set_link(struct election *e, uint64_t mac,
+		       const struct link_ips *own, bool has_router);
+void election_end_lingering(struct election *e);
 /* An earlier daemon has left the address on this host. */
 void election_resume(struct election *e, uint64_t now_ms);
 /* A user wants this node to hold it. The wish lasts for FLOATING_MOVE_MS. */

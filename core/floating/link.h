@@ -7,12 +7,18 @@
 
 #define FLOATING_TROUBLE_MAX 160
 
+/* See election.h. */
+struct floating_handover {
+	bool lingers;
+	struct link_ips predecessor;
+};
+
 struct floating_order {
 	const char *id; /* the first order for it is answered by NEWS_DEVICE */
 	const struct floating_spec *spec;
 	unsigned actions; /* enum election_action */
 	bool is_last;
-	bool is_closing; /* ignore new TCP connections; see candidate.c */
+	struct floating_handover handover;
 };
 
 enum floating_news_kind {
@@ -20,6 +26,8 @@ enum floating_news_kind {
 	NEWS_CLAIM,
 	NEWS_PROBE,
 	NEWS_ROUTER,
+	NEWS_FINISHED, /* it has no connections to linger for, or cannot linger
+			*/
 };
 
 struct floating_news {
@@ -28,6 +36,7 @@ struct floating_news {
 	uint64_t mac; /* of the device, or of the sender */
 	/* NEWS_DEVICE: */
 	bool has_address, has_router;
+	struct link_ips own;
 	char trouble[FLOATING_TROUBLE_MAX]; /* why it cannot be used; or "" */
 };
 

@@ -26,8 +26,8 @@ static void
 renew(struct node *n)
 {
 	owned(arena_fini) struct arena a = { 0 };
-	struct proxy_order o = { .first_gate =
-					 view_first_gate(n->network.view) };
+	struct proxy_order o = { .first_gate = view_first_gate(n->network.view),
+				 .dismissals = n->proxy.dismissals };
 	struct agent_proxy container = { 0 };
 
 	o.items = view_proxy_items(n->network.view, &a, &o.silent);
@@ -66,6 +66,13 @@ proxy_take_report(struct node *n, const struct proxy_report *r)
 {
 	if (n->agent != NULL)
 		agent_proxy_status(n->agent, r->task_id, &r->status, n->now);
+}
+
+void
+proxy_dismiss_clients(struct node *n)
+{
+	n->proxy.dismissals++;
+	n->proxy.generation = UINT64_MAX; /* the next step renews the order */
 }
 
 bool

@@ -58,6 +58,7 @@ proxy_needs_reload(const struct proxy_table *t, const struct proxy_table *from)
 	settings.shared = from->settings->shared;
 	settings.ticket_keys = from->settings->ticket_keys;
 	return t->has_passthrough != from->has_passthrough ||
+	       t->order.dismissals != from->order.dismissals ||
 	       !model_equal(&proxy_settings_type, &settings, from->settings);
 }
 

@@ -22,7 +22,8 @@ TYPE(proxy_order, "ProxyOrder",
 	I64(pid, "PID", 2, 0),
 	U64(first_gate, "FirstGate", 3, 0),
 	LIST(items, "Items", 4, 0, net_item),
-	STRINGS(silent, "Silent", 5, 0));
+	STRINGS(silent, "Silent", 5, 0),
+	U64(dismissals, "Dismissals", 6, 0));
 #undef THIS
 
 #define THIS struct proxy_report

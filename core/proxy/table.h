@@ -20,6 +20,8 @@ struct proxy_order {
 	uint64_t first_gate;
 	struct net_items items; /* these two: see view_proxy_items() */
 	struct strings silent;
+	uint64_t dismissals; /* a change needs a reload: it ends kept
+				connections */
 };
 struct proxy_report {
 	const char *task_id;

@@ -95,6 +95,28 @@ find_by_subnet(struct nl *nl, const struct listing *l,
 	}
 }
 
+/* Prefers what the other candidates can reach without a router. The kernel
+ * lists link-local addresses last. */
+static void
+find_own(const struct listing *l, const struct device_wish *w,
+	 struct floating_device *d)
+{
+	for (uint32_t i = 0; i < l->all.count; i++) {
+		const struct addr *a = &l->all.v[i];
+
+		if (a->floats || a->link != d->link.index)
+			continue;
+		if (!ip_is_v4(&a->net.ip)) {
+			d->own.v6 = a->net.ip;
+			continue;
+		}
+		for (size_t k = 0; k < w->count; k++)
+			if (nl_ip_is_none(&d->own.v4) ||
+			    is_beside(a, &w->ips[k]))
+				d->own.v4 = a->net.ip;
+	}
+}
+
 /* Only looks up routes, to addresses that are reserved for documentation. */
 static void
 find_router(struct nl *nl, struct floating_device *d)
@@ -162,6 +184,7 @@ device_find(struct nl *nl, const struct device_wish *w,
 		d.configured +=
 			device_wishes(w, &l.all.v[i].net.ip) &&
 			(w->is_routed || l.all.v[i].link == d.link.index);
+	find_own(&l, w, &d);
 	find_router(nl, &d);
 	*ret = d;
 	return 0;
@@ -185,7 +208,8 @@ device_configure(struct nl *nl, const struct device_wish *w, int link,
 }
 
 int
-device_release(struct nl *nl, const struct device_wish *w, struct err *e)
+device_release(struct nl *nl, const struct device_wish *w, int kept_link,
+	       struct err *e)
 {
 	owned(listing_fini) struct listing l = { 0 };
 	int r = addr_each(nl, keep, &l, e);
@@ -193,7 +217,8 @@ device_release(struct nl *nl, const struct device_wish *w, struct err *e)
 	for (uint32_t i = 0; i < l.all.count && r == 0; i++) {
 		const struct addr *a = &l.all.v[i];
 
-		if (a->floats && (w == NULL || device_wishes(w, &a->net.ip)))
+		if (a->floats && a->link != kept_link &&
+		    (w == NULL || device_wishes(w, &a->net.ip)))
 			r = addr_delete(nl, a, e);
 		if (r == -EADDRNOTAVAIL || r == -ENODEV)
 			r = 0;

@@ -3,7 +3,7 @@
 #ifndef NET_FLOATING_DEVICE_H
 #define NET_FLOATING_DEVICE_H
 
-#include "core/model/floating/floating.h"
+#include "core/floating/election.h"
 #include "net/netlink/link.h"
 
 #define DEVICE_MACS_MAX 4
@@ -18,6 +18,7 @@ struct device_wish {
 struct floating_device {
 	struct link link;
 	struct ip router, source; /* none: no default route leaves by it */
+	struct link_ips own;
 	/* Of all devices in the subnet: Linux answers ARP on each. */
 	uint8_t macs[DEVICE_MACS_MAX][MAC_LEN];
 	size_t mac_count;
@@ -30,8 +31,10 @@ int device_find(struct nl *nl, const struct device_wish *w,
 /* lifetime_s 0: without an end. */
 int device_configure(struct nl *nl, const struct device_wish *w, int link,
 		     uint32_t lifetime_s, struct err *e);
-/* Removes the IPs from all devices; w NULL: all floating addresses. */
-int device_release(struct nl *nl, const struct device_wish *w, struct err *e);
+/* Removes the IPs from all devices but kept_link, which may be 0. w NULL: all
+ * floating addresses. */
+int device_release(struct nl *nl, const struct device_wish *w, int kept_link,
+		   struct err *e);
 bool device_wishes(const struct device_wish *w, const struct ip *ip);
 
 #endif

@@ -13,13 +13,15 @@
 #include "core/base/str.h"
 #include "core/node/inbox.h"
 #include "exec/os/log.h"
-#include "net/floating/closing.h"
-#include "net/floating/device.h"
+#include "net/floating/handover.h"
 #include "net/floating/packet.h"
+#include "net/netlink/ct.h"
 #include "net/netlink/monitor.h"
 
 #define SETTLE_S 0.05 /* one change causes several messages */
 #define RETRY_S 10.
+#define LOOK_S 0.5
+#define LOOPBACK 1    /* its index in every namespace */
 #define FRAMES_MAX 64 /* in one turn of the loop */
 
 struct watch {
@@ -28,7 +30,8 @@ struct watch {
 	struct floating_device device;
 	struct floating_news told; /* the last NEWS_DEVICE */
 	bool is_configured, asks_router;
-	struct nl *closing; /* or NULL */
+	struct handover handover;
+	ev_timer look;	    /* for open connections, while it lingers */
 	ev_tstamp retry_at; /* after the kernel has refused the address */
 };
 
@@ -221,6 +224,7 @@ tell(struct floating_io *io, struct watch *w, const char *trouble)
 
 	news->kind = NEWS_DEVICE;
 	news->mac = mac_number(w->device.link.mac);
+	news->own = w->device.own;
 	news->has_address = w->device.configured > 0;
 	news->has_router = !nl_ip_is_none(&w->device.router);
 	snprintf(news->trouble, sizeof(news->trouble), "%.*s",
@@ -228,12 +232,19 @@ tell(struct floating_io *io, struct watch *w, const char *trouble)
 	inbox_add_floating(io->inbox, news);
 }
 
+static bool
+is_lingering(const struct watch *w)
+{
+	return w->handover.state.lingers && w->handover.nl != NULL;
+}
+
 static void
-release(struct floating_io *io, const struct watch *w)
+release(struct floating_io *io, const struct watch *w, int kept_link)
 {
 	struct err e;
 
-	if (io->nl != NULL && device_release(io->nl, &w->wish, &e) < 0)
+	if (io->nl != NULL &&
+	    device_release(io->nl, &w->wish, kept_link, &e) < 0)
 		log_event(LOG_WARN, e.msg);
 }
 
@@ -250,11 +261,12 @@ look(struct floating_io *io, struct watch *w)
 		return; /* the addresses are changing, so it looks again */
 	if (w->told.kind != 0 && str_eq(trouble, w->told.trouble) &&
 	    w->told.mac == mac_number(d->link.mac) &&
+	    memcmp(&w->told.own, &d->own, sizeof(d->own)) == 0 &&
 	    w->told.has_router != nl_ip_is_none(&d->router) &&
 	    (!w->is_configured || d->configured >= w->wish.count))
 		return;
 	if (d->configured == 0)
-		release(io, w);
+		release(io, w, is_lingering(w) ? LOOPBACK : 0);
 	tell(io, w, trouble);
 }
 
@@ -297,6 +309,64 @@ configure(struct floating_io *io, struct watch *w, uint32_t lifetime_s)
 	tell(io, w, e.msg);
 }
 
+/* ---- handovers ----------------------------------------------------------- */
+
+static void
+set_rules(struct watch *w, const struct floating_handover *to)
+{
+	struct err e;
+
+	if (handover_set(&w->handover, to, &e) < 0)
+		log_event(LOG_WARN, e.msg);
+}
+
+static void
+change_rules(struct watch *w, const struct floating_handover *to)
+{
+	if (memcmp(&w->handover.state, to, sizeof(*to)) != 0)
+		set_rules(w, to);
+}
+
+static void
+tell_finished(struct floating_io *io, const struct watch *w)
+{
+	struct floating_news news = w->told;
+
+	news.kind = NEWS_FINISHED;
+	inbox_add_floating(io->inbox, &news);
+}
+
+static void
+linger(struct floating_io *io, struct watch *w, ev_tstamp look_s)
+{
+	struct err e;
+
+	if (is_lingering(w) && device_configure(io->nl, &w->wish, LOOPBACK,
+						ELECTION_LIFETIME_S, &e) == 0) {
+		w->look.repeat = look_s;
+		ev_timer_again(io->loop, &w->look);
+		return;
+	}
+	ev_timer_stop(io->loop, &w->look);
+	release(io, w, 0);
+	tell_finished(io, w);
+}
+
+/* Reading the connections takes long on a busy host, so the pauses grow. */
+static void
+on_look(struct ev_loop *loop, ev_timer *t, int revents)
+{
+	struct watch *w = container_of(t, struct watch, look);
+
+	(void)loop, (void)revents;
+	if (ct_has_open(w->wish.ips, w->wish.count))
+		linger(t->data, w,
+		       t->repeat < RETRY_S / 2 ? t->repeat + LOOK_S / 2
+					       : t->repeat);
+	else
+		tell_finished(t->data, w);
+}
+
 /* ---- orders -------------------------------------------------------------- */
 
 static struct watch *
@@ -319,33 +389,55 @@ watch_of(struct floating_io *io, const struct floating_order *o)
 			ip_parse(ips->v[i], &w->wish.ips[w->wish.count]);
 	list_append(&io->watches, &w->link);
 	look(io, w);
+	ev_init(&w->look, on_look);
+	w->look.data = io;
+	w->handover =
+		(struct handover){ w->told.id, &w->wish, .device = &w->device };
+	if (!w->wish.is_routed)
+		set_rules(w, &o->handover);
 	return w;
 }
 
+/* While its connections last, the address is always on one of the devices. It
+ * is on the loopback device only while it is hidden. */
 static void
-act(struct floating_io *io, struct watch *w, unsigned actions)
+act(struct floating_io *io, struct watch *w, const struct floating_order *o)
 {
-	if (actions & ELECTION_RELEASE) {
-		release(io, w);
+	const bool lingered = is_lingering(w);
+	const bool ends = lingered && !o->handover.lingers;
+	const bool takes = w->told.trouble[0] == '\0' &&
+			   (o->actions & (ELECTION_LEASE | ELECTION_KEEP));
+
+	if (!ends)
+		change_rules(w, &o->handover);
+	if (o->handover.lingers && !(lingered && is_lingering(w)))
+		linger(io, w, LOOK_S);
+	if (o->actions & ELECTION_RELEASE) {
+		release(io, w, is_lingering(w) ? LOOPBACK : 0);
 		w->is_configured = false;
 	}
-	if (w->told.trouble[0] == '\0' &&
-	    (actions & (ELECTION_LEASE | ELECTION_KEEP)))
+	if (takes)
 		configure(io, w,
-			  actions & ELECTION_LEASE ? ELECTION_LIFETIME_S : 0);
+			  o->actions & ELECTION_LEASE ? ELECTION_LIFETIME_S
+						      : 0);
+	if (ends) {
+		ev_timer_stop(io->loop, &w->look);
+		release(io, w, takes ? w->device.link.index : 0);
+		change_rules(w, &o->handover);
+	}
 	if (w->told.trouble[0] == '\0')
-		send_frames(io, w, actions);
+		send_frames(io, w, o->actions);
 }
 
 static void
-set_closing(struct watch *w, const struct floating_order *o)
+watch_free(struct floating_io *io, struct watch *w)
 {
-	if (!o->is_closing) {
-		nl_close(w->closing);
-		w->closing = NULL;
-	} else if (w->closing == NULL) {
-		w->closing = closing_begin(o->id, &w->wish);
-	}
+	if (is_lingering(w))
+		release(io, w, 0);
+	ev_timer_stop(io->loop, &w->look);
+	handover_fini(&w->handover);
+	list_remove(&w->link);
+	mem_free(w);
 }
 
 static struct floating_io *
@@ -371,12 +463,10 @@ floating_carry_out(struct floating_io **io, struct ev_loop *loop,
 	if (*io == NULL)
 		*io = io_new(loop, inbox);
 	w = watch_of(*io, o);
-	act(*io, w, o->actions);
-	set_closing(w, o);
+	act(*io, w, o);
 	if (!o->is_last)
 		return;
-	list_remove(&w->link);
-	mem_free(w);
+	watch_free(*io, w);
 	if (!list_empty(&(*io)->watches))
 		return;
 	floating_close(*io);
@@ -388,10 +478,8 @@ floating_close(struct floating_io *io)
 {
 	if (io == NULL)
 		return;
-	list_each_safe (it, tmp, &io->watches) {
-		nl_close(container_of(it, struct watch, link)->closing);
-		mem_free(container_of(it, struct watch, link));
-	}
+	list_each_safe (it, tmp, &io->watches)
+		watch_free(io, container_of(it, struct watch, link));
 	close_packets(io, &io->arp);
 	close_packets(io, &io->discovery);
 	ev_io_stop(io->loop, &io->changed);
@@ -408,5 +496,5 @@ floating_wipe(struct err *e)
 	owned(nl_closep) struct nl *nl = NULL;
 	int r = nl_open(NETLINK_ROUTE, &nl, e);
 
-	return r < 0 ? r : device_release(nl, NULL, e);
+	return r < 0 ? r : device_release(nl, NULL, 0, e);
 }

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <libmnl/libmnl.h>
+#include <linux/netfilter/nf_conntrack_tcp.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <linux/netfilter/nfnetlink_conntrack.h>
 #include <string.h>
@@ -67,9 +68,10 @@ note(void *ctx, const struct nlmsghdr *h)
 }
 
 static void
-begin(struct nl_request *q, void *room, uint16_t what, uint16_t flags)
+begin(struct nl_request *q, void *room, uint8_t family, uint16_t what,
+      uint16_t flags)
 {
-	const struct nfgenmsg g = { .nfgen_family = AF_INET };
+	const struct nfgenmsg g = { .nfgen_family = family };
 
 	nl_begin(q, room, NL_REQUEST_MAX,
 		 (uint16_t)(NFNL_SUBSYS_CTNETLINK << 8 | what), flags);
@@ -87,7 +89,7 @@ delete_noted(struct nl *nl, const struct forgetting *fg, struct err *e)
 		struct nl_request q;
 		int code;
 
-		begin(&q, room, IPCTNL_MSG_CT_DELETE, 0);
+		begin(&q, room, AF_INET, IPCTNL_MSG_CT_DELETE, 0);
 		nl_put(&q, CTA_TUPLE_ORIG | NLA_F_NESTED,
 		       mnl_attr_get_payload(a), mnl_attr_get_payload_len(a));
 		code = nl_ask(nl, &q, e);
@@ -118,7 +120,7 @@ has_any(struct nl *nl)
 	struct nl_request q;
 	struct err e;
 
-	begin(&q, room, IPCTNL_MSG_CT_GET_STATS, NLM_F_ACK);
+	begin(&q, room, AF_INET, IPCTNL_MSG_CT_GET_STATS, NLM_F_ACK);
 	(void)nl_dump(nl, &q, got_count, &count, &e);
 	return count > 0;
 }
@@ -134,7 +136,7 @@ ct_forget_in(struct nl *nl, bool (*forget)(void *ctx, const struct ct_flow *f),
 
 	if (!has_any(nl))
 		return 0;
-	begin(&q, room, IPCTNL_MSG_CT_GET, NLM_F_DUMP);
+	begin(&q, room, AF_INET, IPCTNL_MSG_CT_GET, NLM_F_DUMP);
 	code = nl_stream(nl, &q, note, &fg, e);
 	if (code == 0)
 		code = delete_noted(nl, &fg, e);
@@ -152,4 +154,52 @@ ct_forget(bool (*forget)(void *ctx, const struct ct_flow *f), void *ctx,
 	int code = nl_open(NETLINK_NETFILTER, &nl, e);
 
 	return code < 0 ? code : ct_forget_in(nl, forget, ctx, e);
+}
+
+bool
+ct_read_open(const struct nlmsghdr *h, struct ip *ret_destination)
+{
+	const struct nlattr *ips =
+		nl_attr_in(nl_attr(h, EXTRA, CTA_TUPLE_ORIG), CTA_TUPLE_IP);
+	const struct nlattr *tcp =
+		nl_attr_in(nl_attr(h, EXTRA, CTA_PROTOINFO), CTA_PROTOINFO_TCP);
+	uint8_t state;
+
+	return nl_get_u8(nl_attr_in(tcp, CTA_PROTOINFO_TCP_STATE), &state) &&
+	       state >= TCP_CONNTRACK_SYN_RECV &&
+	       state <= TCP_CONNTRACK_CLOSE_WAIT &&
+	       (nl_get_ip(nl_attr_in(ips, CTA_IP_V4_DST), ret_destination) ||
+		nl_get_ip(nl_attr_in(ips, CTA_IP_V6_DST), ret_destination));
+}
+
+struct search {
+	const struct ip *all;
+	size_t count;
+	bool found;
+};
+
+static bool
+look_for_open(void *ctx, const struct nlmsghdr *h)
+{
+	struct search *s = ctx;
+	struct ip ip;
+
+	if (!ct_read_open(h, &ip))
+		return true;
+	for (size_t i = 0; i < s->count; i++)
+		s->found |= memcmp(&s->all[i], &ip, sizeof(ip)) == 0;
+	return !s->found;
+}
+
+bool
+ct_has_open(const struct ip *all, size_t count)
+{
+	char room[NL_REQUEST_MAX] __attribute__((aligned(8)));
+	struct search s = { all, count, false };
+	struct nl_request q;
+	struct err e;
+
+	begin(&q, room, AF_UNSPEC, IPCTNL_MSG_CT_GET, NLM_F_DUMP);
+	return nl_search(NETLINK_NETFILTER, &q, look_for_open, &s, &e) < 0 ||
+	       s.found;
 }

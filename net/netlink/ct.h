@@ -1,13 +1,14 @@
 /*
- * ct.h - deletes entries of the kernel's connection tracking (ctnetlink).
- * Without that, UDP packets would follow their old entry to a task that is gone
- * for as long as they keep coming, and TCP clients would wait for an answer
- * that cannot come.
+ * ct.h - reads and deletes entries of the kernel's connection tracking.
+ * If they stayed, UDP packets would follow their old entry to a task that is
+ * gone for as long as they keep coming, and TCP clients would wait for an
+ * answer that cannot come.
  */
 #ifndef NET_NETLINK_CT_H
 #define NET_NETLINK_CT_H
 
 #include "core/base/err.h"
+#include "net/netlink/inet.h"
 #include "net/netlink/nl.h"
 
 /* A tracked IPv4 connection, in host byte order. */
@@ -32,5 +33,11 @@ int ct_forget_in(struct nl *nl,
 /* Parses a message of a dump. Returns false if it is not an IPv4 connection
  * with ports. Pure. */
 bool ct_read(const struct nlmsghdr *h, struct ct_flow *ret);
+
+/* Returns whether a TCP connection to one of the addresses may still carry
+ * data; also if that cannot be read. */
+bool ct_has_open(const struct ip *all, size_t count);
+/* Returns false if the message is no such connection. Pure. */
+bool ct_read_open(const struct nlmsghdr *h, struct ip *ret_destination);
 
 #endif

@@ -22,6 +22,7 @@ struct wait {
 	nl_each_fn each; /* NULL: only errors matter */
 	void *ctx;
 	bool enough, done;
+	bool abandons; /* the rest of the answer then stays unread */
 	bool changed; /* the tables changed during the dump: it may have gaps */
 	int code;
 	uint32_t failed_seq;
@@ -185,7 +186,7 @@ got_message(struct wait *w, const struct nlmsghdr *h)
 		return;
 	if (!w->enough)
 		w->enough = !w->each(w->ctx, h);
-	if (!(h->nlmsg_flags & NLM_F_MULTI))
+	if (!(h->nlmsg_flags & NLM_F_MULTI) || (w->enough && w->abandons))
 		w->done = true;
 }
 
@@ -267,6 +268,17 @@ nl_stream(struct nl *nl, struct nl_request *q, nl_each_fn each, void *ctx,
 	struct wait w = { .each = each, .ctx = ctx };
 
 	return ask(nl, q, &w, e);
+}
+
+int
+nl_search(int protocol, struct nl_request *q, nl_each_fn each, void *ctx,
+	  struct err *e)
+{
+	struct wait w = { .each = each, .ctx = ctx, .abandons = true };
+	owned(nl_closep) struct nl *nl = NULL;
+	int code = nl_open(protocol, &nl, e);
+
+	return code < 0 ? code : ask(nl, q, &w, e);
 }
 
 static bool

@@ -44,6 +44,11 @@ int nl_dump_ip(struct nl *nl, uint16_t type, size_t extra_len, nl_each_fn each,
 int nl_stream(struct nl *nl, struct nl_request *q, nl_each_fn each, void *ctx,
 	      struct err *e);
 
+/* The same on a socket of its own, which reads no further once each() has
+ * returned false. */
+int nl_search(int protocol, struct nl_request *q, nl_each_fn each, void *ctx,
+	      struct err *e);
+
 /* Sends len bytes of messages at once. last_seq is the sequence number of the
  * last message with NLM_F_ACK. *ret_seq is that of the message that failed. */
 int nl_transact(struct nl *nl, const void *p, size_t len, uint32_t last_seq,

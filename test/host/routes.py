@@ -82,13 +82,13 @@ def log(host):
 
 
 class Client(http.client.HTTPConnection):
-    """Connects to an address, and asks for the host of the URL."""
+    """Connects to a host or an address, and asks for the host of the URL."""
 
     def __init__(self, ip, url, root=None):
         self.scheme, _, rest = url.partition("://")
         name, _, path = rest.partition("/")
         super().__init__(name)
-        self.ip, self.path = ip, "/" + path
+        self.ip, self.path = getattr(ip, "ip", ip), "/" + path
         self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         if root:
             self.tls.load_verify_locations(cadata=root)
@@ -116,7 +116,7 @@ class Client(http.client.HTTPConnection):
 
 
 def get(host, url, headers=None, body=None, root=None):
-    client = Client(getattr(host, "ip", host), url, root)
+    client = Client(host, url, root)
     try:
         return client.ask(headers, body)
     finally:
@@ -148,7 +148,7 @@ def seen(host, url, headers=None, body=None):
 
 class WebSocket:
     def __init__(self, host, url, headers=None):
-        self.client = Client(host.ip, url)
+        self.client = Client(host, url)
         a = self.client.ask({"Connection": "Upgrade", "Upgrade": "websocket",
                              "Sec-WebSocket-Key": "A" * 22 + "==",
                              "Sec-WebSocket-Version": "13", **(headers or {})})
@@ -165,7 +165,7 @@ class Load(Meanwhile):
 
     def __init__(self, hosts, url):
         super().__init__()
-        self.clients = [Client(h.ip, url) for h in hosts]
+        self.clients = [Client(h, url) for h in hosts]
         self.failures, self.count = [], 0
 
     def run(self):

@@ -206,7 +206,7 @@ continue_closing(const struct turn *t)
 {
 	const char *why =
 		has_live_proxy(t)
-			? "its proxy has requests or a floating address"
+			? "its proxy has open connections or a floating address"
 			: reboot_obstacle(t);
 
 	if (why != NULL)

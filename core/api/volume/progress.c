@@ -373,9 +373,14 @@ add_address(struct watch *w, const struct node_object *n,
 	const char *name =
 		arena_printf(&w->v.arena, "address %s", f->spec.name);
 
-	if (c == NULL || !str_eq(f->holder, n->head.id))
+	if (c == NULL || !(str_eq(f->holder, n->head.id) || c->status.finishes))
 		return;
-	if (!str_empty(f->failure))
+	if (c->status.finishes)
+		add(w, name, STEP_BUSY,
+		    arena_printf(&w->v.arena,
+				 "has moved; open connections get up to %d s",
+				 FLOATING_FINISH_S));
+	else if (!str_empty(f->failure))
 		add(w, name, STEP_STUCK, f->failure);
 	else if (floating_count_ready(f) == 0)
 		add(w, name, STEP_STAYS,

@@ -199,13 +199,18 @@ keep_running(struct controllers *m, struct plan *p, const struct node_object *n,
 	}
 }
 
-/* Returns whether the node holds an address that another node is ready for. */
+/* Returns whether the node holds an address that another node is ready for, or
+ * still finishes its connections. */
 static bool
 has_address_to_pass(const struct state *s, const char *node_id)
 {
 	for (size_t i = 0; i < state_count(s, OBJECT_ADDRESS); i++) {
 		const struct floating *f = state_at(s, OBJECT_ADDRESS, i);
+		const struct floating_candidate *c =
+			floating_candidate(f, node_id);
 
+		if (c != NULL && c->status.finishes)
+			return true;
 		if (!str_eq(f->holder, node_id))
 			continue;
 		for (uint32_t k = 0; k < f->candidates.count; k++)

@@ -26,7 +26,8 @@ LOCAL_TYPE(floating_status, "AddressStatus",
 	STRING(reason, "Reason", 3, OMIT),
 	BOOL(holds, "Holds", 4, INTERNAL),
 	U64(mac, "MAC", 5, INTERNAL),
-	U64(stranger, "Stranger", 6, INTERNAL));
+	U64(stranger, "Stranger", 6, INTERNAL),
+	BOOL(finishes, "Finishes", 7, INTERNAL));
 #undef THIS
 
 #define THIS struct floating_report

@@ -15,6 +15,7 @@
 #define FLOATING_IPS_MAX 8 /* that move together */
 #define FLOATING_CANDIDATES_MAX 16
 #define FLOATING_MOVE_MS 5000 /* a move without a hook is given up then */
+#define FLOATING_FINISH_S 60  /* a drain waits so long for open connections */
 
 struct floating_spec {
 	const char *name;
@@ -40,6 +41,7 @@ struct floating_status {
 	bool holds;
 	uint64_t mac;
 	uint64_t stranger; /* see struct election */
+	bool finishes;	   /* it has lingered for less than FLOATING_FINISH_S */
 };
 struct floating_report {
 	LIST_OF(struct floating_status) all;

@@ -2,6 +2,7 @@
 #include "core/node/floating/candidate.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "core/base/str.h"
 #include "core/node/node_impl.h"
@@ -10,11 +11,8 @@
 /* The first route must not move an address to the node whose proxy starts
  * first: that would end the connections to published ports. */
 #define FIRST_PROXY_MS 30000
-/* Before a drained holder gives up, it ignores new connections while requests
- * finish. Their clients try again after a second (RFC 6298, 2.1), and then
- * reach the next holder. */
-#define CLOSING_MS 700
-#define HAND_OVER_MS 1000 /* after which it accepts them again */
+#define FINISH_MS (FLOATING_FINISH_S * UINT64_C(1000))
+#define LINGER_MAX_MS UINT64_C(3600000)
 
 struct candidacy {
 	const struct floating *of;
@@ -22,7 +20,7 @@ struct candidacy {
 	struct floating_news device; /* kind 0: unknown so far */
 	bool is_watched;
 	uint64_t proxy_due_ms;
-	uint64_t closed_ms; /* when CLOSING_MS end; 0: it is not closing */
+	struct floating_handover handover; /* as last ordered */
 	struct floating_status status; /* as reported, without its strings */
 	char reason[FLOATING_TROUBLE_MAX];
 };
@@ -48,7 +46,7 @@ order(struct node *n, const struct candidacy *c, unsigned actions)
 	model_copy(&floating_spec_type, &c->of->spec, a, spec);
 	*o = (struct floating_order){ arena_strdup(a, c->of->head.id), spec,
 				      .actions = actions,
-				      .is_closing = c->closed_ms != 0 };
+				      .handover = c->handover };
 	effect_add(n, EFFECT_FLOATING)->floating = o;
 	return o;
 }
@@ -70,13 +68,21 @@ send_beat(struct node *n, const struct candidacy *c)
 static void
 elect(struct node *n, struct candidacy *c, enum fitness fitness)
 {
+	const struct floating_handover was = c->handover;
 	unsigned actions;
 
 	if (c->of->spec.hook != NULL)
 		return;
 	election_set_fitness(&c->election, fitness, n->now.mono_ms);
 	actions = election_step(&c->election, n->now.mono_ms);
-	if (actions & ~(unsigned)ELECTION_BEAT)
+	c->handover = (struct floating_handover){
+		c->election.lingers != 0,
+		election_predecessor(&c->election, n->now.mono_ms)
+	};
+	if (c->handover.lingers && !was.lingers)
+		proxy_dismiss_clients(n);
+	if ((actions & ~(unsigned)ELECTION_BEAT) ||
+	    memcmp(&was, &c->handover, sizeof(was)) != 0)
 		(void)order(n, c, actions);
 	if (actions & ELECTION_BEAT)
 		send_beat(n, c);
@@ -87,7 +93,8 @@ elect(struct node *n, struct candidacy *c, enum fitness fitness)
 static void
 withdraw(struct node *n, struct candidacy *c)
 {
-	c->closed_ms = 0;
+	elect(n, c, FITNESS_UNABLE);
+	election_end_lingering(&c->election);
 	elect(n, c, FITNESS_UNABLE);
 	order(n, c, ELECTION_RELEASE)->is_last = true;
 }
@@ -160,7 +167,7 @@ take_device(struct node *n, struct candidacy *c, const struct floating_news *d)
 		(void)order(n, c, ELECTION_KEEP);
 	if (c->of->spec.hook == NULL && c->device.kind == 0 && d->has_address)
 		election_resume(&c->election, n->now.mono_ms);
-	election_set_link(&c->election, d->mac, d->has_router);
+	election_set_link(&c->election, d->mac, &d->own, d->has_router);
 	c->device = *d;
 }
 
@@ -183,6 +190,9 @@ candidate_take_news(struct node *n, const struct floating_news *news)
 		break;
 	case NEWS_ROUTER:
 		election_on_router(&c->election);
+		break;
+	case NEWS_FINISHED:
+		election_end_lingering(&c->election);
 		break;
 	}
 }
@@ -252,11 +262,14 @@ note(struct node *n, struct candidacy *c, struct floating_status s)
 	s.holds = c->election.state == ELECTION_HOLDING;
 	s.mac = c->device.mac;
 	s.stranger = c->election.stranger;
+	s.finishes = c->handover.lingers &&
+		     n->now.mono_ms < c->election.handed_ms + FINISH_MS;
 	if (s.holds != c->status.holds)
 		journal_say(n, false, "this node %s the address %s",
 			    s.holds ? "has" : "has given up", c->of->spec.name);
 	else if (s.fitness == c->status.fitness && s.mac == c->status.mac &&
 		 s.stranger == c->status.stranger &&
+		 s.finishes == c->status.finishes &&
 		 str_eq(s.reason, c->reason))
 		return;
 	snprintf(c->reason, sizeof(c->reason), "%s", s.reason);
@@ -265,41 +278,26 @@ note(struct node *n, struct candidacy *c, struct floating_status s)
 	n->floating.version++;
 }
 
+/* A host that lingers answers its own calls to the address, and so needs its
+ * proxy. */
 static bool
-has_successor(const struct election *e, uint64_t now_ms)
-{
-	for (uint32_t i = 0; i < e->peer_count; i++)
-		if (e->peers[i].fitness == FITNESS_READY &&
-		    e->peers[i].live_until_ms > now_ms)
-			return true;
-	return false;
-}
-
-/* Returns s, or that the node is still ready. */
-static struct floating_status
-close_first(struct node *n, struct candidacy *c, struct floating_status s)
+may_linger(const struct node *n, const struct candidacy *c)
 {
 	const struct floating_candidate *self =
 		floating_candidate(c->of, n->node_id);
-	const bool leaves = c->status.holds &&
-			    s.fitness == FITNESS_LAST_RESORT && self != NULL &&
-			    (self->is_drained || self->gets_no_proxy);
-	const uint64_t was_ms = c->closed_ms, now_ms = n->now.mono_ms;
+	const bool lacks_proxy =
+		proxy_is_missing(n) || self == NULL || self->gets_no_proxy;
 
-	if (!leaves || (was_ms != 0 && now_ms >= was_ms + HAND_OVER_MS))
-		c->closed_ms = 0;
-	else if (was_ms == 0 && c->status.fitness == FITNESS_READY &&
-		 has_successor(&c->election, now_ms))
-		c->closed_ms = now_ms + CLOSING_MS;
-	if (c->closed_ms != was_ms)
-		(void)order(n, c, 0);
-	return now_ms < c->closed_ms ? judged(FITNESS_READY, "") : s;
+	return c->device.trouble[0] == '\0' &&
+	       n->now.mono_ms <
+		       c->election.handed_ms +
+			       (lacks_proxy ? FINISH_MS : LINGER_MAX_MS);
 }
 
 static void
 step(struct node *n, struct candidacy *c)
 {
-	const struct floating_status s = close_first(n, c, judge(n, c));
+	const struct floating_status s = judge(n, c);
 
 	if (!c->is_watched)
 		(void)order(n, c, 0);
@@ -310,6 +308,8 @@ step(struct node *n, struct candidacy *c)
 		c->proxy_due_ms = n->proxy.is_wanted
 					  ? 0
 					  : n->now.mono_ms + FIRST_PROXY_MS;
+	if (!may_linger(n, c))
+		election_end_lingering(&c->election);
 	elect(n, c, (enum fitness)s.fitness);
 	note(n, c, s);
 }
@@ -347,11 +347,6 @@ candidate_deadline(const struct node *n)
 
 		if (!c->is_watched)
 			return 0;
-		if (c->closed_ms != 0)
-			at = min_u64(at, c->closed_ms +
-						 (n->now.mono_ms < c->closed_ms
-							  ? 0
-							  : HAND_OVER_MS));
 		if (c->device.kind != 0 && c->of->spec.hook == NULL)
 			at = min_u64(at, election_deadline(&c->election,
 							   n->now.mono_ms));

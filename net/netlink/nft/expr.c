@@ -9,11 +9,11 @@
 #include <linux/rtnetlink.h>
 #include <net/if.h>
 #include <netinet/in.h>
-#include <netinet/ip6.h>
 #include <netinet/tcp.h>
 #include <string.h>
 
 #include "core/base/check.h"
+#include "net/netlink/inet.h"
 
 #define PORT_OFFSET 2	/* of the destination port in TCP, UDP and SCTP */
 #define FLAGS_OFFSET 13 /* of the flags in a TCP header */
@@ -161,19 +161,54 @@ nft_destination(struct nft *n, uint32_t address, unsigned bits)
 }
 
 void
-nft_destination_ip(struct nft *n, const struct ip *ip)
+nft_header_is(struct nft *n, size_t offset, const void *p, size_t len)
 {
-	const uint8_t family = ip_is_v4(ip) ? NFPROTO_IPV4 : NFPROTO_IPV6;
+	payload(n, 0, NFT_PAYLOAD_NETWORK_HEADER, offset, len);
+	compare(n, NFT_CMP_EQ, p, len);
+}
 
-	meta(n, 0, NFT_META_NFPROTO);
-	compare(n, NFT_CMP_EQ, &family, sizeof(family));
-	if (ip_is_v4(ip)) {
-		nft_destination(n, ip_v4(ip), 32);
-		return;
-	}
-	payload(n, 0, NFT_PAYLOAD_NETWORK_HEADER,
-		offsetof(struct ip6_hdr, ip6_dst), sizeof(ip->b));
-	compare(n, NFT_CMP_EQ, ip->b, sizeof(ip->b));
+void
+nft_header_above(struct nft *n, size_t offset, uint8_t value)
+{
+	payload(n, 0, NFT_PAYLOAD_NETWORK_HEADER, offset, sizeof(value));
+	compare(n, NFT_CMP_GT, &value, sizeof(value));
+}
+
+static void
+constant(struct nft *n, uint32_t reg, const void *p, size_t len)
+{
+	struct expression x = expression(n, "immediate");
+
+	nl_put_be32(&n->q, NFTA_IMMEDIATE_DREG, reg);
+	nft_value(n, NFTA_IMMEDIATE_DATA, p, len);
+	expression_end(n, x);
+}
+
+void
+nft_header_set(struct nft *n, size_t offset, const void *p, size_t len)
+{
+	struct expression x;
+
+	constant(n, NFT_REG_1, p, len);
+	x = expression(n, "payload");
+	nl_put_be32(&n->q, NFTA_PAYLOAD_SREG, NFT_REG_1);
+	nl_put_be32(&n->q, NFTA_PAYLOAD_BASE, NFT_PAYLOAD_NETWORK_HEADER);
+	nl_put_be32(&n->q, NFTA_PAYLOAD_OFFSET, (uint32_t)offset);
+	nl_put_be32(&n->q, NFTA_PAYLOAD_LEN, (uint32_t)len);
+	expression_end(n, x);
+}
+
+void
+nft_copy_to(struct nft *n, const struct ip *neighbour, int link)
+{
+	struct expression x;
+
+	constant(n, NFT_REG_1, nl_ip_bytes(neighbour), nl_ip_len(neighbour));
+	constant(n, NFT_REG_2, &link, sizeof(link));
+	x = expression(n, "dup");
+	nl_put_be32(&n->q, NFTA_DUP_SREG_ADDR, NFT_REG_1);
+	nl_put_be32(&n->q, NFTA_DUP_SREG_DEV, NFT_REG_2);
+	expression_end(n, x);
 }
 
 void
@@ -228,8 +263,8 @@ nft_conntrack_status(struct nft *n, uint32_t any_of)
 	conntrack(n, NFT_CT_STATUS, any_of);
 }
 
-static void
-compare_with_opening(struct nft *n, uint32_t op)
+void
+nft_tcp_midway(struct nft *n)
 {
 	const uint8_t bits[sizeof(uint32_t)] = { TH_SYN | TH_ACK | TH_FIN |
 						 TH_RST };
@@ -241,19 +276,7 @@ compare_with_opening(struct nft *n, uint32_t op)
 	payload(n, 0, NFT_PAYLOAD_TRANSPORT_HEADER, FLAGS_OFFSET,
 		sizeof(opening));
 	mask(n, m);
-	compare(n, op, &opening, sizeof(opening));
-}
-
-void
-nft_tcp_midway(struct nft *n)
-{
-	compare_with_opening(n, NFT_CMP_NEQ);
-}
-
-void
-nft_tcp_opening(struct nft *n)
-{
-	compare_with_opening(n, NFT_CMP_EQ);
+	compare(n, NFT_CMP_NEQ, &opening, sizeof(opening));
 }
 
 void

@@ -22,6 +22,7 @@ nft_family(const char **table)
 		uint8_t family;
 	} others[] = { { NFT_BRIDGE, NFPROTO_BRIDGE },
 		       { NFT_IPV6, NFPROTO_IPV6 },
+		       { NFT_ARP, NFPROTO_ARP },
 		       { NFT_INET, NFPROTO_INET } };
 
 	for (size_t i = 0; i < ARRAY_LEN(others); i++)

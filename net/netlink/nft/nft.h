@@ -31,6 +31,7 @@ struct nft; /* a transaction under construction */
  */
 #define NFT_BRIDGE "bridge "
 #define NFT_IPV6 "ip6 "
+#define NFT_ARP "arp "
 #define NFT_INET "inet " /* IPv4 and IPv6 */
 struct nft *nft_new(const char *table, size_t cap);
 /* The commit fails with -ERESTART if the namespace's rules have changed since
@@ -144,7 +145,13 @@ void nft_out_link(struct nft *n, const char *name);
 void nft_not_out_link(struct nft *n, const char *name);
 void nft_source(struct nft *n, uint32_t address, unsigned bits);
 void nft_destination(struct nft *n, uint32_t address, unsigned bits);
-void nft_destination_ip(struct nft *n, const struct ip *ip); /* for NFT_INET */
+/* Compare and overwrite bytes of the header of IPv4, IPv6 or ARP. No checksum
+ * is updated. */
+void nft_header_is(struct nft *n, size_t offset, const void *p, size_t len);
+void nft_header_above(struct nft *n, size_t offset, uint8_t value);
+void nft_header_set(struct nft *n, size_t offset, const void *p, size_t len);
+/* Sends a copy of the packet to a neighbour of the table's family. */
+void nft_copy_to(struct nft *n, const struct ip *neighbour, int link);
 void nft_protocol(struct nft *n, uint8_t protocol);
 /* matches if the packet's mark is equal */
 void nft_has_mark(struct nft *n, uint32_t mark);
@@ -153,7 +160,6 @@ void nft_conntrack_state(struct nft *n, uint32_t any_of);  /* NF_CT_STATE_BIT */
 void nft_conntrack_status(struct nft *n, uint32_t any_of); /* IPS_* */
 /* Matches TCP packets other than the first one of a connection. */
 void nft_tcp_midway(struct nft *n);
-void nft_tcp_opening(struct nft *n); /* matches that first one */
 /* Translates the destination to the map's entry for the destination port. Does
  * not match if there is none. */
 void nft_dnat_by_port(struct nft *n, const char *map);

@@ -92,6 +92,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	memcpy(h, data, size);
 	h->nlmsg_len = (uint32_t)size;
 	(void)ct_read(h, &f);
+	(void)ct_read_open(h, &(struct ip){ 0 });
 	read_devices(h);
 	read_ways(h);
 	read_others(h);

@@ -53,13 +53,15 @@ class Visitors(Meanwhile):
 def reboot_all(c, m):
     """Returns the hosts in their order."""
     order, places = [], sorted(t["NodeID"] for t in m.live("web"))
-    with Visitors() as visitors:
+    with Visitors() as visitors, routes.Load([NET + "50"], URL) as kept, \
+            routes.Load([NET + "50"], URL + "/sleep/3") as slow:
         m.swarm("node", "reboot", "--all", "--detach")
         for _ in c.hosts:
             order.append(next_off(c).boot())
         wait_end(m, "reboot")
     lost = [a for a in visitors.answers if a != 200]
     check(visitors.answers and not lost, f"of {len(visitors.answers)}: {lost}")
+    check(not kept.failures + slow.failures, (kept.failures, slow.failures))
     check(set(order) == set(c.hosts), order)
     check(sorted(t["NodeID"] for t in m.live("web")) == places, "tasks moved")
     return order

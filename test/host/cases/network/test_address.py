@@ -1,8 +1,11 @@
 """Floating addresses. The test's own namespace is the router and the client.
 test/bench/address has the times."""
+import contextlib
+import http.client
 import http.server
 import os
 import signal
+import socket
 import threading
 import time
 
@@ -17,9 +20,10 @@ from test_backup import back_up
 IP, IP6 = NET + "50", "fd00:9::50"
 
 
-def holders(c, ip=IP):
-    return [h for h in c.hosts if h.holder and
-            f" {ip}/" in h.inside("ip", "-o", "addr")]
+def holders(c, ip=IP, on_lo=False):
+    return [h for h in c.hosts if h.holder and any(
+        (line.split()[1] == "lo") == on_lo for line in
+        h.inside("ip", "-o", "addr", "show", "to", ip).splitlines())]
 
 
 def holder(c, but=None, ip=IP, seconds=None):
@@ -280,6 +284,69 @@ def test_it_follows_the_proxies():
 
 
 @long
+def test_connections_outlast_handovers():
+    """Also over several hosts and back, and with empty caches of neighbours."""
+    url = "https://a.test"
+    with Cluster(1, 2) as c:
+        add_ipv6(c)
+        m, a, b = routes.prepare(c), *c.hosts[1:]
+        routes.app(m, "web", "a.test:8000", flags=(
+            "-p", "8080:8000", "--constraint", "node.role==manager"))
+        routes.wait_ready(m)
+        create(c, IP, IP6, to=a)
+        tunnels, ports = [], []
+        with routes.Load([IP, IP6], url) as fast, \
+                routes.Load([IP, IP6], url + "/sleep/2") as slow:
+            for to in b, m, a, b:
+                for ip in IP, IP6:
+                    tunnels.append(routes.WebSocket(ip, url))
+                    ports.append(http.client.HTTPConnection(ip, 8080, 10))
+                    ports[-1].connect()
+                m.swarm("address", "move", "web", to.name)
+                time.sleep(1)
+                for inside in run, *(h.inside for h in c.hosts):
+                    inside("ip", "neigh", "flush", "all")
+                for tunnel, port in zip(tunnels, ports):
+                    tunnel.check()
+                    port.request("POST", "/", bytes(1 << 20))
+                    check_in('"size": 1048576', port.getresponse().read().decode())
+                is_announced(to, IP, IP6)
+                fast.check(f"a move to {to}")
+            for connection in ports + [t.client for t in tunnels]:
+                connection.close()
+            m.swarm("node", "drain", b.name)
+            b.power_off()
+            fast.check("a drain")
+            wait_for("no host lingers", lambda: not holders(c, on_lo=True) +
+                     holders(c, IP6, on_lo=True))
+        check(not slow.failures, slow.failures)
+
+
+@long
+def test_a_host_that_lingers_fails():
+    """Its clients get a reset, and it leaves no address behind."""
+    with Cluster(1, 1) as c:
+        m, w = c.hosts
+        m.create("-p", "8080:80", "--constraint", "node.role==manager",
+                 "swarm/whoami")
+        create(c, IP)
+        for end, begin in (w.stop, w.start), (w.kill, w.start), (w.power_off, w.boot):
+            wait_for("it moves", lambda: m.swarm(
+                "address", "move", "web", w.name, ok=None) and holders(c) == [w])
+            answers(IP)
+            with socket.create_connection((IP, 8080), 30) as client:
+                m.swarm("address", "move", "web", m.name)
+                check(holders(c, on_lo=True) == [w], "it does not linger")
+                end()
+                begin()
+                wait_for("it is gone", lambda: not holders(c, on_lo=True), 10)
+                with contextlib.suppress(ConnectionError):
+                    client.sendall(b"GET / HTTP/1.0\r\n\r\n")
+                    client.recv(1)
+            check(holders(c) == [m], "the address has moved")
+
+
+@long
 def test_the_cluster_changes_around_it():
     """Roles, labels, a full disk, an earlier release, and a restore."""
     with Cluster(1) as c:
@@ -396,5 +463,5 @@ def test_a_providers_address():
         m.power_off()
         answers(ROUTED)
         other.swarm("address", "rm", "web")
-        wait_for("it is gone", lambda: not holders(c, ROUTED))
+        wait_for("it is gone", lambda: not holders(c, ROUTED, on_lo=True))
         provider.shutdown()

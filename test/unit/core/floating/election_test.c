@@ -176,7 +176,9 @@ start(int i)
 			   &(struct floating_candidates){ all, w.count });
 	if (has(i))
 		election_resume(&h->e, w.now_ms);
-	election_set_link(&h->e, mac_of(i), w.has_router);
+	election_set_link(&h->e, mac_of(i),
+			  &(struct link_ips){ .v6.b = { (uint8_t)(1 + i) } },
+			  w.has_router);
 	h->runs = true;
 	h->head = h->tail = h->stalls_until_ms = 0;
 	set_fitness(i, FITNESS_READY);
@@ -406,5 +408,45 @@ T(one_host_has_it_a_second_after_any_history)
 		w.beats_lost = 100 * roll(2);
 		heal();
 		(void)serving();
+	}
+}
+
+/* Returns -1 for none. */
+static int
+predecessor(int i)
+{
+	return election_predecessor(&w.hosts[i].e, w.now_ms).v6.b[0] - 1;
+}
+
+/* Returns how many hosts the packet of an unknown connection is passed to. */
+static int
+count_hops(void)
+{
+	int hops = 0;
+
+	for (int i = serving(); (i = predecessor(i)) >= 0; hops++)
+		OK(hops < w.count && w.hosts[i].e.lingers != 0);
+	return hops;
+}
+
+T(unknown_packets_visit_each_host_that_lingers_once)
+{
+	for (int seed = 0; seed < SEEDS; seed++) {
+		(void)begin(seed, true);
+		for (int round = 0; round < 8; round++) {
+			const int from = serving(), k = (int)roll(w.count);
+			int lingering = 0;
+
+			wish((int)roll(w.count));
+			run(50);
+			OK(serving() == from || predecessor(serving()) == from);
+			if (roll(2))
+				start(k);
+			election_end_lingering(&w.hosts[roll(w.count)].e);
+			run(1100);
+			for (int i = 0; i < w.count; i++)
+				lingering += w.hosts[i].e.lingers != 0;
+			EQ(count_hops(), lingering);
+		}
 	}
 }
