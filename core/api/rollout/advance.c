@@ -59,24 +59,46 @@ rollout_majority_needs(const struct control_env *env, const struct rollout *r,
 
 /* ---- one host ------------------------------------------------------------ */
 
+/* The state is 0 if the host has said nothing about this attempt. */
+static struct upkeep_report
+report_of(const struct rollout *r, const struct map *reports,
+	  const struct rollout_host *h)
+{
+	const struct upkeep_reports *said = map_get(reports, h->node_id);
+
+	for (uint32_t k = 0; said != NULL && k < said->all.count; k++)
+		if (str_eq(said->all.v[k].id, r->head.id) &&
+		    said->all.v[k].attempt == r->attempt)
+			return said->all.v[k];
+	return (struct upkeep_report){ 0 };
+}
+
+static bool
+has_gone_back(const struct rollout *r, const struct map *reports,
+	      const struct rollout_host *h)
+{
+	return !r->is_finished && h->step == HOST_DONE &&
+	       report_of(r, reports, h).state == UPKEEP_FAILED;
+}
+
+bool
+rollout_may_advance(const struct rollout *r, const struct map *reports)
+{
+	for (uint32_t i = 0; r != NULL && i < r->hosts.count; i++)
+		if (has_gone_back(r, reports, &r->hosts.v[i]))
+			return true;
+	return rollout_has_work(r);
+}
+
 static struct turn
 turn_of(struct advance *x, uint32_t i)
 {
 	struct rollout_host *h = &x->r->hosts.v[i];
-	const struct upkeep_reports *said = map_get(x->f->reports, h->node_id);
-	struct turn t = { x, h,
-			  .n = state_get(x->state, OBJECT_NODE, h->node_id) };
+	const struct upkeep_report said = report_of(x->r, x->f->reports, h);
 
-	for (uint32_t k = 0; said != NULL && k < said->all.count; k++) {
-		const struct upkeep_report *r = &said->all.v[k];
-
-		if (str_eq(r->id, x->r->head.id) &&
-		    r->attempt == x->r->attempt) {
-			t.said = r->state;
-			t.note = r->note;
-		}
-	}
-	return t;
+	return (struct turn){ x, h,
+			      .n = state_get(x->state, OBJECT_NODE, h->node_id),
+			      .said = said.state, .note = said.note };
 }
 
 bool
@@ -169,6 +191,8 @@ continue_upgrade(const struct turn *t)
 static void
 continue_host(const struct turn *t)
 {
+	if (has_gone_back(t->x->r, t->x->f->reports, t->h))
+		t->h->step = HOST_INSTALLING;
 	if (t->h->step >= HOST_DONE)
 		return;
 	if (t->n == NULL)

@@ -31,6 +31,8 @@ struct rollout_facts {
 /* Appends the next change to tx, or nothing. */
 void rollout_advance(const struct rollout_facts *f, const struct rollout *r,
 		     struct tx *tx);
+/* Returns whether a host has a step left, or has failed after its last one. */
+bool rollout_may_advance(const struct rollout *r, const struct map *reports);
 /* Returns NULL if there is none. */
 const struct rollout *rollout_of(const struct state *s, enum rollout_kind kind);
 

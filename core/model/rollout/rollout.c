@@ -9,7 +9,8 @@ NAMES(rollout_kind, "upgrade", "reboot");
 NAMES(rollout_state, "running", "done", "stopped");
 NAMES(host_step, "preparing", "ready", "closing", "draining", "restarting",
       "on-trial", "installing", "returning", "done", "skipped", "failed");
-NAMES(upkeep_verb, "wait", "prepare", "restart", "install", "forget");
+NAMES(upkeep_verb, "wait", "prepare", "restart", "install", "forget",
+      "dismiss");
 NAMES(upkeep_state, "ready", "under-way", "done", "skipped", "failed");
 
 /* clang-format off */
@@ -66,7 +67,8 @@ TYPE(upkeep_order, "UpkeepOrder",
 	STRING(id, "ID", 3, 0),
 	U64(attempt, "Attempt", 4, 0),
 	BOOL(goes_back, "Rollback", 5, 0),
-	STRUCT(spec, "Spec", 6, 0, rollout_spec));
+	STRUCT(spec, "Spec", 6, 0, rollout_spec),
+	BOOL(is_finished, "Finished", 7, 0));
 #undef THIS
 
 #define THIS struct upkeep_report
@@ -75,7 +77,8 @@ TYPE(upkeep_report, "UpkeepReport",
 	ENUM(state, "State", 2, 0, upkeep_state),
 	STRING(id, "ID", 3, 0),
 	U64(attempt, "Attempt", 4, 0),
-	STRING(note, "Note", 5, 0));
+	STRING(note, "Note", 5, 0),
+	BOOL(is_guarded, "Guarded", 6, 0));
 #undef THIS
 
 #define THIS struct upkeep_orders
@@ -156,9 +159,10 @@ rollout_order_for(const struct rollout *r, const char *node_id,
 		if (!str_eq(r->hosts.v[i].node_id, node_id))
 			continue;
 		*ret = (struct upkeep_order){
-			r->kind,      verb_of(r, r->hosts.v[i].step),
-			r->head.id,   r->attempt,
-			r->goes_back, r->spec
+			r->kind,       verb_of(r, r->hosts.v[i].step),
+			r->head.id,    r->attempt,
+			r->goes_back,  r->spec,
+			r->is_finished
 		};
 		ret->spec.nodes = (struct strings){ 0 };
 		return true;

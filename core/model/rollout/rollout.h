@@ -90,7 +90,8 @@ enum upkeep_verb {
 	UPKEEP_PREPARE,
 	UPKEEP_RESTART, /* the daemon with the other program, or the host */
 	UPKEEP_INSTALL,
-	UPKEEP_FORGET, /* never sent: a node does it when it has no order */
+	UPKEEP_FORGET,	/* never sent: a node does it when it has no order */
+	UPKEEP_DISMISS, /* never sent: ends the guard of a finished upgrade */
 };
 struct upkeep_order {
 	int kind, verb; /* enum rollout_kind, enum upkeep_verb */
@@ -98,6 +99,7 @@ struct upkeep_order {
 	uint64_t attempt;
 	bool goes_back;
 	struct rollout_spec spec;
+	bool is_finished;
 };
 enum upkeep_state {
 	UPKEEP_READY = 1,
@@ -111,6 +113,7 @@ struct upkeep_report {
 	const char *id;
 	uint64_t attempt;
 	const char *note;
+	bool is_guarded; /* it is done, but may still go back by itself */
 };
 struct upkeep_orders {
 	LIST_OF(struct upkeep_order) all;

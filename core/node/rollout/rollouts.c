@@ -120,7 +120,8 @@ rollouts_step(struct node *n)
 		return;
 	all->look_ms = n->now.mono_ms + LOOK_SLOW_MS;
 	for (int kind = 1; kind < ROLLOUT_KIND_END && !all->is_writing; kind++)
-		if (rollout_has_work(rollout_of(n->state, kind)))
+		if (rollout_may_advance(rollout_of(n->state, kind),
+					&all->reports))
 			look_at(n, rollout_of(n->state, kind));
 }
 
@@ -130,7 +131,8 @@ rollouts_deadline(const struct node *n)
 	if (n->controllers == NULL || n->rollouts.is_writing || n->disk.full)
 		return UINT64_MAX;
 	for (size_t i = 0; i < state_count(n->state, OBJECT_ROLLOUT); i++)
-		if (rollout_has_work(state_at(n->state, OBJECT_ROLLOUT, i)))
+		if (rollout_may_advance(state_at(n->state, OBJECT_ROLLOUT, i),
+					&n->rollouts.reports))
 			return n->rollouts.look_ms;
 	return UINT64_MAX;
 }

@@ -52,6 +52,8 @@ next_job(const struct upkeep_order *o, const struct upkeep_report *r)
 								: UPKEEP_WAIT;
 	if (o->verb == UPKEEP_FORGET)
 		return r->state != 0 ? UPKEEP_FORGET : UPKEEP_WAIT;
+	if (r->is_guarded && o->is_finished)
+		return UPKEEP_DISMISS;
 	if (!is_current)
 		return o->verb != UPKEEP_WAIT ? UPKEEP_PREPARE : UPKEEP_WAIT;
 	return o->verb == UPKEEP_RESTART && r->state == UPKEEP_READY

@@ -70,7 +70,7 @@ fail(struct upkeep_driver *u, const char *why)
 	const struct upkeep_order *o = &u->job.order;
 
 	set_report(u, &(struct upkeep_report){ o->kind, UPKEEP_FAILED, o->id,
-					       o->attempt, why });
+					       o->attempt, .note = why });
 }
 
 /* The leader hears of a trial only from the new program. */
@@ -314,7 +314,7 @@ dismiss_guard(struct upkeep_driver *u)
 	upkeep_record_load(u->dir, ROLLOUT_UPGRADE, &u->arena, &r);
 	if (r.trial == 0)
 		return;
-	r.trial = 0;
+	upkeep_record_dismiss(&r);
 	if (upkeep_record_save(u->dir, &r, &e) < 0)
 		log_print(LOG_WARN, "upgrade: %s", e.msg);
 }

@@ -2,7 +2,8 @@
  * guard.c - a process of the former program that watches a daemon on trial. If
  * the daemon exits, or is not installed in time, the guard records that, kills
  * it, and sees to it that the former program runs again. With autolock, it
- * unlocks either daemon.
+ * unlocks either daemon. It stays for WATCH_MS after the trial: a release that
+ * crashes later would take down all managers, and a rollback needs them.
  */
 #include <errno.h>
 #include <poll.h>
@@ -24,6 +25,8 @@
 
 #define TRIALS_MAX 3 /* the program may be what takes the host down */
 #define LOOK_MS 50
+#define WATCH_MS 600000
+#define WATCH_LOOK_MS 1000
 #define SUPERVISOR_MS 2000 /* for an unknown one to restart the daemon */
 #define RETURN_MS 60000
 
@@ -98,7 +101,30 @@ bring_back(const struct upkeep_work *w)
 	(void)await_daemon(w, RETURN_MS);
 }
 
-enum verdict { VERDICT_OPEN = 1, VERDICT_OVER, VERDICT_FAILED };
+enum verdict {
+	VERDICT_ON_TRIAL = 1,
+	VERDICT_INSTALLED,
+	VERDICT_OVER,
+	VERDICT_FAILED
+};
+
+static void
+go_back(const struct upkeep_work *w, struct upkeep_record *now, const char *why)
+{
+	const bool is_installed = now->report.state == UPKEEP_DONE;
+	struct err e;
+	const int r = is_installed ? program_put_back(w, &e) : 0;
+
+	upkeep_record_dismiss(now);
+	now->report.state = UPKEEP_FAILED;
+	now->report.note = arena_printf(
+		w->a, "%s; %s", why,
+		r < 0 ? e.msg : "the host went back to its former program");
+	log_print(LOG_ERROR, "upgrade: %s", now->report.note);
+	if (upkeep_record_save(w->job.dir, now, &e) < 0 ||
+	    (is_installed && program_put_back_package(w, &e) < 0))
+		log_print(LOG_ERROR, "upgrade: %s", e.msg);
+}
 
 /* An installation holds the lock, so it is never interrupted. */
 static enum verdict
@@ -117,6 +143,9 @@ judge(const struct upkeep_work *w, int daemon, uint64_t end_ms)
 		why = now.report.note;
 	else if (has_ended(daemon, 0))
 		why = "the new daemon exited (see the host's log)";
+	else if (now.report.state == UPKEEP_DONE)
+		return clock_mono_ms() < end_ms + WATCH_MS ? VERDICT_INSTALLED
+							   : VERDICT_OVER;
 	else if (clock_mono_ms() >= end_ms)
 		why = arena_printf(
 			&a,
@@ -124,14 +153,8 @@ judge(const struct upkeep_work *w, int daemon, uint64_t end_ms)
 			"%lld s",
 			(long long)(w->job.order.spec.timeout_ns / NS_PER_S));
 	else
-		return VERDICT_OPEN;
-	now.trial = 0;
-	now.report.state = UPKEEP_FAILED;
-	now.report.note = arena_printf(
-		&a, "%s; the host went back to its former program", why);
-	log_print(LOG_ERROR, "upgrade: %s", now.report.note);
-	if (upkeep_record_save(w->job.dir, &now, &e) < 0)
-		log_print(LOG_ERROR, "upgrade: %s", e.msg);
+		return VERDICT_ON_TRIAL;
+	go_back(w, &now, why);
 	(void)syscall(SYS_pidfd_send_signal, daemon, SIGKILL, NULL, 0);
 	return VERDICT_FAILED;
 }
@@ -147,8 +170,11 @@ guard(const struct upkeep_work *w, int daemon)
 	/* The daemon waits for the end of the job's socket. */
 	(void)dup2(STDOUT_FILENO, MESSAGE_FD);
 	(void)close(w->lock_fd);
-	while ((v = judge(w, daemon, end_ms)) == VERDICT_OPEN)
-		if (!has_ended(daemon, LOOK_MS) && w->job.unlock_key.len > 0)
+	while ((v = judge(w, daemon, end_ms)) < VERDICT_OVER)
+		if (v == VERDICT_INSTALLED)
+			(void)has_ended(daemon, WATCH_LOOK_MS);
+		else if (!has_ended(daemon, LOOK_MS) &&
+			 w->job.unlock_key.len > 0)
 			(void)daemon_answers(w);
 	if (v == VERDICT_FAILED && has_ended(daemon, RETURN_MS))
 		bring_back(w);

@@ -138,6 +138,10 @@ carry_out(struct upkeep_work *w, struct err *e)
 
 	if (o->verb == UPKEEP_FORGET)
 		return forget(w);
+	if (o->verb == UPKEEP_DISMISS) {
+		upkeep_record_dismiss(&w->record);
+		return 0;
+	}
 	if (o->verb == UPKEEP_PREPARE || !w->job.is_allowed)
 		return prepare(w, e);
 	if (w->record.report.state == 0 ||
@@ -182,7 +186,7 @@ upkeep_job_main(int argc, char **argv)
 	if (work(&w, &e) < 0)
 		w.record.report =
 			(struct upkeep_report){ o->kind, UPKEEP_FAILED, o->id,
-						o->attempt, e.msg };
+						o->attempt, .note = e.msg };
 	return message_send(MESSAGE_FD, &upkeep_report_type, &w.record.report) <
 	       0;
 }

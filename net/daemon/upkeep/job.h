@@ -41,6 +41,10 @@ upkeep_fn program_prepare, program_install; /* program.c */
 upkeep_fn guard_start;			    /* guard.c */
 upkeep_fn boot_prepare, boot_restart;	    /* boot.c */
 
+/* These two undo an installation. The first is quick, so that a supervisor does
+ * not start the new program again. */
+int program_put_back(const struct upkeep_work *w, struct err *e);
+int program_put_back_package(const struct upkeep_work *w, struct err *e);
 void program_forget(const struct upkeep_work *w);
 
 /* Sets the report, and returns 0. */

@@ -171,8 +171,26 @@ program_install(struct upkeep_work *w, struct err *e)
 	if (r < 0)
 		return r;
 	(void)unlink(rec->candidate); /* unless it was renamed */
-	rec->trial = 0;
+	rec->report.is_guarded = true;
+	if (w->job.order.goes_back || w->job.order.is_finished)
+		upkeep_record_dismiss(rec);
 	return upkeep_conclude(w, UPKEEP_DONE, NULL);
+}
+
+int
+program_put_back(const struct upkeep_work *w, struct err *e)
+{
+	owned(package_fini) struct package p = { 0 };
+	const int r = package_read(path_of(w, "old"), &p, e);
+
+	return r < 0 ? r
+		     : upkeep_write(w->record.installed, &p.program, 0755, e);
+}
+
+int
+program_put_back_package(const struct upkeep_work *w, struct err *e)
+{
+	return w->record.is_packaged ? dpkg_install(path_of(w, "old"), e) : 0;
 }
 
 /* Each of the files may be missing. */

@@ -58,6 +58,13 @@ upkeep_record_save(const char *dir, const struct upkeep_record *r,
 	return upkeep_write(path_of(dir, r->report.kind, &a), &data, 0600, e);
 }
 
+void
+upkeep_record_dismiss(struct upkeep_record *r)
+{
+	r->trial = 0;
+	r->report.is_guarded = false;
+}
+
 int
 upkeep_lock(const char *dir, struct err *e)
 {

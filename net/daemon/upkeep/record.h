@@ -15,7 +15,7 @@ struct upkeep_record {
 	bool is_packaged;      /* dpkg has installed it */
 	const char
 		*old_of; /* the upgrade for which ROOT/upkeep/old was saved */
-	uint64_t trial;	 /* random; 0: no program is on trial */
+	uint64_t trial;	 /* random; 0: no guard watches the daemon */
 	uint64_t trial_count;  /* of this attempt */
 	struct strings images; /* to be removed at the end */
 };
@@ -25,6 +25,7 @@ void upkeep_record_load(const char *dir, int kind, struct arena *a,
 			struct upkeep_record *ret);
 int upkeep_record_save(const char *dir, const struct upkeep_record *r,
 		       struct err *e);
+void upkeep_record_dismiss(struct upkeep_record *r); /* its guard */
 /* Waits for the lock. Returns a descriptor that holds it, or -errno. */
 int upkeep_lock(const char *dir, struct err *e);
 

@@ -170,6 +170,21 @@ def test_during_a_backup():
 
 
 @long
+def test_a_locked_manager_holds_up_the_next():
+    with OwnCluster(3, init=("--autolock",)) as c:
+        m = c.leader()
+        key = m.swarm("unlock-key", "-q").encode()
+        m.swarm("node", "reboot", "-d", *(h.name for h in c.followers()))
+        for _ in range(2):
+            locked = next_off(c).boot()
+            time.sleep(3)
+            check_in("swarm unlock", m.swarm("node", "reboot", "--status"))
+            check(not any(os.path.exists(h.run + "/off") for h in c.hosts), "it went on")
+            locked.swarm("unlock", stdin=key)
+        wait_end(m, "reboot")
+
+
+@long
 def test_failures_stop_it():
     with OwnCluster(1, 2) as c:
         m, first, second = c.hosts

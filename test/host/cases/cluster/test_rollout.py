@@ -94,6 +94,27 @@ def test_bad_releases_stop_at_the_first_host():
         check_in("was finished", m.swarm("upgrade", "rollback", ok=False))
 
 
+def crash(h):
+    h.inside("sh", "-ec", "kill -9 $(ss -Hltnp sport = 2377 | grep -oPm1 'pid=\\K\\d+')")
+
+
+@long
+def test_a_release_that_crashes_everywhere_after_its_trial():
+    with OwnCluster(3, init=("--autolock",)) as c:
+        m, new, before = c.hosts[0], other_build(c), everywhere(c)
+        m.swarm("upgrade", new)
+        for h in c.hosts:
+            crash(h)
+        c.wait_running(SWARM)
+        wait_for("the problem", lambda: "went back" in m.swarm("problems", ok=None))
+        check(c.containers() == before, "containers were restarted")
+        m.swarm("upgrade", new)
+        m.swarm("upgrade", "finish")
+        wait_for("the guard has ended",
+                 lambda: "upkeep-job" not in m.inside("ps", "-ef"))
+        c.wait_running(new)
+
+
 @long
 def test_a_power_cut_at_each_step():
     with OwnCluster(3, 1) as c:
@@ -223,6 +244,8 @@ def test_dpkg_knows_what_is_installed():
             wait_for("dpkg waits", lambda: "sleep 1\n" in second.sh("ps -ef"))
         wait_end(m)
         installed(3, new)
+        crash(m)
+        wait_for("it is back", lambda: "went back" in m.swarm("problems", ok=None))
         m.swarm("upgrade", "rollback")
         installed(1, SWARM)
         m.swarm("node", "reboot", "--all", "--force")

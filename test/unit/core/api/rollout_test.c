@@ -69,9 +69,10 @@ on_job(struct host *h, const struct upkeep_order *o)
 	if (o->verb != UPKEEP_PREPARE)
 		return;
 	snprintf(m->ids[o->kind - 1], ID_LEN + 1, "%s", o->id);
-	m->reports[o->kind - 1] = (struct upkeep_report){
-		o->kind, UPKEEP_READY, m->ids[o->kind - 1], o->attempt, "broken"
-	};
+	m->reports[o->kind - 1] =
+		(struct upkeep_report){ o->kind, UPKEEP_READY,
+					m->ids[o->kind - 1], o->attempt,
+					.note = "broken" };
 	if (o->kind != ROLLOUT_UPGRADE)
 		return;
 	m->wants_new = !o->goes_back;
@@ -116,6 +117,7 @@ do_job(size_t i)
 		m->is_new = m->wants_new;
 		m->has_turn = false;
 	}
+	r->is_guarded = job == UPKEEP_INSTALL;
 	if (job == UPKEEP_FORGET)
 		*r = (struct upkeep_report){ 0 };
 	give(&hosts[i],
@@ -268,6 +270,35 @@ T(a_failure_stops_it_also_for_the_next_leader)
 	OK(await_end(ROLLOUT_UPGRADE)->is_finished);
 	EQ(count_new(), 0);
 	EQ(strlen(turns), 3);
+	hosts_end();
+}
+
+T(a_host_that_goes_back_later_stops_it)
+{
+	begin();
+	upgrade();
+	EQ(await_end(ROLLOUT_UPGRADE)->state, ROLLOUT_DONE);
+	cut_power(4);
+	machines[4].reports[0].state = UPKEEP_FAILED;
+	boot(4);
+	live(5000);
+	EQ(current(ROLLOUT_UPGRADE)->state, ROLLOUT_STOPPED);
+	EQ(rollouts_deadline(hosts[leader()].node), UINT64_MAX);
+	hosts_end();
+}
+
+T(no_host_goes_back_after_finish_while_another_has_to_follow)
+{
+	begin();
+	cut_power(6);
+	upgrade();
+	live(120000);
+	OK(machines[0].reports[0].is_guarded);
+	EQ(post(OP_ROLLOUT_FINISH, "upgrade", NULL), 200);
+	live(1000);
+	for (size_t i = 0; i < 6; i++)
+		OK(machines[i].reports[0].state == UPKEEP_DONE &&
+		   !machines[i].reports[0].is_guarded);
 	hosts_end();
 }
 
