@@ -60,6 +60,15 @@ set_label(json_t *spec, const char *name, const char *value)
 	(void)json_object_set_new(labels, name, json_string(value));
 }
 
+/* Another driver does not know the options of the former one. */
+static void
+set_log_driver(json_t *spec, const char *name)
+{
+	if (!str_eq(tree_str(spec, "TaskDefaults.LogDriver.Name"), name))
+		tree_set(spec, "TaskDefaults.LogDriver",
+			 json_pack("{ss}", "Name", name));
+}
+
 /* option is KEY=VALUE; without a value, the default applies again. */
 static void
 set_log_option(json_t *spec, const char *option)
@@ -126,6 +135,8 @@ cluster_edit_settings(const struct parsed *p, json_t *spec)
 		if (flag_given(p, rows[i].flag))
 			tree_set(spec, rows[i].path,
 				 value_of(p, rows[i].flag, rows[i].kind));
+	if (flag_given(p, "log-driver"))
+		set_log_driver(spec, flag_str(p, "log-driver"));
 	for (uint32_t i = 0; i < log_opts->count; i++)
 		set_log_option(spec, log_opts->v[i]);
 	for (size_t i = 0; i < ARRAY_LEN(labels); i++)

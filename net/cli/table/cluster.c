@@ -71,8 +71,11 @@
 	PRESET("image-gc", 0, FLAG_STRING, IMAGE_GC_DEFAULT, \
 	       "Disk usage at which a node starts and stops removing unused " \
 	       "images, or off"), \
+	PRESET("log-driver", 0, FLAG_STRING, "json-file", \
+	       "Log driver for new tasks whose service names none"), \
 	FLAG("log-opt", 0, FLAG_LIST, \
-	     "Limit for the logs of new containers that have none: " \
+	     "Option of that driver, or a limit for the logs of new " \
+	     "containers that have none: " \
 	     "max-size=" LOG_MAX_SIZE_DEFAULT ", max-file=" \
 	     LOG_MAX_FILE_DEFAULT ", compress=false"), \
 	FLAG("max-snapshots", 0, FLAG_U64, \

@@ -202,3 +202,15 @@ def test_mistakes_are_refused_when_the_service_is_created():
             said = n.swarm("service", "create", *flags, "box:1", ok=False,
                            stderr=True)
             check_in(want, str(said))
+
+
+def test_the_cluster_has_a_default_driver():
+    with Box() as n, Receiver(socket.SOCK_DGRAM, ("127.0.0.1", 0)) as syslog:
+        check_in("nosuch", n.swarm("update", "--log-driver", "nosuch", ok=False))
+        n.swarm("update", "--log-driver", "syslog", "--log-opt",
+                f"syslog-address=udp://127.0.0.1:{syslog.port}")
+        n.swarm("update", "--log-driver", "syslog", "--log-opt", "tag=mine")
+        n.sh("a", f"echo hello; {SLEEP}", *QUICK)
+        wait_for("the line arrives", lambda: re.search(b"mine.*hello", syslog.all()))
+        n.swarm("update", "--log-driver", "json-file")
+        check("syslog" not in n.swarm("cluster", "inspect"), "an option stays")
