@@ -8,9 +8,10 @@ import threading
 
 import backups
 import images
+import releases
 import routes
 from browser import Browser
-from cluster import Cluster
+from cluster import Cluster, run
 from node import REPO, Node, check, check_in, long, wait_for
 from test_ui import EVIL, Ui, click, start, text
 
@@ -282,3 +283,42 @@ def test_usage_is_recorded_while_nobody_looks():
         check(max(v or 0 for v in usage["MilliCPUs"]) < 150, usage)
         check_in("█", m.swarm("service", "usage", "busy"))
         check_in("not found", m.swarm("service", "usage", "none", ok=False))
+
+
+@long
+def test_it_outlasts_its_leader_beside_old_and_full_hosts():
+    with Cluster(managers=3) as c, Browser() as b:
+        leader, m = c.leader(), c.followers()[0]
+        load(c)
+        m.create("--name", "box", "--init", "--constraint", "node.id==" + m.id, IMAGE,
+                 "sh", "-c", r"busybox printf '%s\n' '--> &lt; <?xml 한글 (a+'; sleep 999")
+        first = m.live("box")[0]["ID"]
+        old, full = c.host(boot=False), c.host(size="48m")
+        old.program = releases.program("0.2.0")
+        old.boot().join(m)
+        full.join(m)
+        m.swarm("service", "create", "--name", "all", "--mode", "global", "swarm/whoami")
+        run("cp", "/dev/zero", full.root + "/full", ok=False)
+        with Ui(m.host, "--no-open") as ui:
+            b.open(ui.address + "#/services/box")
+            shows(b, "#page-log", "--> &lt; <?xml 한글 (a+")
+            leader.power_off()
+            shows(b, "#wrong", leader.name, full.name)
+            press(b, "Scale …")
+            b.type("2\n")
+            shows(b, "#action", "Done")
+            b.key("Escape", 27)
+            check(first in [t["ID"] for t in m.live("box")], "a task was replaced")
+            b.run("document.querySelector('#page-log input').focus()")
+            b.type("(a+")
+            shows(b, "#page-log", "box.1@", "box.2@", "2 of 2 lines")
+            act(b, "Restart", "swarm service update --force box")
+            check(m.swarm("ps").count("box.") == 2, m.swarm("ps"))
+            for view, *words in (("services/all", "4/4", "Processor"),
+                                 ("hosts/" + old.name, "0.2.0"), ("volumes", "No volumes"),
+                                 ("routes", "No routes"), ("events", "service update")):
+                visit(b, view, *words)
+            next(h for h in c.hosts[:3] if h not in (leader, m)).power_off()
+            shows(b, "#wrong", "no leader")
+            leader.boot()
+            wait_for("a leader", lambda: "no leader" not in text(b, "#wrong"), 60)

@@ -4,6 +4,7 @@ import itertools
 import json
 import os
 import re
+import socket
 import subprocess
 
 import archives
@@ -149,6 +150,8 @@ def test_a_cluster_begins_with_cfssl_and_is_restored():
             b.join(a)
         check(a.swarm("ca") == run("cat", root), "the root is the CA's")
         check_in("external CA https://", d.join(a, ok=False))
+        with socket.create_server((NET + "254", 8888)):  # it never answers
+            check_in("external CA", d.join(a, ok=False))
         a.swarm("update", "--cert-expiry", "99999h")
         check_in("node-not-renewed", a.swarm("problems", "--format=json", ok=False))
         with cfssl(c, 8889, "-mutual-tls-ca", root, "-mutual-tls-cn", a.id) as strict:
@@ -156,6 +159,7 @@ def test_a_cluster_begins_with_cfssl_and_is_restored():
             a.stop()
             a.start()
             d.join(a)
+            check(len(a.swarm("node", "ls", "-q").split()) == 3, a.swarm("node", "ls"))
         with open(c.dir + "/key", "w") as f:
             f.write(a.swarm("backup", "key", "-q"))
         a.swarm("backup", "create", "-o", c.dir + "/backup")

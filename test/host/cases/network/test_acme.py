@@ -211,3 +211,18 @@ def test_the_leader_is_killed_after_each_kind_of_request():
             killed.pop(0).start()
         wait_served(c.leader(), c.hosts, ca.root())
         check(ca.issued() == 1 and "2 accounts" not in ca.log(), ca.issued())
+
+
+@long
+def test_orders_go_on_while_drains_move_the_address():
+    with cluster_with_ca(workers=1) as (c, ca, zone):
+        m = routes.prepare(c)
+        zone.records[HOST, A] = NET + "50"
+        m.swarm("address", "create", "web", NET + "50")
+        shop(m, HOST)
+        for count, h in enumerate(c.hosts * 2, 2):
+            wait_served(m, c.hosts, ca.root())
+            m.swarm("node", "update", "--availability=drain", h.name)
+            m.swarm("cert", "renew", HOST)
+            m.swarm("node", "activate", h.name)
+            check(ca.issued() == count, ca.issued())

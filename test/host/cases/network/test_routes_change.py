@@ -3,6 +3,7 @@ import concurrent.futures
 import os
 import time
 
+import releases
 from cluster import Cluster, port_open, run
 from node import check, check_in, long, wait_for
 from routes import (Client, Load, WebSocket, app, fill_newer, get, load,
@@ -196,3 +197,23 @@ def test_a_kept_connection_outlasts_its_worker():
             m.swarm("kill", "-s", "USR1", proxy_of(m))
             wait_for("the proxy stops", lambda: not port_open(m.ip, 443))
             check(kept.ask().status == 200, "the last request is lost")
+
+
+@long
+def test_routes_change_on_a_full_disk_and_beside_an_old_host():
+    with Cluster(1) as c:
+        m, full, old = prepare(c), c.host(size="200m"), c.host(boot=False)
+        full.join(m)
+        m.create("--name", "web", "--route", "a.test:80", *QUICK, "--constraint",
+                 "node.id!=" + full.id, "swarm/whoami")
+        wait_status(full, URL)
+        run("cp", "/dev/zero", full.root + "/filler", ok=False)
+        wait_for("it is full", lambda: "disk-full" in m.swarm("problems", ok=None), 60)
+        with Load([m, full], URL) as requests:
+            update(m, "--force", "--route-add", "b.test:80,header=X-A:b", "web")
+            wait_status(full, "https://b.test")
+            requests.check("a full disk")
+            old.program = releases.program("0.2.0")
+            old.boot().join(m)
+            update(m, "--force", "--replicas", "3", "web")
+            requests.check("an old host")
