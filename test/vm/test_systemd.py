@@ -51,7 +51,7 @@ def install(units):
 
 def test_an_upgrade_and_a_reboot():
     """The unit's process stays through a trial, systemd brings the former
-    program back after a failed one, and the host reboots once."""
+    program back after a failed one or a crash, and the host reboots once."""
     check(os.environ.get("VM_GUEST"), "this installs into the machine")
     if not os.path.exists(SYSTEMD):
         raise Skipped("there is no systemd")
@@ -67,8 +67,13 @@ def test_an_upgrade_and_a_reboot():
         check_in("=1\n", s.sh("systemctl show -p NRestarts swarm"))
         check(s.sh("swarm ps -q") == before, "the container was restarted")
     s.sh(f"cmp {new} /usr/local/bin/swarm && systemctl is-active swarm")
+    s.sh("systemctl kill --kill-whom=main -s KILL swarm")
+    wait_for("it goes back", lambda: "went back" in s.sh("swarm problems", ok=False), 300)
+    s.sh(f"cmp {SWARM} /usr/local/bin/swarm && swarm upgrade --detach --timeout 2m {new}")
+    check_in("1 of 1", s.outcome("swarm upgrade status"))
     s.sh("swarm node reboot --all --force --detach")
     s.process.wait(300)
     s = System(c.dir)
     check_in("1 of 1", s.outcome("swarm node reboot --status"))
     check(s.sh("swarm ps -q"), "the task is not back")
+    s.sh(f"cmp {new} /usr/local/bin/swarm")

@@ -265,6 +265,17 @@ inherit_children(struct upkeep_driver *u)
 				  &(struct child_config){ 0 }, NULL, &e);
 }
 
+/* After a crash, the supervisor may be quicker than the guard. */
+static void
+load_verdict(const struct upkeep_driver *u, struct arena *a,
+	     struct upkeep_record *ret)
+{
+	struct err ignored;
+	own_fd int lock = upkeep_lock(u->dir, &ignored);
+
+	upkeep_record_load(u->dir, ROLLOUT_UPGRADE, a, ret);
+}
+
 /* If a trial was cut short and its program is gone, the installation had got
  * that far. */
 static void
@@ -274,6 +285,8 @@ load_upgrade(struct upkeep_driver *u, struct arena *a)
 	struct upkeep_record r;
 
 	upkeep_record_load(u->dir, ROLLOUT_UPGRADE, a, &r);
+	if (r.report.is_guarded)
+		load_verdict(u, a, &r);
 	u->is_on_trial = str_eq(d->self, r.candidate);
 	if (u->is_on_trial) {
 		d->self = arena_strdup(&d->arena, r.installed);

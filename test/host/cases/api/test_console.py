@@ -301,6 +301,7 @@ def test_it_outlasts_its_leader_beside_old_and_full_hosts():
         run("cp", "/dev/zero", full.root + "/full", ok=False)
         with Ui(m.host, "--no-open") as ui:
             b.open(ui.address + "#/services/box")
+            b.see("the log", "document.querySelectorAll('#page-log time').length")
             shows(b, "#page-log", "--> &lt; <?xml 한글 (a+")
             leader.power_off()
             shows(b, "#wrong", leader.name, full.name)

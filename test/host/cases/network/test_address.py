@@ -285,7 +285,8 @@ def test_it_follows_the_proxies():
 
 @long
 def test_connections_outlast_handovers():
-    """Also over several hosts and back, and with empty caches of neighbours."""
+    """Also over several hosts and back, with empty caches of neighbours, and
+    behind firewalls that drop what belongs to no connection."""
     url = "https://a.test"
     with Cluster(1, 2) as c:
         add_ipv6(c)
@@ -294,6 +295,10 @@ def test_connections_outlast_handovers():
             "-p", "8080:8000", "--constraint", "node.role==manager"))
         routes.wait_ready(m)
         create(c, IP, IP6, to=a)
+        for h in c.hosts:
+            h.inside("sysctl", "net.ipv4.conf.eth0.rp_filter=1")
+            h.inside("nft", "table inet wall { chain in { type filter hook input "
+                     "priority 0; iif eth0 ct state invalid drop; }; }")
         tunnels, ports = [], []
         with routes.Load([IP, IP6], url) as fast, \
                 routes.Load([IP, IP6], url + "/sleep/2") as slow:
