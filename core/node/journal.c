@@ -112,12 +112,20 @@ say_leader(struct node *n, const char *id)
 			    o != NULL ? name_of(o) : id);
 }
 
+/* The link to a host without power stays open for a while. */
 static void
 say_lost(struct node *n)
 {
 	uint32_t voters = consensus_voters(n);
 
 	n->journal.logged = true;
+	if (consensus_heard(n) > voters / 2) {
+		journal_say(n, true,
+			    "quorum lost: no leader for %d s; fewer than %u of "
+			    "%u managers answer",
+			    LOST_MS / 1000, voters / 2 + 1, voters);
+		return;
+	}
 	journal_say(n, true,
 		    "quorum lost: no leader for %d s; %u of %u managers are "
 		    "connected, including this one, and %u are needed",

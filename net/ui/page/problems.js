@@ -77,9 +77,9 @@ function drawVerdict() {
 		said.join(' · ') + (busy.length > FOLDED ? ` · ${busy.length - FOLDED} more` : ''));
 }
 
-// A view shows its own problems in full, and names the others.
+// A view shows its own problems and the cluster's in full, and names the others.
 function drawProblems(here) {
-	const isOwn = (p) => !here.view || VIEW_OF[p.Type] === here.view && (!here.name || p.Name === here.name) ||
+	const isOwn = (p) => !here.view || p.Type === 'cluster' || VIEW_OF[p.Type] === here.view && (!here.name || p.Name === here.name) ||
 		here.view === 'stacks' && here.name && serviceNamed(p.Name)?.data.Stack === here.name;
 	const first = problems.filter(isOwn).slice(0, FOLDED);
 	const names = [...new Set(problems.map((p) => p.Name || kindText(p)))];
