@@ -9,8 +9,8 @@
 #include "core/manager/backups/backups_impl.h"
 #include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
+#include "core/manager/system/system.h"
 #include "core/model/naming.h"
-#include "core/model/proxy/proxy.h"
 
 #define REPOSITORY_CHARS                                                       \
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-"
@@ -212,19 +212,16 @@ series_image_node(const struct homes_view *v, const char *image)
 	return NULL;
 }
 
-/* Returns the images of all services, and that of the proxies. */
+/* Returns the images of all services, proxies and hooks. */
 static struct strings
 add_images(struct homes_view *v)
 {
 	struct object_span all = state_all(v->state, OBJECT_SERVICE);
-	const struct cluster *c = state_cluster(v->state);
-	struct strings used = { 0 };
+	struct strings used = system_images(v->state, &v->arena);
 
 	for (size_t i = 0; i < all.count; i++)
-		*array_push(&used, &v->arena) =
+		*array_add(&used, &v->arena) =
 			series_image(all.v[i], &v->arena);
-	if (c->proxy != NULL)
-		*array_push(&used, &v->arena) = proxy_image_of(c);
 	for (uint32_t i = 0; i < used.count; i++) {
 		const struct backup_subject of = { BACKUP_OF_IMAGE, used.v[i],
 						   "images", NULL };

@@ -8,6 +8,7 @@
 #include "core/base/str.h"
 #include "core/manager/backups/backups.h"
 #include "core/manager/controllers_impl.h"
+#include "core/manager/system/system.h"
 #include "core/model/naming.h"
 #include "core/model/image/pin.h"
 #include "core/model/rollout/rollout.h"
@@ -110,13 +111,21 @@ add(const struct task_spec *spec, const struct image_pin *pin, struct buf *ret)
 }
 
 static void
-add_backup_image(const struct cluster *c, struct buf *ret)
+add_system_images(const struct state *s, struct buf *ret)
 {
 	owned(arena_fini) struct arena a = { 0 };
-	struct container_spec spec = { .image = backup_image_of(c) };
+	struct strings all = system_images(s, &a);
 
-	add(&(struct task_spec){ .container = &spec },
-	    image_pin_read(&c->system_pins, spec.image, &a), ret);
+	if (backups_target(s) != NULL)
+		*array_add(&all, &a) = backup_image_of(state_cluster(s));
+	for (uint32_t i = 0; i < all.count; i++) {
+		struct container_spec spec = { .image = all.v[i] };
+
+		add(&(struct task_spec){ .container = &spec },
+		    image_pin_read(&state_cluster(s)->system_pins, spec.image,
+				   &a),
+		    ret);
+	}
 }
 
 static int
@@ -185,8 +194,7 @@ image_gc_needed(const struct state *state, struct buf *ret)
 	}
 	for (size_t i = 0; i < state_count(state, OBJECT_ROLLOUT); i++)
 		add_release(state_at(state, OBJECT_ROLLOUT, i), ret);
-	if (backups_target(state) != NULL)
-		add_backup_image(state_cluster(state), ret);
+	add_system_images(state, ret);
 	sort_unique(ret);
 }
 

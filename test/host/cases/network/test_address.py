@@ -460,6 +460,9 @@ def test_a_providers_address():
         check(has_problem(m, "address-hook-failed"), "no problem")
         check_in("in use by the hook", m.swarm("secret", "rm", "token",
                                                ok=False))
+        for h in c.hosts:
+            h.swarm("image", "prune", "-af")
+            check_in("localhost/hook", h.swarm("image", "ls"))
         set_token(m, "update", "good-token")
         listed(m, "Holder", "h")
         m.swarm("address", "move", "web", m.name)

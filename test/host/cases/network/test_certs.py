@@ -65,6 +65,7 @@ def test_a_wildcard_and_its_domain_are_proved_by_the_hook():
         check_in("needs a hook",
                  m.swarm("cert", "add", "*.example.com", ok=False))
         use_hook(c, zone)
+        m.swarm("image", "prune", "-af")
         m.swarm("cert", "add", "-d", "example.com")
         m.swarm("cert", "add", "*.example.com")
         wait_for("the records are gone", lambda: len(zone.calls) == 4)
