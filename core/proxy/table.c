@@ -13,6 +13,7 @@
 #include "core/overlay/gate.h"
 
 #define NAME_BYTES 12
+#define CONTESTED_MAX 256
 #define WORD "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
 
 /* clang-format off */
@@ -71,17 +72,19 @@ keyed_name(const struct build *b, const void *p, size_t len)
 	return name;
 }
 
-static void
+static struct proxy_entry *
 add_entry(struct build *b, const char *key, const struct proxy_backend *to,
 	  const char *text)
 {
-	struct proxy_entry *e;
+	struct proxy_entry *e = map_get(&b->t->entry_index, key);
 
-	if (map_get(&b->t->entry_index, key) != NULL)
-		return;
-	e = arena_dup(b->a, &(struct proxy_entry){ key, to, text }, sizeof(*e));
+	if (e != NULL)
+		return e;
+	e = arena_dup(b->a, &(struct proxy_entry){ key, to, .text = text },
+		      sizeof(*e));
 	(void)map_put(&b->t->entry_index, key, e);
 	*array_push(&b->t->entries, b->a) = e;
+	return e;
 }
 
 /* ---- items --------------------------------------------------------------- */
@@ -344,6 +347,20 @@ add_cert(struct build *b, const struct route_spec *r)
 	*array_push(&b->t->certs, b->a) = c;
 }
 
+/* Two requests at once may give two services the same route. */
+static bool
+is_taken(struct build *b, const struct route_spec *r)
+{
+	const char *name = route_name(r, b->a);
+	const struct proxy_entry *e =
+		map_get(&b->t->entry_index, arena_printf(b->a, "%s/", name));
+
+	if (e != NULL && b->t->contested.count < CONTESTED_MAX)
+		b->t->contested =
+			kvs_with(&b->t->contested, b->a, name, e->service);
+	return e != NULL;
+}
+
 static void
 add_route(struct build *b, const struct routed *x, const struct route_spec *r)
 {
@@ -353,7 +370,7 @@ add_route(struct build *b, const struct routed *x, const struct route_spec *r)
 	const char *tls_key, *text, *instead = "closed";
 	struct err ignored;
 
-	if (route_check(&name, &ignored) < 0)
+	if (route_check(&name, &ignored) < 0 || is_taken(b, r))
 		return;
 	to = backend_of(b, x, r);
 	tls_key = arena_printf(b->a, "tls:%s/", r->host);
@@ -370,7 +387,18 @@ add_route(struct build *b, const struct routed *x, const struct route_spec *r)
 		b->a, "%s:%s%s", to == NULL ? instead : "",
 		r->tls == ROUTE_TLS_OFF ? "" : "s",
 		to == NULL || r->port == 0 || x->s->is_stopped ? "" : "w");
-	add_entry(b, arena_printf(b->a, "%s/", route_name(r, b->a)), to, text);
+	add_entry(b, arena_printf(b->a, "%s/", route_name(r, b->a)), to, text)
+		->service = x->s->name;
+}
+
+static int
+newest_first(const void *x, const void *y)
+{
+	const struct routed *const *a = x, *const *b = y;
+
+	if ((*a)->s->made != (*b)->s->made)
+		return (*a)->s->made > (*b)->s->made ? -1 : 1;
+	return strcmp((*a)->s->name, (*b)->s->name);
 }
 
 static int
@@ -392,6 +420,9 @@ proxy_table_new(struct bytes order)
 				  &t->order, &ignored) == 0 &&
 		     take_items(&b);
 
+	if (b.services.count > 0)
+		qsort(b.services.v, b.services.count, sizeof(struct routed *),
+		      newest_first);
 	for (uint32_t i = 0; valid && i < b.services.count; i++)
 		for (uint32_t k = 0; k < b.services.v[i]->s->routes.count; k++)
 			add_route(&b, b.services.v[i],

@@ -58,6 +58,7 @@ struct proxy_entry {
 	const char *key;
 	const struct proxy_backend *backend; /* or NULL */
 	const char *text;		     /* follows its section */
+	const char *service;		     /* of a route */
 };
 
 struct proxy_cert {
@@ -78,6 +79,7 @@ struct proxy_table {
 	LIST_OF(struct proxy_gate *) gates;
 	LIST_OF(struct proxy_cert *) certs;
 	LIST_OF(struct kv) draining; /* a task's ID, and its server */
+	struct kvs contested;	     /* see struct proxy_status */
 	/* By key, name, key and file. */
 	struct map entry_index, backend_index, gate_index, cert_index;
 	uint32_t spares_used; /* of the running worker */

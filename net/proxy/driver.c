@@ -354,6 +354,7 @@ describe(struct proxy_driver *d, struct arena *a, struct proxy_status *s)
 	const struct proxy_table *t = d->running;
 
 	s->cert_version = t->cert_version;
+	s->contested = t->contested;
 	s->released = find_released(d, a);
 	for (uint32_t i = 0;
 	     i < t->certs.count && s->refused.count < REPORTED_MAX; i++)

@@ -166,7 +166,17 @@ own_fault(const struct survey *v, const struct service *s,
 				    (int)r->port);
 	for (uint32_t i = 0; i < v->serving.count; i++) {
 		const char *why = kvs_get(&v->serving.v[i]->refused, r->host);
+		const struct kvs *contested = &v->serving.v[i]->contested;
+		const char *other =
+			contested->count > 0
+				? kvs_get(contested, route_name(r, v->a))
+				: NULL;
 
+		if (other != NULL && !str_eq(other, s->spec.name))
+			return arena_printf(
+				v->a,
+				"service %s has it too, and gets its requests",
+				other);
 		if (why != NULL)
 			return arena_printf(
 				v->a, "HAProxy refuses the certificate: %s",

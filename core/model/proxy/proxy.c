@@ -35,7 +35,8 @@ TYPE(proxy_service, "ProxyService",
 	STRING(name, "Name", 1, 0),
 	STRING(stack, "Stack", 2, 0),
 	LIST(routes, "Routes", 3, 0, route_spec),
-	BOOL(is_stopped, "IsStopped", 4, 0));
+	BOOL(is_stopped, "IsStopped", 4, 0),
+	U64(made, "Made", 5, 0));
 #undef THIS
 
 #define THIS struct proxy_status
@@ -45,7 +46,8 @@ TYPE(proxy_status, "ProxyStatus",
 	U64(cert_version, "CertVersion", 3, 0),
 	KVS(refused, "Refused", 4, 0),
 	STRINGS(closed, "Closed", 5, 0),
-	STRINGS(released, "Released", 6, 0));
+	STRINGS(released, "Released", 6, 0),
+	KVS(contested, "Contested", 7, 0));
 #undef THIS
 /* clang-format on */
 
@@ -95,6 +97,7 @@ proxy_service_of(const struct service *s, struct arena *a)
 		routes_of(s->spec.endpoint),
 		mode_of(&s->spec) == MODE_REPLICATED &&
 			service_replicas(&s->spec) == 0,
+		s->head.made,
 	};
 
 	return x.routes.count > 0 ? arena_dup(a, &x, sizeof(x)) : NULL;

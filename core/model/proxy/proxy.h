@@ -46,6 +46,7 @@ struct proxy_service {
 	const char *name, *stack;
 	struct route_specs routes;
 	bool is_stopped; /* it is scaled to 0 */
+	uint64_t made;
 };
 
 struct proxy_status {
@@ -55,6 +56,8 @@ struct proxy_status {
 	struct kvs refused;    /* host -> why HAProxy refused its certificate */
 	struct strings closed; /* "TASK:PORT" that accept no connection */
 	struct strings released; /* draining tasks without open requests */
+	struct kvs
+		contested; /* a route of several services -> the served one */
 };
 
 extern const struct type proxy_shared_type, proxy_settings_type,

@@ -1,10 +1,14 @@
 """Routes with a bad proxy image, between services, of unusual services, and after
 a restore."""
+import concurrent.futures
+import re
+import time
+
 from cluster import Cluster
 from data import put
-from node import check, check_in, long, wait_for
-from routes import (HOST_IMAGE, IMAGE, Load, get, prepare, proxy_of, wait_ready,
-                    wait_status)
+from node import Skipped, check, check_in, long, wait_for
+from routes import (HOST_IMAGE, IMAGE, Load, app, get, prepare, proxy_of,
+                    wait_ready, wait_status)
 from test_backup import back_up
 
 URL = "https://a.test/"
@@ -103,3 +107,26 @@ def test_routes_are_restored():
         new.swarm("image", "load", "-i", c.dir + "/proxy.tar")
         wait_ready(new)
         check(get(new, URL, root=root).status == 200, "it does not answer")
+
+
+@long
+def test_two_services_ask_for_one_route_at_once():
+    """The stalled follower keeps the leader from committing the first."""
+    with Cluster(2) as c, concurrent.futures.ThreadPoolExecutor() as pool:
+        prepare(c)
+        m, other = c.leader(), c.followers()[0]
+        other.pause()
+        both = [pool.submit(app, m, name, "a.test:8000") for name in ("x", "y")]
+        time.sleep(0.5)
+        other.go_on()
+        if any("has it already" in str(f.exception()) for f in both):
+            raise Skipped("the requests did not overlap")
+        lost, won = wait_for("the problem", lambda: re.search(
+            r"(.) service (.) has it too",
+            m.swarm("route", "ls", "--format", "{{.Service}} {{.Reason}}"))).groups()
+        check_in("has it too", m.swarm("problems", ok=False))
+        for h in c.hosts:
+            wait_status(h, URL)
+            check(get(h, URL).json()["name"] == won, f"{h} serves the other")
+        m.swarm("service", "rm", lost)
+        wait_ready(m)
