@@ -249,9 +249,9 @@ init(struct host *h)
 
 	snprintf(body, sizeof(body),
 		 "{\"ListenAddr\":\"0.0.0.0:2377\",\"AdvertiseAddr\":\"%s\","
-		 "\"SubnetSize\":%d}",
+		 "\"SubnetSize\":%d,\"Spec\":{%s\"Name\":\"default\"}}",
 		 h->w->plan.every_ms[FAULT_ADDRESS] ? "eth0" : h->ip,
-		 h->w->plan.subnet_bits);
+		 h->w->plan.subnet_bits, routes_labels(h->w));
 	q.body = body;
 	h->w->admin->made = true;
 	do_ask(h, &q);
@@ -656,13 +656,13 @@ update_cluster(struct world *w, const char *order)
 	if (order != NULL)
 		q.query[q.query_count++] = (struct kv){ order, "true" };
 	snprintf(body, sizeof(body),
-		 "{\"Name\":\"default\","
+		 "{%s\"Name\":\"default\","
 		 "\"Orchestration\":{\"TaskHistoryRetentionLimit\":5},"
 		 "\"Dispatcher\":{\"HeartbeatPeriod\":5000000000},"
 		 "\"CAConfig\":{\"NodeCertExpiry\":3600000000000,"
 		 "\"ForceRotate\":%" PRIu64 "},"
 		 "\"EncryptionConfig\":{\"AutoLockManagers\":%s}}",
-		 a->rotations, a->lock ? "true" : "false");
+		 routes_labels(w), a->rotations, a->lock ? "true" : "false");
 	do_ask(via, &q);
 }
 

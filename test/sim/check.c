@@ -72,7 +72,7 @@ check_placed(struct host *h, const struct task *t)
 	const struct node_object *n =
 		state_get(node_state(h->node), OBJECT_NODE, t->node_id);
 
-	if (n == NULL ||
+	if (n == NULL || !str_empty(t->system) ||
 	    n->head.version.index + IN_FLIGHT_MAX > t->head.version.index ||
 	    t->desired_state > TASK_RUNNING)
 		return;

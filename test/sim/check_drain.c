@@ -1,8 +1,8 @@
 /*
- * check_drain.c - checks that a task is not stopped while the kernel of another
- * node still sends it new connections, if the leader waits for that node. After
- * AGENT_DRAIN_MS, the task is stopped in any case, so the check applies before
- * that.
+ * check_drain.c - checks that a task is not stopped while the kernel or the
+ * proxy of a node still sends it new connections, if the leader waits for that
+ * node. After AGENT_DRAIN_MS, the task is stopped in any case, so the check
+ * applies before that.
  */
 #include <string.h>
 
@@ -187,7 +187,9 @@ check_stop(struct host *h, const struct container *c)
 	n = find_network(w, network_of(h, c, &on.ip));
 	for (int i = 0; n != NULL && i < w->host_count; i++)
 		if (is_asked(&w->hosts[i], since) && uses(&w->hosts[i], n) &&
-		    connects(&w->hosts[i], &on.ip, (uint32_t)n->vni))
+		    (c->has_routes ? routes_lead_to(&w->hosts[i], c->task_id)
+				   : connects(&w->hosts[i], &on.ip,
+					      (uint32_t)n->vni)))
 			world_fail(w,
 				   "%s stops %s, and %s still connects to it",
 				   h->name, c->task_id, w->hosts[i].name);

@@ -282,8 +282,6 @@ ghosts_rest(const struct world *w, const struct state *st, char *why,
 	return NULL;
 }
 
-/* ---- timers: an idle node sleeps ---------------------------------------- */
-
 /* ---- everything --------------------------------------------------------- */
 
 const char *
@@ -307,6 +305,8 @@ check_rest(struct world *w)
 		bad = schedule_rest(w);
 	if (bad == NULL)
 		bad = check_services(leader, why, sizeof(why));
+	if (bad == NULL)
+		bad = routes_rest(w, st, why, sizeof(why));
 	if (bad == NULL)
 		bad = attach_rest(w, st, why, sizeof(why));
 	if (bad == NULL)

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "core/base/str.h"
+#include "core/manager/proxy/proxy.h"
 #include "core/node/node_impl.h"
 #include "core/node/link/session_impl.h"
 #include "core/overlay/view_impl.h"
@@ -79,6 +80,8 @@ check_items(const struct host *h, const struct state *st, char *why,
 	}
 	for (uint32_t i = 0; i < o->attachments.count; i++)
 		look_at_network(&l, o->attachments.v[i].network_id);
+	if (proxy_task_on(st, o->head.id) != NULL)
+		look_at_network(&l, PROXY_NETWORK);
 	look_at_tasks(&l, o->head.id);
 	snprintf(why, size,
 		 "%s is on %d networks, has %d items of them, is to have %d; "

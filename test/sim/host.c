@@ -444,6 +444,9 @@ carry_out(struct host *h, const struct effect *e)
 	case EFFECT_SUPPLY:
 		supply_take(h, e->supply);
 		return;
+	case EFFECT_PROXY:
+		routes_take_order(h, e);
+		return;
 	case EFFECT_VOLUMES:
 		data_take_job(h, e->volume_job);
 		return;
@@ -452,7 +455,6 @@ carry_out(struct host *h, const struct effect *e)
 	case EFFECT_UPKEEP:
 	case EFFECT_ZONE:
 	case EFFECT_ERRAND:
-	case EFFECT_PROXY:
 	case EFFECT_DELIVER:
 		return;
 	}
@@ -659,6 +661,7 @@ host_crash(struct host *h)
 	data_daemon_died(h);
 	memset(h->supply, 0, sizeof(h->supply));
 	kernel_daemon_died(h);
+	routes_forget(h);
 	if (h->stopped_until_us != 0)
 		undefer(h);
 }
@@ -790,4 +793,5 @@ host_fini(struct host *h)
 	runner_forget_all(h);
 	mem_free(h->containers);
 	kernel_fini(h);
+	routes_forget(h);
 }

@@ -72,6 +72,7 @@ static const struct {
 	[FAULT_SECRET] = { 400, 0, false },
 	[FAULT_SINGLE] = { 700, 0, false },
 	[FAULT_SCHEDULE] = { 1500, 0, false },
+	[FAULT_ROUTES] = { 1000, 0, false },
 };
 
 static void
@@ -84,6 +85,8 @@ choose_faults(struct world *w, struct scenario *p)
 	/* By the seed's number, so that other seeds keep their histories. */
 	if (w->seed >= SCHEDULE_SEEDS && w->seed < DEPLOY_SEEDS)
 		p->every_ms[FAULT_SCHEDULE] = faults[FAULT_SCHEDULE].every_ms;
+	if (w->seed >= ROUTE_SEEDS && w->seed < SCHEDULE_SEEDS)
+		p->every_ms[FAULT_ROUTES] = faults[FAULT_ROUTES].every_ms;
 	if (w->seed % 4 == 1)
 		p->every_ms[FAULT_STACK] = faults[FAULT_STACK].every_ms;
 	if (w->seed % 4 == 2)
@@ -457,6 +460,7 @@ static void (*const cause[FAULTS])(struct world *w) = {
 	[FAULT_DATA] = data_command,
 	[FAULT_DEPLOY] = deploy_command,
 	[FAULT_SCHEDULE] = schedule_some,
+	[FAULT_ROUTES] = routes_some,
 };
 
 static void on_fault(struct world *w, void *ctx, uint64_t fault);

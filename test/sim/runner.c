@@ -9,6 +9,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/model/follower.h"
+#include "core/model/proxy/proxy.h"
 #include "test/sim/sim.h"
 #include "core/model/secret_data.h"
 
@@ -225,6 +226,10 @@ note_task(struct container *c, const struct runner_order *o)
 	ref = secret_data_at(o->task->spec.container, 0, &secret);
 	snprintf(c->content, sizeof(c->content), "%s",
 		 ref != NULL ? ref->content : "");
+	c->is_system = !str_empty(o->task->system);
+	if (c->is_system && !proxy_is_task(o->task))
+		c->conduct = CONDUCT_COMPLETES;
+	c->has_routes = routes_of(o->task->endpoint).count > 0;
 	c->single = o->task->standalone != NULL;
 	c->image = o->task->spec.container->image[strlen("img:")] - '0';
 	snprintf(c->slot_of, sizeof(c->slot_of), "%s.%llu %llu",
@@ -305,7 +310,7 @@ runner_take(struct host *h, const struct runner_order *o)
 			   o->task_id, c->phase);
 	}
 	single_check_order(h, c, o);
-	if (o->verb == RUNNER_START && c->owner[0] == '\0')
+	if (o->verb == RUNNER_START && c->owner[0] == '\0' && !c->is_system)
 		kernel_check_start(h, c);
 	if (o->verb == RUNNER_STOP && !c->stopping)
 		check_stop(h, c);

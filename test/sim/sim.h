@@ -24,6 +24,8 @@
 #define CONTENTS_MAX 64		/* on a host */
 #define HISTORY_MAX 5
 #define MOUNTS_MAX 2 /* of a container */
+/* The seeds from this one up to the next have routes. */
+#define ROUTE_SEEDS UINT64_C(3000000000)
 /* The seeds from this one up to the next have a job with a schedule. */
 #define SCHEDULE_SEEDS UINT64_C(4000000000)
 /* The seeds from this one on deploy good and bad versions: deploy/deploy.h. */
@@ -133,6 +135,7 @@ struct container {
 	bool keep_files[8]; /* of the orders in todo */
 	/* It has no service; has had its user's files. */
 	bool single, precious;
+	bool is_system, has_routes;
 	struct buf record;
 	const struct data_service *service; /* NULL: it is none of them */
 	const char *service_id;
@@ -232,7 +235,8 @@ struct host {
 	uint64_t inbound_last;
 
 	struct kernel kernel;
-	struct raft_view *view; /* of check_raft.c */
+	struct proxy_table *proxy; /* as last ordered; or NULL */
+	struct raft_view *view;	   /* of check_raft.c */
 	uint64_t seen_applied;
 	/* check_drain.c: its session, since when it has it, and when the leader
 	 * last stopped or started waiting for this node. */
@@ -267,6 +271,7 @@ enum fault {
 	FAULT_DATA,	/* a command of the user with data */
 	FAULT_DEPLOY,	/* a command of the user who deploys versions */
 	FAULT_SCHEDULE, /* a command about the job with a schedule */
+	FAULT_ROUTES,	/* changes a service with a route, or the proxies */
 	FAULTS,
 };
 
@@ -540,6 +545,14 @@ void schedule_some(struct world *w);
 void schedule_note_task(struct container *c, const struct task *t);
 void schedule_check_change(struct host *h, const struct change *c);
 const char *schedule_rest(struct world *w);
+/* routes.c: services with routes, and their proxies */
+void routes_some(struct world *w);
+const char *routes_labels(struct world *w); /* of the cluster, as JSON; or "" */
+void routes_take_order(struct host *h, const struct effect *e);
+void routes_forget(struct host *h);
+bool routes_lead_to(const struct host *h, const char *task_id);
+const char *routes_rest(struct world *w, const struct state *st, char *why,
+			size_t size);
 bool admin_may_lose(struct world *w, const struct host *h);
 bool admin_has_formed(struct world *w);
 bool admin_is_manager(const struct host *h); /* according to its disk */
