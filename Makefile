@@ -173,7 +173,7 @@ endef
 $(foreach f,$(FOLDERS),$(eval $(call folder_rules,$(f))))
 
 # ---- unit tests: test/unit/FOLDER/x_test.c links FOLDER and what it uses ----
-UNIT_SRC = $(sort $(wildcard test/unit/*/*_test.c test/unit/*/*/*_test.c))
+UNIT_SRC = $(sort $(shell find test/unit -name '*_test.c'))
 UNIT = $(patsubst %.c,$(B)/%,$(UNIT_SRC))
 unit_folder = $(patsubst test/unit/%/,%,$(dir $(1)))
 # Tests of core/ may use all of it.
