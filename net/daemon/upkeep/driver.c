@@ -271,7 +271,7 @@ load_verdict(const struct upkeep_driver *u, struct arena *a,
 	     struct upkeep_record *ret)
 {
 	struct err ignored;
-	own_fd int lock = upkeep_lock(u->dir, &ignored);
+	own_lock int lock = upkeep_lock(u->dir, &ignored);
 
 	upkeep_record_load(u->dir, ROLLOUT_UPGRADE, a, ret);
 }
@@ -322,7 +322,7 @@ dismiss_guard(struct upkeep_driver *u)
 {
 	struct upkeep_record r;
 	struct err e;
-	own_fd int lock = upkeep_lock(u->dir, &e);
+	own_lock int lock = upkeep_lock(u->dir, &e);
 
 	upkeep_record_load(u->dir, ROLLOUT_UPGRADE, &u->arena, &r);
 	if (r.trial == 0)

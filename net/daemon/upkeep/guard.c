@@ -133,7 +133,7 @@ judge(const struct upkeep_work *w, int daemon, uint64_t end_ms)
 	owned(arena_fini) struct arena a = { 0 };
 	struct upkeep_record now;
 	struct err e;
-	own_fd int lock = upkeep_lock(w->job.dir, &e);
+	own_lock int lock = upkeep_lock(w->job.dir, &e);
 	const char *why;
 
 	upkeep_record_load(w->job.dir, ROLLOUT_UPGRADE, &a, &now);
