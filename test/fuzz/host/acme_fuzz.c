@@ -15,7 +15,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *p, size_t len);
 static void
 read_dns(const uint8_t *p, size_t len, enum dns_type type, struct arena *a)
 {
-	const struct dns_question q = { .type = type,
+	const struct dns_question q = { .type = (uint16_t)type,
 					.name = "a",
 					.end = DNS_HEADER };
 	struct strings texts = dns_texts_read(p, len, &q, a);
