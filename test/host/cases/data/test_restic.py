@@ -10,7 +10,7 @@ from backups import S3, newer, plain, settle, to_directory
 from cluster import NET, Cluster, run
 from data import (IMAGE, describe, home, keeper, load, log, own_folder, path,
                   put, says, slow)
-from node import Background, check, check_in, long, wait_for
+from node import Background, Failed, check, check_in, long, wait_for
 from test_databases import BALANCED, Pgbench, Postgres
 
 YEARLY = "volume-label=swarm.backup=@yearly"
@@ -274,8 +274,13 @@ def test_schedules_hooks_and_modes():
         os.rename(target + "/volume-wal", target + "/aside")
         wait_for("it is too old", lambda: "no such repository" in m.swarm(
             "problems", "-f", "kind=backup-too-old", ok=None), 150)
+        run("rm", "-rf", target + "/volume-wal")  # what restic wrote during the rename
         m.swarm("backup", "target", "set", target)
-        wait_for("all is well", lambda: not m.ask("GET", "/swarm/problems").json(), 90)
+        try:
+            wait_for("all is well", lambda: not m.ask("GET", "/swarm/problems").json(), 90)
+        except Failed:
+            print(m.swarm("problems", ok=None), m.swarm("backup", "jobs"))
+            raise
         m.swarm("backup", "target", "rm")
         wait_for("the copies go", lambda: not glob.glob(m.root + "/volumes/~still*"))
 
