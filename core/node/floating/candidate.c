@@ -9,7 +9,7 @@
 
 #define FIRST_BYTE 'A' /* of a packet; that of gossip is its version */
 /* The first route must not move an address to the node whose proxy starts
- * first: that would end the connections to published ports. */
+ * first: the connections to published ports would end after a while. */
 #define FIRST_PROXY_MS 30000
 #define FINISH_MS (FLOATING_FINISH_S * UINT64_C(1000))
 #define LINGER_MAX_MS UINT64_C(3600000)

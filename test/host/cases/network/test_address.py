@@ -328,6 +328,23 @@ def test_connections_outlast_handovers():
 
 
 @long
+def test_a_drain_waits_a_minute_for_a_connection_that_stays():
+    with Cluster(1, 1) as c:
+        m, w = routes.prepare(c), c.hosts[1]
+        routes.app(m, "web", "a.test:8000", flags=("--constraint", "node.role==manager"))
+        routes.wait_ready(m)
+        create(c, IP, to=w)
+        tunnel = routes.WebSocket(IP, "https://a.test")
+        check_in("open connections get up to 60 s",
+                 m.swarm("node", "drain", w.name, stderr=True))
+        tunnel.check()
+        m.swarm("problems")
+        m.swarm("address", "rm", "web")
+        wait_for("nothing is left", lambda: not holders(c, on_lo=True) and not any(
+            "swarm_address" in h.inside("nft", "list", "tables") for h in c.hosts))
+
+
+@long
 def test_a_host_that_lingers_fails():
     """Its clients get a reset, and it leaves no address behind."""
     with Cluster(1, 1) as c:
