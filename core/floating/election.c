@@ -163,13 +163,12 @@ hold(struct election *e, uint64_t term, uint64_t now_ms)
 	e->actions |= ELECTION_KEEP | ELECTION_ANNOUNCE | ELECTION_BEAT;
 }
 
-/* An heir that does not respond is not chosen again. */
+/* An heir that does not respond is chosen again only after its next beat. */
 static void
 hand_over(struct election *e, struct election_peer *to, uint64_t now_ms)
 {
 	check(e->state == ELECTION_HOLDING);
 	stand_by(e, now_ms + SILENCE_MS);
-	e->wish_until_ms = 0;
 	if (to == NULL)
 		return;
 	copy_id(e->heir, to->id);

@@ -450,3 +450,15 @@ T(unknown_packets_visit_each_host_that_lingers_once)
 		}
 	}
 }
+
+T(a_move_waits_for_an_heir_that_stalls)
+{
+	for (int seed = 0; seed < SEEDS; seed++) {
+		const int from = begin(seed, true), to = (from + 1) % w.count;
+
+		w.hosts[to].stalls_until_ms = w.now_ms + 500 + roll(1500);
+		wish(to);
+		run(FLOATING_MOVE_MS);
+		EQ(serving(), to);
+	}
+}
