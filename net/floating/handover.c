@@ -35,14 +35,14 @@ begin_unknown(struct nft *n, const struct ip *ip, uint32_t state)
 static void
 end_unknown(struct nft *n, const struct ip *to, int link)
 {
-	if (!nl_ip_is_none(to))
-		nft_copy_to(n, to, link);
+	nft_copy_to(n, to, link);
 	nft_drop(n);
 	nft_rule_end(n);
 }
 
-/* Without a predecessor, no packet enters the chain; its rules only make the
- * kernel track connections. An unknown FIN or ICMP error counts as invalid. */
+/* Without a predecessor, no packet enters the chain. Its rules then make the
+ * kernel track connections, and load its modules before a handover is urgent.
+ * An unknown FIN or ICMP error counts as invalid. */
 static void
 pass_on(struct nft *n, const struct handover *h, const struct ip *ip)
 {
@@ -52,6 +52,8 @@ pass_on(struct nft *n, const struct handover *h, const struct ip *ip)
 					   : &h->state.predecessor.v6;
 
 	nft_chain(n, CHAIN, nl_ip_is_none(to) ? NULL : &hook);
+	if (nl_ip_is_none(to))
+		to = ip;
 	begin_unknown(n, ip, NF_CT_STATE_BIT(IP_CT_NEW));
 	nft_tcp_midway(n);
 	end_unknown(n, to, h->device->link.index);
