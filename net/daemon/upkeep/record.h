@@ -26,9 +26,9 @@ void upkeep_record_load(const char *dir, int kind, struct arena *a,
 int upkeep_record_save(const char *dir, const struct upkeep_record *r,
 		       struct err *e);
 void upkeep_record_dismiss(struct upkeep_record *r); /* its guard */
-/* Waits for the lock. Returns a descriptor that holds it, or -errno. own_lock
- * declares one that is held until the end of the scope. */
+/* Declares a descriptor that holds the lock until the end of the scope. */
 #define own_lock own_fd __attribute__((unused))
+/* Waits for the lock. Returns a descriptor that holds it, or -errno. */
 int upkeep_lock(const char *dir, struct err *e);
 
 /* These two leave the old file or the whole new one after a power cut. */
