@@ -107,8 +107,9 @@ def ns_of(host):
 
 
 def vni_of(m, network):
-    n = m.ask("GET", "/networks/" + network).json()
-    return int(n["Options"]["com.docker.network.driver.overlay.vxlanid_list"])
+    return int(wait_for("the network has its VXLAN ID", lambda: (
+        m.ask("GET", "/networks/" + network).json()["Options"] or {}).get(
+            "com.docker.network.driver.overlay.vxlanid_list")))
 
 
 class Spaces(dict):
