@@ -320,16 +320,10 @@ upkeep_driver_open(struct daemon *d)
 static void
 dismiss_guard(struct upkeep_driver *u)
 {
-	struct upkeep_record r;
-	struct err e;
-	own_lock int lock = upkeep_lock(u->dir, &e);
+	struct err ignored;
+	own_lock int lock = upkeep_lock(u->dir, &ignored);
 
-	upkeep_record_load(u->dir, ROLLOUT_UPGRADE, &u->arena, &r);
-	if (r.trial == 0)
-		return;
-	upkeep_record_dismiss(&r);
-	if (upkeep_record_save(u->dir, &r, &e) < 0)
-		log_print(LOG_WARN, "upgrade: %s", e.msg);
+	upkeep_record_dismiss(u->dir, &(struct upkeep_record){ 0 });
 }
 
 static _Noreturn void

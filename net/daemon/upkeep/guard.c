@@ -18,7 +18,6 @@
 #include "exec/os/fs.h"
 #include "exec/os/log.h"
 #include "exec/os/message.h"
-#include "exec/os/random.h"
 #include "exec/os/spawn.h"
 #include "net/daemon/upkeep/job.h"
 #include "net/http/client.h"
@@ -115,7 +114,7 @@ go_back(const struct upkeep_work *w, struct upkeep_record *now, const char *why)
 	struct err e;
 	const int r = is_installed ? program_put_back(w, &e) : 0;
 
-	upkeep_record_dismiss(now);
+	upkeep_record_dismiss(w->job.dir, now);
 	now->report.state = UPKEEP_FAILED;
 	now->report.note = arena_printf(
 		w->a, "%s; %s", why,
@@ -187,6 +186,7 @@ guard_start(struct upkeep_work *w, struct err *e)
 {
 	own_fd int daemon = spawn_pidfd(getppid());
 	pid_t pid;
+	int r;
 
 	if (has_ended(MESSAGE_FD, 0))
 		return upkeep_conclude(w, UPKEEP_READY, NULL);
@@ -195,7 +195,9 @@ guard_start(struct upkeep_work *w, struct err *e)
 			e, -EIO,
 			"the trial of the new program was interrupted %d times",
 			TRIALS_MAX);
-	w->record.trial = random_u64() | 1;
+	r = upkeep_record_guard(w->job.dir, &w->record, e);
+	if (r < 0)
+		return r;
 	pid = daemon < 0 ? -1 : fork();
 	if (pid < 0)
 		return err_set(e, -errno, "cannot start the guard: %s",

@@ -96,8 +96,10 @@ forget(struct upkeep_work *w)
 {
 	const int kind = w->job.order.kind;
 
-	if (kind == ROLLOUT_UPGRADE)
+	if (kind == ROLLOUT_UPGRADE) {
+		upkeep_record_dismiss(w->job.dir, &w->record);
 		program_forget(w);
+	}
 	w->record = (struct upkeep_record){ .report.kind = kind };
 	(void)unlink(arena_printf(w->a, "%s/%s", w->job.dir,
 				  enum_name(&rollout_kind_names, kind)));
@@ -139,7 +141,7 @@ carry_out(struct upkeep_work *w, struct err *e)
 	if (o->verb == UPKEEP_FORGET)
 		return forget(w);
 	if (o->verb == UPKEEP_DISMISS) {
-		upkeep_record_dismiss(&w->record);
+		upkeep_record_dismiss(w->job.dir, &w->record);
 		return 0;
 	}
 	if (o->verb == UPKEEP_PREPARE || !w->job.is_allowed)
@@ -165,7 +167,7 @@ work(struct upkeep_work *w, struct err *e)
 	upkeep_record_load(w->job.dir, w->job.order.kind, w->a, &w->record);
 	if (carry_out(w, e) < 0)
 		(void)upkeep_conclude(w, UPKEEP_FAILED, e->msg);
-	if (w->record.report.state == 0)
+	if (w->record.report.state == 0 || w->job.order.verb == UPKEEP_DISMISS)
 		return 0;
 	return upkeep_record_save(w->job.dir, &w->record, e);
 }

@@ -173,7 +173,7 @@ program_install(struct upkeep_work *w, struct err *e)
 	(void)unlink(rec->candidate); /* unless it was renamed */
 	rec->report.is_guarded = true;
 	if (w->job.order.goes_back || w->job.order.is_finished)
-		upkeep_record_dismiss(rec);
+		upkeep_record_dismiss(w->job.dir, rec);
 	return upkeep_conclude(w, UPKEEP_DONE, NULL);
 }
 

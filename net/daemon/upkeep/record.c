@@ -12,6 +12,7 @@
 
 #include "core/codec/fields.h"
 #include "exec/os/fs.h"
+#include "exec/os/random.h"
 
 /* clang-format off */
 #define THIS struct upkeep_record
@@ -34,6 +35,19 @@ path_of(const char *dir, int kind, struct arena *a)
 			    enum_name(&rollout_kind_names, kind));
 }
 
+static const char *
+guard_mark(const char *dir, struct arena *a)
+{
+	return arena_printf(a, "%s/guarded", dir);
+}
+
+static void
+clear_guard(struct upkeep_record *r)
+{
+	r->trial = 0;
+	r->report.is_guarded = false;
+}
+
 void
 upkeep_record_load(const char *dir, int kind, struct arena *a,
 		   struct upkeep_record *ret)
@@ -45,6 +59,8 @@ upkeep_record_load(const char *dir, int kind, struct arena *a,
 	    model_unpack(&upkeep_record_type, data.p, data.len, a, ret, &e) < 0)
 		*ret = (struct upkeep_record){ 0 };
 	ret->report.kind = kind;
+	if (!fs_exists(guard_mark(dir, a)))
+		clear_guard(ret);
 }
 
 int
@@ -58,11 +74,22 @@ upkeep_record_save(const char *dir, const struct upkeep_record *r,
 	return upkeep_write(path_of(dir, r->report.kind, &a), &data, 0600, e);
 }
 
-void
-upkeep_record_dismiss(struct upkeep_record *r)
+int
+upkeep_record_guard(const char *dir, struct upkeep_record *r, struct err *e)
 {
-	r->trial = 0;
-	r->report.is_guarded = false;
+	owned(arena_fini) struct arena a = { 0 };
+
+	r->trial = random_u64() | 1;
+	return fs_write_synced_at(AT_FDCWD, guard_mark(dir, &a), "", 0, e);
+}
+
+void
+upkeep_record_dismiss(const char *dir, struct upkeep_record *r)
+{
+	owned(arena_fini) struct arena a = { 0 };
+
+	(void)unlink(guard_mark(dir, &a)); /* there may be no guard */
+	clear_guard(r);
 }
 
 int

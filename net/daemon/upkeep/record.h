@@ -25,7 +25,13 @@ void upkeep_record_load(const char *dir, int kind, struct arena *a,
 			struct upkeep_record *ret);
 int upkeep_record_save(const char *dir, const struct upkeep_record *r,
 		       struct err *e);
-void upkeep_record_dismiss(struct upkeep_record *r); /* its guard */
+
+/* A trial counts only while the file ROOT/upkeep/guarded exists. So its guard
+ * can be dismissed on a full disk: the record need not be saved for that. */
+int upkeep_record_guard(const char *dir, struct upkeep_record *r,
+			struct err *e);
+void upkeep_record_dismiss(const char *dir, struct upkeep_record *r);
+
 /* Declares a descriptor that holds the lock until the end of the scope. */
 #define own_lock own_fd __attribute__((unused))
 /* Waits for the lock. Returns a descriptor that holds it, or -errno. */

@@ -159,6 +159,28 @@ def test_hosts_that_are_off_limited_or_full():
 
 
 @long
+def test_a_full_disk_is_not_taken_for_a_bad_release():
+    """One host is stopped after its trial; the other hears of the finish."""
+    with OwnCluster(1) as c:
+        m, new = c.hosts[0], other_build(c)
+        stopped, other = full = c.host("400m"), c.host("400m")
+        for h in full:
+            h.join(m)
+        m.swarm("upgrade", new)
+        for h in full:
+            run("sh", "-c", f"cat /dev/zero >{h.root}/ballast", ok=False)
+        stopped.stop()
+        wait_for("the guard leaves the daemon stopped",
+                 lambda: "swarm" not in stopped.inside("ps", "-e"))
+        m.swarm("upgrade", "finish")
+        wait_for("the guard has ended",
+                 lambda: "upkeep-job" not in other.inside("ps", "-ef"))
+        os.remove(stopped.root + "/ballast")
+        stopped.start()
+        c.wait_running(new)
+
+
+@long
 def test_an_archive_a_link_and_a_read_only_folder():
     with OwnCluster(1) as c:
         m, new, archive = c.hosts[0], other_build(c), c.dir + "/new.tar.gz"
