@@ -425,14 +425,25 @@ control_volume_discard(struct control *c)
 
 /* ---- promote ------------------------------------------------------------- */
 
+static bool
+may_run_on(struct asked *q, const struct service *s, const char *node_id)
+{
+	const struct node_object *n = homes_node(&q->v, node_id);
+
+	return s != NULL && n != NULL && stay_suits(&s->spec.task, n);
+}
+
 /* Replicas that have each their own volume keep it, unless it is missing on the
- * same node. So do services that constraints keep from the winner's. */
+ * same node. So do services that constraints keep from the winner's, unless
+ * they have no data and may run on its node. */
 static bool
 gives_way(struct asked *q, const struct volume_object *o, const char *winner_id,
 	  const char *node_id)
 {
 	const struct service *s = claims_current(&q->v, o);
 
+	if (str_empty(o->node_id) && may_run_on(q, s, node_id))
+		return true;
 	if (s != NULL && !str_eq(o->node_id, node_id) &&
 	    claims_apart(&q->v, homes_get(&q->v, OBJECT_VOLUME, winner_id),
 			 s) != NULL)
@@ -460,7 +471,6 @@ take_claims_of(struct asked *q, const struct volume_object *o, const char *id)
 static void
 take_claims(struct asked *q, const char *id, const char *node_id)
 {
-	const struct node_object *n = homes_node(&q->v, node_id);
 	const uint32_t count = q->all.count;
 
 	for (uint32_t i = 0; i < 2 * count; i++) {
@@ -469,8 +479,7 @@ take_claims(struct asked *q, const char *id, const char *node_id)
 				  q->all.v[i < count ? i : i - count]->head.id);
 		const struct service *s = claims_current(&q->v, o);
 
-		if (i < count &&
-		    (s == NULL || n == NULL || !stay_suits(&s->spec.task, n)))
+		if (i < count && !may_run_on(q, s, node_id))
 			continue;
 		if (!str_eq(o->head.id, id) && gives_way(q, o, id, node_id) &&
 		    is_at_rest(q, o))
