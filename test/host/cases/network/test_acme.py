@@ -5,6 +5,7 @@ import json
 import ssl
 import time
 
+import backups
 import mock_registry
 import routes
 from acme import HERE, A, cert, cluster_with_ca, use_hook
@@ -128,6 +129,26 @@ def test_a_wildcard_and_your_own_take_over_and_give_back():
         wait_for("both have the wildcard", lambda: all(
             serial_at(m, ca.root(), n) == want for n in (HOST, "b.example.com")))
         check(ca.issued() == 2, ca.issued())
+
+
+@long
+def test_a_wildcard_and_its_hook_survive_a_fire():
+    """The images of the proxy and of the hook come from the backup."""
+    with cluster_with_ca() as (c, ca, zone):
+        m, name = routes.prepare(c), "*.example.com"
+        target = backups.to_directory(c)
+        use_hook(c, zone)
+        m.swarm("cert", "add", name)
+        shop(m, HOST)
+        backups.settle(m)
+        m.power_off()
+        new = c.host()
+        backups.load(c, new)
+        new.init(*backups.restore_flags(c, target), "--resume")
+        want = int(cert(new, name)["Serial"], 16)
+        wait_for("it is served", lambda: serial_at(new, ca.root()) == want)
+        check(ca.issued() == 1, "it was ordered again")
+        new.swarm("cert", "add", "*.example.org")
 
 
 def pass_on(q, ca):
