@@ -38,6 +38,8 @@ def runs(version, **more):
 
 
 WEB = {"configs": ["conf"], "networks": ["back"]}
+# On a busy host, a task that exits at once can outlast the monitor of QUICK.
+WATCHED = {**WEB, "deploy": {"update_config": {**QUICK, "monitor": "5s"}}}
 
 
 def test_a_rollback_undoes_what_one_deployment_did():
@@ -67,7 +69,7 @@ def test_a_rollback_goes_to_the_last_stack_that_worked():
     """After two failed deployments and a restart. The migration that failed
     runs again in its former version."""
     def stack(version, web, migrate="true"):
-        return {"web": (web, WEB), "db": runs(version), "migrate": (migrate, {
+        return {"web": (web, WATCHED), "db": runs(version), "migrate": (migrate, {
             "deploy": {"mode": "replicated-job",
                        "restart_policy": {"condition": "none"}}})}
 
