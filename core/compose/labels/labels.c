@@ -232,7 +232,8 @@ translate(struct translation *t, struct doc *service)
 			      .file = service->file, .line = service->line };
 	if (doc_get(service, "x-routes") != NULL)
 		return 0;
-	if (traefik_routes(t) < 0 || caddy_routes(t) < 0)
+	if (traefik_routes(t) < 0 || caddy_routes(t) < 0 ||
+	    uncloud_routes(t, service) < 0)
 		return -EINVAL;
 	if (t->routes.count > 0)
 		doc_put(service, &t->routes, t->a);

@@ -55,6 +55,7 @@ void labels_set(struct translation *t, struct doc *d, const char *key,
 /* These append to t->routes. */
 int traefik_routes(struct translation *t);
 int caddy_routes(struct translation *t);
+int uncloud_routes(struct translation *t, const struct doc *service);
 /* Applies the middlewares that list names. It may be NULL. Returns TO_HTTPS if
  * one of them redirects there. */
 #define TO_HTTPS 1

@@ -17,7 +17,7 @@
 	     "Include the services of this profile (default " \
 	     "$COMPOSE_PROFILES)"), \
 	FLAG("routes-from-labels", 0, FLAG_BOOL, \
-	     "Make routes of the labels for Traefik or Caddy")
+	     "Make routes of the labels for Traefik or Caddy, and of x-ports")
 
 #define CHANGE_FORMAT \
 	FLAG("format", 0, FLAG_STRING, \

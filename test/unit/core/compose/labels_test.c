@@ -1,4 +1,4 @@
-/* labels_test.c - routes from the labels for Traefik and Caddy. */
+/* labels_test.c - routes from the labels for Traefik and Caddy, and x-ports. */
 #include <string.h>
 
 #include "core/compose/check.h"
@@ -14,6 +14,7 @@
 #define RULE(text) SERVICE("server.port=80") ROUTER("r.rule=" text)
 #define HOST RULE("Host(`a`)")
 #define WITH(text) HOST ROUTER("r.middlewares=m@swarm") WARE("m." text)
+#define PORTS(text) L("a=b") "    x-ports: " text "\n"
 #define ONLY(keys) "x-routes:[{host:a " keys "port:80}]"
 
 static const struct row {
@@ -59,7 +60,16 @@ static const struct row {
 	  L("traefik.tcp.services.s.loadbalancer.server.port=80"),
 	  ONLY("tls:passthrough ") },
 	{ L("caddy=a") L("caddy.reverse_proxy={{upstreams 80}}"), ONLY("") },
+	{ PORTS("[a:80/https]"), ONLY("") },
+	{ PORTS("a:80"), ONLY("") },
+	{ PORTS("[a:80/http, b:81]"), "[{host:a tls:off port:80} {host:b port:81}]" },
 }, refused[] = {
+	{ PORTS("[80/https]"), "f.yml:6: services.web: x-ports: want HOST" },
+	{ PORTS("[\"8080:80\"]"), "want HOST" },
+	{ PORTS("[10.0.0.1:53:53/udp@host]"), "want HOST" },
+	{ PORTS("[{a: b}]"), "want HOST" },
+	{ PORTS("[a b:80]"), "invalid host" },
+	{ PORTS("[a:80]") "    x-caddy: Caddyfile\n", "is not read" },
 	{ HOST ROUTER("r.middlewares=auth@file") WARE("auth.compress=true"),
 	  "f.yml:7: services.web: traefik.http.routers.r.middlewares: the "
 	  "middleware auth@file" },
