@@ -198,3 +198,23 @@ def test_a_cluster_moves_to_cfssl_and_back():
         b.swarm("ca", "--rotate", "-q")
         check("External" not in b.swarm("cluster", "inspect"), "the CA is forgotten")
         c.host().join(b)
+
+
+@long
+def test_roles_change_and_a_cluster_is_forced_while_cfssl_is_away():
+    with Cluster(0, 3) as c:
+        (a, b, d), root = c.hosts, make_root(c)
+        with cfssl(c, 8888) as ca:
+            a.init("--external-ca", f"{ca},cacert={root}")
+            b.join(a, "manager")
+            d.join(a)
+        a.swarm("node", "promote", d.name)
+        a.swarm("node", "demote", a.name)
+        with cfssl(c, 8888):
+            wait_for("the roles have changed", lambda: [
+                h.ask("GET", "/nodes").status for h in c.hosts] == [503, 200, 200])
+        d.power_off()
+        b.init("--force-new-cluster")
+        b.create("--name", "web", "--constraint", f"node.id=={a.id}", "swarm/whoami")
+        with cfssl(c, 8888):
+            c.host().join(b, "manager")
