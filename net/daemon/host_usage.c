@@ -192,3 +192,10 @@ host_usage_open(struct daemon *d)
 	ev_timer_start(d->loop, &u->timer);
 	on_measure(d->loop, &u->timer, 0);
 }
+
+void
+host_usage_close(struct daemon *d)
+{
+	if (d->host_usage != NULL)
+		usage_history_free(d->host_usage->history);
+}

@@ -10,6 +10,7 @@ struct buf;
 struct daemon;
 
 void host_usage_open(struct daemon *d); /* measures now, and regularly */
+void host_usage_close(struct daemon *d);
 void host_usage_disk(struct daemon *d); /* measures the disk now */
 /* Measures the tasks now, and appends the last hour of a service as JSON. */
 void host_usage_of_service(struct daemon *d, const char *name, struct buf *out);

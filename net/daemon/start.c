@@ -437,6 +437,7 @@ start_close(struct daemon *d)
 	images_close(d->images);
 	node_free(d->node);
 	cdi_watch_close(d);
+	host_usage_close(d);
 	mailbox_fini(&d->mailbox);
 	inbox_fini(&d->inbox);
 	upkeep_driver_close(d, d->start->stopping);
