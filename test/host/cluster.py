@@ -375,9 +375,15 @@ class Cluster:
         return self
 
     def __exit__(self, kind, value, trace):
-        if kind is not None:
-            self.report()
-        self.end()
+        try:
+            if kind is not None:
+                self.report()
+                return
+            for h in self.hosts:
+                if not h.paused:
+                    h.check_memory()
+        finally:
+            self.end()
 
     def report(self):
         for h in self.hosts:

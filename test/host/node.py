@@ -6,6 +6,7 @@ import http.client
 import json
 import os
 import random
+import re
 import shutil
 import signal
 import socket
@@ -247,6 +248,7 @@ class Node:
             if failed:
                 print(self.log()[-4000:])
             self.leave()
+            self.check_memory()
         except (Failed, OSError) as e:
             if not failed:
                 raise
@@ -295,6 +297,14 @@ class Node:
                 self.process.wait()
                 raise Failed("the daemon does not end on SIGTERM")
         return self.process.returncode if self.process else 0
+
+    def check_memory(self):
+        """The sanitizer looks for leaks only when the daemon exits."""
+        if SANITIZED and os.path.exists(self.log_path):
+            self.stop()
+            found = re.search(r"(?s)(ERROR: \w+Sanitizer|runtime error:).{,6000}",
+                              self.log())
+            check(not found, found and found[0])
 
     def leave(self):
         if self.process and self.process.poll() is None:
