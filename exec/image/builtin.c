@@ -20,6 +20,7 @@
 #include "exec/image/images.h"
 #include "exec/archive/tree.h"
 #include "exec/os/fs.h"
+#include "exec/os/spawn.h"
 
 #define BUILTIN_PREFIX "whoami-"
 /* The layer has no tar, so its diff ID is the digest of this name. */
@@ -34,16 +35,6 @@ static const struct image_row {
 	{ "docker.io/" UI_IMAGE, { "ui", "--public" }, "{\"8080/tcp\":{}}" },
 };
 _Static_assert(ARRAY_LEN(images) == BUILTINS, "a built-in image has no row");
-
-/* A dynamically linked program (a debug build) cannot run in its own image;
- * SWARM_WHOAMI then names another binary. */
-static const char *
-program(void)
-{
-	const char *named = getenv("SWARM_WHOAMI");
-
-	return str_empty(named) ? "/proc/self/exe" : named;
-}
 
 /* rest ends with NULL. */
 static void
@@ -131,7 +122,7 @@ make_image(const struct image_row *row, struct arena *a,
 	r->os = "linux";
 	r->created = INT64_C(1735689600) * NS_PER_S; /* as in the config */
 	/* On failure the size is 0. */
-	(void)stat(program(), &st);
+	(void)stat(spawn_static_self(SPAWN_SELF), &st);
 	r->size = st.st_size;
 }
 
@@ -163,7 +154,8 @@ cannot(const char *what, struct err *e)
 static int
 copy_self(int dir, struct err *e)
 {
-	own_fd int from = open(program(), O_RDONLY | O_CLOEXEC);
+	own_fd int from =
+		open(spawn_static_self(SPAWN_SELF), O_RDONLY | O_CLOEXEC);
 	own_fd int to = openat(
 		dir, "swarm",
 		O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0755);
@@ -221,7 +213,7 @@ builtin_layer(struct images *im, struct arena *a, const char **ret,
 	const char *path;
 	int r;
 
-	if (stat(program(), &st) < 0)
+	if (stat(spawn_static_self(SPAWN_SELF), &st) < 0)
 		return cannot("find the program of", e);
 	path = arena_printf(a, "layers/" BUILTIN_PREFIX "%llx-%llx-%llx",
 			    (unsigned long long)st.st_ino,

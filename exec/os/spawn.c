@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <pthread.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
@@ -131,6 +132,12 @@ spawn_name_self(void)
 {
 	if (str_eq((const char *)getauxval(AT_EXECFN), SPAWN_SELF))
 		(void)prctl(PR_SET_NAME, "swarm");
+}
+
+const char *
+spawn_static_self(const char *self)
+{
+	return str_or(getenv("SWARM_WHOAMI"), self);
 }
 
 int

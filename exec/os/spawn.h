@@ -31,6 +31,10 @@ pid_t spawn(const char *const argv[], const struct spawn *how, struct err *e);
 int spawn_replace(const char *path, const char *const argv[], struct err *e);
 /* Call it in main(): a process from SPAWN_SELF would be shown as "exe". */
 void spawn_name_self(void);
+/* Returns self, this program's path, for use within a container. A dynamically
+ * linked one (a debug build) cannot run there; SWARM_WHOAMI then names another.
+ */
+const char *spawn_static_self(const char *self);
 /* Waits for the process. Returns its exit code, or 128 + signal number. */
 int spawn_wait(pid_t pid);
 int spawn_code(int wait_status);

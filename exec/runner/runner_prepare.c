@@ -11,6 +11,7 @@
 #include "exec/mount/secret_files.h"
 #include "exec/oci/order.h"
 #include "exec/os/fs.h"
+#include "exec/os/spawn.h"
 #include "exec/runner/prepare.h"
 #include "exec/runner/runner_impl.h"
 #include "core/base/check.h"
@@ -117,7 +118,7 @@ write_order(struct runner_task *t, const struct runner_order *o,
 		.root = c->root,
 		.run = c->run,
 		.runtime = c->runtime,
-		.self = c->self,
+		.self = spawn_static_self(c->self),
 		.cgroup_parent = t->r->cgroup_parent,
 		.labels = o->labels,
 		.spec = o->task->spec,

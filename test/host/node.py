@@ -23,7 +23,7 @@ SANITIZED = b"__asan_init" in open(SWARM, "rb").read()
 EMULATED = "VM_GUEST" in os.environ
 # long enough for a busy machine; successful tests do not wait for it
 DEADLINE = int(os.environ.get("TEST_DEADLINE", "90"))  # seconds
-# the built-in image has only one file, so that must be a static program
+# the built-in image and the init of containers need a static program
 if SANITIZED:
     os.environ["SWARM_WHOAMI"] = os.path.join(REPO, "swarm")
 CGROUP = "/sys/fs/cgroup"

@@ -13,7 +13,7 @@ import urllib.parse
 
 import compare
 import dockerd
-from node import SANITIZED, Failed, Node, Skipped, Unix, long, wait_for
+from node import Failed, Node, Skipped, Unix, long, wait_for
 from registry import Image, Registry
 
 API = "1.41"  # the real dockerd's version, which both support
@@ -598,8 +598,6 @@ def test_docker_prints_what_it_prints_against_dockerd():
     newest version of the API."""
     if not dockerd.installed():
         raise Skipped("no dockerd")
-    if SANITIZED:
-        raise Skipped("--init wants a static program")
     with tempfile.TemporaryDirectory(prefix="swarm-diff-") as directory, \
             Registry([OLD, NEW]):
         OLD.save(directory + "/1.tar")

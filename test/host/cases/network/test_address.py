@@ -14,7 +14,7 @@ import net
 import releases
 import routes
 from cluster import BRIDGE, NET, Cluster, run
-from node import SANITIZED, Skipped, check, check_in, long, wait_for
+from node import check, check_in, long, wait_for
 from test_backup import back_up
 
 IP, IP6 = NET + "50", "fd00:9::50"
@@ -461,8 +461,6 @@ def set_token(m, verb, token):
 @long
 def test_a_providers_address():
     """A hook moves it, also when the leader dies with it."""
-    if SANITIZED:
-        raise Skipped("the hook's init needs the static program")
     with Cluster(3) as c, http.server.HTTPServer((NET + "254", 8099),
                                                  Provider) as provider:
         threading.Thread(target=provider.serve_forever, daemon=True).start()
