@@ -380,16 +380,17 @@ identity_address(struct node *n)
 	char data[IP_TEXT_MAX];
 	struct err e;
 
+	i->addr_trouble.msg[0] = '\0';
 	if (addr_choose(a->listen, a->advertise, &n->host.addrs,
 			n->host.default_addr, &at, &e) < 0) {
-		snprintf(i->trouble, sizeof(i->trouble), "%s", e.msg);
+		i->addr_trouble = e;
 		return;
 	}
 	if (addr_data_path(a->data_path, &n->host.addrs, data, &e) == 0)
 		snprintf(n->reach.data_addr, sizeof(n->reach.data_addr), "%s",
 			 data);
 	else
-		snprintf(i->trouble, sizeof(i->trouble), "%s", e.msg);
+		i->addr_trouble = e;
 	if (i->listening && !str_eq(i->addr.listen, at.listen))
 		i->listen_at_ms = n->now.mono_ms;
 	i->addr = at;
@@ -424,7 +425,7 @@ identity_listen_stop(struct node *n)
 		return;
 	n->identity->listening = false;
 	n->identity->listen_at_ms = UINT64_MAX;
-	n->identity->trouble[0] = '\0';
+	n->identity->listen_trouble.msg[0] = '\0';
 	effect_add(n, EFFECT_LINK)->link_order =
 		arena_dup(&n->step.arena, &o, sizeof(o));
 }
@@ -436,13 +437,13 @@ identity_listens(struct node *n, const struct link_report *r)
 
 	if (i == NULL || !i->listening)
 		return;
-	i->trouble[0] = '\0';
+	i->listen_trouble.msg[0] = '\0';
 	if (r->event == LINK_LISTENS)
 		return;
-	snprintf(i->trouble, sizeof(i->trouble), "%s",
-		 str_or(r->err, "the manager's port cannot be opened"));
+	(void)err_set(&i->listen_trouble, -EIO, "%s",
+		      str_or(r->err, "the manager's port cannot be opened"));
 	i->listen_at_ms = n->now.mono_ms + LISTEN_AGAIN_MS;
-	join_listen_failed(n, i->trouble);
+	join_listen_failed(n, i->listen_trouble.msg);
 }
 
 const char *
@@ -452,11 +453,11 @@ identity_trouble(const struct node *n)
 
 	if (n->member.removed)
 		return IDENTITY_REMOVED;
-	if (i != NULL && i->trouble[0] != '\0')
-		return i->trouble;
-	return i != NULL && n->reach.port_trouble[0] != '\0'
-		       ? n->reach.port_trouble
-		       : NULL;
+	if (i == NULL)
+		return NULL;
+	return str_or(str_or(i->addr_trouble.msg, i->listen_trouble.msg),
+		      str_or(i->lock_trouble.msg,
+			     str_or(n->reach.port_trouble, NULL)));
 }
 
 void
@@ -683,8 +684,9 @@ on_locked(struct node *n, void *ctx, const struct trust_report *r)
 
 	(void)ctx;
 	i->lock_order = 0;
+	i->lock_trouble.msg[0] = '\0';
 	if (r->err != NULL) {
-		snprintf(i->trouble, sizeof(i->trouble), "%s", r->err);
+		(void)err_set(&i->lock_trouble, -EIO, "%s", r->err);
 		i->lock_at_ms = n->now.mono_ms + LOCK_AGAIN_MS;
 		return;
 	}
@@ -706,6 +708,8 @@ keep_lock(struct node *n, struct bytes key)
 	bool same = i->locked == (key.len > 0) &&
 		    (!i->locked || memcmp(i->lock, key.p, key.len) == 0);
 
+	if (same)
+		i->lock_trouble.msg[0] = '\0';
 	if (same || i->lock_order != 0 || n->now.mono_ms < i->lock_at_ms ||
 	    key.len > sizeof(i->lock_next))
 		return;

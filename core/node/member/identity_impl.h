@@ -28,7 +28,9 @@ struct identity {
 	bool listening; /* is to be open */
 	/* When to retry; UINT64_MAX: the order was sent. */
 	uint64_t listen_at_ms;
-	char trouble[480];
+
+	/* Each is empty again when its cause has ended. */
+	struct err addr_trouble, listen_trouble, lock_trouble;
 
 	/* versions of the objects that were last evaluated */
 	uint64_t seen_cluster, seen_node, seen_nodes;

@@ -246,3 +246,17 @@ T(a_manager_follows_the_address_of_its_interface)
 	EQ_STR(hosts[0].listen, "[fd00::1]:2377");
 	hosts_end();
 }
+
+T(the_error_about_an_interface_ends_when_it_returns)
+{
+	hosts_begin(1);
+	renumber(0, "10.0.0.1");
+	ask(0, OP_SWARM_INIT, NULL, "{\"AdvertiseAddr\":\"eth0\"}", NULL);
+	give(&hosts[0], &(struct event){ .type = EVENT_ADDRESSES,
+					 .addrs = &(struct host_addrs){ 0 } });
+	OK(says(ask(0, OP_INFO, NULL, NULL, NULL), "has no interface"));
+	renumber(0, "10.0.0.1");
+	pass(100);
+	OK(says(ask(0, OP_INFO, NULL, NULL, NULL), "\"Error\":\"\""));
+	hosts_end();
+}
