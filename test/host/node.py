@@ -415,13 +415,17 @@ class Node:
                 and t["DesiredState"] == "running"]
 
     def wait_running(self, service, count=None):
+        """Without count, a global service needs at least one task."""
+        mode = {}
         if count is None:
             mode = self.ask("GET", f"/services/{service}").json()["Spec"]["Mode"]
             count = mode.get("Replicated", {}).get("Replicas", 1)
+
+        def running():
+            live = self.live(service)
+            return live if "Global" in mode else len(live) == count and (live or True)
         try:
-            return wait_for(f"{count} tasks of {service} run", lambda:
-                            (lambda l: len(l) == count and (l or True))(
-                                self.live(service)))
+            return wait_for(f"{count} tasks of {service} run", running)
         except Failed as e:
             rows = [(t["Status"]["State"], t["DesiredState"],
                      t["Status"].get("Err")) for t in self.tasks(service)]

@@ -432,7 +432,8 @@ def test_global_services_wait_for_their_volumes():
         m.swarm("node", "update", "--label-add", "db=yes", worker.name)
         keeper(c, "db", "--mode", "global", "--constraint", "node.labels.db==yes",
                "--mount", "source=wal,target=/wal")
-        keeper(c, "agent", "--mode", "global")
+        keeper(c, "agent", "--mode", "global", wait=False)
+        m.wait_running("agent", 2)
         put(path(worker, "wal", "segment"), b"")
         put(path(worker, "agent", "own"), b"")
         target = to_directory(c)

@@ -233,9 +233,10 @@ def test_its_interface_changes():
     with Cluster(1) as c:
         add_ipv6(c)
         m = create(c, IP, IP6)
+        # The node would follow eth0 to IPv6, if that were left for a moment.
         for device, change in (
                 ("eth0", "ip link set eth0 down; ip addr flush eth0"),
-                ("br0", f"ip addr del {m.ip}/24 dev eth0; ip -6 addr flush eth0;"
+                ("br0", f"ip -6 addr flush eth0; ip addr del {m.ip}/24 dev eth0;"
                  "ip link add br0 type bridge; ip link set eth0 master br0")):
             m.inside("sh", "-ec", f"{change}; ip link set {device} up; "
                      f"ip addr add {m.ip}/24 dev {device}; "
