@@ -301,7 +301,8 @@ class Node:
     def check_memory(self):
         """The sanitizer looks for leaks only when the daemon exits."""
         if SANITIZED and os.path.exists(self.log_path):
-            self.stop()
+            with contextlib.suppress(ProcessLookupError):
+                self.stop()  # unless an upgrade's guard has started another
             found = re.search(r"(?s)(ERROR: \w+Sanitizer|runtime error:).{,6000}",
                               self.log())
             check(not found, found and found[0])
