@@ -142,7 +142,9 @@ def test_grpc_and_http2():
         curl = (f"curl -sk --noproxy '*' --resolve b.test:443:{m.ip} "
                 "-w '%{http_version} %{http_code}' https://b.test/x")
         check_in("2 200", run("sh", "-c", curl))
-        check_in("2 411", run("sh", "-c", f"echo x | {curl} -T - -X POST"))
+        # curl may see only the reset of a stream that it is still writing.
+        check_in("2 411", wait_for("curl gets an answer", lambda: run(
+            "sh", "-c", f"echo x | {curl} -T - -X POST", ok=False).replace("0 000", "")))
         run("truncate", "-s", "100M", c.dir + "/large")
         for version in ("--http1.1", "--http2"):
             check_in('"size": 104857600', run(
