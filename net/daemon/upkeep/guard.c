@@ -112,16 +112,17 @@ go_back(const struct upkeep_work *w, struct upkeep_record *now, const char *why)
 {
 	const bool is_installed = now->report.state == UPKEEP_DONE;
 	struct err e;
-	const int r = is_installed ? program_put_back(w, &e) : 0;
+	int r = is_installed ? program_put_back(w, &e) : 0;
 
-	upkeep_record_dismiss(w->job.dir, now);
 	now->report.state = UPKEEP_FAILED;
 	now->report.note = arena_printf(
 		w->a, "%s; %s", why,
 		r < 0 ? e.msg : "the host went back to its former program");
 	log_print(LOG_ERROR, "upgrade: %s", now->report.note);
-	if (upkeep_record_save(w->job.dir, now, &e) < 0 ||
-	    (is_installed && program_put_back_package(w, &e) < 0))
+	r = upkeep_record_save(w->job.dir, now, &e);
+	/* Until here, a daemon that starts waits for this verdict. */
+	upkeep_record_dismiss(w->job.dir, now);
+	if (r < 0 || (is_installed && program_put_back_package(w, &e) < 0))
 		log_print(LOG_ERROR, "upgrade: %s", e.msg);
 }
 

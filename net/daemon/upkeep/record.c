@@ -53,13 +53,15 @@ upkeep_record_load(const char *dir, int kind, struct arena *a,
 		   struct upkeep_record *ret)
 {
 	owned(buf_fini) struct buf data = { 0 };
+	/* Before the record: a guard saves that, and then removes its mark. */
+	const bool has_guard = fs_exists(guard_mark(dir, a));
 	struct err e;
 
 	if (fs_read(path_of(dir, kind, a), FS_FILE_MAX, &data, &e) < 0 ||
 	    model_unpack(&upkeep_record_type, data.p, data.len, a, ret, &e) < 0)
 		*ret = (struct upkeep_record){ 0 };
 	ret->report.kind = kind;
-	if (!fs_exists(guard_mark(dir, a)))
+	if (!has_guard)
 		clear_guard(ret);
 }
 
