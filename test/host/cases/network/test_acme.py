@@ -140,6 +140,7 @@ def test_a_wildcard_and_its_hook_survive_a_fire():
         use_hook(c, zone)
         m.swarm("cert", "add", name)
         shop(m, HOST)
+        m.swarm("backup", "create")
         backups.settle(m)
         m.power_off()
         new = c.host()
