@@ -394,12 +394,12 @@ class Node:
         self.swarm("init")
         return self
 
-    def create(self, *args, wait=True):
+    def create(self, *args, wait=True, count=None):
         """Runs service create --detach, waits until the service runs, and
-        returns its ID."""
+        returns its ID. count: of the tasks of a global service."""
         sid = self.swarm("service", "create", "--detach", *args).strip()
         if wait:
-            self.wait_running(sid)
+            self.wait_running(sid, count)
         return sid
 
     def tasks(self, service=None):
@@ -416,17 +416,13 @@ class Node:
                 and t["DesiredState"] == "running"]
 
     def wait_running(self, service, count=None):
-        """Without count, a global service needs at least one task."""
-        mode = {}
         if count is None:
             mode = self.ask("GET", f"/services/{service}").json()["Spec"]["Mode"]
             count = mode.get("Replicated", {}).get("Replicas", 1)
-
-        def running():
-            live = self.live(service)
-            return live if "Global" in mode else len(live) == count and (live or True)
         try:
-            return wait_for(f"{count} tasks of {service} run", running)
+            return wait_for(f"{count} tasks of {service} run", lambda:
+                            (lambda l: len(l) == count and (l or True))(
+                                self.live(service)))
         except Failed as e:
             rows = [(t["Status"]["State"], t["DesiredState"],
                      t["Status"].get("Err")) for t in self.tasks(service)]

@@ -49,11 +49,11 @@ def prepare(c, newer=False):
     return c.hosts[0]
 
 
-def app(m, name, *routes, flags=()):
+def app(m, name, *routes, flags=(), count=None):
     """Creates a service of apps/routed.py."""
     m.create("--name", name, "--env", "NAME=" + name, "--init", *WITH_USR,
              *flags, *(f"--route={r}" for r in routes), "--entrypoint",
-             "/usr/bin/python3", HOST_IMAGE, "/routed.py")
+             "/usr/bin/python3", HOST_IMAGE, "/routed.py", count=count)
 
 
 def wait_ready(m):

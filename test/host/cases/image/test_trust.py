@@ -100,7 +100,8 @@ def test_trust_is_set_once_for_the_cluster():
             c.start_all()
             c.wait_ready()
             own.index((own.index((fill(own), "386")), None))
-            leader.create("--name", "web", *QUICK, "--mode", "global", own.ref)
+            leader.create("--name", "web", *QUICK, "--mode", "global", own.ref,
+                          count=len(c.hosts))
 
             leader.swarm("registry", "rm", plain.host)
             leader.swarm("registry", "add", "--ca", "", own.host)

@@ -62,7 +62,7 @@ def test_one_to_one_nat_works_and_a_dead_path_is_avoided():
         check("warning" not in said, said)
         w.know()
         m.create("--name", "who", "--mode", "global", "-p", "8080:80",
-                 "swarm/whoami")
+                 "swarm/whoami", count=2)
         for h in m, w:
             reaches_all(h, 2)
         for t in net.tasks(c, "who", 2):

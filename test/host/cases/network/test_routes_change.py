@@ -149,7 +149,7 @@ def test_sessions_are_valid_on_all_hosts():
 def test_proxies_outlast_crashes_and_boots():
     with Cluster(1, 1) as c:
         m, w = prepare(c), c.hosts[1]
-        app(m, "web", "a.test:8000", flags=("--mode", "global"))
+        app(m, "web", "a.test:8000", flags=("--mode", "global"), count=2)
         wait_everywhere(c, URL)
         old = proxy_of(w)
         w.inside("kill", "-9", *workers(w))

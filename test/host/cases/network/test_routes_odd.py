@@ -14,9 +14,9 @@ from test_backup import back_up
 URL = "https://a.test/"
 
 
-def create(m, name, *flags):
+def create(m, name, *flags, count=None):
     m.create("--name", name, "--route", name + ".test:80", *flags,
-             "swarm/whoami")
+             "swarm/whoami", count=count)
 
 
 @long
@@ -79,7 +79,7 @@ def test_a_route_moves_between_services():
 def test_unusual_services():
     with Cluster(1, 1) as c:
         m = prepare(c)
-        create(m, "everywhere", "--mode", "global")
+        create(m, "everywhere", "--mode", "global", count=2)
         create(m, "named", "--endpoint-mode", "dnsrr")
         create(m, "near", "--balance", "local", "-p", "8080:80")
         for h in c.hosts:

@@ -142,9 +142,8 @@ def test_grpc_and_http2():
         curl = (f"curl -sk --noproxy '*' --resolve b.test:443:{m.ip} "
                 "-w '%{http_version} %{http_code}' https://b.test/x")
         check_in("2 200", run("sh", "-c", curl))
-        # curl may see only the reset of a stream that it is still writing.
-        check_in("2 411", wait_for("curl gets an answer", lambda: run(
-            "sh", "-c", f"echo x | {curl} -T - -X POST", ok=False).replace("0 000", "")))
+        # In one frame: curl may miss an answer that comes while it still writes.
+        check_in("2 411", run("sh", "-c", f"{curl} -d x -H Content-Length:"))
         run("truncate", "-s", "100M", c.dir + "/large")
         for version in ("--http1.1", "--http2"):
             check_in('"size": 104857600', run(
