@@ -11,8 +11,7 @@
 #define OMIT FIELD_OMIT
 #define INTERNAL FIELD_INTERNAL
 #define FILL FIELD_FILL
-#define NEW FIELD_NEW
-#define NEWER FIELD_NEWER
+#define SINCE(release) FIELD_SINCE(release)
 #define KEYED FIELD_KEYED
 
 #define MEMBER(m) __typeof__(((THIS *)0)->m)

@@ -358,40 +358,40 @@ equal_field(const struct field *f, const void *x, const void *y)
 	unreachable();
 }
 
-static const char *
-flagged_in_list(const struct type *t, const struct any_list *l,
-		enum field_flag flag)
+static void
+raise_need(const struct type *t, const void *obj, struct model_need *need)
 {
-	const char *found = NULL;
-
-	for (uint32_t i = 0; i < l->count && found == NULL; i++)
-		found = model_flagged_field(t, (const char *)l->v + i * t->size,
-					    flag);
-	return found;
-}
-
-const char *
-model_flagged_field(const struct type *t, const void *obj, enum field_flag flag)
-{
-	const char *found = NULL;
-
-	for (uint32_t i = 0; i < t->field_count && found == NULL; i++) {
+	for (uint32_t i = 0; i < t->field_count; i++) {
 		const struct field *f = &t->fields[i];
 		const void *p = field_at(f, obj);
 
 		if (field_is_zero(f, p))
 			continue;
-		if (f->flags & flag)
-			found = f->name;
-		else if (f->kind == FIELD_PTR)
-			found = model_flagged_field(f->type, *(void *const *)p,
-						    flag);
-		else if (f->kind == FIELD_LIST)
-			found = flagged_in_list(f->type, p, flag);
-		else if (is_inline(f))
-			found = model_flagged_field(f->type, p, flag);
+		if (field_since(f) > need->release)
+			*need = (struct model_need){ field_since(f), f->name };
+		if (f->kind == FIELD_PTR) {
+			raise_need(f->type, *(void *const *)p, need);
+		} else if (f->kind == FIELD_LIST) {
+			const struct any_list *l = p;
+			const char *all = l->v;
+
+			for (uint32_t k = 0; k < l->count; k++)
+				raise_need(f->type, all + k * f->type->size,
+					   need);
+		} else if (is_inline(f)) {
+			raise_need(f->type, p, need);
+		}
 	}
-	return found;
+}
+
+struct model_need
+model_needs(const struct type *t, const void *obj)
+{
+	struct model_need need = { .release = RELEASE_0_1 };
+
+	if (obj != NULL)
+		raise_need(t, obj, &need);
+	return need;
 }
 
 bool

@@ -17,6 +17,7 @@
 #include "core/base/base.h"
 #include "core/base/buf.h"
 #include "core/base/err.h"
+#include "core/codec/release.h"
 
 /* Composite types of fields. An absent value is all zero. */
 struct bytes {
@@ -98,14 +99,13 @@ enum field_flag {
 	FIELD_INTERNAL = 2, /* never in the API's JSON, only in msgpack */
 	FIELD_NULL = 4, /* JSON: null if the list, map or pointer is absent */
 	FIELD_FILL = 8, /* set to its default if its block is read without it */
-	/* Release 0.1.0 ignores the field and would lose it. Requests with it
-	 * are refused until all nodes are upgraded: core/manager/upgrade.h. */
-	FIELD_NEW = 16,
 	/* Of a FIELD_LIST; JSON: an object of arrays. The first field of the
 	 * elements, an internal string, is the name of their array. */
-	FIELD_KEYED = 32,
-	FIELD_NEWER = 64, /* as FIELD_NEW, for the releases before 0.3.0 */
+	FIELD_KEYED = 16,
 };
+/* One more flag: earlier releases ignore the field and would lose it. It must
+ * not be set until all nodes are upgraded: core/manager/upgrade.h. */
+#define FIELD_SINCE(release) ((release) << 8)
 
 struct enum_names {
 	const char *const *names; /* names[0] is NULL or "": absent */
@@ -120,13 +120,19 @@ struct field {
 	uint32_t tag; /* key in msgpack: unique in its type, never reused */
 	uint32_t offset;
 	uint8_t kind;		 /* enum field_kind */
-	uint8_t flags;		 /* enum field_flag */
+	uint16_t flags;		 /* enum field_flag, FIELD_SINCE() */
 	const struct type *type; /* STRUCT, PTR, LIST, EMBED */
 	union {
 		const struct enum_names *names; /* ENUM */
 		const char *flag; /* LATER: Docker's flag for it, or NULL */
 	};
 };
+
+static inline enum swarm_release
+field_since(const struct field *f)
+{
+	return release_later(f->flags / FIELD_SINCE(1), RELEASE_0_1);
+}
 
 struct type {
 	const char *name; /* for error messages: "ServiceSpec" */
@@ -171,9 +177,13 @@ void model_copy(const struct type *t, const void *obj, struct arena *a,
 		void *ret);
 bool model_equal(const struct type *t, const void *x, const void *y);
 
-/* Returns the name of the first field with this flag that is set, or NULL. */
-const char *model_flagged_field(const struct type *t, const void *obj,
-				enum field_flag flag);
+/* Returns the first release that knows all fields that are set, and the name of
+ * a field that needs it. obj may be NULL. */
+struct model_need {
+	enum swarm_release release;
+	const char *field; /* NULL for the first release */
+};
+struct model_need model_needs(const struct type *t, const void *obj);
 
 /* enum_from_name() ignores case and returns -1 for an unknown name; enum_name()
  * returns "" for an invalid index. */

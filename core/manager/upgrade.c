@@ -11,37 +11,14 @@
 #include "core/protocol/stack.h"
 #include "core/model/schedule/schedule.h"
 
-static const struct {
-	const char *name;
-	enum op last_op;
-} releases[] = {
-	[RELEASE_0_1] = { "0.1.0", OP_NETWORK_DISCONNECT },
-	[RELEASE_0_2] = { FIELDS_SINCE, OP_CONTAINER_UPDATE },
-	[RELEASE_0_3] = { NEWER_SINCE, OP_END - 1 },
+/* Operations are numbered in the order of their releases. */
+static const enum op last_ops[] = {
+	[RELEASE_0_1] = OP_NETWORK_DISCONNECT,
+	[RELEASE_0_2] = OP_CONTAINER_UPDATE,
+	[RELEASE_0_3] = OP_SERVICE_USAGE,
+	[RELEASE_0_4] = OP_END - 1,
 };
-
-enum swarm_release
-upgrade_release_of(const char *version)
-{
-	enum swarm_release r = RELEASE_THIS;
-
-	while (r > RELEASE_0_1 &&
-	       str_cmp_natural(str_or(version, ""), releases[r].name) < 0)
-		r--;
-	return r;
-}
-
-const char *
-upgrade_release_name(enum swarm_release r)
-{
-	return releases[r].name;
-}
-
-static enum swarm_release
-later(enum swarm_release x, enum swarm_release y)
-{
-	return x > y ? x : y;
-}
+_Static_assert(ARRAY_LEN(last_ops) == RELEASE_THIS + 1, "a release has no row");
 
 /* ---- the releases that objects need -------------------------------------- */
 
@@ -49,11 +26,7 @@ later(enum swarm_release x, enum swarm_release y)
 static enum swarm_release
 fields_need(const struct type *t, const void *obj)
 {
-	if (obj != NULL && model_flagged_field(t, obj, FIELD_NEWER) != NULL)
-		return RELEASE_0_3;
-	if (obj != NULL && model_flagged_field(t, obj, FIELD_NEW) != NULL)
-		return RELEASE_0_2;
-	return RELEASE_0_1;
+	return model_needs(t, obj).release;
 }
 
 bool
@@ -96,8 +69,9 @@ template_needs(const struct task_spec *spec)
 	if (upgrade_is_unprivileged(c.privileges))
 		c.privileges = NULL;
 	t.container = &c;
-	return later(fields_need(&task_spec_type, &t),
-		     has_new_mount(&c) ? RELEASE_0_2 : logs_need(t.log_driver));
+	return release_later(fields_need(&task_spec_type, &t),
+			     has_new_mount(&c) ? RELEASE_0_2
+					       : logs_need(t.log_driver));
 }
 
 /* Release 0.1.0 pauses at the first failure, whatever the spec says. */
@@ -117,41 +91,41 @@ spec_needs(const struct service_spec *spec)
 
 	if (spec == NULL)
 		return RELEASE_0_1;
-	if (schedule_of(spec, NULL))
-		return RELEASE_0_3; /* 0.2.0 would run it at each update */
-	if (port_balance(spec) > BALANCE_ROUND_ROBIN)
-		return RELEASE_0_3;
 	rest = *spec;
 	rest.task = (struct task_spec){ 0 };
-	r = later(template_needs(&spec->task),
-		  fields_need(&service_spec_type, &rest));
+	r = release_later(template_needs(&spec->task),
+			  fields_need(&service_spec_type, &rest));
+	/* 0.2.0 would run a job with a schedule at each update. */
+	if (schedule_of(spec, NULL) || port_balance(spec) > BALANCE_ROUND_ROBIN)
+		r = release_later(r, RELEASE_0_3);
 	if (handles_failures(spec->update) || handles_failures(spec->rollback))
-		r = later(r, RELEASE_0_2);
+		r = release_later(r, RELEASE_0_2);
 	return r;
 }
 
 static enum swarm_release
 service_needs(const struct service *s)
 {
-	enum swarm_release r =
-		later(spec_needs(&s->spec), spec_needs(s->previous_spec));
+	enum swarm_release r = release_later(spec_needs(&s->spec),
+					     spec_needs(s->previous_spec));
 
-	return str_empty(s->registry_auth) ? r : later(r, RELEASE_0_2);
+	return str_empty(s->registry_auth) ? r : release_later(r, RELEASE_0_2);
 }
 
 enum swarm_release
 upgrade_task_needs(const struct task *t)
 {
-	enum swarm_release r =
-		later(template_needs(&t->spec), logs_need(t->log_driver));
+	enum swarm_release r = release_later(template_needs(&t->spec),
+					     logs_need(t->log_driver));
 
 	if (!str_empty(t->system))
-		return RELEASE_0_3;
+		return release_later(r, RELEASE_0_3);
 	/* The node of such a container has read its ports itself. */
 	if (t->standalone == NULL || str_empty(t->node_id))
-		r = later(r, fields_need(&endpoint_spec_type, t->endpoint));
+		r = release_later(
+			r, fields_need(&endpoint_spec_type, t->endpoint));
 	if (t->standalone != NULL || t->job_iteration != NULL)
-		r = later(r, RELEASE_0_2);
+		r = release_later(r, RELEASE_0_2);
 	return r;
 }
 
@@ -176,8 +150,8 @@ upgrade_needs(const void *object)
 		return service_needs(object);
 	if (type == OBJECT_NETWORK)
 		return network_needs(object);
-	return later(upgrade_release_of(object_traits(type)->since),
-		     fields_need(object_table(type), object));
+	return release_later(object_traits(type)->since,
+			     fields_need(object_table(type), object));
 }
 
 /* ---- the releases of nodes ----------------------------------------------- */
@@ -198,7 +172,7 @@ is_there(const struct node_object *n)
 static enum swarm_release
 release_of_node(const struct node_object *n)
 {
-	return upgrade_release_of(n->description.engine.version);
+	return release_of_version(n->description.engine.version);
 }
 
 bool
@@ -216,7 +190,7 @@ may_go_below(const struct state *s, enum swarm_release r)
 		const struct rollout *u = state_at(s, OBJECT_ROLLOUT, i);
 
 		if (u->kind == ROLLOUT_UPGRADE && !u->is_finished)
-			return upgrade_release_of(u->from) < r;
+			return release_of_version(u->from) < r;
 	}
 	return false;
 }
@@ -262,7 +236,7 @@ upgrade_has_old_manager(const struct state *s)
 bool
 upgrade_lists_volumes(const char *version)
 {
-	return upgrade_release_of(version) >= RELEASE_0_2;
+	return release_of_version(version) >= RELEASE_0_2;
 }
 
 bool
@@ -315,7 +289,7 @@ refuse(enum swarm_release r, const char *which, const char *names,
 {
 	return err_set(e, -EAGAIN,
 		       "this needs swarm %s on all %s: first upgrade %s",
-		       releases[r].name, which, names);
+		       release_name(r), which, names);
 }
 
 /* Fails with the names of the nodes that count and are older than r. A node
@@ -327,7 +301,7 @@ check_nodes(const struct state *s, enum swarm_release r,
 {
 	owned(buf_fini) struct buf old = { 0 };
 
-	if (r == RELEASE_0_1)
+	if (r <= RELEASE_0_1)
 		return 0;
 	for (size_t i = 0; i < state_count(s, OBJECT_NODE); i++) {
 		const struct node_object *n = state_at(s, OBJECT_NODE, i);
@@ -341,15 +315,29 @@ check_nodes(const struct state *s, enum swarm_release r,
 			e, -EAGAIN,
 			"this needs swarm %s, whose upgrade can still be "
 			"rolled back: first run \"swarm upgrade finish\"",
-			releases[r].name);
+			release_name(r));
 	return old.len == 0 ? 0 : refuse(r, which, buf_cstr(&old), e);
 }
 
 int
 upgrade_check(const struct state *s, enum object_type type, struct err *e)
 {
-	return check_nodes(s, upgrade_release_of(object_traits(type)->since),
-			   is_manager, "managers", e);
+	return upgrade_check_managers(s, object_traits(type)->since, e);
+}
+
+int
+upgrade_check_managers(const struct state *s, enum swarm_release r,
+		       struct err *e)
+{
+	return check_nodes(s, r, is_manager, "managers", e);
+}
+
+bool
+upgrade_allows(const struct state *s, enum swarm_release r)
+{
+	struct err ignored;
+
+	return upgrade_check_managers(s, r, &ignored) == 0;
 }
 
 int
@@ -372,24 +360,24 @@ upgrade_check_spec(const struct state *s, const struct service_spec *from,
 bool
 upgrade_knows_leaving(const struct state *s)
 {
-	struct err e;
-
-	return check_nodes(s, RELEASE_0_2, is_manager, "managers", &e) == 0;
+	return upgrade_allows(s, RELEASE_0_2);
 }
 
 /* The leader refuses a body that is invalid. */
-static bool
-has_newer_field(const struct request *r, const struct type *t, struct arena *a)
+static enum swarm_release
+body_needs(const struct request *r, const struct type *t, struct arena *a)
 {
 	void *body = arena_alloc(a, t->size);
 	struct err ignored;
 
-	return model_json_read(t, str_or(r->body, ""), r->body_len, a, body,
-			       &ignored) == 0 &&
-	       fields_need(t, body) == RELEASE_0_3;
+	if (model_json_read(t, str_or(r->body, ""), r->body_len, a, body,
+			    &ignored) < 0)
+		return RELEASE_0_1;
+	/* Release 0.1.0 itself refuses the settings that came with 0.2.0. */
+	return fields_need(t, body) > RELEASE_0_2 ? fields_need(t, body)
+						  : RELEASE_0_1;
 }
 
-/* Release 0.1.0 itself refuses the settings that came with 0.2.0. */
 static enum swarm_release
 request_needs(const struct request *r)
 {
@@ -399,16 +387,17 @@ request_needs(const struct request *r)
 	enum swarm_release release = RELEASE_0_1;
 	struct registry_auth auth;
 
-	if ((has_spec && has_newer_field(r, &service_spec_type, &a)) ||
-	    (r->op == OP_STACK_DEPLOY && has_newer_field(r, &stack_type, &a)))
-		return RELEASE_0_3;
+	if (has_spec)
+		release = body_needs(r, &service_spec_type, &a);
+	if (r->op == OP_STACK_DEPLOY)
+		release = body_needs(r, &stack_type, &a);
 	if (request_query_bool(r, "keepVolumes") ||
 	    request_query_bool(r, "bringBack"))
-		return RELEASE_0_3;
+		release = release_later(release, RELEASE_0_3);
 	if ((has_spec && registry_auth_read(r->registry_auth, &a, &auth)) ||
 	    request_query_bool(r, "dry-run"))
-		release = RELEASE_0_2;
-	while (r->op > releases[release].last_op)
+		release = release_later(release, RELEASE_0_2);
+	while (r->op > last_ops[release])
 		release++;
 	return release;
 }
@@ -427,10 +416,10 @@ int
 upgrade_check_manager(enum swarm_release needs, const char *version,
 		      const char *name, struct err *e)
 {
-	if (upgrade_release_of(version) >= needs)
+	if (release_of_version(version) >= needs)
 		return 0;
 	return err_set(e, -EPERM,
 		       "a manager of this swarm needs swarm %s or later: first "
 		       "upgrade %s",
-		       releases[needs].name, name);
+		       release_name(needs), name);
 }

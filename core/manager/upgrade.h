@@ -15,16 +15,6 @@
 #include "core/protocol/request.h"
 #include "core/state/state.h"
 
-#define FIELDS_SINCE "0.2.0" /* FIELD_NEW */
-#define NEWER_SINCE "0.3.0"  /* FIELD_NEWER */
-
-enum swarm_release { RELEASE_0_1 = 1, RELEASE_0_2, RELEASE_0_3 };
-#define RELEASE_THIS RELEASE_0_3
-
-/* An empty version counts as the first release, a later one as this. */
-enum swarm_release upgrade_release_of(const char *version);
-const char *upgrade_release_name(enum swarm_release r);
-
 /* Returns the first release that keeps the object intact. */
 enum swarm_release upgrade_needs(const void *object);
 /* Returns the first release that runs the task as it is meant. */
@@ -33,6 +23,8 @@ enum swarm_release upgrade_task_needs(const struct task *t);
 /* These fail with -EAGAIN, and name the nodes to upgrade. For a new object, all
  * managers must know its type. */
 int upgrade_check(const struct state *s, enum object_type type, struct err *e);
+int upgrade_check_managers(const struct state *s, enum swarm_release r,
+			   struct err *e);
 /* For a spec that needs a later release than from, which may be NULL, workers
  * count as well, because they run the tasks; but not those that are down. */
 int upgrade_check_spec(const struct state *s, const struct service_spec *from,
@@ -57,6 +49,10 @@ int upgrade_check_manager(enum swarm_release needs, const char *version,
  */
 #define UPGRADE_REWRITES_MAX 5 /* other changes may come between */
 void upgrade_rewrite(const struct state *s, const char *self_id, struct tx *tx);
+
+/* Returns whether the tables may hold what came with r: all managers have it,
+ * and no rollback can take it away. */
+bool upgrade_allows(const struct state *s, enum swarm_release r);
 
 /* These return false for nodes that have not reported their version yet. */
 bool upgrade_is_older(const struct node_object *n, enum swarm_release r);

@@ -53,7 +53,7 @@ LOCAL_TYPE(net_service, "Service",
 	STRING(name, "Name", 1, 0),
 	STRING(vip, "VIP", 2, 0),
 	STRINGS(aliases, "Aliases", 3, 0),
-	PTR(routed, "Routed", 10, OMIT | NEWER, proxy_service),
+	PTR(routed, "Routed", 10, OMIT | SINCE(RELEASE_0_3), proxy_service),
 	LIST(ports, "Ports", 4, 0, port_config),
 	ENUM(balance, "Balance", 20, OMIT, balance),
 	LIST(limited_ports, "LimitedPorts", 5, OMIT, port_config));
@@ -68,7 +68,7 @@ LOCAL_TYPE(net_task, "Task",
 	STRING(name, "Name", 5, 0),
 	STRINGS(names, "Names", 6, 0),
 	LIST(ports, "Ports", 7, 0, port_config),
-	LIST(routes, "Routes", 10, OMIT | NEWER, route_spec));
+	LIST(routes, "Routes", 10, OMIT | SINCE(RELEASE_0_3), route_spec));
 #undef THIS
 
 #define THIS struct net_item
@@ -80,8 +80,8 @@ TYPE(net_item, "NetItem",
 	PTR(node, "Node", 5, 0, net_node),
 	PTR(service, "Service", 6, 0, net_service),
 	PTR(task, "Task", 7, 0, net_task),
-	PTR(proxy, "Proxy", 10, OMIT | NEWER, proxy_settings),
-	PTR(cert, "Cert", 11, OMIT | NEWER, site_cert));
+	PTR(proxy, "Proxy", 10, OMIT | SINCE(RELEASE_0_3), proxy_settings),
+	PTR(cert, "Cert", 11, OMIT | SINCE(RELEASE_0_3), site_cert));
 #undef THIS
 
 /* clang-format on */

@@ -166,35 +166,37 @@ name_of_issuer(const void *object, struct arena *a)
 	    .unique = true, .events = true, .items = &network_items)	\
 	ROW(RECEIPT, "receipt", &receipt_type, .by_age = true)		\
 	ROW(REGISTRY, "registry", &registry_login_type,			\
-	    .name = name_of_registry, .unique = true, .since = "0.2.0")	\
+	    .name = name_of_registry, .unique = true,			\
+	    .since = RELEASE_0_2)					\
 	ROW(SECRET, "secret", &secret_type, .unique = true,		\
 	    .name = name_of_content_owner, .events = true,		\
-	    .since = "0.2.0")						\
+	    .since = RELEASE_0_2)					\
 	ROW(CONFIG, "config", &config_type, .unique = true,		\
 	    .name = name_of_content_owner, .events = true,		\
-	    .since = "0.2.0")						\
-	ROW(CONTENT, "content", &content_type, .since = "0.2.0")	\
+	    .since = RELEASE_0_2)					\
+	ROW(CONTENT, "content", &content_type, .since = RELEASE_0_2)	\
 	ROW(VOLUME, "volume", &volume_object_type, .indexed = true,	\
-	    .name = name_of_volume, .events = true, .since = "0.3.0")	\
+	    .name = name_of_volume, .events = true,			\
+	    .since = RELEASE_0_3)					\
 	ROW(MOVE, "move", &volume_move_type, .events = true,		\
-	    .name = name_of_move, .since = "0.3.0")			\
+	    .name = name_of_move, .since = RELEASE_0_3)			\
 	ROW(STACK, "stack", &stack_undo_type, .unique = true,		\
-	    .name = name_of_stack, .since = "0.3.0")			\
+	    .name = name_of_stack, .since = RELEASE_0_3)		\
 	ROW(ADDRESS, "address", &floating_type, .unique = true,		\
-	    .name = name_of_address, .since = "0.3.0")			\
+	    .name = name_of_address, .since = RELEASE_0_3)		\
 	ROW(RECEIVER, "receiver", &receiver_type, .unique = true,	\
-	    .name = name_of_receiver, .since = "0.3.0")			\
+	    .name = name_of_receiver, .since = RELEASE_0_3)		\
 	ROW(SERIES, "backup", &backup_series_type, .indexed = true,	\
-	    .name = name_of_series, .since = "0.3.0")			\
+	    .name = name_of_series, .since = RELEASE_0_3)		\
 	ROW(BACKUP_JOB, "job", &backup_job_type,			\
-	    .name = name_of_backup_job, .since = "0.3.0")		\
+	    .name = name_of_backup_job, .since = RELEASE_0_3)		\
 	ROW(CERT, "certificate", &site_cert_type, .unique = true,	\
 	    .name = name_of_cert, .items = &cert_items,			\
-	    .since = "0.3.0")						\
+	    .since = RELEASE_0_3)					\
 	ROW(ROLLOUT, "rollout", &rollout_type, .unique = true,		\
-	    .name = name_of_rollout, .since = "0.3.0")			\
+	    .name = name_of_rollout, .since = RELEASE_0_3)		\
 	ROW(ISSUER, "issuer", &issuer_type, .unique = true,		\
-	    .name = name_of_issuer, .since = "0.3.0")
+	    .name = name_of_issuer, .since = RELEASE_0_3)
 
 #define TRAITS(type, ...) [OBJECT_##type] = { __VA_ARGS__ },
 #define WORD(type, word, ...) [OBJECT_##type] = word,

@@ -80,8 +80,8 @@ struct object_traits {
 	/* The part of the objects that nodes get (net_item.h); NULL: none. */
 	const struct item_source *items;
 	/* The release that brought the type, whose objects are created only
-	 * when all managers have it (core/manager/upgrade.h). NULL: 0.1.0. */
-	const char *since;
+	 * when all managers have it (core/manager/upgrade.h). 0: the first. */
+	enum swarm_release since;
 };
 const struct object_traits *object_traits(enum object_type type);
 bool object_type_exists(uint64_t number);

@@ -77,7 +77,7 @@ LOCAL_TYPE(volume_options, "VolumeOptions",
 LOCAL_TYPE(tmpfs_options, "TmpfsOptions",
 	I64(size_bytes, "SizeBytes", 1, OMIT),
 	U64(mode, "Mode", 2, OMIT),
-	STRINGS(flags, "Flags", 3, OMIT | NEWER),
+	STRINGS(flags, "Flags", 3, OMIT | SINCE(RELEASE_0_3)),
 	LATER("Options"));
 #undef THIS
 
@@ -138,14 +138,14 @@ LOCAL_TYPE(secret_ref, "SecretReference",
 	STRING(id, "SecretID", 2, 0),
 	STRING(name, "SecretName", 3, 0),
 	STRING(content, "Content", 4, INTERNAL),
-	BOOL(is_parcel, "Parcel", 6, INTERNAL | NEWER));
+	BOOL(is_parcel, "Parcel", 6, INTERNAL | SINCE(RELEASE_0_3)));
 LOCAL_TYPE(config_ref, "ConfigReference",
 	PTR(file, "File", 1, OMIT, content_file),
 	PTR(runtime, "Runtime", 5, OMIT, empty),
 	STRING(id, "ConfigID", 2, 0),
 	STRING(name, "ConfigName", 3, 0),
 	STRING(content, "Content", 4, INTERNAL),
-	BOOL(is_parcel, "Parcel", 6, INTERNAL | NEWER));
+	BOOL(is_parcel, "Parcel", 6, INTERNAL | SINCE(RELEASE_0_3)));
 #undef THIS
 
 #define THIS struct credential_spec
@@ -211,14 +211,14 @@ TYPE(container_spec, "ContainerSpec",
 	STRINGS(capability_drop, "CapabilityDrop", 23, OMIT),
 	LIST(ulimits, "Ulimits", 24, OMIT, ulimit),
 	I64(oom_score_adj, "OomScoreAdj", 25, OMIT),
-	PTR(privileges, "Privileges", 26, OMIT | NEW, privileges),
-	LIST_AS(certs, "Certs", 60, INTERNAL | NEWER, content_ref,
+	PTR(privileges, "Privileges", 26, OMIT | SINCE(RELEASE_0_2), privileges),
+	LIST_AS(certs, "Certs", 60, INTERNAL | SINCE(RELEASE_0_3), content_ref,
 		secret_ref_type),
-	LIST_AS(secrets, "Secrets", 27, OMIT | NEW, content_ref,
+	LIST_AS(secrets, "Secrets", 27, OMIT | SINCE(RELEASE_0_2), content_ref,
 		secret_ref_type),
-	LIST_AS(configs, "Configs", 28, OMIT | NEW, content_ref,
+	LIST_AS(configs, "Configs", 28, OMIT | SINCE(RELEASE_0_2), content_ref,
 		config_ref_type),
-	PTR(host, "HostConfig", 40, OMIT | NEWER, host_config));
+	PTR(host, "HostConfig", 40, OMIT | SINCE(RELEASE_0_3), host_config));
 #undef THIS
 
 #define THIS struct named_resource
@@ -250,15 +250,15 @@ LOCAL_TYPE(resource_limits, "Limits",
 LOCAL_TYPE(resource_reservations, "Reservations",
 	I64(nano_cpus, "NanoCPUs", 1, OMIT),
 	I64(memory_bytes, "MemoryBytes", 2, OMIT),
-	LIST(generic, "GenericResources", 3, OMIT | NEW, generic_resource));
+	LIST(generic, "GenericResources", 3, OMIT | SINCE(RELEASE_0_2), generic_resource));
 #undef THIS
 
 #define THIS struct resource_requirements
 LOCAL_TYPE(resource_requirements, "Resources",
 	PTR(limits, "Limits", 1, OMIT, resource_limits),
 	PTR(reservations, "Reservations", 2, OMIT, resource_reservations),
-	OPT_I64(swap_bytes, "SwapBytes", 3, OMIT | NEW),
-	OPT_I64(memory_swappiness, "MemorySwappiness", 4, OMIT | NEW));
+	OPT_I64(swap_bytes, "SwapBytes", 3, OMIT | SINCE(RELEASE_0_2)),
+	OPT_I64(memory_swappiness, "MemorySwappiness", 4, OMIT | SINCE(RELEASE_0_2)));
 #undef THIS
 
 #define THIS struct restart_policy
@@ -299,9 +299,9 @@ LOCAL_TYPE(network_attachment_config, "NetworkAttachmentConfig",
 	STRINGS(aliases, "Aliases", 2, OMIT),
 	KVS(driver_opts, "DriverOpts", 3, OMIT),
 	STRING(address, "Address", 4, INTERNAL),
-	STRING(virtual_ip, "VirtualIP", 5, OMIT | NEWER),
-	KVS(links, "Links", 6, OMIT | NEWER),
-	STRING(service, "Service", 7, OMIT | NEWER));
+	STRING(virtual_ip, "VirtualIP", 5, OMIT | SINCE(RELEASE_0_3)),
+	KVS(links, "Links", 6, OMIT | SINCE(RELEASE_0_3)),
+	STRING(service, "Service", 7, OMIT | SINCE(RELEASE_0_3)));
 #undef THIS
 
 #define THIS struct attachment_spec
@@ -342,15 +342,15 @@ TYPE(port_config, "PortConfig",
 	U64(target_port, "TargetPort", 3, OMIT),
 	U64(published_port, "PublishedPort", 4, OMIT),
 	ENUM(publish_mode, "PublishMode", 5, OMIT | FILL, publish_mode),
-	STRING(host_ip, "HostIP", 6, OMIT | NEWER),
-	STRINGS(allow, "Allow", 7, OMIT | NEWER));
+	STRING(host_ip, "HostIP", 6, OMIT | SINCE(RELEASE_0_3)),
+	STRINGS(allow, "Allow", 7, OMIT | SINCE(RELEASE_0_3)));
 #undef THIS
 
 #define THIS struct endpoint_spec
 TYPE(endpoint_spec, "EndpointSpec",
 	ENUM(mode, "Mode", 1, OMIT | FILL, endpoint_mode),
 	LIST(ports, "Ports", 2, OMIT, port_config),
-	LIST(routes, "Routes", 10, OMIT | NEWER, route_spec));
+	LIST(routes, "Routes", 10, OMIT | SINCE(RELEASE_0_3), route_spec));
 #undef THIS
 
 #define THIS struct replicated_mode
@@ -368,9 +368,9 @@ LOCAL_TYPE(replicated_job_mode, "ReplicatedJob",
 LOCAL_TYPE(service_mode, "Mode",
 	PTR(replicated, "Replicated", 1, OMIT, replicated_mode),
 	PTR(global, "Global", 2, OMIT, empty),
-	PTR(replicated_job, "ReplicatedJob", 3, OMIT | NEW,
+	PTR(replicated_job, "ReplicatedJob", 3, OMIT | SINCE(RELEASE_0_2),
 		replicated_job_mode),
-	PTR(global_job, "GlobalJob", 4, OMIT | NEW, empty));
+	PTR(global_job, "GlobalJob", 4, OMIT | SINCE(RELEASE_0_2), empty));
 #undef THIS
 
 #define THIS struct service_spec
@@ -473,7 +473,7 @@ TYPE(task_status, "TaskStatus",
 	STRING(address, "Address", 9, INTERNAL),
 	STRING(health, "Health", 10, INTERNAL),
 	PTR(pin, "Pin", 20, INTERNAL, image_pin),
-	PTR(proxy, "Proxy", 30, INTERNAL | NEWER, proxy_status),
+	PTR(proxy, "Proxy", 30, INTERNAL | SINCE(RELEASE_0_3), proxy_status),
 	BOOL(lost, "Lost", 11, OMIT),
 	STRINGS(last_lines, "LastLines", 12, OMIT));
 #undef THIS
@@ -754,9 +754,9 @@ TYPE(registry_login, "Registry",
 	STRING(host, "Host", 2, 0),
 	STRING(username, "Username", 3, 0),
 	STRING(registry_auth, "RegistryAuth", 4, INTERNAL),
-	BOOL(insecure, "Insecure", 5, OMIT | NEWER),
-	BOOL(mirror, "Mirror", 6, OMIT | NEWER),
-	STRING(ca, "CA", 7, OMIT | NEWER));
+	BOOL(insecure, "Insecure", 5, OMIT | SINCE(RELEASE_0_3)),
+	BOOL(mirror, "Mirror", 6, OMIT | SINCE(RELEASE_0_3)),
+	STRING(ca, "CA", 7, OMIT | SINCE(RELEASE_0_3)));
 #undef THIS
 
 /* ---- secrets and configs ----------------------------------------------- */

@@ -39,7 +39,7 @@ TYPE(ca_config, "CAConfig",
 	U64(force_rotate, "ForceRotate", 2, OMIT),
 	STRING(signing_ca_cert, "SigningCACert", 3, OMIT),
 	STRING(signing_ca_key, "SigningCAKey", 4, OMIT),
-	LIST(external, "ExternalCAs", 5, OMIT | NEWER, external_ca));
+	LIST(external, "ExternalCAs", 5, OMIT | SINCE(RELEASE_0_3), external_ca));
 #undef THIS
 
 #define THIS struct task_defaults
@@ -130,12 +130,12 @@ TYPE(cluster, "Cluster",
 	LIST(gossip_keys, "GossipKeys", 13, INTERNAL, gossip_key),
 	LIST(esp_keys, "EspKeys", 14, INTERNAL, esp_key),
 	U64(forces, "Forces", 15, INTERNAL),
-	BYTES(recovery_key, "RecoveryKey", 16, INTERNAL | NEWER),
-	TIME(held_since, "HeldSince", 17, INTERNAL | NEWER),
-	TIME(backup_at, "BackupAt", 18, INTERNAL | NEWER),
-	LIST(grants, "Grants", 60, INTERNAL | NEWER, grant),
-	PTR(backup_target, "BackupTarget", 40, INTERNAL | NEWER, backup_target),
-	PTR(proxy, "Proxy", 50, INTERNAL | NEWER, proxy_shared),
-	KVS(system_pins, "SystemPins", 41, INTERNAL | NEWER));
+	BYTES(recovery_key, "RecoveryKey", 16, INTERNAL | SINCE(RELEASE_0_3)),
+	TIME(held_since, "HeldSince", 17, INTERNAL | SINCE(RELEASE_0_3)),
+	TIME(backup_at, "BackupAt", 18, INTERNAL | SINCE(RELEASE_0_3)),
+	LIST(grants, "Grants", 60, INTERNAL | SINCE(RELEASE_0_3), grant),
+	PTR(backup_target, "BackupTarget", 40, INTERNAL | SINCE(RELEASE_0_3), backup_target),
+	PTR(proxy, "Proxy", 50, INTERNAL | SINCE(RELEASE_0_3), proxy_shared),
+	KVS(system_pins, "SystemPins", 41, INTERNAL | SINCE(RELEASE_0_3)));
 #undef THIS
 /* clang-format on */

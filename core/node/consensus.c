@@ -169,7 +169,7 @@ is_too_old(struct node *n, struct peer_link *l)
 			"or later: upgrade it",
 			o != NULL ? str_or(o->description.hostname, o->head.id)
 				  : l->peer.node_id,
-			upgrade_release_name(n->disk.needs));
+			release_name(n->disk.needs));
 	l->is_too_old = true;
 	return true;
 }

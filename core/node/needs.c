@@ -8,8 +8,8 @@
 #include "core/node/node_impl.h"
 
 /* Earlier releases print "the stored task KEY cannot be read". */
-#define KEY_0_2 "that-needs-swarm-" FIELDS_SINCE
-#define KEY_0_3 "that-needs-swarm-" NEWER_SINCE
+#define KEY(version) "that-needs-swarm-" version
+#define KEY_0_2 KEY("0.2.0")
 
 /*
  * A task that is being removed: 0.2.0 finds nothing of it, and deletes the row.
@@ -21,16 +21,17 @@ static const char row_0_2[] = "\x82\x02\x09"		 /* Phase: removing */
 			      "\x01\x81\x01\xb6" KEY_0_2 /* ID */
 			      "\x04\x81\x01\x82\x00\xc0\x00\xc0" /* Spec */
 			      "\x09\xa6remove"; /* DesiredState */
-static const char row_0_3[] = "\x80";		/* an empty map */
+static const char empty_map[] = "\x80";
 
 static const struct mark {
 	const char *key, *row;
 	size_t len;
-	enum object_type type; /* one that came with the release */
+	enum object_type type; /* unknown to earlier releases */
 } marks[] = {
 	[RELEASE_0_2] = { KEY_0_2, row_0_2, sizeof(row_0_2) - 1,
 			  OBJECT_CONTENT },
-	[RELEASE_0_3] = { KEY_0_3, row_0_3, sizeof(row_0_3) - 1, OBJECT_STACK },
+	[RELEASE_0_3] = { KEY("0.3.0"), empty_map, 1, OBJECT_STACK },
+	[RELEASE_0_4] = { KEY("0.4.0"), empty_map, 1, TX_MARK(RELEASE_0_4) },
 };
 _Static_assert(ARRAY_LEN(marks) == RELEASE_THIS + 1, "a release has no mark");
 
@@ -92,17 +93,15 @@ static enum swarm_release
 tx_needs(const struct node *n, const struct tx *tx)
 {
 	enum swarm_release r = RELEASE_0_1;
-	struct err ignored;
 
 	for (size_t i = 0; i < tx->count; i++) {
 		const void *object = tx->ops[i].object;
 		enum swarm_release own =
 			object ? upgrade_needs(object) : RELEASE_0_1;
 
-		r = own > r ? own : r;
+		r = release_later(r, own);
 	}
-	while (r > RELEASE_0_1 &&
-	       upgrade_check(n->state, marks[r].type, &ignored) < 0)
+	while (r > RELEASE_0_1 && !upgrade_allows(n->state, r))
 		r--;
 	return r;
 }

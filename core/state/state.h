@@ -23,6 +23,10 @@
 #define TX_OPS_MAX 20000	    /* operations in one transaction */
 #define TX_BYTES_MAX 3145728	    /* of a packed one: an entry of the log */
 
+/* As the type of a packed operation: tx_unpack() of earlier releases fails, and
+ * that of others skips it. */
+#define TX_MARK(release) (1000 + (release))
+
 struct tx_op {
 	enum object_type type;
 	void *object; /* put: owned by the tx; NULL: delete */

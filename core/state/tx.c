@@ -166,6 +166,9 @@ take_put(struct tx *tx, const struct op_record *rec, struct err *e)
 static int
 take_op(struct tx *tx, const struct op_record *rec, struct err *e)
 {
+	if (rec->type >= TX_MARK(RELEASE_0_4) &&
+	    rec->type <= TX_MARK(RELEASE_THIS))
+		return 0;
 	if (!object_type_exists(rec->type))
 		return err_set(e, -EINVAL, "no object type has number %llu",
 			       (unsigned long long)rec->type);

@@ -76,7 +76,7 @@ may_begin(struct control *c)
 			return refuse(
 				c, 409,
 				arena_printf(c->a,
-					     "this needs swarm " NEWER_SINCE
+					     "this needs swarm 0.3.0"
 					     " on all nodes: first upgrade %s "
 					     "by hand",
 					     node_name(n)));

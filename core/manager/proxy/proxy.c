@@ -33,7 +33,7 @@ suits(const struct state *s, const struct node_object *n)
 	struct strings all = proxy_label_list(&state_cluster(s)->spec.labels,
 					      LABEL_PROXY_CONSTRAINT, &a);
 
-	return upgrade_release_of(n->description.engine.version) >=
+	return release_of_version(n->description.engine.version) >=
 		       RELEASE_0_3 &&
 	       !witness_is(&n->spec) && constraints_match(&all, n);
 }

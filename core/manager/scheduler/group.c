@@ -146,7 +146,7 @@ needs_release(struct group *g)
 	if (r == RELEASE_0_1)
 		return;
 	why = arena_printf(&g->arena, "swarm is older than %s",
-			   upgrade_release_name(r));
+			   release_name(r));
 	for (size_t i = 0; i < g->nodes->count; i++) {
 		const struct sched_node *n = g->nodes->v[i];
 

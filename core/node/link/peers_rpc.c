@@ -372,7 +372,7 @@ on_hello(struct node *n, const struct sender *from, const struct message *m)
 	l->raft_id = h->raft_id;
 	l->gossip_port = h->gossip_port;
 	l->forces = h->forces;
-	l->release = str_empty(h->version) ? 0 : upgrade_release_of(h->version);
+	l->release = str_empty(h->version) ? 0 : release_of_version(h->version);
 	/* Only managers are believed about this node's address, since it is
 	 * passed on to all nodes. */
 	if (from->manager && h->seen != NULL &&

@@ -45,7 +45,7 @@ take_over_on_append(struct node *n, const struct peer_link *l,
 				.term = m->term };
 
 	if (l == NULL || l->release == 0 ||
-	    l->release >= upgrade_release_of(n->host.version))
+	    l->release >= release_of_version(n->host.version))
 		return;
 	if (raft_leader(n->raft) != m->from ||
 	    raft_commit(n->raft) < m->commit || !would_stay(n, l))
@@ -58,7 +58,7 @@ take_over_on_append(struct node *n, const struct peer_link *l,
 	r->take_over_ms = 0;
 	r->take_overs += r->take_overs < DOUBLINGS_MAX;
 	journal_say(n, false, "taking over from the leader, which has swarm %s",
-		    upgrade_release_name(l->release));
+		    release_name(l->release));
 	raft_step(n->raft, &(struct raft_event){ .type = RAFT_RECV,
 						 .now_ms = n->now.mono_ms,
 						 .msg = &now });

@@ -4,20 +4,24 @@
 #include <errno.h>
 
 #include "core/base/str.h"
-#include "core/manager/upgrade.h"
 #include "net/cli/command.h"
 #include "net/cli/tree.h"
+
+struct search {
+	enum swarm_release needed;
+	struct buf *old; /* hostnames */
+};
 
 static void
 note_if_old(void *ctx, const json_t *node)
 {
 	const char *version =
 		tree_str(node, "Description.Engine.EngineVersion");
-	struct buf *old = ctx;
+	const struct search *s = ctx;
 
 	if (tree_get(node, "ManagerStatus") != NULL && *version != '\0' &&
-	    str_cmp_natural(version, NEWER_SINCE) < 0)
-		buf_printf(old, "%s%s", old->len > 0 ? ", " : "",
+	    release_of_version(version) < s->needed)
+		buf_printf(s->old, "%s%s", s->old->len > 0 ? ", " : "",
 			   tree_str(node, "Description.Hostname"));
 }
 
@@ -25,16 +29,18 @@ int
 release_check(struct cli *cli, const struct type *t, const void *body,
 	      struct err *e)
 {
-	const char *field = model_flagged_field(t, body, FIELD_NEWER);
+	const struct model_need need = model_needs(t, body);
 	owned(buf_fini) struct buf old = { 0 };
 	int r;
 
-	if (field == NULL)
+	/* Release 0.1.0 itself refuses the fields of 0.2.0. */
+	if (need.release <= RELEASE_0_2)
 		return 0;
-	r = cli_get_each(cli, "/nodes", note_if_old, &old, e);
+	r = cli_get_each(cli, "/nodes", note_if_old,
+			 &(struct search){ need.release, &old }, e);
 	if (r < 0 || old.len == 0)
 		return r;
 	return err_set(e, -EAGAIN,
 		       "%s needs swarm %s on all nodes: first upgrade %s",
-		       field, NEWER_SINCE, buf_cstr(&old));
+		       need.field, release_name(need.release), buf_cstr(&old));
 }

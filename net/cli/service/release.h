@@ -7,8 +7,7 @@
 
 struct cli;
 
-/* Fails if body, of type t, has a field of FIELD_NEWER and a manager has an
- * earlier release. */
+/* Fails if body, of type t, has a field that a manager's release ignores. */
 int release_check(struct cli *cli, const struct type *t, const void *body,
 		  struct err *e);
 

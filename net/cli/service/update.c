@@ -500,7 +500,7 @@ update_once(struct cli *cli, const struct parsed *p, struct service *s,
 			cli, p->args.v[0],
 			post_update(cli, p, s, "&rollback=previous", e), e);
 	/* The managers keep such fields for clients that do not know them. */
-	if (model_flagged_field(&service_spec_type, &s->spec, FIELD_NEWER))
+	if (model_needs(&service_spec_type, &s->spec).release >= RELEASE_0_3)
 		query = "&complete=1";
 	if (r == 0)
 		r = edit_update(p, &s->spec, &cli->arena, e);

@@ -94,9 +94,9 @@ check_candidate(const struct upkeep_work *w, struct err *e)
 	if (r < 0)
 		return err_wrap(e, r, "the new program does not run");
 	if (!str_starts(buf_cstr(&says), VERSION_PREFIX) ||
-	    upgrade_release_of(says.p + strlen(VERSION_PREFIX)) < RELEASE_0_3)
+	    release_of_version(says.p + strlen(VERSION_PREFIX)) < RELEASE_0_3)
 		return err_set(e, -EINVAL,
-			       "the new program is not swarm " NEWER_SINCE
+			       "the new program is not swarm 0.3.0"
 			       " or later: it says \"%.60s\"",
 			       says.p);
 	return 0;

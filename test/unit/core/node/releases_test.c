@@ -1,7 +1,7 @@
 /*
  * releases_test.c - each field, word and type that is stored or sent between
  * nodes is either known to all releases, or has a decision on what an earlier
- * release does with it. If this test names a field, mark it as NEWER (see
+ * release does with it. If this test names a field, mark it by SINCE() (see
  * core/manager/upgrade.h), or say below why that is not needed.
  */
 #include <string.h>
@@ -109,7 +109,7 @@ static const char *const of_0_3[] = {
 	/* Without them, a drain is that of 0.2.0. */
 	"Task.Relieved", "Task.Relieves", "Node.KeepsVolumes", "Node.Left",
 	"Node.BringsBack",
-	/* Only with NetworkAttachmentConfig.Service, which is NEWER. */
+	/* Only with NetworkAttachmentConfig.Service, which has SINCE(). */
 	"Task.OwnerID",
 	/* upgrade_task_needs() knows it. */
 	"Task.System",
@@ -228,9 +228,9 @@ find_undecided(const struct type *t, struct buf *out)
 		const struct field *f = &t->fields[i];
 		const char *name = name_of(t, f, &a);
 
-		if ((f->flags & FIELD_NEWER) != 0 || IS_IN(of_0_3, name))
+		if (field_since(f) >= RELEASE_0_3 || IS_IN(of_0_3, name))
 			continue;
-		if (f->tag > last && (f->flags & FIELD_NEW) == 0 &&
+		if (f->tag > last && field_since(f) == RELEASE_0_1 &&
 		    !IS_IN(of_0_2, name))
 			buf_printf(out, "%s ", name);
 		else if (f->kind == FIELD_ENUM &&
@@ -255,15 +255,17 @@ T(each_field_has_a_decision)
 T(each_type_names_the_release_that_brought_it)
 {
 	for (enum object_type t = OBJECT_REGISTRY; t < OBJECT_TYPE_COUNT; t++)
-		EQ_STR(str_or(object_traits(t)->since, ""),
-		       t <= OBJECT_CONTENT ? "0.2.0" : "0.3.0");
+		EQ(object_traits(t)->since,
+		   t <= OBJECT_CONTENT ? RELEASE_0_2 : RELEASE_0_3);
 }
 
 T(a_field_without_a_decision_is_found)
 {
 	static const struct field fields[] = {
 		{ .name = "Options", .tag = 2 },
-		{ .name = "Marked", .tag = 3, .flags = FIELD_NEWER },
+		{ .name = "Marked",
+		  .tag = 3,
+		  .flags = FIELD_SINCE(RELEASE_THIS) },
 		{ .name = "Added", .tag = 4 },
 	};
 	owned(buf_fini) struct buf undecided = { 0 };
