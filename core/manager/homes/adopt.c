@@ -10,7 +10,6 @@
 #include "core/manager/homes/stay.h"
 #include "core/model/naming.h"
 #include "core/protocol/volume.h"
-#include "core/protocol/volume/protection.h"
 
 /* After the first task has run on the new copy. */
 #define SUPERSEDED_KEPT_NS (24 * 3600 * NS_PER_S)
@@ -362,15 +361,6 @@ forget_home(struct homes_view *v, const struct volume_object *o)
 	to->epoch = volume_next_epoch(to);
 }
 
-static bool
-is_named(struct homes_view *v, const struct volume_object *o)
-{
-	for (uint32_t i = 0; i < o->claims.count; i++)
-		if (claim_source(v, o, &o->claims.v[i]) != NULL)
-			return true;
-	return false;
-}
-
 /* A volume that a service has used is forgotten only if a user has removed it.
  * Its disk may just not be mounted. */
 static void
@@ -379,7 +369,7 @@ check_missing(struct homes_view *v, const struct volume_object *o)
 	bool sure = o->kind != VOLUME_FOLDER && homes_marks(v, o->node_id);
 
 	if (o->claims.count == 0 || o->kind == VOLUME_SHARED ||
-	    was_deleted(v, o) || (!sure && !is_named(v, o)))
+	    was_deleted(v, o) || (!sure && !claims_name(v, o)))
 		forget_home(v, o);
 	else if (sure && claims_current(v, o) != NULL &&
 		 claims_waiting(v, o) == NULL)
@@ -444,7 +434,7 @@ check_home(struct homes_view *v, const struct volume_object *o)
 		check_missing(v, o);
 	else if (o->state == VOLUME_ARRIVING)
 		make_way(v, o);
-	else if (o->state == VOLUME_NEW && !is_named(v, o) &&
+	else if (o->state == VOLUME_NEW && !claims_name(v, o) &&
 		 homes_report(v, o->node_id) != NULL)
 		forget_home(v, o);
 }
@@ -551,34 +541,8 @@ check_copies(struct controllers *m, struct homes_view *v, const char *id)
 		to->copies.v[i - 1] = to->copies.v[--to->copies.count];
 	}
 	if (str_empty(o->node_id) && o->copies.count == 0 &&
-	    o->standbys.count == 0 && !is_named(v, o))
+	    o->standbys.count == 0 && !claims_name(v, o))
 		homes_delete(v, o);
-}
-
-/* The labels of the mounts go before those of "volume create". A volume keeps
- * them after its services were removed, and loses none while it is away. */
-static void
-update_labels(struct homes_view *v, const struct volume_object *o)
-{
-	const struct volume_fact *f = homes_fact(v, o);
-	struct kvs all = { 0 };
-	struct volume_object *to;
-
-	if (f != NULL)
-		all = protection_merge(all, &f->labels, &v->arena);
-	if (f == NULL || !is_named(v, o))
-		all = protection_merge(all, &o->labels, &v->arena);
-	for (uint32_t i = 0; i < o->claims.count; i++) {
-		const struct source *src = claim_source(v, o, &o->claims.v[i]);
-
-		if (src != NULL)
-			all = protection_merge(all, &src->labels, &v->arena);
-	}
-	if (volume_options_equal(&all, &o->labels))
-		return;
-	to = homes_edit(v, o);
-	to->labels =
-		protection_merge((struct kvs){ 0 }, &all, object_arena(to));
 }
 
 bool
@@ -601,8 +565,9 @@ homes_adopt(struct controllers *m, struct plan *p)
 			return false;
 		check_home(&p->homes, homes_get(&p->homes, OBJECT_VOLUME,
 						all.v[i]->head.id));
-		update_labels(&p->homes, homes_get(&p->homes, OBJECT_VOLUME,
-						   all.v[i]->head.id));
+		homes_update_labels(
+			&p->homes,
+			homes_get(&p->homes, OBJECT_VOLUME, all.v[i]->head.id));
 		check_standbys(&p->homes, homes_get(&p->homes, OBJECT_VOLUME,
 						    all.v[i]->head.id));
 		check_copies(m, &p->homes, all.v[i]->head.id);

@@ -180,3 +180,12 @@ claims_overlap(const struct volume_object *x, const struct volume_object *y)
 			return true;
 	return false;
 }
+
+bool
+claims_name(struct homes_view *v, const struct volume_object *o)
+{
+	for (uint32_t i = 0; i < o->claims.count; i++)
+		if (claim_source(v, o, &o->claims.v[i]) != NULL)
+			return true;
+	return false;
+}

@@ -90,6 +90,9 @@ bool homes_is_missing(const struct homes_view *v,
  * may be NULL. */
 bool homes_fails_over(const struct volume_object *o);
 
+/* labels.c: brings the volume's settings up to date. */
+void homes_update_labels(struct homes_view *v, const struct volume_object *o);
+
 /* Fills in v->users. */
 void homes_find_users(struct homes_view *v);
 /* Returns NULL if there is no such service, or it is no user. */
@@ -120,6 +123,8 @@ const struct source *claim_source(struct homes_view *v,
 const struct service *claim_current(struct homes_view *v,
 				    const struct volume_object *o,
 				    const struct volume_claim *c);
+/* Returns whether the service of any claim still names the volume. */
+bool claims_name(struct homes_view *v, const struct volume_object *o);
 /* Returns a service with a current claim, or NULL. */
 const struct service *claims_current(struct homes_view *v,
 				     const struct volume_object *o);
