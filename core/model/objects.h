@@ -556,6 +556,8 @@ struct cluster {
 	/* Not 0: it was restored then, from a backup of backup_at, and is on
 	 * hold (core/api/backup/backup.h). */
 	int64_t held_since, backup_at;
+	/* Set by a restore: cluster_incarnation(), and that of the backup. */
+	uint64_t incarnation, former_incarnation;
 	struct backup_target *backup_target; /* backup/job.h; or NULL */
 	struct kvs system_pins;	    /* of system tasks, by image_pin_write() */
 	struct proxy_shared *proxy; /* proxy/proxy.h; or NULL */

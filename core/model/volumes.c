@@ -71,6 +71,7 @@ TYPE(volume_object, "Volume",
 	STRUCT(news, "News", 14, INTERNAL, volume_news),
 	KVS(labels, "Labels", 15, OMIT),
 	LIST(standbys, "Standbys", 16, OMIT, volume_standby),
+	STRING(lineage, "Lineage", 70, OMIT | SINCE(RELEASE_0_4)),
 	U64(last_guard, "LastGuard", 17, INTERNAL));
 #undef THIS
 
@@ -204,7 +205,7 @@ volume_leave_home(struct volume_object *v, enum volume_turn turn,
 		c = volume_add_copy(v, v->node_id, epoch, now_ns);
 	v->news = (struct volume_news){ turn, now_ns, .from = v->hostname };
 	v->epoch = volume_next_epoch(v);
-	v->node_id = v->hostname = NULL;
+	v->node_id = v->hostname = v->lineage = NULL;
 	v->was_epoch = 0;
 	v->state = VOLUME_NEW;
 	return c;

@@ -97,6 +97,8 @@ struct volume_object {
 	struct kvs labels; /* see core/protocol/volume/protection.h */
 	LIST_OF(struct volume_standby) standbys;
 	uint64_t last_guard;
+	/* The newest that is known of its data (data/lineage.h); or empty. */
+	const char *lineage;
 };
 
 /*

@@ -6,6 +6,7 @@
 #include "core/manager/node_grace.h"
 #include "core/model/backup/job.h"
 #include "core/model/cert/labels.h"
+#include "core/model/data/lineage.h"
 #include "core/model/volumes.h"
 
 /* No cluster averages as many entries in a second, or more than one term. So
@@ -128,6 +129,8 @@ backup_revive(struct backup *b, const struct tx *fresh,
 	delete_all(b->state, OBJECT_ROLLOUT, &tx);
 	grants_end_counted(c);
 	c->system_pins = (struct kvs){ 0 };
+	c->former_incarnation = cluster_incarnation(old);
+	c->incarnation = cluster_incarnation(find_put(fresh, OBJECT_CLUSTER));
 	c->held_since = tx.wall_ns;
 	c->backup_at = b->head.created_at;
 	tx_put(&tx, c, TX_ANY);
