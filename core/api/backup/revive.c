@@ -130,7 +130,8 @@ backup_revive(struct backup *b, const struct tx *fresh,
 	grants_end_counted(c);
 	c->system_pins = (struct kvs){ 0 };
 	c->former_incarnation = cluster_incarnation(old);
-	c->incarnation = cluster_incarnation(find_put(fresh, OBJECT_CLUSTER));
+	c->incarnation = lineage_id_of(
+		((const struct object *)find_put(fresh, OBJECT_NODE))->id);
 	c->held_since = tx.wall_ns;
 	c->backup_at = b->head.created_at;
 	tx_put(&tx, c, TX_ANY);

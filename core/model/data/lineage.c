@@ -165,10 +165,13 @@ lineage_incarnation(const char *lineage)
 }
 
 uint32_t
+lineage_id_of(const char *id)
+{
+	return (uint32_t)hash_add(HASH_BEGIN, id, strlen(id)) | 1;
+}
+
+uint32_t
 cluster_incarnation(const struct cluster *c)
 {
-	if (c->incarnation != 0)
-		return (uint32_t)c->incarnation;
-	return (uint32_t)hash_add(HASH_BEGIN, c->head.id, strlen(c->head.id)) |
-	       1;
+	return (uint32_t)c->incarnation ?: lineage_id_of(c->head.id);
 }

@@ -57,6 +57,8 @@ bool lineage_is_news(const char *x, const char *y);
 bool lineage_is_valid(const char *lineage);
 /* Returns that of the cluster that last used the copy, or 0. */
 uint32_t lineage_incarnation(const char *lineage);
+/* Makes a period or an incarnation of a random text. */
+uint32_t lineage_id_of(const char *id);
 /* Returns a number that is new at each restore of the cluster, and never 0. */
 uint32_t cluster_incarnation(const struct cluster *c);
 
