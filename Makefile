@@ -316,7 +316,9 @@ $(B)/%.linted: %.c .clang-tidy test/lint-c.sh
 	@touch $@
 lint-c: $(LINTED)
 
-lint: $(B)/swarm
+lint: $(B)/swarm $(B)/swarm-settings.7
+	@cmp -s $(B)/swarm-settings.7 man/swarm-settings.7 || \
+		{ echo "swarm-settings(7) is out of date: run make docs"; exit 1; }
 	@rc=0; $(MAKE) --no-print-directory -k lint-c || rc=1; \
 		B=$(B) test/lint.sh && exit $$rc
 
@@ -346,7 +348,11 @@ install: $(PROGRAM)
 	for d in guide md; do install -D -m 644 \
 		-t $(DESTDIR)$(PREFIX)/share/doc/swarm/$$d man/$$d/* || exit; done
 
-docs:
+$(eval $(call link,settings,core/model))
+$(B)/swarm-settings.7: $(B)/test/settings man/swarm-settings.7
+	@$< <man/swarm-settings.7 >$@
+docs: $(B)/swarm-settings.7
+	@cp $< man/
 	@etc/docs.sh man/md
 
 # build/swarm_VERSION_ARCH.deb and .tar.gz

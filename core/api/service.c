@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "core/base/id.h"
+#include "core/base/json.h"
 #include "core/base/str.h"
 #include "core/api/control_impl.h"
 #include "core/api/network/keep.h"
@@ -10,6 +11,7 @@
 #include "core/manager/upgrade.h"
 #include "core/manager/validate/validate.h"
 #include "core/model/naming.h"
+#include "core/model/settings/settings.h"
 #include "core/model/status.h"
 #include "core/protocol/registry.h"
 #include "core/api/volume/volume.h"
@@ -18,8 +20,6 @@
 #include "core/manager/update/fallback.h"
 #include "core/manager/update/standby.h"
 #include "core/api/cronjob.h"
-
-#define UPDATED "{\"Warnings\":null}\n"
 
 /* ---- reading ------------------------------------------------------------- */
 
@@ -166,10 +166,31 @@ control_take_cronjob(struct control *c, const struct service *from,
 	return false;
 }
 
+/* id is NULL for an update. */
 static const char *
-created_body(struct control *c, const char *id)
+answer_for(struct control *c, const char *id, const struct service_spec *spec)
 {
-	return arena_printf(c->a, "{\"ID\":\"%s\"}\n", id);
+	owned(buf_fini) struct buf body = { 0 };
+	struct json w = { .out = &body };
+	struct strings warnings = { 0 };
+
+	settings_warn_service(spec, c->a, &warnings);
+	if (id == NULL && warnings.count == 0)
+		return "{\"Warnings\":null}\n";
+	json_open(&w, '{');
+	if (id != NULL) {
+		json_key(&w, "ID");
+		json_str(&w, id);
+	}
+	if (warnings.count > 0) {
+		json_key(&w, "Warnings");
+		json_open(&w, '[');
+		for (uint32_t i = 0; i < warnings.count; i++)
+			json_str(&w, warnings.v[i]);
+		json_close(&w, ']');
+	}
+	json_close(&w, '}');
+	return arena_printf(c->a, "%s\n", buf_cstr(&body));
 }
 
 /* Ties credentials that name no registry to that of the spec's image. */
@@ -251,7 +272,7 @@ control_service_add(struct control *c, struct service_spec *spec)
 	s->registry_auth = arena_strdup(object_arena(s), bound(c, auth, spec));
 	s->pin = image_pin_copy(pin_for(c, spec), object_arena(s));
 	tx_put(&c->ret->tx, s, TX_ABSENT);
-	control_propose(c, 201, created_body(c, id));
+	control_propose(c, 201, answer_for(c, id, spec));
 }
 
 void
@@ -268,7 +289,7 @@ static void
 propose(struct control *c, const struct service *from, struct service *to)
 {
 	tx_put(&c->ret->tx, to, from->head.version.index);
-	control_propose(c, 200, UPDATED);
+	control_propose(c, 200, answer_for(c, NULL, &to->spec));
 }
 
 uint64_t
@@ -311,7 +332,7 @@ resume(struct control *c, const struct service *from, const char *auth)
 
 	if (!again && !update_was_undone(from) &&
 	    str_eq(auth, bound(c, from->registry_auth, &from->spec))) {
-		control_reply_text(c, UPDATED);
+		control_reply_text(c, answer_for(c, NULL, &from->spec));
 		return;
 	}
 	s = object_clone(from);

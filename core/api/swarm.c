@@ -8,17 +8,15 @@
 #include "core/base/json.h"
 #include "core/base/str.h"
 #include "core/manager/certs/settings.h"
-#include "core/manager/node_grace.h"
 #include "core/manager/ca.h"
 #include "core/api/control_impl.h"
 #include "core/manager/proxy/proxy.h"
-#include "core/manager/scheduler/image_gc.h"
 #include "core/codec/fields.h"
 #include "core/codec/strings.h"
 #include "core/manager/validate/external_ca.h"
-#include "core/model/backup/policy.h"
 #include "core/model/log_limits.h"
 #include "core/model/naming.h"
+#include "core/model/settings/settings.h"
 
 #define HISTORY_LIMIT 5
 #define SNAPSHOT_INTERVAL 10000
@@ -102,16 +100,10 @@ control_cluster_check(const struct cluster_spec *spec, struct err *e)
 			       "invalid cluster specification: if a signing CA "
 			       "key is provided, the signing CA cert must also "
 			       "be provided");
-	r = node_grace_check(&spec->labels, LABEL_NODE_GRACE, e);
-	if (r == 0)
-		r = cert_labels_check(&spec->labels, e);
-	if (r == 0)
-		r = external_ca_check(&spec->ca, e);
-	if (r == 0)
-		r = backup_check_cluster(&spec->labels, e);
+	r = settings_check(OF_CLUSTER, &spec->labels, e);
 	if (r == 0)
 		r = proxy_check_labels(&spec->labels, e);
-	return r < 0 ? r : image_limits_check(&spec->labels, e);
+	return r < 0 ? r : external_ca_check(&spec->ca, e);
 }
 
 void
@@ -158,6 +150,12 @@ control_read_update(struct control *c, struct cluster_spec *ret)
 	if (!control_version(c, &from->head) ||
 	    !control_body(c, &cluster_spec_type, ret))
 		return false;
+	/* docker-py sends only what its caller has named. */
+	model_json_keep(
+		&cluster_spec_type,
+		(struct bytes){ (const uint8_t *)c->r->body, c->r->body_len },
+		&from->spec, c->a, ret);
+	ret->labels = settings_update(&from->spec.labels, &ret->labels, c->a);
 	r = control_cluster_check(ret, &e);
 	if (r == 0)
 		r = check_new_acme(c->env->state, &ret->labels, &e);

@@ -183,3 +183,35 @@ str_hex(const void *p, size_t len, char *ret)
 					    15];
 	ret[2 * len] = '\0';
 }
+
+#define TYPOS_LEN_MAX 64
+
+/* The optimal string alignment distance, with three rows of its matrix. */
+size_t
+str_typos(const char *a, const char *b, size_t limit)
+{
+	const size_t m = strlen(a), n = strlen(b);
+	size_t rows[3][TYPOS_LEN_MAX + 1];
+
+	if (n > TYPOS_LEN_MAX || m >= n + limit || n >= m + limit)
+		return limit;
+	for (size_t k = 0; k <= n; k++)
+		rows[0][k] = k;
+	for (size_t i = 1; i <= m; i++) {
+		const size_t *above = rows[(i - 1) % 3];
+		size_t *row = rows[i % 3];
+
+		row[0] = i;
+		for (size_t k = 1; k <= n; k++) {
+			const bool differs = lower(a[i - 1]) != lower(b[k - 1]);
+
+			row[k] = min_u64(min_u64(row[k - 1], above[k]) + 1,
+					 above[k - 1] + differs);
+			if (i > 1 && k > 1 && a[i - 1] == b[k - 2] &&
+			    a[i - 2] == b[k - 1])
+				row[k] = min_u64(row[k],
+						 rows[(i - 2) % 3][k - 2] + 1);
+		}
+	}
+	return min_u64(rows[m % 3][n], limit);
+}

@@ -29,4 +29,9 @@ void str_hex(const void *p, size_t len, char *ret);
 /* Compares digits as numbers: "web2" comes before "web10". A total order. */
 int str_cmp_natural(const char *a, const char *b);
 
+/* Returns how many characters must be added, dropped, replaced or swapped to
+ * turn a into b, without regard to case. Returns limit if there are as many or
+ * more, or if b has over 64 characters. */
+size_t str_typos(const char *a, const char *b, size_t limit);
+
 #endif

@@ -595,6 +595,33 @@ model_json_read(const struct type *t, const char *text, size_t len,
 	return read_text(&(struct reader){ a, e, false }, t, text, len, ret);
 }
 
+static bool
+has_member(json_t *object, const char *name)
+{
+	for (void *i = json_object_iter(object); i != NULL;
+	     i = json_object_iter_next(object, i))
+		if (str_cmp_nocase(json_object_iter_key(i), name) == 0)
+			return !json_is_null(json_object_iter_value(i));
+	return false;
+}
+
+void
+model_json_keep(const struct type *t, struct bytes text, const void *was,
+		struct arena *a, void *obj)
+{
+	struct err ignored;
+	json_t *v = parse((const char *)text.p, text.len, &ignored);
+
+	for (size_t i = 0; i < t->field_count; i++) {
+		const struct field *f = &t->fields[i];
+
+		if (f->kind == FIELD_STRUCT && !has_member(v, f->name))
+			model_copy(f->type, (const char *)was + f->offset, a,
+				   (char *)obj + f->offset);
+	}
+	json_decref(v);
+}
+
 /* Appends the text without the characters that jansson refuses. */
 static void
 put_readable(const char *text, size_t len, struct buf *out)

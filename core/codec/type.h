@@ -154,6 +154,11 @@ struct type {
 int model_json_read(const struct type *t, const char *text, size_t len,
 		    struct arena *a, void *ret, struct err *e);
 
+/* For each struct among t's fields that the text omits, gives obj a copy of
+ * that of was. obj was read from this text. */
+void model_json_keep(const struct type *t, struct bytes text, const void *was,
+		     struct arena *a, void *obj);
+
 /* Reads a JSON array of objects of type t. ret is a LIST_OF() the struct.
  * Messages name an element as "[3].Name". */
 int model_json_read_list(const struct type *t, const char *text, size_t len,

@@ -399,22 +399,6 @@ key_below(const struct key *parent, const char *name)
 	return NULL;
 }
 
-/* Returns whether one letter more, less or other, or two that changed places,
- * turn a into b. */
-static bool
-is_near(const char *a, const char *b)
-{
-	while (*a != '\0' && *a == *b) {
-		a++;
-		b++;
-	}
-	if (*a == '\0' || *b == '\0')
-		return strlen(a) + strlen(b) <= 1;
-	return strcmp(a + 1, b) == 0 || strcmp(a, b + 1) == 0 ||
-	       strcmp(a + 1, b + 1) == 0 ||
-	       (a[0] == b[1] && a[1] == b[0] && strcmp(a + 2, b + 2) == 0);
-}
-
 const char *
 key_near(const char *parent, const char *name)
 {
@@ -427,7 +411,7 @@ key_near(const char *parent, const char *name)
 		    (strncmp(path, parent, len) != 0 || path[len] != '.'))
 			continue;
 		key += len > 0 ? len + 1 : 0;
-		if (strchr(key, '.') == NULL && is_near(key, name))
+		if (strchr(key, '.') == NULL && str_typos(name, key, 2) < 2)
 			return key;
 	}
 	return NULL;

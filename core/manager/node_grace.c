@@ -1,8 +1,6 @@
 /* node_grace.c - see node_grace.h. */
 #include "core/manager/node_grace.h"
 
-#include <errno.h>
-
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/manager/controllers_impl.h"
@@ -66,20 +64,6 @@ read_label(const struct kvs *labels, const char *label, int64_t *ret_ns)
 	const char *text = kvs_get(labels, label);
 
 	return text != NULL && duration_parse(text, ret_ns) && *ret_ns >= 0;
-}
-
-int
-node_grace_check(const struct kvs *labels, const char *label, struct err *e)
-{
-	const char *text = kvs_get(labels, label);
-	int64_t ns;
-
-	if (text == NULL || read_label(labels, label, &ns))
-		return 0;
-	return err_set(e, -EINVAL,
-		       "invalid value \"%.60s\" of the label %s: want a "
-		       "duration such as 30s or 5m",
-		       text, label);
 }
 
 int64_t

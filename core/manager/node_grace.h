@@ -36,10 +36,6 @@ bool node_grace_is_endless(const struct state *state, const struct task *t);
  * NULL for a task without a service. */
 int64_t node_grace_ns(const struct state *state, const struct service *s);
 
-/* Fails with -EINVAL if the label is set, but is not a duration. */
-int node_grace_check(const struct kvs *labels, const char *label,
-		     struct err *e);
-
 /* Returns the wall time, in ns, at which t is replaced because its node is
  * silent, or 0 if t does not wait for its node. */
 int64_t node_grace_end_ns(const struct state *state, const struct task *t,

@@ -16,6 +16,7 @@
 #include "core/manager/controllers.h"
 #include "core/manager/depends.h"
 #include "core/manager/validate/validate.h"
+#include "core/model/settings/settings.h"
 
 #define PROBLEMS_MAX 50 /* in one message */
 #define ENTRY_ROOM 1024 /* bytes for what comes with a transaction */
@@ -462,6 +463,10 @@ control_stack_deploy(struct control *c)
 		stack_check_removed(&w);
 		stack_undo_note(&w);
 	}
+	for (uint32_t i = 0;
+	     w.refusal.problems.count == 0 && i < want.services.count; i++)
+		settings_warn_service(&want.services.v[i].spec, c->a,
+				      &w.warnings);
 	stack_end(&w, request_query_bool(c->r, "dry-run"));
 }
 

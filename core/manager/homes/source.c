@@ -86,20 +86,6 @@ source_writes_shared(const struct kvs *labels)
 	return str_eq(kvs_get(labels, LABEL_SHARED_WRITES), "true");
 }
 
-int
-source_check_labels(const struct service_spec *spec, struct err *e)
-{
-	const char *shared = kvs_get(&spec->labels, LABEL_SHARED_WRITES);
-
-	if (shared != NULL && !str_eq(shared, "true") &&
-	    !str_eq(shared, "false"))
-		return err_set(e, -EINVAL,
-			       "invalid value \"%.60s\" of the label %s: want "
-			       "true or false",
-			       shared, LABEL_SHARED_WRITES);
-	return untie_check(spec, e);
-}
-
 /* ---- sources ------------------------------------------------------------- */
 
 static bool

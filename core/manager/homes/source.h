@@ -54,7 +54,5 @@ source_is_path(const char *name)
 /* Returns whether the user lets a new task write while the one that it replaces
  * still does. */
 bool source_writes_shared(const struct kvs *labels);
-/* Fails with -EINVAL if one of the two labels has an invalid value. */
-int source_check_labels(const struct service_spec *spec, struct err *e);
 
 #endif

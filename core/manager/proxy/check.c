@@ -8,16 +8,6 @@
 #include "core/model/image/pin.h"
 #include "core/model/naming.h"
 #include "core/model/port.h"
-#include "core/model/text.h"
-
-static bool
-is_one_of(const struct kvs *labels, const char *key, const char *x,
-	  const char *y)
-{
-	const char *value = str_or(kvs_get(labels, key), x);
-
-	return str_eq(value, x) || str_eq(value, y);
-}
 
 static bool
 is_own_port(uint64_t port)
@@ -29,35 +19,16 @@ int
 proxy_check_labels(const struct kvs *labels, struct err *e)
 {
 	owned(arena_fini) struct arena a = { 0 };
-	const char *image = kvs_get(labels, LABEL_PROXY_IMAGE);
-	const char *metrics =
-		str_or(kvs_get(labels, LABEL_PROXY_METRICS), "off");
 	struct strings nodes =
 		proxy_label_list(labels, LABEL_PROXY_CONSTRAINT, &a);
-	struct port_config trusted = {
-		.allow = proxy_label_list(labels, LABEL_TRUSTED_PROXY, &a)
-	};
-	struct image_ref ref;
-	uint64_t port;
 
-	if (!str_empty(image) && image_ref_parse(image, &a, &ref, e) < 0)
-		return err_wrap(e, -EINVAL, "invalid --proxy-image");
 	if (constraints_check(&nodes, e) < 0)
 		return err_wrap(e, -EINVAL, "invalid --proxy-constraint");
-	if (port_check_limits(&trusted, e) < 0)
-		return err_wrap(e, -EINVAL, "invalid --trusted-proxy");
-	if (!is_one_of(labels, LABEL_PROXY_LOG, "errors", "all"))
-		return err_set(e, -EINVAL, "--proxy-log must be errors or all");
-	if (!is_one_of(labels, LABEL_PROXY_PROTOCOL, "off",
-		       trusted.allow.count > 0 ? "on" : "off"))
+	if (str_eq(kvs_get(labels, LABEL_PROXY_PROTOCOL), "on") &&
+	    proxy_label_list(labels, LABEL_TRUSTED_PROXY, &a).count == 0)
 		return err_set(e, -EINVAL,
 			       "--proxy-protocol must be off, or on with a "
 			       "--trusted-proxy");
-	if (!str_eq(metrics, "off") &&
-	    (!text_to_port(metrics, &port) || is_own_port(port)))
-		return err_set(e, -EINVAL,
-			       "--proxy-metrics must be off, or a port other "
-			       "than 80 and 443");
 	return 0;
 }
 

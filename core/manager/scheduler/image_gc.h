@@ -8,19 +8,8 @@
 
 #include "core/base/buf.h"
 #include "core/base/err.h"
+#include "core/model/image/limits.h"
 #include "core/state/state.h"
-
-/* Percentages of the disk's size. */
-struct image_limits {
-	unsigned high; /* remove images from here on; 0: never */
-	unsigned low;  /* until this much is in use */
-};
-
-/* The label's value: "high=85%,low=75%", a part of that, or "off". */
-int image_limits_parse(const char *text, struct image_limits *ret,
-		       struct err *e);
-/* Fails with -EINVAL if the cluster's label is set, but not valid. */
-int image_limits_check(const struct kvs *labels, struct err *e);
 
 /* Returns down to which percentage a node whose disk is used per cent full is
  * to remove images, or 0: none. */

@@ -197,12 +197,6 @@ check_reachable(const struct state *state, const struct service_spec *spec,
 static int
 check_balance(const struct service_spec *spec, struct err *e)
 {
-	if (port_balance(spec) < 1)
-		return err_set(e, -EINVAL,
-			       "invalid value \"%.60s\" of --balance (the "
-			       "label " LABEL_BALANCE
-			       "): want round-robin, source-hash or local",
-			       kvs_get(&spec->labels, LABEL_BALANCE));
 	if (port_balance(spec) == BALANCE_SOURCE_HASH &&
 	    spec->endpoint != NULL &&
 	    spec->endpoint->ports.count > BALANCE_HASHED_MAX)

@@ -8,12 +8,12 @@
 #include <string.h>
 
 #include "core/base/str.h"
-#include "core/manager/node_grace.h"
 #include "core/model/naming.h"
+#include "core/model/settings/settings.h"
 #include "core/protocol/stack.h"
-#include "core/manager/homes/source.h"
 #include "core/model/schedule/schedule.h"
 #include "core/protocol/volume/protection.h"
+#include "core/protocol/volume/untie.h"
 
 int
 validate_later(struct err *e, const char *what)
@@ -137,9 +137,9 @@ validate_service_spec(const struct state *state,
 	int r = validate_object_name(spec->name, &spec->labels, e);
 
 	if (r == 0)
-		r = node_grace_check(&spec->labels, LABEL_RESCHEDULE_AFTER, e);
+		r = settings_check(OF_SERVICE, &spec->labels, e);
 	if (r == 0)
-		r = source_check_labels(spec, e);
+		r = untie_check(spec, e);
 	if (r == 0)
 		r = check_mode(spec, e);
 	if (r == 0)

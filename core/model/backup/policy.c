@@ -4,12 +4,12 @@
 #include <errno.h>
 #include <string.h>
 
-#include "core/base/check.h"
 #include "core/base/id.h"
 #include "core/base/str.h"
 #include "core/calendar/cron.h"
 #include "core/codec/fields.h"
 #include "core/model/naming.h"
+#include "core/model/settings/settings.h"
 
 #define OFF "off"
 #define KEEP_MAX 100000
@@ -108,87 +108,37 @@ backup_keep_read(const char *text, struct arena *a, struct strings *ret,
 	return 0;
 }
 
-static int
-check_text(const char *text, struct err *e)
+int
+backup_check_text(const char *text, struct err *e)
 {
 	if (!str_empty(text) && strlen(text) <= TEXT_MAX)
 		return 0;
 	return err_set(e, -EINVAL, "want 1 to %d characters", TEXT_MAX);
 }
 
-static int
-check_schedule(const char *text, struct err *e)
+int
+backup_check_schedule(const char *text, struct err *e)
 {
 	struct cron ignored;
 
 	return str_eq(text, OFF) ? 0 : cron_parse(text, &ignored, e);
 }
 
-static int
-check_keep(const char *text, struct err *e)
+int
+backup_check_keep(const char *text, struct err *e)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	struct strings ignored;
-	int r = check_text(text, e);
+	int r = backup_check_text(text, e);
 
 	return r < 0 ? r : backup_keep_read(text, &a, &ignored, e);
-}
-
-static int
-check_mode(const char *text, struct err *e)
-{
-	if (enum_from_name(&backup_mode_names, text) > 0)
-		return 0;
-	return err_set(e, -EINVAL, "want pause, stop or live");
-}
-
-static int
-check_image(const char *text, struct err *e)
-{
-	owned(arena_fini) struct arena a = { 0 };
-	struct image_ref ignored;
-
-	return image_ref_parse(text, &a, &ignored, e);
-}
-
-static const struct setting {
-	const char *label;
-	int (*accept)(const char *text, struct err *e);
-	const char *flag; /* that sets it for the cluster; or NULL */
-} settings[] = {
-	{ LABEL_BACKUP, check_schedule, "volumes" },
-	{ LABEL_BACKUP_KEEP, check_keep, "keep" },
-	{ LABEL_BACKUP_MODE, check_mode, "mode" },
-	{ LABEL_BACKUP_BEFORE, check_text, NULL },
-	{ LABEL_BACKUP_AFTER, check_text, NULL },
-	{ LABEL_BACKUP_SERVICE, check_text, NULL },
-	{ LABEL_BACKUP_IMAGE, check_image, "image" },
-};
-
-static const struct setting *
-setting_of(const char *key)
-{
-	for (size_t i = 0; i < ARRAY_LEN(settings); i++)
-		if (str_eq(key, settings[i].label))
-			return &settings[i];
-	return NULL;
 }
 
 bool
 backup_is_label(const char *key)
 {
-	return setting_of(key) != NULL && !str_eq(key, LABEL_BACKUP_IMAGE);
-}
-
-int
-backup_check_label(const struct kv *label, struct err *e)
-{
-	const struct setting *s = setting_of(label->key);
-
-	check(s != NULL);
-	if (s->accept(str_or(label->value, ""), e) < 0)
-		return err_wrap(e, -EINVAL, "invalid label %s", s->label);
-	return 0;
+	return str_starts(key, LABEL_BACKUP) &&
+	       settings_find(OF_VOLUME, key) != NULL;
 }
 
 struct kvs
@@ -228,23 +178,6 @@ backup_check_service(const struct service_spec *spec, struct err *e)
 				       "a global service is tied to no data: "
 				       "set %s on its volumes",
 				       label->key);
-		if (backup_check_label(label, e) < 0)
-			return -EINVAL;
-	}
-	return 0;
-}
-
-int
-backup_check_cluster(const struct kvs *labels, struct err *e)
-{
-	for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
-		const struct setting *s = &settings[i];
-		const char *text = kvs_get(labels, s->label);
-
-		if (s->flag != NULL && !str_empty(text) &&
-		    s->accept(text, e) < 0)
-			return err_wrap(e, -EINVAL, "invalid --backup-%s",
-					s->flag);
 	}
 	return 0;
 }

@@ -17,7 +17,7 @@
 #define LABEL_BACKUP_FETCH "swarm.backup-fetch"
 
 #define BACKUP_IMAGE_DEFAULT "restic/restic:0.18.1"
-#define BACKUP_KEEP_DEFAULT "last=3,daily=7,weekly=4,monthly=6"
+#define BACKUP_KEEP_DEFAULT "last=3, daily=7, weekly=4, monthly=6"
 
 enum backup_mode { BACKUP_PAUSE = 1, BACKUP_STOP, BACKUP_LIVE };
 extern const struct enum_names backup_mode_names;
@@ -46,8 +46,9 @@ bool backup_is_label(const char *key); /* of a volume */
 struct kvs backup_inherit(struct kvs own, const struct kvs *service,
 			  struct arena *a);
 /* These fail with -EINVAL. */
-int backup_check_label(const struct kv *label, struct err *e);
+int backup_check_text(const char *text, struct err *e);
+int backup_check_schedule(const char *text, struct err *e);
+int backup_check_keep(const char *text, struct err *e);
 int backup_check_service(const struct service_spec *spec, struct err *e);
-int backup_check_cluster(const struct kvs *labels, struct err *e);
 
 #endif

@@ -7,7 +7,6 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/model/cert/cert.h"
-#include "core/model/naming.h"
 
 #define WORD_MAX 512
 
@@ -47,26 +46,31 @@ is_word(const char *s)
 }
 
 int
-cert_labels_check(const struct kvs *labels, struct err *e)
+cert_check_url(const char *text, struct err *e)
 {
-	const char *url = str_or(kvs_get(labels, LABEL_ACME_URL), ACME_URL_OFF);
-	const char *email = kvs_get(labels, LABEL_ACME_EMAIL);
-	const char *image = kvs_get(labels, LABEL_ACME_HOOK_IMAGE);
-	owned(arena_fini) struct arena a = { 0 };
-	struct image_ref ref;
-	struct strings zones;
+	if (str_eq(text, ACME_URL_OFF) ||
+	    (str_starts(text, "https://") && is_word(text)))
+		return 0;
+	return err_set(e, -EINVAL,
+		       "it must be the https URL of a CA's directory, or off");
+}
 
-	if (!str_eq(url, ACME_URL_OFF) &&
-	    (!str_starts(url, "https://") || !is_word(url)))
-		return err_set(e, -EINVAL,
-			       "--acme-url must be the https URL of a CA's "
-			       "directory, or off");
-	if (!str_empty(email) &&
-	    (!is_word(email) || strchr(email, '@') == NULL))
-		return err_set(e, -EINVAL,
-			       "--acme-email must be one address, such as "
-			       "admin@example.com");
-	if (!str_empty(image) && image_ref_parse(image, &a, &ref, e) < 0)
-		return err_wrap(e, -EINVAL, "--acme-hook-image");
-	return cert_label_hosts(labels, LABEL_ACME_HOOK_ZONES, &a, &zones, e);
+int
+cert_check_email(const char *text, struct err *e)
+{
+	if (is_word(text) && strchr(text, '@') != NULL)
+		return 0;
+	return err_set(e, -EINVAL,
+		       "it must be one address, such as admin@example.com");
+}
+
+int
+cert_check_hosts(const char *text, struct err *e)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct kv label = { "the list", text };
+	struct strings ignored;
+
+	return cert_label_hosts(&(struct kvs){ &label, 1 }, label.key, &a,
+				&ignored, e);
 }

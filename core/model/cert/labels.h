@@ -26,7 +26,9 @@
  * each once. Fails with -EINVAL. */
 int cert_label_hosts(const struct kvs *labels, const char *key, struct arena *a,
 		     struct strings *ret, struct err *e);
-/* Checks the cluster's labels. Fails with -EINVAL. */
-int cert_labels_check(const struct kvs *labels, struct err *e);
+/* These check the value of a setting, and fail with -EINVAL. */
+int cert_check_url(const char *text, struct err *e);
+int cert_check_email(const char *text, struct err *e);
+int cert_check_hosts(const char *text, struct err *e);
 
 #endif

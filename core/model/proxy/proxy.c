@@ -1,6 +1,7 @@
 /* proxy.c - see proxy.h. */
 #include "core/model/proxy/proxy.h"
 
+#include <errno.h>
 #include <string.h>
 
 #include "core/base/sha256.h"
@@ -11,6 +12,7 @@
 #include "core/model/compose_names.h"
 #include "core/model/naming.h"
 #include "core/model/net_item.h"
+#include "core/model/port.h"
 #include "core/model/text.h"
 
 /* clang-format off */
@@ -86,6 +88,31 @@ proxy_label_list(const struct kvs *labels, const char *key, struct arena *a)
 		at += len;
 	}
 	return ret;
+}
+
+int
+proxy_check_metrics(const char *text, struct err *e)
+{
+	uint64_t port;
+
+	if (str_eq(text, "off") ||
+	    (text_to_port(text, &port) && port != PROXY_HTTP_PORT &&
+	     port != PROXY_HTTPS_PORT))
+		return 0;
+	return err_set(e, -EINVAL,
+		       "it must be off, or a port other than 80 and 443");
+}
+
+int
+proxy_check_trusted(const char *text, struct err *e)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct kv label = { LABEL_TRUSTED_PROXY, text };
+	const struct port_config trusted = { .allow = proxy_label_list(
+						     &(struct kvs){ &label, 1 },
+						     label.key, &a) };
+
+	return port_check_limits(&trusted, e);
 }
 
 struct proxy_service *

@@ -70,6 +70,9 @@ const struct proxy_status *proxy_status_of(const struct task *t);
 const char *proxy_image_of(const struct cluster *c);
 struct strings proxy_label_list(const struct kvs *labels, const char *key,
 				struct arena *a);
+/* These check the value of a setting, and fail with -EINVAL. */
+int proxy_check_metrics(const char *text, struct err *e);
+int proxy_check_trusted(const char *text, struct err *e);
 /* Returns NULL if s has no routes. */
 struct proxy_service *proxy_service_of(const struct service *s,
 				       struct arena *a);

@@ -31,6 +31,7 @@ struct schedule {
 /* Fails with -EINVAL if a label is wrong or unknown, or the service is no
  * job. */
 int schedule_check(const struct service_spec *spec, struct err *e);
+int schedule_check_zone(const char *text, struct err *e);
 /* Returns false unless the spec has a valid schedule. ret may be NULL. */
 bool schedule_of(const struct service_spec *spec, struct schedule *ret);
 /* Returns the spec's restart policy, which may be NULL. A job with a schedule

@@ -10,101 +10,17 @@
 #include "core/protocol/volume/untie.h"
 
 #define PREFIX "swarm."
-#define EVERY_NS (60 * NS_PER_S)
-#define EVERY_MIN_NS (10 * NS_PER_S)
-#define MAX_LOSS_NS (300 * NS_PER_S)
-#define MAX_PAUSE_NS (5 * NS_PER_S)
-#define PAUSE_MIN_NS (100 * NS_PER_MS)
-#define DURATION_MAX_NS (NS_PER_S * 3600 * 8760)
-
-static bool
-read_duration(const char *value, int64_t least_ns, int64_t *ret_ns)
-{
-	int64_t ns;
-
-	if (!duration_parse(value, &ns) || ns < least_ns ||
-	    ns > DURATION_MAX_NS)
-		return false;
-	*ret_ns = ns;
-	return true;
-}
-
-static bool
-read_standbys(const char *value, struct protection *p)
-{
-	uint64_t count;
-
-	if (!str_to_u64(value, &count) || count > STANDBYS_MAX)
-		return false;
-	p->standbys = count;
-	return true;
-}
-
-static bool
-read_every(const char *value, struct protection *p)
-{
-	return read_duration(value, EVERY_MIN_NS, &p->every_ns);
-}
-
-static bool
-read_on_loss(const char *value, struct protection *p)
-{
-	p->fails_over = str_eq(value, "standby");
-	return p->fails_over || str_eq(value, "wait");
-}
-
-static bool
-read_max_loss(const char *value, struct protection *p)
-{
-	return read_duration(value, EVERY_MIN_NS, &p->max_loss_ns);
-}
-
-static bool
-read_max_pause(const char *value, struct protection *p)
-{
-	return read_duration(value, PAUSE_MIN_NS, &p->max_pause_ns);
-}
-
-static const struct setting {
-	const char *label;
-	bool (*read)(const char *value, struct protection *p);
-	const char *wants;
-	const char *needs; /* another label, or NULL */
-} settings[] = {
-	{ LABEL_STANDBY, read_standbys,
-	  "a number of copies, from 0 to " TEXT_OF(STANDBYS_MAX), NULL },
-	{ LABEL_STANDBY_EVERY, read_every, "a duration from 10s to 8760h",
-	  LABEL_STANDBY },
-	{ LABEL_ON_LOSS, read_on_loss, "wait or standby", NULL },
-	{ LABEL_MAX_LOSS, read_max_loss, "a duration from 10s to 8760h",
-	  LABEL_ON_LOSS },
-	{ LABEL_MAX_PAUSE, read_max_pause, "a duration from 100ms to 8760h",
-	  NULL },
-};
-
-static const struct setting *
-setting_of(const char *label)
-{
-	for (size_t i = 0; i < ARRAY_LEN(settings); i++)
-		if (str_eq(label, settings[i].label))
-			return &settings[i];
-	return NULL;
-}
 
 struct protection
 protection_of(const struct kvs *labels)
 {
-	struct protection p = { .every_ns = EVERY_NS,
-				.max_loss_ns = MAX_LOSS_NS,
-				.max_pause_ns = MAX_PAUSE_NS };
-
-	for (uint32_t i = 0; i < labels->count; i++) {
-		const struct setting *s = setting_of(labels->v[i].key);
-
-		if (s != NULL) /* an invalid value changes nothing */
-			(void)s->read(str_or(labels->v[i].value, ""), &p);
-	}
-	return p;
+	return (struct protection){
+		.standbys = settings_number(labels, LABEL_STANDBY),
+		.every_ns = settings_number(labels, LABEL_STANDBY_EVERY),
+		.fails_over = str_eq(kvs_get(labels, LABEL_ON_LOSS), "standby"),
+		.max_loss_ns = settings_number(labels, LABEL_MAX_LOSS),
+		.max_pause_ns = settings_number(labels, LABEL_MAX_PAUSE),
+	};
 }
 
 struct kvs
@@ -142,31 +58,6 @@ first_of_ours(const struct kvs *labels)
 }
 
 static int
-check_label(const struct kv *label, const struct kvs *all, struct err *e)
-{
-	const struct setting *s = setting_of(label->key);
-	const char *value = str_or(label->value, "");
-
-	if (backup_is_label(label->key))
-		return backup_check_label(label, e);
-	if (s == NULL)
-		return err_set(e, -EINVAL,
-			       "unknown label %.80s: swarm-volume(8) lists "
-			       "those that begin with \"" PREFIX "\"",
-			       label->key);
-	if (!s->read(value, &(struct protection){ 0 }))
-		return err_set(
-			e, -EINVAL,
-			"invalid value \"%.80s\" of the label %s: want %s",
-			value, s->label, s->wants);
-	if (s->needs != NULL && kvs_get(all, s->needs) == NULL)
-		return err_set(e, -EINVAL,
-			       "the label %s has no effect alone: set %s, too",
-			       s->label, s->needs);
-	return 0;
-}
-
-static int
 check_failover(struct protection p, struct err *e)
 {
 	char every[TIME_TEXT_MAX], loss[TIME_TEXT_MAX];
@@ -193,8 +84,14 @@ protection_check(const struct kvs *labels, const struct kvs *options,
 {
 	for (uint32_t i = 0; i < labels->count; i++)
 		if (str_starts(labels->v[i].key, PREFIX) &&
-		    check_label(&labels->v[i], labels, e) < 0)
-			return -EINVAL;
+		    settings_find(OF_VOLUME, labels->v[i].key) == NULL)
+			return err_set(
+				e, -EINVAL,
+				"unknown label %.80s: swarm-settings(7) lists "
+				"those that begin with \"" PREFIX "\"",
+				labels->v[i].key);
+	if (settings_check(OF_VOLUME, labels, e) < 0)
+		return -EINVAL;
 	if (options->count > 0 && first_of_ours(labels) != NULL)
 		return err_set(e, -EINVAL,
 			       "swarm does not copy what a volume's options "

@@ -5,15 +5,7 @@
 #ifndef CORE_PROTOCOL_VOLUME_PROTECTION_H
 #define CORE_PROTOCOL_VOLUME_PROTECTION_H
 
-#include "core/model/objects.h"
-
-#define LABEL_STANDBY "swarm.standby"
-#define LABEL_STANDBY_EVERY LABEL_STANDBY ".every"
-#define LABEL_ON_LOSS "swarm.on-loss"
-#define LABEL_MAX_LOSS "swarm.max-loss"
-#define LABEL_MAX_PAUSE "swarm.max-pause"
-
-#define STANDBYS_MAX 4 /* of one volume */
+#include "core/model/settings/settings.h"
 
 struct protection {
 	uint64_t standbys;

@@ -9,11 +9,8 @@
 
 #include "core/base/check.h"
 #include "core/base/str.h"
-#include "core/base/time_text.h"
-#include "core/model/backup/policy.h"
-#include "core/model/cert/labels.h"
 #include "core/model/naming.h"
-#include "core/model/proxy/proxy.h"
+#include "net/cli/setting_flags.h"
 #include "net/cli/text_file.h"
 #include "net/cli/tree.h"
 
@@ -107,29 +104,10 @@ cluster_edit_settings(const struct parsed *p, json_t *spec)
 		{ "cert-expiry", "CAConfig.NodeCertExpiry", FLAG_DURATION },
 		{ "autolock", "EncryptionConfig.AutoLockManagers", FLAG_BOOL },
 	};
-	static const struct kv labels[] = {
-		{ "acme-ca", LABEL_ACME_CA },
-		{ "acme-eab-secret", LABEL_ACME_EAB },
-		{ "acme-email", LABEL_ACME_EMAIL },
-		{ "acme-hook-image", LABEL_ACME_HOOK_IMAGE },
-		{ "acme-hook-secret", LABEL_ACME_HOOK_SECRET },
-		{ "acme-hook-zones", LABEL_ACME_HOOK_ZONES },
-		{ "acme-profile", LABEL_ACME_PROFILE },
-		{ "acme-url", LABEL_ACME_URL },
-		{ "backup-image", LABEL_BACKUP_IMAGE },
-		{ "backup-keep", LABEL_BACKUP_KEEP },
-		{ "backup-mode", LABEL_BACKUP_MODE },
-		{ "backup-volumes", LABEL_BACKUP },
-		{ "image-gc", LABEL_IMAGE_GC },
-		{ "proxy-constraint", LABEL_PROXY_CONSTRAINT },
-		{ "proxy-image", LABEL_PROXY_IMAGE },
-		{ "proxy-log", LABEL_PROXY_LOG },
-		{ "proxy-metrics", LABEL_PROXY_METRICS },
-		{ "proxy-protocol", LABEL_PROXY_PROTOCOL },
-		{ "trusted-proxy", LABEL_TRUSTED_PROXY },
-	};
+	owned(arena_fini) struct arena a = { 0 };
+	const struct kvs labels =
+		setting_flags_apply(p, OF_CLUSTER, (struct kvs){ 0 }, &a);
 	const struct strings *log_opts = flag_list(p, "log-opt");
-	char grace[TIME_TEXT_MAX];
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
 		if (flag_given(p, rows[i].flag))
@@ -139,14 +117,8 @@ cluster_edit_settings(const struct parsed *p, json_t *spec)
 		set_log_driver(spec, flag_str(p, "log-driver"));
 	for (uint32_t i = 0; i < log_opts->count; i++)
 		set_log_option(spec, log_opts->v[i]);
-	for (size_t i = 0; i < ARRAY_LEN(labels); i++)
-		if (flag_given(p, labels[i].key))
-			set_label(spec, labels[i].value,
-				  flag_str(p, labels[i].key));
-	if (flag_given(p, "node-grace")) {
-		duration_format(flag_ns(p, "node-grace"), grace);
-		set_label(spec, LABEL_NODE_GRACE, grace);
-	}
+	for (uint32_t i = 0; i < labels.count; i++)
+		set_label(spec, labels.v[i].key, labels.v[i].value);
 }
 
 int

@@ -9,9 +9,10 @@
 #include "core/base/time_text.h"
 #include "core/model/naming.h"
 #include "core/model/port.h"
+#include "core/model/schedule/schedule.h"
 #include "net/cli/service/host_flags.h"
 #include "net/cli/service/text.h"
-#include "net/cli/service/runs.h"
+#include "net/cli/setting_flags.h"
 
 /* ---- optional parts of a spec ---------------------------------------- */
 
@@ -458,27 +459,13 @@ edit_endpoint_mode(const struct parsed *p, struct service_spec *s,
 	return 0;
 }
 
-/* Stored as labels, which Docker's clients preserve. */
 static void
 edit_own_labels(const struct parsed *p, struct service_spec *s, struct arena *a)
 {
-	char text[TIME_TEXT_MAX];
-
-	if (flag_given(p, "balance"))
-		s->labels = kvs_with(&s->labels, a, LABEL_BALANCE,
-				     flag_str(p, "balance"));
-	if (flag_given(p, "untie"))
-		s->labels = kvs_with(&s->labels, a, LABEL_UNTIE,
-				     flag_str(p, "untie"));
-	if (flag_given(p, "shared-writes"))
-		s->labels = kvs_with(&s->labels, a, LABEL_SHARED_WRITES,
-				     flag_bool(p, "shared-writes") ? "true"
-								   : "false");
-	if (!flag_given(p, "reschedule-after"))
-		return;
-	duration_format(flag_ns(p, "reschedule-after"), text);
-	s->labels = kvs_with(&s->labels, a, LABEL_RESCHEDULE_AFTER,
-			     arena_strdup(a, text));
+	s->labels = setting_flags_apply(p, OF_SERVICE, s->labels, a);
+	if (flag_given(p, "schedule") &&
+	    str_eq(flag_str(p, "schedule"), "none"))
+		s->labels = schedule_remove(&s->labels, a);
 }
 
 int
@@ -488,7 +475,7 @@ edit_common(const struct parsed *p, struct service_spec *s, struct arena *a,
 	struct container_spec *c = container_of_spec(s, a);
 	int r = edit_container(p, s, a, e);
 
-	runs_edit(p, s, a);
+	edit_own_labels(p, s, a);
 	if (r == 0)
 		r = edit_health(p, c, a, e);
 	if (r == 0)
@@ -508,7 +495,6 @@ edit_common(const struct parsed *p, struct service_spec *s, struct arena *a,
 			(struct opt_i64){ true,
 					  flag_ns(p, "stop-grace-period") };
 	edit_resources(p, &s->task, a);
-	edit_own_labels(p, s, a);
 	return 0;
 }
 

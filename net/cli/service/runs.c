@@ -12,35 +12,6 @@
 
 #define EXIT_CODE_MAX 255
 
-/* ---- flags --------------------------------------------------------------- */
-
-void
-runs_edit(const struct parsed *p, struct service_spec *s, struct arena *a)
-{
-	static const struct kv texts[] = {
-		{ "schedule", LABEL_SCHEDULE },
-		{ "schedule-keep", LABEL_SCHEDULE_KEEP },
-		{ "schedule-late", LABEL_SCHEDULE_LATE },
-		{ "schedule-overlap", LABEL_SCHEDULE_OVERLAP },
-		{ "schedule-timeout", LABEL_SCHEDULE_TIMEOUT },
-		{ "schedule-zone", LABEL_SCHEDULE_ZONE },
-	};
-
-	if (flag_given(p, "schedule") &&
-	    str_eq(flag_str(p, "schedule"), "none")) {
-		s->labels = schedule_remove(&s->labels, a);
-		return;
-	}
-	for (size_t i = 0; i < ARRAY_LEN(texts); i++)
-		if (flag_given(p, texts[i].key))
-			s->labels = kvs_with(&s->labels, a, texts[i].value,
-					     flag_str(p, texts[i].key));
-	if (flag_given(p, "schedule-paused"))
-		s->labels = kvs_with(&s->labels, a, LABEL_SCHEDULE_PAUSED,
-				     flag_bool(p, "schedule-paused") ? "true"
-								     : "false");
-}
-
 /* ---- the list ------------------------------------------------------------ */
 
 enum { NUMBER, DUE, STARTED, AGO, DURATION, RESULT, TIMES, CODE, REASON };

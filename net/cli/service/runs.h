@@ -5,8 +5,6 @@
 #include "core/model/objects.h"
 #include "net/cli/command.h"
 
-/* Applies --schedule and the flags that go with it. */
-void runs_edit(const struct parsed *p, struct service_spec *s, struct arena *a);
 /* Returns "next runs at A, B, C", or why there are none; in the cli's arena. */
 const char *runs_next_text(struct cli *cli, const char *service_id);
 

@@ -1,7 +1,6 @@
 /* cluster.c - the commands that create, join, change and leave a cluster. */
-#include "core/model/backup/policy.h"
 #include "core/model/log_limits.h"
-#include "core/model/proxy/proxy.h"
+#include "core/model/settings/table.h"
 #include "net/cli/cluster/cluster.h"
 #include "core/model/naming.h"
 #include "net/cli/service/text.h"
@@ -30,36 +29,9 @@
 	  0, node_addr_check }
 
 #define SETTING_FLAGS \
-	FLAG("acme-ca", 0, FLAG_STRING, \
-	     "Config with the root of a private ACME server's HTTPS"), \
-	FLAG("acme-eab-secret", 0, FLAG_STRING, \
-	     "Secret with the key ID and HMAC key of an external account"), \
-	FLAG("acme-email", 0, FLAG_STRING, \
-	     "Address at which the CA may contact you"), \
-	FLAG("acme-hook-image", 0, FLAG_STRING, \
-	     "Image that sets TXT records, for DNS-01"), \
-	FLAG("acme-hook-secret", 0, FLAG_STRING, \
-	     "Secret for that image"), \
-	FLAG("acme-hook-zones", 0, FLAG_STRING, \
-	     "Domains that use the hook, between commas (default all)"), \
-	FLAG("acme-profile", 0, FLAG_STRING, \
-	     "Kind of certificate to order (default the CA's choice)"), \
-	FLAG("acme-url", 0, FLAG_STRING, \
-	     "Directory of the ACME server, or off (default Let's Encrypt)"), \
 	FLAG("autolock", 0, FLAG_BOOL, \
 	     "Make a restarted manager wait for the unlock key before it " \
 	     "reads its state; =false turns this off"), \
-	PRESET("backup-image", 0, FLAG_STRING, BACKUP_IMAGE_DEFAULT, \
-	       "Image with restic, for backups"), \
-	FLAG("backup-keep", 0, FLAG_STRING, \
-	     "Which backups of a volume are kept, or all (default last=3, " \
-	     "daily=7, weekly=4, monthly=6)"), \
-	PRESET("backup-mode", 0, FLAG_STRING, "pause", \
-	       "What a backup does with a volume's tasks: \"pause\", " \
-	       "\"stop\", or leave them \"live\""), \
-	PRESET("backup-volumes", 0, FLAG_STRING, "off", \
-	       "Back up all volumes and tied folders on this schedule, " \
-	       "such as @daily"), \
 	CERT_EXPIRY, \
 	TYPED("data-path-port", 0, FLAG_U64, "uint32", \
 	      "UDP port for VXLAN traffic between nodes, from 1024 to 49151 " \
@@ -68,9 +40,6 @@
 	PRESET("dispatcher-heartbeat", 0, FLAG_DURATION, "5s", \
 	       "How often each node reports to the leader"), \
 	EXTERNAL_CA, \
-	PRESET("image-gc", 0, FLAG_STRING, IMAGE_GC_DEFAULT, \
-	       "Disk usage at which a node starts and stops removing unused " \
-	       "images, or off"), \
 	PRESET("log-driver", 0, FLAG_STRING, "json-file", \
 	       "Log driver for new tasks whose service names none"), \
 	FLAG("log-opt", 0, FLAG_LIST, \
@@ -80,28 +49,12 @@
 	     LOG_MAX_FILE_DEFAULT ", compress=false"), \
 	FLAG("max-snapshots", 0, FLAG_U64, \
 	     "No effect; stored for compatibility"), \
-	PRESET("node-grace", 0, FLAG_DURATION, "2s", \
-	       "How long a node may be silent before its tasks are replaced; " \
-	       "at least 2s"), \
-	FLAG("proxy-constraint", 0, FLAG_STRING, \
-	     "Serve routes only on nodes that match these constraints, " \
-	     "separated by commas (default all nodes)"), \
-	PRESET("proxy-image", 0, FLAG_STRING, PROXY_IMAGE_DEFAULT, \
-	       "Image with HAProxy, for routes"), \
-	PRESET("proxy-log", 0, FLAG_STRING, "errors", \
-	       "Which requests the proxies log: \"errors\" or \"all\""), \
-	PRESET("proxy-metrics", 0, FLAG_STRING, "off", \
-	       "Port at which each proxy answers Prometheus"), \
-	PRESET("proxy-protocol", 0, FLAG_STRING, "off", \
-	       "With \"on\", trusted proxies must send the PROXY protocol"), \
 	PRESET("snapshot-interval", 0, FLAG_U64, "10000", \
 	       "No effect; stored for compatibility"), \
 	PRESET("task-history-limit", 0, FLAG_I64, "5", \
 	       "Tasks to keep per replica, including the current one; -1 " \
 	       "keeps all"), \
-	FLAG("trusted-proxy", 0, FLAG_STRING, \
-	     "Subnets of load balancers that may name the client of a " \
-	     "route, separated by commas")
+	CLUSTER_SETTINGS(SETTING_FLAG)
 /* clang-format on */
 #define AVAILABILITY                                                           \
 	PRESET("availability", 0, FLAG_STRING, "active",                       \

@@ -46,6 +46,20 @@ extern const struct command_table cluster_table, container_table, image_table,
 	{                                                                      \
 		name, letter, kind, NULL, fallback, help, 0, NULL              \
 	}
+/* A row of core/model/settings/table.h. The managers check its value. */
+#define SETTING_FLAG(label, name, type, fallback, help, ...)                   \
+	{                                                                      \
+		name, 0, SETTING_KIND(SETTING_##type),                         \
+			SETTING_VALUE(SETTING_##type), fallback, help, 0, NULL \
+	}
+#define SETTING_KIND(type)                                                     \
+	((type) == SETTING_BOOL	   ? FLAG_BOOL                                 \
+	 : (type) == SETTING_DELAY ? FLAG_DURATION                             \
+				   : FLAG_STRING)
+#define SETTING_VALUE(type)                                                    \
+	((type) == SETTING_COUNT      ? "uint"                                 \
+	 : (type) == SETTING_DURATION ? "duration"                             \
+				      : NULL)
 #define SECRET(name, letter, help)                                             \
 	{                                                                      \
 		name, letter, FLAG_STRING, NULL, NULL, help, FLAG_SECRET, NULL \

@@ -1,5 +1,6 @@
 /* service.c - the commands and flags of "swarm service". */
 #include "net/cli/service/image.h"
+#include "core/model/settings/table.h"
 #include "net/cli/service/secrets.h"
 #include "net/cli/service/text.h"
 #include "net/cli/table/rows.h"
@@ -52,38 +53,7 @@
 	FLAG("replicas-max-per-node", 0, FLAG_U64, \
 	     "Run at most this many tasks on one node; the rest stay pending " \
 	     "(default unlimited)"), \
-	FLAG("reschedule-after", 0, FLAG_DURATION, \
-	     "How long a node may be silent before the service's tasks are " \
-	     "replaced, also on empty volumes (default the cluster's " \
-	     "--node-grace; a task with data waits without limit)"), \
-	FLAG("balance", 0, FLAG_STRING, \
-	     "How published ports choose a task: \"round-robin\" (the " \
-	     "default), \"source-hash\" or \"local\""), \
-	FLAG("shared-writes", 0, FLAG_BOOL, \
-	     "Let a new task write to a volume while the task that it " \
-	     "replaces still does"), \
-	FLAG("untie", 0, FLAG_STRING, \
-	     "Volumes and folders, separated by commas, that do not hold the " \
-	     "service on a node")
-
-#define SCHEDULE_FLAGS \
-	FLAG("schedule", 0, FLAG_STRING, \
-	     "Run the job at these times: \"30 2 * * *\", @daily, " \
-	     "\"@every 90s\"; or none"), \
-	TYPED("schedule-keep", 0, FLAG_STRING, "uint", \
-	      "How many runs to remember (default 10)", NULL), \
-	TYPED("schedule-late", 0, FLAG_STRING, "duration", \
-	      "How long after its time a run may still start (default 1h)", \
-	      NULL), \
-	FLAG("schedule-overlap", 0, FLAG_STRING, \
-	     "If the run before has not ended: \"skip\", \"queue\" or " \
-	     "\"replace\" (default skip)"), \
-	FLAG("schedule-paused", 0, FLAG_BOOL, \
-	     "Start runs only by 'swarm service run'"), \
-	TYPED("schedule-timeout", 0, FLAG_STRING, "duration", \
-	      "Stop a run that takes longer (default unlimited)", NULL), \
-	FLAG("schedule-zone", 0, FLAG_STRING, \
-	     "Time zone of the schedule, such as Europe/Berlin (default UTC)")
+	SERVICE_SETTINGS(SETTING_FLAG)
 
 #define RESTART_FLAGS \
 	PRESET("restart-condition", 0, FLAG_STRING, "any", \
@@ -122,7 +92,6 @@
 	HEALTH_FLAGS, \
 	RESOURCE_FLAGS, \
 	REPLICA_FLAGS, \
-	SCHEDULE_FLAGS, \
 	RESTART_FLAGS, \
 	PACE_FLAGS("update", "an update", \
 		   "\"pause\", \"continue\" or \"rollback\""), \

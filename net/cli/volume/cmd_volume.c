@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/model/settings/settings.h"
 #include "net/cli/cluster/cluster.h"
 #include "net/cli/format.h"
 #include "net/cli/service/progress.h"
@@ -93,6 +94,37 @@ warn_of_options(struct cli *cli, const json_t *volume, const json_t *wanted)
 		cli_clean(&cli->arena, tree_str(volume, "Name")));
 }
 
+static void
+warn_of_labels(struct cli *cli, const json_t *volume,
+	       const struct strings *wanted)
+{
+	struct arena *a = &cli->arena;
+	const char *subject =
+		arena_printf(a, "volume %s", tree_str(volume, "Name"));
+	struct strings warnings = { 0 };
+
+	for (uint32_t i = 0; i < wanted->count; i++) {
+		const char *pair = wanted->v[i];
+		const size_t len = strcspn(pair, "=");
+		struct kv label = { arena_strndup(a, pair, len),
+				    pair + len + (pair[len] == '=') };
+		const json_t *has =
+			json_object_get(tree_get(volume, "Labels"), label.key);
+
+		settings_warn(OF_VOLUME, &(struct kvs){ &label, 1 }, subject, a,
+			      &warnings);
+		if (settings_find(OF_VOLUME, label.key) != NULL &&
+		    !str_eq(json_string_value(has), label.value))
+			*array_add(&warnings, a) = arena_printf(
+				a,
+				"%s exists, so it does not get the label %s: "
+				"set that where a service mounts it",
+				subject, pair);
+	}
+	for (uint32_t i = 0; i < warnings.count; i++)
+		fprintf(cli->err, "WARNING: %s\n", cli_clean(a, warnings.v[i]));
+}
+
 struct adoption {
 	struct cli *cli;
 	const char *name;
@@ -138,6 +170,7 @@ cmd_volume_create(struct cli *cli, const struct parsed *p)
 	if (rc == 0) {
 		volume = json_loadb(buf_cstr(&answer), answer.len, 0, NULL);
 		warn_of_options(cli, volume, options);
+		warn_of_labels(cli, volume, flag_list(p, "label"));
 		fprintf(cli->out, "%s\n",
 			cli_clean(a, tree_str(volume, "Name")));
 		(void)progress_poll(

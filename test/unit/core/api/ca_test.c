@@ -164,7 +164,7 @@ T(autolock_creates_an_unlock_key_and_deletes_it)
 	EQ_STR(answer(&w), key); /* the same until it is rotated */
 	EQ(ask(&w, "GET", "/swarm", NULL), 200);
 	OK(strstr(answer(&w), "SWMKEY") == NULL);
-	EQ(update_swarm(&w, "", "{}"), 200);
+	EQ(update_swarm(&w, "", "{\"EncryptionConfig\":{}}"), 200);
 	EQ(cluster(&w)->unlock_key.len, 0);
 	EQ(ask(&w, "GET", "/swarm/unlockkey", NULL), 200);
 	EQ_STR(answer(&w), "{\"UnlockKey\":\"\"}\n");
