@@ -30,7 +30,8 @@ static void
 choose_size(struct world *w, struct scenario *p)
 {
 	uint64_t at = dice(w, 1000);
-	const struct size *s = w->seed < DEPLOY_SEEDS ? sizes : data_sizes;
+	const struct size *s =
+		sim_has(w, WITH_DATA | WITH_DEPLOYS) ? data_sizes : sizes;
 
 	while (at >= s->share) {
 		at -= s->share;
@@ -83,9 +84,9 @@ choose_faults(struct world *w, struct scenario *p)
 	if (dice(w, 20) == 0)
 		return; /* some seeds have no faults */
 	/* By the seed's number, so that other seeds keep their histories. */
-	if (w->seed >= SCHEDULE_SEEDS && w->seed < DEPLOY_SEEDS)
+	if (sim_has(w, WITH_SCHEDULE))
 		p->every_ms[FAULT_SCHEDULE] = faults[FAULT_SCHEDULE].every_ms;
-	if (w->seed >= ROUTE_SEEDS && w->seed < SCHEDULE_SEEDS)
+	if (sim_has(w, WITH_ROUTES))
 		p->every_ms[FAULT_ROUTES] = faults[FAULT_ROUTES].every_ms;
 	if (w->seed % 4 == 1)
 		p->every_ms[FAULT_STACK] = faults[FAULT_STACK].every_ms;
@@ -118,7 +119,7 @@ plan_history(struct world *w, struct scenario *p)
 		p->every_ms[others[i]] = 0;
 	if (dice(w, 2) == 0)
 		p->every_ms[FAULT_DEATH] = 8000 + dice(w, 20000);
-	if (w->seed >= DATA_SEEDS) {
+	if (sim_has(w, WITH_DATA)) {
 		p->every_ms[FAULT_DATA] = 300 + dice(w, 1500);
 	} else {
 		p->every_ms[FAULT_DEPLOY] = 1000 + dice(w, 5000);
@@ -141,7 +142,7 @@ plan_history(struct world *w, struct scenario *p)
 static uint64_t
 stretch(const struct world *w)
 {
-	return w->seed >= STANDBY_SEEDS ? 4 : 1;
+	return sim_has(w, WITH_STANDBYS) ? 4 : 1;
 }
 
 static void
@@ -191,9 +192,9 @@ plan_make(struct world *w, struct scenario *p)
 	p->subnet_bits =
 		w->seed % 2 == 0 && p->managers + p->workers < 12 ? 28 : 24;
 	p->lose_majority = p->managers > 1 && dice(w, 25) == 0;
-	if (w->seed >= DEPLOY_SEEDS)
+	if (sim_has(w, WITH_DATA | WITH_DEPLOYS))
 		plan_history(w, p);
-	if (w->seed >= STANDBY_SEEDS)
+	if (sim_has(w, WITH_STANDBYS))
 		plan_standbys(w, p);
 }
 

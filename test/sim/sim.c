@@ -221,7 +221,7 @@ live(struct world *w)
 		force(w);
 	faults_stop(w);
 	wait_for_rest(w);
-	if (!w->failed && w->seed >= STANDBY_SEEDS && data_try_outage(w)) {
+	if (!w->failed && sim_has(w, WITH_STANDBYS) && data_try_outage(w)) {
 		faults_stop(w);
 		wait_for_rest(w);
 	}
@@ -237,6 +237,8 @@ begin(struct world *w, uint64_t seed, bool trace)
 	*w = (struct world){ .seed = seed, .rnd = seed, .trace = trace };
 	w->hash = UINT64_C(0xcbf29ce484222325);
 	w->us = US_PER_S;
+	w->features = features_of(seed);
+	world_trace(w, "features %#x", w->features);
 	list_init(&w->reports);
 	list_init(&w->asked);
 	net_init(w);
@@ -249,9 +251,9 @@ begin(struct world *w, uint64_t seed, bool trace)
 		host_init(&w->hosts[i], w, i);
 		host_start_later(&w->hosts[i], dice(w, 500));
 	}
-	if (seed >= DATA_SEEDS)
+	if (sim_has(w, WITH_DATA))
 		data_init(w);
-	else if (seed >= DEPLOY_SEEDS)
+	else if (sim_has(w, WITH_DEPLOYS))
 		deploy_init(w);
 	admin_start(w);
 	clients_start(w);

@@ -13,6 +13,7 @@
 #include "core/base/list.h"
 #include "core/node/node.h"
 #include "core/state/state.h"
+#include "test/sim/features.h"
 #include "test/sim/trust.h"
 
 #define HOSTS_MAX 110
@@ -24,18 +25,6 @@
 #define CONTENTS_MAX 64		/* on a host */
 #define HISTORY_MAX 5
 #define MOUNTS_MAX 2 /* of a container */
-/* The seeds from this one up to the next have routes. */
-#define ROUTE_SEEDS UINT64_C(3000000000)
-/* The seeds from this one up to the next have a job with a schedule. */
-#define SCHEDULE_SEEDS UINT64_C(4000000000)
-/* The seeds from this one on deploy good and bad versions: deploy/deploy.h. */
-#define DEPLOY_SEEDS UINT64_C(5000000000)
-/* The seeds from this one on are clusters with data; see data/data.h. */
-#define DATA_SEEDS UINT64_C(10000000000)
-/* Those from here on also have followers (core/model/follower.h). */
-#define FOLLOWER_SEEDS UINT64_C(15000000000)
-/* Those from here on have standbys instead, and longer faults. */
-#define STANDBY_SEEDS UINT64_C(20000000000)
 #define US_PER_MS UINT64_C(1000)
 #define US_PER_S UINT64_C(1000000)
 
@@ -305,6 +294,7 @@ struct started {
 
 struct world {
 	uint64_t seed, rnd;
+	unsigned features; /* enum feature */
 	uint64_t us;
 	struct dues dues;
 	uint64_t tie;
@@ -353,6 +343,13 @@ struct world {
 	bool trace, failed;
 	char reason[512];
 };
+
+/* Returns whether the seed has any of these features. */
+static inline bool
+sim_has(const struct world *w, unsigned features)
+{
+	return (w->features & features) != 0;
+}
 
 /* Adds to the hash of the history. */
 void world_mix(struct world *w, const void *p, size_t len);

@@ -7,7 +7,7 @@
 #include "test/sim/data/data.h"
 
 #define SLOT_TEMPLATE "{{.Task.Slot}}"
-#define RELATED 8 /* the last ones, which only FOLLOWER_SEEDS have */
+#define RELATED 8 /* the last ones, which need WITH_FOLLOWERS */
 
 /* Only the constraints of "here" and "there" keep services apart. */
 const struct data_service data_services[] = {
@@ -51,8 +51,7 @@ services_any(struct world *w)
 {
 	size_t plain = data_service_count - RELATED;
 
-	if (w->seed >= FOLLOWER_SEEDS && w->seed < STANDBY_SEEDS &&
-	    dice(w, 4) != 0)
+	if (sim_has(w, WITH_FOLLOWERS) && dice(w, 4) != 0)
 		return &data_services[plain + dice(w, RELATED)];
 	return &data_services[dice(w, plain)];
 }
@@ -121,7 +120,7 @@ mount_text(struct world *w, const struct data_service *d, int number,
 	   struct arena *a)
 {
 	const char *source = d->sources[number];
-	const bool protects = w->seed >= STANDBY_SEEDS && source[0] != '/' &&
+	const bool protects = sim_has(w, WITH_STANDBYS) && source[0] != '/' &&
 			      d->habit != HABIT_GLOBAL;
 
 	return arena_printf(

@@ -1,0 +1,60 @@
+/* features.c - see features.h. */
+#include "test/sim/features.h"
+
+#include "core/base/base.h"
+#include "core/base/rand.h"
+
+static const struct {
+	uint64_t first;
+	unsigned features;
+} families[] = {
+	{ STANDBY_SEEDS, WITH_DATA | WITH_STANDBYS },
+	{ FOLLOWER_SEEDS, WITH_DATA | WITH_FOLLOWERS },
+	{ DATA_SEEDS, WITH_DATA },
+	{ DEPLOY_SEEDS, WITH_DEPLOYS },
+	{ SCHEDULE_SEEDS, WITH_SCHEDULE },
+	{ ROUTE_SEEDS, WITH_ROUTES },
+};
+
+static const struct {
+	enum feature feature;
+	unsigned of_100;
+	unsigned needs, excludes; /* features of earlier rows */
+} draws[] = {
+	{ WITH_DATA, 95, 0, 0 },
+	{ WITH_STANDBYS, 20, WITH_DATA, 0 },
+	{ WITH_FOLLOWERS, 15, WITH_DATA, 0 },
+	{ WITH_SCHEDULE, 10, 0, 0 },
+	{ WITH_ROUTES, 10, 0, 0 },
+	/* Its rules measure times, and the user with data lets days pass. */
+	{ WITH_DEPLOYS, 100, 0, WITH_DATA },
+};
+
+/* Each feature has a die of its own, so a new row changes only the seeds that
+ * draw it. */
+static unsigned
+draw(uint64_t seed)
+{
+	unsigned all = 0;
+
+	for (size_t i = 0; i < ARRAY_LEN(draws); i++) {
+		uint64_t state = seed ^ (uint64_t)draws[i].feature << 40;
+
+		if (rand_next(&state) % 100 < draws[i].of_100 &&
+		    (all & draws[i].needs) == draws[i].needs &&
+		    (all & draws[i].excludes) == 0)
+			all |= draws[i].feature;
+	}
+	return all;
+}
+
+unsigned
+features_of(uint64_t seed)
+{
+	if (seed >= MIXED_SEEDS)
+		return draw(seed);
+	for (size_t i = 0; i < ARRAY_LEN(families); i++)
+		if (seed >= families[i].first)
+			return families[i].features;
+	return 0;
+}

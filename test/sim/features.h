@@ -1,0 +1,28 @@
+/* features.h - what the cluster of a seed uses. A family of seeds has a fixed
+ * set of features; a mixed seed draws its own. */
+#ifndef TEST_SIM_FEATURES_H
+#define TEST_SIM_FEATURES_H
+
+#include <stdint.h>
+
+/* Each family reaches up to the next. Lower seeds have none of the features. */
+#define ROUTE_SEEDS UINT64_C(3000000000)
+#define SCHEDULE_SEEDS UINT64_C(4000000000)
+#define DEPLOY_SEEDS UINT64_C(5000000000)
+#define DATA_SEEDS UINT64_C(10000000000)
+#define FOLLOWER_SEEDS UINT64_C(15000000000)
+#define STANDBY_SEEDS UINT64_C(20000000000)
+#define MIXED_SEEDS UINT64_C(30000000000)
+
+enum feature {
+	WITH_ROUTES = 1 << 0,	 /* routes.c */
+	WITH_SCHEDULE = 1 << 1,	 /* schedule.c */
+	WITH_DEPLOYS = 1 << 2,	 /* deploy/deploy.h */
+	WITH_DATA = 1 << 3,	 /* data/data.h */
+	WITH_FOLLOWERS = 1 << 4, /* core/model/follower.h */
+	WITH_STANDBYS = 1 << 5,	 /* and longer faults */
+};
+
+unsigned features_of(uint64_t seed);
+
+#endif
