@@ -64,6 +64,31 @@ static const char *const last_fields[] = {
 	"Privileges.NoNewPrivileges", "Registry.RegistryAuth",
 	"SELinuxContext.Level", "SeccompOpts.Profile", "Secret.Content",
 	"SecretReference.Runtime", "SecretSpec.Templating", "Single.Network",
+	/* 0.3.0 */
+	"Address.Error", "AddressCandidate.GetsNoProxy", "AddressList.All",
+	"AddressReport.All", "AddressSpec.Hook", "AddressStatus.Finishes",
+	"Allowed.Namespaces", "BackupJob.Err", "BackupPolicy.Service",
+	"BackupSeries.NewHome", "BackupSubject.VolumeID", "BackupTarget.SetAt",
+	"Cert.Progress", "CertOrder.CSR", "DNSChallenge.Spent",
+	"DeviceMapping.CgroupPermissions", "DeviceRequest.DeviceIDs",
+	"DiskSpace.FreeInodes", "DueSpan.To", "ExternalCA.CACert",
+	"Grant.UsesMax", "HTTPChallenge.Answer", "Hold.Exists", "Hook.Secret",
+	"HostConfig.BlkioDeviceWriteIOps", "ImagePin.Architecture",
+	"Issuer.PacedUntil", "KeyPair.ARI", "LeftSlot.Slot", "Move.Lost",
+	"MoveItem.NextEpoch", "Notice.ToldAt", "PathFact.File",
+	"ProxyService.Made", "ProxySettings.CookieKey", "ProxyShared.Users",
+	"ProxyStatus.Contested", "Receiver.FailingSince",
+	"ReceiverSpec.Heartbeat", "Revision.Pin", "Rollout.Services",
+	"RolloutFile.Digest", "RolloutHost.Availability",
+	"RolloutService.Running", "RolloutSpec.Force", "Route.Timeout",
+	"Run.Why", "Runs.Zone", "StackUndo.NewNetworks", "StandbyStatus.LossMs",
+	"ThrottleDevice.Rate", "UpkeepOrder.Finished", "UpkeepOrders.All",
+	"UpkeepReport.Guarded", "UpkeepReports.All", "Volume.LastGuard",
+	"VolumeClaim.Slot", "VolumeCopy.GivenUp", "VolumeFact.Guards",
+	"VolumeGuard.Unanswered", "VolumeNews.Lost", "VolumeOrder.Guard",
+	"VolumeOrders.Paths", "VolumeReport.Standbys",
+	"VolumeStandby.FailedAsOf", "VolumeWork.Err", "WeightDevice.Weight",
+	"Zone.Rule", "ZoneChange.Offset", "hosts of registries.authorities",
 };
 
 /* Added by 0.2.0, which reads what is within them. */
@@ -147,6 +172,11 @@ static const char *const of_0_3[] = {
 	"Service.LimitedPorts",
 };
 
+/* Added by 0.4.0, each below its reason. */
+static const char *const of_0_4[] = {
+	"",
+};
+
 /* Earlier releases refuse an object or message with a word that they lack. */
 static const char *const words[] = {
 	"bind volume tmpfs npipe cluster image",
@@ -175,6 +205,35 @@ static const char *const words[] = {
 	 "request reply request-gone session heartbeat statuses settings assign "
 	 "session-lost logs log-piece logs-stop relay heard more applied "
 	 "doctor-check examine findings attach"),
+	/* 0.3.0 */
+	"acme internal user",
+	"adding added removing",
+	"auto internal off passthrough",
+	"backup restore list",
+	"copy standby takeover",
+	"copying stopping committed done failed",
+	"http h2c https",
+	"json slack ntfy",
+	"live incoming former deleted standby still",
+	("make mark retire revive drop guard unguard seal unseal offer "
+	 "receive pull keep standby still"),
+	"move empty abandon promote failover restore",
+	"nearly full full",
+	"new found arriving there",
+	"new open over",
+	"pause stop live",
+	"plain device shared folder",
+	("preparing ready closing draining restarting on-trial installing "
+	 "returning done skipped failed"),
+	"queued before capture restic after commit arrive ended",
+	"ready under-way done skipped failed",
+	"round-robin source-hash local",
+	"running done stopped",
+	"running succeeded failed timed-out replaced skipped missed",
+	"state image volume",
+	"unable starting last-resort ready",
+	"upgrade reboot",
+	"wait prepare restart install forget dismiss",
 };
 
 /* clang-format on */
@@ -228,10 +287,10 @@ find_undecided(const struct type *t, struct buf *out)
 		const struct field *f = &t->fields[i];
 		const char *name = name_of(t, f, &a);
 
-		if (field_since(f) >= RELEASE_0_3 || IS_IN(of_0_3, name))
+		if (field_since(f) == RELEASE_THIS || IS_IN(of_0_4, name))
 			continue;
 		if (f->tag > last && field_since(f) == RELEASE_0_1 &&
-		    !IS_IN(of_0_2, name))
+		    !IS_IN(of_0_2, name) && !IS_IN(of_0_3, name))
 			buf_printf(out, "%s ", name);
 		else if (f->kind == FIELD_ENUM &&
 			 !IS_IN(words, words_of(f->names, &a)))
@@ -245,7 +304,7 @@ T(each_field_has_a_decision)
 {
 	owned(buf_fini) struct buf undecided = { 0 };
 
-	for (enum object_type t = OBJECT_CLUSTER; t <= OBJECT_CONTENT; t++)
+	for (enum object_type t = OBJECT_CLUSTER; t <= OBJECT_ROLLOUT; t++)
 		find_undecided(object_table(t), &undecided);
 	find_undecided(&message_type, &undecided);
 	find_undecided(&net_item_type, &undecided);
