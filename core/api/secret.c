@@ -7,9 +7,7 @@
 #include "core/base/json.h"
 #include "core/base/str.h"
 #include "core/api/control_impl.h"
-#include "core/manager/backups/backups.h"
-#include "core/manager/certs/settings.h"
-#include "core/model/floating/floating.h"
+#include "core/manager/references.h"
 
 static enum object_type
 type_of(const struct control *c)
@@ -177,56 +175,29 @@ control_secret_update(struct control *c)
 		control_reply_text(c, followers(c));
 }
 
-static bool
-has_name(const struct state *s, const struct content_owner *o, const char *name)
-{
-	return o == state_named(s, OBJECT_SECRET, str_or(name, ""));
-}
-
-/* Returns the part of the cluster that needs the secret, or NULL. */
-static const char *
-feature_using(const struct state *s, const struct content_owner *o)
-{
-	const struct backup_target *target = backups_target(s);
-
-	if (acme_settings_use(s, o))
-		return "an --acme flag of \"swarm update\"";
-	for (size_t i = 0; i < state_count(s, OBJECT_ADDRESS); i++) {
-		const struct floating *f = state_at(s, OBJECT_ADDRESS, i);
-
-		if (f->spec.hook != NULL &&
-		    has_name(s, o, f->spec.hook->secret))
-			return "the hook of a floating address";
-	}
-	if (target != NULL && has_name(s, o, target->secret))
-		return "the target of backups";
-	return NULL;
-}
-
 void
 control_secret_remove(struct control *c)
 {
 	const struct content_owner *o =
 		control_find(c, type_of(c), c->r->target);
-	const char *users;
-	size_t count;
+	struct keepers k;
 
 	if (o == NULL)
 		return;
-	users = feature_using(c->env->state, o);
-	if (users != NULL) {
-		control_rpc_error(
-			c->ret, RPC_INVALID_ARGUMENT, "%s '%s' is in use by %s",
-			object_type_name(o->head.type), o->spec.name, users);
+	k = references_keepers(c->env->state, o, c->a);
+	if (k.feature != NULL) {
+		control_rpc_error(c->ret, RPC_INVALID_ARGUMENT,
+				  "%s '%s' is in use by %s",
+				  object_type_name(o->head.type), o->spec.name,
+				  k.feature);
 		return;
 	}
-	users = control_secret_users(c->env->state, o, c->a, &count);
-	if (count > 0) {
+	if (k.service_count > 0) {
 		control_rpc_error(c->ret, RPC_INVALID_ARGUMENT,
 				  "%s '%s' is in use by the following "
 				  "service%s: %s",
 				  object_type_name(o->head.type), o->spec.name,
-				  count == 1 ? "" : "s", users);
+				  k.service_count == 1 ? "" : "s", k.services);
 		return;
 	}
 	tx_delete(&c->ret->tx, o->head.type, o->head.id, o->head.version.index);

@@ -50,10 +50,4 @@ int control_secret_refs(const struct state *s,
 			const struct service_spec *current,
 			struct service_spec *spec, struct err *e);
 
-/* Returns the names of the services that use o ("api, web") in a, and how many
- * they are. */
-const char *control_secret_users(const struct state *s,
-				 const struct content_owner *o, struct arena *a,
-				 size_t *ret_count);
-
 #endif

@@ -41,39 +41,6 @@ control_secret_is_used(const struct service_spec *spec,
 			o->head.id) != NULL;
 }
 
-static bool
-guards_route(const struct service_spec *spec, const struct content_owner *o)
-{
-	struct route_specs all = routes_of(spec->endpoint);
-
-	for (uint32_t i = 0; o->head.type == OBJECT_SECRET && i < all.count;
-	     i++)
-		if (str_cmp_nocase(str_or(all.v[i].users, ""), o->spec.name) ==
-		    0)
-			return true;
-	return false;
-}
-
-const char *
-control_secret_users(const struct state *s, const struct content_owner *o,
-		     struct arena *a, size_t *ret_count)
-{
-	owned(buf_fini) struct buf names = { 0 };
-
-	*ret_count = 0;
-	for (size_t i = 0; i < state_count(s, OBJECT_SERVICE); i++) {
-		const struct service *v = state_at(s, OBJECT_SERVICE, i);
-
-		if (!control_secret_is_used(&v->spec, o) &&
-		    !guards_route(&v->spec, o))
-			continue;
-		buf_printf(&names, "%s%s", names.len > 0 ? ", " : "",
-			   v->spec.name);
-		++*ret_count;
-	}
-	return arena_strdup(a, buf_cstr(&names));
-}
-
 /* ---- completing them ---------------------------------------------------- */
 
 /* The secrets or the configs of one spec. */

@@ -7,7 +7,7 @@
 #include "core/base/rand.h"
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
-#include "core/model/secret_data.h"
+#include "core/manager/references.h"
 #include "core/model/naming.h"
 #include "core/model/stack/undo.h"
 #include "core/protocol/stack.h"
@@ -51,16 +51,6 @@ keep(struct sweep *w, const char *id)
 }
 
 static void
-keep_of(struct sweep *w, const struct container_spec *c)
-{
-	const struct content_ref *r;
-	bool secret;
-
-	for (uint32_t i = 0; (r = secret_data_at(c, i, &secret)) != NULL; i++)
-		keep(w, r->content);
-}
-
-static void
 keep_owned(struct sweep *w, enum object_type type)
 {
 	for (size_t i = 0; i < state_count(w->s, type); i++) {
@@ -73,21 +63,11 @@ keep_owned(struct sweep *w, enum object_type type)
 static void
 keep_used(struct sweep *w)
 {
-	for (size_t i = 0; i < state_count(w->s, OBJECT_SERVICE); i++) {
-		const struct service *s = state_at(w->s, OBJECT_SERVICE, i);
+	struct reference_walk all = { w->s, .needs = NEED_ANY };
+	const struct reference *r;
 
-		keep_of(w, s->spec.task.container);
-		if (s->fallback != NULL)
-			keep_of(w, s->fallback->spec.task.container);
-		if (s->previous_spec != NULL)
-			keep_of(w, s->previous_spec->task.container);
-	}
-	for (size_t i = 0; i < state_count(w->s, OBJECT_TASK); i++) {
-		const struct task *t = state_at(w->s, OBJECT_TASK, i);
-
-		if (!task_state_ended(t->status.state))
-			keep_of(w, t->spec.container);
-	}
+	while ((r = references_next(&all)) != NULL)
+		keep(w, r->content);
 }
 
 bool
@@ -102,20 +82,13 @@ controllers_has_stack(const struct state *s, const char *name)
 	return false;
 }
 
-/* Docker's client removes a stack piece by piece, and leaves its notes. */
+/* Docker's client removes a stack piece by piece, and leaves its notes. Their
+ * contents go with the next sweep. */
 static void
-keep_for_rollback(struct sweep *w, const struct stack_undo *u, struct tx *tx)
+drop_notes(struct sweep *w, const struct stack_undo *u, struct tx *tx)
 {
-	if (!controllers_has_stack(w->s, u->name)) {
+	if (!controllers_has_stack(w->s, u->name))
 		tx_delete(tx, OBJECT_STACK, u->head.id, u->head.version.index);
-		return;
-	}
-	for (uint32_t i = 0; i < u->services.count; i++)
-		keep_of(w, u->services.v[i].spec.task.container);
-	for (uint32_t i = 0; i < u->secrets.count; i++)
-		keep(w, u->secrets.v[i].content);
-	for (uint32_t i = 0; i < u->configs.count; i++)
-		keep(w, u->configs.v[i].content);
 }
 
 void
@@ -138,7 +111,7 @@ content_sweep(struct controllers *m, struct tx *tx)
 	keep_owned(&w, OBJECT_CONFIG);
 	keep_used(&w);
 	for (size_t i = 0; i < state_count(w.s, OBJECT_STACK); i++)
-		keep_for_rollback(&w, state_at(w.s, OBJECT_STACK, i), tx);
+		drop_notes(&w, state_at(w.s, OBJECT_STACK, i), tx);
 	for (size_t i = 0; i < state_count(w.s, OBJECT_CONTENT); i++) {
 		const struct content *c = state_at(w.s, OBJECT_CONTENT, i);
 

@@ -70,6 +70,7 @@ TYPE(volume_object, "Volume",
 	LIST(copies, "Copies", 13, 0, volume_copy),
 	STRUCT(news, "News", 14, INTERNAL, volume_news),
 	KVS(labels, "Labels", 15, OMIT),
+	KVS(own_labels, "OwnLabels", 85, INTERNAL),
 	LIST(standbys, "Standbys", 16, OMIT, volume_standby),
 	STRING(lineage, "Lineage", 70, OMIT | SINCE(RELEASE_0_4)),
 	U64(last_guard, "LastGuard", 17, INTERNAL));

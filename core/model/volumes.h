@@ -94,7 +94,8 @@ struct volume_object {
 	int64_t claimed_at; /* 0: no service has used it */
 	LIST_OF(struct volume_copy) copies;
 	struct volume_news news;
-	struct kvs labels; /* see core/protocol/volume/protection.h */
+	struct kvs labels;     /* see core/protocol/volume/protection.h */
+	struct kvs own_labels; /* those of "volume create" */
 	LIST_OF(struct volume_standby) standbys;
 	uint64_t last_guard;
 	/* The newest that is known of its data (data/lineage.h); or empty. */

@@ -24,7 +24,8 @@ TYPE(share_answer, "sources of an image",
 	I64(wait_ms, "wait", 2, OMIT),
 	BOOL(loaded, "loaded", 3, OMIT),
 	BYTES(needed, "needed", 4, OMIT),
-	STRING(keeper, "keeper", 5, OMIT));
+	STRING(keeper, "keeper", 5, OMIT),
+	KVS(features, "features", 85, OMIT));
 #undef THIS
 
 #define THIS struct share_identity

@@ -41,6 +41,7 @@ struct share_answer {
 	 * because 0.1.0 loaded it; or NULL. */
 	const char *keeper;
 	struct bytes needed; /* as in struct spare_rule */
+	struct kvs features; /* image -> the feature that needs it */
 };
 
 /* The credentials with which a process speaks to other nodes as this node. */

@@ -78,6 +78,17 @@ remove_past(struct change *c, struct err *e)
 
 /* ---- the verbs ----------------------------------------------------------- */
 
+/* A failure is harmless: the settings in the tables still hold. */
+static void
+describe(const struct change *c)
+{
+	const struct volume v = { .name = c->o->name, .labels = c->o->labels };
+	struct err ignored;
+
+	if (v.labels.count > 0)
+		(void)volume_dir_describe(c->path, &v, &ignored);
+}
+
 static int
 make(struct change *c, struct err *e)
 {
@@ -85,6 +96,8 @@ make(struct change *c, struct err *e)
 				  copies_mark(c->o->id, c->o->epoch, &c->arena),
 				  e);
 
+	if (r == 0)
+		describe(c);
 	return r == -EEXIST ? 0 : r;
 }
 
@@ -148,6 +161,7 @@ revive(struct change *c, struct err *e)
 
 	if (r < 0)
 		return r;
+	describe(c);
 	return rename_synced(
 		c->dir, c->path,
 		arena_printf(&c->arena, "%s/%s", c->dir, c->o->name), e);

@@ -188,7 +188,7 @@ copies_read(const char *dir, const char *entry, struct arena *a,
 		read_state(path, ret);
 	if (ret->role != COPY_LIVE)
 		return true;
-	ret->labels = protection_merge(ret->labels, &v.labels, a);
+	ret->labels = protection_reported(&v.labels, a);
 	ret->kind = volume_kind_of(&v.options);
 	ret->options = volume_options_hash(&v.options);
 	/* In this order, since an import may end between the two. */

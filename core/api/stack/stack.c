@@ -15,6 +15,7 @@
 #include "core/api/stack/stack.h"
 #include "core/manager/controllers.h"
 #include "core/manager/depends.h"
+#include "core/manager/references.h"
 #include "core/manager/validate/validate.h"
 #include "core/model/settings/settings.h"
 
@@ -360,19 +361,20 @@ static const char *
 users_of(struct stack_work *w, const struct object *o)
 {
 	struct control c = *w->c;
-	const char *services;
-	size_t count;
+	struct keepers k;
 
 	c.env = &w->env;
 	if (o->type == OBJECT_NETWORK)
 		return control_network_keepers(&c, (const void *)o);
-	if (o->type == OBJECT_SERVICE)
+	if (o->type != OBJECT_SECRET && o->type != OBJECT_CONFIG)
 		return NULL;
-	services =
-		control_secret_users(w->branch, (const void *)o, c.a, &count);
-	return count > 0 ? arena_printf(c.a, "it is in use by service %s",
-					services)
-			 : NULL;
+	k = references_keepers(w->branch, (const void *)o, c.a);
+	if (k.feature != NULL)
+		return arena_printf(c.a, "it is in use by %s", k.feature);
+	if (k.service_count > 0)
+		return arena_printf(c.a, "it is in use by service %s",
+				    k.services);
+	return NULL;
 }
 
 /* Returns the object that the operation removes, or NULL. */

@@ -173,6 +173,7 @@ switch_over(struct job_turn *t)
 			     : homes_new_volume(t->v, j->of.volume_id, j->as,
 						VOLUME_PLAIN);
 
+	homes_restore_labels(t->v, o, s);
 	(void)volume_leave_home(o, VOLUME_RESTORED, t->v->now.wall_ns);
 	volume_set_home(o, homes_node(t->v, j->node_id),
 			is_folder(j) ? VOLUME_THERE : VOLUME_ARRIVING);

@@ -9,7 +9,7 @@
 #include "core/manager/backups/backups_impl.h"
 #include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
-#include "core/manager/system/system.h"
+#include "core/manager/references.h"
 #include "core/model/naming.h"
 
 #define REPOSITORY_CHARS                                                       \
@@ -184,15 +184,20 @@ follow_volume(struct homes_view *v, const struct backup_series *s)
 
 /* ---- images -------------------------------------------------------------- */
 
+static const char *
+pinned(const char *image, const struct image_pin *pin, struct arena *a)
+{
+	if (pin == NULL || str_empty(pin->digest))
+		return arena_strdup(a, image);
+	return arena_printf(a, "%s@%s", image, pin->digest);
+}
+
 const char *
 series_image(const struct service *s, struct arena *a)
 {
 	const struct container_spec *c = s->spec.task.container;
-	const char *image = c != NULL ? str_or(c->image, "") : "";
 
-	if (s->pin == NULL || str_empty(s->pin->digest))
-		return image;
-	return arena_printf(a, "%s@%s", image, s->pin->digest);
+	return pinned(c != NULL ? str_or(c->image, "") : "", s->pin, a);
 }
 
 const struct node_object *
@@ -216,12 +221,18 @@ series_image_node(const struct homes_view *v, const char *image)
 static struct strings
 add_images(struct homes_view *v)
 {
-	struct object_span all = state_all(v->state, OBJECT_SERVICE);
-	struct strings used = system_images(v->state, &v->arena);
+	struct reference_walk w = { v->state,
+				    .needs = NEED_SERVICE | NEED_FEATURE };
+	struct strings used = { 0 };
+	const struct reference *r;
 
-	for (size_t i = 0; i < all.count; i++)
-		*array_add(&used, &v->arena) =
-			series_image(all.v[i], &v->arena);
+	/* A restored cluster has no pins for system tasks. */
+	while ((r = references_next(&w)) != NULL)
+		if (r->kind == REF_IMAGE)
+			*array_push(&used, &v->arena) =
+				pinned(r->name,
+				       r->need == NEED_SERVICE ? r->pin : NULL,
+				       &v->arena);
 	for (uint32_t i = 0; i < used.count; i++) {
 		const struct backup_subject of = { BACKUP_OF_IMAGE, used.v[i],
 						   "images", NULL };

@@ -97,19 +97,6 @@ acme_settings(const struct state *s, const struct kvs *labels, struct arena *a)
 	return to;
 }
 
-bool
-acme_settings_use(const struct state *s, const struct content_owner *o)
-{
-	const struct kvs *labels = &state_cluster(s)->spec.labels;
-
-	for (size_t i = 0; i < ARRAY_LEN(named); i++)
-		if (o ==
-		    state_named(s, named[i].type,
-				str_or(kvs_get(labels, named[i].label), "")))
-			return true;
-	return false;
-}
-
 static bool
 is_within(const char *name, const char *const *zones, size_t count)
 {

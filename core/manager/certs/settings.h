@@ -20,8 +20,6 @@ struct acme_settings {
 /* The result points into labels and a, which gets secrets. */
 struct acme_settings acme_settings(const struct state *s,
 				   const struct kvs *labels, struct arena *a);
-/* Returns whether the cluster's settings name this secret or config. */
-bool acme_settings_use(const struct state *s, const struct content_owner *o);
 
 /* Returns whether the name is proved by DNS-01, and not by HTTP-01. */
 bool acme_uses_hook(const struct acme_settings *s, const char *name);

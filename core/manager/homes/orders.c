@@ -14,6 +14,7 @@
 #include "core/manager/homes/stay.h"
 #include "core/manager/pull_auth.h"
 #include "core/model/naming.h"
+#include "core/protocol/volume/protection.h"
 
 struct writer {
 	struct homes_view view;
@@ -122,11 +123,17 @@ order_live(struct writer *w, const struct volume_object *o)
 		if (o->was_epoch != o->epoch)
 			order(w, o->node_id, x);
 		x.verb = VOLUME_REVIVE;
+		x.labels = o->own_labels;
 		x.role = COPY_FORMER;
 		order(w, o->node_id, x);
 		return;
 	}
 	x.verb = VOLUME_MAKE;
+	/* Without settings, the first task describes it, and may give options.
+	 */
+	if (protection_remove(&o->own_labels, &w->view.arena).count <
+	    o->own_labels.count)
+		x.labels = o->own_labels;
 	if (o->state == VOLUME_NEW)
 		order(w, o->node_id, x);
 	if (f == NULL || o->state == VOLUME_THERE ||

@@ -11,6 +11,7 @@
 #include "core/protocol/volume/volume_report.h"
 #include "core/state/state.h"
 
+struct backup_series;
 struct controllers;
 struct view_draft;
 
@@ -92,6 +93,9 @@ bool homes_fails_over(const struct volume_object *o);
 
 /* labels.c: brings the volume's settings up to date. */
 void homes_update_labels(struct homes_view *v, const struct volume_object *o);
+/* For a volume that is restored from the series, which may be NULL. */
+void homes_restore_labels(struct homes_view *v, struct volume_object *o,
+			  const struct backup_series *s);
 
 /* Fills in v->users. */
 void homes_find_users(struct homes_view *v);

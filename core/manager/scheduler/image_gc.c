@@ -5,13 +5,9 @@
 #include <string.h>
 
 #include "core/base/str.h"
-#include "core/manager/backups/backups.h"
 #include "core/manager/controllers_impl.h"
-#include "core/manager/system/system.h"
+#include "core/manager/references.h"
 #include "core/model/naming.h"
-#include "core/model/image/pin.h"
-#include "core/model/rollout/rollout.h"
-#include "core/model/stack/undo.h"
 
 /* ---- the limits ------------------------------------------------------ */
 
@@ -31,38 +27,6 @@ image_gc_goal(const struct state *state, uint64_t used)
 }
 
 /* ---- the images ------------------------------------------------------ */
-
-static void
-add(const struct task_spec *spec, const struct image_pin *pin, struct buf *ret)
-{
-	uint64_t key;
-
-	if (spec->container != NULL && !str_empty(spec->container->image) &&
-	    image_ref_key(spec->container->image, &key))
-		buf_put(ret, &key, sizeof(key));
-	if (pin == NULL)
-		return;
-	key = image_key(str_or(pin->digest, ""));
-	buf_put(ret, &key, sizeof(key));
-}
-
-static void
-add_system_images(const struct state *s, struct buf *ret)
-{
-	owned(arena_fini) struct arena a = { 0 };
-	struct strings all = system_images(s, &a);
-
-	if (backups_target(s) != NULL)
-		*array_add(&all, &a) = backup_image_of(state_cluster(s));
-	for (uint32_t i = 0; i < all.count; i++) {
-		struct container_spec spec = { .image = all.v[i] };
-
-		add(&(struct task_spec){ .container = &spec },
-		    image_pin_read(&state_cluster(s)->system_pins, spec.image,
-				   &a),
-		    ret);
-	}
-}
 
 static int
 by_value(const void *x, const void *y)
@@ -87,50 +51,21 @@ sort_unique(struct buf *keys)
 	keys->len = kept * sizeof(*v);
 }
 
-static void
-add_release(const struct rollout *r, struct buf *ret)
-{
-	owned(arena_fini) struct arena a = { 0 };
-
-	for (uint32_t i = 0; i < r->spec.files.count && rollout_is_open(r);
-	     i++) {
-		struct container_spec spec = {
-			.image = arena_printf(&a, ROLLOUT_IMAGE "%s",
-					      r->spec.files.v[i].digest)
-		};
-
-		add(&(struct task_spec){ .container = &spec }, NULL, ret);
-	}
-}
-
 void
 image_gc_needed(const struct state *state, struct buf *ret)
 {
-	for (size_t i = 0; i < state_count(state, OBJECT_SERVICE); i++) {
-		const struct service *s = state_at(state, OBJECT_SERVICE, i);
+	struct reference_walk w = { state, .needs = NEED_ANY };
+	const struct reference *r;
+	uint64_t key;
 
-		add(&s->spec.task, s->pin, ret);
-		if (s->fallback != NULL)
-			add(&s->fallback->spec.task, s->fallback->pin, ret);
-		if (s->previous_spec != NULL)
-			add(&s->previous_spec->task, s->previous_pin, ret);
+	while ((r = references_next(&w)) != NULL) {
+		if (r->kind == REF_IMAGE && image_ref_key(r->name, &key))
+			buf_put(ret, &key, sizeof(key));
+		if (r->pin == NULL)
+			continue;
+		key = image_key(str_or(r->pin->digest, ""));
+		buf_put(ret, &key, sizeof(key));
 	}
-	for (size_t i = 0; i < state_count(state, OBJECT_STACK); i++) {
-		const struct stack_undo *u = state_at(state, OBJECT_STACK, i);
-
-		for (uint32_t k = 0; k < u->services.count; k++)
-			add(&u->services.v[k].spec.task, u->services.v[k].pin,
-			    ret);
-	}
-	for (size_t i = 0; i < state_count(state, OBJECT_TASK); i++) {
-		const struct task *t = state_at(state, OBJECT_TASK, i);
-
-		if (task_is_wanted(t))
-			add(&t->spec, image_pin_of(t), ret);
-	}
-	for (size_t i = 0; i < state_count(state, OBJECT_ROLLOUT); i++)
-		add_release(state_at(state, OBJECT_ROLLOUT, i), ret);
-	add_system_images(state, ret);
 	sort_unique(ret);
 }
 

@@ -15,8 +15,8 @@
  * to remove images, or 0: none. */
 unsigned image_gc_goal(const struct state *state, uint64_t used);
 
-/* Appends the image_key()s of the images that tasks, services, or their
- * rollbacks need, as uint64_t, sorted. */
+/* Appends the image_key()s of the images that any object needs
+ * (core/manager/references.h), as uint64_t, sorted. */
 void image_gc_needed(const struct state *state, struct buf *ret);
 
 /*

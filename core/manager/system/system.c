@@ -5,11 +5,8 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/controllers_impl.h"
-#include "core/model/cert/labels.h"
-#include "core/model/floating/floating.h"
 #include "core/model/image/pin.h"
 #include "core/model/log_limits.h"
-#include "core/model/proxy/proxy.h"
 
 #define LOG_SIZE_MAX "256m" /* holds the largest state, in base64 */
 
@@ -86,28 +83,6 @@ system_start(struct plan *p, const struct system_task *s)
 	model_copy(&task_type, &from, object_arena(t), t);
 	plan_status(p, plan_add(p, t), TASK_ASSIGNED, "assigned", "");
 	return t->head.id;
-}
-
-struct strings
-system_images(const struct state *s, struct arena *a)
-{
-	const struct cluster *c = state_cluster(s);
-	const char *dns =
-		c != NULL ? kvs_get(&c->spec.labels, LABEL_ACME_HOOK_IMAGE)
-			  : NULL;
-	struct strings ret = { 0 };
-
-	if (c != NULL && c->proxy != NULL)
-		strings_add(&ret, a, proxy_image_of(c));
-	if (!str_empty(dns))
-		strings_add(&ret, a, dns);
-	for (size_t i = 0; i < state_count(s, OBJECT_ADDRESS); i++) {
-		const struct floating *f = state_at(s, OBJECT_ADDRESS, i);
-
-		if (f->spec.hook != NULL)
-			strings_add(&ret, a, f->spec.hook->image);
-	}
-	return ret;
 }
 
 void

@@ -38,9 +38,6 @@ void system_mount_api(struct system_task *s, enum op only, struct arena *a);
 /* Returns the new task's ID. */
 const char *system_start(struct plan *p, const struct system_task *s);
 
-/* Returns the images of the proxies and of hooks, as far as they are set up. A
- * hook needs its image only now and then, but then at once. */
-struct strings system_images(const struct state *s, struct arena *a);
 /* Has later system tasks run the very image that t has run. */
 void system_pin(struct plan *p, const struct task *t);
 /* Removes the tasks of the feature, except those with these IDs. */

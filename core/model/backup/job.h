@@ -34,6 +34,7 @@ struct backup_subject {
 struct backup_series {
 	struct object head;
 	struct backup_subject of;
+	struct kvs labels;		/* the own_labels of its volume */
 	const char *node_id, *hostname; /* of the last good backup */
 	/* When the volume last began empty. Retention leaves earlier backups
 	 * alone, so that empty ones never displace them. */

@@ -8,6 +8,7 @@
 #include <errno.h>
 
 #include "core/base/str.h"
+#include "core/manager/references.h"
 #include "core/manager/scheduler/image_gc.h"
 #include "core/protocol/sharing.h"
 #include "core/node/node_impl.h"
@@ -51,6 +52,7 @@ tell_needed(const struct node *n, struct arena *a, struct share_answer *ret)
 {
 	owned(buf_fini) struct buf keys = { 0 };
 
+	ret->features = references_feature_images(n->state, a);
 	image_gc_needed(n->state, &keys);
 	ret->needed = (struct bytes){ arena_dup(a, buf_cstr(&keys), keys.len),
 				      keys.len };

@@ -2,6 +2,7 @@
 #include "core/protocol/volume/protection.h"
 
 #include <errno.h>
+#include <string.h>
 
 #include "core/base/str.h"
 #include "core/base/time_text.h"
@@ -10,6 +11,7 @@
 #include "core/protocol/volume/untie.h"
 
 #define PREFIX "swarm."
+#define OTHERS_BYTES_MAX 512 /* a report may have thousands of volumes */
 
 struct protection
 protection_of(const struct kvs *labels)
@@ -33,6 +35,26 @@ protection_merge(struct kvs onto, const struct kvs *labels, struct arena *a)
 				arena_strdup(a,
 					     str_or(labels->v[i].value, "")));
 	return onto;
+}
+
+struct kvs
+protection_reported(const struct kvs *labels, struct arena *a)
+{
+	struct kvs ret = protection_merge((struct kvs){ 0 }, labels, a);
+	size_t room = OTHERS_BYTES_MAX;
+
+	for (uint32_t i = 0; i < labels->count; i++) {
+		const char *key = labels->v[i].key;
+		const char *value = str_or(labels->v[i].value, "");
+
+		if (str_starts(key, PREFIX) ||
+		    strlen(key) + strlen(value) > room)
+			continue;
+		room -= strlen(key) + strlen(value);
+		ret = kvs_with(&ret, a, arena_strdup(a, key),
+			       arena_strdup(a, value));
+	}
+	return ret;
 }
 
 struct kvs

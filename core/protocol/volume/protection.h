@@ -22,6 +22,9 @@ struct kvs protection_merge(struct kvs onto, const struct kvs *labels,
 			    struct arena *a);
 /* Returns all other labels. */
 struct kvs protection_remove(const struct kvs *labels, struct arena *a);
+/* Returns the labels that a node reports, so that a restored copy gets them:
+ * all settings, and other labels as far as they are short. */
+struct kvs protection_reported(const struct kvs *labels, struct arena *a);
 
 /* These fail with -EINVAL, also for a label that is unknown, or would have no
  * effect. options are those of the volume's driver. */

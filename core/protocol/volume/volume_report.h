@@ -131,7 +131,8 @@ struct volume_order {
 	/* RECEIVE: the source is sealed. KEEP: its tasks would wait for it.
 	 * RETIRE: a restore has filled the incoming copy, and synced it. */
 	bool last;
-	const char *text; /* KEEP: the service; PULL: X-Registry-Auth */
+	const char *text;  /* KEEP: the service; PULL: X-Registry-Auth */
+	struct kvs labels; /* MAKE, REVIVE: for a copy without a description */
 	/* STANDBY: */
 	const char *group;
 	uint64_t every_ms;

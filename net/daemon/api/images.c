@@ -3,7 +3,10 @@
 #include <string.h>
 
 #include "core/base/mem.h"
+#include "core/base/json.h"
+#include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/model/naming.h"
 #include "core/protocol/sharing.h"
 #include "exec/image/answer.h"
 #include "net/daemon/api/api.h"
@@ -80,15 +83,80 @@ prune_now(struct pending *p, const struct effect *f)
 	prune_free(p);
 }
 
-static void
-prune_later(struct daemon *d, const struct request *r)
+/* Returns whether image is a loaded one, and ref is its name or its ID. */
+static bool
+is_meant(struct images *im, const char *ref, const char *image, struct arena *a)
 {
-	static const struct pending_ops ops = { .gone = prune_free,
+	struct strings ids = { 0 };
+	uint64_t key, named;
+	const struct bytes keys = { (const uint8_t *)&key, sizeof(key) };
+
+	if (!image_ref_key(image, &key) ||
+	    images_add_loaded(im, &keys, a, &ids) == 0)
+		return false;
+	return (image_ref_key(ref, &named) && named == key) ||
+	       str_starts(ids.v[0],
+			  str_starts(ref, "sha256:")
+				  ? ref
+				  : arena_printf(a, "sha256:%s", ref));
+}
+
+static int
+refuse(const struct kv *need, struct arena *a, struct buf *body)
+{
+	struct json w = { .out = body };
+
+	json_open(&w, '{');
+	json_key(&w, "message");
+	json_str(
+		&w,
+		arena_printf(
+			a,
+			"conflict: unable to remove %s (must force) - %s needs "
+			"it, and it came from no registry",
+			need->key, need->value));
+	json_close(&w, '}');
+	buf_putc(body, '\n');
+	return 409;
+}
+
+static void
+remove_now(struct pending *p, const struct effect *f)
+{
+	struct prune *x = container_of(p, struct prune, question);
+	owned(buf_fini) struct buf body = { 0 };
+	struct share_answer leader = { 0 };
+	struct err ignored;
+	int status = 0;
+
+	if (f->status == 200) /* a failure leaves it empty */
+		(void)model_json_read(&share_answer_type, f->body, f->body_len,
+				      &x->arena, &leader, &ignored);
+	for (uint32_t i = 0; i < leader.features.count && status == 0; i++)
+		if (is_meant(p->d->images, x->request.target,
+			     leader.features.v[i].key, &x->arena))
+			status =
+				refuse(&leader.features.v[i], &x->arena, &body);
+	if (status == 0)
+		status = answer(p->d, &x->request, &(struct strings){ 0 },
+				&body);
+	http_reply(p->d->http, x->request.id, status, HTTP_JSON, body.p,
+		   body.len);
+	prune_free(p);
+}
+
+static void
+ask_leader(struct daemon *d, const struct request *r)
+{
+	static const struct pending_ops all = { .gone = prune_free,
 						.answer = prune_now };
+	static const struct pending_ops one = { .gone = prune_free,
+						.answer = remove_now };
 	struct prune *x = mem_new(sizeof(*x));
 
 	request_copy(r, &x->arena, &x->request);
-	image_question_add(d, &x->question, &ops);
+	image_question_add(d, &x->question,
+			   r->op == OP_IMAGE_PRUNE ? &all : &one);
 	image_question_ask(d, x->question.id,
 			   &(struct share_ask){ .about = SHARE_NEEDED });
 }
@@ -99,8 +167,10 @@ api_images(struct daemon *d, const struct request *r)
 	owned(buf_fini) struct buf body = { 0 };
 	int status;
 
-	if (r->op == OP_IMAGE_PRUNE && node_id(d->node) != NULL) {
-		prune_later(d, r);
+	if (node_id(d->node) != NULL &&
+	    (r->op == OP_IMAGE_PRUNE ||
+	     (r->op == OP_IMAGE_REMOVE && !request_query_bool(r, "force")))) {
+		ask_leader(d, r);
 		return;
 	}
 	status = answer(d, r, &(struct strings){ 0 }, &body);

@@ -1,0 +1,297 @@
+/* references.c - see references.h. */
+#include "core/manager/references.h"
+
+#include "core/base/str.h"
+#include "core/model/backup/job.h"
+#include "core/model/floating/floating.h"
+#include "core/model/image/pin.h"
+#include "core/model/naming.h"
+#include "core/model/proxy/proxy.h"
+#include "core/model/rollout/rollout.h"
+#include "core/model/settings/settings.h"
+#include "core/model/stack/undo.h"
+
+struct lister {
+	struct arena *a;
+	struct references all;
+	/* Of the references that are added next: */
+	enum reference_need need;
+	const char *user, *remedy;
+};
+
+static void
+add(struct lister *l, struct reference r)
+{
+	if (str_empty(r.name) && str_empty(r.id) && str_empty(r.content))
+		return;
+	r.need = l->need;
+	r.user = l->user;
+	r.remedy = l->remedy;
+	*array_push(&l->all, l->a) = r;
+}
+
+/* ---- services and tasks -------------------------------------------------- */
+
+static void
+add_files(struct lister *l, enum reference_kind kind,
+	  const struct content_ref *v, uint32_t count)
+{
+	for (uint32_t i = 0; i < count; i++)
+		add(l, (struct reference){ kind, .name = v[i].name, v[i].id,
+					   v[i].content });
+}
+
+static void
+add_container(struct lister *l, const struct container_spec *c,
+	      const struct image_pin *pin)
+{
+	if (c == NULL)
+		return;
+	add(l, (struct reference){ REF_IMAGE, .name = c->image, .pin = pin });
+	add_files(l, REF_SECRET, c->secrets.v, c->secrets.count);
+	add_files(l, REF_CONFIG, c->configs.v, c->configs.count);
+}
+
+static void
+add_spec(struct lister *l, const struct service_spec *spec,
+	 const struct image_pin *pin)
+{
+	const struct route_specs routes = routes_of(spec->endpoint);
+
+	l->user = spec->name;
+	add_container(l, spec->task.container, pin);
+	for (uint32_t i = 0; i < routes.count; i++)
+		add(l, (struct reference){ REF_SECRET,
+					   .name = routes.v[i].users });
+}
+
+static void
+of_service(struct lister *l, const void *object)
+{
+	const struct service *s = object;
+
+	l->need = NEED_SERVICE;
+	add_spec(l, &s->spec, s->pin);
+	l->need = NEED_ROLLBACK;
+	if (s->fallback != NULL)
+		add_spec(l, &s->fallback->spec, s->fallback->pin);
+	if (s->previous_spec != NULL)
+		add_spec(l, s->previous_spec, s->previous_pin);
+}
+
+static void
+add_owners(struct lister *l, enum reference_kind kind,
+	   const struct content_owners *all)
+{
+	for (uint32_t i = 0; i < all->count; i++)
+		add(l,
+		    (struct reference){ kind, .name = all->v[i].spec.name,
+					all->v[i].head.id, all->v[i].content });
+}
+
+static void
+of_stack(struct lister *l, const void *object)
+{
+	const struct stack_undo *u = object;
+
+	l->user = u->name;
+	add_owners(l, REF_SECRET, &u->secrets);
+	add_owners(l, REF_CONFIG, &u->configs);
+	for (uint32_t i = 0; i < u->services.count; i++)
+		add_spec(l, &u->services.v[i].spec, u->services.v[i].pin);
+}
+
+static void
+of_task(struct lister *l, const void *object)
+{
+	const struct task *t = object;
+
+	l->user = t->head.id;
+	if (!task_state_ended(t->status.state))
+		add_container(l, t->spec.container, image_pin_of(t));
+}
+
+/* ---- features ------------------------------------------------------------ */
+
+/* A default is needed only while its feature is in use. */
+static const char *
+value_of(const struct cluster *c, const struct setting *s)
+{
+	if ((c->proxy != NULL && str_eq(s->label, LABEL_PROXY_IMAGE)) ||
+	    (c->backup_target != NULL && str_eq(s->label, LABEL_BACKUP_IMAGE)))
+		return settings_text(&c->spec.labels, s->label);
+	return kvs_get(&c->spec.labels, s->label);
+}
+
+static void
+add_setting(struct lister *l, const struct cluster *c, const struct setting *s)
+{
+	struct reference r = { s->type == SETTING_SECRET   ? REF_SECRET
+			       : s->type == SETTING_CONFIG ? REF_CONFIG
+							   : REF_IMAGE,
+			       .name = value_of(c, s) };
+
+	if (str_empty(r.name))
+		return;
+	if (r.kind == REF_IMAGE)
+		r.pin = image_pin_read(&c->system_pins, r.name, l->a);
+	l->need = str_eq(s->label, LABEL_BACKUP_IMAGE) ? NEED_RESTORE
+						       : NEED_FEATURE;
+	l->user = arena_printf(l->a, "the cluster's --%s", s->flag);
+	l->remedy = arena_printf(l->a, "swarm update --%s NAME", s->flag);
+	add(l, r);
+}
+
+static void
+of_cluster(struct lister *l, const void *object)
+{
+	const struct cluster *c = object;
+	const struct setting *s;
+
+	for (size_t i = 0; (s = settings_at(i)) != NULL; i++)
+		if (s->owner == OF_CLUSTER && s->type >= SETTING_SECRET)
+			add_setting(l, c, s);
+	l->need = NEED_FEATURE;
+	l->user = "the target of backups";
+	l->remedy = "swarm backup target set --secret NAME REPOSITORY";
+	if (c->backup_target != NULL)
+		add(l, (struct reference){ REF_SECRET,
+					   .name = c->backup_target->secret });
+}
+
+static void
+of_address(struct lister *l, const void *object)
+{
+	const struct floating *f = object;
+
+	if (f->spec.hook == NULL)
+		return;
+	l->user = arena_printf(l->a, "the hook of a floating address (%s)",
+			       f->spec.name);
+	add(l, (struct reference){ REF_IMAGE, .name = f->spec.hook->image });
+	add(l, (struct reference){ REF_SECRET, .name = f->spec.hook->secret });
+}
+
+static void
+of_rollout(struct lister *l, const void *object)
+{
+	const struct rollout *r = object;
+
+	l->user = "an upgrade";
+	for (uint32_t i = 0; i < r->spec.files.count && rollout_is_open(r);
+	     i++) {
+		const char *name = arena_printf(l->a, ROLLOUT_IMAGE "%s",
+						r->spec.files.v[i].digest);
+
+		add(l, (struct reference){ REF_IMAGE, .name = name });
+	}
+}
+
+/* ---- all ----------------------------------------------------------------- */
+
+static const struct {
+	void (*list)(struct lister *l, const void *object);
+	unsigned needs; /* of several, the function sets one */
+} users[OBJECT_TYPE_COUNT] = {
+	[OBJECT_CLUSTER] = { of_cluster, NEED_FEATURE | NEED_RESTORE },
+	[OBJECT_SERVICE] = { of_service, NEED_SERVICE | NEED_ROLLBACK },
+	[OBJECT_TASK] = { of_task, NEED_TASK },
+	[OBJECT_STACK] = { of_stack, NEED_ROLLBACK },
+	[OBJECT_ADDRESS] = { of_address, NEED_FEATURE },
+	[OBJECT_ROLLOUT] = { of_rollout, NEED_UPGRADE },
+};
+
+struct references
+references_of(const struct object *o, struct arena *a)
+{
+	struct lister l = { a, .need = users[o->type].needs };
+
+	if (users[o->type].list != NULL)
+		users[o->type].list(&l, o);
+	return l.all;
+}
+
+static bool
+next_object(struct reference_walk *w)
+{
+	arena_fini(&w->arena);
+	arena_init(&w->arena);
+	for (; w->type < OBJECT_TYPE_COUNT; w->type++, w->at = 0)
+		if ((users[w->type].needs & w->needs) &&
+		    w->at < state_count(w->state, w->type)) {
+			w->left = references_of(
+				state_at(w->state, w->type, w->at++),
+				&w->arena);
+			return true;
+		}
+	return false;
+}
+
+const struct reference *
+references_next(struct reference_walk *w)
+{
+	do {
+		while (w->left.count > 0) {
+			const struct reference *r = w->left.v++;
+
+			w->left.count--;
+			if (r->need & w->needs)
+				return r;
+		}
+	} while (next_object(w));
+	return NULL;
+}
+
+static bool
+names(const struct reference *r, const struct content_owner *o)
+{
+	if (r->kind !=
+	    (o->head.type == OBJECT_SECRET ? REF_SECRET : REF_CONFIG))
+		return false;
+	return r->id != NULL
+		       ? str_eq(r->id, o->head.id)
+		       : str_cmp_nocase(str_or(r->name, ""), o->spec.name) == 0;
+}
+
+struct keepers
+references_keepers(const struct state *s, const struct content_owner *o,
+		   struct arena *a)
+{
+	struct reference_walk w = { s, .needs = NEED_SERVICE | NEED_FEATURE };
+	owned(buf_fini) struct buf services = { 0 };
+	struct keepers ret = { 0 };
+	const struct reference *r;
+	const char *last = NULL;
+
+	while ((r = references_next(&w)) != NULL) {
+		if (!names(r, o) || r->user == last)
+			continue;
+		if (r->need == NEED_SERVICE) {
+			last = r->user;
+			buf_printf(&services, "%s%s",
+				   ret.service_count++ > 0 ? ", " : "", last);
+		} else if (r->remedy != NULL) {
+			ret.feature = arena_printf(
+				a, "%s: first name another one, by \"%s\"",
+				r->user, r->remedy);
+		} else {
+			ret.feature = arena_strdup(a, r->user);
+		}
+	}
+	ret.services = arena_strdup(a, buf_cstr(&services));
+	return ret;
+}
+
+struct kvs
+references_feature_images(const struct state *s, struct arena *a)
+{
+	struct reference_walk w = { s, .needs = NEED_FEATURE | NEED_RESTORE };
+	const struct reference *r;
+	struct kvs ret = { 0 };
+
+	while ((r = references_next(&w)) != NULL)
+		if (r->kind == REF_IMAGE)
+			ret = kvs_with(&ret, a, arena_strdup(a, r->name),
+				       arena_strdup(a, r->user));
+	return ret;
+}

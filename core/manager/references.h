@@ -1,0 +1,67 @@
+/*
+ * references.h - which objects name which secrets, configs and images.
+ * Removals, the collection of images and of old contents, and backups all ask
+ * here. An object that names one must be listed in references_of().
+ */
+#ifndef CORE_MANAGER_REFERENCES_H
+#define CORE_MANAGER_REFERENCES_H
+
+#include "core/state/state.h"
+
+enum reference_kind { REF_SECRET = 1, REF_CONFIG, REF_IMAGE };
+
+enum reference_need {
+	NEED_SERVICE = 1, /* of its present spec */
+	NEED_FEATURE = 2, /* of a setting, a hook, or the target of backups */
+	NEED_RESTORE = 4, /* restic's image, which no backup can bring back */
+	NEED_ROLLBACK = 8,
+	NEED_TASK = 16,	   /* of a task that has not ended */
+	NEED_UPGRADE = 32, /* the program that the hosts are to install */
+	NEED_ANY = 63,
+};
+
+struct reference {
+	enum reference_kind kind;
+	enum reference_need need;
+	const char *name;
+	/* Of a secret or config; NULL: the one with that name, as it is now. */
+	const char *id, *content;
+	const struct image_pin *pin; /* or NULL */
+	/* A service's name, or a phrase: "the target of backups". */
+	const char *user;
+	const char *remedy; /* a command that ends a feature's need; or NULL */
+};
+struct references {
+	struct reference *v;
+	uint32_t count;
+};
+
+/* The result is in a, and points into the object. */
+struct references references_of(const struct object *o, struct arena *a);
+
+/* Walks the references of all objects. Set the first two members, and call
+ * references_next() until it returns NULL. A result is valid until the next. */
+struct reference_walk {
+	const struct state *state;
+	unsigned needs; /* enum reference_need */
+	int type;
+	size_t at;
+	struct references left;
+	struct arena arena;
+};
+const struct reference *references_next(struct reference_walk *w);
+
+/* What keeps a secret or config from being removed. A rollback does not: it
+ * keeps the content. */
+struct keepers {
+	const char *feature;  /* with the remedy; or NULL */
+	const char *services; /* "api, web" */
+	size_t service_count;
+};
+struct keepers references_keepers(const struct state *s,
+				  const struct content_owner *o,
+				  struct arena *a);
+/* Returns the images of features, each with its user, in a. */
+struct kvs references_feature_images(const struct state *s, struct arena *a);
+
+#endif
