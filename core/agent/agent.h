@@ -33,7 +33,8 @@ struct volume_lease {
 struct volume_gate {
 	bool known; /* the disk was read */
 	struct volume_report report;
-	bool has_orders; /* since the daemon started */
+	bool has_orders;    /* since the daemon started */
+	bool awaits_orders; /* it has none, but they may come in a moment */
 	struct volume_orders orders;
 	struct strings busy; /* volumes that are being changed */
 	LIST_OF(struct volume_lease) leases; /* one for each guard */

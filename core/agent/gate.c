@@ -9,6 +9,7 @@
 #include "core/codec/strings.h"
 #include "core/model/naming.h"
 #include "core/model/text.h"
+#include "core/protocol/volume/tracking.h"
 
 /* A wait is an error if only a user can end it. */
 struct wait {
@@ -94,7 +95,8 @@ wrong_copy(const struct agent *a, const struct hold *h,
 		return (struct wait){
 			arena_printf(
 				arena,
-				"volume %s is missing on %s: restore it, or "
+				"volume %s is missing on %s: mount its disk, "
+				"restore it, or "
 				"go on with an empty one by \"swarm volume "
 				"abandon %s --on %s\"",
 				h->name, host, h->name, host),
@@ -185,6 +187,31 @@ check_restart(const struct agent *a, const struct local_task *lt,
 	};
 }
 
+/* Only the managers can tell that this host was set back. If none answers in
+ * time, the tasks go on as they would in any outage. */
+static struct wait
+check_lineage(const struct agent *a, const struct hold *h, struct arena *arena)
+{
+	const struct volume_gate *g = a->gate;
+	const char *name = str_or(h->name, "");
+	const enum copy_standing s =
+		tracking_standing(&g->orders, &g->report, name);
+
+	if (s == STANDING_OPEN || g->awaits_orders)
+		return (struct wait){ .text = arena_printf(
+					      arena,
+					      "waiting for the managers to "
+					      "confirm the data in %s",
+					      name) };
+	if (s == STANDING_GOOD)
+		return (struct wait){ 0 };
+	return (struct wait){ tracking_error(s, name,
+					     str_or(a->description->hostname,
+						    a->node_id),
+					     arena),
+			      true };
+}
+
 static struct wait
 check_volumes(const struct agent *a, const struct local_task *lt,
 	      struct arena *arena)
@@ -211,6 +238,8 @@ check_volumes(const struct agent *a, const struct local_task *lt,
 
 		if (!str_empty(h->id) && !str_starts(str_or(h->name, "/"), "/"))
 			w = check_hold(a, lt, h, arena);
+		if (w.text == NULL)
+			w = check_lineage(a, h, arena);
 	}
 	for (uint32_t i = 0; i < all.count && w.text == NULL; i++)
 		if (all.v[i].type == MOUNT_VOLUME &&

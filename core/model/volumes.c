@@ -3,6 +3,7 @@
 
 #include "core/base/str.h"
 #include "core/codec/fields.h"
+#include "core/model/data/lineage.h"
 #include "core/model/naming.h"
 
 NAMES(volume_kind, "plain", "device", "shared", "folder");
@@ -32,6 +33,7 @@ LOCAL_TYPE(volume_copy, "VolumeCopy",
 	BOOL(superseded, "Superseded", 4, 0),
 	TIME(until, "Until", 5, OMIT),
 	BOOL(expired, "Expired", 6, OMIT),
+	BOOL(is_rival, "Rival", 70, OMIT),
 	BOOL(given_up, "GivenUp", 7, OMIT));
 #undef THIS
 
@@ -183,6 +185,14 @@ volume_set_home(struct volume_object *v, const struct node_object *n,
 	v->node_id = arena_strdup(object_arena(v), n->head.id);
 	v->hostname = arena_strdup(object_arena(v), node_name(n));
 	v->state = state;
+}
+
+void
+volume_set_lineage(struct volume_object *v, const char *lineage)
+{
+	v->lineage = lineage_is_valid(lineage)
+			     ? arena_strdup(object_arena(v), lineage)
+			     : NULL;
 }
 
 void

@@ -38,12 +38,14 @@ struct volume_copy {
 	uint64_t epoch;
 	int64_t left_at;
 	/* A move took all its data along. Other copies stay until a user
-	 * removes them. */
+	 * removes them, unless their lineage shows them to be ancestors. */
 	bool superseded;
-	int64_t until; /* superseded: when it is deleted; 0: not known yet */
+	int64_t until; /* of an ancestor: when it is deleted; 0: not known */
 	bool expired;  /* its node is to delete it */
 	/* The volume went on empty, because of --reschedule-after. */
 	bool given_up;
+	/* It was live without the tables knowing it. A user is to choose. */
+	bool is_rival;
 };
 
 /* A node that keeps a recent copy; see core/manager/homes/standbys.h. */
@@ -164,6 +166,8 @@ void volume_add_standby(struct volume_object *v, const char *node_id,
 			uint64_t epoch);
 void volume_set_home(struct volume_object *v, const struct node_object *n,
 		     enum volume_state state);
+/* An invalid lineage counts as none. */
+void volume_set_lineage(struct volume_object *v, const char *lineage);
 /* Keeps the sources of finished moves until a user removes them, because the
  * copy that took their data along may be lost. */
 void volume_keep_copies(struct volume_object *v);

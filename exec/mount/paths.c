@@ -93,7 +93,7 @@ paths_look(const struct strings *paths, struct arena *a,
 		*array_push(&ret->paths, a) = (struct path_fact){
 			v[i].path, !v[i].answered || v[i].exists,
 			!v[i].answered || is_shared(mounts, &v[i].st, a),
-			v[i].answered && v[i].exists &&
-				!S_ISDIR(v[i].st.stx_mode)
+			.is_file = v[i].answered && v[i].exists &&
+				   !S_ISDIR(v[i].st.stx_mode)
 		};
 }

@@ -12,7 +12,9 @@
 
 #include "core/base/id.h"
 #include "core/base/str.h"
+#include "core/protocol/volume/tracking.h"
 #include "exec/copier/mirror/mirror.h"
+#include "exec/mount/lineage_file.h"
 #include "exec/mount/volumes_copies.h"
 #include "exec/mount/volumes_dir.h"
 #include "exec/mount/volumes_remove.h"
@@ -26,6 +28,7 @@ struct change {
 	const char *path;
 	int fd; /* of path, if that is a directory */
 	struct arena arena;
+	const struct volume_orders *job;
 };
 
 static int
@@ -68,7 +71,7 @@ static int
 remove_past(struct change *c, struct err *e)
 {
 	static const char *const all[] = { COPY_COMPLETE, COPY_SEAL, COPY_GUARD,
-					   COPY_CATALOG };
+					   COPY_CATALOG, COPY_MOUNTED };
 	int r = mirror_forget(c->fd, e);
 
 	for (size_t i = 0; r == 0 && i < ARRAY_LEN(all); i++)
@@ -304,13 +307,18 @@ apply(struct change *c, struct err *e)
 		if (!applies(c))
 			return 0;
 	}
+	if (lineage_file_change(
+		    c->fd, ".", &c->copy.lineage,
+		    tracking_before(c->job, c->o, &c->copy, &c->arena), e) < 0)
+		return -EIO;
 	return verbs[c->o->verb](c, e);
 }
 
 static int
-carry_out(const char *dir, const struct volume_order *o, struct err *e)
+carry_out(const char *dir, const struct volume_orders *job,
+	  const struct volume_order *o, struct err *e)
 {
-	struct change c = { dir, o, .fd = -1 };
+	struct change c = { dir, o, .fd = -1, .job = job };
 	int r = check_order(o, e);
 
 	if (r == 0 && applies(&c)) {
@@ -322,6 +330,48 @@ carry_out(const char *dir, const struct volume_order *o, struct err *e)
 	fs_closep(&c.fd);
 	arena_fini(&c.arena);
 	return r;
+}
+
+/* After a failure, a copy keeps the lineage that it has. */
+static void
+advance(const char *dir, struct volume_fact *f, const char *next,
+	struct arena *a)
+{
+	struct err ignored;
+
+	(void)lineage_file_change(AT_FDCWD, copies_path(dir, f, a), &f->lineage,
+				  next, &ignored);
+}
+
+static void
+note_mount(const char *path, struct arena *a)
+{
+	const char *note = arena_printf(a, "%s/" COPY_MOUNTED, path);
+	struct err ignored; /* the next job tries again */
+
+	if (!fs_exists(note) && copies_is_mounted(path) &&
+	    fs_write_synced_at(AT_FDCWD, note, "", 0, &ignored) == 0)
+		(void)fs_sync_dir(path, &ignored);
+}
+
+static void
+follow_lineages(const char *dir, const struct volume_orders *job,
+		struct arena *a, struct volume_report *r)
+{
+	for (uint32_t i = 0; i < job->tracked.count; i++) {
+		const struct tracked *t = &job->tracked.v[i];
+		const struct volume_fact *f = volume_report_live(r, t->name);
+
+		if (f == NULL || f->kind != VOLUME_PLAIN)
+			continue;
+		advance(dir, &r->facts.v[f - r->facts.v],
+			tracking_follow(job, t, f, a), a);
+		note_mount(copies_path(dir, f, a), a);
+	}
+	for (uint32_t i = 0; i < r->facts.count; i++)
+		advance(dir, &r->facts.v[i],
+			tracking_step(job, &r->facts.v[i], LINEAGE_OPENED, a),
+			a);
 }
 
 int
@@ -337,7 +387,7 @@ copies_change(const char *dir, const struct volume_orders *orders,
 	for (uint32_t i = 0; i < orders->all.count; i++) {
 		const struct volume_order *o = &orders->all.v[i];
 
-		if (carry_out(dir, o, &why) < 0)
+		if (carry_out(dir, orders, o, &why) < 0)
 			*array_push(&failures.work, a) = (struct volume_work){
 				o->move, str_or(o->id, o->was_id),
 				.err = arena_printf(a, "volume %s: %s",
@@ -346,6 +396,8 @@ copies_change(const char *dir, const struct volume_orders *orders,
 			};
 	}
 	r = copies_list(dir, false, a, ret, e);
+	if (r == 0)
+		follow_lineages(dir, orders, a, ret);
 	ret->work = failures.work;
 	return r;
 }

@@ -11,6 +11,7 @@
 #include "core/base/str.h"
 #include "core/protocol/volume/protection.h"
 #include "exec/copier/mirror/mirror.h"
+#include "exec/mount/lineage_file.h"
 #include "exec/mount/volumes_dir.h"
 #include "exec/mount/volumes_import.h"
 #include "exec/mount/volumes_remove.h"
@@ -158,6 +159,18 @@ read_name(const char *entry, struct arena *a, struct volume_fact *to)
 	return volume_name_valid(entry);
 }
 
+bool
+copies_is_mounted(const char *path)
+{
+	own_fd int dir = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	struct statx own, data;
+
+	return statx(dir, ".", 0, STATX_MNT_ID, &own) == 0 &&
+	       statx(dir, "_data", AT_STATX_DONT_SYNC, STATX_MNT_ID, &data) ==
+		       0 &&
+	       own.stx_mnt_id != data.stx_mnt_id;
+}
+
 /* A directory that cannot be read is there nevertheless. The data of a volume
  * with options is not touched: its server may be away. */
 bool
@@ -186,6 +199,7 @@ copies_read(const char *dir, const char *entry, struct arena *a,
 		read_marks(path, a, ret);
 	if (ret->role >= COPY_FORMER)
 		read_state(path, ret);
+	ret->lineage = lineage_file_read(AT_FDCWD, path, a);
 	if (ret->role != COPY_LIVE)
 		return true;
 	ret->labels = protection_reported(&v.labels, a);
@@ -195,7 +209,11 @@ copies_read(const char *dir, const char *entry, struct arena *a,
 	ret->empty =
 		ret->kind == VOLUME_PLAIN &&
 		!fs_exists(arena_printf(&own, "%s/" VOLUME_IMPORTING, path)) &&
-		fs_is_empty(AT_FDCWD, arena_printf(&own, "%s/_data", path));
+		(fs_is_empty(AT_FDCWD, arena_printf(&own, "%s/_data", path)) ||
+		 fs_is_empty(AT_FDCWD, path));
+	ret->is_replaced =
+		fs_exists(arena_printf(&own, "%s/" COPY_MOUNTED, path)) &&
+		!copies_is_mounted(path);
 	return true;
 }
 
@@ -205,10 +223,13 @@ measure(const char *dir, struct volume_fact *f)
 	owned(arena_fini) struct arena a = { 0 };
 	const char *data =
 		arena_printf(&a, "%s/_data/", copies_path(dir, f, &a));
+	struct tree_measure u;
 
-	if (f->kind == VOLUME_PLAIN && f->role != COPY_DELETED)
-		f->size_bytes =
-			(struct opt_u64){ true, (uint64_t)volumes_size(data) };
+	if (f->kind != VOLUME_PLAIN || f->role == COPY_DELETED)
+		return;
+	u = volumes_measure(data);
+	f->size_bytes = (struct opt_u64){ true, (uint64_t)u.size_bytes };
+	f->activity = u.activity;
 }
 
 int

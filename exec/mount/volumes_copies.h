@@ -4,6 +4,8 @@
  *
  *   NAME/                     the live copy, with _data and volume.json
  *     copy.ID.EPOCH           its mark; none: it is not adopted yet
+ *     lineage.TEXT            see lineage_file.h; also in the other roles
+ *     mounted                 _data is a mount, or a link to one
  *     sealed.MOVE             no container starts on it
  *     guard.PEER.NUMBER       containers run on that node's promise
  *     catalog.PEER/            what the standby on that node has
@@ -24,6 +26,7 @@
 #define COPY_SEAL "sealed."
 #define COPY_GUARD "guard."
 #define COPY_CATALOG "catalog."
+#define COPY_MOUNTED "mounted"
 #define COPY_COMPLETE "complete"
 
 /* All results are in a. dir is ROOT/volumes. */
@@ -39,6 +42,8 @@ const char *copies_label(const char *label, const char *id, uint64_t epoch,
 /* Returns false if the entry of dir is no copy. */
 bool copies_read(const char *dir, const char *entry, struct arena *a,
 		 struct volume_fact *ret);
+/* Returns whether _data of the copy at path is on another mount than that. */
+bool copies_is_mounted(const char *path);
 /* Lists all copies, sorted. With sizes, that is slow. */
 int copies_list(const char *dir, bool sizes, struct arena *a,
 		struct volume_report *ret, struct err *e);

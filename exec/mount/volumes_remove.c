@@ -25,23 +25,29 @@
 #define GONE "~removed" /* volume names cannot contain "~" */
 #define DRAFT_S 3600	/* then its process has died */
 
-int64_t
-volumes_size(const char *dir)
+struct tree_measure
+volumes_measure(const char *dir)
 {
 	char *paths[] = { (char *)dir, NULL };
 	FTS *tree =
 		fts_open(paths, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, NULL);
-	int64_t size = 0;
+	struct tree_measure m = { 0 };
 	FTSENT *it;
 
-	while (tree != NULL && (it = fts_read(tree)) != NULL)
+	while (tree != NULL && (it = fts_read(tree)) != NULL) {
+		const struct timespec *t = &it->fts_statp->st_ctim;
+
+		if (it->fts_info == FTS_F || it->fts_info == FTS_D)
+			m.activity +=
+				(uint64_t)t->tv_sec + (uint64_t)t->tv_nsec;
 		/* a file with several hard links counts once in total */
 		if (it->fts_info == FTS_F)
-			size += it->fts_statp->st_size /
-				(int64_t)it->fts_statp->st_nlink;
+			m.size_bytes += it->fts_statp->st_size /
+					(int64_t)it->fts_statp->st_nlink;
+	}
 	if (tree != NULL)
 		(void)fts_close(tree); /* cannot fail after reading */
-	return size;
+	return m;
 }
 
 static bool

@@ -17,6 +17,10 @@ void volumes_drop(const char *root, const struct strings *names);
 
 /* Returns the size of all files below dir in bytes, 0 if it does not exist.
  * Slow. */
-int64_t volumes_size(const char *dir);
+struct tree_measure {
+	int64_t size_bytes;
+	uint64_t activity; /* changes with any file */
+};
+struct tree_measure volumes_measure(const char *dir);
 
 #endif

@@ -26,6 +26,7 @@
 #include "core/model/text.h"
 #include "core/protocol/socket_scope.h"
 #include "exec/mount/allowed.h"
+#include "exec/mount/folders.h"
 #include "exec/runner/api_socket.h"
 #include "exec/mount/secret_files.h"
 #include "exec/oci/etc_files.h"
@@ -169,6 +170,8 @@ make_root(struct work *w, struct err *e)
 
 	if (r == 0)
 		r = label_dirs(w, e);
+	if (r == 0)
+		r = folders_check(&w->order, e);
 	if (r == 0)
 		r = open_volumes(w, e);
 	if (r == 0)
@@ -328,7 +331,7 @@ check_binds(struct work *w, struct err *e)
 					e);
 		else if (c->mounts.v[i].type == MOUNT_BIND)
 			r = use_bind(w, i, e);
-	return r;
+	return r < 0 ? r : folders_check(&w->order, e); /* some are new */
 }
 
 /* ---- network and files of /etc ------------------------------------------- */

@@ -5,6 +5,7 @@
 #include "core/api/problems/finders.h"
 #include "core/base/str.h"
 #include "core/manager/homes/homes.h"
+#include "core/manager/homes/identity.h"
 #include "core/manager/homes/stay.h"
 #include "core/model/naming.h"
 
@@ -59,7 +60,7 @@ find_data_missing(const struct search *s, const void *object,
 					     ? claims_current(s->homes, o)
 					     : NULL;
 
-	if (user == NULL)
+	if (user == NULL || identity_is_wrong(s->homes, o))
 		return false;
 	ret->cause =
 		arena_printf(s->a, "the data of service %s is no longer on %s",

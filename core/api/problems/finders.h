@@ -38,6 +38,8 @@ find_fn find_proxy_failing, find_route_broken;
 /* data.c */
 find_fn find_data_away, find_data_missing, find_data_emptied, find_data_split,
 	find_data_stuck;
+/* identity.c */
+find_fn find_data_wrong, find_data_diverged;
 /* standbys.c */
 find_fn find_standby_missing, find_standby_old, find_no_failover,
 	find_failed_over;

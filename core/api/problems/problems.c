@@ -37,6 +37,8 @@ static const struct finder {
 	{ "data-emptied", OBJECT_VOLUME, find_data_emptied },
 	{ "data-failed-over", OBJECT_VOLUME, find_failed_over },
 	{ "data-missing", OBJECT_VOLUME, find_data_missing },
+	{ "data-wrong-copy", OBJECT_VOLUME, find_data_wrong },
+	{ "data-diverged", OBJECT_VOLUME, find_data_diverged },
 	{ "data-split", OBJECT_VOLUME, find_data_split },
 	{ "data-away", OBJECT_VOLUME, find_data_away },
 	{ "address-down", OBJECT_ADDRESS, find_address_down },

@@ -9,6 +9,7 @@
 #include "core/base/str.h"
 #include "core/manager/homes/cargo.h"
 #include "core/manager/homes/homes.h"
+#include "core/manager/homes/identity.h"
 #include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/upgrade.h"
@@ -492,6 +493,8 @@ promote_live(struct asked *q, const struct volume_object *o)
 {
 	struct volume_object *to = homes_edit(&q->v, o);
 
+	if (identity_is_wrong(&q->v, o) && is_at_rest(q, o))
+		identity_accept(&q->v, o);
 	take_claims(q, o->head.id, o->node_id);
 	to->claimed_at = q->v.now.wall_ns;
 	to->news =
@@ -711,8 +714,9 @@ promote(struct asked *q)
 
 		if (!str_empty(o->node_id) &&
 		    is_on(q, o->node_id, o->hostname) &&
-		    !homes_is_missing(&q->v, o) &&
-		    (f.count == 0 || o->claims.count == 0 || is_awaited(q)))
+		    (identity_is_wrong(&q->v, o) ||
+		     (!homes_is_missing(&q->v, o) &&
+		      (f.count == 0 || o->claims.count == 0 || is_awaited(q)))))
 			live = o;
 	}
 	if (str_empty(q->on) || request_query_bool(q->c->r, "dry") ||

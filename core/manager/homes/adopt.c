@@ -6,6 +6,7 @@
 #include "core/manager/backups/backups.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/homes/homes.h"
+#include "core/manager/homes/identity.h"
 #include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
 #include "core/model/naming.h"
@@ -82,10 +83,18 @@ follow_host(struct homes_view *v, const struct volume_object *o)
 {
 	const struct node_object *n = successor_of(v, o);
 	const struct volume_report *r = n != NULL ? answer_of(v, n, o) : NULL;
+	struct volume_object *to;
 
-	if (r != NULL && is_on_disk(r, o) &&
-	    homes_at(v, o->name, n->head.id) == NULL)
-		volume_set_home(homes_edit(v, o), n, o->state);
+	if (r == NULL || !is_on_disk(r, o) ||
+	    homes_at(v, o->name, n->head.id) != NULL)
+		return;
+	to = homes_edit(v, o);
+	volume_set_home(to, n, o->state);
+	/* A new installation has the folder, but not its lineage. */
+	if (o->kind == VOLUME_FOLDER &&
+	    !volume_report_path(r, o->name)->is_empty &&
+	    str_empty(volume_report_path(r, o->name)->lineage))
+		to->lineage = NULL;
 }
 
 static bool
@@ -136,7 +145,8 @@ taker_of(struct survey *s, const struct volume_fact *f)
 
 	for (uint32_t i = 0; i < all.count; i++)
 		if (str_eq(all.v[i]->node_id, s->n->head.id) &&
-		    homes_fact(s->v, all.v[i]) == f)
+		    (homes_fact(s->v, all.v[i]) == f ||
+		     identity_is_wrong(s->v, all.v[i])))
 			return all.v[i];
 	return NULL;
 }
@@ -166,7 +176,8 @@ adopt_unmarked(struct survey *s, const struct volume_fact *f)
 		((struct volume_object *)homes_edit(s->v, o))->state =
 			VOLUME_FOUND;
 	else if (o->state == VOLUME_THERE && homes_marks(s->v, o->node_id) &&
-		 homes_move_of(s->v, o->head.id) == NULL)
+		 homes_move_of(s->v, o->head.id) == NULL &&
+		 !identity_is_wrong(s->v, o))
 		replace_missing(s->v, o);
 }
 
@@ -211,14 +222,55 @@ static void
 take_as_home(struct survey *s, const struct volume_object *o,
 	     const struct volume_fact *f)
 {
+	const bool has_gone_on = homes_fact(s->v, o) != NULL &&
+				 !lineage_continues(f->lineage, o->lineage);
 	struct volume_object *to = homes_edit(s->v, o);
+	struct volume_copy *left = NULL;
 
 	if (f->epoch > to->epoch && !str_eq(to->node_id, s->n->head.id))
-		(void)volume_leave_home(to, VOLUME_PROMOTED, s->v->now.wall_ns);
+		left = volume_leave_home(to, VOLUME_PROMOTED,
+					 s->v->now.wall_ns);
+	if (left != NULL)
+		left->is_rival = has_gone_on;
+	if (f->epoch != to->epoch)
+		to->lineage = NULL;
 	to->was_epoch = f->epoch < to->epoch ? f->epoch : 0;
 	to->epoch = max_u64(to->epoch, f->epoch);
 	volume_set_home(to, s->n,
 			to->was_epoch != 0 ? VOLUME_ARRIVING : VOLUME_THERE);
+}
+
+/* Returns whether f may have writes that the tables know nothing of, and yet is
+ * not to become the live copy unasked. */
+static bool
+is_rival(struct survey *s, const struct volume_object *o,
+	 const struct volume_fact *f)
+{
+	const struct volume_copy *c =
+		volume_copy_on(o, s->n->head.id, f->epoch);
+
+	if (c != NULL)
+		return !c->superseded && identity_is_foreign(s->v, o, f);
+	if (str_empty(o->node_id) && o->claims.count == 0)
+		return false;
+	if (f->epoch > o->epoch)
+		return !identity_is_successor(s->v, o, f);
+	return !str_eq(o->node_id, s->n->head.id) &&
+	       identity_is_foreign(s->v, o, f);
+}
+
+static void
+note_rival(struct survey *s, const struct volume_object *o,
+	   const struct volume_fact *f)
+{
+	const struct volume_copy *c =
+		volume_copy_on(o, s->n->head.id, f->epoch);
+
+	if (c != NULL && c->is_rival)
+		return;
+	note_copy(s, o, f);
+	volume_copy_on(homes_edit(s->v, o), s->n->head.id, f->epoch)->is_rival =
+		true;
 }
 
 static void
@@ -266,7 +318,9 @@ adopt_live(struct survey *s, const struct volume_fact *f)
 {
 	const struct volume_object *o = homes_get(s->v, OBJECT_VOLUME, f->id);
 
-	if (o != NULL && str_eq(o->name, f->name))
+	if (o != NULL && str_eq(o->name, f->name) && is_rival(s, o, f))
+		note_rival(s, o, f);
+	else if (o != NULL && str_eq(o->name, f->name))
 		adopt_known(s, o, f);
 	else if (o != NULL || str_empty(f->id) || taker_of(s, f) != NULL)
 		adopt_unmarked(s, f);
@@ -368,6 +422,8 @@ check_missing(struct homes_view *v, const struct volume_object *o)
 {
 	bool sure = o->kind != VOLUME_FOLDER && homes_marks(v, o->node_id);
 
+	if (sure && identity_is_wrong(v, o))
+		return;
 	if (o->claims.count == 0 || o->kind == VOLUME_SHARED ||
 	    was_deleted(v, o) || (!sure && !claims_name(v, o)))
 		forget_home(v, o);
@@ -475,15 +531,15 @@ is_proven(struct homes_view *v, const struct volume_object *o)
 	return true;
 }
 
-static void
-age_copy(struct controllers *m, struct homes_view *v,
-	 const struct volume_object *o, uint32_t at)
+void
+homes_age_copy(struct controllers *m, struct homes_view *v,
+	       const struct volume_object *o, uint32_t at)
 {
 	const struct volume_copy *c = &o->copies.v[at];
 	bool removed = str_empty(o->node_id) && o->claims.count == 0;
 	struct volume_object *to;
 
-	if (!c->superseded || c->expired)
+	if (c->expired)
 		return;
 	if (c->until > v->now.wall_ns) {
 		homes_wake_at(m, v->now, c->until);
@@ -533,7 +589,8 @@ check_copies(struct controllers *m, struct homes_view *v, const char *id)
 		struct volume_object *to;
 
 		if (!is_gone(v, o, &o->copies.v[i - 1])) {
-			age_copy(m, v, o, i - 1);
+			if (o->copies.v[i - 1].superseded)
+				homes_age_copy(m, v, o, i - 1);
 			o = homes_get(v, OBJECT_VOLUME, id);
 			continue;
 		}
@@ -570,6 +627,7 @@ homes_adopt(struct controllers *m, struct plan *p)
 			homes_get(&p->homes, OBJECT_VOLUME, all.v[i]->head.id));
 		check_standbys(&p->homes, homes_get(&p->homes, OBJECT_VOLUME,
 						    all.v[i]->head.id));
+		identity_step(m, &p->homes, all.v[i]->head.id);
 		check_copies(m, &p->homes, all.v[i]->head.id);
 	}
 	return true;

@@ -6,13 +6,15 @@
  *
  * Its rules:
  *
- *  1. A task mounts only the live copy of the current epoch.
+ *  1. A task mounts only the live copy of the current epoch, and only if
+ *     that continues the newest known lineage (identity.h).
  *  2. A volume begins empty only at its first use, or by a user's word.
  *     Replicas that share a name go on without a lost host's volume.
  *  3. Data goes back in time only by a user's word, or to a standby within
  *     swarm.max-loss, after the home's containers were halted.
  *  4. The epoch rises, in one transaction, when another copy becomes live.
- *  5. A copy that lost is renamed, and stays until a user removes it.
+ *  5. A copy that lost is renamed, and stays until a user removes it, unless
+ *     another one has all its writes.
  *  6. All volumes of a task move together, and arrive complete.
  *  7. Nothing drops the last copy of a volume that a service needs.
  */
@@ -135,6 +137,10 @@ void homes_wake_at(struct controllers *m, struct now now, int64_t wall_ns);
 const char *homes_new_id(struct homes_view *v, uint64_t *rand_state);
 /* Returns false if the plan is full. */
 bool homes_adopt(struct controllers *m, struct plan *p);
+/* Has the former copy at this index deleted a day after the live one has run.
+ */
+void homes_age_copy(struct controllers *m, struct homes_view *v,
+		    const struct volume_object *o, uint32_t at);
 void homes_move(struct controllers *m, struct plan *p);
 /* Notes in t that it uses o, which may be NULL for a global service. */
 void homes_hold(struct homes_view *v, struct task *t, const struct source *src,

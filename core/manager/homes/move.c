@@ -116,17 +116,25 @@ may_stop(const struct homes_view *v, const struct volume_move *m,
 	return true;
 }
 
+/* Returns the target's copy of the item, or NULL. */
+static const struct volume_fact *
+arrival_of(const struct homes_view *v, const struct volume_move *m,
+	   const struct move_item *item)
+{
+	const struct volume_report *r = homes_report(v, m->to);
+
+	if (r == NULL)
+		return NULL;
+	if (m->way > MOVE_BY_COPY)
+		return volume_report_copy(r, COPY_STANDBY, item->id, 0);
+	return volume_report_copy(r, COPY_INCOMING, item->id, item->next_epoch);
+}
+
 bool
 move_has_arrived(const struct homes_view *v, const struct volume_move *m)
 {
-	const bool by_copy = m->way <= MOVE_BY_COPY;
-
 	for (uint32_t i = 0; i < m->items.count; i++) {
-		const struct move_item *item = &m->items.v[i];
-		const struct volume_fact *f = volume_report_copy(
-			homes_report(v, m->to),
-			by_copy ? COPY_INCOMING : COPY_STANDBY, item->id,
-			by_copy ? item->next_epoch : 0);
+		const struct volume_fact *f = arrival_of(v, m, &m->items.v[i]);
 
 		if (f == NULL || !f->complete || !str_eq(f->move, m->head.id))
 			return false;
@@ -181,6 +189,7 @@ follow_commit(struct homes_view *v, const struct volume_move *m)
 		const struct move_item *item = &m->items.v[i];
 		const struct volume_object *o =
 			homes_get(v, OBJECT_VOLUME, item->id);
+		const struct volume_fact *f = arrival_of(v, m, item);
 		struct volume_object *to;
 
 		if (o == NULL || o->epoch != item->epoch)
@@ -191,6 +200,8 @@ follow_commit(struct homes_view *v, const struct volume_move *m)
 		to->node_id = arena_strdup(object_arena(to), m->to);
 		to->hostname = arena_strdup(object_arena(to),
 					    n != NULL ? node_name(n) : m->to);
+		if (!str_empty(to->lineage))
+			volume_set_lineage(to, f != NULL ? f->lineage : NULL);
 		to->state = VOLUME_ARRIVING;
 		to->epoch = to->was_epoch = item->next_epoch;
 		any = true;

@@ -10,9 +10,11 @@
 #include "core/manager/controllers_impl.h"
 #include "core/manager/homes/cargo.h"
 #include "core/manager/homes/homes.h"
+#include "core/manager/homes/identity.h"
 #include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/pull_auth.h"
+#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/protocol/volume/protection.h"
 
@@ -21,6 +23,8 @@ struct writer {
 	struct arena *a;
 	struct volume_orders *by_slot; /* of the scheduler's nodes */
 	struct map named;	       /* a volume's name -> a service */
+	uint32_t incarnation;	       /* as in struct volume_orders */
+	bool awaits_nodes;
 };
 
 /* Skips a node that takes no orders. */
@@ -143,6 +147,32 @@ order_live(struct writer *w, const struct volume_object *o)
 	x.was_id = f->id;
 	x.was_epoch = f->epoch;
 	order(w, o->node_id, x);
+}
+
+static bool
+is_tracked(struct writer *w, const struct volume_object *o)
+{
+	if (o->kind == VOLUME_FOLDER)
+		return o->state == VOLUME_THERE &&
+		       homes_asks_for(w->view.m, o->name);
+	return o->kind == VOLUME_PLAIN &&
+	       (o->claims.count > 0 || o->labels.count > 0 ||
+		!str_empty(o->lineage) || map_get(&w->named, o->name) != NULL);
+}
+
+static void
+order_tracking(struct writer *w, const struct volume_object *o)
+{
+	const struct tracked t = { o->name, o->head.id, o->epoch, o->lineage,
+				   .is_open = w->awaits_nodes &&
+					      !str_empty(o->lineage) };
+	struct volume_orders *to;
+
+	if (!homes_marks(&w->view, o->node_id) || !is_tracked(w, o))
+		return;
+	to = &w->by_slot[sched_nodes_get(&w->view.m->nodes, o->node_id)->slot];
+	to->incarnation = w->incarnation;
+	model_copy(&tracked_type, &t, w->a, array_push(&to->tracked, w->a));
 }
 
 static void
@@ -424,6 +454,10 @@ write_all(struct writer *w)
 	struct volumes all = homes_all(v);
 	struct backup_orders backups = backups_orders(v);
 
+	if (state_cluster(v->state) != NULL &&
+	    upgrade_allows(v->state, RELEASE_0_4))
+		w->incarnation = cluster_incarnation(state_cluster(v->state));
+	w->awaits_nodes = identity_awaits_nodes(v);
 	find_named(w);
 	for (uint32_t i = 0; i < backups.all.count; i++)
 		order(w, backups.all.v[i].node_id, backups.all.v[i].order);
@@ -431,8 +465,10 @@ write_all(struct writer *w)
 		order_facts(w, v->m->nodes.v[i]->id);
 	for (uint32_t i = 0; i < all.count; i++) {
 		order_volume(w, all.v[i]);
-		if (v->volumes == v->state)
-			order_standbys(w, all.v[i]);
+		if (v->volumes != v->state)
+			continue;
+		order_tracking(w, all.v[i]);
+		order_standbys(w, all.v[i]);
 	}
 	for (size_t i = 0; i < moves.count; i++)
 		order_move(w, moves.v[i]);

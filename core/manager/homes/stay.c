@@ -4,6 +4,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/homes/follow.h"
+#include "core/manager/homes/identity.h"
 #include "core/manager/scheduler/constraint.h"
 #include "core/manager/upgrade.h"
 #include "core/model/naming.h"
@@ -720,7 +721,8 @@ bar_tie(struct homes_view *v, const struct stay *st, const struct tie *t,
 				    t->src->text);
 	if (o == NULL || folder_may_begin_anew(v, st, t))
 		return NULL;
-	if (o->kind == VOLUME_FOLDER && homes_is_missing(v, o))
+	if (o->kind == VOLUME_FOLDER && homes_is_missing(v, o) &&
+	    !identity_is_wrong(v, o))
 		return arena_printf(&v->arena, "folder %s is gone", o->name);
 	if (o->kind == VOLUME_FOLDER || !str_empty(o->node_id))
 		return NULL;

@@ -6,6 +6,7 @@
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
+#include "core/manager/homes/identity.h"
 #include "core/model/follower.h"
 #include "core/protocol/volume/protection.h"
 
@@ -310,6 +311,8 @@ homes_fact(const struct homes_view *v, const struct volume_object *o)
 		return f;
 	if (o->state == VOLUME_FOUND)
 		return is_neighbour(v, o, f) ? NULL : f;
+	if (identity_is_wrong(v, o))
+		return NULL;
 	if (o->state == VOLUME_THERE && str_empty(f->id))
 		return f;
 	return volume_fact_is(f, o->head.id, o->epoch) ? f : NULL;
@@ -345,7 +348,7 @@ homes_is_missing(const struct homes_view *v, const struct volume_object *o)
 	if (o->kind != VOLUME_FOLDER)
 		return !r->cut && homes_fact(v, o) == NULL;
 	path = volume_report_path(r, o->name);
-	return path != NULL && !path->exists;
+	return path != NULL && (!path->exists || identity_is_wrong(v, o));
 }
 
 bool

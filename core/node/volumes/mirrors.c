@@ -146,6 +146,8 @@ is_in_the_way(const struct node *n, const struct mirror *m)
 			r, is_still ? COPY_STILL : COPY_STANDBY, o->id, 0);
 		const bool sealed = f != NULL && !str_empty(f->move);
 
+		if (is_still && !volumes_is_good(n, o->name))
+			return true;
 		if (!is_still && ((live != NULL && str_eq(live->id, o->id)) ||
 				  (f != NULL && f->epoch > o->epoch) ||
 				  (sealed && !str_eq(f->move, o->move))))
@@ -176,6 +178,7 @@ begin(struct node *n, struct mirror *m)
 							   : JOB_STANDBY);
 
 	model_copy(&volume_orders_type, &m->orders, &n->step.arena, &j->orders);
+	j->orders.writer = n->volumes.writer;
 	j->is_behind = m->good_ms == 0 || m->err != NULL ||
 		       n->now.mono_ms - m->good_ms > BEHIND_MS;
 	m->job = j->id;

@@ -8,10 +8,12 @@
 #include "core/codec/strings.h"
 #include "core/node/node_impl.h"
 #include "core/node/needs.h"
+#include "core/protocol/volume/tracking.h"
 
 #define SETTLE_MS 20 /* after a change of the disk: others may follow */
 #define SCAN_MS 60000
 #define RETRY_MS 5000
+#define ORDERS_MS 15000 /* for a new daemon to hear from the leader */
 #define PATHS_MS 60000
 #define MISSING_PATHS_MS 3000
 /* Measuring takes at most this share of the time. */
@@ -189,6 +191,23 @@ take_facts(struct node *n, struct volume_report r)
 		due_in(n, &v->measure, MEASURE_MS / 10);
 }
 
+/* A mount causes no event on the directory of the volumes. */
+static bool
+awaits_disk(const struct node_volumes *v)
+{
+	const struct volume_orders *all = &v->gate.orders;
+
+	for (uint32_t i = 0; i < all->tracked.count; i++) {
+		const struct tracked *t = &all->tracked.v[i];
+
+		if (!tracking_is_folder(t) && !str_empty(t->lineage) &&
+		    (volume_report_live(&v->gate.report, t->name) == NULL ||
+		     tracking_judge(t, &v->gate.report) >= STANDING_OUTDATED))
+			return true;
+	}
+	return false;
+}
+
 /* A failure stays in the report until its order is tried again. */
 static void
 changed(struct node *n, const struct volume_result *r)
@@ -215,7 +234,7 @@ changed(struct node *n, const struct volume_result *r)
 	v->gate.known = true;
 	v->gate.busy = (struct strings){ 0 };
 	arena_fini(&v->busy_arena);
-	due_in(n, &v->change, SCAN_MS);
+	due_in(n, &v->change, awaits_disk(v) ? MISSING_PATHS_MS : SCAN_MS);
 }
 
 static void
@@ -227,7 +246,8 @@ looked(struct node *n, const struct volume_result *r)
 	if (!missing)
 		v->gate.report.paths = keep(&v->paths, &r->report).paths;
 	for (uint32_t i = 0; i < v->gate.report.paths.count; i++)
-		missing |= !v->gate.report.paths.v[i].exists;
+		missing |= !v->gate.report.paths.v[i].exists ||
+			   v->gate.report.paths.v[i].replaced_in != 0;
 	due_in(n, &v->paths, missing ? MISSING_PATHS_MS : PATHS_MS);
 }
 
@@ -237,8 +257,10 @@ measured(struct node *n, const struct volume_result *r)
 	struct node_volumes *v = &n->volumes;
 	uint64_t took = n->now.mono_ms - v->measure.began_ms;
 
-	if (str_empty(r->err))
+	if (str_empty(r->err)) {
+		lineages_take_sizes(n, &r->report);
 		v->sizes = keep(&v->measure, &r->report);
+	}
 	if (v->gate.report.facts.count > 0)
 		due_in(n, &v->measure,
 		       max_u64(MEASURE_MS, took * MEASURE_SHARE));
@@ -289,6 +311,10 @@ volumes_take_result(struct node *n, const struct volume_result *r)
 {
 	struct node_volumes *v = &n->volumes;
 
+	if (!v->started) {
+		v->writer = hash_mix(n->rand_state);
+		v->gate.awaits_orders = !v->gate.has_orders;
+	}
 	v->started = true;
 	if (r->kind == RESULT_STALE) {
 		due_in(n, &v->change, v->gate.known ? SETTLE_MS : 0);
@@ -334,6 +360,8 @@ mark_store(struct node *n, const struct volume_orders *orders)
 		if (orders->all.v[i].verb != VOLUME_KEEP &&
 		    orders->all.v[i].verb != VOLUME_PULL)
 			needs_raise(n, RELEASE_0_3);
+	if (orders->incarnation != 0)
+		needs_raise(n, RELEASE_0_4);
 }
 
 void
@@ -350,9 +378,22 @@ volumes_take_orders(struct node *n, const struct volume_orders *orders)
 		   &v->gate.orders);
 	arena_wipe(&old);
 	v->gate.has_orders = true;
+	v->gate.awaits_orders = false;
 	v->retry_ms = 0;
+	if (awaits_disk(v))
+		due_in(n, &v->change, MISSING_PATHS_MS);
+	lineages_take_orders(n);
 	mirrors_take_orders(n);
 	gate_changed(n);
+}
+
+bool
+volumes_is_good(const struct node *n, const char *name)
+{
+	const struct volume_gate *g = &n->volumes.gate;
+
+	return g->known &&
+	       tracking_standing(&g->orders, &g->report, name) == STANDING_GOOD;
 }
 
 static bool
@@ -371,6 +412,7 @@ change(struct node *n)
 	struct node_volumes *v = &n->volumes;
 	const struct volume_orders *all = &v->gate.orders;
 	struct volume_orders todo = { 0 };
+	struct volume_job *j;
 	struct arena *a = &n->step.arena;
 
 	for (uint32_t i = 0; i < all->all.count && v->gate.known &&
@@ -387,8 +429,11 @@ change(struct node *n)
 		model_copy(&volume_order_type, o, a, array_push(&todo.all, a));
 		strings_add(&v->gate.busy, &v->busy_arena, name);
 	}
-	if (todo.all.count > 0 || v->change.due_ms <= n->now.mono_ms)
-		begin(n, &v->change, JOB_CHANGE)->orders = todo;
+	if (todo.all.count == 0 && v->change.due_ms > n->now.mono_ms)
+		return;
+	j = begin(n, &v->change, JOB_CHANGE);
+	j->orders = todo;
+	lineages_fill_job(n, j);
 }
 
 static void
@@ -398,8 +443,11 @@ look(struct node *n)
 	struct volume_orders paths = { .paths = v->gate.orders.paths };
 
 	if (paths.paths.count > 0) {
+		struct volume_job *j = begin(n, &v->paths, JOB_PATHS);
+
 		model_copy(&volume_orders_type, &paths, &n->step.arena,
-			   &begin(n, &v->paths, JOB_PATHS)->orders);
+			   &j->orders);
+		lineages_fill_job(n, j);
 		return;
 	}
 	v->paths.due_ms = UINT64_MAX;
@@ -415,6 +463,20 @@ is_member(const struct node *n)
 	return work_is_in_cluster(n) && n->volumes.started;
 }
 
+/* The time counts from when the node can work: a manager may be locked. */
+static void
+await_orders(struct node *n)
+{
+	struct node_volumes *v = &n->volumes;
+
+	if (v->orders_ms == 0)
+		v->orders_ms = n->now.mono_ms + ORDERS_MS;
+	if (v->orders_ms > n->now.mono_ms)
+		return;
+	v->gate.awaits_orders = false;
+	gate_changed(n);
+}
+
 void
 volumes_step(struct node *n)
 {
@@ -427,6 +489,8 @@ volumes_step(struct node *n)
 	transfers_step(n);
 	if (!is_member(n))
 		return;
+	if (v->gate.awaits_orders)
+		await_orders(n);
 	if (v->retry_ms <= n->now.mono_ms)
 		v->retry_ms = 0;
 	if (v->change.job == 0)
@@ -451,6 +515,8 @@ volumes_deadline(const struct node *n)
 		return UINT64_MAX;
 	if (v->dirty)
 		return 0;
+	if (v->gate.awaits_orders)
+		at = min_u64(at, v->orders_ms);
 	at = min_u64(at, min_u64(due_of(&v->change), due_of(&v->paths)));
 	at = min_u64(at, min_u64(mirrors_deadline(n), lease_deadline(n)));
 	return min_u64(at, min_u64(due_of(&v->measure), transfers_deadline(n)));
@@ -476,6 +542,7 @@ volumes_fini(struct node *n)
 	arena_fini(&v->leases.arena);
 	arena_wipe(&v->orders_arena);
 	arena_fini(&v->busy_arena);
+	arena_fini(&v->written_arena);
 	arena_fini(&v->change.arena);
 	arena_fini(&v->paths.arena);
 	arena_fini(&v->measure.arena);
@@ -487,11 +554,12 @@ struct volume_orders
 node_volume_offers(const struct node *n, const char *peer, struct arena *a)
 {
 	const struct volume_orders *all = &n->volumes.gate.orders;
-	struct volume_orders ret = { 0 };
+	struct volume_orders ret = { .writer = n->volumes.writer };
 
 	for (uint32_t i = 0; i < all->all.count; i++)
 		if (all->all.v[i].verb == VOLUME_OFFER &&
-		    str_eq(all->all.v[i].peer, peer))
+		    str_eq(all->all.v[i].peer, peer) &&
+		    volumes_is_good(n, all->all.v[i].name))
 			*array_push(&ret.all, a) = all->all.v[i];
 	return ret;
 }

@@ -33,6 +33,11 @@ struct node_volumes {
 	struct list transfers; /* transfer.c */
 	struct list mirrors;   /* mirrors.c */
 	struct node_leases leases;
+	/* lineages.c: */
+	uint64_t writer;	/* as in struct volume_orders */
+	struct strings written; /* volumes, since the last job that changes */
+	struct arena written_arena;
+	uint64_t orders_ms; /* until then, tasks with data wait for orders */
 	uint64_t last_job;
 	bool dirty;    /* hash is out of date */
 	uint64_t hash; /* of the report; 0: there is none yet */
@@ -47,6 +52,8 @@ void volumes_take_orders(struct node *n, const struct volume_orders *orders);
 void volumes_take_result(struct node *n, const struct volume_result *r);
 /* A task has failed, perhaps because something changed on the disk. */
 void volumes_doubt(struct node *n);
+/* Returns whether a live copy or a folder may be copied. */
+bool volumes_is_good(const struct node *n, const char *name);
 /* Both are valid for this step. The report is NULL until the disk was read. The
  * names are for leaders of release 0.2.0. */
 struct volume_report *volumes_report(struct node *n);
@@ -56,6 +63,14 @@ struct bytes volumes_as_names(struct node *n);
  * arena. */
 struct volume_job *volumes_job(struct node *n, enum volume_job_kind kind);
 void volumes_cancel(struct node *n, uint64_t job);
+
+/* ---- lineages.c ---------------------------------------------------------- */
+
+void lineages_take_orders(struct node *n);
+/* Before next takes the place of the sizes. */
+void lineages_take_sizes(struct node *n, const struct volume_report *next);
+/* For a JOB_CHANGE or a JOB_PATHS. */
+void lineages_fill_job(struct node *n, struct volume_job *j);
 
 /* ---- transfer.c: a move's rounds and images, on the target --------------- */
 

@@ -46,6 +46,9 @@ TYPE(volume_fact, "VolumeFact",
 	OPT_U64(size_bytes, "Size", 10, 0),
 	TIME(as_of, "AsOf", 11, 0),
 	KVS(labels, "Labels", 12, 0),
+	STRING(lineage, "Lineage", 70, SINCE(RELEASE_0_4)),
+	BOOL(is_replaced, "Replaced", 71, SINCE(RELEASE_0_4)),
+	U64(activity, "Activity", 72, SINCE(RELEASE_0_4)),
 	LIST(guards, "Guards", 13, 0, volume_guard));
 #undef THIS
 
@@ -54,6 +57,10 @@ LOCAL_TYPE(path_fact, "PathFact",
 	STRING(path, "Path", 1, 0),
 	BOOL(exists, "Exists", 2, 0),
 	BOOL(is_file, "File", 25, OMIT),
+	BOOL(is_empty, "Empty", 70, SINCE(RELEASE_0_4)),
+	STRING(lineage, "Lineage", 71, SINCE(RELEASE_0_4)),
+	U64(replaced_in, "ReplacedIn", 72, SINCE(RELEASE_0_4)),
+	U64(activity, "Activity", 73, SINCE(RELEASE_0_4)),
 	BOOL(shared, "Shared", 3, 0));
 #undef THIS
 
@@ -109,9 +116,23 @@ TYPE(volume_order, "VolumeOrder",
 	U64(guard, "Guard", 17, 0));
 #undef THIS
 
+#define THIS struct tracked
+TYPE(tracked, "Tracked",
+	STRING(name, "Name", 1, 0),
+	STRING(id, "ID", 2, 0),
+	U64(epoch, "Epoch", 3, 0),
+	STRING(lineage, "Lineage", 4, 0),
+	BOOL(is_open, "Open", 5, 0),
+	BOOL(is_written, "Written", 6, 0),
+	U64(activity, "Activity", 7, 0));
+#undef THIS
+
 #define THIS struct volume_orders
 TYPE(volume_orders, "VolumeOrders",
 	LIST(all, "Orders", 1, 0, volume_order),
+	LIST(tracked, "Tracked", 70, SINCE(RELEASE_0_4), tracked),
+	U64(incarnation, "Incarnation", 71, SINCE(RELEASE_0_4)),
+	U64(writer, "Writer", 72, SINCE(RELEASE_0_4)),
 	STRINGS(paths, "Paths", 2, 0));
 #undef THIS
 /* clang-format on */

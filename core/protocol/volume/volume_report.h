@@ -53,6 +53,11 @@ struct volume_fact {
 	int64_t as_of;	   /* also of a former standby */
 	struct kvs labels; /* see protection.h */
 	LIST_OF(struct volume_guard) guards;
+	const char *lineage; /* see tracking.h */
+	bool is_replaced; /* its data was on a mount of its own, and is not now
+			   */
+	uint64_t
+		activity; /* measured with the size; it changes with any file */
 };
 
 struct path_fact {
@@ -60,6 +65,11 @@ struct path_fact {
 	bool exists;
 	bool shared;  /* it is on a file system that hosts share */
 	bool is_file; /* it is no directory */
+	bool is_empty;
+	const char *lineage;
+	/* Of a tracked folder: */
+	uint64_t replaced_in; /* the epoch whose directory it is not; or 0 */
+	uint64_t activity;    /* as of a volume */
 };
 
 /* The transfer of a volume for a move, a pull for a move, or an order that
@@ -141,13 +151,27 @@ struct volume_order {
 	uint64_t guard;	   /* GUARD, UNGUARD: its number */
 };
 
+/* A live copy or a folder whose home keeps a lineage; see tracking.h. */
+struct tracked {
+	const char *name, *id;
+	uint64_t epoch;
+	const char *lineage; /* the newest that the leader knows */
+	bool is_open;	     /* the leader may yet hear of a newer one */
+	/* The node adds these for a job: */
+	bool is_written;
+	uint64_t activity; /* of a folder, at the last look */
+};
+
 struct volume_orders {
 	LIST_OF(struct volume_order) all;
 	struct strings paths; /* to report on */
+	LIST_OF(struct tracked) tracked;
+	uint64_t incarnation; /* of the cluster; 0: begin no lineage yet */
+	uint64_t writer;      /* for a job: random, and new for each daemon */
 };
 
 extern const struct type volume_fact_type, volume_report_type,
-	volume_order_type, volume_orders_type;
+	volume_order_type, volume_orders_type, tracked_type;
 
 /* Sorts the facts and paths, and drops those that are invalid. The functions
  * below need a sorted report. */

@@ -25,7 +25,7 @@ count(void *arg)
 	struct measure *m = arg;
 
 	for (uint32_t i = 0; i < m->dirs.count; i++)
-		m->sizes[i] = volumes_size(m->dirs.v[i]);
+		m->sizes[i] = volumes_measure(m->dirs.v[i]).size_bytes;
 	ev_async_send(m->d->loop, &m->counted);
 	return NULL;
 }

@@ -3,9 +3,11 @@
  * (core/protocol/volume/volume_job.h) on ROOT/volumes.
  */
 #include <errno.h>
+#include <libgen.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "exec/mount/folders.h"
 #include "exec/mount/paths.h"
 #include "exec/mount/volumes_copies.h"
 #include "exec/os/message.h"
@@ -23,6 +25,8 @@ work(const char *dir, const struct volume_job *job, struct arena *a,
 		return copies_change(dir, &job->orders, a, &ret->report, e);
 	case JOB_PATHS:
 		paths_look(&job->orders.paths, a, &ret->report);
+		folders_follow(dirname(arena_strdup(a, dir)), &job->orders, a,
+			       &ret->report);
 		return 0;
 	case JOB_MEASURE:
 		(void)setpriority(PRIO_PROCESS, 0, NICE);

@@ -4,13 +4,14 @@
  *
  *   the target   a volume_ask for each volume
  *   the source   for each: a verdict; four bytes with a length, most
- *                significant first; a text: the volume's description, or the
+ *                significant first; a text: a volume_preface as JSON, or the
  *                reason of a refusal
  */
 #ifndef NET_DAEMON_CHILD_VOLUME_LINK_H
 #define NET_DAEMON_CHILD_VOLUME_LINK_H
 
 #include "core/base/id.h"
+#include "core/protocol/volume.h"
 #include "core/protocol/volume/volume_job.h"
 
 struct stream;
@@ -22,6 +23,13 @@ struct volume_ask {
 	uint8_t is_standby;
 	uint8_t has_next; /* another one follows */
 };
+
+/* Releases before 0.4.0 have only the description. */
+struct volume_preface {
+	struct volume description;
+	const char *lineage;
+};
+extern const struct type volume_preface_type;
 
 enum volume_verdict {
 	VOLUME_GRANTED = 'y',

@@ -10,7 +10,9 @@
 #include <unistd.h>
 
 #include "core/base/str.h"
+#include "core/protocol/volume/tracking.h"
 #include "exec/copier/mirror/mirror.h"
+#include "exec/mount/lineage_file.h"
 #include "exec/mount/volumes_copies.h"
 #include "exec/mount/volumes_dir.h"
 #include "exec/os/confine.h"
@@ -31,6 +33,10 @@ struct round {
 	struct stream stream;
 	bool broke; /* the stream has failed */
 	int dir;
+	/* For each order: its copy here before the round, and the source's
+	 * lineage. */
+	struct volume_fact *had;
+	const char **lineages;
 	struct arena arena;
 };
 
@@ -134,16 +140,21 @@ describe(struct round *w, const struct volume_order *o, int dir, struct err *e)
 {
 	owned(buf_fini) struct buf out = { 0 }, had = { 0 };
 	const char *text = "";
-	struct volume v;
+	struct volume_preface p;
 	int r = hear(w, &text, e);
 
 	if (r < 0 || str_empty(text)) /* a folder has none */
 		return r;
-	r = model_json_read(&volume_type, text, strlen(text), &w->arena, &v, e);
+	r = model_json_read(&volume_preface_type, text, strlen(text), &w->arena,
+			    &p, e);
 	if (r < 0)
 		return err_wrap(e, r, "the source's description");
+	if (!tracking_may_sync(o, p.lineage, &w->had[o - w->o]))
+		return err_set(e, -ESTALE, TRACKING_STANDBY_IS_AHEAD);
+	w->lineages[o - w->o] = p.lineage;
 	model_json_write(&volume_type,
-			 &(struct volume){ v.created_at, "local", v.labels,
+			 &(struct volume){ p.description.created_at, "local",
+					   p.description.labels,
 					   .name = o->name },
 			 &out);
 	if (fs_read_at(dir, VOLUME_DESCRIPTION, out.len, &had, e) == 0 &&
@@ -152,13 +163,24 @@ describe(struct round *w, const struct volume_order *o, int dir, struct err *e)
 	return fs_write_synced_at(dir, VOLUME_DESCRIPTION, out.p, out.len, e);
 }
 
+/* Only after the data, so that a copy never claims more than it has. */
+static int
+take_lineage(struct round *w, size_t at, int dir, struct err *e)
+{
+	const char *had = lineage_file_read(dir, ".", &w->arena);
+
+	return lineage_file_change(dir, ".", &had, w->lineages[at], e);
+}
+
 /* ---- a move -------------------------------------------------------------- */
 
 static int
 complete(struct round *w, struct err *e)
 {
-	int r = fs_write_synced_at(w->dir, COPY_COMPLETE, "", 0, e);
+	int r = take_lineage(w, 0, w->dir, e);
 
+	if (r == 0)
+		r = fs_write_synced_at(w->dir, COPY_COMPLETE, "", 0, e);
 	if (r == 0 && fsync(w->dir) < 0)
 		r = err_set(e, -errno, "cannot sync: %s", strerror(errno));
 	return r;
@@ -219,6 +241,16 @@ fork_sender(struct round *w, const char *dir, struct err *e)
 	return 0;
 }
 
+static void
+read_standby(struct round *w, const char *dir, size_t at)
+{
+	const struct volume_fact f = { COPY_STANDBY, .id = w->o[at].id };
+
+	/* It is there: this process has locked it. */
+	(void)copies_read(dir, copies_path("", &f, &w->arena) + 1, &w->arena,
+			  &w->had[at]);
+}
+
 static int
 open_mirrors(struct round *w, const char *dir, struct mirror_receiver *c,
 	     struct err *e)
@@ -233,6 +265,8 @@ open_mirrors(struct round *w, const char *dir, struct mirror_receiver *c,
 						    "one instant");
 	for (size_t i = 0; r >= 0 && i < c->count; i++) {
 		r = c->dirs[i] = copies_open_mirror(dir, &w->o[i], e);
+		if (r >= 0 && !c->in_place)
+			read_standby(w, dir, i);
 		c->label = copies_label(c->label, str_or(w->o[i].id, ""),
 					w->o[i].epoch, &w->arena);
 	}
@@ -266,6 +300,8 @@ run_mirror(struct round *w, const char *dir, struct volume_result *ret,
 	if (r == 0)
 		r = mirror_receive(&c, &result, e);
 	for (size_t i = 0; r == 0 && i < c.count; i++)
+		r = take_lineage(w, i, c.dirs[i], e);
+	for (size_t i = 0; r == 0 && i < c.count; i++)
 		if (is_still || w->o[i].last)
 			r = copies_seal(c.dirs[i], str_or(w->o[i].move, ""), e);
 	ret->differed_bytes = result.bytes_differed;
@@ -282,6 +318,9 @@ volume_receive(const char *dir, const struct volume_job *job,
 
 	w.job = job;
 	w.o = &job->orders.all.v[0];
+	w.had = arena_array(&w.arena, job->orders.all.count, sizeof(*w.had));
+	w.lineages = arena_array(&w.arena, job->orders.all.count,
+				 sizeof(*w.lineages));
 	w.stream = (struct stream){ -1, MESSAGE_FD, PEER_CONNECT_MS, NULL };
 	r = (job->kind == JOB_RECEIVE ? run_move : run_mirror)(&w, dir, ret, e);
 	ret->again = w.broke || r == -EBUSY ||

@@ -11,7 +11,10 @@
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/codec/fields.h"
+#include "core/protocol/volume/tracking.h"
 #include "exec/copier/mirror/mirror.h"
+#include "exec/mount/lineage_file.h"
 #include "exec/mount/volumes_copies.h"
 #include "exec/mount/volumes_dir.h"
 #include "exec/os/child.h"
@@ -25,6 +28,14 @@
 
 #define ASK_MS 10000
 #define SOCKET_BYTES (1 << 20)
+
+/* clang-format off */
+#define THIS struct volume_preface
+TYPE(volume_preface, "VolumePreface",
+	EMBED(description, "description", 1, volume, volume_type),
+	STRING(lineage, "Lineage", 2, OMIT | SINCE(RELEASE_0_4)));
+#undef THIS
+/* clang-format on */
 
 static ssize_t
 read_some(void *ctx, void *p, size_t cap)
@@ -85,31 +96,11 @@ open_dir(const char *path, struct err *e)
 				 strerror(errno));
 }
 
-/* Returns a descriptor of the data. */
-static int
-open_offer(const char *dir, const struct volume_order *o, bool last,
-	   struct buf *ret_description, struct err *e)
-{
-	owned(arena_fini) struct arena a = { 0 };
-	const char *path = arena_printf(&a, "%s/%s", dir, str_or(o->name, ""));
-	struct volume_fact f;
-	struct volume v;
-
-	if (!copies_read(dir, str_or(o->name, ""), &a, &f) ||
-	    !volume_fact_is(&f, o->was_id, o->was_epoch) ||
-	    f.role != COPY_LIVE || f.kind != VOLUME_PLAIN)
-		return err_set(e, -ENOENT, "the volume is no longer there");
-	if (last && !str_eq(f.move, o->move))
-		return err_set(e, -EBUSY, "the volume may still be in use");
-	v = volume_dir_read(path, o->name, &a);
-	model_json_write(&volume_type, &v, ret_description);
-	return open_dir(arena_printf(&a, "%s/_data", path), e);
-}
-
 /* ---- a round ------------------------------------------------------------- */
 
 struct round {
 	const char *dir;
+	const struct volume_orders *job;
 	struct stream *stream;
 	struct mirror_sender config;
 	struct pausing pausing;
@@ -119,11 +110,12 @@ struct round {
 
 /* The process ends after it. */
 static struct round *
-round_new(const char *dir, struct stream *s)
+round_new(const char *dir, const struct volume_orders *job, struct stream *s)
 {
 	struct round *w = mem_new(sizeof(*w));
 
 	w->dir = dir;
+	w->job = job;
 	w->stream = s;
 	w->config =
 		(struct mirror_sender){ .stream = { read_some, write_all, s },
@@ -131,6 +123,34 @@ round_new(const char *dir, struct stream *s)
 					.resume = volume_resume,
 					.ctx = &w->pausing };
 	return w;
+}
+
+/* Returns a descriptor of the data. A disk that takes no writes is still read,
+ * with the lineage that it has. */
+static int
+open_offer(struct round *w, const struct volume_order *o, bool last,
+	   struct buf *ret_preface)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const char *name = str_or(o->name, "");
+	const char *path = arena_printf(&a, "%s/%s", w->dir, name);
+	own_fd int turn = volume_dir_lock(w->dir, &w->e);
+	struct volume_preface p;
+	struct volume_fact f;
+
+	if (turn < 0 || !copies_read(w->dir, name, &a, &f) ||
+	    !volume_fact_is(&f, o->was_id, o->was_epoch) ||
+	    f.role != COPY_LIVE || f.kind != VOLUME_PLAIN || f.is_replaced)
+		return err_set(&w->e, -ENOENT, "the volume is no longer there");
+	if (last && !str_eq(f.move, o->move))
+		return err_set(&w->e, -EBUSY, "the volume may still be in use");
+	p = (struct volume_preface){ volume_dir_read(path, name, &a),
+				     f.lineage };
+	(void)lineage_file_change(AT_FDCWD, path, &p.lineage,
+				  tracking_step(w->job, &f, LINEAGE_COPIED, &a),
+				  &w->e);
+	model_json_write(&volume_preface_type, &p, ret_preface);
+	return open_dir(arena_printf(&a, "%s/_data", path), &w->e);
 }
 
 /* The catalog is in the directory of a copy. NULL: it needs none. */
@@ -146,8 +166,7 @@ add_volume(struct round *w, const struct volume_order *o, bool last,
 	w->config.data[i] =
 		o->verb == VOLUME_STILL && str_starts(str_or(o->name, ""), "/")
 			? open_dir(o->name, &w->e)
-			: open_offer(w->dir, o, last, &w->descriptions[i],
-				     &w->e);
+			: open_offer(w, o, last, &w->descriptions[i]);
 	if (w->config.data[i] < 0 || copy == NULL)
 		return w->config.data[i];
 	path = arena_printf(a, "%s/" COPY_CATALOG "%s",
@@ -197,13 +216,13 @@ read_asks(struct stream *s, struct volume_ask ret[MIRROR_VOLUMES_MAX])
 }
 
 static int
-serve(struct round *w, const struct volume_orders *offers)
+serve(struct round *w)
 {
 	struct volume_ask asks[MIRROR_VOLUMES_MAX];
 	const int count = read_asks(w->stream, asks);
 
 	for (int i = 0; i < count; i++) {
-		const struct volume_order *o = offer_for(offers, &asks[i]);
+		const struct volume_order *o = offer_for(w->job, &asks[i]);
 		struct volume_fact live = { .role = COPY_LIVE };
 
 		if (o == NULL)
@@ -223,7 +242,7 @@ int
 volume_send_still(const char *dir, const struct volume_orders *orders,
 		  struct stream *s)
 {
-	struct round *w = round_new(dir, s);
+	struct round *w = round_new(dir, orders, s);
 	int r = confine_close_dirs(-1, &w->e);
 
 	w->config.is_local = true;
@@ -254,5 +273,5 @@ child_volume_sender(int argc, char **argv)
 	(void)setsockopt(CHILD_OUT, SOL_SOCKET, SO_SNDBUFFORCE,
 			 &(int){ SOCKET_BYTES }, sizeof(int));
 	/* The files that exit handlers need are out of reach. */
-	_exit(serve(round_new(argv[1], &s), &offers) < 0);
+	_exit(serve(round_new(argv[1], &offers, &s)) < 0);
 }

@@ -1,0 +1,54 @@
+/* identity.c - copies whose lineage needs a user's decision. */
+#include "core/manager/homes/identity.h"
+
+#include "core/api/problems/finders.h"
+#include "core/base/str.h"
+
+bool
+find_data_wrong(const struct search *s, const void *object, struct problem *ret)
+{
+	const struct volume_object *o = object;
+	const enum copy_standing is = identity_standing(s->homes, o);
+	const char *standby;
+
+	if (is < STANDING_OUTDATED)
+		return false;
+	standby = problem_standby_advice(s, o);
+	ret->cause = tracking_cause(is, o->name, o->hostname, s->a);
+	ret->remedy = tracking_remedy(is, o->name, o->hostname, s->a);
+	if (standby != NULL)
+		ret->remedy =
+			arena_printf(s->a, "%s; else %s", standby, ret->remedy);
+	return true;
+}
+
+bool
+find_data_diverged(const struct search *s, const void *object,
+		   struct problem *ret)
+{
+	const struct volume_object *o = object;
+
+	for (uint32_t i = 0; i < o->copies.count; i++) {
+		const struct volume_copy *c = &o->copies.v[i];
+		const char *host, *which;
+
+		if (!c->is_rival || c->expired)
+			continue;
+		host = problem_host_name(s, c->node_id);
+		which = arena_printf(s->a, "%s --on %s --epoch %llu", o->name,
+				     host, (unsigned long long)c->epoch);
+		ret->since = c->left_at;
+		ret->cause = arena_printf(
+			s->a,
+			"%s has a copy with other writes than the one in use, "
+			"as from a rehearsal or from before a restore",
+			host);
+		ret->remedy = arena_printf(
+			s->a,
+			"to switch to that copy: swarm volume promote %s; to "
+			"delete it: swarm volume rm --former %s",
+			which, which);
+		return true;
+	}
+	return false;
+}

@@ -1,0 +1,253 @@
+/* identity.c - see identity.h. */
+#include "core/manager/homes/identity.h"
+
+#include "core/base/str.h"
+#include "core/manager/controllers_impl.h"
+#include "core/manager/homes/homes.h"
+#include "core/manager/homes/standbys.h"
+#include "core/manager/upgrade.h"
+
+#define NODES_MS 12000 /* longer than a worker waits between two attempts */
+
+/* ---- the live copy ------------------------------------------------------- */
+
+enum copy_standing
+identity_standing(const struct homes_view *v, const struct volume_object *o)
+{
+	const struct tracked t = { o->name, o->head.id, o->epoch,
+				   .lineage = o->lineage };
+
+	if (o->state != VOLUME_THERE || !homes_marks(v, o->node_id))
+		return STANDING_OPEN;
+	return tracking_judge(&t, homes_report(v, o->node_id));
+}
+
+bool
+identity_is_wrong(const struct homes_view *v, const struct volume_object *o)
+{
+	return identity_standing(v, o) >= STANDING_OUTDATED;
+}
+
+void
+identity_accept(struct homes_view *v, const struct volume_object *o)
+{
+	const struct volume_fact *f =
+		volume_report_live(homes_report(v, o->node_id), o->name);
+	struct volume_object *to = homes_edit(v, o);
+
+	if (f != NULL) {
+		to->state = str_empty(f->id) ? VOLUME_FOUND : VOLUME_ARRIVING;
+		to->was_epoch = f->epoch;
+	}
+	volume_keep_copies(to);
+	to->epoch = volume_next_epoch(to);
+	to->lineage = NULL;
+}
+
+/* Returns NULL unless the home has reported the right copy. */
+static const char *
+live_lineage(const struct homes_view *v, const struct volume_object *o)
+{
+	const struct volume_fact *f = homes_fact(v, o);
+	const struct path_fact *p;
+
+	if (identity_standing(v, o) != STANDING_GOOD)
+		return NULL;
+	if (o->kind != VOLUME_FOLDER)
+		return f != NULL && !str_empty(f->id) ? f->lineage : NULL;
+	p = volume_report_path(homes_report(v, o->node_id), o->name);
+	return p != NULL ? p->lineage : NULL;
+}
+
+static void
+record(struct homes_view *v, const struct volume_object *o, const char *lineage)
+{
+	if (upgrade_allows(v->state, RELEASE_0_4))
+		volume_set_lineage(homes_edit(v, o), lineage);
+}
+
+static void
+follow_home(struct homes_view *v, const struct volume_object *o)
+{
+	const char *live = live_lineage(v, o);
+
+	if (lineage_is_news(live, o->lineage))
+		record(v, o, live);
+	else if (!str_empty(o->lineage) && o->state <= VOLUME_FOUND &&
+		 (o->kind != VOLUME_FOLDER || str_empty(o->node_id)))
+		volume_set_lineage(homes_edit(v, o), NULL);
+}
+
+bool
+identity_awaits_nodes(const struct homes_view *v)
+{
+	struct object_span all = state_all(v->state, OBJECT_NODE);
+	size_t managers = 0, silent = 0;
+
+	if (v->now.mono_ms >= v->m->homes.since_ms + NODES_MS)
+		return false;
+	for (size_t i = 0; i < all.count; i++) {
+		const struct node_object *n = all.v[i];
+
+		managers += n->raft_id != 0;
+		silent += n->status.state != NODE_DOWN &&
+			  homes_report(v, n->head.id) == NULL;
+	}
+	return managers == 1 && silent > 0;
+}
+
+/* ---- live copies that the tables do not expect --------------------------- */
+
+static bool
+is_in_use(struct homes_view *v, const struct volume_object *o)
+{
+	for (uint32_t i = 0; i < o->claims.count; i++) {
+		const struct volume_claim *c = &o->claims.v[i];
+		const struct service *s = claim_current(v, o, c);
+		const struct task *t =
+			s != NULL ? claim_task(v->state, s, c->slot) : NULL;
+
+		if (t != NULL && t->status.state == TASK_RUNNING)
+			return homes_fact(v, o) != NULL;
+	}
+	return false;
+}
+
+bool
+identity_is_foreign(const struct homes_view *v, const struct volume_object *o,
+		    const struct volume_fact *f)
+{
+	const struct cluster *c = state_cluster(v->state);
+	const uint32_t its = lineage_incarnation(f->lineage);
+
+	return its != 0 && its != cluster_incarnation(c) &&
+	       its != (lineage_incarnation(o->lineage)
+			       ?: c->former_incarnation);
+}
+
+bool
+identity_is_successor(struct homes_view *v, const struct volume_object *o,
+		      const struct volume_fact *f)
+{
+	if (identity_is_foreign(v, o, f) ||
+	    (str_empty(f->lineage) && !str_empty(o->lineage)))
+		return false;
+	return lineage_compare(f->lineage, o->lineage) == LINEAGE_DESCENDANT ||
+	       !is_in_use(v, o);
+}
+
+/* ---- standbys ------------------------------------------------------------ */
+
+/* The tables lag behind the syncs, so a descendant is ahead of the home only if
+ * its node says so. */
+static bool
+is_apart(const struct homes_view *v, const struct volume_object *o,
+	 const char *node_id, const struct volume_fact *f)
+{
+	const struct standby_status *s =
+		volume_report_standby(homes_report(v, node_id), o->head.id);
+
+	if (!f->complete || lineage_continues(o->lineage, f->lineage))
+		return false;
+	if (lineage_compare(f->lineage, o->lineage) != LINEAGE_DESCENDANT)
+		return true;
+	return s != NULL && str_eq(s->err, TRACKING_STANDBY_IS_AHEAD) &&
+	       live_lineage(v, o) != NULL;
+}
+
+/* Returns whether the standby got its writes from this very home. */
+static bool
+is_witness(const struct homes_view *v, const struct volume_object *o,
+	   const struct volume_fact *f)
+{
+	const struct cluster *c = state_cluster(v->state);
+	const uint32_t its = lineage_incarnation(f->lineage);
+
+	return f->epoch == o->epoch &&
+	       (its == cluster_incarnation(c) ||
+		(its == c->former_incarnation &&
+		 lineage_compare(f->lineage, o->lineage) != LINEAGE_FOREIGN));
+}
+
+static void
+compare_standby(struct homes_view *v, const struct volume_object *o,
+		uint32_t at)
+{
+	const struct volume_standby *s = &o->standbys.v[at];
+	const struct volume_fact *f = standbys_fact(v, o, s->node_id);
+	struct volume_object *to;
+
+	if (f == NULL || s->epoch != o->epoch || !is_apart(v, o, s->node_id, f))
+		return;
+	if (is_witness(v, o, f) && live_lineage(v, o) == NULL && !s->expired)
+		return; /* until the home has reported, or a user decides */
+	to = homes_edit(v, o);
+	to->standbys.v[at].expired = false;
+	if (!is_witness(v, o, f))
+		to->standbys.v[at].epoch = 0;
+	else if (live_lineage(v, o) != NULL)
+		record(v, to, f->lineage);
+}
+
+/* ---- former copies ------------------------------------------------------- */
+
+static bool
+is_ready(const struct homes_view *v, const char *node_id)
+{
+	return homes_marks(v, node_id) &&
+	       homes_node(v, node_id)->status.state == NODE_READY;
+}
+
+static const char *
+former_lineage(const struct homes_view *v, const struct volume_object *o,
+	       const struct volume_copy *c)
+{
+	const struct volume_fact *f = NULL;
+
+	if (!c->expired && is_ready(v, c->node_id))
+		f = volume_report_copy(homes_report(v, c->node_id), COPY_FORMER,
+				       o->head.id, c->epoch);
+	return f != NULL ? f->lineage : NULL;
+}
+
+static bool
+has_descendant(const struct homes_view *v, const struct volume_object *o,
+	       const struct volume_copy *c)
+{
+	const char *own = former_lineage(v, o, c);
+
+	for (uint32_t i = 0; i < o->copies.count; i++)
+		if (lineage_compare(own,
+				    former_lineage(v, o, &o->copies.v[i])) ==
+		    LINEAGE_ANCESTOR)
+			return true;
+	return lineage_compare(own, live_lineage(v, o)) == LINEAGE_ANCESTOR;
+}
+
+/* A former copy ages only while another one is seen to have all its writes. */
+static void
+age_ancestor(struct controllers *m, struct homes_view *v,
+	     const struct volume_object *o, uint32_t at)
+{
+	const struct volume_copy *c = &o->copies.v[at];
+
+	if (!c->superseded && !c->given_up && has_descendant(v, o, c))
+		homes_age_copy(m, v, o, at);
+}
+
+void
+identity_step(struct controllers *m, struct homes_view *v, const char *id)
+{
+	const struct volume_object *o;
+
+	follow_home(v, homes_get(v, OBJECT_VOLUME, id));
+	o = homes_get(v, OBJECT_VOLUME, id);
+	if (str_empty(o->lineage))
+		return;
+	if (m->now_ms < m->homes.since_ms + NODES_MS)
+		homes_wake_in(m, m->homes.since_ms + NODES_MS - m->now_ms);
+	for (uint32_t i = 0; i < o->standbys.count; i++)
+		compare_standby(v, homes_get(v, OBJECT_VOLUME, id), i);
+	for (uint32_t i = 0; i < o->copies.count; i++)
+		age_ancestor(m, v, homes_get(v, OBJECT_VOLUME, id), i);
+}

@@ -1,0 +1,80 @@
+/*
+ * lineages.c - finds out when the lineages of this node's copies are to
+ * advance, and tells the jobs; see core/protocol/volume/tracking.h.
+ */
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/node/node_impl.h"
+#include "core/protocol/volume/tracking.h"
+
+void
+lineages_fill_job(struct node *n, struct volume_job *j)
+{
+	struct node_volumes *v = &n->volumes;
+	const struct volume_orders *all = &v->gate.orders;
+	struct arena *a = &n->step.arena;
+
+	j->orders.writer = v->writer;
+	j->orders.incarnation = all->incarnation;
+	for (uint32_t i = 0; i < all->tracked.count; i++) {
+		const struct path_fact *p;
+		struct tracked *t;
+
+		if (tracking_is_folder(&all->tracked.v[i]) !=
+		    (j->kind == JOB_PATHS))
+			continue;
+		t = array_push(&j->orders.tracked, a);
+		model_copy(&tracked_type, &all->tracked.v[i], a, t);
+		t->name = str_or(t->name, "");
+		p = volume_report_path(&v->gate.report, t->name);
+		t->activity = p != NULL ? p->activity : 0;
+		t->is_written = strings_has(&v->written, t->name);
+	}
+	if (j->kind == JOB_PATHS)
+		return;
+	v->written = (struct strings){ 0 };
+	arena_fini(&v->written_arena);
+}
+
+void
+lineages_take_sizes(struct node *n, const struct volume_report *next)
+{
+	struct node_volumes *v = &n->volumes;
+
+	for (uint32_t i = 0; i < next->facts.count; i++) {
+		const struct volume_fact *f = &next->facts.v[i];
+		const struct volume_fact *had =
+			volume_report_live(&v->sizes, f->name);
+
+		if (f->role != COPY_LIVE || str_empty(f->lineage) ||
+		    (had != NULL && had->activity == f->activity) ||
+		    strings_has(&v->written, f->name))
+			continue;
+		strings_add(&v->written, &v->written_arena, f->name);
+		v->change.due_ms = 0;
+	}
+}
+
+void
+lineages_take_orders(struct node *n)
+{
+	struct node_volumes *v = &n->volumes;
+	const struct volume_orders *all = &v->gate.orders;
+	const struct volume_report *r = &v->gate.report;
+
+	for (uint32_t i = 0; i < all->tracked.count; i++) {
+		const struct tracked *t = &all->tracked.v[i];
+		const struct volume_fact *f = volume_report_live(r, t->name);
+		const struct path_fact *p =
+			volume_report_path(r, str_or(t->name, ""));
+
+		if (tracking_judge(t, r) != STANDING_GOOD)
+			continue;
+		if (volume_fact_is(f, t->id, t->epoch) &&
+		    lineage_incarnation(f->lineage) != all->incarnation)
+			v->change.due_ms = 0;
+		if (p != NULL &&
+		    lineage_incarnation(p->lineage) != all->incarnation)
+			v->paths.due_ms = 0;
+	}
+}

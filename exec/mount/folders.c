@@ -1,0 +1,289 @@
+/* folders.c - see folders.h. */
+#include "exec/mount/folders.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <linux/magic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#include "core/base/hash.h"
+#include "core/base/str.h"
+#include "core/codec/fields.h"
+#include "core/model/text.h"
+#include "core/protocol/volume/tracking.h"
+#include "exec/mount/lineage_file.h"
+#include "exec/mount/volumes_dir.h"
+#include "exec/oci/order.h"
+#include "exec/os/fs.h"
+
+#define PLACE "place"
+#define PLACE_BYTES_MAX 256
+#define ZFS_MAGIC 0x2fc12fc1
+/* A folder may have millions of files. Databases write near its top. */
+#define ENTRIES_MAX 4096
+#define DIR_ENTRIES_MAX 512
+
+struct place {
+	const char *id;
+	uint64_t epoch, directory, mount;
+};
+
+/* clang-format off */
+#define THIS struct place
+LOCAL_TYPE(place, "FolderPlace",
+	STRING(id, "ID", 1, 0),
+	U64(epoch, "Epoch", 2, 0),
+	U64(directory, "Directory", 3, 0),
+	U64(mount, "Mount", 4, 0));
+#undef THIS
+/* clang-format on */
+
+/* ---- which directory a path is ------------------------------------------- */
+
+static bool
+has_lasting_inodes(uint32_t type)
+{
+	return type == EXT4_SUPER_MAGIC || type == XFS_SUPER_MAGIC ||
+	       type == BTRFS_SUPER_MAGIC || type == F2FS_SUPER_MAGIC ||
+	       type == ZFS_MAGIC;
+}
+
+/* Returns 0 if the path is no directory. Numbers of devices change at a boot,
+ * and with them the ID of an XFS, so the time of birth stands for the disk. */
+static uint64_t
+identify(const char *path, bool *ret_is_mount)
+{
+	uint64_t parts[4] = { 0 };
+	struct statfs fs;
+	struct statx st;
+
+	if (statx(AT_FDCWD, path, 0, STATX_TYPE | STATX_INO | STATX_BTIME,
+		  &st) < 0 ||
+	    !S_ISDIR(st.stx_mode) || statfs(path, &fs) < 0)
+		return 0;
+	*ret_is_mount = (st.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+	parts[0] = (uint32_t)fs.f_type;
+	if (has_lasting_inodes((uint32_t)fs.f_type))
+		parts[1] = st.stx_ino;
+	if (parts[1] != 0 && (st.stx_mask & STATX_BTIME) != 0) {
+		parts[2] = (uint64_t)st.stx_btime.tv_sec;
+		parts[3] = st.stx_btime.tv_nsec;
+	}
+	return hash_add(HASH_BEGIN, parts, sizeof(parts));
+}
+
+static struct place
+place_of(const struct hold *h)
+{
+	struct place p = { h->id, .epoch = h->epoch };
+	char path[PATH_MAX];
+	bool is_mount = false;
+
+	if (realpath(h->name, path) == NULL)
+		return p;
+	p.directory = p.mount = identify(path, &is_mount);
+	while (!is_mount && strrchr(path, '/') != NULL) {
+		*strrchr(path, '/') = '\0';
+		p.mount = identify(str_or(path, "/"), &is_mount);
+	}
+	return p;
+}
+
+/* ---- the record ---------------------------------------------------------- */
+
+static const char *
+record_of(const char *root, const char *path, struct arena *a)
+{
+	return arena_printf(
+		a, "%s/folders/%016llx", root,
+		(unsigned long long)hash_add(HASH_BEGIN, path, strlen(path)));
+}
+
+/* Returns a descriptor that holds its lock, or -errno. */
+static int
+open_record(const char *root, const char *path, struct arena *a)
+{
+	const char *dir = record_of(root, path, a);
+	struct err e;
+
+	if (!fs_exists(dir) && fs_mkdirs(dir, 0700, &e) == 0 &&
+	    fs_sync_dir(arena_printf(a, "%s/..", dir), &e) == 0)
+		(void)fs_sync_dir(root, &e); /* later writes fail then, too */
+	return volume_dir_lock(dir, &e);
+}
+
+static struct place
+read_place(int dir, struct arena *a)
+{
+	owned(buf_fini) struct buf packed = { 0 };
+	struct place p;
+	struct err e;
+
+	if (fs_read_at(dir, PLACE, PLACE_BYTES_MAX, &packed, &e) < 0 ||
+	    model_unpack(&place_type, packed.p, packed.len, a, &p, &e) < 0)
+		return (struct place){ 0 };
+	return p;
+}
+
+/* After a failure, the next look at the folder tries again. */
+static void
+write_place(int dir, const struct place *p)
+{
+	owned(buf_fini) struct buf packed = { 0 };
+	struct err e;
+
+	model_pack(&place_type, p, &packed);
+	if (fs_write_synced_at(dir, PLACE ".new", packed.p, packed.len, &e) ==
+		    0 &&
+	    renameat(dir, PLACE ".new", dir, PLACE) == 0)
+		(void)fsync(dir);
+}
+
+enum folder_need { FOLDER_WITH_DATA = 1, FOLDER_MAY_BE_NEW };
+
+/* Records the present directory unless it returns true. */
+static bool
+is_replaced(const char *root, const struct hold *h, enum folder_need need)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const struct place now = place_of(h);
+	own_fd int dir = open_record(root, h->name, &a);
+	const struct place had = read_place(dir, &a);
+	const bool is_known = str_eq(had.id, now.id) && had.epoch >= now.epoch;
+
+	if (now.directory == 0 || (is_known && had.directory == now.directory))
+		return false;
+	if (is_known &&
+	    (had.mount != now.mount || had.epoch > now.epoch ||
+	     (need == FOLDER_WITH_DATA && fs_is_empty(AT_FDCWD, h->name))))
+		return true;
+	write_place(dir, &now);
+	return false;
+}
+
+static enum folder_need
+need_of(const struct container_spec *c, const char *path)
+{
+	owned(arena_fini) struct arena a = { 0 };
+
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		const struct mount *m = &c->mounts.v[i];
+
+		if (m->bind != NULL && m->bind->create_mountpoint &&
+		    str_eq(path_clean(str_or(m->source, ""), &a), path))
+			return FOLDER_MAY_BE_NEW;
+	}
+	return FOLDER_WITH_DATA;
+}
+
+int
+folders_check(const struct order *o, struct err *e)
+{
+	owned(arena_fini) struct arena a = { 0 };
+
+	for (uint32_t i = 0; i < o->holds.count; i++) {
+		const struct hold *h = &o->holds.v[i];
+
+		if (!str_empty(h->id) && str_starts(str_or(h->name, ""), "/") &&
+		    is_replaced(o->root, h,
+				need_of(o->spec.container, h->name)))
+			return err_set(
+				e, -ESTALE,
+				"%s: mount its disk, or see \"swarm problems\"",
+				tracking_cause(STANDING_REPLACED, h->name,
+					       "this node", &a));
+	}
+	return 0;
+}
+
+/* ---- lineages ------------------------------------------------------------ */
+
+struct survey {
+	struct arena arena;
+	struct strings dirs; /* breadth first */
+	unsigned entries;
+	uint64_t activity;
+};
+
+/* Other mounts are not entered: their servers may be away. */
+static void
+survey_dir(struct survey *s, const char *path)
+{
+	const int flags =
+		AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT | AT_STATX_DONT_SYNC;
+	const unsigned most = s->entries + DIR_ENTRIES_MAX;
+	DIR *dir = opendir(path);
+	const struct dirent *d;
+	struct statx st;
+
+	while (dir != NULL && s->entries < most && (d = readdir(dir)) != NULL) {
+		s->entries++;
+		if (str_eq(d->d_name, "..") ||
+		    statx(dirfd(dir), d->d_name, flags,
+			  STATX_TYPE | STATX_CTIME, &st) < 0)
+			continue;
+		s->activity +=
+			(uint64_t)st.stx_ctime.tv_sec + st.stx_ctime.tv_nsec;
+		if (S_ISDIR(st.stx_mode) && !str_eq(d->d_name, ".") &&
+		    (st.stx_attributes & STATX_ATTR_MOUNT_ROOT) == 0)
+			*array_push(&s->dirs, &s->arena) = arena_printf(
+				&s->arena, "%s/%s", path, d->d_name);
+	}
+	if (dir != NULL)
+		closedir(dir);
+}
+
+static uint64_t
+activity_of(const char *path)
+{
+	struct survey s = { 0 };
+
+	survey_dir(&s, path);
+	for (uint32_t i = 0; i < s.dirs.count && s.entries < ENTRIES_MAX; i++)
+		survey_dir(&s, s.dirs.v[i]);
+	arena_fini(&s.arena);
+	return s.activity;
+}
+
+static void
+follow(const char *root, const struct volume_orders *job, struct tracked t,
+       struct arena *a, struct path_fact *p)
+{
+	const struct hold h = { t.name, t.id, .epoch = t.epoch };
+	struct volume_fact f;
+	struct err ignored; /* it keeps the lineage that it has */
+
+	if (is_replaced(root, &h, FOLDER_WITH_DATA))
+		p->replaced_in = t.epoch;
+	p->activity = activity_of(t.name);
+	t.is_written = p->activity != t.activity;
+	f = tracking_folder(&t, p);
+	(void)lineage_file_change(AT_FDCWD, record_of(root, t.name, a),
+				  &p->lineage, tracking_follow(job, &t, &f, a),
+				  &ignored);
+}
+
+void
+folders_follow(const char *root, const struct volume_orders *job,
+	       struct arena *a, struct volume_report *r)
+{
+	for (uint32_t i = 0; i < r->paths.count; i++) {
+		struct path_fact *p = &r->paths.v[i];
+
+		p->lineage = lineage_file_read(AT_FDCWD,
+					       record_of(root, p->path, a), a);
+		if (!p->exists || p->shared || p->is_file)
+			continue;
+		p->is_empty = fs_is_empty(AT_FDCWD, p->path);
+		for (uint32_t k = 0; k < job->tracked.count; k++)
+			if (str_eq(job->tracked.v[k].name, p->path))
+				follow(root, job, job->tracked.v[k], a, p);
+	}
+}

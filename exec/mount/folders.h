@@ -1,0 +1,28 @@
+/*
+ * folders.h - recognises the folders that hold services. A user's folder gets
+ * no marker, because initdb refuses one that is not empty. So ROOT/folders has
+ * a directory for each path:
+ *
+ *   HASH/place       the volume's ID and epoch; which directory the path was,
+ *                    and on which mount
+ *   HASH/lineage.*   see lineage_file.h
+ *
+ * Another directory is accepted if it has files and is on the same mount, as
+ * after a new checkout. Otherwise that takes a higher epoch: a user's word.
+ */
+#ifndef EXEC_MOUNT_FOLDERS_H
+#define EXEC_MOUNT_FOLDERS_H
+
+#include "core/protocol/volume/volume_report.h"
+
+struct order;
+
+/* Fails with -ESTALE if another directory is in the place of a folder of the
+ * task. Otherwise records those that exist. */
+int folders_check(const struct order *o, struct err *e);
+/* Does that for the job's tracked folders, and advances their lineages. r has
+ * the result of paths_look(). */
+void folders_follow(const char *root, const struct volume_orders *job,
+		    struct arena *a, struct volume_report *r);
+
+#endif
