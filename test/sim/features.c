@@ -8,6 +8,8 @@ static const struct {
 	uint64_t first;
 	unsigned features;
 } families[] = {
+	{ SNAPSHOT_SEEDS,
+	  WITH_DATA | WITH_STANDBYS | WITH_SNAPSHOTS | WITH_HARM },
 	{ STANDBY_SEEDS, WITH_DATA | WITH_STANDBYS },
 	{ FOLLOWER_SEEDS, WITH_DATA | WITH_FOLLOWERS },
 	{ DATA_SEEDS, WITH_DATA },

@@ -12,15 +12,18 @@
 #define DATA_SEEDS UINT64_C(10000000000)
 #define FOLLOWER_SEEDS UINT64_C(15000000000)
 #define STANDBY_SEEDS UINT64_C(20000000000)
+#define SNAPSHOT_SEEDS UINT64_C(25000000000)
 #define MIXED_SEEDS UINT64_C(30000000000)
 
 enum feature {
-	WITH_ROUTES = 1 << 0,	 /* routes.c */
-	WITH_SCHEDULE = 1 << 1,	 /* schedule.c */
-	WITH_DEPLOYS = 1 << 2,	 /* deploy/deploy.h */
-	WITH_DATA = 1 << 3,	 /* data/data.h */
-	WITH_FOLLOWERS = 1 << 4, /* core/model/follower.h */
-	WITH_STANDBYS = 1 << 5,	 /* and longer faults */
+	WITH_ROUTES = 1 << 0,	  /* routes.c */
+	WITH_SCHEDULE = 1 << 1,	  /* schedule.c */
+	WITH_DEPLOYS = 1 << 2,	  /* deploy/deploy.h */
+	WITH_DATA = 1 << 3,	  /* data/data.h */
+	WITH_FOLLOWERS = 1 << 4,  /* core/model/follower.h */
+	WITH_STANDBYS = 1 << 5,	  /* and longer faults */
+	WITH_SNAPSHOTS = 1 << 16, /* disks are set back, or cloned */
+	WITH_HARM = 1 << 17,	  /* at the end, to see that it is listed */
 };
 
 unsigned features_of(uint64_t seed);

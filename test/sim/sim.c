@@ -225,6 +225,8 @@ live(struct world *w)
 		faults_stop(w);
 		wait_for_rest(w);
 	}
+	if (!w->failed && sim_has(w, WITH_HARM) && data_try_harm(w))
+		wait_for_rest(w);
 	if (!w->failed && w->seed % 4 == 0)
 		idle(w);
 	if (!w->failed)

@@ -130,6 +130,7 @@ struct container {
 	const char *service_id;
 	uint64_t slot;
 	struct mounted mounts[MOUNTS_MAX];
+	bool had_orders; /* its node, on volumes, when it was prepared */
 	size_t mount_count;
 	uint64_t
 		lease_ms; /* it writes nothing from then on; 0: it needs none */
@@ -574,6 +575,8 @@ void data_write(struct host *h, const struct container *c);
 /* After the faults: switches off all managers, a standby, or a home. Returns
  * whether the cluster has to come to rest again. */
 bool data_try_outage(struct world *w);
+/* The same for harm that has to be listed as a problem. */
+bool data_try_harm(struct world *w);
 bool data_is_job(const struct container *c);
 /* Returns whether data_rest() checks the service of this name. */
 bool data_has_service(const struct world *w, const char *name);

@@ -3,6 +3,7 @@
 
 #include "core/base/str.h"
 #include "core/manager/homes/source.h"
+#include "core/protocol/volume/tracking.h"
 #include "test/sim/data/data.h"
 
 struct copy *
@@ -73,6 +74,7 @@ copies_add(struct host *h, struct volume_fact f)
 	c->fact.id = data_keep(w, f.id);
 	c->fact.move = data_keep(w, f.move);
 	c->fact.kind = VOLUME_PLAIN;
+	data_of(h)->had_volumes |= !source_is_path(str_or(f.name, ""));
 	trace(h, "new", c);
 	jobs_notify(h);
 	return c;
@@ -140,10 +142,11 @@ copies_contain(const struct world *w, struct files x, struct files y)
 static void
 mark(struct host *h, struct copy *c, const struct volume_order *o)
 {
-	c->fact = (struct volume_fact){ COPY_LIVE, data_keep(h->w, o->name),
-					data_keep(h->w, o->id), o->epoch,
-					.kind = VOLUME_PLAIN };
-	c->has_lost = false;
+	c->fact = (struct volume_fact){
+		COPY_LIVE, data_keep(h->w, o->name), data_keep(h->w, o->id),
+		o->epoch,  .kind = VOLUME_PLAIN,     .lineage = c->fact.lineage
+	};
+	c->has_lost = c->is_outdated = false;
 }
 
 /* Reports that are on their way keep the old list. */
@@ -207,7 +210,8 @@ named_by(struct host *h, const struct volume_order *o)
 }
 
 const char *
-copies_change(struct host *h, const struct volume_order *o)
+copies_change(struct host *h, const struct volume_orders *job,
+	      const struct volume_order *o)
 {
 	struct copy *c = named_by(h, o);
 	const char *why = NULL;
@@ -218,6 +222,8 @@ copies_change(struct host *h, const struct volume_order *o)
 							  .epoch = o->epoch });
 	if (c == NULL)
 		return NULL;
+	lineages_set(h->w, c,
+		     tracking_before(job, o, &c->fact, &h->w->data->arena));
 	if (o->verb == VOLUME_DROP)
 		return drop(h, c);
 	if (o->verb == VOLUME_RETIRE && c->fact.role == COPY_LIVE &&

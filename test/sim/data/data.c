@@ -102,6 +102,8 @@ data_init(struct world *w)
 		begin_old(w);
 	for (uint64_t i = dice(w, 2) * dice(w, 5); i > 0; i--)
 		put_old_volume(w, services_some(w));
+	if (sim_has(w, WITH_SNAPSHOTS))
+		snapshots_start(w);
 	on_write(w, NULL, 0);
 }
 

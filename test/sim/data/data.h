@@ -75,7 +75,8 @@ struct copy {
 	struct files files;
 	bool discarded;	   /* a user has asked for that */
 	uint64_t state_us; /* of its last write, or of a standby's pause */
-	bool has_lost;	   /* a standby has taken over by itself */
+	bool is_outdated; /* it was set back past writes that the tables know */
+	bool has_lost;	  /* a standby has taken over by itself */
 };
 
 /* The copies are valid until the next one is added or removed. These return
@@ -91,7 +92,8 @@ void copies_write(struct world *w, struct copy *c);
 bool copies_contain(const struct world *w, struct files x, struct files y);
 struct volume_report copies_list(struct host *h, struct arena *a);
 /* As exec/mount/volumes_change.c. Returns NULL, or why it fails. */
-const char *copies_change(struct host *h, const struct volume_order *o);
+const char *copies_change(struct host *h, const struct volume_orders *job,
+			  const struct volume_order *o);
 /* These return the copy that a round fills. */
 struct copy *copies_incoming(struct host *h, const struct volume_order *o);
 struct copy *copies_standby(struct host *h, const struct volume_order *o);
@@ -114,6 +116,31 @@ bool standbys_is_halted(const struct host *h, const struct container *c);
 void standbys_check_takeover(struct world *w, const struct state *st,
 			     const struct volume_move *m);
 
+/* ---- lineages.c, snapshots.c --------------------------------------------- */
+
+/* The files that a live copy had when it got a lineage. */
+struct stamp {
+	const char *id, *lineage;
+	struct files files;
+	uint64_t known_in; /* the epoch in which the tables had it; or 0 */
+};
+void lineages_set(struct world *w, struct copy *c, const char *lineage);
+/* As copies_change(), folders_follow() and a sender of the real driver. */
+void lineages_follow(struct host *h, const struct volume_orders *job);
+struct path_fact lineages_look(struct host *h, const struct volume_orders *job,
+			       const char *path);
+const char *lineages_send(struct host *h, uint64_t inode);
+void lineages_note_known(struct world *w, const struct volume_object *o);
+bool lineages_lacks_known(const struct world *w, const struct copy *c);
+void lineages_check_mount(struct host *h, const struct container *c,
+			  const struct copy *copy);
+void lineages_check_sync(struct host *h, const struct copy *to,
+			 struct files next);
+
+void snapshots_start(struct world *w);
+void snapshots_take(struct host *h);
+void snapshots_go_back(struct host *h); /* leaves the host off */
+
 /* ---- rules.c, tables.c --------------------------------------------------- */
 
 /* What the tasks of a volume have last seen. Replicas that share a name have
@@ -135,6 +162,8 @@ struct turns {
 	/* Indexes of the log: when a user last gave the data up, and when the
 	 * cluster last did, with an event. */
 	uint64_t by_user, by_event;
+	bool is_set_back; /* a disk with a copy was: lineages.c has the rule
+			     then */
 };
 struct turns *rules_turns(struct world *w, const char *name);
 struct trail *rules_trail(struct world *w, const char *name, uint64_t slot);
@@ -169,6 +198,8 @@ struct assignment {
 };
 struct data_host {
 	LIST_OF(struct copy) copies;
+	LIST_OF(struct copy) snapshot;
+	bool had_volumes;
 	struct list jobs;
 	uint64_t no_rounds_us; /* those of its standbys fail until then */
 	bool notified;	       /* the daemon is about to be told */
@@ -180,6 +211,8 @@ struct data {
 	uint64_t last_inode, last_job;
 	LIST_OF(struct lineage) lineages;
 	LIST_OF(struct files) lost; /* with a disk, or by a user's command */
+	LIST_OF(struct stamp) stamps;
+	bool syncs_stall;
 	LIST_OF(struct trail *) trails;
 	LIST_OF(struct turns *) turns;
 	LIST_OF(struct assignment) assignments;

@@ -7,6 +7,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/node/node_impl.h"
+#include "core/protocol/volume/tracking.h"
 #include "test/sim/data/data.h"
 
 #define NO_ROUNDS_S 100
@@ -25,7 +26,8 @@ struct job {
 	struct host *source;
 	uint64_t source_daemon, from, to; /* the inodes */
 	struct files began;		  /* those of the source */
-	struct copy *next;		  /* STANDBY: what each copy becomes */
+	const char *lineage;
+	struct copy *next; /* STANDBY: what each copy becomes */
 };
 
 static void
@@ -90,10 +92,19 @@ fail(struct job *j, const char *why, bool again)
 static void
 list(struct job *j)
 {
-	struct volume_report r = copies_list(j->h, &j->arena);
+	struct volume_report r;
 
-	for (uint32_t i = 0; i < r.facts.count; i++)
-		r.facts.v[i].size_bytes.set = j->job.kind == JOB_MEASURE;
+	if (j->job.kind == JOB_CHANGE)
+		lineages_follow(j->h, &j->job.orders);
+	r = copies_list(j->h, &j->arena);
+	for (uint32_t i = 0; i < r.facts.count && j->job.kind == JOB_MEASURE;
+	     i++) {
+		struct volume_fact *f = &r.facts.v[i];
+
+		f->size_bytes.set = true;
+		if (f->role == COPY_LIVE)
+			f->activity = copies_live(j->h, f->name)->files.writes;
+	}
 	j->result.report.facts = r.facts;
 	if (chance(j->h->w, 60))
 		fail(j, "its process was killed", false);
@@ -107,8 +118,9 @@ change(struct job *j)
 {
 	const struct volume_order *o = &j->job.orders.all.v[j->done++];
 	struct world *w = j->h->w;
-	const char *why = chance(w, 40) ? "No space left on device"
-					: copies_change(j->h, o);
+	const char *why = chance(w, 40)
+				  ? "No space left on device"
+				  : copies_change(j->h, &j->job.orders, o);
 
 	if (why == NULL && chance(w, 80))
 		why = "cannot sync";
@@ -126,10 +138,7 @@ look(struct job *j)
 
 	for (uint32_t i = 0; i < all->count; i++)
 		*array_push(&j->result.report.paths, &j->arena) =
-			(struct path_fact){
-				all->v[i],
-				.exists = copies_live(j->h, all->v[i]) != NULL
-			};
+			lineages_look(j->h, &j->job.orders, all->v[i]);
 	then(j, report);
 }
 
@@ -164,6 +173,8 @@ end_round(struct job *j, const struct copy *from, struct copy *to)
 	j->result.total_bytes = from->files.writes;
 	j->result.differed_bytes = from->files.writes - j->began.writes;
 	to->files = j->began;
+	if (last)
+		to->fact.lineage = j->lineage;
 	to->files.torn |= !last || j->result.differed_bytes != 0;
 	world_trace(j->h->w, "%s: disk: received %s: files %d+%d%s", j->h->name,
 		    to->fact.name, (int)to->files.lineage,
@@ -227,6 +238,7 @@ ask_source(struct job *j)
 	} else {
 		j->from = from->inode;
 		j->began = from->files;
+		j->lineage = lineages_send(j->source, from->inode);
 		then(j, receive);
 	}
 }
@@ -297,12 +309,18 @@ commit_standbys(struct job *j)
 			fail(j, "the standby is in use", true);
 			return;
 		}
+		if (!tracking_may_sync(o, j->next[i].fact.lineage, &to->fact)) {
+			fail(j, TRACKING_STANDBY_IS_AHEAD, false);
+			return;
+		}
 	}
 	for (uint32_t i = 0; i < j->job.orders.all.count; i++) {
 		struct copy *to = copies_get(j->h, j->next[i].inode);
 
 		if (!copies_contain(j->h->w, j->next[i].files, to->files))
 			rules_destroy(j->h, to);
+		lineages_check_sync(j->h, to, j->next[i].files);
+		to->fact.lineage = j->next[i].fact.lineage;
 		to->files = j->next[i].files;
 		to->state_us = j->next[i].state_us;
 		to->fact.as_of = j->next[i].fact.as_of;
@@ -329,11 +347,12 @@ capture(struct job *j)
 				? served(j, &j->job.orders.all.v[i])
 				: NULL;
 
-		if (from == NULL ||
+		if (from == NULL || w->data->syncs_stall ||
 		    (!w->calm && w->us < data_of(j->h)->no_rounds_us)) {
 			fail(j, "the source does not serve it", true);
 			return;
 		}
+		j->next[i].fact.lineage = lineages_send(j->source, from->inode);
 		j->next[i].files = from->files;
 		j->next[i].files.torn |= !pauses_all(j, from);
 		j->next[i].state_us = w->us;

@@ -5,6 +5,7 @@
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/manager/homes/source.h"
+#include "core/node/node_impl.h"
 #include "test/sim/data/data.h"
 
 #define JOB_MS 8000 /* a job's task runs for at most so long */
@@ -30,6 +31,7 @@ data_note_task(struct host *h, struct container *c, const struct task *t)
 	check(spec->mounts.count <= MOUNTS_MAX);
 	c->service_id = data_keep(h->w, t->service_id);
 	c->slot = t->slot;
+	c->had_orders = h->node->volumes.gate.has_orders;
 	c->mount_count = spec->mounts.count;
 	for (size_t i = 0; i < c->mount_count; i++) {
 		const char *name = spec->mounts.v[i].source;

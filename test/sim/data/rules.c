@@ -69,6 +69,8 @@ rules_mount(struct host *h, const struct container *c, const struct mounted *m)
 {
 	const struct copy *copy = check_live(h, c, m);
 
+	if (copy != NULL)
+		lineages_check_mount(h, c, copy);
 	if (copy != NULL && m->id != NULL && !str_empty(copy->fact.id) &&
 	    !volume_fact_is(&copy->fact, m->id, m->epoch))
 		world_fail(h->w,
@@ -131,7 +133,7 @@ check_files(struct host *h, const struct container *c, const struct mounted *m,
 			   c->service->habit == HABIT_GIVES_UP;
 
 	if (!l->known || m->id == NULL || copies_contain(h->w, found, last) ||
-	    is_since(t->by_user, l) ||
+	    is_since(t->by_user, l) || t->is_set_back ||
 	    (may_give_up && is_since(t->by_event, l)))
 		return;
 	world_fail(h->w,

@@ -148,6 +148,7 @@ volume_changed(const struct entry *e, const struct volume_object *x,
 		    str_or(y->hostname, "-"), str_or(y->node_id, "-"), y->state,
 		    y->news.turn);
 	trace_parts(e, y);
+	lineages_note_known(e->w, y);
 	if (x == NULL || x->news.turn != y->news.turn ||
 	    x->news.at != y->news.at)
 		check_news(e, y);
