@@ -187,6 +187,19 @@ check_restart(const struct agent *a, const struct local_task *lt,
 	};
 }
 
+/* The task of a global service would make a missing volume anew. */
+static struct wait
+check_global(const struct agent *a, const struct hold *h, struct arena *arena)
+{
+	const struct volume_gate *g = a->gate;
+
+	for (uint32_t i = 0; i < g->orders.tracked.count; i++)
+		if (str_eq(g->orders.tracked.v[i].name, h->name) &&
+		    tracking_is_missing(&g->orders.tracked.v[i], &g->report))
+			return wrong_copy(a, h, NULL, arena);
+	return (struct wait){ 0 };
+}
+
 /* Only the managers can tell that this host was set back. If none answers in
  * time, the tasks go on as they would in any outage. */
 static struct wait
@@ -197,7 +210,8 @@ check_lineage(const struct agent *a, const struct hold *h, struct arena *arena)
 	const enum copy_standing s =
 		tracking_standing(&g->orders, &g->report, name);
 
-	if (s == STANDING_OPEN || g->awaits_orders)
+	if (s == STANDING_OPEN || g->awaits_orders ||
+	    (!g->known && g->orders.tracked.count > 0))
 		return (struct wait){ .text = arena_printf(
 					      arena,
 					      "waiting for the managers to "
@@ -240,6 +254,8 @@ check_volumes(const struct agent *a, const struct local_task *lt,
 			w = check_hold(a, lt, h, arena);
 		if (w.text == NULL)
 			w = check_lineage(a, h, arena);
+		if (w.text == NULL && str_empty(h->id))
+			w = check_global(a, h, arena);
 	}
 	for (uint32_t i = 0; i < all.count && w.text == NULL; i++)
 		if (all.v[i].type == MOUNT_VOLUME &&

@@ -168,6 +168,25 @@ is_replaced(const char *root, const struct hold *h, enum folder_need need)
 	return false;
 }
 
+/* The folder of a global service has no epoch, so a user's word is a file in
+ * it. */
+static bool
+is_bare_mount_point(const char *root, const struct hold *h)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const struct place now = place_of(h);
+	own_fd int dir =
+		open_record(root, arena_printf(&a, "global:%s", h->name), &a);
+	const struct place had = read_place(dir, &a);
+
+	if (now.directory == 0 || had.mount == now.mount)
+		return false;
+	if (had.mount != 0 && fs_is_empty(AT_FDCWD, h->name))
+		return true;
+	write_place(dir, &now);
+	return false;
+}
+
 static enum folder_need
 need_of(const struct container_spec *c, const char *path)
 {
@@ -191,7 +210,16 @@ folders_check(const struct order *o, struct err *e)
 	for (uint32_t i = 0; i < o->holds.count; i++) {
 		const struct hold *h = &o->holds.v[i];
 
-		if (!str_empty(h->id) && str_starts(str_or(h->name, ""), "/") &&
+		if (!str_starts(str_or(h->name, ""), "/"))
+			continue;
+		if (str_empty(h->id) && is_bare_mount_point(o->root, h))
+			return err_set(
+				e, -ESTALE,
+				"folder %s is empty, and no longer on the disk "
+				"that had its data: mount that, or put a file "
+				"into the folder to go on without",
+				h->name);
+		if (!str_empty(h->id) &&
 		    is_replaced(o->root, h,
 				need_of(o->spec.container, h->name)))
 			return err_set(

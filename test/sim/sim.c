@@ -89,6 +89,7 @@ wait_for_rest(struct world *w)
 		if (w->failed)
 			return;
 		admin_finish(w);
+		data_advise_globals(w);
 		why = w->failed ? NULL : check_rest(w);
 		if (why == NULL && clients_read_all(w))
 			return;

@@ -577,6 +577,8 @@ void data_write(struct host *h, const struct container *c);
 bool data_try_outage(struct world *w);
 /* The same for harm that has to be listed as a problem. */
 bool data_try_harm(struct world *w);
+/* The user follows the advice of a global task that waits for its volume. */
+void data_advise_globals(struct world *w);
 bool data_is_job(const struct container *c);
 /* Returns whether data_rest() checks the service of this name. */
 bool data_has_service(const struct world *w, const char *name);

@@ -4,6 +4,7 @@
  */
 #include "core/api/problems/finders.h"
 #include "core/base/str.h"
+#include "core/manager/backups/backups.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/identity.h"
 #include "core/manager/homes/stay.h"
@@ -56,11 +57,12 @@ find_data_missing(const struct search *s, const void *object,
 		  struct problem *ret)
 {
 	const struct volume_object *o = object;
-	const struct service *user = homes_is_missing(s->homes, o)
-					     ? claims_current(s->homes, o)
-					     : NULL;
+	const struct service *user;
 
-	if (user == NULL || identity_is_wrong(s->homes, o))
+	if (!homes_is_missing(s->homes, o) || identity_is_wrong(s->homes, o))
+		return false;
+	user = claims_current(s->homes, o) ?: series_global_user(s->homes, o);
+	if (user == NULL)
 		return false;
 	ret->cause =
 		arena_printf(s->a, "the data of service %s is no longer on %s",

@@ -422,7 +422,9 @@ check_missing(struct homes_view *v, const struct volume_object *o)
 {
 	bool sure = o->kind != VOLUME_FOLDER && homes_marks(v, o->node_id);
 
-	if (sure && identity_is_wrong(v, o))
+	if (sure && (identity_is_wrong(v, o) ||
+		     (!str_empty(o->lineage) && !was_deleted(v, o) &&
+		      series_global_user(v, o) != NULL)))
 		return;
 	if (o->claims.count == 0 || o->kind == VOLUME_SHARED ||
 	    was_deleted(v, o) || (!sure && !claims_name(v, o)))

@@ -197,6 +197,19 @@ order_volume(struct writer *w, const struct volume_object *o)
 
 /* ---- what moves and removals have left ----------------------------------- */
 
+/* A disk was set back into the time of a move that has ended. The failure shows
+ * that the report is from after that end. */
+static bool
+is_spoilt(const struct writer *w, const char *node_id,
+	  const struct volume_fact *f, const struct volume_move *m)
+{
+	const struct volume_work *failure = volume_report_work(
+		homes_report(&w->view, node_id), f->move, f->id);
+
+	return m->phase == MOVE_DONE && f->role == COPY_INCOMING &&
+	       !f->complete && failure != NULL && !str_empty(failure->err);
+}
+
 static void
 order_fact(struct writer *w, const char *node_id, const struct volume_fact *f)
 {
@@ -208,7 +221,8 @@ order_fact(struct writer *w, const char *node_id, const struct volume_fact *f)
 		if (o == NULL || !str_eq(o->node_id, node_id) ||
 		    !homes_is_missing(&w->view, o))
 			order(w, node_id, about(VOLUME_DROP, f));
-	} else if (m != NULL && m->phase == MOVE_FAILED) {
+	} else if (m != NULL &&
+		   (m->phase == MOVE_FAILED || is_spoilt(w, node_id, f, m))) {
 		order(w, node_id,
 		      about(f->role == COPY_INCOMING ? VOLUME_DROP
 						     : VOLUME_UNSEAL,

@@ -504,6 +504,9 @@ apart_text(struct homes_view *v, const struct volume_object *x,
 
 	if (is_away(v, away))
 		return homes_away_text(away, homes_node(v, away->node_id), a);
+	if (identity_is_wrong(v, missing))
+		return tracking_error(identity_standing(v, missing),
+				      missing->name, missing->hostname, a);
 	if (homes_is_missing(v, missing))
 		return arena_printf(
 			a,

@@ -200,9 +200,8 @@ awaits_disk(const struct node_volumes *v)
 	for (uint32_t i = 0; i < all->tracked.count; i++) {
 		const struct tracked *t = &all->tracked.v[i];
 
-		if (!tracking_is_folder(t) && !str_empty(t->lineage) &&
-		    (volume_report_live(&v->gate.report, t->name) == NULL ||
-		     tracking_judge(t, &v->gate.report) >= STANDING_OUTDATED))
+		if (tracking_is_missing(t, &v->gate.report) ||
+		    tracking_judge(t, &v->gate.report) >= STANDING_OUTDATED)
 			return true;
 	}
 	return false;

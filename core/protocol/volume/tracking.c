@@ -22,8 +22,10 @@ standing_of(const struct tracked *t, const struct volume_fact *f)
 	/* A mount point without its disk has neither a mark nor files. */
 	if (f != NULL && str_empty(f->id) && f->empty && !str_empty(t->lineage))
 		return STANDING_REPLACED;
+	if (f != NULL && str_eq(f->id, t->id) && f->epoch != t->epoch)
+		return STANDING_OPEN; /* it gets a new mark, or is set aside */
 	if (!volume_fact_is(f, t->id, t->epoch))
-		return STANDING_GOOD; /* the marks tell these apart */
+		return STANDING_GOOD; /* see tracking_is_missing() */
 	if (f->is_replaced)
 		return STANDING_REPLACED;
 	if (!lineage_continues(f->lineage, t->lineage))
@@ -57,6 +59,15 @@ tracking_standing(const struct volume_orders *orders,
 		if (str_eq(orders->tracked.v[i].name, name))
 			s = tracking_judge(&orders->tracked.v[i], r);
 	return s;
+}
+
+bool
+tracking_is_missing(const struct tracked *t, const struct volume_report *r)
+{
+	const struct volume_fact *f = volume_report_live(r, t->name);
+
+	return !tracking_is_folder(t) && !str_empty(t->lineage) && !r->cut &&
+	       (f == NULL || (!str_empty(f->id) && !str_eq(f->id, t->id)));
 }
 
 /* ---- words --------------------------------------------------------------- */

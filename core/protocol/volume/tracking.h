@@ -26,6 +26,9 @@ enum copy_standing tracking_standing(const struct volume_orders *orders,
 				     const char *name);
 enum copy_standing tracking_judge(const struct tracked *t,
 				  const struct volume_report *r);
+/* Returns whether a volume that has been there is not. */
+bool tracking_is_missing(const struct tracked *t,
+			 const struct volume_report *r);
 /* These return what is wrong with the copy, what a user can do, and both. */
 const char *tracking_cause(enum copy_standing s, const char *name,
 			   const char *host, struct arena *a);

@@ -7,6 +7,7 @@
 
 #include "core/base/str.h"
 #include "core/manager/homes/source.h"
+#include "core/model/data/lineage.h"
 #include "core/model/naming.h"
 #include "core/node/node_impl.h"
 #include "test/sim/data/data.h"
@@ -384,6 +385,9 @@ is_lost(struct command *c, const struct volume_object *o)
 	struct host *h = tables_named(c->w, o->hostname);
 	const struct copy *copy = copies_live(h, o->name);
 
+	if (copy != NULL && rules_turns(c->w, o->name)->is_set_back &&
+	    !lineage_continues(copy->fact.lineage, o->lineage))
+		return true;
 	if (copy != NULL && o->kind == VOLUME_FOLDER)
 		return home != NULL && !str_eq(home->status.addr, h->ip);
 	return copy == NULL ||
@@ -508,7 +512,8 @@ user_follow_advice(struct world *w, const struct service *s, const char *error)
 		send_about(&c, OP_VOLUME_PROMOTE, name, host_with(w, name));
 	} else if (str_eq(verb, "promote") &&
 		   (strstr(error, "another") != NULL ||
-		    strstr(error, "what is there") != NULL)) {
+		    (strstr(error, "what is there") != NULL &&
+		     has_lost(&c, name, on)))) {
 		send_about(&c, OP_VOLUME_PROMOTE, name, on);
 	} else if (str_eq(verb, "move") &&
 		   (!str_eq(on, "HOST") ||
@@ -520,4 +525,26 @@ user_follow_advice(struct world *w, const struct service *s, const char *error)
 	if (c.q.op != 0)
 		w->data->advice_us = w->us;
 	arena_fini(&c.arena);
+}
+
+void
+data_advise_globals(struct world *w)
+{
+	const struct host *leader = w->data != NULL ? admin_leader(w) : NULL;
+	const struct state *st =
+		leader != NULL ? node_state(leader->node) : NULL;
+
+	for (size_t i = 0; st != NULL && i < state_count(st, OBJECT_TASK);
+	     i++) {
+		const struct task *t = state_at(st, OBJECT_TASK, i);
+		const struct service *s = state_get(st, OBJECT_SERVICE,
+						    str_or(t->service_id, ""));
+
+		if (s == NULL || mode_of(&s->spec) != MODE_GLOBAL ||
+		    t->holds.count == 0 || !task_is_wanted(t) ||
+		    str_empty(t->status.err) || dice(w, 2) == 0)
+			continue;
+		user_follow_advice(w, s, data_keep(w, t->status.err));
+		return;
+	}
 }
