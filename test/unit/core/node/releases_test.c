@@ -174,6 +174,8 @@ static const char *const of_0_3[] = {
 
 /* Added by 0.4.0, each below its reason. */
 static const char *const of_0_4[] = {
+	/* Without them, a restored volume lacks its labels, as in 0.3.0. */
+	"Volume.OwnLabels", "BackupSeries.Labels", "VolumeOrder.Labels",
 	"",
 };
 

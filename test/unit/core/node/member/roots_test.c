@@ -163,7 +163,8 @@ T(every_manager_locks_its_store_and_no_worker_does)
 	EQ(memcmp(hosts[0].lock, hosts[3].lock, 32), 0);
 	for (size_t i = 0; i < 4; i++)
 		if (hosts[i].node->controllers != NULL)
-			EQ(update(i, "{}", NULL)->status, 200);
+			EQ(update(i, "{\"EncryptionConfig\":{}}", NULL)->status,
+			   200);
 	pass(1000);
 	OK(!hosts[0].sealed && !hosts[1].sealed && !hosts[3].sealed);
 	hosts_end();
