@@ -40,6 +40,7 @@ tests='clang:clang clang-format:clang-format binutils:readelf
 	prometheus:promtool python3-docker ansible:ansible-playbook
 	python3-jsondiff docker-compose:docker-compose
 	nginx-light:nginx redis-server:redis-server postgresql:pg_ctlcluster
+	mariadb-server-core:mariadbd mariadb-client-core:mariadb
 	buildah:buildah podman:podman skopeo:skopeo wrk:wrk openssh-server:sshd chromium?
 	xz-utils:xz zstd:zstd e2fsprogs:mkfs.ext4 xfsprogs:mkfs.xfs
 	btrfs-progs:mkfs.btrfs clang-tidy:clang-tidy cppcheck:cppcheck

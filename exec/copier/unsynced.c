@@ -38,12 +38,15 @@ unsynced_sync(struct unsynced *u, int root)
 {
 	/* Not every file system flushes the disk's cache in syncfs(). */
 	if (u->all)
-		return syncfs(root) < 0 || fsync(root) < 0 ? -errno : 0;
+		return syncfs(root) < 0 || (fsync(root) < 0 && errno != EINVAL)
+			       ? -errno
+			       : 0;
 	for (size_t i = 0; i < u->count; i++) /* fsync() reports errors */
 		(void)sync_file_range(u->files[i].fd, 0, 0,
 				      SYNC_FILE_RANGE_WRITE);
+	/* Some file servers' directories need no sync, and refuse it. */
 	for (size_t i = 0; i < u->count; i++)
-		if (fsync(u->files[i].fd) < 0)
+		if (fsync(u->files[i].fd) < 0 && errno != EINVAL)
 			return -errno;
 	return 0;
 }

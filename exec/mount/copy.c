@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "core/base/mem.h"
+#include "exec/copier/unsynced.h"
 #include "exec/os/fs.h"
 
 #define XATTR_NAMES_MAX 4096
@@ -19,6 +20,7 @@
 struct level {
 	DIR *from;
 	int to;
+	struct unsynced *unsynced;
 };
 
 static int
@@ -107,6 +109,7 @@ copy_file(const struct level *l, const char *name, const struct stat *st)
 		    O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (to < 0)
 		return -errno;
+	unsynced_add(l->unsynced, to);
 	r = copy_bytes(from, to);
 	return r < 0 ? r : set_attributes(from, to, st);
 }
@@ -165,6 +168,7 @@ enter(struct level *stack, size_t *depth, const char *name,
 	if (stack[*depth].from == NULL)
 		return -ENOMEM;
 	(void)fs_take(&from); /* now owned by the directory stream */
+	stack[*depth].unsynced = l->unsynced;
 	stack[(*depth)++].to = fs_take(&to);
 	return 0;
 }
@@ -189,6 +193,7 @@ copy_entry(struct level *stack, size_t *depth, const char *name)
 static void
 leave(struct level *l)
 {
+	unsynced_add(l->unsynced, l->to);
 	closedir(l->from);
 	close(l->to);
 }
@@ -205,6 +210,7 @@ int
 copy_tree(int from, int to, struct err *e)
 {
 	struct level *stack = mem_new_array(COPY_DEPTH_MAX, sizeof(*stack));
+	owned(unsynced_fini) struct unsynced unsynced = { 0 };
 	size_t depth = 0;
 	struct dirent *d;
 	int r = copy_attributes(from, to);
@@ -213,6 +219,7 @@ copy_tree(int from, int to, struct err *e)
 		stack[0].from = fdopendir(
 			openat(from, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
 		stack[0].to = fcntl(to, F_DUPFD_CLOEXEC, 0);
+		stack[0].unsynced = &unsynced;
 		depth = stack[0].from != NULL && stack[0].to >= 0;
 		/* may leak descriptors: the process exits */
 		r = depth > 0 ? 0 : -EMFILE;
@@ -228,6 +235,8 @@ copy_tree(int from, int to, struct err *e)
 	while (depth > 0)
 		leave(&stack[--depth]);
 	mem_free(stack);
+	if (r == 0)
+		r = unsynced_sync(&unsynced, to);
 	if (r < 0)
 		return err_set(e, r, "cannot copy the image's files: %s",
 			       strerror(-r));

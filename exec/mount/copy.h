@@ -9,7 +9,8 @@
 /*
  * Copies everything below the directory from to the directory to, with owners,
  * modes, times and extended attributes. to also gets the attributes of from.
- * Both descriptors stay open. The files must not change meanwhile.
+ * Both descriptors stay open. The files must not change meanwhile. On success,
+ * the copy is on the disk.
  */
 int copy_tree(int from, int to, struct err *e);
 /* Copies only the attributes of from itself. Returns 0 or -errno. */

@@ -289,6 +289,8 @@ move_in(const struct copy_paths *p, struct err *e)
 	 * stay. */
 	if (r == -EXDEV || r == -EINVAL)
 		r = fs_is_empty(to, ".") ? copy_tree(from, to, e) : 0;
+	if (r == 0 && fsync(to) < 0 && errno != EINVAL)
+		r = -errno;
 	if (r < 0)
 		return err_set(e, r, "cannot move the image's files to %s: %s",
 			       p->data, strerror(-r));

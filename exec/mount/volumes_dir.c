@@ -29,7 +29,7 @@ volume_dir_lock(const char *dir, struct err *e)
 }
 
 /* Without its options, a mount would pass for an empty local volume after a
- * power cut. */
+ * power cut. Without its labels, a volume would lose its protection. */
 static int
 write_synced(const char *dir, const struct buf *text, struct err *e)
 {
@@ -67,10 +67,8 @@ volume_dir_describe(const char *dir, const struct volume *v, struct err *e)
 		r = err_set(e, -E2BIG,
 			    "the labels and options are longer than %d bytes",
 			    VOLUME_DESCRIPTION_MAX);
-	else if (v->options.count > 0)
-		r = write_synced(dir, &out, e);
 	else
-		r = fs_write(path, out.p, out.len, 0600, e);
+		r = write_synced(dir, &out, e);
 	buf_fini(&out);
 	return r;
 }
@@ -87,7 +85,7 @@ fill_new(const char *dir, const struct volume *v, const char *mark,
 	return r == 0 && v != NULL ? volume_dir_describe(dir, v, e) : r;
 }
 
-/* Only the leader's orders, and volumes with options, wait for the disk. */
+/* A volume that ends with its task does not wait for the disk. */
 int
 volume_dir_create(const char *dir, const struct volume *v, const char *mark,
 		  struct err *e)
@@ -97,7 +95,7 @@ volume_dir_create(const char *dir, const struct volume *v, const char *mark,
 		arena_strndup(&a, dir, (size_t)(strrchr(dir, '/') - dir));
 	const char *draft = arena_printf(&a, "%s/" VOLUME_DIR_NEW "%016llx",
 					 all, (unsigned long long)random_u64());
-	const bool syncs = v == NULL || v->options.count > 0;
+	const bool syncs = mark != NULL || v == NULL || v->options.count > 0;
 	int r = fill_new(draft, v, mark, &a, e);
 	struct err ignored;
 

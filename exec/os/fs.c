@@ -231,7 +231,7 @@ fs_sync_dir(const char *path, struct err *e)
 {
 	own_fd int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-	if (fd < 0 || fsync(fd) < 0)
+	if (fd < 0 || (fsync(fd) < 0 && errno != EINVAL))
 		return err_set(e, -errno, "cannot sync %s: %s", path,
 			       strerror(errno));
 	return 0;

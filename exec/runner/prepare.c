@@ -286,10 +286,11 @@ check_bind(const struct work *w, const struct mount *m, struct err *e)
 	if (errno != ENOENT)
 		return err_set(e, -errno, "cannot read bind source %s: %s",
 			       m->source, strerror(errno));
+	/* After a power cut, a folder that is gone would count as lost. */
 	if (m->bind != NULL && m->bind->create_mountpoint)
 		return allowed_to_create(w->order.policy, m->source, e) < 0
 			       ? -EPERM
-			       : fs_mkdirs(m->source, 0755, e);
+			       : fs_mkdirs(m->source, 0755, e) ?: fs_sync_dir(m->source, e);
 	return err_set(e, -ENOENT,
 		       "invalid mount config for type \"bind\": bind source "
 		       "path does not exist: %s",

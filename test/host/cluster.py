@@ -4,7 +4,8 @@ on one bridge.
 
 The first process of a host only holds its namespaces. Killing it ends
 everything on the host at once, like a power failure. It also dies with the
-test's process, so nothing outlives a test.
+test's process, so nothing outlives a test. A test that boots a host again after a
+power cut uses DiskCluster, whose hosts also lose their page cache.
 
 CLOCK_REALTIME has no namespace, so the wall clock of a single host cannot jump
 here. The simulator tests that, and test/vm/ does for all hosts at once. Only
@@ -20,6 +21,7 @@ import subprocess
 import tempfile
 import time
 
+from disk import Disk
 from node import (CGROUP, DEADLINE, EMULATED, SANITIZED, SWARM, Failed, Gone,
                   Node, check, thaw, wait_for)
 
@@ -618,6 +620,37 @@ class Cluster:
                 return f"{h.name}: missing {want - there}, " \
                        f"left over {there - want}"
         return None
+
+
+class DiskHost(Host):
+    """Its ROOT is a disk of its own. A power cut loses what the kernel has not
+    written to it."""
+    disk = None
+
+    def boot(self, clock=None, wait=True):
+        if not os.path.ismount(self.root):
+            self.disk = Disk(self.dir + "/disk", self.root)
+            self.cluster.mounts.append(self.root)
+        return super().boot(clock, wait)
+
+    def power_off(self):
+        loses = self.holder is not None and self.disk is not None
+        if loses:
+            # Nobody must hear what the dying processes make of their errors.
+            run("ip", "link", "set", f"sw-{self.name}", "down", ok=False)
+            self.disk.die()
+        super().power_off()
+        if loses:
+            self.disk.remount()
+
+
+class DiskCluster(Cluster):
+    host_type = DiskHost
+
+    def end(self):
+        for h in self.hosts:
+            h.disk = None  # it is not mounted again
+        super().end()
 
 
 def port_open(ip, port):

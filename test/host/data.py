@@ -1,24 +1,19 @@
-"""data.py - services that keep data, and hosts whose disks lose what was not
-synced."""
-import fcntl
+"""data.py - services that keep data."""
 import glob
 import hashlib
 import os
 import stat
-import struct
 from datetime import datetime
 
 import archives
 import registry
-from cluster import Cluster, Host, run
 from node import check, wait_for
 
 IMAGE = "localhost/box:1"
-SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, 2  # FS_IOC_SHUTDOWN and its flag
 
 # Appends a line when it starts, and one when it has stopped.
-KEEPS = """trap 'sleep 0.3; echo stop >>/d/log; exit 0' TERM
-echo start >>/d/log; : >/tmp/up; while :; do sleep 0.1; done"""
+KEEPS = """trap 'sleep 0.3; echo stop >>/d/log; sync /d/log; exit 0' TERM
+echo start >>/d/log; sync /d/log; : >/tmp/up; while :; do sleep 0.1; done"""
 
 
 def load(c, host=None):
@@ -68,6 +63,8 @@ def path(host, volume, *below):
 def put(where, data):
     with open(where, "wb") as f:
         f.write(data)
+        f.flush()
+        os.fsync(f.fileno())
 
 
 def log(host, volume, want):
@@ -75,7 +72,9 @@ def log(host, volume, want):
     def words():
         try:
             with open(path(host, volume, "log")) as f:
-                return " ".join(f.read().split())
+                text = f.read()
+                os.fsync(f.fileno())  # a power cut may follow
+                return " ".join(text.split())
         except FileNotFoundError:
             return ""
     wait_for(f"{host} has {want}", lambda: len(words()) >= len(want))
@@ -129,36 +128,6 @@ def slow(host, rate):
                                   "rate", rate, "burst", "64k", "latency",
                                   "20ms"] if rate else
                                  ["del", "dev", "eth0", "root"]))
-
-
-class DiskHost(Host):
-    """Its ROOT is an ext4 of its own, which only it has mounted. A power cut
-    loses what the kernel has not written to it."""
-
-    def start(self, wait=True):
-        disk = os.path.join(self.dir, "disk")
-        if not os.path.exists(disk):
-            run("mkfs.ext4", "-q", disk, "3G")
-        wait_for("the disk is mounted", lambda: self.inside(
-            "sh", "-c", 'mountpoint -q "$1" || { [ -z "$(losetup -j "$0")" ] '
-            '&& mount -o loop "$0" "$1"; } && echo yes', disk, self.root,
-            ok=False) == "yes\n")
-        return super().start(wait)
-
-    def power_off(self):
-        if self.holder is not None:
-            # Nobody must hear what the dying processes make of their errors.
-            run("ip", "link", "set", f"sw-{self.name}", "down", ok=False)
-            fd = os.open(f"/proc/{self.inner}/root{self.root}", os.O_RDONLY)
-            try:
-                fcntl.ioctl(fd, SHUTDOWN, struct.pack("I", NO_LOG_FLUSH))
-            finally:
-                os.close(fd)
-        super().power_off()
-
-
-class DiskCluster(Cluster):
-    host_type = DiskHost
 
 
 def with_standby(name, *labels):

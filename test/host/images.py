@@ -153,6 +153,7 @@ def postgres(where):
 		${{POSTGRES_PASSWORD_FILE:+--pwfile=$POSTGRES_PASSWORD_FILE}}
 	how=${{POSTGRES_PASSWORD_FILE:+scram-sha-256}}
 	echo "host all all all ${{how:-trust}}" >>/data/pg_hba.conf
+	busybox sync /data/pg_hba.conf
 }}
 exec {home}/bin/postgres -D /data -h 0.0.0.0 -k /tmp
 """)
@@ -161,6 +162,25 @@ exec {home}/bin/postgres -D /data -h 0.0.0.0 -k /tmp
         "--config.entrypoint", "/bin/start", "--config.user", "postgres",
         "--config.env", "PATH=/usr/bin:/bin", "--config.volume", "/data",
         "--config.exposedports", "5432/tcp", "--config.stopsignal", "SIGINT"])
+
+
+def mariadb(where):
+    """Has the database "test" at /data, for a new volume to begin with. Lets
+    everybody in."""
+    flags = ["--no-defaults", "--user=root", "--innodb-log-file-size=4M",
+             "--innodb-buffer-pool-size=16M"]
+
+    def fill(rootfs):
+        fill_package([], ["/usr/sbin/mariadbd"])(rootfs)
+        os.mkdir(rootfs + "/data")
+        subprocess.run(["/usr/sbin/mariadbd", *flags, f"--datadir={rootfs}/data",
+                        "--bootstrap"], input=b"create database test;\n",
+                       check=True, capture_output=True)
+    return layout(where, "mariadb", fill, [
+        word for arg in ("/usr/sbin/mariadbd", *flags, "--datadir=/data",
+                         "--socket=/tmp/socket", "--skip-grant-tables",
+                         "--skip-name-resolve")
+        for word in ("--config.entrypoint", arg)])
 
 
 def fill_with_modules(packages, programs):

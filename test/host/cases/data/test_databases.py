@@ -9,8 +9,8 @@ import subprocess
 import time
 
 import images
-from cluster import Cluster, run
-from data import DiskCluster, home, path, standby, with_standby
+from cluster import Cluster, DiskCluster, run
+from data import home, path, standby, with_standby
 from node import (Background, Failed, Meanwhile, check, in_time, long, seed,
                   timed, wait_for)
 
@@ -25,7 +25,7 @@ BALANCED = """select (select sum(abalance) from pgbench_accounts) = all (values
 
 class Database(Meanwhile):
     """Inserts numbers, and remembers when each commit was confirmed."""
-    name = ""
+    name, gap_s = "", 0.02
 
     def __init__(self, ip):
         super().__init__()
@@ -37,11 +37,11 @@ class Database(Meanwhile):
 
     def insist(self, text):
         return wait_for(f"{self.name} answers {text}", lambda: self.sql(
-            text + "; select 'ok'"), PATIENCE_S).split()[:-1]
+            text + "; select 'ok'") or time.sleep(self.gap_s), PATIENCE_S).split()[:-1]
 
     def run(self):
         number = 0
-        while not self.done.wait(0.02):
+        while not self.done.wait(self.gap_s):
             number += 1
             if self.sql(f"insert into t values ({number}); select 'ok'"):
                 self.committed[str(number)] = time.monotonic()

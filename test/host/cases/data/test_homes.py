@@ -3,8 +3,8 @@ import json
 import os
 import shutil
 
-from cluster import Cluster
-from data import (IMAGE, DiskCluster, home, keeper, load, log, own_folder, path,
+from cluster import Cluster, DiskCluster
+from data import (IMAGE, home, keeper, load, log, own_folder, path,
                   put, says)
 from node import Background, check, check_in, long, wait_for
 
