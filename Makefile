@@ -222,6 +222,7 @@ SIM_WRAP += state_apply gate_lets_prepare gate_lets_start agent_uses_volume \
 	volume_leave_home cargo_find volume_report_copy control_node_may_go \
 	cargo_of_move drain_displaces node_grace_holds_job node_grace_is_endless
 SIM_WRAP += writers_lacks_lease agent_writers lease_take_packet standbys_look
+SIM_WRAP += homes_is_lost last_sync_begin
 SIM_WRAP += controllers_step standby_is_possible slot_newest_wanted \
 	fallback_is_due revision_earlier revision_needs_network \
 	controllers_is_current spec_change_next history_take

@@ -265,6 +265,10 @@ bool agent_uses_volume(const struct agent *a, const char *name);
  * Returns a number that changes when one starts. */
 uint64_t agent_writers(const struct agent *a, const char *name,
 		       struct arena *arena, struct strings *to);
+/* Orders such tasks to stop, for a shutdown of the host, and changes no state.
+ * Returns the longest grace period in ms. */
+uint64_t agent_stop_writers(struct agent *a, const struct strings *tasks,
+			    struct now now);
 /* Returns whether the supervisors of all its writers have confirmed a lease. */
 bool agent_enforces_lease(const struct agent *a, const char *name);
 /* Lets the tasks that wait at the gate try again, and passes the leases on. */

@@ -4,6 +4,7 @@
 #include "core/base/hash.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/model/naming.h"
 #include "core/model/text.h"
 
 /* A folder also changes through a mount of a path in it, or above it. */
@@ -56,6 +57,23 @@ agent_writers(const struct agent *a, const char *name, struct arena *arena,
 		hash = hash_add(hash, facts, sizeof(facts));
 	}
 	return hash;
+}
+
+uint64_t
+agent_stop_writers(struct agent *a, const struct strings *tasks, struct now now)
+{
+	uint64_t longest_ns = 0;
+
+	out_begin(a, now);
+	for (uint32_t i = 0; i < tasks->count; i++) {
+		struct local_task *lt = local_task_find(a, tasks->v[i]);
+
+		if (lt->r.phase != PHASE_STOPPING)
+			out_stop(a, lt, NULL, -1);
+		longest_ns = max_u64(longest_ns,
+				     (uint64_t)stop_grace_ns(&lt->task->spec));
+	}
+	return longest_ns / NS_PER_MS;
 }
 
 /* ---- leases -------------------------------------------------------------- */

@@ -16,6 +16,7 @@
 #include "core/compose/convert_impl.h"
 #include "core/compose/path.h"
 #include "core/model/naming.h"
+#include "core/protocol/volume/protection.h"
 #include "core/protocol/volume/untie.h"
 
 /* Of all parcels: they are a part of the stack's one transaction. */
@@ -77,6 +78,18 @@ has_mount(const struct service_spec *s, enum mount_type type)
 	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++)
 		if (c->mounts.v[i].type == (int)type &&
 		    !str_empty(c->mounts.v[i].source))
+			return true;
+	return false;
+}
+
+static bool
+has_standby(const struct service_spec *s)
+{
+	const struct container_spec *c = s->task.container;
+
+	for (uint32_t i = 0; i < c->mounts.count; i++)
+		if (c->mounts.v[i].volume != NULL &&
+		    protection_of(&c->mounts.v[i].volume->labels).standbys > 0)
 			return true;
 	return false;
 }
@@ -220,8 +233,8 @@ static bool
 may_run_elsewhere(const struct project *p, const struct bind *b)
 {
 	const struct placement *where = b->s->task.placement;
-	bool several =
-		mode_is_per_node(mode_of(b->s)) || service_replicas(b->s) > 1;
+	bool several = mode_is_per_node(mode_of(b->s)) ||
+		       service_replicas(b->s) > 1 || has_standby(b->s);
 
 	if (!is_on_home_node(p))
 		return true;

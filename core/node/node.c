@@ -210,7 +210,8 @@ static void
 on_stop(struct node *n, bool host_down)
 {
 	n->stop.host_down |= host_down;
-	consensus_stop(n);
+	if (!host_down || !last_sync_begin(n))
+		consensus_stop(n);
 }
 
 /* Something about this host has changed, was measured, or was done. */

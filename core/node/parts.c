@@ -63,6 +63,8 @@ static const struct part {
 	{ NULL, NULL, member_force_step, NULL, NULL },
 	{ "leave", NULL, member_leave_step, leave_deadline, NULL },
 	{ NULL, NULL, work_drain, NULL, NULL },
+	{ "last sync", NULL, last_sync_step, last_sync_deadline,
+	  last_sync_fini },
 	{ "volumes", volumes_init, volumes_step, volumes_deadline,
 	  volumes_fini },
 	{ "supply", NULL, supply_step, supply_deadline, NULL },

@@ -60,7 +60,7 @@ work_report(struct node *n, const struct runner_report *r)
 {
 	/* The runner looks for containers only once the store is open or wiped.
 	 */
-	if (n->agent == NULL)
+	if (n->agent == NULL || last_sync_take_report(n, r))
 		return;
 	agent_report(n->agent, r, n->now);
 	supply_runner(n, r);
@@ -279,6 +279,8 @@ work_drain(struct node *n)
 	struct agent_out out;
 
 	while (n->agent != NULL && agent_next(n->agent, &out)) {
+		if (last_sync_drops(n, &out))
+			continue;
 		switch (out.type) {
 		case AGENT_ORDER:
 			effect_order(n, out.order);

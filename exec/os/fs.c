@@ -249,11 +249,22 @@ fs_is_empty(int dir, const char *name)
 		fs_closep(&fd);
 		return false;
 	}
+	errno = 0;
 	while (empty && (d = readdir(list)) != NULL)
 		empty = strcmp(d->d_name, ".") == 0 ||
 			strcmp(d->d_name, "..") == 0;
+	empty &= errno == 0;
 	closedir(list);
 	return empty;
+}
+
+/* ext4 and XFS report damage as EUCLEAN, and a wrong checksum as EBADMSG. */
+bool
+fs_is_broken(int code)
+{
+	return code == -EIO || code == -EROFS || code == -EUCLEAN ||
+	       code == -EBADMSG || code == -ENXIO || code == -ENODEV ||
+	       code == -ENODATA;
 }
 
 bool

@@ -31,6 +31,7 @@
 #include "exec/os/spawn.h"
 
 #define DAEMON_WAIT_MS 5000
+#define DAEMON_WAITS_MAX 720
 #define EXTRA_MS 5000 /* for the supervisors' cleanup */
 
 struct options {
@@ -68,26 +69,63 @@ host_is_stopping(void)
 	return str_starts(word, "stopping");
 }
 
+/* Extends the unit's stop timeout. Otherwise systemd would kill this
+ * command. */
+static void
+ask_for_time(int64_t ns)
+{
+	char text[64];
+	struct err e;
+
+	snprintf(text, sizeof(text), "EXTEND_TIMEOUT_USEC=%lld",
+		 (long long)(ns / 1000 + 2 * EXTRA_MS * 1000));
+	if (host_notify(text, &e) < 0)
+		fprintf(stderr,
+			"cannot ask systemd for more time to stop: %s\n",
+			e.msg);
+}
+
 /* ---- the daemon ---------------------------------------------------------- */
+
+/* Returns a socket, or -1. */
+static int
+connect_to_daemon(const char *run)
+{
+	struct sockaddr_un at = { .sun_family = AF_UNIX };
+	own_fd int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+	if (snprintf(at.sun_path, sizeof(at.sun_path), "%s/swarm.sock", run) >=
+		    (int)sizeof(at.sun_path) ||
+	    fd < 0 || connect(fd, (struct sockaddr *)&at, sizeof(at)) < 0)
+		return -1;
+	return fs_take(&fd);
+}
 
 pid_t
 host_down_daemon(const char *run)
 {
-	struct sockaddr_un at = { .sun_family = AF_UNIX };
-	own_fd int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	own_fd int fd = connect_to_daemon(run);
 	struct ucred peer;
 	socklen_t len = sizeof(peer);
 
-	if (snprintf(at.sun_path, sizeof(at.sun_path), "%s/swarm.sock", run) >=
-		    (int)sizeof(at.sun_path) ||
-	    fd < 0 || connect(fd, (struct sockaddr *)&at, sizeof(at)) < 0 ||
-	    getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) < 0)
+	if (fd < 0 || getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) < 0)
 		return 0;
 	return peer.pid;
 }
 
+static bool
+daemon_answers(const char *run)
+{
+	static const char ping[] = "GET /_ping HTTP/1.1\r\nHost: swarm\r\n\r\n";
+	own_fd int fd = connect_to_daemon(run);
+
+	return fd >= 0 && send(fd, ping, strlen(ping), MSG_NOSIGNAL) > 0 &&
+	       poll(&(struct pollfd){ fd, POLLIN, 0 }, 1, DAEMON_WAIT_MS) == 1;
+}
+
 /* The PID comes from systemd or from the daemon's socket. SIGPWR tells the
- * daemon that the host is shutting down. */
+ * daemon that the host is shutting down. While it answers, it is sending the
+ * last sync to its standbys, for which it has its own limits. */
 static void
 end_daemon(const char *run)
 {
@@ -105,8 +143,14 @@ end_daemon(const char *run)
 		return;
 	ended.fd = fd;
 	(void)syscall(SYS_pidfd_send_signal, fd, SIGPWR, NULL, 0);
-	if (poll(&ended, 1, DAEMON_WAIT_MS) == 0)
-		(void)syscall(SYS_pidfd_send_signal, fd, SIGKILL, NULL, 0);
+	for (int i = 0; poll(&ended, 1, DAEMON_WAIT_MS) == 0; i++) {
+		ask_for_time(2 * DAEMON_WAIT_MS * NS_PER_MS);
+		if (i == DAEMON_WAITS_MAX || !daemon_answers(run)) {
+			(void)syscall(SYS_pidfd_send_signal, fd, SIGKILL, NULL,
+				      0);
+			return;
+		}
+	}
 }
 
 /* ---- the containers ------------------------------------------------------ */
@@ -209,22 +253,6 @@ wait_for_all(struct stops *s)
 				left -= read_one(&s->v[i]);
 	}
 	return left;
-}
-
-/* Extends the unit's stop timeout. Otherwise systemd would kill this
- * command. */
-static void
-ask_for_time(int64_t ns)
-{
-	char text[64];
-	struct err e;
-
-	snprintf(text, sizeof(text), "EXTEND_TIMEOUT_USEC=%lld",
-		 (long long)(ns / 1000 + 2 * EXTRA_MS * 1000));
-	if (host_notify(text, &e) < 0)
-		fprintf(stderr,
-			"cannot ask systemd for more time to stop: %s\n",
-			e.msg);
 }
 
 /* ---- the command --------------------------------------------------------- */

@@ -53,7 +53,8 @@ watch(struct volume_jobs *v)
 {
 	struct err ignored;
 
-	(void)fs_mkdirs(v->dir, 0755, &ignored);
+	if (!fs_exists(v->dir)) /* mkdir() would wait for a disk that hangs */
+		(void)fs_mkdirs(v->dir, 0755, &ignored);
 	(void)inotify_add_watch(v->changes.fd, v->dir, CHANGES);
 }
 
@@ -169,8 +170,8 @@ cancel(struct volume_jobs *v, uint64_t id)
 static bool
 has_work(const struct volume_jobs *v, const struct volume_job *job)
 {
-	return job->kind == JOB_PATHS || job->orders.all.count > 0 ||
-	       !fs_is_empty(AT_FDCWD, v->dir);
+	return job->kind == JOB_PATHS || job->kind == JOB_PROBE ||
+	       job->orders.all.count > 0 || !fs_is_empty(AT_FDCWD, v->dir);
 }
 
 static int

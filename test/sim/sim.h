@@ -704,6 +704,8 @@ enum bug {
 	BUG_NO_WAIT,
 	BUG_UNARMED,
 	BUG_ANY_AGE,
+	BUG_DEAD_DISK,
+	BUG_NO_LAST_SYNC,
 	BUG_NO_PAUSE,
 	BUG_LEADER_ONLY,
 	/* in clusters with a schedule */

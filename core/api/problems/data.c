@@ -23,8 +23,8 @@ abandoning(const struct search *s, const struct volume_object *o)
 		o->name, o->hostname);
 }
 
-static const char *
-going_on(const struct search *s, const struct volume_object *o)
+const char *
+problem_going_on(const struct search *s, const struct volume_object *o)
 {
 	return str_or(problem_standby_advice(s, o), abandoning(s, o));
 }
@@ -38,7 +38,7 @@ find_data_away(const struct search *s, const void *object, struct problem *ret)
 
 	if (str_empty(o->node_id) ||
 	    (n != NULL && n->status.state != NODE_DOWN))
-		return false;
+		return find_data_on_failed_disk(s, o, ret);
 	user = claims_waiting(s->homes, o);
 	if (user == NULL)
 		return false;
@@ -48,7 +48,7 @@ find_data_away(const struct search *s, const void *object, struct problem *ret)
 		user->spec.name, o->hostname,
 		n != NULL ? "is down" : "was removed");
 	ret->remedy = arena_printf(s->a, "start %s, or let it join again; %s",
-				   o->hostname, going_on(s, o));
+				   o->hostname, problem_going_on(s, o));
 	return true;
 }
 
@@ -69,7 +69,7 @@ find_data_missing(const struct search *s, const void *object,
 			     user->spec.name, o->hostname);
 	ret->remedy =
 		arena_printf(s->a, "mount its disk, or restore it there; %s",
-			     going_on(s, o));
+			     problem_going_on(s, o));
 	return true;
 }
 

@@ -38,6 +38,11 @@ find_fn find_proxy_failing, find_route_broken;
 /* data.c */
 find_fn find_data_away, find_data_missing, find_data_emptied, find_data_split,
 	find_data_stuck;
+/* Returns how to go on without o's home. */
+const char *problem_going_on(const struct search *s,
+			     const struct volume_object *o);
+/* disks.c; the second is a part of find_data_away() */
+find_fn find_disk_failed, find_data_on_failed_disk;
 /* identity.c */
 find_fn find_data_wrong, find_data_diverged;
 /* standbys.c */

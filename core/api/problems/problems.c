@@ -45,6 +45,7 @@ static const struct finder {
 	{ "address-conflict", OBJECT_ADDRESS, find_address_conflict },
 	{ "address-hook-failed", OBJECT_ADDRESS, find_address_hook_failed },
 	{ PROBLEM_HOST_DOWN, OBJECT_NODE, find_host_down },
+	{ "disk-failed", OBJECT_NODE, find_disk_failed },
 	{ PROBLEM_DISK_FULL, OBJECT_NODE, find_disk_full },
 	{ "too-few-replicas", OBJECT_SERVICE, find_too_few_replicas },
 	{ "cert-expired", OBJECT_CERT, find_cert_expired },

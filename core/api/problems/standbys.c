@@ -68,6 +68,8 @@ fault_of(const struct search *s, const struct standby_group *g,
 
 	if (l->n->status.state == NODE_DOWN)
 		return "is down with its host";
+	if (homes_is_lost(s->homes, l->n))
+		return "is on a disk that has failed";
 	if (homes_awaits_report(s->homes, l->n->head.id) ||
 	    (age_ns <= 2 * g->wants.every_ns + SLACK_NS &&
 	     (!g->wants.fails_over || age_ns <= g->wants.max_loss_ns)))
@@ -128,8 +130,12 @@ find_standby_missing(const struct search *s, const void *object,
 	ret->cause = arena_printf(s->a, "it has %llu of %llu standbys: %s",
 				  (unsigned long long)c.count,
 				  (unsigned long long)g.wants.standbys, why);
-	ret->remedy = "add a node on which its services can run, or lower the "
-		      "label " LABEL_STANDBY;
+	ret->remedy =
+		state_count(s->homes->state, OBJECT_NODE) <= g.wants.standbys
+			? "add a node on which its services can run, or lower "
+			  "the label " LABEL_STANDBY
+			: "remove that cause, or lower the "
+			  "label " LABEL_STANDBY;
 	return true;
 }
 
@@ -222,6 +228,12 @@ find_failed_over(const struct search *s, const void *object,
 		"its tasks went on with the standby on %s, without the last %s "
 		"of what they wrote on %s",
 		o->hostname, seconds(s, o->news.lost_ns), o->news.from);
+	if (o->news.lost_ns == 0)
+		ret->cause =
+			arena_printf(s->a,
+				     "%s has shut down, and its tasks went on "
+				     "with the standby on %s, without a loss",
+				     o->news.from, o->hostname);
 	ret->remedy = arena_printf(
 		s->a,
 		"take what you need from the former copy, and then delete it: "

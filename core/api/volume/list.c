@@ -141,7 +141,8 @@ state_of(struct homes_view *v, const struct volume_object *o,
 {
 	const struct node_object *n = homes_node(v, o->node_id);
 
-	if (n == NULL || n->status.state == NODE_DOWN)
+	if (n == NULL || n->status.state == NODE_DOWN ||
+	    (o->kind == VOLUME_PLAIN && homes_is_lost(v, n)))
 		return "away";
 	if (homes_is_missing(v, o))
 		return "missing";
@@ -162,7 +163,7 @@ add_standby(struct homes_view *v, const struct volume_object *o,
 			n->head.id,
 			node_name(n),
 			l.as_of,
-			n->status.state == NODE_DOWN,
+			homes_is_lost(v, n),
 			l.is_armed,
 			(int64_t)min_u64(l.status.pause_ms, UINT32_MAX) *
 				NS_PER_MS,

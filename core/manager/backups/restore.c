@@ -21,7 +21,7 @@ is_candidate(struct homes_view *v, const struct cargo *c,
 	     const struct node_object *n)
 {
 	return n != NULL && n->status.state == NODE_READY &&
-	       n->spec.availability <= NODE_ACTIVE &&
+	       n->spec.availability <= NODE_ACTIVE && !homes_is_lost(v, n) &&
 	       n->status.disk != DISK_FULL && homes_marks(v, n->head.id) &&
 	       cargo_suits(c, n) && cargo_namesake(v, c, n->head.id) == NULL;
 }

@@ -517,7 +517,7 @@ is_proven(struct homes_view *v, const struct volume_object *o)
 {
 	const struct node_object *n = homes_node(v, o->node_id);
 
-	if (n == NULL || n->status.state != NODE_READY ||
+	if (n == NULL || n->status.state != NODE_READY || homes_is_lost(v, n) ||
 	    o->state != VOLUME_THERE || homes_fact(v, o) == NULL)
 		return false;
 	for (uint32_t i = 0; i < o->claims.count; i++) {

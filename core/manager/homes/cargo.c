@@ -210,6 +210,8 @@ unable(struct homes_view *v, const struct node_object *n)
 {
 	if (n->status.state != NODE_READY)
 		return "is down";
+	if (homes_disk_fault(v, n->head.id) != NULL)
+		return "has a disk that has failed";
 	if (homes_report(v, n->head.id) == NULL && !upgrade_is_due(n))
 		return "has not listed its volumes yet";
 	return homes_marks(v, n->head.id) ? NULL : "needs an upgrade of swarm";

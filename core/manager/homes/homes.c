@@ -272,7 +272,8 @@ take_report(struct controllers *m, const char *node_id,
 	h->marks = marks;
 	h->sent_hash = old != NULL ? old->sent_hash : 0;
 	m->homes.users_changed |=
-		old == NULL || !same_paths(&old->report, &h->report);
+		old == NULL || !same_paths(&old->report, &h->report) ||
+		!str_eq(old->report.disk_fault, h->report.disk_fault);
 	m->homes.due = true;
 	homes_host_free(old);
 }

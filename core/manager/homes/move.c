@@ -44,6 +44,9 @@ trouble_on(struct homes_view *v, const struct volume_move *m,
 	if (n->status.state == NODE_DOWN)
 		return arena_printf(&v->arena, "node %s went down",
 				    node_name(n));
+	if (homes_is_lost(v, n))
+		return arena_printf(&v->arena, "on %s: %.400s", node_name(n),
+				    homes_disk_fault(v, node_id));
 	for (uint32_t i = 0; r != NULL && i < r->work.count; i++)
 		if (str_eq(r->work.v[i].move, m->head.id) &&
 		    !str_empty(r->work.v[i].err))

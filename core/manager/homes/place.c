@@ -245,7 +245,9 @@ homes_away_text(const struct volume_object *o, const struct node_object *n,
 	return arena_printf(
 		a, "waiting for node %s, which has %s: %s, or go on %s",
 		o->hostname, stay_word(o->name, a),
-		n == NULL || !node_grace_is_silent(n)
+		n != NULL && n->status.state == NODE_READY
+			? "its disk has failed; repair it"
+		: n == NULL || !node_grace_is_silent(n)
 			? "it has left; let it join again"
 			: "it is down; start it",
 		otherwise);
@@ -385,6 +387,14 @@ room_wait_ms(const struct placing *w)
 	return left > 0 ? w->m->now_ms + (uint64_t)(left / NS_PER_MS) + 1 : 0;
 }
 
+/* n is the home, or NULL. Folders are on other disks than volumes. */
+static bool
+is_away(const struct placing *w, const struct node_object *n)
+{
+	return n == NULL || n->status.state == NODE_DOWN ||
+	       (w->stay.anchor->kind == VOLUME_PLAIN && homes_is_lost(w->v, n));
+}
+
 /* Returns until when the task waits for a home that refuses it; 0: it goes on
  * without its data. n is NULL if the node was removed. */
 static uint64_t
@@ -400,6 +410,8 @@ wait_ms(struct placing *w, const struct node_object *n, enum refusal r)
 		return MONO_NEVER;
 	if (n->status.state == NODE_DOWN)
 		return node_grace_wait_ms(w->m, w->stay.s->head.id, n->head.id);
+	if (is_away(w, n))
+		return room_wait_ms(w);
 	if (x != NULL || n->spec.availability == NODE_DRAIN ||
 	    r == REFUSED_CONSTRAINT || !may_reschedule(w->stay.s))
 		return MONO_NEVER;
@@ -442,9 +454,8 @@ place_at_home(struct placing *w)
 		return false;
 	wake_at(w, until);
 	scheduler_wait(w->p, w->d,
-		       n == NULL || n->status.state == NODE_DOWN
-			       ? homes_away_text(o, n, &w->v->arena)
-			       : refusal_text(w, r, sn));
+		       is_away(w, n) ? homes_away_text(o, n, &w->v->arena)
+				     : refusal_text(w, r, sn));
 	return true;
 }
 

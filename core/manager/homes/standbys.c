@@ -74,6 +74,7 @@ add_status(struct standby_look *l, const struct standby_status *s)
 	struct standby_status *to = &l->status;
 
 	to->lapsed &= s != NULL && s->lapsed;
+	to->is_final &= s != NULL && s->is_final;
 	if (s == NULL)
 		return;
 	l->misses_request |= s->lapsed;
@@ -88,8 +89,10 @@ standbys_look(const struct homes_view *v, const struct volumes *all,
 	      const struct node_object *n)
 {
 	const struct volume_report *r = homes_report(v, n->head.id);
-	struct standby_look l = { n, .follows = true, .is_one_state = true,
-				  .is_armed = true, .status.lapsed = true };
+	struct standby_look l = {
+		n, .follows = true, .is_one_state = true, .is_armed = true,
+		.status = { .lapsed = true, .is_final = true }
+	};
 
 	for (uint32_t i = 0; i < all->count; i++) {
 		const struct volume_object *o =
@@ -119,7 +122,8 @@ is_of_use(struct homes_view *v, const struct standby_group *g,
 	  const struct node_object *n)
 {
 	if (n == g->cargo.from || n->spec.availability == NODE_DRAIN ||
-	    !cargo_suits(&g->cargo, n))
+	    !cargo_suits(&g->cargo, n) ||
+	    homes_disk_fault(v, n->head.id) != NULL)
 		return false;
 	if (n->status.state == NODE_DOWN)
 		return v->now.wall_ns < n->down_since + AWAY_NS;
@@ -140,18 +144,25 @@ refusal_of(struct homes_view *v, const struct standby_group *g,
 		    (s != NULL || standbys_fact(v, o, n->head.id) != NULL))
 			return "it still has an earlier standby";
 	}
+	/* The data is worth a copy even if a folder holds its tasks. */
+	if (cargo_fixture(v, &g->cargo) != NULL)
+		return cargo_refusal(
+			v,
+			&(struct cargo){ g->cargo.from, .volumes = g->volumes },
+			n);
 	return cargo_refusal(v, &g->cargo, n);
 }
 
 /* Without the managers, the tasks go on only while the standby is up. So it had
  * better not be one of them. */
 static uint64_t
-rank_of(const struct homes_view *v, const struct standby_group *g,
+rank_of(struct homes_view *v, const struct standby_group *g,
 	const struct node_object *n)
 {
 	const bool is_risky = g->wants.fails_over && n->role == ROLE_MANAGER;
 
-	return cargo_rank(v, &g->cargo, n) + ((uint64_t)is_risky << 31);
+	return cargo_rank(v, &g->cargo, n) + ((uint64_t)is_risky << 31) +
+	       ((uint64_t)(cargo_refusal(v, &g->cargo, n) != NULL) << 35);
 }
 
 const struct node_object *
@@ -287,7 +298,9 @@ guard(struct homes_view *v, const struct volume_object *o, bool wanted)
 	for (uint32_t i = 0; i < o->standbys.count; i++) {
 		const struct volume_standby *had = &o->standbys.v[i];
 		const struct volume_standby s = next_guard(
-			v, o, *had, wanted && volume_standby_follows(o, had));
+			v, o, *had,
+			wanted && volume_standby_follows(o, had) &&
+				homes_disk_fault(v, had->node_id) == NULL);
 		struct volume_object *to;
 
 		if (s.guard == had->guard && s.armed == had->armed)

@@ -62,7 +62,7 @@ const struct volume_fact *standbys_fact(const struct homes_view *v,
 
 /* ---- takeover.c ---------------------------------------------------------- */
 
-/* Returns whether the home is down, or lacks one of the volumes. */
+/* Returns whether the home is lost, or lacks one of the volumes. */
 bool takeover_is_due(const struct homes_view *v, const struct standby_group *g);
 /* Returns the newest standby that can be used, by a user's word or else
  * without. If there is none, n is NULL, and *ret_why says why. on may be NULL.

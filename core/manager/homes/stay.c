@@ -688,6 +688,8 @@ bar_source(struct homes_view *v, const struct stay *st,
 	if (src->folder)
 		return st->s != NULL || src->device ? folder_bar(v, st, src, n)
 						    : NULL;
+	if (src->writes && homes_disk_fault(v, n->head.id) != NULL)
+		return "the disk for volumes has failed";
 	if (src->options == NULL && src->may_tie && is_shared_volume(v, name) &&
 	    homes_at(v, name, n->head.id) == NULL)
 		return arena_printf(&v->arena,

@@ -17,7 +17,7 @@ takeover_is_due(const struct homes_view *v, const struct standby_group *g)
 	for (uint32_t i = 0; i < g->volumes.count; i++)
 		if (homes_is_missing(v, g->volumes.v[i]))
 			return true;
-	return g->cargo.from->status.state == NODE_DOWN;
+	return homes_is_lost(v, g->cargo.from);
 }
 
 /* The home asks an armed standby for promises as long as its tasks run. */
@@ -28,6 +28,8 @@ takeover_loss_ns(const struct homes_view *v, const struct standby_group *g,
 	const struct node_object *home = g->cargo.from;
 	int64_t ns = v->now.wall_ns - l->as_of;
 
+	if (l->is_armed && l->status.is_final)
+		return 0;
 	if (l->is_armed && l->status.lapsed)
 		ns = (int64_t)min_u64(l->status.loss_ms, LOSS_MAX_MS) *
 		     NS_PER_MS;

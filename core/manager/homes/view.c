@@ -288,6 +288,21 @@ homes_marks(const struct homes_view *v, const char *node_id)
 	return h != NULL && h->marks;
 }
 
+const char *
+homes_disk_fault(const struct homes_view *v, const char *node_id)
+{
+	const struct volume_report *r = homes_report(v, node_id);
+
+	return r != NULL ? str_or(r->disk_fault, NULL) : NULL;
+}
+
+bool
+homes_is_lost(const struct homes_view *v, const struct node_object *n)
+{
+	return n->status.state == NODE_DOWN ||
+	       homes_disk_fault(v, n->head.id) != NULL;
+}
+
 /* Returns whether f is the live copy of another volume of o's home. */
 static bool
 is_neighbour(const struct homes_view *v, const struct volume_object *o,

@@ -78,6 +78,10 @@ const struct volume_report *homes_report(const struct homes_view *v,
 /* Returns whether the node has reported, and takes orders: those of earlier
  * releases do not. */
 bool homes_marks(const struct homes_view *v, const char *node_id);
+/* Returns why the disk of the node's volumes is of no use, or NULL. */
+const char *homes_disk_fault(const struct homes_view *v, const char *node_id);
+/* Returns whether the node is down, or that disk has failed. */
+bool homes_is_lost(const struct homes_view *v, const struct node_object *n);
 /* Returns the live copy if its home has reported it, or NULL. */
 const struct volume_fact *homes_fact(const struct homes_view *v,
 				     const struct volume_object *o);

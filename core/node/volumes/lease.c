@@ -26,6 +26,9 @@ struct promise {
 	uint64_t asked_ms;
 	int64_t as_of;
 	int64_t as_of_ms; /* the same on the clock that is never set */
+	/* Of the home's daemon that has asked last, and of the one that has
+	 * sent its last sync. */
+	uint64_t nonce, final_nonce;
 	bool lapsed;
 };
 
@@ -160,6 +163,9 @@ take_request(struct node *n, const char *addr, struct packet q)
 		return;
 	n->volumes.dirty |= p->lapsed;
 	p->lapsed = false;
+	if (q.nonce != p->final_nonce)
+		p->final_nonce = 0;
+	p->nonce = q.nonce;
 	p->asked_ms = n->now.mono_ms;
 	q.is_answer = true;
 	send_to(n, addr, &q);
@@ -206,6 +212,15 @@ lease_take_packet(struct node *n, const struct gossip_packet *p)
 	return true;
 }
 
+void
+lease_take_last_sync(struct node *n, const char *id, uint64_t nonce)
+{
+	struct promise *p = promise_of(&n->volumes.leases, id);
+
+	if (p != NULL && p->nonce == nonce)
+		p->final_nonce = nonce;
+}
+
 /* ---- time ---------------------------------------------------------------- */
 
 static void
@@ -213,6 +228,8 @@ ask(struct node *n, struct lease *l)
 {
 	const bool lapsed = l->until_ms != 0 && l->until_ms <= n->now.mono_ms;
 
+	if (disk_probe_fault(n) != NULL)
+		return;
 	if (lapsed && !l->lapsed)
 		journal_say(n, true,
 			    "the tasks of volume %s are halted until its "
@@ -290,7 +307,10 @@ lease_report(struct node *n, struct volume_report *to)
 				lease_of(all, &to->facts.v[i], g);
 
 			g->enforced = l != NULL && l->enforced;
-			g->unanswered = l != NULL && l->asks >= UNANSWERED;
+			g->unanswered =
+				l != NULL &&
+				(l->asks >= UNANSWERED ||
+				 last_sync_has_failed(n, l->id, l->peer));
 		}
 	for (uint32_t i = 0; i < all->promises.count; i++) {
 		const struct promise *p = &all->promises.v[i];
@@ -299,6 +319,7 @@ lease_report(struct node *n, struct volume_report *to)
 		*array_add(&to->standbys,
 			   &n->step.arena) = (struct standby_status){
 			p->id, .lapsed = p->lapsed,
+			.is_final = p->lapsed && p->final_nonce != 0,
 			.loss_ms =
 				p->lapsed && loss_ms > 0 ? (uint64_t)loss_ms : 0
 		};

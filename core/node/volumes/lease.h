@@ -40,6 +40,8 @@ void lease_step(struct node *n);
 uint64_t lease_deadline(const struct node *n);
 /* Returns false if the packet is not about a lease. */
 bool lease_take_packet(struct node *n, const struct gossip_packet *p);
+/* The standby has all that was written under the daemon with this nonce. */
+void lease_take_last_sync(struct node *n, const char *id, uint64_t nonce);
 /* Adds the state of the guards to the facts, and a status for each standby. */
 void lease_report(struct node *n, struct volume_report *to);
 

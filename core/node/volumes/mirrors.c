@@ -30,6 +30,7 @@ struct mirror {
 	unsigned failures, doublings;
 	char *err;
 	uint64_t done_bytes, pause_ms;
+	uint64_t nonce; /* of the last mirrors_hurry() */
 };
 
 #define MIRROR(it) container_of(it, struct mirror, link)
@@ -65,7 +66,17 @@ same_source(const struct volume_orders *x, const struct volume_orders *y)
 	return x->all.count == y->all.count;
 }
 
-/* A round that is of use goes on. The next one follows at once. */
+/* A round that runs goes on. The next one follows at once. */
+static void
+renew(struct mirror *m)
+{
+	m->is_stale = m->job != 0;
+	m->is_ready = false;
+	m->due_ms = m->failures = 0;
+	mem_free(m->err);
+	m->err = NULL;
+}
+
 static void
 take_group(struct node *n, struct mirror *m, const struct volume_orders *group)
 {
@@ -78,11 +89,7 @@ take_group(struct node *n, struct mirror *m, const struct volume_orders *group)
 	}
 	arena_fini(&m->arena);
 	model_copy(&volume_orders_type, group, &m->arena, &m->orders);
-	m->is_stale = m->job != 0;
-	m->is_ready = false;
-	m->due_ms = m->failures = 0;
-	mem_free(m->err);
-	m->err = NULL;
+	renew(m);
 }
 
 static struct mirror *
@@ -198,6 +205,40 @@ mirrors_step(struct node *n)
 		if (has_turn(n, m) && !is_in_the_way(n, m))
 			begin(n, m);
 	}
+}
+
+static struct mirror *
+standby_of(const struct node *n, const char *id, uint64_t epoch)
+{
+	list_each (it, &n->volumes.mirrors)
+		for (uint32_t i = 0; i < MIRROR(it)->orders.all.count; i++) {
+			const struct volume_order *o =
+				&MIRROR(it)->orders.all.v[i];
+
+			if (o->verb == VOLUME_STANDBY && o->epoch == epoch &&
+			    str_eq(o->id, id))
+				return MIRROR(it);
+		}
+	return NULL;
+}
+
+/* A shutdown does not wait for a first copy. */
+enum last_sync_word
+mirrors_hurry(struct node *n, const char *id, uint64_t epoch, uint64_t nonce)
+{
+	const struct volume_fact *f = volume_report_copy(
+		&n->volumes.gate.report, COPY_STANDBY, id, 0);
+	struct mirror *m = standby_of(n, id, epoch);
+
+	if (m == NULL || f == NULL || !f->complete || is_in_the_way(n, m) ||
+	    disk_probe_fault(n) != NULL)
+		return LAST_SYNC_FAILED;
+	if (m->nonce != nonce)
+		renew(m);
+	m->nonce = nonce;
+	if (m->is_ready)
+		return LAST_SYNC_DONE;
+	return m->err != NULL ? LAST_SYNC_FAILED : LAST_SYNC_RUNS;
 }
 
 uint64_t

@@ -95,9 +95,11 @@ volumes_report(struct node *n)
 	struct arena *a = &n->step.arena;
 	struct volume_report *r;
 
-	if (!n->volumes.gate.known)
+	if (!n->volumes.gate.known && disk_probe_fault(n) == NULL)
 		return NULL;
 	r = arena_dup(a, own, sizeof(*own));
+	r->disk_fault = disk_probe_fault(n);
+	r->cut |= !n->volumes.gate.known;
 	r->facts.v = arena_extend(a, own->facts.v, own->facts.count,
 				  sizeof(*own->facts.v));
 	for (uint32_t i = 0; i < r->facts.count; i++)
@@ -220,7 +222,9 @@ changed(struct node *n, const struct volume_result *r)
 		return;
 	}
 	if (!str_empty(r->err)) {
-		journal_say(n, true, "cannot read the volumes: %s", r->err);
+		if (!r->disk_failed)
+			journal_say(n, true, "cannot read the volumes: %s",
+				    r->err);
 		v->retry_ms = n->now.mono_ms + RETRY_MS;
 		due_in(n, &v->change, RETRY_MS);
 		return;
@@ -315,6 +319,8 @@ volumes_take_result(struct node *n, const struct volume_result *r)
 		v->gate.awaits_orders = !v->gate.has_orders;
 	}
 	v->started = true;
+	if (disk_probe_take_result(n, r))
+		return;
 	if (r->kind == RESULT_STALE) {
 		due_in(n, &v->change, v->gate.known ? SETTLE_MS : 0);
 		return;
@@ -499,6 +505,7 @@ volumes_step(struct node *n)
 	if (due_of(&v->measure) <= n->now.mono_ms)
 		(void)begin(n, &v->measure, JOB_MEASURE);
 	mirrors_step(n);
+	disk_probe_step(n);
 	lease_step(n);
 	if (v->dirty)
 		tell(n);
@@ -518,6 +525,7 @@ volumes_deadline(const struct node *n)
 		at = min_u64(at, v->orders_ms);
 	at = min_u64(at, min_u64(due_of(&v->change), due_of(&v->paths)));
 	at = min_u64(at, min_u64(mirrors_deadline(n), lease_deadline(n)));
+	at = min_u64(at, disk_probe_deadline(n));
 	return min_u64(at, min_u64(due_of(&v->measure), transfers_deadline(n)));
 }
 
@@ -538,6 +546,7 @@ volumes_fini(struct node *n)
 
 	transfers_fini(n);
 	mirrors_fini(n);
+	disk_probe_fini(n);
 	arena_fini(&v->leases.arena);
 	arena_wipe(&v->orders_arena);
 	arena_fini(&v->busy_arena);
@@ -589,12 +598,14 @@ node_volume_pause(const struct node *n, const struct volume_report *names,
 			return (struct volume_pause){
 				.err = "the leader no longer asks for this copy"
 			};
-		if (n->agent == NULL || !n->work.scanned)
+		if (n->agent == NULL || !n->work.scanned ||
+		    n->volumes.last_sync.writers.count > 0)
 			return (struct volume_pause){
 				.err = VOLUME_PAUSE_BROKEN
 			};
 		p.limit_ms = max_u64(p.limit_ms, ms);
-		p.hash += agent_writers(n->agent, name, a, &p.tasks);
+		if (!last_sync_has(n, name))
+			p.hash += agent_writers(n->agent, name, a, &p.tasks);
 	}
 	return p;
 }

@@ -9,7 +9,9 @@
 
 #include "core/agent/agent.h"
 #include "core/base/list.h"
+#include "core/node/volumes/last_sync.h"
 #include "core/node/volumes/lease.h"
+#include "core/node/volumes/disk_probe.h"
 #include "core/protocol/volume/volume_job.h"
 
 struct node;
@@ -33,6 +35,8 @@ struct node_volumes {
 	struct list transfers; /* transfer.c */
 	struct list mirrors;   /* mirrors.c */
 	struct node_leases leases;
+	struct disk_probe probe;
+	struct last_sync last_sync;
 	/* lineages.c: */
 	uint64_t writer;	/* as in struct volume_orders */
 	struct strings written; /* volumes, since the last job that changes */
@@ -90,6 +94,10 @@ uint64_t mirrors_deadline(const struct node *n);
 /* Returns false if the result is of another job. */
 bool mirrors_result(struct node *n, const struct volume_result *r);
 void mirrors_report(struct node *n, struct volume_report *to);
+/* Has the standby of a volume get one round that begins after the first call
+ * with this nonce. Returns how far that is. */
+enum last_sync_word mirrors_hurry(struct node *n, const char *id,
+				  uint64_t epoch, uint64_t nonce);
 void mirrors_fini(struct node *n);
 
 #endif

@@ -23,6 +23,7 @@ TYPE(volume_result, "VolumeResult",
 	U64(differed_bytes, "Differed", 6, 0),
 	U64(pause_ms, "PauseMs", 9, 0),
 	STRING(err, "Err", 7, 0),
+	BOOL(disk_failed, "DiskFailed", 100, 0),
 	BOOL(again, "Again", 8, 0));
 #undef THIS
 

@@ -5,6 +5,7 @@
  *    CHANGE   -> DONE       carries out the orders, if any; lists all copies
  *    PATHS    -> DONE       looks at the paths
  *    MEASURE  -> DONE       lists all copies with their sizes
+ *    PROBE    -> DONE       writes to the disk, and syncs
  *    RECEIVE  -> PROGRESS, any number; then DONE       one round of the order
  *    STANDBY, STILL         the same, for the orders of one group
  *    CANCEL                 the job reports nothing more
@@ -22,6 +23,7 @@ enum volume_job_kind {
 	JOB_RECEIVE,
 	JOB_STANDBY,
 	JOB_STILL,
+	JOB_PROBE,
 	JOB_CANCEL,
 };
 struct volume_job {
@@ -50,8 +52,9 @@ struct volume_result {
 	struct volume_report report;
 	/* Of a round: */
 	uint64_t done_bytes, total_bytes, differed_bytes, pause_ms;
-	const char *err; /* the whole job failed; or empty */
-	bool again;	 /* it was the connection that failed */
+	const char *err;  /* the whole job failed; or empty */
+	bool again;	  /* it was the connection that failed */
+	bool disk_failed; /* CHANGE, PROBE: it was the disk */
 };
 
 #define VOLUME_PAUSE_BROKEN "a task started or stopped during the pause"

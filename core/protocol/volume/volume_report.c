@@ -81,6 +81,7 @@ LOCAL_TYPE(standby_status, "StandbyStatus",
 	STRING(err, "Err", 2, 0),
 	U64(pause_ms, "PauseMs", 3, 0),
 	U64(done_bytes, "Done", 4, 0),
+	BOOL(is_final, "IsFinal", 100, 0),
 	BOOL(lapsed, "Lapsed", 5, 0),
 	U64(loss_ms, "LossMs", 6, 0));
 #undef THIS
@@ -89,6 +90,7 @@ LOCAL_TYPE(standby_status, "StandbyStatus",
 TYPE(volume_report, "VolumeReport",
 	LIST(facts, "Facts", 1, 0, volume_fact),
 	BOOL(cut, "Cut", 2, 0),
+	STRING(disk_fault, "DiskFault", 100, 0),
 	LIST(paths, "Paths", 3, 0, path_fact),
 	LIST(work, "Work", 4, 0, volume_work),
 	LIST(standbys, "Standbys", 5, 0, standby_status));

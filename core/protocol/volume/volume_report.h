@@ -93,14 +93,17 @@ struct standby_status {
 	 * copy's state to the last request for one. */
 	bool lapsed;
 	uint64_t loss_ms;
+	bool is_final; /* it has the last sync of a home that has shut down */
 };
 
 struct volume_report {
 	LIST_OF(struct volume_fact) facts;
-	bool cut; /* there are more than VOLUME_FACTS_MAX */
+	bool cut; /* there are more than VOLUME_FACTS_MAX, or none is known */
 	LIST_OF(struct path_fact) paths;
 	LIST_OF(struct volume_work) work;
 	LIST_OF(struct standby_status) standbys;
+	/* Why the disk is of no use, or empty. The facts may be old then. */
+	const char *disk_fault;
 };
 
 enum volume_verb {

@@ -10,6 +10,7 @@
 #include "exec/mount/folders.h"
 #include "exec/mount/paths.h"
 #include "exec/mount/volumes_copies.h"
+#include "exec/mount/volumes_probe.h"
 #include "exec/os/message.h"
 #include "net/daemon/child/child.h"
 #include "net/daemon/child/volume_link.h"
@@ -17,12 +18,25 @@
 #define NICE 19 /* the disk's scheduler heeds it, too */
 
 static int
+change(const char *dir, const struct volume_job *job, struct arena *a,
+       struct volume_result *ret, struct err *e)
+{
+	const int r = copies_change(dir, &job->orders, a, &ret->report, e);
+
+	ret->disk_failed = volumes_probe_read(dir, &ret->report, e) < 0;
+	return ret->disk_failed ? -EIO : r;
+}
+
+static int
 work(const char *dir, const struct volume_job *job, struct arena *a,
      struct volume_result *ret, struct err *e)
 {
 	switch (job->kind) {
 	case JOB_CHANGE:
-		return copies_change(dir, &job->orders, a, &ret->report, e);
+		return change(dir, job, a, ret, e);
+	case JOB_PROBE:
+		ret->disk_failed = volumes_probe_write(dir, e) < 0;
+		return ret->disk_failed ? -EIO : 0;
 	case JOB_PATHS:
 		paths_look(&job->orders.paths, a, &ret->report);
 		folders_follow(dirname(arena_strdup(a, dir)), &job->orders, a,

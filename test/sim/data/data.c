@@ -104,6 +104,7 @@ data_init(struct world *w)
 		put_old_volume(w, services_some(w));
 	if (sim_has(w, WITH_SNAPSHOTS))
 		snapshots_start(w);
+	dead_disks_init(w);
 	on_write(w, NULL, 0);
 }
 

@@ -141,6 +141,17 @@ void snapshots_start(struct world *w);
 void snapshots_take(struct host *h);
 void snapshots_go_back(struct host *h); /* leaves the host off */
 
+/* ---- dead_disks.c -------------------------------------------------------- */
+
+enum disk_death { DEATH_NONE, DEATH_READ_ONLY, DEATH_UNREADABLE, DEATH_HANGS };
+
+void dead_disks_init(struct world *w);
+/* Returns whether the job fails, or hangs. */
+bool dead_disks_fail(const struct host *h, const struct volume_job *job);
+/* Lets h's disk fail until so long after that must have been noticed.
+ * Returns whether a standby has to have taken over. */
+bool dead_disks_outage(struct host *h, uint64_t seconds);
+
 /* ---- rules.c, tables.c --------------------------------------------------- */
 
 /* What the tasks of a volume have last seen. Replicas that share a name have
@@ -201,6 +212,7 @@ struct data_host {
 	LIST_OF(struct copy) snapshot;
 	bool had_volumes;
 	struct list jobs;
+	enum disk_death death;
 	uint64_t no_rounds_us; /* those of its standbys fail until then */
 	bool notified;	       /* the daemon is about to be told */
 };

@@ -38,6 +38,8 @@ job_free(struct job *j)
 	mem_free(j);
 }
 
+static void take_step(struct job *j);
+
 static void
 on_step(struct world *w, void *ctx, uint64_t serial)
 {
@@ -46,7 +48,7 @@ on_step(struct world *w, void *ctx, uint64_t serial)
 		struct job *j = container_of(it, struct job, link);
 
 		if (j->serial == serial) {
-			j->step(j);
+			take_step(j);
 			return;
 		}
 	}
@@ -88,6 +90,27 @@ fail(struct job *j, const char *why, bool again)
 }
 
 /* ---- the disk ------------------------------------------------------------ */
+
+static void
+take_step(struct job *j)
+{
+	struct world *w = j->h->w;
+
+	if (j->step == report || !dead_disks_fail(j->h, &j->job)) {
+		j->step(j);
+	} else if (data_of(j->h)->death == DEATH_HANGS) {
+		world_at(w, j->h, w->us + US_PER_S, on_step, j->h, j->serial);
+	} else {
+		j->result.disk_failed = true;
+		fail(j, "the disk has failed", false);
+	}
+}
+
+static void
+probe(struct job *j)
+{
+	then(j, report);
+}
 
 static void
 list(struct job *j)
@@ -150,7 +173,8 @@ is_connected(const struct job *j)
 	const struct host *s = j->source;
 
 	return s != NULL && host_answers(s) && s->daemon == j->source_daemon &&
-	       net_path(s->w, s, j->h) && net_path(s->w, j->h, s);
+	       data_of(s)->death == DEATH_NONE && net_path(s->w, s, j->h) &&
+	       net_path(s->w, j->h, s);
 }
 
 static void
@@ -423,6 +447,8 @@ data_take_job(struct host *h, const struct volume_job *job)
 	list_append(&data_of(h)->jobs, &j->link);
 	if (job->kind == JOB_PATHS)
 		then(j, look);
+	else if (job->kind == JOB_PROBE)
+		then(j, probe);
 	else if (job->kind == JOB_RECEIVE || job->kind == JOB_STANDBY)
 		then(j, connect_to_source);
 	else

@@ -201,3 +201,8 @@ WRAP(struct standby_look, standbys_look, const struct homes_view *v,
 		l.status.loss_ms = 0;
 	return l;
 }
+
+WRAP(bool, last_sync_begin, struct node *n)
+{
+	return planted_bug != BUG_NO_LAST_SYNC && __real_last_sync_begin(n);
+}

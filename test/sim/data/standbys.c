@@ -7,6 +7,7 @@
 
 #define SETTLE_S 25 /* for two rounds */
 #define OUTAGE_S 25
+#define SHUTDOWN_S 60
 
 bool
 standbys_is_halted(const struct host *h, const struct container *c)
@@ -22,6 +23,9 @@ check_loss(struct world *w, const struct volume_move *m,
 {
 	const uint64_t said_us = (uint64_t)m->lost_ns / 1000;
 
+	if (said_us == 0 && !copies_contain(w, to->files, from->files))
+		world_fail(w, "last sync: %s is said to lose nothing",
+			   from->fact.name);
 	if (from->state_us >
 	    to->state_us + (min_u64(said_us, MAX_LOSS_S * US_PER_S) +
 			    LEASE_MS * US_PER_MS) *
@@ -175,12 +179,39 @@ run_without(struct world *w, const struct host *victim)
 		w->hosts[i].gone = false;
 }
 
+/* The daemon ends by itself, and its standbys then have all. */
+static void
+shut_down(struct host *h, const char *id)
+{
+	struct world *w = h->w;
+	const uint64_t until_us = w->us + SHUTDOWN_S * US_PER_S;
+	const struct copy *live;
+
+	world_trace(w, "%s shuts down", h->name);
+	host_poke(h, EVENT_HOST_DOWN);
+	while (h->node != NULL && !h->node->stop.done && !w->failed &&
+	       w->us < until_us)
+		world_run(w, w->us + US_PER_MS / 2);
+	mounts_write(h);
+	live = copies_find(h, COPY_LIVE, id, 0);
+	for (int i = 0; i < w->host_count && live != NULL; i++) {
+		const struct copy *c =
+			copies_find(&w->hosts[i], COPY_STANDBY, id, 0);
+
+		if (w->us >= until_us ||
+		    (c != NULL && !copies_contain(w, c->files, live->files)))
+			world_fail(w, "last sync: %s lacks writes to %s",
+				   w->hosts[i].name, live->fact.name);
+	}
+}
+
 bool
 data_try_outage(struct world *w)
 {
 	const uint64_t kind = dice(w, 3);
 	const struct volume_object *o = NULL;
-	const struct host *leader, *victim;
+	const struct host *leader;
+	struct host *victim;
 	const char *id;
 	uint64_t epoch;
 
@@ -194,8 +225,15 @@ data_try_outage(struct world *w)
 	epoch = o->epoch;
 	victim = tables_host(w, leader->node->state,
 			     kind == 0 ? o->node_id : o->standbys.v[0].node_id);
+	if (kind == 0 && dice(w, 3) == 0) {
+		if (dead_disks_outage(victim, OUTAGE_S))
+			check_taken_over(w, id, epoch);
+		return !w->failed;
+	}
 	if (kind == 2 || (admin_is_manager(victim) && count_managers(w) < 3))
 		victim = NULL;
+	if (kind == 0 && victim != NULL && dice(w, 2) == 0)
+		shut_down(victim, id);
 	run_without(w, victim);
 	if (kind == 0 && victim != NULL)
 		check_taken_over(w, id, epoch);
