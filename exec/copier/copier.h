@@ -67,6 +67,8 @@ struct copier_receiver {
 	/* The source is still, and the copy will be used. The round fails with
 	 * -EAGAIN if it notices a change, and leaves none of its own files. */
 	bool final;
+	/* Reads the whole copy from its disk, and compares it. */
+	bool checks;
 	/* Called a few times a second, and at the end; may be NULL. */
 	void (*progress)(void *ctx, const struct copier_progress *p);
 	void *ctx;

@@ -44,6 +44,12 @@ file_len(int fd)
 }
 
 void
+inventory_forget(int dir)
+{
+	(void)unlinkat(dir, INDEX, 0); /* else inventory_begin() fails */
+}
+
+void
 inventory_init(struct inventory *v, int dir)
 {
 	const int flags = O_RDONLY | O_NOFOLLOW | O_CLOEXEC;

@@ -32,6 +32,8 @@ struct inventory {
 
 /* Reads the old inventory, if there is a valid one. */
 void inventory_init(struct inventory *v, int dir);
+/* Before that: lets the round compare all contents. */
+void inventory_forget(int dir);
 /* Replaces it on the disk by an empty one. booted_ms is the sender's. */
 int inventory_begin(struct inventory *v, int64_t booted_ms);
 /* Call it after the copy was synced. */

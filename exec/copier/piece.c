@@ -72,6 +72,13 @@ piece_read(struct piece_reader *r, struct piece_span *ret)
 	return 0;
 }
 
+void
+piece_uncache(int fd)
+{
+	(void)posix_fadvise(fd, 0, 0,
+			    POSIX_FADV_DONTNEED); /* a read fails, too */
+}
+
 /* The last block of a file is freed only if the hole covers all of it. */
 int
 piece_punch(int fd, uint64_t at, uint64_t len, uint64_t size)

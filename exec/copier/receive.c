@@ -217,6 +217,8 @@ run(struct receiver *r)
 	};
 	int code = 0;
 
+	if (r->config->checks)
+		inventory_forget(r->config->dir);
 	inventory_init(&r->inventory, r->config->dir);
 	for (size_t i = 0; code == 0 && i < ARRAY_LEN(steps); i++)
 		code = steps[i](r);

@@ -84,6 +84,8 @@ hash_pieces(struct fetch *f, struct range *g, const char *path)
 				       .buffer = f->buffer };
 	int code = fd < 0 ? fd : 0;
 
+	if (r->config->checks)
+		piece_uncache(fd);
 	while (code == 0 && reader.at < g->to && g->count < RANGE_PIECES_MAX) {
 		struct piece_span span;
 

@@ -46,8 +46,8 @@ find_fn find_disk_failed, find_data_on_failed_disk;
 /* identity.c */
 find_fn find_data_wrong, find_data_diverged;
 /* standbys.c */
-find_fn find_standby_missing, find_standby_old, find_no_failover,
-	find_failed_over;
+find_fn find_standby_missing, find_standby_old, find_standby_unchecked,
+	find_data_damaged, find_no_failover, find_failed_over;
 /* Returns how to go on with a standby of o, or NULL. */
 const char *problem_standby_advice(const struct search *s,
 				   const struct volume_object *o);

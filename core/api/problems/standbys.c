@@ -9,6 +9,7 @@
 
 /* A standby is too old after two intervals and this. */
 #define SLACK_NS (30 * NS_PER_S)
+#define UNCHECKED_NS (2 * STANDBY_CHECK_NS)
 #define FAILED_OVER_NS (24 * 3600 * NS_PER_S)
 
 static const char *
@@ -158,6 +159,56 @@ find_standby_old(const struct search *s, const void *object,
 			     "remove that cause, and wait for the next round; "
 			     "for a standby elsewhere: swarm node drain %s",
 			     node_name(c.faulty));
+	return true;
+}
+
+bool
+find_standby_unchecked(const struct search *s, const void *object,
+		       struct problem *ret)
+{
+	struct object_span all = state_all(s->homes->state, OBJECT_NODE);
+	struct standby_group g;
+
+	if (!is_protected(s, object, &g))
+		return false;
+	for (size_t i = 0; i < all.count; i++) {
+		const struct standby_look l =
+			standbys_look(s->homes, &g.volumes, all.v[i]);
+
+		if (l.status.checked_at <= 0 ||
+		    s->env->now.wall_ns - l.status.checked_at - UNCHECKED_NS <=
+			    g.wants.every_ns)
+			continue;
+		ret->cause = arena_printf(s->a,
+					  "the blocks of its standby on %s "
+					  "were not compared for two weeks",
+					  node_name(l.n));
+		ret->remedy = arena_printf(
+			s->a,
+			"see its other problems, and the clock of %s; for a "
+			"standby elsewhere: swarm node drain %s",
+			node_name(l.n), node_name(l.n));
+		return true;
+	}
+	return false;
+}
+
+bool
+find_data_damaged(const struct search *s, const void *object,
+		  struct problem *ret)
+{
+	const struct volume_object *o = object;
+	const struct node_object *n;
+	const char *damage = standbys_damage(s->homes, o, &n);
+
+	if (damage == NULL)
+		return false;
+	ret->cause = arena_printf(s->a, "%s %.400s", o->hostname, damage);
+	ret->remedy = arena_printf(
+		s->a,
+		"replace that file, or go on with the standby's before a task "
+		"writes to it: swarm volume move %s %s",
+		o->name, node_name(n));
 	return true;
 }
 

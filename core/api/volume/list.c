@@ -19,6 +19,7 @@ struct standby_row {
 	int64_t pause_ns;
 	uint64_t done_bytes;
 	const char *err;
+	int64_t checked_at;
 };
 struct row {
 	const char *id, *name, *driver, *scope;
@@ -51,6 +52,7 @@ LOCAL_TYPE(standby_row, "Standby",
 	BOOL(is_armed, "Armed", 5, 0),
 	I64(pause_ns, "Pause", 6, 0),
 	U64(done_bytes, "Done", 7, OMIT),
+	TIME(checked_at, "CheckedAt", 100, OMIT),
 	STRING(err, "Err", 8, OMIT));
 #undef THIS
 
@@ -168,7 +170,8 @@ add_standby(struct homes_view *v, const struct volume_object *o,
 			(int64_t)min_u64(l.status.pause_ms, UINT32_MAX) *
 				NS_PER_MS,
 			l.status.done_bytes,
-			l.status.err
+			l.status.err,
+			l.status.checked_at
 		};
 }
 

@@ -371,6 +371,32 @@ cargo_namesake(struct homes_view *v, const struct cargo *c, const char *node_id)
 	return NULL;
 }
 
+/* Rounds of a standby may fail for their pause, which a move can do without. */
+static enum move_way
+way_to(const struct homes_view *v, const struct cargo *c,
+       const struct node_object *to)
+{
+	const struct standby_look l = standbys_look(v, &c->volumes, to);
+
+	return l.follows && l.status.err == NULL ? MOVE_BY_STANDBY
+						 : MOVE_BY_COPY;
+}
+
+/* A new copy of a damaged volume would take the place of the good standby. */
+static bool
+spreads_damage(const struct homes_view *v, const struct cargo *c,
+	       const struct node_object *to)
+{
+	const struct node_object *standby;
+
+	for (uint32_t i = 0; i < c->volumes.count; i++)
+		if (standbys_damage(v, c->volumes.v[i], &standby) != NULL &&
+		    !homes_is_lost(v, c->from) &&
+		    !homes_is_missing(v, c->volumes.v[i]))
+			return way_to(v, c, to) == MOVE_BY_COPY;
+	return false;
+}
+
 const char *
 cargo_refusal(struct homes_view *v, const struct cargo *c,
 	      const struct node_object *to)
@@ -388,6 +414,8 @@ cargo_refusal(struct homes_view *v, const struct cargo *c,
 				    "it has another volume %s, which has to be "
 				    "moved or removed first",
 				    name);
+	if (spreads_damage(v, c, to))
+		return "it would get a damaged file: see \"swarm problems\"";
 	return no_room(v, c, to);
 }
 
@@ -445,17 +473,6 @@ rank_of(const struct homes_view *v, const struct cargo *c,
 {
 	return (uint64_t)str_eq(n->head.id, last_choice) << 35 |
 	       cargo_rank(v, c, n);
-}
-
-/* Rounds of a standby may fail for their pause, which a move can do without. */
-static enum move_way
-way_to(const struct homes_view *v, const struct cargo *c,
-       const struct node_object *to)
-{
-	const struct standby_look l = standbys_look(v, &c->volumes, to);
-
-	return l.follows && l.status.err == NULL ? MOVE_BY_STANDBY
-						 : MOVE_BY_COPY;
 }
 
 const struct node_object *

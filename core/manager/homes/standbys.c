@@ -79,6 +79,9 @@ add_status(struct standby_look *l, const struct standby_status *s)
 		return;
 	l->misses_request |= s->lapsed;
 	to->err = str_or(s->err, to->err);
+	to->checked_at = to->checked_at == 0
+				 ? s->checked_at
+				 : shorter(to->checked_at, s->checked_at);
 	to->pause_ms = s->pause_ms;
 	to->done_bytes = s->done_bytes;
 	to->loss_ms = max_u64(to->loss_ms, s->loss_ms);
@@ -113,6 +116,25 @@ standbys_look(const struct homes_view *v, const struct volumes *all,
 					 : NULL);
 	}
 	return l;
+}
+
+const char *
+standbys_damage(const struct homes_view *v, const struct volume_object *o,
+		const struct node_object **ret_standby)
+{
+	for (uint32_t i = 0; i < o->standbys.count; i++) {
+		const struct volume_standby *s = &o->standbys.v[i];
+		const struct volume_report *r = homes_report(v, s->node_id);
+		const struct standby_status *status =
+			r != NULL ? volume_report_standby(r, o->head.id) : NULL;
+
+		if (status != NULL && !str_empty(status->damage) &&
+		    volume_standby_follows(o, s)) {
+			*ret_standby = homes_node(v, s->node_id);
+			return status->damage;
+		}
+	}
+	return NULL;
 }
 
 /* ---- which nodes --------------------------------------------------------- */

@@ -47,6 +47,10 @@ struct standby_look {
 struct standby_look standbys_look(const struct homes_view *v,
 				  const struct volumes *all,
 				  const struct node_object *n);
+/* Returns what a standby has found damaged in the live copy, or NULL. */
+const char *standbys_damage(const struct homes_view *v,
+			    const struct volume_object *o,
+			    const struct node_object **ret_standby);
 /* Returns the best node for one more standby, or NULL and a reason. */
 const struct node_object *standbys_choose(struct homes_view *v,
 					  const struct standby_group *g,

@@ -16,6 +16,8 @@
 #define RETRY_MS UINT64_C(10000)
 #define RETRY_DOUBLINGS_MAX 5
 #define BEHIND_MS 300000
+/* For a move: the first copy, a repair, and the proof of that. */
+#define CHECKS_MAX 3
 
 struct mirror {
 	struct list link;
@@ -30,6 +32,11 @@ struct mirror {
 	unsigned failures, doublings;
 	char *err;
 	uint64_t done_bytes, pause_ms;
+	struct arena found_arena;
+	struct volume_report found; /* by the last round: see volume_result */
+	/* For the move of its orders: */
+	unsigned checks, repairs;
+	bool is_checked;
 	uint64_t nonce; /* of the last mirrors_hurry() */
 };
 
@@ -48,6 +55,7 @@ mirror_free(struct mirror *m)
 {
 	list_remove(&m->link);
 	arena_fini(&m->arena);
+	arena_fini(&m->found_arena);
 	mem_free(m->err);
 	mem_free(m);
 }
@@ -86,6 +94,11 @@ take_group(struct node *n, struct mirror *m, const struct volume_orders *group)
 	if (!same_source(&m->orders, group)) {
 		volumes_cancel(n, m->job);
 		m->job = m->good_ms = 0;
+	}
+	if (m->orders.all.count > 0 &&
+	    !str_eq(m->orders.all.v[0].move, group->all.v[0].move)) {
+		m->checks = m->repairs = 0;
+		m->is_checked = false;
 	}
 	arena_fini(&m->arena);
 	model_copy(&volume_orders_type, group, &m->arena, &m->orders);
@@ -177,6 +190,20 @@ has_turn(const struct node *n, const struct mirror *m)
 	       (m->good_ms != 0 || firsts < RUNNING_MAX / 2);
 }
 
+/* A move gives the source up, so the whole standby is checked first, while the
+ * tasks still run. */
+static enum volume_check
+check_of(const struct mirror *m)
+{
+	const struct volume_order *o = m->orders.all.v;
+
+	if (o->verb == VOLUME_STILL || o->last || m->is_checked)
+		return CHECK_NONE;
+	if (str_empty(o->move))
+		return CHECK_DUE;
+	return m->checks < CHECKS_MAX ? CHECK_ALL : CHECK_ANEW;
+}
+
 static void
 begin(struct node *n, struct mirror *m)
 {
@@ -188,6 +215,7 @@ begin(struct node *n, struct mirror *m)
 	j->orders.writer = n->volumes.writer;
 	j->is_behind = m->good_ms == 0 || m->err != NULL ||
 		       n->now.mono_ms - m->good_ms > BEHIND_MS;
+	j->check = check_of(m);
 	m->job = j->id;
 	m->began_ms = m->shown_ms = n->now.mono_ms;
 	m->is_stale = false;
@@ -290,6 +318,37 @@ succeeded(struct node *n, struct mirror *m, const struct volume_result *r)
 				      n->now.mono_ms + GAP_MS);
 }
 
+static void
+take_check(struct node *n, struct mirror *m, const struct volume_result *r)
+{
+	m->is_checked = r->is_checked;
+	if (r->was_repaired && m->repairs++ > 0) {
+		failed(n, m,
+		       &(struct volume_result){
+			       .err = "the disk does not return what was "
+				      "written" });
+	} else if (r->is_checked) {
+		succeeded(n, m, r);
+	} else {
+		m->checks++;
+		m->due_ms = n->now.mono_ms + AGAIN_MS;
+	}
+}
+
+static void
+take_findings(struct node *n, struct mirror *m, const struct volume_result *r)
+{
+	if (r->was_repaired)
+		journal_say(n, true,
+			    "the standby of volume %s had damaged blocks: test "
+			    "this host's disk",
+			    m->orders.all.v[0].name);
+	if (r->report.standbys.count == 0)
+		return;
+	arena_fini(&m->found_arena);
+	model_copy(&volume_report_type, &r->report, &m->found_arena, &m->found);
+}
+
 /* It goes to the end of the list, so that all get their turn. */
 static void
 ended(struct node *n, struct mirror *m, const struct volume_result *r)
@@ -298,12 +357,15 @@ ended(struct node *n, struct mirror *m, const struct volume_result *r)
 	n->volumes.change.due_ms = 0; /* to find the new state */
 	list_remove(&m->link);
 	list_append(&n->volumes.mirrors, &m->link);
+	take_findings(n, m, r);
 	if (m->is_stale)
 		return;
-	if (str_empty(r->err))
-		succeeded(n, m, r);
-	else
+	if (!str_empty(r->err))
 		failed(n, m, r);
+	else if (check_of(m) >= CHECK_ALL)
+		take_check(n, m, r);
+	else
+		succeeded(n, m, r);
 }
 
 bool
@@ -330,6 +392,8 @@ report(struct node *n, const struct mirror *m, const struct volume_order *o,
        struct volume_report *to)
 {
 	const struct standby_status *had = volume_report_standby(to, o->id);
+	const struct standby_status *found =
+		volume_report_standby(&m->found, o->id);
 	struct standby_status *s;
 
 	if (!str_empty(o->move))
@@ -349,6 +413,10 @@ report(struct node *n, const struct mirror *m, const struct volume_order *o,
 	s->err = m->err;
 	s->pause_ms = m->pause_ms;
 	s->done_bytes = m->done_bytes;
+	if (found != NULL) {
+		s->checked_at = found->checked_at;
+		s->damage = found->damage;
+	}
 }
 
 void

@@ -1,6 +1,7 @@
 /*
  * transfer.c - the target's side of a move: runs rounds of the copier until
- * they stop getting shorter, and the last one when the source is sealed.
+ * they stop getting shorter, and the last one when the source is sealed. The
+ * second round reads the copy back from its disk.
  */
 #include "core/base/mem.h"
 #include "core/base/str.h"
@@ -104,6 +105,7 @@ receive(struct node *n, struct transfer *t, const struct volume_order *o)
 		return;
 	j = volumes_job(n, JOB_RECEIVE);
 	model_copy(&volume_order_type, o, a, array_push(&j->orders.all, a));
+	j->check = t->work.round == 1 && !o->last ? CHECK_ALL : CHECK_NONE;
 	t->last = o->last;
 	t->job = j->id;
 	t->began_ms = n->now.mono_ms;
@@ -183,10 +185,12 @@ round_done(struct node *n, struct transfer *t, const struct volume_result *r)
 	t->failing_ms = 0;
 	t->work.round++;
 	t->work.done_bytes = t->work.total_bytes = r->total_bytes;
-	t->work.ready |= took < QUICK_MS || t->work.round >= ROUNDS_MAX ||
-			 r->differed_bytes == 0 ||
-			 (t->work.round > 1 &&
-			  r->differed_bytes > t->differed_bytes / 4 * 3);
+	if (t->work.round > 1)
+		t->work.ready |=
+			took < QUICK_MS || t->work.round >= ROUNDS_MAX ||
+			r->differed_bytes == 0 ||
+			(t->work.round > 2 &&
+			 r->differed_bytes > t->differed_bytes / 4 * 3);
 	t->differed_bytes = r->differed_bytes;
 	t->due_ms = t->work.ready ? n->now.mono_ms + REFRESH_MS : 0;
 	if (!t->last)

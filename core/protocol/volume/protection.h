@@ -7,6 +7,9 @@
 
 #include "core/model/settings/settings.h"
 
+/* Each block of a standby is compared once in this time. */
+#define STANDBY_CHECK_NS (7 * 24 * 3600 * NS_PER_S)
+
 struct protection {
 	uint64_t standbys;
 	int64_t every_ns;

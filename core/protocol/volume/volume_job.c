@@ -10,6 +10,7 @@ TYPE(volume_job, "VolumeJob",
 	U64(id, "ID", 2, 0),
 	STRUCT(orders, "Orders", 3, 0, volume_orders),
 	STRUCT(identity, "Identity", 4, 0, share_identity),
+	U64(check, "Check", 100, 0),
 	BOOL(is_behind, "IsBehind", 5, 0));
 #undef THIS
 
@@ -24,6 +25,8 @@ TYPE(volume_result, "VolumeResult",
 	U64(pause_ms, "PauseMs", 9, 0),
 	STRING(err, "Err", 7, 0),
 	BOOL(disk_failed, "DiskFailed", 100, 0),
+	BOOL(is_checked, "IsChecked", 101, 0),
+	BOOL(was_repaired, "WasRepaired", 102, 0),
 	BOOL(again, "Again", 8, 0));
 #undef THIS
 

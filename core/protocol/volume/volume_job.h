@@ -26,12 +26,20 @@ enum volume_job_kind {
 	JOB_PROBE,
 	JOB_CANCEL,
 };
+/* Which blocks of its copy a round reads from the disk, and compares. */
+enum volume_check {
+	CHECK_NONE,
+	CHECK_DUE, /* those whose turn it is */
+	CHECK_ALL,
+	CHECK_ANEW, /* all, in the way that senders of release 0.3.0 know */
+};
 struct volume_job {
 	uint64_t kind; /* enum volume_job_kind */
 	uint64_t id;
 	struct volume_orders orders;
 	struct share_identity identity; /* the driver adds it, for a peer */
 	bool is_behind; /* STANDBY: the last round has failed, or is long ago */
+	uint64_t check; /* enum volume_check */
 };
 
 enum volume_result_kind {
@@ -48,10 +56,13 @@ enum volume_result_kind {
 struct volume_result {
 	uint64_t kind; /* enum volume_result_kind */
 	uint64_t job;
-	/* work has the orders of a CHANGE that failed. */
+	/* work has the orders of a CHANGE that failed. standbys has checked_at
+	 * and damage for each order of a STANDBY that could open its copies. */
 	struct volume_report report;
 	/* Of a round: */
 	uint64_t done_bytes, total_bytes, differed_bytes, pause_ms;
+	/* STANDBY: all blocks were compared and right; some were wrong. */
+	bool is_checked, was_repaired;
 	const char *err;  /* the whole job failed; or empty */
 	bool again;	  /* it was the connection that failed */
 	bool disk_failed; /* CHANGE, PROBE: it was the disk */

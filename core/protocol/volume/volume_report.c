@@ -82,6 +82,8 @@ LOCAL_TYPE(standby_status, "StandbyStatus",
 	U64(pause_ms, "PauseMs", 3, 0),
 	U64(done_bytes, "Done", 4, 0),
 	BOOL(is_final, "IsFinal", 100, 0),
+	TIME(checked_at, "CheckedAt", 101, 0),
+	STRING(damage, "Damage", 102, 0),
 	BOOL(lapsed, "Lapsed", 5, 0),
 	U64(loss_ms, "LossMs", 6, 0));
 #undef THIS

@@ -89,6 +89,10 @@ struct standby_status {
 	const char *err;     /* of the last round */
 	uint64_t pause_ms;   /* of the last good round */
 	uint64_t done_bytes; /* of the first round, while it runs */
+	/* All blocks were compared within STANDBY_CHECK_NS before this time, or
+	 * later. 0: it is not known. */
+	int64_t checked_at;
+	const char *damage; /* that this has found in the live copy; or empty */
 	/* All promises to the home have run out. loss_ms is the time from the
 	 * copy's state to the last request for one. */
 	bool lapsed;

@@ -38,8 +38,8 @@ struct catalog {
 };
 
 /* Returns 1 if dir has a catalog of the copy with that stamp. Otherwise it
- * begins an empty one, for a survey. That also happens once a week, so that all
- * contents are compared. */
+ * begins an empty one, for a survey. That also happens after a week without a
+ * scrub, so that all contents are compared. */
 int catalog_open(struct catalog *l, int dir, uint64_t stamp);
 /* Begins the next one. With tidies, it may get a new file of pieces. */
 int catalog_follow(struct catalog *l, struct catalog *old, bool tidies);

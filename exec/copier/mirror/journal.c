@@ -56,8 +56,8 @@ remove_synced(int dir, const char *name, struct err *e)
 
 /* ---- states: "TIME LABEL\n" ---------------------------------------------- */
 
-static struct mirror_state
-read_state(int dir, const char *name, struct arena *a)
+struct mirror_state
+journal_read_note(int dir, const char *name, struct arena *a)
 {
 	owned(buf_fini) struct buf text = { 0 };
 	struct err ignored;
@@ -76,8 +76,9 @@ read_state(int dir, const char *name, struct arena *a)
 						    text.len - len - 2) };
 }
 
-static int
-write_state(int dir, const char *name, struct mirror_state s, struct err *e)
+int
+journal_write_note(int dir, const char *name, struct mirror_state s,
+		   struct err *e)
 {
 	owned(buf_fini) struct buf text = { 0 };
 
@@ -88,9 +89,9 @@ write_state(int dir, const char *name, struct mirror_state s, struct err *e)
 struct mirror_state
 mirror_state_of(int dir, struct arena *a)
 {
-	const struct mirror_state next = read_state(dir, NEXT, a);
+	const struct mirror_state next = journal_read_note(dir, NEXT, a);
 
-	return next.as_of != 0 ? next : read_state(dir, MIRROR_STATE, a);
+	return next.as_of != 0 ? next : journal_read_note(dir, MIRROR_STATE, a);
 }
 
 /* The old file may have names in other copies. */
@@ -98,13 +99,14 @@ int
 mirror_set_state(int dir, struct mirror_state state, struct err *e)
 {
 	return mirror_forget(dir, e)
-		       ?: write_state(dir, MIRROR_STATE, state, e);
+		       ?: journal_write_note(dir, MIRROR_STATE, state, e);
 }
 
 int
 mirror_forget(int dir, struct err *e)
 {
-	return remove_synced(dir, MIRROR_STATE, e);
+	return remove_synced(dir, MIRROR_STATE, e)
+		       ?: remove_synced(dir, MIRROR_DAMAGE, e);
 }
 
 /* A confined process must not keep a directory open, so this locks a file. */
@@ -160,8 +162,9 @@ journal_commit(const struct mirror_receiver *config, int64_t as_of,
 	for (size_t i = 0; i < config->count; i++)
 		if (fsync(config->dirs[i]) < 0)
 			return failed("sync", NEXT, e);
-	return write_state(config->dirs[0], NEXT,
-			   (struct mirror_state){ as_of, config->label }, e);
+	return journal_write_note(config->dirs[0], NEXT,
+				  (struct mirror_state){ as_of, config->label },
+				  e);
 }
 
 static int
@@ -201,7 +204,7 @@ is_committed(int dir)
 {
 	owned(arena_fini) struct arena a = { 0 };
 
-	return read_state(dir, NEXT, &a).as_of != 0;
+	return journal_read_note(dir, NEXT, &a).as_of != 0;
 }
 
 /* A full disk can be mended. After other failures the copy has no state, and

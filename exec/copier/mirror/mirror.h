@@ -9,6 +9,7 @@
  * receiver collects the differences in journals, commits, and applies them.
  *
  *   the directory of a copy     _data, state; next and journal.N in a round
+ *                               checked, source-damage: see scrub.h
  *   the sender's directory      the catalog; it may be deleted at any time
  *
  * Both sides should be confined: see exec/os/confine.h.
@@ -17,6 +18,7 @@
 #define EXEC_COPIER_MIRROR_MIRROR_H
 
 #include "core/base/arena.h"
+#include "core/protocol/volume/volume_job.h"
 #include "exec/copier/copier.h"
 
 #define MIRROR_VOLUMES_MAX 64 /* of one round */
@@ -47,12 +49,15 @@ struct mirror_receiver {
 	/* Much may have changed, so busy files are also sent before the pause.
 	 */
 	bool is_behind;
+	enum volume_check check;
+	uint64_t every_ms; /* between two rounds, for CHECK_DUE */
 	void (*progress)(void *ctx, uint64_t bytes); /* may be NULL */
 	void *ctx;
 };
 struct mirror_result {
 	uint64_t bytes_differed, bytes_on_wire;
 	uint64_t pause_ms;
+	bool is_checked, was_repaired; /* as in struct volume_result */
 };
 /* Call this first, before the process is confined. Each copy must be locked and
  * settled. */

@@ -9,6 +9,9 @@
  *   PASS paused            * patch, END len: the pause in ms
  *   DONE stamp               DONE
  *
+ * A STATE may ask for slices, by from and len. A sender that can scrub them
+ * answers with len, the secret and the scrub (scrub.h), and is asked again.
+ *
  * A survey has MKDIR, LINK or FILE for each name; the pieces of a regular file
  * follow as DATA. A patch has these and REMOVE; the differences of a regular
  * file follow as DATA and HOLE. It changes each name once, and ends with a FILE
@@ -24,6 +27,8 @@
 
 #define MIRROR_DATA "_data"
 #define MIRROR_STATE "state"
+#define MIRROR_CHECKED "checked"
+#define MIRROR_DAMAGE "source-damage"
 #define MIRROR_PASSES_MAX 6
 #define MIRROR_ROOM_BYTES (16U << 20) /* between two checks of the room */
 
@@ -71,6 +76,12 @@ int patch_apply(int dir, patch_next_fn *next, void *ctx, struct err *e);
 
 /* ---- journal.c ----------------------------------------------------------- */
 
+/* A file with a number and a text, as a state has. label NULL: there is none.
+ */
+struct mirror_state journal_read_note(int dir, const char *name,
+				      struct arena *a);
+int journal_write_note(int dir, const char *name, struct mirror_state s,
+		       struct err *e);
 int journal_create(int dir, unsigned pass, struct err *e);
 /* Commits the round for all its copies, whose journals must be synced. */
 int journal_commit(const struct mirror_receiver *config, int64_t as_of,

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "exec/copier/mirror/mirror_impl.h"
+#include "exec/copier/mirror/scrub.h"
 #include "exec/copier/room.h"
 #include "exec/os/clock.h"
 #include "exec/os/fs.h"
@@ -16,7 +17,9 @@ struct receiver {
 	const struct mirror_receiver *config;
 	struct wire *wire;
 	bool in_place[MIRROR_VOLUMES_MAX];
-	bool surveyed;
+	bool surveyed, has_survey[MIRROR_VOLUMES_MAX];
+	size_t scrubbed; /* copies */
+	bool is_damaged;
 	bool was_torn; /* an interrupted round may have left anything unsynced
 			*/
 	int journal;   /* gets all that is read; -1: none */
@@ -55,6 +58,47 @@ ask(struct receiver *r, struct copier_record *record)
 }
 
 static int
+take_secret(struct receiver *r, const struct copier_record *state,
+	    struct piece_secret *ret)
+{
+	if (state->payload.len != sizeof(*ret))
+		return wire_unexpected(r->wire, r->e);
+	memcpy(ret, state->payload.p, sizeof(*ret));
+	return 0;
+}
+
+/* Asks with the STATE in *state. A survey repairs a copy that is damaged. */
+static int
+ask_and_scrub(struct receiver *r, int dir, struct copier_record *state)
+{
+	const uint64_t stamp = state->stamp;
+	struct scrub_slices slices = { 0 };
+	struct piece_secret secret;
+	int code;
+
+	if (r->config->check == CHECK_DUE)
+		slices = scrub_due(dir, r->config->every_ms);
+	else if (r->config->check == CHECK_ALL)
+		slices.count = SCRUB_SLICES;
+	else if (r->config->check == CHECK_ANEW)
+		state->stamp = 0;
+	state->from = slices.first;
+	state->len = slices.count;
+	code = ask(r, state);
+	if (code < 0 || state->len == 0)
+		return code;
+	code = take_secret(r, state, &secret)
+		       ?: scrub_receive(dir, &secret, slices, r->wire, r->e);
+	if (code < 0)
+		return code;
+	r->scrubbed++;
+	r->is_damaged |= code > 0;
+	*state = (struct copier_record){ COPIER_STATE,
+					 .stamp = code > 0 ? 0 : stamp };
+	return ask(r, state);
+}
+
+static int
 agree_on_state(struct receiver *r, size_t i)
 {
 	owned(arena_fini) struct arena a = { 0 };
@@ -65,7 +109,7 @@ agree_on_state(struct receiver *r, size_t i)
 							? 0
 							: (uint64_t)as_of };
 	struct piece_secret secret;
-	int code = ask(r, &state);
+	int code = ask_and_scrub(r, dir, &state);
 
 	r->in_place[i] = r->config->in_place || as_of == 0;
 	r->was_torn |= as_of == 0;
@@ -73,11 +117,15 @@ agree_on_state(struct receiver *r, size_t i)
 		code = mirror_forget(dir, r->e);
 	if (code < 0 || state.payload.len == 0)
 		return code;
-	if (state.payload.len != sizeof(secret))
-		return wire_unexpected(r->wire, r->e);
-	memcpy(&secret, state.payload.p, sizeof(secret));
-	r->surveyed = true;
-	return survey_send(dir, &secret, r->wire, r->e);
+	if (scrub_damage(dir, &a) != NULL)
+		return err_set(r->e, -EIO,
+			       "a damaged file of the home would replace the "
+			       "standby's: repair it, and then delete the "
+			       "file " MIRROR_DAMAGE
+			       " beside the standby's " MIRROR_DATA);
+	r->surveyed = r->has_survey[i] = true;
+	return take_secret(r, &state, &secret)
+		       ?: survey_send(dir, &secret, r->wire, r->e);
 }
 
 /* ---- passes -------------------------------------------------------------- */
@@ -219,9 +267,15 @@ mirror_receive(const struct mirror_receiver *config, struct mirror_result *ret,
 			journal_settle(config->dirs[i], code < 0 ? &later : e);
 
 		code = code ?: own;
+		if (code == 0 && r.has_survey[i] && !config->in_place)
+			code = scrub_note_survey(config->dirs[i], e);
 	}
 	*ret = (struct mirror_result){ r.bytes_differed, wire_bytes(r.wire),
-				       .pause_ms = r.end_len };
+				       .pause_ms = r.end_len,
+				       .was_repaired = r.is_damaged };
+	ret->is_checked = config->check == CHECK_ANEW ||
+			  (config->check == CHECK_ALL &&
+			   r.scrubbed == config->count && !r.is_damaged);
 	wire_free(r.wire);
 	return code;
 }

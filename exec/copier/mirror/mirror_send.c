@@ -4,6 +4,7 @@
 
 #include "core/base/mem.h"
 #include "exec/copier/mirror/mirror_impl.h"
+#include "exec/copier/mirror/scrub.h"
 #include "exec/os/clock.h"
 
 struct sender {
@@ -22,6 +23,26 @@ answer(struct sender *s, struct copier_record record)
 	return wire_flush(s->wire, s->e);
 }
 
+/* Returns as catalog_open(), but describes a failure. */
+static int
+scrub(struct sender *s, size_t i, struct copier_record q)
+{
+	struct catalog *l = &s->catalogs[i];
+	int r;
+
+	wire_put(s->wire,
+		 &(struct copier_record){
+			 COPIER_STATE, .len = q.len,
+			 .payload = { l->secret.bytes, sizeof(l->secret) } });
+	r = scrub_send(s->config->data[i], l,
+		       (struct scrub_slices){ q.from, q.len }, s->wire, s->e)
+		    ?: wire_expect(s->wire, COPIER_STATE, &q, s->e);
+	if (r < 0 || q.stamp != 0)
+		return r ?: 1;
+	catalog_fini(l);
+	return catalog_fail(catalog_open(l, s->config->catalogs[i], 0), s->e);
+}
+
 static int
 open_catalog(struct sender *s)
 {
@@ -38,9 +59,13 @@ open_catalog(struct sender *s)
 	s->opened++;
 	s->is_first |= state.stamp == 0;
 	r = catalog_open(l, dir, state.stamp);
+	if (r < 0)
+		return catalog_fail(r, s->e);
+	if (r > 0 && state.len > 0)
+		r = scrub(s, s->opened - 1, state);
 	state = (struct copier_record){ .kind = COPIER_STATE };
 	if (r != 0)
-		return catalog_fail(r, s->e) ?: answer(s, state);
+		return r < 0 ? r : answer(s, state);
 	state.payload = (struct bytes){ l->secret.bytes, sizeof(l->secret) };
 	return answer(s, state) ?: survey_receive(l, s->wire, s->e);
 }

@@ -37,10 +37,13 @@ send_pieces(struct survey *s, const struct walk_entry *n)
 				       .buffer = s->buffer };
 	int r = 0;
 
+	piece_uncache(fd);
 	while (r == 0 && reader.at < reader.to) {
 		struct piece_span span;
 
 		r = fd < 0 ? fd : piece_read(&reader, &span);
+		if (r == -EIO && fd >= 0)
+			return 0; /* the rest is sent again */
 		if (r < 0)
 			return walk_fail(&s->walk, n->path, r);
 		if (span.p != NULL)

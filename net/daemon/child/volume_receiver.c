@@ -12,6 +12,7 @@
 #include "core/base/str.h"
 #include "core/protocol/volume/tracking.h"
 #include "exec/copier/mirror/mirror.h"
+#include "exec/copier/mirror/scrub.h"
 #include "exec/mount/lineage_file.h"
 #include "exec/mount/volumes_copies.h"
 #include "exec/mount/volumes_dir.h"
@@ -192,6 +193,7 @@ run_move(struct round *w, const char *dir, struct volume_result *ret,
 {
 	struct copier_receiver config = { .stream = { read_some, write_all, w },
 					  .final = w->o->last,
+					  .checks = w->job->check == CHECK_ALL,
 					  .progress = on_progress,
 					  .ctx = w };
 	struct copier_result result = { 0 };
@@ -288,10 +290,13 @@ run_mirror(struct round *w, const char *dir, struct volume_result *ret,
 				     .label = "",
 				     .in_place = is_still,
 				     .is_behind = is_still || w->job->is_behind,
+				     .check = (enum volume_check)w->job->check,
+				     .every_ms = w->o->every_ms,
 				     .progress = on_bytes,
 				     .ctx = w };
 	struct mirror_result result = { 0 };
 	int r = open_mirrors(w, dir, &c, e);
+	const bool is_open = r == 0;
 
 	if (r == 0 && !is_still)
 		r = ask(w, e);
@@ -306,6 +311,14 @@ run_mirror(struct round *w, const char *dir, struct volume_result *ret,
 			r = copies_seal(c.dirs[i], str_or(w->o[i].move, ""), e);
 	ret->differed_bytes = result.bytes_differed;
 	ret->pause_ms = result.pause_ms;
+	ret->is_checked = result.is_checked;
+	ret->was_repaired = result.was_repaired;
+	for (size_t i = 0; is_open && i < c.count; i++)
+		*array_push(&ret->report.standbys,
+			    &w->arena) = (struct standby_status){
+			w->o[i].id, .checked_at = scrub_checked_at(c.dirs[i]),
+			.damage = scrub_damage(c.dirs[i], &w->arena)
+		};
 	return r;
 }
 

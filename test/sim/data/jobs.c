@@ -354,6 +354,10 @@ commit_standbys(struct job *j)
 			    j->h->name, to->fact.name, (int)to->files.lineage,
 			    (int)to->files.writes);
 	}
+	j->result.was_repaired =
+		j->job.check == CHECK_ALL && chance(j->h->w, 8);
+	j->result.is_checked =
+		j->job.check >= CHECK_ALL && !j->result.was_repaired;
 	then(j, seal_standby);
 }
 

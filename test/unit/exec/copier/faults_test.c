@@ -327,3 +327,16 @@ T(the_confined_sides_open_no_device_and_nothing_outside)
 		.sender = { .after_bytes = 1, .then = try_as_sender },
 		.receiver = { .after_bytes = 1, .then = try_both } });
 }
+
+T(a_round_that_checks_reads_the_copy_from_its_disk)
+{
+	two_hosts();
+	write_at(SOURCE "/f", 0, MIB, 1);
+	settle();
+	good_round((struct round){ 0 });
+	rot(COPY "/f", "b.disk");
+	EQ(good_round((struct round){ 0 }).result.bytes_differed, 0);
+	EQ(good_round((struct round){ .checks = true }).result.bytes_differed,
+	   8 * KIB);
+	final_round();
+}

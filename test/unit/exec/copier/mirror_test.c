@@ -6,6 +6,7 @@
 #include <sys/time.h>
 #include <time.h>
 
+#include "exec/copier/mirror/scrub.h"
 #include "exec/copier/piece.h"
 #include "exec/os/spawn.h"
 #include "test/unit/exec/copier/random_change.h"
@@ -18,6 +19,8 @@
 /* For the next rounds. */
 static void (*at_pause)(void), (*at_resume)(void);
 static uint64_t until_ms = UINT64_MAX;
+static enum volume_check checking;
+static bool has_rotted;
 
 static uint64_t bytes_at_pause;
 
@@ -102,6 +105,8 @@ receive_both(struct round *r, struct side *s)
 		.dirs = { dir_of("b"), dir_of("b/two") },
 		.stream = { side_read, side_write, s },
 		.label = "both",
+		.check = checking,
+		.every_ms = 12 * 3600 * 1000,
 	};
 	struct mirror_result result = { 0 };
 	int code = mirror_prepare(&config, &s->e);
@@ -110,6 +115,10 @@ receive_both(struct round *r, struct side *s)
 		EQ(confine_mirror_receiver(config.dirs, 2, &s->e), 0);
 	if (code == 0)
 		code = mirror_receive(&config, &result, &s->e);
+	if (!has_rotted) {
+		OK(!result.was_repaired);
+		OK(scrub_damage(config.dirs[0], &(struct arena){ 0 }) == NULL);
+	}
 	r->result.bytes_differed = result.bytes_differed;
 	return code;
 }
@@ -186,6 +195,7 @@ step(bool is_long)
 		settle();
 	if (pick(12) == 0)
 		(void)unlink("a/catalog/head");
+	checking = pick(2) ? CHECK_ALL : CHECK_DUE;
 	at_pause = pick(2) ? change_some : NULL;
 	if (pick(6) == 0) {
 		(pick(2) ? &r.sender : &r.receiver)->after_bytes =
@@ -362,6 +372,49 @@ T(a_copy_that_a_user_has_changed_is_mended)
 		sh("%s", changes[i]);
 		exact_mirror();
 	}
+}
+
+T(a_rotten_block_of_a_copy_is_repaired_in_its_turn)
+{
+	own_fd int dir = -1;
+	uint64_t repaired = 0;
+	int rounds = 0;
+
+	begin_with_version(1);
+	settle();
+	exact_mirror();
+	dir = dir_of("b");
+	OK(scrub_due(dir, 0).count <= 1);
+	has_rotted = true;
+	rot(COPY "/3", "b.disk");
+	checking = CHECK_DUE;
+	sh("echo '1 ' >b/checked");
+	for (; scrub_due(dir, 0).count > 0; rounds++) {
+		OK(rounds < 8);
+		repaired += exact_mirror().result.bytes_differed;
+	}
+	EQ(repaired, PIECE_LEN_MAX);
+}
+
+T(a_rotten_block_of_the_source_does_not_replace_the_good_one)
+{
+	begin_with_version(1);
+	settle();
+	exact_mirror();
+	has_rotted = true;
+	rot(SOURCE "/3", "a.disk");
+	sh("dd if=" SOURCE "/3 iflag=nocache count=0 status=none");
+	for (checking = CHECK_ALL; checking >= CHECK_DUE; checking--) {
+		EQ(try_mirror((struct round){ 0 }).receiver.code, 0);
+		sh("grep -q 'trust \"3\"' b/source-damage");
+	}
+	sh("mv a/catalog/head head"); /* as after a reboot */
+	EQ(try_mirror((struct round){ 0 }).receiver.code, -EIO);
+	copies_have(1);
+	sh("mv head a/catalog && cp " COPY "/3 " SOURCE);
+	checking = CHECK_DUE;
+	exact_mirror();
+	sh("test ! -e b/source-damage");
 }
 
 static int disk;

@@ -147,7 +147,7 @@ struct side {
 };
 
 struct round {
-	bool final;
+	bool final, checks;
 	bool unconfined; /* also lets the sanitizer find leaks */
 	uint64_t settle_ms;
 	uint64_t link_bytes_per_s; /* 0: no limit */
@@ -229,10 +229,10 @@ play(struct round *r, struct side *s, int dir)
 	}
 	if (!r->unconfined && confine_volume_receiver(dir, &s->e) < 0)
 		return -EPERM;
-	return copier_receive(&(struct copier_receiver){ dir, stream, r->final,
-							 note_progress,
-							 &r->progress },
-			      &r->result, &s->e);
+	return copier_receive(
+		&(struct copier_receiver){ dir, stream, r->final, r->checks,
+					   note_progress, &r->progress },
+		&r->result, &s->e);
 }
 
 static inline pid_t
@@ -353,6 +353,16 @@ set_capability(const char *path)
 
 	return lsetxattr(path, "security.capability", net_raw, sizeof(net_raw),
 			 0);
+}
+
+/* Changes a file below its file system, so the page cache does not see it. */
+static inline void
+rot(const char *path, const char *disk_file)
+{
+	sh("printf rot | dd of=%s bs=1024 conv=notrunc status=none "
+	   "seek=$(filefrag -es -b1024 %s | awk '$1 == \"0:\" { print $4 + 0 "
+	   "}')",
+	   disk_file, path);
 }
 
 #endif

@@ -1,0 +1,242 @@
+/* scrub.c - see scrub.h. */
+#include "exec/copier/mirror/scrub.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "core/base/str.h"
+#include "core/protocol/volume/protection.h"
+#include "exec/copier/mirror/mirror_impl.h"
+#include "exec/copier/origin.h"
+#include "exec/os/clock.h"
+#include "exec/os/fs.h"
+
+#define STRIPE_PIECES 1024
+#define SECTOR_BYTES 512
+#define SLICE_NS (STANDBY_CHECK_NS / SCRUB_SLICES)
+
+/* A piece ends with its block, with the file, or at a hole. */
+static bool
+has_piece(int fd, const struct piece_secret *secret, struct piece wanted)
+{
+	uint8_t block[PIECE_LEN_MAX];
+	ssize_t len =
+		pread(fd, block, PIECE_LEN_MAX - wanted.offset % PIECE_LEN_MAX,
+		      (off_t)wanted.offset);
+
+	for (; len > 0; len = (len - 1) / SECTOR_BYTES * SECTOR_BYTES) {
+		struct piece_span span = { wanted.offset, (uint64_t)len,
+					   block };
+		const struct piece found = piece_take(secret, &span);
+
+		if (memcmp(&found, &wanted, sizeof(found)) == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool
+has_pieces(int fd, const struct piece_secret *secret, struct bytes all)
+{
+	struct piece wanted;
+
+	for (size_t at = 0; at < all.len; at += sizeof(wanted)) {
+		memcpy(&wanted, all.p + at, sizeof(wanted));
+		if (!has_piece(fd, secret, wanted))
+			return false;
+	}
+	return true;
+}
+
+/* ---- the sender ---------------------------------------------------------- */
+
+struct scrub {
+	struct catalog *catalog;
+	struct scrub_slices slices;
+	struct wire *wire;
+	struct origin origin;
+	struct err damage;
+	uint64_t damaged_slice;
+	struct piece stripe[STRIPE_PIECES];
+};
+
+/* The catalog says nothing about a file that was written since. This reads
+ * through the page cache, which belongs to the tasks. */
+static bool
+is_damaged(struct scrub *s, const char *path, uint64_t stamp,
+	   struct bytes pieces)
+{
+	own_fd int fd = stamp != 0 ? origin_open(&s->origin, path) : -1;
+
+	return fd >= 0 && origin_stamp(fd) == stamp &&
+	       !has_pieces(fd, &s->catalog->secret, pieces) &&
+	       origin_stamp(fd) == stamp;
+}
+
+static int
+send_file(struct scrub *s, const char *path, struct catalog_row row,
+	  struct err *e)
+{
+	uint64_t slice =
+		piece_hash(&s->catalog->secret, path, strlen(path)).low;
+	int r = 0;
+
+	for (uint64_t i = 0; r == 0 && i < row.pieces_count;
+	     i += STRIPE_PIECES, slice++) {
+		const struct bytes pieces = { (const uint8_t *)s->stripe,
+					      min_u64(row.pieces_count - i,
+						      STRIPE_PIECES) *
+						      sizeof(struct piece) };
+
+		if ((slice - s->slices.first) % SCRUB_SLICES >= s->slices.count)
+			continue;
+		r = backlog_read(&s->catalog->pieces,
+				 row.pieces_at + i * sizeof(struct piece),
+				 s->stripe, pieces.len);
+		if (r < 0)
+			return catalog_fail(r, e);
+		r = wire_send(s->wire,
+			      &(struct copier_record){ COPIER_READ,
+						       bytes_of_string(path),
+						       .payload = pieces },
+			      e);
+		if (!is_damaged(s, path, row.stamp, pieces))
+			continue;
+		s->damaged_slice = slice;
+		subpath_fail("trust", path, -EIO,
+			     "the disk no longer returns what was written",
+			     &s->damage);
+	}
+	return r;
+}
+
+int
+scrub_send(int data, struct catalog *l, struct scrub_slices slices,
+	   struct wire *w, struct err *e)
+{
+	struct scrub s = { l, slices, .wire = w };
+	owned(buf_fini) struct buf path = { 0 };
+	int r = 0;
+
+	origin_init(&s.origin, data, 0, e);
+	for (uint64_t at = 0; r == 0 && at < backlog_len(&l->names);) {
+		struct catalog_row row = { 0 };
+
+		r = backlog_get_text(&l->names, &at, &path)
+			    ?: catalog_get(l, buf_cstr(&path), &row);
+		r = catalog_fail(r, e)
+			    ?: send_file(&s, buf_cstr(&path), row, e);
+	}
+	workdir_fini(&s.origin.workdir);
+	l->surveyed_ms = clock_mono_ms();
+	if (r < 0)
+		return r;
+	return wire_send(w,
+			 &(struct copier_record){ COPIER_END,
+						  .from = s.damaged_slice,
+						  .reason = s.damage.msg },
+			 e);
+}
+
+/* ---- the receiver -------------------------------------------------------- */
+
+int64_t
+scrub_checked_at(int dir)
+{
+	owned(arena_fini) struct arena a = { 0 };
+
+	return journal_read_note(dir, MIRROR_CHECKED, &a).as_of;
+}
+
+const char *
+scrub_damage(int dir, struct arena *a)
+{
+	return journal_read_note(dir, MIRROR_DAMAGE, a).label;
+}
+
+static int
+note_checked(int dir, int64_t at, struct err *e)
+{
+	return journal_write_note(dir, MIRROR_CHECKED,
+				  (struct mirror_state){ at, "" }, e);
+}
+
+int
+scrub_note_survey(int dir, struct err *e)
+{
+	return note_checked(dir, clock_wall_ns(), e);
+}
+
+/* A slice is numbered by the time at which it is due. One with damage is
+ * compared in each round, until that is gone. */
+struct scrub_slices
+scrub_due(int dir, uint64_t every_ms)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const struct mirror_state damage =
+		journal_read_note(dir, MIRROR_DAMAGE, &a);
+	const uint64_t now = (uint64_t)(clock_wall_ns() / SLICE_NS);
+	/* After a clock was set back, this overflows, and all are due. */
+	const uint64_t due =
+		min_u64(now - (uint64_t)(scrub_checked_at(dir) / SLICE_NS),
+			min_u64(now, SCRUB_SLICES));
+
+	if (damage.label != NULL)
+		return (struct scrub_slices){ (uint64_t)damage.as_of, 1 };
+	return (struct scrub_slices){
+		now - due,
+		min_u64(due, 2 + 2 * every_ms / (SLICE_NS / NS_PER_MS))
+	};
+}
+
+static bool
+copy_has(struct origin *o, const struct piece_secret *secret,
+	 const struct copier_record *stripe)
+{
+	own_fd int fd = origin_open(o, bytes_string(stripe->path));
+
+	piece_uncache(fd);
+	return fd >= 0 && has_pieces(fd, secret, stripe->payload);
+}
+
+static int
+note_damage(int dir, const struct copier_record *end, struct err *e)
+{
+	owned(arena_fini) struct arena a = { 0 };
+
+	return journal_write_note(
+		dir, MIRROR_DAMAGE,
+		(struct mirror_state){
+			(int64_t)(end->from % SCRUB_SLICES),
+			arena_printf(&a, "%.400s", end->reason) },
+		e);
+}
+
+int
+scrub_receive(int dir, const struct piece_secret *secret,
+	      struct scrub_slices slices, struct wire *w, struct err *e)
+{
+	own_fd int data =
+		subpath_open_name(dir, MIRROR_DATA, O_RDONLY | O_DIRECTORY);
+	struct copier_record record;
+	struct origin copy;
+	bool differs = false;
+	int r;
+
+	origin_init(&copy, data, 0, e);
+	while ((r = wire_next(w, &record, e)) == 0 &&
+	       record.kind == COPIER_READ)
+		differs = differs || !copy_has(&copy, secret, &record);
+	workdir_fini(&copy.workdir);
+	if (r < 0 || record.kind != COPIER_END)
+		return r ?: wire_unexpected(w, e);
+	if (!str_empty(record.reason))
+		return note_damage(dir, &record, e) ?: differs;
+	if (unlinkat(dir, MIRROR_DAMAGE, 0) == 0 || differs)
+		return differs;
+	if (slices.count == SCRUB_SLICES)
+		return scrub_note_survey(dir, e);
+	return note_checked(
+		dir, (int64_t)(slices.first + slices.count) * SLICE_NS, e);
+}
