@@ -174,6 +174,11 @@ static const char *const of_0_3[] = {
 
 /* Added by 0.4.0, each below its reason. */
 static const char *const of_0_4[] = {
+	/* An earlier leader does not act on these, and lists no problem. */
+	"VolumeReport.DiskFault",
+	"StandbyStatus.IsFinal",
+	"StandbyStatus.CheckedAt",
+	"StandbyStatus.Damage",
 	/* Without them, a restored volume lacks its labels, as in 0.3.0. */
 	"Volume.OwnLabels", "BackupSeries.Labels", "VolumeOrder.Labels",
 	"",
