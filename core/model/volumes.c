@@ -34,6 +34,8 @@ LOCAL_TYPE(volume_copy, "VolumeCopy",
 	TIME(until, "Until", 5, OMIT),
 	BOOL(expired, "Expired", 6, OMIT),
 	BOOL(is_rival, "Rival", 70, OMIT),
+	I64(lost_ns, "Lost", 100, OMIT),
+	BOOL(was_synced, "WasSynced", 101, OMIT),
 	BOOL(given_up, "GivenUp", 7, OMIT));
 #undef THIS
 
@@ -70,6 +72,7 @@ TYPE(volume_object, "Volume",
 	LIST(claims, "Claims", 11, 0, volume_claim),
 	TIME(claimed_at, "ClaimedAt", 12, OMIT),
 	LIST(copies, "Copies", 13, 0, volume_copy),
+	PTR(loss, "Loss", 100, INTERNAL, volume_news),
 	STRUCT(news, "News", 14, INTERNAL, volume_news),
 	KVS(labels, "Labels", 15, OMIT),
 	KVS(own_labels, "OwnLabels", 85, INTERNAL),
@@ -200,6 +203,7 @@ volume_keep_copies(struct volume_object *v)
 {
 	for (uint32_t i = 0; i < v->copies.count; i++) {
 		v->copies.v[i].superseded = false;
+		v->copies.v[i].was_synced = false;
 		v->copies.v[i].until = 0;
 	}
 }
@@ -217,6 +221,7 @@ volume_leave_home(struct volume_object *v, enum volume_turn turn,
 	v->news = (struct volume_news){ turn, now_ns, .from = v->hostname };
 	v->epoch = volume_next_epoch(v);
 	v->node_id = v->hostname = v->lineage = NULL;
+	v->loss = NULL;
 	v->was_epoch = 0;
 	v->state = VOLUME_NEW;
 	return c;

@@ -44,6 +44,11 @@ struct volume_copy {
 	bool expired;  /* its node is to delete it */
 	/* The volume went on empty, because of --reschedule-after. */
 	bool given_up;
+	/* A standby took over by itself, without this span of its writes. */
+	int64_t lost_ns;
+	/* A standby took over with all of them, but its blocks were not all
+	 * checked. The next such copy supersedes this one. */
+	bool was_synced;
 	/* It was live without the tables knowing it. A user is to choose. */
 	bool is_rival;
 };
@@ -96,6 +101,8 @@ struct volume_object {
 	int64_t claimed_at; /* 0: no service has used it */
 	LIST_OF(struct volume_copy) copies;
 	struct volume_news news;
+	/* The last failover that lost writes, until a user has decided. */
+	struct volume_news *loss;
 	struct kvs labels;     /* see core/protocol/volume/protection.h */
 	struct kvs own_labels; /* those of "volume create" */
 	LIST_OF(struct volume_standby) standbys;

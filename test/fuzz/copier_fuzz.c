@@ -147,7 +147,7 @@ run_mirrors(const uint8_t *data, size_t size)
 	struct input in = { data, size };
 	const struct copier_stream stream = { give, take, &in };
 	const struct mirror_receiver to = {
-		1, { volume }, stream, .label = ""
+		1, { volume }, stream, .label = "", .check = CHECK_ALL
 	};
 	struct mirror_result result;
 	struct err e;

@@ -7,8 +7,6 @@
 #include "core/manager/homes/standbys.h"
 #include "core/model/naming.h"
 
-/* A standby is too old after two intervals and this. */
-#define SLACK_NS (30 * NS_PER_S)
 #define UNCHECKED_NS (2 * STANDBY_CHECK_NS)
 #define FAILED_OVER_NS (24 * 3600 * NS_PER_S)
 
@@ -72,10 +70,13 @@ fault_of(const struct search *s, const struct standby_group *g,
 	if (homes_is_lost(s->homes, l->n))
 		return "is on a disk that has failed";
 	if (homes_awaits_report(s->homes, l->n->head.id) ||
-	    (age_ns <= 2 * g->wants.every_ns + SLACK_NS &&
+	    (!l->status.is_overdue &&
+	     age_ns <= 2 * g->wants.every_ns + STANDBY_SLACK_NS &&
 	     (!g->wants.fails_over || age_ns <= g->wants.max_loss_ns)))
 		return NULL;
-	if (l->as_of != 0)
+	if (l->status.is_overdue && age_ns <= 2 * g->wants.every_ns)
+		fault = "has missed its last syncs";
+	else if (l->as_of != 0)
 		fault = arena_printf(s->a, "is %s old", seconds(s, age_ns));
 	return l->status.err == NULL
 		       ? fault
@@ -259,36 +260,54 @@ find_no_failover(const struct search *s, const void *object,
 	return why != NULL;
 }
 
+/* Release 0.3.0 has noted the span only in the news. */
+static int64_t
+lost_in(const struct search *s, const struct volume_object *o,
+	const struct volume_copy *c)
+{
+	if (c->expired)
+		return 0;
+	if (o->news.turn == VOLUME_FAILED_OVER && c->left_at == o->news.at &&
+	    o->news.at + FAILED_OVER_NS > s->env->now.wall_ns)
+		return o->news.lost_ns;
+	return c->lost_ns;
+}
+
 bool
 find_failed_over(const struct search *s, const void *object,
 		 struct problem *ret)
 {
 	const struct volume_object *o = object;
 	const struct volume_copy *loser = NULL;
+	struct volume_news loss = { 0 };
 
 	for (uint32_t i = 0; i < o->copies.count; i++)
-		if (o->copies.v[i].left_at == o->news.at &&
-		    !o->copies.v[i].expired)
+		if (lost_in(s, o, &o->copies.v[i]) != 0 &&
+		    (loser == NULL || loser->epoch < o->copies.v[i].epoch))
 			loser = &o->copies.v[i];
-	if (o->news.turn != VOLUME_FAILED_OVER || loser == NULL ||
-	    o->news.at + FAILED_OVER_NS <= s->env->now.wall_ns)
+	if (loser != NULL) {
+		loss.at = loser->left_at;
+		loss.from = problem_host_name(s, loser->node_id);
+		loss.lost_ns = lost_in(s, o, loser);
+		ret->remedy = arena_printf(
+			s->a,
+			"take what you need from the former copy, and then "
+			"delete it: swarm volume rm --former %s --on %s "
+			"--epoch %llu",
+			o->name, loss.from, (unsigned long long)loser->epoch);
+	} else if (o->loss != NULL &&
+		   o->loss->at + FAILED_OVER_NS > s->env->now.wall_ns) {
+		loss = *o->loss;
+		ret->remedy = "no node has these writes, so enter them again; "
+			      "this is listed for a day";
+	} else {
 		return false;
-	ret->since = o->news.at;
-	ret->cause = arena_printf(
-		s->a,
-		"its tasks went on with the standby on %s, without the last %s "
-		"of what they wrote on %s",
-		o->hostname, seconds(s, o->news.lost_ns), o->news.from);
-	if (o->news.lost_ns == 0)
-		ret->cause =
-			arena_printf(s->a,
-				     "%s has shut down, and its tasks went on "
-				     "with the standby on %s, without a loss",
-				     o->news.from, o->hostname);
-	ret->remedy = arena_printf(
-		s->a,
-		"take what you need from the former copy, and then delete it: "
-		"swarm volume rm --former %s --on %s --epoch %llu",
-		o->name, o->news.from, (unsigned long long)loser->epoch);
+	}
+	ret->since = loss.at;
+	ret->cause =
+		arena_printf(s->a,
+			     "its tasks went on with a standby, without the "
+			     "last %s of what they wrote on %s",
+			     seconds(s, loss.lost_ns), str_or(loss.from, ""));
 	return true;
 }

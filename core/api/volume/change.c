@@ -411,6 +411,8 @@ discard(struct asked *q)
 			   f.copy->epoch);
 	c->expired = true;
 	c->given_up = false;
+	if (f.o->loss != NULL && f.o->loss->at == c->left_at)
+		((struct volume_object *)homes_edit(&q->v, f.o))->loss = NULL;
 	n = homes_node(&q->v, c->node_id);
 	if (n != NULL && n->status.state != NODE_READY)
 		q->text = arena_printf(q->c->a,

@@ -149,14 +149,15 @@ static void
 leave_source(const struct homes_view *v, const struct volume_move *m,
 	     struct volume_object *o)
 {
-	volume_add_copy(o, m->from, o->epoch, v->now.wall_ns)->superseded =
-		true;
+	struct volume_copy *c =
+		volume_add_copy(o, m->from, o->epoch, v->now.wall_ns);
+
 	o->news = (struct volume_news){ VOLUME_MOVED, v->now.wall_ns,
 					o->hostname, m->as_of, m->lost_ns };
-	if (m->way != MOVE_TAKEOVER)
-		return;
-	o->news.turn = m->asked ? VOLUME_PROMOTED : VOLUME_FAILED_OVER;
-	volume_keep_copies(o);
+	if (m->way == MOVE_TAKEOVER)
+		takeover_note(m, o, c);
+	else
+		c->superseded = true;
 }
 
 /* A standby that may be newer than the promoted standby stays behind. */

@@ -82,6 +82,7 @@ add_status(struct standby_look *l, const struct standby_status *s)
 	to->checked_at = to->checked_at == 0
 				 ? s->checked_at
 				 : shorter(to->checked_at, s->checked_at);
+	to->is_overdue |= s->is_overdue;
 	to->pause_ms = s->pause_ms;
 	to->done_bytes = s->done_bytes;
 	to->loss_ms = max_u64(to->loss_ms, s->loss_ms);

@@ -90,5 +90,8 @@ void takeover_consider(struct controllers *m, struct homes_view *v,
 		       const struct standby_group *g);
 /* Returns whether m can be committed; or fails it. */
 bool takeover_advance(struct homes_view *v, const struct volume_move *m);
+/* Notes in o what m has cost. loser is the copy of the former home. */
+void takeover_note(const struct volume_move *m, struct volume_object *o,
+		   struct volume_copy *loser);
 
 #endif

@@ -4,6 +4,7 @@
 #include "core/manager/controllers_impl.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/standbys.h"
+#include "core/model/data/lineage.h"
 #include "core/model/naming.h"
 
 #define HOME_IS_BACK "its host is back"
@@ -78,6 +79,23 @@ refusal_of(struct homes_view *v, const struct standby_group *g,
 					  node_name(l->n), why);
 }
 
+/* Both are complete. Their times come from two clocks, so these count last. */
+static bool
+is_newer(const struct homes_view *v, const struct standby_group *g,
+	 const struct standby_look *x, const struct standby_look *y)
+{
+	const struct volume_object *o = g->volumes.v[0];
+	const char *of_x = standbys_fact(v, o, x->n->head.id)->lineage;
+	const char *of_y = standbys_fact(v, o, y->n->head.id)->lineage;
+
+	if (x->status.is_final != y->status.is_final)
+		return x->status.is_final;
+	if (!str_empty(of_x) && !str_empty(of_y) &&
+	    lineage_continues(of_x, of_y) != lineage_continues(of_y, of_x))
+		return lineage_continues(of_x, of_y);
+	return x->as_of > y->as_of;
+}
+
 struct standby_look
 takeover_choose(struct homes_view *v, const struct standby_group *g,
 		enum takeover_by by, const struct node_object *on,
@@ -97,7 +115,7 @@ takeover_choose(struct homes_view *v, const struct standby_group *g,
 		why = refusal_of(v, g, &l, by);
 		if (why != NULL)
 			*ret_why = why;
-		else if (l.as_of > best.as_of)
+		else if (best.n == NULL || is_newer(v, g, &l, &best))
 			best = l;
 	}
 	return best;
@@ -194,4 +212,22 @@ takeover_advance(struct homes_view *v, const struct volume_move *m)
 	to->as_of = l.as_of;
 	to->lost_ns = takeover_loss_ns(v, &g, &l);
 	return true;
+}
+
+void
+takeover_note(const struct volume_move *m, struct volume_object *o,
+	      struct volume_copy *loser)
+{
+	o->news.turn = m->asked ? VOLUME_PROMOTED : VOLUME_FAILED_OVER;
+	if (m->lost_ns == 0) {
+		for (uint32_t i = 0; i < o->copies.count; i++)
+			o->copies.v[i].superseded |= o->copies.v[i].was_synced;
+		loser->was_synced = true;
+		return;
+	}
+	volume_keep_copies(o);
+	if (m->asked)
+		return;
+	loser->lost_ns = m->lost_ns;
+	o->loss = arena_dup(object_arena(o), &o->news, sizeof(o->news));
 }

@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/node/node_impl.h"
+#include "core/protocol/volume/protection.h"
 
 #define RUNNING_MAX 8 /* rounds at once; half of them may be first ones */
 #define PROGRESS_MS 1000
@@ -28,7 +29,9 @@ struct mirror {
 	bool is_stale; /* its orders have changed since it began */
 	bool is_ready; /* a round has ended since */
 	uint64_t began_ms, due_ms, shown_ms;
-	uint64_t good_ms; /* when the last good round began; 0: none has */
+	uint64_t good_ms;  /* when the last good round began; 0: none has */
+	uint64_t fresh_ms; /* when it ended, or else the first order came */
+	bool is_overdue;
 	unsigned failures, doublings;
 	char *err;
 	uint64_t done_bytes, pause_ms;
@@ -114,6 +117,7 @@ find_or_add(struct node *n, const struct volume_order *o)
 		if (same_group(MIRROR(it)->orders.all.v, o))
 			return MIRROR(it);
 	m = mem_new(sizeof(*m));
+	m->fresh_ms = n->now.mono_ms;
 	list_append(&n->volumes.mirrors, &m->link);
 	return m;
 }
@@ -221,12 +225,22 @@ begin(struct node *n, struct mirror *m)
 	m->is_stale = false;
 }
 
+static uint64_t
+overdue_ms(const struct mirror *m)
+{
+	return m->is_overdue ? UINT64_MAX
+			     : m->fresh_ms + 2 * m->orders.all.v[0].every_ms +
+				       STANDBY_SLACK_NS / NS_PER_MS;
+}
+
 void
 mirrors_step(struct node *n)
 {
 	list_each (it, &n->volumes.mirrors) {
 		struct mirror *m = MIRROR(it);
 
+		if (overdue_ms(m) <= n->now.mono_ms)
+			n->volumes.dirty = m->is_overdue = true;
 		if (m->job != 0 || m->due_ms > n->now.mono_ms)
 			continue;
 		m->due_ms = 0;
@@ -274,9 +288,11 @@ mirrors_deadline(const struct node *n)
 {
 	uint64_t at = UINT64_MAX;
 
-	list_each (it, &n->volumes.mirrors)
+	list_each (it, &n->volumes.mirrors) {
+		at = min_u64(at, overdue_ms(MIRROR(it)));
 		if (MIRROR(it)->job == 0 && MIRROR(it)->due_ms != 0)
 			at = min_u64(at, MIRROR(it)->due_ms);
+	}
 	return at;
 }
 
@@ -310,6 +326,8 @@ succeeded(struct node *n, struct mirror *m, const struct volume_result *r)
 	m->err = NULL;
 	m->failures = m->doublings = 0;
 	m->good_ms = m->began_ms;
+	m->fresh_ms = n->now.mono_ms;
+	m->is_overdue = false;
 	m->pause_ms = r->pause_ms;
 	m->is_ready = true;
 	m->due_ms = o->last || o->verb == VOLUME_STILL
@@ -411,6 +429,7 @@ report(struct node *n, const struct mirror *m, const struct volume_order *o,
 			: array_add(&to->standbys, &n->step.arena);
 	s->id = o->id;
 	s->err = m->err;
+	s->is_overdue = m->is_overdue;
 	s->pause_ms = m->pause_ms;
 	s->done_bytes = m->done_bytes;
 	if (found != NULL) {

@@ -7,6 +7,8 @@
 
 #include "core/model/settings/settings.h"
 
+/* A standby is too old after two intervals and this. */
+#define STANDBY_SLACK_NS (30 * NS_PER_S)
 /* Each block of a standby is compared once in this time. */
 #define STANDBY_CHECK_NS (7 * 24 * 3600 * NS_PER_S)
 

@@ -84,6 +84,7 @@ LOCAL_TYPE(standby_status, "StandbyStatus",
 	BOOL(is_final, "IsFinal", 100, 0),
 	TIME(checked_at, "CheckedAt", 101, 0),
 	STRING(damage, "Damage", 102, 0),
+	BOOL(is_overdue, "IsOverdue", 103, 0),
 	BOOL(lapsed, "Lapsed", 5, 0),
 	U64(loss_ms, "LossMs", 6, 0));
 #undef THIS

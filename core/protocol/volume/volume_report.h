@@ -89,6 +89,7 @@ struct standby_status {
 	const char *err;     /* of the last round */
 	uint64_t pause_ms;   /* of the last good round */
 	uint64_t done_bytes; /* of the first round, while it runs */
+	bool is_overdue;     /* it is too old by the clock that is never set */
 	/* All blocks were compared within STANDBY_CHECK_NS before this time, or
 	 * later. 0: it is not known. */
 	int64_t checked_at;

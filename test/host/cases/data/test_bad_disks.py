@@ -130,7 +130,7 @@ def test_a_shutdown_loses_no_write():
         standby(c, "db", armed=True)
         shut_down(one)
         log(two, "db", "start stop start")
-        says(m, "without a loss", "problems")
+        m.swarm("problems", "-f", "kind=data-failed-over")
 
         one.boot()
         standby(c, "db", time.time(), armed=True)
@@ -142,6 +142,14 @@ def test_a_shutdown_loses_no_write():
         check(not standbys(m, "db")[0]["Armed"], "the standby waits for the host")
         two.boot()
         log(two, "db", "start stop start stop start")
+
+        one.heal()
+        standby(c, "db", time.time(), armed=True)
+        shut_down(two)
+        log(one, "db", "start stop start stop start stop start")
+        wait_for("the older former copy is to go", lambda: [
+            f["Node"] for f in m.ask("GET", "/swarm/volumes").json()["Former"]
+            if "Until" in f] == [one.name])
 
 
 @long

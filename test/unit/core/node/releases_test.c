@@ -179,6 +179,11 @@ static const char *const of_0_4[] = {
 	"StandbyStatus.IsFinal",
 	"StandbyStatus.CheckedAt",
 	"StandbyStatus.Damage",
+	"StandbyStatus.IsOverdue",
+	/* It keeps the copy, and lists a takeover for a day. */
+	"VolumeCopy.Lost",
+	"VolumeCopy.WasSynced",
+	"Volume.Loss",
 	/* Without them, a restored volume lacks its labels, as in 0.3.0. */
 	"Volume.OwnLabels", "BackupSeries.Labels", "VolumeOrder.Labels",
 	"",
