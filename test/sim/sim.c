@@ -89,7 +89,7 @@ wait_for_rest(struct world *w)
 		if (w->failed)
 			return;
 		admin_finish(w);
-		data_advise_globals(w);
+		data_follow_problems(w);
 		why = w->failed ? NULL : check_rest(w);
 		if (why == NULL && clients_read_all(w))
 			return;
@@ -382,7 +382,8 @@ find_bug(enum bug b)
 		uint64_t base = b < BUG_NO_STANDBY  ? 0
 				: b < BUG_OLD_COPY  ? DEPLOY_SEEDS
 				: b < BUG_NO_LEASE  ? DATA_SEEDS
-				: b < BUG_DUE_TWICE ? STANDBY_SEEDS
+				: b < BUG_SET_BACK  ? STANDBY_SEEDS
+				: b < BUG_DUE_TWICE ? SNAPSHOT_SEEDS
 						    : SCHEDULE_SEEDS;
 		bool fine = true;
 

@@ -577,8 +577,9 @@ void data_write(struct host *h, const struct container *c);
 bool data_try_outage(struct world *w);
 /* The same for harm that has to be listed as a problem. */
 bool data_try_harm(struct world *w);
-/* The user follows the advice of a global task that waits for its volume. */
-void data_advise_globals(struct world *w);
+/* The user follows the remedy for a volume that no task's error may name: one
+ * of a global service, or one that was set back. */
+void data_follow_problems(struct world *w);
 bool data_is_job(const struct container *c);
 /* Returns whether data_rest() checks the service of this name. */
 bool data_has_service(const struct world *w, const char *name);
@@ -708,6 +709,11 @@ enum bug {
 	BUG_NO_LAST_SYNC,
 	BUG_NO_PAUSE,
 	BUG_LEADER_ONLY,
+	/* in clusters with snapshots */
+	BUG_SET_BACK,
+	BUG_SYNC_BACK,
+	BUG_UNCOUNTED,
+	BUG_OLD_STANDBY,
 	/* in clusters with a schedule */
 	BUG_DUE_TWICE,
 	BUGS,

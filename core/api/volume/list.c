@@ -8,6 +8,7 @@
 #include "core/codec/strings.h"
 #include "core/manager/backups/backups.h"
 #include "core/manager/homes/homes.h"
+#include "core/manager/homes/identity.h"
 #include "core/manager/homes/standbys.h"
 #include "core/model/naming.h"
 #include "core/manager/scheduler/node.h"
@@ -147,7 +148,7 @@ state_of(struct homes_view *v, const struct volume_object *o,
 	    (o->kind == VOLUME_PLAIN && homes_is_lost(v, n)))
 		return "away";
 	if (homes_is_missing(v, o))
-		return "missing";
+		return identity_is_wrong(v, o) ? "wrong-copy" : "missing";
 	if (r->move != NULL)
 		return "moving";
 	return r->services.count > 0 ? "used" : "unused";

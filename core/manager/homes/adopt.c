@@ -469,6 +469,16 @@ make_way(struct homes_view *v, const struct volume_object *o)
 	}
 }
 
+/* Returns whether a missing volume has returned where o was to be made. */
+static bool
+is_displaced(const struct homes_view *v, const struct volume_object *o)
+{
+	const struct volume_fact *f = homes_fact(v, o);
+
+	return o->state == VOLUME_NEW && f != NULL &&
+	       homes_is_neighbour(v, o, f);
+}
+
 static void
 check_home(struct homes_view *v, const struct volume_object *o)
 {
@@ -492,6 +502,8 @@ check_home(struct homes_view *v, const struct volume_object *o)
 		check_missing(v, o);
 	else if (o->state == VOLUME_ARRIVING)
 		make_way(v, o);
+	else if (is_displaced(v, o))
+		(void)volume_leave_home(homes_edit(v, o), 0, v->now.wall_ns);
 	else if (o->state == VOLUME_NEW && !claims_name(v, o) &&
 		 homes_report(v, o->node_id) != NULL)
 		forget_home(v, o);

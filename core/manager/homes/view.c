@@ -303,10 +303,9 @@ homes_is_lost(const struct homes_view *v, const struct node_object *n)
 	       homes_disk_fault(v, n->head.id) != NULL;
 }
 
-/* Returns whether f is the live copy of another volume of o's home. */
-static bool
-is_neighbour(const struct homes_view *v, const struct volume_object *o,
-	     const struct volume_fact *f)
+bool
+homes_is_neighbour(const struct homes_view *v, const struct volume_object *o,
+		   const struct volume_fact *f)
 {
 	const struct volume_object *owner = homes_get(v, OBJECT_VOLUME, f->id);
 
@@ -325,7 +324,7 @@ homes_fact(const struct homes_view *v, const struct volume_object *o)
 	if (f == NULL || o->state == VOLUME_NEW)
 		return f;
 	if (o->state == VOLUME_FOUND)
-		return is_neighbour(v, o, f) ? NULL : f;
+		return homes_is_neighbour(v, o, f) ? NULL : f;
 	if (identity_is_wrong(v, o))
 		return NULL;
 	if (o->state == VOLUME_THERE && str_empty(f->id))

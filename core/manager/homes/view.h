@@ -85,6 +85,10 @@ bool homes_is_lost(const struct homes_view *v, const struct node_object *n);
 /* Returns the live copy if its home has reported it, or NULL. */
 const struct volume_fact *homes_fact(const struct homes_view *v,
 				     const struct volume_object *o);
+/* Returns whether f is the live copy of another volume of o's home. */
+bool homes_is_neighbour(const struct homes_view *v,
+			const struct volume_object *o,
+			const struct volume_fact *f);
 /* Returns whether a report has o's copy of this epoch, in any role. */
 bool homes_has_copy(const struct volume_report *r,
 		    const struct volume_object *o, uint64_t epoch);

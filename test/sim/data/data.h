@@ -131,6 +131,7 @@ struct path_fact lineages_look(struct host *h, const struct volume_orders *job,
 			       const char *path);
 const char *lineages_send(struct host *h, uint64_t inode);
 void lineages_note_known(struct world *w, const struct volume_object *o);
+void lineages_forget(struct world *w, const struct volume_object *o);
 bool lineages_lacks_known(const struct world *w, const struct copy *c);
 void lineages_check_mount(struct host *h, const struct container *c,
 			  const struct copy *copy);

@@ -91,6 +91,14 @@ lineages_note_known(struct world *w, const struct volume_object *o)
 	}
 }
 
+void
+lineages_forget(struct world *w, const struct volume_object *o)
+{
+	for (uint32_t i = 0; i < w->data->stamps.count; i++)
+		if (str_eq(w->data->stamps.v[i].id, o->head.id))
+			w->data->stamps.v[i].known_in = 0;
+}
+
 bool
 lineages_lacks_known(const struct world *w, const struct copy *c)
 {
@@ -110,7 +118,8 @@ void
 lineages_check_mount(struct host *h, const struct container *c,
 		     const struct copy *copy)
 {
-	if (copy->is_outdated && c->had_orders)
+	if (copy->is_outdated && c->had_orders &&
+	    lineages_lacks_known(h->w, copy))
 		world_fail(h->w,
 			   "lineage: %s: task %.5s gets %s without writes that "
 			   "the tables know of",
@@ -123,6 +132,6 @@ lineages_check_sync(struct host *h, const struct copy *to, struct files next)
 	if (!str_empty(to->fact.lineage) &&
 	    !copies_contain(h->w, next, to->files))
 		world_fail(h->w,
-			   "lineage: %s: a sync overwrites newer files of %s",
+			   "overwritten: %s: a sync replaces newer files of %s",
 			   h->name, to->fact.name);
 }

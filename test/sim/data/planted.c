@@ -3,6 +3,7 @@
  * Always: each transaction of the log is checked.
  */
 #include "core/agent/agent_impl.h"
+#include "core/api/problems/finders.h"
 #include "core/api/volume/volume.h"
 #include "core/base/str.h"
 #include "core/manager/homes/cargo.h"
@@ -10,6 +11,7 @@
 #include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
 #include "core/node/node_impl.h"
+#include "core/protocol/volume/tracking.h"
 #include "test/sim/data/data.h"
 #include "core/manager/node_grace.h"
 
@@ -205,4 +207,35 @@ WRAP(struct standby_look, standbys_look, const struct homes_view *v,
 WRAP(bool, last_sync_begin, struct node *n)
 {
 	return planted_bug != BUG_NO_LAST_SYNC && __real_last_sync_begin(n);
+}
+
+/* ---- lineages ------------------------------------------------------------ */
+
+WRAP(enum copy_standing, tracking_standing, const struct volume_orders *orders,
+     const struct volume_report *r, const char *name)
+{
+	if (planted_bug == BUG_SET_BACK || planted_bug == BUG_SYNC_BACK)
+		return STANDING_GOOD;
+	return __real_tracking_standing(orders, r, name);
+}
+
+WRAP(bool, tracking_may_sync, const struct volume_order *o, const char *source,
+     const struct volume_fact *standby)
+{
+	return planted_bug == BUG_SYNC_BACK ||
+	       __real_tracking_may_sync(o, source, standby);
+}
+
+WRAP(void, lineages_take_sizes, struct node *n,
+     const struct volume_report *next)
+{
+	if (planted_bug != BUG_UNCOUNTED)
+		__real_lineages_take_sizes(n, next);
+}
+
+WRAP(bool, find_standby_old, const struct search *s, const void *object,
+     struct problem *ret)
+{
+	return planted_bug != BUG_OLD_STANDBY &&
+	       __real_find_standby_old(s, object, ret);
 }

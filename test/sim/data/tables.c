@@ -123,6 +123,7 @@ note_forgotten(const struct entry *e, const struct volume_object *x)
 	const struct copy *c = h != NULL ? copies_live(h, x->name) : NULL;
 	struct trail *l = rules_trail(e->w, x->name, 0);
 
+	lineages_forget(e->w, x);
 	if (l->task_id == NULL)
 		l->known = false;
 	if (h != NULL && (c == NULL || !str_eq(c->fact.id, x->head.id)) &&

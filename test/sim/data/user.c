@@ -5,13 +5,14 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/api/problems/problems.h"
 #include "core/base/str.h"
 #include "core/manager/homes/source.h"
 #include "core/model/data/lineage.h"
 #include "core/model/naming.h"
+#include "core/model/status.h"
 #include "core/node/node_impl.h"
 #include "test/sim/data/data.h"
-#include "core/model/status.h"
 
 #define ADVICE_US (2 * US_PER_S)
 
@@ -528,23 +529,34 @@ user_follow_advice(struct world *w, const struct service *s, const char *error)
 }
 
 void
-data_advise_globals(struct world *w)
+data_follow_problems(struct world *w)
 {
 	const struct host *leader = w->data != NULL ? admin_leader(w) : NULL;
-	const struct state *st =
-		leader != NULL ? node_state(leader->node) : NULL;
+	struct command c = { .w = w };
+	struct control_env env;
+	struct problems all;
 
-	for (size_t i = 0; st != NULL && i < state_count(st, OBJECT_TASK);
-	     i++) {
-		const struct task *t = state_at(st, OBJECT_TASK, i);
-		const struct service *s = state_get(st, OBJECT_SERVICE,
-						    str_or(t->service_id, ""));
-
-		if (s == NULL || mode_of(&s->spec) != MODE_GLOBAL ||
-		    t->holds.count == 0 || !task_is_wanted(t) ||
-		    str_empty(t->status.err) || dice(w, 2) == 0)
-			continue;
-		user_follow_advice(w, s, data_keep(w, t->status.err));
+	if (leader == NULL || w->us < w->data->advice_us + ADVICE_US)
 		return;
+	env = request_env_for_problems(leader->node);
+	c.st = env.state;
+	all = problems_find(&env, &c.arena);
+	for (size_t i = 0; i < all.count && c.q.op == 0; i++) {
+		const struct volume_object *o =
+			state_get(c.st, OBJECT_VOLUME, all.v[i].id);
+
+		if (o == NULL || str_empty(o->node_id) || !is_lost(&c, o) ||
+		    (o->claims.count > 0 &&
+		     !rules_turns(w, o->name)->is_set_back) ||
+		    dice(w, 3) == 0)
+			continue;
+		if (str_eq(all.v[i].kind, "data-wrong-copy"))
+			send_about(&c, OP_VOLUME_PROMOTE, o->name,
+				   dice(w, 2) == 0 ? o->hostname : NULL);
+		else if (str_eq(all.v[i].kind, "data-missing"))
+			send_about(&c, OP_VOLUME_ABANDON, o->name, o->hostname);
 	}
+	if (c.q.op != 0)
+		w->data->advice_us = w->us;
+	arena_fini(&c.arena);
 }

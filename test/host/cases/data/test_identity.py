@@ -1,0 +1,193 @@
+"""Copies that are not what they seem: of hosts that were set back, of disks that
+are not mounted, and of rehearsals."""
+import glob
+import os
+import shutil
+
+import backups
+from cluster import Cluster, run
+from data import home, keeper, load, log, path, put, says
+from node import check, check_in, long, wait_for
+
+STANDBY = "db,volume-label=swarm.standby=1,volume-label=swarm.standby.every=10s"
+
+
+def lineage(host):
+    """Returns that of the host's only volume or folder; or None."""
+    found = glob.glob(host.root + "/*/[!~]*/lineage.*")
+    return found[0].rsplit(".", 1)[1] if found else None
+
+
+def advances(host):
+    had = wait_for("there is a lineage", lambda: lineage(host))
+    wait_for("it advances", lambda: lineage(host) not in (had, None), 90)
+
+
+def snapshot(c, host):
+    """Returns a function that sets the host back to now, and boots it."""
+    kept = os.path.join(c.dir, "snapshot")
+    wait_for("there is a lineage", lambda: lineage(host))
+    host.pause()
+    wait_for("the disk is copied", lambda: os.system(
+        f"rm -rf {kept}; cp -ax {host.root} {kept}") == 0)
+    host.go_on()
+
+    def go_back():
+        host.power_off()
+        shutil.rmtree(host.root)
+        os.rename(kept, host.root)
+        host.boot()
+    return go_back
+
+
+def has(host, role, name):
+    return bool(glob.glob(f"{host.root}/volumes/~{role}.*/_data/{name}"))
+
+
+def start_again(c, host):
+    """A new daemon advances the lineage, sooner than writes do."""
+    had = lineage(host)
+    host.stop()
+    host.start()
+    wait_for("the lineage advances", lambda: lineage(host) != had)
+    c.wait_ready()
+
+
+def test_a_host_that_was_set_back_waits_for_a_word():
+    with Cluster(1, 1) as c:
+        m, w = c.hosts
+        load(c)
+        keeper(c, "db", on=w)
+        log(w, "db", "start")
+        go_back = snapshot(c, w)
+        start_again(c, w)
+        m.swarm("service", "update", "--force", "db")
+        m.swarm("problems")
+        go_back()
+        check_in("swarm volume promote db --on " + w.name,
+                 says(m, "data-wrong-copy", "problems"))
+        says(m, "lacks writes", "service", "ps", "--no-trunc", "db")
+        m.swarm("volume", "move", "db", m.name, ok=False)
+        log(w, "db", "start")
+        m.swarm("volume", "promote", "db", "--on", w.name)
+        log(w, "db", "start start")
+        says(m, "No problems", "problems")
+
+
+@long
+def test_writes_to_a_folder_show_that_its_host_was_set_back():
+    with Cluster(1, 1) as c:
+        m, w = c.hosts
+        folder = os.path.join(c.dir, "data")
+        os.mkdir(folder)
+        load(c)
+        keeper(c, "db", volume=folder + ",type=bind", on=w)
+        go_back = snapshot(c, w)
+        put(folder + "/friday", b"")
+        advances(w)
+        m.swarm("service", "update", "--force", "db")
+        go_back()
+        says(m, "lacks writes", "service", "ps", "--no-trunc", "db")
+        m.swarm("volume", "promote", folder, "--on", w.name)
+        m.wait_running("db", 1)
+        says(m, "No problems", "problems")
+
+
+@long
+def test_a_standby_shows_that_the_only_manager_was_set_back():
+    """The tables went back with the volume."""
+    with Cluster(1, 1) as c:
+        m, w = c.hosts
+        load(c)
+        keeper(c, "db", volume=STANDBY, on=m)
+        wait_for("there is a standby", lambda: has(w, "standby", "log"))
+        go_back = snapshot(c, m)
+        put(path(m, "db", "friday"), b"")
+        wait_for("it is synced", lambda: has(w, "standby", "friday"))
+        advances(m)
+        go_back()
+        says(m, "data-wrong-copy", "problems")
+        log(m, "db", "start")
+        m.swarm("volume", "promote", "db")
+        check(home(c, "db") is w, "the standby has taken over")
+        check(os.path.exists(path(w, "db", "friday")), "with the newer data")
+        wait_for("the old data stays", lambda: has(m, "former", "log"))
+
+
+def waits_for_its_disk(c, mount_point, text, create):
+    """The host boots without the disk at mount_point, and gets it later."""
+    m = c.hosts[0]
+    disk = os.path.join(c.dir, "disk")
+    os.makedirs(mount_point, exist_ok=True)
+    run("cp", "-a", mount_point, disk)
+    run("find", mount_point, "-mindepth", "1", "-delete")
+    m.inside("mount", "--bind", disk, mount_point)
+    load(c)
+    create()
+    m.power_off()
+    m.boot()
+    says(m, text, "service", "ps", "--no-trunc", "db")
+    check(os.listdir(mount_point) == [], "the mount point stays empty")
+    m.inside("mount", "--bind", disk, mount_point)
+    m.wait_running("db", 1)
+
+
+def test_a_folder_whose_disk_is_not_mounted():
+    with Cluster(1) as c:
+        folder = os.path.join(c.dir, "data")
+        waits_for_its_disk(c, folder, "mount its disk", lambda: keeper(
+            c, "db", volume=folder + ",type=bind"))
+
+
+@long
+def test_the_folder_of_a_global_service_whose_disk_is_not_mounted():
+    with Cluster(1) as c:
+        folder = os.path.join(c.dir, "data")
+        waits_for_its_disk(c, folder, "mount that", lambda: keeper(
+            c, "db", "--mode", "global", volume=folder + ",type=bind"))
+
+
+@long
+def test_volumes_whose_disk_is_not_mounted():
+    for below, mode in (("volumes", "replicated"), ("volumes", "global"),
+                        ("volumes/db", "replicated"),
+                        ("volumes/db/_data", "replicated")):
+        with Cluster(1) as c:
+            m = c.hosts[0]
+            m.swarm("volume", "create", "db")
+            waits_for_its_disk(c, os.path.join(m.root, below), "mount its disk",
+                               lambda: keeper(c, "db", "--mode", mode))
+
+
+def test_a_folder_may_be_checked_out_anew():
+    with Cluster(1) as c:
+        folder = os.path.join(c.dir, "site")
+        os.mkdir(folder)
+        load(c)
+        keeper(c, "web", volume=folder + ",type=bind")
+        os.rename(folder, folder + ".old")
+        shutil.copytree(folder + ".old", folder)
+        c.hosts[0].swarm("service", "update", "--force", "web")
+        c.hosts[0].swarm("problems")
+
+
+@long
+def test_the_host_of_a_rehearsal_joins():
+    with Cluster(1) as c:
+        m, spare = c.hosts[0], c.host()
+        target = backups.to_directory(c)
+        load(c)
+        keeper(c, "db", volume="db,volume-label=swarm.backup=@yearly")
+        m.swarm("volume", "backup", "db")
+        m.swarm("backup", "create")
+        backups.load(c, spare)
+        spare.swarm("init", *backups.restore_flags(c, target), "--new-identity",
+                    "--resume")
+        log(spare, "db", "start start")
+        spare.swarm("leave", "--force")
+        spare.join(m)
+        remedy = says(m, "data-diverged", "problems").split("it: swarm ")[1]
+        wait_for("its copy is set aside", lambda: has(spare, "former", "log"))
+        log(m, "db", "start")
+        m.swarm(*remedy.splitlines()[0].split())
+        says(m, "No problems", "problems")
