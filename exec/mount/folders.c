@@ -148,42 +148,42 @@ write_place(int dir, const struct place *p)
 
 enum folder_need { FOLDER_WITH_DATA = 1, FOLDER_MAY_BE_NEW };
 
+static bool
+is_acceptable(const char *path, const struct place *had,
+	      const struct place *now, enum folder_need need)
+{
+	const bool has_files = !fs_is_empty(AT_FDCWD, path);
+
+	if (had->directory == 0 || had->directory == now->directory)
+		return true;
+	if (!str_empty(now->id) && str_eq(had->id, now->id))
+		return now->epoch > had->epoch ||
+		       (had->mount == now->mount &&
+			(has_files || need == FOLDER_MAY_BE_NEW));
+	/* A service that was created again, or a global one, is only kept from
+	 * a bare mount point. */
+	return had->mount == now->mount || has_files || now->epoch > 1;
+}
+
 /* Records the present directory unless it returns true. */
 static bool
 is_replaced(const char *root, const struct hold *h, enum folder_need need)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	const struct place now = place_of(h);
-	own_fd int dir = open_record(root, h->name, &a);
-	const struct place had = read_place(dir, &a);
-	const bool is_known = str_eq(had.id, now.id) && had.epoch >= now.epoch;
-
-	if (now.directory == 0 || (is_known && had.directory == now.directory))
-		return false;
-	if (is_known &&
-	    (had.mount != now.mount || had.epoch > now.epoch ||
-	     (need == FOLDER_WITH_DATA && fs_is_empty(AT_FDCWD, h->name))))
-		return true;
-	write_place(dir, &now);
-	return false;
-}
-
-/* The folder of a global service has no epoch, so a user's word is a file in
- * it. */
-static bool
-is_bare_mount_point(const char *root, const struct hold *h)
-{
-	owned(arena_fini) struct arena a = { 0 };
-	const struct place now = place_of(h);
-	own_fd int dir =
-		open_record(root, arena_printf(&a, "global:%s", h->name), &a);
+	own_fd int dir = open_record(
+		root,
+		str_empty(h->id) ? arena_printf(&a, "global:%s", h->name)
+				 : h->name,
+		&a);
 	const struct place had = read_place(dir, &a);
 
-	if (now.directory == 0 || had.mount == now.mount)
+	if (now.directory == 0 || model_equal(&place_type, &had, &now))
 		return false;
-	if (had.mount != 0 && fs_is_empty(AT_FDCWD, h->name))
+	if (!is_acceptable(h->name, &had, &now, need))
 		return true;
-	write_place(dir, &now);
+	if (!str_eq(had.id, now.id) || had.epoch <= now.epoch)
+		write_place(dir, &now);
 	return false;
 }
 
@@ -210,23 +210,16 @@ folders_check(const struct order *o, struct err *e)
 	for (uint32_t i = 0; i < o->holds.count; i++) {
 		const struct hold *h = &o->holds.v[i];
 
-		if (!str_starts(str_or(h->name, ""), "/"))
+		if (!str_starts(str_or(h->name, ""), "/") ||
+		    !is_replaced(o->root, h,
+				 need_of(o->spec.container, h->name)))
 			continue;
-		if (str_empty(h->id) && is_bare_mount_point(o->root, h))
-			return err_set(
-				e, -ESTALE,
-				"folder %s is empty, and no longer on the disk "
-				"that had its data: mount that, or put a file "
-				"into the folder to go on without",
-				h->name);
-		if (!str_empty(h->id) &&
-		    is_replaced(o->root, h,
-				need_of(o->spec.container, h->name)))
-			return err_set(
-				e, -ESTALE,
-				"%s: mount its disk, or see \"swarm problems\"",
-				tracking_cause(STANDING_REPLACED, h->name,
-					       "this node", &a));
+		return err_set(e, -ESTALE, "%s: mount its disk, or %s",
+			       tracking_cause(STANDING_REPLACED, h->name,
+					      "this node", &a),
+			       str_empty(h->id)
+				       ? "put a file into it to go on there"
+				       : "see \"swarm problems\"");
 	}
 	return 0;
 }

@@ -143,7 +143,7 @@ def test_a_folder_whose_disk_is_not_mounted():
 def test_the_folder_of_a_global_service_whose_disk_is_not_mounted():
     with Cluster(1) as c:
         folder = os.path.join(c.dir, "data")
-        waits_for_its_disk(c, folder, "mount that", lambda: keeper(
+        waits_for_its_disk(c, folder, "put a file", lambda: keeper(
             c, "db", "--mode", "global", volume=folder + ",type=bind"))
 
 
@@ -157,6 +157,26 @@ def test_volumes_whose_disk_is_not_mounted():
             m.swarm("volume", "create", "db")
             waits_for_its_disk(c, os.path.join(m.root, below), "mount its disk",
                                lambda: keeper(c, "db", "--mode", mode))
+
+
+def test_a_service_that_is_created_again_waits_for_the_disk():
+    with Cluster(1) as c:
+        m, folder = c.hosts[0], os.path.join(c.dir, "data")
+        os.mkdir(folder)
+        m.inside("mount", "-t", "ramfs", "none", folder)
+        load(c)
+        keeper(c, "db", volume=folder + ",type=bind")
+        m.swarm("service", "rm", "db")
+        m.power_off()
+        m.boot()
+        c.wait_ready()
+        wait_for("the folder is forgotten",
+                 lambda: folder not in m.swarm("volume", "ls", "--all"))
+        keeper(c, "db", volume=folder + ",type=bind", wait=False)
+        says(m, "data-wrong-copy", "problems")
+        check(os.listdir(folder) == [], "the mount point stays empty")
+        m.swarm("volume", "promote", folder, "--on", m.name)
+        m.wait_running("db", 1)
 
 
 def test_a_folder_may_be_checked_out_anew():
