@@ -66,6 +66,7 @@ struct control_env {
 	 * members are reachable if it has a link to them. */
 	bool leaderless;
 	int64_t leaderless_since;
+	LIST_OF(struct control_clone) clones; /* known to the leader */
 	/* on this host; running: without the frozen ones */
 	size_t containers, containers_running, containers_frozen;
 	size_t images; /* 0: unknown */
@@ -82,6 +83,12 @@ struct control_env {
 };
 struct control_manager {
 	const char *node_id, *addr;
+};
+
+/* A host that has the identity of a node, and is kept out. */
+struct control_clone {
+	const char *node_id;
+	const char *place; /* "HOSTNAME at ADDRESS" */
 };
 
 /* Splits a long list, so that the node can answer other requests in between.

@@ -227,27 +227,6 @@ dispatcher_free(struct dispatcher *d)
 	mem_free(d);
 }
 
-bool
-dispatcher_route(struct dispatcher *d, const char *node_id,
-		 struct dispatcher_route *ret)
-{
-	const struct worker *w = dispatcher_worker(d, node_id);
-
-	if (w == NULL || w->session == 0)
-		return false;
-	*ret = w->route;
-	return true;
-}
-
-bool
-dispatcher_has_session(struct dispatcher *d, const char *node_id,
-		       uint64_t session)
-{
-	const struct worker *w = dispatcher_worker(d, node_id);
-
-	return w != NULL && session != 0 && w->session == session;
-}
-
 size_t
 dispatcher_sessions(const struct dispatcher *d)
 {
@@ -335,6 +314,7 @@ session_begin(struct dispatcher *d, struct worker *w,
 	d->session_count++;
 	w->session = rand_next(d->rand_state) | 1;
 	w->route = f->route;
+	w->token = h->token;
 	w->call = f->call;
 	w->heard_ms = now.mono_ms;
 	w->asked_ms = 0;

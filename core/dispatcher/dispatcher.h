@@ -30,6 +30,7 @@
 #define DISPATCHER_AGAIN_MS 300	  /* between two sessions over the same route */
 #define DISPATCHER_ANSWER_MS 1000 /* after gossip reported a node dead */
 #define DISPATCHER_COME_MS 3000	  /* for all nodes to find a new leader */
+#define DISPATCHER_AWAIT_MS 10000 /* for the slowest of them */
 /* The tasks of a node are given up after it was down for so long. */
 #define DISPATCHER_ORPHAN_MS UINT64_C(86400000)
 #define DISPATCHER_REPORTS_MAX 8192 /* status messages that may be queued */
@@ -80,6 +81,7 @@ struct dispatcher_from {
 };
 
 struct dispatcher_hello {
+	uint64_t token; /* of the node's daemon; 0: unknown */
 	const struct node_description *description;
 	const char *addr; /* advertised or observed; "" or NULL: unknown */
 	uint64_t gossip_port;
@@ -210,6 +212,12 @@ bool dispatcher_route(struct dispatcher *d, const char *node_id,
 		      struct dispatcher_route *ret);
 bool dispatcher_has_session(struct dispatcher *d, const char *node_id,
 			    uint64_t session);
+/* Returns the token with which the session was opened; 0: there is none. */
+uint64_t dispatcher_token(const struct dispatcher *d, const char *node_id);
+/* Returns true if the node is alive, and may still be looking for this new
+ * leader. */
+bool dispatcher_awaits(const struct dispatcher *d, const char *node_id,
+		       struct now now);
 /* For tests. */
 size_t dispatcher_sessions(const struct dispatcher *d);
 

@@ -90,6 +90,7 @@ struct worker {
 	char id[ID_LEN + 1];
 	struct dispatcher_route route;
 	uint64_t session;   /* 0: none */
+	uint64_t token;	    /* as in dispatcher_hello */
 	uint64_t call;	    /* answered by the first SETTINGS; 0: it was */
 	struct list busy;   /* linked while there is something to send */
 	struct list edited; /* linked while edit is set */

@@ -228,6 +228,8 @@ effect_release_orders(struct node *n)
 
 		if (wait && h->need_seq > n->disk.durable_seq)
 			break;
+		if (h->order.verb == RUNNER_PREPARE && claim_is_in_doubt(n))
+			break;
 		release(n, h);
 	}
 	if (n->disk.full)

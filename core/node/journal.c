@@ -138,7 +138,8 @@ journal_step(struct node *n)
 	struct journal *j = &n->journal;
 	const char *leader;
 
-	if (n->phase != NODE_MANAGER || n->member.joining) {
+	if (n->phase != NODE_MANAGER || n->member.joining ||
+	    claim_is_clone(n)) {
 		*j = (struct journal){ 0 };
 		return;
 	}

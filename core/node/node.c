@@ -108,6 +108,7 @@ node_new(const struct node_config *config, struct now now)
 	upkeep_take_reports(n, config->upkeep);
 	if (config->addrs != NULL)
 		take_addresses(n, config->addrs, config->default_addr);
+	claim_start(n, config->seed);
 	if (config->locked)
 		n->phase = NODE_LOCKED;
 	else if (config->stored != NULL)
@@ -136,6 +137,7 @@ static void
 on_description(struct node *n, const struct node_description *d)
 {
 	take_description(n, d);
+	claim_describe(n);
 	session_describe(n);
 }
 
@@ -167,6 +169,7 @@ on_addresses(struct node *n, const struct event *ev)
 	bool was_own = has_addr(n, n->reach.seen_ip);
 
 	take_addresses(n, ev->addrs, ev->default_addr);
+	claim_describe(n);
 	if (was_own && !has_addr(n, n->reach.seen_ip))
 		n->reach.seen_ip[0] = '\0';
 	if (n->identity != NULL)

@@ -19,6 +19,7 @@
 #include "core/node/parts.h"
 #include "core/node/link/peers.h"
 #include "core/node/link/peers_rpc.h"
+#include "core/node/link/rivals.h"
 #include "core/node/request/forward.h"
 #include "core/node/link/session.h"
 #include "core/node/rollout/rollouts.h"
@@ -45,6 +46,8 @@
 #define ROW_FORCES "forces"	      /* decimal; force_new_cluster.c */
 #define ROW_GOSSIP "gossip"	      /* session_alive.c */
 #define ROW_PATH_MTU "path-mtu"	      /* decimal; network.c */
+#define ROW_PLACE "place"	      /* member/claim.h */
+#define ROW_CLONE "clone"	      /* on a clone: the original's place */
 #define ROW_LOCK "lock" /* the unlock key that encrypts the store */
 /* The roles in a certificate's OU. */
 #define ROLE_NAME_MANAGER "swarm-manager"
@@ -159,6 +162,8 @@ struct node {
 	struct node_leave leave;
 	struct node_force force;
 	struct node_member member;
+	struct node_claim claim;
+	struct node_rivals rivals;
 	struct node_roles roles;
 	struct node_stop stop;
 	struct node_step_state step;

@@ -29,6 +29,8 @@ static const struct part {
 	{ "join", NULL, join_tick, join_deadline, join_fini },
 	{ "rejoin", NULL, rejoin_tick, rejoin_deadline, rejoin_fini },
 	{ "identity", NULL, identity_tick, identity_deadline, NULL },
+	{ "rivals", rivals_init, rivals_step, rivals_deadline, rivals_fini },
+	{ "claim", NULL, claim_step, claim_deadline, NULL },
 	{ "dial", dial_init, dial_tick, dial_deadline, dial_fini },
 	{ NULL, NULL, work_drain, NULL, NULL },
 	{ "watch", watch_init, watch_tick, watch_deadline, watch_fini },

@@ -110,7 +110,8 @@ struct node_member {
 	 * member. */
 	bool gone;
 	uint64_t gone_at_ms; /* when to check the log for that again */
-	/* A manager reported that the cluster removed this node. */
+	/* A manager reported that the cluster removed this node, or that this
+	 * host is a clone (member/claim.c). */
 	bool removed;
 };
 

@@ -258,6 +258,11 @@ int raft_transfer(struct raft *r, uint64_t to);
  * it is followed again.
  */
 void raft_leader_gone(struct raft *r);
+/*
+ * Tells a leader that a member has connected anew. Its disk may have been set
+ * back to a snapshot, so the leader finds out again which entries it has.
+ */
+void raft_peer_returned(struct raft *r, uint64_t id);
 /* For tests. */
 bool raft_is_handing_over(const struct raft *r);
 

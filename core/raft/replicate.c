@@ -177,6 +177,19 @@ raft_peer_heard(struct raft *r, struct raft_peer *p, uint64_t round)
 	p->round = max_u64(p->round, min_u64(round, r->round));
 }
 
+/* Otherwise on_refused() would take each refusal for an outdated one. The
+ * commit index never falls, so forgetting is safe. */
+void
+raft_peer_returned(struct raft *r, uint64_t id)
+{
+	struct raft_peer *p = raft_peer(r, id);
+
+	if (r->role != RAFT_LEADER || p == NULL)
+		return;
+	p->match = 0;
+	p->beat = true;
+}
+
 /* Returns true if the log has the next entry that p needs. */
 static bool
 is_past_snapshot(const struct raft *r, const struct raft_peer *p)

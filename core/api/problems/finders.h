@@ -24,6 +24,7 @@ typedef bool find_fn(const struct search *s, const void *object,
 /* hosts.c */
 find_fn find_no_leader, find_on_hold, find_majority_at_risk, find_host_down;
 find_fn find_disk_full, find_disk_nearly_full, find_node_not_renewed;
+find_fn find_host_cloned;
 /* floating.c */
 find_fn find_address_down, find_address_conflict, find_address_hook_failed,
 	find_address_at_risk;

@@ -161,6 +161,26 @@ find_host_down(const struct search *s, const void *object, struct problem *ret)
 	return true;
 }
 
+bool
+find_host_cloned(const struct search *s, const void *object,
+		 struct problem *ret)
+{
+	const struct node_object *n = object;
+	struct name_list places = { 0 };
+
+	for (uint32_t i = 0; i < s->env->clones.count; i++)
+		if (str_eq(s->env->clones.v[i].node_id, n->head.id))
+			name_list_add(&places, s->a, s->env->clones.v[i].place);
+	if (places.count == 0)
+		return false;
+	ret->cause = arena_printf(
+		s->a, "it has a clone, which is kept out and runs no tasks: %s",
+		name_list_text(&places, s->a));
+	ret->remedy = "run \"swarm leave\" on the clone, which can then join "
+		      "as a new node";
+	return true;
+}
+
 /* ---- disks -------------------------------------------------------------- */
 
 /* The cause has no figure, so that it does not change with each heartbeat. */

@@ -66,6 +66,7 @@ static const struct finder {
 	{ "no-failover", OBJECT_VOLUME, find_no_failover },
 	{ "address-at-risk", OBJECT_ADDRESS, find_address_at_risk },
 	{ "data-cannot-move", OBJECT_VOLUME, find_data_stuck },
+	{ "host-cloned", OBJECT_NODE, find_host_cloned },
 	{ "rollout-stopped", OBJECT_ROLLOUT, find_rollout_stopped },
 	{ "update-paused", OBJECT_SERVICE, find_update_paused },
 	{ "update-stuck", OBJECT_SERVICE, find_update_stuck },

@@ -238,6 +238,8 @@ judge(const struct node *n, const struct candidacy *c)
 		return judged(FITNESS_UNABLE, "shuts down");
 	if (n->stop.asked)
 		return judged(FITNESS_STARTING, "stops its daemon");
+	if (claim_is_quiet(n) && !c->device.has_address)
+		return judged(FITNESS_UNABLE, "waits for the managers");
 	if (!network_is_known(n) || n->network.kernel_generation == 0)
 		return judged(FITNESS_STARTING, "sets up its networks");
 	if (self == NULL || self->is_drained)

@@ -117,6 +117,13 @@ peers_hang_up(struct node *n, struct peer_link *l)
 }
 
 void
+peers_set_apart(struct peer_link *l)
+{
+	l->is_apart = true;
+	list_remove(&l->managers);
+}
+
+void
 peers_close_all(struct node *n)
 {
 	for (size_t i = 0; i < n->peers.count; i++)
@@ -203,7 +210,7 @@ say_hello(struct node *n, struct peer_link *l)
 	struct hello_body body = {
 		.wire_version = WIRE_VERSION,
 		.version = n->host.version,
-		.raft_id = n->raft_id,
+		.raft_id = l->is_apart ? 0 : n->raft_id,
 		.manager_addr = n->reach.manager_addr,
 		.gossip_port = n->reach.gossip_port,
 		.seen = l->peer.ip,
@@ -211,7 +218,9 @@ say_hello(struct node *n, struct peer_link *l)
 	};
 
 	peers_send(n, l,
-		   &(struct message){ .kind = MESSAGE_HELLO, .hello = &body });
+		   &(struct message){ .kind = MESSAGE_HELLO,
+				      .hello = &body,
+				      .claim = claim_own(n) });
 }
 
 /* Closes the oldest inbound link of a node that has too many. It needs one, and
@@ -254,10 +263,12 @@ on_up(struct node *n, const struct link_report *r)
 	l->is_manager = strcmp(r->peer->role, ROLE_NAME_MANAGER) == 0;
 	if (l->closing)
 		return;
+	if (claim_is_clone(n))
+		peers_set_apart(l);
 	if (l->use == USE_INBOUND && l->peer.trust != LINK_ANONYMOUS)
 		drop_oldest(n, l);
 	if (l->is_manager && l->peer.trust == LINK_VERIFIED &&
-	    l->use != USE_JOIN)
+	    l->use != USE_JOIN && !l->is_apart)
 		list_append(&n->peers.managers, &l->managers);
 	/* With an expired certificate, a peer may only request a new one. */
 	if (l->use != USE_JOIN && l->peer.trust == LINK_VERIFIED && !l->expired)

@@ -6,6 +6,7 @@
  *   USE_SESSION  from a worker to some manager
  *   USE_JOIN     from a joining node to a manager that it was given
  *   USE_REJOIN   the same, for a node whose managers have new addresses
+ *   USE_CLAIM    a short call of a possible clone: core/node/member/claim.h
  *   USE_INBOUND  opened by another node; used for answers and for anything
  *                else sent to that node
  */
@@ -18,7 +19,14 @@
 
 struct node;
 
-enum link_use { USE_PEER = 1, USE_SESSION, USE_JOIN, USE_INBOUND, USE_REJOIN };
+enum link_use {
+	USE_PEER = 1,
+	USE_SESSION,
+	USE_JOIN,
+	USE_INBOUND,
+	USE_REJOIN,
+	USE_CLAIM,
+};
 
 struct peer_link {
 	/* Entry in the node's list of links to managers. */
@@ -32,8 +40,10 @@ struct peer_link {
 	struct link_peer peer; /* valid when up; its root is the field below */
 	char *root;
 	bool is_manager; /* according to its certificate */
+	bool is_apart;	 /* see peers_set_apart() */
 	/* from its HELLO */
 	uint64_t raft_id, gossip_port, forces;
+	uint64_t token;	    /* of the peer's daemon; 0: unknown */
 	char *manager_addr; /* or NULL */
 	unsigned release;   /* enum swarm_release; 0: unknown */
 	bool is_too_old;    /* for a snapshot, and that was logged */
@@ -55,6 +65,8 @@ void peers_close_expired(struct node *n);
 struct peer_link *peers_dial(struct node *n, enum link_use use,
 			     const char *addr, const char *pin);
 void peers_hang_up(struct node *n, struct peer_link *l);
+/* From now on the link only serves to find out which end is a clone. */
+void peers_set_apart(struct peer_link *l);
 struct peer_link *peers_find(struct node *n, uint64_t id); /* NULL: closed */
 /* Returns an established link to that manager, or NULL. */
 struct peer_link *peers_to(struct node *n, const char *node_id);

@@ -157,7 +157,7 @@ dial_tick(struct node *n)
 
 	list_each (it, &n->peers.dials)
 		container_of(it, struct dial, link)->wanted = false;
-	if (n->phase != NODE_MANAGER || n->state == NULL) {
+	if (n->phase != NODE_MANAGER || n->state == NULL || claim_is_clone(n)) {
 		n->peers.listed = false;
 		return;
 	}
@@ -298,6 +298,8 @@ peers_hello(struct node *n, struct peer_link *l)
 {
 	if (n->phase == NODE_MANAGER && force_new_cluster_on_hello(n, l))
 		return;
+	if (n->raft != NULL && l->is_manager)
+		raft_peer_returned(n->raft, l->raft_id);
 	note_address(n, l);
 	roles_seen(n, l);
 	tell_gone(n, l);

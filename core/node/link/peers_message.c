@@ -45,7 +45,9 @@
 	ROW(DOCTOR_CHECK, "doctor-check", doctor_check)			\
 	ROW(EXAMINE, "examine", doctor_check)				\
 	ROW(FINDINGS, "findings", findings)				\
-	ROW(ATTACH, "attach", request)
+	ROW(ATTACH, "attach", request)					\
+	ROW(CHALLENGE, "challenge", claim)				\
+	ROW(CLAIM, "claim", claim)
 
 #define NAME(kind, name, field) [MESSAGE_##kind] = name,
 #define NEEDS(kind, name, field) \
@@ -64,6 +66,18 @@ LOCAL_TYPE(hello_body, "Hello",
 	U64(gossip_port, "GossipPort", 5, 0),
 	STRING(seen, "Seen", 6, 0),
 	U64(forces, "Forces", 7, 0));
+#undef THIS
+
+#define THIS struct claim_body
+LOCAL_TYPE(claim_body, "Claim",
+	U64(token, "Token", 1, 0),
+	U64(contest, "Contest", 2, 0),
+	STRING(place, "Place", 3, 0),
+	U64(forces, "Forces", 4, 0),
+	U64(age_ms, "Age", 5, 0),
+	BOOL(has_moved, "HasMoved", 6, 0),
+	BOOL(is_admitted, "IsAdmitted", 7, 0),
+	BOOL(is_clone, "IsClone", 8, 0));
 #undef THIS
 
 #define THIS struct done_body
@@ -396,7 +410,8 @@ TYPE(message, "Message",
 	PTR(applied, "Applied", 18, 0, applied_body),
 	PTR(doctor_check, "Examine", 19, 0, doctor_check_body),
 	PTR(findings, "Findings", 20, 0, findings_body),
-	PTR(gone, "Gone", 21, 0, gone_body));
+	PTR(gone, "Gone", 21, 0, gone_body),
+	PTR(claim, "Claim", 110, 0, claim_body));
 #undef THIS
 
 /* clang-format on */

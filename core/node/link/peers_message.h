@@ -75,6 +75,10 @@ enum message_kind {
 	 * or disconnect it; answered by REPLY, DONE. */
 	MESSAGE_ATTACH,
 
+	/* Clones; only for peers that have sent a claim. See rivals.h. */
+	MESSAGE_CHALLENGE, /* manager: asks for a CLAIM, or gives its verdict */
+	MESSAGE_CLAIM,	   /* any node: the answer, or a clone's sign of life */
+
 	MESSAGE_KIND_COUNT,
 };
 
@@ -88,6 +92,17 @@ struct hello_body {
 	uint64_t gossip_port;
 	const char *seen; /* the receiver's IP address, as the sender sees it */
 	uint64_t forces;  /* the highest count known: see force_new_cluster.c */
+};
+
+/* See core/node/member/claim.h. A CHALLENGE has the receiver's token, and
+ * either a contest, or is_clone and the place of the original. */
+struct claim_body {
+	uint64_t token;
+	uint64_t contest; /* from the CHALLENGE that it answers */
+	const char *place;
+	uint64_t forces; /* as in hello_body */
+	uint64_t age_ms; /* of the daemon */
+	bool has_moved, is_admitted, is_clone;
 };
 
 struct done_body {
@@ -413,6 +428,8 @@ struct message {
 	struct doctor_check_body *doctor_check;
 	struct findings_body *findings;
 	struct gone_body *gone; /* or NULL */
+	/* Also in HELLO, SESSION and LEAVE, from release 0.4.0 on. */
+	struct claim_body *claim;
 };
 
 extern const struct type message_type, doctor_check_body_type,

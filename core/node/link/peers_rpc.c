@@ -60,6 +60,8 @@ static const struct rpc_rule rules[MESSAGE_KIND_COUNT] = {
 	[MESSAGE_ASSIGN] = { FROM_MANAGER, AT_ANY, session_on_assign },
 	[MESSAGE_HEARD] = { FROM_MANAGER, AT_ANY, session_on_heard },
 	[MESSAGE_SESSION_LOST] = { FROM_MANAGER, AT_ANY, session_on_lost },
+	[MESSAGE_CHALLENGE] = { FROM_MANAGER, AT_ANY, claim_on_challenge },
+	[MESSAGE_CLAIM] = { FROM_NODE, AT_LEADER, rivals_on_claim },
 };
 
 const struct rpc_rule *
@@ -323,6 +325,25 @@ sender_of(const struct peer_link *l)
 	return s;
 }
 
+static bool
+is_about_claims(const struct message *m)
+{
+	return m->kind == MESSAGE_HELLO || m->kind == MESSAGE_CHALLENGE ||
+	       m->kind == MESSAGE_CLAIM;
+}
+
+static void
+deliver(struct node *n, const struct sender *from, const struct message *m,
+	const void *p, size_t len)
+{
+	if (m->kind == MESSAGE_CLAIM && rivals_take_answer(n, from, m))
+		return;
+	if (rpc_rule(m->kind)->at == AT_LEADER)
+		to_leader(n, from, m, p, len);
+	else
+		handle(n, from, m);
+}
+
 void
 rpc_take(struct node *n, struct peer_link *l, const void *p, size_t len)
 {
@@ -347,10 +368,8 @@ rpc_take(struct node *n, struct peer_link *l, const void *p, size_t len)
 				   len, RELAY_MAX);
 	if (why != NULL)
 		refuse(n, l, &m, why);
-	else if (rpc_rule(m.kind)->at == AT_LEADER)
-		to_leader(n, &from, &m, p, len);
-	else
-		handle(n, &from, &m);
+	else if (!l->is_apart || is_about_claims(&m))
+		deliver(n, &from, &m, p, len);
 	if (m.kind == MESSAGE_REPLY)
 		arena_wipe(&a); /* may have a secret */
 	arena_fini(&a);
@@ -369,6 +388,10 @@ on_hello(struct node *n, const struct sender *from, const struct message *m)
 		peers_hang_up(n, l);
 		return;
 	}
+	l->token = m->claim != NULL ? m->claim->token : 0;
+	if (claim_takes_hello(n, l, m->claim) ||
+	    rivals_hold_link(n, l, m->claim))
+		return;
 	l->raft_id = h->raft_id;
 	l->gossip_port = h->gossip_port;
 	l->forces = h->forces;

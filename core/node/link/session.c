@@ -250,6 +250,7 @@ open_session(struct node *n, struct session *s, const struct settings_body *b)
 	if (n->phase == NODE_WORKER)
 		choice_worked(s);
 	force_new_cluster_heard(n, b->forces);
+	claim_admitted(n);
 	member_accepted(n, b->forces);
 	take_settings(n, b);
 	agent_alone(n->agent, b->on_hold, n->now);
@@ -306,7 +307,9 @@ ask(struct node *n, struct session *s, const struct session_path *path)
 	struct session_body b = { .description = n->host.description,
 				  .gossip_port = n->reach.gossip_port,
 				  .assigned = ASSIGNMENT_NONE };
-	struct message m = { .kind = MESSAGE_SESSION, .session = &b };
+	struct message m = { .kind = MESSAGE_SESSION,
+			     .session = &b,
+			     .claim = claim_for_leader(n) };
 
 	if (s->phase == SESSION_DIALLING)
 		choice_reached(s);
@@ -527,7 +530,7 @@ session_step(struct node *n)
 {
 	struct session *s;
 
-	if (n->agent == NULL || !n->work.scanned ||
+	if (n->agent == NULL || !n->work.scanned || claim_is_clone(n) ||
 	    (n->phase != NODE_MANAGER && n->phase != NODE_WORKER)) {
 		session_fini(n);
 		return;

@@ -41,6 +41,7 @@ struct alive {
 			1]; /* nodes that the view was known to doubt */
 	size_t doubted_count, doubted_cap;
 	bool dirty;
+	bool is_quiet; /* claim_is_quiet() at the last update */
 	uint64_t updated_ms;
 };
 
@@ -344,10 +345,12 @@ update_members(struct node *n)
 	struct gossip_member *v = a->known;
 
 	a->dirty = false;
+	a->is_quiet = claim_is_quiet(n);
 	a->updated_ms = n->now.mono_ms;
 	if (n->phase == NODE_MANAGER)
 		v = members_of_tables(n, &count);
-	if (count < 2 || key_count == 0 || n->reach.gossip_port == 0) {
+	if (count < 2 || key_count == 0 || n->reach.gossip_port == 0 ||
+	    a->is_quiet) {
 		close_gossip(n);
 	} else {
 		open_gossip(n, keys, key_count);
@@ -366,6 +369,8 @@ update_at_ms(const struct node *n)
 			       ? state_count(n->state, OBJECT_NODE)
 			       : a->known_count;
 
+	if (a->is_quiet != claim_is_quiet(n))
+		return 0;
 	if (!a->dirty)
 		return UINT64_MAX;
 	return count > MANY ? a->updated_ms + MANY_MS : 0;

@@ -114,6 +114,7 @@ dispatch_on_session(struct node *n, const struct sender *from,
 	const struct session_body *b = m->session;
 	struct dispatcher_from f = from_of(from, m);
 	struct dispatcher_hello h = {
+		.token = m->claim != NULL ? m->claim->token : 0,
 		.description = &b->description,
 		.addr = str_or(b->addr, seen_at(n, from)),
 		.gossip_port = b->gossip_port,
@@ -126,7 +127,7 @@ dispatch_on_session(struct node *n, const struct sender *from,
 		.has_tables = from->manager,
 	};
 
-	if (has_none(n, from, m))
+	if (has_none(n, from, m) || rivals_hold_session(n, from, m))
 		return;
 	dispatcher_session(n->dispatcher, &f, &h, n->now);
 	if (b->has_images)

@@ -505,7 +505,10 @@ enrol_on_leave(struct node *n, const struct sender *from,
 	struct err e = { "" };
 	int r = 0;
 
-	if (o != NULL && o->raft_id != 0 && o->status.state != NODE_UNKNOWN)
+	if (rivals_is_other(n, from, m))
+		r = err_set(&e, -EBUSY, "another host is this node");
+	else if (o != NULL && o->raft_id != 0 &&
+		 o->status.state != NODE_UNKNOWN)
 		r = roles_leave(n, from->node_id, &e);
 	else if (o != NULL)
 		r = write_down(n, o, &e);

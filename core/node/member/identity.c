@@ -452,7 +452,7 @@ identity_trouble(const struct node *n)
 	const struct identity *i = n->identity;
 
 	if (n->member.removed)
-		return IDENTITY_REMOVED;
+		return str_or(n->claim.trouble, IDENTITY_REMOVED);
 	if (i == NULL)
 		return NULL;
 	return str_or(str_or(i->addr_trouble.msg, i->listen_trouble.msg),

@@ -99,7 +99,7 @@ is_refused(struct node *n, const struct request *r)
 		arena_printf(&n->step.arena, "%s%s", volumes_warning(n),
 			     containers_warning(n));
 
-	if (request_query_bool(r, "force") ||
+	if (request_query_bool(r, "force") || claim_is_clone(n) ||
 	    (n->phase != NODE_MANAGER && *stays == '\0'))
 		return false;
 	effect_error(n, r->id, 503, "%s%s", stays,
@@ -149,7 +149,7 @@ dial_next(struct node *n)
 static void
 tell(struct node *n)
 {
-	struct message m = { .kind = MESSAGE_LEAVE };
+	struct message m = { .kind = MESSAGE_LEAVE, .claim = claim_own(n) };
 	struct peer_link *l = some_manager(n);
 
 	if (l == NULL)
@@ -166,6 +166,8 @@ tell(struct node *n)
 static void
 leave_now(struct node *n)
 {
+	const bool is_quiet = claim_is_quiet(n);
+
 	join_left(n);
 	n->leave.removing = false;
 	rpc_forget(n, n->leave.call);
@@ -175,7 +177,9 @@ leave_now(struct node *n)
 	member_end_consensus(n);
 	n->leave.until_ms = n->now.mono_ms + NOTIFY_MS;
 	n->leave.dialled = 0;
-	tell(n);
+	n->leave.unnotified = false;
+	if (!is_quiet) /* a clone would sign the original off */
+		tell(n);
 	if (n->work.scanned)
 		agent_leave(n->agent, n->now);
 }
@@ -200,7 +204,7 @@ on_removing(struct node *n, void *ctx, const struct message *m, const char *why)
 static void
 leave_raft(struct node *n)
 {
-	struct message m = { .kind = MESSAGE_LEAVE };
+	struct message m = { .kind = MESSAGE_LEAVE, .claim = claim_own(n) };
 	uint64_t call;
 
 	n->leave.removing = true;
@@ -232,7 +236,7 @@ member_leave(struct node *n, const struct request *r)
 	if (n->phase == NODE_LEAVING || n->leave.removing)
 		return;
 	if (n->phase == NODE_MANAGER && consensus_voters(n) > 1 &&
-	    consensus_leader(n) != NULL)
+	    consensus_leader(n) != NULL && !claim_is_clone(n))
 		leave_raft(n);
 	else
 		leave_now(n);

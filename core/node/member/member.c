@@ -114,6 +114,7 @@ static void
 go_on_alone(struct node *n)
 {
 	member_store_raft_id(n);
+	claim_settle(n);
 	raft_force_alone(n->raft, n->now.mono_ms);
 }
 
@@ -144,7 +145,8 @@ load_raft(struct node *n, const struct stored *stored, bool force)
 	if (members != NULL && raft_members_unpack(members->value, members->len,
 						   &config.members, &e) < 0)
 		store_is_bad(n, e.msg);
-	force = force && members != NULL && config.entry_count > 0;
+	force = force && members != NULL && config.entry_count > 0 &&
+		!claim_is_clone(n);
 	if (force)
 		n->raft_id = config.id = rand_next(&n->rand_state) | 1;
 	if (raft_start_check(&config, &e) < 0)
@@ -217,6 +219,7 @@ void
 member_load(struct node *n, const struct stored *stored, bool force)
 {
 	char number[24];
+	char place[CLAIM_PLACE_MAX], original[CLAIM_PLACE_MAX];
 	struct err e;
 
 	if (find_row(stored, TABLE_IDENTITY, ROW_NODE) == NULL)
@@ -233,6 +236,8 @@ member_load(struct node *n, const struct stored *stored, bool force)
 		force_new_cluster_load(n, number);
 	if (row_text(stored, ROW_PATH_MTU, number, sizeof(number)) != NULL)
 		network_load_mtu(n, number);
+	claim_load(n, row_text(stored, ROW_PLACE, place, sizeof(place)),
+		   row_text(stored, ROW_CLONE, original, sizeof(original)));
 	if (identity_load(n, stored, &e) < 0)
 		store_is_bad(n, e.msg);
 	if (find_row(stored, TABLE_IDENTITY, ROW_LEAVING) != NULL)
@@ -461,6 +466,7 @@ member_forget(struct node *n)
 	work_end(n);
 	disk_forget(n);
 	identity_forget(n);
+	claim_forget(n);
 	n->work.ports_dirty = true;
 	work_send_ports(n);
 	effect_add(n, EFFECT_WIPE);
@@ -483,7 +489,8 @@ void
 member_update_leadership(struct node *n)
 {
 	bool ready = n->raft != NULL && raft_is_ready(n->raft) &&
-		     n->disk.applied == raft_commit(n->raft);
+		     n->disk.applied == raft_commit(n->raft) &&
+		     claim_lets_lead(n);
 
 	if (ready && n->controllers == NULL) {
 		n->controllers = controllers_new(n->state, &n->rand_state,

@@ -85,6 +85,7 @@ rejoin_start(struct node *n, const struct request *r)
 	rejoin_fini(n); /* a newer request replaces an unfinished one */
 	n->entry.rejoin = j;
 	if (asked && check_addrs(&j->params, &e)) {
+		claim_again(n);
 		dial_next(n);
 		return true;
 	}

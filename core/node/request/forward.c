@@ -36,7 +36,7 @@
 static const char *
 no_leader(const struct node *n)
 {
-	return n->member.removed ? IDENTITY_REMOVED : NO_LEADER;
+	return n->member.removed ? identity_trouble(n) : NO_LEADER;
 }
 
 /* ---- waiting requests --------------------------------------------------- */

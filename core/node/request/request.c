@@ -105,6 +105,7 @@ request_env(struct node *n)
 	if (env.trouble == NULL)
 		env.trouble = data_path_trouble(n, &n->step.arena);
 	env.path_untested = data_path_is_untested(n);
+	rivals_fill_env(n, &env);
 	if (n->phase == NODE_WORKER)
 		known_managers(n, &env);
 	if (n->phase == NODE_MANAGER && !n->member.joining &&

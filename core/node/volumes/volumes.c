@@ -465,7 +465,8 @@ look(struct node *n)
 static bool
 is_member(const struct node *n)
 {
-	return work_is_in_cluster(n) && n->volumes.started;
+	return work_is_in_cluster(n) && n->volumes.started &&
+	       !claim_is_clone(n);
 }
 
 /* The time counts from when the node can work: a manager may be locked. */
@@ -487,7 +488,8 @@ volumes_step(struct node *n)
 {
 	struct node_volumes *v = &n->volumes;
 
-	if (!work_is_in_cluster(n) && v->gate.has_orders) {
+	if ((!work_is_in_cluster(n) || claim_is_clone(n)) &&
+	    v->gate.has_orders) {
 		volumes_take_orders(n, &(struct volume_orders){ 0 });
 		v->gate.has_orders = false;
 	}

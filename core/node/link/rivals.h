@@ -1,0 +1,50 @@
+/*
+ * rivals.h - a manager's judgement of two daemons that claim to be one node
+ * (core/node/member/claim.h). Only core/node uses it.
+ *
+ * Each manager compares the tokens on its links to other managers, and the
+ * leader those of the sessions. A new token waits while the former one still
+ * has a link or a session, and both are challenged. If both answer, one is a
+ * clone, and is told so. Otherwise the daemon was restarted, and the silent one
+ * is dropped. None of this is in the tables.
+ */
+#ifndef CORE_NODE_LINK_RIVALS_H
+#define CORE_NODE_LINK_RIVALS_H
+
+#include "core/node/member/claim.h"
+
+#define RIVALS_FORGET_MS 30000 /* a clone that has not called is gone */
+
+struct control_env;
+
+struct node_rivals {
+	struct list contests, clones;
+	size_t clone_count;
+};
+
+/* These return true if the link or the message must not be used. */
+bool rivals_hold_link(struct node *n, struct peer_link *l,
+		      const struct claim_body *claim);
+bool rivals_hold_session(struct node *n, const struct sender *from,
+			 const struct message *m);
+/* Returns true if another daemon has the session of the sender's node. */
+bool rivals_is_other(struct node *n, const struct sender *from,
+		     const struct message *m);
+
+/* Returns false if m answers no challenge of this manager. */
+bool rivals_take_answer(struct node *n, const struct sender *from,
+			const struct message *m);
+void rivals_on_claim(struct node *n, const struct sender *from,
+		     const struct message *m);
+/* Tells the daemon with that token that it is a clone. */
+void rivals_dismiss(struct node *n, const struct route *to, uint64_t token,
+		    const char *original);
+/* Adds the clones that have called lately. */
+void rivals_fill_env(struct node *n, struct control_env *env);
+
+void rivals_init(struct node *n);
+void rivals_step(struct node *n);
+uint64_t rivals_deadline(const struct node *n);
+void rivals_fini(struct node *n);
+
+#endif
