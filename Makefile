@@ -225,6 +225,7 @@ SIM_WRAP += writers_lacks_lease agent_writers lease_take_packet standbys_look
 SIM_WRAP += homes_is_lost last_sync_begin
 SIM_WRAP += tracking_standing tracking_may_sync lineages_take_sizes \
 	find_standby_old
+SIM_WRAP += rivals_hold_session claim_lets_lead
 SIM_WRAP += controllers_step standby_is_possible slot_newest_wanted \
 	fallback_is_due revision_earlier revision_needs_network \
 	controllers_is_current spec_change_next history_take

@@ -375,6 +375,7 @@ check_step(struct host *h)
 	if (bad != NULL)
 		world_fail(w, "%s: on the disk: %s", h->name, bad);
 	check_leaving(h);
+	clones_check_step(h);
 	if (check_is_obsolete(h))
 		return;
 	check_session(h);
@@ -400,6 +401,8 @@ check_started(struct host *h)
 bool
 check_is_obsolete(const struct host *h)
 {
+	if (h == h->w->copy)
+		return true; /* it has rules of its own */
 	return h->w->forces > 0 && h->node != NULL &&
 	       force_new_cluster_known(h->node) < h->w->forces;
 }

@@ -16,6 +16,7 @@ static const struct {
 	{ DEPLOY_SEEDS, WITH_DEPLOYS },
 	{ SCHEDULE_SEEDS, WITH_SCHEDULE },
 	{ ROUTE_SEEDS, WITH_ROUTES },
+	{ CLONE_SEEDS, WITH_CLONE },
 };
 
 static const struct {

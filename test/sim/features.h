@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 /* Each family reaches up to the next. Lower seeds have none of the features. */
+#define CLONE_SEEDS UINT64_C(2500000000)
 #define ROUTE_SEEDS UINT64_C(3000000000)
 #define SCHEDULE_SEEDS UINT64_C(4000000000)
 #define DEPLOY_SEEDS UINT64_C(5000000000)
@@ -24,6 +25,7 @@ enum feature {
 	WITH_STANDBYS = 1 << 5,	  /* and longer faults */
 	WITH_SNAPSHOTS = 1 << 16, /* disks are set back, or cloned */
 	WITH_HARM = 1 << 17,	  /* at the end, to see that it is listed */
+	WITH_CLONE = 1 << 24,	  /* clones.c */
 };
 
 unsigned features_of(uint64_t seed);

@@ -46,6 +46,8 @@ static const char *const names[BUGS] = {
 	[BUG_KEPT] = "a container that the managers do not know is deleted",
 	[BUG_LAST_COPY] = "all nodes rely on each other's copy of an image",
 	/* The check that finds one of these must begin with the same words. */
+	[BUG_ANY_TOKEN] = "clones: the latest daemon gets the session",
+	[BUG_CLONE_LEADS] = "clones: an only manager leads wherever it is",
 	[BUG_NO_STANDBY] = "image first: the old task is stopped at once",
 	[BUG_NEW_TURNS] = "cost: each update begins with all of its turns",
 	[BUG_HEALS_BADLY] = "healing: an ended task gets the new version",

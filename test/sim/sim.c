@@ -228,6 +228,8 @@ live(struct world *w)
 	}
 	if (!w->failed && sim_has(w, WITH_HARM) && data_try_harm(w))
 		wait_for_rest(w);
+	if (!w->failed && sim_has(w, WITH_CLONE) && clones_try(w))
+		wait_for_rest(w);
 	if (!w->failed && w->seed % 4 == 0)
 		idle(w);
 	if (!w->failed)
@@ -277,6 +279,7 @@ end(struct world *w)
 	admin_fini(w);
 	check_fini(w);
 	dues_fini(&w->dues);
+	clones_fini(w);
 	mem_free(w->hosts);
 }
 
@@ -291,7 +294,7 @@ is_expected(const char *reason)
 {
 	const char *bug = planted_name(planted_bug);
 
-	return planted_bug < BUG_NO_STANDBY ||
+	return planted_bug < BUG_ANY_TOKEN ||
 	       strncmp(reason, bug, strcspn(bug, ":")) == 0;
 }
 
@@ -379,12 +382,13 @@ find_bug(enum bug b)
 	child = fork();
 	if (child == 0) {
 		struct sums unused = { 0 };
-		uint64_t base = b < BUG_NO_STANDBY  ? 0
-				: b < BUG_OLD_COPY  ? DEPLOY_SEEDS
-				: b < BUG_NO_LEASE  ? DATA_SEEDS
-				: b < BUG_SET_BACK  ? STANDBY_SEEDS
-				: b < BUG_DUE_TWICE ? SNAPSHOT_SEEDS
-						    : SCHEDULE_SEEDS;
+		uint64_t base = b < BUG_ANY_TOKEN    ? 0
+				: b < BUG_NO_STANDBY ? CLONE_SEEDS
+				: b < BUG_OLD_COPY   ? DEPLOY_SEEDS
+				: b < BUG_NO_LEASE   ? DATA_SEEDS
+				: b < BUG_SET_BACK   ? STANDBY_SEEDS
+				: b < BUG_DUE_TWICE  ? SNAPSHOT_SEEDS
+						     : SCHEDULE_SEEDS;
 		bool fine = true;
 
 		planted_bug = b;

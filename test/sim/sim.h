@@ -302,6 +302,7 @@ struct world {
 	struct scenario plan;
 	struct host *hosts;
 	int host_count;
+	struct host *copy;	 /* of one of them: clones.c; or NULL */
 	bool calm;		 /* no more faults */
 	int64_t skipped_ns;	 /* all wall clocks are ahead by this */
 	struct data *data;	 /* NULL: the cluster has none */
@@ -543,6 +544,10 @@ void schedule_some(struct world *w);
 void schedule_note_task(struct container *c, const struct task *t);
 void schedule_check_change(struct host *h, const struct change *c);
 const char *schedule_rest(struct world *w);
+/* clones.c. clones_try() returns whether it has booted a copy of a host. */
+bool clones_try(struct world *w);
+void clones_check_step(struct host *h);
+void clones_fini(struct world *w);
 /* routes.c: services with routes, and their proxies */
 void routes_some(struct world *w);
 const char *routes_labels(struct world *w); /* of the cluster, as JSON; or "" */
@@ -678,6 +683,9 @@ enum bug {
 	BUG_SPARE,
 	BUG_KEPT,
 	BUG_LAST_COPY,
+	/* in clusters with a cloned host */
+	BUG_ANY_TOKEN,
+	BUG_CLONE_LEADS,
 	/* in clusters that deploy versions */
 	BUG_NO_STANDBY,
 	BUG_NEW_TURNS,

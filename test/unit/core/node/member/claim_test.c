@@ -101,7 +101,8 @@ T(a_clone_changes_nothing_until_it_joins_as_a_new_node)
 			up(COPY);
 			pass(100);
 			OK(is_clone(COPY) && is_problem());
-			OK(strstr(buf_cstr(&hosts[COPY].said), "swarm leave") != NULL);
+			OK(strstr(buf_cstr(&hosts[COPY].said), "swarm leave") !=
+			   NULL);
 			pass(2 * RIVALS_FORGET_MS);
 			OK(is_problem());
 		}
