@@ -309,7 +309,7 @@ ask(struct node *n, struct session *s, const struct session_path *path)
 				  .assigned = ASSIGNMENT_NONE };
 	struct message m = { .kind = MESSAGE_SESSION,
 			     .session = &b,
-			     .claim = claim_for_leader(n) };
+			     .claim = claim_own(n) };
 
 	if (s->phase == SESSION_DIALLING)
 		choice_reached(s);

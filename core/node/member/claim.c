@@ -105,14 +105,6 @@ claim_own(struct node *n)
 	return arena_dup(&n->step.arena, &b, sizeof(b));
 }
 
-struct claim_body *
-claim_for_leader(struct node *n)
-{
-	const struct peer_link *l = peers_find(n, n->session_link);
-
-	return l != NULL && l->helloed && l->token == 0 ? NULL : claim_own(n);
-}
-
 /* Several managers may judge one pair, so the order in which they met the two
  * must not count. */
 bool
@@ -197,6 +189,7 @@ void
 claim_on_challenge(struct node *n, const struct sender *from,
 		   const struct message *m)
 {
+	const struct peer_link *l = peers_find(n, from->route.link);
 	struct message answer = { .kind = MESSAGE_CLAIM };
 
 	if (m->claim->token != n->claim.token ||
@@ -206,6 +199,8 @@ claim_on_challenge(struct node *n, const struct sender *from,
 		give_way(n, m->claim->place);
 		return;
 	}
+	if (l != NULL && l->token == 0)
+		return; /* a manager of an earlier release would hang up */
 	answer.claim = claim_own(n);
 	answer.claim->contest = m->claim->contest;
 	rpc_send(n, &from->route, &answer);

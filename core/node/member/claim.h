@@ -48,9 +48,6 @@ bool claim_lets_lead(const struct node *n);
 
 /* Returns this daemon's claim, which is valid for this step. */
 struct claim_body *claim_own(struct node *n);
-/* The same for a message to the leader. Returns NULL if that goes through a
- * manager of an earlier release, which would not relay a CLAIM. */
-struct claim_body *claim_for_leader(struct node *n);
 /* Returns whether a is the node, and b its clone. Both are alive. */
 bool claim_beats(const struct claim_body *a, const struct claim_body *b);
 
