@@ -174,6 +174,8 @@ static const char *const of_0_3[] = {
 
 /* Added by 0.4.0, each below its reason. */
 static const char *const of_0_4[] = {
+	/* It notices no clone, and is sent no "challenge" or "claim". */
+	"Message.Claim",
 	/* An earlier leader does not act on these, and lists no problem. */
 	"VolumeReport.DiskFault",
 	"StandbyStatus.IsFinal",
@@ -216,7 +218,7 @@ static const char *const words[] = {
 	("hello done enroll renew enrolled raft raft-join raft-gone leave "
 	 "request reply request-gone session heartbeat statuses settings assign "
 	 "session-lost logs log-piece logs-stop relay heard more applied "
-	 "doctor-check examine findings attach"),
+	 "doctor-check examine findings attach challenge claim"),
 	/* 0.3.0 */
 	"acme internal user",
 	"adding added removing",
