@@ -5,10 +5,12 @@
 #include <limits.h>
 #include <pthread.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "core/base/str.h"
 #include "core/protocol/volume.h"
@@ -24,7 +26,7 @@ struct look {
 	pthread_t thread;
 	bool started, answered;
 	/* From the thread: */
-	bool exists;
+	bool exists, is_link;
 	struct statx st; /* of the path, or of the nearest folder above it */
 };
 
@@ -35,6 +37,7 @@ ask(void *arg)
 	char path[PATH_MAX], *slash = path;
 
 	l->exists = true;
+	l->is_link = readlink(l->path, path, 1) >= 0;
 	snprintf(path, sizeof(path), "%s", l->path);
 	while (slash != NULL &&
 	       statx(AT_FDCWD, path, 0, STATX_TYPE, &l->st) < 0) {
@@ -76,6 +79,17 @@ is_shared(const char *mounts, const struct statx *st, struct arena *a)
 		mounts, makedev(st->stx_dev_major, st->stx_dev_minor), a));
 }
 
+/* Returns NULL unless the path is a symbolic link. */
+static const char *
+destination_of(const struct look *l, struct arena *a)
+{
+	char path[PATH_MAX];
+
+	if (!l->answered || !l->exists || !l->is_link)
+		return NULL;
+	return arena_strdup(a, realpath(l->path, path));
+}
+
 void
 paths_look(const struct strings *paths, struct arena *a,
 	   struct volume_report *ret)
@@ -93,6 +107,7 @@ paths_look(const struct strings *paths, struct arena *a,
 		*array_push(&ret->paths, a) = (struct path_fact){
 			v[i].path, !v[i].answered || v[i].exists,
 			!v[i].answered || is_shared(mounts, &v[i].st, a),
+			.leads_to = destination_of(&v[i], a),
 			.is_file = v[i].answered && v[i].exists &&
 				   !S_ISDIR(v[i].st.stx_mode)
 		};

@@ -379,6 +379,7 @@ int cmd_backup_jobs(struct cli *cli, const struct parsed *p);
 int cmd_backup_ls(struct cli *cli, const struct parsed *p);
 int cmd_backup_target_rm(struct cli *cli, const struct parsed *p);
 int cmd_backup_target_set(struct cli *cli, const struct parsed *p);
+int cmd_backup_target_take_over(struct cli *cli, const struct parsed *p);
 int cmd_backup_target_show(struct cli *cli, const struct parsed *p);
 int cmd_volume_backup(struct cli *cli, const struct parsed *p);
 int cmd_volume_backups(struct cli *cli, const struct parsed *p);

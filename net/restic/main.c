@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/base/time_text.h"
 #include "core/protocol/system/task.h"
 #include "exec/os/fs.h"
 #include "net/restic/run.h"
@@ -41,10 +42,7 @@ make_environment(struct restic *r, struct err *e)
 {
 	const struct kv own[] = { { "HOME", BACKUP_HOME },
 				  { "RESTIC_CACHE_DIR", BACKUP_CACHE },
-				  { "RESTIC_PASSWORD", r->order.password },
-				  { "RESTIC_PROGRESS_FPS", "1" },
-				  { "RESTIC_REPOSITORY",
-				    r->order.repository } };
+				  { "RESTIC_PROGRESS_FPS", "1" } };
 	struct backup_credentials *c = &r->credentials;
 	int code = backup_credentials_read(str_or(r->order.credentials, ""),
 					   &r->arena, c, e);
@@ -95,10 +93,23 @@ say_error(const char *text)
 	}
 }
 
+static void
+say_outcome(const struct restic *r)
+{
+	owned(buf_fini) struct buf facts = { 0 };
+	char when[TIME_TEXT_MAX];
+
+	model_json_write(&backup_facts_type, &r->facts, &facts);
+	printf(BACKUP_SAYS_FACTS "%s\n", buf_cstr(&facts));
+	time_format(r->data_at, when);
+	if (r->data_at != 0)
+		printf(BACKUP_SAYS_DONE "%s %s\n", when, r->result);
+}
+
 int
 restic_main(int argc, char **argv)
 {
-	struct restic r = { 0 };
+	struct restic r = { .catalog.order = &r.order };
 	struct err e;
 	int code;
 
@@ -111,6 +122,7 @@ restic_main(int argc, char **argv)
 		code = restic_restore(&r, &e);
 	else if (code == 0)
 		code = restic_list(&r, &e);
+	say_outcome(&r);
 	if (code < 0)
 		say_error(e.msg);
 	restic_output_fini(&r.said);

@@ -8,9 +8,12 @@
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/codec/fields.h"
+#include "core/codec/strings.h"
 
 #define SHORT_ID_LEN 8
 #define GONE ": no such file or directory"
+#define IGNORING "ignoring error for "
+#define REPAIR_PACKS "restic repair packs "
 #define OPEN_DELAY_MAX_NS (8 * NS_PER_S)
 #define DELAY_MAX_NS (45 * NS_PER_S)
 
@@ -43,10 +46,12 @@ LOCAL_TYPE(message, "Message",
 	U64(added, "data_added", 10, 0));
 #undef THIS
 
-#define THIS struct restic_snapshot
+#define THIS struct backup_snapshot
 LOCAL_TYPE(restic_snapshot, "Snapshot",
 	STRING(id, "id", 1, 0),
-	TIME(time, "time", 2, 0));
+	TIME(time, "time", 2, 0),
+	STRINGS(tags, "tags", 3, 0),
+	STRING(original, "original", 4, 0));
 #undef THIS
 /* clang-format on */
 
@@ -59,21 +64,11 @@ is_id(const char *id, size_t len_min)
 	return len >= len_min && len <= RESTIC_ID_LEN && id[len] == '\0';
 }
 
-static int
-by_time(const void *x, const void *y)
-{
-	const struct restic_snapshot *a = x, *b = y;
-
-	return a->time != b->time ? (a->time < b->time ? -1 : 1)
-				  : strcmp(a->id, b->id);
-}
-
 static void
 read_list(struct restic_output *o, const char *line)
 {
 	struct err ignored;
 
-	arena_fini(&o->arena);
 	o->has_list =
 		model_json_read_list(&restic_snapshot_type, line, strlen(line),
 				     &o->arena, &o->snapshots, &ignored) == 0;
@@ -82,9 +77,7 @@ read_list(struct restic_output *o, const char *line)
 			      o->snapshots.v[i].time > 0;
 	if (!o->has_list)
 		o->snapshots.count = 0;
-	if (o->snapshots.count > 1)
-		qsort(o->snapshots.v, o->snapshots.count,
-		      sizeof(*o->snapshots.v), by_time);
+	catalog_sort(&o->snapshots);
 }
 
 /* Keeps the first line, without characters that control a terminal. */
@@ -100,6 +93,41 @@ keep(struct err *to, const char *text)
 			*c = ' ';
 }
 
+/* signs ends with NULL. */
+static bool
+has_sign(const char *text, const char *const *signs)
+{
+	while (*signs != NULL && strcasestr(text, *signs) == NULL)
+		signs++;
+	return *signs != NULL;
+}
+
+static void
+add_name(struct restic_output *o, struct strings *to, const char *name)
+{
+	if (to->count < RESTIC_NAMES_MAX && !strings_has(to, name))
+		*array_push(to, &o->arena) = arena_strdup(&o->arena, name);
+}
+
+/* For an attribute, why is "xattr.LSet PATH NAME: REASON". */
+static void
+note_bad_file(struct restic_output *o, const char *path, const char *why)
+{
+	const char *end = strrchr(why, ':');
+	const char *name =
+		end != NULL ? memrchr(why, ' ', (size_t)(end - why)) : NULL;
+
+	if (!str_starts(why, "xattr.")) {
+		if (str_starts(path, BACKUP_DATA "/") &&
+		    strstr(path, "/../") == NULL)
+			add_name(o, &o->bad_files, path);
+	} else if (name != NULL && o->bad_attribute == NULL &&
+		   !str_ends(why, GONE)) {
+		o->bad_attribute = arena_strndup(&o->arena, name + 1,
+						 (size_t)(end - name - 1));
+	}
+}
+
 /* Any other error says more than one about a file that is gone. */
 static void
 read_file_error(struct restic_output *o, const struct message *m)
@@ -107,6 +135,7 @@ read_file_error(struct restic_output *o, const struct message *m)
 	const char *text = str_or(m->error.message, str_or(m->item, ""));
 	const bool is_gone = str_ends(str_or(m->error.message, ""), GONE);
 
+	note_bad_file(o, str_or(m->item, ""), text);
 	o->vanished += is_gone;
 	if (o->other.msg[0] == '\0' ||
 	    (!is_gone && str_ends(o->other.msg, GONE)))
@@ -174,9 +203,79 @@ read_retry(struct restic_output *o, const char *line)
 							: DELAY_MAX_NS);
 }
 
+static void
+read_signs(struct restic_output *o, const char *line)
+{
+	static const char *const trouble[] = { "dial tcp",
+					       "connection refused",
+					       "connection reset",
+					       "connection lost",
+					       "connection closed",
+					       "broken pipe",
+					       "i/o timeout",
+					       "handshake timeout",
+					       "request timeout",
+					       "timed out",
+					       "no route to host",
+					       "network is unreachable",
+					       "bad gateway",
+					       "(502)",
+					       "service unavailable",
+					       "(503)",
+					       "gateway timeout",
+					       "(504)",
+					       "too many requests",
+					       "reduce your request rate",
+					       "ssh command exited",
+					       "stale file handle",
+					       NULL };
+	static const char *const damage[] = { "repository contains errors",
+					      "ciphertext verification failed",
+					      "invalid data returned",
+					      "not found in repository",
+					      "not found in index",
+					      "unknown blob",
+					      "wrong data returned",
+					      "file is too short",
+					      "StreamPack",
+					      NULL };
+	static const char *const skipped[] = { "could not load snapshot",
+					       "failed to load snapshot",
+					       "Ignoring \"", NULL };
+
+	o->has_trouble |= has_sign(line, trouble);
+	o->has_damage |= has_sign(line, damage);
+	o->skips_snapshot |= has_sign(line, skipped);
+	o->has_tried_all |= strstr(line, "Fatal: There were ") != NULL;
+}
+
+/* Before 0.17, the errors of a restore are not JSON. */
+static void
+read_names(struct restic_output *o, const char *line)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	char *rest, *word;
+
+	if (str_starts(line, REPAIR_PACKS)) {
+		rest = arena_strdup(&a, line);
+		while ((word = strsep(&rest, " ")) != NULL)
+			if (is_id(word, RESTIC_ID_LEN))
+				add_name(o, &o->bad_packs, word);
+	} else if (str_starts(line, IGNORING)) {
+		word = arena_strdup(&a, line + strlen(IGNORING));
+		rest = strstr(word, ": ");
+		if (rest == NULL)
+			return;
+		*rest = '\0';
+		note_bad_file(o, word, rest + 2);
+	}
+}
+
 void
 restic_output_read_error(struct restic_output *o, const char *line)
 {
+	read_signs(o, line);
+	read_names(o, line);
 	o->cannot_forget |= str_starts(line, "unable to remove ");
 	o->file_errors += strstr(line, "\"message_type\":\"error\"") != NULL;
 	if (*line == '{')
@@ -197,20 +296,6 @@ restic_output_fini(struct restic_output *o)
 	*o = (struct restic_output){ 0 };
 }
 
-/* Users see whole seconds. */
-const struct restic_snapshot *
-restic_output_find(const struct restic_output *o, const char *id, int64_t at)
-{
-	for (uint32_t i = o->snapshots.count; i > 0; i--) {
-		const struct restic_snapshot *s = &o->snapshots.v[i - 1];
-
-		if (str_starts(s->id, id) &&
-		    (at == 0 || s->time / NS_PER_S <= at / NS_PER_S))
-			return s;
-	}
-	return NULL;
-}
-
 /* ---- failures ------------------------------------------------------------ */
 
 /* restic has exit codes for some of these only since 0.17. */
@@ -219,6 +304,11 @@ static const struct reason {
 	const char *signs[8];
 	const char *what, *remedy;
 } reasons[] = {
+	{ RESTIC_OTHER,
+	  { "executable file not found" },
+	  "the image for backups lacks a program that this target needs",
+	  "name one that has it and restic by \"swarm update "
+	  "--backup-image\"" },
 	{ RESTIC_LOCKED,
 	  { "already locked" },
 	  "another program has locked the repository",
@@ -259,9 +349,8 @@ static const struct reason *
 reason_of(const char *text)
 {
 	for (size_t i = 0; i < ARRAY_LEN(reasons); i++)
-		for (const char *const *s = reasons[i].signs; *s != NULL; s++)
-			if (strcasestr(text, *s) != NULL)
-				return &reasons[i];
+		if (has_sign(text, reasons[i].signs))
+			return &reasons[i];
 	return NULL;
 }
 
@@ -279,6 +368,13 @@ restic_output_explain(const struct restic_output *o, struct err *e)
 		(void)err_set(e, -EIO, "%s: %s (restic: %.280s)", r->what,
 			      r->remedy, texts[i]);
 		return r->failure;
+	}
+	if (o->has_damage && !o->has_trouble) {
+		(void)err_set(e, -EIO,
+			      "the repository is damaged: see \"swarm "
+			      "problems\" (restic: %.280s)",
+			      str_or(o->other.msg, last));
+		return RESTIC_DAMAGED;
 	}
 	(void)err_set(e, -EIO, "restic failed: %.220s%s%.220s", last,
 		      *last != '\0' && o->other.msg[0] != '\0' ? ": " : "",

@@ -2,23 +2,19 @@
 #ifndef NET_RESTIC_OUTPUT_H
 #define NET_RESTIC_OUTPUT_H
 
-#include "core/codec/type.h"
+#include "core/protocol/backup/catalog.h"
 
 #define RESTIC_LINE_MAX (32U << 20) /* the list of snapshots is one line */
 #define RESTIC_ID_LEN 64
 #define RESTIC_RETRIES "retrying after "
-
-struct restic_snapshot {
-	const char *id; /* RESTIC_ID_LEN hex digits */
-	int64_t time;
-};
+#define RESTIC_NAMES_MAX 20000
 
 /* What one run has said so far. Zero it, and end it by restic_output_fini(). */
 struct restic_output {
 	struct arena arena;
 	unsigned version; /* 0.18.1: 18 */
 	bool has_list;
-	LIST_OF(struct restic_snapshot) snapshots; /* the oldest first */
+	struct backup_snapshots snapshots; /* the oldest first */
 	uint64_t done_bytes, total_bytes, added_bytes;
 	char snapshot_id[RESTIC_ID_LEN + 1]; /* of a new one; may be short */
 	/* The message with which it has ended, the last about a request that it
@@ -29,17 +25,19 @@ struct restic_output {
 	/* One request keeps failing. restic would go on for 15 minutes. */
 	bool is_hopeless;
 	bool cannot_forget; /* restic 0.18 exits with 0 nevertheless */
+	bool has_trouble;   /* with the target, of a kind that passes */
+	bool has_damage;
+	bool skips_snapshot; /* a list lacks one that cannot be read */
+	bool has_tried_all;  /* a restore has gone on after its errors */
+	/* Each has at most RESTIC_NAMES_MAX. Files are below BACKUP_DATA. */
+	struct strings bad_packs, bad_files;
+	const char *bad_attribute; /* the first that cannot be set; or NULL */
 };
 
 /* line has no newline. Lines that cannot be read are skipped. */
 void restic_output_read(struct restic_output *o, const char *line);
 void restic_output_read_error(struct restic_output *o, const char *line);
 void restic_output_fini(struct restic_output *o);
-
-/* Returns the last snapshot whose ID begins with id, until at unless that is 0;
- * or NULL. */
-const struct restic_snapshot *restic_output_find(const struct restic_output *o,
-						 const char *id, int64_t at);
 
 enum restic_failure {
 	RESTIC_OTHER = 1,
@@ -50,6 +48,7 @@ enum restic_failure {
 	RESTIC_FULL,
 	RESTIC_UNREACHABLE,
 	RESTIC_MISSING,
+	RESTIC_DAMAGED,
 };
 /* For a run that has failed. e says why, and what to do. */
 enum restic_failure restic_output_explain(const struct restic_output *o,

@@ -11,66 +11,35 @@
 #include "exec/os/fs.h"
 #include "net/restic/run.h"
 
-#define SPARSE_SINCE 15
-
-/* Without a lock, all this works on a target that is full or read-only. */
+/* A backup that a user has named needs no claims. */
 static int
-read_list(struct restic *r, struct err *e)
+read_catalog(struct restic *r, struct err *e)
 {
-	const char *tag = str_or(r->order.tag, NULL);
-	const struct restic_call c = {
-		"listing the backups",
-		.args = { "snapshots", "--json", "--no-lock", RESTIC_HOST,
-			  tag != NULL ? "--tag" : NULL, tag }
-	};
-	int code = restic_run(r, &c, e);
+	int code = restic_read_backups(r, e);
 
-	if (code == 0 && !r->said.has_list)
-		return err_set(
-			e, -EPROTO,
-			"restic's list of snapshots is invalid, or too long");
-	return code;
+	return code < 0 || !str_empty(r->order.snapshot)
+		       ? code
+		       : restic_read_claims(r, e);
 }
 
 int
 restic_list(struct restic *r, struct err *e)
 {
 	char when[TIME_TEXT_MAX];
-	int code = read_list(r, e);
+	int code = read_catalog(r, e);
 
 	if (code < 0)
 		return code;
-	for (uint32_t i = 0; i < r->said.snapshots.count; i++) {
-		time_format(r->said.snapshots.v[i].time, when);
-		printf(BACKUP_SAYS_SNAPSHOT "%s %s\n",
-		       r->said.snapshots.v[i].id, when);
+	for (uint32_t i = 0; i < r->catalog.backups.count; i++) {
+		const struct backup_snapshot *s = &r->catalog.backups.v[i];
+
+		time_format(s->time, when);
+		printf(BACKUP_SAYS_SNAPSHOT "%s %s\n" BACKUP_SAYS_ORIGIN "%s\n",
+		       s->id, when, catalog_origin(&r->catalog, s));
 	}
-	restic_say_done(clock_wall_ns(), "listed");
+	r->data_at = clock_wall_ns();
+	restic_note(r, "listed");
 	return 0;
-}
-
-/* The files go to DIR/data. After a failure, the task's log may need their
- * room. */
-static int
-restore_tree(struct restic *r, const char *id, const char *dir, struct err *e)
-{
-	const char *data = arena_printf(&r->arena, "%s" BACKUP_DATA, dir);
-	const struct restic_call c = {
-		"restoring",
-		{ "restore", "--json", "--no-lock", "--verify", id, "--target",
-		  dir, r->version >= SPARSE_SINCE ? "--sparse" : NULL },
-		.fills = data
-	};
-	int code = restic_run(r, &c, e);
-	own_fd int fd = open(data, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	struct err ignored;
-
-	if (code == 0 && (fd < 0 || syncfs(fd) < 0))
-		code = err_set(e, -errno, "cannot sync the restored files: %s",
-			       strerror(errno));
-	if (code < 0)
-		(void)fs_remove_tree(data, &ignored);
-	return code;
 }
 
 /* ---- folders ------------------------------------------------------------- */
@@ -92,8 +61,7 @@ cannot_move(struct err *e)
 
 /* The path is never missing, and the old files never have a temporary name. */
 static int
-exchange(struct restic *r, const char *from, const char *to,
-	 const char **ret_note, struct err *e)
+exchange(struct restic *r, const char *from, const char *to, struct err *e)
 {
 	const char *former =
 		arena_printf(&r->arena, "%s.former-%lld", to,
@@ -107,14 +75,12 @@ exchange(struct restic *r, const char *from, const char *to,
 		(void)rename(former, from); /* or else it stays, too */
 		return code;
 	}
-	*ret_note = arena_printf(&r->arena, "; the former files are in %s",
-				 strrchr(former, '/') + 1);
+	restic_note(r, "the former files are in %s", strrchr(former, '/') + 1);
 	return 0;
 }
 
 static int
-restore_folder(struct restic *r, const char *id, const char **ret_note,
-	       struct err *e)
+restore_folder(struct restic *r, const char *id, struct err *e)
 {
 	const char *to =
 		arena_printf(&r->arena, BACKUP_INTO "/%s", r->order.folder);
@@ -124,15 +90,20 @@ restore_folder(struct restic *r, const char *id, const char **ret_note,
 	struct err ignored;
 	int code = fs_remove_tree(dir, e);
 
+	if (code == 0 && readlink(to, (char[1]){ 0 }, 1) >= 0)
+		return err_set(
+			e, -ELOOP,
+			"that path is a symbolic link: mount the disk that it "
+			"leads to, or give its destination by --as");
 	if (code == 0 && has_files(to) && !r->order.may_replace)
 		return err_set(
 			e, -EEXIST,
 			"the node has other files at that path: move them "
 			"away, or restore to another path, by --as");
 	if (code == 0)
-		code = restore_tree(r, id, dir, e);
+		code = restic_restore_tree(r, id, dir, e);
 	if (code == 0 && has_files(to) && r->order.may_replace)
-		code = exchange(r, from, to, ret_note, e);
+		code = exchange(r, from, to, e);
 	else if (code == 0 && rename(from, to) < 0)
 		code = cannot_move(e);
 	(void)fs_remove_tree(dir, &ignored);
@@ -155,45 +126,37 @@ restore_file(struct restic *r, const char *id, struct err *e)
 }
 
 static int
-restore(struct restic *r, struct restic_snapshot s, struct err *e)
+restore(struct restic *r, const struct backup_snapshot *s, struct err *e)
 {
-	const char *id = arena_strdup(&r->arena, s.id), *note = "";
 	char when[TIME_TEXT_MAX];
 	int code;
 
+	time_format(s->time / NS_PER_S * NS_PER_S, when);
+	restic_note(r, "restored from backup %.8s of %s", s->id, when);
+	r->facts.is_partial = catalog_is_partial(s);
+	if (r->facts.is_partial)
+		restic_note(r,
+			    "a repair has cut damaged parts out of its files");
 	if (r->order.kind != BACKUP_OF_VOLUME)
-		code = restore_file(r, id, e);
+		code = restore_file(r, s->id, e);
 	else if (!str_empty(r->order.folder))
-		code = restore_folder(r, id, &note, e);
+		code = restore_folder(r, s->id, e);
 	else
-		code = restore_tree(r, id, BACKUP_INTO, e);
-	time_format(s.time / NS_PER_S * NS_PER_S, when);
+		code = restic_restore_tree(r, s->id, BACKUP_INTO, e);
 	if (code == 0)
-		restic_say_done(
-			s.time,
-			arena_printf(&r->arena,
-				     "restored from backup %.8s of %s%s", id,
-				     when, note));
+		r->data_at = s->time;
 	return code;
 }
 
 int
 restic_restore(struct restic *r, struct err *e)
 {
-	const struct restic_snapshot *s;
-	char when[TIME_TEXT_MAX];
-	int code = read_list(r, e);
+	const struct backup_snapshot *s;
+	int code = read_catalog(r, e);
 
 	if (code < 0)
 		return code;
-	s = restic_output_find(&r->said, str_or(r->order.snapshot, ""),
-			       r->order.at);
-	if (s != NULL)
-		return restore(r, *s, e);
-	if (r->said.snapshots.count == 0)
-		return err_set(e, -ENOENT, "the target has no backup of it");
-	time_format(r->said.snapshots.v[0].time / NS_PER_S * NS_PER_S, when);
-	return err_set(e, -ENOENT,
-		       "no backup fits --at: the oldest is %.8s of %s",
-		       r->said.snapshots.v[0].id, when);
+	r->facts.is_damaged = r->catalog.has_unreadable;
+	s = catalog_choose(&r->catalog, e);
+	return s != NULL ? restore(r, s, e) : -ENOENT;
 }

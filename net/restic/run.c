@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -27,6 +28,10 @@
 #define SECRET_LEN_MIN 8
 /* The number of the dead process may be that of a thread of the first try. */
 #define UNLOCKS_MAX 2
+/* How long trouble may last, before and after the target's first answer. */
+#define FIRST_PATIENCE_MS 30000
+#define PATIENCE_MS 900000
+#define REST_S 5
 
 /* One process. */
 struct watch {
@@ -41,12 +46,18 @@ struct watch {
 };
 
 void
-restic_say_done(int64_t data_at, const char *text)
+restic_note(struct restic *r, const char *fmt, ...)
 {
-	char when[TIME_TEXT_MAX];
+	char *text;
+	va_list ap;
 
-	time_format(data_at, when);
-	printf(BACKUP_SAYS_DONE "%s %s\n", when, text);
+	va_start(ap, fmt);
+	text = arena_vprintf(&r->arena, fmt, ap);
+	va_end(ap);
+	text[strcspn(text, "\n")] = '\0';
+	r->result = r->result != NULL
+			    ? arena_printf(&r->arena, "%s; %s", r->result, text)
+			    : text;
 }
 
 /* ---- its output ---------------------------------------------------------- */
@@ -206,6 +217,18 @@ open_pipe(struct pollfd *ret)
 	return ends[1];
 }
 
+static bool
+choose_repository(const struct backup_order *o, enum restic_place place)
+{
+	const bool own = place == RESTIC_SUBJECT;
+
+	return setenv("RESTIC_REPOSITORY",
+		      str_or(own ? o->repository : o->owner, ""), 1) == 0 &&
+	       setenv("RESTIC_PASSWORD",
+		      str_or(own ? o->password : o->owner_password, ""),
+		      1) == 0;
+}
+
 static int
 start(struct watch *w, const struct restic_call *c, struct err *e)
 {
@@ -216,7 +239,8 @@ start(struct watch *w, const struct restic_call *c, struct err *e)
 					    err },
 				   .keeps_env = true };
 
-	if (out < 0 || err < 0 ||
+	if (out < 0 || err < 0 || !choose_repository(&w->r->order, c->place) ||
+	    (c->out_fd > 0 && lseek(c->out_fd, 0, SEEK_SET) < 0) ||
 	    (c->in_fd > 0 && lseek(c->in_fd, 0, SEEK_SET) < 0))
 		return err_set(e, -errno, "cannot start restic: %s",
 			       strerror(errno));
@@ -238,7 +262,8 @@ finish(struct watch *w, struct err *e)
 	if (!ended)
 		(void)kill(w->pid, SIGKILL);
 	code = spawn_wait(w->pid);
-	if (ended && code == 0 && !w->r->said.cannot_forget)
+	if (ended && code == 0 && !w->r->said.cannot_forget &&
+	    !(w->r->said.skips_snapshot && w->r->said.has_trouble))
 		return 0;
 	w->r->failure = restic_output_explain(&w->r->said, e);
 	if (lacks_room(w))
@@ -280,11 +305,12 @@ run_once(struct restic *r, const struct restic_call *c, struct err *e)
 /* "restic unlock" removes a lock of this host name whose process is gone. All
  * our tasks have one name, and the leader runs one at a time. So that removes
  * the lock of a task that was killed, and leaves those of other programs. */
-int
-restic_run(struct restic *r, const struct restic_call *c, struct err *e)
+static int
+run_unlocked(struct restic *r, const struct restic_call *c, struct err *e)
 {
 	const struct restic_call unlock = { "removing stale locks",
-					    .args = { "unlock" } };
+					    { "unlock" },
+					    .place = c->place };
 	int code = run_once(r, c, e);
 
 	for (int i = 0; i < UNLOCKS_MAX && r->failure == RESTIC_LOCKED; i++) {
@@ -292,5 +318,34 @@ restic_run(struct restic *r, const struct restic_call *c, struct err *e)
 		if (code == 0)
 			code = run_once(r, c, e);
 	}
+	return code;
+}
+
+static bool
+may_pass(const struct restic *r)
+{
+	return r->said.has_trouble && str_empty(r->said.snapshot_id) &&
+	       r->failure != RESTIC_REFUSED && r->failure != RESTIC_EXISTS;
+}
+
+/* Each command of restic may be repeated, and goes on with what is there. */
+int
+restic_run(struct restic *r, const struct restic_call *c, struct err *e)
+{
+	int code = run_unlocked(r, c, e);
+	const uint64_t until_ms =
+		clock_mono_ms() +
+		(r->has_reached ? PATIENCE_MS : FIRST_PATIENCE_MS);
+
+	while (code == -EIO && may_pass(r) && clock_mono_ms() < until_ms) {
+		printf(BACKUP_SAYS_PROGRESS "waiting for the target\n");
+		(void)sleep(REST_S);
+		code = run_unlocked(r, c, e);
+	}
+	if (r->failure == RESTIC_MISSING && r->said.has_trouble)
+		r->failure = RESTIC_UNREACHABLE;
+	r->has_reached |= r->said.has_list;
+	r->facts.is_damaged |=
+		r->failure == RESTIC_DAMAGED && c->place == RESTIC_SUBJECT;
 	return code;
 }

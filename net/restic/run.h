@@ -10,6 +10,12 @@ struct restic {
 	struct backup_order order;
 	struct backup_credentials credentials;
 	unsigned version;
+	struct catalog catalog;
+	bool has_reached; /* the target has answered */
+	/* The outcome: */
+	struct backup_facts facts;
+	int64_t data_at; /* 0: nothing was done */
+	const char *result;
 	/* Of the last run: */
 	struct restic_output said;
 	enum restic_failure failure; /* 0: none */
@@ -19,18 +25,39 @@ struct restic {
 #define RESTIC_HOST "--host=swarm"
 #define RESTIC_ARGS_MAX 12
 
+enum restic_place { RESTIC_SUBJECT, RESTIC_OWNER };
+
 struct restic_call {
 	const char *doing;		   /* for the progress: "storing" */
 	const char *args[RESTIC_ARGS_MAX]; /* NULLs are skipped */
 	struct strings more;
 	const char
 		*fills; /* a directory whose disk must not get full; or NULL */
-	int in_fd, out_fd; /* files; 0: none */
+	int in_fd, out_fd;	 /* files; 0: none */
+	enum restic_place place; /* which repository */
 };
 
+/* Runs it again while the target has trouble that may pass. */
 int restic_run(struct restic *r, const struct restic_call *c, struct err *e);
-/* Prints BACKUP_SAYS_DONE. */
-void restic_say_done(int64_t data_at, const char *text);
+/* Adds a clause to the result. */
+void restic_note(struct restic *r, const char *fmt, ...) printf_like(2, 3);
+
+/* target.c. The first two fill in the catalog. */
+int restic_read_claims(struct restic *r, struct err *e);
+int restic_read_backups(struct restic *r, struct err *e);
+/* Does both, and fails unless a backup may be stored. */
+int restic_open(struct restic *r, struct err *e);
+/* Fails if another cluster has claimed the target by now. */
+int restic_confirm(struct restic *r, struct err *e);
+
+/* check.c. Between the repairs, a backup stores lost data again. */
+int restic_check(struct restic *r, struct err *e);
+int restic_repair_data(struct restic *r, struct err *e);
+int restic_repair_backups(struct restic *r, struct err *e);
+
+/* tree.c: the files go to DIR/data. */
+int restic_restore_tree(struct restic *r, const char *id, const char *dir,
+			struct err *e);
 
 /* save.c, restore.c */
 int restic_save(struct restic *r, struct err *e);

@@ -1,4 +1,4 @@
-/* save.c - one backup: stores it, reads a sample back, and only then deletes
+/* save.c - one backup: stores it, reads a part back, and only then deletes
  * older ones. */
 #include <errno.h>
 
@@ -7,18 +7,6 @@
 #include "exec/os/clock.h"
 #include "exec/os/fs.h"
 #include "net/restic/run.h"
-
-#define SAMPLE "--read-data-subset=16M"
-
-static int
-create(struct restic *r, struct err *e)
-{
-	const struct restic_call init = { "opening the repository",
-					  .args = { "init" } };
-	int code = r->order.may_create ? restic_run(r, &init, e) : 0;
-
-	return r->failure == RESTIC_EXISTS ? 0 : code;
-}
 
 /* restic keeps a snapshot that lacks the files that it could not read. A
  * restore would take that for the latest. */
@@ -44,13 +32,28 @@ lacks_only_deleted_files(const struct restic *r)
 	       r->said.vanished == r->said.file_errors;
 }
 
+/* restic skips the files that the parent has, and would choose that by time. */
+static const char *
+parent_flag(struct restic *r)
+{
+	const struct backup_snapshot *s = catalog_latest(&r->catalog);
+
+	if (s == NULL || r->order.options.repairs ||
+	    r->order.kind != BACKUP_OF_VOLUME)
+		return "--force";
+	return arena_printf(&r->arena, "--parent=%s", s->id);
+}
+
 static int
 store(struct restic *r, struct err *e)
 {
-	const char *tag = arena_printf(&r->arena, "--tag=%s", r->order.tag);
-	struct restic_call c = { "storing", .args = { "backup", "--json",
-						      "--cleanup-cache",
-						      RESTIC_HOST, tag } };
+	const char *tag =
+		arena_printf(&r->arena, "--tag=%s",
+			     catalog_backup_tags(&r->catalog, &r->arena));
+	struct restic_call c = {
+		"storing", .args = { "backup", "--json", "--cleanup-cache",
+				     RESTIC_HOST, tag, parent_flag(r) }
+	};
 	own_fd int fd = -1;
 	int code;
 
@@ -73,42 +76,71 @@ store(struct restic *r, struct err *e)
 			: err_set(e, -EPROTO, "restic has named no snapshot");
 }
 
-static const char *
-summary(struct restic *r)
+static void
+note_stored(struct restic *r)
 {
 	char total[TIME_TEXT_MAX], added[TIME_TEXT_MAX];
 
+	if (r->order.cluster != 0)
+		r->facts.number = catalog_next_number(&r->catalog);
+	r->facts.size_bytes = r->said.total_bytes;
 	size_human(r->said.total_bytes, total);
 	size_human(min_u64(r->said.added_bytes, r->said.total_bytes), added);
-	return arena_printf(&r->arena, "backup %.8s has %s, of which %s is new",
-			    r->said.snapshot_id, total, added);
+	restic_note(r, "backup %.8s has %s, of which %s is new",
+		    r->said.snapshot_id, total, added);
+}
+
+/* The backup may have taken hours, so the claims are read again. */
+static int
+delete_old(struct restic *r, struct err *e)
+{
+	const struct restic_call c = {
+		"deleting old backups",
+		{ "forget", "--quiet", "--prune" },
+		.more = catalog_expired(&r->catalog, r->data_at,
+					r->facts.size_bytes, &r->arena)
+	};
+
+	if (c.more.count == 0)
+		return 0;
+	if (restic_confirm(r, e) < 0 || restic_run(r, &c, e) < 0)
+		return err_wrap(e, -EIO,
+				"it is stored, but older ones cannot be "
+				"deleted (see --no-prune)");
+	return 0;
+}
+
+/* Damage is no reason to leave new data without a backup. */
+static int
+probe(struct restic *r, struct err *e)
+{
+	if (!r->order.options.repairs && restic_check(r, e) < 0 &&
+	    r->failure != RESTIC_DAMAGED)
+		return -EIO;
+	r->data_at = clock_wall_ns();
+	restic_note(r, "the target works");
+	return 0;
 }
 
 int
 restic_save(struct restic *r, struct err *e)
 {
-	const struct restic_call check = { "reading a sample back",
-					   .args = { "check", "--no-lock",
-						     "--with-cache", SAMPLE } };
-	const struct restic_call forget = { "deleting old backups",
-					    { "forget", "--quiet", "--prune",
-					      RESTIC_HOST },
-					    .more = r->order.forget };
-	int64_t began_at = clock_wall_ns();
-	int code = create(r, e);
-	const char *text;
+	const bool repairs = r->order.options.repairs;
+	const int64_t began_at = clock_wall_ns();
+	int code = restic_open(r, e);
 
+	if (code == 0 && r->order.probes)
+		return probe(r, e);
+	if (code == 0 && repairs)
+		code = restic_repair_data(r, e);
 	if (code == 0)
 		code = store(r, e);
 	if (code < 0)
 		return code;
-	text = summary(r);
-	if (restic_run(r, &check, e) < 0)
+	note_stored(r);
+	if ((repairs && restic_repair_backups(r, e) < 0) ||
+	    restic_check(r, e) < 0)
 		return err_wrap(e, -EIO, "it cannot be read back");
-	if (forget.more.count > 0 && restic_run(r, &forget, e) < 0)
-		code = err_wrap(e, -EIO,
-				"it is stored, but older ones cannot be "
-				"deleted (see --no-prune)");
-	restic_say_done(began_at, text);
-	return code;
+	r->data_at = began_at;
+	return repairs ? 0 : delete_old(r, e);
 }

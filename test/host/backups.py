@@ -23,6 +23,14 @@ def newer(program):
     return shutil.which(program, path=NEWER) or shutil.which(program)
 
 
+def recent():
+    """Returns a restic that can repair, and leave attributes out."""
+    if "--exclude-xattr" not in run(newer("restic"), "restore", "--help"):
+        raise Skipped("it needs restic 0.18, which \"make deps-test\" "
+                      "installs if micromamba is there")
+    return newer("restic")
+
+
 def write_image(archive, restic=None):
     """The image has restic and its libraries, and not even a shell."""
     restic = restic or shutil.which("restic")

@@ -7,12 +7,14 @@
 #include "core/manager/backups/backups.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/stay.h"
+#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/model/text.h"
 #include "core/protocol/backup/order.h"
 #include "core/protocol/volume.h"
 
 #define JOBS_MAX 2000
+#define PATH_LEN_MAX 4096
 
 struct wish {
 	struct control *c;
@@ -31,6 +33,17 @@ is_on(const struct wish *w, const char *node_id, const char *hostname)
 
 /* ---- backups ------------------------------------------------------------- */
 
+static void
+add_run(struct wish *w, const struct backup_subject *of)
+{
+	struct backup_job *j =
+		due_add_run(&w->v, w->c->env->rand_state, of, w->run);
+
+	if (j != NULL)
+		model_copy(&backup_options_type, &w->r.options, object_arena(j),
+			   &j->options);
+}
+
 /* The state is of no use without its images. */
 static void
 save_state(struct wish *w)
@@ -42,11 +55,10 @@ save_state(struct wish *w)
 
 		if (s->of.kind == BACKUP_OF_IMAGE && !s->is_lost &&
 		    (s->good_at < backups_target(w->v.state)->set_at ||
-		     s->failures > 0))
-			due_add_run(&w->v, w->c->env->rand_state, &s->of,
-				    w->run);
+		     s->failures > 0 || s->known.is_damaged))
+			add_run(w, &s->of);
 	}
-	due_add_run(&w->v, w->c->env->rand_state, &series_state, w->run);
+	add_run(w, &series_state);
 }
 
 /* Replicas have a volume each, and all are meant. */
@@ -67,8 +79,7 @@ save_volumes(struct wish *w, struct err *e)
 				"%s has driver options, so its data is not "
 				"swarm's: back it up where it is stored",
 				w->word);
-		due_add_run(&w->v, w->c->env->rand_state,
-			    &series_need(&w->v, o)->of, w->run);
+		add_run(w, &series_need(&w->v, o)->of);
 		count++;
 	}
 	return count > 0 ? 0
@@ -233,7 +244,8 @@ read_back(struct wish *w, struct err *e)
 				.of = series_state,
 				.run = w->run,
 				.snapshot = w->r.snapshot,
-				.at = w->r.at };
+				.at = w->r.at,
+				.options = w->r.options };
 	int r = str_empty(w->r.volume) ? 0 : find_subject(w, &j.of, e);
 
 	if (r == 0 && j.verb == BACKUP_RESTORE && j.of.kind == BACKUP_OF_VOLUME)
@@ -257,6 +269,30 @@ clean_name(const char **name, struct arena *a, struct err *e)
 }
 
 static int
+check_options(struct wish *w, struct err *e)
+{
+	struct backup_options *o = &w->r.options;
+
+	if ((o->salvages || !str_empty(o->path)) && str_empty(w->r.as))
+		return err_set(e, -EINVAL, BACKUP_PART_NEEDS_NAME);
+	if (o->repairs && backups_target(w->v.state)->no_prune)
+		return err_set(e, -EPERM,
+			       "a repair deletes damaged files: first set the "
+			       "target without --no-prune");
+	if (!str_empty(o->path)) {
+		o->path = path_clean(arena_printf(w->c->a, "/%s", o->path),
+				     w->c->a);
+		if (o->path == NULL || strlen(o->path) > PATH_LEN_MAX)
+			return err_set(
+				e, -EINVAL,
+				"invalid --path: want one within the volume");
+	}
+	return backup_has_options(o)
+		       ? upgrade_check_managers(w->v.state, RELEASE_0_4, e)
+		       : 0;
+}
+
+static int
 decide(struct wish *w, struct err *e)
 {
 	if (w->r.verb == 0 || w->v.m == NULL)
@@ -267,7 +303,7 @@ decide(struct wish *w, struct err *e)
 			       "again later",
 			       JOBS_MAX);
 	if (clean_name(&w->r.volume, w->c->a, e) < 0 ||
-	    clean_name(&w->r.as, w->c->a, e) < 0)
+	    clean_name(&w->r.as, w->c->a, e) < 0 || check_options(w, e) < 0)
 		return -EINVAL;
 	w->word = stay_word(str_or(w->r.volume, ""), w->c->a);
 	w->run = arena_strdup(w->c->a,

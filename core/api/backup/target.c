@@ -74,6 +74,7 @@ forget_backups(struct control *c)
 
 		s->good_at = s->tried_at = 0;
 		s->failures = 0;
+		s->known = (struct backup_evidence){ .claim = s->known.claim };
 		s->err = s->node_id = s->hostname = NULL;
 		tx_put(&c->ret->tx, s, s->head.version.index);
 	}

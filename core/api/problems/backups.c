@@ -1,10 +1,11 @@
-/* backups.c - backups that are too old or have failed, and restores that are
- * still to come. */
+/* backups.c - backups that are too old, failed, damaged or too small, and
+ * restores that are still to come. */
 #include "core/manager/backups/backups.h"
 
 #include "core/api/problems/finders.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
+#include "core/protocol/backup/catalog.h"
 
 static const char *
 remedy_of(const struct search *s, const struct backup_series *x)
@@ -83,4 +84,99 @@ find_restore_pending(const struct search *s, const void *object,
 	ret->remedy = "see: swarm backup jobs; to give it up: swarm backup "
 		      "cancel JOB";
 	return true;
+}
+
+/* Returns NULL if the volume is removed, or the cluster makes no backups. */
+static const char *
+backup_with(const struct search *s, const struct backup_series *x,
+	    const char *flag)
+{
+	const struct backup_target *target = backups_target(s->env->state);
+	const struct volume_object *o =
+		homes_get(s->homes, OBJECT_VOLUME, x->of.volume_id);
+
+	if (target == NULL || target->read_only)
+		return NULL;
+	if (x->of.kind != BACKUP_OF_VOLUME)
+		return arena_printf(s->a, "swarm backup create %s", flag);
+	if (o == NULL || str_empty(o->node_id))
+		return NULL;
+	return arena_printf(s->a, "swarm volume backup %s %s --on %s", flag,
+			    o->name, o->hostname);
+}
+
+bool
+find_backup_damaged(const struct search *s, const void *object,
+		    struct problem *ret)
+{
+	const struct backup_series *x = object;
+
+	if (!x->known.is_damaged)
+		return false;
+	ret->cause = arena_printf(
+		s->a,
+		"the backups of %s are damaged, in the target's repository %s",
+		series_word(&x->of, s->a), x->of.repository);
+	ret->remedy = backup_with(s, x, "--repair");
+	return ret->remedy != NULL;
+}
+
+bool
+find_backup_shrunk(const struct search *s, const void *object,
+		   struct problem *ret)
+{
+	const struct backup_series *x = object;
+	const char *accept =
+		x->known.has_shrunk ? backup_with(s, x, "--accept") : NULL;
+	char size[TIME_TEXT_MAX], usual[TIME_TEXT_MAX];
+
+	if (accept == NULL)
+		return false;
+	size_human(x->known.size_bytes, size);
+	size_human(x->known.usual_bytes, usual);
+	ret->cause = arena_printf(
+		s->a, "the last backup of %s %s", series_word(&x->of, s->a),
+		x->known.usual_bytes == 0
+			? "is empty"
+			: arena_printf(s->a,
+				       "has shrunk from %s to %s, so no older "
+				       "one is deleted",
+				       usual, size));
+	ret->remedy = arena_printf(
+		s->a, "see whether data is missing; if not: %s", accept);
+	return true;
+}
+
+bool
+find_backup_target_taken(const struct search *s, const void *object,
+			 struct problem *ret)
+{
+	const struct backup_series *x = object;
+
+	if (!x->known.is_taken || backup_with(s, x, "") == NULL)
+		return false;
+	ret->cause = "another cluster claims the target since a restore, so "
+		     "this one makes no backups";
+	ret->remedy =
+		"in the cluster that is to keep the target: " CATALOG_TAKE_OVER;
+	return true;
+}
+
+const char *
+problem_backup_advice(const struct search *s, const struct volume_object *o)
+{
+	const struct backup_series *x = series_of_volume(s->env->state, o);
+
+	if (x != NULL && x->good_at != 0 &&
+	    backups_target(s->env->state) != NULL)
+		return arena_printf(s->a,
+				    "to go on with its last backup: swarm "
+				    "volume restore %s --on %s; ",
+				    o->name, o->hostname);
+	if (o->kind != VOLUME_FOLDER)
+		return "";
+	return arena_printf(s->a,
+			    "to go on with a copy that you have put at that "
+			    "path: swarm volume promote %s --on HOST; ",
+			    o->name);
 }

@@ -26,7 +26,9 @@ abandoning(const struct search *s, const struct volume_object *o)
 const char *
 problem_going_on(const struct search *s, const struct volume_object *o)
 {
-	return str_or(problem_standby_advice(s, o), abandoning(s, o));
+	return str_or(problem_standby_advice(s, o),
+		      arena_printf(s->a, "%s%s", problem_backup_advice(s, o),
+				   abandoning(s, o)));
 }
 
 bool

@@ -53,7 +53,11 @@ find_fn find_standby_missing, find_standby_old, find_standby_unchecked,
 const char *problem_standby_advice(const struct search *s,
 				   const struct volume_object *o);
 /* backups.c */
+/* Returns how to get o back from elsewhere, with "; " after it; or "". */
+const char *problem_backup_advice(const struct search *s,
+				  const struct volume_object *o);
 find_fn find_backup_too_old, find_backup_failed, find_restore_pending;
+find_fn find_backup_damaged, find_backup_shrunk, find_backup_target_taken;
 /* certs.c */
 find_fn find_cert_missing, find_cert_expired, find_cert_not_renewed;
 /* receivers.c */

@@ -10,6 +10,7 @@
 #include "core/api/problems/finders.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/manager/backups/backups.h"
 #include "core/manager/controllers_impl.h"
 #include "core/model/naming.h"
 #include "core/model/status.h"
@@ -200,7 +201,9 @@ judge(const struct search *s, const struct service *service,
 	if (v.failures >= FAILURES_MIN)
 		v.lack = LACK_FAILS;
 	else if (t->status.state < TASK_RUNNING &&
-		 s->env->now.wall_ns - v.since >= patience_ns(s, service, h))
+		 s->env->now.wall_ns - v.since >= patience_ns(s, service, h) &&
+		 !backups_stopped_slot(s->env->state, t,
+				       s->env->now.wall_ns - START_NS))
 		v.lack = LACK_WAITS;
 	if (v.lack == LACK_WAITS && !str_empty(t->status.err))
 		v.task = t;

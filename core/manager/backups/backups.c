@@ -69,6 +69,28 @@ backups_stop_users(const struct state *s, const char *volume_id)
 	return false;
 }
 
+bool
+backups_stopped_slot(const struct state *s, const struct task *t,
+		     int64_t since_ns)
+{
+	struct object_span all = state_all(s, OBJECT_BACKUP_JOB);
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct backup_job *j = all.v[i];
+		const struct volume_object *o = state_get(
+			s, OBJECT_VOLUME, str_or(j->of.volume_id, ""));
+
+		/* An older task was missing before the backup began. */
+		if (j->policy.mode == BACKUP_STOP && o != NULL &&
+		    j->phase >= BACKUP_CAPTURE &&
+		    (j->phase <= BACKUP_RESTIC || j->phase_at > since_ns) &&
+		    t->head.made > j->head.made &&
+		    claim_exists(o, t->service_name, t->slot))
+			return true;
+	}
+	return false;
+}
+
 const char *
 backups_hold_volume(struct homes_view *v, const struct volume_object *o)
 {

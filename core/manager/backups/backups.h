@@ -2,7 +2,8 @@
  * backups.h - the leader's controller of backups. It keeps a series for all
  * that is to be backed up (series.c), starts jobs when they are due (due.c),
  * and takes each through its phases (jobs.c, capture.c, restore.c). restic runs
- * as a system task (restic.c).
+ * as a system task (restic.c), and its findings stay in the series
+ * (evidence.c).
  *
  * It is a part of the step of core/manager/homes, and keeps nothing in memory.
  *
@@ -39,6 +40,9 @@ const char *backups_hold_volume(struct homes_view *v,
 const char *backups_hold_service(const struct state *state,
 				 const struct service *s, struct arena *a);
 bool backups_stop_users(const struct state *s, const char *volume_id);
+/* Returns whether a backup keeps t's slot stopped, or did so after since_ns. */
+bool backups_stopped_slot(const struct state *s, const struct task *t,
+			  int64_t since_ns);
 /* Returns whether the ID in an incoming copy's name is that of a restore. */
 bool backups_fill(const struct state *s, const char *id);
 
@@ -65,8 +69,10 @@ const struct backup_series *series_need(struct homes_view *v,
 					const struct volume_object *o);
 /* Returns the repository of the first volume with this name. */
 const char *series_repository(const char *name, struct arena *a);
-struct backup_policy series_policy(const struct homes_view *v,
+struct backup_policy series_policy(struct homes_view *v,
 				   const struct backup_subject *of);
+struct backup_policy series_volume_policy(struct homes_view *v,
+					  const struct volume_object *o);
 /* "volume data", "the cluster's state" */
 const char *series_word(const struct backup_subject *of, struct arena *a);
 /* Returns whether a restored cluster is to bring it back: it has a backup, and
@@ -85,15 +91,16 @@ const struct service *series_global_user(struct homes_view *v,
 /* ---- due.c --------------------------------------------------------------- */
 
 /* Returns from when the last good backup is too old, or BACKUP_NEVER. */
-int64_t due_too_old_at(const struct homes_view *v,
-		       const struct backup_series *s);
+int64_t due_too_old_at(struct homes_view *v, const struct backup_series *s);
 /* Adds a copy of like, with a new ID. */
 struct backup_job *due_add_job(struct homes_view *v, uint64_t *rand_state,
 			       const struct backup_job *like);
 /* Adds the job that backs up the subject, and those for the volumes that tasks
- * use together with it, and that have the same schedule. */
-void due_add_run(struct homes_view *v, uint64_t *rand_state,
-		 const struct backup_subject *of, const char *run);
+ * use together with it, and that have the same schedule. Returns the first,
+ * or NULL if the run has it already. */
+struct backup_job *due_add_run(struct homes_view *v, uint64_t *rand_state,
+			       const struct backup_subject *of,
+			       const char *run);
 
 /* ---- restore.c, restic.c ------------------------------------------------- */
 

@@ -4,6 +4,7 @@
 
 #include "core/manager/backups/backups.h"
 #include "core/manager/controllers_impl.h"
+#include "core/protocol/backup/order.h"
 
 #define FEATURE "backup"
 #define MINUTE_NS (60 * NS_PER_S)
@@ -49,6 +50,13 @@ void restore_orders(struct homes_view *v, struct backup_orders *to);
 /* Returns the node to which a lost volume goes, or NULL. */
 const struct node_object *restore_new_home(struct job_turn *t);
 
+/* evidence.c */
+/* Returns whether the job's node reports facts, and the tables may have them.
+ */
+bool evidence_is_given(const struct job_turn *t);
+void evidence_describe(struct job_turn *t, struct backup_order *o);
+void evidence_note(struct job_turn *t, const struct backup_facts *f);
+
 /* series.c */
 void series_step(struct plan *p);
 /* Records the end of a job. */
@@ -60,6 +68,9 @@ const struct node_object *series_image_node(const struct homes_view *v,
 /* The SHA-256 of both with a space between them, in hex. */
 void series_digest(const char *x, const char *y, char ret[DIGEST_LEN + 1]);
 
+/* Returns about how many backups are due in 30 days: 1 to BACKUP_PARTS_MAX. */
+uint64_t due_count_in_month(struct homes_view *v,
+			    const struct backup_series *s);
 void due_step(struct controllers *m, struct plan *p);
 
 #endif

@@ -1,6 +1,7 @@
 /* capture.c - makes a volume fit to be read: runs its hooks, and has it copied
  * under a pause, or waits until its tasks have stopped. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "core/base/str.h"
 #include "core/manager/backups/backups_impl.h"
@@ -91,13 +92,20 @@ is_wanted(struct job_turn *t)
 	return false;
 }
 
+/* "dump | gzip" has to fail if the dump does. The sh of Debian 12 cannot do
+ * that, but its images have bash. */
+#define WITH_PIPEFAIL                                                          \
+	"for s in sh bash; do $s -o pipefail -c : 2>/dev/null && "             \
+	"exec $s -o pipefail -c \"$0\"; done; exec sh -c \"$0\""
+
 /* The task has this program only, so restic never gets the whole API. */
 static void
 start_hook(struct job_turn *t, const struct task *in, const char *command)
 {
 	const char *argv[] = {
 		SYSTEM_PROGRAM, "exec", in->status.container->container_id,
-		"sh",		"-c",	command
+		"sh",		"-c",	WITH_PIPEFAIL,
+		command
 	};
 	struct system_task s = {
 		FEATURE, t->j->node_id,
@@ -105,6 +113,8 @@ start_hook(struct job_turn *t, const struct task *in, const char *command)
 			       .command = { argv, ARRAY_LEN(argv) } }
 	};
 
+	if (strchr(command, '|') == NULL)
+		argv[--s.container.command.count - 1] = command;
 	system_mount_api(&s, 0, t->a);
 	jobs_edit(t)->task_id = jobs_copy(t, system_start(t->p, &s));
 }

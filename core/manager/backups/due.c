@@ -9,6 +9,8 @@
 #include "core/manager/homes/cargo.h"
 
 #define GRACE_MAX_NS (6 * HOUR_NS)
+#define MONTH_NS (HOUR_NS * 24 * 30)
+#define YIELD_NS (20 * NS_PER_S)
 #define DOUBLINGS_MAX 6
 #define RESTORES_MAX 4 /* lost volumes and images restored at once */
 
@@ -49,7 +51,7 @@ first_missed(const struct homes_view *v, const struct backup_series *s,
 
 /* A backup has time until the next one is due, within limits. */
 int64_t
-due_too_old_at(const struct homes_view *v, const struct backup_series *s)
+due_too_old_at(struct homes_view *v, const struct backup_series *s)
 {
 	const char *schedule = series_policy(v, &s->of).schedule;
 	int64_t due = first_missed(v, s, schedule);
@@ -60,9 +62,22 @@ due_too_old_at(const struct homes_view *v, const struct backup_series *s)
 	return due + (int64_t)min_u64(max_u64(grace, MINUTE_NS), GRACE_MAX_NS);
 }
 
+uint64_t
+due_count_in_month(struct homes_view *v, const struct backup_series *s)
+{
+	const char *schedule = series_policy(v, &s->of).schedule;
+	int64_t at = next_after(schedule, v->now.wall_ns);
+	uint64_t count = 0;
+
+	for (; count < BACKUP_PARTS_MAX && at - v->now.wall_ns <= MONTH_NS;
+	     count++)
+		at = next_after(schedule, at);
+	return max_u64(count, 1);
+}
+
 /* Only the schedule may stop a service, and repeat a cancelled backup. */
 static int64_t
-due_at(const struct homes_view *v, const struct backup_series *s)
+due_at(struct homes_view *v, const struct backup_series *s)
 {
 	struct backup_policy p = series_policy(v, &s->of);
 	int64_t tried = past(v, s->tried_at), retry, next;
@@ -99,7 +114,7 @@ due_add_job(struct homes_view *v, uint64_t *rand_state,
 	return j;
 }
 
-static void
+static struct backup_job *
 add_save(struct homes_view *v, uint64_t *rand_state,
 	 const struct backup_subject *of, const char *run)
 {
@@ -110,9 +125,9 @@ add_save(struct homes_view *v, uint64_t *rand_state,
 
 		if (j->phase == BACKUP_QUEUED && str_eq(j->run, run) &&
 		    str_eq(j->of.repository, of->repository))
-			return;
+			return NULL;
 	}
-	(void)due_add_job(
+	return due_add_job(
 		v, rand_state,
 		&(struct backup_job){ .verb = BACKUP_SAVE,
 				      .of = *of,
@@ -120,29 +135,28 @@ add_save(struct homes_view *v, uint64_t *rand_state,
 				      .policy = series_policy(v, of) });
 }
 
-void
+struct backup_job *
 due_add_run(struct homes_view *v, uint64_t *rand_state,
 	    const struct backup_subject *of, const char *run)
 {
 	const struct volume_object *o =
 		homes_get(v, OBJECT_VOLUME, of->volume_id);
 	const char *schedule = series_policy(v, of).schedule;
+	struct backup_job *first = add_save(v, rand_state, of, run);
 	struct cargo c;
 
-	add_save(v, rand_state, of, run);
 	if (o == NULL || schedule == NULL || v->m == NULL ||
 	    homes_node(v, o->node_id) == NULL)
-		return;
+		return first;
 	cargo_find(v, o, &c);
 	for (uint32_t i = 0; i < c.volumes.count; i++) {
 		const struct volume_object *x = c.volumes.v[i];
 
 		if (!str_eq(x->head.id, o->head.id) &&
-		    str_eq(backup_policy_of(state_cluster(v->state), x)
-				   .schedule,
-			   schedule))
+		    str_eq(series_volume_policy(v, x).schedule, schedule))
 			add_save(v, rand_state, &series_need(v, x)->of, run);
 	}
+	return first;
 }
 
 /* ---- a step -------------------------------------------------------------- */
@@ -156,9 +170,24 @@ home_of(const struct homes_view *v, const struct backup_subject *of)
 	return o != NULL ? o->node_id : NULL;
 }
 
+/* A job that waits for a hook, or for a job that does, lets others pass. */
+static bool
+occupies_node(struct controllers *m, const struct homes_view *v,
+	      const struct backup_job *j)
+{
+	if (str_empty(j->waits) ||
+	    (j->phase == BACKUP_CAPTURE && capture_is_due(v->state, j)))
+		return true;
+	if (past(v, j->phase_at) + YIELD_NS <= v->now.wall_ns)
+		return false;
+	homes_wake_at(m, v->now, j->phase_at + YIELD_NS);
+	return true;
+}
+
 /* A node backs up one group of volumes at a time. */
 static bool
-has_to_wait(const struct homes_view *v, const struct backup_series *s)
+has_to_wait(struct controllers *m, const struct homes_view *v,
+	    const struct backup_series *s)
 {
 	struct object_span all = state_all(v->state, OBJECT_BACKUP_JOB);
 	const char *home = s->is_lost ? NULL : home_of(v, &s->of);
@@ -171,7 +200,8 @@ has_to_wait(const struct homes_view *v, const struct backup_series *s)
 			continue;
 		if (str_eq(j->of.repository, s->of.repository) ||
 		    (home != NULL && j->verb == BACKUP_SAVE &&
-		     str_eq(home_of(v, &j->of), home)))
+		     str_eq(home_of(v, &j->of), home) &&
+		     occupies_node(m, v, j)))
 			return true;
 		restores += j->recovers && str_empty(j->waits);
 	}
@@ -231,7 +261,7 @@ due_step(struct controllers *m, struct plan *p)
 
 		if (at >= first_at ||
 		    homes_get(v, OBJECT_SERIES, s->head.id) != s ||
-		    !is_in_reach(v, s) || has_to_wait(v, s))
+		    !is_in_reach(v, s) || has_to_wait(m, v, s))
 			continue;
 		first = s;
 		first_at = at;

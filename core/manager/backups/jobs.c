@@ -100,7 +100,7 @@ next_of_save(const struct backup_job *j)
 	bool pauses = j->policy.mode == BACKUP_PAUSE,
 	     failed = !str_empty(j->err);
 
-	if (j->phase == BACKUP_QUEUED)
+	if (j->phase == BACKUP_QUEUED || j->probes)
 		return failed ? BACKUP_ENDED : BACKUP_BEFORE;
 	if (j->phase == BACKUP_BEFORE)
 		return failed ? BACKUP_AFTER : BACKUP_CAPTURE;
@@ -132,6 +132,7 @@ jobs_go_on(struct job_turn *t)
 
 	check(j->phase != BACKUP_ENDED);
 	j->phase = next_of(j);
+	j->probes = false;
 	j->phase_at = t->v->now.wall_ns;
 	j->task_id = j->waits = NULL;
 	if (j->phase == BACKUP_ENDED)
@@ -229,7 +230,10 @@ begin_on(struct job_turn *t, const struct node_object *n)
 	j->started_at = t->v->now.wall_ns;
 	j->epoch = t->o != NULL ? t->o->epoch : 0;
 	j->next_epoch = t->o != NULL ? volume_next_epoch(t->o) + 1 : 1;
+	if (t->o != NULL && j->verb == BACKUP_SAVE && evidence_is_given(t))
+		j->lineage = jobs_copy(t, t->o->lineage);
 	jobs_go_on(t);
+	j->probes = j->policy.mode == BACKUP_STOP && evidence_is_given(t);
 }
 
 /* The job goes on waiting, but its series says that a user has to act. */
@@ -261,7 +265,8 @@ begin(struct job_turn *t)
 		await_node(t);
 	else if (n == NULL || n->status.state == NODE_DOWN)
 		jobs_fail(t, "its node is down or gone: see \"swarm node ls\"");
-	else if (upgrade_is_due(n))
+	else if (upgrade_is_due(n) || (backup_has_options(&t->j->options) &&
+				       upgrade_is_older(n, RELEASE_0_4)))
 		jobs_fail(t, "node %s has an earlier release: upgrade it",
 			  node_name(n));
 	else
@@ -372,7 +377,7 @@ step(struct job_turn *t)
 		goes_on = str_empty(t->j->err);
 	}
 	if (goes_on)
-		phases[phase](t);
+		phases[t->j->probes ? BACKUP_RESTIC : phase](t);
 	else
 		wind_up(t);
 }

@@ -6,6 +6,7 @@
 #include "core/base/time_text.h"
 #include "core/manager/backups/backups_impl.h"
 #include "core/manager/system/system.h"
+#include "core/model/host/policy.h"
 #include "core/model/naming.h"
 #include "core/protocol/backup/order.h"
 
@@ -58,7 +59,7 @@ retention(struct job_turn *t, const char *tag)
 	struct err ignored;
 
 	if (t->j->of.kind == BACKUP_OF_IMAGE)
-		*array_add(&flags, t->a) = "--keep-within=7m";
+		*array_add(&flags, t->a) = BACKUP_KEEP_IMAGES;
 	else if (backup_keep_read(t->j->policy.keep, t->a, &flags, &ignored) ==
 			 0 &&
 		 flags.count > 0)
@@ -77,11 +78,22 @@ describe_save(struct job_turn *t, struct backup_order *o)
 		o->tag = arena_printf(
 			t->a, "since-%lld",
 			s != NULL ? (long long)(s->began_at / NS_PER_MS) : 0);
-	o->may_create = s == NULL || s->good_at < target->set_at ||
-			(!backup_is_remote(target->repository) &&
-			 !str_eq(s->node_id, t->j->node_id));
+	o->may_create = s == NULL || s->good_at < target->set_at;
 	if (!target->no_prune)
 		o->forget = retention(t, o->tag);
+}
+
+/* A folder that is a symbolic link is restored where that leads. */
+static const char *
+destination(const struct job_turn *t)
+{
+	const struct volume_report *r = homes_report(t->v, t->j->node_id);
+	const struct path_fact *f =
+		r != NULL ? volume_report_path(r, t->j->as) : NULL;
+
+	return f != NULL && str_starts(str_or(f->leads_to, ""), "/")
+		       ? f->leads_to
+		       : t->j->as;
 }
 
 static void
@@ -89,7 +101,7 @@ pack_order(struct job_turn *t, const char *credentials, struct buf *out)
 {
 	const struct backup_target *target = backups_target(t->v->state);
 	const struct backup_job *j = t->j;
-	char password[DIGEST_LEN + 1];
+	char password[DIGEST_LEN + 1], owner_password[DIGEST_LEN + 1];
 	struct backup_order o = {
 		j->verb,
 		j->of.kind,
@@ -100,17 +112,24 @@ pack_order(struct job_turn *t, const char *credentials, struct buf *out)
 		.at = j->at,
 		.may_replace = !j->recovers && t->o != NULL,
 		.is_live = j->policy.mode == BACKUP_LIVE,
+		.options = j->options,
+		.owner = location(target->repository, BACKUP_OWNER, t->a),
+		.owner_password = owner_password,
+		.probes = j->probes,
 	};
 
+	series_digest(target->key, BACKUP_OWNER, owner_password);
 	series_digest(target->key, j->of.repository, password);
 	if (j->of.kind == BACKUP_OF_IMAGE)
 		o.image = o.tag = j->of.name;
 	if (j->verb == BACKUP_SAVE)
 		describe_save(t, &o);
 	if (str_starts(str_or(j->as, ""), "/"))
-		o.folder = strrchr(j->as, '/') + 1;
+		o.folder = strrchr(destination(t), '/') + 1;
+	evidence_describe(t, &o);
 	model_pack(&backup_order_type, &o, out);
 	mem_wipe(password, sizeof(password));
+	mem_wipe(owner_password, sizeof(owner_password));
 }
 
 /* ---- the task ------------------------------------------------------------ */
@@ -145,13 +164,12 @@ mount_to_restore(struct job_turn *t, struct system_task *s)
 	const struct backup_job *j = t->j;
 	const struct volume_fact f = { COPY_INCOMING, j->as, j->of.volume_id,
 				       j->next_epoch, .move = j->head.id };
-	const char *last = strrchr(j->as, '/');
+	const char *to = destination(t), *last = strrchr(to, '/');
 	struct mount *m;
 
 	if (last != NULL)
 		m = system_mount(
-			s,
-			arena_strndup(t->a, j->as, (size_t)(last - j->as) + 1),
+			s, arena_strndup(t->a, to, (size_t)(last - to) + 1),
 			BACKUP_INTO, t->a);
 	else
 		m = system_mount(s, source_of(&f, t->a),
@@ -178,10 +196,26 @@ add_mounts(struct job_turn *t, struct system_task *s)
 				 t->a);
 	else if (j->of.kind == BACKUP_OF_STATE && saves)
 		system_mount_api(s, OP_BACKUP_CREATE, t->a);
-	else if (saves)
+	else if (saves && !j->probes)
 		mount_to_save(t, s);
 	else if (j->of.kind == BACKUP_OF_VOLUME && j->verb == BACKUP_RESTORE)
 		mount_to_restore(t, s);
+}
+
+/* The attributes trusted.* and most of security.* need this capability. A host
+ * that forbids it has no task that could use them. */
+static void
+allow_attributes(struct job_turn *t, const struct node_object *n,
+		 struct system_task *s)
+{
+	struct container_spec wanted = { 0 };
+	struct err ignored;
+
+	*array_add(&wanted.capability_add, t->a) = "CAP_SYS_ADMIN";
+	if (t->j->of.kind == BACKUP_OF_VOLUME && t->j->verb != BACKUP_LIST &&
+	    policy_check(&(struct task_spec){ .container = &wanted },
+			 &n->description, &ignored) == 0)
+		s->container.capability_add = wanted.capability_add;
 }
 
 static void
@@ -205,6 +239,7 @@ start(struct job_turn *t, const struct buf *order)
 	struct backup_job *j = jobs_edit(t);
 
 	add_mounts(t, &s);
+	allow_attributes(t, n, &s);
 	j->task_id = j->restic_id = jobs_copy(t, system_start(t->p, &s));
 }
 
@@ -266,6 +301,19 @@ explain(struct job_turn *t, const char *why)
 				    : "");
 }
 
+static void
+take_facts(struct job_turn *t)
+{
+	const char *text = said(t, BACKUP_SAYS_FACTS);
+	struct backup_facts f = { 0 };
+	struct err ignored;
+
+	/* A node of 0.3.0 has none. */
+	(void)model_json_read(&backup_facts_type, text, strlen(text), t->a, &f,
+			      &ignored);
+	evidence_note(t, &f);
+}
+
 /* A backup is good even if older ones could not be deleted afterwards. */
 static void
 finish(struct job_turn *t, const char *why)
@@ -283,7 +331,18 @@ finish(struct job_turn *t, const char *why)
 		jobs_fail(t, NO_RESULT);
 	else
 		system_pin(t->p, t->task);
-	jobs_go_on(t);
+	if (j->probes) {
+		j->data_at = 0;
+		j->result = NULL;
+	}
+	take_facts(t);
+	if (j->probes && str_empty(j->err)) {
+		j->probes = false;
+		j->task_id = NULL;
+		j->phase_at = t->v->now.wall_ns;
+	} else {
+		jobs_go_on(t);
+	}
 }
 
 void

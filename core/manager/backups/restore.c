@@ -221,6 +221,9 @@ restore_arrive(struct job_turn *t)
 	}
 	if (!stays && !is_folder(t->j))
 		jobs_fail(t, "the new copy was lost or given up: try again");
+	if (t->j->is_partial)
+		jobs_fail(t, "only a part was %s",
+			  str_or(t->j->result, "restored"));
 	jobs_go_on(t);
 }
 

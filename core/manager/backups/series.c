@@ -77,15 +77,57 @@ series_word(const struct backup_subject *of, struct arena *a)
 			    of->name);
 }
 
+/* Returns whether o lies beside a compose file, and tasks only read it. */
+static bool
+is_configuration(struct homes_view *v, const struct volume_object *o)
+{
+	bool ret = false;
+
+	for (uint32_t i = 0; o->kind == VOLUME_FOLDER && i < o->claims.count;
+	     i++) {
+		const struct source *src = claim_source(v, o, &o->claims.v[i]);
+
+		if (src != NULL && src->writes)
+			return false;
+		ret |= src != NULL && src->in_project;
+	}
+	return ret;
+}
+
+/* A restored service cannot start without its configuration. So that follows
+ * the schedule of its data, unless it has a label of its own. */
+struct backup_policy
+series_volume_policy(struct homes_view *v, const struct volume_object *o)
+{
+	const struct cluster *c = state_cluster(v->state);
+	struct backup_policy p = backup_policy_of(c, o);
+	struct volumes all;
+
+	if (p.schedule != NULL || c->backup_target == NULL ||
+	    str_empty(o->node_id) ||
+	    kvs_get(&o->labels, LABEL_BACKUP) != NULL ||
+	    !is_configuration(v, o))
+		return p;
+	all = homes_all(v);
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct backup_policy data = backup_policy_of(c, all.v[i]);
+
+		if (data.schedule != NULL && claims_overlap(o, all.v[i]))
+			return (struct backup_policy){ data.schedule, data.keep,
+						       .mode = BACKUP_LIVE };
+	}
+	return p;
+}
+
 /* Images are stored again each week, since they are deleted by their age. */
 struct backup_policy
-series_policy(const struct homes_view *v, const struct backup_subject *of)
+series_policy(struct homes_view *v, const struct backup_subject *of)
 {
 	const struct volume_object *o =
 		homes_get(v, OBJECT_VOLUME, of->volume_id);
 
 	if (o != NULL)
-		return backup_policy_of(state_cluster(v->state), o);
+		return series_volume_policy(v, o);
 	if (of->kind == BACKUP_OF_VOLUME || backups_target(v->state) == NULL)
 		return (struct backup_policy){ 0 };
 	return (struct backup_policy){
@@ -144,6 +186,8 @@ begin_anew(struct homes_view *v, const struct backup_series *s,
 	to->began_at =
 		o->news.at > v->now.wall_ns ? o->news.at : v->now.wall_ns;
 	to->scheduled_at = to->good_at = 0;
+	to->known.usual_bytes = 0;
+	to->known.has_shrunk = false;
 }
 
 /* A volume takes over the repository of a removed one with its name. */
@@ -387,7 +431,7 @@ series_step(struct plan *p)
 	struct strings images = { 0 };
 
 	for (uint32_t i = 0; i < volumes.count && !plan_is_full(p); i++)
-		if (backup_policy_of(c, volumes.v[i]).schedule != NULL)
+		if (series_volume_policy(v, volumes.v[i]).schedule != NULL)
 			(void)series_need(v, volumes.v[i]);
 	if (c->backup_target != NULL) {
 		(void)find_or_add(v, &series_state);

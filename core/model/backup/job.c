@@ -1,6 +1,7 @@
 /* job.c - see job.h. */
 #include "core/model/backup/job.h"
 
+#include "core/base/str.h"
 #include "core/codec/fields.h"
 
 NAMES(backup_kind, "state", "image", "volume");
@@ -28,6 +29,33 @@ LOCAL_TYPE(backup_subject, "BackupSubject",
 	STRING(volume_id, "VolumeID", 4, OMIT));
 #undef THIS
 
+#define LATE (OMIT | SINCE(RELEASE_0_4))
+
+#define THIS struct backup_evidence
+LOCAL_TYPE(backup_evidence, "BackupEvidence",
+	U64(number, "Number", 1, LATE),
+	U64(size_bytes, "Size", 2, LATE),
+	TIME(set_at, "SetAt", 3, LATE | INTERNAL),
+	U64(usual_bytes, "UsualSize", 4, LATE),
+	BOOL(has_shrunk, "Shrunk", 5, LATE),
+	BOOL(may_be_empty, "MayBeEmpty", 6, LATE | INTERNAL),
+	U64(part, "Part", 7, LATE),
+	U64(parts, "Parts", 8, LATE),
+	TIME(read_at, "ReadAt", 9, LATE),
+	BOOL(is_damaged, "Damaged", 10, LATE),
+	U64(claim, "Claim", 11, LATE | INTERNAL),
+	BOOL(is_taken, "Taken", 12, LATE));
+#undef THIS
+
+#define THIS struct backup_options
+TYPE(backup_options, "BackupOptions",
+	BOOL(takes_over, "TakeOver", 1, LATE),
+	BOOL(accepts, "Accept", 2, LATE),
+	BOOL(repairs, "Repair", 3, LATE),
+	BOOL(salvages, "Salvage", 4, LATE),
+	STRING(path, "Path", 5, LATE));
+#undef THIS
+
 #define THIS struct backup_series
 TYPE(backup_series, "BackupSeries",
 	EMBED(head, "head", 1, object, object_head_type),
@@ -42,7 +70,8 @@ TYPE(backup_series, "BackupSeries",
 	U64(failures, "Failures", 9, 0),
 	STRING(err, "Err", 10, OMIT),
 	BOOL(is_lost, "Lost", 11, OMIT),
-	STRING(new_home, "NewHome", 12, INTERNAL));
+	STRING(new_home, "NewHome", 12, INTERNAL),
+	STRUCT(known, "Known", 75, 0, backup_evidence));
 #undef THIS
 
 #define THIS struct backup_policy
@@ -77,6 +106,17 @@ TYPE(backup_job, "BackupJob",
 	STRING(waits, "Waits", 18, OMIT),
 	TIME(data_at, "DataAt", 19, OMIT),
 	STRING(result, "Result", 20, OMIT),
-	STRING(err, "Err", 21, OMIT));
+	STRING(err, "Err", 21, OMIT),
+	STRUCT(options, "Options", 75, INTERNAL, backup_options),
+	STRING(lineage, "Lineage", 76, LATE | INTERNAL),
+	BOOL(probes, "Probes", 77, LATE | INTERNAL),
+	BOOL(is_partial, "Partial", 78, LATE));
 #undef THIS
 /* clang-format on */
+
+bool
+backup_has_options(const struct backup_options *o)
+{
+	return o->takes_over || o->accepts || o->repairs || o->salvages ||
+	       !str_empty(o->path);
+}

@@ -30,6 +30,20 @@ struct backup_subject {
 	const char *volume_id;
 };
 
+/* What jobs have found in the target; see core/protocol/backup/catalog.h. */
+struct backup_evidence {
+	uint64_t number, size_bytes; /* of the last backup */
+	int64_t set_at;		     /* of the target at that backup */
+	uint64_t usual_bytes;	     /* of the last that had not shrunk */
+	bool has_shrunk, may_be_empty;
+	uint64_t part, parts; /* to be read next; 0: a new turn begins */
+	int64_t read_at;      /* when the last turn ended */
+	bool is_damaged;
+	/* Only for the state, and about the whole target: */
+	uint64_t claim; /* the number of our last one */
+	bool is_taken;	/* another cluster claims it */
+};
+
 /* The backups of one subject. It outlives its volume. */
 struct backup_series {
 	struct object head;
@@ -48,6 +62,7 @@ struct backup_series {
 	 * node, once one is chosen. */
 	bool is_lost;
 	const char *new_home;
+	struct backup_evidence known;
 };
 
 enum backup_verb {
@@ -75,6 +90,16 @@ enum backup_phase {
 	BACKUP_ENDED,
 };
 
+/* A user's choices for one job. */
+struct backup_options {
+	bool takes_over;  /* the target, from another cluster */
+	bool accepts;	  /* the volume, though it has lost data */
+	bool repairs;	  /* the repository */
+	bool salvages;	  /* restore what is sound */
+	const char *path; /* restore only this */
+};
+bool backup_has_options(const struct backup_options *o);
+
 struct backup_job {
 	struct object head;
 	int verb; /* enum backup_verb */
@@ -100,10 +125,15 @@ struct backup_job {
 	const char *waits;
 	int64_t data_at; /* of the snapshot that was stored or restored */
 	const char *result, *err;
+
+	struct backup_options options;
+	const char *lineage; /* SAVE: of the volume at the start */
+	bool probes;	     /* BEFORE: the target is still to be tried */
+	bool is_partial;     /* RESTORE: some files were damaged */
 };
 
 extern const struct type backup_target_type, backup_series_type,
-	backup_job_type;
+	backup_job_type, backup_options_type;
 extern const struct enum_names backup_kind_names, backup_verb_names,
 	backup_phase_names;
 

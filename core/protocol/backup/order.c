@@ -8,6 +8,7 @@
 #include "core/codec/fields.h"
 
 #define CREDENTIALS_MAX 65536
+#define SHRINKS_FROM_BYTES 1024
 #define REPOSITORY_MAX 1024
 #define NAME_CHARS                                                             \
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
@@ -21,7 +22,8 @@ TYPE(backup_request, "BackupRequest",
 	STRING(to, "To", 4, OMIT),
 	STRING(as, "As", 5, OMIT),
 	STRING(snapshot, "Snapshot", 6, OMIT),
-	TIME(at, "At", 7, OMIT));
+	TIME(at, "At", 7, OMIT),
+	STRUCT(options, "Options", 75, OMIT, backup_options));
 #undef THIS
 
 #define THIS struct backup_order
@@ -39,21 +41,85 @@ TYPE(backup_order, "BackupOrder",
 	TIME(at, "At", 11, 0),
 	STRING(folder, "Folder", 12, 0),
 	BOOL(may_replace, "MayReplace", 13, 0),
-	BOOL(is_live, "Live", 14, 0));
+	BOOL(is_live, "Live", 14, 0),
+	STRUCT(options, "Options", 15, 0, backup_options),
+	STRING(owner, "Owner", 16, 0),
+	STRING(owner_password, "OwnerPassword", 17, 0),
+	U64(cluster, "Cluster", 18, 0),
+	U64(former, "Former", 19, 0),
+	U64(claim, "Claim", 20, 0),
+	U64(number, "Number", 21, 0),
+	STRING(copy, "Copy", 22, 0),
+	STRING(lineage, "Lineage", 23, 0),
+	U64(size_bytes, "Size", 24, 0),
+	U64(part, "Part", 25, 0),
+	U64(parts, "Parts", 26, 0),
+	BOOL(probes, "Probes", 27, 0));
+#undef THIS
+
+#define THIS struct backup_facts
+TYPE(backup_facts, "BackupFacts",
+	U64(claim, "Claim", 1, OMIT),
+	U64(number, "Number", 2, OMIT),
+	U64(size_bytes, "Size", 3, OMIT),
+	U64(part, "Part", 4, OMIT),
+	U64(parts, "Parts", 5, OMIT),
+	BOOL(is_taken, "Taken", 6, OMIT),
+	BOOL(is_damaged, "Damaged", 7, OMIT),
+	BOOL(is_partial, "Partial", 8, OMIT));
 #undef THIS
 /* clang-format on */
 
+bool
+backup_has_shrunk(uint64_t usual_bytes, uint64_t size_bytes)
+{
+	if (size_bytes == 0)
+		return usual_bytes > 0;
+	return usual_bytes >= SHRINKS_FROM_BYTES &&
+	       size_bytes <= usual_bytes / 2;
+}
+
 /* ---- credentials --------------------------------------------------------- */
+
+/* Returns whether only blanks and a comment follow. */
+static bool
+is_end(const char *text)
+{
+	const size_t blanks = strspn(text, " \t");
+
+	return text[blanks] == '\0' || (blanks > 0 && text[blanks] == '#');
+}
 
 static const char *
 unquoted(const char *value, struct arena *a)
 {
-	size_t len = strlen(value);
+	const char *begin = value + strspn(value, " \t");
+	size_t len = 0;
 
-	if (len >= 2 && (*value == '"' || *value == '\'') &&
-	    value[len - 1] == *value)
-		return arena_strndup(a, value + 1, len - 2);
-	return value;
+	if (is_end(value))
+		return "";
+	if (*begin == '"' || *begin == '\'')
+		for (const char *c = begin + 1; *c != '\0'; c++)
+			if (*c == *begin && is_end(c + 1))
+				return arena_strndup(a, begin + 1,
+						     (size_t)(c - begin - 1));
+	while (!is_end(begin + len))
+		len += max_u64(strspn(begin + len, " \t"), 1);
+	return arena_strndup(a, begin, len);
+}
+
+/* OpenSSH refuses a key with carriage returns, or without its last newline. */
+static const char *
+as_lines(const char *text, const char *end, struct arena *a)
+{
+	char *ret = arena_alloc(a, (size_t)(end - text) + 2), *to = ret;
+
+	for (; text < end; text++)
+		if (*text != '\r')
+			*to++ = *text;
+	if (to > ret && to[-1] != '\n')
+		*to = '\n';
+	return ret;
 }
 
 static int
@@ -95,8 +161,7 @@ add_file(const char *text, struct arena *a, struct backup_credentials *to)
 	name = arena_strndup(a, name, len);
 	end = end != NULL ? end + 1 : body + strlen(body);
 	*array_push(&to->files, a) =
-		(struct kv){ name, arena_strndup(a, body + 1,
-						 (size_t)(end - body - 1)) };
+		(struct kv){ name, as_lines(body + 1, end, a) };
 	return strstr(name, "..") == NULL ? end : NULL;
 }
 

@@ -14,7 +14,10 @@ struct backup_request {
 	const char *volume; /* empty: the state */
 	const char *on, *to, *as, *snapshot;
 	int64_t at;
+	struct backup_options options;
 };
+#define BACKUP_PART_NEEDS_NAME                                                 \
+	"a part of a backup cannot replace a volume: give --as a new name"
 
 /* Paths in the container. */
 #define BACKUP_DATA "/data"
@@ -27,9 +30,16 @@ struct backup_request {
 /* The lines of its output begin with one of these. */
 #define BACKUP_SAYS_PROGRESS "progress: "
 #define BACKUP_SAYS_SNAPSHOT "snapshot: " /* ID TIME: of a list */
+#define BACKUP_SAYS_ORIGIN "origin: "	  /* follows it: catalog_origin() */
 #define BACKUP_SAYS_DATA "data: "	  /* base64 */
 #define BACKUP_SAYS_DONE "done: "	  /* TIME TEXT */
 #define BACKUP_SAYS_ERROR "error: "	  /* a piece of the message */
+#define BACKUP_SAYS_FACTS "facts: "	  /* JSON; before those two */
+
+#define BACKUP_OWNER "owner" /* the repository of claims */
+#define BACKUP_KEEP_IMAGES "--keep-within=7m"
+#define BACKUP_PART_BYTES (16U << 20) /* smaller parts save nothing */
+#define BACKUP_PARTS_MAX 256	      /* restic's limit */
 
 struct backup_order {
 	int verb, kind; /* enum backup_verb, enum backup_kind */
@@ -45,11 +55,37 @@ struct backup_order {
 	const char *folder;
 	bool may_replace;
 	bool is_live; /* tasks may delete files while restic reads */
-};
-extern const struct type backup_request_type, backup_order_type;
 
-/* Lines of NAME=VALUE. Files may follow, each after a line with its path below
- * BACKUP_HOME in brackets. Errors quote nothing of the text. */
+	/* Since 0.4.0; see catalog.h. */
+	struct backup_options options;
+	const char *owner, *owner_password; /* of BACKUP_OWNER */
+	/* Incarnations. 0: the cluster only fetches a state, or may still
+	 * return to 0.3.0; it was never restored. */
+	uint64_t cluster, former;
+	uint64_t claim, number; /* the last that the cluster knows */
+	const char *copy,
+		*lineage;     /* the volume's "ID.EPOCH", and its history */
+	uint64_t size_bytes;  /* as usual */
+	uint64_t part, parts; /* to read back, from 1; 0: a sample */
+	bool probes;	      /* SAVE: store and delete no backup */
+};
+
+/* What a job has found, even if it has failed. */
+struct backup_facts {
+	uint64_t claim;		     /* the last, if it is ours */
+	uint64_t number, size_bytes; /* of the backup that it has stored */
+	uint64_t part, parts;	     /* that it has read, sound or damaged */
+	bool is_taken, is_damaged, is_partial;
+};
+extern const struct type backup_request_type, backup_order_type,
+	backup_facts_type;
+
+/* Returns whether all, or half of more than a few bytes, is gone. */
+bool backup_has_shrunk(uint64_t usual_bytes, uint64_t size_bytes);
+
+/* Lines of NAME=VALUE, without expansions. Files may follow, each after a line
+ * with its path below BACKUP_HOME in brackets. Errors quote nothing of the
+ * text. */
 struct backup_credentials {
 	LIST_OF(struct kv) variables, files;
 };

@@ -63,8 +63,9 @@ struct volume_fact {
 struct path_fact {
 	const char *path;
 	bool exists;
-	bool shared;  /* it is on a file system that hosts share */
-	bool is_file; /* it is no directory */
+	bool shared;	      /* it is on a file system that hosts share */
+	bool is_file;	      /* it is no directory */
+	const char *leads_to; /* if it is a symbolic link */
 	bool is_empty;
 	const char *lineage;
 	/* Of a tracked folder: */

@@ -44,6 +44,8 @@ backup_age(struct cli *cli, const json_t *series)
 	if (tree_time(series, "GoodAt") != TIME_ZERO)
 		age = text_lower(text_ago(cli, tree_time(series, "GoodAt")),
 				 &cli->arena);
+	if (tree_bool(series, "Known.Damaged"))
+		return arena_printf(&cli->arena, "%s, damaged", age);
 	return arena_printf(&cli->arena, "%s%s", age,
 			    tree_i64(series, "Failures") > 0 ? ", failing"
 							     : "");

@@ -80,7 +80,8 @@ print(struct table *t, const struct parsed *p)
 
 /* line is "ID TIME". */
 static void
-add_backup(struct table *t, const struct parsed *p, const char *line)
+add_backup(struct table *t, const struct parsed *p, const char *line,
+	   const char *origin)
 {
 	struct arena *a = &t->cli->arena;
 	char *when = arena_alloc(a, TIME_TEXT_MAX);
@@ -95,6 +96,9 @@ add_backup(struct table *t, const struct parsed *p, const char *line)
 	cell[0] = arena_printf(a, "%.8s", line);
 	cell[1] = when;
 	cell[2] = text_ago(t->cli, ns);
+	cell[3] = origin;
+	if (str_eq(origin, "other"))
+		cell[2] = arena_printf(a, "%s, by another cluster", cell[2]);
 }
 
 static int
@@ -104,17 +108,26 @@ list(struct cli *cli, const struct parsed *p, const struct backup_request *r)
 		{ "ID", "ID", NULL, 0 },
 		{ "Time", "TIME", NULL, 0 },
 		{ "Age", "AGE", NULL, 0 },
+		{ "Cluster", "CLUSTER", NULL, COLUMN_EXTRA },
 	};
 	struct strings lines = { 0 };
+	const char *origin = "";
 	struct table t;
 	struct err e;
 
 	if (backup_check_keys(p, "id=, time=", &e) < 0 ||
-	    backup_query(cli, r, BACKUP_SAYS_SNAPSHOT, &lines, &e) < 0)
+	    backup_query(cli, r, "", &lines, &e) < 0)
 		return cli_fail_err(cli, &e);
 	table_init(&t, cli, columns, ARRAY_LEN(columns));
-	for (uint32_t i = lines.count; i > 0; i--)
-		add_backup(&t, p, lines.v[i - 1]);
+	for (uint32_t i = lines.count; i > 0; i--) {
+		const char *line = lines.v[i - 1];
+
+		if (str_starts(line, BACKUP_SAYS_ORIGIN))
+			origin = line + strlen(BACKUP_SAYS_ORIGIN);
+		else if (str_starts(line, BACKUP_SAYS_SNAPSHOT))
+			add_backup(&t, p, line + strlen(BACKUP_SAYS_SNAPSHOT),
+				   origin);
+	}
 	return print(&t, p);
 }
 

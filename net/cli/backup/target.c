@@ -1,4 +1,4 @@
-/* target.c - swarm backup target set, show and rm. */
+/* target.c - swarm backup target set, take-over, show and rm. */
 #include <sys/stat.h>
 
 #include "core/base/str.h"
@@ -63,6 +63,14 @@ cmd_backup_target_set(struct cli *cli, const struct parsed *p)
 		return CLI_OK;
 	return cli_fail(cli, "The target is set, but does not work yet. The "
 			     "cluster keeps trying.");
+}
+
+int
+cmd_backup_target_take_over(struct cli *cli, const struct parsed *p)
+{
+	return backup_do(cli, p,
+			 &(struct backup_request){
+				 BACKUP_SAVE, .options.takes_over = true });
 }
 
 int

@@ -203,10 +203,15 @@ write_file(struct cli *cli, const struct parsed *p, const char *path)
 int
 cmd_backup_create(struct cli *cli, const struct parsed *p)
 {
+	if (flag_given(p, "output") && flag_bool(p, "repair"))
+		return cli_fail(cli,
+				"--repair is for the target: omit --output");
 	if (flag_given(p, "output"))
 		return write_file(cli, p, flag_str(p, "output"));
 	return backup_do(cli, p,
-			 &(struct backup_request){ .verb = BACKUP_SAVE });
+			 &(struct backup_request){
+				 BACKUP_SAVE,
+				 .options.repairs = flag_bool(p, "repair") });
 }
 
 static int

@@ -36,6 +36,7 @@ static const struct flag backup_create_flags[] = {
 	     "Write to this file instead of the target, or with - to standard "
 	     "output"),
 	FLAG("quiet", 'q', FLAG_BOOL, "Print nothing but errors"),
+	BACKUP_REPAIR,
 };
 
 static const struct flag backup_key_flags[] = {
@@ -81,6 +82,11 @@ static const struct flag target_show_flags[] = {
 	FLAG("format", 0, FLAG_STRING, "Print as json or by a Go template"),
 };
 
+static const struct flag take_over_flags[] = {
+	DETACH("the state is stored"),
+	NO_PROGRESS,
+};
+
 static const struct command rows[] = {
 	GROUP("backup", "Save the cluster's state and data while it runs",
 	      "swarm backup create -o cluster.backup"),
@@ -120,6 +126,10 @@ static const struct command rows[] = {
 	  "Print the target, and the age of what it has",
 	  "swarm backup target show", FLAGS(target_show_flags), 0, 0, 0,
 	  cmd_backup_target_show },
+	{ "backup target take-over", NULL, "[OPTIONS]",
+	  "Keep a target that another cluster claims since a restore",
+	  "swarm backup target take-over", FLAGS(take_over_flags), 0, 0, 0,
+	  cmd_backup_target_take_over },
 	{ "backup verify", NULL, "[OPTIONS] [FILE]",
 	  "Check that a backup is whole, and that the key opens it",
 	  "swarm backup verify --key-file key.txt cluster.backup",

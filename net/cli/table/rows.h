@@ -109,6 +109,9 @@ int filter_check(const char *value, struct err *e);
 	FLAG("output", 'o', FLAG_STRING,                                       \
 	     "File for the archive (default standard output)")
 
+#define BACKUP_REPAIR                                                          \
+	FLAG("repair", 0, FLAG_BOOL,                                           \
+	     "Read all its backups, and replace or remove damaged data")
 #define BACKUP_AT                                                              \
 	FLAG("at", 0, FLAG_STRING,                                             \
 	     "Take the target's backup with this ID, or the last one until a " \

@@ -87,9 +87,13 @@ static const struct flag rm_flags[] = {
 };
 
 static const struct flag backup_flags[] = {
+	FLAG("accept", 0, FLAG_BOOL,
+	     "The data is right, though it is empty, has shrunk or was set "
+	     "back"),
 	DETACH("it is in the target"),
 	ON_WHICH,
 	NO_PROGRESS,
+	BACKUP_REPAIR,
 };
 
 static const struct flag backups_flags[] = {
@@ -106,7 +110,11 @@ static const struct flag restore_flags[] = {
 	DETACH("it is restored"),
 	FLAG("force", 'f', FLAG_BOOL, "Do not ask on a terminal"),
 	ON_WHICH,
+	FLAG("path", 0, FLAG_STRING,
+	     "With --as: only this file or directory of the volume"),
 	NO_PROGRESS,
+	FLAG("salvage", 0, FLAG_BOOL,
+	     "With --as: keep the sound files of a damaged backup"),
 	FLAG("to", 0, FLAG_STRING,
 	     "Node for a new volume, or for one whose node is down"),
 };

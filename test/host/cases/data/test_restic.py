@@ -265,6 +265,7 @@ def test_schedules_hooks_and_modes():
 
         keeper(c, "two", "--mount", "source=wal,target=/wal", "--mount",
                "source=cache,target=/c,volume-label=swarm.backup=off")
+        put(path(m, "wal", "segment"), b"x")
         m.swarm("update", "--backup-volumes", "@every 10s", "--backup-keep", "all")
         wait_for("two runs", lambda: len(glob.glob(target + "/volume-wal/snapshots/*")) > 1, 90)
         runs = [{j["Run"] for j in m.ask("GET", "/backups/jobs").json()
@@ -293,7 +294,7 @@ def test_a_backup_leaves_a_service_as_it_found_it():
         one_volume(c, mode="stop")
         os.rename(target + "/volume-db", target + "/aside")
         m.swarm("volume", "backup", "db", ok=False)
-        log(m, "db", "start stop start stop start")
+        log(m, "db", "start stop start")
         m.wait_running("db", 1)
         os.rename(target + "/aside", target + "/volume-db")
         m.swarm("service", "scale", "db=0")
@@ -303,7 +304,7 @@ def test_a_backup_leaves_a_service_as_it_found_it():
         m.swarm("pause", "held")
         m.swarm("volume", "backup", "held")
         check_in("held", m.docker("ps", "-f", "status=paused"))
-        log(m, "db", "start stop start stop start stop")
+        log(m, "db", "start stop start stop")
 
 
 @long

@@ -6,6 +6,7 @@
 
 #include "core/api/problems/problems.h"
 #include "core/base/rand.h"
+#include "core/protocol/backup/order.h"
 #include "test/unit/core/manager/cluster.h"
 
 #define MINUTE_MS UINT64_C(60000)
@@ -68,16 +69,59 @@ new_leader(struct cluster_test *c)
 	ct_settle(c);
 }
 
+static struct backup_order
+order_of(struct cluster_test *c, const struct task *t, struct arena *a)
+{
+	const struct container_spec *spec = t->spec.container;
+	const struct content *packed =
+		spec->secrets.count > 0 ? state_get(c->state, OBJECT_CONTENT,
+						    spec->secrets.v[0].content)
+					: NULL;
+	struct backup_order o = { 0 };
+	struct err e;
+
+	if (packed != NULL)
+		EQ(model_unpack(&backup_order_type, packed->data.p,
+				packed->data.len, a, &o, &e),
+		   0);
+	return o;
+}
+
+/* This part of each volume's repository is damaged; 0: none. */
+static uint64_t bad_part;
+
+/* Each backup has room for ten parts. */
+static const char *
+facts_of(struct cluster_test *c, const struct task *t, struct arena *a)
+{
+	const struct backup_order o = order_of(c, t, a);
+	const struct backup_facts f = { 1,
+					o.probes ? 0 : o.number + 1,
+					UINT64_C(9) * BACKUP_PART_BYTES,
+					o.part,
+					o.parts,
+					.is_damaged =
+						o.kind == BACKUP_OF_VOLUME &&
+						bad_part != 0 &&
+						o.part == bad_part };
+	owned(buf_fini) struct buf text = { 0 };
+
+	model_json_write(&backup_facts_type, &f, &text);
+	return arena_printf(a, BACKUP_SAYS_FACTS "%s", buf_cstr(&text));
+}
+
 /* Takes a task one step further. A system task ends with this state. Returns
  * false if it has nothing to do. */
 static bool
 advance(struct cluster_test *c, const struct task *t, int end)
 {
-	const char *line = "done: 2023-11-14T00:00:00Z stored";
+	owned(arena_fini) struct arena a = { 0 };
+	const char *lines[] = { facts_of(c, t, &a),
+				"done: 2023-11-14T00:00:00Z stored" };
 	struct task_status s = {
 		c->now.wall_ns, end,
 		.container = &(struct container_status){ "id", 7, 0 },
-		.last_lines = { &line, end == TASK_COMPLETE }
+		.last_lines = { lines, end == TASK_COMPLETE ? 2 : 0 }
 	};
 	struct tx tx = { .wall_ns = c->now.wall_ns };
 
@@ -138,7 +182,7 @@ begin(struct cluster_test *c, const char *mode, const char *hook)
 
 	ct_init(c, 0);
 	n = ct_node_new("node1");
-	n->description.engine.version = "0.3.0";
+	n->description.engine.version = "0.4.0";
 	ct_put(c, n, TX_ABSENT);
 	cluster = object_clone(state_cluster(c->state));
 	cluster->recovery_key = (struct bytes){ key, sizeof(key) };
@@ -149,7 +193,8 @@ begin(struct cluster_test *c, const char *mode, const char *hook)
 	EQ(ask(c, OP_TARGET_SET, "", "{\"Repository\":\"/t\"}"), 200);
 	EQ(finish_all(c, TASK_COMPLETE, "backup-job"), 1);
 	EQ(ask(c, OP_BACKUP_JOB_NEW, "", SAVE_A), 201);
-	EQ(finish_all(c, TASK_COMPLETE, "backup-job"), 3);
+	EQ(finish_all(c, TASK_COMPLETE, "backup-job"),
+	   str_eq(mode, "stop") ? 5 : 3);
 }
 
 static unsigned
@@ -221,6 +266,56 @@ T(volumes_of_one_task_share_a_hook_and_its_failure)
 	EQ(finish_all(&c, TASK_FAILED, "backup-job"), 0);
 }
 
+T(all_parts_are_read_in_turn_and_damage_stays)
+{
+	for (int stops = 0; stops < 2; stops++) {
+		owned(ct_fini) struct cluster_test c;
+
+		begin(&c, stops ? "stop" : "live", NULL);
+		bad_part = 10;
+		for (unsigned hour = 1; hour < 14; hour++) {
+			(void)backups_within(&c, 60, TASK_COMPLETE);
+			EQ(has_problem(&c, "backup-damaged"), hour >= 10);
+		}
+		bad_part = 0;
+		(void)backups_within(&c, 60, TASK_COMPLETE);
+		OK(!has_problem(&c, "backup-"));
+	}
+}
+
+/* Lets all go on, except the tasks of jobs in this phase. */
+static void
+hang_in(struct cluster_test *c, int phase)
+{
+	for (size_t i = 0; i < state_count(c->state, OBJECT_TASK);) {
+		struct object_span all = state_all(c->state, OBJECT_BACKUP_JOB);
+		const struct task *t = state_at(c->state, OBJECT_TASK, i);
+		int end = TASK_COMPLETE;
+
+		for (size_t k = 0; k < all.count; k++) {
+			const struct backup_job *j = all.v[k];
+
+			if (j->phase == phase && str_eq(j->task_id, t->head.id))
+				end = TASK_RUNNING;
+		}
+		i = advance(c, t, end) ? 0 : i + 1;
+	}
+}
+
+T(a_service_stops_after_the_probe_and_that_is_no_problem)
+{
+	owned(ct_fini) struct cluster_test c;
+
+	begin(&c, "stop", NULL);
+	EQ(ask(&c, OP_BACKUP_JOB_NEW, "", SAVE_A), 201);
+	hang_in(&c, BACKUP_BEFORE);
+	EQ(ct_count(&c, "db", TASK_RUNNING, TASK_RUNNING), 1);
+	hang_in(&c, BACKUP_RESTIC);
+	ct_wait_ms(&c, 20 * MINUTE_MS);
+	EQ(ct_count(&c, "db", TASK_RUNNING, TASK_RUNNING), 0);
+	OK(!has_problem(&c, "too-few-replicas"));
+}
+
 /* ---- random histories ---------------------------------------------------- */
 
 static bool
@@ -242,7 +337,7 @@ check_rules(struct cluster_test *c)
 
 		if (!runs_restic(c, j))
 			continue;
-		if (j->policy.mode == BACKUP_STOP)
+		if (j->policy.mode == BACKUP_STOP && !j->probes)
 			EQ(ct_count(c, "db", TASK_RUNNING, 0), 0);
 		for (size_t k = 0; k < i; k++) {
 			const struct backup_job *x = all.v[k];

@@ -174,6 +174,8 @@ static const char *const of_0_3[] = {
 
 /* Added by 0.4.0, each below its reason. */
 static const char *const of_0_4[] = {
+	/* Each field within them has SINCE(). */
+	"BackupSeries.Known", "BackupJob.Options",
 	/* It notices no clone, and is sent no "challenge" or "claim". */
 	"Message.Claim",
 	/* An earlier leader does not act on these, and lists no problem. */

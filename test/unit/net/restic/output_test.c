@@ -8,7 +8,7 @@
 
 #define REST "00000000000000000000000000000000000000000000000000000000"
 
-T(a_snapshot_is_found_by_id_or_by_time)
+T(a_list_is_sorted_and_has_only_valid_ids)
 {
 	owned(restic_output_fini) struct restic_output o = { 0 };
 
@@ -16,10 +16,8 @@ T(a_snapshot_is_found_by_id_or_by_time)
 			       "\",\"time\":\"1970-01-01T01:00:20+01:00\"},"
 			       "{\"id\":\"aaaaaaaa" REST
 			       "\",\"time\":\"1970-01-01T00:00:10.5Z\"}]");
-	EQ(restic_output_find(&o, "", 0)->id[0], 'b');
-	EQ(restic_output_find(&o, "aaaaaaaa", 0)->id[0], 'a');
-	EQ(restic_output_find(&o, "", 10 * NS_PER_S)->id[0], 'a');
-	OK(restic_output_find(&o, "", 9 * NS_PER_S) == NULL);
+	EQ(o.snapshots.count, 2);
+	EQ(o.snapshots.v[1].id[0], 'b');
 	restic_output_read(&o, "[{\"id\":\"--flag\"}]");
 	OK(!o.has_list);
 	restic_output_read(&o, "null");
@@ -63,6 +61,8 @@ T(a_failure_is_told_by_its_cause)
 		{ "unable to create lock in backend: repository is already "
 		  "locked",
 		  RESTIC_LOCKED },
+		{ "Fatal: repository contains errors", RESTIC_DAMAGED },
+		{ "StreamPack: 503 Service Unavailable", RESTIC_OTHER },
 		{ "panic", RESTIC_OTHER },
 	};
 
@@ -118,4 +118,45 @@ T(a_repository_has_a_back_end_and_no_password)
 	EQ(backup_check_repository("s3:http://nas:9000/bucket", &e), 0);
 	OK(backup_check_repository("https://nas/bucket", &e) < 0);
 	OK(backup_check_repository("rest:https://me:pw@nas/", &e) < 0);
+}
+
+T(credentials_may_be_pasted)
+{
+	static const char *const want[] = { "ann", "a#b", "c # d", "", "e f" };
+	owned(arena_fini) struct arena a = { 0 };
+	struct backup_credentials c;
+	struct err e;
+
+	EQ(backup_credentials_read("A=ann \nB=a#b # old\nC='c # d' # it's\nD= "
+				   "#\nE= e f\n[~/key]\r\nx\r\ny",
+				   &a, &c, &e),
+	   0);
+	for (size_t i = 0; i < ARRAY_LEN(want); i++)
+		EQ_STR(c.variables.v[i].value, want[i]);
+	EQ_STR(c.files.v[0].value, "x\ny\n");
+}
+
+T(a_refused_attribute_is_no_damaged_file)
+{
+	owned(restic_output_fini) struct restic_output o = { 0 };
+
+	restic_output_read_error(
+		&o, "ignoring error for /data/a b: xattr.LSet /restore/data/a "
+		    "b security.NTACL: operation not permitted");
+	restic_output_read_error(&o, "ignoring error for /data/../x: EOF");
+	restic_output_read_error(&o, "ignoring error for /data/c: EOF");
+	EQ_STR(o.bad_attribute, "security.NTACL");
+	EQ(o.bad_files.count, 1);
+}
+
+T(a_missing_program_names_the_setting)
+{
+	owned(restic_output_fini) struct restic_output o = { 0 };
+	struct err e;
+
+	restic_output_read_error(
+		&o,
+		"Fatal: exec: \"rclone\": executable file not found in $PATH");
+	(void)restic_output_explain(&o, &e);
+	OK(strstr(e.msg, "--backup-image") != NULL);
 }
