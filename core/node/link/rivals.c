@@ -87,6 +87,18 @@ note_clone(struct node *n, const char *node_id, const char *place)
 		    c->place, node_id);
 }
 
+/* A clone asks for no session, so the host in that place has joined anew. */
+static void
+acquit(struct node *n, const char *place)
+{
+	list_each (it, &n->rivals.clones) {
+		struct clone *c = container_of(it, struct clone, link);
+
+		if (str_eq(c->place, place))
+			c->until_ms = 0;
+	}
+}
+
 void
 rivals_fill_env(struct node *n, struct control_env *env)
 {
@@ -213,13 +225,15 @@ rivals_hold_session(struct node *n, const struct sender *from,
 	struct contest c = { .prize = PRIZE_SESSION,
 			     .comer.route = from->route };
 
+	if (m->claim == NULL)
+		return false;
+	acquit(n, m->claim->place);
 	if (rivals_is_other(n, from, m) &&
 	    dispatch_route(n, from->node_id, &c.holder.route)) {
 		c.holder.claim.token = session_token(n, from->node_id);
 		if (contend(n, from->node_id, &c, m->claim))
 			return true;
-	} else if (m->claim == NULL || !is_stranger(m->claim) ||
-		   from->manager ||
+	} else if (!is_stranger(m->claim) || from->manager ||
 		   !dispatcher_awaits(n->dispatcher, from->node_id, n->now)) {
 		return false;
 	}

@@ -31,6 +31,7 @@ def is_kept_out(c, m, original):
     clone.join(m)
     c.wait_ready()
     check(clone.id != original.id, "a new node")
+    check("host-cloned" not in m.swarm("problems", ok=None), "no clone now")
     check([t["ID"] for t in m.tasks("db")] == [task], m.tasks("db"))
     m.wait_running("db")
 
