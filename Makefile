@@ -229,6 +229,8 @@ SIM_WRAP += rivals_hold_session claim_lets_lead
 SIM_WRAP += controllers_step standby_is_possible slot_newest_wanted \
 	fallback_is_due revision_earlier revision_needs_network \
 	controllers_is_current spec_change_next history_take
+SIM_WRAP += capture_step restic_step backups_hold_service settings_update \
+	find_backup_too_old catalog_right
 SIM_OBJS = $(patsubst %.c,$(B)/%.o,$(wildcard test/sim/*.c test/sim/*/*.c))
 $(B)/test/sim/sim: $(SIM_OBJS) $(call libs,$(USES_core/node))
 	$(call say,ld $@)
@@ -239,6 +241,11 @@ sim: $(B)/test/sim/sim
 	test/sim/run $< $(SEEDS) $(FIRST_SEED)
 sim-planted: $(B)/test/sim/sim
 	$< planted
+sim-coverage: SEEDS = 300
+sim-coverage:
+	@$(MAKE) --no-print-directory B=$(B)-cov $(B)-cov/test/sim/sim \
+		CFLAGS='-O0 --coverage -Wno-format-truncation'
+	@test/sim/coverage $(B)-cov $(SEEDS)
 # Each guard against a known bug of Raft is taken out: about ten minutes.
 guards:
 	test/guards
@@ -366,5 +373,5 @@ package: $(PROGRAM)
 .PHONY: all deps deps-test unit build-unit build-host lint lint-c print-uses \
 	clean sim sim-planted guards fuzz build-fuzz build-vm check test \
 	test-long test-vm demo bench bench-dns bench-sched bench-tools \
-	bench-yaml install package docs
+	bench-yaml install package docs sim-coverage
 -include $(shell find $(B) -name '*.d' 2>/dev/null)

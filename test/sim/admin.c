@@ -412,7 +412,7 @@ maintain(struct host *h)
 		return;
 	else if (leader != NULL && leader != h)
 		join(h, node_state(leader->node));
-	else if (h->index == 0 && !is_cluster(w))
+	else if (h->index == 0 && !is_cluster(w) && !w->is_restored)
 		init(h);
 }
 
@@ -458,7 +458,8 @@ clean_up(struct world *w)
 	struct host *leader = admin_leader(w);
 	const struct state *s;
 
-	if (leader == NULL || leader->question != 0 || dice(w, 6) != 0)
+	if (leader == NULL || leader->question != 0 || w->recovers ||
+	    dice(w, 6) != 0)
 		return;
 	s = node_state(leader->node);
 	for (size_t i = 0; i < state_count(s, OBJECT_NODE); i++) {

@@ -128,6 +128,8 @@ attach_rest(struct world *w, const struct state *st, char *why, size_t size)
 	for (size_t i = 0; i < all.count; i++) {
 		const struct task *t = all.v[i];
 
+		if (str_eq(t->system, "backup"))
+			continue; /* it stays with its job */
 		for (int k = 0; k < w->host_count && t->standalone == NULL;
 		     k++) {
 			const struct host *h = &w->hosts[k];

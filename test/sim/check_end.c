@@ -8,6 +8,7 @@
 #include "core/base/str.h"
 #include "core/model/naming.h"
 #include "core/node/node_impl.h"
+#include "test/sim/backup/hooks.h"
 #include "test/sim/sim.h"
 #include "core/manager/update/standby.h"
 
@@ -299,6 +300,8 @@ check_rest(struct world *w)
 		if (host_rest(w, &w->hosts[i], st, why, sizeof(why)) != NULL)
 			return why;
 	bad = ghosts_rest(w, st, why, sizeof(why));
+	if (bad == NULL)
+		bad = backup_rest(w);
 	if (bad == NULL)
 		bad = deploy_rest(w, st, why, sizeof(why));
 	if (bad == NULL)

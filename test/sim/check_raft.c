@@ -46,7 +46,8 @@ struct hashed {
 
 struct raft_log_view {
 	struct hashed hashed[1 << HASHED_BITS];
-	struct slot *v; /* v[index - 1] */
+	struct slot *v; /* v[index - base - 1] */
+	uint64_t base;	/* the log of a restored cluster begins far above 1 */
 	size_t count, cap;
 	uint64_t committed; /* the highest commit index of any member */
 	struct {
@@ -81,14 +82,14 @@ void
 raft_view_init(struct world *w)
 {
 	w->raft_view = mem_new(sizeof(*w->raft_view));
-	for (int i = 0; i < w->host_count; i++)
+	for (int i = 0; i <= w->plan.managers + w->plan.workers; i++)
 		w->hosts[i].view = mem_new(sizeof(struct raft_view));
 }
 
 void
 raft_view_fini(struct world *w)
 {
-	for (int i = 0; i < w->host_count; i++)
+	for (int i = 0; i <= w->plan.managers + w->plan.workers; i++)
 		mem_free(w->hosts[i].view);
 	for (size_t i = 0; i < ARRAY_LEN(w->raft_view->hashed); i++)
 		object_unref(w->raft_view->hashed[i].object);
@@ -103,7 +104,7 @@ raft_view_reset(struct world *w)
 
 	mem_free(view->v);
 	view->v = NULL;
-	view->count = view->cap = 0;
+	view->count = view->cap = view->base = 0;
 	view->committed = view->leader_count = 0; /* members keep their IDs */
 	for (int i = 0; i < w->host_count; i++)
 		*w->hosts[i].view = (struct raft_view){ 0 };
@@ -113,6 +114,8 @@ raft_view_reset(struct world *w)
 static struct slot *
 slot(struct raft_log_view *view, uint64_t index)
 {
+	check(index > view->base);
+	index -= view->base;
 	while (view->count < index) {
 		view->v = mem_grow(view->v, view->count, &view->cap,
 				   sizeof(*view->v));
@@ -278,7 +281,8 @@ check_commit(struct host *h)
 			   "%s: the commit goes back from %" PRIu64
 			   " to %" PRIu64,
 			   h->name, v->commit, commit);
-	for (uint64_t i = v->commit + 1; i <= commit && !h->w->failed; i++)
+	for (uint64_t i = max_u64(v->commit, view->base) + 1;
+	     i <= commit && !h->w->failed; i++)
 		check_entry(h, i);
 	e = raft_entry_at(h->node->raft, commit);
 	/* A leader commits by counting entries of its own term only. */
@@ -392,7 +396,8 @@ check_complete(struct host *h)
 	const struct raft *r = h->node->raft;
 	struct raft_log_view *view = h->w->raft_view;
 
-	for (uint64_t i = 1; i <= view->committed && !h->w->failed; i++) {
+	for (uint64_t i = view->base + 1; i <= view->committed && !h->w->failed;
+	     i++) {
 		const struct raft_entry *e = raft_entry_at(r, i);
 		const struct slot *s = slot(view, i);
 
@@ -566,6 +571,10 @@ raft_view_step(struct host *h)
 	}
 	if (raft_term(r) < v->term)
 		world_fail(h->w, "%s: the term goes back", h->name);
+	if (h->w->is_restored && h->w->raft_view->base == 0) {
+		h->w->raft_view->base = h->node->disk.applied - 1;
+		h->w->raft_view->committed = h->node->disk.applied;
+	}
 	check_commit(h);
 	if (v->applied != h->node->disk.applied) {
 		v->applied = h->node->disk.applied;

@@ -27,6 +27,10 @@ static const struct {
 	{ WITH_DATA, 95, 0, 0 },
 	{ WITH_STANDBYS, 20, WITH_DATA, 0 },
 	{ WITH_FOLLOWERS, 15, WITH_DATA, 0 },
+	{ WITH_BACKUPS, 75, WITH_DATA, 0 },
+	{ WITH_LAPSE, 25, WITH_BACKUPS, 0 },
+	{ WITH_REHEARSAL, 25, WITH_BACKUPS, 0 },
+	{ WITH_DISASTER, 30, WITH_BACKUPS, 0 },
 	{ WITH_SCHEDULE, 10, 0, 0 },
 	{ WITH_ROUTES, 10, 0, 0 },
 	/* Its rules measure times, and the user with data lets days pass. */

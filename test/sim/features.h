@@ -17,12 +17,16 @@
 #define MIXED_SEEDS UINT64_C(30000000000)
 
 enum feature {
-	WITH_ROUTES = 1 << 0,	  /* routes.c */
-	WITH_SCHEDULE = 1 << 1,	  /* schedule.c */
-	WITH_DEPLOYS = 1 << 2,	  /* deploy/deploy.h */
-	WITH_DATA = 1 << 3,	  /* data/data.h */
-	WITH_FOLLOWERS = 1 << 4,  /* core/model/follower.h */
-	WITH_STANDBYS = 1 << 5,	  /* and longer faults */
+	WITH_ROUTES = 1 << 0,	 /* routes.c */
+	WITH_SCHEDULE = 1 << 1,	 /* schedule.c */
+	WITH_DEPLOYS = 1 << 2,	 /* deploy/deploy.h */
+	WITH_DATA = 1 << 3,	 /* data/data.h */
+	WITH_FOLLOWERS = 1 << 4, /* core/model/follower.h */
+	WITH_STANDBYS = 1 << 5,	 /* and longer faults */
+	WITH_BACKUPS = 1 << 6,	 /* backup/backup.h; and at the end: */
+	WITH_LAPSE = 1 << 7,	 /* the backups come to harm */
+	WITH_REHEARSAL = 1 << 8,
+	WITH_DISASTER = 1 << 9,	  /* the cluster is restored */
 	WITH_SNAPSHOTS = 1 << 16, /* disks are set back, or cloned */
 	WITH_HARM = 1 << 17,	  /* at the end, to see that it is listed */
 	WITH_CLONE = 1 << 24,	  /* clones.c */

@@ -69,17 +69,6 @@ images_of(const struct host *h, uint64_t keys[IMAGES], struct bytes *ret)
 	return h->index % 4 == 3 ? NULL : ret;
 }
 
-/* The keys of what it gives to others. */
-static const struct bytes *
-given_of(const struct host *h, uint64_t keys[2], struct bytes *ret)
-{
-	keys[0] = image_key(LOADED_IMAGE);
-	keys[1] = image_key_loaded(keys[0]);
-	*ret = (struct bytes){ (uint8_t *)keys,
-			       h->has_loaded ? 2 * sizeof(*keys) : 0 };
-	return ret;
-}
-
 static void
 measure(struct host *h, uint64_t percent)
 {
@@ -97,7 +86,7 @@ measure(struct host *h, uint64_t percent)
 static void
 on_poke(struct world *w, void *ctx, uint64_t type)
 {
-	uint64_t keys[IMAGES], given_keys[2];
+	uint64_t keys[IMAGES], given_keys[GIVEN_MAX];
 	struct bytes images, given;
 	struct event ev = { .type = (enum event_type)type };
 	struct host *h = ctx;
@@ -110,7 +99,7 @@ on_poke(struct world *w, void *ctx, uint64_t type)
 	}
 	if (type == EVENT_IMAGES) {
 		ev.images = images_of(h, keys, &images);
-		ev.given = given_of(h, given_keys, &given);
+		ev.given = supply_given(h, given_keys, &given);
 	}
 	host_give(ctx, &ev);
 }
@@ -559,11 +548,11 @@ make_node(struct host *h, const struct stored *stored)
 	struct node_description description;
 	struct host_addrs addrs;
 	struct host_addr v[2];
-	uint64_t keys[IMAGES], given_keys[2];
+	uint64_t keys[IMAGES], given_keys[GIVEN_MAX];
 	struct bytes images, given;
 	struct node_config c = { .seed = rand_next(&h->w->rnd),
 				 .images = images_of(h, keys, &images),
-				 .given = given_of(h, given_keys, &given),
+				 .given = supply_given(h, given_keys, &given),
 				 .version = version_of(h),
 				 .root_dir = "/root",
 				 .runtime = "runc",

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "test/sim/backup/hooks.h"
 #include "test/sim/sim.h"
 
 /* ---- the plan ----------------------------------------------------------- */
@@ -196,6 +197,8 @@ plan_make(struct world *w, struct scenario *p)
 		plan_history(w, p);
 	if (sim_has(w, WITH_STANDBYS))
 		plan_standbys(w, p);
+	if (sim_has(w, WITH_BACKUPS))
+		p->every_ms[FAULT_BACKUP] = 500 + dice(w, 1000);
 }
 
 /* ---- faults ------------------------------------------------------------- */
@@ -462,6 +465,7 @@ static void (*const cause[FAULTS])(struct world *w) = {
 	[FAULT_DEPLOY] = deploy_command,
 	[FAULT_SCHEDULE] = schedule_some,
 	[FAULT_ROUTES] = routes_some,
+	[FAULT_BACKUP] = backup_command,
 };
 
 static void on_fault(struct world *w, void *ctx, uint64_t fault);

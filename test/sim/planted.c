@@ -81,6 +81,13 @@ static const char *const names[BUGS] = {
 	[BUG_UNCOUNTED] = "silence: writes do not advance the lineage",
 	[BUG_OLD_STANDBY] = "silence: a standby of any age is no problem",
 	[BUG_DUE_TWICE] = "schedule: a due time is not taken with its run",
+	[BUG_NO_STOP] = "good backup: restic reads before the tasks stop",
+	[BUG_HALF_RESTORED] = "good backup: a failed restore is put to use",
+	[BUG_ANY_PLACE] = "good backup: any directory counts as the target",
+	[BUG_ANY_CLAIM] = "one cluster: another cluster's claim is ignored",
+	[BUG_NO_HOLD] = "recovery: a global service does not wait for it",
+	[BUG_SETTINGS_GO] = "lapse: an update drops the settings that it omits",
+	[BUG_NEVER_OLD] = "lapse: no backup is ever too old",
 };
 
 const char *

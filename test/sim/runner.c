@@ -10,6 +10,7 @@
 #include "core/base/str.h"
 #include "core/model/follower.h"
 #include "core/model/proxy/proxy.h"
+#include "test/sim/backup/hooks.h"
 #include "test/sim/sim.h"
 #include "core/model/secret_data.h"
 
@@ -69,6 +70,8 @@ report(struct host *h, const struct container *c, enum runner_event event,
 	memcpy(content, c->content, sizeof(content));
 	r.contents = (struct strings){ &(const char *){ content },
 				       lacks_content(h, c) };
+	if (c->program != NULL && c->phase == RUNNER_PHASE_EXITED)
+		r.last_lines = program_lines(c);
 	if (event == RUNNER_PROBED) {
 		r.probe_id = c->probe_id[0];
 		r.exit_code = !h->w->calm && dice(h->w, 3) == 0;
@@ -323,6 +326,7 @@ runner_take(struct host *h, const struct runner_order *o)
 	note_task(c, o);
 	if (o->verb == RUNNER_PREPARE) {
 		data_note_task(h, c, o->task);
+		program_note_task(h, c, o->task);
 		deploy_note_task(h, c, o->task);
 		schedule_note_task(c, o->task);
 	}
@@ -527,6 +531,8 @@ scan(struct host *h)
 static int64_t
 exit_code_of(struct host *h, const struct container *c)
 {
+	if (c->program != NULL)
+		return program_end(c);
 	if (c->conduct != CONDUCT_ANY)
 		return c->conduct != CONDUCT_COMPLETES;
 	return h->w->calm ? 0 : (int64_t)dice(h->w, 3);

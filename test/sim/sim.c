@@ -18,6 +18,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/node/node_impl.h"
+#include "test/sim/backup/hooks.h"
 #include "test/sim/sim.h"
 
 #define FORMING_S 60
@@ -230,26 +231,26 @@ live(struct world *w)
 		wait_for_rest(w);
 	if (!w->failed && sim_has(w, WITH_CLONE) && clones_try(w))
 		wait_for_rest(w);
+	if (!w->failed && sim_has(w, WITH_LAPSE) && backup_try_lapse(w))
+		wait_for_rest(w);
+	if (!w->failed && sim_has(w, WITH_REHEARSAL) && backup_try_rehearsal(w))
+		wait_for_rest(w);
+	if (!w->failed && sim_has(w, WITH_DISASTER) && backup_try_disaster(w))
+		wait_for_rest(w);
 	if (!w->failed && w->seed % 4 == 0)
 		idle(w);
 	if (!w->failed)
 		check_end(w);
 }
 
-static void
-begin(struct world *w, uint64_t seed, bool trace)
+void
+sim_populate(struct world *w)
 {
-	*w = (struct world){ .seed = seed, .rnd = seed, .trace = trace };
-	w->hash = UINT64_C(0xcbf29ce484222325);
-	w->us = US_PER_S;
-	w->features = features_of(seed);
-	world_trace(w, "features %#x", w->features);
 	list_init(&w->reports);
 	list_init(&w->asked);
 	net_init(w);
-	plan_make(w, &w->plan);
 	w->host_count = w->plan.managers + w->plan.workers;
-	w->hosts = mem_new_array((size_t)w->host_count, sizeof(*w->hosts));
+	w->hosts = mem_new_array((size_t)w->host_count + 1, sizeof(*w->hosts));
 	planted_world(w);
 	check_init(w);
 	for (int i = 0; i < w->host_count; i++) {
@@ -260,16 +261,42 @@ begin(struct world *w, uint64_t seed, bool trace)
 		data_init(w);
 	else if (sim_has(w, WITH_DEPLOYS))
 		deploy_init(w);
+	if (sim_has(w, WITH_BACKUPS))
+		backups_init(w);
 	admin_start(w);
 	clients_start(w);
 }
 
+struct host *
+sim_add_host(struct world *w)
+{
+	struct host *h = &w->hosts[w->host_count];
+
+	check(w->host_count == w->plan.managers + w->plan.workers);
+	host_init(h, w, w->host_count++);
+	host_start_later(h, 0);
+	return h;
+}
+
 static void
-end(struct world *w)
+begin(struct world *w, uint64_t seed, bool trace)
+{
+	*w = (struct world){ .seed = seed, .rnd = seed, .trace = trace };
+	w->hash = UINT64_C(0xcbf29ce484222325);
+	w->us = US_PER_S;
+	w->features = features_of(seed);
+	world_trace(w, "features %#x", w->features);
+	plan_make(w, &w->plan);
+	sim_populate(w);
+}
+
+void
+sim_end(struct world *w)
 {
 	for (int i = 0; i < w->host_count; i++)
 		host_fini(&w->hosts[i]);
 	data_fini(w);
+	backups_fini(w);
 	deploy_fini(w);
 	net_fini(w);
 	packets_fini(w);
@@ -319,7 +346,7 @@ run(uint64_t seed, bool trace, struct sums *sum, bool *ret_fine)
 	sum->links += w.links;
 	sum->leaders += w.leaders;
 	sum->seconds += w.us / US_PER_S;
-	end(&w);
+	sim_end(&w);
 	current = NULL;
 	return w.hash;
 }
@@ -388,7 +415,8 @@ find_bug(enum bug b)
 				: b < BUG_NO_LEASE   ? DATA_SEEDS
 				: b < BUG_SET_BACK   ? STANDBY_SEEDS
 				: b < BUG_DUE_TWICE  ? SNAPSHOT_SEEDS
-						     : SCHEDULE_SEEDS;
+				: b < BUG_NO_STOP    ? SCHEDULE_SEEDS
+						     : MIXED_SEEDS;
 		bool fine = true;
 
 		planted_bug = b;

@@ -20,7 +20,8 @@
 #define SERVICES 6	 /* named s_0 to s_5 */
 #define GLOBAL_SERVICE 5 /* the global one */
 #define CONTAINERS_MAX 512
-#define IMAGES 6		/* img:0 to img:5 */
+#define IMAGES 6 /* img:0 to img:5 */
+#define BUILT_IN_IMAGE IMAGES
 #define LOADED_IMAGE "sha256:1" /* an ID that no registry has */
 #define CONTENTS_MAX 64		/* on a host */
 #define HISTORY_MAX 5
@@ -125,6 +126,7 @@ struct container {
 	/* It has no service; has had its user's files. */
 	bool single, precious;
 	bool is_system, has_routes;
+	struct program *program; /* of backups; or NULL */
 	struct buf record;
 	const struct data_service *service; /* NULL: it is none of them */
 	const char *service_id;
@@ -209,9 +211,9 @@ struct host {
 	uint64_t next_pid;
 	uint64_t scan_us;   /* when the runner reports what it found; 0: done */
 	uint64_t runner_us; /* when the runner's next order is due */
-	bool has_image[IMAGES];
+	bool has_image[IMAGES + 1];
 	bool has_loaded; /* a copy of LOADED_IMAGE */
-	int64_t image_used_s[IMAGES];
+	int64_t image_used_s[IMAGES + 1];
 	char contents[CONTENTS_MAX][32]; /* "": unused */
 	struct supply_work supply[CONTENTS_MAX];
 	char refused[32]; /* a task whose host port another program has */
@@ -262,6 +264,7 @@ enum fault {
 	FAULT_DEPLOY,	/* a command of the user who deploys versions */
 	FAULT_SCHEDULE, /* a command about the job with a schedule */
 	FAULT_ROUTES,	/* changes a service with a route, or the proxies */
+	FAULT_BACKUP,	/* a command about backups, or trouble at the target */
 	FAULTS,
 };
 
@@ -310,6 +313,12 @@ struct world {
 	uint64_t seen_entry; /* deploy_check_entry() has had the log up to here
 			      */
 
+	/* backup/ */
+	struct backups *backups; /* NULL: the cluster has none */
+	struct world *original;	 /* of a rehearsal; or NULL */
+	bool is_restored;
+	bool recovers; /* so the administrator removes no lost node yet */
+
 	/* net.c, packets.c */
 	struct list wires, packets;
 	/* no packets from the first host to the second */
@@ -352,6 +361,11 @@ sim_has(const struct world *w, unsigned features)
 {
 	return (w->features & features) != 0;
 }
+
+/* Gives a world with a plan its hosts and users. One more host may follow. */
+void sim_populate(struct world *w);
+struct host *sim_add_host(struct world *w);
+void sim_end(struct world *w);
 
 /* Adds to the hash of the history. */
 void world_mix(struct world *w, const void *p, size_t len);
@@ -407,6 +421,10 @@ bool runner_follows(const struct host *h, const char *task_id);
 /* ---- supply.c ----------------------------------------------------------- */
 
 void supply_take(struct host *h, const struct supply_order *o);
+/* Fills in the keys of the images that the host gives to others. */
+#define GIVEN_MAX 4
+const struct bytes *supply_given(const struct host *h, uint64_t keys[GIVEN_MAX],
+				 struct bytes *ret);
 bool supply_has_content(const struct host *h, const char *id);
 /* Removes an image behind the node's back, or fills the disk. */
 void supply_disturb(struct host *h);
@@ -724,6 +742,14 @@ enum bug {
 	BUG_OLD_STANDBY,
 	/* in clusters with a schedule */
 	BUG_DUE_TWICE,
+	/* in clusters with backups */
+	BUG_NO_STOP,
+	BUG_HALF_RESTORED,
+	BUG_ANY_PLACE,
+	BUG_ANY_CLAIM,
+	BUG_NO_HOLD,
+	BUG_SETTINGS_GO,
+	BUG_NEVER_OLD,
 	BUGS,
 };
 /* Declares the original, and begins the function that replaces it. */

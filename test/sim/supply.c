@@ -9,6 +9,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/node/node_impl.h"
+#include "test/sim/backup/hooks.h"
 #include "test/sim/sim.h"
 #include "core/model/naming.h"
 
@@ -82,6 +83,21 @@ begin_work(struct host *h, const struct supply_order *o, int image)
 }
 
 /* ---- images -------------------------------------------------------------- */
+
+const struct bytes *
+supply_given(const struct host *h, uint64_t keys[GIVEN_MAX], struct bytes *ret)
+{
+	size_t count = 0;
+
+	if (h->has_loaded)
+		keys[count++] = image_key(LOADED_IMAGE);
+	if (h->w->backups != NULL && h->has_image[UNPUBLISHED_IMAGE])
+		keys[count++] = key_of(UNPUBLISHED_IMAGE);
+	for (size_t i = 0; i < count; i++)
+		keys[count + i] = image_key_loaded(keys[i]);
+	*ret = (struct bytes){ (uint8_t *)keys, 2 * count * sizeof(*keys) };
+	return ret;
+}
 
 static void
 pull(struct host *h, const struct supply_order *o)
@@ -211,6 +227,7 @@ keep(struct host *h, const struct supply_order *o)
 			  &e) < 0 ||
 	    !str_eq(c->id, o->name))
 		world_fail(h->w, "%s keeps wrong data as %s", h->name, o->name);
+	program_note_content(h->w, (const struct content *)c);
 	object_unref(c);
 	if (!begin_work(h, o, -1) || supply_has_content(h, o->name))
 		return;

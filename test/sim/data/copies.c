@@ -232,6 +232,9 @@ copies_change(struct host *h, const struct volume_orders *job,
 		copies_remove(h, c);
 		return NULL;
 	}
+	if (o->verb == VOLUME_RETIRE && c->fact.role == COPY_INCOMING &&
+	    o->last)
+		c->fact.complete = true; /* a restore has filled it */
 	if (o->verb == VOLUME_RETIRE)
 		why = retire(h, c, o->epoch ?: c->fact.epoch);
 	else if (o->verb == VOLUME_GUARD || o->verb == VOLUME_UNGUARD)

@@ -98,9 +98,10 @@ data_init(struct world *w)
 		if (dice(w, 4) != 0)
 			(void)put_unknown(&w->hosts[i], DATA_FOLDER);
 	}
-	if (dice(w, 6) == 0)
+	if (w->original == NULL && dice(w, 6) == 0)
 		begin_old(w);
-	for (uint64_t i = dice(w, 2) * dice(w, 5); i > 0; i--)
+	for (uint64_t i = dice(w, 2) * dice(w, 5); i > 0 && w->original == NULL;
+	     i--)
 		put_old_volume(w, services_some(w));
 	if (sim_has(w, WITH_SNAPSHOTS))
 		snapshots_start(w);

@@ -174,8 +174,9 @@ struct turns {
 	/* Indexes of the log: when a user last gave the data up, and when the
 	 * cluster last did, with an event. */
 	uint64_t by_user, by_event;
-	bool is_set_back; /* a disk with a copy was: lineages.c has the rule
-			     then */
+	bool awaits_restore; /* all hosts were lost, and it has a backup */
+	bool is_set_back;    /* a disk with a copy was: lineages.c has the rule
+				then */
 };
 struct turns *rules_turns(struct world *w, const char *name);
 struct trail *rules_trail(struct world *w, const char *name, uint64_t slot);

@@ -399,6 +399,50 @@ open_standbys(struct job *j)
 			copies_standby(j->h, &j->job.orders.all.v[i])->inode;
 }
 
+/* ---- still copies, for a backup ------------------------------------------ */
+
+/* A folder's copy has no name. */
+static bool
+copy_still(struct job *j, const struct volume_order *o)
+{
+	const bool is_folder = o->name[0] == '/';
+	struct copy *to = copies_find(j->h, COPY_STILL, o->id, 0);
+	const struct copy *from;
+
+	if (to == NULL)
+		to = copies_add(
+			j->h, (struct volume_fact){ COPY_STILL,
+						    is_folder ? NULL : o->name,
+						    o->id, .epoch = o->epoch });
+	from = is_folder ? copies_live(j->h, o->name)
+			 : copies_find(j->h, COPY_LIVE, o->id, o->epoch);
+	to->fact.move = NULL;
+	if (from == NULL || chance(j->h->w, 20))
+		return false;
+	if (!is_folder)
+		to->fact.lineage = lineages_send(j->h, from->inode);
+	to->files = from->files;
+	to->files.torn |= !pauses_all(j, from);
+	to->fact.as_of = host_now(j->h).wall_ns;
+	to->fact.epoch = o->epoch;
+	to->fact.complete = true;
+	to->fact.move = data_keep(j->h->w, o->move);
+	return true;
+}
+
+static void
+copy_stills(struct job *j)
+{
+	j->source = j->h;
+	for (uint32_t i = 0; i < j->job.orders.all.count; i++)
+		if (!j->h->node->work.scanned ||
+		    !copy_still(j, &j->job.orders.all.v[i])) {
+			fail(j, "it cannot be copied", false);
+			return;
+		}
+	then(j, report);
+}
+
 /* ---- the daemon's side --------------------------------------------------- */
 
 static void
@@ -453,6 +497,8 @@ data_take_job(struct host *h, const struct volume_job *job)
 		then(j, look);
 	else if (job->kind == JOB_PROBE)
 		then(j, probe);
+	else if (job->kind == JOB_STILL)
+		then(j, copy_stills);
 	else if (job->kind == JOB_RECEIVE || job->kind == JOB_STANDBY)
 		then(j, connect_to_source);
 	else

@@ -6,6 +6,7 @@
 #include "core/base/str.h"
 #include "core/manager/homes/source.h"
 #include "core/node/node_impl.h"
+#include "test/sim/backup/hooks.h"
 #include "test/sim/data/data.h"
 
 #define JOB_MS 8000 /* a job's task runs for at most so long */
@@ -71,7 +72,7 @@ open_copy(struct host *h, struct mounted *m)
 const char *
 data_mount(struct host *h, struct container *c)
 {
-	const char *why = NULL;
+	const char *why = c->program != NULL ? program_mount(c) : NULL;
 
 	for (size_t i = 0; i < c->mount_count && why == NULL; i++)
 		why = open_copy(h, &c->mounts[i]);
@@ -98,6 +99,8 @@ data_begin_run(struct host *h, struct container *c)
 {
 	for (size_t i = 0; i < c->mount_count; i++)
 		rules_start(h, c, &c->mounts[i]);
+	if (c->program != NULL)
+		program_begin(c);
 	if (!data_is_job(c))
 		return;
 	rules_run(h, c);

@@ -277,12 +277,14 @@ copy_rest(const struct rest *r, const struct host *h,
 		state_get(r->st, OBJECT_VOLUME, str_or(f->id, ""));
 	const char *node = node_id(h->node);
 
-	if (f->role == 0 || source_is_path(str_or(f->name, "")))
+	if (f->role == 0 || (f->role == COPY_LIVE && source_is_path(f->name)))
 		return NULL;
 	snprintf(r->why, r->size,
 		 "%s has a copy of %s in role %d: %.5s.%d, of move %.5s",
 		 h->name, str_or(f->name, "-"), f->role, str_or(f->id, "-"),
 		 (int)f->epoch, str_or(f->move, "-"));
+	if (o != NULL && f->role == COPY_STILL && str_eq(o->node_id, node))
+		return NULL;
 	if (o == NULL || !str_empty(f->move) || f->role == COPY_DELETED)
 		return r->why;
 	if (f->role == COPY_STANDBY)

@@ -6,6 +6,7 @@
 #include "core/manager/homes/source.h"
 #include "core/model/naming.h"
 #include "core/node/node_impl.h"
+#include "test/sim/backup/hooks.h"
 #include "test/sim/data/data.h"
 #include "core/codec/strings.h"
 
@@ -171,6 +172,7 @@ rules_start(struct host *h, const struct container *c, const struct mounted *m)
 		world_fail(h->w, "rule 6: %s: task %.5s finds %s torn", h->name,
 			   c->task_id, m->name);
 	check_one_writer(h, c, m);
+	backup_check_start(h, c, m->name);
 	if (counts)
 		check_files(h, c, m, l);
 	rules_write(h, c, m);

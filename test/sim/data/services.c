@@ -4,6 +4,7 @@
 #include "core/base/str.h"
 #include "core/model/naming.h"
 #include "core/protocol/volume/protection.h"
+#include "test/sim/backup/hooks.h"
 #include "test/sim/data/data.h"
 
 #define SLOT_TEMPLATE "{{.Task.Slot}}"
@@ -193,7 +194,12 @@ services_spec(struct world *w, const struct data_service *d, struct arena *a)
 	const char *mounts = mounts_text(w, d, a), *mode = mode_text(w, d, a);
 	const char *constraint = constraint_text(w, d, a);
 	const char *update = update_text(w, d, a);
+	const char *labels = d->habit == HABIT_GIVES_UP
+				     ? "\"" LABEL_RESCHEDULE_AFTER "\":\"5s\""
+				     : "";
 
+	if (d->habit != HABIT_GLOBAL)
+		labels = backup_labels(w, labels, a);
 	return arena_printf(
 		a,
 		"{\"Name\":\"%s\",\"Labels\":{%s},\"TaskTemplate\":{"
@@ -201,11 +207,7 @@ services_spec(struct world *w, const struct data_service *d, struct arena *a)
 		"\"RestartPolicy\":{\"Condition\":\"%s\",\"Delay\":500000000},"
 		"\"Networks\":[%s],"
 		"\"Placement\":{\"Constraints\":[%s]}},\"Mode\":{%s}%s}",
-		d->name,
-		d->habit == HABIT_GIVES_UP ? "\"" LABEL_RESCHEDULE_AFTER
-					     "\":\"5s\""
-					   : "",
-		(int)dice(w, 3), mounts,
+		d->name, labels, (int)dice(w, 3), mounts,
 		d->habit == HABIT_JOB ? "on-failure" : "any",
 		d->owner != NULL
 			? arena_printf(

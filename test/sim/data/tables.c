@@ -5,6 +5,7 @@
 #include "core/base/str.h"
 #include "core/model/naming.h"
 #include "core/node/node_impl.h"
+#include "test/sim/backup/hooks.h"
 #include "test/sim/data/data.h"
 #include "core/codec/strings.h"
 #include "core/manager/node_grace.h"
@@ -403,6 +404,7 @@ tables_check(struct host *h, uint64_t index, const struct changes *all)
 	for (size_t i = 0; i < all->count; i++) {
 		const struct change *c = &all->v[i];
 
+		backup_check_change(h, c);
 		if (c->type == OBJECT_VOLUME)
 			volume_changed(&e, c->before, c->after);
 		else if (c->type == OBJECT_MOVE)

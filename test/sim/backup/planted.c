@@ -1,0 +1,57 @@
+/* planted.c - deliberate bugs for the rules of backup.h; see ../planted.c. */
+#include "core/api/problems/finders.h"
+#include "core/manager/backups/backups_impl.h"
+#include "core/model/settings/settings.h"
+#include "core/protocol/backup/catalog.h"
+#include "test/sim/backup/backup.h"
+
+WRAP(void, capture_step, struct job_turn *t)
+{
+	if (planted_bug == BUG_NO_STOP && t->j->policy.mode == BACKUP_STOP)
+		jobs_go_on(t);
+	else
+		__real_capture_step(t);
+}
+
+WRAP(void, restic_step, struct job_turn *t)
+{
+	if (planted_bug == BUG_HALF_RESTORED && t->j->verb == BACKUP_RESTORE &&
+	    t->task != NULL && t->task->status.state == TASK_FAILED)
+		jobs_go_on(t);
+	else
+		__real_restic_step(t);
+}
+
+WRAP(const char *, backups_hold_service, const struct state *state,
+     const struct service *s, struct arena *a)
+{
+	return planted_bug == BUG_NO_HOLD
+		       ? NULL
+		       : __real_backups_hold_service(state, s, a);
+}
+
+WRAP(struct kvs, settings_update, const struct kvs *was, const struct kvs *sent,
+     struct arena *a)
+{
+	return planted_bug == BUG_SETTINGS_GO
+		       ? *sent
+		       : __real_settings_update(was, sent, a);
+}
+
+WRAP(bool, find_backup_too_old, const struct search *s, const void *object,
+     struct problem *ret)
+{
+	return planted_bug != BUG_NEVER_OLD &&
+	       __real_find_backup_too_old(s, object, ret);
+}
+
+/* A cluster ignores the claims that follow its own, or that none is there. */
+WRAP(enum catalog_right, catalog_right, const struct catalog *c, struct err *e)
+{
+	const enum catalog_right right = __real_catalog_right(c, e);
+
+	if ((planted_bug == BUG_ANY_CLAIM && right >= CATALOG_TO_OBJECT) ||
+	    (planted_bug == BUG_ANY_PLACE && right == CATALOG_UNKNOWN))
+		return CATALOG_OWNED;
+	return right;
+}
