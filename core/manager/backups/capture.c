@@ -15,6 +15,7 @@
 #define HOOK_NS (6 * HOUR_NS)
 #define COPY_NS (24 * HOUR_NS)
 
+/* A hold without an ID only keeps an owner with its follower's data. */
 static bool
 mounts(const struct task *t, const char *name)
 {
@@ -23,7 +24,8 @@ mounts(const struct task *t, const char *name)
 	if (!str_empty(t->system) || c == NULL)
 		return false;
 	for (uint32_t i = 0; i < t->holds.count; i++)
-		if (str_eq(t->holds.v[i].name, name))
+		if (str_eq(t->holds.v[i].name, name) &&
+		    !str_empty(t->holds.v[i].id))
 			return true;
 	for (uint32_t i = 0; i < c->mounts.count; i++)
 		if (str_eq(c->mounts.v[i].source, name) &&

@@ -149,6 +149,7 @@ order_live(struct writer *w, const struct volume_object *o)
 	order(w, o->node_id, x);
 }
 
+/* A rehearsal makes a look-alike of any volume with backups. */
 static bool
 is_tracked(struct writer *w, const struct volume_object *o)
 {
@@ -157,7 +158,8 @@ is_tracked(struct writer *w, const struct volume_object *o)
 		       homes_asks_for(w->view.m, o->name);
 	return o->kind == VOLUME_PLAIN &&
 	       (o->claims.count > 0 || o->labels.count > 0 ||
-		!str_empty(o->lineage) || map_get(&w->named, o->name) != NULL);
+		!str_empty(o->lineage) || map_get(&w->named, o->name) != NULL ||
+		series_of_volume(w->view.state, o) != NULL);
 }
 
 static void
