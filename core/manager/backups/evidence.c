@@ -64,6 +64,12 @@ evidence_describe(struct job_turn *t, struct backup_order *o)
 	o->cluster = cluster_incarnation(c);
 	o->former = c->former_incarnation;
 	o->claim = state != NULL ? state->known.claim : 0;
+	/* Until a new target has the state, no other job can tell it from an
+	 * empty mount point, unless it finds a claim there. */
+	if (o->claim == 0 && o->verb == BACKUP_SAVE &&
+	    o->kind != BACKUP_OF_STATE &&
+	    (state == NULL || state->good_at == 0))
+		o->claim = 1;
 	o->lineage = t->j->lineage;
 	o->copy = arena_printf(t->a, "%s.%llu", str_or(t->j->of.volume_id, ""),
 			       (unsigned long long)t->j->epoch);
