@@ -106,6 +106,7 @@ struct local_task {
 	/* The runner has found a record of it; and there was no row. */
 	bool has_record, from_record;
 	bool drops_volumes; /* those without a name, with the container */
+	bool moved_unnamed; /* this daemon has given the order RUNNER_KEEP */
 	bool stop_asked;    /* RUNNING: a client stops it */
 	bool restart_asked; /* the same, and its service shall start another */
 	bool oom_told;	    /* by an event, since the container's start */
@@ -282,16 +283,28 @@ struct mounts volumes_mounts(const struct agent *a, const struct local_task *lt,
 /* Returns where on this host the source of m is. */
 const char *volumes_path(const struct agent *a, const struct mount *m,
 			 struct arena *arena);
-/* Gives the volumes of c that have no name one, unless they belong to a
- * service's container. */
-void volumes_name(const struct local_task *lt, struct container_spec *c,
-		  struct arena *arena);
+/* Gives the volumes of c that have no name one, unless they end with
+ * the task. */
+void volumes_name(const struct agent *a, const struct local_task *lt,
+		  struct container_spec *c, struct arena *arena);
 /* A folder that has had the task's data is not made anew if it is missing: its
  * disk may not be mounted. */
 void volumes_keep_folders(const struct local_task *lt, struct container_spec *c,
 			  struct arena *arena);
 /* Orders the removal of those that go with the container. */
 void volumes_forget(struct agent *a, struct local_task *lt);
+
+/* ---- unnamed.c ----------------------------------------------------------- */
+
+/* Returns whether the leader wants the task's unnamed volumes to last. */
+bool unnamed_are_wanted(const struct agent *a, const struct local_task *lt);
+/* Puts their paths into the status. The image must be known. */
+void unnamed_report(struct local_task *lt);
+/* Takes them out of a container that was started before they were to last. */
+void unnamed_rescue(struct agent *a, struct local_task *lt);
+/* Returns the name of one that the leader has yet to adopt, or NULL. */
+const char *unnamed_awaited(const struct agent *a, const struct local_task *lt,
+			    struct arena *arena);
 
 /* ---- gate.c -------------------------------------------------------------- */
 

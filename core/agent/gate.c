@@ -304,8 +304,15 @@ gate_lets_start(struct agent *a, struct local_task *lt)
 {
 	owned(arena_fini) struct arena arena = { 0 };
 	const char *unleased = writers_lacks_lease(a, lt);
+	const char *unadopted = unnamed_awaited(a, lt, &arena);
 	const struct task *t = lt->task;
 
+	if (unadopted != NULL)
+		return say(a, lt, TASK_READY,
+			   (struct wait){
+				   .text = arena_printf(&arena,
+							"waiting for volume %s",
+							unadopted) });
 	if (unleased != NULL)
 		return say(a, lt, TASK_READY,
 			   (struct wait){
@@ -349,7 +356,9 @@ void
 agent_gate_changed(struct agent *a, struct now now)
 {
 	out_begin(a, now);
-	for (size_t i = 0; i < a->count; i++)
+	for (size_t i = 0; i < a->count; i++) {
+		unnamed_rescue(a, a->tasks[i]);
 		writers_pass_lease(a, a->tasks[i]);
+	}
 	gate_retry(a);
 }

@@ -293,6 +293,7 @@ life_step(struct agent *a, struct local_task *lt)
 			order_start(a, lt);
 		break;
 	case PHASE_RUNNING:
+		unnamed_rescue(a, lt);
 		step_running(a, lt);
 		break;
 	case PHASE_PREPARING:
@@ -351,6 +352,7 @@ prepared(struct agent *a, struct local_task *lt, const struct runner_report *r)
 		return;
 	keep_image(lt, r);
 	status_pin(a, lt);
+	unnamed_report(lt);
 	if (r->pid != 0 && !lt->comes_back)
 		event_emit(a, lt, "create");
 	lt->comes_back = false;
@@ -368,6 +370,7 @@ life_runs(struct agent *a, struct local_task *lt, int64_t pid,
 
 	lt->r.container.pid = pid;
 	lt->r.started_at = started_at;
+	unnamed_report(lt); /* an earlier release may have prepared it */
 	status_container(lt);
 	lt->status_dirty = true;
 	if (lt->r.phase == PHASE_STOPPING)

@@ -133,7 +133,9 @@ prepare_furnish(struct agent *a, struct local_task *lt, struct task *expanded,
 	if (r == 0)
 		expand_hosts(a, arena, &expanded->spec.container->hosts);
 	if (r == 0) {
-		volumes_name(lt, expanded->spec.container, arena);
+		lt->r.status.keeps_unnamed |= unnamed_are_wanted(a, lt);
+		expanded->keeps_unnamed = lt->r.status.keeps_unnamed;
+		volumes_name(a, lt, expanded->spec.container, arena);
 		volumes_keep_folders(lt, expanded->spec.container, arena);
 	}
 	if (r == 0 && expanded->generic.count > 0)

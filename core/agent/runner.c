@@ -6,7 +6,7 @@
 
 /* clang-format off */
 NAMES(runner_verb, "prepare", "start", "probe", "stop", "remove", "freeze",
-      "drop", "record", "lease");
+      "drop", "record", "lease", "keep");
 
 #define THIS struct runner_order
 TYPE(runner_order, "RunnerOrder",
@@ -38,6 +38,7 @@ TYPE(runner_order, "RunnerOrder",
 	BOOL(keep_log, "KeepLog", 30, 0),
 	BOOL(frozen, "Frozen", 24, 0),
 	STRINGS(volumes, "Volumes", 25, 0),
+	KVS(kept, "Kept", 90, 0),
 	BYTES(record, "Record", 26, 0),
 	U64(lease_ms, "Lease", 50, 0));
 #undef THIS

@@ -15,6 +15,7 @@
  *   REMOVE  -> REMOVED | FAILED           (stops it if necessary; frees mounts,
  *                                          namespaces, logs and cgroup)
  *   DROP                                  (deletes volumes that nobody named)
+ *   KEEP                                  (names volumes of the container)
  *   RECORD                                (stores a record among its files,
  *                                          which FOUND reports)
  *
@@ -54,6 +55,7 @@ enum runner_verb {
 	RUNNER_DROP,
 	RUNNER_RECORD,
 	RUNNER_LEASE,
+	RUNNER_KEEP,
 };
 
 #define LEASE_ENDLESS UINT64_MAX
@@ -108,6 +110,8 @@ struct runner_order {
 	bool frozen;
 	/* DROP: names */
 	struct strings volumes;
+	/* KEEP: the number of each volume in the container, and its name */
+	struct kvs kept;
 	/* RECORD */
 	struct bytes record;
 	/* LEASE: mono_ms, or LEASE_ENDLESS */

@@ -1,18 +1,25 @@
 /*
  * volumes.c - the volumes of the containers on this host. Those without a name
- * belong to the container if it is a service's, and are deleted with it. Others
- * get a name of their own and stay, as in Docker.
+ * get one and stay, as in Docker, unless the container is a service's: for
+ * those, see core/protocol/volume/unnamed.h.
  */
 #include "core/agent/agent_impl.h"
 #include "core/base/str.h"
 #include "core/model/text.h"
 #include "core/protocol/volume.h"
 #include "core/model/naming.h"
+#include "core/protocol/volume/unnamed.h"
 
 void
-volumes_name(const struct local_task *lt, struct container_spec *c,
-	     struct arena *arena)
+volumes_name(const struct agent *a, const struct local_task *lt,
+	     struct container_spec *c, struct arena *arena)
 {
+	if (lt->r.status.keeps_unnamed) {
+		const struct expand_names names = prepare_names(a, lt, arena);
+
+		for (uint32_t i = 0; i < c->mounts.count; i++)
+			unnamed_name_mount(&names, &c->mounts.v[i], arena);
+	}
 	for (uint32_t i = 0; standalone_is(lt) && i < c->mounts.count; i++)
 		if (c->mounts.v[i].type == MOUNT_VOLUME &&
 		    str_empty(c->mounts.v[i].source))
@@ -35,16 +42,6 @@ volumes_keep_folders(const struct local_task *lt, struct container_spec *c,
 				   all->v[k].name))
 				m->bind->create_mountpoint = false;
 	}
-}
-
-static bool
-has_mount(const struct container_spec *c, const char *path, struct arena *a)
-{
-	for (uint32_t i = 0; i < c->mounts.count; i++)
-		if (str_eq(path_clean(str_or(c->mounts.v[i].target, ""), a),
-			   path))
-			return true;
-	return false;
 }
 
 /* The name of a volume may have templates. */
@@ -85,14 +82,14 @@ volumes_mounts(const struct agent *a, const struct local_task *lt,
 		const char *path = path_clean(image->volumes.v[i], arena);
 
 		if (path != NULL && !str_eq(path, "/") &&
-		    !has_mount(&c, path, arena))
+		    unnamed_mount_at(&c, path) == NULL)
 			ret.v[ret.count++] =
 				(struct mount){ .type = MOUNT_VOLUME,
 						.target = path };
 	}
 	c.mounts.v = ret.v;
 	c.mounts.count = ret.count;
-	volumes_name(lt, &c, arena);
+	volumes_name(a, lt, &c, arena);
 	return ret;
 }
 

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "core/api/volume/volume.h"
 #include "core/base/id.h"
 #include "core/base/rand.h"
 #include "core/base/str.h"
@@ -319,6 +320,7 @@ create_on_node(struct control *c)
 	if (!platform_is_fine(c, node_id) ||
 	    !control_service_complete(c, NULL, &spec) ||
 	    !host_is_willing(c, &spec.task, node_id) ||
+	    !control_volumes_are_here(c, &spec.task, node_id) ||
 	    !is_attachable(c, &spec.task) || !addresses_are_fine(c, &spec.task))
 		return;
 	id = create(c, &spec, &standalone, node_id);

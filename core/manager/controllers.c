@@ -160,6 +160,10 @@ concerns_controllers(const struct task *before, const struct task *after)
 	    before->spec.networks.count != after->spec.networks.count ||
 	    enforcer_refuses(before) != enforcer_refuses(after))
 		return true;
+	if (after->status.keeps_unnamed && after->status.unnamed.count > 0 &&
+	    (!before->status.keeps_unnamed ||
+	     before->status.unnamed.count == 0))
+		return true; /* for homes_learn_unnamed() */
 	if (before->status.state == after->status.state)
 		return after->status.state == TASK_STARTING &&
 		       str_empty(before->status.err) !=

@@ -82,7 +82,7 @@ may_return(struct controllers *m, const struct node_object *n,
 	    follower_owner(&t->spec) != NULL || !stay_suits(&s->spec.task, n))
 		return false;
 	if (str_empty(t->node_id) && !str_empty(t->status.err) &&
-	    (!sources_any(&t->spec) || !is_any_moving(m->state)))
+	    (!sources_any(s, &t->spec) || !is_any_moving(m->state)))
 		return false;
 	controllers_mark(m, s->head.id);
 	return true;

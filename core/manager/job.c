@@ -105,7 +105,7 @@ count_done(const struct work *k, struct task_span tasks, uint64_t slot)
 			continue;
 		if (!job_has_completed(t) || t->desired_state == TASK_REMOVE)
 			return 0;
-		if (t->holds.count == 0 && sources_any(&t->spec))
+		if (t->holds.count == 0 && sources_any(k->s, &t->spec))
 			return 0; /* homes_slots() may still adopt its data */
 		current++;
 	}

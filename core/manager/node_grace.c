@@ -50,7 +50,7 @@ static bool
 has_volumes(const struct service *s)
 {
 	owned(arena_fini) struct arena a = { 0 };
-	struct sources all = sources_of(&s->spec.task, &s->spec.labels, &a);
+	struct sources all = sources_of(s, &s->spec.task, &a);
 
 	for (uint32_t i = 0; i < all.count; i++)
 		if (all.v[i].may_tie && !all.v[i].folder)

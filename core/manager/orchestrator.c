@@ -13,6 +13,7 @@
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/homes/follow.h"
+#include "core/manager/upgrade.h"
 #include "core/model/log_limits.h"
 #include "core/model/naming.h"
 #include "core/manager/node_grace.h"
@@ -20,6 +21,7 @@
 #include "core/manager/update/revision.h"
 #include "core/model/image/pin.h"
 #include "core/model/schedule/schedule.h"
+#include "core/protocol/volume/unnamed.h"
 
 /* The stopped tasks of a deleted service can be seen for so long. "docker stack
  * rm --detach=false" counts how often it has seen any, and never ends if they
@@ -107,6 +109,8 @@ make_task(struct work *k, struct slot *slot, const struct revision *of,
 	if (k->s->job != NULL)
 		t->job_iteration = arena_dup(a, &k->s->job->iteration,
 					     sizeof(*t->job_iteration));
+	t->keeps_unnamed =
+		unnamed_may_last(t) && upgrade_allows(k->m->state, RELEASE_0_4);
 	d = plan_add(k->p, t);
 	plan_status(k->p, d, TASK_NEW, "created", "");
 	slot_append(slot, d);

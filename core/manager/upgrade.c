@@ -109,6 +109,8 @@ service_needs(const struct service *s)
 	enum swarm_release r = release_later(spec_needs(&s->spec),
 					     spec_needs(s->previous_spec));
 
+	if (s->unnamed.count > 0)
+		r = release_later(r, RELEASE_0_4);
 	return str_empty(s->registry_auth) ? r : release_later(r, RELEASE_0_2);
 }
 

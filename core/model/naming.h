@@ -33,6 +33,8 @@ const char *network_name_on(const char *node_id, const char *name,
 #define LABEL_RESCHEDULE_AFTER "swarm.reschedule-after"
 /* Labels of a service: see core/manager/homes/source.h. */
 #define LABEL_UNTIE "swarm.untie"
+/* Paths of unnamed volumes that end with their task. */
+#define LABEL_EPHEMERAL "swarm.ephemeral"
 #define LABEL_SHARED_WRITES "swarm.shared-writes"
 /* The folder of the compose file, and the ID of the node that has it. */
 #define LABEL_PROJECT_FOLDER "swarm.project.folder"

@@ -443,6 +443,7 @@ TYPE(service, "Service",
 	PTR(pin, "Pin", 21, INTERNAL, image_pin),
 	PTR(previous_pin, "PreviousPin", 22, INTERNAL, image_pin),
 	I64(retry_at, "RetryAt", 23, INTERNAL),
+	STRINGS(unnamed, "Unnamed", 90, INTERNAL | SINCE(RELEASE_0_4)),
 	PTR(job, "JobStatus", 11, OMIT, job_status));
 #undef THIS
 
@@ -474,6 +475,8 @@ TYPE(task_status, "TaskStatus",
 	STRING(health, "Health", 10, INTERNAL),
 	PTR(pin, "Pin", 20, INTERNAL, image_pin),
 	PTR(proxy, "Proxy", 30, INTERNAL | SINCE(RELEASE_0_3), proxy_status),
+	STRINGS(unnamed, "Unnamed", 90, INTERNAL),
+	BOOL(keeps_unnamed, "KeepsUnnamed", 91, INTERNAL),
 	BOOL(lost, "Lost", 11, OMIT),
 	STRINGS(last_lines, "LastLines", 12, OMIT));
 #undef THIS
@@ -577,6 +580,7 @@ TYPE(task, "Task",
 	BOOL(stands_by, "StandsBy", 50, INTERNAL),
 	BOOL(is_ahead, "IsAhead", 51, INTERNAL),
 	PTR(pin, "Pin", 52, INTERNAL, image_pin),
+	BOOL(keeps_unnamed, "KeepsUnnamed", 90, INTERNAL),
 	BOOL(follows_data, "FollowsData", 31, INTERNAL),
 	U64(relieved, "Relieved", 32, INTERNAL),
 	BOOL(relieves, "Relieves", 33, INTERNAL),

@@ -160,6 +160,8 @@ struct service {
 	struct image_pin *pin, *previous_pin;
 	/* internal: tasks that had failed by then are replaced at once */
 	int64_t retry_at;
+	/* internal: the paths of its unnamed volumes that last */
+	struct strings unnamed;
 };
 
 /* ---- task -------------------------------------------------------------- */
@@ -211,6 +213,10 @@ struct task_status {
 	const char *health;	/* "", starting, healthy, unhealthy */
 	struct image_pin *pin;	/* what its node took for a task without one */
 	struct proxy_status *proxy; /* proxy/proxy.h; or NULL */
+	/* The paths of its unnamed volumes, and whether the node keeps them:
+	 * see core/protocol/volume/unnamed.h. */
+	struct strings unnamed;
+	bool keeps_unnamed;
 };
 
 /* A task's attachment to a network. They have the order of the spec, with the
@@ -337,6 +343,7 @@ struct task {
 	/* The ID of the task whose network namespace it shares: see
 	 * core/manager/homes/follow.h. */
 	const char *owner_id;
+	bool keeps_unnamed; /* its node is to keep its unnamed volumes */
 	/* The feature whose system task it is: core/manager/system. */
 	const char *system;
 };

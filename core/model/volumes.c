@@ -36,6 +36,7 @@ LOCAL_TYPE(volume_copy, "VolumeCopy",
 	BOOL(is_rival, "Rival", 70, OMIT),
 	I64(lost_ns, "Lost", 100, OMIT),
 	BOOL(was_synced, "WasSynced", 101, OMIT),
+	BOOL(is_deleted, "Deleted", 90, OMIT),
 	BOOL(given_up, "GivenUp", 7, OMIT));
 #undef THIS
 

@@ -49,6 +49,7 @@ struct volume_copy {
 	/* A standby took over with all of them, but its blocks were not all
 	 * checked. The next such copy supersedes this one. */
 	bool was_synced;
+	bool is_deleted; /* by a user, who can still undo that */
 	/* It was live without the tables knowing it. A user is to choose. */
 	bool is_rival;
 };

@@ -371,6 +371,8 @@ void node_volumes_used(const struct node *n, struct arena *a, struct kvs *ret);
 /* Returns whether a service names the volume, or may: no manager is in reach.
  */
 bool node_volume_is_needed(const struct node *n, const char *name);
+/* Returns whether it has a standby or backups, or no leader has said yet. */
+bool node_volume_is_protected(const struct node *n, const char *name);
 /* Returns whether a container has it that runs, or is ready to. */
 bool node_volume_is_mounted(const struct node *n, const char *name);
 /* Returns the tasks that have to pause for a copy of the volumes that the facts

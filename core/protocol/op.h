@@ -187,6 +187,10 @@ enum op {
 	OP_WATCH = 155,
 	/* net/daemon/host_usage.c */
 	OP_SERVICE_USAGE = 156,
+	/* core/api/volume */
+	OP_VOLUME_UNDELETE = 157,
+	OP_DATA_LIST = 158,
+	OP_DATA_WARNINGS = 159,
 	OP_END /* one more than the last operation */
 };
 

@@ -12,6 +12,12 @@
 /* Docker's label of volumes that were created without a name. */
 #define VOLUME_ANONYMOUS "com.docker.volume.anonymous"
 
+/* In GET /swarm/data, a loss is one of these, or the span of writes that the
+ * best copy lacks. */
+#define LOSS_NONE 0
+#define LOSS_ALL (-1)
+#define LOSS_UNKNOWN (-2)
+
 /* An answer of the API, and the content of ROOT/volumes/NAME/volume.json. */
 struct volume {
 	const char *created_at, *driver;

@@ -245,6 +245,25 @@ volume_open(const struct volume_request *q, struct err *e)
 	return 0;
 }
 
+/* A bind mount follows its source through a rename. */
+void
+volumes_keep(const char *root, const char *task_id, const struct kvs *all)
+{
+	owned(arena_fini) struct arena a = { 0 };
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		const char *from =
+			arena_printf(&a, "%s/containers/%s/volumes/%s", root,
+				     task_id, all->v[i].key);
+		const char *to = arena_printf(&a, "%s/volumes/%s", root,
+					      all->v[i].value);
+
+		if (fs_exists(from) && rename(from, to) < 0)
+			fprintf(stderr, "cannot rename %s to %s: %s\n", from,
+				to, strerror(errno));
+	}
+}
+
 /* ---- the image's files --------------------------------------------------- */
 
 /*

@@ -41,6 +41,10 @@ int volume_open(const struct volume_request *q, struct err *e);
 int volume_use(const struct volume_request *q, struct arena *a,
 	       const char **ret_path, struct err *e);
 
+/* Moves volumes from the directory of a container, which may run, to
+ * ROOT/volumes. all has their numbers and new names. Logs failures. */
+void volumes_keep(const char *root, const char *task_id, const struct kvs *all);
+
 /* Call this when the container of a task has ended. task is RUN/tasks/ID. */
 void volumes_release(const char *run, const char *task);
 

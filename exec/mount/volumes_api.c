@@ -3,6 +3,7 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -148,49 +149,79 @@ is_anonymous(const struct volume *v)
 	return kvs_get(&v->labels, VOLUME_ANONYMOUS) != NULL;
 }
 
+struct removal {
+	bool purges; /* the user asks for the space */
+	/* From take_out(): */
+	struct volume_fact copy; /* a former one if the data is kept */
+	const char *gone;	 /* otherwise its directory, until the sweep */
+};
+
+static int
+keep_as_former(const char *all, const char *dir, struct volume_fact *f,
+	       struct arena *a, struct err *e)
+{
+	f->role = COPY_FORMER;
+	if (rename(dir, copies_path(all, f, a)) == 0)
+		return 0;
+	return err_set(e, -errno,
+		       "cannot keep volume %s for a day: %s; \"swarm volume rm "
+		       "--purge %s\" deletes it at once",
+		       f->name, strerror(errno), f->name);
+}
+
 /* Takes the volume out of the list, and unmounts what a killed task may have
  * left mounted on it. */
 static int
 take_out(const struct volumes_host *h, const struct volume *v, struct arena *a,
-	 struct volume_fact *ret_copy, const char **ret, struct err *e)
+	 struct removal *w, struct err *e)
 {
 	const char *all = arena_printf(a, "%s/volumes", h->root);
 	const char *dir = dir_of(h->root, v->name, a);
-	bool known = copies_read(all, v->name, a, ret_copy);
+	struct volume_fact *f = &w->copy;
+	const bool known = copies_read(all, v->name, a, f) && h->is_member;
+	const bool is_protected = known && f->kind == VOLUME_PLAIN &&
+				  !str_empty(f->id) &&
+				  h->is_protected(h->ctx, v->name);
 
-	if (!str_empty(ret_copy->move) && h->is_member)
+	if (!str_empty(f->move) && h->is_member)
 		return err_set(e, -EBUSY,
 			       "remove %s: volume is moving to another node",
 			       v->name);
 	if (kvs_get(&v->options, "device") != NULL)
 		volume_unmount(dir);
-	if (known && h->is_member && !is_anonymous(v))
-		copies_note_deleted(all, ret_copy);
-	return volume_set_aside(dir, a, ret, e);
+	if (is_protected || (known && !is_anonymous(v)))
+		copies_note_deleted(all, f);
+	if (is_protected && !w->purges)
+		return keep_as_former(all, dir, f, a, e);
+	f->role = COPY_DELETED;
+	return volume_set_aside(dir, a, &w->gone, e);
 }
 
+/* Docker's clients expect no body, so only the parameter "report" gets one. */
 static int
-remove_volume(const struct volumes_host *h, const char *name, struct arena *a,
-	      struct buf *body)
+remove_volume(const struct volumes_host *h, const struct request *r,
+	      struct arena *a, struct buf *body)
 {
-	struct volume v = read_volume(h->root, name, a);
-	const char *users = kvs_get(&h->used, name), *gone;
-	struct volume_fact f;
+	struct removal w = { .purges = request_query_bool(r, "purge") };
+	struct volume v = read_volume(h->root, r->target, a);
+	const char *users = kvs_get(&h->used, v.name);
 	struct err e;
-	int r;
+	int code;
 
 	if (users != NULL)
 		return image_reply_error(
 			body, -EBUSY,
 			arena_printf(a, "remove %s: volume is in use - [%s]",
-				     name, users));
-	r = take_out(h, &v, a, &f, &gone, &e);
-	if (r < 0)
-		return image_reply_error(body, r, e.msg);
-	f.role = COPY_DELETED;
-	h->changed(h->ctx, &f);
+				     v.name, users));
+	code = take_out(h, &v, a, &w, &e);
+	if (code < 0)
+		return image_reply_error(body, code, e.msg);
+	h->changed(h->ctx, &w.copy);
 	volumes_sweep(h->root);
-	return 204;
+	if (w.copy.role != COPY_FORMER || !request_query_bool(r, "report"))
+		return 204;
+	buf_puts(body, "{\"Kept\":true}\n");
+	return 200;
 }
 
 /* Returns whether the filters ask for volumes with a name, too, as clients
@@ -208,16 +239,26 @@ wants_all(const struct request *r, const struct filters *f, bool *ret,
 	return err_set(e, -EINVAL, "invalid filter 'all=[%.80s]'", value);
 }
 
+static void
+note_pruned(const struct volumes_host *h, const struct removal *w,
+	    struct arena *a, struct volumes_pruned *to)
+{
+	*array_push(&to->names, a) = w->copy.name;
+	if (w->copy.role != COPY_FORMER) {
+		*array_push(&to->paths, a) = w->gone;
+		return;
+	}
+	*array_push(&to->kept, a) = w->copy.name;
+	h->changed(h->ctx, &w->copy);
+}
+
 int
 volumes_prune(const struct volumes_host *h, const struct request *r,
 	      struct arena *a, struct volumes_pruned *ret, struct err *e)
 {
 	static const char *const allowed[] = { "all", "label", "label!", NULL };
 	struct strings names = volumes_names(h->root, a);
-	struct volumes_pruned p = {
-		{ arena_array(a, names.count + 1u, sizeof(char *)), 0 },
-		{ arena_array(a, names.count + 1u, sizeof(char *)), 0 },
-	};
+	struct volumes_pruned p = { 0 };
 	struct filters f;
 	bool all = false;
 	int code = filters_read(request_query(r, "filters"), allowed, a, &f, e);
@@ -226,17 +267,14 @@ volumes_prune(const struct volumes_host *h, const struct request *r,
 		code = wants_all(r, &f, &all, e);
 	for (uint32_t i = 0; code == 0 && i < names.count; i++) {
 		struct volume v = read_volume(h->root, names.v[i], a);
-		struct volume_fact copy;
+		struct removal w = { .purges = request_query_bool(r, "purge") };
 
 		if (kvs_get(&h->used, v.name) == NULL && v.options.count == 0 &&
 		    (is_anonymous(&v) ||
 		     (all && !h->is_needed(h->ctx, v.name))) &&
 		    filters_prune_labels(&f, &v.labels) &&
-		    take_out(h, &v, a, &copy, &p.paths.v[p.paths.count], e) ==
-			    0) {
-			p.names.v[p.names.count++] = v.name;
-			p.paths.count++;
-		}
+		    take_out(h, &v, a, &w, e) == 0)
+			note_pruned(h, &w, a, &p);
 	}
 	if (code == 0)
 		*ret = p;
@@ -347,7 +385,7 @@ remove_named(const struct volumes_host *h, const struct request *r,
 	     struct arena *a, struct buf *body)
 {
 	if (is_there(h->root, r->target, a))
-		return remove_volume(h, r->target, a, body);
+		return remove_volume(h, r, a, body);
 	if (request_query_bool(r, "force"))
 		return 204;
 	return not_there(r->target, a, body);

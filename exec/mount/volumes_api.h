@@ -15,6 +15,8 @@ struct volumes_host {
 	bool is_member; /* of a cluster */
 	/* Returns whether a service may need the volume. */
 	bool (*is_needed)(void *ctx, const char *name);
+	/* Returns whether a deletion is to leave a former copy. */
+	bool (*is_protected)(void *ctx, const char *name);
 	/* Returns whether a container has it that runs, or is ready to. */
 	bool (*is_mounted)(void *ctx, const char *name);
 	/* A live copy was created or is being filled; or it was removed, and
@@ -45,6 +47,7 @@ struct strings volumes_names(const char *root, struct arena *a);
  */
 struct volumes_pruned {
 	struct strings names, paths;
+	struct strings kept; /* those of names that can be brought back */
 };
 int volumes_prune(const struct volumes_host *h, const struct request *r,
 		  struct arena *a, struct volumes_pruned *ret, struct err *e);

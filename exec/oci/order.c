@@ -85,6 +85,7 @@ static const struct field order_fields[] = {
 	F(O, cgroup_parent, 21, FIELD_STRING),
 	FT(O, names, 22, FIELD_STRUCT, &expand_names_type),
 	F(O, keeps_volumes, 23, FIELD_BOOL),
+	F(O, keeps_unnamed, 90, FIELD_BOOL),
 	FT(O, holds, 24, FIELD_LIST, &hold_type),
 	F(O, system, 70, FIELD_STRING),
 	FT(O, policy, 40, FIELD_PTR, &host_policy_type),

@@ -56,6 +56,7 @@ struct order {
 	/* The volumes that the image declares stay when the container is
 	 * removed: it belongs to no service. */
 	bool keeps_volumes;
+	bool keeps_unnamed; /* as in struct task */
 	const char *system; /* as in struct task */
 	struct holds holds;
 	struct host_policy *policy; /* NULL: everything is allowed */

@@ -25,6 +25,7 @@
 #include "core/model/log_driver.h"
 #include "core/model/text.h"
 #include "core/protocol/socket_scope.h"
+#include "core/protocol/volume/unnamed.h"
 #include "exec/mount/allowed.h"
 #include "exec/mount/folders.h"
 #include "exec/runner/api_socket.h"
@@ -108,18 +109,6 @@ use_volumes(struct work *w, struct err *e)
 	return r;
 }
 
-static bool
-has_mount(const struct container_spec *c, const char *path, struct arena *a)
-{
-	for (uint32_t i = 0; i < c->mounts.count; i++) {
-		const char *target = str_or(c->mounts.v[i].target, "");
-
-		if (str_eq(path_clean(target, a), path))
-			return true;
-	}
-	return false;
-}
-
 /* Each path that the image declares as a volume gets an anonymous volume. */
 static int
 use_image_volumes(struct work *w, struct err *e)
@@ -132,15 +121,18 @@ use_image_volumes(struct work *w, struct err *e)
 	for (uint32_t i = 0; r == 0 && i < paths->count; i++) {
 		struct plan_volume *v = &w->volumes[w->volume_count];
 		struct mount m = { .type = MOUNT_VOLUME };
-		struct volume_request q = volume_request(w, &m, 1000000 + i);
+		struct volume_request q;
 
 		m.target = path_clean(paths->v[i], &w->arena);
 		if (m.target == NULL || strcmp(m.target, "/") == 0 ||
-		    has_mount(w->order.spec.container, m.target, &w->arena))
+		    unnamed_mount_at(w->order.spec.container, m.target) != NULL)
 			continue;
 		v->destination = m.target;
 		if (w->order.keeps_volumes)
 			volume_name_mount(w->order.container_id, &m, &w->arena);
+		if (w->order.keeps_unnamed)
+			unnamed_name_mount(&w->order.names, &m, &w->arena);
+		q = volume_request(w, &m, UNNAMED_IMAGE_FIRST + i);
 		r = volume_open(&q, e);
 		if (r == 0)
 			r = volume_use(&q, &w->arena, &v->source, e);

@@ -15,6 +15,7 @@
 #include "exec/host/apparmor.h"
 #include "exec/host/cgroups.h"
 #include "exec/host/halt.h"
+#include "exec/mount/volumes.h"
 #include "exec/os/fs.h"
 #include "exec/oci/order.h"
 #include "exec/os/pass_fd.h"
@@ -365,6 +366,7 @@ order_unknown(struct runner *r, const struct runner_order *o)
 		report_frozen(r, o, "the container is not running");
 		return;
 	case RUNNER_DROP:
+	case RUNNER_KEEP:
 	case RUNNER_RECORD:
 		break;
 	}
@@ -378,6 +380,10 @@ runner_order(struct runner *r, const struct runner_order *o)
 
 	if (o->verb == RUNNER_DROP) {
 		volumes_drop(r->c.root, &o->volumes);
+		return;
+	}
+	if (o->verb == RUNNER_KEEP) {
+		volumes_keep(r->c.root, o->task_id, &o->kept);
 		return;
 	}
 	if (o->verb == RUNNER_RECORD) {
@@ -417,6 +423,7 @@ runner_order(struct runner *r, const struct runner_order *o)
 		runner_send_lease(t);
 		return;
 	case RUNNER_DROP:
+	case RUNNER_KEEP:
 	case RUNNER_RECORD:
 		break;
 	}

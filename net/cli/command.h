@@ -513,6 +513,8 @@ int cmd_volume_abandon(struct cli *cli, const struct parsed *p);
 int cmd_volume_export(struct cli *cli, const struct parsed *p);
 int cmd_volume_import(struct cli *cli, const struct parsed *p);
 int cmd_volume_move(struct cli *cli, const struct parsed *p);
+int cmd_volume_undelete(struct cli *cli, const struct parsed *p);
+int cmd_volume_risks(struct cli *cli, const struct parsed *p);
 int cmd_volume_promote(struct cli *cli, const struct parsed *p);
 int cmd_volume_create(struct cli *cli, const struct parsed *p);
 int cmd_volume_inspect(struct cli *cli, const struct parsed *p);

@@ -7,7 +7,7 @@ from datetime import datetime
 
 import archives
 import registry
-from node import check, wait_for
+from node import SWARM, check, wait_for
 
 IMAGE = "localhost/box:1"
 
@@ -155,3 +155,32 @@ def standby(c, name, since=0.0, armed=False, by=None):
 def copies(host, role):
     """Returns the data of the host's standbys, or former copies."""
     return glob.glob(f"{host.root}/volumes/~{role}.*/_data")
+
+
+def load_declaring(c, volume):
+    """Loads the image of compose_file(), with this VOLUME."""
+    put(c.dir + "/layer.tar", registry.layer())
+    c.hosts[0].swarm("image", "import", "-c", "VOLUME " + volume,
+                     c.dir + "/layer.tar", "localhost/db:1")
+
+
+def compose_file(*keys, labels="", meaning="compose"):
+    """Returns a file with the service db, and the volume data."""
+    more = "\n    ".join(keys)
+    return f"""x-swarm-meaning: {meaning}
+volumes:
+  data: {{labels: [{labels}]}}
+services:
+  db:
+    image: localhost/db:1
+    command: sleep 1000
+    stop_grace_period: 0s
+    restart: always
+    {more}
+"""
+
+
+def deploy(m, text, how="--detach=false"):
+    """Deploys the stack shop, and returns what the command said."""
+    return m.command(["sh", "-c", '"$@" 2>&1', "sh", SWARM, "-H", m.host, "stack",
+                      "deploy", how, "-c", "-", "shop"], stdin=text.encode())

@@ -465,6 +465,7 @@ carry_out(struct host *h, struct container *c)
 		break;
 	case RUNNER_FREEZE: /* the simulated clients pause none */
 	case RUNNER_DROP:   /* and have no volumes without a name */
+	case RUNNER_KEEP:
 	case RUNNER_RECORD: /* these are done at once */
 	case RUNNER_LEASE:
 		break;
@@ -626,6 +627,7 @@ half_done(struct host *h, struct container *c)
 	case RUNNER_PROBE:
 	case RUNNER_FREEZE:
 	case RUNNER_DROP:
+	case RUNNER_KEEP:
 	case RUNNER_RECORD:
 	case RUNNER_LEASE:
 		break;

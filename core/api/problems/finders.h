@@ -46,6 +46,8 @@ const char *problem_going_on(const struct search *s,
 find_fn find_disk_failed, find_data_on_failed_disk;
 /* identity.c */
 find_fn find_data_wrong, find_data_diverged;
+/* unkept.c */
+find_fn find_data_unkept, find_data_deleted;
 /* standbys.c */
 find_fn find_standby_missing, find_standby_old, find_standby_unchecked,
 	find_data_damaged, find_no_failover, find_failed_over;

@@ -40,6 +40,8 @@ static const struct finder {
 	{ "data-damaged", OBJECT_VOLUME, find_data_damaged },
 	{ "data-wrong-copy", OBJECT_VOLUME, find_data_wrong },
 	{ "data-diverged", OBJECT_VOLUME, find_data_diverged },
+	{ "data-deleted", OBJECT_VOLUME, find_data_deleted },
+	{ "data-not-kept", OBJECT_SERVICE, find_data_unkept },
 	{ "data-split", OBJECT_VOLUME, find_data_split },
 	{ "data-away", OBJECT_VOLUME, find_data_away },
 	{ "address-down", OBJECT_ADDRESS, find_address_down },

@@ -48,11 +48,15 @@ stack_volumes(struct stack_work *w)
 	}
 	control_view(&w->env, &v);
 	for (uint32_t i = 0; i < s->services.count; i++) {
-		const struct user *u =
-			homes_user(&v, s->services.v[i].spec.name);
+		const char *name = str_or(s->services.v[i].spec.name, "");
+		const struct service *it =
+			state_named(v.state, OBJECT_SERVICE, name);
 
-		if (u != NULL)
-			control_ties(&v, u->s, w->c->a, &w->ties);
+		if (it != NULL)
+			control_warn_of_data(&v, it, w->c->a, &w->warnings);
+		if (homes_user(&v, name) != NULL)
+			control_ties(&v, homes_user(&v, name)->s, w->c->a,
+				     &w->ties);
 	}
 	homes_view_end(&v, NULL);
 }

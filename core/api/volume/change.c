@@ -362,6 +362,8 @@ static struct former
 find_former(struct asked *q)
 {
 	struct former ret = { 0 };
+	const bool deleted = q->c->r->op == OP_VOLUME_UNDELETE ||
+			     request_query_bool(q->c->r, "deleted");
 	uint64_t epoch = 0;
 
 	if (!str_to_u64(str_or(request_query(q->c->r, "epoch"), "0"), &epoch))
@@ -373,12 +375,15 @@ find_former(struct asked *q)
 			const struct volume_copy *c = &o->copies.v[k];
 
 			if (c->expired || !is_on(q, c->node_id, NULL) ||
-			    (epoch != 0 && c->epoch != epoch))
+			    (epoch != 0 && c->epoch != epoch) ||
+			    (deleted && !c->is_deleted))
 				continue;
 			if (ret.count++ == 0 || c->left_at > ret.copy->left_at)
 				ret = (struct former){ o, c, ret.count };
 		}
 	}
+	if (deleted) /* several may have the same node and epoch */
+		ret.count = ret.count > 0;
 	return ret;
 }
 
@@ -533,7 +538,7 @@ promote_former(struct asked *q, struct former f)
 
 	if (why != NULL)
 		refuse(q, 409, "cannot use the copy of volume %s on %s: %s",
-		       q->name, q->on, why);
+		       q->name, control_host(&q->v, f.copy->node_id), why);
 	if (why != NULL || !is_at_rest(q, f.o))
 		return;
 	take_claims(q, f.o->head.id, n->head.id);
@@ -734,4 +739,24 @@ void
 control_volume_promote(struct control *c)
 {
 	decide(c, promote);
+}
+
+static void
+undelete(struct asked *q)
+{
+	const struct former f = find_former(q);
+
+	if (f.count > 0)
+		promote_former(q, f);
+	else
+		refuse(q, 404,
+		       "no deleted volume %s is kept: see \"swarm volume ls "
+		       "--all\" and \"swarm volume backups %s\"",
+		       q->name, q->name);
+}
+
+void
+control_volume_undelete(struct control *c)
+{
+	decide(c, undelete);
 }

@@ -95,6 +95,59 @@ control_volume_may_exist(const struct control_env *env, const char *name)
 	return may;
 }
 
+/* ---- containers ---------------------------------------------------------- */
+
+/* Each host may have a volume of its own by any name. But one that a service
+ * depends on, or that has left this host, is the one that a user means. */
+static const struct volume_object *
+meant_elsewhere(struct homes_view *v, const char *name, const char *node_id)
+{
+	const struct volume_report *r = homes_report(v, node_id);
+	const struct volume_fact *f =
+		r != NULL ? volume_report_live(r, name) : NULL;
+	const struct volume_object *here = homes_at(v, name, node_id);
+	struct volumes all = homes_named(v, name);
+
+	if (here != NULL &&
+	    (f == NULL || !f->empty || control_volume_users(v, here).count > 0))
+		return NULL;
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume_object *o = all.v[i];
+
+		if (o->kind != VOLUME_PLAIN || str_empty(o->node_id) ||
+		    str_eq(o->node_id, node_id))
+			continue;
+		if (claims_waiting(v, o) != NULL ||
+		    (here == NULL &&
+		     str_eq(o->news.from, control_host(v, node_id))))
+			return o;
+	}
+	return NULL;
+}
+
+bool
+control_volumes_are_here(struct control *c, const struct task_spec *spec,
+			 const char *node_id)
+{
+	const struct sources all = sources_of(NULL, spec, c->a);
+	const struct volume_object *o = NULL;
+	struct homes_view v;
+
+	control_view(c->env, &v);
+	for (uint32_t i = 0; i < all.count && o == NULL; i++)
+		if (!all.v[i].folder && all.v[i].may_tie)
+			o = meant_elsewhere(&v, all.v[i].text, node_id);
+	if (o != NULL)
+		control_error(
+			c->ret, 409,
+			"volume %s is on %s, so a container on this node "
+			"would get an empty one: use \"swarm run\", which "
+			"starts it there, or name another volume",
+			o->name, o->hostname);
+	homes_view_end(&v, NULL);
+	return o == NULL;
+}
+
 /* ---- nodes --------------------------------------------------------------- */
 
 static void

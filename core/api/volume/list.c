@@ -12,6 +12,7 @@
 #include "core/manager/homes/standbys.h"
 #include "core/model/naming.h"
 #include "core/manager/scheduler/node.h"
+#include "core/protocol/volume.h"
 
 struct standby_row {
 	const char *node_id, *node;
@@ -110,6 +111,9 @@ mounts(const struct task *t, const char *name)
 {
 	const struct container_spec *c = t->spec.container;
 
+	for (uint32_t i = 0; t->slot == 0 && i < t->holds.count; i++)
+		if (str_eq(t->holds.v[i].name, name))
+			return true;
 	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++)
 		if (str_eq(c->mounts.v[i].source, name))
 			return true;
@@ -117,8 +121,8 @@ mounts(const struct task *t, const char *name)
 }
 
 /* Global services and single containers have no claims. */
-static struct strings
-users_of(struct homes_view *v, const struct volume_object *o)
+struct strings
+control_volume_users(struct homes_view *v, const struct volume_object *o)
 {
 	struct task_span tasks = state_tasks_of_node(v->state, o->node_id);
 	struct strings all = { 0 };
@@ -136,6 +140,29 @@ users_of(struct homes_view *v, const struct volume_object *o)
 				str_or(t->service_name, str_or(t->name, "")));
 	}
 	return all;
+}
+
+/* The tables have only a hash of a volume's options; the mounts have the path.
+ */
+const struct volume_object *
+control_volume_data(struct homes_view *v, const struct volume_object *o)
+{
+	const struct volume_object *folder = NULL;
+
+	if (o->kind != VOLUME_DEVICE)
+		return o;
+	homes_find_users(v);
+	for (uint32_t i = 0; i < v->users.count; i++) {
+		const struct sources *all = &v->users.v[i]->sources;
+
+		for (uint32_t k = 0; k < all->count && folder == NULL; k++)
+			if (all->v[k].folder && all->v[k].options != NULL &&
+			    volume_options_hash(all->v[k].options) ==
+				    o->options)
+				folder =
+					homes_at(v, all->v[k].text, o->node_id);
+	}
+	return folder != NULL ? folder : o;
 }
 
 static const char *
@@ -190,9 +217,10 @@ add_live(struct homes_view *v, const struct volume_object *o, struct answer *to)
 			add_standby(v, o,
 				    homes_node(v, o->standbys.v[i].node_id), r);
 	r->node = o->hostname;
-	r->backup = (struct backup_series *)series_of_volume(v->state, o);
+	r->backup = (struct backup_series *)series_of_volume(
+		v->state, control_volume_data(v, o));
 	r->epoch = o->epoch;
-	r->services = users_of(v, o);
+	r->services = control_volume_users(v, o);
 	r->move = m != NULL ? control_move_shown(v, m) : NULL;
 	r->state = state_of(v, o, r);
 	if (f != NULL)
@@ -211,7 +239,9 @@ add_former(struct homes_view *v, const struct volume_object *o,
 	struct row *r = add_row(v, &to->former, o, c->node_id);
 
 	r->epoch = c->epoch;
-	r->state = c->superseded ? "superseded" : "former";
+	r->state = c->is_deleted   ? "deleted"
+		   : c->superseded ? "superseded"
+				   : "former";
 	r->left_at = c->left_at;
 	r->until = c->until;
 	if (f != NULL)

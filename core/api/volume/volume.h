@@ -12,6 +12,12 @@
 void control_view(const struct control_env *env, struct homes_view *ret);
 /* Returns the hostname of a node, or else its ID. */
 const char *control_host(const struct homes_view *v, const char *node_id);
+/* Returns the names of the services and containers that use o. */
+struct strings control_volume_users(struct homes_view *v,
+				    const struct volume_object *o);
+/* Returns the folder that the options of o bind, or else o. */
+const struct volume_object *control_volume_data(struct homes_view *v,
+						const struct volume_object *o);
 
 /* ---- progress.c ---------------------------------------------------------- */
 
@@ -35,12 +41,23 @@ struct move_shown *control_move_shown(struct homes_view *v,
 void control_ties(struct homes_view *v, const struct service *s,
 		  struct arena *a, struct strings *to);
 
+/* ---- warnings.c ---------------------------------------------------------- */
+
+/* Appends sentences, in a: which data the service does not have where a user
+ * would expect it. */
+void control_warn_of_data(struct homes_view *v, const struct service *s,
+			  struct arena *a, struct strings *to);
+
 /* ---- guards.c ------------------------------------------------------------ */
 
 /* These return false after a reply. A volume exists with other options than the
  * spec gives it; from is the present spec, or NULL. */
 bool control_options_fit(struct control *c, const struct service_spec *from,
 			 const struct service_spec *spec);
+/* A container on this node would get an empty volume in the place of one that
+ * is elsewhere. */
+bool control_volumes_are_here(struct control *c, const struct task_spec *spec,
+			      const char *node_id);
 /* The node has data that a service would wait for. */
 bool control_node_may_go(struct control *c, const struct node_object *n);
 /* Returns false if it is certain that no node has the volume. */

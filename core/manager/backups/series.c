@@ -299,7 +299,7 @@ series_is_of_global(const struct state *state, const struct service *s,
 
 	if (!mode_is_per_node(mode_of(&s->spec)) || o->kind != VOLUME_PLAIN)
 		return false;
-	all = sources_of(&s->spec.task, &s->spec.labels, a);
+	all = sources_of(s, &s->spec.task, a);
 	for (uint32_t i = 0; i < all.count; i++)
 		if (str_eq(source_name(&all.v[i], s, 0, home, a), o->name))
 			return true;

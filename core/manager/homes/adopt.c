@@ -403,7 +403,9 @@ forget_home(struct homes_view *v, const struct volume_object *o)
 {
 	struct volume_object *to = homes_edit(v, o);
 
-	if (!was_deleted(v, o))
+	if (was_deleted(v, o))
+		homes_keep_deleted(v, to);
+	else
 		volume_keep_copies(to);
 	for (uint32_t i = 0; i < to->standbys.count; i++)
 		if (volume_standby_follows(to, &to->standbys.v[i]))

@@ -3,6 +3,7 @@
 #include "core/manager/homes/stay.h"
 #include "core/manager/homes/view.h"
 #include "core/model/naming.h"
+#include "core/protocol/stack.h"
 
 /* Beyond so many, a new claim takes the place of those of removed services. */
 #define CLAIMS_KEPT 64
@@ -169,6 +170,31 @@ claims_drop_apart(struct homes_view *v, const struct volume_object *o,
 		claim_drop(v, o, c.service, c.slot);
 		o = homes_get(v, OBJECT_VOLUME, o->head.id);
 	}
+}
+
+static bool
+is_claimed_by(const struct volume_object *o, const struct service *s)
+{
+	for (uint32_t i = 0; i < o->claims.count; i++)
+		if (str_eq(o->claims.v[i].service, s->spec.name))
+			return true;
+	return false;
+}
+
+bool
+claims_share_volume(struct homes_view *v, const struct service *s,
+		    const struct source *src)
+{
+	struct volumes all;
+	unsigned count = 0;
+
+	if (src->per_node ||
+	    kvs_get(&s->spec.labels, STACK_MEANING_LABEL) == NULL)
+		return false;
+	all = homes_named(v, source_name(src, s, 1, NULL, &v->arena));
+	for (uint32_t i = 0; i < all.count; i++)
+		count += is_claimed_by(all.v[i], s);
+	return count <= 1;
 }
 
 bool

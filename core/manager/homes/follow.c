@@ -184,7 +184,7 @@ add_follower(struct controllers *m, struct plan *p, const struct user *u,
 
 		if (n->object == NULL)
 			continue;
-		if (sources_any(st.spec))
+		if (sources_any(st.s, st.spec))
 			group_bar(&g, n, stay_bar(&p->homes, &st, n->object));
 		if (group_refuses(&g, n) != FITS)
 			ret->bars[n->slot] = why;

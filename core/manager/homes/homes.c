@@ -121,7 +121,7 @@ mark_users(struct controllers *m)
 	for (size_t i = 0; i < all.count; i++) {
 		const struct service *s = all.v[i];
 
-		if (sources_any(&s->spec.task))
+		if (sources_any(s, &s->spec.task))
 			controllers_mark(m, s->head.id);
 	}
 	m->schedule = true;
@@ -150,7 +150,7 @@ mark_claimers(struct controllers *m, const struct volume_object *o)
 static bool
 has_sources(const struct service *s)
 {
-	return s != NULL && (sources_any(&s->spec.task) ||
+	return s != NULL && (sources_any(s, &s->spec.task) ||
 			     follower_owner(&s->spec.task) != NULL);
 }
 
@@ -195,7 +195,8 @@ static void
 service_changed(struct controllers *m, const struct service *x,
 		const struct service *y)
 {
-	if (x != NULL && y != NULL && x->spec_version == y->spec_version) {
+	if (x != NULL && y != NULL && x->spec_version == y->spec_version &&
+	    strings_equal(&x->unnamed, &y->unnamed)) {
 		m->homes.due |= has_sources(y) &&
 				!str_eq(update_text(x), update_text(y));
 		return;
@@ -228,7 +229,7 @@ homes_changed(struct controllers *m, const struct change *c)
 		mark_claimers(m, c->before);
 		mark_claimers(m, c->after);
 		m->homes.due = m->homes.orders_due = true;
-	} else if (c->type == OBJECT_ADDRESS) {
+	} else if (c->type == OBJECT_ADDRESS || c->type == OBJECT_ROLLOUT) {
 		m->homes.due = true;
 	} else if (c->type == OBJECT_MOVE) {
 		m->homes.due = m->homes.orders_due = true;
@@ -355,7 +356,7 @@ ask_for_containers(struct homes *h, struct homes_view *v)
 
 		if (!seeks_devices(t))
 			continue;
-		s = sources_of(&t->spec, &t->labels, &v->arena);
+		s = sources_of(NULL, &t->spec, &v->arena);
 		for (uint32_t k = 0; k < s.count; k++)
 			if (s.v[k].device)
 				ask(h, s.v[k].text);

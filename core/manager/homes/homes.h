@@ -116,6 +116,25 @@ bool homes_waits_for_host(const struct service *s, const struct task *t);
 const struct verdict *homes_verdict_of(struct homes_view *v,
 				       const struct task *t);
 
+/* ---- unnamed.c ----------------------------------------------------------- */
+
+/* Notes in the service the paths of the unnamed volumes that nodes keep. */
+void homes_learn_unnamed(struct work *k);
+/* Returns the volume that t has at such a path. NULL: the files end with the
+ * task, or its node has not listed the volume yet. */
+const struct volume_object *
+homes_unnamed_of(struct homes_view *v, const struct task *t, const char *path);
+
+/* ---- deleted.c ----------------------------------------------------------- */
+
+/* Returns whether o has a standby or backups, or is meant to have them. */
+bool homes_is_protected(const struct homes_view *v,
+			const struct volume_object *o);
+/* A user has deleted o. Gives the copy that its home has set aside its time. */
+void homes_keep_deleted(const struct homes_view *v, struct volume_object *o);
+/* Returns the copy with which the deletion of o can be undone, or NULL. */
+const struct volume_copy *homes_deleted_copy(const struct volume_object *o);
+
 /* ---- move.c -------------------------------------------------------------- */
 
 /* For a move that is not committed. */

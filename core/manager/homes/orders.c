@@ -69,8 +69,8 @@ find_named(struct writer *w)
 
 		if (s->fallback != NULL)
 			add_named(w, s,
-				  sources_of(&s->fallback->spec.task,
-					     &s->spec.labels, &v->arena));
+				  sources_of(s, &s->fallback->spec.task,
+					     &v->arena));
 	}
 	homes_find_users(v);
 	for (uint32_t i = 0; i < v->users.count; i++)
@@ -93,6 +93,18 @@ order_keep(struct writer *w, const struct volume_object *o, const char *node_id)
 		      (struct volume_order){ VOLUME_KEEP, o->name,
 					     .last = waits,
 					     .text = s->spec.name });
+}
+
+static void
+order_protection(struct writer *w, const struct volume_object *o)
+{
+	struct volume_orders *to;
+
+	if (!homes_marks(&w->view, o->node_id) ||
+	    !homes_is_protected(&w->view, o))
+		return;
+	to = &w->by_slot[sched_nodes_get(&w->view.m->nodes, o->node_id)->slot];
+	*array_push(&to->protected, w->a) = arena_strdup(w->a, o->name);
 }
 
 /* A copy that has lost is never taken for a new volume. */
@@ -181,6 +193,7 @@ static void
 order_volume(struct writer *w, const struct volume_object *o)
 {
 	order_keep(w, o, o->node_id);
+	order_protection(w, o);
 	if (o->kind == VOLUME_FOLDER || w->view.volumes != w->view.state)
 		return;
 	for (uint32_t i = 0; i < o->copies.count; i++) {
@@ -507,6 +520,7 @@ controllers_volume_orders(struct controllers *m, struct now now,
 {
 	struct node_orders_list ret = { 0 };
 	struct writer w = { .a = a };
+	bool keeps_unnamed;
 
 	if (!m->homes.orders_due || backups_only_fetch(m->state))
 		return ret;
@@ -515,11 +529,13 @@ controllers_volume_orders(struct controllers *m, struct now now,
 	map_init(&w.named, m->index.seed);
 	w.by_slot = arena_array(a, m->nodes.slot_cap, sizeof(*w.by_slot));
 	write_all(&w);
+	keeps_unnamed = upgrade_allows(m->state, RELEASE_0_4);
 	for (size_t i = 0; i < m->nodes.count; i++) {
 		const struct sched_node *n = m->nodes.v[i];
 		struct volume_orders *o = &w.by_slot[n->slot];
 
 		o->paths = m->homes.paths;
+		o->keeps_unnamed = keeps_unnamed;
 		if (homes_marks(&w.view, n->id) && is_news(n->volumes, o))
 			*array_push(&ret, a) = (struct node_orders){ n->id, o };
 	}

@@ -485,7 +485,7 @@ place_with_owner(struct placing *w)
 		return; /* the owner is about to be replaced */
 	w->g.needs.images = NULL;
 	w->g.needs.despite_drain = true;
-	if (sources_any(w->stay.spec))
+	if (sources_any(w->stay.s, w->stay.spec))
 		group_bar(&w->g, n, stay_bar(w->v, &w->stay, n->object));
 	r = group_refuses(&w->g, n);
 	if (r == FITS) {
@@ -749,7 +749,10 @@ find_owner(struct placing *w)
 bool
 homes_may_hold(struct controllers *m, struct plan *p, const struct task *t)
 {
-	return sources_any(&t->spec) || follower_owner(&t->spec) != NULL ||
+	const struct service *s =
+		state_get(m->state, OBJECT_SERVICE, str_or(t->service_id, ""));
+
+	return sources_any(s, &t->spec) || follower_owner(&t->spec) != NULL ||
 	       is_on_host_network(t) ||
 	       (t->relieves && m->homes.returning.count > 0) ||
 	       follow_is_tied(&p->homes, t->service_name);

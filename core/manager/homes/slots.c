@@ -113,8 +113,7 @@ adopt_task(struct work *k, struct draft *d)
 	struct homes_view *v = &k->p->homes;
 	const struct task *t = draft_task(d);
 	const struct node_object *n = homes_node(v, t->node_id);
-	struct sources all =
-		sources_of(&t->spec, &k->s->spec.labels, &v->arena);
+	struct sources all = sources_of(k->s, &t->spec, &v->arena);
 
 	for (uint32_t i = 0; i < all.count && n != NULL; i++) {
 		const struct source *src = &all.v[i];
@@ -124,6 +123,9 @@ adopt_task(struct work *k, struct draft *d)
 		if (!lacks_claim(k, draft_task(d), src, name) ||
 		    !stay_may_tie(v, k->s, src, name) ||
 		    !homes_is_local(v, name, n->head.id))
+			continue;
+		if (src->unnamed != NULL &&
+		    homes_unnamed_of(v, t, src->unnamed) == NULL)
 			continue;
 		if (!is_global(k))
 			adopt_source(k, d, src, name);
@@ -280,9 +282,10 @@ stop_for_data(struct work *k, const struct slot *slot)
 void
 homes_slots(struct work *k)
 {
-	bool has_sources = sources_any(&k->s->spec.task);
+	bool has_sources = sources_any(k->s, &k->s->spec.task);
 
 	follow_slots(k);
+	homes_learn_unnamed(k);
 	for (size_t i = 0; i < k->slots.count && !plan_is_full(k->p); i++) {
 		if (has_sources)
 			adopt_slot(k, k->slots.v[i]);
@@ -359,7 +362,7 @@ homes_holds_update(struct work *k, const struct slot *slot,
 	bool active = false;
 
 	*ret_stops_first = follow_is_tied(v, k->s->spec.name);
-	if (!sources_any(st.spec))
+	if (!sources_any(st.s, st.spec))
 		return NULL;
 	stay_find(v, &st);
 	for (size_t i = 0; i < slot->count; i++) {

@@ -12,6 +12,7 @@
 #include "core/protocol/volume.h"
 #include "core/protocol/overview.h"
 #include "core/protocol/volume/protection.h"
+#include "core/protocol/volume/unnamed.h"
 #include "core/protocol/volume/untie.h"
 
 /* What belongs to a host's system, with everything below it. Each host has its
@@ -186,10 +187,37 @@ add_devices(struct sources *all, const struct host_config *h, struct arena *a)
 			add_device(all, h->disks[k].v[i].path, a);
 }
 
+/* It is protected as the volume of which it hides a part. */
+static void
+add_unnamed(struct sources *all, const struct service *s, const struct mount *m,
+	    const char *path, struct arena *a)
+{
+	const struct expand_names names = { s->head.id, s->spec.name,
+					    .task_slot = "{{.Task.Slot}}" };
+	struct source src = { .text = unnamed_name(&names, path, a),
+			      .writes = true,
+			      .may_tie = true,
+			      .per_slot = true,
+			      .unnamed = path };
+
+	if ((m != NULL && !unnamed_is_data(m)) ||
+	    unnamed_is_ephemeral(&s->spec.labels, path))
+		return;
+	if (m == NULL)
+		m = unnamed_hidden_mount(&s->spec, path);
+	if (m != NULL && m->volume != NULL)
+		src.labels =
+			protection_merge(src.labels, &m->volume->labels, a);
+	src.labels = backup_inherit(src.labels, &s->spec.labels, a);
+	add(all, &src, a);
+}
+
 struct sources
-sources_of(const struct task_spec *spec, const struct kvs *labels,
+sources_of(const struct service *s, const struct task_spec *spec,
 	   struct arena *a)
 {
+	static const struct kvs none;
+	const struct kvs *labels = s != NULL ? &s->spec.labels : &none;
 	const struct container_spec *c = spec->container;
 	const char *project = kvs_get(labels, LABEL_PROJECT_FOLDER);
 	struct sources all = { 0 };
@@ -206,19 +234,23 @@ sources_of(const struct task_spec *spec, const struct kvs *labels,
 		src.labels = backup_inherit(src.labels, labels, a);
 		add(&all, &src, a);
 	}
+	for (uint32_t i = 0; s != NULL && i < s->unnamed.count; i++)
+		add_unnamed(&all, s, unnamed_mount_at(c, s->unnamed.v[i]),
+			    s->unnamed.v[i], a);
 	add_devices(&all, host_config_of(c), a);
 	return all;
 }
 
 bool
-sources_any(const struct task_spec *spec)
+sources_any(const struct service *s, const struct task_spec *spec)
 {
 	const struct container_spec *c = spec->container;
 
 	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++)
 		if (!str_empty(c->mounts.v[i].source))
 			return true;
-	return host_config_names_devices(host_config_of(c));
+	return (s != NULL && s->unnamed.count > 0) ||
+	       host_config_names_devices(host_config_of(c));
 }
 
 const char *

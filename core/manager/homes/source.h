@@ -19,8 +19,10 @@ struct source {
 	bool must_exist;
 	bool is_made; /* if no node has it */
 	bool may_tie;
-	bool in_project;	   /* it lies beside the compose file */
-	bool per_slot, per_node;   /* its name depends on these */
+	bool in_project;	 /* it lies beside the compose file */
+	bool per_slot, per_node; /* its name depends on these */
+	const char
+		*unnamed; /* its path, if the user gave it no name; or NULL */
 	const struct kvs *options; /* of a volume; or NULL */
 	struct kvs labels;	   /* core/protocol/volume/protection.h */
 };
@@ -30,11 +32,11 @@ struct sources {
 };
 
 /* Lists each source once, in a. Leaves out volumes that no later task could
- * use. labels are those of the service. */
-struct sources sources_of(const struct task_spec *spec,
-			  const struct kvs *labels, struct arena *a);
-/* Returns whether spec has a named volume, a bind mount or a device. */
-bool sources_any(const struct task_spec *spec);
+ * use. spec is that of s, or of one of its tasks. s may be NULL. */
+struct sources sources_of(const struct service *s, const struct task_spec *spec,
+			  struct arena *a);
+/* Returns whether there is a volume that lasts, a bind mount or a device. */
+bool sources_any(const struct service *s, const struct task_spec *spec);
 
 /* Returns the name without templates. s and n may be NULL. */
 const char *source_name(const struct source *src, const struct service *s,

@@ -181,7 +181,8 @@ is_together(struct homes_view *v, const struct service *s,
 {
 	return s != NULL && !src->per_slot &&
 	       (mode_is_job(mode_of(&s->spec)) ||
-		(src->folder && !limits_replicas(s)) ||
+		(!limits_replicas(s) &&
+		 (src->folder || claims_share_volume(v, s, src))) ||
 		stay_sharer(v, s, src) != NULL);
 }
 
@@ -652,12 +653,10 @@ anchor_at_others(struct homes_view *v, struct stay *st)
 void
 stay_find(struct homes_view *v, struct stay *st)
 {
-	static const struct kvs none;
 	const struct service *s = st->s;
 
 	*st = (struct stay){ s, st->spec, st->slot, .lost = st->lost };
-	st->sources = sources_of(st->spec, s != NULL ? &s->spec.labels : &none,
-				 &v->arena);
+	st->sources = sources_of(s, st->spec, &v->arena);
 	if (s != NULL && is_global(s))
 		return;
 	for (uint32_t i = 0; i < st->sources.count; i++) {
@@ -690,6 +689,8 @@ bar_source(struct homes_view *v, const struct stay *st,
 						    : NULL;
 	if (src->writes && homes_disk_fault(v, n->head.id) != NULL)
 		return "the disk for volumes has failed";
+	if (src->unnamed != NULL && upgrade_is_older(n, RELEASE_0_4))
+		return "swarm needs an upgrade to keep unnamed volumes";
 	if (src->options == NULL && src->may_tie && is_shared_volume(v, name) &&
 	    homes_at(v, name, n->head.id) == NULL)
 		return arena_printf(&v->arena,

@@ -381,9 +381,8 @@ add_user(struct homes_view *v, const struct service *s)
 	if (u != NULL)
 		return u;
 	u = arena_alloc(&v->arena, sizeof(*u));
-	*u = (struct user){ s,
-			    .sources = sources_of(&s->spec.task,
-						  &s->spec.labels, &v->arena) };
+	*u = (struct user){ s, .sources = sources_of(s, &s->spec.task,
+						     &v->arena) };
 	*array_push(&v->users, &v->arena) = u;
 	(void)map_put(&v->user_index, str_or(s->spec.name, ""), u);
 	return u;
@@ -397,7 +396,7 @@ homes_find_users(struct homes_view *v)
 	for (size_t i = 0; i < all.count && !v->has_users; i++) {
 		const struct service *s = all.v[i], *owner;
 
-		if (sources_any(&s->spec.task))
+		if (sources_any(s, &s->spec.task))
 			(void)add_user(v, s);
 		if (follower_owner(&s->spec.task) == NULL)
 			continue;

@@ -144,6 +144,10 @@ const struct service *claims_current(struct homes_view *v,
 const struct service *claims_waiting(struct homes_view *v,
 				     const struct volume_object *o);
 
+/* Returns whether the replicas of s are to share the volume, as with Compose.
+ * Those that have one on each of several hosts already keep them. */
+bool claims_share_volume(struct homes_view *v, const struct service *s,
+			 const struct source *src);
 /* Returns a service with a current claim that cannot run on a host with s, or
  * NULL. */
 const struct service *claims_apart(struct homes_view *v,

@@ -117,6 +117,9 @@
 
 /* The following have no flags. */
 #define SERVICE_LABELS(ROW) \
+	ROW(LABEL_EPHEMERAL, NULL, TEXT, NULL, \
+	    "Paths of unnamed volumes, between commas, whose files may end " \
+	    "with each task; or all"), \
 	ROW(LABEL_CERTS, NULL, TEXT, NULL, \
 	    "Host names, between commas, whose certificates the tasks get", \
 	    .accept = cert_check_hosts)

@@ -293,8 +293,10 @@ edited(struct node *n, const struct volume_fact *f, bool created)
 		r.facts.v[had - r.facts.v].empty &= f->empty;
 	} else if (had != NULL) {
 		to = &r.facts.v[had - r.facts.v];
-		to->role = str_eq(to->id, f->id) ? f->role : 0;
+		to->role = str_eq(to->id, f->id) ? COPY_DELETED : 0;
 		to->move = NULL;
+		if (f->role == COPY_FORMER)
+			*array_add(&r.facts, &n->step.arena) = *f;
 	}
 	take_facts(n, r);
 	n->volumes.outdated = n->volumes.change.job != 0;
@@ -641,6 +643,15 @@ node_volume_is_needed(const struct node *n, const char *name)
 			return true;
 	return n->phase != NODE_OUTSIDE &&
 	       !(n->volumes.gate.has_orders && session_is_open(n));
+}
+
+bool
+node_volume_is_protected(const struct node *n, const char *name)
+{
+	/* Standbys and backups mark the store: see mark_store(). */
+	if (!n->volumes.gate.has_orders)
+		return n->disk.needs >= RELEASE_0_3;
+	return strings_has(&n->volumes.gate.orders.protected, name);
 }
 
 bool

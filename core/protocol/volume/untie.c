@@ -40,9 +40,15 @@ is_named(const char *word, const struct mount *m, struct arena *a)
 bool
 untie_names(const struct kvs *labels, const struct mount *m, struct arena *a)
 {
-	const char *list = str_or(kvs_get(labels, LABEL_UNTIE), ""), *word;
+	return untie_list_names(kvs_get(labels, LABEL_UNTIE), m, a);
+}
 
-	while ((word = next_word(&list, a)) != NULL)
+bool
+untie_list_names(const char *list, const struct mount *m, struct arena *a)
+{
+	const char *word;
+
+	while (list != NULL && (word = next_word(&list, a)) != NULL)
 		if (is_named(word, m, a))
 			return true;
 	return false;

@@ -9,6 +9,8 @@
 
 bool untie_names(const struct kvs *labels, const struct mount *m,
 		 struct arena *a);
+/* The same for any list of that form, which may be NULL. */
+bool untie_list_names(const char *list, const struct mount *m, struct arena *a);
 /* Fails with -EINVAL if the label names something that is not mounted. */
 int untie_check(const struct service_spec *spec, struct err *e);
 

@@ -139,6 +139,8 @@ TYPE(volume_orders, "VolumeOrders",
 	LIST(tracked, "Tracked", 70, SINCE(RELEASE_0_4), tracked),
 	U64(incarnation, "Incarnation", 71, SINCE(RELEASE_0_4)),
 	U64(writer, "Writer", 72, SINCE(RELEASE_0_4)),
+	BOOL(keeps_unnamed, "KeepsUnnamed", 90, OMIT),
+	STRINGS(protected, "Protected", 91, OMIT),
 	STRINGS(paths, "Paths", 2, 0));
 #undef THIS
 /* clang-format on */

@@ -174,6 +174,8 @@ struct tracked {
 struct volume_orders {
 	LIST_OF(struct volume_order) all;
 	struct strings paths; /* to report on */
+	bool keeps_unnamed; /* also of tasks that run already: see unnamed.h */
+	struct strings protected; /* volumes that a deletion only sets aside */
 	LIST_OF(struct tracked) tracked;
 	uint64_t incarnation; /* of the cluster; 0: begin no lineage yet */
 	uint64_t writer;      /* for a job: random, and new for each daemon */

@@ -16,6 +16,7 @@
 #include "net/cli/service/progress_view.h"
 #include "net/cli/screen.h"
 #include "net/cli/service/runs.h"
+#include "net/cli/service/warnings.h"
 
 #define POLL_MS 100
 #define READ_BYTES_PER_MS 300 /* about one task in 5 ms */
@@ -70,6 +71,7 @@ ask_tasks(struct cli *cli, const char *id, const char *more, struct arena *a,
 }
 
 struct watch {
+	struct service service; /* in the arena of the current poll */
 	struct cli *cli;
 	const char *id;
 	bool show;
@@ -129,15 +131,14 @@ poll_once(struct watch *w, struct arena *a, struct progress_view *v,
 	  struct err *e)
 {
 	struct task_list tasks = { 0 };
-	struct service s = { 0 };
-	int r = ask_service(w->cli, w->id, a, &s, e);
+	int r = ask_service(w->cli, w->id, a, &w->service, e);
 
 	if (r == 0)
 		r = ask_tasks(w->cli, w->id, ",\"_up-to-date\":{\"true\":true}",
 			      a, &tasks, e);
 	if (r < 0)
 		return r;
-	progress_look(&s, &tasks, a, v);
+	progress_look(&w->service, &tasks, a, v);
 	if (!progress_is_partial(v))
 		return 0;
 	r = ask_tasks(w->cli, w->id, "", a, &tasks, e);
@@ -196,6 +197,8 @@ watch_step(void *ctx, struct arena *a)
 		w->exit_code = cli_fail(w->cli, "%s", cli_clean(a, why));
 	if (state == PROGRESS_DONE && w->show && !w->cli->out_tty)
 		fprintf(w->cli->out, "verify: %s\n", text);
+	if (state == PROGRESS_DONE)
+		warnings_print(w->cli, &w->service, NULL);
 	return state != PROGRESS_WAITS;
 }
 

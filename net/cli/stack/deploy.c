@@ -7,6 +7,7 @@
 #include "net/cli/image/credentials.h"
 #include "net/cli/format.h"
 #include "net/cli/service/release.h"
+#include "net/cli/service/warnings.h"
 #include "net/cli/stack/stack.h"
 
 /* ---- the request ----------------------------------------------------- */
@@ -115,6 +116,9 @@ deploy(struct cli *cli, const struct parsed *p, bool dry_run,
 		if (r < 0)
 			locate(f.doc, s->name, ret_body, e);
 	}
+	if (r == 0 && !dry_run && flag_bool(p, "detach"))
+		for (uint32_t i = 0; i < s->services.count; i++)
+			warnings_print_of_image(cli, &s->services.v[i].spec);
 	*ret_name = arena_strdup(&cli->arena, str_or(s->name, ""));
 	arena_wipe(&a);
 	return r;

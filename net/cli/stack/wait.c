@@ -14,6 +14,7 @@
 #include "net/cli/service/progress.h"
 #include "net/cli/service/progress_view.h"
 #include "net/cli/service/routes.h"
+#include "net/cli/service/warnings.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/service/runs.h"
 
@@ -39,6 +40,7 @@ struct member {
 };
 
 struct stack_watch {
+	const struct strings *warnings; /* that were printed already */
 	struct cli *cli;
 	const char *services_path, *tasks_path;
 	struct member *v;
@@ -383,6 +385,8 @@ step(void *ctx, struct arena *a)
 	show(w, a);
 	if (!is_over(w, failed, first, a))
 		return false;
+	for (uint32_t i = 0; i < services.count; i++)
+		warnings_print(w->cli, &services.v[i], w->warnings);
 	for (uint32_t i = 0; w->show && w->exit_code == 0 && i < w->count; i++)
 		routes_print(w->cli,
 			     &find_service(&services, w->v[i].id)->spec);
@@ -415,6 +419,7 @@ stack_wait(struct cli *cli, const struct parsed *p, const char *name,
 	const char *current = "_up-to-date=true", *filters = NULL;
 	const struct strings none = { 0 }, only = { &current, 1 };
 	struct stack_watch w = {
+		.warnings = &answer->warnings,
 		.cli = cli,
 		.timeout_ns = flag_ns(p, "timeout"),
 		.began = cli->clock_ns(cli),

@@ -28,6 +28,9 @@ static const struct flag create_flags[] = {
 	ON("The node whose volume is meant, if several have one of this name")
 #define EPOCH                                                                  \
 	FLAG("epoch", 0, FLAG_U64, "Which former copy, if the node has several")
+#define PURGE                                                                  \
+	FLAG("purge", 0, FLAG_BOOL,                                            \
+	     "Free the space now, although a volume has a standby or backups")
 
 static const struct flag abandon_flags[] = { ON_WHICH };
 
@@ -75,16 +78,29 @@ static const struct flag prune_flags[] = {
 	     "them"),
 	FILTER(0, "label and label!"),
 	DO_NOT_ASK,
+	PURGE,
 };
 
 static const struct flag rm_flags[] = {
+	FLAG("deleted", 0, FLAG_BOOL,
+	     "Delete the copy that an earlier deletion has kept"),
 	EPOCH,
 	FLAG("force", 'f', FLAG_BOOL,
 	     "Ignore volumes that do not exist; other nodes then need --on"),
 	FLAG("former", 0, FLAG_BOOL,
 	     "Delete a former copy, not the one in use"),
 	ON_WHICH,
+	PURGE,
 };
+
+static const struct flag risks_flags[] = {
+	FILTER('f',
+	       "name, node, service and lost-with (task, host or all-hosts)"),
+	LIST_FORMAT,
+	FLAG("quiet", 'q', FLAG_BOOL, "Print only the names"),
+};
+
+static const struct flag undelete_flags[] = { ON_WHICH };
 
 static const struct flag backup_flags[] = {
 	FLAG("accept", 0, FLAG_BOOL,
@@ -170,10 +186,18 @@ static const struct command rows[] = {
 	  "Bring back a volume from a backup, and keep its present data",
 	  "swarm volume restore --at 24h --as yesterday shop_db",
 	  FLAGS(restore_flags), 1, 1, 0, cmd_volume_restore },
+	{ "volume risks", NULL, "[OPTIONS]",
+	  "List all data, its protection, and what a failure would lose",
+	  "swarm volume risks --filter lost-with=host", FLAGS(risks_flags), 0,
+	  0, 0, cmd_volume_risks },
 	{ "volume rm", "volume remove", "[OPTIONS] VOLUME [VOLUME...]",
 	  "Delete volumes with their data, unless in use",
 	  "swarm volume rm data", FLAGS(rm_flags), 1, ARGS_MANY, 0,
 	  cmd_volume_rm },
+	{ "volume undelete", NULL, "[OPTIONS] VOLUME",
+	  "Bring back a deleted volume that had a standby or backups",
+	  "swarm volume undelete shop_db", FLAGS(undelete_flags), 1, 1, 0,
+	  cmd_volume_undelete },
 };
 
 const struct command_table volume_table = TABLE(rows);

@@ -1,6 +1,6 @@
 /*
- * change.c - swarm volume move, abandon, promote: they change where services
- * find their data.
+ * change.c - swarm volume move, abandon, promote, undelete: they change where
+ * services find their data.
  */
 
 #include "core/base/str.h"
@@ -78,4 +78,10 @@ int
 cmd_volume_promote(struct cli *cli, const struct parsed *p)
 {
 	return change(cli, p, "promote", "epoch", flag_str(p, "epoch"));
+}
+
+int
+cmd_volume_undelete(struct cli *cli, const struct parsed *p)
+{
+	return change(cli, p, "undelete", NULL, NULL);
 }

@@ -187,10 +187,22 @@ cmd_volume_create(struct cli *cli, const struct parsed *p)
 /* ---- prune, rm ----------------------------------------------------------- */
 
 static void
+put_kept(struct cli *cli, const char *name)
+{
+	name = cli_clean(&cli->arena, str_or(name, ""));
+	fprintf(cli->err,
+		"A volume with a standby or backups is kept for a day: \"swarm "
+		"volume undelete %s\" brings it back, and \"swarm volume rm "
+		"--deleted %s\" frees its space\n",
+		name, name);
+}
+
+static void
 put_pruned(struct cli *cli, struct buf *body)
 {
 	json_t *report = json_loadb(buf_cstr(body), body->len, 0, NULL);
 	const json_t *list = tree_get(report, "VolumesDeleted");
+	const json_t *kept = tree_get(report, "VolumesKept");
 	int64_t bytes = tree_i64(report, "SpaceReclaimed");
 
 	if (json_array_size(list) > 0)
@@ -204,6 +216,8 @@ put_pruned(struct cli *cli, struct buf *body)
 		fputc('\n', cli->out);
 	fprintf(cli->out, "Total reclaimed space: %s\n",
 		text_bytes(&cli->arena, bytes));
+	for (size_t i = 0; i < json_array_size(kept); i++)
+		put_kept(cli, json_string_value(json_array_get(kept, i)));
 	json_decref(report);
 }
 
@@ -234,7 +248,8 @@ cmd_volume_prune(struct cli *cli, const struct parsed *p)
 	if (rc == 0)
 		rc = cli_ask(cli, "POST",
 			     cli_path(cli, "/volumes/prune", "filters", filters,
-				      NULL),
+				      "purge",
+				      flag_bool(p, "purge") ? "1" : NULL, NULL),
 			     NULL, &body, &e);
 	if (rc == 0)
 		put_pruned(cli, &body);
@@ -250,7 +265,8 @@ remove_former(struct cli *cli, const struct parsed *p, const char *name,
 	int r = cli_ask(cli, "POST",
 			cli_path(cli, "/swarm/volumes/discard", "name", name,
 				 "on", flag_str(p, "on"), "epoch",
-				 flag_str(p, "epoch"), NULL),
+				 flag_str(p, "epoch"), "deleted",
+				 flag_bool(p, "deleted") ? "1" : NULL, NULL),
 			NULL, &body, e);
 
 	return r == -ENOENT && flag_bool(p, "force") ? 0 : r;
@@ -261,12 +277,16 @@ remove_at(struct cli *cli, const struct parsed *p, const struct volume_place *v,
 	  struct err *e)
 {
 	owned(buf_fini) struct buf body = { 0 };
-	const char *path = volume_path(cli, v, "");
+	const char *path =
+		arena_printf(&cli->arena, "%s%c%s=1%s", volume_path(cli, v, ""),
+			     v->node_id != NULL ? '&' : '?',
+			     flag_bool(p, "purge") ? "purge" : "report",
+			     flag_bool(p, "force") ? "&force=1" : "");
+	int r = cli_ask(cli, "DELETE", path, NULL, &body, e);
 
-	if (flag_bool(p, "force"))
-		path = arena_printf(&cli->arena, "%s%cforce=1", path,
-				    v->node_id != NULL ? '&' : '?');
-	return cli_ask(cli, "DELETE", path, NULL, &body, e);
+	if (r == 0 && body.len > 0)
+		put_kept(cli, v->name);
+	return r;
 }
 
 /* This node's volume can be removed without the managers. Scripts use --force
@@ -296,7 +316,8 @@ remove_live(struct cli *cli, const struct parsed *p, const char *name,
 int
 cmd_volume_rm(struct cli *cli, const struct parsed *p)
 {
-	bool former = flag_bool(p, "former") || flag_given(p, "epoch");
+	bool former = flag_bool(p, "former") || flag_bool(p, "deleted") ||
+		      flag_given(p, "epoch");
 	owned(buf_fini) struct buf errors = { 0 };
 
 	for (uint32_t i = 0; i < p->args.count; i++) {

@@ -217,11 +217,18 @@ put_pruned(struct usage *u)
 	json_open(&w, '{');
 	json_key(&w, "VolumesDeleted");
 	json_open(&w, '[');
-	for (uint32_t i = 0; i < u->pruned.names.count; i++) {
+	for (uint32_t i = 0; i < u->pruned.names.count; i++)
 		json_str(&w, u->pruned.names.v[i]);
-		sum += u->sizes[i];
-	}
 	json_close(&w, ']');
+	if (u->pruned.kept.count > 0) {
+		json_key(&w, "VolumesKept");
+		json_open(&w, '[');
+		for (uint32_t i = 0; i < u->pruned.kept.count; i++)
+			json_str(&w, u->pruned.kept.v[i]);
+		json_close(&w, ']');
+	}
+	for (uint32_t i = 0; i < u->pruned.paths.count; i++)
+		sum += u->sizes[i];
 	json_put_i64(&w, "SpaceReclaimed", sum);
 	json_close(&w, '}');
 	volumes_sweep(u->d->options.root);

@@ -12,6 +12,12 @@ is_needed(void *ctx, const char *name)
 }
 
 static bool
+is_protected(void *ctx, const char *name)
+{
+	return node_volume_is_protected(((struct daemon *)ctx)->node, name);
+}
+
+static bool
 is_mounted(void *ctx, const char *name)
 {
 	return node_volume_is_mounted(((struct daemon *)ctx)->node, name);
@@ -33,11 +39,13 @@ on_changed(void *ctx, const struct volume_fact *f)
 struct volumes_host
 api_volumes_host(struct daemon *d, struct arena *a)
 {
-	struct volumes_host h = {
-		d->options.root,	.is_member = node_id(d->node) != NULL,
-		.is_needed = is_needed, .is_mounted = is_mounted,
-		.changed = on_changed,	.ctx = d
-	};
+	struct volumes_host h = { d->options.root,
+				  .is_member = node_id(d->node) != NULL,
+				  .is_needed = is_needed,
+				  .is_protected = is_protected,
+				  .is_mounted = is_mounted,
+				  .changed = on_changed,
+				  .ctx = d };
 
 	node_volumes_used(d->node, a, &h.used);
 	return h;

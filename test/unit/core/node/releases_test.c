@@ -178,6 +178,14 @@ static const char *const of_0_4[] = {
 	"BackupSeries.Known", "BackupJob.Options",
 	/* It notices no clone, and is sent no "challenge" or "claim". */
 	"Message.Claim",
+	/* Unnamed volumes end with their task. Once one lasts, its service
+	 * needs 0.4.0, and stay_bar() keeps it from earlier nodes. */
+	"Task.KeepsUnnamed", "TaskStatus.Unnamed", "TaskStatus.KeepsUnnamed",
+	"VolumeOrders.KeepsUnnamed",
+	/* A deletion is final, or its copy is listed as superseded. */
+	"VolumeOrders.Protected", "VolumeCopy.Deleted",
+	/* The copy stays as a former one, but is no problem. */
+	"VolumeCopy.Rival",
 	/* An earlier leader does not act on these, and lists no problem. */
 	"VolumeReport.DiskFault",
 	"StandbyStatus.IsFinal",

@@ -171,6 +171,9 @@ T(numbers_never_change)
 		"POST /rollouts/{id}/finish",
 		"GET /watch",
 		"GET /services/{id}/usage",
+		"POST /swarm/volumes/undelete",
+		"GET /swarm/data",
+		"GET /services/{id}/warnings",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(routes); i++)

@@ -25,9 +25,10 @@ static const struct fake_answer answers[] = {
 	  "{\"Volumes\":[" ROW("b", USED) "," ROW("c",
 						  ",\"State\":\"away\"") "]}",
 	  0 },
-	{ "DELETE /volumes/db", 404, "{\"message\":\"no such volume\"}", 0 },
-	{ "DELETE /volumes/db?force=1", 204, "", 0 },
-	{ "DELETE /swarm/volumes/db?node=id-b", 204, "", 0 },
+	{ "DELETE /volumes/db?report=1", 404,
+	  "{\"message\":\"no such volume\"}", 0 },
+	{ "DELETE /volumes/db?report=1&force=1", 204, "", 0 },
+	{ "DELETE /swarm/volumes/db?node=id-b&report=1", 204, "", 0 },
 
 	{ "POST /swarm/volumes/move?name=db&on=&to=b", 200, "{\"Move\":\"1\"}",
 	  0 },

@@ -1,0 +1,140 @@
+/* unnamed.c - the node's part of core/protocol/volume/unnamed.h. */
+#include "core/protocol/volume/unnamed.h"
+
+#include <string.h>
+
+#include "core/agent/agent_impl.h"
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/model/text.h"
+
+#define PATHS_BYTES_MAX                                                        \
+	32768 /* the leader ignores a status that is too long                  \
+	       */
+
+bool
+unnamed_are_wanted(const struct agent *a, const struct local_task *lt)
+{
+	return lt->task->keeps_unnamed ||
+	       (a->gate != NULL && a->gate->orders.keeps_unnamed &&
+		unnamed_may_last(lt->task));
+}
+
+static void
+add(struct kvs *to, const char *path, uint32_t number, struct arena *a)
+{
+	if (!str_eq(path, "/") && to->count < UNNAMED_MAX)
+		*to = kvs_with(to, a, path, arena_printf(a, "%u", number));
+}
+
+/* Returns each path, with its number in the container's directory. */
+static struct kvs
+find_all(const struct local_task *lt, struct arena *a)
+{
+	const struct container_spec *c = lt->task->spec.container;
+	const struct runner_image *image = lt->r.image;
+	struct kvs all = { 0 };
+
+	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++)
+		if (unnamed_is_data(&c->mounts.v[i]))
+			add(&all, path_clean(c->mounts.v[i].target, a), i + 1,
+			    a);
+	for (uint32_t i = 0; image != NULL && i < image->volumes.count; i++) {
+		const struct mount m = { .type = MOUNT_VOLUME,
+					 .target = path_clean(
+						 image->volumes.v[i], a) };
+
+		if (unnamed_is_data(&m) &&
+		    unnamed_mount_at(c, m.target) == NULL)
+			add(&all, m.target, UNNAMED_IMAGE_FIRST + i, a);
+	}
+	return all;
+}
+
+void
+unnamed_report(struct local_task *lt)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const struct kvs all = find_all(lt, &a);
+	size_t bytes = 0;
+
+	if (str_empty(lt->task->service_id))
+		return;
+	for (uint32_t i = 0; i < all.count; i++) {
+		bytes += strlen(all.v[i].key);
+		if (bytes <= PATHS_BYTES_MAX)
+			strings_add(&lt->r.status.unnamed, &lt->arena,
+				    all.v[i].key);
+	}
+}
+
+/* Returns NULL if the path is ephemeral. */
+static const char *
+name_of(const struct agent *a, const struct local_task *lt, const char *path,
+	struct arena *arena)
+{
+	const struct expand_names names = prepare_names(a, lt, arena);
+	struct mount m = { .type = MOUNT_VOLUME, .target = path };
+
+	unnamed_name_mount(&names, &m, arena);
+	return m.source;
+}
+
+/* Each daemon gives the order once, since the last one may have died before it
+ * was carried out. */
+void
+unnamed_rescue(struct agent *a, struct local_task *lt)
+{
+	struct arena *arena = &a->out_arena;
+	struct kvs all, names = { 0 };
+
+	if (!a->scanned || lt->task == NULL || lt->task->keeps_unnamed ||
+	    lt->moved_unnamed || lt->r.phase != PHASE_RUNNING ||
+	    lt->r.status.unnamed.count == 0 || !unnamed_are_wanted(a, lt))
+		return;
+	all = find_all(lt, arena);
+	for (uint32_t i = 0; i < all.count; i++) {
+		const char *name = name_of(a, lt, all.v[i].key, arena);
+
+		if (name != NULL)
+			names = kvs_with(&names, arena, all.v[i].value, name);
+	}
+	lt->moved_unnamed = lt->r.status.keeps_unnamed = true;
+	lt->row_dirty = lt->status_dirty = true;
+	out_order(a, lt, RUNNER_KEEP, NULL)->kept = names;
+	out_flush(a, lt);
+}
+
+static bool
+is_adopted(const struct volume_orders *orders, const struct task *t,
+	   const char *name)
+{
+	for (uint32_t i = 0; i < t->holds.count; i++)
+		if (str_eq(t->holds.v[i].name, name))
+			return true;
+	for (uint32_t i = 0; i < orders->all.count; i++)
+		if (orders->all.v[i].verb == VOLUME_KEEP &&
+		    str_eq(orders->all.v[i].name, name))
+			return true;
+	return false;
+}
+
+/* Otherwise a task that fails at once could be replaced on another node. */
+const char *
+unnamed_awaited(const struct agent *a, const struct local_task *lt,
+		struct arena *arena)
+{
+	const struct task_status *s = &lt->r.status;
+
+	if (a->gate == NULL || !s->keeps_unnamed || s->state > TASK_READY ||
+	    lt->task->slot == 0)
+		return NULL;
+	for (uint32_t i = 0; i < s->unnamed.count; i++) {
+		const char *name = name_of(a, lt, s->unnamed.v[i], arena);
+
+		if (name != NULL &&
+		    !is_adopted(&a->gate->orders, lt->task, name))
+			return name;
+	}
+	return NULL;
+}

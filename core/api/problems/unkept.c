@@ -1,0 +1,103 @@
+/* unkept.c - data that its user takes for kept, but that is about to be lost.
+ */
+#include "core/api/problems/finders.h"
+#include "core/base/str.h"
+#include "core/manager/homes/homes.h"
+#include "core/model/naming.h"
+#include "core/protocol/volume/unnamed.h"
+
+#define LISTED_NS (10 * NS_PER_S) /* for a node to list a new volume */
+
+/* Returns why the files at path end with t, or NULL if that is as meant. */
+static const char *
+why_unkept(const struct search *s, const struct service *service,
+	   const struct task *t, const char *path)
+{
+	if (unnamed_is_ephemeral(&service->spec.labels, path) ||
+	    homes_unnamed_of(s->homes, t, path) != NULL)
+		return NULL;
+	if (!t->status.keeps_unnamed)
+		return unnamed_hidden_text(&service->spec, path, s->a);
+	if (homes_report(s->homes, t->node_id) == NULL || t->follows_data ||
+	    t->status.applied_at + LISTED_NS > s->env->now.wall_ns)
+		return NULL;
+	return arena_printf(s->a,
+			    "the files in %s could not be moved from the "
+			    "container to a volume",
+			    path);
+}
+
+static bool
+find_in_task(const struct search *s, const struct service *service,
+	     const struct task *t, struct problem *ret)
+{
+	for (uint32_t i = 0; i < t->status.unnamed.count; i++) {
+		const char *path = str_or(t->status.unnamed.v[i], "");
+		const char *why = why_unkept(s, service, t, path);
+
+		if (why == NULL)
+			continue;
+		ret->since = t->running_at;
+		ret->cause =
+			arena_printf(s->a, "%s; they are lost when %s ends",
+				     why, problem_task_name(s, t));
+		ret->remedy = arena_printf(
+			s->a,
+			"save them with \"swarm cp %s:%s DIRECTORY\", fill a "
+			"volume with \"swarm volume import\", and mount it at "
+			"that path; if they may be lost: swarm service update "
+			"--label-add %s=all %s",
+			task_name(t, s->a), path, LABEL_EPHEMERAL,
+			service->spec.name);
+		return true;
+	}
+	return false;
+}
+
+bool
+find_data_unkept(const struct search *s, const void *object,
+		 struct problem *ret)
+{
+	const struct service *service = object;
+	const struct task_span all =
+		state_tasks_of_service(s->env->state, service->head.id);
+
+	for (size_t i = 0; i < all.count && service->job == NULL; i++)
+		if (all.v[i]->status.state == TASK_RUNNING &&
+		    task_is_wanted(all.v[i]) &&
+		    find_in_task(s, service, all.v[i], ret))
+			return true;
+	return false;
+}
+
+bool
+find_data_deleted(const struct search *s, const void *object,
+		  struct problem *ret)
+{
+	const struct volume_object *o = object;
+	const struct volume_copy *c = homes_deleted_copy(o);
+	const struct service *user = NULL;
+	struct volumes all;
+	const char *host;
+
+	if (c == NULL)
+		return false;
+	all = homes_named(s->homes, o->name);
+	for (uint32_t i = 0; i < all.count && user == NULL; i++)
+		if (all.v[i]->head.created_at >= c->left_at)
+			user = claims_current(s->homes, all.v[i]);
+	if (user == NULL)
+		return false;
+	host = problem_host_name(s, c->node_id);
+	ret->since = c->left_at;
+	ret->cause = arena_printf(s->a,
+				  "it was deleted, and service %s began with a "
+				  "new one; %s keeps the old data for a day",
+				  user->spec.name, host);
+	ret->remedy = arena_printf(
+		s->a,
+		"to return to that data: swarm volume undelete %s --on %s; to "
+		"go on without it: swarm volume rm --deleted %s --on %s",
+		o->name, host, o->name, host);
+	return true;
+}

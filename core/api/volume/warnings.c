@@ -1,0 +1,167 @@
+/*
+ * warnings.c - GET /services/ID/warnings: data that a service does not have
+ * where its user would expect it. Commands print them after a deployment.
+ */
+#include "core/api/volume/volume.h"
+#include "core/base/json.h"
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/manager/backups/backups.h"
+#include "core/manager/homes/homes.h"
+#include "core/manager/homes/stay.h"
+#include "core/model/naming.h"
+#include "core/protocol/volume/unnamed.h"
+
+static void
+warn_of_hidden(const struct service *s, const struct task *t, struct arena *a,
+	       struct strings *to)
+{
+	for (uint32_t i = 0; i < t->status.unnamed.count; i++) {
+		const char *path = str_or(t->status.unnamed.v[i], "");
+		const char *text = unnamed_hidden_text(&s->spec, path, a);
+
+		if (text != NULL)
+			strings_add(
+				to, a,
+				arena_printf(a, "%s; they %s", text,
+					     t->status.keeps_unnamed
+						     ? "are in a volume of "
+						       "their own: see \"swarm "
+						       "volume risks\""
+						     : "are lost with each "
+						       "task: mount a volume "
+						       "at that path"));
+	}
+}
+
+/* Returns NULL unless the volume begins empty beside earlier data. */
+static const char *
+earlier_data(struct homes_view *v, const char *name, struct arena *a)
+{
+	const struct object_span series =
+		state_all_named(v->state, OBJECT_SERIES, name);
+	const struct volumes all = homes_named(v, name);
+	int64_t deleted_at = 0, oldest = INT64_MAX;
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume_object *o = all.v[i];
+		const struct volume_copy *c = homes_deleted_copy(o);
+
+		if (c != NULL && c->left_at > deleted_at)
+			deleted_at = c->left_at;
+		if (!str_empty(o->node_id) && o->head.created_at < oldest)
+			oldest = o->head.created_at;
+	}
+	if (deleted_at != 0 && deleted_at <= oldest)
+		return arena_printf(
+			a, "\"swarm volume undelete %s\" brings it back", name);
+	for (size_t i = 0; i < series.count && oldest == INT64_MAX; i++)
+		if (((const struct backup_series *)series.v[i])->good_at != 0)
+			return arena_printf(
+				a,
+				"\"swarm volume backups %s\" lists its backups",
+				name);
+	return NULL;
+}
+
+static void
+warn_of_deleted(struct homes_view *v, const struct service *s, const char *name,
+		struct arena *a, struct strings *to)
+{
+	const char *how = earlier_data(v, name, a);
+
+	if (how != NULL)
+		strings_add(
+			to, a,
+			arena_printf(a,
+				     "%s starts without the data that volume "
+				     "%s had before its deletion: %s",
+				     s->spec.name, name, how));
+}
+
+/* Those of a removed service of the same name are not used again. */
+static void
+warn_of_unnamed(struct homes_view *v, const struct service *s, struct arena *a,
+		struct strings *to)
+{
+	const char *prefix = arena_printf(a, "%s.1.", s->spec.name);
+	const struct volumes all = homes_all(v);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume_object *o = all.v[i];
+
+		if (str_starts(o->name, prefix) && !str_empty(o->node_id) &&
+		    claim_exists(o, s->spec.name, 1) && !claims_name(v, o))
+			strings_add(
+				to, a,
+				arena_printf(a,
+					     "%s no longer uses its unnamed "
+					     "volume %s, whose files stay on "
+					     "%s until \"swarm volume rm\"",
+					     s->spec.name, o->name,
+					     o->hostname));
+	}
+}
+
+void
+control_warn_of_data(struct homes_view *v, const struct service *s,
+		     struct arena *a, struct strings *to)
+{
+	const struct task_span tasks =
+		state_tasks_of_service(v->state, s->head.id);
+	const struct sources all = sources_of(s, &s->spec.task, a);
+
+	for (size_t i = 0; i < tasks.count; i++)
+		if (task_is_wanted(tasks.v[i]) &&
+		    task_is_current(s, tasks.v[i]))
+			warn_of_hidden(s, tasks.v[i], a, to);
+	for (uint32_t i = 0; i < all.count; i++)
+		if (!all.v[i].folder)
+			warn_of_deleted(v, s,
+					source_name(&all.v[i], s, 1, NULL, a),
+					a, to);
+	warn_of_unnamed(v, s, a, to);
+}
+
+static void
+warn_of_replicas(struct homes_view *v, const struct service *s, struct arena *a,
+		 struct strings *to)
+{
+	const struct sources all = sources_of(s, &s->spec.task, a);
+
+	for (uint32_t i = 0; i < all.count; i++)
+		if (!all.v[i].per_node &&
+		    stay_may_tie(v, s, &all.v[i], all.v[i].text) &&
+		    stay_is_spread(v, s, &all.v[i]))
+			strings_add(to, a,
+				    arena_printf(
+					    a,
+					    "replicas of %s on different nodes "
+					    "do not share volume %s: each node "
+					    "has its own, which begins empty",
+					    s->spec.name, all.v[i].text));
+}
+
+void
+control_data_warnings(struct control *c)
+{
+	const struct service *s = control_find(c, OBJECT_SERVICE, c->r->target);
+	struct json w = { .out = &c->ret->body };
+	struct strings all = { 0 };
+	struct homes_view v;
+
+	if (s == NULL)
+		return;
+	control_view(c->env, &v);
+	control_warn_of_data(&v, s, c->a, &all);
+	if (s->previous_spec != NULL &&
+	    s->previous_spec->mode.replicated != NULL &&
+	    service_replicas(s->previous_spec) < stay_replicas(s))
+		warn_of_replicas(&v, s, c->a, &all);
+	homes_view_end(&v, NULL);
+	json_open(&w, '[');
+	for (uint32_t i = 0; i < all.count; i++)
+		json_str(&w, all.v[i]);
+	json_close(&w, ']');
+	control_reply_text(c, "\n");
+}

@@ -1,0 +1,42 @@
+/*
+ * deleted.c - a protected volume outlasts its deletion by a day. Its home makes
+ * it a former copy, also if it cannot tell whether the volume is protected.
+ */
+#include "core/manager/backups/backups.h"
+#include "core/manager/homes/homes.h"
+#include "core/protocol/volume/protection.h"
+
+#define DELETED_KEPT_NS (24 * 3600 * NS_PER_S)
+
+bool
+homes_is_protected(const struct homes_view *v, const struct volume_object *o)
+{
+	const struct backup_series *s = series_of_volume(v->state, o);
+
+	return o->kind == VOLUME_PLAIN &&
+	       (volume_has_standby(o) ||
+		protection_of(&o->labels).standbys > 0 ||
+		(s != NULL && (s->good_at != 0 || s->scheduled_at != 0)));
+}
+
+void
+homes_keep_deleted(const struct homes_view *v, struct volume_object *o)
+{
+	struct volume_copy *c = volume_copy_on(o, o->node_id, o->epoch);
+
+	if (c == NULL)
+		return;
+	c->is_deleted = c->superseded = true;
+	c->left_at = v->now.wall_ns;
+	c->until = c->left_at + DELETED_KEPT_NS;
+	c->expired = !homes_is_protected(v, o);
+}
+
+const struct volume_copy *
+homes_deleted_copy(const struct volume_object *o)
+{
+	for (uint32_t i = 0; i < o->copies.count; i++)
+		if (o->copies.v[i].is_deleted && !o->copies.v[i].expired)
+			return &o->copies.v[i];
+	return NULL;
+}

@@ -1,0 +1,92 @@
+/* unnamed.c - the leader's part of core/protocol/volume/unnamed.h. */
+#include "core/protocol/volume/unnamed.h"
+
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/manager/controllers_impl.h"
+#include "core/manager/homes/homes.h"
+#include "core/model/naming.h"
+#include "core/protocol/stack.h"
+
+static bool
+may_keep(const struct service *s)
+{
+	return s->job == NULL &&
+	       kvs_get(&s->spec.labels, STACK_MEANING_LABEL) != NULL;
+}
+
+static bool
+keeps(const struct task *t, const char *path)
+{
+	return t->status.keeps_unnamed && unnamed_may_last(t) &&
+	       str_starts(str_or(path, ""), "/") &&
+	       strings_has(&t->status.unnamed, path) &&
+	       !unnamed_is_ephemeral(&t->service_labels, path);
+}
+
+const struct volume_object *
+homes_unnamed_of(struct homes_view *v, const struct task *t, const char *path)
+{
+	struct expand_names names = { t->service_id, t->service_name,
+				      .task_slot = t->node_id };
+
+	if (!keeps(t, path))
+		return NULL;
+	if (t->slot != 0)
+		names.task_slot = arena_printf(&v->arena, "%llu",
+					       (unsigned long long)t->slot);
+	return homes_at(v, unnamed_name(&names, path, &v->arena), t->node_id);
+}
+
+/* A task waits until its volumes are adopted. If the service's labels have
+ * changed meanwhile, that never happens, so another task takes its place. */
+static void
+add_paths(struct work *k, const struct task *t, struct strings *to)
+{
+	for (uint32_t i = 0; i < t->status.unnamed.count; i++) {
+		const char *path = t->status.unnamed.v[i];
+
+		if (!keeps(t, path))
+			continue;
+		if (may_keep(k->s) &&
+		    !unnamed_is_ephemeral(&k->s->spec.labels, path)) {
+			if (to->count < 2 * UNNAMED_MAX) /* of two versions */
+				strings_add(to, &k->p->arena, path);
+		} else if (t->status.state == TASK_READY && !t->follows_data &&
+			   !plan_track(k->p, t)->deleted) {
+			plan_edit(k->p, plan_track(k->p, t))->follows_data =
+				true;
+		}
+	}
+}
+
+/* A path is forgotten when the service works without it, and no task of its
+ * history has it, to which a rollback might return. */
+void
+homes_learn_unnamed(struct work *k)
+{
+	const struct task_span all =
+		state_tasks_of_service(k->m->state, k->s->head.id);
+	const struct strings *had = &k->s->unnamed;
+	struct strings paths = { 0 };
+	bool works = false, differs = false;
+	struct service *to;
+
+	if (had->count == 0 && !may_keep(k->s))
+		return;
+	for (size_t i = 0; i < all.count; i++) {
+		add_paths(k, all.v[i], &paths);
+		works |= all.v[i]->status.state == TASK_RUNNING &&
+			 all.v[i]->status.keeps_unnamed &&
+			 task_is_current(k->s, all.v[i]);
+	}
+	for (uint32_t i = 0; i < had->count; i++) {
+		if (may_keep(k->s) && (!works || k->s->fallback != NULL))
+			strings_add(&paths, &k->p->arena, had->v[i]);
+		differs |= !strings_has(&paths, had->v[i]);
+	}
+	if (!differs && paths.count == had->count)
+		return;
+	to = plan_service_edit(k->p, k->s);
+	to->unnamed = strings_copy(&paths, object_arena(to));
+}

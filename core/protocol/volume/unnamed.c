@@ -1,0 +1,112 @@
+/* unnamed.c - see unnamed.h. */
+#include "core/protocol/volume/unnamed.h"
+
+#include <string.h>
+
+#include "core/base/hash.h"
+#include "core/base/str.h"
+#include "core/model/naming.h"
+#include "core/model/text.h"
+#include "core/protocol/stack.h"
+#include "core/protocol/volume/untie.h"
+
+#define WORD_CHARS "abcdefghijklmnopqrstuvwxyz0123456789_.-"
+#define WORD_MAX 24
+
+bool
+unnamed_may_last(const struct task *t)
+{
+	return t->job_iteration == NULL &&
+	       kvs_get(&t->service_labels, STACK_MEANING_LABEL) != NULL;
+}
+
+bool
+unnamed_is_data(const struct mount *m)
+{
+	const struct driver *d = m->volume != NULL ? m->volume->driver : NULL;
+
+	return m->type == MOUNT_VOLUME && str_empty(m->source) &&
+	       !m->read_only && (d == NULL || d->options.count == 0) &&
+	       str_starts(str_or(m->target, ""), "/") &&
+	       strstr(m->target, "{{") == NULL;
+}
+
+bool
+unnamed_is_ephemeral(const struct kvs *labels, const char *path)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const struct mount m = { .target = path };
+
+	return untie_list_names(kvs_get(labels, LABEL_EPHEMERAL), &m, &a) ||
+	       untie_names(labels, &m, &a);
+}
+
+/* Volumes on disks have these names, so the function must never change. */
+const char *
+unnamed_name(const struct expand_names *n, const char *path, struct arena *a)
+{
+	const char *key = arena_printf(a, "%s%s", n->service_id,
+				       str_or(path_clean(path, a), "/"));
+	const char *word = strrchr(key, '/') + 1;
+	const uint64_t hash = hash_add(HASH_BEGIN, key, strlen(key));
+
+	return arena_printf(a, "%.150s.%s.%.*s-%08x", n->service_name,
+			    n->task_slot,
+			    (int)min_u64(strspn(word, WORD_CHARS), WORD_MAX),
+			    word, (unsigned)(hash ^ (hash >> 32)));
+}
+
+void
+unnamed_name_mount(const struct expand_names *n, struct mount *m,
+		   struct arena *a)
+{
+	if (unnamed_is_data(m) &&
+	    !unnamed_is_ephemeral(&n->service_labels, m->target))
+		m->source = unnamed_name(n, m->target, a);
+}
+
+const struct mount *
+unnamed_mount_at(const struct container_spec *c, const char *path)
+{
+	owned(arena_fini) struct arena a = { 0 };
+
+	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++)
+		if (str_eq(path_clean(str_or(c->mounts.v[i].target, ""), &a),
+			   path))
+			return &c->mounts.v[i];
+	return NULL;
+}
+
+/* A mount without a source at path itself hides that part on purpose. */
+const struct mount *
+unnamed_hidden_mount(const struct service_spec *s, const char *path)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	char *parent = arena_strdup(&a, path), *slash;
+	const struct mount *m = NULL;
+
+	if (unnamed_mount_at(s->task.container, path) != NULL ||
+	    unnamed_is_ephemeral(&s->labels, path))
+		return NULL;
+	while (m == NULL && (slash = strrchr(parent, '/')) != NULL) {
+		*slash = '\0';
+		m = unnamed_mount_at(s->task.container, parent);
+	}
+	return m != NULL && !m->read_only && !str_empty(m->source) ? m : NULL;
+}
+
+const char *
+unnamed_hidden_text(const struct service_spec *s, const char *path,
+		    struct arena *a)
+{
+	const struct mount *m = unnamed_hidden_mount(s, path);
+
+	if (m == NULL)
+		return NULL;
+	return arena_printf(a,
+			    "the image of %s declares VOLUME %s, so the files "
+			    "there are not in %s %s, which is mounted at %s",
+			    s->name, path,
+			    m->type == MOUNT_BIND ? "folder" : "volume",
+			    m->source, m->target);
+}

@@ -1,0 +1,51 @@
+/*
+ * unnamed.h - the volumes of a service that have no name: mounts without a
+ * source, and the paths that its image declares by VOLUME.
+ *
+ * In a stack they end with their task, as in Docker's Swarm mode. With the
+ * meaning of Compose they last as long as the service. Each slot then has an
+ * ordinary volume, whose name both the node and the leader can work out:
+ *
+ *  1. Only the node knows the image. It creates the volumes when it prepares
+ *     the first task, and reports their paths in the task's status.
+ *  2. The leader notes the paths in the service, and adopts the volumes
+ *     (core/manager/homes/unnamed.c). From then on they are sources.
+ *  3. The task starts when the leader has ordered the node to keep them.
+ */
+#ifndef CORE_PROTOCOL_VOLUME_UNNAMED_H
+#define CORE_PROTOCOL_VOLUME_UNNAMED_H
+
+#include "core/model/expand.h"
+
+#define UNNAMED_MAX 32 /* paths of one service */
+/* In a container's directory, volumes have numbers: those of its mounts begin
+ * at 1, and those of its image here. */
+#define UNNAMED_IMAGE_FIRST 1000000
+
+/* Returns whether t is of a service with the meaning of Compose, and no job. */
+bool unnamed_may_last(const struct task *t);
+/* Returns whether m is a writable directory without a name. */
+bool unnamed_is_data(const struct mount *m);
+/* Returns whether a service's labels say that the path need not be kept. */
+bool unnamed_is_ephemeral(const struct kvs *labels, const char *path);
+
+/* Returns a name such as "shop_db.1.data-3f2a91c0", in a. It needs the
+ * service's name and ID, and the slot. */
+const char *unnamed_name(const struct expand_names *n, const char *path,
+			 struct arena *a);
+/* Gives m that name, unless it is no data, or is ephemeral. */
+void unnamed_name_mount(const struct expand_names *n, struct mount *m,
+			struct arena *a);
+
+/* These take a clean path, and return NULL if there is no such mount. */
+const struct mount *unnamed_mount_at(const struct container_spec *c,
+				     const char *path);
+/* Returns the writable volume or folder of which an image's VOLUME at path
+ * hides a part. */
+const struct mount *unnamed_hidden_mount(const struct service_spec *s,
+					 const char *path);
+/* Returns a sentence that says so, in a; or NULL if nothing is hidden. */
+const char *unnamed_hidden_text(const struct service_spec *s, const char *path,
+				struct arena *a);
+
+#endif
