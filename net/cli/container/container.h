@@ -19,6 +19,9 @@ int container_any(struct cli *cli, const char *ref, const char **ret_id,
 /* The same, but appends the IDs of all running containers of a service. */
 int containers_named(struct cli *cli, const char *ref, struct strings *to,
 		     struct err *e);
+/* Returns whether ref is the name of a service, such as "db", that the daemon
+ * could take for the beginning of a container's ID. */
+bool container_ref_is_service(struct cli *cli, const char *ref);
 
 /* Finds the newest task of a slot, as web.3, even if it has ended. Fails with
  * -ENOENT. */

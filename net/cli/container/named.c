@@ -256,6 +256,34 @@ find_by_id(struct cli *cli, const char *ref, const char *path,
 	return rc;
 }
 
+static bool
+has_container_named(struct cli *cli, const char *ref)
+{
+	const char *name;
+	struct err ignored;
+
+	return find_by_id(cli, ref, "/containers/%s/json", "Name", &name,
+			  &ignored) == 0 &&
+	       str_eq(name + (*name == '/'), ref);
+}
+
+bool
+container_ref_is_service(struct cli *cli, const char *ref)
+{
+	const struct asked q = { ref, ref, "", "", ANY };
+	struct err ignored;
+	const char *id;
+	int rc;
+
+	if (str_empty(ref) || strlen(ref) >= TASK_ID_MIN ||
+	    ref[strspn(ref, "0123456789abcdef")] != '\0')
+		return false;
+	rc = service_of(cli, ref, &id, &ignored);
+	if (rc == -EAGAIN)
+		rc = find_here(cli, &q, &id, &ignored);
+	return rc == 0 && !has_container_named(cli, ref);
+}
+
 static int
 find(struct cli *cli, const char *ref, enum choice choice, const char **ret_id,
      struct err *e)
@@ -266,6 +294,8 @@ find(struct cli *cli, const char *ref, enum choice choice, const char **ret_id,
 	if (str_empty(ref))
 		return err_set(e, -EINVAL,
 			       "invalid container name or ID: value is empty");
+	if (container_ref_is_service(cli, ref))
+		return find_by_service(cli, ref, choice, ret_id, e);
 	rc = find_by_id(cli, ref, "/containers/%s/json", "Id", ret_id, e);
 	if (rc != -ENOENT)
 		return rc;

@@ -652,7 +652,9 @@ cmd_logs(struct cli *cli, const struct parsed *p)
 			  .details = flag_bool(p, "details"),
 			  .by_task = true,
 			  .e = &e };
-	int rc = find_container(&l, ref, &path);
+	int rc = container_ref_is_service(cli, ref)
+			 ? -ENOENT
+			 : find_container(&l, ref, &path);
 
 	if (rc == -ENOENT) {
 		rc = find_target(&l, ref, &path);
