@@ -28,15 +28,6 @@ soon 'the volume has a line for each start' $'start\nstart' cat manager/volumes/
 soon 'service ls' "$(cat expected/services.txt)" services
 
 # ---- every object: each value that the API showed is still there
-# shellcheck disable=SC2016 # for jq
-differences='def lost($now; $at):
-	if type == "object" and ($now | type) == "object" then
-		keys[] as $k | .[$k] | lost($now[$k]; "\($at).\($k)")
-	elif type == "array" and ($now | type) == "array" and length == ($now | length) then
-		keys[] as $i | .[$i] | lost($now[$i]; "\($at)[\($i)]")
-	elif . == $now or . == null then empty
-	else "\($at) was \(tojson), is \($now | tojson)" end;
-	.answer | lost($got[0]; "")'
 compare() { # DAEMON PATH LINE
 	curl -sS -m 120 -o /run/answer --unix-socket "/run/$1/swarm.sock" "http://localhost/v1.50$2" &&
 		jq -r --slurpfile got /run/answer "$differences" <<<"$3"

@@ -3,7 +3,7 @@ import os
 
 from node import REPO, SWARM, Skipped, wait_for
 
-OLDEST, OLD, NOW = "0.1.0", "0.2.0", None
+OLDEST, OLD, LAST, NOW = "0.1.0", "0.2.0", "0.3.0", None
 
 
 def program(version):
@@ -31,7 +31,7 @@ def change(c, host, version=None):
     def is_known():
         engine = c.leader().node(host)["Description"]["Engine"]
         shown = engine["EngineVersion"]
-        return shown == version if version else shown not in (OLDEST, OLD)
+        return shown == version if version else shown not in (OLDEST, OLD, LAST)
     wait_for(f"the leader knows the release of {host.name}", is_known)
     c.wait_ready()
 

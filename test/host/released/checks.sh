@@ -94,3 +94,14 @@ api() {
 	[ "$got" = "$1" ] && { [ -z "$2" ] || true_of ".[0] | $2"; } ||
 		not_so "$3 $4" "HTTP $got, want $1; want $2; got: $(head -c 400 answer | tr -d '\0')"
 }
+
+# For jq: prints each value of .answer that $got[0] no longer has.
+# shellcheck disable=SC2016,SC2034
+differences='def lost($now; $at):
+	if type == "object" and ($now | type) == "object" then
+		keys[] as $k | .[$k] | lost($now[$k]; "\($at).\($k)")
+	elif type == "array" and ($now | type) == "array" and length == ($now | length) then
+		keys[] as $i | .[$i] | lost($now[$i]; "\($at)[\($i)]")
+	elif . == $now or . == null then empty
+	else "\($at) was \(tojson), is \($now | tojson)" end;
+	.answer | lost($got[0]; "")'

@@ -118,6 +118,11 @@ def test_a_worker_of_0_2():
 
 
 @long
+def test_a_worker_of_0_3():
+    try_with("0.3.0", {1})
+
+
+@long
 def test_a_manager_of_0_1():
     """With workers of both versions."""
     try_with("0.1.0", {0, 1})
@@ -130,6 +135,12 @@ def test_a_manager_of_0_2():
 
 
 @long
+def test_a_manager_of_0_3():
+    """With workers of both versions."""
+    try_with("0.3.0", {0, 1})
+
+
+@long
 def test_an_upgrade_from_0_1():
     upgrade_from("0.1.0")
 
@@ -137,3 +148,8 @@ def test_an_upgrade_from_0_1():
 @long
 def test_an_upgrade_from_0_2():
     upgrade_from("0.2.0")
+
+
+@long
+def test_an_upgrade_from_0_3():
+    upgrade_from("0.3.0")

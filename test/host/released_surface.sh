@@ -1,8 +1,8 @@
 #!/bin/bash
-# released_0.2_surface.sh [SWARM] - tests that every command, flag, route and
-# metric of release 0.2.0 still exists. released_0.2_api.sh tests what they do.
+# released_surface.sh [SWARM] - tests that every command, flag, route and
+# metric of the releases still exists. The other released_*.sh test what they do.
 #
-# released/0.2.0_surface.txt lists them: commands and flags as that release's
+# released/*_surface.txt list what each added: commands and flags as its
 # help showed them, routes and metrics as its tables had them. "inner" marks the
 # flags of commands that only the units for systemd and OpenRC use.
 set -u
@@ -49,14 +49,16 @@ has_route() { # METHOD PATH
 measured() {
 	metrics=$(curl -s -m 120 --unix-socket $sock http://localhost/metrics)
 	container=$(swarm ps -q | head -1)
-	[[ -n $container && $metrics = *'state="completed"'* && $metrics = *$'\n'swarm_host_cpu_ratio* ]]
+	[[ -n $container && $metrics = *'swarm_problem{'* && $metrics = *'state="completed"'* && $metrics = *$'\n'swarm_host_cpu_ratio* ]]
 }
 
 # Otherwise takes() would prove nothing.
 takes swarm service no-such-command && not_so 'an unknown command' 'it is accepted'
 takes swarm service ls --no-such-flag && not_so 'an unknown flag' 'it is accepted'
-# One service, updated once, so that each metric has a value.
-says 0 '' swarm init --advertise-addr 127.0.0.1
+# A certificate, a problem and an updated service give each metric a value.
+says 0 '' swarm init --advertise-addr 127.0.0.1 --acme-url off
+says 0 '' swarm cert add wiki.internal
+says 0 '' swarm service create -d --name fails --mode replicated-job --restart-condition none --entrypoint /absent swarm/whoami
 says 0 '' swarm service create -d --name web -p 8080:80 --update-monitor 1s swarm/whoami
 says 0 '' swarm service update -d --force web
 eventually measured
@@ -73,5 +75,5 @@ while read -r kind what; do
 	route) has_route $what ;;
 	*) false ;;
 	esac || not_so "$kind $what" 'it is gone'
-done <"$released/0.2.0_surface.txt"
+done < <(cat "$released"/*_surface.txt)
 finish

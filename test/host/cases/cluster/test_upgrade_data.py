@@ -1,0 +1,105 @@
+"""Data, its standbys and its backups across an upgrade from the last release."""
+import shutil
+import time
+
+import backups
+import releases
+from cluster import Cluster
+from data import (compose_file, copies, deploy, home, keeper, load,
+                  load_declaring, log, path, put, says, standby, with_standby)
+from node import SWARM, check, check_in, long
+from releases import LAST
+from rollouts import OwnCluster, wait_end
+from test_downgrade import refuses
+
+
+def fill(c):
+    """Starts db on the last host, and a stack with data in its image's VOLUME."""
+    m = c.hosts[0]
+    load(c)
+    load_declaring(c, "/d")
+    backups.to_directory(c)
+    keeper(c, "db", volume=with_standby("db"), on=c.hosts[-1])
+    deploy(m, compose_file())
+    m.swarm("exec", "shop_db", "sh", "-c", "echo before >/d/rows")
+
+
+def tasks(m):
+    return [m.live(name)[0]["ID"] for name in ("db", "shop_db")]
+
+
+def is_protected(c, word):
+    """Checks that a new file reaches the standby and a backup."""
+    m = c.hosts[0]
+    put(path(home(c, "db"), "db", "word"), word.encode())
+    with open(copies(standby(c, "db", time.time()), "standby")[0] + "/word") as f:
+        check(f.read() == word, "the standby follows")
+    m.swarm("volume", "backup", "db")
+    backups.settle(m)
+    says(m, "No problems", "problems")
+
+
+def keeps_the_unnamed_volume(c):
+    m = c.hosts[0]
+    says(m, "shop_db.1.d-", "volume", "risks", "-f", "service=shop_db")
+    m.swarm("exec", "shop_db", "sh", "-c", "echo after >>/d/rows")
+    m.swarm("node", "drain", home(c, "shop_db").name)
+    says(m, "before\nafter", "exec", "shop_db", "cat", "/d/rows")
+
+
+def by_hand(order):
+    with Cluster() as c:
+        m = releases.cluster(c, [LAST], [LAST])
+        fill(c)
+        running = tasks(m)
+        is_protected(c, "old")
+        first = m.swarm("volume", "backups", "-q", "db").strip()
+        for i in order:
+            releases.change(c, c.hosts[i])
+            is_protected(c, f"with-{i}")
+        check(tasks(m) == running, "tasks were replaced")
+        log(c.hosts[1], "db", "start")
+        m.swarm("volume", "restore", "--at", first, "--as", "then", "--to",
+                m.name, "db")
+        with open(path(m, "then", "word")) as f:
+            check(f.read() == "old", "the last release's backup is restored")
+        keeps_the_unnamed_volume(c)
+        backups.settle(m)
+        refuses(c, m, LAST, "0.4.0")
+
+
+@long
+def test_the_manager_first():
+    by_hand([0, 1])
+
+
+@long
+def test_the_worker_first():
+    by_hand([1, 0])
+
+
+@long
+def test_a_rollback_works_until_the_upgrade_is_finished():
+    last = releases.program(LAST)
+    with OwnCluster() as c:
+        for _ in range(2):
+            h = c.host(boot=False)
+            shutil.copy(last, h.program)
+            h.boot()
+        m = c.hosts[0].init()
+        c.hosts[1].join(m, "worker")
+        c.wait_ready()
+        fill(c)
+        running = tasks(m)
+        for step, (word, program) in enumerate(
+                [(SWARM, SWARM), ("rollback", last), (SWARM, SWARM)]):
+            m.swarm("upgrade", word, "-d")
+            c.wait_running(program)
+            wait_end(m)
+            is_protected(c, str(step))
+        check_in("shop_db.1:/d", m.swarm("volume", "risks", "-qf",
+                                         "lost-with=task"))
+        m.swarm("upgrade", "finish")
+        is_protected(c, "finished")
+        check(tasks(m) == running, "tasks were replaced")
+        keeps_the_unnamed_volume(c)
