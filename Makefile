@@ -223,7 +223,7 @@ SIM_WRAP += state_apply gate_lets_prepare gate_lets_start agent_uses_volume \
 	cargo_of_move drain_displaces node_grace_holds_job node_grace_is_endless
 SIM_WRAP += writers_lacks_lease agent_writers lease_take_packet standbys_look
 SIM_WRAP += homes_is_lost last_sync_begin
-SIM_WRAP += tracking_standing tracking_may_sync lineages_take_sizes \
+SIM_WRAP += tracking_standing tracking_may_sync lineages_fill_job \
 	find_standby_old
 SIM_WRAP += rivals_hold_session claim_lets_lead
 SIM_WRAP += controllers_step standby_is_possible slot_newest_wanted \

@@ -31,6 +31,8 @@ static const struct {
 	{ WITH_LAPSE, 25, WITH_BACKUPS, 0 },
 	{ WITH_REHEARSAL, 25, WITH_BACKUPS, 0 },
 	{ WITH_DISASTER, 30, WITH_BACKUPS, 0 },
+	{ WITH_SNAPSHOTS, 25, WITH_DATA, 0 },
+	{ WITH_HARM, 15, WITH_DATA, 0 },
 	{ WITH_SCHEDULE, 10, 0, 0 },
 	{ WITH_ROUTES, 10, 0, 0 },
 	/* Its rules measure times, and the user with data lets days pass. */

@@ -215,6 +215,16 @@ has_rejoined(const struct survey *s, const struct volume_object *o)
 	return home->status.state == NODE_DOWN && is_named_as_home(s, o);
 }
 
+/* A clone of the home has the same mark, with older data. */
+static bool
+is_back(const struct survey *s, const struct volume_object *o,
+	const struct volume_fact *f)
+{
+	return has_rejoined(s, o) &&
+	       (str_eq(o->hostname, node_name(s->n)) ||
+		lineage_continues(f->lineage, o->lineage));
+}
+
 /* An epoch above that of the tables means that they were restored from a
  * backup, and the volume has moved since. A copy with a lower one is marked
  * anew, since the epoch never falls. */
@@ -284,7 +294,7 @@ adopt_known(struct survey *s, const struct volume_object *o,
 	if (home && f->epoch == o->epoch && o->state == VOLUME_THERE)
 		describe(s->v, o, f);
 	else if (f->epoch > o->epoch ||
-		 (f->epoch == o->epoch && (home || has_rejoined(s, o))) ||
+		 (f->epoch == o->epoch && (home || is_back(s, o, f))) ||
 		 (str_empty(o->node_id) && o->claims.count == 0 &&
 		  homes_at(s->v, o->name, s->n->head.id) == NULL))
 		take_as_home(s, o, f);

@@ -7,6 +7,9 @@
 #include "core/node/node_impl.h"
 #include "core/protocol/volume/tracking.h"
 
+/* A little more than the shortest time between two measurements. */
+#define ADVANCE_MS 16000
+
 void
 lineages_fill_job(struct node *n, struct volume_job *j)
 {
@@ -28,12 +31,10 @@ lineages_fill_job(struct node *n, struct volume_job *j)
 		t->name = str_or(t->name, "");
 		p = volume_report_path(&v->gate.report, t->name);
 		t->activity = p != NULL ? p->activity : 0;
-		t->is_written = strings_has(&v->written, t->name);
+		t->is_written =
+			v->is_advance_due && strings_has(&v->written, t->name);
 	}
-	if (j->kind == JOB_PATHS)
-		return;
-	v->written = (struct strings){ 0 };
-	arena_fini(&v->written_arena);
+	v->is_advance_due &= j->kind == JOB_PATHS;
 }
 
 void
@@ -41,18 +42,62 @@ lineages_take_sizes(struct node *n, const struct volume_report *next)
 {
 	struct node_volumes *v = &n->volumes;
 
+	v->written = (struct strings){ 0 };
+	arena_fini(&v->written_arena);
+	v->advance_ms = 0;
 	for (uint32_t i = 0; i < next->facts.count; i++) {
 		const struct volume_fact *f = &next->facts.v[i];
 		const struct volume_fact *had =
 			volume_report_live(&v->sizes, f->name);
 
-		if (f->role != COPY_LIVE || str_empty(f->lineage) ||
-		    (had != NULL && had->activity == f->activity) ||
-		    strings_has(&v->written, f->name))
-			continue;
-		strings_add(&v->written, &v->written_arena, f->name);
-		v->change.due_ms = 0;
+		if (f->role == COPY_LIVE && !str_empty(f->lineage) &&
+		    (had == NULL || had->activity != f->activity))
+			strings_add(&v->written, &v->written_arena, f->name);
 	}
+}
+
+static void
+note_starts(struct node *n)
+{
+	struct node_volumes *v = &n->volumes;
+	struct strings in_use = { 0 };
+	uint64_t hash = 0;
+
+	for (uint32_t i = 0; i < v->gate.orders.tracked.count; i++) {
+		const char *name = str_or(v->gate.orders.tracked.v[i].name, "");
+		struct strings tasks = { 0 };
+
+		hash += agent_writers(n->agent, name, &n->step.arena, &tasks);
+		if (tasks.count > 0 && name[0] != '/' &&
+		    !strings_has(&v->written, name))
+			*array_push(&in_use, &n->step.arena) = name;
+	}
+	for (uint32_t i = 0; i < in_use.count && hash != v->writers_hash; i++)
+		strings_add(&v->written, &v->written_arena, in_use.v[i]);
+	v->writers_hash = hash;
+}
+
+/* Large volumes are measured rarely. Until the next time, those that had
+ * changed count as being written, and so do all in use after a task's start. */
+void
+lineages_step(struct node *n)
+{
+	struct node_volumes *v = &n->volumes;
+
+	if (lineages_deadline(n) > n->now.mono_ms)
+		return;
+	v->advance_ms = n->now.mono_ms + ADVANCE_MS;
+	note_starts(n);
+	v->is_advance_due = v->written.count > 0;
+	if (v->is_advance_due)
+		v->change.due_ms = 0;
+}
+
+uint64_t
+lineages_deadline(const struct node *n)
+{
+	return n->volumes.gate.orders.incarnation != 0 ? n->volumes.advance_ms
+						       : UINT64_MAX;
 }
 
 void

@@ -500,6 +500,7 @@ volumes_step(struct node *n)
 		return;
 	if (v->gate.awaits_orders)
 		await_orders(n);
+	lineages_step(n);
 	if (v->retry_ms <= n->now.mono_ms)
 		v->retry_ms = 0;
 	if (v->change.job == 0)
@@ -527,6 +528,7 @@ volumes_deadline(const struct node *n)
 		return 0;
 	if (v->gate.awaits_orders)
 		at = min_u64(at, v->orders_ms);
+	at = min_u64(at, lineages_deadline(n));
 	at = min_u64(at, min_u64(due_of(&v->change), due_of(&v->paths)));
 	at = min_u64(at, min_u64(mirrors_deadline(n), lease_deadline(n)));
 	at = min_u64(at, disk_probe_deadline(n));

@@ -39,9 +39,11 @@ struct node_volumes {
 	struct last_sync last_sync;
 	/* lineages.c: */
 	uint64_t writer;	/* as in struct volume_orders */
-	struct strings written; /* volumes, since the last job that changes */
+	struct strings written; /* volumes that count as being written */
 	struct arena written_arena;
-	uint64_t orders_ms; /* until then, tasks with data wait for orders */
+	uint64_t writers_hash, advance_ms;
+	bool is_advance_due; /* with the next JOB_CHANGE */
+	uint64_t orders_ms;  /* until then, tasks with data wait for orders */
 	uint64_t last_job;
 	bool dirty;    /* hash is out of date */
 	uint64_t hash; /* of the report; 0: there is none yet */
@@ -70,6 +72,8 @@ void volumes_cancel(struct node *n, uint64_t job);
 
 /* ---- lineages.c ---------------------------------------------------------- */
 
+void lineages_step(struct node *n);
+uint64_t lineages_deadline(const struct node *n);
 void lineages_take_orders(struct node *n);
 /* Before next takes the place of the sizes. */
 void lineages_take_sizes(struct node *n, const struct volume_report *next);

@@ -212,7 +212,7 @@ struct assignment {
 struct data_host {
 	LIST_OF(struct copy) copies;
 	LIST_OF(struct copy) snapshot;
-	bool had_volumes;
+	bool had_volumes, is_clone;
 	struct list jobs;
 	enum disk_death death;
 	uint64_t no_rounds_us; /* those of its standbys fail until then */

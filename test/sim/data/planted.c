@@ -226,11 +226,10 @@ WRAP(bool, tracking_may_sync, const struct volume_order *o, const char *source,
 	       __real_tracking_may_sync(o, source, standby);
 }
 
-WRAP(void, lineages_take_sizes, struct node *n,
-     const struct volume_report *next)
+WRAP(void, lineages_fill_job, struct node *n, struct volume_job *j)
 {
-	if (planted_bug != BUG_UNCOUNTED)
-		__real_lineages_take_sizes(n, next);
+	n->volumes.is_advance_due &= planted_bug != BUG_UNCOUNTED;
+	__real_lineages_fill_job(n, j);
 }
 
 WRAP(bool, find_standby_old, const struct search *s, const void *object,

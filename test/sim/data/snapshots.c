@@ -22,7 +22,7 @@ snapshots_take(struct host *h)
 				d->copies.v[i];
 }
 
-static struct copy *
+static void
 put(struct host *h, const struct copy *like)
 {
 	struct copy *c = copies_add(h, like->fact);
@@ -30,7 +30,7 @@ put(struct host *h, const struct copy *like)
 
 	*c = *like;
 	c->inode = inode;
-	return c;
+	c->is_outdated = lineages_lacks_known(h->w, c);
 }
 
 void
@@ -44,10 +44,9 @@ snapshots_go_back(struct host *h)
 		rules_turns(h->w, d->copies.v[i].fact.name)->is_set_back = true;
 	data_disk_lost(h);
 	for (uint32_t i = 0; i < d->snapshot.count; i++) {
-		struct copy *c = put(h, &d->snapshot.v[i]);
-
-		c->is_outdated = lineages_lacks_known(h->w, c);
-		rules_turns(h->w, c->fact.name)->is_set_back = true;
+		put(h, &d->snapshot.v[i]);
+		rules_turns(h->w, d->snapshot.v[i].fact.name)->is_set_back =
+			true;
 	}
 }
 
@@ -59,9 +58,10 @@ clone_volumes(const struct host *from, struct host *h)
 
 	host_die(h);
 	world_trace(h->w, "%s: disk: it is a clone of %s", h->name, from->name);
+	data_of(h)->is_clone = true;
 	for (uint32_t i = 0; i < d->snapshot.count; i++)
 		if (!source_is_path(str_or(d->snapshot.v[i].fact.name, "")))
-			(void)put(h, &d->snapshot.v[i]);
+			put(h, &d->snapshot.v[i]);
 }
 
 static void

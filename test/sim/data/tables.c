@@ -82,7 +82,14 @@ check_epoch(const struct entry *e, const struct volume_object *x,
 {
 	bool leaves =
 		!str_empty(x->node_id) && !str_eq(x->hostname, y->hostname);
+	const struct host *h = tables_named(e->w, y->hostname);
 
+	/* Nothing tells a renamed home from a clone with all known writes. */
+	if (leaves && h != NULL && data_of(h)->is_clone &&
+	    state_get(e->st, OBJECT_NODE, x->node_id) == NULL) {
+		rules_turns(e->w, y->name)->is_set_back = true;
+		leaves = false;
+	}
 	if (y->epoch < x->epoch + leaves)
 		world_fail(e->w,
 			   "rule 4: volume %s goes from epoch %d on %s to %d "
