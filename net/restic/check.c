@@ -15,10 +15,13 @@ int
 restic_check(struct restic *r, struct err *e)
 {
 	const struct backup_order *o = &r->order;
-	const char *part = o->parts == 0 ? SAMPLE
-					 : arena_printf(&r->arena, "%u/%u",
-							(unsigned)o->part,
-							(unsigned)o->parts);
+	const uint64_t n = o->part == 0 && o->parts != 0
+				   ? r->facts.number % o->parts + 1
+				   : o->part;
+	const char *part =
+		o->parts == 0 ? SAMPLE
+			      : arena_printf(&r->arena, "%u/%u", (unsigned)n,
+					     (unsigned)o->parts);
 	const struct restic_call c = { "reading a sample back",
 				       .args = { "check",
 						 o->probes ? NULL : "--no-lock",
@@ -26,7 +29,7 @@ restic_check(struct restic *r, struct err *e)
 	int code = restic_run(r, &c, e);
 
 	if (code == 0 || r->failure == RESTIC_DAMAGED) {
-		r->facts.part = o->part;
+		r->facts.part = n;
 		r->facts.parts = o->parts;
 		r->facts.is_damaged = code < 0;
 	}

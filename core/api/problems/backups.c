@@ -173,10 +173,8 @@ problem_backup_advice(const struct search *s, const struct volume_object *o)
 				    "to go on with its last backup: swarm "
 				    "volume restore %s --on %s; ",
 				    o->name, o->hostname);
-	if (o->kind != VOLUME_FOLDER)
-		return "";
-	return arena_printf(s->a,
-			    "to go on with a copy that you have put at that "
-			    "path: swarm volume promote %s --on HOST; ",
-			    o->name);
+	return o->kind == VOLUME_FOLDER
+		       ? "if you have a copy, put it at that path on another "
+			 "host before the next command; "
+		       : "";
 }

@@ -6,6 +6,8 @@
 #include "core/model/data/lineage.h"
 #include "core/protocol/backup/catalog.h"
 
+#define WEEKS_IN_TURN 4
+
 bool
 evidence_is_given(const struct job_turn *t)
 {
@@ -17,6 +19,40 @@ evidence_is_given(const struct job_turn *t)
 
 /* ---- the order ----------------------------------------------------------- */
 
+static uint64_t
+count_images(const struct state *state)
+{
+	struct object_span all = state_all(state, OBJECT_SERIES);
+	uint64_t count = 0;
+
+	for (size_t i = 0; i < all.count; i++)
+		count += ((const struct backup_series *)all.v[i])->of.kind ==
+			 BACKUP_OF_IMAGE;
+	return count;
+}
+
+/* Images share a repository, and so a turn. */
+static void
+choose_part(struct job_turn *t, const struct backup_series *s,
+	    struct backup_order *o)
+{
+	const uint64_t monthly = due_count_in_month(t->v, s);
+
+	if (o->options.repairs) {
+		o->part = o->parts = 1;
+	} else if (s->of.kind == BACKUP_OF_IMAGE && !s->known.is_damaged) {
+		o->parts = min_u64(WEEKS_IN_TURN * count_images(t->v->state),
+				   BACKUP_PARTS_MAX);
+	} else if (s->known.parts != 0) {
+		o->part = s->known.part;
+		o->parts = s->known.parts;
+	} else {
+		o->part = 1;
+		o->parts = min_u64(s->known.size_bytes / BACKUP_PART_BYTES + 1,
+				   monthly);
+	}
+}
+
 static void
 describe_series(struct job_turn *t, const struct backup_series *s,
 		struct backup_order *o)
@@ -25,15 +61,7 @@ describe_series(struct job_turn *t, const struct backup_series *s,
 
 	o->number = known->number;
 	o->size_bytes = o->options.accepts ? 0 : known->usual_bytes;
-	o->part = known->part;
-	o->parts = known->parts;
-	if (o->options.repairs)
-		o->part = o->parts = 1;
-	if (o->parts == 0) {
-		o->part = 1;
-		o->parts = min_u64(known->size_bytes / BACKUP_PART_BYTES + 1,
-				   due_count_in_month(t->v, s));
-	}
+	choose_part(t, s, o);
 	if (known->is_damaged)
 		o->forget.count = 0;
 	if (known->number != 0 && o->verb == BACKUP_SAVE)

@@ -187,10 +187,11 @@ catalog_right(const struct catalog *c, struct err *e)
 	const enum catalog_right right = right_of(c);
 
 	if (right == CATALOG_UNKNOWN)
-		(void)err_set(
-			e, -ESTALE,
-			"the node sees another target than the cluster's, "
-			"with no such repository: " BEGIN_ANEW);
+		(void)err_set(e, -ESTALE,
+			      "the node sees another target than the "
+			      "cluster's, with no such repository: mount the "
+			      "one that the managers have; if that is new, run "
+			      "\"swarm backup target set\"");
 	else if (right > CATALOG_UNKNOWN)
 		(void)err_set(e, -EBUSY,
 			      "another cluster claims the target since a "

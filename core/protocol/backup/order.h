@@ -64,10 +64,12 @@ struct backup_order {
 	uint64_t cluster, former;
 	uint64_t claim, number; /* the last that the cluster knows */
 	const char *copy,
-		*lineage;     /* the volume's "ID.EPOCH", and its history */
-	uint64_t size_bytes;  /* as usual */
-	uint64_t part, parts; /* to read back, from 1; 0: a sample */
-	bool probes;	      /* SAVE: store and delete no backup */
+		*lineage;    /* the volume's "ID.EPOCH", and its history */
+	uint64_t size_bytes; /* as usual */
+	/* To read back, from 1. Without parts: a sample. Without a part: the
+	 * backup's number selects one. */
+	uint64_t part, parts;
+	bool probes; /* SAVE: store and delete no backup */
 };
 
 /* What a job has found, even if it has failed. */

@@ -165,7 +165,7 @@ def test_attributes_and_linked_folders_come_back():
         check(set(names) <= set(os.listxattr(path(m, "all", "log"))), "all are back")
 
         strict = c.host(boot=False)
-        strict.flags = ["--allow-privileged=false"]
+        strict.args = ["--allow-privileged=false"]
         strict.boot().join(m)
         check_in("refuses the attribute", m.swarm(
             "volume", "restore", "--as", "some", "--to", strict.name, "db"))
