@@ -173,6 +173,9 @@ problem_backup_advice(const struct search *s, const struct volume_object *o)
 				    "to go on with its last backup: swarm "
 				    "volume restore %s --on %s; ",
 				    o->name, o->hostname);
+	if (series_is_configuration(s->homes, o))
+		return "or deploy the stack again, on a manager that has its "
+		       "files; ";
 	return o->kind == VOLUME_FOLDER
 		       ? "if you have a copy, put it at that path on another "
 			 "host before the next command; "

@@ -73,6 +73,9 @@ struct backup_policy series_policy(struct homes_view *v,
 				   const struct backup_subject *of);
 struct backup_policy series_volume_policy(struct homes_view *v,
 					  const struct volume_object *o);
+/* Returns whether o lies beside a compose file, and tasks only read it. */
+bool series_is_configuration(struct homes_view *v,
+			     const struct volume_object *o);
 /* "volume data", "the cluster's state" */
 const char *series_word(const struct backup_subject *of, struct arena *a);
 /* Returns whether a restored cluster is to bring it back: it has a backup, and

@@ -77,9 +77,8 @@ series_word(const struct backup_subject *of, struct arena *a)
 			    of->name);
 }
 
-/* Returns whether o lies beside a compose file, and tasks only read it. */
-static bool
-is_configuration(struct homes_view *v, const struct volume_object *o)
+bool
+series_is_configuration(struct homes_view *v, const struct volume_object *o)
 {
 	bool ret = false;
 
@@ -106,7 +105,7 @@ series_volume_policy(struct homes_view *v, const struct volume_object *o)
 	if (p.schedule != NULL || c->backup_target == NULL ||
 	    str_empty(o->node_id) ||
 	    kvs_get(&o->labels, LABEL_BACKUP) != NULL ||
-	    !is_configuration(v, o))
+	    !series_is_configuration(v, o))
 		return p;
 	all = homes_all(v);
 	for (uint32_t i = 0; i < all.count; i++) {

@@ -252,14 +252,16 @@ struct pick {
 };
 
 /* Returns whether o is a path of the project on another node than the
- * project's. */
+ * project's. A restored one stands in while that node is down. */
 static bool
 is_astray(const struct pick *p, const struct volume_object *o)
 {
 	const struct node_object *n = folder_project_node(p->v, p->s);
 
 	return p->src->in_project && n != NULL && !str_empty(o->node_id) &&
-	       !str_eq(o->node_id, n->head.id);
+	       !str_eq(o->node_id, n->head.id) &&
+	       !(o->news.turn == VOLUME_RESTORED &&
+		 n->status.state == NODE_DOWN);
 }
 
 /* A path that is only read follows the project; data does not. */
