@@ -51,9 +51,10 @@ until_says armed swarm volume ls
 
 # ---- a new host takes the place of both
 says 0 '' swarm backup verify --key-file files/key files/cluster.backup
+mv shop/uploads shop/lost # the hosts share this file system
 export SWARM_HOST=unix:///run/l/swarm.sock
 load_restic 2 >/dev/null
 says 0 '' swarm init --advertise-addr 127.0.0.1 --restore $root/untouched --key-file files/key \
 	--backup-image localhost/restic:2 --resume
-for s in db moved; do soon "the restored data of $s" saved-$s rows shop_$s; done
+for s in db files moved; do soon "the restored data of $s" saved-$s rows shop_$s; done
 finish

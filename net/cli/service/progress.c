@@ -16,7 +16,7 @@
 #include "net/cli/service/progress_view.h"
 #include "net/cli/screen.h"
 #include "net/cli/service/runs.h"
-#include "net/cli/service/warnings.h"
+#include "net/cli/volume/warnings.h"
 
 #define POLL_MS 100
 #define READ_BYTES_PER_MS 300 /* about one task in 5 ms */

@@ -7,8 +7,8 @@
 #include "net/cli/image/credentials.h"
 #include "net/cli/format.h"
 #include "net/cli/service/release.h"
-#include "net/cli/service/warnings.h"
 #include "net/cli/stack/stack.h"
+#include "net/cli/volume/warnings.h"
 
 /* ---- the request ----------------------------------------------------- */
 

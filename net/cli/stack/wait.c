@@ -14,9 +14,9 @@
 #include "net/cli/service/progress.h"
 #include "net/cli/service/progress_view.h"
 #include "net/cli/service/routes.h"
-#include "net/cli/service/warnings.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/service/runs.h"
+#include "net/cli/volume/warnings.h"
 
 /* How long an error may last, such as a network without a subnet, before it is
  * shown. */

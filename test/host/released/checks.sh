@@ -41,7 +41,7 @@ says() {
 	out=$(printf %s "${input:-}" | timeout 120 "$@" 2>&1)
 	got=$?
 	[ $got = "$rc" ] && { [ -z "$re" ] || grep -qE -- "$re" <<<"$out"; } ||
-		not_so "$*" "exit $got, want $rc; want /$re/; got: ${out:0:400}"
+		not_so "$*" "exit $got, want $rc; want /$re/; got: $(tail -c 600 <<<"$out")"
 }
 
 matches() { "${@:2}" | grep -E -- "$1"; }

@@ -2,6 +2,7 @@
 import json
 import time
 
+import backups
 from cluster import Cluster
 from data import (compose_file, deploy, home, keeper, load, load_declaring,
                   says, standby)
@@ -96,6 +97,25 @@ def test_a_hidden_part_fails_over_with_its_volume():
             t["NodeID"] != was.id for t in m.live("shop_db")), 90)
         has(m, "orders")
         check(len(risks(m, "-f", "lost-with=host")) == 2, risks(m))
+
+
+@long
+def test_they_are_restored_and_outlast_a_power_cut():
+    for mode in ("replicated", "global"):
+        with Cluster(managers=1) as c:
+            m = c.hosts[0]
+            load_declaring(c, "/d/data")
+            backups.to_directory(c)
+            deploy(m, compose_file(f"deploy: {{mode: {mode}}}"))
+            write(m, "saved")
+            (name,) = risks(m, "-f", "service=shop_db")
+            m.swarm("volume", "backup", name)
+            write(m, "later")
+            m.power_off()
+            m.boot()
+            has(m, "later")
+            m.swarm("volume", "restore", "-f", name)
+            has(m, "saved")
 
 
 def test_a_stack_is_told_of_a_hidden_part():

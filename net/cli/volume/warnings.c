@@ -1,5 +1,5 @@
 /* warnings.c - see warnings.h. */
-#include "net/cli/service/warnings.h"
+#include "net/cli/volume/warnings.h"
 
 #include <string.h>
 

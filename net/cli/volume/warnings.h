@@ -1,7 +1,7 @@
 /* warnings.h - tells the user of data that a service does not have where it
  * seems to. All of it goes to stderr, and failures are ignored. */
-#ifndef NET_CLI_SERVICE_WARNINGS_H
-#define NET_CLI_SERVICE_WARNINGS_H
+#ifndef NET_CLI_VOLUME_WARNINGS_H
+#define NET_CLI_VOLUME_WARNINGS_H
 
 #include "core/model/objects.h"
 #include "net/cli/command.h"
