@@ -11,7 +11,7 @@ import images
 import releases
 import routes
 from browser import Browser
-from cluster import Cluster, run
+from cluster import Cluster, DiskCluster, run
 from node import REPO, Node, check, check_in, long, wait_for
 from test_ui import EVIL, Ui, click, start, text
 
@@ -288,7 +288,7 @@ def test_usage_is_recorded_while_nobody_looks():
 
 @long
 def test_it_outlasts_its_leader_beside_old_and_full_hosts():
-    with Cluster(managers=3) as c, Browser() as b:
+    with DiskCluster(managers=3) as c, Browser() as b:
         leader, m = c.leader(), c.followers()[0]
         load(c)
         m.create("--name", "box", "--init", "--constraint", "node.id==" + m.id, IMAGE,

@@ -1,7 +1,7 @@
 """The cluster's state is saved while it runs, and comes back on another host."""
 import os
 
-from cluster import Cluster, port_open
+from cluster import Cluster, DiskCluster, port_open
 from data import home, keeper, load, log, path, put, says
 from node import check, check_in, long, wait_for
 
@@ -31,7 +31,7 @@ def plan(m):
 
 def test_a_burnt_cluster_comes_back_on_a_new_host():
     """A wrong key, a cut file and a living cluster change nothing."""
-    with Cluster(managers=2, init=["--autolock"]) as c:
+    with DiskCluster(managers=2, init=["--autolock"]) as c:
         m, second = c.hosts
         load(c)
         m.swarm("secret", "create", "password", "-", stdin=PASSWORD)
@@ -85,7 +85,7 @@ def test_a_burnt_cluster_comes_back_on_a_new_host():
 @long
 def test_hosts_that_survived_keep_their_tasks_and_newer_data():
     """Since the backup, a volume has moved, and a service was created."""
-    with Cluster(managers=1, workers=2) as c:
+    with DiskCluster(managers=1, workers=2) as c:
         m, first, second = c.hosts
         for h in c.hosts:
             load(c, h)
@@ -145,7 +145,7 @@ def test_a_rehearsal_leaves_the_real_cluster_alone():
 
 @long
 def test_a_full_disk_harms_no_backup_and_loses_no_restore():
-    with Cluster(managers=1) as c:
+    with DiskCluster(managers=1) as c:
         m = c.hosts[0]
         for i in range(20):
             m.swarm("config", "create", f"c{i}", "-", stdin=os.urandom(450000))

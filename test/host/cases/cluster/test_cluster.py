@@ -2,7 +2,7 @@
 import re
 
 import net
-from cluster import Cluster
+from cluster import Cluster, DiskCluster
 from node import check, check_in, wait_for
 
 
@@ -110,7 +110,7 @@ def test_a_worker_leaves_and_is_removed():
 def test_roles_change():
     """A worker can be promoted. A demoted leader is replaced. A demotion that
     would cost the majority is rejected with the numbers."""
-    with Cluster(managers=3, workers=1) as c:
+    with DiskCluster(managers=3, workers=1) as c:
         worker = c.hosts[3]
         old = c.leader()
         task = old.create("--name", "w", "--mode", "global", "swarm/whoami",

@@ -5,7 +5,7 @@ import shutil
 import threading
 import time
 
-from cluster import NET, SLOW, Cluster, run
+from cluster import NET, SLOW, Cluster, DiskCluster, run
 from node import Failed, check, check_in, in_time, long, timed, wait_for
 from writer import Load, spec_of
 
@@ -117,7 +117,7 @@ def test_a_link_to_one_manager_is_not_a_worker_down():
 def test_a_worker_host_dies_and_comes_back():
     """The host's tasks are replaced within 5 s. When it returns, its old
     containers are gone."""
-    with Cluster(managers=3, workers=2) as c:
+    with DiskCluster(managers=3, workers=2) as c:
         m, w, other = c.leader(), *c.hosts[3:]
         on_workers(m)
         for _ in range(3):  # a busy machine may delay any step
@@ -139,7 +139,7 @@ def test_a_worker_host_dies_and_comes_back():
 def test_a_restarted_host_keeps_files_as_long_as_their_tasks():
     """Logs can still be read after a restart. The files are deleted with the
     service. Those of unknown tasks are deleted at the start."""
-    with Cluster(managers=1) as c:
+    with DiskCluster(managers=1) as c:
         h = c.hosts[0]
         files = os.path.join(h.root, "containers")
         create(h, "--replicas", "2")
@@ -159,7 +159,7 @@ def test_a_restarted_host_keeps_files_as_long_as_their_tasks():
 def test_the_leaders_host_dies():
     """The leader's tasks are replaced as fast as a worker's, plus the time for
     an election. The leader gets no time to return."""
-    with Cluster(managers=3) as c:
+    with DiskCluster(managers=3) as c:
         m = c.leader()
         create(m, "--replicas", "3")
         m.wait_running("w", 3)

@@ -5,7 +5,7 @@ import re
 import time
 
 import mock_registry
-from cluster import NET, Cluster
+from cluster import NET, DiskCluster
 from node import Node, check, check_in, long, wait_for
 from odd_registry import Odd
 
@@ -85,7 +85,7 @@ def test_a_silent_receiver_holds_up_no_other():
 
 @long
 def test_the_loss_of_the_leader_is_told_by_the_next_one():
-    with Cluster(managers=3) as c, receiver(address=f"{NET}254") as r:
+    with DiskCluster(managers=3) as c, receiver(address=f"{NET}254") as r:
         lost = c.leader()
         add(lost, "ops", r.url + PATH, "--after", "5s")
         add(lost, "alive", r.url + "/ping", "--heartbeat", "1s")

@@ -7,7 +7,7 @@ import subprocess
 import images
 import registry
 import releases
-from cluster import Cluster
+from cluster import Cluster, DiskCluster
 from node import SWARM, check, check_in, long, wait_for
 from test_share import load
 
@@ -51,12 +51,13 @@ def no_files(n):
 
 
 def reboot(h):
+    h.inside("sync", "-f", h.root)  # the containers do not sync their files
     h.power_off()
     h.boot()
 
 
 def test_files_outlast_a_reboot_and_the_cluster():
-    with Cluster(managers=1) as c:
+    with DiskCluster(managers=1) as c:
         m = c.hosts[0]
         m.swarm("image", "load", "-i", images.busybox(m.dir))
         start(m, "notes", "-e", "WORD=hidden")
@@ -98,7 +99,7 @@ def test_a_removed_node_keeps_files_and_images():
 
 @long
 def test_a_restore_on_another_host_keeps_later_containers():
-    with Cluster(workers=3) as c:
+    with DiskCluster(workers=3) as c:
         m, w, new = c.hosts
         m.swarm("init", "--advertise-addr", m.ip)
         w.join(m.know())
@@ -142,7 +143,7 @@ def test_a_locked_manager_that_leaves_keeps_files():
 
 @long
 def test_a_container_of_0_2_is_kept():
-    with Cluster() as c:
+    with DiskCluster() as c:
         m = c.host(boot=False)
         m.program = releases.program("0.2.0")
         m.boot().init()

@@ -5,7 +5,7 @@ import subprocess
 import time
 
 import archives
-from cluster import Cluster
+from cluster import DiskCluster
 from node import SANITIZED, SWARM, Node, check, check_in, long, wait_for
 
 BOX = "localhost/box:1"
@@ -69,7 +69,7 @@ def test_logs_are_limited_unless_somebody_says_otherwise():
 def test_earlier_runs_are_found_on_any_host_in_order():
     """Also through a follower, after a power cut, and without the service."""
     all_words = [day + k for day in "abcd" for k in "12"]
-    with Cluster(managers=2, workers=1) as c:
+    with DiskCluster(managers=2, workers=1) as c:
         boss, other, worker = c.leader(), c.followers()[0], c.workers()[0]
         box(boss)
         run_job(boss, "a", "--constraint", "node.role==worker")
@@ -82,6 +82,7 @@ def test_earlier_runs_are_found_on_any_host_in_order():
                 "--constraint-add", "node.role==manager")
         check(words(other, "nightly") == all_words, words(other, "nightly"))
         wait_for("they are kept", lambda: len(kept(worker)) == 2)
+        worker.inside("sync", "-f", worker.root)  # a cut takes the last lines
         worker.power_off()
         worker.boot()
         c.wait_ready()

@@ -15,7 +15,7 @@ def ps(service):
 
 def test_a_task_waits_for_its_data_until_a_user_gives_it_up():
     """The copy that lost is kept, and can be used again."""
-    with Cluster(managers=1, workers=2) as c:
+    with DiskCluster(managers=1, workers=2) as c:
         m, first = c.hosts[0], c.hosts[2]
         load(c)
         keeper(c, "db", on=first)
@@ -111,7 +111,7 @@ def test_a_volume_has_one_writer():
 
 @long
 def test_reschedule_after_starts_on_an_empty_volume_and_tells():
-    with Cluster(managers=1, workers=1) as c:
+    with DiskCluster(managers=1, workers=1) as c:
         m, first = c.hosts
         load(c)
         keeper(c, "db", "--reschedule-after", "0s", on=first)
@@ -133,7 +133,7 @@ def test_reschedule_after_starts_on_an_empty_volume_and_tells():
 
 @long
 def test_neither_a_partition_nor_a_blackout_gives_a_second_copy():
-    with Cluster(managers=3) as c:
+    with DiskCluster(managers=3) as c:
         host = c.hosts[2]
         load(c)
         keeper(c, "db", on=host)

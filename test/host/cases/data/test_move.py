@@ -2,7 +2,7 @@
 import os
 import stat
 
-from cluster import Cluster
+from cluster import Cluster, DiskCluster
 from data import describe, home, keeper, load, log, path, put, says, slow
 from node import Background, check, check_in, long, wait_for
 
@@ -83,7 +83,7 @@ def is_clean(host):
 
 
 def test_a_move_that_fails_leaves_the_task_running():
-    with Cluster(managers=1, workers=2) as c:
+    with DiskCluster(managers=1, workers=2) as c:
         m, one, two = c.hosts
         heavy(c, one)
         with Background(m, "volume", "move", "db", two.name) as move:
@@ -154,7 +154,7 @@ def test_a_host_without_room_is_refused():
 @long
 def test_a_source_that_dies_leaves_no_lock():
     """And a task that is slow to stop is waited for."""
-    with Cluster(managers=1, workers=2) as c:
+    with DiskCluster(managers=1, workers=2) as c:
         m, one, two = c.hosts
         heavy(c, one)
         with Background(m, "volume", "move", "db", two.name) as move:

@@ -7,7 +7,7 @@ import subprocess
 import backups
 import images
 from backups import S3, newer, plain, settle, to_directory
-from cluster import NET, Cluster, run
+from cluster import NET, Cluster, DiskCluster, run
 from data import (IMAGE, describe, home, keeper, load, log, own_folder, path,
                   put, says, slow)
 from node import Background, Failed, check, check_in, long, wait_for
@@ -201,7 +201,7 @@ def test_the_credentials_have_the_files_for_sftp():
 @long
 def test_a_backup_outlives_daemons_and_the_next_one_a_kill():
     """Elsewhere, the lock of a killed job stops all backups (volsync#646)."""
-    with Cluster(managers=3, workers=1) as c, S3(c) as s3:
+    with DiskCluster(managers=3, workers=1) as c, S3(c) as s3:
         s3.use(c)
         one_volume(c, keep="last=1")
         worker, leader, m = c.hosts[3], c.leader(), c.followers()[0]
@@ -326,7 +326,7 @@ def test_files_that_come_and_go_fail_no_backup():
 
 @long
 def test_restores_by_time_by_name_and_after_a_removal():
-    with Cluster(managers=1) as c:
+    with DiskCluster(managers=1) as c:
         small = c.host(size="400m")
         small.join(c.hosts[0])
         worker = c.host()
@@ -427,7 +427,7 @@ def test_folders_and_replicas_come_back_in_a_rehearsal():
 
 @long
 def test_global_services_wait_for_their_volumes():
-    with Cluster(managers=1, workers=1) as c:
+    with DiskCluster(managers=1, workers=1) as c:
         m, worker = c.hosts
         load(c)
         m.swarm("node", "update", "--label-add", "db=yes", worker.name)

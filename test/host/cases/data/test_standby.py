@@ -5,7 +5,7 @@ import shutil
 import signal
 import time
 
-from cluster import Cluster
+from cluster import Cluster, DiskCluster
 from data import (IMAGE, copies, describe, home, keeper, load, log, only_on,
                   path, put, says, standby, standbys, with_standby)
 from node import check, check_in, long, processes, wait_for
@@ -48,7 +48,7 @@ def sent(host):
 
 
 def test_a_drain_sends_the_difference_and_a_lost_host_is_replaced():
-    with Cluster(managers=1, workers=2) as c:
+    with DiskCluster(managers=1, workers=2) as c:
         m, one, two = c.hosts
         load(c)
         m.swarm("node", "pause", two.name)
@@ -115,7 +115,7 @@ def test_a_host_that_is_cut_off_halts_before_its_standby_takes_over():
 
 @long
 def test_the_task_goes_on_without_managers_or_without_its_standby():
-    with Cluster(managers=1, workers=2) as c:
+    with DiskCluster(managers=1, workers=2) as c:
         m, one, two = c.hosts
         load(c)
         ticker(c, one, "on-loss=standby")

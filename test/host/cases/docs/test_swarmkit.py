@@ -8,7 +8,7 @@ import socket
 import subprocess
 
 import archives
-from cluster import NET, Cluster, die_with_parent, port_open, run
+from cluster import NET, Cluster, DiskCluster, die_with_parent, port_open, run
 from node import REPO, SWARM, check, check_in, long, wait_for
 
 CA = f"protocol=cfssl,url=https://{NET}254:%d/api/v1/cfssl/sign"
@@ -173,7 +173,7 @@ def test_a_cluster_begins_with_cfssl_and_is_restored():
 
 @long
 def test_a_cluster_moves_to_cfssl_and_back():
-    with Cluster(3, 1) as c:
+    with DiskCluster(3, 1) as c:
         a, root = c.leader(), make_root(c)
         rotate = "ca", "--rotate", "-q", "--ca-cert", root
         make_cert(c.dir + "/other")

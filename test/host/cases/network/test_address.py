@@ -13,7 +13,7 @@ import images
 import net
 import releases
 import routes
-from cluster import BRIDGE, NET, Cluster, run
+from cluster import BRIDGE, NET, Cluster, DiskCluster, run
 from node import check, check_in, long, wait_for
 from test_backup import back_up
 
@@ -85,7 +85,7 @@ def cut_off(h):
 def test_it_floats():
     """It carries published ports, moves on request and in a drain, stays
     through a restart, and survives the only manager of two hosts."""
-    with Cluster(1, 1) as c:
+    with DiskCluster(1, 1) as c:
         add_ipv6(c)
         w = c.hosts[1]
         m = create(c, IP, IP6, to=w)
@@ -120,7 +120,7 @@ def test_it_floats():
 @long
 def test_it_needs_no_manager():
     """Also after a boot of all candidates, and at their shutdown."""
-    with Cluster(1, 2) as c:
+    with DiskCluster(1, 2) as c:
         m, a, b = c.hosts
         create(c, IP, to=a)
         stays(c, a, 6)  # nodes store their networks and peers after 5 s
@@ -348,7 +348,7 @@ def test_a_drain_waits_a_minute_for_a_connection_that_stays():
 @long
 def test_a_host_that_lingers_fails():
     """Its clients get a reset, and it leaves no address behind."""
-    with Cluster(1, 1) as c:
+    with DiskCluster(1, 1) as c:
         m, w = c.hosts
         m.create("-p", "8080:80", "--constraint", "node.role==manager",
                  "swarm/whoami")

@@ -4,7 +4,7 @@ import os
 
 import data
 import net
-from cluster import Cluster
+from cluster import Cluster, DiskCluster
 from node import Unix, check, check_in, long, wait_for
 
 COMPOSE = """
@@ -97,7 +97,7 @@ services:
 def test_subnet_stays():
     """A host keeps its bridge's subnet across reboots, also one of an earlier
     release, which has no record of it."""
-    with Cluster(1, 0) as c:
+    with DiskCluster(1, 0) as c:
         m = c.hosts[0]
         check_in(" 10.207.0.1/20", m.inside("ip", "-4", "addr"))
         os.remove(os.path.join(m.root, "subnet"))

@@ -5,7 +5,7 @@ import time
 
 import data
 import net
-from cluster import NET, Cluster
+from cluster import NET, Cluster, DiskCluster
 from node import check, check_in, long, wait_for
 
 COMPOSE = """
@@ -89,7 +89,7 @@ def test_followers():
 def test_followers_without_a_way_out():
     """A follower has no network from the moment that its owner ends, also while
     no daemon runs. A restart of the daemon replaces nothing."""
-    with Cluster(1, 0) as c:
+    with DiskCluster(1, 0) as c:
         m = c.hosts[0]
         deploy(c, COMPOSE.format(n=1))
         now = pairs(c, 1)
@@ -111,7 +111,7 @@ def test_followers_without_a_way_out():
 @long
 def test_followers_without_managers():
     """A host restarts both by itself, in one namespace, also after a reboot."""
-    with Cluster(1, 1) as c:
+    with DiskCluster(1, 1) as c:
         m, h = c.hosts
         data.only_on(c, h, lambda: deploy(c, COMPOSE.format(n=1).replace(
             "condition: none", "delay: 100ms")))

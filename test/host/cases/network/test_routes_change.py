@@ -4,7 +4,7 @@ import os
 import time
 
 import releases
-from cluster import Cluster, port_open, run
+from cluster import Cluster, DiskCluster, port_open, run
 from node import check, check_in, long, wait_for
 from routes import (Client, Load, WebSocket, app, fill_newer, get, load,
                     prepare, proxy_of, seen, wait_ready, wait_status)
@@ -147,7 +147,7 @@ def test_sessions_are_valid_on_all_hosts():
 
 @long
 def test_proxies_outlast_crashes_and_boots():
-    with Cluster(1, 1) as c:
+    with DiskCluster(1, 1) as c:
         m, w = prepare(c), c.hosts[1]
         app(m, "web", "a.test:8000", flags=("--mode", "global"), count=2)
         wait_everywhere(c, URL)

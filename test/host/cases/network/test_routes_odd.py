@@ -4,7 +4,7 @@ import concurrent.futures
 import re
 import time
 
-from cluster import Cluster
+from cluster import Cluster, DiskCluster
 from data import put
 from node import Skipped, check, check_in, long, wait_for
 from routes import (HOST_IMAGE, IMAGE, Load, app, get, prepare, proxy_of,
@@ -22,7 +22,7 @@ def create(m, name, *flags, count=None):
 @long
 def test_a_bad_image_stops_no_proxy():
     """Also after a reboot, the proxy has the image that worked."""
-    with Cluster(1) as c:
+    with DiskCluster(1) as c:
         m = prepare(c)
         create(m, "a")
         wait_ready(m)

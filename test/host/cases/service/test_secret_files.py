@@ -6,7 +6,7 @@ import subprocess
 import tempfile
 
 import leaks
-from cluster import Cluster
+from cluster import Cluster, DiskCluster
 from node import Node, check, wait_for
 
 ON_WORKERS = {"Constraints": ["node.role==worker"]}
@@ -166,7 +166,7 @@ def test_a_secret_is_only_in_memory_and_goes_with_the_task():
 def test_without_managers_a_task_starts_again_with_its_secrets():
     """A worker restarts a task without managers. After a reboot it has no
     secrets, and the task waits for a manager."""
-    with Cluster(managers=1, workers=1) as c:
+    with DiskCluster(managers=1, workers=1) as c:
         m, w = c.hosts
         make(m, "secret", "pw", b"hunter2")
         create(m, "web", 1, ON_WORKERS, Secrets=[use(m, "secret", "pw", "pw")])
