@@ -52,7 +52,7 @@ $(call folder,core/node,core/agent core/api core/dispatcher core/gossip \
 	core/floating core/proxy core/raft)
 $(call folder,exec/os,core/codec)
 $(call folder,exec/archive,exec/os)
-$(call folder,exec/copier,exec/os)
+$(call folder,exec/copier,core/protocol exec/os)
 $(call folder,exec/host,core/model exec/os)
 $(call folder,exec/oci,core/compose core/overlay exec/host)
 $(call folder,exec/image,core/agent exec/archive)

@@ -262,6 +262,13 @@ give_api(struct work *w, const char **ret_source, struct err *e)
 			   ret_source, e);
 }
 
+/* After a power cut, a folder that is gone would count as lost. */
+static int
+make_folder(const char *path, struct err *e)
+{
+	return fs_mkdirs(path, 0755, e) ?: fs_sync_dir(path, e);
+}
+
 static int
 check_bind(const struct work *w, const struct mount *m, struct err *e)
 {
@@ -278,11 +285,10 @@ check_bind(const struct work *w, const struct mount *m, struct err *e)
 	if (errno != ENOENT)
 		return err_set(e, -errno, "cannot read bind source %s: %s",
 			       m->source, strerror(errno));
-	/* After a power cut, a folder that is gone would count as lost. */
 	if (m->bind != NULL && m->bind->create_mountpoint)
 		return allowed_to_create(w->order.policy, m->source, e) < 0
 			       ? -EPERM
-			       : fs_mkdirs(m->source, 0755, e) ?: fs_sync_dir(m->source, e);
+			       : make_folder(m->source, e);
 	return err_set(e, -ENOENT,
 		       "invalid mount config for type \"bind\": bind source "
 		       "path does not exist: %s",

@@ -200,7 +200,9 @@ place(struct wish *w, const struct volume_object *o, struct backup_job *j,
       struct err *e)
 {
 	const struct node_object *home =
-		o != NULL ? node_named(w, o->node_id) : NULL;
+		o != NULL && !homes_is_on_failed_disk(&w->v, o)
+			? node_named(w, o->node_id)
+			: NULL;
 	const struct node_object *n =
 		str_empty(w->r.to) ? NULL : node_named(w, w->r.to);
 

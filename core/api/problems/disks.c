@@ -1,5 +1,6 @@
 /* disks.c - disks of volumes that have failed, while their hosts are up. */
 #include "core/api/problems/finders.h"
+#include "core/manager/backups/backups.h"
 #include "core/model/naming.h"
 
 /* Returns NULL if the node is down, which is a problem of its own. */
@@ -45,5 +46,9 @@ find_data_on_failed_disk(const struct search *s, const void *object,
 		user->spec.name, o->hostname);
 	ret->remedy = arena_printf(s->a, "repair the disk; %s",
 				   problem_going_on(s, o));
+	if (series_of_volume(s->homes->state, o) != NULL)
+		ret->remedy = arena_printf(
+			s->a, "%s; with a backup: swarm volume restore %s",
+			ret->remedy, o->name);
 	return true;
 }

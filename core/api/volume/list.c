@@ -172,7 +172,7 @@ state_of(struct homes_view *v, const struct volume_object *o,
 	const struct node_object *n = homes_node(v, o->node_id);
 
 	if (n == NULL || n->status.state == NODE_DOWN ||
-	    (o->kind == VOLUME_PLAIN && homes_is_lost(v, n)))
+	    homes_is_on_failed_disk(v, o))
 		return "away";
 	if (homes_is_missing(v, o))
 		return identity_is_wrong(v, o) ? "wrong-copy" : "missing";

@@ -95,7 +95,7 @@ restore_choose_node(struct homes_view *v, const struct volume_object *o)
 	uint64_t least = UINT64_MAX;
 	struct cargo c;
 
-	if (jobs_node_is_up(v, o->node_id))
+	if (jobs_node_is_up(v, o->node_id) && !homes_is_on_failed_disk(v, o))
 		return homes_node(v, o->node_id);
 	c = cargo_of(v, o);
 	for (size_t i = 0; i < all.count; i++) {

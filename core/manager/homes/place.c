@@ -387,12 +387,12 @@ room_wait_ms(const struct placing *w)
 	return left > 0 ? w->m->now_ms + (uint64_t)(left / NS_PER_MS) + 1 : 0;
 }
 
-/* n is the home, or NULL. Folders are on other disks than volumes. */
+/* n is the home, or NULL. */
 static bool
 is_away(const struct placing *w, const struct node_object *n)
 {
 	return n == NULL || n->status.state == NODE_DOWN ||
-	       (w->stay.anchor->kind == VOLUME_PLAIN && homes_is_lost(w->v, n));
+	       homes_is_on_failed_disk(w->v, w->stay.anchor);
 }
 
 /* Returns until when the task waits for a home that refuses it; 0: it goes on

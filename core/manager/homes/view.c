@@ -297,6 +297,14 @@ homes_disk_fault(const struct homes_view *v, const char *node_id)
 }
 
 bool
+homes_is_on_failed_disk(const struct homes_view *v,
+			const struct volume_object *o)
+{
+	return o->kind == VOLUME_PLAIN &&
+	       homes_disk_fault(v, o->node_id) != NULL;
+}
+
+bool
 homes_is_lost(const struct homes_view *v, const struct node_object *n)
 {
 	return n->status.state == NODE_DOWN ||

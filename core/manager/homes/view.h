@@ -82,6 +82,9 @@ bool homes_marks(const struct homes_view *v, const char *node_id);
 const char *homes_disk_fault(const struct homes_view *v, const char *node_id);
 /* Returns whether the node is down, or that disk has failed. */
 bool homes_is_lost(const struct homes_view *v, const struct node_object *n);
+/* Returns whether o is on that disk; a folder or a mount is not. */
+bool homes_is_on_failed_disk(const struct homes_view *v,
+			     const struct volume_object *o);
 /* Returns the live copy if its home has reported it, or NULL. */
 const struct volume_fact *homes_fact(const struct homes_view *v,
 				     const struct volume_object *o);

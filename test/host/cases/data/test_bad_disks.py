@@ -4,6 +4,7 @@ import os
 import re
 import time
 
+import backups
 import releases
 from cluster import Cluster, DiskCluster, run
 from data import (IMAGE, copies, keeper, load, log, path, put, says, standby,
@@ -76,6 +77,18 @@ def test_a_standby_on_a_dead_disk_is_replaced():
         says(m, "disk-failed", "problems")
         check(standby(c, "db", time.time(), armed=True) is not first, "elsewhere")
         log(c.hosts[1], "db", "start")
+
+
+@long
+def test_a_backup_of_a_dead_disk_is_restored_on_another_host():
+    with on_disks() as c:
+        m, one, two = c.hosts
+        backups.to_directory(c)
+        m.swarm("volume", "backup", "db")
+        one.data.die()
+        says(m, "swarm volume restore db", "problems")
+        m.swarm("volume", "restore", "db")
+        log(two, "db", "start start")
 
 
 def rot(host, file):
