@@ -106,7 +106,7 @@ unnamed_hidden_text(const struct service_spec *s, const char *path,
 	return arena_printf(a,
 			    "the image of %s declares VOLUME %s, so the files "
 			    "there are not in %s %s, which is mounted at %s",
-			    s->name, path,
+			    str_or(s->name, "the service"), path,
 			    m->type == MOUNT_BIND ? "folder" : "volume",
 			    m->source, m->target);
 }

@@ -14,6 +14,7 @@
 #include "net/cli/service/image.h"
 #include "net/cli/service/text.h"
 #include "net/cli/tree.h"
+#include "net/cli/volume/warnings.h"
 
 struct kvs
 edit_pairs(const struct strings *rows, struct arena *a)
@@ -258,8 +259,10 @@ cmd_service_create(struct cli *cli, const struct parsed *p)
 	if (id == NULL)
 		return cli_fail(cli, "the daemon's answer has no service ID");
 	fprintf(cli->out, "%s\n", id);
-	if (flag_bool(p, "detach"))
+	if (flag_bool(p, "detach")) {
+		warnings_print_of_image(cli, &spec);
 		return CLI_OK;
+	}
 	(void)fflush(cli->out);
 	return progress_wait(cli, id,
 			     flag_bool(p, "quiet") ? PROGRESS_QUIET
