@@ -211,7 +211,8 @@ TYPE(container_spec, "ContainerSpec",
 	STRINGS(capability_drop, "CapabilityDrop", 23, OMIT),
 	LIST(ulimits, "Ulimits", 24, OMIT, ulimit),
 	I64(oom_score_adj, "OomScoreAdj", 25, OMIT),
-	PTR(privileges, "Privileges", 26, OMIT | SINCE(RELEASE_0_2), privileges),
+	PTR(privileges, "Privileges", 26,
+	    OMIT | SINCE(RELEASE_0_2), privileges),
 	LIST_AS(certs, "Certs", 60, INTERNAL | SINCE(RELEASE_0_3), content_ref,
 		secret_ref_type),
 	LIST_AS(secrets, "Secrets", 27, OMIT | SINCE(RELEASE_0_2), content_ref,
@@ -250,7 +251,8 @@ LOCAL_TYPE(resource_limits, "Limits",
 LOCAL_TYPE(resource_reservations, "Reservations",
 	I64(nano_cpus, "NanoCPUs", 1, OMIT),
 	I64(memory_bytes, "MemoryBytes", 2, OMIT),
-	LIST(generic, "GenericResources", 3, OMIT | SINCE(RELEASE_0_2), generic_resource));
+	LIST(generic, "GenericResources", 3,
+	    OMIT | SINCE(RELEASE_0_2), generic_resource));
 #undef THIS
 
 #define THIS struct resource_requirements
@@ -258,7 +260,8 @@ LOCAL_TYPE(resource_requirements, "Resources",
 	PTR(limits, "Limits", 1, OMIT, resource_limits),
 	PTR(reservations, "Reservations", 2, OMIT, resource_reservations),
 	OPT_I64(swap_bytes, "SwapBytes", 3, OMIT | SINCE(RELEASE_0_2)),
-	OPT_I64(memory_swappiness, "MemorySwappiness", 4, OMIT | SINCE(RELEASE_0_2)));
+	OPT_I64(memory_swappiness, "MemorySwappiness", 4,
+	    OMIT | SINCE(RELEASE_0_2)));
 #undef THIS
 
 #define THIS struct restart_policy

@@ -39,7 +39,8 @@ TYPE(ca_config, "CAConfig",
 	U64(force_rotate, "ForceRotate", 2, OMIT),
 	STRING(signing_ca_cert, "SigningCACert", 3, OMIT),
 	STRING(signing_ca_key, "SigningCAKey", 4, OMIT),
-	LIST(external, "ExternalCAs", 5, OMIT | SINCE(RELEASE_0_3), external_ca));
+	LIST(external, "ExternalCAs", 5,
+	    OMIT | SINCE(RELEASE_0_3), external_ca));
 #undef THIS
 
 #define THIS struct task_defaults
@@ -137,7 +138,8 @@ TYPE(cluster, "Cluster",
 	U64(former_incarnation, "FormerIncarnation", 71,
 	    INTERNAL | SINCE(RELEASE_0_4)),
 	LIST(grants, "Grants", 60, INTERNAL | SINCE(RELEASE_0_3), grant),
-	PTR(backup_target, "BackupTarget", 40, INTERNAL | SINCE(RELEASE_0_3), backup_target),
+	PTR(backup_target, "BackupTarget", 40,
+	    INTERNAL | SINCE(RELEASE_0_3), backup_target),
 	PTR(proxy, "Proxy", 50, INTERNAL | SINCE(RELEASE_0_3), proxy_shared),
 	KVS(system_pins, "SystemPins", 41, INTERNAL | SINCE(RELEASE_0_3)));
 #undef THIS
