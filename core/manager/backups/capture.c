@@ -106,7 +106,7 @@ start_hook(struct job_turn *t, const struct task *in, const char *command)
 {
 	const char *argv[] = {
 		SYSTEM_PROGRAM, "exec", in->status.container->container_id,
-		"sh",		"-c",	WITH_PIPEFAIL,
+		"sh",		"-c",	(WITH_PIPEFAIL),
 		command
 	};
 	struct system_task s = {
