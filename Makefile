@@ -229,7 +229,7 @@ SIM_WRAP += rivals_hold_session claim_lets_lead
 SIM_WRAP += controllers_step standby_is_possible slot_newest_wanted \
 	fallback_is_due revision_earlier revision_needs_network \
 	controllers_is_current spec_change_next history_take
-SIM_WRAP += capture_step restic_step backups_hold_service settings_update \
+SIM_WRAP += capture_step restic_step series_is_gone settings_update \
 	find_backup_too_old catalog_right
 SIM_OBJS = $(patsubst %.c,$(B)/%.o,$(wildcard test/sim/*.c test/sim/*/*.c))
 $(B)/test/sim/sim: $(SIM_OBJS) $(call libs,$(USES_core/node))

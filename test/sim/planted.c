@@ -85,7 +85,7 @@ static const char *const names[BUGS] = {
 	[BUG_HALF_RESTORED] = "good backup: a failed restore is put to use",
 	[BUG_ANY_PLACE] = "good backup: any directory counts as the target",
 	[BUG_ANY_CLAIM] = "one cluster: another cluster's claim is ignored",
-	[BUG_NO_HOLD] = "recovery: a global service does not wait for it",
+	[BUG_NO_RECOVERY] = "recovery: no volume counts as lost",
 	[BUG_SETTINGS_GO] = "lapse: an update drops the settings that it omits",
 	[BUG_NEVER_OLD] = "lapse: no backup is ever too old",
 };

@@ -12,8 +12,8 @@
  *               the real cluster never restores those of a rehearsal.
  *  lapse        If a volume with a schedule has no recent and sound backup, the
  *               problems say so. They call no recent one too old.
- *  recovery     After the loss of all hosts, no task runs without the data of
- *               its last good backup.
+ *  recovery     After the loss of all hosts, each sound backup comes back, and
+ *               no task runs without it.
  *
  * A rehearsal is a world of its own, which shares only the targets. When its
  * host joins the real cluster, the rules of ../data watch the real data.
@@ -141,7 +141,8 @@ struct backups {
 	struct targets *targets;
 	uint64_t cluster;  /* is new at each restore */
 	const char *where; /* the user's choice of a target */
-	bool is_tested;	   /* it has had a good backup since it was set */
+	uint64_t set_in;   /* the index of the log that has last set it */
+	bool is_tested;	   /* the state has had a good backup since */
 	struct target mount_points[HOSTS_MAX];
 	uint64_t unmounted_until_us[HOSTS_MAX];
 	LIST_OF(struct order_content) orders;

@@ -22,12 +22,9 @@ WRAP(void, restic_step, struct job_turn *t)
 		__real_restic_step(t);
 }
 
-WRAP(const char *, backups_hold_service, const struct state *state,
-     const struct service *s, struct arena *a)
+WRAP(bool, series_is_gone, struct homes_view *v, const struct backup_series *s)
 {
-	return planted_bug == BUG_NO_HOLD
-		       ? NULL
-		       : __real_backups_hold_service(state, s, a);
+	return planted_bug != BUG_NO_RECOVERY && __real_series_is_gone(v, s);
 }
 
 WRAP(struct kvs, settings_update, const struct kvs *was, const struct kvs *sent,

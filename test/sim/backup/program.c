@@ -196,21 +196,23 @@ program_read(struct program *p, struct files *ret)
 	return NULL;
 }
 
-/* Containers go on with the folder that is renamed. */
+/* Containers go on with the folder that is renamed. The node keeps a lineage
+ * for the path. */
 static const char *
 make_folder(struct program *p)
 {
 	struct world *w = p->host->w;
 	struct copy *old = copies_live(p->host, DATA_FOLDER);
+	const struct volume_fact next = { COPY_LIVE, DATA_FOLDER,
+					  .lineage = old != NULL
+							     ? old->fact.lineage
+							     : NULL };
 
 	if (old != NULL && old->files.lineage != 0 && !p->order.may_replace)
 		return "the node has other files at that path";
 	if (old != NULL)
 		old->fact.name = DATA_FOLDER ".former";
-	p->inode =
-		copies_add(p->host, (struct volume_fact){ COPY_LIVE,
-							  .name = DATA_FOLDER })
-			->inode;
+	p->inode = copies_add(p->host, next)->inode;
 	rules_turns(w, DATA_FOLDER)->by_user = w->data->index;
 	return NULL;
 }

@@ -1,5 +1,7 @@
 /* restore.c - restores a whole cluster, after the loss of its managers or of
  * all its hosts. */
+#include <string.h>
+
 #include "core/api/backup/backup.h"
 #include "core/base/str.h"
 #include "core/manager/backups/backups.h"
@@ -151,6 +153,40 @@ expect_backups(struct world *w, const struct state *st)
 	}
 }
 
+static bool
+is_needed(const struct state *st, const struct volume_object *o)
+{
+	for (uint32_t i = 0; i < o->claims.count; i++) {
+		const struct volume_claim *c = &o->claims.v[i];
+		const struct service *s =
+			state_named(st, OBJECT_SERVICE, c->service);
+
+		if (s != NULL && c->slot <= 1 &&
+		    services_mounts(s, c->slot, o->name))
+			return true;
+	}
+	return false;
+}
+
+/* Only damage in the target keeps a needed volume away, and that is listed. */
+static void
+check_recovered(struct world *w, const struct state *st)
+{
+	struct object_span all = state_all(st, OBJECT_VOLUME);
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct volume_object *o = all.v[i];
+		const struct turns *t = rules_turns(w, o->name);
+		const struct backup_series *s = series_of_volume(st, o);
+		const char *why = s != NULL && s->is_lost ? s->err : NULL;
+
+		if (t->awaits_restore && t->by_user == 0 && is_needed(st, o) &&
+		    strstr(str_or(why, ""), "damage") == NULL)
+			world_fail(w, "recovery: %s has not come back: %s",
+				   o->name, str_or(why, "no reason"));
+	}
+}
+
 static void
 rejoin(struct host *h, const struct host *manager)
 {
@@ -199,6 +235,8 @@ backup_try_disaster(struct world *w)
 	if (!w->failed && admin_leader(w) != NULL)
 		backup_set_schedule(w, RARELY);
 	backup_await_jobs(w);
+	if (!w->failed)
+		check_recovered(w, node_state(admin_leader(w)->node));
 	w->recovers = false;
 	return !w->failed;
 }

@@ -79,7 +79,9 @@ check_good(struct world *w, const struct backup_job *j)
 	}
 	p->snapshot->is_good = w->original == NULL;
 	p->snapshot->volume_id = arena_strdup(backup_arena(w), j->of.volume_id);
-	w->backups->is_tested |= str_eq(p->where, w->backups->where);
+	w->backups->is_tested |= j->of.kind == BACKUP_OF_STATE &&
+				 str_eq(p->where, w->backups->where) &&
+				 j->head.made >= w->backups->set_in;
 }
 
 /* A disk that was lost since has no copy. */
@@ -106,12 +108,27 @@ check_restored(struct world *w, const struct state *st,
 			   j->as);
 }
 
+/* The user mounts a target everywhere until its first backup has succeeded. */
+static void
+note_target(struct world *w, const struct cluster *x, const struct cluster *y)
+{
+	if (y->backup_target == NULL ||
+	    (x->backup_target != NULL &&
+	     x->backup_target->set_at == y->backup_target->set_at))
+		return;
+	w->backups->is_tested = false;
+	w->backups->set_in = w->data->index;
+	target_heal(w);
+}
+
 void
 backup_check_change(struct host *h, const struct change *c)
 {
 	const struct backup_job *x = c->before, *y = c->after;
 	const struct state *st = node_state(h->node);
 
+	if (c->type == OBJECT_CLUSTER && c->before != NULL && c->after != NULL)
+		note_target(h->w, c->before, c->after);
 	if (c->type != OBJECT_BACKUP_JOB || y == NULL)
 		return;
 	world_trace(h->w, "job %.5s: %s of %s on %.5s, task %.5s: %s: %s",

@@ -109,8 +109,6 @@ backup_target_body(struct world *w)
 static void
 set_target(struct world *w)
 {
-	w->backups->is_tested = false;
-	target_heal(w);
 	send(w,
 	     (struct question){ OP_TARGET_SET, .body = backup_target_body(w) });
 }
