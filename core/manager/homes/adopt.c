@@ -427,6 +427,14 @@ forget_home(struct homes_view *v, const struct volume_object *o)
 	to->epoch = volume_next_epoch(to);
 }
 
+/* A user has removed a new volume while the order to make it still stood. */
+static bool
+was_made_again(const struct homes_view *v, const struct volume_object *o)
+{
+	return volume_report_copy(homes_report(v, o->node_id), COPY_DELETED,
+				  o->head.id, o->epoch) != NULL;
+}
+
 /* A volume that a service has used is forgotten only if a user has removed it.
  * Its disk may just not be mounted. */
 static void
@@ -434,7 +442,7 @@ check_missing(struct homes_view *v, const struct volume_object *o)
 {
 	bool sure = o->kind != VOLUME_FOLDER && homes_marks(v, o->node_id);
 
-	if (sure && (identity_is_wrong(v, o) ||
+	if (sure && ((identity_is_wrong(v, o) && !was_made_again(v, o)) ||
 		     (!str_empty(o->lineage) && !was_deleted(v, o) &&
 		      series_global_user(v, o) != NULL)))
 		return;
