@@ -88,7 +88,8 @@ add_standbys(struct homes_view *v, const struct volume_object *o, struct row *r)
 			homes_node(v, o->standbys.v[i].node_id);
 		struct standby_look look;
 
-		if (n == NULL || n->status.state != NODE_READY)
+		if (n == NULL || n->status.state != NODE_READY ||
+		    homes_is_lost(v, n))
 			continue;
 		look = standbys_look(v, &(struct volumes){ &o, 1 }, n);
 		if (!look.follows || look.as_of == 0)

@@ -53,6 +53,9 @@ disk_probe_take_result(struct node *n, const struct volume_result *r)
 		return false;
 	if (r->job == n->volumes.change.job)
 		judge(n, &p->read, r);
+	else if (!str_empty(r->err) && !r->again && p->job == 0 &&
+		 p->write.count == 0)
+		p->last_ms = 0; /* another job may have failed for the disk */
 	if (r->job != p->job)
 		return false;
 	judge(n, &p->write, r);

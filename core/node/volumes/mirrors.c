@@ -241,6 +241,12 @@ mirrors_step(struct node *n)
 
 		if (overdue_ms(m) <= n->now.mono_ms)
 			n->volumes.dirty = m->is_overdue = true;
+		if (disk_probe_fault(n) != NULL &&
+		    m->orders.all.v[0].verb == VOLUME_STANDBY) {
+			m->due_ms = m->doublings =
+				0; /* for when it works again */
+			continue;
+		}
 		if (m->job != 0 || m->due_ms > n->now.mono_ms)
 			continue;
 		m->due_ms = 0;

@@ -87,6 +87,8 @@ T(the_leader_names_the_volume_and_who_may_read_it)
 	*all = (struct volume_orders){ .all = { orders, ARRAY_LEN(orders) } };
 	EQ(copies_change(dir, all, &a, &made, &e), 0);
 	EQ(made.facts.count, 2);
+	n.volumes.gate.report = made;
+	n.volumes.gate.known = true;
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		struct volume_orders offers =
 			node_volume_offers(&n, rows[i].node, &a);
