@@ -213,10 +213,15 @@ restore_arrive(struct job_turn *t)
 {
 	const struct volume_object *o = t->o;
 	bool stays = o != NULL && str_eq(o->node_id, t->j->node_id) &&
+		     homes_node(t->v, o->node_id) != NULL &&
 		     !homes_is_missing(t->v, o);
 
 	if (stays && o->state == VOLUME_ARRIVING) {
-		jobs_wait(t, "the containers on the former copy to stop", 0);
+		jobs_wait(t,
+			  jobs_node_is_up(t->v, o->node_id)
+				  ? "the containers on the former copy to stop"
+				  : "its node, which is down",
+			  0);
 		return;
 	}
 	if (!stays && !is_folder(t->j))

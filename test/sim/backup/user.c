@@ -287,7 +287,9 @@ tend_jobs(struct world *w)
 	for (size_t i = 0; i < all.count; i++) {
 		const struct backup_job *j = all.v[i];
 
-		if (j->phase == BACKUP_ENDED)
+		/* The error of its task says what to do without the node. */
+		if (j->phase == BACKUP_ENDED ||
+		    str_ends(str_or(j->waits, ""), "is down"))
 			continue;
 		why = TEXT(w, "job %.5s of %s stays in phase %s: %s",
 			   j->head.id, j->of.name,

@@ -365,7 +365,7 @@ deploy_note_task(struct host *h, struct container *c, const struct task *t)
 {
 	char want[100];
 
-	if (h->w->deploys == NULL)
+	if (h->w->deploys == NULL || c->is_system)
 		return;
 	c->conduct = (enum conduct)deploy_variable(&t->spec, 'C');
 	snprintf(want, sizeof(want), "@sha256:%064d",
