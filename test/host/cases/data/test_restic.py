@@ -349,7 +349,8 @@ def test_restores_by_time_by_name_and_after_a_removal():
         log(worker, "db", "start")
 
         m.swarm("service", "rm", "db")
-        wait_for("it is removed", lambda: m.swarm("volume", "rm", "db", ok=None) == "db\n")
+        wait_for("it is removed", lambda: "db" in m.swarm(
+            "volume", "rm", "db", ok=None).splitlines())
         one_volume(c, keep="last=1")
         m.swarm("volume", "backup", "db")
         check(len(ids(m, "db")) == 3, "an empty volume displaces no backup")
