@@ -315,6 +315,9 @@ failed(struct node *n, struct mirror *m, const struct volume_result *r)
 			    m->orders.all.v[0].name, r->err);
 	mem_free(m->err);
 	m->err = mem_strdup(r->err);
+	/* Such a round costs nothing, and the next is urgent after a repair. */
+	if (disk_probe_fault(n) != NULL)
+		m->doublings = 0;
 	m->due_ms = n->now.mono_ms +
 		    (RETRY_MS << (r->again ? 0
 					   : min_u64(m->doublings++,
