@@ -9,7 +9,9 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/manager/node_grace.h"
+#include "core/model/follower.h"
 #include "core/model/naming.h"
+#include "core/model/volumes.h"
 #include "core/node/node_impl.h"
 #include "test/sim/sim.h"
 #include "core/manager/update/standby.h"
@@ -61,6 +63,27 @@ check_unwanted_us(struct world *w, const char *task_id)
  * it. */
 #define IN_FLIGHT_MAX 200
 
+/* An owner gets its hold for a follower's volume only after its placement. */
+static bool
+has_data(const struct state *s, const struct task *t)
+{
+	for (size_t i = 0; i < state_count(s, OBJECT_VOLUME); i++) {
+		const struct volume_object *o = state_at(s, OBJECT_VOLUME, i);
+
+		for (uint32_t k = 0; k < o->claims.count; k++) {
+			const struct service *user = state_named(
+				s, OBJECT_SERVICE, o->claims.v[k].service);
+
+			if (user != NULL && str_eq(o->node_id, t->node_id) &&
+			    t->slot != 0 &&
+			    str_eq(follower_owner(&user->spec.task),
+				   t->service_name))
+				return true;
+		}
+	}
+	return false;
+}
+
 /*
  * A task is placed on a node that was suitable then, as far as the leader knew.
  * If the node changed while the decision was being committed, the next decision
@@ -78,7 +101,8 @@ check_placed(struct host *h, const struct task *t)
 		return;
 	/* A task stays with data that cannot leave a drained node. */
 	if (n->spec.availability == NODE_PAUSE ||
-	    (n->spec.availability == NODE_DRAIN && t->holds.count == 0))
+	    (n->spec.availability == NODE_DRAIN && t->holds.count == 0 &&
+	     !has_data(node_state(h->node), t)))
 		world_fail(h->w, "task %s was placed on a node that is %s",
 			   t->head.id,
 			   n->spec.availability == NODE_PAUSE ? "paused"

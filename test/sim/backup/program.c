@@ -217,6 +217,18 @@ make_folder(struct program *p)
 	return NULL;
 }
 
+/* The writes of a rehearsal do not continue those of the real cluster. */
+static struct files
+branch(struct data *d, struct files f)
+{
+	if (f.lineage == 0)
+		return f;
+	*array_push(&d->lineages, &d->arena) =
+		(struct lineage){ f.writes, f.lineage, f.writes };
+	f.lineage = d->lineages.count - 1;
+	return f;
+}
+
 const char *
 program_write(struct program *p, const struct snapshot *s)
 {
@@ -231,7 +243,9 @@ program_write(struct program *p, const struct snapshot *s)
 		return why;
 	if (c == NULL)
 		return "its directory is gone";
-	c->files = s->files;
+	c->files = p->host->w->original != NULL
+			   ? branch(p->host->w->data, s->files)
+			   : s->files;
 	return NULL;
 }
 

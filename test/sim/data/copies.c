@@ -146,7 +146,7 @@ mark(struct host *h, struct copy *c, const struct volume_order *o)
 		COPY_LIVE, data_keep(h->w, o->name), data_keep(h->w, o->id),
 		o->epoch,  .kind = VOLUME_PLAIN,     .lineage = c->fact.lineage
 	};
-	c->has_lost = c->is_outdated = false;
+	c->has_lost = c->is_outdated = c->is_clone = false;
 }
 
 /* Reports that are on their way keep the old list. */

@@ -75,6 +75,7 @@ struct copy {
 	struct files files;
 	bool discarded;	   /* a user has asked for that */
 	uint64_t state_us; /* of its last write, or of a standby's pause */
+	bool is_clone;	   /* of another host's */
 	bool is_outdated; /* it was set back past writes that the tables know */
 	bool has_lost;	  /* a standby has taken over by itself */
 };

@@ -118,6 +118,8 @@ void
 lineages_check_mount(struct host *h, const struct container *c,
 		     const struct copy *copy)
 {
+	if (copy->is_clone && c->service->habit == HABIT_GLOBAL)
+		return; /* it is about to become this host's own volume */
 	if (copy->is_outdated && c->had_orders &&
 	    lineages_lacks_known(h->w, copy))
 		world_fail(h->w,

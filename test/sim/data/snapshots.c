@@ -62,6 +62,8 @@ clone_volumes(const struct host *from, struct host *h)
 	for (uint32_t i = 0; i < d->snapshot.count; i++)
 		if (!source_is_path(str_or(d->snapshot.v[i].fact.name, "")))
 			put(h, &d->snapshot.v[i]);
+	for (uint32_t i = 0; i < data_of(h)->copies.count; i++)
+		data_of(h)->copies.v[i].is_clone = true;
 }
 
 static void
