@@ -6,7 +6,7 @@ import net
 import releases
 from cluster import Cluster
 from node import DEADLINE, SWARM, check, check_in, long, wait_for
-from releases import NOW, OLD, OLDEST
+from releases import LAST, NOW, OLD, OLDEST
 
 BY_LOG = "the raft log holds an entry that this version of swarm cannot read"
 
@@ -86,7 +86,8 @@ def test_the_store_of_a_worker():
         data.load(c)
         data.keeper(c, "db", on=w)
         for h in c.hosts:
-            refuses(c, h, OLD, "0.3.0")
+            for version in (OLD, LAST):
+                refuses(c, h, version, "0.4.0")
 
 
 @long
