@@ -315,9 +315,6 @@ failed(struct node *n, struct mirror *m, const struct volume_result *r)
 			    m->orders.all.v[0].name, r->err);
 	mem_free(m->err);
 	m->err = mem_strdup(r->err);
-	/* Such a round costs nothing, and the next is urgent after a repair. */
-	if (disk_probe_fault(n) != NULL)
-		m->doublings = 0;
 	m->due_ms = n->now.mono_ms +
 		    (RETRY_MS << (r->again ? 0
 					   : min_u64(m->doublings++,
@@ -339,10 +336,12 @@ succeeded(struct node *n, struct mirror *m, const struct volume_result *r)
 	m->is_overdue = false;
 	m->pause_ms = r->pause_ms;
 	m->is_ready = true;
-	m->due_ms = o->last || o->verb == VOLUME_STILL
-			    ? UINT64_MAX
+	m->due_ms = o->last ? UINT64_MAX
 			    : max_u64(m->began_ms + o->every_ms,
 				      n->now.mono_ms + GAP_MS);
+	/* An earlier order to drop the copy may still hit the new one. */
+	if (o->verb == VOLUME_STILL)
+		m->due_ms = n->now.mono_ms + RETRY_MS;
 }
 
 static void
