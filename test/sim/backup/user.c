@@ -271,8 +271,12 @@ backup_command(struct world *w)
 
 /* Such a job waits for minutes, or until a user acts, and says why. */
 static bool
-needs_user(const struct backup_job *j)
+needs_user(struct world *w, const struct backup_job *j)
 {
+	const struct program *p = program_of(w, j->restic_id);
+
+	if (j->phase == BACKUP_COMMIT) /* its disk has lost the new copy */
+		return p != NULL && copies_get(p->host, p->inode) == NULL;
 	return str_starts(str_or(j->waits, ""), "a running task") ||
 	       str_eq(j->waits, "a node");
 }
@@ -295,7 +299,7 @@ tend_jobs(struct world *w)
 			   j->head.id, j->of.name,
 			   enum_name(&backup_phase_names, j->phase),
 			   str_or(j->waits, ""));
-		if (needs_user(j) &&
+		if (needs_user(w, j) &&
 		    llabs(backup_true_time(w) - j->phase_at) > 8 * NS_PER_S) {
 			cancel_job(w, j);
 			break;
