@@ -85,7 +85,9 @@ due_at(struct homes_view *v, const struct backup_series *s)
 	if (s->failures == 0)
 		return s->is_lost ? 0 : first_missed(v, s, p.schedule);
 	retry = tried + (MINUTE_NS << min_u64(s->failures - 1, DOUBLINGS_MAX));
-	if (tried < past(v, backups_target(v->state)->set_at))
+	/* A clock that was ahead must not cause an attempt each second. */
+	if (tried < backups_target(v->state)->set_at &&
+	    backups_target(v->state)->set_at <= v->now.wall_ns)
 		retry = tried + NS_PER_S;
 	if (s->is_lost)
 		return retry;

@@ -179,6 +179,7 @@ obstacle(struct job_turn *t)
 		return "its node to list its volumes";
 	return homes_move_of(t->v, t->o->head.id) != NULL ||
 			       (t->o->state == VOLUME_ARRIVING &&
+				!homes_is_missing(t->v, t->o) &&
 				jobs_node_is_up(t->v, t->o->node_id))
 		       ? "the volume to move"
 		       : NULL;
