@@ -15,6 +15,7 @@ struct exec_config {
 	bool tty;
 	bool privileged;
 	/* Its terminal hangs up when the client is gone, as one of ssh does.
+	 * Without a terminal, its process group gets SIGHUP.
 	 * Not Docker's, whose commands go on. */
 	bool hang_up;
 	/* All output has frames, also that of a terminal, and an empty frame is

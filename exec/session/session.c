@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <limits.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -112,6 +113,10 @@ lose_client(struct session *s)
 	if (s->order.config.tty && s->order.config.hang_up) {
 		s->command.in = -1; /* the same */
 		fs_closep(&s->command.out[0]);
+	} else if (s->order.config.hang_up && s->pid_fd >= 0 &&
+		   s->command.pid > 1) {
+		/* The runtime has given it a session of its own. */
+		(void)kill(-s->command.pid, SIGHUP);
 	}
 }
 

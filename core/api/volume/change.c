@@ -21,8 +21,9 @@ struct asked {
 	struct control *c;
 	struct homes_view v;
 	const char *name, *on;
-	struct volumes all; /* with that name */
-	const char *move;   /* for the answer */
+	struct volumes all;		   /* with that name */
+	const struct volume_object *meant; /* if its ID was given; or NULL */
+	const char *move;		   /* for the answer */
 	const char *text;
 };
 
@@ -65,6 +66,10 @@ decide(struct control *c, void (*change)(struct asked *q))
 	struct err e;
 
 	control_view(c->env, &q.v);
+	if (!str_empty(request_query(c->r, "epoch")))
+		q.meant = homes_get(&q.v, OBJECT_VOLUME, q.name);
+	if (q.meant != NULL)
+		q.name = q.meant->name;
 	q.all = homes_named(&q.v, q.name);
 	if (q.v.volumes != q.v.state &&
 	    upgrade_check(q.v.state, OBJECT_VOLUME, &e) < 0)
@@ -376,6 +381,7 @@ find_former(struct asked *q)
 
 			if (c->expired || !is_on(q, c->node_id, NULL) ||
 			    (epoch != 0 && c->epoch != epoch) ||
+			    (q->meant != NULL && q->meant != o) ||
 			    (deleted && !c->is_deleted))
 				continue;
 			if (ret.count++ == 0 || c->left_at > ret.copy->left_at)
@@ -387,6 +393,26 @@ find_former(struct asked *q)
 	return ret;
 }
 
+static const char *
+list_ids(const struct asked *q, const struct volume_copy *like)
+{
+	char when[TIME_TEXT_MAX];
+	const char *all = "";
+
+	for (uint32_t i = 0; i < q->all.count; i++) {
+		const struct volume_copy *c =
+			volume_copy_on(q->all.v[i], like->node_id, like->epoch);
+
+		if (c == NULL)
+			continue;
+		time_format(c->left_at / NS_PER_S * NS_PER_S, when);
+		all = arena_printf(q->c->a, "%s%s %s (left %s)", all,
+				   *all != '\0' ? " or" : "",
+				   q->all.v[i]->head.id, when);
+	}
+	return all;
+}
+
 static bool
 is_one(struct asked *q, struct former f)
 {
@@ -395,6 +421,12 @@ is_one(struct asked *q, struct former f)
 		       "there is no such former copy of volume %s: see \"swarm "
 		       "volume ls --all\"",
 		       q->name);
+	else if (f.count > 1 && !str_empty(q->on) &&
+		 !str_empty(request_query(q->c->r, "epoch")))
+		refuse(q, 409,
+		       "several volumes %s have left such a copy: in the place "
+		       "of the name, give%s",
+		       q->name, list_ids(q, f.copy));
 	else if (f.count > 1)
 		refuse(q, 409,
 		       "volume %s has %u former copies: choose one with --on "

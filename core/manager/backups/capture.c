@@ -6,6 +6,7 @@
 #include "core/base/str.h"
 #include "core/manager/backups/backups_impl.h"
 #include "core/manager/system/system.h"
+#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/protocol/stack.h"
 #include "core/protocol/volume/protection.h"
@@ -104,11 +105,16 @@ is_wanted(struct job_turn *t)
 static void
 start_hook(struct job_turn *t, const struct task *in, const char *command)
 {
-	const char *argv[] = {
-		SYSTEM_PROGRAM, "exec", in->status.container->container_id,
-		"sh",		"-c",	(WITH_PIPEFAIL),
-		command
-	};
+	const struct node_object *n = homes_node(t->v, t->j->node_id);
+	const bool hangs_up = n != NULL && !upgrade_is_older(n, RELEASE_0_4);
+	const char *argv[] = { SYSTEM_PROGRAM,
+			       "exec",
+			       hangs_up ? "--hang-up" : "--",
+			       in->status.container->container_id,
+			       "sh",
+			       "-c",
+			       (WITH_PIPEFAIL),
+			       command };
 	struct system_task s = {
 		FEATURE, t->j->node_id,
 		.container = { SYSTEM_OWN_IMAGE, .user = "0",

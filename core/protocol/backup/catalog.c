@@ -337,6 +337,26 @@ name_of(const struct backup_snapshot *s, struct arena *a)
 	return arena_printf(a, "%.8s of %s", s->id, when);
 }
 
+/* Volumes that had one name in turn share a repository. Returns the last backup
+ * of the order's volume if s is a later one of another volume; or NULL. */
+static const struct backup_snapshot *
+hidden_by(const struct catalog *c, const struct backup_snapshot *s)
+{
+	const char *own = str_or(c->order->copy, "");
+	const size_t len = strcspn(own, ".") + 1;
+
+	if (len == 1 || !catalog_is_own(c, s) ||
+	    str_empty(text_of(s, TAG_COPY)))
+		return NULL;
+	for (size_t i = (size_t)(s - c->backups.v) + 1; i > 0; i--) {
+		const struct backup_snapshot *it = &c->backups.v[i - 1];
+
+		if (strncmp(text_of(it, TAG_COPY), own, len) == 0)
+			return it != s ? it : NULL;
+	}
+	return NULL;
+}
+
 static int
 check_choice(const struct catalog *c, const struct backup_snapshot *s,
 	     struct err *e)
@@ -364,6 +384,12 @@ check_choice(const struct catalog *c, const struct backup_snapshot *s,
 			"--at ID between %s, and %s from the cluster that "
 			"took the target last",
 			name_of(s, &a), name_of(rival_of(c, s), &a));
+	if (is_latest && hidden_by(c, s) != NULL)
+		return err_set(e, -EEXIST,
+			       "the last backup is of another volume that had "
+			       "this name: choose by --at ID between that, %s, "
+			       "and this volume's %s",
+			       name_of(s, &a), name_of(hidden_by(c, s), &a));
 	if (is_latest && o->kind != BACKUP_OF_IMAGE &&
 	    (catalog_number(s) < o->number || c->has_unreadable))
 		return err_set(

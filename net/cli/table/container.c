@@ -6,6 +6,8 @@ static const struct flag exec_flags[] = {
 	DETACH_KEYS,
 	FLAG("env", 'e', FLAG_LIST, HELP_ENV),
 	FLAG("env-file", 0, FLAG_LIST, HELP_ENV_FILE),
+	FLAG("hang-up", 0, FLAG_BOOL,
+	     "Send SIGHUP to the process if this command ends first"),
 	INTERACTIVE,
 	FLAG("privileged", 0, FLAG_BOOL, "Grant the process all capabilities"),
 	PROCESS_FLAGS("container"),

@@ -211,3 +211,20 @@ def test_the_host_of_a_rehearsal_joins():
         log(m, "db", "start")
         m.swarm(*remedy.splitlines()[0].split())
         says(m, "No problems", "problems")
+
+
+def test_former_copies_of_one_name_and_epoch_are_told_apart():
+    with Cluster(1) as c:
+        m, ids = c.hosts[0], ["a" * 25, "b" * 25]
+        for one in ids:
+            os.makedirs(c.dir + "/copy/_data")
+            put(c.dir + "/copy/volume.json", b'{"Name": "db"}')
+            put(c.dir + "/copy/_data/" + one, b"")
+            os.rename(c.dir + "/copy", f"{m.root}/volumes/~former.{one}.1")
+        wait_for("both are listed",
+                 lambda: m.swarm("volume", "ls").count("former") == 2)
+        remove = ["volume", "rm", "--former", "--on", m.name, "--epoch", "1"]
+        check_in(ids[1], m.swarm(*remove, "db", ok=False))
+        m.swarm(*remove, ids[1])
+        wait_for("it is deleted", lambda: not has(m, "former", ids[1]))
+        check(has(m, "former", ids[0]), "the other one stays")

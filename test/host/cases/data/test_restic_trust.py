@@ -235,3 +235,7 @@ def test_a_hook_that_hangs_holds_up_no_other_volume():
         c.hosts[0].swarm("volume", "backup", "-d", "wiki")
         keeper(c, "db", volume="db,volume-label=swarm.backup=@every 5s")
         wait_for("it has a backup", lambda: glob.glob(target + "/volume-db/snapshots/*"), 90)
+        m = c.hosts[0]
+        check_in("sleep 9999", m.swarm("exec", "wiki", "ps"))
+        m.swarm("backup", "cancel", *m.swarm("backup", "jobs", "-q", "-f", "name=wiki").split())
+        wait_for("the hook ends", lambda: "9999" not in m.swarm("exec", "wiki", "ps"))

@@ -201,3 +201,21 @@ T(a_volume_that_was_set_back_outranks_no_backup)
 	b.lineage = "2_b-a_a-9";
 	OK(save(&t, &b, "b"));
 }
+
+T(the_backup_of_a_namesake_does_not_hide_that_of_the_volume)
+{
+	owned(target_fini) struct target t = { 0 };
+	struct backup_order o = CLUSTER(1, 0);
+
+	o.lineage = "1_a-1";
+	o.copy = "old.1";
+	OK(save(&t, &o, "a"));
+	o.copy = "new.1";
+	EQ_STR(chosen(&t, &o), "a");
+	OK(save(&t, &o, "b"));
+	EQ_STR(chosen(&t, &o), "b");
+	o.copy = "old.3";
+	EQ_STR(chosen(&t, &o), "none");
+	o.snapshot = "a";
+	EQ_STR(chosen(&t, &o), "a");
+}
