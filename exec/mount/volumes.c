@@ -160,7 +160,7 @@ check_copy(const struct volume_request *q, struct arena *a, struct err *e)
 		return 0;
 	if (!copies_read(all, q->spec->source, a, &f))
 		return err_set(e, -ENOENT, "it is missing");
-	if (f.is_replaced)
+	if (f.is_replaced && (q->hold != NULL || !str_empty(f.id)))
 		return err_set(e, -ESTALE,
 			       "the disk with its data is not mounted");
 	if (!str_empty(f.move))

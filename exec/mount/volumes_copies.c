@@ -209,11 +209,11 @@ copies_read(const char *dir, const char *entry, struct arena *a,
 	ret->empty =
 		ret->kind == VOLUME_PLAIN &&
 		!fs_exists(arena_printf(&own, "%s/" VOLUME_IMPORTING, path)) &&
-		(fs_is_empty(AT_FDCWD, arena_printf(&own, "%s/_data", path)) ||
-		 fs_is_empty(AT_FDCWD, path));
+		fs_is_empty(AT_FDCWD, arena_printf(&own, "%s/_data", path));
 	ret->is_replaced =
-		fs_exists(arena_printf(&own, "%s/" COPY_MOUNTED, path)) &&
-		!copies_is_mounted(path);
+		fs_exists(arena_printf(&own, "%s/" COPY_MOUNTED, path))
+			? !copies_is_mounted(path)
+			: str_empty(ret->id) && fs_is_empty(AT_FDCWD, path);
 	return true;
 }
 

@@ -20,7 +20,8 @@ static enum copy_standing
 standing_of(const struct tracked *t, const struct volume_fact *f)
 {
 	/* A mount point without its disk has neither a mark nor files. */
-	if (f != NULL && str_empty(f->id) && f->empty && !str_empty(t->lineage))
+	if (f != NULL && str_empty(f->id) && f->is_replaced &&
+	    !str_empty(t->lineage))
 		return STANDING_REPLACED;
 	if (f != NULL && str_eq(f->id, t->id) && f->epoch != t->epoch)
 		return STANDING_OPEN; /* it gets a new mark, or is set aside */

@@ -54,10 +54,10 @@ struct volume_fact {
 	struct kvs labels; /* see protection.h */
 	LIST_OF(struct volume_guard) guards;
 	const char *lineage; /* see tracking.h */
-	bool is_replaced; /* its data was on a mount of its own, and is not now
-			   */
-	uint64_t
-		activity; /* measured with the size; it changes with any file */
+	/* It, or its data, is a mount point without its disk. */
+	bool is_replaced;
+	/* Measured with the size. It changes with any file. */
+	uint64_t activity;
 };
 
 struct path_fact {
