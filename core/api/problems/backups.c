@@ -52,6 +52,25 @@ find_backup_too_old(const struct search *s, const void *object,
 	return true;
 }
 
+/* None is made unasked: the user may still be looking for the right data, and
+ * new backups would displace those to choose from. */
+bool
+find_backup_of_other_data(const struct search *s, const void *object,
+			  struct problem *ret)
+{
+	const struct backup_series *x = object;
+
+	if (x->scheduled_at == 0 || is_too_old(s, x) ||
+	    !series_is_of_other_data(s->homes, x))
+		return false;
+	ret->cause = arena_printf(s->a,
+				  "%s has returned to earlier data, which a "
+				  "restore of the cluster would not bring back",
+				  series_word(&x->of, s->a));
+	ret->remedy = remedy_of(s, x);
+	return true;
+}
+
 /* Without a schedule, the user has seen the command fail. */
 bool
 find_backup_failed(const struct search *s, const void *object,

@@ -58,7 +58,8 @@ const char *problem_standby_advice(const struct search *s,
 /* Returns how to get o back from elsewhere, with "; " after it; or "". */
 const char *problem_backup_advice(const struct search *s,
 				  const struct volume_object *o);
-find_fn find_backup_too_old, find_backup_failed, find_restore_pending;
+find_fn find_backup_too_old, find_backup_of_other_data, find_backup_failed,
+	find_restore_pending;
 find_fn find_backup_damaged, find_backup_shrunk, find_backup_target_taken;
 /* certs.c */
 find_fn find_cert_missing, find_cert_expired, find_cert_not_renewed;

@@ -60,6 +60,7 @@ static const struct finder {
 	{ "backup-damaged", OBJECT_SERIES, find_backup_damaged },
 	{ "backup-shrunk", OBJECT_SERIES, find_backup_shrunk },
 	{ "backup-too-old", OBJECT_SERIES, find_backup_too_old },
+	{ "backup-of-other-data", OBJECT_SERIES, find_backup_of_other_data },
 	{ "backup-failed", OBJECT_SERIES, find_backup_failed },
 	{ "cert-not-renewed", OBJECT_CERT, find_cert_not_renewed },
 	{ "node-not-renewed", OBJECT_NODE, find_node_not_renewed },

@@ -15,6 +15,8 @@
 #define REPOSITORY_CHARS                                                       \
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-"
 
+#define SKEW_NS (2 * NS_PER_S) /* between the leader and a node */
+
 const struct backup_subject series_state = { BACKUP_OF_STATE, "state", "state",
 					     NULL };
 
@@ -387,6 +389,22 @@ series_is_gone(struct homes_view *v, const struct backup_series *s)
 	if (s->of.kind == BACKUP_OF_IMAGE)
 		return series_image_node(v, s->of.name) == NULL;
 	return is_away(v, o) && !is_spare(v, o) && !has_standby(v, o);
+}
+
+bool
+series_is_of_other_data(const struct homes_view *v,
+			const struct backup_series *s)
+{
+	const struct volume_object *o =
+		homes_get(v, OBJECT_VOLUME, s->of.volume_id);
+
+	if (o == NULL || o->news.as_of == 0 || o->news.lost_ns != 0 ||
+	    o->news.at <= s->good_at || o->news.at > v->now.wall_ns)
+		return false;
+	if (o->news.turn == VOLUME_RESTORED)
+		return o->news.as_of + SKEW_NS < s->good_at;
+	return o->news.turn == VOLUME_PROMOTED &&
+	       (s->good_at == 0 || o->news.as_of < s->good_at);
 }
 
 static void

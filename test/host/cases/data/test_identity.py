@@ -228,3 +228,22 @@ def test_former_copies_of_one_name_and_epoch_are_told_apart():
         m.swarm(*remove, ids[1])
         wait_for("it is deleted", lambda: not has(m, "former", ids[1]))
         check(has(m, "former", ids[0]), "the other one stays")
+
+
+@long
+def test_a_return_to_earlier_data_needs_a_new_backup():
+    with Cluster(1) as c:
+        m = c.hosts[0]
+        backups.to_directory(c)
+        load(c)
+        keeper(c, "db", volume="db,volume-label=swarm.backup=@yearly")
+        m.swarm("volume", "backup", "db")
+        m.swarm("volume", "restore", "db")
+        says(m, "No problems", "problems")
+        m.swarm("volume", "backup", "db")
+        m.swarm("volume", "promote", "db", "--on", m.name)
+        check_in("backup-of-other-data", m.swarm("problems", ok=False))
+        check_in("everything", m.swarm("volume", "risks"))
+        m.wait_running("db", 1)
+        m.swarm("volume", "backup", "db")
+        says(m, "No problems", "problems")
