@@ -143,4 +143,27 @@ TYPE(cluster, "Cluster",
 	PTR(proxy, "Proxy", 50, INTERNAL | SINCE(RELEASE_0_3), proxy_shared),
 	KVS(system_pins, "SystemPins", 41, INTERNAL | SINCE(RELEASE_0_3)));
 #undef THIS
+
+/* ---- receipt ----------------------------------------------------------- */
+
+#define THIS struct receipt
+TYPE(receipt, "Receipt",
+	EMBED(head, "head", 1, object, object_head_type),
+	U64(status, "Status", 2, INTERNAL),
+	BYTES(body, "Body", 3, INTERNAL),
+	U64(request, "Request", 4, INTERNAL));
+#undef THIS
+
+/* ---- registry ---------------------------------------------------------- */
+
+#define THIS struct registry_login
+TYPE(registry_login, "Registry",
+	EMBED(head, "head", 1, object, object_head_type),
+	STRING(host, "Host", 2, 0),
+	STRING(username, "Username", 3, 0),
+	STRING(registry_auth, "RegistryAuth", 4, INTERNAL),
+	BOOL(insecure, "Insecure", 5, OMIT | SINCE(RELEASE_0_3)),
+	BOOL(mirror, "Mirror", 6, OMIT | SINCE(RELEASE_0_3)),
+	STRING(ca, "CA", 7, OMIT | SINCE(RELEASE_0_3)));
+#undef THIS
 /* clang-format on */
