@@ -79,6 +79,14 @@ identify(const char *path, bool *ret_is_mount)
 	return hash_add(HASH_BEGIN, parts, sizeof(parts));
 }
 
+uint64_t
+folders_identify(const char *path)
+{
+	bool ignored;
+
+	return identify(path, &ignored);
+}
+
 static struct place
 place_of(const struct hold *h)
 {
@@ -273,6 +281,20 @@ activity_of(const char *path)
 	return s.activity;
 }
 
+/* Returns whether the last task has started on another directory, and the next
+ * one would accept this. */
+static bool
+is_swapped(const char *root, const struct hold *h, struct arena *a)
+{
+	const struct place now = place_of(h);
+	own_fd int dir = open_record(root, h->name, a);
+	const struct place had = read_place(dir, a);
+
+	return str_eq(had.id, now.id) && had.epoch == now.epoch &&
+	       had.directory != now.directory &&
+	       is_acceptable(h->name, &had, &now, FOLDER_WITH_DATA);
+}
+
 static void
 follow(const char *root, const struct volume_orders *job, struct tracked t,
        struct arena *a, struct path_fact *p)
@@ -281,7 +303,9 @@ follow(const char *root, const struct volume_orders *job, struct tracked t,
 	struct volume_fact f;
 	struct err ignored; /* it keeps the lineage that it has */
 
-	if (is_replaced(root, &h, FOLDER_WITH_DATA))
+	if (t.is_in_use && is_swapped(root, &h, a))
+		p->swapped_in = t.epoch;
+	else if (is_replaced(root, &h, FOLDER_WITH_DATA))
 		p->replaced_in = t.epoch;
 	p->activity = activity_of(t.name);
 	t.is_written = p->activity != t.activity;

@@ -17,6 +17,8 @@
 
 struct order;
 
+/* Returns a number that a directory keeps across boots; 0: it is none. */
+uint64_t folders_identify(const char *path);
 /* Fails with -ESTALE if another directory is in the place of a folder of the
  * task. Otherwise records those that exist. */
 int folders_check(const struct order *o, struct err *e);

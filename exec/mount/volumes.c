@@ -162,7 +162,8 @@ check_copy(const struct volume_request *q, struct arena *a, struct err *e)
 		return err_set(e, -ENOENT, "it is missing");
 	if (f.is_replaced && (q->hold != NULL || !str_empty(f.id)))
 		return err_set(e, -ESTALE,
-			       "the disk with its data is not mounted");
+			       "it is not the directory that had the data: "
+			       "mount its disk, or see \"swarm problems\"");
 	if (!str_empty(f.move))
 		return err_set(e, -EBUSY, "it is moving to another node");
 	if (q->hold != NULL && !str_empty(f.id) &&

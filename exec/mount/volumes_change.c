@@ -14,6 +14,7 @@
 #include "core/base/str.h"
 #include "core/protocol/volume/tracking.h"
 #include "exec/copier/mirror/mirror.h"
+#include "exec/mount/folders.h"
 #include "exec/mount/lineage_file.h"
 #include "exec/mount/volumes_copies.h"
 #include "exec/mount/volumes_dir.h"
@@ -70,8 +71,9 @@ remove_marks(int fd, const char *path, const char *prefix, const char *kept,
 static int
 remove_past(struct change *c, struct err *e)
 {
-	static const char *const all[] = { COPY_COMPLETE, COPY_SEAL, COPY_GUARD,
-					   COPY_CATALOG, COPY_MOUNTED };
+	static const char *const all[] = { COPY_COMPLETE, COPY_SEAL,
+					   COPY_GUARD,	  COPY_CATALOG,
+					   COPY_MOUNTED,  COPY_FILLED };
 	int r = mirror_forget(c->fd, e);
 
 	for (size_t i = 0; r == 0 && i < ARRAY_LEN(all); i++)
@@ -343,15 +345,22 @@ advance(const char *dir, struct volume_fact *f, const char *next,
 				  next, &ignored);
 }
 
+/* Notes which directory has the data. After a failure, the next job does. */
 static void
-note_mount(const char *path, struct arena *a)
+note_data(const char *path, const struct volume_fact *f, struct arena *a)
 {
-	const char *note = arena_printf(a, "%s/" COPY_MOUNTED, path);
-	struct err ignored; /* the next job tries again */
+	own_fd int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	const char *notes[] = { f->empty ? NULL : copies_filled(path, a),
+				copies_is_mounted(path) ? COPY_MOUNTED : NULL };
+	struct err ignored;
 
-	if (!fs_exists(note) && copies_is_mounted(path) &&
-	    fs_write_synced_at(AT_FDCWD, note, "", 0, &ignored) == 0)
-		(void)fs_sync_dir(path, &ignored);
+	if (fd < 0 ||
+	    remove_marks(fd, path, COPY_FILLED, notes[0], &ignored) < 0)
+		return;
+	for (size_t i = 0; i < ARRAY_LEN(notes); i++)
+		if (notes[i] != NULL && faccessat(fd, notes[i], F_OK, 0) < 0 &&
+		    fs_write_synced_at(fd, notes[i], "", 0, &ignored) == 0)
+			(void)fsync(fd);
 }
 
 static void
@@ -366,7 +375,10 @@ follow_lineages(const char *dir, const struct volume_orders *job,
 			continue;
 		advance(dir, &r->facts.v[f - r->facts.v],
 			tracking_follow(job, t, f, a), a);
-		note_mount(copies_path(dir, f, a), a);
+		if (!f->is_replaced && !str_empty(f->id) &&
+		    folders_identify(
+			    arena_printf(a, "%s/%s/_data", dir, f->name)) != 0)
+			note_data(copies_path(dir, f, a), f, a);
 	}
 	for (uint32_t i = 0; i < r->facts.count; i++)
 		advance(dir, &r->facts.v[i],

@@ -11,6 +11,7 @@
 #include "core/base/str.h"
 #include "core/protocol/volume/protection.h"
 #include "exec/copier/mirror/mirror.h"
+#include "exec/mount/folders.h"
 #include "exec/mount/lineage_file.h"
 #include "exec/mount/volumes_dir.h"
 #include "exec/mount/volumes_import.h"
@@ -171,6 +172,41 @@ copies_is_mounted(const char *path)
 	       own.stx_mnt_id != data.stx_mnt_id;
 }
 
+const char *
+copies_filled(const char *path, struct arena *a)
+{
+	return arena_printf(a, COPY_FILLED "%llx",
+			    (unsigned long long)folders_identify(
+				    arena_printf(a, "%s/_data", path)));
+}
+
+static bool
+has_other_filled(const char *path, struct arena *a)
+{
+	DIR *dir = opendir(path);
+	const struct dirent *d;
+	bool found = false;
+
+	while (dir != NULL && !found && (d = readdir(dir)) != NULL)
+		found = str_starts(d->d_name, COPY_FILLED) &&
+			!str_eq(d->d_name, copies_filled(path, a));
+	if (dir != NULL)
+		closedir(dir);
+	return found;
+}
+
+static bool
+is_replaced(const char *path, const struct volume_fact *f, struct arena *a)
+{
+	if (str_empty(f->id))
+		return fs_is_empty(AT_FDCWD, path);
+	if (fs_exists(arena_printf(a, "%s/" COPY_MOUNTED, path)) &&
+	    !copies_is_mounted(path))
+		return true;
+	return (f->empty || !fs_exists(arena_printf(a, "%s/_data", path))) &&
+	       has_other_filled(path, a);
+}
+
 /* A directory that cannot be read is there nevertheless. The data of a volume
  * with options is not touched: its server may be away. */
 bool
@@ -211,9 +247,7 @@ copies_read(const char *dir, const char *entry, struct arena *a,
 		!fs_exists(arena_printf(&own, "%s/" VOLUME_IMPORTING, path)) &&
 		fs_is_empty(AT_FDCWD, arena_printf(&own, "%s/_data", path));
 	ret->is_replaced =
-		fs_exists(arena_printf(&own, "%s/" COPY_MOUNTED, path))
-			? !copies_is_mounted(path)
-			: str_empty(ret->id) && fs_is_empty(AT_FDCWD, path);
+		ret->kind == VOLUME_PLAIN && is_replaced(path, ret, &own);
 	return true;
 }
 

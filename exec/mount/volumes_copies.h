@@ -5,6 +5,7 @@
  *   NAME/                     the live copy, with _data and volume.json
  *     copy.ID.EPOCH           its mark; none: it is not adopted yet
  *     lineage.TEXT            see lineage_file.h; also in the other roles
+ *     filled.NUMBER           the _data that has had files: folders_identify()
  *     mounted                 _data is a mount, or a link to one
  *     sealed.MOVE             no container starts on it
  *     guard.PEER.NUMBER       containers run on that node's promise
@@ -26,6 +27,7 @@
 #define COPY_SEAL "sealed."
 #define COPY_GUARD "guard."
 #define COPY_CATALOG "catalog."
+#define COPY_FILLED "filled."
 #define COPY_MOUNTED "mounted"
 #define COPY_COMPLETE "complete"
 
@@ -44,6 +46,8 @@ bool copies_read(const char *dir, const char *entry, struct arena *a,
 		 struct volume_fact *ret);
 /* Returns whether _data of the copy at path is on another mount than that. */
 bool copies_is_mounted(const char *path);
+/* Returns the name COPY_FILLED for the present _data of the copy at path. */
+const char *copies_filled(const char *path, struct arena *a);
 /* Lists all copies, sorted. With sizes, that is slow. */
 int copies_list(const char *dir, bool sizes, struct arena *a,
 		struct volume_report *ret, struct err *e);

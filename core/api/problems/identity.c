@@ -52,3 +52,29 @@ find_data_diverged(const struct search *s, const void *object,
 	}
 	return false;
 }
+
+bool
+find_folder_swapped(const struct search *s, const void *object,
+		    struct problem *ret)
+{
+	const struct volume_object *o = object;
+	const struct volume_report *r = homes_report(s->homes, o->node_id);
+	const struct path_fact *p =
+		r != NULL ? volume_report_path(r, o->name) : NULL;
+	const struct service *user = p != NULL && p->swapped_in == o->epoch
+					     ? claims_current(s->homes, o)
+					     : NULL;
+
+	if (user == NULL)
+		return false;
+	ret->cause = arena_printf(
+		s->a,
+		"it was replaced on %s, and service %s still uses the old "
+		"directory, which neither a backup nor its next task will see",
+		o->hostname, user->spec.name);
+	ret->remedy = arena_printf(s->a,
+				   "put the old one back; to use the new one: "
+				   "swarm service update --force %s",
+				   user->spec.name);
+	return true;
+}

@@ -42,6 +42,7 @@ static const struct finder {
 	{ "data-diverged", OBJECT_VOLUME, find_data_diverged },
 	{ "data-deleted", OBJECT_VOLUME, find_data_deleted },
 	{ "data-not-kept", OBJECT_SERVICE, find_data_unkept },
+	{ "folder-replaced", OBJECT_VOLUME, find_folder_swapped },
 	{ "data-split", OBJECT_VOLUME, find_data_split },
 	{ "data-away", OBJECT_VOLUME, find_data_away },
 	{ "address-down", OBJECT_ADDRESS, find_address_down },

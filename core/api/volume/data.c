@@ -108,7 +108,7 @@ add_backup(struct homes_view *v, const struct volume_object *o, struct row *r)
 
 	if (target == NULL || s == NULL || s->good_at == 0 ||
 	    s->known.is_damaged || s->good_at < s->began_at ||
-	    series_is_of_other_data(v, s))
+	    series_is_of_other_data(v, s) || series_is_unconfirmed(v->state, s))
 		return;
 	r->backup_at = s->good_at;
 	r->backup_is_local = str_starts(str_or(target->repository, ""), "/");

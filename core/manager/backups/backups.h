@@ -84,6 +84,10 @@ bool series_is_gone(struct homes_view *v, const struct backup_series *s);
 /* Returns whether that is left to a user, because several volumes have its
  * name. */
 bool series_is_left(struct homes_view *v, const struct backup_series *s);
+/* Returns whether the target was set again since the last backup, as after its
+ * disk was replaced. That backup may be gone. */
+bool series_is_unconfirmed(const struct state *state,
+			   const struct backup_series *s);
 /* Returns whether a user has returned to data that the last backup is not of. A
  * restore would undo that choice. */
 bool series_is_of_other_data(const struct homes_view *v,

@@ -82,6 +82,10 @@ due_at(struct homes_view *v, const struct backup_series *s)
 	struct backup_policy p = series_policy(v, &s->of);
 	int64_t tried = past(v, s->tried_at), retry, next;
 
+	if (s->failures == 0 && s->scheduled_at != 0 && p.mode != BACKUP_STOP &&
+	    series_is_unconfirmed(v->state, s) &&
+	    !series_is_of_other_data(v, s))
+		return 0;
 	if (s->failures == 0)
 		return s->is_lost ? 0 : first_missed(v, s, p.schedule);
 	retry = tried + (MINUTE_NS << min_u64(s->failures - 1, DOUBLINGS_MAX));

@@ -407,6 +407,15 @@ series_is_of_other_data(const struct homes_view *v,
 	       (s->good_at == 0 || o->news.as_of < s->good_at);
 }
 
+bool
+series_is_unconfirmed(const struct state *state, const struct backup_series *s)
+{
+	const struct backup_target *target = backups_target(state);
+
+	return target != NULL && s->known.number != 0 &&
+	       s->known.set_at != target->set_at;
+}
+
 static void
 tend(struct homes_view *v, const struct backup_series *s)
 {

@@ -30,6 +30,8 @@ lineages_fill_job(struct node *n, struct volume_job *j)
 		model_copy(&tracked_type, &all->tracked.v[i], a, t);
 		t->name = str_or(t->name, "");
 		p = volume_report_path(&v->gate.report, t->name);
+		t->is_in_use = tracking_is_folder(t) &&
+			       node_volume_is_mounted(n, t->name);
 		t->activity = p != NULL ? p->activity : 0;
 		t->is_written =
 			v->is_advance_due && strings_has(&v->written, t->name);

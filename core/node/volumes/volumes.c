@@ -250,7 +250,8 @@ looked(struct node *n, const struct volume_result *r)
 		v->gate.report.paths = keep(&v->paths, &r->report).paths;
 	for (uint32_t i = 0; i < v->gate.report.paths.count; i++)
 		missing |= !v->gate.report.paths.v[i].exists ||
-			   v->gate.report.paths.v[i].replaced_in != 0;
+			   v->gate.report.paths.v[i].replaced_in != 0 ||
+			   v->gate.report.paths.v[i].swapped_in != 0;
 	due_in(n, &v->paths, missing ? MISSING_PATHS_MS : PATHS_MS);
 }
 

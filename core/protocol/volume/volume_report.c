@@ -60,6 +60,7 @@ LOCAL_TYPE(path_fact, "PathFact",
 	STRING(leads_to, "LeadsTo", 75, OMIT | SINCE(RELEASE_0_4)),
 	BOOL(is_empty, "Empty", 70, SINCE(RELEASE_0_4)),
 	STRING(lineage, "Lineage", 71, SINCE(RELEASE_0_4)),
+	U64(swapped_in, "SwappedIn", 74, SINCE(RELEASE_0_4)),
 	U64(replaced_in, "ReplacedIn", 72, SINCE(RELEASE_0_4)),
 	U64(activity, "Activity", 73, SINCE(RELEASE_0_4)),
 	BOOL(shared, "Shared", 3, 0));
@@ -129,6 +130,7 @@ TYPE(tracked, "Tracked",
 	U64(epoch, "Epoch", 3, 0),
 	STRING(lineage, "Lineage", 4, 0),
 	BOOL(is_open, "Open", 5, 0),
+	BOOL(is_in_use, "InUse", 8, 0),
 	BOOL(is_written, "Written", 6, 0),
 	U64(activity, "Activity", 7, 0));
 #undef THIS

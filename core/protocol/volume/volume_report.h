@@ -54,7 +54,7 @@ struct volume_fact {
 	struct kvs labels; /* see protection.h */
 	LIST_OF(struct volume_guard) guards;
 	const char *lineage; /* see tracking.h */
-	/* It, or its data, is a mount point without its disk. */
+	/* A mount point or an empty directory is in the place of its data. */
 	bool is_replaced;
 	/* Measured with the size. It changes with any file. */
 	uint64_t activity;
@@ -69,6 +69,8 @@ struct path_fact {
 	bool is_empty;
 	const char *lineage;
 	/* Of a tracked folder: */
+	uint64_t
+		swapped_in; /* the epoch whose tasks run on another one; or 0 */
 	uint64_t replaced_in; /* the epoch whose directory it is not; or 0 */
 	uint64_t activity;    /* as of a volume */
 };
@@ -167,7 +169,7 @@ struct tracked {
 	const char *lineage; /* the newest that the leader knows */
 	bool is_open;	     /* the leader may yet hear of a newer one */
 	/* The node adds these for a job: */
-	bool is_written;
+	bool is_written, is_in_use;
 	uint64_t activity; /* of a folder, at the last look */
 };
 

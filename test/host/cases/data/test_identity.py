@@ -188,7 +188,7 @@ def test_a_folder_may_be_checked_out_anew():
         os.rename(folder, folder + ".old")
         shutil.copytree(folder + ".old", folder)
         c.hosts[0].swarm("service", "update", "--force", "web")
-        c.hosts[0].swarm("problems")
+        says(c.hosts[0], "No problems", "problems")
 
 
 @long
@@ -247,3 +247,50 @@ def test_a_return_to_earlier_data_needs_a_new_backup():
         m.wait_running("db", 1)
         m.swarm("volume", "backup", "db")
         says(m, "No problems", "problems")
+
+
+@long
+def test_backups_are_made_again_for_a_target_on_a_new_disk():
+    with Cluster(1) as c:
+        m, target = c.hosts[0], backups.to_directory(c)
+        load(c)
+        keeper(c, "db", volume="db,volume-label=swarm.backup=@yearly")
+        m.swarm("volume", "backup", "db")
+        backups.settle(m)
+        run("find", target, "-mindepth", "1", "-delete")
+        m.swarm("backup", "target", "set", target)
+        wait_for("the volume has a backup",
+                 lambda: glob.glob(target + "/volume-db/snapshots/*"), 150)
+
+
+@long
+def test_a_folder_is_replaced_under_its_task():
+    with Cluster(1) as c:
+        m, folder = c.hosts[0], os.path.join(c.dir, "data")
+        os.mkdir(folder)
+        load(c)
+        keeper(c, "db", volume=folder + ",type=bind")
+        os.rename(folder, folder + ".old")
+        shutil.copytree(folder + ".old", folder)
+        says(m, "folder-replaced", "problems")
+        m.swarm("service", "update", "--force", "db")
+        says(m, "No problems", "problems")
+
+
+@long
+def test_an_empty_directory_is_in_the_place_of_a_volume():
+    with Cluster(1) as c:
+        m = c.hosts[0]
+        load(c)
+        keeper(c, "db")
+        wait_for("its files are noticed",
+                 lambda: glob.glob(m.root + "/volumes/db/filled.*"))
+        m.swarm("service", "scale", "db=0")
+        log(m, "db", "start stop")
+        shutil.rmtree(path(m, "db"))
+        os.mkdir(path(m, "db"))
+        m.swarm("service", "scale", "--detach", "db=1")
+        says(m, "data-wrong-copy", "problems")
+        check(os.listdir(path(m, "db")) == [], "no task has started")
+        m.swarm("volume", "promote", "db", "--on", m.name)
+        log(m, "db", "start")
