@@ -323,9 +323,11 @@ check_premises(struct job_turn *t)
 static void
 wind_up(struct job_turn *t)
 {
-	if (t->task != NULL && !task_state_ended(t->task->status.state)) {
+	/* Also if it is orphaned: its node may return. */
+	if (t->task != NULL) {
 		plan_desire(t->p, plan_track(t->p, t->task), TASK_SHUTDOWN);
-		if (!has_lost_node(t))
+		if (!task_state_ended(t->task->status.state) &&
+		    !has_lost_node(t))
 			return;
 	}
 	jobs_go_on(t);
