@@ -419,7 +419,9 @@ forget_home(struct homes_view *v, const struct volume_object *o)
 		volume_keep_copies(to);
 	for (uint32_t i = 0; i < to->standbys.count; i++)
 		if (volume_standby_follows(to, &to->standbys.v[i]))
-			to->standbys.v[i].expired = was_deleted(v, o);
+			to->standbys.v[i].expired =
+				was_deleted(v, o) &&
+				!homes_deleted_outdated(v, o);
 	to->node_id = to->hostname = NULL;
 	to->claims.count = 0;
 	to->state = VOLUME_NEW;

@@ -4,6 +4,7 @@
  */
 #include "core/manager/backups/backups.h"
 #include "core/manager/homes/homes.h"
+#include "core/model/data/lineage.h"
 #include "core/protocol/volume/protection.h"
 
 #define DELETED_KEPT_NS (24 * 3600 * NS_PER_S)
@@ -30,6 +31,16 @@ homes_keep_deleted(const struct homes_view *v, struct volume_object *o)
 	c->left_at = v->now.wall_ns;
 	c->until = c->left_at + DELETED_KEPT_NS;
 	c->expired = !homes_is_protected(v, o);
+}
+
+bool
+homes_deleted_outdated(const struct homes_view *v,
+		       const struct volume_object *o)
+{
+	const struct volume_fact *f = volume_report_copy(
+		homes_report(v, o->node_id), COPY_FORMER, o->head.id, o->epoch);
+
+	return f != NULL && !lineage_continues(f->lineage, o->lineage);
 }
 
 const struct volume_copy *

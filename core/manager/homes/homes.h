@@ -132,6 +132,9 @@ bool homes_is_protected(const struct homes_view *v,
 			const struct volume_object *o);
 /* A user has deleted o. Gives the copy that its home has set aside its time. */
 void homes_keep_deleted(const struct homes_view *v, struct volume_object *o);
+/* Returns whether the deleted copy was set back. Its standbys stay then. */
+bool homes_deleted_outdated(const struct homes_view *v,
+			    const struct volume_object *o);
 /* Returns the copy with which the deletion of o can be undone, or NULL. */
 const struct volume_copy *homes_deleted_copy(const struct volume_object *o);
 

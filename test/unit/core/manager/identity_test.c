@@ -158,3 +158,25 @@ T(only_ancestors_are_deleted_and_only_after_a_day)
 		ct_fini(&c);
 	}
 }
+
+T(deleting_an_outdated_copy_keeps_its_standby)
+{
+	for (int is_outdated = 0; is_outdated < 2; is_outdated++) {
+		struct volume_fact left[] = {
+			{ COPY_DELETED, "db", ID, 5, .kind = VOLUME_PLAIN },
+			{ COPY_FORMER, "db", ID, 5, .kind = VOLUME_PLAIN,
+			  .lineage = is_outdated ? "1_a-1" : KNOWN },
+		};
+		struct cluster_test c;
+
+		begin(&c);
+		report(&c, "node2", COPY_STANDBY, 5, KNOWN);
+		controllers_volumes(
+			c.controllers, "node1",
+			&(struct volume_report){ .facts = { left, 2 } });
+		ct_settle(&c);
+		EQ(volume_standby_on(volume(&c), "node2")->expired,
+		   !is_outdated);
+		ct_fini(&c);
+	}
+}
