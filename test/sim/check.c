@@ -99,10 +99,11 @@ check_placed(struct host *h, const struct task *t)
 	    n->head.version.index + IN_FLIGHT_MAX > t->head.version.index ||
 	    t->desired_state > TASK_RUNNING)
 		return;
-	/* A task stays with data that cannot leave a drained node. */
+	/* A task stays with data that cannot leave a drained node, and a
+	 * follower with its owner. */
 	if (n->spec.availability == NODE_PAUSE ||
 	    (n->spec.availability == NODE_DRAIN && t->holds.count == 0 &&
-	     !has_data(node_state(h->node), t)))
+	     str_empty(t->owner_id) && !has_data(node_state(h->node), t)))
 		world_fail(h->w, "task %s was placed on a node that is %s",
 			   t->head.id,
 			   n->spec.availability == NODE_PAUSE ? "paused"

@@ -173,13 +173,14 @@ end_hold(struct cli *cli)
 	return backup_await_recovery(cli);
 }
 
+#define UPDATES_MAX 5
+
 /* The address, the credentials and the image that have just worked take the
  * place of those in the backup. */
 static int
 keep_source(struct cli *cli, const struct parsed *p,
 	    const struct backup_source *from, struct err *e)
 {
-	json_t *swarm = NULL;
 	const char *none;
 	int r = from->target.repository != NULL
 			? backup_set_target(cli, &from->target, &none, e)
@@ -188,12 +189,20 @@ keep_source(struct cli *cli, const struct parsed *p,
 	if (r < 0 ||
 	    !(flag_given(p, "backup-image") || flag_given(p, "external-ca")))
 		return r;
-	r = cli_get(cli, "/swarm", &swarm, e);
-	if (r == 0)
-		r = cluster_edit(p, tree_get(swarm, "Spec"), e);
-	if (r == 0)
-		r = cluster_update(cli, swarm, NULL, e);
-	json_decref(swarm);
+	/* The new leader changes the cluster, too, as when it removes the node
+	 * that this host was before. */
+	for (int i = 0; i < UPDATES_MAX; i++) {
+		json_t *swarm = NULL;
+
+		r = cli_get(cli, "/swarm", &swarm, e);
+		if (r == 0)
+			r = cluster_edit(p, tree_get(swarm, "Spec"), e);
+		if (r == 0)
+			r = cluster_update(cli, swarm, NULL, e);
+		json_decref(swarm);
+		if (r == 0 || !str_ends(e->msg, "out of sequence"))
+			break;
+	}
 	return r;
 }
 

@@ -377,7 +377,8 @@ NOT_SENT_BY_DOCKER = {"service update --health-start-interval",
 # Defaults that one client sends and the other leaves to the daemon.
 IMPLIED = {"registryAuthFrom": "spec", "rotateManagerToken": "false",
            "rotateManagerUnlockKey": "false", "rotateWorkerToken": "false",
-           "Availability": "active"}
+           "Availability": "active",
+           "report": "1"}  # only asks whether a deleted volume is kept
 COMMANDS = ("service create", "service update", "node update", "node rm",
             "volume create", "volume rm", "volume prune", "network create", "swarm init", "swarm join", "swarm leave",
             "swarm update", "swarm join-token", "swarm unlock-key", "swarm ca")
