@@ -236,6 +236,6 @@ def test_a_hook_that_hangs_holds_up_no_other_volume():
         keeper(c, "db", volume="db,volume-label=swarm.backup=@every 5s")
         wait_for("it has a backup", lambda: glob.glob(target + "/volume-db/snapshots/*"), 90)
         m = c.hosts[0]
-        check_in("sleep 9999", m.swarm("exec", "wiki", "ps"))
+        check_in("sleep 9999", m.swarm("container", "top", "wiki"))
         m.swarm("backup", "cancel", *m.swarm("backup", "jobs", "-q", "-f", "name=wiki").split())
-        wait_for("the hook ends", lambda: "9999" not in m.swarm("exec", "wiki", "ps"))
+        wait_for("the hook ends", lambda: "9999" not in m.swarm("container", "top", "wiki"))

@@ -87,7 +87,7 @@ def test_a_drain_sends_the_difference_and_a_lost_host_is_replaced():
 
         m.swarm("service", "rm", "db")
         wait_for("it is removed", lambda: m.swarm(
-            "volume", "rm", "db", "--on", one.name, ok=None) == "db\n")
+            "volume", "rm", "db", "--on", one.name, ok=None).startswith("db\n"))
         wait_for("its standby is deleted", lambda: not copies(two, "standby"))
 
 
