@@ -1,5 +1,6 @@
 /* node.c - nodes: list, inspect, update, remove. */
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "core/base/str.h"
@@ -247,6 +248,8 @@ control_node_update(struct control *c)
 	control_propose(c, 200, "");
 }
 
+#define DEMOTION_NS (5 * NS_PER_S)
+
 void
 control_node_remove(struct control *c)
 {
@@ -262,6 +265,10 @@ control_node_remove(struct control *c)
 				  "member of the raft cluster. It must be "
 				  "demoted to worker before removal",
 				  n->head.id);
+		/* A script removes it right after "node demote". */
+		c->ret->later = n->spec.role == ROLE_WORKER &&
+				llabs(c->env->now.wall_ns -
+				      n->head.updated_at) < DEMOTION_NS;
 		return;
 	}
 	warnings = control_node_loss(c, n);
