@@ -175,16 +175,17 @@ is_tracked(struct writer *w, const struct volume_object *o)
 }
 
 static void
-order_tracking(struct writer *w, const struct volume_object *o)
+order_tracking(struct writer *w, const struct volume_object *o,
+	       const char *node_id)
 {
 	const struct tracked t = { o->name, o->head.id, o->epoch, o->lineage,
 				   .is_open = w->awaits_nodes &&
 					      !str_empty(o->lineage) };
 	struct volume_orders *to;
 
-	if (!homes_marks(&w->view, o->node_id) || !is_tracked(w, o))
+	if (!homes_marks(&w->view, node_id) || !is_tracked(w, o))
 		return;
-	to = &w->by_slot[sched_nodes_get(&w->view.m->nodes, o->node_id)->slot];
+	to = &w->by_slot[sched_nodes_get(&w->view.m->nodes, node_id)->slot];
 	to->incarnation = w->incarnation;
 	model_copy(&tracked_type, &t, w->a, array_push(&to->tracked, w->a));
 }
@@ -252,7 +253,8 @@ order_fact(struct writer *w, const char *node_id, const struct volume_fact *f)
 }
 
 /* A host that has joined again becomes the home of its volumes only when its
- * former node is down. They must not be pruned meanwhile. */
+ * former node is down. They must not be pruned meanwhile, nor be used by a
+ * global service if they are outdated. */
 static void
 keep_unadopted(struct writer *w, const char *node_id,
 	       const struct volume_fact *f)
@@ -261,10 +263,15 @@ keep_unadopted(struct writer *w, const char *node_id,
 
 	if (homes_at(&w->view, f->name, node_id) != NULL)
 		return;
-	for (uint32_t i = 0; i < all.count; i++)
-		if (str_empty(f->id) ||
-		    volume_fact_is(f, all.v[i]->head.id, all.v[i]->epoch))
+	for (uint32_t i = 0; i < all.count; i++) {
+		const bool is_marked =
+			volume_fact_is(f, all.v[i]->head.id, all.v[i]->epoch);
+
+		if (is_marked || str_empty(f->id))
 			order_keep(w, all.v[i], node_id);
+		if (is_marked)
+			order_tracking(w, all.v[i], node_id);
+	}
 }
 
 static void
@@ -496,7 +503,7 @@ write_all(struct writer *w)
 		order_volume(w, all.v[i]);
 		if (v->volumes != v->state)
 			continue;
-		order_tracking(w, all.v[i]);
+		order_tracking(w, all.v[i], all.v[i]->node_id);
 		order_standbys(w, all.v[i]);
 	}
 	for (size_t i = 0; i < moves.count; i++)

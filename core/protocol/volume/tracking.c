@@ -19,14 +19,15 @@ tracking_folder(const struct tracked *t, const struct path_fact *p)
 static enum copy_standing
 standing_of(const struct tracked *t, const struct volume_fact *f)
 {
+	if (f == NULL)
+		return STANDING_GOOD; /* see tracking_is_missing() */
 	/* A mount point without its disk has neither a mark nor files. */
-	if (f != NULL && str_empty(f->id) && f->is_replaced &&
-	    !str_empty(t->lineage))
+	if (str_empty(f->id) && f->is_replaced && !str_empty(t->lineage))
 		return STANDING_REPLACED;
-	if (f != NULL && str_eq(f->id, t->id) && f->epoch != t->epoch)
+	if (str_eq(f->id, t->id) && f->epoch != t->epoch)
 		return STANDING_OPEN; /* it gets a new mark, or is set aside */
 	if (!volume_fact_is(f, t->id, t->epoch))
-		return STANDING_GOOD; /* see tracking_is_missing() */
+		return STANDING_GOOD; /* the marks tell these apart */
 	if (f->is_replaced)
 		return STANDING_REPLACED;
 	if (!lineage_continues(f->lineage, t->lineage))

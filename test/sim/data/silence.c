@@ -12,8 +12,7 @@
 
 #define WRITING_S 20 /* longer than a home takes to notice writes */
 #define NOTICE_S 30
-#define STALL_S 60 /* two syncs, and the time for which a standby may be late  \
-		    */
+#define STALL_S 60 /* longer than a standby may be late */
 
 struct victim {
 	struct host *home;
