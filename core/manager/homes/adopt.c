@@ -470,7 +470,7 @@ check_folder(struct homes_view *v, const struct volume_object *o)
 }
 
 /* A user may create a volume while one of that name arrives. It becomes a
- * former copy then. */
+ * former copy then. So does one that a task got while a user promoted o. */
 static void
 make_way(struct homes_view *v, const struct volume_object *o)
 {
@@ -478,15 +478,21 @@ make_way(struct homes_view *v, const struct volume_object *o)
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct volume_object *other = all.v[i];
+		const bool is_used = claims_current(v, other) != NULL;
 		struct volume_object *to;
 
 		if (!str_eq(other->node_id, o->node_id) ||
 		    other->state != VOLUME_THERE ||
 		    other->kind != VOLUME_PLAIN ||
-		    claims_current(v, other) != NULL)
+		    (is_used && o->news.turn != VOLUME_PROMOTED))
 			continue;
+		for (uint32_t k = 0; is_used && k < other->claims.count; k++)
+			claim_add(v, homes_get(v, OBJECT_VOLUME, o->head.id),
+				  other->claims.v[k].service,
+				  other->claims.v[k].slot);
 		to = homes_edit(v, other);
-		(void)volume_leave_home(to, 0, v->now.wall_ns);
+		(void)volume_leave_home(to, is_used ? VOLUME_PROMOTED : 0,
+					v->now.wall_ns);
 		to->claims.count = 0;
 	}
 }
