@@ -13,6 +13,7 @@
 #include "core/model/naming.h"
 #include "core/model/volumes.h"
 #include "core/node/node_impl.h"
+#include "test/sim/data/data.h"
 #include "test/sim/sim.h"
 #include "core/manager/update/standby.h"
 
@@ -70,14 +71,14 @@ has_data(const struct state *s, const struct task *t)
 	for (size_t i = 0; i < state_count(s, OBJECT_VOLUME); i++) {
 		const struct volume_object *o = state_at(s, OBJECT_VOLUME, i);
 
-		for (uint32_t k = 0; k < o->claims.count; k++) {
-			const struct service *user = state_named(
-				s, OBJECT_SERVICE, o->claims.v[k].service);
+		for (size_t k = 0; k < state_count(s, OBJECT_SERVICE); k++) {
+			const struct service *user =
+				state_at(s, OBJECT_SERVICE, k);
 
-			if (user != NULL && str_eq(o->node_id, t->node_id) &&
-			    t->slot != 0 &&
+			if (str_eq(o->node_id, t->node_id) && t->slot != 0 &&
 			    str_eq(follower_owner(&user->spec.task),
-				   t->service_name))
+				   t->service_name) &&
+			    services_mounts(user, t->slot, o->name))
 				return true;
 		}
 	}

@@ -512,6 +512,8 @@ check_home(struct homes_view *v, const struct volume_object *o)
 {
 	const struct node_object *n = homes_node(v, o->node_id);
 
+	if (str_empty(o->node_id))
+		claims_drop_overtaken(v, o);
 	if (str_empty(o->node_id) || awaits_host(v, o))
 		return;
 	if (n == NULL) {

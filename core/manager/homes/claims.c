@@ -215,3 +215,16 @@ claims_name(struct homes_view *v, const struct volume_object *o)
 			return true;
 	return false;
 }
+
+void
+claims_drop_overtaken(struct homes_view *v, const struct volume_object *o)
+{
+	struct volumes all = homes_named(v, o->name);
+	bool is_overtaken = false;
+
+	for (uint32_t i = 0; i < all.count; i++)
+		is_overtaken |= !str_empty(all.v[i]->node_id) &&
+				claims_waiting(v, all.v[i]) != NULL;
+	if (is_overtaken && o->claims.count > 0 && !claims_name(v, o))
+		((struct volume_object *)homes_edit(v, o))->claims.count = 0;
+}

@@ -159,6 +159,9 @@ const struct service *claims_apart(struct homes_view *v,
 /* Drops the claims of the services that cannot run on a host with s. */
 void claims_drop_apart(struct homes_view *v, const struct volume_object *o,
 		       const struct service *s);
+/* For a volume without a home whose services are gone. If another service has
+ * begun a volume of its name since, they are to share that when they return. */
+void claims_drop_overtaken(struct homes_view *v, const struct volume_object *o);
 
 /* Returns the newest task of the slot that is to run, or NULL. Slot 0: any. */
 const struct task *claim_task(const struct state *state,

@@ -546,7 +546,7 @@ data_follow_problems(struct world *w)
 			state_get(c.st, OBJECT_VOLUME, all.v[i].id);
 
 		if (o == NULL || str_empty(o->node_id) || !is_lost(&c, o) ||
-		    (o->claims.count > 0 &&
+		    (o->claims.count > 0 && o->state != VOLUME_FOUND &&
 		     !rules_turns(w, o->name)->is_set_back) ||
 		    dice(w, 3) == 0)
 			continue;
