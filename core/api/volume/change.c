@@ -746,8 +746,6 @@ promote(struct asked *q)
 	const struct volume_object *live = NULL;
 	struct former f = find_former(q);
 
-	if (!names_epoch && promote_standby(q))
-		return;
 	for (uint32_t i = 0; i < q->all.count && !names_epoch; i++) {
 		const struct volume_object *o = q->all.v[i];
 
@@ -758,6 +756,12 @@ promote(struct asked *q)
 		      (f.count == 0 || o->claims.count == 0 || is_awaited(q)))))
 			live = o;
 	}
+	/* The named host may also have the standby of a namesake. */
+	if (!names_epoch &&
+	    (str_empty(q->on) || live == NULL ||
+	     !identity_is_wrong(&q->v, live)) &&
+	    promote_standby(q))
+		return;
 	if (str_empty(q->on) || request_query_bool(q->c->r, "dry") ||
 	    (live == NULL && f.count == 0 && !names_epoch))
 		refuse_promotion(q);

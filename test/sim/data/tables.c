@@ -167,7 +167,8 @@ volume_changed(const struct entry *e, const struct volume_object *x,
 
 /* ---- moves --------------------------------------------------------------- */
 
-/* A disk that was lost since has no copy. */
+/* A disk that was lost since has no copy, and one that was set back has an
+ * earlier one. */
 static void
 check_arrival(const struct entry *e, const struct volume_move *m,
 	      const struct move_item *item)
@@ -184,6 +185,7 @@ check_arrival(const struct entry *e, const struct volume_move *m,
 					   item->next_epoch);
 	}
 	if (from != NULL && to != NULL &&
+	    !rules_turns(e->w, item->name)->is_set_back &&
 	    (to->files.torn || !copies_contain(e->w, to->files, from->files)))
 		world_fail(e->w,
 			   "rule 6: the move of %s is committed, but %s lacks "
