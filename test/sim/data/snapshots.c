@@ -66,6 +66,8 @@ clone_volumes(const struct host *from, struct host *h)
 	const struct data_host *d = data_of(from);
 
 	host_die(h);
+	if (data_of(h)->had_volumes)
+		return; /* a task has made one in the last moment */
 	world_trace(h->w, "%s: disk: it is a clone of %s", h->name, from->name);
 	data_of(h)->is_clone = true;
 	for (uint32_t i = 0; i < d->snapshot.count; i++)
