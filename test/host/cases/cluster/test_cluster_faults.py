@@ -146,6 +146,7 @@ def test_a_restarted_host_keeps_files_as_long_as_their_tasks():
         h.wait_running("w", 2)
         lost = set(pids(h))
         os.mkdir(os.path.join(files, "0" * 25))
+        run("sync", "-f", files)  # a cut may lose the files of a new container
         h.power_off()
         h.boot()
         h.wait_running("w", 2)
