@@ -159,8 +159,9 @@ collect(struct host *h, const struct supply_order *o)
 	static const char *const ids[IMAGES] = { "img:0", "img:1", "img:2",
 						 "img:3", "img:4", "img:5" };
 	/* Except in rare races, the leader's list alone keeps the image. */
-	const struct bytes needed =
-		planted_bug == BUG_SPARE ? (struct bytes){ 0 } : o->data;
+	const struct bytes needed = { o->data.p, planted_bug == BUG_SPARE
+							 ? 0
+							 : o->data.len };
 	const struct spare_rule rule = { needed, o->used,
 					 host_now(h).wall_ns / NS_PER_S,
 					 o->elsewhere };
