@@ -68,11 +68,8 @@ cert_names_have(const struct der_cert *c, const char *host)
 	int tag;
 
 	read_host(host, &h);
-	if (!der_cert_extension(c, DER_ALT_NAMES, &value))
-		return h.tag == DER_NAME_DNS &&
-		       der_name_find(c->subject, DER_CN, &name) > 0 &&
-		       is_named(h.name, name);
-	if (!der_get(&value, DER_SEQ, &names))
+	if (!der_cert_extension(c, DER_ALT_NAMES, &value) ||
+	    !der_get(&value, DER_SEQ, &names))
 		return false;
 	while (der_any(&names, &tag, &name, &whole))
 		if (tag == h.tag &&

@@ -5,8 +5,8 @@
 
 #include "net/tls/der_cert.h"
 
-/* Returns whether the host is among the alternative names (RFC 5280, 4.2.1.6)
- * or, if there are none, is the common name. */
+/* Returns whether the host is among the alternative names (RFC 5280, 4.2.1.6).
+ * The common name does not count (RFC 9525, 2). */
 bool cert_names_have(const struct der_cert *c, const char *host);
 
 /* Returns whether name constraints (RFC 5280, 4.2.1.10) allow the host. limits

@@ -23,12 +23,10 @@ static const struct algorithm {
 	const br_hash_class *hash;
 	const unsigned char *rsa_hash; /* its OID for PKCS 1; NULL: ECDSA */
 } algorithms[] = {
-	{ OID(PKCS1 "\x05"), &br_sha1_vtable, BR_HASH_OID_SHA1 },
 	{ OID(PKCS1 "\x0e"), &br_sha224_vtable, BR_HASH_OID_SHA224 },
 	{ OID(PKCS1 "\x0b"), &br_sha256_vtable, BR_HASH_OID_SHA256 },
 	{ OID(PKCS1 "\x0c"), &br_sha384_vtable, BR_HASH_OID_SHA384 },
 	{ OID(PKCS1 "\x0d"), &br_sha512_vtable, BR_HASH_OID_SHA512 },
-	{ OID(X962 "\x01"), &br_sha1_vtable, NULL },
 	{ OID(X962 "\x03\x01"), &br_sha224_vtable, NULL },
 	{ OID(X962 "\x03\x02"), &br_sha256_vtable, NULL },
 	{ OID(X962 "\x03\x03"), &br_sha384_vtable, NULL },
@@ -49,6 +47,9 @@ algorithm_name(const struct der_cert *c)
 {
 	if (der_same(c->algorithm, DER_ID(PKCS1 "\x0a")))
 		return "RSA-PSS";
+	if (der_same(c->algorithm, DER_ID(PKCS1 "\x05")) ||
+	    der_same(c->algorithm, DER_ID(X962 "\x01")))
+		return "SHA-1";
 	return der_same(c->algorithm, DER_ID("\x2b\x65\x70"))
 		       ? "Ed25519"
 		       : "an unusual algorithm";
@@ -319,6 +320,7 @@ cert_path_check(const struct cert_path *p, struct err *e)
 {
 	struct search s = { .p = p, .count = 1, .e = e };
 	const struct der_cert *leaf = &s.certs[0];
+	struct bytes names;
 	int r;
 
 	check(p->count <= CERT_PATH_SENT_MAX);
@@ -327,6 +329,12 @@ cert_path_check(const struct cert_path *p, struct err *e)
 	if (!s.unused[0])
 		return err_set(e, -EACCES, "its certificate is malformed");
 	s.unused[0] = false;
+	if (!der_cert_extension(leaf, DER_ALT_NAMES, &names))
+		return err_set(e, -EACCES,
+			       "its certificate has no subjectAltName, and a "
+			       "common name does not count: make one that "
+			       "names %s there",
+			       p->host);
 	if (!cert_names_have(leaf, p->host))
 		return err_set(e, -EACCES,
 			       "its certificate is for another name than %s",

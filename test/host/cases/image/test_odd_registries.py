@@ -264,6 +264,7 @@ def test_what_tls_cannot_do_is_named():
     def self_signed(*how):
         mock_registry.openssl(
             n.dir, "req", "-x509", "-nodes", "-subj", "/CN=registry.test",
+            "-addext", "subjectAltName=DNS:registry.test",
             "-keyout", "key", "-out", "cert", "-newkey", *how)
         return Odd(5443, "10.99.0.1", "registry.test",
                    (f"{n.dir}/cert", f"{n.dir}/key"))

@@ -43,6 +43,8 @@ static const char script[] =
 	"cert strange x root 4 $FOR 1.2.3=critical,DER:0500\n"
 	"cert forged x false 4 $FOR\n"
 	"cert common a.test root 4\n"
+	"openssl req -x509 -new -config /dev/null -key key4 -subj /CN=x \\\n"
+	" -CA root -CAkey root.key -addext $FOR -sha1 -out old\n"
 	"cert self x - 4 $FOR\n"
 	"cert twin x - 3 $FOR\n";
 
@@ -69,7 +71,9 @@ static const struct row {
 	{ "leaf", "mid", "10.0.0.1", NULL, 0 },
 	{ "leaf", "mid", "2001:db8::1", NULL, 0 },
 	{ "leaf", "mid", "10.0.0.2", "another name", 0 },
-	{ "common", "root", "a.test", NULL, 0 },
+	{ "common", "root", "a.test", "no subjectAltName", 0 },
+	{ "old", "root", "a.test", "SHA-1", 0 },
+	{ "old", "old", "a.test", NULL, 0 },
 	{ "leaf plain top", "root", "a.test", "not belong to a CA", 0 },
 	{ "leaf nosign top", "root", "a.test", "not belong to a CA", 0 },
 	{ "leaf mid last", "root", "a.test", "not allowed to create", 0 },
