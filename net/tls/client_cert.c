@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
-#include "net/tls/der.h"
+#include "net/tls/der_cert.h"
 #include "net/tls/pem.h"
 
 #define RSA_BYTES_MAX 512 /* of the modulus */
@@ -225,15 +225,15 @@ signs_ec(const struct client_cert *i, const br_ec_public_key *public)
 	       memcmp(point, public->q, len) == 0;
 }
 
-/* Checks that the key is that of the first certificate. */
 static int
-check_pair(const struct client_cert *i, struct err *e)
+check_pair(const struct client_cert *i, const br_x509_certificate *c,
+	   struct err *e)
 {
 	br_x509_decoder_context dc;
 	const br_x509_pkey *key;
 
 	br_x509_decoder_init(&dc, NULL, NULL);
-	br_x509_decoder_push(&dc, i->chain[0].data, i->chain[0].data_len);
+	br_x509_decoder_push(&dc, c->data, c->data_len);
 	key = br_x509_decoder_get_pkey(&dc);
 	if (key == NULL)
 		return err_set(e, -EINVAL,
@@ -245,6 +245,53 @@ check_pair(const struct client_cert *i, struct err *e)
 		return 0;
 	return err_set(e, -EINVAL,
 		       "the private key does not belong to the certificate");
+}
+
+/* The certificates between the two places keep their order. */
+static void
+move_up(struct client_cert *i, size_t from, size_t to)
+{
+	const br_x509_certificate c = i->chain[from];
+
+	memmove(&i->chain[to + 1], &i->chain[to], (from - to) * sizeof(c));
+	i->chain[to] = c;
+}
+
+static bool
+is_issuer(const br_x509_certificate *ca, const br_x509_certificate *of)
+{
+	struct der_cert x, y;
+
+	return der_cert_read_any((struct bytes){ ca->data, ca->data_len },
+				 &x) &&
+	       der_cert_read_any((struct bytes){ of->data, of->data_len },
+				 &y) &&
+	       der_same(x.subject, y.issuer);
+}
+
+/* Puts the certificate of the key first, and after each one its issuer. Some
+ * CAs hand the chain out in the reverse order. */
+static int
+sort_chain(struct client_cert *i, struct err *e)
+{
+	int r = check_pair(i, &i->chain[0], e);
+	struct err ignored;
+
+	for (size_t k = 1; r < 0 && k < i->count; k++)
+		if (check_pair(i, &i->chain[k], &ignored) == 0) {
+			move_up(i, k, 0);
+			r = 0;
+		}
+	for (size_t to = 1; r == 0 && to < i->count; to++) {
+		size_t k = to;
+
+		while (k < i->count &&
+		       !is_issuer(&i->chain[k], &i->chain[to - 1]))
+			k++;
+		if (k < i->count)
+			move_up(i, k, to);
+	}
+	return r;
 }
 
 /* ---- the interface --------------------------------------------------- */
@@ -261,7 +308,7 @@ client_cert_read(const char *chain_pem, const char *key_pem,
 	if (r == 0)
 		r = read_key(key_pem, ret, e);
 	if (r == 0)
-		r = check_pair(ret, e);
+		r = sort_chain(ret, e);
 	if (r < 0)
 		client_cert_close(ret);
 	return r;

@@ -9,6 +9,7 @@
 #include "net/tls/der.h"
 #include "net/tls/pair.h"
 #include "net/tls/pem.h"
+#include "net/tls/saved.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *p, size_t len);
 
@@ -54,6 +55,7 @@ LLVMFuzzerTestOneInput(const uint8_t *p, size_t len)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	struct acme_answer got;
+	const char *pem;
 	struct err e;
 
 	if (len < DNS_HEADER)
@@ -64,6 +66,8 @@ LLVMFuzzerTestOneInput(const uint8_t *p, size_t len)
 			check(!strchr(acme_problem_text(&got.error, &a), '\n'));
 	read_dns(p, len, DNS_TYPE_CNAME, &a);
 	read_dns(p, len, DNS_TYPE_TXT, &a);
+	if (saved_as_pem("file", (struct bytes){ p, len }, &a, &pem, &e) == 0)
+		read_pair(pem, &a);
 	if (p[0] == DER_SEQ)
 		read_der(p, len, &a);
 	return 0;
