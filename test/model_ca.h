@@ -31,6 +31,10 @@ struct model_ca {
 	/* Faults */
 	bool has_no_address, fails_validation, refuses_replaces, spoils_nonces;
 	const char *refused_url, *refusal;
+	const char *detail;  /* of that refusal; or NULL */
+	const char *address; /* of all names; NULL: the usual one */
+	bool is_hidden;	     /* the leader's look does not reach the proxies */
+	bool takes_once;     /* a challenge is answered by 409, yet validated */
 	int64_t status, retry_after_ns;
 	int64_t busy_ns; /* Retry-After of an order that is processed */
 	int64_t window;	 /* its start; 0: there is no ARI */
@@ -63,8 +67,8 @@ ca_error(struct model_ca *ca, struct errand_result *r, int64_t status,
 	 const char *type)
 {
 	r->status = status;
-	return CA_TEXT(ca, "{\"type\":\"" ACME_ERROR "%s\",\"status\":%d}",
-		       type, (int)status);
+	return CA_TEXT(ca, "{\"type\":\"" ACME_ERROR "%s\",\"detail\":\"%s\"}",
+		       type, str_or(ca->detail, ""));
 }
 
 static inline const char *
@@ -134,6 +138,8 @@ ca_order_step(struct model_ca *ca, const struct errand *o,
 	if (str_starts(o->url, "respond") && is_pending) {
 		x->status = ca->fails_validation ? "invalid" : "ready";
 		ca->validations++;
+		if (ca->takes_once)
+			return ca_error(ca, r, 409, "malformed");
 	} else if (str_starts(o->url, "finalize")) {
 		if (!str_eq(x->status, "ready"))
 			return ca_error(ca, r, 403, "orderNotReady");
@@ -193,6 +199,18 @@ ca_request(struct model_ca *ca, const struct errand *o, struct errand_result *r)
 				     : ca_order_step(ca, o, r);
 }
 
+static inline void
+ca_look(const struct model_ca *ca, const struct errand *o,
+	struct errand_result *r)
+{
+	r->text = ca->has_no_address ? "" : str_or(ca->address, "192.0.2.1");
+	if (ca->has_no_address)
+		r->finding = "the name has no address in DNS";
+	else if (ca->is_hidden && !str_empty(o->url))
+		r->finding = "another server answers";
+	r->found = r->finding == NULL && !str_empty(o->url);
+}
+
 /* Set now_ns first. The result points into the CA's arena. */
 static inline void
 ca_run(struct model_ca *ca, const struct errand *o, struct errand_result *r)
@@ -203,6 +221,8 @@ ca_run(struct model_ca *ca, const struct errand *o, struct errand_result *r)
 	for (uint32_t i = 0; i < o->hosts.count; i++)
 		*array_push(&r->pairs, ca->a) =
 			ca_pair(ca, o->hosts.v[i], r->key);
+	if (o->verb == ERRAND_LOOK)
+		ca_look(ca, o, r);
 	if (o->verb == ERRAND_GET || o->verb == ERRAND_POST) {
 		const char *body = ca_request(ca, o, r);
 

@@ -28,6 +28,7 @@ static const struct {
 	[STAGE_RESPOND] = { ask_respond, take_respond },
 	[STAGE_FINALIZE] = { ask_finalize, take_finalize },
 	[STAGE_DOWNLOAD] = { ask_download, take_download },
+	[STAGE_WATCH] = { ask_watch, take_watch },
 	[STAGE_FAILED] = { ask_failed, NULL },
 };
 
@@ -36,7 +37,8 @@ attempt_start(struct turn *t, enum purpose purpose)
 {
 	static const enum stage first[] = { [FOR_OWN_CA] = STAGE_ROOT,
 					    [FOR_ORDER] = STAGE_RESOLVE,
-					    [FOR_WINDOW] = STAGE_DIRECTORY };
+					    [FOR_WINDOW] = STAGE_DIRECTORY,
+					    [FOR_WATCH] = STAGE_WATCH };
 
 	t->at = mem_new(sizeof(*t->at));
 	t->at->purpose = purpose;
@@ -108,7 +110,7 @@ take(struct turn *t)
 	const struct attempt *at = t->at;
 	enum errand_verb verb = at->errand->verb;
 	bool is_request = verb == ERRAND_GET || verb == ERRAND_POST;
-	bool is_look = verb >= ERRAND_RESOLVE;
+	bool is_look = verb >= ERRAND_LOOK;
 
 	if (!is_look && !str_empty(at->result->failure))
 		attempt_fail(t, SETBACK_OUTAGE, "%s", at->result->failure);

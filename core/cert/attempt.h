@@ -10,6 +10,7 @@
  *   POLL > FINALIZE > POLL > DOWNLOAD
  *
  *   With the own CA: ROOT > ISSUE.  Any stage: > FAILED.
+ *   A look at a name between two attempts has only the stage WATCH.
  */
 #ifndef CORE_CERT_ATTEMPT_H
 #define CORE_CERT_ATTEMPT_H
@@ -21,6 +22,7 @@
 
 #define MINUTE_NS (60 * NS_PER_S)
 #define HOUR_NS (60 * MINUTE_NS)
+#define DAY_NS (24 * HOUR_NS)
 
 enum stage {
 	STAGE_ROOT = 1,
@@ -42,19 +44,21 @@ enum stage {
 	STAGE_RESPOND,
 	STAGE_FINALIZE,
 	STAGE_DOWNLOAD,
+	STAGE_WATCH,
 	STAGE_FAILED,
 	STAGE_DONE,
 };
 
-enum purpose { FOR_OWN_CA = 1, FOR_ORDER, FOR_WINDOW };
+enum purpose { FOR_OWN_CA = 1, FOR_ORDER, FOR_WINDOW, FOR_WATCH };
 
 enum setback {
 	SETBACK_OUTAGE =
-		1,	  /* costs nothing: the order is taken up again soon */
-	SETBACK_REFUSAL,  /* ends the order, and counts against the CA's limits
-			   */
-	SETBACK_OBSTACLE, /* lasts until the settings change */
-	SETBACK_ACCOUNT,  /* a refusal, after which a new account is needed */
+		1,	 /* costs nothing: the order is taken up again soon */
+	SETBACK_REFUSAL, /* ends the order, and counts against the CA's limits
+			  */
+	SETBACK_NO_ADDRESS, /* the CA has not been asked */
+	SETBACK_OBSTACLE,   /* lasts until the settings change */
+	SETBACK_ACCOUNT,    /* a refusal, after which a new account is needed */
 };
 
 struct attempt {
@@ -78,6 +82,7 @@ struct attempt {
 	const char *url;		     /* of the next request */
 	const char *token, *answer, *record; /* of the challenge */
 	const char *finding; /* what the leader found wrong with it; or NULL */
+	struct name_sight sight; /* of the last look */
 	unsigned polls, repeats;
 	bool has_responded, has_finalized, omits_replaces;
 	int64_t stamp; /* a time that tells whether the tables have a change */
@@ -120,6 +125,7 @@ stage_fn ask_resolve, take_resolve, ask_authorization, take_authorization,
 /* record.c */
 stage_fn ask_alias, take_alias, ask_record, ask_propagation, take_propagation;
 stage_fn ask_window, take_window, ask_failed; /* times.c */
+stage_fn ask_watch, take_watch;		      /* watch.c */
 
 /* attempt.c */
 void attempt_start(struct turn *t, enum purpose purpose); /* for t->cert */
@@ -143,6 +149,21 @@ bool exchange_take(struct turn *t);
 void account_add(struct turn *t, const char *name);
 bool account_is_ready(const struct turn *t);
 
+/* own_ca.c: returns whether c's next pair is from the own CA. That may be an
+ * interim one. */
+bool own_ca_serves(const struct turn *t, const struct site_cert *c);
+
+/* challenge.c: looks at t->cert's name, for an answer if token is set. */
+void challenge_look(struct turn *t, struct http_challenge http);
+struct name_sight challenge_sight(struct turn *t);
+
+/* watch.c */
+bool watch_is_on(const struct turn *t); /* for t->cert */
+/* Notes the attempt's failure in c, the draft of t->cert. */
+void watch_failure(struct turn *t, struct site_cert *c);
+/* Returns when the CA's limit allows another validation, in wall ns. */
+int64_t watch_allowed_at(const struct site_cert *c);
+
 /* order.c */
 void order_poll_later(struct turn *t);
 
@@ -158,6 +179,8 @@ void times_install(struct turn *t, const struct site_cert *c,
 bool times_need_pair(const struct turn *t, const struct site_cert *c);
 /* Returns when t->cert needs an attempt, in wall ns, and for what. */
 int64_t times_next(const struct turn *t, enum purpose *ret);
+/* Returns 0 if c has not failed, or a user has ended the wait. */
+int64_t times_retry_at(const struct site_cert *c);
 void times_count_order(struct turn *t);
 
 #endif

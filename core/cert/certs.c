@@ -10,6 +10,16 @@
 #include "core/model/proxy/route.h"
 
 #define ATTEMPTS_MAX 8 /* with an ACME server */
+#define LOOKS_MAX 16
+#define ROUND_MS 15000 /* between two looks at a name, */
+#define LOOK_MS 100    /* and this much more for each name */
+
+struct certs {
+	struct list attempts;
+	/* Of the round through all watched names. */
+	size_t next;	   /* an index of the table */
+	uint64_t until_ms; /* the next round does not begin before */
+};
 
 static bool
 certs_changed(struct controllers *m, const struct change *c)
@@ -26,6 +36,7 @@ certs_changed(struct controllers *m, const struct change *c)
 
 /* ---- the objects --------------------------------------------------------- */
 
+/* A user's certificate that is about to expire becomes the cluster's. */
 static void
 provide(struct turn *t, const struct cert_use *use)
 {
@@ -33,15 +44,33 @@ provide(struct turn *t, const struct cert_use *use)
 		state_named(t->m->state, OBJECT_CERT, use->name);
 	struct site_cert *to;
 
-	if (c != NULL && (c->kept || c->source == (int)use->source))
+	if (c != NULL && (c->source == (int)use->source ||
+			  (c->kept && c->source != CERT_USER)))
 		return;
 	to = c != NULL
 		     ? edits_change(&t->p->edits, c)
 		     : edits_new(&t->p->edits, OBJECT_CERT, plan_new_id(t->p));
 	to->name = arena_strdup(object_arena(to), use->name);
-	to->source = (int)use->source;
-	cert_drop_order(to);
-	cert_drop_failure(to);
+	to->kept = false;
+	cert_set_source(to, use->source);
+}
+
+/* A user's pair is lost when its object gets a new one. So each other host that
+ * depends on it gets a copy first. */
+static void
+inherit(struct turn *t, const struct cert_finder *f, const struct site_cert *c)
+{
+	const struct site_cert *from = cert_best(f, c->name, CERT_ACME);
+	struct site_cert *to;
+
+	if (from->source != CERT_ACME || !cert_has_users_pair(from) ||
+	    from->pair.not_after <= c->pair.not_after)
+		return;
+	to = edits_change(&t->p->edits, c);
+	model_copy(&key_pair_type, &from->pair, object_arena(to), &to->pair);
+	to->interim = NULL;
+	to->directory = NULL;
+	to->issued_at = to->renew_at = 0;
 }
 
 static bool
@@ -62,12 +91,36 @@ retire(struct turn *t, const struct site_cert *c)
 
 	if (c->refusals > 0 && c->retry_at + HOUR_NS > until)
 		until = c->retry_at + HOUR_NS;
-	if (!str_empty(c->order.url))
+	if (!str_empty(c->order.url) || !str_empty(c->http.token))
 		cert_drop_order(edits_change(&t->p->edits, c));
 	else if (c->source == CERT_ACME && until > t->p->now.wall_ns)
 		plan_wake_at(t->p, until);
 	else if (c->dns.state == 0)
 		edits_delete(&t->p->edits, c);
+}
+
+/* A pair of the own CA is only an interim one for a name of an ACME server. */
+static void
+demote(struct site_cert *c)
+{
+	c->interim = arena_dup(object_arena(c), &c->pair, sizeof(c->pair));
+	c->pair = (struct key_pair){ 0 };
+	c->directory = NULL;
+	c->issued_at = c->renew_at = 0;
+}
+
+/* The uses and the mounted files change with the time. */
+static void
+await_turn(struct turn *t, const struct site_cert *c)
+{
+	struct cert_period period = CERT_ALWAYS;
+
+	cert_narrow(&period, c, t->p->now.wall_ns);
+	if (period.until != INT64_MAX)
+		plan_wake_at(t->p, period.until);
+	if (c->source == CERT_USER &&
+	    cert_relieved_at(&c->pair) > t->p->now.wall_ns)
+		plan_wake_at(t->p, cert_relieved_at(&c->pair));
 }
 
 static void
@@ -80,11 +133,18 @@ tend(struct turn *t, const struct cert_uses *uses, const struct site_cert *c)
 			is_unused;
 	if (is_unused)
 		retire(t, c);
+	await_turn(t, c);
 	if (!is_wanted(uses, c))
 		return;
-	if (!times_need_pair(t, c) && c->failures > 0)
+	if (c->source == CERT_ACME && str_eq(c->directory, ISSUER_INTERNAL))
+		demote(edits_change(&t->p->edits, c));
+	else if (c->source == CERT_ACME && times_need_pair(t, c))
+		inherit(t, &uses->finder, c);
+	if (!times_need_pair(t, c) && c->failures > 0) {
+		cert_drop_order(edits_change(&t->p->edits, c));
 		cert_drop_failure(edits_change(&t->p->edits, c));
-	if (times_need_pair(t, c) && c->source == CERT_INTERNAL)
+	}
+	if (times_need_pair(t, c) && own_ca_serves(t, c))
 		*array_push(&t->for_own_ca, t->a) = c->name;
 }
 
@@ -97,28 +157,40 @@ is_obsolete(const struct turn *t, const struct cert_uses *uses)
 	const struct attempt *at = t->at;
 
 	if (t->cert == NULL || !is_wanted(uses, t->cert) ||
-	    (at->purpose == FOR_OWN_CA) != (t->cert->source == CERT_INTERNAL) ||
+	    (at->purpose == FOR_OWN_CA) != own_ca_serves(t, t->cert) ||
 	    at->fingerprint != t->settings.fingerprint)
 		return true;
+	if (at->purpose == FOR_WATCH)
+		return !watch_is_on(t);
 	if (at->stage < STAGE_ACCOUNT || at->stage >= STAGE_FAILED)
 		return false;
 	return t->account == NULL ||
 	       (at->stage >= STAGE_POLL && str_empty(t->cert->order.url));
 }
 
+static enum purpose
+kind_of(enum purpose purpose)
+{
+	return purpose == FOR_WINDOW ? FOR_ORDER : purpose;
+}
+
 /* The account is made by one attempt alone. */
 static bool
 has_room(const struct turn *t, enum purpose purpose)
 {
-	bool is_own = purpose == FOR_OWN_CA;
+	static const size_t limits[] = { [FOR_OWN_CA] = 1,
+					 [FOR_ORDER] = ATTEMPTS_MAX,
+					 [FOR_WATCH] = LOOKS_MAX };
+	enum purpose kind = kind_of(purpose);
 	size_t count = 0;
 
 	list_each_of (const struct attempt, at, t->attempts) {
 		if (str_eq(at->cert_id, t->cert->head.id))
 			return false;
-		count += (at->purpose == FOR_OWN_CA) == is_own;
+		count += kind_of(at->purpose) == kind;
 	}
-	return count < (is_own || !account_is_ready(t) ? 1 : ATTEMPTS_MAX);
+	return count <
+	       (kind == FOR_ORDER && !account_is_ready(t) ? 1 : limits[kind]);
 }
 
 static void
@@ -170,15 +242,47 @@ start_next(struct turn *t, const struct cert_uses *uses)
 }
 
 static void
-attempts_init(void *attempts)
+start_looks(struct turn *t, struct certs *self, const struct cert_uses *uses)
 {
-	list_init(attempts);
+	struct object_span all = state_all(t->m->state, OBJECT_CERT);
+	bool any = false;
+
+	if (self->next >= all.count && self->until_ms <= t->m->now_ms) {
+		self->next = 0;
+		self->until_ms = t->m->now_ms + ROUND_MS;
+	}
+	for (size_t i = 0; i < all.count; i++) {
+		bool is_watched;
+
+		t->cert = all.v[i];
+		is_watched = is_wanted(uses, t->cert) && watch_is_on(t);
+		any |= is_watched;
+		if (i != self->next || (is_watched && !has_room(t, FOR_WATCH)))
+			continue;
+		self->next++;
+		if (!is_watched)
+			continue;
+		self->until_ms += LOOK_MS;
+		attempt_start(t, FOR_WATCH);
+		attempt_run(t);
+	}
+	if (!any)
+		self->until_ms = 0;
+	if (any && self->next >= all.count)
+		plan_wake_in(t->p, max_u64(self->until_ms, t->m->now_ms + 1) -
+					   t->m->now_ms);
 }
 
 static void
-attempts_fini(void *attempts)
+certs_init(void *state)
 {
-	list_each_safe (it, tmp, (struct list *)attempts)
+	list_init(&((struct certs *)state)->attempts);
+}
+
+static void
+certs_fini(void *state)
+{
+	list_each_safe (it, tmp, &((struct certs *)state)->attempts)
 		attempt_free(container_of(it, struct attempt, link));
 }
 
@@ -186,18 +290,18 @@ static void
 certs_step(struct controllers *m, struct plan *p)
 {
 	owned(arena_wipe) struct arena a = { 0 };
-	owned(cert_uses_fini) struct cert_uses uses = cert_uses(m->state, &a);
+	owned(cert_uses_fini) struct cert_uses uses =
+		cert_uses(m->state, p->now.wall_ns, &a);
 	struct object_span all = state_all(m->state, OBJECT_CERT);
-	struct turn t = { m, p, &a,
-			  .attempts = feature_state(m, &cert_feature) };
+	struct certs *self = feature_state(m, &cert_feature);
+	struct turn t = { m, p, &a, &self->attempts,
+			  .settings = uses.settings };
 
 	if (uses.all.count + all.count + state_count(m->state, OBJECT_ISSUER) ==
 	    0) {
-		attempts_fini(t.attempts);
+		certs_fini(self);
 		return;
 	}
-	t.settings = acme_settings(m->state,
-				   &state_cluster(m->state)->spec.labels, &a);
 	t.account = state_named(m->state, OBJECT_ISSUER, t.settings.url);
 	for (uint32_t i = 0; i < uses.all.count; i++)
 		provide(&t, uses.all.v[i]);
@@ -207,25 +311,26 @@ certs_step(struct controllers *m, struct plan *p)
 	run_attempts(&t, &uses);
 	while (start_next(&t, &uses))
 		continue;
+	start_looks(&t, self, &uses);
 	cert_mounts_step(m, p, &uses.finder);
 }
 
 static void
 send_errands(struct feature_node *n)
 {
-	struct list *attempts;
+	struct certs *self;
 
 	if (n->controllers == NULL)
 		return;
-	attempts = feature_state(n->controllers, &cert_feature);
-	list_each_of (struct attempt, at, attempts) {
+	self = feature_state(n->controllers, &cert_feature);
+	list_each_of (struct attempt, at, &self->attempts) {
 		const struct errand *o = at->errand;
 		const char *peer;
 
 		if (o == NULL || at->is_sent)
 			continue;
 		at->is_sent = true;
-		peer = o->verb == ERRAND_PROBE ? "its port 80" : "the CA";
+		peer = o->verb == ERRAND_LOOK ? "its port 80" : "the CA";
 		n->call(n->node,
 			&(struct call_order){ &errand_call, o->id, o, peer });
 	}
@@ -234,12 +339,12 @@ send_errands(struct feature_node *n)
 static void
 take_result(struct feature_node *n, const struct call_result *r)
 {
-	struct list *attempts;
+	struct certs *self;
 
 	if (n->controllers == NULL)
 		return;
-	attempts = feature_state(n->controllers, &cert_feature);
-	list_each_of (struct attempt, at, attempts) {
+	self = feature_state(n->controllers, &cert_feature);
+	list_each_of (struct attempt, at, &self->attempts) {
 		if (r->kind != &errand_call || at->errand == NULL ||
 		    at->errand->id != r->id)
 			continue;
@@ -292,9 +397,9 @@ const struct feature cert_feature = {
 	.name = "cert",
 	.handlers = cert_handlers,
 	.problems = cert_problems,
-	.size = sizeof(struct list),
-	.init = attempts_init,
-	.fini = attempts_fini,
+	.size = sizeof(struct certs),
+	.init = certs_init,
+	.fini = certs_fini,
 	.wakes = ON(CERT) | ON(ISSUER) | ON_SYSTEM_TASKS,
 	.changed = certs_changed,
 	.step = certs_step,

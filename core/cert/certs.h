@@ -10,6 +10,8 @@
  * 3. Waiting times are in the tables, so a change of leader does not skip them.
  * 4. A pair is only ever replaced by a new one. One from ACME stays until it
  *    expires, even if nothing uses it.
+ * 5. Between its attempts, the leader watches a name that the CA could not
+ *    validate. That costs no request to the CA, and no write.
  */
 #ifndef CORE_CERT_CERTS_H
 #define CORE_CERT_CERTS_H

@@ -4,9 +4,6 @@
 #include "core/cert/attempt.h"
 #include "core/proxy/proxy.h"
 
-/* The leader's DNS may differ from the CA's, so each so many attempts ignore
- * it. */
-#define RESOLVES_MAX 10
 #define PROXIES_WAIT_MS 120000 /* their image may have to be pulled */
 /* Many routers cannot reach their own outer address, so this is short. */
 #define PROBE_WAIT_MS 3000
@@ -33,6 +30,28 @@ rival_of_proxies(const struct state *state)
 }
 
 void
+challenge_look(struct turn *t, struct http_challenge http)
+{
+	struct errand e = { .verb = ERRAND_LOOK,
+			    .name = t->cert->name,
+			    .text = http.answer };
+
+	if (!str_empty(http.token))
+		e.url = arena_printf(t->a, CERT_CHALLENGE_PATH "%s",
+				     http.token);
+	attempt_send(t, e);
+}
+
+struct name_sight
+challenge_sight(struct turn *t)
+{
+	return (struct name_sight){ attempt_keep(t, t->at->result->text),
+				    t->at->result->found };
+}
+
+/* The leader's DNS may differ from the CA's, so only the first attempt depends
+ * on it. */
+void
 ask_resolve(struct turn *t)
 {
 	const struct site_cert *c = t->cert;
@@ -46,22 +65,21 @@ ask_resolve(struct turn *t)
 			     "certificate: set --acme-url back");
 	else if (acme_uses_hook(&t->settings, c->name) || c->forced ||
 		 !str_empty(c->order.url) ||
-		 (c->failures + 1) % RESOLVES_MAX == 0)
+		 c->failed_with == t->settings.fingerprint)
 		attempt_move(t, STAGE_DIRECTORY);
 	else
-		attempt_send(t, (struct errand){ .verb = ERRAND_RESOLVE,
-						 .name = c->name });
+		challenge_look(t, (struct http_challenge){ 0 });
 }
 
 void
 take_resolve(struct turn *t)
 {
-	if (t->at->result->found || !str_empty(t->at->result->failure))
+	const struct errand_result *r = t->at->result;
+
+	if (!str_empty(r->text) || !str_empty(r->failure))
 		attempt_move(t, STAGE_DIRECTORY);
 	else
-		attempt_fail(t, SETBACK_OUTAGE,
-			     "the name has no address in DNS: add an A or AAAA "
-			     "record that points to the cluster");
+		attempt_fail(t, SETBACK_NO_ADDRESS, "%s", r->finding);
 }
 
 void
@@ -167,19 +185,15 @@ ask_publish(struct turn *t)
 void
 ask_probe(struct turn *t)
 {
-	const char *path =
-		arena_printf(t->a, CERT_CHALLENGE_PATH "%s", t->at->token);
-
-	attempt_send(t, (struct errand){ .verb = ERRAND_PROBE,
-					 .name = t->cert->name,
-					 .url = path,
-					 .text = t->at->answer });
+	challenge_look(t,
+		       (struct http_challenge){ t->at->token, t->at->answer });
 }
 
 void
 take_probe(struct turn *t)
 {
-	const char *failure = t->at->result->failure;
+	const char *failure =
+		str_or(t->at->result->failure, t->at->result->finding);
 
 	if (!str_empty(failure) && attempt_waited_ms(t) < PROBE_WAIT_MS) {
 		attempt_pause(t, PROBE_PAUSE_MS);
@@ -189,6 +203,7 @@ take_probe(struct turn *t)
 		failure = arena_printf(t->a, "%s; %s", t->at->finding, failure);
 	if (!str_empty(failure))
 		t->at->finding = attempt_keep(t, failure);
+	t->at->sight = challenge_sight(t);
 	attempt_move(t, STAGE_RESPOND);
 }
 

@@ -6,6 +6,10 @@
 #include "core/cert/attempt.h"
 
 #define REPEATS_MAX 20 /* of a request whose nonce is refused */
+/* A CA that reads from replicas may not find what it has just made. */
+#define LAG_MS 15000
+#define LAG_PAUSE_MS 1000
+#define LOST_MAX 12 /* attempts, in half an hour, to fetch a certificate */
 
 void
 exchange_get(struct turn *t, const char *url)
@@ -41,6 +45,15 @@ is_error(const struct turn *t, const char *word)
 		      arena_printf(t->a, ACME_ERROR "%s", word));
 }
 
+/* The order may have a certificate, which would be lost with its key. */
+static bool
+may_turn_up(const struct turn *t)
+{
+	return t->at->result->status == 404 &&
+	       (t->at->stage == STAGE_POLL || t->at->stage == STAGE_DOWNLOAD) &&
+	       t->cert->failures - t->cert->refusals < LOST_MAX;
+}
+
 /* A deactivated account is "unauthorized", but so is much else. */
 static enum setback
 setback_of(const struct turn *t)
@@ -48,7 +61,7 @@ setback_of(const struct turn *t)
 	int64_t status = t->at->result->status;
 
 	if (status / 100 != 4 || status == 429 || is_error(t, "badNonce") ||
-	    t->at->errand->verb == ERRAND_GET)
+	    t->at->errand->verb == ERRAND_GET || may_turn_up(t))
 		return SETBACK_OUTAGE;
 	if (is_error(t, "accountDoesNotExist") ||
 	    (is_error(t, "unauthorized") &&
@@ -67,6 +80,11 @@ take_error(struct turn *t)
 
 	if (is_error(t, "badNonce") && at->repeats++ < REPEATS_MAX) {
 		attempt_pause(t, 0);
+	} else if (at->result->status == 404 && at->stage >= STAGE_POLL &&
+		   attempt_waited_ms(t) < LAG_MS) {
+		attempt_pause(t, LAG_PAUSE_MS);
+	} else if (at->result->status == 409 && at->stage == STAGE_RESPOND) {
+		take_respond(t); /* the last leader's request came first */
 	} else if (kind == SETBACK_REFUSAL && at->stage == STAGE_ORDER &&
 		   !at->omits_replaces) {
 		/* A lost order may have replaced the certificate. CAs name

@@ -117,7 +117,7 @@ cert_mounts_hold(const struct state *state, const struct service *s,
 static const char *
 text_for(const struct cert_finder *f, const struct content_ref *r)
 {
-	const struct site_cert *c = cert_find(f, r->id, cert_source_of(r->id));
+	const struct site_cert *c = cert_best(f, r->id, cert_source_of(r->id));
 
 	if (c == NULL)
 		return NULL;

@@ -11,6 +11,16 @@ own_ca(const struct turn *t)
 	return state_named(t->m->state, OBJECT_ISSUER, ISSUER_INTERNAL);
 }
 
+bool
+own_ca_serves(const struct turn *t, const struct site_cert *c)
+{
+	if (c->source != CERT_ACME)
+		return c->source == CERT_INTERNAL;
+	return str_empty(c->pair.chain) && c->interim == NULL &&
+	       acme_obstacle(&t->settings, c->name) == NULL &&
+	       !acme_uses_hook(&t->settings, c->name);
+}
+
 /* Browsers confuse roots that have the same name. */
 void
 ask_root(struct turn *t)
@@ -46,6 +56,20 @@ ask_issue(struct turn *t)
 	attempt_send(t, e);
 }
 
+static void
+install(struct turn *t, const struct site_cert *c, const struct key_pair *pair)
+{
+	struct site_cert *to;
+
+	if (c->source == CERT_INTERNAL) {
+		times_install(t, c, pair);
+		return;
+	}
+	to = edits_change(&t->p->edits, c);
+	to->interim = arena_alloc(object_arena(to), sizeof(*pair));
+	model_copy(&key_pair_type, pair, object_arena(to), to->interim);
+}
+
 void
 take_issue(struct turn *t)
 {
@@ -57,10 +81,10 @@ take_issue(struct turn *t)
 		const struct site_cert *c =
 			state_named(t->m->state, OBJECT_CERT, pair->hosts.v[0]);
 
-		if (c == NULL || c->source != CERT_INTERNAL ||
+		if (c == NULL || !own_ca_serves(t, c) ||
 		    str_eq(c->pair.chain, pair->chain))
 			continue;
-		times_install(t, c, pair);
+		install(t, c, pair);
 		is_stored = false;
 	}
 	if (is_stored)

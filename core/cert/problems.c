@@ -12,14 +12,20 @@
 static const char *
 remedy_of(const struct search *s, const struct site_cert *c)
 {
-	return arena_printf(
-		s->a,
-		c->source == CERT_USER
-			? "replace it: swarm cert add --cert FILE --key FILE "
-			  "'%s'"
-			: "correct that; the cluster tries again by itself, or "
-			  "now: swarm cert renew '%s'",
-		c->name);
+	const char *own = arena_printf(
+		s->a, "swarm cert add --cert FILE --key FILE '%s'", c->name);
+
+	if (c->source == CERT_USER)
+		return arena_printf(s->a,
+				    "replace it: %s; or, if no service needs "
+				    "it: swarm cert rm '%s'",
+				    own, c->name);
+	return arena_printf(s->a,
+			    "correct that; the cluster tries again by itself, "
+			    "or now: swarm cert renew '%s'%s%s",
+			    c->name,
+			    cert_has_users_pair(c) ? "; or add your own: " : "",
+			    cert_has_users_pair(c) ? own : "");
 }
 
 static const char *

@@ -4,8 +4,10 @@
 
 #include "core/api/control_impl.h"
 #include "core/base/id.h"
+#include "core/base/ip.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
+#include "core/cert/attempt.h"
 #include "core/cert/certs.h"
 #include "core/cert/settings.h"
 #include "core/cert/uses.h"
@@ -13,6 +15,16 @@
 
 #define CERTS_MAX 10000
 #define SKEW_NS (300 * NS_PER_S)
+
+static bool
+is_from_other_source(const struct site_cert *o)
+{
+	int source = cert_has_users_pair(o)		     ? CERT_USER
+		     : str_eq(o->directory, ISSUER_INTERNAL) ? CERT_INTERNAL
+							     : CERT_ACME;
+
+	return source != o->source;
+}
 
 static const char *
 state_of(const struct site_cert *o, int64_t now_ns)
@@ -23,7 +35,8 @@ state_of(const struct site_cert *o, int64_t now_ns)
 		return str_empty(o->failure) ? "pending" : "failed";
 	if (o->pair.not_after <= now_ns)
 		return "expired";
-	return o->forced || !str_empty(o->order.url) || !str_empty(o->failure)
+	return o->forced || !str_empty(o->order.url) ||
+			       !str_empty(o->failure) || is_from_other_source(o)
 		       ? "renewing"
 		       : "valid";
 }
@@ -63,6 +76,7 @@ shown(struct control *c, const struct cert_uses *uses,
 
 	copy.state = state_of(o, c->env->now.wall_ns);
 	copy.progress = progress_of(o, c->a);
+	copy.retry_at = times_retry_at(o);
 	if (o->retry_at != 0 && is_retried_now(c->env->state, o))
 		copy.retry_at = 0;
 	if (o->is_unused)
@@ -78,7 +92,7 @@ control_cert_list(struct control *c)
 	static const char *const allowed[] = { "name", "source", "state",
 					       NULL };
 	owned(cert_uses_fini) struct cert_uses uses =
-		cert_uses(c->env->state, c->a);
+		cert_uses(c->env->state, c->env->now.wall_ns, c->a);
 	const struct site_cert *o;
 	struct control_list l;
 	struct filters f;
@@ -104,7 +118,7 @@ static void
 control_cert_inspect(struct control *c)
 {
 	owned(cert_uses_fini) struct cert_uses uses =
-		cert_uses(c->env->state, c->a);
+		cert_uses(c->env->state, c->env->now.wall_ns, c->a);
 	const struct site_cert *o = control_find(c, OBJECT_CERT, c->r->target);
 	struct site_cert copy;
 
@@ -150,6 +164,32 @@ check_pair(const struct key_pair *p, const char *name, int64_t now_ns,
 	return 0;
 }
 
+static int
+check_request(const struct cert_create *want, bool has_pair, struct err *e)
+{
+	bool is_own = !str_empty(want->chain) || !str_empty(want->key);
+	struct ip ip;
+
+	if (!cert_name_is_valid(want->name))
+		return err_set(e, -EINVAL,
+			       "a certificate is named by a host, such as "
+			       "shop.example.com or *.example.com, in lower "
+			       "case and ASCII (xn--...)");
+	if (is_own && !has_pair)
+		return err_set(e, -EINVAL,
+			       "a certificate of your own needs both --cert "
+			       "and --key");
+	if (is_own + want->internal + want->acme > 1)
+		return err_set(e, -EINVAL,
+			       "a certificate has one source: give only one of "
+			       "--cert, --internal and --acme");
+	if (want->acme && ip_parse(want->name, &ip))
+		return err_set(e, -EINVAL,
+			       "the cluster orders no certificate for an "
+			       "address: leave out --acme");
+	return 0;
+}
+
 /* Changes to as the request says. */
 static int
 apply(struct control *c, const struct cert_create *want, struct site_cert *to,
@@ -160,29 +200,20 @@ apply(struct control *c, const struct cert_create *want, struct site_cert *to,
 	bool is_own = !str_empty(want->chain) || !str_empty(want->key);
 	enum cert_source source = is_own	   ? CERT_USER
 				  : want->internal ? CERT_INTERNAL
+				  : want->acme	   ? CERT_ACME
 						   : cert_source_of(want->name);
-	int r;
+	int r = check_request(want, pair.len > 0, e);
 
-	if (!cert_name_is_valid(want->name))
-		return err_set(e, -EINVAL,
-			       "a certificate is named by a host, such as "
-			       "shop.example.com or *.example.com, in lower "
-			       "case and ASCII (xn--...)");
-	if (is_own && (pair.len == 0 || want->internal))
-		return err_set(e, -EINVAL,
-			       "a certificate of your own needs both --cert "
-			       "and --key, and no --internal");
-	if (to->source != (int)source) {
-		cert_drop_order(to);
-		cert_drop_failure(to);
-	}
+	if (r < 0)
+		return r;
 	to->name = arena_strdup(object_arena(to), want->name);
-	to->source = (int)source;
+	cert_set_source(to, source);
 	to->kept = true;
 	to->is_unused = false;
 	if (!is_own)
 		return 0;
 	to->directory = NULL;
+	to->interim = NULL;
 	to->issued_at = to->renew_at = 0;
 	to->forced = false;
 	r = model_unpack(&key_pair_type, pair.p, pair.len, object_arena(to),
@@ -257,6 +288,7 @@ control_cert_renew(struct control *c)
 		to = object_clone(o);
 		to->forced = true;
 		to->retry_at = 0;
+		to->watch.is_on = false;
 		tx_put(&c->ret->tx, to, o->head.version.index);
 		control_propose(c, 200, "");
 	}
@@ -276,6 +308,7 @@ discard(struct control *c, const struct site_cert *o)
 	to = object_clone(o);
 	to->kept = false;
 	to->pair = (struct key_pair){ 0 };
+	to->interim = NULL;
 	cert_drop_order(to);
 	cert_drop_failure(to);
 	tx_put(&c->ret->tx, to, o->head.version.index);
@@ -285,7 +318,7 @@ static void
 control_cert_remove(struct control *c)
 {
 	owned(cert_uses_fini) struct cert_uses uses =
-		cert_uses(c->env->state, c->a);
+		cert_uses(c->env->state, c->env->now.wall_ns, c->a);
 	const struct site_cert *o = control_find(c, OBJECT_CERT, c->r->target);
 	const struct cert_use *use = o != NULL ? cert_use_of(&uses, o) : NULL;
 

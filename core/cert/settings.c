@@ -5,6 +5,7 @@
 
 #include "core/base/hash.h"
 #include "core/base/str.h"
+#include "core/model/cert.h"
 
 #define BLANKS " \t\r\n"
 
@@ -131,6 +132,10 @@ acme_obstacle(const struct acme_settings *s, const char *name)
 	    is_within(name, reserved, ARRAY_LEN(reserved)))
 		return "the name is reserved for examples: use a name of your "
 		       "own, or one that ends in .test";
+	if (str_eq(s->url, ACME_URL_DEFAULT) &&
+	    cert_source_of(name) != CERT_ACME)
+		return "Let's Encrypt does not certify local names: set "
+		       "--acme-url to a server of your own";
 	if (name[0] == '*' && !acme_uses_hook(s, name))
 		return "a wildcard needs a hook that changes its DNS zone: "
 		       "swarm update --acme-hook-image IMAGE";

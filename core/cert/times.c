@@ -8,18 +8,21 @@
 #include "core/base/str.h"
 #include "core/cert/attempt.h"
 
-#define DAY_NS (24 * HOUR_NS)
 #define WAIT_MAX_NS (7 * DAY_NS) /* the longest limit of Let's Encrypt */
 #define POLL_WAIT_MAX_NS (5 * MINUTE_NS)
 #define ASK_NS (6 * HOUR_NS)
-#define FAILURE_MAX 600
+#define FAILURE_MAX (ACME_DETAIL_MAX + 600)
 /* Let's Encrypt allows 300 orders at once, and one more each 36 seconds. */
 #define ORDER_NS (36 * NS_PER_S)
 #define BURST_MAX 250
 
 static const int outage_waits_s[] = { 5, 10, 20, 40, 60, 120, 300 };
-/* Four in the first hour, where Let's Encrypt allows five. */
-static const int refusal_waits_min[] = { 2, 5, 15, 45, 120, 360 };
+/* Three in the first hour, which leaves two for a change of the name. */
+static const int refusal_waits_min[] = { 2, 15, 45, 60 };
+/* Let's Encrypt pauses a name after 1152 failures, and forgives one a day. */
+#define HOURLY_MAX 100
+#define LATE_WAIT_NS (6 * HOUR_NS)
+#define NO_ADDRESS_WAIT_NS (15 * MINUTE_NS)
 #define NTH(waits, n) (waits)[min_u64(n, ARRAY_LEN(waits) - 1)]
 
 static int64_t
@@ -56,12 +59,25 @@ if_sane(const struct turn *t, int64_t at)
 
 /* ---- failures ------------------------------------------------------------ */
 
+/* Just after a change, the CA's resolvers may still have the old address. */
+static int64_t
+wait_after_refusal(const struct site_cert *c)
+{
+	if (c->watch.is_hastened)
+		return refusal_waits_min[0] * MINUTE_NS;
+	return c->refusals < HOURLY_MAX
+		       ? NTH(refusal_waits_min, c->refusals) * MINUTE_NS
+		       : LATE_WAIT_NS;
+}
+
 static int64_t
 wait_after(const struct turn *t, enum setback kind)
 {
 	const struct errand_result *r = t->at->result;
-	int64_t least = NTH(refusal_waits_min, t->cert->refusals) * MINUTE_NS;
+	int64_t least = wait_after_refusal(t->cert);
 
+	if (kind == SETBACK_NO_ADDRESS)
+		return NO_ADDRESS_WAIT_NS;
 	if (kind == SETBACK_OBSTACLE)
 		return DAY_NS;
 	if (t->at->purpose == FOR_WINDOW)
@@ -109,6 +125,7 @@ store_failure(struct turn *t, struct site_cert *c)
 		cert_drop_order(c);
 	if (at->setback == SETBACK_REFUSAL || at->setback == SETBACK_ACCOUNT)
 		c->refusals++;
+	watch_failure(t, c);
 	if (at->setback == SETBACK_ACCOUNT && t->account != NULL)
 		edits_delete(&t->p->edits, t->account);
 }
@@ -143,6 +160,7 @@ times_install(struct turn *t, const struct site_cert *c,
 	int64_t now = t->p->now.wall_ns, third = third_of_life(pair);
 
 	model_copy(&key_pair_type, pair, object_arena(to), &to->pair);
+	to->interim = NULL;
 	to->directory = arena_strdup(object_arena(to), issuer_for(t, c));
 	to->issued_at = to->ask_at = now;
 	/* A clock that is far ahead must not cause one order after another. */
@@ -220,9 +238,7 @@ is_from_wrong_ca(const struct turn *t, const struct site_cert *c)
 
 	if (str_eq(c->directory, issuer) || str_eq(issuer, ACME_URL_OFF))
 		return false;
-	return c->source == CERT_INTERNAL ||
-	       str_eq(c->directory, ISSUER_INTERNAL) ||
-	       cert_is_staging(c->directory);
+	return c->source == CERT_INTERNAL || cert_is_staging(c->directory);
 }
 
 static bool
@@ -240,20 +256,26 @@ times_need_pair(const struct turn *t, const struct site_cert *c)
 }
 
 int64_t
+times_retry_at(const struct site_cert *c)
+{
+	return c->retry_at != 0 ? later(c->retry_at, watch_allowed_at(c)) : 0;
+}
+
+int64_t
 times_next(const struct turn *t, enum purpose *ret)
 {
 	const struct site_cert *c = t->cert;
 	bool is_needed = times_need_pair(t, c);
 	int64_t at = is_needed ? 0 : c->renew_at;
 
-	*ret = c->source == CERT_INTERNAL ? FOR_OWN_CA : FOR_ORDER;
+	*ret = own_ca_serves(t, c) ? FOR_OWN_CA : FOR_ORDER;
 	if (!is_needed && str_eq(c->directory, t->settings.url) &&
 	    if_sane(t, c->ask_at) < at) {
 		*ret = FOR_WINDOW;
 		return if_sane(t, c->ask_at);
 	}
 	if (c->failed_with == t->settings.fingerprint)
-		at = later(at, if_sane(t, c->retry_at));
+		at = later(at, if_sane(t, times_retry_at(c)));
 	if (*ret == FOR_ORDER && t->account != NULL && str_empty(c->order.url))
 		at = later(at, if_sane(t, t->account->paced_until) -
 				       BURST_MAX * ORDER_NS);

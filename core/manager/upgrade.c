@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "core/base/str.h"
+#include "core/model/cert.h"
 #include "core/model/log_driver.h"
 #include "core/model/port.h"
 #include "core/model/rollout.h"
@@ -380,6 +381,8 @@ request_needs(const struct request *r)
 		release = body_needs(r, &service_spec_type, &a);
 	if (r->op == OP_STACK_DEPLOY)
 		release = body_needs(r, &stack_type, &a);
+	if (r->op == OP_CERT_ADD)
+		release = body_needs(r, &cert_create_type, &a);
 	if (request_query_bool(r, "keepVolumes") ||
 	    request_query_bool(r, "bringBack"))
 		release = release_later(release, RELEASE_0_3);

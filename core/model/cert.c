@@ -50,6 +50,26 @@ LOCAL_TYPE(cert_order, "CertOrder",
 	STRING(csr, "CSR", 4, 0));
 #undef THIS
 
+#define THIS struct name_sight
+LOCAL_TYPE(name_sight, "NameSight",
+	STRING(addresses, "Addresses", 1, 0),
+	BOOL(leads_here, "LeadsHere", 2, 0));
+#undef THIS
+
+#define THIS struct refusal
+LOCAL_TYPE(refusal, "Refusal",
+	TIME(at, "At", 1, 0));
+#undef THIS
+
+#define THIS struct name_watch
+LOCAL_TYPE(name_watch, "NameWatch",
+	BOOL(is_on, "On", 1, 0),
+	STRUCT(sight, "Sight", 2, 0, name_sight),
+	U64(hastened, "Hastened", 3, 0),
+	BOOL(is_hastened, "IsHastened", 4, 0),
+	LIST(refusals, "Refusals", 5, 0, refusal));
+#undef THIS
+
 #define THIS struct site_cert
 TYPE(site_cert, "Cert",
 	EMBED(head, "head", 1, object, object_head_type),
@@ -74,7 +94,9 @@ TYPE(site_cert, "Cert",
 	U64(refusals, "Refusals", 20, INTERNAL),
 	U64(failed_with, "FailedWith", 21, INTERNAL),
 	BOOL(is_unused, "Unused", 22, INTERNAL),
-	STRING(progress, "Progress", 23, OMIT));
+	STRING(progress, "Progress", 23, OMIT),
+	PTR(interim, "Interim", 24, INTERNAL, key_pair),
+	STRUCT(watch, "Watch", 25, INTERNAL, name_watch));
 #undef THIS
 
 #define THIS struct cert_create
@@ -82,7 +104,8 @@ TYPE(cert_create, "CertCreate",
 	STRING(name, "Name", 1, 0),
 	STRING(chain, "Chain", 2, OMIT),
 	STRING(key, "Key", 3, OMIT),
-	BOOL(internal, "Internal", 4, OMIT));
+	BOOL(internal, "Internal", 4, OMIT),
+	BOOL(acme, "ACME", 5, OMIT | SINCE(RELEASE_0_4)));
 #undef THIS
 
 #define THIS struct issuer
@@ -112,12 +135,36 @@ cert_drop_failure(struct site_cert *c)
 	c->failure = NULL;
 	c->failing_since = c->retry_at = 0;
 	c->failures = c->refusals = c->failed_with = 0;
+	c->watch = (struct name_watch){ 0 };
+}
+
+void
+cert_set_source(struct site_cert *c, enum cert_source to)
+{
+	if (c->source == (int)to)
+		return;
+	c->source = (int)to;
+	cert_drop_order(c);
+	cert_drop_failure(c);
+}
+
+bool
+cert_has_users_pair(const struct site_cert *c)
+{
+	return !str_empty(c->pair.chain) && str_empty(c->directory);
 }
 
 bool
 cert_is_staging(const char *directory)
 {
-	return strstr(str_or(directory, ""), "staging") != NULL;
+	static const char *const marks[] = { "staging", ".test-api.pki.goog/",
+					     ".test4.buypass.no/",
+					     "/acme-try.ssl.com/" };
+
+	for (size_t i = 0; i < ARRAY_LEN(marks); i++)
+		if (strstr(str_or(directory, ""), marks[i]) != NULL)
+			return true;
+	return false;
 }
 
 bool

@@ -48,6 +48,25 @@ struct cert_order {
 	const char *key, *csr;
 };
 
+/* What the leader finds when it looks at a name as a CA will. */
+struct name_sight {
+	const char *addresses; /* sorted, in one line; empty: there are none */
+	bool leads_here;       /* the proxies answer at all of them */
+};
+
+struct refusal {
+	int64_t at;
+};
+
+/* Of a name whose attempts fail: see core/cert/watch.c. */
+struct name_watch {
+	bool is_on;
+	struct name_sight sight; /* at the last failure */
+	uint64_t hastened; /* attempts that a change has brought forward */
+	bool is_hastened;  /* the next one is such an attempt */
+	LIST_OF(struct refusal) refusals; /* the latest, oldest first */
+};
+
 struct site_cert {
 	struct object head;
 	const char *name; /* the host; for CERT_USER, one of its hosts */
@@ -55,7 +74,11 @@ struct site_cert {
 	bool kept; /* a user has added it, so it stays if nothing uses it */
 	bool is_unused; /* and not kept: it is not renewed */
 	struct key_pair pair;
-	const char *directory; /* the name of the pair's struct issuer */
+	/* The name of the pair's struct issuer; empty: a user has added it. */
+	const char *directory;
+	/* From the own CA, while an ACME server has issued no pair. It lets a
+	 * CDN pass a challenge on by TLS, and is not a valid certificate. */
+	struct key_pair *interim;
 	int64_t issued_at, renew_at;
 	int64_t ask_at; /* when to ask the CA about the time of renewal */
 	bool forced;	/* by "swarm cert renew" */
@@ -67,6 +90,7 @@ struct site_cert {
 	uint64_t failures; /* in a row */
 	uint64_t refusals; /* those of them that count against a CA's limits */
 	uint64_t failed_with; /* the fingerprint of the settings */
+	struct name_watch watch;
 	/* Only in answers of the API: */
 	const char *state, *progress;
 	struct strings services;
@@ -92,14 +116,19 @@ extern const struct type issuer_type;
 struct cert_create {
 	const char *name;
 	const char *chain, *key; /* empty: the cluster gets them */
-	bool internal;
+	bool internal, acme;	 /* neither: the name decides */
 };
 extern const struct type cert_create_type;
 
 /* Forget the order with its challenges, and the failed attempts. */
 void cert_drop_order(struct site_cert *c);
 void cert_drop_failure(struct site_cert *c);
+/* The pair serves until that source has issued one. */
+void cert_set_source(struct site_cert *c, enum cert_source to);
 
+/* Returns whether a user has added c's pair. The cluster may be about to
+ * replace it. */
+bool cert_has_users_pair(const struct site_cert *c);
 /* Returns whether the URL, which may be NULL, is that of a CA for tests, whose
  * certificates no browser accepts. */
 bool cert_is_staging(const char *directory);

@@ -78,7 +78,7 @@ acme_read(int64_t status, struct bytes body, struct arena *a,
 const char *
 acme_problem_text(const struct acme_problem *p, struct arena *a)
 {
-	char *text = arena_printf(a, "%.300s",
+	char *text = arena_printf(a, "%.*s", ACME_DETAIL_MAX,
 				  str_or(p->detail, str_or(p->type, "")));
 
 	for (char *c = text; *c != '\0'; c++)

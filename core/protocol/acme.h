@@ -6,6 +6,7 @@
 #include "core/codec/type.h"
 
 #define ACME_ERROR "urn:ietf:params:acme:error:"
+#define ACME_DETAIL_MAX 1500 /* a link that ends a pause is long */
 
 struct acme_problem {
 	const char *type, *detail;
@@ -40,7 +41,7 @@ struct acme_answer {
  * Fails with -EINVAL. */
 int acme_read(int64_t status, struct bytes body, struct arena *a,
 	      struct acme_answer *ret, struct err *e);
-/* Returns one short line of printable ASCII; empty if there is no problem. */
+/* Returns one line of printable ASCII; empty if there is no problem. */
 const char *acme_problem_text(const struct acme_problem *p, struct arena *a);
 /* Returns whether token, which may be NULL, is base64url of a sane length. */
 bool acme_token_is_valid(const char *token);

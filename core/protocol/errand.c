@@ -3,8 +3,8 @@
 
 #include "core/codec/fields.h"
 
-NAMES(errand_verb, "key", "root", "issue", "get", "post", "resolve", "probe",
-      "alias", "record");
+NAMES(errand_verb, "key", "root", "issue", "get", "post", "look", "alias",
+      "record");
 
 /* clang-format off */
 #define THIS struct errand
@@ -36,7 +36,8 @@ TYPE(errand_result, "ErrandResult",
 	I64(retry_after_ns, "RetryAfter", 10, 0),
 	STRING(nonce, "Nonce", 11, 0),
 	STRING(location, "Location", 12, 0),
-	BYTES(body, "Body", 13, 0));
+	BYTES(body, "Body", 13, 0),
+	STRING(finding, "Finding", 14, 0));
 #undef THIS
 /* clang-format on */
 

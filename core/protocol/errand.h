@@ -20,11 +20,10 @@ enum errand_verb {
 	/* These return the answer of url, whose server root may certify. */
 	ERRAND_GET,
 	ERRAND_POST, /* sends text, signed by key */
-	/* Sets found unless DNS says that name has no address. */
-	ERRAND_RESOLVE,
-	/* Gets the path url from port 80 of each address of name. Fails unless
-	 * all answer with text. */
-	ERRAND_PROBE,
+	/* Returns the addresses of name as text. With a url, it gets that path
+	 * from port 80 of each, and sets found if all answer with text. What is
+	 * wrong is the finding. Fails if DNS does not answer. */
+	ERRAND_LOOK,
 	/* Returns as text where the aliases (CNAME) of name lead. */
 	ERRAND_ALIAS,
 	/* Sets found if the zone's servers have text as a TXT record of name.
@@ -52,6 +51,7 @@ struct errand_result {
 	const char *csr; /* base64url */
 	LIST_OF(struct key_pair) pairs;
 	bool found;
+	const char *finding;
 	/* GET, POST */
 	int64_t status, retry_after_ns;
 	const char *nonce, *location;

@@ -1,6 +1,8 @@
 /* local.c - passes this node's items to its proxy, and the answers to the
  * agent. */
 #include "core/agent/agent.h"
+#include "core/manager/cert_find.h"
+#include "core/manager/controllers_impl.h"
 #include "core/overlay/view.h"
 #include "core/proxy/proxy.h"
 #include "core/proxy/table.h"
@@ -11,6 +13,7 @@ struct node_proxy {
 	uint64_t generation, hash;
 	int64_t pid;
 	uint64_t dismissals;
+	struct cert_period period; /* for which its certificates are chosen */
 };
 
 /* An empty order makes the driver forget the proxy. */
@@ -32,6 +35,17 @@ send_order(struct feature_node *n, const struct proxy_order *o)
 	n->order(n, &order);
 }
 
+static struct cert_period
+period_of(struct net_items all, int64_t now_ns)
+{
+	struct cert_period p = CERT_ALWAYS;
+
+	for (uint32_t i = 0; i < all.count; i++)
+		if (all.v[i].type == OBJECT_CERT)
+			cert_narrow(&p, all.v[i].cert, now_ns);
+	return p;
+}
+
 static void
 renew(struct feature_node *n)
 {
@@ -43,6 +57,8 @@ renew(struct feature_node *n)
 
 	o.items = view_proxy_items(n->view, &a, &o.silent);
 	self->is_wanted = o.items.count > 0;
+	self->period = period_of(o.items, n->now.wall_ns);
+	o.at_ns = self->period.from;
 	if (self->is_wanted)
 		container = agent_proxy(n->agent);
 	o.task_id = container.task_id;
@@ -65,9 +81,21 @@ proxy_step(struct feature_node *n)
 	if (view_changed(n->view))
 		return; /* the kernel gets the change first, in the next step */
 	if (n->view_generation != self->generation ||
+	    n->now.wall_ns < self->period.from ||
+	    n->now.wall_ns >= self->period.until ||
 	    (self->is_wanted && agent_proxy(n->agent).pid != self->pid))
 		renew(n);
 	self->generation = n->view_generation;
+}
+
+static uint64_t
+proxy_deadline(const struct feature_node *n)
+{
+	const struct node_proxy *self = n->self;
+
+	if (!self->is_wanted || self->period.until == INT64_MAX)
+		return UINT64_MAX;
+	return n->now.mono_ms + plan_ms_until(n->now, self->period.until);
 }
 
 static void
@@ -82,6 +110,7 @@ proxy_take_report(struct feature_node *n, const void *report)
 const struct feature_part proxy_part = {
 	.size = sizeof(struct node_proxy),
 	.step = proxy_step,
+	.deadline = proxy_deadline,
 	.take_event = proxy_take_report,
 };
 

@@ -289,7 +289,8 @@ control_route_list(struct control *c)
 					       NULL };
 	static const char *const states[] = { "ready", "partial", "down",
 					      NULL };
-	struct cert_finder certs = cert_finder(c->env->state, c->a);
+	struct cert_finder certs =
+		cert_finder(c->env->state, c->env->now.wall_ns, c->a);
 	struct survey v = survey_of(c->env->state, c->a);
 	const struct service *s;
 	struct control_list l;

@@ -259,7 +259,7 @@ static bool
 has_challenge(const struct state *s)
 {
 	state_each (struct site_cert, c, s, OBJECT_CERT)
-		if (!str_empty(c->http.token))
+		if (!str_empty(c->http.token) && !str_empty(c->order.url))
 			return true;
 	return false;
 }

@@ -24,7 +24,8 @@ TYPE(proxy_order, "ProxyOrder",
 	U64(first_gate, "FirstGate", 3, 0),
 	LIST(items, "Items", 4, 0, net_item),
 	STRINGS(silent, "Silent", 5, 0),
-	U64(dismissals, "Dismissals", 6, 0));
+	U64(dismissals, "Dismissals", 6, 0),
+	I64(at_ns, "At", 20, 0));
 #undef THIS
 /* clang-format on */
 
@@ -127,7 +128,7 @@ take_cert(struct build *b, struct site_cert *c)
 {
 	b->t->cert_version = max_u64(b->t->cert_version, c->head.version.index);
 	(void)map_put(&b->certs, c->name, c);
-	if (c->source == CERT_USER)
+	if (cert_has_users_pair(c))
 		*array_push(&b->finder.of_users, b->a) = c;
 	if (is_word(c->http.token) && is_word(c->http.answer))
 		add_entry(b, arena_printf(b->a, "acme:%s/", c->http.token),
@@ -161,6 +162,7 @@ take_items(struct build *b)
 	const struct net_items all = b->t->order.items;
 	struct err ignored;
 
+	b->finder.now_ns = b->t->order.at_ns;
 	for (uint32_t i = 0; i < all.count; i++) {
 		if (net_item_check(&all.v[i], &ignored) < 0)
 			return false;
@@ -319,26 +321,42 @@ backend_of(struct build *b, const struct routed *x, const struct route_spec *r)
 
 /* ---- routes -------------------------------------------------------------- */
 
+/* from may be NULL. */
 static void
-add_cert(struct build *b, const struct route_spec *r)
+add_cert(struct build *b, const char *host, const struct site_cert *from)
 {
-	const struct site_cert *from = cert_of_route(&b->finder, r);
+	const struct key_pair *p = from == NULL			 ? NULL
+				   : str_empty(from->pair.chain) ? from->interim
+								 : &from->pair;
 	struct proxy_cert *c;
 
-	if (from == NULL || str_empty(from->pair.chain) ||
-	    str_empty(from->pair.key))
+	if (p == NULL || str_empty(p->chain) || str_empty(p->key))
 		return;
 	c = arena_alloc(b->a, sizeof(*c));
-	c->host = r->host;
-	c->pem = arena_printf(b->a, "%s%s", from->pair.chain, from->pair.key);
+	c->host = host;
+	c->pem = arena_printf(b->a, "%s%s", p->chain, p->key);
 	c->file = arena_printf(
-		b->a, "%s-%llx.pem", keyed_name(b, r->host, strlen(r->host)),
-		(unsigned long long)net_item_hash(from->pair.chain,
-						  strlen(from->pair.chain)));
+		b->a, "%s-%llx.pem", keyed_name(b, host, strlen(host)),
+		(unsigned long long)net_item_hash(p->chain, strlen(p->chain)));
 	if (map_get(&b->t->cert_index, c->file) != NULL)
 		return;
 	(void)map_put(&b->t->cert_index, c->file, c);
 	*array_push(&b->t->certs, b->a) = c;
+}
+
+/* A CDN may pass a challenge on by TLS, also for a name without a route. */
+static void
+add_challenged(struct build *b)
+{
+	for (uint32_t i = 0; i < b->t->order.items.count; i++) {
+		const struct net_item *x = &b->t->order.items.v[i];
+
+		if (x->type == OBJECT_CERT && is_word(x->cert->http.token) &&
+		    is_word(x->cert->name))
+			add_cert(b, x->cert->name,
+				 cert_best(&b->finder, x->cert->name,
+					   CERT_ACME));
+	}
 }
 
 /* Two requests at once may give two services the same route. */
@@ -375,7 +393,7 @@ add_route(struct build *b, const struct routed *x, const struct route_spec *r)
 		instead = "misdirected";
 	} else if (route_needs_cert(r)) {
 		add_entry(b, tls_key, NULL, "decrypt");
-		add_cert(b, r);
+		add_cert(b, r->host, cert_of_route(&b->finder, r));
 	}
 	text = arena_printf(
 		b->a, "%s:%s%s", to == NULL ? instead : "",
@@ -421,6 +439,8 @@ proxy_table_new(struct bytes order)
 		for (uint32_t k = 0; k < b.services.v[i]->s->routes.count; k++)
 			add_route(&b, b.services.v[i],
 				  &b.services.v[i]->s->routes.v[k]);
+	if (valid)
+		add_challenged(&b);
 	if (t->entries.count > 0)
 		qsort(t->entries.v, t->entries.count,
 		      sizeof(struct proxy_entry *), by_key);

@@ -22,6 +22,7 @@ struct proxy_order {
 	struct strings silent;
 	uint64_t dismissals; /* a change needs a reload: it ends kept
 				connections */
+	int64_t at_ns;	     /* the time for which certificates are chosen */
 };
 extern const struct type proxy_order_type;
 

@@ -15,9 +15,8 @@ struct errand_run {
 
 /* One for each verb. */
 typedef int errand_fn(struct errand_run *x, struct err *e);
-errand_fn errand_key, errand_root, errand_issue; /* keys.c */
-errand_fn errand_get, errand_post;		 /* request.c */
-errand_fn errand_resolve, errand_probe, errand_alias,
-	errand_record; /* look.c */
+errand_fn errand_key, errand_root, errand_issue;    /* keys.c */
+errand_fn errand_get, errand_post;		    /* request.c */
+errand_fn errand_look, errand_alias, errand_record; /* look.c */
 
 #endif

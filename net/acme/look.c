@@ -1,6 +1,8 @@
 /* look.c - the errands that look at a name as a CA will: in DNS, and on
  * port 80. */
 #include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "core/base/str.h"
@@ -10,10 +12,14 @@
 #include "net/socket/address.h"
 
 #define HTTP_PORT 80
+#define HTTPS_PORT 443
 #define CONNECT_MS 2000
+#define SILENCE_MS 5000
+#define REDIRECTS_MAX 4
 #define ANSWER_MAX 1024
 #define ALIASES_MAX 8
 #define SERVERS_MAX 8
+#define TRIES_MAX 2 /* of those, to get one answer */
 
 static const enum dns_type families[] = { DNS_TYPE_A, DNS_TYPE_AAAA };
 
@@ -27,66 +33,204 @@ look_up(struct errand_run *x, const char *name, enum dns_type type,
 	return resolve_records(&x->dial->files, &ask, x->a, ret);
 }
 
-int
-errand_resolve(struct errand_run *x, struct err *e)
+static struct strings
+servers_of(struct errand_run *x, const char *name)
+{
+	struct resolve_answer got = { 0 };
+
+	while (strchr(name, '.') != NULL &&
+	       look_up(x, name, DNS_TYPE_NS, NULL, &got) &&
+	       got.texts.count == 0)
+		name = strchr(name, '.') + 1;
+	return got.texts;
+}
+
+/* ---- addresses ----------------------------------------------------------- */
+
+struct addresses {
+	struct ip ips[ARRAY_LEN(families) * DNS_ADDRESSES_MAX];
+	size_t count;
+};
+
+/* Returns false if the server, which may be NULL, does not answer. */
+static bool
+addresses_at(struct errand_run *x, const char *name, const struct ip *server,
+	     struct addresses *ret)
 {
 	struct resolve_answer got;
 
-	(void)e;
-	for (size_t i = 0; i < ARRAY_LEN(families) && !x->result.found; i++)
-		x->result.found =
-			!look_up(x, x->order->name, families[i], NULL, &got) ||
-			got.addresses.count > 0;
+	ret->count = 0;
+	for (size_t i = 0; i < ARRAY_LEN(families); i++) {
+		if (!look_up(x, name, families[i], server, &got))
+			return ret->count > 0;
+		for (size_t k = 0; k < got.addresses.count; k++)
+			ret->ips[ret->count++] = got.addresses.ips[k];
+	}
+	return true;
+}
+
+/* Returns false if none of the zone's first servers answers. */
+static bool
+ask_zone(struct errand_run *x, const char *name, struct ip *ret_server,
+	 struct resolve_answer *ret_alias)
+{
+	struct strings servers = servers_of(x, name);
+	struct resolved at;
+	struct err ignored;
+
+	for (uint32_t i = 0; i < servers.count && i < TRIES_MAX; i++) {
+		if (resolve_host(&x->dial->files, servers.v[i],
+				 x->dial->stop_fd, &at, &ignored) < 0 ||
+		    !look_up(x, name, DNS_TYPE_CNAME, &at.ips[0], ret_alias))
+			continue;
+		*ret_server = at.ips[0];
+		return true;
+	}
+	return false;
+}
+
+/* The zone's own servers come first. A resolver may remember the old address
+ * for hours, or know the name only as the local network does. */
+static bool
+addresses_of(struct errand_run *x, const char *name, struct addresses *ret)
+{
+	struct resolve_answer alias;
+	struct ip server;
+
+	for (int i = 0; i < ALIASES_MAX && ask_zone(x, name, &server, &alias);
+	     i++) {
+		if (alias.texts.count > 0 &&
+		    cert_name_is_valid(alias.texts.v[0]))
+			name = alias.texts.v[0];
+		else if (addresses_at(x, name, &server, ret) && ret->count > 0)
+			return true;
+		else
+			break;
+	}
+	return addresses_at(x, name, NULL, ret);
+}
+
+static int
+by_address(const void *x, const void *y)
+{
+	return memcmp(x, y, sizeof(struct ip));
+}
+
+static const char *
+text_of(struct addresses *all, struct arena *a)
+{
+	const char *line = "";
+	char text[IP_TEXT_MAX];
+
+	qsort(all->ips, all->count, sizeof(struct ip), by_address);
+	for (size_t i = 0; i < all->count; i++) {
+		ip_format(&all->ips[i], text);
+		line = arena_printf(a, "%s%s%s", line, i > 0 ? " " : "", text);
+	}
+	return line;
+}
+
+/* ---- port 80 ------------------------------------------------------------- */
+
+/* Like a CA, it accepts any certificate. Returns the status, or else the error
+ * of fetch_open(). */
+static int
+get(struct errand_run *x, const struct url *url, const struct ip *at,
+    const char **ret_location, struct err *e)
+{
+	const struct strings host = { (const char *[]){ url->host }, 1 };
+	const struct dial_config dial = { .connect_ms = CONNECT_MS,
+					  .silence_ms = SILENCE_MS,
+					  .address = at,
+					  .insecure = &host,
+					  .files = x->dial->files,
+					  .stop_fd = x->dial->stop_fd };
+	owned(buf_fini) struct buf body = { 0 };
+	struct fetch *f;
+	int r = fetch_open(&dial, &(struct fetch_ask){ .url = url }, &f, e);
+
+	if (r < 0)
+		return r;
+	r = fetch_head(f)->status;
+	*ret_location = arena_strdup(x->a, fetch_head(f)->location);
+	x->result.found = fetch_all(f, ANSWER_MAX, &body, e) == 0 &&
+			  str_starts(buf_cstr(&body), x->order->text);
+	fetch_close(f);
+	return r;
+}
+
+/* Only a redirect of the challenge itself, to the usual ports, is followed. */
+static bool
+follow(struct errand_run *x, const char *location, struct url *url)
+{
+	struct err ignored;
+	struct url to;
+
+	if (url_parse(str_or(location, ""), url, x->a, &to, &ignored) < 0 ||
+	    !str_eq(to.target, url->target) ||
+	    to.port != (to.tls ? HTTPS_PORT : HTTP_PORT))
+		return false;
+	*url = to;
+	return true;
+}
+
+/* Returns what is wrong at this address, or NULL. An address to which this host
+ * has no route tells nothing. */
+static const char *
+probe(struct errand_run *x, const struct ip *ip)
+{
+	struct url url = { .port = HTTP_PORT, .target = x->order->url };
+	char address[IP_TEXT_MAX];
+	const char *location, *where;
+	struct err e;
+	int r, hops = 0;
+
+	ip_format(ip, address);
+	where = arena_printf(x->a, "its %s record points to %s, where",
+			     ip_is_v4(ip) ? "A" : "AAAA", address);
+	snprintf(url.host, sizeof(url.host), "%s", x->order->name);
+	do
+		r = get(x, &url, str_eq(url.host, x->order->name) ? ip : NULL,
+			&location, &e);
+	while (r / 100 == 3 && hops < REDIRECTS_MAX &&
+	       follow(x, location, &url) && ++hops);
+	if (r < 0 && hops > 0)
+		return arena_printf(x->a, "%s a server redirects to %s: %s",
+				    where, url.host, e.msg);
+	if (r == -ENETUNREACH || r == -EADDRNOTAVAIL || r == -EAFNOSUPPORT)
+		return NULL;
+	if (r < 0)
+		return arena_printf(x->a, "%s port 80 is closed (%s)", where,
+				    strerror(-r));
+	return x->result.found
+		       ? NULL
+		       : arena_printf(x->a,
+				      "%s another server than this cluster's "
+				      "proxy answers (status %d)",
+				      where, r);
+}
+
+int
+errand_look(struct errand_run *x, struct err *e)
+{
+	struct errand_result *to = &x->result;
+	struct addresses all;
+
+	if (!addresses_of(x, x->order->name, &all))
+		return err_set(e, -EAGAIN, "the leader's DNS does not answer");
+	to->text = text_of(&all, x->a);
+	if (all.count == 0)
+		to->finding = "the name has no address in DNS: add an A or "
+			      "AAAA record that points to the cluster";
+	for (size_t i = 0;
+	     i < all.count && to->finding == NULL && !str_empty(x->order->url);
+	     i++)
+		to->finding = probe(x, &all.ips[i]);
+	to->found &= to->finding == NULL;
 	return 0;
 }
 
-/* An address to which this host has no route tells nothing. */
-static int
-probe(struct errand_run *x, const struct ip *ip, struct err *e)
-{
-	const struct dial_config dial = { .connect_ms = CONNECT_MS,
-					  .stop_fd = x->dial->stop_fd };
-	struct url url = { .port = HTTP_PORT, .target = x->order->url };
-	const struct fetch_ask ask = { &url, .host = x->order->name };
-	const char *record = ip_is_v4(ip) ? "A" : "AAAA";
-	owned(buf_fini) struct buf body = { 0 };
-	struct fetch *f;
-	int r, status;
-
-	ip_format(ip, url.host);
-	r = fetch_open(&dial, &ask, &f, e);
-	if (r == -ENETUNREACH || r == -EADDRNOTAVAIL || r == -EAFNOSUPPORT)
-		return 0;
-	if (r < 0)
-		return err_set(e, r,
-			       "its %s record points to %s, where port 80 is "
-			       "closed (%s)",
-			       record, url.host, strerror(-r));
-	status = fetch_head(f)->status;
-	r = fetch_all(f, ANSWER_MAX, &body, e);
-	fetch_close(f);
-	if (r == 0 && str_starts(buf_cstr(&body), x->order->text))
-		return 0;
-	return err_set(e, -EPROTO,
-		       "its %s record points to %s, where another server than "
-		       "this cluster's proxy answers (status %d)",
-		       record, url.host, status);
-}
-
-int
-errand_probe(struct errand_run *x, struct err *e)
-{
-	struct resolve_answer got;
-	int r = 0;
-
-	for (size_t i = 0; i < ARRAY_LEN(families) && r == 0; i++) {
-		if (!look_up(x, x->order->name, families[i], NULL, &got))
-			break;
-		for (size_t k = 0; k < got.addresses.count && r == 0; k++)
-			r = probe(x, &got.addresses.ips[k], e);
-	}
-	return r;
-}
+/* ---- TXT records --------------------------------------------------------- */
 
 /* Returns NULL if name is no alias. */
 static const char *
@@ -117,18 +261,6 @@ errand_alias(struct errand_run *x, struct err *e)
 		x->result.text = to;
 	}
 	return 0;
-}
-
-static struct strings
-servers_of(struct errand_run *x, const char *name)
-{
-	struct resolve_answer got = { 0 };
-
-	while (strchr(name, '.') != NULL &&
-	       look_up(x, name, DNS_TYPE_NS, NULL, &got) &&
-	       got.texts.count == 0)
-		name = strchr(name, '.') + 1;
-	return got.texts;
 }
 
 /* A resolver remembers that a record was missing, so it is asked only if none

@@ -86,9 +86,11 @@ connect_any(const struct dial_config *s, const struct url *u, struct err *e)
 	struct resolved found = { .count = 1 };
 	int code = 0;
 
+	if (s->address != NULL)
+		found.ips[0] = *s->address;
 	/* A message on stop_fd, which another thread is going to read, also
 	 * cancels the lookup. */
-	if (!ip_parse(u->host, &found.ips[0]))
+	else if (!ip_parse(u->host, &found.ips[0]))
 		do
 			code = resolve_host(&s->files, u->host, s->stop_fd,
 					    &found, e);
@@ -187,12 +189,12 @@ say_cert(const struct fetch_conn *w, const struct dial_config *s,
 		   *registry = str_or(s->registry, host);
 
 	if (w->cert.code == -ENOTSUP && s->advice == NULL)
-		return err_set(
-			e, -EACCES,
-			"%s; use ECDSA or RSA with PKCS 1, or accept any "
-			"certificate: \"swarm registry add --insecure "
-			"%s\"",
-			why, host);
+		return err_set(e, -EACCES,
+			       "%s; use SHA-2 with ECDSA or RSA (PKCS 1), or "
+			       "accept any "
+			       "certificate: \"swarm registry add --insecure "
+			       "%s\"",
+			       why, host);
 	if (w->cert.code != -ENOKEY)
 		return err_set(e, -EACCES, "%s", why);
 	if (s->advice != NULL)
@@ -324,9 +326,12 @@ fetch_conn_open(const struct dial_config *s, const struct url *u,
 	if (fd < 0)
 		return proxy != NULL ? err_wrap(e, fd, "the proxy") : fd;
 	w = mem_new(sizeof(*w));
-	http_io_init(&w->io,
-		     (struct stream){ fd, s->stop_fd, SILENCE_MS, NULL },
-		     HTTP_READS_ANSWERS);
+	http_io_init(
+		&w->io,
+		(struct stream){ fd, s->stop_fd,
+				 s->silence_ms > 0 ? s->silence_ms : SILENCE_MS,
+				 NULL },
+		HTTP_READS_ANSWERS);
 	w->proxy = proxy;
 	if (proxy != NULL && u->tls)
 		r = pass_proxy(w, u, e);

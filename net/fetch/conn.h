@@ -22,7 +22,9 @@ struct dial_config {
 	/* Accept certificates of the authorities for any host name: those of a
 	 * cluster's nodes have none. */
 	bool any_name;
-	int connect_ms; /* limit for each address; 0: the usual one */
+	int connect_ms;		  /* limit for each address; 0: the usual one */
+	int silence_ms;		  /* limit for each answer; 0: the usual one */
+	const struct ip *address; /* instead of those of the host; or NULL */
 	const struct proxies *proxies; /* NULL: none */
 	/* Hosts that need no valid certificate, see insecure.h; NULL: none. */
 	const struct strings *insecure;

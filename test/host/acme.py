@@ -34,21 +34,23 @@ class Zone(Ear):
     DATA = {A: socket.inet_aton, NS: encoded, CNAME: encoded,
             TXT: lambda text: bytes([len(text)]) + text.encode()}
 
-    def __init__(self):
+    def __init__(self, address=HERE):
         s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-        s.bind((HERE, 53))
+        s.bind((address, 53))
         self.records = {("example.com", NS): "ns.example.com",
                         ("ns.example.com", A): HERE}
         self.calls, self.lag, self.visible_at = [], 0, 0
         self.on_call = lambda: None
+        self.cached, self.asker = {}, None  # other records, by who asks
         super().__init__(s)
 
     def get(self, name, kind):
         if kind == TXT and time.monotonic() < self.visible_at:
             return None
-        if all(name != known for known, _ in list(self.records)):
+        records = self.cached.get(self.asker, self.records)
+        if all(name != known for known, _ in list(records)):
             name = "*." + name.partition(".")[2]
-        return self.records.get((name, kind))
+        return records.get((name, kind))
 
     def answers(self, name, kind):
         alias = self.get(name, CNAME)
@@ -61,7 +63,7 @@ class Zone(Ear):
                 data]
 
     def hear(self, said, peer):
-        at, words = 12, []
+        at, words, self.asker = 12, [], peer[0]
         while said[at]:
             words.append(said[at + 1:at + 1 + said[at]].decode().lower())
             at += 1 + said[at]

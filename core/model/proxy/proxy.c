@@ -242,6 +242,7 @@ make_cert(const void *object, const char *network_id, struct arena *a,
 					.source = c->source,
 					.pair = c->pair,
 					.directory = c->directory,
+					.interim = c->interim,
 					.http = c->http };
 
 	ret->cert = arena_dup(a, &part, sizeof(part));

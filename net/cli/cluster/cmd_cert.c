@@ -10,6 +10,7 @@
 #include "net/cli/text_file.h"
 #include "net/cli/tree.h"
 #include "net/cli/wait.h"
+#include "net/tls/saved.h"
 
 #define FILE_MAX 65536
 
@@ -73,23 +74,23 @@ read_pem(struct cli *cli, const char *path, struct arena *a, const char **ret,
 	 struct err *e)
 {
 	bool is_stdin = str_eq(path, "-");
-	char *text;
+	const char *name = is_stdin ? "STDIN" : path;
+	char *bytes;
+	size_t len;
 	int r;
 
 	if (strstr(path, "-----BEGIN") != NULL)
 		return err_set(e, -EINVAL,
 			       "--cert and --key take the names of files, not "
 			       "their contents");
-	r = text_file_read(is_stdin ? "STDIN" : path,
-			   is_stdin ? cli->in_fd : -1, FILE_MAX, a, &text, e);
+	r = text_file_bytes(name, is_stdin ? cli->in_fd : -1, FILE_MAX, &bytes,
+			    &len, e);
 	if (r < 0)
 		return r;
-	if (strstr(text, "-----BEGIN") == NULL)
-		return err_set(e, -EINVAL,
-			       "%s is not PEM: it has no line -----BEGIN",
-			       path);
-	*ret = text;
-	return 0;
+	r = saved_as_pem(name, (struct bytes){ (uint8_t *)bytes, len }, a, ret,
+			 e);
+	text_file_forget(bytes, FILE_MAX);
+	return r;
 }
 
 static int
@@ -98,13 +99,17 @@ cmd_cert_add(struct cli *cli, const struct parsed *p)
 	owned(buf_fini) struct buf body = { .secret = true };
 	owned(arena_wipe) struct arena a = { 0 };
 	struct cert_create want = { text_lower(p->args.v[0], &a),
-				    .internal = flag_bool(p, "internal") };
+				    .internal = flag_bool(p, "internal"),
+				    .acme = flag_bool(p, "acme") };
 	struct err e = { 0 };
 	int r = 0;
 
 	if (flag_given(p, "cert"))
 		r = read_pem(cli, flag_str(p, "cert"), &a, &want.chain, &e);
-	if (r == 0 && flag_given(p, "key"))
+	if (str_eq(flag_str(p, "key"), flag_str(p, "cert")))
+		want.key =
+			want.chain; /* standard input can be read only once */
+	else if (r == 0 && flag_given(p, "key"))
 		r = read_pem(cli, flag_str(p, "key"), &a, &want.key, &e);
 	if (r < 0)
 		return cli_fail_err(cli, &e);
@@ -204,13 +209,15 @@ cmd_cert_rm(struct cli *cli, const struct parsed *p)
 	FLAG("detach", 'd', FLAG_BOOL, "Do not wait for the certificate")
 
 static const struct flag add_flags[] = {
+	FLAG("acme", 0, FLAG_BOOL,
+	     "Get it from the ACME server, even for a local name"),
 	TYPED("cert", 0, FLAG_STRING, "file",
-	      "Your own certificate, followed by its chain, as PEM", NULL),
+	      "Your own certificate, with its chain, as PEM or DER", NULL),
 	NO_WAIT,
 	FLAG("internal", 0, FLAG_BOOL,
 	     "Get it from the cluster's own CA, even for a public name"),
 	TYPED("key", 0, FLAG_STRING, "file",
-	      "The key of --cert, as PEM; - is standard input", NULL),
+	      "The key of --cert; - is standard input", NULL),
 };
 
 const struct command cert_commands[] = {

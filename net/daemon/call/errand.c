@@ -7,11 +7,10 @@
 #include "net/daemon/call/web_client.h"
 
 static errand_fn *const verbs[] = {
-	[ERRAND_KEY] = errand_key,	 [ERRAND_ROOT] = errand_root,
-	[ERRAND_ISSUE] = errand_issue,	 [ERRAND_GET] = errand_get,
-	[ERRAND_POST] = errand_post,	 [ERRAND_RESOLVE] = errand_resolve,
-	[ERRAND_PROBE] = errand_probe,	 [ERRAND_ALIAS] = errand_alias,
-	[ERRAND_RECORD] = errand_record,
+	[ERRAND_KEY] = errand_key,     [ERRAND_ROOT] = errand_root,
+	[ERRAND_ISSUE] = errand_issue, [ERRAND_GET] = errand_get,
+	[ERRAND_POST] = errand_post,   [ERRAND_LOOK] = errand_look,
+	[ERRAND_ALIAS] = errand_alias, [ERRAND_RECORD] = errand_record,
 };
 
 static int

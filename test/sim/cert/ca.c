@@ -179,6 +179,7 @@ is_proved(struct world *w, const struct ca_order *x, const char *url)
 
 /* ---- errands ------------------------------------------------------------- */
 
+/* Clients accept no pair of the own CA for a public name. */
 static void
 serve(struct world *w, const struct errand *o, struct errand_result *r)
 {
@@ -194,7 +195,10 @@ serve(struct world *w, const struct errand *o, struct errand_result *r)
 		ca->fails_validation = !is_proved(w, x, o->url);
 	ca_run(ca, o, r);
 	for (uint32_t i = 0; i < r->pairs.count; i++)
-		*array_push(&w->authority->pairs, &w->arena) = r->pairs.v[i];
+		if (x != NULL ||
+		    cert_source_of(r->pairs.v[i].hosts.v[0]) == CERT_INTERNAL)
+			*array_push(&w->authority->pairs, &w->arena) =
+				r->pairs.v[i];
 	world_trace(w, "ca: errand %d %s %s: %d %.30s", o->verb,
 		    str_or(o->url, ""),
 		    x != NULL ? x->host : str_or(o->name, ""), (int)r->status,
@@ -220,14 +224,15 @@ ca_answer(struct host *h, const void *request, void *result)
 	if (w->authority == NULL ||
 	    (w->authority->is_away && !str_empty(o->url)))
 		return "the network is unreachable";
+	w->authority->ca.is_hidden =
+		o->verb == ERRAND_LOOK && !str_empty(o->url) &&
+		!proxy_answers(w, o->url + strlen(CERT_CHALLENGE_PATH),
+			       o->text);
 	serve(w, o, r);
 	if (o->verb == ERRAND_ALIAS)
 		r->text = alias_of(w, o->name);
 	if (o->verb == ERRAND_RECORD)
 		r->found = zone_has(w, o->name, o->text);
-	if (o->verb == ERRAND_PROBE &&
-	    !proxy_answers(w, o->url + strlen(CERT_CHALLENGE_PATH), o->text))
-		return "another server answers";
 	return NULL;
 }
 
@@ -281,7 +286,7 @@ ca_heal(struct world *w)
 	struct authority *y = w->authority;
 
 	y->is_away = y->is_firewalled = y->hook_fails = false;
-	y->ca.has_no_address = y->ca.spoils_nonces = false;
+	y->ca.has_no_address = y->ca.spoils_nonces = y->ca.takes_once = false;
 	y->ca.refused_url = NULL;
 	y->ca.busy_ns = 0;
 }
@@ -303,9 +308,10 @@ void
 ca_disturb(struct world *w)
 {
 	struct authority *y = w->authority;
-	bool *const flags[] = { &y->is_away, &y->is_firewalled, &y->hook_fails,
-				&y->ca.has_no_address, &y->ca.spoils_nonces };
-	const uint64_t at = dice(w, 18);
+	bool *const flags[] = { &y->is_away,	      &y->is_firewalled,
+				&y->hook_fails,	      &y->ca.has_no_address,
+				&y->ca.spoils_nonces, &y->ca.takes_once };
+	const uint64_t at = dice(w, 22);
 
 	ca_heal(w);
 	world_trace(w, "ca: fault %d", (int)at);
@@ -318,7 +324,10 @@ ca_disturb(struct world *w)
 	} else if (at == 3) {
 		y->ca.account_keys.count = 0;
 		ca_excuse(w, NULL);
-	} else if (at - 4 < ARRAY_LEN(flags)) {
-		*flags[at - 4] = true;
+	} else if (at == 4) {
+		refuse(w, 404, "malformed");
+		y->ca.refused_url = ANY_OF(w, "order", "chain");
+	} else if (at - 5 < ARRAY_LEN(flags)) {
+		*flags[at - 5] = true;
 	}
 }

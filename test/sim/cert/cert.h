@@ -4,7 +4,8 @@
  *
  *  certificates  After the faults, each proxy has a valid certificate for each
  *                routed name, and each task for each name that it mounts. A
- *                healthy cluster renews them without a gap or a failure.
+ *                healthy cluster renews them without a gap or a failure, and
+ *                gets one within two minutes when a firewall opens.
  *  limits        Only a user's command, a refusal or a wrong clock lets the CA
  *                issue for a name whose certificate is young, or lets a name
  *                fail more than five validations in an hour.

@@ -310,6 +310,31 @@ keep_failing(struct world *w)
 		skip(w, 400 * NS_PER_S);
 }
 
+/* The next attempt that is planned is a quarter of an hour away. */
+static void
+open_late(struct world *w)
+{
+	const char *name = sites[0].host;
+	const struct site_cert *c = user_find(w, OBJECT_CERT, name);
+	int s = 0;
+
+	if (c == NULL || c->source != CERT_ACME ||
+	    user_find(w, OBJECT_SERVICE, sites[0].service) == NULL)
+		return;
+	w->authority->is_firewalled = true;
+	for (int i = 0; i < 2 && user_wait(w, 1); i++) {
+		ca_excuse(w, name);
+		user_send(w, OP_CERT_RENEW, name, NULL);
+		(void)user_wait(w, 10);
+	}
+	w->authority->is_firewalled = false;
+	while (user_wait(w, 1) &&
+	       (c = user_find(w, OBJECT_CERT, name)) != NULL && c->forced)
+		if (++s == 120)
+			world_fail(w, "certificates: %s waits for nothing",
+				   name);
+}
+
 static void
 trial(struct world *w)
 {
@@ -319,6 +344,8 @@ trial(struct world *w)
 		watch_renewals(w);
 	else if (dice(w, 8) == 0)
 		keep_failing(w);
+	else if (dice(w, 4) == 0)
+		open_late(w);
 	else if (dice(w, 2) == 0)
 		skip(w, life_ns);
 }

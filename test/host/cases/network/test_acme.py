@@ -8,8 +8,8 @@ import time
 import backups
 import mock_registry
 import routes
-from acme import HERE, A, cert, cluster_with_ca, use_hook
-from cluster import NET, run
+from acme import HERE, A, Zone, cert, cluster_with_ca, use_hook
+from cluster import BRIDGE, NET, run
 from node import check, check_in, long, wait_for
 from odd_registry import Odd
 
@@ -107,6 +107,112 @@ def test_each_failure_has_its_cause_and_no_route_is_needed():
         m.create("--name", "own", "-p", "80:80", "swarm/whoami")
         fails("service own publishes port 80", "it expires at")
         check(ca.issued() == 1, ca.issued())
+
+
+def edge(origin):
+    """A CDN that redirects to HTTPS, and asks origin[0] by TLS."""
+    def answer(q):
+        name = q.headers["Host"].split(":")[0]
+        if q.connection.getsockname()[1] == 80:
+            return q.send(301, b"", Location=f"https://{name}{q.path}")
+        try:
+            a = routes.get(origin[0], f"https://{name}{q.path}")
+            return q.send(a.status, a.body)
+        except OSError:
+            return q.send(525, b"")
+    return answer
+
+
+@long
+def test_a_name_behind_a_cdn_gets_its_certificate_when_the_origin_changes():
+    origin = ["127.0.0.1"]  # where nothing listens
+    with cluster_with_ca() as (c, ca, zone), Odd(80, address=HERE) as plain, \
+            Odd(443, address=HERE, tls=ca.pair) as secure:
+        m = routes.prepare(c)
+        plain.first = secure.first = edge(origin)
+        zone.records["*.example.com", A] = HERE
+        shop(m, HOST)
+        check_in("status 525", m.swarm("cert", "renew", HOST, ok=False))
+        m.swarm("cert", "renew", HOST, ok=False)
+        check(serial_at(m, m.swarm("cert", "root")), "no interim certificate")
+        check(cert(m, HOST)["State"] == "failed", cert(m, HOST))
+        check_in("no certificate yet", m.swarm("route", "ls", "-f", "state=down"))
+        check_in("cert-missing", m.swarm("problems", "-q", ok=False))
+        origin[0] = m.ip
+        wait_served(m, [m], ca.root())
+        m.swarm("cert", "add", "unrouted.example.com")
+        m.swarm("problems")
+
+
+@long
+def test_a_new_address_is_noticed_although_the_resolver_has_the_old_one():
+    with cluster_with_ca() as (c, ca, zone):
+        m = routes.prepare(c)
+        run("ip", "addr", "add", NET + "253/24", "dev", BRIDGE)
+        with Zone(NET + "253") as own:
+            zone.records["ns.example.com", A] = NET + "253"
+            own.records[HOST, A] = zone.records[HOST, A] = HERE
+            shop(m, HOST)
+            for _ in range(2):
+                m.swarm("cert", "renew", HOST, ok=False)
+            zone.cached = {m.ip: dict(zone.records)}
+            own.records[HOST, A] = zone.records[HOST, A] = m.ip
+            wait_served(m, [m], ca.root())
+
+
+def own_pair(c, names, seconds):
+    """Returns the files of a certificate that ends in so many seconds."""
+    def day(offset):
+        return time.strftime("%y%m%d%H%M%SZ", time.gmtime(time.time() + offset))
+
+    with open(f"{c.dir}/ca.cnf", "w") as f:
+        f.write("[ca]\ndefault_ca=c\n[c]\ndatabase=index\nnew_certs_dir=.\n"
+                "serial=serial\n"
+                "default_md=sha256\npolicy=p\ncopy_extensions=copy\n[p]\n"
+                "commonName=supplied\n")
+    open(f"{c.dir}/index", "w").close()
+    mock_registry.openssl(
+        c.dir, "req", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=own",
+        "-addext", "subjectAltName=" + ",".join("DNS:" + n for n in names),
+        "-keyout", "own.key", "-out", "own.csr")
+    mock_registry.openssl(
+        c.dir, "ca", "-batch", "-notext", "-config", "ca.cnf", "-selfsign",
+        "-rand_serial", "-keyfile", "own.key", "-in", "own.csr", "-out",
+        "own.crt", "-startdate", day(-90 * 86400), "-enddate", day(seconds))
+    return "--cert", f"{c.dir}/own.crt", "--key", f"{c.dir}/own.key"
+
+
+@long
+def test_the_cluster_relieves_your_own_certificate_before_it_expires():
+    other = "www.example.com"
+    with cluster_with_ca() as (c, ca, zone):
+        m = routes.prepare(c)
+        zone.records[HOST, A] = m.ip
+        m.swarm("cert", "add", *own_pair(c, (HOST, other), 86400), HOST)
+        own = run("cat", f"{c.dir}/own.crt")
+        shop(m, HOST, other)
+        wait_for("it is replaced", lambda: serial_at(m, ca.root()), 90)
+        check(serial_at(m, own, other), "the name without an address lost it")
+        check_in("no address", m.swarm("problems", ok=False))
+        zone.records[other, A] = m.ip
+        wait_served(m, [m], ca.root(), other)
+        m.swarm("problems")
+
+
+@long
+def test_a_proxy_changes_its_certificate_without_a_manager():
+    """It does so five minutes before the end."""
+    with cluster_with_ca(workers=1) as (c, ca, zone):
+        m, w = routes.prepare(c), c.hosts[1]
+        zone.records[HOST, A] = w.ip
+        shop(m, HOST)
+        wait_served(m, c.hosts, ca.root())
+        m.swarm("cert", "add", *own_pair(c, ["*.example.com"], 320),
+                "*.example.com")
+        own = run("cat", f"{c.dir}/own.crt")
+        wait_for("the user's is served", lambda: serial_at(w, own), 15)
+        m.power_off()
+        wait_for("the other is back", lambda: serial_at(w, ca.root()), 40)
 
 
 @long

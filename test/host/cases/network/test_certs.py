@@ -57,6 +57,37 @@ def test_a_users_certificate_is_checked_and_its_key_stays_secret():
         check(not run("grep", "-rlF", "--", line, n.root, ok=False), "stored")
 
 
+def test_files_work_as_people_save_them_or_the_cause_is_named():
+    def saved(name, *how):
+        mock_registry.openssl(n.dir, *how, "-out", name)
+        return f"{n.dir}/{name}"
+
+    def add(chain, its_key, ok=True):
+        return n.swarm("cert", "add", "--cert", chain, "--key", its_key, HOST,
+                       ok=ok)
+
+    with Node() as n:
+        n.init()
+        ca, (crt, key) = mock_registry.certificates(n.dir, HOST)
+        with open(f"{n.dir}/reversed", "w") as f:
+            f.write(open(ca).read() + open(crt).read().strip())
+        add(f.name, key)
+        check(cert(n, HOST)["Chain"] == open(crt).read() + open(ca).read(),
+              "the chain is not in order")
+        der = ("-outform", "DER", "-in")
+        for how in (["rsa", "-traditional"], ["pkcs8", "-topk8", "-nocrypt"]):
+            add(saved("a.cer", "x509", *der, crt), saved("k", *how, *der, key))
+        for how, said in [
+                (["pkcs12", "-export", "-passout", "pass:", "-inkey", key,
+                  "-in", crt], "openssl pkcs12"),
+                (["crl2pkcs7", "-nocrl", "-certfile", crt], "openssl pkcs7"),
+                (["crl2pkcs7", "-nocrl", "-certfile", crt, "-outform", "DER"],
+                 "openssl pkcs7 -inform DER"),
+                (["pkey", "-aes128", "-passout", "pass:abcd", "-in", key],
+                 "a password")]:
+            check_in(said, add(saved("other", *how), key, ok=False))
+
+
 @long
 def test_a_wildcard_and_its_domain_are_proved_by_the_hook():
     with cluster_with_ca() as (c, ca, zone):

@@ -181,7 +181,7 @@ T(failed_validations_stay_below_five_an_hour)
 		ask(0, OP_SERVICE_REMOVE, "mail", NULL, NULL);
 		OK(!has_problem("cert-missing"));
 	}
-	EQ(ca.validations, 4);
+	EQ(ca.validations, 3);
 	end();
 }
 
@@ -232,6 +232,186 @@ T(a_name_that_the_leader_cannot_resolve_is_only_delayed)
 	pass(15 * MINUTE_MS);
 	EQ(ca.issued, 1);
 	end();
+}
+
+static uint64_t
+version_of(const char *host)
+{
+	return cert(host)->head.version.index;
+}
+
+/* The name has led to another server for three hours. */
+static void
+begin_elsewhere(void)
+{
+	begin(1);
+	ca.fails_validation = ca.is_hidden = true;
+	add(HOST);
+	pass(3 * HOUR_MS);
+	while (cert(HOST)->retry_at < hosts_now.wall_ns + DAY_NS / 48)
+		pass(MINUTE_MS);
+}
+
+T(watching_a_name_costs_no_write_and_no_order)
+{
+	uint64_t version;
+	int errands;
+
+	begin_elsewhere();
+	version = version_of(HOST);
+	errands = ca.errands;
+	pass(20 * MINUTE_MS);
+	EQ(version_of(HOST), version);
+	OK(ca.errands > errands + 60 && ca.errands <= errands + 81);
+	EQ(ca.validations, 6);
+	OK(cert(HOST)->interim != NULL && has_problem("cert-missing"));
+	OK(says(ask(0, OP_CERT_INSPECT, HOST, NULL, NULL), "\"failed\""));
+	OK(!says(ask(0, OP_CERT_INSPECT, HOST, NULL, NULL), "chain of"));
+	end();
+}
+
+static void
+is_ordered_within_a_minute(void)
+{
+	const uint32_t orders = ca.orders.count;
+
+	ca.fails_validation = false;
+	restart_leader();
+	pass(MINUTE_MS);
+	EQ(ca.orders.count, orders + 1);
+	pass(ORDER_MS);
+	OK(ca.issued == 1 && cert(HOST)->interim == NULL);
+	end();
+}
+
+T(a_change_behind_a_cdn_is_noticed)
+{
+	begin_elsewhere();
+	ca.is_hidden = false;
+	is_ordered_within_a_minute();
+}
+
+T(a_change_behind_a_router_without_hairpin_is_noticed)
+{
+	begin_elsewhere();
+	ca.address = "192.0.2.2";
+	is_ordered_within_a_minute();
+}
+
+T(a_first_address_is_noticed)
+{
+	begin(1);
+	ca.has_no_address = true;
+	add(HOST);
+	pass(MINUTE_MS);
+	ca.has_no_address = false;
+	is_ordered_within_a_minute();
+}
+
+T(a_ca_that_still_has_the_old_address_is_asked_again_soon)
+{
+	int validations;
+
+	begin_elsewhere();
+	validations = ca.validations;
+	ca.is_hidden = false;
+	while (ca.validations == validations)
+		pass(1000);
+	ca.fails_validation = false;
+	pass(2 * MINUTE_MS + ORDER_MS);
+	EQ(ca.issued, 1);
+	end();
+}
+
+T(a_name_that_always_changes_stays_within_the_limits)
+{
+	int before[60] = { 0 };
+
+	begin(1);
+	ca.fails_validation = true;
+	add(HOST);
+	for (int m = 0; m < 6 * 60; m++) {
+		ca.address = TEXT("192.0.2.%d", m % 7);
+		ca.is_hidden = m % 5 != 0;
+		pass(MINUTE_MS);
+		OK(ca.validations - before[m % 60] <= 5);
+		before[m % 60] = ca.validations;
+	}
+	OK(ca.validations <= 8 + 2 * 6);
+	end();
+}
+
+T(a_certificate_that_the_ca_does_not_find_is_not_thrown_away)
+{
+	static const char *const urls[] = { "authz", "order", "chain" };
+
+	begin(1);
+	ca.refusal = "malformed";
+	ca.status = 404;
+	for (int i = 0; i < (int)ARRAY_LEN(urls); i++) {
+		const char *host = TEXT("n%d.example.com", i);
+
+		ca.refused_url = urls[i];
+		add(host);
+		pass(i == 0 ? 5000 : 10 * MINUTE_MS);
+		ca.refused_url = NULL;
+		pass(6 * MINUTE_MS);
+		OK(!str_empty(cert(host)->pair.chain));
+		OK(ca.issued == i + 1 && (int)ca.orders.count == i + 1);
+	}
+	ca.refused_url = "chain/3"; /* for good */
+	add(HOST);
+	pass(HOUR_MS);
+	OK(!str_empty(cert(HOST)->pair.chain));
+	end();
+}
+
+T(a_challenge_that_is_answered_twice_is_no_refusal)
+{
+	begin(1);
+	ca.takes_once = true;
+	add(HOST);
+	pass(ORDER_MS);
+	OK(ca.issued == 1 && ca.orders.count == 1);
+	end();
+}
+
+T(the_link_that_ends_a_pause_is_shown_whole)
+{
+	begin(1);
+	ca.refused_url = "new";
+	ca.refusal = "rateLimited";
+	ca.status = 429;
+	ca.detail = TEXT("Please visit: https://ca.test/?jwt=%0900d.end", 0);
+	add(HOST);
+	pass(ORDER_MS);
+	OK(has_problem(ca.detail));
+	end();
+}
+
+T(a_local_name_can_come_from_an_acme_server)
+{
+	static const char body[] = "{\"Name\":\"wiki.corp\",\"ACME\":true}";
+
+	begin(1);
+	mount("wiki", "wiki.corp");
+	pass(MINUTE_MS);
+	EQ_STR(cert("wiki.corp")->directory, ISSUER_INTERNAL);
+	use_ca("");
+	EQ(ask(0, OP_CERT_ADD, NULL, body, NULL)->status, 201);
+	pass(MINUTE_MS);
+	OK(has_problem("cert-missing") && has_problem("not certify local"));
+	use_ca("https://ca.test");
+	pass(ORDER_MS);
+	EQ_STR(cert("wiki.corp")->directory, "https://ca.test");
+	end();
+}
+
+T(test_servers_are_known_without_the_word_staging)
+{
+	OK(cert_is_staging("https://dv.acme-v02.test-api.pki.goog/directory"));
+	OK(!cert_is_staging("https://dv.acme-v02.api.pki.goog/directory"));
+	OK(!cert_is_staging("https://ca.test/acme/test/directory"));
 }
 
 T(an_account_that_the_ca_has_lost_is_made_again)

@@ -179,6 +179,8 @@ static const char *const of_0_3[] = {
 static const char *const of_0_4[] = {
 	/* Each field within them has SINCE(). */
 	"BackupSeries.Known", "BackupJob.Options",
+	/* It has no interim certificates, and waits for the next attempt. */
+	"Cert.Interim", "Cert.Watch",
 	/* It notices no clone, and is sent no "challenge" or "claim". */
 	"Message.Claim",
 	/* Unnamed volumes end with their task. Once one lasts, its service
