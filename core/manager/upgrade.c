@@ -7,6 +7,7 @@
 #include "core/model/cert.h"
 #include "core/model/log_driver.h"
 #include "core/model/port.h"
+#include "core/model/receiver.h"
 #include "core/model/rollout.h"
 #include "core/model/schedule.h"
 #include "core/protocol/registry.h"
@@ -153,6 +154,9 @@ upgrade_needs(const void *object)
 		return service_needs(object);
 	if (type == OBJECT_NETWORK)
 		return network_needs(object);
+	if (type == OBJECT_RECEIVER &&
+	    ((const struct receiver *)object)->spec.format > RECEIVER_NTFY)
+		return RELEASE_0_4;
 	return release_later(object_traits(type)->since,
 			     fields_need(object_table(type), object));
 }

@@ -3,7 +3,8 @@
 
 #include "core/codec/fields.h"
 
-NAMES(receiver_format, "json", "slack", "ntfy");
+NAMES(receiver_format, "json", "slack", "ntfy", "google-chat", "discord",
+      "teams");
 NAMES(notice_state, "new", "open", "over");
 
 /* clang-format off */

@@ -9,7 +9,15 @@
 
 #define RECEIVER_URL_MAX 2048
 
-enum receiver_format { RECEIVER_JSON = 1, RECEIVER_SLACK, RECEIVER_NTFY };
+enum receiver_format {
+	RECEIVER_JSON = 1,
+	RECEIVER_SLACK,
+	RECEIVER_NTFY,
+	/* These need release 0.4.0. */
+	RECEIVER_GOOGLE_CHAT,
+	RECEIVER_DISCORD,
+	RECEIVER_TEAMS,
+};
 extern const struct enum_names receiver_format_names;
 
 struct receiver_spec {

@@ -3,12 +3,13 @@
 
 #include <string.h>
 
+#include "core/base/check.h"
 #include "core/base/json.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/codec/fields.h"
 
-/* Discord, which also takes Slack's format, refuses more than 2,000 characters.
+/* Discord refuses more than 2,000 characters.
  * ntfy makes a file of more than 4,096 bytes. */
 #define DETAILS_MAX 1400
 #define LINES_MAX 1700
@@ -20,10 +21,18 @@ LOCAL_TYPE(delivery, "Delivery",
 	STRING(type, "Type", 3, 0),
 	STRING(body, "Body", 4, 0));
 #undef THIS
+
+#define THIS struct delivery_answer
+LOCAL_TYPE(delivery_answer, "DeliveryAnswer",
+	I64(status, "Status", 1, 0),
+	I64(retry_after_ns, "RetryAfter", 2, 0),
+	STRING(refusal, "Refusal", 3, 0));
+#undef THIS
 /* clang-format on */
 
 /* It gives up before a client's request would. */
-const struct call_kind delivery_call = { "deliver", &delivery_type, NULL, 15 };
+const struct call_kind delivery_call = { "deliver", &delivery_type,
+					 &delivery_answer_type, 15 };
 
 /* ---- the text ------------------------------------------------------------ */
 
@@ -32,22 +41,40 @@ struct writer {
 	struct buf text;
 };
 
-/* Causes quote programs. Slack would take <!channel> for a call to everybody.
- */
+/* Causes quote programs. Slack would take <!channel> for a call to everybody,
+ * and Google Chat <users/all>. A backquote would end a block of plain text.
+ * Returns NULL if the character at this place can stay. */
+static const char *
+escape_of(enum receiver_format format, const char *at)
+{
+	bool is_block =
+		format == RECEIVER_GOOGLE_CHAT || format == RECEIVER_DISCORD;
+
+	if (is_block && *at == '`')
+		return "'";
+	if (format == RECEIVER_GOOGLE_CHAT && *at == '<' && at[1] != ' ')
+		return "< ";
+	if (format != RECEIVER_SLACK)
+		return NULL;
+	return *at == '&'   ? "&amp;"
+	       : *at == '<' ? "&lt;"
+	       : *at == '>' ? "&gt;"
+			    : NULL;
+}
+
 static void
 put_line(struct writer *w, const char *line)
 {
 	const char *end = line + strlen(line);
-	bool escapes = w->format == RECEIVER_SLACK;
 
 	for (size_t len; line < end; line += max_u64(len, 1)) {
+		const char *escape = escape_of(w->format, line);
+
 		len = str_utf8_len(line, (size_t)(end - line));
 		if (len == 0 || (unsigned char)*line < ' ' || *line == 0x7f)
 			buf_putc(&w->text, ' ');
-		else if (escapes && strchr("&<>", *line) != NULL)
-			buf_puts(&w->text, *line == '&'	  ? "&amp;"
-					   : *line == '<' ? "&lt;"
-							  : "&gt;");
+		else if (escape != NULL)
+			buf_puts(&w->text, escape);
 		else
 			buf_put(&w->text, line, len);
 	}
@@ -140,16 +167,103 @@ put_json(const struct delivery_news *news, const char *text, struct buf *out)
 	json_close(&w, '}');
 }
 
-static void
-put_slack(const char *text, struct buf *out)
+static const char *
+quoted(const char *text, struct arena *a)
 {
-	struct json w = { .out = out };
+	owned(buf_fini) struct buf out = { 0 };
 
-	json_open(&w, '{');
-	json_put_str(&w, "text", text);
-	json_put_bool(&w, "mrkdwn", false);
-	json_put_bool(&w, "unfurl_links", false);
-	json_close(&w, '}');
+	json_quote(&out, text);
+	return arena_strdup(a, buf_cstr(&out));
+}
+
+static const char *
+quoted_block(const char *text, struct arena *a)
+{
+	return quoted(arena_printf(a, "```\n%s\n```", text), a);
+}
+
+/* An Adaptive Card. Unlike a TextBlock, a TextRun has no Markdown. */
+static void
+put_teams(const char *text, struct arena *a, struct buf *out)
+{
+	const char *comma = "";
+
+	buf_puts(out,
+		 "{\"type\":\"message\",\"attachments\":[{\"contentType\":"
+		 "\"application/vnd.microsoft.card.adaptive\",\"content\":"
+		 "{\"type\":\"AdaptiveCard\",\"version\":\"1.2\",\"body\":[");
+	for (size_t len; *(text += strspn(text, "\n")) != '\0'; text += len) {
+		len = strcspn(text, "\n");
+		buf_printf(out,
+			   "%s{\"type\":\"RichTextBlock\",\"inlines\":"
+			   "[{\"type\":\"TextRun\",\"text\":%s}]}",
+			   comma, quoted(arena_strndup(a, text, len), a));
+		comma = ",";
+	}
+	buf_puts(out, "]}}]}");
+}
+
+/* Google Chat refuses other members. Discord's flag 4 turns previews off. */
+static void
+put_body(struct writer *w, const struct delivery_news *news, struct arena *a,
+	 struct buf *out)
+{
+	const char *text = buf_cstr(&w->text);
+
+	switch (w->format) {
+	case RECEIVER_JSON:
+		put_json(news, text, out);
+		return;
+	case RECEIVER_SLACK:
+		buf_printf(out,
+			   "{\"text\":%s,\"mrkdwn\":false,"
+			   "\"unfurl_links\":false}",
+			   quoted(text, a));
+		return;
+	case RECEIVER_NTFY:
+		buf_puts(out, text);
+		return;
+	case RECEIVER_GOOGLE_CHAT:
+		buf_printf(out, "{\"text\":%s}", quoted_block(text, a));
+		return;
+	case RECEIVER_DISCORD:
+		buf_printf(out,
+			   "{\"content\":%s,\"flags\":4,"
+			   "\"allowed_mentions\":{\"parse\":[]}}",
+			   quoted_block(text, a));
+		return;
+	case RECEIVER_TEAMS:
+		put_teams(text, a, out);
+		return;
+	}
+	unreachable();
+}
+
+/* These services are often taken for imitations of Slack. Discord is one at an
+ * address that ends in /slack. */
+static enum receiver_format
+format_of(const struct receiver *r, struct arena *a)
+{
+	static const struct {
+		const char *domain;
+		enum receiver_format format;
+	} known[] = {
+		{ ".chat.googleapis.com", RECEIVER_GOOGLE_CHAT },
+		{ ".discord.com", RECEIVER_DISCORD },
+		{ ".discordapp.com", RECEIVER_DISCORD },
+		{ ".api.powerplatform.com", RECEIVER_TEAMS },
+		{ ".logic.azure.com", RECEIVER_TEAMS },
+	};
+	const char *host = str_or(r->host, "");
+
+	if (r->spec.format != RECEIVER_SLACK ||
+	    strstr(r->url, "/slack") != NULL)
+		return (enum receiver_format)r->spec.format;
+	host = arena_printf(a, ".%.*s", (int)strcspn(host, ":"), host);
+	for (size_t i = 0; i < ARRAY_LEN(known); i++)
+		if (str_ends(host, known[i].domain))
+			return known[i].format;
+	return RECEIVER_SLACK;
 }
 
 static bool
@@ -161,39 +275,37 @@ has_new(const struct notices *all)
 	return false;
 }
 
-/* ntfy takes the first of two parameters, so the user's own priority wins. */
 static const char *
-urgent_url(const char *url, struct arena *a)
+with_parameter(const char *url, const char *parameter, struct arena *a)
 {
 	int len = (int)strcspn(url, "#");
 
-	return arena_printf(a, "%.*s%cpriority=high", len, url,
-			    memchr(url, '?', (size_t)len) != NULL ? '&' : '?');
+	return arena_printf(a, "%.*s%c%s", len, url,
+			    memchr(url, '?', (size_t)len) != NULL ? '&' : '?',
+			    parameter);
 }
 
 struct delivery
 delivery_write(const struct receiver *r, const struct delivery_news *news,
 	       struct arena *a)
 {
-	struct writer w = { .format = (enum receiver_format)r->spec.format };
+	struct writer w = { .format = format_of(r, a) };
 	struct delivery ret = { .url = arena_strdup(a, r->url) };
 	owned(buf_fini) struct buf body = { 0 };
 
 	if (r->spec.heartbeat_ns != 0)
 		return ret;
 	put_text(&w, news, a);
-	ret.type = "application/json";
-	if (w.format == RECEIVER_NTFY) {
-		ret.type = "text/plain; charset=utf-8";
-		buf_put(&body, w.text.p, w.text.len);
-		if (has_new(&news->notices))
-			ret.url = urgent_url(r->url, a);
-	} else if (w.format == RECEIVER_SLACK) {
-		put_slack(buf_cstr(&w.text), &body);
-	} else {
-		put_json(news, buf_cstr(&w.text), &body);
-	}
-	ret.body = arena_strdup(a, buf_cstr(&body));
+	put_body(&w, news, a, &body);
 	buf_fini(&w.text);
+	ret.body = arena_strdup(a, buf_cstr(&body));
+	ret.type = w.format == RECEIVER_NTFY ? "text/plain; charset=utf-8"
+					     : "application/json";
+	/* ntfy takes the first of two parameters, so the user's own wins. */
+	if (w.format == RECEIVER_NTFY && has_new(&news->notices))
+		ret.url = with_parameter(r->url, "priority=high", a);
+	/* Otherwise Discord answers before it has stored the message. */
+	if (w.format == RECEIVER_DISCORD && strstr(r->url, "wait=") == NULL)
+		ret.url = with_parameter(r->url, "wait=true", a);
 	return ret;
 }

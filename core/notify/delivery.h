@@ -10,7 +10,12 @@ struct delivery {
 	const char *type; /* of the body; empty: a GET without one */
 	const char *body;
 };
-/* The text of a failure does not have the URL. */
+/* The call succeeds if the receiver answers at all. */
+struct delivery_answer {
+	int64_t status, retry_after_ns;
+	const char *refusal; /* empty: it has taken the message */
+};
+/* Neither a failure nor a refusal has the URL. */
 extern const struct call_kind delivery_call;
 
 struct delivery_news {

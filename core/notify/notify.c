@@ -16,6 +16,7 @@
  * leader that was suspended has had no time to write. */
 #define WRITE_LOOKS 15 /* for the disks of other managers */
 #define FULL_DISK_LOOKS 2
+#define ASKED_MAX_MS 3600000 /* of the pause that a receiver demands */
 #define TESTS_MAX 8
 #define DEMOTED_TRIES_MAX 20
 
@@ -239,16 +240,20 @@ has_worked(struct feature_node *n, struct channel *s)
 }
 
 static void
-has_failed(struct feature_node *n, struct channel *s, const char *why)
+has_failed(struct feature_node *n, struct channel *s,
+	   const struct delivery_answer *a)
 {
-	uint64_t at_ms = n->now.mono_ms +
-			 min_u64(RETRY_FIRST_MS << min_u64(s->failures, 10),
-				 RETRY_MAX_MS);
+	const char *why = a->refusal;
+	uint64_t own_ms = min_u64(RETRY_FIRST_MS << min_u64(s->failures, 10),
+				  RETRY_MAX_MS);
+	uint64_t asked_ms = min_u64((uint64_t)(a->retry_after_ns / NS_PER_MS),
+				    ASKED_MAX_MS);
+	uint64_t at_ms = n->now.mono_ms + max_u64(own_ms, asked_ms);
 
 	s->next_ms = s->to->spec.heartbeat_ns != 0 ? min_u64(s->next_ms, at_ms)
 						   : at_ms;
 	/* Some answers differ each time, and a heartbeat may be frequent. */
-	if (++s->failures < FAILURES_MIN ||
+	if ((++s->failures < FAILURES_MIN && asked_ms <= RETRY_MAX_MS) ||
 	    (s->failure.msg[0] != '\0' &&
 	     (s->failures & (s->failures - 1)) != 0) ||
 	    str_eq(s->failure.msg, why))
@@ -262,11 +267,12 @@ has_failed(struct feature_node *n, struct channel *s, const char *why)
 }
 
 static void
-take_result(struct feature_node *n, struct channel *s, const char *failure)
+take_result(struct feature_node *n, struct channel *s,
+	    const struct delivery_answer *a)
 {
 	s->delivery = 0;
-	if (!str_empty(failure)) {
-		has_failed(n, s, failure);
+	if (!str_empty(a->refusal)) {
+		has_failed(n, s, a);
 		return;
 	}
 	has_worked(n, s);
@@ -319,17 +325,22 @@ test_free(struct node_notify *self, struct test *t)
 
 /* After a success, the messages that wait are sent at once. */
 static void
-end_test(struct feature_node *n, struct test *t, const char *failure)
+end_test(struct feature_node *n, struct test *t,
+	 const struct delivery_answer *a)
 {
 	struct channel *s = channel_of(n, t->to, true);
+	owned(buf_fini) struct buf body = { 0 };
 
-	if (!str_empty(failure)) {
+	if (!str_empty(a->refusal)) {
 		n->refuse(n->node, t->request_id, 502,
 			  "%s cannot send to %s: %s",
 			  str_or(n->hostname, "the leader"), t->to->host,
-			  failure);
+			  a->refusal);
 	} else {
-		n->reply(n->node, t->request_id, 204, &(struct buf){ 0 });
+		if (a->status == 202)
+			buf_puts(&body, "{\"Status\":202}\n");
+		n->reply(n->node, t->request_id, a->status == 202 ? 200 : 204,
+			 &body);
 		if (s != NULL && s->failures > 0)
 			s->next_ms = 0;
 		if (s != NULL)
@@ -344,17 +355,20 @@ static void
 notify_delivered(struct feature_node *n, const struct call_result *r)
 {
 	struct node_notify *self = n->self;
+	struct delivery_answer a = { .refusal = r->failure };
 
 	if (r->kind != &delivery_call)
 		return;
+	if (r->record != NULL)
+		a = *(const struct delivery_answer *)r->record;
 	list_each_of (struct channel, s, &self->channels)
 		if (s->delivery == r->id)
-			take_result(n, s, r->failure);
+			take_result(n, s, &a);
 	list_each_safe (it, tmp, &self->tests) {
 		struct test *t = container_of(it, struct test, link);
 
 		if (t->delivery == r->id)
-			end_test(n, t, r->failure);
+			end_test(n, t, &a);
 	}
 }
 

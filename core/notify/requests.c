@@ -112,8 +112,11 @@ check_spec(struct receiver_spec *s, struct err *e)
 }
 
 static int
-check_room(const struct state *s, const char *name, struct err *e)
+check_room(const struct state *s, const struct receiver_spec *spec,
+	   struct err *e)
 {
+	const char *name = spec->name;
+
 	if (state_named(s, OBJECT_RECEIVER, name) != NULL)
 		return err_set(e, -EEXIST,
 			       "receiver %s exists already: to replace it, "
@@ -124,6 +127,8 @@ check_room(const struct state *s, const char *name, struct err *e)
 			       "a cluster has at most %d receivers: remove one "
 			       "first",
 			       RECEIVERS_MAX);
+	if (spec->format > RECEIVER_NTFY)
+		return upgrade_check_managers(s, RELEASE_0_4, e);
 	return upgrade_check(s, OBJECT_RECEIVER, e);
 }
 
@@ -157,7 +162,7 @@ control_receiver_add(struct control *c)
 	host = host_of(want.url, c->a);
 	if (check_spec(&want.spec, &e) < 0 || check_url(want.url, host, &e) < 0)
 		control_error(c->ret, 400, "%s", e.msg);
-	else if (check_room(c->env->state, want.spec.name, &e) < 0)
+	else if (check_room(c->env->state, &want.spec, &e) < 0)
 		control_error(c->ret, 409, "%s", e.msg);
 	else
 		put(c, &want, host);

@@ -2,68 +2,135 @@
 #include "net/fetch/webhook.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 
+#include "core/base/str.h"
+#include "core/codec/fields.h"
 #include "net/fetch/fetch.h"
 
-#define REASON_MAX 160
+#define BODY_MAX 8192
+#define REASON_MAX 200
 #define SECRET_MIN 4 /* shorter parts of a URL occur by chance */
 #define SEPARATORS "/?&=:@#"
 
+/* Google and Microsoft put the reason into "error", Discord does not. */
+struct reason {
+	const char *message;
+};
+struct reasons {
+	struct reason error;
+	const char *message;
+};
+
+/* clang-format off */
+#define THIS struct reason
+LOCAL_TYPE(reason, "error",
+	STRING(message, "message", 1, 0));
+#undef THIS
+
+#define THIS struct reasons
+LOCAL_TYPE(reasons, "refusal",
+	STRUCT(error, "error", 1, 0, reason),
+	STRING(message, "message", 2, 0));
+#undef THIS
+/* clang-format on */
+
+/* These words are in the URL of each user of a service, and in its reasons. */
+static bool
+is_public(const char *part, size_t len, const char *host)
+{
+	const char *const words[] = { host,	   "api-version", "hooks",
+				      "invoke",	   "manual",	  "messages",
+				      "paths",	   "services",	  "spaces",
+				      "token",	   "triggers",	  "webhooks",
+				      "workflows", "true",	  "wait" };
+
+	for (size_t i = 0; i < ARRAY_LEN(words); i++)
+		if (len == strlen(words[i]) && memcmp(part, words[i], len) == 0)
+			return true;
+	return false;
+}
+
 /* Servers quote the path that they do not know. */
 static bool
-quotes_url(const char *text, size_t text_len, const char *url, const char *host)
+quotes_url(const char *text, const char *url, const char *host)
 {
 	const char *at = strchr(url, '/');
 
 	for (size_t len; *at != '\0'; at += len) {
 		at += strspn(at, SEPARATORS);
 		len = strcspn(at, SEPARATORS);
-		if (len >= SECRET_MIN &&
-		    !(len == strlen(host) && memcmp(at, host, len) == 0) &&
-		    memmem(text, text_len, at, SECRET_MIN) != NULL)
+		if (len >= SECRET_MIN && !is_public(at, len, host) &&
+		    memmem(text, strlen(text), at, SECRET_MIN) != NULL)
 			return true;
 	}
 	return false;
 }
 
-/* Returns the length of the answer's first line, if that is a short text. */
-static size_t
-reason_len(const char *p, size_t len)
+/* Makes one blank of each run of blanks and other bytes than visible ASCII. */
+static char *
+one_line(const char *text, struct arena *a)
 {
-	size_t n = 0;
-
-	while (n < len && p[n] >= ' ' && p[n] < 0x7f)
-		n++;
-	return n > 0 && n <= REASON_MAX && p[0] != '<' &&
-			       (n == len || p[n] == '\r' || p[n] == '\n')
-		       ? n
-		       : 0;
-}
-
-static int
-refusal(struct fetch *f, const char *url, const char *host, struct err *e)
-{
-	int status = fetch_head(f)->status;
-	const char *p = "";
+	char *line = arena_alloc(a, strlen(text) + 1);
 	size_t len = 0;
 
-	if (status >= 300 && status < 400)
-		return err_set(e, -EPROTO,
-			       "it redirects with the status %d; use the "
-			       "address to which it leads",
-			       status);
-	len = fetch_next(f, &p, &len, e) == 1 ? reason_len(p, len) : 0;
-	if (len == 0 || quotes_url(p, len, url, host))
-		return err_set(e, -EPROTO, "it answers with the status %d",
-			       status);
-	return err_set(e, -EPROTO, "it answers with the status %d: %.*s",
-		       status, (int)len, p);
+	for (; *text != '\0'; text++)
+		if (*text > ' ' && *text < 0x7f)
+			line[len++] = *text;
+		else if (len > 0 && line[len - 1] != ' ')
+			line[len++] = ' ';
+	if (len > 0 && line[len - 1] == ' ')
+		line[len - 1] = '\0';
+	return line;
+}
+
+const char *
+webhook_reason(struct bytes body, const char *url, const char *host,
+	       struct arena *a)
+{
+	const char *text = arena_strndup(a, (const char *)body.p, body.len);
+	struct reasons got = { 0 };
+	struct err ignored;
+
+	if (model_json_read(&reasons_type, text, strlen(text), a, &got,
+			    &ignored) == 0)
+		text = str_or(got.error.message, str_or(got.message, text));
+	text = one_line(text, a);
+	if (text[0] == '\0' || text[0] == '<' || quotes_url(text, url, host))
+		return NULL;
+	return arena_printf(a, "%.*s%s", REASON_MAX, text,
+			    strlen(text) > REASON_MAX ? "..." : "");
+}
+
+static void
+read_refusal(struct fetch *f, const char *url, const char *host,
+	     struct err *ret)
+{
+	owned(buf_fini) struct buf body = { .secret = true };
+	owned(arena_wipe) struct arena a = { 0 };
+	int status = fetch_head(f)->status;
+	const char *reason = NULL;
+
+	if (status / 100 == 3) {
+		(void)err_set(ret, -EPROTO,
+			      "it redirects with the status %d; use the "
+			      "address to which it leads",
+			      status);
+		return;
+	}
+	if (fetch_all(f, BODY_MAX, &body, ret) == 0 && body.len > 0)
+		reason = webhook_reason(
+			(struct bytes){ (uint8_t *)body.p, body.len }, url,
+			host, &a);
+	(void)err_set(ret, -EPROTO, "it answers with the status %d%s%s", status,
+		      reason != NULL ? ": " : "", str_or(reason, ""));
 }
 
 int
 webhook_send(const struct dial_config *dial, const char *url,
-	     const struct http_body *body, struct err *e)
+	     const struct http_body *body, struct webhook_answer *ret,
+	     struct err *e)
 {
 	owned(arena_wipe) struct arena a = { 0 };
 	struct url to;
@@ -78,8 +145,11 @@ webhook_send(const struct dial_config *dial, const char *url,
 	r = fetch_open(dial, &ask, &f, e);
 	if (r < 0)
 		return r;
-	if (fetch_head(f)->status / 100 != 2)
-		r = refusal(f, url, to.host, e);
+	*ret = (struct webhook_answer){ .status = fetch_head(f)->status };
+	snprintf(ret->retry_after, sizeof(ret->retry_after), "%s",
+		 fetch_head(f)->retry_after);
+	if (ret->status / 100 != 2)
+		read_refusal(f, url, to.host, &ret->refusal);
 	fetch_close(f);
-	return r;
+	return 0;
 }

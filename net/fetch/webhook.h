@@ -4,12 +4,25 @@
 
 #include "net/fetch/conn.h"
 
+struct webhook_answer {
+	int status;
+	char retry_after[64]; /* the header; or empty */
+	struct err refusal;   /* empty if the status is 2xx */
+};
+
 /*
  * Posts body, or gets the address if that is NULL. url may have a login. Fails
- * unless the status is 2xx; redirects are not followed, since they would take
- * the message to another receiver. e has nothing of url but its host.
+ * if there is no answer. Redirects are not followed, since they would take the
+ * message to another receiver. No text has more of url than its
+ * host.
  */
 int webhook_send(const struct dial_config *dial, const char *url,
-		 const struct http_body *body, struct err *e);
+		 const struct http_body *body, struct webhook_answer *ret,
+		 struct err *e);
+
+/* Returns the reason in the body of a refusal, as one short line of ASCII in a.
+ * Returns NULL for HTML, and for a reason that may quote the URL. */
+const char *webhook_reason(struct bytes body, const char *url, const char *host,
+			   struct arena *a);
 
 #endif

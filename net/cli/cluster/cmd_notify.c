@@ -56,7 +56,8 @@ read_spec(const struct parsed *p, struct receiver_spec *ret, struct err *e)
 		ret->format = enum_from_name(&receiver_format_names, format);
 	if (flag_given(p, "format") && ret->format <= 0)
 		return err_set(e, -EINVAL,
-			       "--format must be json, slack or ntfy");
+			       "--format must be json, slack, ntfy, "
+			       "google-chat, discord or teams");
 	return 0;
 }
 
@@ -94,6 +95,11 @@ cmd_notify_test(struct cli *cli, const struct parsed *p)
 		return cli_fail_err(cli, &e);
 	fprintf(cli->out, "%s took the test message\n",
 		cli_clean(&cli->arena, p->args.v[0]));
+	if (answer.len > 0) /* see end_test() in core/notify/notify.c */
+		fputs("Its status 202 promises nothing: look whether the "
+		      "message has arrived. A workflow of Teams needs --format "
+		      "teams.\n",
+		      cli->err);
 	return CLI_OK;
 }
 
@@ -158,8 +164,8 @@ static const struct flag notify_add_flags[] = {
 	     "Send a problem when it has lasted so long, and its end when it "
 	     "has been gone as long (default 2m)"),
 	FLAG("format", 0, FLAG_STRING,
-	     "Kind of receiver: \"json\" (the default), \"slack\" or "
-	     "\"ntfy\""),
+	     "Kind of receiver: \"json\" (the default), \"slack\", "
+	     "\"ntfy\", \"google-chat\", \"discord\" or \"teams\""),
 	FLAG("heartbeat", 0, FLAG_DURATION,
 	     "Send no problems, but get the URL this often while the cluster "
 	     "has a leader"),
@@ -169,7 +175,7 @@ static const struct flag notify_add_flags[] = {
 };
 
 const struct command notify_commands[] = {
-	GROUP("notify", "Send the problems to a webhook, Slack or ntfy",
+	GROUP("notify", "Send the problems to a webhook, a chat or ntfy",
 	      "swarm notify add --format slack --url-file url.txt ops"),
 	{ "notify add", NULL, "[OPTIONS] --url-file FILE NAME",
 	  "Add a receiver of the problems, or of a heartbeat",

@@ -4,9 +4,11 @@
 
 #include "core/base/str.h"
 #include "core/notify/delivery.h"
+#include "exec/os/clock.h"
 #include "net/daemon/call/calls.h"
 #include "net/daemon/call/web_client.h"
 #include "net/fetch/webhook.h"
+#include "net/registry/answers.h"
 
 int
 deliver_run(const struct call_run *x, struct err *e)
@@ -17,10 +19,18 @@ deliver_run(const struct call_run *x, struct err *e)
 	owned(web_client_close) struct dial_config dial = {
 		.advice = "add its CA to those that the managers' hosts trust",
 	};
+	struct delivery_answer *to = x->result;
+	struct webhook_answer got;
 	int r = web_client_open(&dial, x->run, x->a, e);
 
 	if (r == 0)
 		r = webhook_send(&dial, str_or(o->url, ""),
-				 str_empty(o->type) ? NULL : &body, e);
-	return r;
+				 str_empty(o->type) ? NULL : &body, &got, e);
+	if (r != 0)
+		return r;
+	to->status = got.status;
+	to->refusal = arena_strdup(x->a, got.refusal.msg);
+	if (!answer_wait(got.retry_after, clock_wall_ns(), &to->retry_after_ns))
+		to->retry_after_ns = 0;
+	return 0;
 }

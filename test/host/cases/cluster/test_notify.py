@@ -59,16 +59,55 @@ def test_a_refusal_is_shown_without_the_url():
         for answer, said in [
                 ((403, b"invalid_token"), "status 403: invalid_token"),
                 ((404, b"Cannot POST " + PATH.encode()), "status 404\n"),
+                ((400, b'{\n "error": {\n  "message": "Unknown\\nname"}}'),
+                 "status 400: Unknown name\n"),
+                ((400, b'{\n "error": "too\\u0020big"\n}'), '{ "error": "too'),
+                ((401, b'{"message": "s3cr\\u0033t"}'), "status 401\n"),
                 ((500, b"<html>" * 9000), "status 500\n"),
                 ((302,), "redirects")]:
             r.first = lambda q, answer=answer: q.send(*answer, Location="/x")
             check_in(said, n.swarm("notify", "test", "ops", ok=False))
-        check(len(r.asked) == 4, "no redirect is followed")
+        check(len(r.asked) == 7, "no redirect is followed")
         check_in("is a secret", n.swarm("notify", "add", "--url-file",
                                         r.url + PATH, "x", ok=False))
         shown = (n.swarm("notify", "ls", "--format", "json") + n.log() +
                  n.ask("GET", "/receivers").body.decode())
         check(r.host in shown and "s3cr3t" not in shown, shown)
+
+
+def test_chats_get_their_formats():
+    with Node() as n, receiver() as r:
+        n.init()
+        r.first = lambda q: q.send(202 if "teams" in q.path else 200, b"")
+        for name in ("google-chat", "discord", "teams"):
+            add(n, name, f"{r.url}/{name}", "--format", name)
+            said = n.swarm("notify", "test", name, stderr=True)
+            check(("202" in said) == (name == "teams"), said)
+        google, discord, teams = (json.loads(q.body) for q in r.asked)
+        check(list(google) == ["text"] and "TEST" in google["text"], google)
+        check("TEST" in discord["content"], discord)
+        check(r.asked[1].path == "/discord?wait=true", r.asked[1].path)
+        card = teams["attachments"][0]["content"]
+        check(card["type"] == "AdaptiveCard" and
+              "TEST" in card["body"][0]["inlines"][0]["text"], card)
+
+
+@long
+def test_a_receiver_gets_the_pause_that_it_demands():
+    def limit(q):
+        times.append(time.monotonic())
+        return q.send(429, b"", **{"Retry-After": "3600" if times[1:] else "4"})
+
+    times = []
+    with Node() as n, receiver() as r:
+        n.init()
+        r.first = limit
+        add(n, "ops", r.url + PATH, "--after", "0s")
+        n.create("--name", "web", "--restart-condition", "none",
+                 "--entrypoint", "/nosuch", "swarm/whoami", wait=False)
+        wait_for("the long pause is a problem", lambda: "notify-failing" in
+                 n.swarm("problems", "-q", ok=None), 60)
+        check(len(times) == 2 and times[1] - times[0] >= 4, times)
 
 
 @long

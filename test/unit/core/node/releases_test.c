@@ -242,7 +242,8 @@ static const char *const words[] = {
 	"copy standby takeover",
 	"copying stopping committed done failed",
 	"http h2c https",
-	"json slack ntfy",
+	/* upgrade_needs() knows the last three. */
+	"json slack ntfy google-chat discord teams",
 	"live incoming former deleted standby still",
 	("make mark retire revive drop guard unguard seal unseal offer "
 	 "receive pull keep standby still"),

@@ -103,6 +103,37 @@ T(a_programs_words_stay_text_in_slack)
 	desk_fini(&d);
 }
 
+T(each_chat_gets_its_own_format_and_no_markup)
+{
+	static const struct {
+		const char *host, *begins, *has;
+	} rows[] = {
+		{ "chat.googleapis.com", "{\"text\":\"```\\nPROBLEM",
+		  "< users/all> '''" },
+		{ "discord.com", "{\"content\":\"```\\nPROBLEM",
+		  "\"allowed_mentions\":{\"parse\":[]}" },
+		{ "prod-1.westus.logic.azure.com:443", "{\"type\":\"message\"",
+		  "\"TextRun\",\"text\":\"Remedy: a && b\"}]}," },
+		{ "notdiscord.com", "{\"text\":\"PROBLEM", "&lt;users" },
+	};
+	owned(arena_fini) struct arena a = { 0 };
+	struct problem p = problem("k", 1, "<users/all> ```", &a);
+
+	ops.spec.format = RECEIVER_SLACK;
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		const char *body;
+		struct desk d;
+
+		T_ROW(rows[i].host);
+		ops.host = rows[i].host;
+		desk_init(&d);
+		body = sent(&d, (struct problems){ &p, 1 }, 0, &a);
+		OK(str_starts(body, rows[i].begins));
+		OK(strstr(body, rows[i].has) != NULL);
+		desk_fini(&d);
+	}
+}
+
 T(a_thousand_problems_are_one_short_message_and_hide_no_other_kind)
 {
 	owned(arena_fini) struct arena a = { 0 };
