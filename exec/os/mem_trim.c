@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <stdbool.h>
+#include <unistd.h>
 
 #define LINE_MAX_LEN 256
 
@@ -16,15 +17,22 @@
 extern char slim_begin[] __attribute__((weak));
 extern char slim_end[] __attribute__((weak));
 
+/* The kernel refuses a start within a page, and rounds the end up. */
+void
+mem_trim_pages(uintptr_t begin, uintptr_t end, size_t page_bytes)
+{
+	begin = (begin + page_bytes - 1) / page_bytes * page_bytes;
+	end = end / page_bytes * page_bytes;
+	if (begin < end) /* a failure only costs memory */
+		(void)madvise((void *)begin, end - begin, MADV_DONTNEED);
+}
+
 void
 mem_trim_shim(void)
 {
 	(void)malloc_trim(0);
-	if (slim_begin != NULL)
-		/* The ends of one section: */
-		/* cppcheck-suppress [comparePointers,subtractPointers] */
-		(void)madvise(slim_begin, (size_t)(slim_end - slim_begin),
-			      MADV_DONTNEED);
+	mem_trim_pages((uintptr_t)slim_begin, (uintptr_t)slim_end,
+		       (size_t)getpagesize());
 }
 
 /* Returns true under a debugger, whose breakpoints in the code would be
@@ -53,11 +61,11 @@ drop_code(struct dl_phdr_info *program, size_t size, void *ctx)
 	(void)size, (void)ctx;
 	for (size_t i = 0; i < program->dlpi_phnum; i++) {
 		const ElfW(Phdr) *p = &program->dlpi_phdr[i];
+		const uintptr_t begin = program->dlpi_addr + p->p_vaddr;
 
-		/* A failure only costs memory. */
 		if (p->p_type == PT_LOAD && (p->p_flags & PF_W) == 0)
-			(void)madvise((void *)(program->dlpi_addr + p->p_vaddr),
-				      p->p_memsz, MADV_DONTNEED);
+			mem_trim_pages(begin, begin + p->p_memsz,
+				       (size_t)getpagesize());
 	}
 	return 1; /* not the libraries of a sanitizer */
 }

@@ -6,6 +6,9 @@
 #ifndef EXEC_OS_MEM_TRIM_H
 #define EXEC_OS_MEM_TRIM_H
 
+#include <stddef.h>
+#include <stdint.h>
+
 /* For the daemon: the pages of the program's file. */
 void mem_trim_code(void);
 
@@ -16,5 +19,8 @@ void mem_trim_code(void);
  * exit(3).
  */
 void mem_trim_shim(void);
+
+/* Gives back the pages that lie wholly between the two addresses. */
+void mem_trim_pages(uintptr_t begin, uintptr_t end, size_t page_bytes);
 
 #endif

@@ -1,0 +1,26 @@
+/* mem_trim_test.c - memory is given back in whole pages of any size. */
+#include "exec/os/mem_trim.h"
+
+#include <string.h>
+#include <sys/mman.h>
+
+#include "test/t.h"
+
+#define PAGE ((size_t)65536)
+
+T(bytes_outside_of_the_range_stay)
+{
+	char *map = mmap(NULL, 5 * PAGE, PROT_READ | PROT_WRITE,
+			 MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	char *p = map + (PAGE - (uintptr_t)map % PAGE);
+	const uintptr_t at = (uintptr_t)p;
+
+	OK(map != MAP_FAILED);
+	memset(p, 1, 3 * PAGE);
+	mem_trim_pages(at + 4096, at + PAGE + 4096, PAGE);
+	OK(memchr(p, 0, 3 * PAGE) == NULL);
+	mem_trim_pages(at + 4096, at + 2 * PAGE + 4096, PAGE);
+	OK(memchr(p, 0, PAGE) == NULL && memchr(p + 2 * PAGE, 0, PAGE) == NULL);
+	OK(memchr(p + PAGE, 1, PAGE) == NULL);
+	EQ(munmap(map, 5 * PAGE), 0);
+}
