@@ -16,6 +16,9 @@
 #define ABI "/etc/apparmor.d/abi/3.0"
 #define PROFILES_BYTES_MAX (4U << 20)
 #define TEXT_BYTES_MAX 65536
+/* With no-new-privileges, the profile is stacked on that of the runtime, as in
+ * "crun//&swarm-default". The runtime alone is no peer. */
+#define TASKS "{,*//&}" APPARMOR_PROFILE "{,//&*}"
 
 /*
  * Later rules cannot allow what a "deny" rule denies, so each pattern leaves
@@ -30,8 +33,8 @@ static const char rules[] =
 	"  network,\n"
 	"  capability,\n"
 	"  umount,\n"
-	"  ptrace peer=" APPARMOR_PROFILE ",\n"
-	"  signal peer=" APPARMOR_PROFILE ",\n"
+	"  ptrace peer=" TASKS ",\n"
+	"  signal peer=" TASKS ",\n"
 	/* the supervisor, and runtimes that have their own profiles */
 	"  signal (receive) peer=unconfined,\n"
 	"  signal (receive) peer=runc,\n"

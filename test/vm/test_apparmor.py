@@ -64,3 +64,29 @@ def test_tasks_have_a_profile():
         is_free(logs_of(n, "mounts", "--cap-add", "SYS_ADMIN"))
         n.swarm("service", "update", "--force", "--detach", "again")
         wait_for("its signal comes", lambda: "ended" in n.logs("again"))
+        check_stacked(n)
+
+
+def check_stacked(n):
+    """crun 1.14 and later stack the profile on their own, which AppArmor 4 has.
+    Such tasks reach their own processes, but not the runtime."""
+    def reaches(label, peer):
+        with subprocess.Popen(["aa-exec", "-p", peer, "sh", "-c",
+                               "echo; exec sleep 999"],
+                              stdout=subprocess.PIPE) as p:
+            p.stdout.readline()
+            got = [subprocess.run(["aa-exec", "-p", label, "sh", "-c", how],
+                                  capture_output=True).returncode == 0
+                   for how in (f"readlink /proc/{p.pid}/exe",
+                               f"kill -CONT {p.pid}")]
+            p.kill()
+        return got
+
+    with open(n.dir + "/crun", "w") as f:
+        f.write("profile crun { file, capability, signal, ptrace, }\n")
+    subprocess.run(["apparmor_parser", "-K", "-r", f.name], check=True)
+    for label in ("crun//&swarm-default", "swarm-default//&unconfined"):
+        for peer, want in ((label, True), ("swarm-default", True),
+                           ("crun", False), ("unconfined", False)):
+            got = reaches(label, peer)
+            check(got == [want, want], f"{label} to {peer}: {got}")
