@@ -147,6 +147,9 @@ carry_out(struct daemon *d, const struct effect *f)
 	case EFFECT_DOCTOR_CHECK:
 		doctor_check(d, f->doctor_check);
 		break;
+	case EFFECT_HOST_CHECK:
+		doctor_routine(d, f->host_check);
+		break;
 	case EFFECT_SUPPLY:
 		supply_carry_out(d, f->supply);
 		break;

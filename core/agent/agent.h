@@ -307,6 +307,9 @@ void agent_leave(struct agent *a, struct now now);
 void agent_stay(struct agent *a);
 bool agent_is_empty(const struct agent *a);
 
+/* Returns whether the container of this task runs, and is to go on. */
+bool agent_task_runs(const struct agent *a, const char *task_id);
+
 /* The container of this node's proxy; all zero unless it runs, and is to. */
 struct agent_proxy {
 	const char *task_id;

@@ -141,6 +141,15 @@ status_last_lines(struct local_task *lt, const struct strings *lines)
 		lt->r.status.last_lines = strings_copy(lines, &lt->arena);
 }
 
+bool
+agent_task_runs(const struct agent *a, const char *task_id)
+{
+	const struct local_task *lt = local_task_find(a, task_id);
+
+	return lt != NULL && lt->r.phase == PHASE_RUNNING &&
+	       !life_is_unwanted(a, lt);
+}
+
 struct agent_proxy
 agent_proxy(const struct agent *a)
 {

@@ -489,6 +489,7 @@ static void (*const handlers[OP_END])(struct control *c) = {
 	[OP_TOKEN_CREATE] = control_token_create,
 	[OP_SWARM_OVERVIEW] = control_overview,
 	[OP_SWARM_PROBLEMS] = control_problem_list,
+	[OP_PROMISE_LIST] = control_promise_list,
 	[OP_NODE_LIST] = control_node_list,
 	[OP_NODE_INSPECT] = control_node_inspect,
 	[OP_NODE_UPDATE] = control_node_update,

@@ -112,6 +112,7 @@ void control_swarm_inspect(struct control *c);
 void control_swarm_update(struct control *c);
 void control_overview(struct control *c);
 void control_problem_list(struct control *c);
+void control_promise_list(struct control *c);
 void control_node_list(struct control *c);
 void control_node_inspect(struct control *c);
 void control_node_update(struct control *c);

@@ -11,6 +11,7 @@
 #include "core/manager/feature.h"
 #include "core/protocol/call.h"
 
+struct evidence;
 struct node;
 
 /* Valid for one call of the part. */
@@ -23,6 +24,9 @@ struct feature_node {
 	struct arena *arena; /* lasts until the step's effects are done */
 	uint64_t *rand_state;
 	const char *node_id, *cluster_id, *hostname;
+	const char *default_addr;	 /* of the host; or NULL */
+	const struct evidence *disk;	 /* of the volumes */
+	bool can_check;			 /* see struct node_config */
 	const struct state *state;	 /* NULL unless it is a manager */
 	struct controllers *controllers; /* NULL unless it leads */
 	struct agent *agent;		 /* NULL while the store is locked */

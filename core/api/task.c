@@ -10,6 +10,7 @@
 #include "core/manager/validate/validate.h"
 #include "core/model/naming.h"
 #include "core/protocol/stack.h"
+#include "core/model/status.h"
 
 /* Replaces names by IDs in the values of key. On failure sets the reply. */
 static bool
@@ -193,7 +194,8 @@ select_service(const struct control *c, const struct service *s, bool follow,
 	ret->service_id = s->head.id;
 	ret->tty = has_tty(&s->spec.task);
 	for (size_t i = 0; i < span.count; i++)
-		if (follow || span.v[i]->status.state >= TASK_RUNNING)
+		if (follow || span.v[i]->status.state >= TASK_RUNNING ||
+		    task_node_runs_it(span.v[i]))
 			ret->tasks[ret->count++] = span.v[i];
 	qsort(ret->tasks, ret->count, sizeof(*ret->tasks), by_slot);
 }

@@ -111,6 +111,7 @@ const struct feature backup_feature = {
 	.name = "backup",
 	.handlers = backup_handlers,
 	.problems = backup_problems,
+	.promises = backup_promises,
 	.wakes = ON_VOLUMES | ON_IMAGES | ON_SYSTEM_TASKS,
 	.changed = backups_changed,
 	.step = backups_step,

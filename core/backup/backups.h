@@ -26,6 +26,7 @@
 extern const struct feature backup_feature;
 extern const struct control_handler backup_handlers[];
 extern const struct finder backup_problems[];
+extern const struct promise backup_promises[];
 
 /* ---- series.c ------------------------------------------------------------ */
 

@@ -38,7 +38,7 @@ mounts(const struct task *t, const char *name)
 static bool
 has_process(const struct task *t)
 {
-	return t->status.state == TASK_RUNNING && t->status.container != NULL &&
+	return task_node_runs_it(t) && t->status.container != NULL &&
 	       t->status.container->pid != 0;
 }
 

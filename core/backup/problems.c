@@ -192,3 +192,36 @@ const struct finder backup_problems[] = {
 	{ 320, "backup-failed", OBJECT_SERIES, find_backup_failed },
 	{ 0 },
 };
+
+static bool
+backup_proved(const struct search *s, const void *object, int64_t *ret_at)
+{
+	const struct backup_series *x = object;
+
+	(void)s;
+	*ret_at = x->good_at;
+	return x->scheduled_at != 0;
+}
+
+static bool
+repository_proved(const struct search *s, const void *object, int64_t *ret_at)
+{
+	const struct backup_series *x = object;
+
+	(void)s;
+	*ret_at = x->known.read_at;
+	return x->scheduled_at != 0;
+}
+
+/* clang-format off */
+const struct promise backup_promises[] = {
+	{ "backup", OBJECT_SERIES, "a recent backup is in the target",
+	  "a backup, and a sample of it read back", backup_proved,
+	  { "backup-target-taken", "backup-too-old", "backup-failed",
+	    "backup-shrunk", "backup-of-other-data" } },
+	{ "backup-read", OBJECT_SERIES, "its backups can be restored",
+	  "the whole repository read, in turn", repository_proved,
+	  { "backup-damaged" } },
+	{ 0 },
+};
+/* clang-format on */

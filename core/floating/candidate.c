@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/checks/checks.h"
 #include "core/floating/floating.h"
 #include "core/floating/link.h"
 #include "core/proxy/proxy.h"
@@ -263,6 +264,10 @@ judge(const struct feature_node *n, const struct candidacy *c)
 		return judged(FITNESS_STARTING, "starts its proxy");
 	if (proxy_is_missing(n))
 		return judged(FITNESS_LAST_RESORT, "has no running proxy");
+	if (checks_why_unfit(n) != NULL)
+		return judged(FITNESS_LAST_RESORT, checks_why_unfit(n));
+	if (proxy_why_unfit(n) != NULL)
+		return judged(FITNESS_LAST_RESORT, proxy_why_unfit(n));
 	return judged(FITNESS_READY, "");
 }
 
@@ -342,6 +347,26 @@ candidate_leave_step(struct feature_node *n)
 		candidate_take_list(n, NULL);
 }
 
+/* Returns the argument for checks_hurry(). */
+static const char *
+held_address(const struct feature_node *n)
+{
+	const struct node_floating *self = n->self;
+	const char *ret = NULL;
+
+	for (uint32_t i = 0; i < self->list.all.count; i++) {
+		const struct candidacy *c = &self->v[i];
+
+		for (uint32_t k = 0;
+		     c->status.holds && k < c->of->spec.ips.count; k++)
+			if (strchr(c->of->spec.ips.v[k], ':') == NULL)
+				return c->of->spec.ips.v[k];
+		if (c->status.holds || c->of->spec.hook != NULL)
+			ret = "";
+	}
+	return ret;
+}
+
 static void
 candidate_step(struct feature_node *n)
 {
@@ -350,6 +375,7 @@ candidate_step(struct feature_node *n)
 	candidate_leave_step(n);
 	for (uint32_t i = 0; i < self->list.all.count; i++)
 		step(n, &self->v[i]);
+	checks_hurry(n, held_address(n));
 	if (!self->has_news)
 		return;
 	self->has_news = false;

@@ -269,6 +269,7 @@ const struct feature floating_feature = {
 	.name = "floating",
 	.handlers = floating_handlers,
 	.problems = floating_problems,
+	.promises = floating_promises,
 	.wakes = ON(ADDRESS) | ON(CLUSTER) | ON(NODE) | ON(ROLLOUT) |
 		 ON_SYSTEM_TASKS,
 	.step = floating_control,

@@ -15,6 +15,7 @@
 extern const struct feature floating_feature;
 extern const struct control_handler floating_handlers[];
 extern const struct finder floating_problems[];
+extern const struct promise floating_promises[];
 extern const struct feature_part candidate_part;
 
 /* Returns what the node must know, or NULL. It points into a and the tables. */

@@ -3,6 +3,7 @@
 
 #include "core/api/problems/finders.h"
 #include "core/base/str.h"
+#include "core/checks/checks.h"
 #include "core/floating/floating.h"
 #include "core/floating/trouble.h"
 
@@ -79,3 +80,21 @@ const struct finder floating_problems[] = {
 	{ 410, "address-at-risk", OBJECT_ADDRESS, find_address_at_risk },
 	{ 0 },
 };
+
+/* The holder's checks are evidence for the address, too. */
+static bool
+address_proved(const struct search *s, const void *object, int64_t *ret_at)
+{
+	*ret_at = checks_ports_proved_at(
+		s, ((const struct floating *)object)->holder);
+	return true;
+}
+
+/* clang-format off */
+const struct promise floating_promises[] = {
+	{ "address", OBJECT_ADDRESS, "a host that can serve has it",
+	  "a connection begun from outside", address_proved,
+	  { "address-down", "address-conflict", "address-hook-failed" } },
+	{ 0 },
+};
+/* clang-format on */

@@ -160,8 +160,9 @@ concerns_controllers(const struct task *before, const struct task *after)
 		return true; /* for homes_learn_unnamed() */
 	if (before->status.state == after->status.state)
 		return after->status.state == TASK_STARTING &&
-		       str_empty(before->status.err) !=
-			       str_empty(after->status.err);
+		       (!str_eq(before->status.err, after->status.err) ||
+			before->status.is_unproved !=
+				after->status.is_unproved);
 	return before->status.state <= TASK_PENDING || standby_is(after) ||
 	       (after->holds.count > 0 && after->status.state >= TASK_READY) ||
 	       after->status.state >= TASK_RUNNING;
@@ -692,25 +693,50 @@ note_running(struct task *t, const struct task_status *status)
 		t->running_at = t->status.timestamp;
 }
 
+/* Returns the status to store. The feature that asks for proof also ends the
+ * wait, and says meanwhile what is missing. */
+static struct task_status
+status_for(const struct controllers *m, const struct task *t,
+	   const struct task_status *reported)
+{
+	struct task_status s = *reported;
+
+	s.is_unproved = false;
+	if (s.state != TASK_RUNNING || t->status.state >= TASK_RUNNING)
+		return s;
+	s.is_unproved = t->status.is_unproved;
+	feature_each (f, wants_proof)
+		s.is_unproved |= (*f)->wants_proof(m->state, t);
+	if (s.is_unproved) {
+		s.state = TASK_STARTING;
+		s.message = "starting";
+		s.err = t->status.is_unproved ? t->status.err : NULL;
+	}
+	return s;
+}
+
 void
 controllers_task_status(struct controllers *m, struct now now,
 			const char *from_node, const char *task_id,
-			const struct task_status *status, struct tx *tx)
+			const struct task_status *reported, struct tx *tx)
 {
 	const struct task *old = state_get(m->state, OBJECT_TASK, task_id);
 	struct task *mine = task_in_tx(tx, task_id);
 	const struct task *t = mine != NULL ? mine : old;
+	struct task_status status;
 
-	if (t == NULL || !str_eq(t->node_id, from_node) ||
-	    status->state < t->status.state || status->state < TASK_ACCEPTED ||
-	    status->state > TASK_REJECTED || same_status(&t->status, status))
+	if (t == NULL || !str_eq(t->node_id, from_node))
+		return;
+	status = status_for(m, t, reported);
+	if (status.state < t->status.state || status.state < TASK_ACCEPTED ||
+	    status.state > TASK_REJECTED || same_status(&t->status, &status))
 		return;
 	if (mine == NULL) {
 		mine = object_clone(old);
 		tx_put(tx, mine, old->head.version.index);
 	}
-	note_running(mine, status);
-	take_status(mine, status);
+	note_running(mine, &status);
+	take_status(mine, &status);
 	mine->status.applied_at = now.wall_ns;
 	mine->status.applied_by = arena_strdup(object_arena(mine), m->node_id);
 }

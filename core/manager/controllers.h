@@ -125,7 +125,7 @@ bool controllers_is_current(const struct state *state, const struct service *s,
  * report. */
 void controllers_task_status(struct controllers *m, struct now now,
 			     const char *from_node, const char *task_id,
-			     const struct task_status *status, struct tx *tx);
+			     const struct task_status *reported, struct tx *tx);
 
 /* Returns whether a service belongs to the stack. */
 bool controllers_has_stack(const struct state *s, const char *name);

@@ -97,7 +97,7 @@ holds_for(const struct task *t, enum condition c)
 	bool started = t->status.state == TASK_STARTING &&
 		       !str_empty(t->status.health);
 
-	return t->status.state == TASK_RUNNING || (c == STARTED && started);
+	return task_node_runs_it(t) || (c == STARTED && started);
 }
 
 /* The history of a slot may have tasks with the same spec, from before another
@@ -215,7 +215,7 @@ has_run_once(const struct state *state, const struct service *s)
 	for (size_t i = 0; i < tasks.count; i++) {
 		const struct task *t = tasks.v[i];
 
-		if ((t->running_at != 0 || t->status.state == TASK_RUNNING) &&
+		if ((t->running_at != 0 || task_node_runs_it(t)) &&
 		    (s->fallback != NULL ? is_deployed(state, s, t)
 					 : controllers_is_current(state, s, t)))
 			return true;

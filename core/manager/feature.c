@@ -22,6 +22,7 @@ struct feature_controller {
 struct heard {
 	struct list link;
 	struct arena arena;
+	uint64_t at_ms;
 	max_align_t record[];
 };
 
@@ -65,7 +66,7 @@ heard_free(struct heard *h)
 
 void
 feature_take_report(struct controllers *m, const struct feature *f,
-		    const char *node_id, const void *report)
+		    const char *node_id, const void *report, uint64_t now_ms)
 {
 	struct feature_controller *k = &m->features[feature_index(f)];
 	void *old = map_del(&k->reports, node_id);
@@ -77,10 +78,17 @@ feature_take_report(struct controllers *m, const struct feature *f,
 	    (f->report_is_valid != NULL && !f->report_is_valid(report)))
 		return;
 	h = mem_new(sizeof(*h) + f->report->size);
+	h->at_ms = now_ms;
 	model_copy(f->report, report, &h->arena, h->record);
 	list_append(&k->heard, &h->link);
 	(void)map_put(&k->reports, arena_strdup(&h->arena, node_id), h->record);
 	k->is_due = true;
+}
+
+uint64_t
+feature_report_ms(const void *report)
+{
+	return container_of((void *)report, struct heard, record)->at_ms;
 }
 
 const struct map *
@@ -140,7 +148,7 @@ feature_changed(struct controllers *m, const struct change *c)
 		    (f->wakes & causes) != 0)
 			m->features[i].is_due = true;
 		if (c->type == OBJECT_NODE && c->after == NULL)
-			feature_take_report(m, f, o->id, NULL);
+			feature_take_report(m, f, o->id, NULL, 0);
 		releases |= f->releases;
 	}
 	return (releases & causes) != 0;

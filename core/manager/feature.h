@@ -19,6 +19,7 @@ struct feature_part;
 struct finder;
 struct homes_view;
 struct plan;
+struct promise;
 struct reference_source;
 
 /* Sets of object types, and of other causes for a step. */
@@ -62,6 +63,7 @@ struct feature {
 	/* Each of these lists ends with a row of zeros. */
 	const struct control_handler *handlers;
 	const struct finder *problems;
+	const struct promise *promises;
 
 	/* These fail with -EINVAL. A cluster that is being made has no s. */
 	int (*check_settings)(const struct state *s, const struct kvs *labels,
@@ -75,6 +77,9 @@ struct feature {
 	const char *(*holds_service)(const struct state *state,
 				     const struct service *s, struct arena *a);
 	uint64_t releases;
+	/* Returns whether t, which has begun to run, is to be STARTING until
+	 * the controller has evidence: see task_status.is_unproved. */
+	bool (*wants_proof)(const struct state *s, const struct task *t);
 
 	/* The secrets, configs and images that its objects name. */
 	const struct reference_source *references;
@@ -101,7 +106,10 @@ void feature_wake(struct controllers *m, const struct feature *f);
 
 /* Keeps a copy in the place of the node's last report. NULL: it has none. */
 void feature_take_report(struct controllers *m, const struct feature *f,
-			 const char *node_id, const void *report);
+			 const char *node_id, const void *report,
+			 uint64_t now_ms);
+/* Returns when a report of feature_reports() arrived. */
+uint64_t feature_report_ms(const void *report);
 /* Returns the reports to this leader, by the IDs of their nodes. */
 const struct map *feature_reports(const struct controllers *m,
 				  const struct feature *f);

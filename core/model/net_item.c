@@ -13,6 +13,7 @@
 #include "core/model/compose_names.h"
 #include "core/model/naming.h"
 #include "core/model/port.h"
+#include "core/model/status.h"
 #include "core/model/proxy/proxy.h"
 
 #define OPTION_MTU "com.docker.network.driver.mtu"
@@ -68,7 +69,8 @@ LOCAL_TYPE(net_task, "Task",
 	STRING(name, "Name", 5, 0),
 	STRINGS(names, "Names", 6, 0),
 	LIST(ports, "Ports", 7, 0, port_config),
-	LIST(routes, "Routes", 10, OMIT | SINCE(RELEASE_0_3), route_spec));
+	LIST(routes, "Routes", 10, OMIT | SINCE(RELEASE_0_3), route_spec),
+	BOOL(is_unproved, "IsUnproved", 11, OMIT));
 #undef THIS
 
 #define THIS struct net_item
@@ -319,7 +321,7 @@ net_state(const struct task *t)
 	if (str_empty(t->node_id) || t->status.state < TASK_ASSIGNED ||
 	    t->status.state > TASK_RUNNING)
 		return 0;
-	if (t->status.state < TASK_RUNNING)
+	if (!task_node_runs_it(t))
 		return NET_TASK_THERE;
 	return task_is_wanted(t) ? NET_TASK_UP : NET_TASK_DRAINING;
 }
@@ -387,6 +389,7 @@ make_task(const void *object, const char *network_id, struct arena *a,
 			x->ports.v = t->endpoint->ports.v;
 			x->ports.count = t->endpoint->ports.count;
 			x->routes = t->endpoint->routes;
+			x->is_unproved = t->status.is_unproved;
 		}
 		ret->task = x;
 		return true;

@@ -55,6 +55,7 @@ struct net_task {
 	 * port. */
 	LIST_OF(struct port_config) ports;
 	struct route_specs routes; /* likewise; see routes_ports() */
+	bool is_unproved;	   /* see struct task_status */
 };
 
 struct net_item {

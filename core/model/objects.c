@@ -8,6 +8,7 @@
 #include "core/model/objects.h"
 
 #include "core/codec/fields.h"
+#include "core/model/evidence.h"
 #include "core/model/proxy/proxy.h"
 #include "core/model/run.h"
 
@@ -480,6 +481,7 @@ TYPE(task_status, "TaskStatus",
 	PTR(proxy, "Proxy", 30, INTERNAL | SINCE(RELEASE_0_3), proxy_status),
 	STRINGS(unnamed, "Unnamed", 90, INTERNAL),
 	BOOL(keeps_unnamed, "KeepsUnnamed", 91, INTERNAL),
+	BOOL(is_unproved, "IsUnproved", 92, INTERNAL),
 	BOOL(lost, "Lost", 11, OMIT),
 	STRINGS(last_lines, "LastLines", 12, OMIT));
 #undef THIS
@@ -708,7 +710,8 @@ TYPE(node, "Node",
 	PTR(usage, "Usage", 20, OMIT, node_usage),
 	BOOL(keeps_volumes, "KeepsVolumes", 30, OMIT),
 	LIST(left, "Left", 31, INTERNAL, left_slot),
-	BOOL(brings_back, "BringsBack", 32, OMIT));
+	BOOL(brings_back, "BringsBack", 32, OMIT),
+	LIST(failed_checks, "FailedChecks", 33, INTERNAL, check_verdict));
 #undef THIS
 
 /* ---- network ----------------------------------------------------------- */

@@ -216,6 +216,9 @@ struct task_status {
 	 * see core/protocol/volume/unnamed.h. */
 	struct strings unnamed;
 	bool keeps_unnamed;
+	/* Set by the leader: its node says that it runs, but it is STARTING
+	 * until a feature has evidence that it works. */
+	bool is_unproved;
 };
 
 /* A task's attachment to a network. They have the order of the spec, with the
@@ -452,6 +455,7 @@ struct node_object {
 	bool keeps_volumes; /* during its drain: their tasks stop and wait */
 	LIST_OF(struct left_slot) left;
 	bool brings_back; /* those slots return to it */
+	LIST_OF(struct check_verdict) failed_checks; /* see evidence.h */
 };
 
 /* ---- cluster ----------------------------------------------------------- */

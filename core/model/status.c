@@ -94,3 +94,17 @@ task_cmp_place(const struct task *a, const struct task *b)
 		return 0;
 	return strcmp(str_or(a->node_id, ""), str_or(b->node_id, ""));
 }
+
+bool
+task_node_runs_it(const struct task *t)
+{
+	return t->status.state == TASK_RUNNING ||
+	       (t->status.state == TASK_STARTING && t->status.is_unproved);
+}
+
+bool
+task_is_unreachable(const struct task *t)
+{
+	return t->status.state == TASK_STARTING &&
+	       str_starts(str_or(t->status.err, ""), TASK_UNREACHABLE);
+}

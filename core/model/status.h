@@ -34,6 +34,12 @@ bool task_waits_for_move(const struct task *t);
 /* Its error is then the progress of the pull, and begins like this. */
 #define TASK_PULLS "pulling "
 bool task_is_pulling(const struct task *t);
+/* Returns whether t is RUNNING, or would be if it were proved to work. */
+bool task_node_runs_it(const struct task *t);
+/* The error of such a task begins like this; at last like the second. */
+#define TASK_AWAITS_PROXY "not reached yet: "
+#define TASK_UNREACHABLE "unreachable: "
+bool task_is_unreachable(const struct task *t);
 /* Returns whether t stays however long its node is down. Nothing replaces a
  * container without a service. */
 bool task_outlasts_absence(const struct task *t);

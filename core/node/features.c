@@ -7,6 +7,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/cert/certs.h"
+#include "core/checks/checks.h"
 #include "core/floating/floating.h"
 #include "core/node/request/request.h"
 #include "core/notify/notify.h"
@@ -15,11 +16,17 @@
 
 /* In the order of their steps. */
 const struct feature *const feature_rows[] = {
-	&proxy_feature,	   &floating_feature,
-	&cert_feature,	   &backup_feature,
-	&notify_feature,   &rollout_feature,
-	&images_topic,	   &volumes_topic,
-	&registries_topic, NULL,
+	&checks_feature,
+	&proxy_feature,
+	&floating_feature,
+	&cert_feature,
+	&backup_feature,
+	&notify_feature,
+	&rollout_feature,
+	&images_topic,
+	&volumes_topic,
+	&registries_topic,
+	NULL,
 };
 const size_t feature_count = ARRAY_LEN(feature_rows) - 1;
 _Static_assert(ARRAY_LEN(feature_rows) <= FEATURES_MAX + 1, "raise the limit");
@@ -44,6 +51,8 @@ order(struct feature_node *v, const void *o)
 		effect_add(v->node, EFFECT_FLOATING)->floating = o;
 	} else if (v->feature == &rollout_feature) {
 		effect_add(v->node, EFFECT_UPKEEP)->upkeep = o;
+	} else if (v->feature == &checks_feature) {
+		effect_add(v->node, EFFECT_HOST_CHECK)->host_check = o;
 	} else {
 		struct effect *e = effect_add(v->node, EFFECT_PROXY);
 		const struct bytes *packed = o;
@@ -63,6 +72,8 @@ features_take_event(struct node *n, const struct event *ev)
 		turn_to(&v, &floating_feature)->take_event(&v, ev->floating);
 	if (ev->type == EVENT_UPKEEP)
 		turn_to(&v, &rollout_feature)->take_event(&v, ev->upkeep);
+	if (ev->type == EVENT_HOST_CHECK)
+		turn_to(&v, &checks_feature)->take_event(&v, ev->host_check);
 	if (ev->type == EVENT_PROXY)
 		turn_to(&v, &proxy_feature)->take_event(&v, ev->proxy);
 }
@@ -123,6 +134,9 @@ view_of(struct node *n)
 		.node_id = n->node_id,
 		.cluster_id = n->cluster_id,
 		.hostname = n->host.description.hostname,
+		.default_addr = n->host.default_addr,
+		.disk = &n->volumes.probe.write.evidence,
+		.can_check = n->host.can_check,
 		.state = n->state,
 		.controllers = n->controllers,
 		.agent = n->agent,
@@ -294,7 +308,8 @@ features_take_report(struct node *n, const struct feature *f,
 		return;
 	n->changes.dirty = true;
 	if (f->part->take_report == NULL)
-		feature_take_report(n->controllers, f, node_id, report);
+		feature_take_report(n->controllers, f, node_id, report,
+				    n->now.mono_ms);
 	else if (report != NULL)
 		turn_to(&v, f)->take_report(&v, node_id, report);
 }

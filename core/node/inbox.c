@@ -6,6 +6,7 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/model/proxy/proxy.h"
+#include "core/protocol/host_check.h"
 #include "core/model/rollout.h"
 #include "core/node/link/peers_message.h"
 #include "core/protocol/api_event.h"
@@ -43,6 +44,7 @@ static const struct pointer event_pointers[] = {
 	MODEL(event, api_event, api_event),
 	MODEL(event, description, node_description),
 	MODEL(event, findings, findings_body),
+	MODEL(event, host_check, host_check_result),
 	MODEL(event, proxy, proxy_report),
 	MODEL(event, upkeep, upkeep_reports),
 	MODEL(event, usage, node_usage),
@@ -71,7 +73,8 @@ static const struct pointer event_pointers[] = {
 	ONE(event, network, WITH(
 		MANY(network_progress, failed, struct fact, failed_count, NULL),
 		MANY(network_progress, codes, int, failed_count, NULL),
-		MANY(network_progress, cut, struct ip, cut_count, NULL))),
+		MANY(network_progress, cut, struct ip, cut_count, NULL),
+		MANY(network_progress, narrow, struct ip, narrow_count, NULL))),
 	ONE(event, trust, WITH(
 		TEXT(trust_report, err),
 		TEXT(trust_report, cert),

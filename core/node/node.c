@@ -78,6 +78,7 @@ node_new(const struct node_config *config, struct now now)
 	n->host.version = arena_strdup(&n->host.config_arena, config->version);
 	n->host.root_dir =
 		arena_strdup(&n->host.config_arena, config->root_dir);
+	n->host.can_check = config->can_check;
 	n->host.runtime = arena_strdup(&n->host.config_arena, config->runtime);
 	n->host.kernel_version =
 		arena_strdup(&n->host.config_arena, config->kernel_version);
@@ -229,6 +230,8 @@ on_host(struct node *n, const struct event *ev)
 		identity_port(n, ev->trouble);
 	else if (ev->type == EVENT_RESULT)
 		change_take_result(n, ev->result);
+	else if (ev->type == EVENT_DOCTOR_CHECKED)
+		doctor_check_done(n, ev->findings);
 	else
 		on_measured(n, ev);
 }
@@ -265,9 +268,11 @@ take_event(struct node *n, const struct event *ev)
 	case EVENT_ADDRESSES:
 	case EVENT_PORT:
 	case EVENT_RESULT:
+	case EVENT_DOCTOR_CHECKED:
 		on_host(n, ev);
 		return;
 	case EVENT_FLOATING:
+	case EVENT_HOST_CHECK:
 	case EVENT_PROXY:
 	case EVENT_UPKEEP:
 		features_take_event(n, ev);
@@ -296,9 +301,6 @@ take_event(struct node *n, const struct event *ev)
 		return;
 	case EVENT_NETWORK:
 		network_report(n, ev->network);
-		return;
-	case EVENT_DOCTOR_CHECKED:
-		doctor_check_done(n, ev->findings);
 		return;
 	case EVENT_HOST_DOWN:
 	case EVENT_STOP:

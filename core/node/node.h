@@ -83,11 +83,12 @@ enum event_type {
 	EVENT_FLOATING,	      /* news from the link of a floating address */
 	EVENT_NETWORK,	      /* progress of the kernel's networks */
 	EVENT_DOCTOR_CHECKED, /* exactly one per EFFECT_DOCTOR_CHECK */
-	EVENT_PORT,   /* a port that this node needs was lost or regained */
-	EVENT_RESULT, /* exactly one per EFFECT_CALL */
-	EVENT_PROXY,  /* how far the proxy is */
-	EVENT_UPKEEP, /* ends an EFFECT_UPKEEP, unless the program exits */
-	EVENT_STOP,   /* the program is to exit; answered by EFFECT_STOPPED */
+	EVENT_PORT,	  /* a port that this node needs was lost or regained */
+	EVENT_RESULT,	  /* exactly one per EFFECT_CALL */
+	EVENT_PROXY,	  /* how far the proxy is */
+	EVENT_HOST_CHECK, /* news of an EFFECT_HOST_CHECK */
+	EVENT_UPKEEP,	  /* ends an EFFECT_UPKEEP, unless the program exits */
+	EVENT_STOP, /* the program is to exit; answered by EFFECT_STOPPED */
 	EVENT_HOST_DOWN, /* as EVENT_STOP, but the host shuts down, too */
 };
 
@@ -130,20 +131,21 @@ struct event {
 	/* API_EVENT: the type, the action, the ID, and the attributes that
 	 * belong to the action */
 	const struct api_event *api_event;
-	const struct node_usage *usage;		/* USAGE */
-	const struct disk_space *disk;		/* DISK_USED */
-	const struct link_report *link;		/* LINK */
-	const struct trust_report *trust;	/* TRUST */
-	const struct gossip_packet *gossip;	/* GOSSIP */
-	const struct log_piece *log_piece;	/* LOG_PIECE */
-	const struct host_addrs *addrs;		/* ADDRESSES */
-	const char *default_addr;		/* ADDRESSES; NULL: none */
-	const struct floating_news *floating;	/* FLOATING */
-	const struct network_progress *network; /* NETWORK */
-	const struct findings_body *findings;	/* DOCTOR_CHECKED */
-	const struct proxy_report *proxy;	/* PROXY */
-	const struct call_result *result;	/* RESULT */
-	const struct upkeep_reports *upkeep;	/* UPKEEP */
+	const struct node_usage *usage;		    /* USAGE */
+	const struct disk_space *disk;		    /* DISK_USED */
+	const struct link_report *link;		    /* LINK */
+	const struct trust_report *trust;	    /* TRUST */
+	const struct gossip_packet *gossip;	    /* GOSSIP */
+	const struct log_piece *log_piece;	    /* LOG_PIECE */
+	const struct host_addrs *addrs;		    /* ADDRESSES */
+	const char *default_addr;		    /* ADDRESSES; NULL: none */
+	const struct floating_news *floating;	    /* FLOATING */
+	const struct network_progress *network;	    /* NETWORK */
+	const struct findings_body *findings;	    /* DOCTOR_CHECKED */
+	const struct proxy_report *proxy;	    /* PROXY */
+	const struct host_check_result *host_check; /* HOST_CHECK */
+	const struct call_result *result;	    /* RESULT */
+	const struct upkeep_reports *upkeep;	    /* UPKEEP */
 	const char *trouble; /* PORT: what is wrong; NULL: the port is usable */
 };
 
@@ -177,12 +179,13 @@ enum effect_type {
 	/* Check this host and the paths to other nodes. One check runs at a
 	 * time; answered by EVENT_DOCTOR_CHECKED. */
 	EFFECT_DOCTOR_CHECK,
-	EFFECT_JOURNAL, /* write body to the daemon's log */
-	EFFECT_SUPPLY,	/* order for secrets, configs and images */
-	EFFECT_VOLUMES, /* a job on volumes or paths */
-	EFFECT_CALL,	/* core/protocol/call.h */
-	EFFECT_PROXY,	/* body: a packed struct proxy_order */
-	EFFECT_UPKEEP,	/* a job of an upgrade or a reboot */
+	EFFECT_JOURNAL,	   /* write body to the daemon's log */
+	EFFECT_SUPPLY,	   /* order for secrets, configs and images */
+	EFFECT_VOLUMES,	   /* a job on volumes or paths */
+	EFFECT_CALL,	   /* core/protocol/call.h */
+	EFFECT_PROXY,	   /* body: a packed struct proxy_order */
+	EFFECT_HOST_CHECK, /* core/protocol/host_check.h; one run at a time */
+	EFFECT_UPKEEP,	   /* a job of an upgrade or a reboot */
 };
 
 struct network_wanted {
@@ -274,6 +277,7 @@ struct effect {
 	const struct supply_order *supply;	      /* SUPPLY */
 	const struct volume_job *volume_job;	      /* VOLUMES */
 	const struct call_order *call;		      /* CALL */
+	const struct host_check_order *host_check;    /* HOST_CHECK */
 	const struct upkeep_order *upkeep;	      /* UPKEEP */
 };
 
@@ -318,6 +322,7 @@ struct node_config {
 	 * driver can log it.
 	 */
 	const struct request *first;
+	bool can_check; /* the driver carries out EFFECT_HOST_CHECK */
 };
 
 /* Copies what it needs: config is borrowed for the call. */

@@ -30,7 +30,8 @@ struct node_host {
 	struct arena description_arena;
 	struct buf images, given; /* see struct node_config */
 	bool shares;		  /* given is known */
-	uint64_t images_hash;	  /* hash of both; 0: not known yet */
+	bool can_check;
+	uint64_t images_hash; /* hash of both; 0: not known yet */
 	uint64_t image_count;
 	/* How full the disk with the images is, in per cent; 0: reported. */
 	uint64_t disk_used;

@@ -50,7 +50,10 @@ void view_doubt(struct view *v, const char *node_id, enum doubt d);
  * addresses on the ingress network. They count as SILENT until the next call.
  */
 void view_cut(struct view *v, const struct ip *balancers, size_t count);
-/* Returns how many of those nodes respond according to gossip. */
+/* The same for nodes that answer small packets, but not those of the networks'
+ * full size. They still get connections. */
+void view_narrow(struct view *v, const struct ip *balancers, size_t count);
+/* Returns how many nodes of view_cut() respond according to gossip. */
 size_t view_cut_count(const struct view *v);
 /* Returns true if the managers have sent an item about the node or a task on
  * it. */
@@ -126,6 +129,8 @@ struct network_progress {
 	uint32_t path_mtu;
 	const struct ip *cut; /* see view_cut() */
 	size_t cut_count;
+	const struct ip *narrow; /* see view_narrow() */
+	size_t narrow_count;
 	bool tested; /* cut is known for all other nodes, and there are some */
 };
 
@@ -146,6 +151,19 @@ struct view_mesh {
 };
 /* As of the last view_facts(). Valid until the next one. */
 struct view_mesh view_mesh(const struct view *v);
+
+/* A node on the ingress network. Its strings are borrowed. */
+struct view_peer {
+	const char *id, *data_addr;
+	enum doubt doubt; /* of gossip */
+	bool is_cut, is_narrow;
+};
+struct view_peers {
+	struct view_peer *v; /* sorted by ID; this node is among them */
+	uint32_t count;
+	uint16_t vxlan_port;
+};
+struct view_peers view_peers(struct view *v, struct arena *a);
 
 /* Returns the items of PROXY_NETWORK and of the running tasks with routes, and
  * the IDs of the nodes in doubt; all borrowed. None: this node has no proxy. */

@@ -191,6 +191,8 @@ enum op {
 	OP_VOLUME_UNDELETE = 157,
 	OP_DATA_LIST = 158,
 	OP_DATA_WARNINGS = 159,
+	/* core/api/problems/promises.c */
+	OP_PROMISE_LIST = 160,
 	OP_END /* one more than the last operation */
 };
 

@@ -28,9 +28,14 @@ proxy_inherit(struct proxy_table *t, const struct proxy_table *from)
 		if (was == NULL)
 			continue;
 		g->is_open = was->is_open;
-		g->since_ms = was->since_ms;
-		g->probe_ms = was->probe_ms;
+		g->watch = was->watch;
 	}
+	for (uint32_t i = 0; i < t->draining.count; i++)
+		for (uint32_t k = 0; k < from->draining.count; k++)
+			if (str_eq(t->draining.v[i].task_id,
+				   from->draining.v[k].task_id))
+				t->draining.v[i].since_ms =
+					from->draining.v[k].since_ms;
 	for (uint32_t i = 0; i < t->certs.count; i++) {
 		struct proxy_cert *c = t->certs.v[i];
 		const struct proxy_cert *was =
@@ -106,9 +111,10 @@ remove_servers(struct step *s, const struct proxy_backend *was)
 	for (uint32_t i = 0; was->section != NULL && i < was->gates.count;
 	     i++) {
 		const struct proxy_gate *g = was->gates.v[i];
+		const struct proxy_gate *next = gate_in(b, g->key);
 		const char *name;
 
-		if (!g->is_added || gate_in(b, g->key) != NULL)
+		if (!g->is_added || (next != NULL && next->is_open))
 			continue;
 		name = arena_printf(s->a, "%s/%s", was->section, g->server);
 		say(s, "disable server %s", name);

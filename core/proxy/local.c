@@ -1,11 +1,15 @@
 /* local.c - passes this node's items to its proxy, and the answers to the
  * agent. */
 #include "core/agent/agent.h"
+#include "core/base/str.h"
+#include "core/checks/checks.h"
 #include "core/manager/cert_find.h"
 #include "core/manager/controllers_impl.h"
 #include "core/overlay/view.h"
 #include "core/proxy/proxy.h"
 #include "core/proxy/table.h"
+
+#define TRAFFIC_MS 9000 /* between reports that have counters */
 
 struct node_proxy {
 	bool is_wanted;
@@ -14,6 +18,10 @@ struct node_proxy {
 	int64_t pid;
 	uint64_t dismissals;
 	struct cert_period period; /* for which its certificates are chosen */
+	bool is_urgent;
+	struct arena arena;
+	struct proxy_report last; /* of the driver, in arena */
+	uint64_t reported_ms;
 };
 
 /* An empty order makes the driver forget the proxy. */
@@ -55,6 +63,7 @@ renew(struct feature_node *n)
 				 .dismissals = self->dismissals };
 	struct agent_proxy container = { 0 };
 
+	o.is_urgent = self->is_urgent = checks_are_urgent(n);
 	o.items = view_proxy_items(n->view, &a, &o.silent);
 	self->is_wanted = o.items.count > 0;
 	self->period = period_of(o.items, n->now.wall_ns);
@@ -75,6 +84,7 @@ proxy_step(struct feature_node *n)
 	if (n->view == NULL || n->agent == NULL || !n->has_containers) {
 		if (self->hash != 0)
 			send_order(n, &(struct proxy_order){ 0 });
+		arena_fini(&self->arena);
 		*self = (struct node_proxy){ 0 };
 		return;
 	}
@@ -83,6 +93,7 @@ proxy_step(struct feature_node *n)
 	if (n->view_generation != self->generation ||
 	    n->now.wall_ns < self->period.from ||
 	    n->now.wall_ns >= self->period.until ||
+	    self->is_urgent != checks_are_urgent(n) ||
 	    (self->is_wanted && agent_proxy(n->agent).pid != self->pid))
 		renew(n);
 	self->generation = n->view_generation;
@@ -98,13 +109,71 @@ proxy_deadline(const struct feature_node *n)
 	return n->now.mono_ms + plan_ms_until(n->now, self->period.until);
 }
 
+/* Times and counters can wait for the next regular report. */
+static bool
+is_urgent_news(const struct proxy_news *was, const struct proxy_news *is)
+{
+	struct proxy_news x = *was, y = *is;
+	uint64_t failing = 0;
+
+	for (uint32_t i = 0; i < x.traffic.count; i++)
+		failing += x.traffic.v[i].failing_percent > 0;
+	for (uint32_t i = 0; i < y.traffic.count; i++)
+		failing -= y.traffic.v[i].failing_percent > 0;
+	x.answer_ms = x.answer_ms != 0;
+	y.answer_ms = y.answer_ms != 0;
+	x.connection_ms = x.connection_ms != 0;
+	y.connection_ms = y.connection_ms != 0;
+	x.traffic.count = y.traffic.count = 0;
+	return failing != 0 || !model_equal(&proxy_news_type, &x, &y);
+}
+
 static void
 proxy_take_report(struct feature_node *n, const void *report)
 {
 	const struct proxy_report *r = report;
+	struct node_proxy *self = n->self;
+	const bool is_urgent = is_urgent_news(&self->last.news, &r->news);
+	const bool has_traffic = r->news.traffic.count > 0;
 
-	if (n->agent != NULL)
-		agent_proxy_status(n->agent, r->task_id, &r->status, n->now);
+	if (n->agent == NULL)
+		return;
+	if (!str_empty(r->status.failure) &&
+	    !str_eq(r->status.failure, self->last.status.failure))
+		n->say(n->node, true, "the proxy: %s", r->status.failure);
+	agent_proxy_status(n->agent, r->task_id, &r->status, n->now);
+	arena_fini(&self->arena);
+	model_copy(&proxy_report_type, r, &self->arena, &self->last);
+	if (!is_urgent &&
+	    n->now.mono_ms <
+		    self->reported_ms +
+			    (has_traffic ? TRAFFIC_MS : EVIDENCE_REPORT_MS))
+		return;
+	self->reported_ms = n->now.mono_ms;
+	n->report_changed(n);
+}
+
+static void *
+proxy_make_report(struct feature_node *n)
+{
+	const struct node_proxy *self = n->self;
+	struct proxy_news news = self->last.news;
+
+	news.answer_ms = evidence_age_ms(
+		&(struct evidence){ .proved_ms = news.answer_ms },
+		n->now.mono_ms);
+	news.connection_ms = evidence_age_ms(
+		&(struct evidence){ .proved_ms = news.connection_ms },
+		n->now.mono_ms);
+	return !str_empty(news.task_id)
+		       ? model_dup(&proxy_news_type, &news, n->arena)
+		       : NULL;
+}
+
+static void
+proxy_fini(void *self)
+{
+	arena_fini(&((struct node_proxy *)self)->arena);
 }
 
 const struct feature_part proxy_part = {
@@ -112,6 +181,8 @@ const struct feature_part proxy_part = {
 	.step = proxy_step,
 	.deadline = proxy_deadline,
 	.take_event = proxy_take_report,
+	.report = proxy_make_report,
+	.fini = proxy_fini,
 };
 
 void
@@ -136,4 +207,15 @@ proxy_is_missing(const struct feature_node *n)
 {
 	return proxy_is_wanted(n) && n->agent != NULL &&
 	       !agent_proxy(n->agent).serves;
+}
+
+const char *
+proxy_why_unfit(const struct feature_node *n)
+{
+	const struct node_proxy *p = n->parts[feature_index(&proxy_feature)];
+
+	if (n->agent == NULL || str_empty(p->last.unfit) ||
+	    !str_eq(p->last.task_id, agent_proxy(n->agent).task_id))
+		return NULL;
+	return p->last.unfit;
 }

@@ -9,12 +9,17 @@
 #include "core/model/compose_names.h"
 #include "core/model/naming.h"
 #include "core/proxy/proxy.h"
+#include "core/proxy/rules.h"
+#include "core/proxy/survey.h"
 
 struct route_row {
 	const char *url, *service;
 	struct route_spec spec;
 	uint64_t tasks, proxies; /* that are ready */
 	const char *cert, *state, *reason;
+	/* See ROUTE_WORKS: of the whole route, and of its rules alone. */
+	const char *verdict, *rules;
+	uint64_t requests, errors, latency_ms;
 };
 
 /* clang-format off */
@@ -27,100 +32,14 @@ LOCAL_TYPE(route_row, "RouteRow",
 	U64(proxies, "Proxies", 5, 0),
 	STRING(cert, "Certificate", 6, 0),
 	STRING(state, "State", 7, 0),
-	STRING(reason, "Reason", 8, 0));
+	STRING(reason, "Reason", 8, 0),
+	STRING(verdict, "Verdict", 20, 0),
+	STRING(rules, "Rules", 24, 0),
+	U64(requests, "Requests", 21, 0),
+	U64(errors, "Errors", 22, 0),
+	U64(latency_ms, "LatencyMs", 23, 0));
 #undef THIS
 /* clang-format on */
-
-/* The proxies of the ready nodes. */
-struct survey {
-	const struct state *state;
-	struct arena *a;
-	LIST_OF(const struct proxy_status *) serving;
-	const char *trouble; /* of one that does not serve all; or NULL */
-};
-
-/* Returns NULL if the proxy works, or is still starting. */
-static const char *
-failure_of(const struct task *t, struct arena *a)
-{
-	const struct strings *lines = &t->status.last_lines;
-
-	if (proxy_status_of(t) != NULL)
-		return str_or(t->status.proxy->failure, NULL);
-	if (!task_is_wanted(t) || !task_state_ended(t->status.state))
-		return NULL;
-	return arena_printf(a, "%s%s%s%s",
-			    proxy_is_task(t) ? ""
-					     : "the new image does not work: ",
-			    str_or(t->status.err, "it has ended"),
-			    lines->count > 0 ? ": " : "",
-			    lines->count > 0 ? lines->v[lines->count - 1] : "");
-}
-
-/* Returns the failed trial of a new image on the proxy's node, or else t. */
-static const struct task *
-or_failed_trial(const struct state *s, const struct task *t)
-{
-	const struct task *trial = t != NULL && proxy_is_outdated(s, t)
-					   ? proxy_trial_on(s, t->node_id)
-					   : NULL;
-
-	return trial != NULL && trial->status.state > TASK_COMPLETE ? trial : t;
-}
-
-static struct survey
-survey_of(const struct state *state, struct arena *a)
-{
-	struct survey v = { state, .a = a };
-	struct task_span all = state_tasks_of_service(state, "");
-
-	for (size_t i = 0; i < all.count; i++) {
-		const struct task *t = all.v[i];
-		const struct proxy_status *s = proxy_status_of(t);
-		const struct node_object *n =
-			state_get(state, OBJECT_NODE, str_or(t->node_id, ""));
-		const char *why;
-
-		if (!proxy_is_task(t) || t->desired_state == TASK_REMOVE ||
-		    n == NULL || n->status.state != NODE_READY)
-			continue;
-		why = failure_of(or_failed_trial(state, t), a);
-		if (s != NULL && s->serves)
-			*array_push(&v.serving, a) = s;
-		else if (why == NULL)
-			why = str_or(t->status.err, "it is starting");
-		if (why != NULL)
-			v.trouble = arena_printf(a, "the proxy on %s: %s",
-						 n->description.hostname, why);
-	}
-	return v;
-}
-
-/* Counts the running tasks to which a proxy can connect, and the others. */
-static uint64_t
-count_ready(const struct survey *v, const struct service *s, uint64_t port,
-	    uint64_t *ret_closed)
-{
-	struct task_span all = state_tasks_of_service(v->state, s->head.id);
-	uint64_t ready = 0;
-
-	*ret_closed = 0;
-	for (size_t i = 0; i < all.count; i++) {
-		const struct task *t = all.v[i];
-		bool closed = v->serving.count > 0;
-		const char *key;
-
-		if (!task_is_wanted(t) || t->status.state != TASK_RUNNING ||
-		    routes_find_port(routes_of(t->endpoint), port) < 0)
-			continue;
-		key = arena_printf(v->a, "%s:%d", t->head.id, (int)port);
-		for (uint32_t k = 0; closed && k < v->serving.count; k++)
-			closed = strings_has(&v->serving.v[k]->closed, key);
-		*ret_closed += closed;
-		ready += !closed;
-	}
-	return ready;
-}
 
 static const char *
 forward_fault(const struct survey *v, const struct service *of, const char *url)
@@ -129,7 +48,6 @@ forward_fault(const struct survey *v, const struct service *of, const char *url)
 	const struct service *s;
 	struct route_forward f;
 	struct err ignored;
-	uint64_t closed;
 
 	if (str_empty(url) || route_forward_read(url, v->a, &f, &ignored) < 0)
 		return NULL;
@@ -137,7 +55,7 @@ forward_fault(const struct survey *v, const struct service *of, const char *url)
 			arena_printf(v->a, "%s_%s", stack, f.service));
 	if (s == NULL || routes_of(s->spec.endpoint).count == 0)
 		s = state_named(v->state, OBJECT_SERVICE, f.service);
-	if (s != NULL && count_ready(v, s, f.port, &closed) > 0)
+	if (s != NULL && survey_reach(v, s, f.port).ready > 0)
 		return NULL;
 	return arena_printf(v->a,
 			    "forward auth needs a running service %s with a "
@@ -150,8 +68,8 @@ static const char *
 own_fault(const struct survey *v, const struct service *s,
 	  const struct route_spec *r)
 {
+	const struct reach reach = survey_reach(v, s, r->port);
 	struct kvs users;
-	uint64_t closed;
 	struct err e;
 
 	if (v->serving.count == 0 && v->trouble == NULL &&
@@ -160,13 +78,19 @@ own_fault(const struct survey *v, const struct service *s,
 	if (!str_empty(r->users) &&
 	    proxy_users(v->state, r->users, v->a, &users, &e) < 0)
 		return arena_strdup(v->a, e.msg);
-	if (count_ready(v, s, r->port, &closed) == 0 && closed > 0)
-		return arena_printf(v->a,
-				    "no task accepts connections at 0.0.0.0:%d",
-				    (int)r->port);
+	if (reach.ready == 0 && reach.closed > 0)
+		return arena_printf(
+			v->a,
+			reach.all_hang ? "its tasks accept connections at port "
+					 "%d, but answer no request"
+				       : "no task accepts connections at "
+					 "0.0.0.0:%d",
+			(int)r->port);
 	for (uint32_t i = 0; i < v->serving.count; i++) {
-		const char *why = kvs_get(&v->serving.v[i]->refused, r->host);
-		const struct kvs *contested = &v->serving.v[i]->contested;
+		const char *why =
+			kvs_get(&v->serving.v[i].status->refused, r->host);
+		const struct kvs *contested =
+			&v->serving.v[i].status->contested;
 		const char *other =
 			contested->count > 0
 				? kvs_get(contested, route_name(r, v->a))
@@ -186,6 +110,18 @@ own_fault(const struct survey *v, const struct service *s,
 }
 
 static bool
+restart_tasks(const struct search *s, const struct service *service,
+	      struct problem *ret)
+{
+	ret->remedy = arena_printf(
+		s->a,
+		"see \"swarm service logs %s\" for the cause; to "
+		"replace its tasks: swarm service update --force %s",
+		service->spec.name, service->spec.name);
+	return true;
+}
+
+static bool
 find_route_broken(const struct search *s, const void *object,
 		  struct problem *ret)
 {
@@ -195,7 +131,7 @@ find_route_broken(const struct search *s, const void *object,
 
 	if (all.count == 0)
 		return false;
-	v = survey_of(s->env->state, s->a);
+	v = survey_of(s->env, s->a);
 	for (uint32_t i = 0; i < all.count; i++) {
 		const char *why = own_fault(&v, service, &all.v[i]);
 
@@ -203,6 +139,8 @@ find_route_broken(const struct search *s, const void *object,
 			continue;
 		ret->cause = arena_printf(s->a, "%s: %s",
 					  route_name(&all.v[i], s->a), why);
+		if (survey_reach(&v, service, all.v[i].port).all_hang)
+			return restart_tasks(s, service, ret);
 		ret->remedy = arena_printf(s->a,
 					   "correct that, then: swarm route ls "
 					   "--filter service=%s",
@@ -217,13 +155,11 @@ find_proxy_failing(const struct search *s, const void *object,
 		   struct problem *ret)
 {
 	const struct node_object *n = object;
-	const struct task *t = or_failed_trial(
-		s->env->state, proxy_task_on(s->env->state, n->head.id));
+	const struct task *t;
 
-	if (t == NULL || n->status.state != NODE_READY ||
-	    failure_of(t, s->a) == NULL)
+	ret->cause = survey_failure(s->env, n, s->a, &t);
+	if (ret->cause == NULL || n->status.state != NODE_READY)
 		return false;
-	ret->cause = failure_of(t, s->a);
 	ret->remedy =
 		arena_printf(s->a,
 			     "see: swarm logs %s; or change --proxy-image or "
@@ -231,6 +167,155 @@ find_proxy_failing(const struct search *s, const void *object,
 			     t->name);
 	return true;
 }
+
+/* Returns NULL if all proxies can use all tasks. */
+static const char *
+reach_fault(const struct survey *v, const struct reach *r)
+{
+	const struct search s = { v->env, .a = v->a };
+
+	if (r->faulty == NULL)
+		return NULL;
+	return arena_printf(
+		v->a, "%s on %s %s %s", problem_task_name(&s, r->faulty),
+		problem_host_name(&s, r->faulty->node_id),
+		r->hangs ? "answers no request of the proxy on"
+			 : "accepts no connection from the proxy on",
+		name_list_text(&r->blind, v->a));
+}
+
+static bool
+find_task_unreachable(const struct search *s, const void *object,
+		      struct problem *ret)
+{
+	const struct service *service = object;
+	const struct route_specs ports =
+		routes_ports(service->spec.endpoint, s->a);
+	struct survey v;
+
+	if (ports.count == 0)
+		return false;
+	v = survey_of(s->env, s->a);
+	for (uint32_t i = 0; i < ports.count; i++) {
+		const struct reach r =
+			survey_reach(&v, service, ports.v[i].port);
+
+		ret->cause = r.ready > 0 ? reach_fault(&v, &r) : NULL;
+		if (ret->cause == NULL)
+			continue;
+		if (r.hangs || r.blind.count == v.serving.count)
+			return restart_tasks(s, service, ret);
+		ret->remedy = "other proxies reach it, so check the network "
+			      "between those hosts: swarm doctor";
+		return true;
+	}
+	return false;
+}
+
+static bool
+find_route_failing(const struct search *s, const void *object,
+		   struct problem *ret)
+{
+	const struct service *service = object;
+	const struct route_specs all = routes_of(service->spec.endpoint);
+	const struct survey v = { s->env, s->env->state, .a = s->a };
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct route_traffic t = survey_traffic(&v, &all.v[i]);
+
+		if (t.failing_percent == 0)
+			continue;
+		ret->cause = arena_printf(
+			s->a,
+			"%s: %d%% of its latest requests got a status of 5xx",
+			t.route, (int)min_u64(t.failing_percent, 100));
+		ret->remedy = arena_printf(s->a,
+					   "see the other problems, and: swarm "
+					   "service logs %s",
+					   service->spec.name);
+		return true;
+	}
+	return false;
+}
+
+#define OLD_RULES                                                              \
+	"its daemon is down, but its proxy still takes connections, by old "   \
+	"rules"
+
+static bool
+find_proxy_outdated(const struct search *s, const void *object,
+		    struct problem *ret)
+{
+	const struct node_object *n = object;
+	bool is_old = false;
+
+	if (n->status.state == NODE_READY)
+		return false;
+	state_each (struct service, x, s->env->state, OBJECT_SERVICE)
+		is_old |= routes_of(x->spec.endpoint).count > 0 &&
+			  rules_on(s->env, n,
+				   rules_wanted(s->env->state, x, s->a)) ==
+				  RULES_OLD;
+	ret->cause = OLD_RULES ": newer guards do not hold there";
+	ret->remedy = "start its daemon, or shut the host down";
+	return is_old;
+}
+
+/* ---- promises ------------------------------------------------------------ */
+
+static bool
+proxy_proved(const struct search *s, const void *object, int64_t *ret_at)
+{
+	const struct node_object *n = object;
+	const struct proxy_news *news =
+		proxy_news_of(s->env->controllers, n->head.id);
+
+	if (news != NULL)
+		*ret_at = promise_time(s, news, news->answer_ms);
+	return proxy_task_on(s->env->state, n->head.id) != NULL;
+}
+
+/* The oldest evidence of any proxy counts. */
+static bool
+routes_proved(const struct search *s, const void *object, int64_t *ret_at)
+{
+	const struct service *service = object;
+	const struct route_specs ports =
+		routes_ports(service->spec.endpoint, s->a);
+	struct survey v;
+	bool is_whole;
+
+	if (ports.count == 0)
+		return false;
+	v = survey_of(s->env, s->a);
+	is_whole = v.trouble == NULL;
+	for (uint32_t i = 0; i < ports.count; i++)
+		is_whole &=
+			survey_reach(&v, service, ports.v[i].port).ready > 0;
+	for (uint32_t i = 0; is_whole && i < v.serving.count; i++) {
+		const struct proxy_news *news = v.serving.v[i].news;
+		const int64_t at =
+			news == NULL
+				? 0
+				: promise_time(s, news, news->connection_ms);
+
+		*ret_at = i == 0 || at < *ret_at ? at : *ret_at;
+	}
+	return true;
+}
+
+/* clang-format off */
+const struct promise proxy_promises[] = {
+	{ "proxy", OBJECT_NODE, "its proxy serves by the current rules",
+	  "a request, and digests of its rules", proxy_proved,
+	  { "proxy-failing", "proxy-outdated", PROBLEM_HOST_DOWN } },
+	{ "routes", OBJECT_SERVICE, "its routes answer",
+	  "a connection from each proxy to each task", routes_proved,
+	  { "route-broken", "route-failing", "task-unreachable",
+	    "too-few-replicas" } },
+	{ 0 },
+};
+/* clang-format on */
 
 /* ---- the list ------------------------------------------------------------ */
 
@@ -245,24 +330,109 @@ cert_fault(const struct survey *v, const struct site_cert *c, int64_t now_ns)
 					   : NULL;
 }
 
-static void
-judge(const struct survey *v, const struct service *s, struct route_row *row)
+struct fault {
+	const char *why; /* NULL: there is none */
+	const char *verdict;
+};
+
+static struct fault
+rules_fault(const struct survey *v, const struct service *s)
 {
-	uint64_t closed;
+	const struct rules_digests want = rules_wanted(v->state, s, v->a);
+	struct fault ret = { 0 };
+
+	state_each (struct node_object, n, v->state, OBJECT_NODE) {
+		const enum rules_state state = rules_on(v->env, n, want);
+		const char *host = n->description.hostname;
+
+		if (state == RULES_OLD)
+			return (struct fault){
+				arena_printf(v->a, "%s: " OLD_RULES, host),
+				ROUTE_FAILS
+			};
+		if (state == RULES_AWAITED)
+			ret = (struct fault){
+				arena_printf(
+					v->a,
+					"the proxy on %s has not confirmed "
+					"the rules yet",
+					host),
+				ROUTE_WAITS
+			};
+	}
+	return ret;
+}
+
+/* Returns why no visitor is served. */
+static struct fault
+outage_of(const struct survey *v, const struct service *s,
+	  const struct route_row *row)
+{
+	const char *own = own_fault(v, s, &row->spec);
+	const bool is_stopped = proxy_service_of(s, v->a)->is_stopped;
+
+	if (row->proxies == 0 && v->trouble != NULL)
+		return (struct fault){ v->trouble, v->is_starting
+							   ? ROUTE_WAITS
+							   : ROUTE_FAILS };
+	if (own != NULL)
+		return (struct fault){ own, ROUTE_FAILS };
+	if (row->proxies == 0)
+		return (struct fault){ "the proxies are starting",
+				       ROUTE_WAITS };
+	if (row->tasks == 0 && row->spec.port != 0)
+		return (struct fault){ "no task is ready",
+				       is_stopped ? ROUTE_WORKS : ROUTE_WAITS };
+	return (struct fault){ 0 };
+}
+
+/* Returns why some visitors are not served. A proxy that takes no connections
+ * is a fault of its host, not of a change. */
+static struct fault
+lapse_of(const struct survey *v, const struct reach *reach, struct fault rules)
+{
+	if (v->fails_serving)
+		return (struct fault){ v->trouble, ROUTE_FAILS };
+	if (rules.why != NULL)
+		return rules;
+	if (v->trouble != NULL)
+		return (struct fault){ v->trouble, v->is_starting
+							   ? ROUTE_WAITS
+							   : ROUTE_WARNS };
+	return (struct fault){ reach_fault(v, reach), ROUTE_WARNS };
+}
+
+/* The reason of row is that of its certificate so far. A name may not point
+ * here yet, so that fails no deployment. */
+static void
+judge(const struct survey *v, const struct service *s, struct fault rules,
+      struct route_row *row)
+{
+	const struct reach reach = survey_reach(v, s, row->spec.port);
+	const struct route_traffic t = survey_traffic(v, &row->spec);
+	const char *cert = row->reason;
+	struct fault outage, lapse = lapse_of(v, &reach, rules);
 
 	row->proxies = v->serving.count;
-	row->tasks = count_ready(v, s, row->spec.port, &closed);
-	row->reason = str_or(own_fault(v, s, &row->spec), row->reason);
-	if (row->proxies == 0)
-		row->reason =
-			str_or(v->trouble,
-			       str_or(row->reason, "the proxies are starting"));
-	if (row->reason == NULL && row->tasks == 0 && row->spec.port != 0)
-		row->reason = "no task is ready";
-	row->state = row->reason != NULL  ? "down"
-		     : v->trouble != NULL ? "partial"
-					  : "ready";
-	row->reason = str_or(row->reason, v->trouble);
+	row->tasks = reach.ready;
+	row->requests = t.requests;
+	row->errors = t.errors;
+	row->latency_ms = t.requests > 0 ? t.latency_sum_ms / t.requests : 0;
+	outage = outage_of(v, s, row);
+	if (lapse.why == NULL && t.failing_percent > 0)
+		lapse.why = "many of its requests get a status of 5xx";
+	row->state = outage.why != NULL || cert != NULL ? "down"
+		     : lapse.why != NULL		? "partial"
+							: "ready";
+	if (outage.why == NULL && cert != NULL &&
+	    (lapse.why == NULL || str_eq(lapse.verdict, ROUTE_WARNS)))
+		outage = (struct fault){ cert, ROUTE_WARNS };
+	if (outage.why == NULL)
+		outage = lapse;
+	row->rules = v->fails_serving ? ROUTE_FAILS
+				      : str_or(rules.verdict, ROUTE_WORKS);
+	row->reason = outage.why;
+	row->verdict = outage.why != NULL ? outage.verdict : ROUTE_WORKS;
 }
 
 static struct route_row
@@ -291,7 +461,7 @@ control_route_list(struct control *c)
 					      NULL };
 	struct cert_finder certs =
 		cert_finder(c->env->state, c->env->now.wall_ns, c->a);
-	struct survey v = survey_of(c->env->state, c->a);
+	struct survey v = survey_of(c->env, c->a);
 	const struct service *s;
 	struct control_list l;
 	struct filters f;
@@ -302,12 +472,15 @@ control_route_list(struct control *c)
 	control_list_begin(c, state_all(v.state, OBJECT_SERVICE), &l);
 	while ((s = control_list_each(&l)) != NULL) {
 		struct route_specs all = routes_of(s->spec.endpoint);
+		struct fault rules = { 0 };
 
+		if (all.count > 0)
+			rules = rules_fault(&v, s);
 		for (uint32_t i = 0; i < all.count; i++) {
 			struct route_row row = row_of(c, &certs, &v, &all.v[i]);
 
 			row.service = s->spec.name;
-			judge(&v, s, &row);
+			judge(&v, s, rules, &row);
 			if (control_filter_prefix(&f, "host", row.spec.host) &&
 			    control_filter_prefix(&f, "service", row.service) &&
 			    control_filter_prefix(&f, "state", row.state))
@@ -324,6 +497,9 @@ const struct control_handler proxy_handlers[] = {
 
 const struct finder proxy_problems[] = {
 	{ 240, "proxy-failing", OBJECT_NODE, find_proxy_failing },
+	{ 245, "proxy-outdated", OBJECT_NODE, find_proxy_outdated },
 	{ 250, "route-broken", OBJECT_SERVICE, find_route_broken },
+	{ 252, "task-unreachable", OBJECT_SERVICE, find_task_unreachable },
+	{ 254, "route-failing", OBJECT_SERVICE, find_route_failing },
 	{ 0 },
 };

@@ -274,9 +274,8 @@ has_routed_task(const struct state *s)
 		const struct node_object *n =
 			state_get(s, OBJECT_NODE, str_or(t->node_id, ""));
 
-		if (routes_of(t->endpoint).count > 0 &&
-		    t->status.state == TASK_RUNNING && n != NULL &&
-		    n->status.state == NODE_READY)
+		if (routes_of(t->endpoint).count > 0 && task_node_runs_it(t) &&
+		    n != NULL && n->status.state == NODE_READY)
 			return true;
 	}
 	return false;
@@ -307,6 +306,7 @@ proxies_step(struct controllers *m, struct plan *p)
 	struct cluster *to;
 	const bool wanted = are_wanted(p, &shared);
 
+	readiness_step(p);
 	if (!wanted && c->proxy == NULL)
 		return;
 	if (!step_tasks(m, p, wanted) && !wanted) {
@@ -325,7 +325,7 @@ static bool
 is_routed(const struct task *t)
 {
 	return t != NULL && routes_of(t->endpoint).count > 0 &&
-	       t->status.state == TASK_RUNNING;
+	       task_node_runs_it(t);
 }
 
 static bool
@@ -334,7 +334,9 @@ proxies_changed(struct controllers *m, const struct change *c)
 	const struct service *s = c->type == OBJECT_SERVICE ? c->after : NULL;
 
 	if (c->type == OBJECT_TASK)
-		return is_routed(c->before) != is_routed(c->after);
+		return is_routed(c->before) != is_routed(c->after) ||
+		       (c->after != NULL &&
+			((const struct task *)c->after)->status.is_unproved);
 	if (has_proxies(m->state))
 		return TYPE_BIT(c->type) &
 		       (ON(NODE) | ON(SERVICE) | ON(SECRET) | ON(ADDRESS) |
@@ -348,6 +350,10 @@ const struct feature proxy_feature = {
 	.name = "proxy",
 	.handlers = proxy_handlers,
 	.problems = proxy_problems,
+	.promises = proxy_promises,
+	.report = &proxy_news_type,
+	.since = RELEASE_0_4,
+	.wants_proof = readiness_wants_proof,
 	.wakes = ON(CLUSTER) | ON(CERT) | ON_SYSTEM_TASKS,
 	.changed = proxies_changed,
 	.step = proxies_step,

@@ -14,6 +14,7 @@
 extern const struct feature proxy_feature;
 extern const struct control_handler proxy_handlers[];
 extern const struct finder proxy_problems[];
+extern const struct promise proxy_promises[];
 
 /* Returns false if there are proxies, and n is to have none. */
 bool proxy_runs_on(const struct state *s, const struct node_object *n);
@@ -33,6 +34,11 @@ bool proxy_trial_step(struct controllers *m, struct plan *p,
 void proxy_trials_sweep(struct plan *p);
 /* Returns NULL if the node does not try the image. */
 const struct task *proxy_trial_on(const struct state *s, const char *node_id);
+
+/* ---- readiness.c --------------------------------------------------------- */
+
+bool readiness_wants_proof(const struct state *s, const struct task *t);
+void readiness_step(struct plan *p);
 
 /* ---- check.c: these fail with -EINVAL ------------------------------------ */
 
@@ -54,5 +60,7 @@ void proxy_dismiss_clients(struct feature_node *n);
 /* Returns whether this node is to have a proxy, and that does not serve. */
 bool proxy_is_missing(const struct feature_node *n);
 bool proxy_is_wanted(const struct feature_node *n);
+/* As checks_why_unfit(), for a proxy that runs. */
+const char *proxy_why_unfit(const struct feature_node *n);
 
 #endif

@@ -25,7 +25,8 @@ TYPE(proxy_order, "ProxyOrder",
 	LIST(items, "Items", 4, 0, net_item),
 	STRINGS(silent, "Silent", 5, 0),
 	U64(dismissals, "Dismissals", 6, 0),
-	I64(at_ns, "At", 20, 0));
+	I64(at_ns, "At", 20, 0),
+	BOOL(is_urgent, "IsUrgent", 21, 0));
 #undef THIS
 /* clang-format on */
 
@@ -146,11 +147,11 @@ take_task(struct build *b, const struct net_item *i)
 {
 	struct routed *x = map_get(&b->by_id, str_or(i->task->service_id, ""));
 
-	if (i->task->state == NET_TASK_DRAINING) {
-		*array_push(&b->t->draining, b->a) =
-			(struct kv){ i->id,
-				     keyed_name(b, i->id, strlen(i->id)) };
-	} else if (x != NULL) {
+	if (i->task->state == NET_TASK_DRAINING)
+		return;
+	if (i->task->is_unproved)
+		*array_push(&b->t->unproved, b->a) = i->id;
+	if (x != NULL) {
 		*array_push(&x->tasks, b->a) = i;
 		x->has_heard_task |= is_heard(b, i);
 	}
@@ -208,6 +209,9 @@ gate_of(struct build *b, const struct routed *x, const struct net_item *task,
 				  (uint32_t)b->t->order.first_gate +
 					  (uint32_t)nth,
 				  .port = gate_port(&addr.ip) };
+	g->task_id = task->id;
+	g->is_doubted = !is_heard(b, task);
+	g->is_unproved = task->task->is_unproved;
 	(void)map_put(&b->t->gate_index, key, g);
 	*array_push(&b->t->gates, b->a) = g;
 	return g;
@@ -218,13 +222,29 @@ static void
 add_gates(struct build *b, const struct routed *x, struct proxy_backend *to)
 {
 	for (uint32_t i = 0; to->route.port != 0 && i < x->tasks.count; i++) {
-		struct proxy_gate *g = NULL;
+		struct proxy_gate *g =
+			gate_of(b, x, x->tasks.v[i], to->route.port);
 
-		if (!x->has_heard_task || is_heard(b, x->tasks.v[i]))
-			g = gate_of(b, x, x->tasks.v[i], to->route.port);
-		if (g != NULL)
+		if (g != NULL && (!x->has_heard_task || !g->is_doubted))
 			*array_push(&to->gates, b->a) = g;
 	}
+}
+
+/* On a silent node, the task keeps a gate: that shows whether it is lost. */
+static void
+add_draining(struct build *b, const struct net_item *i)
+{
+	const struct routed *x =
+		map_get(&b->by_id, str_or(i->task->service_id, ""));
+
+	*array_push(&b->t->draining, b->a) = (struct proxy_drain){
+		i->id, keyed_name(b, i->id, strlen(i->id)),
+		.holds_up =
+			x != NULL && x->tasks.count == 0 && !x->s->is_stopped
+	};
+	if (!is_heard(b, i) && i->task->routes.count > 0)
+		(void)gate_of(b, x != NULL ? x : &(struct routed){ 0 }, i,
+			      i->task->routes.v[0].port);
 }
 
 static const char *
@@ -441,6 +461,10 @@ proxy_table_new(struct bytes order)
 				  &b.services.v[i]->s->routes.v[k]);
 	if (valid)
 		add_challenged(&b);
+	for (uint32_t i = 0; valid && i < t->order.items.count; i++)
+		if (t->order.items.v[i].type == OBJECT_TASK &&
+		    t->order.items.v[i].task->state == NET_TASK_DRAINING)
+			add_draining(&b, &t->order.items.v[i]);
 	if (t->entries.count > 0)
 		qsort(t->entries.v, t->entries.count,
 		      sizeof(struct proxy_entry *), by_key);

@@ -10,6 +10,7 @@
 #define CORE_PROXY_TABLE_H
 
 #include "core/base/map.h"
+#include "core/model/evidence.h"
 #include "core/model/net_item.h"
 #include "core/model/proxy/proxy.h"
 
@@ -23,6 +24,7 @@ struct proxy_order {
 	uint64_t dismissals; /* a change needs a reload: it ends kept
 				connections */
 	int64_t at_ns;	     /* the time for which certificates are chosen */
+	bool is_urgent;	     /* see checks_are_urgent() */
 };
 extern const struct type proxy_order_type;
 
@@ -32,10 +34,27 @@ struct proxy_gate {
 	const char *server; /* the task's name in HAProxy, and in cookies */
 	uint32_t address;
 	uint16_t port;
-	/* Set by the caller: it has accepted a connection, and the running
-	 * worker has it. */
+	const char *task_id;
+	bool is_doubted;  /* its node is silent */
+	bool is_unproved; /* the leader waits until it is reached */
+	/* Set by the caller: it is to get requests, and the running worker has
+	 * it. */
 	bool is_open, is_added;
-	uint64_t since_ms, probe_ms; /* for the caller */
+	struct gate_watch { /* see gates.h */
+		struct evidence evidence;
+		int code;	   /* of the last knock */
+		uint64_t since_ms; /* of the first of the misses in a row */
+		bool is_knocked;   /* an answer is awaited */
+		bool is_cut;	   /* its requests were ended */
+		bool is_hung;	   /* it accepts, but answers no request */
+	} watch;
+};
+
+/* A task that is to stop when its requests have ended. */
+struct proxy_drain {
+	const char *task_id, *server;
+	bool holds_up;	   /* new requests wait for its successor */
+	uint64_t since_ms; /* for the caller */
 };
 
 struct proxy_backend {
@@ -75,8 +94,9 @@ struct proxy_table {
 	LIST_OF(struct proxy_backend *) backends;
 	LIST_OF(struct proxy_gate *) gates;
 	LIST_OF(struct proxy_cert *) certs;
-	LIST_OF(struct kv) draining; /* a task's ID, and its server */
-	struct kvs contested;	     /* see struct proxy_status */
+	LIST_OF(struct proxy_drain) draining;
+	struct strings unproved; /* the IDs of such tasks */
+	struct kvs contested;	 /* see struct proxy_status */
 	/* By key, name, key and file. */
 	struct map entry_index, backend_index, gate_index, cert_index;
 	uint32_t spares_used; /* of the running worker */

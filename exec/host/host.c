@@ -8,6 +8,7 @@
 #include <link.h>
 #include <stddef.h>
 #include <stdlib.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -183,21 +184,39 @@ host_find_facts(struct arena *a, struct host_facts *ret)
 	ret->default_addr = find_addr(a);
 }
 
-static const char *
-look_up(const char *name, struct arena *a)
+static bool
+look_up_into(const char *name, char ret[PATH_MAX])
 {
 	static const char *const dirs[] = {
 		"/usr/local/sbin", "/usr/local/bin", "/usr/sbin",
 		"/usr/bin",	   "/sbin",	     "/bin",
 	};
 
-	for (size_t i = 0; i < ARRAY_LEN(dirs); i++) {
-		const char *path = arena_printf(a, "%s/%s", dirs[i], name);
+	for (size_t i = 0; i < ARRAY_LEN(dirs); i++)
+		if (snprintf(ret, PATH_MAX, "%s/%s", dirs[i], name) <
+			    PATH_MAX &&
+		    access(ret, X_OK) == 0)
+			return true;
+	return false;
+}
 
-		if (access(path, X_OK) == 0)
-			return path;
-	}
-	return NULL;
+static const char *
+look_up(const char *name, struct arena *a)
+{
+	char path[PATH_MAX];
+
+	return look_up_into(name, path) ? arena_strdup(a, path) : NULL;
+}
+
+const char *
+host_runtime_now(const char *path, char room[PATH_MAX])
+{
+	const char *slash = strrchr(path, '/');
+
+	return slash != NULL && access(path, X_OK) < 0 &&
+			       look_up_into(slash + 1, room)
+		       ? room
+		       : path;
 }
 
 int

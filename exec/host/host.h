@@ -2,6 +2,8 @@
 #ifndef EXEC_HOST_HOST_H
 #define EXEC_HOST_HOST_H
 
+#include <limits.h>
+
 #include "core/base/arena.h"
 #include "core/base/err.h"
 #include "core/model/objects.h"
@@ -24,6 +26,9 @@ void host_find_facts(struct arena *a, struct host_facts *ret);
  * runc is tried, then crun. Fails with -ENOENT, and e says what to install. */
 int host_find_runtime(const char *given, struct arena *a, const char **ret,
 		      struct err *e);
+/* Returns path, or else the program of that name in another directory: Docker's
+ * packages replace Debian's runc by one at another place. */
+const char *host_runtime_now(const char *path, char room[PATH_MAX]);
 
 /* Measures the file system that holds path. Returns false if it has no size. */
 bool host_disk_space(const char *path, struct disk_space *ret);

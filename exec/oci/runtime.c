@@ -9,6 +9,7 @@
 
 #include "core/base/str.h"
 #include "core/codec/type.h"
+#include "exec/host/host.h"
 #include "exec/os/fs.h"
 #include "exec/os/spawn.h"
 
@@ -31,7 +32,7 @@ runtime_start(const struct runtime *rt, const char *const args[],
 	      const struct spawn *io, struct err *e)
 {
 	const char *argv[8 + RUNTIME_ARGS_MAX];
-	char state[PATH_MAX], log[PATH_MAX];
+	char state[PATH_MAX], log[PATH_MAX], moved[PATH_MAX];
 	size_t n = 0;
 	int r = fs_path(state, sizeof(state), e, "%s/runc", rt->run);
 
@@ -40,7 +41,7 @@ runtime_start(const struct runtime *rt, const char *const args[],
 	if (r < 0)
 		return r;
 	keep_short(log);
-	argv[n++] = rt->program;
+	argv[n++] = host_runtime_now(rt->program, moved);
 	argv[n++] = "--root";
 	argv[n++] = state;
 	argv[n++] = "--log";

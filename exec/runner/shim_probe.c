@@ -140,8 +140,9 @@ shim_probe_start(struct shim *s, const struct shim_request *q)
 		.asked_ms = clock_mono_ms(),
 		.limit_ms = (uint64_t)(q->time_ns / NS_PER_MS),
 	};
+	/* A check that cannot be started says nothing about the container. */
 	if (start(s, p, q, &e) < 0) {
-		refuse(s, q->probe_id, e.msg);
+		shim_report_event(s, SHIM_PROBE_VOID, q->probe_id, 0);
 		return;
 	}
 	p->used = true;

@@ -39,6 +39,7 @@ struct daemon {
 	struct cluster_io *cluster;
 	struct network_io *network;
 	struct doctor_thread *doctor;
+	struct routine *routine;
 	struct proxy_thread *proxy_thread;
 	struct image_share *image_share;
 	struct host_usage *host_usage;

@@ -4,32 +4,68 @@
 #include "core/base/mem.h"
 #include "net/daemon/daemon.h"
 #include "net/doctor/doctor.h"
+#include "net/doctor/routine.h"
 #include "net/overlay/overlay.h"
 #include "net/daemon/network.h"
 
-/* Called on the doctor's thread. Adds the published ports that failed: the
- * thread cannot check them, because the daemon itself holds the ports. */
+/* Returns the findings after those of the published ports that failed: a thread
+ * cannot check these, because the daemon itself holds the ports. The mailbox
+ * must be locked. The caller frees the array. */
+static struct finding *
+with_refused_ports(const struct daemon *d, const struct finding *v,
+		   uint32_t *count)
+{
+	const struct strings *refused = network_refused_ports(d);
+	struct finding *all =
+		mem_new_array(refused->count + *count + 1, sizeof(*all));
+
+	*count += refused->count;
+	for (uint32_t i = 0; i < *count; i++)
+		all[i] = i < refused->count
+				 ? (struct finding){ .kind = FINDING_PORT_TAKEN,
+						     .why = refused->v[i] }
+				 : v[i - refused->count];
+	return all;
+}
+
+/* Called on the doctor's thread. */
 static void
 on_done(void *ctx, const struct findings_body *found)
 {
 	struct daemon *d = ctx;
 	struct inbox *inbox = mailbox_lock(&d->mailbox);
-	const struct strings *refused = network_refused_ports(d);
-	uint32_t first = found->last ? refused->count : 0;
 	struct findings_body all = *found;
 
-	all.findings.count += first;
 	all.findings.v =
-		mem_new_array(all.findings.count + 1, sizeof(struct finding));
-	for (uint32_t i = 0; i < all.findings.count; i++)
-		all.findings.v[i] =
-			i < first
-				? (struct finding){ .kind = FINDING_PORT_TAKEN,
-						    .why = refused->v[i] }
-				: found->findings.v[i - first];
+		with_refused_ports(d, all.findings.v, &all.findings.count);
 	inbox_add(inbox, EVENT_DOCTOR_CHECKED, .findings = &all);
 	mailbox_unlock(&d->mailbox);
 	mem_free(all.findings.v);
+}
+
+/* Called on the thread of a run. */
+static void
+on_routine(void *ctx, const struct host_check_result *r)
+{
+	struct daemon *d = ctx;
+	struct inbox *inbox = mailbox_lock(&d->mailbox);
+	struct host_check_result all = *r;
+
+	all.findings.v =
+		with_refused_ports(d, all.findings.v, &all.findings.count);
+	inbox_add(inbox, EVENT_HOST_CHECK, .host_check = &all);
+	mailbox_unlock(&d->mailbox);
+	mem_free(all.findings.v);
+}
+
+void
+doctor_routine(struct daemon *d, const struct host_check_order *o)
+{
+	if (d->routine == NULL)
+		d->routine = routine_open(&(struct routine_config){
+			d->bridge, d->options.root, d->options.runtime,
+			on_routine, d });
+	routine_start(d->routine, o);
 }
 
 static struct doctor_thread *
@@ -59,4 +95,5 @@ void
 doctor_close(struct daemon *d)
 {
 	doctor_thread_close(d->doctor);
+	routine_close(d->routine);
 }

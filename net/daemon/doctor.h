@@ -6,9 +6,11 @@
 #define NET_DAEMON_DOCTOR_H
 
 struct daemon;
+struct host_check_order;
 struct doctor_check_body;
 
 void doctor_check(struct daemon *d, const struct doctor_check_body *b);
+void doctor_routine(struct daemon *d, const struct host_check_order *o);
 void doctor_close(struct daemon *d);
 
 #endif

@@ -147,6 +147,7 @@ make_node(struct daemon *d, const struct stored *stored)
 	struct node_config config = {
 		.version = SWARM_VERSION,
 		.root_dir = d->options.root,
+		.can_check = true,
 		.runtime = slash ? slash + 1 : d->options.runtime,
 		.description = &d->start->description,
 		.egress_subnet = d->start->subnet,

@@ -4,6 +4,7 @@
 
 #include <stdatomic.h>
 
+#include "core/protocol/host_check.h"
 #include "net/doctor/doctor.h"
 #include "net/netlink/nl.h"
 
@@ -26,8 +27,19 @@ void doctor_found(struct doctor_run *run, enum finding_kind kind,
 void doctor_check_paths(struct doctor_run *run);
 /* ports.c: connects to each manager. */
 void doctor_check_ports(struct doctor_run *run);
-/* host.c: sysctls, firewall and network cards of the host's namespace. */
+/* host.c: all of the host's namespace, and parts of that. */
 void doctor_check_host(struct doctor_run *run);
+void doctor_check_sysctls(struct doctor_run *run);
+void doctor_check_devices_forward(struct doctor_run *run);
+void doctor_check_local_ports(struct doctor_run *run);
+/* Returns the default route, as "via GATEWAY dev DEVICE", or NULL. */
+const char *doctor_check_gateway(struct doctor_run *run);
+#define DOCTOR_LINE_MAX 256
+/* Reads the first line of a small file. Returns false if there is none. */
+bool doctor_read_line(const char *path, char ret[DOCTOR_LINE_MAX]);
+/* firewall.c */
+void doctor_check_firewall(struct doctor_run *run);
+void doctor_describe_firewall(struct doctor_run *run, struct firewall *ret);
 /* root.c: the state directory's file system. Leaves the thread in its own mount
  * namespace. */
 void doctor_check_root(struct doctor_run *run);
@@ -37,5 +49,6 @@ void doctor_check_networks(struct doctor_run *run);
 /* kernel.c: features of the kernel. Leaves the thread in a new network
  * namespace. */
 void doctor_check_kernel(struct doctor_run *run);
+void doctor_check_cgroups_writable(struct doctor_run *run);
 
 #endif

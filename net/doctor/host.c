@@ -1,35 +1,35 @@
 /*
  * host.c - checks the host's network for settings that break the cluster:
- * sysctls, the firewall, and the network cards of the data path.
+ * sysctls, the gateway, ports, and the network cards of the data path.
  */
 #include <fcntl.h>
-#include <linux/netfilter.h>
-#include <linux/netlink.h>
+#include <netinet/in.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "core/base/ip.h"
 #include "core/base/str.h"
 #include "core/node/member/identity_addr.h"
 #include "core/node/node.h"
+#include "exec/os/fs.h"
 #include "net/doctor/doctor_impl.h"
 #include "net/socket/port_owner.h"
 #include "net/netlink/ethtool.h"
-#include "net/netlink/nft/chains.h"
 #include "net/netlink/route.h"
 
-#define OURS "swarm_" /* prefix of the egress networks' tables */
-#define CHAINS_MAX 16
-#define CHAIN_TEXT_MAX 128
-#define FILE_MAX 256
+#define LOCAL_PORTS_MIN 100
+#define ELSEWHERE "198.51.100.1" /* in no network; nothing is sent to it */
+#define ARP_FILE_MAX (1U << 20)
+#define DISCARD_PORT 9
 
-/* Reads the first line of a small file. Returns false if there is none. */
-static bool
-read_line(const char *path, char ret[FILE_MAX])
+bool
+doctor_read_line(const char *path, char ret[DOCTOR_LINE_MAX])
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	ssize_t n = fd < 0 ? -1 : read(fd, ret, FILE_MAX - 1);
+	ssize_t n = fd < 0 ? -1 : read(fd, ret, DOCTOR_LINE_MAX - 1);
 
 	if (fd >= 0)
 		close(fd);
@@ -41,9 +41,9 @@ read_line(const char *path, char ret[FILE_MAX])
 static bool
 read_number(const char *path, uint64_t *ret)
 {
-	char line[FILE_MAX];
+	char line[DOCTOR_LINE_MAX];
 
-	return read_line(path, line) && str_to_u64(line, ret);
+	return doctor_read_line(path, line) && str_to_u64(line, ret);
 }
 
 /* ---- sysctls --------------------------------------------------------- */
@@ -73,101 +73,109 @@ check_conntrack(struct doctor_run *run)
 	doctor_found(run, FINDING_CONNTRACK_FULL, text, NULL);
 }
 
-/* ---- the firewall ---------------------------------------------------- */
-
-struct chains {
-	struct {
-		uint8_t family;
-		bool drops;
-		char table[64], name[64];
-	} v[CHAINS_MAX];
-	size_t count;
-};
+void
+doctor_check_sysctls(struct doctor_run *run)
+{
+	check_forwarding(run);
+	check_conntrack(run);
+}
 
 static bool
-keep_chain(void *ctx, const struct nft_chain_found *c)
+check_device_forwards(void *ctx, const struct link *l)
 {
-	struct chains *all = ctx;
+	struct doctor_run *run = ctx;
+	uint64_t on = 1;
 
-	if (!c->base || c->hook != NF_INET_FORWARD ||
-	    (c->family != NFPROTO_IPV4 && c->family != NFPROTO_INET &&
-	     c->family != NFPROTO_BRIDGE) ||
-	    str_starts(c->table, OURS))
-		return true;
-	all->v[all->count].family = c->family;
-	all->v[all->count].drops = c->drops;
-	snprintf(all->v[all->count].table, sizeof(all->v->table), "%s",
-		 c->table);
-	snprintf(all->v[all->count].name, sizeof(all->v->name), "%s", c->name);
-	return ++all->count < CHAINS_MAX;
+	if (!l->loopback && l->master == 0 && l->up &&
+	    read_number(arena_printf(&run->arena,
+				     "/proc/sys/net/ipv4/conf/%s/forwarding",
+				     l->name),
+			&on) &&
+	    on == 0)
+		doctor_found(run, FINDING_DEVICE_NOT_FORWARDING, l->name, NULL);
+	return true;
 }
 
-static const char *
-family_name(uint8_t family)
+void
+doctor_check_devices_forward(struct doctor_run *run)
 {
-	if (family == NFPROTO_BRIDGE)
-		return "bridge";
-	return family == NFPROTO_INET ? "inet" : "ip";
+	struct err ignored;
+
+	(void)link_each(run->host, check_device_forwards, run, &ignored);
 }
 
-/* A chain may drop forwarded packets by its policy or, as firewalld does, by
- * its last rule. */
-static int
-check_chain(struct doctor_run *run, struct nl *nf,
-	    const struct nft_chain_found *c, struct err *e)
+void
+doctor_check_local_ports(struct doctor_run *run)
 {
-	char text[CHAIN_TEXT_MAX + 64];
-	int r = c->drops ? 1 : nft_chain_rejects(nf, c, e);
+	char line[DOCTOR_LINE_MAX], *rest;
+	unsigned long first, last;
 
-	if (r <= 0)
-		return r;
-	r = nft_table_names(nf, c->family, c->table, run->bridge, e);
-	snprintf(text, sizeof(text), "the chain %.60s of the table %s %.60s",
-		 c->name, family_name(c->family), c->table);
-	if (r == 0)
-		doctor_found(run,
-			     c->drops ? FINDING_FORWARD_DROPS
-				      : FINDING_FORWARD_REJECTS,
-			     text, run->bridge);
-	return r;
-}
-
-static int
-check_chains(struct doctor_run *run, struct nl *nf, struct err *e)
-{
-	struct chains all = { .count = 0 };
-	int r = nft_each_chain(nf, keep_chain, &all, e);
-
-	for (size_t i = 0; r >= 0 && i < all.count; i++)
-		r = check_chain(
-			run, nf,
-			&(struct nft_chain_found){ .family = all.v[i].family,
-						   .table = all.v[i].table,
-						   .name = all.v[i].name,
-						   .drops = all.v[i].drops },
-			e);
-	return r;
-}
-
-static void
-check_firewall(struct doctor_run *run)
-{
-	owned(nl_closep) struct nl *nf = NULL;
-	char tables[FILE_MAX];
-	struct err e;
-	int r = nl_open(NETLINK_NETFILTER, &nf, &e);
-
-	if (r == 0)
-		r = check_chains(run, nf, &e);
-	if (r < 0)
-		doctor_found(run, FINDING_NO_CHECK, "the firewall", e.msg);
-	if (read_line("/proc/net/ip_tables_names", tables) &&
-	    strstr(tables, "filter") != NULL)
+	if (!doctor_read_line("/proc/sys/net/ipv4/ip_local_port_range", line))
+		return;
+	first = strtoul(line, &rest, 10);
+	last = strtoul(rest, NULL, 10);
+	if (last - first < LOCAL_PORTS_MIN)
 		doctor_found(
-			run, FINDING_NO_CHECK,
-			"what iptables-legacy has in FORWARD",
-			"only nftables' tables are read: see iptables-legacy "
-			"-S FORWARD");
+			run, FINDING_NO_LOCAL_PORTS, NULL,
+			arena_printf(&run->arena, "%lu to %lu", first, last));
+}
+
+/* ---- the gateway ----------------------------------------------------- */
+
+/* A line of the file has the address, its type and its flags, which are 0x0 if
+ * the kernel has asked for it in vain. */
+static bool
+is_unresolved(const char *address, struct arena *a)
+{
+	owned(buf_fini) struct buf table = { 0 };
+	struct err ignored;
+	const char *at;
+
+	if (fs_read("/proc/thread-self/net/arp", ARP_FILE_MAX, &table,
+		    &ignored) < 0)
+		return false;
+	at = strstr(buf_cstr(&table), arena_printf(a, "\n%s ", address));
+	for (int i = 0; at != NULL && i < 2; i++) {
+		at += strcspn(at, " ");
+		at += strspn(at, " ");
+	}
+	return at != NULL && str_starts(at, "0x0 ");
+}
+
+/* The kernel asks again only when it has something to send. */
+static void
+resolve(const struct ip *gateway)
+{
+	const struct sockaddr_in to = { AF_INET, htons(DISCARD_PORT),
+					.sin_addr.s_addr =
+						htonl(ip_v4(gateway)) };
+	own_fd int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+
+	(void)sendto(fd, "", 0, MSG_DONTWAIT, (const struct sockaddr *)&to,
+		     sizeof(to));
+}
+
+const char *
+doctor_check_gateway(struct doctor_run *run)
+{
+	char via[IP_TEXT_MAX];
+	struct route_way way;
+	struct err ignored;
+	struct link l;
+	struct ip to;
+
+	if (!ip_parse(ELSEWHERE, &to) ||
+	    route_get(run->host, &to, &way, &ignored) < 0 ||
+	    link_get_index(run->host, way.link, &l, &ignored) < 0)
+		return NULL;
+	if (!ip_is_v4(&way.via))
+		return arena_printf(&run->arena, "dev %s", l.name);
+	ip_v4_format(ip_v4(&way.via), via);
+	if (is_unresolved(via, &run->arena)) {
+		doctor_found(run, FINDING_NO_GATEWAY, via, l.name);
+		resolve(&way.via);
+	}
+	return arena_printf(&run->arena, "via %s dev %s", via, l.name);
 }
 
 /* ---- ports ----------------------------------------------------------- */
@@ -177,14 +185,14 @@ check_firewall(struct doctor_run *run)
 static bool
 is_own(const char *holder)
 {
-	char path[64], line[FILE_MAX];
+	char path[64], line[DOCTOR_LINE_MAX];
 	const char *at = strrchr(holder, '(');
 	int pid, parent;
 
 	if (at == NULL || sscanf(at, "(pid %d)", &pid) != 1)
 		return false;
 	snprintf(path, sizeof(path), "/proc/%d/stat", pid);
-	at = read_line(path, line) ? strrchr(line, ')') : NULL;
+	at = doctor_read_line(path, line) ? strrchr(line, ')') : NULL;
 	return pid == getpid() ||
 	       (at != NULL && sscanf(at, ") %*c %d", &parent) == 1 &&
 		parent == getpid());
@@ -263,9 +271,10 @@ check_cards(struct doctor_run *run)
 void
 doctor_check_host(struct doctor_run *run)
 {
-	check_forwarding(run);
-	check_conntrack(run);
-	check_firewall(run);
+	doctor_check_sysctls(run);
+	doctor_check_local_ports(run);
+	doctor_check_firewall(run);
+	(void)doctor_check_gateway(run);
 	check_own_ports(run);
 	check_cards(run);
 }

@@ -178,8 +178,8 @@ has_controller(const char *name, const char *v2)
 }
 
 /* With v1, the top directory is a tmpfs, and usually read-only. */
-static void
-check_writable(struct doctor_run *run)
+void
+doctor_check_cgroups_writable(struct doctor_run *run)
 {
 	static const char *const paths[] = {
 		CGROUP,		CGROUP "/cpu",	   CGROUP "/memory",
@@ -205,7 +205,7 @@ check_cgroups(struct doctor_run *run)
 	for (size_t i = 0; i < ARRAY_LEN(names); i++)
 		if (!has_controller(names[i], v2 ? text : NULL))
 			doctor_found(run, FINDING_NO_CGROUP, names[i], NULL);
-	check_writable(run);
+	doctor_check_cgroups_writable(run);
 }
 
 void

@@ -3,8 +3,9 @@
  * echo requests to their load balancers, through the VXLAN device of the
  * ingress network. Their kernels answer, whatever their daemons do.
  *
- * A node that answers is asked again after GOOD_MS, so a healthy cluster sends
- * next to nothing.
+ * Each node gets a small request and one of the network's full size, which a
+ * path with a smaller MTU loses. A node that answers both is asked again after
+ * GOOD_MS, so a healthy cluster sends next to nothing.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -14,31 +15,40 @@
 #include <unistd.h>
 
 #include "core/base/mem.h"
+#include "core/codec/type.h"
 #include "net/netlink/inet.h"
 #include "net/netlink/netns.h"
 #include "net/overlay/overlay_impl.h"
 
-#define GOOD_MS 30000
+#define GOOD_MS 20000
 #define AGAIN_MS 1000
 #define MISSES_MAX 5
 /* In a larger cluster, the requests of all nodes to all would cost too much. */
 #define PEERS_MAX 128
 #define ICMP_FILTER_OPTION 1 /* ICMP_FILTER of linux/icmp.h */
 #define IP_HEADER 20
+#define LARGE_MIN 128
 
 struct echo_peer {
 	struct ip ip;
 	uint32_t vni;
 	uint64_t due_ms;
-	unsigned misses; /* requests since the last answer */
-	bool heard;	 /* ever */
-	bool stale;	 /* in echo_want() */
+	unsigned misses;       /* requests since the last answer */
+	unsigned large_misses; /* small answers since the last large one */
+	bool heard;	       /* ever */
+	bool stale;	       /* in echo_want() */
 };
 
 static bool
 is_cut(const struct echo_peer *x)
 {
 	return x->misses > MISSES_MAX;
+}
+
+static bool
+is_narrow(const struct echo_peer *x)
+{
+	return x->large_misses > MISSES_MAX && !is_cut(x);
 }
 
 static struct echo_peer *
@@ -114,15 +124,34 @@ open_socket(void *ctx, struct err *e)
 	return fd;
 }
 
+/* RFC 792. Zeros after it do not change its checksum. */
+static const uint8_t small_echo[8] = { 8, 0, 0xf7, 0xff };
+
+static struct bytes
+large_echo(const struct space *x, struct arena *a)
+{
+	struct link device = { 0 };
+	struct err ignored;
+	uint8_t *p;
+	size_t len;
+
+	(void)link_get_index(x->nl, x->vxlan, &device, &ignored);
+	len = max_u64(device.mtu, LARGE_MIN) - IP_HEADER;
+	p = arena_alloc(a, len);
+	memcpy(p, small_echo, sizeof(small_echo));
+	return (struct bytes){ p, len };
+}
+
 /* A request that cannot be sent counts as unanswered. */
 static void
-ask(int fd, struct echo_peer *x, uint64_t now_ms)
+ask(int fd, struct echo_peer *x, struct bytes large, uint64_t now_ms)
 {
-	static const uint8_t echo[8] = { 8, 0, 0xf7, 0xff }; /* RFC 792 */
 	const struct sockaddr_in to = { .sin_family = AF_INET,
 					.sin_addr = { htonl(ip_v4(&x->ip)) } };
 
-	(void)sendto(fd, echo, sizeof(echo), 0, (const struct sockaddr *)&to,
+	(void)sendto(fd, small_echo, sizeof(small_echo), 0,
+		     (const struct sockaddr *)&to, sizeof(to));
+	(void)sendto(fd, large.p, large.len, 0, (const struct sockaddr *)&to,
 		     sizeof(to));
 	x->misses += !is_cut(x);
 	x->due_ms = now_ms + AGAIN_MS;
@@ -131,8 +160,8 @@ ask(int fd, struct echo_peer *x, uint64_t now_ms)
 static void
 take(struct echo *p, int fd, uint64_t now_ms)
 {
-	for (int i = 0; i < 2 * PEERS_MAX; i++) {
-		uint8_t bytes[IP_HEADER + 1];
+	for (int i = 0; i < 4 * PEERS_MAX; i++) {
+		uint8_t bytes[LARGE_MIN];
 		struct sockaddr_in from = { 0 };
 		socklen_t len = sizeof(from);
 		ssize_t n = recvfrom(fd, bytes, sizeof(bytes), 0,
@@ -146,7 +175,9 @@ take(struct echo *p, int fd, uint64_t now_ms)
 			continue;
 		x->misses = 0;
 		x->heard = true;
-		x->due_ms = now_ms + GOOD_MS;
+		x->large_misses = n < LARGE_MIN ? x->large_misses + 1 : 0;
+		if (n == LARGE_MIN)
+			x->due_ms = now_ms + GOOD_MS;
 	}
 }
 
@@ -156,6 +187,8 @@ void
 echo_step(struct echo *p, struct spaces *s, uint64_t now_ms)
 {
 	struct space *x = is_on(p) ? space_find(s, p->v[0].vni) : NULL;
+	owned(arena_fini) struct arena a = { 0 };
+	struct bytes large = { 0 };
 	struct err ignored;
 
 	p->due_ms = UINT64_MAX;
@@ -165,41 +198,55 @@ echo_step(struct echo *p, struct spaces *s, uint64_t now_ms)
 		return;
 	take(p, x->echo_fd, now_ms);
 	for (size_t i = 0; i < p->count; i++) {
+		if (p->v[i].due_ms <= now_ms && large.len == 0)
+			large = large_echo(x, &a);
 		if (p->v[i].due_ms <= now_ms)
-			ask(x->echo_fd, &p->v[i], now_ms);
+			ask(x->echo_fd, &p->v[i], large, now_ms);
 		p->due_ms = min_u64(p->due_ms, p->v[i].due_ms);
 	}
 }
 
 /* ---- the result ---------------------------------------------------------- */
 
+/* Returns whether the list has changed. */
+static bool
+list_peers(const struct echo *p, bool (*belongs)(const struct echo_peer *x),
+	   struct echo_list *to)
+{
+	struct ip all[PEERS_MAX];
+	size_t count = 0;
+
+	for (size_t i = 0; is_on(p) && i < p->count; i++)
+		if (belongs(&p->v[i]))
+			all[count++] = p->v[i].ip;
+	if (count == to->count &&
+	    (count == 0 || memcmp(all, to->v, count * sizeof(*all)) == 0))
+		return false;
+	mem_free(to->v);
+	to->v = mem_new_array(count + 1, sizeof(*all));
+	memcpy(to->v, all, count * sizeof(*all));
+	to->count = count;
+	return true;
+}
+
 bool
 echo_conclude(struct echo *p)
 {
-	struct ip cut[PEERS_MAX];
 	bool tested = p->count > 0, changed;
-	size_t count = 0;
 
-	for (size_t i = 0; is_on(p) && i < p->count; i++) {
-		if (is_cut(&p->v[i]))
-			cut[count++] = p->v[i].ip;
+	for (size_t i = 0; is_on(p) && i < p->count; i++)
 		tested = tested && (p->v[i].heard || is_cut(&p->v[i]));
-	}
-	changed = tested != p->tested || count != p->cut_count ||
-		  (count > 0 && memcmp(cut, p->cut, count * sizeof(*cut)) != 0);
-	if (!changed)
-		return false;
-	mem_free(p->cut);
-	p->cut = mem_new_array(count + 1, sizeof(*cut));
-	memcpy(p->cut, cut, count * sizeof(*cut));
-	p->cut_count = count;
+	changed = tested != p->tested;
+	changed |= list_peers(p, is_cut, &p->cut);
+	changed |= list_peers(p, is_narrow, &p->narrow);
 	p->tested = tested;
-	return true;
+	return changed;
 }
 
 void
 echo_fini(struct echo *p)
 {
 	mem_free(p->v);
-	mem_free(p->cut);
+	mem_free(p->cut.v);
+	mem_free(p->narrow.v);
 }

@@ -37,6 +37,8 @@ struct overlay_report {
 	/* load balancers on the ingress network that do not answer */
 	const struct ip *cut;
 	size_t cut_count;
+	const struct ip *narrow; /* those that answer only small packets */
+	size_t narrow_count;
 	bool tested; /* there are other nodes, and each has answered or is cut
 		      */
 };

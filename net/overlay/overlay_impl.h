@@ -98,8 +98,10 @@ struct echo {
 	size_t count, cap;
 	uint64_t due_ms; /* of the next echo_step() */
 	/* set by echo_conclude(); see struct overlay_report */
-	struct ip *cut;
-	size_t cut_count;
+	struct echo_list {
+		struct ip *v;
+		size_t count;
+	} cut, narrow;
 	bool tested;
 };
 

@@ -13,10 +13,13 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/proxy/config.h"
+#include "core/proxy/gates.h"
+#include "core/proxy/rules.h"
 #include "exec/os/clock.h"
 #include "exec/os/fs.h"
 #include "net/proxy/master.h"
 #include "net/proxy/probe.h"
+#include "net/proxy/pulse.h"
 #include "net/socket/port_owner.h"
 
 #define CERTS PROXY_DIR "/" PROXY_CERTS
@@ -24,6 +27,7 @@
 #define RETRY_MS 3000
 #define PATIENCE_MS 2000 /* before a closed port or socket is reported */
 #define RETIRED_MAX 4096 /* more stay until the next reload */
+#define TELL_MS 9000	 /* a report is repeated with new times */
 #define REPORTED_MAX 256
 #define REFUSAL_MAX 200
 #define PEM_MAX 24000 /* a command must fit HAProxy's buffer */
@@ -38,6 +42,11 @@ struct proxy_driver {
 	struct err failure;
 	struct arena retired_arena;
 	struct strings retired;
+	struct probes probes;
+	struct pulse pulse;
+	uint64_t apply_ms;	     /* when the worker is to be changed next */
+	struct bytes rules;	     /* of wanted, in its arena */
+	uint64_t told_ms, told_hash; /* of the last report */
 };
 
 struct proxy_driver *
@@ -63,6 +72,7 @@ forget(struct proxy_driver *d)
 	set_running(d, NULL);
 	proxy_table_free(d->wanted);
 	fs_closep(&d->dir);
+	probes_fini(&d->probes);
 	arena_fini(&d->retired_arena);
 	*d = (struct proxy_driver){ .dir = -1, .began_ms = clock_mono_ms() };
 }
@@ -88,6 +98,9 @@ proxy_driver_order(struct proxy_driver *d, struct bytes order)
 	if (d->wanted != d->running)
 		proxy_table_free(d->wanted);
 	d->wanted = t;
+	d->apply_ms = d->told_ms = 0;
+	if (t != NULL)
+		d->rules = rules_of_items(t->order.items, &t->arena);
 }
 
 static void
@@ -257,6 +270,7 @@ reload(struct proxy_driver *d, struct arena *a)
 		return;
 	proxy_reloaded(d->wanted, &h);
 	set_running(d, d->wanted);
+	pulse_after_reload(&d->pulse);
 	d->serves = true;
 	d->owes_reload = false;
 	d->retired = (struct strings){ 0 };
@@ -283,6 +297,7 @@ change(struct proxy_driver *d, struct arena *a)
 	if (fine)
 		return;
 	d->owes_reload = true;
+	d->pulse.look_ms = 0;
 	(void)err_set(&d->failure, -EIO, "HAProxy did not take a change");
 }
 
@@ -308,7 +323,6 @@ apply(struct proxy_driver *d, struct arena *a)
 {
 	bool reloads;
 
-	wake_at(d, probe_gates(d->wanted));
 	d->owes_reload |=
 		d->running != NULL && proxy_needs_reload(d->wanted, d->running);
 	reloads = d->owes_reload && d->reload_ms <= clock_mono_ms();
@@ -320,10 +334,39 @@ apply(struct proxy_driver *d, struct arena *a)
 		change(d, a);
 	if (reloads && d->owes_reload)
 		d->reload_ms = clock_mono_ms() + RETRY_MS;
+	d->apply_ms = d->retired.count > 0 ? d->sweep_ms : UINT64_MAX;
 	if (d->owes_reload)
-		wake_at(d, max_u64(d->reload_ms, clock_mono_ms() + POLL_MS));
-	else if (d->retired.count > 0)
-		wake_at(d, d->sweep_ms);
+		d->apply_ms = max_u64(d->reload_ms, clock_mono_ms() + POLL_MS);
+}
+
+static void
+cut_lost(struct proxy_driver *d)
+{
+	for (uint32_t i = 0; i < d->wanted->gates.count; i++) {
+		struct proxy_gate *g = d->wanted->gates.v[i];
+
+		if (gate_is_lost(g)) {
+			master_cut(d->dir, g->server);
+			g->watch.is_cut = true;
+		}
+	}
+}
+
+static void
+work(struct proxy_driver *d, struct arena *a)
+{
+	wake_at(d, probes_step(&d->probes, d->wanted));
+	if (gates_settle(d->wanted))
+		d->apply_ms = 0;
+	if (d->serves)
+		wake_at(d, pulse_step(&d->pulse, d->wanted, d->dir));
+	if (pulse_is_doubtful(&d->pulse))
+		return;
+	if (d->apply_ms <= clock_mono_ms())
+		apply(d, a);
+	cut_lost(d);
+	wake_at(d, d->serves ? min_u64(d->apply_ms, d->pulse.look_ms)
+			     : d->apply_ms);
 }
 
 /* ---- the report ---------------------------------------------------------- */
@@ -333,15 +376,16 @@ static struct strings
 find_released(struct proxy_driver *d, struct arena *a)
 {
 	owned(buf_fini) struct buf requests = { 0 };
-	const struct proxy_table *t = d->running;
+	struct proxy_table *t = d->running;
 	uint64_t began_ms = clock_mono_ms();
 	struct strings ret = { 0 };
-	bool known =
-		t->draining.count > 0 && master_requests(d->dir, &requests);
+	bool known = t->draining.count > 0 && !pulse_is_doubtful(&d->pulse) &&
+		     master_requests(d->dir, &requests);
 
 	for (uint32_t i = 0; known && i < t->draining.count; i++)
-		if (strstr(buf_cstr(&requests), t->draining.v[i].value) == NULL)
-			*array_push(&ret, a) = t->draining.v[i].key;
+		if (drain_is_over(&t->draining.v[i], buf_cstr(&requests),
+				  began_ms))
+			*array_push(&ret, a) = t->draining.v[i].task_id;
 	if (ret.count < t->draining.count)
 		wake_at(d,
 			began_ms + POLL_MS + 10 * (clock_mono_ms() - began_ms));
@@ -349,9 +393,10 @@ find_released(struct proxy_driver *d, struct arena *a)
 }
 
 static void
-describe(struct proxy_driver *d, struct arena *a, struct proxy_status *s)
+describe(struct proxy_driver *d, struct arena *a, struct proxy_report *r)
 {
 	const struct proxy_table *t = d->running;
+	struct proxy_status *s = &r->status;
 
 	s->cert_version = t->cert_version;
 	s->contested = t->contested;
@@ -362,11 +407,28 @@ describe(struct proxy_driver *d, struct arena *a, struct proxy_status *s)
 			s->refused =
 				kvs_with(&s->refused, a, t->certs.v[i]->host,
 					 t->certs.v[i]->refusal);
-	for (uint32_t i = 0;
-	     i < t->gates.count && s->closed.count < REPORTED_MAX; i++)
-		if (!t->gates.v[i]->is_open &&
-		    t->gates.v[i]->since_ms + PATIENCE_MS <= clock_mono_ms())
-			*array_push(&s->closed, a) = t->gates.v[i]->key;
+	if (t == d->wanted)
+		r->news.rules = d->rules;
+	wake_at(d, gates_describe(t, clock_mono_ms(), a, r));
+}
+
+/* Most steps change only the times of the evidence. */
+static bool
+is_worth_telling(struct proxy_driver *d, struct proxy_report r, struct arena *a)
+{
+	struct bytes packed;
+	uint64_t hash;
+
+	r.news.answer_ms = r.news.answer_ms != 0;
+	r.news.connection_ms = r.news.connection_ms != 0;
+	packed = model_packed(&proxy_report_type, &r, a);
+	hash = net_item_hash(packed.p, packed.len);
+	if (hash == d->told_hash && d->told_ms != 0 &&
+	    clock_mono_ms() < d->told_ms + TELL_MS)
+		return false;
+	d->told_hash = hash;
+	d->told_ms = clock_mono_ms();
+	return true;
 }
 
 uint64_t
@@ -378,16 +440,19 @@ proxy_driver_step(struct proxy_driver *d, struct arena *a,
 	if (d->wanted == NULL)
 		return UINT64_MAX;
 	if (d->is_met || meet(d, a))
-		apply(d, a);
+		work(d, a);
 	else if (clock_mono_ms() < d->began_ms + PATIENCE_MS)
 		return clock_mono_ms() + POLL_MS;
 	else
 		wake_at(d, clock_mono_ms() + RETRY_MS);
-	ret->task_id = d->wanted->order.task_id;
+	ret->task_id = ret->news.task_id = d->wanted->order.task_id;
 	ret->status.serves = d->serves;
 	if (!d->is_met || d->owes_reload)
 		ret->status.failure = d->failure.msg;
 	if (d->running != NULL)
-		describe(d, a, &ret->status);
+		describe(d, a, ret);
+	pulse_describe(&d->pulse, ret);
+	if (!is_worth_telling(d, *ret, a))
+		ret->task_id = NULL;
 	return d->next_ms;
 }

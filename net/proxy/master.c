@@ -4,13 +4,16 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/un.h>
 #include <unistd.h>
 
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/model/proxy/proxy.h"
 #include "exec/os/clock.h"
 #include "exec/os/fs.h"
@@ -20,23 +23,46 @@
 #define RELOAD_MS 60000
 #define RELOAD_STEP_MS 10
 
-/* The PID may belong to another process by now. */
-int
-master_open(const char *task_id, int64_t pid, struct err *e)
+/* Returns the process's directory in /proc, or -1. The PID may belong to
+ * another process by now. */
+static int
+open_process(const char *task_id, int64_t pid)
 {
 	owned(buf_fini) struct buf cgroups = { 0 };
 	own_fd int process = -1;
+	struct err ignored;
 	char path[32];
-	int dir = -1;
 
 	snprintf(path, sizeof(path), "/proc/%lld", (long long)pid);
 	process = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (process >= 0 &&
-	    fs_read_at(process, "cgroup", FS_FILE_MAX, &cgroups, e) == 0 &&
-	    strstr(buf_cstr(&cgroups), task_id) != NULL)
-		dir = openat(process, "root" PROXY_DIR,
-			     O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	if (process < 0 ||
+	    fs_read_at(process, "cgroup", FS_FILE_MAX, &cgroups, &ignored) <
+		    0 ||
+	    strstr(buf_cstr(&cgroups), task_id) == NULL)
+		return -1;
+	return fs_take(&process);
+}
+
+int
+master_open(const char *task_id, int64_t pid, struct err *e)
+{
+	own_fd int process = open_process(task_id, pid);
+	const int dir = process < 0 ? -1
+				    : openat(process, "root" PROXY_DIR,
+					     O_RDONLY | O_DIRECTORY |
+						     O_NOFOLLOW | O_CLOEXEC);
+
 	return dir >= 0 ? dir : err_set(e, -ESRCH, "its container has ended");
+}
+
+/* The container ends with its first process. */
+void
+master_kill(const char *task_id, int64_t pid)
+{
+	own_fd int process = open_process(task_id, pid);
+
+	if (process >= 0)
+		(void)syscall(SYS_pidfd_send_signal, process, SIGKILL, NULL, 0);
 }
 
 /* A master that is just starting must not find half a file. */
@@ -121,27 +147,86 @@ master_reload(int dir, const char *mark)
 	return false;
 }
 
-/* A line of "show proc" begins with a PID and the kind of the process. */
+/* Returns the PIDs of the workers, the current one first. A line of "show proc"
+ * begins with a PID and the kind of the process. */
+static struct strings
+list_workers(int dir, struct arena *a)
+{
+	const char *at = master_ask(dir, a, "show proc");
+	struct strings ret = { 0 };
+
+	while ((at = strchr(at, '\n')) != NULL) {
+		size_t len = strspn(++at, "0123456789");
+
+		if (len > 0 &&
+		    str_starts(at + len + strspn(at + len, " "), "worker"))
+			*array_push(&ret, a) = arena_strndup(a, at, len);
+	}
+	return ret;
+}
+
 bool
 master_requests(int dir, struct buf *ret)
 {
 	owned(arena_fini) struct arena a = { 0 };
-	const char *at = master_ask(dir, &a, "show proc");
-	bool any = false;
+	const struct strings workers = list_workers(dir, &a);
 
 	ret->max = ANSWER_MAX;
-	while (!ret->full && (at = strchr(at, '\n')) != NULL) {
-		size_t len = strspn(++at, "0123456789");
-		const char *list;
+	for (uint32_t i = 0; !ret->full && i < workers.count; i++) {
+		const char *list =
+			master_ask(dir, &a, "@!%s show sess", workers.v[i]);
 
-		if (len == 0 ||
-		    !str_starts(at + len + strspn(at + len, " "), "worker"))
-			continue;
-		list = master_ask(dir, &a, "@!%.*s show sess", (int)len, at);
 		if (str_eq(list, MASTER_SILENT))
 			return false;
 		buf_puts(ret, list);
-		any = true;
 	}
-	return any && !ret->full;
+	return workers.count > 0 && !ret->full;
+}
+
+/* A line of "show sess" has " be=BACKEND srv=SERVER ". */
+static struct strings
+backends_with(const char *sessions, const char *server, struct arena *a)
+{
+	const char *mark = arena_printf(a, " srv=%s ", server);
+	struct strings ret = { 0 };
+
+	for (const char *at = sessions; (at = strstr(at, " be=")) != NULL;) {
+		const size_t len = strcspn(at += strlen(" be="), " \n;");
+
+		if (str_starts(at + len, mark))
+			strings_add(&ret, a, arena_strndup(a, at, len));
+	}
+	return ret;
+}
+
+void
+master_cut(int dir, const char *server)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const struct strings workers = list_workers(dir, &a);
+
+	for (uint32_t i = 0; i < workers.count; i++) {
+		const struct strings backends = backends_with(
+			master_ask(dir, &a, "@!%s show sess", workers.v[i]),
+			server, &a);
+
+		for (uint32_t k = 0; k < backends.count; k++)
+			(void)master_ask(dir, &a,
+					 "@!%s shutdown sessions server %s/%s",
+					 workers.v[i], backends.v[k], server);
+	}
+}
+
+bool
+master_has_stray(int dir)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const struct strings workers = list_workers(dir, &a);
+	size_t accepting = 0;
+
+	for (uint32_t i = 0; workers.count > 1 && i < workers.count; i++)
+		accepting += strstr(master_ask(dir, &a, "@!%s show info",
+					       workers.v[i]),
+				    "\nStopping: 0") != NULL;
+	return accepting > 1;
 }

@@ -21,5 +21,11 @@ const char *master_ask(int dir, struct arena *a, const char *fmt, ...)
 bool master_reload(int dir, const char *mark);
 /* Appends the open requests of all workers. Returns false if one is silent. */
 bool master_requests(int dir, struct buf *ret);
+/* Ends the requests and tunnels that any worker has at this server. */
+void master_cut(int dir, const char *server);
+/* Returns whether a worker from before a reload still accepts connections. */
+bool master_has_stray(int dir);
+/* Kills the task's container. */
+void master_kill(const char *task_id, int64_t pid);
 
 #endif

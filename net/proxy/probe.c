@@ -1,74 +1,92 @@
 /* probe.c - see probe.h. */
 #include "net/proxy/probe.h"
 
-#include <errno.h>
-#include <netinet/in.h>
-#include <poll.h>
-#include <sys/socket.h>
+#include <stdio.h>
 
+#include "core/proxy/gates.h"
 #include "exec/os/clock.h"
-#include "exec/os/fs.h"
+#include "net/netlink/inet.h"
 
-#define AT_ONCE 256
-#define ANSWER_MS 300
-#define PAUSE_MIN_MS 10
-#define PAUSE_MAX_MS 2000
+#define WAIT_MS 10  /* for the answers to new knocks */
+#define AGAIN_MS 40 /* between two looks at the others */
+/* Gates that are due soon go along, which saves wake-ups. */
+#define EARLY_MS 1000
 
-static int
-begin(const struct proxy_gate *g)
+static bool
+is_due(const struct proxy_gate *g, uint64_t now_ms, bool goes_along)
 {
-	const struct sockaddr_in to = { AF_INET, htons(g->port),
-					.sin_addr.s_addr = htonl(g->address) };
-	own_fd int fd =
-		socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	const struct evidence *e = &g->watch.evidence;
 
-	if (fd < 0 ||
-	    (connect(fd, (const struct sockaddr *)&to, sizeof(to)) < 0 &&
-	     errno != EINPROGRESS))
-		return -1;
-	return fs_take(&fd);
+	return gate_due_ms(g) <=
+	       now_ms + (goes_along && e->pace == PACE_USUAL && e->misses == 0
+				 ? EARLY_MS
+				 : 0);
 }
 
-/* The pause grows with the time for which a gate has been closed. */
-static void
-probe(struct proxy_gate **v, size_t count)
+/* Returns whether there are new knocks. */
+static bool
+begin(struct probes *p, struct proxy_table *t, uint64_t now_ms)
 {
-	uint64_t began_ms = clock_mono_ms();
-	int fds[AT_ONCE];
+	const size_t before = p->count;
 
-	for (size_t i = 0; i < count; i++)
-		fds[i] = !v[i]->is_open && v[i]->probe_ms <= began_ms
-				 ? begin(v[i])
-				 : -EAGAIN;
-	for (size_t i = 0; i < count; i++) {
-		struct pollfd p = { fds[i], .events = POLLOUT };
-		uint64_t waited_ms;
+	for (uint32_t i = 0; i < t->gates.count && p->count < KNOCKS_MAX; i++) {
+		struct proxy_gate *g = t->gates.v[i];
+		const struct ip to = nl_ip_v4(g->address);
 
-		if (fds[i] == -EAGAIN)
+		if (!is_due(g, now_ms, p->count > before))
 			continue;
-		waited_ms = min_u64(clock_mono_ms() - began_ms, ANSWER_MS);
-		v[i]->is_open = p.fd >= 0 &&
-				poll(&p, 1, ANSWER_MS - (int)waited_ms) == 1 &&
-				p.revents == POLLOUT;
-		fs_closep(&fds[i]);
-		if (v[i]->since_ms == 0)
-			v[i]->since_ms = began_ms;
-		v[i]->probe_ms =
-			clock_mono_ms() +
-			min_u64(PAUSE_MIN_MS + (began_ms - v[i]->since_ms) / 8,
-				PAUSE_MAX_MS);
+		g->watch.is_knocked = true;
+		snprintf(p->of[p->count].gate, PROBE_KEY_MAX, "%s", g->key);
+		p->of[p->count].until_ms =
+			now_ms +
+			evidence_patience_ms(&g->watch.evidence, CHECK_TASK);
+		knock_begin(&p->knocks[p->count++], &to, g->port);
 	}
+	return p->count > before;
+}
+
+static void
+take_answers(struct probes *p, struct proxy_table *t, uint64_t now_ms)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < p->count; i++) {
+		struct proxy_gate *g = map_get(&t->gate_index, p->of[i].gate);
+
+		if (g == NULL || now_ms >= p->of[i].until_ms)
+			knock_end(&p->knocks[i]);
+		if (p->knocks[i].fd >= 0) {
+			p->knocks[kept] = p->knocks[i];
+			p->of[kept++] = p->of[i];
+		} else if (g != NULL) {
+			gate_note(g, p->knocks[i].code, clock_mono_ms());
+		}
+	}
+	p->count = kept;
 }
 
 uint64_t
-probe_gates(struct proxy_table *t)
+probes_step(struct probes *p, struct proxy_table *t)
 {
-	uint64_t at_ms = UINT64_MAX;
+	const uint64_t now_ms = clock_mono_ms();
+	uint64_t at_ms;
+	bool has_new;
 
-	for (size_t i = 0; i < t->gates.count; i += AT_ONCE)
-		probe(t->gates.v + i, min_u64(t->gates.count - i, AT_ONCE));
-	for (size_t i = 0; i < t->gates.count; i++)
-		if (!t->gates.v[i]->is_open)
-			at_ms = min_u64(at_ms, t->gates.v[i]->probe_ms);
+	gates_pace(t);
+	has_new = begin(p, t, now_ms);
+	knock_wait(p->knocks, p->count, has_new ? WAIT_MS : 0);
+	take_answers(p, t, now_ms);
+	gates_pace(t);
+	at_ms = p->count > 0 ? clock_mono_ms() + AGAIN_MS : UINT64_MAX;
+	for (uint32_t i = 0; i < t->gates.count && p->count < KNOCKS_MAX; i++)
+		at_ms = min_u64(at_ms, gate_due_ms(t->gates.v[i]));
 	return at_ms;
+}
+
+void
+probes_fini(struct probes *p)
+{
+	for (size_t i = 0; i < p->count; i++)
+		knock_end(&p->knocks[i]);
+	p->count = 0;
 }

@@ -14,6 +14,7 @@ static const char *const patterns[] = {
 	"cert ls --format json",
 	"node activate *",
 	"node drain *",
+	"problems --all --format json",
 	"route ls --format json",
 	"service rollback *",
 	"service run *",

@@ -251,6 +251,7 @@ carry_out(struct worker *w, const struct effect *f)
 	case EFFECT_DOCTOR_CHECK:
 	case EFFECT_FLOATING:
 	case EFFECT_CALL:
+	case EFFECT_HOST_CHECK:
 	case EFFECT_PROXY:
 	case EFFECT_UPKEEP:
 		fatal("a worker without a task wants what it should not");

@@ -1,5 +1,6 @@
 /*
- * doctor_fuzz.c - packets from nodes that swarm doctor examines. Parsed values
+ * doctor_fuzz.c - packets from nodes that swarm doctor examines, and from
+ * anybody during a check of the ports. Parsed values
  * must be within their limits, and encode to the same packet.
  */
 #include <stdint.h>
@@ -7,6 +8,7 @@
 
 #include "core/base/check.h"
 #include "net/doctor/packet.h"
+#include "net/doctor/syn.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -15,7 +17,15 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	uint8_t again[PACKET_HEAD];
 	struct doctor_packet p;
+	struct segment s, same;
+	uint8_t syn[SYN_BYTES];
 
+	if (segment_read(data, size, &s)) {
+		segment_write(&s, syn);
+		check(segment_read(syn, sizeof(syn), &same));
+		check(same.seq == s.seq && same.to == s.to &&
+		      same.flags == s.flags);
+	}
 	if (!doctor_packet_read(data, size, &p))
 		return 0;
 	check(size >= PACKET_HEAD);

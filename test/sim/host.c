@@ -434,6 +434,9 @@ carry_out(struct host *h, const struct effect *e)
 	case EFFECT_PROXY:
 		routes_take_order(h, e);
 		return;
+	case EFFECT_HOST_CHECK:
+		checks_take_order(h, e->host_check);
+		return;
 	case EFFECT_VOLUMES:
 		data_take_job(h, e->volume_job);
 		return;
@@ -569,6 +572,7 @@ make_node(struct host *h, const struct stored *stored)
 				 .addrs = &addrs,
 				 .upkeep = machine_start_daemon(h),
 				 .stored = stored,
+				 .can_check = sim_has(h->w, WITH_PROBLEMS),
 				 .locked = stored == NULL };
 
 	describe(h, &description, &addrs, v);

@@ -6,9 +6,11 @@
 #include <stdio.h>
 
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/model/naming.h"
 #include "core/model/proxy/route.h"
 #include "core/proxy/proxy.h"
+#include "core/proxy/rules.h"
 #include "core/proxy/table.h"
 #include "test/sim/sim.h"
 
@@ -103,7 +105,7 @@ on_applied(struct world *w, void *ctx, uint64_t arg)
 	r.task_id = arena_strdup(&a, h->proxy->order.task_id);
 	for (uint32_t i = 0; i < h->proxy->draining.count; i++)
 		*array_push(&r.status.released, &a) =
-			arena_strdup(&a, h->proxy->draining.v[i].key);
+			arena_strdup(&a, h->proxy->draining.v[i].task_id);
 	r.status.cert_version = h->proxy->cert_version;
 	if (h->proxy_fault == PROXY_FAILS)
 		r.status.failure = "the configuration is refused";
@@ -111,6 +113,10 @@ on_applied(struct world *w, void *ctx, uint64_t arg)
 		if (h->proxy_fault == PROXY_IS_REFUSED)
 			*array_push(&r.status.closed, &a) =
 				arena_strdup(&a, h->proxy->gates.v[i]->key);
+	r.news.task_id = r.task_id;
+	r.news.rules = rules_of_items(h->proxy->order.items, &a);
+	if (h->proxy_fault != PROXY_IS_REFUSED)
+		r.news.reached = strings_copy(&h->proxy->unproved, &a);
 	host_give(h, &(struct event){ EVENT_PROXY, .proxy = &r });
 }
 

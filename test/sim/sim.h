@@ -163,6 +163,15 @@ struct kernel {
 
 enum proxy_fault { PROXY_WORKS, PROXY_FAILS, PROXY_IS_REFUSED /* by tasks */ };
 
+enum host_fault {
+	HOST_WORKS,
+	HOST_LACKS_RUNTIME, /* but only the checks notice these */
+	HOST_LACKS_ROUTE,
+	HOST_BLOCKS_PROXY,
+	HOST_BLOCKS_PORTS,
+};
+
+struct host_check_order;
 struct host {
 	struct world *w;
 	int index;
@@ -235,6 +244,7 @@ struct host {
 
 	struct kernel kernel;
 	enum proxy_fault proxy_fault;
+	enum host_fault fault;
 	struct proxy_table *proxy; /* as last ordered; or NULL */
 	struct raft_view *view;	   /* of check_raft.c */
 	uint64_t seen_applied;
@@ -591,6 +601,7 @@ void clones_fini(struct world *w);
 void routes_some(struct world *w);
 const char *routes_labels(struct world *w); /* of the cluster, as JSON; or "" */
 void routes_take_order(struct host *h, const struct effect *e);
+void checks_take_order(struct host *h, const struct host_check_order *o);
 void routes_set_fault(struct host *h, enum proxy_fault fault);
 void routes_forget(struct host *h);
 bool routes_lead_to(const struct host *h, const char *task_id);

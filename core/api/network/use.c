@@ -11,6 +11,7 @@
 #include "core/api/network/network.h"
 #include "core/model/naming.h"
 #include "core/model/net_item.h"
+#include "core/model/status.h"
 
 #define NAMED_MAX 5 /* services named in one message */
 
@@ -391,7 +392,7 @@ put_service(struct control *c, const struct service *s, const struct network *n,
 		const struct task *t = span.v[i];
 		const struct network_attachment *at = attachment_of(t, n);
 
-		if (at && t->status.state == TASK_RUNNING)
+		if (at && task_node_runs_it(t))
 			put_task(c, t, at, w);
 	}
 	json_close(w, ']');

@@ -28,6 +28,24 @@ struct finder {
 	find_fn *find;
 };
 
+/* What the cluster promises about each object of a type: a row of "swarm
+ * problems --all". The promise is broken while the object has a problem of one
+ * of the kinds. Old evidence is such a problem, too. */
+struct promise {
+	const char *kind; /* users' scripts rely on it */
+	enum object_type of;
+	const char *text, *evidence;
+	/* Returns false if the object has no such promise. *ret_at is the time
+	 * of the last evidence by the leader's clock, or stays 0. */
+	bool (*proved)(const struct search *s, const void *object,
+		       int64_t *ret_at);
+	const char *broken_by[8];
+};
+/* Returns the wall time of evidence that had an age of evidence_age_ms() in
+ * this report of a feature; 0: there is none. */
+int64_t promise_time(const struct search *s, const void *report,
+		     uint64_t age_ms);
+
 /* hosts.c */
 find_fn find_no_leader, find_on_hold, find_majority_at_risk, find_host_down;
 find_fn find_disk_full, find_disk_nearly_full, find_node_not_renewed;
@@ -53,6 +71,10 @@ find_fn find_data_unkept, find_data_deleted;
 /* standbys.c */
 find_fn find_standby_missing, find_standby_old, find_standby_unchecked,
 	find_data_damaged, find_no_failover, find_failed_over;
+bool standby_proved(const struct search *s, const void *object,
+		    int64_t *ret_at);
+bool standby_blocks_proved(const struct search *s, const void *object,
+			   int64_t *ret_at);
 /* Returns how to go on with a standby of o, or NULL. */
 const char *problem_standby_advice(const struct search *s,
 				   const struct volume_object *o);

@@ -308,3 +308,46 @@ find_failed_over(const struct search *s, const void *object,
 			     seconds(s, loss.lost_ns), str_or(loss.from, ""));
 	return true;
 }
+
+/* ---- promises ------------------------------------------------------------ */
+
+/* Returns false if the volume is to have no standby. */
+static bool
+find_newest(const struct search *s, const void *object,
+	    struct standby_look *ret)
+{
+	struct standby_group g;
+
+	*ret = (struct standby_look){ 0 };
+	if (!is_protected(s, object, &g))
+		return false;
+	state_each (struct node_object, n, s->homes->state, OBJECT_NODE) {
+		const struct standby_look l =
+			standbys_look(s->homes, &g.volumes, n);
+
+		if (l.follows && l.as_of > ret->as_of)
+			*ret = l;
+	}
+	return true;
+}
+
+bool
+standby_proved(const struct search *s, const void *object, int64_t *ret_at)
+{
+	struct standby_look l;
+	const bool has_promise = find_newest(s, object, &l);
+
+	*ret_at = l.as_of;
+	return has_promise;
+}
+
+bool
+standby_blocks_proved(const struct search *s, const void *object,
+		      int64_t *ret_at)
+{
+	struct standby_look l;
+	const bool has_promise = find_newest(s, object, &l);
+
+	*ret_at = l.status.checked_at > 0 ? l.status.checked_at : 0;
+	return has_promise;
+}

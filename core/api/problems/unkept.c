@@ -5,6 +5,7 @@
 #include "core/manager/homes/homes.h"
 #include "core/model/naming.h"
 #include "core/protocol/volume/unnamed.h"
+#include "core/model/status.h"
 
 #define LISTED_NS (10 * NS_PER_S) /* for a node to list a new volume */
 
@@ -63,8 +64,7 @@ find_data_unkept(const struct search *s, const void *object,
 		state_tasks_of_service(s->env->state, service->head.id);
 
 	for (size_t i = 0; i < all.count && service->job == NULL; i++)
-		if (all.v[i]->status.state == TASK_RUNNING &&
-		    task_is_wanted(all.v[i]) &&
+		if (task_node_runs_it(all.v[i]) && task_is_wanted(all.v[i]) &&
 		    find_in_task(s, service, all.v[i], ret))
 			return true;
 	return false;

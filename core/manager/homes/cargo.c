@@ -533,7 +533,7 @@ cargo_image_for(const struct homes_view *v, const struct passenger *x,
 	const char *image = x->s->spec.task.container->image;
 	uint64_t key;
 
-	if (t == NULL || t->status.state != TASK_RUNNING || n == NULL ||
+	if (t == NULL || !task_node_runs_it(t) || n == NULL ||
 	    !image_ref_key(str_or(image, ""), &key) ||
 	    (n->images_known && sched_node_has_image(n, key)))
 		return NULL;

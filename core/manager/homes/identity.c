@@ -104,7 +104,7 @@ is_in_use(struct homes_view *v, const struct volume_object *o)
 		const struct task *t =
 			s != NULL ? claim_task(v->state, s, c->slot) : NULL;
 
-		if (t != NULL && t->status.state == TASK_RUNNING)
+		if (t != NULL && task_node_runs_it(t))
 			return homes_fact(v, o) != NULL;
 	}
 	return false;

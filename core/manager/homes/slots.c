@@ -210,7 +210,7 @@ has_lost_copy(struct homes_view *v, const struct task *t)
 
 		if (o != NULL &&
 		    volume_copy_on(o, t->node_id, f->epoch) != NULL)
-			return t->status.state == TASK_RUNNING;
+			return task_node_runs_it(t);
 	}
 	return false;
 }

@@ -56,6 +56,8 @@ update_has_stalled(const struct work *k, const struct task *t)
 {
 	int64_t monitor = update_monitor_ns(k->s);
 
+	if (t->status.is_unproved)
+		return task_is_unreachable(t);
 	return t->status.state == TASK_STARTING && !str_empty(t->status.err) &&
 	       is_older(k, t, monitor > STALL_NS ? monitor : STALL_NS);
 }

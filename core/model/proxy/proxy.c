@@ -49,13 +49,35 @@ TYPE(proxy_status, "ProxyStatus",
 	KVS(refused, "Refused", 4, 0),
 	STRINGS(closed, "Closed", 5, 0),
 	STRINGS(released, "Released", 6, 0),
-	KVS(contested, "Contested", 7, 0));
+	KVS(contested, "Contested", 7, 0),
+	STRINGS(hung, "Hung", 8, 0));
+#undef THIS
+
+#define THIS struct route_traffic
+LOCAL_TYPE(route_traffic, "RouteTraffic",
+	STRING(route, "Route", 1, 0),
+	U64(requests, "Requests", 2, 0),
+	U64(errors, "Errors", 3, 0),
+	U64(latency_sum_ms, "LatencySumMs", 4, 0),
+	U64(failing_percent, "FailingPercent", 5, 0));
+#undef THIS
+
+#define THIS struct proxy_news
+TYPE(proxy_news, "ProxyNews",
+	STRING(task_id, "TaskID", 1, 0),
+	BYTES(rules, "Rules", 2, 0),
+	STRINGS(reached, "Reached", 3, 0),
+	U64(answer_ms, "AnswerMs", 4, 0),
+	U64(connection_ms, "ConnectionMs", 5, 0),
+	LIST(traffic, "Traffic", 6, 0, route_traffic));
 #undef THIS
 
 #define THIS struct proxy_report
 TYPE(proxy_report, "ProxyReport",
 	STRING(task_id, "TaskID", 1, 0),
-	STRUCT(status, "Status", 2, 0, proxy_status));
+	STRUCT(status, "Status", 2, 0, proxy_status),
+	STRUCT(news, "News", 3, 0, proxy_news),
+	STRING(unfit, "Unfit", 4, 0));
 #undef THIS
 /* clang-format on */
 

@@ -14,6 +14,7 @@
 #define PROXY_NETWORK "proxy"
 #define PROXY_DIR "/proxy"    /* a tmpfs in its container */
 #define PROXY_MASTER "master" /* the socket of HAProxy's master, in there */
+#define PROXY_CHECK_HOST "swarm.invalid" /* of its node's own requests */
 #define PROXY_HTTP_PORT 80
 #define PROXY_HTTPS_PORT 443
 #define PROXY_IMAGE_DEFAULT "haproxy:3.0-alpine"
@@ -25,6 +26,12 @@
 #define LABEL_PROXY_METRICS "swarm.proxy-metrics"
 #define LABEL_PROXY_PROTOCOL "swarm.proxy-protocol"
 #define LABEL_TRUSTED_PROXY "swarm.trusted-proxy"
+
+/* The verdicts in GET /routes, for a command that has changed a route. */
+#define ROUTE_WORKS "works"
+#define ROUTE_WAITS "waits"
+#define ROUTE_WARNS "warns" /* it may pass, but is no fault of the change */
+#define ROUTE_FAILS "fails"
 
 /* The cluster has it while there are proxies. */
 struct proxy_shared {
@@ -55,6 +62,7 @@ struct proxy_status {
 	uint64_t cert_version; /* the highest among its certificates */
 	struct kvs refused;    /* host -> why HAProxy refused its certificate */
 	struct strings closed; /* "TASK:PORT" that accept no connection */
+	struct strings hung;   /* those that accept, but answer no request */
 	struct strings released; /* draining tasks without open requests */
 	struct kvs
 		contested; /* a route of several services -> the served one */
@@ -77,11 +85,32 @@ int proxy_check_trusted(const char *text, struct err *e);
 struct proxy_service *proxy_service_of(const struct service *s,
 				       struct arena *a);
 
+/* The requests of a route at one proxy. */
+struct route_traffic {
+	const char *route; /* see route_name() */
+	/* Of the last hour. Errors are answers of 5xx. */
+	uint64_t requests, errors, latency_sum_ms;
+	uint64_t failing_percent; /* of the latest; 0: it does not fail */
+};
+
+/* The report of the feature: what the leader keeps only in memory. */
+struct proxy_news {
+	const char *task_id;
+	struct bytes rules;	/* in force: see core/proxy/rules.h */
+	struct strings reached; /* unproved tasks that accept its connections */
+	/* Of the last answer, and of the oldest connection to a task in use:
+	 * see evidence_age_ms(). The driver gives their times instead. */
+	uint64_t answer_ms, connection_ms;
+	LIST_OF(struct route_traffic) traffic;
+};
+
 /* From the driver of the proxy to its node. */
 struct proxy_report {
 	const char *task_id;
 	struct proxy_status status;
+	struct proxy_news news;
+	const char *unfit; /* why visitors are not served here; or empty */
 };
-extern const struct type proxy_report_type;
+extern const struct type proxy_report_type, proxy_news_type;
 
 #endif

@@ -364,13 +364,6 @@ TYPE(doctor_check_body, "Examine",
 	LIST(peers, "Peers", 5, 0, doctor_check_peer));
 #undef THIS
 
-#define THIS struct finding
-LOCAL_TYPE(finding, "Finding",
-	U64(kind, "Kind", 1, 0),
-	STRING(what, "What", 2, 0),
-	STRING(why, "Why", 3, 0));
-#undef THIS
-
 #define THIS struct peer_finding
 LOCAL_TYPE(peer_finding, "PeerFinding",
 	STRING(node_id, "NodeID", 1, 0),

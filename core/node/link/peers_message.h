@@ -11,6 +11,7 @@
 #include "core/model/assignment.h"
 #include "core/model/objects.h"
 #include "core/raft/raft.h"
+#include "core/protocol/finding.h"
 #include "core/protocol/volume/volume_report.h"
 
 /* The protocol version. A node refuses peers with a newer one. */
@@ -335,48 +336,6 @@ struct doctor_check_body {
 	LIST_OF(struct doctor_check_peer) peers;
 };
 
-#define DOCTOR_FINDINGS_MAX 64 /* per node */
-#define DOCTOR_TEXT_MAX 256    /* bytes of what or why */
-
-/* The problems that a node may find on its host. Values never change. The
- * comments say what the fields "what" and "why" of struct finding contain. */
-enum finding_kind {
-	FINDING_NO_FEATURE = 1, /* what: the kernel feature; why: its module */
-	FINDING_NO_IPVS,
-	FINDING_NO_ESP,		/* why */
-	FINDING_NO_CHECK,	/* what could not be checked, and why */
-	FINDING_NO_CGROUP,	/* what: the controller */
-	FINDING_NO_FORWARDING,	/* net.ipv4.ip_forward is 0 */
-	FINDING_FORWARD_DROPS,	/* what: the chain; why: swarm's bridge */
-	FINDING_CONNTRACK_FULL, /* what: "900 of 1000" */
-	FINDING_BAD_OFFLOAD,	/* what: the device; why: its driver */
-	FINDING_NO_DATA_ADDR,	/* what: an address that no device has */
-	FINDING_NO_PROBES,	/* why VXLAN could not be tested */
-	FINDING_BUSY,	  /* the node is being checked for another client */
-	FINDING_NO_REPLY, /* what: "10.0.0.1:2377"; why */
-	/* what: the device; why: its MTU, which is too small */
-	FINDING_LINK_MTU,
-	FINDING_PORT_TAKEN, /* why a published port does not work */
-	/* what: "UDP port 7946"; why: the process using it */
-	FINDING_PORT_HELD,
-	/* why: the process using it; only managers need it */
-	FINDING_MANAGER_PORT_HELD,
-	/* As FORWARD_DROPS, but a final rule rejects. */
-	FINDING_FORWARD_REJECTS,
-	FINDING_NO_LAYERS,	   /* what: the directory; why */
-	FINDING_BRIDGE_FILTERED,   /* what: the namespace of a network */
-	FINDING_DISK_FULL,	   /* what: the directory; why: what is free */
-	FINDING_DISK_NEARLY_FULL,  /* the same */
-	FINDING_CGROUPS_READ_ONLY, /* what: the mount point */
-	FINDING_BEHIND_NAT, /* what: the outer address; why: the own one */
-	FINDING_KIND_COUNT,
-};
-
-/* A finding of one node. The leader turns it into text (doctor_text.c). */
-struct finding {
-	uint64_t kind;		/* enum finding_kind */
-	const char *what, *why; /* depend on kind; may be empty */
-};
 struct peer_finding { /* only for peers with a problem */
 	const char *node_id;
 	int64_t tcp;	/* -errno of a TCP connection to it; 0: it works */

@@ -29,8 +29,6 @@ struct request;
 #define DOCTOR_WAIT_MS 25000  /* for a node's findings */
 #define DOCTOR_CLOCK_MS 1000  /* tolerated difference between clocks */
 
-enum doctor_level { DOCTOR_OK = 1, DOCTOR_NOTE, DOCTOR_PROBLEM };
-
 /* ---- doctor.c: collects the findings ------------------------------------ */
 
 /* Starts an examination. The request is answered as a stream. */

@@ -5,43 +5,40 @@
 #include "core/base/str.h"
 #include "core/node/node_impl.h"
 
-#define EVERY_MS 30000
-#define URGENT_MS 5000 /* with a lease, or after a failure */
-#define FAILURES_MAX 2
-/* Waits are counted, since the daemon itself may have been stopped. */
-#define WAITS_MAX (60000 / URGENT_MS)
+#define LOOK_MS 5000
 
 const char *
 disk_probe_fault(const struct node *n)
 {
 	const struct disk_probe *p = &n->volumes.probe;
 
-	if (p->write.count >= FAILURES_MAX)
+	if (p->write.evidence.has_failed)
 		return p->write.why;
-	return p->read.count >= FAILURES_MAX ? p->read.why : NULL;
+	return p->read.evidence.has_failed ? p->read.why : NULL;
 }
 
 static void
-note(struct node *n, struct disk_probe_failures *f, unsigned count,
+note(struct node *n, struct disk_probe_failures *f, enum check_outcome outcome,
      const char *why)
 {
-	if (count >= FAILURES_MAX && f->count < FAILURES_MAX)
+	const struct evidence was = f->evidence;
+
+	evidence_record(&f->evidence, CHECK_DISK, outcome, n->now.mono_ms);
+	if (f->evidence.has_failed && !was.has_failed)
 		journal_say(n, true, "%s", why);
-	n->volumes.dirty |= count > 0 || f->count > 0;
+	if (outcome == CHECK_NOT_RUN)
+		return;
+	n->volumes.dirty |= f->evidence.misses > 0 || was.misses > 0;
 	mem_free(f->why);
-	*f = (struct disk_probe_failures){ count,
-					   count > 0 ? mem_strdup(why) : NULL };
+	f->why = outcome == CHECK_MISSED ? mem_strdup(why) : NULL;
 }
 
-/* A job that could not run says nothing about the disk. */
-static void
-judge(struct node *n, struct disk_probe_failures *f,
-      const struct volume_result *r)
+static enum check_outcome
+outcome_of(const struct volume_result *r)
 {
 	if (str_empty(r->err))
-		note(n, f, 0, "");
-	else if (r->disk_failed)
-		note(n, f, f->count + 1, r->err);
+		return CHECK_PASSED;
+	return r->disk_failed ? CHECK_MISSED : CHECK_NOT_RUN;
 }
 
 bool
@@ -52,15 +49,15 @@ disk_probe_take_result(struct node *n, const struct volume_result *r)
 	if (r->kind != RESULT_DONE)
 		return false;
 	if (r->job == n->volumes.change.job)
-		judge(n, &p->read, r);
+		note(n, &p->read, outcome_of(r), r->err);
 	else if (!str_empty(r->err) && !r->again && p->job == 0 &&
-		 p->write.count == 0)
-		p->last_ms = 0; /* another job may have failed for the disk */
+		 p->write.evidence.misses == 0)
+		/* Another job may have failed for the disk. */
+		p->write.evidence.checked_ms = 0;
 	if (r->job != p->job)
 		return false;
-	judge(n, &p->write, r);
-	p->job = p->waits = 0;
-	p->last_ms = n->now.mono_ms;
+	note(n, &p->write, outcome_of(r), r->err);
+	p->job = 0;
 	return true;
 }
 
@@ -69,11 +66,14 @@ disk_probe_deadline(const struct node *n)
 {
 	const struct volume_gate *g = &n->volumes.gate;
 	const struct disk_probe *p = &n->volumes.probe;
+	struct evidence e = p->write.evidence;
 
-	if (p->job != 0 || p->write.count > 0 || g->leases.count > 0)
-		return p->last_ms + URGENT_MS;
-	if (g->report.facts.count > 0 || g->orders.all.count > 0)
-		return p->last_ms + EVERY_MS;
+	if (p->job != 0)
+		return p->look_ms;
+	e.pace = g->leases.count > 0 ? PACE_URGENT : PACE_USUAL;
+	if (e.misses > 0 || g->leases.count > 0 || g->report.facts.count > 0 ||
+	    g->orders.all.count > 0)
+		return evidence_due_ms(&e, CHECK_DISK);
 	return UINT64_MAX;
 }
 
@@ -84,11 +84,14 @@ disk_probe_step(struct node *n)
 
 	if (disk_probe_deadline(n) > n->now.mono_ms)
 		return;
-	p->last_ms = n->now.mono_ms;
+	p->look_ms = n->now.mono_ms + LOOK_MS;
+	p->waited_ms = p->job != 0 ? p->waited_ms + LOOK_MS : 0;
 	if (p->job == 0)
 		p->job = volumes_job(n, JOB_PROBE)->id;
-	else if (++p->waits == WAITS_MAX)
-		note(n, &p->write, FAILURES_MAX,
+	while (!p->write.evidence.has_failed &&
+	       p->waited_ms >=
+		       evidence_patience_ms(&p->write.evidence, CHECK_DISK))
+		note(n, &p->write, CHECK_MISSED,
 		     arena_printf(&n->step.arena,
 				  "the disk with %s/volumes has not answered "
 				  "for a minute",

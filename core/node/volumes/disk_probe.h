@@ -7,18 +7,20 @@
 #ifndef CORE_NODE_VOLUMES_DISK_PROBE_H
 #define CORE_NODE_VOLUMES_DISK_PROBE_H
 
+#include "core/model/evidence.h"
 #include "core/protocol/volume/volume_job.h"
 
 struct node;
 
 struct disk_probe_failures {
-	unsigned count; /* in a row */
+	struct evidence evidence;
 	char *why;
 };
 struct disk_probe {
-	uint64_t job;	  /* 0: none runs */
-	uint64_t last_ms; /* when it began or ended, or was last waited for */
-	unsigned waits;
+	uint64_t job; /* 0: none runs */
+	/* The time of the job, counted in looks at it: the daemon itself may
+	 * have been stopped. */
+	uint64_t waited_ms, look_ms;
 	struct disk_probe_failures read, write;
 };
 

@@ -1,5 +1,6 @@
 /* cmd_problems.c - swarm problems: what is wrong in the cluster now. Docker has
  * no such command. */
+#include "core/base/str.h"
 #include "net/cli/format.h"
 #include "net/cli/rows.h"
 #include "net/cli/tree.h"
@@ -52,6 +53,63 @@ print_text(const struct table *t)
 	}
 }
 
+/* ---- promises ------------------------------------------------------------ */
+
+enum {
+	P_KEY,
+	P_KIND,
+	P_TYPE,
+	P_ID,
+	P_NAME,
+	P_TEXT,
+	P_STATE,
+	P_AT,
+	P_AGO,
+	P_EVIDENCE,
+	P_PROBLEM
+};
+
+static const struct column promise_columns[] = {
+	[P_KEY] = { "Key", "KEY", NULL, COLUMN_EXTRA },
+	[P_KIND] = { "Kind", "KIND", NULL, COLUMN_EXTRA },
+	[P_TYPE] = { "Type", "TYPE", NULL, 0 },
+	[P_ID] = { "ID", "ID", NULL, COLUMN_EXTRA },
+	[P_NAME] = { "Name", "OF", NULL, 0 },
+	[P_TEXT] = { "Promise", "PROMISE", NULL, 0 },
+	[P_STATE] = { "State", "STATE", NULL, 0 },
+	[P_AT] = { "ProvedAt", "PROVED AT", NULL, COLUMN_EXTRA },
+	[P_AGO] = { "", "LAST PROVED", NULL, COLUMN_SHOWN },
+	[P_EVIDENCE] = { "Evidence", "BY", NULL, 0 },
+	[P_PROBLEM] = { "Problem", "PROBLEM", NULL, COLUMN_EXTRA },
+};
+
+static void
+add_promise(struct table *t, const json_t *promise)
+{
+	const char **cell = table_row(t);
+	const int64_t at = tree_time(promise, "ProvedAt");
+
+	for (size_t i = 0; i < ARRAY_LEN(promise_columns); i++)
+		if (i != P_AGO)
+			cell[i] = tree_str(promise, promise_columns[i].field);
+	cell[P_AGO] = at != 0 ? text_ago(t->cli, at) : "never";
+}
+
+static const struct table_source promises = { "/swarm/promises",
+					      promise_columns,
+					      ARRAY_LEN(promise_columns),
+					      add_promise, P_KEY };
+
+/* Such a manager has no evidence, but knows why. */
+static bool
+is_leaderless(const json_t *problems)
+{
+	return str_eq(tree_str(json_array_get(problems, 0), "Kind"),
+		      "no-leader");
+}
+
+/* ---- the command --------------------------------------------------------- */
+
 static int
 cmd_problems(struct cli *cli, const struct parsed *p)
 {
@@ -61,7 +119,9 @@ cmd_problems(struct cli *cli, const struct parsed *p)
 	struct err e = { 0 };
 	struct table t;
 	size_t i;
-	int rc = table_fetch(cli, p, "/swarm/problems", &list, &e);
+	const bool all = flag_bool(p, "all");
+	int rc = all ? cli_get(cli, "/swarm/problems", &list, &e)
+		     : table_fetch(cli, p, "/swarm/problems", &list, &e);
 
 	if (rc != 0)
 		return cli_fail_err(cli, &e);
@@ -70,9 +130,13 @@ cmd_problems(struct cli *cli, const struct parsed *p)
 	{
 		add_problem(&t, problem);
 	}
+	if (all && !is_leaderless(list))
+		rc = table_list(cli, p, &promises);
+	if (all && *format == '\0' && !quiet)
+		fputc('\n', cli->out);
 	if (*format == '\0' && !quiet)
 		print_text(&t);
-	else
+	else if (!all)
 		rc = table_print(&t, format, quiet);
 	if (t.count > 0)
 		rc = CLI_FAILED;
@@ -85,7 +149,9 @@ const struct command problems_commands[] = {
 	{ "problems", NULL, "[OPTIONS]",
 	  "List what is wrong in the cluster now, with causes and remedies",
 	  "swarm problems --filter type=node",
-	  FLAGS(FILTER('f', "kind, type, name and id"),
+	  FLAGS(FLAG("all", 'a', FLAG_BOOL,
+		     "List each promise, and when it was last proved"),
+		FILTER('f', "kind, type, name and id"),
 		FLAG("format", 0, FLAG_STRING,
 		     "Print a table, or each problem as json or by a Go "
 		     "template (default text)"),

@@ -163,7 +163,8 @@ why_waiting(const struct service *s, const struct task *t, struct arena *a)
 		return arena_printf(
 			a, "%s is on a host that is down; see: swarm problems",
 			name_of(s, t, a));
-	if (t->status.state == TASK_STARTING && !str_empty(t->status.err))
+	if (t->status.state == TASK_STARTING && !str_empty(t->status.err) &&
+	    !str_starts(t->status.err, TASK_AWAITS_PROXY))
 		return arena_printf(a, "%s is %s; see: swarm service logs %s",
 				    name_of(s, t, a), t->status.err,
 				    s->spec.name);
@@ -181,6 +182,9 @@ look_at(const struct service *s, const struct group *g, struct arena *a,
 	if (t->status.state == TASK_COMPLETE &&
 	    t->desired_state >= TASK_COMPLETE) {
 		ret->completed++;
+	} else if (task_is_wanted(t) && task_is_unreachable(t)) {
+		return arena_printf(a, "%s is %s", name_of(s, t, a),
+				    t->status.err);
 	} else if (task_is_wanted(t)) {
 		if (ret->waiting == NULL)
 			ret->waiting = why_waiting(s, t, a);

@@ -11,6 +11,7 @@
 #include "core/model/naming.h"
 #include "core/model/objects.h"
 #include "net/cli/service/progress_view.h"
+#include "net/cli/service/route_wait.h"
 #include "net/cli/service/runs.h"
 #include "net/cli/volume/warnings.h"
 
@@ -59,6 +60,7 @@ struct watch {
 	const char *id;
 	bool show;
 	struct progress_clock clock;
+	struct route_wait routes;
 };
 
 /* ---- output ---------------------------------------------------------- */
@@ -153,7 +155,7 @@ poll_service(struct wait *wait, struct err *e)
 	struct cli *cli = wait->cli;
 	struct arena *a = &cli->arena;
 	struct progress_view v = { 0 };
-	const int r = get_view(w, a, &v, e);
+	int r = get_view(w, a, &v, e);
 	enum progress_state state;
 	const char *text, *why;
 
@@ -162,6 +164,13 @@ poll_service(struct wait *wait, struct err *e)
 	if (r < 0 || v.has_schedule)
 		return r;
 	state = progress_judge(&w->clock, &v, wait->now_ns, a, &text, &why);
+	if (state == PROGRESS_DONE &&
+	    routes_of(w->service.spec.endpoint).count > 0)
+		r = route_wait_poll(
+			&w->routes, wait,
+			&(struct strings){ &w->service.spec.name, 1 }, e);
+	if (r != CLI_OK)
+		return r;
 	if (state == PROGRESS_DONE)
 		text = v.is_job
 			       ? "job complete"

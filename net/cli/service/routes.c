@@ -162,7 +162,19 @@ routes_print(struct cli *cli, const struct service_spec *s)
 				     route_url(&all.v[i], &cli->arena)));
 }
 
-enum { URL, SERVICE, TARGET, TASKS, PROXIES, CERT, STATE, REASON };
+enum {
+	URL,
+	SERVICE,
+	TARGET,
+	TASKS,
+	PROXIES,
+	CERT,
+	STATE,
+	REQUESTS,
+	ERRORS,
+	LATENCY,
+	REASON
+};
 
 static const struct column columns[] = {
 	[URL] = { "URL", "URL", NULL, 0 },
@@ -172,6 +184,9 @@ static const struct column columns[] = {
 	[PROXIES] = { "Proxies", "PROXIES", NULL, 0 },
 	[CERT] = { "Certificate", "CERTIFICATE", NULL, 0 },
 	[STATE] = { "State", "STATE", NULL, 0 },
+	[REQUESTS] = { "Requests", "REQUESTS/H", NULL, 0 },
+	[ERRORS] = { "Errors", "5XX/H", NULL, 0 },
+	[LATENCY] = { "Latency", "LATENCY", NULL, 0 },
 	[REASON] = { "Reason", "REASON", NULL, 0 },
 };
 
@@ -188,9 +203,14 @@ add_route(struct table *t, const json_t *row)
 	const char **cell = table_row(t);
 
 	for (size_t i = 0; i < ARRAY_LEN(columns); i++)
-		cell[i] = i == TASKS || i == PROXIES
+		cell[i] = i == TASKS || i == PROXIES || i == REQUESTS ||
+					  i == ERRORS
 				  ? number_of(t, row, columns[i].field)
 				  : tree_str(row, columns[i].field);
+	cell[LATENCY] = tree_i64(row, "Requests") == 0
+				? ""
+				: arena_printf(&t->cli->arena, "%sms",
+					       number_of(t, row, "LatencyMs"));
 	cell[TARGET] = str_or(tree_str(row, "Spec.Redirect"),
 			      number_of(t, row, "Spec.Port"));
 }

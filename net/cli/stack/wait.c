@@ -9,6 +9,7 @@
 #include "core/base/str.h"
 #include "core/model/status.h"
 #include "net/cli/service/progress_view.h"
+#include "net/cli/service/route_wait.h"
 #include "net/cli/service/routes.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/service/runs.h"
@@ -42,6 +43,7 @@ struct stack_watch {
 	const char *services_path, *tasks_path;
 	struct member *v;
 	uint32_t count;
+	struct route_wait routes;
 	bool show;
 };
 
@@ -314,6 +316,22 @@ conclude(struct stack_watch *w, const struct member *failed, const char *why,
 }
 
 static int
+poll_routes(struct stack_watch *w, const struct service_list *services,
+	    struct err *e)
+{
+	struct strings routed = { 0 };
+
+	for (uint32_t i = 0; i < w->count; i++) {
+		const struct service *s = find_service(services, w->v[i].id);
+
+		if (routes_of(s->spec.endpoint).count > 0)
+			*array_push(&routed, &w->wait.cli->arena) =
+				s->spec.name;
+	}
+	return route_wait_poll(&w->routes, &w->wait, &routed, e);
+}
+
+static int
 poll_stack(struct wait *wait, struct err *e)
 {
 	struct stack_watch *w = container_of(wait, struct stack_watch, wait);
@@ -343,7 +361,9 @@ poll_stack(struct wait *wait, struct err *e)
 	}
 	show(w, a);
 	r = conclude(w, failed, first, a);
-	if (r == WAIT_RUNNING)
+	if (r == CLI_OK)
+		r = poll_routes(w, &services, e);
+	if (r < 0)
 		return r;
 	for (uint32_t i = 0; i < services.count; i++)
 		warnings_print(w->wait.cli, &services.v[i], w->warnings);

@@ -41,7 +41,9 @@ async function readList(l, line, everyMs) {
 	l.stop = new AbortController();
 	const timer = setTimeout(() => l.stop?.abort(new DOMException('', 'TimeoutError')), 2 * ASK_MS);
 	try {
-		l.error = await run(line, (piece) => text += piece, l.stop.signal) ? '' : text;
+		const isWell = await run(line, (piece) => text += piece, l.stop.signal);
+		// "problems" fails while there are any, and its list is whole.
+		l.error = isWell || /^{.*}\n$/s.test(text) ? '' : text;
 		l.rows = jsonLines(text);
 	} catch (e) {
 		l.error = failure(e).message || 'The cluster does not answer.';

@@ -222,6 +222,9 @@ const routesView = () => [
 		Target: (r) => r.Target,
 		Tasks: (r) => r.Tasks,
 		Proxies: (r) => r.Proxies,
+		'Requests/h': (r) => r.Requests,
+		'5xx/h': (r) => toned(r.Errors === '0' ? 'quiet' : 'warn', r.Errors),
+		Latency: (r) => r.Latency,
 		Certificate: (r) => r.Certificate,
 		Reason: (r) => r.Reason,
 	}, 'No routes. "swarm service update --route-add" gives a service a host name.')),
@@ -233,6 +236,19 @@ const routesView = () => [
 		Renews: (c) => c.Renews,
 		Error: (c) => c.Error,
 	}, 'No certificates.'))),
+];
+
+// ---- checks -------------------------------------------------------------
+
+const checksView = () => [
+	heading('Checks'),
+	listed('problems --all --format json', (list) => table(list, {
+		Of: (p) => VIEW_OF[p.Type] ? link(VIEW_OF[p.Type], p.Name) : p.Name,
+		Promise: (p) => p.Promise,
+		State: (p) => toned({ proved: 'good', unproved: 'warn' }[p.State] || 'bad', p.State),
+		'Last proved': (p) => p.ProvedAt ? clock(Date.parse(p.ProvedAt)) : 'never',
+		By: (p) => p.Evidence,
+	}, 'Nothing was checked yet.')),
 ];
 
 // ---- events -------------------------------------------------------------
@@ -290,6 +306,7 @@ const VIEWS = new Map(Object.entries(/** @type {Record<string, View>} */ ({
 	routes: { title: 'Routes', all: routesView },
 	jobs: { title: 'Jobs', all: jobsView },
 	events: { title: 'Events', all: eventsView, key: () => 'events', follow: followEvents },
+	checks: { title: 'Checks', all: checksView },
 })).filter(([, v]) => mayAll || v.isPublic));
 
 // A browser has six connections for all its tabs, so hidden tabs follow nothing.

@@ -105,7 +105,7 @@ const char *restic_play(struct program *p);
 /* ---- rules.c ------------------------------------------------------------- */
 
 /* What a job has to store or to bring at least. */
-struct promise {
+struct assurance {
 	const char *job_id;
 	struct files files;
 	uint64_t serial;
@@ -147,7 +147,7 @@ struct backups {
 	uint64_t unmounted_until_us[HOSTS_MAX];
 	LIST_OF(struct order_content) orders;
 	LIST_OF(struct program *) programs;
-	LIST_OF(struct promise) promises;
+	LIST_OF(struct assurance) promises;
 	uint64_t advice_us;
 	int status; /* for backup_ask() */
 };

@@ -27,7 +27,7 @@ note_start(struct world *w, const struct state *st, const struct backup_job *j)
 	const struct snapshot *good =
 		target_last_good(repository_of(w, st, &j->of));
 	struct host *h = tables_host(w, st, j->node_id);
-	struct promise p = { data_keep(w, j->head.id), .serial = 0 };
+	struct assurance p = { data_keep(w, j->head.id), .serial = 0 };
 	const struct copy *c = NULL;
 
 	if (h != NULL && j->of.kind == BACKUP_OF_VOLUME)
@@ -43,13 +43,13 @@ note_start(struct world *w, const struct state *st, const struct backup_job *j)
 	*array_push(&w->backups->promises, backup_arena(w)) = p;
 }
 
-static struct promise
+static struct assurance
 promise_of(const struct world *w, const struct backup_job *j)
 {
 	for (uint32_t i = w->backups->promises.count; i > 0; i--)
 		if (str_eq(w->backups->promises.v[i - 1].job_id, j->head.id))
 			return w->backups->promises.v[i - 1];
-	return (struct promise){ 0 };
+	return (struct assurance){ 0 };
 }
 
 static const char *

@@ -149,12 +149,17 @@ hang_job(struct world *w)
 
 /* ---- routes -------------------------------------------------------------- */
 
+const char *
+harms_deploy_route(struct world *w)
+{
+	return deploy(w, CONDUCT_WORKS, "", ROUTE(""));
+}
+
 static const char *
 break_proxy(struct world *w)
 {
 	routes_set_fault(w->hosts, PROXY_FAILS);
-	return deploy(w, CONDUCT_WORKS, "", ROUTE("")) != NULL ? w->hosts->name
-							       : NULL;
+	return harms_deploy_route(w) != NULL ? w->hosts->name : NULL;
 }
 
 static const char *
@@ -162,7 +167,17 @@ close_port(struct world *w)
 {
 	for (int i = 0; i < w->host_count; i++)
 		routes_set_fault(&w->hosts[i], PROXY_IS_REFUSED);
-	return deploy(w, CONDUCT_WORKS, "", ROUTE(""));
+	return harms_deploy_route(w);
+}
+
+/* The other proxies reach the task. */
+static const char *
+cut_off_proxy(struct world *w)
+{
+	if (w->host_count < 3)
+		return NULL;
+	routes_set_fault(w->hosts, PROXY_IS_REFUSED);
+	return harms_deploy_route(w);
 }
 
 static const char *
@@ -187,5 +202,9 @@ const struct harm common_harms[] = {
 	{ "proxy-failing", break_proxy },
 	{ "route-broken", close_port },
 	{ "route-broken", forget_login },
+	{ "task-unreachable", cut_off_proxy },
+	{ "host-unfit", checks_spoil_host },
+	{ "port-blocked", checks_block_ports },
+	{ "clock-wrong", checks_set_clock },
 	{ 0 },
 };

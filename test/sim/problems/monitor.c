@@ -217,6 +217,7 @@ trial(struct world *w)
 		world_run(w, w->us + US_PER_S);
 	}
 	user_send(w, OP_ROUTE_LIST, NULL, NULL);
+	user_send(w, OP_PROMISE_LIST, NULL, NULL);
 	if (w->receivers != NULL)
 		world_run(w, w->us + (AFTER_MAX_S + NOTICE_S + 2) * US_PER_S);
 }
@@ -225,14 +226,17 @@ static void
 heal(struct world *w)
 {
 	w->monitor->is_harmed = false;
-	for (int i = 0; i < w->host_count; i++)
+	for (int i = 0; i < w->host_count; i++) {
 		routes_set_fault(&w->hosts[i], PROXY_WORKS);
+		w->hosts[i].fault = HOST_WORKS;
+	}
 }
 
 static void
 call_doctor(struct world *w)
 {
-	user_send(w, OP_SWARM_DOCTOR, NULL, NULL);
+	user_send(w, dice(w, 2) == 0 ? OP_SWARM_DOCTOR : OP_PROMISE_LIST, NULL,
+		  NULL);
 }
 
 static void (*const commands[])(struct world *w) = { call_doctor, NULL };

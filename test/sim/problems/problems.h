@@ -33,7 +33,13 @@ struct monitor {
 
 /* harms.c */
 extern const struct harm common_harms[];
+const char *harms_deploy_route(struct world *w); /* returns the service */
 void harms_note_task(struct host *h, struct container *c, const struct task *t);
+
+/* checks.c: harms, see struct harm */
+const char *checks_spoil_host(struct world *w);
+const char *checks_block_ports(struct world *w);
+const char *checks_set_clock(struct world *w);
 
 /* receivers.c: the monitor has just read the list from a manager with
  * these tables. */

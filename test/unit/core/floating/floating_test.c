@@ -42,7 +42,8 @@ report(struct cluster_test *c, const char *node, int fitness, bool holds)
 	struct floating_status s = { web(c)->head.id, fitness, .holds = holds };
 
 	feature_take_report(c->controllers, &floating_feature, node,
-			    &(struct floating_report){ { &s, 1 } });
+			    &(struct floating_report){ { &s, 1 } },
+			    c->now.mono_ms);
 	ct_settle(c);
 }
 

@@ -213,6 +213,7 @@ drain(void)
 		case EFFECT_DOCTOR_CHECK:
 		case EFFECT_FLOATING:
 		case EFFECT_UPKEEP:
+		case EFFECT_HOST_CHECK:
 		case EFFECT_PROXY:
 		case EFFECT_CALL:
 		case EFFECT_SUPPLY:

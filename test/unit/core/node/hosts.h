@@ -259,6 +259,7 @@ take_effect(struct host *h, const struct effect *e)
 		return;
 	case EFFECT_VOLUMES:
 	case EFFECT_FLOATING:
+	case EFFECT_HOST_CHECK:
 	case EFFECT_PROXY:
 	case EFFECT_STOPPED:
 		return;

@@ -91,7 +91,8 @@ static const char *const last_fields[] = {
 	"VolumeStandby.FailedAsOf", "VolumeWork.Err", "WeightDevice.Weight",
 	"Zone.Rule", "ZoneChange.Offset", "hosts of registries.authorities",
 	/* 0.4.0 */
-	"ImageList.Shares", "ImageOrders.Elsewhere",
+	"ChecksReport.ClosedNodes", "CheckVerdict.Since", "ImageList.Shares",
+	"ImageOrders.Elsewhere", "ProxyNews.Traffic", "RouteTraffic.FailingPercent",
 };
 
 /* Added by 0.2.0, which reads what is within them. */
@@ -203,6 +204,11 @@ static const char *const of_0_4[] = {
 	"Volume.Loss",
 	/* Without them, a restored volume lacks its labels, as in 0.3.0. */
 	"Volume.OwnLabels", "BackupSeries.Labels", "VolumeOrder.Labels",
+	/* An earlier leader takes the node's word that the task runs, and an
+	 * earlier proxy is not asked. */
+	"TaskStatus.IsUnproved", "Task.IsUnproved",
+	/* An earlier leader lists no such problem. */
+	"Node.FailedChecks", "ProxyStatus.Hung",
 	"",
 };
 

@@ -174,6 +174,7 @@ T(numbers_never_change)
 		"POST /swarm/volumes/undelete",
 		"GET /swarm/data",
 		"GET /services/{id}/warnings",
+		"GET /swarm/promises",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(routes); i++)

@@ -1,0 +1,139 @@
+/* checks.c - the row of the feature, and the leader's controller, which copies
+ * failures to the tables. */
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/checks/checks_impl.h"
+#include "core/codec/fields.h"
+#include "core/codec/strings.h"
+#include "core/manager/controllers_impl.h"
+
+/* clang-format off */
+#define THIS struct checks_report
+TYPE(checks_report, "ChecksReport",
+	I64(wall_ns, "Wall", 1, 0),
+	LIST(verdicts, "Verdicts", 2, 0, check_verdict),
+	U64(disk_age_ms, "DiskAgeMs", 3, 0),
+	BOOL(is_stuck, "IsStuck", 4, 0),
+	STRINGS(open_nodes, "OpenNodes", 5, 0),
+	STRINGS(closed_nodes, "ClosedNodes", 6, 0));
+#undef THIS
+/* clang-format on */
+
+const struct checks_report *
+checks_report_of(const struct controllers *m, const char *node_id)
+{
+	return m != NULL ? map_get(feature_reports(m, &checks_feature), node_id)
+			 : NULL;
+}
+
+const struct check_verdict *
+checks_verdict_in(const struct checks_report *r, const char *check)
+{
+	for (uint32_t i = 0; r != NULL && i < r->verdicts.count; i++)
+		if (str_eq(r->verdicts.v[i].check, check))
+			return &r->verdicts.v[i];
+	return NULL;
+}
+
+const struct check_verdict *
+checks_stored(const struct node_object *n, const char *check)
+{
+	for (uint32_t i = 0; i < n->failed_checks.count; i++)
+		if (str_eq(n->failed_checks.v[i].check, check))
+			return &n->failed_checks.v[i];
+	return NULL;
+}
+
+enum down_host
+checks_down_host(const struct controllers *m, const char *node_id)
+{
+	const struct checks_report *r = checks_report_of(m, m->node_id);
+
+	if (r != NULL && strings_has(&r->open_nodes, node_id))
+		return DOWN_HOST_OPEN;
+	return r != NULL && strings_has(&r->closed_nodes, node_id)
+		       ? DOWN_HOST_CLOSED
+		       : DOWN_HOST_UNKNOWN;
+}
+
+static bool
+is_short(const char *text)
+{
+	return strlen(str_or(text, "")) <= CHECK_TEXT_MAX;
+}
+
+static bool
+verdict_is_valid(const struct checks_report *r, const struct check_verdict *v)
+{
+	for (uint32_t i = 0; i < v->peers.count; i++)
+		if (strlen(str_or(v->peers.v[i], "")) != ID_LEN)
+			return false;
+	return checks_verdict_in(r, v->check) == v && is_short(v->check) &&
+	       is_short(v->cause) && is_short(v->remedy) &&
+	       str_empty(v->cause) == str_empty(v->remedy) &&
+	       v->peers.count <= CHECK_PEERS_MAX;
+}
+
+static bool
+report_is_valid(const void *report)
+{
+	const struct checks_report *r = report;
+
+	if (r->verdicts.count > CHECKS_MAX || r->wall_ns < 0)
+		return false;
+	for (uint32_t i = 0; i < r->verdicts.count; i++)
+		if (!verdict_is_valid(r, &r->verdicts.v[i]))
+			return false;
+	return true;
+}
+
+/* A new wording of a failure is not worth a write. */
+static void
+store_verdict(struct plan *p, const struct node_object *n,
+	      const struct check_verdict *v)
+{
+	const struct check_verdict *had = checks_stored(n, v->check);
+	struct node_object *to;
+	struct check_verdict *added;
+	uint32_t kept = 0;
+
+	if ((had == NULL) == str_empty(v->cause) ||
+	    (had == NULL && n->failed_checks.count >= CHECKS_MAX))
+		return;
+	to = plan_node_edit(p, n);
+	for (uint32_t i = 0; i < to->failed_checks.count; i++)
+		if (!str_eq(to->failed_checks.v[i].check, v->check))
+			to->failed_checks.v[kept++] = to->failed_checks.v[i];
+	to->failed_checks.count = kept;
+	if (had != NULL)
+		return;
+	added = array_add(&to->failed_checks, object_arena(to));
+	model_copy(&check_verdict_type, v, object_arena(to), added);
+	added->age_ms = 0;
+	added->since = p->now.wall_ns;
+}
+
+static void
+checks_step(struct controllers *m, struct plan *p)
+{
+	state_each (struct node_object, n, m->state, OBJECT_NODE) {
+		const struct checks_report *r = checks_report_of(m, n->head.id);
+
+		for (uint32_t i = 0;
+		     r != NULL && i < r->verdicts.count && !plan_is_full(p);
+		     i++)
+			store_verdict(p, n, &r->verdicts.v[i]);
+	}
+}
+
+const struct feature checks_feature = {
+	.name = "checks",
+	.since = RELEASE_0_4,
+	.step = checks_step,
+	.part = &checks_part,
+	.report = &checks_report_type,
+	.report_is_valid = report_is_valid,
+	.problems = checks_problems,
+	.promises = checks_promises,
+};

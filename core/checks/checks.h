@@ -1,0 +1,34 @@
+/*
+ * checks.h - evidence that each host can serve. Each node repeats the checks of
+ * core/model/evidence.h, also without a manager, and reports its verdicts. The
+ * leader keeps them in memory, and writes only failures and their ends to the
+ * tables. So a failure outlasts an election and a restart of the daemon.
+ */
+#ifndef CORE_CHECKS_CHECKS_H
+#define CORE_CHECKS_CHECKS_H
+
+#include "core/api/feature_node.h"
+
+extern const struct feature checks_feature;
+
+/* ---- for the parts of other features ------------------------------------- */
+
+/* While this node holds a floating address, its checks are urgent. address may
+ * be "" if the host does not have it on a device, and NULL ends the hurry. */
+void checks_hurry(struct feature_node *n, const char *address);
+bool checks_are_urgent(const struct feature_node *n);
+/* Returns why visitors are not served on this host, or NULL. The text can
+ * follow the host's name. */
+const char *checks_why_unfit(const struct feature_node *n);
+
+/* ---- on the leader ------------------------------------------------------- */
+
+/* Returns when the node's ports last answered from outside, or 0. */
+int64_t checks_ports_proved_at(const struct search *s, const char *node_id);
+
+enum down_host { DOWN_HOST_UNKNOWN, DOWN_HOST_CLOSED, DOWN_HOST_OPEN };
+/* Returns whether a node that is down still takes connections for routes. */
+enum down_host checks_down_host(const struct controllers *m,
+				const char *node_id);
+
+#endif

@@ -1,0 +1,100 @@
+/* checks_impl.h - shared by the files of core/checks. */
+#ifndef CORE_CHECKS_CHECKS_IMPL_H
+#define CORE_CHECKS_CHECKS_IMPL_H
+
+#include "core/checks/checks.h"
+#include "core/model/evidence.h"
+#include "core/overlay/view.h"
+#include "core/protocol/host_check.h"
+
+/* The kinds of problems, which also name the checks in reports. */
+#define PROBLEM_HOST_UNFIT "host-unfit"
+#define PROBLEM_PORT_BLOCKED "port-blocked"
+#define PROBLEM_OVERLAY_BROKEN "overlay-broken"
+
+#define CHECKS_MAX 16	    /* in a report */
+#define CHECK_TEXT_MAX 2000 /* of a cause or a remedy */
+#define CHECK_PEERS_MAX 128
+
+/* From a node to the leader. It lacks the checks that have no verdict yet. */
+struct checks_report {
+	int64_t wall_ns;
+	LIST_OF(struct check_verdict) verdicts;
+	uint64_t disk_age_ms; /* see evidence_age_ms() */
+	bool is_stuck;	      /* a run of the checks does not end */
+	struct strings open_nodes, closed_nodes; /* of those that are down */
+};
+extern const struct type checks_report_type;
+
+extern const struct feature_part checks_part;
+extern const struct finder checks_problems[];
+extern const struct promise checks_promises[];
+
+/* ---- checks.c ------------------------------------------------------------ */
+
+/* These return NULL if there is none. m may be NULL. */
+const struct checks_report *checks_report_of(const struct controllers *m,
+					     const char *node_id);
+const struct check_verdict *checks_verdict_in(const struct checks_report *r,
+					      const char *check);
+const struct check_verdict *checks_stored(const struct node_object *n,
+					  const char *check);
+
+/* ---- ports.c: judges what the driver has seen of the ports --------------- */
+
+struct port_history {
+	uint16_t number;
+	bool peer_has_worked;
+	bool misses[CALLER_COUNT];
+	/* A visitor has got through although this caller did not. So the
+	 * firewall admits only some, and the caller's misses say nothing. */
+	bool is_excused[CALLER_COUNT];
+};
+struct port_histories {
+	struct port_history v[HOST_CHECK_PORTS_MAX];
+	uint32_t count;
+};
+
+/* The ports that callers did not reach. */
+struct ports_verdict {
+	enum check_outcome outcome;
+	LIST_OF(struct checked_port) dropped; /* by this host */
+	struct name_list lost;		      /* on the way to it */
+};
+
+/* Puts the ports that this node has open into o. */
+void ports_choose(const struct feature_node *n, struct port_histories *h,
+		  struct host_check_order *o);
+/* Returns whether the excuses have changed. */
+bool ports_judge(struct port_histories *h, const struct host_check_result *r,
+		 bool peer_has_sent, struct arena *a,
+		 struct ports_verdict *ret);
+bool ports_rely_on_peer(const struct port_histories *h);
+void ports_forget_peer(struct port_histories *h);
+void ports_pack_excuses(const struct port_histories *h, struct buf *out);
+void ports_unpack_excuses(struct port_histories *h, struct bytes row);
+
+/* ---- words.c: causes and remedies, in which "{0}" is the host ------------ */
+
+struct check_verdict words_of_finding(const struct finding *f, struct arena *a);
+struct check_verdict words_of_ports(const struct ports_verdict *v,
+				    const struct firewall *f,
+				    const char *peer_id, struct arena *a);
+struct check_verdict words_of_ingress(const struct firewall *f,
+				      struct arena *a);
+struct check_verdict words_of_lost_route(const char *route, struct arena *a);
+/* Has no cause if all responsive peers are reached. */
+struct check_verdict words_of_paths(const struct view_peers *all,
+				    struct arena *a);
+
+/* ---- caller.c: one node calls the ports of another ----------------------- */
+
+/* Has that node send the SYNs of o to address. */
+void caller_ask(struct feature_node *n, const char *node_id,
+		const struct host_check_order *o, const char *address);
+/* Returns false if the packet is of another feature. If it says that a node has
+ * sent the SYNs of a run, *ret_nonce is that of the run. */
+bool caller_take_packet(struct feature_node *n, struct bytes packet,
+			uint64_t *ret_nonce);
+
+#endif

@@ -1,0 +1,538 @@
+/* local.c - runs the checks of this node when they are due, keeps their
+ * verdicts, and reports them. */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "core/agent/agent.h"
+#include "core/base/rand.h"
+#include "core/base/str.h"
+#include "core/checks/checks_impl.h"
+#include "core/codec/strings.h"
+#include "core/manager/system/system.h"
+
+/* Until a new daemon's echoes have shown which paths are broken. */
+#define ECHOES_MS 10000
+/* Between two tries that may take all of their patience each time. */
+#define SLOW_MS 14000
+#define CLOCK_SLACK_MS 5000
+#define ROUTE_MAX 96
+
+struct local_check {
+	struct evidence evidence;
+	bool is_needless; /* there is nothing to check */
+	struct arena arena;
+	struct check_verdict failure; /* of the last miss */
+	const char *unfit;	      /* see checks_why_unfit(); a constant */
+};
+
+struct node_checks {
+	struct local_check host, ports, overlay;
+	struct port_histories histories;
+	bool is_urgent;
+	char held[IP_TEXT_MAX]; /* the floating address */
+	char route[ROUTE_MAX];	/* the last default route */
+
+	/* The run that the driver has, or had last. */
+	bool runs, peer_has_sent;
+	uint64_t began_ms, slow_ms;
+	struct arena run_arena;
+	struct host_check_order order;
+	struct strings down_nodes; /* one for each of its down_hosts */
+	char peer[ID_LEN + 1], called[IP_TEXT_MAX];
+
+	struct arena report_arena;
+	struct strings open_nodes, closed_nodes;
+	bool has_news;
+	uint64_t reported_ms;
+	int64_t lead_ms; /* of the wall clock, at the last report */
+};
+
+static const char *const names[] = { [CHECK_HOST] = PROBLEM_HOST_UNFIT,
+				     [CHECK_PORTS] = PROBLEM_PORT_BLOCKED,
+				     [CHECK_OVERLAY] = PROBLEM_OVERLAY_BROKEN };
+
+static struct local_check *
+check_of(struct node_checks *self, enum check_kind kind)
+{
+	struct local_check *const all[] = { [CHECK_HOST] = &self->host,
+					    [CHECK_PORTS] = &self->ports,
+					    [CHECK_OVERLAY] = &self->overlay };
+
+	return all[kind];
+}
+
+static bool
+has_verdict(const struct local_check *c)
+{
+	return c->evidence.has_failed || c->evidence.proved_ms != 0 ||
+	       c->is_needless;
+}
+
+static void
+say_failure(struct feature_node *n, const struct check_verdict *v)
+{
+	owned(buf_fini) struct buf text = { 0 };
+
+	finding_fill(&text, v->cause,
+		     (const char *const[3]){ "this host", "other hosts" });
+	n->say(n->node, true, "%s", buf_cstr(&text));
+}
+
+/* failure is only read after a miss. */
+static void
+note(struct feature_node *n, enum check_kind kind, enum check_outcome outcome,
+     const struct check_verdict *failure)
+{
+	struct node_checks *self = n->self;
+	struct local_check *c = check_of(self, kind);
+	const bool had_failed = c->evidence.has_failed, had = has_verdict(c);
+
+	self->has_news |= c->is_needless && outcome != CHECK_NOT_RUN;
+	c->is_needless &= outcome == CHECK_NOT_RUN;
+	evidence_record(&c->evidence, kind, outcome, n->now.mono_ms);
+	self->has_news |=
+		c->evidence.has_failed != had_failed || has_verdict(c) != had;
+	if (c->evidence.has_failed && !had_failed)
+		say_failure(n, failure);
+	if (outcome != CHECK_MISSED)
+		return;
+	self->has_news |= had_failed && !model_equal(&check_verdict_type,
+						     failure, &c->failure);
+	arena_fini(&c->arena);
+	model_copy(&check_verdict_type, failure, &c->arena, &c->failure);
+}
+
+static void
+note_needless(struct feature_node *n, enum check_kind kind)
+{
+	struct node_checks *self = n->self;
+	struct local_check *c = check_of(self, kind);
+
+	self->has_news |= !c->is_needless;
+	c->is_needless = true;
+	c->evidence = (struct evidence){ .pace = c->evidence.pace };
+	evidence_record(&c->evidence, kind, CHECK_NOT_RUN, n->now.mono_ms);
+}
+
+/* ---- the overlay --------------------------------------------------------- */
+
+static void
+check_overlay(struct feature_node *n)
+{
+	struct node_checks *self = n->self;
+	const struct view_peers all = view_peers(n->view, n->arena);
+	const struct check_verdict v = words_of_paths(&all, n->arena);
+	uint32_t responsive = 0;
+
+	for (uint32_t i = 0; i < all.count; i++)
+		responsive += all.v[i].doubt == DOUBT_NONE &&
+			      !str_eq(all.v[i].id, n->node_id);
+	if (responsive == 0 || responsive > CHECK_PEERS_MAX) {
+		note_needless(n, CHECK_OVERLAY);
+		return;
+	}
+	note(n, CHECK_OVERLAY, v.cause != NULL ? CHECK_MISSED : CHECK_PASSED,
+	     &v);
+	self->overlay.unfit = v.peers.count == responsive
+				      ? "reaches no other host by VXLAN"
+				      : NULL;
+}
+
+/* ---- the order ----------------------------------------------------------- */
+
+/* The next responsive node calls this one, so each has about one to call. */
+static void
+choose_peer(struct feature_node *n, struct host_check_order *o)
+{
+	struct node_checks *self = n->self;
+	const struct view_peers all = view_peers(n->view, n->arena);
+	const char *peer = "", *address = "";
+	uint32_t own = all.count;
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		if (str_eq(all.v[i].id, n->node_id))
+			own = i;
+		*array_push(&o->insiders, n->arena) =
+			str_or(all.v[i].data_addr, "");
+	}
+	for (uint32_t k = all.count; own < all.count && --k > 0;)
+		if (all.v[(own + k) % all.count].doubt == DOUBT_NONE)
+			peer = all.v[(own + k) % all.count].id;
+	if (own < all.count)
+		address = str_or(all.v[own].data_addr, "");
+	*array_push(&o->addresses, n->arena) = self->held;
+	*array_push(&o->addresses, n->arena) = address;
+	*array_push(&o->addresses, n->arena) = str_or(n->default_addr, "");
+	address = str_or(self->held, address);
+	if (!str_eq(peer, self->peer) || !str_eq(address, self->called))
+		ports_forget_peer(&self->histories);
+	snprintf(self->peer, sizeof(self->peer), "%s", peer);
+	snprintf(self->called, sizeof(self->called), "%s", address);
+}
+
+static void
+list_down_hosts(struct feature_node *n, struct host_check_order *o)
+{
+	struct node_checks *self = n->self;
+
+	state_each (struct node_object, x, n->state, OBJECT_NODE) {
+		if (x->status.state == NODE_READY ||
+		    proxy_task_on(n->state, x->head.id) == NULL ||
+		    o->down_hosts.count == HOST_CHECK_HOSTS_MAX)
+			continue;
+		*array_push(&o->down_hosts, n->arena) =
+			str_or(x->status.addr, "");
+		strings_add(&self->down_nodes, &self->run_arena, x->head.id);
+	}
+}
+
+static void
+begin_run(struct feature_node *n)
+{
+	struct node_checks *self = n->self;
+	const bool is_slow = n->now.mono_ms >= self->slow_ms;
+	struct host_check_order o = {
+		.nonce = rand_next(n->rand_state) | 1,
+		.has_tasks = agent_count(n->agent).running > 0,
+		.patience_ms = evidence_patience_ms(&self->ports.evidence,
+						    CHECK_PORTS),
+	};
+
+	arena_fini(&self->run_arena);
+	self->down_nodes = (struct strings){ 0 };
+	if (n->has_networks)
+		ports_choose(n, &self->histories, &o);
+	if (o.ports.count > 0)
+		choose_peer(n, &o);
+	o.awaits_peer = o.ports.count > 0 && self->peer[0] != '\0' &&
+			(is_slow || ports_rely_on_peer(&self->histories));
+	if (n->has_networks && agent_proxy(n->agent).serves)
+		o.ingress = view_mesh(n->view).leg;
+	if (is_slow && n->controllers != NULL)
+		list_down_hosts(n, &o);
+	if (is_slow)
+		self->slow_ms = n->now.mono_ms + SLOW_MS;
+	model_copy(&host_check_order_type, &o, &self->run_arena, &self->order);
+	self->runs = true;
+	self->peer_has_sent = false;
+	self->began_ms = n->now.mono_ms;
+	n->order(n, model_dup(&host_check_order_type, &o, n->arena));
+}
+
+/* ---- the result ---------------------------------------------------------- */
+
+static bool
+has_finding(const struct host_check_result *r, enum finding_kind kind)
+{
+	for (uint32_t i = 0; i < r->findings.count; i++)
+		if (r->findings.v[i].kind == kind)
+			return true;
+	return false;
+}
+
+/* Returns a verdict without a cause if all is well. */
+static struct check_verdict
+judge_host(struct feature_node *n, const struct host_check_result *r)
+{
+	struct node_checks *self = n->self;
+	const bool has_lost_route = str_empty(r->default_route) &&
+				    self->route[0] != '\0' &&
+				    r->ports.count > 0;
+
+	self->host.unfit = NULL;
+	if (has_lost_route || has_finding(r, FINDING_NO_GATEWAY))
+		self->host.unfit = "has no way to other networks";
+	if (r->misses_ingress || has_finding(r, FINDING_NO_LOCAL_PORTS))
+		self->host.unfit = "has a proxy that cannot reach the tasks";
+	if (!str_empty(r->default_route))
+		snprintf(self->route, sizeof(self->route), "%s",
+			 r->default_route);
+	for (uint32_t i = 0; i < r->findings.count; i++)
+		if (finding_sentence(&r->findings.v[i]) != NULL)
+			return words_of_finding(&r->findings.v[i], n->arena);
+	if (r->misses_ingress)
+		return words_of_ingress(&r->firewall, n->arena);
+	return has_lost_route ? words_of_lost_route(self->route, n->arena)
+			      : (struct check_verdict){ 0 };
+}
+
+/* These drop packets, whatever the firewall does. */
+static const struct finding *
+find_other_cause(const struct host_check_result *r)
+{
+	for (uint32_t i = 0; i < r->findings.count; i++)
+		if (r->findings.v[i].kind == FINDING_NO_FORWARDING ||
+		    r->findings.v[i].kind == FINDING_DEVICE_NOT_FORWARDING ||
+		    r->findings.v[i].kind == FINDING_CONNTRACK_FULL)
+			return &r->findings.v[i];
+	return NULL;
+}
+
+static void
+judge_ports(struct feature_node *n, const struct host_check_result *r)
+{
+	struct node_checks *self = n->self;
+	owned(buf_fini) struct buf row = { 0 };
+	struct check_verdict failure = { 0 };
+	struct ports_verdict v;
+
+	if (self->order.ports.count == 0 && n->has_networks) {
+		note_needless(n, CHECK_PORTS);
+		return;
+	}
+	if (ports_judge(&self->histories, r, self->peer_has_sent, n->arena,
+			&v)) {
+		ports_pack_excuses(&self->histories, &row);
+		n->store(n, &row);
+	}
+	if (v.outcome == CHECK_MISSED) {
+		failure = find_other_cause(r) != NULL
+				  ? words_of_finding(find_other_cause(r),
+						     n->arena)
+				  : words_of_ports(&v, &r->firewall, self->peer,
+						   n->arena);
+		self->ports.unfit = v.dropped.count > 0
+					    ? "drops connections to its ports"
+					    : NULL;
+	}
+	note(n, CHECK_PORTS, v.outcome, &failure);
+}
+
+static void
+take_down_hosts(struct feature_node *n, const struct host_check_result *r)
+{
+	struct node_checks *self = n->self;
+
+	if (self->began_ms + SLOW_MS != self->slow_ms)
+		return;
+	self->has_news |= self->down_nodes.count + self->open_nodes.count +
+				  self->closed_nodes.count >
+			  0;
+	arena_fini(&self->report_arena);
+	self->open_nodes = self->closed_nodes = (struct strings){ 0 };
+	for (uint32_t i = 0; i < self->down_nodes.count; i++)
+		strings_add(
+			strings_has(&r->open_hosts, self->order.down_hosts.v[i])
+				? &self->open_nodes
+				: &self->closed_nodes,
+			&self->report_arena, self->down_nodes.v[i]);
+}
+
+static void
+checks_take_result(struct feature_node *n, const void *event)
+{
+	const struct host_check_result *r = event;
+	struct node_checks *self = n->self;
+	struct check_verdict failure;
+
+	if (!self->runs || r->nonce != self->order.nonce)
+		return;
+	if (r->is_listening) {
+		caller_ask(n, self->peer, &self->order, self->called);
+		return;
+	}
+	self->runs = false;
+	if (!n->is_member)
+		return;
+	self->has_news |= n->now.mono_ms >= self->began_ms + EVIDENCE_EXPIRY_MS;
+	failure = judge_host(n, r);
+	note(n, CHECK_HOST, failure.cause != NULL ? CHECK_MISSED : CHECK_PASSED,
+	     &failure);
+	judge_ports(n, r);
+	take_down_hosts(n, r);
+}
+
+static bool
+checks_take_packet(struct feature_node *n, struct bytes packet)
+{
+	struct node_checks *self = n->self;
+	uint64_t nonce = 0;
+
+	if (!caller_take_packet(n, packet, &nonce))
+		return false;
+	self->peer_has_sent |= self->runs && nonce == self->order.nonce;
+	return true;
+}
+
+/* ---- steps --------------------------------------------------------------- */
+
+static bool
+is_on(const struct feature_node *n)
+{
+	return n->can_check && n->is_member && !n->is_removed && !n->stops &&
+	       n->agent != NULL && n->has_containers;
+}
+
+/* One run has the checks of the host and of the ports. */
+static uint64_t
+run_due_ms(const struct node_checks *self)
+{
+	if (self->runs)
+		return UINT64_MAX;
+	return min_u64(evidence_due_ms(&self->host.evidence, CHECK_HOST),
+		       evidence_due_ms(&self->ports.evidence, CHECK_PORTS));
+}
+
+static uint64_t
+overlay_due_ms(const struct feature_node *n)
+{
+	const struct node_checks *self = n->self;
+
+	if (!n->has_networks)
+		return UINT64_MAX;
+	return self->overlay.is_needless
+		       ? self->overlay.evidence.checked_ms + EVIDENCE_REPORT_MS
+		       : evidence_due_ms(&self->overlay.evidence,
+					 CHECK_OVERLAY);
+}
+
+static void
+checks_step(struct feature_node *n)
+{
+	struct node_checks *self = n->self;
+	const uint64_t now_ms = n->now.mono_ms;
+	const int64_t lead_ms = n->now.wall_ns / NS_PER_MS - (int64_t)now_ms;
+
+	if (!is_on(n))
+		return;
+	if (run_due_ms(self) <= now_ms)
+		begin_run(n);
+	if (overlay_due_ms(n) == 0)
+		self->overlay.evidence.checked_ms = now_ms + ECHOES_MS / 2;
+	else if (overlay_due_ms(n) <= now_ms)
+		check_overlay(n);
+	if (!self->has_news &&
+	    now_ms < self->reported_ms + EVIDENCE_REPORT_MS &&
+	    llabs(lead_ms - self->lead_ms) <= CLOCK_SLACK_MS)
+		return;
+	self->has_news = false;
+	self->reported_ms = now_ms;
+	self->lead_ms = lead_ms;
+	n->report_changed(n);
+}
+
+static uint64_t
+checks_deadline(const struct feature_node *n)
+{
+	const struct node_checks *self = n->self;
+
+	if (!is_on(n))
+		return UINT64_MAX;
+	return min_u64(min_u64(run_due_ms(self), overlay_due_ms(n)),
+		       self->reported_ms + EVIDENCE_REPORT_MS);
+}
+
+static void *
+checks_make_report(struct feature_node *n)
+{
+	struct node_checks *self = n->self;
+	const uint64_t now_ms = n->now.mono_ms;
+	struct checks_report r = {
+		.wall_ns = n->now.wall_ns,
+		.disk_age_ms = evidence_age_ms(n->disk, now_ms),
+		.is_stuck = self->runs &&
+			    now_ms >= self->began_ms + EVIDENCE_EXPIRY_MS,
+		.open_nodes = self->open_nodes,
+		.closed_nodes = self->closed_nodes,
+	};
+
+	for (enum check_kind k = 0; k < ARRAY_LEN(names); k++) {
+		const struct local_check *c = check_of(self, k);
+		struct check_verdict v = { 0 };
+
+		if (c->evidence.has_failed)
+			v = c->failure;
+		v.check = names[k];
+		v.age_ms = evidence_age_ms(&c->evidence, now_ms);
+		if (has_verdict(c))
+			*array_push(&r.verdicts, n->arena) = v;
+	}
+	return n->can_check ? model_dup(&checks_report_type, &r, n->arena)
+			    : NULL;
+}
+
+static void
+checks_load(struct feature_node *n, const void *row, size_t len)
+{
+	struct node_checks *self = n->self;
+
+	ports_unpack_excuses(&self->histories, (struct bytes){ row, len });
+}
+
+static void
+checks_fini(void *part)
+{
+	struct node_checks *self = part;
+
+	for (enum check_kind k = 0; k < ARRAY_LEN(names); k++)
+		arena_fini(&check_of(self, k)->arena);
+	arena_fini(&self->run_arena);
+	arena_fini(&self->report_arena);
+}
+
+/* An order without ports makes the driver remove what it has made for them. */
+static void
+checks_leave(struct feature_node *n)
+{
+	struct node_checks *self = n->self;
+	const bool had_ports = self->order.ports.count > 0;
+
+	if (self->runs || self->began_ms == 0)
+		return;
+	checks_fini(self);
+	*self = (struct node_checks){ .runs = had_ports };
+	if (had_ports)
+		n->order(n, &self->order);
+}
+
+const struct feature_part checks_part = {
+	.size = sizeof(struct node_checks),
+	.fini = checks_fini,
+	.step = checks_step,
+	.deadline = checks_deadline,
+	.leave = checks_leave,
+	.load = checks_load,
+	.take_event = checks_take_result,
+	.take_packet = checks_take_packet,
+	.report = checks_make_report,
+};
+
+/* ---- for other features -------------------------------------------------- */
+
+static struct node_checks *
+self_of(const struct feature_node *n)
+{
+	return n->parts[feature_index(&checks_feature)];
+}
+
+void
+checks_hurry(struct feature_node *n, const char *address)
+{
+	struct node_checks *self = self_of(n);
+	struct ip ip;
+
+	self->is_urgent = address != NULL;
+	self->host.evidence.pace = self->ports.evidence.pace =
+		self->is_urgent ? PACE_URGENT : PACE_USUAL;
+	self->held[0] = '\0';
+	if (self->is_urgent && ip_parse(address, &ip) && ip_is_v4(&ip))
+		ip_v4_format(ip_v4(&ip), self->held);
+}
+
+bool
+checks_are_urgent(const struct feature_node *n)
+{
+	return self_of(n)->is_urgent;
+}
+
+const char *
+checks_why_unfit(const struct feature_node *n)
+{
+	for (enum check_kind k = 0; k < ARRAY_LEN(names); k++) {
+		const struct local_check *c = check_of(self_of(n), k);
+
+		if (c->evidence.has_failed && c->unfit != NULL)
+			return c->unfit;
+	}
+	return NULL;
+}

@@ -1,0 +1,51 @@
+/* view_peers.c - the other nodes, and what is known of the paths to them. */
+#include <string.h>
+
+#include "core/base/mem.h"
+#include "core/base/str.h"
+#include "core/overlay/view_impl.h"
+
+void
+view_narrow(struct view *v, const struct ip *balancers, size_t count)
+{
+	mem_free(v->narrow);
+	v->narrow = count > 0 ? mem_dup(balancers, count * sizeof(*balancers))
+			      : NULL;
+	v->narrow_count = count;
+}
+
+static struct view_peer
+peer_of(const struct view *v, const struct view_item *node)
+{
+	struct view_peer p = { node->i.id,
+			       .data_addr = node->i.node->data_addr };
+
+	for (size_t i = 0; i < v->doubted_count; i++) {
+		if (!str_eq(v->doubted[i].node_id, p.id))
+			continue;
+		p.doubt = v->doubted[i].doubt;
+		p.is_cut = v->doubted[i].cut;
+	}
+	for (size_t i = 0; node->has_addr && i < v->narrow_count; i++)
+		p.is_narrow |= memcmp(&v->narrow[i], &node->addr.ip,
+				      sizeof(struct ip)) == 0;
+	return p;
+}
+
+struct view_peers
+view_peers(struct view *v, struct arena *a)
+{
+	struct view_peers ret = { .vxlan_port = view_vxlan_port(v) };
+	const char *ingress = NULL;
+
+	view_sweep(v);
+	for (size_t i = 0; i < v->count; i++)
+		if (v->items[i]->i.type == OBJECT_NETWORK &&
+		    v->items[i]->i.network->ingress)
+			ingress = v->items[i]->i.network_id;
+	for (size_t i = 0; ingress != NULL && i < v->count; i++)
+		if (v->items[i]->i.type == OBJECT_NODE &&
+		    str_eq(v->items[i]->i.network_id, ingress))
+			*array_push(&ret, a) = peer_of(v, v->items[i]);
+	return ret;
+}

@@ -1,0 +1,167 @@
+/* finding.c - see finding.h. */
+#include "core/protocol/finding.h"
+
+#include "core/base/str.h"
+#include "core/codec/fields.h"
+
+/* clang-format off */
+#define THIS struct finding
+TYPE(finding, "Finding",
+	U64(kind, "Kind", 1, 0),
+	STRING(what, "What", 2, 0),
+	STRING(why, "Why", 3, 0));
+#undef THIS
+
+static const struct sentence sentences[FINDING_KIND_COUNT] = {
+	[FINDING_NO_FEATURE] = { DOCTOR_PROBLEM, "kernel",
+		"the kernel of {0} has no {1}",
+		"Load its module (modprobe {2}); if there is none, install "
+		"the distribution's package of extra kernel modules, or "
+		"another kernel" },
+	[FINDING_NO_IPVS] = { DOCTOR_NOTE, "kernel",
+		"the kernel of {0} has no IPVS: nftables balances the load "
+		"there",
+		"Nothing needs to be done. To use IPVS, load its module "
+		"(modprobe ip_vs) and restart the daemon" },
+	[FINDING_NO_ESP] = { DOCTOR_NOTE, "kernel",
+		"the kernel of {0} has no ESP ({2}): it cannot take part in "
+		"encrypted networks",
+		"Load the modules xfrm_user and esp4 before such a network "
+		"is created" },
+	[FINDING_NO_CHECK] = { DOCTOR_NOTE, "host",
+		"{1} of {0} could not be checked: {2}",
+		"" },
+	[FINDING_NO_CGROUP] = { DOCTOR_PROBLEM, "cgroups",
+		"the cgroups of {0} have no controller {1}: limits and "
+		"reservations of it have no effect there",
+		"Enable it at boot (kernel argument cgroup_enable={1}), "
+		"or mount it" },
+	[FINDING_NO_FORWARDING] = { DOCTOR_PROBLEM, "forwarding",
+		"{0} forwards no packets (net.ipv4.ip_forward is 0): tasks "
+		"there reach nothing outside, and published ports do not "
+		"answer",
+		"sysctl -w net.ipv4.ip_forward=1, and remove the setting in "
+		"/etc/sysctl.conf or /etc/sysctl.d that disables it" },
+	[FINDING_FORWARD_DROPS] = { DOCTOR_PROBLEM, "firewall",
+		"the firewall of {0} drops forwarded packets: {1} has the "
+		"policy drop, and no rule of that table names {2}, which the "
+		"tasks' packets go through",
+		"Add rules that accept packets from and to the interface "
+		"{2}" },
+	[FINDING_FORWARD_REJECTS] = { DOCTOR_PROBLEM, "firewall",
+		"the firewall of {0} rejects forwarded packets: {1} ends with "
+		"a rule that rejects all, and no rule of that table names {2}, "
+		"which the tasks' packets go through",
+		"With firewalld: firewall-cmd --permanent --zone=trusted "
+		"--add-interface={2} && firewall-cmd --reload; else add rules "
+		"that accept packets from and to the interface {2}" },
+	[FINDING_NO_LAYERS] = { DOCTOR_PROBLEM, "storage",
+		"{0} cannot mount the layers of images in {1}: {2}",
+		"Put --root on a file system that overlayfs supports: "
+		"ext4, btrfs, or xfs made with ftype=1; not NFS" },
+	[FINDING_CGROUPS_READ_ONLY] = { DOCTOR_PROBLEM, "cgroups",
+		"{1} is read-only on {0}: no task can start there",
+		"mount -o remount,rw {1}; a container that runs the daemon "
+		"must be privileged" },
+	[FINDING_DISK_FULL] = { DOCTOR_PROBLEM, "storage",
+		"the disk that holds {1} on {0} is full ({2}): it gets no new "
+		"tasks",
+		"On that host, \"swarm df\" shows what takes the space, and "
+		"\"swarm image prune -a\" and \"swarm container prune\" free "
+		"some" },
+	[FINDING_DISK_NEARLY_FULL] = { DOCTOR_NOTE, "storage",
+		"the disk that holds {1} on {0} is nearly full ({2})",
+		"On that host, \"swarm df\" shows what takes the space" },
+	[FINDING_BRIDGE_FILTERED] = { DOCTOR_PROBLEM, "networks",
+		"the kernel of {0} treats bridged packets of the network in {1} "
+		"as routed ones (bridge-nf-call-iptables is 1): connections to "
+		"services time out",
+		"swarm resets it within half a minute; if it comes back, "
+		"look for a program that sets it in all namespaces" },
+	[FINDING_CONNTRACK_FULL] = { DOCTOR_PROBLEM, "conntrack",
+		"{0} tracks {1} possible connections: new ones are dropped",
+		"Raise net.netfilter.nf_conntrack_max above that, for example: "
+		"sysctl -w net.netfilter.nf_conntrack_max=1048576" },
+	[FINDING_BAD_OFFLOAD] = { DOCTOR_PROBLEM, "offload",
+		"{1} of {0} has the driver {2}, which is known to send "
+		"wrong checksums inside VXLAN, and its transmit checksum "
+		"offload is on",
+		"ethtool -K {1} tx off" },
+	[FINDING_NO_DATA_ADDR] = { DOCTOR_PROBLEM, "vxlan",
+		"the data path address {1} of {0} is on none of its devices",
+		"Let it leave, and join again with --data-path-addr and one "
+		"of its addresses" },
+	[FINDING_BEHIND_NAT] = { DOCTOR_NOTE, "nat",
+		"{0} is behind NAT, with {1} outside and {2} inside: it cannot "
+		"take part in encrypted networks",
+		"To encrypt its traffic, connect the hosts by a tunnel such as "
+		"WireGuard" },
+	[FINDING_NO_PROBES] = { DOCTOR_PROBLEM, "vxlan",
+		"{0} cannot send and receive VXLAN packets: {2}",
+		"" },
+	[FINDING_BUSY] = { DOCTOR_PROBLEM, "nodes",
+		"{0} is being examined for another client",
+		"Try again in half a minute" },
+	[FINDING_NO_REPLY] = { DOCTOR_PROBLEM, "tcp",
+		"{0} cannot connect to {1}: {2}",
+		"Allow TCP to that port, and check that a manager listens "
+		"there" },
+	[FINDING_LINK_MTU] = { DOCTOR_PROBLEM, "mtu",
+		"{1} of {0}, which has its data path address, has an MTU of "
+		"{2}: too small for an overlay network",
+		"Give it an MTU of 1350 or more" },
+	[FINDING_PORT_TAKEN] = { DOCTOR_PROBLEM, "ports",
+		"{0} does not serve a published port: {2}",
+		"" },
+	[FINDING_PORT_HELD] = { DOCTOR_PROBLEM, "ports",
+		"{1} of {0}, which every node needs, is in use by {2}",
+		"Stop it, or let it use another port; swarm takes the port "
+		"as soon as it is free" },
+	[FINDING_MANAGER_PORT_HELD] = { DOCTOR_NOTE, "ports",
+		"TCP port 2377 of {0} is in use by {2}: this node cannot "
+		"become a manager with that port",
+		"Stop it, or choose another port with --listen-addr if this "
+		"node is to be a manager" },
+	[FINDING_NO_RUNTIME] = { DOCTOR_PROBLEM, "runtime",
+		"{0} has lost its container runtime, {1}: no task can start "
+		"there, and no health check runs",
+		"Install that program again" },
+	[FINDING_ROOT_READ_ONLY] = { DOCTOR_PROBLEM, "storage",
+		"{0} cannot write to {1} ({2}): no task can start there",
+		"See dmesg for errors of that disk; then repair its file "
+		"system, and mount it for writing" },
+	[FINDING_DEVICE_NOT_FORWARDING] = { DOCTOR_PROBLEM, "forwarding",
+		"{0} forwards no packets from its device {1}: published ports "
+		"do not answer there",
+		"sysctl -w net/ipv4/conf/{1}/forwarding=1" },
+	[FINDING_NO_GATEWAY] = { DOCTOR_PROBLEM, "gateway",
+		"the gateway of {0}, {1} on {2}, does not answer: visitors "
+		"from other networks get no reply",
+		"Check that router, and the default route (ip route)" },
+	[FINDING_NO_LOCAL_PORTS] = { DOCTOR_PROBLEM, "ports",
+		"{0} has only the ports {2} for its own connections, too few "
+		"for its proxy",
+		"sysctl -w net.ipv4.ip_local_port_range='32768 60999'" },
+};
+/* clang-format on */
+
+const struct sentence *
+finding_sentence(const struct finding *f)
+{
+	return f->kind < FINDING_KIND_COUNT && sentences[f->kind].text != NULL
+		       ? &sentences[f->kind]
+		       : NULL;
+}
+
+void
+finding_fill(struct buf *out, const char *text, const char *const words[3])
+{
+	for (const char *s = text; *s != '\0'; s++) {
+		if (s[0] == '{' && s[1] >= '0' && s[1] <= '2' && s[2] == '}') {
+			buf_puts(out, str_or(words[s[1] - '0'], "?"));
+			s += 2;
+		} else {
+			buf_putc(out, *s);
+		}
+	}
+}

@@ -1,0 +1,60 @@
+/* host_check.c - see host_check.h. */
+#include "core/protocol/host_check.h"
+
+#include "core/codec/fields.h"
+
+/* clang-format off */
+#define THIS struct checked_port
+LOCAL_TYPE(checked_port, "CheckedPort",
+	U64(number, "Number", 1, 0),
+	BOOL(is_forwarded, "IsForwarded", 2, 0),
+	BOOL(wants_visitor, "WantsVisitor", 3, 0),
+	STRING(address, "Address", 4, 0),
+	U64(own, "Own", 5, 0),
+	U64(peer, "Peer", 6, 0),
+	BOOL(has_visitor, "HasVisitor", 7, 0));
+#undef THIS
+
+#define THIS struct host_check_order
+TYPE(host_check_order, "HostCheckOrder",
+	U64(nonce, "Nonce", 1, 0),
+	STRING(call, "Call", 2, 0),
+	LIST(ports, "Ports", 3, 0, checked_port),
+	STRINGS(addresses, "Addresses", 4, 0),
+	STRINGS(insiders, "Insiders", 5, 0),
+	BOOL(awaits_peer, "AwaitsPeer", 6, 0),
+	BOOL(has_tasks, "HasTasks", 7, 0),
+	STRING(ingress, "Ingress", 8, 0),
+	STRINGS(down_hosts, "DownHosts", 9, 0),
+	U64(patience_ms, "PatienceMs", 10, 0));
+#undef THIS
+
+#define THIS struct foreign_chain
+LOCAL_TYPE(foreign_chain, "ForeignChain",
+	STRING(family, "Family", 1, 0),
+	STRING(table, "Table", 2, 0),
+	STRING(name, "Name", 3, 0),
+	U64(hook, "Hook", 4, 0));
+#undef THIS
+
+#define THIS struct firewall
+LOCAL_TYPE(firewall, "Firewall",
+	STRING(bridge, "Bridge", 1, 0),
+	BOOL(has_ufw, "HasUFW", 2, 0),
+	BOOL(has_firewalld, "HasFirewalld", 3, 0),
+	BOOL(has_legacy, "HasLegacy", 4, 0),
+	LIST(chains, "Chains", 5, 0, foreign_chain));
+#undef THIS
+
+#define THIS struct host_check_result
+TYPE(host_check_result, "HostCheckResult",
+	U64(nonce, "Nonce", 1, 0),
+	BOOL(is_listening, "IsListening", 2, 0),
+	LIST(findings, "Findings", 3, 0, finding),
+	LIST(ports, "Ports", 4, 0, checked_port),
+	BOOL(misses_ingress, "MissesIngress", 5, 0),
+	STRING(default_route, "DefaultRoute", 6, 0),
+	STRUCT(firewall, "Firewall", 7, 0, firewall),
+	STRINGS(open_hosts, "OpenHosts", 8, 0));
+#undef THIS
+/* clang-format on */

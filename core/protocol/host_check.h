@@ -1,0 +1,80 @@
+/*
+ * host_check.h - one run of the checks that each node repeats: the order for
+ * the driver (net/doctor/routine.h), and what that has seen. core/checks judges
+ * it.
+ *
+ * A port is checked by the first packet of a connection, a SYN, which is never
+ * completed, so no program gets a connection. Each port gets one from a caller
+ * that this host takes for one from outside, and one from another host.
+ */
+#ifndef CORE_PROTOCOL_HOST_CHECK_H
+#define CORE_PROTOCOL_HOST_CHECK_H
+
+#include "core/protocol/finding.h"
+
+#define HOST_CHECK_PORTS_MAX 64
+#define HOST_CHECK_HOSTS_MAX 64
+#define HOST_CHECK_CHAINS_MAX 12
+
+enum caller { CALLER_OWN, CALLER_PEER, CALLER_COUNT };
+
+enum sighting {
+	SIGHTING_NONE,	   /* the SYN was not sent, or has not arrived */
+	SIGHTING_ANSWERED, /* or passed on to a task, which is silent */
+	SIGHTING_DROPPED,  /* by this host; also if it was rejected */
+};
+
+struct checked_port {
+	uint64_t number;
+	bool is_forwarded;   /* to a task or the routing mesh */
+	bool wants_visitor;  /* watch for one, until the next run */
+	const char *address; /* if it is open only there */
+	/* In the result: */
+	uint64_t own, peer; /* enum sighting */
+	bool has_visitor;   /* a caller outside of the cluster got an answer */
+};
+
+struct host_check_order {
+	uint64_t nonce; /* marks the packets of this run */
+	/* Not empty: this node is only the other host. It sends the SYNs to
+	 * this address at once, and there is no result. */
+	const char *call;
+	LIST_OF(struct checked_port) ports;
+	struct strings addresses; /* the own caller takes the first local one */
+	struct strings insiders;  /* addresses that are no visitors */
+	bool awaits_peer;
+	bool has_tasks;
+	const char *ingress;	   /* an address that the proxy must reach */
+	struct strings down_hosts; /* do they accept connections for routes? */
+	uint64_t patience_ms;
+};
+
+/* A chain of another program that may drop packets. */
+struct foreign_chain {
+	const char *family, *table,
+		*name; /* only letters, digits, -, _ and . */
+	uint64_t hook; /* enum chain_hook */
+};
+enum chain_hook { HOOK_PREROUTING = 1, HOOK_INPUT, HOOK_FORWARD, HOOK_OUTPUT };
+
+struct firewall {
+	const char *bridge; /* of the tasks */
+	bool has_ufw, has_firewalld, has_legacy;
+	LIST_OF(struct foreign_chain) chains;
+};
+
+struct host_check_result {
+	uint64_t nonce;
+	bool is_listening; /* the other host may send now; the result follows */
+	LIST_OF(struct finding) findings;
+	LIST_OF(struct checked_port) ports;
+	bool misses_ingress;
+	/* The way to other networks, as "via GATEWAY dev DEVICE", or "". */
+	const char *default_route;
+	struct firewall firewall;  /* only after a miss */
+	struct strings open_hosts; /* among down_hosts */
+};
+
+extern const struct type host_check_order_type, host_check_result_type;
+
+#endif

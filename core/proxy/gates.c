@@ -1,0 +1,194 @@
+/* gates.c - see gates.h. */
+#include "core/proxy/gates.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+
+#define PAUSE_MIN_MS 10
+#define PAUSE_MAX_MS 2000
+#define CUT_PAUSE_MS 5000
+#define PATIENCE_MS 2000 /* before a gate that never opened is reported */
+#define URGENT_MAX 16	 /* gates, while all answer */
+#define REPORTED_MAX 256
+/* How long requests of a stopping task may keep all others waiting. */
+#define HOLD_UP_MS 10000
+
+static bool
+works(const struct proxy_gate *g)
+{
+	return g->watch.evidence.proved_ms != 0 &&
+	       !g->watch.evidence.has_failed && !g->watch.is_hung;
+}
+
+void
+gates_pace(struct proxy_table *t)
+{
+	bool misses = false;
+
+	for (uint32_t i = 0; i < t->gates.count; i++)
+		misses |= t->gates.v[i]->is_open &&
+			  t->gates.v[i]->watch.evidence.misses > 0;
+	for (uint32_t i = 0; i < t->gates.count; i++)
+		t->gates.v[i]->watch.evidence.pace =
+			t->gates.v[i]->is_doubted ||
+					(t->order.is_urgent &&
+					 (i < URGENT_MAX || misses))
+				? PACE_URGENT
+				: PACE_USUAL;
+}
+
+/* Until a program has opened its port, the pause grows with the wait. */
+uint64_t
+gate_due_ms(const struct proxy_gate *g)
+{
+	const struct evidence *e = &g->watch.evidence;
+
+	if (g->watch.is_knocked)
+		return UINT64_MAX;
+	if (g->watch.is_cut && g->is_doubted)
+		return e->checked_ms + CUT_PAUSE_MS;
+	if (e->proved_ms != 0 || e->checked_ms == 0)
+		return evidence_due_ms(e, CHECK_TASK);
+	return e->checked_ms +
+	       min_u64(PAUSE_MIN_MS + (e->checked_ms - g->watch.since_ms) / 8,
+		       PAUSE_MAX_MS);
+}
+
+static enum check_outcome
+outcome_of(int code)
+{
+	if (code == -EMFILE || code == -ENFILE || code == -ENOBUFS ||
+	    code == -ENOMEM || code == -EADDRNOTAVAIL)
+		return CHECK_NOT_RUN;
+	return code == 0 ? CHECK_PASSED : CHECK_MISSED;
+}
+
+void
+gate_note(struct proxy_gate *g, int code, uint64_t now_ms)
+{
+	struct gate_watch *w = &g->watch;
+
+	evidence_record(&w->evidence, CHECK_TASK, outcome_of(code), now_ms);
+	if (w->code == 0 || w->since_ms == 0)
+		w->since_ms = w->evidence.checked_ms;
+	w->code = code;
+	w->is_knocked = false;
+	w->is_cut &= code != 0;
+}
+
+bool
+gates_settle(struct proxy_table *t)
+{
+	bool changed = false;
+
+	for (uint32_t i = 0; i < t->backends.count; i++) {
+		const struct proxy_backend *b = t->backends.v[i];
+		bool any = false;
+
+		for (uint32_t k = 0; k < b->gates.count; k++)
+			any |= works(b->gates.v[k]);
+		for (uint32_t k = 0; any && k < b->gates.count; k++) {
+			changed |=
+				b->gates.v[k]->is_open != works(b->gates.v[k]);
+			b->gates.v[k]->is_open = works(b->gates.v[k]);
+		}
+	}
+	return changed;
+}
+
+/* Gossip alone is no proof: only the task's daemon may have stopped. */
+bool
+gate_is_lost(const struct proxy_gate *g)
+{
+	return g->is_doubted && g->watch.evidence.has_failed &&
+	       !g->watch.is_cut;
+}
+
+/* ---- the report ---------------------------------------------------------- */
+
+/* A task that refuses, or whose host is silent, fails other hosts, too. */
+static bool
+is_stranded(const struct proxy_backend *b)
+{
+	for (uint32_t i = 0; i < b->gates.count; i++) {
+		const struct proxy_gate *g = b->gates.v[i];
+
+		if (!g->watch.evidence.has_failed || g->is_doubted ||
+		    g->watch.code == -ECONNREFUSED)
+			return false;
+	}
+	return b->gates.count > 0;
+}
+
+/* Returns when the gate counts as closed, or UINT64_MAX. */
+static uint64_t
+closed_at_ms(const struct gate_watch *w)
+{
+	if (w->evidence.proved_ms != 0)
+		return w->evidence.has_failed ? 0 : UINT64_MAX;
+	return w->evidence.misses > 0 ? w->since_ms + PATIENCE_MS : UINT64_MAX;
+}
+
+uint64_t
+gates_describe(const struct proxy_table *t, uint64_t now_ms, struct arena *a,
+	       struct proxy_report *r)
+{
+	uint64_t next_ms = UINT64_MAX, oldest_ms = UINT64_MAX;
+
+	r->news.reached = strings_copy(&t->unproved, a);
+	for (uint32_t i = 0; i < t->gates.count; i++) {
+		const struct proxy_gate *g = t->gates.v[i];
+		const uint64_t at_ms = closed_at_ms(&g->watch);
+
+		if (works(g))
+			oldest_ms =
+				min_u64(oldest_ms, g->watch.evidence.proved_ms);
+		else if (g->is_unproved)
+			(void)strings_remove(&r->news.reached, g->task_id);
+		if (at_ms > now_ms)
+			next_ms = min_u64(next_ms, at_ms);
+		else if (r->status.closed.count < REPORTED_MAX)
+			*array_push(&r->status.closed, a) = g->key;
+		if (g->watch.is_hung && r->status.hung.count < REPORTED_MAX)
+			*array_push(&r->status.hung, a) = g->key;
+	}
+	r->news.connection_ms = oldest_ms != UINT64_MAX ? oldest_ms : 0;
+	for (uint32_t i = 0; i < t->backends.count; i++)
+		if (is_stranded(t->backends.v[i]))
+			r->unfit =
+				"has a proxy that reaches no task of a route";
+	return next_ms;
+}
+
+/* ---- draining ------------------------------------------------------------ */
+
+/* Only a tunnel, such as a WebSocket, has a timeout of days: "exp=23d23h". */
+static bool
+is_tunnel(const char *line)
+{
+	const size_t len = strcspn(line, "\n");
+	const char *at = NULL;
+
+	for (size_t i = 0; i < len; i++)
+		if (str_starts(line + i, " exp="))
+			at = line + i + strlen(" exp=");
+	return at != NULL && at[strspn(at, "0123456789")] == 'd';
+}
+
+/* A tunnel never ends by itself, so nobody is kept waiting for one. */
+bool
+drain_is_over(struct proxy_drain *d, const char *sessions, uint64_t now_ms)
+{
+	if (d->since_ms == 0)
+		d->since_ms = now_ms;
+	if (d->holds_up && now_ms >= d->since_ms + HOLD_UP_MS)
+		return true;
+	for (const char *at = sessions; (at = strstr(at, d->server)) != NULL;
+	     at++)
+		if (!d->holds_up || !is_tunnel(at))
+			return false;
+	return true;
+}

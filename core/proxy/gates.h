@@ -1,0 +1,34 @@
+/*
+ * gates.h - what a proxy concludes from its connections to tasks. Pure.
+ *
+ * The driver knocks at each gate in turn. A gate opens with its first answer.
+ * It closes when its check has failed, unless no other gate of its backend
+ * works: then the fault may be this host's, and pooled connections may still
+ * work.
+ */
+#ifndef CORE_PROXY_GATES_H
+#define CORE_PROXY_GATES_H
+
+#include "core/proxy/table.h"
+
+/* Sets the pace of each gate's check. Call it before gate_due_ms(). */
+void gates_pace(struct proxy_table *t);
+uint64_t gate_due_ms(const struct proxy_gate *g);
+/* code is 0 if the task has accepted the connection, or -errno. */
+void gate_note(struct proxy_gate *g, int code, uint64_t now_ms);
+/* Opens and closes gates. Returns whether any has changed. */
+bool gates_settle(struct proxy_table *t);
+/* Returns whether the task has gone with its host, and its requests are still
+ * to be ended. */
+bool gate_is_lost(const struct proxy_gate *g);
+
+/* Fills in what r says about tasks, apart from the released ones. Returns when
+ * that changes by time alone, or UINT64_MAX. */
+uint64_t gates_describe(const struct proxy_table *t, uint64_t now_ms,
+			struct arena *a, struct proxy_report *r);
+
+/* Returns whether the task may stop. sessions is HAProxy's list of them. */
+bool drain_is_over(struct proxy_drain *d, const char *sessions,
+		   uint64_t now_ms);
+
+#endif

@@ -1,0 +1,180 @@
+/* survey.c - see survey.h. */
+#include "core/proxy/survey.h"
+
+#include <string.h>
+
+#include "core/base/sorted.h"
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/model/evidence.h"
+#include "core/model/naming.h"
+#include "core/model/status.h"
+#include "core/proxy/proxy.h"
+#include "core/proxy/rules.h"
+
+/* Returns NULL if the proxy works, or is still starting. */
+static const char *
+failure_of(const struct task *t, struct arena *a)
+{
+	const struct strings *lines = &t->status.last_lines;
+
+	if (proxy_status_of(t) != NULL)
+		return str_or(t->status.proxy->failure, NULL);
+	if (!task_is_wanted(t) || !task_state_ended(t->status.state))
+		return NULL;
+	return arena_printf(a, "%s%s%s%s",
+			    proxy_is_task(t) ? ""
+					     : "the new image does not work: ",
+			    str_or(t->status.err, "it has ended"),
+			    lines->count > 0 ? ": " : "",
+			    lines->count > 0 ? lines->v[lines->count - 1] : "");
+}
+
+/* Returns the failed trial of a new image on the proxy's node, or else t. */
+static const struct task *
+or_failed_trial(const struct state *s, const struct task *t)
+{
+	const struct task *trial = t != NULL && proxy_is_outdated(s, t)
+					   ? proxy_trial_on(s, t->node_id)
+					   : NULL;
+
+	return trial != NULL && trial->status.state > TASK_COMPLETE ? trial : t;
+}
+
+const char *
+survey_failure(const struct control_env *env, const struct node_object *n,
+	       struct arena *a, const struct task **ret_task)
+{
+	const struct proxy_news *news =
+		proxy_news_of(env->controllers, n->head.id);
+	const struct task *t = or_failed_trial(
+		env->state, proxy_task_on(env->state, n->head.id));
+	const char *why = t != NULL ? failure_of(t, a) : NULL;
+
+	*ret_task = t;
+	if (why == NULL && news != NULL && proxy_status_of(t) != NULL &&
+	    env->now.mono_ms >= feature_report_ms(news) + EVIDENCE_EXPIRY_MS)
+		return "it has not been checked for two minutes";
+	return why;
+}
+
+struct survey
+survey_of(const struct control_env *env, struct arena *a)
+{
+	struct survey v = { env, env->state, .a = a };
+
+	state_each (struct node_object, n, v.state, OBJECT_NODE) {
+		const struct task *t = proxy_task_on(v.state, n->head.id),
+				  *failed;
+		const struct proxy_status *s = proxy_status_of(t);
+		const bool serves = s != NULL && s->serves;
+		const char *why;
+
+		if (t == NULL || t->desired_state == TASK_REMOVE ||
+		    n->status.state != NODE_READY)
+			continue;
+		why = survey_failure(env, n, a, &failed);
+		if (serves)
+			*array_push(&v.serving, a) = (struct serving){
+				n, s,
+				proxy_news_of(env->controllers, n->head.id)
+			};
+		if ((why == NULL && serves) || v.fails_serving ||
+		    (why == NULL && v.trouble != NULL && !v.is_starting))
+			continue;
+		v.is_starting = why == NULL;
+		v.fails_serving = serves && failed == t;
+		v.trouble = arena_printf(
+			a, "the proxy on %s: %s", n->description.hostname,
+			str_or(why, str_or(t->status.err, "it is starting")));
+	}
+	return v;
+}
+
+/* ---- tasks --------------------------------------------------------------- */
+
+static void
+add_task(const struct survey *v, const struct task *t, uint64_t port,
+	 struct reach *to)
+{
+	const char *key = arena_printf(v->a, "%s:%d", t->head.id, (int)port);
+	struct name_list blind = { 0 };
+	bool hangs = false;
+
+	for (uint32_t i = 0; i < v->serving.count; i++) {
+		const struct serving *p = &v->serving.v[i];
+
+		hangs |= strings_has(&p->status->hung, key);
+		if (strings_has(&p->status->closed, key) ||
+		    strings_has(&p->status->hung, key))
+			name_list_add(
+				&blind, v->a,
+				str_or(p->node->description.hostname, "?"));
+	}
+	if (blind.count > 0 && blind.count == v->serving.count) {
+		to->all_hang = hangs && (to->closed == 0 || to->all_hang);
+		to->closed++;
+	} else {
+		to->ready += !t->status.is_unproved;
+	}
+	if (blind.count > to->blind.count && !t->status.is_unproved) {
+		to->faulty = t;
+		to->blind = blind;
+		to->hangs = hangs;
+	}
+}
+
+struct reach
+survey_reach(const struct survey *v, const struct service *s, uint64_t port)
+{
+	struct task_span all = state_tasks_of_service(v->state, s->head.id);
+	const bool has_one_port =
+		routes_ports(s->spec.endpoint, v->a).count == 1;
+	struct reach ret = { 0 };
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct task *t = all.v[i];
+		const struct route_specs own = routes_of(t->endpoint);
+		/* As in the proxies' tables, while the only port changes. */
+		const int nth = own.count == 1 && has_one_port && port != 0
+					? 0
+					: routes_find_port(own, port);
+
+		if (task_is_wanted(t) && task_node_runs_it(t) &&
+		    !state_task_is_lost(v->state, t) && nth >= 0)
+			add_task(v, t, own.v[nth].port, &ret);
+	}
+	return ret;
+}
+
+/* ---- requests ------------------------------------------------------------ */
+
+struct route_traffic
+survey_traffic(const struct survey *v, const struct route_spec *r)
+{
+	struct route_traffic sum = { .route = route_name(r, v->a) };
+
+	state_each (struct node_object, n, v->state, OBJECT_NODE) {
+		const struct proxy_news *news =
+			proxy_news_of(v->env->controllers, n->head.id);
+		const struct route_traffic *x;
+		size_t at;
+
+		if (news == NULL)
+			continue;
+		at = sorted_place(news->traffic.count, i,
+				  strcmp(str_or(news->traffic.v[i].route, ""),
+					 sum.route) < 0);
+		if (at == news->traffic.count ||
+		    !str_eq(news->traffic.v[at].route, sum.route))
+			continue;
+		x = &news->traffic.v[at];
+		sum.requests += x->requests;
+		sum.errors += x->errors;
+		sum.latency_sum_ms += x->latency_sum_ms;
+		if (n->status.state == NODE_READY)
+			sum.failing_percent = max_u64(sum.failing_percent,
+						      x->failing_percent);
+	}
+	return sum;
+}

@@ -1,0 +1,409 @@
+/* outside.c - see outside.h. */
+#include "net/doctor/outside.h"
+
+#include <arpa/inet.h>
+#include <fcntl.h>
+#include <linux/filter.h>
+#include <linux/if.h>
+#include <linux/if_ether.h>
+#include <linux/if_packet.h>
+#include <linux/if_tun.h>
+#include <linux/rtnetlink.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "exec/os/clock.h"
+#include "exec/os/fs.h"
+#include "net/doctor/syn.h"
+#include "net/netlink/link.h"
+#include "net/netlink/netns.h"
+#include "net/netlink/route.h"
+
+/* 192.0.0.8 is in no network, and no firewall trusts it (RFC 7600, 4.8). */
+#define OWN_CALLER UINT32_C(0xc0000008)
+/* The low bits of a SYN's sequence number say whose it is, and for which port.
+ * The lowest is 0, so the acknowledgement has them, too. */
+#define SEQ_RUN UINT32_C(0xffffff00)
+#define SEQ_PEER 0x80
+_Static_assert(2 * HOST_CHECK_PORTS_MAX <= SEQ_PEER, "the bits suffice");
+/* Above the kernel's default range for outgoing connections. */
+#define SOURCE_PORT_FIRST 61000
+#define SOURCE_PORTS 4500
+#define READS_MAX 100000 /* in one check */
+
+/* How far a SYN and its answer have come. */
+enum step {
+	STEP_ARRIVED = 1,
+	STEP_FORWARDED = 2, /* to the tasks' bridge */
+	STEP_RETURNED = 4,  /* an answer has come from there */
+	STEP_ACCEPTED = 8,  /* a SYN has gone back to the caller */
+	STEP_REFUSED = 16,  /* a RST has */
+};
+
+struct look {
+	struct host_check_order *o;
+	int bridge; /* the index of the device */
+	unsigned steps[CALLER_COUNT][HOST_CHECK_PORTS_MAX];
+};
+
+static struct segment
+syn_of(const struct host_check_order *o, enum caller c, uint32_t nth)
+{
+	return (struct segment){
+		.from = OWN_CALLER,
+		.from_port = (uint16_t)(SOURCE_PORT_FIRST +
+					(o->nonce >> 32) % SOURCE_PORTS),
+		.to_port = (uint16_t)o->ports.v[nth].number,
+		.seq = ((uint32_t)o->nonce & SEQ_RUN) |
+		       (c == CALLER_PEER ? SEQ_PEER : 0) | nth << 1,
+		.flags = SEGMENT_SYN,
+	};
+}
+
+static bool
+read_v4(const char *text, uint32_t *ret)
+{
+	struct ip ip;
+
+	if (!ip_parse(str_or(text, ""), &ip) || !ip_is_v4(&ip))
+		return false;
+	*ret = ip_v4(&ip);
+	return true;
+}
+
+/* No socket has the source port, so the kernel resets what is answered. */
+void
+outside_call(const struct host_check_order *o)
+{
+	own_fd int fd = socket(AF_INET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK,
+			       IPPROTO_TCP);
+	struct sockaddr_in to = { .sin_family = AF_INET }, from = { 0 };
+	socklen_t len = sizeof(from);
+	uint32_t address;
+
+	if (fd < 0 || !read_v4(o->call, &address))
+		return;
+	to.sin_addr.s_addr = htonl(address);
+	if (connect(fd, (struct sockaddr *)&to, sizeof(to)) < 0 ||
+	    getsockname(fd, (struct sockaddr *)&from, &len) < 0)
+		return;
+	for (uint32_t i = 0; i < o->ports.count; i++) {
+		struct segment s = syn_of(o, CALLER_PEER, i);
+		uint8_t packet[SYN_BYTES];
+
+		s.from = ntohl(from.sin_addr.s_addr);
+		s.to = address;
+		segment_write(&s, packet);
+		if (s.to_port != 0)
+			(void)send(fd, packet + SYN_IP_BYTES,
+				   SYN_BYTES - SYN_IP_BYTES, 0);
+	}
+}
+
+/* ---- the packet socket --------------------------------------------------- */
+
+#define STATEMENT(code, k) (struct sock_filter) BPF_STMT(code, k)
+#define JUMP(code, k, yes, no)                                                 \
+	(struct sock_filter) BPF_JUMP(BPF_JMP | (code) | BPF_K, k,             \
+				      (uint8_t)(yes), (uint8_t)(no))
+
+/* Takes the SYNs and RSTs of this run, and those from ports that wait for a
+ * visitor. The last two statements refuse and accept. */
+static int
+set_filter(int fd, const struct host_check_order *o)
+{
+	const uint32_t run = (uint32_t)o->nonce & SEQ_RUN;
+	struct sock_filter code[HOST_CHECK_PORTS_MAX + 16];
+	uint32_t ports = 0, n = 0;
+
+	for (uint32_t i = 0; i < o->ports.count; i++)
+		ports += o->ports.v[i].wants_visitor;
+	code[n++] = STATEMENT(BPF_LD | BPF_W | BPF_ABS,
+			      (uint32_t)(SKF_AD_OFF + SKF_AD_PROTOCOL));
+	code[n++] = JUMP(BPF_JEQ, ETH_P_IP, 0, ports + 12);
+	code[n++] = STATEMENT(BPF_LD | BPF_B | BPF_ABS, 9);
+	code[n++] = JUMP(BPF_JEQ, IPPROTO_TCP, 0, ports + 10);
+	code[n++] = STATEMENT(BPF_LDX | BPF_B | BPF_MSH, 0);
+	code[n++] = STATEMENT(BPF_LD | BPF_B | BPF_IND, 13);
+	code[n++] = JUMP(BPF_JSET, SEGMENT_SYN | SEGMENT_RST, 0, ports + 7);
+	for (uint32_t at = 4; at <= 8; at += 4) {
+		code[n++] = STATEMENT(BPF_LD | BPF_W | BPF_IND, at);
+		code[n++] = STATEMENT(BPF_ALU | BPF_AND | BPF_K, SEQ_RUN);
+		code[n++] = JUMP(BPF_JEQ, run, ports + (at == 4 ? 5 : 2), 0);
+	}
+	code[n++] = STATEMENT(BPF_LD | BPF_H | BPF_IND, 0);
+	for (uint32_t i = 0; i < o->ports.count; i++)
+		if (o->ports.v[i].wants_visitor)
+			code[n++] =
+				JUMP(BPF_JEQ, (uint32_t)o->ports.v[i].number,
+				     ports--, 0);
+	code[n++] = STATEMENT(BPF_RET | BPF_K, 0);
+	code[n++] = STATEMENT(BPF_RET | BPF_K, SYN_READ_MAX);
+	return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER,
+			  &(struct sock_fprog){ (unsigned short)n, code },
+			  sizeof(struct sock_fprog));
+}
+
+/* The socket gets no packets before it is bound, so none passes unfiltered. */
+bool
+outside_listen(struct outside *x, const struct host_check_order *o)
+{
+	const struct sockaddr_ll all = { .sll_family = AF_PACKET,
+					 .sll_protocol = htons(ETH_P_ALL) };
+	const bool is_new = x->tap < 0;
+
+	if (is_new)
+		x->tap = socket(AF_PACKET,
+				SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	if (x->tap < 0 || set_filter(x->tap, o) < 0 ||
+	    (is_new &&
+	     bind(x->tap, (const struct sockaddr *)&all, sizeof(all)) < 0))
+		fs_closep(&x->tap);
+	return x->tap >= 0;
+}
+
+static void
+note_visitor(struct look *l, const struct segment *s)
+{
+	char to[IP_TEXT_MAX];
+
+	ip_v4_format(s->to, to);
+	if (s->to == OWN_CALLER || s->to == s->from || s->to >> 24 == 127 ||
+	    strings_has(&l->o->insiders, to))
+		return;
+	for (uint32_t i = 0; i < l->o->ports.count; i++)
+		l->o->ports.v[i].has_visitor |=
+			l->o->ports.v[i].number == s->from_port;
+}
+
+static void
+note(struct look *l, const struct segment *s, const struct sockaddr_ll *at)
+{
+	const bool goes_out = at->sll_pkttype == PACKET_OUTGOING;
+	const bool is_inside = at->sll_ifindex == l->bridge;
+	const bool is_answer = (s->flags & SEGMENT_ACK) != 0;
+	const uint32_t seq = is_answer ? s->ack : s->seq;
+	unsigned *steps = &l->steps[seq & SEQ_PEER ? CALLER_PEER : CALLER_OWN]
+				   [(seq & (SEQ_PEER - 1)) >> 1];
+
+	if ((seq & SEQ_RUN) != ((uint32_t)l->o->nonce & SEQ_RUN)) {
+		if (goes_out && is_answer && (s->flags & SEGMENT_SYN) &&
+		    !is_inside)
+			note_visitor(l, s);
+	} else if (!is_answer && (s->flags & SEGMENT_SYN)) {
+		*steps |= !goes_out   ? STEP_ARRIVED
+			  : is_inside ? STEP_FORWARDED
+				      : 0;
+	} else if (is_answer && is_inside && !goes_out) {
+		*steps |= STEP_RETURNED;
+	} else if (is_answer && goes_out && !is_inside) {
+		*steps |= s->flags & SEGMENT_SYN ? STEP_ACCEPTED : STEP_REFUSED;
+	}
+}
+
+static void
+take_packets(const struct outside *x, struct look *l)
+{
+	for (int i = 0; i < READS_MAX; i++) {
+		uint8_t packet[SYN_READ_MAX];
+		struct sockaddr_ll at = { 0 };
+		socklen_t len = sizeof(at);
+		const ssize_t n = recvfrom(x->tap, packet, sizeof(packet), 0,
+					   (struct sockaddr *)&at, &len);
+		struct segment s;
+
+		if (n < 0)
+			return;
+		if (segment_read(packet, (size_t)n, &s))
+			note(l, &s, &at);
+	}
+}
+
+/* ---- the own caller ------------------------------------------------------ */
+
+/* The route is in the table local, which no routing rule can pass over. */
+static int
+set_up(struct nl *host, const char *name, struct err *e)
+{
+	const int link = link_find(host, name, e);
+	char path[NL_PATH_MAX];
+	int r = link;
+
+	snprintf(path, sizeof(path), "net/ipv6/conf/%s/disable_ipv6", name);
+	(void)sysctl_set(path, "1", e); /* a kernel may have no IPv6 */
+	if (link >= 0)
+		r = link_up(host, link, e);
+	if (r >= 0)
+		r = route_add(host,
+			      &(struct route){ .to = { nl_ip_v4(OWN_CALLER),
+						       NL_V4_BITS + 32 },
+					       .link = link,
+					       .table = RT_TABLE_LOCAL },
+			      e);
+	return r;
+}
+
+/* Makes the device anew if another program has changed it. */
+static void
+open_tun(struct outside *x, struct nl *host)
+{
+	const struct ip caller = nl_ip_v4(OWN_CALLER);
+	struct ifreq q = { .ifr_flags = IFF_TUN | IFF_NO_PI };
+	struct route_way way;
+	struct err ignored;
+
+	snprintf(q.ifr_name, sizeof(q.ifr_name), "c%s", x->bridge);
+	if (x->tun >= 0 && route_get(host, &caller, &way, &ignored) == 0 &&
+	    way.link == link_find(host, q.ifr_name, &ignored))
+		return;
+	fs_closep(&x->tun);
+	x->tun = open("/dev/net/tun", O_RDWR | O_CLOEXEC | O_NONBLOCK);
+	if (x->tun >= 0 && (ioctl(x->tun, TUNSETIFF, &q) < 0 ||
+			    set_up(host, q.ifr_name, &ignored) < 0))
+		fs_closep(&x->tun);
+}
+
+static bool
+is_local(struct nl *host, const char *address, uint32_t *ret)
+{
+	struct route_way way;
+	struct err ignored;
+	struct ip ip;
+
+	if (!read_v4(address, ret) || *ret >> 24 == 127)
+		return false;
+	ip = nl_ip_v4(*ret);
+	return route_get(host, &ip, &way, &ignored) == 0 && way.local;
+}
+
+/* Sends the SYNs, or the RSTs that end what they have begun. */
+static void
+send_own(const struct outside *x, struct nl *host,
+	 const struct host_check_order *o, enum segment_flag flag)
+{
+	uint32_t usual = 0, k = 0;
+
+	while (k < o->addresses.count &&
+	       !is_local(host, o->addresses.v[k], &usual))
+		k++;
+	for (uint32_t i = 0; x->tun >= 0 && i < o->ports.count; i++) {
+		struct segment s = syn_of(o, CALLER_OWN, i);
+		uint8_t packet[SYN_BYTES];
+
+		s.to = usual;
+		s.flags = flag;
+		s.seq += flag == SEGMENT_RST;
+		if (str_empty(o->ports.v[i].address)
+			    ? k == o->addresses.count
+			    : !is_local(host, o->ports.v[i].address, &s.to))
+			continue;
+		segment_write(&s, packet);
+		(void)!write(x->tun, packet, sizeof(packet));
+	}
+}
+
+/* ---- the check ----------------------------------------------------------- */
+
+static bool
+is_answered(unsigned steps)
+{
+	return (steps & STEP_ACCEPTED) ||
+	       ((steps & STEP_REFUSED) && (steps & STEP_RETURNED));
+}
+
+/* A port of the proxy that refuses may have lost its proxy, which is not the
+ * firewall's fault. */
+static enum sighting
+sighting_of(unsigned steps, bool is_listened_on)
+{
+	if (is_answered(steps) ||
+	    (steps & (STEP_FORWARDED | STEP_RETURNED)) == STEP_FORWARDED)
+		return SIGHTING_ANSWERED;
+	return (steps & STEP_ARRIVED) && is_listened_on ? SIGHTING_DROPPED
+							: SIGHTING_NONE;
+}
+
+static bool
+has_listener(uint64_t port)
+{
+	const struct sockaddr_in at = { AF_INET,
+					.sin_port = htons((uint16_t)port) };
+	own_fd int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+	return fd < 0 ||
+	       setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){ 1 },
+			  sizeof(int)) < 0 ||
+	       bind(fd, (const struct sockaddr *)&at, sizeof(at)) < 0;
+}
+
+static bool
+is_complete(const struct outside *x, const struct look *l)
+{
+	for (uint32_t i = 0; i < l->o->ports.count; i++)
+		if ((x->tun >= 0 && !is_answered(l->steps[CALLER_OWN][i])) ||
+		    (l->o->awaits_peer && str_empty(l->o->ports.v[i].address) &&
+		     !is_answered(l->steps[CALLER_PEER][i])))
+			return false;
+	return true;
+}
+
+/* Returns whether a port waits for a visitor. */
+static bool
+conclude(const struct look *l)
+{
+	bool waits = false;
+
+	for (uint32_t i = 0; i < l->o->ports.count; i++) {
+		struct checked_port *p = &l->o->ports.v[i];
+		const unsigned own = l->steps[CALLER_OWN][i];
+		const unsigned peer = l->steps[CALLER_PEER][i];
+		const bool is_listened_on = p->is_forwarded ||
+					    !((own | peer) & STEP_REFUSED) ||
+					    has_listener(p->number);
+
+		p->own = sighting_of(own, is_listened_on);
+		p->peer = sighting_of(peer, is_listened_on);
+		waits |= p->wants_visitor;
+	}
+	return waits;
+}
+
+void
+outside_check(struct outside *x, struct nl *host, struct host_check_order *o)
+{
+	struct pollfd tap = { x->tap, .events = POLLIN };
+	struct look l = { .o = o };
+	uint8_t answer[SYN_READ_MAX];
+	uint64_t until_ms, now_ms;
+	struct err ignored;
+
+	l.bridge = link_find(host, x->bridge, &ignored);
+	open_tun(x, host);
+	take_packets(x, &l); /* visitors may have filled its queue */
+	send_own(x, host, o, SEGMENT_SYN);
+	until_ms = clock_mono_ms() + o->patience_ms;
+	do {
+		now_ms = clock_mono_ms();
+		take_packets(x, &l);
+	} while (!is_complete(x, &l) && now_ms < until_ms &&
+		 poll(&tap, 1, (int)(until_ms - now_ms)) >= 0);
+	send_own(x, host, o, SEGMENT_RST);
+	for (int i = 0; x->tun >= 0 && i < READS_MAX; i++)
+		if (read(x->tun, answer, sizeof(answer)) < 0)
+			break;
+	if (!conclude(&l))
+		fs_closep(&x->tap);
+}
+
+void
+outside_close(struct outside *x)
+{
+	fs_closep(&x->tap);
+	fs_closep(&x->tun);
+}

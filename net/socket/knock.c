@@ -1,0 +1,89 @@
+/* knock.c - see knock.h. */
+#include "net/socket/knock.h"
+
+#include <errno.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#include "core/base/check.h"
+#include "exec/os/clock.h"
+#include "exec/os/fs.h"
+
+static void
+finish(struct knock *k, int code)
+{
+	k->code = code;
+	fs_closep(&k->fd);
+}
+
+/* On a socket that connects, TCP_DEFER_ACCEPT delays the acknowledgement of the
+ * SYN (tcp_rcv_synsent_state_process() in net/ipv4/tcp_input.c). */
+void
+knock_begin(struct knock *k, const struct ip *to, uint16_t port)
+{
+	const struct linger reset = { .l_onoff = 1 };
+	struct sockaddr_in four = { AF_INET, .sin_port = htons(port) };
+	struct sockaddr_in6 six = { AF_INET6, .sin6_port = htons(port) };
+	const bool is_v4 = ip_is_v4(to);
+
+	four.sin_addr.s_addr = is_v4 ? htonl(ip_v4(to)) : 0;
+	memcpy(&six.sin6_addr, to->b, sizeof(to->b));
+	k->fd = socket(is_v4 ? AF_INET : AF_INET6,
+		       SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	if (k->fd < 0 ||
+	    setsockopt(k->fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset)) <
+		    0 ||
+	    setsockopt(k->fd, IPPROTO_TCP, TCP_DEFER_ACCEPT, &(int){ 1 },
+		       sizeof(int)) < 0 ||
+	    (connect(k->fd,
+		     is_v4 ? (struct sockaddr *)&four : (struct sockaddr *)&six,
+		     is_v4 ? sizeof(four) : sizeof(six)) < 0 &&
+	     errno != EINPROGRESS))
+		finish(k, -errno);
+}
+
+static void
+take_answer(struct knock *k)
+{
+	int code = 0;
+	socklen_t len = sizeof(code);
+
+	if (getsockopt(k->fd, SOL_SOCKET, SO_ERROR, &code, &len) < 0)
+		code = errno;
+	finish(k, -code);
+}
+
+void
+knock_wait(struct knock *v, size_t count, uint64_t ms)
+{
+	const uint64_t until_ms = clock_mono_ms() + ms;
+	struct pollfd p[KNOCKS_MAX];
+
+	check(count <= KNOCKS_MAX);
+	for (bool is_late = false; !is_late;) {
+		const uint64_t now_ms = clock_mono_ms();
+		size_t open = 0;
+
+		is_late = now_ms >= until_ms;
+		for (size_t i = 0; i < count; i++) {
+			p[i] = (struct pollfd){ v[i].fd, .events = POLLOUT };
+			open += v[i].fd >= 0;
+		}
+		if (open == 0 ||
+		    poll(p, count, is_late ? 0 : (int)(until_ms - now_ms)) < 0)
+			return;
+		for (size_t i = 0; i < count; i++)
+			if (p[i].revents != 0)
+				take_answer(&v[i]);
+	}
+}
+
+void
+knock_end(struct knock *k)
+{
+	if (k->fd >= 0)
+		finish(k, -ETIMEDOUT);
+}

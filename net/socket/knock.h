@@ -1,0 +1,25 @@
+/*
+ * knock.h - finds out whether TCP ports accept connections, many at once. The
+ * last packet of the handshake is held back, and a reset takes its place. So
+ * the listening program gets no connection, unless the answer is read late.
+ */
+#ifndef NET_SOCKET_KNOCK_H
+#define NET_SOCKET_KNOCK_H
+
+#include "core/base/ip.h"
+
+#define KNOCKS_MAX 256 /* in one wait */
+
+struct knock {
+	int fd;	  /* -1: it has ended */
+	int code; /* then 0 if the port has accepted, or -errno */
+};
+
+void knock_begin(struct knock *k, const struct ip *to, uint16_t port);
+/* Ends each knock as soon as it is answered. Returns when all have ended, or
+ * after ms. */
+void knock_wait(struct knock *v, size_t count, uint64_t ms);
+/* Gives up, with -ETIMEDOUT, unless k has ended. */
+void knock_end(struct knock *k);
+
+#endif
