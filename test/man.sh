@@ -40,7 +40,7 @@ page() {
 	/^\.Ss / {
 		section = substr($0, 5)
 		sub(/:.*/, "", section)
-		if (section ~ /^(target|task|cluster) /)
+		if (section ~ /^(target|task|cluster|maintenance) /)
 			sub(/ /, "_", section)
 		gsub(/[, ]+/, ",", section)
 	}
@@ -156,7 +156,7 @@ synopsis() { # GROUP
 strays() { # PAGE PREFIX
 	is_read "$1" || return
 	grep '^\.Ss ' "$man/$1.8" |
-		sed 's/^\.Ss //; s/^target /target_/; s/:.*//; s/, */ /g' |
+		sed 's/^\.Ss //; s/^\(target\|maintenance\) /\1_/; s/:.*//; s/, */ /g' |
 		tr ' ' '\n' | sort -u | while read -r name; do
 		grep -q "^command $2$name here" "$rows" ||
 			case $1:$name in

@@ -32,7 +32,7 @@ put_setting(const struct setting *s)
 		[SETTING_BOOL] = "BOOL",	 [SETTING_COUNT] = "N",
 		[SETTING_DURATION] = "DURATION", [SETTING_DELAY] = "DURATION",
 		[SETTING_SECRET] = "SECRET",	 [SETTING_CONFIG] = "CONFIG",
-		[SETTING_IMAGE] = "IMAGE",
+		[SETTING_IMAGE] = "IMAGE",	 [SETTING_LIST] = "LIST",
 	};
 
 	printf(".It Li %s Ns = Ns Ar %s", s->label, types[s->type]);

@@ -237,13 +237,15 @@ bool control_event(const struct state *s, const struct change *c,
 struct log_stack {
 	const char *name;	 /* NULL: the logs are not those of a stack */
 	struct strings services; /* whole names; none: all */
+	bool is_system;		 /* name is a feature, with system tasks */
 };
 /* Returns whether a service with this name and these labels is among them. */
 bool control_logs_include(const struct log_stack *s, const char *service,
 			  const struct kvs *labels);
+bool control_logs_include_task(const struct log_stack *s, const struct task *t);
 
-/* OP_STACK_LOGS, OP_SERVICE_LOGS and OP_TASK_LOGS: selects the tasks, ordered
- * by slot and borrowed from the state. Fails by setting ret->status. */
+/* For the logs of a stack, a service, a task or the proxies: selects the tasks,
+ * ordered by slot and borrowed from the state. Fails by setting ret->status. */
 struct log_selection {
 	const struct task **tasks; /* allocated in a */
 	size_t count;

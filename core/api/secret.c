@@ -102,6 +102,8 @@ is_fine(struct control *c, const struct content_spec *spec)
 	struct err e;
 	int r = control_secret_check(c->env->state, type_of(c), spec, &e);
 
+	if (r == 0)
+		r = control_secret_suits(c->env->state, type_of(c), spec, &e);
 	if (r < 0)
 		control_spec_error(c->ret, r, e.msg);
 	return r == 0;

@@ -21,6 +21,11 @@
 int control_secret_check(const struct state *s, enum object_type type,
 			 const struct content_spec *spec, struct err *e);
 
+/* Checks that the features which read it in s can take this data. Fails with
+ * -EINVAL. */
+int control_secret_suits(const struct state *s, enum object_type type,
+			 const struct content_spec *spec, struct err *e);
+
 /* Adds a new secret or config to tx, and returns it; tx owns it. spec was
  * checked, and its name is free. */
 const struct content_owner *

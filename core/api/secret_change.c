@@ -10,6 +10,7 @@
 #include "core/base/check.h"
 #include "core/base/id.h"
 #include "core/base/str.h"
+#include "core/manager/feature.h"
 #include "core/manager/spec_change.h"
 #include "core/manager/update/revision.h"
 #include "core/manager/upgrade.h"
@@ -93,6 +94,16 @@ control_secret_check(const struct state *s, enum object_type type,
 		r = err_set(e, -EINVAL, "a %s can have %d labels", word,
 			    LABELS_MAX);
 	return r == 0 ? upgrade_check(s, type, e) : r;
+}
+
+int
+control_secret_suits(const struct state *s, enum object_type type,
+		     const struct content_spec *spec, struct err *e)
+{
+	feature_each (f, check_content)
+		if ((*f)->check_content(s, type, spec, e) < 0)
+			return -EINVAL;
+	return 0;
 }
 
 /* ---- transactions ------------------------------------------------------- */

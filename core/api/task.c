@@ -9,6 +9,7 @@
 #include "core/manager/controllers.h"
 #include "core/manager/validate/validate.h"
 #include "core/model/naming.h"
+#include "core/model/proxy/proxy.h"
 #include "core/protocol/stack.h"
 #include "core/model/status.h"
 
@@ -235,8 +236,29 @@ bool
 control_logs_include(const struct log_stack *s, const char *service,
 		     const struct kvs *labels)
 {
-	return str_eq(kvs_get(labels, STACK_LABEL), s->name) &&
+	return !s->is_system && str_eq(kvs_get(labels, STACK_LABEL), s->name) &&
 	       (s->services.count == 0 || strings_has(&s->services, service));
+}
+
+bool
+control_logs_include_task(const struct log_stack *s, const struct task *t)
+{
+	return s->is_system ? str_eq(t->system, s->name)
+			    : control_logs_include(s, t->service_name,
+						   &t->service_labels);
+}
+
+static int
+select_tasks(struct control *c, struct arena *a, struct log_selection *ret)
+{
+	struct object_span tasks = state_all(c->env->state, OBJECT_TASK);
+
+	ret->tasks = arena_array(a, tasks.count, sizeof(*ret->tasks));
+	for (size_t i = 0; i < tasks.count; i++)
+		if (control_logs_include_task(&ret->stack, tasks.v[i]))
+			ret->tasks[ret->count++] = tasks.v[i];
+	qsort(ret->tasks, ret->count, sizeof(*ret->tasks), by_slot);
+	return 0;
 }
 
 /* ?services=shop_web,shop_db */
@@ -264,7 +286,6 @@ read_services(struct control *c, struct arena *a, struct strings *ret)
 static int
 select_stack(struct control *c, struct arena *a, struct log_selection *ret)
 {
-	struct object_span tasks = state_all(c->env->state, OBJECT_TASK);
 	struct strings names = { 0 };
 
 	ret->stack.name = c->r->target;
@@ -283,16 +304,14 @@ select_stack(struct control *c, struct arena *a, struct log_selection *ret)
 	}
 	if (wants_removed(c))
 		ret->past = names;
-	ret->tasks = arena_array(a, tasks.count, sizeof(*ret->tasks));
-	for (size_t i = 0; i < tasks.count; i++) {
-		const struct task *t = tasks.v[i];
+	return select_tasks(c, a, ret);
+}
 
-		if (control_logs_include(&ret->stack, t->service_name,
-					 &t->service_labels))
-			ret->tasks[ret->count++] = t;
-	}
-	qsort(ret->tasks, ret->count, sizeof(*ret->tasks), by_slot);
-	return 0;
+static int
+select_proxies(struct control *c, struct arena *a, struct log_selection *ret)
+{
+	ret->stack = (struct log_stack){ PROXY_FEATURE, .is_system = true };
+	return select_tasks(c, a, ret);
 }
 
 static int
@@ -308,6 +327,8 @@ select_logs(struct control *c, struct arena *a, struct log_selection *ret)
 			      "stream");
 		return -1;
 	}
+	if (r->op == OP_ROUTE_LOGS)
+		return select_proxies(c, a, ret);
 	if (r->op == OP_STACK_LOGS)
 		return select_stack(c, a, ret);
 	if (r->op == OP_SERVICE_LOGS)
@@ -329,7 +350,7 @@ control_logs(const struct control_env *env, const struct request *r,
 	struct control c = { env, r, ret, a };
 
 	check(r->op == OP_STACK_LOGS || r->op == OP_SERVICE_LOGS ||
-	      r->op == OP_TASK_LOGS);
+	      r->op == OP_TASK_LOGS || r->op == OP_ROUTE_LOGS);
 	*ret_sel = (struct log_selection){ 0 };
 	return select_logs(&c, a, ret_sel);
 }

@@ -11,7 +11,8 @@ empty_guard(const struct doc *d, const struct route_spec *r)
 {
 	const struct doc *auth = doc_get(d, "auth");
 
-	if (doc_get(d, "allow") != NULL && r->allow.count == 0)
+	if (doc_get(d, "allow") != NULL && r->allow.count == 0 &&
+	    !r->allows_cluster)
 		return "allow";
 	if (doc_get(auth, "users") != NULL && str_empty(r->users))
 		return "users";
@@ -26,7 +27,7 @@ static int
 long_route(const struct convert *c, const struct cursor *p,
 	   struct route_spec *r)
 {
-	struct shared secret;
+	struct shared found;
 
 	if (fill_record(p, c->a, &route_spec_type, r, c->e) < 0)
 		return -EINVAL;
@@ -36,11 +37,19 @@ long_route(const struct convert *c, const struct cursor *p,
 				   "\"%s\" is empty: give it a value, or leave "
 				   "it out to allow all",
 				   empty_guard(p->d, r));
+	for (uint32_t i = 0; i < r->error_pages.count; i++) {
+		struct kv *page = &r->error_pages.v[i];
+
+		if (convert_find(c, "configs", str_or(page->value, ""), p,
+				 &found) < 0)
+			return -EINVAL;
+		page->value = found.name;
+	}
 	if (str_empty(r->users))
 		return 0;
-	if (convert_find(c, "secrets", r->users, p, &secret) < 0)
+	if (convert_find(c, "secrets", r->users, p, &found) < 0)
 		return -EINVAL;
-	r->users = secret.name;
+	r->users = found.name;
 	return 0;
 }
 

@@ -200,6 +200,12 @@ static const struct key keys[] = {
 	USED(BOOL, "services.x-routes.sticky", "Sticky"),
 	USED(BYTES, "services.x-routes.max_body", "MaxBody"),
 	USED(DURATION, "services.x-routes.timeout", "Timeout"),
+	USED(BOOL, "services.x-routes.auth.keep_password", "KeepPassword"),
+	USED(TEXTS, "services.x-routes.deny", "Deny"),
+	USED(TEXT, "services.x-routes.rate_limit", "RateLimit"),
+	USED(BOOL, "services.x-routes.compress", "Compress"),
+	USED(PAIRS, "services.x-routes.error_pages", "ErrorPages"),
+	USED(NUMBER, "services.x-routes.redirect_status", "RedirectStatus"),
 
 	READ(PARTS, "services.volumes"),
 	USED(TEXT, "services.volumes.type", "Type"),

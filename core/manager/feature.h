@@ -72,6 +72,9 @@ struct feature {
 				struct err *e);
 	int (*check_service)(const struct state *s,
 			     const struct service_spec *spec, struct err *e);
+	/* For new data of a secret or config, which s may lack. */
+	int (*check_content)(const struct state *s, enum object_type type,
+			     const struct content_spec *spec, struct err *e);
 	/* Returns why no task of the service may start yet, or NULL. It is
 	 * asked again after a change of a type in releases. */
 	const char *(*holds_service)(const struct state *state,

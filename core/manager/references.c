@@ -46,6 +46,16 @@ add_container(struct reference_list *l, const struct container_spec *c,
 }
 
 static void
+add_route(struct reference_list *l, const struct route_spec *r)
+{
+	references_add(l, (struct reference){ REF_SECRET, .name = r->users });
+	for (uint32_t i = 0; i < r->error_pages.count; i++)
+		references_add(l, (struct reference){
+					  REF_CONFIG,
+					  .name = r->error_pages.v[i].value });
+}
+
+static void
 add_spec(struct reference_list *l, const struct service_spec *spec,
 	 const struct image_pin *pin)
 {
@@ -54,9 +64,7 @@ add_spec(struct reference_list *l, const struct service_spec *spec,
 	l->user = spec->name;
 	add_container(l, spec->task.container, pin);
 	for (uint32_t i = 0; i < routes.count; i++)
-		references_add(l,
-			       (struct reference){ REF_SECRET,
-						   .name = routes.v[i].users });
+		add_route(l, &routes.v[i]);
 }
 
 static void
@@ -148,6 +156,15 @@ of_cluster(struct reference_list *l, const void *object)
 		if (s->owner == OF_CLUSTER && s->type >= SETTING_SECRET)
 			add_setting(l, c, s);
 	l->need = NEED_FEATURE;
+	for (uint32_t i = 0; i < c->maintenances.count; i++) {
+		const struct route_maintenance *m = &c->maintenances.v[i];
+
+		l->user = arena_printf(l->a, "the maintenance of %s", m->name);
+		l->remedy = arena_printf(l->a, "swarm route maintenance off %s",
+					 m->name);
+		references_add(
+			l, (struct reference){ REF_CONFIG, .name = m->page });
+	}
 	l->user = "the target of backups";
 	l->remedy = "swarm backup target set --secret NAME REPOSITORY";
 	if (c->backup_target != NULL)

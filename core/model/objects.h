@@ -13,6 +13,7 @@
 #include "core/codec/type.h"
 #include "core/model/host/policy.h"
 #include "core/model/object.h"
+#include "core/model/proxy/route_maintenance.h"
 #include "core/model/proxy/route.h"
 #include "core/model/task_spec.h"
 
@@ -571,6 +572,7 @@ struct cluster {
 	struct backup_target *backup_target; /* backup_job.h; or NULL */
 	struct kvs system_pins;	    /* of system tasks, by image_pin_write() */
 	struct proxy_shared *proxy; /* proxy/proxy.h; or NULL */
+	struct route_maintenances maintenances;
 	LIST_OF(struct grant) grants; /* oldest first */
 };
 

@@ -141,6 +141,8 @@ TYPE(cluster, "Cluster",
 	PTR(backup_target, "BackupTarget", 40,
 	    INTERNAL | SINCE(RELEASE_0_3), backup_target),
 	PTR(proxy, "Proxy", 50, INTERNAL | SINCE(RELEASE_0_3), proxy_shared),
+	LIST(maintenances, "Maintenances", 51,
+	    INTERNAL | SINCE(RELEASE_0_4), route_maintenance),
 	KVS(system_pins, "SystemPins", 41, INTERNAL | SINCE(RELEASE_0_3)));
 #undef THIS
 

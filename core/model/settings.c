@@ -117,6 +117,7 @@ check_value(const struct setting *s, const char *value, struct err *e)
 	case SETTING_IMAGE:
 		return check_image(value, e);
 	case SETTING_TEXT:
+	case SETTING_LIST:
 	case SETTING_SECRET:
 	case SETTING_CONFIG:
 		return s->accept != NULL ? s->accept(value, e) : 0;

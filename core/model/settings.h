@@ -25,6 +25,7 @@ enum setting_owner {
 
 enum setting_type {
 	SETTING_TEXT = 1,
+	SETTING_LIST, /* a text with commas; its flag may be repeated */
 	SETTING_WORD,
 	SETTING_BOOL,
 	SETTING_COUNT,
@@ -46,7 +47,7 @@ struct setting {
 	const char *words;	  /* WORD: "a, b or c" */
 	const char *least, *most; /* COUNT, DURATION */
 	const char *needs;	  /* a label without which it has no effect */
-	int (*accept)(const char *value, struct err *e); /* TEXT */
+	int (*accept)(const char *value, struct err *e); /* TEXT, LIST */
 };
 
 /* These return NULL if there is no such setting. */

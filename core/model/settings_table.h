@@ -32,7 +32,7 @@
 	    "Image that sets TXT records, for DNS-01"), \
 	ROW(LABEL_ACME_HOOK_SECRET, "acme-hook-secret", SECRET, NULL, \
 	    "Secret for that image"), \
-	ROW(LABEL_ACME_HOOK_ZONES, "acme-hook-zones", TEXT, NULL, \
+	ROW(LABEL_ACME_HOOK_ZONES, "acme-hook-zones", LIST, NULL, \
 	    "Domains that use the hook, between commas (default all)", \
 	    .accept = cert_check_hosts), \
 	ROW(LABEL_ACME_PROFILE, "acme-profile", TEXT, NULL, \
@@ -44,7 +44,7 @@
 	    "Back up volumes and tied folders on this schedule, such as " \
 	    "@daily", \
 	    .accept = backup_check_schedule, .also = OF_SERVICE | OF_VOLUME), \
-	ROW(LABEL_BACKUP_KEEP, "backup-keep", TEXT, BACKUP_KEEP_DEFAULT, \
+	ROW(LABEL_BACKUP_KEEP, "backup-keep", LIST, BACKUP_KEEP_DEFAULT, \
 	    "Which backups of a volume are kept, or all", \
 	    .accept = backup_check_keep, .also = OF_SERVICE | OF_VOLUME), \
 	ROW(LABEL_BACKUP_MODE, "backup-mode", WORD, "pause", \
@@ -60,7 +60,7 @@
 	ROW(LABEL_NODE_GRACE, "node-grace", DELAY, "2s", \
 	    "How long a node may be silent before its tasks are replaced; " \
 	    "at least 2s"), \
-	ROW(LABEL_PROXY_CONSTRAINT, "proxy-constraint", TEXT, NULL, \
+	ROW(LABEL_PROXY_CONSTRAINT, "proxy-constraint", LIST, NULL, \
 	    "Serve routes only on nodes that match these constraints, " \
 	    "separated by commas (default all nodes)"), \
 	ROW(LABEL_PROXY_IMAGE, "proxy-image", IMAGE, PROXY_IMAGE_DEFAULT, \
@@ -74,7 +74,10 @@
 	ROW(LABEL_PROXY_PROTOCOL, "proxy-protocol", WORD, "off", \
 	    "With \"on\", trusted proxies must send the PROXY protocol", \
 	    .words = "on or off"), \
-	ROW(LABEL_TRUSTED_PROXY, "trusted-proxy", TEXT, NULL, \
+	ROW(LABEL_PROXY_RAW_URLS, "proxy-raw-urls", WORD, "off", \
+	    "With \"on\", a URL may have bytes beyond ASCII without escapes", \
+	    .words = "on or off"), \
+	ROW(LABEL_TRUSTED_PROXY, "trusted-proxy", LIST, NULL, \
 	    "Subnets of load balancers that may name the client of a " \
 	    "route, separated by commas", \
 	    .accept = proxy_check_trusted)
@@ -111,7 +114,7 @@
 	ROW(LABEL_SHARED_WRITES, "shared-writes", BOOL, NULL, \
 	    "Let a new task write to a volume while the task that it " \
 	    "replaces still does"), \
-	ROW(LABEL_UNTIE, "untie", TEXT, NULL, \
+	ROW(LABEL_UNTIE, "untie", LIST, NULL, \
 	    "Volumes and folders, separated by commas, that do not hold the " \
 	    "service on a node")
 

@@ -165,10 +165,13 @@ struct view_peers {
 };
 struct view_peers view_peers(struct view *v, struct arena *a);
 
-/* Returns the items of PROXY_NETWORK and of the running tasks with routes, and
- * the IDs of the nodes in doubt; all borrowed. None: this node has no proxy. */
+/* Returns the items of PROXY_NETWORK, of nodes and of the running tasks with
+ * routes, and the IDs of the nodes in doubt; all borrowed. None: this node has
+ * no proxy. */
 struct net_items view_proxy_items(struct view *v, struct arena *a,
 				  struct strings *ret_silent);
 uint32_t view_first_gate(const struct view *v); /* an address: see gate.h */
+/* Returns the subnet from which containers call this host. */
+const char *view_containers(const struct view *v, struct arena *a);
 
 #endif

@@ -28,6 +28,15 @@ view_first_gate(const struct view *v)
 	return v->leg - GATE_BELOW_LEG;
 }
 
+const char *
+view_containers(const struct view *v, struct arena *a)
+{
+	char first[IP_TEXT_MAX];
+
+	ip_v4_format(v->leg & ~(UINT32_MAX >> v->leg_bits), first);
+	return arena_printf(a, "%s/%u", first, v->leg_bits);
+}
+
 static struct ip
 gate_ip(const struct view *v, uint32_t nth)
 {
@@ -94,7 +103,8 @@ view_proxy_items(struct view *v, struct arena *a, struct strings *ret_silent)
 		if (x->type == OBJECT_TASK
 			    ? x->task->routes.count > 0 &&
 				      x->task->state >= NET_TASK_UP
-			    : str_eq(x->network_id, PROXY_NETWORK))
+			    : x->type == OBJECT_NODE ||
+				      str_eq(x->network_id, PROXY_NETWORK))
 			*array_push(&ret, a) = *x;
 	}
 	for (size_t i = 0; i < v->doubted_count; i++)

@@ -193,6 +193,11 @@ enum op {
 	OP_DATA_WARNINGS = 159,
 	/* core/api/problems/promises.c */
 	OP_PROMISE_LIST = 160,
+	/* core/proxy/maintenance.c */
+	OP_ROUTE_MAINTENANCE_ON = 161,
+	OP_ROUTE_MAINTENANCE_OFF = 162,
+	/* core/node/request/watch.c */
+	OP_ROUTE_LOGS = 163,
 	OP_END /* one more than the last operation */
 };
 

@@ -5,6 +5,7 @@
 #include "core/proxy/config.h"
 
 #define MAP PROXY_DIR "/" PROXY_MAP
+#define PEERS PROXY_DIR "/" PROXY_PEERS
 
 struct step {
 	struct proxy_table *t;
@@ -52,13 +53,19 @@ bool
 proxy_needs_reload(const struct proxy_table *t, const struct proxy_table *from)
 {
 	struct proxy_settings settings = *t->settings;
-	uint32_t spares = from->spares_used;
+	uint32_t spares[] = { from->spares_used[0], from->spares_used[1] };
 
-	for (uint32_t i = 0; i < t->backends.count; i++)
-		if (map_get(&from->backend_index, t->backends.v[i]->name) ==
-			    NULL &&
-		    (!t->backends.v[i]->is_plain || ++spares > PROXY_SPARES))
+	for (uint32_t i = 0; i < t->backends.count; i++) {
+		const struct proxy_backend *b = t->backends.v[i];
+
+		if (map_get(&from->backend_index, b->name) == NULL &&
+		    (!b->is_plain || ++spares[b->is_guarded] > PROXY_SPARES))
 			return true;
+	}
+	for (uint32_t i = 0; i < t->users.count; i++)
+		if (!proxy_table_has_users(from, t->users.v[i].name))
+			return true;
+	settings.maintenances = from->settings->maintenances;
 	settings.shared = from->settings->shared;
 	settings.ticket_keys = from->settings->ticket_keys;
 	return t->has_passthrough != from->has_passthrough ||
@@ -82,10 +89,12 @@ add_servers(struct step *s, struct proxy_backend *b)
 {
 	const struct proxy_backend *was =
 		map_get(&s->from->backend_index, b->name);
+	uint32_t *used = &s->t->spares_used[b->is_guarded];
 
-	if (was == NULL && b->is_plain && s->t->spares_used < PROXY_SPARES)
-		b->section = arena_printf(&s->t->arena, "spare%u",
-					  s->t->spares_used++);
+	if (was == NULL && b->is_plain && *used < PROXY_SPARES)
+		b->section = arena_printf(&s->t->arena, "%s%u",
+					  b->is_guarded ? "guard" : "spare",
+					  (*used)++);
 	else if (was != b)
 		b->section = was != NULL
 				     ? arena_strdup(&s->t->arena, was->section)
@@ -153,6 +162,25 @@ change_map(struct step *s)
 			    s->from->entries.v[i]->key);
 }
 
+/* Names the peers of t that other lacks. */
+static void
+change_peers(struct step *s, const char *verb, const struct proxy_table *t,
+	     const struct proxy_table *other)
+{
+	for (uint32_t i = 0; t != other && i < t->peers.count; i++) {
+		const struct proxy_peer *p = &t->peers.v[i];
+		uint32_t k = 0;
+
+		while (k < other->peers.count &&
+		       !(str_eq(other->peers.v[k].key, p->key) &&
+			 str_eq(other->peers.v[k].text, p->text)))
+			k++;
+		if (k == other->peers.count)
+			say(s, "%s map " PEERS " %s %s", verb, p->key,
+			    t == s->t ? p->text : "");
+	}
+}
+
 void
 proxy_change(struct proxy_table *t, const struct proxy_table *from,
 	     struct arena *a, struct proxy_change *ret)
@@ -161,7 +189,9 @@ proxy_change(struct proxy_table *t, const struct proxy_table *from,
 	struct step s = { t, from, a, ret };
 
 	*ret = (struct proxy_change){ 0 };
-	t->spares_used = from->spares_used;
+	memmove(t->spares_used, from->spares_used, sizeof(t->spares_used));
+	change_peers(&s, "del", from, t);
+	change_peers(&s, "add", t, from);
 	for (uint32_t i = 0; i < t->backends.count; i++)
 		add_servers(&s, t->backends.v[i]);
 	change_map(&s);

@@ -33,19 +33,115 @@ proxy_check_labels(const struct state *s, const struct kvs *labels,
 	return 0;
 }
 
-int
-proxy_users(const struct state *s, const char *secret, struct arena *a,
-	    struct kvs *ret, struct err *e)
+/* ---- secrets and configs ------------------------------------------------- */
+
+static int
+find_data(const struct state *s, enum object_type type, const char *name,
+	  struct bytes *ret, struct err *e)
 {
-	const struct content_owner *o = state_named(s, OBJECT_SECRET, secret);
+	const struct content_owner *o = state_named(s, type, name);
 	const struct content *c =
 		o != NULL ? state_get(s, OBJECT_CONTENT, o->content) : NULL;
 
 	if (c == NULL)
-		return err_set(e, -EINVAL, "secret %.100s not found", secret);
-	if (route_users_read(c->data, a, ret, e) < 0)
+		return err_set(e, -EINVAL, "%s %.100s not found",
+			       object_type_name(type), name);
+	*ret = c->data;
+	return 0;
+}
+
+int
+proxy_users(const struct state *s, const char *secret, struct arena *a,
+	    struct kvs *ret, struct err *e)
+{
+	struct bytes data = { 0 };
+
+	if (find_data(s, OBJECT_SECRET, secret, &data, e) < 0)
+		return -EINVAL;
+	if (route_users_read(data, a, ret, e) < 0)
 		return err_wrap(e, -EINVAL, "secret %s", secret);
 	return 0;
+}
+
+int
+proxy_page(const struct state *s, const char *config, struct arena *a,
+	   const char **ret, struct err *e)
+{
+	struct bytes data = { 0 };
+
+	if (find_data(s, OBJECT_CONFIG, config, &data, e) < 0)
+		return -EINVAL;
+	if (route_page_read(data, a, ret, e) < 0)
+		return err_wrap(e, -EINVAL, "config %s", config);
+	return 0;
+}
+
+static bool
+reads(const struct route_spec *r, enum object_type type, const char *name)
+{
+	if (type == OBJECT_SECRET)
+		return str_eq(r->users, name);
+	for (uint32_t i = 0; i < r->error_pages.count; i++)
+		if (str_eq(r->error_pages.v[i].value, name))
+			return true;
+	return false;
+}
+
+/* Returns the name of a route that reads the secret or config, or NULL. */
+static const char *
+reader_of(const struct state *s, enum object_type type, const char *name,
+	  struct arena *a)
+{
+	const struct route_maintenances all = state_cluster(s)->maintenances;
+
+	state_each (struct service, v, s, OBJECT_SERVICE) {
+		struct route_specs routes = routes_of(v->spec.endpoint);
+
+		for (uint32_t i = 0; i < routes.count; i++)
+			if (reads(&routes.v[i], type, name))
+				return route_name(&routes.v[i], a);
+	}
+	for (uint32_t i = 0; type == OBJECT_CONFIG && i < all.count; i++)
+		if (str_eq(all.v[i].page, name))
+			return all.v[i].name;
+	return NULL;
+}
+
+int
+proxy_check_content(const struct state *s, enum object_type type,
+		    const struct content_spec *spec, struct err *e)
+{
+	owned(arena_wipe) struct arena a = { 0 };
+	const char *route = reader_of(s, type, spec->name, &a), *page;
+	struct kvs users;
+
+	if (route == NULL ||
+	    (type == OBJECT_SECRET
+		     ? route_users_read(spec->data, &a, &users, e)
+		     : route_page_read(spec->data, &a, &page, e)) == 0)
+		return 0;
+	return err_wrap(e, -EINVAL, "the route %s reads its %s from %s", route,
+			type == OBJECT_SECRET ? "users" : "page", spec->name);
+}
+
+/* ---- routes -------------------------------------------------------------- */
+
+enum swarm_release
+proxy_needs(const struct state *s)
+{
+	enum swarm_release r = state_cluster(s)->maintenances.count > 0
+				       ? RELEASE_0_4
+				       : RELEASE_0_3;
+
+	state_each (struct service, v, s, OBJECT_SERVICE) {
+		struct route_specs all = routes_of(v->spec.endpoint);
+
+		for (uint32_t i = 0; i < all.count; i++)
+			r = release_later(
+				r, model_needs(&route_spec_type, &all.v[i])
+					   .release);
+	}
+	return r;
 }
 
 uint64_t
@@ -90,17 +186,40 @@ check_route(const struct state *s, const char *name, const struct route_spec *r,
 {
 	owned(arena_wipe) struct arena a = { 0 };
 	struct kvs users;
+	const char *page;
 
 	if (route_check(r, e) < 0 ||
 	    (!str_empty(r->users) &&
 	     proxy_users(s, r->users, &a, &users, e) < 0))
 		return -EINVAL;
+	for (uint32_t i = 0; i < r->error_pages.count; i++)
+		if (proxy_page(s, r->error_pages.v[i].value, &a, &page, e) < 0)
+			return -EINVAL;
 	state_each (struct service, o, s, OBJECT_SERVICE)
 		if (!str_eq(o->spec.name, name) &&
 		    check_against(r, routes_of(o->spec.endpoint), o->spec.name,
 				  e) < 0)
 			return -EINVAL;
 	return 0;
+}
+
+/* A redirect to below its own path needs a route that takes those requests. */
+static int
+check_loop(const struct route_spec *r, struct route_specs all, struct err *e)
+{
+	if (str_empty(r->redirect_path) ||
+	    !str_eq(str_or(r->redirect, r->host), r->host) ||
+	    !route_path_within(r->redirect_path, r->path))
+		return 0;
+	for (uint32_t i = 0; i < all.count; i++)
+		if (str_eq(all.v[i].host, r->host) &&
+		    !route_path_within(r->path, all.v[i].path) &&
+		    route_path_within(r->redirect_path, all.v[i].path))
+			return 0;
+	return err_set(
+		e, -EINVAL,
+		"it redirects to itself: give the service a route for %s",
+		r->redirect_path);
 }
 
 static int
@@ -149,6 +268,7 @@ proxy_check_service(const struct state *s, const struct service_spec *spec,
 			ROUTES_MAX, ROUTE_PORTS_MAX);
 	for (uint32_t i = 0; i < all.count; i++)
 		if (check_route(s, name, &all.v[i], e) < 0 ||
+		    check_loop(&all.v[i], all, e) < 0 ||
 		    check_against(&all.v[i], (struct route_specs){ all.v, i },
 				  name, e) < 0)
 			return err_wrap(e, -EINVAL, "route %.100s",

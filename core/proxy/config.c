@@ -10,79 +10,20 @@
 #include "core/base/check.h"
 #include "core/base/embed.h"
 #include "core/base/str.h"
-#include "core/model/port.h"
 
 EMBED_TEXT(proxy_cfg_text, "core/proxy/haproxy.cfg")
 EMBED_TEXT(proxy_lua_text, "core/proxy/haproxy.lua")
 
 #define REQUEST "\thttp-request "
+/* Event streams are left out: compression would hold their events back. */
+#define COMPRESSED                                                             \
+	"text/html text/plain text/css text/csv text/javascript text/xml "     \
+	"text/markdown application/javascript application/json "               \
+	"application/ld+json application/manifest+json application/xml "       \
+	"application/xhtml+xml application/rss+xml application/atom+xml "      \
+	"application/wasm image/svg+xml font/ttf font/otf"
 
 /* ---- backends ------------------------------------------------------------ */
-
-/* HAProxy would match IPv4 subnets against 6to4 addresses, too. */
-static void
-put_allow(const struct route_spec *r, struct buf *out)
-{
-	for (uint32_t i = 0; i < r->allow.count; i++)
-		buf_printf(out, "\tacl allowed src -n %s\n", r->allow.v[i]);
-	if (r->allow.count > 0)
-		buf_printf(out, "\t%s if !allowed || { src 2002::/16 }\n",
-			   r->tls == ROUTE_TLS_PASSTHROUGH
-				   ? "tcp-request content reject"
-				   : "http-request deny");
-}
-
-/* clang-format off */
-static void
-put_login(const struct proxy_backend *b, struct buf *out)
-{
-	buf_printf(out,
-		"\tacl known var(txn.login),in_table(logins)\n"
-		REQUEST "auth realm restricted "
-			"unless { req.fhdr_cnt(authorization) eq 1 }\n"
-		REQUEST "deny status 429 if { src,ipmask(32,64),"
-			"table_http_req_rate(failures) ge 10 }\n"
-		REQUEST "set-var(txn.login) "
-			"req.fhdr(authorization),concat(@%s),sha2\n"
-		REQUEST "track-sc1 var(txn.login) table logins "
-			"if known || { http_auth(%s) }\n"
-		REQUEST "track-sc2 src,ipmask(32,64) table failures "
-			"unless known\n"
-		REQUEST "auth realm restricted unless known\n",
-		b->name, b->name);
-}
-/* clang-format on */
-
-static void
-put_ask(const struct proxy_backend *b, struct arena *a, struct buf *out)
-{
-	struct route_forward f;
-	struct err ignored;
-	int r = route_forward_read(b->route.forward, a, &f, &ignored);
-
-	check(r == 0);
-	buf_printf(out, REQUEST "lua.ask %s %s:%d %s ,", b->ask, f.service,
-		   (int)f.port, f.path);
-	for (uint32_t i = 0; i < b->route.forward_headers.count; i++)
-		buf_printf(out, "%s,", b->route.forward_headers.v[i]);
-	buf_puts(out, "\n" REQUEST
-		      "deny status 503 unless { var(txn.allowed) -m bool }\n");
-}
-
-/* Nothing is buffered, so a body must declare its length. */
-static void
-put_limit(int64_t bytes, struct buf *out)
-{
-	buf_printf(out,
-		   "\tacl sized req.fhdr(content-length) -m found\n" REQUEST
-		   "deny status 413 if { req.hdr_val(content-length) gt %lld "
-		   "}\n" REQUEST
-		   "wait-for-body time 60s at-least 1 unless sized || { "
-		   "req.fhdr(upgrade) -m found } !{ "
-		   "req.fhdr(transfer-encoding) -m found }\n" REQUEST
-		   "return status 411 if !sized { req.body_len gt 0 }\n",
-		   (long long)bytes);
-}
 
 static void
 put_headers(const char *rule, const struct kvs *all, struct buf *out)
@@ -123,42 +64,87 @@ put_sticky(const struct proxy_backend *b, struct arena *a, struct buf *out)
 		cookie, cookie);
 }
 
+/* The relative links of a page at /app would miss the prefix. */
+static void
+put_strip(const struct route_spec *r, struct buf *out)
+{
+	if (r->port != 0)
+		buf_printf(out,
+			   REQUEST
+			   "redirect code 307 location "
+			   "%%[pathq,regsub(^.{%zu},%s/)] if METH_GET "
+			   "{ path %s } !{ req.fhdr(upgrade) -m found }\n",
+			   strlen(r->path), r->path, r->path);
+	buf_printf(out,
+		   REQUEST "replace-path '^.{%zu}/?(.*)' '/\\1'\n" REQUEST
+			   "set-header x-forwarded-prefix %s\n",
+		   strlen(r->path), r->path);
+}
+
+/* The location names a host: a path that begins with "//" could name any. */
+static void
+put_redirect(const struct route_spec *r, struct buf *out)
+{
+	if (!str_empty(r->redirect_path))
+		buf_printf(out,
+			   REQUEST "replace-path '^.{%zu}%s(.*)' '%s\\1'\n",
+			   strlen(str_or(r->path, "")),
+			   str_ends(r->redirect_path, "/") ? "/?" : "",
+			   r->redirect_path);
+	buf_printf(out, REQUEST "redirect code %d location %s://%s%%[pathq]\n",
+		   r->redirect_status != 0 ? (int)r->redirect_status : 308,
+		   str_empty(r->redirect) ? "%[var(txn.scheme,https)]"
+					  : "https",
+		   str_or(r->redirect, "%[req.fhdr(host)]"));
+}
+
+/* Programs go on getting the answers of the tasks. */
+static void
+put_pages(const struct kvs *pages, struct buf *out)
+{
+	if (pages->count > 0)
+		buf_puts(out, REQUEST "set-var(txn.browser) bool(1) if { "
+				      "req.fhdr(accept) -m sub text/html }\n");
+	for (uint32_t i = 0; i < pages->count; i++) {
+		const char *status = pages->v[i].key;
+
+		buf_printf(out,
+			   "\thttp-response return status %s "
+			   "default-errorfiles if { status %s } { "
+			   "var(txn.browser) -m found }\n"
+			   "\thttp-error status %s hdr cache-control no-store "
+			   "content-type 'text/html; charset=utf-8' string ",
+			   status, status, status);
+		for (const char *p = pages->v[i].value; *p != '\0'; p++)
+			buf_printf(out, "\\x%02x", (unsigned char)*p);
+		buf_putc(out, '\n');
+	}
+}
+
 static void
 put_rules(const struct proxy_backend *b, struct arena *a, struct buf *out)
 {
 	const struct route_spec *r = &b->route;
 
-	if (b->dropped != NULL)
-		buf_printf(
-			out,
-			REQUEST
-			"lua.drop %s\n" REQUEST
-			"deny status 503 unless { var(txn.dropped) -m bool }\n",
-			b->dropped);
-	if (b->users.count > 0)
-		put_login(b, out);
-	if (b->ask != NULL)
-		put_ask(b, a, out);
-	if (r->max_body_bytes > 0)
-		put_limit(r->max_body_bytes, out);
 	if (r->strip)
-		buf_printf(out,
-			   REQUEST
-			   "replace-path '^.{%zu}/?(.*)' '/\\1'\n" REQUEST
-			   "set-header x-forwarded-prefix %s\n",
-			   strlen(r->path), r->path);
+		put_strip(r, out);
 	put_headers("http-request", &r->request_headers, out);
 	put_headers("http-after-response", &r->headers, out);
+	put_pages(&b->pages, out);
 	if (r->port == 0)
-		buf_printf(out,
-			   REQUEST
-			   "redirect code 308 location https://%s%%[pathq]\n",
-			   r->redirect);
+		put_redirect(r, out);
 	if (r->sticky)
 		put_sticky(b, a, out);
+	if (r->compress)
+		buf_puts(out, "\tcompression algo gzip\n"
+			      "\tcompression type " COMPRESSED "\n");
 	if (r->timeout_ns > 0)
 		buf_printf(out, "\ttimeout server %lld\n",
 			   (long long)(r->timeout_ns / NS_PER_MS));
+	/* Each call of gRPC comes by a new connection from "own". */
+	if (r->protocol == ROUTE_H2C)
+		buf_puts(out, ".if version_atleast(3.0)\n"
+			      "\thttp-reuse always\n.endif\n");
 }
 
 /* Idle connections end before common servers close them, after 5 s. */
@@ -185,22 +171,26 @@ put_backend(const struct proxy_backend *b, struct arena *a, struct buf *out)
 {
 	bool is_tcp = b->route.tls == ROUTE_TLS_PASSTHROUGH;
 
-	if (b->users.count > 0)
-		buf_printf(out, "userlist %s\n", b->name);
-	for (uint32_t i = 0; i < b->users.count; i++)
-		buf_printf(out, "\tuser %s password '%s'\n", b->users.v[i].key,
-			   b->users.v[i].value);
 	buf_printf(out, "backend %s from %s\n", b->name,
-		   is_tcp	 ? "tcp"
-		   : b->is_asked ? "http"
-				 : "routed");
-	put_allow(&b->route, out);
+		   is_tcp	   ? "tcp"
+		   : b->is_asked   ? "http"
+		   : b->is_guarded ? "guarded"
+				   : "routed");
 	if (!is_tcp)
 		put_rules(b, a, out);
 	for (uint32_t i = 0; i < b->gates.count; i++)
 		if (b->gates.v[i]->is_open)
 			buf_printf(out, "\tserver %s\n",
 				   proxy_server_text(b, b->gates.v[i], a));
+}
+
+static void
+put_users(const struct proxy_users *list, struct buf *out)
+{
+	buf_printf(out, "userlist %s\n", list->name);
+	for (uint32_t i = 0; i < list->hashes.count; i++)
+		buf_printf(out, "\tuser %s password '%s'\n",
+			   list->hashes.v[i].key, list->hashes.v[i].value);
 }
 
 /* ---- files --------------------------------------------------------------- */
@@ -222,18 +212,26 @@ put_config(const struct source *s, struct buf *out)
 		   "\tsetenv SWARM_IPV6 %d\n"
 		   "\tsetenv SWARM_PASSTHROUGH %d\n"
 		   "\tsetenv SWARM_PROXY_PROTOCOL %d\n"
+		   "\tsetenv SWARM_TRUSTED %d\n"
+		   "\tsetenv SWARM_RAW_URLS %d\n"
 		   "\tsetenv SWARM_LOG_ALL %d\n"
 		   "\tsetenv SWARM_METRICS %d\n"
 		   "\tsetenv SWARM_TLS 'ssl strict-sni alpn h2,http/1.1 "
 		   "crt-list %s tls-ticket-keys %s'\n%s",
 		   s->h->mark, s->h->has_ipv6, s->t->has_passthrough,
-		   set->expects_proxy_protocol, set->logs_all,
+		   set->expects_proxy_protocol, set->trusted.count > 0,
+		   set->takes_raw_urls, set->logs_all,
 		   (uint16_t)set->metrics_port, PROXY_DIR "/" PROXY_CERTS,
 		   PROXY_DIR "/" PROXY_TICKETS, proxy_cfg_text);
+	for (uint32_t i = 0; i < s->t->users.count; i++)
+		put_users(&s->t->users.v[i], out);
 	for (uint32_t i = 0; i < s->t->backends.count; i++)
 		put_backend(s->t->backends.v[i], s->a, out);
 	for (unsigned i = 0; set->metrics_port == 0 && i < PROXY_SPARES; i++)
-		buf_printf(out, "backend spare%u from routed\n", i);
+		buf_printf(out,
+			   "backend spare%u from routed\n"
+			   "backend guard%u from guarded\n",
+			   i, i);
 }
 
 static void
@@ -263,15 +261,23 @@ put_certs(const struct source *s, struct buf *out)
 				   s->t->certs.v[i]->host);
 }
 
+/* Without the first lines, HAProxy would take addresses of IPv6 that contain
+ * one of IPv4, such as those of 6to4, for that one. */
 static void
-put_trusted(const struct source *s, struct buf *out)
+put_peers(const struct source *s, struct buf *out)
 {
-	const struct strings *all = &s->t->settings->trusted;
-	struct ip_net ignored;
+	buf_puts(out, "2002::/16 0:\n::/96 0:\n");
+	for (uint32_t i = 0; i < s->t->peers.count; i++)
+		buf_printf(out, "%s %s\n", s->t->peers.v[i].key,
+			   s->t->peers.v[i].text);
+}
 
-	for (uint32_t i = 0; i < all->count; i++)
-		if (port_subnet(str_or(all->v[i], ""), &ignored))
-			buf_printf(out, "%s\n", all->v[i]);
+static void
+put_too_large(const struct source *s, struct buf *out)
+{
+	(void)s;
+	buf_puts(out, "HTTP/1.1 413 Payload Too Large\r\n"
+		      "content-length: 0\r\n\r\n");
 }
 
 const char *
@@ -302,9 +308,9 @@ proxy_files(const struct proxy_table *t, const struct proxy_host *h,
 		const char *name;
 		void (*put)(const struct source *s, struct buf *out);
 	} files[] = {
-		{ "haproxy.cfg", put_config },	{ PROXY_MAP, put_map },
-		{ PROXY_CERTS, put_certs },	{ "trusted.list", put_trusted },
-		{ PROXY_TICKETS, put_tickets },
+		{ "haproxy.cfg", put_config }, { PROXY_MAP, put_map },
+		{ PROXY_CERTS, put_certs },    { PROXY_PEERS, put_peers },
+		{ "413.http", put_too_large }, { PROXY_TICKETS, put_tickets },
 	};
 	struct kvs ret =
 		kvs_with(&(struct kvs){ 0 }, a, "haproxy.lua", proxy_lua_text);
@@ -323,7 +329,8 @@ proxy_files(const struct proxy_table *t, const struct proxy_host *h,
 void
 proxy_reloaded(struct proxy_table *t, const struct proxy_host *h)
 {
-	t->spares_used = t->settings->metrics_port == 0 ? 0 : PROXY_SPARES;
+	t->spares_used[0] = t->spares_used[1] =
+		t->settings->metrics_port == 0 ? 0 : PROXY_SPARES;
 	for (uint32_t i = 0; i < t->backends.count; i++)
 		t->backends.v[i]->section = t->backends.v[i]->name;
 	for (uint32_t i = 0; i < t->gates.count; i++)

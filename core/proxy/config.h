@@ -3,15 +3,17 @@
  * commands for its running worker. Pure.
  *
  * HAProxy cannot add a backend while it runs, so each worker has spare ones.
- * Only new rules, other settings and a lack of spares need a reload.
+ * Guards are lines of a map. Only other rules, new lists of users, other
+ * settings and a lack of spares need a reload.
  */
 #ifndef CORE_PROXY_CONFIG_H
 #define CORE_PROXY_CONFIG_H
 
 #include "core/proxy/table.h"
 
-#define PROXY_SPARES 128
+#define PROXY_SPARES 128 /* without guards, and as many with them */
 #define PROXY_MAP "routes.map"
+#define PROXY_PEERS "peers.map"
 #define PROXY_CERTS "certs.list"
 #define PROXY_TICKETS "tickets"
 

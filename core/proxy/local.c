@@ -65,6 +65,7 @@ renew(struct feature_node *n)
 
 	o.is_urgent = self->is_urgent = checks_are_urgent(n);
 	o.items = view_proxy_items(n->view, &a, &o.silent);
+	o.containers = view_containers(n->view, &a);
 	self->is_wanted = o.items.count > 0;
 	self->period = period_of(o.items, n->now.wall_ns);
 	o.at_ns = self->period.from;

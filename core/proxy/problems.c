@@ -20,6 +20,7 @@ struct route_row {
 	/* See ROUTE_WORKS: of the whole route, and of its rules alone. */
 	const char *verdict, *rules;
 	uint64_t requests, errors, latency_ms;
+	struct route_maintenance *maintenance; /* or NULL */
 };
 
 /* clang-format off */
@@ -37,7 +38,8 @@ LOCAL_TYPE(route_row, "RouteRow",
 	STRING(rules, "Rules", 24, 0),
 	U64(requests, "Requests", 21, 0),
 	U64(errors, "Errors", 22, 0),
-	U64(latency_ms, "LatencyMs", 23, 0));
+	U64(latency_ms, "LatencyMs", 23, 0),
+	PTR(maintenance, "Maintenance", 30, OMIT, route_maintenance));
 #undef THIS
 /* clang-format on */
 
@@ -435,6 +437,70 @@ judge(const struct survey *v, const struct service *s, struct fault rules,
 	row->verdict = outage.why != NULL ? outage.verdict : ROUTE_WORKS;
 }
 
+/* Without a proxy, not even the page is served. */
+static void
+judge_maintenance(const struct survey *v, struct route_row *row)
+{
+	const struct route_maintenance *m = route_maintenance_of(
+		state_cluster(v->state)->maintenances, &row->spec);
+
+	if (m == NULL)
+		return;
+	row->maintenance = arena_dup(v->a, m, sizeof(*m));
+	if (row->proxies == 0 && row->service != NULL)
+		return;
+	row->state = "maintenance";
+	row->reason = arena_printf(
+		v->a, "%s%suntil: swarm route maintenance off %s",
+		str_or(row->reason, ""), row->reason != NULL ? "; " : "",
+		row->maintenance->name);
+}
+
+static bool
+has_route(const struct state *state, const struct route_maintenance *m)
+{
+	state_each (struct service, s, state, OBJECT_SERVICE) {
+		struct route_specs all = routes_of(s->spec.endpoint);
+
+		for (uint32_t i = 0; i < all.count; i++)
+			if (route_maintenance_covers(m, &all.v[i]))
+				return true;
+	}
+	return false;
+}
+
+static void
+put_row(struct control_list *l, const struct filters *f, const struct survey *v,
+	struct route_row *row)
+{
+	judge_maintenance(v, row);
+	if (control_filter_prefix(f, "host", row->spec.host) &&
+	    control_filter_prefix(f, "service", str_or(row->service, "")) &&
+	    control_filter_prefix(f, "state", row->state))
+		control_list_put(l, &route_row_type, row);
+}
+
+/* A maintenance outlasts its routes, and would surprise their next user. */
+static void
+put_orphans(struct control_list *l, const struct filters *f,
+	    const struct survey *v)
+{
+	const struct route_maintenances all =
+		state_cluster(v->state)->maintenances;
+	struct err ignored;
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		struct route_row row = { .reason =
+						 "no service has this route" };
+
+		if (has_route(v->state, &all.v[i]) ||
+		    route_read(all.v[i].name, v->a, &row.spec, &ignored) < 0)
+			continue;
+		row.url = route_url(&row.spec, v->a);
+		put_row(l, f, v, &row);
+	}
+}
+
 static struct route_row
 row_of(const struct control *c, const struct cert_finder *certs,
        const struct survey *v, const struct route_spec *r)
@@ -458,7 +524,7 @@ control_route_list(struct control *c)
 	static const char *const allowed[] = { "host", "service", "state",
 					       NULL };
 	static const char *const states[] = { "ready", "partial", "down",
-					      NULL };
+					      "maintenance", NULL };
 	struct cert_finder certs =
 		cert_finder(c->env->state, c->env->now.wall_ns, c->a);
 	struct survey v = survey_of(c->env, c->a);
@@ -481,17 +547,18 @@ control_route_list(struct control *c)
 
 			row.service = s->spec.name;
 			judge(&v, s, rules, &row);
-			if (control_filter_prefix(&f, "host", row.spec.host) &&
-			    control_filter_prefix(&f, "service", row.service) &&
-			    control_filter_prefix(&f, "state", row.state))
-				control_list_put(&l, &route_row_type, &row);
+			put_row(&l, &f, &v, &row);
 		}
 	}
+	if (l.end == l.objects.count)
+		put_orphans(&l, &f, &v);
 	control_list_end(&l);
 }
 
 const struct control_handler proxy_handlers[] = {
 	{ OP_ROUTE_LIST, control_route_list },
+	{ OP_ROUTE_MAINTENANCE_ON, proxy_maintenance_on },
+	{ OP_ROUTE_MAINTENANCE_OFF, proxy_maintenance_off },
 	{ 0 },
 };
 

@@ -30,9 +30,10 @@ suits(const struct state *s, const struct node_object *n)
 	owned(arena_fini) struct arena a = { 0 };
 	struct strings all = proxy_label_list(&state_cluster(s)->spec.labels,
 					      LABEL_PROXY_CONSTRAINT, &a);
+	enum swarm_release has =
+		release_of_version(n->description.engine.version);
 
-	return release_of_version(n->description.engine.version) >=
-		       RELEASE_0_3 &&
+	return (has >= RELEASE_THIS || has >= proxy_needs(s)) &&
 	       !witness_is(&n->spec) && constraints_match(&all, n);
 }
 
@@ -255,6 +256,25 @@ add_users(struct plan *p, const char *secret, struct proxy_shared *to)
 			     arena_strdup(&p->arena, buf_cstr(&text)));
 }
 
+static void
+add_page(struct plan *p, const char *config, struct proxy_shared *to)
+{
+	struct err ignored;
+	const char *text;
+
+	if (!str_empty(config) && kvs_get(&to->pages, config) == NULL &&
+	    proxy_page(p->m->state, config, &p->arena, &text, &ignored) == 0)
+		to->pages = kvs_with(&to->pages, &p->arena, config, text);
+}
+
+static void
+add_files(struct plan *p, const struct route_spec *r, struct proxy_shared *to)
+{
+	add_users(p, r->users, to);
+	for (uint32_t i = 0; i < r->error_pages.count; i++)
+		add_page(p, r->error_pages.v[i].value, to);
+}
+
 static bool
 has_challenge(const struct state *s)
 {
@@ -293,8 +313,10 @@ are_wanted(struct plan *p, struct proxy_shared *ret)
 		routed |= all.count > 0;
 		taken |= proxy_port_taken(v->spec.endpoint) != 0;
 		for (uint32_t k = 0; k < all.count; k++)
-			add_users(p, all.v[k].users, ret);
+			add_files(p, &all.v[k], ret);
 	}
+	for (uint32_t i = 0; i < state_cluster(s)->maintenances.count; i++)
+		add_page(p, state_cluster(s)->maintenances.v[i].page, ret);
 	return routed || (!taken && (has_challenge(s) || has_routed_task(s)));
 }
 
@@ -339,8 +361,8 @@ proxies_changed(struct controllers *m, const struct change *c)
 			((const struct task *)c->after)->status.is_unproved);
 	if (has_proxies(m->state))
 		return TYPE_BIT(c->type) &
-		       (ON(NODE) | ON(SERVICE) | ON(SECRET) | ON(ADDRESS) |
-			ON(ROLLOUT));
+		       (ON(NODE) | ON(SERVICE) | ON(SECRET) | ON(CONFIG) |
+			ON(ADDRESS) | ON(ROLLOUT));
 	/* A service may have given up the port that a challenge needs. */
 	return (s != NULL && routes_of(s->spec.endpoint).count > 0) ||
 	       (c->type == OBJECT_SERVICE && has_challenge(m->state));
@@ -360,4 +382,5 @@ const struct feature proxy_feature = {
 	.part = &proxy_part,
 	.check_settings = proxy_check_labels,
 	.check_service = proxy_check_service,
+	.check_content = proxy_check_content,
 };

@@ -49,8 +49,19 @@ int proxy_check_service(const struct state *s, const struct service_spec *spec,
 			struct err *e);
 int proxy_users(const struct state *s, const char *secret, struct arena *a,
 		struct kvs *ret, struct err *e);
+int proxy_page(const struct state *s, const char *config, struct arena *a,
+	       const char **ret, struct err *e);
+int proxy_check_content(const struct state *s, enum object_type type,
+			const struct content_spec *spec, struct err *e);
+/* Returns the first release whose proxy obeys all routes. */
+enum swarm_release proxy_needs(const struct state *s);
 /* Returns a port of the proxies that e, which may be NULL, publishes; or 0. */
 uint64_t proxy_port_taken(const struct endpoint_spec *e);
+
+/* ---- maintenance.c ------------------------------------------------------- */
+
+void proxy_maintenance_on(struct control *c);
+void proxy_maintenance_off(struct control *c);
 
 /* ---- local.c ------------------------------------------------------------- */
 

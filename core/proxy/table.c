@@ -11,6 +11,7 @@
 #include "core/codec/strings.h"
 #include "core/manager/cert_find.h"
 #include "core/overlay/gate.h"
+#include "core/proxy/table_impl.h"
 
 #define NAME_BYTES 12
 #define CONTESTED_MAX 256
@@ -26,7 +27,8 @@ TYPE(proxy_order, "ProxyOrder",
 	STRINGS(silent, "Silent", 5, 0),
 	U64(dismissals, "Dismissals", 6, 0),
 	I64(at_ns, "At", 20, 0),
-	BOOL(is_urgent, "IsUrgent", 21, 0));
+	BOOL(is_urgent, "IsUrgent", 21, 0),
+	STRING(containers, "Containers", 30, 0));
 #undef THIS
 /* clang-format on */
 
@@ -43,6 +45,7 @@ struct build {
 	struct arena *a;
 	LIST_OF(struct routed *) services;
 	struct map by_id, by_name, certs;
+	struct map divided; /* a host with paths -> its flags */
 	struct cert_finder finder;
 };
 
@@ -52,11 +55,11 @@ is_word(const char *s)
 	return !str_empty(s) && s[strspn(s, WORD)] == '\0';
 }
 
-static const char *
-keyed_name(const struct build *b, const void *p, size_t len)
+const char *
+table_name(struct proxy_table *t, const void *p, size_t len)
 {
-	const struct bytes *key = &b->t->settings->cookie_key;
-	char *name = arena_alloc(b->a, 2 * NAME_BYTES + 1);
+	const struct bytes *key = &t->settings->cookie_key;
+	char *name = arena_alloc(&t->arena, 2 * NAME_BYTES + 1);
 	uint8_t digest[SHA256_LEN];
 	struct sha256 h;
 
@@ -68,19 +71,28 @@ keyed_name(const struct build *b, const void *p, size_t len)
 	return name;
 }
 
-static struct proxy_entry *
-add_entry(struct build *b, const char *key, const struct proxy_backend *to,
-	  const char *text)
+struct proxy_entry *
+table_add_entry(struct proxy_table *t, const char *key,
+		const struct proxy_backend *to, const char *text)
 {
-	struct proxy_entry *e = map_get(&b->t->entry_index, key);
+	struct proxy_entry *e = map_get(&t->entry_index, key);
 
 	if (e != NULL)
 		return e;
-	e = arena_dup(b->a, &(struct proxy_entry){ key, to, .text = text },
+	e = arena_dup(&t->arena, &(struct proxy_entry){ key, to, .text = text },
 		      sizeof(*e));
-	(void)map_put(&b->t->entry_index, key, e);
-	*array_push(&b->t->entries, b->a) = e;
+	(void)map_put(&t->entry_index, key, e);
+	*array_push(&t->entries, &t->arena) = e;
 	return e;
+}
+
+bool
+proxy_table_has_users(const struct proxy_table *t, const char *name)
+{
+	for (uint32_t i = 0; i < t->users.count; i++)
+		if (str_eq(t->users.v[i].name, name))
+			return true;
+	return false;
 }
 
 /* ---- items --------------------------------------------------------------- */
@@ -102,7 +114,7 @@ identity_headers(struct route_specs all, struct arena *a)
 	for (uint32_t i = 0; i < names.count; i++)
 		if (str_cmp_nocase(names.v[i], "authorization") != 0 &&
 		    str_cmp_nocase(names.v[i], "cookie") != 0)
-			list = arena_printf(a, "%s%s,", str_or(list, ","),
+			list = arena_printf(a, "%s%s,", str_or(list, ""),
 					    names.v[i]);
 	return list;
 }
@@ -132,8 +144,9 @@ take_cert(struct build *b, struct site_cert *c)
 	if (cert_has_users_pair(c))
 		*array_push(&b->finder.of_users, b->a) = c;
 	if (is_word(c->http.token) && is_word(c->http.answer))
-		add_entry(b, arena_printf(b->a, "acme:%s/", c->http.token),
-			  NULL, c->http.answer);
+		table_add_entry(b->t,
+				arena_printf(b->a, "acme:%s/", c->http.token),
+				NULL, c->http.answer);
 }
 
 static bool
@@ -205,7 +218,7 @@ gate_of(struct build *b, const struct routed *x, const struct net_item *task,
 		return g;
 	g = arena_alloc(b->a, sizeof(*g));
 	*g = (struct proxy_gate){ key,
-				  keyed_name(b, task->id, strlen(task->id)),
+				  table_name(b->t, task->id, strlen(task->id)),
 				  (uint32_t)b->t->order.first_gate +
 					  (uint32_t)nth,
 				  .port = gate_port(&addr.ip) };
@@ -238,7 +251,7 @@ add_draining(struct build *b, const struct net_item *i)
 		map_get(&b->by_id, str_or(i->task->service_id, ""));
 
 	*array_push(&b->t->draining, b->a) = (struct proxy_drain){
-		i->id, keyed_name(b, i->id, strlen(i->id)),
+		i->id, table_name(b->t, i->id, strlen(i->id)),
 		.holds_up =
 			x != NULL && x->tasks.count == 0 && !x->s->is_stopped
 	};
@@ -254,29 +267,51 @@ name_of(const struct build *b, const struct routed *x,
 	owned(buf_fini) struct buf all = { .secret = true };
 
 	model_pack(&route_spec_type, &of->route, &all);
-	buf_printf(&all, "%d %s %s", of->is_asked, str_or(of->ask, ""),
-		   str_or(of->dropped, ""));
-	for (uint32_t i = 0; i < of->users.count; i++)
-		buf_printf(&all, " %s:%s", of->users.v[i].key,
-			   of->users.v[i].value);
+	buf_printf(&all, "%d %d", of->is_asked, of->is_guarded);
+	for (uint32_t i = 0; i < of->pages.count; i++)
+		buf_printf(&all, " %s:%s", of->pages.v[i].key,
+			   of->pages.v[i].value);
 	return arena_printf(b->a, "%s.%d.%s", x->s->name, (int)of->route.port,
-			    keyed_name(b, all.p, all.len));
+			    table_name(b->t, all.p, all.len));
 }
 
-/* Routes of a service that differ only in their names share a backend. */
+/* A page whose config is missing is left out. */
+static struct kvs
+pages_of(struct build *b, const struct route_spec *r)
+{
+	struct kvs ret = { 0 };
+
+	for (uint32_t i = 0; i < r->error_pages.count; i++) {
+		const char *text = kvs_get(&b->t->settings->shared.pages,
+					   r->error_pages.v[i].value);
+
+		if (!str_empty(text))
+			ret = kvs_with(&ret, b->a, r->error_pages.v[i].key,
+				       text);
+	}
+	return ret;
+}
+
+/* Routes of a service that differ only in names and guards share a backend. */
 static const struct proxy_backend *
 add_backend(struct build *b, const struct routed *x, struct proxy_backend want)
 {
-	const struct route_spec plain = { .port = want.route.port,
-					  .protocol = want.route.protocol };
+	const struct route_spec plain = {
+		.port = want.route.port,
+		.protocol = want.route.protocol != ROUTE_H2C
+				    ? want.route.protocol
+				    : 0
+	};
 	struct proxy_backend *to;
 
+	want.route = guards_removed(&want.route);
 	want.route.host = NULL;
-	if (!want.route.strip)
+	if (!want.route.strip && str_empty(want.route.redirect_path))
 		want.route.path = NULL;
 	if (want.route.tls != ROUTE_TLS_PASSTHROUGH)
 		want.route.tls = 0;
-	want.is_plain = !want.is_asked && want.dropped == NULL &&
+	want.pages = pages_of(b, &want.route);
+	want.is_plain = !want.is_asked &&
 			model_equal(&route_spec_type, &want.route, &plain);
 	want.section = want.name = name_of(b, x, &want);
 	to = map_get(&b->t->backend_index, want.name);
@@ -289,16 +324,17 @@ add_backend(struct build *b, const struct routed *x, struct proxy_backend want)
 	return to;
 }
 
-/* Returns the key of the service that url names, or NULL. */
+/* Returns the name of the entry for r's forward auth, or NULL. */
 static const char *
-add_asked(struct build *b, const struct routed *by, const char *url)
+add_asked(struct build *b, const struct routed *by, const struct route_spec *r)
 {
+	owned(buf_fini) struct buf text = { 0 };
 	const struct routed *x;
 	struct route_forward f;
 	struct err ignored;
-	const char *key;
+	const char *name;
 
-	if (route_forward_read(url, b->a, &f, &ignored) < 0)
+	if (route_forward_read(r->forward, b->a, &f, &ignored) < 0)
 		return NULL;
 	x = map_get(&b->by_name,
 		    arena_printf(b->a, "%s_%s", str_or(by->s->stack, ""),
@@ -307,36 +343,36 @@ add_asked(struct build *b, const struct routed *by, const char *url)
 		x = map_get(&b->by_name, f.service);
 	if (x == NULL || routes_find_port(x->ports, f.port) < 0)
 		return NULL;
-	key = arena_printf(b->a, "ask:%s:%d/", x->s->name, (int)f.port);
-	add_entry(b, key,
-		  add_backend(b, x,
-			      (struct proxy_backend){ .route.port = f.port,
-						      .is_asked = true }),
-		  "");
-	return key;
+	for (uint32_t i = 0; i < r->forward_headers.count; i++)
+		buf_printf(&text, "%s,", r->forward_headers.v[i]);
+	buf_printf(&text, ":%s:%d%s", f.service, (int)f.port, f.path);
+	name = arena_printf(b->a, "~%s.%s", x->s->name,
+			    table_name(b->t, text.p, text.len));
+	table_add_entry(
+		b->t, arena_printf(b->a, "%s/", name),
+		add_backend(b, x,
+			    (struct proxy_backend){ .route.port = f.port,
+						    .is_asked = true }),
+		arena_printf(b->a, ":%s:%s", x->s->is_stopped ? "" : "w",
+			     buf_cstr(&text)));
+	return name;
 }
 
-/* Returns NULL if the route must stay closed. */
-static const struct proxy_backend *
-backend_of(struct build *b, const struct routed *x, const struct route_spec *r)
+/* Returns false if the route must stay closed. */
+static bool
+find_guards(struct build *b, const struct routed *x, const struct route_spec *r,
+	    struct guards *g)
 {
-	const char *users = str_or(
-		kvs_get(&b->t->settings->shared.users, str_or(r->users, "")),
-		"");
-	struct proxy_backend want = { .route = *r, .dropped = x->dropped };
 	struct err ignored;
 
-	if (route_check(r, &ignored) < 0)
-		return NULL;
+	if (route_check(r, &ignored) < 0 ||
+	    strlen(str_or(x->dropped, "")) > GUARDS_FIELD_MAX)
+		return false;
 	if (!str_empty(r->users) &&
-	    route_users_read(
-		    (struct bytes){ (const uint8_t *)users, strlen(users) },
-		    b->a, &want.users, &ignored) < 0)
-		return NULL;
-	if (!str_empty(r->forward) &&
-	    (want.ask = add_asked(b, x, r->forward)) == NULL)
-		return NULL;
-	return add_backend(b, x, want);
+	    (g->users = guards_add_users(b->t, r->users)) == NULL)
+		return false;
+	g->dropped = x->dropped;
+	return str_empty(r->forward) || (g->ask = add_asked(b, x, r)) != NULL;
 }
 
 /* ---- routes -------------------------------------------------------------- */
@@ -356,7 +392,7 @@ add_cert(struct build *b, const char *host, const struct site_cert *from)
 	c->host = host;
 	c->pem = arena_printf(b->a, "%s%s", p->chain, p->key);
 	c->file = arena_printf(
-		b->a, "%s-%llx.pem", keyed_name(b, host, strlen(host)),
+		b->a, "%s-%llx.pem", table_name(b->t, host, strlen(host)),
 		(unsigned long long)net_item_hash(p->chain, strlen(p->chain)));
 	if (map_get(&b->t->cert_index, c->file) != NULL)
 		return;
@@ -393,34 +429,112 @@ is_taken(struct build *b, const struct route_spec *r)
 	return e != NULL;
 }
 
-static void
-add_route(struct build *b, const struct routed *x, const struct route_spec *r)
+static bool
+has_valid_name(const struct route_spec *r)
 {
 	const struct route_spec name = { r->host, r->path, 1,
 					 .tls = ROUTE_TLS_OFF };
-	const struct proxy_backend *to;
-	const char *tls_key, *text, *instead = "closed";
 	struct err ignored;
 
-	if (route_check(&name, &ignored) < 0 || is_taken(b, r))
+	return route_check(&name, &ignored) == 0;
+}
+
+/* Each reason for a maintenance page belongs here. Returns NULL for none. */
+static const struct route_maintenance *
+page_for(const struct build *b, const struct route_spec *r)
+{
+	return route_maintenance_of(b->t->settings->maintenances, r);
+}
+
+/* Returns whether a request must not get around r by another spelling. */
+static bool
+is_guarded(const struct build *b, const struct route_spec *r)
+{
+	const struct route_spec open = guards_removed(r);
+
+	return !model_equal(&route_spec_type, r, &open) || r->port == 0 ||
+	       r->request_headers.count > 0 || page_for(b, r) != NULL;
+}
+
+/* A wildcard gets the requests for the paths that a host lacks. */
+static void
+note_path(struct build *b, const struct routed *x, const struct route_spec *r)
+{
+	const char *hosts[2] = { r->host };
+
+	(void)x;
+	if (str_empty(r->path) || !has_valid_name(r))
 		return;
-	to = backend_of(b, x, r);
+	guards_add_spelling(b->t, r);
+	hosts[1] = arena_printf(b->a, "*%s", r->host + strcspn(r->host, "."));
+	for (size_t i = 0; i < ARRAY_LEN(hosts); i++)
+		if (is_guarded(b, r) || map_get(&b->divided, hosts[i]) == NULL)
+			(void)map_put(&b->divided, hosts[i],
+				      arena_strdup(b->a, is_guarded(b, r)
+								 ? "pg"
+								 : "p"));
+}
+
+/* Returns what follows the backend in the line of r, up to its flags. */
+static const char *
+flags_of(struct build *b, const struct route_spec *r, bool waits)
+{
+	const char *paths = str_or(map_get(&b->divided, r->host), "");
+	bool is_slow = str_ends(paths, "g") || !str_empty(r->forward);
+
+	return arena_printf(b->a, "%s:%s%s%s%s%s", is_slow ? "+" : "",
+			    r->tls == ROUTE_TLS_OFF ? "" : "s",
+			    waits ? "w" : "", paths,
+			    r->protocol >= ROUTE_H2C ? "2" : "",
+			    r->keeps_password ? "k" : "");
+}
+
+static void
+add_route(struct build *b, const struct routed *x, const struct route_spec *r)
+{
+	const char *tls_key, *fields, *text, *instead = "closed";
+	struct guards g = { .maintenance = page_for(b, r) };
+	const struct proxy_backend *to = NULL;
+	bool is_open, waits;
+
+	if (!has_valid_name(r) || is_taken(b, r))
+		return;
+	is_open = find_guards(b, x, r, &g);
+	fields = guards_fields(b->t, is_open ? r : &(struct route_spec){ 0 },
+			       &g);
+	if (is_open)
+		to = add_backend(
+			b, x,
+			(struct proxy_backend){
+				.route = *r, .is_guarded = *fields != '\0' });
 	tls_key = arena_printf(b->a, "tls:%s/", r->host);
 	if (r->tls == ROUTE_TLS_PASSTHROUGH && to != NULL) {
-		add_entry(b, tls_key, to, "");
+		table_add_entry(b->t, tls_key, to,
+				arena_printf(b->a, ":%s", fields));
 		b->t->has_passthrough = true;
 		to = NULL;
 		instead = "misdirected";
 	} else if (route_needs_cert(r)) {
-		add_entry(b, tls_key, NULL, "decrypt");
+		table_add_entry(b->t, tls_key, NULL, "decrypt");
 		add_cert(b, r->host, cert_of_route(&b->finder, r));
 	}
-	text = arena_printf(
-		b->a, "%s:%s%s", to == NULL ? instead : "",
-		r->tls == ROUTE_TLS_OFF ? "" : "s",
-		to == NULL || r->port == 0 || x->s->is_stopped ? "" : "w");
-	add_entry(b, arena_printf(b->a, "%s/", route_name(r, b->a)), to, text)
+	waits = to != NULL && r->port != 0 && !x->s->is_stopped &&
+		g.maintenance == NULL;
+	text = arena_printf(b->a, "%s%s%s", to == NULL ? instead : "",
+			    flags_of(b, r, waits), fields);
+	table_add_entry(b->t, arena_printf(b->a, "%s/", route_name(r, b->a)),
+			to, text)
 		->service = x->s->name;
+}
+
+static void
+each_route(struct build *b, void (*fn)(struct build *, const struct routed *,
+				       const struct route_spec *))
+{
+	for (uint32_t i = 0; i < b->services.count; i++)
+		for (uint32_t k = 0; k < b->services.v[i]->s->routes.count; k++)
+			fn(b, b->services.v[i],
+			   &b->services.v[i]->s->routes.v[k]);
 }
 
 static int
@@ -455,12 +569,12 @@ proxy_table_new(struct bytes order)
 	if (b.services.count > 0)
 		qsort(b.services.v, b.services.count, sizeof(struct routed *),
 		      newest_first);
-	for (uint32_t i = 0; valid && i < b.services.count; i++)
-		for (uint32_t k = 0; k < b.services.v[i]->s->routes.count; k++)
-			add_route(&b, b.services.v[i],
-				  &b.services.v[i]->s->routes.v[k]);
-	if (valid)
+	if (valid) {
+		guards_add_peers(t);
+		each_route(&b, note_path);
+		each_route(&b, add_route);
 		add_challenged(&b);
+	}
 	for (uint32_t i = 0; valid && i < t->order.items.count; i++)
 		if (t->order.items.v[i].type == OBJECT_TASK &&
 		    t->order.items.v[i].task->state == NET_TASK_DRAINING)
@@ -471,6 +585,7 @@ proxy_table_new(struct bytes order)
 	map_fini(&b.by_id);
 	map_fini(&b.by_name);
 	map_fini(&b.certs);
+	map_fini(&b.divided);
 	if (valid)
 		return t;
 	proxy_table_free(t);

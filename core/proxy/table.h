@@ -9,6 +9,7 @@
 #ifndef CORE_PROXY_TABLE_H
 #define CORE_PROXY_TABLE_H
 
+#include "core/base/ip.h"
 #include "core/base/map.h"
 #include "core/model/evidence.h"
 #include "core/model/net_item.h"
@@ -19,6 +20,7 @@ struct proxy_order {
 	const char *task_id;
 	int64_t pid; /* of its container */
 	uint64_t first_gate;
+	const char *containers; /* their subnet on this host */
 	struct net_items items; /* these two: see view_proxy_items() */
 	struct strings silent;
 	uint64_t dismissals; /* a change needs a reload: it ends kept
@@ -61,11 +63,10 @@ struct proxy_backend {
 	const char *name;
 	const char *section; /* in the running worker: name, a spare, NULL */
 	struct route_spec route; /* without what only the map needs */
-	bool is_plain;		 /* it has no rules */
+	bool is_plain;		 /* it has no rules of its own */
+	bool is_guarded;	 /* it has those for the guards in the map */
 	bool is_asked;		 /* by forward auth, not by clients */
-	struct kvs users;
-	const char *ask;     /* the key of its service for forward auth */
-	const char *dropped; /* ",NAME,NAME,": identity headers; or NULL */
+	struct kvs pages;	 /* a status -> the text of its page */
 	LIST_OF(struct proxy_gate *) gates;
 };
 
@@ -75,6 +76,17 @@ struct proxy_entry {
 	const struct proxy_backend *backend; /* or NULL */
 	const char *text;		     /* follows its section */
 	const char *service;		     /* of a route */
+};
+
+/* A line of peers.map. */
+struct proxy_peer {
+	const char *key, *text;
+	struct ip_net net;
+};
+
+struct proxy_users {
+	const char *name;
+	struct kvs hashes;
 };
 
 struct proxy_cert {
@@ -94,16 +106,20 @@ struct proxy_table {
 	LIST_OF(struct proxy_backend *) backends;
 	LIST_OF(struct proxy_gate *) gates;
 	LIST_OF(struct proxy_cert *) certs;
+	LIST_OF(struct proxy_peer) peers;
+	LIST_OF(struct proxy_users) users;
+	struct strings own;	     /* the subnets of hosts and containers */
 	LIST_OF(struct proxy_drain) draining;
 	struct strings unproved; /* the IDs of such tasks */
 	struct kvs contested;	 /* see struct proxy_status */
 	/* By key, name, key and file. */
 	struct map entry_index, backend_index, gate_index, cert_index;
-	uint32_t spares_used; /* of the running worker */
+	uint32_t spares_used[2]; /* of the running worker, by is_guarded */
 };
 
 /* Takes a packed struct proxy_order. Returns NULL if it is invalid. */
 struct proxy_table *proxy_table_new(struct bytes order);
 void proxy_table_free(struct proxy_table *t); /* t may be NULL */
+bool proxy_table_has_users(const struct proxy_table *t, const char *name);
 
 #endif

@@ -47,6 +47,7 @@
 	}
 #define SETTING_KIND(type)                                                     \
 	((type) == SETTING_BOOL	   ? FLAG_BOOL                                 \
+	 : (type) == SETTING_LIST  ? FLAG_LIST                                 \
 	 : (type) == SETTING_DELAY ? FLAG_DURATION                             \
 				   : FLAG_STRING)
 #define SETTING_VALUE(type)                                                    \

@@ -1,7 +1,21 @@
 /* setting_flags.c - see setting_flags.h. */
 #include "net/cli/setting_flags.h"
 
+#include "core/base/str.h"
 #include "core/base/time_text.h"
+
+static const char *
+joined(const struct strings *all, struct arena *a)
+{
+	const char *text = "";
+
+	for (uint32_t i = 0; i < all->count; i++)
+		if (!str_empty(all->v[i]))
+			text = arena_printf(a, "%s%s%s", text,
+					    *text != '\0' ? "," : "",
+					    all->v[i]);
+	return text;
+}
 
 static const char *
 value_of(const struct parsed *p, const struct setting *s, struct arena *a)
@@ -10,6 +24,8 @@ value_of(const struct parsed *p, const struct setting *s, struct arena *a)
 
 	if (s->type == SETTING_BOOL)
 		return flag_bool(p, s->flag) ? "true" : "false";
+	if (s->type == SETTING_LIST)
+		return joined(flag_list(p, s->flag), a);
 	if (s->type != SETTING_DELAY)
 		return flag_str(p, s->flag);
 	duration_format(flag_ns(p, s->flag), text);

@@ -1,4 +1,5 @@
 """routes.py - images with HAProxy, services behind it, and their clients."""
+import base64
 import http.client
 import io
 import json
@@ -10,12 +11,26 @@ import tempfile
 
 import archives
 import images
+from cluster import run
 from node import REPO, Answer, Meanwhile, Skipped, check, wait_for
 
 IMAGE = "localhost/haproxy:1"
 HOST_IMAGE = "localhost/host:1"  # runs this host's programs, from its /usr
 NEWER = os.path.join(REPO, "build/deps/haproxy13")  # see etc/deps.sh
 WITH_USR = ("--mount", "type=bind,src=/usr,dst=/usr,ro")
+
+
+def equal(got, want):
+    check(got == want, f"got {got!r}, want {want!r}")
+
+
+def users(password):
+    return "ann:" + run("openssl", "passwd", "-6", password)
+
+
+def login(password):
+    return {"Authorization": "Basic " + base64.b64encode(
+        f"ann:{password}".encode()).decode()}
 
 
 def load(c, name, fill):
@@ -146,6 +161,21 @@ def seen(host, url, headers=None, body=None):
     return json.loads(a.body)
 
 
+def curl(host, *args):
+    """Returns what curl prints, also if it fails."""
+    return run("sh", "-c", 'curl "$@" || :', "-", "-sk", "--noproxy", "*",
+               "--connect-to", f"::{host.ip}:", *args)
+
+
+def raw(host, request):
+    """Sends bytes to port 80. Returns the status and the body."""
+    with socket.create_connection((host.ip, 80), 30) as s:
+        s.sendall(request)
+        r = http.client.HTTPResponse(s)
+        r.begin()
+        return r.status, r.read()
+
+
 class WebSocket:
     def __init__(self, host, url, headers=None):
         self.client = Client(host, url)
@@ -163,8 +193,9 @@ class Load(Meanwhile):
     """Sends POSTs, which nothing may repeat, on kept connections to the hosts.
     Each must succeed."""
 
-    def __init__(self, hosts, url):
+    def __init__(self, hosts, url, headers=None):
         super().__init__()
+        self.headers = headers
         self.clients = [Client(h, url) for h in hosts]
         self.failures, self.count = [], 0
 
@@ -172,7 +203,7 @@ class Load(Meanwhile):
         while not self.done.wait(0.005):
             for client in self.clients:
                 try:
-                    outcome = client.ask(body=b"x").status
+                    outcome = client.ask(self.headers, b"x").status
                 except (OSError, http.client.HTTPException) as e:
                     outcome = e
                     client.close()

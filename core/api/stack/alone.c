@@ -63,12 +63,20 @@ keep_defined(struct content_ref *refs, uint32_t count,
 }
 
 static void
-drop_external_users(const struct stack *s, struct route_specs routes)
+drop_from_route(const struct stack *s, struct route_spec *r)
 {
-	for (uint32_t i = 0; i < routes.count; i++)
-		if (!is_defined(s->secrets.v, s->secrets.count,
-				routes.v[i].users))
-			routes.v[i].users = NULL;
+	struct kvs *pages = &r->error_pages;
+	uint32_t kept = 0;
+
+	if (!is_defined(s->secrets.v, s->secrets.count, r->users)) {
+		r->users = NULL;
+		r->keeps_password = false;
+	}
+	for (uint32_t i = 0; i < pages->count; i++)
+		if (is_defined(s->configs.v, s->configs.count,
+			       pages->v[i].value))
+			pages->v[kept++] = pages->v[i];
+	pages->count = kept;
 }
 
 /* Only the real cluster knows the external objects. */
@@ -78,9 +86,11 @@ drop_external(struct stack *s)
 	for (uint32_t i = 0; i < s->services.count; i++) {
 		struct task_spec *t = &s->services.v[i].spec.task;
 		struct container_spec *c = t->container;
+		struct route_specs routes =
+			routes_of(s->services.v[i].spec.endpoint);
 
-		drop_external_users(s,
-				    routes_of(s->services.v[i].spec.endpoint));
+		for (uint32_t k = 0; k < routes.count; k++)
+			drop_from_route(s, &routes.v[k]);
 		stack_detach(t, &s->external_networks);
 		c->secrets.count = keep_defined(c->secrets.v, c->secrets.count,
 						s->secrets.v, s->secrets.count);

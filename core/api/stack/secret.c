@@ -104,3 +104,24 @@ stack_secrets(struct stack_work *w)
 	for (uint32_t i = 0; i < s->configs.count; i++)
 		deploy(w, OBJECT_CONFIG, &s->configs.v[i]);
 }
+
+void
+stack_check_contents(struct stack_work *w)
+{
+	const struct tx *tx = &w->c->ret->tx;
+
+	for (size_t i = 0; i < tx->count; i++) {
+		const enum object_type type = tx->ops[i].type;
+		const struct content_owner *o = (const void *)tx->ops[i].object;
+		struct content_spec spec;
+		struct err e;
+
+		if (o == NULL ||
+		    (type != OBJECT_SECRET && type != OBJECT_CONFIG))
+			continue;
+		spec = o->spec;
+		spec.data = control_secret_content(w->branch, o)->data;
+		if (control_secret_suits(w->branch, type, &spec, &e) < 0)
+			stack_problem(w, type, spec.name, 400, "%s", e.msg);
+	}
+}

@@ -420,6 +420,8 @@ stack_begin(struct stack_work *w, struct control *c, struct stack *want)
 void
 stack_end(struct stack_work *w, bool dry_run)
 {
+	if (w->refusal.problems.count == 0)
+		stack_check_contents(w);
 	if (w->refusal.problems.count > 0)
 		refuse(w);
 	else

@@ -86,6 +86,8 @@ void stack_undo_drop(struct stack_work *w);
 
 void stack_networks(struct stack_work *w);
 void stack_secrets(struct stack_work *w); /* and configs */
+/* Checks new data against its readers, also those outside of the stack. */
+void stack_check_contents(struct stack_work *w);
 void stack_services(struct stack_work *w);
 void stack_volumes(struct stack_work *w); /* after the services */
 /* Removes the attachments to these networks. */

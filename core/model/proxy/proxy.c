@@ -18,7 +18,8 @@
 /* clang-format off */
 #define THIS struct proxy_shared
 TYPE(proxy_shared, "ProxyShared",
-	KVS(users, "Users", 1, 0));
+	KVS(users, "Users", 1, 0),
+	KVS(pages, "Pages", 2, OMIT | SINCE(RELEASE_0_4)));
 #undef THIS
 
 #define THIS struct proxy_settings
@@ -29,7 +30,10 @@ TYPE(proxy_settings, "ProxySettings",
 	BOOL(logs_all, "LogsAll", 4, 0),
 	U64(metrics_port, "MetricsPort", 5, 0),
 	BYTES(ticket_keys, "TicketKeys", 6, 0),
-	BYTES(cookie_key, "CookieKey", 7, 0));
+	BYTES(cookie_key, "CookieKey", 7, 0),
+	BOOL(takes_raw_urls, "TakesRawURLs", 8, OMIT),
+	LIST(maintenances, "Maintenances", 9,
+	    OMIT | SINCE(RELEASE_0_4), route_maintenance));
 #undef THIS
 
 #define THIS struct proxy_service
@@ -232,6 +236,9 @@ make_settings(const void *object, const char *network_id, struct arena *a,
 		.expects_proxy_protocol =
 			str_eq(kvs_get(labels, LABEL_PROXY_PROTOCOL), "on"),
 		.logs_all = str_eq(kvs_get(labels, LABEL_PROXY_LOG), "all"),
+		.takes_raw_urls =
+			str_eq(kvs_get(labels, LABEL_PROXY_RAW_URLS), "on"),
+		.maintenances = c->maintenances,
 		.ticket_keys = ticket_keys(c, a),
 		.cookie_key = { cookie_key, PART_BYTES },
 	};

@@ -25,6 +25,7 @@
 #define LABEL_PROXY_LOG "swarm.proxy-log"
 #define LABEL_PROXY_METRICS "swarm.proxy-metrics"
 #define LABEL_PROXY_PROTOCOL "swarm.proxy-protocol"
+#define LABEL_PROXY_RAW_URLS "swarm.proxy-raw-urls"
 #define LABEL_TRUSTED_PROXY "swarm.trusted-proxy"
 
 /* The verdicts in GET /routes, for a command that has changed a route. */
@@ -36,6 +37,7 @@
 /* The cluster has it while there are proxies. */
 struct proxy_shared {
 	struct kvs users; /* name of a secret -> its lines USER:HASH */
+	struct kvs pages; /* name of a config -> its text */
 };
 
 #define PROXY_TICKET_KEYS 3 /* the previous, the current, the next */
@@ -44,7 +46,8 @@ struct proxy_shared {
 struct proxy_settings {
 	struct proxy_shared shared;
 	struct strings trusted; /* subnets */
-	bool expects_proxy_protocol, logs_all;
+	struct route_maintenances maintenances;
+	bool expects_proxy_protocol, logs_all, takes_raw_urls;
 	uint64_t metrics_port; /* 0: none */
 	struct bytes ticket_keys, cookie_key;
 };

@@ -1,12 +1,16 @@
 /* route.c - see route.h. */
 #include "core/model/proxy/route.h"
 
+#include <string.h>
+
 #include "core/base/str.h"
 #include "core/codec/fields.h"
 #include "core/model/objects.h"
 
 NAMES(route_tls, "auto", "internal", "off", "passthrough");
 NAMES(route_protocol, "http", "h2c", "https");
+
+#define LATE (OMIT | SINCE(RELEASE_0_4))
 
 /* clang-format off */
 #define THIS struct route_spec
@@ -27,7 +31,15 @@ TYPE(route_spec, "Route",
 	KVS(request_headers, "RequestHeaders", 14, OMIT),
 	BOOL(sticky, "Sticky", 15, OMIT),
 	I64(max_body_bytes, "MaxBody", 16, OMIT),
-	I64(timeout_ns, "Timeout", 17, OMIT));
+	I64(timeout_ns, "Timeout", 17, OMIT),
+	BOOL(allows_cluster, "AllowCluster", 18, LATE),
+	BOOL(keeps_password, "KeepPassword", 19, LATE),
+	STRINGS(deny, "Deny", 20, LATE),
+	STRING(rate_limit, "RateLimit", 21, LATE),
+	BOOL(compress, "Compress", 22, LATE),
+	KVS(error_pages, "ErrorPages", 23, LATE),
+	STRING(redirect_path, "RedirectPath", 24, LATE),
+	U64(redirect_status, "RedirectStatus", 25, LATE));
 #undef THIS
 /* clang-format on */
 
@@ -41,6 +53,22 @@ bool
 route_needs_cert(const struct route_spec *r)
 {
 	return r->tls <= ROUTE_TLS_INTERNAL;
+}
+
+bool
+route_is_redirect(const struct route_spec *r)
+{
+	return !str_empty(r->redirect) || !str_empty(r->redirect_path);
+}
+
+bool
+route_path_within(const char *path, const char *top)
+{
+	size_t len = strlen(str_or(top, ""));
+
+	path = str_or(path, "");
+	return str_starts(path, str_or(top, "")) &&
+	       (path[len] == '\0' || path[len] == '/');
 }
 
 const char *

@@ -28,6 +28,7 @@ struct route_spec {
 	int protocol;	      /* to the tasks; absent is http */
 	bool proxy_protocol;  /* with passthrough: send its version 2 */
 	struct strings allow; /* addresses and subnets; empty: all */
+	bool allows_cluster;  /* and its hosts and containers; also alone */
 	const char *users;    /* name of a secret with lines USER:HASH */
 	const char *forward;  /* "http://SERVICE:PORT/PATH", asked first */
 	struct strings forward_headers; /* passed on from its answer */
@@ -36,6 +37,13 @@ struct route_spec {
 	bool sticky;
 	int64_t max_body_bytes; /* 0: no limit */
 	int64_t timeout_ns;	/* of a task's silence; 0: the default */
+	bool keeps_password;	/* tasks get that of users */
+	struct strings deny;	/* addresses and subnets */
+	const char *rate_limit; /* of each client: "100/m" */
+	bool compress;
+	struct kvs error_pages;	   /* a status -> the name of a config */
+	const char *redirect_path; /* takes the place of path; "/": nothing */
+	uint64_t redirect_status;  /* 0: 308 */
 };
 struct route_specs {
 	struct route_spec *v;
@@ -51,6 +59,9 @@ struct endpoint_spec;
 struct route_specs routes_of(const struct endpoint_spec *e);
 /* Returns whether the proxies need a certificate for its host. */
 bool route_needs_cert(const struct route_spec *r);
+bool route_is_redirect(const struct route_spec *r);
+/* Returns whether path, which may be NULL, is top or lies below it. */
+bool route_path_within(const char *path, const char *top);
 /* Returns "shop.example.com/admin", which no other route has. */
 const char *route_name(const struct route_spec *r, struct arena *a);
 const char *route_url(const struct route_spec *r, struct arena *a);
@@ -69,7 +80,8 @@ int routes_find_port(struct route_specs all, uint64_t port);
 /* Reads HOST[/PATH][:PORT] into r. */
 int route_read(const char *text, struct arena *a, struct route_spec *r,
 	       struct err *e);
-/* Puts names into lower case, and removes last dots and slashes. */
+/* Puts names into lower case, removes last dots and slashes, and moves the word
+ * "cluster" of allow and the path of redirect to their own members. */
 void route_normalize(struct route_spec *r, struct arena *a);
 /* Apart from the values of headers, no text of an accepted route has a blank,
  * or a character with a meaning in HAProxy's files and commands. */
@@ -81,6 +93,17 @@ struct route_forward {
 };
 int route_forward_read(const char *url, struct arena *a,
 		       struct route_forward *ret, struct err *e);
+
+struct route_rate {
+	uint64_t count;
+	char unit; /* s, m or h */
+};
+int route_rate_read(const char *text, struct route_rate *ret, struct err *e);
+
+#define ROUTE_PAGE_BYTES_MAX 16384 /* an answer must fit HAProxy's buffer */
+/* Reads the data of a config as a page. */
+int route_page_read(struct bytes file, struct arena *a, const char **ret,
+		    struct err *e);
 
 #define ROUTE_USERS_BYTES_MAX 65536
 /* Reads a file of htpasswd as USER -> HASH. No message quotes it. */

@@ -5,6 +5,7 @@
 
 #include "core/base/str.h"
 #include "core/base/text.h"
+#include "core/codec/strings.h"
 #include "core/model/port.h"
 #include "core/model/proxy/route.h"
 #include "core/model/text.h"
@@ -15,6 +16,8 @@
 #define LABEL_MAX 63
 #define HEADERS_MAX 32
 #define HEADERS_BYTES_MAX 3000
+#define DENY_MAX 1024
+#define RATE_MAX 1000000
 #define TIMEOUT_MAX_NS (24 * 3600 * NS_PER_S)
 
 static bool
@@ -56,8 +59,18 @@ normal_host(const char *text, struct arena *a)
 void
 route_normalize(struct route_spec *r, struct arena *a)
 {
+	const char *to = str_or(r->redirect, "");
+	size_t host;
+
+	to += str_starts(to, "https://") ? strlen("https://") : 0;
+	host = strcspn(to, "/");
+	if (to[host] != '\0')
+		r->redirect_path = to + host;
+	r->allow = strings_copy(&r->allow, a);
+	while (strings_remove(&r->allow, "cluster"))
+		r->allows_cluster = true;
 	r->host = normal_host(r->host, a);
-	r->redirect = normal_host(r->redirect, a);
+	r->redirect = normal_host(arena_strndup(a, to, host), a);
 	r->path = without_last(r->path, '/', a);
 }
 
@@ -94,6 +107,13 @@ is_host(const char *s)
 	}
 }
 
+static bool
+is_path(const char *s, struct arena *a)
+{
+	return is_of(s, ALNUM "/-._~") && !str_ends(s, "/") &&
+	       str_eq(path_clean(s, a), s);
+}
+
 static int
 check_name(const struct route_spec *r, struct arena *a, struct err *e)
 {
@@ -106,9 +126,7 @@ check_name(const struct route_spec *r, struct arena *a, struct err *e)
 	if (ip_parse(host, &ip) && r->tls != ROUTE_TLS_OFF)
 		return refuse(e, "clients name no address in TLS: use a host "
 				 "name, or set tls to off");
-	if (!str_empty(r->path) &&
-	    (!is_of(r->path, ALNUM "/-._~") || str_ends(r->path, "/") ||
-	     !str_eq(path_clean(r->path, a), r->path)))
+	if (!str_empty(r->path) && !is_path(r->path, a))
 		return refuse(e, "invalid path: want /NAME[/NAME...] of "
 				 "letters, digits and -._~");
 	return 0;
@@ -182,13 +200,54 @@ check_headers(const struct kvs *all, struct err *e)
 	return 0;
 }
 
+int
+route_rate_read(const char *text, struct route_rate *ret, struct err *e)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	size_t len = strcspn(text, "/");
+	const char *unit = text + len;
+
+	if (!str_to_u64(arena_strndup(&a, text, len), &ret->count) ||
+	    ret->count == 0 || ret->count > RATE_MAX ||
+	    !(str_eq(unit, "/s") || str_eq(unit, "/m") || str_eq(unit, "/h")))
+		return err_set(e, -EINVAL,
+			       "invalid rate limit: want N/s, N/m or N/h, with "
+			       "N from 1 to %d",
+			       RATE_MAX);
+	ret->unit = unit[1];
+	return 0;
+}
+
+static int
+check_clients(const struct route_spec *r, struct err *e)
+{
+	struct route_rate rate;
+	struct ip_net ignored;
+
+	if (r->deny.count > DENY_MAX)
+		return err_set(e, -EINVAL, "a route can deny %d subnets",
+			       DENY_MAX);
+	for (uint32_t i = 0; i < r->deny.count; i++)
+		if (!port_subnet(str_or(r->deny.v[i], ""), &ignored))
+			return err_set(
+				e, -EINVAL,
+				"cannot deny \"%.60s\": want an address, "
+				"or a subnet such as 192.0.2.0/24",
+				str_or(r->deny.v[i], ""));
+	if (r->keeps_password && str_empty(r->users))
+		return refuse(e, "keep_password needs users");
+	if (!str_empty(r->rate_limit) &&
+	    route_rate_read(r->rate_limit, &rate, e) < 0)
+		return -EINVAL;
+	return port_check_limits(&(struct port_config){ .allow = r->allow }, e);
+}
+
 static int
 check_guards(const struct route_spec *r, struct arena *a, struct err *e)
 {
 	struct route_forward ignored;
 
-	if (port_check_limits(&(struct port_config){ .allow = r->allow }, e) <
-	    0)
+	if (check_clients(r, e) < 0)
 		return -EINVAL;
 	if (!str_empty(r->forward) &&
 	    route_forward_read(r->forward, a, &ignored, e) < 0)
@@ -212,28 +271,76 @@ check_guards(const struct route_spec *r, struct arena *a, struct err *e)
 		       : check_headers(&r->request_headers, e);
 }
 
+/* ---- targets ------------------------------------------------------------- */
+
+static int
+check_redirect(const struct route_spec *r, struct arena *a, struct err *e)
+{
+	const char *path = without_last(r->redirect_path, '/', a);
+	const uint64_t status = r->redirect_status;
+
+	if (!route_is_redirect(r))
+		return status == 0
+			       ? 0
+			       : refuse(e, "redirect_status needs a redirect");
+	if ((!str_empty(r->redirect) && !is_host(r->redirect)) ||
+	    (*path != '\0' && !is_path(path, a)) ||
+	    (str_empty(r->redirect_path) && str_eq(r->redirect, r->host)))
+		return refuse(e,
+			      "invalid redirect: want another HOST, /PATH or "
+			      "HOST/PATH, with letters, digits and -._~");
+	if (r->strip && !str_empty(r->redirect_path))
+		return refuse(e, "a redirect with a path needs no strip");
+	if (status != 0 && (status < 301 || status > 303) && status != 307 &&
+	    status != 308)
+		return refuse(e, "the status of a redirect must be 301, 302, "
+				 "303, 307 or 308");
+	return 0;
+}
+
+/* HAProxy has pages only for the statuses that it can send itself. */
+static int
+check_pages(const struct kvs *pages, struct err *e)
+{
+	static const char statuses[] = "400 403 404 413 429 500 502 503 504";
+
+	for (uint32_t i = 0; i < pages->count; i++) {
+		const char *status = pages->v[i].key;
+
+		if (!is_of(status, "0123456789") || strlen(status) != 3 ||
+		    strstr(statuses, status) == NULL ||
+		    str_empty(pages->v[i].value))
+			return err_set(e, -EINVAL,
+				       "invalid error page: want a config, for "
+				       "one of the statuses %s",
+				       statuses);
+	}
+	return 0;
+}
+
 static int
 check_target(const struct route_spec *r, struct err *e)
 {
-	const struct route_spec passed = { r->host, .port = r->port,
-					   .tls = r->tls, .allow = r->allow,
+	const struct route_spec passed = { r->host,
+					   .port = r->port,
+					   .tls = r->tls,
+					   .allow = r->allow,
+					   .allows_cluster = r->allows_cluster,
+					   .deny = r->deny,
 					   .proxy_protocol =
 						   r->proxy_protocol };
 
-	if ((r->port == 0) == str_empty(r->redirect) || r->port > UINT16_MAX)
+	if ((r->port == 0) != route_is_redirect(r) || r->port > UINT16_MAX)
 		return refuse(e, "want either the port of the tasks, from 1 to "
 				 "65535, or a redirect");
-	if (r->port == 0 &&
-	    (!is_host(r->redirect) || str_eq(r->redirect, r->host)))
-		return refuse(
-			e, "invalid redirect: want the name of another host");
 	if (r->strip && str_empty(r->path))
 		return refuse(e, "strip needs a path");
 	if (r->tls == ROUTE_TLS_PASSTHROUGH &&
 	    !model_equal(&route_spec_type, r, &passed))
 		return refuse(
 			e, "the proxy cannot read TLS that it passes through: "
-			   "only host, port, allow and proxy_protocol apply");
+			   "only host, port, allow, deny and proxy_protocol "
+			   "apply");
 	if (r->tls != ROUTE_TLS_PASSTHROUGH && r->proxy_protocol)
 		return refuse(e, "proxy_protocol is only for TLS that is "
 				 "passed through");
@@ -245,9 +352,27 @@ route_check(const struct route_spec *r, struct err *e)
 {
 	owned(arena_fini) struct arena a = { 0 };
 
-	if (check_name(r, &a, e) < 0 || check_target(r, e) < 0)
+	if (check_name(r, &a, e) < 0 || check_target(r, e) < 0 ||
+	    check_redirect(r, &a, e) < 0 || check_pages(&r->error_pages, e) < 0)
 		return -EINVAL;
 	return check_guards(r, &a, e);
+}
+
+int
+route_page_read(struct bytes file, struct arena *a, const char **ret,
+		struct err *e)
+{
+	char *text;
+
+	if (file.len > ROUTE_PAGE_BYTES_MAX ||
+	    text_decode("", (const char *)file.p, file.len, a, &text, e) < 0 ||
+	    *text == '\0' || strlen(text) > ROUTE_PAGE_BYTES_MAX)
+		return err_set(e, -EINVAL,
+			       "a page must be text of 1 to %d bytes: link to "
+			       "images and styles on another host",
+			       ROUTE_PAGE_BYTES_MAX);
+	*ret = text;
+	return 0;
 }
 
 /* ---- passwords ----------------------------------------------------------- */
@@ -268,6 +393,16 @@ is_hash(const char *s)
 	       strchr(s + 3, '$') != NULL;
 }
 
+static char *
+trimmed(const char *line, size_t len, struct arena *a)
+{
+	size_t first = strspn(line, " \t");
+
+	while (len > first && (line[len - 1] == ' ' || line[len - 1] == '\t'))
+		len--;
+	return arena_strndup(a, line + first, len - first);
+}
+
 int
 route_users_read(struct bytes file, struct arena *a, struct kvs *ret,
 		 struct err *e)
@@ -280,10 +415,10 @@ route_users_read(struct bytes file, struct arena *a, struct kvs *ret,
 		return err_set(e, -EINVAL, "it is no text of 1 to %d bytes",
 			       ROUTE_USERS_BYTES_MAX);
 	for (unsigned number = 1; *text != '\0'; number++) {
-		char *user = arena_strndup(a, text, strcspn(text, "\n"));
+		char *user = trimmed(text, strcspn(text, "\n"), a);
 		char *hash = strchr(user, ':');
 
-		text += strlen(user);
+		text += strcspn(text, "\n");
 		text += *text == '\n';
 		if (*user == '\0' || *user == '#')
 			continue;

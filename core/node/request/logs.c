@@ -289,8 +289,7 @@ static bool
 is_followed(const struct log_read *r, const struct task *t)
 {
 	if (r->stack.name != NULL)
-		return control_logs_include(&r->stack, t->service_name,
-					    &t->service_labels);
+		return control_logs_include_task(&r->stack, t);
 	return r->service_id != NULL ? str_eq(r->service_id, t->service_id)
 				     : str_eq(r->task_id, t->head.id);
 }
@@ -482,6 +481,7 @@ read_new(struct node *n, const struct request *q,
 	if (options->follow) {
 		r->service_id = mem_strdup(sel->service_id);
 		r->stack.name = arena_strdup(&r->arena, sel->stack.name);
+		r->stack.is_system = sel->stack.is_system;
 		r->stack.services =
 			strings_copy(&sel->stack.services, &r->arena);
 	}

@@ -6,6 +6,7 @@
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/protocol/request.h"
+#include "core/model/settings.h"
 #include "net/cli/format.h"
 #include "net/cli/rows.h"
 #include "net/cli/tree.h"
@@ -306,6 +307,26 @@ put_pools(FILE *out, const json_t *info)
 		(long long)tree_i64(info, "Swarm.Cluster.SubnetSize"));
 }
 
+/* The settings that have been changed, by the names of their flags. */
+static void
+put_settings(FILE *out, const json_t *info)
+{
+	const json_t *labels = tree_get(info, "Swarm.Cluster.Spec.Labels");
+	const char *title = "  Settings:\n";
+	const struct setting *s;
+
+	for (size_t i = 0; (s = settings_at(i)) != NULL; i++) {
+		const char *value =
+			json_string_value(json_object_get(labels, s->label));
+
+		if (s->owner != OF_CLUSTER || str_empty(value))
+			continue;
+		fprintf(out, "%s   %s", title, s->flag);
+		put_field(out, ": ", value);
+		title = "";
+	}
+}
+
 static int
 by_addr(const void *x, const void *y)
 {
@@ -346,6 +367,7 @@ put_swarm(FILE *out, const json_t *info)
 		put_pools(out, info);
 		put_lines(out, info, cluster_more_lines,
 			  ARRAY_LEN(cluster_more_lines));
+		put_settings(out, info);
 	}
 	put_field(out, "  Node Address: ", tree_str(info, "Swarm.NodeAddr"));
 	put_managers(out, info);

@@ -12,6 +12,7 @@
 #include "net/cli/container/container.h"
 #include "net/cli/format.h"
 #include "net/cli/rows.h"
+#include "net/cli/service/site_log.h"
 #include "net/cli/service/task.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/tree.h"
@@ -46,12 +47,13 @@ struct logs {
 	struct speaker anybody; /* if there are no details, or too many tasks */
 	/* Parameters of the request; the first two may be NULL. */
 	const char *since, *until, *tail;
-	const char *services; /* of a stack, with commas; NULL: all */
-	bool by_task;	      /* lines need details, which name their task */
-	bool unframed;	      /* the output of a terminal comes as it is */
-	bool of_service;      /* its removed tasks are asked for, too */
-	bool earlier;	      /* and removed services of its name */
-	bool got;	      /* any piece of the log has arrived */
+	const char *services;  /* of a stack, with commas; NULL: all */
+	bool by_task;	       /* lines need details, which name their task */
+	bool unframed;	       /* the output of a terminal comes as it is */
+	bool of_service;       /* its removed tasks are asked for, too */
+	bool earlier;	       /* and removed services of its name */
+	struct site_log *site; /* takes the lines of the proxies; or NULL */
+	bool got;	       /* any piece of the log has arrived */
 	struct err *e;
 	int rc;
 };
@@ -137,7 +139,9 @@ speaker_of(struct logs *l, const struct details *d)
 	s = &l->speakers[l->speaker_count++];
 	*s = (struct speaker){ .task_id = arena_strdup(a, d->task_id) };
 	s->node_id = arena_strdup(a, d->node_id);
-	s->prefix = l->raw ? NULL : make_prefix(l, d);
+	s->prefix = l->site != NULL ? names_node(&l->names, d->node_id)
+		    : l->raw	    ? NULL
+				    : make_prefix(l, d);
 	return s;
 }
 
@@ -304,6 +308,14 @@ put_line(struct logs *l, bool err, struct span text)
 	    (has_details(l) && !take_word(&text, &details)))
 		return err_set(l->e, -EPROTO, "invalid context in log message");
 	hear(l, details);
+	if (l->site != NULL) {
+		owned(arena_fini) struct arena a = { 0 };
+
+		site_log_put(l->site, arena_strndup(&a, time.p, time.len),
+			     str_or(l->speaker->prefix, ""),
+			     arena_strndup(&a, text.p, text.len));
+		return 0;
+	}
 	line = &l->speaker->lines[err];
 	if (line->len == 0)
 		put_head(l, time, details, line);
@@ -438,14 +450,15 @@ stream(struct logs *l, const struct parsed *p, const char *path)
 				   .reader = fileno(l->cli->out) };
 	int rc;
 
-	x.path = cli_path(l->cli, path, "stdout", "1", "stderr", "1", "since",
-			  l->since, "until", l->until, "timestamps",
-			  l->timestamps ? "1" : NULL, "follow",
-			  flag_bool(p, "follow") ? "1" : NULL, "tail", l->tail,
-			  "details", has_details(l) ? "1" : NULL, "removed",
-			  l->of_service ? "1" : NULL, "earlier",
-			  l->earlier ? "1" : NULL, "services", l->services,
-			  "frames", l->tty && l->by_task ? "1" : NULL, NULL);
+	x.path = cli_path(
+		l->cli, path, "stdout", "1", "stderr", "1", "since", l->since,
+		"until", l->until, "timestamps", l->timestamps ? "1" : NULL,
+		"follow",
+		flag_bool(p, "follow") && !site_log_holds(l->site) ? "1" : NULL,
+		"tail", l->tail, "details", has_details(l) ? "1" : NULL,
+		"removed", l->of_service ? "1" : NULL, "earlier",
+		l->earlier ? "1" : NULL, "services", l->services, "frames",
+		l->tty && l->by_task ? "1" : NULL, NULL);
 	rc = cli_exchange(l->cli, &x, &body, l->e);
 	buf_fini(&body);
 	return l->rc != 0 ? l->rc : rc;
@@ -462,7 +475,7 @@ stream_on(struct logs *l, const struct parsed *p, const char *path)
 				     &l->until, l->e);
 	if (rc != 0)
 		return rc;
-	l->tail = flag_str(p, "tail");
+	l->tail = l->site != NULL ? "all" : flag_str(p, "tail");
 	rc = stream(l, p, path);
 	if (!l->unframed || !l->by_task)
 		return rc;
@@ -620,6 +633,33 @@ cmd_stack_logs(struct cli *cli, const struct parsed *p)
 	return end(&l, rc);
 }
 
+/* ---- a site ---------------------------------------------------------- */
+
+/* A proxy has one log for all sites. So the last lines of one are found by
+ * reading all, and a second stream follows the log from there. */
+static int
+cmd_route_logs(struct cli *cli, const struct parsed *p)
+{
+	owned(site_log_fini) struct site_log site = { 0 };
+	struct err e = { 0 };
+	struct logs l = { .cli = cli,
+			  .names = { .cli = cli },
+			  .timestamps = true,
+			  .by_task = true,
+			  .site = &site,
+			  .e = &e };
+	int rc = site_log_init(&site, cli, p, &e);
+
+	if (rc == 0)
+		rc = stream_on(&l, p, "/routes/logs");
+	if (!site_log_release(&site) || !flag_bool(p, "follow") || rc != 0)
+		return end(&l, rc);
+	rc = cli_flush(cli, &e);
+	if (rc == 0 && site.newest[0] != '\0')
+		rc = time_flag_param(cli, "since", site.newest, &l.since, &e);
+	return end(&l, rc == 0 ? stream(&l, p, "/routes/logs") : rc);
+}
+
 /* ---- a container ----------------------------------------------------- */
 
 /* Finds a container. Its lines are printed without a prefix. */
@@ -675,6 +715,17 @@ const struct command logs_commands[] = {
 	  "Print the output of a stack's services, in the order of time",
 	  "swarm stack logs --follow --tail 20 shop web db",
 	  FLAGS(LOG_FLAGS, LOG_PREFIX_FLAGS), 0, ARGS_MANY, 0, cmd_stack_logs },
+	{ "route logs", NULL, "[OPTIONS] HOST[/PATH]",
+	  "Print the requests for a site, from all nodes",
+	  "swarm route logs --follow --tail 20 shop.example.com",
+	  FLAGS(FLAG("follow", 'f', FLAG_BOOL,
+		     "Keep printing new requests until interrupted"),
+		FLAG("since", 0, FLAG_STRING, "Begin at this time" TIME_FORMS),
+		PRESET("tail", 'n', FLAG_STRING, "all",
+		       "Begin with the last N requests"),
+		FLAG("until", 0, FLAG_STRING,
+		     "End at this time, written as for --since")),
+	  1, 1, 0, cmd_route_logs },
 	{ "service logs", NULL, "[OPTIONS] SERVICE|TASK",
 	  "Print the output of a service's tasks, from all nodes",
 	  "swarm service logs --follow --tail 20 web",

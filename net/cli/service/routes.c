@@ -15,19 +15,25 @@
 #define AT(member) offsetof(struct route_spec, member)
 static const struct route_key {
 	const char *name;
-	enum { TEXT, TEXTS, BOOL, WORD, HEADER, BYTES, DURATION } kind;
+	enum { TEXT, TEXTS, BOOL, WORD, PAIR, BYTES, DURATION, NUMBER } kind;
 	size_t offset;
 	const struct enum_names *words;
 } keys[] = {
 	{ "allow", TEXTS, AT(allow), NULL },
+	{ "compress", BOOL, AT(compress), NULL },
+	{ "deny", TEXTS, AT(deny), NULL },
+	{ "error-page", PAIR, AT(error_pages), NULL },
 	{ "forward", TEXT, AT(forward), NULL },
 	{ "forward-header", TEXTS, AT(forward_headers), NULL },
-	{ "header", HEADER, AT(headers), NULL },
+	{ "header", PAIR, AT(headers), NULL },
+	{ "keep-password", BOOL, AT(keeps_password), NULL },
 	{ "max-body", BYTES, AT(max_body_bytes), NULL },
 	{ "protocol", WORD, AT(protocol), &route_protocol_names },
 	{ "proxy-protocol", BOOL, AT(proxy_protocol), NULL },
+	{ "rate-limit", TEXT, AT(rate_limit), NULL },
 	{ "redirect", TEXT, AT(redirect), NULL },
-	{ "request-header", HEADER, AT(request_headers), NULL },
+	{ "redirect-status", NUMBER, AT(redirect_status), NULL },
+	{ "request-header", PAIR, AT(request_headers), NULL },
 	{ "sticky", BOOL, AT(sticky), NULL },
 	{ "strip", BOOL, AT(strip), NULL },
 	{ "timeout", DURATION, AT(timeout_ns), NULL },
@@ -36,7 +42,7 @@ static const struct route_key {
 };
 
 static int
-set_header(const char *text, struct arena *a, struct kvs *to, struct err *e)
+set_pair(const char *text, struct arena *a, struct kvs *to, struct err *e)
 {
 	const char *colon = strchr(text, ':');
 
@@ -68,12 +74,16 @@ set_value(const struct route_key *k, const char *text, struct arena *a,
 			       ? 0
 			       : err_set(e, -EINVAL,
 					 "unknown value: see swarm-route(8)");
-	case HEADER:
-		return set_header(text, a, to, e);
+	case PAIR:
+		return set_pair(text, a, to, e);
 	case BYTES:
 		return text_to_bytes(text, to, e);
 	case DURATION:
 		return text_to_duration(text, to, e);
+	case NUMBER:
+		return str_to_u64(text, to)
+			       ? 0
+			       : err_set(e, -EINVAL, "want a number");
 	}
 	return 0;
 }
@@ -211,7 +221,9 @@ add_route(struct table *t, const json_t *row)
 				? ""
 				: arena_printf(&t->cli->arena, "%sms",
 					       number_of(t, row, "LatencyMs"));
-	cell[TARGET] = str_or(tree_str(row, "Spec.Redirect"),
+	cell[TARGET] = str_or(arena_printf(&t->cli->arena, "%s%s",
+					   tree_str(row, "Spec.Redirect"),
+					   tree_str(row, "Spec.RedirectPath")),
 			      number_of(t, row, "Spec.Port"));
 }
 
@@ -224,10 +236,58 @@ cmd_route_ls(struct cli *cli, const struct parsed *p)
 	return table_list(cli, p, &s);
 }
 
+/* ---- maintenance --------------------------------------------------------- */
+
+static int
+send_maintenance(struct cli *cli, const char *method, const char *path,
+		 const char *body)
+{
+	owned(buf_fini) struct buf answer = { 0 };
+	struct err e;
+
+	if (cli_ask(cli, method, path, body, &answer, &e) != 0)
+		return cli_fail_err(cli, &e);
+	return CLI_OK;
+}
+
+static int
+cmd_maintenance_on(struct cli *cli, const struct parsed *p)
+{
+	owned(buf_fini) struct buf body = { 0 };
+	const struct route_maintenance m = {
+		.name = p->args.v[0],
+		.allow = flag_fields(p, "allow", &cli->arena),
+		.page = flag_str(p, "page"),
+		.retry_after_ns = flag_ns(p, "retry-after"),
+	};
+
+	model_json_write(&route_maintenance_type, &m, &body);
+	return send_maintenance(cli, "POST", "/routes/maintenance",
+				buf_cstr(&body));
+}
+
+static int
+cmd_maintenance_off(struct cli *cli, const struct parsed *p)
+{
+	return send_maintenance(cli, "DELETE",
+				cli_path(cli, "/routes/maintenance", "name",
+					 p->args.v[0], NULL),
+				NULL);
+}
+
+static const struct flag maintenance_flags[] = {
+	FLAG("allow", 0, FLAG_LIST,
+	     "Addresses and subnets that still reach the service"),
+	FLAG("page", 0, FLAG_STRING,
+	     "Config with the page, in HTML (default a plain one)"),
+	PRESET("retry-after", 0, FLAG_DURATION, "5m",
+	       "When clients and search engines should come back"),
+};
+
 static const struct flag route_ls_flags[] = {
 	TYPED("filter", 'f', FLAG_LIST, "filter",
 	      "Select by host=PREFIX, service=PREFIX or "
-	      "state=ready|partial|down",
+	      "state=ready|partial|down|maintenance",
 	      filter_check),
 	LIST_FORMAT,
 	FLAG("quiet", 'q', FLAG_BOOL, "Print only the URLs"),
@@ -240,5 +300,15 @@ const struct command routes_commands[] = {
 	  "List the routes, whether each works, and why not",
 	  "swarm route ls --filter state=down", FLAG_ARRAY(route_ls_flags), 0,
 	  0, 0, cmd_route_ls },
+	GROUP("route maintenance", "Show a page instead of a site",
+	      "swarm route maintenance on shop.example.com"),
+	{ "route maintenance off", NULL, "HOST[/PATH]",
+	  "Let visitors reach the service again",
+	  "swarm route maintenance off shop.example.com", NO_FLAGS, 1, 1, 0,
+	  cmd_maintenance_off },
+	{ "route maintenance on", NULL, "[OPTIONS] HOST[/PATH]",
+	  "Answer visitors with a page and the status 503",
+	  "swarm route maintenance on --allow 192.0.2.7 shop.example.com",
+	  FLAG_ARRAY(maintenance_flags), 1, 1, 0, cmd_maintenance_on },
 	{ 0 },
 };

@@ -31,7 +31,8 @@ LLVMFuzzerTestOneInput(const uint8_t *p, size_t len)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	const char *s = arena_strndup(&a, (const char *)p, len);
-	struct kv name = { s, "x" }, value = { "x", s };
+	struct kv name = { s, "x" }, value = { "x", s }, page = { "404", "x" };
+	struct route_maintenance rest = { "good", { &s, 1 }, .page = "x" };
 	struct route_spec all[] = {
 		{ 0 },
 		{ 0 },
@@ -42,6 +43,10 @@ LLVMFuzzerTestOneInput(const uint8_t *p, size_t len)
 		{ "d", .port = 80, .headers = { &name, 1 } },
 		{ "e", .port = 80, .headers = { &value, 1 } },
 		{ "f", .port = 80, .forward = s },
+		{ "i", .redirect_path = s },
+		{ "j", .port = 80, .deny = { &s, 1 }, .rate_limit = "1/s" },
+		{ "k", .port = 80, .rate_limit = s },
+		{ "l", .port = 80, .error_pages = { &page, 1 } },
 		{ "g", .port = 80, .users = "x" },
 		{ "h", .port = 80, .forward = "http://web",
 		  .forward_headers = { &s, 1 } },
@@ -53,9 +58,12 @@ LLVMFuzzerTestOneInput(const uint8_t *p, size_t len)
 	world_init(&w);
 	(void)route_read(s, &a, &all[0], &e);
 	(void)model_json_read(&route_spec_type, s, strlen(s), &a, &all[1], &e);
+	route_normalize(&all[1], &a);
 	(void)route_users_read((struct bytes){ p, len }, &a, &files, &e);
 	w.web.routes = (struct route_specs){ all, ARRAY_LEN(all) };
 	w.settings.shared.users = (struct kvs){ &value, 1 };
+	w.settings.shared.pages = w.settings.shared.users;
+	w.settings.maintenances = (struct route_maintenances){ &rest, 1 };
 	w.t = world_table(&w);
 	if (w.t == NULL)
 		return 0;

@@ -2,6 +2,7 @@
 answers with the request as JSON. SIGTERM ends it at once, so a request survives
 an update only if the proxies wait for it."""
 import base64
+import collections
 import hashlib
 import http.server
 import json
@@ -11,6 +12,7 @@ import threading
 import time
 
 FAIL_ONCE = {"/fail/1", "/fail/2"}
+COUNTS = collections.Counter()  # of requests by path, and of ended streams
 PAGE = b"""<body><script>
 const say = text => document.body.append(text + " ");
 say(performance.getEntriesByType("navigation")[0].nextHopProtocol);
@@ -49,15 +51,29 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 b ^ head[2 + i % 4] for i, b in enumerate(text)]))
 
     def verify(self):
+        if self.headers["Cookie"] == "old":
+            self.send_response(200)
+            for name in "ab":
+                self.send_header("Set-Cookie", name + "=" + "x" * 4000)
+            self.send_header("Content-Length", 0)
+            return self.end_headers()
         if self.headers["Cookie"] == "good":
             return self.answer(200, b"", Remote_User="alice", Other="x")
         return self.answer(302, b"log in", Location="/login?to=" + "".join(
             self.headers["X-Forwarded-" + x] for x in ("Method", "Host", "Uri")))
 
+    def read_body(self):
+        size, got = int(self.headers.get("Content-Length", 0)), 0
+        while self.headers["Transfer-Encoding"]:
+            chunk = int(self.rfile.readline(), 16)
+            got += len(self.rfile.read(chunk + 2)) - 2
+            if chunk == 0:
+                return got
+        return sum(len(self.rfile.read(min(65536, size - at)))
+                   for at in range(0, size, 65536))
+
     def describe(self):
-        size = int(self.headers.get("Content-Length", 0))
-        got = sum(len(self.rfile.read(min(65536, size - at)))
-                  for at in range(0, size, 65536))
+        got = self.read_body()
         if self.path.startswith("/sleep/"):
             time.sleep(float(self.path[7:]))
         self.answer(200, json.dumps({
@@ -68,12 +84,26 @@ class Handler(http.server.BaseHTTPRequestHandler):
                for k in self.headers}}).encode())
 
     def do_GET(self):
+        last = self.path.split("/")[-1]
+        COUNTS[self.path] += 1
         if self.headers["Upgrade"]:
             self.echo()
         elif self.path == "/events":
             self.answer(200, Content_Type="text/event-stream")
             self.wfile.write(b"data: event\n\n")
-            self.rfile.read()
+            try:
+                self.rfile.read()
+            finally:
+                COUNTS["ended"] += 1
+        elif self.path == "/counts":
+            self.answer(200, json.dumps(COUNTS).encode())
+        elif "/status/" in self.path:
+            self.answer(int(last), b"of the task")
+        elif "/text/" in self.path:
+            self.answer(200, b"x" * int(last), Content_Type="text/plain")
+        elif self.path.startswith("/crash/"):
+            self.read_body()
+            self.close_connection = True
         elif self.path == "/page":
             self.answer(200, PAGE, Content_Type="text/html")
         elif self.path == "/verify":
@@ -84,7 +114,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         else:
             self.describe()
 
-    do_POST = do_GET
+    do_POST = do_PUT = do_DELETE = do_OPTIONS = do_GET
 
 
 class Server(http.server.ThreadingHTTPServer):

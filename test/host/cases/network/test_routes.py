@@ -1,46 +1,37 @@
 """Routes with the real HAProxy: what a request may do, and what a task sees."""
-import base64
 import resource
 import socket
 import time
 
 from cluster import BRIDGE, NET, Cluster, port_open, run
 from node import check, check_in, long, wait_for
-from routes import (HOST_IMAGE, WITH_USR, Client, WebSocket, app, gate_of, get,
-                    log, prepare, proxy_of, seen, wait_ready, wait_status)
+from routes import (HOST_IMAGE, WITH_USR, Client, WebSocket, app, equal, gate_of,
+                    get, log, login, prepare, proxy_of, seen, users, wait_ready,
+                    wait_status)
 
 CLIENT = NET + "254"
 ODD = "a\"b' #%[src] ${HOME} \\n } if"
 
 
-def equal(got, want):
-    check(got == want, f"got {got!r}, want {want!r}")
-
-
-def users(password):
-    return "ann:" + run("openssl", "passwd", "-6", password)
-
-
-def login(password):
-    return {"Authorization": "Basic " + base64.b64encode(
-        f"ann:{password}".encode()).decode()}
-
-
 def check_matching(m):
     for path, port, sees in (
-            ("/api", 9000, "/"), ("/api/x?a=%41", 9000, "/x?a=%41"),
+            ("/api/", 9000, "/"), ("/api/x?a=%41", 9000, "/x?a=%41"),
             ("/apiary", 8000, "/apiary"), ("//api//x", 9000, "/x"),
             ("/x/../api/./y", 9000, "/y"), ("/%61pi/x", 9000, "/x"),
             ("/api/a;b", 9000, "/a;b"),
-            ("/../api", 9000, "/"), ("/a%2Fb%20?q=%", 8000, "/a%2Fb%20?q=%"),
+            ("/a//b", 8000, "/a//b"), ("/api/a//b", 9000, "/a//b"),
+            ("/../api/", 9000, "/"), ("/a%2Fb%20?q=%", 8000, "/a%2Fb%20?q=%"),
             ("/.well-known/acme-challenge/x", 8000,
              "/.well-known/acme-challenge/x")):
         got = seen(m, "https://a.test" + path)
         equal((got["port"], got["path"]), (port, sees))
     for path in ("/%2e%2E/api", "/x/..%2fapi", "/x/..;/api", "/%%32e%%32e/",
                  "/users%2Fx", "/%2fusers", "/users;a/x", "/users\\x",
-                 "/;a%2fb/users"):
+                 "/;a%2fb/users", "/Users"):
         equal((path, get(m, "https://a.test" + path).status), (path, 400))
+    equal(get(m, "https://a.test/api?x").headers["Location"], "/api/?x")
+    equal(seen(m, "https://a.test/api", body=b"x")["path"], "/")
+    equal(seen(m, "https://x.any.test//a//B")["path"], "//a//B")
     equal(seen(m, "http://A.Test.:81/")["host"], "A.Test.:81")
     equal(seen(m, "https://x.any.test/")["port"], 9000)
     for host in ("b.test", "any.test", "x.y.any.test", "a.test/api", "a.testx",
@@ -53,7 +44,7 @@ def check_client(m):
     got = seen(m, "https://a.test", {name: "forged" for name in (
         "Forwarded", "X-Forwarded-For", "X_Forwarded_For", "X-Forwarded_Ssl",
         "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP", "X_Real_IP",
-        "Remote-User", "Remote_User")})
+        "Remote-User", "Remote_User", "Client-IP", "Proxy")})
     check("forged" not in str(got), got)
     equal((got["x-forwarded-for"], got["x-forwarded-proto"]), (CLIENT, "https"))
     equal(seen(m, "http://a.test")["x-forwarded-proto"], "http")
@@ -86,8 +77,7 @@ def check_guards(m):
     WebSocket(m, "https://a.test/asks", {"Cookie": "good"}).check()
     for body, status in ((None, 200), (b"x" * 1024, 200), (b"x" * 1025, 413)):
         equal(get(m, "https://a.test/small", body=body).status, status)
-    equal(get(m, "https://a.test/small", {"Transfer-Encoding": "chunked"},
-              b"1\r\nx\r\n0\r\n\r\n").status, 411)
+        equal(get(m, "https://a.test/small", body=iter([body or b""])).status, status)
     a = get(m, "https://a.test/headers")
     equal((a.headers["X-Odd"], a.headers["Server"], a.json()["x-in"]),
           (ODD, None, "1"))
@@ -108,11 +98,11 @@ def check_changes(m):
     m.swarm("secret", "update", "users", "-", stdin=users("two").encode())
     wait_status(m, "https://a.test/users", 200, login("two"))
     equal(get(m, "https://a.test/users", login("one")).status, 401)
-    m.swarm("secret", "update", "users", "-", stdin=b"ann:plain\n  user x")
-    wait_status(m, "https://a.test/users", 503, login("two"))
-    check_in("secret users: line 1", m.swarm("problems", ok=False))
-    m.swarm("update", "--trusted-proxy", CLIENT, "--proxy-log", "all",
-            "--proxy-metrics", "9101")
+    check_in("a.test/users reads its users from users: line 1", m.swarm(
+        "secret", "update", "users", "-", stdin=b"ann:plain\n  user x", ok=False))
+    m.swarm("update", "--trusted-proxy", CLIENT, "--trusted-proxy", "192.0.2.1",
+            "--proxy-log", "all", "--proxy-metrics", "9101")
+    check_in(f"trusted-proxy: {CLIENT},192.0.2.1\n", m.swarm("info"))
     wait_status(m, "https://a.test/six", 200, {"X-Forwarded-For": "::1, fd09::7"})
     kept = Client(m.ip, "https://a.test/six")
     equal([kept.ask(h).status for h in ({"X-Forwarded-For": "fd09::7"}, {})],

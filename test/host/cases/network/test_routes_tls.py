@@ -143,7 +143,9 @@ def test_grpc_and_http2():
                 "-w '%{http_version} %{http_code}' https://b.test/x")
         check_in("2 200", run("sh", "-c", curl))
         # In one frame: curl may miss an answer that comes while it still writes.
-        check_in("2 411", run("sh", "-c", f"{curl} -d x -H Content-Length:"))
+        for size, status in (1024, 200), (1025, 413):
+            check_in(f"2 {status}", run(
+                "sh", "-c", f"{curl} -d {'x' * size} -H Content-Length:"))
         run("truncate", "-s", "100M", c.dir + "/large")
         for version in ("--http1.1", "--http2"):
             check_in('"size": 104857600', run(

@@ -51,6 +51,9 @@ T(no_text_has_a_character_of_the_configuration)
 			{ word, .port = 1 },
 			{ "a", arena_printf(&a, "/%s", word), .port = 1 },
 			{ "a", .redirect = word },
+			{ "a", .redirect_path = arena_printf(&a, "/%s", word) },
+			{ "a", .port = 1, .deny = { &subnet, 1 } },
+			{ "a", .port = 1, .error_pages = { &header, 1 } },
 			{ "a", .port = 1, .allow = { &subnet, 1 } },
 			{ "a", .port = 1, .headers = { &header, 1 } },
 			{ "a", .port = 1, .request_headers = { &header, 1 } },
@@ -86,6 +89,7 @@ T(users_have_hashes_that_haproxy_can_check)
 	} rows[] = {
 		{ "\xef\xbb\xbf# staff\r\na:$6$s$h\r\n\r\nb@c:$2y$05$" BCRYPT,
 		  2 },
+		{ " a:$6$s$h \t\n \n", 1 },
 		{ "a:$2y$13$" BCRYPT, 0 },
 		{ "a:$6$rounds=999999999$s$h", 0 },
 		{ "a:$apr1$s$h", 0 },
@@ -108,6 +112,33 @@ T(users_have_hashes_that_haproxy_can_check)
 							       : 0,
 		   rows[i].count);
 	}
+}
+
+T(a_rate_has_a_count_and_a_unit)
+{
+	static const char *const invalid[] = { "",    "5",    "0/s",	  "/s",
+					       "5/d", "5/ms", "1000001/h" };
+	struct route_rate rate;
+	struct err e;
+
+	EQ(route_rate_read("100/m", &rate, &e), 0);
+	EQ(rate.count, 100);
+	EQ(rate.unit, 'm');
+	for (size_t i = 0; i < ARRAY_LEN(invalid); i++)
+		OK(route_rate_read(invalid[i], &rate, &e) < 0);
+}
+
+T(the_longest_maintenance_covers_whole_segments)
+{
+	struct route_maintenance v[] = { { .name = "a/x" }, { .name = "a" } };
+	const struct route_maintenances all = { v, ARRAY_LEN(v) };
+	struct route_spec r = { "a", .path = "/x/y" };
+
+	OK(route_maintenance_of(all, &r) == &v[0]);
+	r.path = "/xy";
+	OK(route_maintenance_of(all, &r) == &v[1]);
+	r.host = "ab";
+	OK(route_maintenance_of(all, &r) == NULL);
 }
 
 T(only_other_ports_replace_tasks)

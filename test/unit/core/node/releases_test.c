@@ -209,6 +209,8 @@ static const char *const of_0_4[] = {
 	"TaskStatus.IsUnproved", "Task.IsUnproved",
 	/* An earlier leader lists no such problem. */
 	"Node.FailedChecks", "ProxyStatus.Hung",
+	/* Its proxy may refuse such URLs. */
+	"ProxySettings.TakesRawURLs",
 	"",
 };
 

@@ -175,6 +175,9 @@ T(numbers_never_change)
 		"GET /swarm/data",
 		"GET /services/{id}/warnings",
 		"GET /swarm/promises",
+		"POST /routes/maintenance",
+		"DELETE /routes/maintenance",
+		"GET /routes/logs",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(routes); i++)

@@ -80,11 +80,13 @@ T(a_path_comes_before_its_parent_and_goes_after_it)
 	begin(&w);
 	route(&w, "a.test:80")->tls = ROUTE_TLS_OFF;
 	route(&w, "a.test/x:81")->tls = ROUTE_TLS_OFF;
-	EQ_STR(step(&w),
-	       "add" MAP "a.test/x/ spare1:w\nadd" MAP "a.test/ spare0:w\n");
+	EQ_STR(step(&w), "add" MAP "~fold:a.test/x/ /x/,\n"
+			 "add" MAP "a.test/x/ spare1:wp\n"
+			 "add" MAP "a.test/ spare0:wp\n");
 	EQ_STR(step(&w), "");
 	w.web.routes.count = 0;
-	EQ_STR(step(&w), "del" MAP "a.test/\ndel" MAP "a.test/x/\n");
+	EQ_STR(step(&w), "del" MAP "a.test/\ndel" MAP "a.test/x/\n"
+			 "del" MAP "~fold:a.test/x/\n");
 }
 
 T(a_new_task_comes_before_the_old_one_goes)
@@ -146,7 +148,7 @@ T(new_rules_and_a_lack_of_spares_need_a_reload)
 	OK(strstr(step(&w), "set ssl tls-key") != NULL);
 }
 
-T(a_route_is_closed_while_the_reload_for_its_guard_fails)
+T(a_route_is_closed_while_the_reload_for_its_rules_fails)
 {
 	owned(world_fini) struct world w;
 	struct proxy_change c;
@@ -155,11 +157,60 @@ T(a_route_is_closed_while_the_reload_for_its_guard_fails)
 	begin(&w);
 	route(&w, "a.test:80");
 	step(&w);
-	*array_add(&w.web.routes.v[0].allow, &w.a) = "10.0.0.0/8";
+	w.web.routes.v[0].sticky = true;
 	t = world_table(&w);
 	proxy_change(t, w.t, &w.a, &c);
 	EQ_STR(c.commands.v[0], "set" MAP "a.test/ closed:sw");
 	proxy_table_free(t);
+}
+
+T(a_guard_needs_no_reload_and_its_list_comes_first)
+{
+	owned(world_fini) struct world w;
+	struct route_spec *r;
+	const char *said;
+
+	begin(&w);
+	r = route(&w, "a.test:80");
+	step(&w);
+	*array_add(&r->allow, &w.a) = "10.64.0.0/11";
+	r->max_body_bytes = 9;
+	r->rate_limit = "5/s";
+	said = step(&w);
+	OK(has_in_order(said, "FFFF0A5 107\n", "FFFF0A4 107\n"));
+	OK(has_in_order(said, "FFFF0A4 107\n",
+			"set" MAP "a.test/ guard0:sw:~"));
+	OK(strstr(said, "FFFF0A6") == NULL);
+	r->allow.v[0] = "::1";
+	OK(has_in_order(step(&w), "set" MAP "a.test/ guard0:", "del" MAP "~"));
+}
+
+T(only_new_users_need_a_reload)
+{
+	struct kv secret = { "staff", "a:$6$s$h" };
+	owned(world_fini) struct world w;
+
+	begin(&w);
+	w.settings.shared.users = (struct kvs){ &secret, 1 };
+	route(&w, "a.test:80")->users = "staff";
+	EQ_STR(step(&w), "reload");
+	route(&w, "b.test:81")->users = "staff";
+	OK(strstr(step(&w), "b.test/ guard0:") != NULL);
+	secret.value = "b:$6$s$h";
+	EQ_STR(step(&w), "reload");
+}
+
+T(a_host_that_joins_becomes_a_peer)
+{
+	struct net_node node = { .data_addr = "10.0.0.7" };
+	owned(world_fini) struct world w;
+
+	begin(&w);
+	*array_add(&w.order.items, &w.a) =
+		(struct net_item){ OBJECT_NODE, "ingress", "n", .node = &node };
+	EQ_STR(step(&w), "add map /proxy/peers.map 10.0.0.7 128:\n");
+	w.order.items.count--;
+	EQ_STR(step(&w), "del map /proxy/peers.map 10.0.0.7 \n");
 }
 
 T(a_bad_route_is_closed_and_harms_no_other)
@@ -175,11 +226,12 @@ T(a_bad_route_is_closed_and_harms_no_other)
 	*array_add(&w.web.routes.v[3].allow, &w.a) = "x\n\tbind :1";
 	route(&w, "a.test;reload:80");
 	said = step(&w);
-	EQ_STR(said, "add" MAP "tls:a.test/ decrypt\n"
-		     "add" MAP "a.test/3/ closed:s\n"
-		     "add" MAP "a.test/2/ closed:s\n"
-		     "add" MAP "a.test/1/ closed:s\n"
-		     "add" MAP "a.test/ spare0:sw\n");
+	EQ_STR(strstr(said, "add" MAP "tls:"),
+	       "add" MAP "tls:a.test/ decrypt\n"
+	       "add" MAP "a.test/3/ closed+:spg\n"
+	       "add" MAP "a.test/2/ closed+:spg\n"
+	       "add" MAP "a.test/1/ closed+:spg\n"
+	       "add" MAP "a.test/ spare0+:swpg\n");
 }
 
 T(a_challenge_is_answered_before_there_is_a_certificate)

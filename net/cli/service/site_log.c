@@ -1,0 +1,150 @@
+/* site_log.c - see site_log.h. core/proxy/haproxy.cfg has the format. */
+#include "net/cli/service/site_log.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "core/base/mem.h"
+#include "core/base/str.h"
+#include "core/model/proxy/proxy.h"
+#include "net/cli/tree.h"
+
+#define TAIL_MAX 1000000
+
+static bool
+is_host_of(const char *pattern, const char *host)
+{
+	return str_eq(pattern, host) ||
+	       (*pattern == '*' && str_eq(pattern + 1, strchr(host, '.')));
+}
+
+static int
+check_site(struct site_log *s, struct err *e)
+{
+	json_t *rows = NULL;
+	bool found = false;
+	int rc = cli_get(s->cli, "/routes", &rows, e);
+
+	for (size_t i = 0; i < json_array_size(rows); i++)
+		found |= is_host_of(
+			tree_str(json_array_get(rows, i), "Spec.Host"),
+			s->site.host);
+	json_decref(rows);
+	if (rc != 0 || found)
+		return rc;
+	return err_set(e, -ENOENT,
+		       "no route has the host %.100s: see \"swarm route ls\"",
+		       s->site.host);
+}
+
+/* An empty log must not look as if nobody had come. */
+static int
+tell_level(struct cli *cli, struct err *e)
+{
+	json_t *cluster = NULL;
+	int rc = cli_get(cli, "/swarm", &cluster, e);
+	const char *level = json_string_value(json_object_get(
+		tree_get(cluster, "Spec.Labels"), LABEL_PROXY_LOG));
+
+	if (rc == 0 && !str_eq(level, "all"))
+		fputs("The proxies log only requests that fail or are refused. "
+		      "To log all from now on: swarm update --proxy-log all\n",
+		      cli->err);
+	json_decref(cluster);
+	return rc;
+}
+
+int
+site_log_init(struct site_log *s, struct cli *cli, const struct parsed *p,
+	      struct err *e)
+{
+	const char *tail = flag_str(p, "tail"), *name = p->args.v[0];
+	int rc;
+
+	*s = (struct site_log){ .cli = cli };
+	if (route_read(name, &cli->arena, &s->site, e) < 0 || s->site.port != 0)
+		return err_set(
+			e, -EINVAL,
+			"invalid route \"%.100s\": want HOST or HOST/PATH",
+			name);
+	if (!str_eq(tail, "all") &&
+	    (!str_to_u64(tail, &s->held_cap) || s->held_cap > TAIL_MAX))
+		return err_set(e, -EINVAL,
+			       "invalid --tail: want all, or a number up to %d",
+			       TAIL_MAX);
+	if (!str_eq(tail, "all"))
+		s->held = mem_new((s->held_cap + 1) * sizeof(*s->held));
+	rc = check_site(s, e);
+	return rc != 0 ? rc : tell_level(cli, e);
+}
+
+void
+site_log_fini(struct site_log *s)
+{
+	for (uint64_t i = 0; s->held != NULL && i < s->held_cap; i++)
+		mem_free(s->held[i]);
+	mem_free(s->held);
+	s->held = NULL;
+}
+
+/* A request is CLIENT HOST METHOD "PATH" and more. */
+static bool
+is_of_site(const struct site_log *s, const char *line, struct arena *a)
+{
+	const char *words[4];
+
+	for (size_t i = 0; i < ARRAY_LEN(words); i++) {
+		size_t len = strcspn(line, " ");
+
+		words[i] = arena_strndup(a, line, len);
+		line += len + (line[len] == ' ');
+	}
+	return is_host_of(s->site.host, words[1]) && *words[3] == '"' &&
+	       route_path_within(arena_strndup(a, words[3] + 1,
+					       strcspn(words[3] + 1, "\"")),
+				 s->site.path);
+}
+
+void
+site_log_put(struct site_log *s, const char *time, const char *node,
+	     const char *line)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const char *text;
+	bool is_new;
+
+	time = arena_strndup(&a, time, strcspn(time, " "));
+	is_new = strcmp(time, s->newest) > 0;
+	if (s->held != NULL && is_new)
+		snprintf(s->newest, sizeof(s->newest), "%s", time);
+	if (!is_of_site(s, line, &a))
+		return;
+	text = cli_clean(&a, arena_printf(&a, "%s %s %.*s", time, node,
+					  (int)strcspn(line, "\n"), line));
+	if (s->held == NULL && is_new) {
+		fprintf(s->cli->out, "%s\n", text);
+	} else if (s->held != NULL && s->held_cap > 0) {
+		char **at = &s->held[s->held_count++ % s->held_cap];
+
+		mem_free(*at);
+		*at = mem_strdup(text);
+	}
+}
+
+bool
+site_log_holds(const struct site_log *s)
+{
+	return s != NULL && s->held != NULL;
+}
+
+bool
+site_log_release(struct site_log *s)
+{
+	if (s->held == NULL)
+		return false;
+	for (uint64_t i = s->held_count - min_u64(s->held_count, s->held_cap);
+	     i < s->held_count; i++)
+		fprintf(s->cli->out, "%s\n", s->held[i % s->held_cap]);
+	site_log_fini(s);
+	return true;
+}
