@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/base/time_text.h"
 #include "core/compose/labels/labels.h"
 #include "core/compose/value.h"
 #include "core/model/proxy/route.h"
@@ -183,8 +184,127 @@ redirect(struct use *u)
 static int
 compress(struct use *u)
 {
-	label_notice(u->t, u->options.v, "routes do not compress");
+	if (!str_eq(u->l->value, "false") || !str_eq(u->l->option, "compress"))
+		labels_set(u->t, u->route, "compress", "true");
 	return 0;
+}
+
+static const char *
+option_or(const struct use *u, const char *name, const char *fallback)
+{
+	const struct label *l = labels_find(u->options, name);
+
+	return l != NULL ? l->value : fallback;
+}
+
+/* A client may use up its limit at once. So the unit is the shortest one whose
+ * limit has room for the burst. */
+static int
+rate_limit(struct use *u)
+{
+	static const uint64_t seconds[] = { 1, 60, 3600 };
+	const char *period = option_or(u, "ratelimit.period", "1");
+	uint64_t average, burst, count = 0;
+	int64_t period_ns;
+	size_t i;
+
+	if (!str_to_u64(u->l->value, &average) || average > UINT32_MAX ||
+	    !str_to_u64(option_or(u, "ratelimit.burst", "1"), &burst) ||
+	    !(duration_parse(period, &period_ns) ||
+	      duration_parse(arena_printf(u->t->a, "%ss", period),
+			     &period_ns)) ||
+	    period_ns < NS_PER_MS)
+		return label_refuse(u->t, u->l,
+				    "want numbers as average and burst, and a "
+				    "period such as 1m");
+	if (average == 0)
+		return 0;
+	for (i = 0; i < ARRAY_LEN(seconds) && count < max_u64(burst, 1); i++)
+		count = average * seconds[i] * 1000 /
+			(uint64_t)(period_ns / NS_PER_MS);
+	return set_text(u, u->route,
+			arena_printf(u->t->a, "%llu/%c",
+				     (unsigned long long)count, "smh"[i - 1]));
+}
+
+/* Returns text without one of the heads and one of the tails; or NULL. */
+static const char *
+between(const char *text, const char *const *heads, const char *const *tails,
+	struct arena *a)
+{
+	while (*heads != NULL && !str_starts(text, *heads))
+		heads++;
+	if (*heads == NULL)
+		return NULL;
+	text += strlen(*heads);
+	while (*tails != NULL && !str_ends(text, *tails))
+		tails++;
+	return *tails != NULL
+		       ? arena_strndup(a, text, strlen(text) - strlen(*tails))
+		       : NULL;
+}
+
+/* Returns the HOST[/PATH] that a regex matches with all below it, or NULL. */
+static const char *
+literal_of(const char *regex, struct arena *a)
+{
+	static const char *const heads[] = { "https?://", "https://", NULL };
+	static const char *const tails[] = { "(.*)", "(.*)$", NULL };
+	const char *text = between(regex + (*regex == '^'), heads, tails, a);
+	char *name = arena_strdup(a, text), *to = name;
+
+	if (text == NULL || strpbrk(text, "()[]{}|?*+^$") != NULL)
+		return NULL;
+	for (; *text != '\0'; text++) {
+		text += *text == '\\' && (text[1] == '.' || text[1] == '/');
+		if (*text == '\\')
+			return NULL;
+		*to++ = *text;
+	}
+	*to = '\0';
+	return name;
+}
+
+/* A router may have further hosts, which the regex leaves alone. */
+static int
+redirect_regex(struct use *u)
+{
+	static const char *const heads[] = { "https://", NULL };
+	static const char *const tails[] = { "${1}", "$1", NULL };
+	struct arena *a = u->t->a;
+	const char *from = literal_of(u->l->value, a);
+	const char *to = between(option_or(u, "redirectregex.replacement", ""),
+				 heads, tails, a);
+	struct route_spec r = { 0 };
+	struct err ignored;
+
+	if (from == NULL || to == NULL ||
+	    route_read(from, a, &r, &ignored) < 0 || r.port != 0 ||
+	    str_ends(from, "/") != str_ends(to, "/"))
+		return label_refuse(
+			u->t, u->l,
+			"want ^https?://HOST/PATH/(.*), replaced by "
+			"https://HOST/PATH/${1}");
+	if (!str_eq(r.host, scalar_text(doc_get(u->route, "host"))))
+		return 0;
+	if (!str_eq(r.path, scalar_text(doc_get(u->route, "path"))))
+		return label_refuse(u->t, u->l,
+				    "a route redirects only its own path: make "
+				    "it the router's PathPrefix");
+	if (!label_is_true(labels_find(u->options, "redirectregex.permanent")))
+		labels_set(u->t, u->route, "redirect_status", "307");
+	to = arena_strndup(a, to, strlen(to) - str_ends(to, "/"));
+	return set_text(u, u->route,
+			strchr(to, '/') == NULL && !str_empty(r.path)
+				? arena_printf(a, "%s/", to)
+				: to);
+}
+
+/* Unlike in Traefik, tasks get the password only on request. */
+static int
+keep_password(struct use *u)
+{
+	return label_is_true(u->l) ? 0 : set_text(u, auth_of(u), "true");
 }
 
 /* Of two middlewares, the first one sees the answer last. */
@@ -216,11 +336,7 @@ request_header(struct use *u)
 	struct doc *all =
 		labels_member(u->t, u->route, "request_headers", DOC_MAP);
 
-	if (u->row->key == NULL)
-		labels_set(u->t, all, strrchr(u->l->written, '.') + 1,
-			   u->l->value);
-	else if (label_is_true(u->l))
-		labels_set(u->t, all, u->row->key, "");
+	labels_set(u->t, all, strrchr(u->l->written, '.') + 1, u->l->value);
 	return 0;
 }
 
@@ -246,11 +362,12 @@ static const struct option options[] = {
 	{ "ipwhitelist.sourcerange", allow, .key = "allow" },
 	{ "basicauth.users", users, .key = "users" },
 	{ "basicauth.usersfile", users_file, .key = "users" },
-	{ "basicauth.removeheader", request_header, .key = "Authorization" },
+	{ "basicauth.removeheader", keep_password, .key = "keep_password" },
 	{ .name = "basicauth.realm" },
 	{ "forwardauth.address", forward, .key = "forward" },
 	{ "forwardauth.authresponseheaders", forward_headers,
 	  .key = "headers" },
+	{ .name = "forwardauth.addauthcookiestoresponse" },
 	{ .name = "forwardauth.trustforwardheader" },
 	{ .name = "forwardauth.maxresponsebodysize" },
 	{ "stripprefix.prefixes", strip, .key = "strip" },
@@ -261,6 +378,12 @@ static const struct option options[] = {
 	{ "redirectscheme.scheme", redirect, .value = "https" },
 	{ "redirectscheme.port", redirect, .value = "443" },
 	{ .name = "redirectscheme.permanent" },
+	{ "redirectregex.regex", redirect_regex, .key = "redirect" },
+	{ .name = "redirectregex.replacement" },
+	{ .name = "redirectregex.permanent" },
+	{ "ratelimit.average", rate_limit, .key = "rate_limit" },
+	{ .name = "ratelimit.period" },
+	{ .name = "ratelimit.burst" },
 	{ "compress", .apply = compress },
 	{ "compress.", .apply = compress },
 	{ .name = "retry." },

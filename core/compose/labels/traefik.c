@@ -245,7 +245,8 @@ add_route(struct translation *t, const struct router *r, struct match m)
 				     "routes match whole segments: unlike in "
 				     "Traefik, %s.php or %s2 is not guarded",
 				     m.path, m.path));
-	return set_service(t, r, route);
+	return doc_get(route, "redirect") != NULL ? 0
+						  : set_service(t, r, route);
 }
 
 /* Adds the routes of those routers that are like the given one. */

@@ -50,7 +50,25 @@ static const struct row {
 	  WARE("m.headers.customResponseHeaders.Server="),
 	  "max-age=5 X-Frame-Options:SAMEORIGIN Server:}" },
 	{ WITH("buffering.maxRequestBodyBytes=9"), ONLY("max_body:9 ") },
-	{ WITH("compress=true"), "do not compress" },
+	{ WITH("compress=true"), ONLY("compress:true ") },
+	{ WITH("compress=false"), ONLY("") },
+	{ WITH("ratelimit.average=10"), ONLY("rate_limit:10/s ") },
+	{ WITH("ratelimit.average=10") WARE("m.ratelimit.burst=50"),
+	  ONLY("rate_limit:600/m ") },
+	{ WITH("ratelimit.average=5") WARE("m.ratelimit.period=10m"),
+	  ONLY("rate_limit:30/h ") },
+	{ WITH("ratelimit.average=0"), ONLY("") },
+	{ WITH("basicauth.users=a:$5$x$y") WARE("m.basicauth.removeHeader=false"),
+	  "keep_password:true" },
+	{ RULE("Host(`a`) || Host(`www.a`)") ROUTER("r.middlewares=m")
+	  WARE("m.redirectregex.regex=^https?://www\\.a/(.*)")
+	  WARE("m.redirectregex.replacement=https://a/${1}")
+	  WARE("m.redirectregex.permanent=true"),
+	  "[{host:a port:80} {host:www.a redirect:a}]" },
+	{ RULE("Host(`a`) && PathPrefix(`/p`)") ROUTER("r.middlewares=m")
+	  WARE("m.redirectregex.regex=^https://a/p/(.*)$")
+	  WARE("m.redirectregex.replacement=https://b/$1"),
+	  "{host:a path:/p redirect_status:307 redirect:b/}" },
 	{ RULE("Host(`a`) && PathPrefix(`/p`)") ROUTER("r.middlewares=m")
 	  WARE("m.stripprefix.prefixes=/x,/p/"), ONLY("path:/p strip:true ") },
 	{ RULE("Host(`a`) && PathPrefix(`/p`)") ROUTER("r.middlewares=m")
@@ -81,7 +99,14 @@ static const struct row {
 	{ HOST ROUTER("r.service=api@internal"), "do not define" },
 	{ HOST L("traefik.frontend.auth.basic=a"), "nothing like" },
 	{ ROUTER("r.rule=Host(`a`)"), "port is not known" },
-	{ WITH("ratelimit.average=1"), "nothing like" },
+	{ WITH("ratelimit.sourcecriterion.requesthost=true"), "nothing like" },
+	{ WITH("ratelimit.average=x"), "want numbers" },
+	{ WITH("ratelimit.average=1") WARE("m.ratelimit.period=2h"), "rate limit" },
+	{ WITH("redirectregex.regex=^https://(a|b)/(.*)")
+	  WARE("m.redirectregex.replacement=https://c/$1"), "want ^https" },
+	{ WITH("redirectregex.regex=^https://a/p/(.*)")
+	  WARE("m.redirectregex.replacement=https://c/$1"), "its own path" },
+	{ WITH("errors.status=500"), "nothing like" },
 	{ WITH("ipallowlist.ipstrategy.depth=1"), "nothing like" },
 	{ WITH("ipallowlist.sourcerange="), "is empty" },
 	{ WITH("basicauth.realm=x"), "lacks its users" },
