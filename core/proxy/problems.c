@@ -225,7 +225,9 @@ find_route_failing(const struct search *s, const void *object,
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct route_traffic t = survey_traffic(&v, &all.v[i]);
 
-		if (t.failing_percent == 0)
+		if (t.failing_percent == 0 ||
+		    route_maintenance_of(state_cluster(v.state)->maintenances,
+					 &all.v[i]) != NULL)
 			continue;
 		ret->cause = arena_printf(
 			s->a,
@@ -450,10 +452,14 @@ judge_maintenance(const struct survey *v, struct route_row *row)
 	if (row->proxies == 0 && row->service != NULL)
 		return;
 	row->state = "maintenance";
-	row->reason = arena_printf(
-		v->a, "%s%suntil: swarm route maintenance off %s",
-		str_or(row->reason, ""), row->reason != NULL ? "; " : "",
-		row->maintenance->name);
+	if (str_eq(row->verdict, ROUTE_WORKS))
+		row->verdict = ROUTE_WARNS;
+	row->reason = arena_printf(v->a,
+				   "%s%sit is in maintenance until: swarm "
+				   "route maintenance off %s",
+				   str_or(row->reason, ""),
+				   row->reason != NULL ? "; " : "",
+				   row->maintenance->name);
 }
 
 static bool

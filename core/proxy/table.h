@@ -108,7 +108,7 @@ struct proxy_table {
 	LIST_OF(struct proxy_cert *) certs;
 	LIST_OF(struct proxy_peer) peers;
 	LIST_OF(struct proxy_users) users;
-	struct strings own;	     /* the subnets of hosts and containers */
+	struct strings own; /* the subnets of hosts and containers */
 	LIST_OF(struct proxy_drain) draining;
 	struct strings unproved; /* the IDs of such tasks */
 	struct kvs contested;	 /* see struct proxy_status */

@@ -8,6 +8,7 @@
 #include "core/codec/strings.h"
 #include "net/cli/format.h"
 #include "net/cli/rows.h"
+#include "net/cli/service/route_wait.h"
 #include "net/cli/tree.h"
 
 /* ---- flags --------------------------------------------------------------- */
@@ -247,7 +248,7 @@ send_maintenance(struct cli *cli, const char *method, const char *path,
 
 	if (cli_ask(cli, method, path, body, &answer, &e) != 0)
 		return cli_fail_err(cli, &e);
-	return CLI_OK;
+	return route_wait_rules(cli);
 }
 
 static int

@@ -143,6 +143,7 @@ def test_a_maintenance_outlasts_deployments():
                                (["on", "--allow=x", "a.test"], "want an address")):
                 check_in(why, switch(*words, ok=False))
             switch("on", "a.test/api")
+            equal([get(h, "http://a.test/api").status for h in c.hosts], [503, 503])
             answers(200, 503, 200)
             a = get(m, "http://a.test/api", body=b"x")
             equal((a.status, a.headers["Retry-After"]), (503, "300"))
