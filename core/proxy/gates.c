@@ -13,6 +13,7 @@
 #define PATIENCE_MS 2000 /* before a gate that never opened is reported */
 #define URGENT_MAX 16	 /* gates, while all answer */
 #define REPORTED_MAX 256
+#define HUNG_MS 19000 /* without an answer to a question */
 /* How long requests of a stopping task may keep all others waiting. */
 #define HOLD_UP_MS 10000
 
@@ -77,6 +78,40 @@ gate_note(struct proxy_gate *g, int code, uint64_t now_ms)
 	w->code = code;
 	w->is_knocked = false;
 	w->is_cut &= code != 0;
+}
+
+static void
+acquit(struct gate_watch *w)
+{
+	w->is_suspect = w->is_hung = false;
+	w->asked_ms = 0;
+}
+
+/* The counters fall at a reload, and when the gate closes. */
+void
+gate_note_requests(struct proxy_gate *g, uint64_t begun, uint64_t answered)
+{
+	struct gate_watch *w = &g->watch;
+
+	if (answered > w->answered)
+		acquit(w);
+	else if (answered == w->answered && begun > w->begun)
+		w->is_suspect = true;
+	w->begun = begun;
+	w->answered = answered;
+}
+
+void
+gate_note_question(struct proxy_gate *g, bool has_answer, uint64_t now_ms)
+{
+	struct gate_watch *w = &g->watch;
+
+	if (has_answer)
+		acquit(w);
+	else if (w->asked_ms == 0)
+		w->asked_ms = now_ms;
+	else
+		w->is_hung = now_ms >= w->asked_ms + HUNG_MS;
 }
 
 bool

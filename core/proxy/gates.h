@@ -5,6 +5,10 @@
  * It closes when its check has failed, unless no other gate of its backend
  * works: then the fault may be this host's, and pooled connections may still
  * work.
+ *
+ * The kernel accepts connections for a program that hangs. So a task that has
+ * answered none of its latest requests gets a question, which any living server
+ * answers at once. Without an answer, its gate closes, too.
  */
 #ifndef CORE_PROXY_GATES_H
 #define CORE_PROXY_GATES_H
@@ -16,6 +20,11 @@ void gates_pace(struct proxy_table *t);
 uint64_t gate_due_ms(const struct proxy_gate *g);
 /* code is 0 if the task has accepted the connection, or -errno. */
 void gate_note(struct proxy_gate *g, int code, uint64_t now_ms);
+/* Takes the sums of HAProxy's counters for g. */
+void gate_note_requests(struct proxy_gate *g, uint64_t begun,
+			uint64_t answered);
+/* Call it when a suspect was asked, and then until it has answered. */
+void gate_note_question(struct proxy_gate *g, bool has_answer, uint64_t now_ms);
 /* Opens and closes gates. Returns whether any has changed. */
 bool gates_settle(struct proxy_table *t);
 /* Returns whether the task has gone with its host, and its requests are still

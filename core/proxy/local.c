@@ -110,23 +110,30 @@ proxy_deadline(const struct feature_node *n)
 	return n->now.mono_ms + plan_ms_until(n->now, self->period.until);
 }
 
+static size_t
+count_failing(const struct proxy_news *news)
+{
+	size_t count = 0;
+
+	for (uint32_t i = 0; i < news->traffic.count; i++)
+		count += news->traffic.v[i].failing_percent > 0 ||
+			 news->traffic.v[i].is_stalled;
+	return count;
+}
+
 /* Times and counters can wait for the next regular report. */
 static bool
 is_urgent_news(const struct proxy_news *was, const struct proxy_news *is)
 {
 	struct proxy_news x = *was, y = *is;
-	uint64_t failing = 0;
 
-	for (uint32_t i = 0; i < x.traffic.count; i++)
-		failing += x.traffic.v[i].failing_percent > 0;
-	for (uint32_t i = 0; i < y.traffic.count; i++)
-		failing -= y.traffic.v[i].failing_percent > 0;
 	x.answer_ms = x.answer_ms != 0;
 	y.answer_ms = y.answer_ms != 0;
 	x.connection_ms = x.connection_ms != 0;
 	y.connection_ms = y.connection_ms != 0;
 	x.traffic.count = y.traffic.count = 0;
-	return failing != 0 || !model_equal(&proxy_news_type, &x, &y);
+	return count_failing(was) != count_failing(is) ||
+	       !model_equal(&proxy_news_type, &x, &y);
 }
 
 static void

@@ -19,6 +19,7 @@ struct route_row {
 	const char *cert, *state, *reason;
 	/* See ROUTE_WORKS: of the whole route, and of its rules alone. */
 	const char *verdict, *rules;
+	bool is_counted; /* else the next three are unknown */
 	uint64_t requests, errors, latency_ms;
 	struct route_maintenance *maintenance; /* or NULL */
 };
@@ -36,6 +37,7 @@ LOCAL_TYPE(route_row, "RouteRow",
 	STRING(reason, "Reason", 8, 0),
 	STRING(verdict, "Verdict", 20, 0),
 	STRING(rules, "Rules", 24, 0),
+	BOOL(is_counted, "Counted", 25, 0),
 	U64(requests, "Requests", 21, 0),
 	U64(errors, "Errors", 22, 0),
 	U64(latency_ms, "LatencyMs", 23, 0),
@@ -214,6 +216,19 @@ find_task_unreachable(const struct search *s, const void *object,
 	return false;
 }
 
+/* Returns NULL if there is none. */
+static const char *
+traffic_fault(const struct route_traffic *t, struct arena *a)
+{
+	if (t->is_stalled)
+		return "its tasks answer no request, and visitors give up";
+	if (t->failing_percent == 0)
+		return NULL;
+	return arena_printf(a,
+			    "%d%% of its latest requests got a status of 5xx",
+			    (int)min_u64(t->failing_percent, 100));
+}
+
 static bool
 find_route_failing(const struct search *s, const void *object,
 		   struct problem *ret)
@@ -224,15 +239,14 @@ find_route_failing(const struct search *s, const void *object,
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct route_traffic t = survey_traffic(&v, &all.v[i]);
+		const char *why = traffic_fault(&t, s->a);
 
-		if (t.failing_percent == 0 ||
-		    route_maintenance_of(state_cluster(v.state)->maintenances,
-					 &all.v[i]) != NULL)
+		if (why == NULL)
 			continue;
 		ret->cause = arena_printf(
-			s->a,
-			"%s: %d%% of its latest requests got a status of 5xx",
-			t.route, (int)min_u64(t.failing_percent, 100));
+			s->a, "%s%s: %s", t.route,
+			i < PROXY_COUNTED_ROUTES ? "" : " and later routes",
+			why);
 		ret->remedy = arena_printf(s->a,
 					   "see the other problems, and: swarm "
 					   "service logs %s",
@@ -340,11 +354,16 @@ struct fault {
 };
 
 static struct fault
-rules_fault(const struct survey *v, const struct service *s)
+rules_fault(const struct survey *v, const struct service *s,
+	    const struct proxy_shared *shared)
 {
 	const struct rules_digests want = rules_wanted(v->state, s, v->a);
+	const struct proxy_shared *has = state_cluster(v->state)->proxy;
 	struct fault ret = { 0 };
 
+	if (has != NULL && !model_equal(&proxy_shared_type, has, shared))
+		return (struct fault){ "new users or pages are on their way",
+				       ROUTE_WAITS };
 	state_each (struct node_object, n, v->state, OBJECT_NODE) {
 		const enum rules_state state = rules_on(v->env, n, want);
 		const char *host = n->description.hostname;
@@ -419,12 +438,14 @@ judge(const struct survey *v, const struct service *s, struct fault rules,
 
 	row->proxies = v->serving.count;
 	row->tasks = reach.ready;
-	row->requests = t.requests;
-	row->errors = t.errors;
-	row->latency_ms = t.requests > 0 ? t.latency_sum_ms / t.requests : 0;
+	if (row->is_counted && t.requests > 0) {
+		row->requests = t.requests;
+		row->errors = t.errors;
+		row->latency_ms = t.latency_sum_ms / t.requests;
+	}
 	outage = outage_of(v, s, row);
-	if (lapse.why == NULL && t.failing_percent > 0)
-		lapse.why = "many of its requests get a status of 5xx";
+	if (lapse.why == NULL)
+		lapse.why = traffic_fault(&t, v->a);
 	row->state = outage.why != NULL || cert != NULL ? "down"
 		     : lapse.why != NULL		? "partial"
 							: "ready";
@@ -534,6 +555,7 @@ control_route_list(struct control *c)
 	struct cert_finder certs =
 		cert_finder(c->env->state, c->env->now.wall_ns, c->a);
 	struct survey v = survey_of(c->env, c->a);
+	const struct proxy_shared shared = rules_shared(v.state, c->a);
 	const struct service *s;
 	struct control_list l;
 	struct filters f;
@@ -547,11 +569,12 @@ control_route_list(struct control *c)
 		struct fault rules = { 0 };
 
 		if (all.count > 0)
-			rules = rules_fault(&v, s);
+			rules = rules_fault(&v, s, &shared);
 		for (uint32_t i = 0; i < all.count; i++) {
 			struct route_row row = row_of(c, &certs, &v, &all.v[i]);
 
 			row.service = s->spec.name;
+			row.is_counted = i < PROXY_COUNTED_ROUTES;
 			judge(&v, s, rules, &row);
 			put_row(&l, &f, &v, &row);
 		}

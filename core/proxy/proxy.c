@@ -10,6 +10,7 @@
 #include "core/model/host/witness.h"
 #include "core/model/naming.h"
 #include "core/model/rollout.h"
+#include "core/proxy/rules.h"
 
 #define RETRY_NS (10 * NS_PER_S) /* after a task that never served */
 #define BOOT_PATH "/boot.cfg"
@@ -238,43 +239,6 @@ step_tasks(struct controllers *m, struct plan *p, bool wanted)
 
 /* ---- what they are needed for -------------------------------------------- */
 
-/* Without valid users, the proxies keep the route closed. */
-static void
-add_users(struct plan *p, const char *secret, struct proxy_shared *to)
-{
-	owned(buf_fini) struct buf text = { .secret = true };
-	struct err ignored;
-	struct kvs users;
-
-	if (str_empty(secret) || kvs_get(&to->users, secret) != NULL)
-		return;
-	if (proxy_users(p->m->state, secret, &p->arena, &users, &ignored) < 0)
-		users.count = 0;
-	for (uint32_t i = 0; i < users.count; i++)
-		buf_printf(&text, "%s:%s\n", users.v[i].key, users.v[i].value);
-	to->users = kvs_with(&to->users, &p->arena, secret,
-			     arena_strdup(&p->arena, buf_cstr(&text)));
-}
-
-static void
-add_page(struct plan *p, const char *config, struct proxy_shared *to)
-{
-	struct err ignored;
-	const char *text;
-
-	if (!str_empty(config) && kvs_get(&to->pages, config) == NULL &&
-	    proxy_page(p->m->state, config, &p->arena, &text, &ignored) == 0)
-		to->pages = kvs_with(&to->pages, &p->arena, config, text);
-}
-
-static void
-add_files(struct plan *p, const struct route_spec *r, struct proxy_shared *to)
-{
-	add_users(p, r->users, to);
-	for (uint32_t i = 0; i < r->error_pages.count; i++)
-		add_page(p, r->error_pages.v[i].value, to);
-}
-
 static bool
 has_challenge(const struct state *s)
 {
@@ -302,21 +266,14 @@ has_routed_task(const struct state *s)
 }
 
 static bool
-are_wanted(struct plan *p, struct proxy_shared *ret)
+are_wanted(const struct state *s)
 {
-	const struct state *s = p->m->state;
 	bool routed = false, taken = false;
 
 	state_each (struct service, v, s, OBJECT_SERVICE) {
-		struct route_specs all = routes_of(v->spec.endpoint);
-
-		routed |= all.count > 0;
+		routed |= routes_of(v->spec.endpoint).count > 0;
 		taken |= proxy_port_taken(v->spec.endpoint) != 0;
-		for (uint32_t k = 0; k < all.count; k++)
-			add_files(p, &all.v[k], ret);
 	}
-	for (uint32_t i = 0; i < state_cluster(s)->maintenances.count; i++)
-		add_page(p, state_cluster(s)->maintenances.v[i].page, ret);
 	return routed || (!taken && (has_challenge(s) || has_routed_task(s)));
 }
 
@@ -324,9 +281,9 @@ static void
 proxies_step(struct controllers *m, struct plan *p)
 {
 	const struct cluster *c = state_cluster(m->state);
-	struct proxy_shared shared = { 0 };
+	const struct proxy_shared shared = rules_shared(m->state, &p->arena);
+	const bool wanted = are_wanted(m->state);
 	struct cluster *to;
-	const bool wanted = are_wanted(p, &shared);
 
 	readiness_step(p);
 	if (!wanted && c->proxy == NULL)

@@ -7,6 +7,7 @@
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/checks/checks.h"
+#include "core/codec/strings.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/upgrade.h"
 #include "core/model/naming.h"
@@ -69,6 +70,59 @@ rules_of_items(struct net_items items, struct arena *a)
 }
 
 /* ---- on the leader ------------------------------------------------------- */
+
+/* Without valid users, the proxies keep the route closed. */
+static void
+add_users(const struct state *s, const char *secret, struct arena *a,
+	  struct proxy_shared *to)
+{
+	owned(buf_fini) struct buf text = { .secret = true };
+	struct err ignored;
+	struct kvs users;
+
+	if (str_empty(secret) || kvs_get(&to->users, secret) != NULL)
+		return;
+	if (proxy_users(s, secret, a, &users, &ignored) < 0)
+		users.count = 0;
+	for (uint32_t i = 0; i < users.count; i++)
+		buf_printf(&text, "%s:%s\n", users.v[i].key, users.v[i].value);
+	to->users = kvs_with(&to->users, a, secret,
+			     arena_strdup(a, buf_cstr(&text)));
+}
+
+static void
+add_page(const struct state *s, const char *config, struct arena *a,
+	 struct proxy_shared *to)
+{
+	struct err ignored;
+	const char *text;
+
+	if (!str_empty(config) && kvs_get(&to->pages, config) == NULL &&
+	    proxy_page(s, config, a, &text, &ignored) == 0)
+		to->pages = kvs_with(&to->pages, a, config, text);
+}
+
+struct proxy_shared
+rules_shared(const struct state *s, struct arena *a)
+{
+	const struct route_maintenances rests = state_cluster(s)->maintenances;
+	struct proxy_shared ret = { 0 };
+
+	state_each (struct service, v, s, OBJECT_SERVICE) {
+		const struct route_specs all = routes_of(v->spec.endpoint);
+
+		for (uint32_t i = 0; i < all.count; i++) {
+			const struct kvs *pages = &all.v[i].error_pages;
+
+			add_users(s, all.v[i].users, a, &ret);
+			for (uint32_t k = 0; k < pages->count; k++)
+				add_page(s, pages->v[k].value, a, &ret);
+		}
+	}
+	for (uint32_t i = 0; i < rests.count; i++)
+		add_page(s, rests.v[i].page, a, &ret);
+	return ret;
+}
 
 static uint64_t
 wanted_of(enum object_type type, const void *object, struct arena *a)

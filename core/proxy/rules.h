@@ -13,6 +13,10 @@
 /* Returns the digests of a proxy's items, sorted. */
 struct bytes rules_of_items(struct net_items items, struct arena *a);
 
+/* Returns the users and pages that the routes name. The cluster gets a copy in
+ * the leader's next step. */
+struct proxy_shared rules_shared(const struct state *s, struct arena *a);
+
 /* Returns the report of the node's current proxy, or NULL. */
 const struct proxy_news *proxy_news_of(const struct controllers *m,
 				       const char *node_id);

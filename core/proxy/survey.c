@@ -172,9 +172,11 @@ survey_traffic(const struct survey *v, const struct route_spec *r)
 		sum.requests += x->requests;
 		sum.errors += x->errors;
 		sum.latency_sum_ms += x->latency_sum_ms;
-		if (n->status.state == NODE_READY)
-			sum.failing_percent = max_u64(sum.failing_percent,
-						      x->failing_percent);
+		if (n->status.state != NODE_READY)
+			continue;
+		sum.failing_percent =
+			max_u64(sum.failing_percent, x->failing_percent);
+		sum.is_stalled |= x->is_stalled;
 	}
 	return sum;
 }

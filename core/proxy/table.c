@@ -260,19 +260,26 @@ add_draining(struct build *b, const struct net_item *i)
 			      i->task->routes.v[0].port);
 }
 
+/* host is NULL for a backend that routes share. Metrics show the name. */
 static const char *
 name_of(const struct build *b, const struct routed *x,
-	const struct proxy_backend *of)
+	const struct proxy_backend *of, const char *host)
 {
 	owned(buf_fini) struct buf all = { .secret = true };
 
 	model_pack(&route_spec_type, &of->route, &all);
-	buf_printf(&all, "%d %d", of->is_asked, of->is_guarded);
+	buf_printf(&all, "%d %d %s", of->is_asked, of->is_guarded,
+		   host != NULL ? of->site : "");
 	for (uint32_t i = 0; i < of->pages.count; i++)
 		buf_printf(&all, " %s:%s", of->pages.v[i].key,
 			   of->pages.v[i].value);
-	return arena_printf(b->a, "%s.%d.%s", x->s->name, (int)of->route.port,
-			    table_name(b->t, all.p, all.len));
+	return arena_printf(b->a, "%s.%d.%s%s%s", x->s->name,
+			    (int)of->route.port,
+			    table_name(b->t, all.p, all.len),
+			    host == NULL   ? ""
+			    : *host == '*' ? "._"
+					   : ".",
+			    host == NULL ? "" : host + (*host == '*'));
 }
 
 /* A page whose config is missing is left out. */
@@ -292,10 +299,13 @@ pages_of(struct build *b, const struct route_spec *r)
 	return ret;
 }
 
-/* Routes of a service that differ only in names and guards share a backend. */
+/* Routes of a service that differ only in names and guards share a backend,
+ * unless they are counted. */
 static const struct proxy_backend *
-add_backend(struct build *b, const struct routed *x, struct proxy_backend want)
+add_backend(struct build *b, const struct routed *x, struct proxy_backend want,
+	    bool is_counted)
 {
+	const char *host = is_counted ? want.route.host : NULL;
 	const struct route_spec plain = {
 		.port = want.route.port,
 		.protocol = want.route.protocol != ROUTE_H2C
@@ -313,10 +323,12 @@ add_backend(struct build *b, const struct routed *x, struct proxy_backend want)
 	want.pages = pages_of(b, &want.route);
 	want.is_plain = !want.is_asked &&
 			model_equal(&route_spec_type, &want.route, &plain);
-	want.section = want.name = name_of(b, x, &want);
+	want.section = want.name = name_of(b, x, &want, host);
 	to = map_get(&b->t->backend_index, want.name);
-	if (to != NULL)
+	if (to != NULL) {
+		to->is_resting |= want.is_resting;
 		return to;
+	}
 	to = arena_dup(b->a, &want, sizeof(want));
 	add_gates(b, x, to);
 	(void)map_put(&b->t->backend_index, to->name, to);
@@ -352,7 +364,8 @@ add_asked(struct build *b, const struct routed *by, const struct route_spec *r)
 		b->t, arena_printf(b->a, "%s/", name),
 		add_backend(b, x,
 			    (struct proxy_backend){ .route.port = f.port,
-						    .is_asked = true }),
+						    .is_asked = true },
+			    false),
 		arena_printf(b->a, ":%s:%s", x->s->is_stopped ? "" : "w",
 			     buf_cstr(&text)));
 	return name;
@@ -495,6 +508,7 @@ add_route(struct build *b, const struct routed *x, const struct route_spec *r)
 	const char *tls_key, *fields, *text, *instead = "closed";
 	struct guards g = { .maintenance = page_for(b, r) };
 	const struct proxy_backend *to = NULL;
+	const bool rests = x->s->is_stopped || g.maintenance != NULL;
 	bool is_open, waits;
 
 	if (!has_valid_name(r) || is_taken(b, r))
@@ -505,8 +519,11 @@ add_route(struct build *b, const struct routed *x, const struct route_spec *r)
 	if (is_open)
 		to = add_backend(
 			b, x,
-			(struct proxy_backend){
-				.route = *r, .is_guarded = *fields != '\0' });
+			(struct proxy_backend){ .route = *r,
+						.is_guarded = *fields != '\0',
+						.site = route_name(r, b->a),
+						.is_resting = rests },
+			r - x->s->routes.v < PROXY_COUNTED_ROUTES);
 	tls_key = arena_printf(b->a, "tls:%s/", r->host);
 	if (r->tls == ROUTE_TLS_PASSTHROUGH && to != NULL) {
 		table_add_entry(b->t, tls_key, to,
@@ -518,8 +535,7 @@ add_route(struct build *b, const struct routed *x, const struct route_spec *r)
 		table_add_entry(b->t, tls_key, NULL, "decrypt");
 		add_cert(b, r->host, cert_of_route(&b->finder, r));
 	}
-	waits = to != NULL && r->port != 0 && !x->s->is_stopped &&
-		g.maintenance == NULL;
+	waits = to != NULL && r->port != 0 && !rests;
 	text = arena_printf(b->a, "%s%s%s", to == NULL ? instead : "",
 			    flags_of(b, r, waits), fields);
 	table_add_entry(b->t, arena_printf(b->a, "%s/", route_name(r, b->a)),

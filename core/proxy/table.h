@@ -48,6 +48,9 @@ struct proxy_gate {
 		uint64_t since_ms; /* of the first of the misses in a row */
 		bool is_knocked;   /* an answer is awaited */
 		bool is_cut;	   /* its requests were ended */
+		uint64_t begun, answered; /* by HAProxy's last count */
+		bool is_suspect;   /* requests began, and none was answered */
+		uint64_t asked_ms; /* 0: no question is open */
 		bool is_hung;	   /* it accepts, but answers no request */
 	} watch;
 };
@@ -68,6 +71,8 @@ struct proxy_backend {
 	bool is_asked;		 /* by forward auth, not by clients */
 	struct kvs pages;	 /* a status -> the text of its page */
 	LIST_OF(struct proxy_gate *) gates;
+	const char *site; /* the first route that has it: see route_name() */
+	bool is_resting;  /* a route of it answers 503 on purpose */
 };
 
 /* A line of routes.map; see haproxy.cfg. */

@@ -15,11 +15,13 @@
 #include "core/proxy/config.h"
 #include "core/proxy/gates.h"
 #include "core/proxy/rules.h"
+#include "core/proxy/traffic.h"
 #include "exec/os/clock.h"
 #include "exec/os/fs.h"
 #include "net/proxy/master.h"
 #include "net/proxy/probe.h"
 #include "net/proxy/pulse.h"
+#include "net/proxy/question.h"
 #include "net/socket/port_owner.h"
 
 #define CERTS PROXY_DIR "/" PROXY_CERTS
@@ -44,6 +46,9 @@ struct proxy_driver {
 	struct strings retired;
 	struct probes probes;
 	struct pulse pulse;
+	struct questions questions;
+	struct traffic traffic;
+	uint64_t count_ms; /* when the requests are to be counted next */
 	uint64_t apply_ms;	     /* when the worker is to be changed next */
 	struct bytes rules;	     /* of wanted, in its arena */
 	uint64_t told_ms, told_hash; /* of the last report */
@@ -73,14 +78,18 @@ forget(struct proxy_driver *d)
 	proxy_table_free(d->wanted);
 	fs_closep(&d->dir);
 	probes_fini(&d->probes);
+	questions_fini(&d->questions);
 	arena_fini(&d->retired_arena);
-	*d = (struct proxy_driver){ .dir = -1, .began_ms = clock_mono_ms() };
+	*d = (struct proxy_driver){ .dir = -1,
+				    .began_ms = clock_mono_ms(),
+				    .traffic = d->traffic };
 }
 
 void
 proxy_driver_free(struct proxy_driver *d)
 {
 	forget(d);
+	traffic_fini(&d->traffic);
 	mem_free(d);
 }
 
@@ -208,6 +217,19 @@ remove_certs(struct proxy_driver *d, struct arena *a)
 	return true;
 }
 
+/* ---- requests ------------------------------------------------------------ */
+
+static void
+count_requests(struct proxy_driver *d)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct stats all;
+
+	if (d->running != NULL &&
+	    stats_read(master_ask(d->dir, &a, "@1 " STATS_COMMAND), &a, &all))
+		traffic_count(&d->traffic, d->running, all, clock_mono_ms());
+}
+
 /* ---- reloads ------------------------------------------------------------- */
 
 /* Returns whether another program listens on a port that HAProxy needs. */
@@ -271,6 +293,7 @@ reload(struct proxy_driver *d, struct arena *a)
 	proxy_reloaded(d->wanted, &h);
 	set_running(d, d->wanted);
 	pulse_after_reload(&d->pulse);
+	traffic_reloaded(&d->traffic);
 	d->serves = true;
 	d->owes_reload = false;
 	d->retired = (struct strings){ 0 };
@@ -326,8 +349,10 @@ apply(struct proxy_driver *d, struct arena *a)
 	d->owes_reload |=
 		d->running != NULL && proxy_needs_reload(d->wanted, d->running);
 	reloads = d->owes_reload && d->reload_ms <= clock_mono_ms();
-	if (reloads)
+	if (reloads) {
+		count_requests(d);
 		reload(d, a);
+	}
 	if (d->running != NULL && d->sweep_ms <= clock_mono_ms())
 		sweep(d, a);
 	if (d->running != NULL)
@@ -365,6 +390,14 @@ work(struct proxy_driver *d, struct arena *a)
 	if (d->apply_ms <= clock_mono_ms())
 		apply(d, a);
 	cut_lost(d);
+	if (d->count_ms <= clock_mono_ms()) {
+		count_requests(d);
+		questions_step(&d->questions, d->wanted);
+		d->count_ms = clock_mono_ms() + TRAFFIC_COUNT_MS;
+		if (gates_settle(d->wanted))
+			d->apply_ms = 0;
+	}
+	wake_at(d, d->count_ms);
 	wake_at(d, d->serves ? min_u64(d->apply_ms, d->pulse.look_ms)
 			     : d->apply_ms);
 }
@@ -452,6 +485,7 @@ proxy_driver_step(struct proxy_driver *d, struct arena *a,
 	if (d->running != NULL)
 		describe(d, a, ret);
 	pulse_describe(&d->pulse, ret);
+	traffic_describe(&d->traffic, a, &ret->news);
 	if (!is_worth_telling(d, *ret, a))
 		ret->task_id = NULL;
 	return d->next_ms;

@@ -1,9 +1,7 @@
 /* pulse.c - see pulse.h. */
 #include "net/proxy/pulse.h"
 
-#include <errno.h>
 #include <netinet/in.h>
-#include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
 
@@ -13,6 +11,7 @@
 #include "exec/os/fs.h"
 #include "net/netlink/inet.h"
 #include "net/proxy/master.h"
+#include "net/socket/knock.h"
 
 #define LOOK_MS 10000
 #define STRAY_LOOK_MS 20
@@ -36,38 +35,22 @@ expects_proxy_protocol(const struct proxy_settings *s)
 	return false;
 }
 
-static bool
-is_ready(int fd, short events, uint64_t until_ms)
-{
-	struct pollfd p = { fd, .events = events };
-
-	return poll(&p, 1,
-		    (int)(until_ms - min_u64(clock_mono_ms(), until_ms))) == 1;
-}
-
 /* The kernel accepts the connection for a proxy that hangs. If it does not, the
  * cause may be a firewall, which is the subject of another check. */
 static enum check_outcome
 ask(const struct proxy_table *t, uint64_t patience_ms)
 {
-	const struct sockaddr_in to = { AF_INET, htons(PROXY_HTTP_PORT),
-					.sin_addr.s_addr =
-						htonl(INADDR_LOOPBACK) };
 	const char *request = expects_proxy_protocol(t->settings)
 				      ? "PROXY UNKNOWN\r\n" REQUEST
 				      : REQUEST;
 	const uint64_t until_ms = clock_mono_ms() + patience_ms;
 	own_fd int fd =
-		socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+		knock_with(INADDR_LOOPBACK, PROXY_HTTP_PORT, request, until_ms);
 	char answer[512] = "";
 
-	if (fd < 0 ||
-	    (connect(fd, (const struct sockaddr *)&to, sizeof(to)) < 0 &&
-	     errno != EINPROGRESS) ||
-	    !is_ready(fd, POLLOUT, until_ms) ||
-	    send(fd, request, strlen(request), MSG_NOSIGNAL) < 0)
+	if (fd < 0)
 		return CHECK_NOT_RUN;
-	if (is_ready(fd, POLLIN, until_ms))
+	if (knock_has_answer(fd, until_ms))
 		(void)recv(fd, answer, sizeof(answer) - 1, 0);
 	return str_starts(answer, "HTTP/1.") ? CHECK_PASSED : CHECK_MISSED;
 }

@@ -87,3 +87,35 @@ knock_end(struct knock *k)
 	if (k->fd >= 0)
 		finish(k, -ETIMEDOUT);
 }
+
+static bool
+is_ready(int fd, short events, uint64_t until_ms)
+{
+	struct pollfd p = { fd, .events = events };
+
+	return poll(&p, 1,
+		    (int)(until_ms - min_u64(clock_mono_ms(), until_ms))) == 1;
+}
+
+int
+knock_with(uint32_t address, uint16_t port, const char *text, uint64_t until_ms)
+{
+	const struct sockaddr_in to = { AF_INET, htons(port),
+					.sin_addr.s_addr = htonl(address) };
+	own_fd int fd =
+		socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
+	if (fd < 0 ||
+	    (connect(fd, (const struct sockaddr *)&to, sizeof(to)) < 0 &&
+	     errno != EINPROGRESS) ||
+	    !is_ready(fd, POLLOUT, until_ms) ||
+	    send(fd, text, strlen(text), MSG_NOSIGNAL) < 0)
+		return -1;
+	return fs_take(&fd);
+}
+
+bool
+knock_has_answer(int fd, uint64_t until_ms)
+{
+	return is_ready(fd, POLLIN, until_ms);
+}

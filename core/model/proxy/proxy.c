@@ -63,7 +63,8 @@ LOCAL_TYPE(route_traffic, "RouteTraffic",
 	U64(requests, "Requests", 2, 0),
 	U64(errors, "Errors", 3, 0),
 	U64(latency_sum_ms, "LatencySumMs", 4, 0),
-	U64(failing_percent, "FailingPercent", 5, 0));
+	U64(failing_percent, "FailingPercent", 5, 0),
+	BOOL(is_stalled, "Stalled", 6, 0));
 #undef THIS
 
 #define THIS struct proxy_news

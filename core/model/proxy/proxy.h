@@ -88,12 +88,17 @@ int proxy_check_trusted(const char *text, struct err *e);
 struct proxy_service *proxy_service_of(const struct service *s,
 				       struct arena *a);
 
+/* HAProxy counts requests by backend. So many routes of a service have their
+ * own; the others share one if they can. */
+#define PROXY_COUNTED_ROUTES 64
+
 /* The requests of a route at one proxy. */
 struct route_traffic {
 	const char *route; /* see route_name() */
 	/* Of the last hour. Errors are answers of 5xx. */
 	uint64_t requests, errors, latency_sum_ms;
 	uint64_t failing_percent; /* of the latest; 0: it does not fail */
+	bool is_stalled; /* visitors give up, and none gets an answer */
 };
 
 /* The report of the feature: what the leader keeps only in memory. */

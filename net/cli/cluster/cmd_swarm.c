@@ -8,6 +8,7 @@
 #include "net/cli/cluster/backup.h"
 #include "net/cli/cluster/cluster.h"
 #include "net/cli/rows.h"
+#include "net/cli/service/route_wait.h"
 #include "net/cli/tree.h"
 #include "net/cli/wait.h"
 
@@ -357,6 +358,19 @@ data_port(struct cli *cli, const struct parsed *p)
 			    (unsigned long long)flag_u64(p, "data-path-port"));
 }
 
+static bool
+changes_rules(const struct parsed *p)
+{
+	static const char *const flags[] = { "proxy-log", "proxy-metrics",
+					     "proxy-protocol", "proxy-raw-urls",
+					     "trusted-proxy" };
+
+	for (size_t i = 0; i < ARRAY_LEN(flags); i++)
+		if (flag_given(p, flags[i]))
+			return true;
+	return false;
+}
+
 static int
 cmd_update(struct cli *cli, const struct parsed *p)
 {
@@ -389,7 +403,7 @@ cmd_update(struct cli *cli, const struct parsed *p)
 	if (rc != 0)
 		return cli_fail_err(cli, &e);
 	cluster_put_unlock_key(cli, key);
-	return CLI_OK;
+	return changes_rules(p) ? route_wait_rules(cli, NULL) : CLI_OK;
 }
 
 /* clang-format off */

@@ -12,6 +12,7 @@
 #include "net/cli/rows.h"
 #include "net/cli/service/progress.h"
 #include "net/cli/service/edit.h"
+#include "net/cli/service/route_wait.h"
 #include "net/cli/service/text.h"
 #include "net/cli/text_file.h"
 #include "net/cli/tree.h"
@@ -190,7 +191,10 @@ cmd_secret_update(struct cli *cli, const struct parsed *p)
 	if (r < 0)
 		return cli_fail_err(cli, &e);
 	fprintf(cli->out, "%s\n", cli_clean(&cli->arena, p->args.v[0]));
-	return follow(cli, p, &answer);
+	r = follow(cli, p, &answer);
+	return r != CLI_OK || flag_bool(p, "detach")
+		       ? r
+		       : route_wait_rules(cli, o.spec.name);
 }
 
 /* ---- ls -------------------------------------------------------------- */

@@ -14,18 +14,20 @@
 
 /* Returns the first route that has this verdict, or NULL. */
 static const json_t *
-find(const json_t *list, const struct strings *services, const char *verdict)
+find(const struct route_wait *r, const json_t *list,
+     const struct strings *services, const char *verdict)
 {
+	const char *field = services != NULL ? "Verdict" : "Rules";
 	const json_t *row;
 	size_t i;
 
 	json_array_foreach(list, i, row)
 	{
-		if (services == NULL
-			    ? str_eq(tree_str(row, "Rules"), verdict)
-			    : str_eq(tree_str(row, "Verdict"), verdict) &&
-				      strings_has(services,
-						  tree_str(row, "Service")))
+		if (str_eq(tree_str(row, field), verdict) &&
+		    (services == NULL ||
+		     strings_has(services, tree_str(row, "Service"))) &&
+		    (r->users == NULL ||
+		     str_eq(tree_str(row, "Spec.Users"), r->users)))
 			return row;
 	}
 	return NULL;
@@ -52,9 +54,9 @@ static int
 judge(struct route_wait *r, struct wait *w, const json_t *list,
       const struct strings *services)
 {
-	const json_t *failed = find(list, services, ROUTE_FAILS);
-	const json_t *waits = find(list, services, ROUTE_WAITS);
-	const json_t *warns = find(list, services, ROUTE_WARNS);
+	const json_t *failed = find(r, list, services, ROUTE_FAILS);
+	const json_t *waits = find(r, list, services, ROUTE_WAITS);
+	const json_t *warns = find(r, list, services, ROUTE_WARNS);
 	const bool is_late = w->is_late || w->now_ns - r->began_ns >= WAIT_NS;
 
 	if (failed == NULL || r->failed_ns == 0)
@@ -110,10 +112,11 @@ poll_rules(struct wait *w, struct err *e)
 }
 
 int
-route_wait_rules(struct cli *cli)
+route_wait_rules(struct cli *cli, const char *users)
 {
 	struct rules_wait w = { .wait = { cli, poll_rules,
-					  .see = "swarm route ls" } };
+					  .see = "swarm route ls" },
+				.routes.users = users };
 
 	return wait_run(&w.wait, WAIT_BY_SIGNAL);
 }

@@ -181,10 +181,10 @@ enum {
 	PROXIES,
 	CERT,
 	STATE,
+	REASON,
 	REQUESTS,
 	ERRORS,
-	LATENCY,
-	REASON
+	LATENCY
 };
 
 static const struct column columns[] = {
@@ -195,10 +195,10 @@ static const struct column columns[] = {
 	[PROXIES] = { "Proxies", "PROXIES", NULL, 0 },
 	[CERT] = { "Certificate", "CERTIFICATE", NULL, 0 },
 	[STATE] = { "State", "STATE", NULL, 0 },
+	[REASON] = { "Reason", "REASON", NULL, 0 },
 	[REQUESTS] = { "Requests", "REQUESTS/H", NULL, 0 },
 	[ERRORS] = { "Errors", "5XX/H", NULL, 0 },
 	[LATENCY] = { "Latency", "LATENCY", NULL, 0 },
-	[REASON] = { "Reason", "REASON", NULL, 0 },
 };
 
 static const char *
@@ -214,14 +214,16 @@ add_route(struct table *t, const json_t *row)
 	const char **cell = table_row(t);
 
 	for (size_t i = 0; i < ARRAY_LEN(columns); i++)
-		cell[i] = i == TASKS || i == PROXIES || i == REQUESTS ||
-					  i == ERRORS
+		cell[i] = i == TASKS || i == PROXIES
 				  ? number_of(t, row, columns[i].field)
 				  : tree_str(row, columns[i].field);
-	cell[LATENCY] = tree_i64(row, "Requests") == 0
-				? ""
-				: arena_printf(&t->cli->arena, "%sms",
-					       number_of(t, row, "LatencyMs"));
+	if (tree_bool(row, "Counted")) {
+		cell[REQUESTS] = number_of(t, row, "Requests");
+		cell[ERRORS] = number_of(t, row, "Errors");
+	}
+	if (tree_i64(row, "Requests") > 0)
+		cell[LATENCY] = arena_printf(&t->cli->arena, "%sms",
+					     number_of(t, row, "LatencyMs"));
 	cell[TARGET] = str_or(arena_printf(&t->cli->arena, "%s%s",
 					   tree_str(row, "Spec.Redirect"),
 					   tree_str(row, "Spec.RedirectPath")),
@@ -248,7 +250,7 @@ send_maintenance(struct cli *cli, const char *method, const char *path,
 
 	if (cli_ask(cli, method, path, body, &answer, &e) != 0)
 		return cli_fail_err(cli, &e);
-	return route_wait_rules(cli);
+	return route_wait_rules(cli, NULL);
 }
 
 static int

@@ -223,7 +223,7 @@ const routesView = () => [
 		Tasks: (r) => r.Tasks,
 		Proxies: (r) => r.Proxies,
 		'Requests/h': (r) => r.Requests,
-		'5xx/h': (r) => toned(r.Errors === '0' ? 'quiet' : 'warn', r.Errors),
+		'5xx/h': (r) => toned(!Number(r.Errors) ? 'quiet' : 'warn', r.Errors),
 		Latency: (r) => r.Latency,
 		Certificate: (r) => r.Certificate,
 		Reason: (r) => r.Reason,

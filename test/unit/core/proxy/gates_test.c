@@ -115,3 +115,23 @@ T(nobody_waits_long_for_the_requests_of_a_task_that_stops)
 	OK(!drain_is_over(&d, request, 10999));
 	OK(drain_is_over(&d, request, 11000));
 }
+
+T(a_task_hangs_if_it_answers_neither_requests_nor_the_question)
+{
+	owned(pair_fini) struct pair p;
+
+	pair_init(&p);
+	(void)knock(&p, 0, 0);
+	for (size_t i = 0; i < ARRAY_LEN(p.all); i++) {
+		gate_note_requests(p.all[i], 3, 0);
+		gate_note_question(p.all[i], false, p.now_ms);
+		gate_note_question(p.all[i], i == 0, p.now_ms + 20000);
+	}
+	EQ(knock(&p, 0, 0).status.hung.count, 1);
+	OK(p.gates[0].is_open && !p.gates[1].is_open);
+	gate_note_requests(p.all[1], 0, 0);
+	EQ(knock(&p, 0, 0).status.hung.count, 1);
+	gate_note_question(p.all[1], true, p.now_ms);
+	EQ(knock(&p, 0, 0).status.hung.count, 0);
+	OK(p.gates[1].is_open);
+}

@@ -1,0 +1,34 @@
+/*
+ * traffic.h - what one proxy concludes from HAProxy's counters: each route's
+ * requests of the last hour, and whether the route fails its visitors. Pure.
+ *
+ * It fails if many requests get a status of 5xx for some time, and it stalls if
+ * visitors give up while its tasks answer none. Later answers end both.
+ */
+#ifndef CORE_PROXY_TRAFFIC_H
+#define CORE_PROXY_TRAFFIC_H
+
+#include "core/proxy/stats.h"
+#include "core/proxy/table.h"
+
+#define TRAFFIC_COUNT_MS 10000 /* between two counts */
+
+struct site;
+
+/* Begins as zeros. */
+struct traffic {
+	struct arena arena;
+	LIST_OF(struct site) sites; /* sorted; only those that had requests */
+};
+
+/* Takes the counters of the worker that runs t. Tells t's gates theirs. */
+void traffic_count(struct traffic *tr, struct proxy_table *t, struct stats all,
+		   uint64_t now_ms);
+/* A new worker counts from 0. */
+void traffic_reloaded(struct traffic *tr);
+/* The names in ret are valid until the next count. */
+void traffic_describe(const struct traffic *tr, struct arena *a,
+		      struct proxy_news *ret);
+void traffic_fini(struct traffic *tr);
+
+#endif

@@ -1,0 +1,23 @@
+/* question.h - asks tasks that seem to hang for an answer by HTTP; see
+ * core/proxy/gates.h. */
+#ifndef NET_PROXY_QUESTION_H
+#define NET_PROXY_QUESTION_H
+
+#include "net/proxy/probe.h"
+
+#define QUESTIONS_MAX 32
+
+/* Those that wait for an answer. Begins as zeros. */
+struct questions {
+	struct question {
+		char gate[PROBE_KEY_MAX];
+		int fd;
+	} v[QUESTIONS_MAX];
+	size_t count;
+};
+
+/* Notes the answers, and asks the next gates. Blocks only for a moment. */
+void questions_step(struct questions *q, struct proxy_table *t);
+void questions_fini(struct questions *q);
+
+#endif

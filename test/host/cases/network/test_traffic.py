@@ -1,0 +1,89 @@
+"""What the proxies count, and the problems that only requests reveal."""
+import json
+import os
+import signal
+import socket
+
+import routes
+from cluster import Cluster
+from node import Meanwhile, check, check_in, long, wait_for
+from test_checks import problem, wait_well
+
+URL = "https://shop.localhost/"
+
+
+def rows(m):
+    return {r["URL"]: r for r in m.ask("GET", "/routes").json()}
+
+
+def call(m, path, seconds):
+    """Calls as a visitor who gives up."""
+    client = routes.Client(m, URL + path)
+    try:
+        client.connect()
+        client.sock.settimeout(seconds)
+        return client.ask().status
+    except socket.timeout:
+        return None
+    finally:
+        client.close()
+
+
+class Visits(Meanwhile):
+    def __init__(self, *how):
+        super().__init__()
+        self.how = how
+
+    def run(self):
+        while not self.done.wait(0.2):
+            call(*self.how)
+
+
+@long
+def test_each_route_has_its_own_figures_from_all_hosts():
+    with Cluster(1, 1) as c:
+        m = routes.prepare(c)
+        routes.app(m, "web", "shop.localhost:8000", "blog.localhost:8000")
+        routes.wait_ready(m)
+        for h in c.hosts:
+            for path in ("sleep/0.3", "sleep/0.3", "sleep/0.3", "status/500"):
+                routes.get(h, URL + path)
+        m.swarm("update", "--proxy-metrics", "8404")  # it takes a reload
+        routes.get(m, "https://blog.localhost/")
+        wait_for("all are counted", lambda: [
+            (r["Requests"], r["Errors"]) for _, r in sorted(rows(m).items())
+        ] == [(1, 0), (8, 2)])
+        check(220 <= rows(m)[URL[:-1]]["LatencyMs"] < 2000, rows(m))
+        listed = m.swarm("route", "ls", "-f", "host=shop", "--format", "json")
+        check(json.loads(listed)["Requests"] == "8", listed)
+        check_in('.blog.localhost"}', m.inside("curl", "-s", "127.0.0.1:8404/metrics"))
+
+
+@long
+def test_errors_are_a_problem_until_requests_succeed():
+    with Cluster(1) as c:
+        m = routes.prepare(c)
+        routes.app(m, "web", "shop.localhost:8000")
+        routes.wait_ready(m)
+        for path, cause in (("status/500", "100% of its latest requests"),
+                            ("sleep/100", "visitors give up")):
+            with Visits(m, path, 0.5):
+                check_in(cause, problem(m, "route-failing")["Cause"])
+            check(rows(m)[URL[:-1]]["State"] == "partial", rows(m))
+            with Visits(m, "", 5):
+                wait_well(m)
+
+
+@long
+def test_a_task_that_hangs_gets_no_requests_until_it_answers():
+    with Cluster(1) as c:
+        m = routes.prepare(c)
+        routes.app(m, "web", "shop.localhost:8000", flags=("--replicas", "2"), count=2)
+        routes.wait_ready(m)
+        pid = m.outer_pid(int(m.inside("pgrep", "-n", "-x", "python3")))
+        os.kill(pid, signal.SIGSTOP)
+        with Visits(m, "", 1):
+            check_in("answers no request", problem(m, "task-unreachable")["Cause"])
+        check(all(call(m, "", 20) == 200 for _ in range(10)), "it gets requests")
+        os.kill(pid, signal.SIGCONT)
+        wait_well(m)
