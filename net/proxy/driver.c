@@ -18,6 +18,7 @@
 #include "core/proxy/traffic.h"
 #include "exec/os/clock.h"
 #include "exec/os/fs.h"
+#include "net/netlink/tcp.h"
 #include "net/proxy/master.h"
 #include "net/proxy/probe.h"
 #include "net/proxy/pulse.h"
@@ -48,9 +49,9 @@ struct proxy_driver {
 	struct pulse pulse;
 	struct questions questions;
 	struct traffic traffic;
-	uint64_t count_ms; /* when the requests are to be counted next */
-	uint64_t apply_ms;	     /* when the worker is to be changed next */
-	struct bytes rules;	     /* of wanted, in its arena */
+	uint64_t count_ms;  /* when the requests are to be counted next */
+	uint64_t apply_ms;  /* when the worker is to be changed next */
+	struct bytes rules; /* of wanted, in its arena */
 	uint64_t told_ms, told_hash; /* of the last report */
 };
 
@@ -364,16 +365,21 @@ apply(struct proxy_driver *d, struct arena *a)
 		d->apply_ms = max_u64(d->reload_ms, clock_mono_ms() + POLL_MS);
 }
 
+/* After a reset, HAProxy tries another task where it may, or else answers 502.
+ * Its own command closes the clients' connections without an answer. */
 static void
 cut_lost(struct proxy_driver *d)
 {
+	struct err ignored;
+
 	for (uint32_t i = 0; i < d->wanted->gates.count; i++) {
 		struct proxy_gate *g = d->wanted->gates.v[i];
 
-		if (gate_is_lost(g)) {
+		if (!gate_is_lost(g))
+			continue;
+		if (nl_tcp_abort(g->address, g->port, &ignored) < 0)
 			master_cut(d->dir, g->server);
-			g->watch.is_cut = true;
-		}
+		g->watch.is_cut = true;
 	}
 }
 

@@ -1,5 +1,6 @@
 """A task with a route is ready when the proxies reach it, and its requests end
 when it is lost."""
+import concurrent.futures
 import time
 
 import routes
@@ -115,3 +116,18 @@ def test_requests_end_with_their_host_but_not_with_its_daemon():
         took = time.monotonic() - began
         print(f"# the WebSocket ended after {took:.1f} s")
         check(took < 60 and in_time(took, 5), f"{took:.1f} s")
+
+
+@long
+def test_a_request_to_a_lost_host_gets_an_answer():
+    """A browser would repeat one whose connection is closed."""
+    with Cluster(1, 1) as c, concurrent.futures.ThreadPoolExecutor(1) as pool:
+        m, w = routes.prepare(c), c.hosts[1]
+        routes.app(m, "web", "shop.localhost:8000",
+                   flags=("--constraint", "node.role==worker"))
+        routes.wait_ready(m)
+        order = pool.submit(routes.get, m, URL + "sleep/1000", body=b"x")
+        wait_for("the task has it", lambda: ".240:" in m.inside(
+            "ss", "-Htn", "state", "established"))
+        w.power_off()
+        check(order.result(60).status == 502, order.result().status)
