@@ -310,6 +310,11 @@ bool agent_is_empty(const struct agent *a);
 /* Returns whether the container of this task runs, and is to go on. */
 bool agent_task_runs(const struct agent *a, const char *task_id);
 
+/* Adds the running tasks of services to o's programs. */
+struct host_check_order;
+void agent_list_programs(const struct agent *a, struct arena *arena,
+			 struct host_check_order *o);
+
 /* The container of this node's proxy; all zero unless it runs, and is to. */
 struct agent_proxy {
 	const char *task_id;

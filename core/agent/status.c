@@ -8,6 +8,7 @@
 #include "core/model/image/pin.h"
 #include "core/model/naming.h"
 #include "core/model/proxy/proxy.h"
+#include "core/protocol/host_check.h"
 
 /* Exit status of a shell, and of our init, for a missing command (POSIX). */
 #define EXIT_NOT_FOUND 127
@@ -148,6 +149,25 @@ agent_task_runs(const struct agent *a, const char *task_id)
 
 	return lt != NULL && lt->r.phase == PHASE_RUNNING &&
 	       !life_is_unwanted(a, lt);
+}
+
+/* In a terminal, a shell stops its jobs on purpose. */
+void
+agent_list_programs(const struct agent *a, struct arena *arena,
+		    struct host_check_order *o)
+{
+	for (size_t i = 0; i < a->count; i++) {
+		const struct local_task *lt = a->tasks[i];
+		const struct container_spec *c = lt->task->spec.container;
+
+		if (lt->r.phase == PHASE_RUNNING && !life_is_unwanted(a, lt) &&
+		    !str_empty(lt->task->service_id) && c != NULL && !c->tty)
+			*array_push(&o->programs, arena) =
+				(struct checked_program){
+					task_name(lt->task, arena),
+					.pid = lt->r.container.pid
+				};
+	}
 }
 
 struct agent_proxy

@@ -11,6 +11,7 @@
 #define PROBLEM_HOST_UNFIT "host-unfit"
 #define PROBLEM_PORT_BLOCKED "port-blocked"
 #define PROBLEM_OVERLAY_BROKEN "overlay-broken"
+#define PROBLEM_TASK_STOPPED "task-stopped"
 
 #define CHECKS_MAX 16	    /* in a report */
 #define CHECK_TEXT_MAX 2000 /* of a cause or a remedy */
@@ -81,6 +82,8 @@ struct check_verdict words_of_ports(const struct ports_verdict *v,
 				    const struct firewall *f,
 				    const char *peer_id, struct arena *a);
 struct check_verdict words_of_ingress(const struct firewall *f,
+				      struct arena *a);
+struct check_verdict words_of_stopped(const struct host_check_result *r,
 				      struct arena *a);
 struct check_verdict words_of_lost_route(const char *route, struct arena *a);
 /* Has no cause if all responsive peers are reached. */

@@ -14,6 +14,7 @@
 #define ECHOES_MS 10000
 /* Between two tries that may take all of their patience each time. */
 #define SLOW_MS 14000
+#define EARLY_MS 1000 /* a check that is due so soon goes along with a run */
 #define CLOCK_SLACK_MS 5000
 #define ROUTE_MAX 96
 
@@ -26,14 +27,14 @@ struct local_check {
 };
 
 struct node_checks {
-	struct local_check host, ports, overlay;
+	struct local_check host, ports, overlay, programs;
 	struct port_histories histories;
 	bool is_urgent;
 	char held[IP_TEXT_MAX]; /* the floating address */
 	char route[ROUTE_MAX];	/* the last default route */
 
 	/* The run that the driver has, or had last. */
-	bool runs, peer_has_sent;
+	bool runs, peer_has_sent, checks_programs;
 	uint64_t began_ms, slow_ms;
 	struct arena run_arena;
 	struct host_check_order order;
@@ -49,14 +50,17 @@ struct node_checks {
 
 static const char *const names[] = { [CHECK_HOST] = PROBLEM_HOST_UNFIT,
 				     [CHECK_PORTS] = PROBLEM_PORT_BLOCKED,
-				     [CHECK_OVERLAY] = PROBLEM_OVERLAY_BROKEN };
+				     [CHECK_OVERLAY] = PROBLEM_OVERLAY_BROKEN,
+				     [CHECK_PROGRAMS] = PROBLEM_TASK_STOPPED };
 
 static struct local_check *
 check_of(struct node_checks *self, enum check_kind kind)
 {
 	struct local_check *const all[] = { [CHECK_HOST] = &self->host,
 					    [CHECK_PORTS] = &self->ports,
-					    [CHECK_OVERLAY] = &self->overlay };
+					    [CHECK_OVERLAY] = &self->overlay,
+					    [CHECK_PROGRAMS] =
+						    &self->programs };
 
 	return all[kind];
 }
@@ -208,6 +212,11 @@ begin_run(struct feature_node *n)
 			(is_slow || ports_rely_on_peer(&self->histories));
 	if (n->has_networks && agent_proxy(n->agent).serves)
 		o.ingress = view_mesh(n->view).leg;
+	self->checks_programs =
+		evidence_due_ms(&self->programs.evidence, CHECK_PROGRAMS) <=
+		n->now.mono_ms + EARLY_MS;
+	if (self->checks_programs)
+		agent_list_programs(n->agent, n->arena, &o);
 	if (is_slow && n->controllers != NULL)
 		list_down_hosts(n, &o);
 	if (is_slow)
@@ -299,6 +308,17 @@ judge_ports(struct feature_node *n, const struct host_check_result *r)
 }
 
 static void
+judge_programs(struct feature_node *n, const struct host_check_result *r)
+{
+	struct check_verdict failure = { 0 };
+
+	if (r->stopped.count > 0)
+		failure = words_of_stopped(r, n->arena);
+	note(n, CHECK_PROGRAMS,
+	     r->stopped.count > 0 ? CHECK_MISSED : CHECK_PASSED, &failure);
+}
+
+static void
 take_down_hosts(struct feature_node *n, const struct host_check_result *r)
 {
 	struct node_checks *self = n->self;
@@ -339,6 +359,8 @@ checks_take_result(struct feature_node *n, const void *event)
 	note(n, CHECK_HOST, failure.cause != NULL ? CHECK_MISSED : CHECK_PASSED,
 	     &failure);
 	judge_ports(n, r);
+	if (self->checks_programs)
+		judge_programs(n, r);
 	take_down_hosts(n, r);
 }
 
@@ -363,14 +385,16 @@ is_on(const struct feature_node *n)
 	       n->agent != NULL && n->has_containers;
 }
 
-/* One run has the checks of the host and of the ports. */
+/* One run has the checks of the host, the ports and the programs. */
 static uint64_t
 run_due_ms(const struct node_checks *self)
 {
 	if (self->runs)
 		return UINT64_MAX;
-	return min_u64(evidence_due_ms(&self->host.evidence, CHECK_HOST),
-		       evidence_due_ms(&self->ports.evidence, CHECK_PORTS));
+	return min_u64(
+		min_u64(evidence_due_ms(&self->host.evidence, CHECK_HOST),
+			evidence_due_ms(&self->ports.evidence, CHECK_PORTS)),
+		evidence_due_ms(&self->programs.evidence, CHECK_PROGRAMS));
 }
 
 static uint64_t

@@ -78,6 +78,13 @@ find_port_blocked(const struct search *s, const void *object,
 	return find_failure(s, object, PROBLEM_PORT_BLOCKED, ret);
 }
 
+static bool
+find_task_stopped(const struct search *s, const void *object,
+		  struct problem *ret)
+{
+	return find_failure(s, object, PROBLEM_TASK_STOPPED, ret);
+}
+
 /* Both ends see a broken path. It is the problem of the end that has more of
  * them, so one bad host makes one problem. */
 static bool
@@ -195,6 +202,7 @@ const struct finder checks_problems[] = {
 	{ 202, PROBLEM_HOST_UNFIT, OBJECT_NODE, find_host_unfit },
 	{ 204, PROBLEM_PORT_BLOCKED, OBJECT_NODE, find_port_blocked },
 	{ 206, PROBLEM_OVERLAY_BROKEN, OBJECT_NODE, find_overlay_broken },
+	{ 207, PROBLEM_TASK_STOPPED, OBJECT_NODE, find_task_stopped },
 	{ 208, "clock-wrong", OBJECT_NODE, find_clock_wrong },
 	{ 435, "checks-overdue", OBJECT_NODE, find_checks_overdue },
 	{ 0 },
@@ -267,7 +275,7 @@ const struct promise checks_promises[] = {
 	{ "host", OBJECT_NODE, "it can run tasks",
 	  "its runtime, sysctls, routes and clock", host_proved,
 	  { PROBLEM_HOST_DOWN, PROBLEM_HOST_UNFIT, PROBLEM_DISK_FULL,
-	    "clock-wrong", "checks-overdue" } },
+	    PROBLEM_TASK_STOPPED, "clock-wrong", "checks-overdue" } },
 	{ "ports", OBJECT_NODE, "its ports answer from outside",
 	  "a connection begun from outside", ports_proved,
 	  { PROBLEM_HOST_DOWN, PROBLEM_PORT_BLOCKED, "checks-overdue" } },

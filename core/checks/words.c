@@ -41,6 +41,22 @@ words_of_lost_route(const char *route, struct arena *a)
 	};
 }
 
+struct check_verdict
+words_of_stopped(const struct host_check_result *r, struct arena *a)
+{
+	const struct checked_program *first = &r->stopped.v[0];
+
+	return (struct check_verdict){
+		.cause = arena_printf(
+			a, "%.200s on {0} is stopped by a signal%s",
+			first->task,
+			r->stopped.count > 1 ? ", and other tasks are, too"
+					     : ""),
+		.remedy = arena_printf(a, "on {0}: kill -CONT %.1500s",
+				       first->stopped)
+	};
+}
+
 /* ---- firewalls ----------------------------------------------------------- */
 
 /* Packets that a firewall must accept: those to a port of the host, or those on

@@ -12,12 +12,13 @@
 #include "core/codec/type.h"
 
 enum check_kind {
-	CHECK_HOST,    /* its settings, its runtime and its routes */
-	CHECK_PORTS,   /* connections from outside reach its open ports */
-	CHECK_OVERLAY, /* packets of each size reach the other hosts */
-	CHECK_DISK,    /* the disk of the volumes takes a write */
-	CHECK_PROXY,   /* the proxy answers a request */
-	CHECK_TASK,    /* the proxy can connect to a task */
+	CHECK_HOST,	/* its settings, its runtime and its routes */
+	CHECK_PORTS,	/* connections from outside reach its open ports */
+	CHECK_OVERLAY,	/* packets of each size reach the other hosts */
+	CHECK_PROGRAMS, /* no signal has stopped that of a task */
+	CHECK_DISK,	/* the disk of the volumes takes a write */
+	CHECK_PROXY,	/* the proxy answers a request */
+	CHECK_TASK,	/* the proxy can connect to a task */
 	CHECK_KIND_COUNT,
 };
 

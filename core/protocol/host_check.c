@@ -15,6 +15,13 @@ LOCAL_TYPE(checked_port, "CheckedPort",
 	BOOL(has_visitor, "HasVisitor", 7, 0));
 #undef THIS
 
+#define THIS struct checked_program
+LOCAL_TYPE(checked_program, "CheckedProgram",
+	STRING(task, "Task", 1, 0),
+	I64(pid, "PID", 2, 0),
+	STRING(stopped, "Stopped", 3, 0));
+#undef THIS
+
 #define THIS struct host_check_order
 TYPE(host_check_order, "HostCheckOrder",
 	U64(nonce, "Nonce", 1, 0),
@@ -26,7 +33,8 @@ TYPE(host_check_order, "HostCheckOrder",
 	BOOL(has_tasks, "HasTasks", 7, 0),
 	STRING(ingress, "Ingress", 8, 0),
 	STRINGS(down_hosts, "DownHosts", 9, 0),
-	U64(patience_ms, "PatienceMs", 10, 0));
+	U64(patience_ms, "PatienceMs", 10, 0),
+	LIST(programs, "Programs", 11, 0, checked_program));
 #undef THIS
 
 #define THIS struct foreign_chain
@@ -55,6 +63,7 @@ TYPE(host_check_result, "HostCheckResult",
 	BOOL(misses_ingress, "MissesIngress", 5, 0),
 	STRING(default_route, "DefaultRoute", 6, 0),
 	STRUCT(firewall, "Firewall", 7, 0, firewall),
-	STRINGS(open_hosts, "OpenHosts", 8, 0));
+	STRINGS(open_hosts, "OpenHosts", 8, 0),
+	LIST(stopped, "Stopped", 9, 0, checked_program));
 #undef THIS
 /* clang-format on */

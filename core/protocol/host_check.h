@@ -34,6 +34,13 @@ struct checked_port {
 	bool has_visitor;   /* a caller outside of the cluster got an answer */
 };
 
+/* The first process of a task. */
+struct checked_program {
+	const char *task; /* its name */
+	int64_t pid;
+	const char *stopped; /* in the result: PIDs, between spaces */
+};
+
 struct host_check_order {
 	uint64_t nonce; /* marks the packets of this run */
 	/* Not empty: this node is only the other host. It sends the SYNs to
@@ -47,6 +54,7 @@ struct host_check_order {
 	const char *ingress;	   /* an address that the proxy must reach */
 	struct strings down_hosts; /* do they accept connections for routes? */
 	uint64_t patience_ms;
+	LIST_OF(struct checked_program) programs;
 };
 
 /* A chain of another program that may drop packets. */
@@ -73,6 +81,7 @@ struct host_check_result {
 	const char *default_route;
 	struct firewall firewall;  /* only after a miss */
 	struct strings open_hosts; /* among down_hosts */
+	LIST_OF(struct checked_program) stopped;
 };
 
 extern const struct type host_check_order_type, host_check_result_type;

@@ -51,4 +51,10 @@ void doctor_check_networks(struct doctor_run *run);
 void doctor_check_kernel(struct doctor_run *run);
 void doctor_check_cgroups_writable(struct doctor_run *run);
 
+/* ---- programs.c ---------------------------------------------------------- */
+
+/* pid is a container's first process. If its program or its supervisor is
+ * stopped, returns the PIDs of all its stopped processes; else NULL. */
+const char *doctor_stopped_processes(int64_t pid, struct arena *a);
+
 #endif

@@ -96,6 +96,18 @@ check_files(struct routine *x)
 	doctor_check_cgroups_writable(&x->run);
 }
 
+static void
+check_programs(struct routine *x)
+{
+	for (uint32_t i = 0; i < x->order.programs.count; i++) {
+		struct checked_program p = x->order.programs.v[i];
+
+		p.stopped = doctor_stopped_processes(p.pid, &x->run.arena);
+		if (p.stopped != NULL)
+			*array_push(&x->result.stopped, &x->run.arena) = p;
+	}
+}
+
 /* A port that is forwarded shows what the firewall does. Without one, its rules
  * can only be read. */
 static void
@@ -153,6 +165,7 @@ run(void *ctx)
 		nl_close(x->run.host);
 	}
 	check_files(x);
+	check_programs(x);
 	keep_problems(x);
 	x->config.tell(x->config.ctx, &x->result);
 	arena_fini(&x->run.arena);
