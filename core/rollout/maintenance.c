@@ -110,6 +110,25 @@ maintenance_resume(struct upkeep_report *r, bool is_pending)
 		r->state = UPKEEP_READY;
 }
 
+uint64_t
+maintenance_silence(uint64_t silent_ms, const struct trial_look *l)
+{
+	if (l->was_answered)
+		return 0;
+	if (l->is_blocked || l->took_ms > 2 * l->planned_ms)
+		return silent_ms;
+	return silent_ms + l->planned_ms -
+	       min_u64(l->starved_ms, l->planned_ms);
+}
+
+/* The watch does not end during a silence, unless that lasts as long again. */
+static bool
+is_watched(const struct trial *t)
+{
+	return t->age_ms <
+	       t->limit_ms + (t->silent_ms > 0 ? 2 : 1) * MAINTENANCE_WATCH_MS;
+}
+
 enum trial_verdict
 maintenance_judge(const struct trial *t, struct upkeep_record *r,
 		  struct arena *a)
@@ -122,10 +141,10 @@ maintenance_judge(const struct trial *t, struct upkeep_record *r,
 		return TRIAL_FAILED;
 	if (t->has_exited)
 		r->report.note = "the new daemon exited (see the host's log)";
+	else if (is_installed && t->silent_ms >= MAINTENANCE_SILENCE_MS)
+		r->report.note = "the new daemon did not answer for a minute";
 	else if (is_installed)
-		return t->age_ms < t->limit_ms + MAINTENANCE_WATCH_MS
-			       ? TRIAL_PASSED
-			       : TRIAL_OVER;
+		return is_watched(t) ? TRIAL_PASSED : TRIAL_OVER;
 	else if (t->age_ms < t->limit_ms)
 		return TRIAL_RUNS;
 	else

@@ -18,6 +18,7 @@
 /* A release that crashes after its trial would take down all managers, and a
  * rollback needs them. So the guard stays this much longer. */
 #define MAINTENANCE_WATCH_MS 600000
+#define MAINTENANCE_SILENCE_MS 60000 /* after which a daemon counts as hung */
 
 struct upkeep_record {
 	struct upkeep_report report;
@@ -72,8 +73,22 @@ void maintenance_resume(struct upkeep_report *r, bool is_pending);
 struct trial {
 	uint64_t id; /* as in the record */
 	uint64_t limit_ms, age_ms;
-	bool has_exited; /* the daemon */
+	bool has_exited;    /* the daemon */
+	uint64_t silent_ms; /* see maintenance_silence() */
 };
+
+/* One attempt to get an answer from the daemon, and the pause after it. */
+struct trial_look {
+	bool was_answered;
+	uint64_t planned_ms, took_ms; /* the latter includes a suspension */
+	/* How long the daemon had to wait for a processor meanwhile, and
+	 * whether it waits for a disk or for memory. */
+	uint64_t starved_ms;
+	bool is_blocked;
+};
+/* Returns for how long the daemon has been silent through its own fault. Looks
+ * count for nothing while the host is slow or suspended. */
+uint64_t maintenance_silence(uint64_t silent_ms, const struct trial_look *l);
 
 /* After the last two, the guard kills the daemon and starts the former one. */
 enum trial_verdict {

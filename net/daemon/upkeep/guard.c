@@ -1,8 +1,8 @@
 /*
  * guard.c - a process of the former program that watches a daemon on trial. If
- * the daemon exits, or is not installed in time, the guard records that, kills
- * it, and sees to it that the former program runs again. With autolock, it
- * unlocks either daemon.
+ * the daemon exits, hangs, or is not installed in time, the guard records that,
+ * kills it, and sees to it that the former program runs again. With autolock,
+ * it unlocks either daemon.
  */
 #include <errno.h>
 #include <poll.h>
@@ -12,6 +12,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "core/base/str.h"
 #include "core/model/token.h"
 #include "exec/os/clock.h"
 #include "exec/os/fs.h"
@@ -23,6 +24,8 @@
 
 #define LOOK_MS 50
 #define WATCH_LOOK_MS 1000
+#define ANSWER_S 1
+#define PATIENT_S 4	   /* for an answer after the trial */
 #define SUPERVISOR_MS 2000 /* for an unknown one to restart the daemon */
 #define RETURN_MS 60000
 
@@ -54,12 +57,12 @@ call_daemon(const struct upkeep_work *w)
 
 /* Unlocks the daemon if necessary. A child does it, as the daemon may hang. */
 static bool
-daemon_answers(const struct upkeep_work *w)
+answers_within(const struct upkeep_work *w, unsigned seconds)
 {
 	const pid_t pid = fork();
 
 	if (pid == 0) {
-		(void)alarm(1);
+		(void)alarm(seconds);
 		_exit(!call_daemon(w));
 	}
 	return pid > 0 && spawn_wait(pid) == 0;
@@ -70,7 +73,7 @@ await_daemon(const struct upkeep_work *w, uint64_t limit_ms)
 {
 	const uint64_t end_ms = clock_mono_ms() + limit_ms;
 
-	while (!daemon_answers(w)) {
+	while (!answers_within(w, ANSWER_S)) {
 		if (clock_mono_ms() >= end_ms)
 			return false;
 		(void)poll(NULL, 0, LOOK_MS);
@@ -116,9 +119,65 @@ go_back(const struct upkeep_work *w, struct upkeep_record *now,
 		log_print(LOG_ERROR, "upgrade: %s", e.msg);
 }
 
+/* ---- after the trial ----------------------------------------------------- */
+
+/* What the kernel knows of the thread of the daemon's loop. */
+struct thread {
+	uint64_t starved_ms; /* 0 without CONFIG_SCHED_INFO */
+	bool is_blocked;
+};
+
+static struct thread
+read_thread(pid_t pid)
+{
+	owned(buf_fini) struct buf stat = { 0 }, times = { 0 };
+	owned(arena_fini) struct arena a = { 0 };
+	struct thread t = { 0 };
+	const char *at;
+	struct err e;
+
+	if (fs_read(arena_printf(&a, "/proc/%d/stat", pid), FS_FILE_MAX, &stat,
+		    &e) == 0 &&
+	    (at = strrchr(buf_cstr(&stat), ')')) != NULL)
+		t.is_blocked = str_starts(at, ") D");
+	if (fs_read(arena_printf(&a, "/proc/%d/schedstat", pid), FS_FILE_MAX,
+		    &times, &e) == 0 &&
+	    (at = strchr(buf_cstr(&times), ' ')) != NULL)
+		t.starved_ms = strtoull(at, NULL, 10) / NS_PER_MS;
+	return t;
+}
+
+/* A daemon that exits ends the look at once. */
+static struct trial_look
+look_at(const struct upkeep_work *w, int daemon, pid_t pid)
+{
+	const struct upkeep_work plain = { .job.socket = w->job.socket,
+					   .a = w->a }; /* it does not unlock */
+	const struct thread before = read_thread(pid);
+	const uint64_t began_ms = clock_mono_ms();
+	struct trial_look l = { answers_within(&plain, PATIENT_S),
+				.planned_ms = PATIENT_S * 1000 };
+	const uint64_t asked_ms = clock_mono_ms() - began_ms;
+	struct thread after;
+
+	(void)has_ended(daemon, l.was_answered ? WATCH_LOOK_MS
+					       : (int)(l.planned_ms -
+						       min_u64(asked_ms,
+							       l.planned_ms)));
+	after = read_thread(pid);
+	l.took_ms = clock_mono_ms() - began_ms;
+	l.starved_ms =
+		after.starved_ms - min_u64(before.starved_ms, after.starved_ms);
+	l.is_blocked = before.is_blocked || after.is_blocked;
+	return l;
+}
+
+/* ---- the verdict --------------------------------------------------------- */
+
 /* An installation holds the lock, so it is never interrupted. */
 static enum trial_verdict
-judge(const struct upkeep_work *w, int daemon, uint64_t began_ms)
+judge(const struct upkeep_work *w, int daemon, uint64_t began_ms,
+      uint64_t silent_ms)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	struct upkeep_record now;
@@ -127,7 +186,7 @@ judge(const struct upkeep_work *w, int daemon, uint64_t began_ms)
 	const struct trial t = { w->record.trial,
 				 w->job.order.spec.timeout_ns / NS_PER_MS,
 				 clock_mono_ms() - began_ms,
-				 has_ended(daemon, 0) };
+				 has_ended(daemon, 0), silent_ms };
 	enum trial_verdict v;
 
 	upkeep_record_load(w->job.dir, ROLLOUT_UPGRADE, &a, &now);
@@ -140,20 +199,24 @@ judge(const struct upkeep_work *w, int daemon, uint64_t began_ms)
 }
 
 static _Noreturn void
-guard(const struct upkeep_work *w, int daemon)
+guard(const struct upkeep_work *w, int daemon, pid_t pid)
 {
 	const uint64_t began_ms = clock_mono_ms();
+	uint64_t silent_ms = 0;
 	enum trial_verdict v;
 
 	/* The daemon waits for the end of the job's socket. */
 	(void)dup2(STDOUT_FILENO, MESSAGE_FD);
 	(void)close(w->lock_fd);
-	while ((v = judge(w, daemon, began_ms)) < TRIAL_OVER)
-		if (v == TRIAL_PASSED)
-			(void)has_ended(daemon, WATCH_LOOK_MS);
-		else if (!has_ended(daemon, LOOK_MS) &&
-			 w->job.unlock_key.len > 0)
-			(void)daemon_answers(w);
+	while ((v = judge(w, daemon, began_ms, silent_ms)) < TRIAL_OVER)
+		if (v == TRIAL_PASSED) {
+			const struct trial_look l = look_at(w, daemon, pid);
+
+			silent_ms = maintenance_silence(silent_ms, &l);
+		} else if (!has_ended(daemon, LOOK_MS) &&
+			   w->job.unlock_key.len > 0) {
+			(void)answers_within(w, ANSWER_S);
+		}
 	if (v != TRIAL_OVER && has_ended(daemon, RETURN_MS))
 		bring_back(w);
 	_exit(0);
@@ -163,6 +226,7 @@ int
 guard_start(struct upkeep_work *w, struct err *e)
 {
 	const int r = upkeep_record_guard(w->job.dir, &w->record, e);
+	const pid_t daemon = getppid();
 	pid_t pid;
 
 	if (r < 0)
@@ -174,6 +238,6 @@ guard_start(struct upkeep_work *w, struct err *e)
 		return err_set(e, -errno, "cannot start the guard: %s",
 			       strerror(errno));
 	if (pid == 0)
-		guard(w, w->daemon_fd);
+		guard(w, w->daemon_fd, daemon);
 	return 0;
 }

@@ -157,7 +157,8 @@ judge(const struct process *p)
 	struct world *w = p->h->w;
 	const struct trial t = { p->trial, p->order.spec.timeout_ns / NS_PER_MS,
 				 (w->us - p->began_us) / US_PER_MS,
-				 !has_daemon(p) && !m->starts_on_trial };
+				 .has_exited = !has_daemon(p) &&
+					       !m->starts_on_trial };
 	const enum trial_verdict v = maintenance_judge(&t, r, &w->arena);
 
 	if (v <= TRIAL_OVER)

@@ -94,8 +94,28 @@ def test_bad_releases_stop_at_the_first_host():
         check_in("was finished", m.swarm("upgrade", "rollback", ok=False))
 
 
-def crash(h):
-    h.inside("sh", "-ec", "kill -9 $(ss -Hltnp sport = 2377 | grep -oPm1 'pid=\\K\\d+')")
+def crash(h, how="KILL"):
+    h.inside("sh", "-ec", f"kill -{how} "
+             "$(ss -Hltnp sport = 2377 | grep -oPm1 'pid=\\K\\d+')")
+
+
+@long
+def test_a_release_that_hangs_after_its_trial():
+    """On the second host the guard stands still, too, as in a suspension."""
+    with OwnCluster(3) as c:
+        (m, w, _), new, before = c.hosts, other_build(c), everywhere(c)[0]
+        m.swarm("upgrade", new)
+        w.inside("pkill", "-STOP", "-f", "upkeep-job")
+        for h in (m, w):
+            crash(h, "STOP")
+        wait_for("the manager goes back", lambda: m.has(SWARM), 300)
+        w.inside("pkill", "-CONT", "-f", "upkeep-job")
+        wait_for("the problem", lambda: m.is_up() and "did not answer" in
+                 m.swarm("problems", ok=None), 60)
+        crash(w, "CONT")
+        c.wait_running(SWARM, [m])
+        c.wait_running(new, [w])
+        check(set(before) <= set(m.supervisors()), "containers were restarted")
 
 
 @long

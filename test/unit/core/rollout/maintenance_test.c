@@ -119,31 +119,42 @@ T(the_guard_ends_a_program_that_exits_or_is_late)
 		enum trial_verdict want;
 	} rows[] = {
 		{ "in time",
-		  { 7, 10, 9, false },
+		  { 7, 10, 9, false, 0 },
 		  UPKEEP_UNDER_WAY,
 		  TRIAL_RUNS },
 		{ "late",
-		  { 7, 10, 10, false },
+		  { 7, 10, 10, false, 0 },
 		  UPKEEP_UNDER_WAY,
 		  TRIAL_FAILED },
-		{ "exits", { 7, 10, 1, true }, UPKEEP_UNDER_WAY, TRIAL_FAILED },
+		{ "exits",
+		  { 7, 10, 1, true, 0 },
+		  UPKEEP_UNDER_WAY,
+		  TRIAL_FAILED },
 		{ "dpkg fails",
-		  { 7, 10, 1, false },
+		  { 7, 10, 1, false, 0 },
 		  UPKEEP_FAILED,
 		  TRIAL_FAILED },
 		{ "installed",
-		  { 7, 10, 11, false },
+		  { 7, 10, 11, false, 0 },
 		  UPKEEP_DONE,
 		  TRIAL_PASSED },
 		{ "exits later",
-		  { 7, 10, 11, true },
+		  { 7, 10, 11, true, 0 },
 		  UPKEEP_DONE,
 		  TRIAL_REVOKED },
 		{ "lasts",
-		  { 7, 10, 10 + MAINTENANCE_WATCH_MS, false },
+		  { 7, 10, 10 + MAINTENANCE_WATCH_MS, false, 0 },
 		  UPKEEP_DONE,
 		  TRIAL_OVER },
-		{ "dismissed", { 6, 10, 1, true }, UPKEEP_DONE, TRIAL_OVER },
+		{ "hangs",
+		  { 7, 10, 11, false, MAINTENANCE_SILENCE_MS },
+		  UPKEEP_DONE,
+		  TRIAL_REVOKED },
+		{ "is silent at the end",
+		  { 7, 10, 10 + MAINTENANCE_WATCH_MS, false, 1 },
+		  UPKEEP_DONE,
+		  TRIAL_PASSED },
+		{ "dismissed", { 6, 10, 1, true, 0 }, UPKEEP_DONE, TRIAL_OVER },
 	};
 	owned(arena_fini) struct arena a = { 0 };
 
@@ -155,5 +166,28 @@ T(the_guard_ends_a_program_that_exits_or_is_late)
 		EQ(maintenance_judge(&rows[i].trial, &r, &a), rows[i].want);
 		EQ(r.report.state,
 		   rows[i].want > TRIAL_OVER ? UPKEEP_FAILED : rows[i].state);
+	}
+}
+
+T(a_slow_or_suspended_host_is_no_hang)
+{
+	static const struct {
+		const char *name;
+		struct trial_look look;
+		uint64_t want_ms;
+	} rows[] = {
+		{ "silent", { false, 4000, 4100, 0, false }, 14000 },
+		{ "answers", { true, 4000, 4100, 0, false }, 0 },
+		{ "suspended", { false, 4000, 900000, 0, false }, 10000 },
+		{ "little processor",
+		  { false, 4000, 4100, 3900, false },
+		  10100 },
+		{ "no processor", { false, 4000, 4100, 9000, false }, 10000 },
+		{ "slow disk", { false, 4000, 4100, 0, true }, 10000 },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		T_ROW(rows[i].name);
+		EQ(maintenance_silence(10000, &rows[i].look), rows[i].want_ms);
 	}
 }
