@@ -54,8 +54,10 @@ $(call folder,core/cert,core/proxy)
 $(call folder,core/floating,core/proxy)
 $(call folder,core/notify,core/api)
 $(call folder,core/rollout,core/api)
+$(call folder,core/system_image,core/proxy)
 $(call folder,core/node,core/agent core/dispatcher core/gossip core/raft \
-	core/backup core/cert core/floating core/notify core/proxy core/rollout)
+	core/backup core/cert core/floating core/notify core/proxy core/rollout \
+	core/system_image)
 $(call folder,exec/os,core/codec)
 $(call folder,exec/archive,exec/os)
 $(call folder,exec/copier,core/protocol exec/os)

@@ -35,6 +35,7 @@
 #include "net/daemon/upkeep/job.h"
 #include "net/floating/floating.h"
 #include "net/daemon/proxy_thread.h"
+#include "net/proxy/handover.h"
 #include "net/relay/relay.h"
 #include "net/remote/tcp_api.h"
 #include "net/restic/run.h"
@@ -284,6 +285,7 @@ static const struct {
 	{ "image-sender", child_image_sender },
 	{ "image-server", child_image_server },
 	{ "log-tidy", child_log_tidy },
+	{ "proxy-successor", handover_main },
 	{ "tcp-api", child_tcp_api },
 	{ "upkeep-job", upkeep_job_main },
 	{ "volume-job", child_volume_job },

@@ -75,7 +75,7 @@ place() { # PATH -> PAGE SECTION
 	task_* | cluster_*) echo "swarm-swarmkit $1" ;;
 	config_*) echo "swarm-secret ${1#*_}" ;;
 	service_* | node_* | image_* | network_* | registry_* | secret_* | stack_* | \
-		volume_* | notify_* | cert_* | route_* | address_* | upgrade_* | context_* | backup_*)
+		volume_* | notify_* | cert_* | system-image_* | route_* | address_* | upgrade_* | context_* | backup_*)
 		echo "swarm-${1%%_*} ${1#*_}"
 		;;
 	*) echo "swarm $1" ;;
@@ -125,7 +125,7 @@ told() { # PATH KIND
 		;;
 	service_* | node_* | image_* | network_* | registry_* | secret_* | config_* | \
 		task_* | cluster_* | \
-		stack_* | volume_* | notify_* | cert_* | route_* | address_* | upgrade_* | context_* | backup_* | login-* | logout-*)
+		stack_* | volume_* | notify_* | cert_* | system-image_* | route_* | address_* | upgrade_* | context_* | backup_* | login-* | logout-*)
 		pattern="^\\.Ss .*\\<$(echo "$4" | tr _ ' ')\\>"
 		;;
 	*)
@@ -251,7 +251,7 @@ all() {
 	done <"$rows"
 	strays swarm '' >"$tmp/strays"
 	strays swarm-container '' >>"$tmp/strays"
-	for group in address backup cert context route notify service node image network registry secret stack upgrade volume; do
+	for group in address backup cert context route notify service node image network registry secret stack system-image upgrade volume; do
 		strays swarm-$group ${group}_ >>"$tmp/strays"
 		refused swarm-$group ${group}_
 		synopsis $group

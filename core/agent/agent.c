@@ -123,11 +123,14 @@ assign_new(struct agent *a, const struct task *t)
 	life_step(a, lt);
 }
 
-/* Without a service, the name and the networks of a task can change. */
+/* Without a service, the name and the networks of a task can change, and the
+ * role of a system task. */
 static bool
 was_changed(const struct local_task *lt, const struct task *t)
 {
-	return standalone_is(lt) && t->spec_version > lt->task->spec_version;
+	return (standalone_is(lt) ||
+		(lt->task != NULL && !str_empty(t->system))) &&
+	       t->spec_version > lt->task->spec_version;
 }
 
 static void
@@ -153,7 +156,8 @@ assign(struct agent *a, const struct task *t)
 	lt->assigned = true;
 	kept_take_back(a, lt, t);
 	if (was_changed(lt, t)) {
-		view_task_change(a->view, t);
+		if (standalone_is(lt))
+			view_task_change(a->view, t);
 		rename_to(a, lt, t->name);
 	}
 	if (lt->task == NULL || t->desired_state > lt->task->desired_state ||

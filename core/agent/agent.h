@@ -315,13 +315,18 @@ struct host_check_order;
 void agent_list_programs(const struct agent *a, struct arena *arena,
 			 struct host_check_order *o);
 
-/* The container of this node's proxy; all zero unless it runs, and is to. */
+/* The container of this node's proxy; all zero unless it runs, and is to. A
+ * successor counts as the proxy as soon as it serves. */
 struct agent_proxy {
 	const char *task_id;
 	int64_t pid;
 	bool serves; /* as last reported, also to an earlier daemon */
 };
 struct agent_proxy agent_proxy(const struct agent *a);
+/* Returns a successor that has yet to get the proxy's sockets. */
+struct agent_proxy agent_proxy_next(const struct agent *a);
+/* Returns the proxy that was replaced last, while it runs. */
+struct agent_proxy agent_proxy_former(const struct agent *a);
 void agent_proxy_status(struct agent *a, const char *task_id,
 			const struct proxy_status *s, struct now now);
 

@@ -56,7 +56,8 @@ TYPE(runner_image, "RunnerImage",
 	STRINGS(exposed_ports, "ExposedPorts", 9, OMIT),
 	STRINGS(volumes, "Volumes", 10, OMIT),
 	PTR(healthcheck, "Healthcheck", 11, OMIT, healthcheck),
-	STRING(repo_digest, "RepoDigest", 20, OMIT));
+	STRING(repo_digest, "RepoDigest", 20, OMIT),
+	TIME(created, "Created", 30, OMIT));
 #undef THIS
 /* clang-format on */
 

@@ -130,6 +130,7 @@ struct runner_image {
 	struct strings exposed_ports; /* "80/tcp" */
 	struct strings volumes;	      /* paths in the container */
 	struct healthcheck *healthcheck;
+	int64_t created;
 };
 extern const struct type runner_image_type;
 

@@ -72,6 +72,11 @@ status_pin(struct agent *a, struct local_task *lt)
 	struct image_ref pulled;
 	struct err ignored;
 
+	if (has != NULL && !str_empty(lt->task->system)) {
+		lt->r.status.image_id = arena_strdup(&lt->arena, has->id);
+		lt->r.status.image_built_at =
+			has->created > 0 ? has->created : 0;
+	}
 	if (has == NULL || c == NULL || standalone_is(lt) ||
 	    lt->task->pin != NULL || !image_pin_is_wanted(c->image))
 		return;
@@ -170,20 +175,48 @@ agent_list_programs(const struct agent *a, struct arena *arena,
 	}
 }
 
+/* Of several, it returns the last that was changed. */
+static struct agent_proxy
+find_proxy(const struct agent *a, const char *feature)
+{
+	const struct local_task *found = NULL;
+
+	for (size_t i = 0; i < a->count; i++) {
+		const struct local_task *lt = a->tasks[i];
+
+		if (lt->task != NULL && str_eq(lt->task->system, feature) &&
+		    lt->r.phase == PHASE_RUNNING && !life_is_unwanted(a, lt) &&
+		    (found == NULL ||
+		     lt->task->spec_version > found->task->spec_version))
+			found = lt;
+	}
+	if (found == NULL)
+		return (struct agent_proxy){ 0 };
+	return (struct agent_proxy){ found->id, found->r.container.pid,
+				     found->r.status.proxy != NULL &&
+					     found->r.status.proxy->serves };
+}
+
+struct agent_proxy
+agent_proxy_former(const struct agent *a)
+{
+	return find_proxy(a, PROXY_FORMER);
+}
+
 struct agent_proxy
 agent_proxy(const struct agent *a)
 {
-	for (size_t i = 0; i < a->count; i++) {
-		const struct local_task *lt = a->tasks[i];
-		const struct proxy_status *s = lt->r.status.proxy;
+	const struct agent_proxy next = find_proxy(a, PROXY_NEXT);
 
-		if (proxy_is_task(lt->task) && lt->r.phase == PHASE_RUNNING &&
-		    !life_is_unwanted(a, lt))
-			return (struct agent_proxy){ lt->id,
-						     lt->r.container.pid,
-						     s != NULL && s->serves };
-	}
-	return (struct agent_proxy){ 0 };
+	return next.serves ? next : find_proxy(a, PROXY_FEATURE);
+}
+
+struct agent_proxy
+agent_proxy_next(const struct agent *a)
+{
+	const struct agent_proxy next = find_proxy(a, PROXY_NEXT);
+
+	return next.serves ? (struct agent_proxy){ 0 } : next;
 }
 
 void

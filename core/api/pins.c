@@ -8,6 +8,7 @@
 #include "core/codec/strings.h"
 #include "core/manager/pull_auth.h"
 #include "core/model/image/pin.h"
+#include "core/model/system_image.h"
 #include "core/model/status.h"
 #include "core/protocol/stack.h"
 #include "core/model/naming.h"
@@ -79,6 +80,21 @@ find_in_service(const struct state *state, const struct request *r,
 		pull_auth_for(state, spec.task.container->image, own, a);
 }
 
+static void
+find_of_feature(const struct state *state, const char *feature, struct arena *a,
+		struct pins_wanted *ret)
+{
+	const struct cluster *c = state_cluster(state);
+	const char *image = c != NULL ? system_image_name(c, feature) : NULL;
+
+	if (image == NULL || !system_image_is_used(c, feature) ||
+	    !image_pin_is_wanted(image))
+		return;
+	strings_add(&ret->images, a, image);
+	ret->asks_registry = true;
+	ret->registry_auth = pull_auth_for(state, image, NULL, a);
+}
+
 void
 pins_find(const struct state *state, const struct request *r, struct arena *a,
 	  struct pins_wanted *ret)
@@ -88,6 +104,8 @@ pins_find(const struct state *state, const struct request *r, struct arena *a,
 		find_in_stack(r, a, ret);
 	else if (r->op == OP_SERVICE_CREATE || r->op == OP_SERVICE_UPDATE)
 		find_in_service(state, r, a, ret);
+	else if (r->op == OP_SYSTEM_IMAGE_UPDATE)
+		find_of_feature(state, r->target, a, ret);
 }
 
 struct strings

@@ -128,6 +128,7 @@ backup_revive(struct backup *b, const struct tx *fresh,
 	drop_for_features(b->state, identity, &tx);
 	grants_end_counted(c);
 	c->system_pins = (struct kvs){ 0 };
+	c->system_images.count = 0;
 	c->former_incarnation = cluster_incarnation(old);
 	c->incarnation = lineage_id_of(
 		((const struct object *)find_put(fresh, OBJECT_NODE))->id);

@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
+#include "core/manager/system/images.h"
 #include "core/manager/system/system.h"
 #include "core/model/host/policy.h"
 #include "core/model/naming.h"
@@ -305,8 +306,8 @@ explain(struct job_turn *t, const char *why)
 				    : "");
 }
 
-static void
-take_facts(struct job_turn *t)
+static struct backup_facts
+facts_of(struct job_turn *t)
 {
 	const char *text = said(t, BACKUP_SAYS_FACTS);
 	struct backup_facts f = { 0 };
@@ -315,7 +316,7 @@ take_facts(struct job_turn *t)
 	/* A node of 0.3.0 has none. */
 	(void)model_json_read(&backup_facts_type, text, strlen(text), t->a, &f,
 			      &ignored);
-	evidence_note(t, &f);
+	return f;
 }
 
 /* A backup is good even if older ones could not be deleted afterwards. */
@@ -323,6 +324,7 @@ static void
 finish(struct job_turn *t, const char *why)
 {
 	const char *done = said(t, BACKUP_SAYS_DONE);
+	const struct backup_facts facts = facts_of(t);
 	size_t len = strcspn(done, " ");
 	struct backup_job *j = jobs_edit(t);
 
@@ -334,12 +336,13 @@ finish(struct job_turn *t, const char *why)
 	else if (j->data_at == 0)
 		jobs_fail(t, NO_RESULT);
 	else
-		system_pin(t->p, t->task);
+		system_confirm(t->p, SYSTEM_IMAGE_BACKUP, t->task,
+			       facts.version);
 	if (j->probes) {
 		j->data_at = 0;
 		j->result = NULL;
 	}
-	take_facts(t);
+	evidence_note(t, &facts);
 	if (j->probes && str_empty(j->err)) {
 		j->probes = false;
 		j->task_id = NULL;

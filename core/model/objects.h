@@ -212,6 +212,9 @@ struct task_status {
 	const char *address;	/* of the task, on the egress network */
 	const char *health;	/* "", starting, healthy, unhealthy */
 	struct image_pin *pin;	/* what its node took for a task without one */
+	/* Of a system task's image; may be unknown. */
+	const char *image_id;
+	int64_t image_built_at;
 	struct proxy_status *proxy; /* proxy/proxy.h; or NULL */
 	/* The paths of its unnamed volumes, and whether the node keeps them:
 	 * see core/protocol/volume/unnamed.h. */
@@ -573,7 +576,8 @@ struct cluster {
 	struct kvs system_pins;	    /* of system tasks, by image_pin_write() */
 	struct proxy_shared *proxy; /* proxy/proxy.h; or NULL */
 	struct route_maintenances maintenances;
-	LIST_OF(struct grant) grants; /* oldest first */
+	LIST_OF(struct grant) grants;		    /* oldest first */
+	LIST_OF(struct system_image) system_images; /* system_image.h */
 };
 
 /* The reply to an API request that changed something, kept for a while. A

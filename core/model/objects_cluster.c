@@ -1,6 +1,7 @@
 /* objects_cluster.c - the field tables of the cluster itself; see objects.c. */
 #include "core/codec/fields.h"
 #include "core/model/backup_job.h"
+#include "core/model/system_image.h"
 #include "core/model/objects.h"
 #include "core/model/proxy/proxy.h"
 
@@ -143,6 +144,7 @@ TYPE(cluster, "Cluster",
 	PTR(proxy, "Proxy", 50, INTERNAL | SINCE(RELEASE_0_3), proxy_shared),
 	LIST(maintenances, "Maintenances", 51,
 	    INTERNAL | SINCE(RELEASE_0_4), route_maintenance),
+	LIST(system_images, "SystemImages", 100, INTERNAL, system_image),
 	KVS(system_pins, "SystemPins", 41, INTERNAL | SINCE(RELEASE_0_3)));
 #undef THIS
 

@@ -192,6 +192,10 @@ static const struct op_row rows[] = {
 	[OP_ADDRESS_REMOVE] = { ROUTES("DELETE /addresses/{id}"),
 		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED) },
 
+	[OP_SYSTEM_IMAGE_LIST] = { ROUTES("GET /swarm/images"),
+		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED) },
+	[OP_SYSTEM_IMAGE_UPDATE] = { ROUTES("POST /swarm/images/{id}/update"),
+		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED) },
 	[OP_ROUTE_LIST] = { ROUTES("GET /routes"),
 		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED) },
 	[OP_ROUTE_MAINTENANCE_ON] = { ROUTES("POST /routes/maintenance"),

@@ -198,6 +198,9 @@ enum op {
 	OP_ROUTE_MAINTENANCE_OFF = 162,
 	/* core/node/request/watch.c */
 	OP_ROUTE_LOGS = 163,
+	/* core/system_image */
+	OP_SYSTEM_IMAGE_LIST = 164,
+	OP_SYSTEM_IMAGE_UPDATE = 165,
 	OP_END /* one more than the last operation */
 };
 

@@ -209,6 +209,7 @@ put_config(const struct source *s, struct buf *out)
 	buf_printf(out,
 		   "global\n"
 		   "\tdescription %s\n"
+		   "\tsetenv SWARM_PORTS %d\n"
 		   "\tsetenv SWARM_IPV6 %d\n"
 		   "\tsetenv SWARM_PASSTHROUGH %d\n"
 		   "\tsetenv SWARM_PROXY_PROTOCOL %d\n"
@@ -218,11 +219,12 @@ put_config(const struct source *s, struct buf *out)
 		   "\tsetenv SWARM_METRICS %d\n"
 		   "\tsetenv SWARM_TLS 'ssl strict-sni alpn h2,http/1.1 "
 		   "crt-list %s tls-ticket-keys %s'\n%s",
-		   s->h->mark, s->h->has_ipv6, s->t->has_passthrough,
-		   set->expects_proxy_protocol, set->trusted.count > 0,
-		   set->takes_raw_urls, set->logs_all,
-		   (uint16_t)set->metrics_port, PROXY_DIR "/" PROXY_CERTS,
-		   PROXY_DIR "/" PROXY_TICKETS, proxy_cfg_text);
+		   s->h->mark, !s->h->is_former, s->h->has_ipv6,
+		   s->t->has_passthrough, set->expects_proxy_protocol,
+		   set->trusted.count > 0, set->takes_raw_urls, set->logs_all,
+		   s->h->is_former ? 0 : (uint16_t)set->metrics_port,
+		   PROXY_DIR "/" PROXY_CERTS, PROXY_DIR "/" PROXY_TICKETS,
+		   proxy_cfg_text);
 	for (uint32_t i = 0; i < s->t->users.count; i++)
 		put_users(&s->t->users.v[i], out);
 	for (uint32_t i = 0; i < s->t->backends.count; i++)

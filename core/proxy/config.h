@@ -21,7 +21,8 @@ struct proxy_host {
 	bool has_ipv6;
 	bool only_loaded; /* leave out certificates that HAProxy may refuse */
 	const char
-		*mark; /* a word, which the new worker shows in "show info" */
+		*mark;	/* a word, which the new worker shows in "show info" */
+	bool is_former; /* it gets no ports; has_ipv6 must be false */
 };
 /* Returns name -> content for PROXY_DIR, without the certificates' own files.
  */

@@ -15,7 +15,7 @@ struct node_proxy {
 	bool is_wanted;
 	/* Of the last order; its hash is 0 if it was to end. */
 	uint64_t generation, hash;
-	int64_t pid;
+	int64_t pid, next_pid, former_pid;
 	uint64_t dismissals;
 	struct cert_period period; /* for which its certificates are chosen */
 	bool is_urgent;
@@ -73,8 +73,22 @@ renew(struct feature_node *n)
 		container = agent_proxy(n->agent);
 	o.task_id = container.task_id;
 	o.pid = self->pid = container.pid;
+	o.next_id = agent_proxy_next(n->agent).task_id;
+	o.next_pid = self->next_pid = agent_proxy_next(n->agent).pid;
+	o.former_id = agent_proxy_former(n->agent).task_id;
+	o.former_pid = self->former_pid = agent_proxy_former(n->agent).pid;
 	if (o.pid != 0 || self->hash != 0)
 		send_order(n, o.pid != 0 ? &o : &(struct proxy_order){ 0 });
+}
+
+static bool
+has_other_containers(const struct feature_node *n)
+{
+	const struct node_proxy *self = n->self;
+
+	return agent_proxy(n->agent).pid != self->pid ||
+	       agent_proxy_next(n->agent).pid != self->next_pid ||
+	       agent_proxy_former(n->agent).pid != self->former_pid;
 }
 
 static void
@@ -95,7 +109,7 @@ proxy_step(struct feature_node *n)
 	    n->now.wall_ns < self->period.from ||
 	    n->now.wall_ns >= self->period.until ||
 	    self->is_urgent != checks_are_urgent(n) ||
-	    (self->is_wanted && agent_proxy(n->agent).pid != self->pid))
+	    (self->is_wanted && has_other_containers(n)))
 		renew(n);
 	self->generation = n->view_generation;
 }

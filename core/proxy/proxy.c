@@ -4,20 +4,17 @@
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/scheduler/constraint.h"
+#include "core/manager/system/images.h"
 #include "core/manager/system/system.h"
 #include "core/model/cert.h"
 #include "core/model/floating.h"
 #include "core/model/host/witness.h"
+#include "core/model/image/pin.h"
 #include "core/model/naming.h"
 #include "core/model/rollout.h"
 #include "core/proxy/rules.h"
 
 #define RETRY_NS (10 * NS_PER_S) /* after a task that never served */
-#define BOOT_PATH "/boot.cfg"
-/* HAProxy needs a listener to start. Its node adds all else to PROXY_DIR. */
-#define BOOT_TEXT                                                              \
-	"global\n\tstats socket " PROXY_DIR                                    \
-	"/boot mode 600\n\tfd-hard-limit 200000\n"
 
 static bool
 has_proxies(const struct state *s)
@@ -78,51 +75,20 @@ proxy_all_have(const struct state *s, uint64_t version_index)
 
 /* ---- tasks --------------------------------------------------------------- */
 
-/* The master stays root to bind the ports; its workers do not. */
-static void
-start(struct plan *p, const struct node_object *n, const char *image)
-{
-	const char *command[] = { "haproxy",
-				  "-W",
-				  "-db",
-				  "-S",
-				  (PROXY_DIR "/" PROXY_MASTER ",mode,600"),
-				  "-f",
-				  BOOT_PATH,
-				  "-f",
-				  PROXY_DIR };
-	const char *kept[] = { "CAP_CHOWN",  "CAP_FOWNER",
-			       "CAP_KILL",   "CAP_NET_BIND_SERVICE",
-			       "CAP_SETGID", "CAP_SETUID" };
-	struct system_task s = {
-		.feature = PROXY_FEATURE,
-		.node_id = n->head.id,
-		.lasts = true,
-		.container = { .image = image,
-			       .command = { command, ARRAY_LEN(command) },
-			       .user = "0:0",
-			       .dir = "/",
-			       .stop_signal = "SIGUSR1",
-			       .read_only = true,
-			       .capability_drop = { (const char *[]){ "ALL" },
-						    1 },
-			       .capability_add = { kept, ARRAY_LEN(kept) } },
-	};
-	struct tmpfs_options tmpfs = { .mode = 0711 };
-
-	system_mount(&s, SYSTEM_SOURCE_TEXT BOOT_TEXT, BOOT_PATH, &p->arena)
-		->read_only = true;
-	*array_add(&s.container.mounts, &p->arena) =
-		(struct mount){ MOUNT_TMPFS, .target = PROXY_DIR,
-				.tmpfs = &tmpfs };
-	(void)system_start(p, &s);
-}
-
 bool
 proxy_is_outdated(const struct state *s, const struct task *t)
 {
-	return !str_eq(t->spec.container->image,
-		       proxy_image_of(state_cluster(s)));
+	return system_is_outdated(s, SYSTEM_IMAGE_PROXY, t);
+}
+
+static void
+start(struct plan *p, const char *node_id, const char *image,
+      struct image_pin *pin)
+{
+	struct system_task s = proxy_describe(node_id, image, &p->arena);
+
+	s.pin = pin;
+	(void)system_start(p, &s);
 }
 
 /* A new image goes to one node at a time, and no further if it fails there. */
@@ -132,56 +98,81 @@ is_replacing(const struct state *s)
 	state_each (struct node_object, n, s, OBJECT_NODE) {
 		const struct task *t = proxy_task_on(s, n->head.id);
 
-		if (t != NULL && n->status.state == NODE_READY && !serves(t))
+		if (t == NULL || n->status.state != NODE_READY)
+			continue;
+		if (proxy_hands_over(s, n)
+			    ? proxy_trial_on(s, n->head.id, PROXY_NEXT) != NULL
+			    : !serves(t))
 			return true;
 	}
 	return false;
 }
 
-/* One transaction has both tasks, so the node keeps its items. */
+/* One transaction has both tasks, so the node keeps its items. An image that
+ * has served here stays until the new one has passed. */
 static void
-replace_ended(struct controllers *m, struct plan *p,
-	      const struct node_object *n, const struct task *t)
+replace_ended(struct plan *p, const struct node_object *n, const struct task *t)
 {
-	const char *image = proxy_image_of(state_cluster(m->state));
+	const struct state *s = p->m->state;
 	int64_t at = t->status.applied_at + RETRY_NS;
 	/* A reboot loses the proxy's own status. */
-	bool has_served =
-		(t->status.proxy != NULL && t->status.proxy->serves) ||
-		restart_ran_ns(t) >= RETRY_NS;
+	bool has_served = t->status.proxy != NULL
+				  ? t->status.proxy->serves
+				  : restart_ran_ns(t) >= RETRY_NS;
+	bool is_outdated = proxy_is_outdated(s, t);
+	bool changes =
+		is_outdated && (t->running_at == 0 ||
+				((!has_served || !proxy_hands_over(s, n)) &&
+				 proxy_trial_step(p, n->head.id)));
 
-	if (t->running_at != 0 && proxy_is_outdated(m->state, t) &&
-	    !proxy_trial_step(m, p, n->head.id))
-		image = t->spec.container->image;
-	if (!has_served && str_eq(image, t->spec.container->image) &&
+	if (!has_served && restart_ran_ns(t) < RETRY_NS && !changes &&
 	    at > p->now.wall_ns && at <= p->now.wall_ns + RETRY_NS) {
 		plan_wake_at(p, at);
 		return;
 	}
 	plan_delete(p, plan_track(p, t));
-	start(p, n, image);
+	if (changes)
+		start(p, n->head.id, proxy_image_of(state_cluster(s)),
+		      system_wanted_pin(s, SYSTEM_IMAGE_PROXY, &p->arena));
+	else
+		start(p, n->head.id, t->spec.container->image,
+		      is_outdated ? image_pin_of(t) : NULL);
 }
 
+/* A proxy that does not serve has no sockets to hand over. */
 static void
-keep_running(struct controllers *m, struct plan *p, const struct node_object *n,
-	     bool *replacing)
+bring_up_to_date(struct plan *p, const struct node_object *n,
+		 const struct task *t, bool *replacing)
 {
-	const struct task *t = proxy_task_on(m->state, n->head.id);
+	bool hands_over = proxy_hands_over(p->m->state, n);
 
-	if (t == NULL) {
-		start(p, n, proxy_image_of(state_cluster(m->state)));
-	} else if (t->desired_state == TASK_REMOVE) {
-		return;
-	} else if (task_state_ended(t->status.state)) {
-		replace_ended(m, p, n, t);
-	} else if (proxy_is_outdated(m->state, t) &&
-		   proxy_trial_step(m, p, n->head.id) &&
+	if (hands_over && serves(t)) {
+		proxy_successor_step(p, t, replacing);
+	} else if ((!hands_over || t->status.proxy != NULL) &&
+		   proxy_trial_step(p, n->head.id) &&
 		   (!*replacing || !serves(t))) {
 		plan_desire(p, plan_track(p, t), TASK_SHUTDOWN);
 		*replacing = true;
-	} else if (serves(t)) {
-		system_pin(p, t);
 	}
+}
+
+static void
+keep_running(struct plan *p, const struct node_object *n, bool *replacing)
+{
+	const struct state *s = p->m->state;
+	const struct task *t = proxy_task_on(s, n->head.id);
+
+	if (t == NULL)
+		start(p, n->head.id, proxy_image_of(state_cluster(s)), NULL);
+	else if (t->desired_state == TASK_REMOVE)
+		return;
+	else if (task_state_ended(t->status.state))
+		replace_ended(p, n, t);
+	else if (proxy_is_outdated(s, t))
+		bring_up_to_date(p, n, t, replacing);
+	else if (serves(t))
+		system_confirm(p, SYSTEM_IMAGE_PROXY, t,
+			       t->status.proxy->version);
 }
 
 /* Returns whether the node holds an address that another node is ready for, or
@@ -229,7 +220,7 @@ step_tasks(struct controllers *m, struct plan *p, bool wanted)
 		if (needs && proxy_is_closed(m->state, n->head.id))
 			keep_closed(p, t);
 		else if (needs && n->status.state == NODE_READY)
-			keep_running(m, p, n, &replacing);
+			keep_running(p, n, &replacing);
 		else if (!needs && t != NULL)
 			plan_desire(p, plan_track(p, t), TASK_REMOVE);
 	}

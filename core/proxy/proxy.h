@@ -26,14 +26,27 @@ bool proxy_all_have(const struct state *s, uint64_t version_index);
 /* Returns whether t has another image than the one set for the proxies. */
 bool proxy_is_outdated(const struct state *s, const struct task *t);
 
-/* ---- trial.c ------------------------------------------------------------- */
+/* ---- task.c -------------------------------------------------------------- */
+
+struct system_task proxy_describe(const char *node_id, const char *image,
+				  struct arena *a);
+
+/* ---- trial.c and successor.c: the two ways to a new image ---------------- */
 
 /* Returns whether the image has passed on the node; tries it until it has. */
-bool proxy_trial_step(struct controllers *m, struct plan *p,
-		      const char *node_id);
-void proxy_trials_sweep(struct plan *p);
-/* Returns NULL if the node does not try the image. */
-const struct task *proxy_trial_on(const struct state *s, const char *node_id);
+bool proxy_trial_step(struct plan *p, const char *node_id);
+/* Returns the node's task of this kind that tries the image, or NULL. */
+const struct task *proxy_trial_on(const struct state *s, const char *node_id,
+				  const char *feature);
+void proxy_trials_sweep(struct plan *p); /* also successors and former ones */
+
+/* Returns whether n's release lets a successor take the proxy's sockets. */
+bool proxy_hands_over(const struct state *s, const struct node_object *n);
+/* Returns whether the former proxy t is still needed; wakes at the end. */
+bool proxy_former_stays(struct plan *p, const struct task *t);
+/* Replaces t, which serves. Begins only unless *replacing, which it sets. */
+void proxy_successor_step(struct plan *p, const struct task *t,
+			  bool *replacing);
 
 /* ---- readiness.c --------------------------------------------------------- */
 

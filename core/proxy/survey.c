@@ -22,23 +22,9 @@ failure_of(const struct task *t, struct arena *a)
 		return str_or(t->status.proxy->failure, NULL);
 	if (!task_is_wanted(t) || !task_state_ended(t->status.state))
 		return NULL;
-	return arena_printf(a, "%s%s%s%s",
-			    proxy_is_task(t) ? ""
-					     : "the new image does not work: ",
-			    str_or(t->status.err, "it has ended"),
+	return arena_printf(a, "%s%s%s", str_or(t->status.err, "it has ended"),
 			    lines->count > 0 ? ": " : "",
 			    lines->count > 0 ? lines->v[lines->count - 1] : "");
-}
-
-/* Returns the failed trial of a new image on the proxy's node, or else t. */
-static const struct task *
-or_failed_trial(const struct state *s, const struct task *t)
-{
-	const struct task *trial = t != NULL && proxy_is_outdated(s, t)
-					   ? proxy_trial_on(s, t->node_id)
-					   : NULL;
-
-	return trial != NULL && trial->status.state > TASK_COMPLETE ? trial : t;
 }
 
 const char *
@@ -47,8 +33,7 @@ survey_failure(const struct control_env *env, const struct node_object *n,
 {
 	const struct proxy_news *news =
 		proxy_news_of(env->controllers, n->head.id);
-	const struct task *t = or_failed_trial(
-		env->state, proxy_task_on(env->state, n->head.id));
+	const struct task *t = proxy_task_on(env->state, n->head.id);
 	const char *why = t != NULL ? failure_of(t, a) : NULL;
 
 	*ret_task = t;
@@ -83,7 +68,7 @@ survey_of(const struct control_env *env, struct arena *a)
 		    (why == NULL && v.trouble != NULL && !v.is_starting))
 			continue;
 		v.is_starting = why == NULL;
-		v.fails_serving = serves && failed == t;
+		v.fails_serving = serves;
 		v.trouble = arena_printf(
 			a, "the proxy on %s: %s", n->description.hostname,
 			str_or(why, str_or(t->status.err, "it is starting")));

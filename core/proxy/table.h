@@ -27,6 +27,10 @@ struct proxy_order {
 				connections */
 	int64_t at_ns;	     /* the time for which certificates are chosen */
 	bool is_urgent;	     /* see checks_are_urgent() */
+	const char *next_id; /* of a successor that waits; or empty */
+	int64_t next_pid;
+	const char *former_id; /* of the proxy before this one; or empty */
+	int64_t former_pid;
 };
 extern const struct type proxy_order_type;
 

@@ -1,23 +1,22 @@
 /* trial.c - runs "haproxy -v" from a new image on a node, before the node's
- * proxy is stopped for it. That also brings the image there. */
-#include <stdlib.h>
-
+ * proxy is stopped for it. That also brings the image there. It is the way for
+ * a proxy that cannot hand its sockets over. */
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
+#include "core/manager/system/images.h"
 #include "core/manager/system/system.h"
 #include "core/model/naming.h"
 #include "core/proxy/proxy.h"
 
 #define FEATURE "proxy-trial"
-#define RETRY_NS (30 * NS_PER_S)
 
 const struct task *
-proxy_trial_on(const struct state *s, const char *node_id)
+proxy_trial_on(const struct state *s, const char *node_id, const char *feature)
 {
 	struct task_span all = state_tasks_of_node(s, node_id);
 
 	for (size_t i = 0; i < all.count; i++)
-		if (str_eq(all.v[i]->system, FEATURE) &&
+		if (str_eq(all.v[i]->system, feature) &&
 		    task_is_wanted(all.v[i]) && !proxy_is_outdated(s, all.v[i]))
 			return all.v[i];
 	return NULL;
@@ -30,6 +29,8 @@ start(struct plan *p, const char *node_id)
 	const struct system_task s = {
 		.feature = FEATURE,
 		.node_id = node_id,
+		.pin = system_wanted_pin(p->m->state, SYSTEM_IMAGE_PROXY,
+					 &p->arena),
 		.container = { .image = proxy_image_of(
 				       state_cluster(p->m->state)),
 			       .command = { command, ARRAY_LEN(command) },
@@ -42,21 +43,32 @@ start(struct plan *p, const char *node_id)
 }
 
 bool
-proxy_trial_step(struct controllers *m, struct plan *p, const char *node_id)
+proxy_trial_step(struct plan *p, const char *node_id)
 {
-	const struct task *t = proxy_trial_on(m->state, node_id);
+	const struct task *t = proxy_trial_on(p->m->state, node_id, FEATURE);
 
-	if (t == NULL)
+	if (t == NULL && system_may_try(p, SYSTEM_IMAGE_PROXY))
 		start(p, node_id);
 	if (t == NULL || !task_state_ended(t->status.state))
 		return false;
 	if (t->status.state == TASK_COMPLETE)
 		return true;
-	if (llabs(p->now.wall_ns - t->status.applied_at) < RETRY_NS)
-		plan_wake_at(p, t->status.applied_at + RETRY_NS);
-	else
-		plan_desire(p, plan_track(p, t), TASK_REMOVE);
+	system_fail(p, SYSTEM_IMAGE_PROXY, t);
+	plan_desire(p, plan_track(p, t), TASK_REMOVE);
 	return false;
+}
+
+/* Only the proxy that has given the sockets may be replaced by a successor. */
+static bool
+is_needed(const struct state *s, const struct task *t)
+{
+	const struct task *proxy = proxy_task_on(s, t->node_id);
+
+	if (proxy == NULL || !proxy_is_outdated(s, proxy) ||
+	    proxy_is_outdated(s, t))
+		return false;
+	return str_eq(t->system, FEATURE) || (proxy_status_of(proxy) != NULL &&
+					      !proxy_is_closed(s, t->node_id));
 }
 
 void
@@ -66,13 +78,14 @@ proxy_trials_sweep(struct plan *p)
 	struct task_span all = state_tasks_of_service(s, "");
 
 	for (size_t i = 0; i < all.count; i++) {
-		const struct task *t = all.v[i], *proxy;
+		const struct task *t = all.v[i];
 
-		if (!str_eq(t->system, FEATURE))
-			continue;
-		proxy = proxy_task_on(s, t->node_id);
-		if (proxy == NULL || !proxy_is_outdated(s, proxy) ||
-		    proxy_is_outdated(s, t))
+		if ((str_eq(t->system, FEATURE) ||
+		     str_eq(t->system, PROXY_NEXT)) &&
+		    !is_needed(s, t))
+			plan_desire(p, plan_track(p, t), TASK_REMOVE);
+		if (str_eq(t->system, PROXY_FORMER) &&
+		    !proxy_former_stays(p, t))
 			plan_desire(p, plan_track(p, t), TASK_REMOVE);
 	}
 }

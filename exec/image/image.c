@@ -394,6 +394,7 @@ copy_config(const struct oci_image *from, const struct image_record *r,
 	ret->architecture = from->architecture;
 	ret->os = str_or(from->os, "linux");
 	ret->size = r->size;
+	ret->created = from->created;
 }
 
 int

@@ -61,6 +61,7 @@ struct image_config {
 	struct healthcheck *healthcheck;
 	const char *architecture, *os;
 	int64_t size;
+	int64_t created; /* wall ns; 0: unknown */
 };
 
 /*

@@ -43,6 +43,7 @@ static const struct field image_fields[] = {
 	F(I, id, 1, FIELD_STRING),
 	F(I, reference, 2, FIELD_STRING),
 	F(I, repo_digest, 20, FIELD_STRING),
+	F(I, created, 30, FIELD_I64),
 	F(I, layers, 3, FIELD_STRINGS),
 	F(I, entrypoint, 4, FIELD_STRINGS),
 	F(I, cmd, 5, FIELD_STRINGS),

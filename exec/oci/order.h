@@ -23,6 +23,7 @@ struct order_image {
 	struct healthcheck *healthcheck;
 	struct kvs labels;
 	struct strings exposed_ports;
+	int64_t created; /* wall ns */
 };
 
 struct order {

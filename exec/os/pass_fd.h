@@ -6,7 +6,7 @@
 
 #include "core/base/err.h"
 
-#define PASS_FDS_MAX 4
+#define PASS_FDS_MAX 64
 
 /* Creates a listening stream socket. path has at most 100 bytes. */
 int fd_listen(const char *path, struct err *e);

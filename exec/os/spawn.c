@@ -122,7 +122,7 @@ spawn(const char *const argv[], const struct spawn *how, struct err *e)
 int
 spawn_replace(const char *path, const char *const argv[], struct err *e)
 {
-	(void)execv(path, (char *const *)argv);
+	(void)execvp(path, (char *const *)argv);
 	return err_set(e, -errno, "cannot execute %s: %s", path,
 		       strerror(errno));
 }

@@ -27,7 +27,8 @@ struct spawn {
 /* Starts a program with default signal handling. Returns its PID, or the
  * -errno of exec. */
 pid_t spawn(const char *const argv[], const struct spawn *how, struct err *e);
-/* Replaces this process by the program. Returns only after a failure. */
+/* Replaces this process by the program, which is looked up in PATH if path has
+ * no slash. Returns only after a failure. */
 int spawn_replace(const char *path, const char *const argv[], struct err *e);
 /* Call it in main(): a process from SPAWN_SELF would be shown as "exe". */
 void spawn_name_self(void);

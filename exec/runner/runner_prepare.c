@@ -62,6 +62,7 @@ image_to_order(const struct image_config *im, struct order_image *o)
 	*o = (struct order_image){
 		.id = im->id,
 		.repo_digest = im->repo_digest,
+		.created = im->created,
 		.reference = im->reference,
 		.layers = im->layers,
 		.entrypoint = im->entrypoint,

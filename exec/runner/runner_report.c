@@ -49,6 +49,7 @@ add_image(const struct runner_task *t, struct arena *a,
 		.exposed_ports = o.image.exposed_ports,
 		.volumes = o.image.volumes,
 		.healthcheck = o.image.healthcheck,
+		.created = o.image.created,
 	};
 	ret->image = image;
 	ret->image_healthcheck = o.image.healthcheck;

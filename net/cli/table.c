@@ -90,6 +90,7 @@ const struct command unlisted_commands[] = {
 	X(run) X(container) \
 	TOPIC("Get and publish images") \
 	X(image) X(history) X(load) X(pull) X(tag) X(registry) X(login) \
+	X(system_image) \
 	TOPIC("Protect the cluster") \
 	X(backup) X(backup_list) X(backup_target) X(ca) X(unlock) X(cert) \
 	X(dial_stdio) X(unlisted)

@@ -5,6 +5,7 @@
 #include "net/proxy/driver.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -19,6 +20,7 @@
 #include "exec/os/clock.h"
 #include "exec/os/fs.h"
 #include "net/netlink/tcp.h"
+#include "net/proxy/handover.h"
 #include "net/proxy/master.h"
 #include "net/proxy/probe.h"
 #include "net/proxy/pulse.h"
@@ -41,6 +43,8 @@ struct proxy_driver {
 	int dir;
 	bool is_met, serves;
 	bool owes_reload;
+	char version[48];
+	int64_t next_pid, former_pid; /* the last that have had their turn */
 	uint64_t began_ms, reload_ms, sweep_ms, next_ms;
 	struct err failure;
 	struct arena retired_arena;
@@ -135,6 +139,8 @@ meet(struct proxy_driver *d, struct arena *a)
 	if (strstr(info, "\nPid: ") == NULL)
 		return err_set(&d->failure, -EIO, MASTER_SILENT) == 0;
 	d->serves = strstr(info, "description: ") != NULL;
+	snprintf(d->version, sizeof(d->version), "%s",
+		 str_or(handover_version(info, a), ""));
 	certs = master_ask(d->dir, a, "@1 show ssl crt-list " CERTS);
 	for (uint32_t i = 0; i < t->certs.count; i++)
 		t->certs.v[i]->is_loaded =
@@ -253,24 +259,15 @@ lacks_port(struct proxy_driver *d)
 }
 
 static bool
-try_reload(struct proxy_driver *d, const struct proxy_host *h, struct arena *a)
+try_reload(struct proxy_driver *d, const struct proxy_host *h)
 {
-	struct proxy_table *t = d->wanted;
-	struct kvs files = proxy_files(t, h, a);
-	int r = 0;
+	int r = master_write_all(d->dir, d->wanted, h, &d->failure);
 
-	for (uint32_t i = 0; r == 0 && i < t->certs.count; i++)
-		r = master_write(d->dir, t->certs.v[i]->file,
-				 t->certs.v[i]->pem, &d->failure);
-	for (uint32_t i = 0; r == 0 && i < files.count; i++)
-		r = master_write(d->dir, files.v[i].key, files.v[i].value,
-				 &d->failure);
 	if (r == 0 && !master_reload(d->dir, h->mark))
 		r = err_set(&d->failure, -EINVAL,
 			    "HAProxy refuses its configuration; it must be 2.6 "
 			    "or later, with Lua, OpenSSL and PCRE");
-	for (uint32_t i = 0; i < t->certs.count; i++)
-		(void)unlinkat(d->dir, t->certs.v[i]->file, 0);
+	master_remove_keys(d->dir, d->wanted);
 	return r == 0;
 }
 
@@ -286,10 +283,10 @@ reload(struct proxy_driver *d, struct arena *a)
 	/* A master that cannot bind would pause the worker that serves. */
 	bool may = (d->serves && d->wanted->settings->metrics_port == 0) ||
 		   !lacks_port(d);
-	bool done = may && try_reload(d, &h, a);
+	bool done = may && try_reload(d, &h);
 
 	h.only_loaded = !done;
-	if (!done && !(may && try_reload(d, &h, a)))
+	if (!done && !(may && try_reload(d, &h)))
 		return;
 	proxy_reloaded(d->wanted, &h);
 	set_running(d, d->wanted);
@@ -470,6 +467,20 @@ is_worth_telling(struct proxy_driver *d, struct proxy_report r, struct arena *a)
 	return true;
 }
 
+/* Returns whether a successor has had its turn, on which ret then reports. */
+static bool
+hand_over(struct proxy_driver *d, struct arena *a, struct proxy_report *ret)
+{
+	const int64_t pid = d->wanted->order.next_pid;
+
+	if (d->running != d->wanted || pid == 0 || pid == d->next_pid)
+		return false;
+	d->next_pid = pid;
+	d->told_ms = 0;
+	handover_run(d->dir, d->wanted, a, ret);
+	return true;
+}
+
 uint64_t
 proxy_driver_step(struct proxy_driver *d, struct arena *a,
 		  struct proxy_report *ret)
@@ -484,7 +495,15 @@ proxy_driver_step(struct proxy_driver *d, struct arena *a,
 		return clock_mono_ms() + POLL_MS;
 	else
 		wake_at(d, clock_mono_ms() + RETRY_MS);
+	if (d->wanted->order.former_pid != d->former_pid) {
+		d->former_pid = d->wanted->order.former_pid;
+		if (d->former_pid != 0)
+			handover_end(d->wanted, a);
+	}
+	if (hand_over(d, a, ret))
+		return clock_mono_ms(); /* for the proxy's own report */
 	ret->task_id = ret->news.task_id = d->wanted->order.task_id;
+	ret->status.version = d->version;
 	ret->status.serves = d->serves;
 	if (!d->is_met || d->owes_reload)
 		ret->status.failure = d->failure.msg;

@@ -66,8 +66,8 @@ master_kill(const char *task_id, int64_t pid)
 }
 
 /* A master that is just starting must not find half a file. */
-int
-master_write(int dir, const char *name, const char *text, struct err *e)
+static int
+write_file(int dir, const char *name, const char *text, struct err *e)
 {
 	own_fd int fd = -1;
 	int r;
@@ -81,12 +81,34 @@ master_write(int dir, const char *name, const char *text, struct err *e)
 		     : 0;
 }
 
-static int
-dial(int dir)
+int
+master_write_all(int dir, const struct proxy_table *t,
+		 const struct proxy_host *h, struct err *e)
+{
+	owned(arena_wipe) struct arena a = { 0 };
+	const struct kvs files = proxy_files(t, h, &a);
+	int r = 0;
+
+	for (uint32_t i = 0; r == 0 && i < t->certs.count; i++)
+		r = write_file(dir, t->certs.v[i]->file, t->certs.v[i]->pem, e);
+	for (uint32_t i = 0; r == 0 && i < files.count; i++)
+		r = write_file(dir, files.v[i].key, files.v[i].value, e);
+	return r;
+}
+
+void
+master_remove_keys(int dir, const struct proxy_table *t)
+{
+	for (uint32_t i = 0; i < t->certs.count; i++)
+		(void)unlinkat(dir, t->certs.v[i]->file,
+			       0); /* if it is there */
+}
+
+int
+master_dial(int dir, const char *name)
 {
 	const struct timeval limit = { .tv_sec = ANSWER_S };
-	own_fd int file =
-		openat(dir, PROXY_MASTER, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+	own_fd int file = openat(dir, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
 	own_fd int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	struct sockaddr_un to = { .sun_family = AF_UNIX };
 
@@ -105,7 +127,7 @@ const char *
 master_ask(int dir, struct arena *a, const char *fmt, ...)
 {
 	owned(buf_fini) struct buf answer = { 0 };
-	own_fd int fd = dial(dir);
+	own_fd int fd = master_dial(dir, PROXY_MASTER);
 	struct err ignored;
 	const char *line;
 	va_list ap;

@@ -5,11 +5,17 @@
 #ifndef NET_PROXY_MASTER_H
 #define NET_PROXY_MASTER_H
 
-#include "core/codec/type.h"
+#include "core/proxy/config.h"
 
 /* Returns a descriptor of PROXY_DIR in the task's container. */
 int master_open(const char *task_id, int64_t pid, struct err *e);
-int master_write(int dir, const char *name, const char *text, struct err *e);
+/* Writes the files that serve t. Remove the keys when HAProxy has read them. */
+int master_write_all(int dir, const struct proxy_table *t,
+		     const struct proxy_host *h, struct err *e);
+void master_remove_keys(int dir, const struct proxy_table *t);
+
+/* Connects to a socket in that directory. Returns -1 if that fails. */
+int master_dial(int dir, const char *name);
 
 #define MASTER_SILENT "HAProxy does not answer"
 /* Returns the answer, or else MASTER_SILENT. The current worker gets commands

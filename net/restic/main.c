@@ -78,6 +78,7 @@ prepare(struct restic *r, struct err *e)
 			"name another by \"swarm update --backup-image\"",
 			VERSION_MIN);
 	r->version = r->said.version;
+	r->facts.version = arena_strdup(&r->arena, r->said.version_text);
 	return code;
 }
 

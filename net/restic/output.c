@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/protocol/backup/order.h"
 #include "core/base/time_text.h"
 #include "core/codec/fields.h"
 #include "core/codec/strings.h"
@@ -172,6 +173,8 @@ read_message(struct restic_output *o, const char *line)
 void
 restic_output_read(struct restic_output *o, const char *line)
 {
+	if (str_starts(line, "restic "))
+		o->version_text = backup_restic_version(line, &o->arena);
 	if (str_starts(line, "[{") || str_eq(line, "[]"))
 		read_list(o, line);
 	else if (str_eq(line, "null"))

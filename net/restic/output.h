@@ -12,7 +12,8 @@
 /* What one run has said so far. Zero it, and end it by restic_output_fini(). */
 struct restic_output {
 	struct arena arena;
-	unsigned version; /* 0.18.1: 18 */
+	unsigned version;	  /* 0.18.1: 18 */
+	const char *version_text; /* in arena; or NULL */
 	bool has_list;
 	struct backup_snapshots snapshots; /* the oldest first */
 	uint64_t done_bytes, total_bytes, added_bytes;

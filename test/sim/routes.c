@@ -7,6 +7,7 @@
 
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/model/image/pin.h"
 #include "core/model/naming.h"
 #include "core/model/proxy/route.h"
 #include "core/proxy/proxy.h"
@@ -69,18 +70,38 @@ put(struct host *h, const char *name, const struct service *was)
 	(void)ask(h, &q);
 }
 
+/* The tag has moved, or the registry names what the proxies have. */
+static void
+update_image(struct host *h, const struct state *s)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const struct image_pin pin = { arena_printf(&a, "sha256:%064d",
+						    (int)dice(h->w, 3)),
+				       .architecture = "" };
+	struct question q = { OP_SYSTEM_IMAGE_UPDATE, .target = "proxy" };
+
+	q.query[q.query_count++] =
+		image_pin_write(&(struct kvs){ 0 },
+				proxy_image_of(state_cluster(s)), &pin, &a)
+			.v[0];
+	(void)ask(h, &q);
+}
+
 void
 routes_some(struct world *w)
 {
 	struct host *h = &w->hosts[dice(w, (uint64_t)w->plan.managers)];
 	const char *name = dice(w, 2) == 0 ? "front" : "back";
 	const struct host *leader = admin_leader(w);
-	const uint64_t at = dice(w, 10);
+	const uint64_t at = dice(w, 11);
 
 	if (!host_answers(h) || w->leaving || leader == NULL)
 		return;
 	if (at == 0)
 		admin_token(w); /* which sets the labels anew */
+	else if (at == 10 && w->plan.every_ms[FAULT_ROUTES] != 0 &&
+		 state_cluster(node_state(leader->node)) != NULL)
+		update_image(h, node_state(leader->node));
 	else if (at < 3)
 		(void)ask(h, &(struct question){ OP_SERVICE_REMOVE,
 						 .target = name });
@@ -91,6 +112,17 @@ routes_some(struct world *w)
 }
 
 /* ---- the driver ---------------------------------------------------------- */
+
+static void
+hand_over(struct host *h, struct arena *a)
+{
+	struct proxy_report r = { arena_strdup(a, h->proxy->order.next_id),
+				  .status.serves = true };
+
+	if (chance(h->w, 4))
+		r.status = (struct proxy_status){ .failure = "no sockets" };
+	host_give(h, &(struct event){ EVENT_PROXY, .proxy = &r });
+}
 
 static void
 on_applied(struct world *w, void *ctx, uint64_t arg)
@@ -118,6 +150,8 @@ on_applied(struct world *w, void *ctx, uint64_t arg)
 	if (h->proxy_fault != PROXY_IS_REFUSED)
 		r.news.reached = strings_copy(&h->proxy->unproved, &a);
 	host_give(h, &(struct event){ EVENT_PROXY, .proxy = &r });
+	if (h->proxy != NULL && h->proxy->order.next_pid != 0)
+		hand_over(h, &a);
 }
 
 void
@@ -235,6 +269,7 @@ tasks_rest(const struct state *st)
 			continue;
 		is_needed |= routes_of(t->endpoint).count > 0;
 		any |= proxy_is_task(t);
+		twice |= str_eq(t->system, PROXY_NEXT);
 		twice |= proxy_is_task(t) && proxy_task_on(st, t->node_id) != t;
 	}
 	return twice || (any && !is_needed) ? "a needless proxy runs" : NULL;

@@ -230,7 +230,8 @@ note_task(struct container *c, const struct runner_order *o)
 	snprintf(c->content, sizeof(c->content), "%s",
 		 ref != NULL ? ref->content : "");
 	c->is_system = !str_empty(o->task->system);
-	if (c->is_system && !proxy_is_task(o->task))
+	if (c->is_system && !proxy_is_task(o->task) &&
+	    !str_eq(o->task->system, PROXY_NEXT))
 		c->conduct = CONDUCT_COMPLETES;
 	c->has_routes = routes_of(o->task->endpoint).count > 0;
 	c->single = o->task->standalone != NULL;

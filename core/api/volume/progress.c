@@ -408,7 +408,7 @@ watch_drain(struct watch *w, const struct node_object *n)
 	for (size_t i = 0; i < tasks.count && n->status.state != NODE_DOWN; i++)
 		if (tasks.v[i]->spec.container != NULL &&
 		    task_occupies_node(tasks.v[i]) &&
-		    !proxy_is_task(tasks.v[i]))
+		    !str_starts(str_or(tasks.v[i]->system, ""), PROXY_FEATURE))
 			add_task(w, n, tasks.v[i]);
 	for (uint32_t i = 0; i < n->left.count; i++)
 		add_slot(w,

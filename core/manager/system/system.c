@@ -47,6 +47,12 @@ add_order(struct plan *p, struct bytes order, struct container_spec *to)
 				      .content = id };
 }
 
+char *
+system_task_name(const char *feature, const char *id, struct arena *a)
+{
+	return arena_printf(a, "swarm-%s.%s", feature, id);
+}
+
 const char *
 system_start(struct plan *p, const struct system_task *s)
 {
@@ -60,7 +66,7 @@ system_start(struct plan *p, const struct system_task *s)
 				       .delay_ns = { true, NS_PER_S } };
 	const struct task from = {
 		.head.id = id,
-		.name = arena_printf(&p->arena, "swarm-%s.%s", s->feature, id),
+		.name = system_task_name(s->feature, id, &p->arena),
 		.system = s->feature,
 		.spec = { &c,
 			  &(struct resource_requirements){ .limits = &limits },
@@ -68,8 +74,11 @@ system_start(struct plan *p, const struct system_task *s)
 		.node_id = s->node_id,
 		.desired_state = s->lasts ? TASK_RUNNING : TASK_COMPLETE,
 		.log_driver = &(struct driver){ "json-file", { &size, 1 } },
-		.pin = image_pin_read(&state_cluster(p->m->state)->system_pins,
-				      c.image, &p->arena),
+		.pin = s->pin != NULL
+			       ? s->pin
+			       : image_pin_read(&state_cluster(p->m->state)
+							 ->system_pins,
+						c.image, &p->arena),
 	};
 	struct task *t = object_new(OBJECT_TASK);
 
@@ -84,21 +93,6 @@ system_start(struct plan *p, const struct system_task *s)
 	model_copy(&task_type, &from, object_arena(t), t);
 	plan_status(p, plan_add(p, t), TASK_ASSIGNED, "assigned", "");
 	return t->head.id;
-}
-
-void
-system_pin(struct plan *p, const struct task *t)
-{
-	const struct cluster *c = state_cluster(p->m->state);
-	const char *image = t->spec.container->image;
-	struct cluster *to;
-
-	if (t->status.pin == NULL ||
-	    image_pin_read(&c->system_pins, image, &p->arena) != NULL)
-		return;
-	to = edits_change(&p->edits, c);
-	to->system_pins = image_pin_write(&to->system_pins, image,
-					  t->status.pin, object_arena(to));
 }
 
 void

@@ -28,6 +28,7 @@ struct system_task {
 	struct bytes order;
 	/* It is a server, which its node restarts while no manager is there. */
 	bool lasts;
+	struct image_pin *pin; /* NULL: the one that has worked last */
 };
 
 /* The result is valid until the next mount is added. */
@@ -38,8 +39,8 @@ void system_mount_api(struct system_task *s, enum op only, struct arena *a);
 /* Returns the new task's ID. */
 const char *system_start(struct plan *p, const struct system_task *s);
 
-/* Has later system tasks run the very image that t has run. */
-void system_pin(struct plan *p, const struct task *t);
+char *system_task_name(const char *feature, const char *id, struct arena *a);
+
 /* Removes the tasks of the feature, except those with these IDs. */
 void system_sweep(struct plan *p, const char *feature,
 		  const struct strings *kept);

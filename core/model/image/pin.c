@@ -54,6 +54,14 @@ image_pin_write(const struct kvs *query, const char *image,
 				     str_or(pin->architecture, "")));
 }
 
+struct kvs
+image_pin_forget(const struct kvs *query, const char *image, struct arena *a)
+{
+	const char *name = parameter_for(image, a);
+
+	return name != NULL ? kvs_with(query, a, name, "") : *query;
+}
+
 struct image_pin *
 image_pin_read(const struct kvs *query, const char *image, struct arena *a)
 {

@@ -14,6 +14,8 @@
 
 /* The names of a request's parameters with pins begin with this. */
 #define IMAGE_PIN_PARAMETER "pin:"
+/* This one says why the registry has given none. */
+#define IMAGE_PIN_FAILURE "pin-failure"
 
 /* Returns whether the image is a name without a digest. */
 bool image_pin_is_wanted(const char *image);
@@ -21,6 +23,8 @@ bool image_pin_is_wanted(const char *image);
 /* Returns the query with the pin for this image. */
 struct kvs image_pin_write(const struct kvs *query, const char *image,
 			   const struct image_pin *pin, struct arena *a);
+struct kvs image_pin_forget(const struct kvs *query, const char *image,
+			    struct arena *a);
 /* Returns NULL if the query has no valid pin for the image. */
 struct image_pin *image_pin_read(const struct kvs *query, const char *image,
 				 struct arena *a);

@@ -48,6 +48,7 @@ TYPE(proxy_service, "ProxyService",
 #define THIS struct proxy_status
 TYPE(proxy_status, "ProxyStatus",
 	BOOL(serves, "Serves", 1, 0),
+	STRING(version, "Version", 40, 0),
 	STRING(failure, "Failure", 2, 0),
 	U64(cert_version, "CertVersion", 3, 0),
 	KVS(refused, "Refused", 4, 0),

@@ -11,10 +11,16 @@
 #include "core/model/objects.h"
 
 #define PROXY_FEATURE "proxy"
+/* A task that is to take the place of its node's proxy, and one that has lost
+ * it: see core/proxy/successor.c. */
+#define PROXY_NEXT "proxy-next"
+#define PROXY_FORMER "proxy-former"
 #define PROXY_NETWORK "proxy"
 #define PROXY_DIR "/proxy"    /* a tmpfs in its container */
 #define PROXY_MASTER "master" /* the socket of HAProxy's master, in there */
 #define PROXY_CHECK_HOST "swarm.invalid" /* of its node's own requests */
+#define PROXY_GIVES "sockets" /* the socket that gives its listeners */
+#define PROXY_TAKES "former"  /* the one from which a successor takes them */
 #define PROXY_HTTP_PORT 80
 #define PROXY_HTTPS_PORT 443
 #define PROXY_IMAGE_DEFAULT "haproxy:3.0-alpine"
@@ -61,6 +67,7 @@ struct proxy_service {
 
 struct proxy_status {
 	bool serves;
+	const char *version;   /* of HAProxy */
 	const char *failure;   /* why the last change is not in effect */
 	uint64_t cert_version; /* the highest among its certificates */
 	struct kvs refused;    /* host -> why HAProxy refused its certificate */

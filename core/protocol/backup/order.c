@@ -13,6 +13,8 @@
 #define NAME_CHARS                                                             \
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
 
+#define VERSION_MAX 20
+
 /* clang-format off */
 #define THIS struct backup_request
 TYPE(backup_request, "BackupRequest",
@@ -67,9 +69,23 @@ TYPE(backup_facts, "BackupFacts",
 	U64(parts, "Parts", 5, OMIT),
 	BOOL(is_taken, "Taken", 6, OMIT),
 	BOOL(is_damaged, "Damaged", 7, OMIT),
-	BOOL(is_partial, "Partial", 8, OMIT));
+	BOOL(is_partial, "Partial", 8, OMIT),
+	STRING(version, "Version", 9, OMIT));
 #undef THIS
 /* clang-format on */
+
+const char *
+backup_restic_version(const char *line, struct arena *a)
+{
+	size_t len;
+
+	if (!str_starts(line, "restic "))
+		return NULL;
+	line += strlen("restic ");
+	len = strspn(line, "0123456789.");
+	return len > 0 ? arena_strndup(a, line, min_u64(len, VERSION_MAX))
+		       : NULL;
+}
 
 bool
 backup_has_shrunk(uint64_t usual_bytes, uint64_t size_bytes)

@@ -80,9 +80,13 @@ struct backup_facts {
 	uint64_t number, size_bytes; /* of the backup that it has stored */
 	uint64_t part, parts;	     /* that it has read, sound or damaged */
 	bool is_taken, is_damaged, is_partial;
+	const char *version; /* of restic */
 };
 extern const struct type backup_request_type, backup_order_type,
 	backup_facts_type;
+
+/* Returns the number in a line of "restic version", or NULL. */
+const char *backup_restic_version(const char *line, struct arena *a);
 
 /* Returns whether all, or half of more than a few bytes, is gone. */
 bool backup_has_shrunk(uint64_t usual_bytes, uint64_t size_bytes);

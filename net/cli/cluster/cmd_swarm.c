@@ -371,6 +371,22 @@ changes_rules(const struct parsed *p)
 	return false;
 }
 
+/* The setting is stored in any case. A new name may be that of an image which
+ * only other hosts have, and an earlier release lacks the request. */
+static void
+follow_tags(struct cli *cli, const struct parsed *p)
+{
+	static const char *const names[] = { "proxy", "backup" };
+	struct err e = { 0 };
+
+	for (size_t i = 0; i < ARRAY_LEN(names); i++)
+		if (flag_given(p, arena_printf(&cli->arena, "%s-image",
+					       names[i])) &&
+		    cluster_update_image(cli, names[i], &e) != 0)
+			fprintf(cli->err, "WARNING: %s\n",
+				cli_clean(&cli->arena, e.msg));
+}
+
 static int
 cmd_update(struct cli *cli, const struct parsed *p)
 {
@@ -402,6 +418,7 @@ cmd_update(struct cli *cli, const struct parsed *p)
 		rc = cluster_get_unlock_key(cli, &key, &e);
 	if (rc != 0)
 		return cli_fail_err(cli, &e);
+	follow_tags(cli, p);
 	cluster_put_unlock_key(cli, key);
 	return changes_rules(p) ? route_wait_rules(cli, NULL) : CLI_OK;
 }

@@ -25,6 +25,7 @@
  * registry that they may not need. */
 #define HERE_S 3.0
 #define ELSEWHERE_S 8.0
+#define NEEDED_S 25.0 /* for a request that fails without the answer */
 
 struct query {
 	struct pending request;
@@ -102,6 +103,9 @@ fail(struct query *q, uint64_t status, const char *why)
 {
 	struct pending *p = &q->request;
 
+	if (q->next != NULL && q->next->op == OP_SYSTEM_IMAGE_UPDATE)
+		q->next->query = kvs_with(&q->next->query, &q->arena,
+					  IMAGE_PIN_FAILURE, why);
 	if (q->next != NULL)
 		inbox_add(&p->d->inbox, EVENT_REQUEST, .request = q->next);
 	else if (q->image != NULL)
@@ -195,7 +199,11 @@ ask(struct daemon *d, const struct request *r, struct pull_order *order,
 		q->next_image = arena_strdup(&q->arena, order->image);
 	}
 	pending_add(d, &q->request, r->id, &ops);
-	ev_timer_init(&q->timer, on_timeout, here ? HERE_S : ELSEWHERE_S, 0);
+	ev_timer_init(&q->timer, on_timeout,
+		      r->op == OP_SYSTEM_IMAGE_UPDATE ? NEEDED_S
+		      : here			      ? HERE_S
+						      : ELSEWHERE_S,
+		      0);
 	ev_timer_start(d->loop, &q->timer);
 	if (order->server == NULL)
 		order->hosts = node_registry_hosts(d->node, &q->arena);

@@ -155,6 +155,7 @@ def hosts(c, do):
     yield "cert add wiki.internal", DIES
     data.says(m, "valid", "cert", "ls")
     yield "cert renew wiki.internal", DIES
+    yield "system-image update proxy", DIES
     yield f"address create {WORKERS} web {NET}50", DIES
     wait_for("it has a holder", lambda: m.ask(
         "GET", "/addresses/web").json().get("Holder"))

@@ -180,6 +180,9 @@ static const char *const of_0_3[] = {
 static const char *const of_0_4[] = {
 	/* Each field within them has SINCE(). */
 	"BackupSeries.Known", "BackupJob.Options",
+	/* It shows no versions, and leaves an update of the images undone. */
+	"Cluster.SystemImages", "TaskStatus.ImageBuiltAt", "ProxyStatus.Version",
+	"TaskStatus.ImageID",
 	/* It has no interim certificates, and waits for the next attempt. */
 	"Cert.Interim", "Cert.Watch",
 	/* It notices no clone, and is sent no "challenge" or "claim". */

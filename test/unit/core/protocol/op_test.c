@@ -178,6 +178,8 @@ T(numbers_never_change)
 		"POST /routes/maintenance",
 		"DELETE /routes/maintenance",
 		"GET /routes/logs",
+		"GET /swarm/images",
+		"POST /swarm/images/{id}/update",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(routes); i++)

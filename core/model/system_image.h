@@ -1,0 +1,34 @@
+/* system_image.h - what the cluster knows of the image of a feature's system
+ * tasks. The pin that they get is in the cluster's system_pins. */
+#ifndef CORE_MODEL_SYSTEM_IMAGE_H
+#define CORE_MODEL_SYSTEM_IMAGE_H
+
+#include "core/model/objects.h"
+
+#define SYSTEM_IMAGE_PROXY "proxy"
+#define SYSTEM_IMAGE_BACKUP "backup"
+
+struct system_image {
+	const char *feature;
+	/* Of the last image that has worked. */
+	const char *image, *digest, *version;
+	int64_t built_at;
+	int64_t checked_at; /* when a user last asked for an update; or 0 */
+	/* The rest holds while the feature's setting names this image. */
+	const char *tried;
+	struct image_pin *next; /* what its tag means now; or NULL */
+	const char *failure;
+	int64_t failed_at, retry_at; /* the second is 0 if next was given up */
+};
+extern const struct type system_image_type;
+
+/* Returns the image that the feature's setting names; NULL for other words. */
+const char *system_image_name(const struct cluster *c, const char *feature);
+bool system_image_is_used(const struct cluster *c, const char *feature);
+/* Returns a copy without what no longer holds. It points into c. */
+struct system_image system_image_of(const struct cluster *c,
+				    const char *feature);
+/* Returns the same within the draft c. */
+struct system_image *system_image_edit(struct cluster *c, const char *feature);
+
+#endif
