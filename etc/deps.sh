@@ -334,10 +334,12 @@ case " $* " in
 esac
 case " $* " in
 *' bench '*)
-	if [ ! -x $deps/traefik/bin/traefik ] && there micromamba; then
-		again micromamba create -q -y -p "$PWD/$deps/traefik" \
-			--override-channels -c conda-forge traefik
-	fi
+	for peer in caddy traefik; do
+		if [ ! -x $deps/$peer/bin/$peer ] && there micromamba; then
+			again micromamba create -q -y -p "$PWD/$deps/$peer" \
+				--override-channels -c conda-forge $peer
+		fi
+	done
 	;;
 esac
 deps=build/deps-arm64

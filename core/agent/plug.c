@@ -197,7 +197,8 @@ plug_drains(const struct agent *a, const struct local_task *lt)
 	return !a->leaving && !lt->drained && lt->assigned &&
 	       lt->r.phase == PHASE_RUNNING &&
 	       lt->r.status.state == TASK_RUNNING && !lt->r.unhealthy &&
-	       first_address(lt) != NULL;
+	       (first_address(lt) != NULL ||
+		routes_of(lt->task->endpoint).count > 0);
 }
 
 /* Proxies confirm only when their open requests have ended. */

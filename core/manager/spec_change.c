@@ -38,7 +38,7 @@ spec_change_put(struct service *s, const struct service_spec *spec,
 	model_copy(&service_spec_type, spec, a, &s->spec);
 	s->spec_version = version;
 	begin_run(s);
-	if (endpoint_uses_ingress(spec->endpoint))
+	if (endpoint_uses_ingress(spec->endpoint, &spec->task))
 		return;
 	p->spec = (struct endpoint_spec){ 0 };
 	if (spec->endpoint && spec->endpoint->ports.count > 0)

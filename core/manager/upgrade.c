@@ -6,6 +6,7 @@
 #include "core/base/str.h"
 #include "core/model/cert.h"
 #include "core/model/log_driver.h"
+#include "core/model/net_item.h"
 #include "core/model/port.h"
 #include "core/model/receiver.h"
 #include "core/model/rollout.h"
@@ -100,6 +101,8 @@ spec_needs(const struct service_spec *spec)
 	/* 0.2.0 would run a job with a schedule at each update. */
 	if (schedule_of(spec, NULL) || port_balance(spec) > BALANCE_ROUND_ROBIN)
 		r = release_later(r, RELEASE_0_3);
+	if (endpoint_routes_to_host(spec->endpoint, &spec->task))
+		r = release_later(r, RELEASE_0_4);
 	if (handles_failures(spec->update) || handles_failures(spec->rollback))
 		r = release_later(r, RELEASE_0_2);
 	return r;

@@ -89,12 +89,22 @@ TYPE(net_item, "NetItem",
 /* clang-format on */
 
 bool
-endpoint_uses_ingress(const struct endpoint_spec *e)
+endpoint_routes_to_host(const struct endpoint_spec *e,
+			const struct task_spec *t)
+{
+	for (uint32_t i = 0; i < t->networks.count; i++)
+		if (str_eq(t->networks.v[i].target, "host"))
+			return !routes_same_ports(e, NULL);
+	return false;
+}
+
+bool
+endpoint_uses_ingress(const struct endpoint_spec *e, const struct task_spec *t)
 {
 	for (uint32_t i = 0; e != NULL && i < e->ports.count; i++)
 		if (e->ports.v[i].publish_mode != PUBLISH_HOST)
 			return true;
-	return !routes_same_ports(e, NULL);
+	return !routes_same_ports(e, NULL) && !endpoint_routes_to_host(e, t);
 }
 
 /* Adds an ID if it is not in the list, which must have room. */
@@ -307,11 +317,13 @@ static struct strings
 networks_of_task(const void *object, struct arena *a)
 {
 	const struct task *t = object;
-	struct strings ret = { .v = arena_array(a, t->networks.count,
+	struct strings ret = { .v = arena_array(a, t->networks.count + 1,
 						sizeof(*ret.v)) };
 
 	for (uint32_t i = 0; i < t->networks.count; i++)
 		add(&ret, t->networks.v[i].network_id);
+	if (endpoint_routes_to_host(t->endpoint, &t->spec))
+		add(&ret, PROXY_NETWORK);
 	return ret;
 }
 
@@ -361,6 +373,20 @@ names_of(const struct task *t, const struct network_attachment *at,
 	return s;
 }
 
+static struct net_task *
+host_task(const struct task *t, struct arena *a)
+{
+	const struct net_task x = { .node_id = t->node_id,
+				    .service_id = t->service_id,
+				    .state = net_state(t),
+				    .routes = routes_of(t->endpoint),
+				    .is_unproved = t->status.is_unproved };
+
+	return x.state != 0 && endpoint_routes_to_host(t->endpoint, &t->spec)
+		       ? arena_dup(a, &x, sizeof(x))
+		       : NULL;
+}
+
 static bool
 make_task(const void *object, const char *network_id, struct arena *a,
 	  struct net_item *ret)
@@ -368,6 +394,8 @@ make_task(const void *object, const char *network_id, struct arena *a,
 	const struct task *t = object;
 	int state = net_state(t);
 
+	if (str_eq(network_id, PROXY_NETWORK))
+		return (ret->task = host_task(t, a)) != NULL;
 	for (uint32_t i = 0; state != 0 && i < t->networks.count; i++) {
 		const struct network_attachment *at = &t->networks.v[i];
 		struct net_task *x;

@@ -115,8 +115,13 @@ uint64_t net_item_hash(const void *packed, size_t len);
 #define NET_ITEM_KEY_MAX 64
 void net_item_key(const struct net_item *i, char ret[NET_ITEM_KEY_MAX]);
 
-/* Returns whether the endpoint has an ingress port or a route, so that its
- * tasks join the routing mesh. */
-bool endpoint_uses_ingress(const struct endpoint_spec *e);
+/* Returns whether tasks of this spec join the routing mesh: for an ingress port
+ * of the endpoint, or for a route. */
+bool endpoint_uses_ingress(const struct endpoint_spec *e,
+			   const struct task_spec *t);
+/* Returns whether routes lead to the ports of the tasks' hosts instead. Such a
+ * task has an item without an address on PROXY_NETWORK. */
+bool endpoint_routes_to_host(const struct endpoint_spec *e,
+			     const struct task_spec *t);
 
 #endif

@@ -5,6 +5,7 @@
 #include "core/base/str.h"
 #include "core/manager/scheduler/constraint.h"
 #include "core/model/naming.h"
+#include "core/model/net_item.h"
 #include "core/model/port.h"
 #include "core/proxy/proxy.h"
 
@@ -136,6 +137,8 @@ proxy_needs(const struct state *s)
 	state_each (struct service, v, s, OBJECT_SERVICE) {
 		struct route_specs all = routes_of(v->spec.endpoint);
 
+		if (endpoint_routes_to_host(v->spec.endpoint, &v->spec.task))
+			r = release_later(r, RELEASE_0_4);
 		for (uint32_t i = 0; i < all.count; i++)
 			r = release_later(
 				r, model_needs(&route_spec_type, &all.v[i])
@@ -266,6 +269,14 @@ proxy_check_service(const struct state *s, const struct service_spec *spec,
 			e, -EINVAL,
 			"a service can have at most %d routes, to %d ports",
 			ROUTES_MAX, ROUTE_PORTS_MAX);
+	if (endpoint_routes_to_host(own, &spec->task) &&
+	    (routes_find_port(all, PROXY_HTTP_PORT) >= 0 ||
+	     routes_find_port(all, PROXY_HTTPS_PORT) >= 0))
+		return err_set(
+			e, -EINVAL,
+			"in the network host, the proxies have the ports "
+			"80 and 443: let the program and its route use "
+			"another");
 	for (uint32_t i = 0; i < all.count; i++)
 		if (check_route(s, name, &all.v[i], e) < 0 ||
 		    check_loop(&all.v[i], all, e) < 0 ||

@@ -157,11 +157,9 @@ proxy_server_text(const struct proxy_backend *b, const struct proxy_gate *g,
 		[ROUTE_HTTPS] = " ssl verify none sni var(txn.host) alpn "
 				"h2,http/1.1 ws h1"
 	};
-	char address[IP_TEXT_MAX];
 
-	ip_v4_format(g->address, address);
 	return arena_printf(a, "%s %s:%u pool-purge-delay 1s%s%s", g->server,
-			    address, g->port,
+			    g->address, g->port,
 			    str_or(protocols[b->route.protocol], ""),
 			    b->route.proxy_protocol ? " send-proxy-v2" : "");
 }

@@ -49,6 +49,7 @@ struct build {
 	struct arena *a;
 	LIST_OF(struct routed *) services;
 	struct map by_id, by_name, certs;
+	struct map hosts;   /* the ID of a node -> its item */
 	struct map divided; /* a host with paths -> its flags */
 	struct cert_finder finder;
 };
@@ -190,6 +191,8 @@ take_items(struct build *b)
 			take_service(b, all.v[i].id, all.v[i].service->routed);
 		else if (all.v[i].type == OBJECT_CERT)
 			take_cert(b, all.v[i].cert);
+		else if (all.v[i].type == OBJECT_NODE)
+			(void)map_put(&b->hosts, all.v[i].id, all.v[i].node);
 	}
 	for (uint32_t i = 0; b->t->settings != NULL && i < all.count; i++)
 		if (all.v[i].type == OBJECT_TASK)
@@ -198,6 +201,29 @@ take_items(struct build *b)
 }
 
 /* ---- backends ------------------------------------------------------------ */
+
+/* Sets the address and port by which the nth port of the task is reached. */
+static bool
+locate(struct build *b, const struct net_item *task, int nth,
+       struct proxy_gate *g)
+{
+	const struct net_node *host =
+		map_get(&b->hosts, str_or(task->task->node_id, ""));
+	char text[IP_TEXT_MAX];
+	struct ip_net addr;
+
+	if (str_eq(task->network_id, PROXY_NETWORK)) {
+		g->address = host != NULL ? host->data_addr : NULL;
+		g->port = (uint16_t)task->task->routes.v[nth].port;
+		return ip_parse(str_or(g->address, ""), &addr.ip);
+	}
+	if (!ip_net_parse(str_or(task->task->addr, ""), &addr))
+		return false;
+	ip_v4_format((uint32_t)b->t->order.first_gate + (uint32_t)nth, text);
+	g->address = arena_strdup(b->a, text);
+	g->port = gate_port(&addr.ip);
+	return true;
+}
 
 /* Returns NULL if the task lacks the port. While an update changes the only
  * port of a service, the old tasks go on with theirs. */
@@ -209,23 +235,18 @@ gate_of(struct build *b, const struct routed *x, const struct net_item *task,
 	int nth = own.count == 1 && x->ports.count == 1
 			  ? 0
 			  : routes_find_port(own, port);
-	struct proxy_gate *g;
-	struct ip_net addr;
+	struct proxy_gate *g, place = { 0 };
 	const char *key;
 
-	if (nth < 0 || nth >= ROUTE_PORTS_MAX ||
-	    !ip_net_parse(str_or(task->task->addr, ""), &addr))
+	if (nth < 0 || nth >= ROUTE_PORTS_MAX || !locate(b, task, nth, &place))
 		return NULL;
 	key = arena_printf(b->a, "%s:%d", task->id, (int)own.v[nth].port);
 	g = map_get(&b->t->gate_index, key);
 	if (g != NULL)
 		return g;
-	g = arena_alloc(b->a, sizeof(*g));
-	*g = (struct proxy_gate){ key,
-				  table_name(b->t, task->id, strlen(task->id)),
-				  (uint32_t)b->t->order.first_gate +
-					  (uint32_t)nth,
-				  .port = gate_port(&addr.ip) };
+	g = arena_dup(b->a, &place, sizeof(place));
+	g->key = key;
+	g->server = table_name(b->t, task->id, strlen(task->id));
 	g->task_id = task->id;
 	g->is_doubted = !is_heard(b, task);
 	g->is_unproved = task->task->is_unproved;
@@ -606,6 +627,7 @@ proxy_table_new(struct bytes order)
 	map_fini(&b.by_name);
 	map_fini(&b.certs);
 	map_fini(&b.divided);
+	map_fini(&b.hosts);
 	if (valid)
 		return t;
 	proxy_table_free(t);

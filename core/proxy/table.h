@@ -36,9 +36,9 @@ extern const struct type proxy_order_type;
 
 /* A port of a task that may get requests. */
 struct proxy_gate {
-	const char *key;    /* "TASK:PORT" */
-	const char *server; /* the task's name in HAProxy, and in cookies */
-	uint32_t address;
+	const char *key;     /* "TASK:PORT" */
+	const char *server;  /* the task's name in HAProxy, and in cookies */
+	const char *address; /* as text: of gate.h, or of the task's host */
 	uint16_t port;
 	const char *task_id;
 	bool is_doubted;  /* its node is silent */

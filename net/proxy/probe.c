@@ -5,7 +5,6 @@
 
 #include "core/proxy/gates.h"
 #include "exec/os/clock.h"
-#include "net/netlink/inet.h"
 
 #define WAIT_MS 10  /* for the answers to new knocks */
 #define AGAIN_MS 40 /* between two looks at the others */
@@ -31,9 +30,10 @@ begin(struct probes *p, struct proxy_table *t, uint64_t now_ms)
 
 	for (uint32_t i = 0; i < t->gates.count && p->count < KNOCKS_MAX; i++) {
 		struct proxy_gate *g = t->gates.v[i];
-		const struct ip to = nl_ip_v4(g->address);
+		struct ip to;
 
-		if (!is_due(g, now_ms, p->count > before))
+		if (!is_due(g, now_ms, p->count > before) ||
+		    !ip_parse(g->address, &to))
 			continue;
 		g->watch.is_knocked = true;
 		snprintf(p->of[p->count].gate, PROBE_KEY_MAX, "%s", g->key);

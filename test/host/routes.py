@@ -87,9 +87,10 @@ def proxy_of(host):
 
 
 def gate_of(host):
-    """Returns ADDRESS:PORT by which the proxy has reached the only task."""
-    return next(word for word in host.inside("ss", "-Htan").split()
-                if ".240:" in word)
+    """Returns ADDRESS:PORT by which the proxy reaches the only task of a.test."""
+    url = host.swarm("route", "ls", "-q", "-f", "host=a.test").split()[0]
+    return wait_for("the proxy keeps a connection", lambda: get(host, url) and next(
+        (word for word in host.inside("ss", "-Htan").split() if ".240:" in word), None))
 
 
 def log(host):

@@ -30,7 +30,8 @@ static bool
 names_it(const struct service *s, const struct network *n)
 {
 	return spec_names_it(&s->spec.task, n) ||
-	       (n->ingress && endpoint_uses_ingress(s->spec.endpoint));
+	       (n->ingress &&
+		endpoint_uses_ingress(s->spec.endpoint, &s->spec.task));
 }
 
 static const struct network_attachment *

@@ -301,8 +301,9 @@ fit_vips(struct fit *f)
 		else if (network_is_overlay(n))
 			fit_vip(f, n, spec->task.networks.v[i].virtual_ip);
 	}
-	n = endpoint_uses_ingress(spec->endpoint) ? allocator_ingress(f->m)
-						  : NULL;
+	n = endpoint_uses_ingress(spec->endpoint, &spec->task)
+		    ? allocator_ingress(f->m)
+		    : NULL;
 	if (n != NULL)
 		fit_vip(f, n, NULL);
 	if (f->s->fallback != NULL)

@@ -108,7 +108,8 @@ needs_of(const struct controllers *m, const struct task *t, struct need *v,
 			twice |= v[k].pool == v[count].pool;
 		count += !twice;
 	}
-	n = endpoint_uses_ingress(t->endpoint) ? allocator_ingress(m) : NULL;
+	n = endpoint_uses_ingress(t->endpoint, &t->spec) ? allocator_ingress(m)
+							 : NULL;
 	if (n == NULL)
 		return count;
 	v[count] = (struct need){ ledger_pool(&m->ledger, n->head.id), NULL };

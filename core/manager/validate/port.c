@@ -182,15 +182,19 @@ check_reachable(const struct state *state, const struct service_spec *spec,
 	for (uint32_t i = 0; i < t->networks.count; i++)
 		for (size_t k = 0; k < ARRAY_LEN(apart); k++)
 			if (str_eq(t->networks.v[i].target, apart[k]))
-				return err_set(e, -EINVAL,
-					       "EndpointSpec: a service in "
-					       "the network %s cannot publish "
-					       "a port through the routing "
-					       "mesh (mode=ingress)%s",
-					       apart[k],
-					       spec->endpoint->routes.count > 0
-						       ? ", or have routes"
-						       : "");
+				return err_set(
+					e, -EINVAL,
+					"EndpointSpec: a service in "
+					"the network %s cannot publish "
+					"a port through the routing "
+					"mesh (mode=ingress)%s",
+					apart[k],
+					str_eq(apart[k], "none") &&
+							spec->endpoint->routes
+									.count >
+								0
+						? ", or have routes"
+						: "");
 	return 0;
 }
 
@@ -222,7 +226,7 @@ validate_ports(const struct state *state, const char *name,
 			r = (*f)->check_service(state, spec, e);
 	if (r < 0 || s == NULL)
 		return r;
-	if (endpoint_uses_ingress(s))
+	if (endpoint_uses_ingress(s, &spec->task))
 		r = check_reachable(state, spec, e);
 	if (r == 0 && s->ports.count > 0)
 		r = check_others(state, name, s, e);

@@ -85,10 +85,31 @@ def test_unusual_services():
         for h in c.hosts:
             for name in ("everywhere", "named", "near"):
                 wait_status(h, f"https://{name}.test/")
-        for network in ("host", "none"):
-            check_in("route", m.swarm(
+        for network, why in ("host", "the proxies have the ports"), ("none", "routes"):
+            check_in(why, m.swarm(
                 "service", "create", "-d", "--route", "a.test:80", "--network",
                 network, "swarm/whoami", ok=False))
+
+
+@long
+def test_a_service_in_the_network_of_its_host():
+    with Cluster(1, 1) as c:
+        m, w = prepare(c), c.hosts[1]
+        app(m, "web", "a.test:8000", "b.test:9000", flags=(
+            "--network=host", "--update-monitor=100ms", "--constraint=node.id==" + w.id))
+        for h in c.hosts:
+            wait_status(h, URL)
+            wait_status(h, "https://b.test")
+            check(get(h, "https://b.test").json()["port"] == 9000, "another port")
+        with Load(c.hosts, URL + "sleep/0.3") as load:
+            m.swarm("service", "update", "-q", "--force", "web")
+            load.check("an update")
+            m.swarm("service", "update", "-q", "--constraint-rm=node.id==" + w.id,
+                    "--constraint-add=node.id==" + m.id, "web")
+            load.check("a move")
+        m.swarm("service", "update", "-d", "--route-add=b.test:81", "web")
+        wait_for("the closed port is named", lambda: "81" in m.swarm(
+            "service", "ps", "--no-trunc", "--format={{.Error}}", "web"))
 
 
 @long
