@@ -215,14 +215,14 @@ locate(struct build *b, const struct net_item *task, int nth,
 	if (str_eq(task->network_id, PROXY_NETWORK)) {
 		g->address = host != NULL ? host->data_addr : NULL;
 		g->port = (uint16_t)task->task->routes.v[nth].port;
-		return ip_parse(str_or(g->address, ""), &addr.ip);
+		return ip_parse(str_or(g->address, ""), &g->ip);
 	}
 	if (!ip_net_parse(str_or(task->task->addr, ""), &addr))
 		return false;
 	ip_v4_format((uint32_t)b->t->order.first_gate + (uint32_t)nth, text);
 	g->address = arena_strdup(b->a, text);
 	g->port = gate_port(&addr.ip);
-	return true;
+	return ip_parse(text, &g->ip);
 }
 
 /* Returns NULL if the task lacks the port. While an update changes the only

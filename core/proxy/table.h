@@ -39,6 +39,7 @@ struct proxy_gate {
 	const char *key;     /* "TASK:PORT" */
 	const char *server;  /* the task's name in HAProxy, and in cookies */
 	const char *address; /* as text: of gate.h, or of the task's host */
+	struct ip ip;
 	uint16_t port;
 	const char *task_id;
 	bool is_doubted;  /* its node is silent */

@@ -34,7 +34,8 @@ abort_one(void *ctx, const struct nlmsghdr *h)
 	if (h->nlmsg_len < NLMSG_LENGTH(sizeof(found)))
 		return true;
 	memcpy(&found, (const char *)h + NLMSG_HDRLEN, sizeof(found));
-	if (found.id.idiag_dst[0] != s->want.id.idiag_dst[0] ||
+	if (memcmp(found.id.idiag_dst, s->want.id.idiag_dst,
+		   sizeof(found.id.idiag_dst)) != 0 ||
 	    found.id.idiag_dport != s->want.id.idiag_dport)
 		return true;
 	which.id = found.id;
@@ -47,11 +48,11 @@ abort_one(void *ctx, const struct nlmsghdr *h)
 }
 
 int
-nl_tcp_abort(uint32_t address, uint16_t port, struct err *e)
+nl_tcp_abort(const struct ip *to, uint16_t port, struct err *e)
 {
-	struct sweep s = { { AF_INET, IPPROTO_TCP, .idiag_states = OPEN_STATES,
-			     .id = { .idiag_dport = htons(port),
-				     .idiag_dst = { htonl(address) } } },
+	struct sweep s = { { ip_is_v4(to) ? AF_INET : AF_INET6, IPPROTO_TCP,
+			     .idiag_states = OPEN_STATES,
+			     .id.idiag_dport = htons(port) },
 			   .e = e };
 	struct nl_room room;
 	struct nl_request *q = nl_room_begin(&room);
@@ -59,6 +60,10 @@ nl_tcp_abort(uint32_t address, uint16_t port, struct err *e)
 
 	if (r < 0)
 		return r;
+	if (ip_is_v4(to))
+		s.want.id.idiag_dst[0] = htonl(ip_v4(to));
+	else
+		memcpy(s.want.id.idiag_dst, to->b, sizeof(to->b));
 	nl_type(q, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP);
 	nl_extra(q, &s.want, sizeof(s.want));
 	r = nl_search(NETLINK_SOCK_DIAG, q, abort_one, &s, e);

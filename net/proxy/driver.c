@@ -374,7 +374,7 @@ cut_lost(struct proxy_driver *d)
 
 		if (!gate_is_lost(g))
 			continue;
-		if (nl_tcp_abort(g->address, g->port, &ignored) < 0)
+		if (nl_tcp_abort(&g->ip, g->port, &ignored) < 0)
 			master_cut(d->dir, g->server);
 		g->watch.is_cut = true;
 	}

@@ -30,17 +30,15 @@ begin(struct probes *p, struct proxy_table *t, uint64_t now_ms)
 
 	for (uint32_t i = 0; i < t->gates.count && p->count < KNOCKS_MAX; i++) {
 		struct proxy_gate *g = t->gates.v[i];
-		struct ip to;
 
-		if (!is_due(g, now_ms, p->count > before) ||
-		    !ip_parse(g->address, &to))
+		if (!is_due(g, now_ms, p->count > before))
 			continue;
 		g->watch.is_knocked = true;
 		snprintf(p->of[p->count].gate, PROBE_KEY_MAX, "%s", g->key);
 		p->of[p->count].until_ms =
 			now_ms +
 			evidence_patience_ms(&g->watch.evidence, CHECK_TASK);
-		knock_begin(&p->knocks[p->count++], &to, g->port);
+		knock_begin(&p->knocks[p->count++], &g->ip, g->port);
 	}
 	return p->count > before;
 }

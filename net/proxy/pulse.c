@@ -44,8 +44,8 @@ ask(const struct proxy_table *t, uint64_t patience_ms)
 				      ? "PROXY UNKNOWN\r\n" REQUEST
 				      : REQUEST;
 	const uint64_t until_ms = clock_mono_ms() + patience_ms;
-	own_fd int fd =
-		knock_with(INADDR_LOOPBACK, PROXY_HTTP_PORT, request, until_ms);
+	const struct ip here = nl_ip_v4(INADDR_LOOPBACK);
+	own_fd int fd = knock_with(&here, PROXY_HTTP_PORT, request, until_ms);
 	char answer[512] = "";
 
 	if (fd < 0)

@@ -47,7 +47,7 @@ questions_step(struct questions *q, struct proxy_table *t)
 
 		if (!g->watch.is_suspect || is_asked(q, g))
 			continue;
-		next->fd = knock_with(g->address, g->port, QUESTION,
+		next->fd = knock_with(&g->ip, g->port, QUESTION,
 				      now_ms + CONNECT_MS);
 		if (next->fd < 0)
 			continue;

@@ -19,29 +19,43 @@ finish(struct knock *k, int code)
 	fs_closep(&k->fd);
 }
 
-/* On a socket that connects, TCP_DEFER_ACCEPT delays the acknowledgement of the
- * SYN (tcp_rcv_synsent_state_process() in net/ipv4/tcp_input.c). */
-void
-knock_begin(struct knock *k, const struct ip *to, uint16_t port)
+static int
+open_socket(const struct ip *to)
 {
-	const struct linger reset = { .l_onoff = 1 };
+	return socket(ip_is_v4(to) ? AF_INET : AF_INET6,
+		      SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+}
+
+static bool
+begin_connecting(int fd, const struct ip *to, uint16_t port)
+{
 	struct sockaddr_in four = { AF_INET, .sin_port = htons(port) };
 	struct sockaddr_in6 six = { AF_INET6, .sin6_port = htons(port) };
 	const bool is_v4 = ip_is_v4(to);
 
 	four.sin_addr.s_addr = is_v4 ? htonl(ip_v4(to)) : 0;
 	memcpy(&six.sin6_addr, to->b, sizeof(to->b));
-	k->fd = socket(is_v4 ? AF_INET : AF_INET6,
-		       SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	return connect(fd,
+		       is_v4 ? (struct sockaddr *)&four
+			     : (struct sockaddr *)&six,
+		       is_v4 ? sizeof(four) : sizeof(six)) == 0 ||
+	       errno == EINPROGRESS;
+}
+
+/* On a socket that connects, TCP_DEFER_ACCEPT delays the acknowledgement of the
+ * SYN (tcp_rcv_synsent_state_process() in net/ipv4/tcp_input.c). */
+void
+knock_begin(struct knock *k, const struct ip *to, uint16_t port)
+{
+	const struct linger reset = { .l_onoff = 1 };
+
+	k->fd = open_socket(to);
 	if (k->fd < 0 ||
 	    setsockopt(k->fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset)) <
 		    0 ||
 	    setsockopt(k->fd, IPPROTO_TCP, TCP_DEFER_ACCEPT, &(int){ 1 },
 		       sizeof(int)) < 0 ||
-	    (connect(k->fd,
-		     is_v4 ? (struct sockaddr *)&four : (struct sockaddr *)&six,
-		     is_v4 ? sizeof(four) : sizeof(six)) < 0 &&
-	     errno != EINPROGRESS))
+	    !begin_connecting(k->fd, to, port))
 		finish(k, -errno);
 }
 
@@ -98,16 +112,12 @@ is_ready(int fd, short events, uint64_t until_ms)
 }
 
 int
-knock_with(uint32_t address, uint16_t port, const char *text, uint64_t until_ms)
+knock_with(const struct ip *to, uint16_t port, const char *text,
+	   uint64_t until_ms)
 {
-	const struct sockaddr_in to = { AF_INET, htons(port),
-					.sin_addr.s_addr = htonl(address) };
-	own_fd int fd =
-		socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	own_fd int fd = open_socket(to);
 
-	if (fd < 0 ||
-	    (connect(fd, (const struct sockaddr *)&to, sizeof(to)) < 0 &&
-	     errno != EINPROGRESS) ||
+	if (fd < 0 || !begin_connecting(fd, to, port) ||
 	    !is_ready(fd, POLLOUT, until_ms) ||
 	    send(fd, text, strlen(text), MSG_NOSIGNAL) < 0)
 		return -1;

@@ -22,9 +22,9 @@ void knock_wait(struct knock *v, size_t count, uint64_t ms);
 /* Gives up, with -ETIMEDOUT, unless k has ended. */
 void knock_end(struct knock *k);
 
-/* Makes a whole connection to an address of IPv4, and sends a short text.
- * Returns the socket, or -1 if that is not done in time. */
-int knock_with(uint32_t address, uint16_t port, const char *text,
+/* Makes a whole connection, and sends a short text. Returns the socket, or
+ * -1 if that is not done in time. */
+int knock_with(const struct ip *to, uint16_t port, const char *text,
 	       uint64_t until_ms);
 /* Returns whether that socket has bytes or has ended, by then. */
 bool knock_has_answer(int fd, uint64_t until_ms);
