@@ -10,6 +10,7 @@
 /* The kinds of problems, which also name the checks in reports. */
 #define PROBLEM_HOST_UNFIT "host-unfit"
 #define PROBLEM_PORT_BLOCKED "port-blocked"
+#define PROBLEM_VISITORS_LOST "visitors-lost"
 #define PROBLEM_OVERLAY_BROKEN "overlay-broken"
 #define PROBLEM_TASK_STOPPED "task-stopped"
 
@@ -75,6 +76,29 @@ void ports_forget_peer(struct port_histories *h);
 void ports_pack_excuses(const struct port_histories *h, struct buf *out);
 void ports_unpack_excuses(struct port_histories *h, struct bytes row);
 
+/* ---- visitors.c: judges the connections of real visitors ----------------- */
+
+#define VISITORS_KNOWN 16
+
+/* Begins as zeros. */
+struct visitors {
+	struct door {
+		char address[IP_TEXT_MAX]; /* one of the order's */
+		bool has_served, is_stuck;
+	} doors[HOST_CHECK_ADDRESSES];
+	char lost[IP_TEXT_MAX];		 /* an own address that had visitors */
+	struct ip known[VISITORS_KNOWN]; /* the last ones that got through */
+	uint32_t known_count;		 /* ever */
+	bool wants_answers;
+};
+
+/* ret is set only after a miss. */
+enum check_outcome visitors_judge(struct visitors *h,
+				  const struct host_check_order *o,
+				  const struct host_check_result *r,
+				  bool has_failed, struct arena *a,
+				  struct check_verdict *ret);
+
 /* ---- words.c: causes and remedies, in which "{0}" is the host ------------ */
 
 struct check_verdict words_of_finding(const struct finding *f, struct arena *a);
@@ -86,6 +110,9 @@ struct check_verdict words_of_ingress(const struct firewall *f,
 struct check_verdict words_of_stopped(const struct host_check_result *r,
 				      struct arena *a);
 struct check_verdict words_of_lost_route(const char *route, struct arena *a);
+struct check_verdict words_of_visit(const struct visit *v, struct arena *a);
+struct check_verdict words_of_lost_address(const char *address,
+					   struct arena *a);
 /* Has no cause if all responsive peers are reached. */
 struct check_verdict words_of_paths(const struct view_peers *all,
 				    struct arena *a);

@@ -27,8 +27,9 @@ struct local_check {
 };
 
 struct node_checks {
-	struct local_check host, ports, overlay, programs;
+	struct local_check host, ports, overlay, programs, visitors;
 	struct port_histories histories;
+	struct visitors visits;
 	bool is_urgent;
 	char held[IP_TEXT_MAX]; /* the floating address */
 	char route[ROUTE_MAX];	/* the last default route */
@@ -51,7 +52,8 @@ struct node_checks {
 static const char *const names[] = { [CHECK_HOST] = PROBLEM_HOST_UNFIT,
 				     [CHECK_PORTS] = PROBLEM_PORT_BLOCKED,
 				     [CHECK_OVERLAY] = PROBLEM_OVERLAY_BROKEN,
-				     [CHECK_PROGRAMS] = PROBLEM_TASK_STOPPED };
+				     [CHECK_PROGRAMS] = PROBLEM_TASK_STOPPED,
+				     [CHECK_VISITORS] = PROBLEM_VISITORS_LOST };
 
 static struct local_check *
 check_of(struct node_checks *self, enum check_kind kind)
@@ -59,8 +61,9 @@ check_of(struct node_checks *self, enum check_kind kind)
 	struct local_check *const all[] = { [CHECK_HOST] = &self->host,
 					    [CHECK_PORTS] = &self->ports,
 					    [CHECK_OVERLAY] = &self->overlay,
-					    [CHECK_PROGRAMS] =
-						    &self->programs };
+					    [CHECK_PROGRAMS] = &self->programs,
+					    [CHECK_VISITORS] =
+						    &self->visitors };
 
 	return all[kind];
 }
@@ -126,20 +129,23 @@ check_overlay(struct feature_node *n)
 	struct node_checks *self = n->self;
 	const struct view_peers all = view_peers(n->view, n->arena);
 	const struct check_verdict v = words_of_paths(&all, n->arena);
-	uint32_t responsive = 0;
+	uint32_t responsive = 0, cut = 0;
 
-	for (uint32_t i = 0; i < all.count; i++)
-		responsive += all.v[i].doubt == DOUBT_NONE &&
-			      !str_eq(all.v[i].id, n->node_id);
+	for (uint32_t i = 0; i < all.count; i++) {
+		if (all.v[i].doubt != DOUBT_NONE ||
+		    str_eq(all.v[i].id, n->node_id))
+			continue;
+		responsive++;
+		cut += all.v[i].path >= PATH_NARROW;
+	}
 	if (responsive == 0 || responsive > CHECK_PEERS_MAX) {
 		note_needless(n, CHECK_OVERLAY);
 		return;
 	}
 	note(n, CHECK_OVERLAY, v.cause != NULL ? CHECK_MISSED : CHECK_PASSED,
 	     &v);
-	self->overlay.unfit = v.peers.count == responsive
-				      ? "reaches no other host by VXLAN"
-				      : NULL;
+	self->overlay.unfit =
+		cut == responsive ? "reaches no other host by VXLAN" : NULL;
 }
 
 /* ---- the order ----------------------------------------------------------- */
@@ -190,6 +196,13 @@ list_down_hosts(struct feature_node *n, struct host_check_order *o)
 	}
 }
 
+static bool
+is_due(struct feature_node *n, enum check_kind kind)
+{
+	return evidence_due_ms(&check_of(n->self, kind)->evidence, kind) <=
+	       n->now.mono_ms + EARLY_MS;
+}
+
 static void
 begin_run(struct feature_node *n)
 {
@@ -197,6 +210,7 @@ begin_run(struct feature_node *n)
 	const bool is_slow = n->now.mono_ms >= self->slow_ms;
 	struct host_check_order o = {
 		.nonce = rand_next(n->rand_state) | 1,
+		.wants_answers = self->visits.wants_answers,
 		.has_tasks = agent_count(n->agent).running > 0,
 		.patience_ms = evidence_patience_ms(&self->ports.evidence,
 						    CHECK_PORTS),
@@ -212,9 +226,10 @@ begin_run(struct feature_node *n)
 			(is_slow || ports_rely_on_peer(&self->histories));
 	if (n->has_networks && agent_proxy(n->agent).serves)
 		o.ingress = view_mesh(n->view).leg;
-	self->checks_programs =
-		evidence_due_ms(&self->programs.evidence, CHECK_PROGRAMS) <=
-		n->now.mono_ms + EARLY_MS;
+	o.tries_runtime =
+		(is_slow && o.has_tasks) || self->host.evidence.misses > 0;
+	o.takes_visits = is_due(n, CHECK_VISITORS);
+	self->checks_programs = is_due(n, CHECK_PROGRAMS);
 	if (self->checks_programs)
 		agent_list_programs(n->agent, n->arena, &o);
 	if (is_slow && n->controllers != NULL)
@@ -318,6 +333,28 @@ judge_programs(struct feature_node *n, const struct host_check_result *r)
 	     r->stopped.count > 0 ? CHECK_MISSED : CHECK_PASSED, &failure);
 }
 
+/* A failure of the host or its ports explains the visitors' trouble. */
+static void
+judge_visitors(struct feature_node *n, const struct host_check_result *r)
+{
+	struct node_checks *self = n->self;
+	struct check_verdict failure = { 0 };
+	enum check_outcome outcome;
+
+	if (str_empty(self->order.ingress) && n->has_networks) {
+		self->visits = (struct visitors){ 0 };
+		note_needless(n, CHECK_VISITORS);
+		return;
+	}
+	outcome = visitors_judge(&self->visits, &self->order, r,
+				 self->visitors.evidence.has_failed, n->arena,
+				 &failure);
+	if (outcome == CHECK_MISSED &&
+	    (self->host.evidence.has_failed || self->ports.evidence.has_failed))
+		outcome = CHECK_NOT_RUN;
+	note(n, CHECK_VISITORS, outcome, &failure);
+}
+
 static void
 take_down_hosts(struct feature_node *n, const struct host_check_result *r)
 {
@@ -361,6 +398,8 @@ checks_take_result(struct feature_node *n, const void *event)
 	judge_ports(n, r);
 	if (self->checks_programs)
 		judge_programs(n, r);
+	if (self->order.takes_visits)
+		judge_visitors(n, r);
 	take_down_hosts(n, r);
 }
 
@@ -385,16 +424,19 @@ is_on(const struct feature_node *n)
 	       n->agent != NULL && n->has_containers;
 }
 
-/* One run has the checks of the host, the ports and the programs. */
+/* One run has all checks but that of the overlay. */
 static uint64_t
-run_due_ms(const struct node_checks *self)
+run_due_ms(struct node_checks *self)
 {
-	if (self->runs)
-		return UINT64_MAX;
-	return min_u64(
-		min_u64(evidence_due_ms(&self->host.evidence, CHECK_HOST),
-			evidence_due_ms(&self->ports.evidence, CHECK_PORTS)),
-		evidence_due_ms(&self->programs.evidence, CHECK_PROGRAMS));
+	uint64_t due_ms = UINT64_MAX;
+
+	for (enum check_kind k = 0; !self->runs && k < ARRAY_LEN(names); k++)
+		if (k != CHECK_OVERLAY)
+			due_ms = min_u64(
+				due_ms,
+				evidence_due_ms(&check_of(self, k)->evidence,
+						k));
+	return due_ms;
 }
 
 static uint64_t
@@ -438,7 +480,7 @@ checks_step(struct feature_node *n)
 static uint64_t
 checks_deadline(const struct feature_node *n)
 {
-	const struct node_checks *self = n->self;
+	struct node_checks *self = n->self;
 
 	if (!is_on(n))
 		return UINT64_MAX;

@@ -79,6 +79,13 @@ find_port_blocked(const struct search *s, const void *object,
 }
 
 static bool
+find_visitors_lost(const struct search *s, const void *object,
+		   struct problem *ret)
+{
+	return find_failure(s, object, PROBLEM_VISITORS_LOST, ret);
+}
+
+static bool
 find_task_stopped(const struct search *s, const void *object,
 		  struct problem *ret)
 {
@@ -201,6 +208,7 @@ find_clock_wrong(const struct search *s, const void *object,
 const struct finder checks_problems[] = {
 	{ 202, PROBLEM_HOST_UNFIT, OBJECT_NODE, find_host_unfit },
 	{ 204, PROBLEM_PORT_BLOCKED, OBJECT_NODE, find_port_blocked },
+	{ 205, PROBLEM_VISITORS_LOST, OBJECT_NODE, find_visitors_lost },
 	{ 206, PROBLEM_OVERLAY_BROKEN, OBJECT_NODE, find_overlay_broken },
 	{ 207, PROBLEM_TASK_STOPPED, OBJECT_NODE, find_task_stopped },
 	{ 208, "clock-wrong", OBJECT_NODE, find_clock_wrong },
@@ -278,7 +286,8 @@ const struct promise checks_promises[] = {
 	    PROBLEM_TASK_STOPPED, "clock-wrong", "checks-overdue" } },
 	{ "ports", OBJECT_NODE, "its ports answer from outside",
 	  "a connection begun from outside", ports_proved,
-	  { PROBLEM_HOST_DOWN, PROBLEM_PORT_BLOCKED, "checks-overdue" } },
+	  { PROBLEM_HOST_DOWN, PROBLEM_PORT_BLOCKED, PROBLEM_VISITORS_LOST,
+	    "checks-overdue" } },
 	{ "overlay", OBJECT_NODE, "it reaches the other hosts",
 	  "an echo of full size through VXLAN", overlay_proved,
 	  { PROBLEM_HOST_DOWN, PROBLEM_OVERLAY_BROKEN } },

@@ -57,6 +57,52 @@ words_of_stopped(const struct host_check_result *r, struct arena *a)
 	};
 }
 
+/* ---- visitors ------------------------------------------------------------ */
+
+#define ONE_VISITOR "; one visitor who gets through ends this problem"
+
+struct check_verdict
+words_of_visit(const struct visit *v, struct arena *a)
+{
+	if (v->is_answered)
+		return (struct check_verdict){
+			.cause = arena_printf(a,
+					      "no visitor gets through to %s "
+					      "on {0}: its answers to %s take "
+					      "the route via %s, and get lost",
+					      v->to, v->from,
+					      str_or(v->device, "no device")),
+			.remedy = arena_printf(
+				a,
+				"correct that route on {0}, or have the "
+				"provider pass packets from %s" ONE_VISITOR,
+				v->to)
+		};
+	return (struct check_verdict){
+		.cause = arena_printf(
+			a,
+			"no visitor gets through to %s on {0}: it drops the "
+			"connections of %s, which it has served before",
+			v->to, v->from),
+		.remedy = "look for that address or its subnet in the firewall "
+			  "of {0} (nft list ruleset), and in lists of "
+			  "bans" ONE_VISITOR
+	};
+}
+
+struct check_verdict
+words_of_lost_address(const char *address, struct arena *a)
+{
+	return (struct check_verdict){
+		.cause = arena_printf(a,
+				      "{0} no longer has the address %s, at "
+				      "which it has served visitors",
+				      address),
+		.remedy = "give it that address again, or its new one to DNS "
+			  "and load balancers" ONE_VISITOR
+	};
+}
+
 /* ---- firewalls ----------------------------------------------------------- */
 
 /* Packets that a firewall must accept: those to a port of the host, or those on
@@ -271,13 +317,12 @@ words_of_ingress(const struct firewall *f, struct arena *a)
 
 /* A node that is silent in gossip, too, is down: that is another problem. */
 static struct strings
-peers_with(const struct view_peers *all, bool cut, struct arena *a)
+peers_with(const struct view_peers *all, enum path_state path, struct arena *a)
 {
 	struct strings ret = { 0 };
 
 	for (uint32_t i = 0; i < all->count && ret.count < CHECK_PEERS_MAX; i++)
-		if (all->v[i].doubt == DOUBT_NONE &&
-		    (cut ? all->v[i].is_cut : all->v[i].is_narrow))
+		if (all->v[i].doubt == DOUBT_NONE && all->v[i].path == path)
 			strings_add(&ret, a, all->v[i].id);
 	return ret;
 }
@@ -285,7 +330,7 @@ peers_with(const struct view_peers *all, bool cut, struct arena *a)
 struct check_verdict
 words_of_paths(const struct view_peers *all, struct arena *a)
 {
-	struct check_verdict v = { .peers = peers_with(all, true, a) };
+	struct check_verdict v = { .peers = peers_with(all, PATH_CUT, a) };
 
 	if (v.peers.count > 0) {
 		v.cause =
@@ -302,7 +347,7 @@ words_of_paths(const struct view_peers *all, struct arena *a)
 				     all->vxlan_port);
 		return v;
 	}
-	v.peers = peers_with(all, false, a);
+	v.peers = peers_with(all, PATH_NARROW, a);
 	if (v.peers.count > 0) {
 		v.cause = "large packets between {0} and {1} get lost, because "
 			  "the path has a smaller MTU than their devices: "
@@ -311,6 +356,14 @@ words_of_paths(const struct view_peers *all, struct arena *a)
 			"repair the network between them, or give their "
 			"devices the MTU that this names: swarm doctor --node "
 			"{0}";
+		return v;
+	}
+	v.peers = peers_with(all, PATH_LOSSY, a);
+	if (v.peers.count > 0) {
+		v.cause = "many packets between {0} and {1} get lost: "
+			  "connections between their tasks stall";
+		v.remedy = "look for a bad cable or an overloaded link; on "
+			   "{0}, ip -s link counts the errors";
 	}
 	return v;
 }

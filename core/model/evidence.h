@@ -16,6 +16,7 @@ enum check_kind {
 	CHECK_PORTS,	/* connections from outside reach its open ports */
 	CHECK_OVERLAY,	/* packets of each size reach the other hosts */
 	CHECK_PROGRAMS, /* no signal has stopped that of a task */
+	CHECK_VISITORS, /* their connections to the proxy are completed */
 	CHECK_DISK,	/* the disk of the volumes takes a write */
 	CHECK_PROXY,	/* the proxy answers a request */
 	CHECK_TASK,	/* the proxy can connect to a task */

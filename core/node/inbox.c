@@ -74,7 +74,8 @@ static const struct pointer event_pointers[] = {
 		MANY(network_progress, failed, struct fact, failed_count, NULL),
 		MANY(network_progress, codes, int, failed_count, NULL),
 		MANY(network_progress, cut, struct ip, cut_count, NULL),
-		MANY(network_progress, narrow, struct ip, narrow_count, NULL))),
+		MANY(network_progress, flaws, struct path_flaw, flaw_count,
+		     NULL))),
 	ONE(event, trust, WITH(
 		TEXT(trust_report, err),
 		TEXT(trust_report, cert),

@@ -134,7 +134,7 @@ network_report(struct node *n, const struct network_progress *progress)
 	n->network.kernel_generation = of_view.generation;
 	n->network.paths_tested = progress->tested;
 	view_cut(n->network.view, progress->cut, progress->cut_count);
-	view_narrow(n->network.view, progress->narrow, progress->narrow_count);
+	view_flaws(n->network.view, progress->flaws, progress->flaw_count);
 	agent_plugged(n->agent, &of_view, n->now);
 	work_drain(n);
 	session_applied(n, of_view.generation);

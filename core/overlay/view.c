@@ -92,7 +92,7 @@ view_free(struct view *v)
 	arena_fini(&v->ports_arena);
 	mem_free(v->items);
 	mem_free(v->locals);
-	mem_free(v->narrow);
+	mem_free(v->flaws);
 	mem_free(v->doubted);
 	mem_free(v->facts.v);
 	mem_free(v->ports);

@@ -9,6 +9,7 @@
 
 #include "core/model/net_item.h"
 #include "core/overlay/fact.h"
+#include "core/overlay/path.h"
 
 struct names;
 struct view;
@@ -50,9 +51,8 @@ void view_doubt(struct view *v, const char *node_id, enum doubt d);
  * addresses on the ingress network. They count as SILENT until the next call.
  */
 void view_cut(struct view *v, const struct ip *balancers, size_t count);
-/* The same for nodes that answer small packets, but not those of the networks'
- * full size. They still get connections. */
-void view_narrow(struct view *v, const struct ip *balancers, size_t count);
+/* The same for the paths that work badly. They still get connections. */
+void view_flaws(struct view *v, const struct path_flaw *all, size_t count);
 /* Returns how many nodes of view_cut() respond according to gossip. */
 size_t view_cut_count(const struct view *v);
 /* Returns true if the managers have sent an item about the node or a task on
@@ -129,8 +129,8 @@ struct network_progress {
 	uint32_t path_mtu;
 	const struct ip *cut; /* see view_cut() */
 	size_t cut_count;
-	const struct ip *narrow; /* see view_narrow() */
-	size_t narrow_count;
+	const struct path_flaw *flaws;
+	size_t flaw_count;
 	bool tested; /* cut is known for all other nodes, and there are some */
 };
 
@@ -156,7 +156,7 @@ struct view_mesh view_mesh(const struct view *v);
 struct view_peer {
 	const char *id, *data_addr;
 	enum doubt doubt; /* of gossip */
-	bool is_cut, is_narrow;
+	enum path_state path;
 };
 struct view_peers {
 	struct view_peer *v; /* sorted by ID; this node is among them */

@@ -75,8 +75,8 @@ struct view {
 	size_t key_count;
 	struct view_doubted *doubted; /* sorted by ID */
 	size_t doubted_count, doubted_cap;
-	struct ip *narrow;
-	size_t narrow_count;
+	struct path_flaw *flaws;
+	size_t flaw_count;
 	/* the tasks of this node, sorted by ID */
 	struct view_local **locals;
 	size_t local_count, local_cap;

@@ -6,12 +6,11 @@
 #include "core/overlay/view_impl.h"
 
 void
-view_narrow(struct view *v, const struct ip *balancers, size_t count)
+view_flaws(struct view *v, const struct path_flaw *all, size_t count)
 {
-	mem_free(v->narrow);
-	v->narrow = count > 0 ? mem_dup(balancers, count * sizeof(*balancers))
-			      : NULL;
-	v->narrow_count = count;
+	mem_free(v->flaws);
+	v->flaws = count > 0 ? mem_dup(all, count * sizeof(*all)) : NULL;
+	v->flaw_count = count;
 }
 
 static struct view_peer
@@ -20,15 +19,17 @@ peer_of(const struct view *v, const struct view_item *node)
 	struct view_peer p = { node->i.id,
 			       .data_addr = node->i.node->data_addr };
 
+	for (size_t i = 0; node->has_addr && i < v->flaw_count; i++)
+		if (memcmp(&v->flaws[i].balancer, &node->addr.ip,
+			   sizeof(struct ip)) == 0)
+			p.path = v->flaws[i].state;
 	for (size_t i = 0; i < v->doubted_count; i++) {
 		if (!str_eq(v->doubted[i].node_id, p.id))
 			continue;
 		p.doubt = v->doubted[i].doubt;
-		p.is_cut = v->doubted[i].cut;
+		if (v->doubted[i].cut)
+			p.path = PATH_CUT;
 	}
-	for (size_t i = 0; node->has_addr && i < v->narrow_count; i++)
-		p.is_narrow |= memcmp(&v->narrow[i], &node->addr.ip,
-				      sizeof(struct ip)) == 0;
 	return p;
 }
 

@@ -40,7 +40,7 @@ static const struct sentence sentences[FINDING_KIND_COUNT] = {
 		"{0} forwards no packets (net.ipv4.ip_forward is 0): tasks "
 		"there reach nothing outside, and published ports do not "
 		"answer",
-		"sysctl -w net.ipv4.ip_forward=1, and remove the setting in "
+		"sysctl -w net.ipv4.ip_forward=1; then remove the setting in "
 		"/etc/sysctl.conf or /etc/sysctl.d that disables it" },
 	[FINDING_FORWARD_DROPS] = { DOCTOR_PROBLEM, "firewall",
 		"the firewall of {0} drops forwarded packets: {1} has the "
@@ -142,6 +142,10 @@ static const struct sentence sentences[FINDING_KIND_COUNT] = {
 		"{0} has only the ports {2} for its own connections, too few "
 		"for its proxy",
 		"sysctl -w net.ipv4.ip_local_port_range='32768 60999'" },
+	[FINDING_RUNTIME_FAILS] = { DOCTOR_PROBLEM, "runtime",
+		"the container runtime of {0}, {1}, does not run ({2}): no "
+		"task can start there",
+		"Install that program and its libraries again" },
 };
 /* clang-format on */
 

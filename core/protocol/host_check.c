@@ -22,6 +22,16 @@ LOCAL_TYPE(checked_program, "CheckedProgram",
 	STRING(stopped, "Stopped", 3, 0));
 #undef THIS
 
+#define THIS struct visit
+LOCAL_TYPE(visit, "Visit",
+	STRING(from, "From", 1, 0),
+	STRING(to, "To", 2, 0),
+	BOOL(is_completed, "IsCompleted", 3, 0),
+	BOOL(is_repeated, "IsRepeated", 4, 0),
+	BOOL(is_answered, "IsAnswered", 5, 0),
+	STRING(device, "Device", 6, 0));
+#undef THIS
+
 #define THIS struct host_check_order
 TYPE(host_check_order, "HostCheckOrder",
 	U64(nonce, "Nonce", 1, 0),
@@ -34,7 +44,10 @@ TYPE(host_check_order, "HostCheckOrder",
 	STRING(ingress, "Ingress", 8, 0),
 	STRINGS(down_hosts, "DownHosts", 9, 0),
 	U64(patience_ms, "PatienceMs", 10, 0),
-	LIST(programs, "Programs", 11, 0, checked_program));
+	LIST(programs, "Programs", 11, 0, checked_program),
+	BOOL(tries_runtime, "TriesRuntime", 12, 0),
+	BOOL(takes_visits, "TakesVisits", 13, 0),
+	BOOL(wants_answers, "WantsAnswers", 14, 0));
 #undef THIS
 
 #define THIS struct foreign_chain
@@ -64,6 +77,7 @@ TYPE(host_check_result, "HostCheckResult",
 	STRING(default_route, "DefaultRoute", 6, 0),
 	STRUCT(firewall, "Firewall", 7, 0, firewall),
 	STRINGS(open_hosts, "OpenHosts", 8, 0),
-	LIST(stopped, "Stopped", 9, 0, checked_program));
+	LIST(stopped, "Stopped", 9, 0, checked_program),
+	LIST(visits, "Visits", 10, 0, visit));
 #undef THIS
 /* clang-format on */

@@ -14,6 +14,8 @@
 
 #define HOST_CHECK_PORTS_MAX 64
 #define HOST_CHECK_HOSTS_MAX 64
+#define HOST_CHECK_VISITS_MAX 64
+#define HOST_CHECK_ADDRESSES 3 /* the floating one or "", and two own ones */
 #define HOST_CHECK_CHAINS_MAX 12
 
 enum caller { CALLER_OWN, CALLER_PEER, CALLER_COUNT };
@@ -41,6 +43,16 @@ struct checked_program {
 	const char *stopped; /* in the result: PIDs, between spaces */
 };
 
+/* A connection that a caller outside of the cluster has begun, to the proxy. */
+struct visit {
+	const char *from, *to; /* addresses */
+	bool is_completed;
+	bool is_repeated; /* the caller has sent its SYN again */
+	/* The rest is only known with wants_answers. */
+	bool is_answered;
+	const char *device; /* of the route to the caller */
+};
+
 struct host_check_order {
 	uint64_t nonce; /* marks the packets of this run */
 	/* Not empty: this node is only the other host. It sends the SYNs to
@@ -55,6 +67,9 @@ struct host_check_order {
 	struct strings down_hosts; /* do they accept connections for routes? */
 	uint64_t patience_ms;
 	LIST_OF(struct checked_program) programs;
+	bool tries_runtime;
+	bool takes_visits;  /* those since the last such run */
+	bool wants_answers; /* to visitors, from now on; that costs more */
 };
 
 /* A chain of another program that may drop packets. */
@@ -82,6 +97,7 @@ struct host_check_result {
 	struct firewall firewall;  /* only after a miss */
 	struct strings open_hosts; /* among down_hosts */
 	LIST_OF(struct checked_program) stopped;
+	LIST_OF(struct visit) visits; /* the first ones */
 };
 
 extern const struct type host_check_order_type, host_check_result_type;

@@ -187,7 +187,8 @@ host_find_facts(struct arena *a, struct host_facts *ret)
 static bool
 look_up_into(const char *name, char ret[PATH_MAX])
 {
-	static const char *const dirs[] = {
+	/* A supervisor has no tables of pointers: see etc/layout.ld. */
+	static const char dirs[][16] = {
 		"/usr/local/sbin", "/usr/local/bin", "/usr/sbin",
 		"/usr/bin",	   "/sbin",	     "/bin",
 	};

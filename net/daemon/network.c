@@ -48,8 +48,8 @@ on_overlay_report(void *ctx, const struct overlay_report *r)
 		.path_mtu = r->path_mtu,
 		.cut = r->cut,
 		.cut_count = r->cut_count,
-		.narrow = r->narrow,
-		.narrow_count = r->narrow_count,
+		.flaws = r->flaws,
+		.flaw_count = r->flaw_count,
 		.tested = r->tested,
 	};
 	struct daemon *d = ctx;

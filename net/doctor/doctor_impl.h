@@ -53,6 +53,7 @@ void doctor_check_cgroups_writable(struct doctor_run *run);
 
 /* ---- programs.c ---------------------------------------------------------- */
 
+void doctor_try_runtime(struct doctor_run *run, const char *path);
 /* pid is a container's first process. If its program or its supervisor is
  * stopped, returns the PIDs of all its stopped processes; else NULL. */
 const char *doctor_stopped_processes(int64_t pid, struct arena *a);

@@ -3,10 +3,8 @@
 
 #include <arpa/inet.h>
 #include <fcntl.h>
-#include <linux/filter.h>
 #include <linux/if.h>
 #include <linux/if_ether.h>
-#include <linux/if_packet.h>
 #include <linux/if_tun.h>
 #include <linux/rtnetlink.h>
 #include <poll.h>
@@ -17,16 +15,13 @@
 #include <unistd.h>
 
 #include "core/base/str.h"
-#include "core/codec/strings.h"
 #include "exec/os/clock.h"
 #include "exec/os/fs.h"
-#include "net/doctor/syn.h"
+#include "net/doctor/tap.h"
 #include "net/netlink/link.h"
 #include "net/netlink/netns.h"
 #include "net/netlink/route.h"
 
-/* 192.0.0.8 is in no network, and no firewall trusts it (RFC 7600, 4.8). */
-#define OWN_CALLER UINT32_C(0xc0000008)
 /* The low bits of a SYN's sequence number say whose it is, and for which port.
  * The lowest is 0, so the acknowledgement has them, too. */
 #define SEQ_RUN UINT32_C(0xffffff00)
@@ -35,7 +30,6 @@ _Static_assert(2 * HOST_CHECK_PORTS_MAX <= SEQ_PEER, "the bits suffice");
 /* Above the kernel's default range for outgoing connections. */
 #define SOURCE_PORT_FIRST 61000
 #define SOURCE_PORTS 4500
-#define READS_MAX 100000 /* in one check */
 
 /* How far a SYN and its answer have come. */
 enum step {
@@ -66,17 +60,6 @@ syn_of(const struct host_check_order *o, enum caller c, uint32_t nth)
 	};
 }
 
-static bool
-read_v4(const char *text, uint32_t *ret)
-{
-	struct ip ip;
-
-	if (!ip_parse(str_or(text, ""), &ip) || !ip_is_v4(&ip))
-		return false;
-	*ret = ip_v4(&ip);
-	return true;
-}
-
 /* No socket has the source port, so the kernel resets what is answered. */
 void
 outside_call(const struct host_check_order *o)
@@ -87,7 +70,7 @@ outside_call(const struct host_check_order *o)
 	socklen_t len = sizeof(from);
 	uint32_t address;
 
-	if (fd < 0 || !read_v4(o->call, &address))
+	if (fd < 0 || !tap_read_address(o->call, &address))
 		return;
 	to.sin_addr.s_addr = htonl(address);
 	if (connect(fd, (struct sockaddr *)&to, sizeof(to)) < 0 ||
@@ -108,15 +91,10 @@ outside_call(const struct host_check_order *o)
 
 /* ---- the packet socket --------------------------------------------------- */
 
-#define STATEMENT(code, k) (struct sock_filter) BPF_STMT(code, k)
-#define JUMP(code, k, yes, no)                                                 \
-	(struct sock_filter) BPF_JUMP(BPF_JMP | (code) | BPF_K, k,             \
-				      (uint8_t)(yes), (uint8_t)(no))
-
 /* Takes the SYNs and RSTs of this run, and those from ports that wait for a
  * visitor. The last two statements refuse and accept. */
-static int
-set_filter(int fd, const struct host_check_order *o)
+bool
+outside_listen(struct outside *x, const struct host_check_order *o)
 {
 	const uint32_t run = (uint32_t)o->nonce & SEQ_RUN;
 	struct sock_filter code[HOST_CHECK_PORTS_MAX + 16];
@@ -145,37 +123,13 @@ set_filter(int fd, const struct host_check_order *o)
 				     ports--, 0);
 	code[n++] = STATEMENT(BPF_RET | BPF_K, 0);
 	code[n++] = STATEMENT(BPF_RET | BPF_K, SYN_READ_MAX);
-	return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER,
-			  &(struct sock_fprog){ (unsigned short)n, code },
-			  sizeof(struct sock_fprog));
-}
-
-/* The socket gets no packets before it is bound, so none passes unfiltered. */
-bool
-outside_listen(struct outside *x, const struct host_check_order *o)
-{
-	const struct sockaddr_ll all = { .sll_family = AF_PACKET,
-					 .sll_protocol = htons(ETH_P_ALL) };
-	const bool is_new = x->tap < 0;
-
-	if (is_new)
-		x->tap = socket(AF_PACKET,
-				SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	if (x->tap < 0 || set_filter(x->tap, o) < 0 ||
-	    (is_new &&
-	     bind(x->tap, (const struct sockaddr *)&all, sizeof(all)) < 0))
-		fs_closep(&x->tap);
-	return x->tap >= 0;
+	return tap_listen(&x->tap, code, n);
 }
 
 static void
 note_visitor(struct look *l, const struct segment *s)
 {
-	char to[IP_TEXT_MAX];
-
-	ip_v4_format(s->to, to);
-	if (s->to == OWN_CALLER || s->to == s->from || s->to >> 24 == 127 ||
-	    strings_has(&l->o->insiders, to))
+	if (!tap_is_visitor(l->o, s->to, s->from))
 		return;
 	for (uint32_t i = 0; i < l->o->ports.count; i++)
 		l->o->ports.v[i].has_visitor |=
@@ -210,19 +164,11 @@ note(struct look *l, const struct segment *s, const struct sockaddr_ll *at)
 static void
 take_packets(const struct outside *x, struct look *l)
 {
-	for (int i = 0; i < READS_MAX; i++) {
-		uint8_t packet[SYN_READ_MAX];
-		struct sockaddr_ll at = { 0 };
-		socklen_t len = sizeof(at);
-		const ssize_t n = recvfrom(x->tap, packet, sizeof(packet), 0,
-					   (struct sockaddr *)&at, &len);
-		struct segment s;
+	struct sockaddr_ll at;
+	struct segment s;
 
-		if (n < 0)
-			return;
-		if (segment_read(packet, (size_t)n, &s))
-			note(l, &s, &at);
-	}
+	for (int i = 0; i < TAP_READS_MAX && tap_read(x->tap, &s, &at); i++)
+		note(l, &s, &at);
 }
 
 /* ---- the own caller ------------------------------------------------------ */
@@ -276,7 +222,7 @@ is_local(struct nl *host, const char *address, uint32_t *ret)
 	struct err ignored;
 	struct ip ip;
 
-	if (!read_v4(address, ret) || *ret >> 24 == 127)
+	if (!tap_read_address(address, ret) || *ret >> 24 == 127)
 		return false;
 	ip = nl_ip_v4(*ret);
 	return route_get(host, &ip, &way, &ignored) == 0 && way.local;
@@ -394,7 +340,7 @@ outside_check(struct outside *x, struct nl *host, struct host_check_order *o)
 	} while (!is_complete(x, &l) && now_ms < until_ms &&
 		 poll(&tap, 1, (int)(until_ms - now_ms)) >= 0);
 	send_own(x, host, o, SEGMENT_RST);
-	for (int i = 0; x->tun >= 0 && i < READS_MAX; i++)
+	for (int i = 0; x->tun >= 0 && i < TAP_READS_MAX; i++)
 		if (read(x->tun, answer, sizeof(answer)) < 0)
 			break;
 	if (!conclude(&l))

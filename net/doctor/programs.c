@@ -1,15 +1,41 @@
-/* programs.c - finds the processes of a task that a signal has stopped. The
- * kernel accepts connections for them, and health checks may be missing. */
+/* programs.c - tries the container runtime, and finds the processes of a task
+ * that a signal has stopped. The kernel accepts connections for them, and
+ * health checks may be missing. */
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include "core/base/str.h"
 #include "exec/os/fs.h"
+#include "exec/os/spawn.h"
 #include "net/doctor/doctor_impl.h"
 
 #define WRAPPERS_MAX 3 /* such as an init, and a shell */
 #define PROCESSES_MAX 128
+
+/* A host that has no memory or process to spare says nothing of its runtime. */
+void
+doctor_try_runtime(struct doctor_run *run, const char *path)
+{
+	own_fd int errors = memfd_create("errors", MFD_CLOEXEC);
+	char line[DOCTOR_LINE_MAX] = "";
+	struct err e;
+	const pid_t pid =
+		spawn((const char *const[]){ path, "--version", NULL },
+		      &(struct spawn){ .fds = { -1, -1, errors } }, &e);
+
+	if (pid == -ENOMEM || pid == -EAGAIN ||
+	    (pid > 0 && spawn_wait(pid) == 0))
+		return;
+	(void)!pread(errors, line, sizeof(line) - 1, 0);
+	line[strcspn(line, "\n")] = '\0';
+	doctor_found(run, FINDING_RUNTIME_FAILS, path,
+		     pid < 0 ? strerror(-pid)
+			     : str_or(line, "it fails without a message"));
+}
 
 /* Returns "" if the process has ended. */
 static const char *

@@ -14,9 +14,11 @@
 #include "core/codec/strings.h"
 #include "core/model/proxy/proxy.h"
 #include "exec/host/host.h"
+#include "exec/os/fs.h"
 #include "exec/os/signals.h"
 #include "net/doctor/doctor_impl.h"
 #include "net/doctor/outside.h"
+#include "net/doctor/visits.h"
 #include "net/socket/knock.h"
 
 #define CLOSED_PORT 1 /* the ingress namespace has no listener */
@@ -26,6 +28,7 @@ struct routine {
 	pthread_t thread;
 	bool started; /* the thread exists and must be joined */
 	struct outside outside;
+	int watch; /* see visits.h */
 	/* Used by the thread while it runs. */
 	struct doctor_run run;
 	struct host_check_order order;
@@ -85,11 +88,13 @@ check_connections(struct routine *x)
 static void
 check_files(struct routine *x)
 {
-	char path[PATH_MAX];
+	char moved[PATH_MAX];
+	const char *runtime = host_runtime_now(x->config.runtime, moved);
 
-	if (access(host_runtime_now(x->config.runtime, path), X_OK) < 0)
-		doctor_found(&x->run, FINDING_NO_RUNTIME, x->config.runtime,
-			     NULL);
+	if (access(runtime, X_OK) < 0)
+		doctor_found(&x->run, FINDING_NO_RUNTIME, runtime, NULL);
+	else if (x->order.tries_runtime)
+		doctor_try_runtime(&x->run, runtime);
 	if (access(x->config.root, W_OK) < 0)
 		doctor_found(&x->run, FINDING_ROOT_READ_ONLY, x->config.root,
 			     strerror(errno));
@@ -160,6 +165,7 @@ run(void *ctx)
 		&x->run.arena, DOCTOR_FINDINGS_MAX, sizeof(struct finding));
 	if (nl_open(NETLINK_ROUTE, &x->run.host, &ignored) == 0) {
 		check_ports(x);
+		visits_check(&x->watch, &x->run, &x->order, &x->result);
 		check_connections(x);
 		check_network(x);
 		nl_close(x->run.host);
@@ -187,6 +193,7 @@ routine_open(const struct routine_config *config)
 
 	x->config = *config;
 	x->outside = (struct outside){ config->bridge, -1, -1 };
+	x->watch = -1;
 	return x;
 }
 
@@ -214,5 +221,6 @@ routine_close(struct routine *x)
 		return;
 	join(x);
 	outside_close(&x->outside);
+	fs_closep(&x->watch);
 	mem_free(x);
 }

@@ -4,8 +4,8 @@
  * ingress network. Their kernels answer, whatever their daemons do.
  *
  * Each node gets a small request and one of the network's full size, which a
- * path with a smaller MTU loses. A node that answers both is asked again after
- * GOOD_MS, so a healthy cluster sends next to nothing.
+ * path with a smaller MTU loses. A node that has lost neither of late is asked
+ * again after GOOD_MS, so a healthy cluster sends next to nothing.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -22,7 +22,6 @@
 
 #define GOOD_MS 20000
 #define AGAIN_MS 1000
-#define MISSES_MAX 5
 /* In a larger cluster, the requests of all nodes to all would cost too much. */
 #define PEERS_MAX 128
 #define ICMP_FILTER_OPTION 1 /* ICMP_FILTER of linux/icmp.h */
@@ -33,23 +32,11 @@ struct echo_peer {
 	struct ip ip;
 	uint32_t vni;
 	uint64_t due_ms;
-	unsigned misses;       /* requests since the last answer */
-	unsigned large_misses; /* small answers since the last large one */
-	bool heard;	       /* ever */
-	bool stale;	       /* in echo_want() */
+	struct path path;
+	bool is_asked, has_small, has_large; /* in this round */
+	bool heard;			     /* ever */
+	bool stale;			     /* in echo_want() */
 };
-
-static bool
-is_cut(const struct echo_peer *x)
-{
-	return x->misses > MISSES_MAX;
-}
-
-static bool
-is_narrow(const struct echo_peer *x)
-{
-	return x->large_misses > MISSES_MAX && !is_cut(x);
-}
 
 static struct echo_peer *
 find(const struct echo *p, const struct ip *ip)
@@ -153,12 +140,12 @@ ask(int fd, struct echo_peer *x, struct bytes large, uint64_t now_ms)
 		     (const struct sockaddr *)&to, sizeof(to));
 	(void)sendto(fd, large.p, large.len, 0, (const struct sockaddr *)&to,
 		     sizeof(to));
-	x->misses += !is_cut(x);
+	x->is_asked = true;
 	x->due_ms = now_ms + AGAIN_MS;
 }
 
 static void
-take(struct echo *p, int fd, uint64_t now_ms)
+take(struct echo *p, int fd)
 {
 	for (int i = 0; i < 4 * PEERS_MAX; i++) {
 		uint8_t bytes[LARGE_MIN];
@@ -173,12 +160,19 @@ take(struct echo *p, int fd, uint64_t now_ms)
 			return;
 		if (x == NULL || n <= IP_HEADER || bytes[IP_HEADER] != 0)
 			continue;
-		x->misses = 0;
 		x->heard = true;
-		x->large_misses = n < LARGE_MIN ? x->large_misses + 1 : 0;
-		if (n == LARGE_MIN)
-			x->due_ms = now_ms + GOOD_MS;
+		x->has_small |= n < LARGE_MIN;
+		x->has_large |= n == LARGE_MIN;
 	}
+}
+
+static void
+end_round(struct echo_peer *x, uint64_t now_ms)
+{
+	path_note_round(&x->path, x->has_small, x->has_large);
+	x->is_asked = x->has_small = x->has_large = false;
+	if (path_is_calm(&x->path))
+		x->due_ms = now_ms + GOOD_MS;
 }
 
 /* Answers are read in the next round, so that no task can keep this thread
@@ -196,8 +190,10 @@ echo_step(struct echo *p, struct spaces *s, uint64_t now_ms)
 		x->echo_fd = netns_do(x->netns_fd, open_socket, NULL, &ignored);
 	if (x == NULL || x->echo_fd < 0)
 		return;
-	take(p, x->echo_fd, now_ms);
+	take(p, x->echo_fd);
 	for (size_t i = 0; i < p->count; i++) {
+		if (p->v[i].due_ms <= now_ms && p->v[i].is_asked)
+			end_round(&p->v[i], now_ms);
 		if (p->v[i].due_ms <= now_ms && large.len == 0)
 			large = large_echo(x, &a);
 		if (p->v[i].due_ms <= now_ms)
@@ -208,24 +204,32 @@ echo_step(struct echo *p, struct spaces *s, uint64_t now_ms)
 
 /* ---- the result ---------------------------------------------------------- */
 
-/* Returns whether the list has changed. */
+/* Returns whether the lists have changed. */
 static bool
-list_peers(const struct echo *p, bool (*belongs)(const struct echo_peer *x),
-	   struct echo_list *to)
+list_flaws(struct echo *p)
 {
-	struct ip all[PEERS_MAX];
+	struct path_flaw all[PEERS_MAX];
 	size_t count = 0;
 
 	for (size_t i = 0; is_on(p) && i < p->count; i++)
-		if (belongs(&p->v[i]))
-			all[count++] = p->v[i].ip;
-	if (count == to->count &&
-	    (count == 0 || memcmp(all, to->v, count * sizeof(*all)) == 0))
+		if (path_state(&p->v[i].path) != PATH_GOOD)
+			all[count++] =
+				(struct path_flaw){ p->v[i].ip,
+						    path_state(&p->v[i].path) };
+	if (count == p->flaw_count &&
+	    (count == 0 || memcmp(all, p->flaws, count * sizeof(*all)) == 0))
 		return false;
-	mem_free(to->v);
-	to->v = mem_new_array(count + 1, sizeof(*all));
-	memcpy(to->v, all, count * sizeof(*all));
-	to->count = count;
+	mem_free(p->flaws);
+	mem_free(p->cut);
+	p->flaws = mem_new_array(count + 1, sizeof(*p->flaws));
+	p->cut = mem_new_array(count + 1, sizeof(*p->cut));
+	p->flaw_count = count;
+	p->cut_count = 0;
+	for (size_t i = 0; i < count; i++) {
+		p->flaws[i] = all[i];
+		if (all[i].state == PATH_CUT)
+			p->cut[p->cut_count++] = all[i].balancer;
+	}
 	return true;
 }
 
@@ -235,10 +239,9 @@ echo_conclude(struct echo *p)
 	bool tested = p->count > 0, changed;
 
 	for (size_t i = 0; is_on(p) && i < p->count; i++)
-		tested = tested && (p->v[i].heard || is_cut(&p->v[i]));
-	changed = tested != p->tested;
-	changed |= list_peers(p, is_cut, &p->cut);
-	changed |= list_peers(p, is_narrow, &p->narrow);
+		tested = tested && (p->v[i].heard ||
+				    path_state(&p->v[i].path) == PATH_CUT);
+	changed = list_flaws(p) || tested != p->tested;
 	p->tested = tested;
 	return changed;
 }
@@ -247,6 +250,6 @@ void
 echo_fini(struct echo *p)
 {
 	mem_free(p->v);
-	mem_free(p->cut.v);
-	mem_free(p->narrow.v);
+	mem_free(p->flaws);
+	mem_free(p->cut);
 }

@@ -350,20 +350,19 @@ report(struct overlay *o)
 	    sum != o->reported_failures ||
 	    o->spaces.esp.epoch != o->reported_epoch ||
 	    o->underlay.mtu != o->reported_mtu)
-		o->c.report(o->c.ctx,
-			    &(struct overlay_report){
-				    .generation = generation,
-				    .failed = failed,
-				    .codes = codes,
-				    .failed_count = count,
-				    .esp_epoch = o->spaces.esp.epoch,
-				    .path_mtu = o->underlay.mtu,
-				    .cut = o->echo.cut.v,
-				    .cut_count = o->echo.cut.count,
-				    .narrow = o->echo.narrow.v,
-				    .narrow_count = o->echo.narrow.count,
-				    .tested = o->echo.tested,
-			    });
+		o->c.report(o->c.ctx, &(struct overlay_report){
+					      .generation = generation,
+					      .failed = failed,
+					      .codes = codes,
+					      .failed_count = count,
+					      .esp_epoch = o->spaces.esp.epoch,
+					      .path_mtu = o->underlay.mtu,
+					      .cut = o->echo.cut,
+					      .cut_count = o->echo.cut_count,
+					      .flaws = o->echo.flaws,
+					      .flaw_count = o->echo.flaw_count,
+					      .tested = o->echo.tested,
+				      });
 	o->reported = generation;
 	o->reported_failures = sum;
 	o->reported_epoch = o->spaces.esp.epoch;

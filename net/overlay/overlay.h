@@ -16,6 +16,7 @@
 
 #include "core/base/err.h"
 #include "core/overlay/fact.h"
+#include "core/overlay/path.h"
 #include "net/overlay/lb.h"
 
 /* The file of a network's namespace is RUN/DIR/PREFIXvni. */
@@ -37,8 +38,8 @@ struct overlay_report {
 	/* load balancers on the ingress network that do not answer */
 	const struct ip *cut;
 	size_t cut_count;
-	const struct ip *narrow; /* those that answer only small packets */
-	size_t narrow_count;
+	const struct path_flaw *flaws; /* of all paths that are not good */
+	size_t flaw_count;
 	bool tested; /* there are other nodes, and each has answered or is cut
 		      */
 };

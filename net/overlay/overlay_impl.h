@@ -98,10 +98,9 @@ struct echo {
 	size_t count, cap;
 	uint64_t due_ms; /* of the next echo_step() */
 	/* set by echo_conclude(); see struct overlay_report */
-	struct echo_list {
-		struct ip *v;
-		size_t count;
-	} cut, narrow;
+	struct path_flaw *flaws;
+	struct ip *cut;
+	size_t flaw_count, cut_count;
 	bool tested;
 };
 
