@@ -1,5 +1,7 @@
 /* problems.c - whether each route works, and why not: GET /routes, and the
  * problems of routes and proxies. */
+#include <string.h>
+
 #include "core/api/control_impl.h"
 #include "core/api/problems/finders.h"
 #include "core/base/str.h"
@@ -164,6 +166,12 @@ find_proxy_failing(const struct search *s, const void *object,
 	ret->cause = survey_failure(s->env, n, s->a, &t);
 	if (ret->cause == NULL || n->status.state != NODE_READY)
 		return false;
+	if (strstr(ret->cause, PROXY_PORT_TAKEN) != NULL) {
+		ret->remedy =
+			"stop that program, and the proxy starts; or keep the "
+			"proxy off this node: swarm update --proxy-constraint";
+		return true;
+	}
 	ret->remedy =
 		arena_printf(s->a,
 			     "see: swarm logs %s; or change --proxy-image or "

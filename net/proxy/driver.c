@@ -253,8 +253,8 @@ lacks_port(struct proxy_driver *d)
 		if (port_owner_find(false, ports[i], owner) &&
 		    !(d->serves && str_starts(owner, "haproxy")))
 			return err_set(&d->failure, -EADDRINUSE,
-				       "port %u is in use by %s", ports[i],
-				       owner) < 0;
+				       "port %u" PROXY_PORT_TAKEN "%s",
+				       ports[i], owner) < 0;
 	return false;
 }
 

@@ -186,13 +186,13 @@ find_disk(const struct search *s, const struct node_object *n,
 	if (n->status.state != NODE_READY || n->status.disk != (int)level)
 		return false;
 	ret->cause = level == DISK_FULL
-			     ? "its disk is full, so it gets no new tasks, and "
-			       "its containers cannot write"
-			     : "its disk is nearly full";
+			     ? "its disk is full (bytes or inodes), so it gets "
+			       "no new tasks, and its containers cannot write"
+			     : "its disk is nearly full (bytes or inodes)";
 	ret->remedy = arena_printf(
 		s->a,
-		"on %s, \"swarm df\" shows what takes the space, and \"swarm "
-		"image prune -a\" removes unused images",
+		"on %s, \"swarm df\" shows what takes the space, \"df -i\" the "
+		"inodes, and \"swarm image prune -a\" removes unused images",
 		problem_host_name(s, n->head.id));
 	return true;
 }

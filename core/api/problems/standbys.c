@@ -154,11 +154,12 @@ find_standby_old(const struct search *s, const void *object,
 		return false;
 	ret->cause = arena_printf(s->a, "its standby on %s %s",
 				  node_name(c.faulty), c.fault);
-	ret->remedy =
-		arena_printf(s->a,
-			     "remove that cause, and wait for the next round; "
-			     "for a standby elsewhere: swarm node drain %s",
-			     node_name(c.faulty));
+	ret->remedy = arena_printf(
+		s->a,
+		"if no cause is named, see the disks of both hosts "
+		"and the network between them; "
+		"for a standby elsewhere: swarm node drain %s",
+		node_name(c.faulty));
 	return true;
 }
 

@@ -23,6 +23,7 @@
 #define PROXY_TAKES "former"  /* the one from which a successor takes them */
 #define PROXY_HTTP_PORT 80
 #define PROXY_HTTPS_PORT 443
+#define PROXY_PORT_TAKEN " is in use by " /* in the failure of a proxy */
 #define PROXY_IMAGE_DEFAULT "haproxy:3.0-alpine"
 
 /* Labels of the cluster. Lists have commas. */
