@@ -147,11 +147,15 @@ $(PROGRAM): $(B)/swarm
 	$(TOOLS)strip -o $(B)/stripped $<
 	cp -f $(B)/stripped $@
 
-$(B)/swarm: $(B)/swarm.o $(call libs,$(FOLDERS)) etc/layout.ld
+SKEWED = $(B)/test/host/skewed
+$(B)/swarm $(SKEWED): $(B)/swarm.o $(call libs,$(FOLDERS)) etc/layout.ld
 	$(call say,ld $@)
-	$(Q)$(CC) $(CFLAGS) $(LDMODE) $(LAYOUT) -o $@ $(B)/swarm.o \
-		-Wl,--dependency-file=$(B)/linked -Wl,--start-group \
-		$(filter %.a,$^) -Wl,--end-group $(LDLIBS)
+	$(Q)$(CC) $(CFLAGS) $(LDMODE) $(LAYOUT) -o $@ $(filter %.o,$^) \
+		$(LDFLAGS) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group \
+		$(LDLIBS)
+$(B)/swarm: LDFLAGS = -Wl,--dependency-file=$(B)/linked
+$(SKEWED): LDFLAGS = -s -Wl,--wrap=clock_wall_ns,--wrap=clock_now
+$(SKEWED): $(SKEWED).o
 
 # Links only the code that a supervisor runs after mem_trim_shim(), and lists
 # the tables that it reaches although they are given back. There must be none.
@@ -231,7 +235,7 @@ endef
 HOST = $(patsubst test/%.c,%,$(wildcard test/host/*_test.c))
 $(foreach t,$(HOST),$(eval $(call link,$(t),exec/session)))
 $(HOST:%=$(B)/test/%): LDFLAGS = $(LDMODE)
-build-host: $(PROGRAM) $(HOST:%=$(B)/test/%)
+build-host: $(PROGRAM) $(HOST:%=$(B)/test/%) $(SKEWED)
 
 build-unit: $(UNIT)
 unit: $(UNIT)

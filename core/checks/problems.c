@@ -1,5 +1,6 @@
 /* problems.c - failed and expired checks as problems, and the promises about
  * hosts. */
+#include <ctype.h>
 #include <stdlib.h>
 
 #include "core/base/str.h"
@@ -187,19 +188,21 @@ find_clock_wrong(const struct search *s, const void *object,
 		 struct problem *ret)
 {
 	const struct node_object *n = object, *other;
+	char span[TIME_TEXT_MAX];
 	int64_t ahead_ms;
 
 	if (report_of(s, n) == NULL || (other = find_other_clock(s, n)) == NULL)
 		return false;
 	ahead_ms =
 		lead_ms(s, report_of(s, n)) - lead_ms(s, report_of(s, other));
-	ret->cause = arena_printf(
-		s->a,
-		"its clock is %lld minutes %s that of %s, which affects "
-		"certificates, schedules and logs",
-		(llabs(ahead_ms) + 30000) / 60000,
-		ahead_ms < 0 ? "behind" : "ahead of",
-		problem_host_name(s, other->head.id));
+	duration_human(llabs(ahead_ms) / 1000 * NS_PER_S + 30 * NS_PER_S, span);
+	span[0] = (char)tolower((unsigned char)span[0]);
+	ret->cause =
+		arena_printf(s->a,
+			     "its clock is %s %s that of %s, which affects "
+			     "certificates, schedules and logs",
+			     span, ahead_ms < 0 ? "behind" : "ahead of",
+			     problem_host_name(s, other->head.id));
 	ret->remedy =
 		"run a time service on each host: timedatectl set-ntp true";
 	return true;

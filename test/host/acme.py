@@ -131,9 +131,9 @@ class Pebble:
 
 
 @contextlib.contextmanager
-def cluster_with_ca(managers=1, workers=0, size=None, **config):
+def cluster_with_ca(managers=1, workers=0, size=None, kind=Cluster, **config):
     """Yields the cluster, the CA and the zone."""
-    with Cluster() as c, Zone() as zone, Odd(address=HERE) as api:
+    with kind() as c, Zone() as zone, Odd(address=HERE) as api:
         api.first, zone.url = zone.api, api.url
         with open(f"{c.dir}/resolv.conf", "w") as f:
             f.write(f"nameserver {HERE}\n")

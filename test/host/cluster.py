@@ -8,8 +8,8 @@ test's process, so nothing outlives a test. A test that boots a host again after
 power cut uses DiskCluster, whose hosts also lose their page cache.
 
 CLOCK_REALTIME has no namespace, so the wall clock of a single host cannot jump
-here. The simulator tests that, and test/vm/ does for all hosts at once. Only
-the clock since boot can differ (boot())."""
+here, except for its daemon (skewed.c). The simulator tests that, and test/vm/
+does for all hosts at once. The clock since boot can differ (boot())."""
 import contextlib
 import ctypes
 import os

@@ -135,7 +135,7 @@ def postgres(where):
 
     def fill(rootfs):
         fill_package([f"postgresql-{version}"], [
-            f"{home}/bin/{name}" for name in ("initdb", "postgres")])(rootfs)
+            f"{home}/bin/{name}" for name in ("initdb", "postgres", "psql")])(rootfs)
         for name in ("lib/llvmjit.so", "lib/bitcode"):  # want LLVM
             path = rootfs + os.path.join(home, name)
             if os.path.isdir(path):
@@ -144,6 +144,7 @@ def postgres(where):
                 os.remove(path)
         for zone in ("UTC", "GMT", "Etc/UTC"):
             copy(f"/usr/share/zoneinfo/{zone}", rootfs)
+        os.symlink(home + "/bin/psql", rootfs + "/bin/psql")
         os.mkdir(rootfs + "/data", 0o700)
         shutil.chown(rootfs + "/data", "postgres", "postgres")
         with open(rootfs + "/bin/start", "w") as f:

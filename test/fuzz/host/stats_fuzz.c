@@ -9,7 +9,7 @@ LLVMFuzzerTestOneInput(const uint8_t *p, size_t len)
 	owned(arena_fini) struct arena a = { 0 };
 	owned(traffic_fini) struct traffic traffic = { 0 };
 	const char *text = arena_strndup(&a, (const char *)p, len);
-	struct proxy_gate gate = { "a:80", "a" }, *gates = &gate;
+	struct proxy_gate gate = { "a:80", .server = "a" }, *gates = &gate;
 	struct proxy_backend web = { .section = "web",
 				     .gates = { &gates, 1 },
 				     .site = "shop.test" };
