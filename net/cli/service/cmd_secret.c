@@ -192,7 +192,7 @@ cmd_secret_update(struct cli *cli, const struct parsed *p)
 		return cli_fail_err(cli, &e);
 	fprintf(cli->out, "%s\n", cli_clean(&cli->arena, p->args.v[0]));
 	r = follow(cli, p, &answer);
-	return r != CLI_OK || flag_bool(p, "detach")
+	return r != CLI_OK || flag_bool(p, "detach") || p->args.count < 2
 		       ? r
 		       : route_wait_rules(cli, o.spec.name);
 }

@@ -92,7 +92,7 @@ static const char *const last_fields[] = {
 	"Zone.Rule", "ZoneChange.Offset", "hosts of registries.authorities",
 	/* 0.4.0 */
 	"ChecksReport.ClosedNodes", "CheckVerdict.Since", "ImageList.Shares",
-	"ImageOrders.Elsewhere", "ProxyNews.Traffic", "RouteTraffic.FailingPercent",
+	"ImageOrders.Elsewhere", "ProxyNews.Traffic", "RouteTraffic.Stalled",
 };
 
 /* Added by 0.2.0, which reads what is within them. */
