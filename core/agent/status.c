@@ -163,10 +163,12 @@ agent_list_programs(const struct agent *a, struct arena *arena,
 {
 	for (size_t i = 0; i < a->count; i++) {
 		const struct local_task *lt = a->tasks[i];
-		const struct container_spec *c = lt->task->spec.container;
+		const struct container_spec *c =
+			lt->task != NULL ? lt->task->spec.container : NULL;
 
-		if (lt->r.phase == PHASE_RUNNING && !life_is_unwanted(a, lt) &&
-		    !str_empty(lt->task->service_id) && c != NULL && !c->tty)
+		if (c != NULL && !c->tty && lt->r.phase == PHASE_RUNNING &&
+		    !life_is_unwanted(a, lt) &&
+		    !str_empty(lt->task->service_id))
 			*array_push(&o->programs, arena) =
 				(struct checked_program){
 					task_name(lt->task, arena),

@@ -172,7 +172,9 @@ port_owner_find(bool udp, uint16_t port, char ret[PORT_OWNER_TEXT_MAX])
 	uint64_t inode = find_inode(v4, port, 0);
 
 	inode = find_inode(v6, port, inode);
-	if (inode != 0 && !find_process(inode, ret))
+	if (inode == 0 || find_process(inode, ret))
+		return inode != 0;
+	if (!udp) /* the kernel has UDP sockets of its own, as for VXLAN */
 		snprintf(ret, PORT_OWNER_TEXT_MAX, "another program");
-	return inode != 0;
+	return !udp;
 }

@@ -9,7 +9,8 @@
 /*
  * Returns true and, for example, "nginx (pid 123)" if a process holds this TCP
  * or UDP port in the caller's network namespace. If several do, returns one of
- * them. One in another PID namespace is "another program".
+ * them. One with a TCP port in another PID namespace is
+ * "another program".
  */
 bool port_owner_find(bool udp, uint16_t port, char ret[PORT_OWNER_TEXT_MAX]);
 

@@ -553,9 +553,9 @@ def host_state(host):
 
 def state_of(host):
     """Returns the configuration of all namespaces: {"": the host's, vni: ...}.
-    """
+    The device of the checks is left out: it comes with their next run."""
     found = {vni: space_state(ns) for vni, ns in spaces(host).items()}
-    found[""] = set(host_state(host))
+    found[""] = {line for line in host_state(host) if "cswarm" not in line}
     return found
 
 
