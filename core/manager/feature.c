@@ -72,6 +72,7 @@ feature_take_report(struct controllers *m, const struct feature *f,
 	void *old = map_del(&k->reports, node_id);
 	struct heard *h;
 
+	k->is_due |= old != NULL;
 	if (old != NULL)
 		heard_free(container_of(old, struct heard, record));
 	if (report == NULL ||

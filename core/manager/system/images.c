@@ -86,12 +86,14 @@ system_confirm(struct plan *p, const char *feature, const struct task *t,
 bool
 system_may_try(struct plan *p, const char *feature)
 {
-	int64_t at =
-		system_image_of(state_cluster(p->m->state), feature).retry_at;
+	const struct system_image x =
+		system_image_of(state_cluster(p->m->state), feature);
+	const int64_t left_ns = x.retry_at - p->now.wall_ns;
 
-	if (at <= p->now.wall_ns || at > p->now.wall_ns + RETRY_MAX_NS)
+	if (left_ns <= 0 || left_ns > RETRY_MAX_NS ||
+	    (left_ns > RETRY_NS && left_ns > p->now.wall_ns - x.failed_at))
 		return true;
-	plan_wake_at(p, at);
+	plan_wake_at(p, x.retry_at);
 	return false;
 }
 

@@ -155,7 +155,8 @@ on_return(struct world *w, void *ctx, uint64_t inode)
 	jobs_notify(ctx);
 }
 
-/* A volume may be on a file system that is mounted late. */
+/* A volume may be on a file system that is mounted late. One that no manager
+ * has named yet cannot be missed: see swarm-volume(8). */
 void
 data_host_died(struct host *h)
 {
@@ -165,7 +166,7 @@ data_host_died(struct host *h)
 	if (w->data == NULL || data_of(h)->copies.count == 0 || !chance(w, 6))
 		return;
 	c = &data_of(h)->copies.v[dice(w, data_of(h)->copies.count)];
-	if (c->fact.role != COPY_LIVE)
+	if (c->fact.role != COPY_LIVE || str_empty(c->fact.id))
 		return;
 	world_trace(w, "%s: disk: %s is away", h->name, c->fact.name);
 	c->fact.role = 0;
