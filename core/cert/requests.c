@@ -157,10 +157,10 @@ check_pair(const struct key_pair *p, const char *name, int64_t now_ns,
 			       "hosts, such as %s",
 			       name, p->hosts.v[0]);
 	if (p->not_after <= now_ns || p->not_before > now_ns + SKEW_NS)
-		return err_set(
-			e, -EINVAL,
-			"the certificate is not valid now, but from %s to %s",
-			from, until);
+		return err_set(e, -EINVAL,
+			       "the certificate (or that of its issuer) is not "
+			       "valid now, but from %s to %s",
+			       from, until);
 	return 0;
 }
 

@@ -164,7 +164,7 @@ read_key(const char *pem, struct client_cert *i, struct err *e)
 			    ? 0
 			    : err_set(e, -EINVAL,
 				      "the private key is encrypted, or is "
-				      "neither RSA with 1024 to 4096 bits nor "
+				      "neither RSA of up to 4096 bits nor "
 				      "EC on P-256, P-384 or P-521");
 	if (der.p != NULL)
 		explicit_bzero(der.p, der.cap);

@@ -135,8 +135,18 @@ read_chain(const struct client_cert *from, struct arena *a,
 				"SHA-1 or MD5, which browsers refuse",
 				i + 1);
 		pem_put(PEM_CERT, der.p, der.len, &pem);
+		/* Clients may do without the later ones.
+		 */
+		if (i == 1 && c.not_after < ret->not_after &&
+		    !der_same(c.issuer, c.subject))
+			ret->not_after = c.not_after > 0 ? c.not_after : 0;
 		if (i > 0)
 			continue;
+		if (!der_cert_is_for(&c, DER_FOR_SERVERS))
+			return err_set(e, -EINVAL,
+				       "the certificate is not for servers "
+				       "(extendedKeyUsage lacks serverAuth), "
+				       "so clients refuse it");
 		ret->hosts = hosts_of(&c, a);
 		ret->issuer = issuer_of(&c, a);
 		ret->not_before = c.not_before > 0 ? c.not_before : 0;

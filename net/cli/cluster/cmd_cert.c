@@ -10,6 +10,8 @@
 #include "net/cli/text_file.h"
 #include "net/cli/tree.h"
 #include "net/cli/wait.h"
+#include "net/tls/der_cert.h"
+#include "net/tls/pem.h"
 #include "net/tls/saved.h"
 
 #define FILE_MAX 65536
@@ -93,6 +95,26 @@ read_pem(struct cli *cli, const char *path, struct arena *a, const char **ret,
 	return r;
 }
 
+/* That is right only for a CA whose root signs directly. */
+static bool
+lacks_issuer(const char *chain)
+{
+	owned(buf_fini) struct buf der = { .secret = true };
+	char label[PEM_LABEL_MAX];
+	size_t count = 0, roots = 0;
+	struct err ignored;
+	struct der_cert c;
+
+	for (; pem_next(&chain, FILE_MAX, label, &der, &ignored) > 0;
+	     buf_clear(&der))
+		if (der_cert_read_any(
+			    (struct bytes){ (uint8_t *)der.p, der.len }, &c)) {
+			count++;
+			roots += der_same(c.issuer, c.subject);
+		}
+	return count == 1 && roots == 0;
+}
+
 static int
 cmd_cert_add(struct cli *cli, const struct parsed *p)
 {
@@ -114,7 +136,13 @@ cmd_cert_add(struct cli *cli, const struct parsed *p)
 	if (r < 0)
 		return cli_fail_err(cli, &e);
 	model_json_write(&cert_create_type, &want, &body);
-	return post_and_wait(cli, p, "/certs/create", buf_cstr(&body));
+	r = post_and_wait(cli, p, "/certs/create", buf_cstr(&body));
+	if (r == CLI_OK && lacks_issuer(str_or(want.chain, "")))
+		fputs("Warning: the file has no certificate of the issuer, so "
+		      "clients refuse it unless they trust that issuer itself: "
+		      "add the full chain, such as fullchain.pem\n",
+		      cli->err);
+	return r;
 }
 
 static int

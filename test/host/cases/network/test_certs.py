@@ -57,6 +57,31 @@ def test_a_users_certificate_is_checked_and_its_key_stays_secret():
         check(not run("grep", "-rlF", "--", line, n.root, ok=False), "stored")
 
 
+def test_a_chain_that_clients_refuse_is_not_taken_in_silence():
+    def sign(name, by, days, extension):
+        with open(f"{n.dir}/ext", "w") as f:
+            f.write(f"subjectAltName=DNS:{HOST}\n{extension}\n")
+        mock_registry.openssl(
+            n.dir, "x509", "-req", "-in", "server.csr", "-subj", "/CN=" + name,
+            "-CA", by, "-CAkey", "ca.key" if by == ca else key, "-days", str(days),
+            "-extfile", "ext", "-out", name)
+        return f"{n.dir}/{name}"
+
+    def add(*chain, ok):
+        return n.swarm("cert", "add", "--cert", "-", "--key", key, HOST, ok=ok,
+                       stdin=b"".join(open(p, "rb").read() for p in chain), stderr=True)
+
+    with Node() as n:
+        n.init()
+        ca, (crt, key) = mock_registry.certificates(n.dir, HOST)
+        check_in("not for servers", add(
+            sign("client", ca, 2, "extendedKeyUsage=clientAuth"), ok=False))
+        expired = sign("issuer", ca, -1, "basicConstraints=CA:true")
+        check_in("not valid now", add(sign("leaf", expired, 2, ""), expired, ok=False))
+        check_in("full chain", add(crt, ok=True))
+        check("Warning" not in add(crt, ca, ok=True), "a needless warning")
+
+
 def test_files_work_as_people_save_them_or_the_cause_is_named():
     def saved(name, *how):
         mock_registry.openssl(n.dir, *how, "-out", name)
