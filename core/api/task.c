@@ -240,10 +240,11 @@ control_logs_include(const struct log_stack *s, const char *service,
 	       (s->services.count == 0 || strings_has(&s->services, service));
 }
 
+/* A proxy begins its life as a successor, whose feature has a longer name. */
 bool
 control_logs_include_task(const struct log_stack *s, const struct task *t)
 {
-	return s->is_system ? str_eq(t->system, s->name)
+	return s->is_system ? str_starts(str_or(t->system, ""), s->name)
 			    : control_logs_include(s, t->service_name,
 						   &t->service_labels);
 }

@@ -6,6 +6,7 @@
 
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/proxy/greeting.h"
 
 #define PAUSE_MIN_MS 10
 #define PAUSE_MAX_MS 2000
@@ -13,15 +14,28 @@
 #define PATIENCE_MS 2000 /* before a gate that never opened is reported */
 #define URGENT_MAX 16	 /* gates, while all answer */
 #define REPORTED_MAX 256
-#define HUNG_MS 19000 /* without an answer to a question */
+#define GREETING_MS 15000 /* then it is given up, for the turn of others */
+#define HUNG_MS 19000	  /* without an answer to a question */
 /* How long requests of a stopping task may keep all others waiting. */
 #define HOLD_UP_MS 10000
 
 static bool
-works(const struct proxy_gate *g)
+accepts(const struct proxy_gate *g)
 {
 	return g->watch.evidence.proved_ms != 0 &&
-	       !g->watch.evidence.has_failed && !g->watch.is_hung;
+	       !g->watch.evidence.has_failed;
+}
+
+static bool
+needs_greeting(const struct proxy_gate *g)
+{
+	return g->is_unproved && g->host != NULL && !g->watch.is_greeted;
+}
+
+static bool
+works(const struct proxy_gate *g)
+{
+	return accepts(g) && !needs_greeting(g) && !g->watch.is_hung;
 }
 
 void
@@ -101,17 +115,49 @@ gate_note_requests(struct proxy_gate *g, uint64_t begun, uint64_t answered)
 	w->answered = answered;
 }
 
-void
-gate_note_question(struct proxy_gate *g, bool has_answer, uint64_t now_ms)
+uint64_t
+gate_question_ms(const struct proxy_gate *g)
+{
+	const struct gate_watch *w = &g->watch;
+
+	if (needs_greeting(g) && accepts(g))
+		return w->rebuffed_ms +
+		       min_u64(w->rebuffs * UINT64_C(100), PAUSE_MAX_MS);
+	return w->is_suspect && !needs_greeting(g) ? 0 : UINT64_MAX;
+}
+
+bool
+gate_note_question(struct proxy_gate *g, const struct bytes *answer,
+		   uint64_t now_ms)
 {
 	struct gate_watch *w = &g->watch;
 
-	if (has_answer)
-		acquit(w);
-	else if (w->asked_ms == 0)
+	if (w->asked_ms == 0)
 		w->asked_ms = now_ms;
-	else
-		w->is_hung = now_ms >= w->asked_ms + HUNG_MS;
+	if (answer == NULL && !needs_greeting(g)) {
+		if (!w->is_suspect)
+			acquit(w);
+		w->is_hung = w->is_suspect && now_ms >= w->asked_ms + HUNG_MS;
+		return w->is_suspect;
+	}
+	if (answer == NULL && now_ms < w->asked_ms + GREETING_MS)
+		return true;
+	w->is_greeted = answer != NULL && greeting_is_answered(g, *answer);
+	w->rebuffs += !w->is_greeted;
+	w->rebuffed_ms = now_ms;
+	acquit(w);
+	return false;
+}
+
+uint64_t
+gate_look_ms(const struct proxy_gate *g, uint64_t now_ms)
+{
+	return needs_greeting(g)
+		       ? now_ms + min_u64(PAUSE_MIN_MS +
+						  (now_ms - g->watch.asked_ms) /
+							  8,
+					  PAUSE_MAX_MS)
+		       : UINT64_MAX;
 }
 
 bool

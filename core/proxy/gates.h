@@ -6,9 +6,9 @@
  * works: then the fault may be this host's, and pooled connections may still
  * work.
  *
- * The kernel accepts connections for a program that hangs. So a task that has
- * answered none of its latest requests gets a question, which any living server
- * answers at once. Without an answer, its gate closes, too.
+ * The kernel accepts connections for a program that hangs, or still loads. So a
+ * new task gets a question (greeting.h), and so does one that has answered none
+ * of its latest requests. Without an answer, its gate is closed, too.
  */
 #ifndef CORE_PROXY_GATES_H
 #define CORE_PROXY_GATES_H
@@ -23,8 +23,14 @@ void gate_note(struct proxy_gate *g, int code, uint64_t now_ms);
 /* Takes the sums of HAProxy's counters for g. */
 void gate_note_requests(struct proxy_gate *g, uint64_t begun,
 			uint64_t answered);
-/* Call it when a suspect was asked, and then until it has answered. */
-void gate_note_question(struct proxy_gate *g, bool has_answer, uint64_t now_ms);
+/* Returns when g is to get a question, or UINT64_MAX. */
+uint64_t gate_question_ms(const struct proxy_gate *g);
+/* Call it when g was asked, and again while it returns true. answer is NULL
+ * while there is none, and empty if the connection has ended. */
+bool gate_note_question(struct proxy_gate *g, const struct bytes *answer,
+			uint64_t now_ms);
+/* Returns when to look for the answer at the latest, or UINT64_MAX. */
+uint64_t gate_look_ms(const struct proxy_gate *g, uint64_t now_ms);
 /* Opens and closes gates. Returns whether any has changed. */
 bool gates_settle(struct proxy_table *t);
 /* Returns whether the task has gone with its host, and its requests are still

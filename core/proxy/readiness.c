@@ -1,7 +1,8 @@
 /*
- * readiness.c - a task with routes is STARTING until the proxies have connected
- * to it. So updates, drains and clients wait for that as for a health check. On
- * the networks it counts as running: a program may need its peers first.
+ * readiness.c - a task with routes is STARTING until the proxies have got an
+ * answer from it. So updates, drains and clients wait for that as for a health
+ * check. On the networks it counts as running: a program may need its peers
+ * first.
  */
 #include <stdlib.h>
 
@@ -109,7 +110,7 @@ complaint(const struct task *t, const struct tally *v, int64_t given_up_ns,
 
 	if (given_up_ns == 0)
 		return arena_printf(a,
-				    TASK_AWAITS_PROXY "%s cannot connect to %s",
+				    TASK_AWAITS_PROXY "%s gets no answer at %s",
 				    who, ports_of(t, a));
 	duration_format(given_up_ns, limit);
 	return arena_printf(
@@ -118,7 +119,7 @@ complaint(const struct task *t, const struct tally *v, int64_t given_up_ns,
 		v->reached > 0
 			? "see \"swarm problems\" for the network"
 			: "name the port on which the program listens at "
-			  "0.0.0.0, or allow a slow start by "
+			  "0.0.0.0, and its protocol, or allow a slow start by "
 			  "--update-monitor");
 }
 

@@ -257,12 +257,18 @@ gate_of(struct build *b, const struct routed *x, const struct net_item *task,
 
 /* Tasks on a silent node get requests only if no others can. */
 static void
-add_gates(struct build *b, const struct routed *x, struct proxy_backend *to)
+add_gates(struct build *b, const struct routed *x, const char *host,
+	  struct proxy_backend *to)
 {
 	for (uint32_t i = 0; to->route.port != 0 && i < x->tasks.count; i++) {
 		struct proxy_gate *g =
 			gate_of(b, x, x->tasks.v[i], to->route.port);
 
+		if (g != NULL && g->host == NULL &&
+		    to->route.tls != ROUTE_TLS_PASSTHROUGH) {
+			g->host = host;
+			g->protocol = to->route.protocol;
+		}
 		if (g != NULL && (!x->has_heard_task || !g->is_doubted))
 			*array_push(&to->gates, b->a) = g;
 	}
@@ -330,7 +336,7 @@ static const struct proxy_backend *
 add_backend(struct build *b, const struct routed *x, struct proxy_backend want,
 	    bool is_counted)
 {
-	const char *host = is_counted ? want.route.host : NULL;
+	const char *host = want.route.host;
 	const struct route_spec plain = {
 		.port = want.route.port,
 		.protocol = want.route.protocol != ROUTE_H2C
@@ -348,14 +354,15 @@ add_backend(struct build *b, const struct routed *x, struct proxy_backend want,
 	want.pages = pages_of(b, &want.route);
 	want.is_plain = !want.is_asked &&
 			model_equal(&route_spec_type, &want.route, &plain);
-	want.section = want.name = name_of(b, x, &want, host);
+	want.section = want.name =
+		name_of(b, x, &want, is_counted ? host : NULL);
 	to = map_get(&b->t->backend_index, want.name);
 	if (to != NULL) {
 		to->is_resting |= want.is_resting;
 		return to;
 	}
 	to = arena_dup(b->a, &want, sizeof(want));
-	add_gates(b, x, to);
+	add_gates(b, x, host, to);
 	(void)map_put(&b->t->backend_index, to->name, to);
 	*array_push(&b->t->backends, b->a) = to;
 	return to;

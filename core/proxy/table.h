@@ -42,6 +42,10 @@ struct proxy_gate {
 	struct ip ip;
 	uint16_t port;
 	const char *task_id;
+	/* Of its first route, unless that passes TLS through.
+	 */
+	const char *host;
+	int protocol;	  /* enum route_protocol, or 0 */
 	bool is_doubted;  /* its node is silent */
 	bool is_unproved; /* the leader waits until it is reached */
 	/* Set by the caller: it is to get requests, and the running worker has
@@ -57,6 +61,9 @@ struct proxy_gate {
 		bool is_suspect;   /* requests began, and none was answered */
 		uint64_t asked_ms; /* 0: no question is open */
 		bool is_hung;	   /* it accepts, but answers no request */
+		bool is_greeted;   /* it has answered in its protocol */
+		unsigned rebuffs;  /* greetings without such an answer */
+		uint64_t rebuffed_ms;
 	} watch;
 };
 

@@ -22,6 +22,7 @@
 #include "exec/runner/prepare.h"
 #include "exec/runner/runner_impl.h"
 #include "exec/mount/volumes_remove.h"
+#include "exec/os/listener.h"
 #include "exec/os/signals.h"
 
 /* With 4, starting 50 tasks takes about 5% longer; more than 8 gain nothing. */
@@ -115,11 +116,36 @@ request(enum shim_verb verb)
 	return (struct shim_request){ .magic = SHIM_MAGIC, .verb = verb };
 }
 
+/* The proxies would take a program that has the port for the task. */
+static bool
+report_taken_port(struct runner_task *t)
+{
+	struct err e;
+
+	for (size_t i = 0; i < ARRAY_LEN(t->routed); i++) {
+		if (t->routed[i] == 0 || !listener_has_port(t->routed[i]))
+			continue;
+		(void)err_set(
+			&e, -EADDRINUSE,
+			"another program has port %u of the host, to which the "
+			"route leads: stop it, or use another port",
+			t->routed[i]);
+		report_later(t->r,
+			     &(struct runner_report){ .event = RUNNER_PORT_LOST,
+						      .task_id = t->id,
+						      .err = e.msg });
+		return true;
+	}
+	return false;
+}
+
 static void
 start(struct runner_task *t)
 {
 	const struct shim_request q = request(SHIM_START);
 
+	if (report_taken_port(t))
+		return;
 	if (t->fd >= 0)
 		runner_send(t, &q);
 	/* otherwise its end was reported already */

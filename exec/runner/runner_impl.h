@@ -9,6 +9,7 @@
 #include "core/base/id.h"
 #include "core/base/list.h"
 #include "core/base/map.h"
+#include "core/model/proxy/route.h"
 #include "exec/runner/api_socket.h"
 #include "exec/runner/runner.h"
 #include "exec/runner/shim_proto.h"
@@ -60,6 +61,7 @@ struct runner_task {
 	uint32_t reported;     /* enum shim_phase */
 	bool can_halt;	       /* see SHIM_CAN_HALT */
 	uint64_t lease_ms;     /* of the last order; 0: there was none */
+	uint16_t routed[ROUTE_PORTS_MAX]; /* ports of the host; 0: none */
 	bool finding;
 	bool holds_turn;       /* is counted in preparing */
 	struct child *cleaner; /* NULL: none runs */

@@ -15,6 +15,7 @@
 #include "exec/runner/prepare.h"
 #include "exec/runner/runner_impl.h"
 #include "core/base/check.h"
+#include "core/model/net_item.h"
 
 static void
 begin(struct runner_task *t)
@@ -171,6 +172,17 @@ report_lacks(struct runner *r, const struct runner_order *o)
 	return true;
 }
 
+static void
+note_routed_ports(struct runner_task *t, const struct task *of)
+{
+	const struct route_specs all = routes_of(of->endpoint);
+
+	if (!endpoint_routes_to_host(of->endpoint, &of->spec))
+		return;
+	for (uint32_t i = 0; i < all.count && i < ROUTE_PORTS_MAX; i++)
+		t->routed[i] = (uint16_t)all.v[i].port;
+}
+
 void
 runner_prepare(struct runner *r, const struct runner_order *o)
 {
@@ -190,6 +202,7 @@ runner_prepare(struct runner *r, const struct runner_order *o)
 	if (report_lacks(r, o))
 		return;
 	t = runner_task_new(r, o->task_id);
+	note_routed_ports(t, o->task);
 	arena_init(&a);
 	err = fs_mkdirs(t->dir, 0700, &e);
 	if (err == 0)

@@ -17,6 +17,7 @@
 #include "core/base/str.h"
 #include "exec/os/clock.h"
 #include "exec/os/fs.h"
+#include "exec/os/listener.h"
 #include "net/doctor/tap.h"
 #include "net/netlink/link.h"
 #include "net/netlink/netns.h"
@@ -276,19 +277,6 @@ sighting_of(unsigned steps, bool is_listened_on)
 }
 
 static bool
-has_listener(uint64_t port)
-{
-	const struct sockaddr_in at = { AF_INET,
-					.sin_port = htons((uint16_t)port) };
-	own_fd int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-
-	return fd < 0 ||
-	       setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){ 1 },
-			  sizeof(int)) < 0 ||
-	       bind(fd, (const struct sockaddr *)&at, sizeof(at)) < 0;
-}
-
-static bool
 is_complete(const struct outside *x, const struct look *l)
 {
 	for (uint32_t i = 0; i < l->o->ports.count; i++)
@@ -311,7 +299,7 @@ conclude(const struct look *l)
 		const unsigned peer = l->steps[CALLER_PEER][i];
 		const bool is_listened_on = p->is_forwarded ||
 					    !((own | peer) & STEP_REFUSED) ||
-					    has_listener(p->number);
+					    listener_has_port(p->number);
 
 		p->own = sighting_of(own, is_listened_on);
 		p->peer = sighting_of(peer, is_listened_on);

@@ -384,6 +384,7 @@ static void
 work(struct proxy_driver *d, struct arena *a)
 {
 	wake_at(d, probes_step(&d->probes, d->wanted));
+	wake_at(d, questions_step(&d->questions, d->wanted));
 	if (gates_settle(d->wanted))
 		d->apply_ms = 0;
 	if (d->serves)
@@ -395,7 +396,7 @@ work(struct proxy_driver *d, struct arena *a)
 	cut_lost(d);
 	if (d->count_ms <= clock_mono_ms()) {
 		count_requests(d);
-		questions_step(&d->questions, d->wanted);
+		wake_at(d, questions_step(&d->questions, d->wanted));
 		d->count_ms = clock_mono_ms() + TRAFFIC_COUNT_MS;
 		if (gates_settle(d->wanted))
 			d->apply_ms = 0;

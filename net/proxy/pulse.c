@@ -45,7 +45,10 @@ ask(const struct proxy_table *t, uint64_t patience_ms)
 				      : REQUEST;
 	const uint64_t until_ms = clock_mono_ms() + patience_ms;
 	const struct ip here = nl_ip_v4(INADDR_LOOPBACK);
-	own_fd int fd = knock_with(&here, PROXY_HTTP_PORT, request, until_ms);
+	own_fd int fd = knock_with(
+		&here, PROXY_HTTP_PORT,
+		(struct bytes){ (const uint8_t *)request, strlen(request) },
+		until_ms);
 	char answer[512] = "";
 
 	if (fd < 0)

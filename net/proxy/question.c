@@ -1,17 +1,17 @@
 /* question.c - see question.h. */
 #include "net/proxy/question.h"
 
+#include <errno.h>
 #include <stdio.h>
+#include <sys/socket.h>
 
 #include "core/base/str.h"
 #include "core/proxy/gates.h"
+#include "core/proxy/greeting.h"
 #include "exec/os/clock.h"
 #include "exec/os/fs.h"
 
-#define CONNECT_MS 200 /* for all new questions together */
-/* It names no resource. A program that speaks something else will refuse it,
- * which is as good an answer. */
-#define QUESTION "OPTIONS * HTTP/1.0\r\nHost: " PROXY_CHECK_HOST "\r\n\r\n"
+#define CONNECT_MS 500 /* for all new questions together */
 
 static bool
 is_asked(const struct questions *q, const struct proxy_gate *g)
@@ -22,39 +22,61 @@ is_asked(const struct questions *q, const struct proxy_gate *g)
 	return false;
 }
 
-void
+/* Returns whether the question stays open. fd is -1 if it could not be sent. */
+static bool
+look(struct proxy_gate *g, int fd, uint64_t now_ms)
+{
+	uint8_t bytes[GREETING_ANSWER_MAX];
+	const ssize_t n =
+		fd >= 0 ? recv(fd, bytes, sizeof(bytes), MSG_DONTWAIT) : 0;
+	const struct bytes answer = { bytes, n > 0 ? (size_t)n : 0 };
+
+	return gate_note_question(g, n < 0 && errno == EAGAIN ? NULL : &answer,
+				  now_ms);
+}
+
+static void
+ask(struct questions *q, struct proxy_gate *g, uint64_t now_ms)
+{
+	owned(buf_fini) struct buf text = { 0 };
+	struct question *next = &q->v[q->count++];
+
+	greeting_write(g, &text);
+	snprintf(next->gate, PROBE_KEY_MAX, "%s", g->key);
+	next->fd = knock_with(&g->ip, g->port,
+			      (struct bytes){ (uint8_t *)text.p, text.len },
+			      now_ms + CONNECT_MS);
+}
+
+uint64_t
 questions_step(struct questions *q, struct proxy_table *t)
 {
 	const uint64_t now_ms = clock_mono_ms();
+	uint64_t at_ms = UINT64_MAX;
 	size_t kept = 0;
 
+	for (uint32_t i = 0; i < t->gates.count && q->count < QUESTIONS_MAX;
+	     i++)
+		if (gate_question_ms(t->gates.v[i]) <= now_ms &&
+		    !is_asked(q, t->gates.v[i]))
+			ask(q, t->gates.v[i], now_ms);
 	for (size_t i = 0; i < q->count; i++) {
 		struct proxy_gate *g = map_get(&t->gate_index, q->v[i].gate);
 
-		if (g != NULL && g->watch.is_suspect)
-			gate_note_question(g, knock_has_answer(q->v[i].fd, 0),
-					   now_ms);
-		if (g != NULL && g->watch.is_suspect)
-			q->v[kept++] = q->v[i];
-		else
+		if (g == NULL || !look(g, q->v[i].fd, now_ms)) {
 			fs_closep(&q->v[i].fd);
+			continue;
+		}
+		q->v[kept++] = q->v[i];
+		at_ms = min_u64(at_ms, gate_look_ms(g, now_ms));
 	}
 	q->count = kept;
 	for (uint32_t i = 0; i < t->gates.count && q->count < QUESTIONS_MAX;
-	     i++) {
-		struct proxy_gate *g = t->gates.v[i];
-		struct question *next = &q->v[q->count];
-
-		if (!g->watch.is_suspect || is_asked(q, g))
-			continue;
-		next->fd = knock_with(&g->ip, g->port, QUESTION,
-				      now_ms + CONNECT_MS);
-		if (next->fd < 0)
-			continue;
-		snprintf(next->gate, PROBE_KEY_MAX, "%s", g->key);
-		gate_note_question(g, false, now_ms);
-		q->count++;
-	}
+	     i++)
+		if (gate_question_ms(t->gates.v[i]) != UINT64_MAX &&
+		    !is_asked(q, t->gates.v[i]))
+			at_ms = min_u64(at_ms, gate_question_ms(t->gates.v[i]));
+	return at_ms;
 }
 
 void

@@ -1,4 +1,4 @@
-/* question.h - asks tasks that seem to hang for an answer by HTTP; see
+/* question.h - asks new tasks, and those that seem to hang, for an answer; see
  * core/proxy/gates.h. */
 #ifndef NET_PROXY_QUESTION_H
 #define NET_PROXY_QUESTION_H
@@ -16,8 +16,9 @@ struct questions {
 	size_t count;
 };
 
-/* Notes the answers, and asks the next gates. Blocks only for a moment. */
-void questions_step(struct questions *q, struct proxy_table *t);
+/* Notes the answers, and asks the next gates. Blocks only for a moment.
+ * Returns when to call it again at the latest, or UINT64_MAX. */
+uint64_t questions_step(struct questions *q, struct proxy_table *t);
 void questions_fini(struct questions *q);
 
 #endif

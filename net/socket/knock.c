@@ -112,14 +112,14 @@ is_ready(int fd, short events, uint64_t until_ms)
 }
 
 int
-knock_with(const struct ip *to, uint16_t port, const char *text,
+knock_with(const struct ip *to, uint16_t port, struct bytes text,
 	   uint64_t until_ms)
 {
 	own_fd int fd = open_socket(to);
 
 	if (fd < 0 || !begin_connecting(fd, to, port) ||
 	    !is_ready(fd, POLLOUT, until_ms) ||
-	    send(fd, text, strlen(text), MSG_NOSIGNAL) < 0)
+	    send(fd, text.p, text.len, MSG_NOSIGNAL) < 0)
 		return -1;
 	return fs_take(&fd);
 }

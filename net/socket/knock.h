@@ -7,6 +7,7 @@
 #define NET_SOCKET_KNOCK_H
 
 #include "core/base/ip.h"
+#include "core/codec/type.h"
 
 #define KNOCKS_MAX 256 /* in one wait */
 
@@ -24,7 +25,7 @@ void knock_end(struct knock *k);
 
 /* Makes a whole connection, and sends a short text. Returns the socket, or
  * -1 if that is not done in time. */
-int knock_with(const struct ip *to, uint16_t port, const char *text,
+int knock_with(const struct ip *to, uint16_t port, struct bytes text,
 	       uint64_t until_ms);
 /* Returns whether that socket has bytes or has ended, by then. */
 bool knock_has_answer(int fd, uint64_t until_ms);

@@ -19,13 +19,13 @@
 static void
 needs_ports(struct needs *n, const struct task *t, struct arena *a)
 {
-	const struct endpoint_spec *e = t->endpoint;
+	const uint32_t count = host_port_count(t);
 
-	if (e == NULL || (t->standalone != NULL && !str_empty(t->node_id)))
+	if (count == 0 || (t->standalone != NULL && !str_empty(t->node_id)))
 		return;
-	n->ports = arena_array(a, e->ports.count, sizeof(uint32_t));
-	for (uint32_t i = 0; i < e->ports.count; i++) {
-		uint32_t port = host_port_key(&e->ports.v[i]);
+	n->ports = arena_array(a, count, sizeof(uint32_t));
+	for (uint32_t i = 0; i < count; i++) {
+		uint32_t port = host_port_of(t, i);
 
 		if (port != 0)
 			n->ports[n->port_count++] = port;

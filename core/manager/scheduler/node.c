@@ -10,6 +10,7 @@
 #include "core/base/str.h"
 #include "core/manager/node_grace.h"
 #include "core/manager/homes/homes.h"
+#include "core/model/net_item.h"
 #include "core/model/port.h"
 
 struct row { /* number of the service's tasks on one node */
@@ -425,7 +426,7 @@ task_occupies_node(const struct task *t)
 #define PORT_BITS 24 /* of a key: number and protocol */
 
 /* The highest byte is a hash of the port's only address; 0: it has several. */
-uint32_t
+static uint32_t
 host_port_key(const struct port_config *c)
 {
 	uint32_t at = 0;
@@ -439,6 +440,31 @@ host_port_key(const struct port_config *c)
 		     1;
 	return at << PORT_BITS | (uint32_t)c->published_port << 8 |
 	       (uint32_t)port_protocol(c);
+}
+
+/* In the host's network, a route would lead to any task that has the port. */
+uint32_t
+host_port_of(const struct task *t, uint32_t nth)
+{
+	const uint32_t published = t->endpoint->ports.count;
+
+	if (nth < published)
+		return host_port_key(&t->endpoint->ports.v[nth]);
+	return host_port_key(&(struct port_config){
+		.published_port =
+			routes_of(t->endpoint).v[nth - published].port,
+		.publish_mode = PUBLISH_HOST });
+}
+
+uint32_t
+host_port_count(const struct task *t)
+{
+	if (t->endpoint == NULL)
+		return 0;
+	return t->endpoint->ports.count +
+	       (endpoint_routes_to_host(t->endpoint, &t->spec)
+			? routes_of(t->endpoint).count
+			: 0);
 }
 
 bool
@@ -478,8 +504,8 @@ sched_nodes_book(struct sched_nodes *nodes, struct sched_node *n,
 		n->memory_bytes += sign * r->reservations->memory_bytes;
 	}
 	sched_node_use(n, t, sign);
-	for (uint32_t i = 0; t->endpoint && i < t->endpoint->ports.count; i++) {
-		uint32_t port = host_port_key(&t->endpoint->ports.v[i]);
+	for (uint32_t i = 0; i < host_port_count(t); i++) {
+		uint32_t port = host_port_of(t, i);
 
 		if (port != 0)
 			port_book(n, port, sign);

@@ -47,7 +47,7 @@ struct sched_node { /* a node, or a deleted one that tasks still name */
 	size_t use_count, use_cap;
 	uint64_t held;	 /* assigned tasks that have not ended */
 	uint64_t tasks;	 /* those of them that are not to be stopped */
-	uint32_t *ports; /* published on the host: see host_port_key(); one
+	uint32_t *ports; /* published on the host: see host_port_of(); one
 			    entry per task and port */
 	size_t port_count, port_cap;
 	struct sched_node_net *nets; /* in no order */
@@ -138,8 +138,9 @@ void sched_nodes_close(struct sched_nodes *nodes, const char *service_id);
 
 /* Returns whether t occupies resources of its node. */
 bool task_occupies_node(const struct task *t);
-/* Returns a key for a port that is published on the host, otherwise 0. */
-uint32_t host_port_key(const struct port_config *c);
+/* Returns a key if the nth port of t is one of its host, otherwise 0. */
+uint32_t host_port_of(const struct task *t, uint32_t nth);
+uint32_t host_port_count(const struct task *t);
 bool host_port_keys_clash(uint32_t x, uint32_t y);
 /* Adds t to p (sign 1) or removes it (-1), except for its networks. */
 void sched_nodes_book(struct sched_nodes *nodes, struct sched_node *n,

@@ -46,8 +46,8 @@ standby_waits(const struct slot *slot, const struct task *t)
 static bool
 has_port(const struct task *t, uint32_t key)
 {
-	for (uint32_t i = 0; t->endpoint && i < t->endpoint->ports.count; i++) {
-		uint32_t own = host_port_key(&t->endpoint->ports.v[i]);
+	for (uint32_t i = 0; i < host_port_count(t); i++) {
+		uint32_t own = host_port_of(t, i);
 
 		if (own != 0 && (key == 0 || own == key))
 			return true;
@@ -94,10 +94,8 @@ is_port_awaited(const struct state *state, const struct task *t, uint32_t key)
 static bool
 swaps_port(const struct work *k, const struct task *t, const struct task *old)
 {
-	const struct endpoint_spec *e = old->endpoint;
-
-	for (uint32_t i = 0; e != NULL && i < e->ports.count; i++) {
-		uint32_t key = host_port_key(&e->ports.v[i]);
+	for (uint32_t i = 0; i < host_port_count(old); i++) {
+		uint32_t key = host_port_of(old, i);
 
 		if (key != 0 && !has_port(t, key) && has_port(t, 0) &&
 		    is_port_awaited(k->m->state, t, key))

@@ -420,7 +420,7 @@ cmd_update(struct cli *cli, const struct parsed *p)
 		return cli_fail_err(cli, &e);
 	follow_tags(cli, p);
 	cluster_put_unlock_key(cli, key);
-	return changes_rules(p) ? route_wait_rules(cli, NULL) : CLI_OK;
+	return changes_rules(p) ? route_wait_rules(cli, NULL, NULL) : CLI_OK;
 }
 
 /* clang-format off */

@@ -194,7 +194,7 @@ cmd_secret_update(struct cli *cli, const struct parsed *p)
 	r = follow(cli, p, &answer);
 	return r != CLI_OK || flag_bool(p, "detach") || p->args.count < 2
 		       ? r
-		       : route_wait_rules(cli, o.spec.name);
+		       : route_wait_rules(cli, o.spec.name, NULL);
 }
 
 /* ---- ls -------------------------------------------------------------- */

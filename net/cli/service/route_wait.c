@@ -18,19 +18,22 @@ find(const struct route_wait *r, const json_t *list,
      const struct strings *services, const char *verdict)
 {
 	const char *field = services != NULL ? "Verdict" : "Rules";
-	const json_t *row;
+	const json_t *row, *first = NULL;
 	size_t i;
 
 	json_array_foreach(list, i, row)
 	{
-		if (str_eq(tree_str(row, field), verdict) &&
-		    (services == NULL ||
-		     strings_has(services, tree_str(row, "Service"))) &&
-		    (r->users == NULL ||
-		     str_eq(tree_str(row, "Spec.Users"), r->users)))
+		if (!str_eq(tree_str(row, field), verdict) ||
+		    (services != NULL &&
+		     !strings_has(services, tree_str(row, "Service"))) ||
+		    (r->users != NULL &&
+		     !str_eq(tree_str(row, "Spec.Users"), r->users)))
+			continue;
+		if (r->site == NULL || str_ends(tree_str(row, "URL"), r->site))
 			return row;
+		first = first != NULL ? first : row;
 	}
-	return NULL;
+	return first;
 }
 
 static const char *
@@ -112,11 +115,11 @@ poll_rules(struct wait *w, struct err *e)
 }
 
 int
-route_wait_rules(struct cli *cli, const char *users)
+route_wait_rules(struct cli *cli, const char *users, const char *site)
 {
 	struct rules_wait w = { .wait = { cli, poll_rules,
 					  .see = "swarm route ls" },
-				.routes.users = users };
+				.routes = { .users = users, .site = site } };
 
 	return wait_run(&w.wait, WAIT_BY_SIGNAL);
 }

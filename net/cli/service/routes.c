@@ -242,15 +242,15 @@ cmd_route_ls(struct cli *cli, const struct parsed *p)
 /* ---- maintenance --------------------------------------------------------- */
 
 static int
-send_maintenance(struct cli *cli, const char *method, const char *path,
-		 const char *body)
+send_maintenance(struct cli *cli, const char *site, const char *method,
+		 const char *path, const char *body)
 {
 	owned(buf_fini) struct buf answer = { 0 };
 	struct err e;
 
 	if (cli_ask(cli, method, path, body, &answer, &e) != 0)
 		return cli_fail_err(cli, &e);
-	return route_wait_rules(cli, NULL);
+	return route_wait_rules(cli, NULL, site);
 }
 
 static int
@@ -265,14 +265,14 @@ cmd_maintenance_on(struct cli *cli, const struct parsed *p)
 	};
 
 	model_json_write(&route_maintenance_type, &m, &body);
-	return send_maintenance(cli, "POST", "/routes/maintenance",
+	return send_maintenance(cli, m.name, "POST", "/routes/maintenance",
 				buf_cstr(&body));
 }
 
 static int
 cmd_maintenance_off(struct cli *cli, const struct parsed *p)
 {
-	return send_maintenance(cli, "DELETE",
+	return send_maintenance(cli, p->args.v[0], "DELETE",
 				cli_path(cli, "/routes/maintenance", "name",
 					 p->args.v[0], NULL),
 				NULL);

@@ -62,6 +62,8 @@ site_log_init(struct site_log *s, struct cli *cli, const struct parsed *p,
 	int rc;
 
 	*s = (struct site_log){ .cli = cli };
+	if (strstr(name, "://") != NULL) /* as "route ls" prints it */
+		name = strstr(name, "://") + strlen("://");
 	if (route_read(name, &cli->arena, &s->site, e) < 0 || s->site.port != 0)
 		return err_set(
 			e, -EINVAL,

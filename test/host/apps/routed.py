@@ -126,5 +126,7 @@ class Server(http.server.ThreadingHTTPServer):
 
 
 time.sleep(float(os.environ.get("DELAY", 0)))
-for port in (8000, 9000):
-    threading.Thread(target=Server(("", port), Handler).serve_forever).start()
+servers = [Server(("", port), Handler) for port in (8000, 9000)]
+time.sleep(float(os.environ.get("LOAD", 0)))
+for server in servers:
+    threading.Thread(target=server.serve_forever).start()

@@ -15,18 +15,33 @@ def running(m):
     return {t["ID"] for t in m.tasks("web") if t["Status"]["State"] == "running"}
 
 
-def test_no_good_task_is_given_up_for_one_that_does_not_listen():
+def test_no_good_task_is_given_up_for_one_that_does_not_answer():
+    """It does not listen yet, or listens and still loads its code."""
     with Cluster(1) as c:
         m = routes.prepare(c)
         routes.app(m, "web", "shop.localhost:8000", count=2, flags=(
             "--replicas", "2", "--update-order", "start-first", *QUICK))
         routes.wait_ready(m)
         good = running(m)
-        with Background(m, "service", "update", "--env-add", "DELAY=1000",
-                        "web") as update:
-            update.says("the proxy cannot connect to port 8000")
-            check(running(m) == good, "a good task was stopped")
-            check(routes.get(m, URL).status == 200, "the site is down")
+        for change in "DELAY=1000", "LOAD=1000":
+            with Background(m, "service", "update", "--env-rm", "DELAY",
+                            "--env-add", change, "web") as update:
+                update.says("the proxy gets no answer at port 8000")
+                check(running(m) == good, "a good task was stopped")
+                check(routes.get(m, URL).status == 200, "the site is down")
+
+
+@long
+def test_a_task_of_another_protocol_is_not_ready():
+    with Cluster(1) as c:
+        m = routes.prepare(c)
+        routes.app(m, "web", "shop.localhost:8000")
+        routes.wait_ready(m)
+        for protocol in "https", "h2c":
+            with Background(m, "service", "create", "--name", protocol, "--route",
+                            f"{protocol}.test:80,protocol={protocol}",
+                            "swarm/whoami") as create:
+                create.says("the proxy gets no answer at port 80")
 
 
 @long

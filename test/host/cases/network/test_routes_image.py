@@ -8,7 +8,7 @@ import shutil
 import backups
 import images
 from cluster import Cluster, run
-from node import Meanwhile, check, check_in, long, wait_for
+from node import Background, Meanwhile, check, check_in, long, wait_for
 from routes import (IMAGE, Client, Load, WebSocket, app, fill_newer, get, load,
                     prepare, proxy_of, seen, wait_ready, wait_status)
 
@@ -136,6 +136,19 @@ def test_one_host_follows_the_tag():
         m.swarm("kill", *old)
         wait_for("another runs", lambda: set(proxy_of(m).split()) - set(old))
         wait_status(m, URL)
+
+
+@long
+def test_a_followed_log_goes_on_with_the_new_proxy():
+    with Cluster(1) as c:
+        m = serve(c)
+        m.swarm("update", "--proxy-log", "all")
+        with Background(m, "route", "logs", "-f", URL) as log:
+            for path in "/before", "/after":
+                seen(m, URL + path)
+                log.says(path)
+                load(c, IMAGE, fill("second"))
+                m.swarm("system-image", "update")
 
 
 @long

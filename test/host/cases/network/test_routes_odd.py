@@ -107,6 +107,13 @@ def test_a_service_in_the_network_of_its_host():
             m.swarm("service", "update", "-q", "--constraint-rm=node.id==" + w.id,
                     "--constraint-add=node.id==" + m.id, "web")
             load.check("a move")
+        for name, host, why in ("twin", m, "port already in use"), (
+                "late", w, "another program has port 7946"):
+            m.swarm("service", "create", "-d", "--name", name, "--network=host",
+                    f"--route={name}.test:{8000 if host is m else 7946}",
+                    "--constraint=node.id==" + host.id, "swarm/whoami")
+            wait_for(why, lambda name=name, why=why: why in m.swarm(
+                "service", "ps", "--no-trunc", "--format={{.Error}}", name))
         m.swarm("service", "update", "-d", "--route-add=b.test:81", "web")
         wait_for("the closed port is named", lambda: "81" in m.swarm(
             "service", "ps", "--no-trunc", "--format={{.Error}}", "web"))

@@ -124,14 +124,17 @@ T(a_task_hangs_if_it_answers_neither_requests_nor_the_question)
 	(void)knock(&p, 0, 0);
 	for (size_t i = 0; i < ARRAY_LEN(p.all); i++) {
 		gate_note_requests(p.all[i], 3, 0);
-		gate_note_question(p.all[i], false, p.now_ms);
-		gate_note_question(p.all[i], i == 0, p.now_ms + 20000);
+		OK(gate_note_question(p.all[i], NULL, p.now_ms));
+		EQ(gate_note_question(p.all[i],
+				      i == 0 ? &(struct bytes){ 0 } : NULL,
+				      p.now_ms + 20000),
+		   i != 0);
 	}
 	EQ(knock(&p, 0, 0).status.hung.count, 1);
 	OK(p.gates[0].is_open && !p.gates[1].is_open);
 	gate_note_requests(p.all[1], 0, 0);
 	EQ(knock(&p, 0, 0).status.hung.count, 1);
-	gate_note_question(p.all[1], true, p.now_ms);
+	OK(!gate_note_question(p.all[1], &(struct bytes){ 0 }, p.now_ms));
 	EQ(knock(&p, 0, 0).status.hung.count, 0);
 	OK(p.gates[1].is_open);
 }

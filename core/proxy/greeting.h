@@ -1,0 +1,15 @@
+/* greeting.h - the first bytes of a connection to a task, which any living
+ * server of the route's protocol answers at once. Pure. */
+#ifndef CORE_PROXY_GREETING_H
+#define CORE_PROXY_GREETING_H
+
+#include "core/base/buf.h"
+#include "core/proxy/table.h"
+
+#define GREETING_ANSWER_MAX 5 /* bytes that tell the protocol */
+
+void greeting_write(const struct proxy_gate *g, struct buf *out);
+/* Returns whether the answer is of the gate's protocol; an error is, too. */
+bool greeting_is_answered(const struct proxy_gate *g, struct bytes answer);
+
+#endif
