@@ -79,7 +79,7 @@ images_to_send(struct images *im, const char *ref, struct arena *a,
 		if (name.tag != NULL && name.digest == NULL)
 			tag = name_tagged(&name, a);
 	}
-	code = images_resolve(im, ref, a, &r, e);
+	code = images_resolve_listed(im, ref, a, &r, e);
 	if (code < 0)
 		return code;
 	if (builtin_is(im, r))
@@ -88,6 +88,9 @@ images_to_send(struct images *im, const char *ref, struct arena *a,
 			       "sent",
 			       ref);
 	add(order, a, r->id,
-	    tag != NULL && strings_has(&r->tags, tag) ? tag : NULL);
+	    tag != NULL && (strings_has(&r->tags, tag) ||
+			    strings_has(&r->meant, tag))
+		    ? tag
+		    : NULL);
 	return 0;
 }

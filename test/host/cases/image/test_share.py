@@ -55,6 +55,9 @@ def test_an_image_loaded_on_one_host_runs_on_another():
         w.swarm("rmi", image.ref)
         create(m, "b", "--constraint", f"node.id=={w.id}", image.ref)
         m.wait_running("b")
+        # A backup saves it by that name, on any host that has it.
+        w.swarm("image", "save", "-o", c.dir + "/saved.tar", image.ref)
+        check_in(image.ref, w.swarm("image", "load", "-i", c.dir + "/saved.tar"))
 
 
 def gone(c, name, ref, keep=()):
