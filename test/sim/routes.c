@@ -154,6 +154,19 @@ on_applied(struct world *w, void *ctx, uint64_t arg)
 		hand_over(h, &a);
 }
 
+/* The driver reports after each of its checks, too. */
+static void
+on_checked(struct world *w, void *ctx, uint64_t arg)
+{
+	struct host *h = ctx;
+
+	if (h->proxy == NULL)
+		return;
+	world_at(w, h, w->us + EVIDENCE_REPORT_MS * US_PER_MS, on_checked, h,
+		 0);
+	on_applied(w, h, arg);
+}
+
 void
 routes_set_fault(struct host *h, enum proxy_fault fault)
 {
@@ -172,6 +185,9 @@ routes_forget(struct host *h)
 void
 routes_take_order(struct host *h, const struct effect *e)
 {
+	if (h->proxy == NULL)
+		world_at(h->w, h, h->w->us + EVIDENCE_REPORT_MS * US_PER_MS,
+			 on_checked, h, 0);
 	routes_forget(h);
 	h->proxy = proxy_table_new(
 		(struct bytes){ (const uint8_t *)e->body, e->body_len });

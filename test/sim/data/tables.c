@@ -271,7 +271,8 @@ is_relieved(const struct entry *e, const struct task *t)
 	return false;
 }
 
-/* A reboot does not wait for a successor that no node takes. */
+/* A reboot does not wait for a successor that no node takes, or that has
+ * failed. */
 static bool
 yields_to_reboot(const struct entry *e, const struct task *t)
 {
@@ -280,7 +281,8 @@ yields_to_reboot(const struct entry *e, const struct task *t)
 		state_tasks_of_slot(e->st, t->service_id, t->slot);
 
 	for (size_t i = 0; i < all.count; i++)
-		if (task_is_wanted(all.v[i]) && !str_empty(all.v[i]->node_id))
+		if (task_is_wanted(all.v[i]) && !str_empty(all.v[i]->node_id) &&
+		    !all.v[i]->is_restart)
 			return false;
 	return r != NULL && rollout_closes(r, t->node_id);
 }

@@ -307,6 +307,9 @@ on_job(struct world *w, void *ctx, uint64_t arg)
 		r->report = maintenance_failure(&p->order, "I/O error");
 	else
 		carry_out(p, work, r);
+	/* Once the user has ended a reboot by force, it is like any crash. */
+	m->is_taken &=
+		work != MAINTAIN_FORGET || p->order.kind != ROLLOUT_REBOOT;
 	world_trace(w, "%s: upkeep: kind %d, attempt %d: work %d, state %d",
 		    p->h->name, p->order.kind, (int)p->order.attempt, work,
 		    r->report.state);
@@ -380,7 +383,8 @@ machine_start_daemon(struct host *h)
 	maintenance_resume(&m->reports[ROLLOUT_REBOOT], m->shuts_down);
 	if (m->running >= BUILD_EXITS)
 		within(h->w, 800, on_defect, m->guard);
-	m->is_taken = m->shuts_down;
+	m->is_taken =
+		m->shuts_down && m->records[ROLLOUT_REBOOT].report.state != 0;
 	m->starts_on_trial = false;
 	return reports_of(h);
 }
