@@ -181,7 +181,8 @@ def test_a_route_says_why_it_does_not_work():
         m.docker("service", "update", "-d", "--label-add", "a=b", "web")
         says("http://b.test")
         m.swarm("update", "--proxy-image", HOST_IMAGE)
-        says("not found")
+        wait_for("the image is refused", lambda: "not found" in m.swarm(
+            "system-image", "ls"))
         m.swarm("update", "--proxy-constraint", "node.labels.edge==true")
         says("no ready node matches")
         wait_for("the proxy ends", lambda: not proxy_of(m))

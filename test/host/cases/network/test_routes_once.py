@@ -60,13 +60,22 @@ def check_clients_that_leave(m):
     equal([path for path in counts(m) if "order" in path], ["/order"])
 
 
+def check_typed_requests(m):
+    """Like nc, the client closes its side after the request."""
+    for version in (b"1.0", b"1.1") * 5:
+        with socket.create_connection((m.ip, 80)) as s:
+            s.sendall(b"GET / HTTP/%s\r\nHost: b.test\r\n\r\n" % version)
+            s.shutdown(socket.SHUT_WR)
+            equal(s.recv(12)[-3:], b"200")
+
+
 def check_once(newer):
     with Cluster(1) as c:
         m = prepare(c, newer)
         app(m, "web", "a.test:8000,max-body=1m", "b.test:8000,tls=off")
         wait_status(m, URL)
         for part in (check_crashes, check_streams, check_slow_bodies,
-                     check_clients_that_leave):
+                     check_typed_requests, check_clients_that_leave):
             part(m)
 
 
