@@ -1,6 +1,7 @@
 /* revive.c - makes the tables of a restored cluster; see state_backup.h. */
 #include "core/api/state_backup.h"
 #include "core/base/check.h"
+#include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/feature.h"
 #include "core/manager/grants.h"
@@ -107,6 +108,21 @@ disarm_standbys(const struct state *s, struct tx *tx)
 	}
 }
 
+/* A node may have a later version, in which its proxy has been retired. */
+static void
+renew_system_tasks(const struct state *s, uint64_t version, struct tx *tx)
+{
+	state_each (struct task, t, s, OBJECT_TASK) {
+		struct task *to;
+
+		if (str_empty(t->system))
+			continue;
+		to = object_clone(t);
+		to->spec_version = max_u64(t->spec_version, version);
+		tx_put(tx, to, TX_ANY);
+	}
+}
+
 int
 backup_revive(struct backup *b, const struct tx *fresh,
 	      enum backup_identity identity, struct err *e)
@@ -136,6 +152,7 @@ backup_revive(struct backup *b, const struct tx *fresh,
 	c->backup_at = b->head.created_at;
 	tx_put(&tx, c, TX_ANY);
 	disarm_standbys(b->state, &tx);
+	renew_system_tasks(b->state, now_s * ENTRIES_PER_S, &tx);
 	state_each (struct node_object, n, b->state, OBJECT_NODE)
 		put_lost(n, identity, &tx);
 	tx_put(&tx, object_clone(find_put(fresh, OBJECT_NODE)), TX_ABSENT);

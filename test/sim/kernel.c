@@ -147,8 +147,8 @@ has(const struct kernel *k, enum fact_kind kind, const struct container *c)
 }
 
 /* While a task is running for the leader, no other task may get its address. A
- * cluster that was forced may have lost the entry that created a task, or that
- * gave it another node. */
+ * cluster that was forced or restored may have lost the entry that created a
+ * task, or that gave it another node. */
 static void
 check_twice(const struct host *h, const struct container *c,
 	    const struct container *other)
@@ -160,7 +160,7 @@ check_twice(const struct host *h, const struct container *c,
 	    !str_eq(other->overlay, c->overlay) || leader == NULL)
 		return;
 	t = state_get(node_state(leader->node), OBJECT_TASK, c->task_id);
-	if (h->w->forces > 0 &&
+	if ((h->w->forces > 0 || h->w->is_restored) &&
 	    (t == NULL || str_eq(c->task_id, other->task_id)))
 		return;
 	t = state_get(node_state(leader->node), OBJECT_TASK, other->task_id);

@@ -363,13 +363,18 @@ order_in_vain(struct world *w)
 	return SPARE;
 }
 
+/* The first order fails if the CA has forgotten the account. */
 static const char *
 renew_in_vain(struct world *w)
 {
+	const struct site_cert *c;
+
 	ca_excuse(w, SPARE);
 	ca_excuse(w, SPARE);
 	add(w, SPARE);
-	if (!user_wait(w, 8))
+	if (!user_wait(w, 8) ||
+	    (c = user_find(w, OBJECT_CERT, SPARE)) == NULL ||
+	    str_empty(c->pair.chain))
 		return NULL;
 	w->authority->is_away = true;
 	user_send(w, OP_CERT_RENEW, SPARE, NULL);
