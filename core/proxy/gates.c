@@ -12,7 +12,7 @@
 #define PAUSE_MAX_MS 2000
 #define CUT_PAUSE_MS 5000
 #define PATIENCE_MS 2000 /* before a gate that never opened is reported */
-#define URGENT_MAX 16	 /* gates, while all answer */
+#define URGENT_MAX 16	 /* backends, while all answer */
 #define REPORTED_MAX 256
 #define GREETING_MS 15000 /* then it is given up, for the turn of others */
 #define HUNG_MS 19000	  /* without an answer to a question */
@@ -49,10 +49,15 @@ gates_pace(struct proxy_table *t)
 	for (uint32_t i = 0; i < t->gates.count; i++)
 		t->gates.v[i]->watch.evidence.pace =
 			t->gates.v[i]->is_doubted ||
-					(t->order.is_urgent &&
-					 (i < URGENT_MAX || misses))
+					(t->order.is_urgent && misses)
 				? PACE_URGENT
 				: PACE_USUAL;
+	/* While one task of a backend answers, the host can serve it. */
+	for (uint32_t i = 0;
+	     t->order.is_urgent && i < t->backends.count && i < URGENT_MAX; i++)
+		if (t->backends.v[i]->gates.count > 0)
+			t->backends.v[i]->gates.v[0]->watch.evidence.pace =
+				PACE_URGENT;
 }
 
 /* Until a program has opened its port, the pause grows with the wait. */

@@ -30,7 +30,8 @@ def test_a_bad_image_stops_no_proxy():
             for image, why in (("localhost/typo", "typo"),
                                (HOST_IMAGE, "not found")):
                 m.swarm("update", "--proxy-image", image)
-                wait_for(why, lambda why=why: why in m.swarm("system-image", "ls"))
+                wait_for(why, lambda why=why: why in m.swarm(
+                    "system-image", "ls", "--format={{.Reason}}"))
                 check_in("the new image", m.swarm("problems", ok=False))
                 load.check(image)
         m.power_off()
