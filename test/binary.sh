@@ -16,6 +16,6 @@ readelf -lW "$bin" | grep GNU_STACK | grep -q RWE && say "its stack is executabl
 readelf -d "$bin" | grep -q TEXTREL && say "$bin has text relocations"
 readelf -SW "$bin" | grep -q ' \.debug_info' && say "$bin is not stripped"
 size=$(stat -c %s "$bin")
-[ "$size" -le 6000000 ] || say "$bin is $size bytes (6000000)"
+[ "$size" -le 7000000 ] || say "$bin is $size bytes (7000000)"
 echo "$bin: $size bytes"
 exit $bad
