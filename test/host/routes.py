@@ -1,5 +1,6 @@
 """routes.py - images with HAProxy, services behind it, and their clients."""
 import base64
+import contextlib
 import http.client
 import io
 import json
@@ -89,8 +90,10 @@ def proxy_of(host):
 def gate_of(host):
     """Returns ADDRESS:PORT by which the proxy reaches the only task of a.test."""
     url = host.swarm("route", "ls", "-q", "-f", "host=a.test").split()[0]
-    return wait_for("the proxy keeps a connection", lambda: get(host, url) and next(
-        (word for word in host.inside("ss", "-Htan").split() if ".240:" in word), None))
+    with contextlib.closing(Client(host, url)) as client:
+        client.request("POST", "/", b"x" * 50000, {"Content-Length": 100000})
+        return wait_for("the proxy passes the upload on", lambda: next(
+            (w for w in host.inside("ss", "-Htan").split() if ".240:" in w), None), 20)
 
 
 def log(host):
