@@ -24,7 +24,7 @@ struct checks_report {
 	LIST_OF(struct check_verdict) verdicts;
 	uint64_t disk_age_ms; /* see evidence_age_ms() */
 	bool is_stuck;	      /* a run of the checks does not end */
-	struct strings open_nodes, closed_nodes; /* of those that are down */
+	struct strings open_nodes, closed_nodes; /* of the down nodes */
 };
 extern const struct type checks_report_type;
 

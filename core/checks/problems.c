@@ -1,6 +1,5 @@
 /* problems.c - failed and expired checks as problems, and the promises about
  * hosts. */
-#include <ctype.h>
 #include <stdlib.h>
 
 #include "core/base/str.h"
@@ -196,7 +195,8 @@ find_clock_wrong(const struct search *s, const void *object,
 	ahead_ms =
 		lead_ms(s, report_of(s, n)) - lead_ms(s, report_of(s, other));
 	duration_human(llabs(ahead_ms) / 1000 * NS_PER_S + 30 * NS_PER_S, span);
-	span[0] = (char)tolower((unsigned char)span[0]);
+	if (str_starts(span, "About"))
+		span[0] = 'a';
 	ret->cause =
 		arena_printf(s->a,
 			     "its clock is %s %s that of %s, which affects "

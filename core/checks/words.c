@@ -229,7 +229,7 @@ accept(struct commands *to, const struct firewall *f, struct passage p)
 		accept_in(to, "iptables-legacy", &legacy[i], p);
 }
 
-/* what completes "drops ...". */
+/* The text "what" completes "drops ...". */
 static struct check_verdict
 words_of_drop(const struct commands *c, const struct firewall *f,
 	      const char *what, const char *more)
