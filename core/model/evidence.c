@@ -22,8 +22,8 @@ static const struct pace {
 	unsigned misses_max;
 } paces[CHECK_KIND_COUNT][2] = {
 	/*                   usual                    urgent */
-	[CHECK_HOST] =     {{15000, 2000,   500, 3}, { 1400,  100,   500, 2}},
-	[CHECK_PORTS] =    {{15000, 2000,   500, 3}, { 1400,  100,   500, 2}},
+	[CHECK_HOST] =     {{15000, 2000,   500, 3}, { 1300,  100,   500, 2}},
+	[CHECK_PORTS] =    {{15000, 2000,   500, 3}, { 1300,  100,   500, 2}},
 	[CHECK_OVERLAY] =  {{ 5000, 4000,     0, 3}, { 5000, 4000,     0, 3}},
 	[CHECK_PROGRAMS] = {{15000, 2000,     0, 3}, {15000, 2000,     0, 3}},
 	[CHECK_VISITORS] = {{15000, 8000,     0, 3}, {15000, 8000,     0, 3}},

@@ -200,9 +200,14 @@ routes_take_order(struct host *h, const struct effect *e)
 bool
 routes_lead_to(const struct host *h, const char *task_id)
 {
-	for (uint32_t i = 0; h->proxy != NULL && i < h->proxy->gates.count; i++)
-		if (str_starts(h->proxy->gates.v[i]->key, task_id))
-			return true;
+	for (uint32_t i = 0; h->proxy != NULL && i < h->proxy->backends.count;
+	     i++) {
+		const struct proxy_backend *b = h->proxy->backends.v[i];
+
+		for (uint32_t k = 0; k < b->gates.count; k++)
+			if (str_eq(b->gates.v[k]->task_id, task_id))
+				return true;
+	}
 	return false;
 }
 

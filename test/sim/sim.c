@@ -82,7 +82,9 @@ form(struct world *w)
 static void
 wait_for_rest(struct world *w)
 {
-	uint64_t until = w->us + CALM_S * US_PER_S;
+	/* Proxies get a new image one by one. */
+	uint64_t until =
+		w->us + (CALM_S + 5 * (uint64_t)w->host_count) * US_PER_S;
 	const char *why = "it was never looked at";
 
 	while (!w->failed) {

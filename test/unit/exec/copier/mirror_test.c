@@ -453,7 +453,7 @@ T(after_a_power_cut_all_copies_have_the_old_state_or_the_new)
 		write_version(SOURCE, SOURCE2, version);
 		try_mirror((struct round){ .unconfined = true,
 					   .receiver.before = cut_power_soon });
-		sh("umount b && mount -o loop,noatime b.disk b");
+		mount_again("b");
 		has = settle_both() != before ? version : has;
 		copies_have(has);
 		cut_after_us =

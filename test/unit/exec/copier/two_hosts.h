@@ -68,6 +68,15 @@ make_host(const char *dir, const char *type)
 		   dir, type, dir, dir, dir);
 }
 
+/* The kernel may release the files of an ended process a moment later. */
+static inline void
+mount_again(const char *dir)
+{
+	sh("timeout 10 sh -c 'until umount %s; do sleep 0.05; done' && mount "
+	   "-o loop,noatime %s.disk %s",
+	   dir, dir, dir);
+}
+
 static inline void
 two_hosts_on(const char *source_type, const char *copy_type)
 {
