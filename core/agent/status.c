@@ -218,7 +218,9 @@ agent_proxy_next(const struct agent *a)
 {
 	const struct agent_proxy next = find_proxy(a, PROXY_NEXT);
 
-	return next.serves ? (struct agent_proxy){ 0 } : next;
+	if (next.serves)
+		return (struct agent_proxy){ 0 };
+	return next;
 }
 
 void

@@ -68,13 +68,13 @@ struct ports_verdict {
 void ports_choose(const struct feature_node *n, struct port_histories *h,
 		  struct host_check_order *o);
 /* Returns whether the excuses have changed. */
-bool ports_judge(struct port_histories *h, const struct host_check_result *r,
+bool ports_judge(struct port_histories *all, const struct host_check_result *r,
 		 bool peer_has_sent, struct arena *a,
 		 struct ports_verdict *ret);
 bool ports_rely_on_peer(const struct port_histories *h);
 void ports_forget_peer(struct port_histories *h);
 void ports_pack_excuses(const struct port_histories *h, struct buf *out);
-void ports_unpack_excuses(struct port_histories *h, struct bytes row);
+void ports_unpack_excuses(struct port_histories *all, struct bytes row);
 
 /* ---- visitors.c: judges the connections of real visitors ----------------- */
 

@@ -41,6 +41,7 @@ struct node_checks {
 	struct host_check_order order;
 	struct strings down_nodes; /* one for each of its down_hosts */
 	char peer[ID_LEN + 1], called[IP_TEXT_MAX];
+	bool calls_own_address; /* although it has a floating one */
 
 	struct arena report_arena;
 	struct strings open_nodes, closed_nodes;
@@ -173,7 +174,8 @@ choose_peer(struct feature_node *n, struct host_check_order *o)
 	*array_push(&o->addresses, n->arena) = self->held;
 	*array_push(&o->addresses, n->arena) = address;
 	*array_push(&o->addresses, n->arena) = str_or(n->default_addr, "");
-	address = str_or(self->held, address);
+	if (!self->calls_own_address)
+		address = str_or(self->held, address);
 	if (!str_eq(peer, self->peer) || !str_eq(address, self->called))
 		ports_forget_peer(&self->histories);
 	snprintf(self->peer, sizeof(self->peer), "%s", peer);
@@ -309,6 +311,9 @@ judge_ports(struct feature_node *n, const struct host_check_result *r)
 		ports_pack_excuses(&self->histories, &row);
 		n->store(n, &row);
 	}
+	/* A former holder that still has the address would call itself. */
+	if (self->order.awaits_peer && !ports_rely_on_peer(&self->histories))
+		self->calls_own_address = !self->calls_own_address;
 	if (v.outcome == CHECK_MISSED) {
 		failure = find_other_cause(r) != NULL
 				  ? words_of_finding(find_other_cause(r),
@@ -580,6 +585,7 @@ checks_hurry(struct feature_node *n, const char *address)
 	self->is_urgent = address != NULL;
 	self->host.evidence.pace = self->ports.evidence.pace =
 		self->is_urgent ? PACE_URGENT : PACE_USUAL;
+	self->calls_own_address &= self->is_urgent;
 	self->held[0] = '\0';
 	if (self->is_urgent && ip_parse(address, &ip) && ip_is_v4(&ip))
 		ip_v4_format(ip_v4(&ip), self->held);

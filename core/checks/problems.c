@@ -194,7 +194,10 @@ find_clock_wrong(const struct search *s, const void *object,
 		return false;
 	ahead_ms =
 		lead_ms(s, report_of(s, n)) - lead_ms(s, report_of(s, other));
-	duration_human(llabs(ahead_ms) / 1000 * NS_PER_S + 30 * NS_PER_S, span);
+	duration_human(
+		(int64_t)min_u64(llabs(ahead_ms) / 1000 + 30, INT32_MAX) *
+			NS_PER_S,
+		span);
 	if (str_starts(span, "About"))
 		span[0] = 'a';
 	ret->cause =

@@ -315,14 +315,16 @@ words_of_ingress(const struct firewall *f, struct arena *a)
 
 /* ---- the overlay --------------------------------------------------------- */
 
-/* A node that is silent in gossip, too, is down: that is another problem. */
+/* A node that is silent in gossip, too, is down: that is another problem.
+ * But on a lossy path, gossip doubts a node that is up. */
 static struct strings
 peers_with(const struct view_peers *all, enum path_state path, struct arena *a)
 {
 	struct strings ret = { 0 };
 
 	for (uint32_t i = 0; i < all->count && ret.count < CHECK_PEERS_MAX; i++)
-		if (all->v[i].doubt == DOUBT_NONE && all->v[i].path == path)
+		if ((all->v[i].doubt == DOUBT_NONE || path == PATH_LOSSY) &&
+		    all->v[i].path == path)
 			strings_add(&ret, a, all->v[i].id);
 	return ret;
 }

@@ -204,9 +204,9 @@ rate_limit(struct use *u)
 {
 	static const uint64_t seconds[] = { 1, 60, 3600 };
 	const char *period = option_or(u, "ratelimit.period", "1");
-	uint64_t average, burst, count = 0;
+	uint64_t average, burst, count;
 	int64_t period_ns;
-	size_t i;
+	size_t i = 0;
 
 	if (!str_to_u64(u->l->value, &average) || average > UINT32_MAX ||
 	    !str_to_u64(option_or(u, "ratelimit.burst", "1"), &burst) ||
@@ -219,9 +219,10 @@ rate_limit(struct use *u)
 				    "period such as 1m");
 	if (average == 0)
 		return 0;
-	for (i = 0; i < ARRAY_LEN(seconds) && count < max_u64(burst, 1); i++)
+	do
 		count = average * seconds[i] * 1000 /
 			(uint64_t)(period_ns / NS_PER_MS);
+	while (++i < ARRAY_LEN(seconds) && count < max_u64(burst, 1));
 	return set_text(u, u->route,
 			arena_printf(u->t->a, "%llu/%c",
 				     (unsigned long long)count, "smh"[i - 1]));

@@ -33,7 +33,7 @@ has_wanted_pin(const struct state *s, const char *feature, const struct task *t)
 		return t->running_at == 0;
 	/* A loaded image is named by its ID, or by its manifest. */
 	return image_pin_agrees(image_pin_of(t), wanted) ||
-	       str_eq(t->status.image_id, wanted->digest);
+	       (wanted != NULL && str_eq(t->status.image_id, wanted->digest));
 }
 
 /* The first tasks may differ in their pins, and stay until an update. */

@@ -196,7 +196,7 @@ def the_holders_daemon_is_killed(s):
     s.c.wait_ready()
 
 
-@fault(HOSTS, says(HOST, "runc|runtime|libseccomp"), "libraries again")
+@fault(HOSTS, says(HOST, "libseccomp"), "libraries again")
 def an_upgrade_breaks_the_runtime(s):
     """The host's runc lacks a shared library, so the database cannot restart."""
     h, runc, broken = s.db_host(), shutil.which("runc"), s.c.dir + "/broken"

@@ -48,6 +48,8 @@ knock(struct pair *p, int first, int second)
 	return r;
 }
 
+static const struct bytes closed; /* the answer of a connection that ends */
+
 T(a_task_is_reached_when_its_port_accepts)
 {
 	owned(pair_fini) struct pair p;
@@ -125,8 +127,7 @@ T(a_task_hangs_if_it_answers_neither_requests_nor_the_question)
 	for (size_t i = 0; i < ARRAY_LEN(p.all); i++) {
 		gate_note_requests(p.all[i], 3, 0);
 		OK(gate_note_question(p.all[i], NULL, p.now_ms));
-		EQ(gate_note_question(p.all[i],
-				      i == 0 ? &(struct bytes){ 0 } : NULL,
+		EQ(gate_note_question(p.all[i], i == 0 ? &closed : NULL,
 				      p.now_ms + 20000),
 		   i != 0);
 	}
@@ -134,7 +135,7 @@ T(a_task_hangs_if_it_answers_neither_requests_nor_the_question)
 	OK(p.gates[0].is_open && !p.gates[1].is_open);
 	gate_note_requests(p.all[1], 0, 0);
 	EQ(knock(&p, 0, 0).status.hung.count, 1);
-	OK(!gate_note_question(p.all[1], &(struct bytes){ 0 }, p.now_ms));
+	OK(!gate_note_question(p.all[1], &closed, p.now_ms));
 	EQ(knock(&p, 0, 0).status.hung.count, 0);
 	OK(p.gates[1].is_open);
 }
