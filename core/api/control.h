@@ -66,6 +66,7 @@ struct control_env {
 	 * members are reachable if it has a link to them. */
 	bool leaderless;
 	int64_t leaderless_since;
+	struct strings heard; /* nodes that are down, but answer gossip */
 	LIST_OF(struct control_clone) clones; /* known to the leader */
 	/* on this host; running: without the frozen ones */
 	size_t containers, containers_running, containers_frozen;

@@ -2,9 +2,12 @@
 #include "core/api/problems/finders.h"
 #include "core/api/state_backup.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/manager/ca.h"
 #include "core/manager/node_grace.h"
 #include "core/model/naming.h"
+
+#define GOSSIP_LAG_NS (15 * NS_PER_S)
 
 /* ---- managers ----------------------------------------------------------- */
 
@@ -125,6 +128,15 @@ argument_for(const struct search *s, const struct node_object *n)
 	return problem_host_name(s, n->head.id);
 }
 
+/* Gossip needs a moment to notice that a node is dead. */
+static bool
+is_cut_off(const struct search *s, const struct node_object *n)
+{
+	return node_grace_is_silent(n) &&
+	       strings_has(&s->env->heard, n->head.id) &&
+	       s->env->now.wall_ns - n->down_since >= GOSSIP_LAG_NS;
+}
+
 bool
 find_host_down(const struct search *s, const void *object, struct problem *ret)
 {
@@ -141,18 +153,23 @@ find_host_down(const struct search *s, const void *object, struct problem *ret)
 		removal = arena_printf(s->a, "swarm node demote %s && %s", name,
 				       removal);
 	ret->since = n->down_since;
-	ret->cause =
-		arena_printf(s->a, "%s%s%s",
-			     node_grace_is_silent(n)
-				     ? "it does not answer the managers"
-				     : str_or(n->status.message, "it is down"),
-			     tasks.count > 0 ? "; waiting for it: " : "",
-			     name_list_text(&tasks, s->a));
-	ret->remedy = arena_printf(s->a,
-				   "start the host and its daemon, or run "
-				   "\"swarm doctor\" there; if it is gone for "
-				   "good: %s",
-				   removal);
+	ret->cause = arena_printf(
+		s->a, "%s%s%s%s",
+		node_grace_is_silent(n)
+			? "it does not answer the managers"
+			: str_or(n->status.message, "it is down"),
+		is_cut_off(s, n) ? ", although its daemon runs: its packets to "
+				   "or from the leader may be dropped"
+				 : "",
+		tasks.count > 0 ? "; waiting for it: " : "",
+		name_list_text(&tasks, s->a));
+	ret->remedy = arena_printf(
+		s->a, "%s; if it is gone for good: %s",
+		is_cut_off(s, n) ? "see its firewall and the leader's, and run "
+				   "\"swarm doctor\" there"
+				 : "start the host and its daemon, or run "
+				   "\"swarm doctor\" there",
+		removal);
 	return true;
 }
 

@@ -130,5 +130,7 @@ void alive_fini(struct node *n);
 void esp_step(struct node *n);
 uint64_t esp_deadline(const struct node *n);
 void esp_fini(struct node *n);
+/* Returns whether the node answers gossip, directly or through others. */
+bool alive_is_heard(const struct node *n, const char *node_id);
 
 #endif

@@ -664,3 +664,10 @@ alive_tell(struct node *n)
 		if (!answers(n, o->head.id))
 			verdict(n, o->head.id, GOSSIP_DEAD);
 }
+
+bool
+alive_is_heard(const struct node *n, const char *node_id)
+{
+	return n->alive != NULL && n->alive->gossip != NULL &&
+	       gossip_state(n->alive->gossip, node_id) == GOSSIP_ALIVE;
+}

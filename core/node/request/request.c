@@ -6,6 +6,7 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/node/link/session.h"
 #include "core/node/member/member.h"
 #include "core/node/member/restore.h"
 #include "core/node/request/logs_resume.h"
@@ -151,6 +152,20 @@ view_member(struct node *n, const struct node_object *o,
 				      &ret->answer, &ret->needed) != -EPERM;
 }
 
+static void
+view_heard(struct node *n, struct control_env *env)
+{
+	for (size_t i = 0;
+	     n->state != NULL && i < state_count(n->state, OBJECT_NODE); i++) {
+		const struct node_object *o =
+			state_at(n->state, OBJECT_NODE, i);
+
+		if (o->status.state == NODE_DOWN &&
+		    alive_is_heard(n, o->head.id))
+			*array_push(&env->heard, &n->step.arena) = o->head.id;
+	}
+}
+
 /* Adds what the tables do not say about the managers. */
 static void
 view_members(struct node *n, struct control_env *env)
@@ -158,6 +173,7 @@ view_members(struct node *n, struct control_env *env)
 	struct control_member *v;
 	size_t count = 0;
 
+	view_heard(n, env);
 	v = arena_array(&n->step.arena, RAFT_MEMBERS_MAX, sizeof(*v));
 	state_each (struct node_object, o, n->state, OBJECT_NODE) {
 		/* After a forced new cluster the tables do not have this node's

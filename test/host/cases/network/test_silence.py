@@ -64,6 +64,11 @@ def a_firewall_closes_vxlan(s):
     yield from wall(s.db_host(), "input", "udp dport 4789 drop")
 
 
+@fault(NETWORK, "host-down: HOST.*its daemon runs", "see its firewall", lapse_s=60)
+def a_host_bans_the_leader(s):
+    yield from wall(s.c.followers()[0], "input", f"ip saddr {s.c.leader().ip} drop")
+
+
 @fault(NETWORK, "host-unfit.*HOST.*forward", COMMAND)
 def forwarding_is_switched_off(s):
     yield from sysctl(s.web_host(), "net.ipv4.ip_forward", 0)
