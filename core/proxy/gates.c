@@ -128,7 +128,15 @@ gate_question_ms(const struct proxy_gate *g)
 	if (needs_greeting(g) && accepts(g))
 		return w->rebuffed_ms +
 		       min_u64(w->rebuffs * UINT64_C(100), PAUSE_MAX_MS);
-	return w->is_suspect && !needs_greeting(g) ? 0 : UINT64_MAX;
+	return w->is_suspect && accepts(g) ? w->unsent_until_ms : UINT64_MAX;
+}
+
+void
+gate_note_unsent(struct proxy_gate *g, uint64_t now_ms)
+{
+	g->watch.rebuffs += needs_greeting(g);
+	g->watch.rebuffed_ms = now_ms;
+	g->watch.unsent_until_ms = now_ms + PAUSE_MAX_MS;
 }
 
 bool

@@ -25,6 +25,8 @@ void gate_note_requests(struct proxy_gate *g, uint64_t begun,
 			uint64_t answered);
 /* Returns when g is to get a question, or UINT64_MAX. */
 uint64_t gate_question_ms(const struct proxy_gate *g);
+/* A question could not be sent, which is no answer. */
+void gate_note_unsent(struct proxy_gate *g, uint64_t now_ms);
 /* Call it when g was asked, and again while it returns true. answer is NULL
  * while there is none, and empty if the connection has ended. */
 bool gate_note_question(struct proxy_gate *g, const struct bytes *answer,

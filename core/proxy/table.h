@@ -42,8 +42,7 @@ struct proxy_gate {
 	struct ip ip;
 	uint16_t port;
 	const char *task_id;
-	/* Of its first route, unless that passes TLS through.
-	 */
+	/* Of its first route, unless that passes TLS through. */
 	const char *host;
 	int protocol;	  /* enum route_protocol, or 0 */
 	bool is_doubted;  /* its node is silent */
@@ -64,6 +63,7 @@ struct proxy_gate {
 		bool is_greeted;   /* it has answered in its protocol */
 		unsigned rebuffs;  /* greetings without such an answer */
 		uint64_t rebuffed_ms;
+		uint64_t unsent_until_ms; /* the pause after a failure to ask */
 	} watch;
 };
 

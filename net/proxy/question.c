@@ -22,13 +22,12 @@ is_asked(const struct questions *q, const struct proxy_gate *g)
 	return false;
 }
 
-/* Returns whether the question stays open. fd is -1 if it could not be sent. */
+/* Returns whether the question stays open. */
 static bool
 look(struct proxy_gate *g, int fd, uint64_t now_ms)
 {
 	uint8_t bytes[GREETING_ANSWER_MAX];
-	const ssize_t n =
-		fd >= 0 ? recv(fd, bytes, sizeof(bytes), MSG_DONTWAIT) : 0;
+	const ssize_t n = recv(fd, bytes, sizeof(bytes), MSG_DONTWAIT);
 	const struct bytes answer = { bytes, n > 0 ? (size_t)n : 0 };
 
 	return gate_note_question(g, n < 0 && errno == EAGAIN ? NULL : &answer,
@@ -39,13 +38,17 @@ static void
 ask(struct questions *q, struct proxy_gate *g, uint64_t now_ms)
 {
 	owned(buf_fini) struct buf text = { 0 };
-	struct question *next = &q->v[q->count++];
+	struct question *next = &q->v[q->count];
 
 	greeting_write(g, &text);
 	snprintf(next->gate, PROBE_KEY_MAX, "%s", g->key);
 	next->fd = knock_with(&g->ip, g->port,
 			      (struct bytes){ (uint8_t *)text.p, text.len },
 			      now_ms + CONNECT_MS);
+	if (next->fd >= 0)
+		q->count++;
+	else
+		gate_note_unsent(g, now_ms);
 }
 
 uint64_t

@@ -139,3 +139,19 @@ T(a_task_hangs_if_it_answers_neither_requests_nor_the_question)
 	EQ(knock(&p, 0, 0).status.hung.count, 0);
 	OK(p.gates[1].is_open);
 }
+
+T(a_question_that_cannot_be_sent_is_asked_again_after_a_pause)
+{
+	owned(pair_fini) struct pair p;
+
+	pair_init(&p);
+	(void)knock(&p, 0, 0);
+	gate_note_requests(p.all[0], 3, 0);
+	OK(gate_question_ms(p.all[0]) <= p.now_ms);
+	gate_note_unsent(p.all[0], p.now_ms);
+	EQ(gate_question_ms(p.all[0]), p.now_ms + 2000);
+	(void)knock(&p, -ETIMEDOUT, 0);
+	EQ(gate_question_ms(p.all[0]), UINT64_MAX);
+	(void)knock(&p, 0, 0);
+	OK(gate_question_ms(p.all[0]) <= p.now_ms);
+}
