@@ -14,7 +14,8 @@
 #define ECHOES_MS 10000
 /* Between two tries that may take all of their patience each time. */
 #define SLOW_MS 14000
-#define EARLY_MS 1000 /* a check that is due so soon goes along with a run */
+#define RUNTIME_MS 28000 /* between two trials of the runtime */
+#define EARLY_MS 1000	 /* a check that is due so soon goes along with a run */
 #define CLOCK_SLACK_MS 5000
 #define ROUTE_MAX 96
 
@@ -36,7 +37,7 @@ struct node_checks {
 
 	/* The run that the driver has, or had last. */
 	bool runs, peer_has_sent, checks_programs;
-	uint64_t began_ms, slow_ms;
+	uint64_t began_ms, slow_ms, runtime_ms;
 	struct arena run_arena;
 	struct host_check_order order;
 	struct strings down_nodes; /* one for each of its down_hosts */
@@ -228,8 +229,10 @@ begin_run(struct feature_node *n)
 			(is_slow || ports_rely_on_peer(&self->histories));
 	if (n->has_networks && agent_proxy(n->agent).serves)
 		o.ingress = view_mesh(n->view).leg;
-	o.tries_runtime =
-		(is_slow && o.has_tasks) || self->host.evidence.misses > 0;
+	o.tries_runtime = (o.has_tasks && n->now.mono_ms >= self->runtime_ms) ||
+			  self->host.evidence.misses > 0;
+	if (o.tries_runtime)
+		self->runtime_ms = n->now.mono_ms + RUNTIME_MS;
 	o.takes_visits = is_due(n, CHECK_VISITORS);
 	self->checks_programs = is_due(n, CHECK_PROGRAMS);
 	if (self->checks_programs)

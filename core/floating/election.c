@@ -8,9 +8,9 @@
 #include "core/base/str.h"
 #include "core/codec/fields.h"
 
-#define BEAT_MS UINT64_C(100) /* of the holder */
+#define BEAT_MS UINT64_C(140) /* of the holder */
 #define IDLE_BEAT_MS 1000
-#define SILENCE_MS (3 * BEAT_MS)
+#define SILENCE_MS (2 * BEAT_MS + 20) /* one beat may be lost */
 #define LIVE_MS 2500
 #define LINGER_MS 10000 /* a stalled daemon's kernel keeps its connections */
 #define TURN_MS UINT64_C(100) /* from one candidate to the next */

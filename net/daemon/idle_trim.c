@@ -7,6 +7,7 @@
 #include "net/daemon/daemon.h"
 
 #define QUIET_S 2.
+#define IDLE_LOOKS 5 /* for each trim: the next timers map their code again */
 /* All threads share one arena, since only the loop allocates much. */
 #define ARENAS 1
 /* Blocks of this size are mapped separately, so freeing them returns them to
@@ -20,7 +21,7 @@ struct idle_trim {
 	struct daemon *d;
 	ev_timer timer;
 	uint64_t persisted; /* the store's last batch at the last look */
-	bool worked;	    /* before the last look */
+	unsigned quiet;	    /* looks in a row that found no writes */
 };
 
 static void
@@ -31,17 +32,17 @@ on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 
 	(void)loop, (void)revents;
 	t->persisted += batches;
-	if (t->worked)
+	if (t->quiet == 0)
 		(void)mallopt(M_MMAP_THRESHOLD, batches >= BUSY_BATCHES
 							? LARGE_BUSY_BYTES
 							: LARGE_BYTES);
 	/* Also without writes before: a long answer or a reading of the
 	 * kernel's networks uses free pages again. */
-	if (batches == 0) {
+	t->quiet = batches == 0 ? t->quiet + 1 : 0;
+	if (t->quiet % IDLE_LOOKS == 1) {
 		(void)malloc_trim(0);
 		mem_trim_code();
 	}
-	t->worked = batches > 0;
 }
 
 void
@@ -50,7 +51,6 @@ idle_trim_open(struct daemon *d)
 	struct idle_trim *t = arena_alloc(&d->arena, sizeof(*t));
 
 	t->d = d;
-	t->worked = true; /* the start is a burst of work, too */
 	(void)mallopt(M_ARENA_MAX, ARENAS);
 	(void)mallopt(M_MMAP_THRESHOLD, LARGE_BYTES);
 	ev_timer_init(&t->timer, on_timer, QUIET_S, QUIET_S);
