@@ -332,7 +332,10 @@ $(B)/%.checked: %.c | $(DEPS)/ready
 
 # What deps installs is looked for by a make of its own.
 BEGAN := $(shell date +%s)
-test: deps-test
+# The program is compiled meanwhile; the stage "build" shows its errors.
+test: $(DEPS)/ready
+	@make -j$$(nproc) swarm >/dev/null 2>&1 & \
+		etc/deps.sh build run test; rc=$$?; wait; exit $$rc
 	@TEST_BEGAN=$(BEGAN) test/run
 test-long: deps-test
 	@test/run --long
