@@ -125,11 +125,26 @@ note_needless(struct feature_node *n, enum check_kind kind)
 
 /* ---- the overlay --------------------------------------------------------- */
 
+/* Daemons that share a machine to try things out have no overlay. All but the
+ * first have joined by a loopback address. */
+static struct view_peers
+peers_to_reach(struct feature_node *n)
+{
+	struct view_peers all = view_peers(n->view, n->arena);
+	uint32_t remote = 0;
+
+	for (uint32_t i = 0; i < all.count; i++)
+		remote += !str_starts(str_or(all.v[i].data_addr, ""), "127.");
+	if (remote <= 1)
+		all.count = 0;
+	return all;
+}
+
 static void
 check_overlay(struct feature_node *n)
 {
 	struct node_checks *self = n->self;
-	const struct view_peers all = view_peers(n->view, n->arena);
+	const struct view_peers all = peers_to_reach(n);
 	const struct check_verdict v = words_of_paths(&all, n->arena);
 	uint32_t responsive = 0, cut = 0;
 

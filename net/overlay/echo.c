@@ -122,7 +122,8 @@ large_echo(const struct space *x, struct arena *a)
 	uint8_t *p;
 	size_t len;
 
-	(void)link_get_index(x->nl, x->vxlan, &device, &ignored);
+	if (x->vxlan != 0) /* another program may have its port */
+		(void)link_get_index(x->nl, x->vxlan, &device, &ignored);
 	len = max_u64(device.mtu, LARGE_MIN) - IP_HEADER;
 	p = arena_alloc(a, len);
 	memcpy(p, small_echo, sizeof(small_echo));
