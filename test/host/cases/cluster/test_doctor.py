@@ -119,6 +119,8 @@ def test_each_cause_is_named_and_nothing_else():
         for h in c.hosts:
             mend(h)
         h3.inside("sysctl", "-qw", "net.ipv4.ip_forward=1")
+        wait_for("the hosts' own checks have seen the repair",
+                 lambda: h1.swarm("problems", "--quiet", ok=None) == "")
         lines, _ = doctor(h1, ok=True)
         expect(lines)
         left = h1.inside("ip", "-o", "link")

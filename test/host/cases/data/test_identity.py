@@ -1,5 +1,6 @@
 """Copies that are not what they seem: of hosts that were set back, of disks that
 are not mounted, and of rehearsals."""
+import functools
 import glob
 import os
 import shutil
@@ -147,6 +148,18 @@ def test_the_folder_of_a_global_service_whose_disk_is_not_mounted():
             c, "db", "--mode", "global", volume=folder + ",type=bind"))
 
 
+def reported_keeper(c, mode):
+    """A global service starts before the managers have its volume's lineage.
+    They have the first one by the time that the host makes the next."""
+    m = c.hosts[0]
+    keeper(c, "db", "--mode", mode)
+    if mode == "global":
+        pattern = c.dir + "/disk/db/lineage.*"
+        had = wait_for("there is a lineage", lambda: glob.glob(pattern))
+        m.inside("touch", path(m, "db", "more"))
+        wait_for("it advances", lambda: glob.glob(pattern) not in (had, []), 90)
+
+
 @long
 def test_volumes_whose_disk_is_not_mounted():
     for below, mode in (("volumes", "replicated"), ("volumes", "global"),
@@ -156,7 +169,7 @@ def test_volumes_whose_disk_is_not_mounted():
             m = c.hosts[0]
             m.swarm("volume", "create", "db")
             waits_for_its_disk(c, os.path.join(m.root, below), "mount its disk",
-                               lambda: keeper(c, "db", "--mode", mode))
+                               functools.partial(reported_keeper, c, mode))
 
 
 def test_a_service_that_is_created_again_waits_for_the_disk():
