@@ -84,9 +84,10 @@ def change_under_load(c, change):
     with Load(c.hosts, URL) as kept, Visitors(c.hosts[0]) as first, \
             Visitors(c.hosts[-1]) as last:
         result = change()
+        wait_for("enough visitors", lambda: first.count > 20)
         kept.check("kept connections")
     print(f"# {first.count + last.count} new connections, {kept.count} requests")
-    check(first.count > 20 and not first.failures + last.failures,
+    check(not first.failures + last.failures,
           first.failures[:5] + last.failures[:5])
     return result
 
