@@ -2,6 +2,7 @@
  * that only these checks find. */
 #include "core/base/str.h"
 #include "core/protocol/host_check.h"
+#include "test/sim/cert/cert.h"
 #include "test/sim/problems/problems.h"
 
 #define HOUR_NS (3600 * NS_PER_S)
@@ -120,6 +121,8 @@ checks_set_clock(struct world *w)
 {
 	if (w->host_count < 2)
 		return NULL;
+	if (w->authority != NULL) /* each certificate now looks expired */
+		ca_excuse(w, NULL);
 	host_jump(w->hosts, HOUR_NS / 6);
 	return w->hosts->name;
 }
