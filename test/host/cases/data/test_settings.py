@@ -48,8 +48,9 @@ def test_a_volume_keeps_the_labels_that_it_was_created_with():
         new.init(*backups.restore_flags(c, target), "--resume")
         is_protected(new, new)
         new.swarm("service", "rm", "db")
-        wait_for("the volume is removed", lambda: new.swarm("volume", "rm", "db"))
-        wait_for("it is restored", lambda: new.swarm("volume", "restore", "db"))
+        wait_for("the volume is removed",
+                 lambda: new.swarm("volume", "rm", "db", ok=None).startswith("db\n"))
+        new.swarm("volume", "restore", "db")
         is_protected(new, new)
 
 
