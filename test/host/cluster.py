@@ -628,6 +628,10 @@ class DiskHost(Host):
     disk = None
 
     def boot(self, clock=None, wait=True):
+        """Its clock since boot begins anew. Only that tells the copier that
+        the times of files may have been lost."""
+        if clock is None:
+            clock = 1 - int(time.clock_gettime(time.CLOCK_BOOTTIME))
         if not os.path.ismount(self.root):
             self.disk = Disk(self.dir + "/disk", self.root)
             self.cluster.mounts.append(self.root)

@@ -8,7 +8,7 @@ import backups
 import images
 import registry
 from cluster import DiskCluster
-from data import copies, home, path, says, standby, with_standby
+from data import IMAGE, copies, home, load, only_on, path, says, standby, with_standby
 from node import Background, check, check_in, long, seed, wait_for
 from test_databases import PATIENCE_S, Database, Postgres, client
 
@@ -52,6 +52,32 @@ def test_an_image_and_new_volumes_outlive_a_cut():
                 stdin=registry.layer([("rows", b"second")]))
         cut(m)
         check(content("imported") == "second", "the import is whole")
+
+
+@long
+def test_a_move_finds_a_write_whose_time_a_cut_has_lost():
+    """fdatasync stores a file's blocks, but not its times."""
+    writes = ("[ -e /d/row ] || echo old >/d/row; sync /d/row; "
+              "trap 'echo new 1<>/d/row' TERM; while :; do sleep 0.1; done")
+    with DiskCluster(managers=1, workers=2) as c:
+        m, first, second = c.hosts
+
+        def row(host):
+            with open(path(host, "db", "row")) as f:
+                return f.read().strip()
+        load(c)
+        only_on(c, first, lambda: m.create(
+            "--name", "db", "--no-resolve-image", "--mount", "source=db,target=/d",
+            "--stop-grace-period", "1m", "--entrypoint", "sh", IMAGE, "-c", writes))
+        wait_for("the file has settled", lambda: time.time() > 4 + os.stat(
+            path(first, "db", "row")).st_ctime)
+        with Background(m, "volume", "move", "db", second.name) as it:
+            wait_for("the task writes", lambda: row(first) == "new")
+            with open(path(first, "db", "row")) as f:
+                os.fdatasync(f)
+            cut(first)
+            wait_for("the move ends", it.has_ended, PATIENCE_S)
+        check(row(second) == "new", row(second))
 
 
 class Pg(Postgres):
