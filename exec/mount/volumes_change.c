@@ -132,6 +132,20 @@ lock(struct change *c, struct err *e)
 	return 0;
 }
 
+/* A node can have a former copy and a standby of one epoch, after a restore of
+ * the cluster. */
+static int
+make_way(struct change *c, const char *to, struct err *e)
+{
+	struct volume_fact had;
+	const char *gone;
+
+	if (!copies_read(c->dir, strrchr(to, '/') + 1, &c->arena, &had) ||
+	    !tracking_may_replace(&c->copy, &had))
+		return 0;
+	return volume_set_aside(to, &c->arena, &gone, e);
+}
+
 static int
 retire(struct change *c, struct err *e)
 {
@@ -156,7 +170,7 @@ retire(struct change *c, struct err *e)
 			c->path, &(struct volume){ .name = c->copy.name },
 			&ignored);
 	}
-	return rename_synced(c->dir, c->path, to, e);
+	return make_way(c, to, e) ?: rename_synced(c->dir, c->path, to, e);
 }
 
 static int

@@ -162,3 +162,12 @@ tracking_may_sync(const struct volume_order *o, const char *source,
 	       lineage_continues(source, standby->lineage) ||
 	       (str_empty(source) && standby->epoch < o->epoch);
 }
+
+bool
+tracking_may_replace(const struct volume_fact *f,
+		     const struct volume_fact *former)
+{
+	return f->role == COPY_STANDBY && f->complete &&
+	       !str_empty(former->lineage) &&
+	       lineage_continues(f->lineage, former->lineage);
+}

@@ -56,6 +56,11 @@ const char *tracking_follow(const struct volume_orders *job,
 bool tracking_may_sync(const struct volume_order *o, const char *source,
 		       const struct volume_fact *standby);
 
+/* Returns whether a standby that is retired may take the place of a former copy
+ * with the same name. */
+bool tracking_may_replace(const struct volume_fact *f,
+			  const struct volume_fact *former);
+
 /* Returns a tracked folder as a live copy. */
 struct volume_fact tracking_folder(const struct tracked *t,
 				   const struct path_fact *p);

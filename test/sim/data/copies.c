@@ -172,15 +172,21 @@ guard(struct host *h, struct copy *c, const struct volume_order *o)
 static const char *
 retire(struct host *h, struct copy *c, uint64_t epoch)
 {
+	struct copy *had = copies_find(h, COPY_FORMER, c->fact.id, epoch);
+
 	if (c->fact.role != COPY_LIVE && !c->fact.complete)
 		return "it is incomplete";
-	if (copies_find(h, COPY_FORMER, c->fact.id, epoch) != NULL)
+	if (had != NULL && !tracking_may_replace(&c->fact, &had->fact))
 		return "cannot rename it: Directory not empty";
 	c->fact.role = COPY_FORMER;
 	c->fact.epoch = epoch;
 	c->fact.guards.count = 0;
 	c->fact.move = NULL;
 	c->fact.complete = false;
+	if (had != NULL) {
+		rules_destroy(h, had);
+		copies_remove(h, had);
+	}
 	jobs_notify(h);
 	return NULL;
 }

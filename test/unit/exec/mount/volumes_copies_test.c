@@ -40,8 +40,8 @@ disk_fini(struct disk *d)
 static const char *
 after(struct disk *d, struct volume_order o)
 {
-	static const char *const roles[] = { NULL, "live", "incoming", "former",
-					     "deleted" };
+	static const char *const roles[] = { NULL,     "live",	  "incoming",
+					     "former", "deleted", "standby" };
 	struct volume_orders all = { .all = { &o, o.verb != 0 } };
 	struct arena *a = &d->arena;
 	struct volume_report r;
@@ -251,4 +251,32 @@ T(options_of_a_volume_stay_within_what_the_host_allows)
 		   rows[i].code);
 	}
 	disk_fini(&d);
+}
+
+T(a_standby_takes_the_place_of_a_former_copy_only_as_its_descendant)
+{
+	static const char *const rows[][2] = {
+		{ "1_a-4", "former v3; " },
+		{ "1_b-5_a-4", "former v3; standby v3 complete; failed" },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		const char state[] = "1 " ID ".3\n";
+		struct disk d;
+		struct err e;
+
+		T_ROW(rows[i][0]);
+		disk_init(&d);
+		EQ(fs_mkdirs(path(&d, "~former." ID ".3/_data"), 0700, &e), 0);
+		EQ(fs_mkdirs(path(&d, "~standby." ID "/_data"), 0700, &e), 0);
+		EQ(fs_write(path(&d, "~standby." ID "/state"), state,
+			    sizeof(state) - 1, 0600, &e),
+		   0);
+		touch(&d, "~standby." ID "/lineage.1_a-6");
+		touch(&d, arena_printf(&d.arena, "~former." ID ".3/lineage.%s",
+				       rows[i][0]));
+		EQ_STR(after(&d, order(VOLUME_RETIRE, COPY_STANDBY, 3, 0)),
+		       rows[i][1]);
+		disk_fini(&d);
+	}
 }
