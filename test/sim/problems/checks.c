@@ -121,7 +121,9 @@ checks_set_clock(struct world *w)
 {
 	if (w->host_count < 2)
 		return NULL;
-	if (w->authority != NULL) /* each certificate now looks expired */
+	/* Each certificate looks expired, also the one that it gets now. So it
+	 * asks once more when its clock is right again. */
+	for (int i = 0; i < 2 && w->authority != NULL; i++)
 		ca_excuse(w, NULL);
 	host_jump(w->hosts, HOUR_NS / 6);
 	return w->hosts->name;
