@@ -6,7 +6,8 @@ WRAP(int64_t, times_next, const struct turn *t, enum purpose *ret)
 {
 	const int64_t at = __real_times_next(t, ret);
 
-	if (planted_bug == BUG_NO_RENEWAL && at == t->cert->renew_at && at != 0)
+	if (planted_bug == BUG_NO_RENEWAL && t->cert->renew_at != 0 &&
+	    (at == t->cert->renew_at || t->cert->renew_at <= t->p->now.wall_ns))
 		return t->cert->pair.not_after;
 	if (planted_bug == BUG_NO_RETRY && t->cert->failures > 0)
 		return INT64_MAX;
