@@ -389,6 +389,8 @@ static void
 on_heal(struct world *w, void *ctx, uint64_t arg)
 {
 	(void)ctx, (void)arg;
+	if (w->keeps_cuts)
+		return;
 	world_trace(w, "the network is whole again");
 	heal(w);
 }

@@ -323,10 +323,11 @@ struct world {
 	struct scenario plan;
 	struct host *hosts;
 	int host_count;
-	struct host *copy;	 /* of one of them: clones.c; or NULL */
-	bool calm;		 /* no more faults */
-	int64_t skipped_ns;	 /* all wall clocks are ahead by this */
-	struct data *data;	 /* NULL: the cluster has none */
+	struct host *copy;  /* of one of them: clones.c; or NULL */
+	bool calm;	    /* no more faults */
+	bool keeps_cuts;    /* the end of an earlier partition heals nothing */
+	int64_t skipped_ns; /* all wall clocks are ahead by this */
+	struct data *data;  /* NULL: the cluster has none */
 	struct deploys *deploys; /* NULL: no user deploys versions */
 	uint64_t seen_entry; /* deploy_check_entry() has had the log up to here
 			      */

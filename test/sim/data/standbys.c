@@ -219,7 +219,9 @@ boot_cut_off(struct host *h)
 	host_die(h);
 	runner_forget_writers(h); /* so that the agent starts them anew */
 	host_power_on(h);
+	w->keeps_cuts = true;
 	world_run(w, w->us + OUTAGE_S * US_PER_S);
+	w->keeps_cuts = false;
 	mounts_write(h);
 }
 
