@@ -37,8 +37,7 @@ gossip_new(const char *self_id, uint64_t seed, uint64_t now_ms)
 	list_init(&g->active);
 	list_init(&g->down);
 	list_init(&g->updates);
-	g->slot = (unsigned)(rand_next(&g->rand) % SLOTS);
-	g->slot_ms = now_ms + rand_next(&g->rand) % SLOT_MS;
+	g->period_ms = now_ms + rand_next(&g->rand) % GOSSIP_PERIOD_MS;
 	return g;
 }
 
@@ -105,7 +104,7 @@ find_deadline(struct gossip *g)
 {
 	g->deadline_ms = UINT64_MAX;
 	if (g->count > 0)
-		gossip_arm(g, g->slot_ms);
+		gossip_arm(g, g->period_ms);
 	if (g->count > 0 && !list_empty(&g->updates))
 		gossip_arm(g, g->push_ms);
 	list_each (it, &g->active) {
@@ -127,7 +126,7 @@ gossip_tick(struct gossip *g, uint64_t now_ms)
 	list_each_safe (it, tmp, &g->active)
 		probe_step(g, container_of(it, struct member, active));
 	help_tick(g);
-	probe_slot(g);
+	probe_period(g);
 	update_push(g);
 	find_deadline(g);
 }
@@ -262,8 +261,9 @@ gossip_members(struct gossip *g, const struct gossip_member *v, size_t count,
 	g->spread = spread_for(n);
 	/* All nodes get the list at the same time: spread their first
 	 * probes. */
-	if (g->slot_ms < g->now_ms)
-		g->slot_ms = g->now_ms + rand_next(&g->rand) % SLOT_MS;
+	if (g->period_ms < g->now_ms)
+		g->period_ms =
+			g->now_ms + rand_next(&g->rand) % GOSSIP_PERIOD_MS;
 	find_deadline(g);
 }
 

@@ -13,7 +13,7 @@
  * the member has announced its end with gossip_away(). A node calls a member
  * dead only after a probe of its own has failed.
  *
- * A member sends 16 packets a second whatever the size of the cluster, and
+ * A member sends at most 16 packets a second in a cluster of any size, and
  * about 60 more when a member dies. It needs 250 bytes of memory for each other
  * member.
  */

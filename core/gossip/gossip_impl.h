@@ -19,9 +19,6 @@
 #include "core/gossip/gossip.h"
 
 #define WATCHED 3
-/* a period: the watched members and one of the random walk */
-#define SLOTS (WATCHED + 1)
-#define SLOT_MS (GOSSIP_PERIOD_MS / SLOTS)
 #define INDIRECT_MS (GOSSIP_PERIOD_MS - GOSSIP_PROBE_MS)
 #define HELPERS 3   /* members asked to probe too when a first probe fails */
 #define HELP_MS 200 /* until a helper reports that it got no answer */
@@ -116,8 +113,7 @@ struct gossip {
 	size_t alive;
 	struct list active, down, updates;
 
-	uint64_t slot_ms;
-	unsigned slot;
+	uint64_t period_ms; /* when the next one begins */
 	/* Of gossip_ping(), shared by all members: see probe_ask_seq(). */
 	uint32_t ask_seq;
 	struct member *watched[WATCHED];
@@ -174,7 +170,7 @@ void probe_refused(struct gossip *g, struct member *m);
 /* m has sent from an unknown address: the probe goes there too. */
 void probe_moved(struct gossip *g, struct member *m, const char *addr);
 void probe_answered(struct gossip *g, struct member *m, uint64_t incarnation);
-void probe_slot(struct gossip *g);
+void probe_period(struct gossip *g);
 void probe_ask(struct gossip *g, struct member *m);
 uint32_t probe_ask_seq(const struct gossip *g, const struct member *m);
 void probe_health(struct gossip *g, int change);

@@ -185,18 +185,21 @@ probe_answered(struct gossip *g, struct member *m, uint64_t incarnation)
 	member_deactivate(m);
 }
 
+/* All probes of a period leave together: a wake-up costs more than a packet. */
 void
-probe_slot(struct gossip *g)
+probe_period(struct gossip *g)
 {
-	struct member *m;
-
-	if (g->count == 0 || g->now_ms < g->slot_ms)
+	if (g->count == 0 || g->now_ms < g->period_ms)
 		return;
-	m = g->slot < WATCHED ? member_watched(g, g->slot) : member_walk(g);
-	g->slot = (g->slot + 1) % SLOTS;
-	g->slot_ms = from_now(g, SLOT_MS);
-	if (m != NULL && m->phase == PHASE_IDLE && m->state != GOSSIP_SUSPECT)
-		probe_start(g, m);
+	g->period_ms = from_now(g, GOSSIP_PERIOD_MS);
+	for (unsigned i = 0; i <= WATCHED; i++) {
+		struct member *m =
+			i < WATCHED ? member_watched(g, i) : member_walk(g);
+
+		if (m != NULL && m->phase == PHASE_IDLE &&
+		    m->state != GOSSIP_SUSPECT)
+			probe_start(g, m);
+	}
 }
 
 /* ---- indirect probes for others ----------------------------------------- */
