@@ -84,7 +84,9 @@ wait_after(const struct turn *t, enum setback kind)
 		return ASK_NS;
 	if (r != NULL && r->status == 429 && r->retry_after_ns == 0)
 		return HOUR_NS;
-	if (kind == SETBACK_OUTAGE)
+	/* A new account mends the first loss of one. */
+	if (kind == SETBACK_OUTAGE ||
+	    (kind == SETBACK_ACCOUNT && t->cert->refusals == 0))
 		least = NTH(outage_waits_s, t->cert->failures) * NS_PER_S;
 	if (r == NULL)
 		return least;

@@ -421,8 +421,10 @@ T(an_account_that_the_ca_has_lost_is_made_again)
 	pass(ORDER_MS);
 	ca.account_keys.count = 0;
 	ask(0, OP_CERT_RENEW, HOST, NULL, NULL);
-	pass(2 * ORDER_MS);
-	OK(ca.accounts == 2 && ca.issued == 2);
+	pass(20000);
+	EQ(ca.accounts, 2);
+	pass(ORDER_MS);
+	EQ(ca.issued, 2);
 	end();
 }
 
