@@ -124,7 +124,8 @@ LDMODE = -fsanitize=thread -fuse-ld=gold $(CPPFLAGS) test/tsan.c
 else ifdef SAN
 override CFLAGS += -fsanitize=address,undefined -fno-sanitize-recover=all \
 	-fno-omit-frame-pointer -DSWARM_SANITIZED
-LDMODE = -fsanitize=address,undefined -fuse-ld=gold
+# Half a million relocations would cost each test program a second to link.
+LDMODE = -fsanitize=address,undefined -fuse-ld=lld -no-pie
 else
 # A debugger has the unwind tables in the debug information.
 override CFLAGS += $(HARDEN) -fPIE -fno-asynchronous-unwind-tables

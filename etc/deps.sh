@@ -33,7 +33,7 @@ libraries='libev-dev libyaml-dev libbearssl-dev liblmdb-dev libjansson-dev libar
 	libmsgpack-c-dev|libmsgpack-dev'
 build="gcc:gcc make:make libc6-dev $libraries libmnl-dev libllhttp-dev?"
 run='iproute2:ip curl:curl util-linux:nsenter'
-tests='clang:clang clang-format:clang-format binutils:readelf
+tests='clang:clang clang-format:clang-format binutils:readelf lld:ld.lld
 	libclang-rt-dev|libclang-rt-14-dev? runc:runc crun:crun ca-certificates
 	git:git jq:jq nftables:nft procps:pgrep psmisc:fuser busybox-static:busybox
 	umoci:umoci strace:strace man-db:man mandoc:mandoc python3:python3

@@ -190,6 +190,7 @@ def test_ansible():
                 "ansible_python_interpreter=/usr/bin/python3", play.name)
 
 
+@long
 def test_docker_compose():
     """A project on one host, with its own network."""
     with Node() as n:

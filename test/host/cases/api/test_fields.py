@@ -3,7 +3,7 @@ back the same. What is refused is in the list of swarm-docker(7)."""
 import json
 import os
 
-from node import REPO, Node, check
+from node import REPO, Node, check, long
 
 ACCEPTED = """
 Labels {"a": "b"}
@@ -174,6 +174,7 @@ def kept(node, path, value):
     return None if has(real, value) else f"reads back as {json.dumps(real)}"
 
 
+@long
 def test_each_field_of_a_service_is_kept():
     with Node() as n:
         n.init()

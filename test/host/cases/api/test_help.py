@@ -3,7 +3,7 @@ import re
 import shutil
 import subprocess
 
-from node import SWARM, Skipped, check
+from node import SWARM, Skipped, check, long
 
 FEW_WORDS = 3  # so few may be the same by chance
 COMMAND = re.compile(r"^  ([a-z][a-z-]*)\*? +(\S.*)$", re.M)
@@ -40,6 +40,7 @@ def descriptions(page):
     return {words(text) for text in summary + below + FLAG.findall(page)}
 
 
+@long
 def test_no_description_is_dockers():
     if not shutil.which("docker"):
         raise Skipped("no docker client")

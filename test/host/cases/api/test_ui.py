@@ -106,6 +106,7 @@ def start(n):
              "-c", f'echo "{EVIL}"; exec sleep 1000')
 
 
+@long
 def test_page_of_another_host():
     """From a laptop, by ssh."""
     with own_run(), Node() as n, sshd(n) as commands:
@@ -119,6 +120,7 @@ def test_page_of_another_host():
             check(b.complaints() == [], b.complaints())
 
 
+@long
 def test_page_shows_tasks_logs_and_shells():
     with Node() as n:
         start(n)

@@ -11,7 +11,7 @@ import subprocess
 import archives
 import registry
 from mock_registry import Mock
-from node import SWARM, Failed, Node, check, check_in, wait_for
+from node import SWARM, Failed, Node, check, check_in, long, wait_for
 
 
 class Small:
@@ -447,6 +447,7 @@ def test_a_backup_is_restored_on_a_new_host():
         n.create("--name", "new", "swarm/whoami")
 
 
+@long
 def test_unused_images_leave_a_full_disk():
     """The oldest ones go, but none that a service or its rollback needs, and
     none that was loaded."""
@@ -486,6 +487,7 @@ def test_unused_images_leave_a_full_disk():
         check_in("% full: removed", n.log())
 
 
+@long
 def test_a_full_disk_ends_a_pull_and_nothing_stays():
     """The pull says why, leaves no half image and no file, and succeeds once
     there is room."""

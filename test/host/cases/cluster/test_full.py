@@ -113,6 +113,7 @@ def a_full_disk_is_not_the_end(kind):
         service(n, "again")
 
 
+@long
 def test_a_full_tmpfs_is_not_the_end():
     a_full_disk_is_not_the_end("tmpfs")
 

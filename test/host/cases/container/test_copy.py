@@ -152,6 +152,7 @@ def test_a_container_that_has_ended():
         check(os.path.exists(f"{n.root}/volumes/aa/_data/{c[:5]}"), "volume")
 
 
+@long
 def test_a_container_of_another_host():
     """Any manager passes the request on to the host that has the container."""
     with Cluster(managers=2, workers=1) as c:

@@ -191,6 +191,7 @@ def forwards(n):
         client.communicate()
 
 
+@long
 def test_a_container_of_another_host():
     """Any manager passes the request on to the host that has the container."""
     with Cluster(managers=2, workers=1) as c:
@@ -367,6 +368,7 @@ def test_a_lost_host_is_noticed_while_it_does_not_read():
             client.kill()
 
 
+@long
 def test_dockers_client_watches_and_stops_a_container():
     """The service replaces a container that was stopped."""
     with Node() as n:

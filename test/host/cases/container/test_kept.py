@@ -79,6 +79,7 @@ def test_files_outlast_a_reboot_and_the_cluster():
         no_files(m)
 
 
+@long
 def test_a_removed_node_keeps_files_and_images():
     with Cluster(managers=1, workers=1) as c:
         m, w = c.hosts

@@ -201,6 +201,7 @@ def test_long_and_partial_lines():
         check(raw.rstrip(b"\n").endswith(b"no end"), raw[-40:])
 
 
+@long
 def test_a_million_lines_are_all_there():
     """No line is lost at full speed, and the daemon needs no additional
     memory."""
@@ -283,6 +284,7 @@ def test_history_has_its_logs():
             check_in("try", n.swarm("service", "logs", "--raw", t["ID"]))
 
 
+@long
 def test_following_goes_on_when_the_leader_dies():
     """Each line comes once, from tasks on other hosts than the leader. Lines
     that are written together have the same time."""
@@ -303,6 +305,7 @@ def test_following_goes_on_when_the_leader_dies():
         check(got[:450] == list(range(1, 451)), got)
 
 
+@long
 def test_dockers_client_follows_over_changes_of_leader():
     """On each manager, also for a terminal. First the leader is replaced while
     it is stopped, and returns; then the next one is killed."""

@@ -37,6 +37,7 @@ def run_job(n, day, *flags):
                 "nightly")
 
 
+@long
 def test_logs_are_limited_unless_somebody_says_otherwise():
     def sizes(name, *flags):
         n.swarm("service", "create", "-q", "--name", name, "--mode",

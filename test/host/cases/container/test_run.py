@@ -55,6 +55,7 @@ def states(n):
         "ps", "-a", "--format", "{{.Names}} {{.State}}").splitlines())
 
 
+@long
 def test_docker_starts_stops_and_removes_it():
     """A container keeps its files until it is removed."""
     with Node() as n:
@@ -405,6 +406,7 @@ def test_clients_that_wait_see_a_restart():
             "create", "--stop-signal", "FOO", "busybox", ok=False))
 
 
+@long
 def test_another_name():
     with Node() as n:
         n.init()
@@ -538,6 +540,7 @@ def test_ports_and_attached_clients():
         check(states(n)["cat"] == "running", "it goes on")
 
 
+@long
 def test_on_any_host():
     """From a manager, with the cluster's networks, secrets and volumes."""
     with Cluster(managers=1, workers=1) as c:

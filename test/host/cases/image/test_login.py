@@ -65,6 +65,7 @@ def test_a_service_is_pinned_to_what_the_registry_says():
         check(a.status == 401, (a.status, a.body))
 
 
+@long
 def test_a_registry_that_does_not_answer_delays_nobody():
     """What is on this host is answered from here; what was loaded by hand never
     needs a registry."""
@@ -178,6 +179,7 @@ def look_for_the_password(*hosts):
                 check(needle not in body, f"{needle} is in {path}")
 
 
+@long
 def test_a_service_keeps_its_login():
     """Only the host that pulls gets it, in memory. A task that is created
     later, an update and a rollback have it. The request goes through a manager
@@ -311,6 +313,7 @@ def test_logins_are_kept_as_docker_does():
         look_for_the_password(n)
 
 
+@long
 def test_a_login_of_the_whole_swarm():
     """Hosts pull with it for services that have none of their own, also a host
     that joins later. No command shows it, and nobody finds it on a disk."""

@@ -148,6 +148,7 @@ def test_layers_may_be_packed_in_three_ways():
             n.swarm("rmi", "--force", f"[::1]:5000/box@{digest}")
 
 
+@long
 def test_a_task_pulls_its_image():
     """It is preparing meanwhile. An image that was removed is pulled again,
     the one that the service was pinned to."""
@@ -338,6 +339,7 @@ def test_a_pull_is_whole_or_fails_wherever_it_is_cut():
         check(0 < failed < whole, counts)
 
 
+@long
 def test_registries_that_lie():
     """Nothing that differs from its digest or size gets into the store."""
     image = registry.Image()
@@ -488,6 +490,7 @@ def test_https_needs_a_certificate_for_the_name():
                 fails(n, "registry.test:5443/box:1", "only TLS 1.3")
 
 
+@long
 def test_a_registry_gets_the_client_certificate():
     """RSA and EC. A host that it redirects to does not."""
     host = "registry.test:5444"
@@ -514,6 +517,7 @@ def test_a_registry_gets_the_client_certificate():
             check(not store.shown, store.shown)
 
 
+@long
 def test_https_goes_through_the_proxy():
     """Only the proxy knows the registry's name. The password reaches neither
     the log nor an error."""
@@ -558,6 +562,7 @@ def test_plain_http_goes_through_the_proxy():
                               for _, headers in m.asked), m.asked)
 
 
+@long
 def test_mirrors_of_docker_hub_are_asked_first():
     """They get no password. One that fails, or lies, leads on to the next host,
     and at last to Docker Hub. Registries have no mirrors."""
@@ -607,6 +612,7 @@ def test_mirrors_of_docker_hub_are_asked_first():
                 check(not one.asked, one.asked)
 
 
+@long
 def test_listed_registries_need_no_certificate():
     """Plain HTTP, or HTTPS with any certificate. Others are refused, also as
     the target of a redirect."""

@@ -102,6 +102,7 @@ def test_many_hosts_share_one_copy():
             gone(c, name, ref, keep=[c.hosts[3]])
 
 
+@long
 def test_a_host_that_lies_is_not_believed():
     """Its files differ from what the digests say. The pull goes on with another
     host, or with the registry."""

@@ -486,6 +486,7 @@ def echoes(ns, ip, port):
         return False
 
 
+@long
 def strangers(c):
     """VXLAN packets of a network are accepted only from its nodes: neither
     from outside the cluster nor from nodes that are not on the network. That
@@ -521,6 +522,7 @@ def ours(h):
     return found
 
 
+@long
 def nothing_left(c):
     """After the last task of a network, its namespace, devices and rules are
     removed. After leaving the swarm, nothing is left at all."""

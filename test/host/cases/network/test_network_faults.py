@@ -77,6 +77,7 @@ def mended(what, before, state):
     raise Failed(f"{what}, it is not as it was: {said}")
 
 
+@long
 def repair(c):
     """Any damage is repaired within 2 s, and clients get answers as before."""
     m, _, h = c.hosts
@@ -147,6 +148,7 @@ def restart_by(c, h, how, fresh):
         h.start()
 
 
+@long
 def streams(c):
     """Connections through a VIP and through published ports, by IPv4 and IPv6,
     stay open while daemons and leaders are stopped, killed and replaced."""
@@ -289,6 +291,7 @@ def kept(kind, ns, ip, port):
     return wait_for(f"{ip}:{port} leads there", one)
 
 
+@long
 def host_death(c):
     """Failures last for a second at most. Repeated up to three times, since a
     busy machine may delay any step."""

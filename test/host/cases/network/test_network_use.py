@@ -99,6 +99,7 @@ def data_path_port(c):
     answered(c, 8080)
 
 
+@long
 def renumbered(c):
     """When a host gets another address, its tasks can be reached there."""
     h = c.hosts[2]
@@ -174,6 +175,7 @@ def tables_agree(c):
         raise Failed(f"{e}: {said[0]}") from None
 
 
+@long
 def restarted_often(c):
     """While tasks restart again and again, the configuration follows, and no
     address is assigned twice."""
@@ -194,6 +196,7 @@ def restarted_often(c):
     answered(c, 8080)
 
 
+@long
 def rejoined(c):
     """One host is wiped and joins again, one leaves and is removed, and one
     has a power failure. Afterwards the configuration is right and all hosts
@@ -223,6 +226,7 @@ def rejoined(c):
 
 # ---- ports ----
 
+@long
 def port_taken(c):
     """If another program uses a published port on one host, that host reports
     it and all others serve the port. When it is free, this host serves it,
@@ -343,6 +347,7 @@ def fill(h, vni):
                        text=True)
 
 
+@long
 def crowded(c):
     """A host can have more tasks on a network than a bridge has ports. They
     reach others and can be reached by name, VIP and published port, also after
@@ -403,6 +408,7 @@ def attached(c):
     m.swarm("service", "rm", "who", "cli")
 
 
+@long
 def removed(c):
     """When services and their network are removed, no new connection reaches
     the tasks, but open ones continue until the tasks have stopped."""
@@ -446,6 +452,7 @@ def removed(c):
     wait_for("all are gone", lambda: not m.tasks())
 
 
+@long
 def alone(c):
     """Without a manager, a restarted worker daemon still answers DNS queries
     and restarts tasks on their network."""

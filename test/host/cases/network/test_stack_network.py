@@ -3,7 +3,7 @@ import os
 
 import net
 from cluster import Cluster
-from node import check, wait_for
+from node import check, long, wait_for
 
 LABELS = {"com.docker.stack.namespace": "shop"}
 SLOW_STOP = 6  # seconds that a task takes to end
@@ -125,6 +125,7 @@ def by_docker(c):
     check(same == "", f"the same file changes something:\n{same}")
 
 
+@long
 def test_stack_networks():
     """The networks of a stack never conflict with those that it had before."""
     with Cluster(1, 1) as c:

@@ -7,7 +7,7 @@ import tempfile
 
 import leaks
 from cluster import Cluster, DiskCluster
-from node import Node, check, wait_for
+from node import Node, check, long, wait_for
 
 ON_WORKERS = {"Constraints": ["node.role==worker"]}
 
@@ -163,6 +163,7 @@ def test_a_secret_is_only_in_memory_and_goes_with_the_task():
         leaks.search(c, image, old, new)
 
 
+@long
 def test_without_managers_a_task_starts_again_with_its_secrets():
     """A worker restarts a task without managers. After a reboot it has no
     secrets, and the task waits for a manager."""

@@ -66,6 +66,7 @@ def test_a_failed_update_is_rolled_back():
         check(n.status("web")["State"] == "rollback_paused", "it waits")
 
 
+@long
 def test_an_update_goes_on_after_tolerated_failures():
     """Those are all with "continue", some with a ratio, and those after the
     monitoring time."""

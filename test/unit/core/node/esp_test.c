@@ -11,10 +11,9 @@ tag(size_t i)
 	return cluster_at(0)->esp_keys.v[i].tag;
 }
 
-T(keys_are_made_with_the_first_encrypted_network_and_then_renewed)
+static void
+begin_with_keys(void)
 {
-	uint64_t first, second;
-
 	hosts_begin(2);
 	init(0);
 	join(1, 0, false);
@@ -33,6 +32,19 @@ T(keys_are_made_with_the_first_encrypted_network_and_then_renewed)
 	   201);
 	pass(1000);
 	EQ(cluster_at(0)->esp_keys.count, 3);
+}
+
+T(keys_are_made_with_the_first_encrypted_network)
+{
+	begin_with_keys();
+	hosts_end();
+}
+
+T_LONG(keys_are_renewed)
+{
+	uint64_t first, second;
+
+	begin_with_keys();
 	first = tag(0);
 	second = tag(1);
 	pass(HOURS_12_MS - 10000);

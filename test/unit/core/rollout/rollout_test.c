@@ -8,7 +8,7 @@
 #define MANAGERS 3
 #define COUNT 7
 #define TICK_MS 50
-#define SEEDS 12
+#define SEEDS T_TRIES(15)
 #define HEX "0123456789abcdef"
 #define FILES(machine)                                                         \
 	"{\"Files\":[{\"Architecture\":\"" machine                             \

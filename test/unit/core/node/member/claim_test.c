@@ -138,7 +138,7 @@ T(the_original_returns_and_takes_its_node_back)
 	}
 }
 
-T(a_host_that_moved_long_ago_keeps_its_node)
+T_LONG(a_host_that_moved_long_ago_keeps_its_node)
 {
 	begin(&scenes[0]);
 	down(WORKER);
