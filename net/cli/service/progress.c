@@ -10,7 +10,7 @@
 #include "core/base/str.h"
 #include "core/model/naming.h"
 #include "core/model/objects.h"
-#include "net/cli/service/progress_view.h"
+#include "core/progress/progress_view.h"
 #include "net/cli/service/route_wait.h"
 #include "net/cli/service/runs.h"
 #include "net/cli/volume/warnings.h"

@@ -8,7 +8,7 @@
 #include "core/base/sorted.h"
 #include "core/base/str.h"
 #include "core/model/status.h"
-#include "net/cli/service/progress_view.h"
+#include "core/progress/progress_view.h"
 #include "net/cli/service/route_wait.h"
 #include "net/cli/service/routes.h"
 #include "net/cli/stack/stack.h"

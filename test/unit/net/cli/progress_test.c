@@ -4,7 +4,7 @@
 
 #include "test/unit/net/cli/fake.h"
 #include "test/unit/net/cli/objects.h"
-#include "net/cli/service/progress_view.h"
+#include "core/progress/progress_view.h"
 
 #define TASKS_OF_S                                                             \
 	"GET /tasks?filters=%7B%22service%22%3A%7B%22s%22%3Atrue%7D%2C%22"     \

@@ -3,11 +3,11 @@
  * and whether waiting for it makes sense. Pure. The parts of a view point into
  * the service and the tasks, or are in the arena.
  */
-#ifndef NET_CLI_SERVICE_PROGRESS_VIEW_H
-#define NET_CLI_SERVICE_PROGRESS_VIEW_H
+#ifndef CORE_PROGRESS_PROGRESS_VIEW_H
+#define CORE_PROGRESS_PROGRESS_VIEW_H
 
 #include "core/model/objects.h"
-#include "net/cli/service/outcome.h"
+#include "core/progress/outcome.h"
 
 struct task_list {
 	struct task *v;

@@ -3,8 +3,8 @@
  * state: whether ended tasks will be replaced, and whether waiting makes sense.
  * Pure.
  */
-#ifndef NET_CLI_SERVICE_OUTCOME_H
-#define NET_CLI_SERVICE_OUTCOME_H
+#ifndef CORE_PROGRESS_OUTCOME_H
+#define CORE_PROGRESS_OUTCOME_H
 
 #include "core/model/objects.h"
 

@@ -1,5 +1,5 @@
 /* outcome.c - predicts the outcome of starting a service; see outcome.h. */
-#include "net/cli/service/outcome.h"
+#include "core/progress/outcome.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* progress_view.c - judges how far a service is; see progress_view.h. */
-#include "net/cli/service/progress_view.h"
+#include "core/progress/progress_view.h"
 
 #include <stdlib.h>
 

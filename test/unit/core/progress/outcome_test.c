@@ -1,5 +1,5 @@
 /* outcome_test.c - when waiting for a service is pointless. */
-#include "net/cli/service/outcome.h"
+#include "core/progress/outcome.h"
 
 #include <stdio.h>
 #include <string.h>
