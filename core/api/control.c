@@ -532,7 +532,6 @@ static void (*const handlers[OP_END])(struct control *c) = {
 	[OP_CONFIG_UPDATE] = control_secret_update,
 	[OP_CONFIG_REMOVE] = control_secret_remove,
 	[OP_STACK_DEPLOY] = control_stack_deploy,
-	[OP_STACK_ROLLBACK] = control_stack_rollback,
 	[OP_STACK_REMOVE] = control_stack_remove,
 	[OP_SWARM_VOLUMES] = control_volume_list,
 	[OP_VOLUME_MOVE] = control_volume_move,
@@ -556,6 +555,16 @@ feature_handler(enum op op)
 			if ((*f)->handlers[i].op == op)
 				return &(*f)->handlers[i];
 	unreachable();
+}
+
+void
+control_amend(struct control *c, struct stack_answer *said)
+{
+	if (c->ret->is_amended)
+		return;
+	c->ret->is_amended = true;
+	feature_each (f, amend)
+		(*f)->amend(c, said);
 }
 
 /* Returns whether the operation needs a swarm. */
@@ -583,7 +592,9 @@ control_request(const struct control_env *env, const struct request *r,
 	else
 		control_error(ret, 503, NOT_A_MANAGER);
 	check(ret->status != 0);
-	if (ret->propose)
+	if (ret->propose) {
 		check(op_has_receipt(r->op));
+		control_amend(&c, NULL);
+	}
 	arena_fini(&a);
 }

@@ -106,8 +106,9 @@ bool control_page_is_open(const struct control_page *p);
 void control_page_fini(struct control_page *p);
 
 struct control_reply {
-	bool propose; /* apply tx first, then send status and body */
-	bool later;   /* refused for a moment only: decide it again */
+	bool propose;	 /* apply tx first, then send status and body */
+	bool is_amended; /* by the features */
+	bool later;	 /* refused for a moment only: decide it again */
 	/* Not empty: decide it again when the host has read this time zone. */
 	char zone[ZONE_NAME_MAX + 1];
 	struct tx tx;

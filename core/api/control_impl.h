@@ -99,6 +99,10 @@ void control_reply_text(struct control *c, const char *body);
 /* Proposes ret->tx; status and body are sent once it is applied. */
 void control_propose(struct control *c, int status, const char *body);
 
+/* Has the features add to the transaction, once: see struct feature. */
+struct stack_answer;
+void control_amend(struct control *c, struct stack_answer *said);
+
 /* An operation of a feature. */
 struct control_handler {
 	enum op op;
@@ -173,7 +177,7 @@ void control_secret_new(struct control *c);
 void control_secret_update(struct control *c);
 void control_secret_remove(struct control *c);
 void control_stack_deploy(struct control *c);
-void control_stack_rollback(struct control *c);
+void control_stack_undo(struct control *c);
 void control_stack_remove(struct control *c);
 
 /* Reads the body as a complete service spec. On failure sets the reply. current

@@ -152,11 +152,26 @@ followers(struct control *c)
 }
 
 /* In contrast to Docker, the data may change, too. */
+/* The features find o in the transaction, also if its data stays. */
+static void
+forget(struct control *c, const struct content_owner *o)
+{
+	struct tx *tx = &c->ret->tx;
+
+	if (tx->count == 0)
+		tx_put(tx, object_clone(o), o->head.version.index);
+	for (size_t i = 0; i < tx->count; i++)
+		if (tx->ops[i].type == o->head.type)
+			o = tx->ops[i].object;
+	control_secret_forget(c->env->state, o, tx);
+}
+
 void
 control_secret_update(struct control *c)
 {
 	const struct content_owner *o =
 		control_find(c, type_of(c), c->r->target);
+	const char *answer;
 	struct content_spec spec;
 
 	if (o == NULL || !control_version(c, &o->head) || !read_spec(c, &spec))
@@ -169,11 +184,15 @@ control_secret_update(struct control *c)
 	}
 	if (spec.data.len > 0 && !is_fine(c, &spec))
 		return;
-	if (control_secret_change(c->env->state, o, &spec, c->env->rand_state,
-				  &c->ret->tx))
-		control_propose(c, 200, followers(c));
+	(void)control_secret_change(c->env->state, o, &spec, c->env->rand_state,
+				    &c->ret->tx);
+	answer = followers(c);
+	if (request_query_bool(c->r, "forget"))
+		forget(c, o);
+	if (c->ret->tx.count > 0)
+		control_propose(c, 200, answer);
 	else
-		control_reply_text(c, followers(c));
+		control_reply_text(c, answer);
 }
 
 void

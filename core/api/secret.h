@@ -40,6 +40,25 @@ bool control_secret_change(const struct state *s,
 			   const struct content_spec *spec,
 			   uint64_t *rand_state, struct tx *tx);
 
+/* Adds to tx, which puts o, that no rollback of a service returns to other data
+ * than o has. */
+void control_secret_forget(const struct state *s, const struct content_owner *o,
+			   struct tx *tx);
+
+struct ref_list {
+	struct content_ref *v;
+	uint32_t count;
+};
+/* Returns the secrets or the configs of c, which may be NULL. */
+struct ref_list control_secret_list_of(const struct container_spec *c,
+				       enum object_type type);
+/* Returns whether spec names o with another content than o has. */
+bool control_secret_is_outdated(const struct service_spec *spec,
+				const struct content_owner *o);
+/* Makes the references to o name the content. Returns whether there are any. */
+bool control_secret_pin(struct service_spec *spec,
+			const struct content_owner *o, const char *content);
+
 /* Returns the current content of a secret or config. */
 const struct content *control_secret_content(const struct state *s,
 					     const struct content_owner *o);

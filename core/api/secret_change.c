@@ -166,17 +166,30 @@ has_new_data(const struct state *s, const struct content_owner *from,
 	       memcmp(c->data.p, spec->data.p, c->data.len) != 0;
 }
 
-/* Makes the references to owner name the content. Returns whether there are
- * any. */
-static bool
-pin(struct container_spec *c, const struct content_owner *owner,
-    const char *content)
+bool
+control_secret_is_outdated(const struct service_spec *spec,
+			   const struct content_owner *o)
 {
-	struct ref_list l = control_secret_list_of(c, owner->head.type);
+	const struct ref_list l =
+		control_secret_list_of(spec->task.container, o->head.type);
+
+	for (uint32_t i = 0; i < l.count; i++)
+		if (str_eq(l.v[i].id, o->head.id) &&
+		    !str_eq(l.v[i].content, o->content))
+			return true;
+	return false;
+}
+
+bool
+control_secret_pin(struct service_spec *spec, const struct content_owner *o,
+		   const char *content)
+{
+	struct ref_list l =
+		control_secret_list_of(spec->task.container, o->head.type);
 	bool found = false;
 
 	for (uint32_t i = 0; i < l.count; i++) {
-		if (!str_eq(l.v[i].id, owner->head.id))
+		if (!str_eq(l.v[i].id, o->head.id))
 			continue;
 		l.v[i].content = content;
 		found = true;
@@ -200,7 +213,7 @@ spread(const struct state *s, const struct content_owner *owner,
 		arena_init(&a);
 		to = revision_pinned(s, v);
 		model_copy(&service_spec_type, &v->spec, &a, &to.spec);
-		check(pin(to.spec.task.container, owner, content));
+		check(control_secret_pin(&to.spec, owner, content));
 		next = spec_change_next(s, v, &to);
 		spec_change_keep_run(next, v);
 		tx_put(tx, next, v->head.version.index);
@@ -230,4 +243,54 @@ control_secret_change(const struct state *s, const struct content_owner *from,
 	if (renewed)
 		spread(s, to, to->content, tx);
 	return true;
+}
+
+/* ---- leaked data -------------------------------------------------------- */
+
+static bool
+may_return_to_old(const struct service *s, const struct content_owner *o)
+{
+	return (s->previous_spec != NULL &&
+		control_secret_is_outdated(s->previous_spec, o)) ||
+	       (s->fallback != NULL &&
+		control_secret_is_outdated(&s->fallback->spec, o));
+}
+
+static void
+forget_in(struct service *s, const struct content_owner *o)
+{
+	const char *content = arena_strdup(object_arena(s), o->content);
+
+	if (s->previous_spec != NULL)
+		(void)control_secret_pin(s->previous_spec, o, content);
+	if (s->fallback != NULL)
+		(void)control_secret_pin(&s->fallback->spec, o, content);
+}
+
+static struct service *
+find_put(const struct tx *tx, const struct service *s)
+{
+	for (size_t i = 0; i < tx->count; i++) {
+		struct object *o = tx->ops[i].object;
+
+		if (o != NULL && str_eq(o->id, s->head.id))
+			return (struct service *)o;
+	}
+	return NULL;
+}
+
+void
+control_secret_forget(const struct state *s, const struct content_owner *o,
+		      struct tx *tx)
+{
+	state_each (struct service, v, s, OBJECT_SERVICE) {
+		struct service *to = find_put(tx, v);
+
+		if (to == NULL && may_return_to_old(v, o)) {
+			to = object_clone(v);
+			tx_put(tx, to, v->head.version.index);
+		}
+		if (to != NULL)
+			forget_in(to, o);
+	}
 }

@@ -21,6 +21,7 @@ struct homes_view;
 struct plan;
 struct promise;
 struct reference_source;
+struct stack_answer;
 
 /* Sets of object types, and of other causes for a step. */
 #define TYPE_BIT(type) (UINT64_C(1) << (type))
@@ -64,6 +65,13 @@ struct feature {
 	const struct control_handler *handlers;
 	const struct finder *problems;
 	const struct promise *promises;
+
+	/* Adds to the transaction of any request that is to be proposed. said
+	 * is the answer of a request for a whole stack, or else NULL. */
+	void (*amend)(struct control *c, struct stack_answer *said);
+	/* Returns the highest number of a stack's entry that its objects name.
+	 */
+	uint64_t (*last_entry)(const struct state *s, const char *stack);
 
 	/* These fail with -EINVAL. A cluster that is being made has no s. */
 	int (*check_settings)(const struct state *s, const struct kvs *labels,

@@ -2,7 +2,7 @@
  * reaper_secret_data.c - deletes contents of secrets and configs that are out
  * of use. An update leaves the old content behind, for rollbacks and for the
  * tasks that have it. It goes when no secret, no service, no task that may
- * still start, and no stack's notes for a rollback name it.
+ * still start, and no stack's history name it.
  */
 #include "core/base/rand.h"
 #include "core/base/str.h"

@@ -92,16 +92,23 @@ add_owners(struct reference_list *l, enum reference_kind kind,
 				       all->v[i].head.id, all->v[i].content });
 }
 
+void
+references_add_stack(struct reference_list *l, const char *name,
+		     const struct stack_state *s)
+{
+	l->user = name;
+	add_owners(l, REF_SECRET, &s->secrets);
+	add_owners(l, REF_CONFIG, &s->configs);
+	for (uint32_t i = 0; i < s->services.count; i++)
+		add_spec(l, &s->services.v[i].spec, s->services.v[i].pin);
+}
+
 static void
 of_stack(struct reference_list *l, const void *object)
 {
 	const struct stack_undo *u = object;
 
-	l->user = u->name;
-	add_owners(l, REF_SECRET, &u->secrets);
-	add_owners(l, REF_CONFIG, &u->configs);
-	for (uint32_t i = 0; i < u->services.count; i++)
-		add_spec(l, &u->services.v[i].spec, u->services.v[i].pin);
+	references_add_stack(l, u->name, &u->was);
 }
 
 static void
@@ -236,8 +243,8 @@ references_next(struct reference_walk *w)
 	return NULL;
 }
 
-static bool
-names(const struct reference *r, const struct content_owner *o)
+bool
+references_name(const struct reference *r, const struct content_owner *o)
 {
 	if (r->kind !=
 	    (o->head.type == OBJECT_SECRET ? REF_SECRET : REF_CONFIG))
@@ -258,7 +265,7 @@ references_keepers(const struct state *s, const struct content_owner *o,
 	const char *last = NULL;
 
 	while ((r = references_next(&w)) != NULL) {
-		if (!names(r, o) || r->user == last)
+		if (!references_name(r, o) || r->user == last)
 			continue;
 		if (r->need == NEED_SERVICE) {
 			last = r->user;

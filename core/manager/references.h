@@ -44,6 +44,10 @@ struct reference_list {
 	const char *user, *remedy;
 };
 void references_add(struct reference_list *l, struct reference r);
+struct stack_state;
+void references_add_stack(struct reference_list *l, const char *name,
+			  const struct stack_state *s);
+bool references_name(const struct reference *r, const struct content_owner *o);
 
 /* Lists the references of the objects of one type. */
 struct reference_source {

@@ -14,7 +14,7 @@
 #include "core/model/proxy/proxy.h"
 #include "core/model/receiver.h"
 #include "core/model/rollout.h"
-#include "core/model/stack_undo.h"
+#include "core/model/stack_entry.h"
 #include "core/model/volumes.h"
 
 /* clang-format off */
@@ -87,6 +87,7 @@ NAME_OF(series, backup_series, of.name)
 NAME_OF(backup_job, backup_job, of.name)
 NAME_OF(cert, site_cert, name)
 NAME_OF(issuer, issuer, name)
+NAME_OF(entry, stack_entry, stack)
 
 /* One row per type: the suffix of its enum object_type, its name in messages,
  * its field table, and then further members of struct object_traits. */
@@ -132,7 +133,10 @@ NAME_OF(issuer, issuer, name)
 	ROW(ROLLOUT, "rollout", &rollout_type, .unique = true,		\
 	    .name = name_of_rollout, .since = RELEASE_0_3)		\
 	ROW(ISSUER, "issuer", &issuer_type, .unique = true,		\
-	    .name = name_of_issuer, .since = RELEASE_0_3)
+	    .name = name_of_issuer, .since = RELEASE_0_3)		\
+	ROW(ENTRY, "entry", &stack_entry_type, .indexed = true,		\
+	    .name = name_of_entry, .is_incidental = true,		\
+	    .since = RELEASE_0_4)
 
 #define TRAITS(type, ...) [OBJECT_##type] = { __VA_ARGS__ },
 #define WORD(type, word, ...) [OBJECT_##type] = word,

@@ -39,6 +39,7 @@ enum object_type {
 	OBJECT_ISSUER = 18,
 	OBJECT_ADDRESS = 19, /* struct floating */
 	OBJECT_ROLLOUT = 20,
+	OBJECT_ENTRY = 21, /* struct stack_entry */
 	OBJECT_TYPE_COUNT, /* greater than all types */
 };
 
@@ -77,6 +78,9 @@ struct object_traits {
 	bool indexed; /* names are not unique, but state_all_named() works */
 	bool by_age;  /* listed by age, not by ID */
 	bool events;  /* changes are events of the type word */
+	/* Requests write them in passing. After any conflict over one, the
+	 * request is decided again. */
+	bool is_incidental;
 	/* The part of the objects that nodes get (net_item.h); NULL: none. */
 	const struct item_source *items;
 	/* The release that brought the type, whose objects are created only

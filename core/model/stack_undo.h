@@ -1,7 +1,7 @@
 /*
- * stack_undo.h - the record that undoes the last deployment: the objects
- * that it changed or removed, as they were before, and the names of those that
- * it added. In core/api/stack, undo.c writes it and rollback.c uses it.
+ * stack_undo.h - the record that undoes changes of a stack: the objects that
+ * they changed or removed, as they were before, and the names of those that
+ * they added. core/api/stack/rollback.c uses it. It is stored only by undo.c.
  */
 #ifndef CORE_MODEL_STACK_UNDO_H
 #define CORE_MODEL_STACK_UNDO_H
@@ -13,14 +13,25 @@ struct content_owners {
 	uint32_t count;
 };
 
-struct stack_undo {
-	struct object head;
-	const char *name; /* of the stack */
+/* The objects of a stack at one time. */
+struct stack_state {
 	LIST_OF(struct revision) services;
 	LIST_OF(struct network) networks;
 	struct content_owners secrets, configs; /* their contents are kept */
+};
+
+static inline const struct content_owners *
+stack_owners(const struct stack_state *s, enum object_type type)
+{
+	return type == OBJECT_SECRET ? &s->secrets : &s->configs;
+}
+
+struct stack_undo {
+	struct object head;
+	const char *name; /* of the stack */
+	struct stack_state was;
 	struct strings new_services, new_networks;
 };
-extern const struct type stack_undo_type;
+extern const struct type stack_state_type, stack_undo_type;
 
 #endif

@@ -278,6 +278,8 @@ static const struct op_row rows[] = {
 	[OP_STACK_ROLLBACK] = { ROUTES("POST /stacks/{id}/rollback"),
 		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED),
 		STRICT("dry-run"), PARTS(USES_AND_REMOVES) },
+	[OP_STACK_HISTORY] = { ROUTES("GET /stacks/{id}/history"),
+		ROW(CONTROL, LEADER, NOTHING, REQUEST, REFUSED) },
 	[OP_STACK_REMOVE] = { ROUTES("DELETE /stacks/{id}"),
 		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED),
 		PARTS(USES_AND_REMOVES) },

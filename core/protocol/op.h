@@ -201,6 +201,8 @@ enum op {
 	/* core/system_image */
 	OP_SYSTEM_IMAGE_LIST = 164,
 	OP_SYSTEM_IMAGE_UPDATE = 165,
+	/* core/history */
+	OP_STACK_HISTORY = 166,
 	OP_END /* one more than the last operation */
 };
 

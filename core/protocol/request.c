@@ -278,6 +278,7 @@ request_copy(const struct request *r, struct arena *a, struct request *ret)
 	ret->target = arena_strdup(a, r->target);
 	ret->key = arena_strdup(a, r->key);
 	ret->registry_auth = arena_strdup(a, r->registry_auth);
+	ret->login = arena_strdup(a, r->login);
 	ret->node_id = arena_strdup(a, r->node_id);
 	ret->body =
 		r->body != NULL ? arena_strndup(a, r->body, r->body_len) : NULL;

@@ -47,6 +47,10 @@ struct request {
 	const char *key;
 	/* X-Registry-Auth, or NULL. */
 	const char *registry_auth;
+	/* Of a change: who is at the socket, or NULL; and a number that the
+	 * requests of one process share, or 0. */
+	const char *login;
+	uint64_t caller;
 	uint64_t came_ms; /* for the node: when it came, in mono ms; 0: now */
 	const char *node_id; /* the node that got the request and forwarded it;
 				or NULL */

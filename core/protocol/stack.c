@@ -4,9 +4,6 @@
 #include "core/codec/fields.h"
 
 /* clang-format off */
-NAMES(stack_action,
-	"unchanged", "create", "update", "remove");
-
 #define THIS struct stack_service
 LOCAL_TYPE(stack_service, "StackService",
 	STRUCT(spec, "Spec", 1, 0, service_spec),
@@ -25,30 +22,12 @@ TYPE(stack, "Stack",
 	STRINGS(external_volumes, "ExternalVolumes", 7, OMIT));
 #undef THIS
 
-#define THIS struct stack_field
-LOCAL_TYPE(stack_field, "Field",
-	STRING(path, "Path", 1, 0),
-	STRING(from, "From", 2, 0),
-	STRING(to, "To", 3, 0));
-#undef THIS
-
-#define THIS struct stack_change
-LOCAL_TYPE(stack_change, "Change",
-	STRING(type, "Type", 1, 0),
-	STRING(name, "Name", 2, 0),
-	STRING(id, "ID", 3, 0),
-	ENUM(action, "Action", 4, 0, stack_action),
-	LIST(fields, "Fields", 5, OMIT, stack_field),
-	U64(tasks, "Tasks", 6, 0),
-	STRINGS(replaced, "Replaced", 7, OMIT),
-	BOOL(runs, "Runs", 8, 0));
-#undef THIS
-
 #define THIS struct stack_answer
 TYPE(stack_answer, "StackAnswer",
 	LIST(changes, "Changes", 1, 0, stack_change),
 	STRINGS(warnings, "Warnings", 2, OMIT),
-	STRINGS(ties, "Ties", 3, OMIT));
+	STRINGS(ties, "Ties", 3, OMIT),
+	U64(entry, "Entry", 4, OMIT));
 #undef THIS
 
 #define THIS struct stack_problem

@@ -9,15 +9,17 @@
  * may be of this stack or exist already.
  *
  * Parameters of the request: dry-run=true changes nothing; prune=true removes
- * the services, networks, secrets and configs of the stack that the body lacks.
+ * the services, networks, secrets and configs of the stack that the body lacks;
+ * message is for the stack's history.
  *
  * OP_STACK_REMOVE has the same answer, without changes if there is no such
- * stack. So has OP_STACK_ROLLBACK, which takes dry-run, too.
+ * stack. So has OP_STACK_ROLLBACK, which takes dry-run and message, too.
  */
 #ifndef CORE_PROTOCOL_STACK_H
 #define CORE_PROTOCOL_STACK_H
 
 #include "core/model/compose_names.h"
+#include "core/model/stack_entry.h"
 #include "core/protocol/network_body.h"
 
 #define STACK_IMAGE_LABEL "com.docker.stack.image" /* the image as written */
@@ -48,30 +50,11 @@ struct stack {
 	struct strings external_networks, external_volumes;
 };
 
-enum stack_action {
-	STACK_UNCHANGED = 1,
-	STACK_CREATE,
-	STACK_UPDATE,
-	STACK_REMOVE,
-};
-/* A changed field: "TaskTemplate.ContainerSpec.Image". The values are short
- * texts, empty if the field is absent; never those of a secret. */
-struct stack_field {
-	const char *path, *from, *to;
-};
-struct stack_change {
-	const char *type; /* "service", "network", "secret", "config" */
-	const char *name, *id;
-	int action;			    /* enum stack_action */
-	LIST_OF(struct stack_field) fields; /* of an update */
-	uint64_t tasks; /* that the update replaces or the removal stops */
-	struct strings replaced; /* "shop_web.1": the first of these tasks */
-	bool runs;		 /* it is a job, and a run of it begins */
-};
 struct stack_answer {
-	LIST_OF(struct stack_change) changes; /* unchanged objects, too */
+	struct stack_changes changes; /* unchanged objects, too */
 	struct strings warnings;
 	struct strings ties; /* sentences: what holds a service on a node */
+	uint64_t entry; /* of the stack's history; 0: the request made none */
 };
 
 /* The body of a refusal. */
@@ -86,6 +69,5 @@ struct stack_refusal {
 };
 
 extern const struct type stack_type, stack_answer_type, stack_refusal_type;
-extern const struct enum_names stack_action_names;
 
 #endif

@@ -114,6 +114,9 @@ check_expectation(const struct state *s, const struct tx_op *op, struct err *e)
 
 	if (op->expect == TX_ANY)
 		return 0;
+	if (object_traits(op->type)->is_incidental &&
+	    (op->expect == TX_ABSENT) != (now == NULL))
+		return err_set(e, -ESTALE, "update out of sequence");
 	if (op->expect == TX_ABSENT && now != NULL)
 		return err_set(e, -EEXIST,
 			       "name conflicts with an existing object: "

@@ -12,6 +12,7 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "net/http/caller.h"
 #include "net/http/server_impl.h"
 
 #define STREAMS_ARE_FULL                                                       \
@@ -226,6 +227,9 @@ route(struct conn *c, const struct http_head *h)
 	c->request.upgrade = str_cmp_nocase(h->upgrade, "tcp") == 0;
 	if (code == 0) {
 		take_key(c, h->key);
+		if (op_has_receipt(c->request.op))
+			caller_identify(c->fd, c->guest, &c->arena,
+					&c->request);
 		if (*h->registry_auth != '\0')
 			c->request.registry_auth =
 				arena_strdup(&c->arena, h->registry_auth);

@@ -192,12 +192,12 @@ is_owned(const struct state *s, enum object_type type, const char *content)
 static bool
 is_noted(const struct stack_undo *u, const char *content)
 {
-	for (uint32_t i = 0; i < u->services.count; i++)
-		if (secret_data_is_used(u->services.v[i].spec.task.container,
-					content))
+	for (uint32_t i = 0; i < u->was.services.count; i++)
+		if (secret_data_is_used(
+			    u->was.services.v[i].spec.task.container, content))
 			return true;
-	for (uint32_t i = 0; i < u->configs.count; i++)
-		if (str_eq(u->configs.v[i].content, content))
+	for (uint32_t i = 0; i < u->was.configs.count; i++)
+		if (str_eq(u->was.configs.v[i].content, content))
 			return true;
 	return false;
 }

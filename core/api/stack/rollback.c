@@ -1,13 +1,14 @@
 /*
- * rollback.c - takes the last deployment of a stack back, in one transaction,
- * by the notes of undo.c. Volumes stay, and so do the secrets and configs that
- * the deployment added: their data may exist nowhere else.
+ * rollback.c - takes changes of a stack back, in one transaction. Volumes stay,
+ * and so do the secrets and configs that were added: their data may exist
+ * nowhere else.
  */
 #include "core/api/stack/stack.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/controllers.h"
 #include "core/manager/job.h"
+#include "core/manager/scheduler/image_gc.h"
 #include "core/manager/spec_change.h"
 #include "core/manager/update/revision.h"
 #include "core/manager/validate/validate.h"
@@ -33,8 +34,8 @@ remove_new(struct stack_work *w, enum object_type type,
 static void
 restore_networks(struct stack_work *w, const struct stack_undo *u)
 {
-	for (uint32_t i = 0; i < u->networks.count; i++) {
-		const struct network *n = &u->networks.v[i];
+	for (uint32_t i = 0; i < u->was.networks.count; i++) {
+		const struct network *n = &u->was.networks.v[i];
 		struct network_body *b =
 			array_push(&w->want->networks, w->c->a);
 
@@ -97,9 +98,9 @@ network_now(struct stack_work *w, const struct stack_undo *u, const char *id)
 
 	if (n != NULL && !n->leaving)
 		return id;
-	for (uint32_t i = 0; i < u->networks.count; i++)
-		if (str_eq(u->networks.v[i].head.id, id))
-			name = u->networks.v[i].name;
+	for (uint32_t i = 0; i < u->was.networks.count; i++)
+		if (str_eq(u->was.networks.v[i].head.id, id))
+			name = u->was.networks.v[i].name;
 	for (size_t i = 0; i < all.count; i++) {
 		n = all.v[i];
 		if (!n->leaving &&
@@ -145,12 +146,33 @@ prepare(struct stack_work *w, const struct stack_undo *u,
 	return b;
 }
 
+/* No registry can give an image that was loaded. */
+static bool
+has_image(struct stack_work *w, const struct revision *r)
+{
+	const struct controllers *m = w->env.controllers;
+	const char *image = str_or(r->spec.task.container->image, "");
+	const bool is_loaded =
+		r->pin != NULL && !str_empty(r->pin->architecture);
+
+	if (m == NULL || (!is_loaded && !str_starts(image, "sha256:")) ||
+	    !image_gc_is_nowhere(m, is_loaded ? r->pin->digest : image))
+		return true;
+	stack_problem(w, OBJECT_SERVICE, r->spec.name, 409,
+		      "no node has its former image %.200s (%.19s) any more: "
+		      "load that again, or deploy the earlier files",
+		      image, is_loaded ? r->pin->digest : image);
+	return false;
+}
+
 static void
 create_again(struct stack_work *w, struct revision *r)
 {
 	struct service *made = NULL;
 	struct stack_part p;
 
+	if (!has_image(w, r))
+		return;
 	stack_part_begin(w, &p);
 	p.r.registry_auth = r->registry_auth;
 	control_service_add(&p.c, &r->spec);
@@ -183,6 +205,8 @@ return_to(struct stack_work *w, const struct service *from,
 		stack_note(w, STACK_UNCHANGED, &from->head, NULL);
 		return;
 	}
+	if (!has_image(w, to))
+		return;
 	if (validate_service_spec(w->branch, &to->spec, &e) < 0) {
 		stack_problem(w, OBJECT_SERVICE, from->spec.name, 400, "%s",
 			      e.msg);
@@ -204,11 +228,11 @@ static void
 restore_services(struct stack_work *w, const struct stack_undo *u)
 {
 	struct way_back *v =
-		arena_array(w->c->a, u->services.count, sizeof(*v));
+		arena_array(w->c->a, u->was.services.count, sizeof(*v));
 
-	for (uint32_t i = 0; i < u->services.count; i++)
-		v[i] = prepare(w, u, &u->services.v[i]);
-	for (uint32_t i = 0; i < u->services.count; i++)
+	for (uint32_t i = 0; i < u->was.services.count; i++)
+		v[i] = prepare(w, u, &u->was.services.v[i]);
+	for (uint32_t i = 0; i < u->was.services.count; i++)
 		if (v[i].from != NULL)
 			return_to(w, v[i].from, v[i].to);
 		else if (was_member(w, v[i].to))
@@ -216,13 +240,29 @@ restore_services(struct stack_work *w, const struct stack_undo *u)
 }
 
 void
-control_stack_rollback(struct control *c)
+stack_return(struct control *c, const struct stack_undo *u)
+{
+	struct stack want = { 0 };
+	struct stack_work w;
+
+	stack_begin(&w, c, &want);
+	remove_new(&w, OBJECT_SERVICE, &u->new_services);
+	remove_new(&w, OBJECT_NETWORK, &u->new_networks);
+	restore_networks(&w, u);
+	restore_owners(&w, OBJECT_SECRET, &u->was.secrets);
+	restore_owners(&w, OBJECT_CONFIG, &u->was.configs);
+	restore_services(&w, u);
+	stack_check_removed(&w);
+	stack_undo_drop(&w);
+	stack_end(&w, request_query_bool(c->r, "dry-run"));
+}
+
+void
+control_stack_undo(struct control *c)
 {
 	const char *name = c->r->target;
 	const struct stack_undo *u =
 		state_named(c->env->state, OBJECT_STACK, name);
-	struct stack want = { 0 };
-	struct stack_work w;
 
 	if (!controllers_has_stack(c->env->state, name)) {
 		control_error(c->ret, 404, "nothing found in stack: %s", name);
@@ -237,14 +277,5 @@ control_stack_rollback(struct control *c)
 			name);
 		return;
 	}
-	stack_begin(&w, c, &want);
-	remove_new(&w, OBJECT_SERVICE, &u->new_services);
-	remove_new(&w, OBJECT_NETWORK, &u->new_networks);
-	restore_networks(&w, u);
-	restore_owners(&w, OBJECT_SECRET, &u->secrets);
-	restore_owners(&w, OBJECT_CONFIG, &u->configs);
-	restore_services(&w, u);
-	stack_check_removed(&w);
-	stack_undo_drop(&w);
-	stack_end(&w, request_query_bool(c->r, "dry-run"));
+	stack_return(c, u);
 }

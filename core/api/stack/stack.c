@@ -198,6 +198,8 @@ reply(struct stack_work *w, bool dry_run)
 
 	answer.changes.v = w->changes;
 	answer.changes.count = (uint32_t)w->count;
+	if (!dry_run)
+		control_amend(w->c, &answer);
 	model_json_write(&stack_answer_type, &answer, &text);
 	buf_putc(&text, '\n');
 	if (!fits(w, text.len))
@@ -222,6 +224,15 @@ labels_of(const struct object *o)
 	if (o->type == OBJECT_NETWORK)
 		return &((const struct network *)o)->labels;
 	return &((const struct content_owner *)o)->spec.labels;
+}
+
+const char *
+stack_of(const struct object *o)
+{
+	if (o == NULL ||
+	    (o->type == OBJECT_NETWORK && ((const struct network *)o)->leaving))
+		return NULL;
+	return str_or(kvs_get(labels_of(o), STACK_LABEL), NULL);
 }
 
 static bool
@@ -445,13 +456,25 @@ is_valid(struct control *c, const struct stack *s)
 	return false;
 }
 
+bool
+stack_check_message(struct control *c)
+{
+	if (strlen(request_query(c->r, "message")) <= ENTRY_MESSAGE_MAX)
+		return true;
+	control_error(c->ret, 400,
+		      "the message is longer than %d bytes: shorten it",
+		      ENTRY_MESSAGE_MAX);
+	return false;
+}
+
 void
 control_stack_deploy(struct control *c)
 {
 	struct stack want;
 	struct stack_work w;
 
-	if (!control_body(c, &stack_type, &want) || !is_valid(c, &want))
+	if (!control_body(c, &stack_type, &want) || !is_valid(c, &want) ||
+	    !stack_check_message(c))
 		return;
 	stack_begin(&w, c, &want);
 	expect_all(&w);

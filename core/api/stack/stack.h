@@ -1,4 +1,4 @@
-/* stack.h - shared by the control_stack*.c files. */
+/* stack.h - shared by the files of this folder, and the features for stacks. */
 #ifndef CORE_API_STACK_STACK_H
 #define CORE_API_STACK_STACK_H
 
@@ -6,6 +6,16 @@
 #include "core/api/control_impl.h"
 #include "core/protocol/diff.h"
 #include "core/protocol/stack.h"
+
+/* Returns the stack of a service, network, secret or config; or NULL. o may be
+ * NULL. */
+const char *stack_of(const struct object *o);
+/* Returns false after a reply if the parameter "message" is too long. */
+bool stack_check_message(struct control *c);
+/* Returns whether the service's present version has not proved to work. */
+bool stack_service_is_unsettled(const struct state *state, const char *service);
+/* rollback.c: decides c as the request to apply these notes. */
+void stack_return(struct control *c, const struct stack_undo *u);
 
 /* A stack that is being deployed or removed. Its objects are decided one by
  * one, like single requests, but against a branch of the tables that has what

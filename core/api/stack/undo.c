@@ -1,6 +1,8 @@
 /*
  * undo.c - notes how to undo a deployment (core/model/stack_undo.h). It is
- * read from the deployment's transaction, and becomes a part of it.
+ * read from the deployment's transaction, and becomes a part of it. Release
+ * 0.3.0 knows these notes, and no history; so they are written only while a
+ * manager may have that release.
  */
 #include "core/manager/controllers.h"
 #include "core/model/stack_undo.h"
@@ -49,21 +51,22 @@ static void
 add_service(struct notes *n, const struct revision *r)
 {
 	if (is_first(n, OBJECT_SERVICE, r->spec.name))
-		*array_push(&n->undo.services, n->a) = *r;
+		*array_push(&n->undo.was.services, n->a) = *r;
 }
 
 static void
 add_network(struct notes *n, const struct network *o)
 {
 	if (is_first(n, OBJECT_NETWORK, o->name))
-		*array_push(&n->undo.networks, n->a) = *o;
+		*array_push(&n->undo.was.networks, n->a) = *o;
 }
 
 static void
 add_owner(struct notes *n, enum object_type type, const struct content_owner *o)
 {
-	struct content_owners *to =
-		type == OBJECT_SECRET ? &n->undo.secrets : &n->undo.configs;
+	struct content_owners *to = type == OBJECT_SECRET
+					    ? &n->undo.was.secrets
+					    : &n->undo.was.configs;
 
 	if (is_first(n, type, o->spec.name))
 		*array_push(to, n->a) = *o;
@@ -72,8 +75,8 @@ add_owner(struct notes *n, enum object_type type, const struct content_owner *o)
 /* ---- deployments that have not succeeded --------------------------------- */
 
 /* Only the rollback of a failed update leaves no previous spec. */
-static bool
-is_unsettled(const struct state *state, const char *service)
+bool
+stack_service_is_unsettled(const struct state *state, const char *service)
 {
 	const struct service *s = state_named(state, OBJECT_SERVICE, service);
 
@@ -87,11 +90,12 @@ is_unsettled(const struct state *state, const char *service)
 static bool
 has_succeeded(const struct state *state, const struct stack_undo *u)
 {
-	for (uint32_t i = 0; i < u->services.count; i++)
-		if (is_unsettled(state, u->services.v[i].spec.name))
+	for (uint32_t i = 0; i < u->was.services.count; i++)
+		if (stack_service_is_unsettled(state,
+					       u->was.services.v[i].spec.name))
 			return false;
 	for (uint32_t i = 0; i < u->new_services.count; i++)
-		if (is_unsettled(state, u->new_services.v[i]))
+		if (stack_service_is_unsettled(state, u->new_services.v[i]))
 			return false;
 	return true;
 }
@@ -99,14 +103,14 @@ has_succeeded(const struct state *state, const struct stack_undo *u)
 static void
 take_over(struct notes *n, const struct stack_undo *u)
 {
-	for (uint32_t i = 0; i < u->services.count; i++)
-		add_service(n, &u->services.v[i]);
-	for (uint32_t i = 0; i < u->networks.count; i++)
-		add_network(n, &u->networks.v[i]);
-	for (uint32_t i = 0; i < u->secrets.count; i++)
-		add_owner(n, OBJECT_SECRET, &u->secrets.v[i]);
-	for (uint32_t i = 0; i < u->configs.count; i++)
-		add_owner(n, OBJECT_CONFIG, &u->configs.v[i]);
+	for (uint32_t i = 0; i < u->was.services.count; i++)
+		add_service(n, &u->was.services.v[i]);
+	for (uint32_t i = 0; i < u->was.networks.count; i++)
+		add_network(n, &u->was.networks.v[i]);
+	for (uint32_t i = 0; i < u->was.secrets.count; i++)
+		add_owner(n, OBJECT_SECRET, &u->was.secrets.v[i]);
+	for (uint32_t i = 0; i < u->was.configs.count; i++)
+		add_owner(n, OBJECT_CONFIG, &u->was.configs.v[i]);
 	for (uint32_t i = 0; i < u->new_services.count; i++)
 		add_name(n, OBJECT_SERVICE, u->new_services.v[i]);
 	for (uint32_t i = 0; i < u->new_networks.count; i++)
@@ -211,7 +215,8 @@ stack_undo_note(struct stack_work *w)
 	struct err e;
 
 	if (!controllers_has_stack(state, w->name) ||
-	    upgrade_check(state, OBJECT_STACK, &e) < 0) {
+	    upgrade_check(state, OBJECT_STACK, &e) < 0 ||
+	    upgrade_allows(state, RELEASE_0_4)) {
 		stack_undo_drop(w);
 		return;
 	}

@@ -168,7 +168,9 @@ LOCAL_TYPE(request_body, "Request",
 	U64(api_minor, "ApiMinor", 6, 0),
 	BOOL(head, "Head", 7, 0),
 	STRING(registry_auth, "RegistryAuth", 8, 0),
-	BOOL(resent, "Resent", 9, 0));
+	BOOL(resent, "Resent", 9, 0),
+	STRING(login, "Login", 10, 0),
+	U64(caller, "Caller", 11, 0));
 #undef THIS
 
 #define THIS struct reply_body

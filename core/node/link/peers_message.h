@@ -166,6 +166,8 @@ struct request_body {
 	bool head;
 	const char *registry_auth;
 	bool resent; /* a link broke while it carried this change */
+	const char *login;
+	uint64_t caller;
 };
 struct reply_body {
 	uint64_t status; /* 0: part of a stream */

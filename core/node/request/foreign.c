@@ -111,6 +111,8 @@ read_request(struct node *n, const struct sender *from,
 		.key = str_empty(b->key) ? NULL : b->key,
 		.registry_auth =
 			str_empty(b->registry_auth) ? NULL : b->registry_auth,
+		.login = b->login,
+		.caller = b->caller,
 		.node_id = from->node_id,
 	};
 	if (b->body.len == 0)

@@ -268,6 +268,8 @@ send_request(struct node *n, struct waiter *w)
 		.api_minor = r->api_minor,
 		.head = r->head,
 		.registry_auth = r->registry_auth,
+		.login = r->login,
+		.caller = r->caller,
 		.resent = w->cut && op_has_receipt(r->op),
 	};
 	struct message m = { .kind = MESSAGE_REQUEST, .request = &body };

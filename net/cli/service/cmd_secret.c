@@ -172,7 +172,7 @@ cmd_secret_update(struct cli *cli, const struct parsed *p)
 	int r;
 
 	if (p->args.count < 2 && !flag_given(p, "label-add") &&
-	    !flag_given(p, "label-rm"))
+	    !flag_given(p, "label-rm") && !flag_bool(p, "forget"))
 		return cli_fail(cli,
 				"nothing to change: name the file with the new "
 				"data, or \"-\" for STDIN");
@@ -182,9 +182,10 @@ cmd_secret_update(struct cli *cli, const struct parsed *p)
 	set_template(cli, p, &o.spec);
 	if (r == 0 && p->args.count > 1)
 		r = read_data(cli, p, &o.spec.data, &e);
-	path = arena_printf(&cli->arena, "%s/update?version=%llu",
+	path = arena_printf(&cli->arena, "%s/update?version=%llu%s",
 			    path_of(cli, k, str_or(o.head.id, "")),
-			    (unsigned long long)o.head.version.index);
+			    (unsigned long long)o.head.version.index,
+			    flag_bool(p, "forget") ? "&forget=true" : "");
 	if (r == 0)
 		r = send_spec(cli, k, path, &o.spec, &answer, &e);
 	text_file_forget((char *)o.spec.data.p, k->bytes_max);
@@ -336,6 +337,8 @@ static const struct flag ls_flags[] = {
 
 static const struct flag update_flags[] = {
 	DETACH("the services are updated"),
+	FLAG("forget", 0, FLAG_BOOL,
+	     "Drop its earlier data, so that no rollback brings that back"),
 	LABEL("label-add", 0),
 	FLAG("label-rm", 0, FLAG_LIST, "Delete the label with this key"),
 	NO_PROGRESS,

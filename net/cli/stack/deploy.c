@@ -1,4 +1,4 @@
-/* deploy.c - swarm stack deploy, diff, rollback, config. */
+/* deploy.c - swarm stack deploy, diff, config. */
 #include <errno.h>
 
 #include "core/base/mem.h"
@@ -30,9 +30,10 @@ add_logins(struct stack *s, struct arena *a)
 }
 
 static int
-send_stack(struct cli *cli, const struct parsed *p, const struct stack *s,
+send_stack(struct cli *cli, const struct parsed *p, const struct stack_files *f,
 	   bool dry_run, struct buf *ret_body, struct err *e)
 {
+	const struct stack *s = &f->stack;
 	const char *path = arena_printf(&cli->arena, "/stacks/%s/deploy",
 					cli_escape(cli, s->name));
 	struct buf body = { 0 };
@@ -41,7 +42,9 @@ send_stack(struct cli *cli, const struct parsed *p, const struct stack *s,
 	if (r < 0)
 		return r;
 	path = cli_path(cli, path, "dry-run", dry_run ? "true" : NULL, "prune",
-			flag_bool(p, "prune") ? "true" : NULL, NULL);
+			flag_bool(p, "prune") ? "true" : NULL, "message",
+			dry_run ? NULL : stack_message(p, f, &cli->arena),
+			NULL);
 	model_json_write(&stack_type, s, &body);
 	r = cli_ask(cli, "POST", path, buf_cstr(&body), ret_body, e);
 	mem_wipe(body.p, body.len); /* contains the secrets */
@@ -114,7 +117,7 @@ deploy(struct cli *cli, const struct parsed *p, bool dry_run,
 	if (r == 0 && flag_bool(p, "with-registry-auth"))
 		add_logins(s, &a);
 	if (r == 0) {
-		r = send_stack(cli, p, s, dry_run, ret_body, e);
+		r = send_stack(cli, p, &f, dry_run, ret_body, e);
 		if (r < 0)
 			locate(f.doc, s->name, ret_body, e);
 	}
@@ -124,183 +127,6 @@ deploy(struct cli *cli, const struct parsed *p, bool dry_run,
 	*ret_name = arena_strdup(&cli->arena, str_or(s->name, ""));
 	arena_wipe(&a);
 	return r;
-}
-
-/* ---- output ---------------------------------------------------------- */
-
-static bool
-is_changed(const struct stack_answer *answer)
-{
-	for (uint32_t i = 0; i < answer->changes.count; i++)
-		if (answer->changes.v[i].action != STACK_UNCHANGED)
-			return true;
-	return false;
-}
-
-/* Returns for example ": shop_web.1, shop_web.2". */
-static const char *
-names_text(const struct stack_change *c, struct arena *a)
-{
-	const char *ret = "";
-
-	for (uint32_t i = 0; i < c->replaced.count; i++)
-		ret = arena_printf(a, "%s%s%s", ret, i == 0 ? ": " : ", ",
-				   c->replaced.v[i]);
-	return c->replaced.count > 0 && c->replaced.count < c->tasks
-		       ? arena_printf(a, "%s, ...", ret)
-		       : ret;
-}
-
-/* Returns for example "2 tasks are replaced: shop_web.1, shop_web.2". */
-static const char *
-tasks_text(const struct stack_change *c, struct arena *a)
-{
-	const char *what = c->action == STACK_REMOVE ? "stopped" : "replaced";
-
-	if (c->runs)
-		return c->fields.count > 0 ? "the job runs again"
-					   : "the job runs again, because its "
-					     "last run failed";
-	if (c->tasks == 0)
-		return arena_printf(a, "no task is %s", what);
-	return arena_printf(a, "%llu task%s %s%s", (unsigned long long)c->tasks,
-			    c->tasks == 1 ? " is" : "s are", what,
-			    names_text(c, a));
-}
-
-/* Both values may have the same text: they are cut if they are long, and data
- * is only counted. */
-static const char *
-values_text(const struct stack_field *f, struct arena *a)
-{
-	const char *from = str_or(f->from, ""), *to = str_or(f->to, "");
-
-	if (*from != '\0' && str_eq(from, to))
-		return arena_printf(a, "%s (the contents differ)", to);
-	return arena_printf(a, "%s -> %s", *from != '\0' ? from : "(none)",
-			    *to != '\0' ? to : "(none)");
-}
-
-/* Prints a line for each field that differs, and one for a service's tasks. */
-static void
-put_fields(struct cli *cli, const struct stack_change *c)
-{
-	struct arena *a = &cli->arena;
-
-	for (uint32_t i = 0; i < c->fields.count; i++) {
-		const struct stack_field *f = &c->fields.v[i];
-		const char *line = arena_printf(a, "%s: %s: %s", c->name,
-						f->path, values_text(f, a));
-
-		fprintf(cli->out, "%s\n", cli_clean(a, line));
-	}
-	if (!str_eq(c->type, "service") && c->fields.count == 0)
-		fprintf(cli->out, "%s: the %s is changed\n",
-			cli_clean(a, c->name), c->type);
-	if (str_eq(c->type, "service"))
-		fprintf(cli->out, "%s: %s\n", cli_clean(a, c->name),
-			cli_clean(a, tasks_text(c, a)));
-}
-
-static void
-put_difference(struct cli *cli, const struct stack_change *c)
-{
-	struct arena *a = &cli->arena;
-
-	switch ((enum stack_action)c->action) {
-	case STACK_UNCHANGED:
-		return;
-	case STACK_CREATE:
-		fprintf(cli->out, "%s: the %s is created%s\n",
-			cli_clean(a, c->name), c->type,
-			c->runs ? ", and runs as a job" : "");
-		return;
-	case STACK_REMOVE:
-		fprintf(cli->out, "%s: the %s is removed%s%s\n",
-			cli_clean(a, c->name), c->type,
-			c->tasks > 0 ? ": " : "",
-			c->tasks > 0 ? tasks_text(c, a) : "");
-		return;
-	case STACK_UPDATE:
-		put_fields(cli, c);
-		return;
-	}
-}
-
-/* Says what was done, in the words of Docker's client. */
-static void
-put_done(struct cli *cli, const struct stack_change *c)
-{
-	const char *name = cli_clean(&cli->arena, c->name);
-
-	switch ((enum stack_action)c->action) {
-	case STACK_UNCHANGED:
-		return;
-	case STACK_CREATE:
-		fprintf(cli->out, "Creating %s %s\n", c->type, name);
-		return;
-	case STACK_UPDATE:
-		fprintf(cli->out, "Updating %s %s (id: %s)\n", c->type, name,
-			c->id);
-		return;
-	case STACK_REMOVE:
-		fprintf(cli->out, "Removing %s %s\n", c->type, name);
-		return;
-	}
-}
-
-static void
-fill_list(json_t *o, const char *name)
-{
-	if (json_object_get(o, name) == NULL)
-		(void)json_object_set_new(o, name, json_array());
-}
-
-/* Returns the answer with all lists: the managers omit empty ones, and a
- * template that names them would fail. */
-static json_t *
-complete_tree(const struct buf *body)
-{
-	json_t *tree = json_loadb(body->p, body->len, 0, NULL);
-	json_t *changes;
-
-	fill_list(tree, "Changes");
-	fill_list(tree, "Warnings");
-	fill_list(tree, "Ties");
-	changes = json_object_get(tree, "Changes");
-	for (size_t i = 0; i < json_array_size(changes); i++) {
-		fill_list(json_array_get(changes, i), "Fields");
-		fill_list(json_array_get(changes, i), "Replaced");
-	}
-	return tree;
-}
-
-/* Prints the answer as the flag format wants it, or each change with put(). */
-static int
-put_answer(struct cli *cli, const struct parsed *p, const struct buf *body,
-	   const struct stack_answer *answer,
-	   void (*put)(struct cli *cli, const struct stack_change *c))
-{
-	const char *format = flag_str(p, "format");
-	json_t *tree;
-	int rc;
-
-	for (uint32_t i = 0; i < answer->warnings.count; i++)
-		fprintf(cli->err, "%s\n",
-			cli_clean(&cli->arena, answer->warnings.v[i]));
-	if (*format != '\0') {
-		tree = complete_tree(body);
-		rc = format_value(cli, format, tree);
-		json_decref(tree);
-		return rc;
-	}
-	for (uint32_t i = 0; i < answer->changes.count; i++)
-		put(cli, &answer->changes.v[i]);
-	(void)fflush(cli->out);
-	for (uint32_t i = 0; i < answer->ties.count; i++)
-		fprintf(cli->err, "%s\n",
-			cli_clean(&cli->arena, answer->ties.v[i]));
-	return CLI_OK;
 }
 
 /* ---- commands -------------------------------------------------------- */
@@ -320,9 +146,10 @@ cmd_stack_diff(struct cli *cli, const struct parsed *p)
 	    stack_read_answer(cli, &body, &answer, &e) < 0)
 		rc = cli_fail_err(cli, &e);
 	else
-		rc = put_answer(cli, p, &body, &answer, put_difference);
+		rc = stack_put_answer(cli, p, &body, &answer,
+				      stack_put_difference);
 	buf_fini(&body);
-	return rc == CLI_OK && is_changed(&answer) ? CLI_DIFFERS : rc;
+	return rc == CLI_OK && stack_is_changed(&answer) ? CLI_DIFFERS : rc;
 }
 
 static int
@@ -346,39 +173,10 @@ cmd_stack_deploy(struct cli *cli, const struct parsed *p)
 	    stack_read_answer(cli, &body, &answer, &e) < 0)
 		rc = cli_fail_err(cli, &e);
 	else
-		rc = put_answer(cli, p, &body, &answer, put_done);
+		rc = stack_put_answer(cli, p, &body, &answer, stack_put_done);
 	buf_fini(&body);
 	(void)fflush(cli->out);
 	if (rc != CLI_OK || flag_bool(p, "detach"))
-		return rc;
-	return stack_wait(cli, p, name, &answer);
-}
-
-static int
-cmd_stack_rollback(struct cli *cli, const struct parsed *p)
-{
-	const char *name, *path;
-	bool dry_run = flag_bool(p, "dry-run");
-	owned(buf_fini) struct buf body = { 0 };
-	struct stack_answer answer = { 0 };
-	struct err e = { 0 };
-	int rc = format_check(cli, flag_str(p, "format"));
-
-	if (rc != CLI_OK)
-		return rc;
-	if (stack_name(cli, p, &name, &e) < 0)
-		return cli_fail_err(cli, &e);
-	path = arena_printf(&cli->arena, "/stacks/%s/rollback",
-			    cli_escape(cli, name));
-	path = cli_path(cli, path, "dry-run", dry_run ? "true" : NULL, NULL);
-	if (cli_ask(cli, "POST", path, NULL, &body, &e) < 0 ||
-	    stack_read_answer(cli, &body, &answer, &e) < 0)
-		return cli_fail_err(cli, &e);
-	rc = put_answer(cli, p, &body, &answer,
-			dry_run ? put_difference : put_done);
-	if (rc == CLI_OK && dry_run && is_changed(&answer))
-		return CLI_DIFFERS;
-	if (rc != CLI_OK || dry_run || flag_bool(p, "detach"))
 		return rc;
 	return stack_wait(cli, p, name, &answer);
 }
@@ -416,20 +214,6 @@ cmd_stack_config(struct cli *cli, const struct parsed *p)
 	FLAG("routes-from-labels", 0, FLAG_BOOL, \
 	     "Make routes of the labels for Traefik or Caddy, and of x-ports")
 
-#define CHANGE_FORMAT \
-	FLAG("format", 0, FLAG_STRING, \
-	     "Print the changes as json or by a Go template (default lines " \
-	     "of text)")
-
-#define WAIT_FLAGS \
-	DETACH("the services run"), \
-	FLAG("dry-run", 0, FLAG_BOOL, \
-	     "Only show what would change; exit with 2 if anything would"), \
-	NO_PROGRESS, \
-	FLAG("timeout", 0, FLAG_DURATION, \
-	     "Fail if the services do not run after this time (default no " \
-	     "limit)")
-
 #define CHANGE_FLAGS \
 	FILE_FLAGS, \
 	CHANGE_FORMAT, \
@@ -454,6 +238,8 @@ static const struct flag deploy_flags[] = {
 	      "What --build runs: docker, podman or buildah (default the first "
 	      "one that works)",
 	      stack_builder_check),
+	FLAG("message", 'm', FLAG_STRING,
+	     "Text for the stack's history (default git's commit and subject)"),
 	WAIT_FLAGS,
 };
 
@@ -473,9 +259,5 @@ const struct command deploy_commands[] = {
 	  "Show what a deployment would change; exit with 2 if anything",
 	  "swarm stack diff -c compose.yml shop", FLAGS(CHANGE_FLAGS), 0, 1, 0,
 	  cmd_stack_diff },
-	{ "stack rollback", NULL, "[OPTIONS] [STACK]",
-	  "Undo the last deployment of a stack, and wait until it runs",
-	  "swarm stack rollback shop", FLAGS(CHANGE_FORMAT, WAIT_FLAGS), 0, 1,
-	  0, cmd_stack_rollback },
 	{ 0 },
 };

@@ -16,6 +16,34 @@ const struct strings *stack_filters(struct cli *cli, const struct strings *rows,
 int stack_read_answer(struct cli *cli, const struct buf *body,
 		      struct stack_answer *ret, struct err *e);
 
+/* clang-format off */
+#define CHANGE_FORMAT \
+	FLAG("format", 0, FLAG_STRING, \
+	     "Print the changes as json or by a Go template (default lines " \
+	     "of text)")
+
+#define WAIT_FLAGS \
+	DETACH("the services run"), \
+	FLAG("dry-run", 0, FLAG_BOOL, \
+	     "Only show what would change; exit with 2 if anything would"), \
+	NO_PROGRESS, \
+	FLAG("timeout", 0, FLAG_DURATION, \
+	     "Fail if the services do not run after this time (default no " \
+	     "limit)")
+/* clang-format on */
+
+/* ---- changes.c ---- */
+
+bool stack_is_changed(const struct stack_answer *answer);
+void stack_put_difference(struct cli *cli, const struct stack_change *c);
+/* Says what was done, in the words of Docker's client. */
+void stack_put_done(struct cli *cli, const struct stack_change *c);
+/* Prints the answer as the flag format wants it, or each change with put(). */
+int stack_put_answer(struct cli *cli, const struct parsed *p,
+		     const struct buf *body, const struct stack_answer *answer,
+		     void (*put)(struct cli *cli,
+				 const struct stack_change *c));
+
 /* ---- load.c ---- */
 
 struct stack_files {
@@ -35,6 +63,15 @@ int stack_check_deployed(const struct stack_files *f, struct err *e);
  * folder. */
 int stack_name(struct cli *cli, const struct parsed *p, const char **ret,
 	       struct err *e);
+
+/* ---- history.c ---- */
+
+/* Returns the flag message, or else git's commit of the files; or NULL. */
+const char *stack_message(const struct parsed *p, const struct stack_files *f,
+			  struct arena *a);
+/* *ret is in the cli's arena. Fails with -ENOENT if the entry is not kept. */
+int stack_ask_entry(struct cli *cli, const char *stack, uint64_t number,
+		    struct stack_entry *ret, struct err *e);
 
 /* ---- site.c ---- */
 

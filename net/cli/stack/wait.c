@@ -40,6 +40,8 @@ struct member {
 struct stack_watch {
 	struct wait wait;
 	const struct strings *warnings; /* that were printed already */
+	const char *name;
+	uint64_t entry; /* of the history; 0: there is none */
 	const char *services_path, *tasks_path;
 	struct member *v;
 	uint32_t count;
@@ -315,6 +317,33 @@ conclude(struct stack_watch *w, const struct member *failed, const char *why,
 			line_of(open, a));
 }
 
+/* The leader decides, by the same rules. It also knows of other users' changes.
+ * verdict is this command's own. */
+static int
+poll_entry(struct stack_watch *w, int verdict, struct err *e)
+{
+	struct stack_entry x = { 0 };
+	const int r = stack_ask_entry(w->wait.cli, w->name, w->entry, &x, e);
+
+	if (r < 0)
+		return r;
+	if (x.result == ENTRY_OVERTAKEN)
+		return err_set(e, WAIT_FAILED,
+			       "this change was overtaken before it had "
+			       "succeeded: %s",
+			       x.why);
+	if (verdict != CLI_OK || x.result == ENTRY_SUCCEEDED)
+		return verdict;
+	if (x.result == ENTRY_FAILED)
+		return err_set(e, WAIT_FAILED, "%s", x.why);
+	if (!w->wait.is_late)
+		return WAIT_RUNNING;
+	return err_set(e, WAIT_FAILED,
+		       "the managers have not confirmed the change within %lld "
+		       "seconds: see \"swarm stack history %s\"",
+		       (long long)(w->wait.timeout_ns / NS_PER_S), w->name);
+}
+
 static int
 poll_routes(struct stack_watch *w, const struct service_list *services,
 	    struct err *e)
@@ -361,6 +390,8 @@ poll_stack(struct wait *wait, struct err *e)
 	}
 	show(w, a);
 	r = conclude(w, failed, first, a);
+	if (w->entry != 0 && (r == CLI_OK || r == WAIT_RUNNING))
+		r = poll_entry(w, r, e);
 	if (r == CLI_OK)
 		r = poll_routes(w, &services, e);
 	if (r < 0)
@@ -403,6 +434,8 @@ stack_wait(struct cli *cli, const struct parsed *p, const char *name,
 		  arena_printf(&cli->arena, "swarm stack ps %s", name),
 		  .timeout_ns = flag_ns(p, "timeout") },
 		.warnings = &answer->warnings,
+		.name = name,
+		.entry = answer->entry,
 		.show = !flag_bool(p, "quiet") && !flag_given(p, "format"),
 	};
 	struct err e;

@@ -1,0 +1,95 @@
+/* capture.c - takes the state of a stack from the tables, and replaces leaked
+ * data in such a state. */
+#include "core/api/secret.h"
+#include "core/api/stack/stack.h"
+#include "core/base/str.h"
+#include "core/history/history.h"
+#include "core/manager/references.h"
+#include "core/manager/update/revision.h"
+
+static bool
+is_used(const struct references *used, const struct content_owner *o)
+{
+	for (uint32_t i = 0; i < used->count; i++)
+		if (references_name(&used->v[i], o))
+			return true;
+	return false;
+}
+
+static struct content_owners
+owners_of(const struct state *s, enum object_type type, const char *stack,
+	  struct reference_list *used)
+{
+	struct content_owners ret = { 0 };
+
+	state_each (struct content_owner, o, s, type)
+		if (str_eq(stack_of(&o->head), stack) || is_used(&used->all, o))
+			*array_push(&ret, used->a) = *o;
+	return ret;
+}
+
+struct stack_state
+capture_stack(const struct state *s, const char *stack, struct arena *a)
+{
+	struct reference_list used = { .a = a };
+	struct stack_state ret = { 0 };
+
+	state_each (struct service, o, s, OBJECT_SERVICE)
+		if (str_eq(stack_of(&o->head), stack))
+			*array_push(&ret.services, a) = revision_pinned(s, o);
+	state_each (struct network, o, s, OBJECT_NETWORK)
+		if (str_eq(stack_of(&o->head), stack))
+			*array_push(&ret.networks, a) = *o;
+	references_add_stack(&used, stack, &ret);
+	ret.secrets = owners_of(s, OBJECT_SECRET, stack, &used);
+	ret.configs = owners_of(s, OBJECT_CONFIG, stack, &used);
+	return ret;
+}
+
+/* ---- forgetting ---------------------------------------------------------- */
+
+bool
+capture_has_old_data(const struct stack_state *state,
+		     const struct content_owner *o)
+{
+	const struct content_owners *all = stack_owners(state, o->head.type);
+
+	for (uint32_t i = 0; i < all->count; i++)
+		if (str_eq(all->v[i].head.id, o->head.id) &&
+		    !str_eq(all->v[i].content, o->content))
+			return true;
+	for (uint32_t i = 0; i < state->services.count; i++)
+		if (control_secret_is_outdated(&state->services.v[i].spec, o))
+			return true;
+	return false;
+}
+
+void
+capture_forget(struct stack_state *state, const struct content_owner *o,
+	       struct arena *a)
+{
+	const struct content_owners *all = stack_owners(state, o->head.type);
+	const char *content = arena_strdup(a, o->content);
+
+	for (uint32_t i = 0; i < all->count; i++)
+		if (str_eq(all->v[i].head.id, o->head.id))
+			all->v[i].content = content;
+	for (uint32_t i = 0; i < state->services.count; i++)
+		(void)control_secret_pin(&state->services.v[i].spec, o,
+					 content);
+}
+
+const struct content_owner *
+capture_forgotten(const struct control *c)
+{
+	const struct tx *tx = &c->ret->tx;
+
+	if ((c->r->op != OP_SECRET_UPDATE && c->r->op != OP_CONFIG_UPDATE) ||
+	    !request_query_bool(c->r, "forget"))
+		return NULL;
+	for (size_t i = 0; i < tx->count; i++)
+		if (tx->ops[i].type == OBJECT_SECRET ||
+		    tx->ops[i].type == OBJECT_CONFIG)
+			return tx->ops[i].object;
+	return NULL;
+}

@@ -1,0 +1,123 @@
+/* history.c - see history.h: the feature's row, and the list of entries. */
+#include "core/history/history.h"
+
+#include <stdlib.h>
+
+#include "core/base/str.h"
+#include "core/manager/controllers.h"
+#include "core/manager/references.h"
+#include "core/model/naming.h"
+
+static int
+by_number(const void *x, const void *y)
+{
+	const struct stack_entry *a = *(const struct stack_entry *const *)x;
+	const struct stack_entry *b = *(const struct stack_entry *const *)y;
+
+	return a->number < b->number ? -1 : a->number > b->number;
+}
+
+/* The index ignores case, and the names of stacks do not. */
+struct entries
+history_entries(const struct state *s, const char *stack, struct arena *a)
+{
+	const struct object_span all = state_all_named(s, OBJECT_ENTRY, stack);
+	struct entries ret = { 0 };
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct stack_entry *e = all.v[i];
+
+		if (str_eq(e->stack, stack))
+			*array_push(&ret, a) = e;
+	}
+	if (ret.count > 1)
+		qsort(ret.v, ret.count, sizeof(const void *), by_number);
+	return ret;
+}
+
+uint64_t
+history_newest(const struct state *s, const char *stack)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const struct entries all = history_entries(s, stack, &a);
+
+	return all.count > 0 ? all.v[all.count - 1]->number : 0;
+}
+
+const char *
+history_author(const struct control *c)
+{
+	const struct node_object *n =
+		state_get(c->env->state, OBJECT_NODE, control_asker(c));
+	const char *login = str_or(c->r->login, "unknown");
+
+	return n != NULL ? arena_printf(c->a, "%s@%s", login, node_name(n))
+			 : login;
+}
+
+static bool
+matches(const struct filters *f, const struct stack_entry *e, struct arena *a)
+{
+	return control_filter_prefix(f, "author", e->author) &&
+	       filters_match(f, "kind",
+			     enum_name(&entry_kind_names, e->kind)) &&
+	       filters_match(f, "result",
+			     enum_name(&entry_result_names, e->result)) &&
+	       filters_match(
+		       f, "number",
+		       arena_printf(a, "%llu", (unsigned long long)e->number));
+}
+
+static void
+list_entries(struct control *c)
+{
+	static const char *const allowed[] = { "author", "kind", "number",
+					       "result", NULL };
+	const struct entries all =
+		history_entries(c->env->state, c->r->target, c->a);
+	struct control_list l;
+	struct filters f;
+
+	if (!control_filters(c, allowed, &f))
+		return;
+	if (all.count == 0 &&
+	    !controllers_has_stack(c->env->state, c->r->target)) {
+		control_error(c->ret, 404, "nothing found in stack: %s",
+			      c->r->target);
+		return;
+	}
+	control_list_begin(c, (struct object_span){ 0 }, &l);
+	for (uint32_t i = 0; i < all.count; i++)
+		if (matches(&f, all.v[i], c->a))
+			control_list_put(&l, &stack_entry_type, all.v[i]);
+	control_list_end(&l);
+}
+
+static void
+list_references(struct reference_list *l, const void *object)
+{
+	const struct stack_entry *e = object;
+
+	if (e->state != NULL)
+		references_add_stack(l, e->stack, e->state);
+}
+
+static const struct control_handler handlers[] = {
+	{ OP_STACK_HISTORY, list_entries },
+	{ OP_STACK_ROLLBACK, rollback_request },
+	{ 0 },
+};
+
+const struct feature history_feature = {
+	.name = "history",
+	.size = sizeof(struct judge),
+	.init = judge_init,
+	.fini = judge_fini,
+	.changed = judge_changed,
+	.step = judge_step,
+	.handlers = handlers,
+	.amend = record_changes,
+	.references =
+		&(const struct reference_source){ OBJECT_ENTRY, list_references,
+						  NEED_ROLLBACK },
+};

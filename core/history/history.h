@@ -1,0 +1,73 @@
+/*
+ * history.h - the history of each stack (core/model/stack_entry.h).
+ *
+ *  1. Each request that changes a stack's specifications writes an entry in the
+ *     same transaction, and changes the newest one. So two such requests never
+ *     both succeed on the same tables (record.c).
+ *  2. The leader decides how an entry ends, by the rules of the commands that
+ *     wait for a service (judge.c).
+ *  3. A rollback is a new entry. It takes specifications, images and secrets
+ *     from the tables alone (rollback.c).
+ *
+ * While a manager may have release 0.3.0, core/api/stack/undo.c notes one step
+ * instead.
+ */
+#ifndef CORE_HISTORY_HISTORY_H
+#define CORE_HISTORY_HISTORY_H
+
+#include "core/api/feature_node.h"
+#include "core/model/stack_entry.h"
+#include "core/protocol/stack.h"
+
+extern const struct feature history_feature;
+
+struct entries {
+	const struct stack_entry **v; /* the oldest first */
+	uint32_t count;
+};
+struct entries history_entries(const struct state *s, const char *stack,
+			       struct arena *a);
+/* Returns 0 if the stack has no entry. */
+uint64_t history_newest(const struct state *s, const char *stack);
+/* Returns "ann@manager1", in c->a. */
+const char *history_author(const struct control *c);
+
+/* ---- capture.c ----------------------------------------------------------- */
+
+/* Returns the stack as it is now, with the secrets and configs that it uses
+ * from outside. The result is in a, and points into the tables. */
+struct stack_state capture_stack(const struct state *s, const char *stack,
+				 struct arena *a);
+/* Returns whether the state names other data for o than o has now. */
+bool capture_has_old_data(const struct stack_state *state,
+			  const struct content_owner *o);
+/* Replaces that data. The state belongs to an object that is being changed. */
+void capture_forget(struct stack_state *state, const struct content_owner *o,
+		    struct arena *a);
+/* Returns the secret or config whose old data c is to forget, or NULL. */
+const struct content_owner *capture_forgotten(const struct control *c);
+
+/* ---- rollback.c ---------------------------------------------------------- */
+
+/* Decides the request c as the return of the stack c->r->target to a state. */
+void rollback_to_state(struct control *c, const struct stack_state *to);
+void rollback_request(struct control *c);
+
+/* ---- for the row --------------------------------------------------------- */
+
+void record_changes(struct control *c, struct stack_answer *said);
+/* Deletes the entries that are not to be kept beside a new one. */
+void retention_apply(struct edits *e, struct entries all, struct arena *a);
+
+struct judge {
+	struct map clocks; /* "ENTRY/SERVICE" -> struct progress_clock */
+	struct arena arena;
+	uint64_t next_ms;
+	bool is_busy; /* an entry was running at the last look */
+};
+void judge_step(struct controllers *m, struct plan *p);
+bool judge_changed(struct controllers *m, const struct change *c);
+void judge_init(void *state);
+void judge_fini(void *state);
+
+#endif

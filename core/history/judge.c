@@ -1,0 +1,169 @@
+/* judge.c - the leader's controller that ends entries as succeeded or failed.
+ * Its clocks are in memory, so a new leader watches the services anew. */
+#include "core/base/str.h"
+#include "core/history/history.h"
+#include "core/manager/controllers_impl.h"
+#include "core/progress/progress_view.h"
+
+/* A look reads all tasks of the services, so changes share one. */
+#define LOOK_MS 100
+#define SLOW_LOOK_MS 1000
+
+struct verdict_of_entry {
+	enum progress_state state;
+	const char *why;
+};
+
+static struct task_list
+current_tasks(const struct state *state, const struct service *s,
+	      struct arena *a)
+{
+	const struct task_span all = state_tasks_of_service(state, s->head.id);
+	struct task_list ret = { arena_array(a, all.count, sizeof(*ret.v)), 0 };
+
+	for (size_t i = 0; i < all.count; i++) {
+		struct task *t = &ret.v[ret.count];
+
+		if (!controllers_is_current(state, s, all.v[i]))
+			continue;
+		*t = *all.v[i];
+		t->status.lost = !task_state_ended(t->status.state) &&
+				 state_task_is_lost(state, t);
+		ret.count++;
+	}
+	return ret;
+}
+
+static struct progress_clock *
+clock_of(struct judge *j, const struct stack_entry *e, const struct service *s,
+	 struct arena *a)
+{
+	const char *key =
+		arena_printf(a, "%s/%llu/%s", e->head.id,
+			     (unsigned long long)e->head.made, s->head.id);
+	struct progress_clock *c = map_get(&j->clocks, key);
+
+	if (c != NULL)
+		return c;
+	c = arena_alloc(&j->arena, sizeof(*c));
+	(void)map_put(&j->clocks, arena_strdup(&j->arena, key), c);
+	return c;
+}
+
+static struct verdict_of_entry
+judge_service(struct controllers *m, struct plan *p,
+	      const struct stack_entry *e, const struct service *s)
+{
+	struct judge *j = feature_state(m, &history_feature);
+	struct progress_clock *c = clock_of(j, e, s, &p->arena);
+	struct task_list tasks = current_tasks(m->state, s, &p->arena);
+	struct verdict_of_entry ret = { 0 };
+	struct progress_view v;
+	const char *text;
+
+	progress_look(s, &tasks, &p->arena, &v);
+	ret.state =
+		progress_judge(c, &v, (int64_t)(p->now.mono_ms + 1) * NS_PER_MS,
+			       &p->arena, &text, &ret.why);
+	if (ret.state == PROGRESS_FAILED && !str_starts(ret.why, s->spec.name))
+		ret.why = arena_printf(&p->arena, "%s: %s", s->spec.name,
+				       ret.why);
+	if (ret.state == PROGRESS_WAITS &&
+	    (c->stable_since != 0 || c->saw_failure))
+		plan_wake_in(p, LOOK_MS);
+	else if (c->stuck_since != 0 || c->old_since != 0)
+		plan_wake_in(p, SLOW_LOOK_MS);
+	return ret;
+}
+
+static struct verdict_of_entry
+judge_entry(struct controllers *m, struct plan *p, const struct stack_entry *e)
+{
+	struct verdict_of_entry ret = { PROGRESS_DONE, NULL };
+
+	for (uint32_t i = 0; i < e->awaited.count; i++) {
+		const struct service *s =
+			state_get(m->state, OBJECT_SERVICE, e->awaited.v[i]);
+		struct verdict_of_entry one = { PROGRESS_FAILED,
+						"a service was removed" };
+
+		if (s != NULL)
+			one = judge_service(m, p, e, s);
+		if (one.state == PROGRESS_FAILED)
+			return one;
+		if (one.state == PROGRESS_WAITS)
+			ret = one;
+	}
+	return ret;
+}
+
+static void
+end_entry(struct plan *p, const struct stack_entry *e,
+	  struct verdict_of_entry v)
+{
+	struct stack_entry *to = edits_change(&p->edits, e);
+
+	to->result = v.state == PROGRESS_DONE ? ENTRY_SUCCEEDED : ENTRY_FAILED;
+	to->why = arena_strdup(object_arena(to), v.why);
+	to->ended_at = p->now.wall_ns;
+}
+
+void
+judge_step(struct controllers *m, struct plan *p)
+{
+	struct judge *j = feature_state(m, &history_feature);
+
+	if (j->is_busy && p->now.mono_ms < j->next_ms) {
+		plan_wake_in(p, j->next_ms - p->now.mono_ms);
+		return;
+	}
+	j->next_ms = p->now.mono_ms + LOOK_MS;
+	j->is_busy = false;
+	state_each (struct stack_entry, e, m->state, OBJECT_ENTRY) {
+		struct verdict_of_entry v;
+
+		if (e->result != ENTRY_RUNNING)
+			continue;
+		j->is_busy = true;
+		v = judge_entry(m, p, e);
+		if (v.state == PROGRESS_WAITS)
+			continue;
+		/* One at a time, because each may be large. */
+		end_entry(p, e, v);
+		plan_wake_in(p, LOOK_MS);
+		return;
+	}
+	if (j->is_busy)
+		return;
+	judge_fini(j);
+	judge_init(j);
+}
+
+bool
+judge_changed(struct controllers *m, const struct change *c)
+{
+	const struct judge *j = feature_state(m, &history_feature);
+
+	return c->type == OBJECT_ENTRY ||
+	       (j->is_busy &&
+		(c->type == OBJECT_TASK || c->type == OBJECT_SERVICE ||
+		 c->type == OBJECT_NODE));
+}
+
+void
+judge_init(void *state)
+{
+	struct judge *j = state;
+
+	*j = (struct judge){ 0 };
+	map_init(&j->clocks, 0);
+}
+
+void
+judge_fini(void *state)
+{
+	struct judge *j = state;
+
+	map_fini(&j->clocks);
+	arena_fini(&j->arena);
+}

@@ -1,0 +1,66 @@
+/* retention.c - which entries of a history are kept. */
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/history/history.h"
+#include "core/manager/references.h"
+#include "core/state/edits.h"
+
+/* With the new entry. Scaling has its own count, so that it pushes no
+ * deployment out. */
+#define ENTRIES_MAX 10
+#define SCALINGS_MAX 3
+#define BUDGET_BYTES (2U << 20) /* each manager has them in memory */
+
+/* Counts the old data of secrets and configs, too, but each only once. */
+static size_t
+bytes_of(const struct state *s, const struct stack_entry *e,
+	 struct strings *counted, struct arena *a)
+{
+	owned(buf_fini) struct buf packed = { .secret = true };
+	const struct references used = references_of(&e->head, a);
+	size_t sum = 0;
+
+	for (uint32_t i = 0; i < used.count; i++) {
+		const struct reference *r = &used.v[i];
+		const struct content *c =
+			state_get(s, OBJECT_CONTENT, str_or(r->content, ""));
+		const struct content_owner *now = state_get(
+			s,
+			r->kind == REF_SECRET ? OBJECT_SECRET : OBJECT_CONFIG,
+			str_or(r->id, ""));
+
+		if (c == NULL || strings_has(counted, r->content) ||
+		    (now != NULL && str_eq(now->content, r->content)))
+			continue;
+		*array_push(counted, a) = r->content;
+		sum += c->data.len;
+	}
+	object_pack(e, &packed);
+	return sum + packed.len;
+}
+
+void
+retention_apply(struct edits *edits, struct entries all, struct arena *a)
+{
+	struct strings counted = { 0 };
+	unsigned scalings = 0, others = 1;
+	bool has_good = false;
+	size_t bytes = 0;
+
+	for (uint32_t i = all.count; i > 0; i--) {
+		const struct stack_entry *e =
+			edits_get(edits, OBJECT_ENTRY, all.v[i - 1]->head.id);
+		const bool is_scale = e->kind == ENTRY_SCALE;
+		const bool is_last_good =
+			!has_good && !is_scale && e->result == ENTRY_SUCCEEDED;
+		const bool is_counted_out = is_scale ? ++scalings > SCALINGS_MAX
+						     : ++others > ENTRIES_MAX;
+
+		has_good |= is_last_good;
+		if (!is_counted_out)
+			bytes += bytes_of(edits->state, e, &counted, a);
+		if ((is_counted_out || bytes > BUDGET_BYTES) && i < all.count &&
+		    !is_last_good && e->result != ENTRY_RUNNING)
+			edits_delete(edits, e);
+	}
+}

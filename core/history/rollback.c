@@ -1,0 +1,244 @@
+/* rollback.c - chooses the entry that a rollback returns to, and lists what
+ * differs from it. core/api/stack/rollback.c makes that a transaction. */
+#include "core/api/secret.h"
+#include "core/api/stack/stack.h"
+#include "core/base/str.h"
+#include "core/history/history.h"
+#include "core/manager/controllers.h"
+#include "core/manager/update/revision.h"
+#include "core/model/image/pin.h"
+
+struct way {
+	struct control *c;
+	const char *stack;
+	struct stack_state to; /* a copy, which may be changed */
+	/* Only objects in which this differs from to are set back; NULL: all.
+	 */
+	const struct stack_state *only;
+	struct stack_undo undo;
+};
+
+/* ---- the differences ----------------------------------------------------- */
+
+static const struct revision *
+service_in(const struct stack_state *s, const char *name)
+{
+	for (uint32_t i = 0; s != NULL && i < s->services.count; i++)
+		if (str_cmp_nocase(s->services.v[i].spec.name, name) == 0)
+			return &s->services.v[i];
+	return NULL;
+}
+
+static bool
+has_network(const struct stack_state *s, const char *name)
+{
+	for (uint32_t i = 0; i < s->networks.count; i++)
+		if (str_cmp_nocase(s->networks.v[i].name, name) == 0)
+			return true;
+	return false;
+}
+
+static void
+add_services(struct way *w)
+{
+	for (uint32_t i = 0; i < w->to.services.count; i++) {
+		const struct revision *r = &w->to.services.v[i];
+		const struct revision *left = service_in(w->only, r->spec.name);
+
+		if (left == NULL || !image_pin_agrees(left->pin, r->pin) ||
+		    !model_equal(&service_spec_type, &left->spec, &r->spec))
+			*array_push(&w->undo.was.services, w->c->a) = *r;
+	}
+}
+
+static void
+add_newcomers(struct way *w)
+{
+	const struct stack_state now =
+		capture_stack(w->c->env->state, w->stack, w->c->a);
+
+	for (uint32_t i = 0; i < now.services.count; i++)
+		if (service_in(&w->to, now.services.v[i].spec.name) == NULL)
+			*array_push(&w->undo.new_services, w->c->a) =
+				now.services.v[i].spec.name;
+	for (uint32_t i = 0; i < now.networks.count; i++)
+		if (!has_network(&w->to, now.networks.v[i].name))
+			*array_push(&w->undo.new_networks, w->c->a) =
+				now.networks.v[i].name;
+}
+
+/* The services of other stacks get the former data, too. */
+static void
+add_readers(struct way *w, const struct content_owner *was)
+{
+	const struct state *state = w->c->env->state;
+
+	state_each (struct service, s, state, OBJECT_SERVICE) {
+		struct revision *r;
+
+		if (str_eq(stack_of(&s->head), w->stack) ||
+		    !control_secret_is_outdated(&s->spec, was))
+			continue;
+		r = (struct revision *)service_in(&w->undo.was, s->spec.name);
+		if (r == NULL) {
+			const struct revision now = revision_pinned(state, s);
+
+			r = array_push(&w->undo.was.services, w->c->a);
+			*r = *revision_copy(&now, w->c->a);
+		}
+		(void)control_secret_pin(&r->spec, was, was->content);
+	}
+}
+
+/* A secret that was removed and created again has another ID. */
+static void
+follow_id(struct way *w, struct content_owner *was, const char *id)
+{
+	for (uint32_t i = 0; i < w->to.services.count; i++) {
+		const struct ref_list l = control_secret_list_of(
+			w->to.services.v[i].spec.task.container,
+			was->head.type);
+
+		for (uint32_t k = 0; k < l.count; k++)
+			if (str_eq(l.v[k].id, was->head.id))
+				l.v[k].id = id;
+	}
+	was->head.id = id;
+}
+
+/* One from outside of the stack is only created again. */
+static struct content_owners
+owners_to_restore(struct way *w, enum object_type type)
+{
+	const struct content_owners *all = stack_owners(&w->to, type);
+	struct content_owners ret = { 0 };
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		struct content_owner *was = &all->v[i];
+		const struct content_owner *is =
+			state_named(w->c->env->state, type, was->spec.name);
+
+		was->head.type = type;
+		if (is != NULL)
+			follow_id(w, was, is->head.id);
+		if (is != NULL &&
+		    (!str_eq(stack_of(&was->head), w->stack) ||
+		     (str_eq(is->content, was->content) &&
+		      model_equal(&secret_spec_type, &is->spec, &was->spec))))
+			continue;
+		*array_push(&ret, w->c->a) = *was;
+		add_readers(w, was);
+	}
+	return ret;
+}
+
+static void
+go_back(struct control *c, const struct stack_state *to,
+	const struct stack_state *only)
+{
+	struct way w = { c, c->r->target, .only = only };
+
+	model_copy(&stack_state_type, to, c->a, &w.to);
+	w.undo.was.secrets = owners_to_restore(&w, OBJECT_SECRET);
+	w.undo.was.configs = owners_to_restore(&w, OBJECT_CONFIG);
+	w.undo.was.networks = w.to.networks;
+	add_services(&w);
+	add_newcomers(&w);
+	stack_return(c, &w.undo);
+}
+
+void
+rollback_to_state(struct control *c, const struct stack_state *to)
+{
+	go_back(c, to, NULL);
+}
+
+/* ---- which entry --------------------------------------------------------- */
+
+static void
+return_to_entry(struct control *c, const struct stack_entry *e,
+		const struct stack_state *only)
+{
+	const bool is_newest =
+		e->number == history_newest(c->env->state, e->stack);
+	struct request r = *c->r;
+	struct control named = *c;
+	struct stack_state now;
+
+	if (e->state == NULL && !is_newest) {
+		control_error(
+			c->ret, 409,
+			"entry %llu of stack %s was too large to be kept: "
+			"deploy its files instead",
+			(unsigned long long)e->number, e->stack);
+		return;
+	}
+	if (is_newest)
+		now = capture_stack(c->env->state, e->stack, c->a);
+	if (str_empty(request_query(&r, "message")))
+		r.query = kvs_with(&r.query, c->a, "message",
+				   arena_printf(c->a, "back to %llu",
+						(unsigned long long)e->number));
+	named.r = &r;
+	go_back(&named, is_newest ? &now : e->state, only);
+}
+
+static void
+return_to_number(struct control *c, struct entries all, const char *text)
+{
+	uint64_t number = 0;
+
+	(void)str_to_u64(text, &number); /* no entry has 0 */
+	for (uint32_t i = 0; i < all.count; i++)
+		if (all.v[i]->number == number) {
+			return_to_entry(c, all.v[i], NULL);
+			return;
+		}
+	control_error(
+		c->ret, 404,
+		"stack %s keeps no entry %.20s: see \"swarm stack history "
+		"%s\"",
+		c->r->target, text, c->r->target);
+}
+
+/* Goes to the last stack that worked, or else to the oldest. Services that the
+ * changes since have not touched stay as they were scaled. */
+static void
+take_last_back(struct control *c, struct entries all)
+{
+	uint32_t last = all.count - 1, to;
+
+	while (last > 0 && all.v[last]->kind == ENTRY_SCALE)
+		last--;
+	to = last > 0 ? last - 1 : 0;
+	while (to > 0 && !all.v[to]->was_settled &&
+	       (all.v[to]->result != ENTRY_SUCCEEDED ||
+		all.v[to]->kind == ENTRY_SCALE))
+		to--;
+	if (last > 0 && all.v[last]->kind != ENTRY_ROLLBACK &&
+	    (all.v[to]->state == NULL || all.v[to]->state->services.count > 0))
+		return_to_entry(c, all.v[to], all.v[last]->state);
+	else
+		control_error(c->ret, 409,
+			      "stack %s has no earlier version to return to: "
+			      "deploy its earlier files, or give --to a number "
+			      "of \"swarm stack history %s\"",
+			      c->r->target, c->r->target);
+}
+
+void
+rollback_request(struct control *c)
+{
+	const struct entries all =
+		history_entries(c->env->state, c->r->target, c->a);
+	const char *to = request_query(c->r, "to");
+
+	if (!stack_check_message(c))
+		return;
+	if (!str_empty(to))
+		return_to_number(c, all, to);
+	else if (all.count > 0)
+		take_last_back(c, all);
+	else
+		control_stack_undo(c);
+}

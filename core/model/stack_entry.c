@@ -1,0 +1,49 @@
+/* stack_entry.c - see stack_entry.h. */
+#include "core/model/stack_entry.h"
+
+#include "core/codec/fields.h"
+
+NAMES(stack_action, "unchanged", "create", "update", "remove");
+NAMES(entry_kind, "deploy", "rollback", "change", "scale", "found");
+NAMES(entry_result, "running", "succeeded", "failed", "overtaken");
+
+/* clang-format off */
+#define THIS struct stack_field
+LOCAL_TYPE(stack_field, "Field",
+	STRING(path, "Path", 1, 0),
+	STRING(from, "From", 2, 0),
+	STRING(to, "To", 3, 0));
+#undef THIS
+
+#define THIS struct stack_change
+TYPE(stack_change, "Change",
+	STRING(type, "Type", 1, 0),
+	STRING(name, "Name", 2, 0),
+	STRING(id, "ID", 3, 0),
+	ENUM(action, "Action", 4, 0, stack_action),
+	LIST(fields, "Fields", 5, OMIT, stack_field),
+	U64(tasks, "Tasks", 6, 0),
+	STRINGS(replaced, "Replaced", 7, OMIT),
+	BOOL(runs, "Runs", 8, 0));
+#undef THIS
+
+#define THIS struct stack_entry
+TYPE(stack_entry, "StackEntry",
+	EMBED(head, "head", 1, object, object_head_type),
+	STRING(stack, "Stack", 2, 0),
+	U64(number, "Number", 3, 0),
+	ENUM(kind, "Kind", 4, 0, entry_kind),
+	STRING(author, "Author", 5, 0),
+	STRING(message, "Message", 6, 0),
+	ENUM(result, "Result", 7, 0, entry_result),
+	STRING(why, "Reason", 8, OMIT),
+	TIME(ended_at, "EndedAt", 9, OMIT),
+	LIST(changes, "Changes", 10, 0, stack_change),
+	U64(more, "More", 11, OMIT),
+	U64(caller, "Caller", 12, INTERNAL),
+	TIME(changed_at, "ChangedAt", 13, INTERNAL),
+	STRINGS(awaited, "Awaited", 14, INTERNAL),
+	PTR(state, "State", 15, INTERNAL, stack_state),
+	BOOL(was_settled, "WasSettled", 16, INTERNAL));
+#undef THIS
+/* clang-format on */
