@@ -564,7 +564,8 @@ control_amend(struct control *c, struct stack_answer *said)
 		return;
 	c->ret->is_amended = true;
 	feature_each (f, amend)
-		(*f)->amend(c, said);
+		if (c->ret->status < 400)
+			(*f)->amend(c, said);
 }
 
 /* Returns whether the operation needs a swarm. */

@@ -150,6 +150,8 @@ struct init_params {
 	/* The SHA-256 of the uploaded backup, in hex; empty: a new cluster. */
 	const char *restore;
 	bool new_identity;
+	/* No later data is restored: a time, RESTORE_TO_STATE, or 0 for any. */
+	int64_t restore_to;
 	int64_t cert_expiry_ns;
 	struct ca_config ca;
 	const char *root; /* PEM, of its external CAs; NULL: make one */

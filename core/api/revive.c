@@ -150,6 +150,8 @@ backup_revive(struct backup *b, const struct tx *fresh,
 		((const struct object *)find_put(fresh, OBJECT_NODE))->id);
 	c->held_since = tx.wall_ns;
 	c->backup_at = b->head.created_at;
+	c->restored_to = b->restore_to == RESTORE_TO_STATE ? c->backup_at
+							   : b->restore_to;
 	tx_put(&tx, c, TX_ANY);
 	disarm_standbys(b->state, &tx);
 	renew_system_tasks(b->state, now_s * ENTRIES_PER_S, &tx);

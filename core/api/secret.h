@@ -52,6 +52,8 @@ struct ref_list {
 /* Returns the secrets or the configs of c, which may be NULL. */
 struct ref_list control_secret_list_of(const struct container_spec *c,
 				       enum object_type type);
+bool control_secret_is_used(const struct service_spec *spec,
+			    const struct content_owner *o);
 /* Returns whether spec names o with another content than o has. */
 bool control_secret_is_outdated(const struct service_spec *spec,
 				const struct content_owner *o);

@@ -6,7 +6,4 @@
 
 #define GOLANG "golang" /* the only kind of templates, as in Docker */
 
-bool control_secret_is_used(const struct service_spec *spec,
-			    const struct content_owner *o);
-
 #endif

@@ -18,6 +18,7 @@
 #define BACKUP_MIB_MAX 128 /* of the content */
 #define BACKUP_BYTES_MAX ((size_t)BACKUP_MIB_MAX << 20)
 #define BACKUP_DIGEST_LEN 64
+#define RESTORE_TO_STATE (-1) /* the time of the backup of the state */
 
 struct backup_head {
 	int64_t created_at;
@@ -29,6 +30,7 @@ struct backup_head {
 struct backup {
 	struct arena arena;
 	struct backup_head head;
+	int64_t restore_to;  /* as in struct init_params */
 	struct state *state; /* owned; it has the cluster's object */
 };
 

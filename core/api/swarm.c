@@ -234,6 +234,7 @@ struct init {
 	int availability;
 	const char *restore;
 	bool new_identity;
+	int64_t restore_to;
 };
 
 /* clang-format off */
@@ -250,7 +251,8 @@ LOCAL_TYPE(init, "InitRequest",
 	BOOL(auto_lock, "AutoLockManagers", 9, 0),
 	ENUM(availability, "Availability", 10, 0, node_availability),
 	STRING(restore, "Restore", 11, 0),
-	BOOL(new_identity, "NewIdentity", 12, 0));
+	BOOL(new_identity, "NewIdentity", 12, 0),
+	I64(restore_to, "RestoreTo", 13, 0));
 #undef THIS
 /* clang-format on */
 
@@ -441,6 +443,7 @@ control_init_read(const struct control_env *env, const struct request *r,
 		.force_new_cluster = i.force_new_cluster,
 		.restore = i.restore,
 		.new_identity = i.new_identity,
+		.restore_to = i.restore_to,
 		.cert_expiry_ns = spec.ca.node_cert_expiry_ns,
 		.ca = spec.ca,
 		.root = spec.ca.external.count > 0

@@ -60,12 +60,19 @@ int64_t due_too_old_at(struct homes_view *v, const struct backup_series *s);
 /* Adds a copy of like, with a new ID. */
 struct backup_job *due_add_job(struct homes_view *v, uint64_t *rand_state,
 			       const struct backup_job *like);
-/* Adds the job that backs up the subject, and those for the volumes that tasks
- * use together with it, and that have the same schedule. Returns the first,
- * or NULL if the run has it already. */
+/* Adds the job that backs up the subject, and those for its partners. Returns
+ * the first, or NULL if the run has it already. */
 struct backup_job *due_add_run(struct homes_view *v, uint64_t *rand_state,
 			       const struct backup_subject *of,
 			       const char *run);
+/* Returns the other volumes that are backed up at one instant with o: those of
+ * its tasks, and of its stack, that have the same schedule. */
+struct volumes due_partners(struct homes_view *v,
+			    const struct volume_object *o);
+/* Returns the first time after after_ns, or BACKUP_NEVER. */
+int64_t due_next(const char *schedule, int64_t after_ns);
+/* Returns from when work that was due at this time is too late. */
+int64_t due_late_at(const char *schedule, int64_t due_ns);
 
 /* ---- restore.c, restic.c ------------------------------------------------- */
 

@@ -45,8 +45,18 @@ void restore_arrive(struct job_turn *t);
 
 void capture_orders(struct homes_view *v, struct addressed_orders *to);
 void restore_orders(struct homes_view *v, struct addressed_orders *to);
+/* Returns whether the job's node has listed the copy that restic has filled. */
+bool restore_is_reported(const struct homes_view *v,
+			 const struct backup_job *j);
 /* Returns the node to which a lost volume goes, or NULL. */
 const struct node_object *restore_new_home(struct job_turn *t);
+
+/* together.c */
+/* Returns why a restore that has filled its copy is not to use it, or NULL.
+ * Sets *ret_waits if other volumes have to catch up first. */
+const char *together_obstacle(struct job_turn *t, bool *ret_waits);
+/* Returns false while a job that follows has to wait for the first. */
+bool together_follow(struct job_turn *t);
 
 /* evidence.c */
 /* Returns whether the job's node reports facts, and the tables may have them.

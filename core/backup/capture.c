@@ -1,12 +1,10 @@
 /* capture.c - makes a volume fit to be read: runs its hooks, and has it copied
  * under a pause, or waits until its tasks have stopped. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "core/backup/backups_impl.h"
 #include "core/base/str.h"
 #include "core/manager/system/system.h"
-#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/protocol/stack.h"
 #include "core/protocol/volume/protection.h"
@@ -95,38 +93,6 @@ is_wanted(struct job_turn *t)
 	return false;
 }
 
-/* "dump | gzip" has to fail if the dump does. The sh of Debian 12 cannot do
- * that, but its images have bash. */
-#define WITH_PIPEFAIL                                                          \
-	"for s in sh bash; do $s -o pipefail -c : 2>/dev/null && "             \
-	"exec $s -o pipefail -c \"$0\"; done; exec sh -c \"$0\""
-
-/* The task has this program only, so restic never gets the whole API. */
-static void
-start_hook(struct job_turn *t, const struct task *in, const char *command)
-{
-	const struct node_object *n = homes_node(t->v, t->j->node_id);
-	const bool hangs_up = n != NULL && !upgrade_is_older(n, RELEASE_0_4);
-	const char *argv[] = { SYSTEM_PROGRAM,
-			       "exec",
-			       hangs_up ? "--hang-up" : "--",
-			       in->status.container->container_id,
-			       "sh",
-			       "-c",
-			       (WITH_PIPEFAIL),
-			       command };
-	struct system_task s = {
-		FEATURE, t->j->node_id,
-		.container = { SYSTEM_OWN_IMAGE, .user = "0",
-			       .command = { argv, ARRAY_LEN(argv) } }
-	};
-
-	if (strchr(command, '|') == NULL)
-		argv[--s.container.command.count - 1] = command;
-	system_mount_api(&s, 0, t->a);
-	jobs_edit(t)->task_id = jobs_copy(t, system_start(t->p, &s));
-}
-
 static bool
 is_overdue(struct job_turn *t, const char *what, int64_t limit_ns)
 {
@@ -142,7 +108,8 @@ begin_hook(struct job_turn *t, const char *command)
 	const struct task *in = find_hooked(t, &why);
 
 	if (in != NULL && why == NULL)
-		start_hook(t, in, command);
+		jobs_edit(t)->task_id =
+			jobs_copy(t, system_exec(t->p, FEATURE, in, command));
 	if (in != NULL)
 		return why;
 	if (!is_wanted(t) ||

@@ -14,8 +14,8 @@
 #define DOUBLINGS_MAX 6
 #define RESTORES_MAX 4 /* lost volumes and images restored at once */
 
-static int64_t
-next_after(const char *schedule, int64_t after_ns)
+int64_t
+due_next(const char *schedule, int64_t after_ns)
 {
 	struct err ignored;
 	struct cron c;
@@ -45,33 +45,40 @@ first_missed(const struct homes_view *v, const struct backup_series *s,
 		return BACKUP_NEVER;
 	if (s->good_at == 0 && s->of.kind != BACKUP_OF_VOLUME)
 		return past(v, s->scheduled_at);
-	return next_after(schedule, past(v, s->good_at != 0 ? s->good_at
-							    : s->scheduled_at));
+	return due_next(schedule, past(v, s->good_at != 0 ? s->good_at
+							  : s->scheduled_at));
 }
 
-/* A backup has time until the next one is due, within limits. */
+/* It has time until the next one is due, within limits. */
+int64_t
+due_late_at(const char *schedule, int64_t due_ns)
+{
+	int64_t grace = due_next(schedule, due_ns) - due_ns;
+
+	if (due_ns == BACKUP_NEVER)
+		return due_ns;
+	return due_ns +
+	       (int64_t)min_u64(max_u64(grace, MINUTE_NS), GRACE_MAX_NS);
+}
+
 int64_t
 due_too_old_at(struct homes_view *v, const struct backup_series *s)
 {
 	const char *schedule = series_policy(v, &s->of).schedule;
-	int64_t due = first_missed(v, s, schedule);
-	int64_t grace = next_after(schedule, due) - due;
 
-	if (due == BACKUP_NEVER)
-		return due;
-	return due + (int64_t)min_u64(max_u64(grace, MINUTE_NS), GRACE_MAX_NS);
+	return due_late_at(schedule, first_missed(v, s, schedule));
 }
 
 uint64_t
 due_count_in_month(struct homes_view *v, const struct backup_series *s)
 {
 	const char *schedule = series_policy(v, &s->of).schedule;
-	int64_t at = next_after(schedule, v->now.wall_ns);
+	int64_t at = due_next(schedule, v->now.wall_ns);
 	uint64_t count = 0;
 
 	for (; count < BACKUP_PARTS_MAX && at - v->now.wall_ns <= MONTH_NS;
 	     count++)
-		at = next_after(schedule, at);
+		at = due_next(schedule, at);
 	return max_u64(count, 1);
 }
 
@@ -97,7 +104,7 @@ due_at(struct homes_view *v, const struct backup_series *s)
 		return retry;
 	if (s->scheduled_at == 0)
 		return BACKUP_NEVER;
-	next = next_after(p.schedule, tried);
+	next = due_next(p.schedule, tried);
 	return next < retry || p.mode == BACKUP_STOP ||
 			       str_eq(s->err, BACKUP_CANCELLED)
 		       ? next
@@ -120,13 +127,25 @@ due_add_job(struct homes_view *v, uint64_t *rand_state,
 	return j;
 }
 
+/* j may be NULL. */
+static bool
+is_queued(const struct backup_job *j, const struct backup_subject *of,
+	  const char *run)
+{
+	return j != NULL && j->phase == BACKUP_QUEUED && str_eq(j->run, run) &&
+	       str_eq(j->of.repository, of->repository);
+}
+
 static struct backup_job *
 add_save(struct homes_view *v, uint64_t *rand_state,
 	 const struct backup_subject *of, const char *run)
 {
 	state_each (struct backup_job, j, v->state, OBJECT_BACKUP_JOB)
-		if (j->phase == BACKUP_QUEUED && str_eq(j->run, run) &&
-		    str_eq(j->of.repository, of->repository))
+		if (is_queued(j, of, run))
+			return NULL;
+	for (uint32_t i = 0; i < v->edits->all.count; i++)
+		if (is_queued(edits_new_at(v->edits, OBJECT_BACKUP_JOB, i), of,
+			      run))
 			return NULL;
 	return due_add_job(
 		v, rand_state,
@@ -136,27 +155,64 @@ add_save(struct homes_view *v, uint64_t *rand_state,
 				      .policy = series_policy(v, of) });
 }
 
+static bool
+is_in_cargo(const struct cargo *c, const struct volume_object *o)
+{
+	for (uint32_t i = 0; i < c->volumes.count; i++)
+		if (str_eq(c->volumes.v[i]->head.id, o->head.id))
+			return true;
+	return false;
+}
+
+/* A backup of one service must not stop another, so those of a stack are only
+ * partners in the mode pause. */
+struct volumes
+due_partners(struct homes_view *v, const struct volume_object *o)
+{
+	const struct backup_policy own = series_volume_policy(v, o);
+	const char *stack = claims_stack(v, o);
+	struct volumes all, ret = { 0 };
+	struct cargo c;
+
+	if (own.schedule == NULL || v->m == NULL ||
+	    homes_node(v, o->node_id) == NULL)
+		return ret;
+	cargo_find(v, o, &c);
+	all = stack != NULL && own.mode == BACKUP_PAUSE ? homes_all(v)
+							: c.volumes;
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume_object *x = all.v[i];
+		const bool is_near = is_in_cargo(&c, x);
+		struct backup_policy p;
+
+		if (str_eq(x->head.id, o->head.id) ||
+		    (!is_near && !str_eq(claims_stack(v, x), stack)))
+			continue;
+		p = series_volume_policy(v, x);
+		if (str_eq(p.schedule, own.schedule) &&
+		    (is_near || p.mode == BACKUP_PAUSE))
+			*array_push(&ret, &v->arena) = x;
+	}
+	return ret;
+}
+
+/* The loss of one host does not end the backups of the others. */
 struct backup_job *
 due_add_run(struct homes_view *v, uint64_t *rand_state,
 	    const struct backup_subject *of, const char *run)
 {
 	const struct volume_object *o =
 		homes_get(v, OBJECT_VOLUME, of->volume_id);
-	const char *schedule = series_policy(v, of).schedule;
 	struct backup_job *first = add_save(v, rand_state, of, run);
-	struct cargo c;
+	const struct volumes all =
+		o != NULL ? due_partners(v, o) : (struct volumes){ 0 };
 
-	if (o == NULL || schedule == NULL || v->m == NULL ||
-	    homes_node(v, o->node_id) == NULL)
-		return first;
-	cargo_find(v, o, &c);
-	for (uint32_t i = 0; i < c.volumes.count; i++) {
-		const struct volume_object *x = c.volumes.v[i];
-
-		if (!str_eq(x->head.id, o->head.id) &&
-		    str_eq(series_volume_policy(v, x).schedule, schedule))
-			add_save(v, rand_state, &series_need(v, x)->of, run);
-	}
+	for (uint32_t i = 0; i < all.count; i++)
+		if (str_eq(all.v[i]->node_id, o->node_id) ||
+		    (jobs_node_is_up(v, all.v[i]->node_id) &&
+		     all.v[i]->state == VOLUME_THERE))
+			add_save(v, rand_state, &series_need(v, all.v[i])->of,
+				 run);
 	return first;
 }
 
@@ -230,12 +286,16 @@ static void
 start(struct controllers *m, struct homes_view *v,
       const struct backup_series *s)
 {
-	const struct backup_job recovery = { .verb = BACKUP_RESTORE,
-					     .of = s->of,
-					     .run = homes_new_id(v,
-								 m->rand_state),
-					     .as = s->of.name,
-					     .recovers = true };
+	const struct backup_job recovery = {
+		.verb = BACKUP_RESTORE,
+		.of = s->of,
+		.run = homes_new_id(v, m->rand_state),
+		.as = s->of.name,
+		.at = s->of.kind == BACKUP_OF_VOLUME
+			      ? state_cluster(v->state)->restored_to
+			      : 0,
+		.recovers = true
+	};
 
 	if (s->is_lost)
 		(void)due_add_job(v, m->rand_state, &recovery);

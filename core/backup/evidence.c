@@ -97,6 +97,8 @@ evidence_describe(struct job_turn *t, struct backup_order *o)
 	    (state == NULL || state->good_at == 0))
 		o->claim = 1;
 	o->lineage = t->j->lineage;
+	if (o->kind == BACKUP_OF_VOLUME)
+		o->run = o->verb == BACKUP_SAVE ? t->j->run : t->j->made_by;
 	o->copy = arena_printf(t->a, "%s.%llu", str_or(t->j->of.volume_id, ""),
 			       (unsigned long long)t->j->epoch);
 	if (s != NULL)

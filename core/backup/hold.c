@@ -6,6 +6,7 @@
 #include "core/api/volume/volume.h"
 #include "core/backup/backups.h"
 #include "core/base/str.h"
+#include "core/base/time_text.h"
 #include "core/codec/fields.h"
 #include "core/codec/strings.h"
 #include "core/manager/homes/homes.h"
@@ -170,11 +171,19 @@ add_all(struct control *c, enum object_type type,
 static const char *
 series_outlook(const struct control *c, const struct backup_series *s)
 {
+	const int64_t until = state_cluster(c->env->state)->restored_to;
+	char when[TIME_TEXT_MAX];
 	const char *text = NULL;
 	struct homes_view v;
 
 	control_view(c->env, &v);
-	if (series_is_gone(&v, s))
+	time_format(until / NS_PER_S * NS_PER_S, when);
+	if (series_is_gone(&v, s) && until != 0 &&
+	    s->of.kind == BACKUP_OF_VOLUME)
+		text = arena_printf(c->a,
+				    "is restored from its last backup until %s",
+				    when);
+	else if (series_is_gone(&v, s))
 		text = "is restored from its latest backup";
 	else if (series_is_left(&v, s))
 		text = arena_printf(
@@ -209,11 +218,11 @@ mark_lost(struct control *c)
 	state_each (struct backup_series, x, c->env->state, OBJECT_SERIES) {
 		struct backup_series *s;
 
-		if (!is_restored(c, x))
+		if (!is_restored(c, x) && str_empty(x->restored_run))
 			continue;
 		s = object_clone(x);
-		s->is_lost = true;
-		s->new_home = NULL;
+		s->is_lost = is_restored(c, x);
+		s->new_home = s->restored_run = NULL;
 		s->failures = 0;
 		tx_put(&c->ret->tx, s, s->head.version.index);
 	}

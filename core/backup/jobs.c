@@ -258,7 +258,8 @@ await_node(struct job_turn *t)
 static void
 begin(struct job_turn *t)
 {
-	const char *what = obstacle(t);
+	const char *what =
+		together_follow(t) ? obstacle(t) : "the first volume";
 	const struct node_object *n = what == NULL ? choose_node(t) : NULL;
 
 	if (what != NULL)

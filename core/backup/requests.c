@@ -84,17 +84,38 @@ save_volumes(struct wish *w, struct err *e)
 				   w->word, str_or(w->r.on, "any node"));
 }
 
+/* Images share their tags. */
+static void
+mark_by_hand(struct wish *w)
+{
+	struct edits *all = w->v.edits;
+
+	for (uint32_t i = 0; i < all->all.count; i++) {
+		const struct backup_job *j =
+			edits_new_at(all, OBJECT_BACKUP_JOB, i);
+
+		if (j != NULL && j->of.kind != BACKUP_OF_IMAGE)
+			((struct backup_job *)edits_change(all, j))
+				->is_by_hand =
+				upgrade_allows(w->v.state, RELEASE_0_4);
+	}
+}
+
 static int
 save(struct wish *w, struct err *e)
 {
+	int r = 0;
+
 	if (backups_target(w->v.state)->read_only)
 		return err_set(e, -EPERM,
 			       "a rehearsal only reads the real cluster's "
 			       "target: to make backups, set another one");
 	if (!str_empty(w->r.volume))
-		return save_volumes(w, e);
-	save_state(w);
-	return 0;
+		r = save_volumes(w, e);
+	else
+		save_state(w);
+	mark_by_hand(w);
+	return r;
 }
 
 /* ---- which backups ------------------------------------------------------- */
@@ -229,6 +250,71 @@ plan_restore(struct wish *w, struct backup_job *j, struct err *e)
 	return r < 0 ? r : place(w, o, j, e);
 }
 
+/* Returns those of o's partners that have a backup. o may be NULL. */
+static struct volumes
+stored_partners(struct wish *w, const struct volume_object *o)
+{
+	const struct volumes all =
+		o != NULL ? due_partners(&w->v, o) : (struct volumes){ 0 };
+	struct volumes ret = { 0 };
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct backup_series *s =
+			series_of_volume(w->v.state, all.v[i]);
+
+		if (s != NULL && s->good_at != 0 &&
+		    !series_is_configuration(&w->v, all.v[i]))
+			*array_push(&ret, w->c->a) = all.v[i];
+	}
+	return ret;
+}
+
+static int
+add_follower(struct wish *w, const struct volume_object *o, struct err *e)
+{
+	struct backup_job j = { .verb = BACKUP_RESTORE,
+				.of = series_of_volume(w->v.state, o)->of,
+				.run = w->run,
+				.as = o->name,
+				.is_joint = true,
+				.follows = true };
+	int r;
+
+	w->word = stay_word(o->name, w->c->a);
+	w->r.to = NULL;
+	r = place(w, o, &j, e);
+	if (r == 0)
+		(void)due_add_job(&w->v, w->c->env->rand_state, &j);
+	return r;
+}
+
+/* Tables of one time and a log of another are no database. */
+static int
+plan_partners(struct wish *w, struct backup_job *j, struct err *e)
+{
+	const struct volumes all = stored_partners(
+		w, homes_get(&w->v, OBJECT_VOLUME, j->of.volume_id));
+	struct name_list names = { 0 };
+	int r = 0;
+
+	if (all.count == 0 || w->r.alone)
+		return 0;
+	for (uint32_t i = 0; i < all.count; i++)
+		name_list_add(&names, w->c->a, all.v[i]->name);
+	if (!w->r.together)
+		return err_set(
+			e, -EEXIST,
+			"%s is backed up at one instant with %s, and may "
+			"not fit their present data: restore all by "
+			"--together, or only this one by --alone",
+			w->word, name_list_text(&names, w->c->a));
+	j->is_joint = true;
+	r = upgrade_check_managers(w->v.state, RELEASE_0_4, e);
+	for (uint32_t i = 0; r == 0 && i < all.count; i++)
+		r = add_follower(w, all.v[i], e);
+	return r;
+}
+
 static int
 read_back(struct wish *w, struct err *e)
 {
@@ -241,7 +327,7 @@ read_back(struct wish *w, struct err *e)
 	int r = str_empty(w->r.volume) ? 0 : find_subject(w, &j.of, e);
 
 	if (r == 0 && j.verb == BACKUP_RESTORE && j.of.kind == BACKUP_OF_VOLUME)
-		r = plan_restore(w, &j, e);
+		r = plan_restore(w, &j, e) ?: plan_partners(w, &j, e);
 	if (r == 0)
 		(void)due_add_job(&w->v, w->c->env->rand_state, &j);
 	return r;

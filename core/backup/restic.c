@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "core/backup/backups_impl.h"
+#include "core/base/id.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
@@ -68,7 +69,8 @@ retention(struct job_turn *t, const char *tag)
 	return flags;
 }
 
-/* A repository that has vanished is an error: its disk may not be mounted. */
+/* Retention applies to the backups with one tag. A repository that has vanished
+ * is an error: its disk may not be mounted. */
 static void
 describe_save(struct job_turn *t, struct backup_order *o)
 {
@@ -77,8 +79,9 @@ describe_save(struct job_turn *t, struct backup_order *o)
 
 	if (o->tag == NULL)
 		o->tag = arena_printf(
-			t->a, "since-%lld",
-			s != NULL ? (long long)(s->began_at / NS_PER_MS) : 0);
+			t->a, "since-%lld%s",
+			s != NULL ? (long long)(s->began_at / NS_PER_MS) : 0,
+			t->j->is_by_hand ? "-by-hand" : "");
 	o->may_create = s == NULL || s->good_at < target->set_at;
 	if (!target->no_prune)
 		o->forget = retention(t, o->tag);
@@ -343,6 +346,8 @@ finish(struct job_turn *t, const char *why)
 		j->result = NULL;
 	}
 	evidence_note(t, &facts);
+	if (j->verb == BACKUP_RESTORE && id_valid(str_or(facts.run, "")))
+		j->made_by = jobs_copy(t, facts.run);
 	if (j->probes && str_empty(j->err)) {
 		j->probes = false;
 		j->task_id = NULL;

@@ -144,11 +144,10 @@ is_folder(const struct backup_job *j)
 }
 
 /* Otherwise the volume would count as missing. */
-static bool
-is_reported(const struct job_turn *t)
+bool
+restore_is_reported(const struct homes_view *v, const struct backup_job *j)
 {
-	const struct backup_job *j = t->j;
-	const struct volume_report *r = homes_report(t->v, j->node_id);
+	const struct volume_report *r = homes_report(v, j->node_id);
 	const struct volume_fact *f;
 	const struct path_fact *path;
 
@@ -172,12 +171,14 @@ switch_over(struct job_turn *t)
 						VOLUME_PLAIN);
 
 	homes_restore_labels(t->v, o, s);
-	(void)volume_leave_home(o, VOLUME_RESTORED, t->v->now.wall_ns);
-	volume_set_home(o, homes_node(t->v, j->node_id),
-			is_folder(j) ? VOLUME_THERE : VOLUME_ARRIVING);
-	o->epoch = max_u64(o->epoch, j->next_epoch);
-	o->was_epoch = is_folder(j) ? 0 : j->next_epoch;
+	volume_take_filled(o, homes_node(t->v, j->node_id), j->next_epoch,
+			   t->v->now.wall_ns);
 	o->news.as_of = j->data_at;
+	if (j->recovers && !str_empty(j->made_by)) {
+		struct backup_series *to = homes_edit(t->v, s);
+
+		to->restored_run = arena_strdup(object_arena(to), j->made_by);
+	}
 	if (s != NULL && s->good_at == 0 && str_eq(s->of.volume_id, o->head.id))
 		((struct backup_series *)homes_edit(t->v, s))->good_at =
 			j->data_at;
@@ -188,8 +189,14 @@ restore_commit(struct job_turn *t)
 {
 	const struct backup_job *j = t->j;
 	const struct volume_object *there = homes_at(t->v, j->as, j->node_id);
+	bool waits = false;
+	const char *mixture = together_obstacle(t, &waits);
 
-	if (is_folder(j) && t->o == NULL) {
+	if (mixture != NULL) {
+		jobs_fail(t, "%s", mixture);
+	} else if (waits) {
+		jobs_wait(t, "the other volumes", 0);
+	} else if (is_folder(j) && t->o == NULL) {
 		jobs_go_on(t);
 	} else if (there != NULL && !str_eq(there->head.id, j->of.volume_id)) {
 		jobs_fail(t,
@@ -198,7 +205,7 @@ restore_commit(struct job_turn *t)
 			  there->hostname, stay_word(j->as, t->a));
 	} else if (homes_move_of(t->v, j->of.volume_id) != NULL) {
 		jobs_fail(t, "the volume is moving: try again afterwards");
-	} else if (!is_reported(t)) {
+	} else if (!restore_is_reported(t->v, j)) {
 		jobs_wait(t, "its node to report the new copy", REPORT_NS);
 	} else {
 		switch_over(t);

@@ -102,7 +102,8 @@ series_volume_policy(struct homes_view *v, const struct volume_object *o)
 	return p;
 }
 
-/* Images are stored again each week, since they are deleted by their age. */
+/* Images are stored again each week, since they are deleted by their age. Many
+ * states are kept, so that each backup of a volume finds its own. */
 struct backup_policy
 series_policy(struct homes_view *v, const struct backup_subject *of)
 {
@@ -115,7 +116,7 @@ series_policy(struct homes_view *v, const struct backup_subject *of)
 		return (struct backup_policy){ 0 };
 	return (struct backup_policy){
 		of->kind == BACKUP_OF_STATE ? "0 */12 * * *" : "@weekly",
-		.keep = "last=10,daily=7,weekly=4,monthly=6"
+		.keep = "last=50,daily=7,weekly=4,monthly=6"
 	};
 }
 
@@ -384,6 +385,27 @@ series_step(struct plan *p)
 	}
 }
 
+static bool
+has_changed_since(const struct state *state, enum object_type type, int64_t ns)
+{
+	state_each (struct object, o, state, type)
+		if (o->updated_at >= ns)
+			return true;
+	return false;
+}
+
+/* The data may need the images and secrets that it was written with. */
+static bool
+is_ahead_of_state(const struct homes_view *v, const struct backup_series *s)
+{
+	const struct backup_series *state = series_get(v, &series_state);
+
+	return s->of.kind == BACKUP_OF_VOLUME && state != NULL &&
+	       (has_changed_since(v->state, OBJECT_SERVICE, state->good_at) ||
+		has_changed_since(v->state, OBJECT_SECRET, state->good_at) ||
+		has_changed_since(v->state, OBJECT_CONFIG, state->good_at));
+}
+
 /* A restored cluster brings back only the series in its state. So the state
  * follows each first backup. */
 static void
@@ -391,7 +413,8 @@ note_good(struct job_turn *t, struct backup_series *s)
 {
 	const struct node_object *n = homes_node(t->v, t->j->node_id);
 
-	if (s->good_at == 0 && s->of.kind != BACKUP_OF_STATE)
+	if ((s->good_at == 0 && s->of.kind != BACKUP_OF_STATE) ||
+	    is_ahead_of_state(t->v, s))
 		due_add_run(t->v, t->m->rand_state, &series_state, t->j->run);
 	s->good_at = t->j->started_at;
 	s->node_id = arena_strdup(object_arena(s), t->j->node_id);

@@ -46,6 +46,15 @@ capture_stack(const struct state *s, const char *stack, struct arena *a)
 	return ret;
 }
 
+bool
+capture_is_settled(const struct state *s, const struct stack_state *now)
+{
+	for (uint32_t i = 0; i < now->services.count; i++)
+		if (stack_service_is_unsettled(s, now->services.v[i].spec.name))
+			return false;
+	return true;
+}
+
 /* ---- forgetting ---------------------------------------------------------- */
 
 bool

@@ -2,7 +2,9 @@
 #include "core/history/history.h"
 
 #include <stdlib.h>
+#include <string.h>
 
+#include "core/base/hash.h"
 #include "core/base/str.h"
 #include "core/manager/controllers.h"
 #include "core/manager/references.h"
@@ -42,6 +44,29 @@ history_newest(const struct state *s, const char *stack)
 	const struct entries all = history_entries(s, stack, &a);
 
 	return all.count > 0 ? all.v[all.count - 1]->number : 0;
+}
+
+bool
+history_is_joined(const struct control *c, const struct stack_entry *e)
+{
+	for (size_t i = 0; i < c->ret->tx.count; i++) {
+		const struct stack_entry *x = c->ret->tx.ops[i].object;
+
+		if (x != NULL && c->ret->tx.ops[i].type == OBJECT_ENTRY &&
+		    str_eq(x->stack, e->stack) && x->number > e->number)
+			return false;
+	}
+	return true;
+}
+
+void
+history_id(const char *stack, uint64_t x, uint64_t y, char ret[ID_LEN + 1])
+{
+	const uint64_t numbers[] = { x, y };
+	uint64_t seed = hash_add(hash_add(HASH_BEGIN, stack, strlen(stack)),
+				 numbers, sizeof(numbers));
+
+	id_make(&seed, ret);
 }
 
 const char *

@@ -16,6 +16,7 @@
 #define CORE_HISTORY_HISTORY_H
 
 #include "core/api/feature_node.h"
+#include "core/base/id.h"
 #include "core/model/stack_entry.h"
 #include "core/protocol/stack.h"
 
@@ -29,6 +30,12 @@ struct entries history_entries(const struct state *s, const char *stack,
 			       struct arena *a);
 /* Returns 0 if the stack has no entry. */
 uint64_t history_newest(const struct state *s, const char *stack);
+/* Returns whether the transaction of c adds its changes to e. */
+bool history_is_joined(const struct control *c, const struct stack_entry *e);
+/* Writes an ID that two concurrent requests both choose, so that one of them is
+ * decided again. */
+void history_id(const char *stack, uint64_t x, uint64_t y,
+		char ret[ID_LEN + 1]);
 /* Returns "ann@manager1", in c->a. */
 const char *history_author(const struct control *c);
 
@@ -38,6 +45,8 @@ const char *history_author(const struct control *c);
  * from outside. The result is in a, and points into the tables. */
 struct stack_state capture_stack(const struct state *s, const char *stack,
 				 struct arena *a);
+/* Returns whether all its services have proved to work. */
+bool capture_is_settled(const struct state *s, const struct stack_state *now);
 /* Returns whether the state names other data for o than o has now. */
 bool capture_has_old_data(const struct stack_state *state,
 			  const struct content_owner *o);
@@ -51,6 +60,9 @@ const struct content_owner *capture_forgotten(const struct control *c);
 
 /* Decides the request c as the return of the stack c->r->target to a state. */
 void rollback_to_state(struct control *c, const struct stack_state *to);
+/* Returns the entry that a rollback without a number goes to: the last one that
+ * worked before the last change, or else the oldest. NULL: there is none. */
+const struct stack_entry *rollback_target(struct entries all);
 void rollback_request(struct control *c);
 
 /* ---- for the row --------------------------------------------------------- */

@@ -1,12 +1,9 @@
 /* record.c - reads from a request's transaction what it changes of stacks, and
  * adds the entries for that. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "core/api/secret.h"
 #include "core/api/stack/stack.h"
-#include "core/base/hash.h"
-#include "core/base/id.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/history/history.h"
@@ -117,6 +114,13 @@ overtakes(struct step x)
 		service_replicas(&to->spec) < service_replicas(&from->spec));
 }
 
+/* With other data, that is a change even if the specifications stay. */
+static bool
+restarts_all(const struct control *c)
+{
+	return c->r->op == OP_STACK_RESTORE;
+}
+
 static enum entry_kind
 kind_of(const struct recording *r)
 {
@@ -180,14 +184,16 @@ change_of(const struct state *s, struct step x, struct arena *a)
 }
 
 static void
-add_change(struct stack_entry *e, struct stack_change c)
+add_change(const struct recording *r, struct stack_entry *e,
+	   struct stack_change c)
 {
 	struct arena *a = object_arena(e);
 
+	if (str_eq(c.type, "service") && c.action != STACK_REMOVE &&
+	    (c.action != STACK_UNCHANGED || restarts_all(r->c)))
+		strings_add(&e->awaited, a, arena_strdup(a, c.id));
 	if (c.action == STACK_UNCHANGED)
 		return;
-	if (str_eq(c.type, "service") && c.action != STACK_REMOVE)
-		strings_add(&e->awaited, a, arena_strdup(a, c.id));
 	if (e->changes.count == CHANGES_MAX) {
 		e->more++;
 		return;
@@ -210,9 +216,9 @@ add_changes(const struct recording *r, struct stack_entry *e)
 	e->ended_at = 0;
 	e->changed_at = r->c->env->now.wall_ns;
 	for (uint32_t i = 0; r->said != NULL && i < r->said->changes.count; i++)
-		add_change(e, r->said->changes.v[i]);
+		add_change(r, e, r->said->changes.v[i]);
 	for (uint32_t i = 0; r->said == NULL && i < r->steps.count; i++)
-		add_change(e,
+		add_change(r, e,
 			   change_of(r->c->env->state, r->steps.v[i], r->c->a));
 	if (e->awaited.count > 0)
 		return;
@@ -248,17 +254,13 @@ joins(const struct recording *r, const struct stack_entry *e)
 	       llabs(c->env->now.wall_ns - e->changed_at) < JOIN_NS;
 }
 
-/* Two requests that begin a history choose the same ID, so one is repeated. */
 static struct stack_entry *
 new_entry(struct recording *r, uint64_t number, enum entry_kind kind)
 {
-	const char *key = arena_printf(r->c->a, "%s/%llu", r->stack,
-				       (unsigned long long)number);
-	uint64_t seed = hash_add(HASH_BEGIN, key, strlen(key));
 	char id[ID_LEN + 1];
 	struct stack_entry *e;
 
-	id_make(&seed, id);
+	history_id(r->stack, number, 0, id);
 	e = edits_new(r->edits, OBJECT_ENTRY, id);
 	e->stack = arena_strdup(object_arena(e), r->stack);
 	e->number = number;
@@ -283,10 +285,7 @@ close_entry(const struct recording *r, struct stack_entry *e)
 	const struct state *s = r->c->env->state;
 	const struct stack_state now = capture_stack(s, r->stack, r->c->a);
 
-	e->was_settled = true;
-	for (uint32_t i = 0; i < now.services.count; i++)
-		e->was_settled &= !stack_service_is_unsettled(
-			s, now.services.v[i].spec.name);
+	e->was_settled = capture_is_settled(s, &now);
 	if (has_room_for(&r->c->ret->tx, &now))
 		e->state = model_dup(&stack_state_type, &now, object_arena(e));
 }
@@ -412,6 +411,9 @@ find_stacks(struct recording like)
 	const struct tx *tx = &like.c->ret->tx;
 	struct recordings all = { 0 };
 
+	like.stack = like.c->r->target;
+	if (like.said != NULL && restarts_all(like.c))
+		*array_push(&all, like.c->a) = like;
 	for (size_t i = 0; i < tx->count; i++) {
 		struct step x;
 

@@ -201,23 +201,42 @@ return_to_number(struct control *c, struct entries all, const char *text)
 		c->r->target, text, c->r->target);
 }
 
-/* Goes to the last stack that worked, or else to the oldest. Services that the
- * changes since have not touched stay as they were scaled. */
-static void
-take_last_back(struct control *c, struct entries all)
+static uint32_t
+last_change(struct entries all)
 {
-	uint32_t last = all.count - 1, to;
+	uint32_t last = all.count - 1;
 
 	while (last > 0 && all.v[last]->kind == ENTRY_SCALE)
 		last--;
-	to = last > 0 ? last - 1 : 0;
+	return last;
+}
+
+const struct stack_entry *
+rollback_target(struct entries all)
+{
+	const uint32_t last = all.count > 0 ? last_change(all) : 0;
+	uint32_t to;
+
+	if (last == 0 || all.v[last]->kind == ENTRY_ROLLBACK)
+		return NULL;
+	to = last - 1;
 	while (to > 0 && !all.v[to]->was_settled &&
 	       (all.v[to]->result != ENTRY_SUCCEEDED ||
 		all.v[to]->kind == ENTRY_SCALE))
 		to--;
-	if (last > 0 && all.v[last]->kind != ENTRY_ROLLBACK &&
-	    (all.v[to]->state == NULL || all.v[to]->state->services.count > 0))
-		return_to_entry(c, all.v[to], all.v[last]->state);
+	return all.v[to]->state == NULL || all.v[to]->state->services.count > 0
+		       ? all.v[to]
+		       : NULL;
+}
+
+/* Services that the changes since have not touched stay as they were scaled. */
+static void
+take_last_back(struct control *c, struct entries all)
+{
+	const struct stack_entry *to = rollback_target(all);
+
+	if (to != NULL)
+		return_to_entry(c, to, all.v[last_change(all)]->state);
 	else
 		control_error(c->ret, 409,
 			      "stack %s has no earlier version to return to: "

@@ -66,8 +66,9 @@ struct feature {
 	const struct finder *problems;
 	const struct promise *promises;
 
-	/* Adds to the transaction of any request that is to be proposed. said
-	 * is the answer of a request for a whole stack, or else NULL. */
+	/* Adds to the transaction of any request that is to be proposed, or
+	 * refuses the request. said is the answer of a request for a whole
+	 * stack, or else NULL. */
 	void (*amend)(struct control *c, struct stack_answer *said);
 	/* Returns the highest number of a stack's entry that its objects name.
 	 */

@@ -71,6 +71,7 @@ TYPE(backup_series, "BackupSeries",
 	STRING(err, "Err", 10, OMIT),
 	BOOL(is_lost, "Lost", 11, OMIT),
 	STRING(new_home, "NewHome", 12, INTERNAL),
+	STRING(restored_run, "RestoredRun", 150, LATE | INTERNAL),
 	STRUCT(known, "Known", 75, 0, backup_evidence));
 #undef THIS
 
@@ -111,6 +112,10 @@ TYPE(backup_job, "BackupJob",
 	STRING(lineage, "Lineage", 76, LATE | INTERNAL),
 	BOOL(probes, "Probes", 77, LATE | INTERNAL),
 	BOOL(marks_copy, "MarksCopy", 79, LATE | INTERNAL),
+	BOOL(is_by_hand, "ByHand", 150, LATE | INTERNAL),
+	BOOL(is_joint, "Joint", 151, LATE | INTERNAL),
+	BOOL(follows, "Follows", 152, LATE | INTERNAL),
+	STRING(made_by, "MadeBy", 153, LATE | INTERNAL),
 	BOOL(is_partial, "Partial", 78, LATE));
 #undef THIS
 /* clang-format on */

@@ -63,6 +63,7 @@ struct backup_series {
 	bool is_lost;
 	const char *new_home;
 	struct backup_evidence known;
+	const char *restored_run; /* that has made the backup which came back */
 };
 
 enum backup_verb {
@@ -131,6 +132,12 @@ struct backup_job {
 	bool probes;	     /* BEFORE: the target is still to be tried */
 	bool marks_copy;     /* RESTORE: as in struct backup_order */
 	bool is_partial;     /* RESTORE: some files were damaged */
+	bool is_by_hand;     /* SAVE: a schedule's backups do not displace it */
+	/* RESTORE: its run has other volumes, and all change together. One that
+	 * follows takes the backup that was made with that of the first. */
+	bool is_joint, follows;
+	const char
+		*made_by; /* RESTORE: the run of its backup; may be unknown */
 };
 
 extern const struct type backup_target_type, backup_series_type,

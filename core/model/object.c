@@ -7,6 +7,7 @@
 #include "core/codec/fields.h"
 #include "core/model/backup_job.h"
 #include "core/model/cert.h"
+#include "core/model/drill.h"
 #include "core/model/floating.h"
 #include "core/model/naming.h"
 #include "core/model/net_item.h"
@@ -88,6 +89,9 @@ NAME_OF(backup_job, backup_job, of.name)
 NAME_OF(cert, site_cert, name)
 NAME_OF(issuer, issuer, name)
 NAME_OF(entry, stack_entry, stack)
+NAME_OF(point, point, stack)
+NAME_OF(fill, fill, stack)
+NAME_OF(drill, drill, stack)
 
 /* One row per type: the suffix of its enum object_type, its name in messages,
  * its field table, and then further members of struct object_traits. */
@@ -136,7 +140,13 @@ NAME_OF(entry, stack_entry, stack)
 	    .name = name_of_issuer, .since = RELEASE_0_3)		\
 	ROW(ENTRY, "entry", &stack_entry_type, .indexed = true,		\
 	    .name = name_of_entry, .is_incidental = true,		\
-	    .since = RELEASE_0_4)
+	    .since = RELEASE_0_4)					\
+	ROW(POINT, "point", &point_type, .name = name_of_point,		\
+	    .is_incidental = true, .since = RELEASE_0_4)		\
+	ROW(FILL, "fill", &fill_type, .name = name_of_fill,		\
+	    .is_incidental = true, .since = RELEASE_0_4)		\
+	ROW(DRILL, "drill", &drill_type, .name = name_of_drill,		\
+	    .is_incidental = true, .since = RELEASE_0_4)
 
 #define TRAITS(type, ...) [OBJECT_##type] = { __VA_ARGS__ },
 #define WORD(type, word, ...) [OBJECT_##type] = word,

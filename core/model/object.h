@@ -40,6 +40,9 @@ enum object_type {
 	OBJECT_ADDRESS = 19, /* struct floating */
 	OBJECT_ROLLOUT = 20,
 	OBJECT_ENTRY = 21, /* struct stack_entry */
+	OBJECT_POINT = 22,
+	OBJECT_FILL = 23,
+	OBJECT_DRILL = 24,
 	OBJECT_TYPE_COUNT, /* greater than all types */
 };
 

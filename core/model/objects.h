@@ -572,6 +572,7 @@ struct cluster {
 	int64_t held_since, backup_at;
 	/* Set by a restore: cluster_incarnation(), and that of the backup. */
 	uint64_t incarnation, former_incarnation;
+	int64_t restored_to; /* by --at: no later data is restored; or 0 */
 	struct backup_target *backup_target; /* backup_job.h; or NULL */
 	struct kvs system_pins;	    /* of system tasks, by image_pin_write() */
 	struct proxy_shared *proxy; /* proxy/proxy.h; or NULL */

@@ -11,6 +11,7 @@
 
 #include "core/model/backup_policy.h"
 #include "core/model/cert_labels.h"
+#include "core/model/drill.h"
 #include "core/model/naming.h"
 #include "core/model/port.h"
 #include "core/model/proxy/proxy.h"
@@ -51,6 +52,10 @@
 	    "What a backup does with a volume's tasks: \"pause\", " \
 	    "\"stop\", or leave them \"live\"", \
 	    .words = "pause, stop or live", .also = OF_SERVICE | OF_VOLUME), \
+	ROW(LABEL_DRILL, "backup-drill", TEXT, "off", \
+	    "Start each stack on its latest backup on this schedule, such " \
+	    "as @daily", \
+	    .accept = backup_check_schedule, .also = OF_SERVICE), \
 	ROW(LABEL_BACKUP_IMAGE, "backup-image", IMAGE, BACKUP_IMAGE_DEFAULT, \
 	    "Image with restic, for backups"), \
 	ROW(LABEL_IMAGE_GC, "image-gc", TEXT, IMAGE_GC_DEFAULT, \
@@ -123,6 +128,22 @@
 	ROW(LABEL_EPHEMERAL, NULL, TEXT, NULL, \
 	    "Paths of unnamed volumes, between commas, whose files may end " \
 	    "with each task; or all"), \
+	ROW(LABEL_POINT, NULL, TEXT, "off", \
+	    "Make a restore point of its stack on this schedule, such as " \
+	    "@hourly", \
+	    .accept = backup_check_schedule), \
+	ROW(LABEL_POINT_KEEP, NULL, COUNT, "3", \
+	    "How many of these points are kept", \
+	    .least = "1", .most = "100", .needs = LABEL_POINT), \
+	ROW(LABEL_POINT_ON_DEPLOY, NULL, BOOL, "false", \
+	    "Make a restore point of its stack before each deployment"), \
+	ROW(LABEL_DRILL_CHECK, NULL, TEXT, NULL, \
+	    "Shell command that must succeed in its task during a drill", \
+	    .accept = backup_check_text), \
+	ROW(LABEL_PREVIEW, NULL, TEXT, NULL, \
+	    "Set by swarm: the stack whose data this preview has copied"), \
+	ROW(LABEL_DRILL_OF, NULL, TEXT, NULL, \
+	    "Set by swarm: the stack whose backup this drill tries"), \
 	ROW(LABEL_CERTS, NULL, TEXT, NULL, \
 	    "Host names, between commas, whose certificates the tasks get", \
 	    .accept = cert_check_hosts)

@@ -69,8 +69,9 @@ task_waits_for_move(const struct task *t)
 {
 	const char *why = str_or(t->status.err, "");
 
-	return str_starts(why, "waiting for volume ") &&
-	       str_ends(why, " to move");
+	return str_starts(why, TASK_AWAITS_COPY) ||
+	       (str_starts(why, "waiting for volume ") &&
+		str_ends(why, " to move"));
 }
 
 bool

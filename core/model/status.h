@@ -39,6 +39,8 @@ bool task_node_runs_it(const struct task *t);
 /* The error of such a task begins like this; at last like the second. */
 #define TASK_AWAITS_PROXY "not reached yet: "
 #define TASK_UNREACHABLE "unreachable: "
+/* Begins the error of a task that waits while data of its stack is copied. */
+#define TASK_AWAITS_COPY "waiting for a copy of data: "
 bool task_is_unreachable(const struct task *t);
 /* Returns whether t stays however long its node is down. Nothing replaces a
  * container without a service. */

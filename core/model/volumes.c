@@ -79,6 +79,7 @@ TYPE(volume_object, "Volume",
 	KVS(own_labels, "OwnLabels", 85, INTERNAL),
 	LIST(standbys, "Standbys", 16, OMIT, volume_standby),
 	STRING(lineage, "Lineage", 70, OMIT | SINCE(RELEASE_0_4)),
+	STRING(cloned_for, "ClonedFor", 150, OMIT | SINCE(RELEASE_0_4)),
 	U64(last_guard, "LastGuard", 17, INTERNAL));
 #undef THIS
 
@@ -226,6 +227,29 @@ volume_leave_home(struct volume_object *v, enum volume_turn turn,
 	v->was_epoch = 0;
 	v->state = VOLUME_NEW;
 	return c;
+}
+
+void
+volume_take_filled(struct volume_object *v, const struct node_object *n,
+		   uint64_t next_epoch, int64_t now_ns)
+{
+	const bool is_folder = v->name[0] == '/';
+
+	(void)volume_leave_home(v, VOLUME_RESTORED, now_ns);
+	volume_set_home(v, n, is_folder ? VOLUME_THERE : VOLUME_ARRIVING);
+	v->epoch = max_u64(v->epoch, next_epoch);
+	v->was_epoch = is_folder ? 0 : next_epoch;
+}
+
+void
+volume_give_up(struct volume_object *v, int64_t now_ns)
+{
+	(void)volume_leave_home(v, 0, now_ns);
+	v->claims.count = 0;
+	for (uint32_t i = 0; i < v->copies.count; i++)
+		v->copies.v[i].expired = true;
+	for (uint32_t i = 0; i < v->standbys.count; i++)
+		v->standbys.v[i].expired = true;
 }
 
 void

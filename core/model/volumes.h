@@ -110,6 +110,7 @@ struct volume_object {
 	uint64_t last_guard;
 	/* The newest that is known of its data (lineage.h); or empty. */
 	const char *lineage;
+	const char *cloned_for; /* a preview, which may delete it; or empty */
 };
 
 /*
@@ -183,6 +184,12 @@ void volume_keep_copies(struct volume_object *v);
  * without a home. Returns that copy, or NULL if there is none. */
 struct volume_copy *volume_leave_home(struct volume_object *v,
 				      enum volume_turn turn, int64_t now_ns);
+/* Makes the copy of next_epoch that a job has filled on n the live one. A
+ * folder is in its place already. */
+void volume_take_filled(struct volume_object *v, const struct node_object *n,
+			uint64_t next_epoch, int64_t now_ns);
+/* Has its nodes delete the volume with all its copies. */
+void volume_give_up(struct volume_object *v, int64_t now_ns);
 void move_end(struct volume_move *m, const char *why, int64_t now_ns);
 
 /* Returns whether s gets rounds from the live copy. s may be NULL. */

@@ -8,29 +8,23 @@
 #include "core/base/str.h"
 #include "core/cert/certs.h"
 #include "core/checks/checks.h"
+#include "core/drill/drills.h"
 #include "core/floating/floating.h"
 #include "core/history/history.h"
 #include "core/node/request/request.h"
 #include "core/notify/notify.h"
+#include "core/point/points.h"
 #include "core/proxy/proxy.h"
 #include "core/rollout/rollouts.h"
 #include "core/system_image/system_images.h"
 
 /* In the order of their steps. */
 const struct feature *const feature_rows[] = {
-	&checks_feature,
-	&proxy_feature,
-	&floating_feature,
-	&cert_feature,
-	&backup_feature,
-	&notify_feature,
-	&rollout_feature,
-	&system_image_feature,
-	&history_feature,
-	&images_topic,
-	&volumes_topic,
-	&registries_topic,
-	NULL,
+	&checks_feature,  &proxy_feature,	 &floating_feature,
+	&cert_feature,	  &backup_feature,	 &notify_feature,
+	&rollout_feature, &system_image_feature, &history_feature,
+	&point_feature,	  &drill_feature,	 &images_topic,
+	&volumes_topic,	  &registries_topic,	 NULL,
 };
 const size_t feature_count = ARRAY_LEN(feature_rows) - 1;
 _Static_assert(ARRAY_LEN(feature_rows) <= FEATURES_MAX + 1, "raise the limit");

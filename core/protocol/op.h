@@ -203,6 +203,18 @@ enum op {
 	OP_SYSTEM_IMAGE_UPDATE = 165,
 	/* core/history */
 	OP_STACK_HISTORY = 166,
+	/* core/point */
+	OP_POINT_LIST = 167,
+	OP_POINT_CREATE = 168,
+	OP_POINT_REMOVE = 169,
+	OP_STACK_RESTORE = 170,
+	OP_VOLUME_CLONE = 171,
+	OP_FILL_INSPECT = 172,
+	OP_FILL_CANCEL = 173,
+	/* core/drill */
+	OP_DRILL_LIST = 174,
+	OP_DRILL_START = 175,
+	OP_DRILL_CANCEL = 176,
 	OP_END /* one more than the last operation */
 };
 

@@ -27,7 +27,9 @@ TYPE(stack_answer, "StackAnswer",
 	LIST(changes, "Changes", 1, 0, stack_change),
 	STRINGS(warnings, "Warnings", 2, OMIT),
 	STRINGS(ties, "Ties", 3, OMIT),
-	U64(entry, "Entry", 4, OMIT));
+	U64(entry, "Entry", 4, OMIT),
+	STRING(point, "Point", 5, OMIT),
+	STRING(fill, "Fill", 6, OMIT));
 #undef THIS
 
 #define THIS struct stack_problem

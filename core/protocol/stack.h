@@ -55,6 +55,9 @@ struct stack_answer {
 	struct strings warnings;
 	struct strings ties; /* sentences: what holds a service on a node */
 	uint64_t entry; /* of the stack's history; 0: the request made none */
+	/* IDs of a restore point and a fill that the services wait for; or
+	 * empty. */
+	const char *point, *fill;
 };
 
 /* The body of a refusal. */

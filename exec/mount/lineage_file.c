@@ -12,8 +12,6 @@
 #include "core/model/lineage.h"
 #include "exec/os/fs.h"
 
-#define PREFIX "lineage."
-
 /* Returns the names of all such files. */
 static struct strings
 list(int dir, const char *path, struct arena *a)
@@ -25,8 +23,8 @@ list(int dir, const char *path, struct arena *a)
 	if (all == NULL)
 		return found;
 	while ((d = readdir(all)) != NULL)
-		if (str_starts(d->d_name, PREFIX) &&
-		    lineage_is_valid(d->d_name + strlen(PREFIX)))
+		if (str_starts(d->d_name, LINEAGE_FILE) &&
+		    lineage_is_valid(d->d_name + strlen(LINEAGE_FILE)))
 			*array_push(&found, a) = arena_strdup(a, d->d_name);
 	closedir(all);
 	return found;
@@ -41,8 +39,8 @@ lineage_file_read(int dir, const char *path, struct arena *a)
 
 	for (uint32_t i = 0; i < all.count; i++)
 		if (oldest == NULL ||
-		    lineage_continues(oldest, all.v[i] + strlen(PREFIX)))
-			oldest = all.v[i] + strlen(PREFIX);
+		    lineage_continues(oldest, all.v[i] + strlen(LINEAGE_FILE)))
+			oldest = all.v[i] + strlen(LINEAGE_FILE);
 	return oldest;
 }
 
@@ -51,8 +49,8 @@ static int
 replace(int dir, const char *had, const char *next)
 {
 	owned(arena_fini) struct arena a = { 0 };
-	const char *from = arena_printf(&a, PREFIX "%s", str_or(had, ""));
-	const char *to = arena_printf(&a, PREFIX "%s", str_or(next, ""));
+	const char *from = arena_printf(&a, LINEAGE_FILE "%s", str_or(had, ""));
+	const char *to = arena_printf(&a, LINEAGE_FILE "%s", str_or(next, ""));
 	const struct strings all = list(dir, ".", &a);
 	own_fd int fd = -1;
 

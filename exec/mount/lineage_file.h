@@ -9,6 +9,8 @@
 #include "core/base/arena.h"
 #include "core/base/err.h"
 
+#define LINEAGE_FILE "lineage."
+
 /* path is relative to dir, as for openat(). Returns NULL if it has none. */
 const char *lineage_file_read(int dir, const char *path, struct arena *a);
 /* Replaces *lineage by next, syncs, and sets *lineage. Each may be NULL. */

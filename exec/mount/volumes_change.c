@@ -271,7 +271,8 @@ check_order(const struct volume_order *o, struct err *e)
 	    !is_id_or_empty(o->id) || !is_id_or_empty(o->was_id) ||
 	    !is_id_or_empty(o->move) || !is_id_or_empty(o->peer) ||
 	    (marks && (str_empty(o->id) || o->epoch == 0)) ||
-	    ((o->verb == VOLUME_SEAL || o->verb == VOLUME_RECEIVE) &&
+	    ((o->verb == VOLUME_SEAL || o->verb == VOLUME_RECEIVE ||
+	      o->verb == VOLUME_FILL) &&
 	     str_empty(o->move)))
 		return err_set(e, -EINVAL, "the leader's order is invalid");
 	return 0;
@@ -438,7 +439,8 @@ begin_with_former(struct change *c, const char *to, struct err *e)
 	c->copy = (struct volume_fact){ COPY_FORMER, .id = c->o->id,
 					.epoch = c->o->was_epoch };
 	c->path = copies_path(c->dir, &c->copy, &c->arena);
-	c->fd = open(c->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (c->o->verb < VOLUME_STILL)
+		c->fd = open(c->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (c->fd < 0)
 		return fs_mkdirs(to, 0755, e);
 	r = remove_past(c, e);
@@ -486,12 +488,61 @@ copies_open_incoming(const char *dir, const struct volume_order *o,
 	return open_target(dir, o, COPY_INCOMING, e);
 }
 
+/* The copy begins a lineage and a description of its own. */
+static int
+use_up(struct change *c, struct err *e)
+{
+	const struct volume_fact snapshot = { COPY_POINT, .id = c->o->was_id };
+	int r = 0;
+
+	if (!fs_exists(c->path))
+		r = rename_synced(c->dir,
+				  copies_path(c->dir, &snapshot, &c->arena),
+				  c->path, e);
+	if (r < 0)
+		return r;
+	c->fd = open(c->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (c->fd < 0)
+		return failed(e, "open", c->path);
+	return remove_past(c, e)
+		       ?: remove_marks(c->fd, c->path, LINEAGE_FILE, NULL, e)
+		       ?: remove_marks(c->fd, c->path, VOLUME_DESCRIPTION, NULL, e);
+}
+
+int
+copies_open_filled(const char *dir, const struct volume_order *o, struct err *e)
+{
+	struct change c = { dir,
+			    o,
+			    { COPY_INCOMING, .id = o->id, .epoch = o->epoch,
+			      .move = o->move },
+			    .fd = -1 };
+	int r = check_order(o, e);
+
+	if (r < 0 || !o->last)
+		return r ?: open_target(dir, o, COPY_INCOMING, e);
+	c.path = copies_path(dir, &c.copy, &c.arena);
+	r = use_up(&c, e);
+	if (r < 0)
+		fs_closep(&c.fd);
+	arena_fini(&c.arena);
+	return r < 0 ? r : c.fd;
+}
+
+int
+copies_complete(int fd, struct err *e)
+{
+	int r = fs_write_synced_at(fd, COPY_COMPLETE, "", 0, e);
+
+	return r == 0 && fsync(fd) < 0 ? failed(e, "sync", COPY_COMPLETE) : r;
+}
+
 /* It may have been sealed or renamed until it was locked. */
 static int
 check_unsealed(struct change *c, struct err *e)
 {
 	c->path = copies_path(c->dir, &c->copy, &c->arena);
-	if (c->copy.role == COPY_STILL)
+	if (c->copy.role >= COPY_STILL)
 		return unseal(c, e);
 	if (copies_read(c->dir, strrchr(c->path, '/') + 1, &c->arena,
 			&c->copy) &&
@@ -504,8 +555,7 @@ check_unsealed(struct change *c, struct err *e)
 int
 copies_open_mirror(const char *dir, const struct volume_order *o, struct err *e)
 {
-	const enum copy_role role =
-		o->verb == VOLUME_STILL ? COPY_STILL : COPY_STANDBY;
+	const enum copy_role role = volume_order_mirror(o);
 	own_fd int fd = open_target(dir, o, role, e);
 	struct change c = { dir, o, { role, .id = o->id }, .fd = fd };
 	int r = fd < 0 ? fd : mirror_lock(fd, e);

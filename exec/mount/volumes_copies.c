@@ -21,7 +21,7 @@
 static const char *const prefixes[] = {
 	[COPY_INCOMING] = "~incoming.", [COPY_FORMER] = "~former.",
 	[COPY_DELETED] = "~deleted.",	[COPY_STANDBY] = "~standby.",
-	[COPY_STILL] = "~still.",
+	[COPY_STILL] = "~still.",	[COPY_POINT] = "~point.",
 };
 
 const char *
@@ -140,7 +140,7 @@ read_state(const char *path, struct volume_fact *to)
 static bool
 read_name(const char *entry, struct arena *a, struct volume_fact *to)
 {
-	for (int role = COPY_INCOMING; role <= COPY_STILL; role++) {
+	for (int role = COPY_INCOMING; role <= COPY_POINT; role++) {
 		if (!str_starts(entry, prefixes[role]))
 			continue;
 		to->role = role;

@@ -16,6 +16,7 @@
  *   ~standby.ID/, ~still.ID/  see exec/copier/mirror/mirror.h; the label of the
  *                             state has "ID.EPOCH" of each volume of its round
  *     sealed.MOVE
+ *   ~point.ID/                the same; ID is that of the snapshot
  *   ~deleted.ID.EPOCH         a file: a user has removed the live copy
  */
 #ifndef EXEC_MOUNT_VOLUMES_COPIES_H
@@ -65,6 +66,12 @@ int copies_open_incoming(const char *dir, const struct volume_order *o,
  * until this process ends. */
 int copies_open_mirror(const char *dir, const struct volume_order *o,
 		       struct err *e);
+/* Opens the copy that a VOLUME_FILL fills. If the order uses its snapshot up,
+ * that becomes the copy. */
+int copies_open_filled(const char *dir, const struct volume_order *o,
+		       struct err *e);
+/* Marks the incoming copy that fd refers to as complete. */
+int copies_complete(int fd, struct err *e);
 /* Seals the copy that fd refers to. */
 int copies_seal(int fd, const char *move, struct err *e);
 /* Leaves the note that a user removes this live copy. */

@@ -76,11 +76,11 @@ const struct command unlisted_commands[] = {
 	X(swarm) X(join_token) X(cluster) X(daemon) X(completion) X(node) \
 	X(node_update) X(node_add) X(context) X(ssh) X(address) X(rollout) \
 	TOPIC("Deploy applications") \
-	X(stack) X(deploy) X(stack_history) X(rollback) \
+	X(stack) X(deploy) X(stack_history) X(point) X(rollback) \
 	X(service) X(service_create) X(rebalance) \
 	X(runs) X(service_update) X(usage) X(task) X(secret) X(network) \
 	X(network_create) X(routes) X(volume) X(volume_change) \
-	X(volume_backup) X(volume_list) X(risks) \
+	X(volume_backup) X(volume_clone) X(volume_list) X(risks) \
 	TOPIC("See what is going on") \
 	X(ui) X(top) X(ps) X(logs) X(events) X(problems) X(notify) \
 	X(doctor) X(df) X(prune) X(system) \
@@ -93,7 +93,8 @@ const struct command unlisted_commands[] = {
 	X(image) X(history) X(load) X(pull) X(tag) X(registry) X(login) \
 	X(system_image) \
 	TOPIC("Protect the cluster") \
-	X(backup) X(backup_list) X(backup_target) X(ca) X(unlock) X(cert) \
+	X(backup) X(backup_list) X(backup_target) X(drill) \
+	X(ca) X(unlock) X(cert) \
 	X(dial_stdio) X(unlisted)
 
 #define NOTHING(title)

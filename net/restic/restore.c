@@ -133,6 +133,7 @@ restore(struct restic *r, const struct backup_snapshot *s, struct err *e)
 
 	time_format(s->time / NS_PER_S * NS_PER_S, when);
 	restic_note(r, "restored from backup %.8s of %s", s->id, when);
+	r->facts.run = arena_strdup(&r->arena, catalog_run(s));
 	r->facts.is_partial = catalog_is_partial(s);
 	if (r->facts.is_partial)
 		restic_note(r,

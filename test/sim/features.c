@@ -68,6 +68,12 @@ static const struct draw rollout_draws[] = {
 	{ WITH_BACKUPS, 20, WITH_DATA, 0 },
 };
 
+static const struct draw point_draws[] = {
+	{ WITH_POINTS, 100, 0, 0 },
+	{ WITH_DATA, 100, 0, 0 },
+	{ WITH_STANDBYS, 15, WITH_DATA, 0 },
+};
+
 /* Each feature has a die of its own, so a new row changes only the seeds that
  * draw it. */
 static unsigned
@@ -89,6 +95,8 @@ draw(uint64_t seed, const struct draw *draws, size_t count)
 unsigned
 features_of(uint64_t seed)
 {
+	if (seed >= POINT_SEEDS)
+		return draw(seed, point_draws, ARRAY_LEN(point_draws));
 	if (seed >= ROLLOUT_SEEDS)
 		return draw(seed, rollout_draws, ARRAY_LEN(rollout_draws));
 	if (seed >= EDGE_SEEDS)

@@ -19,6 +19,8 @@
 #define EDGE_SEEDS UINT64_C(35000000000)
 /* Mixed seeds whose hosts upgrade and reboot. */
 #define ROLLOUT_SEEDS UINT64_C(40000000000)
+/* Mixed seeds whose data is a stack with restore points. */
+#define POINT_SEEDS UINT64_C(45000000000)
 
 enum seed_feature {
 	WITH_ROUTES = 1 << 0,	 /* routes.c */
@@ -39,6 +41,7 @@ enum seed_feature {
 	WITH_HARM = 1 << 17,	  /* at the end, to see that it is listed */
 	WITH_CLONE = 1 << 24,	  /* clones.c */
 	WITH_ROLLOUTS = 1 << 14,  /* rollout/rollout.h */
+	WITH_POINTS = 1 << 15,	  /* point/point.h */
 };
 
 unsigned features_of(uint64_t seed);

@@ -104,6 +104,9 @@ static const char *const names[BUGS] = {
 		"installs: a program is installed as soon as it answers",
 	[BUG_BOOT_UNSEEN] =
 		"one boot: a host does not notice that it has booted",
+	[BUG_DATA_ALONE] = "specs: a return leaves them as they are",
+	[BUG_SPECS_ALONE] = "files: a return leaves them as they are",
+	[BUG_ANY_POINT_GOES] = "kept: retention deletes a user's point",
 };
 
 const char *

@@ -92,6 +92,10 @@ enum bug {
 	BUG_LATE_ORDER,
 	BUG_NO_TRIAL,
 	BUG_BOOT_UNSEEN,
+	/* in clusters with restore points */
+	BUG_DATA_ALONE,
+	BUG_SPECS_ALONE,
+	BUG_ANY_POINT_GOES,
 	BUGS,
 };
 /* Declares the original, and begins the function that replaces it. */

@@ -10,6 +10,7 @@
 #include "core/model/secret_data.h"
 #include "core/model/stack_undo.h"
 #include "core/node/node_impl.h"
+#include "core/model/stack_entry.h"
 #include "test/sim/sim.h"
 
 #define SECRET "sec"
@@ -190,14 +191,14 @@ is_owned(const struct state *s, enum object_type type, const char *content)
 }
 
 static bool
-is_noted(const struct stack_undo *u, const char *content)
+is_noted(const struct stack_state *was, const char *content)
 {
-	for (uint32_t i = 0; i < u->was.services.count; i++)
-		if (secret_data_is_used(
-			    u->was.services.v[i].spec.task.container, content))
+	for (uint32_t i = 0; i < was->services.count; i++)
+		if (secret_data_is_used(was->services.v[i].spec.task.container,
+					content))
 			return true;
-	for (uint32_t i = 0; i < u->was.configs.count; i++)
-		if (str_eq(u->was.configs.v[i].content, content))
+	for (uint32_t i = 0; i < was->configs.count; i++)
+		if (str_eq(was->configs.v[i].content, content))
 			return true;
 	return false;
 }
@@ -220,8 +221,11 @@ is_used(const struct state *s, const char *content)
 					 content)))
 			return true;
 	}
-	for (size_t i = 0; i < state_count(s, OBJECT_STACK); i++)
-		if (is_noted(state_at(s, OBJECT_STACK, i), content))
+	state_each (struct stack_undo, u, s, OBJECT_STACK)
+		if (is_noted(&u->was, content))
+			return true;
+	state_each (struct stack_entry, e, s, OBJECT_ENTRY)
+		if (e->state != NULL && is_noted(e->state, content))
 			return true;
 	for (size_t i = 0; i < state_count(s, OBJECT_TASK); i++) {
 		const struct task *t = state_at(s, OBJECT_TASK, i);

@@ -437,7 +437,8 @@ find_bug(enum bug b)
 				: b < BUG_NO_STOP    ? SCHEDULE_SEEDS
 				: b < BUG_NO_RENEWAL ? MIXED_SEEDS
 				: b < BUG_LATE_ORDER ? EDGE_SEEDS
-						     : ROLLOUT_SEEDS;
+				: b < BUG_DATA_ALONE ? ROLLOUT_SEEDS
+						     : POINT_SEEDS;
 		bool fine = true;
 
 		planted_bug = b;

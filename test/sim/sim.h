@@ -345,6 +345,7 @@ struct world {
 	struct monitor *monitor;
 	struct receivers *receivers;
 	struct machine *machines; /* one for each host */
+	struct point_model *points;
 
 	/* net.c, packets.c */
 	struct list wires, packets;

@@ -10,6 +10,7 @@
 #include "core/base/str.h"
 #include "core/codec/fields.h"
 #include "core/manager/feature.h"
+#include "core/model/drill.h"
 #include "core/model/naming.h"
 
 #define KINDS_MAX 96
@@ -138,6 +139,15 @@ add(const struct search *s, const struct finder *f, const struct object *o,
 	buf_put(list, p, sizeof(*p));
 }
 
+/* The result of the drill tells of its services. */
+static bool
+is_of_drill(const struct object *o)
+{
+	return o->type == OBJECT_SERVICE &&
+	       kvs_get(&((const struct service *)o)->spec.labels,
+		       LABEL_DRILL_OF) != NULL;
+}
+
 /* Appends to list, which is an array of struct problem. */
 static void
 find_kind(const struct search *s, const struct finder *f, struct buf *list)
@@ -148,7 +158,7 @@ find_kind(const struct search *s, const struct finder *f, struct buf *list)
 	for (size_t i = 0; i < all.count; i++) {
 		struct problem p = { 0 };
 
-		if (f->find(s, all.v[i], &p))
+		if (!is_of_drill(all.v[i]) && f->find(s, all.v[i], &p))
 			add(s, f, all.v[i], &p, list);
 	}
 	if (list->len > begin)

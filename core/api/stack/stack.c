@@ -200,6 +200,8 @@ reply(struct stack_work *w, bool dry_run)
 	answer.changes.count = (uint32_t)w->count;
 	if (!dry_run)
 		control_amend(w->c, &answer);
+	if (ret->status >= 400)
+		return;
 	model_json_write(&stack_answer_type, &answer, &text);
 	buf_putc(&text, '\n');
 	if (!fits(w, text.len))

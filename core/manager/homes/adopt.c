@@ -386,7 +386,7 @@ adopt_facts(struct survey *s, struct plan *p)
 			note_copy(s, find_or_add(s, f), f);
 		if (f->role == COPY_STANDBY && str_empty(f->move))
 			adopt_standby(s, f);
-		if (!str_empty(f->move) && f->role != COPY_STILL)
+		if (!str_empty(f->move) && f->role < COPY_STILL)
 			adopt_move(s, f->move);
 	}
 	return true;

@@ -4,6 +4,7 @@
 #include "core/base/str.h"
 #include "core/manager/homes/stay.h"
 #include "core/model/naming.h"
+#include "core/model/point.h"
 
 #define SKEW_NS (2 * NS_PER_S) /* between the leader and a node */
 
@@ -164,6 +165,8 @@ bool
 backups_fill(const struct state *s, const char *id)
 {
 	const struct backup_job *j = state_get(s, OBJECT_BACKUP_JOB, id);
+	const struct fill *f = state_get(s, OBJECT_FILL, id);
 
-	return j != NULL && j->phase != BACKUP_ENDED;
+	return (j != NULL && j->phase != BACKUP_ENDED) ||
+	       (f != NULL && f->phase < FILL_CLEANING);
 }

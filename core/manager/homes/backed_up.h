@@ -41,7 +41,8 @@ bool backups_stopped_slot(const struct state *s, const struct task *t,
 /* Returns why no task may run on the volume for now, or NULL. */
 const char *backups_hold_volume(struct homes_view *v,
 				const struct volume_object *o);
-/* Returns whether the ID in an incoming copy's name is that of a restore. */
+/* Returns whether the ID in an incoming copy's name is that of a restore, or of
+ * a fill from a restore point. */
 bool backups_fill(const struct state *s, const char *id);
 
 #endif

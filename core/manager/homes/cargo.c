@@ -83,12 +83,18 @@ complete(struct homes_view *v, struct cargo *c)
 }
 
 void
+cargo_add(struct homes_view *v, struct cargo *c, const struct volume_object *o)
+{
+	add_volume(v, c, o);
+	complete(v, c);
+}
+
+void
 cargo_find(struct homes_view *v, const struct volume_object *o,
 	   struct cargo *ret)
 {
 	*ret = (struct cargo){ .from = homes_node(v, o->node_id) };
-	add_volume(v, ret, o);
-	complete(v, ret);
+	cargo_add(v, ret, o);
 }
 
 bool

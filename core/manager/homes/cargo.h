@@ -20,6 +20,9 @@ struct cargo {
 /* o must have a home that is a node. The view needs the controllers. */
 void cargo_find(struct homes_view *v, const struct volume_object *o,
 		struct cargo *ret);
+/* Adds another volume of its node, with all that belongs to that. */
+void cargo_add(struct homes_view *v, struct cargo *c,
+	       const struct volume_object *o);
 /* The same for all volumes of a move, which tasks may no longer connect.
  * Returns false if one of them is gone, or has no home. */
 bool cargo_of_move(struct homes_view *v, const struct volume_move *m,

@@ -2,6 +2,7 @@
 #include "core/base/str.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/homes/view.h"
+#include "core/model/compose_names.h"
 #include "core/model/naming.h"
 #include "core/protocol/stack.h"
 
@@ -127,6 +128,15 @@ claims_current(struct homes_view *v, const struct volume_object *o)
 	for (uint32_t i = 0; i < o->claims.count && s == NULL; i++)
 		s = claim_current(v, o, &o->claims.v[i]);
 	return s;
+}
+
+const char *
+claims_stack(struct homes_view *v, const struct volume_object *o)
+{
+	const struct service *s = claims_current(v, o);
+
+	return s != NULL ? str_or(kvs_get(&s->spec.labels, STACK_LABEL), NULL)
+			 : NULL;
 }
 
 const struct service *

@@ -6,10 +6,12 @@
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/homes/homes.h"
+#include "core/model/compose_names.h"
 #include "core/model/naming.h"
 
 /* A standby whose node is down for longer is replaced. */
 #define AWAY_NS (300 * NS_PER_S)
+#define GROUP_MAX 64  /* volumes that the copier takes at one instant */
 #define LOOK_MS 30000 /* for a node, while there is none */
 
 /* ---- groups -------------------------------------------------------------- */
@@ -36,25 +38,110 @@ add_wishes(struct protection *to, struct protection p)
 		to->max_pause_ns = p.max_pause_ns;
 }
 
+static bool
+has_wishes(const struct homes_view *v, const struct volume_object *o)
+{
+	return (o->standbys.count > 0 ||
+		protection_of(&o->labels).standbys > 0) &&
+	       o->kind == VOLUME_PLAIN && homes_node(v, o->node_id) != NULL;
+}
+
+static struct standby_group
+group_of(struct homes_view *v, struct cargo c)
+{
+	struct standby_group g = { .cargo = c };
+
+	for (uint32_t i = 0; i < c.volumes.count; i++) {
+		const struct volume_object *o = c.volumes.v[i];
+
+		if (o->kind != VOLUME_PLAIN)
+			continue;
+		*array_push(&g.volumes, &v->arena) = o;
+		add_wishes(&g.wants, protection_of(&o->labels));
+		if (g.id == NULL || strcmp(o->head.id, g.id) < 0)
+			g.id = o->head.id;
+	}
+	return g;
+}
+
+/* Returns the stack of all its services, if it can leave its node; or NULL. */
+static const char *
+stack_of_group(struct homes_view *v, const struct standby_group *g)
+{
+	const char *stack = claims_stack(v, g->volumes.v[0]);
+
+	for (uint32_t i = 0; stack != NULL && i < g->cargo.passengers.count;
+	     i++)
+		if (!str_eq(kvs_get(&g->cargo.passengers.v[i].s->spec.labels,
+				    STACK_LABEL),
+			    stack))
+			return NULL;
+	return g->wants.standbys > 0 && cargo_fixture(v, &g->cargo) == NULL
+		       ? stack
+		       : NULL;
+}
+
+/* A move takes only the volumes of its tasks, and so parts a group. */
+static bool
+are_alike(const struct homes_view *v, const struct standby_group *x,
+	  const struct standby_group *y)
+{
+	return x->wants.standbys == y->wants.standbys &&
+	       x->wants.every_ns == y->wants.every_ns &&
+	       x->wants.fails_over == y->wants.fails_over &&
+	       x->wants.max_loss_ns == y->wants.max_loss_ns &&
+	       homes_move_of(v, x->id) == homes_move_of(v, y->id);
+}
+
+static bool
+suits_another_node(const struct homes_view *v, const struct cargo *c)
+{
+	state_each (struct node_object, n, v->state, OBJECT_NODE)
+		if (!str_eq(n->head.id, c->from->head.id) && cargo_suits(c, n))
+			return true;
+	return false;
+}
+
+/* A database names the files in another volume of its stack. So both have to
+ * fail over to one instant, as after a power cut. */
+static void
+add_stack(struct homes_view *v, struct standby_group *g)
+{
+	const char *stack = stack_of_group(v, g);
+	const struct volumes all =
+		stack != NULL ? homes_all(v) : (struct volumes){ 0 };
+	struct cargo whole = { .from = g->cargo.from };
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume_object *o = all.v[i];
+		struct standby_group other;
+		struct cargo c;
+
+		if (!str_eq(o->node_id, whole.from->head.id) ||
+		    !has_wishes(v, o) || !str_eq(claims_stack(v, o), stack))
+			continue;
+		cargo_find(v, o, &c);
+		other = group_of(v, c);
+		if (str_eq(stack_of_group(v, &other), stack) &&
+		    are_alike(v, g, &other))
+			cargo_add(v, &whole, o);
+	}
+	if (whole.volumes.count > g->cargo.volumes.count &&
+	    whole.volumes.count <= GROUP_MAX && suits_another_node(v, &whole))
+		*g = group_of(v, whole);
+}
+
 bool
 standbys_group(struct homes_view *v, const struct volume_object *o,
 	       struct standby_group *ret)
 {
-	if ((o->standbys.count == 0 &&
-	     protection_of(&o->labels).standbys == 0) ||
-	    o->kind != VOLUME_PLAIN || homes_node(v, o->node_id) == NULL)
+	struct cargo c;
+
+	if (!has_wishes(v, o))
 		return false;
-	*ret = (struct standby_group){ .id = o->head.id };
-	cargo_find(v, o, &ret->cargo);
-	for (uint32_t i = 0; i < ret->cargo.volumes.count; i++) {
-		o = ret->cargo.volumes.v[i];
-		if (o->kind != VOLUME_PLAIN)
-			continue;
-		*array_push(&ret->volumes, &v->arena) = o;
-		add_wishes(&ret->wants, protection_of(&o->labels));
-		if (strcmp(o->head.id, ret->id) < 0)
-			ret->id = o->head.id;
-	}
+	cargo_find(v, o, &c);
+	*ret = group_of(v, c);
+	add_stack(v, ret);
 	return true;
 }
 

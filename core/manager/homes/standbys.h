@@ -1,7 +1,8 @@
 /*
  * standbys.h - the leader chooses the nodes that keep standbys (standbys.c),
  * and lets one take over when the home is lost (takeover.c). Volumes that move
- * together have their standbys together, by the strictest of their labels.
+ * together have their standbys together, by the strictest of their labels. So
+ * do those of a stack on one node, if they have the same labels.
  *
  * A takeover needs no word from the home:
  *

@@ -139,6 +139,8 @@ bool claims_name(struct homes_view *v, const struct volume_object *o);
 /* Returns a service with a current claim, or NULL. */
 const struct service *claims_current(struct homes_view *v,
 				     const struct volume_object *o);
+/* Returns the stack of that service, or NULL. */
+const char *claims_stack(struct homes_view *v, const struct volume_object *o);
 /* Returns a service that would wait for the volume without limit, or NULL. */
 const struct service *claims_waiting(struct homes_view *v,
 				     const struct volume_object *o);

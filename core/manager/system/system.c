@@ -1,10 +1,13 @@
 /* system.c - see system.h. */
 #include "core/manager/system/system.h"
 
+#include <string.h>
+
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/controllers_impl.h"
+#include "core/manager/upgrade.h"
 #include "core/model/image/pin.h"
 #include "core/model/log_limits.h"
 #include "core/model/proxy/proxy.h"
@@ -117,4 +120,38 @@ proxy_task_on(const struct state *s, const char *node_id)
 		if (proxy_is_task(all.v[i]))
 			return all.v[i];
 	return NULL;
+}
+
+/* "dump | gzip" has to fail if the dump does. The sh of Debian 12 cannot do
+ * that, but its images have bash. */
+#define WITH_PIPEFAIL                                                          \
+	"for s in sh bash; do $s -o pipefail -c : 2>/dev/null && "             \
+	"exec $s -o pipefail -c \"$0\"; done; exec sh -c \"$0\""
+
+/* The task has this program only, so no other gets the whole API. */
+const char *
+system_exec(struct plan *p, const char *feature, const struct task *in,
+	    const char *command)
+{
+	const struct node_object *n =
+		state_get(p->m->state, OBJECT_NODE, in->node_id);
+	const bool hangs_up = n != NULL && !upgrade_is_older(n, RELEASE_0_4);
+	const char *argv[] = { SYSTEM_PROGRAM,
+			       "exec",
+			       hangs_up ? "--hang-up" : "--",
+			       in->status.container->container_id,
+			       "sh",
+			       "-c",
+			       (WITH_PIPEFAIL),
+			       command };
+	struct system_task s = {
+		feature, in->node_id,
+		.container = { SYSTEM_OWN_IMAGE, .user = "0",
+			       .command = { argv, ARRAY_LEN(argv) } }
+	};
+
+	if (strchr(command, '|') == NULL)
+		argv[--s.container.command.count - 1] = command;
+	system_mount_api(&s, 0, &p->arena);
+	return system_start(p, &s);
 }

@@ -39,6 +39,11 @@ void system_mount_api(struct system_task *s, enum op only, struct arena *a);
 /* Returns the new task's ID. */
 const char *system_start(struct plan *p, const struct system_task *s);
 
+/* The same for one that runs a shell command in a running task, and ends with
+ * its status. */
+const char *system_exec(struct plan *p, const char *feature,
+			const struct task *in, const char *command);
+
 char *system_task_name(const char *feature, const char *id, struct arena *a);
 
 /* Removes the tasks of the feature, except those with these IDs. */

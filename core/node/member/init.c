@@ -120,11 +120,13 @@ start_restored(struct node *n, const struct tx *fresh, struct err *e)
 {
 	struct begin *b = n->entry.begin;
 	const struct backup_head *at = &b->backup.head;
-	int r = backup_revive(&b->backup, fresh,
-			      b->params.new_identity ? BACKUP_REHEARSAL
-						     : BACKUP_SAME_CLUSTER,
-			      e);
+	int r;
 
+	b->backup.restore_to = b->params.restore_to;
+	r = backup_revive(&b->backup, fresh,
+			  b->params.new_identity ? BACKUP_REHEARSAL
+						 : BACKUP_SAME_CLUSTER,
+			  e);
 	if (r < 0)
 		return r;
 	become_manager(n, b->backup.state);

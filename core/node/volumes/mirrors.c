@@ -166,8 +166,8 @@ is_in_the_way(const struct node *n, const struct mirror *m)
 		const struct volume_order *o = &m->orders.all.v[i];
 		const bool is_still = o->verb == VOLUME_STILL;
 		const struct volume_fact *live = volume_report_live(r, o->name);
-		const struct volume_fact *f = volume_report_copy(
-			r, is_still ? COPY_STILL : COPY_STANDBY, o->id, 0);
+		const struct volume_fact *f =
+			volume_report_copy(r, volume_order_mirror(o), o->id, 0);
 		const bool sealed = f != NULL && !str_empty(f->move);
 
 		if (is_still && !volumes_is_good(n, o->name))

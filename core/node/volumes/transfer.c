@@ -1,7 +1,8 @@
 /*
  * transfer.c - the target's side of a move: runs rounds of the copier until
  * they stop getting shorter, and the last one when the source is sealed. The
- * second round reads the copy back from its disk.
+ * second round reads the copy back from its disk. The orders of a fill are
+ * transfers within this node, of one round each.
  */
 #include "core/base/mem.h"
 #include "core/base/str.h"
@@ -28,6 +29,7 @@ struct transfer {
 	uint64_t began_ms, due_ms, shown_ms, failing_ms;
 	uint64_t differed_bytes;
 	bool pulls; /* it is an image */
+	int fills;  /* the verb of its job, if it is of a fill; or 0 */
 	bool wanted;
 };
 
@@ -111,6 +113,45 @@ receive(struct node *n, struct transfer *t, const struct volume_order *o)
 	t->began_ms = n->now.mono_ms;
 }
 
+/* A new verb does not wait for the last one. */
+static void
+fill(struct node *n, struct transfer *t, const struct volume_order *o)
+{
+	struct arena *a = &n->step.arena;
+	struct volume_job *j;
+
+	if (t->fills != o->verb) {
+		volumes_cancel(n, t->job);
+		t->job = t->due_ms = 0;
+		t->work.ready = false;
+		t->work.err = NULL;
+		t->fills = o->verb;
+	}
+	if (t->job != 0 || t->due_ms > n->now.mono_ms)
+		return;
+	t->due_ms = 0;
+	if (count_running(n) >= RUNNING_MAX || !n->volumes.gate.known)
+		return;
+	j = volumes_job(n, JOB_FILL);
+	model_copy(&volume_order_type, o, a, array_push(&j->orders.all, a));
+	t->job = j->id;
+}
+
+/* The stack waits for a swap, so that is tried until it works. */
+static void
+filled(struct node *n, struct transfer *t, const struct volume_result *r)
+{
+	t->work.ready = str_empty(r->err);
+	t->work.round = (uint64_t)t->fills;
+	if (!str_eq(t->work.err, r->err))
+		t->work.err = arena_strdup(&t->arena, r->err);
+	t->due_ms = !t->work.ready && t->fills == VOLUME_SWAP
+			    ? n->now.mono_ms + REFRESH_MS
+			    : UINT64_MAX;
+	volumes_doubt(n);
+	n->volumes.change.due_ms = 0;
+}
+
 static void
 pull(struct node *n, struct transfer *t, const struct volume_order *o)
 {
@@ -128,12 +169,15 @@ transfers_step(struct node *n)
 		const struct volume_order *o = &all->all.v[i];
 		struct transfer *t;
 
-		if (o->verb != VOLUME_RECEIVE && o->verb != VOLUME_PULL)
+		if (o->verb != VOLUME_RECEIVE && o->verb != VOLUME_PULL &&
+		    o->verb < VOLUME_FILL)
 			continue;
 		t = find_or_add(n, o);
 		t->wanted = true;
 		if (o->verb == VOLUME_RECEIVE)
 			receive(n, t, o);
+		else if (o->verb >= VOLUME_FILL)
+			fill(n, t, o);
 		else if (t->due_ms <= n->now.mono_ms)
 			pull(n, t, o);
 	}
@@ -203,7 +247,9 @@ transfers_result(struct node *n, const struct volume_result *r)
 			continue;
 		if (r->kind == RESULT_DONE) {
 			t->job = 0;
-			if (str_empty(r->err))
+			if (t->fills != 0)
+				filled(n, t, r);
+			else if (str_empty(r->err))
 				round_done(n, t, r);
 			else
 				failed(n, t, r);

@@ -174,8 +174,9 @@ lacks_size(const struct node_volumes *v)
 		struct volume_fact f = v->gate.report.facts.v[i];
 
 		add_size(v, &f);
-		if (f.role == COPY_LIVE && f.kind == VOLUME_PLAIN &&
-		    !f.size_bytes.set)
+		if ((f.role == COPY_LIVE ||
+		     (f.role == COPY_POINT && f.complete)) &&
+		    f.kind == VOLUME_PLAIN && !f.size_bytes.set)
 			return true;
 	}
 	return false;

@@ -14,6 +14,7 @@
 #define TAG_CLUSTER "cluster="
 #define TAG_COPY "copy="
 #define TAG_LINEAGE "lineage="
+#define TAG_RUN "run="
 #define TAG_REPAIRED "repaired" /* by restic */
 /* Of claims: */
 #define TAG_FORMER "former="
@@ -50,6 +51,12 @@ uint64_t
 catalog_number(const struct backup_snapshot *s)
 {
 	return value_of(s, TAG_NUMBER);
+}
+
+const char *
+catalog_run(const struct backup_snapshot *s)
+{
+	return text_of(s, TAG_RUN);
 }
 
 bool
@@ -269,6 +276,8 @@ catalog_backup_tags(const struct catalog *c, struct arena *a)
 	if (o->cluster != 0)
 		tags = arena_printf(a, "%s,%s", tags,
 				    tags_of(o, catalog_next_number(c), a));
+	if (!str_empty(o->run))
+		tags = arena_printf(a, "%s," TAG_RUN "%s", tags, o->run);
 	if (!str_empty(o->lineage))
 		tags = arena_printf(a, "%s," TAG_COPY "%s," TAG_LINEAGE "%s",
 				    tags, o->copy, o->lineage);
@@ -282,6 +291,8 @@ static bool
 fits(const struct backup_order *o, const struct backup_snapshot *s)
 {
 	return str_starts(s->id, str_or(o->snapshot, "")) &&
+	       (o->verb != BACKUP_RESTORE || str_empty(o->run) ||
+		str_eq(catalog_run(s), o->run)) &&
 	       (o->at == 0 || s->time / NS_PER_S <= o->at / NS_PER_S) &&
 	       (o->kind != BACKUP_OF_IMAGE || strings_has(&s->tags, o->tag));
 }
@@ -363,10 +374,15 @@ check_choice(const struct catalog *c, const struct backup_snapshot *s,
 {
 	owned(arena_fini) struct arena a = { 0 };
 	const struct backup_order *o = c->order;
-	const bool is_latest = str_empty(o->snapshot) && o->at == 0;
+	const bool is_latest =
+		str_empty(o->snapshot) && o->at == 0 && str_empty(o->run);
 
 	if (s == NULL && (is_latest || c->backups.count == 0))
 		return err_set(e, -ENOENT, "the target has no backup of it");
+	if (s == NULL && !str_empty(o->run))
+		return err_set(e, -ENOENT,
+			       "it has no backup of the same instant as the "
+			       "first volume: choose an earlier one by --at");
 	if (s == NULL)
 		return err_set(e, -ENOENT,
 			       "no backup fits --at: the oldest is %s",

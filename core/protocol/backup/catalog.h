@@ -29,6 +29,8 @@ struct backup_snapshots {
 void catalog_sort(struct backup_snapshots *list); /* the oldest first */
 /* Returns 0 if s is NULL or has none. */
 uint64_t catalog_number(const struct backup_snapshot *s);
+/* Returns the run that has made s; "" for a backup of 0.3.0. */
+const char *catalog_run(const struct backup_snapshot *s);
 /* Returns whether a repair has removed some of its data. */
 bool catalog_is_partial(const struct backup_snapshot *s);
 

@@ -25,6 +25,8 @@ TYPE(backup_request, "BackupRequest",
 	STRING(as, "As", 5, OMIT),
 	STRING(snapshot, "Snapshot", 6, OMIT),
 	TIME(at, "At", 7, OMIT),
+	BOOL(together, "Together", 76, OMIT | SINCE(RELEASE_0_4)),
+	BOOL(alone, "Alone", 77, OMIT),
 	STRUCT(options, "Options", 75, OMIT, backup_options));
 #undef THIS
 
@@ -57,6 +59,7 @@ TYPE(backup_order, "BackupOrder",
 	U64(part, "Part", 25, 0),
 	U64(parts, "Parts", 26, 0),
 	BOOL(marks_copy, "MarksCopy", 28, 0),
+	STRING(run, "Run", 29, 0),
 	BOOL(probes, "Probes", 27, 0));
 #undef THIS
 
@@ -70,6 +73,7 @@ TYPE(backup_facts, "BackupFacts",
 	BOOL(is_taken, "Taken", 6, OMIT),
 	BOOL(is_damaged, "Damaged", 7, OMIT),
 	BOOL(is_partial, "Partial", 8, OMIT),
+	STRING(run, "Run", 10, OMIT),
 	STRING(version, "Version", 9, OMIT));
 #undef THIS
 /* clang-format on */

@@ -15,6 +15,8 @@ struct backup_request {
 	const char *on, *to, *as, *snapshot;
 	int64_t at;
 	struct backup_options options;
+	/* RESTORE of a volume that is backed up at one instant with others: */
+	bool together, alone;
 };
 #define BACKUP_PART_NEEDS_NAME                                                 \
 	"a part of a backup cannot replace a volume: give --as a new name"
@@ -72,6 +74,8 @@ struct backup_order {
 	uint64_t part, parts;
 	bool marks_copy; /* RESTORE: create COPY_COMPLETE in BACKUP_MARKS */
 	bool probes;	 /* SAVE: store and delete no backup */
+	/* The backups of one instant share it. RESTORE: empty for any. */
+	const char *run;
 };
 
 /* What a job has found, even if it has failed. */
@@ -81,6 +85,7 @@ struct backup_facts {
 	uint64_t part, parts;	     /* that it has read, sound or damaged */
 	bool is_taken, is_damaged, is_partial;
 	const char *version; /* of restic */
+	const char *run;     /* of the backup that it has restored */
 };
 extern const struct type backup_request_type, backup_order_type,
 	backup_facts_type;

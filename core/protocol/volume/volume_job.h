@@ -8,6 +8,7 @@
  *    PROBE    -> DONE       writes to the disk, and syncs
  *    RECEIVE  -> PROGRESS, any number; then DONE       one round of the order
  *    STANDBY, STILL         the same, for the orders of one group
+ *    FILL                   the same, for a VOLUME_FILL, SWAP or UNFILL
  *    CANCEL                 the job reports nothing more
  */
 #ifndef CORE_PROTOCOL_VOLUME_VOLUME_JOB_H
@@ -25,6 +26,7 @@ enum volume_job_kind {
 	JOB_STILL,
 	JOB_PROBE,
 	JOB_CANCEL,
+	JOB_FILL,
 };
 /* Which blocks of its copy a round reads from the disk, and compares. */
 enum volume_check {

@@ -12,13 +12,13 @@
 
 static const char *const role_words[] = { NULL,	    "live",    "incoming",
 					  "former", "deleted", "standby",
-					  "still" };
+					  "still",  "point" };
 static const struct enum_names copy_role_names = { role_words,
 						   ARRAY_LEN(role_words), 0 };
 static const char *const verb_words[] = {
-	NULL,	 "make",    "mark",    "retire", "revive", "drop",
-	"guard", "unguard", "seal",    "unseal", "offer",  "receive",
-	"pull",	 "keep",    "standby", "still",
+	NULL,	   "make",  "mark",   "retire", "revive",  "drop", "guard",
+	"unguard", "seal",  "unseal", "offer",	"receive", "pull", "keep",
+	"standby", "still", "fill",   "swap",	"unfill",
 };
 static const struct enum_names volume_verb_names = { verb_words,
 						     ARRAY_LEN(verb_words), 0 };
@@ -275,6 +275,14 @@ bool
 volume_fact_is(const struct volume_fact *f, const char *id, uint64_t epoch)
 {
 	return f != NULL && f->epoch == epoch && str_eq(f->id, id);
+}
+
+enum copy_role
+volume_order_mirror(const struct volume_order *o)
+{
+	if (o->verb == VOLUME_STANDBY)
+		return COPY_STANDBY;
+	return o->role == COPY_POINT ? COPY_POINT : COPY_STILL;
 }
 
 bool

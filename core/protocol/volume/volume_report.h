@@ -22,6 +22,7 @@ enum copy_role {
 	COPY_DELETED, /* only a note that a user removed it */
 	COPY_STANDBY, /* a recent state of another node's live copy */
 	COPY_STILL,   /* a state of this node's live copy, for a backup */
+	COPY_POINT,   /* the same for a restore point, with an ID of its own */
 };
 
 /* Containers write to a live copy only while peer promises not to take over. */
@@ -84,7 +85,9 @@ struct volume_work {
 	const char *what; /* the volume's ID, or the image */
 	/* The pull has ended, or further rounds would not get shorter. */
 	bool ready;
-	uint64_t round, done_bytes, total_bytes;
+	/* Of a fill: the verb that was carried out. */
+	uint64_t round;
+	uint64_t done_bytes, total_bytes;
 	const char *err;
 };
 
@@ -135,13 +138,19 @@ enum volume_verb {
 	/* All orders of one group are copied at one instant: */
 	VOLUME_STANDBY, /* keep a standby of peer's live copy */
 	VOLUME_STILL,	/* make a still copy, once; move is the group */
+	/* For the job in move, which fills a volume or folder from a snapshot:
+	 */
+	VOLUME_FILL,   /* make an incoming copy, or a folder beside the path */
+	VOLUME_SWAP,   /* put that folder in the place of the path */
+	VOLUME_UNFILL, /* delete that folder */
 };
 
 struct volume_order {
 	int verb;	  /* enum volume_verb */
 	const char *name; /* of the volume; PULL: of the image */
 	/* The copy that must be there; not for MAKE. RECEIVE: a former one to
-	 * begin with, if there is one. */
+	 * begin with, if there is one. FILL: the snapshot. STILL with the role
+	 * COPY_POINT: the live copy. */
 	int role;
 	const char *was_id;
 	uint64_t was_epoch;
@@ -152,9 +161,13 @@ struct volume_order {
 	const char *move;
 	const char *peer, *addr; /* a node's ID; RECEIVE: its "ip:port" */
 	/* RECEIVE: the source is sealed. KEEP: its tasks would wait for it.
-	 * RETIRE: a restore has filled the incoming copy, but not marked it. */
+	 * RETIRE: a restore has filled the incoming copy, but not marked it.
+	 * FILL: the snapshot itself becomes the copy. */
 	bool last;
-	const char *text;  /* KEEP: the service; PULL: X-Registry-Auth */
+	/* KEEP: the service. PULL: X-Registry-Auth. FILL: the path of a
+	 * snapshot without a role. SWAP: the path for the folder that gives
+	 * way. */
+	const char *text;
 	struct kvs labels; /* MAKE, REVIVE: for a copy without a description */
 	/* STANDBY: */
 	const char *group;
@@ -209,6 +222,8 @@ volume_report_standby(const struct volume_report *r, const char *id);
 const struct volume_guard *volume_fact_guard(const struct volume_fact *f,
 					     const char *peer, uint64_t number);
 
+/* Returns the role of the copy that a VOLUME_STANDBY or VOLUME_STILL writes. */
+enum copy_role volume_order_mirror(const struct volume_order *o);
 /* Returns whether f is a copy with this ID and epoch. f may be NULL. */
 bool volume_fact_is(const struct volume_fact *f, const char *id,
 		    uint64_t epoch);

@@ -33,6 +33,17 @@ backup_fetch(struct cli *cli, const struct parsed *p, struct buf *ret,
 	return r;
 }
 
+int64_t
+backup_restore_to(struct cli *cli, const struct parsed *p)
+{
+	struct backup_request r = { 0 };
+	struct err ignored;
+
+	(void)backup_read_at(cli, p, &r,
+			     &ignored); /* the fetch has checked it */
+	return r.snapshot != NULL ? RESTORE_TO_STATE : r.at;
+}
+
 static bool
 is_empty(struct cli *cli, const char *path)
 {

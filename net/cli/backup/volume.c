@@ -2,6 +2,7 @@
 #include "core/base/str.h"
 #include "net/cli/backup/jobs.h"
 #include "net/cli/rows.h"
+#include "net/cli/service/release.h"
 
 static int
 cmd_volume_backup(struct cli *cli, const struct parsed *p)
@@ -25,7 +26,9 @@ cmd_volume_restore(struct cli *cli, const struct parsed *p)
 				    flag_str(p, "to"),
 				    .as = flag_str(p, "as"),
 				    .options.salvages = flag_bool(p, "salvage"),
-				    .options.path = flag_str(p, "path") };
+				    .options.path = flag_str(p, "path"),
+				    .together = flag_bool(p, "together"),
+				    .alone = flag_bool(p, "alone") };
 	struct err e;
 
 	if (str_empty(r.volume) || (flag_given(p, "as") && str_empty(r.as)))
@@ -34,7 +37,11 @@ cmd_volume_restore(struct cli *cli, const struct parsed *p)
 	 */
 	if ((r.options.salvages || flag_given(p, "path")) && str_empty(r.as))
 		return cli_fail(cli, BACKUP_PART_NEEDS_NAME);
-	if (backup_read_at(cli, p, &r, &e) < 0)
+	if (r.together && (r.alone || !str_empty(r.as)))
+		return cli_fail(
+			cli, "--together cannot be used with --alone or --as");
+	if (backup_read_at(cli, p, &r, &e) < 0 ||
+	    release_check(cli, &backup_request_type, &r, &e) < 0)
 		return cli_fail_err(cli, &e);
 	if (str_empty(r.as) && cli->in_tty && !flag_bool(p, "force") &&
 	    !cli_confirm(cli,
@@ -55,6 +62,8 @@ static const struct flag backup_flags[] = {
 };
 
 static const struct flag restore_flags[] = {
+	FLAG("alone", 0, FLAG_BOOL,
+	     "Only this volume, though others are backed up with it"),
 	FLAG("as", 0, FLAG_STRING,
 	     "Make a new volume or folder, and leave the present one alone"),
 	BACKUP_AT,
@@ -68,6 +77,9 @@ static const struct flag restore_flags[] = {
 	     "With --as: keep the sound files of a damaged backup"),
 	FLAG("to", 0, FLAG_STRING,
 	     "Node for a new volume, or for one whose node is down"),
+	FLAG("together", 0, FLAG_BOOL,
+	     "Also the volumes that are backed up with it, to the same "
+	     "instant"),
 };
 
 const struct command volume_backup_commands[] = {

@@ -17,6 +17,8 @@ struct backup_source {
 /* Opens the backup of --restore and sends its content to the daemon. */
 int backup_upload(struct cli *cli, const struct parsed *p,
 		  struct backup_source *ret, struct err *e);
+/* Returns what --at asks for, as struct cluster's restored_to. */
+int64_t backup_restore_to(struct cli *cli, const struct parsed *p);
 /* These return enum cli_exit. The first is for the restored cluster. */
 int backup_finish(struct cli *cli, const struct parsed *p,
 		  const struct backup_source *from, const char *node_id);

@@ -39,9 +39,10 @@ read_pools(const struct parsed *p, struct arena *a)
 }
 
 static int
-init_body(const struct parsed *p, const char *backup, struct arena *a,
+init_body(struct cli *cli, const struct parsed *p, const char *backup,
 	  const char **ret, struct err *e)
 {
+	struct arena *a = &cli->arena;
 	struct join_options options;
 	int r = read_options(p, &options, e);
 	json_t *t;
@@ -63,6 +64,8 @@ init_body(const struct parsed *p, const char *backup, struct arena *a,
 		tree_set(t, "Restore", json_string(backup));
 		tree_set(t, "NewIdentity",
 			 json_boolean(flag_bool(p, "new-identity")));
+		tree_set(t, "RestoreTo",
+			 json_integer(backup_restore_to(cli, p)));
 	}
 	*ret = cluster_dump(t, a);
 	return r;
@@ -163,7 +166,7 @@ cluster_create(struct cli *cli, const struct parsed *p)
 	int rc = backup_upload(cli, p, &backup, &e);
 
 	if (rc == 0)
-		rc = init_body(p, backup.digest, a, &body, &e);
+		rc = init_body(cli, p, backup.digest, &body, &e);
 	if (rc != 0)
 		return fail_init(cli, &e);
 	rc = cluster_ask_started(cli, with_docker(cli, p, "/swarm/init"), body,

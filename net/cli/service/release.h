@@ -11,4 +11,8 @@ struct cli;
 int release_check(struct cli *cli, const struct type *t, const void *body,
 		  struct err *e);
 
+/* The same for a parameter of a request, which is named by its flag. */
+int release_check_flag(struct cli *cli, const char *flag,
+		       enum swarm_release needed, struct err *e);
+
 #endif

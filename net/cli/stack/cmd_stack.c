@@ -8,6 +8,7 @@
 #include "core/model/naming.h"
 #include "net/cli/format.h"
 #include "net/cli/rows.h"
+#include "net/cli/service/release.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/service/task.h"
 #include "net/cli/tree.h"
@@ -172,7 +173,8 @@ poll_removal(struct wait *w, struct err *e)
 }
 
 static int
-remove_stack(struct cli *cli, const char *name, bool detach, struct err *e)
+remove_stack(struct cli *cli, const struct parsed *p, const char *name,
+	     struct err *e)
 {
 	const char *see = arena_printf(&cli->arena, "swarm stack ps %s", name);
 	struct removal w = { { cli, poll_removal, see, .pause_ms = 200 },
@@ -183,6 +185,10 @@ remove_stack(struct cli *cli, const char *name, bool detach, struct err *e)
 	struct buf body = { 0 };
 	int rc = stack_check_name(name, e);
 
+	if (rc == 0 && flag_bool(p, "volumes")) {
+		path = cli_path(cli, path, "volumes", "true", NULL);
+		rc = release_check_flag(cli, "--volumes", RELEASE_0_4, e);
+	}
 	if (rc == 0)
 		rc = cli_ask(cli, "DELETE", path, NULL, &body, e);
 	if (rc == 0)
@@ -196,9 +202,13 @@ remove_stack(struct cli *cli, const char *name, bool detach, struct err *e)
 	for (uint32_t i = 0; i < answer.changes.count; i++)
 		fprintf(cli->out, "Removing %s %s\n", answer.changes.v[i].type,
 			cli_clean(&cli->arena, answer.changes.v[i].name));
+	for (uint32_t i = 0; i < answer.warnings.count; i++)
+		fprintf(cli->err, "%s\n",
+			cli_clean(&cli->arena, answer.warnings.v[i]));
 	if (rc != 0)
 		return cli_fail_err(cli, e);
-	return detach ? CLI_OK : wait_run(&w.wait, WAIT_BY_SIGNAL);
+	return flag_bool(p, "detach") ? CLI_OK
+				      : wait_run(&w.wait, WAIT_BY_SIGNAL);
 }
 
 static int
@@ -209,8 +219,7 @@ cmd_stack_rm(struct cli *cli, const struct parsed *p)
 	for (uint32_t i = 0; i < p->args.count; i++) {
 		struct err e = { 0 };
 
-		if (remove_stack(cli, p->args.v[i], flag_bool(p, "detach"),
-				 &e) != CLI_OK)
+		if (remove_stack(cli, p, p->args.v[i], &e) != CLI_OK)
 			rc = CLI_FAILED;
 	}
 	return rc;
@@ -230,9 +239,11 @@ const struct command stack_commands[] = {
 	{ "stack rm", "stack remove, stack down", "[OPTIONS] STACK [STACK...]",
 	  "Remove everything that stacks consist of, except volumes",
 	  "swarm stack rm --detach=false shop",
-	  FLAGS(PRESET(
-		  "detach", 'd', FLAG_BOOL, "true",
-		  "Return at once; =false waits until the tasks have ended")),
+	  FLAGS(PRESET("detach", 'd', FLAG_BOOL, "true",
+		       "Return at once; =false waits until the tasks have "
+		       "ended"),
+		FLAG("volumes", 0, FLAG_BOOL,
+		     "Of a preview: delete its copies of the data, too")),
 	  1, ARGS_MANY, 0, cmd_stack_rm },
 	{ "stack services", NULL, "[OPTIONS] [STACK]",
 	  "List a stack's services with their replicas and ports",

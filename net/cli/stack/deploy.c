@@ -9,6 +9,7 @@
 #include "net/cli/rows.h"
 #include "net/cli/service/image.h"
 #include "net/cli/service/release.h"
+#include "net/cli/stack/copy_wait.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/volume/warnings.h"
 
@@ -29,6 +30,28 @@ add_logins(struct stack *s, struct arena *a)
 	}
 }
 
+/* Returns NULL unless the flag is given. */
+static const char *
+snapshot_asked(const struct parsed *p)
+{
+	if (!flag_given(p, "snapshot"))
+		return NULL;
+	return flag_bool(p, "snapshot") ? "true" : "false";
+}
+
+static int
+check_data_flags(struct cli *cli, const struct parsed *p, struct err *e)
+{
+	if (flag_given(p, "data-from") && str_empty(flag_str(p, "data-from")))
+		return err_set(e, -EINVAL,
+			       "--data-from needs the name of a stack");
+	if (flag_given(p, "data-from"))
+		return release_check_flag(cli, "--data-from", RELEASE_0_4, e);
+	return flag_bool(p, "snapshot")
+		       ? release_check_flag(cli, "--snapshot", RELEASE_0_4, e)
+		       : 0;
+}
+
 static int
 send_stack(struct cli *cli, const struct parsed *p, const struct stack_files *f,
 	   bool dry_run, struct buf *ret_body, struct err *e)
@@ -37,14 +60,16 @@ send_stack(struct cli *cli, const struct parsed *p, const struct stack_files *f,
 	const char *path = arena_printf(&cli->arena, "/stacks/%s/deploy",
 					cli_escape(cli, s->name));
 	struct buf body = { 0 };
-	int r = release_check(cli, &stack_type, s, e);
+	int r = release_check(cli, &stack_type, s, e)
+			?: check_data_flags(cli, p, e);
 
 	if (r < 0)
 		return r;
 	path = cli_path(cli, path, "dry-run", dry_run ? "true" : NULL, "prune",
 			flag_bool(p, "prune") ? "true" : NULL, "message",
 			dry_run ? NULL : stack_message(p, f, &cli->arena),
-			NULL);
+			"snapshot", snapshot_asked(p), "data-from",
+			str_or(flag_str(p, "data-from"), NULL), NULL);
 	model_json_write(&stack_type, s, &body);
 	r = cli_ask(cli, "POST", path, buf_cstr(&body), ret_body, e);
 	mem_wipe(body.p, body.len); /* contains the secrets */
@@ -152,6 +177,35 @@ cmd_stack_diff(struct cli *cli, const struct parsed *p)
 	return rc == CLI_OK && stack_is_changed(&answer) ? CLI_DIFFERS : rc;
 }
 
+/* The tasks of the new version wait for these copies. */
+static int
+await_copies(struct cli *cli, const struct parsed *p, const char *name,
+	     const struct stack_answer *answer)
+{
+	struct copy_wait w = { answer->point,
+			       "the deployment is taken back, because its "
+			       "restore point has failed",
+			       arena_printf(&cli->arena, "swarm stack ps %s",
+					    name),
+			       flag_bool(p, "quiet") || flag_given(p, "format"),
+			       flag_ns(p, "timeout") };
+	struct point made = { 0 };
+	struct fill filled = { 0 };
+	const int rc =
+		str_empty(w.id) ? CLI_OK : copy_await_point(cli, &w, &made);
+
+	if (made.phase == POINT_READY)
+		stack_put_point(cli, &made);
+	if (made.phase == POINT_READY && !w.is_quiet)
+		fprintf(cli->out, "Restore point %s has the stack as it was\n",
+			point_name(&made, &cli->arena));
+	w.id = answer->fill;
+	w.failed = "the preview has not got its data";
+	return rc != CLI_OK || str_empty(w.id)
+		       ? rc
+		       : copy_await_fill(cli, &w, &filled);
+}
+
 static int
 cmd_stack_deploy(struct cli *cli, const struct parsed *p)
 {
@@ -178,7 +232,8 @@ cmd_stack_deploy(struct cli *cli, const struct parsed *p)
 	(void)fflush(cli->out);
 	if (rc != CLI_OK || flag_bool(p, "detach"))
 		return rc;
-	return stack_wait(cli, p, name, &answer);
+	return await_copies(cli, p, name, &answer)
+		       ?: stack_wait(cli, p, name, &answer);
 }
 
 static int
@@ -217,6 +272,9 @@ cmd_stack_config(struct cli *cli, const struct parsed *p)
 #define CHANGE_FLAGS \
 	FILE_FLAGS, \
 	CHANGE_FORMAT, \
+	TYPED("data-from", 0, FLAG_STRING, "stack", \
+	      "Make a preview on a copy of this stack's data, or of that of " \
+	      "STACK@POINT", NULL), \
 	FLAG("prune", 0, FLAG_BOOL, \
 	     "Remove the services, networks, secrets and configs that the " \
 	     "files no longer have"), \
@@ -224,6 +282,9 @@ cmd_stack_config(struct cli *cli, const struct parsed *p)
 	  "When to pin images to the digest that their tag has now: " \
 	  "\"always\", if the name \"changed\", or \"never\"", \
 	  0, resolve_check }, \
+	FLAG("snapshot", 0, FLAG_BOOL, \
+	     "Make a restore point before any task changes (default the " \
+	     "label swarm.point.on-deploy)"), \
 	FLAG("with-registry-auth", 0, FLAG_BOOL, \
 	     "Store your registry logins with the services, for the nodes " \
 	     "that pull their images")

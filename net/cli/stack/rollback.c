@@ -4,7 +4,9 @@
 #include "core/base/str.h"
 #include "net/cli/format.h"
 #include "net/cli/rows.h"
+#include "net/cli/stack/copy_wait.h"
 #include "net/cli/stack/stack.h"
+#include "net/cli/tree.h"
 
 /* A leader of release 0.3.0 would ignore --to, and go one step back. */
 static int
@@ -14,37 +16,48 @@ check_entry(struct cli *cli, const char *name, const char *to, struct err *e)
 	uint64_t number;
 
 	if (!str_to_u64(to, &number))
-		return err_set(
-			e, -EINVAL,
-			"--to needs a number of \"swarm stack history\"");
+		return err_set(e, -EINVAL,
+			       "--to needs a number of \"swarm stack "
+			       "history\"; a restore point needs --with-data");
 	return stack_ask_entry(cli, name, number, &ignored, e);
 }
 
+/* Returns enum cli_exit. */
 static int
-cmd_stack_rollback(struct cli *cli, const struct parsed *p)
+ask(struct cli *cli, const struct parsed *p, const char *name, const char *to,
+    bool dry_run, struct buf *ret_body, struct stack_answer *ret)
 {
-	const char *name, *path, *to = flag_str(p, "to");
-	bool dry_run = flag_bool(p, "dry-run");
-	owned(buf_fini) struct buf body = { 0 };
-	struct stack_answer answer = { 0 };
+	const char *path = arena_printf(
+		&cli->arena, "/stacks/%s/%s", cli_escape(cli, name),
+		flag_bool(p, "with-data") ? "restore" : "rollback");
 	struct err e = { 0 };
-	int rc = format_check(cli, flag_str(p, "format"));
 
-	if (rc != CLI_OK)
-		return rc;
-	if (stack_name(cli, p, &name, &e) < 0 ||
-	    (flag_given(p, "to") && check_entry(cli, name, to, &e) < 0))
-		return cli_fail_err(cli, &e);
-	path = arena_printf(&cli->arena, "/stacks/%s/rollback",
-			    cli_escape(cli, name));
 	path = cli_path(cli, path, "dry-run", dry_run ? "true" : NULL, "to",
 			str_or(to, NULL), "message",
 			str_or(flag_str(p, "message"), NULL), NULL);
-	if (cli_ask(cli, "POST", path, NULL, &body, &e) < 0 ||
-	    stack_read_answer(cli, &body, &answer, &e) < 0)
+	buf_clear(ret_body);
+	if (cli_ask(cli, "POST", path, NULL, ret_body, &e) < 0 ||
+	    stack_read_answer(cli, ret_body, ret, &e) < 0)
 		return cli_fail_err(cli, &e);
-	rc = stack_put_answer(cli, p, &body, &answer,
-			      dry_run ? stack_put_difference : stack_put_done);
+	return CLI_OK;
+}
+
+static int
+roll_back(struct cli *cli, const struct parsed *p, const char *name)
+{
+	const char *to = flag_str(p, "to");
+	const bool dry_run = flag_bool(p, "dry-run");
+	owned(buf_fini) struct buf body = { 0 };
+	struct stack_answer answer = { 0 };
+	struct err e = { 0 };
+	int rc;
+
+	if (flag_given(p, "to") && check_entry(cli, name, to, &e) < 0)
+		return cli_fail_err(cli, &e);
+	rc = ask(cli, p, name, to, dry_run, &body, &answer)
+		     ?: stack_put_answer(cli, p, &body, &answer,
+					 dry_run ? stack_put_difference
+						 : stack_put_done);
 	if (rc == CLI_OK && dry_run && stack_is_changed(&answer))
 		return CLI_DIFFERS;
 	if (rc != CLI_OK || dry_run || flag_bool(p, "detach"))
@@ -52,14 +65,144 @@ cmd_stack_rollback(struct cli *cli, const struct parsed *p)
 	return stack_wait(cli, p, name, &answer);
 }
 
+/* ---- with data ----------------------------------------------------------- */
+
+/* All tasks are new, and the services may be, too. */
+static int
+list_services(struct cli *cli, const char *name, struct stack_answer *to,
+	      struct err *e)
+{
+	struct arena *a = &cli->arena;
+	json_auto_t *all = NULL;
+	const char *filters = NULL;
+	const int r =
+		cli_filters(cli,
+			    stack_filters(cli, &(struct strings){ 0 }, name),
+			    &filters, e)
+			?: cli_get(cli,
+				   cli_path(cli, "/services", "filters",
+					    filters, NULL),
+				   &all, e);
+
+	for (size_t i = 0; i < json_array_size(all); i++)
+		*array_add(&to->changes, a) = (struct stack_change){
+			"service",
+			arena_strdup(a, tree_str(json_array_get(all, i),
+						 "Spec.Name")),
+			arena_strdup(a, tree_str(json_array_get(all, i), "ID")),
+			.action = STACK_UPDATE
+		};
+	return r;
+}
+
+static int
+await_return(struct cli *cli, const struct parsed *p, const char *name,
+	     const char *id)
+{
+	const struct copy_wait w = {
+		id, "the rollback has failed",
+		arena_printf(&cli->arena, "swarm stack history %s", name),
+		flag_bool(p, "quiet") || flag_given(p, "format"),
+		flag_ns(p, "timeout")
+	};
+	struct stack_answer then = { 0 };
+	struct fill done = { 0 };
+	struct err e = { 0 };
+	const int rc = copy_await_fill(cli, &w, &done);
+
+	if (rc != CLI_OK)
+		return rc;
+	if (!str_empty(done.undo))
+		fprintf(cli->err,
+			"To undo this: swarm stack rollback --with-data --to "
+			"%s %s\n",
+			cli_clean(&cli->arena, done.undo),
+			cli_clean(&cli->arena, name));
+	then.entry = done.entry;
+	if (list_services(cli, name, &then, &e) < 0)
+		return cli_fail_err(cli, &e);
+	return stack_wait(cli, p, name, &then);
+}
+
+/* What the user has agreed to is a certain point, not the newest of an entry.
+ */
+static int
+roll_back_data(struct cli *cli, const struct parsed *p, const char *name)
+{
+	const bool dry_run = flag_bool(p, "dry-run");
+	const bool asks = !dry_run && cli->in_tty && !flag_bool(p, "force");
+	owned(buf_fini) struct buf body = { 0 };
+	struct stack_answer answer = { 0 };
+	int rc = ask(cli, p, name, flag_str(p, "to"), dry_run || asks, &body,
+		     &answer)
+			 ?: stack_put_answer(cli, p, &body, &answer,
+					     stack_put_difference);
+
+	if (rc != CLI_OK || dry_run)
+		return rc ?: CLI_DIFFERS;
+	if (asks &&
+	    !cli_confirm(cli,
+			 arena_printf(&cli->arena,
+				      "This returns to restore point %s.",
+				      cli_clean(&cli->arena, answer.point))))
+		return cli_fail(cli, "Nothing was changed.");
+	if (asks)
+		rc = ask(cli, p, name, answer.point, false, &body, &answer);
+	return rc != CLI_OK || flag_bool(p, "detach")
+		       ? rc
+		       : await_return(cli, p, name, answer.fill);
+}
+
+static int
+cancel(struct cli *cli, const char *name)
+{
+	owned(buf_fini) struct buf body = { 0 };
+	struct err e = { 0 };
+
+	if (cli_ask(cli, "DELETE",
+		    arena_printf(&cli->arena, "/fills/%s",
+				 cli_escape(cli, name)),
+		    NULL, &body, &e) < 0)
+		return cli_fail_err(cli, &e);
+	return CLI_OK;
+}
+
+static int
+cmd_stack_rollback(struct cli *cli, const struct parsed *p)
+{
+	const int rc = format_check(cli, flag_str(p, "format"));
+	struct err e = { 0 };
+	const char *name;
+
+	if (rc != CLI_OK)
+		return rc;
+	if (flag_given(p, "to") && str_empty(flag_str(p, "to")))
+		return cli_fail(
+			cli, "--to needs a number of \"swarm stack history\"");
+	if (stack_name(cli, p, &name, &e) < 0)
+		return cli_fail_err(cli, &e);
+	if (flag_bool(p, "cancel"))
+		return cancel(cli, name);
+	return (flag_bool(p, "with-data") ? roll_back_data : roll_back)(cli, p,
+									name);
+}
+
 static const struct flag rollback_flags[] = {
+	FLAG("cancel", 0, FLAG_BOOL,
+	     "End a rollback that still copies its data"),
+	FLAG("force", 'f', FLAG_BOOL,
+	     "With --with-data: do not ask on a terminal"),
 	CHANGE_FORMAT,
 	FLAG("message", 'm', FLAG_STRING,
 	     "Text for the stack's history (default where it goes back to)"),
 	TYPED("to", 0, FLAG_STRING, "number",
-	      "Entry of 'swarm stack history' to return to (default the last "
-	      "one that worked)",
+	      "Entry of 'swarm stack history' to return to, or with "
+	      "--with-data "
+	      "a restore point (default the last entry that worked)",
 	      NULL),
+	FLAG("with-data", 0, FLAG_BOOL,
+	     "Set volumes and folders back, too, to the newest restore point "
+	     "of that entry"),
 	WAIT_FLAGS,
 };
 

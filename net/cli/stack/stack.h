@@ -73,6 +73,13 @@ const char *stack_message(const struct parsed *p, const struct stack_files *f,
 int stack_ask_entry(struct cli *cli, const char *stack, uint64_t number,
 		    struct stack_entry *ret, struct err *e);
 
+/* ---- point.c ---- */
+
+/* Says on stderr in which ways the point is not the whole stack at one instant.
+ */
+struct point;
+void stack_put_point(struct cli *cli, const struct point *p);
+
 /* ---- site.c ---- */
 
 /* Describes this computer and the stack's services for compose_input. */

@@ -49,6 +49,8 @@ work(const char *dir, const struct volume_job *job, struct arena *a,
 	case JOB_STANDBY:
 	case JOB_STILL:
 		return volume_receive(dir, job, ret, e);
+	case JOB_FILL:
+		return volume_fill(dir, job, a, e);
 	default:
 		return err_set(e, -EINVAL, "unknown job");
 	}

@@ -41,6 +41,10 @@ enum volume_verdict {
 int volume_receive(const char *dir, const struct volume_job *job,
 		   struct volume_result *ret, struct err *e);
 
+/* volume_fill.c: does a JOB_FILL, and confines this process. */
+int volume_fill(const char *dir, const struct volume_job *job, struct arena *a,
+		struct err *e);
+
 /* volume_sender.c: serves one round of the orders of a JOB_STILL, and confines
  * this process. */
 int volume_send_still(const char *dir, const struct volume_orders *orders,

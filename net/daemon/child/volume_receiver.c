@@ -178,13 +178,7 @@ take_lineage(struct round *w, size_t at, int dir, struct err *e)
 static int
 complete(struct round *w, struct err *e)
 {
-	int r = take_lineage(w, 0, w->dir, e);
-
-	if (r == 0)
-		r = fs_write_synced_at(w->dir, COPY_COMPLETE, "", 0, e);
-	if (r == 0 && fsync(w->dir) < 0)
-		r = err_set(e, -errno, "cannot sync: %s", strerror(errno));
-	return r;
+	return take_lineage(w, 0, w->dir, e) ?: copies_complete(w->dir, e);
 }
 
 static int

@@ -248,12 +248,15 @@ volume_send_still(const char *dir, const struct volume_orders *orders,
 	w->config.is_local = true;
 	for (uint32_t i = 0; r >= 0 && i < orders->all.count; i++) {
 		struct volume_order o = orders->all.v[i];
+		const struct volume_fact copy = { volume_order_mirror(&o),
+						  .id = o.id };
 
-		o.was_id = o.id;
-		o.was_epoch = o.epoch;
+		if (copy.role == COPY_STILL) {
+			o.was_id = o.id;
+			o.was_epoch = o.epoch;
+		}
 		o.peer = "here";
-		r = add_volume(w, &o, false,
-			       &(struct volume_fact){ COPY_STILL, .id = o.id });
+		r = add_volume(w, &o, false, &copy);
 	}
 	return r < 0 ? answer(s, VOLUME_REFUSED, w->e.msg) : run(w, true);
 }

@@ -5,6 +5,7 @@
 #include "core/manager/homes/source.h"
 #include "core/protocol/volume/tracking.h"
 #include "test/sim/data/data.h"
+#include "test/sim/point/point.h"
 
 struct copy *
 copies_get(struct host *h, uint64_t inode)
@@ -196,6 +197,7 @@ drop(struct host *h, struct copy *c)
 {
 	if (c->fact.role == COPY_LIVE)
 		return "only a user deletes a live copy";
+	point_check_drop(h, c);
 	rules_destroy(h, c);
 	copies_remove(h, c);
 	return NULL;

@@ -9,6 +9,7 @@
 #include "core/node/node_impl.h"
 #include "core/protocol/volume/tracking.h"
 #include "test/sim/data/data.h"
+#include "test/sim/point/point.h"
 
 #define NO_ROUNDS_S 100
 #define ROUND_STEPS 3 /* on average, each with a report */
@@ -399,23 +400,25 @@ open_standbys(struct job *j)
 			copies_standby(j->h, &j->job.orders.all.v[i])->inode;
 }
 
-/* ---- still copies, for a backup ------------------------------------------ */
+/* ---- still copies, for a backup or a point ------------------------------- */
 
 /* A folder's copy has no name. */
 static bool
 copy_still(struct job *j, const struct volume_order *o)
 {
 	const bool is_folder = o->name[0] == '/';
-	struct copy *to = copies_find(j->h, COPY_STILL, o->id, 0);
+	const enum copy_role role = volume_order_mirror(o);
+	struct copy *to = copies_find(j->h, role, o->id, 0);
 	const struct copy *from;
 
 	if (to == NULL)
-		to = copies_add(
-			j->h, (struct volume_fact){ COPY_STILL,
-						    is_folder ? NULL : o->name,
-						    o->id, .epoch = o->epoch });
+		to = copies_add(j->h, (struct volume_fact){
+					      role, is_folder ? NULL : o->name,
+					      o->id, .epoch = o->epoch });
 	from = is_folder ? copies_live(j->h, o->name)
-			 : copies_find(j->h, COPY_LIVE, o->id, o->epoch);
+	       : role == COPY_POINT
+		       ? copies_find(j->h, COPY_LIVE, o->was_id, o->was_epoch)
+		       : copies_find(j->h, COPY_LIVE, o->id, o->epoch);
 	to->fact.move = NULL;
 	if (from == NULL || chance(j->h->w, 20))
 		return false;
@@ -427,6 +430,7 @@ copy_still(struct job *j, const struct volume_order *o)
 	to->fact.epoch = o->epoch;
 	to->fact.complete = true;
 	to->fact.move = data_keep(j->h->w, o->move);
+	point_note_snapshot(j->h->w, to);
 	return true;
 }
 
@@ -441,6 +445,38 @@ copy_stills(struct job *j)
 			return;
 		}
 	then(j, report);
+}
+
+/* ---- fills of volumes ---------------------------------------------------- */
+
+static void
+fill(struct job *j)
+{
+	const struct volume_order *o = &j->job.orders.all.v[0];
+	const struct copy *from =
+		copies_find(j->h, (enum copy_role)o->role, o->was_id,
+			    o->role == COPY_POINT ? 0 : o->was_epoch);
+	struct copy *to = copies_get(j->h, j->to);
+
+	if (from == NULL || to == NULL || chance(j->h->w, 20)) {
+		fail(j, "its snapshot cannot be read", false);
+		return;
+	}
+	to->files = from->files;
+	then(j, complete);
+}
+
+static void
+begin_fill(struct job *j)
+{
+	struct volume_order o = j->job.orders.all.v[0];
+	struct copy *to;
+
+	o.was_epoch = 0; /* it never begins with a former copy */
+	to = copies_incoming(j->h, &o);
+	j->to = to->inode;
+	to->files.torn |= !to->fact.complete;
+	then(j, to->fact.complete ? report : fill);
 }
 
 /* ---- the daemon's side --------------------------------------------------- */
@@ -499,6 +535,8 @@ data_take_job(struct host *h, const struct volume_job *job)
 		then(j, probe);
 	else if (job->kind == JOB_STILL)
 		then(j, copy_stills);
+	else if (job->kind == JOB_FILL)
+		then(j, begin_fill);
 	else if (job->kind == JOB_RECEIVE || job->kind == JOB_STANDBY)
 		then(j, connect_to_source);
 	else

@@ -11,6 +11,7 @@
 #include "core/model/naming.h"
 #include "core/node/node_impl.h"
 #include "test/sim/data/data.h"
+#include "test/sim/point/point.h"
 #include "core/model/status.h"
 
 struct rest {
@@ -285,6 +286,8 @@ copy_rest(const struct rest *r, const struct host *h,
 		 (int)f->epoch, str_or(f->move, "-"));
 	if (o != NULL && f->role == COPY_STILL && str_eq(o->node_id, node))
 		return NULL;
+	if (f->role == COPY_POINT)
+		return point_has_copy(r->st, f) ? NULL : r->why;
 	if (o == NULL || !str_empty(f->move) || f->role == COPY_DELETED)
 		return r->why;
 	if (f->role == COPY_STANDBY)

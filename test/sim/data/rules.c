@@ -8,6 +8,7 @@
 #include "core/node/node_impl.h"
 #include "test/sim/backup/hooks.h"
 #include "test/sim/data/data.h"
+#include "test/sim/point/point.h"
 #include "core/codec/strings.h"
 
 struct turns *
@@ -173,6 +174,7 @@ rules_start(struct host *h, const struct container *c, const struct mounted *m)
 			   c->task_id, m->name);
 	check_one_writer(h, c, m);
 	backup_check_start(h, c, m->name);
+	point_check_start(h, c, m);
 	if (counts)
 		check_files(h, c, m, l);
 	rules_write(h, c, m);

@@ -6,9 +6,11 @@
 #include "core/protocol/volume/protection.h"
 #include "test/sim/backup/hooks.h"
 #include "test/sim/data/data.h"
+#include "test/sim/point/point.h"
 
 #define SLOT_TEMPLATE "{{.Task.Slot}}"
-#define RELATED 8 /* the last ones, which need WITH_FOLLOWERS */
+#define ONE_HOME 6 /* the first ones, whose volumes exist once */
+#define RELATED 8  /* the last ones, which need WITH_FOLLOWERS */
 
 /* Only the constraints of "here" and "there" keep services apart. */
 const struct data_service data_services[] = {
@@ -52,6 +54,8 @@ services_any(struct world *w)
 {
 	size_t plain = data_service_count - RELATED;
 
+	if (sim_has(w, WITH_POINTS))
+		return &data_services[dice(w, ONE_HOME)];
 	if (sim_has(w, WITH_FOLLOWERS) && dice(w, 4) != 0)
 		return &data_services[plain + dice(w, RELATED)];
 	return &data_services[dice(w, plain)];
@@ -199,7 +203,7 @@ services_spec(struct world *w, const struct data_service *d, struct arena *a)
 				     : "";
 
 	if (d->habit != HABIT_GLOBAL)
-		labels = backup_labels(w, labels, a);
+		labels = point_labels(w, backup_labels(w, labels, a), a);
 	return arena_printf(
 		a,
 		"{\"Name\":\"%s\",\"Labels\":{%s},\"TaskTemplate\":{"

@@ -8,6 +8,7 @@
 #include "core/rollout/advance.h"
 #include "test/sim/backup/hooks.h"
 #include "test/sim/data/data.h"
+#include "test/sim/point/point.h"
 #include "core/codec/strings.h"
 #include "core/manager/node_grace.h"
 
@@ -427,6 +428,7 @@ tables_check(struct host *h, uint64_t index, const struct changes *all)
 	if (index <= h->w->data->index)
 		return;
 	h->w->data->index = index;
+	point_check_changes(h, index, all);
 	for (size_t i = 0; i < all->count; i++) {
 		const struct change *c = &all->v[i];
 

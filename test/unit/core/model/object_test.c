@@ -107,6 +107,10 @@ T(types_keep_their_numbers_and_names)
 		{ 18, OBJECT_ISSUER, "issuer" },
 		{ 19, OBJECT_ADDRESS, "address" },
 		{ 20, OBJECT_ROLLOUT, "rollout" },
+		{ 21, OBJECT_ENTRY, "entry" },
+		{ 22, OBJECT_POINT, "point" },
+		{ 23, OBJECT_FILL, "fill" },
+		{ 24, OBJECT_DRILL, "drill" },
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {

@@ -214,6 +214,8 @@ static const char *const of_0_4[] = {
 	"Node.FailedChecks", "ProxyStatus.Hung",
 	/* Its proxy may refuse such URLs. */
 	"ProxySettings.TakesRawURLs",
+	/* Its leader keeps no history. */
+	"Request.Login", "Request.Caller",
 	"",
 };
 
@@ -255,9 +257,10 @@ static const char *const words[] = {
 	"http h2c https",
 	/* upgrade_needs() knows the last three. */
 	"json slack ntfy google-chat discord teams",
-	"live incoming former deleted standby still",
+	/* "point" and the last three verbs are only for nodes with 0.4.0. */
+	"live incoming former deleted standby still point",
 	("make mark retire revive drop guard unguard seal unseal offer "
-	 "receive pull keep standby still"),
+	 "receive pull keep standby still fill swap unfill"),
 	"move empty abandon promote failover restore",
 	"nearly full full",
 	"new found arriving there",
@@ -359,8 +362,10 @@ T(each_field_has_a_decision)
 T(each_type_names_the_release_that_brought_it)
 {
 	for (enum object_type t = OBJECT_REGISTRY; t < OBJECT_TYPE_COUNT; t++)
-		EQ(object_traits(t)->since,
-		   t <= OBJECT_CONTENT ? RELEASE_0_2 : RELEASE_0_3);
+		EQ(object_traits(t)->since, t <= OBJECT_CONTENT ? RELEASE_0_2
+					    : t <= OBJECT_ROLLOUT
+						    ? RELEASE_0_3
+						    : RELEASE_0_4);
 }
 
 T(a_field_without_a_decision_is_found)

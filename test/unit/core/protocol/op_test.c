@@ -180,6 +180,17 @@ T(numbers_never_change)
 		"GET /routes/logs",
 		"GET /swarm/images",
 		"POST /swarm/images/{id}/update",
+		"GET /stacks/{id}/history",
+		"GET /points",
+		"POST /stacks/{id}/points",
+		"DELETE /points/{id}",
+		"POST /stacks/{id}/restore",
+		"POST /swarm/volumes/clone",
+		"GET /fills/{id}",
+		"DELETE /fills/{id}",
+		"GET /drills",
+		"POST /stacks/{id}/drill",
+		"DELETE /stacks/{id}/drill",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(routes); i++)

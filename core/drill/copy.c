@@ -1,0 +1,485 @@
+/* copy.c - makes the stack of a drill from the real one, deploys it, and
+ * removes it. */
+#include <errno.h>
+#include <string.h>
+
+#include "core/api/stack/stack.h"
+#include "core/base/str.h"
+#include "core/base/time_text.h"
+#include "core/codec/strings.h"
+#include "core/drill/drills.h"
+#include "core/manager/update/revision.h"
+#include "core/model/cert_labels.h"
+#include "core/model/image/pin.h"
+#include "core/model/naming.h"
+#include "core/model/schedule.h"
+#include "core/model/text.h"
+
+#define MEMORY_MIN (INT64_C(128) << 20) /* of a service without a limit */
+#define MEMORY_SPARED_PERCENT 10
+#define CPU_SHARES 256 /* a quarter of the usual weight */
+#define OOM_SCORE 1000 /* the kernel kills it first */
+#define NETWORK "default"
+
+struct maker {
+	struct homes_view *v;
+	const struct drill *d;
+	struct arena *a;
+	const char *name; /* of the copy */
+	struct stack *stack;
+	struct strings nodes; /* of each of its services */
+};
+
+/* ---- networks ------------------------------------------------------------ */
+
+static struct kvs
+stack_label(const struct maker *w, const struct kvs *labels)
+{
+	return kvs_with(labels, w->a, STACK_LABEL, w->name);
+}
+
+static const char *
+need_network(struct maker *w, const char *real_name)
+{
+	const char *name = data_rename(real_name, w->d->stack, w->name, w->a);
+
+	for (uint32_t i = 0; i < w->stack->networks.count; i++)
+		if (str_eq(w->stack->networks.v[i].name, name))
+			return name;
+	*array_push(&w->stack->networks, w->a) = (struct network_body){
+		name, "overlay", .internal = true,
+		.labels = stack_label(w, &(struct kvs){ 0 })
+	};
+	return name;
+}
+
+/* Its peers may call it by its whole name, or by that of its container. */
+static void
+attach(struct maker *w, struct task_spec *t, const struct service *real,
+       struct network_attachment_config at)
+{
+	const char *container = kvs_get(&real->spec.task.container->labels,
+					LABEL_CONTAINER_NAME);
+
+	for (uint32_t i = 0; i < t->networks.count; i++)
+		if (str_eq(t->networks.v[i].target, at.target))
+			return;
+	at.address = at.virtual_ip = NULL;
+	at.aliases = strings_copy(&at.aliases, w->a);
+	strings_add(&at.aliases, w->a, real->spec.name);
+	if (!str_empty(container))
+		strings_add(&at.aliases, w->a, container);
+	*array_push(&t->networks, w->a) = at;
+}
+
+static void
+close_networks(struct maker *w, struct task_spec *t, const struct service *real)
+{
+	const struct task_spec was = *t;
+
+	t->networks.v = NULL;
+	t->networks.count = 0;
+	for (uint32_t i = 0; i < was.networks.count; i++) {
+		struct network_attachment_config at = was.networks.v[i];
+		const struct network *n = state_get(w->v->state, OBJECT_NETWORK,
+						    str_or(at.target, ""));
+
+		if (n != NULL && str_eq(n->driver, "null")) {
+			if (!str_empty(at.service))
+				at.service = data_rename(
+					at.service, w->d->stack, w->name, w->a);
+			*array_push(&t->networks, w->a) = at;
+			continue;
+		}
+		if (n != NULL && !str_eq(n->driver, "overlay"))
+			at = (struct network_attachment_config){ 0 };
+		at.target = need_network(
+			w, n != NULL && str_eq(n->driver, "overlay") ? n->name
+								     : NETWORK);
+		attach(w, t, real, at);
+	}
+	if (t->networks.count == 0)
+		attach(w, t, real,
+		       (struct network_attachment_config){
+			       .target = need_network(w, NETWORK) });
+}
+
+/* ---- data ---------------------------------------------------------------- */
+
+static const struct drill_volume *
+volume_at(const struct maker *w, const char *service, const char *target)
+{
+	for (uint32_t i = 0; i < w->d->volumes.count; i++) {
+		const struct snapshot *s = &w->d->volumes.v[i].of;
+
+		for (uint32_t k = 0; k < s->uses.count; k++)
+			if (str_eq(s->uses.v[k].service, service) &&
+			    s->uses.v[k].slot <= 1 &&
+			    str_eq(path_clean(str_or(s->uses.v[k].target, ""),
+					      w->a),
+				   path_clean(target, w->a)))
+				return &w->d->volumes.v[i];
+	}
+	return NULL;
+}
+
+/* Returns the restored folder that contains the path, or NULL. */
+static const struct drill_volume *
+folder_with(const struct maker *w, const char *path)
+{
+	for (uint32_t i = 0; i < w->d->volumes.count; i++)
+		if (str_starts(path, arena_printf(w->a, "%s/",
+						  w->d->volumes.v[i].of.name)))
+			return &w->d->volumes.v[i];
+	return NULL;
+}
+
+/* Returns false if the copy does without the mount. What it would write to a
+ * host, or to a volume that was not restored, ends with its task. */
+static bool
+close_mount(struct maker *w, const struct service *real, struct mount *m)
+{
+	const char *source = str_or(m->source, "");
+	const struct drill_volume *x = volume_at(w, real->spec.name, m->target);
+	const char *part = m->volume != NULL ? m->volume->subpath : NULL;
+
+	if (m->type == MOUNT_BIND && str_ends(source, ".sock"))
+		return false;
+	if (x == NULL && m->type == MOUNT_BIND &&
+	    (x = folder_with(w, source)) != NULL)
+		part = source + strlen(x->of.name) + 1;
+	if (x == NULL && (m->read_only || m->type == MOUNT_TMPFS))
+		return true;
+	if (x == NULL && m->type == MOUNT_BIND) {
+		m->read_only = true;
+		return true;
+	}
+	*m = (struct mount){ MOUNT_VOLUME, x != NULL ? x->name : NULL,
+			     m->target, .read_only = m->read_only };
+	if (x != NULL && !str_empty(part))
+		m->volume = arena_dup(
+			w->a, &(struct volume_options){ .subpath = part },
+			sizeof(*m->volume));
+	return true;
+}
+
+static bool
+has_mount_at(const struct container_spec *c, const char *path, struct arena *a)
+{
+	for (uint32_t i = 0; i < c->mounts.count; i++)
+		if (str_eq(path_clean(c->mounts.v[i].target, a), path))
+			return true;
+	return false;
+}
+
+static void
+close_mounts(struct maker *w, struct container_spec *c,
+	     const struct service *real)
+{
+	uint32_t kept = 0;
+
+	for (uint32_t i = 0; i < real->unnamed.count; i++)
+		if (!has_mount_at(c, real->unnamed.v[i], w->a))
+			*array_add(&c->mounts, w->a) =
+				(struct mount){ MOUNT_VOLUME,
+						.target = real->unnamed.v[i] };
+	for (uint32_t i = 0; i < c->mounts.count; i++)
+		if (close_mount(w, real, &c->mounts.v[i]))
+			c->mounts.v[kept++] = c->mounts.v[i];
+	c->mounts.count = kept;
+}
+
+/* ---- services ------------------------------------------------------------ */
+
+/* That of its data, or else that of a real task, which has the files that it
+ * reads. NULL: any. */
+static const char *
+node_for(const struct maker *w, const struct service *real)
+{
+	const struct task_span all =
+		state_tasks_of_service(w->v->state, real->head.id);
+	const struct task *best = NULL;
+
+	for (uint32_t i = 0; i < w->d->volumes.count; i++) {
+		const struct snapshot *s = &w->d->volumes.v[i].of;
+
+		for (uint32_t k = 0; k < s->uses.count; k++)
+			if (str_eq(s->uses.v[k].service, real->spec.name))
+				return s->node_id;
+	}
+	for (size_t i = 0; i < all.count; i++) {
+		const struct node_object *n =
+			homes_node(w->v, all.v[i]->node_id);
+
+		if (n != NULL && n->status.state == NODE_READY &&
+		    (best == NULL || (all.v[i]->slot == best->slot &&
+				      all.v[i]->head.made > best->head.made)))
+			best = all.v[i];
+	}
+	return best != NULL ? best->node_id : w->v->m->node_id;
+}
+
+static void
+run_once(struct maker *w, struct service_spec *spec, const char *node_id)
+{
+	const bool is_job = mode_is_job(mode_of(spec));
+	const bool is_off =
+		mode_of(spec) == MODE_REPLICATED && service_replicas(spec) == 0;
+	struct placement *place = arena_alloc(w->a, sizeof(*place));
+
+	spec->mode = (struct service_mode){ 0 };
+	if (is_job) {
+		spec->mode.replicated_job =
+			arena_alloc(w->a, sizeof(struct replicated_job_mode));
+	} else {
+		spec->mode.replicated =
+			arena_alloc(w->a, sizeof(struct replicated_mode));
+		spec->mode.replicated->replicas =
+			(struct opt_u64){ true, !is_off };
+	}
+	strings_add(&place->constraints, w->a,
+		    arena_printf(w->a, "node.id==%s", node_id));
+	spec->task.placement = place;
+}
+
+/* Of swarm's settings, only these stay. */
+static struct kvs
+labels_for(const struct maker *w, const struct kvs *real)
+{
+	static const char *const kept[] = { LABEL_DRILL_CHECK, LABEL_CERTS,
+					    STACK_MEANING_LABEL,
+					    STACK_DEPENDS_LABEL };
+	struct kvs ret = stack_label(w, &(struct kvs){ 0 });
+
+	for (size_t i = 0; i < ARRAY_LEN(kept); i++)
+		if (kvs_get(real, kept[i]) != NULL)
+			ret = kvs_with(&ret, w->a, kept[i],
+				       kvs_get(real, kept[i]));
+	ret = kvs_with(&ret, w->a, LABEL_EPHEMERAL, "all");
+	return kvs_with(&ret, w->a, LABEL_DRILL_OF, w->d->stack);
+}
+
+/* Without the real labels, no proxy that reads them sends it a request. */
+static void
+add_service(struct maker *w, const struct service *real)
+{
+	struct stack_service *to = array_push(&w->stack->services, w->a);
+	const struct host_config *h = host_config_of(real->spec.task.container);
+	struct service_spec *spec = &to->spec;
+	struct container_spec *c;
+
+	*to = (struct stack_service){ .registry_auth = real->registry_auth };
+	model_copy(&service_spec_type, &real->spec, w->a, spec);
+	c = spec->task.container;
+	spec->name = data_rename(real->spec.name, w->d->stack, w->name, w->a);
+	spec->labels = labels_for(w, &real->spec.labels);
+	if (spec->endpoint != NULL)
+		*spec->endpoint =
+			(struct endpoint_spec){ .mode = spec->endpoint->mode };
+	spec->task.log_driver =
+		arena_dup(w->a, &(struct driver){ .name = "json-file" },
+			  sizeof(struct driver));
+	c->labels = stack_label(w, &(struct kvs){ 0 });
+	c->oom_score_adj = OOM_SCORE;
+	c->host = arena_dup(
+		w->a,
+		&(struct host_config){ .cpu_shares = CPU_SHARES,
+				       .cpuset_cpus = h->cpuset_cpus },
+		sizeof(*c->host));
+	close_mounts(w, c, real);
+	close_networks(w, &spec->task, real);
+	*array_push(&w->nodes, w->a) = node_for(w, real);
+	run_once(w, spec, w->nodes.v[w->nodes.count - 1]);
+	preview_unprotect(spec, w->a);
+}
+
+/* ---- memory -------------------------------------------------------------- */
+
+static int64_t
+limit_of(const struct service_spec *spec)
+{
+	const struct resource_requirements *r = spec->task.resources;
+
+	return r != NULL && r->limits != NULL ? r->limits->memory_bytes : 0;
+}
+
+static void
+set_limit(struct maker *w, struct service_spec *spec, int64_t bytes)
+{
+	struct resource_requirements *r = arena_alloc(w->a, sizeof(*r));
+
+	r->limits = arena_alloc(w->a, sizeof(*r->limits));
+	if (spec->task.resources != NULL &&
+	    spec->task.resources->limits != NULL)
+		*r->limits = *spec->task.resources->limits;
+	r->limits->memory_bytes = bytes;
+	spec->task.resources = r;
+}
+
+/* The services without a limit share what the others leave. */
+static int
+share_memory(struct maker *w, const struct node_object *n, struct err *e)
+{
+	const int64_t total = n->description.resources.memory_bytes;
+	char text[TIME_TEXT_MAX];
+	struct node_usage u = { 0 };
+	int64_t left, open = 0;
+
+	(void)controllers_usage_of(w->v->m, n->head.id,
+				   &u); /* or none is known */
+	left = total - total / 100 * MEMORY_SPARED_PERCENT -
+	       (int64_t)u.memory_bytes;
+	for (uint32_t i = 0; i < w->nodes.count; i++) {
+		if (!str_eq(w->nodes.v[i], n->head.id))
+			continue;
+		left -= limit_of(&w->stack->services.v[i].spec);
+		open += limit_of(&w->stack->services.v[i].spec) == 0;
+	}
+	size_human((uint64_t)(open * MEMORY_MIN - left), text);
+	if (left < open * MEMORY_MIN)
+		return err_set(
+			e, -ENOMEM,
+			"%s lacks %s of free memory for a second copy of the "
+			"stack: free that, or lower the services' limits",
+			node_name(n), text);
+	for (uint32_t i = 0; i < w->nodes.count; i++) {
+		struct service_spec *spec = &w->stack->services.v[i].spec;
+
+		if (str_eq(w->nodes.v[i], n->head.id))
+			set_limit(w, spec,
+				  limit_of(spec) ?: left / (open ?: 1));
+	}
+	return 0;
+}
+
+int
+copy_make(struct homes_view *v, const struct drill *d, struct stack *ret,
+	  struct kvs *ret_pins, struct err *e)
+{
+	struct maker w = { v, d, &v->arena,
+			   drill_stack_name(d->stack, &v->arena),
+			   .stack = ret };
+
+	*ret = (struct stack){ .name = w.name };
+	*ret_pins = (struct kvs){ 0 };
+	state_each (struct service, s, v->state, OBJECT_SERVICE) {
+		const struct image_pin *pin;
+
+		if (!str_eq(stack_of(&s->head), d->stack) ||
+		    schedule_of(&s->spec, NULL))
+			continue;
+		add_service(&w, s);
+		pin = revision_pinned(v->state, s).pin;
+		if (pin != NULL)
+			*ret_pins = image_pin_write(
+				ret_pins, s->spec.task.container->image, pin,
+				w.a);
+	}
+	if (ret->services.count == 0)
+		return err_set(e, -ENOENT, "stack %s has no service to start",
+			       d->stack);
+	state_each (struct node_object, n, v->state, OBJECT_NODE)
+		if (strings_has(&w.nodes, n->head.id) &&
+		    share_memory(&w, n, e) < 0)
+			return -ENOMEM;
+	return 0;
+}
+
+/* ---- the part ------------------------------------------------------------ */
+
+static void
+ask(struct feature_node *n, struct request r, struct control_reply *ret)
+{
+	const struct control_env env = n->env(n->node);
+
+	r.api_minor = API_MINOR_MAX;
+	r.login = "swarm";
+	control_request(&env, &r, ret);
+}
+
+static void
+deploy(struct feature_node *n, const struct drill *d)
+{
+	owned(buf_fini) struct buf body = { .secret = true };
+	struct request r = { .op = OP_STACK_DEPLOY };
+	struct control_reply reply = { 0 };
+	struct homes_view v;
+	struct stack copy;
+	struct drill *to;
+	struct err e;
+
+	homes_view_init(&v, n->state, n->controllers, n->now);
+	to = homes_edit(&v, d);
+	to->phase = DRILL_STARTING;
+	if (copy_make(&v, d, &copy, &r.query, &e) < 0) {
+		steps_fail(to, e.msg);
+	} else {
+		model_json_write(&stack_type, &copy, &body);
+		r.target = copy.name;
+		r.body = buf_cstr(&body);
+		r.body_len = body.len;
+		ask(n, r, &reply);
+	}
+	if (reply.status >= 400)
+		steps_fail(to, reply.why);
+	homes_view_end(&v, &reply.tx);
+	asker_propose(n, &reply);
+}
+
+static const char *
+find_leftover(struct feature_node *n)
+{
+	state_each (struct service, s, n->state, OBJECT_SERVICE) {
+		const char *of = kvs_get(&s->spec.labels, LABEL_DRILL_OF);
+		bool is_needed =
+			of == NULL || !str_eq(stack_of(&s->head),
+					      drill_stack_name(of, n->arena));
+
+		state_each (struct drill, d, n->state, OBJECT_DRILL)
+			is_needed |= str_eq(d->stack, of) &&
+				     d->phase < DRILL_REMOVING;
+		if (!is_needed)
+			return stack_of(&s->head);
+	}
+	return NULL;
+}
+
+static bool
+is_removing(const struct state *s)
+{
+	state_each (struct drill, d, s, OBJECT_DRILL)
+		if (d->phase == DRILL_REMOVING)
+			return true;
+	return false;
+}
+
+static void
+step(struct feature_node *n)
+{
+	struct control_reply reply = { 0 };
+	const char *leftover;
+
+	if (!asker_may_ask(n))
+		return;
+	state_each (struct drill, d, n->state, OBJECT_DRILL)
+		if (d->phase == DRILL_DEPLOYING) {
+			deploy(n, d);
+			return;
+		}
+	leftover = is_removing(n->state) ? find_leftover(n) : NULL;
+	if (leftover == NULL)
+		return;
+	ask(n, (struct request){ .op = OP_STACK_REMOVE, .target = leftover },
+	    &reply);
+	if (reply.propose)
+		asker_propose(n, &reply);
+	else
+		asker_give_up(n, &reply);
+}
+
+const struct feature_part copy_part = {
+	.size = sizeof(struct asker),
+	.step = step,
+	.deadline = asker_deadline,
+	.proposed = asker_proposed,
+};

@@ -1,0 +1,316 @@
+/* drills.c - see drills.h: when a drill is due, its requests and its problems.
+ */
+#include "core/drill/drills.h"
+
+#include <errno.h>
+
+#include "core/api/volume/volume.h"
+#include "core/backup/backups.h"
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/manager/system/system.h"
+#include "core/manager/upgrade.h"
+#include "core/model/settings.h"
+
+#define RETRY_NS (3600 * NS_PER_S)
+
+const char *
+drill_stack_name(const char *stack, struct arena *a)
+{
+	return arena_printf(a, "drill-%s", stack);
+}
+
+static const struct drill *
+drill_of(const struct homes_view *v, const char *stack)
+{
+	char id[ID_LEN + 1];
+
+	history_id(stack, 0, 0, id);
+	return homes_get(v, OBJECT_DRILL, id);
+}
+
+struct drill *
+drill_edit(struct homes_view *v, const char *stack)
+{
+	char id[ID_LEN + 1];
+	struct drill *d;
+
+	if (drill_of(v, stack) != NULL)
+		return homes_edit(v, drill_of(v, stack));
+	history_id(stack, 0, 0, id);
+	d = homes_new(v, OBJECT_DRILL, id);
+	d->stack = arena_strdup(object_arena(d), stack);
+	d->phase = DRILL_ENDED;
+	return d;
+}
+
+const char *
+drill_failure(const struct drill *d)
+{
+	return str_empty(d->err) || str_eq(d->err, BACKUP_CANCELLED)
+		       ? str_or(d->last_err, NULL)
+		       : d->err;
+}
+
+/* ---- the schedule -------------------------------------------------------- */
+
+static bool
+has_scheduled_backups(struct homes_view *v, const char *stack)
+{
+	state_each (struct backup_series, s, v->state, OBJECT_SERIES) {
+		const struct volume_object *o =
+			homes_get(v, OBJECT_VOLUME, s->of.volume_id);
+
+		if (o != NULL && s->scheduled_at != 0 && s->good_at != 0 &&
+		    str_eq(claims_stack(v, o), stack))
+			return true;
+	}
+	return false;
+}
+
+/* The cluster's setting is for the stacks that have backups. */
+static const char *
+schedule_of_stack(struct homes_view *v, const char *stack)
+{
+	const char *own = data_label(v->state, stack, LABEL_DRILL);
+	const char *text =
+		str_or(own, settings_text(&state_cluster(v->state)->spec.labels,
+					  LABEL_DRILL));
+
+	return str_eq(text, "off") ||
+			       (own == NULL && !has_scheduled_backups(v, stack))
+		       ? NULL
+		       : text;
+}
+
+static int64_t
+first_missed(const struct drill *d, const char *schedule)
+{
+	return due_next(schedule, d->good_at > d->scheduled_at
+					  ? d->good_at
+					  : d->scheduled_at);
+}
+
+/* A time in the future is from a wrong clock, and must not delay anything. */
+static int64_t
+due_at(const struct drill *d, const char *schedule, int64_t now_ns)
+{
+	const int64_t next = due_next(schedule, d->ended_at);
+
+	if (d->ended_at > now_ns + RETRY_NS ||
+	    d->scheduled_at > now_ns + RETRY_NS)
+		return 0;
+	if (str_empty(d->err))
+		return first_missed(d, schedule);
+	if (str_eq(d->err, BACKUP_CANCELLED))
+		return next;
+	return next < d->ended_at + RETRY_NS ? next : d->ended_at + RETRY_NS;
+}
+
+/* Returns whether it has begun a drill. */
+static bool
+follow_schedule(struct plan *p, const char *stack, bool may_begin)
+{
+	struct homes_view *v = &p->homes;
+	const char *schedule = schedule_of_stack(v, stack);
+	const struct drill *d = drill_of(v, stack);
+	struct err e;
+	int64_t at;
+
+	if ((schedule != NULL) != (d != NULL && d->scheduled_at != 0))
+		drill_edit(v, stack)->scheduled_at =
+			schedule != NULL ? v->now.wall_ns : 0;
+	d = drill_of(v, stack);
+	at = schedule != NULL && may_begin ? due_at(d, schedule, v->now.wall_ns)
+					   : BACKUP_NEVER;
+	if (at > v->now.wall_ns) {
+		if (at != BACKUP_NEVER)
+			plan_wake_at(p, at);
+		return false;
+	}
+	drill_edit(v, stack)->scheduled_at =
+		(int64_t)min_u64(d->scheduled_at, v->now.wall_ns);
+	if (steps_begin(v, drill_edit(v, stack), &e) < 0)
+		steps_fail(drill_edit(v, stack), e.msg);
+	return true;
+}
+
+/* One drill runs at a time, since each takes the free memory. */
+static void
+step(struct controllers *m, struct plan *p)
+{
+	const bool for_all = kvs_get(&state_cluster(m->state)->spec.labels,
+				     LABEL_DRILL) != NULL;
+	struct strings stacks =
+		data_stacks(m->state, for_all ? NULL : LABEL_DRILL, &p->arena);
+	struct strings tasks = { 0 };
+	bool may_begin = true;
+
+	state_each (struct drill, d, m->state, OBJECT_DRILL) {
+		*array_push(&tasks, &p->arena) = str_or(d->task_id, "");
+		may_begin &= d->phase == DRILL_ENDED;
+		steps_take(p, d);
+		if (d->phase == DRILL_ENDED &&
+		    !controllers_has_stack(m->state, d->stack))
+			homes_delete(&p->homes, d);
+		else if (!strings_has(&stacks, d->stack))
+			strings_add(&stacks, &p->arena, d->stack);
+	}
+	for (uint32_t i = 0;
+	     i < stacks.count && upgrade_allows(m->state, RELEASE_0_4); i++)
+		may_begin &= !follow_schedule(p, stacks.v[i], may_begin);
+	if (tasks.count > 0)
+		system_sweep(p, drill_feature.name, &tasks);
+}
+
+/* ---- problems ------------------------------------------------------------ */
+
+static bool
+find_failed(const struct search *s, const void *object, struct problem *ret)
+{
+	const struct drill *d = object;
+	const char *why = drill_failure(d);
+
+	if (why == NULL)
+		return false;
+	ret->since = d->failing_since;
+	ret->cause = arena_printf(s->a, "its backup is not proved to start: %s",
+				  why);
+	ret->remedy = arena_printf(
+		s->a, "correct that, then: swarm backup drill %s", d->stack);
+	return true;
+}
+
+static bool
+find_overdue(const struct search *s, const void *object, struct problem *ret)
+{
+	const struct drill *d = object;
+	const char *schedule = schedule_of_stack(s->homes, d->stack);
+
+	if (schedule == NULL || d->scheduled_at == 0 ||
+	    find_failed(s, d, &(struct problem){ 0 }))
+		return false;
+	ret->since = due_late_at(schedule, first_missed(d, schedule));
+	ret->cause = d->phase != DRILL_ENDED ? "its drill has not ended in time"
+					     : "its last drill was left out";
+	ret->remedy =
+		d->phase != DRILL_ENDED
+			? "see what it waits for: swarm backup drills"
+			: arena_printf(s->a, "swarm backup drill %s", d->stack);
+	return s->env->now.wall_ns >= ret->since;
+}
+
+static bool
+drill_proved(const struct search *s, const void *object, int64_t *ret_at)
+{
+	const struct drill *d = object;
+
+	(void)s;
+	*ret_at = d->good_at;
+	return true;
+}
+
+/* ---- requests ------------------------------------------------------------ */
+
+static void
+list_drills(struct control *c)
+{
+	static const char *const allowed[] = { "stack", NULL };
+	const struct drill *d;
+	struct control_list l;
+	struct filters f;
+
+	if (!control_filters(c, allowed, &f))
+		return;
+	control_list_begin(c, state_all(c->env->state, OBJECT_DRILL), &l);
+	while ((d = control_list_each(&l)) != NULL)
+		if (filters_match(&f, "stack", d->stack))
+			control_list_put(&l, &drill_type, d);
+	control_list_end(&l);
+}
+
+static int
+begin(struct homes_view *v, const char *stack, struct err *e)
+{
+	if (!controllers_has_stack(v->state, stack))
+		return err_set(e, -ENOENT, "nothing found in stack: %s", stack);
+	state_each (struct drill, d, v->state, OBJECT_DRILL)
+		if (d->phase != DRILL_ENDED)
+			return err_set(
+				e, -EBUSY,
+				"the drill of stack %s is under way: wait, or "
+				"end "
+				"it by \"swarm backup drill --cancel %s\"",
+				d->stack, d->stack);
+	return steps_begin(v, drill_edit(v, stack), e);
+}
+
+static void
+start_drill(struct control *c)
+{
+	struct homes_view v;
+	struct err e;
+	int r;
+
+	control_view(c->env, &v);
+	r = begin(&v, c->r->target, &e);
+	homes_view_end(&v, r == 0 ? &c->ret->tx : NULL);
+	if (r < 0)
+		point_refuse(c, r, &e);
+	else
+		control_propose(c, 200, "");
+}
+
+static void
+cancel_drill(struct control *c)
+{
+	const struct drill *d;
+	struct homes_view v;
+
+	control_view(c->env, &v);
+	d = drill_of(&v, c->r->target);
+	if (d != NULL && d->phase < DRILL_REMOVING)
+		steps_fail(homes_edit(&v, d), BACKUP_CANCELLED);
+	homes_view_end(&v, &c->ret->tx);
+	if (c->ret->tx.count > 0)
+		control_propose(c, 200, "");
+	else
+		control_error(c->ret, 409,
+			      "no drill of stack %.80s is under way",
+			      c->r->target);
+}
+
+static const struct control_handler handlers[] = {
+	{ OP_DRILL_LIST, list_drills },
+	{ OP_DRILL_START, start_drill },
+	{ OP_DRILL_CANCEL, cancel_drill },
+	{ 0 },
+};
+
+static const struct finder problems[] = {
+	{ 412, "drill-failed", OBJECT_DRILL, find_failed },
+	{ 413, "drill-overdue", OBJECT_DRILL, find_overdue },
+	{ 0 },
+};
+
+static const struct promise promises[] = {
+	{ "drill",
+	  OBJECT_DRILL,
+	  "the stack starts on its backup",
+	  "a drill",
+	  drill_proved,
+	  { "drill-failed", "drill-overdue" } },
+	{ 0 },
+};
+
+const struct feature drill_feature = {
+	.name = "drill",
+	.wakes = ON_VOLUMES | ON_SYSTEM_TASKS | ON(DRILL) | ON(SERVICE) |
+		 ON(ENTRY) | ON(BACKUP_JOB) | ON(SERIES) | ON(CLUSTER) |
+		 ON(NODE),
+	.step = step,
+	.part = &copy_part,
+	.handlers = handlers,
+	.problems = problems,
+	.promises = promises,
+};

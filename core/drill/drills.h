@@ -1,0 +1,45 @@
+/*
+ * drills.h - a drill restores the latest backups of a stack under other names
+ * (steps.c), and starts a copy of the stack on them (copy.c). All of its
+ * progress is in the tables (core/model/drill.h), so a new leader goes on with
+ * it, and removes what it has made.
+ *
+ *  1. The copy has no ports, routes or schedules, writes to no path of a host,
+ *     and has only networks without a way out.
+ *  2. It gets only memory and disk that are free.
+ *  3. A drill deletes only the volumes that it has made.
+ */
+#ifndef CORE_DRILL_DRILLS_H
+#define CORE_DRILL_DRILLS_H
+
+#include "core/model/drill.h"
+#include "core/point/points.h"
+
+extern const struct feature drill_feature;
+
+/* Returns the name of the stack that is the copy. */
+const char *drill_stack_name(const char *stack, struct arena *a);
+/* Returns the stack's object, which is made if necessary, for a change. */
+struct drill *drill_edit(struct homes_view *v, const char *stack);
+
+/* Returns why the last drill that came to a result has failed, or NULL. */
+const char *drill_failure(const struct drill *d);
+
+/* ---- steps.c ------------------------------------------------------------- */
+
+/* Begins a drill. After a failure, d must be dropped or ended. */
+int steps_begin(struct homes_view *v, struct drill *d, struct err *e);
+/* The first reason stays. */
+void steps_fail(struct drill *d, const char *why);
+void steps_take(struct plan *p, const struct drill *d);
+
+/* ---- copy.c -------------------------------------------------------------- */
+
+/* Makes the copy of d's stack, and the pins of its images as a query; in the
+ * view's arena. Fails with -ENOMEM if a node has too little memory for it. */
+int copy_make(struct homes_view *v, const struct drill *d, struct stack *ret,
+	      struct kvs *ret_pins, struct err *e);
+/* Deploys and removes the copies. */
+extern const struct feature_part copy_part;
+
+#endif

@@ -1,0 +1,411 @@
+/* steps.c - takes a drill through its phases. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/api/stack/stack.h"
+#include "core/backup/backups.h"
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/drill/drills.h"
+#include "core/manager/homes/stay.h"
+#include "core/manager/system/system.h"
+#include "core/manager/upgrade.h"
+#include "core/model/naming.h"
+
+#define STARTING_NS (1800 * NS_PER_S) /* for all services to be healthy */
+#define CHECKING_NS (3600 * NS_PER_S)
+
+static void
+note(struct drill *d, const char *text)
+{
+	strings_add(&d->notes, object_arena(d),
+		    arena_strdup(object_arena(d), text));
+}
+
+void
+steps_fail(struct drill *d, const char *why)
+{
+	if (str_empty(d->err))
+		d->err = arena_strdup(object_arena(d), why);
+	d->phase = DRILL_REMOVING;
+	d->task_id = NULL;
+	d->failing_since = d->failing_since ?: d->started_at;
+}
+
+/* ---- the start ----------------------------------------------------------- */
+
+/* The copy has one replica of each service, and of a global one the first that
+ * is found. */
+static bool
+is_of_first_replica(const struct drill *d, const struct snapshot *s)
+{
+	bool ret = false;
+
+	for (uint32_t i = 0; i < s->uses.count; i++)
+		ret |= s->uses.v[i].slot <= 1;
+	for (uint32_t i = 0; i < d->volumes.count; i++)
+		ret &= !str_eq(d->volumes.v[i].of.name, s->name);
+	return ret;
+}
+
+static void
+add_volume(struct homes_view *v, struct drill *d, const struct snapshot *s,
+	   const char *run)
+{
+	const struct backup_series *series = series_of_volume(
+		v->state, homes_get(v, OBJECT_VOLUME, s->volume_id));
+	struct arena *a = object_arena(d);
+	struct drill_volume *to = array_add(&d->volumes, a);
+	struct backup_job j = { .verb = BACKUP_RESTORE,
+				.run = run,
+				.node_id = s->node_id };
+
+	model_copy(&snapshot_type, s, a, &to->of);
+	to->volume_id = arena_strdup(a, homes_new_id(v, v->m->rand_state));
+	to->name = arena_printf(a, "%s_%.8s",
+				drill_stack_name(d->stack, &v->arena),
+				to->volume_id);
+	if (series == NULL || series->good_at == 0) {
+		note(d, arena_printf(&v->arena,
+				     "%s has no backup, so it began empty",
+				     stay_word(s->name, &v->arena)));
+		return;
+	}
+	j.of = series->of;
+	j.of.volume_id = to->volume_id;
+	j.as = to->name;
+	to->job_id =
+		arena_strdup(a, due_add_job(v, v->m->rand_state, &j)->head.id);
+}
+
+static int
+check_room(struct homes_view *v, const struct snapshots *all, struct err *e)
+{
+	for (uint32_t i = 0; i < all->count; i++) {
+		const struct node_object *n = homes_node(v, all->v[i].node_id);
+
+		if (n == NULL || homes_is_lost(v, n))
+			return err_set(e, -EBUSY,
+				       "%s, which has %s, is down: see \"swarm "
+				       "problems\"",
+				       all->v[i].hostname,
+				       stay_word(all->v[i].name, &v->arena));
+	}
+	return data_check_copies(v, all, e);
+}
+
+static int
+check_premises(struct homes_view *v, const struct drill *d,
+	       const struct stack_data *data, struct err *e)
+{
+	const char *name = drill_stack_name(d->stack, &v->arena);
+	bool has_backup = false;
+
+	for (uint32_t i = 0; i < data->snapshots.count; i++) {
+		const struct backup_series *s = series_of_volume(
+			v->state, homes_get(v, OBJECT_VOLUME,
+					    data->snapshots.v[i].volume_id));
+
+		has_backup |= s != NULL && s->good_at != 0;
+	}
+	if (backups_target(v->state) == NULL)
+		return err_set(e, -EBUSY,
+			       BACKUP_NO_TARGET ": run \"" BACKUP_TARGET_REMEDY
+						"\"");
+	if (!has_backup)
+		return err_set(
+			e, -EBUSY,
+			"no volume of stack %s has a backup: make one by "
+			"\"swarm volume backup\"",
+			d->stack);
+	if (controllers_has_stack(v->state, name))
+		return err_set(
+			e, -EEXIST,
+			"the drill needs the name of the stack %s: remove that",
+			name);
+	return upgrade_check(v->state, OBJECT_DRILL, e)
+		       ?: check_room(v, &data->snapshots, e);
+}
+
+int
+steps_begin(struct homes_view *v, struct drill *d, struct err *e)
+{
+	const struct stack_data data = data_of_stack(v, d->stack);
+	struct stack ignored;
+	struct kvs pins;
+	const char *run;
+	int r;
+
+	*d = (struct drill){ d->head,
+			     d->stack,
+			     DRILL_RESTORING,
+			     .started_at = v->now.wall_ns,
+			     .good_at = d->good_at,
+			     .scheduled_at = d->scheduled_at,
+			     .last_err = drill_failure(d),
+			     .failing_since = d->failing_since };
+	r = check_premises(v, d, &data, e)
+		    ?: copy_make(v, d, &ignored, &pins, e);
+	if (r < 0)
+		return r;
+	run = homes_new_id(v, v->m->rand_state);
+	for (uint32_t i = 0; i < data.snapshots.count; i++)
+		if (is_of_first_replica(d, &data.snapshots.v[i]))
+			add_volume(v, d, &data.snapshots.v[i], run);
+	for (uint32_t i = 0; i < data.uncovered.count; i++)
+		note(d,
+		     arena_printf(&v->arena, "%s was left out",
+				  stay_word(data.uncovered.v[i], &v->arena)));
+	return 0;
+}
+
+/* ---- the phases ---------------------------------------------------------- */
+
+static const struct backup_job *
+job_of(const struct homes_view *v, const struct drill_volume *x)
+{
+	return state_get(v->state, OBJECT_BACKUP_JOB, str_or(x->job_id, ""));
+}
+
+static void
+await_restores(struct plan *p, const struct drill *d)
+{
+	struct homes_view *v = &p->homes;
+	int64_t oldest = INT64_MAX;
+	struct drill *to;
+
+	for (uint32_t i = 0; i < d->volumes.count; i++) {
+		const struct backup_job *j = job_of(v, &d->volumes.v[i]);
+
+		if (str_empty(d->volumes.v[i].job_id))
+			continue;
+		if (j == NULL || !str_empty(j->err)) {
+			steps_fail(homes_edit(v, d),
+				   arena_printf(
+					   &v->arena,
+					   "%s cannot be restored: %s",
+					   stay_word(d->volumes.v[i].of.name,
+						     &v->arena),
+					   j != NULL ? j->err
+						     : "its job was removed"));
+			return;
+		}
+		if (j->phase != BACKUP_ENDED)
+			oldest = 0;
+		else if (j->data_at < oldest)
+			oldest = j->data_at;
+	}
+	if (oldest == 0)
+		return;
+	to = homes_edit(v, d);
+	to->phase = DRILL_DEPLOYING;
+	to->restored_at = v->now.wall_ns;
+	to->data_at = oldest;
+}
+
+static bool
+is_late(struct plan *p, int64_t since, int64_t span_ns)
+{
+	if (llabs(p->now.wall_ns - since) >= span_ns)
+		return true;
+	plan_wake_at(p, since + span_ns);
+	return false;
+}
+
+/* The services are gone when a user reads this, and their logs stay. */
+static const char *
+with_logs(struct homes_view *v, const struct drill *d, const char *why)
+{
+	const char *see = strstr(why, "; see: swarm service ");
+
+	if (see != NULL)
+		return arena_printf(&v->arena,
+				    "%.*s; see: swarm service logs%s",
+				    (int)(see - why), why, strrchr(see, ' '));
+	return arena_printf(&v->arena, "%s; see: swarm service logs %s_SERVICE",
+			    why, drill_stack_name(d->stack, &v->arena));
+}
+
+static void
+await_health(struct plan *p, const struct drill *d)
+{
+	struct homes_view *v = &p->homes;
+	const struct entries all = history_entries(
+		v->state, drill_stack_name(d->stack, &v->arena), &v->arena);
+	const struct stack_entry *e = all.count > 0 ? all.v[0] : NULL;
+	struct drill *to;
+
+	if (e == NULL) {
+		steps_fail(homes_edit(v, d), "a user has removed its stack");
+	} else if (e->result == ENTRY_SUCCEEDED) {
+		to = homes_edit(v, d);
+		to->phase = DRILL_CHECKING;
+		to->healthy_at = v->now.wall_ns;
+	} else if (e->result != ENTRY_RUNNING) {
+		steps_fail(homes_edit(v, d), with_logs(v, d, e->why));
+	} else if (is_late(p, d->restored_at, STARTING_NS)) {
+		steps_fail(homes_edit(v, d),
+			   with_logs(v, d,
+				     "its services were not healthy after 30 "
+				     "minutes"));
+	}
+}
+
+static const struct task *
+running_task(const struct state *state, const struct service *s)
+{
+	const struct task_span all = state_tasks_of_service(state, s->head.id);
+
+	for (size_t i = 0; i < all.count; i++)
+		if (state_task_runs(state, all.v[i]) &&
+		    all.v[i]->status.container != NULL)
+			return all.v[i];
+	return NULL;
+}
+
+/* Returns false if all checks have run. */
+static bool
+begin_check(struct plan *p, const struct drill *d)
+{
+	struct homes_view *v = &p->homes;
+	const char *stack = drill_stack_name(d->stack, &v->arena);
+
+	state_each (struct service, s, v->state, OBJECT_SERVICE) {
+		const char *command =
+			kvs_get(&s->spec.labels, LABEL_DRILL_CHECK);
+		const struct task *t;
+		struct drill *to;
+
+		if (str_empty(command) || !str_eq(stack_of(&s->head), stack) ||
+		    strings_has(&d->checked, s->spec.name))
+			continue;
+		to = homes_edit(v, d);
+		t = running_task(v->state, s);
+		strings_add(&to->checked, object_arena(to),
+			    arena_strdup(object_arena(to), s->spec.name));
+		if (t == NULL)
+			steps_fail(
+				to,
+				arena_printf(
+					&v->arena,
+					"%s has no running task for its check",
+					s->spec.name));
+		else
+			to->task_id = arena_strdup(
+				object_arena(to),
+				system_exec(p, drill_feature.name, t, command));
+		return true;
+	}
+	return false;
+}
+
+static const char *
+check_failure(struct homes_view *v, const struct drill *d, const struct task *t)
+{
+	const struct strings *lines = &t->status.last_lines;
+
+	return arena_printf(
+		&v->arena, "the check of %s has failed: %s%s%s",
+		d->checked.v[d->checked.count - 1],
+		task_reason(str_or(t->status.err, "it was stopped")),
+		lines->count > 0 ? ": " : "",
+		lines->count > 0 ? str_or(lines->v[lines->count - 1], "") : "");
+}
+
+static void
+run_checks(struct plan *p, const struct drill *d)
+{
+	struct homes_view *v = &p->homes;
+	const struct task *t =
+		state_get(v->state, OBJECT_TASK, str_or(d->task_id, ""));
+	struct drill *to;
+
+	if (!str_empty(d->task_id) &&
+	    (t == NULL || state_task_is_lost(v->state, t))) {
+		steps_fail(homes_edit(v, d), "the node of its check went down");
+	} else if (t != NULL && !task_state_ended(t->status.state)) {
+		if (is_late(p, d->healthy_at, CHECKING_NS))
+			steps_fail(homes_edit(v, d),
+				   "its checks took more than an hour");
+	} else if (t != NULL && t->status.state != TASK_COMPLETE) {
+		steps_fail(homes_edit(v, d), check_failure(v, d, t));
+	} else if (!begin_check(p, d)) {
+		to = homes_edit(v, d);
+		to->phase = DRILL_REMOVING;
+		to->checked_at = v->now.wall_ns;
+		to->task_id = NULL;
+	}
+}
+
+/* Returns whether the volume is gone, or on a node that is down. */
+static bool
+delete_volume(struct homes_view *v, const struct drill_volume *x)
+{
+	const struct backup_job *j = job_of(v, x);
+	const struct volumes all = homes_named(v, x->name);
+	bool is_gone = true;
+
+	if (j != NULL && j->phase != BACKUP_ENDED) {
+		if (j->phase < BACKUP_ARRIVE && str_empty(j->err))
+			((struct backup_job *)homes_edit(v, j))->err =
+				BACKUP_CANCELLED;
+		return false;
+	}
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume_object *o = all.v[i];
+
+		if (!str_empty(o->node_id)) {
+			volume_give_up(homes_edit(v, o), v->now.wall_ns);
+			is_gone = false;
+		}
+		for (uint32_t k = 0; k < o->copies.count; k++) {
+			const struct node_object *n =
+				homes_node(v, o->copies.v[k].node_id);
+
+			is_gone &= n == NULL || homes_is_lost(v, n);
+		}
+	}
+	return is_gone;
+}
+
+/* The part removes the stack first. */
+static void
+remove_all(struct plan *p, const struct drill *d)
+{
+	struct homes_view *v = &p->homes;
+	bool is_gone = true;
+	struct drill *to;
+
+	if (data_label(v->state, drill_stack_name(d->stack, &v->arena),
+		       LABEL_DRILL_OF) != NULL)
+		return;
+	for (uint32_t i = 0; i < d->volumes.count; i++)
+		is_gone &= delete_volume(v, &d->volumes.v[i]);
+	if (!is_gone)
+		return;
+	to = homes_edit(v, d);
+	to->phase = DRILL_ENDED;
+	to->ended_at = v->now.wall_ns;
+	to->volumes.count = to->checked.count = 0;
+	if (!str_empty(d->err))
+		return;
+	to->good_at = to->ended_at;
+	to->last_err = NULL;
+	to->failing_since = 0;
+}
+
+void
+steps_take(struct plan *p, const struct drill *d)
+{
+	static void (*const phases[DRILL_ENDED + 1])(struct plan * p,
+						     const struct drill *d) = {
+		[DRILL_RESTORING] = await_restores,
+		[DRILL_STARTING] = await_health,
+		[DRILL_CHECKING] = run_checks,
+		[DRILL_REMOVING] = remove_all,
+	};
+
+	if (phases[d->phase] != NULL)
+		phases[d->phase](p, d);
+}

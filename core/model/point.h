@@ -1,0 +1,133 @@
+/*
+ * point.h - restore points, and the jobs that fill volumes from them.
+ * core/point keeps these objects.
+ *
+ * A point is a stack at one time: its specifications, and a snapshot of each
+ * volume and folder. A snapshot lies on the node that had the data.
+ */
+#ifndef CORE_MODEL_POINT_H
+#define CORE_MODEL_POINT_H
+
+#include "core/model/stack_undo.h"
+
+/* Labels of any service of a stack. */
+#define LABEL_POINT "swarm.point" /* a schedule */
+#define LABEL_POINT_KEEP LABEL_POINT ".keep"
+#define LABEL_POINT_ON_DEPLOY LABEL_POINT ".on-deploy"
+#define POINTS_MAX 200 /* of one stack */
+/* The managers put this on the services of a preview. It names the source. */
+#define LABEL_PREVIEW "swarm.preview-of"
+
+/* A task that had the data. */
+struct snapshot_use {
+	const char *service;
+	uint64_t slot;
+	const char *target; /* the path in its container */
+	bool is_global;
+	const char
+		*unnamed_of; /* the service's ID, if the name depends on it */
+};
+
+struct snapshot {
+	const char *name; /* of the volume; or the folder's path */
+	const char *volume_id;
+	uint64_t epoch;
+	const char *node_id, *hostname;
+	/* Of its copy with the role COPY_POINT. Empty: a return has set the
+	 * data aside, as the former copy of that epoch, or as the folder at
+	 * path. */
+	const char *id, *path;
+	LIST_OF(struct snapshot_use) uses;
+	int64_t as_of; /* by its node's clock */
+	/* Computed for the API, never stored: */
+	uint64_t size_bytes, done_bytes;
+	const char *trouble; /* why it cannot be used now */
+};
+struct snapshots {
+	struct snapshot *v;
+	uint32_t count;
+};
+
+enum point_origin {
+	POINT_BY_HAND = 1,
+	POINT_BY_SCHEDULE,
+	POINT_BEFORE_DEPLOY,
+	POINT_BEFORE_RETURN,
+	POINT_FOR_COPY, /* a fill uses it up */
+	POINT_FOUND,	/* on a disk; it is newer than the restored tables */
+};
+enum point_phase {
+	POINT_TAKING = 1,
+	POINT_READY,
+	POINT_FAILED,
+	POINT_DELETING
+};
+
+struct point {
+	struct object head;
+	const char *stack;	/* empty: it has only snapshots */
+	uint64_t entry, number; /* users call it "ENTRY.NUMBER" */
+	int origin;		/* enum point_origin */
+	const char *author, *message;
+	int phase; /* enum point_phase */
+	const char *err;
+	struct snapshots snapshots;
+	struct strings uncovered; /* data of which it has no snapshot */
+	/* Internal: */
+	struct stack_state state;
+	bool has_worked;   /* its version of the stack had succeeded */
+	bool stops_deploy; /* it has failed, and the stack is to be set back */
+};
+
+/*
+ *   WAITING -> COPYING -> STOPPING -> COMMITTING -> ARRIVING -> ENDED
+ *                 `-- without a stack to set back -----^
+ *
+ * Until the commit, a failure leads to CLEANING, and changes nothing.
+ */
+enum fill_phase {
+	FILL_WAITING = 1, /* for its point */
+	FILL_COPYING,
+	FILL_STOPPING,
+	FILL_COMMITTING,
+	FILL_ARRIVING,
+	FILL_CLEANING,
+	FILL_ENDED,
+};
+enum fill_purpose { FILL_RETURN = 1, FILL_CLONE, FILL_PREVIEW };
+
+struct fill_item {
+	struct snapshot from; /* with the uses of the volume that it fills */
+	const char *name, *volume_id;
+	uint64_t epoch; /* at the start; 0: the volume is new */
+	uint64_t next_epoch;
+	/* Of a folder: where the present one goes, and whether it has gone. */
+	const char *aside;
+	bool is_swapped;
+};
+
+struct fill {
+	struct object head;
+	int purpose;	   /* enum fill_purpose */
+	const char *stack; /* that gets the data; empty for a clone */
+	const char *point_id;
+	const char *author, *message;
+	int phase; /* enum fill_phase */
+	const char *waits, *err;
+	int64_t ended_at;
+	LIST_OF(struct fill_item) items;
+	/* After the commit of a return: */
+	uint64_t entry;
+	const char *undo; /* the name of the point that undoes it */
+	/* Computed for the API, never stored: */
+	uint64_t done_bytes, total_bytes;
+};
+
+extern const struct type point_type, snapshot_type, fill_type, fill_item_type;
+extern const struct enum_names point_origin_names, point_phase_names,
+	fill_phase_names;
+
+/* Returns "41.2", or the ID of a point without a stack. */
+const char *point_name(const struct point *p, struct arena *a);
+
+#endif

@@ -1,0 +1,233 @@
+/* commit.c - the leader's own changes of a stack: the commit of a return, and
+ * the end of a deployment whose point has failed. They are decided like
+ * requests. */
+#include "core/api/state_backup.h"
+#include "core/api/volume/volume.h"
+#include "core/base/str.h"
+#include "core/point/points.h"
+
+#define RETRY_MS 200
+#define REFUSED_MS 10000
+
+/* ---- asking -------------------------------------------------------------- */
+
+bool
+asker_may_ask(struct feature_node *n)
+{
+	struct asker *self = n->self;
+
+	if (n->now.mono_ms >= self->retry_ms)
+		self->retry_ms = 0;
+	return n->controllers != NULL && !self->is_waiting &&
+	       self->retry_ms == 0 && !n->disk_is_full &&
+	       state_cluster(n->state) != NULL && !hold_is_on(n->state);
+}
+
+void
+asker_propose(struct feature_node *n, struct control_reply *reply)
+{
+	struct asker *self = n->self;
+
+	self->is_waiting = true;
+	reply->tx.wall_ns = n->now.wall_ns;
+	n->propose(n, &reply->tx);
+	control_reply_fini(reply);
+}
+
+void
+asker_give_up(struct feature_node *n, struct control_reply *reply)
+{
+	struct asker *self = n->self;
+
+	self->retry_ms = n->now.mono_ms + REFUSED_MS;
+	control_reply_fini(reply);
+}
+
+void
+asker_proposed(struct feature_node *n, bool is_applied)
+{
+	struct asker *self = n->self;
+
+	self->is_waiting = false;
+	self->retry_ms = n->now.mono_ms + (is_applied ? 1 : RETRY_MS);
+}
+
+uint64_t
+asker_deadline(const struct feature_node *n)
+{
+	const struct asker *self = n->self;
+
+	return self->retry_ms != 0 ? self->retry_ms : UINT64_MAX;
+}
+
+static void
+set_back(struct feature_node *n, const struct point *p, struct request r,
+	 struct control_reply *ret)
+{
+	const struct control_env env = n->env(n->node);
+	struct control c = { &env, &r, ret, n->arena };
+
+	r.target = p->stack;
+	r.api_minor = API_MINOR_MAX;
+	rollback_to_state(&c, &p->state);
+}
+
+static struct kvs
+with_message(const char *text, struct arena *a)
+{
+	return kvs_with(&(struct kvs){ 0 }, a, "message", text);
+}
+
+/* ---- a return ------------------------------------------------------------ */
+
+/* The present data needs no copy, since the return sets it aside. */
+static const struct point *
+add_undo_point(struct homes_view *v, const struct fill *f)
+{
+	const struct stack_data now = data_of_stack(v, f->stack);
+	struct point like = { .stack = f->stack,
+			      .origin = POINT_BEFORE_RETURN,
+			      .author = f->author,
+			      .phase = POINT_READY };
+
+	for (uint32_t i = 0; i < f->items.count; i++) {
+		const struct fill_item *item = &f->items.v[i];
+		const struct volume_object *o =
+			homes_get(v, OBJECT_VOLUME, item->volume_id);
+		struct snapshot s;
+
+		if (o == NULL || str_empty(o->node_id) ||
+		    o->state != VOLUME_THERE)
+			continue;
+		s = data_of_volume(o);
+		s.uses = item->from.uses;
+		for (uint32_t k = 0; k < now.snapshots.count; k++)
+			if (str_eq(now.snapshots.v[k].volume_id, o->head.id))
+				s = now.snapshots.v[k];
+		s.as_of = v->now.wall_ns;
+		s.path = item->aside;
+		*array_push(&like.snapshots, &v->arena) = s;
+	}
+	return controllers_has_stack(v->state, f->stack) ||
+			       like.snapshots.count > 0
+		       ? take_new(v, &like)
+		       : NULL;
+}
+
+/* No task of the version that gives way is left, and none may follow: the data
+ * is older than that version. Returns the number of the new entry. */
+static uint64_t
+begin_afresh(const struct tx *tx, const char *stack)
+{
+	uint64_t entry = 0;
+
+	for (size_t i = 0; i < tx->count; i++) {
+		const struct stack_entry *e = tx->ops[i].object;
+		struct service *s = tx->ops[i].object;
+
+		if (e != NULL && tx->ops[i].type == OBJECT_ENTRY &&
+		    str_eq(e->stack, stack))
+			entry = max_u64(entry, e->number);
+		if (s == NULL || tx->ops[i].type != OBJECT_SERVICE ||
+		    !str_eq(kvs_get(&s->spec.labels, STACK_LABEL), stack))
+			continue;
+		s->fallback = NULL;
+		s->update_status = NULL;
+	}
+	return entry;
+}
+
+static void
+commit(struct feature_node *n, const struct fill *f, const struct point *p)
+{
+	const struct request r = { .op = OP_STACK_RESTORE,
+				   .query = with_message(f->message, n->arena),
+				   .login = f->author,
+				   .node_id = "-" };
+	struct control_reply reply = { 0 };
+	const struct point *undo;
+	struct homes_view v;
+	struct fill *to;
+	const char *why;
+
+	homes_view_init(&v, n->state, n->controllers, n->now);
+	why = fill_obstacle(&v, f);
+	if (why == NULL)
+		set_back(n, p, r, &reply);
+	to = homes_edit(&v, f);
+	if (why != NULL || reply.status >= 400) {
+		fill_fail(to, str_or(why, reply.why));
+	} else {
+		undo = add_undo_point(&v, f);
+		to->entry = begin_afresh(&reply.tx, f->stack);
+		to->undo = undo != NULL ? point_name(undo, object_arena(to))
+					: NULL;
+		fill_switch(&v, f);
+	}
+	homes_view_end(&v, &reply.tx);
+	asker_propose(n, &reply);
+}
+
+/* ---- a deployment without its point -------------------------------------- */
+
+static void
+take_back(struct feature_node *n, const struct point *p)
+{
+	const char *why = arena_printf(
+		n->arena,
+		"nothing was deployed, because restore point %s failed: %s",
+		point_name(p, n->arena), p->err);
+	const struct request r = {
+		.op = OP_STACK_ROLLBACK,
+		.query = with_message("its restore point failed", n->arena),
+		.login = "swarm"
+	};
+	struct control_reply reply = { 0 };
+	struct point *to = object_clone(p);
+
+	if (controllers_has_stack(n->state, p->stack))
+		set_back(n, p, r, &reply);
+	for (size_t i = 0; i < reply.tx.count; i++) {
+		struct stack_entry *e = reply.tx.ops[i].object;
+
+		if (e == NULL || reply.tx.ops[i].type != OBJECT_ENTRY ||
+		    e->number <= p->entry || e->result != ENTRY_OVERTAKEN)
+			continue;
+		e->result = ENTRY_FAILED;
+		e->why = arena_strdup(object_arena(e), why);
+	}
+	if (reply.status >= 400) {
+		object_unref(to);
+		asker_give_up(n, &reply);
+		return;
+	}
+	to->stops_deploy = false;
+	to->state = (struct stack_state){ 0 };
+	tx_put(&reply.tx, to, p->head.version.index);
+	asker_propose(n, &reply);
+}
+
+static void
+step(struct feature_node *n)
+{
+	if (!asker_may_ask(n))
+		return;
+	state_each (struct fill, f, n->state, OBJECT_FILL)
+		if (f->phase == FILL_COMMITTING) {
+			commit(n, f,
+			       state_get(n->state, OBJECT_POINT, f->point_id));
+			return;
+		}
+	state_each (struct point, p, n->state, OBJECT_POINT)
+		if (p->stops_deploy) {
+			take_back(n, p);
+			return;
+		}
+}
+
+const struct feature_part commit_part = {
+	.size = sizeof(struct asker),
+	.step = step,
+	.deadline = asker_deadline,
+	.proposed = asker_proposed,
+};

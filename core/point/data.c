@@ -1,0 +1,333 @@
+/* data.c - finds the data of a stack, and looks at its snapshots. */
+#include <errno.h>
+#include <string.h>
+
+#include "core/api/stack/stack.h"
+#include "core/base/str.h"
+#include "core/base/time_text.h"
+#include "core/codec/strings.h"
+#include "core/manager/homes/backed_up.h"
+#include "core/manager/homes/stay.h"
+#include "core/model/disk_space.h"
+#include "core/model/naming.h"
+#include "core/model/text.h"
+#include "core/point/points.h"
+#include "core/protocol/volume/unnamed.h"
+
+/* ---- stacks -------------------------------------------------------------- */
+
+const char *
+data_label(const struct state *s, const char *stack, const char *key)
+{
+	const struct service *first = NULL;
+
+	state_each (struct service, o, s, OBJECT_SERVICE)
+		if (!str_empty(kvs_get(&o->spec.labels, key)) &&
+		    str_eq(stack_of(&o->head), stack) &&
+		    (first == NULL ||
+		     strcmp(o->spec.name, first->spec.name) < 0))
+			first = o;
+	return first != NULL ? kvs_get(&first->spec.labels, key) : NULL;
+}
+
+struct strings
+data_stacks(const struct state *s, const char *key, struct arena *a)
+{
+	struct strings ret = { 0 };
+
+	state_each (struct service, o, s, OBJECT_SERVICE)
+		if ((key == NULL || kvs_get(&o->spec.labels, key) != NULL) &&
+		    stack_of(&o->head) != NULL &&
+		    !strings_has(&ret, stack_of(&o->head)))
+			*array_push(&ret, a) = stack_of(&o->head);
+	return ret;
+}
+
+const char *
+data_rename(const char *name, const char *from, const char *to, struct arena *a)
+{
+	const char *prefix = arena_printf(a, "%s_", from);
+
+	return arena_printf(
+		a, "%s_%s", to,
+		name + (str_starts(name, prefix) ? strlen(prefix) : 0));
+}
+
+/* ---- their volumes ------------------------------------------------------- */
+
+static const char *
+target_of(const struct service *s, const struct source *src, struct arena *a)
+{
+	const struct container_spec *c = s->spec.task.container;
+
+	for (uint32_t i = 0; src->unnamed == NULL && i < c->mounts.count; i++) {
+		const char *text = str_or(c->mounts.v[i].source, "");
+
+		if (str_eq(text, src->text) ||
+		    str_eq(path_clean(text, a), src->text))
+			return c->mounts.v[i].target;
+	}
+	return src->unnamed;
+}
+
+static void
+add_use(struct homes_view *v, struct snapshot *to, const struct service *s,
+	const struct source *src, uint64_t slot)
+{
+	*array_push(&to->uses, &v->arena) = (struct snapshot_use){
+		s->spec.name, slot, target_of(s, src, &v->arena),
+		mode_is_per_node(mode_of(&s->spec)),
+		src->unnamed != NULL ? s->head.id : NULL
+	};
+}
+
+/* Returns the source by which a global service has o, or NULL. */
+static const struct source *
+global_source(struct homes_view *v, const struct user *u,
+	      const struct volume_object *o)
+{
+	if (!mode_is_per_node(mode_of(&u->s->spec)) || o->kind != VOLUME_PLAIN)
+		return NULL;
+	for (uint32_t i = 0; i < u->sources.count; i++)
+		if (str_eq(source_name(&u->sources.v[i], u->s, 0,
+				       homes_node(v, o->node_id), &v->arena),
+			   o->name))
+			return &u->sources.v[i];
+	return NULL;
+}
+
+struct snapshot
+data_of_volume(const struct volume_object *o)
+{
+	return (struct snapshot){ o->name, o->head.id, o->epoch, o->node_id,
+				  .hostname = o->hostname };
+}
+
+/* Returns whether one of the stack's tasks writes to o. */
+static bool
+find_uses(struct homes_view *v, const char *stack,
+	  const struct volume_object *o, struct snapshot *to)
+{
+	bool writes = false;
+
+	for (uint32_t i = 0; i < o->claims.count; i++) {
+		const struct volume_claim *c = &o->claims.v[i];
+		const struct source *src = claim_source(v, o, c);
+		const struct service *s =
+			src != NULL ? homes_user(v, c->service)->s : NULL;
+
+		if (s == NULL || !str_eq(stack_of(&s->head), stack))
+			continue;
+		add_use(v, to, s, src, c->slot);
+		writes |= src->writes;
+	}
+	for (uint32_t i = 0; i < v->users.count; i++) {
+		const struct user *u = v->users.v[i];
+		const struct source *src = str_eq(stack_of(&u->s->head), stack)
+						   ? global_source(v, u, o)
+						   : NULL;
+
+		if (src == NULL)
+			continue;
+		add_use(v, to, u->s, src, 0);
+		writes |= src->writes;
+	}
+	return writes;
+}
+
+static bool
+can_be_copied(const struct homes_view *v, const struct volume_object *o)
+{
+	const struct volume_report *r = homes_report(v, o->node_id);
+	const struct path_fact *f =
+		r != NULL ? volume_report_path(r, o->name) : NULL;
+
+	return o->kind == VOLUME_PLAIN ||
+	       (o->kind == VOLUME_FOLDER && (f == NULL || !f->is_file));
+}
+
+static bool
+is_within(const char *path, const char *folder)
+{
+	return source_is_path(path) && source_overlaps(path, folder) &&
+	       strlen(path) > strlen(folder);
+}
+
+/* A folder within another one is a part of that one's snapshot. */
+static struct snapshots
+outermost(struct homes_view *v, struct snapshots all)
+{
+	struct snapshots ret = { 0 };
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		bool is_part = false;
+
+		for (uint32_t k = 0; k < all.count; k++)
+			is_part |= str_eq(all.v[i].node_id, all.v[k].node_id) &&
+				   is_within(all.v[i].name, all.v[k].name);
+		if (!is_part)
+			*array_push(&ret, &v->arena) = all.v[i];
+	}
+	return ret;
+}
+
+static void
+add_uncovered_folders(struct homes_view *v, const struct user *u,
+		      struct stack_data *to)
+{
+	for (uint32_t i = 0; i < u->sources.count; i++) {
+		const struct source *src = &u->sources.v[i];
+		bool is_covered = !src->folder || !src->writes || src->device ||
+				  str_ends(src->text, ".sock");
+
+		for (uint32_t k = 0; k < to->snapshots.count; k++)
+			is_covered |=
+				str_eq(src->text, to->snapshots.v[k].name) ||
+				is_within(src->text, to->snapshots.v[k].name);
+		if (!is_covered && !strings_has(&to->uncovered, src->text))
+			*array_push(&to->uncovered, &v->arena) = src->text;
+	}
+}
+
+struct stack_data
+data_of_stack(struct homes_view *v, const char *stack)
+{
+	const struct volumes all = homes_all(v);
+	struct stack_data ret = { 0 };
+
+	homes_find_users(v);
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume_object *o = all.v[i];
+		struct snapshot s = data_of_volume(o);
+
+		if (str_empty(o->node_id) || o->state == VOLUME_NEW ||
+		    !find_uses(v, stack, o, &s))
+			continue;
+		if (can_be_copied(v, o))
+			*array_push(&ret.snapshots, &v->arena) = s;
+		else if (!strings_has(&ret.uncovered, o->name))
+			*array_push(&ret.uncovered, &v->arena) = o->name;
+	}
+	ret.snapshots = outermost(v, ret.snapshots);
+	for (uint32_t i = 0; i < v->users.count; i++)
+		if (str_eq(stack_of(&v->users.v[i]->s->head), stack))
+			add_uncovered_folders(v, v->users.v[i], &ret);
+	return ret;
+}
+
+const char *
+data_name_at(struct homes_view *v, const struct service *s,
+	     const struct snapshot_use *use, const char *node_id)
+{
+	const char *path = path_clean(str_or(use->target, "/"), &v->arena);
+	const struct mount *m = unnamed_mount_at(s->spec.task.container, path);
+	const struct expand_names names = {
+		s->head.id, s->spec.name,
+		.task_slot = arena_printf(&v->arena, "%llu",
+					  (unsigned long long)use->slot)
+	};
+
+	if (m != NULL && m->type == MOUNT_VOLUME && !str_empty(m->source))
+		return source_name(&(struct source){ .text = m->source }, s,
+				   use->slot, homes_node(v, node_id),
+				   &v->arena);
+	return !str_empty(use->unnamed_of) && (m == NULL || unnamed_is_data(m))
+		       ? unnamed_name(&names, path, &v->arena)
+		       : NULL;
+}
+
+/* ---- snapshots ----------------------------------------------------------- */
+
+const struct volume_fact *
+data_fact(const struct homes_view *v, const struct snapshot *s)
+{
+	const struct volume_report *r = homes_report(v, s->node_id);
+	const struct volume_fact *f;
+
+	if (r == NULL || !str_empty(s->path))
+		return NULL;
+	if (str_empty(s->id))
+		return volume_report_copy(r, COPY_FORMER, s->volume_id,
+					  s->epoch);
+	f = volume_report_copy(r, COPY_POINT, s->id, 0);
+	return f != NULL && f->complete && !str_empty(f->move) ? f : NULL;
+}
+
+const char *
+data_trouble(struct homes_view *v, const struct snapshot *s)
+{
+	const struct node_object *n = homes_node(v, s->node_id);
+
+	if (n == NULL)
+		return arena_printf(&v->arena, "its node %s was removed",
+				    s->hostname);
+	if (homes_is_lost(v, n))
+		return arena_printf(
+			&v->arena,
+			"its node %s is down, or its disk has failed",
+			s->hostname);
+	if (homes_report(v, s->node_id) == NULL)
+		return arena_printf(
+			&v->arena, "its node %s has not listed its volumes yet",
+			s->hostname);
+	if (str_empty(s->path) && data_fact(v, s) == NULL)
+		return arena_printf(&v->arena, "it is no longer on %s",
+				    s->hostname);
+	return NULL;
+}
+
+uint64_t
+data_size(const struct homes_view *v, const struct snapshot *s)
+{
+	const struct volume_object *o =
+		homes_get(v, OBJECT_VOLUME, s->volume_id);
+	const struct volume_fact *f = data_fact(v, s);
+
+	if ((f == NULL || !f->size_bytes.set) && o != NULL)
+		f = homes_fact(v, o);
+	return f != NULL ? f->size_bytes.v : 0;
+}
+
+/* ---- room ---------------------------------------------------------------- */
+
+int
+data_check_room(struct homes_view *v, const char *node_id, uint64_t bytes,
+		struct err *e)
+{
+	const struct node_object *n = homes_node(v, node_id);
+	char need[TIME_TEXT_MAX], lack[TIME_TEXT_MAX];
+	struct node_usage u = { 0 };
+	uint64_t taken;
+
+	(void)controllers_usage_of(v->m, node_id,
+				   &u); /* or the copier checks */
+	taken = min_u64(bytes, u.disk.free_bytes);
+	u.disk.free_bytes -= taken;
+	u.disk.used_bytes += taken;
+	if (n == NULL || (n->status.disk == DISK_FINE &&
+			  (u.disk.total_bytes == 0 || !disk_is_short(&u.disk))))
+		return 0;
+	size_human(bytes, need);
+	size_human(max_u64(disk_lacks_bytes(&u.disk) + bytes - taken, 1), lack);
+	return err_set(
+		e, -ENOSPC,
+		"a copy of %s would leave the disk of %s nearly full: free "
+		"%s there, as by \"swarm stack point rm\"",
+		need, node_name(n), lack);
+}
+
+int
+data_check_copies(struct homes_view *v, const struct snapshots *all,
+		  struct err *e)
+{
+	for (uint32_t i = 0; i < all->count; i++) {
+		uint64_t bytes = 0;
+
+		for (uint32_t k = 0; k < all->count; k++)
+			if (str_eq(all->v[k].node_id, all->v[i].node_id))
+				bytes += data_size(v, &all->v[k]);
+		if (data_check_room(v, all->v[i].node_id, bytes, e) < 0)
+			return -ENOSPC;
+	}
+	return 0;
+}

@@ -1,0 +1,343 @@
+/* due.c - the points that a stack's labels ask for: on a schedule, and before
+ * each deployment. Only these are deleted without a user. */
+#include <errno.h>
+
+#include "core/api/stack/stack.h"
+#include "core/api/volume/volume.h"
+#include "core/backup/backups.h"
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/manager/update/revision.h"
+#include "core/manager/upgrade.h"
+#include "core/model/naming.h"
+#include "core/model/settings.h"
+#include "core/point/points.h"
+
+#define RETRY_NS (300 * NS_PER_S)
+#define DEPLOYS_KEPT 2
+
+static bool
+is_automatic(const struct point *p)
+{
+	return p->origin == POINT_BY_SCHEDULE ||
+	       p->origin == POINT_BEFORE_DEPLOY;
+}
+
+static struct kvs
+label_of(struct homes_view *v, const char *stack, const char *key)
+{
+	const char *value = data_label(v->state, stack, key);
+
+	return kvs_with(&(struct kvs){ 0 }, &v->arena, key, str_or(value, ""));
+}
+
+static const char *
+schedule_of_stack(const struct state *s, const char *stack)
+{
+	const char *text = data_label(s, stack, LABEL_POINT);
+
+	return str_eq(text, "off") ? NULL : text;
+}
+
+/* ---- retention ----------------------------------------------------------- */
+
+static bool
+is_in_use(const struct state *s, const struct point *p)
+{
+	state_each (struct fill, f, s, OBJECT_FILL)
+		if (f->phase != FILL_ENDED && str_eq(f->point_id, p->head.id))
+			return true;
+	return p->stops_deploy;
+}
+
+/* Repeating a deployment that fails displaces no point of a version that has
+ * worked. A failure stays until the next attempt has ended. */
+static void
+retain(struct homes_view *v, const char *stack)
+{
+	const struct points all = take_list(v->state, stack, &v->arena);
+	const struct kvs keep = label_of(v, stack, LABEL_POINT_KEEP);
+	int64_t scheduled = schedule_of_stack(v->state, stack) != NULL
+				    ? settings_number(&keep, LABEL_POINT_KEEP)
+				    : POINTS_MAX;
+	int64_t good = DEPLOYS_KEPT, others = 1;
+	bool has_later[POINT_FOUND] = { false };
+
+	for (uint32_t i = all.count; i > 0; i--) {
+		const struct point *p = all.v[i - 1];
+		int64_t *left = p->origin == POINT_BY_SCHEDULE ? &scheduled
+				: p->has_worked		       ? &good
+							       : &others;
+
+		if (!is_automatic(p) || p->phase == POINT_TAKING ||
+		    p->phase == POINT_DELETING)
+			continue;
+		if ((p->phase == POINT_READY ? (*left)-- <= 0
+					     : has_later[p->origin]) &&
+		    !is_in_use(v->state, p))
+			take_delete(v, p);
+		has_later[p->origin] = true;
+	}
+}
+
+static bool
+is_on(const struct point *p, const char *node_id)
+{
+	for (uint32_t i = 0; i < p->snapshots.count; i++)
+		if (str_eq(p->snapshots.v[i].node_id, node_id))
+			return true;
+	return false;
+}
+
+/* The newest point of a stack stays, and so does the last one from before a
+ * deployment. */
+static bool
+can_be_spared(const struct state *s, const struct point *p)
+{
+	state_each (struct point, x, s, OBJECT_POINT)
+		if (x->phase == POINT_READY && str_eq(x->stack, p->stack) &&
+		    x->head.made > p->head.made &&
+		    x->origin != POINT_FOR_COPY &&
+		    (p->origin == POINT_BY_SCHEDULE ||
+		     (x->origin == p->origin && x->has_worked)))
+			return !is_in_use(s, p);
+	return false;
+}
+
+/* One at a time, since each may free enough. */
+static void
+make_room(struct homes_view *v, const struct node_object *n)
+{
+	const struct point *oldest = NULL;
+
+	state_each (struct point, p, v->state, OBJECT_POINT) {
+		if (!is_on(p, n->head.id))
+			continue;
+		if (p->phase == POINT_DELETING)
+			return;
+		if (p->phase == POINT_READY && is_automatic(p) &&
+		    (oldest == NULL || p->head.made < oldest->head.made) &&
+		    can_be_spared(v->state, p))
+			oldest = p;
+	}
+	if (oldest != NULL)
+		take_delete(v, oldest);
+}
+
+/* ---- the schedule -------------------------------------------------------- */
+
+/* A time in the future is from a wrong clock, and must not delay anything. */
+static int64_t
+due_at(struct homes_view *v, const char *stack, const char *schedule)
+{
+	const struct points all = take_list(v->state, stack, &v->arena);
+
+	for (uint32_t i = all.count; i > 0; i--) {
+		const struct point *p = all.v[i - 1];
+		const int64_t at = p->head.created_at,
+			      next = due_next(schedule, at);
+
+		if (p->origin != POINT_BY_SCHEDULE ||
+		    at > v->now.wall_ns + RETRY_NS)
+			continue;
+		return p->phase == POINT_FAILED && at + RETRY_NS < next
+			       ? at + RETRY_NS
+			       : next;
+	}
+	return 0;
+}
+
+static bool
+is_changing(struct homes_view *v, const char *stack)
+{
+	const struct entries all = history_entries(v->state, stack, &v->arena);
+	struct err ignored;
+
+	return (all.count > 0 &&
+		all.v[all.count - 1]->result == ENTRY_RUNNING) ||
+	       take_check_idle(v->state, stack, &ignored) < 0;
+}
+
+static void
+follow_schedule(struct controllers *m, struct plan *p, const char *stack)
+{
+	struct homes_view *v = &p->homes;
+	const char *schedule = schedule_of_stack(v->state, stack);
+	const struct point like = { .stack = stack,
+				    .origin = POINT_BY_SCHEDULE };
+	const int64_t at = due_at(v, stack, schedule);
+	struct point *made = NULL;
+	struct err e;
+
+	if (schedule == NULL || at == BACKUP_NEVER || is_changing(v, stack))
+		return;
+	if (at > v->now.wall_ns)
+		plan_wake_at(p, at);
+	else if (take_stack(v, m->rand_state, &like, &made, &e) < 0)
+		take_fail(made != NULL ? made : take_new(v, &like), e.msg);
+}
+
+void
+due_points_step(struct controllers *m, struct plan *p)
+{
+	struct homes_view *v = &p->homes;
+	const struct strings scheduled =
+		data_stacks(m->state, LABEL_POINT, &v->arena);
+	struct strings seen = { 0 };
+
+	state_each (struct point, o, m->state, OBJECT_POINT) {
+		if (!is_automatic(o) || strings_has(&seen, o->stack))
+			continue;
+		*array_push(&seen, &v->arena) = o->stack;
+		retain(v, o->stack);
+	}
+	state_each (struct node_object, n, m->state, OBJECT_NODE)
+		if (n->status.disk != DISK_FINE && n->status.state != NODE_DOWN)
+			make_room(v, n);
+	for (uint32_t i = 0; i < scheduled.count; i++)
+		if (upgrade_allows(m->state, RELEASE_0_4))
+			follow_schedule(m, p, scheduled.v[i]);
+}
+
+bool
+find_point_failed(const struct search *s, const void *object,
+		  struct problem *ret)
+{
+	const struct point *p = object;
+
+	if (p->phase != POINT_FAILED || !is_automatic(p) ||
+	    (p->origin == POINT_BY_SCHEDULE &&
+	     schedule_of_stack(s->env->state, p->stack) == NULL))
+		return false;
+	ret->since = p->head.updated_at;
+	ret->cause = arena_printf(s->a, "restore point %s has failed%s: %s",
+				  point_name(p, s->a),
+				  p->origin == POINT_BEFORE_DEPLOY
+					  ? ", so the deployment was taken back"
+					  : "",
+				  p->err);
+	ret->remedy = arena_printf(
+		s->a,
+		"correct that; to dismiss this: swarm stack point rm %s %s",
+		p->stack, point_name(p, s->a));
+	return true;
+}
+
+/* ---- deployments --------------------------------------------------------- */
+
+static const struct service *
+put_by(const struct tx *tx, size_t at)
+{
+	return tx->ops[at].type == OBJECT_SERVICE ? tx->ops[at].object : NULL;
+}
+
+static bool
+starts_new_version(const struct state *state, const struct service *to)
+{
+	const struct service *from =
+		state_get(state, OBJECT_SERVICE, to->head.id);
+	struct revision was, is = revision_of(to);
+
+	if (from == NULL)
+		return true;
+	was = revision_of(from);
+	return !revision_same_tasks(&was, &is);
+}
+
+/* The labels count as they are after the request. */
+static bool
+asks_for_point(const struct control *c, const char *stack)
+{
+	const struct tx *tx = &c->ret->tx;
+	struct strings changed = { 0 };
+	bool asks = false;
+
+	if (!str_empty(request_query(c->r, "snapshot")))
+		return request_query_bool(c->r, "snapshot");
+	for (size_t i = 0; i < tx->count; i++) {
+		const struct service *s = put_by(tx, i);
+
+		if (tx->ops[i].type != OBJECT_SERVICE)
+			continue;
+		*array_push(&changed, c->a) =
+			s != NULL ? s->head.id : tx->ops[i].id;
+		asks |= s != NULL && str_eq(stack_of(&s->head), stack) &&
+			settings_number(&s->spec.labels, LABEL_POINT_ON_DEPLOY);
+	}
+	state_each (struct service, s, c->env->state, OBJECT_SERVICE)
+		asks |= kvs_get(&s->spec.labels, LABEL_POINT_ON_DEPLOY) !=
+				NULL &&
+			settings_number(&s->spec.labels,
+					LABEL_POINT_ON_DEPLOY) &&
+			str_eq(stack_of(&s->head), stack) &&
+			!strings_has(&changed, s->head.id);
+	return asks;
+}
+
+/* Docker's client deploys service by service, and gets one point for all. */
+static bool
+has_point(const struct control *c, const char *stack, struct stack_answer *said)
+{
+	const struct entries history =
+		history_entries(c->env->state, stack, c->a);
+	const struct points all = take_list(c->env->state, stack, c->a);
+	const struct point *p = all.count > 0 ? all.v[all.count - 1] : NULL;
+
+	if (p != NULL && p->phase == POINT_TAKING && said != NULL)
+		said->point = p->head.id;
+	return p != NULL &&
+	       (p->phase == POINT_TAKING ||
+		(said == NULL && p->origin == POINT_BEFORE_DEPLOY &&
+		 p->phase == POINT_READY && history.count > 0 &&
+		 history_is_joined(c, history.v[history.count - 1]) &&
+		 p->entry + 1 == history.v[history.count - 1]->number));
+}
+
+static int
+point_before(struct control *c, const char *stack, struct stack_answer *said,
+	     struct err *e)
+{
+	const struct point like = { .stack = stack,
+				    .origin = POINT_BEFORE_DEPLOY,
+				    .author = history_author(c) };
+	struct point *made = NULL;
+	struct homes_view v;
+	int r = 0;
+
+	control_view(c->env, &v);
+	if (data_of_stack(&v, stack).snapshots.count > 0)
+		r = take_stack(&v, c->env->rand_state, &like, &made, e);
+	if (r == 0 && made != NULL && said != NULL)
+		said->point = arena_strdup(c->a, made->head.id);
+	homes_view_end(&v, r == 0 ? &c->ret->tx : NULL);
+	return r;
+}
+
+/* A rollback has to be quick, and gets no point. */
+void
+due_points_before(struct control *c, struct stack_answer *said)
+{
+	const enum op op = c->r->op;
+	const char *stack = NULL;
+	struct err e;
+
+	if ((op != OP_STACK_DEPLOY && op != OP_SERVICE_CREATE &&
+	     op != OP_SERVICE_UPDATE) ||
+	    str_eq(request_query(c->r, "rollback"), "previous"))
+		return;
+	for (size_t i = 0; i < c->ret->tx.count && stack == NULL; i++) {
+		const struct service *s = put_by(&c->ret->tx, i);
+
+		if (s != NULL && starts_new_version(c->env->state, s) &&
+		    (said == NULL || str_eq(stack_of(&s->head), c->r->target)))
+			stack = stack_of(&s->head);
+	}
+	if (stack == NULL || !asks_for_point(c, stack) ||
+	    has_point(c, stack, said) || point_before(c, stack, said, &e) == 0)
+		return;
+	control_error(
+		c->ret, 409,
+		"nothing was deployed, because no restore point can be made "
+		"first (--snapshot=false goes without): %s",
+		e.msg);
+}

@@ -1,0 +1,546 @@
+/*
+ * fill.c - takes each fill through its phases (core/model/point.h).
+ *
+ * A volume gets an incoming copy, with the job's ID in the place of a move's.
+ * So it arrives as after a move; if the job fails, it is deleted as that of an
+ * unknown move.
+ */
+#include <stdlib.h>
+
+#include "core/api/stack/stack.h"
+#include "core/base/str.h"
+#include "core/manager/homes/stay.h"
+#include "core/model/naming.h"
+#include "core/point/points.h"
+
+#define KEPT_NS (600 * NS_PER_S)   /* after its end, for a client that waits */
+#define SILENCE_NS (30 * NS_PER_S) /* a daemon's restart ends no job */
+
+static bool
+is_folder(const struct fill_item *item)
+{
+	return source_is_path(item->name);
+}
+
+/* ---- the job ------------------------------------------------------------- */
+
+const struct fill *
+fill_of(const struct state *s, const char *stack)
+{
+	state_each (struct fill, f, s, OBJECT_FILL)
+		if (f->phase != FILL_ENDED && !str_empty(stack) &&
+		    str_eq(f->stack, stack))
+			return f;
+	return NULL;
+}
+
+struct fill *
+fill_new(struct homes_view *v, uint64_t *rand_state, const struct fill *like)
+{
+	struct fill from = *like, *f;
+
+	from.head.id = homes_new_id(v, rand_state);
+	from.phase = FILL_WAITING;
+	f = homes_new(v, OBJECT_FILL, from.head.id);
+	model_copy(&fill_type, &from, object_arena(f), f);
+	return f;
+}
+
+/* It skips the epoch that a move or a failover would take meanwhile. */
+struct fill_item *
+fill_add(struct homes_view *v, struct fill *f, const struct snapshot *from,
+	 const char *name, const struct volume_object *o)
+{
+	struct fill_item like = { *from, name, .next_epoch = 1 };
+	struct fill_item *item = array_add(&f->items, object_arena(f));
+
+	if (o != NULL) {
+		like.volume_id = o->head.id;
+		like.epoch = o->epoch;
+		like.next_epoch = volume_next_epoch(o) + 1;
+	} else {
+		like.volume_id = homes_new_id(v, v->m->rand_state);
+	}
+	model_copy(&fill_item_type, &like, object_arena(f), item);
+	return item;
+}
+
+void
+fill_fail(struct fill *f, const char *why)
+{
+	f->err = arena_strdup(object_arena(f), why);
+	f->waits = NULL;
+	f->phase = FILL_CLEANING;
+}
+
+static void
+go_on(struct homes_view *v, const struct fill *f, enum fill_phase phase)
+{
+	struct fill *to = homes_edit(v, f);
+
+	to->phase = phase;
+	to->waits = NULL;
+	to->ended_at = phase == FILL_ENDED ? v->now.wall_ns : 0;
+}
+
+static void
+wait_for(struct homes_view *v, const struct fill *f, const char *what)
+{
+	struct fill *to;
+
+	if (str_eq(f->waits, what))
+		return;
+	to = homes_edit(v, f);
+	to->waits = arena_strdup(object_arena(to), what);
+}
+
+/* ---- the copies ---------------------------------------------------------- */
+
+/* Returns NULL until the node has ended an order with this verb. */
+static const struct volume_work *
+work_of(const struct homes_view *v, const struct fill *f,
+	const struct fill_item *item, enum volume_verb verb)
+{
+	const struct volume_report *r = homes_report(v, item->from.node_id);
+	const struct volume_work *w =
+		r != NULL ? volume_report_work(r, f->head.id, item->volume_id)
+			  : NULL;
+
+	return w != NULL && w->round == verb ? w : NULL;
+}
+
+static bool
+is_filled(const struct homes_view *v, const struct fill *f,
+	  const struct fill_item *item)
+{
+	const struct volume_work *w = work_of(v, f, item, VOLUME_FILL);
+	const struct volume_fact *copy;
+
+	if (w == NULL || !w->ready || is_folder(item))
+		return w != NULL && w->ready;
+	copy = volume_report_copy(homes_report(v, item->from.node_id),
+				  COPY_INCOMING, item->volume_id,
+				  item->next_epoch);
+	return copy != NULL && copy->complete && str_eq(copy->move, f->head.id);
+}
+
+static const char *
+item_obstacle(struct homes_view *v, const struct fill *f,
+	      const struct fill_item *item)
+{
+	const struct node_object *n = homes_node(v, item->from.node_id);
+	const struct volume_object *o =
+		homes_get(v, OBJECT_VOLUME, item->volume_id);
+	const struct volume_object *there =
+		homes_at(v, item->name, item->from.node_id);
+	const struct volume_work *w = work_of(v, f, item, VOLUME_FILL);
+
+	if (n == NULL || (n->status.state == NODE_DOWN &&
+			  llabs(v->now.wall_ns - n->down_since) >= SILENCE_NS))
+		return "its node is down";
+	if (w != NULL && !str_empty(w->err))
+		return w->err;
+	if ((o != NULL ? o->epoch : 0) != item->epoch ||
+	    homes_move_of(v, item->volume_id) != NULL)
+		return "it is moving, or was replaced meanwhile: try again";
+	if (there != NULL && !str_eq(there->head.id, item->volume_id))
+		return "the node has another volume of that name: remove that";
+	return NULL;
+}
+
+const char *
+fill_obstacle(struct homes_view *v, const struct fill *f)
+{
+	const struct point *p = state_get(v->state, OBJECT_POINT, f->point_id);
+
+	if (p == NULL || p->phase == POINT_DELETING)
+		return "its restore point was deleted";
+	if (p->phase == POINT_FAILED)
+		return p->err;
+	if (f->purpose == FILL_PREVIEW &&
+	    !controllers_has_stack(v->state, f->stack))
+		return "the preview was removed";
+	for (uint32_t i = 0; i < f->items.count; i++) {
+		const struct fill_item *item = &f->items.v[i];
+		const char *why = item_obstacle(v, f, item);
+
+		if (why != NULL)
+			return arena_printf(&v->arena,
+					    "cannot fill %s on %s: %s",
+					    stay_word(item->name, &v->arena),
+					    item->from.hostname, why);
+	}
+	return NULL;
+}
+
+static bool
+are_filled(const struct homes_view *v, const struct fill *f)
+{
+	for (uint32_t i = 0; i < f->items.count; i++)
+		if (!is_filled(v, f, &f->items.v[i]))
+			return false;
+	return true;
+}
+
+static void
+switch_item(struct homes_view *v, const struct fill *f,
+	    const struct fill_item *item)
+{
+	const struct volume_object *had =
+		homes_get(v, OBJECT_VOLUME, item->volume_id);
+	struct volume_object *o =
+		had != NULL ? homes_edit(v, had)
+			    : homes_new_volume(v, item->volume_id, item->name,
+					       is_folder(item) ? VOLUME_FOLDER
+							       : VOLUME_PLAIN);
+
+	volume_take_filled(o, homes_node(v, item->from.node_id),
+			   item->next_epoch, v->now.wall_ns);
+	o->news.as_of = item->from.as_of;
+	if (f->purpose == FILL_PREVIEW)
+		o->cloned_for = arena_strdup(object_arena(o), f->stack);
+	for (uint32_t i = 0; i < item->from.uses.count; i++)
+		if (!item->from.uses.v[i].is_global)
+			claim_add(v, o, item->from.uses.v[i].service,
+				  item->from.uses.v[i].slot);
+}
+
+/* A folder gets its epoch after the swap: the node records which directory the
+ * path is at that time. */
+void
+fill_switch(struct homes_view *v, const struct fill *f)
+{
+	for (uint32_t i = 0; i < f->items.count; i++)
+		if (!is_folder(&f->items.v[i]))
+			switch_item(v, f, &f->items.v[i]);
+	go_on(v, f, FILL_ARRIVING);
+}
+
+const char *
+fill_aside(struct homes_view *v, const struct fill *f,
+	   const struct fill_item *item)
+{
+	const struct volume_report *r = homes_report(v, item->from.node_id);
+	const struct path_fact *path =
+		r != NULL ? volume_report_path(r, item->name) : NULL;
+	const bool is_link =
+		path != NULL && str_starts(str_or(path->leads_to, ""), "/");
+
+	return arena_printf(&v->arena, "%s.former-%.8s",
+			    is_link ? path->leads_to : item->name, f->head.id);
+}
+
+/* The folders within it are other directories now, too. */
+static void
+take_swapped(struct homes_view *v, const struct fill *f, uint32_t at)
+{
+	const struct fill_item *item = &f->items.v[at];
+	const struct volumes all = homes_all(v);
+
+	for (uint32_t i = 0; i < all.count; i++)
+		if (all.v[i]->kind == VOLUME_FOLDER &&
+		    str_eq(all.v[i]->node_id, item->from.node_id) &&
+		    str_starts(all.v[i]->name,
+			       arena_printf(&v->arena, "%s/", item->name)))
+			volume_take_filled(homes_edit(v, all.v[i]),
+					   homes_node(v, item->from.node_id), 0,
+					   v->now.wall_ns);
+	switch_item(v, f, item);
+	((struct fill *)homes_edit(v, f))->items.v[at].is_swapped = true;
+}
+
+/* ---- the tasks ----------------------------------------------------------- */
+
+/* Tasks that wait for a node are held, and stay if they are of the present
+ * version. Returns whether no task runs, or is outdated. */
+static bool
+stop_tasks(struct plan *p, const struct service *s)
+{
+	const struct state *state = p->m->state;
+	const struct task_span all = state_tasks_of_service(state, s->head.id);
+	bool is_still = true;
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct task *t = all.v[i];
+		const bool waits = t->status.state < TASK_ASSIGNED;
+
+		if (t->status.state > TASK_RUNNING ||
+		    (waits && (s->fallback != NULL ||
+			       controllers_is_current(state, s, t))))
+			continue;
+		is_still &= !waits && state_task_is_lost(state, t);
+		if (plan_is_full(p) || plan_track(p, t)->deleted)
+			continue;
+		if (waits)
+			plan_delete(p, plan_track(p, t));
+		else if (t->desired_state != TASK_REMOVE)
+			plan_desire(p, plan_track(p, t), TASK_REMOVE);
+	}
+	return is_still;
+}
+
+static bool
+stop_stack(struct plan *p, const struct fill *f)
+{
+	bool is_still = true;
+
+	state_each (struct service, s, p->m->state, OBJECT_SERVICE)
+		if (f->purpose == FILL_RETURN &&
+		    str_eq(stack_of(&s->head), f->stack))
+			is_still &= stop_tasks(p, s);
+	return is_still;
+}
+
+static bool
+holds(const struct fill *f)
+{
+	if (f->purpose == FILL_PREVIEW)
+		return f->phase != FILL_ENDED || !str_empty(f->err);
+	return f->phase >= FILL_STOPPING && f->phase <= FILL_ARRIVING;
+}
+
+const char *
+fill_hold(const struct state *state, const struct service *s, struct arena *a)
+{
+	const char *stack = stack_of(&s->head);
+
+	state_each (struct fill, f, state, OBJECT_FILL) {
+		if (stack == NULL || !str_eq(f->stack, stack) || !holds(f))
+			continue;
+		if (str_empty(f->err))
+			return TASK_AWAITS_COPY "that of a restore point";
+		return arena_printf(
+			a, "the data for this preview is missing: %s", f->err);
+	}
+	return NULL;
+}
+
+/* ---- the phases ---------------------------------------------------------- */
+
+static void
+await_point(struct plan *p, const struct fill *f)
+{
+	const struct point *from =
+		state_get(p->m->state, OBJECT_POINT, f->point_id);
+	struct fill *to;
+
+	if (from->phase != POINT_READY)
+		return;
+	go_on(&p->homes, f, FILL_COPYING);
+	to = homes_edit(&p->homes, f);
+	for (uint32_t i = 0; i < to->items.count; i++)
+		for (uint32_t k = 0; k < from->snapshots.count; k++)
+			if (!str_empty(from->snapshots.v[k].id) &&
+			    str_eq(from->snapshots.v[k].id,
+				   to->items.v[i].from.id))
+				to->items.v[i].from.as_of =
+					from->snapshots.v[k].as_of;
+}
+
+static void
+await_copies(struct plan *p, const struct fill *f)
+{
+	if (!are_filled(&p->homes, f))
+		return;
+	if (f->purpose == FILL_RETURN)
+		go_on(&p->homes, f, FILL_STOPPING);
+	else
+		fill_switch(&p->homes, f);
+}
+
+static void
+await_stop(struct plan *p, const struct fill *f)
+{
+	if (stop_stack(p, f) && are_filled(&p->homes, f) &&
+	    f->phase == FILL_STOPPING)
+		go_on(&p->homes, f, FILL_COMMITTING);
+}
+
+/* Returns what the item waits for; NULL if it has arrived, or never will. */
+static const char *
+arrive(struct homes_view *v, const struct fill *f, uint32_t at)
+{
+	const struct fill_item *item = &f->items.v[at];
+	const struct volume_object *o =
+		homes_get(v, OBJECT_VOLUME, item->volume_id);
+	const struct volume_work *w = work_of(v, f, item, VOLUME_SWAP);
+	const struct node_object *n = homes_node(v, item->from.node_id);
+	const char *word = stay_word(item->name, &v->arena);
+	struct fill *to;
+
+	if (item->is_swapped)
+		return NULL;
+	if (n != NULL && is_folder(item) && w != NULL && w->ready)
+		take_swapped(v, f, at);
+	if (n != NULL && is_folder(item))
+		return arena_printf(&v->arena, "%s on %s: %s", word,
+				    node_name(n),
+				    str_or(w != NULL ? w->err : NULL,
+					   "its node to replace it"));
+	if (n != NULL && o != NULL && str_eq(o->node_id, n->head.id) &&
+	    !homes_is_missing(v, o) &&
+	    !volume_report_is_spoilt(homes_report(v, o->node_id), f->head.id,
+				     o->head.id, item->next_epoch))
+		return o->state != VOLUME_ARRIVING
+			       ? NULL
+			       : arena_printf(
+					 &v->arena,
+					 "%s to be free of containers on %s",
+					 word, node_name(n));
+	if (!str_empty(f->err))
+		return NULL;
+	to = homes_edit(v, f);
+	to->err = arena_printf(
+		object_arena(to),
+		"the new copy of %s was lost: see \"swarm problems\"", word);
+	return NULL;
+}
+
+static void
+await_arrival(struct plan *p, const struct fill *f)
+{
+	const char *waits = stop_stack(p, f) ? NULL : "its tasks to stop";
+
+	for (uint32_t i = 0; i < f->items.count; i++)
+		waits = str_or(arrive(&p->homes, f, i), waits);
+	if (waits != NULL)
+		wait_for(&p->homes, f, waits);
+	else
+		go_on(&p->homes, f, FILL_ENDED);
+}
+
+static void
+await_cleaning(struct plan *p, const struct fill *f)
+{
+	for (uint32_t i = 0; i < f->items.count; i++) {
+		const struct fill_item *item = &f->items.v[i];
+		const struct node_object *n =
+			homes_node(&p->homes, item->from.node_id);
+
+		if (is_folder(item) && n != NULL &&
+		    n->status.state != NODE_DOWN &&
+		    work_of(&p->homes, f, item, VOLUME_UNFILL) == NULL)
+			return;
+	}
+	go_on(&p->homes, f, FILL_ENDED);
+}
+
+/* A preview without its data stays held until it is removed or deployed anew.
+ */
+static void
+expire(struct plan *p, const struct fill *f)
+{
+	const struct point *from =
+		state_get(p->m->state, OBJECT_POINT, f->point_id);
+
+	if (from != NULL && from->origin == POINT_FOR_COPY &&
+	    from->phase != POINT_DELETING)
+		take_delete(&p->homes, from);
+	if (holds(f) && controllers_has_stack(p->m->state, f->stack))
+		return;
+	if (holds(f) || llabs(p->now.wall_ns - f->ended_at) >= KEPT_NS)
+		homes_delete(&p->homes, f);
+	else
+		plan_wake_at(p, f->ended_at + KEPT_NS);
+}
+
+static void
+watch_nodes(struct plan *p, const struct fill *f)
+{
+	for (uint32_t i = 0; i < f->items.count; i++) {
+		const struct node_object *n =
+			homes_node(&p->homes, f->items.v[i].from.node_id);
+
+		if (n != NULL && n->status.state == NODE_DOWN)
+			plan_wake_at(p, n->down_since + SILENCE_NS);
+	}
+}
+
+void
+fill_step(struct controllers *m, struct plan *p)
+{
+	static void (*const phases[])(struct plan * p, const struct fill *f) = {
+		[FILL_WAITING] = await_point,
+		[FILL_COPYING] = await_copies,
+		[FILL_STOPPING] = await_stop,
+		[FILL_COMMITTING] = await_stop,
+		[FILL_ARRIVING] = await_arrival,
+		[FILL_CLEANING] = await_cleaning,
+		[FILL_ENDED] = expire,
+	};
+
+	state_each (struct fill, f, m->state, OBJECT_FILL) {
+		const bool may_fail = f->phase < FILL_ARRIVING;
+		const char *why = may_fail ? fill_obstacle(&p->homes, f) : NULL;
+
+		if (why != NULL)
+			fill_fail(homes_edit(&p->homes, f), why);
+		else if (f->phase >= FILL_WAITING)
+			phases[f->phase](p, f);
+		if (why == NULL && may_fail)
+			watch_nodes(p, f);
+	}
+}
+
+/* ---- orders -------------------------------------------------------------- */
+
+static bool
+uses_up(const struct homes_view *v, const struct fill *f,
+	const struct fill_item *item)
+{
+	const struct point *p = state_get(v->state, OBJECT_POINT, f->point_id);
+	unsigned readers = 0;
+
+	for (uint32_t i = 0; i < f->items.count; i++)
+		readers += str_eq(f->items.v[i].from.id, item->from.id);
+	return p != NULL && p->origin == POINT_FOR_COPY && readers == 1;
+}
+
+/* The verb is 0 if the item needs no order. */
+static struct volume_order
+order_for(struct homes_view *v, const struct fill *f,
+	  const struct fill_item *item)
+{
+	const struct snapshot *s = &item->from;
+	struct volume_order o = { .name = item->name,
+				  .id = item->volume_id,
+				  .epoch = item->next_epoch,
+				  .move = f->head.id };
+
+	if (f->phase >= FILL_COPYING && f->phase <= FILL_COMMITTING) {
+		o.verb = VOLUME_FILL;
+		o.role = !str_empty(s->id)    ? COPY_POINT
+			 : str_empty(s->path) ? COPY_FORMER
+					      : 0;
+		o.was_id = str_or(s->id, s->volume_id);
+		o.was_epoch = s->epoch;
+		o.text = s->path;
+		o.last = uses_up(v, f, item);
+	} else if (f->phase == FILL_ARRIVING && !is_folder(item)) {
+		o = (struct volume_order){
+			VOLUME_RETIRE,	 item->name,	   COPY_INCOMING,
+			item->volume_id, item->next_epoch, .move = f->head.id
+		};
+	} else if (f->phase == FILL_ARRIVING && !item->is_swapped) {
+		o.verb = VOLUME_SWAP;
+		o.text = item->aside;
+	} else if (f->phase == FILL_CLEANING && is_folder(item)) {
+		o.verb = VOLUME_UNFILL;
+	}
+	return o;
+}
+
+void
+fill_orders(struct homes_view *v, struct addressed_orders *to)
+{
+	state_each (struct fill, f, v->state, OBJECT_FILL)
+		for (uint32_t i = 0; i < f->items.count; i++) {
+			const struct addressed_order x = {
+				f->items.v[i].from.node_id,
+				order_for(v, f, &f->items.v[i])
+			};
+
+			if (x.order.verb != 0)
+				*array_push(&to->all, &v->arena) = x;
+		}
+}

@@ -1,0 +1,139 @@
+/* points.c - see points.h: the feature's row. */
+#include "core/point/points.h"
+
+#include "core/api/volume/volume.h"
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/manager/references.h"
+
+static void
+step(struct controllers *m, struct plan *p)
+{
+	take_step(m, p);
+	fill_step(m, p);
+	due_points_step(m, p);
+}
+
+/* Points and fills decide on the orders for volumes, too. */
+static bool
+changed(struct controllers *m, const struct change *c)
+{
+	if (c->type == OBJECT_POINT || c->type == OBJECT_FILL)
+		m->homes.due = true;
+	if (c->type != OBJECT_TASK)
+		return false;
+	state_each (struct fill, f, m->state, OBJECT_FILL)
+		if (f->phase >= FILL_STOPPING && f->phase <= FILL_ARRIVING)
+			return true;
+	return false;
+}
+
+static void
+orders(struct homes_view *v, struct addressed_orders *to)
+{
+	take_orders(v, to);
+	fill_orders(v, to);
+}
+
+static const char *
+hold(const struct state *state, const struct service *s, struct arena *a)
+{
+	return fill_hold(state, s, a) ?: take_hold(state, s, a);
+}
+
+static void
+forget(struct control *c, const struct content_owner *o)
+{
+	state_each (struct point, p, c->env->state, OBJECT_POINT) {
+		struct point *to;
+
+		if (!capture_has_old_data(&p->state, o))
+			continue;
+		to = object_clone(p);
+		capture_forget(&to->state, o, object_arena(to));
+		tx_put(&c->ret->tx, to, p->head.version.index);
+	}
+}
+
+/* The points have data, as the volumes do. A return must not bring the stack
+ * back. */
+static void
+note_removal(struct control *c, struct stack_answer *said)
+{
+	const struct points all = take_list(c->env->state, c->r->target, c->a);
+	const struct fill *f = fill_of(c->env->state, c->r->target);
+	struct fill *to;
+
+	if (all.count > 0 && said->changes.count > 0)
+		strings_add(&said->warnings, c->a,
+			    arena_printf(
+				    c->a,
+				    "Its restore points stay, with their "
+				    "secrets: see \"swarm stack point ls %s\".",
+				    c->r->target));
+	if (f == NULL || f->phase >= FILL_ARRIVING)
+		return;
+	to = object_clone(f);
+	fill_fail(to, "the stack was removed");
+	tx_put(&c->ret->tx, to, f->head.version.index);
+}
+
+static void
+amend(struct control *c, struct stack_answer *said)
+{
+	const struct content_owner *leaked = capture_forgotten(c);
+
+	if (leaked != NULL)
+		forget(c, leaked);
+	if (c->r->op == OP_STACK_REMOVE && said != NULL)
+		note_removal(c, said);
+	preview_amend(c, said);
+	if (c->ret->status < 400)
+		due_points_before(c, said);
+}
+
+static uint64_t
+last_entry(const struct state *s, const char *stack)
+{
+	uint64_t last = 0;
+
+	state_each (struct point, p, s, OBJECT_POINT)
+		if (str_eq(p->stack, stack))
+			last = max_u64(last, p->entry);
+	return last;
+}
+
+static void
+list_references(struct reference_list *l, const void *object)
+{
+	const struct point *p = object;
+
+	references_add_stack(l, p->stack, &p->state);
+}
+
+static const struct finder problems[] = {
+	{ 415, "point-failed", OBJECT_POINT, find_point_failed },
+	{ 0 },
+};
+
+const struct feature point_feature = {
+	.name = "point",
+	.wakes = ON_VOLUMES | ON(POINT) | ON(FILL) | ON(SERVICE) | ON(ENTRY) |
+		 ON(NODE),
+	.changed = changed,
+	.step = step,
+	.volume_orders = orders,
+	.part = &commit_part,
+	.handlers = point_handlers,
+	.problems = problems,
+	.amend = amend,
+	.last_entry = last_entry,
+	.complete_service = preview_complete,
+	.holds_service = hold,
+	.releases = ON(POINT) | ON(FILL),
+	.references =
+		&(const struct reference_source){ OBJECT_POINT, list_references,
+						  NEED_ROLLBACK },
+	.restore_drops = ON(FILL),
+	.rehearsal_drops = ON(POINT),
+};

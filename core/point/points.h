@@ -1,0 +1,148 @@
+/*
+ * points.h - restore points of stacks (core/model/point.h): takes them
+ * (take.c), also when they are due (due.c), and fills volumes from them
+ * (fill.c), to return to one (commit.c), for a clone, or for a preview
+ * (preview.c).
+ *
+ *  1. While a point is taken, no task of another version of its stack starts.
+ *  2. A snapshot is deleted only with its point. A point that a user has made,
+ *     or that undoes a return, is deleted only by a user.
+ *  3. A return changes nothing until all its copies are complete and all tasks
+ *     have stopped. One transaction then changes specifications and volumes,
+ *     and makes a point of what they were.
+ *  4. No task of the stack starts until all its data is in place.
+ */
+#ifndef CORE_POINT_POINTS_H
+#define CORE_POINT_POINTS_H
+
+#include "core/history/history.h"
+#include "core/manager/controllers_impl.h"
+#include "core/model/point.h"
+
+extern const struct feature point_feature;
+
+/* ---- data.c: what a stack has -------------------------------------------- */
+
+struct stack_data {
+	struct snapshots snapshots; /* that are to be taken */
+	struct strings uncovered;
+};
+/* The results are in the view's arena, and point into the tables. */
+struct stack_data data_of_stack(struct homes_view *v, const char *stack);
+struct snapshot data_of_volume(const struct volume_object *o);
+/* Returns a label of the first of the stack's services that has it, or NULL. */
+const char *data_label(const struct state *s, const char *stack,
+		       const char *key);
+/* Returns the stacks of the services with this label; with NULL, all. */
+struct strings data_stacks(const struct state *s, const char *key,
+			   struct arena *a);
+/* Returns what its node has of a snapshot that is complete, or NULL. */
+const struct volume_fact *data_fact(const struct homes_view *v,
+				    const struct snapshot *s);
+/* Returns why the snapshot cannot be read now, or NULL. */
+const char *data_trouble(struct homes_view *v, const struct snapshot *s);
+/* Returns the size of the snapshot, or else of its volume; 0: unknown. */
+uint64_t data_size(const struct homes_view *v, const struct snapshot *s);
+/* Fails with -ENOSPC if these bytes would leave the node's disk nearly full. */
+int data_check_room(struct homes_view *v, const char *node_id, uint64_t bytes,
+		    struct err *e);
+/* The same for a copy of each snapshot. */
+int data_check_copies(struct homes_view *v, const struct snapshots *all,
+		      struct err *e);
+/* Returns the name of the volume that a slot of s has at the path, or NULL. */
+const char *data_name_at(struct homes_view *v, const struct service *s,
+			 const struct snapshot_use *use, const char *node_id);
+/* Returns the name that an object of the stack from has in the stack to. */
+const char *data_rename(const char *name, const char *from, const char *to,
+			struct arena *a);
+
+/* ---- take.c -------------------------------------------------------------- */
+
+struct points {
+	const struct point **v; /* the oldest first */
+	uint32_t count;
+};
+struct points take_list(const struct state *s, const char *stack,
+			struct arena *a);
+/* Adds a point of like->stack as it is now, without snapshots. */
+struct point *take_new(struct homes_view *v, const struct point *like);
+/* Has the point's nodes take these snapshots. Fails with the reason why they
+ * cannot. */
+int take_begin(struct homes_view *v, uint64_t *rand_state, struct point *p,
+	       const struct stack_data *data, struct err *e);
+/* Does both for like->stack, unless it is busy. */
+int take_stack(struct homes_view *v, uint64_t *rand_state,
+	       const struct point *like, struct point **ret, struct err *e);
+/* Fails with -EBUSY while a point of the stack is taken, or its data filled. */
+int take_check_idle(const struct state *s, const char *stack, struct err *e);
+void take_fail(struct point *p, const char *why);
+void take_delete(struct homes_view *v, const struct point *p);
+void take_step(struct controllers *m, struct plan *p);
+void take_orders(struct homes_view *v, struct addressed_orders *to);
+const char *take_hold(const struct state *state, const struct service *s,
+		      struct arena *a);
+
+/* ---- due.c --------------------------------------------------------------- */
+
+void due_points_step(struct controllers *m, struct plan *p);
+void due_points_before(struct control *c, struct stack_answer *said);
+find_fn find_point_failed;
+
+/* ---- fill.c -------------------------------------------------------------- */
+
+/* Returns the fill of the stack that has not ended, or NULL. */
+const struct fill *fill_of(const struct state *s, const char *stack);
+/* Adds a job without items, with the other members of like. */
+struct fill *fill_new(struct homes_view *v, uint64_t *rand_state,
+		      const struct fill *like);
+/* o is the volume that it replaces; NULL: it makes one with this name. */
+struct fill_item *fill_add(struct homes_view *v, struct fill *f,
+			   const struct snapshot *from, const char *name,
+			   const struct volume_object *o);
+/* Makes the copies the live ones. */
+void fill_switch(struct homes_view *v, const struct fill *f);
+/* Returns why f cannot be committed, or NULL. */
+const char *fill_obstacle(struct homes_view *v, const struct fill *f);
+/* Returns where the folder of an item goes when it is replaced. */
+const char *fill_aside(struct homes_view *v, const struct fill *f,
+		       const struct fill_item *item);
+void fill_fail(struct fill *f, const char *why);
+void fill_step(struct controllers *m, struct plan *p);
+void fill_orders(struct homes_view *v, struct addressed_orders *to);
+const char *fill_hold(const struct state *state, const struct service *s,
+		      struct arena *a);
+
+/* ---- commit.c ------------------------------------------------------------ */
+
+/* A part on the leader that makes requests of its own, one at a time. It is
+ * also that of drills. */
+struct asker {
+	bool is_waiting;
+	uint64_t retry_ms;
+};
+bool asker_may_ask(struct feature_node *n);
+/* Proposes the transaction, and frees the reply. */
+void asker_propose(struct feature_node *n, struct control_reply *reply);
+/* Frees the reply of a request that was refused, and waits for a while. */
+void asker_give_up(struct feature_node *n, struct control_reply *reply);
+void asker_proposed(struct feature_node *n, bool is_applied);
+uint64_t asker_deadline(const struct feature_node *n);
+extern const struct feature_part commit_part;
+
+/* ---- requests.c, return.c, preview.c ------------------------------------- */
+
+extern const struct control_handler point_handlers[];
+/* Finds a point of the stack that is ready: "41.2", or the newest of entry 41.
+ */
+int point_find(struct homes_view *v, const char *stack, const char *name,
+	       const struct point **ret, struct err *e);
+/* Sets the reply for an error of this folder. */
+void point_refuse(struct control *c, int code, const struct err *e);
+void return_request(struct control *c);
+int preview_complete(struct control *c, struct service_spec *spec,
+		     struct err *e);
+void preview_amend(struct control *c, struct stack_answer *said);
+/* Gives a copy of a service no standbys, backups or points. */
+void preview_unprotect(struct service_spec *spec, struct arena *a);
+
+#endif

@@ -1,0 +1,243 @@
+/* return.c - the request that returns a stack to a restore point, with its
+ * data. It checks all that it can, says what will be lost, and starts a fill.
+ */
+#include <errno.h>
+
+#include "core/api/stack/stack.h"
+#include "core/api/volume/volume.h"
+#include "core/base/str.h"
+#include "core/base/time_text.h"
+#include "core/codec/strings.h"
+#include "core/manager/homes/stay.h"
+#include "core/point/points.h"
+
+struct planning {
+	struct control *c;
+	struct homes_view v;
+	const struct point *p;
+	struct stack_data now;
+	struct fill *f;
+	struct stack_answer answer; /* its texts are in c->a */
+};
+
+static void
+warn(struct planning *w, const char *text)
+{
+	strings_add(&w->answer.warnings, w->c->a, arena_strdup(w->c->a, text));
+}
+
+static int
+choose_point(struct planning *w, struct err *e)
+{
+	const char *stack = w->c->r->target, *to = request_query(w->c->r, "to");
+	const struct stack_entry *last =
+		rollback_target(history_entries(w->v.state, stack, w->c->a));
+
+	if (!str_empty(to))
+		return point_find(&w->v, stack, to, &w->p, e);
+	if (last == NULL)
+		return err_set(
+			e, -ENOENT,
+			"stack %s has no last deployment to take back: give "
+			"--to a name of \"swarm stack point ls %s\"",
+			stack, stack);
+	return point_find(
+		&w->v, stack,
+		arena_printf(w->c->a, "%llu", (unsigned long long)last->number),
+		&w->p, e);
+}
+
+/* The specifications have to pass now, and again at the commit. */
+static int
+try_specs(struct planning *w, struct err *e)
+{
+	struct control_reply reply = { 0 };
+	struct request r = *w->c->r;
+	struct control c = { w->c->env, &r, &reply, w->c->a };
+	int code;
+
+	r.query = kvs_with(&r.query, c.a, "dry-run", "true");
+	rollback_to_state(&c, &w->p->state);
+	code = reply.status >= 400
+		       ? err_set(e, -EEXIST, "%s", reply.why)
+		       : model_json_read(&stack_answer_type, reply.body.p,
+					 reply.body.len, c.a, &w->answer, e);
+	control_reply_fini(&reply);
+	return code;
+}
+
+/* ---- the volumes --------------------------------------------------------- */
+
+static bool
+shares_use(const struct snapshot *x, const struct snapshot *y)
+{
+	for (uint32_t i = 0; i < x->uses.count; i++)
+		for (uint32_t k = 0; k < y->uses.count; k++)
+			if (str_eq(x->uses.v[i].service,
+				   y->uses.v[k].service) &&
+			    x->uses.v[i].slot == y->uses.v[k].slot &&
+			    !x->uses.v[i].is_global)
+				return true;
+	return false;
+}
+
+/* A volume may have been removed since, and made again. */
+static const struct volume_object *
+replaced_by(struct planning *w, const struct snapshot *s)
+{
+	const struct volume_object *there =
+		homes_at(&w->v, s->name, s->node_id);
+
+	for (uint32_t i = 0; there == NULL && i < w->now.snapshots.count; i++) {
+		const struct snapshot *is = &w->now.snapshots.v[i];
+
+		if (str_eq(is->name, s->name) && shares_use(is, s))
+			return homes_get(&w->v, OBJECT_VOLUME, is->volume_id);
+	}
+	return there != NULL ? there
+			     : homes_get(&w->v, OBJECT_VOLUME, s->volume_id);
+}
+
+static int
+check_snapshot(struct planning *w, const struct snapshot *s, struct err *e)
+{
+	const char *why = data_trouble(&w->v, s);
+
+	for (uint32_t i = 0; why == NULL && i < s->uses.count; i++)
+		if (!str_empty(s->uses.v[i].unnamed_of) &&
+		    state_get(w->v.state, OBJECT_SERVICE,
+			      s->uses.v[i].unnamed_of) == NULL)
+			why = "it has no name, and its service was removed "
+			      "since: "
+			      "get its files by \"swarm volume clone --point\"";
+	return why == NULL ? 0
+			   : err_set(e, -EBUSY,
+				     "restore point %s cannot give %s: %s",
+				     point_name(w->p, w->c->a),
+				     stay_word(s->name, w->c->a), why);
+}
+
+static void
+warn_of_strangers(struct planning *w, const struct volume_object *o)
+{
+	for (uint32_t i = 0; o != NULL && i < o->claims.count; i++) {
+		const struct service *s =
+			claim_current(&w->v, o, &o->claims.v[i]);
+
+		if (s != NULL && !str_eq(stack_of(&s->head), w->p->stack))
+			warn(w,
+			     arena_printf(
+				     w->c->a,
+				     "Service %s is not of this stack, but "
+				     "uses %s, too, and gets the older data.",
+				     s->spec.name,
+				     stay_word(o->name, w->c->a)));
+	}
+}
+
+static int
+add_snapshot(struct planning *w, const struct snapshot *s, struct err *e)
+{
+	const struct volume_object *o = replaced_by(w, s);
+	char when[TIME_TEXT_MAX], age[TIME_TEXT_MAX];
+	struct fill_item *item;
+
+	if (check_snapshot(w, s, e) < 0)
+		return -EBUSY;
+	item = fill_add(&w->v, w->f, s, s->name, o);
+	if (source_is_path(s->name))
+		item->aside = arena_strdup(object_arena(w->f),
+					   fill_aside(&w->v, w->f, item));
+	time_format(s->as_of / NS_PER_S * NS_PER_S, when);
+	duration_format((w->v.now.wall_ns - s->as_of) / NS_PER_S * NS_PER_S,
+			age);
+	warn(w,
+	     arena_printf(w->c->a,
+			  "The %s on %s goes back to %s, without the writes of "
+			  "the last %s.",
+			  stay_word(s->name, w->c->a), s->hostname, when, age));
+	warn_of_strangers(w, o);
+	return 0;
+}
+
+static void
+warn_of_the_rest(struct planning *w)
+{
+	struct strings rest = strings_copy(&w->p->uncovered, w->c->a);
+
+	for (uint32_t i = 0; i < w->now.snapshots.count; i++) {
+		bool is_filled = false;
+
+		for (uint32_t k = 0; k < w->f->items.count; k++)
+			is_filled |= str_eq(w->f->items.v[k].volume_id,
+					    w->now.snapshots.v[i].volume_id);
+		if (!is_filled)
+			strings_add(&rest, w->c->a, w->now.snapshots.v[i].name);
+	}
+	for (uint32_t i = 0; i < rest.count; i++)
+		warn(w, arena_printf(w->c->a,
+				     "The point has no copy of %s, which stays "
+				     "as it is.",
+				     stay_word(rest.v[i], w->c->a)));
+	warn(w,
+	     "All tasks of the stack restart. Its present state is kept as a "
+	     "new restore point.");
+}
+
+static int
+plan_return(struct planning *w, struct err *e)
+{
+	struct control *c = w->c;
+	const char *why;
+	int r = take_check_idle(w->v.state, c->r->target, e)
+			?: choose_point(w, e) ?: try_specs(w, e);
+
+	if (r < 0)
+		return r;
+	w->now = data_of_stack(&w->v, c->r->target);
+	w->f = fill_new(
+		&w->v, c->env->rand_state,
+		&(struct fill){
+			.purpose = FILL_RETURN,
+			.stack = c->r->target,
+			.point_id = w->p->head.id,
+			.author = history_author(c),
+			.message = str_or(
+				request_query(c->r, "message"),
+				arena_printf(c->a, "back to %s, with data",
+					     point_name(w->p, c->a))) });
+	for (uint32_t i = 0; r == 0 && i < w->p->snapshots.count; i++)
+		r = add_snapshot(w, &w->p->snapshots.v[i], e);
+	why = r == 0 ? fill_obstacle(&w->v, w->f) : NULL;
+	if (why != NULL)
+		return err_set(e, -EBUSY, "%s", why);
+	warn_of_the_rest(w);
+	return r ?: data_check_copies(&w->v, &w->p->snapshots, e);
+}
+
+void
+return_request(struct control *c)
+{
+	const bool dry_run = request_query_bool(c->r, "dry-run");
+	owned(buf_fini) struct buf text = { 0 };
+	struct planning w = { .c = c };
+	struct err e;
+	int r;
+
+	if (!stack_check_message(c))
+		return;
+	control_view(c->env, &w.v);
+	r = plan_return(&w, &e);
+	if (r == 0) {
+		w.answer.point = point_name(w.p, c->a);
+		w.answer.fill = dry_run ? NULL : w.f->head.id;
+		model_json_write(&stack_answer_type, &w.answer, &text);
+	}
+	homes_view_end(&w.v, r == 0 && !dry_run ? &c->ret->tx : NULL);
+	if (r < 0)
+		point_refuse(c, r, &e);
+	else if (dry_run)
+		control_reply_text(c, buf_cstr(&text));
+	else
+		control_propose(c, 200, buf_cstr(&text));
+}

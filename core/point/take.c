@@ -1,0 +1,445 @@
+/* take.c - takes a point, and deletes it. Each node copies its volumes at one
+ * instant, as for a backup. */
+#include <errno.h>
+#include <stdlib.h>
+
+#include "core/api/stack/stack.h"
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/manager/homes/identity.h"
+#include "core/manager/homes/stay.h"
+#include "core/manager/update/revision.h"
+#include "core/manager/upgrade.h"
+#include "core/model/naming.h"
+#include "core/point/points.h"
+#include "core/protocol/volume/protection.h"
+
+#define SILENCE_NS (30 * NS_PER_S)	/* a daemon's restart ends no point */
+#define FAILED_KEPT_NS (600 * NS_PER_S) /* of one that a user has asked for */
+
+/* ---- the start ----------------------------------------------------------- */
+
+static int
+by_age(const void *x, const void *y)
+{
+	const struct point *a = *(const struct point *const *)x;
+	const struct point *b = *(const struct point *const *)y;
+
+	return a->head.made < b->head.made ? -1 : a->head.made > b->head.made;
+}
+
+struct points
+take_list(const struct state *s, const char *stack, struct arena *a)
+{
+	struct points ret = { 0 };
+
+	state_each (struct point, p, s, OBJECT_POINT)
+		if (str_eq(p->stack, stack) && p->origin != POINT_FOR_COPY)
+			*array_push(&ret, a) = p;
+	if (ret.count > 1)
+		qsort(ret.v, ret.count, sizeof(const void *), by_age);
+	return ret;
+}
+
+int
+take_check_idle(const struct state *s, const char *stack, struct err *e)
+{
+	owned(arena_fini) struct arena a = { 0 };
+
+	state_each (struct point, p, s, OBJECT_POINT)
+		if (p->phase == POINT_TAKING && str_eq(p->stack, stack) &&
+		    p->origin != POINT_FOR_COPY)
+			return err_set(
+				e, -EBUSY,
+				"restore point %s of stack %s is being "
+				"taken: wait, or end that by \"swarm stack "
+				"point rm\"",
+				point_name(p, &a), stack);
+	if (fill_of(s, stack) != NULL)
+		return err_set(e, -EBUSY,
+			       "stack %s is getting the data of a restore "
+			       "point: wait until that has ended",
+			       stack);
+	return 0;
+}
+
+/* A stack that is older than its history gets the entry 1 with its next change.
+ */
+static void
+number_point(struct homes_view *v, struct point *p)
+{
+	const struct points all = take_list(v->state, p->stack, &v->arena);
+
+	p->entry = max_u64(history_newest(v->state, p->stack), 1);
+	p->number = 1;
+	for (uint32_t i = 0; i < all.count; i++)
+		if (all.v[i]->entry == p->entry)
+			p->number = max_u64(p->number, all.v[i]->number + 1);
+}
+
+struct point *
+take_new(struct homes_view *v, const struct point *like)
+{
+	struct point from = *like, *p;
+	char id[ID_LEN + 1];
+
+	if (!str_empty(from.stack)) {
+		from.state = capture_stack(v->state, from.stack, &v->arena);
+		from.has_worked = capture_is_settled(v->state, &from.state);
+	}
+	if (from.head.id == NULL) {
+		number_point(v, &from);
+		history_id(from.stack, from.entry, from.number, id);
+		from.head.id = id;
+	}
+	p = homes_new(v, OBJECT_POINT, from.head.id);
+	model_copy(&point_type, &from, object_arena(p), p);
+	return p;
+}
+
+/* Returns why the live copy cannot be read, or NULL. */
+static const char *
+obstacle(struct homes_view *v, const struct snapshot *s)
+{
+	const struct volume_object *o =
+		homes_get(v, OBJECT_VOLUME, s->volume_id);
+	const struct volume_move *m = homes_move_of(v, s->volume_id);
+
+	if (o == NULL || o->epoch != s->epoch ||
+	    (m != NULL && m->phase != MOVE_COPYING))
+		return "is being moved or replaced: try again afterwards";
+	if (homes_node(v, s->node_id) == NULL || homes_is_missing(v, o) ||
+	    homes_is_on_failed_disk(v, o) || identity_is_wrong(v, o))
+		return "is missing: see \"swarm problems\"";
+	return NULL;
+}
+
+static int
+check_source(struct homes_view *v, const struct snapshot *s, struct err *e)
+{
+	const struct node_object *n = homes_node(v, s->node_id);
+	const char *why = obstacle(v, s);
+
+	if (why == NULL && n->status.state == NODE_DOWN)
+		why = "is on a node that is down: see \"swarm problems\"";
+	if (why == NULL && upgrade_is_older(n, RELEASE_0_4))
+		why = "is on a node with an earlier release: upgrade it";
+	return why == NULL ? 0
+			   : err_set(e, -EBUSY, "%s %s",
+				     stay_word(s->name, &v->arena), why);
+}
+
+int
+take_begin(struct homes_view *v, uint64_t *rand_state, struct point *p,
+	   const struct stack_data *data, struct err *e)
+{
+	struct arena *a = object_arena(p);
+
+	for (uint32_t i = 0; i < data->snapshots.count; i++)
+		if (check_source(v, &data->snapshots.v[i], e) < 0)
+			return -EBUSY;
+	if (data_check_copies(v, &data->snapshots, e) < 0)
+		return -ENOSPC;
+	for (uint32_t i = 0; i < data->snapshots.count; i++) {
+		struct snapshot s = data->snapshots.v[i];
+
+		s.id = homes_new_id(v, rand_state);
+		model_copy(&snapshot_type, &s, a, array_add(&p->snapshots, a));
+	}
+	p->uncovered = strings_copy(&data->uncovered, a);
+	p->phase = POINT_TAKING;
+	return 0;
+}
+
+int
+take_stack(struct homes_view *v, uint64_t *rand_state, const struct point *like,
+	   struct point **ret, struct err *e)
+{
+	const struct stack_data data = data_of_stack(v, like->stack);
+	int r = upgrade_check(v->state, OBJECT_POINT, e);
+
+	if (r == 0 && like->origin != POINT_FOR_COPY)
+		r = take_check_idle(v->state, like->stack, e);
+	if (r == 0 &&
+	    take_list(v->state, like->stack, &v->arena).count >= POINTS_MAX)
+		r = err_set(
+			e, -EBUSY,
+			"stack %s has %d restore points, which is the limit: "
+			"delete some by \"swarm stack point rm\"",
+			like->stack, POINTS_MAX);
+	if (r < 0)
+		return r;
+	*ret = take_new(v, like);
+	return take_begin(v, rand_state, *ret, &data, e);
+}
+
+/* ---- the phases ---------------------------------------------------------- */
+
+void
+take_fail(struct point *p, const char *why)
+{
+	p->phase = POINT_FAILED;
+	p->err = arena_strdup(object_arena(p), why);
+	p->stops_deploy = p->origin == POINT_BEFORE_DEPLOY;
+	if (!p->stops_deploy)
+		p->state = (struct stack_state){ 0 };
+}
+
+void
+take_delete(struct homes_view *v, const struct point *p)
+{
+	struct point *to = homes_edit(v, p);
+
+	to->phase = POINT_DELETING;
+	to->stops_deploy = false;
+	to->state = (struct stack_state){ 0 };
+	for (uint32_t i = 0; i < p->snapshots.count; i++) {
+		const struct snapshot *s = &p->snapshots.v[i];
+		const struct volume_object *o =
+			homes_get(v, OBJECT_VOLUME, s->volume_id);
+
+		if (str_empty(s->id) && o != NULL &&
+		    volume_copy_on(o, s->node_id, s->epoch) != NULL)
+			volume_copy_on(homes_edit(v, o), s->node_id, s->epoch)
+				->expired = true;
+	}
+}
+
+static const char *
+failure_of(struct plan *plan, const struct point *p, const struct snapshot *s)
+{
+	struct homes_view *v = &plan->homes;
+	const struct node_object *n = homes_node(v, s->node_id);
+	const struct volume_report *r = homes_report(v, s->node_id);
+	const struct volume_work *w =
+		r != NULL ? volume_report_work(r, p->head.id, s->id) : NULL;
+	const char *word = stay_word(s->name, &v->arena), *why = obstacle(v, s);
+
+	if (why != NULL)
+		return arena_printf(&v->arena, "%s %s", word, why);
+	if (w != NULL && !str_empty(w->err))
+		return arena_printf(&v->arena, "cannot copy %s on %s: %s", word,
+				    s->hostname, w->err);
+	if (n->status.state != NODE_DOWN)
+		return NULL;
+	if (llabs(v->now.wall_ns - n->down_since) >= SILENCE_NS)
+		return arena_printf(&v->arena, "%s went down, with %s",
+				    s->hostname, word);
+	plan_wake_at(plan, n->down_since + SILENCE_NS);
+	return NULL;
+}
+
+static void
+advance(struct plan *plan, const struct point *p)
+{
+	struct homes_view *v = &plan->homes;
+	bool is_whole = true;
+	struct point *to;
+
+	for (uint32_t i = 0; i < p->snapshots.count; i++) {
+		const char *why = failure_of(plan, p, &p->snapshots.v[i]);
+
+		if (why != NULL) {
+			take_fail(homes_edit(v, p), why);
+			return;
+		}
+		is_whole &= data_fact(v, &p->snapshots.v[i]) != NULL;
+	}
+	if (!is_whole)
+		return;
+	to = homes_edit(v, p);
+	to->phase = POINT_READY;
+	for (uint32_t i = 0; i < p->snapshots.count; i++)
+		to->snapshots.v[i].as_of =
+			data_fact(v, &p->snapshots.v[i])->as_of;
+}
+
+/* A node that is down deletes its snapshots when it is back. */
+static bool
+has_left_nothing(const struct homes_view *v, const struct point *p)
+{
+	for (uint32_t i = 0; i < p->snapshots.count; i++) {
+		const struct snapshot *s = &p->snapshots.v[i];
+		const struct volume_report *r = homes_report(v, s->node_id);
+
+		if (str_empty(s->id) || homes_node(v, s->node_id) == NULL)
+			continue;
+		if (r == NULL || r->cut ||
+		    volume_report_copy(r, COPY_POINT, s->id, 0) != NULL ||
+		    volume_report_work(r, p->head.id, s->id) != NULL)
+			return false;
+	}
+	return true;
+}
+
+static void
+tend(struct plan *plan, const struct point *p)
+{
+	struct homes_view *v = &plan->homes;
+	const int64_t until = p->head.updated_at + FAILED_KEPT_NS;
+
+	if (p->phase == POINT_TAKING)
+		advance(plan, p);
+	else if (p->phase == POINT_DELETING && has_left_nothing(v, p))
+		homes_delete(v, p);
+	else if (p->phase != POINT_FAILED || p->origin != POINT_BY_HAND)
+		return;
+	else if (v->now.wall_ns >= until)
+		take_delete(v, p);
+	else
+		plan_wake_at(plan, until);
+}
+
+/* ---- what the nodes have ------------------------------------------------- */
+
+struct owner {
+	const struct point *p; /* NULL: none has the snapshot */
+	uint32_t at;
+};
+
+static struct owner
+owner_of(const struct state *state, const struct volume_fact *f)
+{
+	const struct point *own =
+		state_get(state, OBJECT_POINT, str_or(f->move, ""));
+
+	for (uint32_t i = 0; own != NULL && i < own->snapshots.count; i++)
+		if (str_eq(own->snapshots.v[i].id, f->id))
+			return (struct owner){ own, i };
+	state_each (struct point, p, state, OBJECT_POINT)
+		for (uint32_t i = 0; i < p->snapshots.count; i++)
+			if (str_eq(p->snapshots.v[i].id, f->id))
+				return (struct owner){ p, i };
+	return (struct owner){ 0 };
+}
+
+/* The tables were restored from a time before the point, or its host has joined
+ * again as a new node. */
+static void
+adopt(struct homes_view *v, const struct node_object *n,
+      const struct volume_fact *f)
+{
+	const struct owner o = owner_of(v->state, f);
+	struct snapshot found = { str_or(f->name, "a folder"),
+				  .node_id = n->head.id, node_name(n), f->id,
+				  .as_of = f->as_of };
+	const struct node_object *had;
+	struct point *to;
+
+	if (o.p == NULL && homes_get(v, OBJECT_POINT, f->id) == NULL)
+		(void)take_new(v,
+			       &(struct point){ .head.id = f->id,
+						.origin = POINT_FOUND,
+						.phase = POINT_READY,
+						.snapshots = { &found, 1 } });
+	if (o.p == NULL || o.p->phase == POINT_TAKING)
+		return;
+	had = homes_node(v, o.p->snapshots.v[o.at].node_id);
+	if (had != NULL && (had->status.state != NODE_DOWN ||
+			    !str_eq(node_name(had), node_name(n))))
+		return;
+	if (homes_get(v, OBJECT_POINT, o.p->head.id) == NULL)
+		return;
+	to = homes_edit(v, o.p);
+	to->snapshots.v[o.at].node_id =
+		arena_strdup(object_arena(to), n->head.id);
+}
+
+void
+take_step(struct controllers *m, struct plan *p)
+{
+	state_each (struct point, o, m->state, OBJECT_POINT)
+		if (!plan_is_full(p))
+			tend(p, o);
+	state_each (struct node_object, n, m->state, OBJECT_NODE) {
+		const struct volume_report *r =
+			homes_report(&p->homes, n->head.id);
+
+		for (uint32_t i = 0; r != NULL && i < r->facts.count; i++)
+			if (r->facts.v[i].role == COPY_POINT &&
+			    r->facts.v[i].complete &&
+			    n->status.state != NODE_DOWN && !plan_is_full(p) &&
+			    upgrade_allows(m->state, RELEASE_0_4))
+				adopt(&p->homes, n, &r->facts.v[i]);
+	}
+}
+
+/* ---- orders and holds ---------------------------------------------------- */
+
+static void
+order_drops(struct homes_view *v, const char *node_id,
+	    struct addressed_orders *to)
+{
+	const struct volume_report *r = homes_report(v, node_id);
+
+	for (uint32_t i = 0; r != NULL && i < r->facts.count; i++) {
+		const struct volume_fact *f = &r->facts.v[i];
+		const struct point *p =
+			f->role == COPY_POINT ? owner_of(v->state, f).p : NULL;
+
+		if (f->role == COPY_POINT &&
+		    (p != NULL ? p->phase >= POINT_FAILED : !f->complete))
+			*array_push(&to->all, &v->arena) =
+				(struct addressed_order){
+					node_id,
+					{ VOLUME_DROP, f->name, f->role, f->id,
+					  f->epoch, .move = f->move }
+				};
+	}
+}
+
+static void
+order_snapshot(struct homes_view *v, const struct point *p,
+	       const struct snapshot *s, struct addressed_orders *to)
+{
+	const struct volume_object *o =
+		homes_get(v, OBJECT_VOLUME, s->volume_id);
+
+	if (o != NULL)
+		*array_push(&to->all, &v->arena) = (struct addressed_order){
+			s->node_id,
+			{ VOLUME_STILL, s->name, COPY_POINT, s->volume_id,
+			  s->epoch, s->id, 1, p->head.id,
+			  .pause_ms = (uint64_t)(protection_of(&o->labels)
+							 .max_pause_ns /
+						 NS_PER_MS) }
+		};
+}
+
+void
+take_orders(struct homes_view *v, struct addressed_orders *to)
+{
+	for (size_t i = 0; i < v->m->nodes.count; i++)
+		order_drops(v, v->m->nodes.v[i]->id, to);
+	state_each (struct point, p, v->state, OBJECT_POINT)
+		for (uint32_t i = 0;
+		     p->phase == POINT_TAKING && i < p->snapshots.count; i++)
+			order_snapshot(v, p, &p->snapshots.v[i], to);
+}
+
+static bool
+has_version(const struct point *p, const struct service *s)
+{
+	const struct revision now = revision_of(s);
+
+	for (uint32_t i = 0; i < p->state.services.count; i++)
+		if (str_eq(p->state.services.v[i].spec.name, s->spec.name))
+			return revision_same_tasks(&p->state.services.v[i],
+						   &now);
+	return false;
+}
+
+const char *
+take_hold(const struct state *state, const struct service *s, struct arena *a)
+{
+	const char *stack = stack_of(&s->head);
+
+	state_each (struct point, p, state, OBJECT_POINT)
+		if ((p->phase == POINT_TAKING || p->stops_deploy) &&
+		    stack != NULL && str_eq(p->stack, stack) &&
+		    !has_version(p, s))
+			return arena_printf(a,
+					    TASK_AWAITS_COPY "restore point %s",
+					    point_name(p, a));
+	return NULL;
+}

@@ -1,0 +1,261 @@
+/*
+ * volume_fill.c - fills a volume or a folder from a snapshot on this node. Each
+ * order may be repeated after any step.
+ *
+ * A folder is filled in a hidden directory beside its path, so that one rename
+ * puts it there:
+ *
+ *   .NAME.swarm-JOB/_data
+ *   .NAME.swarm-JOB/filled.NUMBER    _data is complete, and has this identity
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "core/base/str.h"
+#include "exec/copier/copier.h"
+#include "exec/mount/folders.h"
+#include "exec/mount/volumes_copies.h"
+#include "exec/os/confine.h"
+#include "exec/os/fs.h"
+#include "exec/os/message.h"
+#include "net/daemon/child/volume_link.h"
+#include "net/tls/stream.h"
+
+struct filling {
+	const char *dir; /* ROOT/volumes */
+	const struct volume_job *job;
+	const struct volume_order *o;
+	struct arena *a;
+	/* Of a folder; the first has no symbolic links. */
+	const char *path, *parent, *beside, *data;
+};
+
+static int
+cannot(struct err *e, const char *what, const char *path)
+{
+	return err_set(e, -errno, "cannot %s %s: %s", what, path,
+		       strerror(errno));
+}
+
+/* ---- the copy ------------------------------------------------------------ */
+
+static ssize_t
+read_some(void *ctx, void *p, size_t cap)
+{
+	return stream_read(ctx, p, cap);
+}
+
+static int
+write_all(void *ctx, const void *p, size_t len)
+{
+	return stream_write(ctx, p, len);
+}
+
+static void
+on_progress(void *ctx, const struct copier_progress *p)
+{
+	const struct filling *f = ctx;
+
+	(void)message_send(
+		MESSAGE_FD, &volume_result_type,
+		&(struct volume_result){ RESULT_PROGRESS, f->job->id,
+					 .done_bytes = p->bytes_done,
+					 .total_bytes = p->bytes_total });
+}
+
+static int
+open_snapshot(const struct filling *f, struct err *e)
+{
+	const struct volume_order *o = f->o;
+	const struct volume_fact named = { o->role, .id = o->was_id,
+					   .epoch = o->was_epoch };
+	const char *path = str_or(o->text, "");
+	struct volume_fact is;
+	int fd;
+
+	if (o->role != 0) {
+		path = arena_printf(f->a, "%s/_data",
+				    copies_path(f->dir, &named, f->a));
+		if (!id_valid(str_or(o->was_id, "")) ||
+		    !copies_read(f->dir, copies_path("", &named, f->a) + 1,
+				 f->a, &is) ||
+		    (o->role == COPY_POINT && !is.complete))
+			return err_set(e, -ENOENT, "its snapshot is gone");
+	}
+	fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	return fd >= 0 ? fd : cannot(e, "open", path);
+}
+
+/* The sender ends when this process does. The receiver reports what fails. */
+static _Noreturn void
+send_snapshot(int data, struct stream *s)
+{
+	struct err e;
+
+	(void)prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
+	_exit(confine_close_dirs(data, &e) < 0 ||
+	      confine_volume_sender(data, &e) < 0 ||
+	      copier_send(
+		      &(struct copier_sender){
+			      data, .stream = { read_some, write_all, s } },
+		      &e) < 0);
+}
+
+static int
+copy_into(struct filling *f, int to, struct err *e)
+{
+	struct stream s = { -1, MESSAGE_FD, -1, NULL };
+	const struct copier_receiver config = { to,
+						{ read_some, write_all, &s },
+						.final = true,
+						.progress = on_progress,
+						.ctx = f };
+	const int data = open_snapshot(f, e);
+	struct copier_result result;
+	int ends[2];
+	pid_t pid;
+
+	if (data < 0)
+		return data;
+	pid = socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0
+		      ? -1
+		      : fork();
+	if (pid < 0)
+		return cannot(e, "start", "a process");
+	s.fd = ends[pid == 0];
+	(void)close(ends[pid != 0]);
+	if (pid == 0)
+		send_snapshot(data, &s);
+	(void)close(data);
+	return confine_volume_receiver(to, e)
+		       ?: copier_receive(&config, &result, e);
+}
+
+static int
+fill_volume(struct filling *f, struct err *e)
+{
+	const int to = copies_open_filled(f->dir, f->o, e);
+
+	if (to < 0 || faccessat(to, COPY_COMPLETE, F_OK, 0) == 0)
+		return to < 0 ? to : 0;
+	return (f->o->last ? 0 : copy_into(f, to, e)) ?: copies_complete(to, e);
+}
+
+/* ---- folders ------------------------------------------------------------- */
+
+static int
+locate(struct filling *f, struct err *e)
+{
+	char *real = realpath(f->o->name, NULL);
+	const char *last;
+
+	f->path = arena_strdup(f->a, str_or(real, f->o->name));
+	free(real);
+	last = strrchr(f->path, '/');
+	if (!id_valid(str_or(f->o->move, "")) || last[1] == '\0')
+		return err_set(e, -EINVAL, "the leader's order is invalid");
+	f->parent = arena_strndup(f->a, f->path, (size_t)(last - f->path) + 1);
+	f->beside = arena_printf(f->a, "%s.%.200s.swarm-%s", f->parent,
+				 last + 1, f->o->move);
+	f->data = arena_printf(f->a, "%s/_data", f->beside);
+	return 0;
+}
+
+static const char *
+mark_of(const struct filling *f, const char *path)
+{
+	return arena_printf(f->a, COPY_FILLED "%llx",
+			    (unsigned long long)folders_identify(path));
+}
+
+/* Returns whether the directory at path is the one that was filled. */
+static bool
+is_filled(const struct filling *f, const char *path)
+{
+	return fs_exists(
+		arena_printf(f->a, "%s/%s", f->beside, mark_of(f, path)));
+}
+
+static bool
+is_mount_point(const struct filling *f)
+{
+	struct statx own, above;
+
+	return statx(AT_FDCWD, f->path, 0, STATX_MNT_ID, &own) == 0 &&
+	       statx(AT_FDCWD, f->parent, 0, STATX_MNT_ID, &above) == 0 &&
+	       own.stx_mnt_id != above.stx_mnt_id;
+}
+
+/* The mark is named first: a confined process cannot follow the path. */
+static int
+fill_folder(struct filling *f, struct err *e)
+{
+	const char *mark;
+	int to;
+
+	if (is_mount_point(f))
+		return err_set(e, -EXDEV,
+			       "%s is a mount point, and cannot be replaced: "
+			       "keep the data in a folder within it",
+			       f->path);
+	if (is_filled(f, f->data))
+		return 0;
+	if (fs_mkdir_at(AT_FDCWD, f->beside, 0700, e) < 0 ||
+	    fs_mkdir_at(AT_FDCWD, f->data, 0700, e) < 0 ||
+	    fs_sync_dir(f->parent, e) < 0)
+		return -EIO;
+	mark = mark_of(f, f->data);
+	to = open(f->beside, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	if (to < 0)
+		return cannot(e, "open", f->beside);
+	if (copy_into(f, to, e) < 0 ||
+	    fs_write_synced_at(to, mark, "", 0, e) < 0)
+		return -EIO;
+	return fsync(to) < 0 ? cannot(e, "sync", f->beside) : 0;
+}
+
+/* The path is never missing. The former files leave the hidden directory before
+ * that is deleted. */
+static int
+swap_folder(struct filling *f, struct err *e)
+{
+	const char *aside = str_or(f->o->text, "");
+
+	if (fs_exists(aside) && !fs_exists(f->data))
+		return fs_remove_tree(f->beside, e);
+	if (is_filled(f, f->data) && (fs_mkdirs(f->path, 0755, e) < 0 ||
+				      renameat2(AT_FDCWD, f->data, AT_FDCWD,
+						f->path, RENAME_EXCHANGE) < 0))
+		return cannot(e, "replace", f->path);
+	if (!is_filled(f, f->path))
+		return err_set(e, -ENOENT, "the new files in %s are gone",
+			       f->beside);
+	if (fs_exists(f->data) &&
+	    renameat2(AT_FDCWD, f->data, AT_FDCWD, aside, RENAME_NOREPLACE) < 0)
+		return cannot(e, "move the former files to", aside);
+	return fs_sync_dir(f->parent, e) ?: fs_remove_tree(f->beside, e);
+}
+
+int
+volume_fill(const char *dir, const struct volume_job *job, struct arena *a,
+	    struct err *e)
+{
+	struct filling f = { dir, job, job->orders.all.v, .a = a };
+
+	if (!str_starts(str_or(f.o->name, ""), "/"))
+		return fill_volume(&f, e);
+	if (locate(&f, e) < 0)
+		return -EINVAL;
+	if (f.o->verb == VOLUME_UNFILL)
+		return fs_remove_tree(f.beside, e);
+	return f.o->verb == VOLUME_FILL ? fill_folder(&f, e)
+					: swap_folder(&f, e);
+}

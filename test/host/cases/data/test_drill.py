@@ -1,0 +1,96 @@
+"""A drill starts a copy of a stack on its latest backup."""
+import backups
+from cluster import NET, Cluster
+from data import says
+from node import Background, check, check_in, long, wait_for
+from shop import Shop, service
+
+NEEDS_ROWS = "test -s /d/f -o ! -e /d/f || exit 3"
+
+
+def backed_up(c, labels=None):
+    s = Shop(c)
+    backups.to_directory(c)
+    s.deploy({"db": service(0, "rows:/d", start=NEEDS_ROWS, deploy={
+        "update_config": {"monitor": "1s"}}),
+        "web": service(1, "files:/d", secrets=["key"], ports=["8080:80"], labels=labels)})
+    s.write("saved")
+    s.m.swarm("volume", "backup", "shop_rows")
+    s.m.swarm("volume", "backup", "shop_files")
+    return s
+
+
+def is_tidy(s):
+    s.has_only("shop_files", "shop_rows")
+    for command in (["stack", "ls"], ["network", "ls"], ["volume", "ls", "--all"]):
+        check("drill" not in s.m.swarm(*command), s.m.swarm(*command))
+
+
+def test_a_drill_runs_the_users_check_on_the_backup_and_leaves_nothing():
+    script = "grep saved /d/f && grep old /run/secrets/key && echo drill >/d/f"
+    with Cluster(1) as c:
+        s = backed_up(c, {"swarm.drill.check": script})
+        s.write("later")
+        check_in("starts on its backup", s.m.swarm("backup", "drill", "shop"))
+        is_tidy(s)
+        s.expect("later")
+        s.m.swarm("volume", "backup", "shop_files")
+        check_in("the check of", s.m.swarm("backup", "drill", "shop", ok=False))
+        says(s.m, "not proved to start", "problems")
+        is_tidy(s)
+
+
+@long
+def test_a_drill_finds_a_backup_that_does_not_start():
+    with Cluster(1) as c:
+        s = backed_up(c)
+        s.sh("shop_db", ": >/d/f")
+        s.m.swarm("volume", "backup", "--accept", "shop_rows")
+        check_in("drill-shop_db", s.m.swarm("backup", "drill", "shop", ok=False))
+        check_in("not proved to start", s.m.swarm("problems", ok=False))
+        s.write("mended")
+        s.m.swarm("volume", "backup", "shop_rows")
+        s.m.swarm("backup", "drill", "shop")
+        check("proved" not in s.m.swarm("problems", ok=None), "the problem stays")
+
+
+@long
+def test_the_copy_has_no_way_out_and_goes_after_a_crash():
+    with Cluster(1) as c:
+        s = backed_up(c, {"swarm.drill.check": "until test -e /tmp/go; do sleep 0.1; done"})
+        s.m.swarm("backup", "drill", "--detach", "shop")
+        says(s.m, "checking", "backup", "drills")
+        reach = "busybox ping -c1 -W1 %s >/dev/null && echo yes || echo no"
+        check(s.sh("shop_web", reach % (NET + "254")) == "yes", "ping cannot tell")
+        check(s.sh("drill-shop_web", reach % (NET + "254")) == "no", "it has a way out")
+        check(s.sh("drill-shop_web", reach % "db") == "yes", "it lacks its own db")
+        check("8080" not in s.m.swarm("stack", "services", "drill-shop"), "it has a port")
+        s.m.power_off()
+        s.m.boot()
+        says(s.m, "failed", "backup", "drills")
+        wait_for("the drill has ended",
+                 lambda: s.m.ask("GET", "/drills").json()[0]["Phase"] == "ended")
+        is_tidy(s)
+        with Background(s.m, "backup", "drill", "shop") as b:
+            b.says("checking")
+            s.m.swarm("backup", "drill", "--cancel", "shop")
+            b.says("cancelled")
+        is_tidy(s)
+
+
+@long
+def test_one_setting_repeats_the_drill():
+    with Cluster(1) as c:
+        s = backed_up(c, {"swarm.drill": "@every 5s"})
+        passed = set()
+        wait_for("two drills have passed", lambda: passed.update(s.m.swarm(
+            "backup", "drills", "--format", "{{.GoodAt}}").split()) or len(passed) >= 2, 120)
+
+
+@long
+def test_a_drill_leaves_production_its_memory():
+    with Cluster(1) as c:
+        s = backed_up(c)
+        s.m.swarm("service", "update", "--limit-memory", "4000g", "shop_web")
+        check_in("of free memory", s.m.swarm("backup", "drill", "shop", ok=False))
+        is_tidy(s)

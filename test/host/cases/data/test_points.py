@@ -1,0 +1,271 @@
+"""Restore points: a stack goes back with its data."""
+import os
+import random
+import time
+
+from cluster import Cluster, DiskCluster
+from data import copies, describe, path, says
+from node import Background, check, check_in, long, seed, wait_for
+from shop import Shop, on, service
+
+ON_DEPLOY = {"swarm.point.on-deploy": "true"}
+RUIN = "echo ruined >/d/f"
+
+
+def test_a_stack_returns_to_a_point_and_that_can_be_undone():
+    with Cluster(1) as c:
+        s = Shop(c)
+        s.version(1)
+        s.write("morning")
+        s.sh("shop_db", "mkdir /d/x; ln /d/f /d/x/g; ln -s f /d/h; chown 7:8 /d/x")
+        before = describe(path(s.m, "shop_rows"))
+        check(s.point("-m", "before lunch") == "1.1", s.points())
+        s.version(2, key="new")
+        s.write("noon")
+        out = s.back("--dry-run", ok=False)
+        for line in ("volume shop_rows on", "without the writes of the last", "shop_key"):
+            check_in(line, out)
+        s.expect("noon", 2)
+        check_in("--with-data --to 2.1 shop", s.back())
+        s.expect("morning", 1)
+        check(describe(path(s.m, "shop_rows")) == before, "the files differ")
+        check(s.sh("shop_web", "cat /run/secrets/key") == "old", "the secret stays new")
+        s.back("--to", "2.1")
+        s.expect("noon", 2)
+        check(s.sh("shop_web", "cat /run/secrets/key") == "new", "the secret stays old")
+        s.back("--to", "1")
+        s.expect("morning", 1)
+        check(set(s.points("Status")) == {"ready"}, s.points("Status"))
+        says(s.m, "No problems", "problems")
+        s.m.swarm("stack", "point", "rm", "shop", *s.points())
+        s.has_only("shop_files", "shop_rows")
+
+
+def test_repeating_a_bad_deployment_keeps_the_point_from_before_it():
+    with Cluster(1) as c:
+        s = Shop(c)
+        s.version(1, labels=ON_DEPLOY)
+        s.write("good")
+        for number in (2, 3, 4):
+            s.deploy({"db": service(0, "rows:/d", labels=ON_DEPLOY),
+                      "web": service(number, "files:/d", start=RUIN + "; exit 1", deploy={
+                          "update_config": {"monitor": "5s"}})}, ok=False)
+        s.back()
+        s.expect("good", 1)
+
+
+@long
+def test_dockers_client_gets_one_point_before_its_changes():
+    with Cluster(1) as c:
+        s = Shop(c)
+        s.version(1, labels=ON_DEPLOY)
+        s.write("good")
+        s.m.docker("stack", "deploy", "--resolve-image", "never", "-c", s.file({
+            "db": service(2, "rows:/d", start=RUIN, labels=ON_DEPLOY),
+            "web": service(2, "files:/d", start=RUIN)}), "shop")
+        wait_for("it has succeeded", lambda: s.history()[-1] == "2 succeeded")
+        s.expect("ruined", 2)
+        check(s.points() == ["1.1"], s.points())
+        s.back()
+        s.expect("good", 1)
+
+
+@long
+def test_a_folder_goes_back_and_the_present_one_lies_beside_it():
+    with Cluster(1) as c:
+        s, folder = Shop(c), c.dir + "/uploads"
+        os.mkdir(folder)
+        s.deploy({"db": service(0, "rows:/d"), "web": service(1, folder + ":/d")})
+        s.write("morning")
+        s.point()
+        s.write("noon")
+        s.back("--to", "1.1")
+        s.expect("morning")
+        check(len([n for n in os.listdir(c.dir) if n.startswith("uploads")]) == 2,
+              os.listdir(c.dir))
+        s.back("--to", "1.2")
+        s.expect("noon")
+        s.m.power_off()
+        s.m.boot()
+        says(s.m, "noon", "exec", "shop_db", "cat", "/d/f")
+        says(s.m, "noon", "exec", "shop_web", "cat", "/d/f")
+        says(s.m, "No problems", "problems")
+
+
+@long
+def test_a_removed_stack_comes_back_from_its_point():
+    with Cluster(1) as c:
+        s = Shop(c)
+        s.version(1)
+        s.write("kept")
+        s.point()
+        check_in("restore points stay",
+                 s.m.swarm("stack", "rm", "--detach=false", "shop", stderr=True))
+        s.m.swarm("volume", "rm", "shop_rows", "shop_files")
+        s.back("--to", "1.1")
+        s.expect("kept", 1)
+        check(s.sh("shop_web", "cat /run/secrets/key") == "old", "the secret is lost")
+
+
+@long
+def test_a_point_stays_usable_after_a_move_and_not_without_its_host():
+    with Cluster(1, 2) as c:
+        s, (_, a, b) = Shop(c), c.hosts
+        s.deploy({"db": service(0, "rows:/d", deploy=on(a)),
+                  "web": service(1, "files:/d", deploy={"placement": {
+                      "constraints": ["node.role==worker"]}})})
+        s.write("morning")
+        s.point()
+        now = next(h for h in (a, b) if os.path.exists(path(h, "shop_files", "f")))
+        s.m.swarm("volume", "move", "shop_files", (b if now is a else a).name)
+        s.write("noon")
+        s.back("--to", "1")
+        s.expect("morning")
+        a.power_off()
+        says(s.m, "unusable", "stack", "point", "ls")
+        check_in("cannot give", s.back("--to", "1.1", ok=False))
+        check_in("is down", s.m.swarm("stack", "point", "create", "shop", ok=False))
+
+
+@long
+def test_without_room_for_its_point_nothing_is_deployed():
+    with Cluster() as c:
+        c.host(size="400m").init()
+        s = Shop(c)
+        s.version(1, labels=ON_DEPLOY)
+        s.write("good")
+        s.sh("shop_db", "head -c 190000000 /dev/urandom >/d/large")
+        out = s.version(2, labels=ON_DEPLOY, start=RUIN, ok=False)
+        check_in("restore point", out)
+        wait_for("the stack is as it was", lambda: "running" not in s.history()[-1])
+        s.expect("good", 1)
+        wait_for("no snapshot is left", lambda: not copies(s.m, "point"))
+        s.version(2, "--snapshot=false", labels=ON_DEPLOY)
+
+
+@long
+def test_a_schedule_keeps_its_number_of_points_and_those_by_hand():
+    with Cluster(1) as c:
+        s = Shop(c)
+        s.version(1)
+        mine = s.point()
+        s.version(1, labels={"swarm.point": "@every 2s", "swarm.point.keep": "2"})
+        wait_for("the first two are gone", lambda: s.points() == [mine, "2.3", "2.4"])
+
+
+@long
+def test_power_cuts_never_leave_a_mixture():
+    dice = random.Random(seed())
+    with DiskCluster(3) as c:
+        s = Shop(c)
+
+        def deploy(number):
+            s.deploy({"db": service(0, "rows:/d", deploy=on(c.hosts[1])),
+                      "web": service(number, "files:/d", deploy=on(c.hosts[2]))})
+            s.write(number)
+            return s.point()
+
+        points = {1: deploy(1), 2: deploy(2)}
+        has = 2
+        for _ in range(int(os.environ.get("ROUNDS", "8"))):
+            host = dice.choice([c.leader(), *c.hosts])
+            s.back("--detach", "--to", points[3 - has])
+            time.sleep(dice.uniform(0, 0.8))
+            host.power_off()
+            host.boot()
+            c.wait_ready()
+            wait_for("the rollback has ended", lambda: "getting the data" not in
+                     s.back("--dry-run", "--to", points[1], ok=False), 120)
+            has = int(s.m.swarm("service", "inspect", "-f",
+                                "{{.Spec.TaskTemplate.ContainerSpec.Command}}",
+                                "shop_web").strip(" ]\n")[-1])
+            print(f"# after the cut of {host}: version {has}")
+            wait_for("the stack runs", lambda: "running" not in s.history()[-1], 120)
+            c.wait_converged()
+            s.expect(str(has), has)
+
+
+@long
+def test_a_rollback_can_be_cancelled_while_it_copies():
+    with Cluster(1, 1) as c:
+        s, w = Shop(c), c.hosts[1]
+        s.deploy({"db": service(0, "rows:/d"), "web": service(1, "files:/d", deploy=on(w))})
+        s.write("morning")
+        s.point()
+        s.write("noon")
+        task = s.m.live("shop_web")[0]["ID"]
+        w.pause()
+        with Background(s.m, "stack", "rollback", "--with-data", "-f", "--to", "1", "shop") as b:
+            b.says("copying")
+            s.m.swarm("stack", "rollback", "--cancel", "shop")
+            w.go_on()
+            b.says("a user cancelled it")
+        s.expect("noon")
+        check(s.m.live("shop_web")[0]["ID"] == task, "a task was replaced")
+        wait_for("no copy is left", lambda: not any(copies(h, "incoming") for h in c.hosts))
+
+
+# ---- previews and clones ----
+
+def test_a_preview_has_a_copy_and_takes_only_that_away():
+    with Cluster(1) as c:
+        s = Shop(c)
+        s.version(1)
+        s.write("morning")
+        s.point()
+        s.write("noon")
+        out = s.version(2, "--data-from", "shop", name="pr7", start="cp /d/f /d/seen")
+        check_in("Secret pr7_key is the same as in shop", out)
+        check(s.sh("pr7_web", "cat /d/seen") == "noon", "it started without its data")
+        s.write("trial", "pr7")
+        check_in("keeps its data", s.version(3, "--data-from", "shop", name="pr7"))
+        s.expect("trial", 3, "pr7")
+        check_in("is no preview", s.m.swarm("stack", "rm", "--volumes", "shop", ok=False))
+        s.m.swarm("stack", "rm", "--volumes", "--detach=false", "pr7")
+        s.version(2, "--data-from", "shop@1.1", name="pr7")
+        s.expect("morning", 2, "pr7")
+        s.m.swarm("stack", "rm", "--volumes", "--detach=false", "pr7")
+        s.expect("noon", 1)
+        s.m.swarm("stack", "point", "rm", "shop", "1.1")
+        s.has_only("shop_files", "shop_rows")
+
+
+@long
+def test_a_preview_cannot_reach_its_source():
+    with Cluster(1) as c:
+        s = Shop(c)
+        s.version(1)
+        preview = ("--data-from", "shop")
+        check_in("not its own", s.version(
+            2, *preview, name="pr7", ok=False,
+            volumes={"rows": {"name": "shop_rows"}, "files": {}}))
+        check_in("cannot write to", s.deploy(
+            {"web": service(1, c.dir + ":/d")}, *preview, name="pr7", ok=False))
+        check_in("is no preview", s.version(2, *preview, ok=False))
+        check_in("no stack", s.version(2, "--data-from", "shopp", name="pr7", ok=False))
+        check(s.m.swarm("stack", "ls", "--format", "{{.Name}}") == "shop\n", "it left a stack")
+        s.version(2, *preview, name="pr7")
+        for flags in (["--mount-add", "source=shop_rows,target=/e"],
+                      ["--network-add", "shop_default"]):
+            check_in("a preview cannot", s.m.swarm(
+                "service", "update", *flags, "pr7_web", ok=False))
+
+
+@long
+def test_a_clone_has_the_data_of_now_or_of_a_point():
+    with Cluster(1) as c:
+        s = Shop(c)
+        s.version(1)
+        s.write("morning")
+        s.point()
+        then = describe(path(s.m, "shop_rows"))
+        s.write("noon")
+        s.m.swarm("volume", "clone", "shop_rows", "now")
+        s.m.swarm("volume", "clone", "--point", "1.1", "shop_rows", "then")
+        check(describe(path(s.m, "now")) == describe(path(s.m, "shop_rows")), "now differs")
+        check(describe(path(s.m, "then")) == then, "then differs")
+        check_in("exists", s.m.swarm("volume", "clone", "shop_rows", "then", ok=False))
+        check_in("no volume", s.m.swarm("volume", "clone", "nothing", "none", ok=False))
+        s.m.swarm("volume", "rm", "now", "then")
+        s.m.swarm("stack", "point", "rm", "shop", "1.1")
+        s.has_only("shop_files", "shop_rows")

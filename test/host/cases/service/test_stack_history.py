@@ -1,0 +1,56 @@
+"""Every change of a stack is an entry of its history."""
+import json
+
+from cluster import Cluster
+from node import Background, check, check_in, long, wait_for
+from shop import Shop, service
+
+
+def test_a_stack_returns_to_any_entry_whichever_client_made_it():
+    with Cluster(1) as c:
+        s = Shop(c)
+        s.version(1, "-m", "the first")
+        s.write("stays")
+        s.version(2, key="new")
+        s.m.docker("service", "update", "--detach", "--env-add", "A=1", "shop_web")
+        wait_for("it has succeeded", lambda: s.history()[-1] == "3 succeeded")
+        s.version(4, key="new")
+        first = json.loads(s.m.swarm("stack", "history", "--format", "json", "shop", "1"))
+        check(first["Message"] == "the first" and "root" in first["Author"], first)
+        check_in("Env[A]: (none) -> 1", s.m.swarm("stack", "history", "shop", "3"))
+        s.m.swarm("stack", "rollback", "--to", "3", "shop")
+        check(s.sh("shop_web", "echo $A; cat /run/secrets/key") == "1\nnew", "not entry 3")
+        s.m.swarm("stack", "rollback", "--to", "1", "shop")
+        check(s.sh("shop_web", "echo $A; cat /run/secrets/key") == "old", "not entry 1")
+        s.expect("stays", 1)
+        check(s.history() == [f"{n} succeeded" for n in range(1, 7)], s.history())
+        check_in("keeps no entry 9", s.m.swarm("stack", "rollback", "--to", "9", "shop", ok=False))
+
+
+@long
+def test_an_overtaken_deployment_fails():
+    with Cluster(1) as c:
+        s = Shop(c)
+        s.deploy({"web": service(1)})
+        never = service(2, healthcheck={"test": "false", "start_period": "1h"})
+        with Background(s.m, "stack", "deploy", "--resolve-image", "never", "-c",
+                        s.file({"web": never}), "shop") as slow:
+            slow.says("Updating")
+            s.deploy({"web": service(3)})
+            slow.says("overtaken")
+            check(slow.process.wait() == 1, "it exits with 0")
+        check(s.history() == ["1 succeeded", "2 overtaken", "3 succeeded"], s.history())
+
+
+@long
+def test_a_leaked_secret_does_not_come_back():
+    with Cluster(1) as c:
+        s = Shop(c)
+        s.version(1, key="leaked")
+        s.point()
+        s.version(2, key="leaked")
+        s.m.swarm("secret", "update", "--forget", "shop_key", "-", stdin=b"fresh")
+        s.m.swarm("stack", "rollback", "--to", "1", "shop")
+        check(s.sh("shop_web", "cat /run/secrets/key") == "fresh", "by the history")
+        s.back("--to", "1.1")
+        check(s.sh("shop_web", "cat /run/secrets/key") == "fresh", "by a point")

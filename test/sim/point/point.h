@@ -1,0 +1,55 @@
+/*
+ * point.h - the services of a cluster with data are one stack, and a user takes
+ * restore points of it and returns to them. The rules are those of
+ * core/point/points.h and core/history/history.h. They go by records of their
+ * own, never by what a point or an entry says that it has.
+ */
+#ifndef TEST_SIM_POINT_POINT_H
+#define TEST_SIM_POINT_POINT_H
+
+#include "core/model/point.h"
+#include "test/sim/data/data.h"
+#include "test/sim/models.h"
+
+#define POINT_STACK "shop"
+
+struct point_record {
+	const char *id;
+	const char *specs; /* as text */
+	bool is_removed;   /* a user has asked for that */
+};
+/* What a task has to find in a volume after a return. */
+struct promised_files {
+	const char *volume_id;
+	struct files files;
+	uint64_t index; /* of the commit; 0: a task has looked */
+};
+struct snapshot_record {
+	const char *id;
+	struct files files;
+};
+struct point_model {
+	const char *specs;	/* as of the last transaction */
+	struct strings entries; /* the specs after each, by its number */
+	LIST_OF(struct point_record) points;
+	LIST_OF(struct snapshot_record) snapshots;
+	LIST_OF(struct promised_files) promised;
+	uint64_t returned_index, returns;
+};
+
+/* Returns NULL if the point was never in the tables. */
+struct point_record *point_record_of(struct world *w, const char *id);
+
+/* These do nothing in a cluster without points. */
+void point_check_changes(struct host *h, uint64_t index,
+			 const struct changes *all);
+void point_note_snapshot(struct world *w, const struct copy *c);
+void point_check_start(struct host *h, const struct container *c,
+		       const struct mounted *m);
+void point_check_drop(struct host *h, struct copy *c);
+/* Returns labels, with those of the stack. */
+const char *point_labels(struct world *w, const char *labels, struct arena *a);
+/* Returns whether a point that is ready has the copy. */
+bool point_has_copy(const struct state *st, const struct volume_fact *f);
+
+#endif

@@ -1,0 +1,164 @@
+/* user.c - a user who takes points, deletes them, and returns to points and to
+ * entries, whatever else goes on. */
+#include "core/point/points.h"
+#include "test/sim/point/point.h"
+
+#define TRIAL_S 60
+
+static void
+init(struct world *w)
+{
+	w->points = arena_alloc(&w->arena, sizeof(*w->points));
+	w->points->specs = "";
+}
+
+const char *
+point_labels(struct world *w, const char *labels, struct arena *a)
+{
+	if (!sim_has(w, WITH_POINTS))
+		return labels;
+	return arena_printf(
+		a, "%s%s\"" STACK_LABEL "\":\"" POINT_STACK "\"%s%s", labels,
+		*labels != '\0' ? "," : "",
+		w->seed % 2 == 0 ? ",\"" LABEL_POINT_ON_DEPLOY "\":\"true\""
+				 : "",
+		w->seed % 3 == 0 ? ",\"" LABEL_POINT
+				   "\":\"@every 15s\",\"" LABEL_POINT_KEEP
+				   "\":\"2\""
+				 : "");
+}
+
+static const struct point *
+some_point(struct world *w)
+{
+	const struct points all =
+		take_list(user_tables(w), POINT_STACK, &w->arena);
+
+	return all.count > 0 ? all.v[dice(w, all.count)] : NULL;
+}
+
+static void
+take(struct world *w)
+{
+	user_send(w, OP_POINT_CREATE, POINT_STACK, NULL);
+}
+
+static void
+remove_one(struct world *w)
+{
+	const struct point *p = some_point(w);
+
+	if (p == NULL)
+		return;
+	point_record_of(w, p->head.id)->is_removed = true;
+	user_send(w, OP_POINT_REMOVE, data_keep(w, p->head.id), NULL);
+}
+
+static void
+ask_to(struct world *w, enum op op, const char *to)
+{
+	world_trace(w, "user: back to %s", to);
+	(void)ask(admin_leader(w),
+		  &(struct question){ op,
+				      POINT_STACK,
+				      { { "to", to }, { "message", to } },
+				      .query_count = 2 });
+}
+
+static void
+go_back(struct world *w)
+{
+	const struct point *p = some_point(w);
+
+	if (p != NULL)
+		ask_to(w, OP_STACK_RESTORE, point_name(p, &w->arena));
+}
+
+static void
+go_to_entry(struct world *w)
+{
+	const uint64_t newest = history_newest(user_tables(w), POINT_STACK);
+
+	ask_to(w, OP_STACK_ROLLBACK,
+	       FORMAT(w, "%d",
+		      (int)(newest - dice(w, min_u64(newest, 8) + 1))));
+}
+
+static void
+cancel(struct world *w)
+{
+	user_send(w, OP_FILL_CANCEL, POINT_STACK, NULL);
+}
+
+static const char *
+rest(struct world *w)
+{
+	const struct state *st = user_tables(w);
+	const struct entries all = history_entries(st, POINT_STACK, &w->arena);
+
+	state_each (struct fill, f, st, OBJECT_FILL)
+		if (f->phase != FILL_ENDED)
+			return FORMAT(w, "a return is %s: %s",
+				      enum_name(&fill_phase_names, f->phase),
+				      str_or(f->waits, ""));
+	state_each (struct point, p, st, OBJECT_POINT) {
+		const struct node_object *n =
+			p->snapshots.count > 0
+				? state_get(st, OBJECT_NODE,
+					    p->snapshots.v->node_id)
+				: NULL;
+
+		if (p->phase == POINT_TAKING || p->stops_deploy ||
+		    (p->phase == POINT_DELETING && n != NULL &&
+		     n->status.state == NODE_READY && p->snapshots.count == 1))
+			return FORMAT(w, "a point is %s",
+				      enum_name(&point_phase_names, p->phase));
+	}
+	return all.count > 15 ? "the history is too long" : NULL;
+}
+
+static const struct point *
+newest_by_hand(struct world *w)
+{
+	const struct points all =
+		take_list(user_tables(w), POINT_STACK, &w->arena);
+
+	for (uint32_t i = all.count; i > 0; i--)
+		if (all.v[i - 1]->origin == POINT_BY_HAND)
+			return all.v[i - 1];
+	return NULL;
+}
+
+/* Without faults, a return to a new point succeeds. */
+static void
+trial(struct world *w)
+{
+	const uint32_t had = w->points->points.count;
+	const uint64_t returns = w->points->returns;
+	const struct point *p;
+
+	take(w);
+	if (!user_wait(w, 10))
+		return;
+	p = newest_by_hand(w);
+	if (p == NULL || p->phase != POINT_READY ||
+	    point_record_of(w, p->head.id) < w->points->points.v + had)
+		return; /* its data is lost, or it has no service */
+	for (int i = 0; i < TRIAL_S && w->points->returns == returns; i++) {
+		ask_to(w, OP_STACK_RESTORE,
+		       point_name(newest_by_hand(w), &w->arena));
+		if (!user_wait(w, 1))
+			return;
+	}
+	if (w->points->returns == returns)
+		world_fail(w, "return: it fails without a fault");
+}
+
+static void (*const commands[])(struct world *w) = {
+	take,	 take,	     take,	  go_back, go_back, go_back,
+	go_back, remove_one, go_to_entry, cancel,  NULL
+};
+
+const struct model point_model = { WITH_POINTS,	 init,
+				   commands,	 .every_ms = 1500,
+				   .rest = rest, .trial = trial };
