@@ -40,7 +40,7 @@ page() {
 	/^\.Ss / {
 		section = substr($0, 5)
 		sub(/:.*/, "", section)
-		if (section ~ /^(target|task|cluster|maintenance) /)
+		if (section ~ /^(target|task|cluster|maintenance|point) /)
 			sub(/ /, "_", section)
 		gsub(/[, ]+/, ",", section)
 	}

@@ -411,7 +411,9 @@ deploy(struct feature_node *n, const struct drill *d)
 	homes_view_init(&v, n->state, n->controllers, n->now);
 	to = homes_edit(&v, d);
 	to->phase = DRILL_STARTING;
-	if (copy_make(&v, d, &copy, &r.query, &e) < 0) {
+	if (asker_trouble(n) != NULL) {
+		steps_fail(to, asker_trouble(n));
+	} else if (copy_make(&v, d, &copy, &r.query, &e) < 0) {
 		steps_fail(to, e.msg);
 	} else {
 		model_json_write(&stack_type, &copy, &body);

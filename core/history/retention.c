@@ -9,6 +9,7 @@
  * deployment out. */
 #define ENTRIES_MAX 10
 #define SCALINGS_MAX 3
+#define RUNNING_MAX 20 /* later entries, until one goes without a result */
 #define BUDGET_BYTES (2U << 20) /* each manager has them in memory */
 
 /* Counts the old data of secrets and configs, too, but each only once. */
@@ -60,7 +61,9 @@ retention_apply(struct edits *edits, struct entries all, struct arena *a)
 		if (!is_counted_out)
 			bytes += bytes_of(edits->state, e, &counted, a);
 		if ((is_counted_out || bytes > BUDGET_BYTES) && i < all.count &&
-		    !is_last_good && e->result != ENTRY_RUNNING)
+		    !is_last_good &&
+		    (e->result != ENTRY_RUNNING ||
+		     all.count - i >= RUNNING_MAX))
 			edits_delete(edits, e);
 	}
 }

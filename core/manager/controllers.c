@@ -113,20 +113,40 @@ controllers_restarts(const struct controllers *m, const char *service_id)
 
 /* ---- changes ---------------------------------------------------------- */
 
+static const char *
+note_held(struct controllers *m, const char *service_id, const char *why)
+{
+	struct watched *w = map_get(&m->index, service_id);
+
+	if (why != NULL && w != NULL)
+		m->held = w->held = true;
+	return why;
+}
+
+const char *
+controllers_stop(struct controllers *m, const struct service *s,
+		 struct arena *a)
+{
+	const char *why = NULL;
+
+	feature_each (f, stops_service)
+		why = why ?: (*f)->stops_service(m->state, s, a);
+	return note_held(m, s->head.id, why);
+}
+
 const char *
 controllers_hold(struct controllers *m, const char *service_id, struct arena *a)
 {
 	const struct service *s =
 		state_get(m->state, OBJECT_SERVICE, service_id);
-	struct watched *w = map_get(&m->index, service_id);
-	const char *why = s != NULL ? depends_wait(m->state, s, a) : NULL;
+	const char *why = s != NULL ? controllers_stop(m, s, a)
+					      ?: depends_wait(m->state, s, a)
+				    : NULL;
 
 	feature_each (f, holds_service)
 		if (why == NULL && s != NULL)
 			why = (*f)->holds_service(m->state, s, a);
-	if (why != NULL && w != NULL)
-		m->held = w->held = true;
-	return why;
+	return note_held(m, service_id, why);
 }
 
 /* Tries the services again that wait for others. */

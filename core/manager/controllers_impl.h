@@ -203,6 +203,9 @@ void watched_wake_at(struct watched *w, uint64_t at_ms);
  * handled again when any service or its tasks make progress. */
 const char *controllers_hold(struct controllers *m, const char *service_id,
 			     struct arena *a);
+/* The same for the tasks of its last working version. */
+const char *controllers_stop(struct controllers *m, const struct service *s,
+			     struct arena *a);
 
 /* Call this after setting a flag of w: the next step handles it. */
 static inline void

@@ -88,6 +88,9 @@ struct feature {
 	 * asked again after a change of a type in releases. */
 	const char *(*holds_service)(const struct state *state,
 				     const struct service *s, struct arena *a);
+	/* The same, but also for the tasks of its last working version. */
+	const char *(*stops_service)(const struct state *state,
+				     const struct service *s, struct arena *a);
 	uint64_t releases;
 	/* Returns whether t, which has begun to run, is to be STARTING until
 	 * the controller has evidence: see task_status.is_unproved. */

@@ -14,6 +14,7 @@
 #define LABEL_ON_LOSS "swarm.on-loss"
 #define LABEL_MAX_LOSS "swarm.max-loss"
 #define LABEL_MAX_PAUSE "swarm.max-pause"
+#define LABEL_LEASE "swarm.lease"
 #define STANDBYS_MAX 4 /* of one volume */
 
 enum setting_owner {

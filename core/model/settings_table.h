@@ -164,13 +164,16 @@
 	    .least = "0", .most = TEXT_OF(STANDBYS_MAX)), \
 	ROW(LABEL_STANDBY_EVERY, NULL, DURATION, "1m", \
 	    "How often these copies are renewed", \
-	    .least = "10s", .most = "8760h", .needs = LABEL_STANDBY), \
+	    .least = "1s", .most = "8760h", .needs = LABEL_STANDBY), \
 	ROW(LABEL_ON_LOSS, NULL, WORD, "wait", \
 	    "Whether tasks wait for a lost host, or go on with a standby", \
 	    .words = "wait or standby"), \
 	ROW(LABEL_MAX_LOSS, NULL, DURATION, "5m", \
 	    "The longest span of writes that a failover may lose", \
 	    .least = "10s", .most = "8760h", .needs = LABEL_ON_LOSS), \
+	ROW(LABEL_LEASE, NULL, DURATION, "15s", \
+	    "How long the tasks run without word from their standby", \
+	    .least = "5s", .most = "15s", .needs = LABEL_ON_LOSS), \
 	ROW(LABEL_MAX_PAUSE, NULL, DURATION, "5s", \
 	    "The longest pause of the tasks for one consistent copy", \
 	    .least = "100ms", .most = "8760h")

@@ -18,8 +18,10 @@ TYPE(stack_undo, "StackUndo",
 	STRING(name, "Name", 2, INTERNAL),
 	LIST(was.services, "Services", 3, INTERNAL, revision),
 	LIST(was.networks, "Networks", 4, INTERNAL, network),
-	LIST_AS(was.secrets, "Secrets", 5, INTERNAL, content_owner, secret_type),
-	LIST_AS(was.configs, "Configs", 6, INTERNAL, content_owner, config_type),
+	LIST_AS(was.secrets, "Secrets", 5, INTERNAL, content_owner,
+		secret_type),
+	LIST_AS(was.configs, "Configs", 6, INTERNAL, content_owner,
+		config_type),
 	STRINGS(new_services, "NewServices", 7, INTERNAL),
 	STRINGS(new_networks, "NewNetworks", 8, INTERNAL));
 #undef THIS

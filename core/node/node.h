@@ -373,10 +373,10 @@ bool node_volume_is_protected(const struct node *n, const char *name);
 /* Returns whether a container has it that runs, or is ready to. */
 bool node_volume_is_mounted(const struct node *n, const char *name);
 /* Returns the tasks that have to pause for a copy of the volumes that the facts
- * name; in a. */
+ * name, for at least needs_ms; in a. */
 struct volume_pause node_volume_pause(const struct node *n,
 				      const struct volume_report *names,
-				      struct arena *a);
+				      uint64_t needs_ms, struct arena *a);
 /* The orders that let this peer read volumes; valid until the next step. */
 struct volume_orders node_volume_offers(const struct node *n, const char *peer,
 					struct arena *a);

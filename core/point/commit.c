@@ -8,6 +8,7 @@
 
 #define RETRY_MS 200
 #define REFUSED_MS 10000
+#define FAILURES_MAX 50
 
 /* ---- asking -------------------------------------------------------------- */
 
@@ -21,6 +22,17 @@ asker_may_ask(struct feature_node *n)
 	return n->controllers != NULL && !self->is_waiting &&
 	       self->retry_ms == 0 && !n->disk_is_full &&
 	       state_cluster(n->state) != NULL && !hold_is_on(n->state);
+}
+
+const char *
+asker_trouble(const struct feature_node *n)
+{
+	const struct asker *self = n->self;
+
+	return self->failures < FAILURES_MAX
+		       ? NULL
+		       : "the managers cannot store the change, perhaps "
+			 "because the stack is too large";
 }
 
 void
@@ -49,6 +61,7 @@ asker_proposed(struct feature_node *n, bool is_applied)
 	struct asker *self = n->self;
 
 	self->is_waiting = false;
+	self->failures = is_applied ? 0 : self->failures + 1;
 	self->retry_ms = n->now.mono_ms + (is_applied ? 1 : RETRY_MS);
 }
 
@@ -151,7 +164,7 @@ commit(struct feature_node *n, const struct fill *f, const struct point *p)
 	const char *why;
 
 	homes_view_init(&v, n->state, n->controllers, n->now);
-	why = fill_obstacle(&v, f);
+	why = asker_trouble(n) ?: fill_obstacle(&v, f);
 	if (why == NULL)
 		set_back(n, p, r, &reply);
 	to = homes_edit(&v, f);

@@ -274,23 +274,40 @@ asks_for_point(const struct control *c, const char *stack)
 	return asks;
 }
 
+/* Its failure has to stop the deployment, too. */
+static void
+join_point(struct control *c, const struct point *p, struct stack_answer *said)
+{
+	struct point *to;
+
+	if (said != NULL)
+		said->point = p->head.id;
+	if (p->origin == POINT_BEFORE_DEPLOY)
+		return;
+	to = object_clone(p);
+	to->origin = POINT_BEFORE_DEPLOY;
+	tx_put(&c->ret->tx, to, p->head.version.index);
+}
+
 /* Docker's client deploys service by service, and gets one point for all. */
 static bool
-has_point(const struct control *c, const char *stack, struct stack_answer *said)
+has_point(struct control *c, const char *stack, struct stack_answer *said)
 {
 	const struct entries history =
 		history_entries(c->env->state, stack, c->a);
 	const struct points all = take_list(c->env->state, stack, c->a);
 	const struct point *p = all.count > 0 ? all.v[all.count - 1] : NULL;
 
-	if (p != NULL && p->phase == POINT_TAKING && said != NULL)
-		said->point = p->head.id;
-	return p != NULL &&
-	       (p->phase == POINT_TAKING ||
-		(said == NULL && p->origin == POINT_BEFORE_DEPLOY &&
-		 p->phase == POINT_READY && history.count > 0 &&
-		 history_is_joined(c, history.v[history.count - 1]) &&
-		 p->entry + 1 == history.v[history.count - 1]->number));
+	if (p == NULL || !is_automatic(p))
+		return false;
+	if (p->phase == POINT_TAKING) {
+		join_point(c, p, said);
+		return true;
+	}
+	return said == NULL && p->origin == POINT_BEFORE_DEPLOY &&
+	       p->phase == POINT_READY && history.count > 0 &&
+	       history_is_joined(c, history.v[history.count - 1]) &&
+	       p->entry + 1 == history.v[history.count - 1]->number;
 }
 
 static int

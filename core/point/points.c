@@ -35,12 +35,6 @@ orders(struct homes_view *v, struct addressed_orders *to)
 	fill_orders(v, to);
 }
 
-static const char *
-hold(const struct state *state, const struct service *s, struct arena *a)
-{
-	return fill_hold(state, s, a) ?: take_hold(state, s, a);
-}
-
 static void
 forget(struct control *c, const struct content_owner *o)
 {
@@ -129,7 +123,8 @@ const struct feature point_feature = {
 	.amend = amend,
 	.last_entry = last_entry,
 	.complete_service = preview_complete,
-	.holds_service = hold,
+	.holds_service = take_hold,
+	.stops_service = fill_hold,
 	.releases = ON(POINT) | ON(FILL),
 	.references =
 		&(const struct reference_source){ OBJECT_POINT, list_references,

@@ -119,8 +119,11 @@ const char *fill_hold(const struct state *state, const struct service *s,
 struct asker {
 	bool is_waiting;
 	uint64_t retry_ms;
+	unsigned failures; /* of proposals, in a row */
 };
 bool asker_may_ask(struct feature_node *n);
+/* Returns why the next request should give up, or NULL. */
+const char *asker_trouble(const struct feature_node *n);
 /* Proposes the transaction, and frees the reply. */
 void asker_propose(struct feature_node *n, struct control_reply *reply);
 /* Frees the reply of a request that was refused, and waits for a while. */

@@ -280,7 +280,8 @@ tend(struct plan *plan, const struct point *p)
 
 	if (p->phase == POINT_TAKING)
 		advance(plan, p);
-	else if (p->phase == POINT_DELETING && has_left_nothing(v, p))
+	else if ((p->phase == POINT_DELETING || p->origin == POINT_FOUND) &&
+		 has_left_nothing(v, p))
 		homes_delete(v, p);
 	else if (p->phase != POINT_FAILED || p->origin != POINT_BY_HAND)
 		return;

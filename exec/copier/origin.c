@@ -15,26 +15,21 @@
 #define SETTLE_MS 3000
 #define CLOCK_SLACK_MS 250 /* well below that */
 
-/* On these, the first write by mmap to a clean page changes the ctime. On tmpfs
- * it does not; of others it is not known. */
-static bool
-has_true_times(int fd)
-{
-	struct statfs fs;
-
-	return fstatfs(fd, &fs) == 0 &&
-	       (fs.f_type == EXT4_SUPER_MAGIC || fs.f_type == XFS_SUPER_MAGIC ||
-		fs.f_type == BTRFS_SUPER_MAGIC);
-}
-
+/* On ext4, XFS and btrfs, the first write by mmap to a clean page changes the
+ * ctime. On tmpfs it does not; of others it is not known. */
 void
 origin_init(struct origin *o, int data, uint64_t settle_ms, struct err *e)
 {
+	struct statfs fs = { 0 };
+
+	(void)fstatfs(data, &fs); /* or it is none of them */
 	*o = (struct origin){ .workdir = { .root = data, .fd = -1 },
 			      .settle_ms =
 				      settle_ms > 0 ? settle_ms : SETTLE_MS,
-			      .has_true_times = has_true_times(data),
+			      .can_clone = fs.f_type == XFS_SUPER_MAGIC ||
+					   fs.f_type == BTRFS_SUPER_MAGIC,
 			      .e = e };
+	o->has_true_times = o->can_clone || fs.f_type == EXT4_SUPER_MAGIC;
 }
 
 int64_t

@@ -8,7 +8,7 @@
 struct origin {
 	struct workdir workdir; /* the owner calls workdir_fini() */
 	uint64_t settle_ms;
-	bool has_true_times;
+	bool has_true_times, can_clone;
 	struct err *e;
 };
 

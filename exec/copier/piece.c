@@ -8,6 +8,9 @@
 
 #include "core/base/check.h"
 
+#define PREFETCH_BYTES (128 << 10)
+#define PREFETCHES_AT_ONCE 32
+
 struct piece_hash
 piece_hash(const struct piece_secret *s, const void *p, size_t len)
 {
@@ -70,6 +73,30 @@ piece_read(struct piece_reader *r, struct piece_span *ret)
 	*ret = (struct piece_span){ r->at, (uint64_t)n, r->buffer };
 	r->at += ret->len;
 	return 0;
+}
+
+/* One call reads no more than the disk takes in one request. Waiting now and
+ * then leaves room in its queue. */
+void
+piece_prefetch(int fd, uint64_t size)
+{
+	uint64_t calls = 0;
+	char byte;
+
+	for (off_t at = lseek(fd, 0, SEEK_DATA); at >= 0 && (uint64_t)at < size;
+	     at = lseek(fd, at, SEEK_DATA)) {
+		const off_t end = lseek(fd, at, SEEK_HOLE);
+
+		if (end <= at)
+			return;
+		for (; at < end && (uint64_t)at < size; at += PREFETCH_BYTES) {
+			(void)readahead(fd, at,
+					PREFETCH_BYTES); /* a read fails, too */
+			if (++calls % PREFETCHES_AT_ONCE == 0 ||
+			    at + PREFETCH_BYTES >= end)
+				(void)!pread(fd, &byte, 1, at);
+		}
+	}
 }
 
 void

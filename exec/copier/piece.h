@@ -53,6 +53,8 @@ struct piece_reader {
 /* Reads the next span; at must be below to. Whatever is beyond the file's end
  * is a hole. Returns 0 or -errno. */
 int piece_read(struct piece_reader *r, struct piece_span *ret);
+/* Brings the file into the cache. That costs little if it is there. */
+void piece_prefetch(int fd, uint64_t size);
 /* Lets the next reads of a synced file come from the disk. */
 void piece_uncache(int fd);
 /* Makes a hole in a file of that size. Returns 0 or -errno. */

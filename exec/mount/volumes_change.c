@@ -504,9 +504,9 @@ use_up(struct change *c, struct err *e)
 	c->fd = open(c->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (c->fd < 0)
 		return failed(e, "open", c->path);
-	return remove_past(c, e)
-		       ?: remove_marks(c->fd, c->path, LINEAGE_FILE, NULL, e)
-		       ?: remove_marks(c->fd, c->path, VOLUME_DESCRIPTION, NULL, e);
+	r = remove_past(c, e)
+		    ?: remove_marks(c->fd, c->path, LINEAGE_FILE, NULL, e);
+	return r ?: remove_marks(c->fd, c->path, VOLUME_DESCRIPTION, NULL, e);
 }
 
 int

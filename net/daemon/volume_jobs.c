@@ -105,10 +105,11 @@ end(struct job *j, const char *why)
 
 /* The second request only asks whether the writers are still the same. */
 static void
-pause_writers(struct job *j, const struct volume_report *names)
+pause_writers(struct job *j, const struct volume_result *q)
 {
 	owned(arena_fini) struct arena a = { 0 };
-	struct volume_pause p = node_volume_pause(j->d->node, names, &a);
+	struct volume_pause p =
+		node_volume_pause(j->d->node, &q->report, q->pause_ms, &a);
 
 	for (uint32_t i = 0;
 	     j->pause_fd >= 0 && p.err == NULL && i < p.tasks.count; i++) {
@@ -138,7 +139,7 @@ on_report(void *ctx, const void *report)
 	struct job *j = ctx;
 
 	if (r.kind == RESULT_PAUSE)
-		pause_writers(j, &r.report);
+		pause_writers(j, &r);
 	if (j->done || (r.kind != RESULT_DONE && r.kind != RESULT_PROGRESS))
 		return;
 	r.job = j->id;

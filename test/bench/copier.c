@@ -118,8 +118,10 @@ resume(void *ctx, struct err *why)
 }
 
 static int
-pause_nothing(void *ctx, uint64_t *ret_until_ms, struct err *why)
+pause_nothing(void *ctx, uint64_t needs_ms, uint64_t *ret_until_ms,
+	      struct err *why)
 {
+	(void)needs_ms;
 	*ret_until_ms = UINT64_MAX;
 	return resume(ctx, why);
 }

@@ -132,8 +132,10 @@ resume(void *ctx, struct err *e)
 }
 
 static int
-pause_nothing(void *ctx, uint64_t *ret_until_ms, struct err *e)
+pause_nothing(void *ctx, uint64_t needs_ms, uint64_t *ret_until_ms,
+	      struct err *e)
 {
+	(void)needs_ms;
 	*ret_until_ms = UINT64_MAX;
 	return resume(ctx, e);
 }

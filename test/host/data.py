@@ -132,8 +132,8 @@ def slow(host, rate):
 
 def with_standby(name, *labels):
     """Returns the source of a mount whose volume has a standby."""
-    return name + "".join(f",volume-label=swarm.{label}" for label in (
-        "standby=1", "standby.every=10s", *labels))
+    values = dict(x.split("=") for x in ("standby=1", "standby.every=10s", *labels))
+    return name + "".join(f",volume-label=swarm.{k}={v}" for k, v in values.items())
 
 
 def standbys(m, name):

@@ -162,9 +162,10 @@ __wrap_raft_propose(struct raft *r, const void *data, size_t len,
 {
 	if (world->plan.refuse_large && chance(world, 10))
 		return -ENOBUFS;
-	/* One receiver with its notices may be larger. */
+	/* One receiver with its notices may be larger, and so may a point. */
 	if (world->plan.refuse_large && len > ENTRY_MAX &&
-	    !sim_has(world, WITH_RECEIVERS))
+	    !sim_has(world, WITH_RECEIVERS) &&
+	    !(sim_has(world, WITH_POINTS) && world->calm))
 		return -EFBIG;
 	return __real_raft_propose(r, data, len, ret_index, ret_term);
 }

@@ -55,6 +55,7 @@ static const struct finder finders[] = {
 	{ 370, "standby-missing", OBJECT_VOLUME, find_standby_missing },
 	{ 380, "standby-too-old", OBJECT_VOLUME, find_standby_old },
 	{ 390, "standby-unchecked", OBJECT_VOLUME, find_standby_unchecked },
+	{ 395, "often-frozen", OBJECT_VOLUME, find_often_frozen },
 	{ 400, "no-failover", OBJECT_VOLUME, find_no_failover },
 	{ 420, "data-cannot-move", OBJECT_VOLUME, find_data_stuck },
 	{ 430, "host-cloned", OBJECT_NODE, find_host_cloned },

@@ -164,6 +164,40 @@ find_standby_old(const struct search *s, const void *object,
 }
 
 bool
+find_often_frozen(const struct search *s, const void *object,
+		  struct problem *ret)
+{
+	char pause[TIME_TEXT_MAX], every[TIME_TEXT_MAX];
+	struct standby_group g;
+
+	if (!is_protected(s, object, &g))
+		return false;
+	state_each (struct node_object, n, s->homes->state, OBJECT_NODE) {
+		const struct standby_look l =
+			standbys_look(s->homes, &g.volumes, n);
+
+		if (!l.status.freezes_much)
+			continue;
+		duration_format((int64_t)min_u64(l.status.pause_ms, INT32_MAX) *
+					NS_PER_MS,
+				pause);
+		duration_format(g.wants.every_ns, every);
+		ret->cause = arena_printf(
+			s->a,
+			"its tasks are frozen for more than %d%% of the time: "
+			"for %s every %s, to sync the standby on %s",
+			FROZEN_PERCENT, pause, every, node_name(n));
+		ret->remedy = arena_printf(
+			s->a,
+			"raise the label " LABEL_STANDBY_EVERY ", or keep the "
+			"volumes of %s on XFS or btrfs",
+			node_name(g.cargo.from));
+		return true;
+	}
+	return false;
+}
+
+bool
 find_standby_unchecked(const struct search *s, const void *object,
 		       struct problem *ret)
 {

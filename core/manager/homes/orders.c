@@ -404,7 +404,8 @@ order_rounds(struct writer *w, const struct volume_object *o,
 		.addr = addr,
 		.last = m != NULL,
 		.group = g.id,
-		.every_ms = (uint64_t)(g.wants.every_ns / NS_PER_MS)
+		.every_ms = (uint64_t)(g.wants.every_ns / NS_PER_MS),
+		.lease_ms = (uint64_t)(g.wants.lease_ns / NS_PER_MS)
 	};
 	for (uint32_t i = 0; m != NULL && i < m->items.count; i++)
 		x.last &= is_sealed(w, m, &m->items.v[i]);

@@ -34,6 +34,7 @@ add_wishes(struct protection *to, struct protection p)
 	to->every_ns = shorter(to->every_ns, p.every_ns);
 	to->fails_over &= p.fails_over;
 	to->max_loss_ns = shorter(to->max_loss_ns, p.max_loss_ns);
+	to->lease_ns = shorter(to->lease_ns, p.lease_ns);
 	if (p.max_pause_ns > to->max_pause_ns)
 		to->max_pause_ns = p.max_pause_ns;
 }
@@ -90,6 +91,7 @@ are_alike(const struct homes_view *v, const struct standby_group *x,
 	       x->wants.every_ns == y->wants.every_ns &&
 	       x->wants.fails_over == y->wants.fails_over &&
 	       x->wants.max_loss_ns == y->wants.max_loss_ns &&
+	       x->wants.lease_ns == y->wants.lease_ns &&
 	       homes_move_of(v, x->id) == homes_move_of(v, y->id);
 }
 
@@ -170,6 +172,7 @@ add_status(struct standby_look *l, const struct standby_status *s)
 				 ? s->checked_at
 				 : shorter(to->checked_at, s->checked_at);
 	to->is_overdue |= s->is_overdue;
+	to->freezes_much |= s->freezes_much;
 	to->pause_ms = s->pause_ms;
 	to->done_bytes = s->done_bytes;
 	to->loss_ms = max_u64(to->loss_ms, s->loss_ms);

@@ -347,8 +347,10 @@ hold_back(struct controllers *m, struct plan *p, struct draft **v, size_t count)
 		state_get(m->state, OBJECT_SERVICE, str_or(t->service_id, ""));
 	const char *why = NULL;
 
-	if (s != NULL && !fallback_has(s, t))
-		why = controllers_hold(m, s->head.id, &p->arena);
+	if (s != NULL)
+		why = fallback_has(s, t)
+			      ? controllers_stop(m, s, &p->arena)
+			      : controllers_hold(m, s->head.id, &p->arena);
 	for (size_t i = 0; i < count && why != NULL; i++)
 		scheduler_wait(p, v[i], why);
 	return why != NULL;

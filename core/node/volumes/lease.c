@@ -6,7 +6,8 @@
 #include "core/codec/fields.h"
 #include "core/node/node_impl.h"
 
-#define ASK_MS 1000
+#define ASKS_PER_LEASE 15
+#define LEASE_MIN_MS 1000
 #define AGE_UNKNOWN_MS (INT64_C(1) << 40)
 #define UNANSWERED 5   /* requests, the last of which may be on its way */
 #define FIRST_BYTE 'L' /* of a packet; that of gossip is its version */
@@ -16,6 +17,8 @@ struct lease {
 	const char *name, *id, *peer;
 	uint64_t epoch, number;
 	uint64_t since_ms, until_ms;
+	uint64_t span_ms; /* of the last answer */
+	uint64_t ask_ms;
 	unsigned asks; /* since the last answer */
 	bool enforced, lapsed;
 };
@@ -23,7 +26,7 @@ struct lease {
 /* For one standby. An earlier daemon may have promised until just now. */
 struct promise {
 	const char *id;
-	uint64_t asked_ms;
+	uint64_t asked_ms, until_ms;
 	int64_t as_of;
 	int64_t as_of_ms; /* the same on the clock that is never set */
 	/* Of the home's daemon that has asked last, and of the one that has
@@ -37,6 +40,8 @@ struct packet {
 	bool is_answer;
 	const char *id, *standby;
 	uint64_t epoch, nonce, asked_ms;
+	/* The answer may shorten it. 0, from an earlier release: LEASE_MS. */
+	uint64_t lease_ms;
 };
 
 /* clang-format off */
@@ -47,7 +52,8 @@ LOCAL_TYPE(packet, "LeasePacket",
 	STRING(standby, "Standby", 3, 0),
 	U64(epoch, "Epoch", 4, 0),
 	U64(nonce, "Nonce", 5, 0),
-	U64(asked_ms, "AskedMs", 6, 0));
+	U64(asked_ms, "AskedMs", 6, 0),
+	U64(lease_ms, "LeaseMs", 7, 0));
 #undef THIS
 /* clang-format on */
 
@@ -98,7 +104,8 @@ add_lease(struct node *n, const struct node_leases *old,
 	*l = had != NULL ? *had
 			 : (struct lease){ .epoch = f->epoch,
 					   .number = g->number,
-					   .since_ms = n->now.mono_ms };
+					   .since_ms = n->now.mono_ms,
+					   .span_ms = LEASE_MS };
 	l->name = arena_strdup(&all->arena, f->name);
 	l->id = arena_strdup(&all->arena, f->id);
 	l->peer = arena_strdup(&all->arena, g->peer);
@@ -118,7 +125,9 @@ add_promise(struct node *n, const struct node_leases *old,
 	const int64_t age_ms = (n->now.wall_ns - f->as_of) / NS_PER_MS;
 
 	*p = had != NULL ? *had
-			 : (struct promise){ .asked_ms = n->now.mono_ms };
+			 : (struct promise){ .asked_ms = n->now.mono_ms,
+					     .until_ms = n->now.mono_ms +
+							 LEASE_PROMISE_MS };
 	p->id = arena_strdup(&all->arena, f->id);
 	/* A state from the future has an unknown age. */
 	if (p->as_of != f->as_of)
@@ -133,8 +142,7 @@ lease_take_facts(struct node *n)
 	const struct volume_report *r = &n->volumes.gate.report;
 	struct node_leases old = n->volumes.leases;
 
-	n->volumes.leases = (struct node_leases){ .nonce = old.nonce,
-						  .ask_ms = old.ask_ms };
+	n->volumes.leases = (struct node_leases){ .nonce = old.nonce };
 	n->volumes.gate.leases.v = NULL;
 	n->volumes.gate.leases.count = 0;
 	for (uint32_t i = 0; i < r->facts.count; i++) {
@@ -151,6 +159,26 @@ lease_take_facts(struct node *n)
 
 /* ---- packets ------------------------------------------------------------- */
 
+static uint64_t
+span_of(uint64_t lease_ms)
+{
+	return lease_ms >= LEASE_MIN_MS ? min_u64(lease_ms, LEASE_MS)
+					: LEASE_MS;
+}
+
+static uint64_t
+ordered_span(const struct node *n, const char *id)
+{
+	const struct volume_orders *all = &n->volumes.gate.orders;
+
+	for (uint32_t i = 0; i < all->all.count; i++)
+		if (all->all.v[i].verb == VOLUME_STANDBY &&
+		    str_eq(all->all.v[i].id, id))
+			return span_of(all->all.v[i].lease_ms);
+	return LEASE_MS;
+}
+
+/* A shorter lease does not take back a longer one. */
 static void
 take_request(struct node *n, const char *addr, struct packet q)
 {
@@ -167,6 +195,10 @@ take_request(struct node *n, const char *addr, struct packet q)
 		p->final_nonce = 0;
 	p->nonce = q.nonce;
 	p->asked_ms = n->now.mono_ms;
+	q.lease_ms = q.lease_ms != 0 ? ordered_span(n, q.id) : LEASE_MS;
+	p->until_ms =
+		max_u64(p->until_ms,
+			p->asked_ms + q.lease_ms * LEASE_PROMISE_MS / LEASE_MS);
 	q.is_answer = true;
 	send_to(n, addr, &q);
 }
@@ -175,6 +207,7 @@ static void
 take_answer(struct node *n, const struct packet *q)
 {
 	struct node_leases *all = &n->volumes.leases;
+	const uint64_t span_ms = span_of(q->lease_ms);
 
 	if (q->nonce != all->nonce || q->asked_ms > n->now.mono_ms)
 		return;
@@ -182,12 +215,15 @@ take_answer(struct node *n, const struct packet *q)
 		struct lease *l = &all->leases.v[i];
 
 		if (l->epoch != q->epoch || !str_eq(l->id, q->id) ||
-		    !str_eq(l->peer, q->standby) || q->asked_ms < l->since_ms ||
-		    q->asked_ms + LEASE_MS <= l->until_ms)
+		    !str_eq(l->peer, q->standby) || q->asked_ms < l->since_ms)
 			continue;
 		n->volumes.dirty |= l->asks >= UNANSWERED;
-		l->asks = (unsigned)((n->now.mono_ms - q->asked_ms) / ASK_MS);
-		l->until_ms = q->asked_ms + LEASE_MS;
+		l->since_ms =
+			q->asked_ms + 1; /* earlier answers are of no use now */
+		l->span_ms = span_ms;
+		l->asks = (unsigned)((n->now.mono_ms - q->asked_ms) *
+				     ASKS_PER_LEASE / span_ms);
+		l->until_ms = max_u64(l->until_ms, q->asked_ms + span_ms);
 		n->volumes.gate.leases.v[i].until_ms = l->until_ms;
 		all->is_renewed = true;
 	}
@@ -239,7 +275,8 @@ ask(struct node *n, struct lease *l)
 	n->volumes.dirty |= ++l->asks >= UNANSWERED;
 	send_to(n, alive_addr(n, l->peer),
 		&(struct packet){ false, l->id, l->peer, l->epoch,
-				  n->volumes.leases.nonce, n->now.mono_ms });
+				  n->volumes.leases.nonce, n->now.mono_ms,
+				  LEASE_MS });
 }
 
 /* One promise covers all leases that were given before the guard came. */
@@ -247,7 +284,6 @@ static void
 step_leases(struct node *n)
 {
 	struct node_leases *all = &n->volumes.leases;
-	const bool asks = all->ask_ms <= n->now.mono_ms;
 
 	if (all->is_renewed) {
 		agent_gate_changed(n->agent, n->now);
@@ -260,8 +296,9 @@ step_leases(struct node *n)
 		if (!l->enforced && l->until_ms != 0 &&
 		    agent_enforces_lease(n->agent, l->name))
 			n->volumes.dirty = l->enforced = true;
-		if (asks) {
-			all->ask_ms = n->now.mono_ms + ASK_MS;
+		if (l->ask_ms <= n->now.mono_ms) {
+			l->ask_ms =
+				n->now.mono_ms + l->span_ms / ASKS_PER_LEASE;
 			ask(n, l);
 		}
 	}
@@ -276,8 +313,7 @@ lease_step(struct node *n)
 	for (uint32_t i = 0; i < all->promises.count; i++) {
 		struct promise *p = &all->promises.v[i];
 
-		if (!p->lapsed &&
-		    p->asked_ms + LEASE_PROMISE_MS <= n->now.mono_ms)
+		if (!p->lapsed && p->until_ms <= n->now.mono_ms)
 			n->volumes.dirty = p->lapsed = true;
 	}
 }
@@ -286,12 +322,13 @@ uint64_t
 lease_deadline(const struct node *n)
 {
 	const struct node_leases *all = &n->volumes.leases;
-	uint64_t at = all->leases.count > 0 ? all->ask_ms : UINT64_MAX;
+	uint64_t at = UINT64_MAX;
 
+	for (uint32_t i = 0; i < all->leases.count; i++)
+		at = min_u64(at, all->leases.v[i].ask_ms);
 	for (uint32_t i = 0; i < all->promises.count; i++)
 		if (!all->promises.v[i].lapsed)
-			at = min_u64(at, all->promises.v[i].asked_ms +
-						 LEASE_PROMISE_MS);
+			at = min_u64(at, all->promises.v[i].until_ms);
 	return at;
 }
 

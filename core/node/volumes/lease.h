@@ -2,10 +2,11 @@
  * lease.h - keeps a volume from having writers on two nodes.
  *
  * A live copy has a guard for each standby that may take over. Its node asks
- * each of them every second for a promise not to do so. The containers run
- * until LEASE_MS after the last request that all have answered; then their
- * supervisors halt them. A standby counts its promise from the arrival of the
- * request, and a little longer, so the two clocks need not agree.
+ * each of them often for a promise not to do so. The answer says for how long,
+ * which is at most LEASE_MS. The containers run until the first of these leases
+ * ends; then their supervisors halt them. A standby counts its promise from the
+ * arrival of the request, and a little longer, so the two clocks need not
+ * agree.
  *
  * Both sides decide from their disks alone, so this goes on without managers.
  * The leader removes the guard of a standby that does not answer, and seals a
@@ -29,8 +30,7 @@ struct node_leases {
 	struct arena arena;
 	LIST_OF(struct lease) leases;
 	LIST_OF(struct promise) promises;
-	uint64_t nonce; /* tells this daemon's requests from earlier ones */
-	uint64_t ask_ms;
+	uint64_t nonce;	 /* tells this daemon's requests from earlier ones */
 	bool is_renewed; /* and the agent has yet to hear of it */
 };
 

@@ -35,6 +35,7 @@ struct mirror {
 	unsigned failures, doublings;
 	char *err;
 	uint64_t done_bytes, pause_ms;
+	unsigned long_pauses; /* in a row */
 	struct arena found_arena;
 	struct volume_report found; /* by the last round: see volume_result */
 	/* For the move of its orders: */
@@ -331,6 +332,11 @@ succeeded(struct node *n, struct mirror *m, const struct volume_result *r)
 	mem_free(m->err);
 	m->err = NULL;
 	m->failures = m->doublings = 0;
+	if (r->pause_ms * 100 >
+	    FROZEN_PERCENT * max_u64(m->began_ms - m->good_ms, o->every_ms))
+		m->long_pauses++;
+	else
+		m->long_pauses = 0;
 	m->good_ms = m->began_ms;
 	m->fresh_ms = n->now.mono_ms;
 	m->is_overdue = false;
@@ -438,6 +444,7 @@ report(struct node *n, const struct mirror *m, const struct volume_order *o,
 	s->id = o->id;
 	s->err = m->err;
 	s->is_overdue = m->is_overdue;
+	s->freezes_much = m->long_pauses >= FROZEN_ROUNDS;
 	s->pause_ms = m->pause_ms;
 	s->done_bytes = m->done_bytes;
 	if (found != NULL) {

@@ -5,8 +5,10 @@
 
 #include "core/base/hash.h"
 #include "core/base/str.h"
+#include "core/base/time_text.h"
 #include "core/codec/strings.h"
 #include "core/node/node_impl.h"
+#include "core/protocol/volume/protection.h"
 #include "core/node/needs.h"
 #include "core/protocol/volume/tracking.h"
 
@@ -596,9 +598,10 @@ pause_limit_ms(const struct volume_orders *all, const char *name)
 
 struct volume_pause
 node_volume_pause(const struct node *n, const struct volume_report *names,
-		  struct arena *a)
+		  uint64_t needs_ms, struct arena *a)
 {
 	struct volume_pause p = { 0 };
+	char limit[TIME_TEXT_MAX];
 
 	for (uint32_t i = 0; i < names->facts.count; i++) {
 		const char *name = str_or(names->facts.v[i].name, "");
@@ -617,6 +620,10 @@ node_volume_pause(const struct node *n, const struct volume_report *names,
 		if (!last_sync_has(n, name))
 			p.hash += agent_writers(n->agent, name, a, &p.tasks);
 	}
+	duration_format((int64_t)p.limit_ms * NS_PER_MS, limit);
+	if (p.tasks.count > 0 && needs_ms > p.limit_ms)
+		p.err = arena_printf(a, VOLUME_PAUSE_TOO_SHORT, limit,
+				     ", so none was tried");
 	return p;
 }
 

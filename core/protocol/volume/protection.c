@@ -21,6 +21,7 @@ protection_of(const struct kvs *labels)
 		.every_ns = settings_number(labels, LABEL_STANDBY_EVERY),
 		.fails_over = str_eq(kvs_get(labels, LABEL_ON_LOSS), "standby"),
 		.max_loss_ns = settings_number(labels, LABEL_MAX_LOSS),
+		.lease_ns = settings_number(labels, LABEL_LEASE),
 		.max_pause_ns = settings_number(labels, LABEL_MAX_PAUSE),
 	};
 }

@@ -9,6 +9,10 @@
 
 /* A standby is too old after two intervals and this. */
 #define STANDBY_SLACK_NS (30 * NS_PER_S)
+/* Tasks are frozen too much if so many syncs in a row take this share of their
+ * time. */
+#define FROZEN_PERCENT 2
+#define FROZEN_ROUNDS 6
 /* Each block of a standby is compared once in this time. */
 #define STANDBY_CHECK_NS (7 * 24 * 3600 * NS_PER_S)
 
@@ -17,6 +21,7 @@ struct protection {
 	int64_t every_ns;
 	bool fails_over; /* to a standby that has lost at most max_loss_ns */
 	int64_t max_loss_ns;
+	int64_t lease_ns;
 	int64_t max_pause_ns; /* of the tasks, for one consistent copy */
 };
 

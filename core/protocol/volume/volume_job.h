@@ -52,7 +52,7 @@ enum volume_result_kind {
 	RESULT_CREATED, /* a client created or fills the live copy in facts */
 	RESULT_REMOVED, /* a client has removed it */
 	/* From a sender to the driver, which answers with a volume_pause. facts
-	 * has the names. */
+	 * has the names; the pause will take at least pause_ms. */
 	RESULT_PAUSE,
 };
 struct volume_result {
@@ -71,6 +71,9 @@ struct volume_result {
 };
 
 #define VOLUME_PAUSE_BROKEN "a task started or stopped during the pause"
+#define VOLUME_PAUSE_TOO_SHORT                                                 \
+	"the changed files could not be read in a pause of %s%s: raise the "   \
+	"label " LABEL_MAX_PAUSE ", or keep large files on XFS or btrfs"
 
 /* The tasks that write to some volumes. */
 struct volume_pause {

@@ -87,6 +87,7 @@ LOCAL_TYPE(standby_status, "StandbyStatus",
 	TIME(checked_at, "CheckedAt", 101, 0),
 	STRING(damage, "Damage", 102, 0),
 	BOOL(is_overdue, "IsOverdue", 103, 0),
+	BOOL(freezes_much, "FreezesMuch", 104, 0),
 	BOOL(lapsed, "Lapsed", 5, 0),
 	U64(loss_ms, "LossMs", 6, 0));
 #undef THIS
@@ -118,6 +119,7 @@ TYPE(volume_order, "VolumeOrder",
 	KVS(labels, "Labels", 85, OMIT),
 	STRING(group, "Group", 13, 0),
 	U64(every_ms, "EveryMs", 14, 0),
+	U64(lease_ms, "LeaseMs", 130, 0),
 	TIME(as_of, "AsOf", 15, 0),
 	U64(pause_ms, "PauseMs", 16, 0),
 	U64(guard, "Guard", 17, 0));

@@ -98,6 +98,7 @@ struct standby_status {
 	uint64_t pause_ms;   /* of the last good round */
 	uint64_t done_bytes; /* of the first round, while it runs */
 	bool is_overdue;     /* it is too old by the clock that is never set */
+	bool freezes_much;   /* see FROZEN_PERCENT */
 	/* All blocks were compared within STANDBY_CHECK_NS before this time, or
 	 * later. 0: it is not known. */
 	int64_t checked_at;
@@ -171,7 +172,7 @@ struct volume_order {
 	struct kvs labels; /* MAKE, REVIVE: for a copy without a description */
 	/* STANDBY: */
 	const char *group;
-	uint64_t every_ms;
+	uint64_t every_ms, lease_ms;
 	int64_t as_of;	   /* of the former copy to begin with */
 	uint64_t pause_ms; /* OFFER, STILL: the longest pause of the tasks */
 	uint64_t guard;	   /* GUARD, UNGUARD: its number */

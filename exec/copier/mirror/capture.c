@@ -5,10 +5,8 @@
  */
 #include <errno.h>
 #include <linux/fs.h>
-#include <linux/magic.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
-#include <sys/statfs.h>
 #include <unistd.h>
 
 #include "core/base/mem.h"
@@ -22,7 +20,6 @@
 /* A clone is read from the disk, and fragments the original. So the first bytes
  * of a pause are read in it. */
 #define UNCLONED_BYTES (256U << 20)
-#define CLONE_BYTES_MIN (1U << 20)
 #define CLONES_MAX 512
 
 /* A regular file that may differ. */
@@ -44,7 +41,6 @@ struct capture {
 	struct backlog links, dirs; /* the end of the patch */
 	struct arena arena;	    /* has the clones */
 	LIST_OF(struct file) clones;
-	bool can_clone;
 	bool touched; /* the patch changes the directory that is being listed */
 	uint64_t changes, found_again;
 	uint64_t busy_bytes, room_until;
@@ -230,7 +226,7 @@ static bool
 is_for_cloning(struct capture *c, const struct file *f)
 {
 	c->busy_bytes += f->inode.size;
-	return c->can_clone && f->inode.size >= CLONE_BYTES_MIN &&
+	return c->walk.origin.can_clone && f->inode.size >= CLONE_BYTES_MIN &&
 	       c->busy_bytes > UNCLONED_BYTES && c->clones.count < CLONES_MAX;
 }
 
@@ -262,8 +258,8 @@ take_paused(struct capture *c, struct file *f)
 	return r ?: note(c, f->path, f->row);
 }
 
-/* A clone has to wait until its file is written back, so that is done before
- * the pause. */
+/* The pause is not to wait for the disk. So a busy file is written back before,
+ * for a clone, or else read. */
 static int
 take_live(struct capture *c, struct file *f)
 {
@@ -274,6 +270,8 @@ take_live(struct capture *c, struct file *f)
 
 	if (!sure && is_for_cloning(c, f))
 		(void)origin_flush(f->fd);
+	else if (skips)
+		piece_prefetch(f->fd, f->inode.size);
 	if (skips)
 		return keep(c, f->path, f->old);
 	if (sure && origin_stamp(f->fd) == f->inode.stamp)
@@ -533,7 +531,6 @@ struct capture *
 capture_new(const struct capture_config *config, struct err *e)
 {
 	struct capture *c = mem_new(sizeof(*c));
-	struct statfs fs;
 
 	c->c = *config;
 	c->walk = (struct walk){ .secret = &c->next.secret,
@@ -541,9 +538,6 @@ capture_new(const struct capture_config *config, struct err *e)
 				 .listed = on_listed,
 				 .is_strict = config->pass == PASS_PAUSED };
 	origin_init(&c->walk.origin, config->data, config->settle_ms, e);
-	c->can_clone = fstatfs(config->data, &fs) == 0 &&
-		       (fs.f_type == XFS_SUPER_MAGIC ||
-			fs.f_type == BTRFS_SUPER_MAGIC);
 	c->out = config->wire;
 	c->links.fd = c->dirs.fd = c->spool_fd = -1;
 	c->room_until = MIRROR_ROOM_BYTES;

@@ -30,9 +30,12 @@ struct mirror_sender {
 	struct copier_stream stream;
 	bool is_local;	    /* compressing would be in vain */
 	uint64_t settle_ms; /* as in struct copier_sender */
+	uint64_t limit_ms;  /* of a pause; 0: unknown */
 	/* Halts all writers, and returns when they go on by themselves
-	 * (clock_mono_ms()). Not called if nothing has changed. */
-	int (*pause)(void *ctx, uint64_t *ret_until_ms, struct err *e);
+	 * (clock_mono_ms()). The pause will take at least needs_ms. Not called
+	 * if nothing has changed. */
+	int (*pause)(void *ctx, uint64_t needs_ms, uint64_t *ret_until_ms,
+		     struct err *e);
 	/* Fails if a writer has run since. */
 	int (*resume)(void *ctx, struct err *e);
 	void *ctx;

@@ -30,6 +30,7 @@
 #define MIRROR_CHECKED "checked"
 #define MIRROR_DAMAGE "source-damage"
 #define MIRROR_PASSES_MAX 6
+#define CLONE_BYTES_MIN (1U << 20)    /* smaller files are read in the pause */
 #define MIRROR_ROOM_BYTES (16U << 20) /* between two checks of the room */
 
 enum mirror_pass {
@@ -57,6 +58,12 @@ int capture_read(struct capture *c);
  */
 int capture_finish(struct capture *c, uint64_t *ret_changes);
 void capture_free(struct capture *c);
+
+/* ---- rehearse.c ---------------------------------------------------------- */
+
+/* Does the reading of a paused pass while the writers run, but stops after
+ * until_ms. */
+void rehearse_pause(int data, struct catalog *l, uint64_t until_ms);
 
 /* ---- survey.c ------------------------------------------------------------ */
 

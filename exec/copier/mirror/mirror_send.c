@@ -12,7 +12,8 @@ struct sender {
 	struct wire *wire;
 	struct catalog catalogs[MIRROR_VOLUMES_MAX];
 	size_t opened;
-	bool is_first; /* a copy is still empty */
+	bool is_first;	  /* a copy is still empty */
+	uint64_t pass_ms; /* that the last live pass took */
 	struct err *e;
 };
 
@@ -84,6 +85,7 @@ static int
 live_pass(struct sender *s, enum mirror_pass pass)
 {
 	struct copier_record end = { .kind = COPIER_END };
+	const uint64_t began_ms = clock_mono_ms();
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < s->config->count; i++) {
@@ -94,7 +96,23 @@ live_pass(struct sender *s, enum mirror_pass pass)
 			r = answer(s, end);
 		capture_free(c);
 	}
+	s->pass_ms = clock_mono_ms() - began_ms;
 	return r;
+}
+
+/* Only after a long pass is that worth another look at all files. */
+static uint64_t
+least_pause_ms(struct sender *s)
+{
+	const uint64_t began_ms = clock_mono_ms(),
+		       limit_ms = s->config->limit_ms;
+
+	if (limit_ms == 0 || s->pass_ms <= limit_ms)
+		return 0;
+	for (size_t i = 0; i < s->config->count; i++)
+		rehearse_pause(s->config->data[i], &s->catalogs[i],
+			       began_ms + limit_ms);
+	return clock_mono_ms() - began_ms;
 }
 
 /* If the pause has ended too early, that is the cause of any other failure. */
@@ -104,9 +122,10 @@ paused_pass(struct sender *s)
 	const struct mirror_sender *config = s->config;
 	struct copier_record end = { .kind = COPIER_END };
 	struct capture *all[MIRROR_VOLUMES_MAX];
+	const uint64_t needs_ms = least_pause_ms(s);
 	uint64_t began_ms = clock_mono_ms(), until_ms, changes;
 	size_t count = 0;
-	int r = config->pause(config->ctx, &until_ms, s->e), resumed;
+	int r = config->pause(config->ctx, needs_ms, &until_ms, s->e), resumed;
 
 	if (r < 0)
 		return r;

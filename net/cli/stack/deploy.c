@@ -9,7 +9,7 @@
 #include "net/cli/rows.h"
 #include "net/cli/service/image.h"
 #include "net/cli/service/release.h"
-#include "net/cli/stack/copy_wait.h"
+#include "net/cli/volume/copy_wait.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/volume/warnings.h"
 

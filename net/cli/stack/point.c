@@ -7,7 +7,7 @@
 #include "core/base/time_text.h"
 #include "net/cli/format.h"
 #include "net/cli/rows.h"
-#include "net/cli/stack/copy_wait.h"
+#include "net/cli/volume/copy_wait.h"
 #include "net/cli/stack/stack.h"
 
 #define MESSAGE_SHOWN 40 /* columns */

@@ -4,7 +4,7 @@
 #include "core/base/str.h"
 #include "net/cli/format.h"
 #include "net/cli/rows.h"
-#include "net/cli/stack/copy_wait.h"
+#include "net/cli/volume/copy_wait.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/tree.h"
 

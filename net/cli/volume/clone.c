@@ -1,7 +1,7 @@
 /* clone.c - swarm volume clone. */
 #include "core/base/str.h"
 #include "net/cli/rows.h"
-#include "net/cli/stack/copy_wait.h"
+#include "net/cli/volume/copy_wait.h"
 
 static int
 cmd_volume_clone(struct cli *cli, const struct parsed *p)

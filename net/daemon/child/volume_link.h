@@ -58,7 +58,8 @@ struct pausing {
 	struct volume_pause pause;
 	uint64_t until_ms;
 };
-int volume_pause(void *pausing, uint64_t *ret_until_ms, struct err *e);
+int volume_pause(void *pausing, uint64_t needs_ms, uint64_t *ret_until_ms,
+		 struct err *e);
 int volume_resume(void *pausing, struct err *e);
 
 #endif

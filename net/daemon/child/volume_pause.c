@@ -17,9 +17,11 @@
 #define ANSWER_MS 1000 /* for a shim, after the pause is over */
 
 static int
-ask_daemon(struct pausing *p, struct volume_pause *ret, struct err *e)
+ask_daemon(struct pausing *p, uint64_t needs_ms, struct volume_pause *ret,
+	   struct err *e)
 {
-	const struct volume_result q = { RESULT_PAUSE, .report = p->names };
+	const struct volume_result q = { RESULT_PAUSE, .report = p->names,
+					 .pause_ms = needs_ms };
 
 	if (message_send(MESSAGE_FD, &volume_result_type, &q) < 0 ||
 	    message_receive(MESSAGE_FD, &volume_pause_type, &p->arena, ret, e) <
@@ -40,11 +42,7 @@ expired(const struct pausing *p, enum shim_hold_word wanted, struct err *e)
 			       "perhaps because they wait for a slow disk: "
 			       "raise the label " LABEL_MAX_PAUSE,
 			       limit);
-	return err_set(e, -ETIMEDOUT,
-		       "the changed files could not be read in a pause of %s: "
-		       "raise the label " LABEL_MAX_PAUSE ", or keep large "
-		       "files on XFS or btrfs",
-		       limit);
+	return err_set(e, -ETIMEDOUT, VOLUME_PAUSE_TOO_SHORT, limit, "");
 }
 
 static int
@@ -67,10 +65,11 @@ hear_all(const struct pausing *p, enum shim_hold_word wanted, struct err *e)
 }
 
 int
-volume_pause(void *pausing, uint64_t *ret_until_ms, struct err *e)
+volume_pause(void *pausing, uint64_t needs_ms, uint64_t *ret_until_ms,
+	     struct err *e)
 {
 	struct pausing *p = pausing;
-	int r = ask_daemon(p, &p->pause, e);
+	int r = ask_daemon(p, needs_ms, &p->pause, e);
 
 	p->until_ms = p->pause.tasks.count > 0
 			      ? clock_mono_ms() + p->pause.limit_ms
@@ -95,7 +94,7 @@ volume_resume(void *pausing, struct err *e)
 		return expired(p, HOLD_KEPT, e);
 	r = hear_all(p, HOLD_KEPT, e);
 	if (r == 0)
-		r = ask_daemon(p, &now, e);
+		r = ask_daemon(p, 0, &now, e);
 	if (r == 0 && now.hash != p->pause.hash)
 		r = err_set(e, -EAGAIN, VOLUME_PAUSE_BROKEN);
 	return r;

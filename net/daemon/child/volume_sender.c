@@ -163,6 +163,7 @@ add_volume(struct round *w, const struct volume_order *o, bool last,
 	const char *path;
 
 	array_push(&w->pausing.names.facts, a)->name = o->name;
+	w->config.limit_ms = max_u64(w->config.limit_ms, o->pause_ms);
 	w->config.data[i] =
 		o->verb == VOLUME_STILL && str_starts(str_or(o->name, ""), "/")
 			? open_dir(o->name, &w->e)

@@ -295,7 +295,7 @@ pauses_all(struct job *j, const struct copy *from)
 	struct volume_fact name = { .name = from->fact.name };
 	const struct volume_pause p = node_volume_pause(
 		j->source->node,
-		&(struct volume_report){ .facts = { &name, 1 } }, &j->arena);
+		&(struct volume_report){ .facts = { &name, 1 } }, 0, &j->arena);
 
 	for (size_t i = 0; i < j->source->container_count; i++) {
 		const struct container *c = &j->source->containers[i];

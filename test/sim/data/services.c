@@ -116,8 +116,10 @@ labels_text(struct world *w, struct arena *a)
 		a,
 		",\"VolumeOptions\":{\"Labels\":{\"" LABEL_STANDBY
 		"\":\"%d\",\"" LABEL_STANDBY_EVERY "\":\"10s\",\"" LABEL_ON_LOSS
-		"\":\"%s\",\"" LABEL_MAX_LOSS "\":\"%ds\"}}",
-		count, dice(w, 8) == 0 ? "wait" : "standby", MAX_LOSS_S);
+		"\":\"%s\",\"" LABEL_MAX_LOSS "\":\"%ds\",\"" LABEL_LEASE
+		"\":\"%ds\"}}",
+		count, dice(w, 8) == 0 ? "wait" : "standby", MAX_LOSS_S,
+		w->seed % 3 == 0 && w->us % 4 != 0 ? 5 : 15);
 }
 
 static const char *

@@ -3,6 +3,7 @@
 
 #include "core/api/stack/stack.h"
 #include "core/model/stack_entry.h"
+#include "core/node/node_impl.h"
 #include "test/sim/point/point.h"
 
 struct point_record *
@@ -148,6 +149,8 @@ point_has_copy(const struct state *st, const struct volume_fact *f)
 	return false;
 }
 
+/* A point that was found has the ID of its snapshot, which an earlier order may
+ * still delete. */
 void
 point_check_drop(struct host *h, struct copy *c)
 {
@@ -155,6 +158,8 @@ point_check_drop(struct host *h, struct copy *c)
 
 	if (h->w->points != NULL && c->fact.role == COPY_POINT &&
 	    leader != NULL && leader->node->disk.applied >= h->w->data->index &&
+	    state_get(node_state(leader->node), OBJECT_POINT, c->fact.id) ==
+		    NULL &&
 	    point_has_copy(node_state(leader->node), &c->fact))
 		world_fail(h->w, "kept: %s deletes a snapshot of a point",
 			   h->name);

@@ -4,6 +4,7 @@
 #include "test/sim/point/point.h"
 
 #define TRIAL_S 60
+#define ENTRIES_MAX 25
 
 static void
 init(struct world *w)
@@ -114,7 +115,11 @@ rest(struct world *w)
 			return FORMAT(w, "a point is %s",
 				      enum_name(&point_phase_names, p->phase));
 	}
-	return all.count > 15 ? "the history is too long" : NULL;
+	for (uint32_t i = 0; i < all.count; i++)
+		if (all.v[i]->result == ENTRY_RUNNING)
+			return FORMAT(w, "entry %d has no result",
+				      (int)all.v[i]->number);
+	return all.count > ENTRIES_MAX ? "the history is too long" : NULL;
 }
 
 static const struct point *

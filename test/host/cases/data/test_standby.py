@@ -8,7 +8,7 @@ import time
 from cluster import Cluster, DiskCluster
 from data import (IMAGE, copies, describe, home, keeper, load, log, only_on,
                   path, put, says, standby, standbys, with_standby)
-from node import check, check_in, long, processes, wait_for
+from node import check, check_in, in_time, long, processes, timed, wait_for
 
 MB = 1 << 20
 WORKERS = ["--constraint", "node.role==worker"]
@@ -323,3 +323,23 @@ def test_twenty_databases_fail_over_at_once():
         wait_for("they take over", lambda: not copies(two, "standby"), 60)
         for name in names:
             log(two, name, "start start")
+
+
+@long
+@timed
+def test_a_short_lease_gives_a_quick_takeover_of_a_fresh_standby():
+    with Cluster(managers=1, workers=2) as c:
+        m, one, two = c.hosts
+        load(c)
+        ticker(c, one, "on-loss=standby", "lease=5s", "standby.every=1s")
+        standby(c, "db", armed=True)
+        keeps_writing(one, LEASE_S + 4)  # the standby's first promise is a long one
+        standby(c, "db", time.time() - 2, armed=True)
+        cut = time.monotonic()
+        one.power_off()
+        wait_for("the standby runs", lambda: os.path.exists(path(two, "db", "n"))
+                 and writes(two))
+        took = time.monotonic() - cut
+        print(f"# it writes again after {took:.1f} s")
+        check(in_time(took, 10), "it takes over in time")
+        check(home(c, "db", m) is two, "the task is elsewhere")

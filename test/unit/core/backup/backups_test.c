@@ -216,7 +216,9 @@ T(each_due_time_has_one_backup_whatever_leaders_do)
 	owned(ct_fini) struct cluster_test c;
 
 	begin(&c, "live", NULL);
-	EQ(backups_within(&c, 1440, TASK_COMPLETE), 2 * 24 + 2);
+	/* The service is no older than the first state, so that is saved again.
+	 */
+	EQ(backups_within(&c, 1440, TASK_COMPLETE), 2 * 24 + 2 + 1);
 	EQ(state_count(c.state, OBJECT_BACKUP_JOB), 0);
 	EQ(state_count(c.state, OBJECT_CONTENT), 0);
 	EQ(ct_tasks(&c, "").count, 0);

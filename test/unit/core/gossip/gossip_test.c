@@ -506,7 +506,8 @@ T(a_lost_answer_does_not_accuse_a_member_that_has_refuted)
 	m = member_find(g, entry.ref);
 	forge(&n, 0, &entry);
 	EQ(m->state, GOSSIP_SUSPECT);
-	g->period_ms = UINT64_MAX; /* no regular probes, and no packet arrives */
+	g->period_ms =
+		UINT64_MAX; /* no regular probes, and no packet arrives */
 	for (int ms = 0; ms < ASK_SPREAD_MS + 2 * GOSSIP_PERIOD_MS; ms++) {
 		gossip_tick(g, ++n.now);
 		while (gossip_next(g, &o))

@@ -86,6 +86,18 @@ T(a_check_expires_and_a_clock_that_is_ahead_hides_no_age)
 	ct_fini(&c);
 }
 
+T(long_pauses_are_a_problem)
+{
+	owned(ct_fini) struct cluster_test c;
+
+	begin(&c);
+	report_standbys(&c, (struct standby_status){ .pause_ms = 3000 });
+	OK(!has_problem(&c, "often-frozen"));
+	report_standbys(&c, (struct standby_status){ .pause_ms = 3000,
+						     .freezes_much = true });
+	OK(has_problem(&c, "often-frozen"));
+}
+
 T(the_lineage_tells_the_newer_standby)
 {
 	const struct lineage_step step = { LINEAGE_WRITTEN, 1, 1 };

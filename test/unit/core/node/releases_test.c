@@ -201,6 +201,9 @@ static const char *const of_0_4[] = {
 	"StandbyStatus.CheckedAt",
 	"StandbyStatus.Damage",
 	"StandbyStatus.IsOverdue",
+	"StandbyStatus.FreezesMuch",
+	/* An earlier standby gives the longest lease. */
+	"VolumeOrder.LeaseMs",
 	/* It keeps the copy, and lists a takeover for a day. */
 	"VolumeCopy.Lost",
 	"VolumeCopy.WasSynced",

@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <sys/ioctl.h>
 #include <sys/time.h>
+#include <sys/uio.h>
 #include <time.h>
 
 #include "exec/copier/mirror/scrub.h"
@@ -18,7 +19,7 @@
 
 /* For the next rounds. */
 static void (*at_pause)(void), (*at_resume)(void);
-static uint64_t until_ms = UINT64_MAX;
+static uint64_t until_ms = UINT64_MAX, limit_ms;
 static enum volume_check checking;
 static bool has_rotted;
 
@@ -34,9 +35,11 @@ call_at_top(void (*fn)(void))
 }
 
 static int
-pause_writers(void *ctx, uint64_t *ret_until_ms, struct err *e)
+pause_writers(void *ctx, uint64_t needs_ms, uint64_t *ret_until_ms,
+	      struct err *e)
 {
-	(void)e;
+	if (needs_ms > limit_ms)
+		return err_set(e, -ETIME, "no pause");
 	call_at_top(at_pause);
 	bytes_at_pause = ((struct side *)ctx)->bytes;
 	shared->progress.listed = true; /* here: there was a pause */
@@ -69,6 +72,7 @@ send_both(struct round *r, struct side *s)
 		.catalogs = { dir_of("a/catalog"), dir_of("a/catalog2") },
 		.stream = { side_read, side_write, s },
 		.settle_ms = r->settle_ms ?: SETTLE_MS,
+		.limit_ms = limit_ms,
 		.pause = pause_writers,
 		.resume = resume_writers,
 		.ctx = s,
@@ -476,4 +480,38 @@ T(a_pause_that_is_over_and_a_full_disk_leave_the_old_state)
 	copies_have(1);
 	sh("rm b/ballast && sync -f b");
 	exact_mirror();
+}
+
+T(a_pause_that_would_be_too_long_is_not_begun)
+{
+	struct round r;
+
+	two_hosts();
+	write_at(SOURCE "/big", 0, 64 * MIB, 1);
+	limit_ms = 1;
+	r = try_mirror((struct round){ .settle_ms = 60000 });
+	EQ(r.sender.code, -ETIME);
+	OK(!r.progress.listed);
+	limit_ms = 60000;
+	exact_mirror();
+}
+
+T(a_file_is_prefetched_without_its_holes)
+{
+	const uint64_t far = (uint64_t)1 << 40;
+	char byte;
+	const struct iovec v = { &byte, 1 };
+	own_fd int fd = -1;
+
+	two_hosts();
+	write_at(SOURCE "/big", 0, 8 * MIB, 1);
+	write_at(SOURCE "/big", far, MIB, 2);
+	fd = open(SOURCE "/big", O_RDONLY | O_CLOEXEC);
+	EQ(fsync(fd), 0);
+	piece_uncache(fd);
+	piece_prefetch(fd, far + MIB);
+	EQ(preadv2(fd, &v, 1, 8 * MIB - PIECE_SPAN_MAX / 2, RWF_NOWAIT), 1);
+	EQ(preadv2(fd, &v, 1, (off_t)(far + MIB - PIECE_SPAN_MAX / 2),
+		   RWF_NOWAIT),
+	   1);
 }

@@ -1,5 +1,5 @@
 /* copy_wait.c - see copy_wait.h. */
-#include "net/cli/stack/copy_wait.h"
+#include "net/cli/volume/copy_wait.h"
 
 #include "core/base/str.h"
 #include "net/cli/format.h"

@@ -1,7 +1,7 @@
 /* copy_wait.h - waits for the copies of restore points (core/model/point.h),
  * and shows their progress unless the flag quiet is given. */
-#ifndef NET_CLI_STACK_COPY_WAIT_H
-#define NET_CLI_STACK_COPY_WAIT_H
+#ifndef NET_CLI_VOLUME_COPY_WAIT_H
+#define NET_CLI_VOLUME_COPY_WAIT_H
 
 #include "core/model/point.h"
 #include "net/cli/command.h"
