@@ -120,10 +120,10 @@ check_premises(struct homes_view *v, const struct drill *d,
 			"\"swarm volume backup\"",
 			d->stack);
 	if (controllers_has_stack(v->state, name))
-		return err_set(
-			e, -EEXIST,
-			"the drill needs the name of the stack %s: remove that",
-			name);
+		return err_set(e, -EEXIST,
+			       "a drill needs the name %s, which a stack has: "
+			       "deploy that under another name",
+			       name);
 	return upgrade_check(v->state, OBJECT_DRILL, e)
 		       ?: check_room(v, &data->snapshots, e);
 }
@@ -153,10 +153,16 @@ steps_begin(struct homes_view *v, struct drill *d, struct err *e)
 	for (uint32_t i = 0; i < data.snapshots.count; i++)
 		if (is_of_first_replica(d, &data.snapshots.v[i]))
 			add_volume(v, d, &data.snapshots.v[i], run);
+		else
+			note(d, arena_printf(&v->arena,
+					     "%s on %s was not tried, since it "
+					     "is of a further replica",
+					     stay_word(data.snapshots.v[i].name,
+						       &v->arena),
+					     data.snapshots.v[i].hostname));
 	for (uint32_t i = 0; i < data.uncovered.count; i++)
-		note(d,
-		     arena_printf(&v->arena, "%s was left out",
-				  stay_word(data.uncovered.v[i], &v->arena)));
+		note(d, arena_printf(&v->arena, "%s was left out",
+				     data.uncovered.v[i]));
 	return 0;
 }
 

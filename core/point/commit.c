@@ -101,7 +101,8 @@ add_undo_point(struct homes_view *v, const struct fill *f)
 	struct point like = { .stack = f->stack,
 			      .origin = POINT_BEFORE_RETURN,
 			      .author = f->author,
-			      .phase = POINT_READY };
+			      .phase = POINT_READY,
+			      .uncovered = now.uncovered };
 
 	for (uint32_t i = 0; i < f->items.count; i++) {
 		const struct fill_item *item = &f->items.v[i];

@@ -189,6 +189,26 @@ add_uncovered_folders(struct homes_view *v, const struct user *u,
 	}
 }
 
+/* Those of a stack file end with their task. */
+static void
+add_uncovered_unnamed(struct homes_view *v, const struct service *s,
+		      struct stack_data *to)
+{
+	const struct container_spec *c = s->spec.task.container;
+
+	for (uint32_t i = 0; c != NULL && s->job == NULL && i < c->mounts.count;
+	     i++) {
+		const char *path = path_clean(str_or(c->mounts.v[i].target, ""),
+					      &v->arena);
+
+		if (path != NULL && unnamed_is_data(&c->mounts.v[i]) &&
+		    !strings_has(&s->unnamed, path) &&
+		    !unnamed_is_ephemeral(&s->spec.labels, path))
+			*array_push(&to->uncovered, &v->arena) = arena_printf(
+				&v->arena, "%s:%s", s->spec.name, path);
+	}
+}
+
 struct stack_data
 data_of_stack(struct homes_view *v, const char *stack)
 {
@@ -212,6 +232,9 @@ data_of_stack(struct homes_view *v, const char *stack)
 	for (uint32_t i = 0; i < v->users.count; i++)
 		if (str_eq(stack_of(&v->users.v[i]->s->head), stack))
 			add_uncovered_folders(v, v->users.v[i], &ret);
+	state_each (struct service, s, v->state, OBJECT_SERVICE)
+		if (str_eq(stack_of(&s->head), stack))
+			add_uncovered_unnamed(v, s, &ret);
 	return ret;
 }
 

@@ -335,7 +335,10 @@ void
 due_points_before(struct control *c, struct stack_answer *said)
 {
 	const enum op op = c->r->op;
-	const char *stack = NULL;
+	const char *stack =
+		op == OP_STACK_DEPLOY && request_query_bool(c->r, "snapshot")
+			? c->r->target
+			: NULL;
 	struct err e;
 
 	if ((op != OP_STACK_DEPLOY && op != OP_SERVICE_CREATE &&

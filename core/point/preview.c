@@ -50,30 +50,51 @@ void
 preview_unprotect(struct service_spec *spec, struct arena *a)
 {
 	const struct container_spec *c = spec->task.container;
+	const bool is_global = mode_is_per_node(mode_of(spec));
 
 	spec->labels =
 		without(without(spec->labels, LABEL_BACKUP, a), LABEL_POINT, a);
-	spec->labels = kvs_with(&spec->labels, a, LABEL_BACKUP, "off");
+	if (!is_global)
+		spec->labels = kvs_with(&spec->labels, a, LABEL_BACKUP, "off");
 	spec->labels = kvs_with(&spec->labels, a, LABEL_DRILL, "off");
 	for (uint32_t i = 0; i < c->mounts.count; i++) {
-		struct volume_options *o = c->mounts.v[i].volume;
+		const struct mount *m = &c->mounts.v[i];
+		struct volume_options *o = m->volume;
 		const char *pause =
 			o != NULL ? kvs_get(&o->labels, LABEL_MAX_PAUSE) : NULL;
 
-		if (o != NULL)
-			o->labels = protection_remove(&o->labels, a);
+		if (o == NULL)
+			continue;
+		o->labels = protection_remove(&o->labels, a);
 		if (pause != NULL)
 			o->labels =
 				kvs_with(&o->labels, a, LABEL_MAX_PAUSE, pause);
+		if (is_global && !m->read_only && !str_empty(m->source))
+			o->labels =
+				kvs_with(&o->labels, a, LABEL_BACKUP, "off");
 	}
 }
 
-/* Returns a service of another stack that has claimed the volume, or NULL. */
+static bool
+names_volume(const struct service *s, const char *name)
+{
+	const struct container_spec *c = s->spec.task.container;
+
+	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++)
+		if (str_eq(c->mounts.v[i].source, name))
+			return true;
+	return false;
+}
+
+/* Returns a service of another stack that mounts the volume, or NULL. */
 static const char *
 other_user(const struct state *s, const char *name, const char *stack)
 {
 	const struct object_span all = state_all_named(s, OBJECT_VOLUME, name);
 
+	state_each (struct service, x, s, OBJECT_SERVICE)
+		if (!str_eq(stack_of(&x->head), stack) && names_volume(x, name))
+			return x->spec.name;
 	for (size_t i = 0; i < all.count; i++) {
 		const struct volume_object *o = all.v[i];
 
@@ -449,9 +470,43 @@ warn_of_secrets(struct copying *w)
 	}
 }
 
+/* A stack that was removed may have left its only data under this name. */
+static int
+check_leftovers(struct copying *w, struct err *e)
+{
+	const struct volumes all = homes_all(&w->v);
+	const struct tx *tx = &w->c->ret->tx;
+
+	for (size_t i = 0; i < tx->count; i++) {
+		const struct service *s = tx->ops[i].type == OBJECT_SERVICE
+						  ? tx->ops[i].object
+						  : NULL;
+
+		for (uint32_t k = 0; s != NULL && k < all.count; k++) {
+			const struct volume_object *o = all.v[k];
+			bool is_used = names_volume(s, o->name);
+
+			for (uint32_t at = 0; at < o->claims.count; at++)
+				is_used |= str_eq(o->claims.v[at].service,
+						  s->spec.name);
+			if (is_used && !str_empty(o->node_id) &&
+			    !str_eq(o->cloned_for, w->stack) &&
+			    str_starts(o->name,
+				       arena_printf(w->c->a, "%s_", w->stack)))
+				return err_set(e, -EEXIST,
+					       "volume %s exists, and is no "
+					       "copy for this preview: "
+					       "give the preview another name, "
+					       "or remove the volume",
+					       o->name);
+		}
+	}
+	return 0;
+}
+
 /* A real stack never becomes a preview, which would end its backups. */
 static int
-check_stacks(const struct copying *w, struct err *e)
+check_stacks(struct copying *w, struct err *e)
 {
 	const struct state *s = w->v.state;
 	const char *had = data_label(s, w->stack, LABEL_PREVIEW);
@@ -463,7 +518,9 @@ check_stacks(const struct copying *w, struct err *e)
 			"stack %s exists, and is no preview of %s: give the "
 			"preview a new name",
 			w->stack, w->source);
-	return upgrade_check(s, OBJECT_FILL, e);
+	return upgrade_check(s, OBJECT_FILL, e)
+		       ?: had == NULL ? check_leftovers(w, e)
+				      : 0;
 }
 
 /* ---- its end ------------------------------------------------------------- */
@@ -496,11 +553,13 @@ delete_clones(struct copying *w, struct err *e)
 	for (uint32_t i = 0; i < own.snapshots.count; i++) {
 		const struct volume_object *o = homes_get(
 			&w->v, OBJECT_VOLUME, own.snapshots.v[i].volume_id);
+		const char *user = other_user(w->v.state, o->name, w->stack);
 
 		if (!str_empty(o->node_id))
-			warn(w, arena_printf(w->c->a,
-					     "Volume %s is no copy, and stays.",
-					     o->name));
+			warn(w, arena_printf(w->c->a, "Volume %s stays: %s %s.",
+					     o->name, user ?: "it",
+					     user != NULL ? "mounts it"
+							  : "is no copy"));
 	}
 	return 0;
 }

@@ -152,10 +152,13 @@ remove_point(struct control *c)
 		state_get(c->env->state, OBJECT_POINT, c->r->target);
 	struct homes_view v;
 	struct err e;
-	int r = p != NULL ? 0
-			  : err_set(&e, -ENOENT,
-				    "there is no restore point %.40s",
-				    c->r->target);
+	int r = 0;
+
+	if (p == NULL) {
+		control_error(c->ret, 404, "there is no restore point %.40s",
+			      c->r->target);
+		return;
+	}
 
 	control_view(c->env, &v);
 	state_each (struct fill, f, v.state, OBJECT_FILL)
@@ -293,9 +296,11 @@ plan_clone(struct control *c, struct homes_view *v, const char **ret_id,
 
 	if (r == 0)
 		r = (is_old ? snapshot_then : snapshot_now)(c, v, name, &p, e);
-	if (r == 0 && p->origin == POINT_FOUND)
+	if (r != 0 || p == NULL)
+		return r;
+	if (p->origin == POINT_FOUND)
 		s = p->snapshots.v[0];
-	else if (r == 0)
+	else
 		r = choose_one(c, &p->snapshots, name, &s, e);
 	why = r == 0 && is_old ? data_trouble(v, &s) : NULL;
 	if (why != NULL)

@@ -118,9 +118,9 @@ check_snapshot(struct planning *w, const struct snapshot *s, struct err *e)
 }
 
 static void
-warn_of_strangers(struct planning *w, const struct volume_object *o)
+warn_of_users(struct planning *w, const struct volume_object *o)
 {
-	for (uint32_t i = 0; o != NULL && i < o->claims.count; i++) {
+	for (uint32_t i = 0; i < o->claims.count; i++) {
 		const struct service *s =
 			claim_current(&w->v, o, &o->claims.v[i]);
 
@@ -133,6 +133,21 @@ warn_of_strangers(struct planning *w, const struct volume_object *o)
 				     s->spec.name,
 				     stay_word(o->name, w->c->a)));
 	}
+}
+
+/* A folder may lie within another service's, or contain it. */
+static void
+warn_of_strangers(struct planning *w, const struct snapshot *s,
+		  const struct volume_object *o)
+{
+	const struct volumes all = homes_all(&w->v);
+
+	for (uint32_t i = 0; i < all.count; i++)
+		if (all.v[i] == o || (source_is_path(s->name) &&
+				      source_is_path(all.v[i]->name) &&
+				      str_eq(all.v[i]->node_id, s->node_id) &&
+				      source_overlaps(all.v[i]->name, s->name)))
+			warn_of_users(w, all.v[i]);
 }
 
 static int
@@ -156,7 +171,7 @@ add_snapshot(struct planning *w, const struct snapshot *s, struct err *e)
 			  "The %s on %s goes back to %s, without the writes of "
 			  "the last %s.",
 			  stay_word(s->name, w->c->a), s->hostname, when, age));
-	warn_of_strangers(w, o);
+	warn_of_strangers(w, s, o);
 	return 0;
 }
 
@@ -176,12 +191,50 @@ warn_of_the_rest(struct planning *w)
 	}
 	for (uint32_t i = 0; i < rest.count; i++)
 		warn(w, arena_printf(w->c->a,
-				     "The point has no copy of %s, which stays "
-				     "as it is.",
-				     stay_word(rest.v[i], w->c->a)));
+				     "The point has no copy of %s, which is "
+				     "not set back.",
+				     rest.v[i]));
 	warn(w,
 	     "All tasks of the stack restart. Its present state is kept as a "
 	     "new restore point.");
+}
+
+static bool
+runs_now(const struct state *state, const char *name)
+{
+	const struct service *s = state_named(state, OBJECT_SERVICE, name);
+	const struct task_span all =
+		s != NULL ? state_tasks_of_service(state, s->head.id)
+			  : (struct task_span){ 0 };
+
+	for (size_t i = 0; i < all.count; i++)
+		if (state_task_runs(state, all.v[i]))
+			return true;
+	return false;
+}
+
+/* The stack is not stopped for a version that could not start. */
+static int
+check_places(struct planning *w, struct err *e)
+{
+	for (uint32_t i = 0; i < w->p->state.services.count; i++) {
+		const struct service_spec *spec =
+			&w->p->state.services.v[i].spec;
+		bool has_place = !runs_now(w->v.state, spec->name);
+
+		state_each (struct node_object, n, w->v.state, OBJECT_NODE)
+			has_place |= n->status.state == NODE_READY &&
+				     n->spec.availability == NODE_ACTIVE &&
+				     stay_suits(&spec->task, n);
+		if (!has_place)
+			return err_set(e, -EBUSY,
+				       "no node that is ready and active suits "
+				       "%s as it was at "
+				       "restore point %s: activate one that "
+				       "has its constraints",
+				       spec->name, point_name(w->p, w->c->a));
+	}
+	return 0;
 }
 
 static int
@@ -190,7 +243,7 @@ plan_return(struct planning *w, struct err *e)
 	struct control *c = w->c;
 	const char *why;
 	int r = take_check_idle(w->v.state, c->r->target, e)
-			?: choose_point(w, e) ?: try_specs(w, e);
+			?: choose_point(w, e) ?: try_specs(w, e) ?: check_places(w, e);
 
 	if (r < 0)
 		return r;

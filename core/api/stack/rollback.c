@@ -5,6 +5,7 @@
  */
 #include "core/api/stack/stack.h"
 #include "core/base/str.h"
+#include "core/api/secret.h"
 #include "core/codec/strings.h"
 #include "core/manager/controllers.h"
 #include "core/manager/job.h"
@@ -187,6 +188,24 @@ create_again(struct stack_work *w, struct revision *r)
 	stack_foresee(w, object_ref(made));
 }
 
+/* The stack's own secrets are among the changes. */
+static void
+warn_of_old_secrets(struct stack_work *w, const struct service_spec *spec)
+{
+	state_each (struct content_owner, o, w->branch, OBJECT_SECRET)
+		if (!str_eq(stack_of(&o->head), w->name) &&
+		    control_secret_is_outdated(spec, o))
+			strings_add(
+				&w->warnings, w->c->a,
+				arena_printf(w->c->a,
+					     "Service %s gets an earlier value "
+					     "of secret %s. If that has "
+					     "leaked: swarm secret update "
+					     "--forget %s FILE",
+					     spec->name, o->spec.name,
+					     o->spec.name));
+}
+
 /* A former migration may not know the data of the later one, so a job that has
  * completed does not run again. Any other must: others may wait for it. */
 static void
@@ -212,6 +231,8 @@ return_to(struct stack_work *w, const struct service *from,
 			      e.msg);
 		return;
 	}
+	if (str_eq(stack_of(&from->head), w->name))
+		warn_of_old_secrets(w, &to->spec);
 	next = spec_change_back(state, from, to, w->env.now.wall_ns);
 	if (!runs)
 		spec_change_keep_run(next, from);

@@ -59,7 +59,7 @@ conclude(struct watch *w, const json_t *drill, struct err *e)
 
 	screen_show(&w->wait.screen, "", a);
 	for (size_t i = 0; i < json_array_size(notes); i++)
-		fprintf(cli->err, "%s\n",
+		fprintf(cli->err, "warning: %s\n",
 			cli_clean(a, str_or(json_string_value(
 						    json_array_get(notes, i)),
 					    "")));
@@ -150,11 +150,21 @@ static const struct column columns[] = {
 static const char *
 status_of(const json_t *drill, struct arena *a)
 {
+	const json_t *notes = tree_get(drill, "Notes");
+	const char *text = "passed";
+
 	if (!str_empty(tree_str(drill, "Err")))
 		return arena_printf(a, "failed: %s", tree_str(drill, "Err"));
 	if (!has_ended(drill))
 		return tree_str(drill, "Phase");
-	return tree_get(drill, "GoodAt") != NULL ? "passed" : "none yet";
+	if (tree_get(drill, "GoodAt") == NULL)
+		return "none yet";
+	for (size_t i = 0; i < json_array_size(notes); i++)
+		text = arena_printf(
+			a, "%s%s%s", text, i > 0 ? "; " : " in part: ",
+			str_or(json_string_value(json_array_get(notes, i)),
+			       ""));
+	return text;
 }
 
 static void

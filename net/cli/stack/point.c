@@ -164,7 +164,7 @@ add_point(struct table *t, const struct point *p)
 	cell[AGO] = text_ago(t->cli, p->head.created_at);
 	cell[ORIGIN] = enum_name(&point_origin_names, p->origin);
 	cell[AUTHOR] = str_or(p->author, "");
-	cell[SIZE] = text_size(a, (int64_t)size);
+	cell[SIZE] = size > 0 ? text_size(a, (int64_t)size) : "";
 	cell[APART] = spread_text(p, a);
 	cell[STATUS] = status_of(p, a);
 	cell[MESSAGE] = message;

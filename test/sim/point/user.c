@@ -149,6 +149,10 @@ trial(struct world *w)
 	if (p == NULL || p->phase != POINT_READY ||
 	    point_record_of(w, p->head.id) < w->points->points.v + had)
 		return; /* its data is lost, or it has no service */
+	state_each (struct node_object, n, user_tables(w), OBJECT_NODE)
+		if (n->spec.availability != NODE_ACTIVE ||
+		    n->status.state != NODE_READY)
+			return; /* a service may have no place to start again */
 	for (int i = 0; i < TRIAL_S && w->points->returns == returns; i++) {
 		ask_to(w, OP_STACK_RESTORE,
 		       point_name(newest_by_hand(w), &w->arena));

@@ -4,7 +4,7 @@ import random
 import time
 
 from cluster import Cluster, DiskCluster
-from data import copies, describe, path, says
+from data import IMAGE, copies, describe, path, says
 from node import Background, check, check_in, long, seed, wait_for
 from shop import Shop, on, service
 
@@ -269,3 +269,40 @@ def test_a_clone_has_the_data_of_now_or_of_a_point():
         s.m.swarm("volume", "rm", "now", "then")
         s.m.swarm("stack", "point", "rm", "shop", "1.1")
         s.has_only("shop_files", "shop_rows")
+
+
+@long
+def test_a_preview_takes_and_deletes_no_data_of_others():
+    with Cluster(1) as c:
+        s = Shop(c)
+        stack = {"db": service(0, "rows:/d", deploy={"mode": "global"}),
+                 "web": service(1, "files:/d")}
+        s.deploy(stack)
+        s.write("real")
+        s.deploy(stack, name="old")
+        s.m.swarm("stack", "rm", "--detach=false", "old")
+        check_in("is no copy", s.deploy(stack, "--data-from", "shop", name="old", ok=False))
+        s.deploy(stack, "--data-from", "shop", name="pr7")
+        check(s.m.swarm("exec", s.m.live("pr7_db")[0]["ID"], "cat", "/d/f") == "real\n",
+              "the global service lacks its copy")
+        s.m.create("--name", "keep", "--replicas", "0", "--no-resolve-image", "--mount",
+                   "source=pr7_files,target=/d", IMAGE, wait=False)
+        check_in("pr7_files stays: keep mounts it", s.m.swarm(
+            "stack", "rm", "--volumes", "--detach=false", "pr7", stderr=True))
+        s.has_only("old_files", "old_rows", "pr7_files", "shop_files", "shop_rows")
+
+
+@long
+def test_a_rollback_says_what_else_it_touches_and_what_it_lacks():
+    with Cluster(1, 1) as c:
+        s, folder, (m, w) = Shop(c), c.dir + "/uploads", c.hosts
+        os.makedirs(folder + "/inner")
+        stack = {"db": service(0, "rows:/d", "/cache", deploy=on(w)),
+                 "web": service(1, folder + ":/d", deploy=on(m))}
+        s.deploy(stack)
+        s.deploy({"db": service(0, folder + "/inner:/d", deploy=on(m))}, name="other")
+        check_in("no copy of shop_db:/cache", s.deploy(stack, "--snapshot"))
+        check_in("other_db is not of this stack", s.back("--dry-run", "--to", "1.1", ok=False))
+        s.deploy({**stack, "db": service(0, "rows:/d")})
+        m.swarm("node", "drain", w.name)
+        check_in("no node that is ready and active", s.back("--to", "1.1", ok=False))

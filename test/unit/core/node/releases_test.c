@@ -237,7 +237,7 @@ static const char *const words[] = {
 	/* Items of later types go only to nodes with a proxy. */
 	("cluster node service task network receipt registry secret config "
 	 "content volume move stack receiver backup job certificate issuer "
-	 "address rollout"),
+	 "address rollout entry point fill drill"),
 	"active pause drain",
 	"unknown down ready disconnected",
 	"unknown unreachable reachable",
