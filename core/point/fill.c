@@ -182,6 +182,20 @@ are_filled(const struct homes_view *v, const struct fill *f)
 	return true;
 }
 
+/* The slot may have gone on with another volume of that name. */
+static void
+take_claim(struct homes_view *v, const struct volume_object *o,
+	   const struct snapshot_use *use)
+{
+	const struct volumes all = homes_named(v, o->name);
+
+	for (uint32_t i = 0; i < all.count; i++)
+		if (!str_eq(all.v[i]->head.id, o->head.id) &&
+		    claim_exists(all.v[i], use->service, use->slot))
+			claim_drop(v, all.v[i], use->service, use->slot);
+	claim_add(v, o, use->service, use->slot);
+}
+
 static void
 switch_item(struct homes_view *v, const struct fill *f,
 	    const struct fill_item *item)
@@ -201,8 +215,7 @@ switch_item(struct homes_view *v, const struct fill *f,
 		o->cloned_for = arena_strdup(object_arena(o), f->stack);
 	for (uint32_t i = 0; i < item->from.uses.count; i++)
 		if (!item->from.uses.v[i].is_global)
-			claim_add(v, o, item->from.uses.v[i].service,
-				  item->from.uses.v[i].slot);
+			take_claim(v, o, &item->from.uses.v[i]);
 }
 
 /* A folder gets its epoch after the swap: the node records which directory the

@@ -117,6 +117,26 @@ check_snapshot(struct planning *w, const struct snapshot *s, struct err *e)
 				     stay_word(s->name, w->c->a), why);
 }
 
+/* Only one of two volumes could be in the point that undoes the return. */
+static int
+check_namesakes(struct planning *w, const struct snapshot *s,
+		const struct volume_object *o, struct err *e)
+{
+	for (uint32_t i = 0; o != NULL && i < w->now.snapshots.count; i++) {
+		const struct snapshot *is = &w->now.snapshots.v[i];
+
+		if (str_eq(is->name, s->name) && shares_use(is, s) &&
+		    !str_eq(is->volume_id, o->head.id))
+			return err_set(e, -EBUSY,
+				       "the stack now uses %s on %s, and %s "
+				       "has another of that "
+				       "name: remove that one first",
+				       stay_word(s->name, w->c->a),
+				       is->hostname, s->hostname);
+	}
+	return 0;
+}
+
 static void
 warn_of_users(struct planning *w, const struct volume_object *o)
 {
@@ -157,7 +177,7 @@ add_snapshot(struct planning *w, const struct snapshot *s, struct err *e)
 	char when[TIME_TEXT_MAX], age[TIME_TEXT_MAX];
 	struct fill_item *item;
 
-	if (check_snapshot(w, s, e) < 0)
+	if (check_snapshot(w, s, e) < 0 || check_namesakes(w, s, o, e) < 0)
 		return -EBUSY;
 	item = fill_add(&w->v, w->f, s, s->name, o);
 	if (source_is_path(s->name))

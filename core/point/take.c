@@ -151,6 +151,17 @@ take_begin(struct homes_view *v, uint64_t *rand_state, struct point *p,
 	return 0;
 }
 
+/* Each change of the stack writes its newest entry. So one that is not
+ * committed yet cannot come between the point's specifications and its data. */
+static void
+exclude_changes(struct homes_view *v, const char *stack)
+{
+	const struct entries all = history_entries(v->state, stack, &v->arena);
+
+	if (all.count > 0)
+		(void)homes_edit(v, all.v[all.count - 1]);
+}
+
 int
 take_stack(struct homes_view *v, uint64_t *rand_state, const struct point *like,
 	   struct point **ret, struct err *e)
@@ -169,6 +180,8 @@ take_stack(struct homes_view *v, uint64_t *rand_state, const struct point *like,
 			like->stack, POINTS_MAX);
 	if (r < 0)
 		return r;
+	if (like->origin != POINT_BEFORE_DEPLOY)
+		exclude_changes(v, like->stack);
 	*ret = take_new(v, like);
 	return take_begin(v, rand_state, *ret, &data, e);
 }

@@ -232,6 +232,23 @@ is_suspended(const struct service_spec *s)
 	       job_completions(s) > 0;
 }
 
+/* A new leader's clock may be behind, so a replacement can look older than the
+ * task that it has replaced. */
+static void
+put_replacement_first(struct task *v, uint32_t count)
+{
+	for (uint32_t i = 1; i < count && task_state_ended(v[0].status.state);
+	     i++) {
+		const struct task t = v[i];
+
+		if (task_state_ended(t.status.state) || !task_is_wanted(&t) ||
+		    t.head.version.index < v[0].head.version.index)
+			continue;
+		memmove(v + 1, v, i * sizeof(*v));
+		v[0] = t;
+	}
+}
+
 void
 outcome_of(const struct service *s, struct task *tasks, uint32_t count,
 	   struct arena *a, struct outcome *ret)
@@ -251,6 +268,7 @@ outcome_of(const struct service *s, struct task *tasks, uint32_t count,
 		while (i + g.count < count &&
 		       task_cmp_place(&tasks[i], &tasks[i + g.count]) == 0)
 			g.count++;
+		put_replacement_first(&tasks[i], g.count);
 		why = look_at(s, &g, a, ret);
 		ret_why = is_old(s, &g) ? &ret->old_failure : &ret->failure;
 		if (*ret_why == NULL)

@@ -1,5 +1,6 @@
 /* user.c - a user who takes points, deletes them, and returns to points and to
  * entries, whatever else goes on. */
+#include "core/model/naming.h"
 #include "core/point/points.h"
 #include "test/sim/point/point.h"
 
@@ -91,6 +92,15 @@ cancel(struct world *w)
 	user_send(w, OP_FILL_CANCEL, POINT_STACK, NULL);
 }
 
+static bool
+all_run(const struct state *st)
+{
+	state_each (struct task, t, st, OBJECT_TASK)
+		if (task_is_wanted(t) && t->status.state != TASK_RUNNING)
+			return false;
+	return true;
+}
+
 static const char *
 rest(struct world *w)
 {
@@ -116,7 +126,7 @@ rest(struct world *w)
 				      enum_name(&point_phase_names, p->phase));
 	}
 	for (uint32_t i = 0; i < all.count; i++)
-		if (all.v[i]->result == ENTRY_RUNNING)
+		if (all.v[i]->result == ENTRY_RUNNING && all_run(st))
 			return FORMAT(w, "entry %d has no result",
 				      (int)all.v[i]->number);
 	return all.count > ENTRIES_MAX ? "the history is too long" : NULL;
