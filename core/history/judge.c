@@ -62,6 +62,10 @@ judge_service(struct controllers *m, struct plan *p,
 	const char *text;
 
 	progress_look(s, &tasks, &p->arena, &v);
+	/* A user's change would have overtaken the entry. Another, such as a
+	 * new certificate, belongs to it. */
+	if (c->version != 0)
+		c->version = v.version;
 	ret.state =
 		progress_judge(c, &v, (int64_t)(p->now.mono_ms + 1) * NS_PER_MS,
 			       &p->arena, &text, &ret.why);

@@ -262,9 +262,10 @@ plan_return(struct planning *w, struct err *e)
 {
 	struct control *c = w->c;
 	const char *why;
-	int r = take_check_idle(w->v.state, c->r->target, e)
-			?: choose_point(w, e) ?: try_specs(w, e) ?: check_places(w, e);
+	int r = take_check_idle(w->v.state, c->r->target, e);
 
+	if (r == 0)
+		r = choose_point(w, e) ?: try_specs(w, e) ?: check_places(w, e);
 	if (r < 0)
 		return r;
 	w->now = data_of_stack(&w->v, c->r->target);
