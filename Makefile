@@ -108,9 +108,10 @@ HARDEN_amd64 = -fcf-protection=full
 HARDEN_arm64 = -mbranch-protection=standard
 # Sanitized, compiling takes longer than running. What may be cut off is then
 # guessed wrongly, and left to the other build.
-CFLAGS ?= $(if $(SAN),-O0 -g1 -Wno-format-truncation,-O2 -g)
+DEBUG ?= -g
+CFLAGS ?= $(if $(SAN),-O0 -g1 -Wno-format-truncation,-O2 $(DEBUG))
 override CFLAGS += -std=gnu17 $(WARN) -fno-common -fno-strict-aliasing \
-	-ffunction-sections -fdata-sections -pthread
+	-ffunction-sections -fdata-sections -pthread -pipe
 override CFLAGS += $(if $(CROSS),-DSWARM_EMULATED)
 LDLIBS = -L$(DEPS)/lib $(DEPS_LIBS) -pthread -lm
 DEPS_LIBS = -lev -llmdb -lbearssl $(MSGPACK) -ljansson -larchive -lz -lbz2 \
@@ -128,6 +129,9 @@ LDMODE = -fsanitize=thread -fuse-ld=gold $(CPPFLAGS) test/tsan.c
 else ifdef SAN
 override CFLAGS += -fsanitize=address,undefined -fno-sanitize-recover=all \
 	-fno-omit-frame-pointer -DSWARM_SANITIZED
+# Checks by calls compile faster.
+override CFLAGS += $(if $(filter gcc,$(CC)),-fno-pie -no-pie \
+	--param asan-instrumentation-with-call-threshold=0)
 # Half a million relocations would cost each test program a second to link.
 LDMODE = -fsanitize=address,undefined -fuse-ld=lld -no-pie
 else
@@ -339,6 +343,8 @@ $(B)/%.checked: %.c | $(DEPS)/ready
 # What deps installs is looked for by a make of its own.
 BEGAN := $(shell date +%s)
 # The program is compiled meanwhile; the stage "build" shows its errors.
+# Debug information beyond that for backtraces would cost a minute.
+test: export DEBUG = -g1
 test: $(DEPS)/ready
 	@make -j$$(nproc) swarm >/dev/null 2>&1 & \
 		etc/deps.sh build run test; rc=$$?; wait; exit $$rc

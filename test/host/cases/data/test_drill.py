@@ -26,6 +26,7 @@ def is_tidy(s):
         check("drill" not in s.m.swarm(*command), s.m.swarm(*command))
 
 
+@long
 def test_a_drill_runs_the_users_check_on_the_backup_and_leaves_nothing():
     script = "grep saved /d/f && grep old /run/secrets/key && echo drill >/d/f"
     with Cluster(1) as c:
