@@ -156,12 +156,12 @@ synopsis() { # GROUP
 strays() { # PAGE PREFIX
 	is_read "$1" || return
 	grep '^\.Ss ' "$man/$1.8" |
-		sed 's/^\.Ss //; s/^\(target\|maintenance\) /\1_/; s/:.*//; s/, */ /g' |
+		sed 's/^\.Ss //; s/^\(target\|maintenance\|point\) /\1_/; s/:.*//; s/, */ /g' |
 		tr ' ' '\n' | sort -u | while read -r name; do
 		grep -q "^command $2$name here" "$rows" ||
 			case $1:$name in
 			swarm:Commands | swarm:Options) ;;
-			swarm-container:prune | swarm-backup:target) ;;
+			swarm-container:prune | swarm-backup:target | swarm-stack:point) ;;
 			swarm-registry:login | swarm-registry:logout) ;;
 			*) echo "$1(8): there is no command $name" ;;
 			esac
