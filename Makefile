@@ -129,9 +129,6 @@ LDMODE = -fsanitize=thread -fuse-ld=gold $(CPPFLAGS) test/tsan.c
 else ifdef SAN
 override CFLAGS += -fsanitize=address,undefined -fno-sanitize-recover=all \
 	-fno-omit-frame-pointer -DSWARM_SANITIZED
-# Checks by calls compile faster.
-override CFLAGS += $(if $(filter gcc,$(CC)),-fno-pie -no-pie \
-	--param asan-instrumentation-with-call-threshold=0)
 # Half a million relocations would cost each test program a second to link.
 LDMODE = -fsanitize=address,undefined -fuse-ld=lld -no-pie
 else
