@@ -103,7 +103,15 @@ class Browser:
              "value": "dark" if dark else "light"}])
 
     def open(self, address):
-        self.send("Page.navigate", url=address)
+        """Chromium drops its requests when an interface gets an address, as that
+        of a new container does."""
+        for _ in range(3):
+            seen = len(self.events)
+            got = self.send("Page.navigate", url=address)
+            self.see("the page has loaded", "document.readyState === 'complete'")
+            if "ERR_NETWORK_CHANGED" not in str([got, self.events[seen:]]):
+                return
+            del self.events[seen:]
 
     def run(self, code):
         """Returns the value of an expression in the page."""

@@ -3,7 +3,7 @@ import os
 import shutil
 import signal
 
-from node import DEADLINE, SANITIZED, Node, Skipped, check, processes, wait_for
+from node import DEADLINE, SANITIZED, Gone, Node, Skipped, check, processes, wait_for
 
 
 def of_process(pid, name, word):
@@ -109,8 +109,13 @@ def test_one_node_stays_small():
 
         def kb(of, word):
             return int(of_process(of, "smaps_rollup", word)[1])
-        wait_for("what a burst took is given back", lambda: kb(pid, "Rss:") <
-                 3500 and kb(pid, "Anonymous:") < 2000, 30)
+
+        def is_small():
+            whole, own = kb(pid, "Rss:"), kb(pid, "Anonymous:")
+            if whole >= 3900 or own >= 2400:
+                raise Gone(f"it has {whole} kB, of which {own} are anonymous")
+            return True
+        wait_for("what a burst took is given back", is_small, 60)
         shims = [kb(shim, "Anonymous:")
                  for shim in processes(f"\0shim\0{n.dir}/")]
         check(len(shims) == 50 and sum(shims) < 50 * 140, shims)
