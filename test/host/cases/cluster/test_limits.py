@@ -112,7 +112,7 @@ def test_one_node_stays_small():
 
         def is_small():
             whole, own = kb(pid, "Rss:"), kb(pid, "Anonymous:")
-            if whole >= 3900 or own >= 2400:
+            if whole >= 3500 or own >= 2000:
                 raise Gone(f"it has {whole} kB, of which {own} are anonymous")
             return True
         wait_for("what a burst took is given back", is_small, 60)
