@@ -19,7 +19,7 @@
 #define FIELDS_MAX 30	/* of a change */
 #define ANSWER_BYTES (TX_BYTES_MAX / 4)
 
-/* What a transaction does to an object. Either version may be NULL. */
+/* An object before and after a transaction. Either version may be NULL. */
 struct step {
 	const struct object *from, *to;
 };
@@ -34,7 +34,7 @@ struct recording {
 	struct entries all;
 };
 
-/* ---- what changes -------------------------------------------------------- */
+/* ---- the steps of a transaction ------------------------------------------ */
 
 static bool
 is_part_of_stacks(enum object_type type)

@@ -21,7 +21,7 @@
 
 extern const struct feature point_feature;
 
-/* ---- data.c: what a stack has -------------------------------------------- */
+/* ---- data.c: the volumes of a stack -------------------------------------- */
 
 struct stack_data {
 	struct snapshots snapshots; /* that are to be taken */
@@ -36,7 +36,7 @@ const char *data_label(const struct state *s, const char *stack,
 /* Returns the stacks of the services with this label; with NULL, all. */
 struct strings data_stacks(const struct state *s, const char *key,
 			   struct arena *a);
-/* Returns what its node has of a snapshot that is complete, or NULL. */
+/* Returns the node's report of the snapshot if that is complete, or NULL. */
 const struct volume_fact *data_fact(const struct homes_view *v,
 				    const struct snapshot *s);
 /* Returns why the snapshot cannot be read now, or NULL. */

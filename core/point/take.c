@@ -15,7 +15,7 @@
 #include "core/protocol/volume/protection.h"
 
 #define SILENCE_NS (30 * NS_PER_S)	/* a daemon's restart ends no point */
-#define FAILED_KEPT_NS (600 * NS_PER_S) /* of one that a user has asked for */
+#define FAILED_KEPT_NS (600 * NS_PER_S) /* of a point that is made by hand */
 
 /* ---- the start ----------------------------------------------------------- */
 
@@ -151,8 +151,8 @@ take_begin(struct homes_view *v, uint64_t *rand_state, struct point *p,
 	return 0;
 }
 
-/* Each change of the stack writes its newest entry. So one that is not
- * committed yet cannot come between the point's specifications and its data. */
+/* Each change of the stack writes its newest entry. So an uncommitted
+ * change cannot come between the point's specifications and its data. */
 static void
 exclude_changes(struct homes_view *v, const char *stack)
 {
@@ -304,7 +304,7 @@ tend(struct plan *plan, const struct point *p)
 		plan_wake_at(plan, until);
 }
 
-/* ---- what the nodes have ------------------------------------------------- */
+/* ---- snapshots on the nodes ---------------------------------------------- */
 
 struct owner {
 	const struct point *p; /* NULL: none has the snapshot */

@@ -47,7 +47,7 @@ struct request {
 	const char *key;
 	/* X-Registry-Auth, or NULL. */
 	const char *registry_auth;
-	/* Of a change: who is at the socket, or NULL; and a number that the
+	/* Of a change: the client's login, or NULL; and a number that the
 	 * requests of one process share, or 0. */
 	const char *login;
 	uint64_t caller;

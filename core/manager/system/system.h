@@ -39,8 +39,8 @@ void system_mount_api(struct system_task *s, enum op only, struct arena *a);
 /* Returns the new task's ID. */
 const char *system_start(struct plan *p, const struct system_task *s);
 
-/* The same for one that runs a shell command in a running task, and ends with
- * its status. */
+/* Starts a system task that runs a shell command in the task in, and ends with
+ * the command's status. Returns its ID. */
 const char *system_exec(struct plan *p, const char *feature,
 			const struct task *in, const char *command);
 

@@ -124,7 +124,7 @@ await_return(struct cli *cli, const struct parsed *p, const char *name,
 	return stack_wait(cli, p, name, &then);
 }
 
-/* What the user has agreed to is a certain point, not the newest of an entry.
+/* The user agrees to a certain point, not to the newest of an entry.
  */
 static int
 roll_back_data(struct cli *cli, const struct parsed *p, const char *name)

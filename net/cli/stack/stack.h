@@ -36,7 +36,7 @@ int stack_read_answer(struct cli *cli, const struct buf *body,
 
 bool stack_is_changed(const struct stack_answer *answer);
 void stack_put_difference(struct cli *cli, const struct stack_change *c);
-/* Says what was done, in the words of Docker's client. */
+/* Prints the change, in the words of Docker's client. */
 void stack_put_done(struct cli *cli, const struct stack_change *c);
 /* Prints the answer as the flag format wants it, or each change with put(). */
 int stack_put_answer(struct cli *cli, const struct parsed *p,

@@ -18,7 +18,7 @@ struct point_record {
 	const char *specs; /* as text */
 	bool is_removed;   /* a user has asked for that */
 };
-/* What a task has to find in a volume after a return. */
+/* The files that a task has to find in a volume after a return. */
 struct promised_files {
 	const char *volume_id;
 	struct files files;

@@ -136,7 +136,7 @@ point_check_start(struct host *h, const struct container *c,
 	}
 }
 
-/* ---- what stays ---------------------------------------------------------- */
+/* ---- points that are kept ------------------------------------------------ */
 
 bool
 point_has_copy(const struct state *st, const struct volume_fact *f)
