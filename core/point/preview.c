@@ -202,6 +202,11 @@ preview_complete(struct control *c, struct service_spec *spec, struct err *e)
 
 	if (str_empty(stack) || spec->task.container == NULL)
 		return 0;
+	/* The points of a removed stack stay. */
+	if (source != NULL && str_eq(source, request_query(c->r, PARAMETER)) &&
+	    !controllers_has_stack(c->env->state, source))
+		return err_set(e, -EINVAL, "there is no stack %.80s to copy",
+			       source);
 	if (source == NULL)
 		source = data_label(c->env->state, stack, LABEL_PREVIEW);
 	if (source == NULL)
@@ -344,9 +349,7 @@ find_point(struct copying *w, const struct point **ret,
 		*ret_needed = choose_snapshots(w, &(*ret)->snapshots);
 		return data_check_copies(&w->v, ret_needed, e);
 	}
-	if (!controllers_has_stack(w->v.state, w->source))
-		return err_set(e, -ENOENT, "there is no stack %.80s",
-			       w->source);
+
 	data = data_of_stack(&w->v, w->source);
 	data.snapshots = choose_snapshots(w, &data.snapshots);
 	if (data.snapshots.count == 0)

@@ -242,7 +242,9 @@ def test_a_preview_cannot_reach_its_source():
         check_in("cannot write to", s.deploy(
             {"web": service(1, c.dir + ":/d")}, *preview, name="pr7", ok=False))
         check_in("is no preview", s.version(2, *preview, ok=False))
-        check_in("no stack", s.version(2, "--data-from", "shopp", name="pr7", ok=False))
+        for flags in ([], ["--dry-run"]):
+            check_in("no stack shopp", s.version(
+                2, *flags, "--data-from", "shopp", name="pr7", ok=False))
         check(s.m.swarm("stack", "ls", "--format", "{{.Name}}") == "shop\n", "it left a stack")
         s.version(2, *preview, name="pr7")
         for flags in (["--mount-add", "source=shop_rows,target=/e"],
