@@ -111,11 +111,13 @@ def test_one_node_stays_small():
             return int(of_process(of, "smaps_rollup", word)[1])
 
         def is_small():
-            whole, own = kb(pid, "Rss:"), kb(pid, "Anonymous:")
-            if whole >= 3500 or own >= 2000:
+            # Rss would depend on the page cache: if that has the program in
+            # pieces of 2 MB, all its processes map those whole.
+            whole, own = kb(pid, "Pss:"), kb(pid, "Anonymous:")
+            if whole >= 2700 or own >= 2000:
                 raise Gone(f"it has {whole} kB, of which {own} are anonymous")
             return True
-        wait_for("what a burst took is given back", is_small, 60)
+        wait_for("what a burst took is given back", is_small, 30)
         shims = [kb(shim, "Anonymous:")
                  for shim in processes(f"\0shim\0{n.dir}/")]
         check(len(shims) == 50 and sum(shims) < 50 * 140, shims)
