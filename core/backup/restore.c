@@ -10,6 +10,7 @@
 #include "core/base/str.h"
 #include "core/manager/homes/cargo.h"
 #include "core/manager/homes/stay.h"
+#include "core/model/disk_space.h"
 #include "core/model/naming.h"
 
 #define REPORT_NS (10 * MINUTE_NS)
@@ -22,8 +23,10 @@ is_candidate(struct homes_view *v, const struct cargo *c,
 {
 	return n != NULL && n->status.state == NODE_READY &&
 	       n->spec.availability <= NODE_ACTIVE && !homes_is_lost(v, n) &&
-	       n->status.disk != DISK_FULL && homes_marks(v, n->head.id) &&
-	       cargo_suits(c, n) && cargo_namesake(v, c, n->head.id) == NULL;
+	       n->status.disk != DISK_FULL &&
+	       disk_level_of_volumes(&n->status) != DISK_FULL &&
+	       homes_marks(v, n->head.id) && cargo_suits(c, n) &&
+	       cargo_namesake(v, c, n->head.id) == NULL;
 }
 
 /* Lower is better: the node with other data of the same task, the one with the

@@ -126,9 +126,9 @@ void dispatcher_route_down(struct dispatcher *d, const struct route *r,
 /* A manager reports its listening address ("10.0.0.1:2377"). */
 void dispatcher_manager_at(struct dispatcher *d, const char *node_id,
 			   const char *addr);
-/* A node reports how full its disk is. */
+/* A node reports how full its disks are. */
 void dispatcher_disk(struct dispatcher *d, const char *node_id,
-		     enum disk_level level);
+		     enum disk_level level, enum volumes_level volumes);
 
 /* Names the previous leader and when it was last heard from. It does not look
  * for the new leader, so once gossip reports it dead it gets only

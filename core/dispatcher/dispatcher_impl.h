@@ -26,8 +26,9 @@ struct node_edit {
 	struct strings used_subnets;
 	char *manager_addr; /* NULL: unchanged */
 	bool has_disk;
-	int disk;    /* enum disk_level */
-	bool orphan; /* its tasks are given up for good */
+	int disk;	  /* enum disk_level */
+	int volumes_disk; /* enum volumes_level */
+	bool orphan;	  /* its tasks are given up for good */
 };
 
 /* A task of a worker that may have changed since the last message. */

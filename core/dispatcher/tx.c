@@ -136,16 +136,18 @@ dispatcher_manager_at(struct dispatcher *d, const char *node_id,
 
 void
 dispatcher_disk(struct dispatcher *d, const char *node_id,
-		enum disk_level level)
+		enum disk_level level, enum volumes_level volumes)
 {
 	struct worker *w = dispatcher_worker(d, node_id);
 	const struct node_object *o = state_get(d->state, OBJECT_NODE, node_id);
 
 	if (w == NULL || o == NULL ||
-	    (w->edit == NULL && o->status.disk == (int)level))
+	    (w->edit == NULL && o->status.disk == (int)level &&
+	     o->status.volumes_disk == (int)volumes))
 		return;
 	dispatcher_edit_of(d, w)->has_disk = true;
 	w->edit->disk = level;
+	w->edit->volumes_disk = volumes;
 }
 
 static void
@@ -173,8 +175,10 @@ apply_edit(const struct node_edit *edit, struct node_object *o, struct now now)
 		o->status.addr = arena_strdup(a, edit->addr);
 	if (edit->manager_addr != NULL)
 		o->manager_addr = arena_strdup(a, edit->manager_addr);
-	if (edit->has_disk)
+	if (edit->has_disk) {
 		o->status.disk = edit->disk;
+		o->status.volumes_disk = edit->volumes_disk;
+	}
 	if (!edit->described)
 		return;
 	if (is_back(o))

@@ -229,6 +229,7 @@ same_node(const struct node_object *a, const struct node_object *b)
 {
 	return a->status.state == b->status.state && a->role == b->role &&
 	       a->status.disk == b->status.disk &&
+	       a->status.volumes_disk == b->status.volumes_disk &&
 	       a->keeps_volumes == b->keeps_volumes &&
 	       str_eq(a->status.addr, b->status.addr) &&
 	       model_equal(&node_spec_type, &a->spec, &b->spec) &&

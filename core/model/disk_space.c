@@ -70,3 +70,29 @@ disk_percent_used(const struct disk_space *d)
 
 	return all == 0 ? 0 : (unsigned)((d->used_bytes * 100 + all - 1) / all);
 }
+
+enum volumes_level
+volumes_level_next(enum volumes_level was, const struct disk_space *d)
+{
+	const enum disk_level level = disk_level_of_volumes(
+		&(struct node_status){ .volumes_disk = was });
+
+	return d->total_bytes == 0
+		       ? VOLUMES_WITH_ROOT
+		       : (enum volumes_level)(VOLUMES_FINE +
+					      disk_level_next(level, d));
+}
+
+enum disk_level
+disk_level_of_volumes(const struct node_status *s)
+{
+	return (enum disk_level)(s->volumes_disk == VOLUMES_WITH_ROOT
+					 ? s->disk
+					 : s->volumes_disk - VOLUMES_FINE);
+}
+
+const struct disk_space *
+disk_of_volumes(const struct node_usage *u)
+{
+	return u->volumes.total_bytes > 0 ? &u->volumes : &u->disk;
+}

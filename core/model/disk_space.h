@@ -18,4 +18,11 @@ bool disk_is_short(const struct disk_space *d);		/* it lacks either */
 /* As df(1) calculates it: blocks that are reserved for root do not count. */
 unsigned disk_percent_used(const struct disk_space *d);
 
+/* The same as disk_level_next(); d is all 0 if the volumes are with ROOT. */
+enum volumes_level volumes_level_next(enum volumes_level was,
+				      const struct disk_space *d);
+/* Of the disk that has a node's volumes, whichever that is. */
+enum disk_level disk_level_of_volumes(const struct node_status *s);
+const struct disk_space *disk_of_volumes(const struct node_usage *u);
+
 #endif

@@ -46,6 +46,8 @@ NAMES(node_state,
 	"unknown", "down", "ready", "disconnected");
 NAMES(disk_level,
 	"nearly full", "full");
+NAMES(volumes_level,
+	"fine", "nearly full", "full");
 NAMES(reachability,
 	"unknown", "unreachable", "reachable");
 
@@ -649,7 +651,9 @@ LOCAL_TYPE(node_status, "NodeStatus",
 	STRING(message, "Message", 2, OMIT),
 	STRING(addr, "Addr", 3, OMIT),
 	TIME(replaced_at, "ReplacedAt", 4, OMIT),
-	ENUM(disk, "Disk", 5, OMIT, disk_level));
+	ENUM(disk, "Disk", 5, OMIT, disk_level),
+	ENUM(volumes_disk, "VolumesDisk", 6, OMIT | SINCE(RELEASE_0_4),
+	     volumes_level));
 #undef THIS
 
 #define THIS struct manager_status
@@ -679,7 +683,10 @@ TYPE(node_usage, "NodeUsage",
 	U64(cpu_permille, "CPUPermille", 1, 0),
 	U64(memory_bytes, "MemoryBytes", 2, 0),
 	U64(tasks, "Tasks", 3, 0),
-	STRUCT(disk, "Disk", 4, 0, disk_space));
+	STRUCT(disk, "Disk", 4, 0, disk_space),
+	STRUCT(volumes, "Volumes", 5, OMIT | SINCE(RELEASE_0_4), disk_space),
+	ENUM(volumes_level, "VolumesLevel", 6, OMIT | SINCE(RELEASE_0_4),
+	     volumes_level));
 #undef THIS
 
 #define THIS struct left_slot

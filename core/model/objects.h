@@ -361,6 +361,13 @@ enum node_availability { NODE_ACTIVE = 1, NODE_PAUSE, NODE_DRAIN };
 enum node_state { NODE_UNKNOWN = 1, NODE_DOWN, NODE_READY, NODE_DISCONNECTED };
 /* Of the disk that holds ROOT; see disk_space.h. */
 enum disk_level { DISK_FINE, DISK_NEARLY_FULL, DISK_FULL };
+/* The same of ROOT/volumes, if that is a pool or another disk. */
+enum volumes_level {
+	VOLUMES_WITH_ROOT,
+	VOLUMES_FINE,
+	VOLUMES_NEARLY_FULL,
+	VOLUMES_FULL,
+};
 enum reachability { REACH_UNKNOWN = 1, REACH_UNREACHABLE, REACH_REACHABLE };
 
 struct node_spec {
@@ -404,6 +411,7 @@ struct node_status {
 	int64_t replaced_at; /* computed for the API, never stored: when the
 				first of the waiting tasks is replaced */
 	int disk;	     /* enum disk_level, as the node last reported it */
+	int volumes_disk;    /* enum volumes_level, likewise */
 };
 struct manager_status { /* computed, not stored */
 	bool leader;
@@ -427,6 +435,8 @@ struct node_usage {
 	uint64_t memory_bytes; /* without what the kernel can drop */
 	uint64_t tasks;	       /* that have not ended; the leader adds them */
 	struct disk_space disk;
+	struct disk_space volumes; /* all 0: they are on that disk */
+	int volumes_level;	   /* enum volumes_level */
 };
 struct left_slot { /* ran on a node when it was drained */
 	const char *service_id;

@@ -10,6 +10,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/pull_auth.h"
+#include "core/model/disk_space.h"
 #include "core/model/naming.h"
 #include "core/node/inbox.h"
 #include "core/node/member/member.h"
@@ -190,6 +191,9 @@ on_measured(struct node *n, const struct event *ev)
 	} else {
 		n->host.usage.cpu_permille = ev->usage->cpu_permille;
 		n->host.usage.memory_bytes = ev->usage->memory_bytes;
+		n->host.usage.volumes = ev->usage->volumes;
+		n->host.usage.volumes_level = volumes_level_next(
+			n->host.usage.volumes_level, &ev->usage->volumes);
 	}
 	if (n->controllers != NULL)
 		controllers_usage(n->controllers, n->node_id, &n->host.usage);

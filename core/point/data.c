@@ -324,10 +324,11 @@ data_check_room(struct homes_view *v, const char *node_id, uint64_t bytes,
 
 	(void)controllers_usage_of(v->m, node_id,
 				   &u); /* or the copier checks */
+	u.disk = *disk_of_volumes(&u);
 	taken = min_u64(bytes, u.disk.free_bytes);
 	u.disk.free_bytes -= taken;
 	u.disk.used_bytes += taken;
-	if (n == NULL || (n->status.disk == DISK_FINE &&
+	if (n == NULL || (disk_level_of_volumes(&n->status) == DISK_FINE &&
 			  (u.disk.total_bytes == 0 || !disk_is_short(&u.disk))))
 		return 0;
 	size_human(bytes, need);

@@ -9,6 +9,7 @@
 #include "core/codec/strings.h"
 #include "core/manager/update/revision.h"
 #include "core/manager/upgrade.h"
+#include "core/model/disk_space.h"
 #include "core/model/naming.h"
 #include "core/model/settings.h"
 #include "core/point/points.h"
@@ -192,7 +193,8 @@ due_points_step(struct controllers *m, struct plan *p)
 		retain(v, o->stack);
 	}
 	state_each (struct node_object, n, m->state, OBJECT_NODE)
-		if (n->status.disk != DISK_FINE && n->status.state != NODE_DOWN)
+		if (disk_level_of_volumes(&n->status) != DISK_FINE &&
+		    n->status.state != NODE_DOWN)
 			make_room(v, n);
 	for (uint32_t i = 0; i < scheduled.count; i++)
 		if (upgrade_allows(m->state, RELEASE_0_4))

@@ -90,5 +90,8 @@ struct copier_result {
  */
 int copier_receive(const struct copier_receiver *config,
 		   struct copier_result *ret, struct err *e);
+/* Runs one round from a directory of this host, with the sender in a child.
+ * Sets the stream, and confines this process. */
+int copier_copy_here(int data, struct copier_receiver config, struct err *e);
 
 #endif

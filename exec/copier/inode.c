@@ -79,11 +79,11 @@ inode_looks_same(const struct inode *x, const struct inode *y)
 
 /* ---- reading ------------------------------------------------------------- */
 
+/* Without the device, a file has the same stamp in each snapshot. */
 static uint64_t
 stamp_of(const struct statx *st)
 {
 	const uint64_t facts[] = {
-		st->stx_dev_major,    st->stx_dev_minor,
 		st->stx_ino,	      st->stx_size,
 		st->stx_ctime.tv_sec, st->stx_ctime.tv_nsec,
 		st->stx_mtime.tv_sec, st->stx_mtime.tv_nsec,

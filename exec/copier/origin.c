@@ -74,6 +74,15 @@ origin_is_gone(int code)
 	       code == -ESTALE || code == -EAGAIN || code == -ENXIO;
 }
 
+int
+origin_fail(const char *path, int code, struct err *e)
+{
+	return subpath_fail(
+		"copy", path, code,
+		code == -E2BIG ? "it has too many extended attributes" : NULL,
+		e);
+}
+
 /* Reads the clock first: a change after that gets a later ctime. */
 int
 origin_read(const struct origin *o, const char *name, const char *path,
@@ -84,11 +93,7 @@ origin_read(const struct origin *o, const char *name, const char *path,
 			   a, ret);
 
 	if (r < 0)
-		return subpath_fail("copy", path, r,
-				    r == -E2BIG ? "it has too many extended "
-						  "attributes"
-						: NULL,
-				    o->e);
+		return origin_fail(path, r, o->e);
 	ret->settled &= o->has_true_times;
 	return 0;
 }

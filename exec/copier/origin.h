@@ -17,6 +17,8 @@ void origin_init(struct origin *o, int data, uint64_t settle_ms, struct err *e);
 /* As subpath_join(), with a message. */
 int origin_join(const char *dir, const char *name, struct buf *path,
 		struct err *e);
+/* Describes a failure of inode_read(), and returns code. */
+int origin_fail(const char *path, int code, struct err *e);
 /* As inode_read(), with a message about path. */
 int origin_read(const struct origin *o, const char *name, const char *path,
 		struct arena *a, struct inode *ret);

@@ -65,8 +65,8 @@ subpath_join(const char *dir, const char *name, struct buf *out)
 	return out->len > COPIER_PATH_MAX ? NULL : buf_cstr(out);
 }
 
-static size_t
-parent_len(const char *path)
+size_t
+subpath_parent_len(const char *path)
 {
 	const char *slash = strrchr(path, '/');
 
@@ -127,11 +127,11 @@ open_dir(int root, const char *path, size_t len)
 int
 subpath_open_parent(int root, const char *path)
 {
-	return open_dir(root, path, parent_len(path));
+	return open_dir(root, path, subpath_parent_len(path));
 }
 
 static int
-enter(struct workdir *w, const char *path, size_t len)
+open_cached(struct workdir *w, const char *path, size_t len)
 {
 	own_fd int fd = -1;
 
@@ -141,25 +141,45 @@ enter(struct workdir *w, const char *path, size_t len)
 	fd = open_dir(w->root, path, len);
 	if (fd < 0)
 		return fd;
-	if (fchdir(fd) < 0)
-		return -errno;
 	fs_closep(&w->fd);
 	w->fd = fs_take(&fd);
+	w->is_entered = false;
 	buf_clear(&w->path);
 	buf_put(&w->path, path, len);
 	return 0;
 }
 
+static int
+enter(struct workdir *w)
+{
+	if (!w->is_entered && fchdir(w->fd) < 0)
+		return -errno;
+	w->is_entered = true;
+	return 0;
+}
+
+int
+workdir_open(struct workdir *w, const char *path)
+{
+	return open_cached(w, path, strlen(path));
+}
+
+int
+workdir_open_parent(struct workdir *w, const char *path)
+{
+	return open_cached(w, path, subpath_parent_len(path));
+}
+
 int
 workdir_enter(struct workdir *w, const char *path)
 {
-	return enter(w, path, strlen(path));
+	return workdir_open(w, path) ?: enter(w);
 }
 
 int
 workdir_enter_parent(struct workdir *w, const char *path)
 {
-	return enter(w, path, parent_len(path));
+	return workdir_open_parent(w, path) ?: enter(w);
 }
 
 void

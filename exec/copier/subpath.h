@@ -15,6 +15,7 @@ bool subpath_is_name(const char *name);
 
 /* Returns the last part, or "." for the root. */
 const char *subpath_name(const char *path);
+size_t subpath_parent_len(const char *path); /* of all but the last part */
 /* Replaces the content of out by dir/name, and returns it. Returns NULL if it
  * is longer than COPIER_PATH_MAX. */
 const char *subpath_join(const char *dir, const char *name, struct buf *out);
@@ -29,12 +30,16 @@ struct workdir {
 	int root; /* borrowed */
 	int fd;	  /* -1: none yet */
 	struct buf path;
+	bool is_entered;
 };
 
 /* Change to the directory path, or to the one that holds path. They return 0 or
  * -errno, and cost no system call if it stays the same. */
 int workdir_enter(struct workdir *w, const char *path);
 int workdir_enter_parent(struct workdir *w, const char *path);
+/* The same, but they only set fd. */
+int workdir_open(struct workdir *w, const char *path);
+int workdir_open_parent(struct workdir *w, const char *path);
 void workdir_fini(struct workdir *w);
 
 /* Reads the names in the working directory, without "." and "..". */

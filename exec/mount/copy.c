@@ -174,13 +174,16 @@ enter(struct level *stack, size_t *depth, const char *name,
 }
 
 static int
-copy_entry(struct level *stack, size_t *depth, const char *name)
+copy_entry(struct level *stack, size_t *depth, const char *name,
+	   copy_filter_fn *is_left_out)
 {
 	const struct level *l = &stack[*depth - 1];
 	struct stat st;
 
 	if (fstatat(dirfd(l->from), name, &st, AT_SYMLINK_NOFOLLOW) < 0)
 		return -errno;
+	if (is_left_out != NULL && is_left_out(*depth, name, st.st_mode))
+		return 0;
 	if (S_ISDIR(st.st_mode))
 		return enter(stack, depth, name, &st);
 	if (S_ISREG(st.st_mode))
@@ -207,7 +210,7 @@ copy_attributes(int from, int to)
 }
 
 int
-copy_tree(int from, int to, struct err *e)
+copy_tree_but(int from, int to, copy_filter_fn *is_left_out)
 {
 	struct level *stack = mem_new_array(COPY_DEPTH_MAX, sizeof(*stack));
 	owned(unsynced_fini) struct unsynced unsynced = { 0 };
@@ -225,18 +228,27 @@ copy_tree(int from, int to, struct err *e)
 		r = depth > 0 ? 0 : -EMFILE;
 	}
 	while (r == 0 && depth > 0) {
+		errno = 0;
 		d = readdir(stack[depth - 1].from);
-		if (d == NULL)
+		if (d == NULL && errno != 0)
+			r = -errno;
+		else if (d == NULL)
 			leave(&stack[--depth]);
 		else if (strcmp(d->d_name, ".") != 0 &&
 			 strcmp(d->d_name, "..") != 0)
-			r = copy_entry(stack, &depth, d->d_name);
+			r = copy_entry(stack, &depth, d->d_name, is_left_out);
 	}
 	while (depth > 0)
 		leave(&stack[--depth]);
 	mem_free(stack);
-	if (r == 0)
-		r = unsynced_sync(&unsynced, to);
+	return r ?: unsynced_sync(&unsynced, to);
+}
+
+int
+copy_tree(int from, int to, struct err *e)
+{
+	const int r = copy_tree_but(from, to, NULL);
+
 	if (r < 0)
 		return err_set(e, r, "cannot copy the image's files: %s",
 			       strerror(-r));

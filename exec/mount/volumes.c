@@ -20,8 +20,10 @@
 #include "exec/oci/rootfs.h"
 #include "exec/mount/volumes_dir.h"
 #include "exec/mount/volumes_copies.h"
+#include "exec/os/subvolume.h"
 
 #define LINKS "mounted"
+#define ARRIVING ".swarm-arriving" /* in _data */
 
 /* ---- volumes that are mounted while tasks use them ----------------------- */
 
@@ -297,6 +299,24 @@ move_entries(int from, int to)
 	return r;
 }
 
+/* No file can be renamed into a subvolume, so they are first cloned into it.
+ * Returns 0 or -errno. */
+static int
+clone_entries(int from, int to)
+{
+	own_fd int inner = -1;
+	int r = fs_remove_at(to, ARRIVING, NULL);
+
+	if (r < 0 || mkdirat(to, ARRIVING, 0700) < 0)
+		return r ?: -errno;
+	inner = openat(to, ARRIVING,
+		       O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	if (inner < 0)
+		return -errno;
+	r = copy_tree_but(from, inner, NULL) ?: move_entries(inner, to);
+	return fs_remove_at(to, ARRIVING, NULL) ?: r;
+}
+
 static int
 move_in(const struct copy_paths *p, struct err *e)
 {
@@ -304,6 +324,8 @@ move_in(const struct copy_paths *p, struct err *e)
 	own_fd int to = open(p->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	int r = from < 0 || to < 0 ? -errno : move_entries(from, to);
 
+	if (r == -EXDEV && subvolume_is(to))
+		r = clone_entries(from, to);
 	/* The data directory may be a separate mount or on NFS. Existing files
 	 * stay. */
 	if (r == -EXDEV || r == -EINVAL)
@@ -313,7 +335,10 @@ move_in(const struct copy_paths *p, struct err *e)
 	if (r < 0)
 		return err_set(e, r, "cannot move the image's files to %s: %s",
 			       p->data, strerror(-r));
-	return fs_remove_tree(p->whole, e);
+	r = fs_remove_tree(p->whole, e);
+	if (r == 0 && subvolume_is(to)) /* or they would be cloned again */
+		(void)syncfs(to);
+	return r;
 }
 
 static int

@@ -8,18 +8,27 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "core/base/id.h"
 #include "core/base/str.h"
+#include "core/model/disk_space.h"
+#include "core/protocol/volume/protection.h"
 #include "core/protocol/volume/tracking.h"
 #include "exec/copier/mirror/mirror.h"
+#include "exec/host/host.h"
 #include "exec/mount/folders.h"
 #include "exec/mount/lineage_file.h"
 #include "exec/mount/volumes_copies.h"
 #include "exec/mount/volumes_dir.h"
 #include "exec/mount/volumes_remove.h"
+#include "exec/os/clock.h"
 #include "exec/os/fs.h"
+#include "exec/os/subvolume.h"
+
+#define CATALOG_KEPT_S (STANDBY_CHECK_NS / NS_PER_S)
+#define CATALOG_TIGHT_S 600 /* while the disk is nearly full */
 
 /* One order. */
 struct change {
@@ -378,6 +387,35 @@ note_data(const char *path, const struct volume_fact *f, struct arena *a)
 			(void)fsync(fd);
 }
 
+/* A catalog may have a snapshot, which keeps old data for a standby that is
+ * away or gone. Without it, the next round compares all files. */
+static void
+drop_old_catalogs(const char *path)
+{
+	DIR *dir = fs_open_dir(AT_FDCWD, path);
+	const struct dirent *d;
+	struct disk_space disk;
+	struct stat st;
+
+	while (dir != NULL && (d = readdir(dir)) != NULL) {
+		own_fd int fd = -1;
+		bool is_short;
+
+		if (!str_starts(d->d_name, COPY_CATALOG))
+			continue;
+		fd = openat(dirfd(dir), d->d_name,
+			    O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+		is_short = host_disk_space(path, &disk) && disk_is_short(&disk);
+		if (subvolume_is_possible(fd) && fstat(fd, &st) == 0 &&
+		    clock_wall_ns() / NS_PER_S - st.st_mtime >
+			    (is_short ? CATALOG_TIGHT_S : CATALOG_KEPT_S) &&
+		    flock(fd, LOCK_EX | LOCK_NB) == 0)
+			(void)fs_remove_at(dirfd(dir), d->d_name, NULL);
+	}
+	if (dir != NULL)
+		closedir(dir);
+}
+
 static void
 follow_lineages(const char *dir, const struct volume_orders *job,
 		struct arena *a, struct volume_report *r)
@@ -390,6 +428,7 @@ follow_lineages(const char *dir, const struct volume_orders *job,
 			continue;
 		advance(dir, &r->facts.v[f - r->facts.v],
 			tracking_follow(job, t, f, a), a);
+		drop_old_catalogs(copies_path(dir, f, a));
 		if (!f->is_replaced && !str_empty(f->id) &&
 		    folders_identify(
 			    arena_printf(a, "%s/%s/_data", dir, f->name)) != 0)
@@ -442,7 +481,7 @@ begin_with_former(struct change *c, const char *to, struct err *e)
 	if (c->o->verb < VOLUME_STILL)
 		c->fd = open(c->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (c->fd < 0)
-		return fs_mkdirs(to, 0755, e);
+		return volume_dir_make_data(to, e);
 	r = remove_past(c, e);
 	if (r == 0 && c->o->as_of > 0)
 		r = mirror_set_state(

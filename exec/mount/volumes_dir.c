@@ -16,6 +16,7 @@
 #include "core/base/id.h"
 #include "exec/os/random.h"
 #include "exec/mount/volumes_copies.h"
+#include "exec/os/subvolume.h"
 
 int
 volume_dir_lock(const char *dir, struct err *e)
@@ -73,11 +74,26 @@ volume_dir_describe(const char *dir, const struct volume *v, struct err *e)
 	return r;
 }
 
+int
+volume_dir_make_data(const char *dir, struct err *e)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const char *data = arena_printf(&a, "%s/_data", dir);
+	const int r = fs_mkdirs(dir, 0755, e);
+
+	if (r < 0 || subvolume_mkdir(AT_FDCWD, data, 0755) == 0)
+		return r;
+	return fs_mkdirs(data, 0755, e);
+}
+
+/* Only the plain volumes with a name are ever copied. */
 static int
 fill_new(const char *dir, const struct volume *v, const char *mark,
 	 struct arena *a, struct err *e)
 {
-	int r = fs_mkdirs(arena_printf(a, "%s/_data", dir), 0755, e);
+	int r = v == NULL || (mark != NULL && v->options.count == 0)
+			? volume_dir_make_data(dir, e)
+			: fs_mkdirs(arena_printf(a, "%s/_data", dir), 0755, e);
 
 	if (r == 0 && mark != NULL)
 		r = fs_write(arena_printf(a, "%s/%s", dir, mark), "", 0, 0600,

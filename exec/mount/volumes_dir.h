@@ -15,6 +15,8 @@ int volume_dir_create(const char *dir, const struct volume *v, const char *mark,
 		      struct err *e);
 /* The same unless it exists. A volume with a name gets a new ID. */
 int volume_dir_make(const char *dir, const struct volume *v, struct err *e);
+/* Makes dir and its _data, unless they exist. On btrfs, that is a subvolume. */
+int volume_dir_make_data(const char *dir, struct err *e);
 /* Returns a descriptor that holds the lock. */
 int volume_dir_lock(const char *dir, struct err *e);
 

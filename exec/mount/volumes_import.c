@@ -13,6 +13,7 @@
 #include "exec/mount/volumes_copies.h"
 #include "exec/mount/volumes_remove.h"
 #include "exec/os/fs.h"
+#include "exec/os/subvolume.h"
 
 #define FILES VOLUME_IMPORTING "/_data"
 
@@ -88,14 +89,31 @@ volume_import_open(const struct volume_import *v, struct err *e)
 			       "name, or remove it first",
 			       name_of(v));
 	fd = openat(v->lock, VOLUME_IMPORTING, O_PATH | O_CLOEXEC);
-	/* An import that was killed has left files. mkdirat() fails if they
+	/* An import that was killed has left files. Making it fails if they
 	 * stay. */
 	(void)fs_remove_at(fd, "_data", NULL);
 	fs_closep(&fd);
-	if (mkdirat(v->lock, FILES, 0755) < 0)
+	errno = -subvolume_mkdir(v->lock, FILES, 0755);
+	if (errno != 0)
 		return failed(v, e);
 	fd = openat(v->lock, FILES, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	return fd < 0 ? failed(v, e) : fd;
+}
+
+/* Fails if _data has got files meanwhile. No rename replaces a subvolume. */
+static int
+replace_data(const struct volume_import *v)
+{
+	int r = renameat(v->lock, FILES, v->lock, "_data");
+
+	if (r == 0 || errno != ENOTEMPTY || !fs_is_empty(v->lock, "_data"))
+		return r;
+	r = renameat2(v->lock, FILES, v->lock, "_data", RENAME_EXCHANGE);
+	if (r < 0 || unlinkat(v->lock, FILES, AT_REMOVEDIR) == 0)
+		return r;
+	(void)renameat2(v->lock, FILES, v->lock, "_data", RENAME_EXCHANGE);
+	errno = ENOTEMPTY;
+	return -1;
 }
 
 int
@@ -108,7 +126,7 @@ volume_import_commit(struct volume_import *v, struct err *e)
 			       "volume %s was removed or replaced during the "
 			       "import",
 			       name_of(v));
-	if (renameat(v->lock, FILES, v->lock, "_data") < 0)
+	if (replace_data(v) < 0)
 		return failed(v, e);
 	v->created = false; /* it stays, even if the archive had no files */
 	return fsync(v->lock) < 0 ? failed(v, e) : 0;

@@ -50,6 +50,12 @@ volumes_measure(const char *dir)
 	return m;
 }
 
+bool
+volumes_is_garbage(const char *name)
+{
+	return str_starts(name, GONE) || str_starts(name, VOLUME_DIR_NEW);
+}
+
 static bool
 is_garbage(DIR *dir, const char *name)
 {

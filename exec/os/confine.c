@@ -202,12 +202,14 @@ confine_among(const int *read, const int *written, size_t count, uint64_t keep,
 	return r < 0 ? r : confine_calls_but_devices(e);
 }
 
+/* A snapshot of another user's directory needs CAP_FOWNER. */
 int
 confine_mirror_sender(const int *data, const int *own, size_t count,
 		      struct err *e)
 {
-	return confine_among(data, own, count, READS | CAP_BIT(CAP_SYS_ADMIN),
-			     e);
+	return confine_among(
+		data, own, count,
+		READS | CAP_BIT(CAP_SYS_ADMIN) | CAP_BIT(CAP_FOWNER), e);
 }
 
 int

@@ -44,7 +44,8 @@ int confine_close_dirs(int kept, struct err *e);
 int confine_calls(struct err *e);
 /* The same, but allows internet sockets. */
 int confine_calls_but_network(struct err *e);
-/* The same, but allows creating devices, and no ioctl(2) but FICLONE. */
+/* The same, but allows creating devices, and of ioctl(2) only clones and
+ * snapshots. */
 int confine_calls_but_devices(struct err *e);
 
 #endif

@@ -7,6 +7,7 @@
  */
 #include <errno.h>
 #include <linux/audit.h>
+#include <linux/btrfs.h>
 #include <linux/filter.h>
 #include <linux/fs.h>
 #include <linux/seccomp.h>
@@ -99,7 +100,18 @@ static const uint16_t refused[] = {
 	SYS_userfaultfd,
 };
 
-_Static_assert(2 * ARRAY_LEN(refused) + 32 <= OPS_MAX, "room for all");
+/* Each acts on a file that the process has open, or in such a directory. */
+static const uint32_t copiers_ioctls[] = {
+	FICLONE,
+	BTRFS_IOC_GET_SUBVOL_INFO,
+	BTRFS_IOC_SEND,
+	BTRFS_IOC_SNAP_CREATE_V2,
+	BTRFS_IOC_SNAP_DESTROY,
+};
+
+_Static_assert(2 * ARRAY_LEN(refused) + ARRAY_LEN(copiers_ioctls) + 32 <=
+		       OPS_MAX,
+	       "room for all");
 
 struct program {
 	struct sock_filter ops[OPS_MAX];
@@ -185,9 +197,12 @@ refuse_devices(struct program *p)
 static void
 refuse_ioctls(struct program *p)
 {
-	if_equal(p, SYS_ioctl, 0, 3);
+	const uint8_t count = ARRAY_LEN(copiers_ioctls);
+
+	if_equal(p, SYS_ioctl, 0, count + 2);
 	load(p, offsetof(struct seccomp_data, args) + sizeof(uint64_t));
-	if_equal(p, FICLONE, 1, 0);
+	for (uint8_t i = 0; i < count; i++)
+		if_equal(p, copiers_ioctls[i], count - i, 0);
 	give(p, REFUSED);
 }
 

@@ -1,5 +1,6 @@
 /* fs.c - see fs.h. */
 #include "exec/os/fs.h"
+#include "exec/os/subvolume.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -316,12 +317,15 @@ move_up(struct removal *rm, int dir, const char *name)
 		/* Replaces an empty directory, which would go anyway. */
 		if (renameat(dir, name, rm->top, to) == 0 || errno == ENOENT)
 			return 0;
+		if (errno == EXDEV) /* dir is a subvolume */
+			return fs_remove_at(dir, name, rm->stop);
 		if (errno != EEXIST && errno != ENOTEMPTY && errno != ENOTDIR)
 			return -errno;
 	}
 }
 
-/* Removes a file or an empty directory. Returns 1 for another directory. */
+/* Removes a file, an empty directory or a subvolume. Returns 1 for another
+ * directory. */
 static int
 remove_one(int dir, const char *name)
 {
@@ -331,7 +335,9 @@ remove_one(int dir, const char *name)
 		return -errno;
 	if (unlinkat(dir, name, AT_REMOVEDIR) == 0 || errno == ENOENT)
 		return 0;
-	return errno == ENOTEMPTY || errno == EEXIST ? 1 : -errno;
+	if (errno != ENOTEMPTY && errno != EEXIST)
+		return -errno;
+	return subvolume_remove(dir, name) < 0;
 }
 
 /* Removes the entries of a directory, and calls full() for each directory in it

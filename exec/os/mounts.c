@@ -1,12 +1,16 @@
 /* mounts.c - see mounts.h. */
 #include "exec/os/mounts.h"
 
+#include <fcntl.h>
+#include <limits.h>
+#include <mntent.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/sysmacros.h>
 
+#include "core/base/str.h"
 #include "exec/os/fs.h"
-
-#define MOUNTS_BYTES_MAX (64U << 20)
 
 const char *
 mounts_read(struct arena *a)
@@ -31,4 +35,85 @@ mounts_type(const char *mounts, dev_t device, struct arena *a)
 
 	return type != NULL ? arena_strndup(a, type + 3, strcspn(type + 3, " "))
 			    : NULL;
+}
+
+const char *
+mounts_below(const char *dir, struct arena *a)
+{
+	FILE *f = setmntent("/proc/self/mounts", "re");
+	char real[PATH_MAX] = "", line[2 * PATH_MAX];
+	const char *found =
+		f == NULL || realpath(dir, real) == NULL ? dir : NULL;
+	const size_t len = strlen(real);
+	struct mntent m;
+
+	while (found == NULL && getmntent_r(f, &m, line, sizeof(line)) != NULL)
+		if (strncmp(m.mnt_dir, real, len) == 0 && m.mnt_dir[len] == '/')
+			found = arena_strdup(a, m.mnt_dir);
+	if (f != NULL)
+		endmntent(f);
+	return found;
+}
+
+/* Returns a field of the line, as the kernel has escaped it. */
+static const char *
+field_of(const char *line, unsigned index, struct arena *a)
+{
+	for (; index > 0 && line[strcspn(line, " \n")] == ' '; index--)
+		line += strcspn(line, " \n") + 1;
+	return arena_strndup(a, line, strcspn(line, " \n"));
+}
+
+static const char *
+escaped(const char *path, struct arena *a)
+{
+	owned(buf_fini) struct buf out = { 0 };
+
+	for (; *path != '\0'; path++)
+		if (strchr(" \t\n\\", *path) != NULL)
+			buf_printf(&out, "\\%03o", (unsigned)*path);
+		else
+			buf_putc(&out, *path);
+	return arena_strdup(a, buf_cstr(&out));
+}
+
+static const char *
+unless_top(const char *path)
+{
+	return str_eq(path, "/") ? "" : path;
+}
+
+const char *
+mounts_source(const char *mounts, const char *dir, struct arena *a)
+{
+	const char *path = escaped(dir, a), *line, *point;
+	struct statx st;
+
+	if (statx(AT_FDCWD, dir, 0, STATX_MNT_ID, &st) < 0)
+		return NULL;
+	line = strstr(
+		arena_printf(a, "\n%s", mounts),
+		arena_printf(a, "\n%llu ", (unsigned long long)st.stx_mnt_id));
+	point = line != NULL ? unless_top(field_of(++line, 4, a)) : NULL;
+	if (point == NULL || !str_starts(path, point))
+		return NULL;
+	return arena_printf(a, " %s %s%s/", field_of(line, 2, a),
+			    unless_top(field_of(line, 3, a)),
+			    path + strlen(point));
+}
+
+bool
+mounts_have_part(const char *mounts, const char *source)
+{
+	static const char deleted[] = "//deleted";
+
+	for (const char *at = mounts;
+	     source != NULL && (at = strstr(at, source)) != NULL;) {
+		const char *part = at + strlen(source);
+
+		at = part + strcspn(part, " ");
+		if (at > part && !str_starts(at - strlen(deleted), deleted))
+			return true;
+	}
+	return false;
 }

@@ -6,9 +6,19 @@
 
 #include "core/base/arena.h"
 
+#define MOUNTS_BYTES_MAX (64U << 20)
+
 /* Returns /proc/self/mountinfo, or "" if it cannot be read. */
 const char *mounts_read(struct arena *a);
 /* Returns the type of the file system with this device number, or NULL. */
 const char *mounts_type(const char *mounts, dev_t device, struct arena *a);
+/* Returns a mount point below the directory, in a; or NULL. If the mounts
+ * cannot be read, it returns dir. */
+const char *mounts_below(const char *dir, struct arena *a);
+/* Returns the text by which any process's mountinfo names the parts of dir, or
+ * NULL. mounts is that of this process. */
+const char *mounts_source(const char *mounts, const char *dir, struct arena *a);
+/* Returns whether such a part is mounted. source may be NULL. */
+bool mounts_have_part(const char *mounts, const char *source);
 
 #endif

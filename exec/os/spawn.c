@@ -12,6 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include <sys/auxv.h>
+#include <sys/mman.h>
 
 #include "exec/os/signals.h"
 #include "core/base/str.h"
@@ -157,6 +158,33 @@ spawn_wait(pid_t pid)
 		if (errno != EINTR)
 			return 255;
 	return spawn_code(status);
+}
+
+int
+spawn_call(int (*fn)(void *ctx, struct err *e), void *ctx, struct err *e)
+{
+	struct outcome {
+		int code;
+		struct err e;
+	} *said = mmap(NULL, sizeof(*said), PROT_READ | PROT_WRITE,
+		       MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	const pid_t pid = said == MAP_FAILED ? -1 : fork();
+	int r;
+
+	if (pid == 0) {
+		said->code = fn(ctx, &said->e);
+		_exit(0);
+	}
+	if (pid < 0)
+		r = err_set(e, -errno, "cannot start a process: %s",
+			    strerror(errno));
+	else if (spawn_wait(pid) != 0)
+		r = err_set(e, -EIO, "its process was killed");
+	else if ((r = said->code) < 0)
+		r = err_set(e, r, "%.*s", ERR_MSG_MAX - 1, said->e.msg);
+	if (said != MAP_FAILED)
+		(void)munmap(said, sizeof(*said));
+	return r;
 }
 
 int

@@ -6,6 +6,7 @@
 #include "core/base/str.h"
 #include "core/protocol/system_task.h"
 #include "exec/mount/volumes_copies.h"
+#include "exec/mount/volumes_dir.h"
 #include "exec/os/fs.h"
 #include "exec/runner/api_socket.h"
 #include "exec/runner/prepare_impl.h"
@@ -85,8 +86,10 @@ give_copy(struct work *w, const char *json, const char **ret, struct err *e)
 		&w->arena, "%s/%s%s", dir, entry,
 		want.role == COPY_INCOMING && want.complete ? "" : "/_data");
 	if (want.role == COPY_INCOMING)
-		return fs_mkdirs(dir, 0700, e) < 0 ? -EIO
-						   : fs_mkdirs(*ret, 0755, e);
+		return fs_mkdirs(dir, 0700, e)
+			       ?: volume_dir_make_data(
+					  copies_path(dir, &want, &w->arena),
+					  e);
 	if (!copies_read(dir, entry, &w->arena, &has) ||
 	    !volume_fact_is(&has, want.id, want.epoch) ||
 	    (want.role == COPY_STILL &&

@@ -321,9 +321,9 @@ static const struct flag daemon_command_flags[] = {
 	      NULL),
 	TYPED("listen-control-api", 0, FLAG_STRING, "path",
 	      "Listen at this socket, as with --host unix://PATH", NULL),
-	PRESET("root", 0, FLAG_STRING, "/var/lib/swarm",
+	PRESET("root", 0, FLAG_STRING, DAEMON_ROOT,
 	       "Directory for state, images, volumes and logs"),
-	PRESET("run", 0, FLAG_STRING, "/run/swarm",
+	PRESET("run", 0, FLAG_STRING, DAEMON_RUN,
 	       "Directory for sockets, bundles and namespaces"),
 	FLAG("host", 'H', FLAG_LIST,
 	     "Listen at unix://PATH instead of swarm.sock in --run, or also at "

@@ -9,6 +9,9 @@
 #include "core/protocol/registry.h"
 #include "core/protocol/request.h"
 
+#define DAEMON_ROOT "/var/lib/swarm" /* the defaults */
+#define DAEMON_RUN "/run/swarm"
+
 struct daemon_options {
 	const char *root;
 	const char *run;

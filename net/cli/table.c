@@ -80,7 +80,7 @@ const struct command unlisted_commands[] = {
 	X(service) X(service_create) X(rebalance) \
 	X(runs) X(service_update) X(usage) X(task) X(secret) X(network) \
 	X(network_create) X(routes) X(volume) X(volume_change) \
-	X(volume_backup) X(volume_clone) X(volume_list) X(risks) \
+	X(volume_backup) X(volume_clone) X(volume_list) X(risks) X(pool) \
 	TOPIC("See what is going on") \
 	X(ui) X(top) X(ps) X(logs) X(events) X(problems) X(notify) \
 	X(doctor) X(df) X(prune) X(system) \

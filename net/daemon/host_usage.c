@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "core/agent/agent.h"
 #include "core/agent/usage_history.h"
@@ -80,6 +81,19 @@ memory_used(void)
 	return all > left ? all - left : 0;
 }
 
+/* Stays 0 if the volumes are on the disk of ROOT. */
+static void
+measure_volumes(const char *root, struct disk_space *ret)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const char *dir = arena_printf(&a, "%s/volumes", root);
+	struct stat own, above;
+
+	if (stat(dir, &own) == 0 && stat(root, &above) == 0 &&
+	    own.st_dev != above.st_dev)
+		(void)host_disk_space(dir, ret);
+}
+
 /* The first time, it has the average since the host's start. */
 static void
 measure_load(struct host_usage *u)
@@ -97,6 +111,7 @@ measure_load(struct host_usage *u)
 		min_u64(1000,
 			(now.idle > last.idle ? now.idle - last.idle : 0) *
 				1000 / (now.all - last.all));
+	measure_volumes(u->d->options.root, &usage.volumes);
 	inbox_add(&u->d->inbox, EVENT_USAGE, .usage = &usage);
 }
 

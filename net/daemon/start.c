@@ -20,6 +20,7 @@
 #include "exec/os/fs.h"
 #include "exec/os/log.h"
 #include "exec/os/random.h"
+#include "exec/pool/pool.h"
 #include "exec/runner/api_socket.h"
 #include "exec/runner/runner.h"
 #include "net/daemon/cdi_watch.h"
@@ -298,6 +299,8 @@ open_store(struct daemon *d, struct stored *ret_stored, struct err *e)
 	int r = store_check_mounted(d->options.root, "/etc/fstab",
 				    "/proc/self/mounts", e);
 
+	if (r == 0)
+		r = pool_mount(d->options.root, e);
 	if (r == 0)
 		r = host_make_dir(d->options.root, 0711, e);
 	if (r == 0)

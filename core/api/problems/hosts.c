@@ -5,6 +5,7 @@
 #include "core/codec/strings.h"
 #include "core/manager/ca.h"
 #include "core/manager/node_grace.h"
+#include "core/model/disk_space.h"
 #include "core/model/naming.h"
 
 #define GOSSIP_LAG_NS (15 * NS_PER_S)
@@ -195,13 +196,32 @@ find_host_cloned(const struct search *s, const void *object,
 
 /* ---- disks -------------------------------------------------------------- */
 
+static bool
+find_volumes_disk(const struct search *s, const struct node_object *n,
+		  enum disk_level level, struct problem *ret)
+{
+	ret->cause = level == DISK_FULL
+			     ? "the pool or disk of its volumes is full, so "
+			       "its containers cannot write to them"
+			     : "the pool or disk of its volumes is nearly full";
+	ret->remedy = arena_printf(
+		s->a,
+		"on %s, \"swarm pool grow --size SIZE\" enlarges a pool; "
+		"\"swarm stack point ls\" and \"swarm volume ls\" show what "
+		"could go",
+		problem_host_name(s, n->head.id));
+	return disk_level_of_volumes(&n->status) == level;
+}
+
 /* The cause has no figure, so that it does not change with each heartbeat. */
 static bool
 find_disk(const struct search *s, const struct node_object *n,
 	  enum disk_level level, struct problem *ret)
 {
-	if (n->status.state != NODE_READY || n->status.disk != (int)level)
+	if (n->status.state != NODE_READY)
 		return false;
+	if (n->status.disk != (int)level)
+		return find_volumes_disk(s, n, level, ret);
 	ret->cause = level == DISK_FULL
 			     ? "its disk is full (bytes or inodes), so it gets "
 			       "no new tasks, and its containers cannot write"

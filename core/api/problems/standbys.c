@@ -189,8 +189,8 @@ find_often_frozen(const struct search *s, const void *object,
 			FROZEN_PERCENT, pause, every, node_name(n));
 		ret->remedy = arena_printf(
 			s->a,
-			"raise the label " LABEL_STANDBY_EVERY ", or keep the "
-			"volumes of %s on XFS or btrfs",
+			"raise the label " LABEL_STANDBY_EVERY ", or run "
+			"\"swarm pool create --size SIZE\" on %s",
 			node_name(g.cargo.from));
 		return true;
 	}

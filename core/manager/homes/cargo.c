@@ -9,6 +9,7 @@
 #include "core/manager/scheduler/group.h"
 #include "core/model/naming.h"
 #include "core/manager/upgrade.h"
+#include "core/model/disk_space.h"
 
 #define REASONS_MAX 3 /* nodes that a message names */
 
@@ -428,8 +429,8 @@ static bool
 seems_too_small(const struct homes_view *v, const struct cargo *c,
 		const struct node_object *n)
 {
-	const struct disk_space *d =
-		&sched_nodes_get(&v->m->nodes, n->head.id)->usage.disk;
+	const struct disk_space *d = disk_of_volumes(
+		&sched_nodes_get(&v->m->nodes, n->head.id)->usage);
 	uint64_t bytes = 0;
 
 	for (uint32_t i = 0; i < c->volumes.count; i++) {

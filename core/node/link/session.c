@@ -304,6 +304,7 @@ ask(struct node *n, struct session *s, const struct session_path *path)
 	topics_put_reports(n, &s->topics, &m);
 	b.usage = usage_of(n);
 	b.disk = s->disk_sent = space_level(n);
+	s->volumes_sent = n->host.usage.volumes_level;
 	if (s->has_set) {
 		b.assigned = s->sum.count;
 		b.checksum = s->sum.sum;
@@ -385,6 +386,7 @@ beat(struct node *n, struct session *s)
 	topics_put_reports(n, &s->topics, &m);
 	b.usage = usage_of(n);
 	b.disk = s->disk_sent = space_level(n);
+	s->volumes_sent = n->host.usage.volumes_level;
 	b.disk_used = n->host.disk_used;
 	n->host.disk_used = 0;
 	(void)rpc_call(n, NULL, &m, s->doubted ? DOUBT_MS : ANSWER_MS, heard,
@@ -397,13 +399,16 @@ beat(struct node *n, struct session *s)
 static void
 report_disk(struct node *n, struct session *s)
 {
-	if (s->disk_sent == space_level(n))
+	if (s->disk_sent == space_level(n) &&
+	    s->volumes_sent == n->host.usage.volumes_level)
 		return;
 	s->beat_ms = n->now.mono_ms;
 	if (!is_local(s) || n->dispatcher == NULL)
 		return;
 	s->disk_sent = space_level(n);
-	dispatcher_disk(n->dispatcher, n->node_id, s->disk_sent);
+	s->volumes_sent = n->host.usage.volumes_level;
+	dispatcher_disk(n->dispatcher, n->node_id, s->disk_sent,
+			s->volumes_sent);
 }
 
 /* ---- task statuses ------------------------------------------------------ */

@@ -65,7 +65,8 @@ take_measured(struct node *n, const char *node_id,
 {
 	if (usage != NULL && n->controllers != NULL)
 		controllers_usage(n->controllers, node_id, usage);
-	dispatcher_disk(n->dispatcher, node_id, (enum disk_level)disk);
+	dispatcher_disk(n->dispatcher, node_id, (enum disk_level)disk,
+			usage != NULL ? usage->volumes_level : 0);
 }
 
 void

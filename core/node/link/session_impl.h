@@ -69,6 +69,7 @@ struct session {
 	struct topic_peer topics;
 	uint64_t taken[FEATURES_MAX]; /* versions of the orders */
 	enum disk_level disk_sent;
+	int volumes_sent; /* enum volumes_level */
 	/* task statuses */
 	uint64_t batch_last, batch_floor, report_ms;
 	uint32_t statuses_open;

@@ -9,7 +9,7 @@
 
 #define RUNNING_MAX 8 /* rounds at once; half of them may be first ones */
 #define PROGRESS_MS 1000
-#define GAP_MS 1000 /* between two rounds, at least */
+#define GAP_MS 1000 /* between two rounds at least, or half their interval */
 /* The source may not have its order yet, or a task is starting. */
 #define AGAIN_MS 500
 #define AGAINS_MAX 20
@@ -344,7 +344,7 @@ succeeded(struct node *n, struct mirror *m, const struct volume_result *r)
 	m->is_ready = true;
 	m->due_ms = o->last ? UINT64_MAX
 			    : max_u64(m->began_ms + o->every_ms,
-				      n->now.mono_ms + GAP_MS);
+				      n->now.mono_ms + min_u64(GAP_MS, o->every_ms / 2));
 	/* An earlier order to drop the copy may still hit the new one. */
 	if (o->verb == VOLUME_STILL)
 		m->due_ms = n->now.mono_ms + RETRY_MS;

@@ -73,7 +73,7 @@ struct volume_result {
 #define VOLUME_PAUSE_BROKEN "a task started or stopped during the pause"
 #define VOLUME_PAUSE_TOO_SHORT                                                 \
 	"the changed files could not be read in a pause of %s%s: raise the "   \
-	"label " LABEL_MAX_PAUSE ", or keep large files on XFS or btrfs"
+	"label " LABEL_MAX_PAUSE ", or see \"swarm pool --help\""
 
 /* The tasks that write to some volumes. */
 struct volume_pause {

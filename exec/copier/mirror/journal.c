@@ -10,15 +10,16 @@
 #include <poll.h>
 #include <stdio.h>
 #include <sys/file.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 #include "core/base/str.h"
 #include "exec/copier/mirror/mirror_impl.h"
+#include "exec/copier/mirror/series.h"
 #include "exec/copier/subpath.h"
 #include "exec/os/confine.h"
 #include "exec/os/fs.h"
 #include "exec/os/spawn.h"
+#include "exec/os/subvolume.h"
 
 #define NEXT "next"
 #define LOCK "lock"
@@ -127,6 +128,13 @@ mirror_lock(int dir, struct err *e)
 
 /* ---- a round ------------------------------------------------------------- */
 
+static int
+make_data(int dir, struct err *e)
+{
+	errno = -subvolume_mkdir(dir, MIRROR_DATA, 0700);
+	return errno != 0 ? failed("create", MIRROR_DATA, e) : 0;
+}
+
 int
 mirror_prepare(const struct mirror_receiver *config, struct err *e)
 {
@@ -139,9 +147,10 @@ mirror_prepare(const struct mirror_receiver *config, struct err *e)
 
 		if (i > 0 && linkat(config->dirs[0], NEXT, dir, NEXT, 0) < 0)
 			return failed("create", NEXT, e);
+		if (fs_remove_at(dir, SERIES_HANDED, NULL) < 0)
+			return failed("remove", SERIES_HANDED, e);
 		if (faccessat(dir, MIRROR_DATA, F_OK, 0) < 0)
-			r = mirror_forget(dir, e)
-				    ?: fs_mkdir_at(dir, MIRROR_DATA, 0700, e);
+			r = mirror_forget(dir, e) ?: make_data(dir, e);
 	}
 	return r;
 }
@@ -155,13 +164,28 @@ journal_create(int dir, unsigned pass, struct err *e)
 	return fd < 0 ? failed("create", n.text, e) : fd;
 }
 
+/* The copy has no state meanwhile. */
+static int
+take_handed(int dir, struct err *e)
+{
+	if (faccessat(dir, SERIES_HANDED, F_OK, 0) < 0)
+		return errno == ENOENT ? 0 : failed("find", SERIES_HANDED, e);
+	errno = -fs_remove_at(dir, MIRROR_DATA, NULL);
+	if (errno != 0 || renameat(dir, SERIES_HANDED, dir, MIRROR_DATA) < 0)
+		return failed("replace", MIRROR_DATA, e);
+	return 0;
+}
+
 int
 journal_commit(const struct mirror_receiver *config, int64_t as_of,
 	       struct err *e)
 {
-	for (size_t i = 0; i < config->count; i++)
+	for (size_t i = 0; i < config->count; i++) {
+		if (config->in_place && take_handed(config->dirs[i], e) < 0)
+			return -EIO;
 		if (fsync(config->dirs[i]) < 0)
 			return failed("sync", NEXT, e);
+	}
 	return journal_write_note(config->dirs[0], NEXT,
 				  (struct mirror_state){ as_of, config->label },
 				  e);
@@ -229,8 +253,9 @@ journal_settle(int dir, struct err *e)
 
 /* The process before may have been killed before it synced, even its commit. */
 static int
-settle_confined(int dir, struct err *e)
+settle_confined(void *ctx, struct err *e)
 {
+	const int dir = *(const int *)ctx;
 	int r = syncfs(dir) < 0 ? failed("sync", NEXT, e)
 				: confine_close_dirs(dir, e);
 
@@ -242,24 +267,9 @@ settle_confined(int dir, struct err *e)
 int
 mirror_settle(int dir, struct err *e)
 {
-	struct err *said;
-	pid_t pid;
-	int r = 0;
-
 	if (!is_committed(dir))
 		return undo(dir, e);
-	said = mmap(NULL, sizeof(*said), PROT_READ | PROT_WRITE,
-		    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	if (said == MAP_FAILED)
-		return failed("apply", NEXT, e);
-	pid = fork();
-	if (pid == 0)
-		_exit(settle_confined(dir, said) < 0);
-	if (pid < 0)
-		r = failed("apply", NEXT, e);
-	else if (spawn_wait(pid) != 0)
-		r = err_set(e, -EIO, "cannot complete the last round: %.400s",
-			    str_or(said->msg, "its process was killed"));
-	(void)munmap(said, sizeof(*said));
-	return r;
+	return spawn_call(settle_confined, &dir, e) < 0
+		       ? err_wrap(e, -EIO, "cannot complete the last round")
+		       : 0;
 }

@@ -10,7 +10,8 @@
  *
  *   the directory of a copy     _data, state; next and journal.N in a round
  *                               checked, source-damage: see scrub.h
- *   the sender's directory      the catalog; it may be deleted at any time
+ *   the sender's directory      the catalog or snapshots; may be deleted any
+ * time
  *
  * Both sides should be confined: see exec/os/confine.h.
  */
@@ -23,10 +24,20 @@
 
 #define MIRROR_VOLUMES_MAX 64 /* of one round */
 
+/* The last two need subvolume_can_snapshot(). */
+enum mirror_way {
+	MIRROR_BY_CATALOG,
+	MIRROR_BY_SNAPSHOTS, /* see series.h */
+	/* The sender's directory is that of a copy that is changed in place,
+	 * and a snapshot becomes its _data. */
+	MIRROR_AS_SNAPSHOT,
+};
+
 /* All descriptors are borrowed. */
 struct mirror_sender {
 	size_t count;
 	int data[MIRROR_VOLUMES_MAX], catalogs[MIRROR_VOLUMES_MAX];
+	enum mirror_way ways[MIRROR_VOLUMES_MAX];
 	struct copier_stream stream;
 	bool is_local;	    /* compressing would be in vain */
 	uint64_t settle_ms; /* as in struct copier_sender */

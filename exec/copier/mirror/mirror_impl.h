@@ -59,6 +59,20 @@ int capture_read(struct capture *c);
 int capture_finish(struct capture *c, uint64_t *ret_changes);
 void capture_free(struct capture *c);
 
+/* ---- delta.c: one pass between two snapshots ------------------------------
+ */
+
+struct delta_config {
+	int earlier, later;
+	int scratch; /* a directory for files without names */
+	const struct piece_secret *secret;
+	struct wire *wire;
+	uint64_t settle_ms;
+};
+/* Sends the patch, without END. */
+int delta_send(const struct delta_config *config, uint64_t *ret_changes,
+	       struct err *e);
+
 /* ---- rehearse.c ---------------------------------------------------------- */
 
 /* Does the reading of a paused pass while the writers run, but stops after

@@ -5,12 +5,14 @@
 #include "core/base/mem.h"
 #include "exec/copier/mirror/mirror_impl.h"
 #include "exec/copier/mirror/scrub.h"
+#include "exec/copier/mirror/series.h"
 #include "exec/os/clock.h"
 
 struct sender {
 	const struct mirror_sender *config;
 	struct wire *wire;
 	struct catalog catalogs[MIRROR_VOLUMES_MAX];
+	struct series series[MIRROR_VOLUMES_MAX];
 	size_t opened;
 	bool is_first;	  /* a copy is still empty */
 	uint64_t pass_ms; /* that the last live pass took */
@@ -24,10 +26,41 @@ answer(struct sender *s, struct copier_record record)
 	return wire_flush(s->wire, s->e);
 }
 
-/* Returns as catalog_open(), but describes a failure. */
+static bool
+has_snapshots(const struct sender *s, size_t i)
+{
+	return s->config->ways[i] != MIRROR_BY_CATALOG;
+}
+
+/* Returns 1 if the content of the copy with that stamp is known or does not
+ * matter, 0 if it needs a survey, or -errno. Snapshots need a catalog only for
+ * that survey, and for its secret. */
+static int
+recall(struct sender *s, size_t i, uint64_t stamp)
+{
+	const struct mirror_sender *c = s->config;
+	const uint64_t of_snapshot = has_snapshots(s, i) ? stamp : 0;
+	const bool is_known = series_open(&s->series[i], c->data[i],
+					  c->catalogs[i], of_snapshot);
+	int r = catalog_open(&s->catalogs[i], c->catalogs[i],
+			     stamp - of_snapshot);
+
+	return r < 0 ? catalog_fail(r, s->e)
+		     : r > 0 || is_known || c->ways[i] == MIRROR_AS_SNAPSHOT;
+}
+
+static void
+forget(struct sender *s, size_t i)
+{
+	series_fini(&s->series[i]);
+	catalog_fini(&s->catalogs[i]);
+}
+
+/* Returns as recall(). */
 static int
 scrub(struct sender *s, size_t i, struct copier_record q)
 {
+	const struct scrub_slices slices = { q.from, q.len };
 	struct catalog *l = &s->catalogs[i];
 	int r;
 
@@ -35,35 +68,36 @@ scrub(struct sender *s, size_t i, struct copier_record q)
 		 &(struct copier_record){
 			 COPIER_STATE, .len = q.len,
 			 .payload = { l->secret.bytes, sizeof(l->secret) } });
-	r = scrub_send(s->config->data[i], l,
-		       (struct scrub_slices){ q.from, q.len }, s->wire, s->e)
-		    ?: wire_expect(s->wire, COPIER_STATE, &q, s->e);
+	r = has_snapshots(s, i)
+		    ? scrub_send_snapshot(s->series[i].sent.fd, l, slices,
+					  s->wire, s->e)
+		    : scrub_send(s->config->data[i], l, slices, s->wire, s->e);
+	if (r == 0)
+		r = wire_expect(s->wire, COPIER_STATE, &q, s->e);
 	if (r < 0 || q.stamp != 0)
 		return r ?: 1;
-	catalog_fini(l);
-	return catalog_fail(catalog_open(l, s->config->catalogs[i], 0), s->e);
+	forget(s, i);
+	return recall(s, i, 0);
 }
 
 static int
-open_catalog(struct sender *s)
+open_volume(struct sender *s)
 {
-	const int dir = s->config->catalogs[s->opened];
-	struct catalog *l = &s->catalogs[s->opened];
+	const size_t i = s->opened;
+	struct catalog *l = &s->catalogs[i];
 	struct copier_record state;
 	int r = wire_expect(s->wire, COPIER_STATE, &state, s->e);
 
 	if (r < 0)
 		return r;
-	if (flock(dir, LOCK_EX | LOCK_NB) < 0)
+	if (flock(s->config->catalogs[i], LOCK_EX | LOCK_NB) < 0)
 		return err_set(s->e, -EBUSY,
 			       "its last round has not ended yet");
 	s->opened++;
 	s->is_first |= state.stamp == 0;
-	r = catalog_open(l, dir, state.stamp);
-	if (r < 0)
-		return catalog_fail(r, s->e);
+	r = recall(s, i, state.stamp);
 	if (r > 0 && state.len > 0)
-		r = scrub(s, s->opened - 1, state);
+		r = scrub(s, i, state);
 	state = (struct copier_record){ .kind = COPIER_STATE };
 	if (r != 0)
 		return r < 0 ? r : answer(s, state);
@@ -71,14 +105,52 @@ open_catalog(struct sender *s)
 	return answer(s, state) ?: survey_receive(l, s->wire, s->e);
 }
 
+/* ---- passes -------------------------------------------------------------- */
+
 static struct capture *
 begin(struct sender *s, size_t i, enum mirror_pass pass, uint64_t until_ms)
 {
-	return capture_new(&(struct capture_config){ s->config->data[i],
-						     &s->catalogs[i], s->wire,
-						     pass, s->config->settle_ms,
-						     until_ms },
-			   s->e);
+	const int data = has_snapshots(s, i) ? s->series[i].taken.fd
+					     : s->config->data[i];
+
+	return capture_new(
+		&(struct capture_config){ data, &s->catalogs[i], s->wire, pass,
+					  s->config->settle_ms, until_ms },
+		s->e);
+}
+
+static int
+send_by_catalog(struct sender *s, size_t i, enum mirror_pass pass,
+		uint64_t *ret_changes)
+{
+	struct capture *c = begin(s, i, pass, UINT64_MAX);
+	const int r = capture_read(c) ?: capture_finish(c, ret_changes);
+
+	capture_free(c);
+	return r;
+}
+
+/* A snapshot before the pause writes the volume's changes to the disk. So it is
+ * also taken if nothing is sent. */
+static int
+send_snapshot(struct sender *s, size_t i, uint64_t *ret_changes)
+{
+	struct series *all = &s->series[i];
+	int r = 0;
+
+	if (s->config->ways[i] == MIRROR_AS_SNAPSHOT)
+		*ret_changes = 1;
+	else if (all->sent.fd < 0)
+		r = send_by_catalog(s, i, PASS_THOROUGH, ret_changes);
+	else
+		r = delta_send(&(struct delta_config){ all->sent.fd,
+						       all->taken.fd, all->dir,
+						       &s->catalogs[i].secret,
+						       s->wire,
+						       s->config->settle_ms },
+			       ret_changes, s->e);
+	series_advance(all);
+	return r;
 }
 
 static int
@@ -89,12 +161,13 @@ live_pass(struct sender *s, enum mirror_pass pass)
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < s->config->count; i++) {
-		struct capture *c = begin(s, i, pass, UINT64_MAX);
-
-		r = capture_read(c) ?: capture_finish(c, &end.len);
+		if (has_snapshots(s, i))
+			r = series_take(&s->series[i], false, s->e)
+				    ?: send_snapshot(s, i, &end.len);
+		else
+			r = send_by_catalog(s, i, pass, &end.len);
 		if (r == 0)
 			r = answer(s, end);
-		capture_free(c);
 	}
 	s->pass_ms = clock_mono_ms() - began_ms;
 	return r;
@@ -110,9 +183,22 @@ least_pause_ms(struct sender *s)
 	if (limit_ms == 0 || s->pass_ms <= limit_ms)
 		return 0;
 	for (size_t i = 0; i < s->config->count; i++)
-		rehearse_pause(s->config->data[i], &s->catalogs[i],
-			       began_ms + limit_ms);
+		if (!has_snapshots(s, i))
+			rehearse_pause(s->config->data[i], &s->catalogs[i],
+				       began_ms + limit_ms);
 	return clock_mono_ms() - began_ms;
+}
+
+/* *ret stays NULL for a volume with snapshots. */
+static int
+take_paused(struct sender *s, size_t i, uint64_t until_ms, struct capture **ret)
+{
+	if (has_snapshots(s, i))
+		return series_take(&s->series[i],
+				   s->config->ways[i] == MIRROR_AS_SNAPSHOT,
+				   s->e);
+	*ret = begin(s, i, PASS_PAUSED, until_ms);
+	return capture_read(*ret);
 }
 
 /* If the pause has ended too early, that is the cause of any other failure. */
@@ -121,7 +207,7 @@ paused_pass(struct sender *s)
 {
 	const struct mirror_sender *config = s->config;
 	struct copier_record end = { .kind = COPIER_END };
-	struct capture *all[MIRROR_VOLUMES_MAX];
+	struct capture *all[MIRROR_VOLUMES_MAX] = { 0 };
 	const uint64_t needs_ms = least_pause_ms(s);
 	uint64_t began_ms = clock_mono_ms(), until_ms, changes;
 	size_t count = 0;
@@ -129,17 +215,20 @@ paused_pass(struct sender *s)
 
 	if (r < 0)
 		return r;
-	for (; r == 0 && count < config->count; count++) {
-		all[count] = begin(s, count, PASS_PAUSED, until_ms);
-		r = capture_read(all[count]);
-	}
+	for (; r == 0 && count < config->count; count++)
+		r = take_paused(s, count, until_ms, &all[count]);
 	resumed = config->resume(config->ctx, s->e);
 	if (resumed != 0)
 		r = resumed;
 	end.len = clock_mono_ms() - began_ms;
 	for (size_t i = 0; i < count; i++) {
-		r = r ?: capture_finish(all[i], &changes) ?: answer(s, end);
-		capture_free(all[i]);
+		if (r == 0 && all[i] != NULL)
+			r = capture_finish(all[i], &changes);
+		else if (r == 0)
+			r = send_snapshot(s, i, &changes);
+		r = r ?: answer(s, end);
+		if (all[i] != NULL)
+			capture_free(all[i]);
 	}
 	return r;
 }
@@ -149,7 +238,10 @@ commit(struct sender *s, uint64_t stamp)
 {
 	/* A catalog that is lost only costs a survey. */
 	for (size_t i = 0; i < s->opened; i++)
-		(void)catalog_commit(&s->catalogs[i], stamp);
+		if (has_snapshots(s, i))
+			series_commit(&s->series[i], stamp);
+		else
+			(void)catalog_commit(&s->catalogs[i], stamp);
 	return answer(s, (struct copier_record){ .kind = COPIER_DONE });
 }
 
@@ -186,7 +278,7 @@ serve(struct sender *s)
 			   (struct copier_record){ COPIER_HELLO,
 						   .version = COPIER_VERSION });
 	while (r == 0 && s->opened < s->config->count)
-		r = open_catalog(s);
+		r = open_volume(s);
 	if (s->config->is_local)
 		wire_pack(s->wire, WIRE_PACK_NEVER);
 	else if (!s->is_first)
@@ -207,7 +299,7 @@ mirror_send(const struct mirror_sender *config, struct err *e)
 	if (r < 0)
 		wire_fail(s->wire, e->msg);
 	while (s->opened > 0)
-		catalog_fini(&s->catalogs[--s->opened]);
+		forget(s, --s->opened);
 	wire_free(s->wire);
 	mem_free(s);
 	return r;

@@ -3,16 +3,20 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/base/hash.h"
+#include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/protocol/volume/protection.h"
 #include "exec/copier/mirror/mirror_impl.h"
-#include "exec/copier/origin.h"
+#include "exec/copier/mirror/walk.h"
 #include "exec/os/clock.h"
 #include "exec/os/fs.h"
 
 #define STRIPE_PIECES 1024
+#define STRIPE_BYTES ((uint64_t)STRIPE_PIECES * PIECE_LEN_MAX)
 #define SECTOR_BYTES 512
 #define SLICE_NS (STANDBY_CHECK_NS / SCRUB_SLICES)
 
@@ -55,11 +59,49 @@ struct scrub {
 	struct catalog *catalog;
 	struct scrub_slices slices;
 	struct wire *wire;
-	struct origin origin;
+	struct walk walk; /* runs only for a snapshot */
 	struct err damage;
 	uint64_t damaged_slice;
 	struct piece stripe[STRIPE_PIECES];
 };
+
+static bool
+is_due(const struct scrub *s, uint64_t slice)
+{
+	return (slice - s->slices.first) % SCRUB_SLICES < s->slices.count;
+}
+
+static int
+send_stripe(struct scrub *s, const char *path, size_t count)
+{
+	return wire_send(s->wire,
+			 &(struct copier_record){
+				 COPIER_READ, bytes_of_string(path),
+				 .payload = { (const uint8_t *)s->stripe,
+					      count * sizeof(struct piece) } },
+			 s->walk.origin.e);
+}
+
+static void
+distrust(struct scrub *s, const char *path, uint64_t slice)
+{
+	s->damaged_slice = slice;
+	subpath_fail("trust", path, -EIO,
+		     "the disk no longer returns what was written", &s->damage);
+}
+
+static int
+send_end(struct scrub *s, int code)
+{
+	workdir_fini(&s->walk.origin.workdir);
+	return code
+		       ?: wire_send(s->wire,
+				    &(struct copier_record){
+					    COPIER_END,
+					    .from = s->damaged_slice,
+					    .reason = s->damage.msg },
+				    s->walk.origin.e);
+}
 
 /* The catalog says nothing about a file that was written since. This reads
  * through the page cache, which belongs to the tasks. */
@@ -67,7 +109,7 @@ static bool
 is_damaged(struct scrub *s, const char *path, uint64_t stamp,
 	   struct bytes pieces)
 {
-	own_fd int fd = stamp != 0 ? origin_open(&s->origin, path) : -1;
+	own_fd int fd = stamp != 0 ? origin_open(&s->walk.origin, path) : -1;
 
 	return fd >= 0 && origin_stamp(fd) == stamp &&
 	       !has_pieces(fd, &s->catalog->secret, pieces) &&
@@ -89,24 +131,16 @@ send_file(struct scrub *s, const char *path, struct catalog_row row,
 						      STRIPE_PIECES) *
 						      sizeof(struct piece) };
 
-		if ((slice - s->slices.first) % SCRUB_SLICES >= s->slices.count)
+		if (!is_due(s, slice))
 			continue;
 		r = backlog_read(&s->catalog->pieces,
 				 row.pieces_at + i * sizeof(struct piece),
 				 s->stripe, pieces.len);
 		if (r < 0)
 			return catalog_fail(r, e);
-		r = wire_send(s->wire,
-			      &(struct copier_record){ COPIER_READ,
-						       bytes_of_string(path),
-						       .payload = pieces },
-			      e);
-		if (!is_damaged(s, path, row.stamp, pieces))
-			continue;
-		s->damaged_slice = slice;
-		subpath_fail("trust", path, -EIO,
-			     "the disk no longer returns what was written",
-			     &s->damage);
+		r = send_stripe(s, path, pieces.len / sizeof(struct piece));
+		if (is_damaged(s, path, row.stamp, pieces))
+			distrust(s, path, slice);
 	}
 	return r;
 }
@@ -119,7 +153,7 @@ scrub_send(int data, struct catalog *l, struct scrub_slices slices,
 	owned(buf_fini) struct buf path = { 0 };
 	int r = 0;
 
-	origin_init(&s.origin, data, 0, e);
+	origin_init(&s.walk.origin, data, 0, e);
 	for (uint64_t at = 0; r == 0 && at < backlog_len(&l->names);) {
 		struct catalog_row row = { 0 };
 
@@ -128,15 +162,80 @@ scrub_send(int data, struct catalog *l, struct scrub_slices slices,
 		r = catalog_fail(r, e)
 			    ?: send_file(&s, buf_cstr(&path), row, e);
 	}
-	workdir_fini(&s.origin.workdir);
 	l->surveyed_ms = clock_mono_ms();
-	if (r < 0)
-		return r;
-	return wire_send(w,
-			 &(struct copier_record){ COPIER_END,
-						  .from = s.damaged_slice,
-						  .reason = s.damage.msg },
-			 e);
+	return send_end(&s, r);
+}
+
+/* ---- the sender with a snapshot ------------------------------------------ */
+
+/* Returns the number of pieces, or -errno. */
+static int
+hash_stripe(struct scrub *s, struct piece_reader *reader)
+{
+	struct piece_span span;
+	int count = 0;
+
+	while (reader->at < reader->to) {
+		const int r = piece_read(reader, &span);
+
+		if (r < 0)
+			return r;
+		while (span.p != NULL && span.len > 0 && count < STRIPE_PIECES)
+			s->stripe[count++] =
+				piece_take(&s->catalog->secret, &span);
+	}
+	return count;
+}
+
+static int
+send_stripes(struct scrub *s, const struct walk_entry *n, uint64_t first_slice)
+{
+	own_fd int fd = origin_open(&s->walk.origin, n->path);
+	owned(mem_freep) uint8_t *buffer = mem_resize(NULL, PIECE_SPAN_MAX);
+	struct piece_reader reader = { fd, .buffer = buffer };
+	int r = fd < 0 ? walk_fail(&s->walk, n->path, fd) : 0;
+
+	for (off_t at = 0; r == 0 && (at = lseek(fd, at, SEEK_DATA)) >= 0;
+	     at = (off_t)reader.to) {
+		const uint64_t stripe = (uint64_t)at / STRIPE_BYTES;
+		int count;
+
+		reader.at = (uint64_t)at;
+		reader.to = min_u64((stripe + 1) * STRIPE_BYTES, n->inode.size);
+		count = is_due(s, first_slice + stripe)
+				? hash_stripe(s, &reader)
+				: 0;
+		if (count < 0)
+			distrust(s, n->path, first_slice + stripe);
+		else if (count > 0)
+			r = send_stripe(s, n->path, (size_t)count);
+	}
+	piece_uncache(fd);
+	return r;
+}
+
+/* The slice cannot depend on the secret, which is new in each round. */
+static int
+on_entry(struct walk *w, const struct walk_entry *n)
+{
+	struct scrub *s = container_of(w, struct scrub, walk);
+	const uint64_t slice = hash_add(HASH_BEGIN, n->path, strlen(n->path));
+
+	if (!S_ISREG(n->inode.mode) ||
+	    (n->inode.size <= STRIPE_BYTES && !is_due(s, slice)))
+		return 1;
+	return send_stripes(s, n, slice) ?: 1;
+}
+
+int
+scrub_send_snapshot(int snapshot, struct catalog *l, struct scrub_slices slices,
+		    struct wire *w, struct err *e)
+{
+	struct scrub s = { l, slices, w,
+			   .walk = { .entry = on_entry, .is_strict = true } };
+
+	origin_init(&s.walk.origin, snapshot, 0, e);
+	return send_end(&s, walk_run(&s.walk, l->dir));
 }
 
 /* ---- the receiver -------------------------------------------------------- */

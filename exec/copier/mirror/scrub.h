@@ -20,6 +20,11 @@ struct scrub_slices {
 };
 int scrub_send(int data, struct catalog *l, struct scrub_slices slices,
 	       struct wire *w, struct err *e);
+/* The same for the snapshot that the copy equals. The checksums of btrfs show
+ * damage in the source; of l, only the secret and the directory are used. */
+int scrub_send_snapshot(int snapshot, struct catalog *l,
+			struct scrub_slices slices, struct wire *w,
+			struct err *e);
 
 /* ---- the receiver; dir is that of the copy ------------------------------- */
 

@@ -3,11 +3,18 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "exec/copier/mirror/mirror_impl.h"
 #include "exec/copier/mirror/walk.h"
 #include "exec/os/clock.h"
 #include "exec/os/fs.h"
+#include "exec/os/subvolume.h"
+
+#define FEW_NAMES 1000
+#define TICK_NS                                                                \
+	(10 * NS_PER_MS) /* a ctime is behind the clock by up to this          \
+			  */
 
 struct survey {
 	struct walk walk;
@@ -144,6 +151,7 @@ survey_receive(struct catalog *l, struct wire *w, struct err *e)
 struct search {
 	struct walk walk;
 	int64_t since_ns, until_ns;
+	uint64_t names;
 };
 
 static int64_t
@@ -165,11 +173,27 @@ is_touched(const struct search *s, int dir, const char *name)
 	return ns > s->since_ns && ns <= s->until_ns;
 }
 
+/* The sync waits for other volumes, too. So it is not worth it for few names.
+ */
+static bool
+is_untouched_subvolume(const struct search *s)
+{
+	const int data = s->walk.origin.workdir.root;
+	struct subvolume v;
+
+	return subvolume_is(data) && syncfs(data) == 0 &&
+	       subvolume_read(data, &v) == 0 &&
+	       v.changed_ns <= s->since_ns + TICK_NS;
+}
+
 static int
 check_entry(struct walk *w, const struct walk_entry *n)
 {
-	return is_touched(container_of(w, struct search, walk),
-			  w->origin.workdir.fd, subpath_name(n->path))
+	struct search *s = container_of(w, struct search, walk);
+
+	if (++s->names == FEW_NAMES && is_untouched_subvolume(s))
+		return -ECANCELED;
+	return is_touched(s, w->origin.workdir.fd, subpath_name(n->path))
 		       ? -ESTALE
 		       : 1;
 }
@@ -182,12 +206,12 @@ survey_is_due(int dir)
 		subpath_open_name(dir, MIRROR_DATA, O_RDONLY | O_DIRECTORY);
 	struct search s = { { .entry = check_entry, .is_strict = true },
 			    changed_ns(dir, MIRROR_STATE),
-			    clock_wall_ns() };
+			    .until_ns = clock_wall_ns() };
 	struct err ignored; /* the survey will fail, too */
-	bool due;
+	int r;
 
 	origin_init(&s.walk.origin, data, 0, &ignored);
-	due = is_touched(&s, dir, MIRROR_DATA) || walk_run(&s.walk, dir) < 0;
+	r = is_touched(&s, dir, MIRROR_DATA) ? -ESTALE : walk_run(&s.walk, dir);
 	workdir_fini(&s.walk.origin.workdir);
-	return due;
+	return r < 0 && r != -ECANCELED;
 }

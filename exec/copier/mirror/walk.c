@@ -58,9 +58,7 @@ visit(struct walk *w, const char *name, const char *path)
 			       ? visit_linked(w, n)
 			       : w->entry(w, &n);
 	r = w->entry(w, &n);
-	return r <= 0 ? r
-		      : catalog_fail(backlog_put_text(&w->dirs, path),
-				     w->origin.e);
+	return r <= 0 ? r : walk_add(w, path);
 }
 
 static int
@@ -90,25 +88,51 @@ list(struct walk *w, const char *dir)
 }
 
 int
-walk_run(struct walk *w, int scratch)
+walk_open(struct walk *w, int scratch)
 {
 	int *const fds[] = { &w->dirs.fd, &w->firsts.fd, &w->inodes.fd };
+	const size_t needed = w->secret != NULL ? ARRAY_LEN(fds) : 1;
+	int r = 0;
+
+	w->firsts.fd = w->inodes.fd = -1;
+	w->listed_until = 0;
+	for (size_t i = 0; r >= 0 && i < needed; i++)
+		r = *fds[i] = backlog_scratch(scratch);
+	return catalog_fail(r, w->origin.e);
+}
+
+int
+walk_add(struct walk *w, const char *dir)
+{
+	return catalog_fail(backlog_put_text(&w->dirs, dir), w->origin.e);
+}
+
+int
+walk_drain(struct walk *w)
+{
 	owned(buf_fini) struct buf dir = { 0 };
 	int r = 0;
 
-	for (size_t i = 0; i < ARRAY_LEN(fds); i++) {
-		*fds[i] = r < 0 ? r : backlog_scratch(scratch);
-		r = catalog_fail(*fds[i], w->origin.e);
+	while (r == 0 && w->listed_until < backlog_len(&w->dirs)) {
+		r = backlog_get_text(&w->dirs, &w->listed_until, &dir);
+		r = catalog_fail(r, w->origin.e) ?: list(w, buf_cstr(&dir));
 	}
-	if (r == 0)
-		r = list(w, "");
-	for (uint64_t at = 0; r == 0 && at < backlog_len(&w->dirs);) {
-		r = backlog_get_text(&w->dirs, &at, &dir);
-		r = r < 0 ? catalog_fail(r, w->origin.e)
-			  : list(w, buf_cstr(&dir));
-	}
+	return r;
+}
+
+void
+walk_close(struct walk *w)
+{
 	backlog_fini(&w->dirs);
 	backlog_fini(&w->firsts);
 	disk_map_close(&w->inodes);
+}
+
+int
+walk_run(struct walk *w, int scratch)
+{
+	const int r = walk_open(w, scratch) ?: walk_add(w, "") ?: walk_drain(w);
+
+	walk_close(w);
 	return r;
 }

@@ -26,10 +26,17 @@ struct walk {
 
 	struct backlog dirs, firsts;
 	struct disk_map inodes;
+	uint64_t listed_until; /* in dirs */
 };
 
 /* scratch is a directory for files without names. */
 int walk_run(struct walk *w, int scratch);
+/* The steps of that, for a walk below some directories only. */
+int walk_open(struct walk *w, int scratch);
+int walk_add(struct walk *w, const char *dir);
+int walk_drain(struct walk *w);
+void walk_close(struct walk *w); /* also after walk_open() has failed */
+
 /* Returns 0 if code means that path has vanished, and that is allowed. */
 int walk_fail(const struct walk *w, const char *path, int code);
 

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -15,27 +16,25 @@
 #include "core/base/str.h"
 #include "exec/os/fs.h"
 #include "exec/os/spawn.h"
+#include "net/cli/daemon_flags.h"
 
 #define START_WAIT_MS 10000
-#define DEFAULT_RUN "/run/swarm"
-#define DEFAULT_HOST "unix://" DEFAULT_RUN "/swarm.sock"
-#define DAEMON_LOG DEFAULT_RUN "/daemon.log"
+#define DEFAULT_HOST "unix://" DAEMON_RUN "/swarm.sock"
+#define DAEMON_LOG DAEMON_RUN "/daemon.log"
 
+/* ret gets the process that listens. */
 static bool
-answers(const char *path)
+answers(const char *path, struct ucred *ret)
 {
 	struct sockaddr_un sun = { .sun_family = AF_UNIX };
-	bool yes;
-	int fd;
+	own_fd int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	socklen_t len = sizeof(*ret);
 
-	if (strlen(path) >= sizeof(sun.sun_path))
+	if (fd < 0 || strlen(path) >= sizeof(sun.sun_path))
 		return false;
 	memcpy(sun.sun_path, path, strlen(path));
-	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	yes = fd >= 0 && connect(fd, (struct sockaddr *)&sun, sizeof(sun)) == 0;
-	if (fd >= 0)
-		close(fd);
-	return yes;
+	return connect(fd, (struct sockaddr *)&sun, sizeof(sun)) == 0 &&
+	       getsockopt(fd, SOL_SOCKET, SO_PEERCRED, ret, &len) == 0;
 }
 
 /* Returns the last line of the daemon's log, to explain why it did not
@@ -145,7 +144,7 @@ wait_for_daemon(pid_t pid, const char *path, struct err *e)
 	int status;
 
 	for (int ms = 0; ms < START_WAIT_MS; ms += 5) {
-		if (answers(path))
+		if (answers(path, &(struct ucred){ 0 }))
 			return 0;
 		if (pid > 0 && waitpid(pid, &status, WNOHANG) == pid) {
 			last_line(why, sizeof(why));
@@ -158,6 +157,25 @@ wait_for_daemon(pid_t pid, const char *path, struct err *e)
 		       "its log, %s, /var/log/swarm.log or \"journalctl -u "
 		       "swarm\"",
 		       path, DAEMON_LOG);
+}
+
+bool
+start_is_managed(const char *host)
+{
+	owned(buf_fini) struct buf line = { 0 };
+	struct ucred daemon;
+	struct err ignored;
+	unsigned words = 0;
+	char path[32];
+
+	if (!str_eq(host, DEFAULT_HOST) ||
+	    !answers(host + strlen("unix://"), &daemon))
+		return false;
+	snprintf(path, sizeof(path), "/proc/%d/cmdline", (int)daemon.pid);
+	(void)fs_read(path, FS_FILE_MAX, &line, &ignored);
+	for (size_t i = 0; i < line.len; i++)
+		words += line.p[i] == '\0';
+	return find_init_system() != NULL || words == 2;
 }
 
 int
@@ -181,8 +199,8 @@ start_daemon(const char *host, struct err *e)
 
 		return r < 0 ? r : wait_for_daemon(-1, path, e);
 	}
-	if (mkdir(DEFAULT_RUN, 0711) < 0 && errno != EEXIST)
-		return err_set(e, -errno, "make %s: %s", DEFAULT_RUN,
+	if (mkdir(DAEMON_RUN, 0711) < 0 && errno != EEXIST)
+		return err_set(e, -errno, "make %s: %s", DAEMON_RUN,
 			       strerror(errno));
 	pid = start_alone(e);
 	return pid < 0 ? pid : wait_for_daemon(pid, path, e);

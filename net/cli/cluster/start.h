@@ -11,5 +11,7 @@
  * does not.
  */
 int start_daemon(const char *host, struct err *e);
+/* Returns whether that would start the daemon that runs now, with its flags. */
+bool start_is_managed(const char *host);
 
 #endif

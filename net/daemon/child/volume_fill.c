@@ -10,12 +10,9 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -23,11 +20,10 @@
 #include "exec/copier/copier.h"
 #include "exec/mount/folders.h"
 #include "exec/mount/volumes_copies.h"
-#include "exec/os/confine.h"
 #include "exec/os/fs.h"
 #include "exec/os/message.h"
+#include "exec/os/subvolume.h"
 #include "net/daemon/child/volume_link.h"
-#include "net/tls/stream.h"
 
 struct filling {
 	const char *dir; /* ROOT/volumes */
@@ -47,28 +43,17 @@ cannot(struct err *e, const char *what, const char *path)
 
 /* ---- the copy ------------------------------------------------------------ */
 
-static ssize_t
-read_some(void *ctx, void *p, size_t cap)
-{
-	return stream_read(ctx, p, cap);
-}
-
-static int
-write_all(void *ctx, const void *p, size_t len)
-{
-	return stream_write(ctx, p, len);
-}
-
+/* The job ends with the daemon. */
 static void
 on_progress(void *ctx, const struct copier_progress *p)
 {
 	const struct filling *f = ctx;
-
-	(void)message_send(
-		MESSAGE_FD, &volume_result_type,
-		&(struct volume_result){ RESULT_PROGRESS, f->job->id,
+	const struct volume_result r = { RESULT_PROGRESS, f->job->id,
 					 .done_bytes = p->bytes_done,
-					 .total_bytes = p->bytes_total });
+					 .total_bytes = p->bytes_total };
+
+	if (message_send(MESSAGE_FD, &volume_result_type, &r) < 0)
+		_exit(1);
 }
 
 static int
@@ -94,59 +79,40 @@ open_snapshot(const struct filling *f, struct err *e)
 	return fd >= 0 ? fd : cannot(e, "open", path);
 }
 
-/* The sender ends when this process does. The receiver reports what fails. */
-static _Noreturn void
-send_snapshot(int data, struct stream *s)
-{
-	struct err e;
-
-	(void)prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
-	_exit(confine_close_dirs(data, &e) < 0 ||
-	      confine_volume_sender(data, &e) < 0 ||
-	      copier_send(
-		      &(struct copier_sender){
-			      data, .stream = { read_some, write_all, s } },
-		      &e) < 0);
-}
-
 static int
-copy_into(struct filling *f, int to, struct err *e)
+copy_into(struct filling *f, int data, int to, struct err *e)
 {
-	struct stream s = { -1, MESSAGE_FD, -1, NULL };
-	const struct copier_receiver config = { to,
-						{ read_some, write_all, &s },
-						.final = true,
-						.progress = on_progress,
-						.ctx = f };
-	const int data = open_snapshot(f, e);
-	struct copier_result result;
-	int ends[2];
-	pid_t pid;
-
 	if (data < 0)
 		return data;
-	pid = socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0
-		      ? -1
-		      : fork();
-	if (pid < 0)
-		return cannot(e, "start", "a process");
-	s.fd = ends[pid == 0];
-	(void)close(ends[pid != 0]);
-	if (pid == 0)
-		send_snapshot(data, &s);
-	(void)close(data);
-	return confine_volume_receiver(to, e)
-		       ?: copier_receive(&config, &result, e);
+	return copier_copy_here(
+		data,
+		(struct copier_receiver){ to, .final = true,
+					  .progress = on_progress, .ctx = f },
+		e);
+}
+
+/* Returns false if the files have to be copied. */
+static bool
+clone_into(int data, int to)
+{
+	return subvolume_can_snapshot(data, to) &&
+	       fs_remove_at(to, "_data", NULL) == 0 &&
+	       subvolume_snapshot(data, to, "_data", false) == 0;
 }
 
 static int
 fill_volume(struct filling *f, struct err *e)
 {
 	const int to = copies_open_filled(f->dir, f->o, e);
+	int data;
 
 	if (to < 0 || faccessat(to, COPY_COMPLETE, F_OK, 0) == 0)
 		return to < 0 ? to : 0;
-	return (f->o->last ? 0 : copy_into(f, to, e)) ?: copies_complete(to, e);
+	if (f->o->last)
+		return copies_complete(to, e);
+	data = open_snapshot(f, e);
+	return (clone_into(data, to) ? 0 : copy_into(f, data, to, e))
+		       ?: copies_complete(to, e);
 }
 
 /* ---- folders ------------------------------------------------------------- */
@@ -216,7 +182,7 @@ fill_folder(struct filling *f, struct err *e)
 	to = open(f->beside, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 	if (to < 0)
 		return cannot(e, "open", f->beside);
-	if (copy_into(f, to, e) < 0 ||
+	if (copy_into(f, open_snapshot(f, e), to, e) < 0 ||
 	    fs_write_synced_at(to, mark, "", 0, e) < 0)
 		return -EIO;
 	return fsync(to) < 0 ? cannot(e, "sync", f->beside) : 0;

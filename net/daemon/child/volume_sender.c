@@ -24,6 +24,7 @@
 #include "net/daemon/child/child.h"
 #include "net/daemon/child/volume_link.h"
 #include "exec/copier/copier.h"
+#include "exec/os/subvolume.h"
 #include "net/tls/stream.h"
 
 #define ASK_MS 10000
@@ -153,6 +154,24 @@ open_offer(struct round *w, const struct volume_order *o, bool last,
 	return open_dir(arena_printf(&a, "%s/_data", path), &w->e);
 }
 
+/* path is that of the live copy, or of the copy on this host that is made. */
+static int
+open_catalog(struct round *w, size_t i, const char *path, const char *peer)
+{
+	own_fd int copy = open_dir(path, &w->e);
+
+	if (copy >= 0 && subvolume_can_snapshot(w->config.data[i], copy))
+		w->config.ways[i] = w->config.is_local ? MIRROR_AS_SNAPSHOT
+						       : MIRROR_BY_SNAPSHOTS;
+	if (copy < 0 || w->config.ways[i] == MIRROR_AS_SNAPSHOT)
+		return fs_take(&copy);
+	path = arena_printf(&w->pausing.arena, "%s/" COPY_CATALOG "%s", path,
+			    peer);
+	return fs_mkdir_at(AT_FDCWD, path, 0700, &w->e) < 0
+		       ? -EIO
+		       : open_dir(path, &w->e);
+}
+
 /* The catalog is in the directory of a copy. NULL: it needs none. */
 static int
 add_volume(struct round *w, const struct volume_order *o, bool last,
@@ -160,7 +179,6 @@ add_volume(struct round *w, const struct volume_order *o, bool last,
 {
 	const size_t i = w->config.count++;
 	struct arena *a = &w->pausing.arena;
-	const char *path;
 
 	array_push(&w->pausing.names.facts, a)->name = o->name;
 	w->config.limit_ms = max_u64(w->config.limit_ms, o->pause_ms);
@@ -170,11 +188,8 @@ add_volume(struct round *w, const struct volume_order *o, bool last,
 			: open_offer(w, o, last, &w->descriptions[i]);
 	if (w->config.data[i] < 0 || copy == NULL)
 		return w->config.data[i];
-	path = arena_printf(a, "%s/" COPY_CATALOG "%s",
-			    copies_path(w->dir, copy, a), o->peer);
-	if (fs_mkdir_at(AT_FDCWD, path, 0700, &w->e) < 0)
-		return -EIO;
-	w->config.catalogs[i] = open_dir(path, &w->e);
+	w->config.catalogs[i] =
+		open_catalog(w, i, copies_path(w->dir, copy, a), o->peer);
 	return w->config.catalogs[i];
 }
 

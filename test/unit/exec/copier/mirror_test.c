@@ -10,6 +10,7 @@
 #include "exec/copier/mirror/scrub.h"
 #include "exec/copier/piece.h"
 #include "exec/os/spawn.h"
+#include "exec/os/subvolume.h"
 #include "test/unit/exec/copier/random_change.h"
 
 #define SOURCE2 "a/two"
@@ -66,7 +67,7 @@ dir_of(const char *path)
 static int
 send_both(struct round *r, struct side *s)
 {
-	const struct mirror_sender config = {
+	struct mirror_sender config = {
 		.count = 2,
 		.data = { dir_of(SOURCE), dir_of(SOURCE2) },
 		.catalogs = { dir_of("a/catalog"), dir_of("a/catalog2") },
@@ -78,6 +79,9 @@ send_both(struct round *r, struct side *s)
 		.ctx = s,
 	};
 
+	for (size_t i = 0; i < config.count; i++)
+		if (subvolume_can_snapshot(config.data[i], config.catalogs[i]))
+			config.ways[i] = MIRROR_BY_SNAPSHOTS;
 	if (!r->unconfined)
 		EQ(confine_mirror_sender(config.data, config.catalogs, 2,
 					 &s->e),
@@ -198,7 +202,7 @@ step(bool is_long)
 	if (pick(2))
 		settle();
 	if (pick(12) == 0)
-		(void)unlink("a/catalog/head");
+		(void)fs_remove_at(AT_FDCWD, "a/catalog", NULL);
 	checking = pick(2) ? CHECK_ALL : CHECK_DUE;
 	at_pause = pick(2) ? change_some : NULL;
 	if (pick(6) == 0) {
@@ -514,4 +518,116 @@ T(a_file_is_prefetched_without_its_holes)
 	EQ(preadv2(fd, &v, 1, (off_t)(far + MIB - PIECE_SPAN_MAX / 2),
 		   RWF_NOWAIT),
 	   1);
+}
+
+/* ---- snapshots ----------------------------------------------------------- */
+
+/* The second volume stays a directory, so each round has both ways. */
+static void
+two_hosts_with_snapshots(void)
+{
+	two_hosts_on("btrfs", "btrfs");
+	EQ(rmdir(SOURCE), 0);
+	EQ(subvolume_mkdir(AT_FDCWD, SOURCE, 0755), 0);
+	EQ(chown(SOURCE, 999, 999), 0);
+}
+
+static void
+has_one_snapshot(void)
+{
+	sh("test $(ls a/catalog | grep -c .) = 1 && test -d a/catalog/snap*");
+}
+
+T(each_round_of_a_random_history_with_snapshots_is_exact)
+{
+	two_hosts_with_snapshots();
+	history();
+	exact_mirror();
+	has_one_snapshot();
+}
+
+T(a_snapshot_arrives_as_it_was_in_the_pause)
+{
+	two_hosts_with_snapshots();
+	clone_round();
+}
+
+T(with_snapshots_only_the_changes_are_read)
+{
+	struct round r;
+
+	two_hosts_with_snapshots();
+	write_at(SOURCE "/big", 0, 32 * MIB, 1);
+	sh("cd " SOURCE " && ln big twin && seq 1100 | xargs touch");
+	exact_mirror();
+	write_at(SOURCE "/big", 9 * MIB, 1, 2);
+	r = exact_mirror();
+	EQ(r.result.bytes_differed, 4 * KIB);
+	OK(r.progress.listed);
+	OK(r.sender.disk_read_bytes < MIB);
+	sh("cd " SOURCE " && mkdir more && ln big more/twin");
+	EQ(exact_mirror().result.bytes_differed, 0);
+	settle();
+	exact_mirror();
+	OK(!exact_mirror().progress.listed);
+	has_one_snapshot();
+	settle();
+	sh("echo >>" COPY "/$(ls -U " COPY " | grep '[0-9]' | tail -n 1)");
+	exact_mirror();
+}
+
+/* A send stream has no path beyond PATH_MAX. */
+T(snapshots_are_compared_if_btrfs_cannot_list_the_changes)
+{
+	static const char descend[] =
+		"cd " SOURCE "; n=$(printf %0200d 1); for i in $(seq 22); do "
+		"mkdir -p $n; cd -P $n; done";
+
+	two_hosts_with_snapshots();
+	sh("bash -ec '%s; echo 1 >deep; echo 1 >gone'", descend);
+	exact_mirror();
+	sh("bash -ec '%s; echo 2 >deep; rm gone'", descend);
+	exact_mirror();
+}
+
+T(a_subvolume_with_another_in_it_is_copied_whole_and_can_be_removed)
+{
+	two_hosts_with_snapshots();
+	exact_mirror();
+	sh("mkdir -p " SOURCE "/x/y/z");
+	EQ(subvolume_mkdir(AT_FDCWD, SOURCE "/x/y/z/inner", 0755), 0);
+	write_at(SOURCE "/x/y/z/inner/f", 0, 10, 1);
+	exact_mirror();
+	sh("! ls a/catalog | grep snapshot && mkdir a/all && mv " SOURCE
+	   " a/all");
+	EQ(fs_remove_at(AT_FDCWD, "a/all", NULL), 0);
+	sh("test ! -e a/all");
+}
+
+static void
+rot_text(const char *host)
+{
+	sh("umount %s; printf rot | dd of=%s.disk bs=1 conv=notrunc "
+	   "status=none "
+	   "seek=$(grep -abom1 precious %s.disk | head -n 1 | cut -d: -f1); "
+	   "mount -o loop,noatime %s.disk %s",
+	   host, host, host, host, host);
+}
+
+T(with_snapshots_a_rotten_block_is_found_on_either_side)
+{
+	two_hosts_with_snapshots();
+	sh("(echo precious; seq 9999) | tee good >" SOURCE "/f");
+	exact_mirror();
+	has_rotted = true;
+	checking = CHECK_ALL;
+	rot_text("b");
+	OK(exact_mirror().result.bytes_differed > 0);
+	rot_text("a");
+	EQ(try_mirror((struct round){ 0 }).receiver.code, 0);
+	sh("grep -q 'trust \"f\"' b/source-damage && cmp good " COPY "/f");
+	sh("rm " SOURCE "/f && cp good " SOURCE "/f");
+	exact_mirror();
+	exact_mirror();
+	sh("test ! -e b/source-damage");
 }

@@ -1,0 +1,40 @@
+/*
+ * series.h - the sender's snapshots of a volume that is a subvolume. They take
+ * the place of the catalog: the copy equals the one that is called
+ * snapshot.STAMP. Each pass takes a new one, and sends what differs. So a pause
+ * lasts only as long as a snapshot takes.
+ */
+#ifndef EXEC_COPIER_MIRROR_SERIES_H
+#define EXEC_COPIER_MIRROR_SERIES_H
+
+#include "core/base/err.h"
+
+#define SERIES_PREFIX "snapshot."
+/* In the directory of a copy on this host: it is to become the _data. */
+#define SERIES_HANDED SERIES_PREFIX "handed"
+
+struct series_member {
+	int fd; /* -1: none */
+	char name[32];
+	bool is_committed;
+};
+
+struct series {
+	int live, dir;		   /* borrowed */
+	struct series_member sent; /* the copy has it, after this round */
+	struct series_member taken;
+	unsigned count;
+};
+
+/* Removes all snapshots in dir but that of the stamp, and returns whether it is
+ * there. Stamp 0 keeps none. */
+bool series_open(struct series *s, int live, int dir, uint64_t stamp);
+/* One that is handed over can be written to. */
+int series_take(struct series *s, bool is_handed, struct err *e);
+/* The snapshot that was taken becomes the one that was sent. */
+void series_advance(struct series *s);
+void series_commit(struct series *s, uint64_t stamp);
+/* Removes the snapshots that are neither committed nor handed over. */
+void series_fini(struct series *s);
+
+#endif
