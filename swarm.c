@@ -290,6 +290,7 @@ static const struct {
 	{ "upkeep-job", upkeep_job_main },
 	{ "volume-job", child_volume_job },
 	{ "volume-sender", child_volume_sender },
+	{ "volume-watcher", child_volume_watcher },
 };
 
 /*

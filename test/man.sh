@@ -75,7 +75,8 @@ place() { # PATH -> PAGE SECTION
 	task_* | cluster_*) echo "swarm-swarmkit $1" ;;
 	config_*) echo "swarm-secret ${1#*_}" ;;
 	service_* | node_* | image_* | network_* | registry_* | secret_* | stack_* | \
-		volume_* | notify_* | cert_* | system-image_* | route_* | address_* | upgrade_* | context_* | backup_*)
+		volume_* | notify_* | cert_* | system-image_* | route_* | address_* | upgrade_* | context_* | \
+		backup_* | pool_*)
 		echo "swarm-${1%%_*} ${1#*_}"
 		;;
 	*) echo "swarm $1" ;;
@@ -124,7 +125,7 @@ told() { # PATH KIND
 		return
 		;;
 	service_* | node_* | image_* | network_* | registry_* | secret_* | config_* | \
-		task_* | cluster_* | \
+		task_* | cluster_* | pool_* | \
 		stack_* | volume_* | notify_* | cert_* | system-image_* | route_* | address_* | upgrade_* | context_* | backup_* | login-* | logout-*)
 		pattern="^\\.Ss .*\\<$(echo "$4" | tr _ ' ')\\>"
 		;;

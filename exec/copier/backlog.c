@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "core/base/mem.h"
@@ -123,7 +124,7 @@ backlog_get_text(struct backlog *b, uint64_t *at, struct buf *ret)
 	uint32_t len;
 	int r = backlog_read(b, *at, &len, sizeof(len));
 
-	if (r < 0 || len > COPIER_PATH_MAX)
+	if (r < 0 || len > COPIER_PATH_MAX + 1)
 		return r < 0 ? r : -EIO;
 	buf_clear(ret);
 	r = backlog_read(b, *at + sizeof(len), buf_room(ret, len), len);
@@ -138,6 +139,19 @@ backlog_scratch(int dir)
 	int fd = openat(dir, ".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
 
 	return fd < 0 ? -errno : fd;
+}
+
+int
+backlog_store(int dir, const char *name, int fd)
+{
+	struct stat st;
+
+	if (fsync(fd) < 0 || fstat(fd, &st) < 0)
+		return -errno;
+	if (st.st_nlink > 0)
+		return 0;
+	(void)unlinkat(dir, name, 0); /* linkat() fails if it stays */
+	return linkat(fd, "", dir, name, AT_EMPTY_PATH) < 0 ? -errno : 0;
 }
 
 int

@@ -15,6 +15,8 @@ struct backlog {
 
 /* Returns a descriptor of a new file in dir that has no name. */
 int backlog_scratch(int dir);
+/* Syncs such a file, and gives it a name unless it has one. */
+int backlog_store(int dir, const char *name, int fd);
 void backlog_fini(struct backlog *b);
 uint64_t backlog_len(const struct backlog *b);
 

@@ -17,6 +17,7 @@
 #include "core/protocol/volume/protection.h"
 #include "core/protocol/volume/tracking.h"
 #include "exec/copier/mirror/mirror.h"
+#include "exec/copier/mirror/watch.h"
 #include "exec/host/host.h"
 #include "exec/mount/folders.h"
 #include "exec/mount/lineage_file.h"
@@ -25,7 +26,6 @@
 #include "exec/mount/volumes_remove.h"
 #include "exec/os/clock.h"
 #include "exec/os/fs.h"
-#include "exec/os/subvolume.h"
 
 #define CATALOG_KEPT_S (STANDBY_CHECK_NS / NS_PER_S)
 #define CATALOG_TIGHT_S 600 /* while the disk is nearly full */
@@ -82,7 +82,8 @@ remove_past(struct change *c, struct err *e)
 {
 	static const char *const all[] = { COPY_COMPLETE, COPY_SEAL,
 					   COPY_GUARD,	  COPY_CATALOG,
-					   COPY_MOUNTED,  COPY_FILLED };
+					   COPY_MOUNTED,  COPY_FILLED,
+					   WATCH_SOCKET };
 	int r = mirror_forget(c->fd, e);
 
 	for (size_t i = 0; r == 0 && i < ARRAY_LEN(all); i++)
@@ -387,8 +388,8 @@ note_data(const char *path, const struct volume_fact *f, struct arena *a)
 			(void)fsync(fd);
 }
 
-/* A catalog may have a snapshot, which keeps old data for a standby that is
- * away or gone. Without it, the next round compares all files. */
+/* A catalog may have a snapshot or clones, which keep old data for a standby
+ * that is away or gone. Without it, the next round compares all files. */
 static void
 drop_old_catalogs(const char *path)
 {
@@ -406,7 +407,7 @@ drop_old_catalogs(const char *path)
 		fd = openat(dirfd(dir), d->d_name,
 			    O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 		is_short = host_disk_space(path, &disk) && disk_is_short(&disk);
-		if (subvolume_is_possible(fd) && fstat(fd, &st) == 0 &&
+		if (fd >= 0 && fstat(fd, &st) == 0 &&
 		    clock_wall_ns() / NS_PER_S - st.st_mtime >
 			    (is_short ? CATALOG_TIGHT_S : CATALOG_KEPT_S) &&
 		    flock(fd, LOCK_EX | LOCK_NB) == 0)

@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <linux/audit.h>
 #include <linux/btrfs.h>
+#include <linux/fiemap.h>
 #include <linux/filter.h>
 #include <linux/fs.h>
 #include <linux/seccomp.h>
@@ -102,7 +103,8 @@ static const uint16_t refused[] = {
 
 /* Each acts on a file that the process has open, or in such a directory. */
 static const uint32_t copiers_ioctls[] = {
-	FICLONE,
+	FICLONERANGE,
+	FS_IOC_FIEMAP,
 	BTRFS_IOC_GET_SUBVOL_INFO,
 	BTRFS_IOC_SEND,
 	BTRFS_IOC_SNAP_CREATE_V2,

@@ -1,7 +1,9 @@
 /* pool.c - creates, grows and removes the pool; see pool.h. */
 #include <errno.h>
 #include <fcntl.h>
+#include <ftw.h>
 #include <linux/btrfs.h>
+#include <linux/fs.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -20,6 +22,8 @@
 #include "exec/pool/pool_impl.h"
 
 #define GONE POOL_FILE ".gone" /* its file, when the volumes have left it */
+#define PROTECTED (FS_IMMUTABLE_FL | FS_APPEND_FL)
+#define OPEN_DIRS_MAX 32
 #define SIZE_STEP (UINT64_C(1) << 20)
 
 static int
@@ -172,6 +176,39 @@ unmark_litter(struct site *s, struct err *e)
 	return 0;
 }
 
+static int
+unprotect(const char *path, const struct stat *st, int kind, struct FTW *where)
+{
+	own_fd int fd = S_ISREG(st->st_mode) || S_ISDIR(st->st_mode)
+				? open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC)
+				: -1;
+	int flags = 0;
+
+	(void)kind, (void)where;
+	if (ioctl(fd, FS_IOC_GETFLAGS, &flags) == 0 && (flags & PROTECTED) != 0)
+		(void)ioctl(fd, FS_IOC_SETFLAGS, &(int){ flags & ~PROTECTED });
+	return 0;
+}
+
+static int
+remove_litter(struct site *s, const char *name, struct err *e)
+{
+	int r = fs_remove_at(s->outside, name, NULL);
+
+	if (r == -EPERM && nftw(arena_printf(&s->arena, "/proc/self/fd/%d/%s",
+					     s->outside, name),
+				unprotect, OPEN_DIRS_MAX, FTW_PHYS) == 0)
+		r = fs_remove_at(s->outside, name, NULL);
+	if (r < 0)
+		return err_set(
+			e, r,
+			"the volumes are in the pool, but the old copy of "
+			"%s below it cannot be removed: %s; \"swarm pool "
+			"create\" tries again",
+			name, strerror(-r));
+	return 0;
+}
+
 /* Only for a host with a pool. Files without the mark are from a time in which
  * the pool was not mounted, and may exist nowhere else. */
 static int
@@ -188,8 +225,8 @@ sweep(struct site *s, struct err *e)
 				    "the pool hides %s/%s: end the daemon, "
 				    "unmount %s, and move that away",
 				    s->dir, name, s->dir);
-		else if (fs_remove_at(s->outside, name, NULL) < 0)
-			r = site_fail("remove the old copy of", name, e);
+		else
+			r = remove_litter(s, name, e);
 	}
 	if (dir != NULL)
 		closedir(dir);
@@ -257,6 +294,8 @@ pool_remove(const struct pool_move *m, struct err *e)
 	struct err ignored; /* the next command sweeps */
 	int r = open_pool(&s, m->root, e) ?: sweep(&s, e) ?: mark_litter(&s, e);
 
+	if (r == -ENOENT && faccessat(s.outside, GONE, F_OK, 0) == 0)
+		return unmark_litter(&s, e);
 	if (r < 0)
 		return r;
 	r = move_all(&s, m, s.inside, s.outside, e);

@@ -51,7 +51,7 @@ def deploy(m, service, labels, *flags, name="s"):
 def postgres(port=5432):
     quick = {"monitor": "100ms"}
     return {"image": "postgres", "volumes": ["d:/data"], "stop_signal": "SIGINT",
-            "ports": [f"{port}:5432"] if port else [],
+            "ports": [f"{port}:5432"],
             "deploy": {"update_config": quick, "rollback_config": quick}}
 
 
@@ -118,7 +118,7 @@ def two_hosts(size):
     with DiskCluster(managers=0) as c:
         for _ in range(2):
             h = c.host(boot=False)
-            h.disk = Disk(h.dir + "/disk", h.root, "64G")
+            h.disk = Disk(h.dir + "/disk", h.root, "100G")
             c.mounts.append(h.root)
             images.sh("losetup", "--direct-io=on", images.output(
                 "findmnt", "-no", "SOURCE", h.root).strip())
@@ -184,7 +184,7 @@ def watch(m):
 def syncs(c, load):
     """Returns the pauses, the greatest age, and the processor time of a sync."""
     m, w = c.hosts
-    with load():
+    with load(m):
         catch_up(m)
         with slow_disks(c):
             catch_up(m)
@@ -202,7 +202,7 @@ def timed(fn, *args):
 
 
 def peers(c, load):
-    """Returns rsync's processor time for the changes of a second, and the time
+    """Returns rsync's processor time for the changes of three seconds, and the time
     of cp -a on the ext4 that holds the pool."""
     m = c.hosts[0]
     rsync = ("rsync", "-aHAX", "--delete", "--inplace", "--no-whole-file",
@@ -210,8 +210,8 @@ def peers(c, load):
     m.swarm("pause", "s_db")
     subprocess.run(["cp", "-a", rsync[-2] + ".", rsync[-1]], check=True)
     m.swarm("unpause", "s_db")
-    with load():
-        time.sleep(1)
+    with load(m):
+        time.sleep(3)
     m.swarm("pause", "s_db")
     rsync_s = processor_s(*rsync)[0]
     m.swarm("unpause", "s_db")
@@ -244,54 +244,67 @@ def report(c, what, small, large, load, service):
     say(f"pool, {what}: a preview / cp -a", f"{preview_s / copy_s:.3f}", "at most 0.1")
 
 
-def database():
-    with two_hosts(hosts.size("40g", "2g")) as c:
-        m, runs = c.hosts[0], []
-
-        @contextlib.contextmanager
-        def load():
-            """Checkpoints keep all tables changing."""
-            with subprocess.Popen(client(m, "pgbench", "-n", "-R", "50", "-T", "3600",
-                                         "postgres"), stdout=subprocess.DEVNULL) as it:
-                try:
-                    yield
-                finally:
-                    it.kill()
-            checkpoint(m)
-        m.swarm("image", "load", "-i", images.postgres(c.dir))
-        data.only_on(c, m, lambda: deploy(m, postgres(), synced("1s")))
-        wait_for("it answers", lambda: answers(m))
-        for line in ("alter system set checkpoint_timeout='30s'", "select pg_reload_conf()"):
-            images.output(*client(m, "psql", "-c", line))
-        for scale in SCALES:
-            c.hosts[1].stop()
-            fill_tables(m, scale)
-            c.hosts[1].start()
+def measure(what, sizes, pool_size, fill, load, service):
+    """The standby's host comes up when the data is there."""
+    runs = []
+    for size in sizes:
+        with two_hosts(pool_size) as c:
+            m, w = c.hosts
+            w.stop()
+            data.load(c)
+            m.swarm("image", "load", "-i", images.postgres(c.dir))
+            m.swarm("node", "pause", w.name)
+            deploy(m, service, synced("1s"))
+            fill(m, size)
+            w.start()
+            m.swarm("node", "activate", w.name)
             runs.append(syncs(c, load))
-        report(c, "10 GB", *runs, load, postgres(None))
+            if len(runs) == 2:
+                report(c, what, *runs, load, {**service, "ports": []})
+
+
+def fill_database(m, scale):
+    """Checkpoints keep all tables changing."""
+    fill_tables(m, scale)
+    for line in ("alter system set checkpoint_timeout='30s'", "select pg_reload_conf()"):
+        images.output(*client(m, "psql", "-c", line))
+
+
+@contextlib.contextmanager
+def transactions(m):
+    with subprocess.Popen(client(m, "pgbench", "-n", "-R", "50", "-T", "3600", "postgres"),
+                          stdout=subprocess.DEVNULL) as it:
+        try:
+            yield
+            if it.poll() is not None:
+                raise Failed("pgbench has ended")
+        finally:
+            it.kill()
+    checkpoint(m)
+
+
+def database():
+    measure("10 GB", SCALES, hosts.size("40g", "2g"), fill_database, transactions,
+            postgres())
+
+
+def fill_folders(m, count):
+    for folder in range(count):
+        where = pool.path(m, "s_d", str(folder))
+        os.makedirs(where, exist_ok=True)
+        with contextlib.chdir(where):
+            for number in range(1000):
+                fd = os.open(str(number), os.O_WRONLY | os.O_CREAT)
+                os.write(fd, b"%0100d" % number)
+                os.close(fd)
 
 
 def files():
-    with two_hosts(hosts.size("8g", "1g")) as c:
-        m, runs = c.hosts[0], []
-        service = {"image": data.IMAGE, "volumes": ["d:/d"], "stop_grace_period": "0s",
-                   "entrypoint": ["sh", "-c", "mkdir -p /d/0; " + LOAD],
-                   "deploy": postgres()["deploy"]}
-        data.load(c)
-        data.only_on(c, m, lambda: deploy(m, service, synced("1s")))
-        for first, end in zip((0, *FOLDERS), FOLDERS):
-            c.hosts[1].stop()
-            for folder in range(first, end):
-                where = pool.path(m, "s_d", str(folder))
-                os.makedirs(where, exist_ok=True)
-                with contextlib.chdir(where):
-                    for number in range(1000):
-                        fd = os.open(str(number), os.O_WRONLY | os.O_CREAT)
-                        os.write(fd, b"%0100d" % number)
-                        os.close(fd)
-            c.hosts[1].start()
-            runs.append(syncs(c, contextlib.nullcontext))
-        report(c, "a million files", *runs, contextlib.nullcontext, service)
+    measure("a million files", FOLDERS, hosts.size("8g", "1g"), fill_folders,
+            contextlib.nullcontext,
+            {"image": data.IMAGE, "volumes": ["d:/d"], "stop_grace_period": "0s",
+             "entrypoint": ["sh", "-c", "mkdir -p /d/0; " + LOAD],
+             "deploy": postgres()["deploy"]})
 
 
 # ---- the lease ----

@@ -219,6 +219,7 @@ begin(struct node *n, struct mirror *m)
 	model_copy(&volume_orders_type, &m->orders, &n->step.arena, &j->orders);
 	j->orders.writer = n->volumes.writer;
 	j->is_behind = m->good_ms == 0 || m->err != NULL ||
+		       (m->nonce != 0 && !m->is_ready) ||
 		       n->now.mono_ms - m->good_ms > BEHIND_MS;
 	j->check = check_of(m);
 	m->job = j->id;
@@ -344,7 +345,8 @@ succeeded(struct node *n, struct mirror *m, const struct volume_result *r)
 	m->is_ready = true;
 	m->due_ms = o->last ? UINT64_MAX
 			    : max_u64(m->began_ms + o->every_ms,
-				      n->now.mono_ms + min_u64(GAP_MS, o->every_ms / 2));
+				      n->now.mono_ms +
+					      min_u64(GAP_MS, o->every_ms / 2));
 	/* An earlier order to drop the copy may still hit the new one. */
 	if (o->verb == VOLUME_STILL)
 		m->due_ms = n->now.mono_ms + RETRY_MS;

@@ -40,7 +40,9 @@ struct volume_job {
 	uint64_t id;
 	struct volume_orders orders;
 	struct share_identity identity; /* the driver adds it, for a peer */
-	bool is_behind; /* STANDBY: the last round has failed, or is long ago */
+	/* STANDBY: the last round has failed or is long ago, or the home shuts
+	 * down. The round then looks at all files before its pause. */
+	bool is_behind;
 	uint64_t check; /* enum volume_check */
 };
 

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "exec/copier/origin.h"
@@ -15,7 +14,10 @@
 #define ROWS "rows"
 #define NAMES "names"
 #define PIECES "pieces"
-#define FORMAT 1
+#define UNTIDY_BYTES (64U << 10)
+#define FORMAT 2
+#define IS_LINKED 0x100 /* with the kind */
+#define ROWS_HELD 1024
 #define SURVEY_EVERY_MS (UINT64_C(7) * 24 * 3600 * 1000)
 
 /* It is removed before the other files are replaced, and written last. */
@@ -23,7 +25,7 @@ struct head {
 	uint64_t format, stamp;
 	struct piece_secret secret;
 	int64_t booted_ms;
-	uint64_t surveyed_ms;
+	uint64_t surveyed_ms, walk_due_ms;
 	uint64_t rows_at, rows_bits, rows_count;
 	uint64_t names_len, pieces_len, pieces_used;
 	uint64_t checksum;
@@ -62,13 +64,12 @@ first_error(const struct catalog *l)
 }
 
 static bool
-read_head(int dir, uint64_t stamp, struct head *h)
+read_head(int dir, struct head *h)
 {
 	own_fd int fd = open_part(dir, HEAD);
 
 	return fd >= 0 && read(fd, h, sizeof(*h)) == sizeof(*h) &&
 	       h->format == FORMAT && h->checksum == checksum(h) &&
-	       h->stamp == stamp &&
 	       origin_same_boot(h->booted_ms, origin_booted_ms()) &&
 	       clock_mono_ms() - h->surveyed_ms < SURVEY_EVERY_MS;
 }
@@ -80,6 +81,7 @@ begin_files(struct catalog *l, int pieces_fd)
 	l->rows.fd = backlog_scratch(l->dir);
 	l->names.fd = backlog_scratch(l->dir);
 	l->pieces.fd = pieces_fd;
+	l->newer.fd = l->newer_names.fd = -1;
 	(void)posix_fadvise(l->rows.fd, 0, 0, POSIX_FADV_RANDOM);
 	return first_error(l);
 }
@@ -89,12 +91,15 @@ catalog_open(struct catalog *l, int dir, uint64_t stamp)
 {
 	struct head h;
 
-	if (stamp != 0 && read_head(dir, stamp, &h)) {
+	if (stamp != 0 && read_head(dir, &h) && h.stamp == stamp) {
 		*l = (struct catalog){
 			dir,
 			h.secret,
 			h.booted_ms,
 			h.surveyed_ms,
+			h.walk_due_ms,
+			.newer.fd = -1,
+			.newer_names.fd = -1,
 			.rows = { open_part(dir, ROWS), h.rows_at, h.rows_bits,
 				  .count = h.rows_count },
 			.names = { open_part(dir, NAMES),
@@ -113,16 +118,32 @@ catalog_open(struct catalog *l, int dir, uint64_t stamp)
 	return begin_files(l, backlog_scratch(dir));
 }
 
+uint64_t
+catalog_peek(int dir)
+{
+	struct head h;
+
+	return read_head(dir, &h) ? h.rows_count : UINT64_MAX;
+}
+
+bool
+catalog_is_untidy(const struct catalog *l)
+{
+	return backlog_len(&l->pieces) >
+	       3 * l->pieces_used * sizeof(struct piece) + UNTIDY_BYTES;
+}
+
 int
-catalog_follow(struct catalog *l, struct catalog *old, bool tidies)
+catalog_follow(struct catalog *l, struct catalog *old,
+	       enum catalog_extent extent)
 {
 	const uint64_t len = backlog_len(&old->pieces);
 	int r;
 
 	*l = (struct catalog){ old->dir, old->secret, old->booted_ms,
-			       .surveyed_ms = old->surveyed_ms };
-	l->shares_pieces =
-		!tidies || len <= 3 * old->pieces_used * sizeof(struct piece);
+			       old->surveyed_ms,
+			       .walk_due_ms = old->walk_due_ms };
+	l->shares_pieces = extent != CATALOG_TIDY || !catalog_is_untidy(old);
 	l->pieces.written = l->shares_pieces ? len : 0;
 	r = begin_files(l, l->shares_pieces
 				   ? fcntl(old->pieces.fd, F_DUPFD_CLOEXEC, 0)
@@ -130,41 +151,54 @@ catalog_follow(struct catalog *l, struct catalog *old, bool tidies)
 	if (r == 0)
 		r = backlog_flush(&old->pieces);
 	if (r == 0)
-		r = disk_map_reserve(&l->rows, old->rows.count + 1);
+		r = disk_map_reserve(&l->rows, extent == CATALOG_SOME
+						       ? ROWS_HELD
+						       : old->rows.count + 1);
 	return r ?: disk_map_hold(&old->rows) ?: disk_map_hold(&l->rows);
 }
 
-static int
-store(int dir, const char *name, int fd)
+static struct piece_hash
+key_of(const struct catalog *l, const char *path)
 {
-	struct stat st;
+	return piece_hash(&l->secret, path, strlen(path));
+}
 
-	if (fsync(fd) < 0 || fstat(fd, &st) < 0)
-		return -errno;
-	if (st.st_nlink > 0)
-		return 0;
-	(void)unlinkat(dir, name, 0); /* linkat() fails if it stays */
-	return linkat(fd, "", dir, name, AT_EMPTY_PATH) < 0 ? -errno : 0;
+static int
+fold_newer(struct catalog *l)
+{
+	owned(buf_fini) struct buf path = { 0 };
+	struct disk_map_value x;
+	int r = 0;
+
+	for (uint64_t at = 0; r == 0 && at < backlog_len(&l->newer_names);) {
+		r = backlog_get_text(&l->newer_names, &at, &path);
+		if (r == 0)
+			r = disk_map_get(&l->newer, key_of(l, buf_cstr(&path)),
+					 &x);
+		if (r > 0)
+			r = disk_map_put(&l->rows, key_of(l, path.p), &x);
+	}
+	return r;
 }
 
 static int
 store_all(struct catalog *l)
 {
-	int r = backlog_flush(&l->names) ?: disk_map_flush(&l->rows);
+	int r = fold_newer(l) ?: disk_map_flush(&l->rows);
 
 	if (r == 0)
-		r = backlog_flush(&l->pieces);
+		r = backlog_flush(&l->names) ?: backlog_flush(&l->pieces);
 	if (r == 0)
-		r = store(l->dir, ROWS, l->rows.fd);
+		r = backlog_store(l->dir, ROWS, l->rows.fd);
 	if (r == 0)
-		r = store(l->dir, NAMES, l->names.fd);
+		r = backlog_store(l->dir, NAMES, l->names.fd);
 	if (r == 0)
-		r = store(l->dir, PIECES, l->pieces.fd);
+		r = backlog_store(l->dir, PIECES, l->pieces.fd);
 	return r == 0 && fsync(l->dir) < 0 ? -errno : r;
 }
 
-int
-catalog_commit(struct catalog *l, uint64_t stamp)
+static int
+write_head(const struct catalog *l, uint64_t stamp)
 {
 	struct head h = {
 		.format = FORMAT,
@@ -172,6 +206,7 @@ catalog_commit(struct catalog *l, uint64_t stamp)
 		.secret = l->secret,
 		.booted_ms = l->booted_ms,
 		.surveyed_ms = l->surveyed_ms,
+		.walk_due_ms = l->walk_due_ms,
 		.rows_at = l->rows.at,
 		.rows_bits = l->rows.bits,
 		.rows_count = l->rows.count,
@@ -180,49 +215,67 @@ catalog_commit(struct catalog *l, uint64_t stamp)
 		.pieces_used = l->pieces_used,
 	};
 	own_fd int fd = -1;
-	int r;
 
-	if (unlinkat(l->dir, HEAD, 0) < 0 && errno != ENOENT)
-		return -errno;
-	r = store_all(l);
-	if (r < 0)
-		return r;
 	h.checksum = checksum(&h);
 	fd = subpath_open_name(l->dir, HEAD, O_WRONLY | O_CREAT | O_EXCL);
 	return fd < 0 ? fd : fs_write_all(fd, &h, sizeof(h));
+}
+
+int
+catalog_commit(struct catalog *l, uint64_t stamp)
+{
+	if (unlinkat(l->dir, HEAD, 0) < 0 && errno != ENOENT)
+		return -errno;
+	return store_all(l) ?: write_head(l, stamp);
 }
 
 void
 catalog_fini(struct catalog *l)
 {
 	disk_map_close(&l->rows);
+	disk_map_close(&l->newer);
 	backlog_fini(&l->names);
+	backlog_fini(&l->newer_names);
 	backlog_fini(&l->pieces);
 }
 
 /* ---- rows ---------------------------------------------------------------- */
 
-static struct piece_hash
-key_of(const struct catalog *l, const char *path)
+/* Returns 1 if the path is among the names. */
+static int
+find_row(struct catalog *l, const char *path, struct catalog_row *ret)
 {
-	return piece_hash(&l->secret, path, strlen(path));
+	const struct piece_hash key = key_of(l, path);
+	struct disk_map_value x;
+	const int r = disk_map_get(&l->newer, key, &x)
+			      ?: disk_map_get(&l->rows, key, &x);
+
+	*ret = (struct catalog_row){ x.v[0] & ~IS_LINKED, x.v[1], x.v[2],
+				     x.v[3], (x.v[0] & IS_LINKED) != 0 };
+	return r;
+}
+
+static struct disk_map_value
+value_of(struct catalog_row row)
+{
+	return (struct disk_map_value){
+		{ row.kind | (row.is_linked ? IS_LINKED : 0), row.stamp,
+		  row.pieces_at, row.pieces_count }
+	};
 }
 
 int
 catalog_get(struct catalog *l, const char *path, struct catalog_row *ret)
 {
-	struct disk_map_value x;
-	int r = disk_map_get(&l->rows, key_of(l, path), &x);
+	const int r = find_row(l, path, ret);
 
-	*ret = (struct catalog_row){ x.v[0], x.v[1], x.v[2], x.v[3] };
 	return r < 0 ? r : 0;
 }
 
 int
 catalog_put(struct catalog *l, const char *path, struct catalog_row row)
 {
-	const struct disk_map_value x = { { row.kind, row.stamp, row.pieces_at,
-					    row.pieces_count } };
+	const struct disk_map_value x = value_of(row);
 	const uint64_t count = l->rows.count;
 	int r = disk_map_put(&l->rows, key_of(l, path), &x);
 
@@ -245,4 +298,48 @@ catalog_keep(struct catalog *l, struct catalog *old, const char *path,
 				 row.pieces_count * sizeof(struct piece));
 	}
 	return r < 0 ? r : catalog_put(l, path, row);
+}
+
+static int
+take_in_row(struct catalog *l, const char *path, struct catalog_row row)
+{
+	const struct disk_map_value x = value_of(row);
+	struct catalog_row old;
+	int r = find_row(l, path, &old);
+
+	l->pieces_used += row.pieces_count - old.pieces_count;
+	if (r == 0)
+		r = backlog_put_text(&l->names, path);
+	if (r >= 0)
+		r = backlog_put_text(&l->newer_names, path);
+	return r ?: disk_map_put(&l->newer, key_of(l, path), &x);
+}
+
+/* The files may have ends from a round that failed, which must not be read from
+ * a window again. */
+int
+catalog_take_in(struct catalog *l, struct catalog *some)
+{
+	owned(buf_fini) struct buf path = { 0 };
+	const struct backlog pieces = l->pieces;
+	struct catalog_row row;
+	int r = 0;
+
+	if (l->newer.fd < 0) {
+		l->newer.fd = backlog_scratch(l->dir);
+		l->newer_names.fd = backlog_scratch(l->dir);
+		r = l->newer.fd < 0 ? l->newer.fd : l->newer_names.fd;
+		if (r >= 0)
+			r = disk_map_reserve(&l->newer, ROWS_HELD)
+				    ?: disk_map_hold(&l->newer);
+	}
+	for (uint64_t at = 0; r == 0 && at < backlog_len(&some->names);)
+		r = backlog_get_text(&some->names, &at, &path)
+			    ?: catalog_get(some, buf_cstr(&path), &row)
+			    ?: take_in_row(l, path.p, row);
+	l->pieces = some->pieces;
+	some->pieces = pieces;
+	buf_clear(&l->names.window);
+	buf_clear(&l->pieces.window);
+	return r;
 }

@@ -1,7 +1,8 @@
 /*
  * catalog.h - what the sender knows about one copy: a row for each name, and
  * the pieces of each file. Each pass makes a new catalog in files without
- * names. The one on the disk is replaced when the receiver has committed.
+ * names, or only rows that the last one takes in. The one on the disk changes
+ * when the receiver has committed.
  *
  * The functions return -errno on failure.
  */
@@ -21,6 +22,7 @@ struct catalog_row {
 	uint64_t kind;	/* enum catalog_kind; 0: there is no such name */
 	uint64_t stamp; /* of the source that the copy equals; 0: unknown */
 	uint64_t pieces_at, pieces_count;
+	bool is_linked; /* the copy's file may have other names */
 };
 
 struct catalog {
@@ -28,8 +30,12 @@ struct catalog {
 	struct piece_secret secret;
 	int64_t booted_ms;
 	uint64_t surveyed_ms;
+	uint64_t walk_due_ms; /* of the next pass through all names */
 	struct disk_map rows;
-	struct backlog names;
+	struct backlog names; /* also of rows whose kind has become 0 */
+	/* Rows that were taken in, until the commit. */
+	struct disk_map newer;
+	struct backlog newer_names;
 	/* A catalog appends to the pieces of the one before it, until most of
 	 * them are out of use. */
 	struct backlog pieces;
@@ -41,13 +47,24 @@ struct catalog {
  * begins an empty one, for a survey. That also happens after a week without a
  * scrub, so that all contents are compared. */
 int catalog_open(struct catalog *l, int dir, uint64_t stamp);
-/* Begins the next one. With tidies, it may get a new file of pieces. */
-int catalog_follow(struct catalog *l, struct catalog *old, bool tidies);
+/* Returns the number of rows of the one in dir, or UINT64_MAX without one. */
+uint64_t catalog_peek(int dir);
+bool catalog_is_untidy(const struct catalog *l);
+
+enum catalog_extent {
+	CATALOG_SOME, /* for catalog_take_in() */
+	CATALOG_ALL,
+	CATALOG_TIDY, /* all, perhaps with a new file of pieces */
+};
+/* Begins the next one. */
+int catalog_follow(struct catalog *l, struct catalog *old,
+		   enum catalog_extent extent);
+int catalog_take_in(struct catalog *l, struct catalog *some);
 int catalog_commit(struct catalog *l, uint64_t stamp);
 void catalog_fini(struct catalog *l); /* also after the first two have failed */
 
 int catalog_get(struct catalog *l, const char *path, struct catalog_row *ret);
-/* A row with pieces must not be replaced. */
+/* Within a pass, a row with pieces must not be replaced. */
 int catalog_put(struct catalog *l, const char *path, struct catalog_row row);
 /* The same for a row of old. */
 int catalog_keep(struct catalog *l, struct catalog *old, const char *path,

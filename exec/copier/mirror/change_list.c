@@ -16,7 +16,7 @@
 #define COMMAND_BYTES_MAX (64U << 10)
 #define ROWS_HELD 4096
 
-/* The numbers are those of fs/btrfs/send.h in Linux. */
+/* The numbers are those of the send stream in Linux. */
 enum {
 	COMMAND_MKFILE = 3, /* up to RMDIR, they make or remove names */
 	COMMAND_RMDIR = 12,

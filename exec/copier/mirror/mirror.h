@@ -38,8 +38,11 @@ struct mirror_sender {
 	size_t count;
 	int data[MIRROR_VOLUMES_MAX], catalogs[MIRROR_VOLUMES_MAX];
 	enum mirror_way ways[MIRROR_VOLUMES_MAX];
+	int watchers[MIRROR_VOLUMES_MAX]; /* see watch.h; 0: none */
 	struct copier_stream stream;
-	bool is_local;	    /* compressing would be in vain */
+	bool is_local; /* compressing would be in vain */
+	bool is_last;  /* no later round would mend what a watcher has missed */
+	bool is_eager; /* for tests: each volume and file counts as large */
 	uint64_t settle_ms; /* as in struct copier_sender */
 	uint64_t limit_ms;  /* of a pause; 0: unknown */
 	/* Halts all writers, and returns when they go on by themselves
@@ -51,11 +54,14 @@ struct mirror_sender {
 	int (*resume)(void *ctx, struct err *e);
 	void *ctx;
 };
+/* Returns false if the volume is known to be small, or cannot be watched. */
+bool mirror_wants_watcher(int catalog, int data);
 int mirror_send(const struct mirror_sender *config, struct err *e);
 
 struct mirror_receiver {
 	size_t count;
 	int dirs[MIRROR_VOLUMES_MAX];
+	int watchers[MIRROR_VOLUMES_MAX]; /* of their _data; 0: none */
 	struct copier_stream stream;
 	const char *label; /* one line, for the state */
 	/* Without journals: a failure leaves the copies without a state. */
@@ -73,6 +79,8 @@ struct mirror_result {
 	uint64_t pause_ms;
 	bool is_checked, was_repaired; /* as in struct volume_result */
 };
+/* Returns whether an earlier round has had to look at many names. */
+bool mirror_copy_wants_watcher(int dir);
 /* Call this first, before the process is confined. Each copy must be locked and
  * settled. */
 int mirror_prepare(const struct mirror_receiver *config, struct err *e);

@@ -23,6 +23,7 @@
 
 #include "exec/copier/mirror/catalog.h"
 #include "exec/copier/mirror/mirror.h"
+#include "exec/copier/mirror/watch.h"
 #include "exec/copier/wire.h"
 
 #define MIRROR_DATA "_data"
@@ -47,6 +48,10 @@ struct capture_config {
 	struct wire *wire;
 	enum mirror_pass pass;
 	uint64_t settle_ms, until_ms;
+	/* Has the names that may have changed; the pass replaces them by those
+	 * that the next one has to look at again. */
+	struct watch *watch;
+	bool may_clone, is_eager;
 };
 struct capture;
 
@@ -76,8 +81,10 @@ int delta_send(const struct delta_config *config, uint64_t *ret_changes,
 /* ---- rehearse.c ---------------------------------------------------------- */
 
 /* Does the reading of a paused pass while the writers run, but stops after
- * until_ms. */
-void rehearse_pause(int data, struct catalog *l, uint64_t until_ms);
+ * limit_ms. Returns the time that it took, with is_watched only for contents.
+ */
+uint64_t rehearse_pause(int data, struct catalog *l, bool is_watched,
+			uint64_t limit_ms);
 
 /* ---- survey.c ------------------------------------------------------------ */
 
@@ -85,7 +92,7 @@ void rehearse_pause(int data, struct catalog *l, uint64_t until_ms);
 int survey_send(int dir, const struct piece_secret *secret, struct wire *w,
 		struct err *e);
 /* Returns whether anything has changed the copy since its last round. */
-bool survey_is_due(int dir);
+bool survey_is_due(int dir, struct watch *w);
 int survey_receive(struct catalog *l, struct wire *w, struct err *e);
 
 /* ---- patch.c ------------------------------------------------------------- */

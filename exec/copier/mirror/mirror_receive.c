@@ -98,6 +98,19 @@ ask_and_scrub(struct receiver *r, int dir, struct copier_record *state)
 	return ask(r, state);
 }
 
+/* The watcher has all changes from here on, however the round ends. */
+static bool
+was_changed(const struct receiver *r, size_t i)
+{
+	struct watch w = { .fd = r->config->watchers[i] };
+	const bool is_due = survey_is_due(r->config->dirs[i], &w);
+
+	if (!is_due)
+		watch_ask(&w, WATCH_STAY);
+	buf_fini(&w.entries);
+	return is_due;
+}
+
 static int
 agree_on_state(struct receiver *r, size_t i)
 {
@@ -105,7 +118,7 @@ agree_on_state(struct receiver *r, size_t i)
 	const int dir = r->config->dirs[i];
 	const int64_t as_of = mirror_state_of(dir, &a).as_of;
 	struct copier_record state = { COPIER_STATE,
-				       .stamp = as_of == 0 || survey_is_due(dir)
+				       .stamp = as_of == 0 || was_changed(r, i)
 							? 0
 							: (uint64_t)as_of };
 	struct piece_secret secret;

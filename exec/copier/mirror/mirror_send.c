@@ -6,6 +6,8 @@
 #include "exec/copier/mirror/mirror_impl.h"
 #include "exec/copier/mirror/scrub.h"
 #include "exec/copier/mirror/series.h"
+#include "exec/copier/mirror/shadow.h"
+#include "exec/copier/origin.h"
 #include "exec/os/clock.h"
 
 struct sender {
@@ -13,6 +15,7 @@ struct sender {
 	struct wire *wire;
 	struct catalog catalogs[MIRROR_VOLUMES_MAX];
 	struct series series[MIRROR_VOLUMES_MAX];
+	struct watch watches[MIRROR_VOLUMES_MAX];
 	size_t opened;
 	bool is_first;	  /* a copy is still empty */
 	uint64_t pass_ms; /* that the last live pass took */
@@ -98,6 +101,9 @@ open_volume(struct sender *s)
 	r = recall(s, i, state.stamp);
 	if (r > 0 && state.len > 0)
 		r = scrub(s, i, state);
+	s->watches[i] =
+		(struct watch){ s->config->watchers[i],
+				.is_all = r == 0 || s->config->is_last };
 	state = (struct copier_record){ .kind = COPIER_STATE };
 	if (r != 0)
 		return r < 0 ? r : answer(s, state);
@@ -113,9 +119,12 @@ begin(struct sender *s, size_t i, enum mirror_pass pass, uint64_t until_ms)
 	const int data = has_snapshots(s, i) ? s->series[i].taken.fd
 					     : s->config->data[i];
 
+	watch_ask(&s->watches[i], WATCH_LIST);
 	return capture_new(
 		&(struct capture_config){ data, &s->catalogs[i], s->wire, pass,
-					  s->config->settle_ms, until_ms },
+					  s->config->settle_ms, until_ms,
+					  &s->watches[i], !has_snapshots(s, i),
+					  s->config->is_eager },
 		s->e);
 }
 
@@ -173,20 +182,33 @@ live_pass(struct sender *s, enum mirror_pass pass)
 	return r;
 }
 
+/* A small volume goes without its watcher, which ends with the round. */
+static void
+prepare_watchers(struct sender *s)
+{
+	for (size_t i = 0; i < s->config->count; i++) {
+		if (!s->config->is_eager &&
+		    s->catalogs[i].rows.count < WATCH_NAMES_MIN)
+			s->watches[i].fd = 0;
+		watch_ask(&s->watches[i], WATCH_PREPARE);
+	}
+}
+
 /* Only after a long pass is that worth another look at all files. */
 static uint64_t
 least_pause_ms(struct sender *s)
 {
-	const uint64_t began_ms = clock_mono_ms(),
-		       limit_ms = s->config->limit_ms;
+	const uint64_t limit_ms = s->config->limit_ms;
+	uint64_t ms = 0;
 
 	if (limit_ms == 0 || s->pass_ms <= limit_ms)
 		return 0;
-	for (size_t i = 0; i < s->config->count; i++)
+	for (size_t i = 0; ms <= limit_ms && i < s->config->count; i++)
 		if (!has_snapshots(s, i))
-			rehearse_pause(s->config->data[i], &s->catalogs[i],
-				       began_ms + limit_ms);
-	return clock_mono_ms() - began_ms;
+			ms += rehearse_pause(
+				s->config->data[i], &s->catalogs[i],
+				!s->watches[i].is_all, limit_ms - ms);
+	return ms;
 }
 
 /* *ret stays NULL for a volume with snapshots. */
@@ -209,10 +231,13 @@ paused_pass(struct sender *s)
 	struct copier_record end = { .kind = COPIER_END };
 	struct capture *all[MIRROR_VOLUMES_MAX] = { 0 };
 	const uint64_t needs_ms = least_pause_ms(s);
-	uint64_t began_ms = clock_mono_ms(), until_ms, changes;
+	uint64_t began_ms, until_ms, changes;
 	size_t count = 0;
-	int r = config->pause(config->ctx, needs_ms, &until_ms, s->e), resumed;
+	int r, resumed;
 
+	prepare_watchers(s);
+	began_ms = clock_mono_ms();
+	r = config->pause(config->ctx, needs_ms, &until_ms, s->e);
 	if (r < 0)
 		return r;
 	for (; r == 0 && count < config->count; count++)
@@ -233,15 +258,27 @@ paused_pass(struct sender *s)
 	return r;
 }
 
+/* A catalog that is lost only costs a survey. Copies on this host are rare, and
+ * their clones would slow the writers down meanwhile. */
+static void
+commit_catalog(struct sender *s, size_t i, uint64_t stamp)
+{
+	struct catalog *l = &s->catalogs[i];
+
+	shadow_sweep(l, s->config->is_local);
+	if (catalog_commit(l, stamp) == 0 && !s->config->is_local &&
+	    (s->config->is_eager || l->rows.count >= WATCH_NAMES_MIN))
+		watch_ask(&s->watches[i], WATCH_STAY);
+}
+
 static int
 commit(struct sender *s, uint64_t stamp)
 {
-	/* A catalog that is lost only costs a survey. */
 	for (size_t i = 0; i < s->opened; i++)
 		if (has_snapshots(s, i))
 			series_commit(&s->series[i], stamp);
 		else
-			(void)catalog_commit(&s->catalogs[i], stamp);
+			commit_catalog(s, i, stamp);
 	return answer(s, (struct copier_record){ .kind = COPIER_DONE });
 }
 
@@ -286,6 +323,15 @@ serve(struct sender *s)
 	return r ?: serve_passes(s);
 }
 
+bool
+mirror_wants_watcher(int catalog, int data)
+{
+	struct origin o;
+
+	origin_init(&o, data, 0, NULL);
+	return o.has_true_times && catalog_peek(catalog) >= WATCH_NAMES_MIN;
+}
+
 int
 mirror_send(const struct mirror_sender *config, struct err *e)
 {
@@ -298,8 +344,10 @@ mirror_send(const struct mirror_sender *config, struct err *e)
 	r = serve(s);
 	if (r < 0)
 		wire_fail(s->wire, e->msg);
-	while (s->opened > 0)
-		forget(s, --s->opened);
+	for (size_t i = 0; i < s->opened; i++) {
+		forget(s, i);
+		buf_fini(&s->watches[i].entries);
+	}
 	wire_free(s->wire);
 	mem_free(s);
 	return r;

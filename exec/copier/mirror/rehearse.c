@@ -11,9 +11,16 @@
 struct rehearsal {
 	struct walk walk;
 	struct catalog *catalog;
-	uint64_t until_ms;
+	bool is_watched;
+	uint64_t limit_ms, began_ms, reading_ms;
 	uint8_t buffer[PIECE_SPAN_MAX];
 };
+
+static uint64_t
+took_ms(const struct rehearsal *r)
+{
+	return r->is_watched ? r->reading_ms : clock_mono_ms() - r->began_ms;
+}
 
 static void
 read_file(struct rehearsal *r, const struct walk_entry *n)
@@ -25,8 +32,12 @@ read_file(struct rehearsal *r, const struct walk_entry *n)
 	int code = fd;
 
 	while (code >= 0 && reader.at < reader.to &&
-	       clock_mono_ms() <= r->until_ms)
+	       took_ms(r) <= r->limit_ms) {
+		const uint64_t began_ms = clock_mono_ms();
+
 		code = piece_read(&reader, &span);
+		r->reading_ms += clock_mono_ms() - began_ms;
+	}
 }
 
 static int
@@ -40,20 +51,25 @@ on_entry(struct walk *w, const struct walk_entry *n)
 	    row.stamp != n->inode.stamp &&
 	    !(w->origin.can_clone && n->inode.size >= CLONE_BYTES_MIN))
 		read_file(r, n);
-	return clock_mono_ms() > r->until_ms ? -ETIMEDOUT : 1;
+	return took_ms(r) > r->limit_ms ? -ETIMEDOUT : 1;
 }
 
-void
-rehearse_pause(int data, struct catalog *l, uint64_t until_ms)
+uint64_t
+rehearse_pause(int data, struct catalog *l, bool is_watched, uint64_t limit_ms)
 {
 	struct rehearsal *r = mem_new(sizeof(*r));
 	struct err ignored; /* the pause will fail, too */
+	uint64_t ms;
 
 	r->walk.entry = on_entry;
 	r->catalog = l;
-	r->until_ms = until_ms;
+	r->is_watched = is_watched;
+	r->limit_ms = limit_ms;
+	r->began_ms = clock_mono_ms();
 	origin_init(&r->walk.origin, data, 0, &ignored);
 	(void)walk_run(&r->walk, l->dir);
 	workdir_fini(&r->walk.origin.workdir);
+	ms = took_ms(r);
 	mem_free(r);
+	return ms;
 }

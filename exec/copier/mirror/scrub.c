@@ -17,6 +17,10 @@
 
 #define STRIPE_PIECES 1024
 #define STRIPE_BYTES ((uint64_t)STRIPE_PIECES * PIECE_LEN_MAX)
+/* The regular files of a snapshot, as of one day. Each is a text of a backlog:
+ * a letter of enum planned, and its path. */
+#define PLAN "files"
+#define PLAN_KEPT_S (24 * 3600)
 #define SECTOR_BYTES 512
 #define SLICE_NS (STANDBY_CHECK_NS / SCRUB_SLICES)
 
@@ -60,6 +64,7 @@ struct scrub {
 	struct scrub_slices slices;
 	struct wire *wire;
 	struct walk walk; /* runs only for a snapshot */
+	struct backlog plan;
 	struct err damage;
 	uint64_t damaged_slice;
 	struct piece stripe[STRIPE_PIECES];
@@ -214,17 +219,65 @@ send_stripes(struct scrub *s, const struct walk_entry *n, uint64_t first_slice)
 	return r;
 }
 
+enum planned { ONE_STRIPE = '1', MORE_STRIPES = '+' };
+
 /* The slice cannot depend on the secret, which is new in each round. */
+static int
+take_planned(struct scrub *s, const char *text)
+{
+	struct walk_entry n = { .path = text + 1 };
+	const uint64_t slice = hash_add(HASH_BEGIN, n.path, strlen(n.path));
+	int r;
+
+	if (*text == ONE_STRIPE && !is_due(s, slice))
+		return 0;
+	r = walk_look(&s->walk, n.path, &n.inode);
+	if (r <= 0)
+		return r;
+	return S_ISREG(n.inode.mode) ? send_stripes(s, &n, slice) : 0;
+}
+
 static int
 on_entry(struct walk *w, const struct walk_entry *n)
 {
 	struct scrub *s = container_of(w, struct scrub, walk);
-	const uint64_t slice = hash_add(HASH_BEGIN, n->path, strlen(n->path));
+	owned(buf_fini) struct buf text = { 0 };
 
-	if (!S_ISREG(n->inode.mode) ||
-	    (n->inode.size <= STRIPE_BYTES && !is_due(s, slice)))
+	if (!S_ISREG(n->inode.mode))
 		return 1;
-	return send_stripes(s, n, slice) ?: 1;
+	buf_printf(&text, "%c%s",
+		   n->inode.size > STRIPE_BYTES ? MORE_STRIPES : ONE_STRIPE,
+		   n->path);
+	return catalog_fail(backlog_put_text(&s->plan, buf_cstr(&text)),
+			    w->origin.e)
+		       ?: 1;
+}
+
+/* Looking at all names takes too long for each slice. A file that the plan
+ * lacks was sent within the last day. */
+static int
+open_plan(struct scrub *s)
+{
+	const int dir = s->catalog->dir;
+	struct stat st;
+	int r;
+
+	s->plan.fd = subpath_open_name(dir, PLAN, O_RDONLY);
+	if (s->slices.count < SCRUB_SLICES && fstat(s->plan.fd, &st) == 0 &&
+	    (uint64_t)(clock_wall_ns() / NS_PER_S - st.st_mtime) <
+		    PLAN_KEPT_S) {
+		s->plan.written = (uint64_t)st.st_size;
+		return 0;
+	}
+	fs_closep(&s->plan.fd);
+	s->plan.fd = backlog_scratch(dir);
+	r = catalog_fail(s->plan.fd, s->walk.origin.e)
+		    ?: walk_run(&s->walk, dir);
+	return r
+		       ?: catalog_fail(backlog_flush(&s->plan)
+					       ?: backlog_store(dir, PLAN,
+								s->plan.fd),
+				       s->walk.origin.e);
 }
 
 int
@@ -233,9 +286,16 @@ scrub_send_snapshot(int snapshot, struct catalog *l, struct scrub_slices slices,
 {
 	struct scrub s = { l, slices, w,
 			   .walk = { .entry = on_entry, .is_strict = true } };
+	owned(buf_fini) struct buf text = { 0 };
+	int r;
 
 	origin_init(&s.walk.origin, snapshot, 0, e);
-	return send_end(&s, walk_run(&s.walk, l->dir));
+	r = open_plan(&s);
+	for (uint64_t at = 0; r == 0 && at < backlog_len(&s.plan);)
+		r = catalog_fail(backlog_get_text(&s.plan, &at, &text), e)
+			    ?: take_planned(&s, buf_cstr(&text));
+	backlog_fini(&s.plan);
+	return send_end(&s, r);
 }
 
 /* ---- the receiver -------------------------------------------------------- */

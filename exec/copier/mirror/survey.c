@@ -11,6 +11,7 @@
 #include "exec/os/fs.h"
 #include "exec/os/subvolume.h"
 
+#define MANY WATCH_SOCKET ".wanted" /* an empty file */
 #define FEW_NAMES 1000
 #define TICK_NS                                                                \
 	(10 * NS_PER_MS) /* a ctime is behind the clock by up to this          \
@@ -198,9 +199,41 @@ check_entry(struct walk *w, const struct walk_entry *n)
 		       : 1;
 }
 
+/* The watcher also lists what the last round has changed. A name that is gone
+ * has changed the nearest directory above it. */
+static int
+check_watched(struct search *s, const struct watch *w)
+{
+	owned(buf_fini) struct buf name = { 0 };
+	enum watch_mark mark;
+	struct inode unused;
+	const char *path;
+	int r = 0;
+
+	for (size_t at = 0;
+	     r >= 0 && (path = watch_next(w, &at, &mark)) != NULL;) {
+		buf_clear(&name);
+		buf_puts(&name, path);
+		while ((r = walk_look(&s->walk, buf_cstr(&name), &unused)) ==
+			       0 &&
+		       name.len > 0)
+			name.len = subpath_parent_len(name.p);
+		if (r > 0 && is_touched(s, s->walk.origin.workdir.fd,
+					subpath_name(name.p)))
+			r = -ESTALE;
+	}
+	return r;
+}
+
+bool
+mirror_copy_wants_watcher(int dir)
+{
+	return faccessat(dir, MANY, F_OK, 0) == 0;
+}
+
 /* The state gets its name after the last change of a round. */
 bool
-survey_is_due(int dir)
+survey_is_due(int dir, struct watch *w)
 {
 	own_fd int data =
 		subpath_open_name(dir, MIRROR_DATA, O_RDONLY | O_DIRECTORY);
@@ -211,7 +244,14 @@ survey_is_due(int dir)
 	int r;
 
 	origin_init(&s.walk.origin, data, 0, &ignored);
-	r = is_touched(&s, dir, MIRROR_DATA) ? -ESTALE : walk_run(&s.walk, dir);
+	watch_ask(w, WATCH_LIST);
+	if (is_touched(&s, dir, MIRROR_DATA))
+		r = -ESTALE;
+	else
+		r = w->is_all ? walk_run(&s.walk, dir) : check_watched(&s, w);
+	if (s.names >= WATCH_NAMES_MIN && s.walk.origin.has_true_times &&
+	    !subvolume_is(data) && !mirror_copy_wants_watcher(dir))
+		(void)fs_write_synced_at(dir, MANY, "", 0, &ignored);
 	workdir_fini(&s.walk.origin.workdir);
 	return r < 0 && r != -ECANCELED;
 }

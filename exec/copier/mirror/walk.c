@@ -19,6 +19,16 @@ walk_fail(const struct walk *w, const char *path, int code)
 			    w->origin.e);
 }
 
+int
+walk_look(struct walk *w, const char *path, struct inode *ret)
+{
+	const int r = workdir_enter_parent(&w->origin.workdir, path)
+			      ?: inode_stat(w->origin.workdir.fd,
+					    subpath_name(path), ret);
+
+	return r == 0 ? 1 : origin_is_gone(r) ? 0 : walk_fail(w, path, r);
+}
+
 /* The key has the type, because an inode's number can be reused meanwhile. */
 static int
 visit_linked(struct walk *w, struct walk_entry n)

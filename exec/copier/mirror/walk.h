@@ -37,6 +37,8 @@ int walk_add(struct walk *w, const char *dir);
 int walk_drain(struct walk *w);
 void walk_close(struct walk *w); /* also after walk_open() has failed */
 
+/* Returns 1 and the inode of one name, 0 if it is absent, or -errno. */
+int walk_look(struct walk *w, const char *path, struct inode *ret);
 /* Returns 0 if code means that path has vanished, and that is allowed. */
 int walk_fail(const struct walk *w, const char *path, int code);
 

@@ -133,6 +133,20 @@ prepare_move(struct session *s, const struct parsed *p, struct err *e)
 	return 0;
 }
 
+static int
+start_host(struct cli *cli, struct err *e)
+{
+	json_auto_t *info = NULL;
+	const int r = cli->hooks->start_daemon(cli->host, e)
+			      ?: cli_get(cli, "/info", &info, e);
+
+	if (r == 0 && str_eq(tree_str(info, "Swarm.LocalNodeState"), "locked"))
+		return err_set(e, -ENOKEY,
+			       "no task runs on this manager until \"swarm "
+			       "unlock\"");
+	return r;
+}
+
 /* The daemon is started again after a failure, too. */
 static int
 conclude(struct session *s, int code, struct err *e, const char *result)
@@ -143,7 +157,7 @@ conclude(struct session *s, int code, struct err *e, const char *result)
 		(void)cli_fail_err(cli, e);
 	else
 		fprintf(cli->out, "%s\n", result);
-	if (s->has_stopped && cli->hooks->start_daemon(cli->host, e) < 0)
+	if (s->has_stopped && start_host(cli, e) < 0)
 		return cli_fail_err(cli, e);
 	return code < 0 ? CLI_FAILED : CLI_OK;
 }

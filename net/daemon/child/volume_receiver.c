@@ -1,6 +1,7 @@
 /* volume_receiver.c - fetches one round: of a move or a standby from another
  * node, or of a still copy from a process on this one. */
 #include <errno.h>
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <signal.h>
@@ -248,6 +249,17 @@ read_standby(struct round *w, const char *dir, size_t at)
 }
 
 static int
+watch_standby(int dir)
+{
+	own_fd int data = openat(
+		dir, "_data", O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+
+	return data < 0 ? 0
+			: volume_watch(dir, data,
+				       mirror_copy_wants_watcher(dir));
+}
+
+static int
 open_mirrors(struct round *w, const char *dir, struct mirror_receiver *c,
 	     struct err *e)
 {
@@ -271,6 +283,8 @@ open_mirrors(struct round *w, const char *dir, struct mirror_receiver *c,
 				: connect_to_source(w, e);
 	if (r == 0)
 		r = mirror_prepare(c, e);
+	for (size_t i = 0; r == 0 && !c->in_place && i < c->count; i++)
+		c->watchers[i] = watch_standby(c->dirs[i]);
 	return r < 0 ? r : confine_mirror_receiver(c->dirs, c->count, e);
 }
 

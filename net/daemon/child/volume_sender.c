@@ -190,6 +190,13 @@ add_volume(struct round *w, const struct volume_order *o, bool last,
 		return w->config.data[i];
 	w->config.catalogs[i] =
 		open_catalog(w, i, copies_path(w->dir, copy, a), o->peer);
+	w->config.is_last |= last;
+	if (w->config.catalogs[i] >= 0 &&
+	    w->config.ways[i] == MIRROR_BY_CATALOG)
+		w->config.watchers[i] =
+			volume_watch(w->config.catalogs[i], w->config.data[i],
+				     mirror_wants_watcher(w->config.catalogs[i],
+							  w->config.data[i]));
 	return w->config.catalogs[i];
 }
 

@@ -198,6 +198,7 @@ def test_the_supervisor_ends_a_pause_whose_copier_hangs():
         ticker(c, one, "max-pause=3s")
         for i in range(40000):
             put(path(one, "db", str(i)), b"")
+        os.link(path(one, "db", "n"), path(one, "db", "twin"))  # all are looked at
         standby(c, "db", time.time())
         mark = glob.glob(f"/proc/{one.inner}/root{one.run}/tasks/*")[0]
         end = time.monotonic() + 60
@@ -343,3 +344,26 @@ def test_a_short_lease_gives_a_quick_takeover_of_a_fresh_standby():
         print(f"# it writes again after {took:.1f} s")
         check(in_time(took, 10), "it takes over in time")
         check(home(c, "db", m) is two, "the task is elsewhere")
+
+
+@long
+def test_many_files_on_xfs_are_followed_by_watchers_that_end_with_the_daemon():
+    def watchers(host):
+        return host.inside("pgrep", "-fc", "^swarm volume-watcher", ok=False).strip()
+
+    with Cluster(managers=1, workers=1) as c:
+        m, w = c.hosts
+        m.inside("sh", "-c", 'truncate -s 1G "$0" && mkfs.xfs -q "$0" && '
+                 'mount -o loop "$0" "$1"', c.dir + "/xfs", m.root + "/volumes")
+        load(c)
+        keeper(c, "db", volume=with_standby("db", "standby.every=1s"), on=m)
+        m.swarm("exec", "db", "sh", "-c", "cd /d; mkdir many; cd many; seq 12000 | xargs touch")
+        wait_for("both sides watch", lambda: watchers(m) == watchers(w) == "1")
+        for step in ("echo new >many/7; rm many/8", "mkdir -p a/b; mv many a/b", "rm -r a"):
+            m.swarm("exec", "db", "sh", "-c", "cd /d; " + step)
+            standby(c, "db", time.time())
+            check(describe(copies(w, "standby")[0]) ==
+                  describe(f"/proc/{m.inner}/root" + path(m, "db")), step)
+        for host in (w, m):
+            host.stop()
+            wait_for("its watcher ends", lambda: watchers(host) == "0")

@@ -462,6 +462,23 @@ T(without_a_leader_nothing_else_is_known)
 	ct_fini(&c);
 }
 
+T(a_full_pool_is_a_problem_of_its_own_level)
+{
+	struct cluster_test c;
+	struct node_object *n;
+
+	run_web(&c, 2, 0);
+	n = ct_node(&c, "node2");
+	n->status.volumes_disk = VOLUMES_FULL;
+	ct_node_put(&c, n);
+	OK(str_starts(listed(&c), "disk-full/node2 "));
+	n = ct_node(&c, "node2");
+	n->status.volumes_disk = VOLUMES_FINE;
+	ct_node_put(&c, n);
+	OK(strstr(listed(&c), "disk") == NULL);
+	ct_fini(&c);
+}
+
 T(a_disk_is_a_problem_while_its_host_is_up)
 {
 	struct cluster_test c;

@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "exec/copier/mirror/scrub.h"
+#include "exec/copier/mirror/watch.h"
 #include "exec/copier/piece.h"
 #include "exec/os/spawn.h"
 #include "exec/os/subvolume.h"
@@ -22,7 +23,7 @@
 static void (*at_pause)(void), (*at_resume)(void);
 static uint64_t until_ms = UINT64_MAX, limit_ms;
 static enum volume_check checking;
-static bool has_rotted;
+static bool has_rotted, is_eager;
 
 static uint64_t bytes_at_pause;
 
@@ -64,6 +65,31 @@ dir_of(const char *path)
 	return open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 }
 
+/* The watcher ends with the test. */
+static int
+watcher_of(int dir, int data)
+{
+	int fd = watch_connect(dir, data), listener;
+
+	if (fd > 0)
+		return fd;
+	listener = watch_listen(dir);
+	if (fork() == 0) {
+		const int kept[] = { listener, data, spawn_pidfd(top_owner) };
+
+		EQ(chdir("/"), 0);
+		for (int i = 0; i < 3; i++)
+			EQ(dup2(kept[i], i), i);
+		EQ(close_range(3, ~0U, 0), 0);
+		watcher_run(0, 1, 2);
+		_exit(0);
+	}
+	close(listener);
+	fd = watch_connect(dir, data);
+	OK(fd > 0);
+	return fd;
+}
+
 static int
 send_both(struct round *r, struct side *s)
 {
@@ -74,6 +100,7 @@ send_both(struct round *r, struct side *s)
 		.stream = { side_read, side_write, s },
 		.settle_ms = r->settle_ms ?: SETTLE_MS,
 		.limit_ms = limit_ms,
+		.is_eager = is_eager,
 		.pause = pause_writers,
 		.resume = resume_writers,
 		.ctx = s,
@@ -82,6 +109,9 @@ send_both(struct round *r, struct side *s)
 	for (size_t i = 0; i < config.count; i++)
 		if (subvolume_can_snapshot(config.data[i], config.catalogs[i]))
 			config.ways[i] = MIRROR_BY_SNAPSHOTS;
+	if (is_eager)
+		config.watchers[0] =
+			watcher_of(config.catalogs[0], config.data[0]);
 	if (!r->unconfined)
 		EQ(confine_mirror_sender(config.data, config.catalogs, 2,
 					 &s->e),
@@ -108,7 +138,7 @@ settle_both(void)
 static int
 receive_both(struct round *r, struct side *s)
 {
-	const struct mirror_receiver config = {
+	struct mirror_receiver config = {
 		.count = 2,
 		.dirs = { dir_of("b"), dir_of("b/two") },
 		.stream = { side_read, side_write, s },
@@ -119,6 +149,11 @@ receive_both(struct round *r, struct side *s)
 	struct mirror_result result = { 0 };
 	int code = mirror_prepare(&config, &s->e);
 
+	if (is_eager) {
+		own_fd int data = dir_of(COPY);
+
+		config.watchers[0] = watcher_of(config.dirs[0], data);
+	}
 	if (!r->unconfined)
 		EQ(confine_mirror_receiver(config.dirs, 2, &s->e), 0);
 	if (code == 0)
@@ -234,6 +269,23 @@ T(each_round_of_a_random_history_is_exact)
 	on_file_systems("tmpfs", "tmpfs", history);
 }
 
+/* Hard links make a pass look at all names, so one history has none. */
+T(each_round_with_watchers_and_shadows_is_exact)
+{
+	is_eager = ignores_holes = true;
+	on_file_systems("xfs", "ext4", history);
+	makes_links = false;
+	on_file_systems("xfs", "xfs", history);
+}
+
+T_LONG(random_histories_with_watchers_cross_file_systems)
+{
+	is_eager = true;
+	makes_links = false;
+	on_file_systems("ext4", "ext4", history);
+	on_file_systems("btrfs", "ext4", history);
+}
+
 T_LONG(random_histories_cross_file_systems)
 {
 	on_file_systems("xfs", "btrfs", history);
@@ -291,12 +343,12 @@ T(two_threads_find_the_differences_of_a_large_file)
 	EQ(exact_mirror().result.bytes_differed, 0);
 }
 
-T(writes_to_a_dirty_mapped_page_are_found)
+static void
+write_to_mapped_page(void)
 {
 	own_fd int fd = -1;
 	char *p;
 
-	two_hosts();
 	write_at(SOURCE "/f", 0, MIB, 1);
 	fd = open(SOURCE "/f", O_RDWR | O_CLOEXEC);
 	p = mmap(NULL, MIB, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
@@ -304,8 +356,71 @@ T(writes_to_a_dirty_mapped_page_are_found)
 		p[5]++;
 		if (i % 3 != 0)
 			settle();
+		if (i == 3)
+			fs_closep(&fd);
 		exact_mirror();
 	}
+}
+
+T(writes_to_a_dirty_mapped_page_are_found)
+{
+	on_file_systems("ext4", "ext4", write_to_mapped_page);
+	is_eager = true;
+	on_file_systems("xfs", "ext4", write_to_mapped_page);
+}
+
+T(a_watcher_finds_a_write_through_a_name_that_is_gone)
+{
+	own_fd int fd = -1;
+
+	is_eager = true;
+	two_hosts();
+	sh("cd " SOURCE "; echo old | tee u >w; ln w w2");
+	settle();
+	exact_mirror();
+	sh("cd " SOURCE "; ln u t; echo new >>t; rm t");
+	exact_mirror();
+	fd = open(SOURCE "/w2", O_WRONLY | O_APPEND | O_CLOEXEC);
+	EQ(unlink(SOURCE "/w2"), 0);
+	for (int i = 0; i < 2; i++) {
+		settle();
+		exact_mirror();
+		EQ(write(fd, "new", 3), 3);
+	}
+	fs_closep(&fd);
+	exact_mirror();
+}
+
+/* The file stays mapped, so only its opening is an event. */
+static void
+map_and_write(void)
+{
+	own_fd int fd = open(SOURCE "/quiet", O_RDWR | O_CLOEXEC);
+
+	*(char *)mmap(NULL, 1, PROT_WRITE, MAP_SHARED, fd, 0) = 'x';
+}
+
+T(on_xfs_only_the_changes_are_read)
+{
+	struct round r;
+
+	is_eager = true;
+	two_hosts_on("xfs", "ext4");
+	write_at(SOURCE "/big", 0, 32 * MIB, 1);
+	sh("echo >" SOURCE "/quiet; echo >a/out; ln a/out " SOURCE "/unseen");
+	settle();
+	exact_mirror();
+	write_at(SOURCE "/big", 9 * MIB, 1, 2);
+	at_pause = map_and_write;
+	r = exact_mirror();
+	EQ(r.result.bytes_differed, 8 * KIB + 1);
+	OK(r.sender.disk_read_bytes < 2 * MIB);
+	/* No pass looks at a name of which the watcher has not heard. */
+	at_pause = NULL;
+	sh("echo more >>a/out");
+	EQ(try_mirror((struct round){ 0 }).result.bytes_differed, 0);
+	is_eager = false;
+	exact_mirror();
 }
 
 static void
@@ -366,10 +481,12 @@ begin_with_version(unsigned version)
 	exact_mirror();
 }
 
-T(a_copy_that_a_user_has_changed_is_mended)
+static void
+change_copy(void)
 {
 	static const char *const changes[] = { "rm " COPY "/3",
 					       "echo >>" COPY2 "/2",
+					       "echo >>" COPY "/5",
 					       "rm -r " COPY };
 
 	begin_with_version(1);
@@ -380,6 +497,17 @@ T(a_copy_that_a_user_has_changed_is_mended)
 		sh("%s", changes[i]);
 		exact_mirror();
 	}
+}
+
+T(a_copy_that_a_user_has_changed_is_mended)
+{
+	change_copy();
+}
+
+T(a_watched_copy_that_a_user_has_changed_is_mended)
+{
+	is_eager = true;
+	change_copy();
 }
 
 T(a_rotten_block_of_a_copy_is_repaired_in_its_turn)
@@ -535,7 +663,7 @@ two_hosts_with_snapshots(void)
 static void
 has_one_snapshot(void)
 {
-	sh("test $(ls a/catalog | grep -c .) = 1 && test -d a/catalog/snap*");
+	sh("test $(ls a/catalog | grep -c snapshot) = 1");
 }
 
 T(each_round_of_a_random_history_with_snapshots_is_exact)
@@ -616,13 +744,21 @@ rot_text(const char *host)
 
 T(with_snapshots_a_rotten_block_is_found_on_either_side)
 {
+	uint64_t repaired = 0;
+
 	two_hosts_with_snapshots();
 	sh("(echo precious; seq 9999) | tee good >" SOURCE "/f");
 	exact_mirror();
 	has_rotted = true;
-	checking = CHECK_ALL;
+	checking = CHECK_DUE;
 	rot_text("b");
-	OK(exact_mirror().result.bytes_differed > 0);
+	sh("echo '1 ' >b/checked");
+	for (int i = 0; i < 8; i++)
+		repaired +=
+			try_mirror((struct round){ 0 }).result.bytes_differed;
+	OK(repaired > 0);
+	checking = CHECK_ALL;
+	exact_mirror();
 	rot_text("a");
 	EQ(try_mirror((struct round){ 0 }).receiver.code, 0);
 	sh("grep -q 'trust \"f\"' b/source-damage && cmp good " COPY "/f");

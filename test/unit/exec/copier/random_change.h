@@ -6,6 +6,7 @@
 #include "test/unit/exec/copier/two_hosts.h"
 
 static uint64_t seed;
+static bool makes_links = true;
 
 static inline unsigned
 pick(unsigned count)
@@ -109,7 +110,7 @@ change(void)
 	case 4:
 	case 5:
 		(void)unlink(other);
-		return link(path, other);
+		return (makes_links ? link : rename)(path, other);
 	case 6:
 		(void)unlink(path);
 		return pick(2) ? symlink(other + sizeof(SOURCE), path)

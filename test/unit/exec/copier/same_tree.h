@@ -15,6 +15,9 @@
 #include "core/base/str.h"
 #include "test/t.h"
 
+/* In a file with clones, XFS may report cached zeros of a hole as data. */
+static bool ignores_holes;
+
 /* For each side, the inodes with several names, and their partners. */
 struct partners {
 	void *of[2];
@@ -70,6 +73,8 @@ seek_or_end(int fd, off_t at, int whence, off_t size)
 {
 	off_t next = lseek(fd, at, whence);
 
+	if (ignores_holes)
+		return whence == SEEK_DATA ? at : size;
 	return next < 0 ? size : next;
 }
 
