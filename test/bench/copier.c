@@ -133,7 +133,7 @@ send_standby(int fd)
 	const struct mirror_sender c = { 1,
 					 { fd },
 					 { open(".", O_RDONLY | O_CLOEXEC) },
-					 tls,
+					 .stream = tls,
 					 .pause = pause_nothing,
 					 .resume = resume };
 
@@ -144,7 +144,9 @@ send_standby(int fd)
 static void
 receive_standby(int dir, struct copier_result *ret)
 {
-	const struct mirror_receiver c = { 1, { dir }, tls, .label = "" };
+	const struct mirror_receiver c = {
+		1, { dir }, .stream = tls, .label = ""
+	};
 	struct mirror_result result;
 
 	check(mirror_prepare(&c, &e) == 0);
