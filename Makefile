@@ -129,9 +129,9 @@ override CFLAGS += -fsanitize=thread -DSWARM_SANITIZED
 LDMODE = -fsanitize=thread -fuse-ld=gold $(CPPFLAGS) test/tsan.c
 else ifdef SAN
 override CFLAGS += -fsanitize=address,undefined -fno-sanitize-recover=all \
-	-fno-omit-frame-pointer -DSWARM_SANITIZED
+	-fno-omit-frame-pointer -DSWARM_SANITIZED $(TRAPS)
 # Half a million relocations would cost each test program a second to link.
-LDMODE = -fsanitize=address,undefined -fuse-ld=lld -no-pie
+LDMODE = -fsanitize=address,undefined -fuse-ld=lld -Wl,--threads=1 -no-pie
 else
 # A debugger has the unwind tables in the debug information.
 override CFLAGS += $(HARDEN) -fPIE -fno-asynchronous-unwind-tables
@@ -341,8 +341,11 @@ $(B)/%.checked: %.c | $(DEPS)/ready
 # What deps installs is looked for by a make of its own.
 BEGAN := $(shell date +%s)
 # The program is compiled meanwhile; the stage "build" shows its errors.
-# Debug information beyond that for backtraces would cost a minute.
+# Debug information beyond that for backtraces would cost a minute, and UBSan's
+# messages two. Without them, it stops with SIGILL and a backtrace.
 test: export DEBUG = -g1
+test: export TRAPS = -fsanitize-undefined-trap-on-error
+test: export ASAN_OPTIONS := handle_sigill=1:$(ASAN_OPTIONS)
 test: $(DEPS)/ready
 	@make -j$$(nproc) swarm >/dev/null 2>&1 & \
 		etc/deps.sh build run test; rc=$$?; wait; exit $$rc
