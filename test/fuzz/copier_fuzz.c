@@ -149,7 +149,7 @@ run_mirrors(const uint8_t *data, size_t size)
 	struct input in = { data, size };
 	const struct copier_stream stream = { give, take, &in };
 	const struct mirror_receiver to = {
-		1, { volume }, stream, .label = "", .check = CHECK_ALL
+		1, { volume }, .stream = stream, .label = "", .check = CHECK_ALL
 	};
 	struct mirror_result result;
 	struct err e;
@@ -157,7 +157,7 @@ run_mirrors(const uint8_t *data, size_t size)
 	(void)mirror_send(&(struct mirror_sender){ 1,
 						   { files },
 						   { volume },
-						   stream,
+						   .stream = stream,
 						   .is_local = true,
 						   .pause = pause_nothing,
 						   .resume = resume },
