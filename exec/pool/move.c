@@ -157,7 +157,7 @@ place_data(struct move *v, struct err *e)
 
 /* ---- the rest ------------------------------------------------------------ */
 
-/* What the copier remembers is true only of the old files. */
+/* The copier's records describe only the old files. */
 static bool
 is_left_out(size_t depth, const char *name, mode_t mode)
 {
@@ -184,7 +184,7 @@ copy_rest(struct move *v, struct err *e)
 	return r;
 }
 
-/* ---- what is in the way -------------------------------------------------- */
+/* ---- obstacles ----------------------------------------------------------- */
 
 /* The pool would hide that disk. */
 static int

@@ -235,8 +235,8 @@ put_shadow(struct capture *c, struct file *f)
 	return r;
 }
 
-/* Returns false if the file itself has to be read. One that is written only
- * once needs no shadow, except in a pause. */
+/* Returns false if the file itself has to be read. A settled file gets no new
+ * shadow, except in a pause. */
 static bool
 take_shadow(struct capture *c, struct file *f)
 {

@@ -137,7 +137,7 @@ put_span(struct delta *d, struct piece_span span)
 					   .payload = { span.p, span.len } });
 }
 
-/* What cannot be read from the earlier file counts as different. */
+/* An unreadable block of the earlier file counts as different. */
 static int
 put_differences(struct delta *d, struct piece_span span,
 		struct piece_reader *was)

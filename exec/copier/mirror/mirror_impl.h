@@ -64,8 +64,7 @@ int capture_read(struct capture *c);
 int capture_finish(struct capture *c, uint64_t *ret_changes);
 void capture_free(struct capture *c);
 
-/* ---- delta.c: one pass between two snapshots ------------------------------
- */
+/* ---- delta.c: one pass between two snapshots ----------------------------- */
 
 struct delta_config {
 	int earlier, later;

@@ -29,7 +29,7 @@ struct series {
 /* Removes all snapshots in dir but that of the stamp, and returns whether it is
  * there. Stamp 0 keeps none. */
 bool series_open(struct series *s, int live, int dir, uint64_t stamp);
-/* One that is handed over can be written to. */
+/* A snapshot for handing over is writable. */
 int series_take(struct series *s, bool is_handed, struct err *e);
 /* The snapshot that was taken becomes the one that was sent. */
 void series_advance(struct series *s);

@@ -17,7 +17,7 @@ struct shadow {
 	int fd;
 	/* Of the pieces that it had before; 0: unknown. */
 	uint64_t digest;
-	/* What has changed since, ascending, in the caller's backlog. */
+	/* The changed ranges, ascending, in the caller's backlog. */
 	uint64_t ranges_at, ranges_end;
 };
 

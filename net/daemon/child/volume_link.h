@@ -51,7 +51,8 @@ int volume_send_still(const char *dir, const struct volume_orders *orders,
 		      struct stream *s);
 
 /* volume_watcher.c: returns a connection to the watcher whose socket is in dir,
- * or 0. One that is wanted is started, and ends with this process's parent. */
+ * or 0. With is_wanted, it starts a missing watcher, which ends with this
+ * process's parent. */
 int volume_watch(int dir, int data, bool is_wanted);
 
 /* volume_pause.c: the callbacks of struct mirror_sender. The shims have the
