@@ -9,7 +9,7 @@
 #include "exec/os/confine.h"
 #include "exec/os/fs.h"
 
-/* The sender ends when its parent does. The receiver reports what fails. */
+/* The sender ends when its parent does. The receiver reports failures. */
 static _Noreturn void
 send_all(int data, int fd)
 {

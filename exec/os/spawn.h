@@ -38,7 +38,7 @@ void spawn_name_self(void);
 const char *spawn_static_self(const char *self);
 /* Waits for the process. Returns its exit code, or 128 + signal number. */
 int spawn_wait(pid_t pid);
-/* Calls fn in a child process, and returns what it returns. */
+/* Calls fn in a child process, and returns its result. */
 int spawn_call(int (*fn)(void *ctx, struct err *e), void *ctx, struct err *e);
 int spawn_code(int wait_status);
 /* Returns a descriptor that is readable once the process has ended, or -1 and

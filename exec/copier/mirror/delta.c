@@ -1,10 +1,9 @@
 /*
  * delta.c - makes the patch that leads from one snapshot to another. It looks
- * only at the names of change_list.h, and at all below those that were
- * replaced.
+ * only at the names of change_list.h, and below each replaced directory.
  *
- * A new name of a file with several names needs one that the copy has. Finding
- * that takes two walks through the whole snapshot.
+ * A new name of a file with several names needs an old name in the copy.
+ * Finding that takes two walks through the whole snapshot.
  */
 #include <errno.h>
 #include <fcntl.h>

@@ -41,7 +41,7 @@ struct mirror_sender {
 	int watchers[MIRROR_VOLUMES_MAX]; /* see watch.h; 0: none */
 	struct copier_stream stream;
 	bool is_local; /* compressing would be in vain */
-	bool is_last;  /* no later round would mend what a watcher has missed */
+	bool is_last;  /* no later round would mend a watcher's omission */
 	bool is_eager; /* for tests: each volume and file counts as large */
 	uint64_t settle_ms; /* as in struct copier_sender */
 	uint64_t limit_ms;  /* of a pause; 0: unknown */

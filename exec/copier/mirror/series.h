@@ -1,8 +1,8 @@
 /*
  * series.h - the sender's snapshots of a volume that is a subvolume. They take
- * the place of the catalog: the copy equals the one that is called
- * snapshot.STAMP. Each pass takes a new one, and sends what differs. So a pause
- * lasts only as long as a snapshot takes.
+ * the place of the catalog: the copy equals snapshot.STAMP. Each pass takes a
+ * new snapshot, and sends the differences. So a pause lasts only as long as a
+ * snapshot takes.
  */
 #ifndef EXEC_COPIER_MIRROR_SERIES_H
 #define EXEC_COPIER_MIRROR_SERIES_H
@@ -31,7 +31,7 @@ struct series {
 bool series_open(struct series *s, int live, int dir, uint64_t stamp);
 /* A snapshot for handing over is writable. */
 int series_take(struct series *s, bool is_handed, struct err *e);
-/* The snapshot that was taken becomes the one that was sent. */
+/* Call this after a pass: taken replaces sent. */
 void series_advance(struct series *s);
 void series_commit(struct series *s, uint64_t stamp);
 /* Removes the snapshots that are neither committed nor handed over. */

@@ -69,8 +69,7 @@ extents_fini(struct extents *x)
 }
 
 /* Finds the place of the byte at on the disk, and where its extent or hole
- * ends. at must not decrease. A clone has holes for what is reserved but
- * unwritten. */
+ * ends. at must not decrease. A clone has holes for unwritten extents. */
 static int
 locate(struct extents *x, uint64_t at, uint64_t *ret_place, uint64_t *ret_end)
 {

@@ -1,7 +1,7 @@
 /*
  * shadow.h - a clone of a large file that the sender keeps from pass to pass.
  * Both share their blocks until the file is written to. So the places of their
- * blocks on the disk show what has changed, and no data is read for that.
+ * blocks on the disk show the changed ranges, and no data is read for that.
  */
 #ifndef EXEC_COPIER_MIRROR_SHADOW_H
 #define EXEC_COPIER_MIRROR_SHADOW_H
@@ -28,7 +28,7 @@ bool shadow_update(const struct catalog *l, const char *path, int file,
 		   uint64_t size, struct backlog *ranges, struct shadow *ret);
 /* Notes which pieces it has. */
 void shadow_seal(const struct shadow *s, uint64_t digest);
-/* Removes all, or those that were not updated for an hour. */
+/* Removes all shadows, or those without an update for an hour. */
 void shadow_sweep(const struct catalog *l, bool all);
 void shadow_remove(const struct catalog *l, const char *path);
 

@@ -199,7 +199,7 @@ check_entry(struct walk *w, const struct walk_entry *n)
 		       : 1;
 }
 
-/* The watcher also lists what the last round has changed. A name that is gone
+/* The watcher also lists the last round's own changes. A name that is gone
  * has changed the nearest directory above it. */
 static int
 check_watched(struct search *s, const struct watch *w)

@@ -26,7 +26,7 @@
 
 enum watch_verb {
 	WATCH_LIST = 'l', /* the names since the last answer */
-	/* Looks for open files now, and notes those that are opened. So the
+	/* Looks for open files now, and notes each later opening. So the
 	 * next WATCH_LIST is quick. It has no entries. */
 	WATCH_PREPARE = 'p',
 	/* The round has succeeded. Without this, the watcher ends with the

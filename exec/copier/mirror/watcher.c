@@ -119,7 +119,7 @@ note_file(struct watcher *w, union handle *file, bool was_inside)
 
 /* ---- events -------------------------------------------------------------- */
 
-/* Returns what follows the handle in a record of an event. */
+/* Returns the end of the handle in a record of an event. */
 static const char *
 read_handle(const char *record, union handle *ret)
 {

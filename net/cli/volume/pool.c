@@ -94,7 +94,7 @@ run_self(const char *command, struct err *e)
 	return pid < 0 ? pid : 0;
 }
 
-/* Afterwards the next daemon finds what it would find after a reboot. From here
+/* Afterwards the next daemon finds the host as after a reboot. From here
  * on, a lost terminal must not leave the host without one. */
 static int
 stop_host(void *ctx, struct err *e)
