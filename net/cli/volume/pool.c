@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "core/base/str.h"
+#include "exec/os/fs.h"
 #include "exec/os/spawn.h"
 #include "net/cli/cluster/start.h"
 #include "net/cli/daemon_flags.h"
@@ -50,6 +51,11 @@ find_root(struct session *s, const struct parsed *p, struct err *e)
 			       strerror(errno));
 	s->move.root = arena_strdup(&s->cli->arena, real);
 	free(real);
+	if (!fs_exists(arena_printf(&s->cli->arena, "%s/state", s->move.root)))
+		return err_set(e, -ENOENT,
+			       "no daemon has run in %s: give its directory as "
+			       "--root, or start it once",
+			       root);
 	return 0;
 }
 
@@ -113,9 +119,12 @@ stop_host(void *ctx, struct err *e)
 static int
 prepare_move(struct session *s, const struct parsed *p, struct err *e)
 {
+	int r;
+
 	s->move = (struct pool_move){ .progress = on_progress, .ctx = s };
-	if (find_root(s, p, e) < 0 || !s->has_daemon)
-		return s->move.root == NULL ? -EINVAL : 0;
+	r = find_root(s, p, e);
+	if (r < 0 || !s->has_daemon)
+		return r;
 	if (!start_is_managed(s->cli->host))
 		return err_set(e, -EBUSY,
 			       "no init system would start this daemon again: "

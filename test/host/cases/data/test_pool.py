@@ -12,7 +12,7 @@ import registry
 from cluster import Cluster, DiskCluster
 from data import describe, keeper, load, only_on, put, says, standby, with_standby
 from machine import Machines, deb
-from node import check, check_in, long, seed, wait_for
+from node import SWARM, check, check_in, long, seed, wait_for
 from shop import Shop
 
 NAMES = "one", "two", "three"
@@ -40,6 +40,8 @@ def test_volumes_move_into_the_pool_and_out_with_their_points():
         s.point()
         before = describe(pool.path(m, "shop_rows"))
         check_in("is a daemon for", pool.command(m, "create", "--size", "1g", ok=False))
+        check_in("no daemon has run", m.inside(
+            SWARM, "pool", "create", "--size", "1g", "--root", m.dir, ok=False))
         check_in("has no pool", pool.command(m, "rm", ok=False))
         pool.create(m)
         check(hidden(m) == ["~pool"], hidden(m))
