@@ -6,6 +6,7 @@
 # make lint       the rules that a machine can hold
 # make docs       man/md/: the manual as Markdown
 # make package    a .deb and a .tar.gz in build/
+# make release    all downloads for amd64 and arm64, in build/release (on Debian)
 #
 # They install what they need and this host lacks, as etc/deps.sh says, which
 # only root can. make deps does no more than that, for make and make demo.
@@ -396,7 +397,7 @@ lint: $(B)/swarm $(B)/swarm-settings.7
 		B=$(B) test/lint.sh && exit $$rc
 
 clean:
-	rm -rf build/gcc* build/clang* swarm swarm-arm64
+	rm -rf build/gcc* build/clang* build/release* swarm swarm-arm64
 
 deps:
 	@etc/deps.sh build run $(CROSS)
@@ -433,20 +434,35 @@ docs: $(B)/swarm-settings.7
 	@cp $< man/
 	@etc/docs.sh man/md
 
-# build/swarm_VERSION_ARCH.deb and .tar.gz
+# etc/package.sh lists the formats.
+FORMATS = deb tar.gz
+PACKAGES = build
 package: $(PROGRAM)
-	+@etc/package.sh $(ARCH) $(B)/linked
+	+@etc/package.sh $(ARCH) $(B)/linked $(PACKAGES) $(FORMATS)
 
-# build/release/: the packages of VERSION for both architectures, with digests
+# All objects are compiled anew, whatever the flags of earlier builds and of the
+# environment. Debug information has the tree's path, which would change the
+# build ID; and make sorts files by the locale.
+RELEASE = $(shell sed -n 's/.*define SWARM_VERSION "\(.*\)"/\1/p' \
+	net/daemon/daemon.h)
 release:
-	@grep -qF 'SWARM_VERSION "$(VERSION)"' net/daemon/daemon.h || { echo \
-		"VERSION=$(VERSION) is not that of net/daemon/daemon.h"; exit 1; }
-	@for a in amd64 arm64; do $(MAKE) ARCH=$$a package || exit; done
-	rm -rf build/release
-	install -D -m 644 -t build/release build/swarm_$(VERSION)_*
-	cd build/release && sha256sum swarm_* >SHA256SUMS
+	@[ "$(or $(VERSION),$(RELEASE))" = "$(RELEASE)" ] || { echo "release:" \
+		"VERSION is $(VERSION), but net/daemon/daemon.h has $(RELEASE)"; exit 1; }
+	@etc/deps.sh build arm64 release
+	rm -rf build/release build/release-*
+	+@for a in arm64 amd64; do b=build/release-$$a; \
+		env -u CFLAGS -u CPPFLAGS -u LDFLAGS -u SAN -u FUZZ LC_ALL=C \
+		$(MAKE) --no-print-directory package ARCH=$$a B=$$b DEBUG= \
+		PROGRAM=$$b/program PACKAGES=build/release-files \
+		VERSION=$(RELEASE) FORMATS='program deb rpm tar.gz' || exit; done
+	cd build/release-files && LC_ALL=C sh -c 'sha256sum swarm_*' >SHA256SUMS
+	mv build/release-files build/release
+	@[ -z "$$(git status --porcelain 2>/dev/null)" ] || echo "release: the tree" \
+		"has changes that are not committed, so a clone builds other bytes"
+test-release:
+	@test/release.sh
 
-.PHONY: build-tools release shim-tables \
+.PHONY: build-tools release test-release shim-tables \
 	all deps deps-test unit build-unit build-host lint lint-c print-uses \
 	clean sim sim-planted guards fuzz build-fuzz build-vm check test \
 	test-long test-vm demo bench bench-docs bench-tools \

@@ -9,6 +9,7 @@
 #   bench  what make bench compares with
 #   arm64  what make ARCH=arm64 builds with: a compiler, an emulator for the
 #          tests, and the libraries, which come as below
+#   release  the tools that make the packages
 #
 # What is there stays as it is: a package is installed if its command (behind
 # the colon) or library is missing, and nothing is ever removed for one. Where
@@ -50,7 +51,7 @@ tests='clang:clang clang-format:clang-format binutils:readelf lld:ld.lld
 	libnghttp2-dev libssl-dev tzdata restic:restic pebble:pebble
 	golang-cfssl:cfssl zsh:zsh fish:fish
 	haproxy:haproxy nghttp2-client:h2load testssl.sh:testssl etcd-server:etcd
-	etcd-client:etcdctl'
+	etcd-client:etcdctl rpm:rpmbuild'
 bench='etcd-server:etcd etcd-client:etcdctl libnghttp2-dev libssl-dev
 	openssl:openssl qemu-system-x86:qemu-system-x86_64
 	busybox-static:busybox kmod:modprobe cpio:cpio rsync:rsync
@@ -59,6 +60,7 @@ vm='qemu-system-x86:qemu-system-x86_64 busybox-static:busybox kmod:modprobe
 	cpio:cpio ipvsadm:ipvsadm'
 arm64='make:make gcc-aarch64-linux-gnu:aarch64-linux-gnu-gcc
 	libc6-dev-arm64-cross qemu-user:qemu-aarch64'
+release='git:git rpm:rpmbuild'
 
 fail() {
 	echo "deps: $*" >&2
@@ -291,7 +293,8 @@ for part in "${@:-build}"; do
 	vm) words="$words $vm" ;;
 	bench) words="$words $bench" ;;
 	arm64) words="$words $arm64" ;;
-	*) fail "there is no part $part: build, run, test, vm, bench, arm64" ;;
+	release) words="$words $release" ;;
+	*) fail "there is no part $part: build, run, test, vm, bench, arm64, release" ;;
 	esac
 done
 there apt-get || fail "this is neither Debian nor Ubuntu; needed are:" $words
@@ -346,6 +349,9 @@ deps=build/deps-arm64
 case " $* " in
 *' arm64 '*)
 	if [ -z "$(find $deps/ready -newer etc/deps.sh 2>/dev/null)" ]; then
+		[ "$(dpkg --print-architecture)" = amd64 ] &&
+			grep -qx ID=debian /etc/os-release ||
+			fail "the libraries for arm64 need Debian on amd64: use a container"
 		rm -rf $deps
 		mkdir -p $deps/include $deps/lib
 		libraries_of arm64

@@ -1,21 +1,27 @@
 #!/bin/sh
-# package.sh ARCH LINKED - build/swarm_VERSION_ARCH.deb and .tar.gz
-# (make package). Both are what "make install" installs, and the licences of
-# all that the linker took: LINKED is its list. The archive is for /usr/local:
+# package.sh ARCH LINKED FOLDER FORMAT... - writes FOLDER/swarm_VERSION_ARCH in
+# these formats (make package):
 #
-#   tar -C /usr/local -xzf swarm_VERSION_ARCH.tar.gz
+#   deb, rpm  what "make install" installs, for /usr
+#   tar.gz    the same, to be unpacked in /usr/local
+#   program   the bare program, and beside it NAME.licences.txt
 #
-# The same sources and libraries give the same bytes. VERSION is that of the
-# program and the time of the last commit, so that a later one is an upgrade.
+# Each has the licences of all that the linker took: LINKED is its list. The same
+# sources, compiler and libraries give the same bytes. VERSION is by default that
+# of the program and the time of the last commit, so that a later one is an
+# upgrade.
 set -eu
 cd "$(dirname "$0")/.."
 umask 022
-arch=$1 linked=$2
+export LC_ALL=C TZ=UTC
+unset GZIP TAR_OPTIONS
+arch=$1 linked=$2 folder=$3
+shift 3
 export SOURCE_DATE_EPOCH="${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct \
 	2>/dev/null || stat -c %Y net/daemon/daemon.h)}"
 release=$(sed -n 's/^#define SWARM_VERSION "\(.*\)"/\1/p' net/daemon/daemon.h)
 version=${VERSION:-$release+$(date -u -d "@$SOURCE_DATE_EPOCH" +%Y%m%d.%H%M)}
-name=swarm_${version}_$arch
+out=$folder/swarm_${version}_$arch
 tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
 
@@ -37,7 +43,7 @@ licence_of() { # LIBRARY
 # All libraries, each once, by their names; our own are in build/.
 libraries() {
 	tr -s ' \\' '\n' <"$linked" | grep '^/.*\.a$\|^build/deps.*\.a$' |
-		xargs realpath | sort -u
+		xargs realpath --relative-base=. | sort -u
 }
 
 # Who is named in a copyright file, by its fields or in its text.
@@ -78,42 +84,89 @@ copyright() {
 	done <"$tmp/licences"
 }
 
-# stage PREFIX: what goes to PREFIX, in $tmp/stage.
-stage() {
-	rm -rf "$tmp/stage"
-	make -s install PREFIX="$1" DESTDIR="$tmp/stage"
-	doc=$tmp/stage$1/share/doc/swarm
-	install -D -m 644 "$tmp/copyright" "$doc/copyright"
-	gzip -9n "$tmp/stage$1"/share/man/man*/*
+# The texts that the copyright file refers to, which only Debian has.
+common_licences() {
+	grep -o '/usr/share/common-licenses/[A-Z][A-Za-z0-9.-]*[A-Za-z0-9]' \
+		"$tmp/copyright" | sort -u
 }
 
-control() {
-	size=$(find "$tmp/stage" -type f -printf '%k\n' |
-		awk '{ n += $1 } END { print n }')
-	mkdir "$tmp/stage/DEBIAN"
-	install -m 755 etc/deb/p* "$tmp/stage/DEBIAN/"
+# stage PREFIX [VARIABLE=VALUE]: what goes to PREFIX, in $tmp/stage.
+stage() {
+	rm -rf "$tmp/stage"
+	make -s install PREFIX="$1" DESTDIR="$tmp/stage" ${2:+"$2"}
+	gzip -9n "$tmp/stage$1"/share/man/man*/*
+}
+add_licences() { # FOLDER
+	install -D -m 644 -t "$1" "$tmp/copyright"
+	install -D -m 644 -t "$1/common-licenses" $(common_licences)
+}
+set_times() { find "$tmp/stage" -exec touch -d "@$SOURCE_DATE_EPOCH" {} +; }
+
+make_deb() {
+	stage /usr
+	install -m 644 "$tmp/copyright" "$tmp/stage/usr/share/doc/swarm/"
+	# Not by blocks, which depend on the file system.
+	size=$(find "$tmp/stage" -type f -printf '%s\n' |
+		awk '{ n += int(($1 + 1023) / 1024) } END { print n }')
+	install -D -m 755 -t "$tmp/stage/DEBIAN" etc/deb/p*
 	sed "/^#/d; s/@VERSION@/$version/; s/@ARCH@/$arch/; s/@SIZE@/$size/" \
 		etc/deb/control >"$tmp/stage/DEBIAN/control"
-	(cd "$tmp/stage" && find usr -type f | LC_ALL=C sort |
-		xargs md5sum) >"$tmp/stage/DEBIAN/md5sums"
+	(cd "$tmp/stage" && find usr -type f | sort | xargs md5sum) \
+		>"$tmp/stage/DEBIAN/md5sums"
+	set_times
+	dpkg-deb --root-owner-group -Zxz -z6 -b "$tmp/stage" "$out.deb" >/dev/null
+}
+
+make_rpm() {
+	command -v rpmbuild >/dev/null ||
+		fail "rpmbuild is missing: sudo etc/deps.sh release installs it"
+	stage /usr ZSH_DIR=site-functions
+	add_licences "$tmp/stage/usr/share/licenses/swarm"
+	set_times
+	sed '1,/^Description:/d; s/^ //; s/^\.$//' etc/deb/control >"$tmp/description"
+	sed -n '/^earlier=$/,$p' etc/deb/postinst >"$tmp/earlier"
+	# With another HOME, the user's macros are not read.
+	HOME=$tmp XDG_CONFIG_HOME=$tmp rpmbuild --quiet -bb etc/rpm/swarm.spec \
+		--target "$(echo "$arch" | sed 's/amd64/x86_64/; s/arm64/aarch64/')" \
+		--define "swarm_version $version" --define "swarm_parts $tmp" \
+		>/dev/null
+	cp "$tmp"/rpmbuild/RPMS/*/*.rpm "$out.rpm"
+}
+
+# Only files: the directories of /usr/local keep their modes.
+make_archive() {
+	top=$tmp/stage/usr/local
+	stage /usr/local
+	add_licences "$top/share/doc/swarm"
+	install -m 644 etc/swarm.openrc "$top/share/doc/swarm/"
+	set_times
+	find "$top" -type f -printf '%P\n' | sort | tar -C "$top" --format=gnu \
+		--owner=0 --group=0 --numeric-owner -cf "$tmp/tar" -T -
+	gzip -9nc "$tmp/tar" >"$out.tar.gz"
+}
+
+make_program() {
+	stage /usr
+	install -m 755 "$tmp/stage/usr/bin/swarm" "$out"
+	{
+		cat "$tmp/copyright"
+		for f in $(common_licences); do
+			printf '\n==== %s ====\n\n' "$f"
+			cat "$f"
+		done
+	} >"$out.licences.txt"
 }
 
 copyright >"$tmp/copyright"
-rm -f build/swarm_*_"$arch".deb build/swarm_*_"$arch".tar.gz
-stage /usr
-control
-dpkg-deb --root-owner-group -Zxz -b "$tmp/stage" "build/$name.deb" >/dev/null
-
-# Elsewhere there is no /usr/share/common-licenses. Only files: the
-# directories of /usr/local keep their modes.
-stage /usr/local
-install -m 644 etc/swarm.openrc "$doc/"
-mkdir "$doc/common-licenses"
-for f in $(grep -o '/usr/share/common-licenses/[A-Z][A-Za-z0-9.-]*[A-Za-z0-9]' \
-	"$tmp/copyright" | sort -u); do
-	install -m 644 "$f" "$doc/common-licenses/"
+mkdir -p "$folder"
+rm -f "$folder"/swarm_*_"$arch" "$folder"/swarm_*_"$arch".*
+for format; do
+	case $format in
+	deb) make_deb ;;
+	rpm) make_rpm ;;
+	tar.gz) make_archive ;;
+	program) make_program ;;
+	*) fail "there is no format $format: deb, rpm, tar.gz, program" ;;
+	esac
 done
-(cd "$tmp/stage/usr/local" && find . -type f | sed 's,^\./,,' | LC_ALL=C sort |
-	tar --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner \
-		-cf - -T -) | gzip -9n >"build/$name.tar.gz"
-ls -l "build/$name.deb" "build/$name.tar.gz" | awk '{ print $9 ": " $5 " bytes" }'
+stat -c '%n: %s bytes' "$out"*
