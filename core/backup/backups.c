@@ -112,6 +112,7 @@ const struct feature backup_feature = {
 	.handlers = backup_handlers,
 	.problems = backup_problems,
 	.promises = backup_promises,
+	.checklist = backup_checklist,
 	.wakes = ON_VOLUMES | ON_IMAGES | ON_SYSTEM_TASKS,
 	.changed = backups_changed,
 	.step = backups_step,

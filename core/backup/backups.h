@@ -16,6 +16,7 @@
 #define CORE_BACKUP_BACKUPS_H
 
 #include "core/api/feature_node.h"
+#include "core/api/problems/checklist.h"
 #include "core/manager/homes/backed_up.h"
 
 #define BACKUP_NEVER INT64_MAX
@@ -27,6 +28,10 @@ extern const struct feature backup_feature;
 extern const struct control_handler backup_handlers[];
 extern const struct finder backup_problems[];
 extern const struct promise backup_promises[];
+extern const struct checklist_item backup_checklist[];
+
+/* Returns whether the volume's own label, or its service's, says "off". */
+bool backups_are_declined(const struct volume_object *o);
 
 /* ---- series.c ------------------------------------------------------------ */
 

@@ -13,6 +13,7 @@
 #include "core/model/settings.h"
 
 #define RETRY_NS (3600 * NS_PER_S)
+#define RECENT_DAYS 31 /* a drill without a schedule counts so long */
 
 const char *
 drill_stack_name(const char *stack, struct arena *a)
@@ -210,6 +211,48 @@ drill_proved(const struct search *s, const void *object, int64_t *ret_at)
 	return true;
 }
 
+/* ---- the checklist ------------------------------------------------------- */
+
+/* A scheduled drill that is left out is a problem. */
+static bool
+is_unproved(const struct audit *au, const char *stack)
+{
+	const struct drill *d = drill_of(au->homes, stack);
+
+	if (str_eq(data_label(au->env->state, stack, LABEL_DRILL), "off") ||
+	    (d != NULL && checklist_has_problem(au, &d->head)))
+		return false;
+	return d == NULL || d->good_at == 0 ||
+	       (schedule_of_stack(au->homes, stack) == NULL &&
+		au->env->now.wall_ns - d->good_at >
+			RECENT_DAYS * (24 * 3600 * NS_PER_S));
+}
+
+static bool
+lacks_drills(const struct audit *au, struct lack *ret)
+{
+	const struct volumes data = checklist_data(au);
+	struct strings stacks = { 0 };
+
+	for (uint32_t i = 0; i < data.count; i++) {
+		const char *stack = claims_stack(au->homes, data.v[i]);
+
+		if (stack != NULL && !backups_are_declined(data.v[i]) &&
+		    is_unproved(au, stack))
+			checklist_add(au, &stacks, stack);
+	}
+	ret->text = arena_printf(au->a,
+				 "%s not been started on a backup in the last "
+				 "%d days",
+				 checklist_subject(au, "stack", &stacks),
+				 RECENT_DAYS);
+	ret->remedy = arena_printf(au->a,
+				   "swarm backup drill %s; to repeat it: swarm "
+				   "update --backup-drill @weekly",
+				   checklist_argument(&stacks, "STACK"));
+	return stacks.count > 0;
+}
+
 /* ---- requests ------------------------------------------------------------ */
 
 static void
@@ -303,6 +346,11 @@ static const struct promise promises[] = {
 	{ 0 },
 };
 
+static const struct checklist_item checklist[] = {
+	{ 70, "drills", lacks_drills },
+	{ 0 },
+};
+
 const struct feature drill_feature = {
 	.name = "drill",
 	.wakes = ON_VOLUMES | ON_SYSTEM_TASKS | ON(DRILL) | ON(SERVICE) |
@@ -313,4 +361,5 @@ const struct feature drill_feature = {
 	.handlers = handlers,
 	.problems = problems,
 	.promises = promises,
+	.checklist = checklist,
 };

@@ -12,6 +12,7 @@
 #include "core/state/state.h"
 
 struct addressed_orders;
+struct checklist_item;
 struct control;
 struct control_handler;
 struct controllers;
@@ -65,6 +66,7 @@ struct feature {
 	const struct control_handler *handlers;
 	const struct finder *problems;
 	const struct promise *promises;
+	const struct checklist_item *checklist;
 
 	/* Adds to the transaction of any request that is to be proposed, or
 	 * refuses the request. said is the answer of a request for a whole

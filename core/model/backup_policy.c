@@ -36,6 +36,13 @@ backup_is_possible(const struct volume_object *o)
 	return o->kind == VOLUME_PLAIN || o->kind == VOLUME_FOLDER;
 }
 
+bool
+backup_can_be_scheduled(const struct volume_object *o)
+{
+	return backup_is_possible(o) && !is_anonymous(o) &&
+	       !str_empty(o->node_id);
+}
+
 struct backup_policy
 backup_policy_of(const struct cluster *c, const struct volume_object *o)
 {
@@ -50,8 +57,7 @@ backup_policy_of(const struct cluster *c, const struct volume_object *o)
 		kvs_get(&o->labels, LABEL_BACKUP_SERVICE),
 	};
 
-	if (str_eq(str_or(p.schedule, OFF), OFF) || is_anonymous(o) ||
-	    str_empty(o->node_id) || !backup_is_possible(o))
+	if (str_eq(str_or(p.schedule, OFF), OFF) || !backup_can_be_scheduled(o))
 		p.schedule = NULL;
 	if (p.mode <= 0)
 		p.mode = BACKUP_PAUSE;

@@ -34,6 +34,7 @@ struct backup_policy {
 struct backup_policy backup_policy_of(const struct cluster *c,
 				      const struct volume_object *o);
 bool backup_is_possible(const struct volume_object *o);
+bool backup_can_be_scheduled(const struct volume_object *o);
 const char *backup_image_of(const struct cluster *c);
 
 /* Converts "daily=7" to restic's "--keep-daily=7"; "all" to no flag. */

@@ -449,6 +449,7 @@ const struct feature notify_feature = {
 	.name = "notify",
 	.handlers = notify_handlers,
 	.problems = notify_problems,
+	.checklist = notify_checklist,
 	.part = &part,
 	/* Its heartbeat would hide the death of the real cluster. */
 	.rehearsal_drops = ON(RECEIVER),

@@ -7,9 +7,11 @@
 #define CORE_NOTIFY_NOTIFY_H
 
 #include "core/api/feature_node.h"
+#include "core/api/problems/checklist.h"
 
 extern const struct feature notify_feature;
 extern const struct control_handler notify_handlers[];
 extern const struct finder notify_problems[];
+extern const struct checklist_item notify_checklist[];
 
 #endif

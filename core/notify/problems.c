@@ -1,5 +1,6 @@
-/* problems.c - receivers of notifications that cannot be reached. */
-#include "core/api/problems/finders.h"
+/* problems.c - receivers of notifications that cannot be reached, and those
+ * that the checklist asks for. */
+#include "core/api/problems/checklist.h"
 #include "core/base/str.h"
 #include "core/model/receiver.h"
 #include "core/notify/notify.h"
@@ -24,5 +25,58 @@ find_notify_failing(const struct search *s, const void *object,
 
 const struct finder notify_problems[] = {
 	{ 480, "notify-failing", OBJECT_RECEIVER, find_notify_failing },
+	{ 0 },
+};
+
+/* ---- the checklist ------------------------------------------------------- */
+
+enum gets { GETS_PROBLEMS = 1, GETS_HEARTBEAT };
+
+/* Returns how the cluster lacks such a receiver, or NULL. */
+static const char *
+lack_of(const struct audit *au, enum gets gets)
+{
+	const char *ret = "no receiver";
+
+	state_each (struct receiver, r, au->env->state, OBJECT_RECEIVER) {
+		if ((r->spec.heartbeat_ns != 0) != (gets == GETS_HEARTBEAT))
+			continue;
+		if (!checklist_is_inside(au, r->host))
+			return NULL;
+		ret = "no receiver outside of this cluster";
+	}
+	return ret;
+}
+
+static bool
+lacks_alerts(const struct audit *au, struct lack *ret)
+{
+	const char *lack = lack_of(au, GETS_PROBLEMS);
+
+	if (lack == NULL)
+		return false;
+	ret->text = arena_printf(au->a, "%s is told of problems", lack);
+	ret->remedy = "swarm notify add --format FORMAT --url-file FILE NAME";
+	return true;
+}
+
+static bool
+lacks_heartbeat(const struct audit *au, struct lack *ret)
+{
+	const char *lack = lack_of(au, GETS_HEARTBEAT);
+
+	if (lack == NULL)
+		return false;
+	ret->text = arena_printf(au->a,
+				 "%s gets a heartbeat: the failure of all "
+				 "hosts would go unnoticed",
+				 lack);
+	ret->remedy = "swarm notify add --heartbeat 1m --url-file FILE NAME";
+	return true;
+}
+
+const struct checklist_item notify_checklist[] = {
+	{ 100, "alerts", lacks_alerts },
+	{ 110, "heartbeat", lacks_heartbeat },
 	{ 0 },
 };

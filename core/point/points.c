@@ -2,6 +2,7 @@
 #include "core/point/points.h"
 
 #include "core/api/volume/volume.h"
+#include "core/api/problems/checklist.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/references.h"
@@ -110,6 +111,42 @@ static const struct finder problems[] = {
 	{ 0 },
 };
 
+/* Either label is a decision, whatever its value. */
+static bool
+lacks_points(const struct audit *au, struct lack *ret)
+{
+	const struct volumes data = checklist_data(au);
+	const struct state *state = au->env->state;
+	struct strings stacks = { 0 };
+	const char *service = NULL;
+
+	for (uint32_t i = 0; i < data.count; i++) {
+		const char *stack = claims_stack(au->homes, data.v[i]);
+
+		if (stack == NULL ||
+		    data_label(state, stack, LABEL_POINT_ON_DEPLOY) != NULL ||
+		    data_label(state, stack, LABEL_POINT) != NULL)
+			continue;
+		checklist_add(au, &stacks, stack);
+		service = claims_current(au->homes, data.v[i])->spec.name;
+	}
+	ret->text = arena_printf(au->a,
+				 "%s no automatic restore points: a rollback "
+				 "does not undo a bad migration",
+				 checklist_subject(au, "stack", &stacks));
+	ret->remedy = arena_printf(
+		au->a,
+		"swarm service update --label-add " LABEL_POINT_ON_DEPLOY
+		"=true %s; to keep it, set in the compose file: deploy.labels",
+		stacks.count == 1 ? service : "SERVICE");
+	return stacks.count > 0;
+}
+
+static const struct checklist_item checklist[] = {
+	{ 90, "restore-points", lacks_points },
+	{ 0 },
+};
+
 const struct feature point_feature = {
 	.name = "point",
 	.wakes = ON_VOLUMES | ON(POINT) | ON(FILL) | ON(SERVICE) | ON(ENTRY) |
@@ -120,6 +157,7 @@ const struct feature point_feature = {
 	.part = &commit_part,
 	.handlers = point_handlers,
 	.problems = problems,
+	.checklist = checklist,
 	.amend = amend,
 	.last_entry = last_entry,
 	.complete_service = preview_complete,

@@ -106,9 +106,7 @@ add_backup(struct homes_view *v, const struct volume_object *o, struct row *r)
 		state_cluster(v->state)->backup_target;
 	const struct backup_series *s = series_of_volume(v->state, o);
 
-	if (target == NULL || s == NULL || s->good_at == 0 ||
-	    s->known.is_damaged || s->good_at < s->began_at ||
-	    series_is_of_other_data(v, s) || series_is_unconfirmed(v->state, s))
+	if (!series_protects(v, s))
 		return;
 	r->backup_at = s->good_at;
 	r->backup_is_local = str_starts(str_or(target->repository, ""), "/");

@@ -109,6 +109,15 @@ series_is_unconfirmed(const struct state *state, const struct backup_series *s)
 }
 
 bool
+series_protects(const struct homes_view *v, const struct backup_series *s)
+{
+	return backups_target(v->state) != NULL && s != NULL &&
+	       s->good_at != 0 && !s->known.is_damaged &&
+	       s->good_at >= s->began_at && !series_is_of_other_data(v, s) &&
+	       !series_is_unconfirmed(v->state, s);
+}
+
+bool
 capture_is_due(const struct state *s, const struct backup_job *j)
 {
 	state_each (struct backup_job, x, s, OBJECT_BACKUP_JOB)

@@ -31,6 +31,9 @@ bool series_is_of_other_data(const struct homes_view *v,
  * disk was replaced. That backup may be gone. */
 bool series_is_unconfirmed(const struct state *state,
 			   const struct backup_series *s);
+/* Returns whether the target has a sound backup of the volume's present data. s
+ * may be NULL. */
+bool series_protects(const struct homes_view *v, const struct backup_series *s);
 
 /* Returns whether all volumes of the run have had their first hook. */
 bool capture_is_due(const struct state *s, const struct backup_job *j);

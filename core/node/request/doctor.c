@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/api/problems/checklist.h"
 #include "core/base/json.h"
 #include "core/base/mem.h"
 #include "core/base/rand.h"
@@ -42,6 +43,7 @@ struct doctor {
 	uint64_t until_ms;
 	bool alone;
 	bool one_node; /* the user named it */
+	bool has_checklist;
 	struct part *parts;
 	size_t count, left_out;
 	size_t done, of; /* for progress lines */
@@ -159,6 +161,12 @@ view_problems(struct node *n, struct doctor *d, struct doctor_view *v)
 	struct control_env env = request_env_for_problems(n);
 	struct problems all = problems_find(&env, &n->step.arena);
 
+	if (d->has_checklist) {
+		const struct lacks lacks =
+			checklist_find(&env, all, &n->step.arena);
+
+		v->lacks = arena_dup(&n->step.arena, &lacks, sizeof(lacks));
+	}
 	v->problems.v = all.v;
 	for (size_t i = 0; i < all.count; i++) {
 		const struct part *p = part_of(d, all.v[i].id);
@@ -377,6 +385,7 @@ ask_all(struct node *n, const struct request *r)
 	size_t shown = 0;
 
 	d->one_node = *name != '\0';
+	d->has_checklist = !d->one_node && request_query_bool(r, "production");
 	for (size_t i = 0; i < count; i++)
 		add_part(n, d, state_at(n->state, OBJECT_NODE, i));
 	for (size_t i = 0; i < d->count; i++) {

@@ -14,6 +14,10 @@
  *   {"Level":"problem","Check":"vxlan","Hostname":"h1","NodeID":"..",
  *    "Text":"..","Advice":".."}      with "Key" if "swarm problems" lists it
  *   {"Summary":{"Nodes":3,"Examined":3,"Problems":1}}     the last one
+ *
+ * With ?production=1, a report on the whole cluster has a note for each item of
+ * the checklist that it lacks, and their number is the summary's "Lacking".
+ * Earlier clients would say "all is well" below these, so they get none.
  */
 #ifndef CORE_NODE_REQUEST_DOCTOR_H
 #define CORE_NODE_REQUEST_DOCTOR_H
@@ -22,6 +26,7 @@
 #include "core/base/buf.h"
 #include "core/node/link/peers_rpc.h"
 
+struct lacks;
 struct request;
 
 #define DOCTORS_MAX 4	      /* concurrent examinations */
@@ -70,7 +75,8 @@ struct doctor_view {
 	size_t count;
 	const struct doctor_network *networks;
 	size_t network_count;
-	struct problems problems; /* of the cluster, or of the one node */
+	struct problems problems;  /* of the cluster, or of the one node */
+	const struct lacks *lacks; /* NULL: the checklist was not applied */
 	uint64_t data_path_port;
 	bool alone;	       /* a node that does not know about others */
 	const char *why_alone; /* why, for the user; or NULL */

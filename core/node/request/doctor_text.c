@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "core/api/problems/checklist.h"
 #include "core/base/json.h"
 #include "core/base/str.h"
 #include "core/manager/allocator/pool.h"
@@ -98,6 +99,27 @@ is_listed(const struct doctor_view *v, const struct doctor_node *node,
 		    str_eq(v->problems.v[i].kind, kind))
 			return true;
 	return false;
+}
+
+/* ---- the checklist for production --------------------------------------- */
+
+static void
+tell_lacks(struct tell *t, const struct lacks *all)
+{
+	for (uint32_t i = 0; i < all->count; i++) {
+		const struct lack *l = &all->v[i];
+		struct buf name = { 0 };
+
+		buf_printf(&name, "production/%s", l->item);
+		put_line(t, DOCTOR_NOTE, buf_cstr(&name), NULL,
+			 (const char *const[]){ l->text, l->remedy });
+		buf_fini(&name);
+	}
+	if (all->count == 0)
+		say(t, DOCTOR_OK, "production", NULL,
+		    "the cluster has each item of the checklist that it can "
+		    "check itself; the guide has the others",
+		    "", NULL, NULL);
 }
 
 /* ---- findings on one host ----------------------------------------------- */
@@ -608,6 +630,8 @@ put_summary(const struct tell *t)
 	json_put_u64(&w, "Nodes", v->count + v->left_out);
 	json_put_u64(&w, "Examined", examined);
 	json_put_u64(&w, "Problems", t->problems);
+	if (v->lacks != NULL)
+		json_put_u64(&w, "Lacking", v->lacks->count);
 	json_close(&w, '}');
 	json_close(&w, '}');
 	buf_putc(t->out, '\n');
@@ -632,6 +656,8 @@ doctor_tell(const struct doctor_view *v, struct buf *out)
 		    "only the first " TEXT_OF(DOCTOR_PEERS_MAX) " nodes were "
 								"examined",
 		    "Examine the others with --node", NULL, NULL);
+	if (v->lacks != NULL)
+		tell_lacks(&t, v->lacks);
 	tell_problems(&t);
 	put_summary(&t);
 }

@@ -18,9 +18,11 @@ struct doctor {
 	struct cli *cli;
 	struct lines lines;
 	bool json, quiet;
+	bool strict; /* --production: a lack counts like a problem */
+	bool has_checklist;
 	bool over;     /* the summary was received */
 	bool progress; /* the terminal currently shows the progress line */
-	int64_t problems;
+	int64_t problems, lacking;
 	int rc;
 	struct err e;
 };
@@ -64,7 +66,8 @@ put_line(struct doctor *d, const json_t *line)
 	const char *advice = tree_str(line, "Advice");
 	FILE *out = d->cli->out;
 
-	if (d->quiet && strcmp(level, "problem") != 0)
+	if (d->quiet && strcmp(level, "problem") != 0 &&
+	    !(d->strict && str_starts(tree_str(line, "Check"), "production/")))
 		return;
 	fprintf(out, "%-*.*s", LEVEL_WIDTH, LEVEL_WIDTH - 1,
 		cli_clean(&d->cli->arena, level));
@@ -84,16 +87,24 @@ put_summary(struct doctor *d, const json_t *s)
 {
 	d->over = true;
 	d->problems = tree_i64(s, "Problems");
+	d->lacking = tree_i64(s, "Lacking");
+	d->has_checklist = tree_get(s, "Lacking") != NULL;
 	if (d->quiet || d->json)
 		return;
 	fprintf(d->cli->out, "%lld of %lld hosts examined, ",
 		(long long)tree_i64(s, "Examined"),
 		(long long)tree_i64(s, "Nodes"));
-	if (d->problems == 0)
-		fputs("all is well\n", d->cli->out);
+	if (d->problems == 0 && d->lacking == 0)
+		fputs("all is well", d->cli->out);
 	else
-		fprintf(d->cli->out, "%lld problem%s\n", (long long)d->problems,
+		fprintf(d->cli->out, "%lld problem%s", (long long)d->problems,
 			d->problems == 1 ? "" : "s");
+	if (d->lacking > 0)
+		fprintf(d->cli->out,
+			"; the cluster lacks %lld item%s of the checklist for "
+			"production",
+			(long long)d->lacking, d->lacking == 1 ? "" : "s");
+	fputc('\n', d->cli->out);
 }
 
 static void
@@ -150,7 +161,8 @@ ask(struct doctor *d, const struct parsed *p)
 
 	x.path = cli_path(d->cli, "/swarm/doctor", "node",
 			  *node != '\0' ? node : NULL, "addr",
-			  p->args.count > 0 ? p->args.v[0] : NULL, NULL);
+			  p->args.count > 0 ? p->args.v[0] : NULL, "production",
+			  "1", NULL);
 	d->lines.object = on_object;
 	d->lines.ctx = d;
 	rc = cli_exchange(d->cli, &x, &body, &d->e);
@@ -169,7 +181,9 @@ static int
 cmd_doctor(struct cli *cli, const struct parsed *p)
 {
 	const char *format = flag_str(p, "format");
-	struct doctor d = { .cli = cli, .quiet = flag_bool(p, "quiet") };
+	struct doctor d = { .cli = cli,
+			    .quiet = flag_bool(p, "quiet"),
+			    .strict = flag_bool(p, "production") };
 	int rc;
 
 	if (*format != '\0' && strcmp(format, "json") != 0)
@@ -180,7 +194,12 @@ cmd_doctor(struct cli *cli, const struct parsed *p)
 	lines_fini(&d.lines);
 	if (rc != 0)
 		return cli_fail_err(cli, &d.e);
-	return d.problems == 0 ? CLI_OK : CLI_FAILED;
+	if (d.strict && !d.has_checklist)
+		return cli_fail(cli, "the checklist for production was not "
+				     "applied: ask a manager, without --node; "
+				     "the leader needs release 0.4.0");
+	return d.problems > 0 || (d.strict && d.lacking > 0) ? CLI_FAILED
+							     : CLI_OK;
 }
 
 const struct command doctor_commands[] = {
@@ -190,6 +209,9 @@ const struct command doctor_commands[] = {
 		     "With json, print one object per line (default text)"),
 		FLAG("node", 0, FLAG_STRING,
 		     "Test only this node and its connections to the others"),
+		FLAG("production", 0, FLAG_BOOL,
+		     "Count what the cluster lacks for production as a "
+		     "problem"),
 		FLAG("quiet", 'q', FLAG_BOOL, "Print only problems")),
 	  0, 1, 0, cmd_doctor },
 	{ 0 },

@@ -483,6 +483,12 @@ function addFinding(line) {
 		make('span', { className: 'quiet', textContent: line.Advice || '' })), milder ?? null);
 }
 
+/** @param {NonNullable<Finding['Summary']>} summary */
+function verdictOf(summary) {
+	const lacks = summary.Lacking ? `; production needs ${count(summary.Lacking, 'more item')}` : '';
+	return summary.Problems ? `no further problem${lacks}` : lacks ? `no problem${lacks}` : 'all is well';
+}
+
 /** @param {Finding} line */
 function takeFinding(line) {
 	const found = () => $('findings').querySelectorAll('.bad').length;
@@ -490,7 +496,7 @@ function takeFinding(line) {
 		say($('progress'), `Checking: ${line.Progress.Done} of ${count(line.Progress.Of, 'host')}`);
 	else if (line.Summary)
 		say($('progress'), found() ? count(found(), 'problem') :
-			`${count(line.Summary.Examined, 'host')} checked, ${line.Summary.Problems ? 'no further problem' : 'all is well'}`);
+			`${count(line.Summary.Examined, 'host')} checked, ${verdictOf(line.Summary)}`);
 	else if (line.Level !== 'ok' && !line.Key) // with a key, it is among the problems
 		addFinding(line);
 }
@@ -503,7 +509,7 @@ async function examine() {
 	$('notes').replaceChildren();
 	say($('progress'), 'Checking the hosts …');
 	try {
-		await readLines(await ask('swarm/doctor'), (/** @type {Finding[]} */ list) => list.forEach(takeFinding));
+		await readLines(await ask('swarm/doctor?production=1'), (/** @type {Finding[]} */ list) => list.forEach(takeFinding));
 		checked = true;
 	} catch (e) {
 		say($('progress'), failure(e).message);

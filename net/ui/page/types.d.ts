@@ -57,7 +57,7 @@ interface Overview {
 interface Finding {
 	Level: string; Check: string; Text: string; Advice?: string; Key?: string;
 	Progress?: { Done: number; Of: number };
-	Summary?: { Examined: number; Problems: number };
+	Summary?: { Examined: number; Problems: number; Lacking?: number };
 }
 
 interface ClusterEvent { Type: string; Action: string; time: number; Actor: { Attributes?: Words } }

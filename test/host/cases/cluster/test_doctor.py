@@ -79,14 +79,14 @@ def test_each_cause_is_named_and_nothing_else():
         for m in (h1, h2):
             lines, summary = doctor(m, ok=True)
             expect(lines)
-            check(summary == {"Nodes": 3, "Examined": 3, "Problems": 0},
-                  summary)
+            check(summary == {"Nodes": 3, "Examined": 3, "Problems": 0,
+                              "Lacking": 4}, summary)
             for kind in CHECKS:
                 check([x for x in lines if x["Level"] == "ok" and
                        x["Check"] == kind], f"{kind}: {lines}")
         text = h1.swarm("doctor")
-        check_in("3 of 3 hosts examined, all is well", text)
-        check(h1.swarm("doctor", "--quiet") == "", "quiet when all is well")
+        check_in("3 of 3 hosts examined, 0 problems; the cluster lacks 4", text)
+        check(h1.swarm("doctor", "--quiet") == "", "quiet without problems")
 
         drop(h2, f"ip saddr {h1.ip} udp dport 4789")
         drop(h3, f"ip saddr {h1.ip} udp dport 7946")

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 
+#include "core/api/problems/checklist.h"
 #include "test/unit/core/node/asks.h"
 
 /* ---- text --------------------------------------------------------------- */
@@ -81,6 +82,24 @@ T(without_problems_each_check_reports_ok)
 	SAYS("as large as their devices do");
 	SAYS("{\"Summary\":{\"Nodes\":3,\"Examined\":3,\"Problems\":0}}\n");
 	SAYS_NOT("\"problem\"");
+}
+
+T(a_lack_is_a_note_and_is_counted_apart_from_problems)
+{
+	struct lack lack = { "alerts", "a {0} text", "a command" };
+	struct lacks lacks = { &lack, 1 };
+
+	all_well();
+	view.lacks = &lacks;
+	EQ(problems(), 0);
+	SAYS("{\"Level\":\"note\",\"Check\":\"production/alerts\"");
+	SAYS("\"Text\":\"a {0} text\",\"Advice\":\"a command\"");
+	SAYS("\"Problems\":0,\"Lacking\":1}}");
+	SAYS_NOT("has each item");
+	lacks.count = 0;
+	EQ(problems(), 0);
+	SAYS("has each item");
+	SAYS("\"Lacking\":0}}");
 }
 
 T(a_report_on_one_node_has_only_its_own_paths)

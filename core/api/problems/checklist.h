@@ -1,0 +1,72 @@
+/*
+ * checklist.h - the items of the checklist for production that a cluster lacks.
+ * A lack is no problem: everything works, but a failure would cost more than it
+ * has to. Like the problems, the list is a pure function of the leader's
+ * tables.
+ *
+ * An item is silent about an object that has a problem of its subject, and
+ * about one whose label says "off": the user knows of both.
+ */
+#ifndef CORE_API_PROBLEMS_CHECKLIST_H
+#define CORE_API_PROBLEMS_CHECKLIST_H
+
+#include "core/api/problems/finders.h"
+
+struct lack {
+	const char *item; /* its name in man/guide/production.md */
+	const char *text, *remedy;
+};
+struct lacks {
+	struct lack *v;
+	uint32_t count;
+};
+
+/* Returns at most one lack for each item, in the order of the guide and in a.
+ * problems are all that problems_find() returns for env, which is the leader's.
+ */
+struct lacks checklist_find(const struct control_env *env,
+			    struct problems problems, struct arena *a);
+/* Returns the names of all items, in that order. */
+struct strings checklist_names(struct arena *a);
+
+/* ---- for the items, here and in features --------------------------------- */
+
+struct audit {
+	const struct control_env *env;
+	struct arena *a; /* for the texts */
+	struct homes_view *homes;
+	struct problems problems;
+};
+
+/* Returns whether the cluster lacks the item, and then sets text and remedy. */
+typedef bool lacks_fn(const struct audit *au, struct lack *ret);
+
+struct checklist_item {
+	unsigned rank;	  /* its place among all items */
+	const char *name; /* users' scripts rely on it */
+	lacks_fn *lacks;
+};
+
+/* checklist_items.c */
+lacks_fn lacks_managers, lacks_replicas, lacks_health_checks,
+	lacks_memory_limits, lacks_standbys;
+
+bool checklist_has_problem(const struct audit *au, const struct object *o);
+/* Returns false for the services of drills and previews. */
+bool checklist_counts(const struct service *s);
+/* Returns the volumes and folders with data that no deployment brings back. */
+struct volumes checklist_data(const struct audit *au);
+/* Returns whether a URL, or [USER@]HOST[:REST], names a host, a floating
+ * address or a route of this cluster. Names are not resolved. */
+bool checklist_is_inside(const struct audit *au, const char *url);
+/* Borrows the name, and adds it unless names has it. */
+void checklist_add(const struct audit *au, struct strings *names,
+		   const char *name);
+/* Returns "the stack a has", or "the stacks a, b have". */
+const char *checklist_subject(const struct audit *au, const char *noun,
+			      const struct strings *names);
+/* For a command: returns the only name, or else the placeholder. */
+const char *checklist_argument(const struct strings *names,
+			       const char *placeholder);
+
+#endif
