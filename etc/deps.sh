@@ -159,6 +159,20 @@ npm_packages() { # FOLDER TO: those of the folder's lock file
 	touch "$2/ready"
 }
 
+# Debian has neither these programs nor a client for conda-forge. Without them,
+# the tests that need them say that they are skipped.
+conda_packages() { # FOLDER PACKAGE...: below $deps
+	prefix=$PWD/$deps/$1
+	shift
+	for client in micromamba mamba conda; do
+		there $client || continue
+		again $client create -q -y -p "$prefix" --override-channels \
+			-c conda-forge "$@"
+		return
+	done
+	echo "deps: left out, for lack of micromamba, mamba or conda: $*" >&2
+}
+
 # found NAME: is there a static library of that name where ld looks?
 found() {
 	[ -e "$deps/lib/lib$1.a.copyright" ] ||
@@ -328,20 +342,15 @@ case " $* " in
 	[ -d $deps/haproxy13 ] || [ ! -e $keyring ] || haproxy_of_13
 	[ -s $deps/debs/Packages ] || debs_for_hosts
 	# Debian's rclone serves no S3. This restic is that of the default image.
-	if [ ! -x $deps/conda/bin/rclone ] && there micromamba; then
-		again micromamba create -q -y -p "$PWD/$deps/conda" \
-			--override-channels -c conda-forge 'rclone>=1.65' \
-			restic=0.18.1
-	fi
+	[ -x $deps/conda/bin/rclone ] || conda_packages conda 'rclone>=1.65' restic=0.18.1
+	[ -x $deps/actionlint/bin/actionlint ] || there actionlint ||
+		conda_packages actionlint actionlint=1.7.12
 	;;
 esac
 case " $* " in
 *' bench '*)
 	for peer in caddy traefik; do
-		if [ ! -x $deps/$peer/bin/$peer ] && there micromamba; then
-			again micromamba create -q -y -p "$PWD/$deps/$peer" \
-				--override-channels -c conda-forge $peer
-		fi
+		[ -x $deps/$peer/bin/$peer ] || conda_packages $peer $peer
 	done
 	;;
 esac

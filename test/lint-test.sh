@@ -9,7 +9,7 @@ passed=0 failed=0
 
 # A part of the tree is enough, and quick; "make lint" reads the whole.
 small_tree() {
-	rm -rf "${tree:?}"/*
+	rm -rf "${tree:?}"/* "$tree/.github"
 	mkdir -p "$tree/core" "$tree/store" "$tree/net" "$tree/exec" \
 		"$tree/test/unit"
 	cp .clang-format .clang-tidy "$tree"/
@@ -44,6 +44,10 @@ check() {
 }
 
 plant clean '' x ''
+if PATH=build/deps/actionlint/bin:$PATH command -v actionlint >/dev/null; then
+	plant workflow '"runs-on" section is missing' .github/workflows/x.yml \
+		'on: push\njobs:\n  x:\n    steps:\n      - run: make\n'
+fi
 plant upward_include 'may not call' core/base/mem.c \
 	'#include "core/codec/type.h"\n'
 plant sideways_include 'may not call' store/store.h \

@@ -303,4 +303,15 @@ if [ -d man/md ] && needs mandoc; then
 		say "man/md is out of date: run make docs"
 	rm -rf "$fresh"
 fi
+
+# 11. The workflows, with the scripts in them. Debian has no actionlint.
+workflows=$(chosen $(find .github/workflows -name '*.yml' 2>/dev/null | sort))
+if [ -n "$workflows" ]; then
+	PATH=$here/build/deps/actionlint/bin:$PATH
+	if ! command -v actionlint >/dev/null; then
+		echo "skipped actionlint: install it, or micromamba for etc/deps.sh test"
+	elif ! said=$(actionlint -oneline $workflows 2>&1); then
+		say "$said"
+	fi
+fi
 exit $bad

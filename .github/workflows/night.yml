@@ -20,3 +20,15 @@ jobs:
         with:
           name: test-logs
           path: build/test-logs
+  # On Ubuntu, make test-long skips this stage.
+  same-bytes:
+    runs-on: ubuntu-24.04
+    container: debian:12
+    timeout-minutes: 90
+    steps:
+      - run: apt-get update && apt-get install -y ca-certificates git make
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: git config --global --add safe.directory '*'
+      - run: make test-release

@@ -8,16 +8,18 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # the tests build earlier releases from the history
           persist-credentials: false
-      - run: sudo make test
+      - run: sudo make test BUDGET=0
   package:
     needs: test
     runs-on: ubuntu-24.04
     container: debian:12 # etc/deps.sh takes the libraries for arm64 from Debian
+    timeout-minutes: 60
     permissions:
       contents: write
     steps:
@@ -27,6 +29,6 @@ jobs:
           persist-credentials: false
       - run: git config --global --add safe.directory "$PWD"
       - run: make -j"$(nproc)" release VERSION="${GITHUB_REF_NAME#v}"
-      - run: gh release create "$GITHUB_REF_NAME" --draft --generate-notes build/release/*
+      - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --generate-notes build/release/*
         env:
           GH_TOKEN: ${{ github.token }}
