@@ -438,7 +438,7 @@ docs: $(B)/swarm-settings.7
 FORMATS = deb tar.gz
 PACKAGES = build
 package: $(PROGRAM)
-	+@etc/package.sh $(ARCH) $(B)/linked $(PACKAGES) $(FORMATS)
+	+@etc/package.sh $(ARCH) $< $(B)/linked $(PACKAGES) $(FORMATS)
 
 # All objects are compiled anew, whatever the flags of earlier builds and of the
 # environment. Debug information has the tree's path, which would change the

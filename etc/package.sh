@@ -1,6 +1,6 @@
 #!/bin/sh
-# package.sh ARCH LINKED FOLDER FORMAT... - writes FOLDER/swarm_VERSION_ARCH in
-# these formats (make package):
+# package.sh ARCH PROGRAM LINKED FOLDER FORMAT... - packs PROGRAM as
+# FOLDER/swarm_VERSION_ARCH, in these formats (make package):
 #
 #   deb, rpm  what "make install" installs, for /usr
 #   tar.gz    the same, to be unpacked in /usr/local
@@ -15,8 +15,8 @@ cd "$(dirname "$0")/.."
 umask 022
 export LC_ALL=C TZ=UTC
 unset GZIP TAR_OPTIONS
-arch=$1 linked=$2 folder=$3
-shift 3
+arch=$1 program=$2 linked=$3 folder=$4
+shift 4
 export SOURCE_DATE_EPOCH="${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct \
 	2>/dev/null || stat -c %Y net/daemon/daemon.h)}"
 release=$(sed -n 's/^#define SWARM_VERSION "\(.*\)"/\1/p' net/daemon/daemon.h)
@@ -93,7 +93,8 @@ common_licences() {
 # stage PREFIX [VARIABLE=VALUE]: what goes to PREFIX, in $tmp/stage.
 stage() {
 	rm -rf "$tmp/stage"
-	make -s install PREFIX="$1" DESTDIR="$tmp/stage" ${2:+"$2"}
+	make -s -o "$program" install ARCH="$arch" PROGRAM="$program" \
+		PREFIX="$1" DESTDIR="$tmp/stage" ${2:+"$2"}
 	gzip -9n "$tmp/stage$1"/share/man/man*/*
 }
 add_licences() { # FOLDER
@@ -146,8 +147,7 @@ make_archive() {
 }
 
 make_program() {
-	stage /usr
-	install -m 755 "$tmp/stage/usr/bin/swarm" "$out"
+	install -m 755 "$program" "$out"
 	{
 		cat "$tmp/copyright"
 		for f in $(common_licences); do

@@ -2,27 +2,15 @@
 # package.sh - make package: what is in the .deb and the .tar.gz, and what
 # dpkg does with the .deb in a root directory of its own, whose systemctl only
 # writes down what it is told. As root, in network and mount namespaces of its
-# own: a removal deletes the networks of this host's tasks.
+# own: a removal deletes the networks of this host's tasks. The .rpm has a host
+# test, test_rpm.py.
 set -u
 [ "${1:-}" = --inside ] || exec unshare --net --mount "$0" --inside
 cd "$(dirname "$0")/.." || exit 1
 tmp=$(mktemp -d)
 root=$tmp/root
 trap 'umount -l "$root/proc" 2>/dev/null; rm -rf --one-file-system "$tmp"' EXIT
-passed=0 failed=0
-
-ok() { # WHAT COMMAND...: it succeeds
-	what=$1
-	shift
-	if said=$("$@" 2>&1); then
-		passed=$((passed + 1))
-	else
-		failed=$((failed + 1))
-		printf 'not ok: %s\n%s\n' "$what" "$said"
-	fi
-}
-has() { grep -qF -- "$1" "$2" || { cat "$2"; false; }; } # TEXT FILE
-hasnt() { ! grep -F -- "$1" "$2"; }
+. test/ok.sh
 
 make -s package >"$tmp/made" || exit 1
 deb=$(echo build/swarm_*_"$(dpkg --print-architecture)".deb)
@@ -48,12 +36,7 @@ contents() { # DIRECTORY PREFIX
 contents "$tmp/deb/usr" /usr
 contents "$tmp/local" /usr/local
 
-# Whatever is linked in has its licence: the Makefile's libraries, by name.
-licences=$tmp/deb/usr/share/doc/swarm/copyright
-for lib in c gcc $(make -pn 2>/dev/null | sed -n 's/^DEPS_LIBS = //p' |
-	tr ' ' '\n' | sed -n 's/^-l//p'); do
-	ok "the licence of lib$lib" grep -q "^Files:.* lib$lib\.a" "$licences"
-done
+has_licences /usr . "$tmp/deb/usr/share/doc/swarm/copyright"
 ok 'licences that others refer to' \
 	[ -s "$tmp/local/share/doc/swarm/common-licenses/LGPL-2.1" ]
 
@@ -132,5 +115,4 @@ ok 'and why' has 'another program' "$tmp/said"
 ok 'an upgrade would keep ours' dpkg --compare-versions \
 	"$(dpkg-deb -f "$deb" Version)" gt 3.1.2+dfsg-1
 
-echo "package: $passed passed, $failed failed"
-[ $failed -eq 0 ]
+finish package
