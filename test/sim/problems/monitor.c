@@ -235,8 +235,15 @@ heal(struct world *w)
 static void
 call_doctor(struct world *w)
 {
-	user_send(w, dice(w, 2) == 0 ? OP_SWARM_DOCTOR : OP_PROMISE_LIST, NULL,
-		  NULL);
+	static const struct question doctor = {
+		OP_SWARM_DOCTOR, .query = { { "production", "1" } },
+		.query_count = 1
+	};
+
+	if (dice(w, 2) != 0)
+		user_send(w, OP_PROMISE_LIST, NULL, NULL);
+	else if (admin_leader(w) != NULL)
+		(void)ask(admin_leader(w), &doctor);
 }
 
 static void (*const commands[])(struct world *w) = { call_doctor, NULL };
