@@ -457,8 +457,8 @@ release:
 		VERSION=$(RELEASE) FORMATS='program deb rpm tar.gz' || exit; done
 	cd build/release-files && LC_ALL=C sh -c 'sha256sum swarm_*' >SHA256SUMS
 	mv build/release-files build/release
-	@[ -z "$$(git status --porcelain 2>/dev/null)" ] || echo "release: the tree" \
-		"has changes that are not committed, so a clone builds other bytes"
+	@[ -e .git ] && [ -z "$$(git status --porcelain 2>&1)" ] || echo "release:" \
+		"this is no clean clone, so others cannot build the same bytes"
 test-release:
 	@test/release.sh
 
