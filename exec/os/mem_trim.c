@@ -4,6 +4,7 @@
 #include <malloc.h>
 #include <stddef.h>
 #include <sys/mman.h>
+#include <sys/syscall.h>
 #include <link.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -53,26 +54,40 @@ is_traced(void)
 	return traced;
 }
 
-/* Drops the pages of code and constants. They are unchanged copies of the file,
- * and the kernel maps them again when they are used. */
-static int
-drop_code(struct dl_phdr_info *program, size_t size, void *ctx)
+/* Pages of code and constants are unchanged copies of the file, and the kernel
+ * maps them again when they are used. It drops none that are locked. The calls
+ * are direct, because the sanitizers replace munlock(). */
+static void
+lock_anew(uintptr_t begin, size_t len, bool drops)
 {
-	(void)size, (void)ctx;
+	if (drops && syscall(SYS_munlock, begin, len) == 0)
+		mem_trim_pages(begin, begin + len, (size_t)getpagesize());
+	/* It fails without the privilege; the daemon works all the same. */
+	(void)syscall(SYS_mlock2, begin, len, MLOCK_ONFAULT);
+}
+
+static int
+lock_code(struct dl_phdr_info *program, size_t size, void *drops)
+{
+	(void)size;
 	for (size_t i = 0; i < program->dlpi_phnum; i++) {
 		const ElfW(Phdr) *p = &program->dlpi_phdr[i];
 		const uintptr_t begin = program->dlpi_addr + p->p_vaddr;
 
 		if (p->p_type == PT_LOAD && (p->p_flags & PF_W) == 0)
-			mem_trim_pages(begin, begin + p->p_memsz,
-				       (size_t)getpagesize());
+			lock_anew(begin, p->p_memsz, *(bool *)drops);
 	}
 	return 1; /* not the libraries of a sanitizer */
 }
 
 void
+mem_lock_code(void)
+{
+	(void)dl_iterate_phdr(lock_code, &(bool){ false });
+}
+
+void
 mem_trim_code(void)
 {
-	if (!is_traced())
-		(void)dl_iterate_phdr(drop_code, NULL);
+	(void)dl_iterate_phdr(lock_code, &(bool){ !is_traced() });
 }

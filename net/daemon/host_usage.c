@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "core/agent/agent.h"
 #include "core/agent/usage_history.h"
@@ -20,6 +21,7 @@
 /* A disk with less free space could fill within MEASURE_S. */
 #define TIGHT_BYTES (UINT64_C(2) << 30)
 #define TIGHT_S 1.
+#define SPARE_MEMORY_BYTES (UINT64_C(128) << 20)
 #define FILE_MAX 1048576
 #define BYTES_PER_KB 1024
 
@@ -79,6 +81,15 @@ memory_used(void)
 	all = memory_line(buf_cstr(&text), "MemTotal:");
 	left = memory_line(buf_cstr(&text), "MemAvailable:");
 	return all > left ? all - left : 0;
+}
+
+bool
+host_usage_memory_is_short(void)
+{
+	const uint64_t all =
+		(uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)getpagesize();
+
+	return memory_used() + SPARE_MEMORY_BYTES > all;
 }
 
 /* Stays 0 if the volumes are on the disk of ROOT. */

@@ -5,6 +5,7 @@
 
 #include "exec/os/mem_trim.h"
 #include "net/daemon/daemon.h"
+#include "net/daemon/host_usage.h"
 
 #define QUIET_S 2.
 #define IDLE_LOOKS 5 /* for each trim: the next timers map their code again */
@@ -41,7 +42,8 @@ on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 	t->quiet = batches == 0 ? t->quiet + 1 : 0;
 	if (t->quiet % IDLE_LOOKS == 1) {
 		(void)malloc_trim(0);
-		mem_trim_code();
+		if (!host_usage_memory_is_short())
+			mem_trim_code();
 	}
 }
 
@@ -51,6 +53,7 @@ idle_trim_open(struct daemon *d)
 	struct idle_trim *t = arena_alloc(&d->arena, sizeof(*t));
 
 	t->d = d;
+	mem_lock_code();
 	(void)mallopt(M_ARENA_MAX, ARENAS);
 	(void)mallopt(M_MMAP_THRESHOLD, LARGE_BYTES);
 	ev_timer_init(&t->timer, on_timer, QUIET_S, QUIET_S);

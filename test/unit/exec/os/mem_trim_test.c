@@ -1,8 +1,12 @@
 /* mem_trim_test.c - memory is given back in whole pages of any size. */
 #include "exec/os/mem_trim.h"
 
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 #include "test/t.h"
 
@@ -23,4 +27,29 @@ T(bytes_outside_of_the_range_stay)
 	OK(memchr(p, 0, PAGE) == NULL && memchr(p + 2 * PAGE, 0, PAGE) == NULL);
 	OK(memchr(p + PAGE, 1, PAGE) == NULL);
 	EQ(munmap(map, 5 * PAGE), 0);
+}
+
+static bool
+has_locked_pages(void)
+{
+	FILE *f = fopen("/proc/self/status", "re");
+	char line[256];
+	bool has = false;
+
+	while (fgets(line, sizeof(line), f) != NULL)
+		if (strncmp(line, "VmLck:", 6) == 0)
+			has = strtol(line + 6, NULL, 10) > 0;
+	fclose(f);
+	return has;
+}
+
+T(the_code_stays_locked_when_it_is_given_back)
+{
+	if (syscall(SYS_mlock2, NULL, 0, MLOCK_ONFAULT) < 0 || geteuid() != 0)
+		T_SKIP("it needs root and mlock2()");
+	OK(!has_locked_pages());
+	mem_lock_code();
+	OK(has_locked_pages());
+	mem_trim_code();
+	OK(has_locked_pages());
 }
