@@ -18,6 +18,7 @@
 #include "core/base/sha256.h"
 #include "core/base/str.h"
 #include "exec/archive/digest.h"
+#include "exec/os/build_id.h"
 #include "exec/os/clock.h"
 #include "exec/os/log.h"
 #include "exec/os/spawn.h"
@@ -327,9 +328,10 @@ check_stack(const struct stack *s, struct buf *ret_body, struct err *e)
 int
 main(int argc, char **argv)
 {
-	static const struct cli_hooks hooks = {
+	char build[BUILD_ID_MAX];
+	const struct cli_hooks hooks = {
 		.version = SWARM_VERSION,
-		.commit = SWARM_COMMIT,
+		.commit = str_or(SWARM_COMMIT, build_id(build)),
 		.daemon_main = daemon_main,
 		.start_daemon = start_daemon,
 		.dial_tcp = tcp_api_connect,

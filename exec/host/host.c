@@ -2,10 +2,8 @@
 #include "exec/host/host.h"
 
 #include <arpa/inet.h>
-#include <endian.h>
 #include <errno.h>
 #include <linux/in6.h>
-#include <link.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <stdio.h>
@@ -19,46 +17,17 @@
 
 #include "core/base/check.h"
 #include "core/base/str.h"
+#include "exec/os/build_id.h"
 #include "exec/os/fs.h"
 #include "core/model/naming.h"
 
 #define OS_RELEASE_MAX 65536
 
-#define BUILD_ID_BYTES 4 /* shown of the linker's hash of the program */
-
-/* Called for the program itself first. Its notes are trusted. */
-static int
-read_build_id(struct dl_phdr_info *info, size_t size, void *ret)
-{
-	(void)size;
-	for (size_t i = 0; i < info->dlpi_phnum; i++) {
-		const ElfW(Phdr) *h = &info->dlpi_phdr[i];
-		const char *p = (const char *)info->dlpi_phdr +
-				(info->dlpi_addr + h->p_vaddr -
-				 (uintptr_t)info->dlpi_phdr);
-
-		for (size_t at = 0; h->p_type == PT_NOTE &&
-				    at + sizeof(ElfW(Nhdr)) < h->p_memsz;) {
-			ElfW(Nhdr) note;
-
-			memcpy(&note, p + at, sizeof(note));
-			at += sizeof(note) + ((note.n_namesz + 3) & ~3u);
-			if (note.n_type == NT_GNU_BUILD_ID)
-				memcpy(ret, p + at, BUILD_ID_BYTES);
-			at += (note.n_descsz + 3) & ~3u;
-		}
-	}
-	return 1;
-}
-
 static struct kvs
 engine_labels(struct arena *a)
 {
-	uint32_t id = 0;
-
-	(void)dl_iterate_phdr(read_build_id, &id); /* returns what that does */
 	return kvs_with(&(struct kvs){ 0 }, a, LABEL_BUILD,
-			id != 0 ? arena_printf(a, "%08x", be32toh(id)) : NULL);
+			build_id(arena_alloc(a, BUILD_ID_MAX)));
 }
 
 void

@@ -1,0 +1,11 @@
+/* build_id.h - tells one build of this program from another. */
+#ifndef EXEC_OS_BUILD_ID_H
+#define EXEC_OS_BUILD_ID_H
+
+#define BUILD_ID_MAX 9
+
+/* Writes the start of the linker's hash of this program, and returns the text.
+ * Returns NULL if the program has no such hash. */
+const char *build_id(char text[BUILD_ID_MAX]);
+
+#endif
