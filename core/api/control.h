@@ -68,6 +68,7 @@ struct control_env {
 	int64_t leaderless_since;
 	struct strings heard; /* nodes that are down, but answer gossip */
 	LIST_OF(struct control_clone) clones; /* known to the leader */
+	LIST_OF(struct control_clock) clocks; /* wrong, of nodes that are out */
 	/* on this host; running: without the frozen ones */
 	size_t containers, containers_running, containers_frozen;
 	size_t images; /* 0: unknown */
@@ -87,6 +88,13 @@ struct control_manager {
 };
 
 /* A host that has the identity of a node, and is kept out. */
+/* Two clocks that differ by more than this are a problem. */
+#define CLOCK_SKEW_MAX_MS 60000
+#define CLOCK_REMEDY "run a time service on each host: timedatectl set-ntp true"
+struct control_clock {
+	const char *node_id;
+	int64_t lead_ms; /* how far it is ahead of this node's */
+};
 struct control_clone {
 	const char *node_id;
 	const char *place; /* "HOSTNAME at ADDRESS" */

@@ -442,3 +442,17 @@ time_parse_moment(const char *s, int64_t now_ns, int64_t *ret_ns)
 			return true;
 	return false;
 }
+
+void
+lead_human(int64_t ahead_ms, char ret[TIME_TEXT_MAX])
+{
+	const uint64_t s = (uint64_t)llabs(ahead_ms / 1000) + 30;
+	size_t len;
+
+	duration_human((int64_t)min_u64(s, INT32_MAX) * NS_PER_S, ret);
+	if (ret[0] == 'A')
+		ret[0] = 'a';
+	len = strlen(ret);
+	snprintf(ret + len, TIME_TEXT_MAX - len, " %s",
+		 ahead_ms < 0 ? "behind" : "ahead of");
+}

@@ -31,6 +31,8 @@ void duration_format(int64_t ns, char ret[TIME_TEXT_MAX]); /* "1m30s" */
 
 /* "About a minute", "3 weeks": Docker's units.HumanDuration. */
 void duration_human(int64_t ns, char ret[TIME_TEXT_MAX]);
+/* The lead of a clock: "7 months behind", "about an hour ahead of". */
+void lead_human(int64_t ahead_ms, char ret[TIME_TEXT_MAX]);
 
 /* Decimal units, four significant digits: "1.234MB", "12.5kB". */
 void size_human(uint64_t bytes, char ret[TIME_TEXT_MAX]);

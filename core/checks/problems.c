@@ -8,7 +8,6 @@
 #include "core/codec/strings.h"
 
 /* Less does no harm, and may be the delay of a report. */
-#define CLOCK_SKEW_MAX_MS 60000
 
 static const struct checks_report *
 report_of(const struct search *s, const struct node_object *n)
@@ -187,27 +186,18 @@ find_clock_wrong(const struct search *s, const void *object,
 		 struct problem *ret)
 {
 	const struct node_object *n = object, *other;
-	char span[TIME_TEXT_MAX];
-	int64_t ahead_ms;
+	char lead[TIME_TEXT_MAX];
 
 	if (report_of(s, n) == NULL || (other = find_other_clock(s, n)) == NULL)
 		return false;
-	ahead_ms =
-		lead_ms(s, report_of(s, n)) - lead_ms(s, report_of(s, other));
-	duration_human(
-		(int64_t)min_u64(llabs(ahead_ms) / 1000 + 30, INT32_MAX) *
-			NS_PER_S,
-		span);
-	if (str_starts(span, "About"))
-		span[0] = 'a';
-	ret->cause =
-		arena_printf(s->a,
-			     "its clock is %s %s that of %s, which affects "
-			     "certificates, schedules and logs",
-			     span, ahead_ms < 0 ? "behind" : "ahead of",
-			     problem_host_name(s, other->head.id));
-	ret->remedy =
-		"run a time service on each host: timedatectl set-ntp true";
+	lead_human(lead_ms(s, report_of(s, n)) -
+			   lead_ms(s, report_of(s, other)),
+		   lead);
+	ret->cause = arena_printf(s->a,
+				  "its clock is %s that of %s, which affects "
+				  "certificates, schedules and logs",
+				  lead, problem_host_name(s, other->head.id));
+	ret->remedy = CLOCK_REMEDY;
 	return true;
 }
 

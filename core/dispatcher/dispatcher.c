@@ -74,7 +74,7 @@ dispatcher_worker(const struct dispatcher *d, const char *id)
 static uint64_t
 grace_ms(const struct dispatcher *d)
 {
-	return DISPATCHER_GRACE * d->period_ms;
+	return DISPATCHER_GRACE * d->period_ms + d->extra_ms;
 }
 
 static uint64_t
@@ -193,6 +193,7 @@ dispatcher_new(const struct state *state, uint64_t *rand_state,
 	d->rand_state = rand_state;
 	d->node_id = mem_strdup(node_id);
 	d->period_ms = period_of(state);
+	d->extra_ms = node_grace_extra_ms(state);
 	d->began_ms = now.mono_ms;
 	map_init(&d->index, rand_next(rand_state));
 	list_init(&d->busy);
@@ -512,7 +513,8 @@ dispatcher_route_down(struct dispatcher *d, const struct route *r,
 		session_end(d, w);
 		/* If the node is dead, gossip has reported it or soon will. */
 		if (w->dead)
-			set_due(d, w, now.mono_ms);
+			set_due(d, w,
+				min_u64(w->due_ms, now.mono_ms + d->extra_ms));
 	}
 }
 
@@ -566,7 +568,7 @@ dispatcher_liveness(struct dispatcher *d, const char *node_id, enum liveness l,
 		until = max_u64(now.mono_ms, w->led_ms + DISPATCHER_ANSWER_MS);
 	else /* it may still be looking for the new leader */
 		until = max_u64(until, d->began_ms + DISPATCHER_COME_MS);
-	set_due(d, w, min_u64(w->due_ms, until));
+	set_due(d, w, min_u64(w->due_ms, until + d->extra_ms));
 }
 
 void
@@ -730,9 +732,11 @@ cluster_changed(struct dispatcher *d, const struct cluster *before,
 		const struct cluster *after, struct now now)
 {
 	uint64_t period = period_of(d->state);
+	uint64_t extra = node_grace_extra_ms(d->state);
 
-	if (period != d->period_ms) {
+	if (period != d->period_ms || extra != d->extra_ms) {
 		d->period_ms = period;
+		d->extra_ms = extra;
 		for (size_t i = 0; i < d->count; i++)
 			d->heap[i]->due_ms =
 				d->heap[i]->session == 0 || is_local(d->heap[i])

@@ -145,7 +145,8 @@ struct dispatcher {
 	uint64_t *rand_state;
 	char *node_id;
 	uint64_t period_ms, began_ms;
-	struct map index; /* node id -> worker */
+	uint64_t extra_ms; /* node_grace_extra_ms() */
+	struct map index;  /* node id -> worker */
 	struct worker **heap;
 	size_t count, cap, session_count;
 	struct list busy, edited;

@@ -5,6 +5,21 @@
 #include "core/base/time_text.h"
 #include "core/manager/controllers_impl.h"
 #include "core/model/naming.h"
+#include "core/model/settings.h"
+
+uint64_t
+node_grace_extra_ms(const struct state *state)
+{
+	const struct cluster *c = state_cluster(state);
+
+	if (c == NULL)
+		return 0;
+	return (uint64_t)(settings_number(&c->spec.labels,
+					  LABEL_ANSWER_TIMEOUT) -
+			  settings_number(&(struct kvs){ 0 },
+					  LABEL_ANSWER_TIMEOUT)) /
+	       NS_PER_MS;
+}
 
 bool
 node_grace_is_silent(const struct node_object *n)

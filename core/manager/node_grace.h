@@ -24,6 +24,10 @@
 /* The default for replicas with volumes; see node_grace_is_endless(). */
 #define NODE_GRACE_VOLUMES_NS (60 * NS_PER_S)
 
+/* Returns by how much the cluster's --answer-timeout exceeds its default. Each
+ * wait that ends with a session or a leader given up is longer by that. */
+uint64_t node_grace_extra_ms(const struct state *state);
+
 bool node_grace_is_silent(const struct node_object *n);
 /* Returns whether t belongs to a job and may still run on a silent node that no
  * user has given up. The job starts nothing in its place. */

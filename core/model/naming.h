@@ -28,6 +28,7 @@ const char *network_name_on(const char *node_id, const char *name,
 /* Labels of the cluster and of a service that the managers read: see
  * core/manager/node_grace.h. */
 #define LABEL_NODE_GRACE "swarm.node-grace"
+#define LABEL_ANSWER_TIMEOUT "swarm.answer-timeout"
 #define LABEL_IMAGE_GC "swarm.image-gc"
 #define IMAGE_GC_DEFAULT "high=85%,low=75%"
 #define LABEL_RESCHEDULE_AFTER "swarm.reschedule-after"

@@ -41,6 +41,10 @@
 	ROW(LABEL_ACME_URL, "acme-url", TEXT, NULL, \
 	    "Directory of the ACME server, or off (default Let's Encrypt)", \
 	    .accept = cert_check_url), \
+	ROW(LABEL_ANSWER_TIMEOUT, "answer-timeout", DURATION, "1s", \
+	    "How long a slow node may take to answer before it is Down, or " \
+	    "another leader is elected", \
+	    .least = "1s", .most = "30s"), \
 	ROW(LABEL_BACKUP, "backup-volumes", TEXT, "off", \
 	    "Back up volumes and tied folders on this schedule, such as " \
 	    "@daily", \

@@ -500,8 +500,10 @@ consensus_tick(struct node *n)
 {
 	struct raft_event ev = { .type = RAFT_TICK, .now_ms = n->now.mono_ms };
 
-	if (n->raft != NULL)
-		raft_step(n->raft, &ev);
+	if (n->raft == NULL)
+		return;
+	raft_extend(n->raft, alive_extra_ms(n));
+	raft_step(n->raft, &ev);
 }
 
 uint64_t

@@ -10,6 +10,7 @@
 #include "core/manager/controllers.h"
 #include "core/node/consensus.h"
 #include "core/node/features.h"
+#include "core/node/link/clocks.h"
 #include "core/node/link/peers.h"
 #include "core/node/link/peers_rpc.h"
 #include "core/node/link/rivals.h"
@@ -159,6 +160,7 @@ struct node {
 	struct node_member member;
 	struct node_claim claim;
 	struct node_rivals rivals;
+	struct node_clocks clocks;
 	struct node_roles roles;
 	struct node_stop stop;
 	struct node_step_state step;

@@ -45,6 +45,7 @@ static const struct part {
 	{ "session", NULL, session_step, session_deadline, session_fini },
 	{ NULL, NULL, features_leave_step, NULL, NULL },
 	{ "alive", NULL, alive_step, alive_deadline, alive_fini },
+	{ "clocks", NULL, clocks_step, clocks_deadline, NULL },
 	{ "esp", NULL, esp_step, esp_deadline, esp_fini },
 	{ "dispatch", NULL, dispatch_step, dispatch_deadline, dispatch_fini },
 	{ NULL, NULL, session_report, NULL, NULL },

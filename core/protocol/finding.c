@@ -46,8 +46,9 @@ static const struct sentence sentences[FINDING_KIND_COUNT] = {
 		"the firewall of {0} drops forwarded packets: {1} has the "
 		"policy drop, and no rule of that table names {2}, which the "
 		"tasks' packets go through",
-		"Add rules that accept packets from and to the interface "
-		"{2}" },
+		"With ufw: ufw route allow in on {2} && ufw route allow out on "
+		"{2}; else add rules that accept packets from and to the "
+		"interface {2}" },
 	[FINDING_FORWARD_REJECTS] = { DOCTOR_PROBLEM, "firewall",
 		"the firewall of {0} rejects forwarded packets: {1} ends with "
 		"a rule that rejects all, and no rule of that table names {2}, "
@@ -104,8 +105,9 @@ static const struct sentence sentences[FINDING_KIND_COUNT] = {
 		"Try again in half a minute" },
 	[FINDING_NO_REPLY] = { DOCTOR_PROBLEM, "tcp",
 		"{0} cannot connect to {1}: {2}",
-		"Allow TCP to that port, and check that a manager listens "
-		"there" },
+		"Check that a manager listens there, and allow TCP to that "
+		"port; \"swarm node add --open-firewall MANAGER\" does that for "
+		"ufw and firewalld" },
 	[FINDING_LINK_MTU] = { DOCTOR_PROBLEM, "mtu",
 		"{1} of {0}, which has its data path address, has an MTU of "
 		"{2}: too small for an overlay network",
@@ -146,6 +148,11 @@ static const struct sentence sentences[FINDING_KIND_COUNT] = {
 		"the container runtime of {0}, {1}, does not run ({2}): no "
 		"task can start there",
 		"Install that program and its libraries again" },
+	[FINDING_NO_SESSION] = { DOCTOR_PROBLEM, "session",
+		"{0} has no session with the managers: {2}",
+		"Its clock must be right (timedatectl set-ntp true), and most "
+		"managers must run; \"swarm doctor MANAGER\" tests the way to "
+		"one" },
 };
 /* clang-format on */
 

@@ -15,6 +15,13 @@ raft_election_reset(struct raft *r)
 			     rand_next(&r->rand_state) % r->election_ms;
 }
 
+void
+raft_extend(struct raft *r, uint64_t extra_ms)
+{
+	r->election_ms = r->election_ms - r->extra_ms + extra_ms;
+	r->extra_ms = extra_ms;
+}
+
 static void
 stop_leading(struct raft *r)
 {

@@ -258,6 +258,9 @@ int raft_transfer(struct raft *r, uint64_t to);
  * it is followed again.
  */
 void raft_leader_gone(struct raft *r);
+/* Makes the election timeout that much longer than at the start, for slow
+ * hosts. Safety does not depend on it, so members need not agree. */
+void raft_extend(struct raft *r, uint64_t extra_ms);
 /*
  * Tells a leader that a member has connected anew. Its disk may have been set
  * back to a snapshot, so the leader finds out again which entries it has.

@@ -2,6 +2,7 @@
 #include "core/api/problems/finders.h"
 #include "core/api/state_backup.h"
 #include "core/base/str.h"
+#include "core/base/time_text.h"
 #include "core/codec/strings.h"
 #include "core/manager/ca.h"
 #include "core/manager/node_grace.h"
@@ -138,6 +139,27 @@ is_cut_off(const struct search *s, const struct node_object *n)
 	       s->env->now.wall_ns - n->down_since >= GOSSIP_LAG_NS;
 }
 
+static bool
+blames_clock(const struct search *s, const struct node_object *n,
+	     struct problem *ret)
+{
+	char lead[TIME_TEXT_MAX];
+
+	for (uint32_t i = 0; i < s->env->clocks.count; i++) {
+		if (!str_eq(s->env->clocks.v[i].node_id, n->head.id))
+			continue;
+		lead_human(s->env->clocks.v[i].lead_ms, lead);
+		ret->cause = arena_printf(
+			s->a,
+			"its clock is %s the leader's, so the certificates are "
+			"not valid there",
+			lead);
+		ret->remedy = CLOCK_REMEDY;
+		return true;
+	}
+	return false;
+}
+
 bool
 find_host_down(const struct search *s, const void *object, struct problem *ret)
 {
@@ -147,13 +169,15 @@ find_host_down(const struct search *s, const void *object, struct problem *ret)
 
 	if (n->status.state != NODE_DOWN)
 		return false;
+	ret->since = n->down_since;
+	if (blames_clock(s, n, ret))
+		return true;
 	tasks = tasks_left_on(s, n);
 	name = argument_for(s, n);
 	removal = arena_printf(s->a, "swarm node rm %s", name);
 	if (n->spec.role == ROLE_MANAGER)
 		removal = arena_printf(s->a, "swarm node demote %s && %s", name,
 				       removal);
-	ret->since = n->down_since;
 	ret->cause = arena_printf(
 		s->a, "%s%s%s%s",
 		node_grace_is_silent(n)

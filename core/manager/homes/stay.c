@@ -509,7 +509,8 @@ apart_text(struct homes_view *v, const struct volume_object *x,
 	if (homes_is_missing(v, missing))
 		return arena_printf(
 			a,
-			"%s is missing on %s: restore it, or go on "
+			"%s is missing on %s: mount its disk, restore it, or "
+			"go on "
 			"without it by \"swarm volume abandon %s --on %s\"",
 			stay_word(missing->name, a), missing->hostname,
 			missing->name, missing->hostname);

@@ -113,7 +113,8 @@ LOCAL_TYPE(enrolled_body, "Enrolled",
 	TIME(not_after, "NotAfter", 7, 0),
 	BYTES(issuer_subject, "IssuerSubject", 8, 0),
 	BYTES(issuer_public_key, "IssuerPublicKey", 9, 0),
-	LIST(managers, "Managers", 10, 0, peer_addr));
+	LIST(managers, "Managers", 10, 0, peer_addr),
+	STRING(namesake, "Namesake", 11, 0));
 #undef THIS
 
 #define THIS struct raft_entry_body
@@ -268,7 +269,8 @@ LOCAL_TYPE(settings_body, "Settings",
 	PTR(registries, "Registries", 14, 0, registry_hosts),
 	PTR(floating, "Floating", 40, 0, floating_list),
 	PTR(upkeep, "Upkeep", 50, 0, upkeep_orders),
-	BOOL(on_hold, "OnHold", 15, 0));
+	BOOL(on_hold, "OnHold", 15, 0),
+	U64(extra_ms, "ExtraMs", 16, 0));
 #undef THIS
 
 #define THIS struct packed_task

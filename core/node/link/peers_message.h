@@ -129,6 +129,7 @@ struct enrolled_body {
 	int64_t not_before, not_after;
 	struct bytes issuer_subject, issuer_public_key;
 	LIST_OF(struct peer_addr) managers;
+	const char *namesake; /* the ID of another node with its hostname */
 };
 
 struct raft_entry_body {
@@ -258,8 +259,9 @@ struct settings_body {
 	struct node_spec spec; /* of this node, for templates and `info` */
 	uint64_t data_path_port;
 	LIST_OF(struct esp_key) esp_keys;
-	uint64_t forces; /* see force_new_cluster.c */
-	bool on_hold;	 /* no assignments follow: the node goes on alone */
+	uint64_t forces;   /* see force_new_cluster.c */
+	bool on_hold;	   /* no assignments follow: the node goes on alone */
+	uint64_t extra_ms; /* node_grace_extra_ms() */
 	/* Only for topics_old.c. */
 	struct registry_hosts *registries; /* NULL: as before */
 	struct floating_list *floating;

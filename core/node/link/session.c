@@ -309,7 +309,7 @@ ask(struct node *n, struct session *s, const struct session_path *path)
 		b.assigned = s->sum.count;
 		b.checksum = s->sum.sum;
 	}
-	(void)rpc_call(n, NULL, &m, ANSWER_MS, asked,
+	(void)rpc_call(n, NULL, &m, ANSWER_MS + alive_extra_ms(n), asked,
 		       (void *)(uintptr_t)s->attempt);
 }
 
@@ -325,7 +325,7 @@ dial(struct node *n, struct session *s)
 	n->session_link = peers_dial(n, USE_SESSION, addr, NULL)->id;
 	s->phase = SESSION_DIALLING;
 	s->renews = false;
-	s->until_ms = n->now.mono_ms + DIAL_MS;
+	s->until_ms = n->now.mono_ms + DIAL_MS + alive_extra_ms(n);
 }
 
 static void
@@ -389,8 +389,9 @@ beat(struct node *n, struct session *s)
 	s->volumes_sent = n->host.usage.volumes_level;
 	b.disk_used = n->host.disk_used;
 	n->host.disk_used = 0;
-	(void)rpc_call(n, NULL, &m, s->doubted ? DOUBT_MS : ANSWER_MS, heard,
-		       (void *)(uintptr_t)s->attempt);
+	(void)rpc_call(n, NULL, &m,
+		       (s->doubted ? DOUBT_MS : ANSWER_MS) + alive_extra_ms(n),
+		       heard, (void *)(uintptr_t)s->attempt);
 	s->doubted = false;
 }
 

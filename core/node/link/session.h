@@ -122,6 +122,8 @@ void alive_send(struct node *n, const char *addr, const void *p, size_t len);
  * node. */
 void alive_ping(struct node *n, const char *node_id);
 bool alive_ping_unanswered(const struct node *n, const char *node_id);
+/* Returns node_grace_extra_ms(), also on a worker, which stores it. */
+uint64_t alive_extra_ms(const struct node *n);
 uint64_t alive_deadline(const struct node *n);
 void alive_fini(struct node *n);
 

@@ -11,6 +11,7 @@
 #include "core/base/sorted.h"
 #include "core/base/str.h"
 #include "core/manager/gossip_keys.h"
+#include "core/manager/node_grace.h"
 #include "core/node/member/member.h"
 
 #define KEY_LEN GOSSIP_KEY_BYTES
@@ -21,6 +22,7 @@
 #define ROTATE_AGAIN_NS (60 * NS_PER_S)
 /* Delay that combines changes; the first is stored at once. */
 #define KEEP_MS 5000
+#define EXTRA_MAX_MS 600000 /* that a worker accepts */
 
 struct alive {
 	struct gossip *gossip; /* NULL: closed */
@@ -42,6 +44,7 @@ struct alive {
 	bool dirty;
 	bool is_quiet; /* claim_is_quiet() at the last update */
 	uint64_t updated_ms;
+	uint64_t extra_ms; /* see alive_extra_ms() */
 };
 
 static struct alive *
@@ -182,6 +185,12 @@ drain(struct node *n)
 			break;
 		}
 	}
+}
+
+uint64_t
+alive_extra_ms(const struct node *n)
+{
+	return n->alive != NULL ? n->alive->extra_ms : 0;
 }
 
 const char *
@@ -346,8 +355,10 @@ update_members(struct node *n)
 	a->dirty = false;
 	a->is_quiet = claim_is_quiet(n);
 	a->updated_ms = n->now.mono_ms;
-	if (n->phase == NODE_MANAGER)
+	if (n->phase == NODE_MANAGER) {
 		v = members_of_tables(n, &count);
+		a->extra_ms = node_grace_extra_ms(n->state);
+	}
 	if (count < 2 || key_count == 0 || n->reach.gossip_port == 0 ||
 	    a->is_quiet) {
 		close_gossip(n);
@@ -445,7 +456,9 @@ keep(struct node *n)
 {
 	struct alive *a = n->alive;
 	struct gossip_key keys[KEYS_MAX] = { 0 };
-	struct settings_body s = { .gossip_full = true, .keys.v = keys };
+	struct settings_body s = { .gossip_full = true,
+				   .keys.v = keys,
+				   .extra_ms = a->extra_ms };
 	struct message m = { .kind = MESSAGE_SETTINGS, .settings = &s };
 	struct buf b = { 0 };
 	uint64_t hash;
@@ -546,7 +559,8 @@ alive_packet(struct node *n, const struct gossip_packet *p)
 	struct gossip *g = n->alive != NULL ? n->alive->gossip : NULL;
 
 	if (g == NULL || lease_take_packet(n, p) ||
-	    last_sync_take_packet(n, p) || features_take_packet(n, p))
+	    last_sync_take_packet(n, p) || clocks_take_packet(n, p) ||
+	    features_take_packet(n, p))
 		return;
 	if (p->p == NULL)
 		gossip_refused(g, p->addr, n->now.mono_ms);
@@ -635,6 +649,7 @@ alive_settings(struct node *n, const struct settings_body *s)
 	for (uint32_t i = 0; i < s->gossip.count; i++)
 		take_member(a, str_or(s->gossip.v[i].node_id, ""),
 			    s->gossip.v[i].addr);
+	a->extra_ms = min_u64(s->extra_ms, EXTRA_MAX_MS);
 	a->known_key_count = copy_keys(s->keys.v, s->keys.count, a->known_keys);
 	a->dirty = true;
 	a->keep_at_ms = min_u64(a->keep_at_ms,

@@ -11,6 +11,7 @@
 #include "core/base/str.h"
 #include "core/manager/ca.h"
 #include "core/manager/pull_auth.h"
+#include "core/manager/node_grace.h"
 #include "core/node/member/member.h"
 
 #define NO_LEADER UINT64_MAX
@@ -195,6 +196,7 @@ send_settings(struct node *n, const struct route *to,
 		.spec = s->node->spec,
 		.forces = force_new_cluster_known(n),
 		.on_hold = hold_is_on(n->state),
+		.extra_ms = node_grace_extra_ms(n->state),
 	};
 	struct message m = { .kind = MESSAGE_SETTINGS,
 			     .call = o->call,

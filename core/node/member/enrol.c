@@ -85,6 +85,20 @@ list_managers(const struct node *n, struct enrolled_body *b, struct arena *a)
 	}
 }
 
+/* A node at the same address is this host before its reinstallation, which
+ * replace.c removes. */
+static const char *
+find_namesake(const struct node *n, const struct enrolment *x)
+{
+	state_each (struct node_object, o, n->state, OBJECT_NODE)
+		if (!str_eq(o->head.id, x->node_id) &&
+		    !str_empty(x->hostname) &&
+		    str_eq(o->description.hostname, x->hostname) &&
+		    !str_eq(o->status.addr, x->from.ip))
+			return o->head.id;
+	return NULL;
+}
+
 static void
 on_stored(struct node *n, void *ctx, int result, const char *why)
 {
@@ -100,6 +114,7 @@ on_stored(struct node *n, void *ctx, int result, const char *why)
 	b->manager = x->role == ROLE_MANAGER;
 	b->roots = ca_roots(state_cluster(n->state), &x->arena);
 	list_managers(n, b, &x->arena);
+	b->namesake = x->is_new ? find_namesake(n, x) : NULL;
 	rpc_send(n, &x->from.route,
 		 &(struct message){ .kind = MESSAGE_ENROLLED,
 				    .call = x->call,

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "core/base/check.h"
+#include "core/base/json.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/model/token.h"
@@ -56,6 +57,7 @@ struct join {
 	uint64_t order, link, call;
 	uint64_t seq; /* of the batch with the identity */
 	char why[ERR_MSG_MAX];
+	const char *warning; /* for the answer, or NULL */
 };
 
 static void
@@ -103,10 +105,18 @@ fail(struct node *n, int status, const char *why)
 static void
 succeed(struct node *n)
 {
-	uint64_t id = n->entry.join->request.id;
+	const struct join *j = n->entry.join;
+	owned(buf_fini) struct buf body = { 0 };
+	struct json w = { .out = &body };
+	uint64_t id = j->request.id;
 
+	if (j->warning != NULL) {
+		json_open(&w, '{');
+		json_put_str(&w, "Warning", j->warning);
+		json_close(&w, '}');
+	}
 	join_free(n);
-	effect_reply(n, id, 200, NULL);
+	effect_reply(n, id, 200, body.len > 0 ? &body : NULL);
 }
 
 /* ---- enrolled ----------------------------------------------------------- */
@@ -142,6 +152,14 @@ become(struct node *n, const struct enrolled_body *b)
 	identity_set(n, &c, &given);
 	identity_take_managers_from(n, peers_find(n, j->link), b->managers.v,
 				    b->managers.count);
+	if (id_valid(str_or(b->namesake, "")))
+		j->warning = arena_printf(
+			&j->arena,
+			"node %s has the name %.64s, too, so commands need "
+			"IDs: "
+			"rename one of the hosts (hostnamectl set-hostname "
+			"NAME), and restart its daemon",
+			b->namesake, n->host.description.hostname);
 	papers_free(n);
 	identity_store(n);
 	identity_use(n);

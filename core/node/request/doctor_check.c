@@ -95,25 +95,43 @@ put_silent(struct node *n, const struct doctor_check *x,
 	}
 }
 
+static void
+put_first(struct node *n, struct findings_body *f, struct finding first)
+{
+	struct finding *v =
+		arena_array(&n->step.arena, f->findings.count + 1, sizeof(*v));
+
+	v[0] = first;
+	for (uint32_t i = 0; i < f->findings.count; i++)
+		v[i + 1] = f->findings.v[i];
+	f->findings.v = v;
+	f->findings.count++;
+}
+
 /* Adds a finding if the disk is full, or nearly. */
 static void
 put_disk(struct node *n, struct findings_body *f)
 {
 	enum disk_level level = space_level(n);
-	struct finding *v;
 
-	if (level == DISK_FINE)
-		return;
-	v = arena_array(&n->step.arena, f->findings.count + 1, sizeof(*v));
-	v[0] = (struct finding){ .kind = level == DISK_FULL
-						 ? FINDING_DISK_FULL
-						 : FINDING_DISK_NEARLY_FULL,
-				 .what = n->host.root_dir,
-				 .why = space_text(n) };
-	for (uint32_t i = 0; i < f->findings.count; i++)
-		v[i + 1] = f->findings.v[i];
-	f->findings.v = v;
-	f->findings.count++;
+	if (level != DISK_FINE)
+		put_first(n, f,
+			  (struct finding){ level == DISK_FULL
+						    ? FINDING_DISK_FULL
+						    : FINDING_DISK_NEARLY_FULL,
+					    n->host.root_dir, space_text(n) });
+}
+
+static void
+put_session(struct node *n, struct findings_body *f)
+{
+	const char *why =
+		n->member.removed ? identity_trouble(n) : clocks_trouble(n);
+
+	if (n->phase == NODE_WORKER && !session_is_open(n))
+		put_first(n, f,
+			  (struct finding){ FINDING_NO_SESSION, "",
+					    str_or(why, "no leader answers") });
 }
 
 static void
@@ -140,6 +158,7 @@ doctor_check_done(struct node *n, const struct findings_body *found)
 	f.last = true;
 	put_silent(n, x, &f);
 	put_disk(n, &f);
+	put_session(n, &f);
 	if (x->alone)
 		doctor_alone_done(n, &f);
 	else

@@ -378,9 +378,9 @@ enum cause {
 	CAUSE_COUNT,
 };
 
-#define FIREWALLD(port)                                                        \
-	"; with firewalld, there: firewall-cmd --permanent --add-port=" port   \
-	" && firewall-cmd --reload"
+#define COMMANDS(port)                                                         \
+	"; there, with ufw: ufw allow " port "; with firewalld: firewall-cmd " \
+	"--permanent --add-port=" port " && firewall-cmd --reload"
 
 /* {1} is the list of peers, {2} the port or the size. */
 /* clang-format off */
@@ -389,7 +389,7 @@ static const struct sentence causes[CAUSE_COUNT] = {
 		"{0} is refused at the managers' port of {1}: nothing listens "
 		"there, or a firewall rejects it",
 		"Allow TCP port 2377 (or the --listen-addr of that manager) "
-		"to it" FIREWALLD("2377/tcp") },
+		"to it" COMMANDS("2377/tcp") },
 	[CAUSE_NO_WAY] = { DOCTOR_PROBLEM, "tcp",
 		"{0} has no route to the managers' port of {1}",
 		"Check the routes of {0}, and the address that the manager "
@@ -398,30 +398,28 @@ static const struct sentence causes[CAUSE_COUNT] = {
 		"a firewall rejects {0} at the managers' port of {1}, or the "
 		"host has no route there",
 		"Allow TCP port 2377 (or the --listen-addr of that manager) "
-		"to it" FIREWALLD("2377/tcp") },
+		"to it" COMMANDS("2377/tcp") },
 	[CAUSE_DROPPED] = { DOCTOR_PROBLEM, "tcp",
 		"{0} gets no answer from the managers' port of {1}: "
 		"something drops the packets",
 		"Allow TCP port 2377 (or the --listen-addr of that manager) "
-		"to it" FIREWALLD("2377/tcp") },
+		"to it" COMMANDS("2377/tcp") },
 	[CAUSE_SILENT] = { DOCTOR_PROBLEM, "gossip",
 		"{0} asks {1} by gossip and gets no answer, though both "
 		"are up",
 		"Allow UDP port 7946 between them in both directions"
-		FIREWALLD("7946/udp") },
+		COMMANDS("7946/udp") },
 	[CAUSE_NO_IMAGES] = { DOCTOR_PROBLEM, "images",
 		"{0} cannot connect to TCP port 7946 of {1}, and so gets no "
 		"images from there",
-		"Allow TCP port 7946 to it" FIREWALLD("7946/tcp") },
+		"Allow TCP port 7946 to it" COMMANDS("7946/tcp") },
 	[CAUSE_NOTHING] = { DOCTOR_PROBLEM, "vxlan",
 		"no VXLAN packet of {1} reaches {0}: overlay networks do not "
 		"work between them",
-		"Allow UDP port {2} to {0} (with firewalld, there: "
-		"firewall-cmd --permanent --add-port={2}/udp && firewall-cmd "
-		"--reload); forward it to a host behind NAT; where the "
-		"network between "
-		"them uses that port itself (as some hypervisors do), choose "
-		"another: swarm update --data-path-port" },
+		"Allow UDP port {2} to {0}" COMMANDS("{2}/udp") "; forward it "
+		"to a host behind NAT; where the network between them uses "
+		"that port itself (as some hypervisors do), choose another: "
+		"swarm update --data-path-port" },
 	[CAUSE_CHECKSUM] = { DOCTOR_PROBLEM, "offload",
 		"packets of {1} reach {0} with wrong checksums: the network "
 		"card of the sender, or its hypervisor, does not compute "

@@ -108,12 +108,17 @@ request_env(struct node *n)
 		env.trouble = data_path_trouble(n, &n->step.arena);
 	env.path_untested = data_path_is_untested(n);
 	rivals_fill_env(n, &env);
+	clocks_fill_env(n, &env);
 	if (n->phase == NODE_WORKER)
 		known_managers(n, &env);
 	if (n->phase == NODE_MANAGER && !n->member.joining &&
 	    env.trouble == NULL && consensus_leader(n) == NULL)
 		env.trouble = "The swarm does not have a leader: more than "
 			      "half of its managers must be reachable";
+	if (clocks_trouble(n) != NULL)
+		env.trouble = arena_printf(
+			&n->step.arena, "%s%s%s", str_or(env.trouble, ""),
+			env.trouble != NULL ? "; " : "", clocks_trouble(n));
 	if (n->agent != NULL)
 		count_containers(n, &env);
 	return env;

@@ -7,6 +7,7 @@
 #include <errno.h>
 
 #include "core/base/str.h"
+#include "core/model/naming.h"
 #include "test/t.h"
 #include "test/unit/core/dispatcher/sessions.h"
 
@@ -363,6 +364,29 @@ T(a_node_reported_dead_without_a_link_is_down_at_once)
 	dispatcher_route_down(w.d, &r, w.now);
 	pass(0);
 	EQ(state_of("w2"), NODE_DOWN);
+	end();
+}
+
+T(a_slow_node_has_the_answer_timeout_of_the_cluster)
+{
+	static struct kv label = { LABEL_ANSWER_TIMEOUT, "10s" };
+	struct cluster *c;
+
+	start();
+	ask("w1", 3);
+	ask("w2", 4);
+	c = object_clone(state_cluster(w.state));
+	c->spec.labels = (struct kvs){ &label, 1 };
+	put_object(c);
+	drain();
+	dispatcher_liveness(w.d, "w1", LIVENESS_DEAD, w.now);
+	dispatcher_liveness(w.d, "w2", LIVENESS_DEAD, w.now);
+	pass(9999);
+	EQ(state_of("w1"), NODE_READY);
+	beat("w2", 4, w.session);
+	pass(1);
+	EQ(state_of("w1"), NODE_DOWN);
+	EQ(state_of("w2"), NODE_READY);
 	end();
 }
 

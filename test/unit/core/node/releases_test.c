@@ -168,6 +168,8 @@ static const char *const of_0_3[] = {
 	"Settings.Upkeep", "Session.Upkeep", "Heartbeat.Upkeep",
 	/* It restarts no task until the hold ends. */
 	"Settings.OnHold",
+	/* It keeps the usual timeouts, and joins without the warning. */
+	"Settings.ExtraMs", "Enrolled.Namesake",
 	/* Sent only to this release. */
 	"Gone.Manager",
 	/* upgrade_needs() knows the label. Else it balances in turn. */
