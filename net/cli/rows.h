@@ -333,6 +333,10 @@ int filter_check(const char *value, struct err *e);
 	      "A .deb, .tar.gz or binary of swarm for new hosts; each gets "   \
 	      "the first that fits (default this program)",                    \
 	      NULL)
+#define OPEN_FIREWALL                                                          \
+	FLAG("open-firewall", 0, FLAG_BOOL,                                    \
+	     "If a host has ufw or firewalld on, allow the ports between "     \
+	     "nodes, and the traffic of tasks")
 #define SKIP_CHECKS                                                            \
 	FLAG("skip-checks", 0, FLAG_BOOL,                                      \
 	     "Do not examine a new host as 'swarm doctor' does")

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
@@ -20,7 +21,10 @@
 #define SAID_MAX 16384	 /* bytes that are kept of what ssh says */
 #define ANSWER_MAX 65536 /* header of the daemon's first answer */
 #define ARGS_MAX 24	 /* without the command */
-#define GREETING_S 30	 /* for a login, perhaps with a passphrase to type */
+#define LOGIN_S 25	 /* once connected, perhaps with a passphrase to type */
+#define SOON_S 5	 /* to connect */
+#define TIMEOUT_MAX_S 3600
+#define SETTINGS_MAX 65536 /* bytes that "ssh -G" prints */
 #define NO_PROGRAM 127
 #define PING "HEAD /_ping HTTP/1.1\r\nHost: swarm\r\n\r\n"
 
@@ -261,6 +265,31 @@ ssh_run(const struct ssh_address *to, const char *const *options,
 	return pid < 0 ? pid : spawn_wait(pid);
 }
 
+/* An option on the command line would override the user's own. */
+int
+ssh_timeout_s(const struct ssh_address *to, int usual_s)
+{
+	static const char key[] = "\nconnecttimeout ";
+	const char *const options[] = { "-G", NULL };
+	owned(ssh_close) struct ssh s = { .to = *to };
+	owned(buf_fini) struct buf all = { 0 };
+	const char *line;
+	struct err ignored;
+	ssize_t n = 1;
+	long seconds;
+
+	if (ssh_start(&s, options, &(struct strings){ 0 }, &ignored) < 0)
+		return usual_s;
+	ssh_set_timeout(&s, LOGIN_S);
+	while (n > 0 && all.len < SETTINGS_MAX) {
+		n = recv(s.fd, buf_room(&all, SETTINGS_MAX), SETTINGS_MAX, 0);
+		all.len += n > 0 ? (size_t)n : 0;
+	}
+	line = strstr(buf_cstr(&all), key);
+	seconds = line != NULL ? strtol(line + strlen(key), NULL, 10) : 0;
+	return seconds > 0 ? (int)min_u64(seconds, TIMEOUT_MAX_S) : usual_s;
+}
+
 /* ---- the daemon's first answer ----------------------------------------- */
 
 /* After ssh has closed its end. */
@@ -287,7 +316,7 @@ explain(struct ssh *s, struct err *e)
 
 /* So the connection has every problem now, and not within a request. */
 static int
-ask_first(struct ssh *s, struct err *e)
+ask_first(struct ssh *s, int seconds, struct err *e)
 {
 	owned(buf_fini) struct buf in = { 0 };
 
@@ -302,7 +331,7 @@ ask_first(struct ssh *s, struct err *e)
 		if (n < 0 && errno == EAGAIN)
 			return err_set(e, -ETIMEDOUT,
 				       "%s did not answer within %d s.",
-				       s->text, GREETING_S);
+				       s->text, seconds);
 		if (n <= 0)
 			return explain(s, e);
 		in.len += (size_t)n;
@@ -339,7 +368,7 @@ connect_with(const char *text, const char *const *options, int seconds,
 	if (r < 0)
 		return r;
 	ssh_set_timeout(&s, seconds);
-	r = ask_first(&s, e);
+	r = ask_first(&s, seconds, e);
 	if (r < 0)
 		return r;
 	ssh_set_timeout(&s, 0);
@@ -358,8 +387,15 @@ ssh_connect(const char *text, struct err *e)
 int
 ssh_connect_soon(const char *text, struct err *e)
 {
-	const char *const options[] = { "-T", SSH_PLAIN, "-oConnectTimeout=5",
-					"-oServerAliveInterval=5", NULL };
+	owned(arena_fini) struct arena a = { 0 };
+	struct ssh_address to;
+	int s = ssh_address_read(text, &a, &to, e);
 
-	return connect_with(text, options, GREETING_S, e);
+	if (s < 0)
+		return s;
+	s = ssh_timeout_s(&to, SOON_S);
+	return connect_with(text,
+			    (const char *const[]){ "-T", SSH_PLAIN,
+						   SSH_TIMEOUTS(&a, s), NULL },
+			    s + LOGIN_S, e);
 }

@@ -37,6 +37,14 @@ int ssh_connect(const char *text, struct err *e);
 /* The same with short timeouts, for a caller that has other hosts to try. */
 int ssh_connect_soon(const char *text, struct err *e);
 
+/* Returns the ConnectTimeout that the user's configuration has for the host, or
+ * else usual_s. */
+int ssh_timeout_s(const struct ssh_address *to, int usual_s);
+/* The options that end a connection to a host that is silent. */
+#define SSH_TIMEOUTS(a, seconds)                                               \
+	arena_printf(a, "-oConnectTimeout=%d", seconds),                       \
+		arena_printf(a, "-oServerAliveInterval=%d", seconds)
+
 /* A process of ssh. The caller sets the first two members. */
 struct ssh {
 	const char *text; /* the host, as given */

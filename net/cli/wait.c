@@ -6,6 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "core/base/str.h"
+
 #define PAUSE_MS 100
 #define READ_BYTES_PER_MS 300 /* about one task in 5 ms */
 #define DOUBLED_AT_MS 1500    /* long pauses grow faster than the answer */
@@ -74,7 +76,8 @@ endure(struct wait *w, struct outage *o, const struct err *e)
 	if (o->length_ns >= (w->patience_ns ?: PATIENCE_NS))
 		return false;
 	if (o->length_ns >= SILENCE_NS && !o->is_mentioned && w->see != NULL) {
-		(void)cli_fail(w->cli, "Waiting for a manager: %s", e->msg);
+		(void)cli_fail(w->cli, "Waiting for a manager: %s",
+			       str_or(w->absence, e->msg));
 		w->screen.lines = 0;
 		o->is_mentioned = true;
 	}

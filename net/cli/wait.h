@@ -23,6 +23,9 @@ struct wait {
 	int64_t timeout_ns;  /* 0: none */
 	int64_t patience_ns; /* with a daemon that is away; 0: a minute */
 	unsigned pause_ms;   /* at least, between two polls; 0: 100 */
+	/* Printed in place of the error if the daemon is expected to be away.
+	 */
+	const char *absence;
 
 	/* For poll(). */
 	struct arena kept; /* the command's arena */

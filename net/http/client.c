@@ -2,10 +2,12 @@
 #include "net/http/client.h"
 
 #include <errno.h>
+#include <grp.h>
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -14,6 +16,9 @@
 #include "net/http/blocking.h"
 
 #define SCHEME "unix://"
+#define DENIED "Permission denied while connecting to the swarm daemon at %s: "
+#define GROUP_NAME_MAX 64
+#define GROUP_LINE_MAX 4096
 #define UPLOAD_MAX 65536	       /* bytes per chunk */
 #define ANSWER_MAX (UINT64_C(1) << 28) /* bytes of a body kept in memory */
 
@@ -92,6 +97,42 @@ http_client_free(struct http_client *c)
 	mem_free(c);
 }
 
+/* Reads /etc/group itself: a static program cannot load the host's NSS modules.
+ */
+static bool
+name_group(gid_t gid, char ret[GROUP_NAME_MAX])
+{
+	FILE *f = fopen("/etc/group", "re");
+	struct group entry, *g = NULL;
+	char line[GROUP_LINE_MAX];
+
+	if (f == NULL)
+		return false;
+	while (fgetgrent_r(f, &entry, line, sizeof(line), &g) == 0 &&
+	       g->gr_gid != gid)
+		continue;
+	if (g != NULL)
+		snprintf(ret, GROUP_NAME_MAX, "%s", g->gr_name);
+	fclose(f);
+	return g != NULL;
+}
+
+static int
+say_denied(const struct http_client *c, int code, struct err *e)
+{
+	char group[GROUP_NAME_MAX];
+	struct stat st;
+
+	if (stat(c->host + strlen(SCHEME), &st) < 0 || st.st_gid == 0 ||
+	    !name_group(st.st_gid, group))
+		return err_set(e, code, DENIED "use sudo.", c->host);
+	return err_set(e, code,
+		       DENIED
+		       "use sudo, or join the socket's group, %s, and log "
+		       "in again.",
+		       c->host, group);
+}
+
 static int
 cannot_connect(const struct http_client *c, int code, struct err *e)
 {
@@ -103,12 +144,7 @@ cannot_connect(const struct http_client *c, int code, struct err *e)
 			"\"swarm daemon\"; on a new host, run \"swarm init\".",
 			c->host);
 	if (code == -EACCES || code == -EPERM)
-		return err_set(
-			e, code,
-			"Permission denied while connecting to the swarm "
-			"daemon at %s: you are neither root nor in the "
-			"socket's group.",
-			c->host);
+		return say_denied(c, code, e);
 	return err_set(e, code, "Cannot connect to the swarm daemon at %s: %s.",
 		       c->host, strerror(-code));
 }

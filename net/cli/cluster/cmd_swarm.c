@@ -192,6 +192,9 @@ cmd_init(struct cli *cli, const struct parsed *p)
 	if (flag_given(p, "package") || flag_given(p, "skip-checks"))
 		return cli_fail(cli,
 				"--package and --skip-checks need --install");
+	if (flag_given(p, "open-firewall"))
+		return cli_fail(cli, "--open-firewall needs --install; \"swarm "
+				     "doctor\" has the commands for this host");
 	return cluster_create(cli, p);
 }
 
@@ -272,6 +275,16 @@ role_of(const struct parsed *p, const json_t *info)
 	return flag_bool(p, "witness") ? "witness" : "manager";
 }
 
+static void
+warn_of_join(struct cli *cli, struct buf *answer)
+{
+	json_auto_t *tree = json_loads(buf_cstr(answer), 0, NULL);
+
+	if (!str_empty(tree_str(tree, "Warning")))
+		fprintf(cli->err, JOIN_WARNING "%s\n",
+			cli_clean(&cli->arena, tree_str(tree, "Warning")));
+}
+
 static int
 cmd_join(struct cli *cli, const struct parsed *p)
 {
@@ -290,6 +303,8 @@ cmd_join(struct cli *cli, const struct parsed *p)
 		rc = cluster_ask_started(cli,
 					 with_docker(cli, p, "/swarm/join"),
 					 body, &answer, &e);
+	if (rc == 0)
+		warn_of_join(cli, &answer);
 	buf_fini(&answer);
 	if (rc == 0)
 		rc = wait_until(&w.wait, &e);
@@ -479,6 +494,7 @@ static const struct flag init_flags[] = {
 	      "there, and make it the current context",
 	      NULL),
 	PACKAGE_FLAG,
+	OPEN_FIREWALL,
 	SKIP_CHECKS,
 	TYPED("restore", 0, FLAG_STRING, "source",
 	      "After all managers are lost: bring back the cluster of this "

@@ -37,7 +37,8 @@ check_flags(const struct parsed *p, struct err *e)
 				  "credentials",    "at",
 				  "backup-image",   "resume",
 				  "install",	    "package",
-				  "skip-checks",    "external-ca" };
+				  "skip-checks",    "external-ca",
+				  "open-firewall" };
 	const char *other = other_flag(p, allowed, ARRAY_LEN(allowed));
 
 	if (flag_given(p, "restore") && other != NULL)

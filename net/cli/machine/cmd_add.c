@@ -7,6 +7,7 @@
 #include "core/model/host/witness.h"
 #include "net/cli/cluster/cluster.h"
 #include "net/cli/machine/contexts.h"
+#include "net/cli/machine/firewall.h"
 #include "net/cli/machine/install.h"
 #include "net/cli/machine/root_shell.h"
 #include "net/cli/rows.h"
@@ -24,6 +25,7 @@ struct plan {
 	const char *context; /* or NULL */
 	const char *token, *manager_addr, *version;
 	const char *join_flags;
+	uint64_t data_port;
 };
 
 static const char *
@@ -66,12 +68,27 @@ check_ours(struct machine *m, const struct parsed *p, const json_t *info)
 		       "from this one: run \"swarm leave\" there first");
 }
 
+static void
+pass_warning_on(struct machine *m)
+{
+	const char *at = strstr(buf_cstr(&m->output), JOIN_WARNING);
+
+	if (at == NULL)
+		return;
+	at += strlen(JOIN_WARNING);
+	at = arena_strndup(&m->arena, at, strcspn(at, "\n"));
+	fprintf(fleet_lock(m)->err, "warning: %s: %s\n", m->name,
+		cli_clean(&m->arena, at));
+	fleet_unlock(m);
+}
+
 static int
 join(struct machine *m, const struct plan *plan, json_t **info)
 {
 	int r = flag_bool(plan->p, "skip-checks")
 			? 0
-			: install_examine(m, plan->manager_addr);
+			: install_examine(m, plan->manager_addr,
+					  plan->data_port);
 
 	if (r < 0)
 		return r;
@@ -82,6 +99,7 @@ join(struct machine *m, const struct plan *plan, json_t **info)
 			   root_shell_quote(&m->arena, plan->manager_addr));
 	if (r < 0)
 		return err_wrap(&m->e, r, "cannot join");
+	pass_warning_on(m);
 	fleet_note(m,
 		   arena_printf(&m->arena, "joined as a %s", role_of(plan->p)));
 	return install_get_info(m, info);
@@ -216,9 +234,12 @@ add_host(struct machine *m, void *ctx)
 
 	if (r == 0)
 		r = install_get_info(m, &info);
-	if (r == 0)
-		r = install_is_member(info) ? check_ours(m, plan->p, info)
-					    : join(m, plan, &info);
+	if (r == 0 && install_is_member(info))
+		r = check_ours(m, plan->p, info);
+	if (r == 0 && flag_bool(plan->p, "open-firewall"))
+		r = firewall_open(m, plan->data_port);
+	if (r == 0 && !install_is_member(info))
+		r = join(m, plan, &info);
 	if (r == 0 && plan->context != NULL)
 		r = install_admit_user(m);
 	if (r == 0 && plan->context != NULL)
@@ -261,6 +282,7 @@ ask_cluster(struct cli *cli, struct plan *plan, struct err *e)
 						     ? "JoinTokens.Worker"
 						     : "JoinTokens.Manager"));
 	plan->manager_addr = cli_clean(a, tree_str(self, "ManagerStatus.Addr"));
+	plan->data_port = (uint64_t)tree_i64(swarm, "DataPathPort");
 	plan->version = cli_clean(a, tree_str(self, VERSION));
 	return 0;
 }
@@ -301,6 +323,7 @@ static const struct flag add_flags[] = {
 	TYPED("label", 0, FLAG_LIST, NULL, "Give the nodes the label KEY=VALUE",
 	      label_check),
 	FLAG("manager", 0, FLAG_BOOL, "Make the hosts managers"),
+	OPEN_FIREWALL,
 	PACKAGE_FLAG,
 	SKIP_CHECKS,
 	FLAG("witness", 0, FLAG_BOOL,

@@ -6,6 +6,7 @@
 #include "core/base/str.h"
 #include "net/cli/cluster/cluster.h"
 #include "net/cli/machine/contexts.h"
+#include "net/cli/machine/firewall.h"
 #include "net/cli/machine/install.h"
 #include "net/cli/tree.h"
 
@@ -37,6 +38,7 @@ prepare(struct machine *m, void *ctx)
 	struct first_host *first = ctx;
 	json_auto_t *info = NULL;
 	int r = install_daemon(m, &first->payloads);
+	uint64_t data_port;
 
 	if (r == 0)
 		r = install_get_info(m, &info);
@@ -44,10 +46,16 @@ prepare(struct machine *m, void *ctx)
 		return r;
 	first->name = m->ssh.to.host;
 	first->is_member = install_is_member(info);
+	data_port =
+		first->is_member
+			? (uint64_t)tree_i64(info, "Swarm.Cluster.DataPathPort")
+			: flag_u64(first->p, "data-path-port");
 	if (first->is_member)
 		r = check_remembered(m, info);
-	else if (!flag_bool(first->p, "skip-checks"))
-		r = install_examine(m, NULL);
+	if (r == 0 && flag_bool(first->p, "open-firewall"))
+		r = firewall_open(m, data_port);
+	if (r == 0 && !first->is_member && !flag_bool(first->p, "skip-checks"))
+		r = install_examine(m, NULL, data_port);
 	return r < 0 ? r : install_admit_user(m);
 }
 

@@ -122,7 +122,11 @@ contexts_connect(const struct cli *cli, struct err *e)
 {
 	owned(contexts_fini) struct contexts c = { 0 };
 	own_fd int spare_fd = -1;
+	/* A command that waits says itself, and once, that managers are away.
+	 */
+	const bool is_polling = cli->silence_ms != 0;
 	json_t *context = NULL, *host;
+	const char *why = "";
 	size_t i;
 
 	if (contexts_read(&c, e) < 0 ||
@@ -139,10 +143,17 @@ contexts_connect(const struct cli *cli, struct err *e)
 		}
 		if (fd >= 0)
 			return fd;
-		fprintf(cli->err, "%s\n", cli_clean(&c.arena, e->msg));
+		if (is_polling)
+			why = arena_printf(&c.arena, " %s", e->msg);
+		else
+			fprintf(cli->err, "%s\n", cli_clean(&c.arena, e->msg));
 	}
 	if (spare_fd >= 0)
 		return fs_take(&spare_fd);
+	if (is_polling)
+		return err_set(e, -EHOSTUNREACH,
+			       "No manager of the context %s answers.%.350s",
+			       cli->context, why);
 	return err_set(e, -EHOSTUNREACH,
 		       "No manager of the context %s answers: name another "
 		       "with \"swarm context create %s USER@HOST\".",

@@ -5,6 +5,7 @@
 
 #include "core/base/str.h"
 #include "net/cli/lines.h"
+#include "net/cli/machine/firewall.h"
 #include "net/cli/machine/root_shell.h"
 #include "net/cli/machine/transcript.h"
 #include "net/cli/tree.h"
@@ -129,17 +130,38 @@ install_is_member(const json_t *info)
 static int
 on_finding(void *ctx, json_t *line, struct err *e)
 {
-	(void)ctx;
+	bool *is_firewall = ctx;
+
 	if (!str_eq(tree_str(line, "Level"), "problem"))
 		return 0;
+	*is_firewall = str_eq(tree_str(line, "Check"), "firewall");
 	return err_set(e, -ECANCELED, "%.230s. %.200s (or use --skip-checks)",
 		       tree_str(line, "Text"), tree_str(line, "Advice"));
 }
 
-int
-install_examine(struct machine *m, const char *manager_addr)
+/* The doctor's advice has only the rules for its finding, and not the ports
+ * that the host will need as a node. */
+static void
+advise_on_firewall(struct machine *m, uint64_t data_port)
 {
-	owned(lines_fini) struct lines findings = { .object = on_finding };
+	const char *commands = NULL;
+	const struct err was = m->e;
+
+	if (firewall_commands(m, data_port, &commands) < 0 || commands == NULL)
+		m->e = was;
+	else
+		(void)err_set(&m->e, -ECANCELED,
+			      "its firewall blocks the cluster: repeat this "
+			      "with --open-firewall, or run there as root: %s",
+			      commands);
+}
+
+int
+install_examine(struct machine *m, const char *manager_addr, uint64_t data_port)
+{
+	bool is_firewall = false;
+	owned(lines_fini) struct lines findings = { .object = on_finding,
+						    .ctx = &is_firewall };
 	struct err problem;
 	int r;
 
@@ -151,6 +173,8 @@ install_examine(struct machine *m, const char *manager_addr)
 	if (r == -ECHILD && lines_add(&findings, m->output.p, m->output.len,
 				      &problem) == -ECANCELED)
 		m->e = problem;
+	if (is_firewall)
+		advise_on_firewall(m, data_port);
 	return r;
 }
 

@@ -17,8 +17,9 @@ int install_daemon(struct machine *m, const struct payloads *all);
 int install_get_info(struct machine *m, json_t **info);
 bool install_is_member(const json_t *info);
 /* Fails with the first problem that "swarm doctor" finds on the host, or on its
- * way to manager_addr, which may be NULL. */
-int install_examine(struct machine *m, const char *manager_addr);
+ * way to manager_addr, which may be NULL. data_port is as in firewall.h. */
+int install_examine(struct machine *m, const char *manager_addr,
+		    uint64_t data_port);
 /* Lets the user of the login use the daemon's socket. */
 int install_admit_user(struct machine *m);
 

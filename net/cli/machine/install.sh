@@ -127,6 +127,14 @@ start_daemon() {
 	return 1
 }
 
+active_firewall() {
+	if has firewall-cmd && firewall-cmd -q --state; then
+		echo firewalld
+	elif has ufw && ufw status | grep -qx 'Status: active'; then
+		echo ufw
+	fi 2>/dev/null
+}
+
 # Lets the user who logged in use the daemon's socket without sudo. Prints the
 # group if the user is new in it.
 admit_user() {

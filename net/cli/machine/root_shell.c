@@ -10,6 +10,7 @@
 #include "exec/os/fs.h"
 #include "net/cli/machine/transcript.h"
 
+#define CONNECT_S 10
 #define SILENT_MINUTES_MAX 15
 #define DONE "printf " TRANSCRIPT_MARK "y"
 #define FAILED "printf " TRANSCRIPT_MARK "n"
@@ -109,9 +110,9 @@ result_of(struct machine *m, int mark)
 static int
 log_in(struct machine *m, const char *option)
 {
+	const int seconds = ssh_timeout_s(&m->ssh.to, CONNECT_S);
 	const char *const options[] = { "-T",
-					"-oConnectTimeout=10",
-					"-oServerAliveInterval=10",
+					SSH_TIMEOUTS(&m->arena, seconds),
 					"-oControlMaster=no",
 					SSH_PLAIN,
 					option,

@@ -138,7 +138,8 @@ rollout_watch(struct cli *cli, const struct parsed *p, const char *kind)
 				  ? "swarm upgrade status"
 				  : "swarm node reboot --status";
 	struct watch w = { { cli, poll_rollout, see,
-			     .patience_ns = ROLLOUT_PATIENCE_NS },
+			     .patience_ns = ROLLOUT_PATIENCE_NS,
+			     .absence = "none answers during this restart" },
 			   kind,
 			   .is_quiet = flag_bool(p, "quiet") };
 
