@@ -135,7 +135,9 @@ override CFLAGS += -fsanitize=address,undefined -fno-sanitize-recover=all \
 LDMODE = -fsanitize=address,undefined -fuse-ld=lld -Wl,--threads=1 -no-pie
 else
 # A debugger has the unwind tables in the debug information.
-override CFLAGS += $(HARDEN) -fPIE -fno-asynchronous-unwind-tables
+override CFLAGS += $(HARDEN) -fPIE -fno-asynchronous-unwind-tables \
+	$(UNWIND_$(ARCH))
+UNWIND_arm64 = -fno-unwind-tables
 LDMODE = -static-pie -Wl,-z,relro,-z,now,-z,noexecstack -Wl,--gc-sections \
 	$(PACK_$(ARCH))
 # Relocations take 2 KB instead of 180. Only tried on amd64.
