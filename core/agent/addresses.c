@@ -324,7 +324,7 @@ port_of_mesh(const struct view_mesh *m, size_t at)
 		.protocol = p->protocol,
 		.published = p->published,
 		/* the load balancer maps it to the target port */
-		.target = p->published,
+		.target = p->in_mesh,
 		.address = m->leg,
 		.host_ip = p->host_ip,
 		.allow = p->allow,

@@ -114,6 +114,9 @@ service_needs(const struct service *s)
 	enum swarm_release r = release_later(spec_needs(&s->spec),
 					     spec_needs(s->previous_spec));
 
+	for (uint32_t i = 0; i < s->endpoint.ports.count; i++)
+		if (s->endpoint.ports.v[i].mesh_port != 0)
+			r = release_later(r, RELEASE_0_4);
 	if (s->unnamed.count > 0)
 		r = release_later(r, RELEASE_0_4);
 	return str_empty(s->registry_auth) ? r : release_later(r, RELEASE_0_2);

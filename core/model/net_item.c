@@ -57,7 +57,8 @@ LOCAL_TYPE(net_service, "Service",
 	PTR(routed, "Routed", 10, OMIT | SINCE(RELEASE_0_3), proxy_service),
 	LIST(ports, "Ports", 4, 0, port_config),
 	ENUM(balance, "Balance", 20, OMIT, balance),
-	LIST(limited_ports, "LimitedPorts", 5, OMIT, port_config));
+	LIST(limited_ports, "LimitedPorts", 5, OMIT, port_config),
+	LIST(shared_ports, "SharedPorts", 6, OMIT, port_config));
 #undef THIS
 
 #define THIS struct net_task
@@ -257,7 +258,9 @@ static void
 put_ports(struct net_service *x, const struct endpoint *e, struct arena *a)
 {
 	for (uint32_t i = 0; i < e->ports.count; i++)
-		if (port_is_limited(&e->ports.v[i]))
+		if (e->ports.v[i].mesh_port != 0)
+			*array_push(&x->shared_ports, a) = e->ports.v[i];
+		else if (port_is_limited(&e->ports.v[i]))
 			*array_push(&x->limited_ports, a) = e->ports.v[i];
 		else
 			*array_push(&x->ports, a) = e->ports.v[i];

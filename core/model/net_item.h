@@ -30,8 +30,10 @@ struct net_service {
 	const char *vip;	/* address; empty in mode dnsrr */
 	struct strings aliases; /* on this network */
 	/* Only on the ingress network: the published ports. Those with limits
-	 * (port.h) are apart: a release before 0.3.0 would open them to all. */
-	LIST_OF(struct port_config) ports, limited_ports;
+	 * (port.h) are apart: a release before 0.3.0 would open them to all.
+	 * So are those with a mesh_port: before 0.4.0, it would mix up
+	 * services. */
+	LIST_OF(struct port_config) ports, limited_ports, shared_ports;
 	struct proxy_service *routed; /* only on PROXY_NETWORK */
 	int balance; /* of these: enum balance; 0: round robin */
 };

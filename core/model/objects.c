@@ -349,7 +349,8 @@ TYPE(port_config, "PortConfig",
 	U64(published_port, "PublishedPort", 4, OMIT),
 	ENUM(publish_mode, "PublishMode", 5, OMIT | FILL, publish_mode),
 	STRING(host_ip, "HostIP", 6, OMIT | SINCE(RELEASE_0_3)),
-	STRINGS(allow, "Allow", 7, OMIT | SINCE(RELEASE_0_3)));
+	STRINGS(allow, "Allow", 7, OMIT | SINCE(RELEASE_0_3)),
+	U64(mesh_port, "MeshPort", 8, INTERNAL | SINCE(RELEASE_0_4)));
 #undef THIS
 
 #define THIS struct endpoint_spec

@@ -45,6 +45,7 @@ struct port_config {
 	 * addresses, and for all. */
 	const char *host_ip;
 	struct strings allow;
+	uint64_t mesh_port; /* only in an endpoint: see port_in_mesh() */
 };
 struct endpoint_spec {
 	int mode; /* enum endpoint_mode */

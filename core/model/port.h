@@ -30,6 +30,15 @@ port_protocol(const struct port_config *p)
 	return p->protocol == 0 ? PROTO_TCP : p->protocol;
 }
 
+/* Returns the number to which a host translates a port of the routing mesh, and
+ * by which its load balancer knows it. That is the published one, unless
+ * another service had that first, at other addresses. */
+static inline uint16_t
+port_in_mesh(const struct port_config *p)
+{
+	return (uint16_t)(p->mesh_port != 0 ? p->mesh_port : p->published_port);
+}
+
 /* Parses an address or a subnet. */
 bool port_subnet(const char *text, struct ip_net *ret);
 /* Returns false if host_ip is invalid, or stands for all addresses. */

@@ -139,6 +139,7 @@ struct network_progress {
 struct view_port {
 	int protocol; /* enum port_protocol */
 	uint16_t published;
+	uint16_t in_mesh; /* see port_in_mesh() */
 	const char *service_name;
 	const char *host_ip; /* these two: see core/model/port.h */
 	struct strings allow;

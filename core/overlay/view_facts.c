@@ -341,7 +341,10 @@ port_at(const struct net_service *x, uint32_t i)
 	if (i < x->ports.count)
 		return &x->ports.v[i];
 	i -= x->ports.count;
-	return i < x->limited_ports.count ? &x->limited_ports.v[i] : NULL;
+	if (i < x->limited_ports.count)
+		return &x->limited_ports.v[i];
+	i -= x->limited_ports.count;
+	return i < x->shared_ports.count ? &x->shared_ports.v[i] : NULL;
 }
 
 static void
@@ -354,6 +357,7 @@ add_port(struct view *v, const struct view_item *s, const struct port_config *p)
 	x = &v->ports[v->port_count++];
 	x->protocol = p->protocol != 0 ? p->protocol : PROTO_TCP;
 	x->published = (uint16_t)p->published_port;
+	x->in_mesh = port_in_mesh(p);
 	x->host_ip = arena_strdup(&v->ports_arena, str_or(p->host_ip, ""));
 	x->allow = strings_copy(&p->allow, &v->ports_arena);
 	x->service_name =
@@ -372,7 +376,7 @@ add_balanced(struct work *w, enum fact_kind kind, const struct net *n,
 	}
 	f->key.ip = w->v->leg_ip;
 	f->key.proto = ip_protocol(p->protocol);
-	f->key.port = (uint16_t)p->published_port;
+	f->key.port = port_in_mesh(p);
 	if (kind == FACT_SERVICE &&
 	    s->i.service->balance == BALANCE_SOURCE_HASH)
 		f->value.flags = FACT_HASHED;
@@ -630,6 +634,7 @@ same_ports(const struct view_port *a, size_t a_count, const struct view_port *b,
 		return false;
 	for (size_t i = 0; i < a_count; i++)
 		if (by_port(&a[i], &b[i]) != 0 ||
+		    a[i].in_mesh != b[i].in_mesh ||
 		    !strings_equal(&a[i].allow, &b[i].allow))
 			return false;
 	return true;

@@ -150,7 +150,7 @@ relay_settings_tasks(struct relay_settings *w, const struct fact *facts,
 static bool
 takes(const struct relay_task *t, const struct relay_goal *g)
 {
-	return t->port == g->port && !t->drains &&
+	return t->port == g->target && !t->drains &&
 	       t->proto == (g->udp ? IPPROTO_UDP : IPPROTO_TCP);
 }
 

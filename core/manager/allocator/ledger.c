@@ -188,6 +188,9 @@ enter_service(struct ledger *l, const struct service *s, int sign)
 		    c->published_port <= UINT16_MAX)
 			enter(l, &l->ports[port_protocol(c) - 1],
 			      (uint32_t)c->published_port, sign);
+		if (c->mesh_port != 0)
+			enter(l, &l->ports[port_protocol(c) - 1],
+			      port_in_mesh(c), sign);
 	}
 	for (uint32_t i = 0; i < e->virtual_ips.count; i++)
 		enter_address(l, e->virtual_ips.v[i].network_id,
@@ -389,6 +392,22 @@ ledger_give_port(struct ledger *l, int protocol, uint32_t published,
 		return false;
 	note(l, (struct ledger_entry){ .in = in, .number = *ret });
 	return true;
+}
+
+bool
+ledger_give_mesh_port(struct ledger *l, int protocol, uint32_t *ret)
+{
+	check(protocol >= PROTO_TCP && protocol <= PORT_PROTOCOLS);
+	return numbers_next(&l->ports[protocol - 1], PORT_IN_MESH_FIRST - 1,
+			    ret) &&
+	       ledger_give_port(l, protocol, *ret, ret);
+}
+
+bool
+ledger_has_port(const struct ledger *l, const struct port_config *p)
+{
+	return numbers_has(&l->ports[port_protocol(p) - 1],
+			   (uint32_t)p->published_port);
 }
 
 void

@@ -17,7 +17,8 @@
 
 #define PORT_DYNAMIC_FIRST 30000 /* for ports without a number */
 #define PORT_DYNAMIC_LAST 32767
-#define PORT_PROTOCOLS 3 /* enum port_protocol */
+#define PORT_IN_MESH_FIRST 61000 /* few services ask for these */
+#define PORT_PROTOCOLS 3	 /* enum port_protocol */
 
 struct ledger_entry { /* an allocation of the current step */
 	struct numbers *in;
@@ -81,6 +82,9 @@ bool ledger_give_node(struct ledger *l, struct pool *p, uint32_t *ret);
 /* If published is 0, allocates any dynamic port. */
 bool ledger_give_port(struct ledger *l, int protocol, uint32_t published,
 		      uint32_t *ret);
+/* Allocates any number, as a mesh_port. */
+bool ledger_give_mesh_port(struct ledger *l, int protocol, uint32_t *ret);
+bool ledger_has_port(const struct ledger *l, const struct port_config *p);
 void ledger_step_end(struct ledger *l);
 
 /* Returns whether a committed task occupies its addresses. */

@@ -10,6 +10,7 @@
 #include "core/base/str.h"
 #include "core/manager/allocator/allocator.h"
 #include "core/manager/controllers_impl.h"
+#include "core/manager/upgrade.h"
 #include "core/model/net_item.h"
 
 /* Compares what a service should have with what it has. */
@@ -46,26 +47,49 @@ same_published(const struct port_config *a, const struct port_config *b)
 	       port_protocol(a) == port_protocol(b);
 }
 
-static bool
-lists(const struct port_config *v, uint32_t count,
-      const struct port_config *port)
+/* Returns a port of v with the same number in the mesh, or NULL. */
+static const struct port_config *
+listed(const struct port_config *v, uint32_t count,
+       const struct port_config *port)
 {
 	for (uint32_t i = 0; i < count; i++)
 		if (same_published(&v[i], port))
+			return &v[i];
+	return NULL;
+}
+
+static bool
+clashes(const struct endpoint *e, const struct port_config *port)
+{
+	for (uint32_t i = 0; i < e->ports.count; i++)
+		if (is_mesh(&e->ports.v[i]) &&
+		    port_clashes(&e->ports.v[i], port))
 			return true;
 	return false;
 }
 
-/* Returns the name of the service that has the port, for the message, or NULL
- * if no committed service has it. */
+static bool
+has_at_address(const struct endpoint *e, const struct port_config *port)
+{
+	for (uint32_t i = 0; i < e->ports.count; i++)
+		if (same_published(&e->ports.v[i], port) &&
+		    str_eq(str_or(e->ports.v[i].host_ip, ""),
+			   str_or(port->host_ip, "")))
+			return true;
+	return false;
+}
+
+/* Returns the name of another service that has the port at one of its
+ * addresses, or gets it in this step; or NULL. */
 static const char *
 port_owner(const struct fit *f, const struct port_config *port)
 {
-	const struct state *s = f->m->state;
-
-	state_each (struct service, o, s, OBJECT_SERVICE)
+	if (!ledger_has_port(&f->m->ledger, port))
+		return NULL;
+	state_each (struct service, o, f->m->state, OBJECT_SERVICE)
 		if (!str_eq(o->head.id, f->s->head.id) &&
-		    lists(o->endpoint.ports.v, o->endpoint.ports.count, port))
+		    (clashes(&o->endpoint, port) ||
+		     clashes(&plan_service(f->p, o)->endpoint, port)))
 			return str_or(o->spec.name, o->head.id);
 	return NULL;
 }
@@ -89,18 +113,41 @@ lack_port(struct fit *f, const struct port_config *port)
 				     str_or(port_owner(f, port), "another")));
 }
 
-/* Allocates a port that was requested by number. */
+/* Allocates the number by which the mesh is to know a port. */
 static bool
-give_asked(struct fit *f, struct port_config *port)
+give_number(struct fit *f, struct port_config *port)
 {
-	const struct endpoint *has = &f->s->endpoint;
+	struct ledger *l = &f->m->ledger;
 	uint32_t got;
 
-	if (!is_mesh(port) || lists(has->ports.v, has->ports.count, port))
-		return true;
-	if (port->published_port <= UINT16_MAX &&
-	    ledger_give_port(&f->m->ledger, port_protocol(port),
+	if (port->published_port > UINT16_MAX)
+		return false;
+	if (ledger_give_port(l, port_protocol(port),
 			     (uint32_t)port->published_port, &got))
+		return true;
+	if (!upgrade_allows(f->m->state, RELEASE_0_4) ||
+	    !ledger_give_mesh_port(l, port_protocol(port), &got))
+		return false;
+	port->mesh_port = got;
+	return true;
+}
+
+/* Allocates a port that was requested by number. twin is that port at another
+ * address, if this step has allocated it; or NULL. */
+static bool
+give_asked(struct fit *f, struct port_config *port,
+	   const struct port_config *twin)
+{
+	const struct endpoint *has = &f->s->endpoint;
+
+	if (!is_mesh(port))
+		return true;
+	if (twin == NULL)
+		twin = listed(has->ports.v, has->ports.count, port);
+	if (twin != NULL)
+		port->mesh_port = twin->mesh_port;
+	if ((has_at_address(has, port) || port_owner(f, port) == NULL) &&
+	    (twin != NULL || give_number(f, port)))
 		return true;
 	lack_port(f, port);
 	return false;
@@ -121,10 +168,13 @@ give_any(struct fit *f, const struct port_config *v, uint32_t count,
 		    !str_eq(c->name, port->name) ||
 		    c->target_port != port->target_port ||
 		    port_protocol(c) != port_protocol(port) ||
-		    lists(v, count, c))
+		    listed(v, count, c) != NULL)
 			continue;
 		port->published_port = c->published_port;
-		return true;
+		port->mesh_port = c->mesh_port;
+		if (has_at_address(has, port) || port_owner(f, port) == NULL)
+			return true;
+		port->published_port = port->mesh_port = 0;
 	}
 	if (ledger_give_port(&f->m->ledger, port_protocol(port), 0, &got)) {
 		port->published_port = got;
@@ -134,14 +184,14 @@ give_any(struct fit *f, const struct port_config *v, uint32_t count,
 	return false;
 }
 
-/* Returns whether port i is allocated already, at another address. */
-static bool
-is_given(const struct port_config *v, const bool *given, uint32_t i)
+/* Returns port i at another address, if that is allocated already; or NULL. */
+static const struct port_config *
+given_twin(const struct port_config *v, const bool *given, uint32_t i)
 {
 	for (uint32_t k = 0; k < i && !str_empty(v[i].host_ip); k++)
 		if (given[k] && same_published(&v[k], &v[i]))
-			return true;
-	return false;
+			return &v[k];
+	return NULL;
 }
 
 /* Keeps the order of the spec. Ports with a number are allocated first. */
@@ -157,7 +207,7 @@ fit_ports(struct fit *f)
 		v[i] = spec->ports.v[i];
 		if (!is_mesh(&v[i]) || v[i].published_port != 0)
 			given[i] =
-				is_given(v, given, i) || give_asked(f, &v[i]);
+				give_asked(f, &v[i], given_twin(v, given, i));
 	}
 	for (uint32_t i = 0; i < count; i++)
 		if (is_mesh(&v[i]) && v[i].published_port == 0)

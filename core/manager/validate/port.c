@@ -6,6 +6,7 @@
 
 #include "core/base/str.h"
 #include "core/manager/feature.h"
+#include "core/manager/upgrade.h"
 #include "core/manager/validate/validate.h"
 #include "core/model/net_item.h"
 #include "core/model/port.h"
@@ -50,7 +51,7 @@ same_number(const struct port_config *a, const struct port_config *b)
 	       port_protocol(a) == port_protocol(b);
 }
 
-/* The routing mesh knows a port by its number alone. */
+/* A task knows a port of the routing mesh by its number alone. */
 static int
 check_twice(const struct port_config *a, const struct port_config *b,
 	    struct err *e)
@@ -91,51 +92,37 @@ check_ports(const struct endpoint_spec *s, struct err *e)
 /* ---- conflicts with other services -------------------------------------- */
 
 /* Two services may publish the same host port, on different nodes. */
-static bool
-clash(const struct port_config *a, const struct port_config *b)
-{
-	return same_number(a, b) && (is_mesh(a) || is_mesh(b));
-}
-
 static int
-check_against(const struct endpoint_spec *want, const struct service *s,
-	      const struct port_config *taken, uint32_t count, struct err *e)
+check_pair(const struct state *state, const struct port_config *want,
+	   const struct service *s, const struct port_config *taken,
+	   struct err *e)
 {
-	for (uint32_t i = 0; i < count; i++)
-		for (uint32_t k = 0; k < want->ports.count; k++)
-			if (clash(&want->ports.v[k], &taken[i]))
-				return err_set(
-					e, -EINVAL,
-					"port '%llu' is already in use by "
-					"service '%s' (%s) as %s port%s",
-					(unsigned long long)taken[i]
-						.published_port,
-					s->spec.name, s->head.id,
-					is_mesh(&taken[i]) ? "an ingress"
-							   : "a host-published",
-					port_clashes(&want->ports.v[k],
-						     &taken[i])
-						? ""
-						: ": to have it at different "
-						  "addresses, publish both in "
-						  "host mode");
-	return 0;
+	if (!same_number(want, taken) || (!is_mesh(want) && !is_mesh(taken)))
+		return 0;
+	if (!port_clashes(want, taken))
+		return upgrade_check_managers(state, RELEASE_0_4, e);
+	return err_set(e, -EINVAL,
+		       "port '%llu' is already in use by service '%s' (%s) as "
+		       "%s port",
+		       (unsigned long long)taken->published_port, s->spec.name,
+		       s->head.id,
+		       is_mesh(taken) ? "an ingress" : "a host-published");
 }
 
 /* Compares with the ports in the other service's spec and those it was
  * allocated. */
 static int
-check_service(const struct endpoint_spec *want, const struct service *s,
-	      struct err *e)
+check_service(const struct state *state, const struct port_config *want,
+	      const struct service *s, struct err *e)
 {
 	const struct endpoint_spec *spec = s->spec.endpoint;
 	int r = 0;
 
-	if (spec)
-		r = check_against(want, s, spec->ports.v, spec->ports.count, e);
-	if (r == 0)
-		r = check_against(want, s, s->endpoint.ports.v,
-				  s->endpoint.ports.count, e);
+	for (uint32_t i = 0; r == 0 && spec != NULL && i < spec->ports.count;
+	     i++)
+		r = check_pair(state, want, s, &spec->ports.v[i], e);
+	for (uint32_t i = 0; r == 0 && i < s->endpoint.ports.count; i++)
+		r = check_pair(state, want, s, &s->endpoint.ports.v[i], e);
 	return r;
 }
 
@@ -149,8 +136,10 @@ check_others(const struct state *state, const char *name,
 	     i++) {
 		const struct service *s = state_at(state, OBJECT_SERVICE, i);
 
-		if (!str_eq(s->spec.name, name))
-			r = check_service(want, s, e);
+		if (str_eq(s->spec.name, name))
+			continue;
+		for (uint32_t k = 0; r == 0 && k < want->ports.count; k++)
+			r = check_service(state, &want->ports.v[k], s, e);
 	}
 	return r;
 }

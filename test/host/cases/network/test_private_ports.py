@@ -123,6 +123,45 @@ def test_private_host_ports():
                 check(not reaches_udp(None, ips[h.name], 9000), "a stranger")
 
 
+SHARED = f"""
+services:
+  a: {{image: swarm/whoami, hostname: a, ports: ["{NET}1:8080:80", "[::1]:8081:80"]}}
+  b: {{image: swarm/whoami, hostname: b, ports: ["{NET}2:8080:80", "127.0.0.1:8081:80"]}}
+"""
+
+
+@long
+def test_services_share_a_port_at_different_addresses():
+    with Cluster(1, 1) as c, net.ipv6(c) as (_, ips):
+        m, h = c.hosts
+        own = net.ns_of(h)
+
+        def serve(*rows):
+            for ns, ip, port, name in rows:
+                opens(ns, ip, port)
+                seen = {net.get(ns, ip, port).who for _ in range(6)}
+                check(seen == {name}, f"{ip}:{port} leads to {seen}")
+
+        def create(name, port, **more):
+            return m.swarm("service", "create", "-q", "--name", name, "--hostname",
+                           name, "-p", port, "swarm/whoami", **more)
+        m.swarm("stack", "deploy", "-q", "-c", "-", "p", stdin=SHARED.encode())
+        create("c", f"[{ips[h.name]}]:8081:80")
+        create("d", "mode=host,published=8080,target=80,host_ip=127.0.0.1")
+        rows = [(None, h.ip, 8080, "b"), (own, "127.0.0.1", 8081, "b"),
+                (None, ips[h.name], 8081, "c"),
+                (net.ns_of(net.tasks(c, "d", 1)[0].host), "127.0.0.1", 8080, "d")]
+        serve((None, m.ip, 8080, "a"), (own, "::1", 8081, "a"), *rows)
+        check_in("already in use", create("e", "8080:80", ok=False))
+        m.swarm("service", "rm", "p_a")
+        wait_for("a's port is closed", lambda: not reaches(None, m.ip, 8080))
+        m.stop()
+        m.start()
+        c.wait_ready()
+        create("e", f"{m.ip}:8080:80")
+        serve((None, m.ip, 8080, "e"), *rows)
+
+
 @long
 def test_private_ports_and_an_old_release():
     """A host of release 0.2.0 that joins later does not open a private port,

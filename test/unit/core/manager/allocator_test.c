@@ -459,6 +459,61 @@ T(the_later_of_two_services_with_the_same_port_waits_and_says_why)
 	ct_fini(&c);
 }
 
+static void
+put_at(struct cluster_test *c, const char *name, uint64_t port, const char *at)
+{
+	struct service *s = ct_service_new(name, 1);
+
+	nt_publish(s, port, 80);
+	s->spec.endpoint->ports.v[0].host_ip = at;
+	ct_service_put(c, s);
+}
+
+static uint16_t
+in_mesh(struct cluster_test *c, const char *name)
+{
+	const struct endpoint *e = &ct_service(c, name)->endpoint;
+
+	return e->ports.count > 0 ? port_in_mesh(&e->ports.v[0]) : 0;
+}
+
+T(services_with_one_port_at_different_addresses_are_apart_in_the_mesh)
+{
+	struct cluster_test c;
+	struct node_object *n;
+	struct service *s;
+
+	nt_init(&c, 1);
+	nt_ingress(&c);
+	put_at(&c, "a", 80, "10.0.0.1");
+	put_at(&c, "b", 80, "10.0.0.2");
+	EQ(in_mesh(&c, "b"), 0); /* the manager would lose the number */
+	ct_delete(&c, OBJECT_SERVICE, "b");
+	n = ct_node(&c, "node1");
+	n->description.engine.version = "0.4.0";
+	ct_put(&c, n, TX_ANY);
+	ct_settle(&c);
+	put_at(&c, "b", 80, "10.0.0.2");
+	put_at(&c, "c", 80, "10.0.0.0/24");
+	put_at(&c, "d", PORT_IN_MESH_FIRST, NULL);
+	EQ(in_mesh(&c, "a"), 80);
+	EQ(in_mesh(&c, "b"), PORT_IN_MESH_FIRST);
+	EQ(in_mesh(&c, "c"), 0);
+	EQ(in_mesh(&c, "d"), PORT_IN_MESH_FIRST + 1);
+	ct_delete(&c, OBJECT_SERVICE, "c");
+	nt_check_ledger(&c);
+
+	/* A rollback is not checked, and may want the other's address. */
+	s = object_clone(ct_service(&c, "a"));
+	s->spec.endpoint->ports.v[0].host_ip = NULL;
+	ct_service_put(&c, s);
+	EQ(in_mesh(&c, "a"), 0);
+	ct_delete(&c, OBJECT_SERVICE, "a");
+	EQ(in_mesh(&c, "b"), PORT_IN_MESH_FIRST); /* its connections stay */
+	nt_check_ledger(&c);
+	ct_fini(&c);
+}
+
 T(two_services_can_exchange_their_ports)
 {
 	struct cluster_test c;

@@ -187,6 +187,8 @@ static const char *const of_0_4[] = {
 	"TaskStatus.ImageID",
 	/* It has no interim certificates, and waits for the next attempt. */
 	"Cert.Interim", "Cert.Watch",
+	/* It does not open such a port. */
+	"Service.SharedPorts",
 	/* It notices no clone, and is sent no "challenge" or "claim". */
 	"Message.Claim",
 	/* Unnamed volumes end with their task. Once one lasts, its service

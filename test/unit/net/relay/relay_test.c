@@ -457,7 +457,7 @@ T(connections_outlive_the_daemon_and_its_version)
 
 T(an_incomplete_configuration_is_rejected)
 {
-	struct relay_goal goal = { .port = 80 };
+	struct relay_goal goal = { .port = 80, .target = 80 };
 	struct relay_settings w = { .goals = &goal, .goal_count = 1 }, got;
 	struct buf b = { 0 };
 
@@ -620,7 +620,7 @@ tell_tasks(enum standing first, enum standing second)
 
 		fact_init(&x, FACT_BACKEND, 7);
 		x.key.proto = i < 2 ? IPPROTO_TCP : IPPROTO_UDP;
-		x.key.port = PORT;
+		x.key.port = i < 2 ? tcp_port : udp_port;
 		x.key.to = address_of(i % 2);
 		x.key.to_port = TARGET;
 		x.value.weight = all[i % 2] == TAKES;
