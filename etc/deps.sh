@@ -271,9 +271,9 @@ debs_for_hosts() {
 		rm -rf $deps/debs
 		mkdir $deps/debs
 		cd $deps/debs
-		apt-get -qq download sudo runc || {
+		apt-get -qq download sudo opendoas runc || {
 			again apt-get -qq update
-			again apt-get -qq download sudo runc
+			again apt-get -qq download sudo opendoas runc
 		}
 		for deb in *.deb; do
 			dpkg-deb -f "$deb"

@@ -46,11 +46,14 @@ install_runtime(struct machine *m)
 
 	if (r != 0)
 		return r < 0 ? r : 0;
-	fleet_show(m, "installing runc");
+	fleet_show(m, "installing a container runtime");
 	r = root_shell_run(m, "install_runtime");
 	if (r < 0)
-		return err_wrap(&m->e, r, "cannot install runc");
-	fleet_note(m, "installed runc");
+		return err_wrap(&m->e, r, "cannot install runc or crun");
+	r = root_shell_test(m, "has runc");
+	if (r < 0)
+		return r;
+	fleet_note(m, r ? "installed runc" : "installed crun");
 	return 0;
 }
 

@@ -41,16 +41,24 @@ apt_install() {
 }
 
 has_runtime() { has runc || has crun; }
+
+# Alpine has runc in the repository "community", which its installer leaves off.
+apk_install() {
+	apk add -q "$@" || apk add -qU "$@" -X "$(
+		sed -n 's,^\([^#@]*\)/main/*$,\1/community,p' /etc/apk/repositories | head -n 1
+	)"
+}
+
+# RHEL 10 and its kin have only crun.
 install_runtime() {
-	set -- runc ca-certificates
 	if has apt-get; then
-		apt_install --no-install-recommends "$@"
+		apt_install --no-install-recommends runc ca-certificates
 	elif has dnf; then
-		dnf -qy install "$@"
+		dnf -qy install runc ca-certificates || dnf -qy install crun ca-certificates
 	elif has zypper; then
-		zypper -qn install "$@"
+		zypper -qn install runc ca-certificates || zypper -qn install crun ca-certificates
 	elif has apk; then
-		apk add -q "$@"
+		apk_install runc ca-certificates
 	else
 		fail 'no known package manager: install runc or crun by hand'
 	fi
@@ -138,16 +146,17 @@ active_firewall() {
 # Lets the user who logged in use the daemon's socket without sudo. Prints the
 # group if the user is new in it.
 admit_user() {
-	[ "${SUDO_USER:-root}" != root ] || return 0
+	user=${SUDO_USER:-${DOAS_USER:-root}}
+	[ "$user" != root ] || return 0
 	if [ "$(stat -c %g $socket)" = 0 ]; then
 		add_group && chgrp swarm $socket && chmod 660 $socket || return
 	fi
 	group=$(stat -c %G $socket) || return
-	! id -nG "$SUDO_USER" | tr ' ' '\n' | grep -qx "$group" || return 0
+	! id -nG "$user" | tr ' ' '\n' | grep -qx "$group" || return 0
 	if has gpasswd; then
-		gpasswd -a "$SUDO_USER" "$group"
+		gpasswd -a "$user" "$group"
 	else
-		addgroup "$SUDO_USER" "$group"
+		addgroup "$user" "$group"
 	fi && echo "$group"
 }
 

@@ -1,4 +1,5 @@
-/* root_shell.c - commands as root over ssh and sudo; see root_shell.h. */
+/* root_shell.c - commands as root over ssh, by sudo or doas; see root_shell.h.
+ */
 #include "net/cli/machine/root_shell.h"
 
 #include <errno.h>
@@ -14,14 +15,21 @@
 #define SILENT_MINUTES_MAX 15
 #define DONE "printf " TRANSCRIPT_MARK "y"
 #define FAILED "printf " TRANSCRIPT_MARK "n"
-/* With exec, no shell is left to take a late password for a command. The mark
- * is split because sudo quotes a command that it refuses. */
+/* The mark is split because sudo quotes a command that it refuses. */
+#define ROOT_SHELL "sh -c 'printf %sy " TRANSCRIPT_MARK "; exec sh'"
+/* With exec, no shell is left to take a late password for a command. doas reads
+ * a password only from a terminal. */
 #define BECOME_ROOT                                                            \
 	"exec 2>&1; if [ \"$(id -u)\" = 0 ]; then " DONE "; "                  \
-	"elif command -v sudo >/dev/null; then exec sudo -S "                  \
-	"-p " TRANSCRIPT_MARK "p sh -c 'printf %sy " TRANSCRIPT_MARK           \
-	"; exec sh'; "                                                         \
-	"else echo 'sudo is not installed: log in as root'; exit; fi"
+	"elif doas -n sh -c : </dev/null >/dev/null 2>&1; then "               \
+	"exec doas -n " ROOT_SHELL "; "                                        \
+	"elif command -v sudo >/dev/null; then "                               \
+	"exec sudo -S -p " TRANSCRIPT_MARK "p " ROOT_SHELL "; "                \
+	"elif command -v doas >/dev/null; then "                               \
+	"echo \"doas cannot be given a password: end its configuration "       \
+	"with 'permit nopass $(id -un)', or log in as root\"; exit; "          \
+	"else echo 'neither sudo nor doas is installed: log in as root'; "     \
+	"exit; fi"
 
 EMBED_TEXT(install_script_text, "net/cli/machine/install.sh")
 EMBED_TEXT(systemd_unit_text, "etc/swarm.service")

@@ -2,6 +2,7 @@
 import concurrent.futures
 import contextlib
 import functools
+import glob
 import http.server
 import os
 import pty
@@ -13,8 +14,8 @@ import threading
 import time
 
 from cluster import NET, Cluster
-from machine import HOME, PASSWORD, Machines, deb
-from node import DEADLINE, check, check_in, in_time, long, timed, wait_for
+from machine import DEBS, HOME, PASSWORD, Machines, deb
+from node import DEADLINE, Skipped, check, check_in, in_time, long, timed, wait_for
 
 INIT = "swarm init --node-grace 1m --install "
 
@@ -183,6 +184,47 @@ def test_each_host_gets_the_file_that_fits():
         check_reason(said, "arm", "cannot install other")
         check(not arm.has("/usr/local/bin/swarm"), "a program that does not run")
         check(laptop.type("swarm ssh tar id -u") == "0\n", "another user")
+
+
+@long
+def test_removing_the_runtime_removes_nothing_else():
+    """Docker's instructions begin with that."""
+    with machines("a") as (laptop, a):
+        laptop.type(f"{INIT}a --package {deb(laptop.cluster.home)}")
+        laptop.type("swarm service create -q --name web swarm/whoami")
+        before = laptop.type("swarm ps -q")
+        a.sh("apt-get -qq remove runc && systemctl restart swarm")
+        check_in("ok installed", a.sh("dpkg -s swarm"))
+        wait_for("the daemon is back", a.answers)
+        wait_for("it has its container", lambda: a.swarm("ps", "-q") == before)
+
+
+# Imitations of RHEL 10, which has only crun, and of Alpine without "community".
+# The program is runc, since crun refuses hosts with both kinds of cgroups.
+INSTALLS = f"""rm /usr/bin/apt-get
+dpkg --fsys-tarfile {DEBS}/runc_*.deb | tar -xO ./usr/sbin/runc >/var/runtime
+printf '#!/bin/sh\\ncase $* in %s) install /var/runtime /usr/bin/%s ;; *) exit 1; esac' \\
+    "$2" "$3" | install /dev/stdin /usr/bin/$1
+mkdir /etc/apk; printf '%s\\n' '#/old/main' /v3/main '#/v3/community' >/etc/apk/repositories
+"""
+
+
+@long
+def test_other_distributions():
+    if not glob.glob(DEBS + "/opendoas_*"):
+        raise Skipped("doas is missing: make deps-test")
+    with machines("rhel", "alpine") as (laptop, rhel, alpine):
+        rhel.sh(INSTALLS, "dnf", "*install?crun*", "crun")
+        alpine.sh(INSTALLS, "apk", "*runc*-X?/v3/community", "runc")
+        alpine.sh(f"dpkg --fsys-tarfile {DEBS}/opendoas_*.deb | tar -C / -x ./etc ./usr;"
+                  "rm /usr/bin/sudo; echo 'permit persist me' >/etc/doas.conf")
+        check_in("installed crun", laptop.type(INIT + "rhel"))
+        check_reason(laptop.type("swarm node add alpine", 1), "alpine",
+                     "permit nopass me")
+        alpine.sh("echo 'permit nopass me' >>/etc/doas.conf")
+        check_in("installed runc", laptop.type("swarm node add alpine"))
+        laptop.type("swarm -H ssh://alpine info")
+        laptop.type("swarm service create -q --mode global swarm/whoami")
 
 
 @long
