@@ -32,6 +32,8 @@
 #define FIRST_PATIENCE_MS 30000
 #define PATIENCE_MS 900000
 #define REST_S 5
+#define OPTIONS_VARIABLE "SWARM_RESTIC_OPTIONS"
+#define REST_SERVER_LEVELS 2
 
 /* One process. */
 struct watch {
@@ -191,12 +193,30 @@ follow(struct watch *w)
 
 /* ---- the process --------------------------------------------------------- */
 
-static const char *const *
-argv_of(const struct restic_call *c, struct arena *a)
+/* restic has no variable for its extended options. */
+static void
+add_options(const struct restic *r, struct strings *argv, struct arena *a)
 {
+	char *rest = NULL;
+
+	for (uint32_t i = 0; i < r->credentials.variables.count; i++)
+		if (str_eq(r->credentials.variables.v[i].key, OPTIONS_VARIABLE))
+			rest = arena_strdup(
+				a, r->credentials.variables.v[i].value);
+	for (const char *word; (word = strsep(&rest, " \t")) != NULL;)
+		if (*word != '\0')
+			*array_push(argv, a) =
+				arena_printf(a, "--option=%s", word);
+}
+
+static const char *const *
+argv_of(struct restic *r, const struct restic_call *c)
+{
+	struct arena *a = &r->arena;
 	struct strings argv = { 0 };
 
 	*array_push(&argv, a) = "restic";
+	add_options(r, &argv, a);
 	for (size_t i = 0; i < ARRAY_LEN(c->args); i++)
 		if (c->args[i] != NULL)
 			*array_push(&argv, a) = c->args[i];
@@ -244,13 +264,29 @@ start(struct watch *w, const struct restic_call *c, struct err *e)
 	    (c->in_fd > 0 && lseek(c->in_fd, 0, SEEK_SET) < 0))
 		return err_set(e, -errno, "cannot start restic: %s",
 			       strerror(errno));
-	w->pid = spawn(argv_of(c, &w->r->arena), &how, e);
+	w->pid = spawn(argv_of(w->r, c), &how, e);
 	if (w->pid < 0)
 		return err_wrap(
 			e, w->pid,
 			"the image for backups needs restic in its PATH: name "
 			"another by \"swarm update --backup-image\"");
 	return 0;
+}
+
+/* rest-server answers 404 for a repository below more folders than it allows.
+ */
+static bool
+is_too_deep(const struct restic *r, const struct err *why)
+{
+	const char *url = str_or(r->order.repository, "");
+	const char *host = strstr(url, "://");
+	unsigned levels = 0;
+
+	if (!str_starts(url, "rest:") || host == NULL || r->has_reached)
+		return false;
+	for (const char *c = host + strlen("://"); *c != '\0'; c++)
+		levels += *c == '/';
+	return levels > REST_SERVER_LEVELS && strstr(why->msg, "404") != NULL;
 }
 
 static int
@@ -266,6 +302,10 @@ finish(struct watch *w, struct err *e)
 	    !(w->r->said.skips_snapshot && w->r->said.has_trouble))
 		return 0;
 	w->r->failure = restic_output_explain(&w->r->said, e);
+	if (is_too_deep(w->r, e))
+		return err_wrap(e, -EIO,
+				"rest-server allows two levels of folders, and "
+				"swarm adds one: use rest:https://HOST/NAME");
 	if (lacks_room(w))
 		return err_set(e, -ENOSPC,
 			       "the node's disk would be full: make room, or "

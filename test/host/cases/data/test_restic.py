@@ -177,6 +177,22 @@ def test_a_target_that_lets_nothing_be_deleted():
 
 
 @long
+def test_targets_that_need_advice_or_options():
+    with Cluster(managers=1) as c, S3(c) as server:
+        m, url = c.hosts[0], f"rest:http://{NET}254:9000/"
+
+        def use(path, options, ok):
+            return m.swarm("backup", "target", "set", "--credentials", "/dev/stdin",
+                           url + path, ok=ok,
+                           stdin=b"SWARM_RESTIC_OPTIONS=" + options)
+        server.serve("restic", "--baseurl", "/shop")  # 404 for all other paths
+        backups.prepare(c, newer("restic"))
+        check_in("two levels", use("ann/shop", b"", False))
+        check_in("rest.unknown", use("shop", b"rest.connections=2 rest.unknown=1", False))
+        use("shop", b"rest.connections=2", True)
+
+
+@long
 def test_the_credentials_have_the_files_for_sftp():
     with Cluster(managers=1) as c:
         m, key = c.hosts[0], c.dir + "/ssh"
