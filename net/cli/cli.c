@@ -616,8 +616,8 @@ cli_run(struct cli *cli, int argc, char **argv)
 	}
 	rc = run_parsed(cli, &p, argc, words);
 	if (cli_flush(cli, &e) < 0 && rc == CLI_OK)
-		return cli_fail_err(cli, &e);
-	return rc;
+		rc = cli_fail_err(cli, &e);
+	return rc == CLI_FAILED && cli->out_errno == EPIPE ? CLI_NO_READER : rc;
 }
 
 static int

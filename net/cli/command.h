@@ -25,7 +25,9 @@ enum cli_exit {
 	CLI_OK = 0,
 	/* The daemon refused the request or was unreachable. */
 	CLI_FAILED = 1,
-	CLI_DIFFERS = 2,   /* stack diff: something would change */
+	CLI_DIFFERS = 2, /* stack diff: something would change */
+	/* As after SIGPIPE: nobody reads the output any more. */
+	CLI_NO_READER = 141,
 	CLI_TEMPLATE = 64, /* inspect: invalid --format */
 	CLI_USAGE = 125,   /* invalid flag */
 	CLI_INTERRUPTED = 130,

@@ -337,10 +337,12 @@ def test_its_client_leaves():
         n.create("--name", "quiet", "busybox", "sh", "-c",
                  "echo once; exec sleep 1000")
         got = subprocess.run(
-            ["sh", "-c", f"{SWARM} service logs -f quiet | head -n 1"],
+            ["bash", "-o", "pipefail", "-c",
+             f"{SWARM} service logs -f quiet | head -n 1"],
             capture_output=True, check=False, timeout=20,
             env={**os.environ, "SWARM_HOST": n.host})
         check_in(b"once", got.stdout)
+        check((got.returncode, got.stderr) == (141, b""), got)
         n.swarm("service", "rm", "quiet")
         for command in (f"{SWARM} run --rm busybox busybox yes",
                         f"{SWARM} exec deaf busybox yes"):
