@@ -80,6 +80,18 @@ find_in_service(const struct state *state, const struct request *r,
 		pull_auth_for(state, spec.task.container->image, own, a);
 }
 
+/* Like Docker's "run", it asks no registry. */
+static void
+find_in_task(const struct request *r, struct arena *a, struct pins_wanted *ret)
+{
+	struct service_spec spec;
+	struct err ignored;
+
+	if (model_json_read(&service_spec_type, str_or(r->body, ""),
+			    r->body_len, a, &spec, &ignored) == 0)
+		add(&spec, a, ret);
+}
+
 static void
 find_of_feature(const struct state *state, const char *feature, struct arena *a,
 		struct pins_wanted *ret)
@@ -104,6 +116,8 @@ pins_find(const struct state *state, const struct request *r, struct arena *a,
 		find_in_stack(r, a, ret);
 	else if (r->op == OP_SERVICE_CREATE || r->op == OP_SERVICE_UPDATE)
 		find_in_service(state, r, a, ret);
+	else if (r->op == OP_TASK_CREATE)
+		find_in_task(r, a, ret);
 	else if (r->op == OP_SYSTEM_IMAGE_UPDATE)
 		find_of_feature(state, r->target, a, ret);
 }

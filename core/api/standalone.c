@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "core/api/volume/volume.h"
+#include "core/api/beside.h"
 #include "core/base/id.h"
 #include "core/base/rand.h"
 #include "core/base/str.h"
@@ -15,6 +16,7 @@
 #include "core/api/standalone.h"
 #include "core/manager/upgrade.h"
 #include "core/manager/validate/validate.h"
+#include "core/model/image/pin.h"
 #include "core/model/log_limits.h"
 #include "core/model/naming.h"
 #include "core/model/port.h"
@@ -133,6 +135,17 @@ add_alias(const struct control *c, struct task_spec *spec, const char *name)
 
 /* ---- checks ------------------------------------------------------------- */
 
+static bool
+doubles_no_service(struct control *c, const struct kvs *labels)
+{
+	struct err e;
+
+	if (beside_check(c->env->state, labels, &e) == 0)
+		return true;
+	control_error(c->ret, 409, "%s", e.msg);
+	return false;
+}
+
 /* Docker's request needs attachable networks, because any node can send it. */
 static bool
 is_attachable(struct control *c, const struct task_spec *spec)
@@ -143,7 +156,9 @@ is_attachable(struct control *c, const struct task_spec *spec)
 				  str_or(spec->networks.v[i].target, ""));
 
 		if (n == NULL || n->attachable || n->node_id != NULL ||
-		    !network_is_overlay(n))
+		    !network_is_overlay(n) ||
+		    beside_may_join(c->env->state, &spec->container->labels,
+				    control_asker(c), n))
 			continue;
 		control_error(c->ret, 403,
 			      "Could not attach to network %s: rpc error: code "
@@ -291,6 +306,9 @@ create(struct control *c, struct service_spec *spec,
 		return NULL;
 	add_alias(c, &spec->task, from.name);
 	from.spec = spec->task;
+	if (spec->task.container != NULL)
+		from.pin = image_pin_read(&c->r->query,
+					  spec->task.container->image, c->a);
 	id_make(c->env->rand_state, id);
 	from.head.id = id;
 	t = object_new(OBJECT_TASK);
@@ -315,6 +333,7 @@ create_on_node(struct control *c)
 		return;
 	}
 	if (!platform_is_fine(c, node_id) ||
+	    !doubles_no_service(c, &spec.task.container->labels) ||
 	    !control_service_complete(c, NULL, &spec) ||
 	    !host_is_willing(c, &spec.task, node_id) ||
 	    !control_volumes_are_here(c, &spec.task, node_id) ||

@@ -19,6 +19,9 @@ struct volumes_host {
 	bool (*is_protected)(void *ctx, const char *name);
 	/* Returns whether a container has it that runs, or is ready to. */
 	bool (*is_mounted)(void *ctx, const char *name);
+	/* Returns whether a volume with these labels is one of a stack, which
+	 * Compose asks for. May be NULL. */
+	bool (*is_of_stack)(void *ctx, const struct kvs *labels);
 	/* A live copy was created or is being filled; or it was removed, and
 	 * has another role. */
 	void (*changed)(void *ctx, const struct volume_fact *f);

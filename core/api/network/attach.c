@@ -6,6 +6,7 @@
  */
 #include <string.h>
 
+#include "core/api/beside.h"
 #include "core/base/id.h"
 #include "core/base/str.h"
 #include "core/manager/allocator/allocator.h"
@@ -162,11 +163,14 @@ has_room(struct control *c, const struct network *n)
 }
 
 /* Checks for free addresses only if none is requested: a requested one is
- * checked separately. */
+ * checked separately. labels are a container's. */
 static bool
-network_is_fine(struct control *c, const struct network *n, const char *address)
+network_is_fine(struct control *c, const struct network *n, const char *address,
+		const struct kvs *labels)
 {
-	if (network_is_overlay(n) && (n->attachable || n->node_id != NULL))
+	if (network_is_overlay(n) &&
+	    (n->attachable || n->node_id != NULL ||
+	     beside_may_join(c->env->state, labels, control_asker(c), n)))
 		return has_subnet(c, n) &&
 		       (!str_empty(address) || has_room(c, n));
 	control_error(c->ret, 403,
@@ -283,7 +287,8 @@ connect(struct control *c, const struct node_object *node,
 			      w->container, n->name);
 		return;
 	}
-	if (!network_is_fine(c, n, w->address) || !node_is_fine(c, node) ||
+	if (!network_is_fine(c, n, w->address, &(struct kvs){ 0 }) ||
+	    !node_is_fine(c, node) ||
 	    !control_address_is_fine(c, n, w->address))
 		return;
 	t = task_of(c, node, n, w);
@@ -370,7 +375,7 @@ connect_container(struct control *c, const struct task *t,
 			      t->name);
 		return;
 	}
-	if (!network_is_fine(c, n, w->address) ||
+	if (!network_is_fine(c, n, w->address, &t->spec.container->labels) ||
 	    !control_address_is_fine(c, n, w->address))
 		return;
 	strings_add(&names, c->a, t->name);

@@ -1,6 +1,7 @@
 /* volumes.c - requests about the volumes of this host. */
 #include <errno.h>
 
+#include "core/api/beside.h"
 #include "exec/mount/volumes_api.h"
 #include "net/daemon/api/api.h"
 #include "core/base/str.h"
@@ -23,6 +24,14 @@ is_mounted(void *ctx, const char *name)
 	return node_volume_is_mounted(((struct daemon *)ctx)->node, name);
 }
 
+static bool
+is_of_stack(void *ctx, const struct kvs *labels)
+{
+	const struct state *state = node_state(((struct daemon *)ctx)->node);
+
+	return state != NULL && beside_stack(state, labels) != NULL;
+}
+
 static void
 on_changed(void *ctx, const struct volume_fact *f)
 {
@@ -39,13 +48,12 @@ on_changed(void *ctx, const struct volume_fact *f)
 struct volumes_host
 api_volumes_host(struct daemon *d, struct arena *a)
 {
-	struct volumes_host h = { d->options.root,
-				  .is_member = node_id(d->node) != NULL,
-				  .is_needed = is_needed,
-				  .is_protected = is_protected,
-				  .is_mounted = is_mounted,
-				  .changed = on_changed,
-				  .ctx = d };
+	struct volumes_host h = {
+		d->options.root,	  .is_member = node_id(d->node) != NULL,
+		.is_needed = is_needed,	  .is_protected = is_protected,
+		.is_mounted = is_mounted, .is_of_stack = is_of_stack,
+		.changed = on_changed,	  .ctx = d
+	};
 
 	node_volumes_used(d->node, a, &h.used);
 	return h;

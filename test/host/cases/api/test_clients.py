@@ -7,6 +7,7 @@ import subprocess
 import tempfile
 
 import images
+from cluster import Cluster
 from node import REPO, Node, Skipped, check, check_in, long
 
 PYTHON = """
@@ -230,3 +231,39 @@ def test_prometheus_finds_the_tasks():
                                    config.name, "tasks"))
         check_in("web", {t["discoveredLabels"].get(
             "__meta_dockerswarm_service_name") for t in found})
+
+
+DEPLOYED = """
+services:
+  web: {image: busybox, command: sleep 1000, init: true, depends_on: [db]}
+  db:
+    image: swarm/whoami
+    volumes: ["data:/data"]
+    deploy: {placement: {constraints: [node.role==worker]}}
+volumes: {data: {}}
+"""
+
+
+@long
+def test_docker_compose_beside_a_stack():
+    """It runs a command, but starts no second database, and leaves no volume."""
+    with Cluster(1, 1) as c:
+        m, h = c.hosts
+        image = images.busybox(c.dir)
+        for at in m, h:
+            at.swarm("image", "load", "-i", image)
+        path = os.path.join(c.dir, "compose.yaml")
+        with open(path, "w") as f:
+            f.write(DEPLOYED)
+        m.swarm("stack", "deploy", "-q", "-c", path, "shop")
+
+        def compose_run(at, *words, ok=True):
+            return at.command(
+                ["docker-compose", "-p", "shop", "-f", path, "run", "-T", "--rm",
+                 *words, "web", "busybox", "wget", "-qO-", "http://db/"],
+                env={"DOCKER_HOST": at.host}, ok=ok)
+        for at in m, h:
+            check_in("run --no-deps", compose_run(at, ok=False))
+        check_in("GET / HTTP/1.1", compose_run(m, "--no-deps"))
+        check_in("not manually attachable", compose_run(h, "--no-deps", ok=False))
+        check(m.docker("volume", "ls", "-q") == "", "an empty twin")

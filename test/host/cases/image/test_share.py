@@ -82,6 +82,18 @@ def corrupt(host):
 
 
 @long
+def test_run_takes_an_image_that_was_loaded_again():
+    """The other host has the former one under that tag."""
+    with Cluster(1, 1) as c:
+        m, w = c.hosts
+        for edition in b"first", b"second":
+            image = registry.Image(files=[("edition", edition)])
+            load(m, image, c.dir)
+            box = m.swarm("create", "--on", w.name, image.ref).strip()
+            check_in(edition.decode(), w.swarm("cp", box[:12] + ":/edition", "-"))
+
+
+@long
 def test_many_hosts_share_one_copy():
     """All hosts start an image at once, and the registry sends it about once.
     Then it goes down: hosts that lost the image get it from one that has it."""

@@ -1,0 +1,24 @@
+/*
+ * beside.h - requests of "docker compose" for a project that is deployed as a
+ * stack. Compose finds no container of its own, and would start the services a
+ * second time, on the same data. Only its "run --no-deps" is served.
+ */
+#ifndef CORE_API_BESIDE_H
+#define CORE_API_BESIDE_H
+
+#include "core/state/state.h"
+
+/* labels are those of the container or volume that is to be created. */
+
+/* Returns the stack that has the name of their project, or NULL. */
+const char *beside_stack(const struct state *s, const struct kvs *labels);
+/* Returns whether a container on this node may use n, though that is not
+ * attachable: it is one of "docker compose run", and n is of its stack. Only on
+ * a manager, which can reach all networks anyway. */
+bool beside_may_join(const struct state *s, const struct kvs *labels,
+		     const char *node_id, const struct network *n);
+/* Fails with -EEXIST for a container that would double a stack's service. */
+int beside_check(const struct state *s, const struct kvs *labels,
+		 struct err *e);
+
+#endif
