@@ -127,7 +127,8 @@ static const struct sentence sentences[FINDING_KIND_COUNT] = {
 	[FINDING_NO_RUNTIME] = { DOCTOR_PROBLEM, "runtime",
 		"{0} has lost its container runtime, {1}: no task can start "
 		"there, and no health check runs",
-		"Install that program again" },
+		"Install that program again, or restart the daemon with "
+		"another one as --runtime" },
 	[FINDING_ROOT_READ_ONLY] = { DOCTOR_PROBLEM, "storage",
 		"{0} cannot write to {1} ({2}): no task can start there",
 		"See dmesg for errors of that disk; then repair its file "

@@ -19,6 +19,7 @@
 #include "exec/os/fs.h"
 
 #define CGROUP2_MAGIC 0x63677270
+#define CONTROLLERS_BYTES_MAX 4096
 #define PROCS_BYTES_MAX (4U << 20)
 #define OWN_BYTES_MAX 65536
 /* name of the cgroup that contains those of all tasks */
@@ -98,7 +99,7 @@ cgroup_note(const char *task_dir, const char *parent, struct err *e)
 	return r;
 }
 
-/* ---- swap ---------------------------------------------------------------- */
+/* ---- controllers --------------------------------------------------------- */
 
 static bool
 has_file(const char *top, const char *dir, const char *name)
@@ -109,6 +110,28 @@ has_file(const char *top, const char *dir, const char *name)
 	return fs_path(path, sizeof(path), &e, "%s/%s/%s", top, dir, name) ==
 		       0 &&
 	       fs_exists(path);
+}
+
+/* v2 lists its controllers in a file; v1 mounts each of them. */
+bool
+cgroup_has_controller(const char *top, const char *name)
+{
+	owned(buf_fini) struct buf list = { 0 };
+	char path[PATH_MAX];
+	struct err e;
+
+	if (fs_path(path, sizeof(path), &e, "%s/cgroup.controllers", top) < 0 ||
+	    fs_read(path, CONTROLLERS_BYTES_MAX, &list, &e) < 0)
+		return has_file(top, str_eq(name, "io") ? "blkio" : name,
+				"cgroup.procs");
+	for (const char *at = buf_cstr(&list); *at != '\0';) {
+		const size_t len = strcspn(at, " \n");
+
+		if (len == strlen(name) && str_starts(at, name))
+			return true;
+		at += len + (at[len] != '\0');
+	}
+	return false;
 }
 
 /* v1 has these files in its top directory, v2 only in the cgroups below. */

@@ -23,6 +23,8 @@
 
 /* Returns true if only the unified hierarchy of v2 is mounted. */
 bool cgroup_is_v2(void);
+/* name is that of v2, such as "memory" or "io". top is CGROUP_TOP. */
+bool cgroup_has_controller(const char *top, const char *name);
 /* Returns the PARENT of new tasks. The caller frees it. */
 char *cgroup_parent(void);
 /* The same for a daemon whose /proc/self/cgroup is own. by_systemd: it is a

@@ -2,6 +2,7 @@
 #include "exec/host/host.h"
 
 #include <arpa/inet.h>
+#include <dirent.h>
 #include <errno.h>
 #include <linux/in6.h>
 #include <stddef.h>
@@ -187,6 +188,29 @@ host_runtime_now(const char *path, char room[PATH_MAX])
 			       look_up_into(slash + 1, room)
 		       ? room
 		       : path;
+}
+
+const char *
+host_runtime_in_use(const char *run)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const char *top = arena_printf(&a, "%s/runc", run), *name = NULL;
+	DIR *dir = opendir(top);
+	const struct dirent *d;
+
+	while (dir != NULL && name == NULL && (d = readdir(dir)) != NULL) {
+		if (d->d_name[0] == '.')
+			continue;
+		if (fs_exists(arena_printf(&a, "%s/%s/state.json", top,
+					   d->d_name)))
+			name = "runc";
+		else if (fs_exists(arena_printf(&a, "%s/%s/status", top,
+						d->d_name)))
+			name = "crun";
+	}
+	if (dir != NULL)
+		closedir(dir);
+	return name;
 }
 
 int

@@ -26,6 +26,9 @@ void host_find_facts(struct arena *a, struct host_facts *ret);
  * runc is tried, then crun. Fails with -ENOENT, and e says what to install. */
 int host_find_runtime(const char *given, struct arena *a, const char **ret,
 		      struct err *e);
+/* Returns "runc" or "crun" if that has containers in the directory RUN, or
+ * NULL. Neither can read the records of the other. */
+const char *host_runtime_in_use(const char *run);
 /* Returns path, or else the program of that name in another directory: Docker's
  * packages replace Debian's runc by one at another place. */
 const char *host_runtime_now(const char *path, char room[PATH_MAX]);

@@ -12,7 +12,7 @@
 
 #define DEFAULT_PATH                                                           \
 	"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-#define FILES_SOFT 1024
+#define FILES_SOFT 65536
 
 static const char *const masked_paths[] = {
 	"/proc/asound",
@@ -188,9 +188,9 @@ put_rlimit(struct json *w, const char *name, uint64_t soft, uint64_t hard)
 }
 
 /*
- * The default soft limit for open files is at most 1024. A daemon may have a
- * million, and many programs close, or allocate memory for, all possible
- * descriptors. They can raise the limit themselves.
+ * The default soft limit for open files is enough for databases, of which some
+ * do not raise it. The daemon's million is too much: many programs close, or
+ * allocate memory for, all possible descriptors.
  */
 static void
 put_rlimits(struct json *w, const struct bundle *b)
@@ -207,8 +207,8 @@ put_rlimits(struct json *w, const struct bundle *b)
 		has_files |= str_cmp_nocase(str_or(u->name, ""), "nofile") == 0;
 	}
 	if (!has_files)
-		put_rlimit(w, "nofile", min_u64(FILES_SOFT, b->files.soft),
-			   b->files.hard);
+		put_rlimit(w, "nofile", min_u64(FILES_SOFT, b->files_max),
+			   b->files_max);
 	json_close(w, ']');
 }
 

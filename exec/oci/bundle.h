@@ -25,13 +25,16 @@ struct bundle {
 	const char *apparmor; /* name of the profile; NULL: none */
 	struct selinux_labels selinux;
 	bool limits_swap; /* the kernel can limit swap */
+	/* The host lacks these controllers of cgroups. The runtime would refuse
+	 * their settings, so they are left out, as in Docker. */
+	struct {
+		bool memory, cpu, cpuset, pids, io;
+	} lacks;
 	/* The service's own profile, and the kernel's version for its rules;
 	 * NULL: the default one. */
 	const struct seccomp_profile *seccomp;
 	const char *kernel;
-	struct {
-		uint64_t soft, hard;
-	} files; /* the daemon's RLIMIT_NOFILE */
+	uint64_t files_max; /* the daemon's hard RLIMIT_NOFILE */
 };
 
 /* Returns PATH, HOSTNAME and TERM (for a terminal), the service's variables,

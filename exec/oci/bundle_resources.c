@@ -127,25 +127,26 @@ put_memory(struct json *w, const struct bundle *b, const struct host_config *h)
 }
 
 static void
-put_cpu(struct json *w, int64_t nano_cpus, const struct host_config *h)
+put_cpu(struct json *w, const struct bundle *b, int64_t nano_cpus,
+	const struct host_config *h)
 {
 	int64_t quota_us = nano_cpus > 0
 				   ? nano_cpus / (1000000000 / CPU_PERIOD_US)
 				   : h->cpu_quota_us;
 
 	json_put_open(w, "cpu", '{');
-	if (quota_us > 0) {
+	if (quota_us > 0 && !b->lacks.cpu) {
 		json_put_i64(w, "quota", quota_us);
 		json_put_i64(w, "period",
 			     nano_cpus > 0 || h->cpu_period_us == 0
 				     ? CPU_PERIOD_US
 				     : h->cpu_period_us);
 	}
-	if (h->cpu_shares > 0)
+	if (h->cpu_shares > 0 && !b->lacks.cpu)
 		json_put_i64(w, "shares", h->cpu_shares);
-	if (!str_empty(h->cpuset_cpus))
+	if (!str_empty(h->cpuset_cpus) && !b->lacks.cpuset)
 		json_put_str(w, "cpus", h->cpuset_cpus);
-	if (!str_empty(h->cpuset_mems))
+	if (!str_empty(h->cpuset_mems) && !b->lacks.cpuset)
 		json_put_str(w, "mems", h->cpuset_mems);
 	json_close(w, '}');
 }
@@ -206,10 +207,12 @@ bundle_put_resources(struct json *w, const struct bundle *b)
 
 	json_put_open(w, "resources", '{');
 	put_rules(w, b, h);
-	put_memory(w, b, h);
-	put_cpu(w, l->nano_cpus, h);
-	put_disks(w, b, h);
-	if (l->pids > 0) {
+	if (!b->lacks.memory)
+		put_memory(w, b, h);
+	put_cpu(w, b, l->nano_cpus, h);
+	if (!b->lacks.io)
+		put_disks(w, b, h);
+	if (l->pids > 0 && !b->lacks.pids) {
 		json_put_open(w, "pids", '{');
 		json_put_i64(w, "limit", l->pids);
 		json_close(w, '}');

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/magic.h>
 #include <linux/openat2.h>
 #include <sched.h>
 #include <stdio.h>
@@ -11,6 +12,7 @@
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -188,16 +190,36 @@ rootfs_mount(const char *dir, const char *container,
 	return r;
 }
 
-int
-rootfs_open(int root_fd, const char *path, int flags)
+static int
+open_inside(int root_fd, const char *path, int flags, uint64_t resolve)
 {
 	struct open_how how = {
 		.flags = (uint64_t)(flags | O_CLOEXEC),
-		.resolve = RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS,
+		.resolve = RESOLVE_IN_ROOT | resolve,
 	};
 	long fd = syscall(SYS_openat2, root_fd, path, &how, sizeof(how));
 
 	return fd < 0 ? -errno : (int)fd;
+}
+
+int
+rootfs_open(int root_fd, const char *path, int flags)
+{
+	return open_inside(root_fd, path, flags, RESOLVE_NO_MAGICLINKS);
+}
+
+int
+rootfs_chmod_tmpfs(int root_fd, const char *path, unsigned mode)
+{
+	own_fd int fd = open_inside(root_fd, path, O_RDONLY | O_DIRECTORY,
+				    RESOLVE_NO_SYMLINKS);
+	struct statfs fs;
+
+	if (fd < 0)
+		return fd;
+	if (fstatfs(fd, &fs) < 0 || fs.f_type != TMPFS_MAGIC)
+		return -EINVAL;
+	return fchmod(fd, mode) < 0 ? -errno : 0;
 }
 
 int

@@ -36,6 +36,10 @@ int rootfs_open(int root_fd, const char *path, int flags);
 int rootfs_mkdirs(int root_fd, const char *path, unsigned mode);
 /* Sets the mode of a directory. Returns 0 or -errno. */
 int rootfs_chmod(int root_fd, const char *path, unsigned mode);
+/* The same for a tmpfs. It follows no link, since a directory on the way may be
+ * one that running containers change. Fails with -EINVAL for another file
+ * system. */
+int rootfs_chmod_tmpfs(int root_fd, const char *path, unsigned mode);
 
 /* Appends the file's content to ret, or nothing if the file does not exist.
  * Fails if it has more than max bytes. */

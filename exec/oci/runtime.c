@@ -5,6 +5,7 @@
 #include <limits.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "core/base/str.h"
@@ -15,6 +16,38 @@
 
 #define LOG_BYTES_MAX (256U << 10)
 #define LOG_BYTES_KEPT (64U << 10)
+#define AWAIT_MS 15000
+#define AWAIT_STEP_MS 100
+
+int
+runtime_await(const char *program, struct err *e)
+{
+	const struct timespec step = { 0, AWAIT_STEP_MS * NS_PER_MS };
+	char moved[PATH_MAX];
+
+	for (int ms = 0; ms < AWAIT_MS; ms += AWAIT_STEP_MS) {
+		if (access(host_runtime_now(program, moved), X_OK) == 0)
+			return 0;
+		(void)nanosleep(&step, NULL);
+	}
+	return err_set(e, -ENOENT,
+		       "this host has lost its container runtime, %s: install "
+		       "it again",
+		       program);
+}
+
+int64_t
+runtime_log_len(const struct runtime *rt)
+{
+	char log[PATH_MAX];
+	struct stat st;
+	struct err e;
+
+	return fs_path(log, sizeof(log), &e, "%s/runtime.log", rt->dir) == 0 &&
+			       stat(log, &st) == 0
+		       ? st.st_size
+		       : 0;
+}
 
 /* Failing health checks add to the log every few seconds, and it is on a tmpfs.
  * Only its last lines are needed, those of the latest failure. */

@@ -25,6 +25,12 @@ struct runtime {
 
 #define RUNTIME_ARGS_MAX 10
 
+/* Waits some seconds for a program that is missing, as while a package replaces
+ * it. Fails with -ENOENT. */
+int runtime_await(const char *program, struct err *e);
+/* Returns the length of the runtime's log, which grows with each error. */
+int64_t runtime_log_len(const struct runtime *rt);
+
 /* args ends with NULL and has at most RUNTIME_ARGS_MAX entries: "start", ID
  * ... */
 pid_t runtime_start(const struct runtime *rt, const char *const args[],

@@ -637,6 +637,12 @@ create(struct work *w, struct err *e)
 
 	w->out->limits_memory =
 		q != NULL && q->limits != NULL && q->limits->memory_bytes > 0;
+	if (w->out->limits_memory && w->bundle.lacks.memory) {
+		fputs("this task runs without its memory limit: boot the host "
+		      "with cgroup_enable=memory\n",
+		      stderr);
+		w->out->limits_memory = false;
+	}
 	w->out->tty = w->order.spec.container->tty;
 	w->out->stop_signal = order_stop_signal(&w->order);
 	/* the runtime inherits the lock, so that the cleanup also waits for
@@ -646,7 +652,13 @@ create(struct work *w, struct err *e)
 		return err_set(e, -errno, "cannot enter %s: %s", w->p->dir,
 			       strerror(errno));
 	r = w->out->tty ? 0 : make_pipes(w, e);
-	return r < 0 ? r : run_create(w, e);
+	if (r == 0)
+		r = runtime_await(w->order.runtime, e);
+	if (r == 0)
+		r = run_create(w, e);
+	if (r == 0)
+		prepare_nested_tmpfs(w);
+	return r;
 }
 
 static int

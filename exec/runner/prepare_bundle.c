@@ -1,6 +1,7 @@
 /* prepare_bundle.c - looks up what the runtime's configuration needs to know
  * about the host and the image. */
 #include <errno.h>
+#include <fcntl.h>
 #include <linux/capability.h>
 #include <stdio.h>
 #include <string.h>
@@ -73,6 +74,13 @@ plan_mounts(struct work *w, struct plan *ret, struct err *e)
 	return mount_plan(&q, &w->arena, ret, e);
 }
 
+static unsigned
+tmpfs_mode(const struct mount *m)
+{
+	return m->tmpfs != NULL && m->tmpfs->mode != 0 ? m->tmpfs->mode & 07777
+						       : 01777;
+}
+
 static bool
 is_inside_a_mount(const struct plan *p, const char *path)
 {
@@ -103,8 +111,28 @@ make_tmpfs_points(struct work *w)
 			continue;
 		(void)rootfs_mkdirs(w->root_fd, path, 01777);
 		if (m->tmpfs != NULL && m->tmpfs->mode != 0)
-			(void)rootfs_chmod(w->root_fd, path,
-					   m->tmpfs->mode & 07777);
+			(void)rootfs_chmod(w->root_fd, path, tmpfs_mode(m));
+	}
+}
+
+/* The mount point of such a tmpfs is in a user's data, and keeps its mode. */
+void
+prepare_nested_tmpfs(struct work *w)
+{
+	const struct container_spec *c = w->order.spec.container;
+	const char *top = arena_printf(&w->arena, "/proc/%d/root", w->out->pid);
+
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		const struct mount *m = &c->mounts.v[i];
+		const char *path = path_clean(str_or(m->target, ""), &w->arena);
+		own_fd int root = -1;
+
+		if (m->type != MOUNT_TMPFS || path == NULL ||
+		    !is_inside_a_mount(&w->bundle.plan, path))
+			continue;
+		root = open(top, O_PATH | O_DIRECTORY | O_CLOEXEC);
+		/* A read-only one keeps the mode that it has. */
+		(void)rootfs_chmod_tmpfs(root, path, tmpfs_mode(m));
 	}
 }
 
@@ -191,10 +219,14 @@ describe_host(struct bundle *b)
 	struct rlimit files;
 
 	(void)getrlimit(RLIMIT_NOFILE, &files); /* cannot fail */
-	b->files.soft = files.rlim_cur;
-	b->files.hard = files.rlim_max;
+	b->files_max = files.rlim_max;
 	b->cgroup_v2 = cgroup_is_v2();
 	b->limits_swap = cgroup_limits_swap(CGROUP_TOP);
+	b->lacks.memory = !cgroup_has_controller(CGROUP_TOP, "memory");
+	b->lacks.cpu = !cgroup_has_controller(CGROUP_TOP, "cpu");
+	b->lacks.cpuset = !cgroup_has_controller(CGROUP_TOP, "cpuset");
+	b->lacks.pids = !cgroup_has_controller(CGROUP_TOP, "pids");
+	b->lacks.io = !cgroup_has_controller(CGROUP_TOP, "io");
 }
 
 int

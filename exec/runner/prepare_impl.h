@@ -31,6 +31,8 @@ struct work {
 /* prepare_bundle.c: fills w->bundle, and writes it for the runtime. */
 int prepare_bundle(struct work *w, const char *hostname, struct err *e);
 int prepare_write_bundle(struct work *w, struct err *e);
+/* Gives each tmpfs inside another mount its mode, in the created container. */
+void prepare_nested_tmpfs(struct work *w);
 
 /* prepare_system.c: at is the index of a mount. */
 bool prepare_is_system_mount(const struct work *w, uint32_t at);

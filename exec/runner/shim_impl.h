@@ -24,8 +24,9 @@ struct shim_probe {
 	bool met_halt;
 	uint64_t halted_ms; /* not yet added to until_ms */
 	uint64_t id;
-	pid_t pid; /* of the runtime's exec command */
-	int fd;	   /* reads its output */
+	int64_t log_len; /* of the runtime's log, before this check */
+	pid_t pid;	 /* of the runtime's exec command */
+	int fd;		 /* reads its output */
 	uint64_t asked_ms;
 	uint64_t limit_ms; /* time limit of its command */
 	uint64_t until_ms; /* when to kill it if its command is running */

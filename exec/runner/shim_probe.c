@@ -100,6 +100,7 @@ start(struct shim *s, struct shim_probe *p, const struct shim_request *q,
 			       strerror(errno));
 	/* only our end is non-blocking: the program may not expect it */
 	(void)fcntl(out[1], F_SETFL, 0);
+	p->log_len = runtime_log_len(&rt);
 	p->pid = runtime_start(&rt, args,
 			       &(struct spawn){ .fds = { -1, out[1], out[1] },
 						.death_signal = SIGKILL },
@@ -182,6 +183,18 @@ drain(struct shim_probe *p)
 	fs_closep(&p->fd);
 }
 
+/* A runtime that works either starts the command or logs why it cannot. With a
+ * missing library, or half installed, it does neither. */
+static bool
+has_runtime_failed(const struct shim *s, const struct shim_probe *p)
+{
+	const struct runtime rt = shim_runtime(s);
+	char process[PATH_MAX], pid_file[PATH_MAX];
+
+	paths_of(s, p, process, pid_file);
+	return !fs_exists(pid_file) && runtime_log_len(&rt) == p->log_len;
+}
+
 bool
 shim_probe_exited(struct shim *s, pid_t pid, int code)
 {
@@ -191,7 +204,8 @@ shim_probe_exited(struct shim *s, pid_t pid, int code)
 		if (!p->used || p->pid != pid)
 			continue;
 		drain(p);
-		if (p->met_halt && code != 0 && !p->timed_out)
+		if (code != 0 && !p->timed_out &&
+		    (p->met_halt || has_runtime_failed(s, p)))
 			shim_report_event(s, SHIM_PROBE_VOID, p->id, 0);
 		else
 			report(s, p->id, code, p->timed_out, p->output, p->len);

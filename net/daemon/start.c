@@ -13,6 +13,7 @@
 #include "core/agent/agent.h"
 #include "core/base/check.h"
 #include "core/protocol/socket_scope.h"
+#include "core/base/str.h"
 #include "exec/host/host.h"
 #include "exec/image/image.h"
 #include "exec/log/kept.h"
@@ -261,6 +262,29 @@ start_replace_node(struct daemon *d)
 
 /* ---- start and end ------------------------------------------------------- */
 
+/* A host that has been in use starts without its runtime, too. It keeps its
+ * containers and its vote, and the routine checks report the lack. */
+static int
+find_runtime(struct daemon *d, struct err *e)
+{
+	struct daemon_options *o = &d->options;
+	const char *name;
+	int r;
+
+	if (!str_empty(o->runtime))
+		return host_find_runtime(o->runtime, &d->arena, &o->runtime, e);
+	name = host_runtime_in_use(o->run);
+	r = host_find_runtime(name, &d->arena, &o->runtime, e);
+	if (r == 0 ||
+	    (name == NULL &&
+	     !fs_exists(arena_printf(&d->arena, "%s/state", o->root))))
+		return r;
+	name = str_or(name, "runc");
+	log_print(LOG_WARN, "no task can start until %s is installed", name);
+	o->runtime = arena_printf(&d->arena, "/usr/bin/%s", name);
+	return 0;
+}
+
 static int
 open_base(struct daemon *d, struct err *e)
 {
@@ -288,8 +312,7 @@ open_base(struct daemon *d, struct err *e)
 		d->options.generic.count;
 	d->start->description.policy = d->options.policy;
 	cdi_watch_open(d, &d->start->description);
-	return host_find_runtime(d->options.runtime, &d->arena,
-				 &d->options.runtime, e);
+	return find_runtime(d, e);
 }
 
 /* Returns 1 if it is locked. */

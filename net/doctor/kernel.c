@@ -17,15 +17,14 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "exec/host/cgroups.h"
 #include "net/doctor/doctor_impl.h"
 #include "net/netlink/genl.h"
 #include "net/netlink/link.h"
 #include "net/netlink/nft/nft.h"
 #include "net/netlink/xfrm.h"
 
-#define CGROUP "/sys/fs/cgroup"
 #define PROBE_PORT 47890
-#define TEXT_MAX 4096
 
 static void
 lacks(struct doctor_run *run, const char *what, const char *module)
@@ -129,18 +128,6 @@ check_esp(struct doctor_run *run)
 
 /* ---- file systems, cgroups ------------------------------------------- */
 
-static bool
-read_all(const char *path, char ret[TEXT_MAX])
-{
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	ssize_t n = fd < 0 ? -1 : read(fd, ret, TEXT_MAX - 1);
-
-	if (fd >= 0)
-		close(fd);
-	ret[n > 0 ? n : 0] = '\0';
-	return n >= 0;
-}
-
 static void
 check_overlayfs(struct doctor_run *run)
 {
@@ -152,38 +139,17 @@ check_overlayfs(struct doctor_run *run)
 		lacks(run, "overlayfs", "overlay");
 }
 
-static bool
-has_word(const char *text, const char *word)
-{
-	size_t len = strlen(word);
-
-	for (const char *at = text; (at = strstr(at, word)) != NULL; at++)
-		if ((at == text || at[-1] == ' ') &&
-		    (at[len] == ' ' || at[len] == '\n' || at[len] == '\0'))
-			return true;
-	return false;
-}
-
-/* cgroup v2 lists its controllers in a file; v1 mounts each of them. */
-static bool
-has_controller(const char *name, const char *v2)
-{
-	char path[64];
-	struct statfs fs;
-
-	if (v2 != NULL)
-		return has_word(v2, name);
-	snprintf(path, sizeof(path), CGROUP "/%s", name);
-	return statfs(path, &fs) == 0 && fs.f_type == CGROUP_SUPER_MAGIC;
-}
-
 /* With v1, the top directory is a tmpfs, and usually read-only. */
 void
 doctor_check_cgroups_writable(struct doctor_run *run)
 {
 	static const char *const paths[] = {
-		CGROUP,		CGROUP "/cpu",	   CGROUP "/memory",
-		CGROUP "/pids", CGROUP "/devices", CGROUP "/freezer",
+		CGROUP_TOP,
+		CGROUP_TOP "/cpu",
+		CGROUP_TOP "/memory",
+		CGROUP_TOP "/pids",
+		CGROUP_TOP "/devices",
+		CGROUP_TOP "/freezer",
 	};
 	struct statfs fs;
 
@@ -199,11 +165,9 @@ static void
 check_cgroups(struct doctor_run *run)
 {
 	static const char *const names[] = { "cpu", "memory", "pids" };
-	char text[TEXT_MAX];
-	bool v2 = read_all(CGROUP "/cgroup.controllers", text);
 
 	for (size_t i = 0; i < ARRAY_LEN(names); i++)
-		if (!has_controller(names[i], v2 ? text : NULL))
+		if (!cgroup_has_controller(CGROUP_TOP, names[i]))
 			doctor_found(run, FINDING_NO_CGROUP, names[i], NULL);
 	doctor_check_cgroups_writable(run);
 }

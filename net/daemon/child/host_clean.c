@@ -71,7 +71,8 @@ clean(const char *run, struct err *e)
 			e, -EBUSY,
 			"a daemon runs: end it with \"swarm host-down\"");
 	/* Without a runtime, its records are deleted as files. */
-	(void)host_find_runtime(NULL, &a, &runtime, &ignored);
+	(void)host_find_runtime(host_runtime_in_use(run), &a, &runtime,
+				&ignored);
 	r = cleanup_all(run, runtime, e);
 	arena_fini(&a);
 	egress_name(run, bridge);

@@ -45,10 +45,9 @@ def test_containers_inherit_no_descriptors():
         check(len(links) <= 5 and not any(n.dir in l for l in links), links)
 
 
-def test_a_container_has_the_limit_that_the_daemon_began_with():
-    """Containers get the original limit of open files, although the daemon
-    raises its own. Uses crun, since some builds of runc raise the limit
-    themselves."""
+def test_a_container_may_open_many_files():
+    """Also if the daemon began with a low soft limit, as in a user's shell. Uses
+    crun, since some builds of runc raise the limit themselves."""
     crun = shutil.which("crun")
     if crun is None:
         raise Skipped("crun is not installed")
@@ -59,7 +58,7 @@ def test_a_container_has_the_limit_that_the_daemon_began_with():
         daemon = of_process(n.process.pid, "limits", "Max open files")
         check(daemon[3:5] == ["4096", "4096"], daemon)
         task = of_process(pid, "limits", "Max open files")
-        check(task[3:5] == ["256", "4096"], task)
+        check(task[3:5] == ["4096", "4096"], task)
 
 
 def test_tasks_wait_for_descriptors():

@@ -30,7 +30,7 @@ setup(void)
 		.hostname = "web1",
 		.netns = "/run/swarm/tasks/x/netns",
 		.limits_swap = true,
-		.files = { 1048576, 2097152 },
+		.files_max = 2097152,
 	};
 }
 
@@ -138,6 +138,22 @@ T(limits_become_cgroup_values)
 	has_not("\"swap\"");
 }
 
+T(limits_are_left_out_if_the_host_lacks_their_controller)
+{
+	struct resource_limits l = { 500000000, 64 << 20, 50 };
+	struct resource_requirements r = { .limits = &l };
+
+	setup();
+	order.spec.resources = &r;
+	bundle.lacks.memory = true;
+	has_not("\"memory\"");
+	has("\"quota\":50000");
+	has("\"pids\":{");
+	bundle.lacks.cpu = bundle.lacks.pids = true;
+	has_not("\"quota\"");
+	has_not("\"pids\":{");
+}
+
 T(only_the_network_namespace_is_given)
 {
 	setup();
@@ -178,9 +194,9 @@ T(processes_run_where_and_as_they_should)
 	has("\"noNewPrivileges\":false,\"oomScoreAdj\":0,"
 	    "\"args\":[\"sh\",\"-c\",\"exit\"]}");
 	has("\"rlimits\":[{\"type\":\"RLIMIT_NOFILE\",\"hard\":2097152,"
-	    "\"soft\":1024}]");
-	bundle.files.soft = 256;
-	has("\"soft\":256}]");
+	    "\"soft\":65536}]");
+	bundle.files_max = 4096;
+	has("\"hard\":4096,\"soft\":4096}]");
 	order.image.working_dir = "/srv";
 	has("\"cwd\":\"/srv\"");
 	spec.dir = "/own";

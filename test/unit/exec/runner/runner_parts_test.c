@@ -321,6 +321,29 @@ T(swap_is_limited_where_the_kernel_can)
 	}
 }
 
+T(controllers_are_listed_in_v2_and_mounted_in_v1)
+{
+	static const char list[] = "cpuset io pids\n";
+	char top[] = "/tmp/swarm-cgroup-XXXXXX", path[PATH_MAX];
+	struct err e;
+
+	OK(mkdtemp(top) != NULL);
+	snprintf(path, sizeof(path), "%s/blkio", top);
+	EQ(fs_mkdirs(path, 0700, &e), 0);
+	OK(!cgroup_has_controller(top, "io"));
+	snprintf(path, sizeof(path), "%s/blkio/cgroup.procs", top);
+	EQ(fs_write(path, "", 0, 0600, &e), 0);
+	OK(cgroup_has_controller(top, "io"));
+	OK(!cgroup_has_controller(top, "pids"));
+	snprintf(path, sizeof(path), "%s/cgroup.controllers", top);
+	EQ(fs_write(path, list, strlen(list), 0600, &e), 0);
+	OK(cgroup_has_controller(top, "cpuset"));
+	OK(cgroup_has_controller(top, "pids"));
+	OK(!cgroup_has_controller(top, "cpu"));
+	OK(!cgroup_has_controller(top, "memory"));
+	EQ(fs_remove_tree(top, &e), 0);
+}
+
 T(tasks_have_their_cgroups_in_the_slice_of_the_daemons_unit)
 {
 	static const struct {
