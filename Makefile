@@ -71,6 +71,7 @@ $(call folder,exec/oci,core/compose core/overlay exec/host)
 $(call folder,exec/image,core/agent exec/archive)
 $(call folder,exec/mount,exec/copier exec/image exec/oci)
 $(call folder,exec/pool,exec/mount)
+$(call folder,exec/migration,exec/mount)
 $(call folder,exec/log,core/node exec/oci)
 $(call folder,exec/runner,exec/log exec/mount)
 $(call folder,exec/session,exec/runner)
@@ -94,7 +95,8 @@ $(call folder,net/fetch,net/http)
 $(call folder,net/remote,net/fetch)
 $(call folder,net/registry,net/remote)
 $(call folder,net/acme,net/registry)
-$(call folder,net/cli,core/compose core/progress exec/pool net/ui)
+$(call folder,net/cli,core/compose core/progress exec/migration exec/pool \
+	net/ui)
 $(call folder,net/daemon,exec/copier exec/session net/cli net/dns net/doctor \
 	net/egress net/overlay net/peers net/acme net/relay net/restic \
 	net/floating net/proxy store)

@@ -18,6 +18,7 @@
 #include "core/base/sha256.h"
 #include "core/base/str.h"
 #include "exec/archive/digest.h"
+#include "exec/migration/end.h"
 #include "exec/os/build_id.h"
 #include "exec/os/clock.h"
 #include "exec/os/log.h"
@@ -278,6 +279,7 @@ static const struct {
 	{ "host-down", host_down_main },
 	{ "host-clean", child_host_clean },
 	{ "backup-job", restic_main },
+	{ MIGRATION_COMMAND, migration_main },
 	{ "api-proxy", child_api_proxy },
 	{ "container-files", child_files },
 	{ "container-port", child_port },

@@ -191,6 +191,9 @@ bool control_service_complete(struct control *c,
 /* Decide on the creation of a service, and on its change to another spec. The
  * spec is complete. c->r has only the credentials for the image. */
 void control_service_add(struct control *c, struct service_spec *spec);
+/* The same with an ID that is valid and unused, unless it is empty. */
+void control_service_add_as(struct control *c, struct service_spec *spec,
+			    const char *id);
 void control_service_change(struct control *c, const struct service *s,
 			    struct service_spec *spec);
 /* Goes to the last version that worked: core/manager/update/revision.h. */

@@ -238,12 +238,13 @@ pin_for(struct control *c, const struct service_spec *spec)
 }
 
 void
-control_service_add(struct control *c, struct service_spec *spec)
+control_service_add_as(struct control *c, struct service_spec *spec,
+		       const char *id)
 {
 	const struct state *state = c->env->state;
 	const char *auth;
 	struct service *s;
-	char id[ID_LEN + 1];
+	char fresh[ID_LEN + 1];
 
 	if (!read_auth(c, &auth))
 		return;
@@ -261,7 +262,10 @@ control_service_add(struct control *c, struct service_spec *spec)
 				  spec->name);
 		return;
 	}
-	id_make(c->env->rand_state, id);
+	if (str_empty(id)) {
+		id_make(c->env->rand_state, fresh);
+		id = fresh;
+	}
 	s = object_new(OBJECT_SERVICE);
 	s->head.id = arena_strdup(object_arena(s), id);
 	spec_change_put(s, spec, 0);
@@ -269,6 +273,12 @@ control_service_add(struct control *c, struct service_spec *spec)
 	s->pin = image_pin_copy(pin_for(c, spec), object_arena(s));
 	tx_put(&c->ret->tx, s, TX_ABSENT);
 	control_propose(c, 201, answer_for(c, id, spec));
+}
+
+void
+control_service_add(struct control *c, struct service_spec *spec)
+{
+	control_service_add_as(c, spec, NULL);
 }
 
 void

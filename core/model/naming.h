@@ -37,6 +37,8 @@ const char *network_name_on(const char *node_id, const char *name,
 /* Paths of unnamed volumes that end with their task. */
 #define LABEL_EPHEMERAL "swarm.ephemeral"
 #define LABEL_SHARED_WRITES "swarm.shared-writes"
+/* Volumes that may begin empty beside Docker's. */
+#define LABEL_IGNORE_DOCKER "swarm.ignore-docker"
 /* The folder of the compose file, and the ID of the node that has it. */
 #define LABEL_PROJECT_FOLDER "swarm.project.folder"
 #define LABEL_PROJECT_NODE "swarm.project.node"

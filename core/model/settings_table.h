@@ -132,6 +132,10 @@
 	ROW(LABEL_EPHEMERAL, NULL, TEXT, NULL, \
 	    "Paths of unnamed volumes, between commas, whose files may end " \
 	    "with each task; or all"), \
+	ROW(LABEL_IGNORE_DOCKER, NULL, TEXT, NULL, \
+	    "Volumes, between commas, that may begin empty although Docker " \
+	    "has files in one of that name; or all", \
+	    .also = OF_CONTAINER), \
 	ROW(LABEL_POINT, NULL, TEXT, "off", \
 	    "Make a restore point of its stack on this schedule, such as " \
 	    "@hourly", \

@@ -64,6 +64,8 @@ TYPE(files_order, "FilesOrder",
 	BYTES(typed, "Typed", 10, OMIT),
 	PTR(left, "Left", 11, OMIT, files_left),
 	STRING(volume, "Volume", 12, OMIT),
+	BOOL(fills, "Fills", 14, OMIT),
+	STRING(refusal, "Refusal", 15, OMIT),
 	BOOL(created, "Created", 13, OMIT));
 #undef THIS
 

@@ -90,6 +90,8 @@ struct files_order {
 	bool head;	       /* the method is HEAD */
 	bool sets_owner, keeps_types;
 	bool created;		 /* the volume, for this import */
+	bool fills;		 /* a migration, into the volume */
+	const char *refusal;	 /* why a migration may copy nothing */
 	uint64_t body_len;	 /* or HTTP_CHUNKED */
 	struct bytes typed;	 /* the first bytes of the body */
 	struct files_left *left; /* NULL: it runs, or its image is gone */

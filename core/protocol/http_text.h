@@ -9,6 +9,9 @@
 
 #define HTTP_JSON "application/json"
 #define HTTP_RAW_STREAM "application/vnd.docker.raw-stream"
+#define HTTP_UPGRADED                                                          \
+	"HTTP/1.1 101 UPGRADED\r\nContent-Type: " HTTP_RAW_STREAM              \
+	"\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n"
 #define HTTP_FRAME_STREAM "application/vnd.docker.multiplexed-stream"
 /* A header line. */
 #define HTTP_CLOSE "Connection: close\r\n"

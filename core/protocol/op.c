@@ -354,6 +354,8 @@ static const struct op_row rows[] = {
 	[OP_VOLUME_IMPORT] = { ROUTES("PUT /volumes/{id}/import"),
 		ROW(FILES, ASKED, HOST, NEVER, WORKS), RAW_BODY,
 		ABOUT(NODE) },
+	[OP_MIGRATION] = { ROUTES("POST /volumes/{id}/migration"),
+		ROW(FILES, ASKED, HOST, NEVER, WORKS), ABOUT(NODE) },
 	[OP_VOLUME_CREATE] = { ROUTES("POST /volumes/create"),
 		ROW(VOLUMES, ASKED, HOST, NEVER, WORKS), JSON },
 	[OP_VOLUME_PRUNE] = { ROUTES("POST /volumes/prune"),

@@ -215,6 +215,8 @@ enum op {
 	OP_DRILL_LIST = 174,
 	OP_DRILL_START = 175,
 	OP_DRILL_CANCEL = 176,
+	/* net/daemon/api/files.c */
+	OP_MIGRATION = 177,
 	OP_END /* one more than the last operation */
 };
 

@@ -12,5 +12,10 @@
 /* A container's label. With the value SOCKET_SCOPE_CLUSTER, all requests
  * through its socket have that parameter. */
 #define LABEL_SOCKET_SCOPE "swarm.socket-scope"
+/* A container's label: the daemon that its mount of Docker's socket reaches on
+ * a host with both. */
+#define LABEL_SOCKET "swarm.socket"
+#define SOCKET_OWN "swarm"
+#define SOCKET_DOCKER "docker"
 
 #endif

@@ -8,6 +8,8 @@
 LOCAL_TYPE(stack_service, "StackService",
 	STRUCT(spec, "Spec", 1, 0, service_spec),
 	STRING(registry_auth, "RegistryAuth", 2, OMIT),
+	STRING(id, "ID", 4, OMIT | SINCE(RELEASE_0_4)),
+	STRINGS(unnamed, "Unnamed", 5, OMIT | SINCE(RELEASE_0_4)),
 	BOOL(local_image, "LocalImage", 3, OMIT));
 #undef THIS
 
@@ -22,6 +24,13 @@ TYPE(stack, "Stack",
 	STRINGS(external_volumes, "ExternalVolumes", 7, OMIT));
 #undef THIS
 
+#define THIS struct stack_place
+LOCAL_TYPE(stack_place, "Place",
+	STRING(service, "Service", 1, 0),
+	STRINGS(nodes, "Nodes", 2, 0),
+	STRINGS(folders, "Folders", 3, 0));
+#undef THIS
+
 #define THIS struct stack_answer
 TYPE(stack_answer, "StackAnswer",
 	LIST(changes, "Changes", 1, 0, stack_change),
@@ -29,6 +38,7 @@ TYPE(stack_answer, "StackAnswer",
 	STRINGS(ties, "Ties", 3, OMIT),
 	U64(entry, "Entry", 4, OMIT),
 	STRING(point, "Point", 5, OMIT),
+	LIST(places, "Places", 7, OMIT, stack_place),
 	STRING(fill, "Fill", 6, OMIT));
 #undef THIS
 

@@ -10,7 +10,8 @@
  *
  * Parameters of the request: dry-run=true changes nothing; prune=true removes
  * the services, networks, secrets and configs of the stack that the body lacks;
- * message is for the stack's history.
+ * message is for the stack's history; from-docker=true says that the client
+ * brings the data of Docker's volumes, and asks for the answer's places.
  *
  * OP_STACK_REMOVE has the same answer, without changes if there is no such
  * stack. So has OP_STACK_ROLLBACK, which takes dry-run and message, too.
@@ -40,6 +41,10 @@ struct stack_service {
 	struct service_spec spec;
 	const char *registry_auth; /* X-Registry-Auth; empty: none */
 	bool local_image; /* no registry has the image, so a node must */
+	/* For a new service whose unnamed volumes exist already: the ID that
+	 * their names are made of, and their paths. */
+	const char *id;
+	struct strings unnamed;
 };
 struct stack {
 	const char *name;
@@ -50,6 +55,13 @@ struct stack {
 	struct strings external_networks, external_volumes;
 };
 
+/* Where a service's data can be. */
+struct stack_place {
+	const char *service;
+	struct strings nodes;	/* that may run it now */
+	struct strings folders; /* its paths that are not the system's */
+};
+
 struct stack_answer {
 	struct stack_changes changes; /* unchanged objects, too */
 	struct strings warnings;
@@ -58,6 +70,7 @@ struct stack_answer {
 	/* IDs of a restore point and a fill that the services wait for; or
 	 * empty. */
 	const char *point, *fill;
+	LIST_OF(struct stack_place) places;
 };
 
 /* The body of a refusal. */

@@ -8,6 +8,8 @@
 
 #include "core/model/volumes.h"
 
+/* In the place of a name, for the migration of the parameter "path". */
+#define VOLUME_NONE "-"
 #define VOLUME_NAME_MAX 255
 /* Docker's label of volumes that were created without a name. */
 #define VOLUME_ANONYMOUS "com.docker.volume.anonymous"

@@ -16,8 +16,10 @@
 #include "core/base/hash.h"
 #include "core/base/str.h"
 #include "core/codec/fields.h"
+#include "core/model/naming.h"
 #include "core/model/text.h"
 #include "core/protocol/volume/tracking.h"
+#include "exec/mount/foreign.h"
 #include "exec/mount/lineage_file.h"
 #include "exec/mount/volumes_dir.h"
 #include "exec/oci/order.h"
@@ -232,6 +234,31 @@ folders_check(const struct order *o, struct err *e)
 	return 0;
 }
 
+int
+folders_check_writers(const struct order *o, struct err *e)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct foreign_processes foreign = { 0 };
+
+	for (uint32_t i = 0; i < o->holds.count; i++) {
+		const struct hold *h = &o->holds.v[i];
+		const char *writer;
+
+		if (!h->sole || !str_starts(str_or(h->name, ""), "/"))
+			continue;
+		if (foreign.own_mounts == NULL)
+			foreign = foreign_find(&a);
+		writer = foreign_writer(&foreign, h->name, FOREIGN_WRITES, &a);
+		if (writer != NULL)
+			return err_set(e, -EBUSY,
+				       "%s of another program is writing to "
+				       "%s: stop it, or allow that with the "
+				       "label " LABEL_SHARED_WRITES "=true",
+				       writer, h->name);
+	}
+	return 0;
+}
+
 /* ---- lineages ------------------------------------------------------------ */
 
 struct survey {
@@ -319,11 +346,16 @@ void
 folders_follow(const char *root, const struct volume_orders *job,
 	       struct arena *a, struct volume_report *r)
 {
+	const struct foreign_processes foreign = foreign_find(a);
+
 	for (uint32_t i = 0; i < r->paths.count; i++) {
 		struct path_fact *p = &r->paths.v[i];
 
 		p->lineage = lineage_file_read(AT_FDCWD,
 					       record_of(root, p->path, a), a);
+		if (p->exists && !p->shared)
+			p->writer = foreign_writer(&foreign, p->path,
+						   FOREIGN_MAY_WRITE, a);
 		if (!p->exists || p->shared || p->is_file)
 			continue;
 		p->is_empty = fs_is_empty(AT_FDCWD, p->path);

@@ -22,8 +22,11 @@ uint64_t folders_identify(const char *path);
 /* Fails with -ESTALE if another directory is in the place of a folder of the
  * task. Otherwise records those that exist. */
 int folders_check(const struct order *o, struct err *e);
-/* Does that for the job's tracked folders, and advances their lineages. r has
- * the result of paths_look(). */
+/* Fails with -EBUSY if the task is to be the only writer of a folder in which
+ * another program's container has a file open for writing. */
+int folders_check_writers(const struct order *o, struct err *e);
+/* Does the first check for the job's tracked folders, and advances their
+ * lineages. r has the result of paths_look(). */
 void folders_follow(const char *root, const struct volume_orders *job,
 		    struct arena *a, struct volume_report *r);
 

@@ -418,7 +418,10 @@ volumes_for_archive(const struct volumes_host *h, const struct request *r,
 	int code;
 
 	*ret = (struct volume_import){ .lock = -1 };
-	if (r->op == OP_VOLUME_EXPORT)
+	if (r->op == OP_MIGRATION && str_eq(name, VOLUME_NONE))
+		return 0;
+	if (r->op == OP_VOLUME_EXPORT ||
+	    (r->op == OP_MIGRATION && !request_query_bool(r, "fill")))
 		return find_plain(h, name, a, &ret->dir, e);
 	if (h->is_mounted(h->ctx, name))
 		return err_set(e, -EBUSY,

@@ -117,3 +117,43 @@ mounts_have_part(const char *mounts, const char *source)
 	}
 	return false;
 }
+
+static const char *
+next_line(const char *line)
+{
+	line += strcspn(line, "\n");
+	return line + (*line == '\n');
+}
+
+/* In the form of mounts_source(). */
+static const char *
+source_of(const char *line, struct arena *a)
+{
+	return arena_printf(a, " %s %s/", field_of(line, 2, a),
+			    unless_top(field_of(line, 3, a)));
+}
+
+struct strings
+mounts_writable(const char *mounts, const char *source, struct arena *a)
+{
+	struct strings ids = { 0 };
+
+	for (const char *line = mounts; *line != '\0'; line = next_line(line))
+		if (str_starts(source_of(line, a), source) &&
+		    !str_ends(field_of(line, 3, a), "//deleted") &&
+		    !str_eq(field_of(line, 4, a), "/") &&
+		    str_starts(field_of(line, 5, a), "rw"))
+			*array_push(&ids, a) = field_of(line, 0, a);
+	return ids;
+}
+
+const char *
+mounts_root(const char *mounts, struct arena *a)
+{
+	const char *top = "";
+
+	for (const char *line = mounts; *line != '\0'; line = next_line(line))
+		if (str_eq(field_of(line, 4, a), "/"))
+			top = source_of(line, a);
+	return top;
+}

@@ -5,6 +5,7 @@
 #include <sys/types.h>
 
 #include "core/base/arena.h"
+#include "core/codec/type.h"
 
 #define MOUNTS_BYTES_MAX (64U << 20)
 
@@ -20,5 +21,11 @@ const char *mounts_below(const char *dir, struct arena *a);
 const char *mounts_source(const char *mounts, const char *dir, struct arena *a);
 /* Returns whether such a part is mounted. source may be NULL. */
 bool mounts_have_part(const char *mounts, const char *source);
+/* Returns the IDs of the writable mounts of that directory or of its parts,
+ * other than a process's root. */
+struct strings mounts_writable(const char *mounts, const char *source,
+			       struct arena *a);
+/* Returns a text that is equal for processes with the same root directory. */
+const char *mounts_root(const char *mounts, struct arena *a);
 
 #endif

@@ -14,25 +14,60 @@
 #include "core/base/str.h"
 #include "exec/os/fs.h"
 #include "core/model/naming.h"
+#include "core/protocol/socket_scope.h"
+#include "exec/oci/order.h"
 
 #define BACKLOG 128
 #define RETRY_S 1.0
 
-bool
-api_socket_wanted(const struct mount *m, const char *run)
+static bool
+lacks_docker(const struct mount *m, const char *run)
 {
 	struct stat st, own;
 	char api[PATH_MAX];
 	struct err e;
 
-	if (m->type != MOUNT_BIND || !path_is_docker_socket(m->source))
-		return false;
 	if (stat(m->source, &st) < 0)
 		return errno == ENOENT;
 	return !S_ISSOCK(st.st_mode) ||
 	       (fs_path(api, sizeof(api), &e, "%s/swarm.sock", run) == 0 &&
 		stat(api, &own) == 0 && own.st_dev == st.st_dev &&
 		own.st_ino == st.st_ino);
+}
+
+/* ROOT/sockets/SERVICE has what the service's first task got. Without that
+ * note, the next task decides anew. */
+static bool
+had_own_first(const struct order *o, bool gets_own)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	owned(buf_fini) struct buf note = { 0 };
+	const char *dir = arena_printf(&a, "%s/sockets", o->root);
+	const char *path =
+		arena_printf(&a, "%s/%s", dir, o->names.service_name);
+	const char *word = gets_own ? SOCKET_OWN : SOCKET_DOCKER;
+	struct err ignored;
+
+	if (fs_read(path, FS_FILE_MAX, &note, &ignored) == 0 && note.len > 0)
+		return str_eq(buf_cstr(&note), SOCKET_OWN);
+	if (fs_mkdirs(dir, 0700, &ignored) == 0)
+		(void)fs_write(path, word, strlen(word), 0600, &ignored);
+	return gets_own;
+}
+
+bool
+api_socket_wanted(const struct mount *m, const struct order *o, const char *run)
+{
+	const char *label = kvs_get(&o->spec.container->labels, LABEL_SOCKET);
+	bool gets_own;
+
+	if (m->type != MOUNT_BIND || !path_is_docker_socket(m->source) ||
+	    str_eq(label, SOCKET_DOCKER))
+		return false;
+	gets_own = str_eq(label, SOCKET_OWN) || lacks_docker(m, run);
+	return (!str_empty(o->names.service_name) &&
+		had_own_first(o, gets_own)) ||
+	       gets_own;
 }
 
 /* Clients that are not root need the group, as with Docker. */

@@ -27,8 +27,11 @@
 #define API_ONLY_PREFIX "only."
 
 /* Returns true for a bind mount of Docker's socket on a host without it, or
- * where that leads to RUN/swarm.sock. */
-bool api_socket_wanted(const struct mount *m, const char *run);
+ * where that leads to RUN/swarm.sock. A service whose first task here got the
+ * API keeps it when Docker is installed. LABEL_SOCKET overrules all that. */
+struct order;
+bool api_socket_wanted(const struct mount *m, const struct order *o,
+		       const char *run);
 
 /* Listens on one of these names in dir. The file gets the group of
  * RUN/swarm.sock. Returns the descriptor. */

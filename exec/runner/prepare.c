@@ -165,6 +165,8 @@ make_root(struct work *w, struct err *e)
 	if (r == 0)
 		r = folders_check(&w->order, e);
 	if (r == 0)
+		r = folders_check_writers(&w->order, e);
+	if (r == 0)
 		r = open_volumes(w, e);
 	if (r == 0)
 		r = rootfs_unshare(w->p->dir, e);
@@ -322,7 +324,8 @@ check_binds(struct work *w, struct err *e)
 	for (uint32_t i = 0; r == 0 && i < c->mounts.count; i++)
 		if (prepare_is_system_mount(w, i))
 			r = prepare_system_mount(w, i, e);
-		else if (api_socket_wanted(&c->mounts.v[i], w->p->run))
+		else if (api_socket_wanted(&c->mounts.v[i], &w->order,
+					   w->p->run))
 			r = give_api(w, &w->sources[i], e);
 		else if (c->mounts.v[i].type == MOUNT_BIND &&
 			 str_eq(c->mounts.v[i].source, OVERVIEW_SOURCE))

@@ -51,6 +51,7 @@ enum flag_mark {
 	/* In Docker but not supported here: refused by name. */
 	FLAG_NOT_YET = 1,
 	FLAG_HIDDEN = 2, /* omitted from help and completion */
+	FLAG_ALONE = 8,	 /* a value follows only after "="; without, it is "" */
 	FLAG_SECRET = 4, /* overwrite the value in argv after reading it */
 };
 

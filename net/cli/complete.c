@@ -161,7 +161,9 @@ flag_of(const struct command *c, const char *word)
 		if (is_joined(word, "--", f->name) ||
 		    (f->letter != 0 &&
 		     str_eq(word, (char[]){ '-', f->letter, 0 })))
-			return f->kind != FLAG_BOOL ? f : NULL;
+			return f->kind != FLAG_BOOL && !(f->marks & FLAG_ALONE)
+				       ? f
+				       : NULL;
 	}
 	return NULL;
 }

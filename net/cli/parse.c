@@ -220,6 +220,8 @@ read_long(struct reader *r, const char *word)
 		return flag_set(r, f, equals + 1);
 	if (f->kind == FLAG_BOOL)
 		return flag_set(r, f, "true");
+	if (f->marks & FLAG_ALONE)
+		return flag_set(r, f, "");
 	if (r->at >= r->argc) {
 		if (f->marks & FLAG_NOT_YET)
 			return flag_set(r, f, "");

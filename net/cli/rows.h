@@ -34,6 +34,10 @@
 	{                                                                      \
 		name, letter, kind, type, NULL, help, 0, check                 \
 	}
+#define ALONE(name, type, help)                                                \
+	{                                                                      \
+		name, 0, FLAG_STRING, type, NULL, help, FLAG_ALONE, NULL       \
+	}
 /* With a default value. */
 #define PRESET(name, letter, kind, fallback, help)                             \
 	{                                                                      \

@@ -14,6 +14,7 @@
 #include "net/netlink/ethtool.h"
 #include "net/daemon/daemon.h"
 #include "exec/os/spawn.h"
+#include "net/daemon/volume_jobs.h"
 #include "net/dns/dns.h"
 #include "net/overlay/overlay.h"
 #include "net/relay/relay.h"
@@ -154,6 +155,13 @@ take_ports(void *ctx)
 		    d->network->port_count);
 }
 
+/* From now on, its volumes are looked at more often. */
+static void
+on_docker(void *ctx)
+{
+	volume_jobs_rescan(ctx);
+}
+
 static void
 on_mended(void *ctx, const char *why)
 {
@@ -278,6 +286,7 @@ network_open(struct daemon *d, struct err *e)
 						  .egress = d->egress,
 						  .mended = on_mended,
 						  .retry = take_ports,
+						  .met_docker = on_docker,
 						  .ctx = d };
 	char spaces[PATH_MAX];
 	const struct relay_config relay = { .loop = d->loop,

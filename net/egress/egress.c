@@ -229,6 +229,8 @@ make_rest(struct nl *nl, const struct egress *g, int link, struct err *e)
 
 	if (code == 0)
 		code = set_sysctls(g->name, e);
+	if (code == 0) /* or the repair reports it */
+		(void)egress_mend_docker(g, e);
 	return code < 0 ? code : link_up(nl, link, e);
 }
 
@@ -324,9 +326,10 @@ egress_open(const char *name, const char *first, struct egress **ret,
 int
 egress_restore(struct egress *g, struct err *e)
 {
-	int code = set_up(g, e);
+	int code;
 
 	g->removed = false;
+	code = set_up(g, e);
 	return code < 0 ? err_wrap(e, code,
 				   "Cannot set up the tasks' network %s",
 				   g->name)
@@ -378,7 +381,7 @@ egress_remove(struct egress *g, struct err *e)
 	if (code == 0)
 		code = nft_commit(n, e);
 	nft_free(n);
-	return code;
+	return code ?: egress_mend_docker(g, e);
 }
 
 int

@@ -26,7 +26,8 @@ void egress_name(const char *run, char ret[EGRESS_NAME_MAX]);
  *   address or route of this host. The search begins at the one that is first
  *   (may be NULL), and goes on in a circle;
  * - ip_forward;
- * - the table "swarm_NAME": masquerading, forwarding, port maps.
+ * - the table "swarm_NAME": masquerading, forwarding, port maps;
+ * - two rules in the chain DOCKER-USER, if Docker has made that.
  *
  * *ret_subnet ("172.20.0.0/20") is valid as long as the egress.
  */
@@ -58,8 +59,9 @@ void egress_ports(struct egress *g, const struct host_port *ports, size_t count,
 /*
  * Restores what other programs removed: the bridge, its address, the tasks'
  * ports on it (but not lost veth pairs), the table with its host ports. Returns
- * 1 if anything was missing, else 0.
+ * these bits.
  */
+enum { EGRESS_RESTORED = 1, EGRESS_MET_DOCKER = 2 };
 int egress_repair(struct egress *g, struct err *e);
 /* Returns how many ports egress_ports() could not take, and whether one of them
  * is free now. */
@@ -75,6 +77,7 @@ struct egress_watching {
 	void (*mended)(void *ctx, const char *why);
 	/* Call egress_ports() again: a port became free. */
 	void (*retry)(void *ctx);
+	void (*met_docker)(void *ctx); /* dockerd has started; may be NULL */
 	void *ctx;
 };
 /* Calls egress_repair() from now on, after each change of the host's network

@@ -86,6 +86,11 @@ void egress_timeouts_name(const struct egress *g, char ret[TABLE_MAX]);
 int egress_write_table(const struct egress *g, const struct held_port *ports,
 		       size_t count, struct err *e);
 
+/* Keeps two rules for the bridge in Docker's chain for users, if that exists;
+ * none after egress_remove(). Returns EGRESS_MET_DOCKER if it has added them.
+ */
+int egress_mend_docker(const struct egress *g, struct err *e);
+
 /* Returns the n-th candidate subnet, or false if n is past the last. Pure. */
 bool egress_candidate(unsigned n, struct subnet *ret);
 

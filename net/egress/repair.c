@@ -188,7 +188,7 @@ int
 egress_repair(struct egress *g, struct err *e)
 {
 	struct ports p = { .bridge = g->name };
-	int bridge, table;
+	int bridge, table, docker;
 
 	if (g->removed)
 		return 0;
@@ -200,7 +200,8 @@ egress_repair(struct egress *g, struct err *e)
 	if (bridge < 0)
 		return bridge;
 	table = mend_table(g, e);
-	return table < 0 ? table : bridge | table;
+	docker = table < 0 ? table : egress_mend_docker(g, e);
+	return docker < 0 ? docker : bridge | table | docker;
 }
 
 /* ---- the watch ------------------------------------------------------- */
@@ -223,7 +224,9 @@ look(struct egress_watch *w)
 	rest_before(&w->rest, CHEAP_US);
 	code = egress_repair(w->c.egress, &e);
 	rest_after(&w->rest);
-	if (code != 0)
+	if (code >= EGRESS_MET_DOCKER && w->c.met_docker != NULL)
+		w->c.met_docker(w->c.ctx);
+	if (code < 0 || (code & EGRESS_RESTORED) != 0)
 		w->c.mended(w->c.ctx, code < 0 ? e.msg : NULL);
 	if (egress_lacks(w->c.egress, &is_free) > 0 && is_free)
 		w->c.retry(w->c.ctx);

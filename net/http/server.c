@@ -1,7 +1,10 @@
 /* server.c - the listening socket and its connections; see server.h. */
 #include "net/http/server.h"
 
+#include <endian.h>
 #include <errno.h>
+#include <linux/posix_acl.h>
+#include <linux/posix_acl_xattr.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,6 +12,7 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "core/base/check.h"
@@ -146,6 +150,44 @@ group_id(const char *name, gid_t *ret)
 	return found;
 }
 
+/* Keeps the mode 0660. */
+static bool
+admit_group(const char *path, gid_t gid)
+{
+	const __le16 both = htole16(ACL_READ | ACL_WRITE);
+	const __le32 none = htole32(ACL_UNDEFINED_ID);
+	const struct {
+		struct posix_acl_xattr_header head;
+		struct posix_acl_xattr_entry entries[5];
+	} acl = { { htole32(POSIX_ACL_XATTR_VERSION) },
+		  { { htole16(ACL_USER_OBJ), both, none },
+		    { htole16(ACL_GROUP_OBJ), both, none },
+		    { htole16(ACL_GROUP), both, htole32(gid) },
+		    { htole16(ACL_MASK), both, none },
+		    { htole16(ACL_OTHER), 0, none } } };
+
+	return setxattr(path, "system.posix_acl_access", &acl, sizeof(acl),
+			0) == 0;
+}
+
+/* Docker may come after users have joined the group swarm, so both groups are
+ * admitted. Without ACLs, that of Docker gives way. */
+static int
+give_to_groups(const char *path, struct err *e)
+{
+	gid_t docker, own;
+	const bool has_own = group_id("swarm", &own);
+	const bool has_docker = group_id("docker", &docker) &&
+				(!has_own || admit_group(path, own));
+
+	if ((has_docker || has_own) &&
+	    chown(path, (uid_t)-1, has_docker ? docker : own) < 0 &&
+	    errno != EPERM)
+		return err_set(e, -errno, "Cannot give %s to its group: %s.",
+			       path, strerror(errno));
+	return 0;
+}
+
 static int
 bind_socket(int fd, const struct sockaddr_un *sa, struct err *e)
 {
@@ -155,7 +197,6 @@ bind_socket(int fd, const struct sockaddr_un *sa, struct err *e)
 	int code = bind(fd, (const struct sockaddr *)sa, sizeof(*sa)) < 0
 			   ? -errno
 			   : 0;
-	gid_t gid;
 
 	umask(old);
 	if (code == 0 && listen(fd, BACKLOG) < 0)
@@ -163,12 +204,7 @@ bind_socket(int fd, const struct sockaddr_un *sa, struct err *e)
 	if (code < 0)
 		return err_set(e, code, "Cannot listen on %s: %s.",
 			       sa->sun_path, strerror(-code));
-	if (!group_id("docker", &gid) && !group_id("swarm", &gid))
-		return 0;
-	if (chown(sa->sun_path, (uid_t)-1, gid) < 0 && errno != EPERM)
-		return err_set(e, -errno, "Cannot give %s to its group: %s.",
-			       sa->sun_path, strerror(errno));
-	return 0;
+	return give_to_groups(sa->sun_path, e);
 }
 
 static int

@@ -65,7 +65,8 @@ const char *problem_going_on(const struct search *s,
 /* disks.c; the second is a part of find_data_away() */
 find_fn find_disk_failed, find_data_on_failed_disk;
 /* identity.c */
-find_fn find_data_wrong, find_data_diverged, find_folder_swapped;
+find_fn find_data_wrong, find_data_diverged, find_folder_swapped,
+	find_second_writer;
 /* unkept.c */
 find_fn find_data_unkept, find_data_deleted;
 /* standbys.c */

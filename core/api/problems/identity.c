@@ -2,6 +2,7 @@
 #include "core/manager/homes/identity.h"
 
 #include "core/api/problems/finders.h"
+#include "core/base/str.h"
 
 bool
 find_data_wrong(const struct search *s, const void *object, struct problem *ret)
@@ -76,4 +77,36 @@ find_folder_swapped(const struct search *s, const void *object,
 				   "swarm service update --force %s",
 				   user->spec.name);
 	return true;
+}
+
+bool
+find_second_writer(const struct search *s, const void *object,
+		   struct problem *ret)
+{
+	const struct volume_object *o = object;
+	const struct volume_report *r = homes_report(s->homes, o->node_id);
+	const struct path_fact *p =
+		r != NULL ? volume_report_path(r, o->name) : NULL;
+
+	for (uint32_t i = 0;
+	     p != NULL && !str_empty(p->writer) && i < o->claims.count; i++) {
+		const struct volume_claim *c = &o->claims.v[i];
+		const struct service *user = claim_current(s->homes, o, c);
+
+		if (user == NULL || !claim_source(s->homes, o, c)->writes ||
+		    source_writes_shared(&user->spec.labels))
+			continue;
+		ret->cause = arena_printf(
+			s->a,
+			"%s of another program on %s can write to it beside "
+			"service %s, also while a backup is made",
+			p->writer, o->hostname, user->spec.name);
+		ret->remedy = arena_printf(
+			s->a,
+			"stop that container; if both are to write: swarm "
+			"service update --shared-writes %s",
+			user->spec.name);
+		return true;
+	}
+	return false;
 }

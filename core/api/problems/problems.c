@@ -43,6 +43,7 @@ static const struct finder finders[] = {
 	{ 100, "data-deleted", OBJECT_VOLUME, find_data_deleted },
 	{ 110, "data-not-kept", OBJECT_SERVICE, find_data_unkept },
 	{ 120, "folder-replaced", OBJECT_VOLUME, find_folder_swapped },
+	{ 125, "second-writer", OBJECT_VOLUME, find_second_writer },
 	{ 130, "data-split", OBJECT_VOLUME, find_data_split },
 	{ 140, "data-away", OBJECT_VOLUME, find_data_away },
 	{ 180, PROBLEM_HOST_DOWN, OBJECT_NODE, find_host_down },

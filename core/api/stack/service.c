@@ -5,13 +5,16 @@
 #include "core/api/cronjob.h"
 #include "core/api/stack/stack.h"
 #include "core/base/check.h"
+#include "core/base/id.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/manager/job.h"
 #include "core/manager/scheduler/image_gc.h"
 #include "core/manager/spec_change.h"
 #include "core/model/naming.h"
 #include "core/model/schedule.h"
 #include "core/model/status.h"
+#include "core/protocol/volume/unnamed.h"
 
 /* ---- specs --------------------------------------------------------------- */
 
@@ -277,6 +280,26 @@ has_image(struct stack_work *w, const struct stack_service *x)
 	return false;
 }
 
+/* Returns false if the service was refused. */
+static bool
+has_good_id(struct stack_work *w, const struct stack_service *x)
+{
+	bool is_good = x->unnamed.count <= UNNAMED_MAX &&
+		       (str_empty(x->id) ||
+			(id_valid(x->id) &&
+			 state_get(w->branch, OBJECT_SERVICE, x->id) == NULL &&
+			 state_tasks_of_service(w->branch, x->id).count == 0));
+
+	for (uint32_t i = 0; i < x->unnamed.count; i++)
+		is_good &= str_starts(str_or(x->unnamed.v[i], ""), "/");
+	if (!is_good)
+		stack_problem(w, OBJECT_SERVICE, x->spec.name, 400,
+			      "it needs an unused ID, and at most %d absolute "
+			      "paths of unnamed volumes",
+			      UNNAMED_MAX);
+	return is_good;
+}
+
 static void
 decide(struct stack_work *w, struct stack_service *x,
        const struct service *from)
@@ -289,9 +312,11 @@ decide(struct stack_work *w, struct stack_service *x,
 	if (from != NULL)
 		change(w, &p, from, &x->spec);
 	else
-		control_service_add(&p.c, &x->spec);
+		control_service_add_as(&p.c, &x->spec, x->id);
 	if (from == NULL && p.reply.propose)
 		made = object_ref(p.reply.tx.ops[0].object);
+	if (made != NULL)
+		made->unnamed = strings_copy(&x->unnamed, object_arena(made));
 	if (!stack_part_end(w, &p, OBJECT_SERVICE, x->spec.name))
 		return;
 	if (from != NULL) {
@@ -315,6 +340,7 @@ stack_services(struct stack_work *w)
 	for (uint32_t i = 0; i < s->services.count; i++)
 		ready[i] = prepare(w, &s->services.v[i], &from[i]);
 	for (uint32_t i = 0; i < s->services.count; i++)
-		if (ready[i] && has_image(w, &s->services.v[i]))
+		if (ready[i] && has_image(w, &s->services.v[i]) &&
+		    has_good_id(w, &s->services.v[i]))
 			decide(w, &s->services.v[i], from[i]);
 }

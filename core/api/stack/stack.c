@@ -196,6 +196,8 @@ reply(struct stack_work *w, bool dry_run)
 				       .warnings = w->warnings };
 	owned(buf_fini) struct buf text = { 0 };
 
+	answer.places.v = w->places.v;
+	answer.places.count = w->places.count;
 	answer.changes.v = w->changes;
 	answer.changes.count = (uint32_t)w->count;
 	if (!dry_run)

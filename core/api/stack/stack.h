@@ -30,6 +30,7 @@ struct stack_work {
 	struct stack_change *changes;
 	size_t count, cap;
 	struct strings ties, warnings;
+	LIST_OF(struct stack_place) places;
 	struct stack_refusal refusal;
 	int status; /* of the first problem */
 };

@@ -8,6 +8,7 @@
 #include "core/api/volume/volume.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/manager/homes/foreign.h"
 
 /* Compose refuses it. Docker's stacks create it, and their users rely on that.
  */
@@ -33,6 +34,39 @@ lack(struct stack_work *w, const char *name)
 				     name));
 }
 
+static void
+add_place(struct stack_work *w, const struct stay *st)
+{
+	struct arena *a = w->c->a;
+	struct stack_place p = { .service = arena_strdup(a, st->s->spec.name) };
+
+	state_each (struct node_object, n, w->branch, OBJECT_NODE)
+		if (n->status.state == NODE_READY &&
+		    n->spec.availability <= NODE_ACTIVE &&
+		    stay_suits(st->spec, n))
+			*array_push(&p.nodes, a) = arena_strdup(a, n->head.id);
+	for (uint32_t i = 0; i < st->sources.count; i++)
+		if (st->sources.v[i].folder && st->sources.v[i].may_tie)
+			*array_push(&p.folders, a) =
+				arena_strdup(a, st->sources.v[i].text);
+	*array_push(&w->places, a) = p;
+}
+
+static void
+check_docker(struct stack_work *w, struct homes_view *v,
+	     const struct service *s)
+{
+	const struct stay st = { s, &s->spec.task, 1,
+				 .sources = sources_of(s, &s->spec.task,
+						       &v->arena) };
+	const char *why = foreign_volumes_text(v, &st);
+
+	if (request_query_bool(w->c->r, "from-docker"))
+		add_place(w, &st);
+	else if (why != NULL)
+		stack_problem(w, OBJECT_SERVICE, s->spec.name, 409, "%s", why);
+}
+
 void
 stack_volumes(struct stack_work *w)
 {
@@ -43,6 +77,7 @@ stack_volumes(struct stack_work *w)
 		const char *name = str_or(s->external_volumes.v[i], "");
 
 		if (strstr(name, "{{") == NULL &&
+		    !request_query_bool(w->c->r, "from-docker") &&
 		    !control_volume_may_exist(w->c->env, name))
 			lack(w, name);
 	}
@@ -52,8 +87,10 @@ stack_volumes(struct stack_work *w)
 		const struct service *it =
 			state_named(v.state, OBJECT_SERVICE, name);
 
-		if (it != NULL)
+		if (it != NULL) {
+			check_docker(w, &v, it);
 			control_warn_of_data(&v, it, w->c->a, &w->warnings);
+		}
 		if (homes_user(&v, name) != NULL)
 			control_ties(&v, homes_user(&v, name)->s, w->c->a,
 				     &w->ties);

@@ -31,6 +31,7 @@ struct row {
 	struct opt_u64 size_bytes;
 	const char *state;
 	struct strings services;
+	int64_t claimed_at;
 	struct backup_series *backup;
 	struct move_shown *move;
 	LIST_OF(struct standby_row) standbys;
@@ -72,6 +73,7 @@ LOCAL_TYPE(row, "Volume",
 	PTR(backup, "Backup", 25, OMIT, backup_series),
 	STRING(state, "State", 10, 0),
 	STRINGS(services, "Services", 11, OMIT),
+	TIME(claimed_at, "ClaimedAt", 27, OMIT),
 	PTR(move, "Move", 12, OMIT, move_shown),
 	LIST(standbys, "Standbys", 15, OMIT, standby_row),
 	TIME(left_at, "LeftAt", 13, OMIT),
@@ -99,10 +101,10 @@ add_row(struct homes_view *v, struct rows *to, const struct volume_object *o,
 {
 	struct row *r = array_push(to, &v->arena);
 
-	*r = (struct row){ o->head.id,	   o->name,
-			   "local",	   "local",
-			   node_id,	   .node = control_host(v, node_id),
-			   .kind = o->kind };
+	*r = (struct row){ o->head.id,	    o->name,
+			   "local",	    "local",
+			   node_id,	    .node = control_host(v, node_id),
+			   .kind = o->kind, .claimed_at = o->claimed_at };
 	return r;
 }
 

@@ -9,6 +9,7 @@
 #include "core/manager/homes/backed_up.h"
 #include "core/manager/homes/folder.h"
 #include "core/manager/homes/follow.h"
+#include "core/manager/homes/foreign.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/node_grace.h"
@@ -717,7 +718,8 @@ try_place(struct placing *w)
 		w->followers =
 			follow_needs(w->m, w->p, w->stay.s, w->stay.slot);
 	group_begin(&w->g, &w->m->nodes, draft_task(w->d), w->p->now);
-	if (!str_empty(draft_task(w->d)->node_id))
+	if (!str_empty(draft_task(w->d)->node_id) &&
+	    foreign_volumes_text(w->v, &w->stay) == NULL)
 		confirm_place(w);
 	else if (why != NULL || w->stay.why != NULL)
 		scheduler_wait(w->p, w->d, str_or(why, w->stay.why));

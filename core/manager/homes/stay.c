@@ -10,6 +10,7 @@
 #include "core/model/naming.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/folder.h"
+#include "core/manager/homes/foreign.h"
 #include "core/model/follower.h"
 
 uint64_t
@@ -656,6 +657,7 @@ stay_find(struct homes_view *v, struct stay *st)
 
 	*st = (struct stay){ s, st->spec, st->slot, .lost = st->lost };
 	st->sources = sources_of(s, st->spec, &v->arena);
+	st->why = foreign_volumes_text(v, st);
 	if (s != NULL && is_global(s))
 		return;
 	for (uint32_t i = 0; i < st->sources.count; i++) {
@@ -684,8 +686,10 @@ bar_source(struct homes_view *v, const struct stay *st,
 	const char *name = source_name(src, st->s, st->slot, n, &v->arena);
 
 	if (src->folder)
-		return st->s != NULL || src->device ? folder_bar(v, st, src, n)
-						    : NULL;
+		return st->s != NULL || src->device
+			       ? foreign_bar(v, st, src, n)
+					 ?: folder_bar(v, st, src, n)
+			       : NULL;
 	if (src->writes && homes_disk_fault(v, n->head.id) != NULL)
 		return "the disk for volumes has failed";
 	if (src->unnamed != NULL && upgrade_is_older(n, RELEASE_0_4))

@@ -14,6 +14,7 @@
 
 #define SETTLE_MS 20 /* after a change of the disk: others may follow */
 #define SCAN_MS 60000
+#define DOCKER_SCAN_MS 5000 /* no event tells of its volumes */
 #define RETRY_MS 5000
 #define ORDERS_MS 15000 /* for a new daemon to hear from the leader */
 #define PATHS_MS 60000
@@ -214,6 +215,14 @@ awaits_disk(const struct node_volumes *v)
 	return false;
 }
 
+static uint64_t
+scan_pause_ms(const struct node_volumes *v)
+{
+	if (awaits_disk(v))
+		return MISSING_PATHS_MS;
+	return v->gate.report.has_docker ? DOCKER_SCAN_MS : SCAN_MS;
+}
+
 /* A failure stays in the report until its order is tried again. */
 static void
 changed(struct node *n, const struct volume_result *r)
@@ -242,7 +251,7 @@ changed(struct node *n, const struct volume_result *r)
 	v->gate.known = true;
 	v->gate.busy = (struct strings){ 0 };
 	arena_fini(&v->busy_arena);
-	due_in(n, &v->change, awaits_disk(v) ? MISSING_PATHS_MS : SCAN_MS);
+	due_in(n, &v->change, scan_pause_ms(v));
 }
 
 static void
@@ -255,6 +264,7 @@ looked(struct node *n, const struct volume_result *r)
 		v->gate.report.paths = keep(&v->paths, &r->report).paths;
 	for (uint32_t i = 0; i < v->gate.report.paths.count; i++)
 		missing |= !v->gate.report.paths.v[i].exists ||
+			   !str_empty(v->gate.report.paths.v[i].writer) ||
 			   v->gate.report.paths.v[i].replaced_in != 0 ||
 			   v->gate.report.paths.v[i].swapped_in != 0;
 	due_in(n, &v->paths, missing ? MISSING_PATHS_MS : PATHS_MS);

@@ -63,6 +63,7 @@ LOCAL_TYPE(path_fact, "PathFact",
 	U64(swapped_in, "SwappedIn", 74, SINCE(RELEASE_0_4)),
 	U64(replaced_in, "ReplacedIn", 72, SINCE(RELEASE_0_4)),
 	U64(activity, "Activity", 73, SINCE(RELEASE_0_4)),
+	STRING(writer, "Writer", 76, OMIT | SINCE(RELEASE_0_4)),
 	BOOL(shared, "Shared", 3, 0));
 #undef THIS
 
@@ -97,6 +98,9 @@ TYPE(volume_report, "VolumeReport",
 	LIST(facts, "Facts", 1, 0, volume_fact),
 	BOOL(cut, "Cut", 2, 0),
 	STRING(disk_fault, "DiskFault", 100, 0),
+	BOOL(has_docker, "HasDocker", 101, OMIT | SINCE(RELEASE_0_4)),
+	STRINGS(docker_volumes, "DockerVolumes", 102,
+		OMIT | SINCE(RELEASE_0_4)),
 	LIST(paths, "Paths", 3, 0, path_fact),
 	LIST(work, "Work", 4, 0, volume_work),
 	LIST(standbys, "Standbys", 5, 0, standby_status));

@@ -70,6 +70,7 @@ struct path_fact {
 	bool is_file;	      /* it is no directory */
 	const char *leads_to; /* if it is a symbolic link */
 	bool is_empty;
+	const char *writer; /* another program's container may write to it */
 	const char *lineage;
 	/* Of a tracked folder: */
 	uint64_t
@@ -118,6 +119,8 @@ struct volume_report {
 	LIST_OF(struct standby_status) standbys;
 	/* Why the disk is of no use, or empty. The facts may be old then. */
 	const char *disk_fault;
+	bool has_docker;	       /* or what is left of one */
+	struct strings docker_volumes; /* those with a name and with files */
 };
 
 enum volume_verb {

@@ -10,6 +10,7 @@
 
 #include "core/base/str.h"
 #include "exec/archive/tar_writer.h"
+#include "exec/mount/foreign.h"
 #include "net/cli/image/bar.h"
 #include "net/cli/image/saved.h"
 #include "net/cli/lines.h"
@@ -268,6 +269,22 @@ cmd_image_import(struct cli *cli, const struct parsed *p)
 
 /* ---- the files of a volume ----------------------------------------------- */
 
+/* A copy of a database that runs is broken. */
+static int
+check_still(const char *path, struct arena *a, struct err *e)
+{
+	const struct foreign_processes all = foreign_find(a);
+	const char *writer = foreign_writer(&all, path, FOREIGN_MAY_WRITE, a);
+
+	return writer == NULL
+		       ? 0
+		       : err_set(e, -EBUSY,
+				 "%s can write to %s, so a copy may be broken: "
+				 "stop it, or take its project over with "
+				 "\"swarm stack deploy --from-docker\"",
+				 writer, path);
+}
+
 static int
 cmd_volume_import(struct cli *cli, const struct parsed *p)
 {
@@ -281,6 +298,8 @@ cmd_volume_import(struct cli *cli, const struct parsed *p)
 			     &v, &l.e);
 
 	json_decref(v.row);
+	if (rc == 0)
+		rc = check_still(path, &cli->arena, &l.e);
 	if (rc == 0)
 		rc = open_input(&l, path);
 	if (rc == 0)

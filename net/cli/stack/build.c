@@ -59,9 +59,8 @@ struct building {
 
 /* ---- programs ------------------------------------------------------------ */
 
-/* Returns a file without a name, so that an interrupt leaves nothing. */
-static int
-open_scratch(struct arena *a, struct err *e)
+int
+stack_open_scratch(struct arena *a, struct err *e)
 {
 	const char *folder = getenv("TMPDIR");
 	char *path;
@@ -235,7 +234,7 @@ is_loaded(const struct building *b)
 static int
 load(const struct building *b, struct err *e)
 {
-	own_fd int fd = open_scratch(b->a, e);
+	own_fd int fd = stack_open_scratch(b->a, e);
 	struct saved_result sent;
 	int r = fd < 0 ? fd
 		       : run(b, b->builder->save, NULL,
@@ -251,35 +250,40 @@ load(const struct building *b, struct err *e)
 	return r;
 }
 
+int
+stack_pin_loaded(struct cli *cli, const char *name, struct task_spec *t,
+		 struct arena *a, struct err *e)
+{
+	json_auto_t *image = NULL;
+	const int r = cli_get(cli, arena_printf(a, "/images/%s/json", name),
+			      &image, e);
+	const char *arch = tree_str(image, "Architecture");
+
+	if (r < 0)
+		return r;
+	t->container->image =
+		arena_printf(a, "%s@%s", name, tree_str(image, "Id"));
+	if (t->placement->platforms.count == 0)
+		*array_add(&t->placement->platforms, a) = (struct platform){
+			str_eq(arch, "arm") ? "" : arena_strdup(a, arch),
+			"linux"
+		};
+	return 0;
+}
+
 /* Pins each service that names the image, also one without "build". */
 static int
 pin(const struct building *b, struct stack *s, struct err *e)
 {
-	struct platform *platform = arena_alloc(b->a, sizeof(*platform));
-	const char *pinned, *arch;
-	json_t *image = NULL;
-	int r = inspect(b, &image, e);
+	int r = 0;
 
-	if (r < 0)
-		return r;
-	pinned = arena_printf(b->a, "%s@%s", b->image, tree_str(image, "Id"));
-	arch = tree_str(image, "Architecture");
-	*platform = (struct platform){
-		str_eq(arch, "arm") ? "" : arena_strdup(b->a, arch), "linux"
-	};
-	json_decref(image);
-	for (uint32_t i = 0; i < s->services.count; i++) {
+	for (uint32_t i = 0; r == 0 && i < s->services.count; i++) {
 		struct task_spec *t = &s->services.v[i].spec.task;
 
-		if (!str_eq(t->container->image, b->image))
-			continue;
-		t->container->image = pinned;
-		if (t->placement->platforms.count == 0) {
-			t->placement->platforms.v = platform;
-			t->placement->platforms.count = 1;
-		}
+		if (str_eq(t->container->image, b->image))
+			r = stack_pin_loaded(b->cli, b->image, t, b->a, e);
 	}
-	return 0;
+	return r;
 }
 
 static int

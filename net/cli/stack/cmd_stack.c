@@ -6,6 +6,7 @@
 
 #include "core/base/str.h"
 #include "core/model/naming.h"
+#include "net/cli/docker/docker.h"
 #include "net/cli/format.h"
 #include "net/cli/rows.h"
 #include "net/cli/service/release.h"
@@ -219,7 +220,10 @@ cmd_stack_rm(struct cli *cli, const struct parsed *p)
 	for (uint32_t i = 0; i < p->args.count; i++) {
 		struct err e = { 0 };
 
-		if (remove_stack(cli, p, p->args.v[i], &e) != CLI_OK)
+		if ((flag_given(p, "to-docker")
+			     ? docker_give_back(cli, p, p->args.v[i])
+			     : remove_stack(cli, p, p->args.v[i], &e)) !=
+		    CLI_OK)
 			rc = CLI_FAILED;
 	}
 	return rc;
@@ -242,6 +246,10 @@ const struct command stack_commands[] = {
 	  FLAGS(PRESET("detach", 'd', FLAG_BOOL, "true",
 		       "Return at once; =false waits until the tasks have "
 		       "ended"),
+		ALONE("to-docker", "[=hosts]",
+		      "Copy the data back to Docker, here or on "
+		      "ssh://HOST,..., "
+		      "and start the project there"),
 		FLAG("volumes", 0, FLAG_BOOL,
 		     "Of a preview: delete its copies of the data, too")),
 	  1, ARGS_MANY, 0, cmd_stack_rm },

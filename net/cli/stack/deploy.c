@@ -4,6 +4,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/model/naming.h"
+#include "net/cli/docker/docker.h"
 #include "net/cli/image/credentials.h"
 #include "net/cli/format.h"
 #include "net/cli/rows.h"
@@ -69,7 +70,8 @@ send_stack(struct cli *cli, const struct parsed *p, const struct stack_files *f,
 			flag_bool(p, "prune") ? "true" : NULL, "message",
 			dry_run ? NULL : stack_message(p, f, &cli->arena),
 			"snapshot", snapshot_asked(p), "data-from",
-			str_or(flag_str(p, "data-from"), NULL), NULL);
+			str_or(flag_str(p, "data-from"), NULL), "from-docker",
+			flag_given(p, "from-docker") ? "true" : NULL, NULL);
 	model_json_write(&stack_type, s, &body);
 	r = cli_ask(cli, "POST", path, buf_cstr(&body), ret_body, e);
 	mem_wipe(body.p, body.len); /* contains the secrets */
@@ -89,6 +91,22 @@ locate(const struct doc *d, const char *stack, const struct buf *body,
 	if (model_json_read(&stack_refusal_type, body->len > 0 ? body->p : "",
 			    body->len, &a, &r, &ignored) == 0)
 		(void)compose_locate(d, stack, &r, e); /* or e stays */
+}
+
+int
+stack_send(struct cli *cli, const struct parsed *p, struct stack_files *f,
+	   bool dry_run, struct buf *ret_body, struct err *e)
+{
+	owned(arena_wipe) struct arena a = { 0 };
+	int r;
+
+	if (flag_bool(p, "with-registry-auth"))
+		add_logins(&f->stack, &a);
+	buf_clear(ret_body);
+	r = send_stack(cli, p, f, dry_run, ret_body, e);
+	if (r < 0)
+		locate(f->doc, f->stack.name, ret_body, e);
+	return r;
 }
 
 /* Checks the stack as the managers would, as far as that needs no cluster. */
@@ -112,12 +130,16 @@ prepare_images(struct cli *cli, const struct parsed *p, bool builds,
 {
 	int r = stack_check_deployed(f, e);
 
+	if (r == 0)
+		r = stack_check_service_name(cli, p, f, e);
+	if (r == 0)
+		r = docker_check_beside(cli, p, f, a, e);
 	if (r == 0 && builds)
 		r = check_alone(cli, f, e);
 	if (r == 0 && builds)
 		r = stack_build(cli, p, f, a, e);
 	if (r == 0)
-		stack_pin_images(cli, p, f, a);
+		stack_pin_images(cli, flag_str(p, "resolve-image"), f, a);
 	return r;
 }
 
@@ -139,13 +161,8 @@ deploy(struct cli *cli, const struct parsed *p, bool dry_run,
 	if (r == 0)
 		r = prepare_images(cli, p, !dry_run && flag_bool(p, "build"),
 				   &f, &a, e);
-	if (r == 0 && flag_bool(p, "with-registry-auth"))
-		add_logins(s, &a);
-	if (r == 0) {
-		r = send_stack(cli, p, &f, dry_run, ret_body, e);
-		if (r < 0)
-			locate(f.doc, s->name, ret_body, e);
-	}
+	if (r == 0)
+		r = stack_send(cli, p, &f, dry_run, ret_body, e);
 	if (r == 0 && !dry_run && flag_bool(p, "detach"))
 		for (uint32_t i = 0; i < s->services.count; i++)
 			warnings_print_of_image(cli, &s->services.v[i].spec);
@@ -156,25 +173,34 @@ deploy(struct cli *cli, const struct parsed *p, bool dry_run,
 
 /* ---- commands -------------------------------------------------------- */
 
+int
+stack_put_diff(struct cli *cli, const struct parsed *p, const struct buf *body)
+{
+	struct stack_answer answer = { 0 };
+	struct err e;
+	int rc;
+
+	if (stack_read_answer(cli, body, &answer, &e) < 0)
+		return cli_fail_err(cli, &e);
+	rc = stack_put_answer(cli, p, body, &answer, stack_put_difference);
+	return rc == CLI_OK && stack_is_changed(&answer) ? CLI_DIFFERS : rc;
+}
+
 static int
 cmd_stack_diff(struct cli *cli, const struct parsed *p)
 {
-	struct stack_answer answer = { 0 };
-	struct buf body = { 0 };
+	owned(buf_fini) struct buf body = { 0 };
 	const char *name;
 	struct err e = { 0 };
-	int rc = format_check(cli, flag_str(p, "format"));
+	const int rc = format_check(cli, flag_str(p, "format"));
 
 	if (rc != CLI_OK)
 		return rc;
-	if (deploy(cli, p, true, &name, &body, &e) < 0 ||
-	    stack_read_answer(cli, &body, &answer, &e) < 0)
-		rc = cli_fail_err(cli, &e);
-	else
-		rc = stack_put_answer(cli, p, &body, &answer,
-				      stack_put_difference);
-	buf_fini(&body);
-	return rc == CLI_OK && stack_is_changed(&answer) ? CLI_DIFFERS : rc;
+	if (flag_given(p, "from-docker"))
+		return docker_take_over(cli, p, true);
+	return deploy(cli, p, true, &name, &body, &e) < 0
+		       ? cli_fail_err(cli, &e)
+		       : stack_put_diff(cli, p, &body);
 }
 
 /* The tasks of the new version wait for these copies. */
@@ -206,11 +232,28 @@ await_copies(struct cli *cli, const struct parsed *p, const char *name,
 		       : copy_await_fill(cli, &w, &filled);
 }
 
+int
+stack_follow(struct cli *cli, const struct parsed *p, const char *name,
+	     const struct buf *body)
+{
+	struct stack_answer answer = { 0 };
+	struct err e;
+	int rc;
+
+	if (stack_read_answer(cli, body, &answer, &e) < 0)
+		return cli_fail_err(cli, &e);
+	rc = stack_put_answer(cli, p, body, &answer, stack_put_done);
+	(void)fflush(cli->out);
+	if (rc != CLI_OK || flag_bool(p, "detach"))
+		return rc;
+	return await_copies(cli, p, name, &answer)
+		       ?: stack_wait(cli, p, name, &answer);
+}
+
 static int
 cmd_stack_deploy(struct cli *cli, const struct parsed *p)
 {
-	struct stack_answer answer = { 0 };
-	struct buf body = { 0 };
+	owned(buf_fini) struct buf body = { 0 };
 	const char *name;
 	struct err e = { 0 };
 	int rc = format_check(cli, flag_str(p, "format"));
@@ -223,17 +266,11 @@ cmd_stack_deploy(struct cli *cli, const struct parsed *p)
 			     "--build would change: leave out one of them");
 	if (flag_bool(p, "dry-run"))
 		return cmd_stack_diff(cli, p);
-	if (deploy(cli, p, false, &name, &body, &e) < 0 ||
-	    stack_read_answer(cli, &body, &answer, &e) < 0)
-		rc = cli_fail_err(cli, &e);
-	else
-		rc = stack_put_answer(cli, p, &body, &answer, stack_put_done);
-	buf_fini(&body);
-	(void)fflush(cli->out);
-	if (rc != CLI_OK || flag_bool(p, "detach"))
-		return rc;
-	return await_copies(cli, p, name, &answer)
-		       ?: stack_wait(cli, p, name, &answer);
+	if (flag_given(p, "from-docker"))
+		return docker_take_over(cli, p, false);
+	return deploy(cli, p, false, &name, &body, &e) < 0
+		       ? cli_fail_err(cli, &e)
+		       : stack_follow(cli, p, name, &body);
 }
 
 static int
@@ -275,6 +312,13 @@ cmd_stack_config(struct cli *cli, const struct parsed *p)
 	TYPED("data-from", 0, FLAG_STRING, "stack", \
 	      "Make a preview on a copy of this stack's data, or of that of " \
 	      "STACK@POINT", NULL), \
+	ALONE("from-docker", "[=hosts]", \
+	      "Take over the project of this name from Docker, with its " \
+	      "images and data: here, or on ssh://HOST,..."), \
+	FLAG("ignore-docker", 0, FLAG_BOOL, \
+	     "Begin with empty volumes, although Docker has the project"), \
+	ON("The node for the data of --from-docker (default the one with " \
+	   "the name of Docker's host, or the leader)"), \
 	FLAG("prune", 0, FLAG_BOOL, \
 	     "Remove the services, networks, secrets and configs that the " \
 	     "files no longer have"), \

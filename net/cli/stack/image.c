@@ -121,7 +121,7 @@ pin_service(struct cli *cli, const char *when, struct stack_files *f,
 }
 
 void
-stack_pin_images(struct cli *cli, const struct parsed *p, struct stack_files *f,
+stack_pin_images(struct cli *cli, const char *when, struct stack_files *f,
 		 struct arena *a)
 {
 	for (uint32_t i = 0; i < f->stack.services.count; i++) {
@@ -129,6 +129,6 @@ stack_pin_images(struct cli *cli, const struct parsed *p, struct stack_files *f,
 
 		/* --build has pinned its images. */
 		if (!is_pinned(s) || strchr(written(s), '@') != NULL)
-			pin_service(cli, flag_str(p, "resolve-image"), f, i, a);
+			pin_service(cli, when, f, i, a);
 	}
 }

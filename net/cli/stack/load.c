@@ -244,6 +244,36 @@ stack_check_deployed(const struct stack_files *f, struct err *e)
 }
 
 int
+stack_check_service_name(struct cli *cli, const struct parsed *p,
+			 const struct stack_files *f, struct err *e)
+{
+	struct arena *a = &cli->arena;
+	const char *name = f->stack.name;
+	const char *twice = arena_printf(a, "%s_%s", name, name);
+	struct compose_project own = { 0 };
+	struct compose_input in = f->in;
+	struct err ignored;
+	bool is_service = false;
+
+	for (uint32_t i = 0; i < f->stack.services.count; i++)
+		is_service |= str_eq(f->stack.services.v[i].spec.name, twice);
+	in.stack = NULL;
+	in.project = &own;
+	if (!is_service || p->args.count == 0 ||
+	    f->in.project->deployed.count > 0 ||
+	    compose_name(&in, a, &ignored) < 0 || str_empty(own.name) ||
+	    !deployed_service((const struct service_list[]){ ask_services(
+				      in.ctx, own.name, a) },
+			      arena_printf(a, "%s_%s", own.name, name)))
+		return 0;
+	return err_set(e, -EINVAL,
+		       "%s is a service of the stack %s, and would become a "
+		       "second stack on the same folders: leave out the name "
+		       "to deploy %s, or choose another one",
+		       name, own.name, own.name);
+}
+
+int
 stack_name(struct cli *cli, const struct parsed *p, const char **ret,
 	   struct err *e)
 {

@@ -64,6 +64,22 @@ int stack_check_deployed(const struct stack_files *f, struct err *e);
 int stack_name(struct cli *cli, const struct parsed *p, const char **ret,
 	       struct err *e);
 
+/* Fails if the stack is new and has the name of one of its services, while the
+ * project runs under its own name: the user means that service. */
+int stack_check_service_name(struct cli *cli, const struct parsed *p,
+			     const struct stack_files *f, struct err *e);
+
+/* ---- deploy.c ---- */
+
+/* Sends the stack. A refusal names the places in the files. */
+int stack_send(struct cli *cli, const struct parsed *p, struct stack_files *f,
+	       bool dry_run, struct buf *ret_body, struct err *e);
+/* These print that answer, and return enum cli_exit. The second one waits. */
+int stack_put_diff(struct cli *cli, const struct parsed *p,
+		   const struct buf *body);
+int stack_follow(struct cli *cli, const struct parsed *p, const char *name,
+		 const struct buf *body);
+
 /* ---- history.c ---- */
 
 /* Returns the flag message, or else git's commit of the files; or NULL. */
@@ -89,9 +105,9 @@ int stack_site(struct cli *cli, const struct service_list *before,
 /* ---- image.c ---- */
 
 /* Pins the images of the stack's services, each different one with one question
- * to its registry, as the flag resolve-image wants it. */
-void stack_pin_images(struct cli *cli, const struct parsed *p,
-		      struct stack_files *f, struct arena *a);
+ * to its registry, when a value of the flag resolve-image wants it. */
+void stack_pin_images(struct cli *cli, const char *when, struct stack_files *f,
+		      struct arena *a);
 
 /* ---- build.c ---- */
 
@@ -99,6 +115,11 @@ void stack_pin_images(struct cli *cli, const struct parsed *p,
  * services to them. */
 int stack_build(struct cli *cli, const struct parsed *p, struct stack_files *f,
 		struct arena *a, struct err *e);
+/* Pins the task to the image that the daemon has under this name. */
+int stack_pin_loaded(struct cli *cli, const char *name, struct task_spec *t,
+		     struct arena *a, struct err *e);
+/* Returns a file without a name, so that an interrupt leaves nothing. */
+int stack_open_scratch(struct arena *a, struct err *e);
 int stack_builder_check(const char *value, struct err *e); /* of --builder */
 
 /* ---- wait.c ---- */

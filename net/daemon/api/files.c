@@ -9,6 +9,7 @@
 #include "core/base/str.h"
 #include "core/protocol/exec.h"
 #include "exec/image/image.h"
+#include "exec/mount/allowed.h"
 #include "exec/mount/volumes_import.h"
 #include "exec/os/fs.h"
 #include "net/daemon/api/api.h"
@@ -76,6 +77,10 @@ api_files(struct daemon *d, const struct request *r)
 		return;
 	o.volume = volume.dir;
 	o.created = volume.created;
+	o.fills = volume.lock >= 0;
+	if (volume.dir == NULL && allowed_is_limited(d->options.policy))
+		o.refusal = "the daemon's --allow-bind forbids that: copy the "
+			    "files yourself";
 	o.task_id = c.task != NULL ? c.task->head.id : NULL;
 	client = http_take_away(d->http, r->id, &typed);
 	if (o.task_id != NULL && !c.runs)

@@ -1,5 +1,6 @@
 /* files.c - "swarm container-files" answers one request of "docker cp", "docker
- * export" or "docker diff", or exports or imports a volume. */
+ * export" or "docker diff", exports or imports a volume, or is one end of a
+ * migration. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -26,6 +27,7 @@
 #include "exec/oci/passwd.h"
 #include "net/http/blocking.h"
 #include "core/protocol/op.h"
+#include "exec/migration/end.h"
 #include "exec/os/clock.h"
 #include "exec/os/child.h"
 #include "exec/os/log.h"
@@ -379,6 +381,31 @@ import_volume(struct talk *t, struct err *e)
 	return r;
 }
 
+static int
+migrate(struct talk *t, struct err *e)
+{
+	const struct files_order *o = &t->order;
+	struct volume_import v = { o->volume, CHILD_EXTRA, o->created };
+	const struct migration_end end = {
+		CHILD_OUT,
+		CHILD_OUT,
+		str_empty(o->volume)
+			? t->path
+			: arena_printf(&t->arena, "%s/_data", o->volume),
+		o->fills ? &v : NULL,
+		.refusal = str_or(o->refusal, NULL),
+	};
+
+	if (!str_empty(end.path) && end.path[0] != '/')
+		return err_set(e, -EINVAL, "the path must be absolute");
+	/* After a failure of these, the stream ends at once. */
+	(void)fcntl(CHILD_OUT, F_SETFL, 0);
+	(void)send(CHILD_OUT, HTTP_UPGRADED, strlen(HTTP_UPGRADED),
+		   MSG_NOSIGNAL);
+	migration_serve(&end);
+	return 0;
+}
+
 /* ---- the process ----------------------------------------------------- */
 
 static int (*const acts[OP_END])(struct talk *t, struct err *e) = {
@@ -388,6 +415,7 @@ static int (*const acts[OP_END])(struct talk *t, struct err *e) = {
 	[OP_CONTAINER_CHANGES] = list_changes,
 	[OP_VOLUME_EXPORT] = export_volume,
 	[OP_VOLUME_IMPORT] = import_volume,
+	[OP_MIGRATION] = migrate,
 };
 
 static const enum container_view views[OP_END] = {

@@ -92,10 +92,7 @@ child_port(int argc, char **argv)
 	if (fd < 0)
 		http_put_refusal(&answer, 502, HTTP_CLOSE, e.msg);
 	else
-		buf_puts(&answer,
-			 "HTTP/1.1 101 "
-			 "UPGRADED\r\nContent-Type: " HTTP_RAW_STREAM
-			 "\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n");
+		buf_puts(&answer, HTTP_UPGRADED);
 	(void)send(CHILD_OUT, answer.p, answer.len, MSG_NOSIGNAL);
 	if (fd >= 0)
 		pump(CHILD_OUT, fd, o.typed.p, o.typed.len);

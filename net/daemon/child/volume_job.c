@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "exec/mount/folders.h"
+#include "exec/mount/foreign.h"
 #include "exec/mount/paths.h"
 #include "exec/mount/volumes_copies.h"
 #include "exec/mount/volumes_probe.h"
@@ -23,6 +24,7 @@ change(const char *dir, const struct volume_job *job, struct arena *a,
 {
 	const int r = copies_change(dir, &job->orders, a, &ret->report, e);
 
+	foreign_list_volumes(a, &ret->report);
 	ret->disk_failed = volumes_probe_read(dir, &ret->report, e) < 0;
 	return ret->disk_failed ? -EIO : r;
 }

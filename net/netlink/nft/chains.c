@@ -1,6 +1,7 @@
 /* chains.c - see chains.h. */
 #include "net/netlink/nft/chains.h"
 
+#include <endian.h>
 #include <libmnl/libmnl.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
@@ -191,4 +192,110 @@ nft_chain_rejects(struct nl *nl, const struct nft_chain_found *c, struct err *e)
 		return err_wrap(e, code, "Cannot read the rules of chain %s",
 				c->name);
 	return w.rejects;
+}
+
+bool
+nft_chain_is(const struct nft_chain_found *c, const char *table,
+	     const char *name)
+{
+	return c->family == NFPROTO_IPV4 && str_eq(c->table, table) &&
+	       str_eq(c->name, name);
+}
+
+/* The parts of a plain rule. */
+struct parts {
+	uint32_t meta, verdict;
+	const char *device;
+	bool has_others;
+};
+
+static void
+read_part(const struct nlattr *expression, struct parts *to)
+{
+	const char *name = nl_get_str(nl_attr_in(expression, NFTA_EXPR_NAME));
+	const struct nlattr *data = nl_attr_in(expression, NFTA_EXPR_DATA);
+	uint32_t op = NFT_CMP_NEQ;
+
+	if (str_eq(name, "meta") && to->meta == 0) {
+		(void)nl_get_be32(nl_attr_in(data, NFTA_META_KEY), &to->meta);
+	} else if (str_eq(name, "cmp") && to->device == NULL) {
+		(void)nl_get_be32(nl_attr_in(data, NFTA_CMP_OP), &op);
+		to->device = nl_get_str(nl_attr_in(
+			nl_attr_in(data, NFTA_CMP_DATA), NFTA_DATA_VALUE));
+		to->has_others |= op != NFT_CMP_EQ || to->device == NULL;
+	} else if (str_eq(name, "immediate")) {
+		data = nl_attr_in(nl_attr_in(data, NFTA_IMMEDIATE_DATA),
+				  NFTA_DATA_VERDICT);
+		(void)nl_get_be32(nl_attr_in(data, NFTA_VERDICT_CODE),
+				  &to->verdict);
+	} else {
+		to->has_others |= !str_eq(name, "counter");
+	}
+}
+
+static enum nft_rule_kind
+kind_of(const struct parts *p)
+{
+	if (p->has_others)
+		return NFT_RULE_OTHER;
+	if (p->device == NULL)
+		return p->verdict == (uint32_t)NFT_RETURN ? NFT_RULE_RETURNS
+							  : NFT_RULE_OTHER;
+	if (p->verdict == NF_ACCEPT && p->meta == NFT_META_IIFNAME)
+		return NFT_RULE_ACCEPTS_IN;
+	return p->verdict == NF_ACCEPT && p->meta == NFT_META_OIFNAME
+		       ? NFT_RULE_ACCEPTS_OUT
+		       : NFT_RULE_OTHER;
+}
+
+bool
+nft_plain_rule_read(const struct nlmsghdr *h, const char *device,
+		    struct nft_plain_rule *ret)
+{
+	const struct nlattr *list, *handle, *a;
+	struct parts p = { 0 };
+	const char *end;
+	uint64_t big;
+
+	if (!is(h, NFT_MSG_NEWRULE))
+		return false;
+	list = nl_attr(h, EXTRA, NFTA_RULE_EXPRESSIONS);
+	handle = nl_attr(h, EXTRA, NFTA_RULE_HANDLE);
+	if (list == NULL || handle == NULL ||
+	    mnl_attr_get_payload_len(handle) != sizeof(big))
+		return false;
+	memcpy(&big, mnl_attr_get_payload(handle), sizeof(big));
+	a = mnl_attr_get_payload(list);
+	end = (const char *)a + mnl_attr_get_payload_len(list);
+	for (; mnl_attr_ok(a, (int)(end - (const char *)a));
+	     a = mnl_attr_next(a))
+		read_part(a, &p);
+	*ret = (struct nft_plain_rule){ be64toh(big), kind_of(&p),
+					str_eq(p.device, device) };
+	return true;
+}
+
+static bool
+got_plain_rule(void *ctx, const struct nlmsghdr *h)
+{
+	const struct nft_plain_query *q = ctx;
+	struct nft_plain_rule r;
+
+	return !nft_plain_rule_read(h, q->device, &r) || q->each(q->ctx, &r);
+}
+
+int
+nft_each_plain_rule(struct nl *nl, struct nft_plain_query *q, struct err *e)
+{
+	char room[NL_REQUEST_MAX] __attribute__((aligned(8)));
+	struct nl_request request;
+	int code;
+
+	begin(&request, room, NFT_MSG_GETRULE, NFPROTO_IPV4);
+	nl_put_str(&request, NFTA_RULE_TABLE, q->table);
+	nl_put_str(&request, NFTA_RULE_CHAIN, q->chain);
+	code = nl_dump(nl, &request, got_plain_rule, q, e);
+	return code < 0 ? err_wrap(e, code, "Cannot read the rules of chain %s",
+				   q->chain)
+			: 0;
 }

@@ -37,4 +37,33 @@ bool nft_rule_rejects(const struct nlmsghdr *h);
 int nft_table_names(struct nl *nl, uint8_t family, const char *table,
 		    const char *device, struct err *e);
 
+/* Returns whether it is this chain of the family ip. */
+bool nft_chain_is(const struct nft_chain_found *c, const char *table,
+		  const char *name);
+
+/* The rules that are recognized. Each may also count its packets. */
+enum nft_rule_kind {
+	NFT_RULE_OTHER,
+	NFT_RULE_RETURNS,     /* all packets */
+	NFT_RULE_ACCEPTS_IN,  /* all from one device */
+	NFT_RULE_ACCEPTS_OUT, /* all to one device */
+};
+struct nft_plain_rule {
+	uint64_t handle;
+	enum nft_rule_kind kind;
+	bool is_of_device; /* that was asked for */
+};
+struct nft_plain_query {
+	const char *table, *chain; /* of the family ip */
+	const char *device;
+	bool (*each)(void *ctx, const struct nft_plain_rule *r);
+	void *ctx;
+};
+/* Calls each() for every rule of the chain, until it returns false. */
+int nft_each_plain_rule(struct nl *nl, struct nft_plain_query *q,
+			struct err *e);
+/* Parses a message. Returns false if it is no rule. Pure. */
+bool nft_plain_rule_read(const struct nlmsghdr *h, const char *device,
+			 struct nft_plain_rule *ret);
+
 #endif

@@ -2,6 +2,7 @@
 #include "net/netlink/nft/nft_impl.h"
 
 #include <arpa/inet.h>
+#include <endian.h>
 #include <errno.h>
 #include <libmnl/libmnl.h>
 #include <linux/netfilter.h>
@@ -328,13 +329,40 @@ nft_verdict(struct nft *n, uint16_t attr, uint32_t code, const char *chain)
 	nl_nest_end(&n->q, data);
 }
 
+static void
+put_handle(struct nft *n, uint16_t attr, uint64_t handle)
+{
+	const uint64_t big = htobe64(handle);
+
+	nl_put(&n->q, attr, &big, sizeof(big));
+}
+
+void
+nft_rule_before(struct nft *n, const char *chain, uint64_t handle)
+{
+	nft_begin(n, NFT_MSG_NEWRULE,
+		  handle != 0 ? NLM_F_CREATE : NLM_F_CREATE | NLM_F_APPEND);
+	nl_put_str(&n->q, NFTA_RULE_TABLE, n->table);
+	nl_put_str(&n->q, NFTA_RULE_CHAIN, chain);
+	if (handle != 0)
+		put_handle(n, NFTA_RULE_POSITION, handle);
+	n->list = nl_nest(&n->q, NFTA_RULE_EXPRESSIONS);
+}
+
 void
 nft_rule(struct nft *n, const char *chain)
 {
-	nft_begin(n, NFT_MSG_NEWRULE, NLM_F_CREATE | NLM_F_APPEND);
+	nft_rule_before(n, chain, 0);
+}
+
+void
+nft_rule_drop(struct nft *n, const char *chain, uint64_t handle)
+{
+	nft_begin(n, NFT_MSG_DELRULE, 0);
 	nl_put_str(&n->q, NFTA_RULE_TABLE, n->table);
 	nl_put_str(&n->q, NFTA_RULE_CHAIN, chain);
-	n->list = nl_nest(&n->q, NFTA_RULE_EXPRESSIONS);
+	put_handle(n, NFTA_RULE_HANDLE, handle);
+	nft_end(n);
 }
 
 void

@@ -136,7 +136,10 @@ void nft_port_elements(struct nft *n, const char *map,
 /* ---- rules: nft_rule(), expressions, nft_rule_end() ---------------------- */
 
 void nft_rule(struct nft *n, const char *chain);
+/* The same in front of the rule with this handle; 0: at the end. */
+void nft_rule_before(struct nft *n, const char *chain, uint64_t handle);
 void nft_rule_end(struct nft *n);
+void nft_rule_drop(struct nft *n, const char *chain, uint64_t handle);
 
 void nft_in_link(struct nft *n, const char *name);
 /* matches all names that begin with prefix */

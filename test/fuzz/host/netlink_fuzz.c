@@ -72,6 +72,7 @@ read_others(const struct nlmsghdr *h)
 	if (nft_chain_from_message(h, &chain))
 		check(strlen(chain.table) + strlen(chain.name) < h->nlmsg_len);
 	(void)nft_rule_rejects(h);
+	(void)nft_plain_rule_read(h, "swarm0", &(struct nft_plain_rule){ 0 });
 	(void)monitor_read(h);
 	if (nl_read_ack(h, &code, text))
 		check(memchr(text, '\0', sizeof(text)) != NULL);

@@ -191,6 +191,7 @@ T(numbers_never_change)
 		"GET /drills",
 		"POST /stacks/{id}/drill",
 		"DELETE /stacks/{id}/drill",
+		"POST /volumes/{id}/migration",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(routes); i++)

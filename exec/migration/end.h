@@ -1,0 +1,31 @@
+/*
+ * end.h - carries out the orders of link.h for one place: a folder, a file or a
+ * volume. On a node, a child of the daemon does that. On Docker's host it is
+ * this program in a container, so that access to Docker is all that a user
+ * needs there.
+ *
+ * A copy grows beside the place, and takes its name in one step. If the stream
+ * ends before that, the copy is deleted. The place itself never is.
+ */
+#ifndef EXEC_MIGRATION_END_H
+#define EXEC_MIGRATION_END_H
+
+#include "exec/mount/volumes_import.h"
+
+#define MIGRATION_COMMAND "migration-end"
+
+struct migration_end {
+	int in, out;
+	const char *path; /* may be empty */
+	/* A new volume is to be filled in the place of path; or NULL. */
+	struct volume_import *import;
+	const char *refusal; /* why nothing is copied here; or NULL */
+	bool reads_processes;
+};
+
+/* Returns when the stream ends. */
+void migration_serve(const struct migration_end *config);
+/* "swarm migration-end PATH" serves on standard input and output. */
+int migration_main(int argc, char **argv);
+
+#endif

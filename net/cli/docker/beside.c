@@ -1,0 +1,163 @@
+/* beside.c - a deployment on a host that also has Docker; see docker.h. The
+ * managers check all nodes, but by reports that are some seconds old. */
+#include <errno.h>
+#include <unistd.h>
+
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/model/naming.h"
+#include "core/model/text.h"
+#include "core/protocol/socket_scope.h"
+#include "core/protocol/volume/untie.h"
+#include "exec/mount/foreign.h"
+#include "net/cli/docker/docker_impl.h"
+
+#define DOCKER_SOCKET_PATH "/run/docker.sock"
+
+static void
+keep_label(const struct kvs *from, struct kvs *to, const char *key,
+	   struct arena *a)
+{
+	if (kvs_get(to, key) == NULL && kvs_get(from, key) != NULL)
+		*to = kvs_with(to, a, key, kvs_get(from, key));
+}
+
+static bool
+is_ignored(const struct service_spec *s, const struct mount *m, struct arena *a)
+{
+	return untie_list_names(kvs_get(&s->labels, LABEL_IGNORE_DOCKER), m, a);
+}
+
+static void
+ignore_volumes(struct service_spec *s, struct arena *a)
+{
+	const struct container_spec *c = s->task.container;
+
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		const struct mount *m = &c->mounts.v[i];
+		const char *had = kvs_get(&s->labels, LABEL_IGNORE_DOCKER);
+
+		if (m->type == MOUNT_VOLUME && !str_empty(m->source) &&
+		    !is_ignored(s, m, a))
+			s->labels = kvs_with(
+				&s->labels, a, LABEL_IGNORE_DOCKER,
+				arena_printf(a, "%s%s%s", str_or(had, ""),
+					     str_empty(had) ? "" : ",",
+					     m->source));
+	}
+}
+
+static int
+check_project(const char *stack, struct arena *a, struct err *e)
+{
+	const struct docker d = { .host = "unix://" DOCKER_SOCKET_PATH };
+	struct strings ids = { 0 };
+	char link;
+
+	/* With --docker-socket, that is a link to the daemon's own. */
+	if (access(DOCKER_SOCKET_PATH, W_OK) < 0 ||
+	    readlink(DOCKER_SOCKET_PATH, &link, 1) > 0 ||
+	    docker_list(
+		    &d,
+		    WORDS("ps", "--quiet",
+			  arena_printf(a,
+				       "--filter=label=" COMPOSE_PROJECT "=%s",
+				       stack)),
+		    a, &ids, e) < 0 ||
+	    ids.count == 0)
+		return 0;
+	return err_set(e, -EBUSY,
+		       "Docker runs the project %s on this host: take it over "
+		       "with --from-docker, or deploy beside it with "
+		       "--ignore-docker",
+		       stack);
+}
+
+static int
+check_volume(struct migration *m, const char *name, struct err *e)
+{
+	json_auto_t *row = NULL;
+	const int r =
+		ours_find(m, &(struct pair){ .ours = name }, NULL, &row, e);
+
+	if (r < 0 || row != NULL)
+		return r;
+	return err_set(e, -EEXIST,
+		       "volume %s would begin empty, while Docker on this host "
+		       "has files in a volume of that name: take them over "
+		       "with --from-docker, or begin empty with "
+		       "--ignore-docker",
+		       name);
+}
+
+static int
+check_mounts(struct migration *m, const struct service_spec *s, struct err *e)
+{
+	const struct container_spec *c = s->task.container;
+	struct volume_report here = { 0 };
+	struct foreign_processes foreign = { 0 };
+	int r = 0;
+
+	foreign_list_volumes(m->a, &here);
+	for (uint32_t i = 0; r == 0 && i < c->mounts.count; i++) {
+		const struct mount *it = &c->mounts.v[i];
+		const char *source = str_or(it->source, ""), *writer;
+
+		if (it->type == MOUNT_VOLUME && !is_ignored(s, it, m->a) &&
+		    (it->volume == NULL || it->volume->driver == NULL ||
+		     it->volume->driver->options.count == 0) &&
+		    strings_has(&here.docker_volumes, source))
+			r = check_volume(m, source, e);
+		if (it->type != MOUNT_BIND || it->read_only ||
+		    !path_is_within(source, m->folder) ||
+		    untie_names(&s->labels, it, m->a) ||
+		    str_eq(kvs_get(&s->labels, LABEL_SHARED_WRITES), "true"))
+			continue;
+		if (foreign.own_mounts == NULL)
+			foreign = foreign_find(m->a);
+		writer = foreign_writer(&foreign, source, FOREIGN_MAY_WRITE,
+					m->a);
+		if (writer != NULL)
+			r = err_set(e, -EBUSY,
+				    "%s of another program can write to %s, as "
+				    "%s would: stop it, or take its project "
+				    "over with --from-docker",
+				    writer, source, s->name);
+	}
+	return r;
+}
+
+int
+docker_check_beside(struct cli *cli, const struct parsed *p,
+		    struct stack_files *f, struct arena *a, struct err *e)
+{
+	const struct service_list *deployed = &f->in.project->deployed;
+	const bool is_here = str_starts(cli->host, "unix://");
+	const bool ignores = flag_bool(p, "ignore-docker");
+	struct migration m = { cli, p, a, .folder = survey_folder(f, a) };
+	int r = is_here && !ignores && deployed->count == 0
+			? check_project(f->stack.name, a, e)
+			: 0;
+
+	if (!str_empty(flag_str(p, "on")))
+		return err_set(e, -EINVAL,
+			       "--on is for the data of --from-docker: place "
+			       "services by their constraints");
+	for (uint32_t i = 0; r == 0 && i < f->stack.services.count; i++) {
+		struct service_spec *s = &f->stack.services.v[i].spec;
+		const struct service_spec *old =
+			deployed_service(deployed, s->name);
+
+		if (old != NULL && old->task.container != NULL) {
+			keep_label(&old->labels, &s->labels,
+				   LABEL_IGNORE_DOCKER, a);
+			keep_label(&old->task.container->labels,
+				   &s->task.container->labels, LABEL_SOCKET, a);
+		}
+		if (ignores)
+			ignore_volumes(s, a);
+		if (is_here && old == NULL)
+			r = check_mounts(&m, s, e);
+	}
+	return r;
+}

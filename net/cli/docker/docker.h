@@ -1,0 +1,23 @@
+/*
+ * docker.h - moves a project from Docker into the cluster, and back.
+ *
+ * Nothing of Docker's is deleted. All that can fail is tried while its project
+ * runs. A record in Docker says how to start the project again, and a second
+ * process does that if this one fails or is killed before the deployment.
+ */
+#ifndef NET_CLI_DOCKER_DOCKER_H
+#define NET_CLI_DOCKER_DOCKER_H
+
+#include "net/cli/stack/stack.h"
+
+/* stack deploy and diff with --from-docker; stack rm with --to-docker. They
+ * return enum cli_exit. */
+int docker_take_over(struct cli *cli, const struct parsed *p, bool dry_run);
+int docker_give_back(struct cli *cli, const struct parsed *p, const char *name);
+
+/* For any other deployment. Keeps the labels that a takeover or --ignore-docker
+ * has set. Fails if Docker on this host has the project's data. */
+int docker_check_beside(struct cli *cli, const struct parsed *p,
+			struct stack_files *f, struct arena *a, struct err *e);
+
+#endif

@@ -1,0 +1,324 @@
+"""Living beside the real dockerd, and taking its projects over."""
+import os
+import random
+import subprocess
+import time
+
+import data
+from beside import (IMAGE, SHOP, Beside, Customer, argv, furnish, old_host, order, sh,
+                    start_dockerd, stop_dockerd, with_docker, write)
+from node import check, check_in, long, seed, wait_for
+
+IN_DOCKER = "docker exec $(docker ps -qf name=shop_db)"
+IN_SWARM = "swarm exec shop_db"
+TAKE = "swarm stack deploy --from-docker"
+SWARM_STACK = """version: "3.8"
+services:
+  db:
+    image: localhost/shop:1
+    init: true
+    command: busybox nc -ll -p 7000 -e sh /etc/take
+    environment: {DIRS: /named /unnamed}
+    ports: [{target: 7000, published: 7000, mode: host}]
+    volumes: ["data:/named"]
+    secrets: [password]
+    configs: [{source: settings, target: /etc/settings}]
+    networks: [front]
+    deploy: {placement: {constraints: [node.labels.disk == fast]}}
+  agent:
+    image: localhost/shop:1
+    init: true
+    command: sleep 1000
+    volumes: ["/var/run/docker.sock:/var/run/docker.sock"]
+    deploy: {mode: global}
+volumes: {data: {}}
+secrets: {password: {external: true}}
+configs: {settings: {external: true}}
+networks: {front: {external: true}}
+"""
+
+
+def up(host):
+    sh(host, "docker-compose up -d")
+    wait_for("Docker's shop answers", lambda: order(host.ip, 0))
+
+
+def load(host):
+    sh(host, f"docker save {IMAGE} | swarm image load")
+
+
+def reboot(host):
+    sh(host, "sync")
+    host.power_off()
+    host.boot(wait=False).stop()
+    furnish(host)
+    start_dockerd(host)
+    host.start()
+
+
+def leftovers(host):
+    return sh(host, "docker ps -aqf label=swarm.migration.helper; "
+              "docker images -q localhost/swarm-migration")
+
+
+@long
+def test_no_second_writer_and_no_empty_twin():
+    """A deployment beside Docker's project is refused, by each client and on each
+    host, until the user has chosen. A container that comes later is a problem."""
+    with Beside(managers=1, workers=1) as c:
+        m, w = c.hosts
+        furnish(m)
+        write(m, SHOP)
+        with_docker(w)
+        up(w)
+        load(w)
+        check_in("Docker runs the project shop", sh(w, "swarm stack deploy", 1))
+        check_in("can write to /srv/shop/folder",
+                 sh(w, "swarm stack deploy --ignore-docker", 1))
+        check_in("so a copy may be broken", sh(
+            w, "swarm volume import x /var/lib/docker/volumes/shop_data/_data", 1))
+        m.create("--name", "second", "--no-resolve-image", "--init", "--mount",
+                 "type=bind,src=/srv/shop/folder,dst=/d", IMAGE, "sleep", "1000",
+                 wait=False)
+        data.says(m, "of another program", "service", "ps", "--no-trunc", "second")
+        sh(w, "docker-compose stop")
+        m.wait_running("second")
+        sh(w, "docker-compose start")
+        check_in("--shared-writes second", data.says(m, "second-writer", "problems",
+                                                     "--format", "json"))
+        sh(w, "docker exec -d shop_db_1 sh -c 'exec sleep 1000 >>/folder/journal'")
+        m.swarm("service", "update", "-d", "--force", "second")
+        data.says(m, "is writing to", "service", "ps", "--no-trunc", "second")
+        m.swarm("service", "rm", "second")
+
+        sh(w, "docker-compose down")
+        stop_dockerd(w)
+        check_in("while Docker on h2 has files", sh(m, "swarm stack deploy", 1))
+        for mode in ("replicated", "global"):
+            m.docker("service", "create", "-d", "--no-resolve-image", "--name", mode,
+                     "--mode", mode, "--mount", "src=shop_data,dst=/d", IMAGE, "true")
+            data.says(m, "would begin empty", "service", "ps", "--no-trunc", mode)
+            m.swarm("service", "rm", mode)
+        check_in("would begin empty",
+                 m.swarm("run", "--rm", "-v", "shop_data:/d", IMAGE, "true", ok=False))
+        check("shop_data" not in m.swarm("volume", "ls"), "a volume was made")
+        sh(m, "swarm stack deploy --ignore-docker && swarm stack diff")
+
+
+@long
+def test_docker_comes_and_goes():
+    """Ports answer other computers, the owner's rules come first, and a service
+    keeps its socket."""
+    with Beside(managers=1) as c:
+        m = c.hosts[0]
+        data.load(c)
+        m.create("--name", "shop", "--no-resolve-image", "-p", "7000:7000", "--init",
+                 "--mount", "type=bind,src=/run/docker.sock,dst=/api", data.IMAGE,
+                 "busybox", "nc", "-ll", "-p", "7000", "-e", "echo", "ok")
+        task = m.live("shop")[0]["ID"]
+        with_docker(m)
+        sh(m, "iptables -P FORWARD DROP")  # as dockerd does if forwarding was off
+        wait_for("the port answers", lambda: order(m.ip, 1))
+        sh(m, "iptables -I DOCKER-USER 3 -s 10.9.0.254 -j DROP")
+        wait_for("the owner's rule counts", lambda: not order(m.ip, 1))
+        sh(m, "iptables -F DOCKER-USER")
+        for change in (stop_dockerd, start_dockerd):
+            change(m)
+            wait_for("the port answers", lambda: order(m.ip, 1))
+        check(sh(m, "iptables -S DOCKER-USER").count("-j ACCEPT") == 2, "not two rules")
+        check(m.live("shop")[0]["ID"] == task, "the task was replaced")
+        m.swarm("service", "update", "--force", "--update-monitor", "0s", "shop")
+        inodes = sh(m, "swarm exec shop busybox stat -c %d:%i /api; "
+                    "stat -c %d:%i /run/docker.sock").split()
+        check(inodes[0] != inodes[1], "the service has got dockerd's socket")
+        m.leave()
+        check("-j ACCEPT" not in sh(m, "iptables -S DOCKER-USER"), "rules stay")
+
+
+@long
+def test_a_project_moves_in_and_out():
+    """On one host: no confirmed order is lost by a takeover, a reboot, the way back
+    and another takeover."""
+    with Beside(managers=1, workers=1) as c:
+        m = c.hosts[0]
+        with_docker(m)
+        up(m)
+        with Customer(m) as customer:
+            plan = sh(m, "swarm stack diff --from-docker", 2)
+            for line in ("volume shop_data on h1 gets Docker's volume shop_data",
+                         "/srv/shop/folder on h1 is used as it is", "shop_db_1 on h1"):
+                check_in(line, plan)
+            customer.check(m, IN_DOCKER)
+            sh(m, TAKE)
+            customer.check(m, IN_SWARM)
+            check_in("taken over already", sh(m, TAKE))
+            check("replaced" not in sh(m, "swarm stack deploy --dry-run --resolve-image "
+                                       "changed"), "a plain deployment differs")
+            check(leftovers(m) == "", "the helper stays")
+        reboot(m)
+        with Customer(m) as later:
+            later.confirmed = customer.confirmed
+            later.check(m, IN_SWARM)
+            check(sh(m, "docker ps -q") == "", "Docker has started a second writer")
+            check_in("keeps the earlier files", sh(m, "swarm stack rm --to-docker shop"))
+            later.check(m, IN_DOCKER)
+            check_in("unless-stopped", sh(m, "docker inspect shop_db_1"))
+            sh(m, "docker-compose stop")
+            check_in("would begin empty", sh(m, "swarm stack deploy", 1))
+            up(m)
+            sh(m, TAKE)
+            later.check(m, IN_SWARM)
+            sh(m, "swarm stack rm --detach=false shop")
+            check_in("may be newer than Docker's", sh(m, TAKE, 1))
+
+
+@long
+def test_a_project_moves_by_ssh():
+    """From another host to a worker, with a folder and a single file, and back."""
+    file = SHOP.replace('"./folder:/folder"', '"./folder:/folder", "./one:/file/rows"') \
+        .replace("/unnamed /folder", "/unnamed /folder /file")
+    dirs = ("/named", "/unnamed", "/folder", "/file")
+    with Beside(managers=1, workers=1) as c:
+        m, w = c.hosts
+        old = old_host(c, file)
+        write(old, "", "one")
+        up(old)
+        for h in (m, w):
+            furnish(h)
+        write(m, file.replace("restart:", "deploy: {placement: {constraints: "
+                              "[node.role == worker]}}\n    restart:") +
+              "x-swarm-meaning: compose\n")
+        with Customer(old, w) as customer:
+            sh(m, f"{TAKE}=ssh://{old.ip}")
+            customer.check(m, IN_SWARM, dirs)
+            check(data.home(c, "shop_db") is w, "it is not on the worker")
+            sh(m, f"swarm stack rm --to-docker=ssh://{old.ip} shop")
+            customer.check(old, IN_DOCKER, dirs)
+            check(leftovers(old) == "", "the helper stays")
+
+
+@long
+def test_a_stack_of_dockers_swarm():
+    """Its secret, config, network and unnamed volume come along."""
+    with Beside(managers=1) as c:
+        m = c.hosts[0]
+        old = old_host(c, SWARM_STACK)
+        furnish(m)
+        sh(old, f"""set -e; docker swarm init --advertise-addr {old.ip}
+            printf 'open sesame' | docker secret create password -
+            printf 'colour=red' | docker config create settings -
+            docker network create -d overlay front
+            docker node update --label-add disk=fast {old.name}
+            docker stack deploy --resolve-image never -c compose.yml shop""")
+        wait_for("Docker's shop answers", lambda: order(old.ip, 0))
+        take = f"{TAKE}=ssh://{old.ip} shop"
+        write(m, SWARM_STACK)
+        check_in("meets the constraints of shop_db", sh(m, take, 1))
+        m.swarm("node", "update", "--label-add", "disk=fast", m.name)
+        check_in("in a volume without a name", sh(m, take, 1))
+        check(m.swarm("secret", "ls", "-q") == "", "a refusal has left a secret")
+        write(m, SWARM_STACK.replace('"data:/named"', '"data:/named", "more:/unnamed"')
+              .replace("{data: {}}", "{data: {}, more: {}}"))
+        with Customer(old, m) as customer:
+            check("sesame" not in sh(m, take), "the secret was printed")
+            customer.check(m, IN_SWARM, ("/named", "/unnamed"))
+            check(sh(m, IN_SWARM + " cat /run/secrets/password /etc/settings") ==
+                  "open sesamecolour=red", "the secret or the config differs")
+            check_in('"swarm.socket": "swarm"', m.swarm("service", "inspect", "shop_agent"))
+            check(sh(old, "docker ps -q") == "", "Docker's tasks run")
+            sh(m, f"swarm stack rm --to-docker=ssh://{old.ip} shop")
+            customer.check(old, IN_DOCKER, ("/named", "/unnamed"))
+            wait_for("the agent runs", lambda: sh(old, "docker ps -qf name=shop_agent"))
+
+
+@long
+def test_a_failure_leaves_the_project_in_docker():
+    """Most failures come before the stop. After one that comes before the first
+    task, Docker's project runs again."""
+    with Beside(managers=1) as c:
+        m = c.hosts[0]
+        with_docker(m)
+        up(m)
+        started = "docker inspect -f '{{.State.StartedAt}}' shop_db_1"
+        before = sh(m, started)
+        sh(m, f"docker run -d --name port -p 7001:1 {IMAGE} sleep 1000")
+        for was, now, why in (
+                ('"7000:7000"', '"7001:7000"', "needs port 7001"),
+                ('"data:/named", ', "", "which the file does not mount"),
+                ("  db:", "  base:", "Docker runs shop_db"),
+                ("services:", "name: other\nservices:", "needs port 7000"),
+                ("shop:1", "none:1", "cannot copy the image")):
+            write(m, SHOP.replace(was, now).replace(
+                ', "./folder:/folder"', "" if "other" in now else ', "./folder:/folder"'))
+            check_in(why, sh(m, TAKE, 1))
+        write(m, SHOP)
+        sh(m, f"docker run -d --name thief -v shop_data:/d {IMAGE} sleep 1000")
+        check_in("container thief", sh(m, TAKE, 1))
+        sh(m, "docker rm -f thief")
+        sh(m, "truncate -s 100M /var/lib/docker/volumes/shop_data/_data/large; "
+           "head -c 30M /dev/urandom >>/var/lib/docker/volumes/shop_data/_data/large")
+        small = c.host(size="24m").join(m) and c.hosts[1]
+        check_in("cannot copy volume shop_data", sh(m, f"""sed -i s,'"./folder:/folder"',\
+            '/folder', compose.yml; sed -i 's,restart:,labels: []\\n    restart:,' compose.yml
+            sed -i 's,init:,deploy: {{labels: [swarm.ephemeral=/folder]}}\\n    init:,' \
+            compose.yml; {TAKE} --on {small.name}""", 1))
+        check(sh(m, started) == before, "Docker's project was stopped")
+        write(m, SHOP.replace("init:", "devices: [/dev/none:/dev/none]\n    init:"))
+        with Customer(m) as customer:
+            check_in("Starting shop in Docker again", sh(m, TAKE + " --timeout 5s", 1))
+            customer.check(m, IN_DOCKER)
+            write(m, SHOP)
+            sh(m, TAKE)
+            customer.check(m, IN_SWARM)
+
+
+def killed(host, command, step, with_guard):
+    """Kills the command at a line of its output plus some seconds, as a power cut of
+    the client does if the guard goes, too. Returns when all its processes have ended.
+    """
+    line, seconds = step
+    p = subprocess.Popen(argv(host, "exec " + command, "/srv/shop"), text=True,
+                         stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+
+    def children(pid):
+        with open(f"/proc/{pid}/task/{pid}/children") as f:
+            return [int(x) for x in f.read().split()]
+    for said in p.stdout:
+        if line in said:
+            time.sleep(seconds)
+            if p.poll() is None:
+                client = children(p.pid)[0]
+                for pid in children(client)[:with_guard] + [client]:
+                    os.kill(pid, 9)
+            break
+    else:
+        check(False, f"{command} did not say {line}")
+    p.communicate()
+
+
+@long
+def test_the_client_is_killed_at_each_step():
+    """Then one of the two runs the shop, at the latest after the command is repeated,
+    and it has all orders."""
+    draw = random.Random(seed())
+    there = [("gets Docker's", 0.2), ("Stopping", 0), ("Stopping", draw.random()),
+             ("Stopping", 2 * draw.random()), ("Creating", 0)]
+    back = [("gets volume", 0), ("Removing", 0), ("Removing", draw.random()),
+            ("keeps the earlier", 0), ("Starting shop", 0)]
+    give = "swarm stack rm --to-docker shop"
+    with Beside(managers=1) as c:
+        m = c.hosts[0]
+        with_docker(m)
+        up(m)
+        with Customer(m) as customer:
+            for i, steps in enumerate(zip(there, back)):
+                with_guard = i % 2 == 0
+                killed(m, TAKE, steps[0], with_guard)
+                if i < 2:
+                    customer.check(m, IN_DOCKER)
+                sh(m, TAKE)
+                customer.check(m, IN_SWARM)
+                killed(m, give, steps[1], with_guard)
+                said = sh(m, give, None)
+                check("Starting" in said or "no record" in said, said)
+                customer.check(m, IN_DOCKER)
