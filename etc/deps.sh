@@ -6,6 +6,8 @@
 #   run    a container runtime, and the tools of the demo
 #   test   other programs that the tests compare with, feed and look with
 #   vm     QEMU, for the tests that need a kernel of their own
+#   guests the same, and two systems of Debian 13 for it, below build/deps: the
+#          disk of a host, and the files of an arm64 machine
 #   bench  what make bench compares with
 #   arm64  what make ARCH=arm64 builds with: a compiler, an emulator for the
 #          tests, and the libraries, which come as below
@@ -58,6 +60,12 @@ bench='etcd-server:etcd etcd-client:etcdctl libnghttp2-dev libssl-dev
 	keepalived:keepalived'
 vm='qemu-system-x86:qemu-system-x86_64 busybox-static:busybox kmod:modprobe
 	cpio:cpio ipvsadm:ipvsadm'
+guests='qemu-system-arm:qemu-system-aarch64 qemu-utils:qemu-img
+	mmdebstrap:mmdebstrap dpkg-dev:dpkg-scanpackages debian-archive-keyring
+	e2fsprogs:mke2fs openssh-client:ssh'
+in_arm64_guest='linux-image-arm64 base-files bash busybox-static coreutils dash
+	grep haproxy hostname iproute2 kmod libc-bin mount procps python3 restic
+	runc sed util-linux'
 arm64='make:make gcc-aarch64-linux-gnu:aarch64-linux-gnu-gcc
 	libc6-dev-arm64-cross qemu-user:qemu-aarch64'
 release='git:git rpm:rpmbuild'
@@ -283,6 +291,21 @@ debs_for_hosts() {
 	)
 }
 
+# Ubuntu's mirrors have no Debian.
+mirror_of_debian() {
+	apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | head -n 1 |
+		grep . || echo http://deb.debian.org/debian
+}
+
+# Nothing of it runs here: its packages are only unpacked.
+arm64_guest() { # FOLDER
+	rm -rf "$1"
+	mmdebstrap --quiet --variant=extract --arch=arm64 \
+		--include="$(echo $in_arm64_guest)" trixie "$1" \
+		"deb $(mirror_of_debian) trixie main" &&
+		depmod -b "$1" "$(ls "$1/lib/modules")" && touch "$1/ready"
+}
+
 # The other libraries are those that this host's release has.
 libraries_of() { # ARCH
 	(
@@ -305,10 +328,11 @@ for part in "${@:-build}"; do
 		;;
 	test) words="$words $tests" ;;
 	vm) words="$words $vm" ;;
+	guests) words="$words $vm $guests" ;;
 	bench) words="$words $bench" ;;
 	arm64) words="$words $arm64" ;;
 	release) words="$words $release" ;;
-	*) fail "there is no part $part: build, run, test, vm, bench, arm64, release" ;;
+	*) fail "there is no part $part: build, run, test, vm, guests, bench, arm64, release" ;;
 	esac
 done
 there apt-get || fail "this is neither Debian nor Ubuntu; needed are:" $words
@@ -345,6 +369,13 @@ case " $* " in
 	[ -x $deps/conda/bin/rclone ] || conda_packages conda 'rclone>=1.65' restic=0.18.1
 	[ -x $deps/actionlint/bin/actionlint ] || there actionlint ||
 		conda_packages actionlint actionlint=1.7.12
+	;;
+esac
+case " $* " in
+*' guests '*)
+	[ -n "$(find $deps/guest/disk -newer test/vm/guests/image 2>/dev/null)" ] ||
+		again test/vm/guests/image $deps/guest "$(mirror_of_debian)"
+	[ -e $deps/guest-arm64/ready ] || again arm64_guest $deps/guest-arm64
 	;;
 esac
 case " $* " in

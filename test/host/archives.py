@@ -7,6 +7,7 @@ import json
 import os
 import tarfile
 
+ARCH = "arm64" if os.uname().machine == "aarch64" else "amd64"
 BUSYBOX = open("/bin/busybox", "rb").read()
 LINKS = ("sh", "cat", "sleep", "ls", "stat", "id", "echo", "touch", "rm",
          "seq", "test", "getfattr", "printf", "true", "false", "kill")
@@ -48,7 +49,7 @@ def shell():
                 *(link("bin/" + n, "busybox") for n in LINKS)])
 
 
-def config(layers, platform=("amd64", "linux"), **fields):
+def config(layers, platform=(ARCH, "linux"), **fields):
     """fields are members of the image's configuration (Cmd, Env ...)."""
     return json.dumps({
         "architecture": platform[0], "os": platform[1],
