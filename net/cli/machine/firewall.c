@@ -11,11 +11,12 @@
 	"&& "                                                                  \
 	"ufw allow proto esp from any && ufw route allow in on swarm0 && "     \
 	"ufw route allow out on swarm0"
+/* A reload would drop the rules that the user has not made permanent. */
 #define FIREWALLD                                                              \
-	"firewall-cmd --permanent --add-port=2377/tcp --add-port=7946/tcp "    \
-	"--add-port=7946/udp --add-port=%u/udp && firewall-cmd --permanent "   \
-	"--add-protocol=esp && firewall-cmd --permanent --zone=trusted "       \
-	"--add-interface=swarm0 && firewall-cmd --reload"
+	"sh -ec 'for p in \"\" --permanent; do firewall-cmd $p "               \
+	"--add-port=2377/tcp --add-port=7946/tcp --add-port=7946/udp "         \
+	"--add-port=%u/udp; firewall-cmd $p --add-protocol=esp; "              \
+	"firewall-cmd $p --zone=trusted --add-interface=swarm0; done'"
 
 int
 firewall_commands(struct machine *m, uint64_t data_port, const char **ret)
