@@ -93,12 +93,13 @@ ok 'the namespaces are gone' hasnt net-4097 /proc/self/mounts
 ok 'the run directory is gone' [ ! -e "$root/run/swarm" ]
 ok 'volumes stay' [ -d "$state/volumes/data" ]
 
-mkdir -p "$state/images/blobs"
+mkdir -p "$state/images/blobs" "$state/projects/shop"
 ok 'it is purged' dpkg_does -P swarm
 ok 'its images are gone' [ ! -e "$state/images" ]
 ok 'volumes still stay' [ -d "$state/volumes/data" ]
+ok 'so do the folders of projects' [ -d "$state/projects/shop" ]
 ok 'and are told of' has 'volumes are kept' "$tmp/said"
-rmdir "$state/volumes/data"
+rmdir "$state/volumes/data" "$state/projects/shop" "$state/projects"
 ok 'it is installed again' dpkg_does -i "$deb"
 ok 'and purged at once' dpkg_does -P swarm
 ok 'nothing is left' [ ! -e "$state" ]

@@ -61,6 +61,7 @@ pin(const struct refs *k, struct content_ref *r, const char *content_id)
 	r->content = content_id;
 	r->is_parcel =
 		k->type == OBJECT_SECRET && c != NULL && parcel_is(c->data);
+	r->is_seed = r->is_parcel && parcel_is_seed(c->data);
 }
 
 /*

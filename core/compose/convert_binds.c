@@ -1,10 +1,10 @@
 /*
- * convert_binds.c - the bind mounts whose source lies in the project's folder.
+ * convert_binds.c - the bind mounts whose source is a path of the project.
  *
- * A project has a home: the node and the folder of its first deployment, which
- * labels of its services record. Paths that a service writes to stay there,
- * from wherever the stack is deployed later. A path that is only read travels
- * as a parcel if its tasks may run on another host than the client's.
+ * Paths that a service writes to are at the project's home (home.h), from
+ * wherever the stack is deployed. The client's files go there as a seed
+ * (core/protocol/volume/seed.h). A path that is only read travels as a parcel
+ * if its tasks may run on another host than the client's.
  */
 #include <ctype.h>
 #include <errno.h>
@@ -12,11 +12,12 @@
 
 #include "core/base/hash.h"
 #include "core/base/str.h"
-#include "core/codec/strings.h"
-#include "core/compose/convert_impl.h"
+#include "core/compose/home.h"
 #include "core/compose/path.h"
 #include "core/model/naming.h"
+#include "core/protocol/overview.h"
 #include "core/protocol/volume/protection.h"
+#include "core/protocol/volume/seed.h"
 #include "core/protocol/volume/untie.h"
 
 /* Of all parcels: they are a part of the stack's one transaction. */
@@ -24,51 +25,7 @@
 /* A parcel's name has so much of the stack's name, and of the file's. */
 #define NAME_PART_MAX 22
 
-struct project {
-	struct convert *c;
-	struct site site;
-	bool as_compose;
-	const char *folder; /* on the client */
-	const char *home_folder, *home_node;
-	struct strings written; /* paths that a service writes to */
-	size_t travel_bytes;
-};
-
-/* One mount of one service. */
-struct bind {
-	struct cursor place;
-	struct service_spec *s;
-	const struct service_spec *old; /* as it is deployed; or NULL */
-	struct mount *m;
-	const char *path;  /* on the client, clean */
-	const char *below; /* the part below the folder: "/data" */
-};
-
-/* Returns the clean source of a bind mount, or else NULL. */
-static const char *
-path_of(const struct mount *m, struct arena *a)
-{
-	return m->type == MOUNT_BIND && strstr(m->source, "{{") == NULL
-		       ? path_clean(m->source, a)
-		       : NULL;
-}
-
-/* Returns whether s mounts a path of the folder; if written, writable. */
-static bool
-mounts_within(const struct service_spec *s, const char *folder, bool written,
-	      struct arena *a)
-{
-	const struct container_spec *c = s->task.container;
-
-	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++) {
-		const char *path = path_of(&c->mounts.v[i], a);
-
-		if (path != NULL && path_is_within(path, folder) &&
-		    !(written && c->mounts.v[i].read_only))
-			return true;
-	}
-	return false;
-}
+enum delivery { AS_COPY = 1, AS_SEED };
 
 static bool
 has_mount(const struct service_spec *s, enum mount_type type)
@@ -92,56 +49,6 @@ has_standby(const struct service_spec *s)
 		    protection_of(&c->mounts.v[i].volume->labels).standbys > 0)
 			return true;
 	return false;
-}
-
-static bool
-is_written(const struct project *p, const char *path)
-{
-	for (uint32_t i = 0; i < p->written.count; i++)
-		if (path_is_within(path, p->written.v[i]) ||
-		    path_is_within(p->written.v[i], path))
-			return true;
-	return false;
-}
-
-/* ---- the home ------------------------------------------------------------ */
-
-static bool
-is_on_home_node(const struct project *p)
-{
-	return !str_empty(p->site.node_id) &&
-	       str_eq(p->site.node_id, p->home_node);
-}
-
-static bool
-is_at_home(const struct project *p)
-{
-	return is_on_home_node(p) && str_eq(p->folder, p->home_folder);
-}
-
-/* On its node, the home follows a folder that was renamed, or that has no data
- * to stay with. */
-static void
-find_home(struct project *p)
-{
-	bool has_data = false;
-
-	for (uint32_t i = 0; i < p->site.deployed.count; i++) {
-		const struct service_spec *s = &p->site.deployed.v[i].spec;
-		const char *folder = kvs_get(&s->labels, LABEL_PROJECT_FOLDER);
-
-		if (str_empty(folder) || has_data)
-			continue;
-		p->home_folder = folder;
-		p->home_node = kvs_get(&s->labels, LABEL_PROJECT_NODE);
-		has_data = mounts_within(s, folder, true, p->c->a);
-	}
-	if (p->home_folder == NULL || (str_empty(p->home_node) && !has_data) ||
-	    (is_on_home_node(p) &&
-	     (!has_data || p->site.look(p->home_folder) == SIGHT_MISSING))) {
-		p->home_folder = p->folder;
-		p->home_node = p->site.node_id;
-	}
 }
 
 /* Returns the deployed bind mount with this source and target, or NULL. */
@@ -169,46 +76,20 @@ require(const struct bind *b)
 		b->m->bind->create_mountpoint = false;
 }
 
-/* why: the reason that it does not travel. */
-static int
-use_home(struct project *p, const struct bind *b, const char *why)
-{
-	struct convert *c = p->c;
-	enum sight sight = p->site.look(b->path);
-	bool is_data = is_written(p, b->path);
-
-	if (is_data || !is_on_home_node(p))
-		b->m->source =
-			arena_printf(c->a, "%s%s", p->home_folder, b->below);
-	if (sight < SIGHT_FILLED)
-		return 0;
-	require(b);
-	if (is_on_home_node(p) && is_data && !is_at_home(p))
-		return cursor_fail(&b->place, c->e,
-				   "%s has files, but the stack keeps its data "
-				   "in %s: deploy from there, or rename that "
-				   "folder to go on with this one",
-				   b->path, p->home_folder);
-	if (!is_on_home_node(p) && sight != SIGHT_SHARED)
-		convert_notice(c, &b->place,
-			       ".%s stays on this computer, because %s; the "
-			       "service needs %s on its node",
-			       b->below, why, b->m->source);
-	return 0;
-}
-
 /* ---- parcels ------------------------------------------------------------- */
 
 /* "shop_nginx.conf-1a2b3c4d" */
 static const char *
-parcel_name(const struct project *p, const struct bind *b)
+parcel_name(const struct project *p, const struct bind *b, enum delivery how)
 {
-	const char *stack = p->c->stack->name, *last = strrchr(b->below, '/');
+	const char *stack = p->c->stack->name, *last = strrchr(b->tail, '/');
+	const char *key = home_contains(b) ? b->tail : b->shown;
 	uint64_t h = hash_add(HASH_BEGIN, stack, strlen(stack) + 1);
-	char *name = arena_printf(
-		p->c->a, "%.*s_%.*s-%08x", NAME_PART_MAX, stack, NAME_PART_MAX,
-		last != NULL ? last + 1 : "project",
-		(unsigned)hash_mix(hash_add(h, b->below, strlen(b->below))));
+	char *name =
+		arena_printf(p->c->a, "%.*s_%.*s-%08x%s", NAME_PART_MAX, stack,
+			     NAME_PART_MAX, last != NULL ? last + 1 : "project",
+			     (unsigned)hash_mix(hash_add(h, key, strlen(key))),
+			     how == AS_SEED ? "-seed" : "");
 
 	for (char *at = name; *at != '\0'; at++)
 		if (!isalnum((unsigned char)*at) && strchr("-_.", *at) == NULL)
@@ -217,12 +98,22 @@ parcel_name(const struct project *p, const struct bind *b)
 }
 
 static bool
-has_travelled(const struct project *p, const struct bind *b)
+has_travelled(const struct project *p, const struct bind *b, enum delivery how)
 {
 	const struct container_spec *c = b->old ? b->old->task.container : NULL;
 
 	for (uint32_t i = 0; c != NULL && i < c->secrets.count; i++)
-		if (str_eq(c->secrets.v[i].name, parcel_name(p, b)))
+		if (str_eq(c->secrets.v[i].name, parcel_name(p, b, how)))
+			return true;
+	return false;
+}
+
+static bool
+writes_to_home(const struct project *p, const struct service_spec *s)
+{
+	for (uint32_t i = 0; i < p->binds.count; i++)
+		if (p->binds.v[i].s == s && home_contains(&p->binds.v[i]) &&
+		    !p->binds.v[i].m->read_only)
 			return true;
 	return false;
 }
@@ -236,17 +127,18 @@ may_run_elsewhere(const struct project *p, const struct bind *b)
 	bool several = mode_is_per_node(mode_of(b->s)) ||
 		       service_replicas(b->s) > 1 || has_standby(b->s);
 
-	if (!is_on_home_node(p))
+	if (!home_is_here(p))
 		return true;
 	if (!p->as_compose)
 		return several;
 	if (where != NULL && where->constraints.count > 0)
 		return true;
-	if (mounts_within(b->s, p->folder, true, p->c->a))
+	if (writes_to_home(p, b->s))
 		return mode_is_per_node(mode_of(b->s));
 	return several ||
 	       (b->old != NULL && has_mount(b->old, MOUNT_VOLUME) &&
-		!mounts_within(b->old, p->home_folder, false, p->c->a));
+		b->former == NULL &&
+		!home_is_mounted(b->old, p->home_folder, false, p->c->a));
 }
 
 static bool
@@ -261,30 +153,29 @@ runs_once(const struct service_spec *s)
 static bool
 is_to_travel(const struct project *p, const struct bind *b)
 {
-	if (is_written(p, b->path) || (!p->as_compose && old_mount(b) != NULL))
+	if (b->is_data || b->is_personal ||
+	    (!p->as_compose && old_mount(b) != NULL))
 		return false;
-	if (!has_travelled(p, b) && !may_run_elsewhere(p, b) &&
+	if (!has_travelled(p, b, AS_COPY) && !may_run_elsewhere(p, b) &&
 	    !(p->as_compose && runs_once(b->s)))
 		return false;
 	return p->site.look(b->path) == SIGHT_FILLED ||
-	       (p->site.look(b->path) == SIGHT_SHARED && !is_on_home_node(p));
+	       (p->site.look(b->path) == SIGHT_SHARED && !home_is_here(p));
 }
 
-/* Adds the path to the stack's secrets, once. */
+/* Adds the files to the stack's secrets, once. */
 static int
-pack(struct project *p, const struct bind *b, const char *name, struct err *e)
+pack(struct project *p, const char *name, const struct parcel *files,
+     struct err *e)
 {
 	struct convert *c = p->c;
 	owned(buf_fini) struct buf packed = { .secret = true };
 	struct content_spec *spec;
-	struct parcel files;
 
 	for (uint32_t i = 0; i < c->stack->secrets.count; i++)
 		if (str_eq(c->stack->secrets.v[i].name, name))
 			return 0;
-	if (p->site.gather(b->path, c->a, &files, e) < 0)
-		return -EINVAL;
-	parcel_pack(&files, &packed);
+	parcel_pack(files, &packed);
 	if (packed.len >= SECRET_BYTES_MAX)
 		return err_set(e, -EFBIG, PARCEL_TOO_LARGE);
 	if (p->travel_bytes + packed.len > TRAVEL_BYTES_MAX)
@@ -301,53 +192,171 @@ pack(struct project *p, const struct bind *b, const char *name, struct err *e)
 	return 0;
 }
 
+/* Gives the service the client's files, which are in *ret then. */
 static int
-travel(struct project *p, const struct bind *b, struct err *e)
+deliver(struct project *p, const struct bind *b, enum delivery how,
+	struct parcel *ret, struct err *e)
 {
 	struct convert *c = p->c;
-	const char *name = parcel_name(p, b);
+	const char *name = parcel_name(p, b, how);
 	struct content_file file = { b->m->target, "0", "0", 0444 };
 
-	if (pack(p, b, name, e) < 0)
+	if (p->site.gather(b->path, p->folder, c->a, ret, e) < 0)
+		return -EINVAL;
+	ret->is_seed = how == AS_SEED;
+	if (pack(p, name, ret, e) < 0)
 		return -EINVAL;
 	*array_add(&b->s->task.container->secrets, c->a) = (struct content_ref){
 		.file = arena_dup(c->a, &file, sizeof(file)), .name = name
 	};
-	if (!has_travelled(p, b))
+	return 0;
+}
+
+/* ---- paths at the home --------------------------------------------------- */
+
+/* "swarm cp" cannot replace a file that is a mount point. */
+static const char *
+copy_command(const struct project *p, const struct bind *b)
+{
+	if (p->site.is_folder(b->path))
+		return arena_printf(p->c->a, "swarm cp %s/. %s:%s", b->shown,
+				    b->s->name, b->m->target);
+	return arena_printf(p->c->a, "swarm exec -i %s sh -c 'cat >%s' <%s",
+			    b->s->name, b->m->target, b->shown);
+}
+
+static void
+say_what_is_kept(const struct project *p, const struct bind *b,
+		 const struct parcel *files)
+{
+	struct convert *c = p->c;
+	const char *path = b->m->source, *file = NULL;
+	const struct site_folder *f = home_folder_at(p, path);
+	const struct parcel digests = seed_digests(files, c->a);
+	struct err why;
+
+	if (f == NULL && !path_is_within(path, p->site.projects))
+		return;
+	if (p->site.compare(p->site.ctx, f, path, &digests, &file, &why) < 0)
 		convert_notice(c, &b->place,
-			       ".%s travels with the stack as a copy: deploy "
-			       "again when it changes",
-			       b->below);
+			       "%s is copied to %s only if no container has "
+			       "changed that, which is not known: %s",
+			       b->shown, path, why.msg);
+	else if (file != NULL)
+		convert_notice(c, &b->place,
+			       "%s%s differs from %s%s, which was changed on "
+			       "%s, so %s is not copied; to replace the files "
+			       "there: %s",
+			       b->shown, file, path, file,
+			       f != NULL ? f->node : "the node", b->shown,
+			       copy_command(p, b));
+}
+
+static int
+sow(struct project *p, const struct bind *b, struct err *e)
+{
+	struct parcel files;
+
+	if (b->is_personal)
+		return err_set(e, -EINVAL, "it is no part of the project");
+	if (p->site.projects == NULL)
+		return err_set(e, -EINVAL,
+			       "a service may write to it, and the cluster "
+			       "needs an upgrade to take such files");
+	if (deliver(p, b, AS_SEED, &files, e) < 0)
+		return -EINVAL;
+	if (b->m->bind == NULL)
+		b->m->bind = arena_alloc(p->c->a, sizeof(*b->m->bind));
+	b->m->bind->create_mountpoint = true;
+	if (!has_travelled(p, b, AS_SEED) &&
+	    home_folder_at(p, b->m->source) == NULL)
+		convert_notice(p->c, &b->place,
+			       "%s is copied to %s on the service's node, and "
+			       "follows your changes until a container changes "
+			       "it",
+			       b->shown, b->m->source);
+	say_what_is_kept(p, b, &files);
+	return 0;
+}
+
+static void
+say_it_stays(const struct project *p, const struct bind *b, const char *why)
+{
+	const struct site_folder *f = home_folder_at(p, b->m->source);
+
+	convert_notice(p->c, &b->place,
+		       "%s stays on this computer, because %s; the service %s "
+		       "%s on %s: to copy it, \"rsync -a --mkpath %s%s "
+		       "root@%s:%s\"",
+		       b->shown, why, f != NULL ? "uses" : "waits for",
+		       b->m->source, f != NULL ? f->node : "a node", b->shown,
+		       p->site.is_folder(b->path) ? "/" : "",
+		       f != NULL ? f->node : "HOST", b->m->source);
+}
+
+/* why: the reason that a path which is only read does not travel. */
+static int
+use_home(struct project *p, const struct bind *b, struct err *why)
+{
+	const enum sight sight = p->site.look(b->path);
+	const bool is_here = home_is_here(p);
+
+	if (b->is_data || !is_here)
+		b->m->source = home_path(p, b);
+	if (b->is_recalled && !str_eq(b->m->source, b->path))
+		convert_notice(p->c, &b->place,
+			       "%s is %s, as before the service was removed",
+			       b->shown, b->m->source);
+	if (sight < SIGHT_FILLED)
+		return 0;
+	if (is_here && str_eq(b->m->source, b->path)) {
+		require(b);
+		return 0;
+	}
+	if (b->is_data && sight == SIGHT_FILLED && sow(p, b, why) == 0)
+		return 0;
+	require(b);
+	if (b->is_data && !str_eq(b->m->source, b->path) &&
+	    (is_here || (b->is_recalled && !str_empty(p->site.node_id))))
+		return home_refuse(p, b);
+	if (!is_here && sight != SIGHT_SHARED)
+		say_it_stays(p, b, why->msg);
 	return 0;
 }
 
 /* ---- all mounts ---------------------------------------------------------- */
 
-/* Returns 1 if the mount has become a parcel. */
+/* A mount that has become a parcel loses its type. */
 static int
 decide(struct project *p, const struct bind *b)
 {
+	const bool had = has_travelled(p, b, AS_COPY);
+	struct parcel files;
 	struct err why;
 
-	err_set(&why, -EINVAL, "%s",
-		b->m->read_only ? "a service writes to it"
-				: "it is mounted without \":ro\"");
-	if (is_to_travel(p, b)) {
-		if (travel(p, b, &why) == 0)
-			return 1;
-		if (has_travelled(p, b) && !is_on_home_node(p))
-			return cursor_fail(&b->place, p->c->e,
-					   ".%s no longer travels with the "
-					   "stack, because %s: put it into the "
-					   "image, or onto the nodes",
-					   b->below, why.msg);
-		if (is_on_home_node(p))
+	err_set(&why, -EINVAL, "it is no part of the project");
+	if (!is_to_travel(p, b))
+		return p->as_compose ? use_home(p, b, &why) : 0;
+	if (deliver(p, b, AS_COPY, &files, &why) == 0) {
+		b->m->type = 0;
+		if (!had)
 			convert_notice(p->c, &b->place,
-				       ".%s does not travel with the stack, "
-				       "because %s",
-				       b->below, why.msg);
+				       "%s travels with the stack as a copy: "
+				       "deploy again when it changes",
+				       b->shown);
+		return 0;
 	}
-	return p->as_compose ? use_home(p, b, why.msg) : 0;
+	if (had && !home_is_here(p))
+		return cursor_fail(&b->place, p->c->e,
+				   "%s no longer travels with the stack, "
+				   "because %s: put it into the image, or onto "
+				   "the nodes",
+				   b->shown, why.msg);
+	if (home_is_here(p))
+		convert_notice(p->c, &b->place,
+			       "%s does not travel with the stack, because %s",
+			       b->shown, why.msg);
+	return p->as_compose ? use_home(p, b, &why) : 0;
 }
 
 static void
@@ -362,60 +371,100 @@ label(const struct project *p, struct service_spec *s)
 				     p->home_node);
 }
 
-static int
-decide_all(struct project *p, const struct cursor *at, struct service_spec *s)
+static void
+drop_parcels(struct container_spec *c)
 {
-	struct container_spec *c = s->task.container;
-	struct mount *kept =
-		arena_array(p->c->a, c->mounts.count + 1u, sizeof(*kept));
-	struct bind b = { *at, .s = s };
-	uint32_t count = 0;
+	uint32_t kept = 0;
 
-	(void)fill_get(at, "volumes", &b.place);
-	for (uint32_t i = 0; i < p->site.deployed.count; i++)
-		if (str_eq(p->site.deployed.v[i].spec.name, s->name))
-			b.old = &p->site.deployed.v[i].spec;
-	for (uint32_t i = 0; i < c->mounts.count; i++) {
-		int r = 0;
-
-		kept[count] = c->mounts.v[i];
-		b.m = &kept[count];
-		b.path = path_of(b.m, p->c->a);
-		if (b.path != NULL && path_is_within(b.path, p->folder) &&
-		    !untie_names(&s->labels, b.m, p->c->a)) {
-			b.below = b.path + strlen(p->folder);
-			r = decide(p, &b);
-		}
-		if (r < 0)
-			return r;
-		count += r == 0;
-	}
-	c->mounts.v = kept;
-	c->mounts.count = count;
-	label(p, s);
-	return 0;
+	for (uint32_t i = 0; i < c->mounts.count; i++)
+		if (c->mounts.v[i].type != 0)
+			c->mounts.v[kept++] = c->mounts.v[i];
+	c->mounts.count = kept;
 }
 
-/* Returns whether there is any bind mount. */
+/* Returns false if the path is the same for all clients. written is the mount
+ * in the file. */
 static bool
+locate(const struct project *p, const struct doc *written, struct bind *b)
+{
+	struct arena *a = p->c->a;
+	const char *top = p->folder, *dots = "..";
+
+	if (written->kind == DOC_MAP)
+		written = doc_get(written, "source");
+	b->is_personal =
+		written->anchor == DOC_AT_HOME && !path_is_within(b->path, top);
+	if (b->is_personal)
+		top = str_or(path_clean(str_or(p->c->in->home, ""), a), "/");
+	else if (written->anchor != DOC_AT_FILE &&
+		 !path_is_within(b->path, top))
+		return false;
+	for (; !str_eq(top, "/") && !path_is_within(b->path, top); b->ups++) {
+		top = path_clean(arena_printf(a, "%s/..", top), a);
+		dots = b->ups > 0 ? arena_printf(a, "%s/..", dots) : dots;
+	}
+	b->tail = b->path + (str_eq(top, "/") ? 0 : strlen(top));
+	b->shown = arena_printf(a, "%s%s",
+				b->is_personal ? "~"
+				: b->ups > 0   ? dots
+					       : ".",
+				b->tail);
+	return !path_is_given(b->path) && !str_eq(b->path, "/") &&
+	       !str_eq(p->folder, "/");
+}
+
+static void
+add_binds(struct project *p, const struct cursor *at, struct service_spec *s)
+{
+	const struct service_list deployed = { p->site.deployed.v,
+					       p->site.deployed.count };
+	struct arena *a = p->c->a;
+	struct cursor all;
+
+	if (!fill_get(arena_dup(a, at, sizeof(*at)), "volumes", &all))
+		return;
+	for (uint32_t i = 0; i < cursor_count(&all); i++) {
+		struct mount *m = &s->task.container->mounts.v[i];
+		struct bind b = { all, s, deployed_service(&deployed, s->name),
+				  m, .path = home_source_of(m, a) };
+
+		if (b.path != NULL && !untie_names(&s->labels, m, a) &&
+		    locate(p, cursor_at(&all, i).d, &b))
+			*array_push(&p->binds, a) = b;
+	}
+}
+
+static void
+mark_written(struct project *p, const char *path)
+{
+	for (uint32_t i = 0; i < p->binds.count; i++)
+		p->binds.v[i].is_data |=
+			path_is_within(p->binds.v[i].path, path) ||
+			path_is_within(path, p->binds.v[i].path);
+}
+
+/* Other paths than the project's are the nodes', and so may be the client's. */
+static void
 find_written(struct project *p)
 {
 	const struct stack *all = p->c->stack;
-	bool any = false;
 
-	for (uint32_t i = 0; i < all->services.count; i++) {
+	for (uint32_t i = 0; i < p->binds.count; i++)
+		if (!p->binds.v[i].m->read_only)
+			mark_written(p, p->binds.v[i].path);
+	for (uint32_t i = 0;
+	     i < all->services.count && !str_empty(p->site.node_id); i++) {
 		const struct container_spec *c =
 			all->services.v[i].spec.task.container;
 
 		for (uint32_t k = 0; k < c->mounts.count; k++) {
-			const char *path = path_of(&c->mounts.v[k], p->c->a);
+			const char *path =
+				home_source_of(&c->mounts.v[k], p->c->a);
 
-			any |= path != NULL;
 			if (path != NULL && !c->mounts.v[k].read_only)
-				strings_add(&p->written, p->c->a, path);
+				mark_written(p, path);
 		}
 	}
-	return any;
 }
 
 int
@@ -424,19 +473,30 @@ convert_binds(struct convert *c)
 	struct project p = { c, .folder = compose_folder(c->in, c->a),
 			     .as_compose =
 				     c->reading->meaning == MEANING_COMPOSE };
+	struct stack *s = c->stack;
+	bool any = false;
 	struct cursor all;
 
-	if (c->in->site == NULL || !find_written(&p) ||
-	    !fill_get(&c->top, "services", &all))
+	for (uint32_t i = 0; i < s->services.count; i++)
+		any |= has_mount(&s->services.v[i].spec, MOUNT_BIND);
+	if (c->in->site == NULL || !any || !fill_get(&c->top, "services", &all))
 		return 0;
-	if (c->in->site(c->in->ctx, c->stack->name, c->a, &p.site, c->e) < 0)
+	if (c->in->site(c->in->ctx, s->name, c->a, &p.site, c->e) < 0)
 		return -EINVAL;
-	find_home(&p);
-	for (uint32_t i = 0; i < c->stack->services.count; i++) {
-		struct cursor at = cursor_at(&all, i);
+	for (uint32_t i = 0; i < s->services.count; i++) {
+		const struct cursor at = cursor_at(&all, i);
 
-		if (decide_all(&p, &at, &c->stack->services.v[i].spec) < 0)
+		add_binds(&p, &at, &s->services.v[i].spec);
+	}
+	find_written(&p);
+	if (home_find(&p) < 0)
+		return -EINVAL;
+	for (uint32_t i = 0; i < p.binds.count; i++)
+		if (decide(&p, &p.binds.v[i]) < 0)
 			return -EINVAL;
+	for (uint32_t i = 0; i < s->services.count; i++) {
+		drop_parcels(s->services.v[i].spec.task.container);
+		label(&p, &s->services.v[i].spec);
 	}
 	return 0;
 }

@@ -33,6 +33,9 @@ enum doc_tag {
 	DOC_OVERRIDE, /* !override: nothing of the other one stays */
 };
 
+/* Where a path began before it was made absolute. */
+enum doc_anchor { DOC_AT_ROOT, DOC_AT_FILE, DOC_AT_HOME };
+
 struct doc {
 	enum doc_kind kind;
 	/* The text of a scalar as it is written, without quotes. */
@@ -46,6 +49,7 @@ struct doc {
 	uint32_t count;
 	const char *file; /* as the user named it */
 	uint32_t line;	  /* from 1 */
+	enum doc_anchor anchor;
 };
 
 /*

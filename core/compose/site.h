@@ -14,14 +14,33 @@ enum sight {
 	SIGHT_SHARED, /* on a file server */
 };
 
+/* A folder or file that holds services on a node, or has done so. */
+struct site_folder {
+	const char *path, *node_id, *node;
+	struct strings users;  /* services that have it now */
+	struct strings claims; /* all that have had it */
+	int64_t claimed_at;
+};
+
 struct site {
 	const char *node_id; /* of the client's host; empty: another computer */
-	LIST_OF(struct service) deployed; /* the services of the stack */
+	LIST_OF(struct service) deployed;    /* the services of the stack */
+	LIST_OF(struct site_folder) folders; /* of the cluster */
+	/* The nodes' folder for projects from other computers. NULL: the
+	 * managers' release has neither that nor seeds. */
+	const char *projects;
 	enum sight (*look)(const char *path);
-	/* Reads a file or folder into a. Fails if it does not fit a parcel,
-	 * with a reason that has no path. */
-	int (*gather)(const char *path, struct arena *a, struct parcel *ret,
-		      struct err *e);
+	bool (*is_folder)(const char *path);
+	/* Reads a file or folder of the project into a. Fails if it does not
+	 * fit a parcel, with a reason that has no path. */
+	int (*gather)(const char *path, const char *project, struct arena *a,
+		      struct parcel *ret, struct err *e);
+	/* Asks the node of f, or else the one that answers, for the result of
+	 * seed_conflict() at path. */
+	int (*compare)(void *ctx, const struct site_folder *f, const char *path,
+		       const struct parcel *digests, const char **ret,
+		       struct err *e);
+	void *ctx;
 };
 
 #endif

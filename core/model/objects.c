@@ -141,14 +141,16 @@ LOCAL_TYPE(secret_ref, "SecretReference",
 	STRING(id, "SecretID", 2, 0),
 	STRING(name, "SecretName", 3, 0),
 	STRING(content, "Content", 4, INTERNAL),
-	BOOL(is_parcel, "Parcel", 6, INTERNAL | SINCE(RELEASE_0_3)));
+	BOOL(is_parcel, "Parcel", 6, INTERNAL | SINCE(RELEASE_0_3)),
+	BOOL(is_seed, "Seed", 7, INTERNAL | SINCE(RELEASE_0_4)));
 LOCAL_TYPE(config_ref, "ConfigReference",
 	PTR(file, "File", 1, OMIT, content_file),
 	PTR(runtime, "Runtime", 5, OMIT, empty),
 	STRING(id, "ConfigID", 2, 0),
 	STRING(name, "ConfigName", 3, 0),
 	STRING(content, "Content", 4, INTERNAL),
-	BOOL(is_parcel, "Parcel", 6, INTERNAL | SINCE(RELEASE_0_3)));
+	BOOL(is_parcel, "Parcel", 6, INTERNAL | SINCE(RELEASE_0_3)),
+	BOOL(is_seed, "Seed", 7, INTERNAL | SINCE(RELEASE_0_4)));
 #undef THIS
 
 #define THIS struct credential_spec

@@ -83,6 +83,7 @@ struct content_ref {
 	 * made with. The secret may have a newer one. */
 	const char *content;
 	bool is_parcel; /* internal: that content is one; see parcel.h */
+	bool is_seed;	/* internal: and it is not mounted; see seed.h */
 };
 
 struct credential_spec { /* for Windows: refused */

@@ -356,6 +356,9 @@ static const struct op_row rows[] = {
 		ABOUT(NODE) },
 	[OP_MIGRATION] = { ROUTES("POST /volumes/{id}/migration"),
 		ROW(FILES, ASKED, HOST, NEVER, WORKS), ABOUT(NODE) },
+	/* It tells of any file of the host, so it counts as a change. */
+	[OP_FOLDER_COMPARE] = { ROUTES("POST /swarm/folders/compare"),
+		ROW(VOLUMES, ASKED, HOST, NEVER, WORKS), JSON, ABOUT(NODE) },
 	[OP_VOLUME_CREATE] = { ROUTES("POST /volumes/create"),
 		ROW(VOLUMES, ASKED, HOST, NEVER, WORKS), JSON },
 	[OP_VOLUME_PRUNE] = { ROUTES("POST /volumes/prune"),

@@ -217,6 +217,8 @@ enum op {
 	OP_DRILL_CANCEL = 176,
 	/* net/daemon/api/files.c */
 	OP_MIGRATION = 177,
+	/* exec/mount/volumes_api.c */
+	OP_FOLDER_COMPARE = 178,
 	OP_END /* one more than the last operation */
 };
 

@@ -108,19 +108,18 @@ place_of(const struct hold *h)
 
 /* ---- the record ---------------------------------------------------------- */
 
-static const char *
-record_of(const char *root, const char *path, struct arena *a)
+const char *
+folders_record(const char *root, const char *path, struct arena *a)
 {
 	return arena_printf(
 		a, "%s/folders/%016llx", root,
 		(unsigned long long)hash_add(HASH_BEGIN, path, strlen(path)));
 }
 
-/* Returns a descriptor that holds its lock, or -errno. */
-static int
-open_record(const char *root, const char *path, struct arena *a)
+int
+folders_open_record(const char *root, const char *path, struct arena *a)
 {
-	const char *dir = record_of(root, path, a);
+	const char *dir = folders_record(root, path, a);
 	struct err e;
 
 	if (!fs_exists(dir) && fs_mkdirs(dir, 0700, &e) == 0 &&
@@ -181,7 +180,7 @@ is_replaced(const char *root, const struct hold *h, enum folder_need need)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	const struct place now = place_of(h);
-	own_fd int dir = open_record(
+	own_fd int dir = folders_open_record(
 		root,
 		str_empty(h->id) ? arena_printf(&a, "global:%s", h->name)
 				 : h->name,
@@ -314,7 +313,7 @@ static bool
 is_swapped(const char *root, const struct hold *h, struct arena *a)
 {
 	const struct place now = place_of(h);
-	own_fd int dir = open_record(root, h->name, a);
+	own_fd int dir = folders_open_record(root, h->name, a);
 	const struct place had = read_place(dir, a);
 
 	return str_eq(had.id, now.id) && had.epoch == now.epoch &&
@@ -337,7 +336,7 @@ follow(const char *root, const struct volume_orders *job, struct tracked t,
 	p->activity = activity_of(t.name);
 	t.is_written = p->activity != t.activity;
 	f = tracking_folder(&t, p);
-	(void)lineage_file_change(AT_FDCWD, record_of(root, t.name, a),
+	(void)lineage_file_change(AT_FDCWD, folders_record(root, t.name, a),
 				  &p->lineage, tracking_follow(job, &t, &f, a),
 				  &ignored);
 }
@@ -351,8 +350,8 @@ folders_follow(const char *root, const struct volume_orders *job,
 	for (uint32_t i = 0; i < r->paths.count; i++) {
 		struct path_fact *p = &r->paths.v[i];
 
-		p->lineage = lineage_file_read(AT_FDCWD,
-					       record_of(root, p->path, a), a);
+		p->lineage = lineage_file_read(
+			AT_FDCWD, folders_record(root, p->path, a), a);
 		if (p->exists && !p->shared)
 			p->writer = foreign_writer(&foreign, p->path,
 						   FOREIGN_MAY_WRITE, a);

@@ -6,6 +6,7 @@
  *   HASH/place       the volume's ID and epoch; which directory the path was,
  *                    and on which mount
  *   HASH/lineage.*   see lineage_file.h
+ *   HASH/seed        see seeds.h
  *
  * Another directory is accepted if it has files and is on the same mount, as
  * after a new checkout. Otherwise that takes a higher epoch: a user's word.
@@ -16,6 +17,11 @@
 #include "core/protocol/volume/volume_report.h"
 
 struct order;
+
+/* Returns the directory of the record for a path. */
+const char *folders_record(const char *root, const char *path, struct arena *a);
+/* Creates that. Returns a descriptor that holds its lock, or -errno. */
+int folders_open_record(const char *root, const char *path, struct arena *a);
 
 /* Returns a number that a directory keeps across boots; 0: it is none. */
 uint64_t folders_identify(const char *path);

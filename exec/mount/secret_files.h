@@ -33,6 +33,7 @@ void secret_files_close(const char *run);
 struct secret_files {
 	struct plan_volume *v;
 	uint32_t count;
+	uint32_t uid, gid; /* from the caller: the container's user */
 };
 int secret_files_place(const struct order *o, const char *dir,
 		       const char *label, struct arena *a,

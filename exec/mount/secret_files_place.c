@@ -104,8 +104,20 @@ make_file(const char *path, const struct parcel_file *f, struct arena *a)
 	return fd < 0 ? -errno : fs_write_all(fd, f->data.p, f->data.len);
 }
 
+/* The user gets only files that others cannot read: programs such as sshd want
+ * the rest to be root's. */
 static int
-write_parcel(const char *top, struct bytes data, struct err *e)
+set_owner(const char *path, const struct parcel_file *f,
+	  const struct secret_files *user)
+{
+	if (f->is_users && (f->mode & S_IROTH) == 0)
+		return lchown(path, user->uid, user->gid);
+	return lchown(path, (uid_t)f->uid, (gid_t)f->gid);
+}
+
+static int
+write_parcel(const char *top, struct bytes data,
+	     const struct secret_files *user, struct err *e)
 {
 	owned(arena_wipe) struct arena a = { 0 };
 	struct parcel p;
@@ -116,7 +128,7 @@ write_parcel(const char *top, struct bytes data, struct err *e)
 		const char *path = arena_printf(&a, "%s%s", top, f->path);
 
 		r = make_file(path, f, &a);
-		if (r == 0 && (lchown(path, (uid_t)f->uid, (gid_t)f->gid) < 0 ||
+		if (r == 0 && (set_owner(path, f, user) < 0 ||
 			       (f->kind != PARCEL_LINK &&
 				chmod(path, (mode_t)f->mode & 0777) < 0)))
 			r = -errno;
@@ -133,6 +145,7 @@ struct placing {
 	const struct order *o;
 	const char *label;
 	struct arena *a;
+	const struct secret_files *files;
 };
 
 /* A parcel may have programs, so it gets a tmpfs that allows them. */
@@ -143,7 +156,7 @@ place_parcel(const struct placing *w, struct bytes data, struct plan_volume *f,
 	int r = mount_tmpfs(f->source, 0, w->label, w->a, e);
 
 	f->source = arena_printf(w->a, "%s/files", f->source);
-	return r < 0 ? r : write_parcel(f->source, data, e);
+	return r < 0 ? r : write_parcel(f->source, data, w->files, e);
 }
 
 static int
@@ -176,7 +189,7 @@ secret_files_place(const struct order *o, const char *dir, const char *label,
 {
 	const struct container_spec *c = o->spec.container;
 	const char *base = arena_printf(a, "%s/contents", dir);
-	const struct placing w = { o, label, a };
+	const struct placing w = { o, label, a, ret };
 	const struct content_ref *ref;
 	bool secret;
 	int r;
@@ -189,8 +202,11 @@ secret_files_place(const struct order *o, const char *dir, const char *label,
 		sizeof(*ret->v));
 	for (uint32_t i = 0;
 	     r == 0 && (ref = secret_data_at(c, i, &secret)) != NULL; i++) {
-		struct plan_volume *f = &ret->v[ret->count++];
+		struct plan_volume *f = &ret->v[ret->count];
 
+		if (ref->is_seed)
+			continue;
+		ret->count++;
 		f->source = arena_printf(a, "%s/%u", base, i);
 		f->destination = target_of(ref, secret, a);
 		r = f->destination == NULL

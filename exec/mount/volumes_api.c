@@ -15,6 +15,8 @@
 #include "core/protocol/volume/protection.h"
 #include "exec/os/fs.h"
 #include "exec/image/image_reply.h"
+#include "core/model/text.h"
+#include "exec/mount/seeds.h"
 #include "exec/mount/volumes_dir.h"
 #include "exec/mount/volumes_remove.h"
 #include "core/base/id.h"
@@ -438,6 +440,31 @@ volumes_for_archive(const struct volumes_host *h, const struct request *r,
 	return code;
 }
 
+static int
+compare_folder(const struct volumes_host *h, const struct request *r,
+	       struct arena *a, struct buf *body)
+{
+	struct json w = { .out = body };
+	struct seed_question q;
+	struct parcel digests;
+	const char *conflict;
+	struct err e;
+
+	if (model_json_read(&seed_question_type, str_or(r->body, ""),
+			    r->body_len, a, &q, &e) < 0 ||
+	    parcel_unpack(q.digests, a, &digests, &e) < 0)
+		return image_reply_error(body, -EINVAL, e.msg);
+	if (!str_starts(str_or(q.path, ""), "/"))
+		return image_reply_error(body, -EINVAL, "Path is not absolute");
+	conflict = seeds_compare(h->root, path_clean(q.path, a), &digests, a);
+	json_open(&w, '{');
+	if (conflict != NULL)
+		json_put_str(&w, "Conflict", conflict);
+	json_close(&w, '}');
+	buf_putc(body, '\n');
+	return 200;
+}
+
 /* The handlers of operations at OP_AT_VOLUMES; see volumes_prune() for the
  * other one. */
 static int (*const handlers[OP_END])(const struct volumes_host *h,
@@ -447,6 +474,7 @@ static int (*const handlers[OP_END])(const struct volumes_host *h,
 	[OP_VOLUME_INSPECT] = inspect,
 	[OP_VOLUME_REMOVE] = remove_named,
 	[OP_VOLUME_CREATE] = create,
+	[OP_FOLDER_COMPARE] = compare_folder,
 };
 
 int

@@ -667,11 +667,12 @@ create(struct work *w, struct err *e)
 static int
 prepare_rest(struct work *w, struct err *e)
 {
-	int r = check_binds(w, e);
+	int r = prepare_seeds(w, e);
 
 	if (r == 0)
-		r = secret_files_place(&w->order, w->p->dir, w->selinux.file,
-				       &w->arena, &w->files, e);
+		r = check_binds(w, e);
+	if (r == 0)
+		r = prepare_contents(w, e);
 	if (r == 0)
 		r = make_network(w, e);
 	if (r == 0)

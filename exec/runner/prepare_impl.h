@@ -34,6 +34,11 @@ int prepare_write_bundle(struct work *w, struct err *e);
 /* Gives each tmpfs inside another mount its mode, in the created container. */
 void prepare_nested_tmpfs(struct work *w);
 
+/* prepare_files.c: the first comes before the check of the bind mounts. The
+ * second fills w->files. */
+int prepare_seeds(struct work *w, struct err *e);
+int prepare_contents(struct work *w, struct err *e);
+
 /* prepare_system.c: at is the index of a mount. */
 bool prepare_is_system_mount(const struct work *w, uint32_t at);
 int prepare_system_mount(struct work *w, uint32_t at, struct err *e);

@@ -36,6 +36,8 @@ struct row {
 	struct move_shown *move;
 	LIST_OF(struct standby_row) standbys;
 	int64_t left_at, until; /* of a former copy */
+	struct strings claims;	/* of a folder: also removed services */
+	int64_t claimed_at;
 };
 struct rows {
 	struct row *v;
@@ -76,6 +78,8 @@ LOCAL_TYPE(row, "Volume",
 	TIME(claimed_at, "ClaimedAt", 27, OMIT),
 	PTR(move, "Move", 12, OMIT, move_shown),
 	LIST(standbys, "Standbys", 15, OMIT, standby_row),
+	STRINGS(claims, "Claims", 26, OMIT),
+	TIME(claimed_at, "ClaimedAt", 27, OMIT),
 	TIME(left_at, "LeftAt", 13, OMIT),
 	TIME(until, "Until", 14, OMIT));
 #undef THIS
@@ -225,6 +229,11 @@ add_live(struct homes_view *v, const struct volume_object *o, struct answer *to)
 	r->services = control_volume_users(v, o);
 	r->move = m != NULL ? control_move_shown(v, m) : NULL;
 	r->state = state_of(v, o, r);
+	for (uint32_t i = 0; o->kind == VOLUME_FOLDER && i < o->claims.count;
+	     i++) {
+		strings_add(&r->claims, &v->arena, o->claims.v[i].service);
+		r->claimed_at = o->claimed_at;
+	}
 	if (f != NULL)
 		r->size_bytes = f->size_bytes;
 }

@@ -13,10 +13,19 @@ struct rebase {
 };
 
 static void
+note_anchor(struct doc *d)
+{
+	if (d->text[0] != '/')
+		d->anchor = d->text[0] == '~' ? DOC_AT_HOME : DOC_AT_FILE;
+}
+
+static void
 change(const struct rebase *r, struct doc *d)
 {
-	if (d != NULL && d->kind == DOC_STRING && d->text[0] != '\0')
-		d->text = compose_path(r->folder, r->home, d->text, r->a);
+	if (d == NULL || d->kind != DOC_STRING || d->text[0] == '\0')
+		return;
+	note_anchor(d);
+	d->text = compose_path(r->folder, r->home, d->text, r->a);
 }
 
 /* In "./data:/data:ro", a source that begins with neither "." nor "~" is the
@@ -30,6 +39,7 @@ change_short_volume(const struct rebase *r, struct doc *d)
 	if (d->text[len] == '\0' || strchr(".~", d->text[0]) == NULL ||
 	    len == 0)
 		return;
+	note_anchor(d);
 	source = arena_strndup(r->a, d->text, len);
 	d->text = arena_printf(r->a, "%s%s",
 			       compose_path(r->folder, r->home, source, r->a),

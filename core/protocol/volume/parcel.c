@@ -10,6 +10,7 @@
 
 /* With its NUL. */
 static const char magic[] = "\177swarm parcel 1";
+static const char seed_magic[sizeof(magic)] = "\177swarm seed 1";
 
 static const char *const kind_words[] = { NULL, "file", "folder", "link" };
 static const struct enum_names parcel_kind_names = { kind_words,
@@ -23,7 +24,8 @@ LOCAL_TYPE(parcel_file, "ParcelFile",
 	U64(mode, "Mode", 3, 0),
 	U64(uid, "UID", 4, 0),
 	U64(gid, "GID", 5, 0),
-	BYTES(data, "Data", 6, 0));
+	BYTES(data, "Data", 6, 0),
+	BOOL(is_users, "IsUsers", 7, OMIT));
 #undef THIS
 
 #define THIS struct parcel
@@ -33,16 +35,24 @@ LOCAL_TYPE(parcel, "Parcel",
 /* clang-format on */
 
 bool
-parcel_is(struct bytes data)
+parcel_is_seed(struct bytes data)
 {
 	return data.len >= sizeof(magic) &&
-	       memcmp(data.p, magic, sizeof(magic)) == 0;
+	       memcmp(data.p, seed_magic, sizeof(magic)) == 0;
+}
+
+bool
+parcel_is(struct bytes data)
+{
+	return parcel_is_seed(data) ||
+	       (data.len >= sizeof(magic) &&
+		memcmp(data.p, magic, sizeof(magic)) == 0);
 }
 
 void
 parcel_pack(const struct parcel *p, struct buf *out)
 {
-	buf_put(out, magic, sizeof(magic));
+	buf_put(out, p->is_seed ? seed_magic : magic, sizeof(magic));
 	model_pack(&parcel_type, p, out);
 }
 
@@ -91,6 +101,7 @@ parcel_unpack(struct bytes data, struct arena *a, struct parcel *ret,
 	    !is_valid(&p, a))
 		return err_set(e, -EINVAL,
 			       "its files are damaged: deploy the stack again");
+	p.is_seed = parcel_is_seed(data);
 	*ret = p;
 	return 0;
 }

@@ -19,13 +19,17 @@ struct parcel_file {
 	int kind;	  /* enum parcel_kind */
 	uint64_t mode, uid, gid;
 	struct bytes data; /* of a link: its target */
+	/* It belongs to the user of the container, whatever uid says. */
+	bool is_users;
 };
 /* A folder comes before the files in it. */
 struct parcel {
 	LIST_OF(struct parcel_file) files;
+	bool is_seed; /* see seed.h */
 };
 
-bool parcel_is(struct bytes data);
+bool parcel_is(struct bytes data); /* also true for a seed */
+bool parcel_is_seed(struct bytes data);
 void parcel_pack(const struct parcel *p, struct buf *out);
 /* Fails with -EINVAL unless each file lies in a folder of the parcel, so that
  * none can be written through a link. ret is in a. */

@@ -25,6 +25,19 @@ note_if_old(void *ctx, const json_t *node)
 }
 
 int
+release_is_older(struct cli *cli, enum swarm_release release, bool *ret,
+		 struct err *e)
+{
+	owned(buf_fini) struct buf old = { 0 };
+	const int r = cli_get_each(cli, "/nodes", note_if_old,
+				   &(struct search){ release, &old }, e);
+
+	if (r == 0)
+		*ret = old.len > 0;
+	return r;
+}
+
+int
 release_check_flag(struct cli *cli, const char *flag, enum swarm_release needed,
 		   struct err *e)
 {

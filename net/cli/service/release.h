@@ -14,5 +14,8 @@ int release_check(struct cli *cli, const struct type *t, const void *body,
 /* The same for a parameter of a request, which is named by its flag. */
 int release_check_flag(struct cli *cli, const char *flag,
 		       enum swarm_release needed, struct err *e);
+/* Sets *ret to whether a manager has a release before this one. */
+int release_is_older(struct cli *cli, enum swarm_release release, bool *ret,
+		     struct err *e);
 
 #endif

@@ -30,14 +30,16 @@ static void
 put_target(struct buf *out, const struct request *r)
 {
 	const char *route = op_row(r->op)->routes[0];
-	const char *path = strchr(route, ' ') + 1, *id = strchr(path, '{');
+	const char *path = strchr(route, ' ') + 1, *id = strchrnul(path, '{');
 	char joint = '?';
 
 	buf_printf(
 		out, "%.*s /v1.%u%.*s", r->head ? 4 : (int)(path - 1 - route),
 		r->head ? "HEAD" : route, r->api_minor, (int)(id - path), path);
-	put_escaped(out, r->target);
-	buf_puts(out, strchr(id, '}') + 1);
+	if (*id != '\0') {
+		put_escaped(out, r->target);
+		buf_puts(out, strchr(id, '}') + 1);
+	}
 	for (uint32_t i = 0; i < r->query.count; i++) {
 		buf_putc(out, joint);
 		put_escaped(out, r->query.v[i].key);

@@ -1,6 +1,7 @@
 """The paths of a compose project: its data has a home, its files travel."""
 import os
 import shutil
+import subprocess
 
 from cluster import Cluster
 from data import IMAGE, home, load, says
@@ -31,6 +32,11 @@ services:
 
 def tasks(m):
     return {t["ID"] for t in m.tasks() if t["DesiredState"] == "running"}
+
+
+def lasting(m, below):
+    root = m.swarm("info", "--format", "{{.DockerRootDir}}").strip()
+    return f"{root}/projects/shop/{below}"
 
 
 def pages(m):
@@ -102,7 +108,7 @@ def test_two_laptops_deploy_one_project():
         load(c)
         Project("ann", SHOP, door="ssh://box").deploy()
         m.swarm("exec", "shop_db.1", "sh", "-c", ": >/data/rows")
-        check(os.path.exists(on(home(c, "shop_db"), "/mnt/ann/data/rows")),
+        check(os.path.exists(on(home(c, "shop_db"), lasting(m, "data/rows"))),
               "the folder is made on the task's host")
         before = tasks(m)
         other = Project("bob", SHOP, door="ssh://box")
@@ -116,6 +122,124 @@ def test_two_laptops_deploy_one_project():
         other.put("site/film", "x" * 600000)
         check_in("./site no longer travels with the stack, because it has "
                  "more than 500 kB", other.deploy(ok=False))
+
+
+FILES = {
+    "compose.yml": f"""name: shop
+services:
+  db:{SERVICE}
+    user: "1234"
+    volumes: [./data:/data, ./db.conf:/db.conf, ./conf:/conf,
+              ../keys:/keys:ro, ../logs:/logs]
+""",
+    "db.conf": "one",
+    "conf/a": "one",
+    "../keys/key": "private",
+}
+
+
+def in_db(m, line):
+    return m.swarm("exec", "shop_db.1", "sh", "-c", line)
+
+
+@long
+def test_a_project_is_the_same_from_any_computer():
+    with own_run(), Cluster(managers=1, workers=1) as c, \
+            sshd(c.hosts[0]) as commands:
+        m = c.hosts[0]
+        os.symlink(SWARM, commands + "/swarm")
+        own_disks(c)
+        load(c)
+        ann = Project("ann/shop", FILES, door="ssh://box")
+        mac = {"conf/.DS_Store": "x", "conf/._a": "x", "../keys/._key": "x"}
+        bob = Project("bob/src/shop", {**FILES, **mac}, door="ssh://box")
+        for p, mode in (ann, 0o644), (bob, 0o664):
+            os.chmod(p.path("../keys/key"), 0o600)
+            os.chmod(p.path("db.conf"), mode)
+        subprocess.run(["chown", "-R", "501:20", "/mnt/bob"], check=True)
+        check_in("./db.conf is copied to", ann.deploy())
+        check(in_db(m, "cat /db.conf /conf/a /keys/key; : >/conf/own") ==
+              "oneoneprivate", "the container's user has the files")
+        m.swarm("exec", "-u", "0", "shop_db.1", "sh", "-c",
+                ": >/data/rows; : >/logs/old")
+        bob.stack("diff", "--resolve-image", "never")
+
+        in_db(m, "printf mine >/db.conf")
+        bob.put("db.conf", "two")
+        bob.put("conf/a", "two")
+        said = bob.deploy()
+        check_in("./db.conf differs from", said)
+        check("./conf" not in said, said)
+        check(in_db(m, "cat /db.conf /conf/a /conf/own") == "minetwo",
+              "only the file that no container has changed is replaced")
+        in_db(m, "printf mine >/conf/a")
+        bob.put("conf/a", "three")
+        for line in bob.deploy().splitlines():
+            if "the files there: swarm " in line:
+                subprocess.run(
+                    f"{SWARM} -H {m.host} " + line.split("there: swarm ")[1],
+                    shell=True, cwd=bob.folder, check=True)
+        check("differs" not in bob.deploy() and
+              in_db(m, "cat /db.conf /conf/a") == "twothree", "the advice works")
+
+        for p in ann, Project("shop", FILES, m), bob:
+            m.swarm("stack", "rm", "--detach=false", "shop")
+            p.deploy()
+            in_db(m, "cat /data/rows /logs/old")
+
+
+@long
+def test_data_in_a_folder_of_the_manager_outlasts_the_stack():
+    files = {"compose.yml": f"services:\n  db:{SERVICE}\n"
+                            "    volumes: [./data:/data]"}
+    with own_run(), Cluster(managers=1) as c, sshd(c.hosts[0]) as commands:
+        m = c.hosts[0]
+        os.symlink(SWARM, commands + "/swarm")
+        own_disks(c)
+        load(c)
+        here = Project("shop", files, m)
+        laptop = Project("ann/shop", files, door="ssh://box")
+        here.deploy()
+        in_db(m, ": >/data/rows")
+        m.swarm("stack", "rm", "--detach=false", "shop")
+        check_in("./data is /mnt/shop/data", laptop.deploy())
+        in_db(m, "cat /data/rows")
+        here.deploy()
+        m.swarm("stack", "rm", "--detach=false", "shop")
+
+        other = Project("copy/shop", {**files, "data/other": ""}, m)
+        check_in("swarm volume abandon /mnt/shop/data", other.deploy(ok=False))
+        m.swarm("volume", "abandon", "/mnt/shop/data", "--on", m.name)
+        other.deploy()
+        in_db(m, "cat /data/other")
+        m.swarm("stack", "rm", "--detach=false", "shop")
+
+        m.inside("mv", "/mnt/copy", "/mnt/away")
+        laptop.deploy("-d")
+        says(m, "/mnt/copy/shop/data", "service", "ps", "--no-trunc", "shop_db")
+        check(not os.path.exists(on(m, "/mnt/copy")),
+              "no empty folder takes the place of one that is gone")
+
+
+@long
+def test_a_failed_deployment_names_the_service_that_holds_up_the_others():
+    text = f"""services:
+  app:{SERVICE}
+    depends_on: {{db: {{condition: service_started}}}}
+  cache:{SERVICE}
+    volumes: [data:/d]
+  db:{SERVICE}
+    volumes: [data:/d, {{type: bind, source: /mnt/none, target: /n,
+                        bind: {{create_host_path: false}}}}]
+volumes: {{data: }}
+"""
+    with Cluster(managers=1) as c:
+        own_disks(c)
+        load(c)
+        p = Project("shop", {"compose.yml": text}, c.hosts[0])
+        last = p.deploy("--timeout", "5s", ok=False).splitlines()[-1]
+        check_in("does not exist: /mnt/none", last)
+        check_in("shop_db", last)
 
 
 def test_an_external_volume_that_no_host_has_is_named():

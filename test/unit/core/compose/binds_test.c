@@ -15,7 +15,9 @@
 struct client {
 	struct arena arena;
 	const char *text, *node_id;
-	struct site site;
+	bool is_old;
+	const char *conflict;
+	LIST_OF(struct site_folder) folders;
 	struct stack stack;
 };
 
@@ -30,13 +32,33 @@ look(const char *path)
 }
 
 static int
-gather(const char *path, struct arena *a, struct parcel *ret, struct err *e)
+gather(const char *path, const char *project, struct arena *a,
+       struct parcel *ret, struct err *e)
 {
+	(void)project;
 	if (str_ends(path, "/big"))
 		return err_set(e, -EFBIG, PARCEL_TOO_LARGE);
 	*ret = (struct parcel){ 0 };
 	*array_add(&ret->files, a) =
 		(struct parcel_file){ "", .kind = PARCEL_FILE };
+	return 0;
+}
+
+static bool
+is_folder(const char *path)
+{
+	return strchr(path, '.') == NULL;
+}
+
+static int
+compare(void *ctx, const struct site_folder *f, const char *path,
+	const struct parcel *digests, const char **ret, struct err *e)
+{
+	(void)f;
+	(void)path;
+	(void)e;
+	EQ(digests->files.count, 1);
+	*ret = ((const struct client *)ctx)->conflict;
 	return 0;
 }
 
@@ -48,7 +70,14 @@ site(void *ctx, const char *stack, struct arena *a, struct site *ret,
 
 	(void)stack;
 	(void)e;
-	*ret = (struct site){ c->node_id, .look = look, .gather = gather };
+	*ret = (struct site){ c->node_id,
+			      .folders = { c->folders.v, c->folders.count },
+			      .projects = c->is_old ? NULL : "/P",
+			      .look = look,
+			      .is_folder = is_folder,
+			      .gather = gather,
+			      .compare = compare,
+			      .ctx = ctx };
 	for (uint32_t i = 0; i < c->stack.services.count; i++)
 		array_add(&ret->deployed, a)->spec =
 			c->stack.services.v[i].spec;
@@ -76,10 +105,15 @@ deploy(struct client *c, const char *node_id, const char *folder,
 {
 	static const char *const file = "f.yml";
 	struct compose_project project = { 0 };
-	const struct compose_input in = {
-		&file,	      1,	.folder = folder,   .read = read_file,
-		.site = site, .ctx = c, .project = &project
-	};
+	const struct compose_input in = { &file,
+					  1,
+					  .folder = folder,
+					  .home = arena_printf(
+						  &c->arena, "/home%s", folder),
+					  .read = read_file,
+					  .site = site,
+					  .ctx = c,
+					  .project = &project };
 	struct strings notices = { 0 };
 	struct arena *a = &c->arena;
 	const struct service_spec *s;
@@ -108,11 +142,15 @@ deploy(struct client *c, const char *node_id, const char *folder,
 	for (uint32_t i = 0; i < notices.count; i++)
 		if (strstr(notices.v[i], MEANING_KEY) == NULL)
 			text = arena_printf(a, "%s; %s", text,
-					    strstr(notices.v[i], ": .") + 2);
+					    strstr(notices.v[i], "volumes: ") +
+						    9);
 	return text;
 }
 
 #define TRAVELS "travels with the stack as a copy: deploy again when it changes"
+#define FOLLOWS                                                                \
+	" on the service's node, and follows your changes until a container "  \
+	"changes it"
 
 T(a_first_deployment)
 {
@@ -148,12 +186,29 @@ T(a_first_deployment)
 		  "n1:/p /p/big; ./big does not travel with the stack, because "
 		  "it has more than 500 kB" },
 		{ "from another computer", "", WEB "[./conf:/c:ro, ./data:/d]",
-		  ":/p /p/data+ @/c; ./conf " TRAVELS },
-		{ "files there never become an empty folder", "",
-		  WEB "[./conf:/c]",
-		  ":/p /p/conf; ./conf stays on this computer, because it is "
-		  "mounted without \":ro\"; the service needs /p/conf on its "
-		  "node" },
+		  ":/P/s /P/s/data+ @/c; ./conf " TRAVELS },
+		{ "a writable file is a seed", "", WEB "[./conf:/c]",
+		  ":/P/s /P/s/conf+ @/c; ./conf is copied to "
+		  "/P/s/conf" FOLLOWS },
+		{ "large files never become an empty folder", "",
+		  WEB "[./big:/c]",
+		  ":/P/s /P/s/big; ./big stays on this computer, because it "
+		  "has "
+		  "more than 500 kB; the service waits for /P/s/big on a node: "
+		  "to copy it, \"rsync -a --mkpath ./big/ "
+		  "root@HOST:/P/s/big\"" },
+		{ "paths beside the project are the stack's own", "",
+		  WEB "[../db/init:/i:ro, ../db/data:/d, /data:/x]",
+		  ":/P/s /P/s.up1/db/data+ /data+ @/i; ../db/init " TRAVELS },
+		{ "on the host they stay where they are", "n1",
+		  WEB "[../db/init:/i:ro, ../db/data:/d]",
+		  "n1:/p /db/init /db/data+" },
+		{ "the user's own files are not sent", "", WEB "[~/.ssh:/s:ro]",
+		  ":/P/s /home/p/.ssh; ~/.ssh stays on this computer, because "
+		  "it "
+		  "is no part of the project; the service waits for "
+		  "/home/p/.ssh on a node: to copy it, \"rsync -a --mkpath "
+		  "~/.ssh root@HOST:/home/p/.ssh\"" },
 		{ "a stack file makes nothing", "n1",
 		  WEB
 		  "[./data:/d, ./conf:/c:ro]\n    deploy: {mode: replicated}",
@@ -187,8 +242,8 @@ T(data_stays_at_the_home_of_the_project)
 	EQ_STR(deploy(&c, "n2", "/p", text), "n1:/old /old/data+");
 	EQ_STR(deploy(&c, "n1", "/p", text), "n1:/p /p/data+"); /* renamed */
 	EQ_STR(deploy(&c, "n1", "/clone", text), "n1:/p /p/data+");
-	OK(strstr(deploy(&c, "n1", "/clone", WEB "[./files:/d]"),
-		  "/clone/files has files, but the stack keeps its data in "
+	OK(strstr(deploy(&c, "n1", "/clone", WEB "[./big:/d]"),
+		  "/clone/big has files, but the stack keeps its data in "
 		  "/p") != NULL);
 	arena_fini(&c.arena);
 }
@@ -218,5 +273,97 @@ T(a_stack_file_that_runs_keeps_its_bind_mounts)
 
 	EQ_STR(deploy(&c, "n1", "/p", SWARM), ": /p/conf");
 	EQ_STR(deploy(&c, "", "/p", SWARM), ": /p/conf");
+	arena_fini(&c.arena);
+}
+
+/* The service has used the path on n1. */
+static void
+leave(struct client *c, const char *service, const char *path)
+{
+	struct site_folder *f = array_push(&c->folders, &c->arena);
+
+	*f = (struct site_folder){ path, "n1", "host1",
+				   .claimed_at = c->folders.count };
+	*array_push(&f->claims, &c->arena) = service;
+}
+
+#define BEFORE ", as before the service was removed"
+
+T(a_removed_stack_finds_its_data)
+{
+	static const struct {
+		const char *name, *service, *had, *node_id, *text, *want;
+	} rows[] = {
+		{ "from another computer", "s_web", "/srv/s/data", "",
+		  WEB "[./data:/d]",
+		  ":/srv/s /srv/s/data+; ./data is /srv/s/data" BEFORE },
+		{ "from a checkout on its host", "s_web", "/P/s/data", "n2",
+		  WEB "[./data:/d]",
+		  ":/P/s /P/s/data+; ./data is /P/s/data" BEFORE },
+		{ "in its own folder", "s_web", "/p/conf", "n1",
+		  WEB "[./conf:/d]", "n1:/p /p/conf" },
+		{ "under another service's name", "s_db", "/srv/s/data", "",
+		  WEB "[./data:/d]",
+		  ":/srv/s /srv/s/data+; ./data is /srv/s/data" BEFORE },
+		{ "beside the project", "s_web", "/srv/db/data", "",
+		  WEB "[./data:/d, ../db/data:/e]",
+		  ":/P/s /P/s/data+ /srv/db/data+; ../db/data is "
+		  "/srv/db/data" BEFORE },
+		{ "in another user's folder", "s_web", "/home/ann/data", "",
+		  WEB "[~/data:/d]",
+		  ":/P/s /home/ann/data+; ~/data is /home/ann/data" BEFORE },
+		{ "not another stack's", "s_old_web", "/srv/s/data", "",
+		  WEB "[./data:/d]", ":/P/s /P/s/data+" },
+		{ "not a path that the file names in full", "s_web",
+		  "/srv/data", "", WEB "[./data:/d, /srv/data:/e]",
+		  ":/P/s /P/s/data+ /srv/data+" },
+		{ "not one that is seen to be gone", "s_web", "/old/files",
+		  "n1", WEB "[./files:/d]", "n1:/p /p/files" },
+		{ "of two folders with data, the user chooses", "s_web",
+		  "/P/s/files", "n1", WEB "[./files:/d]",
+		  "f.yml:5: services.web.volumes: /p/files has files, but the "
+		  "stack had its data in /P/s/files on host1: to go on with "
+		  "that, move these files away; to go on with these, type "
+		  "\"swarm volume abandon /P/s/files --on host1\"" },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		struct client c = { 0 };
+
+		T_ROW(rows[i].name);
+		leave(&c, rows[i].service, rows[i].had);
+		EQ_STR(deploy(&c, rows[i].node_id, "/p", rows[i].text),
+		       rows[i].want);
+		arena_fini(&c.arena);
+	}
+}
+
+T(a_stack_from_an_earlier_release_keeps_its_folders)
+{
+	static const char text[] = WEB "[./data:/d, ../data:/e, ~/data:/f]";
+	static const char want[] =
+		":/ann/s /ann/s/data+ /ann/data+ /home/ann/s/data+";
+	struct client c = { .is_old = true };
+
+	EQ_STR(deploy(&c, "", "/ann/s", text), want);
+	c.is_old = false;
+	EQ_STR(deploy(&c, "", "/bob/src/s", text), want);
+	EQ_STR(deploy(&c, "n1", "/p", text), want);
+	arena_fini(&c.arena);
+}
+
+T(a_file_that_a_container_has_changed_is_named)
+{
+	struct client c = { 0 };
+
+	(void)deploy(&c, "", "/p", WEB "[./a.conf:/c]");
+	leave(&c, "s_web", "/P/s/a.conf");
+	c.conflict = "";
+	EQ_STR(deploy(&c, "", "/q", WEB "[./a.conf:/c]"),
+	       ":/P/s /P/s/a.conf+ @/c; ./a.conf differs from /P/s/a.conf, "
+	       "which "
+	       "was changed on host1, so ./a.conf is not copied; to replace "
+	       "the "
+	       "files there: swarm exec -i s_web sh -c 'cat >/c' <./a.conf");
 	arena_fini(&c.arena);
 }

@@ -192,6 +192,7 @@ T(numbers_never_change)
 		"POST /stacks/{id}/drill",
 		"DELETE /stacks/{id}/drill",
 		"POST /volumes/{id}/migration",
+		"POST /swarm/folders/compare",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(routes); i++)

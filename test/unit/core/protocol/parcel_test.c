@@ -40,7 +40,7 @@ T(only_a_tree_is_unpacked)
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		owned(arena_fini) struct arena a = { 0 };
 		owned(buf_fini) struct buf b = { 0 };
-		struct parcel p = { { rows[i].v, 0 } };
+		struct parcel p = { .files = { rows[i].v, 0 } };
 		struct err e;
 
 		T_ROW(rows[i].name);

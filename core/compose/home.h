@@ -1,0 +1,66 @@
+/*
+ * home.h - the bind mounts of a project, and where their data is.
+ *
+ * A project's home is a folder on a node: that of its first deployment, or
+ * ROOT/projects/STACK if that came from another computer. Labels of its
+ * services record the home. After their removal, the folders that they have
+ * used still show it.
+ */
+#ifndef CORE_COMPOSE_HOME_H
+#define CORE_COMPOSE_HOME_H
+
+#include "core/compose/convert_impl.h"
+
+/* A mount whose source depends on where the client has the project. */
+struct bind {
+	struct cursor place;
+	struct service_spec *s;
+	const struct service_spec *old; /* as it is deployed; or NULL */
+	struct mount *m;
+	const char *path;  /* on the client, clean */
+	const char *shown; /* "./data", "../db/init" or "~/data" */
+	const char *tail;  /* the end that all clients agree on: "/db/init" */
+	unsigned ups;	   /* how often ".." leads to the tail */
+	bool is_personal;  /* the tail begins at "~" */
+	bool is_data;	   /* a service writes to it */
+	/* The folder that the stack has used for it, or NULL. */
+	const char *former;
+	bool is_recalled; /* no deployed service mounts that folder */
+};
+
+struct project {
+	struct convert *c;
+	struct site site;
+	bool as_compose;
+	const char *folder; /* on the client */
+	const char *home_folder, *home_node;
+	LIST_OF(struct bind) binds;
+	size_t travel_bytes;
+};
+
+/* Sets the home, and the former folders of the binds. Fails if the stack has
+ * had other data than the client's host has in the project's folder. */
+int home_find(struct project *p);
+/* Returns the path that b has on the stack's node. */
+const char *home_path(const struct project *p, const struct bind *b);
+/* Returns whether the client runs on the home's node. */
+bool home_is_here(const struct project *p);
+/* Returns the folder of the cluster with this path, or NULL. */
+const struct site_folder *home_folder_at(const struct project *p,
+					 const char *path);
+/* Fails with a message that b has files, but the stack's data is elsewhere. */
+int home_refuse(const struct project *p, const struct bind *b);
+
+/* Returns the clean source of a bind mount, or else NULL. */
+const char *home_source_of(const struct mount *m, struct arena *a);
+/* Returns whether s mounts a path of the folder; if written, writable. */
+bool home_is_mounted(const struct service_spec *s, const char *folder,
+		     bool written, struct arena *a);
+
+static inline bool
+home_contains(const struct bind *b)
+{
+	return b->ups == 0 && !b->is_personal;
+}
+
+#endif

@@ -1,0 +1,326 @@
+/* seeds.c - see seeds.h. */
+#include "exec/mount/seeds.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/openat2.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "core/base/str.h"
+#include "exec/mount/allowed.h"
+#include "exec/mount/folders.h"
+#include "exec/os/fs.h"
+
+#define RECORD "seed"
+#define UNFINISHED ".swarm-seed"
+
+struct plot {
+	const char *above, *name; /* the path's folder, and its name there */
+	struct parcel last, next, found; /* with digests */
+	/* The host limits bind mounts, and a link above could lead past that.
+	 */
+	bool is_confined;
+	struct arena *a;
+};
+
+/* Returns a descriptor of the folder that has the file, or -errno. */
+static int
+open_above(const struct plot *p, const char *file, const char **ret_name)
+{
+	const struct open_how how = {
+		.flags = O_RDONLY | O_DIRECTORY | O_CLOEXEC,
+		.resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS,
+	};
+	char *path = arena_printf(p->a, "./%s%s", p->name, file);
+	const struct open_how above = {
+		.flags = O_PATH | O_DIRECTORY | O_CLOEXEC,
+		.resolve = p->is_confined ? RESOLVE_NO_SYMLINKS : 0,
+	};
+	own_fd int top = (int)syscall(SYS_openat2, AT_FDCWD, p->above, &above,
+				      sizeof(above));
+	long fd;
+
+	*ret_name = strrchr(path, '/') + 1;
+	*strrchr(path, '/') = '\0';
+	fd = top < 0 ? -1 : syscall(SYS_openat2, top, path, &how, sizeof(how));
+	return fd < 0 ? -errno : (int)fd;
+}
+
+/* Opens a regular file. A device or a pipe in its place is never opened. */
+static int
+open_file(const struct plot *p, int dir, const char *name, int flags)
+{
+	own_fd int at = openat(dir, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+	struct stat st;
+	int fd;
+
+	if (at < 0 || fstat(at, &st) < 0)
+		return -errno;
+	if (!S_ISREG(st.st_mode))
+		return -EINVAL;
+	fd = open(arena_printf(p->a, "/proc/self/fd/%d", at),
+		  flags | O_NONBLOCK | O_CLOEXEC);
+	return fd < 0 ? -errno : fd;
+}
+
+/* ---- the host's files ---------------------------------------------------- */
+
+/* Returns 0 for a file that no seed can have. */
+static int
+read_entry(const struct plot *p, int dir, const char *name, struct buf *data)
+{
+	own_fd int fd = open_file(p, dir, name, O_RDONLY);
+	const ssize_t len = readlinkat(
+		dir, name, buf_room(data, PARCEL_PATH_MAX), PARCEL_PATH_MAX);
+	struct err ignored;
+
+	data->len = len > 0 ? (size_t)len : 0;
+	if (len > 0)
+		return PARCEL_LINK;
+	return fd >= 0 && fs_read_fd(fd, SECRET_BYTES_MAX, data, &ignored) == 0
+		       ? PARCEL_FILE
+		       : 0;
+}
+
+static void
+look_at(struct plot *p, const char *file, size_t *bytes)
+{
+	owned(buf_fini) struct buf data = { .secret = true };
+	struct parcel_file f = { .path = file };
+	const char *name;
+	own_fd int dir = open_above(p, file, &name);
+	struct stat st;
+
+	if (dir < 0 || fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) < 0)
+		return;
+	/* Files of two seeds have no more bytes than that. */
+	if (S_ISDIR(st.st_mode))
+		f.kind = PARCEL_FOLDER;
+	else if (*bytes < 2 * (size_t)SECRET_BYTES_MAX)
+		f.kind = read_entry(p, dir, name, &data);
+	*bytes += data.len;
+	f.data = (struct bytes){ (const uint8_t *)data.p, data.len };
+	*array_push(&p->found.files, p->a) = seed_digest(&f, p->a);
+}
+
+static struct plot
+survey(const char *root, const char *path, const struct parcel *digests,
+       struct arena *a)
+{
+	owned(buf_fini) struct buf packed = { 0 };
+	const char *name = strrchr(path, '/') + 1;
+	const char *record =
+		arena_printf(a, "%s/" RECORD, folders_record(root, path, a));
+	struct plot p = { arena_strndup(a, path, (size_t)(name - path)), name,
+			  .next = *digests, .a = a };
+	struct err ignored; /* without a record, no file is replaced */
+	size_t bytes = 0;
+
+	if (fs_read(record, FS_FILE_MAX, &packed, &ignored) == 0)
+		(void)parcel_unpack(
+			(struct bytes){ (const uint8_t *)packed.p, packed.len },
+			a, &p.last, &ignored);
+	for (uint32_t i = 0; i < p.next.files.count; i++)
+		look_at(&p, p.next.files.v[i].path, &bytes);
+	for (uint32_t i = 0; i < p.last.files.count; i++)
+		if (seed_find(&p.next, p.last.files.v[i].path) == NULL)
+			look_at(&p, p.last.files.v[i].path, &bytes);
+	return p;
+}
+
+const char *
+seeds_compare(const char *root, const char *path, const struct parcel *digests,
+	      struct arena *a)
+{
+	const struct plot p = survey(root, path, digests, a);
+
+	return seed_conflict(&p.last, &p.next, &p.found);
+}
+
+/* ---- changes: all of these return 0 or -errno ---------------------------- */
+
+/* A folder stays if a container has put files into it. */
+static void
+remove_outdated(const struct plot *p, const struct parcel_file *was)
+{
+	const struct parcel_file *next = seed_find(&p->next, was->path);
+	const char *name;
+	own_fd int dir = open_above(p, was->path, &name);
+
+	if (dir < 0 || !seed_same(was, seed_find(&p->found, was->path)) ||
+	    seed_same(was, next) ||
+	    (was->kind == PARCEL_FILE && next != NULL &&
+	     next->kind == PARCEL_FILE))
+		return;
+	if (unlinkat(dir, name,
+		     was->kind == PARCEL_FOLDER ? AT_REMOVEDIR : 0) == 0)
+		(void)fsync(dir);
+}
+
+static int
+fill(int fd, const struct parcel_file *f)
+{
+	const int r = fs_write_all(fd, f->data.p, f->data.len);
+
+	if (r < 0)
+		return r;
+	return ftruncate(fd, (off_t)f->data.len) < 0 || fsync(fd) < 0 ? -errno
+								      : 0;
+}
+
+static int
+adopt(int fd, const struct parcel_file *f)
+{
+	return fd < 0 || fchown(fd, (uid_t)f->uid, (gid_t)f->gid) < 0 ||
+			       fchmod(fd, (mode_t)f->mode & 0777) < 0
+		       ? -errno
+		       : 0;
+}
+
+/* The file gets its name when it is complete. */
+static int
+make_file(const struct plot *p, int dir, const char *name,
+	  const struct parcel_file *f)
+{
+	const char *draft = arena_printf(p->a, UNFINISHED "-%d", getpid());
+	own_fd int fd = -1;
+	int r;
+
+	(void)unlinkat(dir, draft, 0); /* of an interrupted attempt */
+	fd = openat(dir, draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	r = adopt(fd, f) ?: fill(fd, f);
+	if (r == 0 && linkat(dir, draft, dir, name, 0) < 0)
+		r = -errno;
+	(void)unlinkat(dir, draft, 0);
+	return r;
+}
+
+static int
+make(const struct plot *p, int dir, const char *name,
+     const struct parcel_file *f)
+{
+	own_fd int fd = -1;
+
+	if (f->kind == PARCEL_FILE)
+		return make_file(p, dir, name, f);
+	if (f->kind == PARCEL_LINK)
+		return symlinkat(arena_strndup(p->a,
+					       f->data.len > 0
+						       ? (const char *)f->data.p
+						       : "",
+					       f->data.len),
+				 dir, name) < 0
+			       ? -errno
+			       : 0;
+	if (mkdirat(dir, name, 0755) < 0)
+		return -errno;
+	fd = openat(dir, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	return adopt(fd, f);
+}
+
+/* The file keeps its inode: a running container that has mounted it alone would
+ * otherwise write to one without a name. */
+static int
+renew(const struct plot *p, int dir, const char *name,
+      const struct parcel_file *f)
+{
+	const struct parcel_file *was = seed_find(&p->last, f->path);
+	const bool is_current = seed_same(seed_find(&p->found, f->path),
+					  seed_find(&p->next, f->path));
+	const bool has_mode = was == NULL || was->mode == f->mode;
+	own_fd int fd = -1;
+
+	if (is_current && has_mode)
+		return 0;
+	fd = open_file(p, dir, name, is_current ? O_RDONLY : O_WRONLY);
+	if (fd < 0)
+		return fd;
+	if (!has_mode && fchmod(fd, (mode_t)f->mode & 0777) < 0)
+		return -errno;
+	return is_current ? 0 : fill(fd, f);
+}
+
+static int
+write_entry(const struct plot *p, struct parcel_file f,
+	    const struct user_ids *user)
+{
+	const struct parcel_file *is = seed_find(&p->found, f.path);
+	const char *name;
+	own_fd int dir = open_above(p, f.path, &name);
+	int r;
+
+	if (dir < 0)
+		return dir;
+	if (is != NULL && is->kind == PARCEL_FILE && f.kind == PARCEL_FILE)
+		return renew(p, dir, name, &f);
+	if (seed_same(is, seed_find(&p->next, f.path)))
+		return 0;
+	f.uid = f.is_users ? user->uid : f.uid;
+	f.gid = f.is_users ? user->gid : f.gid;
+	r = make(p, dir, name, &f);
+	if (r == -EEXIST) /* a container or another seed was faster */
+		return 0;
+	return r < 0 ? r : fsync(dir) < 0 ? -errno : 0;
+}
+
+static int
+write_record(int dir, const struct parcel *digests, struct err *e)
+{
+	owned(buf_fini) struct buf packed = { 0 };
+	int r;
+
+	parcel_pack(digests, &packed);
+	r = fs_write_synced_at(dir, RECORD ".new", packed.p, packed.len, e);
+	if (r == 0 &&
+	    (renameat(dir, RECORD ".new", dir, RECORD) < 0 || fsync(dir) < 0))
+		r = err_set(e, -errno, "cannot record the files: %s",
+			    strerror(errno));
+	return r;
+}
+
+static bool
+is_written(const struct plot *p)
+{
+	for (uint32_t i = 0; i < p->next.files.count; i++)
+		if (i == p->last.files.count ||
+		    !str_eq(p->last.files.v[i].path, p->next.files.v[i].path) ||
+		    p->last.files.v[i].mode != p->next.files.v[i].mode ||
+		    !seed_same(&p->last.files.v[i], &p->next.files.v[i]))
+			return false;
+	return p->last.files.count == p->next.files.count;
+}
+
+int
+seeds_write(const struct order *o, const char *path, const struct parcel *seed,
+	    const struct user_ids *user, struct err *e)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const struct parcel digests = seed_digests(seed, &a);
+	own_fd int record = folders_open_record(o->root, path, &a);
+	struct plot p;
+	int r;
+
+	if (record < 0)
+		return err_set(e, record, "cannot lock the record of %s: %s",
+			       path, strerror(-record));
+	if (!fs_exists(path) && unlinkat(record, RECORD, 0) == 0)
+		(void)fsync(record); /* it begins anew */
+	p = survey(o->root, path, &digests, &a);
+	p.is_confined = allowed_is_limited(o->policy);
+	if (is_written(&p) || seed_conflict(&p.last, &p.next, &p.found) != NULL)
+		return 0;
+	r = fs_mkdirs(p.above, 0755, e);
+	for (uint32_t i = p.last.files.count; r == 0 && i > 0; i--)
+		remove_outdated(&p, &p.last.files.v[i - 1]);
+	for (uint32_t i = 0; r == 0 && i < seed->files.count; i++) {
+		r = write_entry(&p, seed->files.v[i], user);
+		if (r < 0)
+			return err_set(e, r, "cannot write %s%s: %s", path,
+				       seed->files.v[i].path, strerror(-r));
+	}
+	return r < 0 ? r : write_record(record, &digests, e);
+}

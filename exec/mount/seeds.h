@@ -1,0 +1,23 @@
+/*
+ * seeds.h - writes the seeds of a task to the sources of its bind mounts
+ * (core/protocol/volume/seed.h). The record of such a path (folders.h) has the
+ * digests of the last seed that was written. Containers control these paths, so
+ * no link in them is followed.
+ */
+#ifndef EXEC_MOUNT_SEEDS_H
+#define EXEC_MOUNT_SEEDS_H
+
+#include "core/protocol/volume/seed.h"
+#include "exec/oci/order.h"
+#include "exec/oci/passwd.h"
+
+/* Brings path up to date, unless seed_conflict() forbids that. user is the
+ * container's. */
+int seeds_write(const struct order *o, const char *path,
+		const struct parcel *seed, const struct user_ids *user,
+		struct err *e);
+/* Returns the result of seed_conflict() for a seed with these digests. */
+const char *seeds_compare(const char *root, const char *path,
+			  const struct parcel *digests, struct arena *a);
+
+#endif

@@ -1,0 +1,81 @@
+/* prepare_files.c - the secrets, configs and seeds of a task. */
+#include <errno.h>
+
+#include "core/base/str.h"
+#include "core/model/secret_data.h"
+#include "core/model/text.h"
+#include "exec/mount/allowed.h"
+#include "exec/mount/seeds.h"
+#include "exec/os/fs.h"
+#include "exec/runner/prepare_impl.h"
+
+static int
+find_owner(struct work *w, struct user_ids *ret, struct err *e)
+{
+	return passwd_resolve_in(
+		w->root_fd,
+		str_or(w->order.spec.container->user, w->order.image.user),
+		&(struct strings){ 0 }, &w->arena, ret, e);
+}
+
+/* A folder that has held data is not made again: see volumes_keep_folders(). */
+static int
+write_seed(struct work *w, const struct mount *m, const struct content_ref *ref,
+	   struct err *e)
+{
+	owned(arena_wipe) struct arena a = { 0 };
+	const char *path = path_clean(str_or(m->source, ""), &a);
+	struct user_ids user;
+	struct parcel seed;
+	struct content *c;
+	int r;
+
+	if (path == NULL || str_eq(path, "/") ||
+	    !policy_allows_bind(w->order.policy, path) ||
+	    (!fs_exists(path) &&
+	     (m->bind == NULL || !m->bind->create_mountpoint)))
+		return 0;
+	r = allowed_to_create(w->order.policy, path, e)
+		    ?: find_owner(w, &user, e)
+		    ?: secret_files_read(w->order.run, ref->content, &c, e);
+	if (r < 0)
+		return r;
+	r = parcel_unpack(c->data, &a, &seed, e)
+		    ?: seeds_write(&w->order, path, &seed, &user, e);
+	secret_files_free(c);
+	return r;
+}
+
+int
+prepare_seeds(struct work *w, struct err *e)
+{
+	const struct container_spec *c = w->order.spec.container;
+	const struct content_ref *ref;
+	bool secret;
+	int r = 0;
+
+	for (uint32_t i = 0; (ref = secret_data_at(c, i, &secret)) != NULL; i++)
+		for (uint32_t k = 0; k < c->mounts.count && ref->is_seed; k++)
+			if (r == 0 && c->mounts.v[k].type == MOUNT_BIND &&
+			    str_eq(c->mounts.v[k].target, ref->file->name))
+				r = write_seed(w, &c->mounts.v[k], ref, e);
+	return r;
+}
+
+int
+prepare_contents(struct work *w, struct err *e)
+{
+	const struct container_spec *c = w->order.spec.container;
+	struct user_ids user = { 0 };
+	int r = 0;
+
+	for (uint32_t i = 0; i < c->secrets.count && r == 0; i++)
+		if (c->secrets.v[i].is_parcel && user.home == NULL)
+			r = find_owner(w, &user, e);
+	w->files.uid = user.uid;
+	w->files.gid = user.gid;
+	return r
+		       ?: secret_files_place(&w->order, w->p->dir,
+					     w->selinux.file, &w->arena,
+					     &w->files, e);
+}
