@@ -287,7 +287,8 @@ control_service_create(struct control *c)
 	struct service_spec spec;
 
 	if (control_service_spec(c, NULL, &spec) &&
-	    control_take_cronjob(c, NULL, &spec))
+	    control_take_cronjob(c, NULL, &spec) &&
+	    keep_label_forms(c, NULL, &spec))
 		control_service_add(c, &spec);
 }
 
@@ -490,7 +491,8 @@ control_service_update(struct control *c)
 		keep_tmpfs_flags(s->spec.task.container, spec.task.container,
 				 c->a);
 	}
-	control_service_change(c, s, &spec);
+	if (keep_label_forms(c, &s->spec, &spec))
+		control_service_change(c, s, &spec);
 }
 
 void

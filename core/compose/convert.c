@@ -170,8 +170,10 @@ compose_convert(const struct compose_input *in, const struct doc *d,
 	if (in->project == NULL && meaning_choose(d, 1, 0, a, &own, e) < 0)
 		return -EINVAL;
 	if (name_stack(&c) < 0 || convert_services(&c) < 0 ||
-	    convert_networks(&c) < 0 || convert_contents(&c) < 0 ||
-	    convert_binds(&c) < 0)
+	    convert_networks(&c) < 0 || convert_contents(&c) < 0)
+		return -EINVAL;
+	convert_one_host(&c);
+	if (convert_binds(&c) < 0)
 		return -EINVAL;
 	*ret = stack;
 	return 0;

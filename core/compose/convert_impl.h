@@ -66,6 +66,9 @@ int convert_ports(const struct convert *c, const struct cursor *p,
 		  struct endpoint_spec *ret);
 int convert_routes(const struct convert *c, const struct cursor *p,
 		   struct endpoint_spec *ret);
+/* See label_forms.h. Call it when the ports and routes are complete. */
+int convert_label_forms(const struct convert *c, const struct cursor *p,
+			struct service_spec *s);
 int convert_mounts(const struct convert *c, const struct cursor *p,
 		   struct container_spec *ret);
 struct mount *convert_add_mount(const struct convert *c,
@@ -102,6 +105,8 @@ int convert_contents(struct convert *c);
 /* Reads a file of the project, which p names. */
 int convert_read_file(const struct convert *c, const struct cursor *p,
 		      const char *file, struct bytes *ret);
+/* Call it when the services and networks are complete. */
+void convert_one_host(const struct convert *c);
 /* Last: decides where the sources of bind mounts are. */
 int convert_binds(struct convert *c);
 

@@ -79,6 +79,17 @@ convert_find_awaited(struct convert *c)
 	}
 }
 
+/* Several replicas are no step that ends. */
+static bool
+has_replicas(const struct doc *service)
+{
+	const char *text =
+		scalar_text(doc_get(doc_get(service, "deploy"), "replicas"));
+	uint64_t count;
+
+	return str_to_u64(str_or(text, ""), &count) && count > 1;
+}
+
 /* Without a policy, Compose never restarts. A cluster does so after a failure:
  * that includes the loss of a host. */
 int
@@ -101,7 +112,7 @@ convert_restart(const struct convert *c, const struct cursor *p,
 	if (r.condition == 0 &&
 	    doc_get(doc_get(p->d, "deploy"), "mode") == NULL &&
 	    (is_awaited(c, p) ||
-	     (doc_get(p->d, "deploy") == NULL &&
+	     (!has_replicas(p->d) &&
 	      convert_as_compose(c, p, DIFFERENCE_RESTART))))
 		r.condition = RESTART_ON_FAILURE;
 	if (r.condition != 0)

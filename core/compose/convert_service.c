@@ -389,7 +389,8 @@ convert_service(struct convert *c, const struct cursor *p,
 	if (convert_container(c, p, t->container) < 0 ||
 	    convert_host(c, p, t) < 0 ||
 	    convert_ports(c, p, ret->endpoint) < 0 ||
-	    convert_routes(c, p, ret->endpoint) < 0)
+	    convert_routes(c, p, ret->endpoint) < 0 ||
+	    convert_network_mode(c, p, ret) < 0)
 		return -EINVAL;
-	return convert_network_mode(c, p, ret);
+	return convert_label_forms(c, p, ret);
 }

@@ -8,6 +8,7 @@
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/compose/value.h"
+#include "core/protocol/stack.h"
 
 /* clang-format off */
 static const struct {
@@ -46,6 +47,9 @@ static const struct {
 	[DIFFERENCE_SOCKET] = { "Docker's socket",
 		"it shows the containers of the task's node",
 		"the task runs on a manager, and sees those of all nodes" },
+	[DIFFERENCE_ONE_HOST] = { "services that meet on their host",
+		"they are placed independently",
+		"they run on one node" },
 };
 
 /* Keys that tell for which program a file was written. "*" is any name. */
@@ -53,22 +57,28 @@ static const struct sign {
 	enum meaning meaning;
 	const char *path[4];
 	const char *value; /* NULL: any */
+	/* Compose takes a weak sign of Swarm, too. A strong sign of Compose,
+	 * which Swarm ignores, outweighs it. */
+	enum weight { WEAK = -1, PLAIN, STRONG } weight;
 } signs[] = {
-	{ MEANING_STACK, { "services", "*", "deploy", "mode" }, NULL },
-	{ MEANING_STACK, { "services", "*", "deploy", "placement" }, NULL },
-	{ MEANING_STACK, { "services", "*", "deploy", "update_config" }, NULL },
-	{ MEANING_STACK, { "services", "*", "deploy", "rollback_config" }, NULL },
-	{ MEANING_STACK, { "services", "*", "deploy", "endpoint_mode" }, NULL },
-	{ MEANING_STACK, { "services", "*", "deploy", "labels" }, NULL },
-	{ MEANING_STACK, { "networks", "*", "driver" }, "overlay" },
-	{ MEANING_COMPOSE, { "name" }, NULL },
-	{ MEANING_COMPOSE, { "include" }, NULL },
-	{ MEANING_COMPOSE, { "services", "*", "build" }, NULL },
-	{ MEANING_COMPOSE, { "services", "*", "container_name" }, NULL },
-	{ MEANING_COMPOSE, { "services", "*", "network_mode" }, NULL },
-	{ MEANING_COMPOSE, { "services", "*", "profiles" }, NULL },
-	{ MEANING_COMPOSE, { "services", "*", "restart" }, NULL },
-	{ MEANING_COMPOSE, { "services", "*", "depends_on", "*" }, NULL },
+	{ MEANING_STACK, { "services", "*", "deploy", "mode" }, NULL, WEAK },
+	{ MEANING_STACK, { "services", "*", "deploy", "mode" }, "global", PLAIN },
+	{ MEANING_STACK, { "services", "*", "deploy", "mode" }, "global-job", PLAIN },
+	{ MEANING_STACK, { "services", "*", "deploy", "mode" }, "replicated-job", PLAIN },
+	{ MEANING_STACK, { "services", "*", "deploy", "placement" }, NULL, WEAK },
+	{ MEANING_STACK, { "services", "*", "deploy", "update_config" }, NULL, PLAIN },
+	{ MEANING_STACK, { "services", "*", "deploy", "rollback_config" }, NULL, PLAIN },
+	{ MEANING_STACK, { "services", "*", "deploy", "endpoint_mode" }, NULL, PLAIN },
+	{ MEANING_STACK, { "services", "*", "deploy", "labels" }, NULL, PLAIN },
+	{ MEANING_STACK, { "networks", "*", "driver" }, "overlay", PLAIN },
+	{ MEANING_COMPOSE, { "name" }, NULL, PLAIN },
+	{ MEANING_COMPOSE, { "include" }, NULL, PLAIN },
+	{ MEANING_COMPOSE, { "services", "*", "build" }, NULL, STRONG },
+	{ MEANING_COMPOSE, { "services", "*", "container_name" }, NULL, STRONG },
+	{ MEANING_COMPOSE, { "services", "*", "network_mode" }, NULL, PLAIN },
+	{ MEANING_COMPOSE, { "services", "*", "profiles" }, NULL, PLAIN },
+	{ MEANING_COMPOSE, { "services", "*", "restart" }, NULL, STRONG },
+	{ MEANING_COMPOSE, { "services", "*", "depends_on", "*" }, NULL, PLAIN },
 };
 /* clang-format on */
 
@@ -109,16 +119,17 @@ find_sign(const struct doc *d, const struct sign *s, size_t depth)
 	return found;
 }
 
-/* Returns a reason for the meaning m, or NULL if no key gives one. */
+/* Returns a reason for the meaning m, or NULL if no key of at least that
+ * weight gives one. */
 static const char *
 key_reason(const struct doc *files, uint32_t count, enum meaning m,
-	   struct arena *a)
+	   enum weight least, struct arena *a)
 {
 	for (size_t i = 0; i < ARRAY_LEN(signs) * count; i++) {
 		const struct sign *s = &signs[i % ARRAY_LEN(signs)];
 		const struct doc *d;
 
-		if (s->meaning != m)
+		if (s->meaning != m || s->weight < least)
 			continue;
 		d = find_sign(&files[i / ARRAY_LEN(signs)], s, 0);
 		if (d != NULL)
@@ -143,7 +154,11 @@ is_named_compose(const struct doc *file)
 static const char *
 stack_reason(const struct doc *files, uint32_t count, struct arena *a)
 {
-	const char *why = key_reason(files, count, MEANING_STACK, a);
+	const bool is_for_compose =
+		is_named_compose(files) &&
+		key_reason(files, count, MEANING_COMPOSE, STRONG, a) != NULL;
+	const char *why = key_reason(files, count, MEANING_STACK,
+				     is_for_compose ? PLAIN : WEAK, a);
 	const char *version = scalar_text(doc_get(files, "version"));
 
 	if (why == NULL && !is_named_compose(files) && version != NULL &&
@@ -157,17 +172,41 @@ compose_reason(const struct doc *files, uint32_t count, struct arena *a)
 {
 	if (is_named_compose(files))
 		return "because of its name";
-	return key_reason(files, count, MEANING_COMPOSE, a);
+	return key_reason(files, count, MEANING_COMPOSE, PLAIN, a);
 }
 
-/* Sets *ret if a file has MEANING_KEY. The last one counts. */
+/* Returns the value of the label that stands for MEANING_KEY, or NULL. */
+static const char *
+labelled_choice(const struct doc *file, struct arena *a)
+{
+	const struct doc *all = doc_get(file, "services");
+
+	for (uint32_t i = 0; all != NULL && i < all->count; i++) {
+		const struct doc *d =
+			doc_get(doc_get(&all->v[i], "deploy"), "labels");
+		struct value v;
+		struct err ignored; /* compose_check() will report it */
+
+		if (d != NULL && d->count > 0 &&
+		    value_read(KEY_PAIRS, d, a, &v, &ignored) == 0 &&
+		    kvs_get(&v.pairs, STACK_MEANING_LABEL) != NULL)
+			return kvs_get(&v.pairs, STACK_MEANING_LABEL);
+	}
+	return NULL;
+}
+
+/* Sets *ret if a file has MEANING_KEY, or its label. The last one counts. */
 static int
-read_choice(const struct doc *files, uint32_t count, enum meaning *ret,
-	    struct err *e)
+read_choice(const struct doc *files, uint32_t count, struct arena *a,
+	    enum meaning *ret, struct err *e)
 {
 	for (uint32_t i = 0; i < count; i++) {
 		const struct doc *d = doc_get(&files[i], MEANING_KEY);
+		const char *label = labelled_choice(&files[i], a);
 
+		for (enum meaning m = MEANING_STACK; m <= MEANING_COMPOSE; m++)
+			if (str_eq(label, meaning_name(m)))
+				*ret = m;
 		if (d == NULL)
 			continue;
 		*ret = meaning_of(&files[i]);
@@ -189,7 +228,7 @@ meaning_choose(const struct doc *files, uint32_t count, enum meaning deployed,
 	enum meaning chosen = 0;
 
 	check(count > 0);
-	if (read_choice(files, count, &chosen, e) < 0)
+	if (read_choice(files, count, a, &chosen, e) < 0)
 		return -EINVAL;
 	if (stack == NULL && compose == NULL && count > 1)
 		compose = "because no file has a key of Swarm";

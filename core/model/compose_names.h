@@ -6,6 +6,9 @@
 #include "core/model/objects.h"
 
 #define STACK_LABEL "com.docker.stack.namespace"
+/* "compose" on the services of a stack whose file has that meaning
+ * (core/compose/meaning.h). The services of a stack file lack the label. */
+#define STACK_MEANING_LABEL "swarm.meaning"
 /* Of a container: its container_name. */
 #define LABEL_CONTAINER_NAME "swarm.container-name"
 

@@ -39,6 +39,12 @@ const char *network_name_on(const char *node_id, const char *name,
 #define LABEL_SHARED_WRITES "swarm.shared-writes"
 /* Volumes that may begin empty beside Docker's. */
 #define LABEL_IGNORE_DOCKER "swarm.ignore-docker"
+/* Services with the same value run on one node: core/manager/homes/together.h.
+ */
+#define LABEL_TOGETHER "swarm.together"
+/* Forms of x-routes and x-allow: see core/compose/label_forms.h. */
+#define LABEL_ROUTES "swarm.routes"
+#define LABEL_ALLOW "swarm.allow" /* with ".PORT" */
 /* The folder of the compose file, and the ID of the node that has it. */
 #define LABEL_PROJECT_FOLDER "swarm.project.folder"
 #define LABEL_PROJECT_NODE "swarm.project.node"

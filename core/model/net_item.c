@@ -57,6 +57,8 @@ LOCAL_TYPE(net_service, "Service",
 	PTR(routed, "Routed", 10, OMIT | SINCE(RELEASE_0_3), proxy_service),
 	LIST(ports, "Ports", 4, 0, port_config),
 	ENUM(balance, "Balance", 20, OMIT, balance),
+	BOOL(is_compose, "IsCompose", 21, OMIT),
+	BOOL(is_single, "IsSingle", 22, OMIT),
 	LIST(limited_ports, "LimitedPorts", 5, OMIT, port_config),
 	LIST(shared_ports, "SharedPorts", 6, OMIT, port_config));
 #undef THIS
@@ -71,6 +73,7 @@ LOCAL_TYPE(net_task, "Task",
 	STRINGS(names, "Names", 6, 0),
 	LIST(ports, "Ports", 7, 0, port_config),
 	LIST(routes, "Routes", 10, OMIT | SINCE(RELEASE_0_3), route_spec),
+	BOOL(is_early, "IsEarly", 12, OMIT),
 	BOOL(is_unproved, "IsUnproved", 11, OMIT));
 #undef THIS
 
@@ -295,6 +298,9 @@ make_service(const void *object, const char *network_id, struct arena *a,
 		*x = (struct net_service){ .vip = "" };
 	}
 	x->name = s->spec.name;
+	x->is_compose = kvs_get(&s->spec.labels, STACK_MEANING_LABEL) != NULL;
+	x->is_single = x->is_compose && mode_of(&s->spec) == MODE_REPLICATED &&
+		       service_replicas(&s->spec) == 1;
 	if (c != NULL)
 		x->aliases = c->aliases;
 	else
@@ -339,6 +345,14 @@ net_state(const struct task *t)
 	if (!task_node_runs_it(t))
 		return NET_TASK_THERE;
 	return task_is_wanted(t) ? NET_TASK_UP : NET_TASK_DRAINING;
+}
+
+static bool
+is_early(const struct task *t)
+{
+	return t->status.state == TASK_STARTING && !task_node_runs_it(t) &&
+	       task_is_wanted(t) &&
+	       kvs_get(&t->service_labels, STACK_MEANING_LABEL) != NULL;
 }
 
 /* The ID becomes a DNS name. Without this check a node could report a name that
@@ -414,6 +428,7 @@ make_task(const void *object, const char *network_id, struct arena *a,
 			.state = state,
 			.name = task_name(t, a),
 			.names = names_of(t, at, a),
+			.is_early = is_early(t),
 		};
 		if (t->endpoint != NULL &&
 		    spec_of_network(&t->spec, network_id) == NULL) {

@@ -35,7 +35,9 @@ struct net_service {
 	 * services. */
 	LIST_OF(struct port_config) ports, limited_ports, shared_ports;
 	struct proxy_service *routed; /* only on PROXY_NETWORK */
-	int balance; /* of these: enum balance; 0: round robin */
+	int balance;	 /* of these: enum balance; 0: round robin */
+	bool is_compose; /* it has the meaning of Compose */
+	bool is_single;	 /* and one replica */
 };
 enum net_task_state {
 	NET_TASK_THERE = 1, /* has an address, gets no connections */
@@ -58,6 +60,9 @@ struct net_task {
 	LIST_OF(struct port_config) ports;
 	struct route_specs routes; /* likewise; see routes_ports() */
 	bool is_unproved;	   /* see struct task_status */
+	/* With the meaning of Compose, it has started but is not healthy yet.
+	 * It gets connections while no task of its service is up. */
+	bool is_early;
 };
 
 struct net_item {

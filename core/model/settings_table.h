@@ -152,6 +152,11 @@
 	    "Set by swarm: the stack whose data this preview has copied"), \
 	ROW(LABEL_DRILL_OF, NULL, TEXT, NULL, \
 	    "Set by swarm: the stack whose backup this drill tries"), \
+	ROW(LABEL_TOGETHER, NULL, TEXT, NULL, \
+	    "Any name: new tasks start on the node of the services that have " \
+	    "the same one"), \
+	ROW(LABEL_ROUTES, NULL, TEXT, NULL, \
+	    "Its routes, as the key x-routes of a compose file has them"), \
 	ROW(LABEL_CERTS, NULL, TEXT, NULL, \
 	    "Host names, between commas, whose certificates the tasks get", \
 	    .accept = cert_check_hosts)

@@ -56,7 +56,7 @@ entry(struct names *n, struct names_zone *z, const char *name)
 /* The address that a name gets. */
 struct target {
 	uint32_t ip;
-	bool doubted; /* its node does not respond */
+	bool doubted; /* its node does not respond, or it is not healthy yet */
 };
 
 /* Addresses on unresponsive nodes are only used until there is another one. */
@@ -185,16 +185,17 @@ put_task(struct names *n, struct names_zone *z, struct service_names *c,
 	 const struct net_task *t, bool doubted)
 {
 	const char *name = small(&n->arena, t->name);
-	struct target at = { .doubted = doubted }, *p = NULL;
+	struct target at = { .doubted = doubted || t->is_early }, *p = NULL;
 
-	if (t->state == NET_TASK_UP && read_v4(t->addr, &at.ip))
+	if ((t->state == NET_TASK_UP || t->is_early) &&
+	    read_v4(t->addr, &at.ip))
 		p = &at;
 	put(n, z, name, p);
 	for (uint32_t i = 0; i < t->names.count; i++)
 		put(n, z, small(&n->arena, t->names.v[i]), p);
 	if (p == NULL)
 		return;
-	if (c != NULL)
+	if (c != NULL && !t->is_early)
 		c->runs = true;
 	if (*name != '\0')
 		put_reverse(n, z, name, at.ip);
@@ -271,7 +272,8 @@ add_own(struct names *n, struct names_member *m, const struct names_zone *z,
 }
 
 /* While another task runs, the service's names lead there: a new member of a
- * database cluster must not take itself for the cluster. */
+ * database cluster must not take itself for the cluster. A single replica may
+ * listen on its name. */
 static void
 put_own(struct names *n, const struct net_item *item)
 {
@@ -281,11 +283,11 @@ put_own(struct names *n, const struct net_item *item)
 	const struct service_names *c;
 	uint32_t ip;
 
-	if (z == NULL || m == NULL || t->state != NET_TASK_THERE ||
-	    !read_v4(t->addr, &ip))
+	if (z == NULL || m == NULL || !read_v4(t->addr, &ip))
 		return;
 	c = map_get(&z->services, str_or(t->service_id, ""));
-	if (c == NULL || c->runs)
+	if (c == NULL ||
+	    (!c->s->is_single && (c->runs || t->state != NET_TASK_THERE)))
 		return;
 	for (size_t i = 0; i < c->count; i++)
 		add_own(n, m, z, c->names[i], ip);

@@ -13,7 +13,9 @@
  * and the client would cache that.
  *
  * While no task of a service runs, a task that is starting gets its own address
- * for its names and those of the service: its health check may use them.
+ * for its names and those of the service: its health check may use them. With
+ * the meaning of Compose, a single replica always does, and a task that is not
+ * healthy yet counts like one on an unresponsive node.
  */
 #ifndef CORE_OVERLAY_NAMES_H
 #define CORE_OVERLAY_NAMES_H

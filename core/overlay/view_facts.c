@@ -420,8 +420,10 @@ weight_of(const struct work *w, const struct member *m)
 {
 	const struct net_task *t = m->task->i.task;
 
-	if (t->state != NET_TASK_UP || m->service->left)
+	if (m->service->left)
 		return 0;
+	if (t->state != NET_TASK_UP)
+		return t->is_early && !m->fresh && doubt_of(w, t) == DOUBT_NONE;
 	return !m->fresh || doubt_of(w, t) == DOUBT_NONE;
 }
 
@@ -503,7 +505,7 @@ add_member(struct work *w, const struct net *n, const struct member *m)
 	add_peer(w, n, m->task, by_id(n->nodes, str_or(t->node_id, "")));
 	view_gates(w->v, n->vni, m->task, w->to);
 	if (m->task->has_addr && m->service != NULL &&
-	    t->state >= NET_TASK_UP && !is_lost(w, m))
+	    (t->state >= NET_TASK_UP || t->is_early) && !is_lost(w, m))
 		add_backends(w, n, m);
 }
 
@@ -706,6 +708,19 @@ view_facts(struct view *v, size_t *ret_count)
 	return v->facts.v;
 }
 
+/* The weight of an early task depends on the other tasks of its service. */
+static bool
+has_early_task(const struct net *n, const struct view_item *service)
+{
+	if (service == NULL || !service->i.service->is_compose)
+		return false;
+	for (size_t i = 0; i < n->tasks.count; i++)
+		if (n->tasks.v[i]->i.task->is_early &&
+		    str_eq(n->tasks.v[i]->i.task->service_id, service->i.id))
+			return true;
+	return false;
+}
+
 bool
 view_task_facts(struct view *v, const struct view_item *task, struct facts *ret)
 {
@@ -717,5 +732,6 @@ view_task_facts(struct view *v, const struct view_item *task, struct facts *ret)
 		return true;
 	m.service = by_id(n.services, str_or(task->i.task->service_id, ""));
 	add_member(&w, &n, &m);
-	return !prefers_local(m.service);
+	return !prefers_local(m.service) && !task->i.task->is_early &&
+	       !has_early_task(&n, m.service);
 }

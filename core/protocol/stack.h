@@ -33,10 +33,6 @@
 	":optional" /* a fourth word: required: false                          \
 		     */
 
-/* "compose" on the services of a stack whose file has that meaning
- * (core/compose/meaning.h). The services of a stack file lack the label. */
-#define STACK_MEANING_LABEL "swarm.meaning"
-
 struct stack_service {
 	struct service_spec spec;
 	const char *registry_auth; /* X-Registry-Auth; empty: none */

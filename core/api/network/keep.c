@@ -1,7 +1,10 @@
 /* keep.c - see keep.h. */
 #include "core/api/network/keep.h"
 
+#include "core/api/control_impl.h"
 #include "core/base/str.h"
+#include "core/compose/label_forms.h"
+#include "core/model/compose_names.h"
 #include "core/model/port.h"
 
 static bool
@@ -77,4 +80,38 @@ keep_network_fields(const struct service_spec *from, struct service_spec *to,
 	keep_routes(from->endpoint, to, a);
 	for (uint32_t i = 0; i < to->task.networks.count; i++)
 		keep_attachment(&from->task, &to->task.networks.v[i]);
+}
+
+/* Docker's client puts the stack's name before those of secrets and configs. */
+static void
+complete_name(struct control *c, const struct service_spec *s,
+	      enum object_type type, const char **name)
+{
+	const char *stack = kvs_get(&s->labels, STACK_LABEL), *whole;
+
+	if (str_empty(stack) || str_empty(*name))
+		return;
+	whole = arena_printf(c->a, "%s_%s", stack, *name);
+	if (state_named(c->env->state, type, whole) != NULL)
+		*name = whole;
+}
+
+bool
+keep_label_forms(struct control *c, const struct service_spec *from,
+		 struct service_spec *to)
+{
+	struct err e;
+	const int r = label_forms_apply(from, to, c->a, &e);
+
+	if (r < 0)
+		control_spec_error(c->ret, r, e.msg);
+	for (uint32_t i = 0; r > 0 && i < to->endpoint->routes.count; i++) {
+		struct route_spec *route = &to->endpoint->routes.v[i];
+
+		complete_name(c, to, OBJECT_SECRET, &route->users);
+		for (uint32_t k = 0; k < route->error_pages.count; k++)
+			complete_name(c, to, OBJECT_CONFIG,
+				      &route->error_pages.v[k].value);
+	}
+	return r >= 0;
 }

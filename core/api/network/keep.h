@@ -14,4 +14,10 @@
 void keep_network_fields(const struct service_spec *from,
 			 struct service_spec *to, struct arena *a);
 
+struct control;
+/* Such a client sets them by labels: see core/compose/label_forms.h. from is
+ * NULL for a new service. Returns false after setting the reply. */
+bool keep_label_forms(struct control *c, const struct service_spec *from,
+		      struct service_spec *to);
+
 #endif

@@ -9,6 +9,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/homes/foreign.h"
+#include "core/manager/homes/together.h"
 
 /* Compose refuses it. Docker's stacks create it, and their users rely on that.
  */
@@ -94,6 +95,8 @@ stack_volumes(struct stack_work *w)
 		if (homes_user(&v, name) != NULL)
 			control_ties(&v, homes_user(&v, name)->s, w->c->a,
 				     &w->ties);
+		else if (together_name(it) != NULL)
+			control_ties(&v, it, w->c->a, &w->ties);
 	}
 	homes_view_end(&v, NULL);
 }

@@ -5,6 +5,7 @@
 #include "core/codec/strings.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/stay.h"
+#include "core/manager/homes/together.h"
 #include "core/model/naming.h"
 #include "core/manager/homes/folder.h"
 #include "core/model/follower.h"
@@ -127,6 +128,7 @@ control_ties(struct homes_view *v, const struct service *s, struct arena *a,
 	     struct strings *to)
 {
 	struct stay st = { s, &s->spec.task, .slot = 1 };
+	const char *neighbours = together_text(v, s, a);
 
 	stay_find(v, &st);
 	add_held(v, &st, a, to);
@@ -143,6 +145,8 @@ control_ties(struct homes_view *v, const struct service *s, struct arena *a,
 		*array_push(to, a) = arena_printf(
 			a, "%s runs with %s, whose network it uses",
 			s->spec.name, follower_owner(st.spec));
+	if (neighbours != NULL)
+		*array_push(to, a) = neighbours;
 	if (st.why != NULL)
 		*array_push(to, a) =
 			arena_printf(a, "%s waits: %s", s->spec.name, st.why);

@@ -281,7 +281,7 @@ traefik_routes(struct translation *t)
 	static const char *const known[] = { "enable",
 					     "docker.*",
 					     "swarm.*",
-					     "constraint-label",
+					     "constraint-label*",
 					     "http.routers.*",
 					     "http.services.*",
 					     "http.middlewares.*",

@@ -341,6 +341,24 @@ merge_object(const struct cursor *p, struct doc *base, const struct doc *over,
 	merge_map(p, base, over, true, m);
 }
 
+/* One file cannot have both "disable" and a test, so the later one counts. */
+static void
+drop_contrary(const struct cursor *p, struct doc *base, const struct doc *over)
+{
+	const struct doc *disable = doc_get(over, "disable");
+	struct value off = { 0 };
+	struct err ignored; /* compose_check() has read the value, too */
+
+	if (p->key == NULL || !str_eq(p->key->path, "services.healthcheck"))
+		return;
+	if (scalar_text(disable) != NULL)
+		(void)value_read(KEY_BOOL, disable, NULL, &off, &ignored);
+	if (off.number != 0)
+		doc_drop(base, "test");
+	else if (doc_get(over, "test") != NULL)
+		doc_drop(base, "disable");
+}
+
 /* Merges the keys of a record. */
 static void
 merge_record(const struct cursor *p, struct doc *base, const struct doc *over,
@@ -423,6 +441,7 @@ merge_value(const struct cursor *p, struct doc *base, const struct doc *over,
 		merge_parts(p, base, &o, m);
 		return;
 	case KEY_RECORD:
+		drop_contrary(p, base, over);
 		merge_record(p, base, over, m);
 		return;
 	case KEY_PAIRS:

@@ -100,14 +100,14 @@ bar_missing(struct homes_view *v, const struct stay *st,
 	    has_path(v, n, path) || !(src->must_exist || src->is_made))
 		return NULL;
 	if (fact_on(v, n, path) == NULL)
-		return arena_printf(&v->arena, "no answer yet about %s", path);
+		return arena_printf(&v->arena, STAY_NO_ANSWER "%s", path);
 	if (src->device)
 		return arena_printf(&v->arena, "device %s does not exist",
 				    path);
 	if (src->must_exist)
 		return arena_printf(
 			&v->arena, "bind source path does not exist: %s", path);
-	if (!is_new(st, src) ||
+	if (!is_new(st, src) || !src->may_tie ||
 	    (src->in_project && n == folder_project_node(v, st->s)))
 		return NULL;
 	other = node_with(v, st, path);

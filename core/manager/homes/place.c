@@ -12,6 +12,7 @@
 #include "core/manager/homes/foreign.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/stay.h"
+#include "core/manager/homes/together.h"
 #include "core/manager/node_grace.h"
 #include "core/manager/scheduler/group.h"
 #include "core/model/follower.h"
@@ -605,12 +606,15 @@ as_before(struct placing *w)
 static void
 bar_nodes(struct placing *w)
 {
+	const struct together t = together_find(w->p, &w->stay);
+
 	for (size_t i = 0; i < w->m->nodes.count; i++) {
 		const struct sched_node *n = w->m->nodes.v[i];
 
 		if (n->object != NULL)
 			group_bar(&w->g, n,
-				  stay_bar(w->v, &w->stay, n->object));
+				  stay_bar(w->v, &w->stay, n->object)
+					  ?: together_bar(w->v, &t, n->object));
 	}
 	group_reconsider_image(&w->g);
 }
@@ -755,7 +759,7 @@ homes_may_hold(struct controllers *m, struct plan *p, const struct task *t)
 		state_get(m->state, OBJECT_SERVICE, str_or(t->service_id, ""));
 
 	return sources_any(s, &t->spec) || follower_owner(&t->spec) != NULL ||
-	       is_on_host_network(t) ||
+	       is_on_host_network(t) || together_name(s) != NULL ||
 	       (t->relieves && m->homes.returning.count > 0) ||
 	       follow_is_tied(&p->homes, t->service_name);
 }

@@ -21,7 +21,8 @@
 #define PASSING_NS NS_PER_S
 /* The progress of a pull is an "error" that changes all the time. */
 #define SAY_AGAIN_NS (10 * NS_PER_S)
-#define ID_SHOWN 12 /* characters, as in ps */
+#define WAITS_FOR "waiting for service " /* in the error of a task */
+#define ID_SHOWN 12			 /* characters, as in ps */
 
 struct member {
 	const char *id, *name;
@@ -31,7 +32,7 @@ struct member {
 	struct progress_clock clock;
 	enum progress_state state;
 	uint64_t wanted, running;
-	const char *err;   /* of one of its tasks, or ""; of this poll */
+	const char *err;   /* of one of its tasks, or "" */
 	int64_t err_since; /* 0: there is none */
 	const char *said;  /* the last line about it */
 	int64_t said_at;
@@ -115,12 +116,42 @@ tasks_of(const struct task_list *all, const char *id)
 	return ret;
 }
 
-/* Returns whether another service has not converged. */
+/* Returns the service that m waits for, if that has not converged; or NULL. */
+static const struct member *
+awaited_by(const struct stack_watch *w, const struct member *m)
+{
+	const char *name = strstr(m->err, WAITS_FOR);
+	size_t len;
+
+	if (name == NULL)
+		return NULL;
+	name += strlen(WAITS_FOR);
+	len = strcspn(name, " ,:");
+	for (uint32_t i = 0; i < w->count; i++)
+		if (w->v[i].state != PROGRESS_DONE &&
+		    strlen(w->v[i].name) == len &&
+		    strncmp(w->v[i].name, name, len) == 0)
+			return &w->v[i];
+	return NULL;
+}
+
+/* Returns the service that holds m up, which may be m itself. */
+static const struct member *
+cause_of(const struct stack_watch *w, const struct member *m)
+{
+	for (uint32_t i = 0; i < w->count && awaited_by(w, m) != NULL; i++)
+		m = awaited_by(w, m);
+	return m;
+}
+
+/* Returns whether another service has not converged, for another cause than m.
+ */
 static bool
 others_wait(const struct stack_watch *w, const struct member *m)
 {
 	for (uint32_t i = 0; i < w->count; i++)
-		if (&w->v[i] != m && w->v[i].state != PROGRESS_DONE)
+		if (w->v[i].state != PROGRESS_DONE &&
+		    cause_of(w, &w->v[i]) != m)
 			return true;
 	return false;
 }
@@ -199,7 +230,10 @@ judge(struct stack_watch *w, struct member *m, const struct service *s,
 				       runs_next_text(w->wait.cli, s->head.id));
 	m->wanted = v.wanted;
 	m->running = v.running;
-	m->err = cli_clean(a, first_error(&v));
+	if (!str_eq(m->err, cli_clean(a, first_error(&v))))
+		m->err =
+			cli_clean(&w->wait.kept,
+				  arena_strdup(&w->wait.kept, first_error(&v)));
 	if (str_empty(m->err))
 		m->err_since = 0;
 	else if (m->err_since == 0)
@@ -294,7 +328,7 @@ find_open(const struct stack_watch *w)
 		if (w->v[i].state != PROGRESS_DONE &&
 		    (ret == NULL || ret->clock.stable_since != 0))
 			ret = &w->v[i];
-	return ret;
+	return ret != NULL ? cause_of(w, ret) : NULL;
 }
 
 static int
@@ -383,7 +417,8 @@ poll_stack(struct wait *wait, struct err *e)
 		const char *why =
 			judge(w, m, find_service(&services, m->id), &tasks, a);
 
-		if (why != NULL && failed == NULL) {
+		if (why != NULL &&
+		    (failed == NULL || cause_of(w, failed) == m)) {
 			failed = m;
 			first = why;
 		}

@@ -386,3 +386,77 @@ T(aliases_cannot_multiply_a_long_text)
 	row.files[0] = (struct file){ "a.yml", buf_cstr(&text) };
 	check_row(&row);
 }
+
+/* clang-format off */
+#define SECOND "\n  db:\n    image: x\n    "
+#define TOGETHER "\"swarm.together\":\"myshop\""
+
+T(a_file_for_one_host_keeps_its_sense)
+{
+	static const struct row rows[] = {
+		ONE("a key of Compose outweighs a default", "compose.yml",
+		    WEB "restart: always" SECOND "deploy: {mode: replicated}", IS_COMPOSE),
+		ONE("but not a mode of Swarm", "compose.yml",
+		    WEB "restart: always" SECOND "deploy: {mode: global}", "!" IS_COMPOSE),
+		ONE("nor under another name", "a.yml",
+		    WEB "restart: always" SECOND "deploy: {mode: replicated}", "!" IS_COMPOSE),
+		ONE("a step with a limit runs once", "compose.yml",
+		    WEB "deploy: {resources: {limits: {memory: 64m}}}", "on-failure"),
+		ROW("a later file switches a check off", 2, 0,
+		    ({ "a.yml", WEB "healthcheck: {test: x}" },
+		     { "b.yml", WEB "healthcheck: {disable: true}" }), "[\"NONE\"]"),
+		ROW("and on", 2, 0,
+		    ({ "a.yml", WEB "healthcheck: {disable: true}" },
+		     { "b.yml", WEB "healthcheck: {test: x}" }), "CMD-SHELL"),
+		ONE("the host's network and its caller", "compose.yml",
+		    WEB "network_mode: host" SECOND "extra_hosts: [\"h:host-gateway\"]", TOGETHER),
+		ONE("others are free", "compose.yml", WEB "network_mode: host" SECOND, "!" TOGETHER),
+		ONE("a folder for sockets", "compose.yml",
+		    WEB "volumes: [/run/s:/s]" SECOND "volumes: [\"/run/s:/s:ro\"]", TOGETHER),
+		ONE("Docker's gateway", "compose.yml", WEB "environment: [A=http://172.17.0.1:80]",
+		    "the gateway 172.17.0.1 is not the host"),
+		ONE("not a longer address", "compose.yml", WEB "environment: [A=172.17.0.10]",
+		    "!gateway"),
+		ONE("a network's gateway", "compose.yml", WEB "command: get 10.3.0.1\n"
+		    "networks: {default: {ipam: {config: [{subnet: 10.3.0.0/24}]}}}",
+		    "the gateway 10.3.0.1 is not the host"),
+		ONE("its own address", "compose.yml", WEB "command: listen 10.3.0.8\n    "
+		    "networks: {default: {ipv4_address: 10.3.0.8}}", "cannot listen on it"),
+		ONE("Docker's logs", "compose.yml", WEB "volumes: [/var/lib/docker/containers:/l]",
+		    "has no logs of swarm's containers"),
+	};
+
+	CHECK_ROWS(rows);
+}
+
+#define LABELS(text) WEB "ports: [\"5432:80\"]\n    deploy: {labels: {" text "}}"
+
+T(labels_stand_for_our_keys)
+{
+	static const struct row rows[] = {
+		ONE("the meaning", "a.yml", LABELS("swarm.meaning: compose"), IS_COMPOSE),
+		ONE("the other one", "compose.yml", LABELS("swarm.meaning: stack"),
+		    "!\"swarm.meaning\"", "!is read as"),
+		ONE("neither", "a.yml", LABELS("swarm.meaning: x"), "is neither"),
+		ONE("short routes", "a.yml", LABELS("swarm.routes: \"*.a.test:80, b.test/x:81\""),
+		    "\"Host\":\"*.a.test\"", "\"Path\":\"/x\""),
+		ONE("long routes", "a.yml",
+		    LABELS("swarm.routes: \"[{host: a.test, port: 80, auth: {users: u}}]\"")
+		    "\nsecrets: {u: {external: true, name: all}}", "\"Users\":\"all\""),
+		ONE("a misspelt guard", "a.yml",
+		    LABELS("swarm.routes: \"[{host: a.test, port: 80, alow: [cluster]}]\""),
+		    "a.yml:2: services.web: swarm.routes:1:", "did you mean \"allow\""),
+		ONE("both forms", "a.yml", LABELS("swarm.routes: a.test:80") "\n    x-routes: [b.test:80]",
+		    "remove one of them"),
+		ONE("callers", "a.yml", LABELS("swarm.allow.5432: \"10.0.0.0/8, 10.1.0.1\""),
+		    "\"Allow\":[\"10.0.0.0/8\",\"10.1.0.1\"]"),
+		ONE("of another port", "a.yml", LABELS("swarm.allow.80: 10.0.0.0/8"),
+		    "names no published port"),
+		ONE("none", "a.yml", LABELS("swarm.allow.5432: \"\""), "is empty"),
+		ONE("on the container", "a.yml", WEB "labels: {swarm.allow.80: 10.0.0.0/8}",
+		    "set it on the service"),
+	};
+
+	CHECK_ROWS(rows);
+}
+/* clang-format on */

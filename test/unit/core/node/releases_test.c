@@ -217,6 +217,8 @@ static const char *const of_0_4[] = {
 	/* An earlier leader takes the node's word that the task runs, and an
 	 * earlier proxy is not asked. */
 	"TaskStatus.IsUnproved", "Task.IsUnproved",
+	/* Such a node reaches a task only when it is healthy, and by its VIP. */
+	"Service.IsCompose", "Service.IsSingle", "Task.IsEarly",
 	/* An earlier leader lists no such problem. */
 	"Node.FailedChecks", "ProxyStatus.Hung",
 	/* Its proxy may refuse such URLs. */
