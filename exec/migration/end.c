@@ -6,7 +6,6 @@
 #include <libgen.h>
 #include <limits.h>
 #include <netinet/in.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -281,7 +280,6 @@ migration_serve(const struct migration_end *config)
 	char real[PATH_MAX];
 	struct err ignored;
 
-	(void)signal(SIGPIPE, SIG_IGN);
 	umask(0);
 	if (realpath(config->path, real) != NULL)
 		s.end.path = arena_strdup(&a, real);

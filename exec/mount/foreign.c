@@ -65,8 +65,8 @@ configured_root(const char *path, const char *otherwise, struct arena *a)
 	struct docker_config c;
 	struct err ignored;
 
-	if (model_json_read(&docker_config_type, text, strlen(text), a, &c,
-			    &ignored) < 0)
+	if (*text == '\0' || model_json_read(&docker_config_type, text,
+					     strlen(text), a, &c, &ignored) < 0)
 		return otherwise;
 	return str_or(c.root, str_or(c.old_root, otherwise));
 }
@@ -92,9 +92,9 @@ flagged_root(struct arena *a)
 }
 
 static void
-list_root(const char *root, struct arena *a, struct volume_report *ret)
+list_volumes(const char *path, struct arena *a, struct volume_report *ret)
 {
-	DIR *dir = fs_open_dir(AT_FDCWD, arena_printf(a, "%s/volumes", root));
+	DIR *dir = fs_open_dir(AT_FDCWD, path);
 	const struct dirent *d;
 
 	ret->has_docker |= dir != NULL;
@@ -113,17 +113,42 @@ list_root(const char *root, struct arena *a, struct volume_report *ret)
 		closedir(dir);
 }
 
+/* Returns the directories of volumes that exist. */
+static struct strings
+find_dockers(struct arena *a)
+{
+	struct strings all = { 0 };
+
+	for (size_t i = 0; i <= ARRAY_LEN(dockers); i++) {
+		const char *root =
+			i == ARRAY_LEN(dockers)
+				? flagged_root(a)
+				: configured_root(dockers[i].config,
+						  dockers[i].root, a);
+		const char *path =
+			arena_printf(a, "%s/volumes", str_or(root, ""));
+
+		if (root != NULL && fs_exists(path))
+			strings_add(&all, a, path);
+	}
+	return all;
+}
+
+bool
+foreign_has_docker(void)
+{
+	owned(arena_fini) struct arena a = { 0 };
+
+	return find_dockers(&a).count > 0;
+}
+
 void
 foreign_list_volumes(struct arena *a, struct volume_report *ret)
 {
-	const char *flagged = flagged_root(a);
+	const struct strings all = find_dockers(a);
 
-	for (size_t i = 0; i < ARRAY_LEN(dockers); i++)
-		list_root(
-			configured_root(dockers[i].config, dockers[i].root, a),
-			a, ret);
-	if (flagged != NULL)
-		list_root(flagged, a, ret);
+	for (uint32_t i = 0; i < all.count; i++)
+		list_volumes(all.v[i], a, ret);
 }
 
 /* ---- writers ------------------------------------------------------------- */

@@ -8,6 +8,7 @@
 
 #include "core/protocol/volume/volume_report.h"
 
+bool foreign_has_docker(void); /* or its volumes */
 /* Sets has_docker and docker_volumes. */
 void foreign_list_volumes(struct arena *a, struct volume_report *ret);
 

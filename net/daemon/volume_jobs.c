@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "core/base/mem.h"
+#include "exec/mount/foreign.h"
 #include "exec/mount/volumes_remove.h"
 #include "exec/os/fs.h"
 #include "exec/os/log.h"
@@ -171,7 +172,8 @@ static bool
 has_work(const struct volume_jobs *v, const struct volume_job *job)
 {
 	return job->kind == JOB_PATHS || job->kind == JOB_PROBE ||
-	       job->orders.all.count > 0 || !fs_is_empty(AT_FDCWD, v->dir);
+	       job->orders.all.count > 0 || !fs_is_empty(AT_FDCWD, v->dir) ||
+	       (job->kind == JOB_CHANGE && foreign_has_docker());
 }
 
 static int

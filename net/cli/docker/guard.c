@@ -2,7 +2,6 @@
  * acts on the last one when the pipe ends, however the command has ended. */
 #include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -60,7 +59,6 @@ guard_start(struct migration *m, struct err *e)
 {
 	int ends[2];
 
-	(void)signal(SIGPIPE, SIG_IGN);
 	(void)fflush(NULL);
 	if (pipe2(ends, O_CLOEXEC) < 0 || (m->guard_pid = fork()) < 0)
 		return err_set(e, -errno, "cannot start a process: %s",

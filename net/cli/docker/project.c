@@ -5,9 +5,9 @@
  * meets.
  */
 #include <errno.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "core/base/str.h"
 #include "core/codec/strings.h"
@@ -15,7 +15,7 @@
 #include "net/cli/tree.h"
 
 #define NOWHERE "node.id==moved-to-swarm"
-#define POLL_US 200000
+#define POLL_MS 200
 #define STOP_POLLS_MAX 3000
 #define START_TRIES 10 /* a node may still hold a port */
 
@@ -199,7 +199,7 @@ await_tasks(struct migration *m, const struct docker *d, struct err *e)
 
 		if (r < 0 || ids.count == 0)
 			return r;
-		(void)usleep(POLL_US);
+		(void)poll(NULL, 0, POLL_MS);
 	}
 	return err_set(e, -ETIMEDOUT, "the tasks of %s on %s do not stop",
 		       m->stack, d->name);
@@ -255,7 +255,7 @@ start_container(struct migration *m, const struct stopped *x, struct err *e)
 		if (docker_do(d, WORDS("start", x->id), e) == 0)
 			break;
 		r = n == START_TRIES ? -EIO : 0;
-		(void)usleep(POLL_US);
+		(void)poll(NULL, 0, POLL_MS);
 	}
 	return r;
 }

@@ -1,5 +1,6 @@
 /* survey.c - finds a project's containers and services; see docker_impl.h. */
 #include <errno.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -258,7 +259,7 @@ lock(struct migration *m, struct err *e)
 			fprintf(m->cli->err,
 				"Waiting for another command that moves %s\n",
 				m->stack);
-		(void)usleep(100000);
+		(void)poll(NULL, 0, 100);
 	}
 	return 0;
 }

@@ -1,7 +1,7 @@
 /* take_over.c - swarm stack deploy --from-docker; see docker.h. */
 #include <errno.h>
+#include <poll.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "core/base/str.h"
 #include "core/model/naming.h"
@@ -11,7 +11,7 @@
 #include "net/cli/service/release.h"
 #include "net/cli/tree.h"
 
-#define POLL_US 50000
+#define POLL_MS 50
 #define POLLS_MAX 1200
 
 struct taking {
@@ -37,7 +37,7 @@ await_docker(struct migration *m, struct err *e)
 					   "Spec.Mode.Replicated.Replicas");
 		if (r < 0 || m->members.count >= wanted)
 			return r;
-		(void)sleep(1);
+		(void)poll(NULL, 0, 1000);
 	}
 	return 0;
 }
@@ -203,7 +203,7 @@ await_volume(struct migration *m, const struct pair *x, struct err *e)
 
 		if (r < 0 || str_eq(tree_str(row, "NodeID"), x->node_id))
 			return r;
-		(void)usleep(POLL_US);
+		(void)poll(NULL, 0, POLL_MS);
 	}
 	return err_set(e, -ETIMEDOUT,
 		       "the managers have not heard of volume %s: see \"swarm "

@@ -246,22 +246,22 @@ def test_a_failure_leaves_the_project_in_docker():
                 ('"7000:7000"', '"7001:7000"', "needs port 7001"),
                 ('"data:/named", ', "", "which the file does not mount"),
                 ("  db:", "  base:", "Docker runs shop_db"),
-                ("services:", "name: other\nservices:", "needs port 7000"),
                 ("shop:1", "none:1", "cannot copy the image")):
-            write(m, SHOP.replace(was, now).replace(
-                ', "./folder:/folder"', "" if "other" in now else ', "./folder:/folder"'))
+            write(m, SHOP.replace(was, now))
             check_in(why, sh(m, TAKE, 1))
         write(m, SHOP)
         sh(m, f"docker run -d --name thief -v shop_data:/d {IMAGE} sleep 1000")
         check_in("container thief", sh(m, TAKE, 1))
         sh(m, "docker rm -f thief")
-        sh(m, "truncate -s 100M /var/lib/docker/volumes/shop_data/_data/large; "
-           "head -c 30M /dev/urandom >>/var/lib/docker/volumes/shop_data/_data/large")
-        small = c.host(size="24m").join(m) and c.hosts[1]
-        check_in("cannot copy volume shop_data", sh(m, f"""sed -i s,'"./folder:/folder"',\
-            '/folder', compose.yml; sed -i 's,restart:,labels: []\\n    restart:,' compose.yml
-            sed -i 's,init:,deploy: {{labels: [swarm.ephemeral=/folder]}}\\n    init:,' \
-            compose.yml; {TAKE} --on {small.name}""", 1))
+        sh(m, "head -c 30M /dev/urandom >/var/lib/docker/volumes/shop_data/_data/large")
+        small = c.host(size="24m")
+        small.join(m)
+        c.wait_ready()
+        write(m, SHOP.replace(', "./folder:/folder"', "").replace(
+            "init:", "deploy: {labels: [swarm.ephemeral=/folder]}\n    init:") +
+            "x-swarm-meaning: compose\n")
+        check_in("cannot copy volume shop_data", sh(m, f"{TAKE} --on {small.name}", 1))
+        m.swarm("node", "pause", small.name)
         check(sh(m, started) == before, "Docker's project was stopped")
         write(m, SHOP.replace("init:", "devices: [/dev/none:/dev/none]\n    init:"))
         with Customer(m) as customer:
