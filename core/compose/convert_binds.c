@@ -319,7 +319,7 @@ use_home(struct project *p, const struct bind *b, struct err *why)
 	if (b->is_data && !str_eq(b->m->source, b->path) &&
 	    (is_here || (b->is_recalled && !str_empty(p->site.node_id))))
 		return home_refuse(p, b);
-	if (!is_here && sight != SIGHT_SHARED)
+	if (!is_here && sight != SIGHT_SHARED && !p->site.copies_folders)
 		say_it_stays(p, b, why->msg);
 	return 0;
 }

@@ -29,6 +29,7 @@ struct site {
 	/* The nodes' folder for projects from other computers. NULL: the
 	 * managers' release has neither that nor seeds. */
 	const char *projects;
+	bool copies_folders; /* from Docker, whatever their size */
 	enum sight (*look)(const char *path);
 	bool (*is_folder)(const char *path);
 	/* Reads a file or folder of the project into a. Fails if it does not

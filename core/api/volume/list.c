@@ -31,7 +31,6 @@ struct row {
 	struct opt_u64 size_bytes;
 	const char *state;
 	struct strings services;
-	int64_t claimed_at;
 	struct backup_series *backup;
 	struct move_shown *move;
 	LIST_OF(struct standby_row) standbys;
@@ -75,7 +74,6 @@ LOCAL_TYPE(row, "Volume",
 	PTR(backup, "Backup", 25, OMIT, backup_series),
 	STRING(state, "State", 10, 0),
 	STRINGS(services, "Services", 11, OMIT),
-	TIME(claimed_at, "ClaimedAt", 27, OMIT),
 	PTR(move, "Move", 12, OMIT, move_shown),
 	LIST(standbys, "Standbys", 15, OMIT, standby_row),
 	STRINGS(claims, "Claims", 26, OMIT),
@@ -230,10 +228,8 @@ add_live(struct homes_view *v, const struct volume_object *o, struct answer *to)
 	r->move = m != NULL ? control_move_shown(v, m) : NULL;
 	r->state = state_of(v, o, r);
 	for (uint32_t i = 0; o->kind == VOLUME_FOLDER && i < o->claims.count;
-	     i++) {
+	     i++)
 		strings_add(&r->claims, &v->arena, o->claims.v[i].service);
-		r->claimed_at = o->claimed_at;
-	}
 	if (f != NULL)
 		r->size_bytes = f->size_bytes;
 }

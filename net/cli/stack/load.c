@@ -28,6 +28,7 @@ struct loading {
 	int asked_rc; /* why the stack's services are unknown; 0: they are known
 		       */
 	struct err asked;
+	bool is_from_docker;
 };
 
 static int
@@ -136,7 +137,9 @@ look_at_site(void *ctx, const char *stack, struct arena *a, struct site *ret,
 	int r = check_asked(l, e);
 
 	(void)stack;
-	return r < 0 ? r : stack_site(l->cli, &l->project.deployed, a, ret, e);
+	r = r ?: stack_site(l->cli, &l->project.deployed, a, ret, e);
+	ret->copies_folders = l->is_from_docker;
+	return r;
 }
 
 static bool
@@ -200,8 +203,11 @@ read_flags(const struct parsed *p, struct arena *a, struct compose_input *in,
 	in->stack = p->args.count > 0 ? p->args.v[0] : NULL;
 	in->keep_variables = str_eq(p->command->path, "stack config") &&
 			     flag_bool(p, "skip-interpolation");
-	if (!str_eq(p->command->path, "stack config"))
+	if (!str_eq(p->command->path, "stack config")) {
 		in->site = look_at_site;
+		((struct loading *)in->ctx)->is_from_docker =
+			flag_given(p, "from-docker");
+	}
 	if (in->stack != NULL && stack_check_name(in->stack, e) < 0)
 		return -EINVAL;
 	if (files.count > 0)

@@ -17,6 +17,7 @@
 #include "net/cli/stack/stack.h"
 #include "net/cli/tree.h"
 #include "core/protocol/volume.h"
+#include "exec/mount/foreign.h"
 
 /* Leaves out the files of git and of macOS, in which checkouts differ. */
 static int
@@ -186,7 +187,11 @@ gather(const char *path, const char *project, struct arena *a,
 	struct gathering g = { path, .a = a,
 			       .owner = stat(project, &st) == 0 ? st.st_uid
 								: geteuid() };
-	int r = add_file(&g, "", e);
+	const struct foreign_processes all = foreign_find(a);
+	const char *writer = foreign_writer(&all, path, FOREIGN_WRITES, a);
+	int r = writer != NULL
+			? err_set(e, -EBUSY, "%s is writing to it", writer)
+			: add_file(&g, "", e);
 
 	for (uint32_t i = 0; r == 0 && i < g.parcel.files.count; i++)
 		if (g.parcel.files.v[i].kind == PARCEL_FOLDER)
