@@ -252,6 +252,25 @@ T(a_vip_leads_to_running_tasks)
 	view_free(v);
 }
 
+T(a_task_that_is_not_healthy_yet_gets_connections_while_no_other_does)
+{
+	struct net_service s = { "db", "10.0.1.100", .is_compose = true };
+	struct net_task t = { "node1", "db", "10.0.1.10/24", NET_TASK_THERE,
+			      .is_early = true };
+	struct view *v = start();
+
+	one_network(v);
+	view_put(v, &(struct net_item){ OBJECT_SERVICE, "net", "db",
+					.service = &s });
+	view_put(v, &(struct net_item){ OBJECT_TASK, "net", "a", .task = &t });
+	OK(strstr(facts(v), "> 10.0.1.10:0 w1") != NULL);
+	task(v, "net", "b", "node1", "db", "10.0.1.11/24", NET_TASK_UP);
+	OK(strstr(facts(v), "> 10.0.1.10:0 w0") != NULL);
+	task(v, "net", "b", "node1", "db", "10.0.1.11/24", NET_TASK_DRAINING);
+	OK(strstr(facts(v), "> 10.0.1.10:0 w1") != NULL);
+	view_free(v);
+}
+
 /* Two backends, on node2 and node3, and their weights. A removed backend has
  * none: its connections are cut. */
 T(silent_nodes_get_no_new_connections_and_dead_ones_none)
