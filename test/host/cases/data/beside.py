@@ -136,7 +136,7 @@ def old_host(c, file=SHOP):
     with_docker(h, file)
     h.inside("/usr/sbin/sshd", "-f/dev/null", "-h", c.dir + "/key", "-oStrictModes=no",
              f"-oAuthorizedKeysFile={c.dir}/key.pub",
-             "-oSetEnv=PATH=" + os.environ["PATH"])
+             f"-oSetEnv=PATH={os.environ['PATH']} HOME={h.dir}")
     return h
 
 
