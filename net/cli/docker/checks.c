@@ -209,15 +209,47 @@ check_folder(struct migration *m, struct pair *x,
 	return 0;
 }
 
+/* A copy of a file server's files would no longer be shared with others. */
 static int
-check_new(struct migration *m, const struct pair *x, struct err *e)
+check_plain(struct migration *m, const struct pair *x, struct err *e)
+{
+	json_auto_t *all = NULL;
+	const int r =
+		x->theirs[0] == '/' || !str_eq(x->theirs, x->ours)
+			? 0
+			: docker_json(survey_docker(m, x->docker_id),
+				      WORDS("volume", "inspect", x->theirs),
+				      &all, e);
+	const json_t *it = json_array_get(all, 0);
+
+	if (it == NULL || (str_eq(tree_str(it, "Driver"), "local") &&
+			   tree_get(it, "Options.device") == NULL))
+		return r;
+	return err_set(e, -EINVAL,
+		       "Docker's volume %s is a mount, or has a plugin: create "
+		       "the same mount with \"swarm volume create --opt\", or "
+		       "give it another name in the file to get a copy",
+		       x->theirs);
+}
+
+static int
+check_new(struct migration *m, struct pair *x, struct err *e)
 {
 	json_auto_t *row = NULL;
 	const int r = ours_find(m, x, NULL, &row, e);
 	const char *word = pair_word(x->ours, m->a);
 
 	if (r < 0 || row == NULL)
-		return r;
+		return r ?: check_plain(m, x, e);
+	/* A mount has the same files; or another stack has brought them. */
+	x->is_same = x->ours[0] != '/' &&
+		     (!str_eq(tree_str(row, "Kind"), "plain") ||
+		      (tree_get(row, "Services") != NULL &&
+		       (!x->writes || survey_running(m) == NULL)));
+	if (x->is_same) {
+		x->node_id = arena_strdup(m->a, tree_str(row, "NodeID"));
+		return 0;
+	}
 	if (tree_get(row, "ClaimedAt") == NULL && x->ours[0] != '/')
 		return err_set(e, -EEXIST,
 			       "%s exists on %s already: to replace it by "
@@ -266,12 +298,50 @@ check_pair(struct migration *m, struct pair *x, struct err *e)
 	return r;
 }
 
+static void
+forget(struct record *r, uint32_t at)
+{
+	r->pairs.count--;
+	memmove(&r->pairs.v[at], &r->pairs.v[at + 1],
+		(r->pairs.count - at) * sizeof(*r->pairs.v));
+}
+
+static bool
+is_part_of(const struct pair *x, const struct pair *whole)
+{
+	return x != whole && x->ours[0] == '/' &&
+	       str_eq(x->docker_id, whole->docker_id) &&
+	       str_eq(x->node_id, whole->node_id) &&
+	       path_is_within(x->ours, whole->ours) &&
+	       path_is_within(x->theirs, whole->theirs) &&
+	       str_eq(x->ours + strlen(whole->ours),
+		      x->theirs + strlen(whole->theirs));
+}
+
+/* The copy of a folder has the folders in it. */
+static void
+forget_parts(struct record *r, struct stack *s)
+{
+	for (uint32_t i = r->pairs.count; i > 0; i--)
+		for (uint32_t k = 0; k < r->pairs.count; k++) {
+			const struct pair *x = &r->pairs.v[i - 1];
+
+			if (!is_part_of(x, &r->pairs.v[k]))
+				continue;
+			r->pairs.v[k].writes |= x->writes;
+			drop_seed(s, x);
+			forget(r, i - 1);
+			break;
+		}
+}
+
 int
 check_pairs(struct migration *m, struct stack *s, struct err *e)
 {
 	struct pair *all = m->next.pairs.v;
 	int r = 0;
 
+	forget_parts(&m->next, s);
 	for (uint32_t i = 0; r == 0 && i < m->next.pairs.count; i++)
 		r = link_docker(m, survey_docker(m, all[i].docker_id),
 				all[i].theirs, LINK_READS, &all[i].from, e);
@@ -281,11 +351,8 @@ check_pairs(struct migration *m, struct stack *s, struct err *e)
 			link_close(&all[i].from);
 		else if (r == 0)
 			drop_seed(s, &all[i]);
-		if (r == 1) {
-			memmove(&all[i], &all[i + 1],
-				(--m->next.pairs.count - i) * sizeof(*all));
-			i--;
-		}
+		if (r == 1)
+			forget(&m->next, i--);
 	}
 	return r < 0 ? r : 0;
 }

@@ -147,6 +147,9 @@ void project_note_all(struct migration *m);
 int project_stop(struct migration *m, const struct record *r, struct err *e);
 int project_start(struct migration *m, const struct record *r, struct err *e);
 
+/* Waits a moment, and fails if a container that was started has failed. */
+int project_check(struct migration *m, const struct record *r, struct err *e);
+
 /* ---- links.c ------------------------------------------------------------- */
 
 enum link_use { LINK_READS = 1, LINK_WRITES };

@@ -147,6 +147,7 @@ start_docker(struct migration *m, struct err *e)
 			    m->stack);
 	if (r == 0 || r == -ENOENT) /* a record that stays only starts them */
 		(void)record_remove(m, &(struct err){ 0 });
+	r = r ?: project_check(m, &m->next, e);
 	return r < 0 ? err_wrap(e, r, "the data is back in Docker") : 0;
 }
 

@@ -16,6 +16,7 @@
 
 #define NOWHERE "node.id==moved-to-swarm"
 #define POLL_MS 200
+#define SETTLE_MS 3000
 #define STOP_POLLS_MAX 3000
 #define START_TRIES 10 /* a node may still hold a port */
 
@@ -284,6 +285,32 @@ project_start(struct migration *m, const struct record *r, struct err *e)
 		else
 			own = start_container(m, x, to);
 		code = code ?: own;
+	}
+	return code;
+}
+
+int
+project_check(struct migration *m, const struct record *r, struct err *e)
+{
+	int code;
+
+	(void)poll(NULL, 0, SETTLE_MS);
+	code = survey_again(m, e);
+	for (uint32_t i = 0; code == 0 && i < m->members.count; i++) {
+		const struct member *c = &m->members.v[i];
+		const bool is_sound =
+			tree_i64(c->json, "RestartCount") == 0 &&
+			(c->runs || tree_i64(c->json, "State.ExitCode") == 0);
+
+		for (uint32_t k = 0; !is_sound && k < r->stopped.count; k++)
+			if (r->stopped.v[k].ran &&
+			    str_eq(r->stopped.v[k].id, c->id))
+				return err_set(
+					e, -ECHILD,
+					"%s has failed, as an older image "
+					"may on newer data: see \"docker "
+					"logs %s\"",
+					c->name, c->name);
 	}
 	return code;
 }

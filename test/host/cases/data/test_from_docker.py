@@ -175,9 +175,10 @@ def test_a_project_moves_in_and_out():
 @long
 def test_a_project_moves_by_ssh():
     """From another host to a worker, with a folder and a single file, and back."""
-    file = SHOP.replace('"./folder:/folder"', '"./folder:/folder", "./one:/file/rows"') \
-        .replace("/unnamed /folder", "/unnamed /folder /file")
-    dirs = ("/named", "/unnamed", "/folder", "/file")
+    more = '"./folder:/folder", "./one:/file/rows", "./folder/inner:/inner"'
+    file = SHOP.replace('"./folder:/folder"', more).replace(
+        "/unnamed /folder", "/unnamed /folder /file /inner")
+    dirs = ("/named", "/unnamed", "/folder", "/file", "/inner")
     with Beside(managers=1, workers=1) as c:
         m, w = c.hosts
         old = old_host(c, file)
@@ -252,7 +253,11 @@ def test_a_failure_leaves_the_project_in_docker():
         write(m, SHOP)
         sh(m, f"docker run -d --name thief -v shop_data:/d {IMAGE} sleep 1000")
         check_in("container thief", sh(m, TAKE, 1))
-        sh(m, "docker rm -f thief")
+        sh(m, "docker rm -f thief; docker volume create -o type=none -o o=bind "
+           "-o device=/srv shop_share")
+        write(m, SHOP.replace('"data:', '"share:/share", "data:').replace(
+            "{data: {}}", "{data: {}, share: {external: true, name: shop_share}}"))
+        check_in("is a mount", sh(m, TAKE, 1))
         sh(m, "head -c 30M /dev/urandom >/var/lib/docker/volumes/shop_data/_data/large")
         small = c.host(size="24m")
         small.join(m)
@@ -270,6 +275,9 @@ def test_a_failure_leaves_the_project_in_docker():
             write(m, SHOP)
             sh(m, TAKE)
             customer.check(m, IN_SWARM)
+        write(m, "#!/bin/sh\nexit 3", "fail")
+        sh(m, "chmod +x fail; docker cp fail shop_db_1:/bin/busybox")
+        check_in("shop_db_1 has failed", sh(m, "swarm stack rm --to-docker shop", 1))
 
 
 def killed(host, command, step, with_guard):
