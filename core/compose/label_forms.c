@@ -99,7 +99,7 @@ apply_routes(const struct service_spec *from, struct service_spec *to,
 	const char *is = kvs_get(&to->labels, LABEL_ROUTES);
 
 	if (str_eq(was, is) &&
-	    (str_empty(is) || routes_of(from->endpoint).count > 0))
+	    (str_empty(is) || (from && routes_of(from->endpoint).count > 0)))
 		return 0;
 	if (from == NULL && routes_of(to->endpoint).count > 0)
 		return err_set(e, -EINVAL,

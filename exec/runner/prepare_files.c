@@ -35,9 +35,11 @@ write_seed(struct work *w, const struct mount *m, const struct content_ref *ref,
 	    (!fs_exists(path) &&
 	     (m->bind == NULL || !m->bind->create_mountpoint)))
 		return 0;
-	r = allowed_to_create(w->order.policy, path, e)
-		    ?: find_owner(w, &user, e)
-		    ?: secret_files_read(w->order.run, ref->content, &c, e);
+	r = allowed_to_create(w->order.policy, path, e);
+	if (r >= 0)
+		r = find_owner(w, &user, e);
+	if (r >= 0)
+		r = secret_files_read(w->order.run, ref->content, &c, e);
 	if (r < 0)
 		return r;
 	r = parcel_unpack(c->data, &a, &seed, e)

@@ -64,16 +64,16 @@ node_of_service(const struct homes_view *v, const struct plan *p,
 static void
 choose_node(struct plan *p, struct together *t)
 {
-	const uint32_t count = t->neighbours.count;
-
-	for (uint32_t i = 0; i < 2 * count && t->node == NULL; i++) {
-		const struct stay *x = &t->neighbours.v[i % count];
+	for (uint32_t i = 0; i < t->neighbours.count && t->node == NULL; i++) {
+		const struct stay *x = &t->neighbours.v[i];
 
 		t->leader = x->s;
-		if (i >= count)
-			t->node = node_of_service(&p->homes, p, x->s);
-		else if (x->anchor != NULL)
+		if (x->anchor != NULL)
 			t->node = open_node(&p->homes, x->anchor->node_id);
+	}
+	for (uint32_t i = 0; i < t->neighbours.count && t->node == NULL; i++) {
+		t->leader = t->neighbours.v[i].s;
+		t->node = node_of_service(&p->homes, p, t->leader);
 	}
 }
 

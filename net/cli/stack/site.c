@@ -256,7 +256,7 @@ static int
 ask_folders(struct cli *cli, struct arena *a, struct site *s, struct err *e)
 {
 	owned(buf_fini) struct buf body = { 0 };
-	struct folder_list list;
+	struct folder_list list = { 0 };
 	int r = cli_ask(cli, "GET", "/swarm/volumes", NULL, &body, e)
 			?: model_json_read(&folder_list_type, buf_cstr(&body),
 					   body.len, a, &list, e);
