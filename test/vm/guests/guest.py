@@ -72,8 +72,9 @@ class Guest:
         """Runs a script as root, and returns all its output."""
         try:
             done = subprocess.run(
-                ["ssh", "-F", "none", "-i", IMAGE + "/key", "-oBatchMode=yes",
-                 "-oKexAlgorithms=curve25519-sha256", "-oUpdateHostKeys=no",
+                ["ssh", "-F", "none", "-i", self.cluster.dir + "/key",
+                 "-oBatchMode=yes", "-oUpdateHostKeys=no",
+                 "-oKexAlgorithms=curve25519-sha256",
                  f"-oUserKnownHostsFile={self.cluster.dir}/known_hosts",
                  "root@" + self.ip, "set -e\n" + script],
                 stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True,

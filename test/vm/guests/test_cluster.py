@@ -189,7 +189,8 @@ def test_a_greedy_container(c, host1, host2, host3):
             "if=/dev/zero", "of=/dev/null", "bs=900M", "count=3")
     soon("the kernel ends it", lambda: "out of memory" in c.swarm(
         "service", "ps", "--no-trunc", "hog"))
-    print(f"# the daemon had {faults() - before} major faults")
+    reads = faults() - before
+    check(reads < 50, f"the daemon has waited for the disk {reads} times")
     check(host1.log().count("host2 is down") == downs, "host2 was down")
     c.swarm("service", "rm", "hog")
 
@@ -206,10 +207,10 @@ def test_a_late_disk_and_a_clock_in_the_past(c, host1, _, host3):
     host3.wait()
     soon("it waits", lambda: "waiting for the disk" in host3.log())
     check_in("Cannot connect", host3.sh("swarm info", ok=False))
-    host3.sh("date -s '-7 months' && e2label /dev/vda data && udevadm trigger /dev/vda")
+    host3.sh("e2label /dev/vda data && udevadm trigger /dev/vda")
     soon("the daemon starts", lambda: host3.sh("swarm info; mountpoint /var/lib/swarm"))
     soon("the problem names the clock", lambda: re.search(
-        "host3.* its clock is .* behind", problems(c)))
+        "host3: host-down.*\n.*its clock is 7 months behind", problems(c)))
     check_in("check the clock", host3.sh("swarm doctor", ok=False))
     check_in("check the clock", host3.log())
     check_in("node host3 has no session, and its clock is", host1.log())
