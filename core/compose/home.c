@@ -348,6 +348,43 @@ is_used_here(const struct project *p)
 	return false;
 }
 
+/* A renamed folder has the data, unlike another checkout. */
+static bool
+has_files_written(const struct project *p)
+{
+	for (uint32_t i = 0; i < p->binds.count; i++) {
+		const struct bind *b = &p->binds.v[i];
+
+		if (home_contains(b) && !b->m->read_only &&
+		    p->site.is_folder(b->path) &&
+		    p->site.look(b->path) >= SIGHT_FILLED)
+			return true;
+	}
+	return false;
+}
+
+/* Returns whether the client lacks a path that the home has had. */
+static bool
+lacks_data(const struct project *p)
+{
+	bool has_empty = false;
+
+	for (uint32_t i = 0; i < p->binds.count; i++) {
+		const struct bind *b = &p->binds.v[i];
+
+		if (!home_contains(b) || b->m->read_only || b->old == NULL ||
+		    !home_is_mounted(b->old,
+				     arena_printf(p->c->a, "%s%s",
+						  p->home_folder, b->tail),
+				     true, p->c->a))
+			continue;
+		if (p->site.look(b->path) == SIGHT_MISSING)
+			return true;
+		has_empty |= p->site.look(b->path) == SIGHT_EMPTY;
+	}
+	return has_empty && !has_files_written(p);
+}
+
 /* On its node, the home follows a folder that was renamed. So does any home
  * that has no data to stay with. */
 static bool
@@ -359,7 +396,8 @@ begins_anew(const struct project *p, bool has_data)
 		return !has_data && !(str_empty(p->site.node_id) &&
 				      is_deployed_with(p, p->home_folder));
 	return home_is_here(p) &&
-	       (!has_data || p->site.look(p->home_folder) == SIGHT_MISSING);
+	       (!has_data || (p->site.look(p->home_folder) == SIGHT_MISSING &&
+			      !lacks_data(p)));
 }
 
 int

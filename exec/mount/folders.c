@@ -27,6 +27,8 @@
 
 #define PLACE "place"
 #define PLACE_BYTES_MAX 256
+#define USERS "users" /* the IDs of the services that have written to it */
+#define USERS_BYTES_MAX 4096
 #define ZFS_MAGIC 0x2fc12fc1
 /* A folder may have millions of files. Databases write near its top. */
 #define ENTRIES_MAX 4096
@@ -233,6 +235,40 @@ folders_check(const struct order *o, struct err *e)
 	return 0;
 }
 
+/* The leader checks a new service, but its report of a folder that it has known
+ * before may be a minute old. */
+static enum foreign_use
+use_that_bars(int record, const char *service, struct buf *users)
+{
+	struct err ignored;
+
+	(void)fs_read_at(record, USERS, 2 * USERS_BYTES_MAX, users, &ignored);
+	return users->len > 0 && strstr(buf_cstr(users), service) == NULL
+		       ? FOREIGN_MAY_WRITE
+		       : FOREIGN_WRITES;
+}
+
+static const char *
+find_writer(const struct order *o, const struct foreign_processes *foreign,
+	    const char *path, struct arena *a)
+{
+	const char *service = str_or(o->names.service_id, "-");
+	own_fd int record = folders_open_record(o->root, path, a);
+	owned(buf_fini) struct buf users = { 0 };
+	const char *writer = foreign_writer(
+		foreign, path, use_that_bars(record, service, &users), a);
+	struct err ignored; /* the next task is then checked as a first one */
+	size_t old;
+
+	if (writer != NULL || strstr(buf_cstr(&users), service) != NULL)
+		return writer;
+	buf_printf(&users, "%s\n", service);
+	old = users.len - min_u64(users.len, USERS_BYTES_MAX);
+	(void)fs_write_synced_at(record, USERS, users.p + old, users.len - old,
+				 &ignored);
+	return NULL;
+}
+
 int
 folders_check_writers(const struct order *o, struct err *e)
 {
@@ -247,10 +283,10 @@ folders_check_writers(const struct order *o, struct err *e)
 			continue;
 		if (foreign.own_mounts == NULL)
 			foreign = foreign_find(&a);
-		writer = foreign_writer(&foreign, h->name, FOREIGN_WRITES, &a);
+		writer = find_writer(o, &foreign, h->name, &a);
 		if (writer != NULL)
 			return err_set(e, -EBUSY,
-				       "%s of another program is writing to "
+				       "%s of another program writes to "
 				       "%s: stop it, or allow that with the "
 				       "label " LABEL_SHARED_WRITES "=true",
 				       writer, h->name);

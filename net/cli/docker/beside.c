@@ -1,8 +1,10 @@
 /* beside.c - a deployment on a host that also has Docker; see docker.h. The
  * managers check all nodes, but by reports that are some seconds old. */
 #include <errno.h>
+#include <string.h>
 #include <unistd.h>
 
+#include "core/base/id.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/model/naming.h"
@@ -47,30 +49,70 @@ ignore_volumes(struct service_spec *s, struct arena *a)
 	}
 }
 
-static int
-check_project(const char *stack, struct arena *a, struct err *e)
+/* Returns the words that Docker lists for a label; none if it cannot be asked.
+ */
+static struct strings
+ask(const char *const *words, const char *key, const char *value,
+    struct arena *a)
 {
 	const struct docker d = { .host = "unix://" DOCKER_SOCKET_PATH };
-	struct strings ids = { 0 };
+	const char *filter =
+		arena_printf(a, "--filter=label=%s=%s", key, value);
+	struct strings found = { 0 };
+	struct err ignored;
 	char link;
 
 	/* With --docker-socket, that is a link to the daemon's own. */
-	if (access(DOCKER_SOCKET_PATH, W_OK) < 0 ||
-	    readlink(DOCKER_SOCKET_PATH, &link, 1) > 0 ||
-	    docker_list(
-		    &d,
-		    WORDS("ps", "--quiet",
-			  arena_printf(a,
-				       "--filter=label=" COMPOSE_PROJECT "=%s",
-				       stack)),
-		    a, &ids, e) < 0 ||
-	    ids.count == 0)
-		return 0;
-	return err_set(e, -EBUSY,
-		       "Docker runs the project %s on this host: take it over "
-		       "with --from-docker, or deploy beside it with "
-		       "--ignore-docker",
-		       stack);
+	if (access(DOCKER_SOCKET_PATH, W_OK) == 0 &&
+	    readlink(DOCKER_SOCKET_PATH, &link, 1) < 0)
+		(void)docker_list(
+			&d,
+			docker_words(words, &(struct strings){ &filter, 1 }, a),
+			a, &found, &ignored);
+	return found;
+}
+
+static bool
+has_unnamed_volumes(const struct migration *m)
+{
+	const struct strings all =
+		ask(WORDS("ps", "--all", "--no-trunc", "--format={{.Mounts}}"),
+		    COMPOSE_PROJECT, m->stack, m->a);
+
+	for (uint32_t i = 0; i < all.count; i++)
+		for (const char *at = all.v[i]; *at != '\0'; at++)
+			if (strspn(at, "0123456789abcdef") == CONTAINER_ID_LEN)
+				return ask(WORDS("volume", "ls", "--quiet"),
+					   RECORD_LABEL, m->stack, m->a)
+					       .count == 0;
+	return false;
+}
+
+static int
+check_project(const struct migration *m, struct err *e)
+{
+	const char *const *names =
+		WORDS("ps", "--format={{.Label \"" COMPOSE_PROJECT "\"}}");
+	struct strings found = ask(names, COMPOSE_PROJECT, m->stack, m->a);
+
+	if (found.count == 0)
+		found = ask(names, COMPOSE_PROJECT ".working_dir", m->folder,
+			    m->a);
+	if (found.count > 0)
+		return err_set(
+			e, -EBUSY,
+			"Docker runs the project %s on this host: take "
+			"it over with \"swarm stack deploy --from-docker "
+			"%s\", or deploy beside it with --ignore-docker",
+			found.v[0], found.v[0]);
+	return !has_unnamed_volumes(m)
+		       ? 0
+		       : err_set(e, -EEXIST,
+				 "Docker's stopped project %s has volumes "
+				 "without a name: take them over with "
+				 "--from-docker, or begin empty with "
+				 "--ignore-docker",
+				 m->stack);
 }
 
 static int
@@ -134,9 +176,10 @@ docker_check_beside(struct cli *cli, const struct parsed *p,
 	const struct service_list *deployed = &f->in.project->deployed;
 	const bool is_here = str_starts(cli->host, "unix://");
 	const bool ignores = flag_bool(p, "ignore-docker");
-	struct migration m = { cli, p, a, .folder = survey_folder(f, a) };
+	struct migration m = { cli, p, a, f->stack.name,
+			       .folder = survey_folder(f, a) };
 	int r = is_here && !ignores && deployed->count == 0
-			? check_project(f->stack.name, a, e)
+			? check_project(&m, e)
 			: 0;
 
 	if (!str_empty(flag_str(p, "on")))

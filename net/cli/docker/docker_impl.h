@@ -9,6 +9,7 @@
 
 #define COMPOSE_PROJECT "com.docker.compose.project"
 #define HELPER_LABEL "swarm.migration.helper"
+#define RECORD_LABEL "swarm.migration.stack"
 #define UNKEPT "~" /* begins the name of data that no volume would keep */
 #define WORDS(...) ((const char *const[]){ __VA_ARGS__, NULL })
 

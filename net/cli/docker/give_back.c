@@ -49,7 +49,7 @@ add_newer(struct migration *m, const json_t *services, struct err *e)
 						     tree_str(row, "NodeID")),
 					name, .writes = true
 				};
-			else
+			else if (is_folder)
 				fprintf(m->cli->err, "%s stays on %s\n",
 					pair_word(name, m->a),
 					cli_clean(m->a, tree_str(row, "Node")));

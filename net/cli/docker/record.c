@@ -8,7 +8,6 @@
 #include "core/codec/fields.h"
 #include "net/cli/docker/docker_impl.h"
 
-#define OF_STACK "swarm.migration.stack"
 #define CONTENT "swarm.migration.record"
 
 /* clang-format off */
@@ -48,7 +47,7 @@ list(struct migration *m, struct strings *ret, struct err *e)
 	return docker_list(
 		&m->dockers.v[0],
 		WORDS("volume", "ls", "--quiet",
-		      arena_printf(m->a, "--filter=label=" OF_STACK "=%s",
+		      arena_printf(m->a, "--filter=label=" RECORD_LABEL "=%s",
 				   m->stack)),
 		m->a, ret, e);
 }
@@ -121,17 +120,18 @@ record_store(struct migration *m, struct err *e)
 	buf_puts(&label, "--label=" CONTENT "=");
 	model_json_write(&record_type, &m->next, &label);
 	r = r
-		    ?: docker_do(&m->dockers.v[0],
-				 WORDS("volume", "create", buf_cstr(&label),
-				       arena_printf(m->a,
-						    "--label=" OF_STACK "=%s",
-						    m->stack),
-				       arena_printf(m->a,
-						    "swarm-migration.%s.%llu",
-						    m->stack,
-						    (unsigned long long)
-							    m->next.number)),
-				 e);
+		    ?: docker_do(
+			       &m->dockers.v[0],
+			       WORDS("volume", "create", buf_cstr(&label),
+				     arena_printf(m->a,
+						  "--label=" RECORD_LABEL "=%s",
+						  m->stack),
+				     arena_printf(m->a,
+						  "swarm-migration.%s.%llu",
+						  m->stack,
+						  (unsigned long long)
+							  m->next.number)),
+			       e);
 	if (r == 0)
 		(void)remove_all(m, &older, &ignored);
 	return r;

@@ -21,10 +21,12 @@ struct client {
 	struct stack stack;
 };
 
-/* /old has been renamed. Elsewhere, "data" and "new" do not exist. */
+/* /old has been renamed to /moved. Elsewhere, "data" and "new" do not exist. */
 static enum sight
 look(const char *path)
 {
+	if (str_starts(path, "/moved"))
+		return SIGHT_FILLED;
 	if (str_starts(path, "/old") || str_ends(path, "/data") ||
 	    str_ends(path, "/new"))
 		return SIGHT_MISSING;
@@ -240,11 +242,12 @@ T(data_stays_at_the_home_of_the_project)
 	EQ_STR(deploy(&c, "n1", "/old", text), "n1:/old /old/data+");
 	EQ_STR(deploy(&c, "", "/laptop", text), "n1:/old /old/data+");
 	EQ_STR(deploy(&c, "n2", "/p", text), "n1:/old /old/data+");
-	EQ_STR(deploy(&c, "n1", "/p", text), "n1:/p /p/data+"); /* renamed */
-	EQ_STR(deploy(&c, "n1", "/clone", text), "n1:/p /p/data+");
+	EQ_STR(deploy(&c, "n1", "/clone", text), "n1:/old /old/data+");
+	EQ_STR(deploy(&c, "n1", "/moved", text), "n1:/moved /moved/data");
+	EQ_STR(deploy(&c, "n1", "/clone", text), "n1:/moved /moved/data+");
 	OK(strstr(deploy(&c, "n1", "/clone", WEB "[./big:/d]"),
 		  "/clone/big has files, but the stack keeps its data in "
-		  "/p") != NULL);
+		  "/moved") != NULL);
 	arena_fini(&c.arena);
 }
 
