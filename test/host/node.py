@@ -375,7 +375,7 @@ class Node:
         accepts any. Returns stdout, and stderr if wanted or if ok is not
         True."""
         done = subprocess.run(argv, input=stdin, capture_output=True,
-                              timeout=120, check=False,
+                              timeout=max(120, DEADLINE), check=False,
                               env={**os.environ, **(env or {})})
         out = done.stdout.decode(errors="replace")
         err = done.stderr.decode(errors="replace")
