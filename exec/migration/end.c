@@ -269,7 +269,9 @@ serve_one(struct serving *s)
 	else if (orders[order.kind].obey(s, &e) < 0)
 		s->answer.text = e.msg;
 	s->order = NULL;
-	return migration_write(s->end.out, &s->answer, &ignored) == 0;
+	/* Tasks wait for a volume's lock, whatever becomes of the client. */
+	return migration_write(s->end.out, &s->answer, &ignored) == 0 &&
+	       order.kind != MIGRATION_COMMIT;
 }
 
 void

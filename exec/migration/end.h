@@ -23,7 +23,7 @@ struct migration_end {
 	bool reads_processes;
 };
 
-/* Returns when the stream ends. */
+/* Returns when the stream ends, or after a commit. */
 void migration_serve(const struct migration_end *config);
 /* "swarm migration-end PATH" serves on standard input and output. */
 int migration_main(int argc, char **argv);

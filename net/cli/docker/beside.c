@@ -13,6 +13,7 @@
 #include "core/protocol/volume/untie.h"
 #include "exec/mount/foreign.h"
 #include "net/cli/docker/docker_impl.h"
+#include "net/cli/tree.h"
 
 #define DOCKER_SOCKET_PATH "/run/docker.sock"
 
@@ -49,13 +50,14 @@ ignore_volumes(struct service_spec *s, struct arena *a)
 	}
 }
 
+static const struct docker local = { .host = "unix://" DOCKER_SOCKET_PATH };
+
 /* Returns the words that Docker lists for a label; none if it cannot be asked.
  */
 static struct strings
 ask(const char *const *words, const char *key, const char *value,
     struct arena *a)
 {
-	const struct docker d = { .host = "unix://" DOCKER_SOCKET_PATH };
 	const char *filter =
 		arena_printf(a, "--filter=label=%s=%s", key, value);
 	struct strings found = { 0 };
@@ -66,26 +68,76 @@ ask(const char *const *words, const char *key, const char *value,
 	if (access(DOCKER_SOCKET_PATH, W_OK) == 0 &&
 	    readlink(DOCKER_SOCKET_PATH, &link, 1) < 0)
 		(void)docker_list(
-			&d,
+			&local,
 			docker_words(words, &(struct strings){ &filter, 1 }, a),
 			a, &found, &ignored);
 	return found;
 }
 
-static bool
-has_unnamed_volumes(const struct migration *m)
+/* The caller releases the result, which may be NULL. */
+static json_t *
+inspect(const char *kind, struct strings ids, struct arena *a)
 {
-	const struct strings all =
-		ask(WORDS("ps", "--all", "--no-trunc", "--format={{.Mounts}}"),
-		    COMPOSE_PROJECT, m->stack, m->a);
+	json_t *all = NULL;
+	struct err ignored;
 
-	for (uint32_t i = 0; i < all.count; i++)
-		for (const char *at = all.v[i]; *at != '\0'; at++)
-			if (strspn(at, "0123456789abcdef") == CONTAINER_ID_LEN)
-				return ask(WORDS("volume", "ls", "--quiet"),
-					   RECORD_LABEL, m->stack, m->a)
-					       .count == 0;
+	if (ids.count > 0)
+		(void)docker_json(&local,
+				  docker_words(WORDS(kind, "inspect"), &ids, a),
+				  &all, &ignored);
+	return all;
+}
+
+/* Named volumes are checked by their names, and folders here are the same. */
+static bool
+has_other_data(const struct migration *m, const json_t *c)
+{
+	const json_t *mounts = tree_get(c, "Mounts");
+	const char *folder =
+		str_or(survey_label(c, "Config.Labels",
+				    COMPOSE_PROJECT ".working_dir"),
+		       m->folder);
+
+	for (size_t i = 0; i < json_array_size(mounts); i++) {
+		const json_t *it = json_array_get(mounts, i);
+
+		if (tree_bool(it, "RW") &&
+		    (strlen(tree_str(it, "Name")) == CONTAINER_ID_LEN ||
+		     (!str_eq(folder, m->folder) &&
+		      path_is_within(tree_str(it, "Source"), folder))))
+			return true;
+	}
 	return false;
+}
+
+/* Returns why Docker's stopped project may have the true data, or NULL. */
+static const char *
+doubt_stopped(const struct migration *m)
+{
+	json_auto_t *all = inspect("container",
+				   ask(WORDS("ps", "--all", "--quiet"),
+				       COMPOSE_PROJECT, m->stack, m->a),
+				   m->a);
+	json_auto_t *records =
+		all == NULL ? NULL
+			    : inspect("volume",
+				      ask(WORDS("volume", "ls", "--quiet"),
+					  RECORD_LABEL, m->stack, m->a),
+				      m->a);
+	const int64_t moved_at =
+		tree_time(json_array_get(records, 0), "CreatedAt");
+
+	for (size_t i = 0; i < json_array_size(all); i++) {
+		const json_t *c = json_array_get(all, i);
+
+		if (records == NULL && has_other_data(m, c))
+			return "has volumes without a name, or its folders "
+			       "elsewhere";
+		if (records != NULL &&
+		    tree_time(c, "State.StartedAt") > moved_at + NS_PER_S)
+			return "has run since it was taken over";
+	}
+	return NULL;
 }
 
 static int
@@ -94,6 +146,7 @@ check_project(const struct migration *m, struct err *e)
 	const char *const *names =
 		WORDS("ps", "--format={{.Label \"" COMPOSE_PROJECT "\"}}");
 	struct strings found = ask(names, COMPOSE_PROJECT, m->stack, m->a);
+	const char *doubt;
 
 	if (found.count == 0)
 		found = ask(names, COMPOSE_PROJECT ".working_dir", m->folder,
@@ -105,14 +158,13 @@ check_project(const struct migration *m, struct err *e)
 			"it over with \"swarm stack deploy --from-docker "
 			"%s\", or deploy beside it with --ignore-docker",
 			found.v[0], found.v[0]);
-	return !has_unnamed_volumes(m)
-		       ? 0
-		       : err_set(e, -EEXIST,
-				 "Docker's stopped project %s has volumes "
-				 "without a name: take them over with "
-				 "--from-docker, or begin empty with "
-				 "--ignore-docker",
-				 m->stack);
+	doubt = doubt_stopped(m);
+	return doubt == NULL ? 0
+			     : err_set(e, -EEXIST,
+				       "Docker's stopped project %s %s: take "
+				       "its data with --from-docker, or go on "
+				       "without it with --ignore-docker",
+				       m->stack, doubt);
 }
 
 static int

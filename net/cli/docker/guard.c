@@ -37,7 +37,10 @@ stand_guard(struct migration *m, int fd)
 	(void)setsid(); /* keys and a hangup are for the command */
 	(void)close(STDOUT_FILENO);
 	(void)open("/dev/null", O_WRONLY); // NOLINT(*-cloexec-*)
-	m->cli->http = NULL;		   /* the connection is the command's */
+	/* The connection is the command's, whose peer must see its end. */
+	if (m->cli->http != NULL)
+		(void)close(http_client_take(m->cli->http));
+	m->cli->http = NULL;
 	while (read(fd, &next, 1) == 1)
 		step = next;
 	if (step != STEP_NONE)

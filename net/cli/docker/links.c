@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/socket.h>
 #include <sys/utsname.h>
 #include <unistd.h>
 
@@ -232,8 +233,10 @@ link_ask(struct migration *m, struct link *l, struct migration_message *order,
 void
 link_close(struct link *l)
 {
-	if (l->fd > 0)
+	if (l->fd > 0) {
+		(void)shutdown(l->fd, SHUT_RDWR); /* also for its copies */
 		(void)close(l->fd);
+	}
 	if (l->said > 0)
 		(void)close(l->said);
 	if (l->pid > 0 && kill(l->pid, SIGKILL) == 0)

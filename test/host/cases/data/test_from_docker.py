@@ -175,6 +175,20 @@ def test_a_project_moves_in_and_out():
             later.check(m, IN_SWARM)
             sh(m, "swarm stack rm --detach=false shop")
             check_in("may be newer than Docker's", sh(m, TAKE, 1))
+        sh(m, "docker-compose start && docker-compose stop")
+        check_in("has run since it was taken over", sh(m, "swarm stack deploy", 1))
+
+
+@long
+def test_a_project_with_only_a_volume():
+    """The command's first connection then carries the copy."""
+    with Beside(managers=1) as c:
+        m = c.hosts[0]
+        with_docker(m, SHOP.replace(', "./folder:/folder"', "")
+                    .replace('ports: ["7000:7000"]', ""))
+        sh(m, f"docker-compose up -d && {IN_DOCKER} sh -c 'echo 1 >/named/rows'")
+        sh(m, TAKE + " --timeout 60s")
+        check(sh(m, IN_SWARM + " cat /named/rows") == "1\n", "the row is missing")
 
 
 @long
