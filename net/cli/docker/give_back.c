@@ -22,6 +22,70 @@ is_used_by(const json_t *row, const json_t *services)
 	return false;
 }
 
+/* Returns the volume or path that Docker's container has at a target, or NULL.
+ */
+static const char *
+mounted_at(const struct member *c, const char *target)
+{
+	const json_t *all = tree_get(c->json, "Mounts");
+
+	for (size_t i = 0; i < json_array_size(all); i++) {
+		const json_t *it = json_array_get(all, i);
+
+		if (str_eq(tree_str(it, "Destination"), target))
+			return str_or(tree_str(it, "Name"),
+				      tree_str(it, "Source"));
+	}
+	return NULL;
+}
+
+/* A mount may have got another source. Docker's container keeps its own. */
+static bool
+find_counterpart(struct migration *m, const json_t *service, struct pair *x)
+{
+	const json_t *mounts =
+		tree_get(service, "Spec.TaskTemplate.ContainerSpec.Mounts");
+
+	for (size_t i = 0; i < json_array_size(mounts); i++)
+		for (uint32_t k = 0; k < m->members.count; k++) {
+			const json_t *it = json_array_get(mounts, i);
+			const struct member *c = &m->members.v[k];
+			const char *theirs =
+				mounted_at(c, tree_str(it, "Target"));
+
+			if (theirs == NULL || tree_bool(it, "ReadOnly") ||
+			    !str_eq(tree_str(it, "Source"), x->ours) ||
+			    !str_eq(tree_str(service, "Spec.Name"), c->service))
+				continue;
+			x->docker_id = c->docker->id;
+			x->theirs = arena_strdup(m->a, theirs);
+			return true;
+		}
+	return false;
+}
+
+static void
+add_row(struct migration *m, const json_t *row, const json_t *services)
+{
+	const char *name = arena_strdup(m->a, tree_str(row, "Name"));
+	struct pair x = { m->dockers.v[0].id, name,
+			  arena_strdup(m->a, tree_str(row, "NodeID")), name,
+			  .writes = true };
+	bool is_found = false;
+
+	for (size_t i = 0; !is_found && i < json_array_size(services); i++)
+		is_found = find_counterpart(m, json_array_get(services, i), &x);
+	if (name[0] == '/' && (!is_found || str_eq(x.theirs, name))) {
+		fprintf(m->cli->err, "%s stays on %s\n", pair_word(name, m->a),
+			cli_clean(m->a, tree_str(row, "Node")));
+		return;
+	}
+	for (uint32_t i = 0; i < m->next.pairs.count; i++)
+		if (str_eq(m->next.pairs.v[i].theirs, x.theirs))
+			m->next.pairs.v[i].writes = false;
+	*array_push(&m->next.pairs, m->a) = x;
+}
+
 /* The stack may have got data since the takeover. */
 static int
 add_newer(struct migration *m, const json_t *services, struct err *e)
@@ -35,24 +99,12 @@ add_newer(struct migration *m, const json_t *services, struct err *e)
 
 		for (size_t i = 0; i < json_array_size(rows); i++) {
 			const json_t *row = json_array_get(rows, i);
-			const char *name =
-				arena_strdup(m->a, tree_str(row, "Name"));
 
-			if (pair_exists(&m->next, name) ||
-			    !is_used_by(row, services))
-				continue;
-			if (str_eq(tree_str(row, "Kind"), "plain"))
-				*array_push(&m->next.pairs,
-					    m->a) = (struct pair){
-					m->dockers.v[0].id, name,
-					arena_strdup(m->a,
-						     tree_str(row, "NodeID")),
-					name, .writes = true
-				};
-			else if (is_folder)
-				fprintf(m->cli->err, "%s stays on %s\n",
-					pair_word(name, m->a),
-					cli_clean(m->a, tree_str(row, "Node")));
+			if (!pair_exists(&m->next, tree_str(row, "Name")) &&
+			    is_used_by(row, services) &&
+			    (is_folder ||
+			     str_eq(tree_str(row, "Kind"), "plain")))
+				add_row(m, row, services);
 		}
 	}
 	return r;

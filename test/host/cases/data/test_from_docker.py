@@ -181,7 +181,8 @@ def test_a_project_moves_in_and_out():
 
 @long
 def test_a_project_with_only_a_volume():
-    """The command's first connection then carries the copy."""
+    """The command's first connection then carries the copy. Docker's container gets
+    the data back, although the volume has got another name."""
     with Beside(managers=1) as c:
         m = c.hosts[0]
         with_docker(m, SHOP.replace(', "./folder:/folder"', "")
@@ -189,6 +190,9 @@ def test_a_project_with_only_a_volume():
         sh(m, f"docker-compose up -d && {IN_DOCKER} sh -c 'echo 1 >/named/rows'")
         sh(m, TAKE + " --timeout 60s")
         check(sh(m, IN_SWARM + " cat /named/rows") == "1\n", "the row is missing")
+        sh(m, f"sed -i s/data:/other:/g compose.yml && swarm stack deploy && {IN_SWARM} "
+           "sh -c 'echo 2 >/named/rows' && swarm stack rm --to-docker shop")
+        check(sh(m, IN_DOCKER + " cat /named/rows") == "2\n", "Docker has old rows")
 
 
 @long
