@@ -86,7 +86,8 @@ T(a_volume_does_not_begin_empty_on_any_node)
 T(a_service_does_not_begin_beside_a_foreign_writer)
 {
 	for (int shares = 0; shares <= 1; shares++) {
-		struct path_fact has = { "/srv/d", true, .writer = "container" };
+		struct path_fact has = { "/srv/d", true,
+					 .writer = "container" };
 		struct path_fact lacks = { .path = "/srv/d" };
 		struct cluster_test c;
 
