@@ -15,6 +15,10 @@ readelf -d "$bin" | grep -q 'BIND_NOW\|NOW' || say "$bin binds lazily"
 readelf -lW "$bin" | grep GNU_STACK | grep -q RWE && say "its stack is executable"
 readelf -d "$bin" | grep -q TEXTREL && say "$bin has text relocations"
 readelf -SW "$bin" | grep -q ' \.debug_info' && say "$bin is not stripped"
+# The linker takes the first of two such functions, and says nothing.
+twice=$(nm -g --defined-only build/gcc/lib*.a | awk 'NF == 3 { print $3 }' |
+	sort | uniq -d)
+[ -z "$twice" ] || say "two files define: $twice"
 size=$(stat -c %s "$bin")
 [ "$size" -le 7000000 ] || say "$bin is $size bytes (7000000)"
 echo "$bin: $size bytes"

@@ -109,6 +109,25 @@ keep_together(const struct convert *c, const struct service_spec *member)
 	}
 }
 
+/* A deployment does not tie services that have shared such a folder without the
+ * label: they may have run apart for long. */
+static bool
+have_met_untied(const struct convert *c, const struct service_spec *s,
+		const struct service_spec *caller)
+{
+	const struct service_list *all = c->in->project != NULL
+						 ? &c->in->project->deployed
+						 : &(struct service_list){ 0 };
+	const struct service_spec *x = deployed_service(all, s->name);
+	const struct service_spec *y = deployed_service(all, caller->name);
+
+	return x != NULL && y != NULL && x->task.container != NULL &&
+	       y->task.container != NULL &&
+	       kvs_get(&x->labels, LABEL_TOGETHER) == NULL &&
+	       kvs_get(&y->labels, LABEL_TOGETHER) == NULL &&
+	       share_sockets(x->task.container, y->task.container);
+}
+
 static void
 join_callers(const struct convert *c, const struct cursor *p,
 	     const struct service_spec *s)
@@ -118,6 +137,7 @@ join_callers(const struct convert *c, const struct cursor *p,
 			&c->stack->services.v[i].spec;
 
 		if (!is_reached_by(s, caller) ||
+		    have_met_untied(c, s, caller) ||
 		    !convert_as_compose(c, p, DIFFERENCE_ONE_HOST))
 			continue;
 		keep_together(c, s);

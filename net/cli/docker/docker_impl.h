@@ -197,7 +197,8 @@ void ours_set_aside(struct migration *m, const struct record *r);
 void ours_delete(struct migration *m, const struct record *r);
 int ours_remove_stack(struct migration *m, struct err *e);
 
-/* ---- guard.c: the process that takes a failed takeover back -------------- */
+/* ---- rescue.c: the process that takes a failed takeover back --------------
+ */
 
 enum step {
 	STEP_NONE = 'n',    /* Docker's project is as it should be */
@@ -205,10 +206,10 @@ enum step {
 	STEP_COPIED = 'c',  /* and the cluster has copies that are to go */
 	STEP_PLACED = 'p',  /* and tasks were placed with these copies */
 };
-int guard_start(struct migration *m, struct err *e);
-void guard_tell(const struct migration *m, enum step step);
-void guard_end(struct migration *m); /* waits for its work */
-int guard_undo(struct migration *m, enum step step, struct err *e);
+int rescue_start(struct migration *m, struct err *e);
+void rescue_tell(const struct migration *m, enum step step);
+void rescue_end(struct migration *m); /* waits for its work */
+int rescue_undo(struct migration *m, enum step step, struct err *e);
 
 /* ---- plan.c, checks.c, externals.c, images.c: before the stop ------------ */
 

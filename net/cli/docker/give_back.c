@@ -215,7 +215,7 @@ give(struct migration *m, struct err *e)
 
 	r = r ?: release_check_flag(m->cli, "--to-docker", RELEASE_0_4, e);
 	r = r ?: survey_begin(m, flag_str(m->p, "to-docker"), e);
-	r = r ?: guard_start(m, e);
+	r = r ?: rescue_start(m, e);
 	r = r
 		    ?: cli_get(m->cli,
 			       cli_path(m->cli, "/services", "filters", filters,
@@ -231,7 +231,7 @@ give(struct migration *m, struct err *e)
 			       "record of its takeover",
 			       m->stack, m->dockers.v[0].name);
 	if (!has_run && m->found.phase == PHASE_COPYING)
-		return guard_undo(m, STEP_COPIED, e);
+		return rescue_undo(m, STEP_COPIED, e);
 	if (has_run && survey_running(m) != NULL)
 		return err_set(e, -EBUSY,
 			       "Docker runs %s, whose data would be replaced: "
@@ -252,7 +252,7 @@ docker_give_back(struct cli *cli, const struct parsed *p, const char *name)
 	const int r = stack_check_name(name, &e) ?: give(&m, &e);
 	const int rc = r < 0 ? cli_fail_err(cli, &e) : CLI_OK;
 
-	guard_end(&m);
+	rescue_end(&m);
 	survey_end(&m);
 	arena_fini(&a);
 	return rc;

@@ -102,8 +102,7 @@ keep_volumes(struct migration *m, const struct stopped *x, struct err *e)
 				r = docker_do(survey_docker(m, p->docker_id),
 					      WORDS("create", "--mount",
 						    x->mounts.v[i],
-						    "--label=swarm.migration."
-						    "keeps-volume",
+						    "--label=swarm.keeps",
 						    helper_image(m), "none"),
 					      e);
 		}

@@ -53,10 +53,10 @@ clear_attempt(struct taking *t, struct err *e)
 
 	if (r < 0 || m->found.phase == 0 || has_run || t->dry_run)
 		return r;
-	return guard_undo(m,
-			  m->found.phase == PHASE_COPYING ? STEP_COPIED
-							  : STEP_PLACED,
-			  e)
+	return rescue_undo(m,
+			   m->found.phase == PHASE_COPYING ? STEP_COPIED
+							   : STEP_PLACED,
+			   e)
 		       ?: await_docker(m, e);
 }
 
@@ -265,19 +265,19 @@ switch_over(struct taking *t, struct err *e)
 	r = r ?: project_note(m, e) ?: record_store(m, e);
 	if (r < 0)
 		return r;
-	guard_tell(m, STEP_STOPPED);
+	rescue_tell(m, STEP_STOPPED);
 	fprintf(m->cli->err, "Stopping %s in Docker\n", m->stack);
 	r = project_stop(m, &m->next, e) ?: copy_rest(m, e);
 	if (r < 0)
 		return r;
-	guard_tell(m, STEP_COPIED);
+	rescue_tell(m, STEP_COPIED);
 	r = copy_commit(m, e) ?: promote_all(m, e);
 	if (r < 0)
 		return r;
-	guard_tell(m, STEP_NONE);
+	rescue_tell(m, STEP_NONE);
 	r = stack_send(m->cli, m->p, &t->f, false, &t->body, e);
 	if (r == -EINVAL || r == -EEXIST || r == -ENOENT)
-		guard_tell(m, STEP_COPIED);
+		rescue_tell(m, STEP_COPIED);
 	else if (r < 0)
 		err_wrap(e, r,
 			 "%s is stopped in Docker, and may not run here: "
@@ -327,7 +327,7 @@ follow(struct taking *t)
 	if (rc != CLI_FAILED)
 		return rc;
 	if (!was_moved && !has_started(m) && ours_remove_stack(m, &e) == 0)
-		guard_tell(m, STEP_PLACED);
+		rescue_tell(m, STEP_PLACED);
 	else
 		fprintf(m->cli->err,
 			"%s stays stopped in Docker, since its data may have "
@@ -358,7 +358,7 @@ take(struct taking *t, struct err *e)
 			&node, e);
 	m->on = arena_strdup(m->a, tree_str(node, "ID"));
 	r = r ?: survey_begin(m, flag_str(m->p, "from-docker"), e);
-	r = r ?: guard_start(m, e);
+	r = r ?: rescue_start(m, e);
 	if (r < 0)
 		return r;
 	give_own_socket(&t->f.stack, m->a);
@@ -384,7 +384,7 @@ docker_take_over(struct cli *cli, const struct parsed *p, bool dry_run)
 	else
 		rc = dry_run ? stack_put_diff(cli, p, &t.body) : follow(&t);
 	(void)fflush(NULL);
-	guard_end(&t.m);
+	rescue_end(&t.m);
 	survey_end(&t.m);
 	buf_fini(&t.body);
 	arena_wipe(&a);

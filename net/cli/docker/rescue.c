@@ -1,4 +1,4 @@
-/* guard.c - see docker_impl.h. The guard is told each step through a pipe, and
+/* rescue.c - see docker_impl.h. The guard is told each step through a pipe, and
  * acts on the last one when the pipe ends, however the command has ended. */
 #include <errno.h>
 #include <fcntl.h>
@@ -9,7 +9,7 @@
 #include "net/cli/docker/docker_impl.h"
 
 int
-guard_undo(struct migration *m, enum step step, struct err *e)
+rescue_undo(struct migration *m, enum step step, struct err *e)
 {
 	struct record folders = { 0 };
 	int r;
@@ -46,7 +46,7 @@ stand_guard(struct migration *m, int fd)
 	if (step != STEP_NONE)
 		r = survey_again(m, &e);
 	if (r == 0 && step != STEP_NONE && m->found.phase != 0)
-		r = guard_undo(m, (enum step)step, &e);
+		r = rescue_undo(m, (enum step)step, &e);
 	if (r < 0)
 		(void)cli_fail(m->cli,
 			       "%s may be down: %s; repeat the command, or run "
@@ -58,7 +58,7 @@ stand_guard(struct migration *m, int fd)
 }
 
 int
-guard_start(struct migration *m, struct err *e)
+rescue_start(struct migration *m, struct err *e)
 {
 	int ends[2];
 
@@ -74,13 +74,13 @@ guard_start(struct migration *m, struct err *e)
 }
 
 void
-guard_tell(const struct migration *m, enum step step)
+rescue_tell(const struct migration *m, enum step step)
 {
 	(void)!write(m->guard, &(char){ (char)step }, 1); /* it was killed */
 }
 
 void
-guard_end(struct migration *m)
+rescue_end(struct migration *m)
 {
 	copy_close(m);
 	if (m->guard_pid <= 0)
