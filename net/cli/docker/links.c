@@ -83,7 +83,7 @@ helper_load(struct migration *m, struct docker *d, struct err *e)
 				     (int[]){ fd, -1 }, e);
 }
 
-/* What stays after a failure is small, and goes the next time. */
+/* After a failure, the next command removes the helper. */
 void
 helper_remove(struct migration *m)
 {

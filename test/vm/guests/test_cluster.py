@@ -157,7 +157,7 @@ def test_a_reboot_of_all_hosts(c, *_):
 
 @step
 def test_a_power_cut(c, *hosts):
-    """What was confirmed just before it is there afterwards."""
+    """Changes that were confirmed just before it are there afterwards."""
     archives.write(c.home + "/app.tar", archives.old_save([([APP], [archives.shell()])]))
     c.swarm("image", "load", "-i", "app.tar")
     c.swarm("service", "create", "-q", "--name", "db", "--init", "--mount",
