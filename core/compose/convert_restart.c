@@ -90,6 +90,21 @@ has_replicas(const struct doc *service)
 	return str_to_u64(str_or(text, ""), &count) && count > 1;
 }
 
+/* Earlier releases gave no policy to a service with "deploy". That service may
+ * rely on its restarts. */
+static bool
+runs_without_policy(const struct convert *c, const struct cursor *p)
+{
+	const struct service_spec *old =
+		c->in->project != NULL
+			? deployed_service(&c->in->project->deployed,
+					   convert_name(c, p->d->key))
+			: NULL;
+
+	return old != NULL && old->task.restart == NULL &&
+	       doc_get(p->d, "deploy") != NULL;
+}
+
 /* Without a policy, Compose never restarts. A cluster does so after a failure:
  * that includes the loss of a host. */
 int
@@ -112,7 +127,7 @@ convert_restart(const struct convert *c, const struct cursor *p,
 	if (r.condition == 0 &&
 	    doc_get(doc_get(p->d, "deploy"), "mode") == NULL &&
 	    (is_awaited(c, p) ||
-	     (!has_replicas(p->d) &&
+	     (!has_replicas(p->d) && !runs_without_policy(c, p) &&
 	      convert_as_compose(c, p, DIFFERENCE_RESTART))))
 		r.condition = RESTART_ON_FAILURE;
 	if (r.condition != 0)

@@ -1,6 +1,7 @@
 /* secret.c - the secrets and configs of a stack. */
 #include "core/api/secret.h"
 #include "core/api/stack/stack.h"
+#include "core/protocol/volume/parcel.h"
 
 /* ---- one secret or config ------------------------------------------------ */
 
@@ -50,19 +51,22 @@ create(struct stack_work *w, enum object_type type,
 
 static void
 change(struct stack_work *w, const struct content_owner *from,
-       const struct content_spec *to)
+       const struct content_spec *wanted)
 {
-	struct content_spec is = from->spec;
+	const struct bytes had = control_secret_content(w->branch, from)->data;
+	struct content_spec is = from->spec, next = *wanted, *to = &next;
 	struct diff d = { 0 };
 	struct tx tx = { 0 };
 
+	if (parcel_is_earlier_form(had, next.data)) /* no task is replaced */
+		next.data = had;
 	if (!control_secret_change(w->branch, from, to, w->env.rand_state,
 				   &tx)) {
 		stack_note(w, STACK_UNCHANGED, &from->head, NULL);
 		return;
 	}
 	if (to->data.len > 0)
-		is.data = control_secret_content(w->branch, from)->data;
+		is.data = had;
 	diff_records(&secret_spec_type, &is, to, w->c->a, &d);
 	stack_note(w, STACK_UPDATE, &from->head, &d);
 	take(w, &tx);

@@ -105,3 +105,33 @@ parcel_unpack(struct bytes data, struct arena *a, struct parcel *ret,
 	*ret = p;
 	return 0;
 }
+
+static bool
+is_same_file(struct parcel_file was, const struct parcel_file *is)
+{
+	if (was.is_users)
+		return false;
+	if (is->is_users && ((was.mode ^ is->mode) & 0100) == 0 &&
+	    ((was.mode & 044) == 0) == ((is->mode & 044) == 0))
+		was = (struct parcel_file){ was.path, was.kind, is->mode,
+					    is->uid,  is->gid,	was.data,
+					    true };
+	return model_equal(&parcel_file_type, &was, is);
+}
+
+bool
+parcel_is_earlier_form(struct bytes old, struct bytes now)
+{
+	owned(arena_wipe) struct arena a = { 0 };
+	struct parcel was, is;
+	struct err ignored;
+	bool is_same = parcel_is(old) && parcel_is(now) &&
+		       parcel_unpack(old, &a, &was, &ignored) == 0 &&
+		       parcel_unpack(now, &a, &is, &ignored) == 0 &&
+		       was.is_seed == is.is_seed &&
+		       was.files.count == is.files.count;
+
+	for (uint32_t i = 0; is_same && i < is.files.count; i++)
+		is_same = is_same_file(was.files.v[i], &is.files.v[i]);
+	return is_same;
+}

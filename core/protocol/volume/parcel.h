@@ -35,5 +35,8 @@ void parcel_pack(const struct parcel *p, struct buf *out);
  * none can be written through a link. ret is in a. */
 int parcel_unpack(struct bytes data, struct arena *a, struct parcel *ret,
 		  struct err *e);
+/* Returns whether old has the same files as now, with the client's owners and
+ * modes, as releases before 0.4.0 have packed them. */
+bool parcel_is_earlier_form(struct bytes old, struct bytes now);
 
 #endif

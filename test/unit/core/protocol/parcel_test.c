@@ -52,3 +52,39 @@ T(only_a_tree_is_unpacked)
 		   rows[i].want);
 	}
 }
+
+T(the_files_of_an_earlier_release_are_recognized)
+{
+	static const struct {
+		uint64_t mode;
+		const char *data;
+		bool is_users, is_same;
+	} rows[] = {
+		{ 0664, "a", .is_same = true },
+		{ 0664, "b", .is_same = false },
+		{ 0775, "a", .is_same = false },
+		{ 0600, "a", .is_same = false },
+		{ 0664, "a", .is_users = true },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		struct parcel_file was = { "",
+					   PARCEL_FILE,
+					   rows[i].mode,
+					   1000,
+					   1000,
+					   { (const uint8_t *)rows[i].data, 1 },
+					   rows[i].is_users };
+		struct parcel_file is = { "", PARCEL_FILE, 0644,
+					  .data = { (const uint8_t *)"a", 1 },
+					  .is_users = true };
+		owned(buf_fini) struct buf x = { 0 }, y = { 0 };
+
+		parcel_pack(&(struct parcel){ .files = { &was, 1 } }, &x);
+		parcel_pack(&(struct parcel){ .files = { &is, 1 } }, &y);
+		EQ(parcel_is_earlier_form(
+			   (struct bytes){ (uint8_t *)x.p, x.len },
+			   (struct bytes){ (uint8_t *)y.p, y.len }),
+		   rows[i].is_same);
+	}
+}
