@@ -86,19 +86,40 @@ warn(struct migration *m, const struct pair *x, const struct err *e)
 		cli_clean(m->a, e->msg));
 }
 
+/* Another stack would go on without its data if that were set aside. */
+static void
+say_shared(struct migration *m, const struct pair *x, const json_t *row)
+{
+	if (x->is_same && !str_eq(tree_str(row, "Kind"), "plain"))
+		return; /* a mount has the same files on both sides */
+	fprintf(m->cli->err,
+		"%s is shared with another stack and stays in use, so %s\n",
+		pair_word(x->ours, m->a),
+		x->is_same ? "Docker has only its older files"
+			   : "Docker's copy will differ from it");
+}
+
 void
 ours_set_aside(struct migration *m, const struct record *r)
 {
 	for (uint32_t i = 0; i < r->pairs.count; i++) {
 		const struct pair *x = &r->pairs.v[i];
+		json_auto_t *row = NULL;
 		struct err e;
 		int code;
 
-		if (x->is_same || !x->writes)
+		if (!x->writes || (x->is_same && x->ours[0] == '/'))
 			continue;
-		code = ours_change(m, x, "abandon", &e);
-		if (x->ours[0] == '/')
-			code = rename_folder(m, x, &e);
+		code = ours_find(m, x, NULL, &row, &e);
+		if (x->is_same || tree_get(row, "Services") != NULL) {
+			say_shared(m, x, row);
+			continue;
+		}
+		if (code == 0) {
+			code = ours_change(m, x, "abandon", &e);
+			if (x->ours[0] == '/')
+				code = rename_folder(m, x, &e);
+		}
 		if (code < 0 && code != -ENOENT)
 			warn(m, x, &e);
 	}
@@ -115,7 +136,7 @@ ours_delete(struct migration *m, const struct record *r)
 		struct err e;
 		int code = 0;
 
-		if (x->ours[0] != '/')
+		if (x->ours[0] != '/' && !x->is_same)
 			code = cli_ask(m->cli, "DELETE",
 				       cli_path(m->cli, path, "node",
 						x->node_id, NULL),

@@ -303,6 +303,23 @@ def test_a_failure_leaves_the_project_in_docker():
         check_in("shop_db_1 has failed", sh(m, "swarm stack rm --to-docker shop", 1))
 
 
+@long
+def test_a_volume_of_another_stack_survives_a_failed_takeover():
+    with Beside(managers=1) as c:
+        m = c.hosts[0]
+        with_docker(m)
+        up(m)
+        load(m)
+        sh(m, "docker-compose stop")
+        m.create("--name", "other", "--no-resolve-image", "--init", "--label",
+                 "swarm.ignore-docker=all", "--mount", "src=shop_data,dst=/d", IMAGE,
+                 "sleep", "1000")
+        sh(m, "swarm exec other sh -c 'echo 1 >/d/rows'")
+        write(m, SHOP.replace("init:", "devices: [/dev/none:/dev/none]\n    init:"))
+        check_in("is shared with another stack", sh(m, TAKE + " --timeout 3s", 1))
+        check(sh(m, "swarm exec other cat /d/rows") == "1\n", "it has lost its volume")
+
+
 def killed(host, command, step, with_guard):
     """Kills the command at a line of its output plus some seconds, as a power cut of
     the client does if the guard goes, too. Returns when all its processes have ended.
