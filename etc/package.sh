@@ -90,7 +90,7 @@ common_licences() {
 		"$tmp/copyright" | sort -u
 }
 
-# stage PREFIX [VARIABLE=VALUE]: what goes to PREFIX, in $tmp/stage.
+# stage PREFIX [VARIABLE=VALUE]: puts the files for PREFIX into $tmp/stage.
 stage() {
 	rm -rf "$tmp/stage"
 	make -s -o "$program" install ARCH="$arch" PROGRAM="$program" \

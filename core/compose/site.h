@@ -36,7 +36,7 @@ struct site {
 	 * fit a parcel, with a reason that has no path. */
 	int (*gather)(const char *path, const char *project, struct arena *a,
 		      struct parcel *ret, struct err *e);
-	/* Asks the node of f, or else the one that answers, for the result of
+	/* Asks the node of f, or else the connected node, for the result of
 	 * seed_conflict() at path. */
 	int (*compare)(void *ctx, const struct site_folder *f, const char *path,
 		       const struct parcel *digests, const char **ret,

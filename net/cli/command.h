@@ -26,7 +26,7 @@ enum cli_exit {
 	/* The daemon refused the request or was unreachable. */
 	CLI_FAILED = 1,
 	CLI_DIFFERS = 2, /* stack diff: something would change */
-	/* As after SIGPIPE: nobody reads the output any more. */
+	/* As after SIGPIPE: the reader of the output has gone. */
 	CLI_NO_READER = 141,
 	CLI_TEMPLATE = 64, /* inspect: invalid --format */
 	CLI_USAGE = 125,   /* invalid flag */

@@ -91,7 +91,7 @@ checklist_find(const struct control_env *env, struct problems problems,
 	return ret;
 }
 
-/* ---- what counts --------------------------------------------------------- */
+/* ---- the objects that count ---------------------------------------------- */
 
 bool
 checklist_has_problem(const struct audit *au, const struct object *o)

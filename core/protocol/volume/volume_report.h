@@ -119,7 +119,7 @@ struct volume_report {
 	LIST_OF(struct standby_status) standbys;
 	/* Why the disk is of no use, or empty. The facts may be old then. */
 	const char *disk_fault;
-	bool has_docker;	       /* or what is left of one */
+	bool has_docker;	       /* or its directory of volumes */
 	struct strings docker_volumes; /* those with a name and with files */
 };
 
