@@ -296,7 +296,8 @@ comes_before(const struct agent *a, const struct local_task *other,
 	    other->r.phase < PHASE_STARTING)
 		return false;
 	return life_is_unwanted(a, other) ||
-	       (o->slot == t->slot && str_eq(o->service_name, t->service_name));
+	       (o->standalone == NULL && o->slot == t->slot &&
+		str_eq(o->service_name, t->service_name));
 }
 
 bool

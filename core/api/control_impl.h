@@ -179,6 +179,23 @@ void control_secret_remove(struct control *c);
 void control_stack_deploy(struct control *c);
 void control_stack_undo(struct control *c);
 void control_stack_remove(struct control *c);
+void control_stack_stop(struct control *c);
+void control_stack_start(struct control *c);
+void control_stack_restart(struct control *c);
+void control_stack_run(struct control *c);
+
+/* Decides on a one-off task with the settings of a service: see
+ * core/protocol/one_off.h. spec is complete, and is changed. pin may be NULL.
+ */
+void control_one_off_add(struct control *c, struct service_spec *spec,
+			 struct image_pin *pin, const struct strings *warnings);
+/* Removes the one-off tasks of a stack. */
+void control_one_offs_remove(struct control *c, const char *stack);
+/* Returns the warning for a change of a service that is stopped. */
+const char *control_stopped_text(const struct service *s, struct arena *a);
+/* Has the updater replace these tasks of s, a copy that may be changed. */
+void control_replace_tasks(struct control *c, struct service *s,
+			   const struct strings *task_ids, const char *message);
 
 /* Reads the body as a complete service spec. On failure sets the reply. current
  * is the service's present spec, or NULL. */

@@ -176,6 +176,8 @@ put_service(struct overview *o, const void *object)
 	put_text(w, "Stack", kvs_get(&s->spec.labels, STACK_LABEL));
 	put_name(w, "Mode", &mode_names, (int)mode_of(&s->spec));
 	json_put_u64(w, "Replicas", wanted(&s->spec.mode));
+	if (s->stopped_at != 0)
+		json_put_bool(w, "Stopped", true);
 	if (s->spec.task.container != NULL)
 		put_text(w, "Image", s->spec.task.container->image);
 	json_put_open(w, "Ports", '[');

@@ -8,6 +8,7 @@
 #include "core/base/json.h"
 #include "core/base/rand.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/manager/scheduler/rebalance.h"
 #include "core/model/naming.h"
 
@@ -61,23 +62,31 @@ write_moves(const struct rebalance_move *v, size_t count, struct buf *out)
 
 /* Gives the unchanged spec a new version: the tasks to move have an older one,
  * and their replacements the new one. */
+void
+control_replace_tasks(struct control *c, struct service *s,
+		      const struct strings *task_ids, const char *message)
+{
+	struct arena *a = object_arena(s);
+
+	s->spec_version = s->head.version.index;
+	s->moving = strings_copy(task_ids, a);
+	qsort(s->moving.v, s->moving.count, sizeof(const char *), str_cmp_at);
+	s->update_status = arena_alloc(a, sizeof(*s->update_status));
+	s->update_status->state = UPDATE_UPDATING;
+	s->update_status->started_at = c->env->now.wall_ns;
+	s->update_status->message = arena_strdup(a, message);
+}
+
 static void
 propose_moves(struct control *c, const struct service *from,
 	      const struct rebalance_move *v, size_t count, const char *body)
 {
 	struct service *s = object_clone(from);
-	struct arena *a = object_arena(s);
+	struct strings ids = { 0 };
 
-	s->spec_version = from->head.version.index;
-	s->moving.v = arena_array(a, count, sizeof(const char *));
-	s->moving.count = (uint32_t)count;
 	for (size_t i = 0; i < count; i++)
-		s->moving.v[i] = arena_strdup(a, v[i].task->head.id);
-	qsort(s->moving.v, count, sizeof(const char *), str_cmp_at);
-	s->update_status = arena_alloc(a, sizeof(*s->update_status));
-	s->update_status->state = UPDATE_UPDATING;
-	s->update_status->started_at = c->env->now.wall_ns;
-	s->update_status->message = "rebalance in progress";
+		*array_push(&ids, c->a) = v[i].task->head.id;
+	control_replace_tasks(c, s, &ids, "rebalance in progress");
 	tx_put(&c->ret->tx, s, from->head.version.index);
 	control_propose(c, 200, body);
 }

@@ -111,15 +111,16 @@ put_runs(struct control *c, const struct service *s, const struct schedule *is,
 	const int64_t now_s = c->env->now.wall_ns / NS_PER_S;
 	const struct runs *r = s->job->runs;
 	const int64_t taken_s = history_taken_until(r, now_s);
+	const bool rests = is->paused || s->stopped_at != 0;
 	struct json w = { .out = &c->ret->body };
 
 	json_open(&w, '{');
 	json_put_str(&w, "Schedule", is->text);
 	json_put_str(&w, "Zone", is->zone);
-	json_put_bool(&w, "Paused", is->paused);
+	json_put_bool(&w, "Paused", rests);
 	put_time(&w, "Queued", found.zone, r != NULL ? r->queued_s : 0);
 	json_put_open(&w, "Next", '[');
-	if (!is->paused && found.why == NULL)
+	if (!rests && found.why == NULL)
 		put_next(&w, is, found.zone, taken_s > now_s ? taken_s : now_s);
 	json_close(&w, ']');
 	json_put_open(&w, "Runs", '[');
@@ -140,11 +141,11 @@ control_service_runs(struct control *c)
 {
 	static const char *const allowed[] = { "result", NULL };
 	const struct service *s = control_find(c, OBJECT_SERVICE, c->r->target);
-	const char *results[RUN_MISSED + 1] = { 0 };
+	const char *results[RUN_STOPPED + 1] = { 0 };
 	struct schedule schedule;
 	struct filters f;
 
-	for (int i = RUN_RUNNING; i <= RUN_MISSED; i++)
+	for (int i = RUN_RUNNING; i <= RUN_STOPPED; i++)
 		results[i - 1] = enum_name(&run_result_names, i);
 	if (s == NULL || !control_filters(c, allowed, &f) ||
 	    !control_filter_words(c, &f, "result", results))
@@ -187,6 +188,10 @@ control_service_run(struct control *c)
 			      "service %s is no job: \"swarm service update "
 			      "--force %s\" restarts its tasks",
 			      s->spec.name, s->spec.name);
+		return;
+	}
+	if (s->stopped_at != 0) {
+		control_error(c->ret, 409, "%s", control_stopped_text(s, c->a));
 		return;
 	}
 	if (!may_start(c->env->state, s, has ? &schedule : NULL)) {

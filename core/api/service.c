@@ -16,6 +16,7 @@
 #include "core/manager/update/standby.h"
 #include "core/manager/upgrade.h"
 #include "core/manager/validate/validate.h"
+#include "core/model/compose_names.h"
 #include "core/model/image/pin.h"
 #include "core/model/naming.h"
 #include "core/model/settings.h"
@@ -33,10 +34,11 @@ control_count_tasks(const struct state *state, const struct service *s,
 
 	if (s->job != NULL) {
 		job_count(state, s, ret);
+		ret->desired_tasks *= s->stopped_at == 0;
 		return;
 	}
 	*ret = (struct service_status){ 0 };
-	if (!per_node)
+	if (!per_node && s->stopped_at == 0)
 		ret->desired_tasks = service_replicas(&s->spec);
 	for (size_t i = 0; i < span.count; i++) {
 		const struct task *t = span.v[i];
@@ -79,6 +81,7 @@ summarize(const struct service *s, struct summary *room, struct service *ret)
 	ret->spec.labels = s->spec.labels;
 	ret->spec.mode = s->spec.mode;
 	ret->update_status = s->update_status;
+	ret->stopped_at = s->stopped_at;
 	ret->endpoint.ports.v = s->endpoint.ports.v;
 	ret->endpoint.ports.count = s->endpoint.ports.count;
 	if (t->container != NULL) {
@@ -167,15 +170,30 @@ control_take_cronjob(struct control *c, const struct service *from,
 	return false;
 }
 
+const char *
+control_stopped_text(const struct service *s, struct arena *a)
+{
+	const char *stack = str_or(kvs_get(&s->spec.labels, STACK_LABEL), "");
+
+	return arena_printf(a,
+			    "service %s is stopped, and does not run until: "
+			    "swarm stack start --stack %s %s",
+			    s->spec.name, stack, s->spec.name);
+}
+
 /* id is NULL for an update. */
 static const char *
 answer_for(struct control *c, const char *id, const struct service_spec *spec)
 {
 	owned(buf_fini) struct buf body = { 0 };
 	struct json w = { .out = &body };
+	const struct service *s =
+		state_named(c->env->state, OBJECT_SERVICE, spec->name);
 	struct strings warnings = { 0 };
 
 	settings_warn_service(spec, c->a, &warnings);
+	if (s != NULL && s->stopped_at != 0)
+		strings_add(&warnings, c->a, control_stopped_text(s, c->a));
 	if (id == NULL && warnings.count == 0)
 		return "{\"Warnings\":null}\n";
 	json_open(&w, '{');
@@ -419,6 +437,14 @@ control_service_change(struct control *c, const struct service *s,
 {
 	const char *auth;
 
+	if (s->stopped_at != 0 &&
+	    str_empty(kvs_get(&spec->labels, STACK_LABEL))) {
+		control_error(c->ret, 409,
+			      "service %s is stopped, and could not be started "
+			      "outside of a stack: start it first",
+			      s->spec.name);
+		return;
+	}
 	if (!choose_auth(c, s, &auth))
 		return;
 	auth = bound(c, auth, spec);

@@ -20,6 +20,7 @@
 #include "core/model/log_limits.h"
 #include "core/model/naming.h"
 #include "core/model/port.h"
+#include "core/model/status.h"
 
 #define SINGLES_MAX 1000 /* per node */
 
@@ -244,7 +245,7 @@ has_room(struct control *c, const char *node_id)
 }
 
 static bool
-is_fine(struct control *c, const struct service_spec *spec)
+is_fine(struct control *c, const struct service_spec *spec, bool is_one_off)
 {
 	const struct kvs none = { 0 };
 	struct err e;
@@ -252,7 +253,8 @@ is_fine(struct control *c, const struct service_spec *spec)
 	int r = validate_task_spec(c->env->state, &spec->task, &none, &e);
 
 	for (uint32_t i = 0; r == 0 && i < spec->task.networks.count; i++)
-		if (!str_empty(spec->task.networks.v[i].service) ||
+		if ((!str_empty(spec->task.networks.v[i].service) &&
+		     !is_one_off) ||
 		    !str_empty(spec->task.networks.v[i].virtual_ip))
 			r = err_set(
 				&e, -EINVAL,
@@ -276,15 +278,15 @@ is_fine(struct control *c, const struct service_spec *spec)
 
 /* ---- creation ----------------------------------------------------------- */
 
-/* Returns the new task's ID, or NULL after a reply. */
-static const char *
-create(struct control *c, struct service_spec *spec,
-       struct standalone *standalone, const char *node_id)
+struct task
+standalone_draft(struct control *c, const struct service_spec *spec,
+		 struct standalone *standalone)
 {
 	const struct cluster *cluster = state_cluster(c->env->state);
-	struct task from = {
+
+	return (struct task){
+		.spec = spec->task,
 		.labels = spec->labels,
-		.node_id = node_id,
 		.desired_state = TASK_RUNNING,
 		.status = { .state = TASK_NEW,
 			    .timestamp = c->env->now.wall_ns,
@@ -298,23 +300,43 @@ create(struct control *c, struct service_spec *spec,
 		/* Tasks with the same version would be placed as one group. */
 		.spec_version = rand_next(c->env->rand_state) | 1,
 	};
+}
+
+const char *
+standalone_add(struct control *c, const struct service_spec *spec,
+	       struct task *from)
+{
 	char id[ID_LEN + 1];
 	struct task *t;
 
-	if (!has_room(c, node_id) || !choose_name(c, node_id, &from.name) ||
-	    !is_fine(c, spec))
+	if (!has_room(c, from->node_id) ||
+	    !is_fine(c, spec, task_is_one_off(from)))
 		return NULL;
-	add_alias(c, &spec->task, from.name);
-	from.spec = spec->task;
-	if (spec->task.container != NULL)
-		from.pin = image_pin_read(&c->r->query,
-					  spec->task.container->image, c->a);
+	if (from->pin == NULL && spec->task.container != NULL)
+		from->pin = image_pin_read(&c->r->query,
+					   spec->task.container->image, c->a);
 	id_make(c->env->rand_state, id);
-	from.head.id = id;
 	t = object_new(OBJECT_TASK);
-	model_copy(&task_type, &from, object_arena(t), t);
+	model_copy(&task_type, from, object_arena(t), t);
+	t->head.id = arena_strdup(object_arena(t), id);
 	tx_put(&c->ret->tx, t, TX_ABSENT);
 	return t->head.id;
+}
+
+/* Returns the new task's ID, or NULL after a reply. */
+static const char *
+create(struct control *c, const struct service_spec *spec,
+       struct standalone *standalone, const char *node_id)
+{
+	struct task from = standalone_draft(c, spec, standalone);
+
+	from.node_id = node_id;
+	if (!choose_name(c, node_id, &from.name))
+		return NULL;
+	from.spec = *(struct task_spec *)model_dup(&task_spec_type, &spec->task,
+						   c->a);
+	add_alias(c, &from.spec, from.name);
+	return standalone_add(c, spec, &from);
 }
 
 static void
@@ -379,6 +401,10 @@ control_task_create(struct control *c)
 	}
 	if (!control_service_spec(c, NULL, &spec))
 		return;
+	if (request_query_bool(c->r, "one-off")) {
+		control_one_off_add(c, &spec, NULL, &(struct strings){ 0 });
+		return;
+	}
 	id = create(c, &spec, &standalone, NULL);
 	if (id != NULL)
 		control_propose(c, 201,

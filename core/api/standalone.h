@@ -21,4 +21,13 @@ int standalone_read_update(const char *body, size_t len, struct arena *a,
 int standalone_read_policy(const char *name, const char *retries,
 			   struct standalone *ret, struct err *e);
 
+/* Returns a task without a name and a node, which borrows the arguments. */
+struct control;
+struct task standalone_draft(struct control *c, const struct service_spec *spec,
+			     struct standalone *standalone);
+/* Checks spec, and adds a copy of the task that was drafted from it to the
+ * transaction. Returns its ID, or NULL after a reply. */
+const char *standalone_add(struct control *c, const struct service_spec *spec,
+			   struct task *from);
+
 #endif

@@ -245,8 +245,9 @@ bool
 control_logs_include_task(const struct log_stack *s, const struct task *t)
 {
 	return s->is_system ? str_starts(str_or(t->system, ""), s->name)
-			    : control_logs_include(s, t->service_name,
-						   &t->service_labels);
+			    : !task_is_one_off(t) &&
+				      control_logs_include(s, t->service_name,
+							   &t->service_labels);
 }
 
 static int

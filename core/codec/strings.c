@@ -94,3 +94,17 @@ kvs_json_put(struct json *w, const char *key, const struct kvs *m)
 	json_key(w, key);
 	kvs_json(w, m);
 }
+
+void
+strings_put_variable(struct strings *env, struct arena *a, const char *row)
+{
+	size_t len = strcspn(row, "=");
+
+	for (uint32_t i = 0; i < env->count; i++)
+		if (strncmp(env->v[i], row, len) == 0 &&
+		    (env->v[i][len] == '=' || env->v[i][len] == '\0')) {
+			env->v[i] = arena_strdup(a, row);
+			return;
+		}
+	strings_add(env, a, row);
+}

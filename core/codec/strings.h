@@ -16,6 +16,9 @@ struct strings strings_copy(const struct strings *list, struct arena *a);
 /* Removes s in place, so the list must own its array. Returns false if s was
  * not there. */
 bool strings_remove(struct strings *list, const char *s);
+/* Adds "K=V", or replaces the earlier value of K in place. */
+void strings_put_variable(struct strings *env, struct arena *a,
+			  const char *row);
 
 /* These write a JSON array or object; the last two with a key before it. */
 void strings_json(struct json *w, const struct strings *s);

@@ -12,6 +12,7 @@
 struct verdict_of_entry {
 	enum progress_state state;
 	const char *why;
+	bool is_overtaken;
 };
 
 static struct task_list
@@ -83,14 +84,22 @@ judge_service(struct controllers *m, struct plan *p,
 static struct verdict_of_entry
 judge_entry(struct controllers *m, struct plan *p, const struct stack_entry *e)
 {
-	struct verdict_of_entry ret = { PROGRESS_DONE, NULL };
+	struct verdict_of_entry ret = { .state = PROGRESS_DONE };
 
 	for (uint32_t i = 0; i < e->awaited.count; i++) {
 		const struct service *s =
 			state_get(m->state, OBJECT_SERVICE, e->awaited.v[i]);
-		struct verdict_of_entry one = { PROGRESS_FAILED,
-						"a service was removed" };
+		struct verdict_of_entry one = {
+			PROGRESS_FAILED, .why = "a service was removed"
+		};
 
+		if (s != NULL && s->stopped_at != 0)
+			return (struct verdict_of_entry){
+				PROGRESS_FAILED,
+				arena_printf(&p->arena, "%s was stopped",
+					     s->spec.name),
+				true
+			};
 		if (s != NULL)
 			one = judge_service(m, p, e, s);
 		if (one.state == PROGRESS_FAILED)
@@ -108,6 +117,8 @@ end_entry(struct plan *p, const struct stack_entry *e,
 	struct stack_entry *to = edits_change(&p->edits, e);
 
 	to->result = v.state == PROGRESS_DONE ? ENTRY_SUCCEEDED : ENTRY_FAILED;
+	if (v.is_overtaken)
+		to->result = ENTRY_OVERTAKEN;
 	to->why = arena_strdup(object_arena(to), v.why);
 	to->ended_at = p->now.wall_ns;
 }

@@ -183,6 +183,21 @@ change_of(const struct state *s, struct step x, struct arena *a)
 	return c;
 }
 
+/* The service may be new. */
+static bool
+is_stopped(const struct recording *r, const char *id)
+{
+	const struct service *s =
+		state_get(r->c->env->state, OBJECT_SERVICE, id);
+
+	for (uint32_t i = 0; i < r->steps.count; i++)
+		if (r->steps.v[i].to != NULL &&
+		    r->steps.v[i].to->type == OBJECT_SERVICE &&
+		    str_eq(r->steps.v[i].to->id, id))
+			s = (const void *)r->steps.v[i].to;
+	return s != NULL && s->stopped_at != 0;
+}
+
 static void
 add_change(const struct recording *r, struct stack_entry *e,
 	   struct stack_change c)
@@ -190,7 +205,8 @@ add_change(const struct recording *r, struct stack_entry *e,
 	struct arena *a = object_arena(e);
 
 	if (str_eq(c.type, "service") && c.action != STACK_REMOVE &&
-	    (c.action != STACK_UNCHANGED || restarts_all(r->c)))
+	    (c.action != STACK_UNCHANGED || restarts_all(r->c)) &&
+	    !is_stopped(r, c.id))
 		strings_add(&e->awaited, a, arena_strdup(a, c.id));
 	if (c.action == STACK_UNCHANGED)
 		return;

@@ -436,7 +436,7 @@ service_step(struct controllers *m, struct plan *p, struct watched *w)
 	if (k.s->job != NULL)
 		tasks = job_skip_done(&k, tasks);
 	slots_build(&k.slots, p, tasks, k.s);
-	if (!update_judge(&k))
+	if (!stop_slots(&k) && !update_judge(&k))
 		slots_step(&k);
 	slots_fini(&k.slots);
 }

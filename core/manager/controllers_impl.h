@@ -277,6 +277,9 @@ bool job_has_completed(const struct task *t); /* false if t is of no job */
 /* Returns false if t belongs to a job and its slot has completed. */
 bool job_restarts(const struct slot *slot, const struct task *t);
 
+/* stop.c: returns false if the slots are to be handled as usual. */
+bool stop_slots(struct work *k);
+
 void restart_slots(struct work *k);
 void restart_start_ready(struct work *k);
 /* Returns whether t is replaced once it has ended. slot has its history. */

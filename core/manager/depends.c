@@ -88,6 +88,28 @@ read_all(const struct service_spec *s, struct dependencies *ret)
 	return true;
 }
 
+static const char *
+whole_name(const struct service *s, const struct dependency *d, struct arena *a)
+{
+	const char *stack = kvs_get(&s->spec.labels, STACK_LABEL);
+
+	return str_empty(stack) ? arena_strdup(a, d->name)
+				: arena_printf(a, "%s_%s", stack, d->name);
+}
+
+struct strings
+depends_names(const struct service *s, struct arena *a)
+{
+	struct dependencies *d = mem_new(sizeof(*d));
+	struct strings ret = { 0 };
+
+	(void)read_all(&s->spec, d); /* invalid parts have no effect */
+	for (size_t i = 0; i < d->count; i++)
+		*array_push(&ret, a) = whole_name(s, &d->v[i], a);
+	mem_free(d);
+	return ret;
+}
+
 /* ---- conditions ------------------------------------------------------- */
 
 /* A task with a health check is STARTING until it is healthy. */
@@ -200,22 +222,28 @@ is_hopeless(const struct state *state, const struct service *s,
 	struct task_span tasks = state_tasks_of_service(state, s->head.id);
 
 	for (size_t i = 0; i < tasks.count; i++)
-		if (has_trouble(tasks.v[i], c) &&
+		if (!tasks.v[i]->was_stopped && has_trouble(tasks.v[i], c) &&
 		    is_deployed(state, s, tasks.v[i]))
 			return true;
 	return mode_of(&s->spec) == MODE_REPLICATED &&
 	       service_replicas(&s->spec) == 0;
 }
 
+/* Tasks from before the last stop do not count. */
 static bool
 has_run_once(const struct state *state, const struct service *s)
 {
 	struct task_span tasks = state_tasks_of_service(state, s->head.id);
+	uint64_t stop = 0;
 
+	for (size_t i = 0; i < tasks.count; i++)
+		if (tasks.v[i]->was_stopped)
+			stop = max_u64(stop, tasks.v[i]->head.made);
 	for (size_t i = 0; i < tasks.count; i++) {
 		const struct task *t = tasks.v[i];
 
-		if ((t->running_at != 0 || task_node_runs_it(t)) &&
+		if ((stop == 0 || t->head.made > stop) &&
+		    (t->running_at != 0 || task_node_runs_it(t)) &&
 		    (s->fallback != NULL ? is_deployed(state, s, t)
 					 : controllers_is_current(state, s, t)))
 			return true;
@@ -227,14 +255,12 @@ static const char *
 wait_for(const struct state *state, const struct service *s,
 	 const struct dependency *d, struct arena *a)
 {
-	const char *stack = kvs_get(&s->spec.labels, STACK_LABEL);
-	const char *name = str_empty(stack)
-				   ? arena_strdup(a, d->name)
-				   : arena_printf(a, "%s_%s", stack, d->name);
+	const char *name = whole_name(s, d, a);
 	const struct service *to = state_named(state, OBJECT_SERVICE, name);
 
-	if (d->optional && (to == NULL || update_has_failed(to) ||
-			    is_hopeless(state, to, d->condition)))
+	if (d->optional &&
+	    (to == NULL || to->stopped_at != 0 || update_has_failed(to) ||
+	     is_hopeless(state, to, d->condition)))
 		return NULL;
 	if (to == NULL)
 		return arena_printf(
@@ -244,6 +270,9 @@ wait_for(const struct state *state, const struct service *s,
 		return arena_printf(
 			a, "waiting for service %s" UPDATE_DEPENDENCY_FAILED,
 			name);
+	if (to->stopped_at != 0 && !holds(state, to, d->condition))
+		return arena_printf(
+			a, "waiting for service %s" DEPENDENCY_STOPPED, name);
 	if (!holds(state, to, d->condition))
 		return arena_printf(a, "waiting for service %s %s", name,
 				    conditions[d->condition].wish);

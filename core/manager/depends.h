@@ -26,8 +26,11 @@ int depends_check(const struct stack *stack, struct err *e);
 
 /* Returns why tasks of s may not start yet, as in "waiting for service shop_db
  * to be healthy", or NULL. Once a task of the current spec has run, s waits for
- * nothing; nor does a rollback. */
+ * nothing until it is stopped; nor does a rollback. */
 const char *depends_wait(const struct state *state, const struct service *s,
 			 struct arena *a);
+
+/* Returns the whole names of the services that s depends on, in a. */
+struct strings depends_names(const struct service *s, struct arena *a);
 
 #endif

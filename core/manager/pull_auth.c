@@ -76,7 +76,9 @@ pull_auth_of(const struct state *s, const struct task *t, struct arena *a)
 	if (t->status.state >= TASK_READY || !task_is_wanted(t) ||
 	    t->spec.container == NULL)
 		return NULL;
-	of = state_get(s, OBJECT_SERVICE, str_or(t->service_id, ""));
+	of = task_is_one_off(t)
+		     ? state_named(s, OBJECT_SERVICE, t->service_name)
+		     : state_get(s, OBJECT_SERVICE, str_or(t->service_id, ""));
 	return pull_auth_for(s, t->spec.container->image,
 			     of != NULL ? login_of(of, t, a) : NULL, a);
 }

@@ -7,12 +7,14 @@
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 #include "core/model/naming.h"
+#include "core/protocol/one_off.h"
 
 #define HISTORY_LIMIT 5 /* as in Docker, if the cluster has no setting */
 #define ATTACHMENT_WAIT_NS (30 * NS_PER_S) /* longer than its node waits */
 /* A container without a service that no node can run: its client is gone. */
 #define SINGLE_WAIT_NS (3600 * NS_PER_S)
 #define LINGER_NS (60 * NS_PER_S)
+#define ONE_OFF_WAIT_NS (120 * NS_PER_S) /* longer than its client waits */
 
 uint64_t
 reaper_history_limit(const struct state *state)
@@ -94,8 +96,9 @@ is_waiting(struct work *k, int64_t wait, int64_t from)
 static bool
 is_late(struct work *k, const struct task *t)
 {
-	int64_t wait =
-		t->standalone != NULL ? SINGLE_WAIT_NS : ATTACHMENT_WAIT_NS;
+	int64_t wait = task_is_one_off(t)      ? ONE_OFF_WAIT_NS
+		       : t->standalone != NULL ? SINGLE_WAIT_NS
+					       : ATTACHMENT_WAIT_NS;
 
 	return t->status.state < TASK_ASSIGNED &&
 	       !is_waiting(k, wait, t->head.created_at);
@@ -109,6 +112,9 @@ lingers(struct work *k, const struct task *t)
 
 	if (!str_empty(t->system))
 		return t->desired_state != TASK_REMOVE;
+	if (task_is_one_off(t))
+		return t->desired_state != TASK_REMOVE &&
+		       is_waiting(k, ONE_OFF_KEPT_NS, t->status.applied_at);
 	if (s == NULL || t->desired_state > TASK_RUNNING ||
 	    t->status.state == TASK_SHUTDOWN)
 		return false;

@@ -65,6 +65,8 @@ restarts_before(const struct slot *slot, const struct task *t)
 		if (!seen || slot->v[i - 1]->deleted ||
 		    o->spec_version != t->spec_version)
 			continue;
+		if (o->was_stopped && !str_eq(o->head.id, t->head.id))
+			break;
 		if (window != 0 && passed >= window - ran)
 			break;
 		ran += window != 0 ? passed : 0;
@@ -90,7 +92,7 @@ was_restarted(const struct task *t)
 
 /* The maximum number of attempts applies to tasks that end, not to those that
  * have to move to another node. No policy applies to a user's restart, nor to
- * a task that follows its data. */
+ * a task that follows its data or was stopped with its service. */
 bool
 restart_is_wanted(const struct slot *slot, const struct task *t)
 {
@@ -99,6 +101,9 @@ restart_is_wanted(const struct slot *slot, const struct task *t)
 
 	if (was_restarted(t) || (t->follows_data && !job_has_completed(t)))
 		return true;
+	if (t->was_stopped &&
+	    (t->status.state != TASK_COMPLETE || c == RESTART_ANY))
+		return job_restarts(slot, t);
 	if (c == RESTART_NONE || !job_restarts(slot, t))
 		return false;
 	if (c == RESTART_ON_FAILURE && t->status.state == TASK_COMPLETE)
@@ -394,7 +399,7 @@ restart_needs_retry(const struct state *s, const struct task *t)
 	bool rests = t->is_restart && t->desired_state == TASK_READY &&
 		     !task_state_ended(t->status.state);
 
-	if (t->desired_state == TASK_REMOVE ||
+	if (t->desired_state == TASK_REMOVE || t->was_stopped ||
 	    !has_failed(rests ? restart_predecessor(s, t) : t))
 		return false;
 	n = state_get(s, OBJECT_NODE, str_or(t->node_id, ""));

@@ -117,7 +117,7 @@ service_needs(const struct service *s)
 	for (uint32_t i = 0; i < s->endpoint.ports.count; i++)
 		if (s->endpoint.ports.v[i].mesh_port != 0)
 			r = release_later(r, RELEASE_0_4);
-	if (s->unnamed.count > 0)
+	if (s->unnamed.count > 0 || s->stopped_at != 0)
 		r = release_later(r, RELEASE_0_4);
 	return str_empty(s->registry_auth) ? r : release_later(r, RELEASE_0_2);
 }
@@ -396,6 +396,9 @@ request_needs(const struct request *r)
 	if (request_query_bool(r, "keepVolumes") ||
 	    request_query_bool(r, "bringBack"))
 		release = release_later(release, RELEASE_0_3);
+	if (*request_query(r, "only") != '\0' ||
+	    request_query_bool(r, "one-off"))
+		release = release_later(release, RELEASE_0_4);
 	if ((has_spec && registry_auth_read(r->registry_auth, &a, &auth)) ||
 	    request_query_bool(r, "dry-run"))
 		release = release_later(release, RELEASE_0_2);

@@ -381,8 +381,10 @@ names_of(const struct task *t, const struct network_attachment *at,
 	    is_container_id(t->status.container->container_id))
 		s.v[s.count++] = arena_strndup(
 			a, t->status.container->container_id, SHORT_ID);
-	/* Only the task's node expands templates. */
-	if (c != NULL && !str_empty(c->hostname) && !strchr(c->hostname, '{'))
+	/* Only the task's node expands templates. A one-off task has the host
+	 * name of its service, but must get none of its requests. */
+	if (c != NULL && !str_empty(c->hostname) && !strchr(c->hostname, '{') &&
+	    !task_is_one_off(t))
 		s.v[s.count++] = c->hostname;
 	if (generated != NULL &&
 	    spec_of_network(&t->spec, at->network_id) != NULL)

@@ -453,6 +453,7 @@ TYPE(service, "Service",
 	PTR(previous_pin, "PreviousPin", 22, INTERNAL, image_pin),
 	I64(retry_at, "RetryAt", 23, INTERNAL),
 	STRINGS(unnamed, "Unnamed", 90, INTERNAL | SINCE(RELEASE_0_4)),
+	TIME(stopped_at, "StoppedAt", 91, OMIT | SINCE(RELEASE_0_4)),
 	PTR(job, "JobStatus", 11, OMIT, job_status));
 #undef THIS
 
@@ -596,6 +597,7 @@ TYPE(task, "Task",
 	BOOL(follows_data, "FollowsData", 31, INTERNAL),
 	U64(relieved, "Relieved", 32, INTERNAL),
 	BOOL(relieves, "Relieves", 33, INTERNAL),
+	BOOL(was_stopped, "Stopped", 91, OMIT),
 	STRING(system, "System", 60, OMIT),
 	STRING(owner_id, "OwnerID", 40, INTERNAL));
 #undef THIS

@@ -163,6 +163,9 @@ struct service {
 	int64_t retry_at;
 	/* internal: the paths of its unnamed volumes that last */
 	struct strings unnamed;
+	/* Not 0: a user stopped it then, and it gets no task until it is
+	 * started. See core/manager/stop.c. */
+	int64_t stopped_at;
 };
 
 /* ---- task -------------------------------------------------------------- */
@@ -316,7 +319,8 @@ struct task {
 	LIST_OF(struct volume_attachment) volumes;
 	/* Internal: */
 	uint64_t spec_version; /* the service's when the task was created */
-	const char *service_name;
+	const char
+		*service_name; /* also of a one-off task: task_is_one_off() */
 	struct kvs service_labels;
 	struct endpoint_spec *endpoint; /* the service's ports at that time */
 	struct driver *log_driver; /* the service's, or else the cluster's */
@@ -353,6 +357,9 @@ struct task {
 	bool keeps_unnamed; /* its node is to keep its unnamed volumes */
 	/* The feature whose system task it is: core/manager/system. */
 	const char *system;
+	/* It was the last of its slot when its service was stopped. Another one
+	 * follows at the start, whatever the restart policy says. */
+	bool was_stopped;
 };
 
 /* ---- node -------------------------------------------------------------- */

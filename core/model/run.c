@@ -5,7 +5,7 @@
 #include "core/model/objects.h"
 
 NAMES(run_result, "running", "succeeded", "failed", "timed-out", "replaced",
-      "skipped", "missed");
+      "skipped", "missed", "stopped");
 
 /* clang-format off */
 #define THIS struct run

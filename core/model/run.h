@@ -14,6 +14,7 @@ enum run_result {
 	/* These two did not start. */
 	RUN_SKIPPED, /* another run was under way */
 	RUN_MISSED,  /* there was no leader in time */
+	RUN_STOPPED, /* it ran until its service was stopped */
 };
 extern const struct enum_names run_result_names;
 

@@ -55,7 +55,8 @@ bool
 text_waits_for_service(const char *err)
 {
 	return str_starts(str_or(err, ""), "waiting for service ") &&
-	       !str_ends(err, "does not exist");
+	       !str_ends(err, "does not exist") &&
+	       !str_ends(err, DEPENDENCY_STOPPED);
 }
 
 bool
@@ -84,6 +85,12 @@ bool
 task_outlasts_absence(const struct task *t)
 {
 	return t->standalone != NULL && t->desired_state <= TASK_RUNNING;
+}
+
+bool
+task_is_one_off(const struct task *t)
+{
+	return t->standalone != NULL && !str_empty(t->service_name);
 }
 
 int

@@ -48,4 +48,11 @@ bool task_outlasts_absence(const struct task *t);
 /* Orders the tasks of a service by slot or, if it has none, by node. */
 int task_cmp_place(const struct task *a, const struct task *b);
 
+/* Ends the reason why a task or an update waits for a stopped service. */
+#define DEPENDENCY_STOPPED ", which is stopped"
+
+/* Returns whether t was made by "stack run" (core/protocol/one_off.h). It has
+ * the name of a service, but does not belong to it. */
+bool task_is_one_off(const struct task *t);
+
 #endif

@@ -123,7 +123,7 @@ ends_in_a_row(const struct service *s, const struct group *g)
 	if (!task_state_ended(g->v[0].status.state))
 		first = 1; /* its replacement exists already */
 	for (uint32_t i = first; i < g->count; i++, n++)
-		if (g->v[i].head.created_at < since ||
+		if (g->v[i].head.created_at < since || g->v[i].was_stopped ||
 		    !ended_likewise(&g->v[i], &g->v[first]) ||
 		    g->v[first].status.timestamp - g->v[i].status.timestamp >
 			    TOGETHER_NS)
@@ -179,6 +179,9 @@ look_at(const struct service *s, const struct group *g, struct arena *a,
 	const struct task *t = &g->v[0];
 	const struct task *last = t;
 
+	if (t->was_stopped && (t->status.state != TASK_COMPLETE ||
+			       restart_condition_of(&t->spec) == RESTART_ANY))
+		return NULL; /* it is replaced when its service starts */
 	if (t->status.state == TASK_COMPLETE &&
 	    t->desired_state >= TASK_COMPLETE) {
 		ret->completed++;

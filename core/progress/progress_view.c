@@ -109,6 +109,10 @@ progress_look(const struct service *s, struct task_list *tasks, struct arena *a,
 {
 	const struct update_config *u = s->spec.update;
 
+	if (s->stopped_at != 0) {
+		*v = (struct progress_view){ s->spec.name, .is_stopped = true };
+		return;
+	}
 	if (schedule_of(&s->spec, NULL)) {
 		*v = (struct progress_view){ s->spec.name, .is_job = true,
 					     .has_schedule = true };
@@ -151,7 +155,9 @@ progress_look(const struct service *s, struct task_list *tasks, struct arena *a,
 	if (updater_decides(s))
 		v->outcome.failure = NULL;
 	if (is_updating(v) && v->outcome.waiting == NULL &&
-	    str_ends(str_or(v->update_message, ""), UPDATE_DEPENDENCY_FAILED))
+	    (str_ends(str_or(v->update_message, ""),
+		      UPDATE_DEPENDENCY_FAILED) ||
+	     str_ends(str_or(v->update_message, ""), DEPENDENCY_STOPPED)))
 		v->outcome.waiting =
 			arena_printf(a, "%s is still %s; see: swarm problems",
 				     s->spec.name, v->update_message);
@@ -298,9 +304,10 @@ progress_judge(struct progress_clock *c, const struct progress_view *v,
 		return PROGRESS_WAITS;
 	if (v->version == c->version && v->wanted >= c->wanted)
 		return PROGRESS_DONE;
-	*ret_why = arena_printf(a,
-				"%s was changed again before this change had "
-				"succeeded; see: swarm service ps %s",
-				v->name, v->name);
+	*ret_why = arena_printf(
+		a,
+		"%s was %s before this change had "
+		"succeeded; see: swarm service ps %s",
+		v->name, v->is_stopped ? "stopped" : "changed again", v->name);
 	return PROGRESS_FAILED;
 }

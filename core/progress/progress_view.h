@@ -27,8 +27,8 @@ struct progress_bar {
 struct progress_view {
 	const char *name;
 	bool is_per_node, is_job;
-	bool has_schedule;	  /* then there is nothing to wait for */
-	uint64_t wanted, running; /* of a job: completions */
+	bool has_schedule, is_stopped; /* then there is nothing to wait for */
+	uint64_t wanted, running;      /* of a job: completions */
 	struct progress_bar *bars;
 	uint32_t bar_count;
 	int update_state; /* enum update_state */

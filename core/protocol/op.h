@@ -219,6 +219,11 @@ enum op {
 	OP_MIGRATION = 177,
 	/* exec/mount/volumes_api.c */
 	OP_FOLDER_COMPARE = 178,
+	/* core/api/stack */
+	OP_STACK_STOP = 179,
+	OP_STACK_START = 180,
+	OP_STACK_RESTART = 181,
+	OP_STACK_RUN = 182,
 	OP_END /* one more than the last operation */
 };
 

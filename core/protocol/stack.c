@@ -1,6 +1,7 @@
 /* stack.c - see stack.h. */
 #include "core/protocol/stack.h"
 
+#include "core/base/str.h"
 #include "core/codec/fields.h"
 
 /* clang-format off */
@@ -56,3 +57,17 @@ TYPE(stack_refusal, "StackRefusal",
 	U64(more, "More", 3, OMIT));
 #undef THIS
 /* clang-format on */
+
+const struct stack_service *
+stack_service_in(const struct stack *s, const char *name)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const char *names[] = { arena_printf(&a, "%s_%s", s->name, name),
+				name };
+
+	for (size_t k = 0; k < ARRAY_LEN(names); k++)
+		for (uint32_t i = 0; i < s->services.count; i++)
+			if (str_eq(s->services.v[i].spec.name, names[k]))
+				return &s->services.v[i];
+	return NULL;
+}

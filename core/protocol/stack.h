@@ -11,10 +11,14 @@
  * Parameters of the request: dry-run=true changes nothing; prune=true removes
  * the services, networks, secrets and configs of the stack that the body lacks;
  * message is for the stack's history; from-docker=true says that the client
- * brings the data of Docker's volumes, and asks for the answer's places.
+ * brings the data of Docker's volumes, and asks for the answer's places;
+ * only=web,db deploys these services and what they use, and no others.
  *
  * OP_STACK_REMOVE has the same answer, without changes if there is no such
  * stack. So has OP_STACK_ROLLBACK, which takes dry-run and message, too.
+ *
+ * OP_STACK_STOP, OP_STACK_START and OP_STACK_RESTART take services=web,db, or
+ * else mean all. Their answer has a change for each service that they mean.
  */
 #ifndef CORE_PROTOCOL_STACK_H
 #define CORE_PROTOCOL_STACK_H
@@ -50,6 +54,10 @@ struct stack {
 	/* These must exist already. */
 	struct strings external_networks, external_volumes;
 };
+
+/* Finds a service by its name in the file, or by its whole name; or NULL. */
+const struct stack_service *stack_service_in(const struct stack *s,
+					     const char *name);
 
 /* Where a service's data can be. */
 struct stack_place {

@@ -6,8 +6,6 @@
 #include "core/manager/upgrade.h"
 #include "core/proxy/proxy.h"
 
-#define RETRY_AFTER_DEFAULT_NS (300 * NS_PER_S)
-
 /* Returns the name as routes have it, or NULL after a reply. */
 static const char *
 name_of(struct control *c, const char *text)
@@ -56,7 +54,7 @@ complete(struct control *c, struct route_maintenance *m, struct err *e)
 	m->allows_cluster |= r.allows_cluster;
 	m->since = c->env->now.wall_ns;
 	if (m->retry_after_ns == 0)
-		m->retry_after_ns = RETRY_AFTER_DEFAULT_NS;
+		m->retry_after_ns = ROUTE_RETRY_AFTER_NS;
 	if (m->retry_after_ns < NS_PER_S)
 		return err_set(e, -EINVAL, "--retry-after must be 1s or more");
 	if (route_check(&r, e) < 0 ||

@@ -205,7 +205,7 @@ find_task_unreachable(const struct search *s, const void *object,
 		routes_ports(service->spec.endpoint, s->a);
 	struct survey v;
 
-	if (ports.count == 0)
+	if (ports.count == 0 || service->stopped_at != 0)
 		return false;
 	v = survey_of(s->env, s->a);
 	for (uint32_t i = 0; i < ports.count; i++) {
@@ -466,6 +466,11 @@ judge(const struct survey *v, const struct service *s, struct fault rules,
 				      : str_or(rules.verdict, ROUTE_WORKS);
 	row->reason = outage.why;
 	row->verdict = outage.why != NULL ? outage.verdict : ROUTE_WORKS;
+	if (s->stopped_at == 0 || row->proxies == 0 || row->spec.port == 0)
+		return;
+	row->state = "maintenance";
+	row->reason = "its service is stopped";
+	row->verdict = row->rules;
 }
 
 /* Without a proxy, not even the page is served. */

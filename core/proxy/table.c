@@ -486,19 +486,26 @@ has_valid_name(const struct route_spec *r)
 
 /* Each reason for a maintenance page belongs here. Returns NULL for none. */
 static const struct route_maintenance *
-page_for(const struct build *b, const struct route_spec *r)
+page_for(const struct build *b, const struct routed *x,
+	 const struct route_spec *r)
 {
-	return route_maintenance_of(b->t->settings->maintenances, r);
+	static const struct route_maintenance plain = {
+		.retry_after_ns = ROUTE_RETRY_AFTER_NS
+	};
+
+	return route_maintenance_of(b->t->settings->maintenances, r)
+		       ?: (x->s->shows_page && r->port != 0 ? &plain : NULL);
 }
 
 /* Returns whether a request must not get around r by another spelling. */
 static bool
-is_guarded(const struct build *b, const struct route_spec *r)
+is_guarded(const struct build *b, const struct routed *x,
+	   const struct route_spec *r)
 {
 	const struct route_spec open = guards_removed(r);
 
 	return !model_equal(&route_spec_type, r, &open) || r->port == 0 ||
-	       r->request_headers.count > 0 || page_for(b, r) != NULL;
+	       r->request_headers.count > 0 || page_for(b, x, r) != NULL;
 }
 
 /* A wildcard gets the requests for the paths that a host lacks. */
@@ -507,15 +514,15 @@ note_path(struct build *b, const struct routed *x, const struct route_spec *r)
 {
 	const char *hosts[2] = { r->host };
 
-	(void)x;
 	if (str_empty(r->path) || !has_valid_name(r))
 		return;
 	guards_add_spelling(b->t, r);
 	hosts[1] = arena_printf(b->a, "*%s", r->host + strcspn(r->host, "."));
 	for (size_t i = 0; i < ARRAY_LEN(hosts); i++)
-		if (is_guarded(b, r) || map_get(&b->divided, hosts[i]) == NULL)
+		if (is_guarded(b, x, r) ||
+		    map_get(&b->divided, hosts[i]) == NULL)
 			(void)map_put(&b->divided, hosts[i],
-				      arena_strdup(b->a, is_guarded(b, r)
+				      arena_strdup(b->a, is_guarded(b, x, r)
 								 ? "pg"
 								 : "p"));
 }
@@ -538,7 +545,7 @@ static void
 add_route(struct build *b, const struct routed *x, const struct route_spec *r)
 {
 	const char *tls_key, *fields, *text, *instead = "closed";
-	struct guards g = { .maintenance = page_for(b, r) };
+	struct guards g = { .maintenance = page_for(b, x, r) };
 	const struct proxy_backend *to = NULL;
 	const bool rests = x->s->is_stopped || g.maintenance != NULL;
 	bool is_open, waits;

@@ -202,6 +202,13 @@ text_replicas(struct arena *a, const json_t *service)
 		tree_i64(service, "Spec.TaskTemplate.Placement.MaxReplicas");
 	const char *text;
 
+	if (tree_get(service, "StoppedAt") != NULL)
+		return arena_printf(
+			a, "%lld/%lld (stopped)",
+			(long long)tree_i64(service,
+					    "ServiceStatus.RunningTasks"),
+			(long long)tree_i64(service,
+					    "Spec.Mode.Replicated.Replicas"));
 	switch (tree_mode(service)) {
 	case MODE_REPLICATED_JOB:
 	case MODE_GLOBAL_JOB:

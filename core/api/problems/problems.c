@@ -150,6 +150,15 @@ is_of_drill(const struct object *o)
 		       LABEL_DRILL_OF) != NULL;
 }
 
+/* Nothing is expected of a stopped service, but its data stays at risk. */
+static bool
+is_stopped_for(const struct finder *f, const struct object *o)
+{
+	return o->type == OBJECT_SERVICE &&
+	       ((const struct service *)o)->stopped_at != 0 &&
+	       f->find != find_data_unkept;
+}
+
 /* Appends to list, which is an array of struct problem. */
 static void
 find_kind(const struct search *s, const struct finder *f, struct buf *list)
@@ -160,7 +169,8 @@ find_kind(const struct search *s, const struct finder *f, struct buf *list)
 	for (size_t i = 0; i < all.count; i++) {
 		struct problem p = { 0 };
 
-		if (!is_of_drill(all.v[i]) && f->find(s, all.v[i], &p))
+		if (!is_of_drill(all.v[i]) && !is_stopped_for(f, all.v[i]) &&
+		    f->find(s, all.v[i], &p))
 			add(s, f, all.v[i], &p, list);
 	}
 	if (list->len > begin)

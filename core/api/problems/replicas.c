@@ -90,7 +90,8 @@ count_failures(const struct history *h)
 		const struct task *t = h->v[i];
 		bool steady = restart_ran_ns(t) >= STEADY_NS;
 
-		if (!has_failed(t) || t->spec_version != newest->spec_version)
+		if (!has_failed(t) || t->was_stopped ||
+		    t->spec_version != newest->spec_version)
 			break;
 		if (v.failures++ == 0)
 			v.task = t;
@@ -197,7 +198,7 @@ judge(const struct search *s, const struct service *service,
 	const struct task *t = h->v[0];
 	struct finding v;
 
-	if (has_completed(h))
+	if (has_completed(h) || t->was_stopped)
 		return (struct finding){ 0 };
 	if (has_running(s, h, true))
 		return judge_successor(s, service, h);

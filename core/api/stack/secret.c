@@ -69,6 +69,7 @@ change(struct stack_work *w, const struct content_owner *from,
 		is.data = had;
 	diff_records(&secret_spec_type, &is, to, w->c->a, &d);
 	stack_note(w, STACK_UPDATE, &from->head, &d);
+	stack_check_others(w, &tx, &from->head);
 	take(w, &tx);
 }
 

@@ -437,6 +437,7 @@ stack_end(struct stack_work *w, bool dry_run)
 {
 	if (w->refusal.problems.count == 0)
 		stack_check_contents(w);
+	stack_keep_stopped(w);
 	if (w->refusal.problems.count > 0)
 		refuse(w);
 	else
@@ -478,7 +479,7 @@ control_stack_deploy(struct control *c)
 	struct stack_work w;
 
 	if (!control_body(c, &stack_type, &want) || !is_valid(c, &want) ||
-	    !stack_check_message(c))
+	    !stack_check_message(c) || !stack_select(c, &want))
 		return;
 	stack_begin(&w, c, &want);
 	expect_all(&w);
@@ -509,5 +510,6 @@ control_stack_remove(struct control *c)
 	prune_all(&w);
 	stack_check_removed(&w);
 	stack_undo_drop(&w);
+	control_one_offs_remove(c, w.name);
 	stack_end(&w, false);
 }

@@ -95,6 +95,23 @@ struct stack_change *stack_note_service(struct stack_work *w,
 void stack_undo_note(struct stack_work *w);
 void stack_undo_drop(struct stack_work *w);
 
+/* only.c: cuts the stack down to the services of the parameter "only", if there
+ * is one. Returns false after a reply. */
+bool stack_select(struct control *c, struct stack *s);
+/* Reports the services outside of that choice that tx changes, because a secret
+ * or config has changed. */
+void stack_check_others(struct stack_work *w, const struct tx *tx,
+			const struct object *changed);
+
+/* stop.c: finds a service of the request's stack by its name in the file, or by
+ * its whole name. Returns NULL after a reply. */
+const struct service *stack_service_named(struct control *c, const char *name);
+/* Returns the parts of a parameter such as "web,db". */
+struct strings stack_query_names(struct control *c, const char *key);
+/* Marks the new services of a stopped stack as stopped, and warns of all that
+ * are. */
+void stack_keep_stopped(struct stack_work *w);
+
 void stack_networks(struct stack_work *w);
 void stack_secrets(struct stack_work *w); /* and configs */
 /* Checks new data against its readers, also those outside of the stack. */

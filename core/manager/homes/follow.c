@@ -127,6 +127,8 @@ follow_owner_of(struct plan *p, const struct task *t, const char **ret_why)
 		more = ": it does not exist";
 	else if (follower_owner(&s->spec.task) != NULL)
 		more = ": it has none of its own";
+	else if (task_is_one_off(t))
+		owner = claim_task(p->m->state, s, 0);
 	else if (mode_is_per_node(mode_of(&s->spec)) != (t->slot == 0))
 		more = ": make both services global, or neither";
 	else

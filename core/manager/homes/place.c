@@ -752,6 +752,27 @@ find_owner(struct placing *w)
 	return w->owner != NULL;
 }
 
+/* A one-off task goes where the first slot of its service has its data, but
+ * claims nothing. Returns false if there is no such place. */
+static bool
+find_stay_of_origin(struct placing *w)
+{
+	const struct task *t = draft_task(w->d);
+	struct stay st = { .spec = &t->spec, .slot = 1 };
+
+	if (task_is_one_off(t))
+		st.s = state_named(w->m->state, OBJECT_SERVICE,
+				   t->service_name);
+	if (st.s == NULL)
+		return false;
+	stay_find(w->v, &st);
+	if (st.anchor == NULL)
+		return false;
+	st.s = NULL;
+	w->stay = st;
+	return true;
+}
+
 bool
 homes_may_hold(struct controllers *m, struct plan *p, const struct task *t)
 {
@@ -781,7 +802,8 @@ homes_place(struct controllers *m, struct plan *p, struct draft *d)
 		return; /* it is about to be removed */
 	if (!find_owner(&w))
 		return;
-	stay_find(w.v, &w.stay);
+	if (!find_stay_of_origin(&w))
+		stay_find(w.v, &w.stay);
 	if (awaits_answers(&w) || try_place(&w))
 		return;
 	w.given_up = w.stay;

@@ -85,7 +85,7 @@ history_outcome(const struct runs *r)
 		int result = r->all.v[i - 1].result;
 
 		if (result != RUN_RUNNING && result != RUN_REPLACED &&
-		    result != RUN_SKIPPED)
+		    result != RUN_SKIPPED && result != RUN_STOPPED)
 			return &r->all.v[i - 1];
 	}
 	return NULL;

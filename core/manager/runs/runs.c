@@ -255,8 +255,12 @@ runs_step(struct work *k)
 	if (!schedule_of(&k->s->spec, &t.schedule))
 		return RUNS_GO_ON;
 	t.now_s = t.now_ns / NS_PER_S;
+	t.schedule.paused |= k->s->stopped_at != 0;
 	if (k->s->job->runs == NULL)
 		begin_history(&t);
+	if (k->s->stopped_at != 0 && runs_current(runs_of(&t)) != NULL)
+		(void)history_end(edit(&t), RUN_STOPPED,
+				  "the service was stopped", t.now_ns);
 	follow_plan(&t);
 	check_time_limit(&t);
 	if (find_zone(&t) && !t.schedule.paused)

@@ -162,8 +162,9 @@ fallback_is_due(struct work *k, const struct slot *slot, const struct task *old)
 		return false;
 	if (update_is_paused(s))
 		return true;
+	/* A start interrupts nothing, so it takes the current version. */
 	if (old != NULL)
-		return update_is_dirty(k, old);
+		return !old->was_stopped && update_is_dirty(k, old);
 	/* A new replica belongs to the update; a new node does not. */
 	return slot->number == 0 &&
 	       controllers_hold(k->m, k->w->id, &k->p->arena) != NULL;

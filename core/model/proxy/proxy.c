@@ -42,7 +42,8 @@ TYPE(proxy_service, "ProxyService",
 	STRING(stack, "Stack", 2, 0),
 	LIST(routes, "Routes", 3, 0, route_spec),
 	BOOL(is_stopped, "IsStopped", 4, 0),
-	U64(made, "Made", 5, 0));
+	U64(made, "Made", 5, 0),
+	BOOL(shows_page, "ShowsPage", 6, OMIT));
 #undef THIS
 
 #define THIS struct proxy_status
@@ -156,9 +157,10 @@ proxy_service_of(const struct service *s, struct arena *a)
 		s->spec.name,
 		kvs_get(&s->spec.labels, STACK_LABEL),
 		routes_of(s->spec.endpoint),
-		mode_of(&s->spec) == MODE_REPLICATED &&
-			service_replicas(&s->spec) == 0,
+		s->stopped_at != 0 || (mode_of(&s->spec) == MODE_REPLICATED &&
+				       service_replicas(&s->spec) == 0),
 		s->head.made,
+		s->stopped_at != 0,
 	};
 
 	return x.routes.count > 0 ? arena_dup(a, &x, sizeof(x)) : NULL;

@@ -62,8 +62,9 @@ struct proxy_settings {
 struct proxy_service {
 	const char *name, *stack;
 	struct route_specs routes;
-	bool is_stopped; /* it is scaled to 0 */
+	bool is_stopped; /* or scaled to 0 */
 	uint64_t made;
+	bool shows_page; /* of maintenance, because it is stopped */
 };
 
 struct proxy_status {

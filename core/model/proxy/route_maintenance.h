@@ -9,6 +9,7 @@
 #include "core/model/proxy/route.h"
 
 #define ROUTE_MAINTENANCES_MAX 256
+#define ROUTE_RETRY_AFTER_NS (300 * NS_PER_S) /* the default */
 
 struct route_maintenance {
 	const char *name; /* HOST[/PATH]: that route, and those below it */

@@ -150,26 +150,34 @@ start(struct cli *cli, const char *path, const struct exec_config *c,
 	return rc;
 }
 
+int
+container_exec(struct cli *cli, const char *container,
+	       const struct exec_config *c)
+{
+	const char *path;
+	int code = CLI_OK;
+	struct err e;
+	int rc = container_exec_new(cli, container, c, &path, &e);
+
+	if (rc == 0 && !c->attach_stdout)
+		rc = start_detached(cli, path, &e);
+	else if (rc == 0)
+		rc = start(cli, path, c, &e)
+			     ?: container_exec_code(cli, path, &code, &e);
+	return rc < 0 ? cli_fail_err(cli, &e) : code;
+}
+
 static int
 cmd_exec(struct cli *cli, const struct parsed *p)
 {
-	const char *container, *path;
+	const char *container;
 	struct exec_config c;
-	int code = CLI_OK;
 	struct err e;
-	int rc = read_config(cli, p, &c, &e);
 
-	if (rc == 0)
-		rc = container_named(cli, p->args.v[0], &container, &e);
-	if (rc == 0)
-		rc = container_exec_new(cli, container, &c, &path, &e);
-	if (rc == 0 && flag_bool(p, "detach"))
-		rc = start_detached(cli, path, &e);
-	else if (rc == 0)
-		rc = start(cli, path, &c, &e);
-	if (rc == 0 && !flag_bool(p, "detach"))
-		rc = container_exec_code(cli, path, &code, &e);
-	return rc < 0 ? cli_fail_err(cli, &e) : code;
+	if (read_config(cli, p, &c, &e) < 0 ||
+	    container_named(cli, p->args.v[0], &container, &e) < 0)
+		return cli_fail_err(cli, &e);
+	return container_exec(cli, container, &c);
 }
 
 static const struct flag exec_flags[] = {

@@ -27,6 +27,7 @@
 #define PLACE_MS 60000	   /* no host takes it for so long: give up */
 /* As ssh(1): not the exit status of the container, which may still run. */
 #define RUN_LOST 255
+#define NEVER_ENDED "0001-01-01T00:00:00Z"
 #define END_NS NS_PER_S /* from the end of its output to its own */
 
 struct run {
@@ -34,13 +35,15 @@ struct run {
 	struct wait wait;
 	const char *said;  /* why it is not ready */
 	int64_t placed_ms; /* when it last had a node, within the wait */
-	const char *task, *container; /* IDs */
+	const char *task, *container;		 /* IDs */
+	const struct container_one_off *one_off; /* or NULL */
 	bool tty, input;
 	bool detach; /* this command does not wait for the container's end */
 	bool starts; /* it is run, not create */
 	struct run_restart restart;
 	const char *detach_keys;
 	const char *ended_before; /* State.FinishedAt, at first */
+	bool start_is_sent;	  /* perhaps without an answer */
 	bool started, left;	  /* left: the user went, and it goes on */
 };
 
@@ -293,16 +296,21 @@ static int
 poll_task(struct wait *w, struct err *e)
 {
 	struct run *r = container_of(w, struct run, wait);
-	json_auto_t *task = NULL;
+	json_auto_t *answer = NULL;
+	const json_t *task;
 	int rc;
 
 	if (signal_queue_next() != 0)
 		return err_set(e, WAIT_FAILED,
 			       "interrupted: the container was not started");
-	rc = cli_get(r->cli, arena_printf(&r->cli->arena, "/tasks/%s", r->task),
-		     &task, e);
-	if (rc == -ENOENT)
-		return err_set(e, rc,
+	rc = cli_get(r->cli,
+		     r->one_off != NULL ? r->one_off->list_path
+					: arena_printf(&r->cli->arena,
+						       "/tasks/%s", r->task),
+		     &answer, e);
+	task = r->one_off != NULL ? json_array_get(answer, 0) : answer;
+	if (rc == -ENOENT || (rc == 0 && task == NULL))
+		return err_set(e, -ENOENT,
 			       "the container was removed before it was ready");
 	return rc < 0 ? rc : judge_task(r, task, e);
 }
@@ -355,6 +363,7 @@ attach(struct run *r, struct container_stream *s, struct err *e)
 		.name = arena_strndup(&r->cli->arena, r->container, 12),
 		.resize = r->tty ? path_of(r, "resize") : NULL,
 		.kill = r->tty && r->cli->in_tty ? NULL : path_of(r, "kill"),
+		.outlives = r->one_off != NULL,
 	};
 	rc = cli_exchange(r->cli, &x, &s->first, e);
 	if (rc == 0)
@@ -394,6 +403,9 @@ read_code(struct run *r, int *ret, struct err *e)
 			      r->ended_before, NULL),
 		     NULL, &answer, e);
 	it = json_loadb(answer.p, answer.len, 0, NULL);
+	if (rc == 0 && !json_is_integer(tree_get(it, "StatusCode")))
+		rc = err_set(e, -EPROTO,
+			     "the daemon's answer has no exit status");
 	if (rc == 0)
 		*ret = (int)tree_i64(it, "StatusCode");
 	json_decref(it);
@@ -409,6 +421,7 @@ run_attached(struct run *r, int *ret_code, struct err *e)
 
 	if (rc == 0) {
 		container_stream_resize(r->cli, &s);
+		r->start_is_sent = true;
 		rc = post(r, "start", &ignored, e);
 	}
 	r->started = rc == 0;
@@ -426,9 +439,11 @@ run_detached(struct run *r, struct err *e)
 	owned(buf_fini) struct buf ignored = { 0 };
 	int rc = post(r, "start", &ignored, e);
 
+	r->start_is_sent = true;
 	r->started = rc == 0;
 	if (rc == 0)
-		fprintf(r->cli->out, "%s\n", r->container);
+		fprintf(r->cli->out, "%s\n",
+			r->one_off != NULL ? r->one_off->name : r->container);
 	return rc;
 }
 
@@ -468,7 +483,7 @@ cmd_run(struct cli *cli, const struct parsed *p)
 		.detach = flag_bool(p, "detach"),
 		.starts = true,
 		.detach_keys = flag_str(p, "detach-keys"),
-		.ended_before = "0001-01-01T00:00:00Z",
+		.ended_before = NEVER_ENDED,
 	};
 	int code = CLI_OK;
 	struct err e;
@@ -498,6 +513,48 @@ cmd_run(struct cli *cli, const struct parsed *p)
 				       r.container);
 	}
 	return code;
+}
+
+/* A start without an answer may have had its effect. */
+static bool
+may_have_started(const struct run *r, const struct err *e)
+{
+	return r->started || (r->start_is_sent && code_of(e) == CLI_USAGE);
+}
+
+int
+container_run_one_off(struct cli *cli, const struct container_one_off *o)
+{
+	struct run r = { .cli = cli,
+			 .task = o->id,
+			 .one_off = o,
+			 .tty = o->tty,
+			 .input = o->input,
+			 .ended_before = NEVER_ENDED };
+	int code = CLI_OK;
+	struct err e;
+	int rc = wait_until_ready(&r, &e);
+
+	if (rc == 0 && !o->detach && !o->is_quiet)
+		fprintf(cli->err, "Running %s\n", o->name);
+	if (rc == 0)
+		rc = o->detach ? run_detached(&r, &e)
+			       : run_attached(&r, &code, &e);
+	if (rc == 0 && r.left)
+		rc = err_set(&e, -EINTR, "you have left the container");
+	if (rc < 0 ? !may_have_started(&r, &e) : o->removes && !o->detach)
+		drop(&r);
+	if (rc == 0)
+		return code;
+	(void)cli_fail_err(cli, &e);
+	if (!may_have_started(&r, &e))
+		return code_of(&e);
+	(void)cli_fail(cli,
+		       "The command may still run, so do not repeat it yet: "
+		       "\"swarm logs %s\" shows its output, and \"swarm wait "
+		       "%s\" its exit status.",
+		       o->name, o->name);
+	return RUN_LOST;
 }
 
 static int

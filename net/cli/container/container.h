@@ -40,6 +40,9 @@ struct container_stream {
 	/* Passes signals on to the container, as "POST PATH?signal=..". NULL:
 	 * they end this program. */
 	const char *kill;
+	/* SIGHUP and SIGTERM are not passed on, but end the stream with
+	 * -ECONNRESET: a session has ended, and no user wants to interrupt. */
+	bool outlives;
 };
 
 /* Gives the container's terminal the size of the user's, if both have one. */
@@ -62,5 +65,19 @@ int container_exec_start(struct cli *cli, const char *path,
 			 struct container_stream *ret, struct err *e);
 int container_exec_code(struct cli *cli, const char *path, int *ret,
 			struct err *e);
+/* Does all three, or only starts the command if no output is wanted. Returns
+ * its exit status, or CLI_FAILED after a message. */
+int container_exec(struct cli *cli, const char *container,
+		   const struct exec_config *c);
+
+/* A one-off task that the managers have just accepted. */
+struct container_one_off {
+	const char *id, *name;
+	const char *list_path; /* lists this task alone */
+	bool tty, input, detach, removes, is_quiet;
+};
+/* Starts it once, and returns its exit status. Returns CLI_USAGE, 126 or 127 if
+ * it has not started, and 255 if its end was not seen. */
+int container_run_one_off(struct cli *cli, const struct container_one_off *o);
 
 #endif

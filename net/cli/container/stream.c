@@ -116,6 +116,9 @@ take_signal(struct talk *t, int number, struct err *e)
 		container_stream_resize(t->cli, t->s);
 		return 0;
 	}
+	if (t->s->outlives && (number == SIGHUP || number == SIGTERM))
+		return err_set(e, -ECONNRESET, "this command got the signal %s",
+			       number == SIGHUP ? "HUP" : "TERM");
 	if (t->s->kill != NULL)
 		return pass_signal_on(t, number, e);
 	give_terminal_back(t);

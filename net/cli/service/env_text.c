@@ -10,21 +10,6 @@
 
 #define ENV_FILE_MAX 1048576 /* bytes */
 
-/* Adds a variable, or replaces its earlier value. */
-static void
-env_put(struct strings *env, struct arena *a, const char *row)
-{
-	size_t len = strcspn(row, "=");
-
-	for (uint32_t i = 0; i < env->count; i++)
-		if (strncmp(env->v[i], row, len) == 0 &&
-		    (env->v[i][len] == '=' || env->v[i][len] == '\0')) {
-			env->v[i] = arena_strdup(a, row);
-			return;
-		}
-	strings_add(env, a, row);
-}
-
 /* Adds the value from the client's environment to a bare "NAME", if it is set
  * there. */
 static const char *
@@ -73,6 +58,6 @@ env_read(const struct strings *files, const struct strings *rows,
 			return rc;
 	}
 	for (uint32_t i = 0; i < rows->count; i++)
-		env_put(ret, a, with_value(rows->v[i], a));
+		strings_put_variable(ret, a, with_value(rows->v[i], a));
 	return 0;
 }

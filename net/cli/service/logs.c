@@ -551,22 +551,6 @@ cmd_service_logs(struct cli *cli, const struct parsed *p)
 
 /* ---- a stack --------------------------------------------------------- */
 
-/* Finds a service by its name in the file, or by its whole name. */
-static const json_t *
-find_member(const json_t *services, const char *stack, const char *given,
-	    struct arena *a)
-{
-	const char *names[] = { arena_printf(a, "%s_%s", stack, given), given };
-
-	for (size_t k = 0; k < ARRAY_LEN(names); k++)
-		for (size_t i = 0; i < json_array_size(services); i++)
-			if (str_eq(tree_str(json_array_get(services, i),
-					    "Spec.Name"),
-				   names[k]))
-				return json_array_get(services, i);
-	return NULL;
-}
-
 static void
 make_room_for(struct logs *l, const json_t *service)
 {
@@ -589,10 +573,10 @@ choose_members(struct logs *l, const char *stack, const struct strings *args)
 			"nothing found in stack: %s; \"swarm service logs\" "
 			"shows the logs of a removed service",
 			stack);
-	for (size_t i = 0; args->count <= 1 && i < json_array_size(all); i++)
+	for (size_t i = 0; args->count == 0 && i < json_array_size(all); i++)
 		make_room_for(l, json_array_get(all, i));
-	for (uint32_t i = 1; i < args->count; i++) {
-		const json_t *s = find_member(all, stack, args->v[i], a);
+	for (uint32_t i = 0; i < args->count; i++) {
+		const json_t *s = stack_member(all, stack, args->v[i]);
 
 		if (s == NULL)
 			return err_set(l->e, -ENOENT,
@@ -600,32 +584,73 @@ choose_members(struct logs *l, const char *stack, const struct strings *args)
 				       args->v[i]);
 		make_room_for(l, s);
 		l->services = arena_printf(a, "%s%s%s", str_or(l->services, ""),
-					   i > 1 ? "," : "",
+					   i > 0 ? "," : "",
 					   tree_str(s, "Spec.Name"));
 	}
 	return 0;
 }
 
 static int
+list_members(struct cli *cli, const char *stack, json_t **ret, struct err *e)
+{
+	return cli_get(cli, stack_list_path(cli, "/services", stack, NULL), ret,
+		       e);
+}
+
+/* Returns whether the first argument is a service of this folder's stack. */
+static bool
+is_member_here(struct logs *l, const struct parsed *p, const char **ret_stack)
+{
+	json_auto_t *all = NULL;
+	const char *stack;
+	struct err ignored;
+
+	if (stack_meant(l->cli, p, &stack, &ignored) < 0 ||
+	    list_members(l->cli, stack, &all, &ignored) < 0 ||
+	    stack_member(all, stack, p->args.v[0]) == NULL)
+		return false;
+	json_decref(l->names.services);
+	l->names.services = json_incref(all);
+	*ret_stack = stack;
+	return true;
+}
+
+/* Without --stack, the first argument is a stack if there is one of that name.
+ * It is then taken from names. */
+static int
+find_stack(struct logs *l, const struct parsed *p, const char **ret_stack,
+	   struct strings *names)
+{
+	const bool may_be_stack = !flag_given(p, "stack") && names->count > 0;
+	int rc = flag_given(p, "stack")
+			 ? stack_meant(l->cli, p, ret_stack, l->e)
+			 : stack_name(l->cli, p, ret_stack, l->e);
+
+	if (rc < 0)
+		return rc;
+	rc = list_members(l->cli, *ret_stack, &l->names.services, l->e);
+	if (!may_be_stack)
+		return rc;
+	if (json_array_size(l->names.services) == 0 &&
+	    is_member_here(l, p, ret_stack))
+		return 0;
+	names->v++;
+	names->count--;
+	return rc;
+}
+
+static int
 cmd_stack_logs(struct cli *cli, const struct parsed *p)
 {
-	const char *stack = NULL, *filters = NULL;
-	const struct strings none = { 0 };
+	struct strings names = p->args;
+	const char *stack = NULL;
 	struct err e = { 0 };
 	struct logs l = logs_of_tasks(cli, p, &e);
-	int rc = stack_name(cli, p, &stack, &e);
+	int rc = find_stack(&l, p, &stack, &names);
 
 	l.of_service = true;
 	if (rc == 0)
-		rc = cli_filters(cli, stack_filters(cli, &none, stack),
-				 &filters, &e);
-	if (rc == 0)
-		rc = cli_get(
-			cli,
-			cli_path(cli, "/services", "filters", filters, NULL),
-			&l.names.services, &e);
-	if (rc == 0)
-		rc = choose_members(&l, stack, &p->args);
+		rc = choose_members(&l, stack, &names);
 	if (rc == 0)
 		rc = stream_on(&l, p,
 			       arena_printf(&cli->arena, "/stacks/%s/logs",
@@ -711,10 +736,11 @@ cmd_logs(struct cli *cli, const struct parsed *p)
 }
 
 const struct command logs_commands[] = {
-	{ "stack logs", NULL, "[OPTIONS] [STACK [SERVICE...]]",
+	{ "stack logs", NULL, "[OPTIONS] [STACK] [SERVICE...]",
 	  "Print the output of a stack's services, in the order of time",
 	  "swarm stack logs --follow --tail 20 shop web db",
-	  FLAGS(LOG_FLAGS, LOG_PREFIX_FLAGS), 0, ARGS_MANY, 0, cmd_stack_logs },
+	  FLAGS(LOG_FLAGS, LOG_PREFIX_FLAGS, STACK_FLAG), 0, ARGS_MANY, 0,
+	  cmd_stack_logs },
 	{ "route logs", NULL, "[OPTIONS] HOST[/PATH]",
 	  "Print the requests for a site, from all nodes",
 	  "swarm route logs --follow --tail 20 shop.example.com",

@@ -164,6 +164,11 @@ poll_service(struct wait *wait, struct err *e)
 	if (r < 0 || v.has_schedule)
 		return r;
 	state = progress_judge(&w->clock, &v, wait->now_ns, a, &text, &why);
+	if (state == PROGRESS_DONE && v.is_stopped) {
+		fprintf(cli->err, "%s is stopped, so no task runs\n",
+			cli_clean(a, v.name));
+		return CLI_OK;
+	}
 	if (state == PROGRESS_DONE &&
 	    routes_of(w->service.spec.endpoint).count > 0)
 		r = route_wait_poll(

@@ -45,10 +45,12 @@ static const char *
 task_label(struct listing *l, const json_t *task)
 {
 	struct arena *a = &l->cli->arena;
-	const char *service =
-		names_service(l->names, tree_str(task, "ServiceID"));
-	int64_t slot = tree_i64(task, "Slot");
+	const int64_t slot = tree_i64(task, "Slot");
+	const char *service;
 
+	if (tree_get(task, "Single") != NULL)
+		return tree_str(task, "Name");
+	service = names_service(l->names, tree_str(task, "ServiceID"));
 	if (slot != 0)
 		return arena_printf(a, "%s.%lld", service, (long long)slot);
 	return arena_printf(a, "%s.%s", service, tree_str(task, "NodeID"));
@@ -67,6 +69,9 @@ current_state(struct listing *l, const json_t *task)
 	for (char *c = ago; *c != '\0'; c++)
 		if (*c >= 'A' && *c <= 'Z')
 			*c = (char)(*c - 'A' + 'a');
+	if (tree_bool(task, "Stopped") &&
+	    str_eq(tree_str(task, "Status.State"), "shutdown"))
+		return arena_printf(a, "Stopped %s", ago);
 	return arena_printf(a, "%s %s",
 			    text_title(a, tree_str(task, "Status.State")), ago);
 }

@@ -322,6 +322,8 @@ stack_build(struct cli *cli, const struct parsed *p, struct stack_files *f,
 	int count = 0, r = 0;
 
 	for (uint32_t i = 0; r >= 0 && i < s->services.count; i++) {
+		if (!stack_is_chosen(p, s, i))
+			continue;
 		r = compose_build(&f->in, f->doc, i, a, &plans[i], e);
 		count += r > 0;
 	}

@@ -13,11 +13,18 @@
 #include "net/cli/stack/stack.h"
 #include "net/cli/service/task.h"
 #include "net/cli/tree.h"
-#include "net/cli/wait.h"
 
 static const struct column columns[] = {
 	{ "Name", "NAME", NULL, 0 },
 	{ "Services", "SERVICES", NULL, 0 },
+};
+
+struct tally {
+	unsigned all, stopped; /* services */
+};
+struct listing {
+	struct table table;
+	LIST_OF(struct tally) rows;
 };
 
 int
@@ -46,22 +53,28 @@ stack_filters(struct cli *cli, const struct strings *rows, const char *name)
 static void
 add_service(void *ctx, const json_t *service)
 {
-	struct table *t = ctx;
+	struct listing *l = ctx;
+	struct table *t = &l->table;
 	struct arena *a = &t->cli->arena;
 	const char *name = json_string_value(
 		json_object_get(tree_get(service, "Spec.Labels"), STACK_LABEL));
+	struct tally *n;
 	size_t i = 0;
 
 	while (i < t->count && !str_eq(t->rows[i][0], str_or(name, "")))
 		i++;
 	if (i == t->count) {
-		const char **cell = table_row(t);
-
-		cell[0] = arena_strdup(a, str_or(name, ""));
-		cell[1] = "0";
+		table_row(t)[0] = arena_strdup(a, str_or(name, ""));
+		*array_push(&l->rows, a) = (struct tally){ 0 };
 	}
-	t->rows[i][1] =
-		arena_printf(a, "%ld", strtol(t->rows[i][1], NULL, 10) + 1);
+	n = &l->rows.v[i];
+	n->all++;
+	n->stopped += tree_get(service, "StoppedAt") != NULL;
+	t->rows[i][1] = n->stopped == 0 ? arena_printf(a, "%u", n->all)
+			: n->stopped == n->all
+				? arena_printf(a, "%u (stopped)", n->all)
+				: arena_printf(a, "%u (%u stopped)", n->all,
+					       n->stopped);
 }
 
 static int
@@ -69,42 +82,60 @@ cmd_stack_ls(struct cli *cli, const struct parsed *p)
 {
 	const char *label = "label=" STACK_LABEL, *filters;
 	struct err e = { 0 };
-	struct table t;
+	struct listing l = { 0 };
 	int rc = cli_filters(cli, &(struct strings){ &label, 1 }, &filters, &e);
 
-	table_init(&t, cli, columns, ARRAY_LEN(columns));
+	table_init(&l.table, cli, columns, ARRAY_LEN(columns));
 	if (rc == 0)
 		rc = cli_get_each(
 			cli,
 			cli_path(cli, "/services", "filters", filters, NULL),
-			add_service, &t, &e);
+			add_service, &l, &e);
 	if (rc == 0) {
-		table_sort(&t, 0);
-		rc = table_print(&t, flag_str(p, "format"), false);
+		table_sort(&l.table, 0);
+		rc = table_print(&l.table, flag_str(p, "format"), false);
 	} else {
 		rc = cli_fail_err(cli, &e);
 	}
-	table_fini(&t);
+	table_fini(&l.table);
 	return rc;
 }
 
 /* ---- ps, services ---------------------------------------------------- */
 
+/* Messages name the stack by the first argument. */
+static struct parsed
+with_name(const struct parsed *p, const char **name)
+{
+	struct parsed ret = *p;
+
+	ret.args = (struct strings){ name, 1 };
+	return ret;
+}
+
+/* The filter "runtime" adds the one-off tasks. */
 static int
 cmd_stack_ps(struct cli *cli, const struct parsed *p)
 {
 	struct names names = { .cli = cli };
-	const char *filters = NULL, *name;
+	const char *filters = NULL, *name = NULL, *runtime = "container";
+	const struct parsed named = with_name(p, &name);
 	struct err e = { 0 };
 	int rc = stack_name(cli, p, &name, &e);
 
 	if (rc == 0)
 		rc = cli_filters(
-			cli, stack_filters(cli, flag_list(p, "filter"), name),
+			cli,
+			stack_filters(
+				cli,
+				filters_with(cli, flag_list(p, "filter"),
+					     "runtime",
+					     &(struct strings){ &runtime, 1 }),
+				name),
 			&filters, &e);
 	if (rc != 0)
 		return cli_fail_err(cli, &e);
-	rc = tasks_print(cli, p, filters, &names);
+	rc = tasks_print(cli, &named, filters, &names);
 	names_fini(&names);
 	return rc;
 }
@@ -113,11 +144,12 @@ static int
 cmd_stack_services(struct cli *cli, const struct parsed *p)
 {
 	struct err e = { 0 };
-	const char *name;
+	const char *name = NULL;
+	const struct parsed named = with_name(p, &name);
 
 	if (stack_name(cli, p, &name, &e) != 0)
 		return cli_fail_err(cli, &e);
-	return services_print(cli, p,
+	return services_print(cli, &named,
 			      stack_filters(cli, flag_list(p, "filter"), name));
 }
 
@@ -133,53 +165,10 @@ stack_read_answer(struct cli *cli, const struct buf *body,
 	return rc == 0 ? 0 : err_wrap(e, -EPROTO, "The daemon's answer");
 }
 
-#define LOST_NS (30 * NS_PER_S) /* for a node that is down to return */
-
-struct removal {
-	struct wait wait;
-	const char *name;
-};
-
-/* Waits until all tasks of the removed stack have ended. */
-static int
-poll_removal(struct wait *w, struct err *e)
-{
-	const char *name = container_of(w, struct removal, wait)->name;
-	const struct strings none = { 0 };
-	const char *filters = NULL;
-	json_auto_t *tasks = NULL;
-	struct cli *cli = w->cli;
-	int rc = cli_filters(cli, stack_filters(cli, &none, name), &filters, e);
-
-	if (rc == 0)
-		rc = cli_get(cli,
-			     cli_path(cli, "/tasks", "filters", filters, NULL),
-			     &tasks, e);
-	for (size_t i = 0; i < json_array_size(tasks); i++) {
-		const json_t *t = json_array_get(tasks, i);
-
-		if (task_state_ended(enum_from_name(
-			    &task_state_names, tree_str(t, "Status.State"))))
-			continue;
-		if (!tree_bool(t, "Status.Lost") ||
-		    w->now_ns - w->began_ns < LOST_NS)
-			return WAIT_RUNNING;
-		rc = err_set(
-			e, WAIT_FAILED,
-			"stack %s is removed, but its tasks may still run on "
-			"node %s, which is down; they stop when it returns",
-			name, tree_str(t, "NodeID"));
-	}
-	return rc;
-}
-
 static int
 remove_stack(struct cli *cli, const struct parsed *p, const char *name,
 	     struct err *e)
 {
-	const char *see = arena_printf(&cli->arena, "swarm stack ps %s", name);
-	struct removal w = { { cli, poll_removal, see, .pause_ms = 200 },
-			     name };
 	const char *path =
 		arena_printf(&cli->arena, "/stacks/%s", cli_escape(cli, name));
 	struct stack_answer answer = { 0 };
@@ -208,8 +197,9 @@ remove_stack(struct cli *cli, const struct parsed *p, const char *name,
 			cli_clean(&cli->arena, answer.warnings.v[i]));
 	if (rc != 0)
 		return cli_fail_err(cli, e);
-	return flag_bool(p, "detach") ? CLI_OK
-				      : wait_run(&w.wait, WAIT_BY_SIGNAL);
+	return flag_bool(p, "detach")
+		       ? CLI_OK
+		       : stack_await_end(cli, name, NULL, "removed");
 }
 
 static int

@@ -46,6 +46,9 @@ check_data_flags(struct cli *cli, const struct parsed *p, struct err *e)
 	if (flag_given(p, "data-from") && str_empty(flag_str(p, "data-from")))
 		return err_set(e, -EINVAL,
 			       "--data-from needs the name of a stack");
+	if (flag_given(p, "only") &&
+	    release_check_flag(cli, "--only", RELEASE_0_4, e) < 0)
+		return -EINVAL;
 	if (flag_given(p, "data-from"))
 		return release_check_flag(cli, "--data-from", RELEASE_0_4, e);
 	return flag_bool(p, "snapshot")
@@ -60,6 +63,7 @@ send_stack(struct cli *cli, const struct parsed *p, const struct stack_files *f,
 	const struct stack *s = &f->stack;
 	const char *path = arena_printf(&cli->arena, "/stacks/%s/deploy",
 					cli_escape(cli, s->name));
+	const struct strings only = flag_fields(p, "only", &cli->arena);
 	struct buf body = { 0 };
 	int r = release_check(cli, &stack_type, s, e)
 			?: check_data_flags(cli, p, e);
@@ -71,7 +75,8 @@ send_stack(struct cli *cli, const struct parsed *p, const struct stack_files *f,
 			dry_run ? NULL : stack_message(p, f, &cli->arena),
 			"snapshot", snapshot_asked(p), "data-from",
 			str_or(flag_str(p, "data-from"), NULL), "from-docker",
-			flag_given(p, "from-docker") ? "true" : NULL, NULL);
+			flag_given(p, "from-docker") ? "true" : NULL, "only",
+			stack_join(&only, &cli->arena), NULL);
 	model_json_write(&stack_type, s, &body);
 	r = cli_ask(cli, "POST", path, buf_cstr(&body), ret_body, e);
 	mem_wipe(body.p, body.len); /* contains the secrets */
@@ -319,6 +324,9 @@ cmd_stack_config(struct cli *cli, const struct parsed *p)
 	     "Begin with empty volumes, although Docker has the project"), \
 	ON("The node for the data of --from-docker (default the one with " \
 	   "the name of Docker's host, or the leader)"), \
+	TYPED("only", 0, FLAG_LIST, "services", \
+	      "Change only these services, and what only they use", \
+	      stack_only_check), \
 	FLAG("prune", 0, FLAG_BOOL, \
 	     "Remove the services, networks, secrets and configs that the " \
 	     "files no longer have"), \

@@ -27,9 +27,16 @@ int stack_read_answer(struct cli *cli, const struct buf *body,
 	FLAG("dry-run", 0, FLAG_BOOL, \
 	     "Only show what would change; exit with 2 if anything would"), \
 	NO_PROGRESS, \
+	WAIT_TIMEOUT
+
+#define WAIT_TIMEOUT \
 	FLAG("timeout", 0, FLAG_DURATION, \
 	     "Fail if the services do not run after this time (default no " \
 	     "limit)")
+
+#define STACK_FLAG \
+	FLAG("stack", 0, FLAG_STRING, \
+	     "The stack (default that of the compose file in this folder)")
 /* clang-format on */
 
 /* ---- changes.c ---- */
@@ -80,6 +87,29 @@ int stack_put_diff(struct cli *cli, const struct parsed *p,
 int stack_follow(struct cli *cli, const struct parsed *p, const char *name,
 		 const struct buf *body);
 
+/* ---- daily.c ---- */
+
+/* Returns the flag stack, without reading any file; or else the name of the
+ * project in this folder. */
+int stack_meant(struct cli *cli, const struct parsed *p, const char **ret,
+		struct err *e);
+/* Returns the path that lists the stack's services or tasks. rows are further
+ * filters, and may be NULL. */
+const char *stack_list_path(struct cli *cli, const char *path,
+			    const char *stack, const struct strings *rows);
+/* Finds a service in such a list, by its name in the file or its whole name. */
+const struct json_t *stack_member(const struct json_t *services,
+				  const char *stack, const char *name);
+/* Returns "web,db", or NULL if there are no names. */
+const char *stack_join(const struct strings *names, struct arena *a);
+/* Waits until the tasks that the stack's services have by these IDs have ended;
+ * with NULL, all. done is for a message: "removed". Returns enum cli_exit. */
+int stack_await_end(struct cli *cli, const char *stack,
+		    const struct strings *service_ids, const char *done);
+int stack_only_check(const char *value, struct err *e); /* of --only */
+/* Returns whether the flag only, if it is given, names service i. */
+bool stack_is_chosen(const struct parsed *p, const struct stack *s, uint32_t i);
+
 /* ---- history.c ---- */
 
 /* Returns the flag message, or else git's commit of the files; or NULL. */
@@ -129,5 +159,8 @@ int stack_builder_check(const char *value, struct err *e); /* of --builder */
  * the reason of the first failure. */
 int stack_wait(struct cli *cli, const struct parsed *p, const char *name,
 	       const struct stack_answer *answer);
+/* The same after a start, which changes no spec. */
+int stack_wait_started(struct cli *cli, const struct parsed *p,
+		       const char *name, const struct stack_answer *answer);
 
 #endif

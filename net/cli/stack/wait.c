@@ -28,7 +28,8 @@ struct member {
 	const char *id, *name;
 	const char *next; /* the times of a job with a schedule; else NULL */
 	bool changed;	  /* by this deployment */
-	bool undone;	  /* an earlier update was rolled back: no failure */
+	bool is_stopped;
+	bool undone; /* an earlier update was rolled back: no failure */
 	struct progress_clock clock;
 	enum progress_state state;
 	uint64_t wanted, running;
@@ -48,6 +49,7 @@ struct stack_watch {
 	uint32_t count;
 	struct route_wait routes;
 	bool show;
+	bool is_start; /* no spec was changed, and no service may be stopped */
 };
 
 /* ---- requests -------------------------------------------------------- */
@@ -215,7 +217,10 @@ judge(struct stack_watch *w, struct member *m, const struct service *s,
 	if (s == NULL)
 		return "the service was removed";
 	progress_look(s, tasks, a, &v);
-	if (m->state == 0 && !m->changed)
+	m->is_stopped = v.is_stopped;
+	if (v.is_stopped && w->is_start)
+		return "the service was stopped again";
+	if (m->state == 0 && (!m->changed || w->is_start))
 		m->undone = v.undone;
 	v.undone &= !m->undone;
 	if (!m->changed)
@@ -250,6 +255,8 @@ line_of(const struct member *m, struct arena *a)
 				   ? "waiting for tasks to run"
 				   : "waiting for the update to end";
 
+	if (m->is_stopped)
+		return arena_printf(a, "%s: stopped", m->name);
 	if (m->next != NULL)
 		return arena_printf(a, "%s: %s", m->name, m->next);
 	if (m->state == PROGRESS_DONE)
@@ -387,7 +394,7 @@ poll_routes(struct stack_watch *w, const struct service_list *services,
 	for (uint32_t i = 0; i < w->count; i++) {
 		const struct service *s = find_service(services, w->v[i].id);
 
-		if (routes_of(s->spec.endpoint).count > 0)
+		if (routes_of(s->spec.endpoint).count > 0 && s->stopped_at == 0)
 			*array_push(&routed, &w->wait.cli->arena) =
 				s->spec.name;
 	}
@@ -458,9 +465,9 @@ choose_members(struct stack_watch *w, const struct stack_answer *answer)
 	}
 }
 
-int
-stack_wait(struct cli *cli, const struct parsed *p, const char *name,
-	   const struct stack_answer *answer)
+static int
+watch(struct cli *cli, const struct parsed *p, const char *name,
+      const struct stack_answer *answer, bool is_start)
 {
 	const char *current = "_up-to-date=true", *filters = NULL;
 	const struct strings none = { 0 }, only = { &current, 1 };
@@ -471,7 +478,9 @@ stack_wait(struct cli *cli, const struct parsed *p, const char *name,
 		.warnings = &answer->warnings,
 		.name = name,
 		.entry = answer->entry,
-		.show = !flag_bool(p, "quiet") && !flag_given(p, "format"),
+		.show = !flag_bool(p, "quiet") &&
+			(is_start || !flag_given(p, "format")),
+		.is_start = is_start,
 	};
 	struct err e;
 
@@ -483,4 +492,18 @@ stack_wait(struct cli *cli, const struct parsed *p, const char *name,
 		return cli_fail_err(cli, &e);
 	w.tasks_path = cli_path(cli, "/tasks", "filters", filters, NULL);
 	return w.count > 0 ? wait_run(&w.wait, CLI_INTERRUPTED) : CLI_OK;
+}
+
+int
+stack_wait(struct cli *cli, const struct parsed *p, const char *name,
+	   const struct stack_answer *answer)
+{
+	return watch(cli, p, name, answer, false);
+}
+
+int
+stack_wait_started(struct cli *cli, const struct parsed *p, const char *name,
+		   const struct stack_answer *answer)
+{
+	return watch(cli, p, name, answer, true);
 }

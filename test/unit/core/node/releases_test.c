@@ -195,6 +195,9 @@ static const char *const of_0_4[] = {
 	 * needs 0.4.0, and stay_bar() keeps it from earlier nodes. */
 	"Task.KeepsUnnamed", "TaskStatus.Unnamed", "TaskStatus.KeepsUnnamed",
 	"VolumeOrders.KeepsUnnamed",
+	/* Set only after a stop, which waits until the way back is closed. An
+	 * earlier proxy answers 503 without the page. */
+	"Task.Stopped", "ProxyService.ShowsPage",
 	/* A deletion is final, or its copy is listed as superseded. */
 	"VolumeOrders.Protected", "VolumeCopy.Deleted",
 	/* The copy stays as a former one, but is no problem. */

@@ -193,6 +193,10 @@ T(numbers_never_change)
 		"DELETE /stacks/{id}/drill",
 		"POST /volumes/{id}/migration",
 		"POST /swarm/folders/compare",
+		"POST /stacks/{id}/stop",
+		"POST /stacks/{id}/start",
+		"POST /stacks/{id}/restart",
+		"POST /stacks/{id}/run",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(routes); i++)

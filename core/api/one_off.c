@@ -1,0 +1,175 @@
+/* one_off.c - creates and removes one-off tasks; see core/protocol/one_off.h.
+ */
+#include "core/protocol/one_off.h"
+
+#include <stdlib.h>
+
+#include "core/api/control_impl.h"
+#include "core/api/standalone.h"
+#include "core/base/id.h"
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/manager/upgrade.h"
+#include "core/model/compose_names.h"
+#include "core/model/naming.h"
+#include "core/model/status.h"
+
+/* Its client may still ask how it ended. */
+#define ASKED_NS (10 * NS_PER_S)
+
+/* ---- the spec ------------------------------------------------------------ */
+
+/* Other programs' labels could have a proxy send it requests. Traefik would
+ * also do that for the labels of an image, or without any. */
+static struct kvs
+own_labels(const struct kvs *all, struct arena *a)
+{
+	struct kvs ret =
+		kvs_with(&(struct kvs){ 0 }, a, "traefik.enable", "false");
+
+	for (uint32_t i = 0; i < all->count; i++)
+		if (str_starts(all->v[i].key, "swarm.") &&
+		    !str_eq(all->v[i].key, LABEL_CONTAINER_NAME))
+			ret = kvs_with(&ret, a, all->v[i].key, all->v[i].value);
+	return ret;
+}
+
+/* It reserves nothing, because its node may have no room for that twice. */
+static void
+take_out_of_service(struct task_spec *t, struct arena *a)
+{
+	struct container_spec *c = t->container;
+
+	c->labels = own_labels(&c->labels, a);
+	c->healthcheck = arena_alloc(a, sizeof(*c->healthcheck));
+	strings_add(&c->healthcheck->test, a, "NONE");
+	t->restart = NULL;
+	if (t->placement != NULL)
+		t->placement->max_replicas = 0;
+	if (t->resources != NULL && t->resources->reservations != NULL) {
+		t->resources->reservations->nano_cpus = 0;
+		t->resources->reservations->memory_bytes = 0;
+	}
+	for (uint32_t i = 0; i < t->networks.count; i++) {
+		struct network_attachment_config *n = &t->networks.v[i];
+
+		n->aliases = (struct strings){ 0 };
+		n->address = n->virtual_ip = NULL;
+	}
+}
+
+/* ---- removal ------------------------------------------------------------- */
+
+static bool
+is_of_stack(const struct task *t, const char *stack)
+{
+	return task_is_one_off(t) && t->desired_state != TASK_REMOVE &&
+	       str_eq(kvs_get(&t->service_labels, STACK_LABEL), stack);
+}
+
+static void
+remove_task(struct control *c, const struct task *t)
+{
+	struct task *to = object_clone(t);
+
+	to->desired_state = TASK_REMOVE;
+	tx_put(&c->ret->tx, to, t->head.version.index);
+}
+
+void
+control_one_offs_remove(struct control *c, const char *stack)
+{
+	const struct task_span all = state_tasks_of_service(c->env->state, "");
+
+	for (size_t i = 0; i < all.count; i++)
+		if (is_of_stack(all.v[i], stack))
+			remove_task(c, all.v[i]);
+}
+
+static int
+by_latest_change(const void *x, const void *y)
+{
+	const struct task *a = *(const struct task *const *)x;
+	const struct task *b = *(const struct task *const *)y;
+
+	if (a->head.version.index != b->head.version.index)
+		return a->head.version.index > b->head.version.index ? -1 : 1;
+	return a->head.made > b->head.made ? -1 : a->head.made < b->head.made;
+}
+
+/* Makes room for one more among those that have ended. */
+static void
+remove_oldest(struct control *c, const char *stack)
+{
+	const struct task_span all = state_tasks_of_service(c->env->state, "");
+	LIST_OF(const struct task *) ended = { 0 };
+
+	for (size_t i = 0; i < all.count; i++)
+		if (is_of_stack(all.v[i], stack) &&
+		    task_state_ended(all.v[i]->status.state))
+			*array_push(&ended, c->a) = all.v[i];
+	if (ended.count < ONE_OFFS_KEPT)
+		return;
+	qsort(ended.v, ended.count, sizeof(*ended.v), by_latest_change);
+	for (uint32_t i = ONE_OFFS_KEPT - 1; i < ended.count; i++)
+		if (llabs(c->env->now.wall_ns -
+			  ended.v[i]->status.applied_at) >= ASKED_NS)
+			tx_delete(&c->ret->tx, OBJECT_TASK, ended.v[i]->head.id,
+				  TX_ANY);
+}
+
+/* ---- creation ------------------------------------------------------------ */
+
+static bool
+may_add(struct control *c, const struct service_spec *spec)
+{
+	struct err e;
+	const int r = upgrade_check_nodes(c->env->state, RELEASE_0_4, &e);
+
+	if (r < 0) {
+		control_spec_error(c->ret, r, e.msg);
+		return false;
+	}
+	if (str_empty(spec->name) ||
+	    str_empty(kvs_get(&spec->labels, STACK_LABEL)))
+		return control_refuse(c, 400,
+				      "a one-off task needs the name of a "
+				      "service, and the label " STACK_LABEL);
+	return true;
+}
+
+void
+control_one_off_add(struct control *c, struct service_spec *spec,
+		    struct image_pin *pin, const struct strings *warnings)
+{
+	const char *stack = kvs_get(&spec->labels, STACK_LABEL);
+	struct standalone standalone = { .auto_remove = true,
+					 .stdin_once = true,
+					 .lingers = true,
+					 .for_run = true };
+	struct one_off_answer answer = { .warnings = *warnings };
+	owned(buf_fini) struct buf text = { 0 };
+	char random[ID_LEN + 1];
+	struct task from;
+
+	if (!may_add(c, spec))
+		return;
+	take_out_of_service(&spec->task, c->a);
+	spec->endpoint = NULL;
+	spec->labels = kvs_with(&(struct kvs){ 0 }, c->a, STACK_LABEL, stack);
+	spec->labels = kvs_with(&spec->labels, c->a, LABEL_ONE_OFF, spec->name);
+	id_make(c->env->rand_state, random);
+	from = standalone_draft(c, spec, &standalone);
+	from.name = arena_printf(c->a, "%.48s-run-%.8s", spec->name, random);
+	from.service_name = spec->name;
+	from.service_labels = spec->labels;
+	from.pin = pin;
+	answer.id = standalone_add(c, spec, &from);
+	if (answer.id == NULL)
+		return;
+	remove_oldest(c, stack);
+	answer.name = from.name;
+	model_json_write(&one_off_answer_type, &answer, &text);
+	buf_putc(&text, '\n');
+	control_propose(c, 201, buf_cstr(&text));
+}

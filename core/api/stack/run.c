@@ -1,0 +1,108 @@
+/* run.c - makes a one-off task from a service of a stack; see
+ * core/protocol/one_off.h. */
+#include "core/api/stack/stack.h"
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/manager/depends.h"
+#include "core/manager/homes/source.h"
+#include "core/manager/homes/stay.h"
+#include "core/manager/scheduler/node.h"
+#include "core/manager/update/revision.h"
+#include "core/model/naming.h"
+#include "core/model/status.h"
+#include "core/protocol/one_off.h"
+
+/* A task that is wanted may start at any moment. */
+static bool
+is_active(const struct state *state, const struct service *s)
+{
+	const struct task_span all = state_tasks_of_service(state, s->head.id);
+
+	for (size_t i = 0; i < all.count; i++)
+		if (task_occupies_node(all.v[i]) ||
+		    (task_is_wanted(all.v[i]) &&
+		     all.v[i]->status.state != TASK_COMPLETE))
+			return true;
+	return false;
+}
+
+/* Returns false after a reply if the service's own program would run twice on
+ * the same data. */
+static bool
+doubles_no_writer(struct control *c, const struct service *s)
+{
+	const struct sources all = sources_of(NULL, &s->spec.task, c->a);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		if (!all.v[i].writes || all.v[i].device ||
+		    (all.v[i].folder && !all.v[i].may_tie) ||
+		    !is_active(c->env->state, s))
+			continue;
+		control_error(c->ret, 409,
+			      "service %s writes to %s, and its own command "
+			      "would be a second writer: name a command, or "
+			      "stop the service first",
+			      s->spec.name, stay_word(all.v[i].text, c->a));
+		return false;
+	}
+	return true;
+}
+
+/* The task has no slot, and gets the volumes of the first one. */
+static void
+name_mounts(struct control *c, const struct service *s,
+	    struct container_spec *to)
+{
+	const struct node_object any = { .head.id = "{{.Node.ID}}",
+					 .description.hostname =
+						 "{{.Node.Hostname}}" };
+
+	for (uint32_t i = 0; i < to->mounts.count; i++) {
+		struct mount *m = &to->mounts.v[i];
+		const struct source src = { .text = m->source };
+
+		if (!str_empty(m->source))
+			m->source = source_name(
+				&src, s,
+				mode_is_per_node(mode_of(&s->spec)) ? 0 : 1,
+				&any, c->a);
+	}
+}
+
+static struct strings
+stopped_needs(struct control *c, const struct service *s)
+{
+	const struct strings names = depends_names(s, c->a);
+	struct strings ret = { 0 };
+
+	for (uint32_t i = 0; i < names.count; i++) {
+		const struct service *it =
+			state_named(c->env->state, OBJECT_SERVICE, names.v[i]);
+
+		if (it != NULL && it->stopped_at != 0 && it->job == NULL)
+			strings_add(&ret, c->a, control_stopped_text(it, c->a));
+	}
+	return ret;
+}
+
+void
+control_stack_run(struct control *c)
+{
+	const struct service *s =
+		stack_service_named(c, request_query(c->r, "service"));
+	struct service_spec spec;
+	struct strings warnings;
+	struct one_off o;
+
+	if (s == NULL || !control_body(c, &one_off_type, &o))
+		return;
+	if (o.command.count == 0 && o.entrypoint.count == 0 &&
+	    !doubles_no_writer(c, s))
+		return;
+	model_copy(&service_spec_type, &s->spec, c->a, &spec);
+	one_off_apply(&o, spec.task.container, c->a);
+	name_mounts(c, s, spec.task.container);
+	warnings = stopped_needs(c, s);
+	control_one_off_add(c, &spec, revision_pinned(c->env->state, s).pin,
+			    &warnings);
+}

@@ -1,0 +1,47 @@
+/*
+ * one_off.h - the body of OP_STACK_RUN. A one-off task runs one command with
+ * the settings of a stack's service, which the parameter "service" names.
+ *
+ * It is a container without a service, and its client starts it. It has no
+ * ports, routes, aliases, health check, restart policy or foreign labels, so it
+ * gets no request. It ends with its process, and cannot be started again.
+ *
+ * For a service that is not deployed, OP_TASK_CREATE with one-off=true takes
+ * the whole spec. Both answer with a struct one_off_answer.
+ */
+#ifndef CORE_PROTOCOL_ONE_OFF_H
+#define CORE_PROTOCOL_ONE_OFF_H
+
+#include "core/model/objects.h"
+
+/* Of the task and its container, beside STACK_LABEL: the whole name of the
+ * service. */
+#define LABEL_ONE_OFF "swarm.one-off"
+
+/* A task that has ended stays with its log, for so long and so many of a
+ * stack. */
+#define ONE_OFF_KEPT_NS (24 * 3600 * NS_PER_S)
+#define ONE_OFFS_KEPT 10
+
+/* Empty members leave the service's settings. */
+struct one_off {
+	struct strings command;
+	/* Drops the service's command, too. With [""] there is none. */
+	struct strings entrypoint;
+	struct strings env; /* "K=V"; these are added */
+	const char *user, *dir;
+	bool tty, open_stdin; /* the service's never count */
+};
+
+struct one_off_answer {
+	const char *id, *name; /* of the task */
+	struct strings warnings;
+};
+
+extern const struct type one_off_type, one_off_answer_type;
+
+/* Changes c, which then borrows from o and a. */
+void one_off_apply(const struct one_off *o, struct container_spec *c,
+		   struct arena *a);
+
+#endif

@@ -1,0 +1,307 @@
+/* daily.c - swarm stack stop, start, restart, and the helpers of all commands
+ * that take services by their names in the file. */
+#include <errno.h>
+#include <string.h>
+
+#include "core/base/str.h"
+#include "core/codec/strings.h"
+#include "core/model/naming.h"
+#include "net/cli/rows.h"
+#include "net/cli/stack/stack.h"
+#include "net/cli/tree.h"
+#include "net/cli/wait.h"
+
+#define LOST_NS (30 * NS_PER_S) /* for a node that is down to return */
+
+/* ---- the stack and its services -------------------------------------- */
+
+int
+stack_meant(struct cli *cli, const struct parsed *p, const char **ret,
+	    struct err *e)
+{
+	const struct parsed bare = { 0 };
+	int r;
+
+	if (flag_given(p, "stack")) {
+		*ret = flag_str(p, "stack");
+		return stack_check_name(*ret, e);
+	}
+	r = stack_name(cli, &bare, ret, e);
+	if (r == -ENOENT)
+		return err_set(e, r,
+			       "name a stack with --stack, or run this in the "
+			       "folder of its compose file");
+	return r;
+}
+
+const char *
+stack_list_path(struct cli *cli, const char *path, const char *stack,
+		const struct strings *rows)
+{
+	const struct strings none = { 0 };
+	const char *filters = NULL;
+	struct err e;
+
+	/* It fails only for a row without "=". */
+	(void)cli_filters(cli, stack_filters(cli, rows ?: &none, stack),
+			  &filters, &e);
+	return cli_path(cli, path, "filters", filters, NULL);
+}
+
+const json_t *
+stack_member(const json_t *services, const char *stack, const char *name)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const char *names[] = { arena_printf(&a, "%s_%s", stack, name), name };
+
+	for (size_t k = 0; k < ARRAY_LEN(names); k++)
+		for (size_t i = 0; i < json_array_size(services); i++)
+			if (str_eq(tree_str(json_array_get(services, i),
+					    "Spec.Name"),
+				   names[k]))
+				return json_array_get(services, i);
+	return NULL;
+}
+
+const char *
+stack_join(const struct strings *names, struct arena *a)
+{
+	const char *ret = NULL;
+
+	for (uint32_t i = 0; i < names->count; i++)
+		ret = arena_printf(a, "%s%s%s", str_or(ret, ""),
+				   i > 0 ? "," : "", names->v[i]);
+	return ret;
+}
+
+/* An empty name, as of a variable that is not set, must not mean all. */
+static int
+check_names(const struct strings *names, struct err *e)
+{
+	for (uint32_t i = 0; i < names->count; i++)
+		if (str_empty(names->v[i]))
+			return err_set(e, -EINVAL,
+				       "the name of a service is empty");
+	return 0;
+}
+
+int
+stack_only_check(const char *value, struct err *e)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct strings names = { &value, 1 };
+
+	return check_names(&names, e)
+		       ?: text_to_fields(value, &a, &names, e)
+				  ?: check_names(&names, e);
+}
+
+bool
+stack_is_chosen(const struct parsed *p, const struct stack *s, uint32_t i)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const struct strings only = flag_fields(p, "only", &a);
+
+	for (uint32_t k = 0; k < only.count; k++)
+		if (stack_service_in(s, only.v[k]) == &s->services.v[i])
+			return true;
+	return only.count == 0;
+}
+
+/* ---- waiting for tasks to end ---------------------------------------- */
+
+struct ending {
+	struct wait wait;
+	const char *stack, *done;
+	const struct strings *service_ids;
+};
+
+/* A task without a node never gets a state that has ended. */
+static bool
+is_awaited(const struct ending *w, const json_t *t)
+{
+	const int state =
+		enum_from_name(&task_state_names, tree_str(t, "Status.State"));
+	const int desired =
+		enum_from_name(&task_state_names, tree_str(t, "DesiredState"));
+
+	if (w->service_ids == NULL)
+		return !task_state_ended(state);
+	if (!strings_has(w->service_ids, tree_str(t, "ServiceID")))
+		return false;
+	return task_state_ended(state)
+		       ? desired <= TASK_RUNNING
+		       : state >= TASK_ASSIGNED || desired < TASK_SHUTDOWN;
+}
+
+/* Otherwise the wait would never end. */
+static int
+check_still_stopped(const struct ending *w, struct err *e)
+{
+	struct cli *cli = w->wait.cli;
+	json_auto_t *all = NULL;
+	int rc = cli_get(cli, stack_list_path(cli, "/services", w->stack, NULL),
+			 &all, e);
+
+	for (size_t i = 0; i < json_array_size(all); i++) {
+		const json_t *s = json_array_get(all, i);
+
+		if (strings_has(w->service_ids, tree_str(s, "ID")) &&
+		    tree_get(s, "StoppedAt") == NULL)
+			return err_set(e, WAIT_FAILED,
+				       "service %s was started again meanwhile",
+				       tree_str(s, "Spec.Name"));
+	}
+	return rc;
+}
+
+static int
+poll_end(struct wait *wait, struct err *e)
+{
+	const struct ending *w = container_of(wait, struct ending, wait);
+	struct cli *cli = wait->cli;
+	json_auto_t *tasks = NULL;
+	int rc = w->service_ids != NULL ? check_still_stopped(w, e) : 0;
+
+	if (rc == 0)
+		rc = cli_get(cli,
+			     stack_list_path(cli, "/tasks", w->stack, NULL),
+			     &tasks, e);
+	for (size_t i = 0; i < json_array_size(tasks); i++) {
+		const json_t *t = json_array_get(tasks, i);
+
+		if (!is_awaited(w, t))
+			continue;
+		if (!tree_bool(t, "Status.Lost") ||
+		    wait->now_ns - wait->began_ns < LOST_NS)
+			return WAIT_RUNNING;
+		rc = err_set(
+			e, WAIT_FAILED,
+			"stack %s is %s, but its tasks may still run on "
+			"node %s, which is down; they stop when it returns",
+			w->stack, w->done, tree_str(t, "NodeID"));
+	}
+	return rc;
+}
+
+int
+stack_await_end(struct cli *cli, const char *stack,
+		const struct strings *service_ids, const char *done)
+{
+	struct ending w = {
+		{ cli, poll_end,
+		  arena_printf(&cli->arena, "swarm stack ps %s", stack),
+		  .pause_ms = 200 },
+		stack,
+		done,
+		service_ids,
+	};
+
+	return wait_run(&w.wait, WAIT_BY_SIGNAL);
+}
+
+/* ---- stop, start, restart -------------------------------------------- */
+
+struct outcome_of_verb {
+	const char *stack;
+	struct stack_answer answer;
+};
+
+/* Sends the request, and prints its answer. doing is a word such as "Stopping".
+ */
+static int
+ask(struct cli *cli, const struct parsed *p, const char *doing,
+    struct outcome_of_verb *ret, struct err *e)
+{
+	const char *verb = strchr(p->command->path, ' ') + 1;
+	struct arena *a = &cli->arena;
+	owned(buf_fini) struct buf body = { 0 };
+	int r = check_names(&p->args, e) ?: stack_meant(cli, p, &ret->stack, e);
+
+	if (r == 0)
+		r = cli_ask(cli, "POST",
+			    cli_path(cli,
+				     arena_printf(a, "/stacks/%s/%s",
+						  cli_escape(cli, ret->stack),
+						  verb),
+				     "services", stack_join(&p->args, a), NULL),
+			    NULL, &body, e);
+	if (r == 0)
+		r = stack_read_answer(cli, &body, &ret->answer, e);
+	if (r < 0)
+		return r;
+	for (uint32_t i = 0; i < ret->answer.changes.count; i++)
+		if (ret->answer.changes.v[i].action != STACK_UNCHANGED)
+			fprintf(cli->out, "%s service %s\n", doing,
+				cli_clean(a, ret->answer.changes.v[i].name));
+	(void)fflush(cli->out);
+	for (uint32_t i = 0; i < ret->answer.warnings.count; i++)
+		fprintf(cli->err, "%s\n",
+			cli_clean(a, ret->answer.warnings.v[i]));
+	return 0;
+}
+
+static int
+cmd_stack_stop(struct cli *cli, const struct parsed *p)
+{
+	struct outcome_of_verb o = { 0 };
+	struct strings ids = { 0 };
+	struct err e = { 0 };
+
+	if (ask(cli, p, "Stopping", &o, &e) < 0)
+		return cli_fail_err(cli, &e);
+	for (uint32_t i = 0; i < o.answer.changes.count; i++)
+		*array_push(&ids, &cli->arena) = o.answer.changes.v[i].id;
+	return flag_bool(p, "detach")
+		       ? CLI_OK
+		       : stack_await_end(cli, o.stack, &ids, "stopped");
+}
+
+static int
+start(struct cli *cli, const struct parsed *p, const char *doing)
+{
+	struct outcome_of_verb o = { 0 };
+	struct err e = { 0 };
+
+	if (ask(cli, p, doing, &o, &e) < 0)
+		return cli_fail_err(cli, &e);
+	return flag_bool(p, "detach")
+		       ? CLI_OK
+		       : stack_wait_started(cli, p, o.stack, &o.answer);
+}
+
+static int
+cmd_stack_start(struct cli *cli, const struct parsed *p)
+{
+	return start(cli, p, "Starting");
+}
+
+static int
+cmd_stack_restart(struct cli *cli, const struct parsed *p)
+{
+	return start(cli, p, "Restarting");
+}
+
+static const struct flag start_flags[] = {
+	DETACH("the services run"),
+	NO_PROGRESS,
+	STACK_FLAG,
+	WAIT_TIMEOUT,
+};
+
+const struct command daily_commands[] = {
+	{ "stack restart", NULL, "[OPTIONS] [SERVICE...]",
+	  "Replace the tasks of a stack's services, as an update would",
+	  "swarm stack restart web", FLAG_ARRAY(start_flags), 0, ARGS_MANY, 0,
+	  cmd_stack_restart },
+	{ "stack start", NULL, "[OPTIONS] [SERVICE...]",
+	  "Start a stack's stopped services, and wait until they run",
+	  "swarm stack start --stack shop", FLAG_ARRAY(start_flags), 0,
+	  ARGS_MANY, 0, cmd_stack_start },
+	{ "stack stop", NULL, "[OPTIONS] [SERVICE...]",
+	  "Stop a stack's services, and keep their settings and data",
+	  "swarm stack stop web worker",
+	  FLAGS(DETACH("the tasks have ended"), STACK_FLAG), 0, ARGS_MANY, 0,
+	  cmd_stack_stop },
+	{ 0 },
+};
