@@ -9,6 +9,7 @@
 #include "core/base/embed.h"
 #include "core/base/str.h"
 #include "net/cli/rows.h"
+#include "net/cli/stack/stack.h"
 
 #define LOWER "abcdefghijklmnopqrstuvwxyz-"
 #define HARMLESS LOWER "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.:/@"
@@ -23,6 +24,7 @@ struct line {
 	struct command command;	   /* at first the program, as a group */
 	const struct flag *flag;   /* whose value is next; or NULL */
 	const char *before, *word; /* "--role=" and "man" */
+	const char *stack;	   /* the value of --stack; or NULL */
 };
 
 /* Names come from other hosts, and the shell executes the completed line. So a
@@ -58,19 +60,20 @@ static const struct kind {
 	{ "IMAGE", "image", "{{.Repository}}:{{.Tag}}" },
 };
 
-/* Asks the daemon that the line names. */
-static void
-offer_names(const struct line *l, const struct kind *k)
+/* Returns the output of a command, from the daemon that the line names. more
+ * ends with NULL. */
+static const char *
+output_of(const struct line *l, const char *const *more)
 {
-	const char *const more[] = { k->group, "ls", "--format", k->format };
 	struct strings argv = l->global;
 	struct cli *cli = l->cli;
 	FILE *out = cli->out;
 	char *names = NULL;
+	const char *ret;
 	size_t len;
 
-	for (size_t i = 0; i < ARRAY_LEN(more); i++)
-		*array_add(&argv, &cli->arena) = more[i];
+	for (; *more != NULL; more++)
+		*array_add(&argv, &cli->arena) = *more;
 	cli->host = cli->host_is_named ? cli->host : NULL;
 	cli->out = open_memstream(&names, &len);
 	if (cli->out != NULL) { /* after a failure, there are no names */
@@ -78,8 +81,43 @@ offer_names(const struct line *l, const struct kind *k)
 		(void)fclose(cli->out);
 	}
 	cli->out = out;
-	offer_each(l, names, "\n");
+	ret = arena_strdup(&cli->arena, str_or(names, ""));
 	free(names);
+	return ret;
+}
+
+static void
+offer_names(const struct line *l, const struct kind *k)
+{
+	const char *const more[] = { k->group, "ls", "--format", k->format,
+				     NULL };
+
+	offer_each(l, output_of(l, more), "\n");
+}
+
+/* Offers the services of a stack by their names in the file. */
+static void
+offer_members(const struct line *l)
+{
+	const char *stack = l->stack, *prefix;
+	struct arena *a = &l->cli->arena;
+	struct err ignored;
+	char *rest;
+
+	if (stack == NULL &&
+	    stack_name(l->cli, &(struct parsed){ 0 }, &stack, &ignored) < 0)
+		return;
+	prefix = arena_printf(a, "%s_", stack);
+	rest = arena_strdup(
+		a, output_of(l, (const char *[]){ "stack", "services",
+						  "--format", "{{.Name}}", "--",
+						  stack, NULL }));
+	while (rest != NULL) {
+		const char *name = strsep(&rest, "\n");
+
+		offer(l, name + (str_starts(name, prefix) ? strlen(prefix) : 0),
+		      "");
+	}
 }
 
 static bool
@@ -93,12 +131,17 @@ static void
 offer_arguments(const struct line *l)
 {
 	const struct command *c = &l->command;
+	size_t first = 0; /* of the kinds; 1 leaves out services */
 
 	if (str_eq(c->path, "completion"))
 		offer_each(l, c->usage, "|");
 	if (str_eq(c->path, "join-token"))
 		offer_each(l, "worker manager", " ");
-	for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
+	if (str_starts(c->path, "stack ") && strstr(c->usage, "SERVICE") != NULL) {
+		offer_members(l);
+		first = l->stack == NULL ? 1 : ARRAY_LEN(kinds);
+	}
+	for (size_t i = first; i < ARRAY_LEN(kinds); i++) {
 		if (strstr(c->usage, kinds[i].usage) == NULL)
 			continue;
 		if (!is_joined(c->path, kinds[i].group, " create"))
@@ -137,6 +180,8 @@ offer_values(const struct line *l)
 {
 	const char *name = l->flag->name, *type = l->flag->type;
 
+	if (str_eq(name, "only"))
+		offer_members(l);
 	offer_each(l, values_of(l->flag, &l->cli->arena), " ");
 	for (const struct kind *k = kinds; k < kinds + ARRAY_LEN(kinds); k++)
 		if (str_eq(name, k->group) || str_eq(type, k->group) ||
@@ -179,6 +224,10 @@ take_word(struct line *l, const char *word)
 
 	if (*group == '\0' && (l->flag != NULL || *word == '-'))
 		*array_add(&l->global, &l->cli->arena) = word;
+	if (l->flag != NULL && str_eq(l->flag->name, "stack"))
+		l->stack = word;
+	else if (str_starts(word, "--stack="))
+		l->stack = strchr(word, '=') + 1;
 	if (l->flag == NULL && c != NULL)
 		l->command = *c;
 	l->flag = l->flag == NULL ? flag_of(&l->command, word) : NULL;
@@ -208,7 +257,8 @@ cmd_complete(struct cli *cli, const struct parsed *p)
 			    .flag_count = global_flag_count },
 			  NULL,
 			  "",
-			  last };
+			  last,
+			  NULL };
 	struct arena *a = &cli->arena;
 	const struct command *c;
 

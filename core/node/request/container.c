@@ -12,6 +12,7 @@
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/model/naming.h"
+#include "core/model/status.h"
 #include "core/node/request/container_prune.h"
 #include "core/node/request/request.h"
 
@@ -318,6 +319,19 @@ refuse_unknown(struct node *n, const struct request *r)
 		     r->target);
 }
 
+/* A container that is removed at its end starts only once. */
+static bool
+has_had_its_start(const struct node *n, const struct task *t,
+		  const struct container_look *l)
+{
+	const struct task_status *s = agent_status(n->agent, t->head.id);
+
+	if (t->standalone == NULL || !t->standalone->auto_remove)
+		return false;
+	return (s != NULL && task_state_ended(s->state)) ||
+	       (task_is_one_off(t) && (l->runs || l->started_at != 0));
+}
+
 void
 container_change(struct node *n, const struct request *r)
 {
@@ -337,6 +351,12 @@ container_change(struct node *n, const struct request *r)
 	}
 	if (l.unknown && wish != AGENT_STOP) {
 		refuse_unknown(n, r);
+		return;
+	}
+	if (wish != AGENT_STOP && has_had_its_start(n, t, &l)) {
+		effect_error(n, r->id, 409,
+			     "container %s runs only once: run a new one",
+			     r->target);
 		return;
 	}
 	if (!l.runs && t->standalone == NULL) {

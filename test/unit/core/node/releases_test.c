@@ -285,7 +285,8 @@ static const char *const words[] = {
 	"ready under-way done skipped failed",
 	"round-robin source-hash local",
 	"running done stopped",
-	"running succeeded failed timed-out replaced skipped missed",
+	/* The last one needs a stop, and so all managers of 0.4.0. */
+	"running succeeded failed timed-out replaced skipped missed stopped",
 	"state image volume",
 	"unable starting last-resort ready",
 	"upgrade reboot",
