@@ -131,7 +131,8 @@ controllers_stop(struct controllers *m, const struct service *s,
 
 	feature_each (f, stops_service)
 		why = why ?: (*f)->stops_service(m->state, s, a);
-	return note_held(m, s->head.id, why);
+	return note_held(m, s->head.id,
+			 why ?: depends_wait_after_stop(m->state, s, a));
 }
 
 const char *

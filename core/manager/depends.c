@@ -229,9 +229,9 @@ is_hopeless(const struct state *state, const struct service *s,
 	       service_replicas(&s->spec) == 0;
 }
 
-/* Tasks from before the last stop do not count. */
-static bool
-has_run_once(const struct state *state, const struct service *s)
+/* Returns when the last task before the last stop was made, or 0. */
+static uint64_t
+last_stop(const struct state *state, const struct service *s)
 {
 	struct task_span tasks = state_tasks_of_service(state, s->head.id);
 	uint64_t stop = 0;
@@ -239,6 +239,15 @@ has_run_once(const struct state *state, const struct service *s)
 	for (size_t i = 0; i < tasks.count; i++)
 		if (tasks.v[i]->was_stopped)
 			stop = max_u64(stop, tasks.v[i]->head.made);
+	return stop;
+}
+
+static bool
+has_run_once(const struct state *state, const struct service *s)
+{
+	struct task_span tasks = state_tasks_of_service(state, s->head.id);
+	const uint64_t stop = last_stop(state, s);
+
 	for (size_t i = 0; i < tasks.count; i++) {
 		const struct task *t = tasks.v[i];
 
@@ -282,23 +291,49 @@ wait_for(const struct state *state, const struct service *s,
 	return NULL;
 }
 
+static const char *
+wait_for_all(const struct state *state, const struct service *s,
+	     bool are_optional, struct arena *a)
+{
+	struct dependencies *d = mem_new(sizeof(*d));
+	const char *why = NULL;
+
+	(void)read_all(&s->spec, d); /* invalid parts have no effect */
+	for (size_t i = 0; i < d->count && why == NULL; i++) {
+		d->v[i].optional |= are_optional;
+		why = wait_for(state, s, &d->v[i], a);
+	}
+	mem_free(d);
+	return why;
+}
+
 /* A rollback must not wait for the migration that has failed. */
 const char *
 depends_wait(const struct state *state, const struct service *s,
 	     struct arena *a)
 {
-	struct dependencies *d;
-	const char *why = NULL;
-
 	if (str_empty(kvs_get(&s->spec.labels, STACK_DEPENDS_LABEL)) ||
 	    is_rolled_back(s) || has_run_once(state, s))
 		return NULL;
-	d = mem_new(sizeof(*d));
-	(void)read_all(&s->spec, d); /* invalid parts have no effect */
-	for (size_t i = 0; i < d->count && why == NULL; i++)
-		why = wait_for(state, s, &d->v[i], a);
-	mem_free(d);
-	return why;
+	return wait_for_all(state, s, false, a);
+}
+
+const char *
+depends_wait_after_stop(const struct state *state, const struct service *s,
+			struct arena *a)
+{
+	const struct task_span all = state_tasks_of_service(state, s->head.id);
+	uint64_t stop = 0;
+
+	if (!str_empty(kvs_get(&s->spec.labels, STACK_DEPENDS_LABEL)))
+		stop = last_stop(state, s);
+	if (stop == 0)
+		return NULL;
+	for (size_t i = 0; i < all.count; i++)
+		if (all.v[i]->head.made > stop &&
+		    all.v[i]->status.state >= TASK_STARTING)
+			return NULL;
+	return wait_for_all(state, s, true, a);
 }
 
 /* ---- circles ---------------------------------------------------------- */

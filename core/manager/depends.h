@@ -30,6 +30,11 @@ int depends_check(const struct stack *stack, struct err *e);
 const char *depends_wait(const struct state *state, const struct service *s,
 			 struct arena *a);
 
+/* The same for the first tasks after a stop, also those of a rollback or of the
+ * last version that worked. All dependencies count as optional. */
+const char *depends_wait_after_stop(const struct state *state,
+				    const struct service *s, struct arena *a);
+
 /* Returns the whole names of the services that s depends on, in a. */
 struct strings depends_names(const struct service *s, struct arena *a);
 

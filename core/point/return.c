@@ -289,6 +289,20 @@ plan_return(struct planning *w, struct err *e)
 	return r ?: data_check_copies(&w->v, &w->p->snapshots, e);
 }
 
+/* The stack would be down until that task has let go of its volumes. */
+static int
+check_one_offs(const struct control *c, struct err *e)
+{
+	const struct task *t = control_one_off_of(c->env->state, c->r->target);
+
+	if (t == NULL)
+		return 0;
+	return err_set(e, -EBUSY,
+		       "the one-off task %s still runs: wait for its end, or "
+		       "end it with \"swarm stop %s\"",
+		       t->name, t->name);
+}
+
 void
 return_request(struct control *c)
 {
@@ -301,7 +315,7 @@ return_request(struct control *c)
 	if (!stack_check_message(c))
 		return;
 	control_view(c->env, &w.v);
-	r = plan_return(&w, &e);
+	r = check_one_offs(c, &e) ?: plan_return(&w, &e);
 	if (r == 0) {
 		w.answer.point = point_name(w.p, c->a);
 		w.answer.fill = dry_run ? NULL : w.f->head.id;

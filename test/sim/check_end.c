@@ -85,6 +85,7 @@ is_done(const struct state *s, const struct task_span *span,
 		    (is_newer(span->v[i], t) || is_live(span->v[i])))
 			return false;
 	if (r == NULL || t->desired_state == TASK_REMOVE ||
+	    (t->was_stopped && failed) ||
 	    (t->status.state <= TASK_RUNNING && !is_lost(s, t)))
 		return false;
 	return r->condition == RESTART_NONE ||
@@ -165,6 +166,8 @@ service_rest(const struct world *w, const struct state *st,
 		 "wait and say why, want %d; its update is %d",
 		 s->spec.name, (int)c.up, (int)c.containers, (int)c.done,
 		 (int)c.waiting, (int)c.want, u != NULL ? u->state : 0);
+	if (s->stopped_at != 0)
+		return c.up + c.waiting == 0 ? NULL : why;
 	fits = c.up + c.done + c.waiting == c.want;
 	/* Placement constraints of global services are not evaluated here, and
 	 * their tasks on drained nodes may have completed. */

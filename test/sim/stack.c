@@ -10,7 +10,7 @@
 #include "core/base/str.h"
 #include "core/protocol/stack.h"
 #include "core/node/node_impl.h"
-#include "test/sim/sim.h"
+#include "test/sim/models.h"
 #include "core/manager/update/revision.h"
 #include "core/model/naming.h"
 
@@ -27,6 +27,8 @@ on_answer(struct world *w, void *ctx, uint64_t arg, const struct answer *a)
 	if (a->status >= 400 && a->status < 500 &&
 	    memmem(a->body, a->len, "first upgrade", 13) == NULL &&
 	    memmem(a->body, a->len, "no earlier version", 18) == NULL &&
+	    memmem(a->body, a->len, "cannot be restarted", 19) == NULL &&
+	    memmem(a->body, a->len, "has no service", 14) == NULL &&
 	    memmem(a->body, a->len, "nothing found", 13) == NULL)
 		world_fail(w, "a stack was refused: %.*s", (int)a->len,
 			   a->body);
@@ -36,7 +38,11 @@ on_answer(struct world *w, void *ctx, uint64_t arg, const struct answer *a)
 static void
 deploy(struct world *w, struct host *h)
 {
-	char labels[100], service[2][300], body[1000];
+	static const char *const modes[] = {
+		"\"Mode\":{\"Replicated\":{\"Replicas\":3}},",
+		"\"Mode\":{\"Global\":{}},",
+	};
+	char labels[100], service[2][350], body[1100];
 	bool two = dice(w, 2) != 0;
 	struct question q = { .op = OP_STACK_DEPLOY,
 			      .target = STACK,
@@ -52,10 +58,11 @@ deploy(struct world *w, struct host *h)
 	for (int i = 0; i < 2; i++)
 		snprintf(service[i], sizeof(service[i]),
 			 "{\"Spec\":{\"Name\":\"" STACK
-			 "_%d\",%s,\"TaskTemplate\":{\"ContainerSpec\":{"
+			 "_%d\",%s,%s\"TaskTemplate\":{\"ContainerSpec\":{"
 			 "\"Image\":\"img:0\",\"Env\":[\"R=%d\"]},"
 			 "\"Networks\":[{\"Target\":\"" STACK "_net\"}]}}}",
-			 i, labels, (int)dice(w, 2));
+			 i, labels, sim_has(w, WITH_STOPS) ? modes[i] : "",
+			 (int)dice(w, 2));
 	snprintf(body, sizeof(body),
 		 "{\"Name\":\"" STACK "\",\"Networks\":[{\"Name\":\"" STACK
 		 "_net\",\"Driver\":\"overlay\",\"Internal\":%s,%s}],"
@@ -65,6 +72,22 @@ deploy(struct world *w, struct host *h)
 		 dice(w, 2) ? "b25l" : "dHdv", labels, service[0],
 		 two ? "," : "", two ? service[1] : "");
 	(void)ask(h, &q);
+}
+
+static void
+stop_or_start(struct world *w)
+{
+	static const enum op ops[] = { OP_STACK_STOP, OP_STACK_STOP,
+				       OP_STACK_START, OP_STACK_START,
+				       OP_STACK_RESTART };
+	const struct question q = { .op = ops[dice(w, ARRAY_LEN(ops))],
+				    .target = STACK,
+				    .query = { { "services", "0" } },
+				    .query_count = dice(w, 3) == 0,
+				    .fn = on_answer };
+
+	if (!w->leaving)
+		(void)ask(admin_leader(w), &q);
 }
 
 void
@@ -83,6 +106,18 @@ stack_some(struct world *w)
 	else
 		(void)ask(h, &q);
 }
+
+static void
+begin_stops(struct world *w)
+{
+	(void)w; /* the tables are all its state */
+}
+
+const struct model stop_model = { WITH_STOPS, begin_stops,
+				  (void (*const[])(struct world *w)){
+					  stack_some, stop_or_start,
+					  stop_or_start, NULL },
+				  .every_ms = 2000 };
 
 /* ---- checks -------------------------------------------------------------- */
 

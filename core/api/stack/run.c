@@ -4,6 +4,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/depends.h"
+#include "core/manager/feature.h"
 #include "core/manager/homes/source.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/scheduler/node.h"
@@ -46,6 +47,24 @@ doubles_no_writer(struct control *c, const struct service *s)
 		return false;
 	}
 	return true;
+}
+
+/* Returns false after a reply if the service's own tasks would have to wait,
+ * as for a restore point or for its data. */
+static bool
+is_released(struct control *c, const struct service *s)
+{
+	const char *why = NULL;
+
+	feature_each (f, stops_service)
+		why = why ?: (*f)->stops_service(c->env->state, s, c->a);
+	feature_each (f, holds_service)
+		why = why ?: (*f)->holds_service(c->env->state, s, c->a);
+	if (why != NULL)
+		control_error(c->ret, 409,
+			      "service %s is %s; try again after that",
+			      s->spec.name, why);
+	return why == NULL;
 }
 
 /* The task has no slot, and gets the volumes of the first one. */
@@ -94,7 +113,8 @@ control_stack_run(struct control *c)
 	struct strings warnings;
 	struct one_off o;
 
-	if (s == NULL || !control_body(c, &one_off_type, &o))
+	if (s == NULL || !control_body(c, &one_off_type, &o) ||
+	    !is_released(c, s))
 		return;
 	if (o.command.count == 0 && o.entrypoint.count == 0 &&
 	    !doubles_no_writer(c, s))

@@ -263,6 +263,13 @@ container_wait(struct node *n, const struct request *r)
 
 	if (t == NULL)
 		return;
+	/* A status of 0 would say that its command has succeeded. */
+	if (task_is_one_off(t) && !l.runs && l.started_at == 0 &&
+	    l.exit_code == 0) {
+		effect_error(n, r->id, 409, "container %s has not been started",
+			     r->target);
+		return;
+	}
 	if (!is_same_time(l.finished_at, request_query(r, "finished")))
 		l.finished_at = -1; /* it has ended since then */
 	if (str_empty(condition) || str_eq(condition, "not-running") ||

@@ -182,7 +182,8 @@ is_given_up(const struct decision *d)
 	       n->spec.availability != NODE_DRAIN && !d->t->follows_data &&
 	       d->t->relieved == 0 && !enforcer_refuses(d->t) &&
 	       (t->slot != 0 || stay_suits(&d->s->spec.task, n)) &&
-	       d->s->job == NULL && !upgrade_has_old_manager(d->st);
+	       d->s->job == NULL && d->s->stopped_at == 0 &&
+	       !upgrade_has_old_manager(d->st);
 }
 
 /* A task that lacks an address in a full network cannot be prepared first. */

@@ -114,7 +114,7 @@ census_of(struct world *w, const struct service *s)
 static bool
 lacks_containers(struct world *w, const struct service *s)
 {
-	return mode_of(&s->spec) == MODE_REPLICATED &&
+	return mode_of(&s->spec) == MODE_REPLICATED && s->stopped_at == 0 &&
 	       census_of(w, s).running < service_replicas(&s->spec);
 }
 

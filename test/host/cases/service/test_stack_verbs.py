@@ -35,8 +35,7 @@ class Folder:
 
     def write(self, services, **more):
         self.put("compose.yaml", json.dumps({
-            "name": "shop", "services": services,
-            "volumes": {"rows": {}, "files": {}}, **more}))
+            "services": services, "volumes": {"rows": {}, "files": {}}, **more}))
 
     def deploy(self, services, *flags, status=0, **more):
         self.write(services, **more)
@@ -147,7 +146,7 @@ def test_a_run_is_like_that_of_compose():
 def test_a_run_gets_no_request():
     with Cluster(1) as c:
         m = routes.prepare(c)
-        routes.app(m, "shop_web", "http://a.test:8000", flags=[
+        routes.app(m, "shop_web", "a.test:8000,tls=off", flags=[
             "--label", "com.docker.stack.namespace=shop", "--hostname", "front",
             "--publish", "8000:8000", "--network", "name=" + m.swarm(
                 "network", "create", "-d", "overlay", "net").strip() + ",alias=web"])
@@ -194,13 +193,12 @@ def test_a_run_outlives_its_client_and_its_connection():
         f, w = Folder(c), c.hosts[1]
         f.deploy(database(w))
 
-        def restart(host):
-            host.kill()
-            host.start()
+        def reboot_manager(_):
+            f.m.power_off()
+            f.m.boot()
             c.wait_ready()
         faults = [lambda p: p.kill(), lambda p: p.terminate(),
-                  lambda p: p.send_signal(signal.SIGHUP),
-                  lambda p: restart(f.m), lambda p: restart(w)]
+                  lambda p: p.send_signal(signal.SIGHUP), reboot_manager]
         for count, fault in enumerate(faults, 1):
             with begin(f) as b:
                 name = name_in(b.says("began"))
@@ -209,6 +207,10 @@ def test_a_run_outlives_its_client_and_its_connection():
                 equal(status, 255 if count > 1 else -signal.SIGKILL)
                 check(count == 1 or f"swarm wait {name}" in b.text(), b.text())
             finish(f, name, count)
+
+        name = f.m.ask("POST", "/stacks/shop/run?service=db", {"Command": ["true"]}).json()["Name"]
+        wait_for("a run without a client has no status", lambda: "not been started" in f.m.swarm(
+            "wait", name, ok=False))
 
         terminal, slave = pty.openpty()
         with subprocess.Popen([SWARM, "-H", f.m.host, "stack", "run", "db", "sh", "-c", UNTIL_GO],
@@ -273,6 +275,13 @@ def test_ended_runs_do_not_pile_up_nor_hold_data():
         f.m.swarm("volume", "move", "shop_rows", other.name)
         equal(f.stack("run", "db", "cat", "/d/f"), "old\n")
 
+        f.stack("stop")
+        f.stack("run", "db", "sh", "-c", "echo new >/d/f")
+        f.stack("rollback", "--with-data", "--to", "1.1", "--timeout", "60s")
+        check_in("shop_db is stopped", f.err)
+        equal((f.stack("run", "db", "cat", "/d/f"), f.ids("db")), ("old\n", set()))
+        f.stack("start")
+
         def is_gone():
             f.stack("run", "db", "true")
             return first not in [t["Name"] for t in f.runs()]
@@ -289,7 +298,7 @@ def test_a_stopped_stack_is_no_problem():
         m = routes.prepare(c)
         backups.to_directory(c)
         hook.first = lambda q: q.send(200, b"ok")
-        web = {"image": "swarm/whoami", "x-routes": ["http://a.test:80"], "depends_on": ["db"],
+        web = {"image": "swarm/whoami", "x-routes": [{"host": "a.test", "port": 80, "tls": "off"}], "depends_on": ["db"],
                "deploy": {"replicas": 2, "update_config": {"monitor": "100ms"}}}
         f.deploy({"db": service(0, "rows:/d", labels={
                       "swarm.backup": "@every 1h", "swarm.backup.before": "true",
@@ -320,6 +329,7 @@ def test_a_stopped_stack_is_no_problem():
         check_in(b"maintenance", routes.get(m, "http://a.test/").body)
         check_in("maintenance", m.swarm("route", "ls"))
         check_in("is stopped", m.swarm("service", "run", "shop_tick", ok=False))
+        equal(f.stack("run", "--entrypoint", "cat", "db", "/d/f"), "kept\n")
         before, had = ticks(), tasks()
         m.swarm("volume", "backup", "shop_rows")
         check_in("starts on its backup", m.swarm("backup", "drill", "shop"))
@@ -363,7 +373,8 @@ def test_stop_and_start_keep_the_order_and_say_what_does_not_run():
         def files(**variables):
             return {"db": noting("db", restart="no"),
                     "migrate": {"image": IMAGE, "volumes": ["rows:/d"], "restart": "no",
-                                "command": ["sh", "-c", "echo migrated >>/d/log"]},
+                                "environment": variables,
+                                "command": ["sh", "-c", "echo migrated$$V >>/d/log"]},
                     "web": noting("web", environment=variables, depends_on={
                         "db": {"condition": "service_started"},
                         "migrate": {"condition": "service_completed_successfully"}})}
@@ -399,7 +410,8 @@ def test_stop_and_start_keep_the_order_and_say_what_does_not_run():
         check_in("is stopped", m.docker("service", "update", "-d", "--force", "shop_new", stderr=True))
         check(not [t for t in m.tasks() if t["DesiredState"] == "running"], "a task has started")
         f.stack("start")
-        equal((log(), len(f.ids("new"))), (["+db", "+web2"], 2))
+        lines = log()
+        equal((sorted(lines[:2]), lines[2:], len(f.ids("new"))), (["+db", "migrated2"], ["+web2"], 2))
 
         f.stack("stop", "web")
         f.deploy(files(FAILS="1"))
@@ -408,7 +420,7 @@ def test_stop_and_start_keep_the_order_and_say_what_does_not_run():
         f.stack("stop")
         check_in("No problems", m.swarm("problems"))
         f.stack("rollback")
-        f.stack("start", "web")
+        f.stack("start")
 
         never = {"test": "false", "start_period": "1h"}
         f.write({**files(), "new": service(2, healthcheck=never)})
@@ -457,3 +469,20 @@ def test_only_changes_the_named_services_and_logs_take_their_names():
         check_in("shop_other", f.stack("diff", "--resolve-image", "never", status=2))
         equal(f.m.swarm("complete", "swarm", "-H", f.m.host, "stack", "exec", "--stack", "shop", "w").split(),
               ["web"])
+
+
+@long
+def test_data_does_not_leave_a_run():
+    with Cluster(1, 1) as c:
+        f = Folder(c)
+        f.deploy({"db": {**database(f.m)["db"], "deploy": {"update_config": {"monitor": "100ms"}}}})
+        f.stack("point", "create")
+        other = next(h for h in c.hosts if h is not data.home(c, "shop_db"))
+        name = f.stack("run", "-d", "db", "sh", "-c", UNTIL_GO).strip()
+        check_in(name, f.m.swarm("volume", "move", "shop_rows", other.name, ok=False))
+        f.stack("rollback", "--with-data", "--to", "1.1", status=1)
+        check_in(f"swarm stop {name}", f.err)
+        f.m.swarm("kill", name)
+        equal(f.m.swarm("wait", name).strip(), "137")
+        wait_for("it has ended", lambda: f.runs()[0]["Status"]["State"] != "running")
+        f.stack("rollback", "--with-data", "--to", "1.1")

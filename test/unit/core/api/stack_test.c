@@ -1,6 +1,7 @@
 /* stack_test.c - stacks are deployed, changed and removed as a whole. */
 #include "test/unit/core/api/world.h"
 
+#include "core/protocol/one_off.h"
 #include "core/protocol/stack.h"
 #include "core/base/str.h"
 
@@ -536,5 +537,122 @@ T(a_secret_changes_for_other_services_too_and_stays_while_they_use_it)
 	       "use by service other\",\"Problems\":[{\"Type\":\"secret\","
 	       "\"Name\":\"shop_pw\",\"Reason\":\"it cannot be removed: it "
 	       "is in use by service other\"}]}\n");
+	world_close(&w);
+}
+
+/* ---- the daily verbs ----------------------------------------------------- */
+
+#define WEB_2 SERVICE("web", CONTAINER("web:2", "") ON("net"), "")
+#define DB_2 SERVICE("db", CONTAINER("db:2", "") ON("net"), "")
+
+static void
+init_upgraded(struct world *w)
+{
+	world_open(w);
+	w->description.engine.version = "0.4.0";
+	EQ(ask(w, "POST", "/swarm/init", "{\"AdvertiseAddr\":\"10.0.0.1\"}"),
+	   200);
+}
+
+T(nothing_is_stopped_or_run_while_a_manager_is_older)
+{
+	struct world w;
+
+	world_init(&w);
+	EQ(deploy(&w, "", SHOP), 200);
+	EQ(ask(&w, "POST", "/stacks/shop/stop", NULL), 409);
+	EQ(ask(&w, "POST", "/stacks/shop/run?service=web", "{}"), 409);
+	world_close(&w);
+}
+
+T(only_the_named_services_are_deployed)
+{
+	const char *next =
+		STACK(NETWORK("net", ",\"Internal\":true"), WEB_2 "," DB_2);
+	struct world w;
+
+	init_upgraded(&w);
+	EQ(deploy(&w, "", SHOP), 200);
+	EQ(deploy(&w, "only=web,cache", next), 404);
+	EQ(deploy(&w, "only=web&prune=true", next), 400);
+	EQ(deploy(&w, "only=web", next), 200);
+	EQ_STR(changes(&w), "update shop_web 0 (TaskTemplate.ContainerSpec."
+			    "Image: web:1 -> web:2)");
+	OK(!network(&w, "shop_net")->internal);
+	world_close(&w);
+}
+
+T(a_stopped_service_stays_so_and_each_change_says_it)
+{
+	static const char said[] = "service shop_web is stopped";
+	static const struct ask_row rows[] = {
+		{ "POST", "/stacks/shop/stop", NULL, 404, "nothing found" },
+		{ "POST", "/stacks/shop/deploy", STACK(NETWORK("net", ""), WEB),
+		  200, "" },
+		{ "POST", "/stacks/sho/stop?services=shop_web", NULL, 404,
+		  "has no service" },
+		{ "POST", "/stacks/shop/stop?services=,", NULL, 404,
+		  "has no service" },
+		{ "POST", "/stacks/shop/stop?services=web,shop_web", NULL, 200,
+		  "\"update\"" },
+		{ "POST", "/stacks/shop/stop", NULL, 200, "\"unchanged\"" },
+		{ "GET", "/services?status=true&summary=true", NULL, 200,
+		  "\"DesiredTasks\":0" },
+		{ "POST", "/stacks/shop/deploy",
+		  STACK(NETWORK("net", ""), WEB_2 "," DB), 200, said },
+		{ "GET", "/services/shop_db", NULL, 200, "\"StoppedAt\"" },
+		{ "POST", "/stacks/shop/restart?services=web", NULL, 200,
+		  "\"update\"" },
+	};
+	struct world w;
+
+	init_upgraded(&w);
+	ask_rows(&w, rows, ARRAY_LEN(rows));
+	EQ(world_service(&w, "shop_web")->stopped_at, 0);
+	OK(world_service(&w, "shop_db")->stopped_at != 0);
+	world_close(&w);
+}
+
+#define SERVER                                                                 \
+	SERVICE("web",                                                         \
+		CONTAINER("web:1",                                             \
+			  ",\"Args\":[\"serve\"],\"Env\":[\"A=1\",\"B=2\"],"   \
+			  "\"Labels\":{\"caddy\":\"x\",\"swarm.socket\":"      \
+			  "\"swarm\"},\"Mounts\":[{\"Type\":\"volume\","       \
+			  "\"Source\":\"d{{.Task.Slot}}\",\"Target\":\"/"      \
+			  "d\"}]") ",\"Networks\":[{\"Target\":\"shop_net\","  \
+				   "\"Aliases\":[\"web\"]}]",                  \
+		PORT("80", "80"))
+
+T(a_one_off_task_has_the_settings_but_nothing_that_brings_requests)
+{
+	const char *path = "/stacks/shop/run?service=web";
+	const struct container_spec *c;
+	const struct task *t;
+	struct world w;
+
+	init_upgraded(&w);
+	EQ(deploy(&w, "", STACK(NETWORK("net", ""), SERVER)), 200);
+	run_task(&w, "shop_web", "t1");
+	EQ(ask(&w, "POST", path, "{}"), 409);
+	EQ(ask(&w, "POST", "/stacks/other/run?service=shop_web", "{}"), 404);
+	EQ(ask(&w, "POST", path,
+	       "{\"Command\":[\"ls\"],\"Env\":[\"B=3\"],\"Image\":\"x\"}"),
+	   201);
+	t = state_tasks_of_service(w.state, "").v[0];
+	c = t->spec.container;
+	EQ_STR(c->image, "web:1");
+	EQ_STR(c->args.v[0], "ls");
+	EQ_STR(c->env.v[1], "B=3");
+	EQ_STR(c->mounts.v[0].source, "d1");
+	EQ_STR(c->healthcheck->test.v[0], "NONE");
+	EQ_STR(kvs_get(&c->labels, "swarm.socket"), "swarm");
+	EQ_STR(kvs_get(&t->labels, LABEL_ONE_OFF), "shop_web");
+	EQ_STR(kvs_get(&t->labels, STACK_LABEL), "shop");
+	OK(kvs_get(&c->labels, "caddy") == NULL);
+	OK(t->endpoint == NULL);
+	EQ(t->spec.networks.v[0].aliases.count, 0);
+	EQ_STR(world_service(&w, "shop_web")->spec.task.container->env.v[1],
+	       "B=2");
 	world_close(&w);
 }
