@@ -217,6 +217,10 @@ void control_service_change(struct control *c, const struct service *s,
 			    struct service_spec *spec);
 /* Goes to the last version that worked: core/manager/update/revision.h. */
 void control_service_roll_back(struct control *c, const struct service *s);
+/* Returns false if it has answered that request: it asks for a preview, or
+ * expects another plan. */
+bool control_plan_holds(struct control *c, const struct service *s,
+			const struct revision *to);
 /* Counts the failed tasks of s that a deployment would try again. */
 uint64_t control_count_failing(const struct state *state,
 			       const struct service *s);

@@ -386,7 +386,7 @@ control_service_roll_back(struct control *c, const struct service *s)
 	r = revision_earlier(state, s, c->a, &to, &e);
 	if (r < 0)
 		control_spec_error(c->ret, r, e.msg);
-	else
+	else if (control_plan_holds(c, s, &to))
 		propose(c, s,
 			spec_change_back(state, s, &to, c->env->now.wall_ns));
 }
@@ -500,7 +500,9 @@ control_service_update(struct control *c)
 
 	if (!s || !control_knows_spec(c, &s->head, s->spec_version))
 		return;
-	if (!strcmp(rollback, "previous")) {
+	/* An older leader refuses "preview", but would ignore a dry-run=true.
+	 */
+	if (!strcmp(rollback, "previous") || !strcmp(rollback, "preview")) {
 		control_service_roll_back(c, s);
 		return;
 	}

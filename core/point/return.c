@@ -57,6 +57,7 @@ try_specs(struct planning *w, struct err *e)
 	int code;
 
 	r.query = kvs_with(&r.query, c.a, "dry-run", "true");
+	r.query = kvs_with(&r.query, c.a, STACK_PLAN_DATA, w->p->head.id);
 	rollback_to_state(&c, &w->p->state);
 	code = reply.status >= 400
 		       ? err_set(e, -EEXIST, "%s", reply.why)
@@ -319,6 +320,7 @@ return_request(struct control *c)
 	if (r == 0) {
 		w.answer.point = point_name(w.p, c->a);
 		w.answer.fill = dry_run ? NULL : w.f->head.id;
+		w.answer.plan = dry_run ? w.answer.plan : NULL;
 		model_json_write(&stack_answer_type, &w.answer, &text);
 	}
 	homes_view_end(&w.v, r == 0 && !dry_run ? &c->ret->tx : NULL);

@@ -40,7 +40,8 @@ TYPE(stack_answer, "StackAnswer",
 	U64(entry, "Entry", 4, OMIT),
 	STRING(point, "Point", 5, OMIT),
 	LIST(places, "Places", 7, OMIT, stack_place),
-	STRING(fill, "Fill", 6, OMIT));
+	STRING(fill, "Fill", 6, OMIT),
+	STRING(plan, "Plan", 8, OMIT));
 #undef THIS
 
 #define THIS struct stack_problem

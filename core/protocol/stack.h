@@ -15,7 +15,9 @@
  * only=web,db deploys these services and what they use, and no others.
  *
  * OP_STACK_REMOVE has the same answer, without changes if there is no such
- * stack. So has OP_STACK_ROLLBACK, which takes dry-run and message, too.
+ * stack. So has OP_STACK_ROLLBACK, which takes dry-run and message, too. With
+ * expect=PLAN, it is refused unless it does what the dry run of that plan
+ * showed.
  *
  * OP_STACK_STOP, OP_STACK_START and OP_STACK_RESTART take services=web,db, or
  * else mean all. Their answer has a change for each service that they mean.
@@ -75,6 +77,7 @@ struct stack_answer {
 	 * empty. */
 	const char *point, *fill;
 	LIST_OF(struct stack_place) places;
+	const char *plan; /* of a rollback's dry run; else empty */
 };
 
 /* The body of a refusal. */

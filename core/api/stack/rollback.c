@@ -263,10 +263,14 @@ restore_services(struct stack_work *w, const struct stack_undo *u)
 void
 stack_return(struct control *c, const struct stack_undo *u)
 {
+	const char *plan = stack_plan(c, u);
 	struct stack want = { 0 };
 	struct stack_work w;
 
+	if (plan == NULL)
+		return;
 	stack_begin(&w, c, &want);
+	w.plan = plan;
 	remove_new(&w, OBJECT_SERVICE, &u->new_services);
 	remove_new(&w, OBJECT_NETWORK, &u->new_networks);
 	restore_networks(&w, u);

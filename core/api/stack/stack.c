@@ -202,6 +202,8 @@ reply(struct stack_work *w, bool dry_run)
 	answer.changes.count = (uint32_t)w->count;
 	if (!dry_run)
 		control_amend(w->c, &answer);
+	else
+		answer.plan = w->plan;
 	if (ret->status >= 400)
 		return;
 	model_json_write(&stack_answer_type, &answer, &text);

@@ -32,7 +32,8 @@ struct stack_work {
 	struct strings ties, warnings;
 	LIST_OF(struct stack_place) places;
 	struct stack_refusal refusal;
-	int status; /* of the first problem */
+	int status;	  /* of the first problem */
+	const char *plan; /* of a rollback; else NULL */
 };
 
 /* The end sets the reply: the problems, or else the changes. */
@@ -90,6 +91,12 @@ void stack_service_foresee(struct stack_work *w, const struct service *from,
 struct stack_change *stack_note_service(struct stack_work *w,
 					const struct service *from,
 					const struct service_spec *to);
+
+/* plan.c: returns the plan of a rollback. If the request expects another one,
+ * it refuses the request and returns NULL. */
+struct stack_undo;
+const char *stack_plan(struct control *c, const struct stack_undo *u);
+#define STACK_PLAN_DATA "point" /* a parameter that names the data, if any */
 
 /* undo.c: notes how to undo the changes so far, or forgets the notes. */
 void stack_undo_note(struct stack_work *w);

@@ -14,6 +14,7 @@
 #include "net/cli/service/progress.h"
 #include "net/cli/service/edit.h"
 #include "net/cli/service/task.h"
+#include "net/cli/stack/stack.h"
 #include "net/cli/tree.h"
 
 #define IMAGE "Spec.TaskTemplate.ContainerSpec.Image"
@@ -296,35 +297,38 @@ cmd_service_inspect(struct cli *cli, const struct parsed *p)
 /* ---- scale, rollback ------------------------------------------------- */
 
 /* Sends the service's spec from the tree back to the daemon. */
+/* Sends the service back as an update. query is "" or "&KEY=VALUE". */
 static int
-update_service(struct cli *cli, const json_t *service, const char *rollback,
-	       struct err *e)
+post_service(struct cli *cli, const json_t *service, const char *query,
+	     struct buf *ret_body, struct err *e)
 {
-	const char *path =
-		arena_printf(&cli->arena, "/services/%s/update",
-			     cli_escape(cli, tree_str(service, "ID")));
-	const char *version =
-		arena_printf(&cli->arena, "%lld",
-			     (long long)tree_i64(service, "Version.Index"));
+	const char *path = arena_printf(
+		&cli->arena, "/services/%s/update?version=%lld%s",
+		cli_escape(cli, tree_str(service, "ID")),
+		(long long)tree_i64(service, "Version.Index"), query);
 	char *body = json_dumps(tree_get(service, "Spec"),
 				JSON_COMPACT | JSON_REAL_PRECISION(15));
-	struct buf answer = { 0 };
-	json_t *tree = NULL;
 	int rc;
 
 	if (body == NULL)
 		return err_set(e, -EPROTO,
 			       "the daemon returned a service without a spec");
-	rc = cli_ask(cli, "POST",
-		     cli_path(cli, path, "version", version, "rollback",
-			      rollback, NULL),
-		     body, &answer, e);
-	if (rc == 0 && answer.len > 0)
-		tree = json_loadb(answer.p, answer.len, 0, NULL);
-	cli_put_warnings(cli, tree);
-	json_decref(tree);
-	buf_fini(&answer);
+	rc = cli_ask(cli, "POST", path, body, ret_body, e);
 	free(body); /* allocated by jansson */
+	return rc;
+}
+
+static int
+update_service(struct cli *cli, const json_t *service, const char *query,
+	       struct err *e)
+{
+	owned(buf_fini) struct buf answer = { 0 };
+	const int rc = post_service(cli, service, query, &answer, e);
+	json_auto_t *tree = rc == 0 && answer.len > 0
+				    ? json_loadb(answer.p, answer.len, 0, NULL)
+				    : NULL;
+
+	cli_put_warnings(cli, tree);
 	return rc;
 }
 
@@ -374,7 +378,7 @@ scale_once(struct cli *cli, const char *ref, uint64_t replicas,
 	if (rc == 0)
 		rc = set_replicas(service, replicas, e);
 	if (rc == 0)
-		rc = update_service(cli, service, NULL, e);
+		rc = update_service(cli, service, "", e);
 	if (rc == 0) {
 		fprintf(cli->out, "%s scaled to %llu\n",
 			cli_clean(&cli->arena, ref),
@@ -462,25 +466,57 @@ cmd_service_scale(struct cli *cli, const struct parsed *p)
 	return rc;
 }
 
+static const char *
+rollback_query(struct cli *cli, const struct parsed *p, const char *way)
+{
+	const char *plan = flag_str(p, "expect");
+
+	return arena_printf(&cli->arena, "&rollback=%s%s%s", way,
+			    *plan != '\0' ? "&expect=" : "",
+			    cli_escape(cli, plan));
+}
+
+static int
+preview_rollback(struct cli *cli, const struct parsed *p, const json_t *service,
+		 struct stack_answer *ret, struct err *e)
+{
+	owned(buf_fini) struct buf body = { 0 };
+	const int r = post_service(cli, service,
+				   rollback_query(cli, p, "preview"), &body, e);
+
+	if (r < 0 && strstr(e->msg, "unrecognized rollback option") != NULL)
+		return err_set(e, r,
+			       "the leader is too old for --dry-run and "
+			       "--expect: upgrade it, or leave them out");
+	if (r < 0)
+		return r;
+	return stack_read_answer(cli, &body, ret, e)
+		       ?: stack_check_plan(p, ret, e);
+}
+
 static int
 cmd_service_rollback(struct cli *cli, const struct parsed *p)
 {
-	const char *ref = p->args.v[0], *id = "";
-	json_t *service = NULL;
+	const bool dry_run = flag_bool(p, "dry-run");
+	const char *ref = p->args.v[0];
+	struct stack_answer preview = { 0 };
+	json_auto_t *service = NULL;
 	struct err e = { 0 };
 	int rc = read_service(cli, ref, &service, &e);
 
-	if (rc == 0)
-		rc = edit_rollback_error(
-			cli, ref, update_service(cli, service, "previous", &e),
-			&e);
-	if (rc == 0)
-		id = arena_strdup(&cli->arena, tree_str(service, "ID"));
-	json_decref(service);
-	if (rc != 0)
+	if (rc == 0 && (dry_run || flag_given(p, "expect")))
+		rc = preview_rollback(cli, p, service, &preview, &e);
+	if (rc == 0 && !dry_run)
+		rc = update_service(cli, service,
+				    rollback_query(cli, p, "previous"), &e);
+	if (edit_rollback_error(cli, ref, rc, &e) != 0)
 		return cli_fail_err(cli, &e);
+	for (uint32_t i = 0; dry_run && i < preview.changes.count; i++)
+		stack_put_difference(cli, &preview.changes.v[i]);
+	if (dry_run)
+		return stack_put_plan(cli, &preview);
 	fprintf(cli->out, "%s\n", cli_clean(&cli->arena, ref));
-	return progress_follow(cli, p, id, CLI_OK);
+	return progress_follow(cli, p, tree_str(service, "ID"), CLI_OK);
 }
 
 /* ---- rm -------------------------------------------------------------- */
@@ -514,7 +550,11 @@ const struct command service_commands[] = {
 	  "swarm service rm web", NO_FLAGS, 1, ARGS_MANY, 0, cmd_service_rm },
 	{ "service rollback", NULL, "[OPTIONS] SERVICE",
 	  "Undo the last update of a service", "swarm service rollback web",
-	  FLAGS(SERVICE_DETACH, NO_PROGRESS), 1, 1, 0, cmd_service_rollback },
+	  FLAGS(SERVICE_DETACH,
+		FLAG("dry-run", 0, FLAG_BOOL,
+		     "Only show what would change, and exit with 2"),
+		EXPECT_FLAG, NO_PROGRESS),
+	  1, 1, 0, cmd_service_rollback },
 	{ "service scale", NULL, "SERVICE=REPLICAS [SERVICE=REPLICAS...]",
 	  "Set how many tasks services have", "swarm service scale web=5",
 	  FLAGS(SERVICE_DETACH), 1, ARGS_MANY, 0, cmd_service_scale },

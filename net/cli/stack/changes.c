@@ -1,4 +1,6 @@
 /* changes.c - prints the changes that a request makes to a stack. */
+#include <errno.h>
+
 #include "core/base/str.h"
 #include "net/cli/format.h"
 #include "net/cli/stack/stack.h"
@@ -121,6 +123,35 @@ stack_put_done(struct cli *cli, const struct stack_change *c)
 		fprintf(cli->out, "Removing %s %s\n", c->type, name);
 		return;
 	}
+}
+
+int
+stack_check_plan(const struct parsed *p, const struct stack_answer *answer,
+		 struct err *e)
+{
+	if (!flag_given(p, "expect"))
+		return 0;
+	if (str_empty(answer->plan))
+		return err_set(
+			e, -ENOTSUP,
+			"the leader is too old for --expect: upgrade it, "
+			"or leave the flag out");
+	if (!str_eq(answer->plan, flag_str(p, "expect")))
+		return err_set(e, -EINVAL,
+			       "--expect needs the plan that --dry-run prints");
+	return 0;
+}
+
+/* The web console reads this line: net/ui/page/commands.js. */
+int
+stack_put_plan(struct cli *cli, const struct stack_answer *answer)
+{
+	(void)fflush(cli->out);
+	if (!str_empty(answer->plan))
+		fprintf(cli->err,
+			"To make exactly these changes: --expect %s\n",
+			cli_clean(&cli->arena, answer->plan));
+	return CLI_DIFFERS;
 }
 
 static void

@@ -34,12 +34,26 @@ ask(struct cli *cli, const struct parsed *p, const char *name, const char *to,
 
 	path = cli_path(cli, path, "dry-run", dry_run ? "true" : NULL, "to",
 			str_or(to, NULL), "message",
-			str_or(flag_str(p, "message"), NULL), NULL);
+			str_or(flag_str(p, "message"), NULL), "expect",
+			str_or(flag_str(p, "expect"), NULL), NULL);
 	buf_clear(ret_body);
 	if (cli_ask(cli, "POST", path, NULL, ret_body, &e) < 0 ||
-	    stack_read_answer(cli, ret_body, ret, &e) < 0)
+	    stack_read_answer(cli, ret_body, ret, &e) < 0 ||
+	    (dry_run && stack_check_plan(p, ret, &e) < 0))
 		return cli_fail_err(cli, &e);
 	return CLI_OK;
+}
+
+/* A dry run shows whether the leader obeys --expect. Returns enum cli_exit. */
+static int
+check_expected(struct cli *cli, const struct parsed *p, const char *name)
+{
+	owned(buf_fini) struct buf body = { 0 };
+	struct stack_answer answer = { 0 };
+
+	if (!flag_given(p, "expect") || flag_bool(p, "dry-run"))
+		return CLI_OK;
+	return ask(cli, p, name, flag_str(p, "to"), true, &body, &answer);
 }
 
 static int
@@ -59,7 +73,7 @@ roll_back(struct cli *cli, const struct parsed *p, const char *name)
 					 dry_run ? stack_put_difference
 						 : stack_put_done);
 	if (rc == CLI_OK && dry_run && stack_is_changed(&answer))
-		return CLI_DIFFERS;
+		return stack_put_plan(cli, &answer);
 	if (rc != CLI_OK || dry_run || flag_bool(p, "detach"))
 		return rc;
 	return stack_wait(cli, p, name, &answer);
@@ -139,7 +153,7 @@ roll_back_data(struct cli *cli, const struct parsed *p, const char *name)
 					     stack_put_difference);
 
 	if (rc != CLI_OK || dry_run)
-		return rc ?: CLI_DIFFERS;
+		return rc ?: stack_put_plan(cli, &answer);
 	if (asks &&
 	    !cli_confirm(cli,
 			 arena_printf(&cli->arena,
@@ -183,13 +197,15 @@ cmd_stack_rollback(struct cli *cli, const struct parsed *p)
 		return cli_fail_err(cli, &e);
 	if (flag_bool(p, "cancel"))
 		return cancel(cli, name);
-	return (flag_bool(p, "with-data") ? roll_back_data : roll_back)(cli, p,
-									name);
+	return check_expected(cli, p, name)
+		       ?: (flag_bool(p, "with-data") ? roll_back_data
+						     : roll_back)(cli, p, name);
 }
 
 static const struct flag rollback_flags[] = {
 	FLAG("cancel", 0, FLAG_BOOL,
 	     "End a rollback that still copies its data"),
+	EXPECT_FLAG,
 	FLAG("force", 'f', FLAG_BOOL,
 	     "With --with-data: do not ask on a terminal"),
 	CHANGE_FORMAT,

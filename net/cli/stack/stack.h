@@ -22,6 +22,11 @@ int stack_read_answer(struct cli *cli, const struct buf *body,
 	     "Print the changes as json or by a Go template (default lines " \
 	     "of text)")
 
+#define EXPECT_FLAG \
+	TYPED("expect", 0, FLAG_STRING, "plan", \
+	      "Fail unless the changes are those that --dry-run showed with " \
+	      "this plan", NULL)
+
 #define WAIT_FLAGS \
 	DETACH("the services run"), \
 	FLAG("dry-run", 0, FLAG_BOOL, \
@@ -50,6 +55,14 @@ int stack_put_answer(struct cli *cli, const struct parsed *p,
 		     const struct buf *body, const struct stack_answer *answer,
 		     void (*put)(struct cli *cli,
 				 const struct stack_change *c));
+
+/* Fails if the flag expect is given, and the answer to a dry run has another
+ * plan. An older leader has none, and would ignore the flag. */
+int stack_check_plan(const struct parsed *p, const struct stack_answer *answer,
+		     struct err *e);
+/* Ends the dry run of a rollback that changes something. Returns CLI_DIFFERS.
+ */
+int stack_put_plan(struct cli *cli, const struct stack_answer *answer);
 
 /* ---- load.c ---- */
 

@@ -155,6 +155,53 @@ T(an_update_sends_the_tasks_that_it_outdates)
 	world_close(&w);
 }
 
+#define UPDATE(image)                                                          \
+	"{\"Name\":\"web\",\"TaskTemplate\":{\"ContainerSpec\":{\"Image\":"    \
+	"\"" image "\"}}}"
+
+static int
+update_web(struct world *w, const char *query, const char *body)
+{
+	char path[200];
+
+	(void)snprintf(
+		path, sizeof(path), "/services/web/update?version=%llu&%s",
+		(unsigned long long)world_service(w, "web")->head.version.index,
+		query);
+	return ask(w, "POST", path, body);
+}
+
+/* Writes the query of the rollback that a preview shows now. */
+static void
+preview(struct world *w, char query[static 64])
+{
+	const char *plan;
+
+	EQ(update_web(w, "rollback=preview", "{}"), 200);
+	plan = strstr(answer(w), "\"Plan\":\"");
+	OK(plan != NULL);
+	(void)snprintf(query, 64, "rollback=previous&expect=%.12s", plan + 8);
+}
+
+T(the_console_gets_only_the_rollback_that_it_has_shown)
+{
+	char query[64];
+	struct world w;
+
+	open_shop(&w);
+	EQ(update_web(&w, "", UPDATE("nginx:2")), 200);
+	preview(&w, query);
+	EQ_STR(world_service(&w, "web")->spec.task.container->image, "nginx:2");
+	EQ(update_web(&w, "", UPDATE("nginx:3")), 200);
+	EQ(update_web(&w, query, "{}"), 409);
+	EQ_STR(world_service(&w, "web")->spec.task.container->image, "nginx:3");
+	preview(&w, query);
+	EQ(update_web(&w, query, "{}"), 200);
+	OK(!str_eq(world_service(&w, "web")->spec.task.container->image,
+		   "nginx:3"));
+	world_close(&w);
+}
+
 T(wrong_numbers_are_refused)
 {
 	static const struct ask_row rows[] = {
