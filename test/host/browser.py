@@ -1,9 +1,13 @@
 """browser.py - Debian's Chromium without a screen, for the tests of the page. It
 is driven by its own protocol, through two pipes."""
 import base64
+import ctypes
+import errno
 import json
 import os
 import shutil
+import socket
+import struct
 import subprocess
 import tempfile
 import time
@@ -15,6 +19,23 @@ FLAGS = ["--headless=new", "--no-sandbox", "--disable-gpu", "--no-first-run",
          "--disable-background-networking", "--disable-component-update",
          "--disable-sync", "--disable-extensions", "--disable-dev-shm-usage",
          "--remote-debugging-pipe"]
+
+SOCKET_CALL = {"x86_64": 41, "aarch64": 198}
+
+
+def hide_interfaces():
+    """Chromium fails the requests that are connecting whenever an interface gets
+    an address, as that of each new container does a second after its start. This
+    seccomp filter refuses the socket on which it would hear of that."""
+    load, unless, answer = 0x20, 0x15, 0x06
+    steps = [(load, 0, 0, 0), (unless, 0, 5, SOCKET_CALL[os.uname().machine]),
+             (load, 0, 0, 16), (unless, 0, 3, socket.AF_NETLINK),
+             (load, 0, 0, 32), (unless, 0, 1, socket.NETLINK_ROUTE),
+             (answer, 0, 0, 0x50000 | errno.EAFNOSUPPORT), (answer, 0, 0, 0x7fff0000)]
+    code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *s) for s in steps))
+    program = struct.pack("HP", len(steps), ctypes.addressof(code))
+    if ctypes.CDLL(None).prctl(22, 2, program, 0, 0) != 0:  # PR_SET_SECCOMP
+        raise Failed("the kernel refuses a seccomp filter")
 
 
 class Browser:
@@ -36,6 +57,7 @@ class Browser:
             a, b = os.dup(there), os.dup(back)
             os.dup2(a, 3)
             os.dup2(b, 4)
+            hide_interfaces()
         self.process = subprocess.Popen(
             [PROGRAM, *self.flags, f"--user-data-dir={self.dir}", "about:blank"],
             preexec_fn=pipes, close_fds=False, start_new_session=True,
@@ -103,15 +125,8 @@ class Browser:
              "value": "dark" if dark else "light"}])
 
     def open(self, address):
-        """Chromium drops its requests when an interface gets an address, as that
-        of a new container does."""
-        for _ in range(3):
-            seen = len(self.events)
-            got = self.send("Page.navigate", url=address)
-            self.see("the page has loaded", "document.readyState === 'complete'")
-            if "ERR_NETWORK_CHANGED" not in str([got, self.events[seen:]]):
-                return
-            del self.events[seen:]
+        self.send("Page.navigate", url=address)
+        self.see("the page has loaded", "document.readyState === 'complete'")
 
     def run(self, code):
         """Returns the value of an expression in the page."""
