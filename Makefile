@@ -191,11 +191,13 @@ $(B)/%.o: %.c | $(DEPS)/ready
 	$(call say,cc $<)
 	$(Q)$(CC) $(CPPFLAGS) $(CFLAGS) -MMD -MP -c -o $@ $<
 
-# The page is a part of the program, compressed: net/ui/files.c.
+# The page is a part of the program, compressed: net/ui/files.c. It loses its
+# indentation and most comments, but keeps the numbers of its lines.
 PAGE = $(patsubst %,$(B)/%.gz,$(wildcard net/ui/page/*))
 $(PAGE): $(B)/%.gz: %
 	@mkdir -p $(@D)
-	$(Q)gzip -9nc $< >$@
+	$(Q)sed -E -e 's,^[[:space:]]*(//.*| \*.*|/\*\*$$)?,,' \
+		-e 's,/\*\* [^*]*\*/ ?,,g' $< | gzip -9n >$@
 $(B)/net/ui/files.o: CPPFLAGS += -Wa,-I$(B)/net/ui/page
 $(B)/net/ui/files.o: $(PAGE)
 $(B)/core/proxy/config.o: core/proxy/haproxy.cfg core/proxy/haproxy.lua

@@ -16,6 +16,8 @@
 #include "core/api/control_impl.h"
 #include "core/api/problems/problems.h"
 #include "core/codec/strings.h"
+#include "core/manager/controllers.h"
+#include "core/model/disk_space.h"
 #include "core/model/naming.h"
 #include "core/protocol/stack.h"
 
@@ -78,8 +80,38 @@ put_labels(struct json *w, const struct kvs *labels)
 }
 
 static void
-put_node(struct json *w, const struct node_object *n)
+put_disk(struct json *w, const char *key, const struct disk_space *d)
 {
+	if (d->total_bytes == 0)
+		return;
+	json_put_open(w, key, '{');
+	json_put_u64(w, "Percent", disk_percent_used(d));
+	json_put_u64(w, "FreeBytes", d->free_bytes);
+	json_close(w, '}');
+}
+
+static void
+put_usage(struct overview *o, const struct node_object *n)
+{
+	const struct control_env *env = o->c->env;
+	struct json *w = &o->w;
+
+	json_put_open(w, "Usage", '{');
+	json_put_u64(w, "AgeMs",
+		     controllers_usage_age_ms(env->controllers, n->head.id,
+					      env->now));
+	json_put_u64(w, "CPUPermille", n->usage->cpu_permille);
+	json_put_u64(w, "MemoryBytes", n->usage->memory_bytes);
+	put_disk(w, "Disk", &n->usage->disk);
+	put_disk(w, "Volumes", &n->usage->volumes);
+	json_close(w, '}');
+}
+
+static void
+put_node(struct overview *o, const struct node_object *n)
+{
+	struct json *w = &o->w;
+
 	json_open(w, '{');
 	json_put_str(w, "ID", n->head.id);
 	json_put_str(w, "Name", str_or(n->spec.name, n->description.hostname));
@@ -93,6 +125,8 @@ put_node(struct json *w, const struct node_object *n)
 	json_put_i64(w, "NanoCPUs", n->description.resources.nano_cpus);
 	json_put_i64(w, "MemoryBytes", n->description.resources.memory_bytes);
 	put_labels(w, &n->spec.labels);
+	if (n->usage != NULL)
+		put_usage(o, n);
 	if (n->manager != NULL) {
 		json_put_bool(w, "Leader", n->manager->leader);
 		put_name(w, "Reachability", &reachability_names,
@@ -115,7 +149,7 @@ put_nodes(struct overview *o)
 
 		control_node_shown(o->c, state_at(s, OBJECT_NODE, i), &shown,
 				   &manager);
-		put_node(&o->w, &shown);
+		put_node(o, &shown);
 	}
 	json_close(&o->w, ']');
 }

@@ -561,12 +561,23 @@ controllers_given(struct controllers *m, const char *node_id,
 
 void
 controllers_usage(struct controllers *m, const char *node_id,
-		  const struct node_usage *usage)
+		  const struct node_usage *usage, struct now now)
 {
 	struct sched_node *n = sched_nodes_get(&m->nodes, node_id);
 
-	if (n != NULL)
-		n->usage = *usage;
+	if (n == NULL)
+		return;
+	n->usage = *usage;
+	n->usage_ms = now.mono_ms;
+}
+
+uint64_t
+controllers_usage_age_ms(const struct controllers *m, const char *node_id,
+			 struct now now)
+{
+	const struct sched_node *n = sched_nodes_get(&m->nodes, node_id);
+
+	return now.mono_ms - (n != NULL ? n->usage_ms : 0);
 }
 
 bool

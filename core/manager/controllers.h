@@ -70,9 +70,12 @@ struct node_orders_list controllers_volume_orders(struct controllers *m,
 
 /* Stores what a node uses, and tells it. Returns false if it is not known. */
 void controllers_usage(struct controllers *m, const char *node_id,
-		       const struct node_usage *usage);
+		       const struct node_usage *usage, struct now now);
 bool controllers_usage_of(const struct controllers *m, const char *node_id,
 			  struct node_usage *ret);
+/* Returns how long ago the node has reported that. */
+uint64_t controllers_usage_age_ms(const struct controllers *m,
+				  const char *node_id, struct now now);
 /* Says where a node gets an image from; see scheduler/sharing.h. */
 struct share_ask;
 struct share_answer;

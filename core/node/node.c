@@ -196,7 +196,8 @@ on_measured(struct node *n, const struct event *ev)
 			n->host.usage.volumes_level, &ev->usage->volumes);
 	}
 	if (n->controllers != NULL)
-		controllers_usage(n->controllers, n->node_id, &n->host.usage);
+		controllers_usage(n->controllers, n->node_id, &n->host.usage,
+				  n->now);
 }
 
 static void

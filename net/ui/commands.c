@@ -7,25 +7,47 @@
 #define DIGITS "0123456789"
 #define ALNUM DIGITS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
-/* "*" stands for a name or a path, and "#" for a number. */
-static const char *const patterns[] = {
-	"backup create",
-	"backup jobs --format json",
-	"cert ls --format json",
-	"node activate *",
-	"node drain *",
-	"problems --all --format json",
-	"route ls --format json",
-	"service rollback *",
-	"service run *",
-	"service runs --format json *",
-	"service scale *=#",
-	"service update --force *",
-	"service usage --format json *",
-	"stack rollback *",
-	"volume backup --on * *",
-	"volume backups --on * *",
-	"volume ls --all --format json",
+/* "*" stands for a name or a path, and "#" for a number. op is the operation
+ * for which the command exists; its other requests only read. */
+static const struct {
+	const char *pattern;
+	enum op op;
+} commands[] = {
+	{ "backup create", OP_BACKUP_JOB_NEW },
+	{ "backup drill *", OP_DRILL_START },
+	{ "backup drills --format json", OP_DRILL_LIST },
+	{ "backup jobs --format json", OP_BACKUP_JOB_LIST },
+	{ "cert ls --format json", OP_CERT_LIST },
+	{ "node activate *", OP_NODE_UPDATE },
+	{ "node drain *", OP_NODE_UPDATE },
+	{ "problems --all --format json", OP_PROMISE_LIST },
+	{ "route ls --format json", OP_ROUTE_LIST },
+	{ "route maintenance off *", OP_ROUTE_MAINTENANCE_OFF },
+	{ "route maintenance on *", OP_ROUTE_MAINTENANCE_ON },
+	{ "service rollback --dry-run *", OP_SERVICE_UPDATE },
+	{ "service rollback --expect * *", OP_SERVICE_UPDATE },
+	{ "service run *", OP_SERVICE_RUN },
+	{ "service runs --format json *", OP_SERVICE_RUNS },
+	{ "service scale *=#", OP_SERVICE_UPDATE },
+	{ "service update --force *", OP_SERVICE_UPDATE },
+	{ "service usage --format json *", OP_SERVICE_USAGE },
+	{ "stack history * #", OP_STACK_HISTORY },
+	{ "stack history --format json *", OP_STACK_HISTORY },
+	{ "stack point create *", OP_POINT_CREATE },
+	{ "stack point ls --format json *", OP_POINT_LIST },
+	{ "stack rollback --dry-run *", OP_STACK_ROLLBACK },
+	{ "stack rollback --dry-run --to # *", OP_STACK_ROLLBACK },
+	{ "stack rollback --dry-run --with-data --to * *", OP_STACK_RESTORE },
+	{ "stack rollback --expect * *", OP_STACK_ROLLBACK },
+	{ "stack rollback --expect * --to # *", OP_STACK_ROLLBACK },
+	{ "stack rollback --expect * --with-data --to * *", OP_STACK_RESTORE },
+	{ "stack start --stack *", OP_STACK_START },
+	{ "stack stop --stack *", OP_STACK_STOP },
+	{ "volume backup --on * *", OP_BACKUP_JOB_NEW },
+	{ "volume backups --on * *", OP_BACKUP_JOB_NEW },
+	{ "volume ls --all --format json", OP_SWARM_VOLUMES },
+	{ "volume promote *", OP_VOLUME_PROMOTE },
+	{ "volume promote --dry-run *", OP_VOLUME_PROMOTE },
 };
 
 /* Returns how many bytes of s a character of a pattern takes; 0: no match. A
@@ -34,7 +56,7 @@ static size_t
 match_len(char wanted, const char *s)
 {
 	if (wanted == '*')
-		return *s == '-' ? 0 : strspn(s, ALNUM "_.-/");
+		return *s == '-' ? 0 : strspn(s, ALNUM "_.-/*");
 	if (wanted == '#')
 		return strspn(s, DIGITS);
 	return *s == (wanted == ' ' ? '+' : wanted);
@@ -65,12 +87,21 @@ split(const char *line, struct arena *a)
 }
 
 const char *const *
-ui_command_words(const char *line, struct arena *a)
+ui_command_words(const char *line, struct arena *a, enum op *ret_op)
 {
 	if (strlen(line) > COMMAND_MAX)
 		return NULL;
-	for (size_t i = 0; i < ARRAY_LEN(patterns); i++)
-		if (matches(patterns[i], line))
+	for (size_t i = 0; i < ARRAY_LEN(commands); i++)
+		if (matches(commands[i].pattern, line)) {
+			*ret_op = commands[i].op;
 			return split(line, a);
+		}
 	return NULL;
+}
+
+void
+ui_put_commands(struct json *w)
+{
+	for (size_t i = 0; i < ARRAY_LEN(commands); i++)
+		json_str(w, commands[i].pattern);
 }

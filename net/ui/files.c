@@ -16,6 +16,7 @@ EMBED(log_js, "log.js")
 EMBED(panel_js, "panel.js")
 EMBED(parts_js, "parts.js")
 EMBED(problems_js, "problems.js")
+EMBED(stack_js, "stack.js")
 EMBED(views_js, "views.js")
 EMBED(terminal_js, "terminal.js")
 EMBED(icon_svg, "icon.svg")
@@ -34,6 +35,7 @@ const struct ui_file ui_files[] = {
 	ROW("panel.js", "text/javascript; charset=utf-8", panel_js),
 	ROW("parts.js", "text/javascript; charset=utf-8", parts_js),
 	ROW("problems.js", "text/javascript; charset=utf-8", problems_js),
+	ROW("stack.js", "text/javascript; charset=utf-8", stack_js),
 	ROW("views.js", "text/javascript; charset=utf-8", views_js),
 	ROW("terminal.js", "text/javascript; charset=utf-8", terminal_js),
 	ROW("icon.svg", "image/svg+xml", icon_svg),

@@ -9,18 +9,32 @@
 
 #define API "api/"
 #define SHELL "shell?container="
+#define SHELL_OP OP_EXEC_CREATE
+#define SESSION "session"
 #define COMMAND "command?"
 #define ID_MAX 100
 
 /* All requests that the page may send to the daemon. */
 static const struct {
+	const char *name;
 	enum op op;
 	bool everybody;
 } requests[] = {
-	{ OP_SWARM_OVERVIEW, true },  { OP_SWARM_DOCTOR, false },
-	{ OP_SWARM_PROBLEMS, false }, { OP_TASK_LOGS, false },
-	{ OP_SERVICE_LOGS, false },   { OP_EVENTS, false },
+	{ "overview", OP_SWARM_OVERVIEW, true },
+	{ "doctor", OP_SWARM_DOCTOR, false },
+	{ "problems", OP_SWARM_PROBLEMS, false },
+	{ "task-logs", OP_TASK_LOGS, false },
+	{ "service-logs", OP_SERVICE_LOGS, false },
+	{ "events", OP_EVENTS, false },
 };
+
+void
+ui_put_requests(struct json *w)
+{
+	for (size_t i = 0; i < ARRAY_LEN(requests); i++)
+		json_str(w, requests[i].name);
+	json_str(w, "shell");
+}
 
 static int
 refuse(int status, const char *why, const char **ret_why)
@@ -106,7 +120,8 @@ ask_api(const char *path, bool everybody, struct arena *a, struct ui_asked *ret,
 			if (requests[i].op == r.op &&
 			    (!everybody || requests[i].everybody)) {
 				*ret = (struct ui_asked){ .wants = UI_API,
-							  .path = path };
+							  .path = path,
+							  .op = r.op };
 				return 200;
 			}
 	return refuse(403, "This page may not send that request.", ret_why);
@@ -130,7 +145,9 @@ ask_shell(const struct http_head *h, const char *container,
 	if (str_cmp_nocase(h->upgrade, "websocket") != 0 ||
 	    str_empty(h->websocket_key) || str_empty(h->origin))
 		return refuse(400, "A shell needs a WebSocket.", ret_why);
-	*ret = (struct ui_asked){ .wants = UI_SHELL, .container = container };
+	*ret = (struct ui_asked){ .wants = UI_SHELL,
+				  .container = container,
+				  .op = SHELL_OP };
 	return 200;
 }
 
@@ -140,7 +157,8 @@ static int
 ask_command(const struct http_head *h, const char *line, struct arena *a,
 	    struct ui_asked *ret, const char **ret_why)
 {
-	const char *const *words = ui_command_words(line, a);
+	enum op op = 0;
+	const char *const *words = ui_command_words(line, a, &op);
 
 	if (!str_eq(h->method, "POST") || h->has_body)
 		return refuse(405, "A command needs a POST without a body.",
@@ -153,7 +171,9 @@ ask_command(const struct http_head *h, const char *line, struct arena *a,
 			      "This page may not run that command; type it in "
 			      "a terminal.",
 			      ret_why);
-	*ret = (struct ui_asked){ .wants = UI_COMMAND, .words = words };
+	*ret = (struct ui_asked){ .wants = UI_COMMAND,
+				  .words = words,
+				  .op = op };
 	return 200;
 }
 
@@ -190,5 +210,8 @@ ui_route(const char *token, const struct http_head *h, struct arena *a,
 			       ret_why);
 	if (str_starts(path, SHELL) && token != NULL)
 		return ask_shell(h, path + strlen(SHELL), ret, ret_why);
-	return ask_file(h, path, ret, ret_why);
+	if (!str_eq(path, SESSION) || token == NULL)
+		return ask_file(h, path, ret, ret_why);
+	*ret = (struct ui_asked){ .wants = UI_SESSION };
+	return 200;
 }

@@ -10,6 +10,8 @@
 #define NET_UI_UI_H
 
 #include "core/base/arena.h"
+#include "core/base/json.h"
+#include "core/protocol/op.h"
 #include "net/http/parse.h"
 
 /* A file of the page, in gzip. */
@@ -25,6 +27,7 @@ enum ui_wants {
 	UI_API,	     /* an answer of the daemon */
 	UI_SHELL,    /* a shell in a container, as a WebSocket */
 	UI_COMMAND,  /* the output of a command line */
+	UI_SESSION,  /* the user, and what the page may offer */
 };
 
 struct ui_asked {
@@ -34,6 +37,7 @@ struct ui_asked {
 	const char *path;	  /* UI_API: for the daemon, with its query */
 	const char *container;	  /* UI_SHELL */
 	const char *const *words; /* UI_COMMAND */
+	enum op op;		  /* that the user's role must allow; 0: none */
 };
 
 /* Decides about a request. token is NULL for everybody's page. Returns 200, or
@@ -43,6 +47,12 @@ int ui_route(const char *token, const struct http_head *h, struct arena *a,
 
 /* Splits "service+scale+web=3" into words that end with NULL, in a. Returns
  * NULL if the page may not run that line. */
-const char *const *ui_command_words(const char *line, struct arena *a);
+const char *const *ui_command_words(const char *line, struct arena *a,
+				    enum op *ret_op);
+
+/* These write the patterns of the command lines, and the page's names for its
+ * other requests, as elements of an array. */
+void ui_put_commands(struct json *w);
+void ui_put_requests(struct json *w);
 
 #endif

@@ -1,46 +1,76 @@
 #!/usr/bin/env python3
-"""screenshot.py - retakes man/guide/ui.png, the README's picture of swarm ui on
-five simulated hosts. As root, after make."""
+"""screenshot.py - retakes man/guide/ui.png, the README's picture of swarm ui: a
+shop on three simulated hosts. As root, after make."""
+import json
 import os
 import subprocess
 import sys
 
 sys.dont_write_bytecode = True
 
+import backups  # noqa: E402
+import routes  # noqa: E402
 from browser import Browser  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from guide import Reader  # noqa: E402
-from node import REPO, SWARM  # noqa: E402
+from node import REPO, SWARM, check  # noqa: E402
 
+PICTURE = os.path.join(REPO, "man/guide/ui.png")
+PICTURE_MAX = 70000  # bytes
 STACK = b"""
-x-idle: &idle {command: sleep 1000, init: true}
 services:
-  web: {image: swarm/whoami, ports: ["8080:80"], deploy: {replicas: 6}}
-  api: {<<: *idle, image: localhost/api:2.4, deploy: {replicas: 3}}
-  db: {<<: *idle, image: localhost/db:17, volumes: ["data:/data"]}
-  logs: {<<: *idle, image: localhost/logs:1, deploy: {mode: global}}
-volumes: {data: {}}
+  web: {image: swarm/whoami, x-routes: ["shop.localhost:80"], deploy: {replicas: 4}}
+  api: {image: swarm/whoami, x-routes: ["shop.localhost/api:80"], deploy: {replicas: 3}}
+  mail: {image: localhost/mail:2.4, command: sleep 1000, init: true}
+  db:
+    image: localhost/db:17
+    command: [sh, -c, "busybox seq 3000000 >/data/rows; exec sleep 1000"]
+    init: true
+    volumes: ["data:/data"]
+volumes:
+  data: {labels: {swarm.standby: "1", swarm.standby.every: 10s}}
 """
 
 
-def take(c):
+def open_shop(c):
     r = Reader(c)
-    r.cluster("manager1 manager2 manager3 worker1 worker2")
+    r.cluster("manager1 manager2 manager3")
+    m = routes.prepare(c)
+    backups.to_directory(c)
     r.write("shop.yml", STACK)
-    r.do("swarm image load -i app.tar; for name in api:2.4 db:17 logs:1; do "
+    r.do("swarm image load -i app.tar; for name in mail:2.4 db:17; do "
          "swarm image tag localhost/app:1 localhost/$name; done")
     r.do("swarm stack deploy -c shop.yml shop")
-    with subprocess.Popen([SWARM, "-H", r.host.host, "ui", "--no-open"],
+    routes.wait_ready(m)
+    for path in [""] * 90 + ["/api"] * 40:
+        routes.get(m, "https://shop.localhost" + path)
+    m.swarm("volume", "backup", "shop_data")
+    m.swarm("backup", "create")
+    os.mkdir(c.dir + "/swarm")
+    with open(c.dir + "/swarm/contexts.json", "w") as f:
+        json.dump({"Contexts": {"berlin": {
+            "ClusterID": m.ask("GET", "/swarm").json()["ID"], "Hosts": []}}}, f)
+    return m
+
+
+def take(c):
+    with subprocess.Popen([SWARM, "-H", open_shop(c).host, "ui", "--no-open"],
+                          env={**os.environ, "XDG_CONFIG_HOME": c.dir},
                           stdout=subprocess.PIPE, text=True) as ui:
         try:
-            with Browser(1120, 430) as b:
+            with Browser(1240, 554, flags=["--disable-lcd-text"]) as b:
                 b.send("Emulation.setScrollbarsHidden", hidden=True)
                 b.open(ui.stdout.readline().strip())
-                b.see("all tasks", "document.querySelectorAll('.task').length == 15")
-                b.see("the checks", "!document.body.innerText.includes('Checking')")
-                b.shot(os.path.join(REPO, "man/guide/ui.png"))
+                b.see("all tasks", "document.querySelectorAll('.task.runs').length == 9")
+                for word in "berlin", "MB", "checked", "No problems", "s old", "ago":
+                    b.see(word, f"document.body.innerText.includes('{word}')", 180)
+                b.see("the requests", "rowsOf(ROUTES).every((r) => r.Requests > 0)", 90)
+                b.see("a calm machine",
+                      "dataOf(nodes).every((d) => d.Usage.CPUPermille < 500)", 180)
+                b.shot(PICTURE)
         finally:
             ui.terminate()
+    check(os.path.getsize(PICTURE) < PICTURE_MAX, "the picture is too large")
 
 
 if sys.argv[1:] != ["--inside"]:

@@ -65,6 +65,7 @@ struct sched_node { /* a node, or a deleted one that tasks still name */
 	/* The load and the disk of its host, as of its last heartbeat. All 0:
 	 * unknown. Whether the disk is full is in object->status. */
 	struct node_usage usage;
+	uint64_t usage_ms; /* when it arrived */
 	/* For the group that is being placed: */
 	uint32_t of_service; /* running tasks of the service */
 	uint32_t failures;   /* recent ones */

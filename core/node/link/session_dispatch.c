@@ -65,7 +65,7 @@ take_measured(struct node *n, const char *node_id,
 	      const struct node_usage *usage, int disk)
 {
 	if (usage != NULL && n->controllers != NULL)
-		controllers_usage(n->controllers, node_id, usage);
+		controllers_usage(n->controllers, node_id, usage, n->now);
 	dispatcher_disk(n->dispatcher, node_id, (enum disk_level)disk,
 			usage != NULL ? usage->volumes_level : 0);
 }

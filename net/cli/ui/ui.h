@@ -21,6 +21,9 @@ void ui_visit(struct ui_visit *v);
 /* Returns false if the browser is gone. */
 bool ui_send(struct ui_visit *v, const struct buf *b);
 
+/* Writes the JSON of the type Session in net/ui/page/types.d.ts. */
+int ui_session(struct cli *cli, struct buf *out, struct err *e);
+
 /* Connects the browser, which asked for a WebSocket, with a shell. */
 void ui_shell(struct ui_visit *v, const char *container, const char *key);
 

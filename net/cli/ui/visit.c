@@ -144,6 +144,21 @@ relay(struct ui_visit *v, const char *path)
 	return rc == 0 && send_piece(&r, "", 0);
 }
 
+static bool
+send_session(struct ui_visit *v)
+{
+	owned(buf_fini) struct buf text = { 0 };
+	struct err e;
+	const int r = ui_session(v->cli, &text, &e);
+
+	if (r < 0)
+		return send_error(v, status_of(r), e.msg);
+	return http_io_answer(&v->io,
+			      &(struct http_answer){ 200, HEAD_SAFETY,
+						     "application/json",
+						     text.len, text.p }) == 0;
+}
+
 /* ---- commands ------------------------------------------------------------ */
 
 static ssize_t
@@ -188,6 +203,8 @@ answer(struct ui_visit *v, const struct http_head *h)
 		ui_shell(v, asked.container, h->websocket_key);
 		return false;
 	}
+	if (asked.wants == UI_SESSION)
+		return send_session(v) && h->keep_alive;
 	if (asked.wants == UI_COMMAND)
 		return run_command(v, asked.words) && h->keep_alive;
 	return (asked.wants == UI_FILE ? send_file(v, &asked)

@@ -2,20 +2,56 @@
 // that "swarm ui" runs, if net/ui/commands.c allows them.
 'use strict';
 
+const DRY_RUN = ' --dry-run ';
 const LIST_MS = 4000; // a list that is shown is read again after this time
+const SESSION_MS = 30000; // an administrator may change the role
 const OUTPUT_MAX = 20000; // characters of an action that are shown
 
-// Passes the output to put as it comes. Returns whether the command succeeded.
+// ---- the user -----------------------------------------------------------
+
+/** @type {Session | undefined} */
+let session;
+let sessionDue = 0, allowed = /$./;
+
+// Returns whether the user's role allows a command line or a request, such as
+// "shell". The patterns are those of net/ui/commands.c.
+/** @param {string} line */
+const may = (line) => allowed.test(line);
+
+// A failure leaves the last answer; poll() reports a lost connection.
+async function readSession() {
+	if (!hasToken || session && Date.now() < sessionDue)
+		return;
+	const isFirst = !session;
+	sessionDue = Date.now() + SESSION_MS;
+	session = await send('session', { signal: AbortSignal.timeout(ASK_MS) }).then((a) => a.json()).catch(() => session);
+	if (!session)
+		return;
+	const { Name, Role, Stacks } = session.User;
+	allowed = new RegExp(`^(${session.May.join('|').replace(/[*#]/g, '.+')})$`);
+	say($('cluster'), session.Cluster || 'swarm');
+	$('user').replaceChildren(Name && make('b', {}, `${Name} `), Role);
+	$('user').title = Stacks.length > 0 ? `Stacks: ${Stacks.join(', ')}` : 'All stacks';
+	$('user').hidden = false;
+	if (isFirst && may('doctor'))
+		examine();
+}
+
+// ---- commands -----------------------------------------------------------
+
+// Passes the output to put as it comes. Returns the exit code, or NaN.
 /** @param {string} line @param {(text: string) => void} put @param {AbortSignal} signal */
 async function run(line, put, signal) {
+	// The server refuses a name with "%", so no name is cut off or split.
+	const query = line.replace(/[^\w .*/=-]/g, '%').replaceAll(' ', '+');
 	// With the page's policy, no-referrer, a browser may send "Origin: null".
-	const answer = await send(`command?${line.replaceAll(' ', '+')}`,
+	const answer = await send(`command?${query}`,
 		{ method: 'POST', referrerPolicy: 'strict-origin', signal });
 	const reader = must(answer.body).pipeThrough(new TextDecoderStream()).getReader();
 	for (let end = ''; ;) {
 		const { done, value } = await reader.read();
 		if (done)
-			return end === '\x000';
+			return parseInt(end.slice(1));
 		const [, text, rest] = must(/^([^\0]*)(.*)$/s.exec(end + value));
 		end = rest;
 		put(text);
@@ -41,10 +77,10 @@ async function readList(l, line, everyMs) {
 	l.stop = new AbortController();
 	const timer = setTimeout(() => l.stop?.abort(new DOMException('', 'TimeoutError')), 2 * ASK_MS);
 	try {
-		const isWell = await run(line, (piece) => text += piece, l.stop.signal);
+		const isWell = await run(line, (piece) => text += piece, l.stop.signal) === 0;
 		// "problems" fails while there are any, and its list is whole.
 		l.error = isWell || /^{.*}\n$/s.test(text) ? '' : text;
-		l.rows = jsonLines(text);
+		l.rows = l.error ? l.rows : jsonLines(text);
 	} catch (e) {
 		l.error = failure(e).message || 'The cluster does not answer.';
 	}
@@ -53,7 +89,20 @@ async function readList(l, line, everyMs) {
 	drawSoon();
 }
 
-// Returns draw(rows) for the command's last output, and runs it again when due.
+// Returns the command's last output, and runs it again when due.
+/** @param {string} line */
+function listing(line, everyMs = LIST_MS) {
+	const l = lists.get(line) || { due: 0 };
+	lists.set(line, l);
+	if (l.due <= Date.now() && !document.hidden && may(line))
+		readList(l, line, everyMs);
+	return l;
+}
+
+/** @param {string} line */
+const rowsOf = (line) => /** @type {Words[]} */ (listing(line).rows || []);
+
+// Returns draw(rows), or false if the user may not see them.
 // explain(error) may return what is shown instead of an error.
 /**
  * @template [T=Words]
@@ -61,15 +110,23 @@ async function readList(l, line, everyMs) {
  * @param {(rows: T[]) => Child} draw
  * @param {{ everyMs?: number, explain?: (error: string) => Child }} [options]
  */
-function listed(line, draw, { everyMs = LIST_MS, explain } = {}) {
-	const l = lists.get(line) || { due: 0 };
-	lists.set(line, l);
-	if (l.due <= Date.now() && !document.hidden)
-		readList(l, line, everyMs);
-	if (l.error)
+function listed(line, draw, { everyMs, explain } = {}) {
+	const l = listing(line, everyMs);
+	if (!may(line))
+		return false;
+	if (l.error && !(trouble && l.rows)) // then the whole page is marked as old
 		return explain?.(l.error) || make('p', { className: 'warn' }, l.error);
 	return make('div', {}, l.rows ? draw(/** @type {T[]} */ (l.rows)) : remark('Loading …'));
 }
+
+/** @param {string} title @param {string} line @param {(rows: Words[]) => Child} draw @param {Child} [button] */
+const listSection = (title, line, draw, button) => may(line) &&
+	make('section', {}, make('header', {}, make('h3', {}, title), button), listed(line, draw));
+
+// A section that is left out while it has no rows.
+/** @param {string} title @param {string} line @param {(row: Words) => boolean} test @param {Columns<Words>} columns */
+const summary = (title, line, test, columns) => make('div', {},
+	(rowsOf(line).some(test) || listing(line).error && !trouble || null) && listSection(title, line, (list) => table(list.filter(test), columns)));
 
 // ---- actions ------------------------------------------------------------
 
@@ -90,7 +147,14 @@ function drainEffect(d) {
 /** @param {Service} d */
 const gap = (d) => d.Replicas === 1 ? ' With only one task, the service may not answer meanwhile.' : '';
 
-// Each returns what the dialog says about an object. n is the number typed.
+/** @param {Words} r */
+const siteOf = (r) => r.URL.replace(/^\w+:\/\//, '');
+// A route can be in maintenance as a part of its host.
+/** @param {Words} r */
+const maintenanceOf = (r) => /route maintenance off (\S+)$/.exec(r.Reason)?.[1];
+
+// Each returns what the dialog says about an object. n is the number typed. A
+// line with --dry-run runs at once, and the user confirms what it shows.
 const ACTIONS = {
 	/** @type {ActionOn<Service>} */
 	scale: (d, n = d.Replicas) => ({ verb: 'Scale', line: `service scale ${d.Name}=${n}`, number: n,
@@ -99,11 +163,40 @@ const ACTIONS = {
 	restart: (d) => ({ verb: 'Restart', line: `service update --force ${d.Name}`, interrupts: true,
 		effect: `Replaces every task, as an update does.${gap(d)}` }),
 	/** @type {ActionOn<Service>} */
-	rollBack: (d) => ({ verb: 'Roll back', line: `service rollback ${d.Name}`, interrupts: true,
+	rollBack: (d) => ({ verb: 'Roll back', line: `service rollback --dry-run ${d.Name}`, interrupts: true,
 		effect: `Undoes the last update, and replaces the tasks that have it.${gap(d)}` }),
 	/** @type {ActionOn<Named>} */
-	rollBackStack: (d) => ({ verb: 'Roll back', line: `stack rollback ${d.Name}`, interrupts: true,
-		effect: 'Undoes the last deployment, and replaces the tasks that it changed.' }),
+	rollBackStack: (d) => ({ verb: 'Roll back', line: `stack rollback --dry-run ${d.Name}`, interrupts: true,
+		effect: 'Undoes the last deployment, and replaces the tasks that it changed. Data stays as it is.' }),
+	/** @type {ActionOn<Named>} */
+	stop: (d) => ({ verb: 'Stop', line: `stack stop --stack ${d.Name}`, interrupts: true,
+		effect: 'Stops all services, and keeps their settings and data. Routes show the maintenance page.' }),
+	/** @type {ActionOn<Named>} */
+	start: (d) => ({ verb: 'Start', line: `stack start --stack ${d.Name}`, effect: 'Starts the services that are stopped.' }),
+	/** @type {ActionOn<Version>} */
+	returnTo: (d) => ({ verb: 'Return', title: `Return ${d.Name} to entry ${d.To}`, line: `stack rollback --dry-run --to ${d.To} ${d.Name}`,
+		interrupts: true, effect: 'Undoes all later changes, and replaces the tasks that have them. Data stays as it is.' }),
+	/** @type {ActionOn<Version>} */
+	restore: (d) => ({ verb: 'Restore', title: `Restore ${d.Name} to point ${d.To}`, line: `stack rollback --dry-run --with-data --to ${d.To} ${d.Name}`,
+		interrupts: true, effect: 'Stops the stack, and sets its services and its data back.' }),
+	/** @type {ActionOn<Version>} */
+	changes: (d) => ({ verb: 'Changes', title: `Entry ${d.To} of ${d.Name}`, line: `stack history ${d.Name} ${d.To}`, onlyReads: true, effect: '' }),
+	/** @type {ActionOn<Named>} */
+	makePoint: (d) => ({ verb: 'Make a point', title: `Make a restore point of ${d.Name}`, line: `stack point create ${d.Name}`,
+		interrupts: true, effect: 'Keeps the stack as it is now, with a copy of its data. Its tasks may be paused for a moment.' }),
+	/** @type {ActionOn<Named>} */
+	drill: (d) => ({ verb: 'Drill', line: `backup drill ${d.Name}`,
+		effect: 'Starts an isolated copy of the stack on its latest backups, checks it, and removes it.' }),
+	// With --on, this could choose a former copy if the volume's host returns.
+	/** @type {ActionOn<Named | Words>} */
+	promote: (v) => ({ verb: 'Promote', title: `Promote the standby of ${v.Name}`, line: `volume promote --dry-run ${v.Name}`,
+		interrupts: true, effect: 'Services go on with the newest standby, without the writes that it lacks.' }),
+	/** @type {ActionOn<Words>} */
+	maintain: (r) => ({ verb: 'Begin maintenance', title: `Maintenance of ${siteOf(r)}`, line: `route maintenance on ${siteOf(r)}`,
+		interrupts: true, effect: 'All visitors of this address, and of the paths below it, get a page with the status 503. The tasks go on.' }),
+	/** @type {ActionOn<Words>} */
+	reopen: (r) => ({ verb: 'End maintenance', title: `Maintenance of ${maintenanceOf(r)}`, line: `route maintenance off ${maintenanceOf(r)}`,
+		effect: 'Visitors reach the service again.' }),
 	/** @type {ActionOn<Service>} */
 	run: (d) => ({ verb: 'Run', line: `service run ${d.Name}`, effect: 'Runs the job now.' }),
 	/** @type {ActionOn<Host>} */
@@ -121,7 +214,7 @@ const ACTIONS = {
 };
 
 /** @template {Partial<Named>} T @param {ActionOn<T>} action @param {T} d */
-const actionButton = (action, d) => mayAll &&
+const actionButton = (action, d) => may(action(d).line) &&
 	make('button', { type: 'button', className: 'act', onclick: () => propose(action, d) }, `${action(d).verb} …`);
 
 /** @param {Action} a */
@@ -140,15 +233,17 @@ let performing = new AbortController(); // stops reading the last action's outpu
 // Nothing runs before the user confirms, and Enter alone interrupts nothing.
 /** @template {Partial<Named>} T @param {ActionOn<T>} action @param {T} d */
 function propose(action, d) {
-	const a = action(d), number = $('replicas');
+	const a = action(d), number = $('replicas'), looksFirst = a.onlyReads || a.line.includes(DRY_RUN);
 	performing.abort();
 	describe(a);
 	say($('action-title'), a.title || `${a.verb} ${d.Name || ''}`);
 	say($('confirm'), a.verb);
 	say($('cancel'), 'Cancel');
+	$('action-changes').replaceChildren();
 	say($('action-output'), '');
 	say($('action-result'), '');
 	$('confirm').hidden = $('confirm').disabled = false;
+	flag($('action'), 'wide', looksFirst);
 	$('action-number').hidden = number.disabled = a.number === undefined;
 	number.value = String(a.number ?? '');
 	number.oninput = () => number.validity.valid && describe(action(d, number.valueAsNumber));
@@ -156,13 +251,48 @@ function propose(action, d) {
 	(!number.disabled ? number : a.interrupts ? $('cancel') : $('confirm')).focus();
 	if (!number.disabled)
 		number.select();
+	if (looksFirst)
+		preview(a);
+}
+
+/** @param {string} tone @param {string} text */
+const tell = (tone, text) => $('action-result').replaceChildren(toned(tone, text));
+
+// Returns the command that makes the changes of a dry run, or why there is none.
+// A rollback names its plan, so the managers refuse it after any other change.
+/** @param {string} line @param {number} code @param {string} [plan] */
+function confirmedLine(line, code, plan) {
+	if (code === 0)
+		return line.includes(' rollback ') ? { why: 'Nothing would change.' } : { line: line.replace(DRY_RUN, ' ') };
+	if (code !== 2)
+		return { why: 'This is not possible now.' };
+	return plan ? { line: line.replace(DRY_RUN, ` --expect ${plan} `) } :
+		{ why: 'The leader is too old to promise these changes. Use a terminal.' };
+}
+
+/** @param {Action} a */
+async function preview(a) {
+	const stop = performing = new AbortController();
+	let text = '';
+	$('confirm').disabled = true;
+	$('confirm').hidden = Boolean(a.onlyReads);
+	say($('cancel'), a.onlyReads ? 'Close' : 'Cancel');
+	tell('quiet', 'Loading …');
+	const code = await run(a.line, (piece) => text += piece, stop.signal).catch((e) => (text = failure(e).message, NaN));
+	if (stop.signal.aborted)
+		return;
+	const [, changes = text, plan] = /^(.*\n|)To make exactly these changes: --expect (\w+)\n$/s.exec(text) || [];
+	const { line, why = '' } = a.onlyReads ? {} : confirmedLine(a.line, code, plan);
+	$('action-changes').replaceChildren(...plain(changes).split('\n').filter(Boolean).map((l) => make('div', {}, l)));
+	tell('warn', why);
+	if (line)
+		describe({ ...a, line });
+	$('confirm').disabled = !line;
 }
 
 /** @param {string} line */
 async function perform(line) {
 	const stop = new AbortController(), output = $('action-output');
-	/** @param {string} tone @param {string} text */
-	const tell = (tone, text) => $('action-result').replaceChildren(toned(tone, text));
 	/** @param {string} text */
 	const put = (text) => {
 		say(output, (output.textContent + plain(text)).slice(-OUTPUT_MAX));
@@ -174,12 +304,14 @@ async function perform(line) {
 	$('cancel').focus();
 	tell('quiet', 'Running … If you close this, what has begun goes on.');
 	try {
-		const good = await run(line, put, stop.signal);
+		const good = await run(line, put, stop.signal) === 0;
 		tell(good ? 'good' : 'bad', good ? '✓ Done.' : '✕ The command failed.');
 	} catch (e) {
 		if (!stop.signal.aborted)
-			tell('bad', failure(e).status ? failure(e).message : 'The connection to "swarm ui" was lost. The command may have taken effect.');
+			tell('bad', failure(e).status ? `✕ The command failed. ${failure(e).message}` : 'The connection to "swarm ui" was lost. The command may have taken effect.');
 	}
+	lists.forEach((l) => l.due = l.due === Infinity ? l.due : 0);
+	drawSoon();
 }
 
 // This event may come so late that the next dialog is open.

@@ -97,7 +97,7 @@ async function readLog(log, signal) {
 		else
 			text.split('\n').filter(Boolean).forEach((line) => log.fresh.push([line, from]));
 	});
-	const answer = await ask(`${log.path}/logs?stdout=1&stderr=1&timestamps=1&details=1&frames=1&follow=1&tail=${log.tail}`, signal);
+	const answer = await ask(`${log.path}/logs?stdout=1&stderr=1&timestamps=1&details=1&frames=1&follow=1&removed=1&tail=${log.tail}`, signal);
 	const reader = must(answer.body).getReader();
 	log.lines.replaceChildren(); // after a lost connection it is read again
 	for (;;) {
@@ -113,7 +113,8 @@ async function readLog(log, signal) {
 	return why;
 }
 
-// path is "tasks/ID" or "services/ID". Returns a function that ends it.
+// path is "tasks/ID" or "services/ID". taskCount is -1 for a service that was
+// removed. Returns a function that ends it.
 /** @param {string} path @param {Element} parent */
 function followLog(path, parent, taskCount = 1) {
 	const stop = new AbortController();
@@ -121,7 +122,7 @@ function followLog(path, parent, taskCount = 1) {
 	const log = {
 		path,
 		named: path.startsWith('services'),
-		tail: Math.min(LOG_TAIL, Math.ceil(LOG_LINES / taskCount)),
+		tail: Math.min(LOG_TAIL, Math.ceil(LOG_LINES / Math.max(1, taskCount))),
 		lines: make('pre', { tabIndex: 0 }),
 		fresh: [], // lines that are not drawn yet, each with its stream
 		found: make('span'),
@@ -129,10 +130,10 @@ function followLog(path, parent, taskCount = 1) {
 		search: make('input', { type: 'search', placeholder: 'Search the log', ariaLabel: 'Search the log' }),
 	};
 	const read = async () => {
-		let again = log.named; // a service outlasts its tasks
+		let again = log.named && taskCount >= 0; // a service outlasts its tasks
 		try {
 			const why = await readLog(log, stop.signal);
-			say(log.note, why || (!log.lines.firstChild ? 'The log is empty.' : again ? '' : 'The task has ended.'));
+			say(log.note, why || (!log.lines.firstChild ? 'The log is empty.' : log.named ? '' : 'The task has ended.'));
 		} catch (e) {
 			again = !stop.signal.aborted && (failure(e).status ?? 500) >= 500;
 			say(log.note, e instanceof TypeError ? 'The connection is lost. Trying again …' : failure(e).message);

@@ -9,6 +9,8 @@ const PAUSE_MS = 250; // many changes at once
 const POLL_MS = 1000; // after an answer that did not wait
 const HIDDEN_MS = 5000; // the page is in the background
 const ASK_MS = 15000;   // the daemon waits 10 s for a leader
+const LATE_MS = 6000;   // an answer takes at most 2 s, unless something is wrong
+const OLD_MS = 20000;   // a host's numbers; it reports them every 5 s
 const MANY = 150;       // tasks, from which on they are drawn smaller
 const MOVES = 60;       // tasks that move at once; more only appear
 
@@ -47,7 +49,7 @@ const taskOf = (id) => must(tasks.get(id)).data;
 const tasksOfSlot = (t) => [...must(slots.get(slotOf(t)))].map(taskOf);
 let index = 0;
 // The owner's page is below its token. The server enforces the difference.
-const mayAll = /^\/[0-9a-f]{32}\/$/.test(location.pathname);
+const hasToken = /^\/[0-9a-f]{32}\/$/.test(location.pathname);
 let only = '';      // ID of the service whose tasks are highlighted
 /** @type {{ id: string, tab: string } | null} */
 let shown = null;   // the task in the panel
@@ -59,6 +61,7 @@ const SIGNS = { // of states that are not just running
 	new: '…', pending: '…', allocated: '…', assigned: '…', accepted: '…',
 	preparing: '↓', ready: '…', starting: '↑', complete: '✓', shutdown: '■',
 	failed: '✕', rejected: '✕', orphaned: '?', unreachable: '?', unhealthy: '!', paused: '‖',
+	unknown: '?', stopping: '■', remove: '■',
 };
 /** @type {Record<string, [text: string, tone: string]>} */
 const UPDATES = {
@@ -118,21 +121,37 @@ function taskName(t, full) {
 	return t.Slot ? `${name}.${t.Slot}` : name;
 }
 
+// Returns "running" only for a task that is known to do its work.
 /** @param {Task} t */
 function taskState(t) {
-	if (t.State === 'running' && (nodes.get(t.Node)?.data.State ?? 'down') === 'down')
-		return 'unreachable';
-	if (t.State === 'running' && t.Message === 'paused')
+	const host = nodes.get(t.Node)?.data.State ?? 'down';
+	if (t.Node && !FINAL.has(t.State) && host !== 'ready')
+		return host === 'down' ? 'unreachable' : 'unknown';
+	if (t.State !== 'running')
+		return t.State;
+	if (t.Message === 'paused')
 		return 'paused';
-	return t.State === 'running' && t.Health === 'unhealthy' ? 'unhealthy' : t.State;
+	if (t.Health === 'unhealthy' || t.Health === 'starting')
+		return t.Health;
+	return t.Wanted && !isStopped(t) ? 'running' : 'stopping';
+}
+
+/** @param {Task} t */
+function taskTone(t) {
+	const state = taskState(t);
+	if (isBad(t) || state === 'unreachable')
+		return 'bad';
+	return state === 'running' ? 'good' : FINAL.has(state) ? 'quiet' : 'warn';
 }
 
 /** @param {string | undefined} id */
 const hostName = (id) => nodes.get(id)?.data.Name ?? (id ? id.slice(0, 12) : 'no host');
+/** @param {Task} t */
+const isStopped = (t) => services.get(t.Service)?.data.Stopped;
 // A slot whose last task has ended on its own shows how, while its host exists.
 /** @param {Task} t */
 const isShown = (t) => !FINAL.has(t.State) ||
-	(!t.Node || nodes.has(t.Node)) && (t.Wanted || t.State !== 'shutdown' && isNewest(t));
+	!isStopped(t) && (!t.Node || nodes.has(t.Node)) && (t.Wanted || t.State !== 'shutdown' && isNewest(t));
 /** @param {Task} t */
 const isBad = (t) => ['failed', 'rejected', 'orphaned', 'unhealthy'].includes(taskState(t));
 
@@ -172,7 +191,8 @@ function makeCard(data, id) {
 	const list = make('div', { className: 'tasks' }, none);
 	const head = make('button', { type: 'button', onclick: () => go('hosts', hostKey(must(nodes.get(id)).data)) },
 		make('h3', {}, name, role), about);
-	return { data, boxes: 0, name, role, about, none, list, head, card: make('article', { className: 'host' }, head, list) };
+	const meters = make('div', { className: 'meters' });
+	return { data, boxes: 0, name, role, about, none, list, head, meters, card: make('article', { className: 'host' }, head, meters, list) };
 }
 
 /** @param {Host} d */
@@ -191,6 +211,26 @@ const size = (bytes) => bytes >= 2 ** 30 ? `${Math.round(bytes / 2 ** 30)} GB` :
 /** @param {Host} d */
 const power = (d) => `${count(Math.round(d.NanoCPUs / 1e9), 'CPU')}, ${size(d.MemoryBytes)}`;
 
+// Returns the share in use and a remark, for the processor, memory and disks.
+/** @param {Host} d @returns {Record<string, [percent?: number, detail?: string]>} */
+function loadOf({ Usage: u, MemoryBytes: all }) {
+	/** @param {Disk} [disk] @returns {[number?, string?]} */
+	const space = (disk) => disk ? [disk.Percent, `${size(disk.FreeBytes)} free`] : [];
+	return {
+		CPU: u ? [u.CPUPermille / 10] : [],
+		Memory: u && all ? [100 * u.MemoryBytes / all, `${size(u.MemoryBytes)} of ${size(all)}`] : [],
+		Disk: space(u?.Disk),
+		...u?.Volumes && { Volumes: space(u.Volumes) },
+	};
+}
+
+/** @param {Host} d */
+function metersOf(d) {
+	const age = d.Usage?.AgeMs ?? 0, isOld = age > OLD_MS;
+	return [...Object.entries(loadOf(d)).map(([title, [percent, detail]]) => meter(title, percent, detail, isOld)),
+		isOld && make('p', { className: 'warn' }, `measured ${ago(Date.now() - age)}`)].filter(Boolean);
+}
+
 /** @param {Host[]} list */
 function takeNodes(list) {
 	const seen = new Set(), first = nodes.size === 0;
@@ -204,6 +244,7 @@ function takeNodes(list) {
 		say(n.name, d.Name);
 		say(n.role, d.Leader ? 'leader' : d.Role === 'manager' ? 'manager' : '');
 		say(n.about, nodeState(d) || power(d));
+		patch(n.meters, metersOf(d));
 		flag(n.about, 'bad', isAway(d));
 		flag(n.card, 'down', isAway(d));
 		flag(n.card, 'away', isAway(d) || d.Availability === 'drain');
@@ -239,7 +280,8 @@ const cardOf = (t) => nodes.get(t.Node) || waiting;
 /** @param {Service} d @returns {ServiceRow} */
 function makeRow(d) {
 	const s = {
-		data: d, hue: hueOf(d.Name), running: 0, wanted: 0, current: 0, done: 0,
+		data: d, hue: hueOf(d.Name), running: 0, wanted: 0, current: 0, done: 0, starting: 0, failed: 0,
+		mark: make('span', { className: 'mark' }),
 		name: make('span', { className: 'name' }),
 		count: make('span', { className: 'count' }),
 		more: make('span', { className: 'more' }),
@@ -248,7 +290,7 @@ function makeRow(d) {
 	const button = make('button', { type: 'button', onclick: () => go('services', d.Name),
 		onpointerenter: () => choose(d.ID), onfocus: () => choose(d.ID),
 		onpointerleave: () => choose(''), onblur: () => choose('') },
-		make('span', { className: 'mark' }), s.name, s.count, s.bar, s.more);
+		s.mark, s.name, s.count, s.bar, s.more);
 	button.style.setProperty('--hue', String(s.hue));
 	return { ...s, row: make('li', {}, button) };
 }
@@ -275,13 +317,16 @@ const portText = (p) => `${p.HostIP ? p.HostIP + ':' : ''}${p.Published || '?'}�
 function drawService(s) {
 	const d = s.data;
 	const all = d.Mode.startsWith('replicated') ? Math.max(d.Replicas, isJob(d) ? 0 : s.wanted) : s.wanted;
-	const update = d.Update && UPDATES[d.Update.State];
-	const moves = d.Update && ['updating', 'rollback_started'].includes(d.Update.State);
-	say(s.count, `${isJob(d) ? s.done : s.running}/${isJob(d) ? all : d.Mode === 'replicated' ? d.Replicas : all}`);
-	flag(s.count, 'bad', !isJob(d) && s.running === 0 && all > 0);
-	flag(s.count, 'warn', !isJob(d) && s.running > 0 && s.running < all && !moves);
+	const serves = !isJob(d) && !d.Stopped;
+	const update = !d.Stopped && d.Update && UPDATES[d.Update.State];
+	const moves = !d.Stopped && d.Update && ['updating', 'rollback_started'].includes(d.Update.State);
+	say(s.count, d.Stopped ? 'stopped' : `${isJob(d) ? s.done : s.running}/${isJob(d) ? all : d.Mode === 'replicated' ? d.Replicas : all}`);
+	flag(s.count, 'quiet', d.Stopped);
+	flag(s.count, 'bad', serves && s.running === 0 && all > 0);
+	flag(s.count, 'warn', serves && s.running > 0 && s.running < all && !moves);
+	flag(s.mark, 'idle', s.running === 0);
 	s.moves = moves;
-	s.lacks = !isJob(d) && s.running < all;
+	s.lacks = serves && s.running < all;
 	s.bar.hidden = !moves;
 	if (moves)
 		s.bar.value = all ? s.current / all : 1;
@@ -296,24 +341,27 @@ function drawService(s) {
 
 function drawServices() {
 	for (const s of services.values())
-		s.running = s.wanted = s.current = s.done = 0;
+		s.running = s.wanted = s.current = s.done = s.starting = s.failed = 0;
 	let running = 0, bad = 0;
 	for (const { data: t } of tasks.values()) {
 		const s = services.get(t.Service);
-		const runs = t.State === 'running' && t.Wanted && taskState(t) !== 'unreachable';
+		const runs = taskState(t) === 'running';
 		running += Number(runs);
-		bad += Number(isShown(t) && isBad(t));
+		const fails = isShown(t) && isBad(t);
+		bad += Number(fails);
+		if (s && fails && t.Current)
+			s.failed++;
 		if (!s || !t.Wanted)
 			continue;
 		s.wanted++;
 		s.running += Number(runs);
+		s.starting += Number(!runs && !FINAL.has(t.State));
 		s.done += Number(t.State === 'complete');
 		s.current += Number(runs && t.Current);
 	}
 	for (const s of services.values())
 		drawService(s);
-	say($('sum'), [count(nodes.size, 'host'), `${running} running`,
-		bad > 0 && `${bad} failing`].filter(Boolean).join(' · '));
+	say($('sum'), [bad > 0 && `${bad} failing`, count(nodes.size, 'host'), `${running} running`].filter(Boolean).join(' · '));
 	$('none').hidden = services.size > 0;
 }
 
@@ -347,15 +395,14 @@ function makeBox(id) {
 function drawBox(t, box) {
 	const state = taskState(t);
 	const host = cardOf(t);
-	const runs = t.State === 'running';
 	say(box.children[0], taskName(t).replace(/\.\d+$/, ''));
 	say(box.children[1], t.Slot ? `.${t.Slot}` : ''); // is never cut off
 	say(box.children[2], SIGNS[state] || '');
 	const name = `${taskName(t, true)}, ${state}${host === waiting ? '' : ` on ${host.data.Name}`}`;
 	if (box.title !== name)
 		box.title = box.ariaLabel = name;
-	const cls = ['task', isBad(t) && 'bad', !runs && !isBad(t) && t.State !== 'complete' && 'wait',
-		(!t.Wanted || !t.Current) && 'old', isDim(t, host) && 'dim'].filter(Boolean).join(' ');
+	const cls = ['task', { good: 'runs', bad: 'bad', warn: 'wait', quiet: 'ended' }[taskTone(t)],
+		!t.Current && 'old', isDim(t, host) && 'dim'].filter(Boolean).join(' ');
 	if (box.className !== cls)
 		box.className = cls;
 	colour(box, t.Service);
@@ -573,6 +620,7 @@ function take(answer, whole) {
 	for (const task of tasks.values()) // whose host was removed
 		if (task.card && task.card !== cardOf(task.data)) {
 			unplace(task);
+			drawBox(task.data, task.box);
 			if (isShown(task.data))
 				place(task, cardOf(task.data));
 		}
@@ -594,12 +642,14 @@ let trouble = false;
 async function poll() {
 	const began = Date.now();
 	const whole = trouble || index === 0;
-	const query = whole ? '' : `?since=${index}&known=${services.size + tasks.size}&wait=${+!document.hidden}`;
+	const query = whole ? '' : `&since=${index}&known=${services.size + tasks.size}&wait=${+!document.hidden}`;
 	const before = index;
+	const late = setTimeout(flag, LATE_MS, document.body, 'stale', true);
+	const asking = readSession();
 	let found = null;
 	try {
 		/** @type {Overview} */
-		const answer = await (await ask(`swarm/overview${query}`, AbortSignal.timeout(ASK_MS))).json();
+		const answer = await (await ask(`swarm/overview?usage=1${query}`, AbortSignal.timeout(ASK_MS))).json();
 		take(answer, whole);
 		found = answer.Problems || []; // an older leader has none
 		trouble = false;
@@ -607,8 +657,11 @@ async function poll() {
 		trouble = true;
 		say($('trouble'), failure(e).message);
 	}
+	clearTimeout(late);
 	$('trouble').hidden = !trouble;
 	flag(document.body, 'stale', trouble);
+	if (!session)
+		await asking;
 	await takeProblems(found).catch(() => {}); // the next round asks again
 	const pause = document.hidden ? HIDDEN_MS : trouble || index === before ? POLL_MS : 0;
 	setTimeout(poll, Math.max(PAUSE_MS, pause - (Date.now() - began)));
@@ -666,6 +719,4 @@ $('again').addEventListener('click', examine);
 document.addEventListener('DOMContentLoaded', () => {
 	openView();
 	poll();
-	if (mayAll)
-		examine();
 });

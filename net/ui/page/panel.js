@@ -39,8 +39,10 @@ function aboutTask(t) {
 let drawn = '';
 function drawAbout() {
 	const item = shown && tasks.get(shown.id);
-	if (shown)
+	if (shown) {
 		drawTabs();
+		flag($('panel-title').children[0], 'idle', !item || taskState(item.data) !== 'running');
+	}
 	if (!shown || shown.tab !== 'About')
 		return;
 	if (!item) { // the last state stays
@@ -62,8 +64,7 @@ function drawAbout() {
 // A task gets its container while it is shown, and keeps the tab that is open.
 function drawTabs() {
 	const { id, tab: chosen } = must(shown), d = tasks.get(id)?.data;
-	const names = mayAll && d?.Container ?
-		['About', 'Log', ...(d.State === 'running' ? ['Shell'] : [])] : ['About'];
+	const names = ['About', d?.Container && may('task-logs') && 'Log', d?.Container && d.State === 'running' && may('shell') && 'Shell'].filter(Boolean);
 	const old = [...$('tabs').children].map((b) => b.textContent);
 	if (!d || names.join() === old.join() || !names.includes(chosen))
 		return;

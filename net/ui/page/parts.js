@@ -51,9 +51,13 @@ const go = (view, name) => location.hash = addressOf(view, name);
 /** @param {string} view @param {string | undefined} name @param {string} [text] */
 const link = (view, name, text = name) => make('a', { href: addressOf(view, name) }, text);
 
+// Other schemes could run a script, and a wildcard is no address.
+/** @param {string} url */
+const siteLink = (url) => /^https?:\/\/[^*\s]+$/.test(url) ? make('a', { href: url, target: '_blank', rel: 'noreferrer' }, url) : url;
+
 // A host that has joined twice has two nodes of one name.
 /** @param {Host} d */
-const hostKey = (d) => dataOf(nodes).some((o) => o !== d && o.Name === d.Name) ? d.ID : d.Name;
+const hostKey = (d) => dataOf(nodes).some((o) => o.ID !== d.ID && o.Name === d.Name) ? d.ID : d.Name;
 /** @param {string | undefined} id */
 const hostLink = (id) => nodes.has(id) ? link('hosts', hostKey(must(nodes.get(id)).data), hostName(id)) : hostName(id);
 
@@ -64,15 +68,24 @@ const heading = (title, ...buttons) => make('header', {}, make('h2', {}, title),
 /** @param {string} title @param {...Child} children */
 const section = (title, ...children) => make('section', {}, make('h3', {}, title), ...children);
 
-// columns maps each title to a function that returns the cell of an item.
+/** @param {Child[]} list */
+const lines = (list) => list.some(Boolean) && make('div', {}, ...list.filter(Boolean).map((c) => make('div', {}, c)));
+/** @param {...Child} list */
+const buttons = (...list) => list.some(Boolean) && make('div', { className: 'acts' }, ...list.filter(Boolean));
+/** @template T @param {Columns<T>} columns @param {...string} titles */
+const pick = (columns, ...titles) => Object.fromEntries(titles.map((title) => [title, columns[title]]));
+
+// columns maps each title to a function that returns the cell of an item. A
+// column without any content is hidden.
 /**
  * @template T
  * @param {T[]} list
- * @param {Record<string, (item: T) => Child>} columns
+ * @param {Columns<T>} columns
  * @param {string} [ifEmpty]
  */
 function table(list, columns, ifEmpty) {
-	const lines = [], wanted = $('find').value;
+	/** @type {HTMLTableRowElement[]} */
+	const found = [], wanted = $('find').value;
 	if (list.length === 0)
 		return remark(ifEmpty);
 	for (const item of list) {
@@ -81,18 +94,29 @@ function table(list, columns, ifEmpty) {
 			td.dataset.title = title; // shown on a phone
 			return td;
 		});
-		if (cells.some((td) => contains(td.textContent, wanted)) && lines.push(make('tr', {}, ...cells)) > ROWS_MAX)
+		if (cells.some((td) => contains(td.textContent, wanted)) && found.push(make('tr', {}, ...cells)) > ROWS_MAX)
 			break;
 	}
-	if (lines.length === 0)
+	if (found.length === 0)
 		return remark(`No row contains "${wanted}".`);
+	const head = make('tr', {}, ...Object.keys(columns).map((title) => make('th', {}, title)));
+	for (let i = 0; i < head.cells.length; i++)
+		if (!found.some((tr) => tr.cells[i].textContent))
+			[head, ...found].forEach((tr) => tr.cells[i].hidden = true);
 	return make('table', {},
-		make('thead', {}, make('tr', {}, ...Object.keys(columns).map((title) => make('th', {}, title)))),
-		make('tbody', {}, ...lines.slice(0, ROWS_MAX)),
-		lines.length > ROWS_MAX && make('caption', {}, `The first ${ROWS_MAX} rows. The search finds the others.`));
+		make('thead', {}, head),
+		make('tbody', {}, ...found.slice(0, ROWS_MAX)),
+		found.length > ROWS_MAX && make('caption', {}, `The first ${ROWS_MAX} rows. The search finds the others.`));
 }
 
 // ---- graphs -------------------------------------------------------------
+
+// percent is undefined if it was not measured.
+/** @param {string} title @param {number | undefined} percent @param {string | undefined} detail @param {boolean} isOld */
+const meter = (title, percent, detail, isOld) => make('div',
+	{ className: `meter ${percent === undefined || isOld ? 'unsure' : percent >= 90 ? 'full' : ''}`, title: percent === undefined ? 'not measured' : detail ?? '' },
+	toned('', title), make('b', {}, percent === undefined ? '–' : `${Math.round(percent)}%`),
+	make('progress', { max: 100, value: Math.round(percent ?? 0), ariaHidden: 'true' }), detail && make('small', {}, detail));
 
 /** @param {string} tag @param {Record<string, unknown>} attributes @param {...(Node | string)} children */
 function svg(tag, attributes, ...children) {

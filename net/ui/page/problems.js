@@ -14,9 +14,9 @@ const HEADLINES = { // other kinds are shown by their names
 	'no-leader': 'has no leader',
 };
 /** @type {Words} */
-const NOUNS = { node: 'Host ', service: 'Service ', volume: 'Volume ', cert: 'Certificate ', address: 'Address ' };
+const NOUNS = { node: 'Host ', service: 'Service ', volume: 'Volume ', certificate: 'Certificate ', address: 'Address ' };
 /** @type {Words} */
-const VIEW_OF = { node: 'hosts', service: 'services', volume: 'volumes', series: 'volumes', cert: 'routes' };
+const VIEW_OF = { node: 'hosts', service: 'services', volume: 'volumes', backup: 'volumes', drill: 'stacks', point: 'stacks', certificate: 'routes' };
 
 /** @type {Problem[]} */
 let problems = [];
@@ -41,8 +41,8 @@ function failingUpdates(known) {
 		    !tasksOfSlot(t).some((o) => o.Made > t.Made && o.Current && o.State === 'running') &&
 		    s.data.Update?.State === 'updating')
 			found.set(s, { Kind: 'update-failing', Type: 'service', Name: s.data.Name, SinceMs: t.SinceMs,
-				Cause: mayAll && `${taskName(t, true)} failed: ${t.Err || taskState(t)}`,
-				Remedy: mayAll && `read its log, or go back: swarm service rollback ${s.data.Name}` });
+				Cause: hasToken && `${taskName(t, true)} failed: ${t.Err || taskState(t)}`,
+				Remedy: hasToken && `read its log, or go back: swarm service rollback ${s.data.Name}` });
 	}
 	return [...found.values()];
 }
@@ -51,7 +51,7 @@ function failingUpdates(known) {
 // it fails, the manager may still know why: it has no leader.
 /** @param {Problem[] | null} list */
 async function takeProblems(list) {
-	if (mayAll && (!list || list.length > 0))
+	if ((session ? may('problems') : hasToken) && (!list || list.length > 0))
 		list = await ask('swarm/problems', AbortSignal.timeout(ASK_MS)).then((a) => a.json(), () => list);
 	if (list)
 		problems = [...list, ...failingUpdates(list)]
@@ -65,15 +65,16 @@ const withCommands = (text) => text.split(/(?:"|(?<=: |^))(swarm [^";,]+)"?/).ma
 /** @param {Problem} p */
 function problemItem(p) {
 	const since = p.SinceMs || Date.parse(p.Since ?? ''), type = p.Type ?? '', view = VIEW_OF[type];
-	const name = view ? link(view, ['series', 'cert'].includes(type) ? '' : p.Name, p.Name) : p.Name;
+	const name = view ? link(view, ['backup', 'certificate', 'point'].includes(type) ? '' : p.Name, p.Name) : p.Name;
 	const s = p.Remedy && p.Remedy.includes('swarm service rollback') && serviceNamed(p.Name);
+	const volume = /swarm volume promote ([\w.-]*\w)(?![\w.-]*\w| --)/.exec(p.Remedy || '')?.[1];
 	return make('li', {},
 		make('div', {}, make('b', { className: 'bad' }, NOUNS[type], name,
 			!name ? kindText(p) : HEADLINES[p.Kind] ? ` ${HEADLINES[p.Kind]}` : `: ${kindText(p)}`),
 		since > 0 && remark(`began ${ago(since)}`)),
 		make('div', {}, p.Cause && make('p', {}, p.Cause),
 			p.Remedy && make('p', { className: 'quiet' }, 'To do: ', ...withCommands(p.Remedy))),
-		s && actionButton(ACTIONS.rollBack, s.data));
+		buttons(s && actionButton(ACTIONS.rollBack, s.data), volume && actionButton(ACTIONS.promote, { Name: volume })));
 }
 
 function drawVerdict() {
@@ -94,7 +95,8 @@ function drawVerdict() {
 function drawProblems(here) {
 	/** @param {Problem} p */
 	const isOwn = (p) => !here.view || p.Type === 'cluster' || VIEW_OF[p.Type ?? ''] === here.view && (!here.name || p.Name === here.name) ||
-		here.view === 'stacks' && here.name && serviceNamed(p.Name)?.data.Stack === here.name;
+		here.view === 'stacks' && here.name && (VIEW_OF[p.Type ?? ''] === 'volumes' ?
+			rowsOf(VOLUMES).some((v) => v.Name === p.Name && isOfStack(v, here.name)) : serviceNamed(p.Name)?.data.Stack === here.name);
 	const first = problems.filter(isOwn).slice(0, FOLDED);
 	const names = [...new Set(problems.map((p) => p.Name || kindText(p)))];
 	$('wrong').hidden = problems.length === 0;

@@ -29,13 +29,19 @@ interface Host extends Named {
 	NanoCPUs: number; MemoryBytes: number;
 	Message?: string; Addr?: string; Version?: string; Labels?: Words;
 	Leader?: boolean; Reachability?: string;
+	Usage?: { AgeMs: number; CPUPermille: number; MemoryBytes: number; Disk?: Disk; Volumes?: Disk };
 }
+
+interface Disk { Percent: number; FreeBytes: number }
+
+// From net/cli/ui/session.c.
+interface Session { Cluster: string; May: string[]; User: { Name: string; Role: string; Stacks: string[] } }
 
 interface Port { Published: number; Target: number; Protocol: string; Mode: string; HostIP?: string }
 
 interface Service extends Named {
 	ID: string; Mode: string; Replicas: number; Ports: Port[];
-	Stack?: string; Image?: string; Update?: { State: string };
+	Stack?: string; Image?: string; Update?: { State: string }; Stopped?: boolean;
 }
 
 interface Task {
@@ -69,24 +75,30 @@ interface Usage { MilliCPUs: (number | null)[]; MemoryBytes: (number | null)[]; 
 interface Card<Data = Named> {
 	data: Data; boxes: number; head: HTMLButtonElement;
 	card: HTMLElement; name: HTMLElement; role: HTMLElement; about: HTMLElement;
-	list: HTMLElement; none: HTMLElement;
+	meters: HTMLElement; list: HTMLElement; none: HTMLElement;
 }
 
 interface ServiceRow {
 	data: Service; hue: number; running: number; wanted: number; current: number; done: number;
-	moves?: boolean; lacks?: boolean;
-	row: HTMLElement; name: HTMLElement; count: HTMLElement; more: HTMLElement; bar: HTMLProgressElement;
+	starting: number; failed: number; moves?: boolean; lacks?: boolean;
+	row: HTMLElement; mark: HTMLElement; name: HTMLElement; count: HTMLElement; more: HTMLElement; bar: HTMLProgressElement;
 }
 
 interface TaskBox { data: Task; box: HTMLElement; card?: Card | null }
 
 interface Listing { due: number; rows?: unknown[]; error?: string; stop?: AbortController }
 
-interface Action { verb: string; line: string; effect: string; title?: string; number?: number; interrupts?: boolean }
+type Columns<T> = Record<string, (item: T) => Child>;
+interface Version extends Named { To: string } // an entry or a restore point of a stack
+
+interface Action {
+	verb: string; line: string; effect: string;
+	title?: string; number?: number; interrupts?: boolean; onlyReads?: boolean;
+}
 type ActionOn<T> = (object: T, typed?: number) => Action;
 
 interface View {
-	title: string; isPublic?: boolean;
+	title: string; isPublic?: boolean; needs?: string;
 	all?(name: string): (Node | false)[];
 	one?(name: string): (Node | false)[];
 	key?(name: string): string | undefined;

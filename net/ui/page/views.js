@@ -11,7 +11,7 @@ let following = { key: '', end() {} }; // the stream of this view
 /** @param {string} what @param {string} name */
 const missing = (what, name) => [heading(name), remark(`There is no ${what} of this name.`)];
 /** @param {string} text */
-const alarming = (text) => text && toned(/fail|\(down|lost|missed|missing|expired|timed/.test(text) && 'bad', text);
+const alarming = (text) => text && toned(/fail|\(down|damaged|unusable|lost|missed|missing|expired|timed/.test(text) && 'bad', text);
 /** @template T @param {Map<unknown, { data: T }>} list @param {(data: T) => boolean} test */
 const where = (list, test) => dataOf(list).filter(test);
 
@@ -25,7 +25,7 @@ function taskTable(list) {
 	return table([...list.filter(isShown).sort((a, b) => rank(a) - rank(b) || (isBefore(a, b) ? -1 : 1)), ...newest], {
 		Task: (t) => make('button', { type: 'button', className: 'link', onclick: () => show(t.ID) },
 			taskName(t, true), !isShown(t) && toned('quiet', ' (earlier)')),
-		State: (t) => toned(isBad(t) ? 'bad' : ['running', 'complete'].includes(taskState(t)) ? 'good' : 'warn', taskState(t)),
+		State: (t) => toned(taskTone(t), taskState(t)),
 		Host: (t) => hostLink(t.Node),
 		Since: (t) => ago(t.SinceMs),
 		Image: (t) => image(t) + (t.Current ? '' : ' (old version)'),
@@ -38,19 +38,26 @@ function serviceState(d) {
 	const s = must(services.get(d.ID)), p = problemOf('service', d.Name);
 	if (p)
 		return toned('bad', HEADLINES[p.Kind] || kindText(p));
+	if (d.Stopped)
+		return toned('quiet', 'stopped');
 	if (s.moves || s.lacks)
 		return toned('warn', s.moves ? UPDATES[must(d.Update).State][0].toLowerCase() : 'incomplete');
-	return s.running > 0 ? toned('good', 'running') : toned('quiet', isJob(d) ? 'idle' : 'stopped');
+	if (s.starting > 0 || s.failed > 0 && (isJob(d) || s.running === 0))
+		return toned('warn', s.starting > 0 ? 'waiting' : 'failing');
+	if (s.running > 0)
+		return toned('good', 'running');
+	return toned('quiet', isJob(d) ? 'idle' : d.Mode === 'replicated' ? 'scaled to 0' : 'no tasks');
 }
 
 /** @param {Service[]} list */
 const serviceTable = (list) => table(list.sort(byName), {
 	Service: (d) => link('services', d.Name),
 	State: serviceState,
-	Tasks: (d) => must(services.get(d.ID)).count.textContent,
+	Tasks: (d) => !d.Stopped && must(services.get(d.ID)).count.textContent,
 	Mode: (d) => d.Mode,
 	Image: image,
 	Ports: (d) => d.Ports.map(portText).join(', '),
+	URLs: urlsOf,
 }, 'No services. "swarm service create" starts one.');
 
 /** @param {number} n */
@@ -84,35 +91,38 @@ function serviceView(name) {
 	if (!s)
 		return missing('service', name);
 	const d = s.data;
-	const actions = isJob(d) ? [ACTIONS.run] : [d.Mode === 'replicated' && ACTIONS.scale, ACTIONS.restart, ACTIONS.rollBack];
+	const actions = d.Stopped ? [] : isJob(d) ? [ACTIONS.run] : [d.Mode === 'replicated' && ACTIONS.scale, ACTIONS.restart, ACTIONS.rollBack];
 	return [
 		heading(name, ...actions.map((a) => a && actionButton(a, d))),
 		make('div', { className: 'summary' }, rows([
 			['State', serviceState(d)],
-			['Tasks', `${s.count.textContent}, ${d.Mode}`],
+			['Tasks', d.Stopped ? d.Mode : `${s.count.textContent}, ${d.Mode}`],
 			['Image', image(d)],
 			['Stack', d.Stack && link('stacks', d.Stack)],
+			['URLs', urlsOf(d)],
 			['Ports', d.Ports.map((p) => `${portText(p)}${p.Mode === 'host' ? ' (host)' : ''}`).join(', ')],
 			['Update', d.Update && d.Update.State.replace('_', ' ')],
-		]), mayAll && graphs(d)),
-		mayAll && isJob(d) && section('Runs', runTable(d)),
+		]), graphs(d)),
+		isJob(d) && may(`service runs --format json ${name}`) && section('Runs', runTable(d)),
 		section('Tasks', taskTable(where(tasks, (t) => t.Service === d.ID))),
 	];
 }
 
+// Hosts keep the log of a removed service, and find it by the name.
 /** @param {string} id */
 function followService(id) {
 	const box = make('div', { className: 'log' });
 	$('page-log').replaceChildren(make('h3', {}, 'Log'), box);
 	$('page-log').hidden = false;
-	return followLog(`services/${id}`, box, where(tasks, (t) => t.Service === id).length);
+	flag($('page-log'), 'removed', !services.has(id));
+	return followLog(`services/${encodeURIComponent(id)}`, box, services.has(id) ? where(tasks, (t) => t.Service === id).length : -1);
 }
 
 function jobsView() {
 	const jobs = where(services, isJob).sort(byName);
 	return [heading('Jobs'), jobs.length === 0 && remark('No jobs. "swarm service create --schedule" makes one.'),
 		...jobs.map((d) => make('section', {},
-			make('header', {}, make('h3', {}, link('services', d.Name), ' ', serviceState(d)), actionButton(ACTIONS.run, d)),
+			make('header', {}, make('h3', {}, link('services', d.Name), ' ', serviceState(d)), !d.Stopped && actionButton(ACTIONS.run, d)),
 			runTable(d)))];
 }
 
@@ -129,7 +139,10 @@ function stackState(name) {
 		if (worst.length > 0)
 			return toned(tone, worst.map(({ service, e }) => `${service}: ${e.textContent}`).join('; '));
 	}
-	return toned('good', 'no problems');
+	const stopped = membersOf(name).filter((d) => d.Stopped).length;
+	if (stopped > 0)
+		return toned('quiet', stopped < states.length ? `${stopped} of ${states.length} services stopped` : 'stopped');
+	return states.some(({ e }) => e.className === 'good') ? toned('good', 'running') : toned('quiet', 'nothing runs');
 }
 
 const stacksView = () => [heading('Stacks'),
@@ -141,8 +154,12 @@ const stacksView = () => [heading('Stacks'),
 
 /** @param {string} name */
 const stackView = (name) => membersOf(name).length === 0 ? missing('stack', name) : [
-	heading(name, actionButton(ACTIONS.rollBackStack, { Name: name })),
+	heading(name, ...[membersOf(name).some((d) => d.Stopped) && ACTIONS.start, membersOf(name).some((d) => !d.Stopped) && ACTIONS.stop,
+		ACTIONS.rollBackStack].map((a) => a && actionButton(a, { Name: name }))),
 	serviceTable(membersOf(name)),
+	routeSummary((r) => serviceNamed(r.Service)?.data.Stack === name),
+	volumeSummary((v) => isOfStack(v, name)),
+	historySection(name), pointSection(name), drillSection(name),
 	section('Tasks', taskTable(where(tasks, (t) => services.get(t.Service)?.data.Stack === name)))];
 
 /** @param {Host} d */
@@ -160,6 +177,7 @@ const hostsView = () => [heading('Hosts'), table(dataOf(nodes).sort(byName), {
 	Role: hostRole,
 	Tasks: (d) => String(must(nodes.get(d.ID)).boxes),
 	Size: power,
+	Load: (d) => make('div', { className: 'meters' }, ...metersOf(d)),
 	Address: (d) => d.Addr,
 	Version: (d) => d.Version,
 })];
@@ -179,6 +197,7 @@ function hostView(name) {
 			['Availability', d.Availability],
 			['Address', d.Addr],
 			['Size', power(d)],
+			['Load', make('div', { className: 'meters detailed' }, ...metersOf(d))],
 			['Labels', Object.entries(d.Labels || {}).map(([k, v]) => v ? `${k}=${v}` : k).join(', ')],
 			['Version', d.Version],
 		]),
@@ -188,61 +207,39 @@ function hostView(name) {
 
 // ---- volumes and routes -------------------------------------------------
 
-/** @param {Words} v */
-const isFormer = (v) => v.Status.includes(' copy of epoch ');
-
 /** @param {string} name */
 const volumesView = (name) => [
 	heading(name || 'Volumes', !name && actionButton(ACTIONS.backUpCluster, {})),
-	listed('volume ls --all --format json', (list) => table(list.filter((v) => !name || v.Name === name), {
-		Volume: (v) => link('volumes', v.Name),
-		Host: (v) => link('hosts', v.Node),
-		Size: (v) => v.Size.replace('N/A', ''),
-		Status: (v) => toned(isFormer(v) ? 'quiet' : problemOf('volume', v.Name) && 'bad', v.Status),
-		Standbys: (v) => alarming(v.Standby) || toned('quiet', 'none'),
-		'Last backup': (v) => alarming(v.Backup) || toned('quiet', 'none'),
-		'': (v) => !isFormer(v) && make('div', { className: 'acts' },
-			v.Backup && actionButton(ACTIONS.backups, v), actionButton(ACTIONS.backUp, v)),
-	}, name ? 'There is no volume of this name.' : 'No volumes.')),
-	section('Backups and restores', listed('backup jobs --format json', (list) => table(list.filter((j) => !name || j.Name.split(' ').includes(name)).reverse(), {
+	listed(VOLUMES, (list) => table(list.filter((v) => !name || v.Name === name), VOLUME_COLUMNS,
+		name ? 'There is no volume of this name.' : 'No volumes.')),
+	listSection('Backups and restores', 'backup jobs --format json', (list) => table(list.filter((j) => !name || j.Name.split(' ').includes(name)).reverse(), {
 		Job: (j) => j.Verb,
 		Of: (j) => j.Name,
 		Began: (j) => j.Created,
 		State: (j) => alarming(j.State),
 		Status: (j) => j.Status,
-	}, 'None runs or has just ended.'))),
+	}, 'None runs or has just ended.')),
 ];
 
 const routesView = () => [
 	heading('Routes'),
-	listed('route ls --format json', (list) => table(list, {
-		URL: (r) => r.URL,
-		State: (r) => toned({ ready: 'good', partial: 'warn' }[r.State] || 'bad', r.State),
-		Service: (r) => link('services', r.Service),
-		Target: (r) => r.Target,
-		Tasks: (r) => r.Tasks,
-		Proxies: (r) => r.Proxies,
-		'Requests/h': (r) => r.Requests,
-		'5xx/h': (r) => toned(!Number(r.Errors) ? 'quiet' : 'warn', r.Errors),
-		Latency: (r) => r.Latency,
-		Certificate: (r) => r.Certificate,
-		Reason: (r) => r.Reason,
-	}, 'No routes. "swarm service update --route-add" gives a service a host name.')),
-	section('Certificates', listed('cert ls --format json', (list) => table(list, {
+	listed(ROUTES, (list) => table(list, ROUTE_COLUMNS, 'No routes. "swarm service update --route-add" gives a service a host name.')),
+	listSection('Certificates', 'cert ls --format json', (list) => table(list, {
 		Name: (c) => c.Name,
 		State: (c) => alarming(c.State),
 		Source: (c) => c.Source,
 		Expires: (c) => c.Expires,
 		Renews: (c) => c.Renews,
 		Error: (c) => c.Error,
-	}, 'No certificates.'))),
+	}, 'No certificates.')),
 ];
 
 // ---- checks -------------------------------------------------------------
 
+const CHECKS = 'problems --all --format json';
 const checksView = () => [
 	heading('Checks'),
-	listed('problems --all --format json', (list) => table(list, {
+	listed(CHECKS, (list) => table(list, {
 		Of: (p) => VIEW_OF[p.Type] ? link(VIEW_OF[p.Type], p.Name) : p.Name,
 		Promise: (p) => p.Promise,
 		State: (p) => toned({ proved: 'good', unproved: 'warn' }[p.State] || 'bad', p.State),
@@ -300,19 +297,24 @@ const VIEWS = new Map(Object.entries(/** @type {Record<string, View>} */ ({
 	'': { title: 'Overview', isPublic: true },
 	stacks: { title: 'Stacks', all: stacksView, one: stackView, isPublic: true },
 	services: { title: 'Services', all: () => [heading('Services'), serviceTable(dataOf(services))], one: serviceView,
-		key: (name) => serviceNamed(name)?.data.ID, follow: followService, isPublic: true },
+		key: (name) => may('service-logs') && nodes.size > 0 ? serviceNamed(name)?.data.ID ?? name : '', follow: followService, isPublic: true },
 	hosts: { title: 'Hosts', all: hostsView, one: hostView, isPublic: true },
-	volumes: { title: 'Volumes', all: volumesView },
-	routes: { title: 'Routes', all: routesView },
+	volumes: { title: 'Volumes', all: volumesView, needs: VOLUMES },
+	routes: { title: 'Routes', all: routesView, needs: ROUTES },
 	jobs: { title: 'Jobs', all: jobsView },
-	events: { title: 'Events', all: eventsView, key: () => 'events', follow: followEvents },
-	checks: { title: 'Checks', all: checksView },
-})).filter(([, v]) => mayAll || v.isPublic));
+	events: { title: 'Events', all: eventsView, key: () => 'events', follow: followEvents, needs: 'events' },
+	checks: { title: 'Checks', all: checksView, needs: CHECKS },
+})).filter(([, v]) => hasToken || v.isPublic));
+
+/** @param {View} view */
+const isOpen = (view) => !view.needs || may(view.needs);
+/** @param {View} view */
+const closedView = (view) => [heading(view.title), remark(session ? 'Your role may not see this.' : 'Loading …')];
 
 // A browser has six connections for all its tabs, so hidden tabs follow nothing.
 /** @param {View} view */
 function follow(view) {
-	const key = mayAll && !document.hidden && view.key?.(here.name) || '';
+	const key = isOpen(view) && !document.hidden && view.key?.(here.name) || '';
 	if (key === following.key)
 		return;
 	following.end();
@@ -321,11 +323,13 @@ function follow(view) {
 }
 
 function drawView() {
-	const view = must(VIEWS.get(here.view)), draw = here.name && view.one || view.all;
+	const view = must(VIEWS.get(here.view)), draw = isOpen(view) ? here.name && view.one || view.all : () => closedView(view);
 	say(must(document.querySelector('title')), (problems.length > 0 ? `(${count(problems.length, 'problem')}) ` : '') +
-		(here.view ? `${here.name || view.title} · swarm` : 'swarm'));
+		[here.view && (here.name || view.title), session?.Cluster, 'swarm'].filter(Boolean).join(' · '));
+	[...VIEWS.values()].forEach((v, i) => flag($('menu').children[i], 'closed', session && !isOpen(v)));
 	drawProblems(here);
 	patch($('page'), draw && nodes.size > 0 ? draw(here.name).filter(Boolean) : []);
+	patch($('summaries'), !here.view && nodes.size > 0 ? [routeSummary(() => true), volumeSummary(() => true)] : []);
 	follow(view);
 }
 

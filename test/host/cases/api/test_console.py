@@ -4,6 +4,7 @@ import glob
 import http.server
 import json
 import os
+import re
 import threading
 
 import backups
@@ -13,6 +14,7 @@ import routes
 from browser import Browser
 from cluster import Cluster, DiskCluster, run
 from node import REPO, Node, check, check_in, long, wait_for
+from shop import Shop, service
 from test_ui import EVIL, Ui, click, start, text
 
 SHIFT = 8
@@ -56,9 +58,21 @@ def visit(b, address, *words):
 
 def act(b, button, command, result="Done", within="#page"):
     """Returns the command's output."""
+    ask(b, button, command, within)
+    return confirm(b, result)
+
+
+def ask(b, button, command, within="#page"):
+    """Opens a dialog. Returns the changes that it shows."""
     click(b, button, within + " .act", button.replace(" ", "") + "…")
-    check(text(b, "#action-command") == command, text(b, "#action-command"))
+    wait_for("the changes", lambda: "Loading" not in text(b, "#action-result"))
+    said = re.sub(r"--expect \w+", "--expect PLAN", text(b, "#action-command"))
+    check(said == command, text(b, "#action"))
     shot(b, "ask-" + "-".join(command.split()[1:3]))
+    return text(b, "#action-changes")
+
+
+def confirm(b, result="Done"):
     click(b, "the confirmation", "#confirm")
     shows(b, "#action-result", result)
     output = text(b, "#action-output")
@@ -154,6 +168,9 @@ def test_a_view_outlasts_a_flood_a_restart_and_its_service():
         shows(b, "#wrong", "box is failing to update", "exit (4)")
         n.swarm("service", "rm", "box")
         shows(b, "#page", "There is no service")
+        b.run("location.reload()")
+        b.see("the log of its removed tasks",
+              f"document.querySelector('#page-log')?.innerText.includes({json.dumps(EVIL)})")
         n.create("--name", "box", "--tty", "--init", "busybox", "sh", "-c",
                  r"sleep 3; busybox seq 200000; busybox printf '%099999d\n' 1; "
                  r"busybox printf '\377\033[31mred\n'; "
@@ -168,17 +185,66 @@ def test_a_view_outlasts_a_flood_a_restart_and_its_service():
 
 
 @long
-def test_a_stack_goes_back():
-    with Node() as n, Ui(n.host, "--no-open") as ui, Browser() as b:
-        n.init()
-        for version in "old", "new":
-            with open(n.dir + "/s.yml", "w") as f:
-                json.dump({"services": {"web": {
-                    "image": "swarm/whoami", "hostname": version}}}, f)
-            n.swarm("stack", "deploy", "-c", f.name, "s")
-        b.open(ui.address + "#/stacks/s")
-        act(b, "Roll back", "swarm stack rollback s")
-        check_in("'Hostname': 'old'", str(spec_of(n, "s_web")))
+def test_a_stack_goes_back_as_it_was_shown():
+    with Cluster(1) as c, Ui(c.hosts[0].host, "--no-open") as ui, Browser() as b:
+        s = Shop(c)
+        s.version(1, "-m", EVIL)
+        s.write("first")
+        b.open(ui.address + "#/stacks/shop")
+        act(b, "Make a point", "swarm stack point create shop")
+        s.write("second")
+        s.version(2)
+        shows(b, "#page", EVIL, "succeeded")
+        check(not b.run("$('page').querySelectorAll('img').length"), "it stays text")
+        b.see("both entries", "document.querySelectorAll('[data-title=Entry]').length == 2")
+        check_in("sleep 1002", ask(b, "Changes", "swarm stack history shop 2"))
+        click(b, "the end", "#cancel")
+        for version, button, command in (
+                (3, "Roll back", "swarm stack rollback --expect PLAN shop"),
+                (4, "Return", "swarm stack rollback --expect PLAN --to 2 shop"),
+                (5, "Restore", "swarm stack rollback --expect PLAN --with-data --to 1.1 shop")):
+            shows(b, "[data-title=Entry]", str(version - 1))
+            check_in(f"sleep 100{version - 1}", ask(b, button, command))
+            s.version(version)
+            check_in("has changed since", confirm(b, "failed"))
+            s.expect("second", version)
+        act(b, "Roll back", "swarm stack rollback --expect PLAN shop")
+        s.expect("second", 4)
+        check_in("without the writes", ask(b, "Restore", command))
+        confirm(b)
+        s.expect("first", 1)
+        visit(b, "services/shop_web", "running")
+        command = "swarm service rollback --expect PLAN shop_web"
+        check_in("sleep 1004", ask(b, "Roll back", command))
+        s.version(6)
+        check_in("has changed since", confirm(b, "failed"))
+        act(b, "Roll back", command)
+        s.expect("first", 1)
+        check(b.complaints() == [], b.complaints())
+
+
+@long
+def test_a_standby_is_promoted():
+    with Cluster(managers=1, workers=1) as c, Browser() as b:
+        m, home = c.hosts
+        s = Shop(c)
+        m.swarm("node", "pause", m.name)
+        s.deploy({"db": service(0, "rows:/d")}, volumes={"rows": {"labels": {
+            "swarm.standby": "1", "swarm.standby.every": "2s"}}})
+        m.swarm("node", "activate", m.name)
+        with Ui(m.host, "--no-open") as ui:
+            b.open(ui.address + "#/stacks/shop")
+            shows(b, "#page", "s old")
+            check("Promote" not in text(b, "#page"), "its host is up")
+            home.power_off()
+            shows(b, "#wrong", "Promote")
+            shows(b, "#page", "Promote")
+            shot(b, "promote")
+            check_in("lacks the last", ask(b, "Promote", "swarm volume promote shop_rows"))
+            check(not m.swarm("ps", "-q").strip(), "the dry run has started it")
+            confirm(b)
+            check_in("shop_db", m.swarm("ps"))
+            check(b.complaints() == [], b.complaints())
 
 
 def load(c):
@@ -204,13 +270,48 @@ def open_shop(c):
     return m
 
 
-def healthy(b):
+def routed(b, m):
+    act(b, "Begin maintenance", "swarm route maintenance on shop.localhost")
+    check(routes.get(m, "https://shop.localhost").status == 503, "it is closed")
+    shows(b, "[data-title=State]", "maintenance")
+    act(b, "End maintenance", "swarm route maintenance off shop.localhost")
+    check(routes.get(m, "https://shop.localhost").status == 200, "it is open")
+    visit(b, "services/shop_web", "https://shop.localhost")
+    check(b.run("document.querySelector('dd a[target]').href") ==
+          "https://shop.localhost/", "the URL is a link")
+
+
+def protected(b):
+    """After a backup."""
+    visit(b, "stacks/shop", "No drill", "used by shop_db", "https://shop.localhost")
+    act(b, "Drill", "swarm backup drill shop")
+    act(b, "Make a point", "swarm stack point create shop")
+    shows(b, "#page", "Last passed", "Origin")
+    b.resize(1280, 1400)
+    shot(b, "protected")
+    b.resize(1280, 900)
+
+
+def stopped(b):
+    act(b, "Stop", "swarm stack stop --stack shop")
+    b.see("all is stopped", """[...$('page').querySelectorAll('[data-title=State]')]
+        .every((e) => e.innerText === 'stopped')""")
+    shows(b, "#verdict", "No problems")
+    check(not b.run("$('page').querySelectorAll('.bad, .warn').length"), text(b, "#page"))
+    shot(b, "stopped")
+    act(b, "Start", "swarm stack start --stack shop")
+    shows(b, "#page", "4/4", "3/3", "ready")
+
+
+def healthy(b, m):
     shows(b, "#verdict", "No problems")
     shot(b, "healthy")
     visit(b, "stacks", "api, db, web")
     visit(b, "stacks/shop", "shop_web.4")
+    stopped(b)
     visit(b, "hosts", "h3", "leader")
     visit(b, "routes", "https://shop.localhost", "ready", "Expires")
+    routed(b, m)
     visit(b, "checks", "its routes answer", "proved")
     visit(b, "services/migrate", "migrate.", "complete")
     shows(b, "#page-log", "migrated")
@@ -224,13 +325,16 @@ def healthy(b):
                         f"swarm volume backups --on {host} shop_data"))
     visit(b, "volumes", "Volumes", "shop_data", "ago")
     act(b, "Back up the cluster", "swarm backup create")
-    visit(b, "hosts/h3", "Drain")
+    protected(b)
+    visit(b, "hosts/h3", "Drain", " free")
     act(b, "Drain", "swarm node drain h3")
     shows(b, "#page", "drained")
     wait_for("only jobs are listed", lambda: "shop_" not in text(b, "#page"))
     act(b, "Activate", "swarm node activate h3")
     visit(b, "services/shop_db", "shop_db.1")
-    act(b, "Roll back", "swarm service rollback shop_db", "failed")
+    check_in("no earlier", ask(b, "Roll back", "swarm service rollback --dry-run shop_db"))
+    check(b.run("$('confirm').disabled"), "there is nothing to confirm")
+    click(b, "the end", "#cancel")
     visit(b, "services/shop_api", "shop_api.3", "at most")
     act(b, "Restart", "swarm service update --force shop_api")
     visit(b, "events", "service create", "active → drain")
@@ -242,7 +346,8 @@ def on_a_phone(b):
     b.resize(390, 800)
     b.paint(dark=True)
     for address, word in (("services/shop_api", "Processor"), ("routes", "https"),
-                          ("volumes", "shop_data"), ("", "")):
+                          ("volumes", "shop_data"), ("stacks/shop", "passed"),
+                          ("hosts", "Memory"), ("", "")):
         b.run(f"location.hash = '#/{address}'")
         shows(b, "#page", word)
         check(b.run("document.documentElement.scrollWidth") <= 390, address)
@@ -256,7 +361,7 @@ def test_a_shop_that_works_and_breaks():
         with Ui(m.host, "--no-open") as ui:
             b.open(ui.address)
             b.see("the hosts", "document.querySelectorAll('.host').length")
-            healthy(b)
+            healthy(b, m)
             c.hosts[2].power_off()
             shows(b, "#wrong", "h3")
             m.swarm("service", "update", "--detach", "--update-failure-action",
@@ -272,7 +377,8 @@ def test_a_shop_that_works_and_breaks():
             shot(b, "broken")
             visit(b, "checks", "Last proved", "broken")
             on_a_phone(b)
-            act(b, "Roll back", "swarm service rollback shop_api", within="#wrong")
+            act(b, "Roll back", "swarm service rollback --expect PLAN shop_api",
+                within="#wrong")
             b.see("the repair", "!$('wrong').innerText.includes('shop_api')")
             check(b.complaints() == [], b.complaints())
 

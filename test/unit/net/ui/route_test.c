@@ -24,6 +24,8 @@ asked_for(const struct ui_asked *asked)
 		return asked->container;
 	case UI_COMMAND:
 		return asked->words[2];
+	case UI_SESSION:
+		return "session";
 	}
 	return NULL;
 }
@@ -182,6 +184,8 @@ T(only_the_owners_page_runs_commands)
 		{ NULL, "POST", "/command?node+drain+a", HERE, SELF, 405,
 		  NULL },
 		{ NULL, "GET", "/command?node+drain+a", HERE, SELF, 404, NULL },
+		{ TOKEN, "GET", OWN "session", HERE, "", 200, "session" },
+		{ NULL, "GET", "/session", HERE, "", 404, NULL },
 		{ NULL, "GET", "/api/events", HERE, "", 403, NULL },
 		{ NULL, "GET", "/api/services/a/logs", HERE, "", 403, NULL },
 		{ NULL, "GET", "/api/services/a/usage", HERE, "", 403, NULL },
@@ -201,15 +205,21 @@ T(other_commands_and_flags_are_refused)
 		"node+drain+--help",
 		"node+drain+a+b",
 		"node+drain+%2Dh",
+		"service+rollback+a", /* without a plan */
+		"stack+rollback+a",
+		"stack+rollback+--with-data+--to+1.1+a",
+		"volume+promote+--on+h+a",
 		"service+scale+a=",
 		"service+scale+a=-1",
 		"service+scale+a=1+b=1",
 	};
 	owned(arena_fini) struct arena a = { 0 };
+	enum op op = 0;
 
 	for (size_t i = 0; i < ARRAY_LEN(lines); i++) {
 		T_ROW(lines[i]);
-		OK(ui_command_words(lines[i], &a) == NULL);
+		OK(ui_command_words(lines[i], &a, &op) == NULL);
 	}
-	EQ_STR(ui_command_words("service+scale+a-b=10", &a)[2], "a-b=10");
+	EQ_STR(ui_command_words("service+scale+a-b=10", &a, &op)[2], "a-b=10");
+	EQ(op, OP_SERVICE_UPDATE);
 }

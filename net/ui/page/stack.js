@@ -1,0 +1,103 @@
+// stack.js - a stack's history, restore points and drill, and the tables of
+// routes and volumes that several views share.
+'use strict';
+
+const ROUTES = 'route ls --format json';
+const VOLUMES = 'volume ls --all --format json';
+const MESSAGE_MAX = 200; // characters in a table
+
+/** @param {string} time */
+const moment = (time) => make('time', { title: time }, Date.parse(time) > 0 && ago(Date.parse(time)));
+/** @param {string} text */
+const brief = (text) => text.length > MESSAGE_MAX ? `${text.slice(0, MESSAGE_MAX)} …` : text;
+
+// ---- routes -------------------------------------------------------------
+
+/** @param {Service} d */
+const urlsOf = (d) => lines(rowsOf(ROUTES).filter((r) => r.Service === d.Name).map((r) => siteLink(r.URL)));
+
+/** @type {Columns<Words>} */
+const ROUTE_COLUMNS = {
+	URL: (r) => siteLink(r.URL),
+	State: (r) => serviceNamed(r.Service)?.data.Stopped && r.State === 'maintenance' ? toned('quiet', 'stopped') :
+		toned({ ready: 'good', partial: 'warn', maintenance: 'warn' }[r.State] || 'bad', r.State),
+	Service: (r) => r.Service && link('services', r.Service),
+	Target: (r) => r.Target,
+	Tasks: (r) => r.Tasks,
+	Proxies: (r) => r.Proxies,
+	'Requests/h': (r) => r.Requests,
+	'5xx/h': (r) => r.Errors && toned(!Number(r.Errors) ? 'quiet' : 'warn', r.Errors),
+	Latency: (r) => r.Latency,
+	Certificate: (r) => r.Certificate,
+	Reason: (r) => r.Reason,
+	'': (r) => buttons(actionButton(maintenanceOf(r) ? ACTIONS.reopen : ACTIONS.maintain, r)),
+};
+
+/** @param {(r: Words) => boolean} test */
+const routeSummary = (test) => summary('Routes', ROUTES, test,
+	pick(ROUTE_COLUMNS, 'URL', 'State', 'Service', 'Requests/h', '5xx/h', 'Reason', ''));
+
+// ---- volumes ------------------------------------------------------------
+
+/** @param {Words} v */
+const isFormer = (v) => v.Status.includes(' copy of epoch ');
+/** @param {Words} v @param {string} stack */
+const isOfStack = (v, stack) => v.Labels.split(',').includes(`com.docker.stack.namespace=${stack}`) ||
+	membersOf(stack).some((d) => v.Status.split(/[ ,;]+/).some((word) => word.replace(/\.\d+$/, '') === d.Name));
+// The managers refuse a standby while the volume's own host has it.
+/** @param {Words} v */
+const needsStandby = (v) => v.Standby &&
+	(problemOf('volume', v.Name) || !dataOf(nodes).some((d) => d.Name === v.Node && d.State === 'ready'));
+
+/** @type {Columns<Words>} */
+const VOLUME_COLUMNS = {
+	Volume: (v) => link('volumes', v.Name),
+	Host: (v) => v.Node && link('hosts', v.Node),
+	Size: (v) => v.Size.replace('N/A', ''),
+	Status: (v) => toned(isFormer(v) ? 'quiet' : problemOf('volume', v.Name) && 'bad', v.Status),
+	Standbys: (v) => alarming(v.Standby) || toned('quiet', 'none'),
+	'Last backup': (v) => v.Backup && problemOf('backup', v.Name) ? toned('bad', v.Backup) : alarming(v.Backup) || toned('quiet', 'none'),
+	'': (v) => !isFormer(v) && buttons(needsStandby(v) && actionButton(ACTIONS.promote, v),
+		here.view === 'volumes' && v.Backup && actionButton(ACTIONS.backups, v),
+		here.view === 'volumes' && actionButton(ACTIONS.backUp, v)),
+};
+
+/** @param {(v: Words) => boolean} test */
+const volumeSummary = (test) => summary('Volumes', VOLUMES, (v) => !isFormer(v) && test(v), VOLUME_COLUMNS);
+
+// ---- history ------------------------------------------------------------
+
+/** @param {string} stack */
+const historySection = (stack) => listSection('History', `stack history --format json ${stack}`, (list) => table([...list].reverse(), {
+	Entry: (x) => x.Number,
+	When: (x) => moment(x.CreatedAt),
+	By: (x) => x.Author,
+	Kind: (x) => x.Kind,
+	Result: (x) => toned({ failed: 'bad', running: 'warn', overtaken: 'quiet' }[x.Result],
+		x.Result === 'running' ? 'under way' : x.Result),
+	Message: (x) => lines([brief(x.Message), x.Reason && toned('quiet', brief(x.Reason))]),
+	'': (x) => buttons(x !== list.at(-1) && actionButton(ACTIONS.returnTo, { Name: stack, To: x.Number }),
+		actionButton(ACTIONS.changes, { Name: stack, To: x.Number })),
+}, 'No entries yet.'));
+
+/** @param {string} stack */
+const pointSection = (stack) => listSection('Restore points', `stack point ls --format json ${stack}`, (list) => table([...list].reverse(), {
+	Point: (p) => p.Name,
+	When: (p) => moment(p.CreatedAt),
+	Origin: (p) => p.Origin,
+	Size: (p) => p.Size,
+	Status: (p) => alarming(p.Status),
+	Message: (p) => brief(p.Message),
+	Without: (p) => p.Uncovered && toned('warn', p.Uncovered),
+	'': (p) => buttons(p.Status === 'ready' && actionButton(ACTIONS.restore, { Name: stack, To: p.Name })),
+}, 'None yet.'), actionButton(ACTIONS.makePoint, { Name: stack }));
+
+/** @param {string} stack */
+const drillSection = (stack) => listSection('Last drill', 'backup drills --format json', (list) => table(list.filter((d) => d.Stack === stack), {
+	Started: (d) => d.StartedAt && moment(d.StartedAt),
+	Result: (d) => toned(d.Status === 'passed' ? 'good' : d.Status.startsWith('failed') ? 'bad' : 'warn', d.Status),
+	Restore: (d) => d.Restore,
+	Start: (d) => d.Start,
+	Check: (d) => d.Check,
+	'Last passed': (d) => d.GoodAt ? moment(d.GoodAt) : 'never',
+}, 'No drill has proved yet that this stack starts on its backups.'), actionButton(ACTIONS.drill, { Name: stack }));
