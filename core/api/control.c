@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "core/api/control_impl.h"
+#include "core/api/rights/rights.h"
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
@@ -567,6 +568,8 @@ control_amend(struct control *c, struct stack_answer *said)
 	if (c->ret->is_amended)
 		return;
 	c->ret->is_amended = true;
+	if (!rights_allow_change(c))
+		return;
 	feature_each (f, amend)
 		if (c->ret->status < 400)
 			(*f)->amend(c, said);

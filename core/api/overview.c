@@ -15,6 +15,7 @@
 #include "core/base/str.h"
 #include "core/api/control_impl.h"
 #include "core/api/problems/problems.h"
+#include "core/api/rights/rights.h"
 #include "core/codec/strings.h"
 #include "core/manager/controllers.h"
 #include "core/model/disk_space.h"
@@ -42,17 +43,8 @@ put_text(struct json *w, const char *key, const char *s)
 static void
 put_reason(struct overview *o, const char *key, const char *s)
 {
-	static const char *const before[] = { "unhealthy: ",
-					      "not healthy yet: " };
-
-	for (size_t i = 0; s != NULL && i < ARRAY_LEN(before); i++) {
-		const char *at = strstr(s, before[i]);
-
-		if (at != NULL)
-			s = arena_strndup(o->c->a, s,
-					  (size_t)(at - s) + strlen(before[i]) -
-						  2);
-	}
+	if (s != NULL)
+		s = arena_strndup(o->c->a, s, rights_public_len(s));
 	put_text(&o->w, key, s);
 }
 
@@ -295,12 +287,13 @@ put_task(struct overview *o, const void *object)
 
 /* A connected process (swarm network connect) is a task without container. */
 static bool
-is_shown(const struct object *o)
+is_shown(const struct overview *o, const struct object *it)
 {
-	const struct task *t = (const void *)o;
+	const struct task *t = (const void *)it;
 
-	return o->type != OBJECT_TASK ||
-	       (t->spec.container != NULL && str_empty(t->system));
+	return (it->type != OBJECT_TASK ||
+		(t->spec.container != NULL && str_empty(t->system))) &&
+	       rights_see(o->c->env->state, o->c->r, it);
 }
 
 /* An update makes tasks outdated without changing them. */
@@ -324,7 +317,7 @@ put_changed(struct overview *o, const char *key, enum object_type type,
 	json_key(&o->w, key);
 	json_open(&o->w, '[');
 	state_each (struct object, it, s, type) {
-		if (!is_shown(it))
+		if (!is_shown(o, it))
 			continue;
 		o->count++;
 		o->fresh += it->made > o->since;
@@ -341,13 +334,20 @@ put_changed(struct overview *o, const char *key, enum object_type type,
 static void
 put_problems(struct overview *o)
 {
+	const struct state *s = o->c->env->state;
 	struct problems all = problems_find(o->c->env, o->c->a);
 
 	json_key(&o->w, "Problems");
 	json_open(&o->w, '[');
 	for (size_t i = 0; i < all.count; i++) {
 		const struct problem *p = &all.v[i];
+		const int type = enum_from_name(&object_type_names, p->type);
 
+		if (!rights_see(s, o->c->r,
+				type > 0 ? state_get(s, (enum object_type)type,
+						     str_or(p->id, ""))
+					 : NULL))
+			continue;
 		json_open(&o->w, '{');
 		json_put_str(&o->w, "Kind", p->kind);
 		if (str_eq(p->type, object_type_name(OBJECT_NODE)) ||
@@ -367,7 +367,7 @@ put_ids(struct overview *o, enum object_type type)
 	const struct state *s = o->c->env->state;
 
 	state_each (struct object, it, s, type)
-		if (is_shown(it))
+		if (is_shown(o, it))
 			json_str(&o->w, it->id);
 }
 

@@ -22,8 +22,6 @@
 
 /* Of all parcels: they are a part of the stack's one transaction. */
 #define TRAVEL_BYTES_MAX (2U << 20)
-/* A parcel's name has so much of the stack's name, and of the file's. */
-#define NAME_PART_MAX 22
 
 enum delivery { AS_COPY = 1, AS_SEED };
 
@@ -85,11 +83,11 @@ parcel_name(const struct project *p, const struct bind *b, enum delivery how)
 	const char *stack = p->c->stack->name, *last = strrchr(b->tail, '/');
 	const char *key = home_contains(b) ? b->tail : b->shown;
 	uint64_t h = hash_add(HASH_BEGIN, stack, strlen(stack) + 1);
-	char *name =
-		arena_printf(p->c->a, "%.*s_%.*s-%08x%s", NAME_PART_MAX, stack,
-			     NAME_PART_MAX, last != NULL ? last + 1 : "project",
-			     (unsigned)hash_mix(hash_add(h, key, strlen(key))),
-			     how == AS_SEED ? "-seed" : "");
+	char *name = arena_printf(
+		p->c->a, "%.*s_%.*s-%08x%s", PARCEL_NAME_PART_MAX, stack,
+		PARCEL_NAME_PART_MAX, last != NULL ? last + 1 : "project",
+		(unsigned)hash_mix(hash_add(h, key, strlen(key))),
+		how == AS_SEED ? "-seed" : "");
 
 	for (char *at = name; *at != '\0'; at++)
 		if (!isalnum((unsigned char)*at) && strchr("-_.", *at) == NULL)
@@ -159,8 +157,9 @@ is_to_travel(const struct project *p, const struct bind *b)
 	if (!has_travelled(p, b, AS_COPY) && !may_run_elsewhere(p, b) &&
 	    !(p->as_compose && runs_once(b->s)))
 		return false;
-	return p->site.look(b->path) == SIGHT_FILLED ||
-	       (p->site.look(b->path) == SIGHT_SHARED && !home_is_here(p));
+	return p->site.look(p->site.ctx, b->path) == SIGHT_FILLED ||
+	       (p->site.look(p->site.ctx, b->path) == SIGHT_SHARED &&
+		!home_is_here(p));
 }
 
 /* Adds the files to the stack's secrets, once. */
@@ -201,7 +200,7 @@ deliver(struct project *p, const struct bind *b, enum delivery how,
 	const char *name = parcel_name(p, b, how);
 	struct content_file file = { b->m->target, "0", "0", 0444 };
 
-	if (p->site.gather(b->path, p->folder, c->a, ret, e) < 0)
+	if (p->site.gather(p->site.ctx, b->path, c->a, ret, e) < 0)
 		return -EINVAL;
 	ret->is_seed = how == AS_SEED;
 	if (pack(p, name, ret, e) < 0)
@@ -218,7 +217,7 @@ deliver(struct project *p, const struct bind *b, enum delivery how,
 static const char *
 copy_command(const struct project *p, const struct bind *b)
 {
-	if (p->site.is_folder(b->path))
+	if (p->site.is_folder(p->site.ctx, b->path))
 		return arena_printf(p->c->a, "swarm cp %s/. %s:%s", b->shown,
 				    b->s->name, b->m->target);
 	return arena_printf(p->c->a, "swarm exec -i %s sh -c 'cat >%s' <%s",
@@ -290,7 +289,7 @@ say_it_stays(const struct project *p, const struct bind *b, const char *why)
 		       "root@%s:%s\"",
 		       b->shown, why, f != NULL ? "uses" : "waits for",
 		       b->m->source, f != NULL ? f->node : "a node", b->shown,
-		       p->site.is_folder(b->path) ? "/" : "",
+		       p->site.is_folder(p->site.ctx, b->path) ? "/" : "",
 		       f != NULL ? f->node : "HOST", b->m->source);
 }
 
@@ -298,7 +297,7 @@ say_it_stays(const struct project *p, const struct bind *b, const char *why)
 static int
 use_home(struct project *p, const struct bind *b, struct err *why)
 {
-	const enum sight sight = p->site.look(b->path);
+	const enum sight sight = p->site.look(p->site.ctx, b->path);
 	const bool is_here = home_is_here(p);
 
 	if (b->is_data || !is_here)

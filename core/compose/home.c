@@ -144,7 +144,7 @@ is_gone(const struct project *p, const char *path)
 	const struct site_folder *f = home_folder_at(p, path);
 
 	return is_client_on(p, f != NULL ? f->node_id : p->home_node) &&
-	       p->site.look(path) == SIGHT_MISSING;
+	       p->site.look(p->site.ctx, path) == SIGHT_MISSING;
 }
 
 /* Returns the source that the deployed service has for a path outside of the
@@ -325,9 +325,9 @@ check_one_home(const struct project *p)
 
 		if (!b->is_recalled || str_eq(home_path(p, b), b->path))
 			continue;
-		if (p->site.look(b->path) == SIGHT_MISSING)
+		if (p->site.look(p->site.ctx, b->path) == SIGHT_MISSING)
 			return 0;
-		if (p->site.look(b->path) >= SIGHT_FILLED)
+		if (p->site.look(p->site.ctx, b->path) >= SIGHT_FILLED)
 			filled = b;
 	}
 	return filled != NULL && !str_empty(p->site.node_id)
@@ -356,8 +356,8 @@ has_files_written(const struct project *p)
 		const struct bind *b = &p->binds.v[i];
 
 		if (home_contains(b) && !b->m->read_only &&
-		    p->site.is_folder(b->path) &&
-		    p->site.look(b->path) >= SIGHT_FILLED)
+		    p->site.is_folder(p->site.ctx, b->path) &&
+		    p->site.look(p->site.ctx, b->path) >= SIGHT_FILLED)
 			return true;
 	}
 	return false;
@@ -378,9 +378,9 @@ lacks_data(const struct project *p)
 						  p->home_folder, b->tail),
 				     true, p->c->a))
 			continue;
-		if (p->site.look(b->path) == SIGHT_MISSING)
+		if (p->site.look(p->site.ctx, b->path) == SIGHT_MISSING)
 			return true;
-		has_empty |= p->site.look(b->path) == SIGHT_EMPTY;
+		has_empty |= p->site.look(p->site.ctx, b->path) == SIGHT_EMPTY;
 	}
 	return has_empty && !has_files_written(p);
 }
@@ -396,8 +396,9 @@ begins_anew(const struct project *p, bool has_data)
 		return !has_data && !(str_empty(p->site.node_id) &&
 				      is_deployed_with(p, p->home_folder));
 	return home_is_here(p) &&
-	       (!has_data || (p->site.look(p->home_folder) == SIGHT_MISSING &&
-			      !lacks_data(p)));
+	       (!has_data ||
+		(p->site.look(p->site.ctx, p->home_folder) == SIGHT_MISSING &&
+		 !lacks_data(p)));
 }
 
 int
@@ -412,7 +413,7 @@ home_find(struct project *p)
 		p->home_folder = p->folder;
 		p->home_node = p->site.node_id;
 		if (str_empty(p->home_node) &&
-		    p->site.look(p->folder) != SIGHT_SHARED)
+		    p->site.look(p->site.ctx, p->folder) != SIGHT_SHARED)
 			p->home_folder = str_or(lasting_folder(p), p->folder);
 	}
 	if (str_empty(p->home_node) && is_used_here(p))

@@ -30,11 +30,11 @@ struct site {
 	 * managers' release has neither that nor seeds. */
 	const char *projects;
 	bool copies_folders; /* from Docker, whatever their size */
-	enum sight (*look)(const char *path);
-	bool (*is_folder)(const char *path);
+	enum sight (*look)(void *ctx, const char *path);
+	bool (*is_folder)(void *ctx, const char *path);
 	/* Reads a file or folder of the project into a. Fails if it does not
 	 * fit a parcel, with a reason that has no path. */
-	int (*gather)(const char *path, const char *project, struct arena *a,
+	int (*gather)(void *ctx, const char *path, struct arena *a,
 		      struct parcel *ret, struct err *e);
 	/* Asks the node of f, or else the connected node, for the result of
 	 * seed_conflict() at path. */

@@ -12,6 +12,7 @@
 #include "core/model/rollout.h"
 #include "core/model/schedule.h"
 #include "core/protocol/registry.h"
+#include "core/protocol/socket_scope.h"
 #include "core/protocol/stack.h"
 
 /* Operations are numbered in the order of their releases. */
@@ -72,6 +73,9 @@ template_needs(const struct task_spec *spec)
 	if (upgrade_is_unprivileged(c.privileges))
 		c.privileges = NULL;
 	t.container = &c;
+	/* An earlier node would give the whole API. */
+	if (str_eq(kvs_get(&c.labels, LABEL_SOCKET), SOCKET_READ))
+		return RELEASE_0_4;
 	return release_later(fields_need(&task_spec_type, &t),
 			     has_new_mount(&c) ? RELEASE_0_2
 					       : logs_need(t.log_driver));

@@ -31,6 +31,8 @@ const char *network_name_on(const char *node_id, const char *name,
 #define LABEL_ANSWER_TIMEOUT "swarm.answer-timeout"
 #define LABEL_IMAGE_GC "swarm.image-gc"
 #define IMAGE_GC_DEFAULT "high=85%,low=75%"
+/* The digest that a user wrote after the tag: a forced update keeps it. */
+#define LABEL_IMAGE_DIGEST "swarm.image-digest"
 #define LABEL_RESCHEDULE_AFTER "swarm.reschedule-after"
 /* Labels of a service: see core/manager/homes/source.h. */
 #define LABEL_UNTIE "swarm.untie"

@@ -16,6 +16,8 @@
 #include "core/model/receiver.h"
 #include "core/model/rollout.h"
 #include "core/model/stack_entry.h"
+#include "core/model/team/audit.h"
+#include "core/model/team/user.h"
 #include "core/model/volumes.h"
 
 /* clang-format off */
@@ -92,6 +94,7 @@ NAME_OF(entry, stack_entry, stack)
 NAME_OF(point, point, stack)
 NAME_OF(fill, fill, stack)
 NAME_OF(drill, drill, stack)
+NAME_OF(user, team_user, spec.name)
 
 /* One row per type: the suffix of its enum object_type, its name in messages,
  * its field table, and then further members of struct object_traits. */
@@ -146,7 +149,10 @@ NAME_OF(drill, drill, stack)
 	ROW(FILL, "fill", &fill_type, .name = name_of_fill,		\
 	    .is_incidental = true, .since = RELEASE_0_4)		\
 	ROW(DRILL, "drill", &drill_type, .name = name_of_drill,		\
-	    .is_incidental = true, .since = RELEASE_0_4)
+	    .is_incidental = true, .since = RELEASE_0_4)		\
+	ROW(USER, "user", &team_user_type, .name = name_of_user,	\
+	    .unique = true, .since = RELEASE_0_4)			\
+	ROW(AUDIT, "audit", &audit_page_type, .since = RELEASE_0_4)
 
 #define TRAITS(type, ...) [OBJECT_##type] = { __VA_ARGS__ },
 #define WORD(type, word, ...) [OBJECT_##type] = word,

@@ -43,6 +43,8 @@ enum object_type {
 	OBJECT_POINT = 22,
 	OBJECT_FILL = 23,
 	OBJECT_DRILL = 24,
+	OBJECT_USER = 25,  /* struct team_user */
+	OBJECT_AUDIT = 26, /* struct audit_page */
 	OBJECT_TYPE_COUNT, /* greater than all types */
 };
 

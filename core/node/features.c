@@ -2,6 +2,7 @@
  * of the centre names a feature. */
 #include "core/node/features.h"
 
+#include "core/audit/audit.h"
 #include "core/backup/backups.h"
 #include "core/base/check.h"
 #include "core/base/mem.h"
@@ -17,14 +18,27 @@
 #include "core/proxy/proxy.h"
 #include "core/rollout/rollouts.h"
 #include "core/system_image/system_images.h"
+#include "core/user/users.h"
 
-/* In the order of their steps. */
+/* In the order of their steps. The audit reads what the others have amended. */
 const struct feature *const feature_rows[] = {
-	&checks_feature,  &proxy_feature,	 &floating_feature,
-	&cert_feature,	  &backup_feature,	 &notify_feature,
-	&rollout_feature, &system_image_feature, &history_feature,
-	&point_feature,	  &drill_feature,	 &images_topic,
-	&volumes_topic,	  &registries_topic,	 NULL,
+	&checks_feature,
+	&proxy_feature,
+	&floating_feature,
+	&cert_feature,
+	&backup_feature,
+	&notify_feature,
+	&rollout_feature,
+	&system_image_feature,
+	&history_feature,
+	&point_feature,
+	&drill_feature,
+	&images_topic,
+	&volumes_topic,
+	&registries_topic,
+	&user_feature,
+	&audit_feature,
+	NULL,
 };
 const size_t feature_count = ARRAY_LEN(feature_rows) - 1;
 _Static_assert(ARRAY_LEN(feature_rows) <= FEATURES_MAX + 1, "raise the limit");

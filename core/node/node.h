@@ -52,7 +52,7 @@ struct host_addrs {
 /* The request ID under which node_config's first request is answered. */
 #define REQUEST_FIRST (UINT64_C(1) << 62)
 
-/* Set in the IDs of OP_IMAGE_SOURCES, which the driver asks itself. */
+/* Set in the IDs of requests that the driver makes itself. */
 #define REQUEST_SHARE (UINT64_C(1) << 60)
 
 enum event_type {
@@ -401,6 +401,16 @@ struct node_place {
 };
 bool node_place_of(const struct node *n, const struct request *r,
 		   struct node_place *ret);
+/* request/admit.c: these return 0, or the HTTP status of a refusal. The first
+ * sets the login and the role of a user's request. The second applies a limited
+ * role (core/api/rights), and may change the target to an ID, in a. */
+int node_identify(const struct node *n, struct now now, struct request *r,
+		  struct arena *a, struct err *e);
+int node_admit(const struct node *n, struct request *r, bool has_image,
+	       struct arena *a, struct err *e);
+/* Returns the name of the object whose ID is the target of r, or otherwise. */
+const char *node_target_name(const struct node *n, const struct request *r,
+			     const char *otherwise, struct arena *a);
 /* The IDs of a node's commands in containers begin with this. */
 #define EXEC_PREFIX_LEN 24
 void node_exec_prefix(const char *node_id, char ret[EXEC_PREFIX_LEN + 1]);

@@ -84,7 +84,8 @@ adds(const struct state *s, const struct tx_op *op)
 {
 	const struct object *now = op->object, *was;
 
-	if (now == NULL)
+	/* These have their own bounds, and come with removals, too. */
+	if (now == NULL || op->type == OBJECT_AUDIT || op->type == OBJECT_ENTRY)
 		return false;
 	was = state_get(s, op->type, now->id);
 	if (was == NULL)

@@ -18,6 +18,7 @@ point_refuse(struct control *c, int code, const struct err *e)
 {
 	control_error(c->ret,
 		      code == -EINVAL	? 400
+		      : code == -EACCES ? 403
 		      : code == -ENOENT ? 404
 					: 409,
 		      "%s", e->msg);

@@ -60,7 +60,8 @@ try_specs(struct planning *w, struct err *e)
 	r.query = kvs_with(&r.query, c.a, STACK_PLAN_DATA, w->p->head.id);
 	rollback_to_state(&c, &w->p->state);
 	code = reply.status >= 400
-		       ? err_set(e, -EEXIST, "%s", reply.why)
+		       ? err_set(e, reply.status == 403 ? -EACCES : -EEXIST,
+				 "%s", reply.why)
 		       : model_json_read(&stack_answer_type, reply.body.p,
 					 reply.body.len, c.a, &w->answer, e);
 	control_reply_fini(&reply);

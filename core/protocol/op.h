@@ -3,7 +3,8 @@
  * what it changes, whether it goes to the leader, whether it works while the
  * node is locked, and which part of the program has its handler. Every layer
  * reads that row; none keeps a list of its own. "A new API operation" in
- * man/internals/recipes.md says how to add one.
+ * man/internals/recipes.md says how to add one. An operation is for admins
+ * unless op_least_role() of core/api/rights/rights.h says otherwise.
  */
 #ifndef CORE_PROTOCOL_OP_H
 #define CORE_PROTOCOL_OP_H
@@ -224,6 +225,15 @@ enum op {
 	OP_STACK_START = 180,
 	OP_STACK_RESTART = 181,
 	OP_STACK_RUN = 182,
+	/* core/user */
+	OP_USER_LIST = 183,
+	OP_USER_ADD = 184,
+	OP_USER_REMOVE = 185,
+	OP_USER_LOGINS = 186,
+	OP_USER_SELF = 187,
+	/* core/audit. The second has no route, because only daemons ask. */
+	OP_AUDIT_LIST = 188,
+	OP_AUDIT_ADD = 189,
 	OP_END /* one more than the last operation */
 };
 

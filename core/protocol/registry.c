@@ -47,7 +47,8 @@ TYPE(load_order, "order to load",
 	STRING(import, "import", 2, OMIT),
 	BOOL(quiet, "quiet", 3, OMIT),
 	BOOL(pulls, "pulls", 4, OMIT),
-	BOOL(queries, "queries", 5, OMIT));
+	BOOL(queries, "queries", 5, OMIT),
+	STRING(user, "user", 6, OMIT));
 #undef THIS
 
 #define THIS struct registry_auth

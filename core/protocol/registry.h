@@ -67,6 +67,7 @@ struct load_order {
 	const char *import;
 	bool quiet; /* no progress */
 	bool pulls, queries;
+	const char *user; /* a deployer: see user_image_name(); or NULL */
 };
 
 /* The content of X-Registry-Auth, which is base64url. */

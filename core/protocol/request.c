@@ -279,6 +279,8 @@ request_copy(const struct request *r, struct arena *a, struct request *ret)
 	ret->key = arena_strdup(a, r->key);
 	ret->registry_auth = arena_strdup(a, r->registry_auth);
 	ret->login = arena_strdup(a, r->login);
+	ret->source = arena_strdup(a, r->source);
+	ret->user_id = arena_strdup(a, r->user_id);
 	ret->node_id = arena_strdup(a, r->node_id);
 	ret->body =
 		r->body != NULL ? arena_strndup(a, r->body, r->body_len) : NULL;

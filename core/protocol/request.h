@@ -51,6 +51,9 @@ struct request {
 	 * requests of one process share, or 0. */
 	const char *login;
 	uint64_t caller;
+	const char *source;  /* see struct audit_record; NULL: not audited */
+	const char *user_id; /* NULL: it did not come by a user's key */
+	int role;	     /* enum user_role; 0: an admin without a key */
 	uint64_t came_ms; /* for the node: when it came, in mono ms; 0: now */
 	const char *node_id; /* the node that got the request and forwarded it;
 				or NULL */

@@ -17,5 +17,6 @@
 #define LABEL_SOCKET "swarm.socket"
 #define SOCKET_OWN "swarm"
 #define SOCKET_DOCKER "docker"
+#define SOCKET_READ "read" /* swarm's, with the role USER_READER */
 
 #endif

@@ -48,4 +48,11 @@ int confine_calls_but_network(struct err *e);
  * snapshots. */
 int confine_calls_but_devices(struct err *e);
 
+/*
+ * For a process without privileges: from now on it can only compute, and use
+ * the descriptors that it has or is sent. No path exists for it. Fails if the
+ * kernel cannot enforce that.
+ */
+int confine_to_descriptors(struct err *e);
+
 #endif

@@ -15,9 +15,11 @@
 #include <sched.h>
 #include <stddef.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
+#include <unistd.h>
 
 #include "core/base/base.h"
 #include "exec/os/confine.h"
@@ -41,7 +43,7 @@
 	(CLONE_VM | CLONE_FS | CLONE_FILES | CLONE_SIGHAND | CLONE_THREAD |    \
 	 CLONE_SYSVSEM | CLONE_SETTLS | CLONE_PARENT_SETTID |                  \
 	 CLONE_CHILD_CLEARTID)
-#define OPS_MAX 192
+#define OPS_MAX 224
 #define OPEN_TREE_ATTR 467 /* Linux 6.15, on all architectures */
 
 enum allowed { NOTHING_MORE, NETWORK, DEVICES };
@@ -209,7 +211,7 @@ refuse_ioctls(struct program *p)
 }
 
 static void
-write_program(struct program *p, enum allowed allowed)
+begin_program(struct program *p)
 {
 	load(p, offsetof(struct seccomp_data, arch));
 	if_equal(p, NATIVE, 1, 0);
@@ -218,6 +220,12 @@ write_program(struct program *p, enum allowed allowed)
 	put(p, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K,
 					    NUMBER_END, 0, 1));
 	give(p, SECCOMP_RET_KILL_PROCESS);
+}
+
+static void
+write_program(struct program *p, enum allowed allowed)
+{
+	begin_program(p);
 	for (size_t i = 0; i < ARRAY_LEN(refused); i++)
 		refuse(p, refused[i]);
 	refuse_processes(p);
@@ -268,4 +276,83 @@ int
 confine_calls_but_devices(struct err *e)
 {
 	return filter_calls(DEVICES, e);
+}
+
+/* ---- a list of what is allowed ------------------------------------------- */
+
+/* clang-format off */
+static const uint16_t on_descriptors[] = {
+#ifdef SYS_poll
+	SYS_poll, SYS_select, SYS_dup2, SYS_pipe, SYS_time, SYS_alarm, SYS_pause,
+#endif
+	SYS_read, SYS_readv, SYS_pread64, SYS_write, SYS_writev, SYS_pwrite64,
+	SYS_lseek, SYS_close, SYS_dup, SYS_dup3, SYS_fcntl, SYS_fstat,
+	SYS_ftruncate, SYS_pipe2, SYS_eventfd2, SYS_memfd_create, SYS_signalfd4,
+	SYS_ppoll, SYS_pselect6, SYS_recvfrom, SYS_recvmsg, SYS_sendto,
+	SYS_sendmsg, SYS_shutdown, SYS_getsockopt, SYS_setsockopt,
+	SYS_brk, SYS_mmap, SYS_munmap, SYS_mremap, SYS_mprotect, SYS_madvise,
+	SYS_futex, SYS_set_robust_list, SYS_rseq, SYS_sched_yield,
+	SYS_sched_getaffinity, SYS_rt_sigaction, SYS_rt_sigprocmask,
+	SYS_rt_sigreturn, SYS_rt_sigpending, SYS_rt_sigtimedwait, SYS_sigaltstack,
+	SYS_restart_syscall, SYS_clock_gettime, SYS_clock_nanosleep, SYS_nanosleep,
+	SYS_gettimeofday, SYS_getrandom, SYS_getpid, SYS_gettid, SYS_getuid,
+	SYS_geteuid, SYS_getgid, SYS_getegid, SYS_exit, SYS_exit_group,
+};
+/* These fail as if the file did not exist, which all callers expect. */
+static const uint16_t on_paths[] = {
+#ifdef SYS_open
+	SYS_open, SYS_stat, SYS_lstat, SYS_access, SYS_readlink,
+#endif
+	SYS_openat, SYS_newfstatat, SYS_statx, SYS_faccessat, SYS_readlinkat,
+};
+/* clang-format on */
+static const uint32_t terminal_ioctls[] = { TCGETS,  TCSETS,	 TCSETSW,
+					    TCSETSF, TIOCGWINSZ, FIONREAD };
+
+_Static_assert(2 * (ARRAY_LEN(on_descriptors) + ARRAY_LEN(on_paths)) +
+			       ARRAY_LEN(terminal_ioctls) + 40 <=
+		       OPS_MAX,
+	       "room for all");
+
+/* Gives the call's verdict, by whether an argument has one of these values. */
+static void
+allow_with(struct program *p, uint32_t call, unsigned arg,
+	   const uint32_t *values, uint8_t count)
+{
+	if_equal(p, call, 0, count + 3);
+	load(p, offsetof(struct seccomp_data, args) + arg * sizeof(uint64_t));
+	for (uint8_t i = 0; i < count; i++)
+		if_equal(p, values[i], count - i, 0);
+	give(p, REFUSED);
+	give(p, SECCOMP_RET_ALLOW);
+}
+
+int
+confine_to_descriptors(struct err *e)
+{
+	const uint32_t self = (uint32_t)getpid();
+	struct program p = { .count = 0 };
+	struct sock_fprog prog = { .filter = p.ops };
+
+	begin_program(&p);
+	for (size_t i = 0; i < ARRAY_LEN(on_descriptors); i++) {
+		if_equal(&p, on_descriptors[i], 0, 1);
+		give(&p, SECCOMP_RET_ALLOW);
+	}
+	for (size_t i = 0; i < ARRAY_LEN(on_paths); i++) {
+		if_equal(&p, on_paths[i], 0, 1);
+		give(&p, SECCOMP_RET_ERRNO | ENOENT);
+	}
+	refuse_processes(&p);
+	allow_with(&p, SYS_ioctl, 1, terminal_ioctls,
+		   ARRAY_LEN(terminal_ioctls));
+	allow_with(&p, SYS_tgkill, 0, &self, 1);
+	allow_with(&p, SYS_kill, 0, &self, 1);
+	give(&p, REFUSED);
+	prog.len = p.count;
+	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
+	    prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &prog, 0, 0) == 0)
+		return 0;
+	return err_set(e, -errno, "cannot confine the command by seccomp: %s",
+		       strerror(errno));
 }

@@ -64,6 +64,8 @@ api_socket_wanted(const struct mount *m, const struct order *o, const char *run)
 	if (m->type != MOUNT_BIND || !path_is_docker_socket(m->source) ||
 	    str_eq(label, SOCKET_DOCKER))
 		return false;
+	if (str_eq(label, SOCKET_READ))
+		return true;
 	gets_own = str_eq(label, SOCKET_OWN) || lacks_docker(m, run);
 	return (!str_empty(o->names.service_name) &&
 		had_own_first(o, gets_own)) ||
@@ -116,22 +118,23 @@ name_of(int fd, struct sockaddr_un *sa)
 	return str_or(strrchr(sa->sun_path, '/'), "/") + 1;
 }
 
-bool
-api_socket_is(int fd, const char *name)
-{
-	return str_eq(name_of(fd, &(struct sockaddr_un){ 0 }), name);
-}
-
-enum op
-api_socket_op(int fd)
+struct api_socket_kind
+api_socket_kind_of(int fd)
 {
 	struct sockaddr_un sa = { 0 };
 	const char *name = name_of(fd, &sa);
+	struct api_socket_kind ret = { .only_reads = str_starts(
+					       name, API_READ_PREFIX) };
 	uint64_t op = 0;
 
+	name += ret.only_reads ? strlen(API_READ_PREFIX) : 0;
+	ret.has_cluster = str_eq(name, API_CLUSTER_NAME);
+	if (ret.has_cluster || str_eq(name, API_SOCKET_NAME))
+		return ret;
 	if (str_starts(name, API_ONLY_PREFIX))
 		(void)str_to_u64(name + strlen(API_ONLY_PREFIX), &op);
-	return op > 0 && op < OP_END ? (enum op)op : OP_SWARM_OVERVIEW;
+	ret.only = op > 0 && op < OP_END ? (enum op)op : OP_SWARM_OVERVIEW;
+	return ret;
 }
 
 static void

@@ -20,6 +20,8 @@
 #define API_SOCKET_NAME "docker.sock"
 /* The same with LABEL_SOCKET_SCOPE (core/protocol/socket_scope.h). */
 #define API_CLUSTER_NAME "cluster.sock"
+/* Before one of those two, for SOCKET_READ. */
+#define API_READ_PREFIX "read."
 /* The same for mounts of OVERVIEW_SOURCE (core/protocol/overview.h), on which
  * the daemon answers one request only. */
 #define API_OVERVIEW_NAME "overview.sock"
@@ -37,10 +39,12 @@ bool api_socket_wanted(const struct mount *m, const struct order *o,
  * RUN/swarm.sock. Returns the descriptor. */
 int api_socket_make(const char *dir, const char *name, const char *run,
 		    struct err *e);
-/* Returns whether a connection came through the socket of this name. */
-bool api_socket_is(int fd, const char *name);
-/* Returns the operation of a socket that answers only one. */
-enum op api_socket_op(int fd);
+/* What the name of the socket says, through which a connection came. */
+struct api_socket_kind {
+	enum op only; /* 0: all operations */
+	bool only_reads, has_cluster;
+};
+struct api_socket_kind api_socket_kind_of(int fd);
 
 struct api_socket {
 	struct ev_loop *loop;

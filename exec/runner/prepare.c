@@ -254,14 +254,18 @@ give_socket(struct work *w, const char *name, const char **ret_source,
 static int
 give_api(struct work *w, const char **ret_source, struct err *e)
 {
-	const char *scope =
-		kvs_get(&w->order.spec.container->labels, LABEL_SOCKET_SCOPE);
+	const struct kvs *labels = &w->order.spec.container->labels;
+	const char *name =
+		arena_printf(&w->arena, "%s%s",
+			     str_eq(kvs_get(labels, LABEL_SOCKET), SOCKET_READ)
+				     ? API_READ_PREFIX
+				     : "",
+			     str_eq(kvs_get(labels, LABEL_SOCKET_SCOPE),
+				    SOCKET_SCOPE_CLUSTER)
+				     ? API_CLUSTER_NAME
+				     : API_SOCKET_NAME);
 
-	return give_socket(w,
-			   str_eq(scope, SOCKET_SCOPE_CLUSTER)
-				   ? API_CLUSTER_NAME
-				   : API_SOCKET_NAME,
-			   ret_source, e);
+	return give_socket(w, name, ret_source, e);
 }
 
 /* After a power cut, a folder that is gone would count as lost. */

@@ -561,6 +561,10 @@ choose_host(struct cli *cli, const struct parsed *p, struct err *e)
 	const char *context = global_value(p, "context");
 	int r;
 
+	if (cli->connect != NULL && (host != NULL || context != NULL))
+		return err_set(e, -EINVAL,
+			       "a command by ssh takes no --host or --context: "
+			       "it is for the cluster that ssh has reached");
 	if (host != NULL && context != NULL)
 		return err_set(e, -EINVAL,
 			       "--host and --context cannot be used together");

@@ -215,6 +215,9 @@ struct cli {
 	/* Not NULL: requests go to a manager of this context, and host is only
 	 * for messages. */
 	const char *context;
+	/* Not NULL: the command has come by a user's key, and is confined. Only
+	 * this function can connect: see net/cli/team/login.c. */
+	int (*connect)(struct err *e);
 	const struct tls_files *tls; /* for tcp://HOST; NULL: without TLS */
 	FILE *out, *err;
 	int in_fd;

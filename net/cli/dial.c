@@ -11,6 +11,8 @@ dial(void *ctx, const char *host, struct err *e)
 {
 	const struct cli *cli = ctx;
 
+	if (cli->connect != NULL)
+		return cli->connect(e);
 	if (cli->context != NULL)
 		return contexts_connect(cli, e);
 	if (str_starts(host, SSH_SCHEME))

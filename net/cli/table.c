@@ -94,7 +94,7 @@ const struct command unlisted_commands[] = {
 	X(system_image) \
 	TOPIC("Protect the cluster") \
 	X(backup) X(backup_list) X(backup_target) X(drill) \
-	X(ca) X(unlock) X(cert) \
+	X(ca) X(unlock) X(cert) X(user) X(audit) X(ssh_login) \
 	X(dial_stdio) X(unlisted)
 
 #define NOTHING(title)

@@ -46,6 +46,8 @@ struct daemon {
 	struct cdi_watch *cdi_watch;
 	struct log_tidy *log_tidy;
 	struct upkeep_driver *upkeep;
+	struct api_socket *users_socket; /* api/users.c */
+	struct audit_outbox *audit;
 	uint16_t gossip_port; /* UDP, and TCP for images */
 	struct volume_jobs *volume_jobs;
 	struct list supply, pending, exec, tcp_listener;

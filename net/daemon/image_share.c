@@ -102,7 +102,8 @@ on_manager(void *ctx, int fd)
 {
 	struct daemon *d = ctx;
 
-	http_server_take(d->http, fd);
+	http_server_take(d->http, fd,
+			 &(struct http_access){ .origin = HTTP_FROM_MANAGER });
 }
 
 static void

@@ -14,6 +14,7 @@
 #include "core/base/check.h"
 #include "core/protocol/socket_scope.h"
 #include "core/base/str.h"
+#include "core/model/team/user.h"
 #include "exec/host/host.h"
 #include "exec/image/image.h"
 #include "exec/log/kept.h"
@@ -106,13 +107,14 @@ static void
 on_client(void *ctx, int fd)
 {
 	struct daemon *d = ctx;
+	const struct api_socket_kind kind = api_socket_kind_of(fd);
+	const struct http_access access = { HTTP_FROM_CONTAINER, kind.only,
+					    kind.only_reads ? USER_READER : 0,
+					    kind.has_cluster
+						    ? SOCKET_SCOPE_CLUSTER "=1"
+						    : NULL };
 
-	if (api_socket_is(fd, API_SOCKET_NAME))
-		http_server_take(d->http, fd);
-	else if (api_socket_is(fd, API_CLUSTER_NAME))
-		http_server_take_with(d->http, fd, SOCKET_SCOPE_CLUSTER "=1");
-	else
-		http_server_take_guest(d->http, fd, api_socket_op(fd));
+	http_server_take(d->http, fd, &access);
 }
 
 static void

@@ -1,12 +1,17 @@
 /* caller.c - see caller.h. */
 #include "net/http/caller.h"
 
+#include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "core/base/hash.h"
 #include "core/base/str.h"
+#include "core/protocol/action.h"
+#include "core/protocol/user_keys.h"
 #include "exec/os/fs.h"
 
 #define PASSWD_BYTES_MAX (4U << 20)
@@ -49,19 +54,93 @@ name_of(unsigned long uid, struct arena *a)
 	return arena_printf(a, "uid %lu", uid);
 }
 
-/* The daemon makes the socket pair for a child that serves a remote client. */
-void
-caller_identify(int fd, bool is_guest, struct arena *a, struct request *r)
+int
+caller_read_line(const char *p, size_t len, struct caller_line *ret)
+{
+	const char *end = len > 0 ? memchr(p, '\n', len) : NULL;
+	struct caller_line line = { 0 };
+	size_t address_len;
+
+	if (end == NULL)
+		return len < USERS_LINE_MAX ? 0 : -EINVAL;
+	if (end - p <= ID_LEN || p[ID_LEN] != ' ')
+		return -EINVAL;
+	address_len = (size_t)(end - p) - ID_LEN - 1;
+	memcpy(line.id, p, ID_LEN);
+	memcpy(line.address, p + ID_LEN + 1,
+	       min_u64(address_len, sizeof(line.address) - 1));
+	if (!id_valid(line.id))
+		return -EINVAL;
+	*ret = line;
+	return (int)min_u64((size_t)(end - p) + 1, INT_MAX);
+}
+
+static void
+identify_local(int fd, struct arena *a, struct request *r)
 {
 	struct ucred who = { 0 };
 	socklen_t len = sizeof(who);
 
 	(void)getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &who, &len);
 	r->caller = who.pid > 0 ? (uint64_t)who.pid : (uint64_t)getpid();
-	if (is_guest)
-		r->login = "container";
-	else if (who.uid == (uid_t)-1 || who.pid == getpid())
-		r->login = "remote";
-	else
+	if (r->login == NULL)
 		r->login = name_of(login_uid_of(&who, a), a);
+}
+
+static void
+identify_passed_on(struct request *r)
+{
+	uint64_t role = 0;
+
+	(void)str_to_u64(request_query(r, CALLER_PARAMETER "role"), &role);
+	r->role = (int)min_u64(role, INT_MAX);
+	r->login = str_or(request_query(r, CALLER_PARAMETER "login"), "remote");
+	r->source = request_query(r, CALLER_PARAMETER "source");
+}
+
+/* Docker's client has several connections, so a user is one caller. */
+void
+caller_identify(const struct caller *c, struct arena *a, struct request *r)
+{
+	static const struct {
+		const char *login, *source;
+	} origins[] = { [HTTP_FROM_SOCKET] = { NULL, "socket" },
+			[HTTP_FROM_CONTAINER] = { "container", "container" },
+			[HTTP_FROM_TCP] = { "remote", "tcp" } };
+	const enum http_origin origin = c->access->origin;
+
+	r->role = c->access->role;
+	if (origin == HTTP_FROM_SSH) {
+		r->user_id = c->user->id;
+		r->source = arena_printf(a, "ssh %s", c->user->address);
+		r->caller = hash_add(HASH_BEGIN, c->user->id, ID_LEN) | 1;
+	} else if (origin == HTTP_FROM_MANAGER) {
+		identify_passed_on(r);
+	} else if (op_is_audited(r->op) || r->role != 0) {
+		r->login = origins[origin].login;
+		/* A system task has a socket for one operation. */
+		r->source =
+			c->access->only == 0 ? origins[origin].source : NULL;
+		identify_local(c->fd, a, r);
+	}
+}
+
+struct kvs
+caller_pass_on(const struct request *r, struct arena *a)
+{
+	const struct kv own[] = {
+		{ CALLER_PARAMETER "login", r->login },
+		{ CALLER_PARAMETER "source", r->source },
+		{ CALLER_PARAMETER "role",
+		  r->role != 0 ? arena_printf(a, "%d", r->role) : NULL },
+	};
+	struct kvs ret = { 0 };
+
+	for (size_t i = 0; i < ARRAY_LEN(own); i++)
+		if (own[i].value != NULL)
+			*array_push(&ret, a) = own[i];
+	for (uint32_t i = 0; i < r->query.count; i++)
+		if (!str_starts(r->query.v[i].key, CALLER_PARAMETER))
+			*array_push(&ret, a) = r->query.v[i];
+	return ret;
 }

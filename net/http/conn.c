@@ -87,6 +87,18 @@ uncount(struct conn *c)
 }
 
 void
+conn_report(struct conn *c, int status, const void *body, size_t len)
+{
+	const struct http_server_config *cf = &c->server->config;
+	const bool was_open = c->is_open;
+
+	c->is_open = false;
+	if (was_open && cf->answered != NULL)
+		cf->answered(cf->ctx, &c->request, status,
+			     (struct bytes){ body, len });
+}
+
+void
 conn_kill(struct conn *c)
 {
 	struct http_server *s = c->server;
@@ -94,6 +106,7 @@ conn_kill(struct conn *c)
 
 	if (c->dead)
 		return;
+	conn_report(c, 0, NULL, 0);
 	c->dead = true;
 	c->id = 0;
 	list_remove(&c->answered);
@@ -167,7 +180,18 @@ static void
 ask(struct conn *c)
 {
 	struct http_server *s = c->server;
+	struct err e;
+	const int refusal =
+		s->config.admit != NULL
+			? s->config.admit(s->config.ctx, &c->request, &c->arena,
+					  &e)
+			: 0;
 
+	c->is_open = true;
+	if (refusal != 0) {
+		conn_refuse(c, refusal, e.msg);
+		return;
+	}
 	if (op_row(c->request.op)->streams) {
 		if (s->stream_count >= HTTP_STREAMS_MAX) {
 			conn_refuse(c, 503, STREAMS_ARE_FULL);
@@ -218,18 +242,18 @@ route(struct conn *c, const struct http_head *h)
 	int code =
 		request_route(h->method, h->target, &c->arena, &c->request, &e);
 
-	if (code == 0 && c->only != 0 && c->request.op != c->only)
+	if (code == 0 && c->access.only != 0 && c->request.op != c->access.only)
 		code = -ENOENT;
-	if (code == 0 && c->form != NULL)
-		code = request_add_form(&c->request, c->form, &c->arena, &e);
+	if (code == 0 && c->access.form != NULL)
+		code = request_add_form(&c->request, c->access.form, &c->arena,
+					&e);
 	new_id(c);
 	c->request.head = str_eq(h->method, "HEAD");
 	c->request.upgrade = str_cmp_nocase(h->upgrade, "tcp") == 0;
 	if (code == 0) {
 		take_key(c, h->key);
-		if (op_has_receipt(c->request.op))
-			caller_identify(c->fd, c->guest, &c->arena,
-					&c->request);
+		caller_identify(&(struct caller){ c->fd, &c->access, &c->user },
+				&c->arena, &c->request);
 		if (*h->registry_auth != '\0')
 			c->request.registry_auth =
 				arena_strdup(&c->arena, h->registry_auth);
@@ -271,7 +295,7 @@ got_head(struct conn *c, const struct http_head *h)
 
 	c->minor = h->minor;
 	c->keep_alive = h->keep_alive;
-	if (c->only == 0)
+	if (c->access.only == 0)
 		door_leave(&c->caller);
 	if (!route(c, h))
 		return;
@@ -389,9 +413,27 @@ may_parse(const struct conn *c)
 	return c->phase == CONN_BODY || c->phase == CONN_UPLOAD;
 }
 
+/* Returns false while a user's first line is incomplete, or if it is wrong. */
+static bool
+knows_caller(struct conn *c)
+{
+	int used;
+
+	if (c->access.origin != HTTP_FROM_SSH || c->user.id[0] != '\0')
+		return true;
+	used = caller_read_line(c->in.p, c->in.len, &c->user);
+	if (used < 0 || (used == 0 && c->eof))
+		conn_kill(c);
+	if (used > 0)
+		buf_drop(&c->in, (size_t)used);
+	return used > 0;
+}
+
 static void
 parse(struct conn *c)
 {
+	if (!knows_caller(c))
+		return;
 	while (may_parse(c)) {
 		bool between = !http_parser_midway(c->parser);
 		struct http_parsed got = http_parse(

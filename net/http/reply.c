@@ -88,6 +88,7 @@ reply_error(struct conn *c, int status, const char *message)
 		return;
 	}
 	http_put_message(&body, message);
+	conn_report(c, status, body.p, body.len);
 	put_head(c, status, HTTP_JSON);
 	put_whole(c, status, "", body.p, body.len);
 	buf_fini(&body);
@@ -131,11 +132,26 @@ find(struct http_server *s, uint64_t request_id)
 	return c != NULL && !c->dead && c->id == request_id ? c : NULL;
 }
 
+/* Returns the body that the client gets, which may be in room. */
+static struct bytes
+filtered(struct conn *c, const void *body, size_t len, struct buf *room)
+{
+	const struct http_server_config *cf = &c->server->config;
+	const struct bytes all = { body, len };
+
+	return len > 0 && cf->filter != NULL &&
+			       cf->filter(cf->ctx, &c->request, all, room)
+		       ? (struct bytes){ (const uint8_t *)room->p, room->len }
+		       : all;
+}
+
 void
 http_reply(struct http_server *s, uint64_t request_id, int status,
 	   const char *content_type, const void *body, size_t len)
 {
 	struct conn *c = find(s, request_id);
+	owned(buf_fini) struct buf room = { 0 };
+	struct bytes shown = { body, len };
 
 	check(status >= 200 && status <= 599);
 	if (c == NULL)
@@ -146,8 +162,15 @@ http_reply(struct http_server *s, uint64_t request_id, int status,
 		conn_answered(c);
 		return;
 	}
+	if (status < 400)
+		shown = filtered(c, body, len, &room);
+	if (shown.len == 0 && len > 0) {
+		reply_error(c, 404, "no such object in the user's stacks");
+		return;
+	}
+	conn_report(c, status, body, len);
 	put_head(c, status, len > 0 ? str_or(content_type, HTTP_JSON) : NULL);
-	put_whole(c, status, "", body, len);
+	put_whole(c, status, "", shown.p, shown.len);
 }
 
 /* Before API version 1.42, multiplexed logs had the content type of raw
@@ -165,6 +188,7 @@ begin_stream(struct conn *c, const char *content_type)
 {
 	if (c->phase == CONN_UPLOAD || c->minor == 0)
 		c->keep_alive = false;
+	conn_report(c, 200, NULL, 0);
 	put_head(c, 200, stream_type(c, content_type));
 	if (c->minor == 1)
 		buf_puts(&c->out, "Transfer-Encoding: chunked\r\n");
@@ -188,12 +212,15 @@ http_stream(struct http_server *s, uint64_t request_id,
 	    const char *content_type, const void *piece, size_t len)
 {
 	struct conn *c = find(s, request_id);
+	owned(buf_fini) struct buf room = { 0 };
+	struct bytes shown;
 
 	if (c == NULL)
 		return true;
 	if (!c->streaming)
 		begin_stream(c, content_type);
-	put_piece(c, piece, len);
+	shown = filtered(c, piece, len, &room);
+	put_piece(c, shown.p, shown.len);
 	conn_poke(c);
 	return !http_is_behind(s, request_id, HTTP_QUEUE_MAX);
 }
@@ -255,9 +282,19 @@ take_away(struct conn *c, struct buf *ret_typed)
 	if (c->in.len > c->in_used)
 		buf_put(ret_typed, c->in.p + c->in_used,
 			c->in.len - c->in_used);
+	conn_report(c, 200, NULL, 0);
 	c->id = 0; /* it is not gone, but elsewhere */
 	conn_kill(c);
 	return fd;
+}
+
+void
+http_pass_on(struct http_server *s, uint64_t request_id)
+{
+	struct conn *c = find(s, request_id);
+
+	if (c != NULL)
+		c->is_open = false;
 }
 
 int

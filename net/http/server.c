@@ -255,7 +255,8 @@ server_conn_gone(struct http_server *s, struct conn *c)
 	check(s->slots[c->slot] == c && s->conn_count > 0);
 	s->slots[c->slot] = NULL;
 	s->conn_count--;
-	s->guest_count -= c->guest;
+	if (c->limit != NULL)
+		--*c->limit;
 	door_leave(&c->caller);
 	list_remove(&c->node);
 	list_append(&s->dead, &c->node);
@@ -263,33 +264,27 @@ server_conn_gone(struct http_server *s, struct conn *c)
 }
 
 void
-http_server_take_with(struct http_server *s, int fd, const char *form)
+http_server_take(struct http_server *s, int fd,
+		 const struct http_access *access)
 {
-	if (room_for_conn(s))
-		add_conn(s, fd)->form = form;
-	else
-		close(fd);
-}
-
-void
-http_server_take(struct http_server *s, int fd)
-{
-	http_server_take_with(s, fd, NULL);
-}
-
-void
-http_server_take_guest(struct http_server *s, int fd, enum op only)
-{
+	const bool is_user = access->origin == HTTP_FROM_SSH;
+	uint32_t *limit = is_user ? &s->user_count
+			  : access->only != 0 || access->role != 0
+				  ? &s->guest_count
+				  : NULL;
 	struct conn *c;
 
-	if (s->guest_count >= HTTP_GUESTS_MAX || !room_for_conn(s)) {
+	if ((limit != NULL &&
+	     *limit >= (is_user ? HTTP_USERS_MAX : HTTP_GUESTS_MAX)) ||
+	    !room_for_conn(s)) {
 		close(fd);
 		return;
 	}
 	c = add_conn(s, fd);
-	c->only = only;
-	c->guest = true;
-	s->guest_count++;
+	c->access = *access;
+	c->limit = limit;
+	if (limit != NULL)
+		++*limit;
 }
 
 void
@@ -304,7 +299,7 @@ http_server_take_at(struct http_server *s, struct door *door, int fd,
 		return;
 	}
 	c = add_conn(s, fd);
-	c->only = only;
+	c->access = (struct http_access){ HTTP_FROM_TCP, .only = only };
 	if (!door_enter(door, &c->caller, fd))
 		conn_kill(c);
 }

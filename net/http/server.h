@@ -19,16 +19,47 @@ struct http_server;
 #define HTTP_CLIENTS_MAX 1024
 /* Events and logs; the remaining connections are for requests. */
 #define HTTP_STREAMS_MAX 768
+/* Of containers with a limited socket, and of users. The rest is for admins. */
 #define HTTP_GUESTS_MAX 64
+#define HTTP_USERS_MAX 512
 #define HTTP_BODIES_MIB 16
 /* Of all requests together. */
 #define HTTP_BODIES_MAX (HTTP_BODIES_MIB * 1048576)
 #define HTTP_QUEUE_MAX 4194304 /* bytes of a response queued for sending */
 
+enum http_origin {
+	HTTP_FROM_SOCKET,
+	HTTP_FROM_CONTAINER,
+	HTTP_FROM_TCP,
+	HTTP_FROM_MANAGER, /* it names its own client: see caller.h */
+	HTTP_FROM_SSH, /* it begins with a line: core/protocol/user_keys.h */
+};
+
+/* Where a client is from, and what limits it. */
+struct http_access {
+	enum http_origin origin;
+	enum op only; /* there is no such page as the others; 0: all */
+	int role;     /* enum user_role; 0: admin, or that of its user */
+	/* Parameters of each request, "a=1"; borrowed for ever, or NULL. */
+	const char *form;
+};
+
 struct http_server_config {
 	struct ev_loop *loop;
 	const char *socket_path;
 	const char *version; /* for the Server header */
+	/* These three may be NULL. The first comes before request(), and
+	 * returns 0 or the status of a refusal. It may change r, in a. */
+	int (*admit)(void *ctx, struct request *r, struct arena *a,
+		     struct err *e);
+	/* Gets a successful body, or a piece of one. Returns false if it is to
+	 * be sent as it is, and else puts its replacement in ret. */
+	bool (*filter)(void *ctx, const struct request *r, struct bytes body,
+		       struct buf *ret);
+	/* Called when the answer begins; with status 0 if the client has gone.
+	 */
+	void (*answered)(void *ctx, const struct request *r, int status,
+			 struct bytes body);
 	/* Called with a complete request, which is valid during the call. It
 	 * may be answered at any time. */
 	void (*request)(void *ctx, const struct request *r);
@@ -60,19 +91,13 @@ void http_server_close(struct http_server *s); /* s may be NULL */
  * that is unknown. */
 int http_socket_owner(const char *path);
 /* Serves a connection that was accepted elsewhere. Owns fd, which must be
- * non-blocking. */
-void http_server_take(struct http_server *s, int fd);
-/* The same for a client that may use only one operation. There is no such page
- * as the others for it. Closes fd if HTTP_GUESTS_MAX such clients are
- * connected. */
-void http_server_take_guest(struct http_server *s, int fd, enum op only);
+ * non-blocking. Closes it if too many limited clients are connected. */
+void http_server_take(struct http_server *s, int fd,
+		      const struct http_access *access);
 /* The same for a client that needs a place at a door. If only is 0, it may ask
  * for everything, and leaves the door with its first complete header. */
 void http_server_take_at(struct http_server *s, struct door *door, int fd,
 			 enum op only);
-/* As http_server_take(), and each request gets the parameters of form ("a=1"),
- * which is borrowed for ever. */
-void http_server_take_with(struct http_server *s, int fd, const char *form);
 
 /* Sends a complete response. content_type may be NULL for JSON. */
 void http_reply(struct http_server *s, uint64_t request_id, int status,
@@ -85,6 +110,8 @@ bool http_stream(struct http_server *s, uint64_t request_id,
 /* Returns whether more than max bytes are queued: pause until drained(). */
 bool http_is_behind(struct http_server *s, uint64_t request_id, size_t max);
 void http_stream_end(struct http_server *s, uint64_t request_id);
+/* The node that gets the request will call answered() instead. */
+void http_pass_on(struct http_server *s, uint64_t request_id);
 /*
  * Give the connection away, for a stream in both directions: the second one
  * also returns the header of an answer, and the third one sends it first. They

@@ -9,6 +9,7 @@
 #include <ev.h>
 
 #include "core/base/list.h"
+#include "net/http/caller.h"
 #include "net/http/parse.h"
 #include "net/http/server.h"
 #include "net/socket/door.h"
@@ -52,10 +53,10 @@ struct conn {
 	ev_io io;
 	ev_timer timer;
 	enum conn_phase phase;
-	enum op only;		   /* 0: all operations */
-	bool guest;		   /* counted in server->guest_count */
+	struct http_access access;
+	struct caller_line user;   /* of HTTP_FROM_SSH */
+	uint32_t *limit;	   /* the server's count that has it; or NULL */
 	struct door_caller caller; /* if it came by TCP */
-	const char *form;	   /* parameters of each request; or NULL */
 	struct http_parser *parser;
 	struct buf in;	/* received, not yet parsed .. */
 	size_t in_used; /* .. but for these bytes, of a request being asked */
@@ -76,6 +77,7 @@ struct conn {
 	int refusal;	/* status to answer with when the request is complete */
 	const char *why;
 	bool asked;	/* request() was called */
+	bool is_open;	/* admit() was called, and answered() not yet */
 	bool paused;	/* body() wants no more for now */
 	bool streaming; /* the header of a streamed response is sent */
 	bool streamed;	/* the last complete response was a stream */
@@ -95,7 +97,7 @@ struct http_server {
 	struct list conns, dead;
 	struct list answered; /* responses to send at the end of the turn */
 	struct conn *slots[HTTP_CLIENTS_MAX];
-	uint32_t conn_count, stream_count, guest_count;
+	uint32_t conn_count, stream_count, guest_count, user_count;
 	size_t body_bytes; /* of all connections */
 	uint64_t request_count;
 	char *stage; /* STAGE_MAX bytes */
@@ -118,6 +120,8 @@ void conn_send(struct conn *c);
 void conn_poke(struct conn *c);
 /* body() accepts data again. */
 void conn_resume(struct conn *c);
+/* Calls answered(), once for a request. body may be NULL. */
+void conn_report(struct conn *c, int status, const void *body, size_t len);
 size_t conn_waiting_bytes(const struct conn *c);
 /* Answers with an error of the server itself, before or instead of the
  * operation's response. */

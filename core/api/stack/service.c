@@ -3,6 +3,7 @@
  * in the branch first, and then checked: so they can exchange their ports.
  */
 #include "core/api/cronjob.h"
+#include "core/api/rights/rights.h"
 #include "core/api/stack/stack.h"
 #include "core/base/check.h"
 #include "core/base/id.h"
@@ -290,6 +291,9 @@ has_good_id(struct stack_work *w, const struct stack_service *x)
 			 state_get(w->branch, OBJECT_SERVICE, x->id) == NULL &&
 			 state_tasks_of_service(w->branch, x->id).count == 0));
 
+	/* The ID of a removed service would get its volumes. */
+	if (rights_are_limited(w->c->r))
+		is_good = str_empty(x->id) && x->unnamed.count == 0;
 	for (uint32_t i = 0; i < x->unnamed.count; i++)
 		is_good &= str_starts(str_or(x->unnamed.v[i], ""), "/");
 	if (!is_good)

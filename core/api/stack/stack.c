@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "core/api/network/network.h"
+#include "core/api/rights/rights.h"
 #include "core/api/stack/stack.h"
 #include "core/base/check.h"
 #include "core/base/mem.h"
@@ -203,6 +204,8 @@ reply(struct stack_work *w, bool dry_run)
 	if (!dry_run)
 		control_amend(w->c, &answer);
 	else
+		(void)rights_allow_change(w->c); /* the reply says so */
+	if (dry_run)
 		answer.plan = w->plan;
 	if (ret->status >= 400)
 		return;

@@ -171,7 +171,10 @@ LOCAL_TYPE(request_body, "Request",
 	STRING(registry_auth, "RegistryAuth", 8, 0),
 	BOOL(resent, "Resent", 9, 0),
 	STRING(login, "Login", 10, 0),
-	U64(caller, "Caller", 11, 0));
+	U64(caller, "Caller", 11, 0),
+	STRING(source, "Source", 12, 0),
+	STRING(user_id, "UserID", 13, 0),
+	U64(role, "Role", 14, 0));
 #undef THIS
 
 #define THIS struct reply_body

@@ -167,8 +167,8 @@ struct request_body {
 	bool head;
 	const char *registry_auth;
 	bool resent; /* a link broke while it carried this change */
-	const char *login;
-	uint64_t caller;
+	const char *login, *source, *user_id; /* see struct request */
+	uint64_t caller, role;
 };
 struct reply_body {
 	uint64_t status; /* 0: part of a stream */

@@ -112,7 +112,10 @@ read_request(struct node *n, const struct sender *from,
 		.registry_auth =
 			str_empty(b->registry_auth) ? NULL : b->registry_auth,
 		.login = b->login,
+		.source = b->source,
+		.user_id = str_or(b->user_id, NULL),
 		.caller = b->caller,
+		.role = (int)min_u64(b->role, INT32_MAX),
 		.node_id = from->node_id,
 	};
 	if (b->body.len == 0)

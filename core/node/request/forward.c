@@ -269,7 +269,10 @@ send_request(struct node *n, struct waiter *w)
 		.head = r->head,
 		.registry_auth = r->registry_auth,
 		.login = r->login,
+		.source = r->source,
+		.user_id = r->user_id,
 		.caller = r->caller,
+		.role = (uint64_t)r->role,
 		.resent = w->cut && op_has_receipt(r->op),
 	};
 	struct message m = { .kind = MESSAGE_REQUEST, .request = &body };

@@ -5,7 +5,7 @@
 #include "core/base/str.h"
 #include "core/model/compose_names.h"
 #include "core/model/naming.h"
-#include "core/node/node_impl.h"
+#include "core/node/request/request.h"
 
 static const char *
 container_of_task(const struct task *t)
@@ -71,24 +71,41 @@ find_by_id(const struct state *s, const char *id)
 	return found;
 }
 
+static const struct task *
+find_in_tables(const struct state *s, const char *ref)
+{
+	const struct task *t = find_by_name(s, ref) ?: find_standalone(s, ref);
+
+	return t == NULL && *ref != '\0' ? find_by_id(s, ref) : t;
+}
+
+const struct task *
+locate_container(const struct node *n, const char *ref, const char **ret_id)
+{
+	const struct state *s = node_state(n);
+	const struct task *t = s != NULL ? find_by_compose_name(s, ref) : NULL;
+	struct container_found here;
+
+	/* This node may have an earlier container of that name. */
+	if (t == NULL || find_standalone(s, ref) != NULL) {
+		if (node_container(n, ref, &here)) {
+			*ret_id = here.id;
+			return here.task;
+		}
+		t = s != NULL ? find_in_tables(s, ref) : NULL;
+	}
+	*ret_id = t != NULL ? container_of_task(t) : "";
+	return t;
+}
+
 static const char *
 node_of_container(const struct node *n, const char *ref)
 {
-	const struct state *s = node_state(n);
 	struct container_found here;
-	const struct task *t = find_by_compose_name(s, ref);
+	const char *id;
+	const struct task *t = locate_container(n, ref, &id);
 
-	/* This node may have an earlier container of that name. */
-	if (t != NULL && find_standalone(s, ref) == NULL)
-		return t->node_id;
-	if (node_container(n, ref, &here))
-		return NULL;
-	t = find_by_name(s, ref);
-	if (t == NULL)
-		t = find_standalone(s, ref);
-	if (t == NULL && *ref != '\0')
-		t = find_by_id(s, ref);
-	return t != NULL ? t->node_id : NULL;
+	return t == NULL || node_container(n, id, &here) ? NULL : t->node_id;
 }
 
 void

@@ -512,6 +512,8 @@ static void (*const handlers[OP_END])(struct node *n,
 void
 request_answer(struct node *n, const struct request *r)
 {
+	if (!admit_on_leader(n, r))
+		return;
 	if (op_row(r->op)->at == OP_AT_CONTROL) {
 		request_decide(n, r, NULL);
 		return;

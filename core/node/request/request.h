@@ -118,4 +118,12 @@ uint64_t watch_deadline(const struct node *n);
 void watch_init(struct node *n);
 void watch_fini(struct node *n);
 
+/* admit.c: checks a user's request again, by the leader's tables. Returns false
+ * after a refusal. */
+bool admit_on_leader(struct node *n, const struct request *r);
+/* locate.c: returns the task of a container on any node, and sets the
+ * container's ID, which may be empty. Returns NULL if there is none. */
+const struct task *locate_container(const struct node *n, const char *ref,
+				    const char **ret_id);
+
 #endif

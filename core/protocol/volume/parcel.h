@@ -10,6 +10,8 @@
 
 #define PARCEL_FILES_MAX 2000
 #define PARCEL_PATH_MAX 1024
+/* A parcel's name has so much of the stack's name, and of the file's. */
+#define PARCEL_NAME_PART_MAX 22
 /* The reason for one of SECRET_BYTES_MAX or more. */
 #define PARCEL_TOO_LARGE "it has more than 500 kB"
 

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "core/base/str.h"
+#include "core/model/team/user.h"
 #include "exec/image/load/loader_impl.h"
 #include "exec/image/name.h"
 #include "exec/archive/tar_split_files.h"
@@ -192,9 +193,17 @@ put_names(struct loader *l, struct image_index *index,
 	if (it->meant != NULL)
 		index_mean(index, &l->a, it->id, it->meant);
 	for (uint32_t i = 0; i < it->names.count; i++) {
-		put_name(l, index, it->id, it->names.v[i]);
+		const char *user = l->config->order.user;
+		const char *name =
+			str_empty(user)
+				? it->names.v[i]
+				: user_image_name(user, it->names.v[i], &l->a);
+
+		if (name == NULL)
+			continue;
+		put_name(l, index, it->id, name);
 		if (it->repo_digest == NULL &&
-		    image_ref_parse(it->names.v[i], &l->a, &ref, &ignored) == 0)
+		    image_ref_parse(name, &l->a, &ref, &ignored) == 0)
 			strings_add(&record->digests, &l->a,
 				    name_digested(&ref, it->manifest_digest,
 						  &l->a));

@@ -12,9 +12,6 @@
 #include "net/cli/service/release.h"
 #include "core/protocol/stack.h"
 
-/* The digest that a user wrote after the tag: a forced update keeps it. */
-#define LABEL_DIGEST "swarm.image-digest"
-
 /* Reads the platforms for the scheduler's filter. */
 static void
 read_platforms(const json_t *list, struct task_spec *t, struct arena *a)
@@ -149,7 +146,7 @@ follows_tag(const struct service_spec *s)
 	return digest != NULL &&
 	       !str_ends(str_or(kvs_get(&s->labels, STACK_IMAGE_LABEL), ""),
 			 digest) &&
-	       !str_eq(kvs_get(&s->labels, LABEL_DIGEST), digest + 1);
+	       !str_eq(kvs_get(&s->labels, LABEL_IMAGE_DIGEST), digest + 1);
 }
 
 static void
@@ -160,7 +157,7 @@ note_digest(struct service_spec *s, struct arena *a)
 
 	if (image_ref_parse(str_or(s->task.container->image, ""), a, &ref,
 			    &ignored) == 0)
-		s->labels = kvs_with(&s->labels, a, LABEL_DIGEST,
+		s->labels = kvs_with(&s->labels, a, LABEL_IMAGE_DIGEST,
 				     ref.tag != NULL ? ref.digest : NULL);
 }
 

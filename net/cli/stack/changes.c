@@ -52,6 +52,8 @@ values_text(const struct stack_field *f, struct arena *a)
 {
 	const char *from = str_or(f->from, ""), *to = str_or(f->to, "");
 
+	if (*from == '\0' && *to == '\0') /* a viewer gets no values */
+		return "changed";
 	if (*from != '\0' && str_eq(from, to))
 		return arena_printf(a, "%s (the contents differ)", to);
 	return arena_printf(a, "%s -> %s", *from != '\0' ? from : "(none)",

@@ -14,6 +14,9 @@
 #include "net/cli/stack/stack.h"
 #include "net/cli/volume/warnings.h"
 
+#define NEEDS_FOLDER                                                           \
+	"%s runs programs on the project's folder, so it takes no --archive"
+
 /* ---- the request ----------------------------------------------------- */
 
 /* Adds the user's login for the registry of each image. */
@@ -201,6 +204,8 @@ cmd_stack_diff(struct cli *cli, const struct parsed *p)
 
 	if (rc != CLI_OK)
 		return rc;
+	if (flag_given(p, "archive") && flag_given(p, "from-docker"))
+		return cli_fail(cli, NEEDS_FOLDER, "--from-docker");
 	if (flag_given(p, "from-docker"))
 		return docker_take_over(cli, p, true);
 	return deploy(cli, p, true, &name, &body, &e) < 0
@@ -269,6 +274,11 @@ cmd_stack_deploy(struct cli *cli, const struct parsed *p)
 		return cli_fail(
 			cli, "--dry-run loads no image, so it cannot tell what "
 			     "--build would change: leave out one of them");
+	if (flag_given(p, "archive") &&
+	    (flag_bool(p, "build") || flag_given(p, "from-docker")))
+		return cli_fail(cli, NEEDS_FOLDER,
+				flag_bool(p, "build") ? "--build"
+						      : "--from-docker");
 	if (flag_bool(p, "dry-run"))
 		return cmd_stack_diff(cli, p);
 	if (flag_given(p, "from-docker"))
@@ -297,6 +307,10 @@ cmd_stack_config(struct cli *cli, const struct parsed *p)
 
 /* clang-format off */
 #define FILE_FLAGS \
+	TYPED("archive", 0, FLAG_STRING, "file", \
+	      "Take the project's files from this tar, and no others; - is " \
+	      "standard input", \
+	      NULL), \
 	TYPED("compose-file", 'c', FLAG_LIST, "strings", \
 	      "Compose file, or - for standard input; a later one overrides " \
 	      "an earlier one (default compose.yaml, " \

@@ -49,6 +49,8 @@ stack_message(const struct parsed *p, const struct stack_files *f,
 {
 	if (flag_given(p, "message"))
 		return flag_str(p, "message");
+	if (flag_given(p, "archive"))
+		return f->archive.commit;
 	if (f->in.file_count == 0 || str_eq(f->in.files[0], "-"))
 		return NULL;
 	return ask_git(dirname(arena_strdup(a, f->in.files[0])), a);

@@ -5,8 +5,10 @@
 
 #include "core/base/str.h"
 #include "core/compose/build.h"
+#include "core/model/team/user.h"
 #include "net/cli/service/image.h"
 #include "net/cli/stack/stack.h"
+#include "net/cli/tree.h"
 
 /* Returns the image as the compose file has it. */
 static const char *
@@ -48,6 +50,54 @@ is_pinned(const struct service_spec *s)
 	return strchr(str_or(s->task.container->image, ""), '@') != NULL;
 }
 
+/* Returns the daemon's image with the digest of a pinned spec, or NULL. */
+static json_t *
+ask_image(struct cli *cli, const struct service_spec *s)
+{
+	const char *at = strchr(s->task.container->image, '@');
+	json_t *image = NULL;
+	struct err ignored;
+
+	if (at != NULL)
+		(void)cli_get(
+			cli,
+			arena_printf(&cli->arena, "/images/%s/json", at + 1),
+			&image, &ignored);
+	return image;
+}
+
+/* A deployer's load moves no tag. So for all others, the tag still means an
+ * earlier version, to which they would set the service back unawares. */
+static void
+keep_load_of_user(struct cli *cli, struct service_spec *s,
+		  const struct service_spec *old, struct arena *a)
+{
+	const char *image = old->task.container->image, *name = NULL;
+	json_auto_t *was = NULL, *is = NULL;
+
+	if (str_eq(s->task.container->image, image))
+		return;
+	was = ask_image(cli, old);
+	for (size_t i = 0; i < json_array_size(tree_get(was, "RepoTags")); i++)
+		name = user_of_image_name(
+			       str_or(json_string_value(json_array_get(
+					      tree_get(was, "RepoTags"), i)),
+				      ""),
+			       a)
+			       ?: name;
+	is = name != NULL ? ask_image(cli, s) : NULL;
+	if (is == NULL || tree_time(is, "Created") > tree_time(was, "Created"))
+		return;
+	copy_image(&old->task, &s->task, a);
+	fprintf(cli->err,
+		"The service %s keeps the image that %s loaded, because %s is "
+		"not "
+		"newer; to take that: swarm service update --image %s %s\n",
+		cli_clean(a, s->name), cli_clean(a, name),
+		cli_clean(a, written(s)), cli_clean(a, written(s)),
+		cli_clean(a, s->name));
+}
+
 /* Asks the registry. If it fails, a service keeps the version that it has, so
  * that a registry's failure does not restart its tasks. */
 static void
@@ -63,6 +113,8 @@ pin(struct cli *cli, struct service_spec *s, const struct service_spec *old,
 	r = image_pin(cli, &s->task, &e);
 	if (file.platforms.count > 0)
 		s->task.placement->platforms = file.platforms;
+	if (r == 0 && old != NULL && strchr(written(s), '@') == NULL)
+		keep_load_of_user(cli, s, old, a);
 	if (r == 0 || r == -ECONNREFUSED)
 		return; /* the following request reports the latter */
 	if (old == NULL) {

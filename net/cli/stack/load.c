@@ -23,6 +23,7 @@ struct piped {
 /* The context of compose_input. */
 struct loading {
 	struct cli *cli;
+	const struct stack_files *files; /* NULL: only the name is read */
 	struct compose_project project;
 	LIST_OF(struct piped) pipes; /* they can be read only once */
 	int asked_rc; /* why the stack's services are unknown; 0: they are known
@@ -72,6 +73,27 @@ read_once(struct cli *cli, const char *path, struct arena *a, struct bytes *ret,
 	return r;
 }
 
+static int
+read_member(const struct tar_tree *t, const char *path, struct arena *a,
+	    struct bytes *ret, struct err *e)
+{
+	owned(buf_fini) struct buf b = { .secret = true };
+	const int r = files_read(t, path, TAR_FOLLOW, DOC_BYTES_MAX, &b);
+
+	if (r == -EXDEV) /* compose_find() looks in the folders above */
+		return err_set(e, -ENOENT, "it is outside of the archive");
+	if (r == -EFBIG)
+		return err_set(
+			e, r,
+			"in an archive, it must be a file of at most 1 MB");
+	if (r < 0)
+		return err_set(e, r, "%s",
+			       r == -ENOENT ? "the archive lacks it"
+					    : strerror(-r));
+	*ret = (struct bytes){ arena_dup(a, b.p, b.len), b.len };
+	return 0;
+}
+
 /* For compose_input. */
 static int
 read_file(void *ctx, const char *path, struct arena *a, struct bytes *ret,
@@ -81,6 +103,8 @@ read_file(void *ctx, const char *path, struct arena *a, struct bytes *ret,
 	struct stat st;
 	int r;
 
+	if (l->files != NULL && l->files->archive.tree != NULL)
+		return read_member(l->files->archive.tree, path, a, ret, e);
 	for (uint32_t i = 0; i < l->pipes.count; i++)
 		if (str_eq(l->pipes.v[i].path, path)) {
 			*ret = l->pipes.v[i].text;
@@ -137,7 +161,7 @@ look_at_site(void *ctx, const char *stack, struct arena *a, struct site *ret,
 	int r = check_asked(l, e);
 
 	(void)stack;
-	r = r ?: stack_site(l->cli, &l->project.deployed, a, ret, e);
+	r = r ?: stack_site(l->cli, l->files, a, ret, e);
 	ret->copies_folders = l->is_from_docker;
 	return r;
 }
@@ -219,6 +243,58 @@ read_flags(const struct parsed *p, struct arena *a, struct compose_input *in,
 	return compose_find(in, a, notices, e);
 }
 
+/* Other commands than those of deploy.c have no --archive. */
+static bool
+has_archive(const struct parsed *p)
+{
+	for (size_t i = 0; i < p->command->flag_count; i++)
+		if (str_eq(p->command->flags[i].name, "archive"))
+			return p->flags[i].given;
+	return false;
+}
+
+static int
+choose_files(struct cli *cli, const struct parsed *p, struct stack_files *f,
+	     struct err *e)
+{
+	const struct strings *files = flag_list(p, "compose-file");
+
+	((struct loading *)f->in.ctx)->files = f;
+	if (!has_archive(p))
+		return cli->connect == NULL || strings_has(files, "-")
+			       ? 0
+			       : err_set(e, -EINVAL,
+					 "a command by ssh sees no files: send "
+					 "the "
+					 "project, as in \"git archive HEAD | "
+					 "ssh "
+					 "... %s --archive - STACK\"",
+					 p->command->path);
+	if (strings_has(files, "-"))
+		return err_set(e, -EINVAL,
+			       "with --archive, -c names files in it");
+	f->in.folder = FILES_FOLDER;
+	f->in.home = NULL;
+	if (files_read_archive(cli, flag_str(p, "archive"), &f->archive, e) < 0)
+		return -EINVAL;
+	if (files->count == 0)
+		files_unwrap(f->archive.tree);
+	return 0;
+}
+
+/* An archive has no folder whose name the stack could take. */
+static int
+check_named(const struct parsed *p, const struct stack_files *f, struct err *e)
+{
+	if (f->archive.tree == NULL || p->args.count > 0 ||
+	    !str_eq(f->in.project->name, &FILES_FOLDER[1]))
+		return 0;
+	return err_set(
+		e, -EINVAL,
+		"the archive does not name the stack: give its name as the "
+		"last argument");
+}
+
 int
 stack_read(struct cli *cli, const struct parsed *p, struct arena *a,
 	   struct stack_files *ret, struct err *e)
@@ -229,9 +305,10 @@ stack_read(struct cli *cli, const struct parsed *p, struct arena *a,
 	int r;
 
 	*ret = (struct stack_files){ .in = new_input(cli, a) };
-	r = read_flags(p, a, in, &notices, e);
+	r = choose_files(cli, p, ret, e) ?: read_flags(p, a, in, &notices, e);
 	if (r == 0)
-		r = compose_load(in, a, &ret->doc, &notices, e);
+		r = compose_load(in, a, &ret->doc, &notices, e)
+			    ?: check_named(p, ret, e);
 	if (r == 0 && flag_bool(p, "routes-from-labels"))
 		r = compose_routes_from_labels(ret->doc, a, &notices, e);
 	if (r == 0 && !in->keep_variables)
@@ -240,6 +317,9 @@ stack_read(struct cli *cli, const struct parsed *p, struct arena *a,
 	if (meaning != NULL)
 		strings_add(&notices, a, meaning);
 	put_notices(cli, &notices, a);
+	tar_tree_free(ret->archive.tree);
+	ret->archive.tree = NULL;
+	((struct loading *)in->ctx)->files = NULL;
 	return r;
 }
 
@@ -265,7 +345,7 @@ stack_check_service_name(struct cli *cli, const struct parsed *p,
 		is_service |= str_eq(f->stack.services.v[i].spec.name, twice);
 	in.stack = NULL;
 	in.project = &own;
-	if (!is_service || p->args.count == 0 ||
+	if (!is_service || p->args.count == 0 || has_archive(p) ||
 	    f->in.project->deployed.count > 0 ||
 	    compose_name(&in, a, &ignored) < 0 || str_empty(own.name) ||
 	    !deployed_service((const struct service_list[]){ ask_services(

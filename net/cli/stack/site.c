@@ -1,17 +1,15 @@
 /* site.c - looks at the client's files and at the stack; see stack.h. */
-#include <dirent.h>
 #include <errno.h>
 #include <jansson.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "core/base/str.h"
 #include "core/codec/fields.h"
+#include "core/compose/path.h"
 #include "core/model/text.h"
 #include "core/protocol/volume/seed.h"
-#include "exec/os/fs.h"
 #include "exec/os/mounts.h"
 #include "net/cli/service/release.h"
 #include "net/cli/stack/stack.h"
@@ -19,51 +17,56 @@
 #include "core/protocol/volume.h"
 #include "exec/mount/foreign.h"
 
-/* Leaves out the files of git and of macOS, in which checkouts differ. */
-static int
-is_entry(const struct dirent *d)
-{
-	return !str_eq(d->d_name, ".") && !str_eq(d->d_name, "..") &&
-	       !str_eq(d->d_name, ".git") && !str_eq(d->d_name, ".DS_Store") &&
-	       !str_starts(d->d_name, "._");
-}
+/* The context of struct site. */
+struct client {
+	struct cli *cli;
+	const struct tar_tree
+		*archive; /* NULL: the files are this computer's */
+	const char *project;
+};
 
 static bool
-is_folder(const char *path)
+is_folder(void *ctx, const char *path)
 {
+	const struct client *c = ctx;
 	struct stat st;
 
-	return stat(path, &st) == 0 && S_ISDIR(st.st_mode);
+	return files_stat(c->archive, path, TAR_FOLLOW, &st) == 0 &&
+	       S_ISDIR(st.st_mode);
 }
 
 static bool
-is_empty(const char *path)
+is_empty(const struct client *c, const char *path, struct arena *a)
 {
-	DIR *dir = opendir(path);
-	const struct dirent *d;
-	bool empty = dir != NULL;
+	struct strings names;
 
-	while (empty && (d = readdir(dir)) != NULL)
-		empty = !is_entry(d) || str_starts(d->d_name, ".git") ||
-			str_eq(d->d_name, ".keep");
-	if (dir != NULL)
-		closedir(dir);
-	return empty;
+	if (files_list(c->archive, path, a, &names) < 0)
+		return false;
+	for (uint32_t i = 0; i < names.count; i++)
+		if (!str_starts(names.v[i], ".git") &&
+		    !str_eq(names.v[i], ".keep"))
+			return false;
+	return true;
 }
 
-/* A path that the user may not read is taken to have files. */
+/* A path that the user may not read, or whose link leaves the archive, is
+ * taken to have files: it must not be made as an empty folder. */
 static enum sight
-look(const char *path)
+look(void *ctx, const char *path)
 {
 	owned(arena_fini) struct arena a = { 0 };
+	const struct client *c = ctx;
 	struct stat st;
+	const int r = files_stat(c->archive, path, TAR_FOLLOW, &st);
 
-	if (stat(path, &st) < 0)
-		return errno == ENOENT ? SIGHT_MISSING : SIGHT_FILLED;
-	if (is_empty(path))
+	if (r == -EXDEV && !path_is_within(path, FILES_FOLDER))
+		return SIGHT_MISSING;
+	if (r < 0)
+		return r == -ENOENT ? SIGHT_MISSING : SIGHT_FILLED;
+	if (is_empty(c, path, &a))
 		return SIGHT_EMPTY;
-	return volume_type_is_shared(
-		       mounts_type(mounts_read(&a), st.st_dev, &a))
+	return c->archive == NULL && volume_type_is_shared(mounts_type(
+					     mounts_read(&a), st.st_dev, &a))
 		       ? SIGHT_SHARED
 		       : SIGHT_FILLED;
 }
@@ -71,6 +74,7 @@ look(const char *path)
 /* ---- parcels ------------------------------------------------------------- */
 
 struct gathering {
+	const struct tar_tree *archive;
 	const char *top;
 	struct arena *a;
 	struct parcel parcel;
@@ -82,28 +86,25 @@ static int
 unreadable(const char *below, int code, struct err *e)
 {
 	return err_set(e, code, "%s cannot be read (%s)",
-		       *below != '\0' ? below + 1 : "it", strerror(-code));
+		       *below != '\0' ? below + 1 : "it",
+		       code == -EXDEV ? "it leads out of the archive"
+				      : strerror(-code));
 }
 
 static int
 read_data(struct gathering *g, const char *path, struct parcel_file *f)
 {
 	owned(buf_fini) struct buf data = { .secret = true };
-	struct err ignored;
-	ssize_t r;
+	const int r = f->kind == PARCEL_FILE
+			      ? files_read(g->archive, path, TAR_FOLLOW,
+					   SECRET_BYTES_MAX, &data)
+			      : files_read(g->archive, path, TAR_NO_FOLLOW,
+					   PARCEL_PATH_MAX, &data);
 
-	if (f->kind == PARCEL_FILE) {
-		r = fs_read(path, SECRET_BYTES_MAX, &data, &ignored);
-	} else {
-		r = readlink(path, buf_room(&data, PARCEL_PATH_MAX),
-			     PARCEL_PATH_MAX);
-		data.len = r > 0 ? (size_t)r : 0;
-		r = r < 0 ? -errno : r == PARCEL_PATH_MAX ? -ENAMETOOLONG : 0;
-	}
 	if (r == 0 && data.len > 0)
 		f->data = (struct bytes){ arena_dup(g->a, data.p, data.len),
 					  data.len };
-	return (int)r;
+	return r;
 }
 
 /* The owner of a checkout and its umask mean nothing on another computer. A
@@ -131,10 +132,11 @@ add_file(struct gathering *g, const char *below, struct err *e)
 	const char *path = arena_printf(g->a, "%s%s", g->top, below);
 	struct parcel_file f = { .path = below };
 	struct stat st;
-	int r;
+	int r = files_stat(g->archive, path,
+			   *below == '\0' ? TAR_FOLLOW : TAR_NO_FOLLOW, &st);
 
-	if ((*below == '\0' ? stat(path, &st) : lstat(path, &st)) < 0)
-		return unreadable(below, -errno, e);
+	if (r < 0)
+		return unreadable(below, r, e);
 	if (strlen(below) > PARCEL_PATH_MAX)
 		return unreadable(below, -ENAMETOOLONG, e);
 	f.kind = S_ISREG(st.st_mode)   ? PARCEL_FILE
@@ -160,39 +162,42 @@ add_file(struct gathering *g, const char *below, struct err *e)
 static int
 add_contents(struct gathering *g, const char *below, struct err *e)
 {
-	struct dirent **v;
-	int count = scandir(arena_printf(g->a, "%s%s", g->top, below), &v,
-			    is_entry, alphasort);
-	int r = 0;
+	struct strings names;
+	int r = files_list(g->archive,
+			   arena_printf(g->a, "%s%s", g->top, below), g->a,
+			   &names);
 
-	if (count < 0)
-		return unreadable(below, -errno, e);
-	for (int i = 0; i < count; i++) {
-		if (r == 0)
-			r = add_file(g,
-				     arena_printf(g->a, "%s/%s", below,
-						  v[i]->d_name),
-				     e);
-		free(v[i]);
-	}
-	free(v);
+	if (r < 0)
+		return unreadable(below, r, e);
+	for (uint32_t i = 0; r == 0 && i < names.count; i++)
+		r = add_file(g, arena_printf(g->a, "%s/%s", below, names.v[i]),
+			     e);
 	return r;
 }
 
-static int
-gather(const char *path, const char *project, struct arena *a,
-       struct parcel *ret, struct err *e)
+static const char *
+writer_of(const char *path, struct arena *a)
 {
-	struct stat st;
-	struct gathering g = { path, .a = a,
-			       .owner = stat(project, &st) == 0 ? st.st_uid
-								: geteuid() };
 	const struct foreign_processes all = foreign_find(a);
-	const char *writer = foreign_writer(&all, path, FOREIGN_WRITES, a);
-	int r = writer != NULL
-			? err_set(e, -EBUSY, "%s is writing to it", writer)
-			: add_file(&g, "", e);
 
+	return foreign_writer(&all, path, FOREIGN_WRITES, a);
+}
+
+static int
+gather(void *ctx, const char *path, struct arena *a, struct parcel *ret,
+       struct err *e)
+{
+	const struct client *c = ctx;
+	struct stat st = { .st_uid = geteuid() };
+	struct gathering g = { c->archive, path, .a = a };
+	const char *writer = c->archive == NULL ? writer_of(path, a) : NULL;
+	int r;
+
+	(void)files_stat(c->archive, c->project, TAR_FOLLOW,
+			 &st); /* or st stays */
+	g.owner = st.st_uid;
+	r = writer != NULL ? err_set(e, -EBUSY, "%s is writing to it", writer)
+			   : add_file(&g, "", e);
 	for (uint32_t i = 0; r == 0 && i < g.parcel.files.count; i++)
 		if (g.parcel.files.v[i].kind == PARCEL_FOLDER)
 			r = add_contents(&g, g.parcel.files.v[i].path, e);
@@ -227,7 +232,7 @@ static int
 compare(void *ctx, const struct site_folder *f, const char *path,
 	const struct parcel *digests, const char **ret, struct err *e)
 {
-	struct cli *cli = ctx;
+	struct cli *cli = ((const struct client *)ctx)->cli;
 	owned(buf_fini) struct buf packed = { 0 }, body = { 0 }, answer = { 0 };
 	json_t *tree;
 	int r;
@@ -269,9 +274,12 @@ ask_folders(struct cli *cli, struct arena *a, struct site *s, struct err *e)
 }
 
 int
-stack_site(struct cli *cli, const struct service_list *before, struct arena *a,
+stack_site(struct cli *cli, const struct stack_files *f, struct arena *a,
 	   struct site *ret, struct err *e)
 {
+	const struct service_list *before = &f->in.project->deployed;
+	const struct client c = { cli, f->archive.tree,
+				  compose_folder(&f->in, a) };
 	bool is_older = false;
 	json_t *info = NULL;
 	int r = cli_get(cli, "/info", &info, e)
@@ -282,8 +290,8 @@ stack_site(struct cli *cli, const struct service_list *before, struct arena *a,
 			      .is_folder = is_folder,
 			      .gather = gather,
 			      .compare = compare,
-			      .ctx = cli };
-	if (r == 0 && str_starts(cli->host, "unix://"))
+			      .ctx = arena_dup(a, &c, sizeof(c)) };
+	if (r == 0 && str_starts(cli->host, "unix://") && c.archive == NULL)
 		ret->node_id = arena_strdup(a, tree_str(info, "Swarm.NodeID"));
 	if (r == 0 && !is_older) {
 		ret->projects = path_clean(

@@ -4,6 +4,7 @@
 
 #include "core/compose/compose.h"
 #include "net/cli/command.h"
+#include "net/cli/stack/files.h"
 
 /* Checks a stack's name: it is not empty, and has no quotes or blanks around
  * it. */
@@ -69,7 +70,8 @@ int stack_put_plan(struct cli *cli, const struct stack_answer *answer);
 struct stack_files {
 	struct compose_input in;
 	struct doc *doc;
-	struct stack stack; /* its images are not pinned yet */
+	struct stack stack;	      /* its images are not pinned yet */
+	struct files_archive archive; /* only commit outlasts stack_read() */
 };
 
 /* Reads the compose files that the flags name, or else those of the project in
@@ -142,8 +144,8 @@ void stack_put_point(struct cli *cli, const struct point *p);
 /* ---- site.c ---- */
 
 /* Describes this computer and the stack's services for compose_input. */
-int stack_site(struct cli *cli, const struct service_list *before,
-	       struct arena *a, struct site *ret, struct err *e);
+int stack_site(struct cli *cli, const struct stack_files *f, struct arena *a,
+	       struct site *ret, struct err *e);
 
 /* ---- image.c ---- */
 

@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <unistd.h>
 
+#include "core/api/rights/rights.h"
 #include "core/base/str.h"
 #include "exec/os/log.h"
 #include "net/daemon/api/pending.h"
@@ -146,6 +147,31 @@ swarm_state(void *ctx)
 	return node_swarm_state(d->node);
 }
 
+static int
+on_admit(void *ctx, struct request *r, struct arena *a, struct err *e)
+{
+	return api_admit(ctx, r, a, e);
+}
+
+static bool
+on_filter(void *ctx, const struct request *r, struct bytes body,
+	  struct buf *ret)
+{
+	const struct daemon *d = ctx;
+
+	if (!rights_need_filter(r))
+		return false;
+	if (rights_filter(node_state(d->node), r, body, ret) < 0)
+		buf_clear(ret);
+	return true;
+}
+
+static void
+on_answered(void *ctx, const struct request *r, int status, struct bytes body)
+{
+	api_audit(ctx, r, status, body);
+}
+
 static void
 on_request(void *ctx, const struct request *r)
 {
@@ -211,6 +237,9 @@ api_open(struct daemon *d, struct err *e)
 		.loop = d->loop,
 		.socket_path = d->options.socket,
 		.version = SWARM_VERSION,
+		.admit = on_admit,
+		.filter = on_filter,
+		.answered = on_answered,
 		.request = on_request,
 		.body = on_body,
 		.gone = on_gone,
@@ -239,6 +268,8 @@ void
 api_close(struct daemon *d)
 {
 	api_exec_close(d);
+	api_users_close(d);
+	api_audit_close(d);
 	docker_socket_close(d);
 	tcp_listener_close(d);
 	http_server_close(d->http);

@@ -22,6 +22,9 @@ void api_close(struct daemon *d);
 void api_reply(struct daemon *d, const struct effect *f);
 void api_stream(struct daemon *d, const struct effect *f);
 
+/* Opens the socket for users, unless it is open. */
+int api_users_open(struct daemon *d, struct err *e);
+
 /* ---- for the files of this folder ---------------------------------------- */
 
 void api_refuse(struct daemon *d, uint64_t request_id, int status,
@@ -67,5 +70,16 @@ bool api_volume_archive(struct daemon *d, const struct request *r,
 /* Returns what the requests about volumes need to know, in a. */
 struct volumes_host api_volumes_host(struct daemon *d, struct arena *a);
 void api_exec_close(struct daemon *d);
+
+/* See admit() and answered() of struct http_server_config. */
+int api_admit(struct daemon *d, struct request *r, struct arena *a,
+	      struct err *e);
+void api_audit(struct daemon *d, const struct request *r, int status,
+	       struct bytes answer);
+/* Returns the name of the caller's own image with this tag, or else image. */
+const char *api_image_meant(struct daemon *d, const struct request *r,
+			    const char *image, struct arena *a);
+void api_users_close(struct daemon *d);
+void api_audit_close(struct daemon *d);
 
 #endif

@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/model/naming.h"
+#include "core/model/team/user.h"
 #include "core/protocol/image_change.h"
 #include "exec/os/clock.h"
 #include "net/daemon/api/api.h"
@@ -176,7 +177,8 @@ api_image_upload(struct daemon *d, const struct request *r)
 {
 	struct image_load_config c = {
 		.order = { .name = request_query(r, "name"),
-			   .quiet = request_query_bool(r, "quiet") },
+			   .quiet = request_query_bool(r, "quiet"),
+			   .user = r->role == USER_DEPLOYER ? r->login : NULL },
 	};
 	owned(arena_fini) struct arena a = { 0 };
 	struct err e;

@@ -11,6 +11,7 @@
 #include "core/protocol/api_proxy.h"
 #include "net/daemon/api/api.h"
 #include "net/daemon/image_share.h"
+#include "net/http/caller.h"
 
 /* ---- the request, as it came ----------------------------------------- */
 
@@ -31,6 +32,8 @@ put_target(struct buf *out, const struct request *r)
 {
 	const char *route = op_row(r->op)->routes[0];
 	const char *path = strchr(route, ' ') + 1, *id = strchrnul(path, '{');
+	owned(arena_fini) struct arena a = { 0 };
+	const struct kvs query = caller_pass_on(r, &a);
 	char joint = '?';
 
 	buf_printf(
@@ -40,11 +43,11 @@ put_target(struct buf *out, const struct request *r)
 		put_escaped(out, r->target);
 		buf_puts(out, strchr(id, '}') + 1);
 	}
-	for (uint32_t i = 0; i < r->query.count; i++) {
+	for (uint32_t i = 0; i < query.count; i++) {
 		buf_putc(out, joint);
-		put_escaped(out, r->query.v[i].key);
+		put_escaped(out, query.v[i].key);
 		buf_putc(out, '=');
-		put_escaped(out, r->query.v[i].value);
+		put_escaped(out, query.v[i].value);
 		joint = '&';
 	}
 }
@@ -87,6 +90,7 @@ pass_on(struct daemon *d, const struct request *r, const struct node_place *at)
 		return;
 	}
 	put_request(&first, r);
+	http_pass_on(d->http, r->id);
 	client = http_take_away(d->http, r->id, &typed);
 	buf_put(&first, typed.p, typed.len);
 	o.identity = *id;

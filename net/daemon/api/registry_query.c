@@ -300,16 +300,15 @@ api_pin_first(struct daemon *d, const struct request *r)
 	for (uint32_t i = 0; i < want.images.count; i++) {
 		struct pull_order order = { .image = want.images.v[i],
 					    .auth = want.registry_auth };
-		enum image_origin origin =
-			images_origin(d->images, order.image);
+		const char *meant = api_image_meant(d, r, order.image, &a);
+		enum image_origin origin = images_origin(d->images, meant);
 		owned(buf_fini) struct buf answer = { 0 };
 
 		if (origin != IMAGE_MADE && want.asks_registry && !is_busy(d)) {
 			ask(d, r, &order, origin == IMAGE_PULLED);
 			return;
 		}
-		if (origin == IMAGE_MADE &&
-		    describe(d, order.image, &answer) == 200)
+		if (origin == IMAGE_MADE && describe(d, meant, &answer) == 200)
 			add_pin(&next, order.image, buf_cstr(&answer), &a);
 	}
 	inbox_add(&d->inbox, EVENT_REQUEST, .request = &next);

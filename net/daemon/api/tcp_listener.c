@@ -94,7 +94,9 @@ on_verdict(void *ctx, const void *report)
 	struct handshake *h = ctx;
 
 	if (str_empty(v->refusal)) {
-		http_server_take(h->listener->d->http, fs_take(&h->api));
+		http_server_take(
+			h->listener->d->http, fs_take(&h->api),
+			&(struct http_access){ .origin = HTTP_FROM_TCP });
 		handshake_free(h);
 	} else if (h->caller.source != NULL) {
 		door_refuse(&h->listener->door, h->client, v->refusal);

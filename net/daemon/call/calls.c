@@ -10,8 +10,10 @@
 #include "core/codec/fields.h"
 #include "core/manager/runs/zones.h"
 #include "core/protocol/errand.h"
+#include "core/protocol/user_keys.h"
 #include "exec/host/zone_files.h"
 #include "exec/os/message.h"
+#include "net/daemon/api/api.h"
 #include "net/daemon/daemon.h"
 
 static int
@@ -34,6 +36,7 @@ static const struct row {
 	{ &delivery_call, deliver_run },
 	{ &errand_call, errand_run },
 	{ &external_ca_call, external_ca_run },
+	{ &user_keys_call, user_keys_run },
 	{ &zone_call, read_zone },
 };
 
@@ -170,7 +173,9 @@ calls_start(struct daemon *d, const struct call_order *o, call_done_fn *done)
 	}
 	(void)err_set(&r->failure, -1, "%s does not answer within %u s",
 		      o->peer, o->kind->limit_s);
-	if (child_start(&d->children, &config, NULL, &r->failure) < 0)
+	if ((o->kind == &user_keys_call &&
+	     api_users_open(d, &r->failure) < 0) ||
+	    child_start(&d->children, &config, NULL, &r->failure) < 0)
 		on_ended(r, CHILD_KILLED);
 }
 

@@ -29,7 +29,7 @@ struct call_run {
 	struct arena *a; /* for the result; it is wiped */
 };
 typedef int call_fn(const struct call_run *x, struct err *e);
-call_fn deliver_run, errand_run, external_ca_run;
+call_fn deliver_run, errand_run, external_ca_run, user_keys_run;
 
 /* Carries out a TRUST_SIGN for an external CA, by a call. */
 extern const struct call_kind external_ca_call;

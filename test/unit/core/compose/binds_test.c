@@ -23,8 +23,9 @@ struct client {
 
 /* /old has been renamed to /moved. Elsewhere, "data" and "new" do not exist. */
 static enum sight
-look(const char *path)
+look(void *ctx, const char *path)
 {
+	(void)ctx;
 	if (str_starts(path, "/moved"))
 		return SIGHT_FILLED;
 	if (str_starts(path, "/old") || str_ends(path, "/data") ||
@@ -34,10 +35,10 @@ look(const char *path)
 }
 
 static int
-gather(const char *path, const char *project, struct arena *a,
-       struct parcel *ret, struct err *e)
+gather(void *ctx, const char *path, struct arena *a, struct parcel *ret,
+       struct err *e)
 {
-	(void)project;
+	(void)ctx;
 	if (str_ends(path, "/big"))
 		return err_set(e, -EFBIG, PARCEL_TOO_LARGE);
 	*ret = (struct parcel){ 0 };
@@ -47,8 +48,9 @@ gather(const char *path, const char *project, struct arena *a,
 }
 
 static bool
-is_folder(const char *path)
+is_folder(void *ctx, const char *path)
 {
+	(void)ctx;
 	return strchr(path, '.') == NULL;
 }
 

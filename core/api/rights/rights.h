@@ -1,0 +1,54 @@
+/*
+ * rights.h - what a request may do and see if it does not come from an admin.
+ *
+ * 1. One table (table.c) names the operations of each role. All others are for
+ *    admins. rights_admit() applies it before any handler, and again on the
+ *    leader.
+ * 2. The leader checks the transaction that a deployer's request would make,
+ *    so it does not matter which request or client has led to it.
+ * 3. An answer is cut down to the user's stacks, and to listed fields.
+ */
+#ifndef CORE_API_RIGHTS_RIGHTS_H
+#define CORE_API_RIGHTS_RIGHTS_H
+
+#include "core/api/control_impl.h"
+#include "core/model/team/user.h"
+
+enum user_role op_least_role(enum op op);
+
+static inline bool
+rights_are_limited(const struct request *r)
+{
+	return r->role != 0 && r->role != USER_ADMIN;
+}
+
+/* The facts about a request's target that the tables lack. */
+struct rights_target {
+	const struct task *container; /* its task; or NULL */
+	bool has_image;		      /* this host has such an image */
+};
+
+/* Sets the login and the role of r from its user. Returns 0, or 401 and a
+ * reason if that is removed or has expired. */
+int rights_identify(const struct control_env *env, struct request *r,
+		    struct err *e);
+/* Returns 0, or the HTTP status of a refusal, whose reason has no value of the
+ * request. Without a target, only the role is checked. */
+int rights_admit(const struct control_env *env, const struct request *r,
+		 const struct rights_target *target, struct err *e);
+/* Returns false after a reply if c may not make its transaction. */
+bool rights_allow_change(struct control *c);
+
+/* Cuts down the successful answer to r, or a piece of its stream. state may be
+ * NULL. Returns 0, or -EINVAL if nothing can be shown. */
+int rights_filter(const struct state *state, const struct request *r,
+		  struct bytes answer, struct buf *out);
+/* Returns whether the answer to r is to pass through rights_filter(). */
+bool rights_need_filter(const struct request *r);
+/* Returns whether the user of r may know of an object, which may be NULL. */
+bool rights_see(const struct state *state, const struct request *r,
+		const void *object);
+/* Returns the length of a text without a program's output or arguments. */
+size_t rights_public_len(const char *text);
+
+#endif

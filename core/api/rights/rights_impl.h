@@ -1,0 +1,120 @@
+/* rights_impl.h - shared by the files of this folder. */
+#ifndef CORE_API_RIGHTS_RIGHTS_IMPL_H
+#define CORE_API_RIGHTS_RIGHTS_IMPL_H
+
+#include "core/api/rights/rights.h"
+
+/* ---- table.c ---- */
+
+/* What the target of an operation must be. */
+enum subject {
+	OF_ANY = 1,
+	OF_ALL_STACKS, /* its answer cannot be cut down to some */
+	OF_STACK,
+	OF_STACK_LOGS,	  /* and its parameter names services of that */
+	OF_DEPLOYMENT,	  /* a stack, with the parameters of a deployer */
+	OF_TRUSTED_STACK, /* all of whose services the user may change */
+	OF_PREVIEW,
+	OF_OBJECT,  /* of the row's type */
+	OF_ONE_OFF, /* a task of "stack run" */
+	OF_CONTAINER,
+	OF_ENTERED, /* a container that the user may change */
+	OF_ONE_OFF_CONTAINER,
+	OF_IMAGE,
+	OF_FOLDER,
+};
+
+struct json_t;
+struct holder;
+
+/* The part of an answer that is shown. */
+struct sight {
+	const char *fields; /* see json_pick.h */
+	/* Returns whether a row is of the holder's stacks. NULL: all are. */
+	bool (*is_own)(const struct holder *h, const struct json_t *row);
+	bool has_lists;
+	bool has_plain_labels;	  /* they never have a credential */
+	bool is_whole_for_owners; /* a deployer gets all fields */
+};
+
+struct right {
+	enum user_role least;
+	enum subject subject;
+	const struct sight *sight; /* NULL: the answer is shown as it is */
+	enum object_type type;	   /* for OF_OBJECT */
+};
+const struct right *right_of(enum op op);
+
+/* ---- sight.c ---- */
+
+extern const struct sight sight_of_info, sight_of_events, sight_of_nodes,
+	sight_of_services, sight_of_tasks, sight_of_networks, sight_of_secrets,
+	sight_of_configs, sight_of_containers, sight_of_images,
+	sight_of_problems, sight_of_routes, sight_of_history, sight_of_points,
+	sight_of_drills, sight_of_volumes, sight_of_runs;
+
+/* ---- own.c: what belongs to a user ---- */
+
+struct holder {
+	const struct state *state;
+	enum user_role role;
+	const struct user_spec *user; /* NULL: it has all stacks */
+	struct arena *a;
+};
+/* A user that the tables lack has no stack. */
+struct holder holder_of(const struct state *state, const struct request *r,
+			struct arena *a);
+/* stack and object may be NULL. */
+bool holder_has_stack(const struct holder *h, const char *stack);
+bool holder_has(const struct holder *h, const void *object);
+/* Returns the permission by which the stack is a preview of h, or NULL. */
+const struct user_preview *holder_preview(const struct holder *h,
+					  const char *stack);
+/* Returns the name of a service's twin in the source, if it is of a preview. */
+const char *holder_original(const struct holder *h, const char *stack,
+			    const char *service);
+const char *task_stack(const struct task *t);
+bool task_spec_mounts(const struct task_spec *t, const char *source);
+
+/* ---- reach.c ---- */
+
+/* Fails with -EACCES if the task reaches beyond the holder's stacks, and no
+ * admin has trusted it with the service. */
+int reach_check(const struct holder *h, const char *stack, const char *service,
+		const struct task_spec *t, struct err *e);
+
+/* ---- images.c ---- */
+
+/* Returns whether a service of the holder has or had the image's repository. */
+bool image_is_holders(const struct holder *h, const char *image);
+/* Returns whether one of them runs the image with this ID. */
+bool image_runs_for_holder(const struct holder *h, const char *id);
+/* Fails with -EACCES if the image may be private to others. */
+int image_check_name(const struct holder *h, const char *image,
+		     bool is_on_a_node, struct err *e);
+/* The same for the image that a service gets. from may be NULL. */
+int image_check_change(const struct holder *h, const struct controllers *m,
+		       const struct service *from, const struct service *to,
+		       struct err *e);
+
+/* ---- fields.c ---- */
+
+/* Returns the fields that differ although a deployer may not change them, as a
+ * phrase; or NULL. */
+const char *fields_unlisted(const struct service_spec *from,
+			    const struct service_spec *to, struct arena *a);
+/* The same without the fields that preview_check_service() looks at. */
+const char *fields_unlike_twin(const struct service_spec *twin,
+			       const struct service_spec *to, struct arena *a);
+bool fields_have_label(const char *key); /* a deployer may change it */
+
+/* ---- preview.c: these fail with -EACCES ---- */
+
+int preview_check_service(const struct holder *h, const struct tx *tx,
+			  const struct service_spec *spec, struct err *e);
+int preview_check_network(const struct holder *h, const struct network *n,
+			  struct err *e);
+int preview_check_content(const struct holder *h, const struct content_owner *o,
+			  struct err *e);
+
+#endif

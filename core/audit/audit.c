@@ -1,0 +1,296 @@
+/* audit.c - the feature's row: adds records, and lists them; see audit.h. */
+#include "core/audit/audit.h"
+
+#include <stdlib.h>
+
+#include "core/base/id.h"
+#include "core/base/name_list.h"
+#include "core/base/str.h"
+#include "core/base/time_text.h"
+#include "core/manager/upgrade.h"
+#include "core/model/naming.h"
+#include "core/model/stack_entry.h"
+#include "core/protocol/action.h"
+#include "core/protocol/stack.h"
+
+#define BATCH_MAX 256  /* records of one request */
+#define PAGES_MAX 4096 /* while the controllers rest */
+
+static struct audit_page *
+add_page(struct control *c, struct audit_records all)
+{
+	struct audit_page *p = object_new(OBJECT_AUDIT);
+	char id[ID_LEN + 1];
+
+	id_make(c->env->rand_state, id);
+	p->head.id = arena_strdup(object_arena(p), id);
+	audit_pack(p, all);
+	tx_put(&c->ret->tx, p, TX_ABSENT);
+	return p;
+}
+
+static const char *
+asker_name(const struct control *c)
+{
+	const struct node_object *n =
+		state_get(c->env->state, OBJECT_NODE, control_asker(c));
+
+	return n != NULL ? node_name(n) : control_asker(c);
+}
+
+/* ---- changes of the tables ----------------------------------------------- */
+
+/* Returns the object of an operation if users know it by a name, or NULL. */
+static const struct object *
+named_object(const struct control *c, const struct tx_op *op)
+{
+	const struct object *o =
+		op->object ?: state_get(c->env->state, op->type, op->id);
+
+	return o != NULL && object_traits(o->type)->name != NULL &&
+			       !object_traits(o->type)->is_incidental &&
+			       o->type != OBJECT_STACK
+		       ? o
+		       : NULL;
+}
+
+static const char *
+name_in_record(const struct object *o, struct arena *a)
+{
+	const struct task *t = (const void *)o;
+
+	return o->type == OBJECT_TASK && !str_empty(t->service_name)
+		       ? t->service_name
+		       : str_or(object_name(o, a), o->id);
+}
+
+/* The target may be an ID, and a request that creates an object has none. */
+static void
+describe(const struct control *c, const struct stack_answer *said,
+	 struct audit_record *ret)
+{
+	const struct tx *tx = &c->ret->tx;
+	struct name_list names = { 0 };
+
+	for (uint32_t i = 0; said != NULL && i < said->changes.count; i++)
+		if (said->changes.v[i].action != STACK_UNCHANGED)
+			name_list_add(&names, c->a, said->changes.v[i].name);
+	for (size_t i = 0; said == NULL && i < tx->count; i++) {
+		const struct object *o = named_object(c, &tx->ops[i]);
+
+		if (o == NULL)
+			continue;
+		if (str_empty(ret->object) || str_eq(ret->object, o->id))
+			ret->object = name_in_record(o, c->a);
+		else if (!str_eq(ret->object, name_in_record(o, c->a)))
+			name_list_add(&names, c->a, name_in_record(o, c->a));
+	}
+	ret->detail = name_list_text(&names, c->a);
+}
+
+/* Returns the entry that the request has added or joined, or NULL. */
+static const struct stack_entry *
+entry_of(const struct tx *tx)
+{
+	const struct stack_entry *ret = NULL;
+
+	for (size_t i = 0; i < tx->count; i++) {
+		const struct stack_entry *e = tx->ops[i].object;
+
+		if (e != NULL && tx->ops[i].type == OBJECT_ENTRY &&
+		    (ret == NULL || e->number > ret->number))
+			ret = e;
+	}
+	return ret != NULL && ret->result == ENTRY_RUNNING ? ret : NULL;
+}
+
+/* It is the last feature, so the history has added its entry. */
+static void
+record_change(struct control *c, struct stack_answer *said)
+{
+	const struct request *r = c->r;
+	const struct stack_entry *e = entry_of(&c->ret->tx);
+	struct audit_records all = { 0 };
+	struct audit_record x = { .at = c->env->now.wall_ns,
+				  .user = r->login,
+				  .source = r->source,
+				  .action = op_action(r->op),
+				  .object = action_object(r),
+				  .result = action_goes_on(r->op) || e != NULL
+						    ? AUDIT_STARTED
+						    : AUDIT_DONE };
+	struct audit_page *p;
+
+	if (str_empty(r->source) || !op_is_audited(r->op) ||
+	    c->ret->tx.count == 0 ||
+	    !upgrade_allows(c->env->state, RELEASE_0_4))
+		return;
+	x.node = asker_name(c);
+	describe(c, said, &x);
+	if (e != NULL)
+		x.detail = arena_printf(
+			c->a, "entry %llu%s%s", (unsigned long long)e->number,
+			str_empty(x.detail) ? "" : ": ", x.detail);
+	audit_append(&all, &x, c->a);
+	p = add_page(c, all);
+	if (e != NULL)
+		p->entry = arena_strdup(object_arena(p), e->head.id);
+}
+
+/* ---- records of nodes ---------------------------------------------------- */
+
+/* A node can speak only of itself. */
+static void
+add_records(struct control *c)
+{
+	struct audit_records all = { 0 };
+	struct audit_batch b;
+
+	if (!control_body(c, &audit_batch_type, &b))
+		return;
+	for (uint32_t i = 0; i < min_u64(b.all.count, BATCH_MAX); i++) {
+		b.all.v[i].node = asker_name(c);
+		audit_append(&all, &b.all.v[i], c->a);
+	}
+	if (state_count(c->env->state, OBJECT_AUDIT) >= PAGES_MAX) {
+		control_error(c->ret, 503, "the audit is full for now");
+	} else if (all.count == 0 ||
+		   !upgrade_allows(c->env->state, RELEASE_0_4)) {
+		control_reply_text(c, "");
+	} else {
+		(void)add_page(c, all);
+		control_propose(c, 200, "");
+	}
+}
+
+/* ---- the list ------------------------------------------------------------ */
+
+struct row {
+	struct audit_record record;
+	uint64_t made, index; /* order records of the same time */
+};
+struct listing {
+	struct control *c;
+	struct filters filters;
+	int64_t since, until;
+	LIST_OF(struct row) rows;
+};
+
+static int
+by_time(const void *x, const void *y)
+{
+	const struct row *a = x, *b = y;
+
+	if (a->record.at != b->record.at)
+		return a->record.at < b->record.at ? -1 : 1;
+	if (a->made != b->made)
+		return a->made < b->made ? -1 : 1;
+	return a->index < b->index ? -1 : a->index > b->index;
+}
+
+/* A gap may hide records that would match, so only its user and time count. */
+static bool
+matches(const struct listing *l, const struct audit_record *r)
+{
+	const struct filters *f = &l->filters;
+
+	if (!filters_match(f, "user", r->user) || r->at < l->since)
+		return false;
+	return r->result == AUDIT_DROPPED ||
+	       (r->at <= l->until &&
+		control_filter_prefix(f, "action", r->action) &&
+		control_filter_prefix(f, "object", r->object) &&
+		filters_match(f, "node", r->node) &&
+		filters_match(f, "result",
+			      enum_name(&audit_result_names, r->result)));
+}
+
+static void
+add_row(struct listing *l, const struct audit_page *p,
+	const struct audit_record *r)
+{
+	const struct row row = { *r, p->head.made, l->rows.count };
+
+	if (matches(l, r))
+		*array_push(&l->rows, l->c->a) = row;
+}
+
+static void
+add_rows(struct listing *l, const struct audit_page *p)
+{
+	const struct audit_records all = audit_unpack(p, l->c->a);
+
+	if (p->dropped > 0 && all.count > 0)
+		add_row(l, p,
+			&(struct audit_record){
+				.at = all.v[0].at,
+				.user = all.v[0].user,
+				.action = "audit",
+				.result = AUDIT_DROPPED,
+				.detail = arena_printf(
+					l->c->a,
+					"%llu earlier records of this user "
+					"were "
+					"dropped for space",
+					(unsigned long long)p->dropped) });
+	for (uint32_t i = 0; i < all.count; i++)
+		add_row(l, p, &all.v[i]);
+}
+
+static bool
+read_time(struct control *c, const char *key, int64_t *ret)
+{
+	const char *text = request_query(c->r, key);
+
+	if (*text == '\0' || time_parse_moment(text, c->env->now.wall_ns, ret))
+		return true;
+	control_error(c->ret, 400, "invalid value for %s: want a time", key);
+	return false;
+}
+
+static void
+list_records(struct control *c)
+{
+	static const char *const allowed[] = { "action", "node", "object",
+					       "result", "user", NULL };
+	static const char *const results[] = { "done",	  "started",
+					       "failed",  "refused",
+					       "unknown", "overtaken",
+					       "dropped", NULL };
+	struct listing l = { c, .since = INT64_MIN, .until = INT64_MAX };
+	struct control_list out;
+	struct err e;
+
+	if (upgrade_check(c->env->state, OBJECT_AUDIT, &e) < 0) {
+		control_error(c->ret, 409, "nothing is recorded yet: %s",
+			      e.msg);
+		return;
+	}
+	if (!control_filters(c, allowed, &l.filters) ||
+	    !control_filter_words(c, &l.filters, "result", results) ||
+	    !read_time(c, "since", &l.since) ||
+	    !read_time(c, "until", &l.until))
+		return;
+	state_each (struct audit_page, p, c->env->state, OBJECT_AUDIT)
+		add_rows(&l, p);
+	if (l.rows.count > 1)
+		qsort(l.rows.v, l.rows.count, sizeof(*l.rows.v), by_time);
+	control_list_begin(c, (struct object_span){ 0 }, &out);
+	for (uint32_t i = 0; i < l.rows.count; i++)
+		control_list_put(&out, &audit_record_type, &l.rows.v[i].record);
+	control_list_end(&out);
+}
+
+static const struct control_handler handlers[] = {
+	{ OP_AUDIT_LIST, list_records },
+	{ OP_AUDIT_ADD, add_records },
+	{ 0 },
+};
+
+const struct feature audit_feature = {
+	.name = "audit",
+	.wakes = ON(AUDIT) | ON(ENTRY),
+	.step = audit_step,
+	.handlers = handlers,
+	.amend = record_change,
+};

@@ -1,0 +1,26 @@
+/*
+ * audit.h - keeps the records of who did what (core/model/team/audit.h).
+ *
+ * 1. A change of the tables has its record in the same transaction.
+ * 2. The node that answers any other audited request, or refuses one, sends the
+ *    record to the leader by OP_AUDIT_ADD (net/daemon/api/audit.c).
+ * 3. All pages together stay within AUDIT_BYTES_MAX. The owner with the most
+ *    bytes loses its oldest page, so no user can push out another's records.
+ */
+#ifndef CORE_AUDIT_AUDIT_H
+#define CORE_AUDIT_AUDIT_H
+
+#include "core/api/feature_node.h"
+#include "core/model/team/audit.h"
+
+#define AUDIT_BYTES_MAX 400000
+#define AUDIT_PAGE_BYTES 4000 /* a page with so many gets no further record */
+#define AUDIT_LOOSE_USUAL 32  /* so many loose pages are gathered */
+#define AUDIT_LOOSE_MAX 256   /* then also those that await an entry */
+
+extern const struct feature audit_feature;
+
+/* pages.c */
+void audit_step(struct controllers *m, struct plan *p);
+
+#endif

@@ -1,0 +1,35 @@
+/*
+ * json_pick.h - copies the listed parts of JSON that this program has written.
+ * A member that the list does not name is left out, so a new one is hidden.
+ */
+#ifndef CORE_CODEC_JSON_PICK_H
+#define CORE_CODEC_JSON_PICK_H
+
+#include "core/codec/type.h"
+
+struct json_t;
+
+struct json_pick {
+	/* "ID Spec{Name Mode}": a name without braces is copied whole. Arrays
+	 * have no name of their own. NULL: all. */
+	const char *fields;
+	/* A row is a value of the text, or an element if that is an array. With
+	 * this, it is an element of one of the value's members. */
+	bool has_lists;
+	/* Each of these may be NULL. */
+	bool (*keeps_row)(const struct json_pick *p, const struct json_t *row);
+	/* For the members of each object, whose own name is parent. */
+	bool (*keeps_member)(const struct json_pick *p, const char *parent,
+			     const char *name);
+	size_t (*text_len)(const char *text); /* how much of it is copied */
+};
+
+/* The text has any number of values; each result ends a line. Fails with
+ * -EINVAL if it is not JSON. */
+int json_pick(const struct json_pick *p, struct bytes text, struct buf *out);
+
+/* Returns the string at a path such as "Spec/Labels/a.b" or "Tags/0", or NULL.
+ */
+const char *json_pick_text(const struct json_t *row, const char *path);
+
+#endif

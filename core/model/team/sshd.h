@@ -1,0 +1,20 @@
+/* sshd.h - judges whether an sshd admits the users' account by its keys, and by
+ * nothing else. A shell in that account could act as any user. */
+#ifndef CORE_MODEL_TEAM_SSHD_H
+#define CORE_MODEL_TEAM_SSHD_H
+
+#include "core/base/arena.h"
+
+struct sshd_facts {
+	const char *settings; /* the output of "sshd -T" for the account */
+	const char *groups;   /* its groups, between blanks; NULL: unknown */
+	/* "x" and the first byte of its field in /etc/shadow; NULL: unknown. */
+	const char *password;
+	const char *home;
+};
+
+/* Returns the cause of a problem and sets its remedy, or returns NULL. */
+const char *sshd_trouble(const struct sshd_facts *f, struct arena *a,
+			 const char **ret_remedy);
+
+#endif

@@ -1,0 +1,201 @@
+/* files.c - see files.h. */
+#include "net/cli/stack/files.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "core/base/str.h"
+#include "core/model/text.h"
+#include "exec/os/fs.h"
+
+/* git puts this into the archive's first header, with the commit's ID. */
+#define COMMIT_MARK "comment="
+#define HEAD_BYTES 1024
+#define COMMIT_SHOWN 7
+
+/* ---- an archive ---------------------------------------------------------- */
+
+struct source {
+	int fd;
+	struct buf head;
+};
+
+static int
+read_source(void *ctx, void *p, size_t cap, size_t *ret_len, struct err *e)
+{
+	struct source *s = ctx;
+	const int r = decompress_read_fd(&s->fd, p, cap, ret_len, e);
+
+	if (r == 0)
+		buf_put(&s->head, p,
+			min_u64(*ret_len, HEAD_BYTES - s->head.len));
+	return r;
+}
+
+static const char *
+commit_in(struct buf *head, struct arena *a)
+{
+	const char *text = buf_cstr(head);
+	const char *at =
+		head->len == HEAD_BYTES && str_eq(text, "pax_global_header")
+			? strstr(text + HEAD_BYTES / 2, COMMIT_MARK)
+			: NULL;
+
+	at = at != NULL ? at + strlen(COMMIT_MARK) : "";
+	return strspn(at, "0123456789abcdef") >= COMMIT_SHOWN
+		       ? arena_strndup(a, at, COMMIT_SHOWN)
+		       : NULL;
+}
+
+int
+files_read_archive(struct cli *cli, const char *path, struct files_archive *ret,
+		   struct err *e)
+{
+	const bool is_stdin = str_eq(path, "-");
+	own_fd int fd = is_stdin ? -1 : open(path, O_RDONLY | O_CLOEXEC);
+	struct source s = { is_stdin ? cli->in_fd : fd, { .secret = true } };
+	int r;
+
+	if (s.fd < 0)
+		return err_set(e, -errno, "cannot open the archive %s: %s",
+			       path, strerror(errno));
+	if (is_stdin && cli->in_tty)
+		return err_set(
+			e, -EINVAL,
+			"--archive - reads a tar, but standard input is a "
+			"terminal: pipe \"git archive HEAD\" into it, and "
+			"give ssh no -t");
+	r = tar_tree_read(read_source, &s, &ret->tree, e);
+	ret->commit = commit_in(&s.head, &cli->arena);
+	buf_fini(&s.head);
+	return r < 0 ? err_wrap(e, r, "cannot read the archive") : 0;
+}
+
+static bool
+is_of_project(const char *name)
+{
+	return !str_eq(name, ".") && !str_eq(name, "..") &&
+	       !str_eq(name, ".git") && !str_eq(name, ".DS_Store") &&
+	       !str_starts(name, "._");
+}
+
+void
+files_unwrap(struct tar_tree *t)
+{
+	const struct tar_node *only = NULL;
+	unsigned count = 0;
+
+	for (const struct tar_node *n = tar_tree_top(t)->in; n != NULL;
+	     n = n->next)
+		if (is_of_project(n->name) && count++ == 0)
+			only = n;
+	if (count == 1 && S_ISDIR(only->mode))
+		tar_tree_descend(t, only);
+}
+
+static int
+find(const struct tar_tree *t, const char *path, enum tar_last_link last,
+     const struct tar_node **ret)
+{
+	if (path[0] != '/')
+		return tar_tree_find(t, path, last, ret);
+	return path_is_within(path, FILES_FOLDER)
+		       ? tar_tree_find(t, path + strlen(FILES_FOLDER), last,
+				       ret)
+		       : -EXDEV;
+}
+
+/* ---- both kinds ---------------------------------------------------------- */
+
+int
+files_stat(const struct tar_tree *t, const char *path, enum tar_last_link last,
+	   struct stat *ret)
+{
+	const struct tar_node *n;
+	int r;
+
+	if (t == NULL)
+		return (last == TAR_FOLLOW ? stat : lstat)(path, ret) < 0
+			       ? -errno
+			       : 0;
+	r = find(t, path, last, &n);
+	if (r == 0)
+		*ret = (struct stat){ .st_mode = n->mode,
+				      .st_uid = geteuid(),
+				      .st_size = (off_t)min_u64(n->size,
+								INT64_MAX) };
+	return r;
+}
+
+static int
+list_here(const char *path, struct arena *a, struct strings *ret)
+{
+	DIR *dir = opendir(path);
+	const struct dirent *d;
+
+	if (dir == NULL)
+		return -errno;
+	while ((d = readdir(dir)) != NULL)
+		if (is_of_project(d->d_name))
+			*array_push(ret, a) = arena_strdup(a, d->d_name);
+	(void)closedir(dir);
+	return 0;
+}
+
+int
+files_list(const struct tar_tree *t, const char *path, struct arena *a,
+	   struct strings *ret)
+{
+	const struct tar_node *folder = NULL;
+	struct strings all = { 0 };
+	const int r = t != NULL ? find(t, path, TAR_FOLLOW, &folder)
+				: list_here(path, a, &all);
+
+	if (r < 0 || (folder != NULL && !S_ISDIR(folder->mode)))
+		return r ?: -ENOTDIR;
+	for (const struct tar_node *n = folder != NULL ? folder->in : NULL;
+	     n != NULL; n = n->next)
+		if (is_of_project(n->name))
+			*array_push(&all, a) = n->name;
+	if (all.count > 1)
+		qsort(all.v, all.count, sizeof(*all.v), str_cmp_at);
+	*ret = all;
+	return 0;
+}
+
+static int
+read_here(const char *path, enum tar_last_link last, size_t max,
+	  struct buf *ret)
+{
+	struct err ignored;
+	ssize_t len;
+
+	if (last == TAR_FOLLOW)
+		return fs_read(path, max, ret, &ignored);
+	len = readlink(path, buf_room(ret, max), max);
+	if (len < 0 || (size_t)len == max)
+		return len < 0 ? -errno : -ENAMETOOLONG;
+	ret->len += (size_t)len;
+	return 0;
+}
+
+int
+files_read(const struct tar_tree *t, const char *path, enum tar_last_link last,
+	   size_t max, struct buf *ret)
+{
+	const struct tar_node *n;
+	int r;
+
+	if (t == NULL)
+		return read_here(path, last, max, ret);
+	r = find(t, path, last, &n);
+	if (r < 0 || S_ISDIR(n->mode))
+		return r ?: -EISDIR;
+	if (n->data.p == NULL || n->data.len >= max)
+		return -EFBIG;
+	buf_put(ret, n->data.p, n->data.len);
+	return 0;
+}

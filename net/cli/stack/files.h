@@ -1,0 +1,39 @@
+/*
+ * files.h - the files of a project: those of this computer, or with --archive
+ * those of a tar. That is seen as the folder FILES_FOLDER, and nothing else is.
+ *
+ * Each function takes the archive, or NULL for this computer, and returns 0 or
+ * -errno.
+ */
+#ifndef NET_CLI_STACK_FILES_H
+#define NET_CLI_STACK_FILES_H
+
+#include <sys/stat.h>
+
+#include "exec/archive/tar_tree.h"
+#include "net/cli/command.h"
+
+#define FILES_FOLDER "/archive"
+
+struct files_archive {
+	struct tar_tree *tree; /* free it with tar_tree_free() */
+	const char *commit;    /* that "git archive" names; or NULL */
+};
+/* Reads a tar from path, or from standard input if that is "-". */
+int files_read_archive(struct cli *cli, const char *path,
+		       struct files_archive *ret, struct err *e);
+/* If all is in one folder, as after "tar c shop", that becomes the top. */
+void files_unwrap(struct tar_tree *t);
+
+/* The files of an archive belong to the caller. */
+int files_stat(const struct tar_tree *t, const char *path,
+	       enum tar_last_link last, struct stat *ret);
+/* Lists the names in a folder, sorted, without those of git and of macOS, in
+ * which checkouts differ. */
+int files_list(const struct tar_tree *t, const char *path, struct arena *a,
+	       struct strings *ret);
+/* Reads a file, or with TAR_NO_FOLLOW the target of a link. */
+int files_read(const struct tar_tree *t, const char *path,
+	       enum tar_last_link last, size_t max, struct buf *ret);
+
+#endif

@@ -1,0 +1,72 @@
+"""swarm audit: what is recorded, and that it lasts."""
+from node import check, check_in, long, wait_for
+from team import IMAGE, Team, service, tar
+
+
+@long
+def test_each_deed_has_its_user_source_and_result():
+    with Team(managers=3, workers=1) as c:
+        worker, project = c.hosts[3], {"services": {"web": service(deploy={
+            "placement": {"constraints": ["node.role==worker"]}})}}
+        c.deploy(project)
+        c.recorded(User="root", Source="socket", Action="stack deploy", Object="shop",
+                   Result="done", Detail="entry 1: shop_default, shop_web")
+        ci = c.user("ci", "deployer", "--stack", "shop").go_to(c.followers()[0])
+        c.recorded(Action="user add", Object="ci")
+        project["services"]["web"]["command"] = ["false"]
+        ci.deploy(project, status=1)
+        c.recorded(User="ci", Node=ci.at.name, Action="stack deploy", Result="failed",
+                   Detail="entry 2")
+        ci.ssh("stack rollback shop")
+        ci.ssh("exec shop-web-1 true")
+        c.recorded(User="ci", Source="ssh 10.9.0.254", Node="h4", Action="exec",
+                   Object="shop_web.1.", Result="started")
+        ci.ssh("cp - shop-web-1:/tmp", stdin=tar({"a": ""}))
+        c.recorded(User="ci", Action="cp to", Detail="/tmp")
+        worker.swarm("volume", "create", "spare")
+        worker.swarm("volume", "export", "spare")
+        c.recorded(User="root", Node="h4", Action="volume create", Object="spare")
+        c.recorded(Node="h4", Action="volume export", Object="spare")
+        c.hosts[0].swarm("service", "rm", "none", ok=False)
+        c.recorded(Action="service rm", Object="none", Result="failed")
+        ci.ask("DELETE", "/nodes/%1b%5b2J%0Aroot%09%E2%80%AE%ff")
+        check(c.recorded(User="ci", Action="node rm", Result="refused")["Object"]
+              == "?[2J?root???", "a user's text is not plain")
+        check_in("audit: ci from ssh 10.9.0.254: node rm", ci.at.log())
+        check_in("is for admins", ci.ssh("audit", 1))
+        check({r["User"] for r in c.audit("--user", "ci", "--since", "7d")} == {"ci"}, "--user")
+        check(not c.audit("--until", "1d"), "--until")
+        leader, (other, _) = c.leader(), c.followers()
+        before = c.audit()
+        leader.swarm("service", "scale", "-d", "shop_web=0")
+        leader.power_off()
+        worker.swarm("image", "tag", IMAGE, "localhost/other:1", ok=None)  # without a leader
+        c.leader([other])
+        c.recorded(at=other, Action="service update", Object="shop_web", Node=leader.name)
+        c.recorded(at=other, Action="image tag", Node="h4")
+        check(c.audit(at=other)[:len(before)] == before, "records have changed")
+
+
+@long
+def test_a_flood_pushes_out_only_its_own_refusals():
+    with Team() as c:
+        m = c.hosts[0]
+        c.deploy({"services": {"web": service()}})
+        ci = c.user("ci", "deployer", "--stack", "shop")
+        ci.ssh("exec shop-web-1 true")
+        numbers = iter(range(10 ** 6))
+
+        def is_flooded():
+            for _ in range(100):
+                ci.ask("DELETE", f"/nodes/{next(numbers):0200}")
+            return any(r["User"] == "ci" for r in c.audit("-f", "result=dropped"))
+        wait_for("records are dropped", is_flooded, 300)
+        check(len(c.audit()) < 1500, "the audit has no bound")
+        c.recorded(User="ci", Action="exec")
+        c.recorded(User="root", Action="stack deploy")
+        for _ in range(50):
+            ci.ask("GET", "/swarm")
+        m.stop()
+        m.start()
+        check(len(c.audit("-f", "action=GET /swarm", "-f", "result=refused")) < 9,
+              "repeats are not counted")

@@ -1,0 +1,79 @@
+"""The real Traefik and Prometheus on a socket that only reads."""
+import json
+import os
+import urllib.request
+
+import images
+import routes
+from node import REPO, Skipped, check, check_in, long, wait_for
+from team import Team, service
+
+TRAEFIK = os.path.realpath(REPO + "/build/deps/traefik/bin/traefik")
+PAGE = "echo a_metric 1 >/tmp/metrics; exec httpd -f -h /tmp"
+ON_WORKER = {"placement": {"constraints": ["node.role==worker"]}}
+
+
+def reader(program, *args, **more):
+    return {"image": "localhost/libraries:1", "entrypoint": ["/program", *args],
+            "labels": {"swarm.socket": "read"}, "stop_grace_period": "0s",
+            "volumes": ["/var/run/docker.sock:/var/run/docker.sock", program + ":/program:ro"],
+            "deploy": {"placement": {"constraints": ["node.role==manager"]}}, **more}
+
+
+def check_no_refusal(c):
+    refused = c.audit("-f", "result=refused")
+    check(not refused, f"a program needs more than the socket gives: {refused}")
+
+
+@long
+def test_traefik_finds_services_and_containers():
+    def labels(name):
+        return {"traefik.enable": "true", f"traefik.http.routers.{name}.rule": f"Host(`{name}.test`)",
+                f"traefik.http.services.{name}.loadbalancer.server.port": "80"}
+
+    if not os.path.exists(TRAEFIK):
+        raise Skipped('it needs the Traefik that "etc/deps.sh bench" installs')
+    with Team(managers=1, workers=1) as c:
+        m = c.hosts[0]
+        routes.load(c, "localhost/libraries:1", lambda top: images.libraries("/bin/true", top))
+        project = {"services": {
+            "traefik": reader(TRAEFIK, "--global.checknewversion=false", "--entrypoints.web.address=:80",
+                              "--providers.swarm.exposedbydefault=false",
+                              "--providers.docker.exposedbydefault=false", ports=["80:80"]),
+            "one": service(PAGE, deploy={"labels": labels("one"), **ON_WORKER})}}
+        project["services"]["traefik"]["labels"]["swarm.socket-scope"] = "cluster"
+        c.deploy(project)
+        routes.wait_status(m, "http://one.test/metrics")
+        project["services"]["two"] = service(PAGE, labels=labels("two"), deploy=ON_WORKER)
+        c.deploy(project)  # an event tells of it
+        routes.wait_status(m, "http://two.test/metrics")
+        check_no_refusal(c)
+
+
+@long
+def test_prometheus_finds_its_targets():
+    def targets():
+        try:
+            with urllib.request.urlopen(f"http://{m.ip}:9090/api/v1/targets", timeout=5) as f:
+                found = json.load(f)["data"]["activeTargets"]
+        except OSError:
+            return None
+        is_up = any(t["health"] == "up" and t["scrapePool"] == "tasks" for t in found)
+        return is_up and {t["scrapePool"] for t in found} >= set(jobs) and found
+
+    socket = {"host": "unix:///var/run/docker.sock", "refresh_interval": "1s"}
+    jobs = {role: {"dockerswarm_sd_configs": [{**socket, "role": role}]}
+            for role in ("services", "tasks", "nodes")} | {"containers": {"docker_sd_configs": [socket]}}
+    settings = {"global": {"scrape_interval": "1s"},
+                "scrape_configs": [{"job_name": k, **v} for k, v in jobs.items()]}
+    with Team(managers=1, workers=1) as c:
+        m = c.hosts[0]
+        routes.load(c, "localhost/libraries:1", lambda top: images.libraries("/usr/bin/prometheus", top))
+        c.deploy({"services": {
+            "prometheus": reader("/usr/bin/prometheus", "--config.file=/p", "--storage.tsdb.path=/data",
+                                 ports=["9090:9090"], configs=["p"]),
+            "web": service(PAGE, deploy={"labels": {"prometheus-job": "web"}, **ON_WORKER})},
+                  "configs": {"p": {"content": json.dumps(settings)}}})
+        check_in("__meta_dockerswarm_service_label_prometheus_job",
+                 json.dumps(wait_for("each job has targets", targets)))
+        check_no_refusal(c)
