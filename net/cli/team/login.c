@@ -198,7 +198,7 @@ confine(struct err *e)
 	(void)setrlimit(RLIMIT_DATA, &memory); /* lowering cannot fail */
 	(void)setrlimit(RLIMIT_FSIZE, &memory);
 	(void)setrlimit(RLIMIT_CORE, &none);
-	(void)clearenv();
+	environ[0] = NULL; /* clearenv() would leave no list */
 	return confine_to_descriptors(e);
 }
 

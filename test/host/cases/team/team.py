@@ -118,7 +118,7 @@ class User:
         return f"ssh://swarm-api@{self.at.ip}"
 
     def argv(self, command, *flags):
-        return [self.dir + "/ssh", *flags, f"swarm-api@{self.at.ip}", command]
+        return [self.dir + "/ssh", *flags, f"swarm-api@{self.at.ip}", "--", command]
 
     def run(self, argv, status=0, stdin=b"", cwd=None):
         """Returns all output. With status None, any is fine."""

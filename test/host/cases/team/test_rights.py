@@ -142,7 +142,7 @@ MAY = {
     "TaskTemplate.Resources.Limits": {"MemoryBytes": 1 << 26},
     "TaskTemplate.Resources.Reservations.MemoryBytes": 1 << 23,
     "TaskTemplate.Resources.Reservations.NanoCPUs": 10 ** 7,
-    "TaskTemplate.Resources": {"Limits": {"MemoryBytes": 1 << 26}, "SwapBytes": 0},
+    "TaskTemplate.Resources.SwapBytes": -1,
     "TaskTemplate.Placement.Platforms": [{"OS": "linux"}], "TaskTemplate.ForceUpdate": 7,
     "Mode.Replicated.Replicas": 0, "UpdateConfig": {"Parallelism": 3},
     "RollbackConfig": {"Parallelism": 3}, H + "CpuShares": 512, H + "CpuPeriod": 50000,
@@ -239,7 +239,7 @@ def test_each_field_with_each_role():
 def test_no_marker_reaches_a_viewer_or_the_audit():
     mark = "M4RK"
     marked = project("shop", mark + "config", environment={"A": mark + "env"},
-                     command=["sh", "-c", f"sleep 1000 # {mark}command"],
+                     command=f"sleep 1000 # {mark}command",
                      labels={"x": mark + "label"}, working_dir="/" + mark,
                      volumes=["data:/data"], deploy={"labels": {"y": mark + "label"}},
                      **{"x-routes": [{"host": "shop.test", "port": 80, "tls": "off",
@@ -443,7 +443,7 @@ def test_a_deployer_has_the_daily_verbs():
         ci = c.user("ci", "deployer", "--stack", "shop").go_to(c.followers()[0])
         check_in("a b", ci.ssh("stack run -i --stack shop web sh -c 'cat; exit 7'", 7, b"a b"))
         check_in("/dev/pts", subprocess.run(
-            ci.argv("stack exec -it --stack shop web tty", "-tt"), capture_output=True,
+            ci.argv("stack exec -it --stack shop web readlink /proc/self/fd/0", "-tt"), capture_output=True,
             text=True, stdin=subprocess.DEVNULL, timeout=60, check=False).stdout)
         ci.ssh("cp - shop-web-1:/tmp", stdin=tar({"note": "copied"}))
         check_in("copied", ci.ssh("cp shop-web-1:/tmp/note -"))

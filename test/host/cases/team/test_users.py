@@ -28,7 +28,7 @@ def test_a_key_has_its_role_and_no_shell():
         check("uid=" not in ann.ssh("sh -c id", None), "a shell")
         check_in("administratively prohibited",
                  ann.run([*ann.argv("", "-W", "127.0.0.1:22", "-oControlPath=none",
-                                    "-oLogLevel=INFO")[:-1]], 255))
+                                    "-oLogLevel=INFO")[:-2]], 255))
         c.recorded(User="ann", Action="node update", Result="refused", Source="ssh 10.9.0.254")
         m.swarm("user", "rm", "ann")
         check_in("was removed", ann.ssh("node ls", 1))  # its login is still open
@@ -51,7 +51,7 @@ def test_mistakes_in_user_add_are_named():
                 ("bob --role viewer", "--key is required"),
                 (f"bob --role deployer --key {other}", "needs --stack"),
                 (f"bob --role admin --stack a --key {other}", "cannot be limited"),
-                (f"bob --role viewer --stack= --key {other}", "needs the name"),
+                (f"bob --role viewer --stack= --key {other}", "the value is empty"),
                 (f"bob --role viewer --trust db --key {other}", "for deployers"),
                 (f"bob --role deployer --stack a,b --trust db --key {other}", "STACK_db"),
                 (f"bob --role viewer --expires 2001-01-01 --key {other}", "has passed"),
