@@ -100,8 +100,9 @@ ui_command_words(const char *line, struct arena *a, enum op *ret_op)
 }
 
 void
-ui_put_commands(struct json *w)
+ui_put_commands(struct json *w, enum user_role role)
 {
 	for (size_t i = 0; i < ARRAY_LEN(commands); i++)
-		json_str(w, commands[i].pattern);
+		if (ui_allows(role, commands[i].op))
+			json_str(w, commands[i].pattern);
 }

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/api/rights/rights.h"
 #include "core/base/str.h"
 #include "core/protocol/request.h"
 #include "net/ui/ui.h"
@@ -28,12 +29,20 @@ static const struct {
 	{ "events", OP_EVENTS, false },
 };
 
+bool
+ui_allows(enum user_role role, enum op op)
+{
+	return role >= op_least_role(op);
+}
+
 void
-ui_put_requests(struct json *w)
+ui_put_requests(struct json *w, enum user_role role)
 {
 	for (size_t i = 0; i < ARRAY_LEN(requests); i++)
-		json_str(w, requests[i].name);
-	json_str(w, "shell");
+		if (ui_allows(role, requests[i].op))
+			json_str(w, requests[i].name);
+	if (ui_allows(role, SHELL_OP))
+		json_str(w, "shell");
 }
 
 static int

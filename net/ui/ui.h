@@ -11,6 +11,7 @@
 
 #include "core/base/arena.h"
 #include "core/base/json.h"
+#include "core/model/team/user.h"
 #include "core/protocol/op.h"
 #include "net/http/parse.h"
 
@@ -50,9 +51,12 @@ int ui_route(const char *token, const struct http_head *h, struct arena *a,
 const char *const *ui_command_words(const char *line, struct arena *a,
 				    enum op *ret_op);
 
-/* These write the patterns of the command lines, and the page's names for its
- * other requests, as elements of an array. */
-void ui_put_commands(struct json *w);
-void ui_put_requests(struct json *w);
+/* Asks the table of the daemon, which also checks stacks and fields. */
+bool ui_allows(enum user_role role, enum op op);
+
+/* These write what the role allows, as elements of an array: the patterns of
+ * command lines, and the page's names for its other requests. */
+void ui_put_commands(struct json *w, enum user_role role);
+void ui_put_requests(struct json *w, enum user_role role);
 
 #endif

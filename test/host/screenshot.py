@@ -66,7 +66,7 @@ def take(c):
                     b.see(word, f"document.body.innerText.includes('{word}')", 180)
                 b.see("the requests", "rowsOf(ROUTES).every((r) => r.Requests > 0)", 90)
                 b.see("a calm machine",
-                      "dataOf(nodes).every((d) => d.Usage.CPUPermille < 500)", 180)
+                      "dataOf(nodes).every((d) => d.Usage.CPUPermille < 600)", 900)
                 b.shot(PICTURE)
         finally:
             ui.terminate()

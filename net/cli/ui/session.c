@@ -20,6 +20,32 @@ ask_user(struct cli *cli, json_t **ret, struct err *e)
 	return 0;
 }
 
+static enum user_role
+role_of(const json_t *user)
+{
+	const int role =
+		enum_from_name(&user_role_names, tree_str(user, "Role"));
+
+	return role > 0 ? (enum user_role)role : USER_READER;
+}
+
+/* The most frequent requests are for every user, and need no question. */
+int
+ui_check_role(struct cli *cli, enum op op, struct err *e)
+{
+	json_auto_t *user = NULL;
+	int r;
+
+	if (ui_allows(USER_VIEWER, op))
+		return 0;
+	r = ask_user(cli, &user, e);
+	if (r < 0 || ui_allows(role_of(user), op))
+		return r;
+	return err_set(e, -EACCES,
+		       "The role %.40s does not allow this: ask an admin.",
+		       tree_str(user, "Role"));
+}
+
 /* A cluster has no name of its own. Returns that of its context on this
  * computer, or else that of the manager. */
 static const char *
@@ -69,8 +95,8 @@ ui_session(struct cli *cli, struct buf *out, struct err *e)
 	json_put_str(&w, "Cluster", cluster_name(cli));
 	put_user(&w, user);
 	json_put_open(&w, "May", '[');
-	ui_put_requests(&w);
-	ui_put_commands(&w);
+	ui_put_requests(&w, role_of(user));
+	ui_put_commands(&w, role_of(user));
 	json_close(&w, ']');
 	json_close(&w, '}');
 	return 0;

@@ -4,6 +4,7 @@
 #ifndef NET_CLI_UI_UI_H
 #define NET_CLI_UI_UI_H
 
+#include "core/protocol/op.h"
 #include "net/cli/command.h"
 #include "net/http/blocking.h"
 
@@ -23,6 +24,9 @@ bool ui_send(struct ui_visit *v, const struct buf *b);
 
 /* Writes the JSON of the type Session in net/ui/page/types.d.ts. */
 int ui_session(struct cli *cli, struct buf *out, struct err *e);
+
+/* Fails with -EACCES if the user's role does not have the operation. */
+int ui_check_role(struct cli *cli, enum op op, struct err *e);
 
 /* Connects the browser, which asked for a WebSocket, with a shell. */
 void ui_shell(struct ui_visit *v, const char *container, const char *key);

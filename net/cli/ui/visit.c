@@ -115,7 +115,10 @@ status_of(int code)
 {
 	static const struct {
 		int code, status;
-	} rows[] = { { -EINVAL, 400 }, { -ENOENT, 404 }, { -EAGAIN, 503 } };
+	} rows[] = { { -EINVAL, 400 },
+		     { -EACCES, 403 },
+		     { -ENOENT, 404 },
+		     { -EAGAIN, 503 } };
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
 		if (rows[i].code == code)
@@ -193,12 +196,17 @@ answer(struct ui_visit *v, const struct http_head *h)
 	struct ui_asked asked = { 0 };
 	const char *why = "";
 	int status = ui_route(v->token, h, &v->cli->arena, &asked, &why);
+	struct err e;
+	int r;
 
 	if (status != 200)
 		return send_error(v, status, why) && !h->has_body &&
 		       h->keep_alive;
 	forking_tell(v->door_fd,
 		     v->token != NULL ? FORKING_KNOWN : FORKING_BUSY);
+	r = asked.op != 0 ? ui_check_role(v->cli, asked.op, &e) : 0;
+	if (r < 0)
+		return send_error(v, status_of(r), e.msg) && h->keep_alive;
 	if (asked.wants == UI_SHELL) {
 		ui_shell(v, asked.container, h->websocket_key);
 		return false;
