@@ -293,7 +293,7 @@ static int (*const checks[OBJECT_TYPE_COUNT])(const struct review *w,
 	[OBJECT_CONFIG] = check_owner,	  [OBJECT_CONTENT] = check_content,
 	[OBJECT_CLUSTER] = check_cluster, [OBJECT_STACK] = check_own,
 	[OBJECT_POINT] = check_own,	  [OBJECT_FILL] = check_own,
-	[OBJECT_VOLUME] = check_own,
+	[OBJECT_VOLUME] = check_own,	  [OBJECT_ENTRY] = check_own,
 };
 
 bool
