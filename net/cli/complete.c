@@ -99,6 +99,8 @@ offer_names(const struct line *l, const struct kind *k)
 static void
 offer_members(const struct line *l)
 {
+	const char *more[7] = { "stack", "services", "--format", "{{.Name}}",
+				"--" };
 	const char *stack = l->stack, *prefix;
 	struct arena *a = &l->cli->arena;
 	struct err ignored;
@@ -108,10 +110,8 @@ offer_members(const struct line *l)
 	    stack_name(l->cli, &(struct parsed){ 0 }, &stack, &ignored) < 0)
 		return;
 	prefix = arena_printf(a, "%s_", stack);
-	rest = arena_strdup(
-		a, output_of(l, (const char *[]){ "stack", "services",
-						  "--format", "{{.Name}}", "--",
-						  stack, NULL }));
+	more[5] = stack;
+	rest = arena_strdup(a, output_of(l, more));
 	while (rest != NULL) {
 		const char *name = strsep(&rest, "\n");
 
@@ -137,7 +137,8 @@ offer_arguments(const struct line *l)
 		offer_each(l, c->usage, "|");
 	if (str_eq(c->path, "join-token"))
 		offer_each(l, "worker manager", " ");
-	if (str_starts(c->path, "stack ") && strstr(c->usage, "SERVICE") != NULL) {
+	if (str_starts(c->path, "stack ") &&
+	    strstr(c->usage, "SERVICE") != NULL) {
 		offer_members(l);
 		first = l->stack == NULL ? 1 : ARRAY_LEN(kinds);
 	}

@@ -76,7 +76,8 @@ const struct command unlisted_commands[] = {
 	X(swarm) X(join_token) X(cluster) X(daemon) X(completion) X(node) \
 	X(node_update) X(node_add) X(context) X(ssh) X(address) X(rollout) \
 	TOPIC("Deploy applications") \
-	X(stack) X(deploy) X(daily) X(one_off) X(stack_history) X(point) X(rollback) \
+	X(stack) X(deploy) X(daily) X(one_off) \
+	X(stack_history) X(point) X(rollback) \
 	X(service) X(service_create) X(rebalance) \
 	X(runs) X(service_update) X(usage) X(task) X(secret) X(network) \
 	X(network_create) X(routes) X(volume) X(volume_change) \

@@ -752,27 +752,6 @@ find_owner(struct placing *w)
 	return w->owner != NULL;
 }
 
-/* A one-off task goes where the first slot of its service has its data, but
- * claims nothing. Returns false if there is no such place. */
-static bool
-find_stay_of_origin(struct placing *w)
-{
-	const struct task *t = draft_task(w->d);
-	struct stay st = { .spec = &t->spec, .slot = 1 };
-
-	if (task_is_one_off(t))
-		st.s = state_named(w->m->state, OBJECT_SERVICE,
-				   t->service_name);
-	if (st.s == NULL)
-		return false;
-	stay_find(w->v, &st);
-	if (st.anchor == NULL)
-		return false;
-	st.s = NULL;
-	w->stay = st;
-	return true;
-}
-
 bool
 homes_may_hold(struct controllers *m, struct plan *p, const struct task *t)
 {
@@ -802,7 +781,7 @@ homes_place(struct controllers *m, struct plan *p, struct draft *d)
 		return; /* it is about to be removed */
 	if (!find_owner(&w))
 		return;
-	if (!find_stay_of_origin(&w))
+	if (!stay_of_one_off(w.v, t, &w.stay))
 		stay_find(w.v, &w.stay);
 	if (awaits_answers(&w) || try_place(&w))
 		return;

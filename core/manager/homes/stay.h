@@ -42,6 +42,10 @@ struct stay {
 };
 
 void stay_find(struct homes_view *v, struct stay *st);
+/* A one-off task goes where the first slot of its service has its data, but
+ * claims nothing. Returns false if t is none, or there is no such place. */
+bool stay_of_one_off(struct homes_view *v, const struct task *t,
+		     struct stay *ret);
 /* Returns a volume that the same slot of a relative (follow.h) must use, or
  * NULL. */
 const struct volume_object *

@@ -28,7 +28,8 @@
 /* As ssh(1): not the exit status of the container, which may still run. */
 #define RUN_LOST 255
 #define NEVER_ENDED "0001-01-01T00:00:00Z"
-#define END_NS NS_PER_S /* from the end of its output to its own */
+#define RECORD_NS (5 * NS_PER_S) /* for the leader to learn of an end */
+#define END_NS NS_PER_S		 /* from the end of its output to its own */
 
 struct run {
 	struct cli *cli;
@@ -515,6 +516,32 @@ cmd_run(struct cli *cli, const struct parsed *p)
 	return code;
 }
 
+static int
+poll_record(struct wait *w, struct err *e)
+{
+	const struct run *r = container_of(w, struct run, wait);
+	json_auto_t *all = NULL;
+	const int rc = cli_get(r->cli, r->one_off->list_path, &all, e);
+	const int state = enum_from_name(
+		&task_state_names,
+		tree_str(json_array_get(all, 0), "Status.State"));
+
+	return state > 0 && state <= TASK_RUNNING ? WAIT_RUNNING : rc;
+}
+
+/* A script's next command may be refused while the managers think that the task
+ * runs. Its exit status is known, so no failure counts. */
+static void
+await_record(struct run *r)
+{
+	struct err ignored;
+
+	r->wait =
+		(struct wait){ r->cli, poll_record, .timeout_ns = RECORD_NS,
+			       .patience_ns = RECORD_NS, .pause_ms = LOOK_MS };
+	(void)wait_until(&r->wait, &ignored);
+}
+
 /* A start without an answer may have had its effect. */
 static bool
 may_have_started(const struct run *r, const struct err *e)
@@ -542,6 +569,8 @@ container_run_one_off(struct cli *cli, const struct container_one_off *o)
 			       : run_attached(&r, &code, &e);
 	if (rc == 0 && r.left)
 		rc = err_set(&e, -EINTR, "you have left the container");
+	if (rc == 0 && !o->detach)
+		await_record(&r);
 	if (rc < 0 ? !may_have_started(&r, &e) : o->removes && !o->detach)
 		drop(&r);
 	if (rc == 0)

@@ -15,8 +15,11 @@ from cluster import NET, Cluster
 from data import IMAGE
 from node import DEADLINE, SWARM, Background, Skipped, check, check_in, long, wait_for
 from odd_registry import Odd
+from project import Project, own_disks
 from routes import equal
 from shop import on, service
+from test_remote_api import sshd
+from test_volumes import own_run
 
 UNTIL_GO = "echo x >>/d/starts; echo began; until test -e /d/go; do sleep 0.1; done; echo ended; exit 7"
 
@@ -35,7 +38,8 @@ class Folder:
 
     def write(self, services, **more):
         self.put("compose.yaml", json.dumps({
-            "services": services, "volumes": {"rows": {}, "files": {}}, **more}))
+            "x-swarm-meaning": "compose", "services": services,
+            "volumes": {"rows": {}, "files": {}}, **more}))
 
     def deploy(self, services, *flags, status=0, **more):
         self.write(services, **more)
@@ -486,3 +490,40 @@ def test_data_does_not_leave_a_run():
         equal(f.m.swarm("wait", name).strip(), "137")
         wait_for("it has ended", lambda: f.runs()[0]["Status"]["State"] != "running")
         f.stack("rollback", "--with-data", "--to", "1.1")
+
+
+@long
+def test_a_run_has_the_folders_of_a_project_from_another_computer():
+    with own_run(), Cluster(1, 2) as c, sshd(c.hosts[0]) as commands:
+        os.symlink(SWARM, commands + "/swarm")
+        own_disks(c)
+        data.load(c)
+        app = {**database(c.hosts[0])["db"], "volumes": ["./data:/d", "./a.conf:/a.conf:ro", "/own"],
+               "deploy": {"update_config": {"monitor": "100ms"}}}
+        p = Project("shop", {"compose.yaml": json.dumps({"x-swarm-meaning": "compose",
+                                                         "services": {"app": app}}),
+                             "data/f": "seed\n", "a.conf": "conf\n"}, door="ssh://box")
+        p.deploy()
+        p.stack("exec", "app", "sh", "-c", "echo app >>/d/f; : >/own/x")
+        for _ in range(2):
+            p.stack("run", "app", "sh", "-c", "test ! -e /own/x && cat /a.conf >>/d/f")
+        equal(p.stack("exec", "-q", "app", "cat", "/d/f"), "seed\napp\nconf\nconf\n")
+
+
+@long
+def test_a_run_has_a_volume_that_fails_over_and_takes_ctrl_c():
+    with Cluster(3) as c:
+        f = Folder(c)
+        f.deploy({"db": {**database(f.m)["db"], "deploy": {"update_config": {"monitor": "100ms"}}}},
+                 volumes={"rows": {"labels": {"swarm.standby": "1", "swarm.standby.every": "10s",
+                                              "swarm.on-loss": "standby"}}})
+        data.standby(c, "shop_rows", armed=True)
+        f.stack("stop")
+        with Background(f.m, "stack", "run", "--stack", "shop", "-i=false", "db", "sh", "-c",
+                        "trap 'exit 9' INT; " + UNTIL_GO) as b:
+            b.says("began")
+            b.process.send_signal(signal.SIGINT)
+            equal(b.process.wait(DEADLINE), 9)
+        check_in("No problems", f.m.swarm("problems"))
+        f.stack("start")
+        equal(f.stack("exec", "db", "cat", "/d/starts"), "x\n")

@@ -3,6 +3,11 @@
 #include "test/unit/net/cli/fake.h"
 
 #define LABEL "com.docker.stack.namespace"
+/* With the one-off tasks. */
+#define ALL_TASKS_OF(name)                                                     \
+	"GET /tasks?filters=%7B%22runtime%22%3A%7B%22container%22%3Atrue%7D"   \
+	"%2C%22label%22%3A%7B%22com.docker.stack.namespace%3D" name            \
+	"%22%3Atrue%7D%7D"
 #define OF_SHOP                                                                \
 	"filters=%7B%22label%22%3A%7B%22" LABEL "%3Dshop%22%3Atrue%7D%7D"
 #define OF_NONE                                                                \
@@ -27,13 +32,15 @@ static const struct fake_answer answers[] = {
 	  "[" SERVICE("shop_web", "shop") "," SERVICE("shop_db", "shop") "]",
 	  0 },
 	{ "GET /services?status=true&summary=true&" OF_NONE, 200, "[]", 0 },
-	{ "GET /tasks?" OF_NONE, 200, "[]", 0 },
-	{ "GET /tasks?" OF_SHOP, 200,
+	{ ALL_TASKS_OF("none"), 200, "[]", 0 },
+	{ ALL_TASKS_OF("shop"), 200,
 	  "[{\"ID\":\"task1\",\"Spec\":{\"ContainerSpec\":{\"Image\":"
 	  "\"nginx:1.25\"}},\"ServiceID\":\"0123456789ab-shop_web\",\"Slot\":1,"
 	  "\"NodeID\":\"n1\",\"Status\":{\"Timestamp\":\"2023-11-14T22:13:15Z\""
 	  ",\"State\":\"running\"},\"DesiredState\":\"shutdown\"}]",
 	  0 },
+	{ "GET /tasks?" OF_SHOP, 200,
+	  "[{\"ID\":\"task1\",\"Status\":{\"State\":\"running\"}}]", 0 },
 	{ "GET /tasks?" OF_SHOP, 200,
 	  "[{\"ID\":\"task1\",\"Status\":{\"State\":\"complete\"}}]", 0 },
 	{ "GET /services/0123456789ab-shop_web", 200,
