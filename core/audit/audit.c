@@ -230,8 +230,7 @@ add_rows(struct listing *l, const struct audit_page *p)
 				.detail = arena_printf(
 					l->c->a,
 					"%llu earlier records of this user "
-					"were "
-					"dropped for space",
+					"were dropped for space",
 					(unsigned long long)p->dropped) });
 	for (uint32_t i = 0; i < all.count; i++)
 		add_row(l, p, &all.v[i]);
@@ -258,6 +257,7 @@ list_records(struct control *c)
 					       "unknown", "overtaken",
 					       "dropped", NULL };
 	struct listing l = { c, .since = INT64_MIN, .until = INT64_MAX };
+	struct audit_records all = { 0 }; /* with the repeats of loose pages */
 	struct control_list out;
 	struct err e;
 
@@ -275,9 +275,11 @@ list_records(struct control *c)
 		add_rows(&l, p);
 	if (l.rows.count > 1)
 		qsort(l.rows.v, l.rows.count, sizeof(*l.rows.v), by_time);
-	control_list_begin(c, (struct object_span){ 0 }, &out);
 	for (uint32_t i = 0; i < l.rows.count; i++)
-		control_list_put(&out, &audit_record_type, &l.rows.v[i].record);
+		audit_append(&all, &l.rows.v[i].record, c->a);
+	control_list_begin(c, (struct object_span){ 0 }, &out);
+	for (uint32_t i = 0; i < all.count; i++)
+		control_list_put(&out, &audit_record_type, &all.v[i]);
 	control_list_end(&out);
 }
 

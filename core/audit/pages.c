@@ -55,10 +55,7 @@ struct gathering {
 static const char *
 owner_of(const struct audit_record *r, struct arena *a)
 {
-	const bool is_deed =
-		r->result != AUDIT_REFUSED && r->result != AUDIT_FAILED;
-
-	return arena_printf(a, "%c%s", is_deed ? '+' : '-',
+	return arena_printf(a, "%c%s", audit_is_deed(r) ? '+' : '-',
 			    str_or(r->user, ""));
 }
 

@@ -325,6 +325,25 @@ use_home(struct project *p, const struct bind *b, struct err *why)
 
 /* ---- all mounts ---------------------------------------------------------- */
 
+/* A stack file's path is taken for the same on the nodes. */
+static int
+use_path(struct project *p, const struct bind *b, struct err *why)
+{
+	if (p->as_compose)
+		return use_home(p, b, why);
+	if (!p->site.is_archive)
+		return 0;
+	return cursor_fail(
+		&b->place, p->c->e,
+		"%s is a path of the archive, and does not travel "
+		"with the stack, because %s: use a named volume or a "
+		"path of the nodes",
+		b->shown,
+		b->is_data	     ? "it is mounted without :ro"
+		: is_to_travel(p, b) ? why->msg
+				     : "it has no files");
+}
+
 /* A mount that has become a parcel loses its type. */
 static int
 decide(struct project *p, const struct bind *b)
@@ -335,7 +354,7 @@ decide(struct project *p, const struct bind *b)
 
 	err_set(&why, -EINVAL, "it is no part of the project");
 	if (!is_to_travel(p, b))
-		return p->as_compose ? use_home(p, b, &why) : 0;
+		return use_path(p, b, &why);
 	if (deliver(p, b, AS_COPY, &files, &why) == 0) {
 		b->m->type = 0;
 		if (!had)
@@ -355,7 +374,7 @@ decide(struct project *p, const struct bind *b)
 		convert_notice(p->c, &b->place,
 			       "%s does not travel with the stack, because %s",
 			       b->shown, why.msg);
-	return p->as_compose ? use_home(p, b, &why) : 0;
+	return use_path(p, b, &why);
 }
 
 static void

@@ -30,6 +30,7 @@ struct site {
 	 * managers' release has neither that nor seeds. */
 	const char *projects;
 	bool copies_folders; /* from Docker, whatever their size */
+	bool is_archive;     /* the project's paths exist on no computer */
 	enum sight (*look)(void *ctx, const char *path);
 	bool (*is_folder)(void *ctx, const char *path);
 	/* Reads a file or folder of the project into a. Fails if it does not

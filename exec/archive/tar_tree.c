@@ -205,6 +205,7 @@ add_entry(struct tar_tree *t, struct tar *in, const struct tar_entry *en,
 	to->size = same != NULL ? same->size : en->size;
 	to->data = same != NULL ? same->data : (struct bytes){ 0 };
 	if (same == NULL && S_ISLNK(to->mode)) {
+		to->mode |= 0777; /* as on Linux */
 		const char *target = arena_strdup(&t->a, str_or(en->link, "."));
 
 		to->data = (struct bytes){ (const uint8_t *)target,

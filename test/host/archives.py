@@ -49,9 +49,10 @@ def shell():
                 *(link("bin/" + n, "busybox") for n in LINKS)])
 
 
-def config(layers, platform=(ARCH, "linux"), **fields):
+def config(layers, platform=(ARCH, "linux"), created=None, **fields):
     """fields are members of the image's configuration (Cmd, Env ...)."""
     return json.dumps({
+        **({"created": created} if created else {}),
         "architecture": platform[0], "os": platform[1],
         "config": {"Cmd": ["sh"], "Env": ["PATH=/bin"], **fields},
         "rootfs": {"type": "layers",
@@ -59,13 +60,13 @@ def config(layers, platform=(ARCH, "linux"), **fields):
         "history": []}).encode()
 
 
-def old_save(images, symlinks=False):
+def old_save(images, symlinks=False, created=None):
     """Returns an archive as docker save wrote it before version 25:
     NAME/layer.tar, manifest.json, repositories. images is [(tags, layers)].
     With symlinks, repeated layers are links."""
     members, manifest, seen, repositories = [], [], {}, {}
     for i, (tags, layers) in enumerate(images):
-        conf = config(layers)
+        conf = config(layers, created=created)
         paths = []
         for j, layer in enumerate(layers):
             where = sha(layer + bytes([i, j]))

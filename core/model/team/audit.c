@@ -89,6 +89,12 @@ repeats(const struct audit_record *first, struct audit_record next)
 	return is_soon && model_equal(&audit_record_type, first, &next);
 }
 
+bool
+audit_is_deed(const struct audit_record *r)
+{
+	return r->result != AUDIT_REFUSED && r->result != AUDIT_FAILED;
+}
+
 void
 audit_append(struct audit_records *all, const struct audit_record *r,
 	     struct arena *a)

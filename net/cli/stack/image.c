@@ -91,8 +91,7 @@ keep_load_of_user(struct cli *cli, struct service_spec *s,
 	copy_image(&old->task, &s->task, a);
 	fprintf(cli->err,
 		"The service %s keeps the image that %s loaded, because %s is "
-		"not "
-		"newer; to take that: swarm service update --image %s %s\n",
+		"not newer; to take that: swarm service update --image %s %s\n",
 		cli_clean(a, s->name), cli_clean(a, name),
 		cli_clean(a, written(s)), cli_clean(a, written(s)),
 		cli_clean(a, s->name));

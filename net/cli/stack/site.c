@@ -286,6 +286,7 @@ stack_site(struct cli *cli, const struct stack_files *f, struct arena *a,
 			?: release_is_older(cli, RELEASE_0_4, &is_older, e);
 
 	*ret = (struct site){ .deployed = { before->v, before->count },
+			      .is_archive = c.archive != NULL,
 			      .look = look,
 			      .is_folder = is_folder,
 			      .gather = gather,

@@ -16,7 +16,7 @@
 #include "net/daemon/api/pending.h"
 #include "net/daemon/image_load.h"
 
-#define WAITING_MAX 200 /* records; half of them for refusals */
+#define WAITING_MAX 200 /* records; at most half are no deeds */
 #define PAUSE_S 0.2	/* between two batches */
 #define RETRY_S 2.0
 #define KEY_LEN 32
@@ -123,8 +123,7 @@ queue(struct daemon *d, const struct audit_record *r)
 		o->d = d;
 		ev_init(&o->timer, on_rested);
 	}
-	fits = o->waiting.count <
-	       WAITING_MAX / (r->result == AUDIT_REFUSED ? 2 : 1);
+	fits = o->waiting.count < WAITING_MAX / (audit_is_deed(r) ? 1 : 2);
 	if (fits)
 		audit_append(&o->waiting, r, &o->arena);
 	o->lost += !fits;

@@ -54,9 +54,10 @@ def tar(files):
     return out.getvalue()
 
 
-def image(name, version=""):
+def image(name, version="", year=2020):
     """Returns busybox as "docker save" writes it. It has a file /version."""
-    return archives.old_save([([name], [archives.shell(), tar({"version": version})])])
+    return archives.old_save([([name], [archives.shell(), tar({"version": version})])],
+                             created=f"{year}-01-01T00:00:00Z")
 
 
 class TeamHost(Host):
@@ -187,8 +188,8 @@ class Team(Cluster):
         super().build(managers, workers, init)
         self.load(IMAGE)
 
-    def load(self, name, version=""):
-        self.hosts[0].swarm("image", "load", stdin=image(name, version))
+    def load(self, *made):
+        self.hosts[0].swarm("image", "load", stdin=image(*made))
 
     def key(self, name):
         self.users.append(User(self, name))

@@ -64,9 +64,12 @@ def test_a_flood_pushes_out_only_its_own_refusals():
         check(len(c.audit()) < 1500, "the audit has no bound")
         c.recorded(User="ci", Action="exec")
         c.recorded(User="root", Action="stack deploy")
+        m.swarm("volume", "create", "last")  # the flood's records go before this one
+        c.recorded(Action="volume create")
         for _ in range(50):
             ci.ask("GET", "/swarm")
+        wait_for("they are recorded", lambda: any(r["Repeats"] == 49 for r in c.audit()))
         m.stop()
         m.start()
-        check(len(c.audit("-f", "action=GET /swarm", "-f", "result=refused")) < 9,
-              "repeats are not counted")
+        check([r["Repeats"] for r in c.audit("-f", "action=GET /swarm", "-f", "result=refused")]
+              == [49], "repeats are not counted")

@@ -4,7 +4,6 @@ import copy
 import json
 import re
 import subprocess
-import time
 
 import routes
 from node import REPO, Unix, check, check_in, long, wait_for
@@ -142,7 +141,7 @@ MAY = {
     "TaskTemplate.Resources.Limits": {"MemoryBytes": 1 << 26},
     "TaskTemplate.Resources.Reservations.MemoryBytes": 1 << 23,
     "TaskTemplate.Resources.Reservations.NanoCPUs": 10 ** 7,
-    "TaskTemplate.Resources.SwapBytes": -1,
+    "TaskTemplate.Resources": {"Limits": {"MemoryBytes": 1 << 26}, "SwapBytes": 0},
     "TaskTemplate.Placement.Platforms": [{"OS": "linux"}], "TaskTemplate.ForceUpdate": 7,
     "Mode.Replicated.Replicas": 0, "UpdateConfig": {"Parallelism": 3},
     "RollbackConfig": {"Parallelism": 3}, H + "CpuShares": 512, H + "CpuPeriod": 50000,
@@ -207,7 +206,7 @@ def test_each_field_with_each_role():
         version = m.ask("GET", "/services/shop_web").json()["Version"]["Index"]
         return caller.ask("POST", f"/services/shop_web/update?complete=1&version={version}", spec)
 
-    tried = ["." + path + "." for path in [*MAY, *MAY_NOT, *FIXED]]
+    tried = ["." + path + "." for path in [*MAY, *MAY_NOT, *FIXED, "SwapBytes"]]
     for table in ("service_spec", "task_spec", "container_spec", "host_config", "placement",
                   "resource_requirements", "resource_reservations", "endpoint_spec"):
         for name in fields_of(table):
@@ -239,7 +238,7 @@ def test_each_field_with_each_role():
 def test_no_marker_reaches_a_viewer_or_the_audit():
     mark = "M4RK"
     marked = project("shop", mark + "config", environment={"A": mark + "env"},
-                     command=f"sleep 1000 # {mark}command",
+                     command=f"exec busybox httpd -f # {mark}command",
                      labels={"x": mark + "label"}, working_dir="/" + mark,
                      volumes=["data:/data"], deploy={"labels": {"y": mark + "label"}},
                      **{"x-routes": [{"host": "shop.test", "port": 80, "tls": "off",
@@ -337,7 +336,10 @@ def test_a_deployer_reaches_no_host_and_no_other_stack():
         bank = json.loads(m.swarm("image", "inspect", "localhost/bank:1"))[0]["Id"]
         for name in ("localhost/bank:1", "localhost/left:1", bank, bank[7:19],
                      f"{IMAGE}@{bank}", f"localhost/new:1@{bank}"):
-            check_in("may be private", ci.ssh(f"service update -d --image {name} shop_web", 1))
+            web = m.ask("GET", "/services/shop_web").json()
+            check_in("may be private", ci.ask(
+                "POST", f"/services/shop_web/update?version={web['Version']['Index']}",
+                changed(web["Spec"], C + "Image", name)).body.decode())
         trusted = c.user("ops", "deployer", "--stack", "shop", "--trust", "path")
         trusted.ssh("stack exec --stack shop path ls /host/passwd")
         check_in("may not change Mounts", trusted.ssh(
@@ -373,8 +375,8 @@ def test_a_deployers_image_moves_no_tag():
         check_in("is for admins", ci.docker("run", "-v", "/:/h", IMAGE, status=None))
         ci.ssh("stack rollback --to 1 shop")
         check(version("shop") == "admin", "the rollback has another image")
-        time.sleep(1)  # a load's time has seconds
-        c.load(IMAGE, "admin2")
+        ci.deploy(both)
+        c.load(IMAGE, "admin2", 2021)
         c.deploy(both)
         check(version("shop") == "admin2", "a newer image of the admin is not taken")
 
@@ -382,7 +384,7 @@ def test_a_deployers_image_moves_no_tag():
 @long
 def test_a_preview_stays_within_itself():
     def shop(host, **more):
-        web = service("echo ok >/tmp/index.html; exec httpd -f -h /tmp", volumes=["data:/data"],
+        web = service("echo ok >/tmp/index.html; exec busybox httpd -f -h /tmp", volumes=["data:/data"],
                       secrets=["s"], **{"x-routes": [{"host": host, "port": 80, "tls": "off"}]})
         return {"services": {"web": web | more}, "volumes": {"data": {}},
                 "secrets": {"s": {"file": "secret"}}}
@@ -403,7 +405,7 @@ def test_a_preview_stays_within_itself():
                                         secret="x"))
         for words in ("--data-from bank shop-preview-7", "--data-from shop pr7", "shop",
                       "shop-preview-7"):
-            check_in("pr ", preview(shop(host), words))
+            check(re.search(r"daemon: .*\bpr\b", preview(shop(host), words)), words)
         foreign = {"data": {"external": True, "name": "bank_data"}}
         for project_, why in [
                 (shop("bank.test"), "free name below preview.test"),
@@ -443,7 +445,7 @@ def test_a_deployer_has_the_daily_verbs():
         ci = c.user("ci", "deployer", "--stack", "shop").go_to(c.followers()[0])
         check_in("a b", ci.ssh("stack run -i --stack shop web sh -c 'cat; exit 7'", 7, b"a b"))
         check_in("/dev/pts", subprocess.run(
-            ci.argv("stack exec -it --stack shop web readlink /proc/self/fd/0", "-tt"), capture_output=True,
+            ci.argv("stack exec -it --stack shop web ls -l /proc/self/fd/0", "-tt"), capture_output=True,
             text=True, stdin=subprocess.DEVNULL, timeout=60, check=False).stdout)
         ci.ssh("cp - shop-web-1:/tmp", stdin=tar({"note": "copied"}))
         check_in("copied", ci.ssh("cp shop-web-1:/tmp/note -"))

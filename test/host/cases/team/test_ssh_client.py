@@ -9,7 +9,7 @@ from cluster import run
 from node import SWARM, check, check_in, long, wait_for
 from team import Team, service, tar
 
-PROJECT = {"services": {"web": service(
+PROJECT = {"x-swarm-meaning": "compose", "services": {"web": service(
     volumes=["./conf:/conf:ro", "./data:/data"], env_file="web.env",
     environment={"TAG": "${TAG:-none}", "HOME": "${HOME:-none}"})}}
 FILES = {"compose.yaml": json.dumps(PROJECT), "conf/a.conf": "a", "conf/link": ("a.conf",),
@@ -65,6 +65,8 @@ def test_nothing_leaves_the_archive():
         whole = tar(with_web() | {"more": "x" * 9000})
         for part in (b"", whole[:1024], whole[:3000]):
             check_in("cannot read the archive", boss.ssh("stack deploy --archive - shop", 1, part))
+        check_in("./data is a path of the archive", boss.ssh(
+            "stack deploy --archive - shop", 1, tar(with_web(volumes=["./data:/data"]))))
         check_in("give its name", boss.ssh("stack deploy --archive -", 1, whole))
         check_in("--archive - STACK", boss.ssh("stack deploy shop", 1))
         check(not m.swarm("service", "ls", "-q"), "something was deployed")
