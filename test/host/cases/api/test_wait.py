@@ -126,9 +126,10 @@ def services(c, do):
     data.put(c.dir + "/stack.yml", STACK + b"    hostname: other\n")
     do(f"stack deploy --detach=false -c {c.dir}/stack.yml shop")
     yield "stack rollback shop", 130
-    yield "stack restart --stack shop", 130
     yield "stack stop --stack shop", DIES
     yield "stack start --stack shop", 130
+    do("stack start --stack shop")  # waits again
+    yield "stack restart --stack shop", 130
     yield "stack rm --detach=false shop", DIES
     data.only_on(c, c.hosts[3], lambda: do("service scale web=4"))
     yield "service rebalance web", DIES
