@@ -16,7 +16,7 @@ from guide import Reader  # noqa: E402
 from node import REPO, SWARM, check  # noqa: E402
 
 PICTURE = os.path.join(REPO, "man/guide/ui.png")
-PICTURE_MAX = 70000  # bytes
+PICTURE_MAX = 45000  # bytes
 STACK = b"""
 services:
   web: {image: swarm/whoami, x-routes: ["shop.localhost:80"], deploy: {replicas: 4}}
@@ -58,7 +58,7 @@ def take(c):
                           env={**os.environ, "XDG_CONFIG_HOME": c.dir},
                           stdout=subprocess.PIPE, text=True) as ui:
         try:
-            with Browser(1240, 554, flags=["--disable-lcd-text"]) as b:
+            with Browser(1240, 554) as b:
                 b.send("Emulation.setScrollbarsHidden", hidden=True)
                 b.open(ui.stdout.readline().strip())
                 b.see("all tasks", "document.querySelectorAll('.task.runs').length == 9")
@@ -70,6 +70,7 @@ def take(c):
                 b.shot(PICTURE)
         finally:
             ui.terminate()
+    subprocess.run(["pngquant", "--nofs", "--force", "--output", PICTURE, PICTURE], check=True)
     check(os.path.getsize(PICTURE) < PICTURE_MAX, "the picture is too large")
 
 
