@@ -60,6 +60,8 @@ const struct content_owner *capture_forgotten(const struct control *c);
 
 /* Decides the request c as the return of the stack c->r->target to a state. */
 void rollback_to_state(struct control *c, const struct stack_state *to);
+/* Returns the index of the last entry that is no scaling. all is not empty. */
+uint32_t rollback_last_change(struct entries all);
 /* Returns the entry that a rollback without a number goes to: the last one that
  * worked before the last change, or else the oldest. NULL: there is none. */
 const struct stack_entry *rollback_target(struct entries all);

@@ -201,8 +201,8 @@ return_to_number(struct control *c, struct entries all, const char *text)
 		c->r->target, text, c->r->target);
 }
 
-static uint32_t
-last_change(struct entries all)
+uint32_t
+rollback_last_change(struct entries all)
 {
 	uint32_t last = all.count - 1;
 
@@ -214,7 +214,7 @@ last_change(struct entries all)
 const struct stack_entry *
 rollback_target(struct entries all)
 {
-	const uint32_t last = all.count > 0 ? last_change(all) : 0;
+	const uint32_t last = all.count > 0 ? rollback_last_change(all) : 0;
 	uint32_t to;
 
 	if (last == 0 || all.v[last]->kind == ENTRY_ROLLBACK)
@@ -236,7 +236,7 @@ take_last_back(struct control *c, struct entries all)
 	const struct stack_entry *to = rollback_target(all);
 
 	if (to != NULL)
-		return_to_entry(c, to, all.v[last_change(all)]->state);
+		return_to_entry(c, to, all.v[rollback_last_change(all)]->state);
 	else
 		control_error(c->ret, 409,
 			      "stack %s has no earlier version to return to: "

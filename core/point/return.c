@@ -9,12 +9,14 @@
 #include "core/base/time_text.h"
 #include "core/codec/strings.h"
 #include "core/manager/homes/stay.h"
+#include "core/manager/update/revision.h"
 #include "core/point/points.h"
 
 struct planning {
 	struct control *c;
 	struct homes_view v;
 	const struct point *p;
+	const struct point *later; /* that the default passes over, or NULL */
 	struct stack_data now;
 	struct fill *f;
 	struct stack_answer answer; /* its texts are in c->a */
@@ -26,24 +28,69 @@ warn(struct planning *w, const char *text)
 	strings_add(&w->answer.warnings, w->c->a, arena_strdup(w->c->a, text));
 }
 
+/* ---- the point ----------------------------------------------------------- */
+
+static bool
+has_same_tasks(const struct stack_state *x, const struct stack_state *y)
+{
+	uint32_t same = 0;
+
+	for (uint32_t i = 0; i < x->services.count; i++)
+		for (uint32_t k = 0; k < y->services.count; k++)
+			same += str_eq(x->services.v[i].spec.name,
+				       y->services.v[k].spec.name) &&
+				revision_same_tasks(&x->services.v[i],
+						    &y->services.v[k]);
+	return same == x->services.count && same == y->services.count;
+}
+
+/* Returns the newest point of the entries between these two, or NULL. */
+static const struct point *
+point_between(struct planning *w, const struct stack_entry *first,
+	      const struct stack_entry *last)
+{
+	const struct points all = take_list(w->v.state, last->stack, w->c->a);
+
+	for (uint32_t i = all.count; i > 0; i--) {
+		const struct point *p = all.v[i - 1];
+
+		if (p->phase == POINT_READY && p->origin != POINT_FOR_COPY &&
+		    p->entry > first->number && p->entry < last->number)
+			return p;
+	}
+	return NULL;
+}
+
+/* Deployments may have failed between the good entry and the last change. If
+ * the good version has served on after them, its latest data is meant. If the
+ * last change has failed, too, each attempt may have harmed the data. */
 static int
 choose_point(struct planning *w, struct err *e)
 {
 	const char *stack = w->c->r->target, *to = request_query(w->c->r, "to");
-	const struct stack_entry *last =
-		rollback_target(history_entries(w->v.state, stack, w->c->a));
+	const struct entries all = history_entries(w->v.state, stack, w->c->a);
+	const struct stack_entry *good = rollback_target(all), *last;
+	const struct point *later;
 
 	if (!str_empty(to))
 		return point_find(&w->v, stack, to, &w->p, e);
-	if (last == NULL)
+	if (good == NULL)
 		return err_set(
 			e, -ENOENT,
 			"stack %s has no last deployment to take back: give "
 			"--to a name of \"swarm stack point ls %s\"",
 			stack, stack);
+	last = all.v[rollback_last_change(all)];
+	later = point_between(w, good, last);
+	if (later != NULL && last->result != ENTRY_FAILED &&
+	    good->state != NULL && has_same_tasks(good->state, &later->state)) {
+		w->p = later;
+		return 0;
+	}
+	w->later = later;
 	return point_find(
 		&w->v, stack,
-		arena_printf(w->c->a, "%llu", (unsigned long long)last->number),
+		arena_printf(w->c->a, "%llu", (unsigned long long)good->number),
 		&w->p, e);
 }
 
@@ -216,6 +263,12 @@ warn_of_the_rest(struct planning *w)
 				     "The point has no copy of %s, which is "
 				     "not set back.",
 				     rest.v[i]));
+	if (w->later != NULL)
+		warn(w, arena_printf(w->c->a,
+				     "A later point would lose less, but is "
+				     "from after a deployment that failed: "
+				     "--to %s",
+				     point_name(w->later, w->c->a)));
 	warn(w,
 	     "All tasks of the stack restart. Its present state is kept as a "
 	     "new restore point.");

@@ -50,8 +50,26 @@ def test_repeating_a_bad_deployment_keeps_the_point_from_before_it():
             s.deploy({"db": service(0, "rows:/d", labels=ON_DEPLOY),
                       "web": service(number, "files:/d", start=RUIN + "; exit 1", deploy={
                           "update_config": {"monitor": "5s"}})}, ok=False)
-        s.back()
+        check_in("after a deployment that failed: --to 3.1", s.back())
         s.expect("good", 1)
+
+
+@long
+def test_an_earlier_failed_deployment_costs_no_data():
+    """It was rolled back, and the old version has served on."""
+    with Cluster(1) as c:
+        s = Shop(c)
+        s.version(1, labels=ON_DEPLOY)
+        s.write("monday")
+        s.deploy({"db": service(0, "rows:/d", labels=ON_DEPLOY),
+                  "web": service(2, "files:/d", start="exit 1", secrets=["key"], deploy={
+                      "update_config": {"monitor": "5s", "failure_action": "rollback"}})},
+                 ok=False)
+        s.write("friday")
+        s.version(3, labels=ON_DEPLOY)
+        s.write("ruined")
+        check("later point" not in s.back(), "it names a point that it has taken")
+        s.expect("friday", 1)
 
 
 @long
