@@ -8,6 +8,7 @@
 #include "core/base/id.h"
 #include "core/base/str.h"
 #include "core/api/control.h"
+#include "core/api/rights/rights.h"
 #include "test/t.h"
 
 #define WORLD_NODE "node00000000000000000000a"
@@ -63,6 +64,7 @@ struct world {
 	struct control_reply reply; /* of the last request */
 	struct changes changes; /* of the last request that changed something */
 	char id[ID_LEN + 1];	/* of the last object created */
+	const char *user_id;	/* who asks; NULL: root */
 };
 
 static inline void
@@ -117,12 +119,21 @@ ask(struct world *w, const char *method, const char *path, const char *body)
 {
 	struct request r = { 0 };
 	struct err e = { { 0 } };
+	int refusal = 0;
 
 	control_reply_fini(&w->reply);
 	OK(request_route(method, path, &w->arena, &r, &e) == 0);
 	r.body = body;
 	r.body_len = body ? strlen(body) : 0;
-	if (r.op == OP_SWARM_INIT)
+	r.user_id = w->user_id;
+	if (r.user_id != NULL)
+		refusal = rights_identify(&w->env, &r, &e)
+				  ?: rights_admit(&w->env, &r,
+						  &(struct rights_target){ 0 },
+						  &e);
+	if (refusal != 0)
+		control_error(&w->reply, refusal, "%s", e.msg);
+	else if (r.op == OP_SWARM_INIT)
 		control_init(&w->env, &r, &world_start, &w->reply);
 	else
 		control_request(&w->env, &r, &w->reply);

@@ -197,6 +197,13 @@ T(numbers_never_change)
 		"POST /stacks/{id}/start",
 		"POST /stacks/{id}/restart",
 		"POST /stacks/{id}/run",
+		"GET /users",
+		"POST /users/create",
+		"DELETE /users/{id}",
+		"GET /swarm/logins",
+		"GET /swarm/user",
+		"GET /swarm/audit",
+		NULL, /* OP_AUDIT_ADD */
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(routes); i++)
@@ -278,7 +285,8 @@ T(the_columns_of_a_row_agree)
 		const struct op_row *row = op_row(op);
 
 		if (op == OP_NOT_SUPPORTED || op == OP_IMAGE_SOURCES ||
-		    op == OP_CONTENT || op == OP_IMAGE_IMPORT)
+		    op == OP_CONTENT || op == OP_IMAGE_IMPORT ||
+		    op == OP_AUDIT_ADD)
 			continue;
 		OK(row->routes[0] != NULL);
 		T_ROW(row->routes[0]);
