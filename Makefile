@@ -360,6 +360,7 @@ test: $(DEPS)/ready
 		etc/deps.sh build run test; rc=$$?; wait; exit $$rc
 	@TEST_BEGAN=$(BEGAN) test/run
 test-long: deps-test
+	@etc/deps.sh bench
 	@test/run --long
 check:
 	@test/check

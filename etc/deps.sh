@@ -42,7 +42,7 @@ tests='clang:clang clang-format:clang-format binutils:readelf lld:ld.lld
 	umoci:umoci strace:strace man-db:man mandoc:mandoc python3:python3
 	docker.io:dockerd docker-registry:docker-registry openssl:openssl
 	prometheus:promtool python3-docker ansible:ansible-playbook
-	python3-jsondiff docker-compose:docker-compose
+	python3-jsondiff python3-yaml docker-compose:docker-compose
 	nginx-light:nginx redis-server:redis-server postgresql:pg_ctlcluster
 	mariadb-server-core:mariadbd mariadb-client-core:mariadb
 	buildah:buildah podman:podman skopeo:skopeo wrk:wrk openssh-server:sshd chromium?

@@ -76,7 +76,7 @@ place() { # PATH -> PAGE SECTION
 	config_*) echo "swarm-secret ${1#*_}" ;;
 	service_* | node_* | image_* | network_* | registry_* | secret_* | stack_* | \
 		volume_* | notify_* | cert_* | system-image_* | route_* | address_* | upgrade_* | context_* | \
-		backup_* | pool_*)
+		backup_* | pool_* | user_*)
 		echo "swarm-${1%%_*} ${1#*_}"
 		;;
 	*) echo "swarm $1" ;;
@@ -125,7 +125,7 @@ told() { # PATH KIND
 		return
 		;;
 	service_* | node_* | image_* | network_* | registry_* | secret_* | config_* | \
-		task_* | cluster_* | pool_* | \
+		task_* | cluster_* | pool_* | user_* | \
 		stack_* | volume_* | notify_* | cert_* | system-image_* | route_* | address_* | upgrade_* | context_* | backup_* | login-* | logout-*)
 		pattern="^\\.Ss .*\\<$(echo "$4" | tr _ ' ')\\>"
 		;;
@@ -252,7 +252,7 @@ all() {
 	done <"$rows"
 	strays swarm '' >"$tmp/strays"
 	strays swarm-container '' >>"$tmp/strays"
-	for group in address backup cert context route notify service node image network registry secret stack system-image upgrade volume; do
+	for group in address backup cert context route notify service node image network registry secret stack system-image upgrade user volume; do
 		strays swarm-$group ${group}_ >>"$tmp/strays"
 		refused swarm-$group ${group}_
 		synopsis $group

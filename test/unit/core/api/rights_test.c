@@ -4,6 +4,7 @@
 
 #include "core/base/str.h"
 #include "core/protocol/action.h"
+#include "core/protocol/stack.h"
 #include "test/unit/core/api/world.h"
 
 #define USER                                                                   \

@@ -24,7 +24,7 @@ check_pick(const struct json_pick *p, const char *text, const char *want)
 
 T(a_member_that_is_not_listed_is_left_out)
 {
-	const struct json_pick p = { "A B{C D{E}} FF" };
+	const struct json_pick p = { .fields = "A B{C D{E}} FF" };
 
 	check_pick(&p, "{\"A\":{\"x\":[1,true,null,0.5]},\"C\":1,\"F\":2}",
 		   "{\"A\":{\"x\":[1,true,null,0.5]}}\n");

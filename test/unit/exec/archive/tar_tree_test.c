@@ -32,8 +32,8 @@ tree_of(const struct entry *entries, enum packing packing, size_t cut)
 }
 
 static const struct entry project[] = {
-	{ "./a/b/file", S_IFREG, "old" },
-	{ "a/b/file", S_IFREG, "text" },
+	{ "./a/b/file", S_IFREG, .text = "old" },
+	{ "a/b/file", S_IFREG, .text = "text" },
 	{ "hard", 0, .link = "a/b/file" },
 	{ "a/near", S_IFLNK, .link = "b" },
 	{ "a/up", S_IFLNK, .link = "../.." },
@@ -85,9 +85,11 @@ T(an_archive_without_its_end_is_refused)
 T(a_name_may_not_leave_the_top)
 {
 	static const struct entry rows[][3] = {
-		{ { "../x", S_IFREG } },
-		{ { "a", S_IFLNK, .link = "." }, { "a/x", S_IFREG } },
-		{ { "a/x", S_IFREG }, { "a", S_IFLNK, .link = "/" } },
+		{ { "../x", S_IFREG, .text = "" } },
+		{ { "a", S_IFLNK, .link = "." },
+		  { "a/x", S_IFREG, .text = "" } },
+		{ { "a/x", S_IFREG, .text = "" },
+		  { "a", S_IFLNK, .link = "/" } },
 		{ { "a", 0, .link = "../x" } },
 	};
 
