@@ -56,7 +56,9 @@ ask(struct host *h, const struct question *q)
 			     .body = q->body,
 			     .body_len = q->body ? strlen(q->body) : 0,
 			     .api_minor = API_MINOR_MAX,
-			     .key = q->key };
+			     .key = q->key,
+			     .source = q->source,
+			     .user_id = q->user_id };
 	struct event ev = { .type = EVENT_REQUEST, .request = &r };
 	uint64_t id = r.id;
 

@@ -9,6 +9,7 @@
 #include "core/node/link/peers_message.h"
 #include "core/notify/delivery.h"
 #include "core/protocol/errand.h"
+#include "core/protocol/user_keys.h"
 #include "test/sim/models.h"
 
 #define TZIF_BLOCK_LEN 50
@@ -48,6 +49,7 @@ static const struct {
 	{ &errand_call, ca_answer },
 	{ &delivery_call, receivers_answer },
 	{ &zone_call, read_zone },
+	{ &user_keys_call, team_write_keys },
 };
 
 static void

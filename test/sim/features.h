@@ -8,6 +8,7 @@
 /* Each family reaches up to the next. Lower seeds have none of the features. */
 #define CLONE_SEEDS UINT64_C(2500000000)
 #define ROUTE_SEEDS UINT64_C(3000000000)
+#define USER_SEEDS UINT64_C(3800000000)
 #define STOP_SEEDS UINT64_C(3900000000)
 #define SCHEDULE_SEEDS UINT64_C(4000000000)
 #define DEPLOY_SEEDS UINT64_C(5000000000)
@@ -44,6 +45,7 @@ enum seed_feature {
 	WITH_ROLLOUTS = 1 << 14,  /* rollout/rollout.h */
 	WITH_POINTS = 1 << 15,	  /* point/point.h */
 	WITH_STOPS = 1 << 25,	  /* stack.c stops, starts and restarts */
+	WITH_USERS = 1 << 26,	  /* team.c */
 };
 
 unsigned features_of(uint64_t seed);

@@ -3,7 +3,7 @@
 
 static const struct model *const models[] = {
 	&cert_model,	&address_model, &problem_model, &notify_model,
-	&rollout_model, &point_model,	&stop_model,
+	&rollout_model, &point_model,	&stop_model,	&team_model,
 };
 
 const struct model *

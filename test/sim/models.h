@@ -40,7 +40,7 @@ struct model {
 	const struct harm *harms; /* ends with an empty one */
 };
 extern const struct model cert_model, address_model, problem_model,
-	notify_model, rollout_model, point_model, stop_model;
+	notify_model, rollout_model, point_model, stop_model, team_model;
 
 /* Returns the seed's i-th model, or NULL. */
 const struct model *models_at(const struct world *w, size_t i);
@@ -72,7 +72,7 @@ bool user_wait(struct world *w, uint64_t seconds);
 /* Fills in the zeroed result, if its kind has one. Returns NULL, or why the
  * call fails. The daemon may have died since it made the call. */
 typedef const char *call_fn(struct host *h, const void *request, void *result);
-call_fn ca_answer, receivers_answer;
+call_fn ca_answer, receivers_answer, team_write_keys;
 void calls_take(struct host *h, const struct call_order *o);
 void calls_take_check(struct host *h, const struct doctor_check_body *b);
 

@@ -346,6 +346,7 @@ struct world {
 	struct receivers *receivers;
 	struct machine *machines; /* one for each host */
 	struct point_model *points;
+	struct team *team;
 
 	/* net.c, packets.c */
 	struct list wires, packets;
@@ -515,6 +516,7 @@ struct question {
 	answer_fn fn;
 	void *ctx;
 	uint64_t arg;
+	const char *source, *user_id; /* see struct request */
 };
 /* Returns the request's ID. fn is called once and must not send requests
  * itself. */

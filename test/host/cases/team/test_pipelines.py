@@ -118,8 +118,8 @@ def play(c, pc, name, jobs):
     happen("open")
     wait_page("7.preview.test", name + " merged")
     happen("close")
-    check("preview" not in m.swarm("service", "ls") + m.swarm("volume", "ls", "-q"),
-          "the preview has left something")
+    wait_for("the preview has left nothing",
+             lambda: "preview" not in m.swarm("service", "ls") + m.swarm("volume", "ls", "-q"))
     happen("push")
     wait_page("shop.test", name + " merged")
     happen("night")
