@@ -7,8 +7,11 @@
 #include "core/model/follower.h"
 #include "core/model/naming.h"
 #include "core/manager/update/standby.h"
+#include "core/model/proxy/proxy.h"
 #include "core/model/proxy/route.h"
 #include "core/model/status.h"
+
+#define SLOW_START_NS (60 * NS_PER_S) /* as long as a deployment waits */
 
 bool
 drain_displaces(const struct controllers *m, const struct task *t)
@@ -173,21 +176,48 @@ drain_is_busy(const struct state *state, const struct service *s,
 	return false;
 }
 
+bool
+drain_has_patience(const struct homes_view *v, const struct task *t)
+{
+	return task_is_pulling(t) ||
+	       (t->status.state == TASK_STARTING &&
+		v->now.wall_ns - t->head.updated_at < SLOW_START_NS);
+}
+
 /* A task whose successor fails, or finds no node, is not leaving. */
 static bool
-is_leaving(const struct state *state, const struct service *s,
+is_leaving(const struct homes_view *v, const struct service *s,
 	   const struct node_object *n, const struct task *t)
 {
-	const struct task *next = claim_task(state, s, t->slot);
+	const struct task *next = claim_task(v->state, s, t->slot);
 
 	if (!task_is_wanted(t) || t->relieved != n->spec_version + 1)
 		return true;
 	return next != NULL && next != t && !next->is_restart &&
-	       (str_empty(next->status.err) || task_is_pulling(next));
+	       (str_empty(next->status.err) || drain_has_patience(v, next));
+}
+
+/* Tasks with data that have stopped do not start again for a later job. */
+static bool
+job_would_prolong(struct task_span all)
+{
+	bool has_job = false, has_data = false;
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct task *t = all.v[i];
+
+		has_job |= !str_empty(t->system) &&
+			   !str_starts(t->system, PROXY_FEATURE) &&
+			   t->spec.container != NULL && task_occupies_node(t);
+		has_data |= !str_empty(t->service_id) && t->holds.count > 0 &&
+			    task_is_wanted(t) &&
+			    t->status.state == TASK_RUNNING;
+	}
+	return has_job && has_data;
 }
 
 bool
-drain_has_requests(struct homes_view *v, const struct node_object *n)
+drain_needs_data(struct homes_view *v, const struct node_object *n)
 {
 	struct task_span all = state_tasks_of_node(v->state, n->head.id);
 
@@ -199,11 +229,10 @@ drain_has_requests(struct homes_view *v, const struct node_object *n)
 		if (s != NULL && t->status.state == TASK_RUNNING &&
 		    routes_of(t->endpoint).count > 0 && t->holds.count == 0 &&
 		    str_empty(t->owner_id) &&
-		    !follow_is_tied(v, s->spec.name) &&
-		    is_leaving(v->state, s, n, t))
+		    !follow_is_tied(v, s->spec.name) && is_leaving(v, s, n, t))
 			return true;
 	}
-	return false;
+	return job_would_prolong(all);
 }
 
 /* A task that no node can take holds up nothing. One that waits for another

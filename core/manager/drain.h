@@ -17,9 +17,12 @@ bool drain_is_relieved(const struct slot *slot, const struct task *t);
 /* Returns whether a task of s is starting on another node than this one. */
 bool drain_is_busy(const struct state *state, const struct service *s,
 		   const char *node_id);
-/* Returns whether a task with routes and without data is still leaving n. Its
- * last requests may need a database there. */
-bool drain_has_requests(struct homes_view *v, const struct node_object *n);
+/* Returns whether the tasks with data are to go on at n for now: the last
+ * requests of a leaving task with routes may need them, and a backup that the
+ * drain waits for would prolong their outage. */
+bool drain_needs_data(struct homes_view *v, const struct node_object *n);
+/* Returns whether t may yet start by itself, although it has an error. */
+bool drain_has_patience(const struct homes_view *v, const struct task *t);
 
 /* Returns the node that wants the slot back, or NULL. */
 const struct node_object *

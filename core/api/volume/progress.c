@@ -6,6 +6,7 @@
 #include "core/base/str.h"
 #include "core/codec/fields.h"
 #include "core/manager/controllers_impl.h"
+#include "core/manager/drain.h"
 #include "core/manager/homes/cargo.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/stay.h"
@@ -147,7 +148,7 @@ add_unstarted(struct watch *w, const struct task *t)
 	else if (*err != '\0')
 		add(w, name,
 		    task_waits_for_service(t) || task_waits_for_move(t) ||
-				    task_is_pulling(t)
+				    drain_has_patience(&w->v, t)
 			    ? STEP_BUSY
 			    : STEP_STUCK,
 		    err);

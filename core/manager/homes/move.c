@@ -472,7 +472,7 @@ leave(struct mover *w, const struct cargo *c)
 	bool drained = c->from->spec.availability == NODE_DRAIN;
 
 	if (drained && c->from->keeps_volumes &&
-	    drain_has_requests(w->v, c->from))
+	    drain_needs_data(w->v, c->from))
 		judge(w, c, VERDICT_MOVES, NULL); /* waits for its turn */
 	else if (drained && c->from->keeps_volumes)
 		judge(w, c, VERDICT_STOPS, "the node keeps its volumes");

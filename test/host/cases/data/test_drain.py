@@ -1,7 +1,11 @@
 """swarm node drain, and the way back."""
+import json
 import os
+import signal
 import time
 
+import backups
+import routes
 from cluster import Cluster
 from data import (IMAGE, home, keeper, load, log, only_on, own_folder, path,
                   put, says, slow)
@@ -171,3 +175,58 @@ def test_fifty_services_with_data_leave_and_return():
         m.swarm("node", "activate", "--bring-back", *patience)
         check(m.swarm("volume", "ls", "--format", "{{.Node}}")
               == f"{host.name}\n" * 50, "all are back")
+
+
+def runs_on(host, drain, reason):
+    """The service db is not stopped while the drain waits for this reason."""
+    drain.says(reason)
+    end = time.monotonic() + 3
+    while time.monotonic() < end:
+        check(not drain.has_ended(), drain.text())
+        log(host, "db", "start")
+        time.sleep(0.1)
+
+
+@long
+def test_data_stays_up_while_the_drain_waits_for_a_backup():
+    with Cluster(managers=1) as c, backups.S3(c) as bucket:
+        m = c.hosts[0]
+        load(c)
+        keeper(c, "db")
+        log(m, "db", "start")
+        bucket.use(c)
+        backups.settle(m)
+        bucket.process.send_signal(signal.SIGSTOP)
+        m.swarm("volume", "backup", "-d", "db")
+        says(m, "listing the backups", "backup", "jobs", "-f", "state=running")
+        with Background(m, "node", "drain", "--keep-volumes", m.name) as drain:
+            runs_on(m, drain, "runs to its end")
+            bucket.process.send_signal(signal.SIGCONT)
+            wait_for("the drain ends", drain.has_ended, 2 * DEADLINE)
+            log(m, "db", "start stop")
+
+
+@long
+def test_data_stays_up_while_a_web_server_starts_slowly():
+    """The successor fails its first health checks, as a Compose file allows."""
+    with Cluster(managers=1, workers=1) as c:
+        m, host = c.hosts
+        load(c)
+        routes.prepare(c)
+        keeper(c, "db", on=host)
+        log(host, "db", "start")
+        with open(c.dir + "/compose.yaml", "w") as f:
+            json.dump({"x-swarm-meaning": "compose", "services": {"web": {
+                "image": IMAGE, "command": "busybox httpd -f", "init": True,
+                "x-routes": ["shop.localhost:80"], "environment": {"ON": "{{.Node.Hostname}}"},
+                "healthcheck": {"test": f"[ $$ON = {host.name} -o -e /ready ]",
+                                "interval": "1s", "retries": 1},
+                "deploy": {"update_config": {"order": "start-first", "monitor": "100ms"}}}}}, f)
+        only_on(c, host, lambda: m.swarm("stack", "deploy", "-c", f.name, "shop"))
+        with Background(m, "node", "drain", "--keep-volumes", host.name) as drain:
+            runs_on(host, drain, "not healthy yet")
+            m.swarm("exec", m.swarm("ps", "-q", "-f", "health=unhealthy").strip(),
+                    "sh", "-c", ": >/ready")
+            wait_for("the drain ends", drain.has_ended)
+            check(drain.process.returncode == 0, drain.text())
+            log(host, "db", "start stop")
