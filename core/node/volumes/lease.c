@@ -351,7 +351,9 @@ lease_report(struct node *n, struct volume_report *to)
 		}
 	for (uint32_t i = 0; i < all->promises.count; i++) {
 		const struct promise *p = &all->promises.v[i];
-		const int64_t loss_ms = (int64_t)p->asked_ms - p->as_of_ms;
+		/* The home may have run until its next request was due. */
+		const int64_t loss_ms = (int64_t)p->asked_ms +
+					LEASE_MS / ASKS_PER_LEASE - p->as_of_ms;
 
 		*array_add(&to->standbys,
 			   &n->step.arena) = (struct standby_status){
