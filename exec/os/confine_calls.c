@@ -283,7 +283,8 @@ confine_calls_but_devices(struct err *e)
 /* clang-format off */
 static const uint16_t on_descriptors[] = {
 #ifdef SYS_poll
-	SYS_poll, SYS_select, SYS_dup2, SYS_pipe, SYS_time, SYS_alarm, SYS_pause,
+	SYS_poll, SYS_select, SYS_dup2, SYS_pipe, SYS_time, SYS_alarm,
+	SYS_pause,
 #endif
 	SYS_read, SYS_readv, SYS_pread64, SYS_write, SYS_writev, SYS_pwrite64,
 	SYS_lseek, SYS_close, SYS_dup, SYS_dup3, SYS_fcntl, SYS_fstat,
@@ -293,8 +294,9 @@ static const uint16_t on_descriptors[] = {
 	SYS_brk, SYS_mmap, SYS_munmap, SYS_mremap, SYS_mprotect, SYS_madvise,
 	SYS_futex, SYS_set_robust_list, SYS_rseq, SYS_sched_yield,
 	SYS_sched_getaffinity, SYS_rt_sigaction, SYS_rt_sigprocmask,
-	SYS_rt_sigreturn, SYS_rt_sigpending, SYS_rt_sigtimedwait, SYS_sigaltstack,
-	SYS_restart_syscall, SYS_clock_gettime, SYS_clock_nanosleep, SYS_nanosleep,
+	SYS_rt_sigreturn, SYS_rt_sigpending, SYS_rt_sigtimedwait,
+	SYS_sigaltstack, SYS_restart_syscall, SYS_clock_gettime,
+	SYS_clock_nanosleep, SYS_nanosleep,
 	SYS_gettimeofday, SYS_getrandom, SYS_getpid, SYS_gettid, SYS_getuid,
 	SYS_geteuid, SYS_getgid, SYS_getegid, SYS_exit, SYS_exit_group,
 };

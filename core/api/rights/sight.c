@@ -46,12 +46,11 @@ is_own_task(const struct holder *h, const struct json_t *row)
 {
 	const struct task *t = state_get(h->state, OBJECT_TASK,
 					 str_or(json_pick_text(row, "ID"), ""));
+	const char *said =
+		json_pick_text(row, "Spec/ContainerSpec/Labels/" STACK_LABEL);
 
-	return holder_has_stack(
-		h, t != NULL ? task_stack(t)
-			     : json_pick_text(row, "Labels/" STACK_LABEL) ?: json_pick_text(
-				       row,
-				       "Spec/ContainerSpec/Labels/" STACK_LABEL));
+	said = json_pick_text(row, "Labels/" STACK_LABEL) ?: said;
+	return holder_has_stack(h, t != NULL ? task_stack(t) : said);
 }
 
 static bool
@@ -206,8 +205,8 @@ const struct sight sight_of_volumes = {
 	.fields = "Volumes" VOLUME "Former" VOLUME "Folders" VOLUME,
 	.is_own = is_own_volume, .has_lists = true };
 const struct sight sight_of_runs = {
-	.fields = "Schedule Zone Paused Queued Next Runs{Number Result Due Times "
-		"Started Duration ExitCode Reason}" };
+	.fields = "Schedule Zone Paused Queued Next Runs{Number Result Due "
+		"Times Started Duration ExitCode Reason}" };
 
 /* Beginnings of names. Other labels may have passwords or commands. */
 static const char *const plain_labels[] = {

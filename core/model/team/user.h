@@ -8,8 +8,8 @@
 #include "core/model/object.h"
 
 #define USERS_MAX 256
-#define USER_LIST_MAX 64 /* stacks, trusted services or previews of one user   \
-			  */
+/* Stacks, trusted services or previews of one user. */
+#define USER_LIST_MAX 64
 #define USER_ACCOUNT "swarm-api" /* on each manager, for all users */
 /* Previews of "shop" by a deployer are called "shop-preview-NAME". */
 #define USER_PREVIEW_INFIX "-preview-"

@@ -64,14 +64,16 @@ ask_records(struct cli *cli, const struct parsed *p, json_t **ret,
 	const struct strings *rows = filters_with(cli, flag_list(p, "filter"),
 						  "user", flag_list(p, "user"));
 	const char *filters = NULL, *since = NULL, *until = NULL;
+	int r = cli_filters(cli, rows, &filters, e);
 
-	return cli_filters(cli, rows, &filters, e)
-		?: time_flag_param(cli, "since", flag_str(p, "since"), &since, e)
-		?: time_flag_param(cli, "until", flag_str(p, "until"), &until, e)
-		?: cli_get(cli,
-			   cli_path(cli, "/swarm/audit", "filters", filters,
-				    "since", since, "until", until, NULL),
-			   ret, e);
+	r = r ?: time_flag_param(cli, "since", flag_str(p, "since"), &since, e);
+	r = r ?: time_flag_param(cli, "until", flag_str(p, "until"), &until, e);
+	return r
+		       ?: cli_get(cli,
+				  cli_path(cli, "/swarm/audit", "filters",
+					   filters, "since", since, "until",
+					   until, NULL),
+				  ret, e);
 }
 
 static int
