@@ -545,15 +545,6 @@ T(a_secret_changes_for_other_services_too_and_stays_while_they_use_it)
 #define WEB_2 SERVICE("web", CONTAINER("web:2", "") ON("net"), "")
 #define DB_2 SERVICE("db", CONTAINER("db:2", "") ON("net"), "")
 
-static void
-init_upgraded(struct world *w)
-{
-	world_open(w);
-	w->description.engine.version = "0.4.0";
-	EQ(ask(w, "POST", "/swarm/init", "{\"AdvertiseAddr\":\"10.0.0.1\"}"),
-	   200);
-}
-
 T(nothing_is_stopped_or_run_while_a_manager_is_older)
 {
 	struct world w;

@@ -166,6 +166,15 @@ world_init(struct world *w)
 	   200);
 }
 
+static inline void
+init_upgraded(struct world *w)
+{
+	world_open(w);
+	w->description.engine.version = "0.4.0";
+	EQ(ask(w, "POST", "/swarm/init", "{\"AdvertiseAddr\":\"10.0.0.1\"}"),
+	   200);
+}
+
 /* Returns the service with this name, which must exist. */
 static inline const struct service *
 world_service(struct world *w, const char *name)

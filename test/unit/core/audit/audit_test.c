@@ -6,6 +6,14 @@
 
 #define BATCH 100
 
+static void
+begin(void)
+{
+	description.engine.version = "0.4.0";
+	start();
+	EQ(init()->status, 200);
+}
+
 /* Sends so many different records, as a node does. */
 static void
 add_records(const char *user, enum audit_result result, unsigned count)
@@ -43,8 +51,7 @@ T(a_flood_stays_within_the_bound_and_spares_other_records)
 {
 	size_t bytes = 0;
 
-	start();
-	EQ(init()->status, 200);
+	begin();
 	add_records("ann", AUDIT_REFUSED, 3);
 	add_records("ci", AUDIT_DONE, 5);
 	for (int i = 0; i < 2 * AUDIT_BYTES_MAX / (200 * BATCH); i++)
@@ -61,8 +68,7 @@ T(a_flood_stays_within_the_bound_and_spares_other_records)
 
 T(records_of_single_requests_are_gathered)
 {
-	start();
-	EQ(init()->status, 200);
+	begin();
 	for (int i = 0; i < 2 * AUDIT_LOOSE_USUAL; i++)
 		add_records("ann", AUDIT_DONE, 1);
 	OK(state_count(node_state(node), OBJECT_AUDIT) < 10);

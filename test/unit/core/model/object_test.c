@@ -111,6 +111,8 @@ T(types_keep_their_numbers_and_names)
 		{ 22, OBJECT_POINT, "point" },
 		{ 23, OBJECT_FILL, "fill" },
 		{ 24, OBJECT_DRILL, "drill" },
+		{ 25, OBJECT_USER, "user" },
+		{ 26, OBJECT_AUDIT, "audit" },
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {

@@ -32,7 +32,7 @@ static int wipes, orders[8], batches, port_sets;
 static struct raft_entry *log_entries;
 static size_t log_count, log_cap;
 
-static const struct node_description description = {
+static struct node_description description = {
 	.hostname = "host",
 	.platform = { "x86_64", "linux" },
 	.resources = { INT64_C(8000000000), INT64_C(8) << 30 },

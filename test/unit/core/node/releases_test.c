@@ -228,6 +228,11 @@ static const char *const of_0_4[] = {
 	"ProxySettings.TakesRawURLs",
 	/* Its leader keeps no history. */
 	"Request.Login", "Request.Caller",
+	/* It keeps no audit. No such manager is in a cluster with users, and a
+	 * socket that only reads is checked where it is. */
+	"Request.Source", "Request.UserID", "Request.Role",
+	/* The feature has "since". */
+	"LoginsReport.Digest", "LoginsReport.Cause", "LoginsReport.Remedy",
 	"",
 };
 
@@ -246,7 +251,7 @@ static const char *const words[] = {
 	/* Items of later types go only to nodes with a proxy. */
 	("cluster node service task network receipt registry secret config "
 	 "content volume move stack receiver backup job certificate issuer "
-	 "address rollout entry point fill drill"),
+	 "address rollout entry point fill drill user audit"),
 	"active pause drain",
 	"unknown down ready disconnected",
 	"unknown unreachable reachable",
