@@ -22,7 +22,7 @@ T(each_change_is_audited_and_not_for_viewers)
 		const bool is_part =
 			op == OP_EXEC_START || op == OP_EXEC_RESIZE ||
 			op == OP_CONTAINER_RESIZE || op == OP_CONTAINER_WAIT ||
-			op == OP_BUILD_PRUNE;
+			op == OP_BUILD_PRUNE || op == OP_FOLDER_COMPARE;
 
 		if (row->routes[0] == NULL ||
 		    row->changes == OP_CHANGES_NOTHING)
@@ -47,7 +47,7 @@ spec_of(struct world *w, const char *stack, const char *more)
 static void
 open_with_user(struct world *w, const char *more)
 {
-	init_upgraded(w);
+	world_init_upgraded(w);
 	EQ(ask(w, "POST", "/services/create", spec_of(w, "shop", more)), 201);
 	EQ(ask(w, "POST", "/services/create", spec_of(w, "bank", "")), 201);
 	EQ(ask(w, "POST", "/users/create", USER), 201);

@@ -562,7 +562,7 @@ T(only_the_named_services_are_deployed)
 		STACK(NETWORK("net", ",\"Internal\":true"), WEB_2 "," DB_2);
 	struct world w;
 
-	init_upgraded(&w);
+	world_init_upgraded(&w);
 	EQ(deploy(&w, "", SHOP), 200);
 	EQ(deploy(&w, "only=web,cache", next), 404);
 	EQ(deploy(&w, "only=web&prune=true", next), 400);
@@ -597,7 +597,7 @@ T(a_stopped_service_stays_so_and_each_change_says_it)
 	};
 	struct world w;
 
-	init_upgraded(&w);
+	world_init_upgraded(&w);
 	ask_rows(&w, rows, ARRAY_LEN(rows));
 	EQ(world_service(&w, "shop_web")->stopped_at, 0);
 	OK(world_service(&w, "shop_db")->stopped_at != 0);
@@ -622,7 +622,7 @@ T(a_one_off_task_has_the_settings_but_nothing_that_brings_requests)
 	const struct task *t;
 	struct world w;
 
-	init_upgraded(&w);
+	world_init_upgraded(&w);
 	EQ(deploy(&w, "", STACK(NETWORK("net", ""), SERVER)), 200);
 	run_task(&w, "shop_web", "t1");
 	EQ(ask(&w, "POST", path, "{}"), 409);

@@ -167,7 +167,7 @@ world_init(struct world *w)
 }
 
 static inline void
-init_upgraded(struct world *w)
+world_init_upgraded(struct world *w)
 {
 	world_open(w);
 	w->description.engine.version = "0.4.0";
