@@ -315,7 +315,7 @@ put_image(struct json *w, const struct image_record *r,
 	json_raw(w, "{\"Data\":null,\"Name\":\"overlay2\"}");
 	put_root(w, r, a);
 	json_put_open(w, "Metadata", '{');
-	json_put_time(w, "LastTagTime", TIME_ZERO);
+	json_put_time(w, "LastTagTime", r->tagged_at ?: TIME_ZERO);
 	json_close(w, '}');
 	put_descriptor(w, r);
 	json_close(w, '}');

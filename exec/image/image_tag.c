@@ -5,6 +5,7 @@
 #include "exec/image/image_reply.h"
 #include "exec/image/images.h"
 #include "exec/image/name.h"
+#include "exec/os/clock.h"
 #include "exec/os/fs.h"
 
 /* Returns the full name, whose tag is latest if none is given. */
@@ -48,6 +49,7 @@ add_tag(struct images *im, const char *id, const char *name, struct arena *a,
 		return 0;
 	(void)index_untag(&index, name); /* another image may have the name */
 	strings_add(&image->tags, a, name);
+	image->tagged_at = clock_wall_ns();
 	r = index_write(im->dir, &index, e);
 	return r < 0 ? r : images_reload(im, e);
 }

@@ -40,6 +40,7 @@ static const struct field record_fields[] = {
 	FIELD(image_record, "Variant", 13, FIELD_STRING, variant),
 	FIELD(image_record, "Pulled", 14, FIELD_BOOL, pulled),
 	FIELD(image_record, "Meant", 15, FIELD_STRINGS, meant),
+	FIELD(image_record, "TaggedAt", 16, FIELD_TIME, tagged_at),
 };
 static const struct type record_type = {
 	.name = "Image",

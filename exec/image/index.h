@@ -33,6 +33,7 @@ struct image_record {
 	struct kvs labels;
 	struct strings layers; /* hex part of the diff IDs, lowest first */
 	bool pulled;	       /* a registry has had it */
+	int64_t tagged_at;     /* by a load or a user; 0: unknown */
 };
 struct layer_record {
 	const char *id; /* hex part of the diff ID */

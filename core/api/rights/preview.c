@@ -138,7 +138,7 @@ is_own_content(const struct comparison *w, enum object_type type,
 	       str_eq(kvs_get(&o->spec.labels, STACK_LABEL), w->stack);
 }
 
-/* A secret of the source gives access to more than a copy. */
+/* A secret or config of the source may give access to more than a copy. */
 static const char *
 odd_content(const struct comparison *w, enum object_type type)
 {
@@ -153,6 +153,7 @@ odd_content(const struct comparison *w, enum object_type type)
 		if (all.v[i].is_seed ||
 		    (!is_own_content(w, type, id) &&
 		     (config == NULL ||
+		      kvs_get(&config->spec.labels, STACK_LABEL) != NULL ||
 		      !control_secret_is_used(w->twin, config))))
 			return arena_printf(w->h->a, "the %s %s",
 					    object_type_name(type),

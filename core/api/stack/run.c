@@ -123,6 +123,14 @@ control_stack_run(struct control *c)
 	one_off_apply(&o, spec.task.container, c->a);
 	name_mounts(c, s, spec.task.container);
 	warnings = stopped_needs(c, s);
+	if (revision_returns_to_fallback(s))
+		strings_add(
+			&warnings, c->a,
+			arena_printf(c->a,
+				     "This runs the newest version of %s, "
+				     "which has not worked yet; "
+				     "its replicas may have an earlier one.",
+				     s->spec.name));
 	control_one_off_add(c, &spec, revision_pinned(c->env->state, s).pin,
 			    &warnings);
 }

@@ -16,6 +16,7 @@
 #include "exec/image/load/loader_impl.h"
 #include "exec/image/name.h"
 #include "exec/archive/tar_split_files.h"
+#include "exec/os/clock.h"
 #include "exec/os/fs.h"
 
 #define BLOB_DIR "blobs/sha256"
@@ -178,6 +179,8 @@ put_name(struct loader *l, struct image_index *index, const char *id,
 						 was->id) });
 	now = index_image(index, id);
 	strings_add(&now->tags, &l->a, name);
+	if (l->config->source == 0)
+		now->tagged_at = clock_wall_ns();
 }
 
 static void

@@ -44,7 +44,7 @@ struct run {
 	struct run_restart restart;
 	const char *detach_keys;
 	const char *ended_before; /* State.FinishedAt, at first */
-	bool start_is_sent;	  /* perhaps without an answer */
+	bool start_is_sent;	  /* and was not refused */
 	bool started, left;	  /* left: the user went, and it goes on */
 };
 
@@ -413,17 +413,34 @@ read_code(struct run *r, int *ret, struct err *e)
 	return rc;
 }
 
+/* A start without an answer may have had its effect. */
+static int
+start(struct run *r, struct err *e)
+{
+	owned(buf_fini) struct buf answer = { 0 };
+	const int rc = post(r, "start", &answer, e);
+	json_auto_t *it = NULL;
+	struct err ignored;
+
+	if (rc == -EPROTO || rc == -EINVAL)
+		(void)cli_get(r->cli,
+			      arena_printf(&r->cli->arena,
+					   "/containers/%s/json", r->container),
+			      &it, &ignored);
+	r->start_is_sent =
+		!str_eq(tree_str(it, "State.StartedAt"), NEVER_ENDED);
+	return rc;
+}
+
 static int
 run_attached(struct run *r, int *ret_code, struct err *e)
 {
-	owned(buf_fini) struct buf ignored = { 0 };
 	struct container_stream s;
 	int rc = attach(r, &s, e);
 
 	if (rc == 0) {
 		container_stream_resize(r->cli, &s);
-		r->start_is_sent = true;
-		rc = post(r, "start", &ignored, e);
+		rc = start(r, e);
 	}
 	r->started = rc == 0;
 	if (rc == 0)
@@ -437,10 +454,8 @@ run_attached(struct run *r, int *ret_code, struct err *e)
 static int
 run_detached(struct run *r, struct err *e)
 {
-	owned(buf_fini) struct buf ignored = { 0 };
-	int rc = post(r, "start", &ignored, e);
+	int rc = start(r, e);
 
-	r->start_is_sent = true;
 	r->started = rc == 0;
 	if (rc == 0)
 		fprintf(r->cli->out, "%s\n",
@@ -542,7 +557,6 @@ await_record(struct run *r)
 	(void)wait_until(&r->wait, &ignored);
 }
 
-/* A start without an answer may have had its effect. */
 static bool
 may_have_started(const struct run *r, const struct err *e)
 {

@@ -66,35 +66,52 @@ ask_image(struct cli *cli, const struct service_spec *s)
 	return image;
 }
 
-/* A deployer's load moves no tag. So for all others, the tag still means an
- * earlier version, to which they would set the service back unawares. */
-static void
-keep_load_of_user(struct cli *cli, struct service_spec *s,
-		  const struct service_spec *old, struct arena *a)
+/* Returns the deployer that has loaded an image, or NULL. */
+static const char *
+loader_of(const json_t *image, struct arena *a)
 {
-	const char *image = old->task.container->image, *name = NULL;
+	const json_t *names = tree_get(image, "RepoDigests");
+	const char *ret = NULL;
+
+	for (size_t i = 0; ret == NULL && i < json_array_size(names); i++)
+		ret = user_of_image_name(
+			str_or(json_string_value(json_array_get(names, i)), ""),
+			a);
+	return ret;
+}
+
+/* A copy from another node has no time of its load. */
+static bool
+is_earlier(const json_t *x, const json_t *y)
+{
+	const char *time = "Metadata.LastTagTime";
+
+	if (tree_time(x, time) <= 0 || tree_time(y, time) <= 0)
+		time = "Created";
+	return tree_time(x, time) < tree_time(y, time);
+}
+
+/* A deployer's load moves only its own tag. So a tag may mean an earlier
+ * version for one client than another has deployed. The last load counts. */
+static void
+keep_later_load(struct cli *cli, struct service_spec *s,
+		const struct service_spec *old, struct arena *a)
+{
 	json_auto_t *was = NULL, *is = NULL;
 
-	if (str_eq(s->task.container->image, image))
+	if (str_eq(s->task.container->image, old->task.container->image))
 		return;
 	was = ask_image(cli, old);
-	for (size_t i = 0; i < json_array_size(tree_get(was, "RepoTags")); i++)
-		name = user_of_image_name(
-			       str_or(json_string_value(json_array_get(
-					      tree_get(was, "RepoTags"), i)),
-				      ""),
-			       a)
-			       ?: name;
-	is = name != NULL ? ask_image(cli, s) : NULL;
-	if (is == NULL || tree_time(is, "Created") > tree_time(was, "Created"))
+	is = was != NULL ? ask_image(cli, s) : NULL;
+	if (is == NULL || !is_earlier(is, was) ||
+	    str_eq(str_or(loader_of(was, a), ""), str_or(loader_of(is, a), "")))
 		return;
 	copy_image(&old->task, &s->task, a);
 	fprintf(cli->err,
-		"The service %s keeps the image that %s loaded, because %s is "
-		"not newer; to take that: swarm service update --image %s %s\n",
-		cli_clean(a, s->name), cli_clean(a, name),
-		cli_clean(a, written(s)), cli_clean(a, written(s)),
-		cli_clean(a, s->name));
+		"The stack keeps the image %s that %s loaded, because yours "
+		"is from before: to deploy that, load it again.\n",
+		cli_clean(a, written(s)),
+		cli_clean(a, str_or(loader_of(was, a), "an admin")));
 }
 
 /* Asks the registry. If it fails, a service keeps the version that it has, so
@@ -113,7 +130,7 @@ pin(struct cli *cli, struct service_spec *s, const struct service_spec *old,
 	if (file.platforms.count > 0)
 		s->task.placement->platforms = file.platforms;
 	if (r == 0 && old != NULL && strchr(written(s), '@') == NULL)
-		keep_load_of_user(cli, s, old, a);
+		keep_later_load(cli, s, old, a);
 	if (r == 0 || r == -ECONNREFUSED)
 		return; /* the following request reports the latter */
 	if (old == NULL) {

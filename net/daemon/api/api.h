@@ -76,6 +76,12 @@ int api_admit(struct daemon *d, struct request *r, struct arena *a,
 	      struct err *e);
 void api_audit(struct daemon *d, const struct request *r, int status,
 	       struct bytes answer);
+/* The result of a load or pull comes after its status. The first name counts.
+ * The end frees l; its result is an enum audit_result, or 0 after a refusal. */
+struct audit_later;
+struct audit_later *api_audit_begin(const struct request *r);
+void api_audit_name(struct audit_later *l, const char *object);
+void api_audit_end(struct daemon *d, struct audit_later *l, int result);
 /* Returns the name of the caller's own image with this tag, or else image. */
 const char *api_image_meant(struct daemon *d, const struct request *r,
 			    const char *image, struct arena *a);

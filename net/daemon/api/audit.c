@@ -161,21 +161,74 @@ is_for_outbox(const struct daemon *d, const struct request *r, int status)
 		!op_is_for_leader(r->op) || node_state(d->node) == NULL);
 }
 
+static void
+record(struct daemon *d, const struct audit_record *x, bool is_for_leader,
+       bool is_of_user)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct audit_records one = { 0 };
+
+	audit_append(&one, x, &a);
+	if ((is_for_leader && !queue(d, one.v)) || is_of_user)
+		write_to_log(one.v);
+}
+
+static bool
+is_recorded_later(enum op op)
+{
+	return op == OP_IMAGE_LOAD || op == OP_IMAGE_IMPORT ||
+	       op == OP_IMAGE_PULL;
+}
+
 void
 api_audit(struct daemon *d, const struct request *r, int status,
 	  struct bytes answer)
 {
 	owned(arena_fini) struct arena a = { 0 };
-	struct audit_records one = { 0 };
 	struct audit_record x = { .at = clock_wall_ns() };
 
-	if (!action_record(r, status, answer, &a, &x))
+	if ((status < 400 && is_recorded_later(r->op)) ||
+	    !action_record(r, status, answer, &a, &x))
 		return;
 	x.object = node_target_name(d->node, r, x.object, &a);
-	audit_append(&one, &x, &a);
-	if ((is_for_outbox(d, r, status) && !queue(d, one.v)) ||
-	    r->user_id != NULL || r->role != 0)
-		write_to_log(one.v);
+	record(d, &x, is_for_outbox(d, r, status),
+	       r->role != 0 || r->user_id != NULL);
+}
+
+struct audit_later {
+	struct arena arena;
+	struct audit_record record;
+	bool is_of_user;
+};
+
+struct audit_later *
+api_audit_begin(const struct request *r)
+{
+	struct audit_later *l = mem_new(sizeof(*l));
+	struct audit_record x = { 0 };
+
+	if (action_record(r, 200, (struct bytes){ 0 }, &l->arena, &x))
+		model_copy(&audit_record_type, &x, &l->arena, &l->record);
+	l->is_of_user = r->user_id != NULL;
+	return l;
+}
+
+void
+api_audit_name(struct audit_later *l, const char *object)
+{
+	if (str_empty(l->record.object))
+		l->record.object = arena_strdup(&l->arena, object);
+}
+
+void
+api_audit_end(struct daemon *d, struct audit_later *l, int result)
+{
+	l->record.at = clock_wall_ns();
+	l->record.result = result;
+	if (result != 0 && !str_empty(l->record.action))
+		record(d, &l->record, node_id(d->node) != NULL, l->is_of_user);
+	arena_fini(&l->arena);
+	mem_free(l);
 }
 
 void

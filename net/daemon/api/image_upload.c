@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/model/naming.h"
+#include "core/model/team/audit.h"
 #include "core/model/team/user.h"
 #include "core/protocol/image_change.h"
 #include "exec/os/clock.h"
@@ -17,6 +18,8 @@
 struct upload {
 	struct pending request;
 	struct image_load *load;
+	struct audit_later *audit;
+	bool is_refused;
 	bool begun;    /* the client has a line, so it gets no other status */
 	bool answered; /* with a status */
 };
@@ -28,9 +31,12 @@ on_report(void *ctx, const struct image_report *r)
 {
 	struct upload *u = ctx;
 
+	if (r->news == NEWS_LOADED || r->news == NEWS_IMPORTED)
+		api_audit_name(u->audit, str_or(r->text, str_or(r->id, "")));
 	if (u->answered)
 		return;
 	u->answered = !u->begun && r->news == NEWS_FAILED && r->status != 0;
+	u->is_refused = u->answered;
 	u->begun = true;
 	if (u->answered)
 		api_refuse(u->request.d, u->request.id,
@@ -53,7 +59,10 @@ on_ended(void *ctx, bool loaded)
 {
 	struct upload *u = ctx;
 
-	(void)loaded; /* a report has said it */
+	api_audit_end(u->request.d, u->audit,
+		      u->is_refused ? 0
+		      : loaded	    ? AUDIT_DONE
+				    : AUDIT_FAILED);
 	if (!u->answered)
 		http_stream_end(u->request.d->http, u->request.id);
 	pending_remove(&u->request);
@@ -77,7 +86,8 @@ on_gone(struct pending *p)
 }
 
 static void
-start(struct daemon *d, uint64_t request_id, struct image_load_config *config)
+start(struct daemon *d, const struct request *r,
+      struct image_load_config *config)
 {
 	static const struct pending_ops ops = { .body = on_body,
 						.gone = on_gone };
@@ -89,10 +99,11 @@ start(struct daemon *d, uint64_t request_id, struct image_load_config *config)
 	config->ended = on_ended;
 	config->ctx = u;
 	if (image_load_start(d, config, &u->load, &e) == 0) {
-		pending_add(d, &u->request, request_id, &ops);
+		u->audit = api_audit_begin(r);
+		pending_add(d, &u->request, r->id, &ops);
 		return;
 	}
-	api_refuse(d, request_id, 500, "%s", e.msg);
+	api_refuse(d, r->id, 500, "%s", e.msg);
 	mem_free(u);
 }
 
@@ -186,7 +197,7 @@ api_image_upload(struct daemon *d, const struct request *r)
 	if (r->op == OP_IMAGE_IMPORT && import_order(r, &a, &c.order, &e) < 0)
 		api_refuse(d, r->id, 400, "%s", e.msg);
 	else
-		start(d, r->id, &c);
+		start(d, r, &c);
 }
 
 /* ---- pulls --------------------------------------------------------------- */
@@ -229,5 +240,5 @@ api_image_pull(struct daemon *d, const struct request *r)
 	else if (image_ref_parse(c.pull.image, &a, &ref, &e) < 0)
 		api_refuse(d, r->id, 400, "%s", e.msg);
 	else
-		start(d, r->id, &c);
+		start(d, r, &c);
 }

@@ -364,7 +364,7 @@ def test_a_deployers_image_moves_no_tag():
         ci.deploy(both)
         c.deploy(both, "bank")
         check((version("shop"), version("bank")) == ("ci", "admin"), "a tag has moved")
-        check_in("keeps the image that ci loaded", c.deploy(both, ok=None))
+        check_in(f"keeps the image {IMAGE} that ci loaded", c.deploy(both, ok=None))
         check(version("shop") == "ci", "an admin's deployment went back to an older image")
         ci.docker("load", stdin=image("localhost/new:1", "new"))
         ci.docker("service", "update", "--image", "localhost/new:1", "shop_web")
@@ -376,18 +376,26 @@ def test_a_deployers_image_moves_no_tag():
         ci.ssh("stack rollback --to 1 shop")
         check(version("shop") == "admin", "the rollback has another image")
         ci.deploy(both)
-        c.load(IMAGE, "admin2", 2021)
+        c.load(IMAGE, "hotfix", 2001)  # it may come from a builder's cache
         c.deploy(both)
-        check(version("shop") == "admin2", "a newer image of the admin is not taken")
+        check_in("that an admin loaded", ci.deploy(both))
+        check(version("shop") == "hotfix", "an earlier load has replaced the admin's")
+        ci.ssh("image load", stdin=image(IMAGE, "ci"))
+        ci.deploy(both)
+        check(version("shop") == "ci", "a new load of the same image is not taken")
+        ci.ssh("image load", 1, image(IMAGE)[:9000])
+        c.recorded(User="ci", Action="image load", Result="failed")
+        c.recorded(User="ci", Action="image load", Object="localhost/new:1", Result="done")
 
 
 @long
 def test_a_preview_stays_within_itself():
     def shop(host, **more):
         web = service("echo ok >/tmp/index.html; exec busybox httpd -f -h /tmp", volumes=["data:/data"],
-                      secrets=["s"], **{"x-routes": [{"host": host, "port": 80, "tls": "off"}]})
+                      secrets=["s"], configs=["c"],
+                      **{"x-routes": [{"host": host, "port": 80, "tls": "off"}]})
         return {"services": {"web": web | more}, "volumes": {"data": {}},
-                "secrets": {"s": {"file": "secret"}}}
+                "secrets": {"s": {"file": "secret"}}, "configs": {"c": {"file": "secret"}}}
 
     def preview(project_, words="--data-from shop shop-preview-7", status=1):
         return pr.deploy(project_, words, status, secret="of the preview")
@@ -416,6 +424,8 @@ def test_a_preview_stays_within_itself():
                 (shop(host, labels={"traefik.enable": "true"}), "Labels[traefik.enable]"),
                 (shop(host) | {"secrets": {"s": {"external": True, "name": "shop_s"}}},
                  "the secret shop_s"),
+                (shop(host) | {"configs": {"c": {"external": True, "name": "shop_c"}}},
+                 "the config shop_c"),
                 (shop(host) | {"services": {"more": service()}}, "no service like")]:
             check_in(why, preview(project_))
         check(m.swarm("stack", "ls", "--format", "{{.Name}}").split() == ["bank", "shop"],
@@ -447,6 +457,8 @@ def test_a_deployer_has_the_daily_verbs():
         check_in("/dev/pts", subprocess.run(
             ci.argv("stack exec -it --stack shop web ls -l /proc/self/fd/0", "-tt"), capture_output=True,
             text=True, stdin=subprocess.DEVNULL, timeout=60, check=False).stdout)
+        check("may still run" not in ci.ssh("stack run -u nouser --stack shop web true", 125),
+              "a command that was refused may not be repeated")
         ci.ssh("cp - shop-web-1:/tmp", stdin=tar({"note": "copied"}))
         check_in("copied", ci.ssh("cp shop-web-1:/tmp/note -"))
         for verb in ("stop", "start", "restart"):
