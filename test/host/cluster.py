@@ -111,6 +111,9 @@ class Host(Node):
         return run("nsenter", "-t", str(self.inner), "-n", "-m", "-u", "-i",
                    "-p", *argv, ok=ok)
 
+    def unplug(self):
+        run("ip", "link", "set", f"sw-{self.name}", "down", ok=False)
+
     def power_off(self):
         """Cuts the power: other hosts are not notified, and /run is lost."""
         if self.holder is None:
@@ -641,7 +644,7 @@ class DiskHost(Host):
         loses = self.holder is not None and self.disk is not None
         if loses:
             # Nobody must hear what the dying processes make of their errors.
-            run("ip", "link", "set", f"sw-{self.name}", "down", ok=False)
+            self.unplug()
             self.disk.die()
         super().power_off()
         if loses:

@@ -1,5 +1,5 @@
-"""shop.py VERSION - the web server of test_year.py. POST /N stores order N, and
-GET / lists all orders. Version 3 is broken."""
+"""shop.py VERSION [migrate] - the web server of test_year.py. POST /N stores order
+N, and GET / lists all orders. Version 3 is broken, and so is the migration."""
 import contextlib
 import http.server
 import signal
@@ -49,6 +49,9 @@ class Shop(http.server.BaseHTTPRequestHandler):
         pass
 
 
+if sys.argv[2:] == ["migrate"]:
+    sql("delete from orders where n % 2 = 0")
+    sys.exit()
 if VERSION == "1":
     threading.Thread(target=sql, args=[
         "create table if not exists orders (n int primary key)"]).start()

@@ -1,6 +1,7 @@
 """beside.py - hosts of a cluster with the real dockerd, its default paths and its
 default firewall rules; and a shop that numbers its orders."""
 import contextlib
+import json
 import os
 import shutil
 import socket
@@ -38,8 +39,8 @@ volumes: {data: {}}
 DIRS = ("/named", "/unnamed", "/folder")
 
 
-class Beside(Cluster):
-    """Each host has a /srv of its own. ssh reaches root on all of them."""
+class DockerHosts(Cluster):
+    """Its hosts can run dockerd. bin is first in the PATH of sh()."""
 
     def __init__(self, **how):
         if not dockerd.installed():
@@ -48,15 +49,6 @@ class Beside(Cluster):
         self.cgroup = "/" + os.path.basename(self.dir)
         self.bin = self.dir + "/bin"
         os.mkdir(self.bin)
-        run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", self.dir + "/key")
-        self.script("ssh", f'exec {shutil.which("ssh")} -F /dev/null -i {self.dir}/key '
-                    '-oStrictHostKeyChecking=no -oUserKnownHostsFile=/dev/null '
-                    '-oLogLevel=ERROR -oKexAlgorithms=curve25519-sha256 "$@"')
-
-    def script(self, name, text):
-        with open(f"{self.bin}/{name}", "w") as f:
-            f.write(f"#!/bin/sh\n{text}\n")
-        os.chmod(f.name, 0o755)
 
     def end(self):
         for h in self.hosts:
@@ -73,6 +65,22 @@ class Beside(Cluster):
         for where in cgroups_of(ids) + tops:
             wait_for("a cgroup goes", lambda: gone(where))
         super().end()
+
+
+class Beside(DockerHosts):
+    """Each host has a /srv of its own. ssh reaches root on all of them."""
+
+    def __init__(self, **how):
+        super().__init__(**how)
+        run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", self.dir + "/key")
+        self.script("ssh", f'exec {shutil.which("ssh")} -F /dev/null -i {self.dir}/key '
+                    '-oStrictHostKeyChecking=no -oUserKnownHostsFile=/dev/null '
+                    '-oLogLevel=ERROR -oKexAlgorithms=curve25519-sha256 "$@"')
+
+    def script(self, name, text):
+        with open(f"{self.bin}/{name}", "w") as f:
+            f.write(f"#!/bin/sh\n{text}\n")
+        os.chmod(f.name, 0o755)
 
 
 def argv(host, command, folder="/srv"):
@@ -92,11 +100,15 @@ def sh(host, command, status=0, folder="/srv/shop"):
     return done.stdout
 
 
-def furnish(host):
-    """Call this after each boot, before dockerd."""
-    c = host.cluster
+def make_private(host):
+    """Call this or furnish() after each boot, before dockerd."""
     host.inside("sh", "-ec", PRIVATE, "sh", host.dir)
     os.makedirs(host.dir + "/srv/shop", exist_ok=True)
+
+
+def furnish(host):
+    c = host.cluster
+    make_private(host)
     c.script("swarm", f'exec {SWARM} -H "${{TO:-{c.hosts[0].host}}}" "$@"')
 
 
@@ -112,6 +124,19 @@ def start_dockerd(host):
 def stop_dockerd(host):
     sh(host, "kill $(cat /run/docker.pid)")
     host.dockerd.wait(DEADLINE)
+
+
+def load_layout(host, layout, name):
+    """Gives Docker an image of images.py. An old dockerd needs manifest.json."""
+    def path(blob):
+        return "blobs/" + blob["digest"].replace(":", "/")
+    with open(layout + "/index.json") as index, \
+            open(f"{layout}/{path(json.load(index)['manifests'][0])}") as f:
+        manifest = json.load(f)
+    with open(layout + "/manifest.json", "w") as f:
+        json.dump([{"Config": path(manifest["config"]), "RepoTags": [name],
+                    "Layers": [path(layer) for layer in manifest["layers"]]}], f)
+    sh(host, f"tar -cC {layout} . | docker load")
 
 
 def with_docker(host, file=SHOP):
