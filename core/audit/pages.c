@@ -20,7 +20,8 @@ enter_result(struct plan *p, const struct audit_page *page)
 	static const int results[] = { [ENTRY_RUNNING] = AUDIT_STARTED,
 				       [ENTRY_SUCCEEDED] = AUDIT_DONE,
 				       [ENTRY_FAILED] = AUDIT_FAILED,
-				       [ENTRY_OVERTAKEN] = AUDIT_OVERTAKEN };
+				       [ENTRY_OVERTAKEN] = AUDIT_OVERTAKEN,
+				       [ENTRY_UNTRIED] = AUDIT_DONE };
 	const struct stack_entry *e =
 		state_get(p->m->state, OBJECT_ENTRY, page->entry);
 	struct audit_records all;

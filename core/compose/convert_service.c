@@ -8,6 +8,7 @@
 #include "core/base/buf.h"
 #include "core/base/check.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/compose/convert_impl.h"
 #include "core/model/cert_labels.h"
 #include "core/model/naming.h"
@@ -144,9 +145,30 @@ sorted(const struct doc *d, struct arena *a)
 	return ret;
 }
 
-/* Only a map has conditions. A list says that the others are started first,
- * which nobody waits for: so Docker's client, which ignores it, and this one
- * make the same service. */
+/* A list says only that the others are started first. In a stack file, Docker's
+ * client ignores it, and both clients are to make the same service. */
+static void
+set_order(const struct convert *c, const struct doc *list,
+	  struct service_spec *s)
+{
+	owned(buf_fini) struct buf b = { 0 };
+	struct strings names = { 0 };
+
+	for (uint32_t i = 0; i < list->count; i++)
+		strings_add(&names, c->a, str_or(scalar_text(&list->v[i]), ""));
+	if (names.count > 1)
+		qsort(names.v, names.count, sizeof(*names.v), str_cmp_at);
+	for (uint32_t i = 0; i < names.count; i++)
+		if (doc_get(doc_get(c->top.d, "services"), names.v[i]) != NULL)
+			buf_printf(&b,
+				   "%s%s:service_started:"
+				   "false" STACK_DEPENDS_OPTIONAL,
+				   b.len > 0 ? "," : "", names.v[i]);
+	if (b.len > 0 && c->reading->meaning == MEANING_COMPOSE)
+		s->labels = kvs_with(&s->labels, c->a, STACK_DEPENDS_LABEL,
+				     buf_cstr(&b));
+}
+
 static int
 set_depends(const struct convert *c, const struct cursor *p,
 	    struct service_spec *s)
@@ -160,8 +182,12 @@ set_depends(const struct convert *c, const struct cursor *p,
 	struct cursor all;
 	struct doc members;
 
-	if (!fill_get(p, "depends_on", &all) || all.d->kind != DOC_MAP)
+	if (!fill_get(p, "depends_on", &all))
 		return 0;
+	if (all.d->kind != DOC_MAP) {
+		set_order(c, all.d, s);
+		return 0;
+	}
 	members = sorted(all.d, c->a);
 	all.d = &members;
 	for (uint32_t i = 0; i < all.d->count; i++) {

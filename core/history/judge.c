@@ -1,8 +1,10 @@
 /* judge.c - the leader's controller that ends entries as succeeded or failed.
  * Its clocks are in memory, so a new leader watches the services anew. */
+#include "core/api/stack/stack.h"
 #include "core/base/str.h"
 #include "core/history/history.h"
 #include "core/manager/controllers_impl.h"
+#include "core/manager/update/revision.h"
 #include "core/progress/progress_view.h"
 
 /* A look reads all tasks of the services, so changes share one. */
@@ -12,7 +14,7 @@
 struct verdict_of_entry {
 	enum progress_state state;
 	const char *why;
-	bool is_overtaken;
+	bool is_overtaken, is_untried;
 };
 
 static struct task_list
@@ -81,6 +83,25 @@ judge_service(struct controllers *m, struct plan *p,
 	return ret;
 }
 
+/* A rollback must not take such an entry for one that has worked. */
+static struct verdict_of_entry
+judge_stopped(struct controllers *m, struct plan *p,
+	      const struct stack_entry *e)
+{
+	state_each (struct service, s, m->state, OBJECT_SERVICE)
+		if (s->stopped_at != 0 && revision_returns_to_fallback(s) &&
+		    str_eq(stack_of(&s->head), e->stack))
+			return (struct verdict_of_entry){
+				PROGRESS_DONE,
+				arena_printf(&p->arena,
+					     "%s was stopped, and its new "
+					     "version had not run",
+					     s->spec.name),
+				.is_untried = true
+			};
+	return (struct verdict_of_entry){ .state = PROGRESS_DONE };
+}
+
 static struct verdict_of_entry
 judge_entry(struct controllers *m, struct plan *p, const struct stack_entry *e)
 {
@@ -98,7 +119,7 @@ judge_entry(struct controllers *m, struct plan *p, const struct stack_entry *e)
 				PROGRESS_FAILED,
 				arena_printf(&p->arena, "%s was stopped",
 					     s->spec.name),
-				true
+				.is_overtaken = true
 			};
 		if (s != NULL)
 			one = judge_service(m, p, e, s);
@@ -107,7 +128,7 @@ judge_entry(struct controllers *m, struct plan *p, const struct stack_entry *e)
 		if (one.state == PROGRESS_WAITS)
 			ret = one;
 	}
-	return ret;
+	return ret.state == PROGRESS_DONE ? judge_stopped(m, p, e) : ret;
 }
 
 static void
@@ -119,6 +140,8 @@ end_entry(struct plan *p, const struct stack_entry *e,
 	to->result = v.state == PROGRESS_DONE ? ENTRY_SUCCEEDED : ENTRY_FAILED;
 	if (v.is_overtaken)
 		to->result = ENTRY_OVERTAKEN;
+	if (v.is_untried)
+		to->result = ENTRY_UNTRIED;
 	to->why = arena_strdup(object_arena(to), v.why);
 	to->ended_at = p->now.wall_ns;
 }

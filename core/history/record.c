@@ -225,6 +225,15 @@ add_change(const struct recording *r, struct stack_entry *e,
 							   1) };
 }
 
+static bool
+has_stopped_service(const struct recording *r)
+{
+	state_each (struct service, s, r->c->env->state, OBJECT_SERVICE)
+		if (s->stopped_at != 0 && str_eq(stack_of(&s->head), r->stack))
+			return true;
+	return false;
+}
+
 static void
 add_changes(const struct recording *r, struct stack_entry *e)
 {
@@ -236,7 +245,7 @@ add_changes(const struct recording *r, struct stack_entry *e)
 	for (uint32_t i = 0; r->said == NULL && i < r->steps.count; i++)
 		add_change(r, e,
 			   change_of(r->c->env->state, r->steps.v[i], r->c->a));
-	if (e->awaited.count > 0)
+	if (e->awaited.count > 0 || has_stopped_service(r))
 		return;
 	e->result = ENTRY_SUCCEEDED;
 	e->ended_at = e->changed_at;
@@ -265,8 +274,9 @@ joins(const struct recording *r, const struct stack_entry *e)
 	for (uint32_t i = 0; i < r->steps.count; i++)
 		if (has_changed(e, object_of(r->steps.v[i])))
 			return false;
-	return e->result <= ENTRY_SUCCEEDED && e->caller == c->r->caller &&
-	       e->caller != 0 && str_eq(e->author, history_author(c)) &&
+	return e->result != ENTRY_FAILED && e->result != ENTRY_OVERTAKEN &&
+	       e->caller == c->r->caller && e->caller != 0 &&
+	       str_eq(e->author, history_author(c)) &&
 	       llabs(c->env->now.wall_ns - e->changed_at) < JOIN_NS;
 }
 

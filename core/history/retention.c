@@ -53,7 +53,9 @@ retention_apply(struct edits *edits, struct entries all, struct arena *a)
 			edits_get(edits, OBJECT_ENTRY, all.v[i - 1]->head.id);
 		const bool is_scale = e->kind == ENTRY_SCALE;
 		const bool is_last_good =
-			!has_good && !is_scale && e->result == ENTRY_SUCCEEDED;
+			!has_good && !is_scale &&
+			(e->result == ENTRY_SUCCEEDED ||
+			 (e->result == ENTRY_UNTRIED && e->was_settled));
 		const bool is_counted_out = is_scale ? ++scalings > SCALINGS_MAX
 						     : ++others > ENTRIES_MAX;
 

@@ -5,7 +5,7 @@
 
 NAMES(stack_action, "unchanged", "create", "update", "remove");
 NAMES(entry_kind, "deploy", "rollback", "change", "scale", "found");
-NAMES(entry_result, "running", "succeeded", "failed", "overtaken");
+NAMES(entry_result, "running", "succeeded", "failed", "overtaken", "untried");
 
 /* clang-format off */
 #define THIS struct stack_field

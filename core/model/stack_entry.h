@@ -44,6 +44,7 @@ enum entry_result {
 	ENTRY_SUCCEEDED,
 	ENTRY_FAILED,
 	ENTRY_OVERTAKEN, /* a later entry has changed one of its services */
+	ENTRY_UNTRIED,	 /* a stopped service has a version that has not run */
 };
 
 #define ENTRY_MESSAGE_MAX 1000 /* bytes */

@@ -312,14 +312,17 @@ refused(struct cli *cli, int status, struct buf *body, struct err *e)
 			     "Error response from daemon: %s",
 			     in_our_words(&cli->arena, why));
 	else
-		rc = err_set(e, code_of_status(status),
-			     status == 502
-				     ? "Error response from daemon: the "
-				       "container's node cannot be reached "
-				       "(HTTP status %d)"
-				     : "Error response from daemon: HTTP "
-				       "status %d",
-			     status);
+		rc = err_set(
+			e, code_of_status(status),
+			status == 502	? "Error response from daemon: the "
+					  "container's node cannot be reached "
+					  "(HTTP status %d)"
+			: status == 403 ? "Error response from daemon: your "
+					  "role does not allow that; \"swarm "
+					  "exec\" says why (HTTP status %d)"
+					: "Error response from daemon: HTTP "
+					  "status %d",
+			status);
 	json_decref(tree);
 	return rc;
 }

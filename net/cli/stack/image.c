@@ -99,7 +99,8 @@ keep_later_load(struct cli *cli, struct service_spec *s,
 {
 	json_auto_t *was = NULL, *is = NULL;
 
-	if (str_eq(s->task.container->image, old->task.container->image))
+	if (old == NULL || strchr(written(s), '@') != NULL ||
+	    str_eq(s->task.container->image, old->task.container->image))
 		return;
 	was = ask_image(cli, old);
 	is = was != NULL ? ask_image(cli, s) : NULL;
@@ -108,9 +109,9 @@ keep_later_load(struct cli *cli, struct service_spec *s,
 		return;
 	copy_image(&old->task, &s->task, a);
 	fprintf(cli->err,
-		"The stack keeps the image %s that %s loaded, because yours "
-		"is from before: to deploy that, load it again.\n",
-		cli_clean(a, written(s)),
+		"The service %s keeps the image %s that %s loaded, because "
+		"yours is from before: to deploy that, load it again.\n",
+		cli_clean(a, s->name), cli_clean(a, written(s)),
 		cli_clean(a, str_or(loader_of(was, a), "an admin")));
 }
 
@@ -129,8 +130,6 @@ pin(struct cli *cli, struct service_spec *s, const struct service_spec *old,
 	r = image_pin(cli, &s->task, &e);
 	if (file.platforms.count > 0)
 		s->task.placement->platforms = file.platforms;
-	if (r == 0 && old != NULL && strchr(written(s), '@') == NULL)
-		keep_later_load(cli, s, old, a);
 	if (r == 0 || r == -ECONNREFUSED)
 		return; /* the following request reports the latter */
 	if (old == NULL) {
@@ -164,6 +163,22 @@ may_pin(struct cli *cli, enum image_source source, struct stack_service *s)
 	return !s->local_image;
 }
 
+/* A deployer may not have the right to all services that name the image. */
+static bool
+has_kept_load(struct cli *cli, const struct stack_files *f,
+	      const struct service_spec *s, struct arena *a)
+{
+	const struct service_spec *old =
+		same_before(&f->in.project->deployed, s);
+	json_auto_t *image = NULL;
+
+	if (old == NULL ||
+	    !str_eq(old->task.container->image, s->task.container->image))
+		return false;
+	image = ask_image(cli, s);
+	return loader_of(image, a) != NULL;
+}
+
 static void
 pin_service(struct cli *cli, const char *when, struct stack_files *f,
 	    uint32_t i, struct arena *a)
@@ -182,7 +197,7 @@ pin_service(struct cli *cli, const char *when, struct stack_files *f,
 	if (old != NULL &&
 	    (!renews || (first != &s->spec && !is_pinned(first))))
 		copy_image(&old->task, &s->spec.task, a);
-	else if (first != &s->spec)
+	else if (first != &s->spec && !has_kept_load(cli, f, first, a))
 		copy_image(&first->task, &s->spec.task, a);
 	else if (may_pin(cli, source, s) && !str_eq(when, "never"))
 		pin(cli, &s->spec, old, a);
@@ -198,5 +213,11 @@ stack_pin_images(struct cli *cli, const char *when, struct stack_files *f,
 		/* --build has pinned its images. */
 		if (!is_pinned(s) || strchr(written(s), '@') != NULL)
 			pin_service(cli, when, f, i, a);
+	}
+	for (uint32_t i = 0; i < f->stack.services.count; i++) {
+		struct service_spec *s = &f->stack.services.v[i].spec;
+
+		keep_later_load(cli, s,
+				same_before(&f->in.project->deployed, s), a);
 	}
 }

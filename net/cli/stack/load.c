@@ -79,9 +79,16 @@ read_member(const struct tar_tree *t, const char *path, struct arena *a,
 {
 	owned(buf_fini) struct buf b = { .secret = true };
 	const int r = files_read(t, path, TAR_FOLLOW, DOC_BYTES_MAX, &b);
+	struct stat st;
 
-	if (r == -EXDEV) /* compose_find() looks in the folders above */
-		return err_set(e, -ENOENT, "it is outside of the archive");
+	/* compose_find() looks in the folders above. A file that is optional,
+	 * such as .env, must not pass for missing if it is a link. */
+	if (r == -EXDEV)
+		return err_set(e,
+			       files_stat(t, path, TAR_NO_FOLLOW, &st) == 0
+				       ? r
+				       : -ENOENT,
+			       "it is outside of the archive");
 	if (r == -EFBIG)
 		return err_set(
 			e, r,

@@ -154,6 +154,11 @@ ask_for_profile(struct asking *q, struct err *e)
 				"service %s needs an object that only a "
 				"deployment with its --profile creates",
 				q->service);
+	if (r == -EPROTO)
+		return err_wrap(e, r,
+				"service %s is behind a profile, so it needs a "
+				"deployment with that --profile, or an admin",
+				q->service);
 	return r;
 }
 

@@ -35,6 +35,7 @@ struct member {
 	uint64_t wanted, running;
 	const char *err;   /* of one of its tasks, or "" */
 	int64_t err_since; /* 0: there is none */
+	const char *needs; /* in this look: the service it waits for, or NULL */
 	const char *said;  /* the last line about it */
 	int64_t said_at;
 };
@@ -116,6 +117,18 @@ tasks_of(const struct task_list *all, const char *id)
 	       str_eq(ret.v[ret.count].service_id, id))
 		ret.count++;
 	return ret;
+}
+
+/* Returns the name after WAITS_FOR in a text, or NULL. */
+static const char *
+name_awaited(const char *text, struct arena *a)
+{
+	const char *name = strstr(str_or(text, ""), WAITS_FOR);
+
+	if (name == NULL)
+		return NULL;
+	name += strlen(WAITS_FOR);
+	return arena_strndup(a, name, strcspn(name, " ,:"));
 }
 
 /* Returns the service that m waits for, if that has not converged; or NULL. */
@@ -233,6 +246,8 @@ judge(struct stack_watch *w, struct member *m, const struct service *s,
 	if (v.has_schedule && m->next == NULL)
 		m->next = arena_strdup(&w->wait.kept,
 				       runs_next_text(w->wait.cli, s->head.id));
+	m->needs = name_awaited(first_error(&v), a)
+			   ?: name_awaited(v.update_message, a);
 	m->wanted = v.wanted;
 	m->running = v.running;
 	if (!str_eq(m->err, cli_clean(a, first_error(&v))))
@@ -244,6 +259,34 @@ judge(struct stack_watch *w, struct member *m, const struct service *s,
 	else if (m->err_since == 0)
 		m->err_since = now;
 	return why != NULL ? sentence(s, tasks, why, a) : NULL;
+}
+
+/* Nothing tries a failed dependency again if this command has left it out.
+ * Returns why m therefore waits in vain, or NULL. */
+static const char *
+judge_need(const struct stack_watch *w, const struct member *m,
+	   const struct service_list *services, const struct task_list *all,
+	   struct arena *a)
+{
+	for (uint32_t i = 0; i < w->count; i++)
+		if (m->state == PROGRESS_DONE || str_eq(w->v[i].name, m->needs))
+			return NULL;
+	for (uint32_t i = 0; m->needs != NULL && i < services->count; i++) {
+		const struct service *s = &services->v[i];
+		struct task_list tasks = tasks_of(all, s->head.id);
+		struct progress_view v;
+
+		if (!str_eq(s->spec.name, m->needs))
+			continue;
+		progress_look(s, &tasks, a, &v);
+		if (v.outcome.given_up > 0 && v.running == 0)
+			return arena_printf(
+				a,
+				"%s waits for %s, which has failed: deploy the "
+				"whole stack, or roll it back",
+				m->name, cli_clean(a, m->needs));
+	}
+	return NULL;
 }
 
 /* ---- output ---------------------------------------------------------- */
@@ -373,7 +416,8 @@ poll_entry(struct stack_watch *w, int verdict, struct err *e)
 			       "this change was overtaken before it had "
 			       "succeeded: %s",
 			       x.why);
-	if (verdict != CLI_OK || x.result == ENTRY_SUCCEEDED)
+	if (verdict != CLI_OK || x.result == ENTRY_SUCCEEDED ||
+	    x.result == ENTRY_UNTRIED)
 		return verdict;
 	if (x.result == ENTRY_FAILED)
 		return err_set(e, WAIT_FAILED, "%s", x.why);
@@ -424,6 +468,7 @@ poll_stack(struct wait *wait, struct err *e)
 		const char *why =
 			judge(w, m, find_service(&services, m->id), &tasks, a);
 
+		why = why ?: judge_need(w, m, &services, &all, a);
 		if (why != NULL &&
 		    (failed == NULL || cause_of(w, failed) == m)) {
 			failed = m;

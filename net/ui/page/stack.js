@@ -73,7 +73,7 @@ const historySection = (stack) => listSection('History', `stack history --format
 	When: (x) => moment(x.CreatedAt),
 	By: (x) => x.Author,
 	Kind: (x) => x.Kind,
-	Result: (x) => toned({ failed: 'bad', running: 'warn', overtaken: 'quiet' }[x.Result],
+	Result: (x) => toned({ failed: 'bad', running: 'warn', overtaken: 'quiet', untried: 'quiet' }[x.Result],
 		x.Result === 'running' ? 'under way' : x.Result),
 	Message: (x) => lines([brief(x.Message), x.Reason && toned('quiet', brief(x.Reason))]),
 	'': (x) => buttons(x !== list.at(-1) && actionButton(ACTIONS.returnTo, { Name: stack, To: x.Number }),

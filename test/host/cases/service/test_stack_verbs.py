@@ -437,6 +437,46 @@ def test_stop_and_start_keep_the_order_and_say_what_does_not_run():
 
 
 @long
+def test_a_version_that_has_not_run_is_not_taken_for_a_good_one():
+    def shop(version, migration="true"):
+        return {"migrate": {"image": IMAGE, "command": migration, "restart": "no"},
+                "web": service(version, depends_on={
+                    "migrate": {"condition": "service_completed_successfully"}})}
+
+    with Cluster(1) as c:
+        f = Folder(c)
+        f.deploy(shop(1))
+        f.stack("stop", "web")
+        for version in range(2, 14):
+            f.deploy(shop(version))
+        results = f.stack("history", "--format", "{{.Result}}").split()
+        check(set(results) == {"succeeded", "untried"} and results.count("succeeded") == 1, results)
+        f.stack("rollback")
+        check_in('sleep 1001"', f.m.swarm("service", "inspect", "--format", "{{json .Spec}}", "shop_web"))
+        f.stack("start")
+        f.deploy(shop(2, "false"), status=1)
+        f.stack("run", "web", "true")
+        check_in("has not worked yet", f.err)
+        f.deploy(shop(3, "false"), "--only", "web", status=1)
+        check_in("waits for shop_migrate, which has failed", f.err)
+        f.stack("stop", "web")
+        f.stack("start", "web", status=1)
+        check_in("waits for shop_migrate, which has failed", f.err)
+        f.stack("rollback")
+        f.m.wait_running("shop_web")
+
+
+@long
+def test_a_list_of_dependencies_orders_a_compose_file():
+    with Cluster(1) as c:
+        f = Folder(c)
+        f.deploy({"db": noting("db"), "web": noting("web", depends_on=["db"])})
+        f.stack("stop")
+        f.stack("start", "web")
+        equal(f.stack("exec", "web", "cat", "/d/log").split()[2:], ["-web", "-db", "+db", "+web"])
+
+
+@long
 def test_only_changes_the_named_services_and_logs_take_their_names():
     with Cluster(1) as c:
         f = Folder(c)

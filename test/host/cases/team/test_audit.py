@@ -68,8 +68,8 @@ def test_a_flood_pushes_out_only_its_own_refusals():
         c.recorded(Action="volume create")
         for _ in range(50):
             ci.ask("GET", "/swarm")
-        wait_for("they are recorded", lambda: any(r["Repeats"] == 49 for r in c.audit()))
+        wait_for("they are recorded", lambda: any(r["Repeats"] == "49" for r in c.audit()))
         m.stop()
         m.start()
-        check([r["Repeats"] for r in c.audit("-f", "action=GET /swarm", "-f", "result=refused")]
-              == [49], "repeats are not counted")
+        check([r["Repeats"] for r in c.audit() if r["Action"] == "GET /swarm"] == ["49"],
+              "repeats are not counted")

@@ -389,6 +389,24 @@ def test_a_deployers_image_moves_no_tag():
 
 
 @long
+def test_a_deployers_image_reaches_no_other_service():
+    strong = service(volumes=["/etc:/host:ro"])
+    with Team() as c:
+        m, ci = c.hosts[0], c.user("ci", "deployer", "--stack", "shop")
+        for own in "ab":  # the first service resolves the name for all
+            shop = {"services": {name: service() if name == own else strong for name in "ab"}}
+            c.load(IMAGE, "admin")
+            c.deploy(shop)
+            ci.ssh("image load", stdin=image(IMAGE, "ci"))
+            check_in("--trust shop_", ci.deploy(shop, status=1))
+            ci.deploy(shop, f"--only {own} shop")
+            check_in(f"shop_{own} keeps the image", c.deploy(shop, ok=None))
+            for name in "ab":
+                check(m.swarm("exec", f"shop-{name}-1", "cat", "/version")
+                      == ("ci" if name == own else "admin"), f"{name} has the other image")
+
+
+@long
 def test_a_preview_stays_within_itself():
     def shop(host, **more):
         web = service("echo ok >/tmp/index.html; exec busybox httpd -f -h /tmp", volumes=["data:/data"],

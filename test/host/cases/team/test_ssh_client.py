@@ -53,6 +53,8 @@ def test_nothing_leaves_the_archive():
                 (with_web(env_file="../etc/own"), "outside of the archive"),
                 (with_web(env_file="x") | {"x": ("/etc/own",)}, "outside of the archive"),
                 (with_web(env_file="d/own") | {"d": ("../etc",)}, "outside of the archive"),
+                (with_web() | {".env": ("../own",)}, "outside of the archive"),
+                (with_web() | {"compose.override.yaml": ("/etc/own.yml",)}, "outside"),
                 (with_web(env_file="x") | {"x": ("x",)}, "symbolic links"),
                 (with_web(extends={"file": "/etc/own.yml", "service": "HOSTS_OWN"}), "outside"),
                 ({"compose.yaml": "include: [/etc/own.yml]"}, "outside of the archive"),
