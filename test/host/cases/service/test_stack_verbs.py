@@ -455,7 +455,7 @@ def test_a_version_that_has_not_run_is_not_taken_for_a_good_one():
         check_in('sleep 1001"', f.m.swarm("service", "inspect", "--format", "{{json .Spec}}", "shop_web"))
         f.stack("start")
         f.deploy(shop(2, "false"), status=1)
-        f.stack("run", "web", "true")
+        f.stack("run", "--entrypoint", "true", "web")
         check_in("has not worked yet", f.err)
         f.deploy(shop(3, "false"), "--only", "web", status=1)
         check_in("waits for shop_migrate, which has failed", f.err)
