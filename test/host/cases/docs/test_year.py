@@ -159,11 +159,6 @@ class Year(guide.LaptopReader):
                     for p in rows if p["Kind"] == kind and name in p["Name"]
                     and "ProvedAt" in p), default=0)
 
-    def next_proof(self, kind, name):
-        now = time.time()
-        return wait_for(f"a new {kind}", lambda: (at := self.proved_at(kind, name)) > now
-                        and at or time.sleep(0.5), NIGHT_S + PATIENCE_S)
-
     def label_s(self, key):
         with open(self.home + "/compose.override.yaml") as f:
             return int(re.search(key + r": (\d+)s", f.read())[1])
@@ -172,27 +167,29 @@ class Year(guide.LaptopReader):
         if not re.search(f"shop_data +{name} ", self.swarm("volume ls")):
             self.swarm("volume move shop_data " + name)
 
-    def cut_power(self, hosts):
-        """Returns a time at which none of them confirms an order any more."""
+    def cut_power(self, hosts, kind, interval_s):
+        """Does so late in an interval, when the copy of this kind lacks most."""
+        now = time.time()
+        self.promised_at = wait_for(f"a new {kind}", lambda: (
+            at := self.proved_at(kind, "shop_data")) > now and at or time.sleep(0.5),
+            interval_s + PATIENCE_S)
+        wait_for("the interval is nearly over",
+                 lambda: time.time() > self.promised_at + 0.8 * interval_s, interval_s)
         self.since = time.time()
         for host in hosts:
             host.unplug()
-        dead_at = time.time()
+        self.dead_at = time.time()
         for host in hosts:
             host.power_off()
-        return dead_at
 
     def dies(self, name):
-        """The host has the database, and is the first of the context. It dies late
-        in an interval, when the standby lacks most. Its A record stays."""
+        """The host has the database, and is the first of the context. Its A record
+        stays."""
         host = self.named(name)
         self.move_data(name)
         wait_for("the standby is armed", lambda: "armed" in self.swarm("volume ls")
                  or time.sleep(1), PATIENCE_S)
-        self.promised_at = self.next_proof("standby", "shop_data")
-        late = self.promised_at + 0.8 * self.label_s("swarm.standby.every")
-        wait_for("the interval is nearly over", lambda: time.time() > late)
-        self.dead_at = self.cut_power([host])
+        self.cut_power([host], "standby", self.label_s("swarm.standby.every"))
         self.outage = self.customers.excuse(self.since, but=host.ip)
 
     def failed_over(self, _):
@@ -234,7 +231,7 @@ class Year(guide.LaptopReader):
 
     def night(self, _):
         wait_for("a backup", lambda: self.proved_at("backup", "shop_data")
-                 or time.sleep(1), PATIENCE_S)
+                 or time.sleep(1), NIGHT_S + PATIENCE_S)
         self.since = time.time()
 
     def drilled(self, _):
@@ -244,8 +241,7 @@ class Year(guide.LaptopReader):
 
     def fire(self, _):
         self.swarm("backup create")  # as the cluster does twice a day
-        self.promised_at = self.next_proof("backup", "shop_data")
-        self.dead_at = self.cut_power(self.members())
+        self.cut_power(self.members(), "backup", NIGHT_S)
         # With internet, the restore would pull restic's image.
         self.swarm("init --install new1")
         backups.load(self.c, self.named("new1"))
