@@ -13,6 +13,7 @@ import data
 from cluster import NET, Cluster
 from node import Background, Meanwhile, Node, check, check_in, long, wait_for
 from rollouts import OwnCluster, other_build, wait_end
+from team import make_key
 
 DIES = -signal.SIGINT  # a shell shows 130
 WORKERS = "--constraint node.role==worker"
@@ -159,6 +160,9 @@ def hosts(c, do):
     yield "cert add wiki.internal", DIES
     data.says(m, "valid", "cert", "ls")
     yield "cert renew wiki.internal", DIES
+    m.swarm("user", "add", "--role=viewer", "--key", make_key(c.dir + "/ann"), "ann",
+            ok=None)  # these hosts have no account for users
+    yield "user rm ann", DIES
     yield "system-image update proxy", DIES
     yield f"address create {WORKERS} web {NET}50", DIES
     wait_for("it has a holder", lambda: m.ask(
