@@ -14,6 +14,7 @@
 #include "core/model/log_limits.h"
 #include "core/model/naming.h"
 #include "core/model/settings.h"
+#include "core/model/team/audit.h"
 
 #define HISTORY_LIMIT 5
 #define SNAPSHOT_INTERVAL 10000
@@ -453,6 +454,21 @@ control_init_read(const struct control_env *env, const struct request *r,
 	return true;
 }
 
+/* A new cluster has no earlier release to go back to, so its audit begins at
+ * once (core/audit/audit.h). */
+static void
+put_audit(struct control *c)
+{
+	struct audit_page *p;
+
+	if (release_of_version(c->env->description->engine.version) <
+	    RELEASE_0_4)
+		return;
+	p = object_new(OBJECT_AUDIT);
+	p->head.id = "0000000000000000000000000";
+	tx_put(&c->ret->tx, p, TX_ABSENT);
+}
+
 void
 control_init(const struct control_env *env, const struct request *r,
 	     const struct cluster_start *start, struct control_reply *ret)
@@ -470,6 +486,7 @@ control_init(const struct control_env *env, const struct request *r,
 		put_network(&c, "none", "null");
 		put_network(&c, "bridge", "bridge");
 		put_ingress(&c);
+		put_audit(&c);
 		control_propose(&c, 200,
 				arena_printf(&a, "\"%s\"\n", start->node_id));
 	}

@@ -29,6 +29,18 @@ add_page(struct control *c, struct audit_records all)
 	return p;
 }
 
+static bool
+has_begun(const struct control *c)
+{
+	const struct tx *tx = &c->ret->tx;
+	bool begins = state_count(c->env->state, OBJECT_AUDIT) > 0 ||
+		      c->r->op == OP_ROLLOUT_FINISH;
+
+	for (size_t i = 0; i < tx->count; i++)
+		begins |= object_traits(tx->ops[i].type)->since >= RELEASE_0_4;
+	return begins && upgrade_allows(c->env->state, RELEASE_0_4);
+}
+
 static const char *
 asker_name(const struct control *c)
 {
@@ -122,8 +134,7 @@ record_change(struct control *c, struct stack_answer *said)
 	struct audit_page *p;
 
 	if (str_empty(r->source) || !op_is_audited(r->op) ||
-	    c->ret->tx.count == 0 ||
-	    !upgrade_allows(c->env->state, RELEASE_0_4))
+	    c->ret->tx.count == 0 || !has_begun(c))
 		return;
 	x.node = asker_name(c);
 	describe(c, said, &x);
@@ -154,8 +165,7 @@ add_records(struct control *c)
 	}
 	if (state_count(c->env->state, OBJECT_AUDIT) >= PAGES_MAX) {
 		control_error(c->ret, 503, "the audit is full for now");
-	} else if (all.count == 0 ||
-		   !upgrade_allows(c->env->state, RELEASE_0_4)) {
+	} else if (all.count == 0 || !has_begun(c)) {
 		control_reply_text(c, "");
 	} else {
 		(void)add_page(c, all);
@@ -264,6 +274,14 @@ list_records(struct control *c)
 	if (upgrade_check(c->env->state, OBJECT_AUDIT, &e) < 0) {
 		control_error(c->ret, 409, "nothing is recorded yet: %s",
 			      e.msg);
+		return;
+	}
+	if (!has_begun(c)) {
+		control_error(c->ret, 409,
+			      "nothing is recorded yet, so that this cluster "
+			      "can go back to its "
+			      "earlier release: the audit begins with the next "
+			      "user, or change of a stack");
 		return;
 	}
 	if (!control_filters(c, allowed, &l.filters) ||

@@ -4,7 +4,9 @@
  * 1. A change of the tables has its record in the same transaction.
  * 2. The node that answers any other audited request, or refuses one, sends the
  *    record to the leader by OP_AUDIT_ADD (net/daemon/api/audit.c).
- * 3. All pages together stay within AUDIT_BYTES_MAX. The owner with the most
+ * 3. A page closes the way back to 0.3.0. So in an upgraded cluster, the first
+ *    one comes with another change that does.
+ * 4. All pages together stay within AUDIT_BYTES_MAX. The owner with the most
  *    bytes loses its oldest page, so no user can push out another's records.
  */
 #ifndef CORE_AUDIT_AUDIT_H

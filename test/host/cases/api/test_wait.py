@@ -167,6 +167,8 @@ def hosts(c, do):
     yield f"address create {WORKERS} web {NET}50", DIES
     wait_for("it has a holder", lambda: m.ask(
         "GET", "/addresses/web").json().get("Holder"))
+    wait_for("the new leader has heard of both",
+             lambda: b"not answered" not in m.ask("GET", "/addresses/web").body)
     do("address move web h4")
     yield "address move web h5", DIES
     yield "node reboot --if-required h4", DIES

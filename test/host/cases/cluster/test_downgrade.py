@@ -37,6 +37,14 @@ def refuses(c, h, version, needs):
     check(h.supervisors() == running, "tasks were replaced")
 
 
+def upgraded(c, managers=1):
+    """A cluster that this release has created cannot go back at all."""
+    m = releases.cluster(c, [OLDEST] * managers)
+    for h in c.hosts:
+        releases.change(c, h)
+    return m
+
+
 def private_port(m):
     m.create("--name", "private", "--mode", "global", "-p", "127.0.0.1:8081:80",
              "swarm/whoami", wait=False)
@@ -45,7 +53,7 @@ def private_port(m):
 @long
 def test_a_store_is_refused_only_for_what_it_has():
     with Cluster() as c:
-        m = releases.cluster(c, [NOW])
+        m = upgraded(c)
         data.load(c)
         m.create("--name", "web", "-p", "8080:80", "swarm/whoami")
         running = m.supervisors()
@@ -64,9 +72,16 @@ def test_a_store_is_refused_only_for_what_it_has():
         for version in (OLDEST, OLD):
             refuses(c, m, version, "0.3.0")
         check(net.reaches(None, m.ip, 8080, seconds=5), "the port is closed")
+        check_in("nothing is recorded yet", m.swarm("audit", ok=False))
         m.swarm("leave", "--force")
+        m.stop()
+        m.program = releases.program(OLDEST)
+        m.start()
         m.init()
-        releases.change(c, m, OLDEST)
+        releases.change(c, m)
+        m.swarm("stack", "deploy", "-d", "-c", "-", "shop",
+                stdin=b"services: {web: {image: swarm/whoami}}")
+        check_in("stack deploy", m.swarm("audit"))
 
 
 @long
@@ -93,7 +108,7 @@ def test_the_store_of_a_worker():
 @long
 def test_an_old_node_becomes_no_manager():
     with Cluster() as c:
-        m = releases.cluster(c, [NOW])
+        m = upgraded(c)
         private_port(m)
         m.swarm("service", "rm", "private")  # the log still has it
         for version in (OLDEST, OLD):
@@ -109,7 +124,7 @@ def test_an_old_node_becomes_no_manager():
 @long
 def test_a_manager_that_comes_back_downgraded():
     with Cluster() as c:
-        m = releases.cluster(c, [NOW] * 3)
+        m = upgraded(c, 3)
         away = c.hosts[2]
         away.stop()
         private_port(m)
@@ -121,7 +136,7 @@ def test_a_manager_that_comes_back_downgraded():
 @long
 def test_a_downgraded_manager_gets_no_snapshot():
     with Cluster() as c:
-        m = releases.cluster(c, [NOW] * 3)
+        m = upgraded(c, 3)
         away = c.hosts[2]
         away.stop()
         private_port(m)
